@@ -5,6 +5,8 @@ What differs has a name: "answer" (one is silent), "address", "boot", or the num
 
 import re
 
+from lease_time import is_rest_of
+
 IP = r"\d+\.\d+\.\d+\.\d+"
 IPXE = re.compile(r"(^|/)(undionly|ipxe|snponly|netboot)[^/]*\.(k?k?pxe|efi)$")
 # Programs that a kind of machine cannot run, by their names: told one of them, it did not boot.
@@ -76,8 +78,9 @@ def meaning(code, answer):
     return data.rstrip(b"\0 ") if code in (12, 15, 17, 40, 64, 100, 101) else data
 
 
-def differences(old, new, said, text):
-    """{what: text for a person} without the boot. said: the options that the machine sent; text: the old configuration."""
+def differences(old, new, said, text, waited_s):
+    """{what: text for a person} without the boot. said: the options that the machine sent; text: the old configuration; waited_s: for the
+    answers."""
     if old is None or new is None:
         return {} if old is new else {"answer": f"{'silence' if old is None else 'an answer'} -> {'silence' if new is None else 'an answer'}"}
     old, found = with_search_list(old), {}
@@ -85,6 +88,8 @@ def differences(old, new, said, text):
         found["address"] = f"{old['yiaddr']} -> {new['yiaddr']}"
     for code in sorted({*map(int, old["options"]), *map(int, new["options"])} - {*NOT_COMPARED}):
         was, now = meaning(code, old), meaning(code, new)
+        if code == 51 and new["type"] == "ack" and is_rest_of(int.from_bytes(was, "big"), int.from_bytes(now, "big"), waited_s):
+            continue
         # dnsmasq tells a machine that has no name the one that it says.
         is_new = str(code) not in old["options"] or (code == 12 and was == said.get(12))
         if was != now and not (is_new and (not now or may_come(code, new, text))):

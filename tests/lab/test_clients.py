@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 from chaos import Capture
+from lease_time import is_rest_of
 
 from lab import run, wait_for
 
@@ -150,6 +151,11 @@ class Wire:
         asked = {seen.xid for seen in self.sent(mac, "request", since) if seen.ciaddr != "0.0.0.0"}
         return [seen for seen in self.sent(mac, "ack", since) if seen.xid in asked]
 
+    def waited_s(self, ack):
+        """Since its client began to ask for it."""
+        asked = [seen for seen in self.sent(ack.mac, "request") if seen.xid == ack.xid and seen.at <= ack.at]
+        return ack.at - min(seen.at for seen in asked if seen.ciaddr != "0.0.0.0")
+
     def close(self):
         self.capture.close()
 
@@ -227,7 +233,7 @@ def test_ipconfig_of_an_initramfs_finds_its_address_again(systems, client):
 def test_each_renews_and_keeps_its_address(system):
     acks = wait_for(f"{system.name} to renew", lambda: system.wire.renewed(system.mac), 2 * LEASE_S)
     assert {ack.ip for ack in acks} == {system.ip}
-    assert all(ack.lease == LEASE_S for ack in acks)
+    assert all(is_rest_of(LEASE_S, ack.lease, system.wire.waited_s(ack)) for ack in acks), acks
     assert not system.wire.sent(system.mac, "nak") and not system.wire.sent(system.mac, "decline")
 
 
@@ -254,7 +260,7 @@ def test_each_has_its_address_again_after_a_crash(healthy, systems):
     since = time.time()
     for system in systems.values():
         wait_for(f"{system.name} to renew for longer", lambda s=system: any(
-            ack.lease == 600 for ack in s.wire.renewed(s.mac, since)), 2 * LEASE_S)
+            ack.lease > LEASE_S for ack in s.wire.renewed(s.mac, since)), 2 * LEASE_S)
     for system in systems.values():
         system.end(signal.SIGKILL)
         system.host.forget_address()

@@ -4,6 +4,7 @@ import json
 
 import pytest
 from conftest import ROOT
+from lease_time import Asking
 from rawclient import RawClient
 
 from lab import wait_for
@@ -85,16 +86,17 @@ def test_lease_times_by_group_and_host(healthy, client, raw):
     node = healthy.nodes[0]
     node.pxectl("group", "add", "short", "--match", "vendor-class=Short*", "--lease", "90s")
 
-    def granted(**options):
+    def expect(granted_s, **options):
         """The time of a new lease: one that runs is told as what is left of it."""
+        asking = Asking()
         answer = ack(healthy, raw, **options)
+        assert asking.got(answer["lease"], granted_s)
         node.pxectl("lease", "release", answer["ip"], "--yes")
-        return answer["lease"]
-    assert granted() == 600
-    assert granted(**{"60": b"shortlived".hex()}) == 90
+    expect(600)
+    expect(90, **{"60": b"shortlived".hex()})
     node.pxectl("host", "add", "short1", "--mac", client.mac, "--lease", "2m", "--lease-max", "3m")
-    assert granted(**{"60": b"shortlived".hex()}) == 120
-    assert granted(**{"60": b"shortlived".hex(), "51": (3600).to_bytes(4, "big").hex()}) == 180
+    expect(120, **{"60": b"shortlived".hex()})
+    expect(180, **{"60": b"shortlived".hex(), "51": (3600).to_bytes(4, "big").hex()})
     node.pxectl("host", "remove", "short1", "--yes")
     node.pxectl("group", "remove", "short", "--yes")
 

@@ -1,6 +1,7 @@
 """Real DHCP clients against three nodes: one server in their eyes, one state on all nodes."""
 
 import pytest
+from lease_time import Asking
 from rawclient import RawClient
 
 from lab import wait_for
@@ -11,9 +12,10 @@ def leases(node):
 
 
 def test_udhcpc_gets_a_lease_that_all_nodes_know(healthy, client):
+    asking = Asking()
     bound = client.udhcpc()
     assert bound, "no lease"
-    assert bound["mask"] in ("24", "255.255.255.0") and bound["router"] == "10.77.0.1" and bound["lease"] == "600"
+    assert bound["mask"] in ("24", "255.255.255.0") and bound["router"] == "10.77.0.1" and asking.got(bound["lease"], 600)
     for node in healthy.nodes:
         wait_for(f"{node.name} to know the lease", lambda n=node: leases(n).get(bound["ip"], {}).get("mac") == client.mac, 10)
 

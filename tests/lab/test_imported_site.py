@@ -12,6 +12,7 @@ import signal
 import ask
 import pytest
 from conftest import BUILD, ROOT, finish
+from lease_time import Asking
 from likeness import IPXE, boot_end, boots, differences, program
 from old_server import OldServer, add_relay
 from rawclient import RawClient
@@ -65,6 +66,7 @@ class Imported:
         done = self.node.pxectl("apply", "-f", site, check=False, timeout=120)
         assert done.returncode == 0, f"{done.stderr}\n{self.remarks}\n{self.site}"
         self.raw = RawClient(lab.asker)
+        self.asking = {}  # by hardware address: who asks a second time is told the rest of its first lease
 
     def compared(self):
         """What `import --compare` finds; the old server's own address is nobody's any more."""
@@ -123,9 +125,11 @@ def ask_each(server, asked):
 def compared(question, old, new, answers, text):
     """{what differs: how} of one question. answers: that of both servers."""
     kind, _, rest = question.partition(" ")
+    said, mac, _ = ask.read_question(question)
+    asking = new.asking.setdefault(mac, Asking())
     if any(answers) and (kind == "os" or not all(answers)):  # one that is silent alone may be slow
         answers = [server.ask(question, tries=10, ack=kind == "os") for server in (old, new)]
-    found = differences(*answers, ask.read_question(question)[0], text)
+    found = differences(*answers, said, text, asking.waited_s())
     if kind == "os" or None in answers:
         return found  # a system that runs boots no program
     if kind == "http-x64" and "://" not in program(answers[0])[1]:

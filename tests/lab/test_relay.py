@@ -4,6 +4,7 @@ import contextlib
 import subprocess
 
 import pytest
+from lease_time import Asking
 from rawclient import RawClient
 
 from lab import Client, run, wait_for
@@ -73,10 +74,10 @@ def ask(raw, node, kind, agent, giaddr=FAR_ROUTER, **more):
 
 
 def test_a_client_behind_a_relay_gets_an_address_of_its_subnet(healthy, dhcrelay):
-    far = dhcrelay.far
+    far, asking = dhcrelay.far, Asking()
     bound = far.udhcpc()
     assert bound, "no lease through the relay"
-    assert bound["ip"].startswith("10.78.0.1") and bound["router"] == FAR_ROUTER and bound["lease"] == "600"
+    assert bound["ip"].startswith("10.78.0.1") and bound["router"] == FAR_ROUTER and asking.got(bound["lease"], 600)
     # the same address again, whoever of the nodes is dead
     for node in healthy.nodes:
         node.kill()
@@ -111,10 +112,12 @@ def test_the_relays_circuit_and_card_decide(healthy, relay):
     node.pxectl("group", "add", "second-card", "--match", "circuit=eth2", "--lease", "15m", "--option", "domain-name=card2.example")
     with relaying(healthy, relay, "-id", "eth1", "-id", "eth2", "-iu", "eth0"):
         relay.far.forget_address()
-        first, second = relay.far.udhcpc(), other.udhcpc()
-    assert first["ip"].startswith("10.78.0.1") and 590 <= int(first["lease"]) <= 600 and first["domain"] == ""
+        first, asking = relay.far.udhcpc(), Asking()
+        second = other.udhcpc()
+    # The first may have its lease from an earlier test; within its first quarter it is told the rest.
+    assert first["ip"].startswith("10.78.0.1") and 450 <= int(first["lease"]) <= 600 and first["domain"] == ""
     assert second["ip"].startswith("10.80.0.1") and second["router"] == "10.80.0.1"
-    assert second["lease"] == "900" and second["domain"] == "card2.example"
+    assert asking.got(second["lease"], 900) and second["domain"] == "card2.example"
 
 
 def test_a_relay_that_asks_from_another_link_selects_the_clients(healthy, relay):
