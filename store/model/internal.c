@@ -39,31 +39,44 @@ bool internal_is_elsewhere(const struct model *model, uint32_t ip, const Pxe__Su
 	return at != NULL && strcmp(at->name, subnet->name) != 0;
 }
 
-const char *internal_ip_of_cluster(
-	const struct model *model, const Pxe__Subnet *subnet, uint32_t ip)
+const char *internal_find_ip_of_cluster(const struct model *model, const Pxe__Subnet *subnet,
+	bool (*is_it)(void *ctx, uint32_t ip), void *ctx)
 {
 	uint32_t first, last;
 	internal_subnet_range(subnet, &first, &last);
-	if (ip == first)
+	if (is_it(ctx, first))
 		return "the network address of its subnet";
-	if (ip == last)
+	if (is_it(ctx, last))
 		return "the broadcast address of its subnet";
-	if (ip == msg_ip4_get(subnet->gateway_ip))
+	if (is_it(ctx, msg_ip4_get(subnet->gateway_ip)))
 		return "the gateway of its subnet";
 	const Pxe__Settings *settings = model_settings(model);
-	if (settings != NULL && ip == msg_ip4_get(settings->server_ip))
+	if (settings != NULL && is_it(ctx, msg_ip4_get(settings->server_ip)))
 		return "the cluster's server address";
-	uint8_t bytes[4];
-	msg_ip4_put(ip, bytes);
-	if (model_place(model, bytes, sizeof(bytes)) != NULL)
-		return "a service address";
+	const struct shelf *places = &model->shelf[RECORD_PLACE];
+	for (size_t i = 0; i < places->count; i++) {
+		const Pxe__Place *place = (const Pxe__Place *)places->records[i]->message;
+		if (place->ip.len == 4 && is_it(ctx, msg_ip4_get(place->ip)))
+			return "a service address";
+	}
 	const struct shelf *members = &model->shelf[RECORD_MEMBER];
 	for (size_t i = 0; i < members->count; i++) {
 		const Pxe__Member *member = (const Pxe__Member *)members->records[i]->message;
-		if (ip == msg_ip4_get(member->serve_ip))
+		if (is_it(ctx, msg_ip4_get(member->serve_ip)))
 			return "the address of a node";
 	}
 	return NULL;
+}
+
+static bool internal_is_ip(void *ctx, uint32_t ip)
+{
+	return ip == *(const uint32_t *)ctx;
+}
+
+const char *internal_ip_of_cluster(
+	const struct model *model, const Pxe__Subnet *subnet, uint32_t ip)
+{
+	return internal_find_ip_of_cluster(model, subnet, internal_is_ip, &ip);
 }
 
 bool internal_never_leased(const struct model *model, const Pxe__Subnet *subnet, uint32_t ip)

@@ -87,6 +87,11 @@ bool internal_never_leased(const struct model *model, const Pxe__Subnet *subnet,
  * nobody's. */
 const char *internal_ip_of_cluster(
 	const struct model *model, const Pxe__Subnet *subnet, uint32_t ip);
+/* The same of the first of all such addresses of which `is_it` says true. */
+const char *internal_find_ip_of_cluster(const struct model *model, const Pxe__Subnet *subnet,
+	bool (*is_it)(void *ctx, uint32_t ip), void *ctx);
+/* lookup.c. Put the lease as it is stored. */
+void internal_visit_lease(struct lease_record *record, const struct model_sink *visitor);
 /* The record of the reservation of this address, NULL: none. */
 const struct shelf_record *internal_reservation(const struct model *model, uint32_t ip);
 

@@ -1,6 +1,7 @@
 #include "store/model/pool_map.h"
 
 #include "store/model/internal.h"
+#include "store/model/pool_fill.h"
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -167,16 +168,10 @@ static enum pool_use pool_use_of(const struct model *model, const struct pool_sp
 	return POOL_FREE;
 }
 
-/* For the first time, or again. What is leased is so whatever the configuration says. */
-static void pool_span_fill(struct model *model, struct pool_span *span)
+void pool_map_judge(
+	const struct model *model, struct pool_span *span, const Pxe__Subnet *subnet, uint32_t ip)
 {
-	const Pxe__Subnet *subnet = model_subnet(model, span->pool->subnet);
-	for (size_t bit = 0; bit < pool_span_size(span); bit++) {
-		if (pool_bit(span, POOL_LEASED, bit))
-			continue;
-		uint32_t ip = span->first + (uint32_t)bit;
-		pool_bit_set(span, bit, pool_use_of(model, span, subnet, ip));
-	}
+	pool_bit_set(span, ip - span->first, pool_use_of(model, span, subnet, ip));
 }
 
 void pool_map_on_ip(struct model *model, uint32_t ip)
@@ -185,8 +180,7 @@ void pool_map_on_ip(struct model *model, uint32_t ip)
 	if (found == NULL)
 		return;
 	struct pool_span *span = &model->pools.spans[found - model->pools.spans];
-	const Pxe__Subnet *subnet = model_subnet(model, span->pool->subnet);
-	pool_bit_set(span, ip - span->first, pool_use_of(model, span, subnet, ip));
+	pool_map_judge(model, span, model_subnet(model, span->pool->subnet), ip);
 }
 
 void pool_map_on_subnet(struct model *model, const Pxe__Subnet *old, const Pxe__Subnet *now)
@@ -199,7 +193,7 @@ void pool_map_on_subnet(struct model *model, const Pxe__Subnet *old, const Pxe__
 	const char *name = now != NULL ? now->name : old->name;
 	for (size_t i = 0; i < map->span_count; i++)
 		if (strcmp(map->spans[i].pool->subnet, name) == 0)
-			pool_span_fill(model, &map->spans[i]);
+			pool_fill_again(model, &map->spans[i]);
 }
 
 static void pool_span_drop(struct pool_map *map, const Pxe__Pool *pool)
@@ -262,12 +256,14 @@ static struct pool_span *pool_span_keep(
 void pool_map_on_pool(struct model *model, const Pxe__Pool *old, const Pxe__Pool *now)
 {
 	struct pool_span *span = pool_span_keep(&model->pools, old, now);
-	if (span == NULL && old != NULL)
+	if (span != NULL) {
+		pool_fill_again(model, span);
+		return;
+	}
+	if (old != NULL)
 		pool_span_drop(&model->pools, old);
-	if (span == NULL && now != NULL)
-		span = pool_span_insert(model, now);
-	if (span != NULL)
-		pool_span_fill(model, span);
+	if (now != NULL)
+		pool_fill_new(model, pool_span_insert(model, now));
 }
 
 /* ---- choice ---- */

@@ -61,6 +61,9 @@ void pool_map_on_subnet(struct model *model, const Pxe__Subnet *old, const Pxe__
 void pool_map_on_pool(struct model *model, const Pxe__Pool *old, const Pxe__Pool *now);
 /* The address's lease, reservation, block, holds, or use by the cluster itself changed. */
 void pool_map_on_ip(struct model *model, uint32_t ip);
+/* Set the use of an address of the span as the records have it. subnet: its pool's, NULL: none. */
+void pool_map_judge(
+	const struct model *model, struct pool_span *span, const Pxe__Subnet *subnet, uint32_t ip);
 
 /* NULL: none. */
 const struct pool_subnet *pool_map_subnet_of(const struct pool_map *map, uint32_t ip);
