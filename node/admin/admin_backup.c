@@ -1,10 +1,11 @@
-/* Backups: all records of the model, in one turn of the loop, so as of one applied entry; they
- * leave in parts as they are visited. What a backup does not hold: the bytes of images, secret keys
+/* Backups: all records of the model as of one applied entry; they are visited over several turns of
+ * the loop (admin_long.c), and leave in parts. What a backup does not hold: the bytes of images, secret keys
  * (the state has none), and this node's own files. */
 #include "node/admin/admin_backup.h"
 
 #include "node/admin/admin_impl.h"
 #include "node/log/log.h"
+#include "store/model/still.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -18,10 +19,11 @@ struct backup {
 	struct admin *admin;
 	const struct admin_client *client;
 	struct backup_writer writer;
-	uint8_t *data; /* BACKUP_PART_BYTES */
+	struct still *records; /* those that are yet to be written */
 	size_t used;
 	uint64_t bytes;
 	bool failed; /* the client is gone, or too slow */
+	uint8_t data[BACKUP_PART_BYTES];
 };
 
 static void send_part(struct backup *backup, bool more)
@@ -70,12 +72,11 @@ static uint64_t wall_ms(void)
 	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
-bool admin_backup_write(const struct replica *replica, struct backup_writer *writer, void *ctx,
+static void write_header(const struct replica *replica, struct backup_writer *writer, void *ctx,
 	void (*put)(void *ctx, const uint8_t *data, size_t bytes))
 {
 	const struct model *model = replica_model(replica);
 	const Pxe__Settings *settings = model_settings(model);
-	const struct model_sink visitor = {.ctx = writer, .put = on_record};
 	const Pxe__Member *self;
 	Pxe__BackupHeader header = PXE__BACKUP_HEADER__INIT;
 	static char program[] = PXE_VERSION;
@@ -95,30 +96,78 @@ bool admin_backup_write(const struct replica *replica, struct backup_writer *wri
 	if (self != NULL)
 		header.node = self->name;
 	backup_write_header(writer, ctx, put, &header);
-	model_each_record(model, &visitor);
+}
+
+bool admin_backup_write(const struct replica *replica, struct backup_writer *writer, void *ctx,
+	void (*put)(void *ctx, const uint8_t *data, size_t bytes))
+{
+	const struct model_sink visitor = {.ctx = writer, .put = on_record};
+
+	write_header(replica, writer, ctx, put);
+	model_each_record(replica_model(replica), &visitor);
 	backup_write_trailer(writer);
 	return !writer->failed;
 }
 
-void admin_on_backup(struct admin *admin, const struct admin_client *client)
+/* ---- for a client, piece by piece */
+
+static void *backup_begin(struct admin_pending *pending)
 {
-	struct backup backup = {.admin = admin, .client = client};
+	struct admin *admin = pending->admin;
+	struct backup *backup;
 
 	if (model_settings(admin_model(admin)) == NULL || admin_is_removed(admin)) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+		admin_reply_text(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			"this node does not hold the cluster's state; ask another: pxectl --node "
 			"NAME backup create");
-		return;
+		return NULL;
 	}
-	backup.data = malloc(BACKUP_PART_BYTES);
-	if (backup.data == NULL ||
-		!admin_backup_write(admin->config.replica, &backup.writer, &backup, on_bytes)) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			"this node has no memory left");
-	} else {
-		send_part(&backup, false);
+	backup = calloc(1, sizeof *backup);
+	if (backup == NULL) {
+		admin_reply_text(
+			admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED, ADMIN_NO_MEMORY);
+		return NULL;
+	}
+	backup->admin = admin;
+	backup->client = &pending->client;
+	write_header(admin->config.replica, &backup->writer, backup, on_bytes);
+	backup->records = still_new(admin_model(admin));
+	return backup;
+}
+
+static bool backup_next(void *work)
+{
+	struct backup *backup = work;
+	const struct model_sink visitor = {.ctx = &backup->writer, .put = on_record};
+
+	if (still_next_records(backup->records, ADMIN_PIECE_RECORDS, &visitor) && !backup->failed &&
+		!backup->writer.failed)
+		return true;
+	backup_write_trailer(&backup->writer);
+	if (backup->writer.failed) {
+		admin_reply_text(backup->admin, backup->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+			ADMIN_NO_MEMORY);
+		return false;
+	}
+	send_part(backup, false);
+	if (!backup->failed) {
 		log_info("a backup was taken, %" PRIu64 " records, %" PRIu64 " bytes, for %s",
-			backup.writer.records, backup.bytes, client->user);
+			backup->writer.records, backup->bytes, backup->client->user);
 	}
-	free(backup.data);
+	return false;
+}
+
+static void backup_free(void *work)
+{
+	struct backup *backup = work;
+
+	still_free(backup->records);
+	free(backup);
+}
+
+void admin_on_backup(struct admin *admin, const struct admin_client *client)
+{
+	static const struct admin_maker maker = {backup_begin, backup_next, backup_free};
+
+	admin_long_ask(admin, client, &maker, NULL);
 }

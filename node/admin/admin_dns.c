@@ -213,8 +213,7 @@ static void reply_rows(struct admin *admin, const struct admin_client *client, s
 	rows->row = calloc(NAMES_MAX, sizeof *rows->row);
 	rows->list = calloc(NAMES_MAX, sizeof *rows->list);
 	if (rows->row == NULL || rows->list == NULL) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			"this node has no memory left");
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, ADMIN_NO_MEMORY);
 	} else {
 		add_all(rows);
 		add_notes(rows, notes, texts);

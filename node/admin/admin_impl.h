@@ -15,11 +15,12 @@
 #include "store/transport/zmq_uv.h"
 #include <stdbool.h>
 
-#define ADMIN_IDENTITY_MAX 255 /* ZeroMQ's limit */
-#define ADMIN_DOORS        4
-#define ADMIN_CHANGES_MAX  512  /* in one request */
-#define ADMIN_PROPOSE_MS   8000 /* how long a change waits for its outcome */
-#define ADMIN_TEXT_BYTES   640
+#define ADMIN_IDENTITY_MAX  255 /* ZeroMQ's limit */
+#define ADMIN_DOORS         4
+#define ADMIN_CHANGES_MAX   512  /* in one request */
+#define ADMIN_PROPOSE_MS    8000 /* how long a change waits for its outcome */
+#define ADMIN_PIECE_RECORDS 2048 /* of a long answer in one turn: one or two milliseconds */
+#define ADMIN_TEXT_BYTES    640
 #define ADMIN_REMOVED                                                                              \
 	"this node was removed from the cluster: stop its pxed. To take it back, remove its "      \
 	"configuration and data, and join it again with a token"
@@ -27,6 +28,7 @@
 	"this node was left behind by cluster recover, and serves nothing: the cluster goes on "   \
 	"elsewhere. Stop its pxed, remove its configuration and data, "                            \
 	"and join it again with a token"
+#define ADMIN_NO_MEMORY  "this node has no memory left"
 #define ADMIN_USER_BYTES 80
 #define ADMIN_KEY_UNKNOWN                                                                          \
 	"this cluster does not know the key (any more): the node was removed, "                    \
@@ -70,7 +72,19 @@ enum admin_pending_kind {
 	ADMIN_PENDING_COMMIT, /* is told how far a pushed image is, by the timer */
 	ADMIN_PENDING_HOOK,   /* waits for who receives a webhook's test */
 	ADMIN_PENDING_LIST,   /* waits until this node's state is the newest */
+	ADMIN_PENDING_LONG,   /* waits for its turn, or is made piece by piece */
 	ADMIN_PENDING_POWER, /* waits for the log, then for a management controller; or the other way */
+};
+
+struct admin_pending;
+
+/* How a long answer is made (admin_long.c). */
+struct admin_maker {
+	/* The work, which may borrow from `pending`; NULL: the client was told why there is none. */
+	void *(*begin)(struct admin_pending *pending);
+	/* The next ADMIN_PIECE_RECORDS. False: the client has its last reply. */
+	bool (*next)(void *work);
+	void (*free)(void *work);
 };
 
 struct admin_pending {
@@ -90,9 +104,11 @@ struct admin_pending {
 	size_t holders;  /* COMMIT: as last told */
 	bool published;
 	uint64_t told_ms;
-	size_t without_room; /* COMMIT: nodes, when it began at since_ms */
-	uint64_t since_ms;   /* LIST, too */
-	Pxe__ListQuery list; /* LIST: with text as its name */
+	size_t without_room;             /* COMMIT: nodes, when it began at since_ms */
+	uint64_t since_ms;               /* LIST, too */
+	Pxe__ListQuery list;             /* LIST, LONG: with text as its name */
+	const struct admin_maker *maker; /* LONG */
+	void *work;                      /* LONG: the maker's; NULL: it has not begun */
 	Pxe__PowerQuery
 		power;     /* POWER: likewise, its host; of a login `number` is the state found */
 	char pin[56];      /* POWER: of a login, the controller's key */
@@ -134,6 +150,7 @@ struct admin {
 	char socket_path[108];
 	uv_timer_t timer;  /* 200 ms: progress of pushes; keep-alive of watchers */
 	uv_timer_t newest; /* runs while more LIST wait for their answer than one turn gives */
+	uv_timer_t pieces; /* runs while there is a LONG */
 	unsigned handles;  /* that are open */
 	struct admin_pending *pending;
 	size_t pending_count;
@@ -164,6 +181,10 @@ void admin_reply_text(struct admin *admin, const struct admin_client *client,
 struct admin_pending *admin_pending_new(
 	struct admin *admin, const struct admin_client *client, enum admin_pending_kind kind);
 void admin_pending_free(struct admin_pending *pending);
+/* A copy, in its `list`. */
+void admin_pending_keep_query(struct admin_pending *pending, const Pxe__ListQuery *query);
+/* False: too much of earlier answers is on the way to it, and it gets a refusal or nothing. */
+bool admin_is_reading(struct admin *admin, const struct admin_client *client);
 const struct model *admin_model(const struct admin *admin);
 void admin_members_of(
 	const struct admin *admin, const Pxe__Member **ret_members, size_t *ret_count);
@@ -286,6 +307,12 @@ void admin_give_newest(
 	struct admin *admin, const struct admin_client *client, const Pxe__ListQuery *query);
 void admin_newest_tick(struct admin *admin);
 void admin_on_info(struct admin *admin, const struct admin_client *client);
+/* admin_long.c: answered by `maker` when all that were asked before are. query may be NULL. */
+void admin_long_ask(struct admin *admin, const struct admin_client *client,
+	const struct admin_maker *maker, const Pxe__ListQuery *query);
+/* Frees it, however far it is. */
+void admin_long_drop(struct admin_pending *pending);
+/* admin_explain.c */
 void admin_on_boot_explain(
 	struct admin *admin, const struct admin_client *client, const Pxe__BootExplainQuery *query);
 /* admin_alone.c: leases that this node gave without the quorum, that run, and that the cluster does

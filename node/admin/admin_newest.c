@@ -3,8 +3,6 @@
  * is the newest, which takes one way there and back. */
 #include "node/admin/admin_impl.h"
 
-#include <stdio.h>
-
 static bool has_quorum(const struct replica_view *view)
 {
 	return view->has_quorum && !view->left_behind;
@@ -28,11 +26,7 @@ void admin_give_newest(
 	pending = admin_pending_new(admin, client, ADMIN_PENDING_LIST);
 	if (pending == NULL)
 		return;
-	snprintf(pending->text, sizeof pending->text, "%s", query->name);
-	pending->list = *query;
-	pending->list.name = pending->text;
-	pending->list.base.n_unknown_fields = 0;
-	pending->list.base.unknown_fields = NULL;
+	admin_pending_keep_query(pending, query);
 	pending->since_ms = uv_now(admin->config.loop);
 	pending->number = replica_ask_word(admin->config.replica);
 }

@@ -149,6 +149,15 @@ void admin_pending_free(struct admin_pending *pending)
 	free(pending);
 }
 
+void admin_pending_keep_query(struct admin_pending *pending, const Pxe__ListQuery *query)
+{
+	snprintf(pending->text, sizeof pending->text, "%s", query->name);
+	pending->list = *query;
+	pending->list.name = pending->text;
+	pending->list.base.n_unknown_fields = 0;
+	pending->list.base.unknown_fields = NULL;
+}
+
 /* ---- requests */
 
 /* Nodes that a recovery left behind may be a majority, among themselves: what they agree on is
@@ -269,7 +278,7 @@ static bool is_pattern_too_long(const Pxe__AdminRequest *request)
 }
 
 /* Who asks on and on and reads nothing gets no more. */
-static bool is_reading(struct admin *admin, const struct admin_client *client)
+bool admin_is_reading(struct admin *admin, const struct admin_client *client)
 {
 	size_t unread = admin_unread_bytes(admin->unread, client->key);
 	size_t most = admin->config.unread_max != 0 ? admin->config.unread_max : ADMIN_UNREAD_MAX;
@@ -316,7 +325,7 @@ void admin_on_request(
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"a pattern of names has at most %d characters, and %d of them are *",
 			ADMIN_PATTERN_MAX, ADMIN_PATTERN_STARS);
-	} else if (is_reading(admin, client)) {
+	} else if (admin_is_reading(admin, client)) {
 		dispatch(admin, client, request);
 	}
 	pxe__admin_request__free_unpacked(request, NULL);
@@ -544,8 +553,9 @@ int admin_open(const struct admin_config *config, struct admin **ret_admin, char
 	admin->doors[ADMIN_DOOR_WEB] = (struct admin_door){.admin = admin, .kind = ADMIN_DOOR_WEB};
 	uv_timer_init(config->loop, &admin->timer);
 	uv_timer_init(config->loop, &admin->newest);
-	admin->timer.data = admin->newest.data = admin;
-	admin->handles = 2;
+	uv_timer_init(config->loop, &admin->pieces);
+	admin->timer.data = admin->newest.data = admin->pieces.data = admin;
+	admin->handles = 3;
 	result = open_doors(admin, config, ret_error, error_bytes);
 	if (result == 0) {
 		admin->watch_handle = events_watch(config->events, admin_watch_event, admin);
@@ -601,12 +611,15 @@ void admin_close(struct admin *admin)
 		unlink(admin->socket_path);
 	for (pending = admin->pending; pending != NULL; pending = next) {
 		next = pending->next;
-		if (pending->kind == ADMIN_PENDING_COMMIT || pending->kind == ADMIN_PENDING_LIST ||
-			pending->kind == ADMIN_PENDING_HOOK)
+		if (pending->kind == ADMIN_PENDING_LONG)
+			admin_long_drop(pending);
+		else if (pending->kind == ADMIN_PENDING_COMMIT ||
+			 pending->kind == ADMIN_PENDING_LIST || pending->kind == ADMIN_PENDING_HOOK)
 			admin_pending_free(pending); /* nobody calls it back */
 		else
 			pending->admin = NULL;
 	}
 	uv_close((uv_handle_t *)&admin->timer, on_timer_closed);
 	uv_close((uv_handle_t *)&admin->newest, on_timer_closed);
+	uv_close((uv_handle_t *)&admin->pieces, on_timer_closed);
 }

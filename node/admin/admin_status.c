@@ -505,8 +505,7 @@ void admin_on_status(struct admin *admin, const struct admin_client *client)
 	const Pxe__Status *status = admin_status_new(admin);
 
 	if (status == NULL) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			"this node has no memory left");
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, ADMIN_NO_MEMORY);
 		return;
 	}
 	reply.body_case = PXE__ADMIN_REPLY__BODY_STATE;

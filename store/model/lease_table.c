@@ -136,7 +136,15 @@ static struct lease_record *lease_record_new(const Pxe__Lease *lease)
 	record->node = lease->node;
 	record->released_ms = lease->released_ms;
 	record->free_at_ms = lease_free_at(lease);
+	record->holders = 1;
 	return record;
+}
+
+void lease_record_let_go(struct lease_record *record)
+{
+	assert(record->holders > 0);
+	if (--record->holders == 0)
+		free(record);
 }
 
 static uint32_t lease_record_hash(const struct lease_record *record)
@@ -181,7 +189,7 @@ void lease_table_remove(struct lease_table *leases, struct lease_record *record)
 	if (record->released_ms != 0)
 		heap_remove(&leases->released, &record->released);
 	leases->count--;
-	free(record);
+	lease_record_let_go(record);
 }
 
 struct lease_record *lease_table_next_of_client(const struct lease_table *leases,
@@ -246,7 +254,7 @@ static void lease_sort_by(
 }
 
 /* Looks at each record once: with very many, that is what costs. */
-struct lease_record **lease_table_sorted(const struct lease_table *leases)
+static struct lease_record **lease_sort(const struct lease_table *leases, bool holds)
 {
 	size_t count = leases->count;
 	if (count == 0)
@@ -259,6 +267,10 @@ struct lease_record **lease_table_sorted(const struct lease_table *leases)
 	for (size_t i = 0; i < count; i++) {
 		struct lease_record *record = lease_table_at(leases, i);
 		places[i] = (struct lease_place){record->ip, record};
+		if (holds) {
+			assert(record->holders < UINT8_MAX);
+			record->holders++;
+		}
 	}
 	for (unsigned shift = 0; shift < 32; shift += 16) {
 		lease_sort_by(places, spare, count, shift);
@@ -270,10 +282,20 @@ struct lease_record **lease_table_sorted(const struct lease_table *leases)
 	return sorted;
 }
 
+struct lease_record **lease_table_sorted(const struct lease_table *leases)
+{
+	return lease_sort(leases, false);
+}
+
+struct lease_record **lease_table_hold(const struct lease_table *leases)
+{
+	return lease_sort(leases, true);
+}
+
 void lease_table_fini(struct lease_table *leases)
 {
 	for (size_t i = 0; i < leases->count; i++)
-		free(lease_table_at(leases, i));
+		lease_record_let_go(lease_table_at(leases, i));
 	heap_fini(&leases->freeing);
 	heap_fini(&leases->released);
 	table_fini(&leases->by_ip);

@@ -26,6 +26,7 @@ struct lease_record {
 	struct heap_node released; /* in `released` while released_ms is not 0 */
 	uint8_t state;             /* Pxe__LeaseState */
 	uint8_t client_bytes, mac_bytes, client_id_bytes, uuid_bytes, hostname_bytes, subnet_bytes;
+	uint8_t holders; /* the table, while it has it, and each lease_table_hold() */
 	uint8_t bytes[];
 };
 
@@ -62,6 +63,9 @@ struct lease_record *lease_table_first_released(const struct lease_table *leases
 /* All records by ascending address, heap memory of leases->count pointers; NULL if there are none.
  */
 struct lease_record **lease_table_sorted(const struct lease_table *leases);
+/* The same, but each record stays as it is, whatever becomes of the table, until it is let go. */
+struct lease_record **lease_table_hold(const struct lease_table *leases);
+void lease_record_let_go(struct lease_record *record);
 
 /* The lease as a message that borrows from the record; ip_bytes is the caller's. */
 Pxe__Lease lease_record_view(struct lease_record *record, uint8_t ip_bytes[4]);

@@ -430,9 +430,9 @@ void model_each(const struct model *model, Pxe__ObjectKind kind,
 			return;
 }
 
-static void lookup_visit_lease(
-	struct lease_record *record, const struct model_sink *visitor, uint8_t *packed)
+void internal_visit_lease(struct lease_record *record, const struct model_sink *visitor)
 {
+	uint8_t packed[2048]; /* a lease has at most 255 bytes in each of its six variable fields */
 	uint8_t ip_bytes[4], key[RECORD_KEY_MAX];
 	Pxe__Lease lease = lease_record_view(record, ip_bytes);
 	size_t key_bytes = record_key(RECORD_LEASE, ip_bytes, sizeof(ip_bytes), key);
@@ -442,10 +442,9 @@ static void lookup_visit_lease(
 
 static void lookup_visit_leases(const struct model *model, const struct model_sink *visitor)
 {
-	uint8_t packed[2048]; /* a lease has at most 255 bytes in each of its six variable fields */
 	struct lease_record **sorted = lease_table_sorted(&model->leases);
 	for (size_t i = 0; i < model->leases.count; i++)
-		lookup_visit_lease(sorted[i], visitor, packed);
+		internal_visit_lease(sorted[i], visitor);
 	free(sorted);
 }
 

@@ -7,7 +7,8 @@ Real clients (tests/storm/load.c) fill the cluster. Clients, nodes and the kerne
 
   rate      new leases a second, from 1 000 leases on and from nine tenths of all on; the median of three measurements
   turns     how long the event loop of a node stood still at most, in ms: nobody is answered meanwhile. At rest, while somebody reads metrics
-            and status every second; and how often that was over 10 ms under the load of "rate", while the node had a core to itself
+            and status every second; while an operator lists the leases, takes a backup and changes subnet and pool; and how often that was
+            over 10 ms under the load of "rate". For the last two the node has a core to itself
   memory    of each node: its own, and with the pages of its database that it has looked at, which the kernel takes back when it wants to
   start     seconds from the start of pxed until it tells that it serves; and, when all nodes start at once, until a new client has its lease
 
@@ -86,18 +87,36 @@ class Many(Ours):
         statuses = [node.json("--node", node.name, "status") for node in self.lab.nodes]
         return [int(counter["value"]) for status in statuses for counter in status["counters"] if counter["name"] == name]
 
+    def give_core(self, alone: Any) -> None:
+        """This node has the first core to itself, as if it had a machine; all others, and whoever is started from here on, share the second."""
+        os.sched_setaffinity(0, {1})
+        for node in self.lab.nodes:
+            stay_on(0 if node is alone else 1, node.process.pid)
+
     def late_turns(self) -> list[int]:
-        """Of each node while it has the first core to itself, as if it had a machine; all others and the load share the second one."""
+        """Of each node in turn."""
         found = []
         for number, alone in enumerate(self.lab.nodes):
-            os.sched_setaffinity(0, {1})  # whoever is started from here on, too
-            for node in self.lab.nodes:
-                stay_on(0 if node is alone else 1, node.process.pid)
+            self.give_core(alone)
             before = self.count("loop_late_turns")[number]
             self.rate()
             found.append(self.count("loop_late_turns")[number] - before)
         os.sched_setaffinity(0, {0, 1})
         return found
+
+    def turns_for_operator(self) -> int:
+        """Of the node that is asked. A minute is how long they are remembered."""
+        node = self.lab.nodes[0]
+        self.give_core(node)
+        time.sleep(60)
+        mac = node.json("lease", "list")["leases"][-1]["mac"]
+        node.pxectl("lease", "show", mac)
+        node.pxectl("backup", "create", self.lab.dir / "backup.pxb")
+        node.pxectl("subnet", "set", "big", "--lease", "2h")
+        node.pxectl("pool", "set", "big", "--range", "10.64.0.1-10.72.0.254")
+        longest = self.count("loop_longest_turn_ms")[0]
+        os.sched_setaffinity(0, {0, 1})
+        return longest
 
     def turns_at_rest(self) -> list[int]:
         """A minute is how long they are remembered."""
@@ -178,6 +197,7 @@ def bench(options: argparse.Namespace) -> None:
     print(f"start    of one node: {many.start_one():.2f} s until it serves; of all: {many.start_all():.2f} s until a client has its lease")
     many.lab.wait_serving()
     print(f"turns    over 10 ms under load: {words(many.late_turns())}")
+    print(f"turns    for an operator: up to {many.turns_for_operator()} ms")
 
 
 def main() -> int:

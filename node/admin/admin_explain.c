@@ -1,0 +1,201 @@
+/* `pxectl boot explain`: what a machine would be told, and why. */
+#include "node/admin/admin_impl.h"
+
+#include "node/boot/boot.h"
+#include "node/boot/boot_service.h"
+#include "node/dhcp4/dhcp4_explain.h"
+#include "proto/msg/msg_ip4.h"
+#include "proto/wire/dhcp4_names.h"
+#include "proto/wire/text.h"
+#include "store/model/levels.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define EXPLAIN_GROUPS_BYTES 512 /* of more names, the rest is cut off */
+
+/* The address that the machine has, or would get without asking: reservation, else lease. */
+static uint32_t known_ip(const struct model *model, const struct boot_client *who)
+{
+	const Pxe__Host *host = model_host_of_mac(model, who->mac, who->mac_bytes);
+
+	if (host == NULL && who->has_uuid)
+		host = model_host_of_uuid(model, who->uuid);
+	if (host != NULL && host->ip.len == 4)
+		return msg_ip4_get(host->ip);
+	return model_ip_of_mac(model, who->mac, who->mac_bytes);
+}
+
+/* The address that is reserved for it in the network of another one; 0: none. */
+static uint32_t reserved_beside(
+	const struct model *model, const struct boot_client *who, uint32_t beside)
+{
+	const Pxe__Subnet *subnet = model_subnet_of(model, beside);
+	Pxe__ClientInfo client = PXE__CLIENT_INFO__INIT;
+
+	client.mac = (ProtobufCBinaryData){who->mac_bytes, (uint8_t *)(uintptr_t)who->mac};
+	client.client_id = who->client_id;
+	client.circuit_id = who->circuit_id;
+	return subnet == NULL ? 0 : model_reserved_ip(model, subnet, &client);
+}
+
+static const char *read_client(const Pxe__BootExplainQuery *query, struct boot_client *ret_who)
+{
+	int32_t arch = query->arch[0] == '\0' ? DHCP4_ARCH_UEFI_X64 : dhcp4_arch_parse(query->arch);
+
+	memset(ret_who, 0, sizeof *ret_who);
+	if (query->mac.len == 0 || query->mac.len > sizeof ret_who->mac)
+		return "a hardware address is needed";
+	if (arch < 0) {
+		return "that architecture is not known; write bios, uefi-x64, uefi-arm64 ... or "
+		       "the number of DHCP option 93";
+	}
+	if (query->uuid.len != 0 && query->uuid.len != 16)
+		return "a UUID has 16 bytes";
+	memcpy(ret_who->mac, query->mac.data, query->mac.len);
+	ret_who->client_id = query->client_id;
+	ret_who->circuit_id = query->circuit_id;
+	ret_who->mac_bytes = (uint8_t)query->mac.len;
+	ret_who->arch = (uint16_t)arch;
+	ret_who->arch_from = query->arch[0] == '\0' ? "assumed; another: --arch" : NULL;
+	ret_who->is_http = dhcp4_arch_is_http((uint16_t)arch);
+	ret_who->is_pxe = !ret_who->is_http;
+	if (query->uuid.len == 16) {
+		ret_who->has_uuid = true;
+		memcpy(ret_who->uuid, query->uuid.data, 16);
+	}
+	return NULL;
+}
+
+#define BASE_URLS_MAX (MODEL_MEMBERS_MAX + 1)
+
+static void base_add(uint32_t ip, uint32_t port, char urls[BASE_URLS_MAX][48],
+	const char *ret_urls[BASE_URLS_MAX], size_t *used)
+{
+	char text[TEXT_IP4_BYTES];
+
+	snprintf(urls[*used], 48, "http://%s:%" PRIu32, text_ip4_format(ip, text), port);
+	ret_urls[*used] = urls[*used];
+	(*used)++;
+}
+
+/* service: that of the machine; ip 0: none. */
+static size_t base_urls(const struct admin *admin, const struct boot_service *service,
+	char urls[BASE_URLS_MAX][48], const char *ret_urls[BASE_URLS_MAX])
+{
+	const Pxe__Member *members[MODEL_MEMBERS_MAX];
+	size_t count, used = 0;
+
+	if (service->ip != 0)
+		base_add(service->ip, service->http_port, urls, ret_urls, &used);
+	admin_members_of(admin, members, &count);
+	for (int pass = 0; pass < 2; pass++) {
+		for (size_t i = 0; i < count; i++) {
+			bool self = members[i]->id == admin->config.self;
+			if (self != (pass == 0) || members[i]->serve_ip.len != 4 ||
+				members[i]->role == PXE__MEMBER_ROLE__MEMBER_WITNESS)
+				continue;
+			base_add(msg_ip4_get(members[i]->serve_ip), members[i]->http_port, urls,
+				ret_urls, &used);
+		}
+	}
+	return used;
+}
+
+/* What the question does not say is as the machine said it last. */
+static void explain_as_seen(
+	const struct model *model, const Pxe__BootExplainQuery *query, struct boot_client *who)
+{
+	const Pxe__Machine *machine =
+		who->mac_bytes > 0 ? model_machine_seen(model, who->mac, who->mac_bytes) : NULL;
+	const char *vendor_class = query->vendor_class;
+
+	if (machine != NULL && query->arch[0] == '\0' && machine->has_arch &&
+		machine->arch < UINT16_MAX) {
+		who->arch = (uint16_t)machine->arch;
+		who->arch_from = "the machine, when it last asked";
+	}
+	if (machine != NULL && !who->has_uuid && machine->uuid.len == sizeof who->uuid) {
+		who->has_uuid = true;
+		memcpy(who->uuid, machine->uuid.data, sizeof who->uuid);
+	}
+	if (machine != NULL && vendor_class[0] == '\0')
+		vendor_class = machine->vendor_class;
+	snprintf(who->vendor_class, sizeof who->vendor_class, "%s", vendor_class);
+	snprintf(who->user_class, sizeof who->user_class, "%s", query->user_class);
+}
+
+/* The names of the machine's groups go to ret_names, and who points there. */
+static void explain_groups(
+	const struct admin *admin, struct boot_client *who, char ret_names[EXPLAIN_GROUPS_BYTES])
+{
+	struct model_levels *levels = malloc(sizeof *levels);
+
+	if (levels == NULL)
+		return;
+	boot_levels_of_model(admin_model(admin), who, levels);
+	for (size_t i = 0, used = 0; i < levels->count && used < EXPLAIN_GROUPS_BYTES; i++) {
+		if (strcmp(levels->level[i].kind, "group") == 0) {
+			used += (size_t)snprintf(ret_names + used, EXPLAIN_GROUPS_BYTES - used,
+				"%s%s", used > 0 ? ", " : "", levels->level[i].name);
+		}
+	}
+	who->groups = ret_names;
+	who->ignored = levels->ignore;
+	free(levels);
+}
+
+void admin_on_boot_explain(
+	struct admin *admin, const struct admin_client *client, const Pxe__BootExplainQuery *query)
+{
+	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
+	const Pxe__Member *self = model_member(admin_model(admin), admin->config.self);
+	char urls[BASE_URLS_MAX][48];
+	const char *url_list[BASE_URLS_MAX];
+	struct boot_service service = {0, 0}, server;
+	struct boot_client who;
+	struct boot_source source;
+	char groups[EXPLAIN_GROUPS_BYTES] = "", *rendered = NULL;
+	const char *refusal = read_client(query, &who);
+	size_t url_count;
+
+	if (refusal == NULL && self == NULL)
+		refusal = "this node is not (or no longer) a member of the cluster";
+	if (refusal != NULL) {
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s", refusal);
+		return;
+	}
+	uint32_t beside = query->ip.len == 4 ? msg_ip4_get(query->ip) : 0;
+	who.ip = beside != 0 ? reserved_beside(admin_model(admin), &who, beside)
+			     : known_ip(admin_model(admin), &who);
+	who.subnet_ip = beside != 0 ? beside : who.ip != 0 ? who.ip : msg_ip4_get(self->serve_ip);
+	boot_source_of_model(admin_model(admin), &source);
+	source.self = admin->config.self;
+	source.lists = admin->config.lists;
+	who.now_ms = model_stamp_ms(admin_model(admin));
+	explain_as_seen(admin_model(admin), query, &who);
+	explain_groups(admin, &who, groups);
+	server = (struct boot_service){msg_ip4_get(self->serve_ip), (uint16_t)self->http_port};
+	if (boot_service_of(&source, &who, &service))
+		server = service;
+	url_count = base_urls(admin, &service, urls, url_list);
+	if (query->render[0] != '\0') {
+		rendered = boot_explain_render(&source, &who, query->render, url_list, url_count);
+		if (rendered == NULL) {
+			admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
+				"the machine's profile has no template of this name; made for it "
+				"are also boot.ipxe, grub.cfg, pxelinux.cfg and extlinux.conf");
+			return;
+		}
+	}
+	reply.explanation =
+		boot_explain(&source, &who, server.ip, server.http_port, url_list, url_count);
+	dhcp4_explain(admin_model(admin), &who, beside != 0, reply.explanation);
+	if (rendered != NULL)
+		reply.explanation->rendered = rendered;
+	reply.body_case = PXE__ADMIN_REPLY__BODY_EXPLANATION;
+	admin_reply(admin, client, &reply);
+	pxe__boot_explanation__free_unpacked(reply.explanation, NULL);
+}

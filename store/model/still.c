@@ -1,0 +1,130 @@
+#include "store/model/still.h"
+
+#include "store/model/internal.h"
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* A copied record; its key and its value follow it. */
+struct still_head {
+	size_t key_bytes, value_bytes;
+};
+
+struct still {
+	struct lease_record **leases; /* held from lease_at on */
+	size_t lease_at, lease_count;
+	uint8_t *copied; /* the other records, by key */
+	size_t copied_at, copied_bytes;
+	size_t before_bytes; /* of those, whose keys are below those of leases */
+};
+
+struct still *still_of_leases_new(const struct model *model)
+{
+	struct still *still = calloc(1, sizeof(*still));
+	if (still == NULL)
+		abort();
+	still->leases = lease_table_hold(&model->leases);
+	still->lease_count = model->leases.count;
+	return still;
+}
+
+static size_t still_shelf_bytes(const struct shelf *shelf)
+{
+	size_t bytes = 0;
+	for (size_t i = 0; i < shelf->count; i++)
+		bytes += sizeof(struct still_head) + shelf->records[i]->key_bytes +
+			 shelf->records[i]->value_bytes;
+	return bytes;
+}
+
+static void still_append(struct still *still, const void *data, size_t bytes)
+{
+	if (bytes > 0)
+		memcpy(still->copied + still->copied_bytes, data, bytes);
+	still->copied_bytes += bytes;
+}
+
+static void still_copy_shelf(struct still *still, const struct shelf *shelf)
+{
+	for (size_t i = 0; i < shelf->count; i++) {
+		const struct shelf_record *record = shelf->records[i];
+		struct still_head head = {record->key_bytes, record->value_bytes};
+		still_append(still, &head, sizeof(head));
+		still_append(still, record->key, record->key_bytes);
+		still_append(still, record->value, record->value_bytes);
+	}
+}
+
+struct still *still_new(const struct model *model)
+{
+	struct still *still = still_of_leases_new(model);
+	size_t bytes = 0;
+	for (size_t kind = 0; kind < INTERNAL_KINDS; kind++)
+		bytes += still_shelf_bytes(&model->shelf[kind]);
+	still->copied = malloc(bytes + 1);
+	if (still->copied == NULL)
+		abort();
+	for (size_t kind = 0; kind < INTERNAL_KINDS; kind++) {
+		if (kind == RECORD_LEASE)
+			still->before_bytes = still->copied_bytes;
+		still_copy_shelf(still, &model->shelf[kind]);
+	}
+	assert(still->copied_bytes == bytes);
+	return still;
+}
+
+void still_free(struct still *still)
+{
+	if (still == NULL)
+		return;
+	while (still->lease_at < still->lease_count)
+		lease_record_let_go(still->leases[still->lease_at++]);
+	free(still->leases);
+	free(still->copied);
+	free(still);
+}
+
+bool still_next_leases(
+	struct still *still, size_t max, bool (*visit)(void *ctx, const void *object), void *ctx)
+{
+	bool is_going = true;
+	assert(max > 0);
+	for (; is_going && max > 0 && still->lease_at < still->lease_count; max--) {
+		uint8_t ip_bytes[4];
+		struct lease_record *record = still->leases[still->lease_at++];
+		Pxe__Lease lease = lease_record_view(record, ip_bytes);
+		is_going = visit(ctx, &lease);
+		lease_record_let_go(record);
+	}
+	return is_going && still->lease_at < still->lease_count;
+}
+
+static void still_next_copied(struct still *still, const struct model_sink *visitor)
+{
+	struct still_head head;
+	memcpy(&head, still->copied + still->copied_at, sizeof(head));
+	const uint8_t *key = still->copied + still->copied_at + sizeof(head);
+	visitor->put(visitor->ctx, key, head.key_bytes, key + head.key_bytes, head.value_bytes);
+	still->copied_at += sizeof(head) + head.key_bytes + head.value_bytes;
+}
+
+static bool still_has_more(const struct still *still)
+{
+	return still->lease_at < still->lease_count || still->copied_at < still->copied_bytes;
+}
+
+bool still_next_records(struct still *still, size_t max, const struct model_sink *visitor)
+{
+	assert(max > 0);
+	for (; max > 0 && still_has_more(still); max--) {
+		if (still->copied_at < still->before_bytes ||
+			still->lease_at == still->lease_count) {
+			still_next_copied(still, visitor);
+		} else {
+			struct lease_record *record = still->leases[still->lease_at++];
+			internal_visit_lease(record, visitor);
+			lease_record_let_go(record);
+		}
+	}
+	return still_has_more(still);
+}

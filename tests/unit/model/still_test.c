@@ -1,0 +1,120 @@
+/* A still shows the state of its moment, whatever the model does while it is read. */
+#include "tests/unit/model/model_kit.h"
+
+#include "store/model/still.h"
+
+#define IP(last) (0x0a000000u + (last))
+#define LEASES   8
+
+/* With records whose keys are below those of leases, and above. */
+static void init_with_leases(struct kit *kit)
+{
+	kit_init(kit);
+	assert_int_equal(kit_host(kit, "n07", 70, 0, "10.0.0.7"), V(OK));
+	for (unsigned n = LEASES; n >= 1; n--)
+		assert_int_equal(kit_bind(kit, n, IP(9 + n), 0, true), V(OK));
+}
+
+/* Every lease is replaced or removed, another comes, and the host goes. */
+static void change_all(struct kit *kit)
+{
+	kit_at(kit, 123000);
+	assert_int_equal(kit_bind(kit, 20, IP(19), 0, true), V(OK));
+	assert_int_equal(kit_bind(kit, 21, IP(15), 0, true), V(OK));
+	assert_int_equal(kit_sweep(kit, 100), V(OK));
+	assert_int_equal(model_lease_count(kit->model), 2);
+	assert_int_equal(kit_delete(kit, PXE__OBJECT_KIND__OBJECT_HOST, "n07", true), V(OK));
+}
+
+static void assert_same_rows(const struct kit_disk *a, const struct kit_disk *b)
+{
+	assert_int_equal(a->count, b->count);
+	for (size_t i = 0; i < a->count; i++) {
+		assert_int_equal(a->rows[i].key_bytes, b->rows[i].key_bytes);
+		assert_memory_equal(a->rows[i].key, b->rows[i].key, a->rows[i].key_bytes);
+		assert_int_equal(a->rows[i].value_bytes, b->rows[i].value_bytes);
+		assert_memory_equal(a->rows[i].value, b->rows[i].value, a->rows[i].value_bytes);
+	}
+}
+
+static void test_records_are_those_of_its_moment_in_pieces_of_any_size(void **state)
+{
+	(void)state;
+	for (size_t max = 1; max <= 30; max++) {
+		struct kit kit;
+		struct kit_disk then = {0}, read = {0};
+		struct model_sink visitor = {.ctx = &read, .put = kit_disk_append};
+		init_with_leases(&kit);
+		kit_dump(kit.model, &then);
+		struct still *still = still_new(kit.model);
+		bool more = still_next_records(still, max, &visitor);
+		assert_int_equal(read.count, max < then.count ? max : then.count);
+		change_all(&kit);
+		while (more)
+			more = still_next_records(still, max, &visitor);
+		assert_same_rows(&then, &read);
+		still_free(still);
+		kit_disk_fini(&then);
+		kit_disk_fini(&read);
+		kit_fini(&kit);
+	}
+}
+
+static bool on_next_lease(void *ctx, const void *object)
+{
+	const Pxe__Lease *lease = object;
+	unsigned n = ++*(unsigned *)ctx;
+	uint8_t mac[6];
+	kit_mac(n, mac);
+	assert_int_equal(msg_ip4_get(lease->ip), IP(9 + n));
+	assert_memory_equal(lease->mac.data, mac, sizeof(mac));
+	return true;
+}
+
+static void test_leases_come_by_address_when_their_model_is_gone(void **state)
+{
+	(void)state;
+	struct kit kit;
+	unsigned count = 0;
+	init_with_leases(&kit);
+	struct still *still = still_of_leases_new(kit.model);
+	assert_true(still_next_leases(still, 3, on_next_lease, &count));
+	assert_int_equal(count, 3);
+	kit_fini(&kit);
+	assert_false(still_next_leases(still, LEASES - 3, on_next_lease, &count));
+	assert_int_equal(count, LEASES);
+	still_free(still);
+}
+
+static bool on_lease_stop(void *ctx, const void *object)
+{
+	on_next_lease(ctx, object);
+	return false;
+}
+
+static void test_one_that_is_given_up_leaves_the_model_and_others_whole(void **state)
+{
+	(void)state;
+	struct kit kit;
+	unsigned first_count = 0, second_count = 0;
+	init_with_leases(&kit);
+	struct still *first = still_new(kit.model), *second = still_of_leases_new(kit.model);
+	assert_false(still_next_leases(first, 5, on_lease_stop, &first_count));
+	assert_int_equal(first_count, 1);
+	still_free(first);
+	change_all(&kit);
+	assert_false(still_next_leases(second, 100, on_next_lease, &second_count));
+	assert_int_equal(second_count, LEASES);
+	still_free(second);
+	kit_fini(&kit);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_records_are_those_of_its_moment_in_pieces_of_any_size),
+		cmocka_unit_test(test_leases_come_by_address_when_their_model_is_gone),
+		cmocka_unit_test(test_one_that_is_given_up_leaves_the_model_and_others_whole),
+	};
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
