@@ -20,7 +20,9 @@
 #define CLIENT_TOTAL_MS   10000u
 /* How long "no quorum" is asked again: a leader may just be chosen. */
 #define CLIENT_ELECTION_MS 1500u
-#define CLIENT_TEXT_BYTES  1600
+/* How long a node is asked again that says it is about to be ready. */
+#define CLIENT_AGAIN_MS   5000u
+#define CLIENT_TEXT_BYTES 1600
 
 struct client {
 	void *zmq;
@@ -288,7 +290,22 @@ static bool ask_elsewhere(struct request *request, int i, const char *text)
 	return !request->call->sticky && now - request->election_ms < CLIENT_ELECTION_MS;
 }
 
-/* All that could be asked said "no quorum": ask them once more. */
+static unsigned total_ms(const struct request *request)
+{
+	if (request->call->total_ms != 0)
+		return request->call->total_ms;
+	return request->ctl->timeout_ms != 0 ? request->ctl->timeout_ms : CLIENT_TOTAL_MS;
+}
+
+/* Time is left to hear the refusal, if it stays one. */
+static bool is_worth_asking_again(const struct request *request, const Pxe__AdminReply *reply)
+{
+	uint64_t spent_ms = ctl_now_ms() - request->start_ms;
+
+	return reply->again && spent_ms < CLIENT_AGAIN_MS && spent_ms < total_ms(request) / 2;
+}
+
+/* All that could be asked said "no quorum", or one "not yet": ask them once more. */
 static void ask_again(struct request *request)
 {
 	usleep(100 * 1000);
@@ -312,6 +329,10 @@ static bool on_reply(struct request *request, int i, const Pxe__AdminReply *repl
 	if (reply->status == PXE__ADMIN_STATUS__ADMIN_NO_QUORUM &&
 		ask_elsewhere(request, i, reply->message))
 		return false;
+	if (is_worth_asking_again(request, reply)) {
+		ask_again(request);
+		return false;
+	}
 	request->bound = reply->more ? i : -1;
 	if (reply->status != PXE__ADMIN_STATUS__ADMIN_OK) {
 		snprintf(client->text, sizeof client->text, "%s",
@@ -349,13 +370,6 @@ static bool read_replies(struct request *request)
 		}
 	}
 	return false;
-}
-
-static unsigned total_ms(const struct request *request)
-{
-	if (request->call->total_ms != 0)
-		return request->call->total_ms;
-	return request->ctl->timeout_ms != 0 ? request->ctl->timeout_ms : CLIENT_TOTAL_MS;
 }
 
 static bool lost_connection(const struct request *request)

@@ -313,8 +313,7 @@ void admin_on_dns_key(
 	if (key->secret.len > 0)
 		sodium_memzero(key->secret.data, key->secret.len);
 	if (rc != 0) {
-		admin_reply_text(
-			admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, "%s", vault_error(rc));
+		admin_reply_unsealed(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, rc);
 		return;
 	}
 	snprintf(what, sizeof what, "key for DNS %.200s%s", key->name,

@@ -184,8 +184,7 @@ void admin_on_webhook_add(
 	rc = hook_text_seal(admin->config.vault, add->webhook->name, &target, &sealed);
 	sodium_memzero(&target, sizeof target);
 	if (rc != 0) {
-		admin_reply_text(
-			admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, "%s", vault_error(rc));
+		admin_reply_unsealed(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, rc);
 		return;
 	}
 	sealed->secret_put->only_new = !add->replace;

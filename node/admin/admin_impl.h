@@ -177,6 +177,10 @@ int admin_reply(struct admin *admin, const struct admin_client *client, Pxe__Adm
 /* A last reply that is only a status and a line. */
 void admin_reply_text(struct admin *admin, const struct admin_client *client,
 	Pxe__AdminStatus status, const char *format, ...) __attribute__((format(printf, 4, 5)));
+/* The same of an error of vault_seal(). In a cluster's first second it has no key for secrets: then
+ * pxectl is told to ask again. */
+void admin_reply_unsealed(
+	struct admin *admin, const struct admin_client *client, Pxe__AdminStatus status, int error);
 /* NULL and an answer to the client when too many wait. */
 struct admin_pending *admin_pending_new(
 	struct admin *admin, const struct admin_client *client, enum admin_pending_kind kind);

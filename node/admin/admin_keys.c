@@ -283,7 +283,7 @@ void admin_on_rotate_key(
 			: cluster_key_change(admin->config.vault, &admin->keys[0],
 				  replica_now_ms(admin->config.replica) + keep_ms, false, &command);
 	if (result != 0) {
-		admin_reply_text(admin, client, status_of(result), "%s", vault_error(result));
+		admin_reply_unsealed(admin, client, status_of(result), result);
 		return;
 	}
 	snprintf(text, sizeof text, "API key changed, the old one is good for %s more",

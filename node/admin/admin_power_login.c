@@ -93,8 +93,7 @@ static void keep(struct admin_pending *pending, const struct power_login *login)
 	rc = vault_seal(admin->config.vault, name, data, bytes, &command);
 	sodium_memzero(data, sizeof data);
 	if (rc != 0) {
-		admin_reply_text(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED, "%s",
-			vault_error(rc));
+		admin_reply_unsealed(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED, rc);
 		admin_pending_free(pending);
 		return;
 	}

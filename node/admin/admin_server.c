@@ -3,6 +3,7 @@
 #include "node/admin/admin_impl.h"
 
 #include "node/log/log.h"
+#include "node/vault/vault.h"
 #include "proto/cred/keyfile.h"
 #include "proto/msg/budget.h"
 #include "proto/wire/text.h"
@@ -107,6 +108,17 @@ void admin_reply_text(struct admin *admin, const struct admin_client *client,
 	va_end(args);
 	reply.status = status;
 	reply.message = text;
+	admin_reply(admin, client, &reply);
+}
+
+void admin_reply_unsealed(
+	struct admin *admin, const struct admin_client *client, Pxe__AdminStatus status, int error)
+{
+	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
+
+	reply.status = status;
+	reply.message = (char *)(uintptr_t)vault_error(error); /* only read while packing */
+	reply.again = error == -EAGAIN;
 	admin_reply(admin, client, &reply);
 }
 

@@ -17,7 +17,7 @@
 
 #define NODES 2
 
-enum manner { OBEYS, SILENT, NO_QUORUM };
+enum manner { OBEYS, SILENT, NO_QUORUM, READY_LATER, NEVER_READY };
 
 struct nodes {
 	void *zmq, *doors[NODES];
@@ -36,7 +36,7 @@ static void answer(
 {
 	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 	Pxe__ChangeDone done = PXE__CHANGE_DONE__INIT;
-	char text[] = "no quorum: 1 of 3 voters answers";
+	char text[] = "no quorum: 1 of 3 voters answers", not_yet[] = "no key yet";
 	uint8_t data[512];
 
 	nodes->asked[i]++;
@@ -48,6 +48,11 @@ static void answer(
 	if (nodes->manner[i] == NO_QUORUM) {
 		reply.status = PXE__ADMIN_STATUS__ADMIN_NO_QUORUM;
 		reply.message = text;
+	} else if (nodes->manner[i] == NEVER_READY ||
+		   (nodes->manner[i] == READY_LATER && nodes->asked[i] == 1)) {
+		reply.status = PXE__ADMIN_STATUS__ADMIN_REFUSED;
+		reply.message = not_yet;
+		reply.again = true;
 	} else {
 		done.revision = 7;
 		reply.body_case = PXE__ADMIN_REPLY__BODY_DONE;
@@ -234,6 +239,33 @@ static void test_no_quorum_anywhere_is_told_as_the_nodes_say(void **state)
 	close_nodes(&nodes);
 }
 
+static void test_a_node_that_is_about_to_be_ready_is_asked_again(void **state)
+{
+	(void)state;
+	struct nodes nodes;
+	struct client_done done;
+	char *told;
+	open_nodes(&nodes, READY_LATER, READY_LATER);
+	assert_int_equal(change(&nodes, 30000, NULL, &done, &told), CTL_OK);
+	assert_int_equal(done.revision, 7);
+	assert_string_equal(told, "");
+	free(told);
+	close_nodes(&nodes);
+}
+
+static void test_the_refusal_of_a_node_that_never_gets_ready_is_told(void **state)
+{
+	(void)state;
+	struct nodes nodes;
+	struct client_done done;
+	char *told;
+	open_nodes(&nodes, NEVER_READY, NEVER_READY);
+	assert_int_equal(change(&nodes, 30000, NULL, &done, &told), CTL_REFUSED);
+	assert_non_null(strstr(told, "no key yet"));
+	free(told);
+	close_nodes(&nodes);
+}
+
 static void test_without_an_answer_the_outcome_is_unknown(void **state)
 {
 	(void)state;
@@ -327,6 +359,8 @@ int main(void)
 		cmocka_unit_test(test_a_silent_node_is_followed_by_the_next_with_the_same_id),
 		cmocka_unit_test(test_a_node_without_the_quorum_is_followed_by_the_next),
 		cmocka_unit_test(test_no_quorum_anywhere_is_told_as_the_nodes_say),
+		cmocka_unit_test(test_a_node_that_is_about_to_be_ready_is_asked_again),
+		cmocka_unit_test(test_the_refusal_of_a_node_that_never_gets_ready_is_told),
 		cmocka_unit_test(test_without_an_answer_the_outcome_is_unknown),
 		cmocka_unit_test(
 			test_without_an_answer_any_change_is_unknown_and_a_question_is_not),

@@ -94,6 +94,24 @@ static void a_request_that_comes_again_is_told_what_became_of_it(void **state)
 	vault_rig_close(&rig);
 }
 
+static void who_comes_before_the_key_of_secrets_is_to_ask_again(void **state)
+{
+	struct vault_rig rig;
+	Pxe__AdminReply *reply;
+	char text[256];
+
+	vault_rig_open_keyless(&rig, *state, NULL);
+	send_add(&rig, "ops", 1);
+	reply = read_reply(rig.node, rig.socket);
+	assert_int_equal(reply->status, PXE__ADMIN_STATUS__ADMIN_REFUSED);
+	assert_true(reply->again);
+	pxe__admin_reply__free_unpacked(reply, NULL);
+	vault_rig_propose(&rig, vault_next(rig.vault, 1, text, sizeof text));
+	send_add(&rig, "ops", 1);
+	expect(&rig, PXE__ADMIN_STATUS__ADMIN_OK, "");
+	vault_rig_close(&rig);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -103,6 +121,8 @@ int main(void)
 			of_two_with_one_name_the_first_stays, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			a_request_that_comes_again_is_told_what_became_of_it, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			who_comes_before_the_key_of_secrets_is_to_ask_again, setup, teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -39,8 +39,9 @@ static inline void vault_rig_propose(struct vault_rig *rig, Pxe__Command *comman
 		turn(rig->node);
 }
 
-/* power: NULL if machines are not to be switched. */
-static inline void vault_rig_open(struct vault_rig *rig, struct node *node, struct power *power)
+/* As in a cluster's first second: the data key is yet to be made. */
+static inline void vault_rig_open_keyless(
+	struct vault_rig *rig, struct node *node, struct power *power)
 {
 	struct vault_config vault = {.self = 1,
 		.public_key = node->own.public_key,
@@ -63,6 +64,14 @@ static inline void vault_rig_open(struct vault_rig *rig, struct node *node, stru
 	config.vault = rig->vault = vault_new(&vault);
 	assert_int_equal(admin_open(&config, &node->admin, text, sizeof text), 0);
 	rig->socket = dial_ipc(node);
+}
+
+/* power: NULL if machines are not to be switched. */
+static inline void vault_rig_open(struct vault_rig *rig, struct node *node, struct power *power)
+{
+	char text[256];
+
+	vault_rig_open_keyless(rig, node, power);
 	vault_rig_propose(rig, vault_next(rig->vault, 1, text, sizeof text));
 }
 
