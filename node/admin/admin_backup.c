@@ -1,6 +1,6 @@
 /* Backups: all records of the model as of one applied entry; they are visited over several turns of
- * the loop (admin_long.c), and leave in parts. What a backup does not hold: the bytes of images, secret keys
- * (the state has none), and this node's own files. */
+ * the loop (admin_long.c), and leave in parts. What a backup does not hold: the bytes of images,
+ * secret keys (the state has none), and this node's own files. */
 #include "node/admin/admin_backup.h"
 
 #include "node/admin/admin_impl.h"

@@ -19,7 +19,7 @@
 #define ADMIN_DOORS         4
 #define ADMIN_CHANGES_MAX   512  /* in one request */
 #define ADMIN_PROPOSE_MS    8000 /* how long a change waits for its outcome */
-#define ADMIN_PIECE_RECORDS 2048 /* of a long answer in one turn: one or two milliseconds */
+#define ADMIN_PIECE_RECORDS 2048 /* of a long answer in one turn of the loop */
 #define ADMIN_TEXT_BYTES    640
 #define ADMIN_REMOVED                                                                              \
 	"this node was removed from the cluster: stop its pxed. To take it back, remove its "      \
@@ -105,7 +105,7 @@ struct admin_pending {
 	bool published;
 	uint64_t told_ms;
 	size_t without_room;             /* COMMIT: nodes, when it began at since_ms */
-	uint64_t since_ms;               /* LIST, too */
+	uint64_t since_ms;               /* LIST and LONG, too */
 	Pxe__ListQuery list;             /* LIST, LONG: with text as its name */
 	const struct admin_maker *maker; /* LONG */
 	void *work;                      /* LONG: the maker's; NULL: it has not begun */
@@ -150,8 +150,8 @@ struct admin {
 	char socket_path[108];
 	uv_timer_t timer;  /* 200 ms: progress of pushes; keep-alive of watchers */
 	uv_timer_t newest; /* runs while more LIST wait for their answer than one turn gives */
-	uv_timer_t pieces; /* runs while there is a LONG */
-	unsigned handles;  /* that are open */
+	uv_timer_t lane, web_lane; /* each runs while a LONG is in it */
+	unsigned handles;          /* that are open */
 	struct admin_pending *pending;
 	size_t pending_count;
 	struct admin_unread *unread;
@@ -303,6 +303,7 @@ void admin_reply_no_quorum(struct admin *admin, const struct admin_client *clien
 /* admin_list.c */
 void admin_on_list(
 	struct admin *admin, const struct admin_client *client, const Pxe__ListQuery *query);
+void admin_on_info(struct admin *admin, const struct admin_client *client);
 /* What admin_on_list() answers where the node's copy will do. */
 void admin_give_list(
 	struct admin *admin, const struct admin_client *client, const Pxe__ListQuery *query);
@@ -310,8 +311,7 @@ void admin_give_list(
 void admin_give_newest(
 	struct admin *admin, const struct admin_client *client, const Pxe__ListQuery *query);
 void admin_newest_tick(struct admin *admin);
-void admin_on_info(struct admin *admin, const struct admin_client *client);
-/* admin_long.c: answered by `maker` when all that were asked before are. query may be NULL. */
+/* admin_long.c: answered by `maker` when it is its turn. query may be NULL. */
 void admin_long_ask(struct admin *admin, const struct admin_client *client,
 	const struct admin_maker *maker, const Pxe__ListQuery *query);
 /* Frees it, however far it is. */

@@ -1,7 +1,8 @@
 /* Lists: the model's objects, packed as they are visited and sent in parts of PART_BYTES, so that a
  * hundred thousand leases are neither held twice nor one message. Each part is an AdminReply whose
- * ObjectList holds some of the objects; the client joins them. Lists of leases take several turns of
- * the loop (admin_long.c). */
+ * ObjectList holds some of the objects; the client joins them. A list of leases takes several turns
+ * of the loop (admin_long.c): its leases are of one moment, their hosts as they are named when each
+ * is packed. */
 #include "node/admin/admin_impl.h"
 
 #include "proto/msg/msg_ip4.h"

@@ -1,61 +1,95 @@
-/* Answers that go over all leases: lists of them, and backups. Nobody else is answered during a turn
- * of the loop, so each turn makes only a piece of one. They are made one after the other, in the
- * order in which they were asked for; each is of the moment at which it begins. */
+/* Answers that go over all leases: lists of them, and backups. Nobody else is answered during a
+ * turn of the loop, so each turn makes only a piece of one.
+ *
+ * They wait in two lanes, that of the HTTP API and that of pxectl. A lane makes one after the
+ * other, in the order in which they were asked for, each from the state in which it begins. */
 #include "node/admin/admin_impl.h"
 
-/* Not 0: libuv would run the timer again before it looks at any socket. */
-#define LONG_PAUSE_MS 1
+#include <assert.h>
 
-/* NULL: none waits. The newest of all that are pending is the first. */
-static struct admin_pending *find_oldest(const struct admin *admin)
+#define LONG_WAITING_MAX 64 /* in a lane: half of ADMIN_PENDING_MAX stays for changes */
+#define LONG_BUSY                                                                                  \
+	"this node is busy with lists of leases or backups for others; run it again in a moment"
+
+static uv_timer_t *lane_of(struct admin *admin, const struct admin_client *client)
 {
-	struct admin_pending *oldest = NULL;
-
-	for (struct admin_pending *one = admin->pending; one != NULL; one = one->next)
-		if (one->kind == ADMIN_PENDING_LONG)
-			oldest = one;
-	return oldest;
+	return client->door->kind == ADMIN_DOOR_WEB ? &admin->web_lane : &admin->lane;
 }
 
-/* False: that was the last piece, or the answer was a refusal. */
-static bool make_piece(struct admin_pending *pending)
+/* How many are in the lane; *ret_oldest is NULL if none is. The newest of all comes first. */
+static size_t look_at(const uv_timer_t *lane, struct admin_pending **ret_oldest)
 {
-	/* What its client leaves unread may have grown while it waited. */
-	if (pending->work == NULL && admin_is_reading(pending->admin, &pending->client))
+	struct admin *admin = lane->data;
+	size_t count = 0;
+
+	*ret_oldest = NULL;
+	for (struct admin_pending *one = admin->pending; one != NULL; one = one->next) {
+		if (one->kind == ADMIN_PENDING_LONG && lane_of(admin, &one->client) == lane) {
+			*ret_oldest = one;
+			count++;
+		}
+	}
+	return count;
+}
+
+/* While it waited its client may have given up, or left much unread. False: it was refused. */
+static bool begin(struct admin_pending *pending)
+{
+	struct admin *admin = pending->admin;
+
+	if (uv_now(admin->config.loop) > pending->since_ms + ADMIN_PROPOSE_MS)
+		admin_reply_text(
+			admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED, LONG_BUSY);
+	else if (admin_is_reading(admin, &pending->client))
 		pending->work = pending->maker->begin(pending);
-	return pending->work != NULL && pending->maker->next(pending->work);
+	return pending->work != NULL;
 }
 
 void admin_long_drop(struct admin_pending *pending)
 {
+	assert(pending->kind == ADMIN_PENDING_LONG);
 	if (pending->work != NULL)
 		pending->maker->free(pending->work);
 	admin_pending_free(pending);
 }
 
-static void on_turn(uv_timer_t *timer)
+static void on_turn(uv_timer_t *lane)
 {
-	struct admin *admin = timer->data;
-	struct admin_pending *pending = find_oldest(admin);
+	struct admin *admin = lane->data;
+	uint64_t begun_ns = uv_hrtime(), next_ms = 0;
+	struct admin_pending *pending;
+	size_t count = look_at(lane, &pending);
 
-	if (!make_piece(pending))
+	assert(count > 0);
+	if ((pending->work == NULL && !begin(pending)) || !pending->maker->next(pending->work)) {
 		admin_long_drop(pending);
-	if (find_oldest(admin) == NULL)
-		return;
-	uv_update_time(admin->config.loop); /* the piece may have taken as long as the pause */
-	uv_timer_start(timer, on_turn, LONG_PAUSE_MS, 0);
+		if (count == 1)
+			return;
+	}
+	if (lane == &admin->web_lane)
+		next_ms = (1 + ADMIN_WEB_REST) * (uv_hrtime() - begun_ns) / 1000000;
+	/* From the turn's beginning. With 0, libuv would call again before it looks at a socket. */
+	uv_timer_start(lane, on_turn, next_ms + 1, 0);
 }
 
 void admin_long_ask(struct admin *admin, const struct admin_client *client,
 	const struct admin_maker *maker, const Pxe__ListQuery *query)
 {
-	struct admin_pending *pending = admin_pending_new(admin, client, ADMIN_PENDING_LONG);
+	uv_timer_t *lane = lane_of(admin, client);
+	struct admin_pending *pending;
+	size_t before = look_at(lane, &pending);
 
+	if (before >= LONG_WAITING_MAX) {
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, LONG_BUSY);
+		return;
+	}
+	pending = admin_pending_new(admin, client, ADMIN_PENDING_LONG);
 	if (pending == NULL)
 		return;
 	pending->maker = maker;
+	pending->since_ms = uv_now(admin->config.loop);
 	if (query != NULL)
 		admin_pending_keep_query(pending, query);
-	if (!uv_is_active((const uv_handle_t *)&admin->pieces))
-		on_turn(&admin->pieces);
+	if (before == 0)
+		on_turn(lane);
 }

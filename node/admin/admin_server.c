@@ -565,9 +565,10 @@ int admin_open(const struct admin_config *config, struct admin **ret_admin, char
 	admin->doors[ADMIN_DOOR_WEB] = (struct admin_door){.admin = admin, .kind = ADMIN_DOOR_WEB};
 	uv_timer_init(config->loop, &admin->timer);
 	uv_timer_init(config->loop, &admin->newest);
-	uv_timer_init(config->loop, &admin->pieces);
-	admin->timer.data = admin->newest.data = admin->pieces.data = admin;
-	admin->handles = 3;
+	uv_timer_init(config->loop, &admin->lane);
+	uv_timer_init(config->loop, &admin->web_lane);
+	admin->timer.data = admin->newest.data = admin->lane.data = admin->web_lane.data = admin;
+	admin->handles = 4;
 	result = open_doors(admin, config, ret_error, error_bytes);
 	if (result == 0) {
 		admin->watch_handle = events_watch(config->events, admin_watch_event, admin);
@@ -633,5 +634,6 @@ void admin_close(struct admin *admin)
 	}
 	uv_close((uv_handle_t *)&admin->timer, on_timer_closed);
 	uv_close((uv_handle_t *)&admin->newest, on_timer_closed);
-	uv_close((uv_handle_t *)&admin->pieces, on_timer_closed);
+	uv_close((uv_handle_t *)&admin->lane, on_timer_closed);
+	uv_close((uv_handle_t *)&admin->web_lane, on_timer_closed);
 }

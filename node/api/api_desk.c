@@ -134,7 +134,7 @@ static void go_on(struct api_desk *desk)
 			put_to_node(desk, asks[i]);
 	took_ms = (uv_hrtime() - begun_ns) / 1000000;
 	/* The loop's time is that of the turn's beginning. */
-	desk->rest_until_ms = now_ms + (1 + API_REST) * took_ms;
+	desk->rest_until_ms = now_ms + (1 + ADMIN_WEB_REST) * took_ms;
 	if (more)
 		uv_async_send(&desk->wake);
 }

@@ -5,8 +5,8 @@
  *
  * The loop thread is that of DHCP: it only hands bytes over, in both directions, and is never
  * waited for with a lock held longer than that takes. What waits is bounded in number and in bytes,
- * and a list of a hundred thousand leases is followed by a rest: whatever is asked, nine tenths of
- * the loop's time are for others.
+ * and a long answer, or each piece of one, is followed by a rest (ADMIN_WEB_REST): whatever is
+ * asked, nine tenths of the loop's time are for others.
  */
 #ifndef NODE_API_API_DESK_H
 #define NODE_API_API_DESK_H
@@ -20,7 +20,6 @@
 
 #define API_ASKS_MAX    128   /* that wait or are being answered */
 #define API_ASKS_A_TURN 2     /* then other handles of the loop have their turn */
-#define API_REST        9     /* times as long as the answers took, others come first */
 #define API_ASK_MS      15000 /* a change takes 8 s at most */
 #define API_POWER_MS    75000 /* management controllers may be slow */
 #define API_QUEUE_MS    5000  /* a question that waited longer is not put to the node any more */

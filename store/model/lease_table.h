@@ -63,8 +63,10 @@ struct lease_record *lease_table_first_released(const struct lease_table *leases
 /* All records by ascending address, heap memory of leases->count pointers; NULL if there are none.
  */
 struct lease_record **lease_table_sorted(const struct lease_table *leases);
-/* The same, but each record stays as it is, whatever becomes of the table, until it is let go. */
+/* The same, but each record stays as it is, whatever becomes of the table. The caller lets go of
+ * each, and frees the array. */
 struct lease_record **lease_table_hold(const struct lease_table *leases);
+/* The last holder's frees the record. */
 void lease_record_let_go(struct lease_record *record);
 
 /* The lease as a message that borrows from the record; ip_bytes is the caller's. */

@@ -3,7 +3,7 @@
 #include "store/model/internal.h"
 
 /* Looking for the lease of an address takes as long as reading so many leases in a row. */
-#define FILL_LEASES_PER_LOOK 8
+#define POOL_FILL_LEASES_PER_LOOK 8
 
 struct fill {
 	const struct model *model;
@@ -16,7 +16,7 @@ struct fill {
 /* ---- 64 at a time ---- */
 
 /* Bit i of the mask: window_ip + i, which is not free. */
-static void fill_take_window(struct fill *fill, uint32_t window_ip, uint64_t mask)
+static void pool_fill_take_window(struct fill *fill, uint32_t window_ip, uint64_t mask)
 {
 	struct pool_span *span = fill->span;
 	uint32_t bit = window_ip > span->first ? window_ip - span->first : 0, shift = bit % 64;
@@ -29,8 +29,8 @@ static void fill_take_window(struct fill *fill, uint32_t window_ip, uint64_t mas
 		word[1] &= ~(mask >> (64 - shift));
 }
 
-/* What is not leased is kept if a block has it, else free. */
-static void fill_free_and_kept(struct fill *fill)
+/* What is not leased is kept if a block has it, else free; reservations are judged later. */
+static void pool_fill_free_and_kept(struct fill *fill)
 {
 	struct pool_span *span = fill->span;
 	for (size_t word = 0; word < fill->words; word++) {
@@ -44,13 +44,13 @@ static void fill_free_and_kept(struct fill *fill)
 		window <= span->last / MODEL_BLOCK_IPS; window++)
 		for (size_t cursor = 0; (block = reserve_map_next_block(
 						 &fill->model->reserves, window, &cursor)) != NULL;)
-			fill_take_window(fill, window * MODEL_BLOCK_IPS, block->mask);
+			pool_fill_take_window(fill, window * MODEL_BLOCK_IPS, block->mask);
 	for (size_t word = 0; word < fill->words; word++)
 		span->bits[POOL_KEPT][word] &= ~span->bits[POOL_FREE][word];
 }
 
 /* These are neither free nor kept. */
-static void fill_never(struct fill *fill, uint32_t first_ip, uint32_t last_ip)
+static void pool_fill_never(struct fill *fill, uint32_t first_ip, uint32_t last_ip)
 {
 	struct pool_span *span = fill->span;
 	if (first_ip > last_ip || last_ip < span->first || first_ip > span->last)
@@ -64,7 +64,7 @@ static void fill_never(struct fill *fill, uint32_t first_ip, uint32_t last_ip)
 	}
 }
 
-static void fill_count(struct fill *fill)
+static void pool_fill_count(struct fill *fill)
 {
 	struct pool_span *span = fill->span;
 	for (enum pool_use use = 0; use < POOL_USES; use++) {
@@ -77,7 +77,7 @@ static void fill_count(struct fill *fill)
 /* ---- one by one ---- */
 
 /* Never stops a visit. */
-static bool fill_judge(void *ctx, uint32_t ip)
+static bool pool_fill_judge(void *ctx, uint32_t ip)
 {
 	struct fill *fill = ctx;
 	if (ip >= fill->span->first && ip <= fill->span->last)
@@ -86,7 +86,7 @@ static bool fill_judge(void *ctx, uint32_t ip)
 }
 
 /* Of a kind of records whose names begin with an address. */
-static void fill_judge_named(struct fill *fill, enum record_kind kind)
+static void pool_fill_judge_named(struct fill *fill, enum record_kind kind)
 {
 	const struct shelf *shelf = &fill->model->shelf[kind];
 	uint8_t first[4], key[RECORD_KEY_MAX];
@@ -99,20 +99,20 @@ static void fill_judge_named(struct fill *fill, enum record_kind kind)
 		uint32_t ip = msg_ip4_get((ProtobufCBinaryData){sizeof(first), record->key + 1});
 		if (ip > fill->span->last)
 			return;
-		fill_judge(fill, ip);
+		pool_fill_judge(fill, ip);
 	}
 }
 
-static void fill_judge_exceptions(struct fill *fill)
+static void pool_fill_judge_exceptions(struct fill *fill)
 {
 	for (uint32_t net = fill->span->first >> 8; net <= fill->span->last >> 8; net++) {
-		fill_judge(fill, net << 8);
-		fill_judge(fill, net << 8 | 255);
+		pool_fill_judge(fill, net << 8);
+		pool_fill_judge(fill, net << 8 | 255);
 	}
 	if (fill->subnet != NULL)
-		internal_find_ip_of_cluster(fill->model, fill->subnet, fill_judge, fill);
-	fill_judge_named(fill, RECORD_HOST_IP);
-	fill_judge_named(fill, RECORD_HOLD);
+		internal_find_ip_of_cluster(fill->model, fill->subnet, pool_fill_judge, fill);
+	pool_fill_judge_named(fill, RECORD_HOST_IP);
+	pool_fill_judge_named(fill, RECORD_HOLD);
 }
 
 /* ---- the whole ---- */
@@ -125,17 +125,17 @@ void pool_fill_again(const struct model *model, struct pool_span *span)
 		.subnet = model_subnet(model, pool->subnet),
 		.last_bit = span->last - span->first,
 		.words = (span->last - span->first) / 64 + 1};
-	fill_free_and_kept(&fill);
+	pool_fill_free_and_kept(&fill);
 	for (size_t i = 0; i < pool->n_exclude; i++)
-		fill_never(&fill, msg_ip4_get(pool->exclude[i]->first_ip),
+		pool_fill_never(&fill, msg_ip4_get(pool->exclude[i]->first_ip),
 			msg_ip4_get(pool->exclude[i]->last_ip));
 	if (fill.subnet == NULL)
-		fill_never(&fill, span->first, span->last);
-	fill_count(&fill);
-	fill_judge_exceptions(&fill);
+		pool_fill_never(&fill, span->first, span->last);
+	pool_fill_count(&fill);
+	pool_fill_judge_exceptions(&fill);
 }
 
-static void fill_leased(struct pool_span *span, const struct lease_record *record)
+static void pool_fill_leased(struct pool_span *span, const struct lease_record *record)
 {
 	if (record == NULL || record->ip < span->first || record->ip > span->last)
 		return;
@@ -146,11 +146,11 @@ static void fill_leased(struct pool_span *span, const struct lease_record *recor
 void pool_fill_new(const struct model *model, struct pool_span *span)
 {
 	const struct lease_table *leases = &model->leases;
-	if (span->last - span->first < leases->count / FILL_LEASES_PER_LOOK)
+	if (span->last - span->first < leases->count / POOL_FILL_LEASES_PER_LOOK)
 		for (uint64_t ip = span->first; ip <= span->last; ip++)
-			fill_leased(span, lease_table_find(leases, (uint32_t)ip));
+			pool_fill_leased(span, lease_table_find(leases, (uint32_t)ip));
 	else
 		for (size_t i = 0; i < leases->count; i++)
-			fill_leased(span, lease_table_at(leases, i));
+			pool_fill_leased(span, lease_table_at(leases, i));
 	pool_fill_again(model, span);
 }

@@ -1,9 +1,9 @@
-/* store/model/pool_fill.h: the uses of all addresses of a pool, found anew when it or its subnet has
- * changed.
+/* store/model/pool_fill.h: the uses of all addresses of a pool, found anew when it or its subnet
+ * has changed.
  *
  * Pure. The result is that of pool_map_judge() for each address, but a pool may have a million of
- * them and nobody is answered meanwhile: most are taken 64 at a time, and only those that some record
- * names are judged one by one.
+ * them and nobody is answered meanwhile: most are taken 64 at a time, and only those that some
+ * record names are judged one by one.
  */
 #ifndef STORE_MODEL_POOL_FILL_H
 #define STORE_MODEL_POOL_FILL_H

@@ -171,6 +171,7 @@ static enum pool_use pool_use_of(const struct model *model, const struct pool_sp
 void pool_map_judge(
 	const struct model *model, struct pool_span *span, const Pxe__Subnet *subnet, uint32_t ip)
 {
+	assert(ip >= span->first && ip <= span->last);
 	pool_bit_set(span, ip - span->first, pool_use_of(model, span, subnet, ip));
 }
 

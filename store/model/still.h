@@ -1,9 +1,9 @@
-/* store/model/still.h: the state as it was at one moment, to be read some records at a time while the
- * model goes on. So a list or a backup of 100 000 leases is of one moment, and yet holds nobody up.
+/* store/model/still.h: the state as it was at one moment, to be read some records at a time while
+ * the model goes on. So a list or a backup of 100 000 leases holds nobody up.
  *
- * Pure, but for the heap memory it owns; running out of it ends the process. A still shares its leases
- * with the model, which never changes one but replaces it; other records it copies. It may outlive
- * the model, and stays on the model's thread. A model has at most 254 at a time.
+ * Pure, but for the heap memory it owns; running out of it ends the process. A still shares its
+ * leases with the model, which never changes one but replaces it; other records it copies. It may
+ * outlive the model, and stays on the model's thread. A model has at most 254 at a time.
  */
 #ifndef STORE_MODEL_STILL_H
 #define STORE_MODEL_STILL_H

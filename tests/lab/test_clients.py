@@ -152,9 +152,10 @@ class Wire:
         return [seen for seen in self.sent(mac, "ack", since) if seen.xid in asked]
 
     def waited_s(self, ack):
-        """Since its client began to ask for it."""
-        asked = [seen for seen in self.sent(ack.mac, "request") if seen.xid == ack.xid and seen.at <= ack.at]
-        return ack.at - min(seen.at for seen in asked if seen.ciaddr != "0.0.0.0")
+        """Since its client began to ask for it. Some keep one xid for ever, so this goes by time: renewals are half a lease apart."""
+        asked = [seen.at for seen in self.sent(ack.mac, "request") if seen.at <= ack.at]
+        answered = [seen.at for seen in self.sent(ack.mac, "ack") if seen.at < ack.at - LEASE_S / 4]
+        return ack.at - min((at for at in asked if at > max(answered, default=0)), default=asked[-1])
 
     def close(self):
         self.capture.close()

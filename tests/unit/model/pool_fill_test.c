@@ -1,7 +1,7 @@
 /* A pool that is filled 64 addresses at a time is as if each had been judged by itself. */
 #include "tests/unit/model/model_kit.h"
 
-#include "store/model/internal.h"
+#include "store/model/keep.h"
 
 #define NET   0x0a000000u /* 10.0.0.0/21 */
 #define SIZE  2048u
@@ -113,10 +113,30 @@ static void test_whatever_a_pool_or_its_subnet_becomes(void **state)
 		assert_true(seen[use] > 1000);
 }
 
+/* As while a state is loaded, or a set of changes is taken back. */
+static void test_a_pool_without_its_subnet_has_its_leases_alone(void **state)
+{
+	size_t seen[POOL_USES + 1] = {0};
+	uint64_t seed = 1;
+	struct kit kit;
+
+	(void)state;
+	kit_init_bare(&kit);
+	populate(&kit, &seed);
+	struct model *model = kit_load(&kit.disk);
+	keep_remove(model, NULL, RECORD_SUBNET, "lab", 3);
+	assert_as_judged(model, seen);
+	assert_int_equal(seen[POOL_LEASED] + seen[POOL_RESERVED], model_lease_count(model));
+	assert_int_equal(seen[POOL_NEVER], SIZE - model_lease_count(model));
+	model_free(model);
+	kit_fini(&kit);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_whatever_a_pool_or_its_subnet_becomes),
+		cmocka_unit_test(test_a_pool_without_its_subnet_has_its_leases_alone),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

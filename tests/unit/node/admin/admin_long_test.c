@@ -1,5 +1,5 @@
-/* Lists and backups of many leases: others are answered meanwhile, and each is whole. They are asked
- * for by the door of the HTTP API, whose replies come in the turn of the loop that makes them. */
+/* Lists and backups of many leases: others are answered meanwhile, and each is whole. They are
+ * asked for by the door of the HTTP API, whose replies come in the turn that makes them. */
 #include "tests/unit/node/admin/admin_rig.h"
 
 #include "node/admin/admin_impl.h"
@@ -8,7 +8,7 @@
 
 #define LEASES   (3 * ADMIN_PIECE_RECORDS)
 #define FIRST_IP 0x0a090001u
-#define ASKERS   3
+#define ASKERS   100
 #define AT_ONCE  128 /* leases in one request */
 
 struct asker {
@@ -102,6 +102,13 @@ static void wait_for_all(struct node *node)
 	assert_int_equal(node->admin->pending_count, 0);
 }
 
+/* No further piece is made for the HTTP API until what this returns is called. */
+static uv_timer_cb hold_lane(struct node *node)
+{
+	uv_timer_stop(&node->admin->web_lane);
+	return node->admin->web_lane.timer_cb;
+}
+
 /* Machine N has the Nth address that does not end in 0 or 255. */
 static void import_leases(struct node *node, void *socket, uint32_t from)
 {
@@ -174,7 +181,7 @@ static void test_long_answers_come_whole_in_the_order_of_asking(void **state)
 	ask_for_leases(node, 2, "nobody");
 	assert_int_equal(ended, 0);
 	wait_for_all(node);
-	for (unsigned i = 0; i < ASKERS; i++)
+	for (unsigned i = 0; i < 3; i++)
 		assert_int_equal(askers[i].ended, i + 1);
 	assert_int_equal(backup_read_end(&askers[0].backup), 0);
 	assert_int_equal(askers[0].leases, LEASES);
@@ -195,14 +202,69 @@ static void test_who_is_gone_holds_up_nobody(void **state)
 	assert_int_equal(askers[1].leases, 254);
 }
 
-/* What would be left behind, the sanitizer finds. */
-static void test_the_node_stops_in_the_middle_of_one(void **state)
+static void test_a_list_has_the_leases_of_its_beginning(void **state)
+{
+	struct node *node = *state;
+	void *socket = dial_ipc(node);
+
+	ask_for_leases(node, 0, "");
+	uv_timer_cb go_on = hold_lane(node);
+	import_leases(node, socket, LEASES);
+	assert_int_equal(model_lease_count(replica_model(node->replica)), LEASES + AT_ONCE);
+	go_on(&node->admin->web_lane);
+	wait_for_all(node);
+	assert_int_equal(askers[0].leases, LEASES);
+	zmq_close(socket);
+}
+
+/* Neither changes nor the lists of pxectl wait for them. */
+static void test_a_flood_of_lists_leaves_room_for_others(void **state)
+{
+	struct node *node = *state;
+	void *socket = dial_ipc(node);
+	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
+	Pxe__ListQuery query = PXE__LIST_QUERY__INIT;
+	char mac[] = "02:00:00:00:00:07";
+
+	for (unsigned i = 0; i < ASKERS; i++)
+		ask_for_leases(node, i, "");
+	assert_int_equal(askers[ASKERS - 1].status, PXE__ADMIN_STATUS__ADMIN_REFUSED);
+	assert_true(node->admin->pending_count <= ADMIN_PENDING_MAX / 4);
+	hold_lane(node);
+	query.kind = PXE__OBJECT_KIND__OBJECT_LEASE;
+	query.name = mac;
+	query.consistent = true;
+	request.body_case = PXE__ADMIN_REQUEST__BODY_LIST;
+	request.list = &query;
+	Pxe__AdminReply *reply = ask(node, socket, &request);
+	assert_int_equal(reply->status, PXE__ADMIN_STATUS__ADMIN_OK);
+	assert_int_equal(reply->objects->n_leases, 1);
+	pxe__admin_reply__free_unpacked(reply, NULL);
+	zmq_close(socket);
+}
+
+static void test_nothing_is_made_for_who_has_waited_too_long(void **state)
 {
 	struct node *node = *state;
 
 	ask_for_leases(node, 0, "");
 	ask_for_leases(node, 1, "");
+	node->admin->pending->since_ms -= ADMIN_PROPOSE_MS + 1;
+	wait_for_all(node);
+	assert_int_equal(askers[0].leases, LEASES);
+	assert_int_equal(askers[1].status, PXE__ADMIN_STATUS__ADMIN_REFUSED);
+	assert_int_equal(askers[1].leases, 0);
+}
+
+/* What would be left behind, the sanitizer finds. */
+static void test_the_node_stops_in_the_middle_of_one(void **state)
+{
+	struct node *node = *state;
+
+	ask_for_backup(node, 0);
+	ask_for_leases(node, 1, "");
 	assert_int_equal(node->admin->pending_count, 2);
+	assert_int_not_equal(backup_read_end(&askers[0].backup), 0);
 }
 
 int main(void)
@@ -214,6 +276,12 @@ int main(void)
 			test_long_answers_come_whole_in_the_order_of_asking, setup_many, teardown),
 		cmocka_unit_test_setup_teardown(
 			test_who_is_gone_holds_up_nobody, setup_many, teardown),
+		cmocka_unit_test_setup_teardown(
+			test_a_list_has_the_leases_of_its_beginning, setup_many, teardown),
+		cmocka_unit_test_setup_teardown(
+			test_a_flood_of_lists_leaves_room_for_others, setup_many, teardown),
+		cmocka_unit_test_setup_teardown(
+			test_nothing_is_made_for_who_has_waited_too_long, setup_many, teardown),
 		cmocka_unit_test_setup_teardown(
 			test_the_node_stops_in_the_middle_of_one, setup_many, teardown),
 	};
