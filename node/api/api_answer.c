@@ -129,31 +129,63 @@ void api_answer_object(struct api_answer *answer, const ProtobufCMessage *object
 	api_etag(object, answer->etag);
 }
 
-/* {"NAME": [...]}, and what stands behind it. */
-static char *named_list(
-	const char *name, ProtobufCMessage *const *messages, size_t count, const char *tail)
+/* {"NAME": [...]} */
+static char *named_list(const char *name, ProtobufCMessage *const *messages, size_t count)
 {
 	char *list = msg_json_list((const ProtobufCMessage *const *)messages, count, false);
 	char *body = NULL;
 
-	if (list != NULL && asprintf(&body, "{\"%s\": %s%s}", name, list, tail) < 0)
+	if (list != NULL && asprintf(&body, "{\"%s\": %s}", name, list) < 0)
 		body = NULL;
 	free(list);
 	return body;
 }
 
-/* As `pxectl ... list -o json`. */
-static char *list_json(const Pxe__ObjectList *list, const struct api_kind *kind)
+/* The objects of one part, and of the last one what stands behind them. False: it is malformed. */
+static bool put_part(
+	FILE *out, const struct api_part *part, const struct api_kind *kind, size_t *put)
 {
+	Pxe__ObjectList *list = pxe__object_list__unpack(NULL, part->body_bytes, part->body);
 	ProtobufCMessage *const *objects;
-	size_t count = api_objects_of(list, kind, &objects);
-	char tail[160];
+	size_t count;
 
-	snprintf(tail, sizeof tail,
-		", \"revision\": %" PRIu64 ", \"stale\": %s, \"as_of_ms\": %" PRIu64
-		", \"now_ms\": %" PRIu64,
-		list->revision, list->stale ? "true" : "false", list->as_of_ms, list->now_ms);
-	return named_list(kind->list, objects, count, tail);
+	if (list == NULL)
+		return false;
+	count = api_objects_of(list, kind, &objects);
+	for (size_t i = 0; i < count; i++) {
+		fputs((*put)++ > 0 ? ", " : "", out);
+		msg_json_put(out, objects[i]);
+	}
+	if (!part->more) {
+		fprintf(out,
+			"], \"revision\": %" PRIu64 ", \"stale\": %s, \"as_of_ms\": %" PRIu64
+			", \"now_ms\": %" PRIu64 "}",
+			list->revision, list->stale ? "true" : "false", list->as_of_ms,
+			list->now_ms);
+	}
+	pxe__object_list__free_unpacked(list, NULL);
+	return true;
+}
+
+/* As `pxectl ... list -o json`. Part by part: unpacked all at once, a hundred thousand leases would
+ * take more memory than the node has otherwise. */
+static char *list_json(const struct api_replies *replies, const struct api_kind *kind)
+{
+	char *body = NULL;
+	size_t bytes, at = 0, put = 0;
+	FILE *out = open_memstream(&body, &bytes);
+	struct api_part part;
+	bool is_whole = true;
+
+	if (out == NULL)
+		return NULL;
+	fprintf(out, "{\"%s\": [", kind->list);
+	while (is_whole && api_replies_next(replies, &at, &part))
+		is_whole = put_part(out, &part, kind, &put) && ferror(out) == 0;
+	if (fclose(out) == 0 && is_whole)
+		return body;
+	free(body);
+	return NULL;
 }
 
 /* Each event is a message of its own. */
@@ -178,7 +210,7 @@ static char *events_json(const struct api_replies *replies)
 		}
 		events[count++] = &event->base;
 	}
-	body = named_list("events", events, count, "");
+	body = named_list("events", events, count);
 	for (size_t i = 0; i < count; i++)
 		protobuf_c_message_free_unpacked(events[i], NULL);
 	free(events);
@@ -192,7 +224,7 @@ static char *part_json(const ProtobufCMessage *message, const char *name)
 
 	assert(field != NULL && field->label == PROTOBUF_C_LABEL_REPEATED);
 	return named_list(name, *(ProtobufCMessage *const **)msg_field_at(message, field->offset),
-		*(const size_t *)msg_field_at(message, field->quantifier_offset), "");
+		*(const size_t *)msg_field_at(message, field->quantifier_offset));
 }
 
 static char *message_json(const struct api_route *route, const struct api_part *last,
@@ -205,15 +237,12 @@ static char *message_json(const struct api_route *route, const struct api_part *
 
 	if (field == NULL || field->type != PROTOBUF_C_TYPE_MESSAGE)
 		return NULL;
+	if (route->what == API_LIST && last->body_case == PXE__ADMIN_REPLY__BODY_OBJECTS)
+		return list_json(replies, api_kind_of(route->kind));
 	message = api_replies_join(replies, field->descriptor);
 	if (message == NULL)
 		return NULL;
-	if (route->what == API_LIST && last->body_case == PXE__ADMIN_REPLY__BODY_OBJECTS)
-		body = list_json(
-			(const Pxe__ObjectList *)(const void *)message, api_kind_of(route->kind));
-	else
-		body = route->part != NULL ? part_json(message, route->part)
-					   : msg_json(message, false);
+	body = route->part != NULL ? part_json(message, route->part) : msg_json(message, false);
 	protobuf_c_message_free_unpacked(message, NULL);
 	return body;
 }

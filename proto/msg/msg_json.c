@@ -231,6 +231,14 @@ char *msg_json(const ProtobufCMessage *message, bool indented)
 	return finish(w.out, &text);
 }
 
+void msg_json_put(FILE *out, const ProtobufCMessage *message)
+{
+	struct writer w = {out, false, 0};
+
+	assert(out != NULL && message != NULL);
+	put_message(&w, message);
+}
+
 char *msg_json_list(const ProtobufCMessage *const *messages, size_t count, bool indented)
 {
 	char *text = NULL;

@@ -16,10 +16,13 @@
 #include <protobuf-c/protobuf-c.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdio.h>
 
 /* Heap text (free()) without a final newline; NULL: no memory. indented: two blanks per level, else
  * one line. Messages nested deeper than 32 levels end in null. */
 char *msg_json(const ProtobufCMessage *message, bool indented);
+/* The same in one line, to a stream; its errors are the caller's to ask for. */
+void msg_json_put(FILE *out, const ProtobufCMessage *message);
 /* A JSON list of messages of one type. */
 char *msg_json_list(const ProtobufCMessage *const *messages, size_t count, bool indented);
 /* One string in quotes, escaped; heap. */

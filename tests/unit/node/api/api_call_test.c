@@ -413,6 +413,38 @@ static void test_each_path_is_described_with_its_role(void **state)
 	free(text);
 }
 
+static void test_the_parts_of_a_list_become_one(void **state)
+{
+	Pxe__Lease lease = PXE__LEASE__INIT, *leases[2] = {&lease, &lease};
+	const size_t counts[] = {0, 2, 0, 1, 0};
+	struct api_replies replies = {0};
+	struct api_call *call;
+
+	(void)state;
+	assert_int_equal(begin("GET", "/api/v1/leases", NULL, &call), API_NEXT_ASK);
+	for (size_t i = 0; i < sizeof counts / sizeof counts[0]; i++) {
+		Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
+		Pxe__ObjectList list = PXE__OBJECT_LIST__INIT;
+		reply.more = i + 1 < sizeof counts / sizeof counts[0];
+		reply.body_case = PXE__ADMIN_REPLY__BODY_OBJECTS;
+		reply.objects = &list;
+		list.leases = leases;
+		list.n_leases = counts[i];
+		list.revision = reply.more ? 0 : 42;
+		lease.node = (uint32_t)i;
+		add_reply(&replies, &reply);
+	}
+	assert_int_equal(api_call_go_on(call, &replies), API_NEXT_ANSWER);
+	json_t *body = json_loads(api_call_answer(call)->body, 0, NULL);
+	json_t *all = json_object_get(body, "leases");
+	assert_int_equal(json_array_size(all), 3);
+	assert_int_equal(json_integer_value(json_object_get(json_array_get(all, 2), "node")), 3);
+	assert_int_equal(json_integer_value(json_object_get(body, "revision")), 42);
+	json_decref(body);
+	api_replies_fini(&replies);
+	api_call_free(call);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -428,6 +460,7 @@ int main(void)
 		cmocka_unit_test(test_conflicts_of_before_are_no_tries_of_a_retry),
 		cmocka_unit_test(test_refusals_have_the_node_s_words_and_a_status_of_http),
 		cmocka_unit_test(test_each_path_is_described_with_its_role),
+		cmocka_unit_test(test_the_parts_of_a_list_become_one),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
