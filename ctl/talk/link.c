@@ -44,6 +44,7 @@ int link_open(struct link *link, void *zmq_context, const char *endpoint, const 
 	memset(link, 0, sizeof *link);
 	snprintf(link->endpoint, sizeof link->endpoint, "%s", endpoint);
 	snprintf(link->name, sizeof link->name, "%s", name);
+	link->has_keys = keys != NULL;
 	link->socket = zmq_socket(zmq_context, ZMQ_DEALER);
 	if (link->socket == NULL)
 		return -errno;
@@ -100,8 +101,9 @@ static void on_event(struct link *link, uint16_t event)
 		link->cause = LINK_PROTOCOL;
 		break;
 	case ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL:
-		link->state = LINK_DEAD;
-		link->cause = LINK_OTHER_KEY;
+		/* The other end went away. Where keys are used, that is how it tells of a wrong one. */
+		link->state = link->has_keys ? LINK_DEAD : LINK_TRYING;
+		link->cause = link->has_keys ? LINK_OTHER_KEY : LINK_NOBODY;
 		break;
 	case ZMQ_EVENT_DISCONNECTED:
 		if (link->state == LINK_UP) {

@@ -32,6 +32,7 @@ struct link {
 	char endpoint[160]; /* "ipc:///run/..." or "tcp://10.20.0.11:7441" */
 	char name[64];      /* the node's name, "" unknown */
 	void *socket, *monitor;
+	bool has_keys;
 	enum link_state state;
 	enum link_cause cause;
 };

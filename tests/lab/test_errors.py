@@ -3,6 +3,7 @@
 import os
 import re
 import shutil
+import socket
 import subprocess
 
 import pytest
@@ -90,6 +91,22 @@ def test_a_node_is_called_as_it_was_typed_or_not_made(lab):
     base = other.dir / "called"
     done = other.exec(lab.bin / "ctl" / "pxectl", "--dir", base, *words, "--data", base, "--node-name", "boot7", "--name-node", "boot8", check=False)
     assert done.returncode == 2 and "'boot7' and 'boot8'" in done.stderr and not base.exists()
+
+
+def test_a_daemon_that_ends_while_pxectl_greets_it_is_not_said_to_have_another_key(stopped):
+    path = stopped.dir / "run" / "api.sock"
+    path.unlink(missing_ok=True)
+    with socket.socket(socket.AF_UNIX) as dying:
+        dying.bind(str(path))
+        dying.listen()
+        dying.settimeout(60)
+        asking = subprocess.Popen(["ip", "netns", "exec", stopped.ns, stopped.bin / "ctl" / "pxectl", "--dir", stopped.conf, "status"],
+                                  stderr=subprocess.PIPE, text=True)
+        connection = dying.accept()[0]
+        connection.recv(1)
+    connection.close()
+    said = asking.communicate(timeout=60)[1]
+    assert asking.returncode == 3 and "API key" not in said, said
 
 
 def test_missing_interface(stopped):
