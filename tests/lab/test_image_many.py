@@ -55,7 +55,11 @@ def test_many_files_reach_all_nodes_though_one_dies(healthy, many, tmp_path):
     assert pushed.returncode == 0 and "on 2 nodes" in out, out
     assert f" {FILES} " in first.pxectl("image", "list", "many").stdout
     forget_list(third, first.json("image", "show", "many")["image_versions"][0]["digest"])
+    # Whoever serves a later image has caught up with this one, and was not asked for it yet.
+    first.pxectl("image", "push", "later", many / "d0", "--only", "File1", timeout=300)
     third.start()
+    for node in healthy.nodes:
+        wait_for(f"{node.name} to catch up", lambda n=node: n.exec("curl", "-sf", f"http://{n.ip}/later/File1", check=False).returncode == 0, 60)
     file = many / "d7" / "File7001"
     for node in reversed(healthy.nodes):  # at first the one that lacks most of it yet, and what there is in it
         read_by_nfs(node, "many/d7", file, tmp_path)
