@@ -24,6 +24,7 @@ static bool on_part(void *ctx, const Pxe__AdminReply *reply)
 	if (reply->body_case != PXE__ADMIN_REPLY__BODY_BACKUP_PART)
 		return true;
 	data = &reply->backup_part->data;
+	taking->content->is_stale = reply->backup_part->stale;
 	taking->content->bytes += data->len;
 	taking->refused = backup_read(&taking->reader, data->data, data->len) != 0;
 	if (!taking->refused)

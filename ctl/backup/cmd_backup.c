@@ -86,6 +86,13 @@ static void tell_taken(const struct creating *creating, const char *path)
 		content->header->cluster, path, content->leases, plural(content->leases),
 		content->hosts, plural(content->hosts), text_size_format(content->bytes, size),
 		content->header->revision, content->header->node);
+	if (content->is_stale) {
+		fprintf(creating->ctl->err,
+			"  %s has no quorum or is catching up: the newest leases and changes may be "
+			"missing%s.\n  If another node runs: pxectl --node NAME backup create ...\n",
+			content->header->node,
+			creating->keep > 0 ? ", so nothing older was removed" : "");
+	}
 }
 
 static void tell_lacking(const struct creating *creating)
@@ -243,7 +250,7 @@ static int finish_folder(struct creating *creating, const struct backup_folder *
 			"nothing older was removed",
 			fetched->missed, plural(fetched->missed));
 	}
-	if (creating->keep == 0)
+	if (creating->keep == 0 || creating->content.is_stale)
 		return CTL_OK;
 	/* Nothing older goes before the new one is there for good. */
 	error = backup_folder_sync(folder);

@@ -42,6 +42,7 @@ static void show_content(const struct ctl *ctl, const struct backup_content *con
 	show_pair(
 		ctl, "id", text_hex_format(content->settings->cluster_id.data, 16, id, sizeof id));
 	show_time(ctl, "taken", content->header->created_ms);
+	show_time(ctl, "last entry", content->header->stamp_ms);
 	show_pair(ctl, "by", content->header->node);
 	show_pair(ctl, "version", content->header->program);
 	show_count(ctl, "revision", content->header->revision);

@@ -14,6 +14,7 @@
 #include <time.h>
 
 #define BACKUP_PART_BYTES (256u * 1024)
+#define BACKUP_BEHIND_MS  10000u
 
 struct backup {
 	struct admin *admin;
@@ -22,6 +23,7 @@ struct backup {
 	struct still *records; /* those that are yet to be written */
 	size_t used;
 	uint64_t bytes;
+	bool is_stale;
 	bool failed; /* the client is gone, or too slow */
 	uint8_t data[BACKUP_PART_BYTES];
 };
@@ -34,6 +36,7 @@ static void send_part(struct backup *backup, bool more)
 	if (backup->failed)
 		return;
 	part.data = (ProtobufCBinaryData){backup->used, backup->data};
+	part.stale = backup->is_stale;
 	reply.more = more;
 	reply.body_case = PXE__ADMIN_REPLY__BODY_BACKUP_PART;
 	reply.backup_part = &part;
@@ -111,6 +114,15 @@ bool admin_backup_write(const struct replica *replica, struct backup_writer *wri
 
 /* ---- for a client, piece by piece */
 
+/* Under load every node is a moment behind its leader, and not always fresh. */
+static bool is_stale(const struct replica *replica)
+{
+	struct replica_view view;
+
+	replica_get_view(replica, &view);
+	return !view.has_quorum || (!view.is_leader && view.fresh_age_ms > BACKUP_BEHIND_MS);
+}
+
 static void *backup_begin(struct admin_pending *pending)
 {
 	struct admin *admin = pending->admin;
@@ -129,6 +141,7 @@ static void *backup_begin(struct admin_pending *pending)
 		return NULL;
 	}
 	backup->admin = admin;
+	backup->is_stale = is_stale(admin->config.replica);
 	backup->client = &pending->client;
 	write_header(admin->config.replica, &backup->writer, backup, on_bytes);
 	backup->records = still_new(admin_model(admin));

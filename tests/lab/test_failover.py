@@ -213,3 +213,16 @@ def test_clients_that_come_all_the_time_while_nodes_die(healthy, client):
         stop.set()
         killer.join()
         raw.close()
+
+
+def test_the_backup_of_a_node_that_is_cut_off_says_so_and_replaces_no_other(healthy, tmp_path):
+    alone, *others = healthy.nodes
+    create = ["--node", alone.name, "backup", "create", "--keep", "1", tmp_path]
+    wait_for("a backup that is up to date", lambda: "may be missing" not in alone.pxectl(*create).stderr, 30)
+    good = set(tmp_path.glob("*.pxb"))
+    healthy.partition([alone], others)
+    wait_for("the quorum to be missed", lambda: alone.json("--node", alone.name, "lease", "list")["stale"], 30)
+    wait_for("another second, which names a backup", lambda: time.strftime("%H%M%SZ", time.gmtime()) not in max(good).name, 10)
+    done = alone.pxectl("-q", *create)
+    assert f"{alone.name} has no quorum or is catching up" in done.stderr and "nothing older was removed" in done.stderr, done
+    assert good < set(tmp_path.glob("*.pxb"))
