@@ -5,9 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Sorting all leases takes ten times as long as looking through them for one hardware address. */
+#define CHOOSE_LOOKS_MAX 4
+
 struct put_choice {
 	const struct lease_record **leases; /* that run, by choose_compare() */
 	size_t count;
+	size_t looks; /* so far; above CHOOSE_LOOKS_MAX `leases` has all, before those of one machine */
 	/* Where the search in the nodes' reserves goes on: the pool by its place on the shelf. */
 	size_t pool;
 	uint32_t ip; /* 0: at its end */
@@ -54,14 +58,25 @@ static struct put_choice *choose_begin(struct apply *a)
 	a->choice->leases = calloc(a->model->leases.count + 1, sizeof *a->choice->leases);
 	if (a->choice->leases == NULL)
 		abort();
+	return a->choice;
+}
+
+/* Afterwards choice->leases holds at least those of this hardware address. */
+static void choose_gather(const struct apply *a, struct put_choice *choice, ProtobufCBinaryData mac)
+{
+	if (choice->looks > CHOOSE_LOOKS_MAX)
+		return;
+	bool takes_all = ++choice->looks > CHOOSE_LOOKS_MAX;
+	choice->count = 0;
 	for (size_t i = 0; i < a->model->leases.count; i++) {
 		const struct lease_record *lease = lease_table_at(&a->model->leases, i);
 		if (lease->mac_bytes > 0 && lease->free_at_ms > a->now_ms &&
-			lease->state != PXE__LEASE_STATE__LEASE_DECLINED)
-			a->choice->leases[a->choice->count++] = lease;
+			lease->state != PXE__LEASE_STATE__LEASE_DECLINED &&
+			(takes_all || choose_compare_mac(lease_record_mac(lease), lease->mac_bytes,
+					      mac.data, mac.len) == 0))
+			choice->leases[choice->count++] = lease;
 	}
-	qsort(a->choice->leases, a->choice->count, sizeof *a->choice->leases, choose_compare);
-	return a->choice;
+	qsort(choice->leases, choice->count, sizeof *choice->leases, choose_compare);
 }
 
 void put_choice_free(struct put_choice *choice)
@@ -96,11 +111,13 @@ static uint32_t choose_lease_of(
 }
 
 static uint32_t choose_lease(
-	const struct apply *a, const struct put_choice *choice, const Pxe__Host *host)
+	const struct apply *a, struct put_choice *choice, const Pxe__Host *host)
 {
 	uint32_t ip = 0;
-	for (size_t i = 0; ip == 0 && i < host->n_mac; i++)
+	for (size_t i = 0; ip == 0 && i < host->n_mac; i++) {
+		choose_gather(a, choice, host->mac[i]);
 		ip = choose_lease_of(a->model, choice, host->mac[i]);
+	}
 	return ip;
 }
 

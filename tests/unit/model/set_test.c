@@ -352,7 +352,7 @@ static Pxe__Verdict choose(struct kit *kit, const char *name, unsigned client)
 static void test_a_host_gets_what_it_has_leased_or_a_free_address(void **state)
 {
 	struct kit kit;
-	char name[16];
+	char name[16] = "first";
 	(void)state;
 	kit_init(&kit);
 	kit_expect(&kit, kit_offer(&kit, 1, 0), V(OK), "");
@@ -404,9 +404,30 @@ static void test_what_is_chosen_is_what_nobody_has_when_all_is_made(void **state
 	kit_fini(&kit);
 }
 
+/* The first few are looked for one by one, the others among all leases, sorted. */
+static void test_each_host_of_a_set_gets_what_it_has_leased(void **state)
+{
+	static const char *const names[] = {"h0", "h1", "h2", "h3", "h4", "h5", "h6", "h7"};
+	struct kit kit;
+	struct set set;
+	(void)state;
+	kit_init(&kit);
+	init(&set);
+	for (unsigned i = 0; i < 8; i++) {
+		assert_int_equal(kit_bind(&kit, 20 - i, kit_ip("10.0.0.10") + i, 0, true), V(OK));
+		set.put[host(&set, names[i], 20 - i, NULL)].choose_ip = true;
+	}
+	kit_expect(&kit, apply(&kit, &set), V(OK), "");
+	for (unsigned i = 0; i < 8; i++)
+		assert_int_equal(
+			msg_ip4_get(model_host(kit.model, names[i])->ip), kit_ip("10.0.0.10") + i);
+	kit_fini(&kit);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_each_host_of_a_set_gets_what_it_has_leased),
 		cmocka_unit_test(test_hosts_swap_addresses_and_machines),
 		cmocka_unit_test(test_a_swapped_address_waits_until_every_node_knows),
 		cmocka_unit_test(test_pools_and_subnets_change_places),
