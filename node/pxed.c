@@ -8,11 +8,14 @@
 
 #include <errno.h>
 #include <getopt.h>
+#include <malloc.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sysexits.h>
+
+#define PXED_LARGE_BLOCK_BYTES (8 << 20)
 
 static const char usage[] =
 	"usage: pxed [--dir DIR] [--check | --offline-info | --recover | --restore FILE | "
@@ -101,6 +104,10 @@ int main(int argc, char **argv)
 	 * them.
 	 */
 	setenv("UV_THREADPOOL_SIZE", "12", 0);
+	/* Large blocks go back to the kernel. Left to itself, glibc keeps those of up to 32 MiB once
+	 * it has seen one: a few lists of all leases would stay in memory for good. */
+	(void)mallopt(M_MMAP_THRESHOLD, PXED_LARGE_BLOCK_BYTES);
+	(void)mallopt(M_TRIM_THRESHOLD, PXED_LARGE_BLOCK_BYTES);
 	if (mode != MODE_RUN)
 		return run_offline(mode, directory, path);
 	if (daemon_open(directory, &daemon, error, sizeof error) < 0) {
