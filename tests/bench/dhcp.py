@@ -54,6 +54,7 @@ class Servers:
     """A segment with its servers and a place for clients."""
 
     title = ""
+    renews = True
 
     def __init__(self, name: str, nodes: int, build: str | None) -> None:
         self.lab = Lab(name, nodes=nodes, build=build)
@@ -168,6 +169,8 @@ class Kea(Servers):
 class Bare(Servers):
     """Programs that do the least that servers can do."""
 
+    renews = False
+
     def __init__(self, build: str | None, name: str, title: str, stores: bool) -> None:
         super().__init__(name, 3, build)
         self.title = title
@@ -190,9 +193,10 @@ def median(rows: list[dict[str, Any]], key: str) -> float:
     return statistics.median(row[key] for row in rows)
 
 
-def show(found: dict[tuple[str, str], list[dict[str, Any]]], kinds: list[str], whats: list[str]) -> None:
+def show(found: dict[tuple[str, str], list[dict[str, Any]]], whats: list[str]) -> None:
     print(f"\n{'':<14}{'':<22}{'leases/s':>9}{'p50 ms':>8}{'p99 ms':>8}{'worst':>8}{'again':>7}{'none':>6}   s of a processor / 1 000")
     for what in whats:
+        kinds = [kind for measured, kind in found if measured == what]
         for kind in kinds:
             rows = found[what, kind]
             cpu = " ".join(f"{statistics.median(each):.2f}" for each in zip(*(row["cpu"] for row in rows)))
@@ -224,18 +228,16 @@ def close_servers() -> None:
 def bench(options: argparse.Namespace) -> None:
     whats = options.what.split(",")
     found: dict[tuple[str, str], list[dict[str, Any]]] = {}
-    kinds: list[str] = []
     for number in range(options.rounds):
         servers = open_servers(options)  # new ones: a round makes 100 000 leases
-        kinds = [each.title for each in servers]
         for what in whats:
-            for each in servers:
+            for each in (each for each in servers if each.renews or not what.startswith("renew")):
                 row = each.measure(what, options.seconds)
                 found.setdefault((what, each.title), []).append(row)
                 print(f"round {number + 1} {what:<12} {each.title:<20} {row}", file=sys.stderr, flush=True)
                 time.sleep(0.5)
         close_servers()
-    show(found, kinds, whats)
+    show(found, whats)
 
 
 def main() -> int:
