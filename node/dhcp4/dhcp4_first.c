@@ -91,6 +91,21 @@ uint64_t dhcp4_first_owner(const struct dhcp4_step *step)
 	return dhcp4_ahead_owner(step->view, ip);
 }
 
+/* A leader under load is behind for moments, and leaves to the log what it would offer itself: its
+ * client need not wait for the link for that. 0: none is ready, or it is no such client. */
+static uint32_t take_ready(struct dhcp4_step *step)
+{
+	struct dhcp4_ahead_asked *asked;
+	if (step->view->fresh || step->host != NULL || !asks_link(step) ||
+		dhcp4_step_is_unknown_time(step))
+		return 0;
+	uint32_t ip = dhcp4_ahead_take(&step->engine->ahead, step->view, step->subnet, &asked);
+	if (ip == 0 || !asked->is_free)
+		return 0;
+	dhcp4_ask_remember(step, ip, true);
+	return ip;
+}
+
 uint32_t dhcp4_first_wanted(struct dhcp4_step *step)
 {
 	struct dhcp4_ahead *ahead = &step->engine->ahead;
@@ -98,7 +113,8 @@ uint32_t dhcp4_first_wanted(struct dhcp4_step *step)
 	if (wanted_ip != 0 &&
 		!dhcp4_ahead_is_others(ahead, step->view, wanted_ip, client_hash(step)))
 		return wanted_ip;
-	return offered_ip != 0 ? offered_ip : dhcp4_ahead_choose(ahead, step->view, step->subnet);
+	uint32_t ip = offered_ip != 0 ? offered_ip : take_ready(step);
+	return ip != 0 ? ip : dhcp4_ahead_choose(ahead, step->view, step->subnet);
 }
 
 bool dhcp4_first_choose(struct dhcp4_step *step, uint32_t *ret_ip)

@@ -218,6 +218,28 @@ static void who_comes_later_waits_for_nobody(void **state)
 	assert_int_equal(offer(rig, 2), (uint32_t)ticket[1]);
 }
 
+/* As a leader under load is, each time that it has yet to apply what was committed. */
+static void a_node_that_is_behind_asks_the_log_for_one_that_is_ready(void **state)
+{
+	struct cluster *cluster = *state;
+	struct rig *rig = &cluster->node[0];
+	uint64_t ticket[DHCP4_AHEAD_READY_MAX];
+	struct ask ask = {.type = DHCP4_DISCOVER, .client = 1};
+	size_t count = ask_ahead(rig, ticket);
+	for (size_t i = 0; i < count; i++)
+		tell(rig, ticket[i], false);
+	rig->view.fresh = false;
+	rig_send(rig, &ask);
+	assert_true(rig->effects.has_proposal);
+	rig->view.fresh = true;
+	assert_int_equal(offer(&cluster->node[0], 2), (uint32_t)ticket[1]);
+	rig->view.fresh = false;
+	ask.client = 3;
+	assert_true(rig_ask(rig, &ask));
+	assert_false(rig->effects.has_probe);
+	assert_int_equal(rig->reply.header.yiaddr, (uint32_t)ticket[2]);
+}
+
 /* Those that are ready were chosen before. */
 static void what_is_ready_is_not_offered_when_it_is_to_be_a_reserve(void **state)
 {
@@ -393,6 +415,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			a_reservation_and_a_wanted_address_are_for_the_log, setup, teardown),
 		cmocka_unit_test_setup_teardown(who_comes_later_waits_for_nobody, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			a_node_that_is_behind_asks_the_log_for_one_that_is_ready, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			what_is_ready_is_not_offered_when_it_is_to_be_a_reserve, setup, teardown),
 		cmocka_unit_test_setup_teardown(
