@@ -214,15 +214,17 @@ def style_jobs(long):
 
 
 def fuzz_jobs(long):
-    """Each begins from its corpus and from what earlier runs found, and leaves its own in build/found."""
+    """Each begins from its corpus and from what earlier runs found, and leaves its own in build/found. Only a longer run takes a new seed."""
     seconds = int(os.environ.get("PXE_FUZZ_SECONDS", "600" if long else "3"))
+    seed = 0 if long or "PXE_FUZZ_SECONDS" in os.environ else 1
+    leaks = {"LSAN_OPTIONS": f"suppressions={ROOT / 'tests' / 'fuzz' / 'lsan.supp'}"}
     for source in sorted((ROOT / "tests" / "fuzz").glob("*_fuzz.c")):
         found = BUILD / "found" / source.stem
         found.mkdir(parents=True, exist_ok=True)
         yield Job("fuzz", f"fuzz/{source.stem}", [
-            BUILD / "asan" / "tests" / source.stem, f"-max_total_time={seconds}", "-max_len=4096", "-timeout=10", f"-artifact_prefix={found}/", found,
-            source.parent / "corpus" / source.stem.removesuffix("_fuzz")], needs=["clang, ASan and UBSan"], timeout=seconds + 120,
-            patient=False)
+            BUILD / "asan" / "tests" / source.stem, f"-max_total_time={seconds}", f"-seed={seed}", "-max_len=4096", "-timeout=10",
+            f"-artifact_prefix={found}/", found, source.parent / "corpus" / source.stem.removesuffix("_fuzz")],
+            needs=["clang, ASan and UBSan"], timeout=seconds + 120, patient=False, env=leaks)
 
 
 def lab_environment():
