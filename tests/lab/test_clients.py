@@ -261,7 +261,7 @@ def test_each_has_its_address_again_after_a_crash(healthy, systems):
     since = time.time()
     for system in systems.values():
         wait_for(f"{system.name} to renew for longer", lambda s=system: any(
-            ack.lease > LEASE_S for ack in s.wire.renewed(s.mac, since)), 2 * LEASE_S)
+            is_rest_of(600, ack.lease, s.wire.waited_s(ack)) for ack in s.wire.renewed(s.mac, since)), 2 * LEASE_S)
     for system in systems.values():
         system.end(signal.SIGKILL)
         system.host.forget_address()

@@ -114,8 +114,7 @@ def test_the_relays_circuit_and_card_decide(healthy, relay):
         relay.far.forget_address()
         first, asking = relay.far.udhcpc(), Asking()
         second = other.udhcpc()
-    # The first may have its lease from an earlier test; within its first quarter it is told the rest.
-    assert first["ip"].startswith("10.78.0.1") and 450 <= int(first["lease"]) <= 600 and first["domain"] == ""
+    assert first["ip"].startswith("10.78.0.1") and 590 <= int(first["lease"]) <= 600 and first["domain"] == ""
     assert second["ip"].startswith("10.80.0.1") and second["router"] == "10.80.0.1"
     assert asking.got(second["lease"], 900) and second["domain"] == "card2.example"
 
