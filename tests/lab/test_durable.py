@@ -415,15 +415,18 @@ def test_a_disk_that_fails_ends_its_node_only(healthy, role, call, error, words)
     check_promises(healthy, load.acked)
 
 
-def test_the_last_node_says_why_the_others_ended(healthy):
-    last, *others = healthy.nodes
+@pytest.mark.parametrize("role", ["leader", "follower"])
+def test_the_last_node_says_why_the_others_ended(healthy, role):
+    last = victim_of(healthy, role)
+    others = [node for node in healthy.nodes if node is not last]
     with Load(healthy):
         for node in others:
             with Fault(node, "pwrite64", "ENOSPC"):
                 expect_end(node, "no space left")
         for node in others:
             wait_for(f"why {node.name} ended", lambda n=node: re.search(f"node {n.name} ended .*no space left", warnings(last)), 10)
-        assert "no quorum" in warnings(last)
+        # A node that ends says so at once; the quorum is missed when nobody was heard for the time of an election.
+        wait_for(f"{last.name} to miss the quorum", lambda: "no quorum" in warnings(last), 10)
         for node in others:
             node.start(wait=False)
         for node in others:
