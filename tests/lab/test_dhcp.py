@@ -52,6 +52,7 @@ def test_a_reservation_gives_the_address_and_moves_with_it(healthy, client):
 
 def test_an_ignored_host_hears_nothing(healthy, client):
     healthy.nodes[0].pxectl("host", "add", "blocked", "--mac", client.mac, "--ignore", "yes")
+    healthy.wait_equal()
     raw = RawClient(client)
     try:
         assert raw.discover(tries=3) is None

@@ -160,6 +160,7 @@ def test_the_last_node_that_can_take_over_is_not_drained_unless_forced(spread, m
     def state_of(node):
         return next(row["state"] for row in first.json("status")["nodes"] if row["name"] == node.name)
     wait_for("it to be down", lambda: state_of(third) == "down", timeout=20)
+    wait_for("the election, if it led", lambda: first.json("status").get("leader") in (first.name, second.name) and state_of(first) == "ok", 20)
     done = first.pxectl("node", "drain", first.name, check=False)
     assert done.returncode == 9, done
     assert f"{second.name} drains, {third.name} is down" in done.stderr and "--force" in done.stderr
@@ -258,8 +259,9 @@ def test_a_stop_waits_for_what_runs_and_a_second_signal_ends_it(spread, machine)
     lab.wait_serving()
     transfer, _ = fetch(machine, f"http://{node.ip}/slow/large", "cut")
     running(node, "http_active")
+    seen = len(log_of(node))
     node.process.send_signal(signal.SIGTERM)
-    wait_for("it to wait", lambda: log_of(node).count("waiting for running transfers to end") == 2, timeout=10)
+    wait_for("it to wait", lambda: "waiting for running transfers to end" in log_of(node)[seen:], timeout=10)
     assert node.alive()
     assert node.kill(signal.SIGTERM) == 0
     assert "stopping at once: asked to a second time" in log_of(node)

@@ -501,6 +501,7 @@ def test_a_full_disk_at_start_is_said(healthy):
         expect_end(victim, "room for only", "free some space")
         disk.empty()
         victim.start()
+        healthy.wait_serving()
         healthy.wait_equal()
 
 
@@ -617,6 +618,7 @@ def test_a_data_directory_behind_a_symbolic_link(healthy):
     data.symlink_to(elsewhere)
     try:
         node.start()
+        healthy.wait_serving()
         healthy.wait_equal()
         node.kill()
     finally:

@@ -48,7 +48,7 @@ def test_death_between_request_and_ack(healthy, client, role):
     finally:
         raw.close()
     survivor = healthy.living()[0]
-    assert (offer["ip"], client.mac) in leases(survivor)
+    wait_for("the survivor to have applied the lease", lambda: (offer["ip"], client.mac) in leases(survivor), 10)
 
 
 def test_every_acknowledged_lease_survives_the_leader(healthy, client):

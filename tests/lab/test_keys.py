@@ -150,6 +150,7 @@ def test_the_api_key_changes_and_who_uses_pxectl_notices_nothing(healthy, client
     healthy.nodes.append(fourth)
     try:
         healthy.join(fourth, token)
+        healthy.wait_serving()
         assert "healthy" in rita.pxectl("--endpoint", fourth.ip, "status").stdout
     finally:
         healthy.nodes.remove(fourth)

@@ -324,6 +324,7 @@ def test_a_backup_becomes_a_cluster_again(lab, client, tmp_path):
     first, fresh = lab.nodes[0], lab.spare
     bound = client.udhcpc()
     first.pxectl("host", "add", "kept", "--mac", "52:54:00:6c:00:01", "--ip", "10.77.0.90")
+    lab.wait_equal()
     file = tmp_path / "lab.pxb"
     done = lab.nodes[1].pxectl("backup", "create", file)
     assert "Not in it" in done.stderr and not list(tmp_path.glob("*.part"))

@@ -117,6 +117,7 @@ def shrink(healthy):
         subprocess.run(["mount", "-t", "tmpfs", "-o", options, "tmpfs", blobs], check=True)
         shrunk.append((node, blobs))
         node.start()
+        healthy.wait_serving()
         return blobs
 
     yield replace

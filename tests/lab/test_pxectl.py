@@ -195,9 +195,12 @@ def test_health_is_yes_or_no_with_its_reasons(healthy):
     done = first.pxectl("--timeout", "30s", "health", "--wait")
     assert done.stdout == "healthy\n"
     third.kill(signal.SIGKILL)
-    wait_for("pxe3 to be missed", lambda: first.json("status")["health"] == "degraded")
-    done = first.pxectl("health", check=False)
-    assert done.returncode == 1 and done.stdout.startswith("node pxe3 is down for ") and done.stderr == "", done
+
+    def missed():  # if it was the leader, other reasons come first until there is a new one
+        said = first.pxectl("health", check=False)
+        return said.stdout.startswith("node pxe3 is down for ") and first.json("status")["health"] == "degraded" and said
+    done = wait_for("pxe3 to be missed", missed)
+    assert done.returncode == 1 and done.stderr == "", done
     assert first.pxectl("status").returncode == 0
     told = json.loads(first.pxectl("-o", "json", "health", check=False).stdout)
     assert told["healthy"] is False and any("pxe3" in reason for reason in told["reasons"])
