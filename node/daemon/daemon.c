@@ -611,14 +611,22 @@ static void daemon_close(struct daemon *daemon)
 	free(daemon);
 }
 
+/* Of what is called before the loop waits, the last begun comes first. So the parts end their turn
+ * (the replica sends, writes and applies then), then its time is taken, then the loop gathers. */
+static void open_loop(struct daemon *daemon)
+{
+	uv_loop_init(&daemon->loop);
+	daemon->loop_open = true;
+	daemon_gather_init(&daemon->gather, &daemon->loop);
+	daemon_turns_init(&daemon->turns, &daemon->loop);
+	daemon_end_init(daemon);
+}
+
 static void start_timers(struct daemon *daemon)
 {
 	uv_timer_init(&daemon->loop, &daemon->tick);
 	daemon->tick.data = daemon;
 	uv_timer_start(&daemon->tick, daemon_tick_on_timer, 0, DAEMON_TICK_MS);
-	/* Before the next one, whose turns end before this one waits: the last begun is called first. */
-	daemon_gather_init(&daemon->gather, &daemon->loop);
-	daemon_turns_init(&daemon->turns, &daemon->loop);
 	daemon_stop_init(daemon);
 	daemon->timers_open = true;
 }
@@ -645,9 +653,7 @@ int daemon_open(
 		raise_descriptors();
 		log_set_node(daemon->conf.name);
 		log_set_level((enum log_level)daemon->conf.log_level);
-		uv_loop_init(&daemon->loop);
-		daemon->loop_open = true;
-		daemon_end_init(daemon);
+		open_loop(daemon);
 		daemon->zmq_context = zmq_ctx_new();
 		/* One for the other nodes, one for everybody else: a flood at the doors of pxectl
 		 * and of joiners is not to delay a heartbeat. */

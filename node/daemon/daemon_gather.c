@@ -19,6 +19,8 @@ static void on_waits(uv_prepare_t *waits)
 {
 	const struct timespec moment = {.tv_nsec = DAEMON_GATHER_US * 1000};
 
+	if (uv_backend_timeout(waits->loop) == 0) /* answers are to be sent, say */
+		return;
 	if (daemon_gather_is_busy(waits->data, uv_hrtime() / 1000))
 		nanosleep(&moment, NULL);
 }

@@ -24,7 +24,7 @@ struct daemon_turns {
 	} longest[DAEMON_TURNS_S]; /* of each of the last seconds, a ring */
 };
 
-/* From now on the loop's turns are noted. The loop's owner closes the handles, which do not keep it
+/* From now on the loop's turns are noted: of prepare handles, only those that are begun later. The loop's owner closes the handles, which do not keep it
  * alive. */
 void daemon_turns_init(struct daemon_turns *turns, uv_loop_t *loop);
 /* Pure. */
