@@ -23,7 +23,8 @@ if(PXE_SANITIZE)
 endif()
 
 pxe_library(pxe_msg DIRS msg LIBS pxe_pb pxe_wire PkgConfig::JANSSON PkgConfig::SODIUM)
-pxe_library(pxe_cred DIRS cred LIBS pxe_pb pxe_wire PkgConfig::SODIUM PkgConfig::FYAML)
+pxe_library(pxe_arena DIRS arena LIBS PkgConfig::PROTOBUF_C)
+pxe_library(pxe_cred DIRS cred LIBS pxe_arena pxe_pb pxe_wire PkgConfig::SODIUM PkgConfig::FYAML)
 
 # What this machine says of itself in /proc, and of its pxed in /run.
 pxe_library(pxe_host DIRS host)

@@ -4,5 +4,5 @@ pxe_library(pxe_model DIRS model LIBS pxe_pb pxe_wire pxe_rule PkgConfig::SODIUM
 pxe_library(pxe_kv DIRS kv LIBS pxe_pb PkgConfig::LMDB PkgConfig::UV Threads::Threads)
 pxe_library(pxe_transport DIRS transport LIBS pxe_pb PkgConfig::ZMQ PkgConfig::UV PkgConfig::SODIUM)
 pxe_library(pxe_duty DIRS duty LIBS pxe_model pxe_raft)
-pxe_library(pxe_replica DIRS replica LIBS pxe_duty pxe_raft pxe_model pxe_kv pxe_transport pxe_msg)
+pxe_library(pxe_replica DIRS replica LIBS pxe_duty pxe_raft pxe_model pxe_kv pxe_transport pxe_msg pxe_arena)
 pxe_library(pxe_blob DIRS blob LIBS PkgConfig::GNUTLS PkgConfig::CURL PkgConfig::UV Threads::Threads)

@@ -2,7 +2,7 @@
 
 #include "proto/wire/text.h"
 
-#include "proto/cred/arena.h"
+#include "proto/arena/arena.h"
 
 #include <assert.h>
 #include <libfyaml.h>

@@ -5,6 +5,7 @@
  */
 #include "store/replica/replica_impl.h"
 
+#include "proto/arena/arena.h"
 #include <stdlib.h>
 #include <string.h>
 
@@ -75,20 +76,19 @@ static size_t apply_weight(const Pxe__Command *command)
 }
 
 /* False: this program cannot. */
-static bool apply_batch(struct replica *r, const struct kv_entry *entry)
+static bool apply_batch(struct replica *r, const struct kv_entry *entry, struct arena *arena)
 {
-	Pxe__Batch *batch = pxe__batch__unpack(NULL, entry->payload_bytes, entry->payload);
+	ProtobufCAllocator allocator = arena_allocator(arena);
+	Pxe__Batch *batch = pxe__batch__unpack(&allocator, entry->payload_bytes, entry->payload);
 	if (batch == NULL) {
 		/* The same bytes are in every log, so every node leaves them out. */
 		replica_alarm(r, "log entry %llu cannot be read and is left out",
 			(unsigned long long)entry->index);
 		return true;
 	}
-	if (!replica_level_admits(r, batch)) {
-		pxe__batch__free_unpacked(batch, NULL);
+	if (!replica_level_admits(r, batch))
 		return false;
-	}
-	struct model_result *result = replica_alloc(sizeof *result);
+	struct model_result *result = arena_alloc(arena, sizeof *result);
 	model_begin(r->model, batch->stamp_ms, &r->applied.sink);
 	cluster_time_raise(&r->time, batch->stamp_ms);
 	for (size_t i = 0; i < batch->n_commands; i++) {
@@ -99,8 +99,6 @@ static bool apply_batch(struct replica *r, const struct kv_entry *entry)
 		replica_pending_applied(r, batch->commands[i], result);
 		r->applied.turn_commands += apply_weight(batch->commands[i]);
 	}
-	free(result);
-	pxe__batch__free_unpacked(batch, NULL);
 	return true;
 }
 
@@ -159,7 +157,9 @@ bool replica_apply_next(struct replica *r)
 			(unsigned long long)index);
 		return false;
 	}
-	bool fit = entry.type != RAFT_DATA || apply_batch(r, &entry);
+	struct arena arena = {0};
+	bool fit = entry.type != RAFT_DATA || apply_batch(r, &entry, &arena);
+	arena_fini(&arena);
 	if (entry.type == RAFT_CONF)
 		apply_take_conf(r, &entry);
 	if (!fit) {

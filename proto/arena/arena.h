@@ -1,11 +1,12 @@
-/* proto/cred/arena.h: memory that is given back all at once: for what is read from a file and
- * belongs together.
+/* proto/arena/arena.h: memory that is given back all at once: for what is read from a file or
+ * a message and belongs together.
  *
  * Pure. Running out of memory ends the process.
  */
-#ifndef PROTO_CRED_ARENA_H
-#define PROTO_CRED_ARENA_H
+#ifndef PROTO_ARENA_ARENA_H
+#define PROTO_ARENA_ARENA_H
 
+#include <protobuf-c/protobuf-c.h>
 #include <stddef.h>
 
 struct arena_chunk;
@@ -19,6 +20,8 @@ struct arena {
 void *arena_alloc(struct arena *arena, size_t bytes);
 /* A string of these bytes. */
 char *arena_copy(struct arena *arena, const char *text, size_t bytes);
+/* For unpacking: the message lives until arena_fini(), and is not to be freed. */
+ProtobufCAllocator arena_allocator(struct arena *arena);
 void arena_fini(struct arena *arena);
 
 #endif

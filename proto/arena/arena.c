@@ -1,4 +1,4 @@
-#include "proto/cred/arena.h"
+#include "proto/arena/arena.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -41,6 +41,22 @@ char *arena_copy(struct arena *arena, const char *text, size_t bytes)
 	if (bytes > 0)
 		memcpy(copy, text, bytes);
 	return copy;
+}
+
+static void *arena_take(void *arena, size_t bytes)
+{
+	return arena_alloc(arena, bytes);
+}
+
+static void arena_leave(void *arena, void *block)
+{
+	(void)arena, (void)block;
+}
+
+ProtobufCAllocator arena_allocator(struct arena *arena)
+{
+	return (ProtobufCAllocator){
+		.alloc = arena_take, .free = arena_leave, .allocator_data = arena};
 }
 
 void arena_fini(struct arena *arena)
