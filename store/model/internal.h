@@ -23,15 +23,14 @@
 #define INTERNAL_OFFER_S     60
 #define INTERNAL_DECLINE_S   600
 
-/* The digest covers every record; pools are derived. Records of leases are in `leases`, all others
- * on the shelf of their kind. */
+/* Pools are derived. Records of leases are in `leases`, all others on the shelf of their kind. */
 struct model {
 	struct shelf shelf[INTERNAL_KINDS];
 	struct lease_table leases;
 	struct pool_map pools;
 	struct reserve_map reserves;
 	struct machine_map machines;
-	struct digest digest;
+	struct digest digest; /* not of all records: see keep_digest() */
 	/* What the Clock record holds. */
 	uint64_t stamp_ms, revision, serial, settled_ms, settle_after_ms, unknown_until_ms;
 	uint64_t merge_conflicts, kept_ms, mclt_was_ms, place_serial, restored_ms;

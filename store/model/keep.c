@@ -286,6 +286,32 @@ static void keep_tell_removed(const struct model_sink *sink, const uint8_t *key,
 		sink->remove(sink->ctx, key, key_bytes);
 }
 
+/* The few records that change with every command are left out of model->digest, and added when
+ * somebody asks for it. */
+static const enum record_kind keep_restless[] = {RECORD_CLOCK, RECORD_WINDOW};
+
+static bool keep_is_restless(uint8_t kind)
+{
+	for (size_t i = 0; i < sizeof keep_restless / sizeof keep_restless[0]; i++)
+		if (kind == keep_restless[i])
+			return true;
+	return false;
+}
+
+void keep_digest(const struct model *model, uint8_t ret_digest[DIGEST_BYTES])
+{
+	struct digest digest = model->digest;
+	for (size_t i = 0; i < sizeof keep_restless / sizeof keep_restless[0]; i++) {
+		const struct shelf *shelf = &model->shelf[keep_restless[i]];
+		for (size_t at = 0; at < shelf->count; at++) {
+			const struct shelf_record *record = shelf->records[at];
+			digest_add(&digest, record->key, record->key_bytes, record->value,
+				record->value_bytes);
+		}
+	}
+	digest_bytes(&digest, ret_digest);
+}
+
 /* Set key -> value; takes the message over. */
 static void keep_record(struct model *model, const uint8_t *key, size_t key_bytes,
 	ProtobufCBinaryData value, ProtobufCMessage *message)
@@ -293,9 +319,10 @@ static void keep_record(struct model *model, const uint8_t *key, size_t key_byte
 	struct shelf_record *record = shelf_make(&model->shelf[key[0]], key, key_bytes);
 	if (model->undo != NULL)
 		undo_note(model->undo, record);
-	if (record->value != NULL)
+	if (record->value != NULL && !keep_is_restless(key[0]))
 		digest_remove(&model->digest, key, key_bytes, record->value, record->value_bytes);
-	digest_add(&model->digest, key, key_bytes, value.data, value.len);
+	if (!keep_is_restless(key[0]))
+		digest_add(&model->digest, key, key_bytes, value.data, value.len);
 	uint8_t *copy = keep_alloc(value.len);
 	if (value.len > 0)
 		memcpy(copy, value.data, value.len);
@@ -343,7 +370,8 @@ void keep_remove(struct model *model, const struct model_sink *sink, enum record
 		return;
 	if (model->undo != NULL)
 		undo_note(model->undo, record);
-	digest_remove(&model->digest, key, key_bytes, record->value, record->value_bytes);
+	if (!keep_is_restless(key[0]))
+		digest_remove(&model->digest, key, key_bytes, record->value, record->value_bytes);
 	keep_tell_removed(sink, key, key_bytes);
 	if (kind == RECORD_HOST_MAC || kind == RECORD_HOST_UUID)
 		machine_map_on_host_gone(model);

@@ -24,6 +24,9 @@ struct lease_record *keep_lease(
 void keep_remove_lease(
 	struct model *model, const struct model_sink *sink, struct lease_record *record);
 
+/* Of all records. */
+void keep_digest(const struct model *model, uint8_t ret_digest[DIGEST_BYTES]);
+
 /* The configuration changed: revision grows, Clock is written. */
 void keep_changed(struct apply *a);
 /* Write the Clock record. */

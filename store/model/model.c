@@ -242,7 +242,7 @@ void model_apply(struct model *model, const Pxe__Command *command, const struct 
 
 void model_digest(const struct model *model, uint8_t ret_digest[32])
 {
-	digest_bytes(&model->digest, ret_digest);
+	keep_digest(model, ret_digest);
 }
 
 uint64_t model_stamp_ms(const struct model *model)
