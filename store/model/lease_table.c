@@ -5,10 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Neighbours are leased one after the other: their buckets share a line of the processor's cache. */
 static uint32_t lease_ip_hash(uint32_t ip)
 {
-	uint32_t hash = ip * 0x9e3779b1u;
-	return hash ^ (hash >> 15);
+	uint32_t hash = (ip >> 4) * 0x9e3779b1u;
+	return (hash ^ (hash >> 15)) + (ip & 15);
 }
 
 static uint32_t lease_client_hash(const char *subnet, const uint8_t *client, size_t client_bytes)
