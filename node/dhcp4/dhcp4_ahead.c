@@ -194,6 +194,11 @@ static struct dhcp4_ahead_asked *asked_at(struct dhcp4_ahead *ahead, size_t inde
 	return &ahead->asked[(ahead->first + index) % DHCP4_AHEAD_READY_MAX];
 }
 
+static bool is_listed(const struct dhcp4_ahead *ahead, size_t place)
+{
+	return (place - ahead->first) % DHCP4_AHEAD_READY_MAX < ahead->count;
+}
+
 static void drop_first(struct dhcp4_ahead *ahead)
 {
 	ahead->first = (ahead->first + 1) % DHCP4_AHEAD_READY_MAX;
@@ -260,6 +265,22 @@ uint32_t dhcp4_ahead_take(struct dhcp4_ahead *ahead, const struct dhcp4_view *vi
 	return 0;
 }
 
+/* Addresses are chosen upwards: only after the end of the subnet may one come again. */
+static bool is_asked(struct dhcp4_ahead *ahead, uint32_t ip)
+{
+	bool is_found = false;
+	if (ip > ahead->highest_ip)
+		return false;
+	ahead->highest_ip = 0;
+	for (size_t i = 0; i < ahead->count; i++) {
+		uint32_t other_ip = asked_at(ahead, i)->ip;
+		is_found = is_found || other_ip == ip;
+		if (other_ip > ahead->highest_ip)
+			ahead->highest_ip = other_ip;
+	}
+	return is_found;
+}
+
 uint32_t dhcp4_ahead_ask(struct dhcp4_ahead *ahead, const struct dhcp4_view *view)
 {
 	const Pxe__Subnet *subnet = model_subnet_of(view->model, view->serve_ip);
@@ -277,12 +298,12 @@ uint32_t dhcp4_ahead_ask(struct dhcp4_ahead *ahead, const struct dhcp4_view *vie
 	if (ahead->count >= ahead->wanted)
 		return 0;
 	uint32_t ip = dhcp4_ahead_choose(ahead, view, subnet);
-	for (size_t i = 0; i < ahead->count; i++)
-		if (asked_at(ahead, i)->ip == ip) /* all that there are */
-			return 0;
-	if (ip != 0)
-		*asked_at(ahead, ahead->count++) =
-			(struct dhcp4_ahead_asked){.ip = ip, .at_ms = view->boot_ms};
+	if (ip == 0 || is_asked(ahead, ip)) /* all that there are */
+		return 0;
+	*asked_at(ahead, ahead->count++) =
+		(struct dhcp4_ahead_asked){.ip = ip, .at_ms = view->boot_ms};
+	if (ip > ahead->highest_ip)
+		ahead->highest_ip = ip;
 	return ip;
 }
 
@@ -291,11 +312,13 @@ uint64_t dhcp4_ahead_heard(struct dhcp4_ahead *ahead, const struct dhcp4_view *v
 {
 	if (!asked_link)
 		ahead->blind_ms = view->boot_ms;
-	for (size_t i = 0; i < ahead->count; i++) {
-		struct dhcp4_ahead_asked *asked = asked_at(ahead, i);
+	for (size_t i = 0; i < DHCP4_AHEAD_READY_MAX; i++) {
+		size_t place = (ahead->heard + i) % DHCP4_AHEAD_READY_MAX;
+		struct dhcp4_ahead_asked *asked = &ahead->asked[place];
 		uint64_t ticket = asked->ticket;
-		if (asked->ip != ip)
+		if (asked->ip != ip || !is_listed(ahead, place))
 			continue;
+		ahead->heard = place;
 		asked->is_free = asked_link && !in_use;
 		if (in_use) /* nobody is to have it, and it is not asked for again at once */
 			dhcp4_ahead_offer(ahead, view, ip, 0);

@@ -63,6 +63,8 @@ struct dhcp4_ahead {
 	/* Of the subnet that the node is on itself, in the order in which they were asked. */
 	struct dhcp4_ahead_asked asked[DHCP4_AHEAD_READY_MAX];
 	size_t first, count, wanted, taken;
+	size_t heard; /* place of the last verdict: they come in the order of the questions */
+	uint32_t highest_ip;                  /* none of them is above it */
 	uint64_t subnet, taking_ms, burst_ms; /* taken: since taking_ms */
 	uint64_t blind_ms;                    /* when nobody could be asked */
 };

@@ -218,6 +218,22 @@ static void who_comes_later_waits_for_nobody(void **state)
 	assert_int_equal(offer(rig, 2), (uint32_t)ticket[1]);
 }
 
+/* The pool has fewer than are wanted, so the choice comes round to those that are listed. */
+static void each_address_is_asked_for_once_and_verdicts_come_in_any_order(void **state)
+{
+	struct cluster *cluster = *state;
+	struct rig *rig = &cluster->node[0];
+	uint64_t ticket[DHCP4_AHEAD_READY_MAX], more[DHCP4_AHEAD_READY_MAX];
+	size_t count = ask_ahead(rig, ticket);
+	assert_in_range(count, 10, DHCP4_AHEAD_READY_MIN - 1);
+	for (size_t i = 0; i < 2 * count; i++)
+		assert_int_equal(ask_ahead(rig, more), 0);
+	for (size_t i = count; i > 0; i--)
+		tell(rig, ticket[i - 1], i == 2);
+	assert_int_equal(offer(rig, 1), (uint32_t)ticket[0]);
+	assert_int_equal(offer(rig, 2), (uint32_t)ticket[2]);
+}
+
 /* As a leader under load is, each time that it has yet to apply what was committed. */
 static void a_node_that_is_behind_asks_the_log_for_one_that_is_ready(void **state)
 {
@@ -415,6 +431,9 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			a_reservation_and_a_wanted_address_are_for_the_log, setup, teardown),
 		cmocka_unit_test_setup_teardown(who_comes_later_waits_for_nobody, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			each_address_is_asked_for_once_and_verdicts_come_in_any_order, setup,
+			teardown),
 		cmocka_unit_test_setup_teardown(
 			a_node_that_is_behind_asks_the_log_for_one_that_is_ready, setup, teardown),
 		cmocka_unit_test_setup_teardown(
