@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #define RECEIVE_BUFFER_BYTES (4 * 1024 * 1024) /* a storm of some thousand clients */
+#define FRAME_BYTES          576               /* fit every link whole (RFC 791) */
 
 #define CONTROL_BYTES (CMSG_SPACE(sizeof(struct in_pktinfo)) + CMSG_SPACE(sizeof(struct timespec)))
 
@@ -36,6 +37,7 @@ struct dhcp4_socket {
 	int raw;    /* frames */
 	int ip;     /* raw IP: source port 67 when the port is another's */
 	int interface_index;
+	bool is_ethernet;
 	char interface[32];
 	uint32_t own_ip;
 	size_t service_count;
@@ -196,6 +198,13 @@ static int open_doors(struct dhcp4_socket *sock, bool beside, char *ret_error, s
 	return open_beside(sock, ret_error, error_bytes);
 }
 
+static void know_interface(struct dhcp4_socket *sock, int interface_index)
+{
+	uint8_t mac[ETHER_ADDR_LEN];
+	sock->interface_index = interface_index;
+	sock->is_ethernet = packet_mac(sock->interface, mac) == 0;
+}
+
 int dhcp4_socket_open(const struct dhcp4_socket_config *config, struct dhcp4_socket **ret_socket,
 	char *ret_error, size_t error_bytes)
 {
@@ -210,9 +219,9 @@ int dhcp4_socket_open(const struct dhcp4_socket_config *config, struct dhcp4_soc
 		return fail(ENOMEM, ret_error, error_bytes, "out of memory");
 	sock->udp[DHCP4_DOOR_SERVER] = sock->udp[DHCP4_DOOR_PXE] = -1;
 	sock->beside = sock->raw = sock->ip = -1;
-	sock->interface_index = (int)index;
 	sock->own_ip = config->own_ip;
 	snprintf(sock->interface, sizeof sock->interface, "%s", config->interface);
+	know_interface(sock, (int)index);
 	int result = open_doors(sock, config->beside, ret_error, error_bytes);
 	if (result == 0)
 		result = open_senders(sock, ret_error, error_bytes);
@@ -246,7 +255,7 @@ bool dhcp4_socket_follow(struct dhcp4_socket *sock, int interface_index)
 			return false;
 	if (sock->beside >= 0 && packet_bind(sock->beside, interface_index, ETHERTYPE_IP) < 0)
 		return false;
-	sock->interface_index = interface_index;
+	know_interface(sock, interface_index);
 	return true;
 }
 
@@ -509,7 +518,10 @@ static void prepare_raw(struct dhcp4_socket *sock, struct dhcp4_reply *reply,
 		.sll_ifindex = sock->interface_index,
 		.sll_halen = sizeof reply->mac,
 	};
-	memcpy(send->to.link.sll_addr, reply->mac, sizeof reply->mac);
+	if (reply->where == DHCP4_TO_EVERYBODY)
+		memset(send->to.link.sll_addr, 0xff, sizeof reply->mac);
+	else
+		memcpy(send->to.link.sll_addr, reply->mac, sizeof reply->mac);
 	send->part[0] = (struct iovec){send->headers, sizeof send->headers};
 	send->part[1] = (struct iovec){reply->data, reply->size};
 	*message = (struct msghdr){
@@ -545,13 +557,21 @@ struct dhcp4_outbox {
 
 enum { OUTBOX_SERVER, OUTBOX_PXE, OUTBOX_RAW, OUTBOX_IP, OUTBOXES };
 
+/* For a broadcast by UDP the kernel looks for a route, and gives this machine a copy of it. */
+static bool leaves_as_frame(const struct dhcp4_socket *sock, const struct dhcp4_reply *reply)
+{
+	return reply->where == DHCP4_TO_HARDWARE ||
+	       (reply->where == DHCP4_TO_EVERYBODY && sock->is_ethernet && sock->own_ip != 0 &&
+		       UDP4_HEADERS_BYTES + reply->size <= FRAME_BYTES);
+}
+
 static void put_into_outbox(struct dhcp4_socket *sock, struct dhcp4_reply *reply,
 	struct dhcp4_send *send, struct dhcp4_outbox outbox[OUTBOXES])
 {
 	unsigned door = source_port(reply) == DHCP4_PXE_PORT ? OUTBOX_PXE : OUTBOX_SERVER;
-	unsigned way = reply->where == DHCP4_TO_HARDWARE ? OUTBOX_RAW
-		       : outbox[door].fd < 0             ? OUTBOX_IP
-							 : door;
+	unsigned way = leaves_as_frame(sock, reply) ? OUTBOX_RAW
+		       : outbox[door].fd < 0        ? OUTBOX_IP
+						    : door;
 	struct msghdr *message = &outbox[way].message[outbox[way].count++].msg_hdr;
 	memset(send->control, 0, sizeof send->control);
 	if (way == OUTBOX_RAW)

@@ -2,7 +2,8 @@
  * interface, packets in batches.
  *
  * Edge: system calls, no decisions. Nothing blocks. A UDP socket for each port receives and sends;
- * a packet socket, which receives nothing, sends to clients that have no address yet (FIELD 21).
+ * a packet socket, which receives nothing, sends to clients that have no address yet (FIELD 21),
+ * and most broadcasts.
  *
  * Beside another server: where a server of this same machine leases the addresses (proxy mode),
  * port 67 is left to it, whichever of the two starts first. Requests are then read from a packet

@@ -403,6 +403,10 @@ static void broadcast_flag_is_honoured(void **state)
 	assert_int_equal(frame.sll_pkttype, PACKET_BROADCAST);
 	assert_int_equal(site->datagram.flow.destination, UINT32_MAX);
 	assert_int_equal(site->datagram.flow.source, SERVE_IP);
+	struct udp4_datagram checked; /* it left as a frame, with its checksums */
+	assert_int_equal(udp4_decode(site->packet,
+				 UDP4_HEADERS_BYTES + site->datagram.payload_bytes, true, &checked),
+		UDP4_OK);
 }
 
 static void a_crowd_is_served_each_its_own_address(void **state)
@@ -628,6 +632,40 @@ static void answers_leave_from_the_port_that_was_asked(void **state)
 	open_server(site);
 }
 
+/* A frame cannot be cut into fragments. */
+static void a_long_broadcast_leaves_by_ip(void **state)
+{
+	enum { LONG_BYTES = 900 };
+	struct site *site = *state;
+	struct sockaddr_ll frame;
+	struct dhcp4_socket_config config = {.interface = "dhcpsrv", .own_ip = SERVE_IP};
+	struct dhcp4_reply reply = {.where = DHCP4_TO_EVERYBODY,
+		.ip = UINT32_MAX,
+		.port = DHCP4_CLIENT_PORT,
+		.size = LONG_BYTES};
+	char error[256];
+	if (!have_namespace)
+		skip();
+	dhcp4_server_close(site->server);
+	(void)build(7, DHCP4_DISCOVER, 0, 0, reply.data, sizeof reply.data);
+	struct dhcp4_socket *sock = open_beside();
+	dhcp4_socket_queue(sock, &reply);
+	dhcp4_socket_flush(sock);
+	client_receive(site, &frame);
+	assert_int_equal(site->datagram.payload_bytes, LONG_BYTES);
+	assert_int_equal(site->datagram.flow.source_port, DHCP4_SERVER_PORT);
+	dhcp4_socket_close(sock);
+
+	assert_int_equal(dhcp4_socket_open(&config, &sock, error, sizeof error), 0);
+	run("ip link set dhcpsrv mtu 600");
+	dhcp4_socket_queue(sock, &reply);
+	dhcp4_socket_flush(sock);
+	run("ip link set dhcpsrv mtu 1500");
+	assert_int_equal(dhcp4_socket_failed(sock, NULL), 0);
+	dhcp4_socket_close(sock);
+	open_server(site);
+}
+
 /* ---- other servers */
 
 static void another_server_is_noticed(void **state)
@@ -696,6 +734,7 @@ int main(void)
 		TEST(an_address_that_a_stranger_uses_is_not_offered),
 		TEST(what_comes_to_anothers_port_is_read_and_answered),
 		TEST(answers_leave_from_the_port_that_was_asked),
+		TEST(a_long_broadcast_leaves_by_ip),
 		TEST(another_server_is_noticed),
 		cmocka_unit_test(missing_interface_is_named),
 	};
