@@ -12,7 +12,8 @@ measured, each time with clients that nobody has seen:
   storm                  2 000 clients within one second
 
 --only limit: what this machine allows at all. tests/storm/bare.c answers with the next address, whoever asks: from memory, and once the lease
-is on the disks of two of three, by the means that nodes have (LMDB, and ZeroMQ with CURVE).
+is on the disks of two of three, by the means that nodes have (LMDB, and ZeroMQ with CURVE); where addresses are probed, also with
+two ARP probes for each lease.
 
 It prints the median of all rounds: leases a second, what a client waited (median and 99th percentile), how many had to ask again or got none,
 and what 1 000 leases cost each server in seconds of a processor. Build with -DCMAKE_BUILD_TYPE=Release and name the folder by --build.
@@ -54,7 +55,6 @@ class Servers:
     """A segment with its servers and a place for clients."""
 
     title = ""
-    renews = True
 
     def __init__(self, name: str, nodes: int, build: str | None) -> None:
         self.lab = Lab(name, nodes=nodes, build=build)
@@ -64,6 +64,9 @@ class Servers:
             node.exec("ip", "addr", "add", f"{node.ip}/12", "dev", "eth0")
         self.client = self.lab.client("load", "52:54:00:7e:00:01")
         self.next_client = 0
+
+    def takes(self, what: str) -> bool:
+        return True
 
     def prepare(self, settings: list[str]) -> None:
         """Before a measurement."""
@@ -169,17 +172,20 @@ class Kea(Servers):
 class Bare(Servers):
     """Programs that do the least that servers can do."""
 
-    renews = False
-
-    def __init__(self, build: str | None, name: str, title: str, stores: bool) -> None:
+    def __init__(self, build: str | None, name: str, title: str, stores: bool, probes: bool = False) -> None:
         super().__init__(name, 3, build)
         self.title = title
+        self.probes = probes
         first, *others = self.lab.nodes
         peers = [word for node in others for word in ("--peer", node.ip)]
         for node in self.lab.nodes:
             (node.dir / "leases").mkdir()
         self.servers = [self.start(node, "--store", str(node.dir / "leases")) for node in others]
-        self.servers.insert(0, self.start(first, *(["--store", str(first.dir / "leases")] if stores else []), *peers))
+        duties = (["--store", str(first.dir / "leases")] if stores else []) + (["--probe"] if probes else [])
+        self.servers.insert(0, self.start(first, *duties, *peers))
+
+    def takes(self, what: str) -> bool:
+        return not what.startswith("renew") and (not self.probes or "probe=yes" in WHAT[what][1])
 
     def start(self, node: Any, *arguments: str) -> subprocess.Popen[bytes]:
         return subprocess.Popen(["ip", "netns", "exec", node.ns, self.lab.bin / "tests" / "storm" / "pxe_bare", "--interface", "eth0",
@@ -217,11 +223,12 @@ def open_servers(options: argparse.Namespace) -> list[Servers]:
     if "limit" in options.only:
         servers.append(Bare(options.build, "pxbmem", "limit: only answers", stores=False))
         servers.append(Bare(options.build, "pxbdsk", "limit: two disks", stores=True))
+        servers.append(Bare(options.build, "pxbarp", "limit: disks, probes", stores=True, probes=True))
     return servers
 
 
 def close_servers() -> None:
-    for name in ("pxbench", "pxbkea", "pxbmem", "pxbdsk"):
+    for name in ("pxbench", "pxbkea", "pxbmem", "pxbdsk", "pxbarp"):
         remove(name)
 
 
@@ -231,7 +238,7 @@ def bench(options: argparse.Namespace) -> None:
     for number in range(options.rounds):
         servers = open_servers(options)  # new ones: a round makes 100 000 leases
         for what in whats:
-            for each in (each for each in servers if each.renews or not what.startswith("renew")):
+            for each in (each for each in servers if each.takes(what)):
                 row = each.measure(what, options.seconds)
                 found.setdefault((what, each.title), []).append(row)
                 print(f"round {number + 1} {what:<12} {each.title:<20} {row}", file=sys.stderr, flush=True)

@@ -1,20 +1,27 @@
 /* tests/storm/bare.c: the least that servers of DHCP can do, to tell how fast this machine could be
  * at all. No pools, no profiles, no fail-over: each client gets the next address.
  *
- *     pxe_bare --interface eth0 --address IP [--store DIR --peer IP --peer IP]   who answers
- *     pxe_bare --interface eth0 --address IP --store DIR                         who follows it
+ *     pxe_bare --interface eth0 --address IP [--store DIR --peer IP --peer IP] [--probe]
+ *     pxe_bare --interface eth0 --address IP --store DIR        who follows the one that answers
  *
  * With --store a lease is acknowledged once it is on the disk here and at one peer, by the means
  * that nodes have: LMDB, synced, and ZeroMQ with CURVE; who waits for that is written together.
- * Without, it only answers. All read what clients broadcast, as nodes do. Ends when it is killed.
+ * Without, it only answers. With --probe it sends the two ARP probes of each lease, and waits for no
+ * answer. All read what clients broadcast, and answers leave as frames, as at nodes. Ends when it is
+ * killed.
  */
+#include "proto/wire/arp.h"
 #include "proto/wire/dhcp4_build.h"
 #include "proto/wire/text.h"
+#include "proto/wire/udp4.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
 #include <getopt.h>
 #include <lmdb.h>
+#include <net/ethernet.h>
+#include <net/if.h>
+#include <netpacket/packet.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,12 +29,13 @@
 #include <unistd.h>
 #include <zmq.h>
 
-#define BARE_PORT      7440
-#define BARE_PACKETS   64 /* taken, and sent, at once */
-#define BARE_PEERS     2
-#define BARE_FIRST_IP  0x0a4e0001u /* 10.78.0.1 */
-#define BARE_MTU       1500
-#define BARE_MAP_BYTES ((size_t)1 << 30)
+#define BARE_PORT         7440
+#define BARE_PACKETS      64 /* taken, and sent, at once */
+#define BARE_PEERS        2
+#define BARE_FIRST_IP     0x0a4e0001u /* 10.78.0.1 */
+#define BARE_MTU          1500
+#define BARE_BUFFER_BYTES (4 << 20) /* no request is lost */
+#define BARE_MAP_BYTES    ((size_t)1 << 30)
 
 /* What is kept of a lease. */
 struct bare_record {
@@ -48,14 +56,15 @@ struct bare {
 	const char *interface;
 	uint32_t address, peer[BARE_PEERS];
 	unsigned peer_count;
-	int udp;
+	int udp, frames;
+	bool probes;
 	MDB_env *env; /* NULL: leases are not stored */
 	MDB_dbi leases;
 	void *zmq, *link[BARE_PEERS];
 	uint64_t written, told[BARE_PEERS]; /* leases: by us, and as the peers say */
 	uint32_t next_ip;
-	struct sockaddr_in everybody;
-	struct bare_packets heard, offers, acks;
+	struct sockaddr_ll everybody, everybody_arp;
+	struct bare_packets heard, offers, acks, arp;
 	struct bare_record record[BARE_PACKETS];
 };
 
@@ -89,7 +98,8 @@ static void read_options(int argc, char **argv, struct bare *bare)
 {
 	static const struct option known[] = {{"interface", required_argument, NULL, 'i'},
 		{"address", required_argument, NULL, 'a'}, {"peer", required_argument, NULL, 'p'},
-		{"store", required_argument, NULL, 's'}, {NULL, 0, NULL, 0}};
+		{"store", required_argument, NULL, 's'}, {"probe", no_argument, NULL, 'r'},
+		{NULL, 0, NULL, 0}};
 	bool is_wrong = false;
 	int code;
 
@@ -102,18 +112,20 @@ static void read_options(int argc, char **argv, struct bare *bare)
 			is_wrong |= text_ip4_parse(optarg, &bare->peer[bare->peer_count++]) != 0;
 		else if (code == 's')
 			open_store(bare, optarg);
+		else if (code == 'r')
+			bare->probes = true;
 		else
 			is_wrong = true;
 	if (is_wrong || bare->interface == NULL || bare->address == 0) {
-		fprintf(stderr, "pxe_bare: --interface and --address are needed, --store and "
-				"--peer allowed\n");
+		fprintf(stderr, "pxe_bare: --interface and --address are needed, --store, "
+				"--peer and --probe allowed\n");
 		exit(2);
 	}
 }
 
 /* ---- packets */
 
-static void prepare(struct bare_packets *packets, struct sockaddr_in *to)
+static void prepare(struct bare_packets *packets, struct sockaddr_ll *to)
 {
 	for (size_t i = 0; i < BARE_PACKETS; i++) {
 		packets->part[i] = (struct iovec){packets->bytes[i], BARE_MTU};
@@ -128,7 +140,7 @@ static void prepare(struct bare_packets *packets, struct sockaddr_in *to)
 
 static void send_all(struct bare *bare, struct bare_packets *packets)
 {
-	if (packets->count > 0 && sendmmsg(bare->udp, packets->message, packets->count, 0) < 0)
+	if (packets->count > 0 && sendmmsg(bare->frames, packets->message, packets->count, 0) < 0)
 		fail("sendmmsg");
 	packets->count = 0;
 }
@@ -138,18 +150,36 @@ static void put_answer(struct bare *bare, struct bare_packets *packets,
 {
 	struct dhcp4_header header = request->header;
 	struct dhcp4_builder builder;
+	const struct udp4_flow flow = {.source = bare->address,
+		.destination = INADDR_BROADCAST,
+		.source_port = DHCP4_SERVER_PORT,
+		.destination_port = DHCP4_CLIENT_PORT};
 	unsigned at = packets->count++;
+	uint8_t *payload = packets->bytes[at] + UDP4_HEADERS_BYTES;
 
 	header.op = DHCP4_BOOTREPLY;
 	header.yiaddr = ip;
 	header.siaddr = bare->address;
-	dhcp4_build_init(&builder, packets->bytes[at], BARE_MTU, BARE_MTU);
+	dhcp4_build_init(
+		&builder, payload, BARE_MTU - UDP4_HEADERS_BYTES, BARE_MTU - UDP4_HEADERS_BYTES);
 	dhcp4_build_header(&builder, &header);
 	dhcp4_build_u8(&builder, DHCP4_MESSAGE_TYPE, (uint8_t)type);
 	dhcp4_build_ip4(&builder, DHCP4_SERVER_ID, bare->address);
 	dhcp4_build_u32(&builder, DHCP4_LEASE_SECONDS, 3600);
 	dhcp4_build_ip4(&builder, DHCP4_SUBNET_MASK, 0xfff00000u);
-	packets->part[at].iov_len = dhcp4_build_finish(&builder);
+	size_t bytes = dhcp4_build_finish(&builder);
+	udp4_headers_encode(&flow, 0, payload, bytes, packets->bytes[at]);
+	packets->part[at].iov_len = UDP4_HEADERS_BYTES + bytes;
+}
+
+static void put_probe(struct bare *bare, uint32_t ip)
+{
+	static const uint8_t mac[ARP_MAC_BYTES] = {0x02};
+	struct arp_packet probe = arp_probe(mac, ip);
+	unsigned at = bare->arp.count++;
+
+	arp_encode(&probe, bare->arp.bytes[at]);
+	bare->arp.part[at].iov_len = ARP_BYTES;
 }
 
 /* ---- the disks of a majority */
@@ -210,6 +240,8 @@ static void answer(struct bare *bare, const struct dhcp4_message *request)
 {
 	uint32_t ip = 0;
 
+	if (bare->probes) /* one with the DISCOVER, one with the REQUEST */
+		put_probe(bare, bare->next_ip);
 	if (request->type == DHCP4_DISCOVER) {
 		put_answer(bare, &bare->offers, request, DHCP4_OFFER, bare->next_ip++);
 	} else if (request->type == DHCP4_REQUEST &&
@@ -241,6 +273,7 @@ static void lead(struct bare *bare)
 		send_all(bare, &bare->offers);
 		store_with_peers(bare);
 		send_all(bare, &bare->acks);
+		send_all(bare, &bare->arp);
 	}
 }
 
@@ -268,20 +301,27 @@ static void follow(struct bare *bare)
 static void open_clients(struct bare *bare)
 {
 	struct sockaddr_in all = {.sin_family = AF_INET, .sin_port = htons(DHCP4_SERVER_PORT)};
-	int on = 1;
+	int bytes = BARE_BUFFER_BYTES;
 
-	bare->everybody = (struct sockaddr_in){.sin_family = AF_INET,
-		.sin_port = htons(DHCP4_CLIENT_PORT),
-		.sin_addr.s_addr = INADDR_BROADCAST};
+	bare->everybody = (struct sockaddr_ll){.sll_family = AF_PACKET,
+		.sll_protocol = htons(ETHERTYPE_IP),
+		.sll_ifindex = (int)if_nametoindex(bare->interface),
+		.sll_halen = ARP_MAC_BYTES,
+		.sll_addr = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff}};
+	bare->everybody_arp = bare->everybody;
+	bare->everybody_arp.sll_protocol = htons(ARP_ETHERTYPE);
+	bare->frames = socket(AF_PACKET, SOCK_DGRAM, 0);
 	bare->udp = socket(AF_INET, SOCK_DGRAM, 0);
-	if (bare->udp < 0 || setsockopt(bare->udp, SOL_SOCKET, SO_BROADCAST, &on, sizeof on) < 0 ||
+	if (bare->udp < 0 || bare->frames < 0 ||
 		setsockopt(bare->udp, SOL_SOCKET, SO_BINDTODEVICE, bare->interface,
 			(socklen_t)strlen(bare->interface)) < 0 ||
+		setsockopt(bare->udp, SOL_SOCKET, SO_RCVBUFFORCE, &bytes, sizeof bytes) < 0 ||
 		bind(bare->udp, (struct sockaddr *)&all, sizeof all) < 0)
 		fail("DHCP's port");
 	prepare(&bare->heard, NULL);
 	prepare(&bare->offers, &bare->everybody);
 	prepare(&bare->acks, &bare->everybody);
+	prepare(&bare->arp, &bare->everybody_arp);
 }
 
 /* Who answers connects to who follows it. The server's keys are those of ZeroMQ's manual: nothing is
