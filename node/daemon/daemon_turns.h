@@ -24,8 +24,8 @@ struct daemon_turns {
 	} longest[DAEMON_TURNS_S]; /* of each of the last seconds, a ring */
 };
 
-/* From now on the loop's turns are noted: of prepare handles, only those that are begun later. The loop's owner closes the handles, which do not keep it
- * alive. */
+/* From now on the loop's turns are noted. Prepare handles that are begun later count as part of
+ * the turn. The loop's owner closes the handles, which do not keep it alive. */
 void daemon_turns_init(struct daemon_turns *turns, uv_loop_t *loop);
 /* Pure. */
 void daemon_turns_note(struct daemon_turns *turns, uint64_t woken_ms, uint64_t waits_ms);

@@ -181,6 +181,7 @@ static void address_reply(const struct dhcp4_plan *plan, struct dhcp4_reply *rep
 	reply->port = DHCP4_CLIENT_PORT;
 	reply->source_port = DHCP4_SERVER_PORT;
 	reply->source_ip = request->unicast ? request->destination_ip : 0;
+	reply->is_for_link = request->source_ip == 0;
 	if (asked->giaddr != 0 && !informs) {
 		reply->where = DHCP4_TO_RELAY;
 		reply->ip = asked->giaddr;
@@ -211,6 +212,7 @@ static void address_boot_reply(const struct dhcp4_plan *plan, struct dhcp4_reply
 							: DHCP4_CLIENT_PORT;
 	reply->source_port = request->port;
 	reply->source_ip = request->unicast ? request->destination_ip : 0;
+	reply->is_for_link = request->source_ip == 0;
 }
 
 /* What the client takes: option 57; of BOOTP no more than it sent itself, but its 64 bytes of

@@ -27,7 +27,10 @@ struct dhcp4_reply {
 	uint16_t port;
 	uint16_t source_port; /* 67 or 4011; 0 counts as 67 */
 	uint8_t mac[6];
-	/* DHCP4_TO_HARDWARE: put it into the header; else our address that was asked, 0: any. */
+	/* DHCP4_TO_EVERYBODY: who asked has no address, so it is no program of this machine. */
+	bool is_for_link;
+	/* DHCP4_TO_HARDWARE: put it into the header; else our address that was asked, 0: one of the
+	 * interface. */
 	uint32_t source_ip;
 	size_t size;
 	uint8_t data[DHCP4_REPLY_MAX];

@@ -20,7 +20,7 @@
 #include <unistd.h>
 
 #define RECEIVE_BUFFER_BYTES (4 * 1024 * 1024) /* a storm of some thousand clients */
-#define FRAME_BYTES          576               /* fit every link whole (RFC 791) */
+#define FRAME_BYTES          576               /* so much fits every link (RFC 791) */
 
 #define CONTROL_BYTES (CMSG_SPACE(sizeof(struct in_pktinfo)) + CMSG_SPACE(sizeof(struct timespec)))
 
@@ -557,12 +557,13 @@ struct dhcp4_outbox {
 
 enum { OUTBOX_SERVER, OUTBOX_PXE, OUTBOX_RAW, OUTBOX_IP, OUTBOXES };
 
-/* For a broadcast by UDP the kernel looks for a route, and gives this machine a copy of it. */
+/* A broadcast is cheaper as a frame: no route is looked for, and this machine gets no copy. But a
+ * frame cannot be cut into fragments. */
 static bool leaves_as_frame(const struct dhcp4_socket *sock, const struct dhcp4_reply *reply)
 {
 	return reply->where == DHCP4_TO_HARDWARE ||
-	       (reply->where == DHCP4_TO_EVERYBODY && sock->is_ethernet && sock->own_ip != 0 &&
-		       UDP4_HEADERS_BYTES + reply->size <= FRAME_BYTES);
+	       (reply->where == DHCP4_TO_EVERYBODY && reply->is_for_link && sock->is_ethernet &&
+		       sock->own_ip != 0 && UDP4_HEADERS_BYTES + reply->size <= FRAME_BYTES);
 }
 
 static void put_into_outbox(struct dhcp4_socket *sock, struct dhcp4_reply *reply,

@@ -7,7 +7,7 @@
  *
  * Beside another server: where a server of this same machine leases the addresses (proxy mode),
  * port 67 is left to it, whichever of the two starts first. Requests are then read from a packet
- * socket and answers leave as raw IP with source port 67; neither disturbs the other.
+ * socket and answers leave as frames or raw IP, from port 67; neither disturbs the other.
  */
 #ifndef NODE_DHCP4_DHCP4_SOCKET_H
 #define NODE_DHCP4_DHCP4_SOCKET_H

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Neighbours are leased one after the other: their buckets share a line of the processor's cache. */
+/* Neighbours are leased one after the other: their buckets share a line of the cache. */
 static uint32_t lease_ip_hash(uint32_t ip)
 {
 	uint32_t hash = (ip >> 4) * 0x9e3779b1u;

@@ -157,8 +157,8 @@ bool model_import_is_known(const struct model *model, const Pxe__Lease *lease);
 void model_import_judge(
 	const struct model *model, const Pxe__Lease *lease, struct model_result *ret_result);
 
-/* Digest of all records: 32 bytes; equal records, equal digest, whatever their history. Constant
- * time. */
+/* Digest of all records: 32 bytes; equal records, equal digest, whatever their history. Costs a
+ * hash for each member. */
 void model_digest(const struct model *model, uint8_t ret_digest[32]);
 /* Visit every record as stored, in key order. */
 void model_each_record(const struct model *model, const struct model_sink *visitor);

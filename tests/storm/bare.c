@@ -6,9 +6,9 @@
  *
  * With --store a lease is acknowledged once it is on the disk here and at one peer, by the means
  * that nodes have: LMDB, synced, and ZeroMQ with CURVE; who waits for that is written together.
- * Without, it only answers. With --probe it sends the two ARP probes of each lease, and waits for no
- * answer. All read what clients broadcast, and answers leave as frames, as at nodes. Ends when it is
- * killed.
+ * Without, it only answers. With --probe it sends the two ARP probes of each lease, and waits for
+ * no answer. All read what clients broadcast, and answers leave as frames, as at nodes. Ends when
+ * it is killed.
  */
 #include "proto/wire/arp.h"
 #include "proto/wire/dhcp4_build.h"

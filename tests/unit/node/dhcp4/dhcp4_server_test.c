@@ -632,6 +632,34 @@ static void answers_leave_from_the_port_that_was_asked(void **state)
 	open_server(site);
 }
 
+/* As a monitor does that runs on the node. */
+static void a_program_of_this_machine_hears_its_answer(void **state)
+{
+	struct site *site = *state;
+	struct sockaddr_in to = {.sin_family = AF_INET,
+		.sin_port = htons(DHCP4_SERVER_PORT),
+		.sin_addr.s_addr = INADDR_BROADCAST};
+	uint8_t packet[600];
+	ssize_t got = -1;
+	int on = 1;
+	if (!have_namespace)
+		skip();
+	int fd = hold_port(DHCP4_CLIENT_PORT);
+	assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_BROADCAST, &on, sizeof on), 0);
+	assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, "dhcpsrv", 7), 0);
+	size_t size = build(8, DHCP4_DISCOVER, 0, DHCP4_FLAG_BROADCAST, packet, sizeof packet);
+	assert_int_equal(sendto(fd, packet, size, 0, (struct sockaddr *)&to, sizeof to), size);
+	for (unsigned i = 0; i < PATIENCE_S * 1000 && got < 0; i++) {
+		uv_run(&site->loop, UV_RUN_NOWAIT);
+		usleep(1000);
+		got = recv(fd, packet, sizeof packet, MSG_DONTWAIT);
+	}
+	close(fd);
+	assert_true(got > 0);
+	assert_int_equal(dhcp4_decode(packet, (size_t)got, &site->reply), DHCP4_OK);
+	assert_int_equal(site->reply.type, DHCP4_OFFER);
+}
+
 /* A frame cannot be cut into fragments. */
 static void a_long_broadcast_leaves_by_ip(void **state)
 {
@@ -642,6 +670,7 @@ static void a_long_broadcast_leaves_by_ip(void **state)
 	struct dhcp4_reply reply = {.where = DHCP4_TO_EVERYBODY,
 		.ip = UINT32_MAX,
 		.port = DHCP4_CLIENT_PORT,
+		.is_for_link = true,
 		.size = LONG_BYTES};
 	char error[256];
 	if (!have_namespace)
@@ -734,6 +763,7 @@ int main(void)
 		TEST(an_address_that_a_stranger_uses_is_not_offered),
 		TEST(what_comes_to_anothers_port_is_read_and_answered),
 		TEST(answers_leave_from_the_port_that_was_asked),
+		TEST(a_program_of_this_machine_hears_its_answer),
 		TEST(a_long_broadcast_leaves_by_ip),
 		TEST(another_server_is_noticed),
 		cmocka_unit_test(missing_interface_is_named),
