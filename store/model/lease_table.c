@@ -236,11 +236,6 @@ struct lease_record *lease_table_first_released(const struct lease_table *leases
 		heap_first(&leases->released), offsetof(struct lease_record, released));
 }
 
-struct lease_place {
-	uint32_t ip;
-	struct lease_record *record;
-};
-
 /* By one byte of the address; what is equal in it keeps its order. */
 static void lease_sort_by(
 	const struct lease_place *from, struct lease_place *to, size_t count, unsigned shift)
@@ -255,42 +250,64 @@ static void lease_sort_by(
 }
 
 /* Looks at each record once: with very many, that is what costs. */
-static struct lease_record **lease_sort(const struct lease_table *leases, bool holds)
+static void lease_order_init(
+	struct lease_order *order, const struct lease_table *leases, bool holds)
 {
 	size_t count = leases->count;
-	if (count == 0)
-		return NULL;
-	struct lease_record **sorted = malloc(count * sizeof(struct lease_record *));
-	struct lease_place *places = malloc(2 * count * sizeof(*places));
-	if (sorted == NULL || places == NULL)
+	*order = (struct lease_order){.count = count};
+	order->places = malloc(count * sizeof(*order->places) + 1);
+	order->spare = malloc(count * sizeof(*order->spare) + 1);
+	if (order->places == NULL || order->spare == NULL)
 		abort();
-	struct lease_place *spare = places + count;
 	for (size_t i = 0; i < count; i++) {
 		struct lease_record *record = lease_table_at(leases, i);
-		places[i] = (struct lease_place){record->ip, record};
+		order->places[i] = (struct lease_place){record->ip, record};
 		if (holds) {
 			assert(record->holders < UINT8_MAX);
 			record->holders++;
 		}
 	}
-	for (unsigned shift = 0; shift < 32; shift += 16) {
-		lease_sort_by(places, spare, count, shift);
-		lease_sort_by(spare, places, count, shift + 8);
-	}
-	for (size_t i = 0; i < count; i++)
-		sorted[i] = places[i].record;
-	free(places);
-	return sorted;
+}
+
+bool lease_order_step(struct lease_order *order)
+{
+	if (order->sorted_bits == 32)
+		return false;
+	struct lease_place *sorted = order->spare;
+	lease_sort_by(order->places, sorted, order->count, order->sorted_bits);
+	order->spare = order->places;
+	order->places = sorted;
+	order->sorted_bits += 8;
+	return true;
+}
+
+void lease_order_fini(struct lease_order *order)
+{
+	free(order->places);
+	free(order->spare);
+	*order = (struct lease_order){0};
 }
 
 struct lease_record **lease_table_sorted(const struct lease_table *leases)
 {
-	return lease_sort(leases, false);
+	struct lease_order order;
+	if (leases->count == 0)
+		return NULL;
+	struct lease_record **sorted = malloc(leases->count * sizeof(struct lease_record *));
+	if (sorted == NULL)
+		abort();
+	lease_order_init(&order, leases, false);
+	while (lease_order_step(&order))
+		;
+	for (size_t i = 0; i < order.count; i++)
+		sorted[i] = order.places[i].record;
+	lease_order_fini(&order);
+	return sorted;
 }
 
-struct lease_record **lease_table_hold(const struct lease_table *leases)
+void lease_table_hold(const struct lease_table *leases, struct lease_order *ret_order)
 {
-	return lease_sort(leases, true);
+	lease_order_init(ret_order, leases, true);
 }
 
 void lease_table_fini(struct lease_table *leases)

@@ -10,6 +10,7 @@
 #include "proto/msg/records.pb-c.h"
 #include "store/model/heap.h"
 #include "store/model/table.h"
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -63,9 +64,24 @@ struct lease_record *lease_table_first_released(const struct lease_table *leases
 /* All records by ascending address, heap memory of leases->count pointers; NULL if there are none.
  */
 struct lease_record **lease_table_sorted(const struct lease_table *leases);
-/* The same, but each record stays as it is, whatever becomes of the table. The caller lets go of
- * each, and frees the array. */
-struct lease_record **lease_table_hold(const struct lease_table *leases);
+
+/* Records on their way to be sorted by address, a byte of it at a time. */
+struct lease_order {
+	struct lease_place {
+		uint32_t ip;
+		struct lease_record *record;
+	} * places, *spare;
+	size_t count;
+	unsigned sorted_bits;
+};
+
+/* All records, not sorted yet; each stays as it is, whatever becomes of the table. The caller lets
+ * go of each, then calls lease_order_fini(). */
+void lease_table_hold(const struct lease_table *leases, struct lease_order *ret_order);
+/* False: nothing was left to do, `places` are by ascending address. */
+bool lease_order_step(struct lease_order *order);
+void lease_order_fini(struct lease_order *order);
+
 /* The last holder's frees the record. */
 void lease_record_let_go(struct lease_record *record);
 

@@ -11,8 +11,8 @@ struct still_head {
 };
 
 struct still {
-	struct lease_record **leases; /* held from lease_at on */
-	size_t lease_at, lease_count;
+	struct lease_order leases; /* held from lease_at on */
+	size_t lease_at;
 	uint8_t *copied; /* the other records, by key */
 	size_t copied_at, copied_bytes;
 	size_t before_bytes; /* of those, whose keys are below those of leases */
@@ -23,8 +23,7 @@ struct still *still_of_leases_new(const struct model *model)
 	struct still *still = calloc(1, sizeof(*still));
 	if (still == NULL)
 		abort();
-	still->leases = lease_table_hold(&model->leases);
-	still->lease_count = model->leases.count;
+	lease_table_hold(&model->leases, &still->leases);
 	return still;
 }
 
@@ -77,11 +76,20 @@ void still_free(struct still *still)
 {
 	if (still == NULL)
 		return;
-	while (still->lease_at < still->lease_count)
-		lease_record_let_go(still->leases[still->lease_at++]);
-	free(still->leases);
+	while (still->lease_at < still->leases.count)
+		lease_record_let_go(still->leases.places[still->lease_at++].record);
+	lease_order_fini(&still->leases);
 	free(still->copied);
 	free(still);
+}
+
+/* True: that was work enough for one call. */
+static bool still_sorts(struct still *still)
+{
+	while (lease_order_step(&still->leases))
+		if (still->leases.count > STILL_SORTED_AT_ONCE)
+			return true;
+	return false;
 }
 
 bool still_next_leases(
@@ -89,14 +97,16 @@ bool still_next_leases(
 {
 	bool is_going = true;
 	assert(max > 0);
-	for (; is_going && max > 0 && still->lease_at < still->lease_count; max--) {
+	if (still_sorts(still))
+		return true;
+	for (; is_going && max > 0 && still->lease_at < still->leases.count; max--) {
 		uint8_t ip_bytes[4];
-		struct lease_record *record = still->leases[still->lease_at++];
+		struct lease_record *record = still->leases.places[still->lease_at++].record;
 		Pxe__Lease lease = lease_record_view(record, ip_bytes);
 		is_going = visit(ctx, &lease);
 		lease_record_let_go(record);
 	}
-	return is_going && still->lease_at < still->lease_count;
+	return is_going && still->lease_at < still->leases.count;
 }
 
 static void still_next_copied(struct still *still, const struct model_sink *visitor)
@@ -110,18 +120,21 @@ static void still_next_copied(struct still *still, const struct model_sink *visi
 
 static bool still_has_more(const struct still *still)
 {
-	return still->lease_at < still->lease_count || still->copied_at < still->copied_bytes;
+	return still->lease_at < still->leases.count || still->copied_at < still->copied_bytes;
 }
 
 bool still_next_records(struct still *still, size_t max, const struct model_sink *visitor)
 {
 	assert(max > 0);
+	if (still_sorts(still))
+		return true;
 	for (; max > 0 && still_has_more(still); max--) {
 		if (still->copied_at < still->before_bytes ||
-			still->lease_at == still->lease_count) {
+			still->lease_at == still->leases.count) {
 			still_next_copied(still, visitor);
 		} else {
-			struct lease_record *record = still->leases[still->lease_at++];
+			struct lease_record *record =
+				still->leases.places[still->lease_at++].record;
 			internal_visit_lease(record, visitor);
 			lease_record_let_go(record);
 		}

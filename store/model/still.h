@@ -10,6 +10,8 @@
 
 #include "store/model/model.h"
 
+#define STILL_SORTED_AT_ONCE 1024 /* with more leases the first calls sort, and visit nothing */
+
 struct still;
 
 /* Both are to be freed. */

@@ -1,6 +1,7 @@
 /* A still shows the state of its moment, whatever the model does while it is read. */
 #include "tests/unit/model/model_kit.h"
 
+#include "store/model/internal.h"
 #include "store/model/still.h"
 
 #define IP(last) (0x0a000000u + (last))
@@ -109,12 +110,47 @@ static void test_one_that_is_given_up_leaves_the_model_and_others_whole(void **s
 	kit_fini(&kit);
 }
 
+static bool on_higher_lease(void *ctx, const void *object)
+{
+	uint32_t *last_ip = ctx, ip = msg_ip4_get(((const Pxe__Lease *)object)->ip);
+	assert_true(ip > *last_ip);
+	*last_ip = ip;
+	return true;
+}
+
+static void test_many_leases_are_sorted_over_several_calls(void **state)
+{
+	(void)state;
+	struct model *model = model_new();
+	uint32_t last_ip = 0, highest_ip = 0;
+	for (uint32_t i = 1; i <= STILL_SORTED_AT_ONCE + 1; i++) {
+		uint8_t bytes[4];
+		uint32_t ip = i * 0x9e3779b1u;
+		Pxe__Lease lease = PXE__LEASE__INIT;
+		msg_ip4_put(ip, bytes);
+		lease.ip = (ProtobufCBinaryData){sizeof(bytes), bytes};
+		lease_table_set(&model->leases, &lease);
+		highest_ip = ip > highest_ip ? ip : highest_ip;
+	}
+	struct still *read = still_of_leases_new(model), *given_up = still_of_leases_new(model);
+	assert_true(still_next_leases(read, SIZE_MAX, on_higher_lease, &last_ip));
+	assert_true(still_next_leases(given_up, SIZE_MAX, on_higher_lease, &last_ip));
+	assert_int_equal(last_ip, 0);
+	model_free(model);
+	still_free(given_up);
+	while (still_next_leases(read, SIZE_MAX, on_higher_lease, &last_ip))
+		;
+	assert_int_equal(last_ip, highest_ip);
+	still_free(read);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_records_are_those_of_its_moment_in_pieces_of_any_size),
 		cmocka_unit_test(test_leases_come_by_address_when_their_model_is_gone),
 		cmocka_unit_test(test_one_that_is_given_up_leaves_the_model_and_others_whole),
+		cmocka_unit_test(test_many_leases_are_sorted_over_several_calls),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
