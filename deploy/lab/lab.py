@@ -433,8 +433,8 @@ class Lab:
             for j, right in enumerate(groups):
                 if i != j:
                     rules += [f"iifname {port_of(a)} oifname {port_of(b)} drop" for a in left for b in right]
-        # One transaction: nobody is heard between two partitions.
-        script = "add table bridge pxlab; delete table bridge pxlab; table bridge pxlab { chain f { type filter hook forward priority 0; " + "; ".join(rules) + "; }; }"
+        script = "add table bridge pxlab; delete table bridge pxlab; "  # one transaction: nobody is heard between two partitions
+        script += "table bridge pxlab { chain f { type filter hook forward priority 0; " + "; ".join(rules) + "; }; }"
         self.sw("nft", script)
 
     def heal(self):
