@@ -194,11 +194,6 @@ static struct dhcp4_ahead_asked *asked_at(struct dhcp4_ahead *ahead, size_t inde
 	return &ahead->asked[(ahead->first + index) % DHCP4_AHEAD_READY_MAX];
 }
 
-static bool is_listed(const struct dhcp4_ahead *ahead, size_t place)
-{
-	return (place - ahead->first) % DHCP4_AHEAD_READY_MAX < ahead->count;
-}
-
 static void drop_first(struct dhcp4_ahead *ahead)
 {
 	ahead->first = (ahead->first + 1) % DHCP4_AHEAD_READY_MAX;
@@ -312,13 +307,14 @@ uint64_t dhcp4_ahead_heard(struct dhcp4_ahead *ahead, const struct dhcp4_view *v
 {
 	if (!asked_link)
 		ahead->blind_ms = view->boot_ms;
-	for (size_t i = 0; i < DHCP4_AHEAD_READY_MAX; i++) {
-		size_t place = (ahead->heard + i) % DHCP4_AHEAD_READY_MAX;
-		struct dhcp4_ahead_asked *asked = &ahead->asked[place];
+	size_t last = (ahead->heard - ahead->first) % DHCP4_AHEAD_READY_MAX;
+	size_t from = last < ahead->count ? last : 0; /* it may have left the list */
+	for (size_t i = 0; i < ahead->count; i++) {
+		struct dhcp4_ahead_asked *asked = asked_at(ahead, (from + i) % ahead->count);
 		uint64_t ticket = asked->ticket;
-		if (asked->ip != ip || !is_listed(ahead, place))
+		if (asked->ip != ip)
 			continue;
-		ahead->heard = place;
+		ahead->heard = (size_t)(asked - ahead->asked);
 		asked->is_free = asked_link && !in_use;
 		if (in_use) /* nobody is to have it, and it is not asked for again at once */
 			dhcp4_ahead_offer(ahead, view, ip, 0);
