@@ -3,6 +3,7 @@
  *
  * A turn begins when the kernel wakes the loop, and ends when the loop waits again. Costs a look at
  * the clock for each. Times are milliseconds of CLOCK_MONOTONIC, so a turn is known to about one.
+ * Its beginning is the loop's own time: nobody may call uv_update_time().
  */
 #ifndef NODE_DAEMON_DAEMON_TURNS_H
 #define NODE_DAEMON_DAEMON_TURNS_H

@@ -62,7 +62,7 @@ bool dhcp4_probe_table_on_arp(struct dhcp4_probe_table *table, const struct arp_
 
 static bool has_waited(struct dhcp4_probe_table *table, size_t place, uint64_t ms, uint64_t now_ms)
 {
-	return place < table->count && now_ms - slot_at(table, place)->since_ms >= ms;
+	return place < table->count && now_ms >= slot_at(table, place)->since_ms + ms;
 }
 
 enum dhcp4_probe_due dhcp4_probe_table_step(struct dhcp4_probe_table *table, uint64_t now_ms,
@@ -194,8 +194,8 @@ bool dhcp4_probe_ask(struct dhcp4_probe *probe, uint32_t ip, uint64_t ticket)
 	}
 	if (!send_probe(probe, ip))
 		return false;
-	uv_update_time(probe->config.loop);
-	(void)dhcp4_probe_table_add(&probe->table, ip, ticket, uv_now(probe->config.loop));
+	/* Not from the turn's beginning, which may be long ago. */
+	(void)dhcp4_probe_table_add(&probe->table, ip, ticket, uv_hrtime() / 1000000);
 	probe->stats.asked++;
 	if (!uv_is_active((uv_handle_t *)&probe->timer)) {
 		uv_poll_start(&probe->poll, UV_READABLE, on_readable);

@@ -609,8 +609,7 @@ static void job_begin(struct tftp_job *job)
 	job->first = tftp_transfer_start(&job->transfer, now_us());
 	if (!job->adopted && job->first.end == TFTP_TRANSFER_RUNNING) {
 		tell_if_due(job);
-		uv_update_time(job->table->loop); /* of a turn that may be long */
-		job->first_until_ms = uv_now(job->table->loop) + TFTP_JOB_FIRST_MS;
+		job->first_until_ms = now_us() / 1000 + TFTP_JOB_FIRST_MS;
 		job->is_first_held = holds_first(job);
 	}
 	if (!job->is_first_held)
