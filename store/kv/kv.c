@@ -339,6 +339,16 @@ void kv_state_clear(struct kv *kv)
 	queue(kv, &op);
 }
 
+void kv_state_replace(struct kv *kv, struct kv_records *records)
+{
+	struct kv_op op = {
+		.kind = KV_OP_STATE_FILL, .value = records, .value_bytes = sizeof *records};
+
+	kv_state_clear(kv);
+	queue(kv, &op);
+	*records = (struct kv_records){0};
+}
+
 void kv_meta_put(struct kv *kv, const char *name, const uint8_t *value, size_t bytes)
 {
 	struct kv_op op = {.kind = KV_OP_META_PUT,

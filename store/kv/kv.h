@@ -13,6 +13,8 @@
 #ifndef STORE_KV_KV_H
 #define STORE_KV_KV_H
 
+#include "store/kv/kv_records.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -66,6 +68,9 @@ void kv_state_put(struct kv *kv, const uint8_t *key, size_t key_bytes, const uin
 	size_t value_bytes);
 void kv_state_remove(struct kv *kv, const uint8_t *key, size_t key_bytes);
 void kv_state_clear(struct kv *kv);
+/* As kv_state_clear(), and kv_state_put() for each record. Nothing is copied, and nothing counts as
+ * backlog: the block, which is to be sound, is taken out of *records. */
+void kv_state_replace(struct kv *kv, struct kv_records *records);
 void kv_meta_put(struct kv *kv, const char *name, const uint8_t *value, size_t bytes);
 /* The format of all that the file holds: programs that do not know it refuse the file when they
  * open it. Costs nothing when it is that already. */

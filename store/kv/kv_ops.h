@@ -17,6 +17,7 @@ enum kv_op_kind {
 	KV_OP_STATE_PUT,
 	KV_OP_STATE_REMOVE,
 	KV_OP_STATE_CLEAR,
+	KV_OP_STATE_FILL, /* value: a struct kv_records, whose block the writer frees */
 	KV_OP_META_PUT,
 	KV_OP_JOURNAL_PUT,
 	KV_OP_JOURNAL_REMOVE,

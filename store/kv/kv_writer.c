@@ -79,6 +79,26 @@ static int write_remove(MDB_txn *txn, MDB_dbi dbi, const struct kv_op *op)
 	return error == MDB_NOTFOUND ? 0 : error;
 }
 
+static int write_fill(MDB_txn *txn, MDB_dbi dbi, const struct kv_op *op)
+{
+	struct kv_records records;
+	struct kv_record record;
+	size_t cursor = 0;
+	int error = 0;
+
+	memcpy(&records, op->value, sizeof records);
+	while (!error && kv_records_next(&records, &cursor, &record)) {
+		error = write_put(txn, dbi,
+			&(struct kv_op){.key = record.key,
+				.key_bytes = record.key_bytes,
+				.value = record.value,
+				.value_bytes = record.value_bytes});
+	}
+	assert(error || cursor == records.used_bytes);
+	kv_records_fini(&records);
+	return error;
+}
+
 static int write_op(struct kv *kv, MDB_txn *txn, const struct kv_op *op)
 {
 	switch (op->kind) {
@@ -89,6 +109,7 @@ static int write_op(struct kv *kv, MDB_txn *txn, const struct kv_op *op)
 	case KV_OP_STATE_PUT: return write_put(txn, kv->state, op);
 	case KV_OP_STATE_REMOVE: return write_remove(txn, kv->state, op);
 	case KV_OP_STATE_CLEAR: return mdb_drop(txn, kv->state, 0);
+	case KV_OP_STATE_FILL: return write_fill(txn, kv->state, op);
 	case KV_OP_META_PUT: return write_put(txn, kv->meta, op);
 	case KV_OP_JOURNAL_PUT: return write_put(txn, kv->journal, op);
 	case KV_OP_JOURNAL_REMOVE: return write_remove(txn, kv->journal, op);

@@ -310,10 +310,16 @@ void lease_table_hold(const struct lease_table *leases, struct lease_order *ret_
 	lease_order_init(ret_order, leases, true);
 }
 
+bool lease_table_fini_some(struct lease_table *leases, size_t max)
+{
+	for (; max > 0 && leases->count > 0; max--, leases->count--)
+		lease_record_let_go(lease_table_at(leases, leases->count - 1));
+	return leases->count == 0;
+}
+
 void lease_table_fini(struct lease_table *leases)
 {
-	for (size_t i = 0; i < leases->count; i++)
-		lease_record_let_go(lease_table_at(leases, i));
+	(void)lease_table_fini_some(leases, SIZE_MAX);
 	heap_fini(&leases->freeing);
 	heap_fini(&leases->released);
 	table_fini(&leases->by_ip);

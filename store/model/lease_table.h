@@ -40,6 +40,8 @@ struct lease_table {
 };
 
 void lease_table_fini(struct lease_table *leases);
+/* Begin that with `max` records; the table is good for nothing else then. True: none is left. */
+bool lease_table_fini_some(struct lease_table *leases, size_t max);
 struct lease_record *lease_table_find(const struct lease_table *leases, uint32_t ip);
 /* Set the lease of an address. lease->ip has 4 bytes; client, mac, client_id, uuid, hostname and
  * subnet at most 255 bytes each (asserted). The lease may borrow from the record that it replaces.

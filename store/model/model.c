@@ -37,6 +37,25 @@ void model_free(struct model *model)
 	free(model);
 }
 
+bool model_free_some(struct model *model, size_t max)
+{
+	if (!lease_table_fini_some(&model->leases, max))
+		return false;
+	model_free(model);
+	return true;
+}
+
+/* No part of a model points into the struct itself. */
+void model_swap(struct model *a, struct model *b)
+{
+	assert(a->undo == NULL && b->undo == NULL);
+	struct model *was = model_new();
+	*was = *a;
+	*a = *b;
+	*b = *was;
+	free(was);
+}
+
 int model_load(struct model *model, const uint8_t *key, size_t key_bytes, const uint8_t *value,
 	size_t value_bytes)
 {

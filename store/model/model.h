@@ -121,11 +121,16 @@ struct model_result {
 
 struct model *model_new(void);
 void model_free(struct model *model);
+/* The same, for one who has no time for all: `max` leases with each call. True: it is freed. Until
+ * then nothing else may be done with it but model_free(). */
+bool model_free_some(struct model *model, size_t max);
+/* Each has what the other had. */
+void model_swap(struct model *a, struct model *b);
 
 /* Load one stored record (any order); -EBADMSG if it is not one of ours. */
 int model_load(struct model *model, const uint8_t *key, size_t key_bytes, const uint8_t *value,
 	size_t value_bytes);
-/* Drop everything (before a snapshot is loaded). */
+/* Drop everything. */
 void model_clear(struct model *model);
 /* The records of a new cluster: settings and its first member (id 1); level as in state_level.h. */
 void model_bootstrap(struct model *model, const Pxe__Settings *settings, const Pxe__Member *first,
@@ -172,7 +177,7 @@ uint64_t model_revision(const struct model *model);
 size_t model_lease_count(const struct model *model);
 
 /* Lookups. Pointers are borrowed and valid until the next model_apply(), model_begin(),
- * model_load() or model_clear(). NULL or false: none. */
+ * model_load(), model_swap() or model_clear(). NULL or false: none. */
 const Pxe__Settings *model_settings(const struct model *model);
 const Pxe__Member *model_member(const struct model *model, uint64_t id);
 const Pxe__Member *model_member_named(const struct model *model, const char *name);

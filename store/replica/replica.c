@@ -249,6 +249,7 @@ void replica_turn_end(struct replica *r)
 	}
 	replica_disk_flush(r);
 	bool more = replica_apply(r);
+	more = replica_install_turn_end(r) || more;
 	replica_behind_turn_end(r);
 	replica_disk_compact(r);
 	replica_disk_flush(r);

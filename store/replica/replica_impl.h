@@ -74,7 +74,9 @@
 #define REPLICA_TIMEOUT_MS         5000
 #define REPLICA_BACKLOG_BYTES      (32u << 20) /* the disk lags by this much: no new batches */
 #define REPLICA_APPLY_MAX          64          /* entries applied in one turn */
-#define REPLICA_APPLY_COMMANDS     4096        /* and commands: heartbeats must not wait for more */
+#define REPLICA_APPLY_COMMANDS     1024        /* and commands: 3 ms, in which nobody is answered */
+#define REPLICA_LOAD_RECORDS       1024        /* of another node's state in one turn: as long */
+#define REPLICA_FREE_LEASES        8192        /* of the state that it replaced */
 #define REPLICA_HELD_MAX           4096
 #define REPLICA_COMPACT_EVERY      8192
 #define REPLICA_COMPACT_TRAILING   4096
@@ -302,8 +304,7 @@ struct replica_stream {
 	uint64_t to, id;
 	struct replica_stream_job *job;
 	Pxe__SnapshotChunk *head; /* index, term, configuration: the "applied" fact */
-	uint8_t *bytes;
-	size_t byte_count;
+	struct kv_records records;
 	uint32_t chunk_count, next, acked; /* acked: chunks the peer has */
 	bool repair;                       /* the core knows nothing of it */
 	uint64_t progress_ms, sent_ms;
@@ -316,9 +317,10 @@ struct replica_install {
 	uint32_t level;
 	struct replica_conf_at conf;
 	uint32_t next;
-	uint8_t *bytes;
-	size_t byte_count, byte_capacity;
-	uint8_t digest[DIGEST_BYTES]; /* complete: of the state in bytes */
+	struct kv_records records;    /* until the disk takes them */
+	struct model *model;          /* NULL until the last chunk is here */
+	size_t loaded_bytes;          /* of the records are in that model */
+	uint8_t digest[DIGEST_BYTES]; /* complete: all are, and this is its digest */
 	uint64_t heard_ms;
 	uint64_t ticket; /* being made durable; 0: not yet */
 };
@@ -384,6 +386,8 @@ struct replica {
 	struct replica_stream stream[REPLICA_MEMBERS];
 	uint64_t stream_next;
 	struct replica_install install;
+	struct model
+		*replaced; /* what is not freed yet of the state before the last one installed */
 	struct replica_repair repair;
 	struct replica_former former;
 	struct replica_sunk sunk;
@@ -579,10 +583,6 @@ void replica_snapshot_abort(struct replica *r);                               /*
 struct replica_stream *replica_snapshot_find(struct replica *r, uint64_t to); /* or NULL */
 void replica_snapshot_fail(struct replica *r, struct replica_stream *stream);
 void replica_snapshot_free(struct replica_stream *stream);
-int replica_snapshot_read(const uint8_t *bytes, size_t count,
-	void (*record)(void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value,
-		size_t value_bytes),
-	void *ctx);
 
 /* replica_stream.c */
 void replica_stream_on_ack(struct replica *r, uint64_t from, const Pxe__SnapshotAck *ack);
@@ -591,6 +591,7 @@ void replica_stream_tick(struct replica *r);
 /* replica_install.c */
 void replica_install_on_chunk(struct replica *r, uint64_t from, const Pxe__SnapshotChunk *chunk);
 void replica_install_tick(struct replica *r);
+bool replica_install_turn_end(struct replica *r); /* true: more waits */
 void replica_install_on_durable(struct replica *r);
 void replica_install_fini(struct replica *r);
 

@@ -1,19 +1,17 @@
 /* store/replica/replica_install.c: follower: a state that arrives in chunks replaces ours.
  *
- *   chunk 0 .. last collected -> checked whole -> raft_install_begin()
+ *   chunk 0 .. last collected -> loaded into a second model, some in each turn
+ *   -> raft_install_begin()
  *   -> one disk unit: state and log cleared, records, facts
- *   -> durable -> model loaded anew -> raft_installed() -> last chunk acknowledged
+ *   -> durable -> models swapped -> raft_installed() -> last chunk acknowledged
+ *   -> the old model freed, some in each turn
  *
  * Nothing is changed before the last chunk is here and every record in it was accepted; a crash
- * leaves the old state or the new. While chunks arrive this node goes on with what it has.
+ * leaves the old state or the new. Until the swap this node goes on with what it has.
  *
  * A repair (replica_repair.c) replaces the state alone: the core hears nothing of it.
  */
 #include "store/replica/replica_impl.h"
-
-#include <assert.h>
-#include <stdlib.h>
-#include <string.h>
 
 static void install_ack(
 	struct replica *r, uint64_t to, uint64_t stream, uint32_t number, bool refused)
@@ -30,48 +28,21 @@ static void install_ack(
 
 static void install_drop(struct replica *r)
 {
-	free(r->install.bytes);
+	kv_records_fini(&r->install.records);
+	model_free(r->install.model);
 	r->install = (struct replica_install){0};
 }
 
 void replica_install_fini(struct replica *r)
 {
 	install_drop(r);
+	model_free(r->replaced);
 }
 
 static void install_refuse(struct replica *r)
 {
 	install_ack(r, r->install.from, r->install.stream, 0, true);
 	install_drop(r);
-}
-
-struct install_load {
-	struct model *model;
-	bool sound;
-};
-
-static void install_load_record(
-	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes)
-{
-	struct install_load *load = ctx;
-	if (model_load(load->model, key, key_bytes, value, value_bytes) != 0)
-		load->sound = false;
-}
-
-/* Does a model accept every record? */
-static bool install_load_all(const struct replica_install *install, struct model *model)
-{
-	struct install_load load = {.model = model, .sound = true};
-	return replica_snapshot_read(
-		       install->bytes, install->byte_count, install_load_record, &load) == 0 &&
-	       load.sound;
-}
-
-static void install_put_record(
-	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes)
-{
-	struct replica *r = ctx;
-	kv_state_put(r->kv, key, key_bytes, value, value_bytes);
 }
 
 static void install_take_facts(struct replica *r)
@@ -91,13 +62,9 @@ static void install_write(struct replica *r)
 	struct replica_install *install = &r->install;
 	replica_behind_drop(r);
 	replica_disk_flush(r); /* what was queued before is a unit of its own */
-	kv_state_clear(r->kv);
+	kv_state_replace(r->kv, &install->records);
 	if (!install->repair)
 		kv_log_clear(r->kv);
-	/* Checked when the last chunk arrived: it reads to the end. */
-	int status =
-		replica_snapshot_read(install->bytes, install->byte_count, install_put_record, r);
-	assert(status == 0);
 	/* What the disk is to hold; what we go by changes with the model, when this is durable. */
 	const struct replica_conf_at conf = r->applied.conf[0];
 	uint64_t index = r->applied.index, term = r->applied.term, stamp_ms = r->applied.stamp_ms;
@@ -176,9 +143,10 @@ void replica_install_on_durable(struct replica *r)
 		return;
 	if (!install->repair)
 		replica_log_truncate(&r->log, 0);
-	model_clear(r->model); /* the same object: others hold a pointer to it */
-	bool sound = install_load_all(install, r->model);
-	assert(sound); /* another model took it when the last chunk arrived */
+	model_swap(r->model, install->model); /* the same object: others hold a pointer to it */
+	model_free(r->replaced);
+	r->replaced = install->model;
+	install->model = NULL;
 	install_take_facts(r);
 	r->applied.digest_count = 0;
 	r->applied.record_bytes = 0;
@@ -194,6 +162,55 @@ void replica_install_on_durable(struct replica *r)
 	install_drop(r);
 	replica_raft_drain(r);
 	replica_fresh_applied(r);
+}
+
+/* ---- some records in each turn */
+
+/* False: the next bytes are no record that a model accepts. */
+static bool install_load_some(struct replica_install *install)
+{
+	struct kv_record record;
+	for (unsigned i = 0;
+		i < REPLICA_LOAD_RECORDS && install->loaded_bytes < install->records.used_bytes;
+		i++)
+		if (!kv_records_next(&install->records, &install->loaded_bytes, &record) ||
+			model_load(install->model, record.key, record.key_bytes, record.value,
+				record.value_bytes) != 0)
+			return false;
+	return true;
+}
+
+static bool install_is_loading(const struct replica_install *install)
+{
+	return install->model != NULL && !install->complete;
+}
+
+static void install_load(struct replica *r)
+{
+	struct replica_install *install = &r->install;
+	if (!install_load_some(install)) {
+		replica_alarm(r, "member %llu sent a state that cannot be read",
+			(unsigned long long)install->from);
+		r->dropped++;
+		install_refuse(r);
+		return;
+	}
+	if (install->loaded_bytes < install->records.used_bytes)
+		return;
+	model_digest(install->model, install->digest);
+	install->stamp_ms = model_stamp_ms(install->model);
+	install->level = model_state_level(install->model);
+	install->complete = true;
+	install_try(r);
+}
+
+bool replica_install_turn_end(struct replica *r)
+{
+	if (r->replaced != NULL && model_free_some(r->replaced, REPLICA_FREE_LEASES))
+		r->replaced = NULL;
+	if (install_is_loading(&r->install))
+		install_load(r);
+	return r->replaced != NULL || install_is_loading(&r->install);
 }
 
 /* ---- chunks */
@@ -219,42 +236,11 @@ static bool install_open(struct replica *r, uint64_t from, const Pxe__SnapshotCh
 
 static bool install_append(struct replica_install *install, const ProtobufCBinaryData *records)
 {
-	if (install->byte_count + records->len > REPLICA_SNAPSHOT_BYTES_MAX)
+	if (install->records.used_bytes + records->len > REPLICA_SNAPSHOT_BYTES_MAX ||
+		kv_records_append(&install->records, records->data, records->len) != 0)
 		return false;
-	if (install->byte_count + records->len > install->byte_capacity) {
-		size_t capacity = install->byte_capacity * 2 + records->len;
-		uint8_t *bytes = realloc(install->bytes, capacity);
-		if (bytes == NULL)
-			return false;
-		install->bytes = bytes;
-		install->byte_capacity = capacity;
-	}
-	if (records->len > 0)
-		memcpy(install->bytes + install->byte_count, records->data, records->len);
-	install->byte_count += records->len;
 	install->next++;
 	return true;
-}
-
-static void install_complete(struct replica *r)
-{
-	struct model *trial = model_new();
-	if (trial == NULL)
-		abort();
-	bool sound = install_load_all(&r->install, trial);
-	model_digest(trial, r->install.digest);
-	r->install.stamp_ms = model_stamp_ms(trial);
-	r->install.level = model_state_level(trial);
-	model_free(trial);
-	if (!sound) {
-		replica_alarm(r, "member %llu sent a state that cannot be read",
-			(unsigned long long)r->install.from);
-		r->dropped++;
-		install_refuse(r);
-		return;
-	}
-	r->install.complete = true;
-	install_try(r);
 }
 
 void replica_install_on_chunk(struct replica *r, uint64_t from, const Pxe__SnapshotChunk *chunk)
@@ -280,14 +266,14 @@ void replica_install_on_chunk(struct replica *r, uint64_t from, const Pxe__Snaps
 		return;
 	}
 	install->heard_ms = r->now_ms;
-	if (install->complete || chunk->number > install->next)
+	if (install->model != NULL || chunk->number > install->next)
 		return; /* out of order: sent again */
 	if (chunk->number == install->next && !install_append(install, &chunk->records)) {
 		install_refuse(r);
 		return;
 	}
 	if (chunk->last && chunk->number + 1 == install->next)
-		install_complete(r);
+		install->model = model_new();
 	else
 		install_ack(r, from, chunk->stream, install->next - 1, false);
 }

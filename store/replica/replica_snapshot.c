@@ -1,5 +1,5 @@
 /* store/replica/replica_snapshot.c: leader: the whole state, read on a worker for a node that the
- * log no longer reaches (replica_stream.c sends it); and the records in such a state.
+ * log no longer reaches (replica_stream.c sends it).
  *
  * The durable state is the snapshot: one read transaction copies it, with the "applied" fact of the
  * same moment.
@@ -7,7 +7,6 @@
 #include "store/replica/replica_impl.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,8 +15,7 @@ struct replica_stream_job {
 	struct replica *replica; /* NULL: nobody waits any more */
 	struct kv *kv;
 	uint64_t id;
-	uint8_t *bytes;
-	size_t byte_count, byte_capacity;
+	struct kv_records records;
 	uint8_t fact[REPLICA_APPLIED_BYTES_MAX];
 	size_t fact_bytes;
 	int status;
@@ -26,37 +24,15 @@ struct replica_stream_job {
 	bool running, cancelled;
 };
 
-static size_t snapshot_put_varint(uint8_t *at, size_t value)
-{
-	size_t count = 0;
-	for (; value >= 0x80; value >>= 7)
-		at[count++] = (uint8_t)(value | 0x80);
-	at[count++] = (uint8_t)value;
-	return count;
-}
-
 static bool snapshot_on_record(
 	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes)
 {
 	struct replica_stream_job *job = ctx;
-	size_t need = key_bytes + value_bytes + 20;
-	if (job->byte_count + need > job->byte_capacity) {
-		size_t capacity = job->byte_capacity * 2 + need + 65536;
-		uint8_t *bytes = realloc(job->bytes, capacity);
-		if (bytes == NULL) {
-			job->status = -ENOMEM;
-			return false;
-		}
-		job->bytes = bytes;
-		job->byte_capacity = capacity;
-	}
-	job->byte_count += snapshot_put_varint(job->bytes + job->byte_count, key_bytes);
-	memcpy(job->bytes + job->byte_count, key, key_bytes);
-	job->byte_count += key_bytes;
-	job->byte_count += snapshot_put_varint(job->bytes + job->byte_count, value_bytes);
-	memcpy(job->bytes + job->byte_count, value, value_bytes);
-	job->byte_count += value_bytes;
-	return true;
+	job->status = kv_records_put(&job->records, &(struct kv_record){.key = key,
+							    .key_bytes = key_bytes,
+							    .value = value,
+							    .value_bytes = value_bytes});
+	return job->status == 0;
 }
 
 /* On a worker. */
@@ -108,11 +84,10 @@ static void snapshot_begin(
 		replica_snapshot_fail(r, stream);
 		return;
 	}
-	stream->bytes = job->bytes;
-	stream->byte_count = job->byte_count;
-	job->bytes = NULL;
-	stream->chunk_count =
-		(uint32_t)((stream->byte_count + REPLICA_CHUNK_BYTES - 1) / REPLICA_CHUNK_BYTES);
+	stream->records = job->records;
+	job->records = (struct kv_records){0};
+	stream->chunk_count = (uint32_t)((stream->records.used_bytes + REPLICA_CHUNK_BYTES - 1) /
+					 REPLICA_CHUNK_BYTES);
 	if (stream->chunk_count == 0)
 		stream->chunk_count = 1;
 	stream->state = REPLICA_STREAM_SENDING;
@@ -129,7 +104,7 @@ static void snapshot_after(void *ctx)
 		snapshot_begin(r, stream, job);
 	if (r != NULL)
 		replica_wake(r);
-	free(job->bytes);
+	kv_records_fini(&job->records);
 	uv_mutex_destroy(&job->mutex);
 	uv_cond_destroy(&job->cond);
 	free(job);
@@ -148,7 +123,7 @@ void replica_snapshot_free(struct replica_stream *stream)
 		uv_mutex_unlock(&job->mutex);
 	}
 	pxe__snapshot_chunk__free_unpacked(stream->head, NULL);
-	free(stream->bytes);
+	kv_records_fini(&stream->records);
 	*stream = (struct replica_stream){.state = REPLICA_STREAM_FREE};
 }
 
@@ -202,42 +177,4 @@ void replica_snapshot_abort(struct replica *r)
 	for (unsigned i = 0; i < REPLICA_MEMBERS; i++)
 		if (r->stream[i].state != REPLICA_STREAM_FREE)
 			replica_snapshot_free(&r->stream[i]);
-}
-
-/* ---- the records in it */
-
-static bool snapshot_get_bytes(
-	const uint8_t *bytes, size_t count, size_t *at, const uint8_t **ret, size_t *ret_bytes)
-{
-	uint64_t length = 0;
-	unsigned shift = 0;
-	do {
-		if (*at == count || shift > 28)
-			return false;
-		length |= (uint64_t)(bytes[*at] & 0x7f) << shift;
-		shift += 7;
-	} while ((bytes[(*at)++] & 0x80) != 0);
-	if (length > count - *at)
-		return false;
-	*ret = bytes + *at;
-	*ret_bytes = (size_t)length;
-	*at += (size_t)length;
-	return true;
-}
-
-int replica_snapshot_read(const uint8_t *bytes, size_t count,
-	void (*record)(void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value,
-		size_t value_bytes),
-	void *ctx)
-{
-	const uint8_t *key, *value;
-	size_t at = 0, key_bytes, value_bytes;
-	while (at < count) {
-		if (!snapshot_get_bytes(bytes, count, &at, &key, &key_bytes) || key_bytes == 0 ||
-			!snapshot_get_bytes(bytes, count, &at, &value, &value_bytes))
-			return -EBADMSG;
-		if (record != NULL)
-			record(ctx, key, key_bytes, value, value_bytes);
-	}
-	return 0;
 }

@@ -16,7 +16,8 @@ static void stream_send_chunk(struct replica *r, struct replica_stream *stream, 
 {
 	Pxe__Envelope envelope = PXE__ENVELOPE__INIT;
 	Pxe__SnapshotChunk chunk = PXE__SNAPSHOT_CHUNK__INIT;
-	size_t first = (size_t)number * REPLICA_CHUNK_BYTES, left = stream->byte_count - first;
+	size_t first = (size_t)number * REPLICA_CHUNK_BYTES,
+	       left = stream->records.used_bytes - first;
 	chunk.stream = stream->id;
 	chunk.term = r->raft.term;
 	chunk.index = stream->head->index;
@@ -28,7 +29,7 @@ static void stream_send_chunk(struct replica *r, struct replica_stream *stream, 
 	chunk.level = model_state_level(r->model);
 	chunk.repair = stream->repair;
 	if (left > 0) {
-		chunk.records.data = stream->bytes + first;
+		chunk.records.data = stream->records.block + first;
 		chunk.records.len = left < REPLICA_CHUNK_BYTES ? left : REPLICA_CHUNK_BYTES;
 	}
 	envelope.body_case = PXE__ENVELOPE__BODY_SNAPSHOT_CHUNK;

@@ -295,6 +295,25 @@ static void the_journal_is_the_nodes_own_and_outlives_the_state(void **state)
 	fixture_close(f);
 }
 
+static void a_state_is_replaced_between_the_writes_before_and_after(void **state)
+{
+	struct fixture *f = *state;
+	struct kv_records records = {0};
+	struct visited visited = {.stop_at = 0};
+
+	opened(f);
+	assert_int_equal(kv_records_append(&records, bytes_of("\1b\1x\1c\1y"), 8), 0);
+	kv_state_put(f->kv, bytes_of("a"), 1, bytes_of("1"), 1);
+	kv_state_replace(f->kv, &records);
+	assert_null(records.block);
+	kv_state_put(f->kv, bytes_of("c"), 1, bytes_of("3"), 1);
+	fixture_wait(f, kv_submit(f->kv, true));
+	assert_int_equal(kv_state_each(f->kv, visit_key, &visited), 0);
+	assert_string_equal(visited.keys, "b=x c=3 ");
+	assert_int_equal(kv_state_clears(f->kv), 1);
+	fixture_close(f);
+}
+
 /* As an earlier version left it: with three databases. */
 static void a_file_without_a_journal_gets_one(void **state)
 {
@@ -493,6 +512,7 @@ int main(void)
 		T(the_log_is_cut_at_both_ends),
 		T(state_is_visited_in_key_order_by_prefix_and_until_told_to_stop),
 		T(the_journal_is_the_nodes_own_and_outlives_the_state),
+		T(a_state_is_replaced_between_the_writes_before_and_after),
 		T(a_file_without_a_journal_gets_one),
 		T(large_values_and_large_units_pass),
 		T(a_long_history_survives_restarts_byte_for_byte),

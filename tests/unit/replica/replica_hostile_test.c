@@ -1,6 +1,8 @@
 /* What a member may send that no correct one does: it is counted and dropped, the node goes on; and
  * what it does when states differ. */
+#include "store/model/record.h"
 #include "store/raft/raft.h"
+#include "store/replica/replica_impl.h"
 #include "tests/unit/replica/support/cluster.h"
 #include "tests/unit/replica/support/load.h"
 
@@ -33,6 +35,7 @@ static void give_chunk(struct cluster_node *node, uint64_t from, Pxe__SnapshotCh
 	envelope.body_case = PXE__ENVELOPE__BODY_SNAPSHOT_CHUNK;
 	envelope.snapshot_chunk = chunk;
 	replica_on_message(node->replica, from, &envelope);
+	replica_turn_end(node->replica);
 }
 
 /* Still a cluster: commands are applied, states are equal. */
@@ -210,6 +213,30 @@ static void test_proposals_in_another_name_are_dropped(void **state)
 	cluster_close(&cluster);
 }
 
+/* It is read over several turns, so that its last record is found wrong only in a later one. */
+static void give_long_state(struct cluster_node *node, uint64_t leader, Pxe__SnapshotChunk *chunk)
+{
+	struct kv_records records = {0};
+	uint64_t before = dropped(node);
+	for (uint32_t number = 0; number < 2 * REPLICA_LOAD_RECORDS; number++) {
+		uint8_t key[] = {RECORD_HOST_IP, 10, 0, (uint8_t)(number >> 8), (uint8_t)number};
+		struct kv_record record = {.key = key,
+			.key_bytes = sizeof key,
+			.value = (const uint8_t *)"h",
+			.value_bytes = 1};
+		assert_int_equal(kv_records_put(&records, &record), 0);
+	}
+	assert_int_equal(kv_records_append(&records, (const uint8_t *)"\x05zzz", 4), 0);
+	chunk->stream++;
+	chunk->records = (ProtobufCBinaryData){.data = records.block, .len = records.used_bytes};
+	give_chunk(node, leader, chunk);
+	give_chunk(node, leader, chunk); /* the leader repeats what is not acknowledged */
+	assert_int_equal(dropped(node), before);
+	replica_turn_end(node->replica);
+	assert_int_equal(dropped(node), before + 1);
+	kv_records_fini(&records);
+}
+
 static void test_a_damaged_snapshot_changes_nothing(void **state)
 {
 	struct cluster cluster;
@@ -236,6 +263,7 @@ static void test_a_damaged_snapshot_changes_nothing(void **state)
 	chunk.conf_index = 1;
 	chunk.conf = &conf;
 	chunk.last = true;
+	give_long_state(node, leader, &chunk);
 	uint64_t before = dropped(node);
 	static const char *const records[] = {
 		"\x05zzz", "\xff\xff\xff\xff\xff\xff\xff", "\x01L\x01x", "\x01\x01\x00"};
