@@ -5,7 +5,6 @@
 
 #include "node/admin/admin_impl.h"
 #include "node/log/log.h"
-#include "store/model/still.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -75,8 +74,8 @@ static uint64_t wall_ms(void)
 	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
-static void write_header(const struct replica *replica, struct backup_writer *writer, void *ctx,
-	void (*put)(void *ctx, const uint8_t *data, size_t bytes))
+struct still *admin_backup_begin(const struct replica *replica, struct backup_writer *writer,
+	void *ctx, void (*put)(void *ctx, const uint8_t *data, size_t bytes))
 {
 	const struct model *model = replica_model(replica);
 	const Pxe__Settings *settings = model_settings(model);
@@ -99,20 +98,20 @@ static void write_header(const struct replica *replica, struct backup_writer *wr
 	if (self != NULL)
 		header.node = self->name;
 	backup_write_header(writer, ctx, put, &header);
+	return still_new(model);
 }
 
-bool admin_backup_write(const struct replica *replica, struct backup_writer *writer, void *ctx,
-	void (*put)(void *ctx, const uint8_t *data, size_t bytes))
+bool admin_backup_next(struct still *records, struct backup_writer *writer)
 {
 	const struct model_sink visitor = {.ctx = writer, .put = on_record};
 
-	write_header(replica, writer, ctx, put);
-	model_each_record(replica_model(replica), &visitor);
+	if (still_next_records(records, ADMIN_PIECE_RECORDS, &visitor) && !writer->failed)
+		return true;
 	backup_write_trailer(writer);
-	return !writer->failed;
+	return false;
 }
 
-/* ---- for a client, piece by piece */
+/* ---- for a client */
 
 /* Under load every node is a moment behind its leader, and not always fresh. */
 static bool is_stale(const struct replica *replica)
@@ -143,20 +142,17 @@ static void *backup_begin(struct admin_pending *pending)
 	backup->admin = admin;
 	backup->is_stale = is_stale(admin->config.replica);
 	backup->client = &pending->client;
-	write_header(admin->config.replica, &backup->writer, backup, on_bytes);
-	backup->records = still_new(admin_model(admin));
+	backup->records =
+		admin_backup_begin(admin->config.replica, &backup->writer, backup, on_bytes);
 	return backup;
 }
 
 static bool backup_next(void *work)
 {
 	struct backup *backup = work;
-	const struct model_sink visitor = {.ctx = &backup->writer, .put = on_record};
 
-	if (still_next_records(backup->records, ADMIN_PIECE_RECORDS, &visitor) && !backup->failed &&
-		!backup->writer.failed)
-		return true;
-	backup_write_trailer(&backup->writer);
+	if (admin_backup_next(backup->records, &backup->writer))
+		return !backup->failed;
 	if (backup->writer.failed) {
 		admin_reply_text(backup->admin, backup->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			ADMIN_NO_MEMORY);

@@ -12,6 +12,7 @@
 struct kept_state {
 	uv_work_t work;
 	struct backup_writer writer;
+	struct still *records; /* those that are yet to be copied */
 	char path[NODE_CONF_PATH_BYTES + 48];
 	uint8_t *data;
 	size_t used, capacity;
@@ -22,6 +23,7 @@ struct kept_state {
 
 static void free_state(struct kept_state *kept)
 {
+	still_free(kept->records);
 	free(kept->data);
 	free(kept);
 }
@@ -65,6 +67,32 @@ static void on_written(uv_work_t *work, int status)
 	free_state(kept);
 }
 
+static void give_up(struct kept_state *kept)
+{
+	log_warn("no backup of the state before its level was raised: no memory");
+	if (kept != NULL)
+		free_state(kept);
+}
+
+/* On a worker. The way there and back lets the loop turn; unlike a timer it holds up the end of a
+ * node that stops, until the backup is whole. */
+static void pass(uv_work_t *work)
+{
+	(void)work;
+}
+
+static void on_passed(uv_work_t *work, int status)
+{
+	struct kept_state *kept = work->data;
+	bool more = admin_backup_next(kept->records, &kept->writer);
+
+	(void)status; /* nobody cancels it */
+	if (kept->no_memory || kept->writer.failed ||
+		uv_queue_work(work->loop, work, more ? pass : write_file,
+			more ? on_passed : on_written) != 0)
+		give_up(kept);
+}
+
 void daemon_level_keep(
 	uv_loop_t *loop, const struct replica *replica, const char *directory, uint32_t level)
 {
@@ -73,11 +101,8 @@ void daemon_level_keep(
 	if (kept != NULL) {
 		kept->work.data = kept;
 		snprintf(kept->path, sizeof kept->path, "%s/before-level-%u.pxb", directory, level);
+		kept->records = admin_backup_begin(replica, &kept->writer, kept, on_bytes);
 	}
-	if (kept == NULL || !admin_backup_write(replica, &kept->writer, kept, on_bytes) ||
-		kept->no_memory || uv_queue_work(loop, &kept->work, write_file, on_written) != 0) {
-		log_warn("no backup of the state before its level is raised: no memory");
-		if (kept != NULL)
-			free_state(kept);
-	}
+	if (kept == NULL || uv_queue_work(loop, &kept->work, pass, on_passed) != 0)
+		give_up(kept);
 }

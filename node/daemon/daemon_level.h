@@ -1,7 +1,8 @@
 /* node/daemon/daemon_level.h: what is left of the way back when the state's level is raised: a
  * backup of the state as it was, from which a version of before can begin anew.
  *
- * Edge file. Loop thread; the disk's work is done by a worker, which needs nothing but the loop.
+ * Edge file. Loop thread: some records are copied in each turn, and a worker writes the file.
+ * Neither needs anything but the loop.
  */
 #ifndef NODE_DAEMON_DAEMON_LEVEL_H
 #define NODE_DAEMON_DAEMON_LEVEL_H

@@ -3,6 +3,7 @@
 #include "tests/unit/node/admin/admin_rig.h"
 
 #include "node/admin/admin_impl.h"
+#include "node/daemon/daemon_level.h"
 #include "proto/msg/backup.h"
 #include "proto/msg/msg_ip4.h"
 
@@ -267,6 +268,31 @@ static void test_the_node_stops_in_the_middle_of_one(void **state)
 	assert_int_not_equal(backup_read_end(&askers[0].backup), 0);
 }
 
+static void test_the_backup_before_a_level_has_the_leases_of_that_moment(void **state)
+{
+	struct node *node = *state;
+	struct backup_reader reader = {.ctx = &askers[0], .on_record = on_record};
+	void *socket = dial_ipc(node);
+	uint8_t data[4096];
+	char path[128];
+	size_t bytes;
+
+	snprintf(path, sizeof path, "%s/before-level-9.pxb", node->directory);
+	daemon_level_keep(&node->loop, node->replica, node->directory, 9);
+	import_leases(node, socket, LEASES);
+	zmq_close(socket);
+	for (unsigned i = 0; access(path, F_OK) != 0 && i < WAIT_MS; i++)
+		turn(node);
+	FILE *file = fopen(path, "r");
+	assert_non_null(file);
+	backup_read_begin(&reader);
+	while ((bytes = fread(data, 1, sizeof data, file)) > 0)
+		assert_int_equal(backup_read(&reader, data, bytes), 0);
+	fclose(file);
+	assert_int_equal(backup_read_end(&reader), 0);
+	assert_int_equal(askers[0].leases, LEASES);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -284,6 +310,9 @@ int main(void)
 			test_nothing_is_made_for_who_has_waited_too_long, setup_many, teardown),
 		cmocka_unit_test_setup_teardown(
 			test_the_node_stops_in_the_middle_of_one, setup_many, teardown),
+		cmocka_unit_test_setup_teardown(
+			test_the_backup_before_a_level_has_the_leases_of_that_moment, setup_many,
+			teardown),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
