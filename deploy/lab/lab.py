@@ -452,12 +452,17 @@ class Lab:
             self.join(node)
         self.wait_serving()
 
-    def join(self, node, token=None):
-        """Join a fresh node through any living member, and wait until it votes."""
+    def enrol(self, node, token=None):
+        """Make a fresh node a member, without starting it; returns the living one that was asked."""
         member = next(n for n in self.nodes if n is not node and n.alive())
         token = token or member.pxectl("cluster", "token", "create", "--for", node.name).stdout.split()[0]
         node.pxectl("cluster", "join", token, "--name", node.name, "--interface", "eth0",
                     "--data", node.dir / "data", "--socket", node.dir / "run" / "api.sock", "--no-start")
+        return member
+
+    def join(self, node, token=None):
+        """Join a fresh node through any living member, and wait until it votes."""
+        member = self.enrol(node, token)
         node.start()
         self.wait_voters(member, [node])
 

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #define PROBE_BODY_MAX  128
-#define PROBE_TURN_MAX  256 /* frames read in one turn of the loop */
+#define PROBE_TURN_MAX  256 /* frames read in one turn of the loop, and sent again */
 #define PROBE_STALE_MAX 4096
 
 static const uint8_t everybody[ARP_MAC_BYTES] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
@@ -150,16 +150,21 @@ static void on_tick(uv_timer_t *timer)
 	struct dhcp4_probe_verdict verdict;
 	uint64_t now_ms = uv_now(probe->config.loop);
 	uint32_t ip;
+	unsigned sent = 0;
 	enum dhcp4_probe_due due;
 	read_answers(probe);
-	while ((due = dhcp4_probe_table_step(&probe->table, now_ms, &ip, &verdict)) !=
-		DHCP4_PROBE_REST) {
-		if (due == DHCP4_PROBE_SEND)
+	while (sent < PROBE_TURN_MAX && (due = dhcp4_probe_table_step(&probe->table, now_ms, &ip,
+						 &verdict)) != DHCP4_PROBE_REST) {
+		if (due == DHCP4_PROBE_SEND) {
 			(void)send_probe(probe, ip);
-		else
+			sent++;
+		} else {
 			probe->config.on_verdict(
 				probe->config.ctx, verdict.ticket, verdict.ip, NULL);
+		}
 	}
+	if (sent == PROBE_TURN_MAX) /* the others in the next turn */
+		uv_timer_start(timer, on_tick, 1, DHCP4_PROBE_TICK_MS);
 	rest_if_done(probe);
 }
 

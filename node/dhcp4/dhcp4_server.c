@@ -291,7 +291,9 @@ static void on_door_closed(uv_handle_t *handle)
 {
 	struct dhcp4_server_door *door = handle->data;
 	struct dhcp4_server *server = door->server;
-	if (door->old_fd >= 0)
+	if (door->old_fd >= 0 && !server->closing && !dhcp4_socket_is_beside(server->socket))
+		packet_close_soon(server->loop, door->old_fd); /* we have the port itself now */
+	else if (door->old_fd >= 0)
 		close(door->old_fd);
 	door->old_fd = -1;
 	server->handles_open--;

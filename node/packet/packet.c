@@ -9,6 +9,7 @@
 #include <net/if_arp.h>
 #include <netinet/in.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
@@ -232,4 +233,19 @@ int packet_mac(const char *interface, uint8_t ret_mac[6])
 	if (result == 0)
 		memcpy(ret_mac, request.ifr_hwaddr.sa_data, 6);
 	return result;
+}
+
+static void on_closed(uv_fs_t *request)
+{
+	uv_fs_req_cleanup(request);
+	free(request);
+}
+
+void packet_close_soon(uv_loop_t *loop, int fd)
+{
+	uv_fs_t *request = malloc(sizeof *request);
+	if (request != NULL && uv_fs_close(loop, request, fd, on_closed) == 0)
+		return;
+	free(request);
+	close(fd);
 }

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define LEASE_FETCH_AHEAD 32 /* records, of all that are looked at: they lie all over memory */
+
 /* Neighbours are leased one after the other: their buckets share a line of the cache. */
 static uint32_t lease_ip_hash(uint32_t ip)
 {
@@ -261,6 +263,9 @@ static void lease_order_init(
 		abort();
 	for (size_t i = 0; i < count; i++) {
 		struct lease_record *record = lease_table_at(leases, i);
+		if (i + LEASE_FETCH_AHEAD < count)
+			__builtin_prefetch(
+				&lease_table_at(leases, i + LEASE_FETCH_AHEAD)->holders, 1);
 		order->places[i] = (struct lease_place){record->ip, record};
 		if (holds) {
 			assert(record->holders < UINT8_MAX);

@@ -13,6 +13,7 @@ struct still_head {
 struct still {
 	struct lease_order leases; /* held from lease_at on */
 	size_t lease_at;
+	bool was_called;
 	uint8_t *copied; /* the other records, by key */
 	size_t copied_at, copied_bytes;
 	size_t before_bytes; /* of those, whose keys are below those of leases */
@@ -83,9 +84,13 @@ void still_free(struct still *still)
 	free(still);
 }
 
-/* True: that was work enough for one call. */
+/* True: that was work enough for one call. To hold them all was that for the first. */
 static bool still_sorts(struct still *still)
 {
+	bool is_first = !still->was_called;
+	still->was_called = true;
+	if (is_first && still->leases.count > STILL_SORTED_AT_ONCE)
+		return true;
 	while (lease_order_step(&still->leases))
 		if (still->leases.count > STILL_SORTED_AT_ONCE)
 			return true;

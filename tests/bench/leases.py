@@ -8,7 +8,8 @@ Real clients (tests/storm/load.c) fill the cluster. Clients, nodes and the kerne
   rate      new leases a second, from 1 000 leases on and from nine tenths of all on; the median of three measurements
   turns     how long the event loop of a node stood still at most, in ms: nobody is answered meanwhile. At rest, while somebody reads metrics
             and status every second; while an operator lists the leases, takes a backup and changes subnet and pool; and how often that was
-            over 10 ms under the load of "rate". For the last two the node has a core to itself
+            over 10 ms under the load of "rate", with addresses probed; and of a node that joins, and so takes all leases at once. Except at
+            rest the node has a core to itself
   memory    of each node: its own, and with the pages of its database that it has looked at, which the kernel takes back when it wants to
   start     seconds from the start of pxed until it tells that it serves; and, when all nodes start at once, until a new client has its lease
 
@@ -90,12 +91,13 @@ class Many(Ours):
     def give_core(self, alone: Any) -> None:
         """This node has the first core to itself, as if it had a machine; all others, and whoever is started from here on, share the second."""
         os.sched_setaffinity(0, {1})
-        for node in self.lab.nodes:
+        for node in self.lab.living():
             stay_on(0 if node is alone else 1, node.process.pid)
 
     def late_turns(self) -> list[int]:
         """Of each node in turn."""
         found = []
+        self.prepare(["probe=yes"])
         for number, alone in enumerate(self.lab.nodes):
             self.give_core(alone)
             before = self.count("loop_late_turns")[number]
@@ -117,6 +119,21 @@ class Many(Ours):
         longest = self.count("loop_longest_turn_ms")[0]
         os.sched_setaffinity(0, {0, 1})
         return longest
+
+    def turns_for_join(self) -> int:
+        """Of the last node, which is removed, loses its disk and joins anew."""
+        first, node = self.lab.nodes[0], self.lab.nodes[-1]
+        first.pxectl("node", "remove", node.name, "--yes", timeout=300)
+        node.kill()
+        node.wipe()
+        self.lab.enrol(node)
+        os.sched_setaffinity(0, {0})  # pxed begins where we are
+        node.start(wait=False)
+        self.give_core(node)
+        self.lab.wait_voters(first, [node])
+        os.sched_setaffinity(0, {0, 1})
+        self.lab.wait_equal()
+        return self.count("loop_longest_turn_ms")[-1]
 
     def turns_at_rest(self) -> list[int]:
         """A minute is how long they are remembered."""
@@ -198,6 +215,7 @@ def bench(options: argparse.Namespace) -> None:
     many.lab.wait_serving()
     print(f"turns    over 10 ms under load: {words(many.late_turns())}")
     print(f"turns    for an operator: up to {many.turns_for_operator()} ms")
+    print(f"turns    of a node that joins: up to {many.turns_for_join()} ms")
 
 
 def main() -> int:
