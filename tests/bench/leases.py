@@ -5,7 +5,7 @@ usage: sudo /usr/bin/python3 tests/bench/leases.py [--leases 100000] [--subnets 
 
 Real clients (tests/storm/load.c) fill the cluster. Clients, nodes and the kernel share this machine's cores. It prints
 
-  rate      new leases a second, from 1 000 leases on and from nine tenths of all on; the median of three measurements
+  rate      new leases a second, from nine tenths of all on, in turns with a second cluster that begins at 1 000 leases; medians of five
   turns     how long the event loop of a node stood still at most, in ms: nobody is answered meanwhile. At rest, while somebody reads metrics
             and status every second; while an operator lists the leases, takes a backup and changes subnet and pool; and how often that was
             over 10 ms under the load of "rate", with addresses probed; and of a node that joins, and so takes all leases at once. Except at
@@ -37,9 +37,10 @@ from dhcp import Ours  # noqa: E402
 from lab import LabError, remove, wait_for  # noqa: E402
 from newcomers import Newcomers  # noqa: E402
 
-LAB = "pxbmany"
+LAB, FEW_LAB = "pxbmany", "pxbfew"
 FEW = 1000
-MEASURED = 3000  # clients of one measurement
+MEASURED = 2000  # clients of one measurement
+ROUNDS = 5
 REST_S = 10
 SUBNETS_FROM = ipaddress.IPv4Network("10.96.0.0/11")
 HOSTS = 10  # of each subnet
@@ -48,8 +49,8 @@ HOSTS = 10  # of each subnet
 class Many(Ours):
     """The segment, and what is measured on it."""
 
-    def __init__(self, build: str | None, in_flight: int) -> None:
-        super().__init__(build, LAB)
+    def __init__(self, build: str | None, in_flight: int, name: str = LAB) -> None:
+        super().__init__(build, name)
         self.in_flight = in_flight
         self.prepare(["probe=no"])
 
@@ -79,10 +80,6 @@ class Many(Ours):
         self.lab.nodes[0].pxectl("apply", "-f", file, timeout=300)
         self.lab.wait_equal()
 
-    def rate(self) -> dict[str, Any]:
-        rows = [self.load(MEASURED) for _ in range(3)]
-        return {key: statistics.median(row[key] for row in rows) for key in ("per_s", "p50_ms", "p99_ms")}
-
     def count(self, name: str) -> list[int]:
         """This counter of each node."""
         statuses = [node.json("--node", node.name, "status") for node in self.lab.nodes]
@@ -101,7 +98,7 @@ class Many(Ours):
         for number, alone in enumerate(self.lab.nodes):
             self.give_core(alone)
             before = self.count("loop_late_turns")[number]
-            self.rate()
+            self.load(ROUNDS * MEASURED)
             found.append(self.count("loop_late_turns")[number] - before)
         os.sched_setaffinity(0, {0, 1})
         return found
@@ -195,18 +192,28 @@ def words(values: list[Any]) -> str:
     return " ".join(f"{value:.0f}" for value in values)
 
 
+def rates(many: Many, options: argparse.Namespace) -> None:
+    """In turns: what the host leaves to this machine changes by the minute."""
+    few = Many(options.build, options.in_flight, FEW_LAB)
+    if options.subnets > 0:
+        few.add_subnets(options.subnets)
+    few.fill(FEW)
+    many.fill(options.leases * 9 // 10)
+    begin = (few.next_client, many.next_client)
+    pairs = [(few.load(MEASURED), many.load(MEASURED)) for _ in range(ROUNDS)]
+    for side, leases in enumerate(begin):
+        row = {key: statistics.median(pair[side][key] for pair in pairs) for key in ("per_s", "p50_ms", "p99_ms")}
+        print(f"rate     from {leases:>6} leases on: {row['per_s']:.0f}/s, clients wait {row['p50_ms']:.0f} ms, 99 of 100 at most "
+              f"{row['p99_ms']:.0f}")
+    print(f"         pair by pair that is {statistics.median(second['per_s'] / first['per_s'] for first, second in pairs):.2f}", flush=True)
+    few.lab.down()
+
+
 def bench(options: argparse.Namespace) -> None:
     many = Many(options.build, options.in_flight)
-    found = []
     if options.subnets > 0:
         many.add_subnets(options.subnets)
-    for leases in (FEW, options.leases * 9 // 10):
-        many.fill(leases)
-        row = many.rate()
-        found.append(row["per_s"])
-        print(f"rate     from {leases:>6} leases on: {row['per_s']:.0f}/s, clients wait {row['p50_ms']:.0f} ms, 99 of 100 at most "
-              f"{row['p99_ms']:.0f}", flush=True)
-    print(f"         that is {found[1] / found[0]:.2f}")
+    rates(many, options)
     many.fill(options.leases)
     print(f"turns    at rest with {options.leases} leases: up to {words(many.turns_at_rest())} ms")
     memory = many.memory()
@@ -232,6 +239,7 @@ def main() -> int:
         return 1
     finally:
         remove(LAB)
+        remove(FEW_LAB)
     return 0
 
 
