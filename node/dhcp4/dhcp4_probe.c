@@ -8,9 +8,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#define PROBE_BODY_MAX  128
-#define PROBE_TURN_MAX  256 /* frames read in one turn of the loop, and sent again */
-#define PROBE_STALE_MAX 4096
+#define PROBE_BODY_MAX   128
+#define PROBE_TURN_MAX   256 /* frames read in one turn of the loop, and sent again */
+#define PROBE_PUT_OFF_MS 40  /* at most, for that: a second probe needs time for its answer */
+#define PROBE_STALE_MAX  4096
 
 static const uint8_t everybody[ARP_MAC_BYTES] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
 
@@ -153,17 +154,18 @@ static void on_tick(uv_timer_t *timer)
 	unsigned sent = 0;
 	enum dhcp4_probe_due due;
 	read_answers(probe);
-	while (sent < PROBE_TURN_MAX && (due = dhcp4_probe_table_step(&probe->table, now_ms, &ip,
-						 &verdict)) != DHCP4_PROBE_REST) {
-		if (due == DHCP4_PROBE_SEND) {
-			(void)send_probe(probe, ip);
-			sent++;
-		} else {
+	while ((due = dhcp4_probe_table_step(&probe->table, now_ms, &ip, &verdict)) !=
+		DHCP4_PROBE_REST) {
+		if (due != DHCP4_PROBE_SEND) {
 			probe->config.on_verdict(
 				probe->config.ctx, verdict.ticket, verdict.ip, NULL);
+			continue;
 		}
+		(void)send_probe(probe, ip);
+		if (++sent == PROBE_TURN_MAX)
+			now_ms -= PROBE_PUT_OFF_MS; /* only those that cannot wait */
 	}
-	if (sent == PROBE_TURN_MAX) /* the others in the next turn */
+	if (sent >= PROBE_TURN_MAX) /* the others in the next turn */
 		uv_timer_start(timer, on_tick, 1, DHCP4_PROBE_TICK_MS);
 	rest_if_done(probe);
 }

@@ -62,8 +62,8 @@ int packet_send(int fd, int interface_index, uint16_t ethertype, const uint8_t m
 /* The interface's hardware address. 0 or negative errno: none, or not Ethernet. */
 int packet_mac(const char *interface, uint8_t ret_mac[6]);
 
-/* By a worker: the kernel takes some 10 ms to close such a socket, which a loop that serves does not
- * have. */
+/* A worker takes `fd` and closes it: the kernel needs some 10 ms for that, which a loop that serves
+ * does not have. Without memory it is closed here, and that blocks. */
 void packet_close_soon(uv_loop_t *loop, int fd);
 
 #endif

@@ -344,6 +344,7 @@ void kv_state_replace(struct kv *kv, struct kv_records *records)
 	struct kv_op op = {
 		.kind = KV_OP_STATE_FILL, .value = records, .value_bytes = sizeof *records};
 
+	assert(records->block != NULL || records->used_bytes == 0);
 	kv_state_clear(kv);
 	queue(kv, &op);
 	*records = (struct kv_records){0};

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #define VARINT_BYTES_MAX 10
-/* No block is between these two. The C library maps one that is as large as the second, and lets it
- * grow without copying it; what is not touched of it costs nothing. */
+/* No block is between these two. The C library maps one that is as large as the second (pxed.c sees
+ * to that), and lets it grow without copying it; what is not touched of it costs nothing. */
 #define SMALL_BYTES ((size_t)512 << 10)
 #define LARGE_BYTES ((size_t)16 << 20)
 
@@ -69,13 +69,14 @@ static bool get_bytes(
 
 bool kv_records_next(const struct kv_records *records, size_t *cursor, struct kv_record *ret_record)
 {
+	struct kv_record record;
 	size_t at = *cursor;
 
-	if (!get_bytes(records, &at, &ret_record->key, &ret_record->key_bytes) ||
-		ret_record->key_bytes == 0 ||
-		!get_bytes(records, &at, &ret_record->value, &ret_record->value_bytes))
+	if (!get_bytes(records, &at, &record.key, &record.key_bytes) || record.key_bytes == 0 ||
+		!get_bytes(records, &at, &record.value, &record.value_bytes))
 		return false;
 	*cursor = at;
+	*ret_record = record;
 	return true;
 }
 

@@ -1,7 +1,7 @@
 /* store/kv/kv_records.h: a whole state in one block, as it goes from one node's disk to another's.
  *
- * Record after record: a key, which is never empty, and a value, each behind its length as a varint.
- * Pure, but for the heap block it owns.
+ * Record after record: a key, which is never empty, and a value, each behind its length as a
+ * varint. Pure, but for the heap block it owns.
  */
 #ifndef STORE_KV_KV_RECORDS_H
 #define STORE_KV_KV_RECORDS_H
@@ -22,7 +22,8 @@ struct kv_record {
 	size_t key_bytes, value_bytes;
 };
 
-/* Copy a record in at the end, or any part of another block: 0 or -ENOMEM. */
+/* Copy a record in at the end, or any part of another block: 0 or -ENOMEM, after which the block
+ * may end within a record. */
 int kv_records_put(struct kv_records *records, const struct kv_record *record)
 	__attribute__((warn_unused_result));
 int kv_records_append(struct kv_records *records, const uint8_t *part, size_t part_bytes)

@@ -23,7 +23,8 @@
 #define INTERNAL_OFFER_S     60
 #define INTERNAL_DECLINE_S   600
 
-/* Pools are derived. Records of leases are in `leases`, all others on the shelf of their kind. */
+/* Pools are derived. Records of leases are in `leases`, all others on the shelf of their kind.
+ * Nothing may point into the struct itself: model_swap() moves it. */
 struct model {
 	struct shelf shelf[INTERNAL_KINDS];
 	struct lease_table leases;

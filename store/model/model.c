@@ -39,16 +39,16 @@ void model_free(struct model *model)
 
 bool model_free_some(struct model *model, size_t max)
 {
+	assert(model != NULL && max > 0);
 	if (!lease_table_fini_some(&model->leases, max))
 		return false;
 	model_free(model);
 	return true;
 }
 
-/* No part of a model points into the struct itself. */
 void model_swap(struct model *a, struct model *b)
 {
-	assert(a->undo == NULL && b->undo == NULL);
+	assert(a != NULL && b != NULL && a->undo == NULL && b->undo == NULL);
 	struct model *was = model_new();
 	*was = *a;
 	*a = *b;

@@ -33,6 +33,8 @@ struct replica *replica_make(const struct replica_config *config)
 	r->kv = config->kv;
 	if (r->config.env == NULL)
 		r->config.env = replica_env_system();
+	if (r->config.load_records == 0)
+		r->config.load_records = REPLICA_LOAD_RECORDS;
 	if (r->config.level_max == 0)
 		r->config.level_max = state_level_max();
 	pxe__peer_status__init(&r->status);

@@ -74,6 +74,7 @@ struct replica_config {
 	unsigned heartbeat_ms; /* 0: 60 */
 	/* Highest level of the state that is applied; 0: state_level_max(). */
 	uint32_t level_max;
+	unsigned load_records; /* of another node's state in one turn; 0: 1024 */
 	void *ctx;
 	/* After each command that changed configuration or leases; key as in store/model/record.h.
 	 * At the end of the turn, so the model already holds all of the batch. key_bytes 0:

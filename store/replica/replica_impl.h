@@ -4,7 +4,7 @@
  * One turn of the loop: messages, durable tickets, ticks and proposals come in through replica.c;
  * each goes through the pure core, whose effects are carried out at once, in order
  * (replica_raft.c). What can wait until the turn ends does: batching, forwarding, the disk's
- * ticket, applying, and all callbacks to our user (replica_turn_end).
+ * ticket, applying, loading another node's state, and all callbacks to our user (replica_turn_end).
  *
  * Each file calls only those that stand above it:
  *
@@ -386,8 +386,8 @@ struct replica {
 	struct replica_stream stream[REPLICA_MEMBERS];
 	uint64_t stream_next;
 	struct replica_install install;
-	struct model
-		*replaced; /* what is not freed yet of the state before the last one installed */
+	/* Replaced by an installed one, or given up: it is freed by and by. NULL: none. */
+	struct model *spent;
 	struct replica_repair repair;
 	struct replica_former former;
 	struct replica_sunk sunk;

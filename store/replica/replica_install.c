@@ -26,17 +26,25 @@ static void install_ack(
 	replica_send(r, to, &envelope);
 }
 
+static bool install_is_loading(const struct replica_install *install)
+{
+	return install->model != NULL && !install->complete;
+}
+
 static void install_drop(struct replica *r)
 {
 	kv_records_fini(&r->install.records);
-	model_free(r->install.model);
+	if (r->install.model != NULL) {
+		model_free(r->spent);
+		r->spent = r->install.model;
+	}
 	r->install = (struct replica_install){0};
 }
 
 void replica_install_fini(struct replica *r)
 {
 	install_drop(r);
-	model_free(r->replaced);
+	model_free(r->spent);
 }
 
 static void install_refuse(struct replica *r)
@@ -131,7 +139,7 @@ void replica_install_tick(struct replica *r)
 {
 	if (r->install.complete && r->install.ticket == 0)
 		install_try(r);
-	else if (r->install.active && !r->install.complete &&
+	else if (r->install.active && r->install.model == NULL &&
 		 r->now_ms - r->install.heard_ms > REPLICA_STREAM_DEAD_MS)
 		install_drop(r);
 }
@@ -144,9 +152,6 @@ void replica_install_on_durable(struct replica *r)
 	if (!install->repair)
 		replica_log_truncate(&r->log, 0);
 	model_swap(r->model, install->model); /* the same object: others hold a pointer to it */
-	model_free(r->replaced);
-	r->replaced = install->model;
-	install->model = NULL;
 	install_take_facts(r);
 	r->applied.digest_count = 0;
 	r->applied.record_bytes = 0;
@@ -167,12 +172,10 @@ void replica_install_on_durable(struct replica *r)
 /* ---- some records in each turn */
 
 /* False: the next bytes are no record that a model accepts. */
-static bool install_load_some(struct replica_install *install)
+static bool install_load_some(struct replica_install *install, unsigned max)
 {
 	struct kv_record record;
-	for (unsigned i = 0;
-		i < REPLICA_LOAD_RECORDS && install->loaded_bytes < install->records.used_bytes;
-		i++)
+	for (unsigned i = 0; i < max && install->loaded_bytes < install->records.used_bytes; i++)
 		if (!kv_records_next(&install->records, &install->loaded_bytes, &record) ||
 			model_load(install->model, record.key, record.key_bytes, record.value,
 				record.value_bytes) != 0)
@@ -180,15 +183,10 @@ static bool install_load_some(struct replica_install *install)
 	return true;
 }
 
-static bool install_is_loading(const struct replica_install *install)
-{
-	return install->model != NULL && !install->complete;
-}
-
 static void install_load(struct replica *r)
 {
 	struct replica_install *install = &r->install;
-	if (!install_load_some(install)) {
+	if (!install_load_some(install, r->config.load_records)) {
 		replica_alarm(r, "member %llu sent a state that cannot be read",
 			(unsigned long long)install->from);
 		r->dropped++;
@@ -201,16 +199,17 @@ static void install_load(struct replica *r)
 	install->stamp_ms = model_stamp_ms(install->model);
 	install->level = model_state_level(install->model);
 	install->complete = true;
+	install->heard_ms = r->now_ms; /* it was we who took the time */
 	install_try(r);
 }
 
 bool replica_install_turn_end(struct replica *r)
 {
-	if (r->replaced != NULL && model_free_some(r->replaced, REPLICA_FREE_LEASES))
-		r->replaced = NULL;
+	if (r->spent != NULL && model_free_some(r->spent, REPLICA_FREE_LEASES))
+		r->spent = NULL;
 	if (install_is_loading(&r->install))
 		install_load(r);
-	return r->replaced != NULL || install_is_loading(&r->install);
+	return r->spent != NULL || install_is_loading(&r->install);
 }
 
 /* ---- chunks */
@@ -258,6 +257,9 @@ void replica_install_on_chunk(struct replica *r, uint64_t from, const Pxe__Snaps
 	}
 	raft_heard_leader(&r->raft, r->now_ms, from, chunk->term);
 	replica_raft_drain(r);
+	/* A leader that waits for long begins anew. If we did, too, a slow node would never end. */
+	if (install_is_loading(install) && install->from == from && install->term == chunk->term)
+		return;
 	bool same = install->active && install->from == from && install->stream == chunk->stream &&
 		    install->term == chunk->term && install->index == chunk->index;
 	if (!same && !install_open(r, from, chunk)) {
@@ -266,7 +268,7 @@ void replica_install_on_chunk(struct replica *r, uint64_t from, const Pxe__Snaps
 		return;
 	}
 	install->heard_ms = r->now_ms;
-	if (install->model != NULL || chunk->number > install->next)
+	if (install->complete || chunk->number > install->next)
 		return; /* out of order: sent again */
 	if (chunk->number == install->next && !install_append(install, &chunk->records)) {
 		install_refuse(r);

@@ -254,6 +254,7 @@ static void open_replica(struct sim_node *node, const struct replica_bootstrap *
 		.on_journal = on_journal,
 		.on_word = on_word,
 		.level_max = node->level_max,
+		.load_records = 32, /* states are small here, and much is to happen meanwhile */
 		.on_unfit = on_unfit,
 		.on_alarm = on_alarm};
 	char error[200] = "";

@@ -218,7 +218,7 @@ static void give_long_state(struct cluster_node *node, uint64_t leader, Pxe__Sna
 {
 	struct kv_records records = {0};
 	uint64_t before = dropped(node);
-	for (uint32_t number = 0; number < 2 * REPLICA_LOAD_RECORDS; number++) {
+	for (uint32_t number = 0; number < 3 * REPLICA_LOAD_RECORDS; number++) {
 		uint8_t key[] = {RECORD_HOST_IP, 10, 0, (uint8_t)(number >> 8), (uint8_t)number};
 		struct kv_record record = {.key = key,
 			.key_bytes = sizeof key,
@@ -230,7 +230,9 @@ static void give_long_state(struct cluster_node *node, uint64_t leader, Pxe__Sna
 	chunk->stream++;
 	chunk->records = (ProtobufCBinaryData){.data = records.block, .len = records.used_bytes};
 	give_chunk(node, leader, chunk);
-	give_chunk(node, leader, chunk); /* the leader repeats what is not acknowledged */
+	give_chunk(node, leader, chunk); /* the leader repeats what is not acknowledged, */
+	chunk->stream++;
+	give_chunk(node, leader, chunk); /* and begins anew at last: we do not */
 	assert_int_equal(dropped(node), before);
 	replica_turn_end(node->replica);
 	assert_int_equal(dropped(node), before + 1);

@@ -268,27 +268,27 @@ static void test_the_node_stops_in_the_middle_of_one(void **state)
 	assert_int_not_equal(backup_read_end(&askers[0].backup), 0);
 }
 
-static void test_the_backup_before_a_level_has_the_leases_of_that_moment(void **state)
+/* It takes several turns. */
+static void test_the_backup_before_a_level_is_whole_though_the_node_stops(void **state)
 {
 	struct node *node = *state;
 	struct backup_reader reader = {.ctx = &askers[0], .on_record = on_record};
-	void *socket = dial_ipc(node);
+	char directory[] = "/tmp/admin-test-XXXXXX", path[128];
 	uint8_t data[4096];
-	char path[128];
 	size_t bytes;
 
-	snprintf(path, sizeof path, "%s/before-level-9.pxb", node->directory);
-	daemon_level_keep(&node->loop, node->replica, node->directory, 9);
-	import_leases(node, socket, LEASES);
-	zmq_close(socket);
-	for (unsigned i = 0; access(path, F_OK) != 0 && i < WAIT_MS; i++)
-		turn(node);
+	assert_non_null(mkdtemp(directory));
+	snprintf(path, sizeof path, "%s/before-level-9.pxb", directory);
+	daemon_level_keep(&node->loop, node->replica, directory, 9);
+	teardown(state);
 	FILE *file = fopen(path, "r");
 	assert_non_null(file);
 	backup_read_begin(&reader);
 	while ((bytes = fread(data, 1, sizeof data, file)) > 0)
 		assert_int_equal(backup_read(&reader, data, bytes), 0);
 	fclose(file);
+	assert_int_equal(unlink(path), 0);
+	assert_int_equal(rmdir(directory), 0);
 	assert_int_equal(backup_read_end(&reader), 0);
 	assert_int_equal(askers[0].leases, LEASES);
 }
@@ -310,9 +310,8 @@ int main(void)
 			test_nothing_is_made_for_who_has_waited_too_long, setup_many, teardown),
 		cmocka_unit_test_setup_teardown(
 			test_the_node_stops_in_the_middle_of_one, setup_many, teardown),
-		cmocka_unit_test_setup_teardown(
-			test_the_backup_before_a_level_has_the_leases_of_that_moment, setup_many,
-			teardown),
+		cmocka_unit_test_setup(
+			test_the_backup_before_a_level_is_whole_though_the_node_stops, setup_many),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
