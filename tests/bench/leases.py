@@ -132,14 +132,14 @@ class Many(Ours):
         self.lab.wait_equal()
         return self.count("loop_longest_turn_ms")[-1]
 
-    def turns_at_rest(self) -> list[int]:
-        """A minute is how long they are remembered."""
-        time.sleep(60 - REST_S)
+    def turns_at_rest(self) -> tuple[list[int], float]:
+        """Of each node, and of a bare loop. A minute is how long they are remembered."""
+        bare = longest_bare_turn(60 - REST_S)
         for _ in range(REST_S):
             for node in self.lab.nodes:
                 node.exec("curl", "-s", "-o", "/dev/null", f"http://{node.ip}/metrics")
-            time.sleep(1)
-        return self.count("loop_longest_turn_ms")
+            bare = max(bare, longest_bare_turn(1))
+        return self.count("loop_longest_turn_ms"), bare
 
     def memory(self) -> list[tuple[float, float]]:
         """Of each node, MB: its own, and all that is counted as resident."""
@@ -182,6 +182,17 @@ class Many(Ours):
             newcomers.stop()
 
 
+def longest_bare_turn(seconds: float) -> float:
+    """In ms, of a loop whose turns need 0.2 ms: the rest is what the machine, or its host, takes from anybody."""
+    longest, end = 0.0, time.monotonic() + seconds
+    while (began := time.monotonic()) < end:
+        while (took := time.monotonic() - began) < 0.0002:
+            pass
+        longest = max(longest, took)
+        time.sleep(0.003)
+    return longest * 1000
+
+
 def stay_on(core: int, pid: int) -> None:
     """All threads that the process has now."""
     for thread in Path(f"/proc/{pid}/task").iterdir():
@@ -215,7 +226,8 @@ def bench(options: argparse.Namespace) -> None:
         many.add_subnets(options.subnets)
     rates(many, options)
     many.fill(options.leases)
-    print(f"turns    at rest with {options.leases} leases: up to {words(many.turns_at_rest())} ms")
+    at_rest, bare = many.turns_at_rest()
+    print(f"turns    at rest with {options.leases} leases: up to {words(at_rest)} ms; of a bare loop beside them: {bare:.0f} ms")
     memory = many.memory()
     print(f"memory   {words([own for own, _ in memory])} MB, with pages of the database {words([all_ for _, all_ in memory])} MB")
     print(f"start    of one node: {many.start_one():.2f} s until it serves; of all: {many.start_all():.2f} s until a client has its lease")
