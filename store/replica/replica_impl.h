@@ -313,14 +313,12 @@ struct replica_stream {
 struct replica_install {
 	bool active, complete, repair;
 	uint64_t from, stream, term;
-	uint64_t index, index_term, stamp_ms;
-	uint32_t level;
+	uint64_t index, index_term;
 	struct replica_conf_at conf;
 	uint32_t next;
-	struct kv_records records;    /* until the disk takes them */
-	struct model *model;          /* NULL until the last chunk is here */
-	size_t loaded_bytes;          /* of the records are in that model */
-	uint8_t digest[DIGEST_BYTES]; /* complete: all are, and this is its digest */
+	struct kv_records records; /* until the disk takes them */
+	struct model *model;       /* NULL until the last chunk is here */
+	size_t loaded_bytes;       /* of the records are in that model; complete: all */
 	uint64_t heard_ms;
 	uint64_t ticket; /* being made durable; 0: not yet */
 };

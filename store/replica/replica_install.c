@@ -57,7 +57,7 @@ static void install_take_facts(struct replica *r)
 {
 	r->applied.index = r->install.index;
 	r->applied.term = r->install.index_term;
-	r->applied.stamp_ms = r->install.stamp_ms;
+	r->applied.stamp_ms = model_stamp_ms(r->install.model);
 	if (r->install.repair)
 		return; /* the log is still there, and its configurations are known */
 	r->applied.conf[0] = r->install.conf;
@@ -78,7 +78,9 @@ static void install_write(struct replica *r)
 	uint64_t index = r->applied.index, term = r->applied.term, stamp_ms = r->applied.stamp_ms;
 	unsigned conf_count = r->applied.conf_count;
 	install_take_facts(r);
-	replica_disk_applied(r, install->level, install->digest);
+	uint8_t digest[DIGEST_BYTES];
+	model_digest(install->model, digest);
+	replica_disk_applied(r, model_state_level(install->model), digest);
 	replica_repair_note(r, install->repair);
 	if (!install->repair)
 		replica_disk_base(r, install->index, install->index_term, &install->conf);
@@ -151,8 +153,8 @@ void replica_install_on_durable(struct replica *r)
 		return;
 	if (!install->repair)
 		replica_log_truncate(&r->log, 0);
-	model_swap(r->model, install->model); /* the same object: others hold a pointer to it */
 	install_take_facts(r);
+	model_swap(r->model, install->model); /* the same object: others hold a pointer to it */
 	r->applied.digest_count = 0;
 	r->applied.record_bytes = 0;
 	r->applied.everything = true;
@@ -195,9 +197,6 @@ static void install_load(struct replica *r)
 	}
 	if (install->loaded_bytes < install->records.used_bytes)
 		return;
-	model_digest(install->model, install->digest);
-	install->stamp_ms = model_stamp_ms(install->model);
-	install->level = model_state_level(install->model);
 	install->complete = true;
 	install->heard_ms = r->now_ms; /* it was we who took the time */
 	install_try(r);
