@@ -28,6 +28,7 @@ struct api_watcher {
 	struct api_feed *feed;
 	struct api_watcher *next, **back;
 	void (*on_ready)(void *ctx);
+	bool (*has_left)(void *ctx);
 	void *ctx;
 	uint8_t key[32];
 	char filter[64];
@@ -36,6 +37,7 @@ struct api_watcher {
 	struct api_mark mark;
 	uint64_t at; /* number of the next event */
 	uint64_t told_ms;
+	bool has_place; /* it is one of watcher_count */
 	bool begun, asleep, over, is_alive_due, missed;
 	char *rest; /* what a small buffer had no room for yet; NULL: all were large */
 	size_t rest_at, rest_end;
@@ -214,6 +216,27 @@ static void begin_at(struct api_feed *feed, struct api_watcher *watcher, const c
 		watcher->at = feed->first;
 }
 
+/* Under the lock. */
+static void give_up_place(struct api_watcher *watcher)
+{
+	if (watcher->has_place)
+		watcher->feed->watcher_count--;
+	watcher->has_place = false;
+	watcher->over = true;
+}
+
+/* Under the lock. That the client of one who sleeps has left shows only when the second sign of life
+ * is sent to it; who comes meanwhile must not be refused for that. */
+static bool find_place(struct api_feed *feed)
+{
+	if (feed->watcher_count < API_WATCHERS_MAX)
+		return true;
+	for (struct api_watcher *one = feed->watchers; one != NULL; one = one->next)
+		if (one->has_place && one->has_left(one->ctx))
+			give_up_place(one);
+	return feed->watcher_count < API_WATCHERS_MAX;
+}
+
 struct api_watcher *api_watcher_new(struct api_feed *feed, const struct api_watch *watch)
 {
 	struct api_watcher *watcher = calloc(1, sizeof *watcher);
@@ -223,14 +246,15 @@ struct api_watcher *api_watcher_new(struct api_feed *feed, const struct api_watc
 		return NULL;
 	watcher->feed = feed;
 	watcher->on_ready = watch->on_ready;
+	watcher->has_left = watch->has_left;
 	watcher->ctx = watch->ctx;
 	memcpy(watcher->key, watch->key, sizeof watcher->key);
 	snprintf(watcher->filter, sizeof watcher->filter, "%s", watch->filter);
 	if (text_hwaddr_parse(watcher->filter, watcher->mac, &watcher->mac_bytes) != 0)
 		watcher->mac_bytes = 0;
 	pthread_mutex_lock(&feed->lock);
-	if (!atomic_load(&feed->closed) && feed->watcher_count < API_WATCHERS_MAX) {
-		taken = true;
+	if (!atomic_load(&feed->closed) && find_place(feed)) {
+		taken = watcher->has_place = true;
 		begin_at(feed, watcher, watch->last_id);
 		watcher->next = feed->watchers;
 		watcher->back = &feed->watchers;
@@ -254,7 +278,7 @@ void api_watcher_free(struct api_watcher *watcher)
 	*watcher->back = watcher->next;
 	if (watcher->next != NULL)
 		watcher->next->back = watcher->back;
-	feed->watcher_count--;
+	give_up_place(watcher);
 	pthread_mutex_unlock(&feed->lock);
 	free(watcher->rest);
 	free(watcher);

@@ -47,9 +47,11 @@ struct api_watch {
 	const char *filter;          /* host name (globs) or hardware address; "": everything */
 	const char *last_id;         /* Last-Event-ID; NULL: from now on */
 	void (*on_ready)(void *ctx); /* there is something to read; any thread */
+	bool (*has_left)(void *ctx); /* its client has hung up; any thread, without waiting */
 	void *ctx;
 };
-/* NULL: too many watch. Strings are copied. */
+/* NULL: too many watch. Before that, those that have left give up their places and are over.
+ * Strings are copied. */
 struct api_watcher *api_watcher_new(struct api_feed *feed, const struct api_watch *watch);
 void api_watcher_free(struct api_watcher *watcher);
 /* Events as they are sent, as many as fit; max: at least 1, as large headers of a request leave little

@@ -189,15 +189,21 @@ static void read_address(struct api_request *request)
 
 /* ---- events */
 
-static void on_ready(void *ctx)
-{
-	MHD_resume_connection(ctx);
-}
-
 struct reader {
 	struct api_watcher *watcher;
 	struct MHD_Connection *connection;
+	int fd; /* of the connection, for other threads */
 };
+
+static void on_ready(void *ctx)
+{
+	MHD_resume_connection(((struct reader *)ctx)->connection);
+}
+
+static bool has_left(void *ctx)
+{
+	return http_connections_has_hung_up(((struct reader *)ctx)->fd);
+}
 
 static ssize_t on_read(void *ctx, uint64_t position, char *buffer, size_t max)
 {
@@ -225,17 +231,21 @@ static void on_reader_free(void *ctx)
 static enum MHD_Result send_events(struct api_request *request)
 {
 	const Pxe__AdminRequest *asked = api_call_request(request->call);
+	const union MHD_ConnectionInfo *info =
+		MHD_get_connection_info(request->connection, MHD_CONNECTION_INFO_CONNECTION_FD);
+	struct reader *reader = info != NULL ? calloc(1, sizeof *reader) : NULL;
 	const struct api_watch watch = {.key = request->key,
 		.filter = asked->watch->filter,
 		.last_id = header_of(request->connection, "Last-Event-ID"),
 		.on_ready = on_ready,
-		.ctx = request->connection};
-	struct reader *reader = calloc(1, sizeof *reader);
+		.has_left = has_left,
+		.ctx = reader};
 	struct MHD_Response *response;
 
 	if (reader == NULL)
 		return MHD_NO;
 	reader->connection = request->connection;
+	reader->fd = info->connect_fd;
 	reader->watcher = api_watcher_new(request->server->config.feed, &watch);
 	if (reader->watcher == NULL) {
 		free(reader);

@@ -4,6 +4,7 @@
 #include <linux/sockios.h>
 #include <linux/tcp.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
@@ -284,6 +285,13 @@ bool http_connections_has_unsent(int fd)
 	int bytes = 0;
 
 	return ioctl(fd, SIOCOUTQ, &bytes) == 0 && bytes > 0;
+}
+
+bool http_connections_has_hung_up(int fd)
+{
+	struct pollfd asked = {.fd = fd, .events = POLLRDHUP};
+
+	return poll(&asked, 1, 0) > 0;
 }
 
 size_t http_connections_unsent(struct http_connections *connections, uint32_t local_ip)

@@ -84,6 +84,8 @@ size_t http_connections_get(
 size_t http_connections_unsent(struct http_connections *connections, uint32_t local_ip);
 /* The same of one socket. */
 bool http_connections_has_unsent(int fd);
+/* Has the client of this socket closed its side, or reset it? */
+bool http_connections_has_hung_up(int fd);
 /* Bytes that the client of this socket has acknowledged since it connected. */
 uint64_t http_connections_acked(int fd);
 /* The address is another node's now: connections at it reach their clients no more, and end here.

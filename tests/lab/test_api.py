@@ -347,6 +347,10 @@ def test_machines_get_leases_while_a_thousand_watch(healthy, client, tools):
             watchers.kill()
             watchers.wait()
     assert (client.dir / "watchers.out").read_text().splitlines() == ["watching 1000 refused 5", "told 1000"]
+    # They are gone, and nothing that the node has sent since then could show it.
+    done = client.run("curl", "-s", "-N", "-m", "3", "--cacert", tools["viewer"].ca, "-H", f"@{tools['viewer'].header}",
+                      f"https://{node.ip}:7443/api/v1/events", check=False)
+    assert done.stdout.startswith("retry:"), done
 
 
 def test_the_examples_of_its_page_run_as_they_stand(healthy, tmp_path):

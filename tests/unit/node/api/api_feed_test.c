@@ -15,6 +15,7 @@ struct watching {
 	struct api_keys *keys;
 	struct api_feed *feed;
 	unsigned woken;
+	bool has_left; /* the clients of all its watchers */
 };
 
 static void put_key(struct watching *rig, char *name, uint8_t public_key[32], uint64_t expires_ms)
@@ -62,10 +63,19 @@ static void on_ready(void *ctx)
 	((struct watching *)ctx)->woken++;
 }
 
+static bool has_left(void *ctx)
+{
+	return ((struct watching *)ctx)->has_left;
+}
+
 static struct api_watcher *watch(struct watching *rig, const char *filter, const char *last_id)
 {
-	const struct api_watch how = {
-		.key = key, .filter = filter, .last_id = last_id, .on_ready = on_ready, .ctx = rig};
+	const struct api_watch how = {.key = key,
+		.filter = filter,
+		.last_id = last_id,
+		.on_ready = on_ready,
+		.has_left = has_left,
+		.ctx = rig};
 
 	return api_watcher_new(rig->feed, &how);
 }
@@ -296,6 +306,33 @@ static void test_there_are_so_many_watchers_and_no_more(void **state)
 		api_watcher_free(all[i]);
 }
 
+static void test_who_has_left_gives_up_its_place(void **state)
+{
+	static struct api_watcher *all[API_WATCHERS_MAX];
+	struct watching *rig = *state;
+	struct watching leaving = {.feed = rig->feed};
+	struct api_watcher *gone = watch(&leaving, "", NULL);
+	char text[API_FEED_READ_MIN];
+
+	assert_true(api_watcher_wait(gone));
+	for (size_t i = 1; i < API_WATCHERS_MAX; i++)
+		all[i] = watch(rig, "", NULL);
+	leaving.has_left = true;
+	all[0] = watch(rig, "", NULL);
+	assert_non_null(all[0]);
+	api_feed_turn(rig->feed, 1);
+	assert_int_equal(leaving.woken, 1);
+	assert_int_equal(api_watcher_read(gone, text, sizeof text), -1);
+	/* It had one place, and gives it up once. */
+	assert_null(watch(rig, "", NULL));
+	api_watcher_free(gone);
+	assert_null(watch(rig, "", NULL));
+	for (size_t i = 0; i < API_WATCHERS_MAX; i++) {
+		assert_true(api_watcher_read(all[i], text, sizeof text) > 0);
+		api_watcher_free(all[i]);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -313,6 +350,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_a_token_is_its_key, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			test_there_are_so_many_watchers_and_no_more, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			test_who_has_left_gives_up_its_place, setup, teardown),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
