@@ -73,6 +73,15 @@ void dhcp4_ahead_offer(
 		.ip = ip, .client = client, .until_ms = view->boot_ms + DHCP4_AHEAD_OFFER_MS};
 }
 
+void dhcp4_ahead_name(
+	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, uint32_t ip, uint64_t client)
+{
+	ahead->offer[ip & (DHCP4_AHEAD_OFFERS - 1)] = (struct dhcp4_ahead_offer){.ip = ip,
+		.is_named = true,
+		.client = client,
+		.until_ms = view->boot_ms + DHCP4_AHEAD_NAMED_MS};
+}
+
 bool dhcp4_ahead_is_others(const struct dhcp4_ahead *ahead, const struct dhcp4_view *view,
 	uint32_t ip, uint64_t client)
 {
@@ -156,35 +165,112 @@ static struct dhcp4_ahead_next *next_of(
 	return next;
 }
 
+/* The search for a free address of a member's strips that is not about to be a reserve's. */
+struct search {
+	uint64_t member;
+	uint32_t ip; /* where it goes on */
+	unsigned looked, rounds;
+};
+
+/* 0: there is none, or it was looked for long enough. */
+static uint32_t search_on(struct search *search, const struct dhcp4_view *view,
+	const Pxe__Subnet *subnet, const struct model_given_next *given)
+{
+	while (search->looked < STRIPS_MAX && search->rounds < 2) {
+		uint32_t ip = model_next_free(view->model, subnet, search->ip);
+		search->looked++;
+		if (ip == 0 || ip >= given->any_ip) { /* so are all behind it */
+			search->ip = 0;
+			search->rounds++;
+		} else if (model_is_given_next(view->model, given, ip)) {
+			search->ip = (ip | (MODEL_BLOCK_IPS - 1)) + 1;
+		} else if (dhcp4_ahead_owner(view, ip) != search->member) {
+			search->ip = (ip | (STRIP_IPS - 1)) + 1;
+		} else {
+			search->ip = ip + 1;
+			return ip;
+		}
+	}
+	return 0;
+}
+
 uint32_t dhcp4_ahead_choose(
 	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, const Pxe__Subnet *subnet)
 {
 	struct dhcp4_ahead_next *next = next_of(ahead, view, subnet);
 	if (next->none_ms != 0 && view->boot_ms - next->none_ms < DHCP4_AHEAD_NONE_MS)
 		return 0;
-	for (unsigned i = 0, rounds = 0; i < STRIPS_MAX && rounds < 2; i++) {
-		uint32_t ip = model_next_free(view->model, subnet, next->ip);
-		if (ip == 0 || ip >= next->given.any_ip) { /* so are all behind it */
-			next->ip = 0;
-			rounds++;
-			continue;
-		}
-		if (model_is_given_next(view->model, &next->given, ip)) {
-			next->ip = (ip | (MODEL_BLOCK_IPS - 1)) + 1;
-			continue;
-		}
-		if (dhcp4_ahead_owner(view, ip) != view->self) {
-			next->ip = (ip | (STRIP_IPS - 1)) + 1;
-			continue;
-		}
-		next->ip = ip + 1;
-		if (has_place(ahead, view, ip)) {
-			next->none_ms = 0;
-			return ip;
-		}
+	struct search search = {.member = view->self, .ip = next->ip};
+	uint32_t ip;
+	do
+		ip = search_on(&search, view, subnet, &next->given);
+	while (ip != 0 && !has_place(ahead, view, ip));
+	next->ip = search.ip;
+	next->none_ms = ip == 0 ? view->boot_ms : 0;
+	return ip;
+}
+
+/* ---- when addresses run out */
+
+/* All nodes name one for a client that asks again, and it gets one. */
+void dhcp4_ahead_unname(struct dhcp4_ahead *ahead, const struct dhcp4_view *view,
+	const Pxe__Subnet *subnet, uint32_t ip)
+{
+	struct dhcp4_ahead_offer *offer = &ahead->offer[ip & (DHCP4_AHEAD_OFFERS - 1)];
+	if (offer->ip != ip || !offer->is_named || !model_is_free(view->model, ip))
+		return;
+	*offer = (struct dhcp4_ahead_offer){0};
+	next_of(ahead, view, subnet)->none_ms = 0;
+}
+
+/* Where so much is free that the search is given up, the log's choice meets an offer seldom. */
+bool dhcp4_ahead_all_have(
+	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, const Pxe__Subnet *subnet)
+{
+	struct dhcp4_ahead_next *next = next_of(ahead, view, subnet);
+	if (next->share_ms != 0 && view->boot_ms - next->share_ms < DHCP4_AHEAD_SHARE_MS)
+		return next->all_have;
+	next->share_ms = view->boot_ms;
+	next->all_have = true;
+	for (size_t i = 0; i < view->live_count && next->all_have; i++) {
+		struct search search = {.member = view->live[i], .ip = next->ip};
+		next->all_have = search_on(&search, view, subnet, &next->given) != 0 ||
+				 search.looked == STRIPS_MAX;
 	}
-	next->none_ms = view->boot_ms;
-	return 0;
+	return next->all_have;
+}
+
+void dhcp4_ahead_note_offer(struct dhcp4_ahead *ahead, const struct dhcp4_view *view,
+	const Pxe__Subnet *subnet, uint32_t ip, bool is_host)
+{
+	struct dhcp4_ahead_next *next = next_of(ahead, view, subnet);
+	next->last = (struct dhcp4_ahead_last){.ip = ip, .at_ms = view->now_ms};
+	if (is_host)
+		next->last_to_host = next->last;
+}
+
+/* The others may have gone on until our last OFFER was taken, to clients that are as slow. */
+static bool others_may_wait(const struct dhcp4_view *view, const struct dhcp4_ahead_last *last)
+{
+	struct lease lease;
+	return model_lease_of_ip(view->model, last->ip, &lease) &&
+	       view->now_ms + last->at_ms < 2 * lease.started_ms;
+}
+
+bool dhcp4_ahead_has_run_out(struct dhcp4_ahead *ahead, const struct dhcp4_view *view,
+	const Pxe__Subnet *subnet, bool is_host)
+{
+	struct dhcp4_ahead_next *next = next_of(ahead, view, subnet);
+	const struct dhcp4_ahead_last *last = is_host ? &next->last_to_host : &next->last;
+	if (last->ip == 0 || view->now_ms - last->at_ms >= DHCP4_AHEAD_TAKE_MS)
+		return false;
+	uint32_t ip = dhcp4_ahead_choose(ahead, view, subnet);
+	if (ip != 0) {
+		next->ip = ip; /* it is the next one yet */
+		return false;
+	}
+	struct search offered = {.member = view->self, .ip = next->ip};
+	return search_on(&offered, view, subnet, &next->given) != 0 || others_may_wait(view, last);
 }
 
 /* ---- what was asked for */

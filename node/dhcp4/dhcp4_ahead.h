@@ -10,6 +10,11 @@
  *   free and ours --ask the link--> asked --nobody has it--> ready --> offered --> forgotten after
  *                                     `---- a client waits for the answer ---^     DHCP4_AHEAD_OFFER_MS
  *
+ * The log knows nothing of these offers, and where it chooses by itself it takes the next free
+ * address, which is likely to be one of them. So a node names an address of its own in what it
+ * proposes, too; nodes offer without the log only while each has some; and one that has run out
+ * lets clients ask again until those that were offered one have had time to take it.
+ *
  * How many are ready follows from how many are taken. Where the link is not to be asked an address
  * is offered as soon as it is chosen.
  */
@@ -27,6 +32,9 @@
 #define DHCP4_AHEAD_CALM_MS   10000 /* until it has been quieter for so long */
 #define DHCP4_AHEAD_BLIND_MS  1000  /* nobody could be asked: it is not tried again at once */
 #define DHCP4_AHEAD_NONE_MS   100   /* nor is an address looked for where there was none */
+#define DHCP4_AHEAD_SHARE_MS  20    /* so often it is seen whether each node has addresses */
+#define DHCP4_AHEAD_NAMED_MS  1000  /* for so long at most the log's verdict is waited for */
+#define DHCP4_AHEAD_TAKE_MS   5000  /* firmware gathers OFFERs for up to 4 s before it takes one */
 #define DHCP4_AHEAD_LOOK_MS   1000  /* at the reserves */
 #define DHCP4_AHEAD_SUBNETS   2048  /* twice what a cluster may have; a power of two */
 /* Tickets of questions that no client's request stands behind, with the address below. */
@@ -34,6 +42,7 @@
 
 struct dhcp4_ahead_offer {
 	uint32_t ip;     /* 0: empty */
+	bool is_named;   /* only the log was asked for it */
 	uint64_t client; /* hash */
 	uint64_t until_ms;
 };
@@ -45,7 +54,7 @@ struct dhcp4_ahead_asked {
 	uint64_t ticket; /* of the client's request that waits for the verdict; 0: none */
 };
 
-/* Zero-initialise it. Times are CLOCK_BOOTTIME. */
+/* Zero-initialise it. Times are CLOCK_BOOTTIME, unless it says otherwise. */
 struct dhcp4_ahead {
 	struct dhcp4_ahead_offer offer[DHCP4_AHEAD_OFFERS]; /* by address */
 	struct dhcp4_ahead_client {
@@ -57,6 +66,12 @@ struct dhcp4_ahead {
 		uint32_t ip;        /* where to look next */
 		uint64_t none_ms;   /* when there was none; 0: there was */
 		uint64_t looked_ms; /* at the reserves; 0: never */
+		uint64_t share_ms;  /* when all_have was found out; 0: never */
+		bool all_have;      /* each live node has a free address in its strips */
+		struct dhcp4_ahead_last {
+			uint32_t ip;    /* 0: none */
+			uint64_t at_ms; /* cluster time, as in leases */
+		} last, last_to_host; /* OFFER without the log: to anybody, and to a declared host */
 		/* One that is given to a node's reserve would be gone when its client asks for it. */
 		struct model_given_next given;
 	} next[DHCP4_AHEAD_SUBNETS];
@@ -83,6 +98,22 @@ void dhcp4_ahead_offer(
 /* The next address to offer in a subnet; 0: none is ours. */
 uint32_t dhcp4_ahead_choose(
 	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, const Pxe__Subnet *subnet);
+/* The log is asked for the address on behalf of the client. */
+void dhcp4_ahead_name(
+	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, uint32_t ip, uint64_t client);
+/* The log has decided; what it did not give to the client may be chosen again. */
+void dhcp4_ahead_unname(struct dhcp4_ahead *ahead, const struct dhcp4_view *view,
+	const Pxe__Subnet *subnet, uint32_t ip);
+/* May nodes offer without the log, as each that answers has an address of its own in the subnet? */
+bool dhcp4_ahead_all_have(
+	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, const Pxe__Subnet *subnet);
+/* The address was offered without the log; is_host: to a declared one. */
+void dhcp4_ahead_note_offer(struct dhcp4_ahead *ahead, const struct dhcp4_view *view,
+	const Pxe__Subnet *subnet, uint32_t ip, bool is_host);
+/* Has this node no address left, while such offers may be taken yet? A declared host need not heed
+ * those to strangers, who may be a flood. */
+bool dhcp4_ahead_has_run_out(struct dhcp4_ahead *ahead, const struct dhcp4_view *view,
+	const Pxe__Subnet *subnet, bool is_host);
 
 /* Of those that were asked for: the next one to offer; *ret_asked NULL: none. It is out of the list
  * if the link was silent; else the caller enters who waits for the verdict. */

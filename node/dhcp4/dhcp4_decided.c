@@ -155,6 +155,8 @@ void dhcp4_decided(struct dhcp4_step *step, enum dhcp4_purpose purpose, uint32_t
 		dhcp4_heard_decided(step);
 		return;
 	}
+	if (purpose == DHCP4_PURPOSE_OFFER)
+		dhcp4_ahead_unname(&step->engine->ahead, step->view, step->subnet, wanted_ip);
 	bool accepted = result->verdict == PXE__VERDICT__VERDICT_OK ||
 			result->verdict == PXE__VERDICT__VERDICT_DUPLICATE;
 	if (accepted)

@@ -20,23 +20,30 @@ static bool is_answered_by_others(const struct dhcp4_step *step)
 	       (step->terms.rapid_commit && dhcp4_has(message, DHCP4_RAPID_COMMIT));
 }
 
+/* It has no address that the log would give it, by any of its ports. */
+static bool is_new(const struct dhcp4_step *step)
+{
+	struct lease lease;
+	Pxe__ClientInfo who;
+	if ((step->host != NULL && step->host->n_mac > 1) || dhcp4_step_lease(step, &lease))
+		return false;
+	dhcp4_step_who(step, &who);
+	return model_reserved_ip(step->view->model, step->subnet, &who) == 0;
+}
+
 static bool is_simple(const struct dhcp4_step *step)
 {
 	const struct model *model = step->view->model;
 	const Pxe__Subnet *subnets[MODEL_LINK_SUBNETS_MAX];
 	uint32_t wanted_ip = step->request->wanted_ip;
-	struct lease lease;
-	Pxe__ClientInfo who;
 	if (!step->view->has_quorum || !step->view->fresh || step->view->refusing ||
 		dhcp4_step_is_unknown_time(step) ||
 		!state_level_is(model, STATE_LEVEL_FIRST_OFFERS) || is_answered_by_others(step) ||
 		(wanted_ip != 0 && model_is_free(model, wanted_ip)) ||
-		(step->host != NULL && step->host->n_mac > 1) || dhcp4_step_lease(step, &lease) ||
 		model_link_subnets(model, step->subnet, subnets) != 1)
 		return false;
-	dhcp4_step_who(step, &who);
-	return model_reserved_ip(model, step->subnet, &who) == 0 &&
-	       model_has_plenty(model, step->subnet);
+	return is_new(step) && model_has_plenty(model, step->subnet) &&
+	       dhcp4_ahead_all_have(&step->engine->ahead, step->view, step->subnet);
 }
 
 static bool asks_link(const struct dhcp4_step *step)
@@ -106,15 +113,36 @@ static uint32_t take_ready(struct dhcp4_step *step)
 	return ip;
 }
 
+/* What the client would like, unless it cannot have that, else what we offered it; 0: neither. */
+static uint32_t preferred(const struct dhcp4_step *step)
+{
+	uint32_t ip = step->request->wanted_ip;
+	if (ip != 0 && dhcp4_step_subnet_of(step, ip) != NULL &&
+		!dhcp4_ahead_is_others(&step->engine->ahead, step->view, ip, client_hash(step)))
+		return ip;
+	return dhcp4_first_offered(step);
+}
+
+bool dhcp4_first_puts_off(struct dhcp4_step *step)
+{
+	return step->request->message.header.secs < DHCP4_LONG_WAIT_S &&
+	       dhcp4_ahead_has_run_out(
+		       &step->engine->ahead, step->view, step->subnet, step->host != NULL) &&
+	       preferred(step) == 0 && is_new(step);
+}
+
 uint32_t dhcp4_first_wanted(struct dhcp4_step *step)
 {
 	struct dhcp4_ahead *ahead = &step->engine->ahead;
-	uint32_t wanted_ip = step->request->wanted_ip, offered_ip = dhcp4_first_offered(step);
-	if (wanted_ip != 0 &&
-		!dhcp4_ahead_is_others(ahead, step->view, wanted_ip, client_hash(step)))
-		return wanted_ip;
-	uint32_t ip = offered_ip != 0 ? offered_ip : take_ready(step);
-	return ip != 0 ? ip : dhcp4_ahead_choose(ahead, step->view, step->subnet);
+	uint32_t ip = preferred(step);
+	if (ip != 0)
+		return ip;
+	ip = take_ready(step);
+	if (ip == 0)
+		ip = dhcp4_ahead_choose(ahead, step->view, step->subnet);
+	if (ip != 0 && is_new(step))
+		dhcp4_ahead_name(ahead, step->view, ip, client_hash(step));
+	return ip;
 }
 
 bool dhcp4_first_choose(struct dhcp4_step *step, uint32_t *ret_ip)
@@ -132,6 +160,7 @@ bool dhcp4_first_choose(struct dhcp4_step *step, uint32_t *ret_ip)
 		ip = choose(step, &asked);
 		if (ip == 0)
 			return false;
+		dhcp4_ahead_note_offer(ahead, step->view, step->subnet, ip, step->host != NULL);
 	}
 	dhcp4_ahead_offer(ahead, step->view, ip, client);
 	if (step->rounds == 0)

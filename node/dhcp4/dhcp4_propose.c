@@ -86,10 +86,15 @@ void dhcp4_propose_offer(struct dhcp4_step *step)
 			dhcp4_step_drop(step, DHCP4_COUNT_DROP_REFUSED);
 		return;
 	}
+	if (dhcp4_first_puts_off(step)) {
+		dhcp4_step_drop(step, DHCP4_COUNT_DROP_REFUSED);
+		return;
+	}
 	uint64_t ticket = enter(step, DHCP4_PURPOSE_OFFER, 0);
 	if (ticket == 0)
 		return;
 	uint32_t ip = dhcp4_first_wanted(step);
+	dhcp4_hold_of_ticket(&step->engine->pending, ticket)->wanted_ip = ip;
 	struct dhcp4_proposal *proposal = begin(step, ticket, ip);
 	dhcp4_step_who(step, &proposal->who);
 	pxe__offer__init(&proposal->offer);

@@ -237,6 +237,9 @@ uint32_t dhcp4_first_offered(const struct dhcp4_step *step);
 /* The member that knows whether the address that the client would like was offered to another; 0:
  * nobody need know. */
 uint64_t dhcp4_first_owner(const struct dhcp4_step *step);
+/* Is the client to ask again, as the log would take for it what another was just offered? Never one
+ * that has waited for long. */
+bool dhcp4_first_puts_off(struct dhcp4_step *step);
 /* Which address the log is to be asked for: the one that the client would like, if no other was
  * offered it, else one of ours; 0: any. */
 uint32_t dhcp4_first_wanted(struct dhcp4_step *step);

@@ -183,6 +183,161 @@ static void a_reservation_and_a_wanted_address_are_for_the_log(void **state)
 	assert_int_equal(rig->reply.header.yiaddr, IP(10, 0, 0, 20));
 }
 
+/* ---- when a node's addresses run out */
+
+/* Clients from 1 on come, and none takes its OFFER yet. Returns the first one that gets none. */
+static unsigned run_out(struct rig *rig)
+{
+	for (unsigned client = 1; client < 100; client++) {
+		rig_send(rig,
+			&(struct ask){.type = DHCP4_DISCOVER, .client = client, .xid = client});
+		assert_false(rig->effects.has_proposal);
+		if (!rig->effects.has_reply)
+			return client;
+	}
+	fail_msg("one node has offered the whole pool");
+	return 0;
+}
+
+static void a_burst_is_offered_no_address_twice(void **state)
+{
+	struct cluster *cluster = *state;
+	bool seen[256] = {false};
+	unsigned offered = 0;
+	for (unsigned client = 1; client <= 200; client++) {
+		struct rig *rig = &cluster->node[client % NODES];
+		if (!rig_ask(rig, &(struct ask){.type = DHCP4_DISCOVER, .client = client}))
+			continue;
+		assert_false(seen[rig->reply.header.yiaddr & 255]);
+		seen[rig->reply.header.yiaddr & 255] = true;
+		offered++;
+	}
+	assert_in_range(offered, 50, 100);
+}
+
+static void nobody_is_put_off_for_long(void **state)
+{
+	struct cluster *cluster = *state;
+	struct rig *rig = &cluster->node[0];
+	struct ask ask = {
+		.type = DHCP4_DISCOVER, .client = run_out(rig), .secs = DHCP4_LONG_WAIT_S};
+	assert_true(rig_ask(rig, &ask));
+	ask = (struct ask){.type = DHCP4_DISCOVER, .client = 200};
+	rig_pass(rig, DHCP4_AHEAD_TAKE_MS - 1);
+	assert_false(rig_ask(rig, &ask));
+	rig_pass(rig, 1);
+	assert_true(rig_ask(rig, &ask));
+}
+
+/* Ours have taken theirs after 1 s; those of the other nodes may have come until then. */
+static void clients_are_put_off_for_as_long_as_those_before_them_took(void **state)
+{
+	struct cluster *cluster = *state;
+	struct rig *rig = &cluster->node[0];
+	unsigned end = run_out(rig);
+	struct ask ask = {.type = DHCP4_DISCOVER, .client = 200};
+	rig_pass(rig, 1000);
+	for (unsigned client = 1; client < end; client++)
+		assert_true(rig_ask(rig,
+			&(struct ask){
+				.type = DHCP4_REQUEST, .client = client, .server = RIG_SERVER_IP}));
+	rig_pass(rig, 999);
+	assert_false(rig_ask(rig, &ask));
+	rig_pass(rig, 1);
+	assert_true(rig_ask(rig, &ask));
+}
+
+static void who_needs_no_new_address_is_not_put_off(void **state)
+{
+	struct cluster *cluster = *state;
+	struct rig *rig = &cluster->node[0];
+	for (unsigned client = 1; client < 100; client++) {
+		char name[16];
+		snprintf(name, sizeof name, "h%u", client);
+		rig_host(rig, name, client, 0, false);
+	}
+	rig_host(rig, "web", 200, IP(10, 0, 0, 20), false);
+	(void)run_out(rig);
+	assert_true(rig_ask(rig, &(struct ask){.type = DHCP4_DISCOVER, .client = 200}));
+	assert_true(rig_ask(rig, &(struct ask){.type = DHCP4_DISCOVER, .client = 1, .xid = 1}));
+}
+
+static void strangers_do_not_put_off_a_declared_host(void **state)
+{
+	struct cluster *cluster = *state;
+	struct rig *rig = &cluster->node[0];
+	rig_host(rig, "web", 200, 0, false);
+	(void)run_out(rig);
+	assert_true(rig_ask(rig, &(struct ask){.type = DHCP4_DISCOVER, .client = 200}));
+}
+
+/* Its clients are left to the log, whose choice must not meet what the others offer. */
+static void where_one_node_has_none_all_ask_the_log(void **state)
+{
+	struct cluster *cluster = *state;
+	struct rig *rig = &cluster->node[0];
+	struct ask ask = {.type = DHCP4_DISCOVER, .client = 1000};
+	rig_pool(rig, "more", "lab", IP(10, 0, 0, 200), IP(10, 0, 0, 250));
+	for (uint32_t ip = IP(10, 0, 0, 100); ip <= IP(10, 0, 0, 250); ip++) {
+		const struct ask take = {.type = DHCP4_REQUEST,
+			.client = ip & 255,
+			.requested = ip,
+			.server = RIG_SERVER_IP};
+		if (dhcp4_ahead_owner(&rig->view, ip) == 2)
+			assert_true(rig_ask(rig, &take));
+	}
+	(void)offer(rig, 1); /* while that one is dead */
+	rig->view.live[rig->view.live_count++] = 2;
+	rig_pass(rig, DHCP4_AHEAD_SHARE_MS);
+	do {
+		ask.client++;
+		rig_send(rig, &ask);
+		assert_false(rig->effects.has_reply);
+	} while (!rig->effects.has_proposal && ask.client < 1100); /* until it is our turn */
+	assert_true(rig->effects.has_proposal);
+}
+
+static void what_the_log_is_asked_for_is_offered_to_no_other(void **state)
+{
+	struct cluster *cluster = *state;
+	struct rig *rig = &cluster->node[0], other;
+	struct ask ask = {.type = DHCP4_DISCOVER, .client = 200, .secs = DHCP4_LONG_WAIT_S};
+	rig_send(rig, &ask);
+	assert_true(rig->effects.has_proposal);
+	rig_init_peer(&other, rig, 1);
+	assert_int_equal(run_out(rig), run_out(&other) - 1);
+	rig_fini(&other);
+}
+
+/* A machine that was moved would like the address that it had elsewhere. */
+static void for_an_address_of_another_network_one_of_ours_is_named(void **state)
+{
+	struct cluster *cluster = *state;
+	struct rig *rig = &cluster->node[0];
+	struct ask ask = {.type = DHCP4_DISCOVER,
+		.client = 1,
+		.secs = DHCP4_LONG_WAIT_S,
+		.requested = IP(192, 168, 0, 7)};
+	rig_send(rig, &ask);
+	assert_true(rig->effects.has_proposal);
+	uint32_t ip = msg_ip4_get(rig->effects.proposal.offer.wanted_ip);
+	assert_true(model_is_free(rig->model, ip) && dhcp4_ahead_owner(&rig->view, ip) == 1);
+}
+
+/* All nodes ask the log for a client that asks again, each for another address. */
+static void what_the_log_did_not_give_is_chosen_again(void **state)
+{
+	struct cluster *cluster = *state;
+	struct rig *rig = &cluster->node[0], other;
+	struct ask ask = {.type = DHCP4_DISCOVER, .client = 200, .secs = DHCP4_LONG_WAIT_S};
+	rig_send(rig, &ask);
+	assert_true(rig_ask(&cluster->node[1], &ask));
+	assert_int_equal(rig_commit(rig), PXE__VERDICT__VERDICT_OK);
+	rig_init_peer(&other, rig, 1);
+	assert_int_equal(run_out(rig), run_out(&other));
+	rig_fini(&other);
+}
+
 /* ---- the link is asked before anybody comes */
 
 /* How many addresses are asked for; `ticket` gets their questions. */
@@ -430,6 +585,23 @@ int main(void)
 			teardown),
 		cmocka_unit_test_setup_teardown(
 			a_reservation_and_a_wanted_address_are_for_the_log, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			a_burst_is_offered_no_address_twice, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			clients_are_put_off_for_as_long_as_those_before_them_took, setup, teardown),
+		cmocka_unit_test_setup_teardown(nobody_is_put_off_for_long, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			who_needs_no_new_address_is_not_put_off, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			strangers_do_not_put_off_a_declared_host, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			where_one_node_has_none_all_ask_the_log, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			what_the_log_is_asked_for_is_offered_to_no_other, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			for_an_address_of_another_network_one_of_ours_is_named, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			what_the_log_did_not_give_is_chosen_again, setup, teardown),
 		cmocka_unit_test_setup_teardown(who_comes_later_waits_for_nobody, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			each_address_is_asked_for_once_and_verdicts_come_in_any_order, setup,
