@@ -48,6 +48,7 @@ static const struct {
 	{"dhcp_dropped_pending_full", "Not answered: too many requests wait."},
 	{"dhcp_dropped_client_busy", "Not answered: the machine's last request is under way."},
 	{"dhcp_dropped_deferred_full", "Not answered: too many wait for another node's answer."},
+	{"dhcp_dropped_all_offered", "Not answered: all addresses of this node were just offered."},
 	{"dhcp_dropped_refused", "Not answered: the cluster has no address for it."},
 	{"dhcp_dropped_busy", "Not answered: too many changes are under way."},
 	{"dhcp_dropped_outcome", "Not answered: what became of the change is not known."},

@@ -73,15 +73,6 @@ void dhcp4_ahead_offer(
 		.ip = ip, .client = client, .until_ms = view->boot_ms + DHCP4_AHEAD_OFFER_MS};
 }
 
-void dhcp4_ahead_name(
-	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, uint32_t ip, uint64_t client)
-{
-	ahead->offer[ip & (DHCP4_AHEAD_OFFERS - 1)] = (struct dhcp4_ahead_offer){.ip = ip,
-		.is_named = true,
-		.client = client,
-		.until_ms = view->boot_ms + DHCP4_AHEAD_NAMED_MS};
-}
-
 bool dhcp4_ahead_is_others(const struct dhcp4_ahead *ahead, const struct dhcp4_view *view,
 	uint32_t ip, uint64_t client)
 {
@@ -212,12 +203,61 @@ uint32_t dhcp4_ahead_choose(
 
 /* ---- when addresses run out */
 
-/* All nodes name one for a client that asks again, and it gets one. */
+/* May its client take it yet, or the log give it? */
+static bool is_open(const struct dhcp4_ahead_offer *offer, const struct dhcp4_view *view)
+{
+	uint64_t left_ms = offer->is_named ? 0 : DHCP4_AHEAD_OFFER_MS - DHCP4_AHEAD_TAKE_MS;
+	return view->boot_ms + left_ms < offer->until_ms;
+}
+
+/* One whose offer was not taken in time, or for whose offer there was no place. */
+static uint32_t choose_spare(
+	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, const Pxe__Subnet *subnet)
+{
+	struct dhcp4_ahead_next *next = next_of(ahead, view, subnet);
+	struct dhcp4_ahead_spare *spare = &next->spare;
+	struct search search = {.member = view->self, .ip = spare->ip};
+	uint32_t ip;
+	if (spare->none_ms != 0 && view->boot_ms - spare->none_ms < DHCP4_AHEAD_SHARE_MS)
+		return 0;
+	spare->met_open = false;
+	while ((ip = search_on(&search, view, subnet, &next->given)) != 0) {
+		const struct dhcp4_ahead_offer *offer = offer_of(ahead, ip);
+		if (offer->ip == ip && offer->client == 0) /* it is in use */
+			continue;
+		if (offer->ip != ip || !is_open(offer, view))
+			break;
+		spare->met_open = true;
+	}
+	spare->ip = search.ip;
+	spare->none_ms = ip == 0 ? view->boot_ms : 0;
+	return ip;
+}
+
+uint32_t dhcp4_ahead_choose_for_log(
+	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, const Pxe__Subnet *subnet)
+{
+	uint32_t ip = dhcp4_ahead_choose(ahead, view, subnet);
+	return ip != 0 ? ip : choose_spare(ahead, view, subnet);
+}
+
+void dhcp4_ahead_name(
+	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, uint32_t ip, uint64_t client)
+{
+	if (offer_of(ahead, ip)->ip != ip && !has_place(ahead, view, ip))
+		return;
+	ahead->offer[ip & (DHCP4_AHEAD_OFFERS - 1)] = (struct dhcp4_ahead_offer){.ip = ip,
+		.is_named = true,
+		.client = client,
+		.until_ms = view->boot_ms + DHCP4_AHEAD_NAMED_MS};
+}
+
+/* For a client that asks again each node names an address, and the log gives only one of them. */
 void dhcp4_ahead_unname(struct dhcp4_ahead *ahead, const struct dhcp4_view *view,
-	const Pxe__Subnet *subnet, uint32_t ip)
+	const Pxe__Subnet *subnet, uint32_t ip, uint64_t client)
 {
 	struct dhcp4_ahead_offer *offer = &ahead->offer[ip & (DHCP4_AHEAD_OFFERS - 1)];
-	if (offer->ip != ip || !offer->is_named || !model_is_free(view->model, ip))
+	if (until_ms(ahead, ip, client) == 0 || !offer->is_named || !model_is_free(view->model, ip))
 		return;
 	*offer = (struct dhcp4_ahead_offer){0};
 	next_of(ahead, view, subnet)->none_ms = 0;
@@ -241,36 +281,40 @@ bool dhcp4_ahead_all_have(
 }
 
 void dhcp4_ahead_note_offer(struct dhcp4_ahead *ahead, const struct dhcp4_view *view,
-	const Pxe__Subnet *subnet, uint32_t ip, bool is_host)
+	const Pxe__Subnet *subnet, uint32_t ip)
 {
 	struct dhcp4_ahead_next *next = next_of(ahead, view, subnet);
-	next->last = (struct dhcp4_ahead_last){.ip = ip, .at_ms = view->now_ms};
-	if (is_host)
-		next->last_to_host = next->last;
+	next->last_ip = ip;
+	next->last_ms = view->now_ms;
 }
 
-/* The others may have gone on until our last OFFER was taken, to clients that are as slow. */
-static bool others_may_wait(const struct dhcp4_view *view, const struct dhcp4_ahead_last *last)
+/* The other nodes went on offering until our last address was taken. Their clients are thought to
+ * need as long as the one that took it. */
+static bool others_may_wait(const struct dhcp4_ahead_next *next, const struct dhcp4_view *view)
 {
 	struct lease lease;
-	return model_lease_of_ip(view->model, last->ip, &lease) &&
-	       view->now_ms + last->at_ms < 2 * lease.started_ms;
+	return model_lease_of_ip(view->model, next->last_ip, &lease) &&
+	       lease.started_ms > next->last_ms &&
+	       view->now_ms < lease.started_ms + (lease.started_ms - next->last_ms);
 }
 
-bool dhcp4_ahead_has_run_out(struct dhcp4_ahead *ahead, const struct dhcp4_view *view,
-	const Pxe__Subnet *subnet, bool is_host)
+uint32_t dhcp4_ahead_find_end(
+	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, const Pxe__Subnet *subnet)
 {
 	struct dhcp4_ahead_next *next = next_of(ahead, view, subnet);
-	const struct dhcp4_ahead_last *last = is_host ? &next->last_to_host : &next->last;
-	if (last->ip == 0 || view->now_ms - last->at_ms >= DHCP4_AHEAD_TAKE_MS)
-		return false;
+	if (next->last_ip == 0 || view->now_ms - next->last_ms >= DHCP4_AHEAD_TAKE_MS)
+		return 0;
 	uint32_t ip = dhcp4_ahead_choose(ahead, view, subnet);
 	if (ip != 0) {
-		next->ip = ip; /* it is the next one yet */
-		return false;
+		next->ip = ip;
+		return 0;
 	}
-	struct search offered = {.member = view->self, .ip = next->ip};
-	return search_on(&offered, view, subnet, &next->given) != 0 || others_may_wait(view, last);
+	ip = choose_spare(ahead, view, subnet);
+	if (ip != 0) {
+		next->spare.ip = ip;
+		return 0;
+	}
+	return next->spare.met_open || others_may_wait(next, view) ? next->last_ip : 0;
 }
 
 /* ---- what was asked for */

@@ -33,7 +33,7 @@
 #define DHCP4_AHEAD_BLIND_MS  1000  /* nobody could be asked: it is not tried again at once */
 #define DHCP4_AHEAD_NONE_MS   100   /* nor is an address looked for where there was none */
 #define DHCP4_AHEAD_SHARE_MS  20    /* so often it is seen whether each node has addresses */
-#define DHCP4_AHEAD_NAMED_MS  1000  /* for so long at most the log's verdict is waited for */
+#define DHCP4_AHEAD_NAMED_MS  1000  /* an address is kept for a verdict that does not come */
 #define DHCP4_AHEAD_TAKE_MS   5000  /* firmware gathers OFFERs for up to 4 s before it takes one */
 #define DHCP4_AHEAD_LOOK_MS   1000  /* at the reserves */
 #define DHCP4_AHEAD_SUBNETS   2048  /* twice what a cluster may have; a power of two */
@@ -68,10 +68,13 @@ struct dhcp4_ahead {
 		uint64_t looked_ms; /* at the reserves; 0: never */
 		uint64_t share_ms;  /* when all_have was found out; 0: never */
 		bool all_have;      /* each live node has a free address in its strips */
-		struct dhcp4_ahead_last {
-			uint32_t ip;    /* 0: none */
-			uint64_t at_ms; /* cluster time, as in leases */
-		} last, last_to_host; /* OFFER without the log: to anybody, and to a declared host */
+		uint32_t last_ip;   /* of the last OFFER without the log; 0: none */
+		uint64_t last_ms;   /* when that was: cluster time, as in leases */
+		struct dhcp4_ahead_spare {
+			uint32_t ip;   /* where to look next */
+			bool met_open; /* the last search came by an offer that may be taken yet */
+			uint64_t none_ms; /* when there was none; 0: there was */
+		} spare;
 		/* One that is given to a node's reserve would be gone when its client asks for it. */
 		struct model_given_next given;
 	} next[DHCP4_AHEAD_SUBNETS];
@@ -98,22 +101,26 @@ void dhcp4_ahead_offer(
 /* The next address to offer in a subnet; 0: none is ours. */
 uint32_t dhcp4_ahead_choose(
 	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, const Pxe__Subnet *subnet);
+/* The address to ask the log for: the next one to offer, else one of ours for which nobody seems to
+ * wait; 0: none. */
+uint32_t dhcp4_ahead_choose_for_log(
+	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, const Pxe__Subnet *subnet);
 /* The log is asked for the address on behalf of the client. */
 void dhcp4_ahead_name(
 	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, uint32_t ip, uint64_t client);
 /* The log has decided; what it did not give to the client may be chosen again. */
 void dhcp4_ahead_unname(struct dhcp4_ahead *ahead, const struct dhcp4_view *view,
-	const Pxe__Subnet *subnet, uint32_t ip);
+	const Pxe__Subnet *subnet, uint32_t ip, uint64_t client);
 /* May nodes offer without the log, as each that answers has an address of its own in the subnet? */
 bool dhcp4_ahead_all_have(
 	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, const Pxe__Subnet *subnet);
-/* The address was offered without the log; is_host: to a declared one. */
+/* The address was offered without the log. */
 void dhcp4_ahead_note_offer(struct dhcp4_ahead *ahead, const struct dhcp4_view *view,
-	const Pxe__Subnet *subnet, uint32_t ip, bool is_host);
-/* Has this node no address left, while such offers may be taken yet? A declared host need not heed
- * those to strangers, who may be a flood. */
-bool dhcp4_ahead_has_run_out(struct dhcp4_ahead *ahead, const struct dhcp4_view *view,
-	const Pxe__Subnet *subnet, bool is_host);
+	const Pxe__Subnet *subnet, uint32_t ip);
+/* Looks for an address for the log, and leaves it to be chosen. If there is none while such offers
+ * may be taken yet: the one that was offered last; else 0. */
+uint32_t dhcp4_ahead_find_end(
+	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, const Pxe__Subnet *subnet);
 
 /* Of those that were asked for: the next one to offer; *ret_asked NULL: none. It is out of the list
  * if the link was silent; else the caller enters who waits for the verdict. */

@@ -156,7 +156,7 @@ void dhcp4_decided(struct dhcp4_step *step, enum dhcp4_purpose purpose, uint32_t
 		return;
 	}
 	if (purpose == DHCP4_PURPOSE_OFFER)
-		dhcp4_ahead_unname(&step->engine->ahead, step->view, step->subnet, wanted_ip);
+		dhcp4_first_decided(step, wanted_ip);
 	bool accepted = result->verdict == PXE__VERDICT__VERDICT_OK ||
 			result->verdict == PXE__VERDICT__VERDICT_DUPLICATE;
 	if (accepted)

@@ -1,8 +1,8 @@
 /* The first OFFER to a machine that nobody knows needs no log: it says who has an address when the
  * client asks for the one that it was offered, by any node [P4]. What depends on more than that,
  * the log decides: reservations, other leases of the machine, an address that it asks for, several
- * subnets on one link, pools that are nearly full, small ones while nodes are given their reserves,
- * and whatever is unknown since a recovery. */
+ * subnets on one link, pools that are nearly full or of which some node has no address, small ones
+ * while nodes are given their reserves, and whatever is unknown since a recovery. */
 #include "node/dhcp4/dhcp4_step.h"
 
 static uint64_t client_hash(const struct dhcp4_step *step)
@@ -98,13 +98,20 @@ uint64_t dhcp4_first_owner(const struct dhcp4_step *step)
 	return dhcp4_ahead_owner(step->view, ip);
 }
 
-/* A leader under load is behind for moments, and leaves to the log what it would offer itself: its
- * client need not wait for the link for that. 0: none is ready, or it is no such client. */
+/* The log is asked for what we would offer ourselves: a leader under load is behind for moments, and
+ * in a small pool some node may have no address. */
+static bool is_nearly_simple(const struct dhcp4_step *step)
+{
+	return !step->view->fresh ||
+	       (model_has_plenty(step->view->model, step->subnet) &&
+		       !dhcp4_ahead_all_have(&step->engine->ahead, step->view, step->subnet));
+}
+
+/* Such a client need not wait for the link. 0: none is ready, or it is no such client. */
 static uint32_t take_ready(struct dhcp4_step *step)
 {
 	struct dhcp4_ahead_asked *asked;
-	if (step->view->fresh || step->host != NULL || !asks_link(step) ||
-		dhcp4_step_is_unknown_time(step))
+	if (!asks_link(step) || dhcp4_step_is_unknown_time(step) || !is_nearly_simple(step))
 		return 0;
 	uint32_t ip = dhcp4_ahead_take(&step->engine->ahead, step->view, step->subnet, &asked);
 	if (ip == 0 || !asked->is_free)
@@ -113,22 +120,42 @@ static uint32_t take_ready(struct dhcp4_step *step)
 	return ip;
 }
 
+/* Nobody has it, or had it last too long ago to count. */
+static bool is_to_be_had(const struct dhcp4_step *step, uint32_t ip)
+{
+	struct lease lease;
+	return model_is_free(step->view->model, ip) ||
+	       (model_lease_of_ip(step->view->model, ip, &lease) &&
+		       lease_state_at(&lease, step->view->now_ms) == PXE__LEASE_STATE__LEASE_FREE);
+}
+
 /* What the client would like, unless it cannot have that, else what we offered it; 0: neither. */
 static uint32_t preferred(const struct dhcp4_step *step)
 {
 	uint32_t ip = step->request->wanted_ip;
-	if (ip != 0 && dhcp4_step_subnet_of(step, ip) != NULL &&
+	if (ip != 0 && (is_to_be_had(step, ip) || !is_new(step)) &&
 		!dhcp4_ahead_is_others(&step->engine->ahead, step->view, ip, client_hash(step)))
 		return ip;
 	return dhcp4_first_offered(step);
 }
 
+/* Some never say for how long. */
+static bool has_waited(const struct dhcp4_step *step)
+{
+	uint16_t secs = step->request->message.header.secs;
+	return secs >= DHCP4_LONG_WAIT_S || (step->is_repeat && secs == 0);
+}
+
 bool dhcp4_first_puts_off(struct dhcp4_step *step)
 {
-	return step->request->message.header.secs < DHCP4_LONG_WAIT_S &&
-	       dhcp4_ahead_has_run_out(
-		       &step->engine->ahead, step->view, step->subnet, step->host != NULL) &&
-	       preferred(step) == 0 && is_new(step);
+	Pxe__ClientInfo who;
+	if (!step->view->has_quorum || has_waited(step))
+		return false;
+	uint32_t last_ip = dhcp4_ahead_find_end(&step->engine->ahead, step->view, step->subnet);
+	if (last_ip == 0 || preferred(step) != 0 || !is_new(step))
+		return false;
+	dhcp4_step_who(step, &who);
+	return model_pool_for(step->view->model, step->subnet, &who, last_ip) != NULL;
 }
 
 uint32_t dhcp4_first_wanted(struct dhcp4_step *step)
@@ -137,12 +164,20 @@ uint32_t dhcp4_first_wanted(struct dhcp4_step *step)
 	uint32_t ip = preferred(step);
 	if (ip != 0)
 		return ip;
+	if (!is_new(step)) /* it is not likely to get this one */
+		return dhcp4_ahead_choose(ahead, step->view, step->subnet);
 	ip = take_ready(step);
 	if (ip == 0)
-		ip = dhcp4_ahead_choose(ahead, step->view, step->subnet);
-	if (ip != 0 && is_new(step))
+		ip = dhcp4_ahead_choose_for_log(ahead, step->view, step->subnet);
+	if (ip != 0)
 		dhcp4_ahead_name(ahead, step->view, ip, client_hash(step));
 	return ip;
+}
+
+void dhcp4_first_decided(struct dhcp4_step *step, uint32_t wanted_ip)
+{
+	dhcp4_ahead_unname(
+		&step->engine->ahead, step->view, step->subnet, wanted_ip, client_hash(step));
 }
 
 bool dhcp4_first_choose(struct dhcp4_step *step, uint32_t *ret_ip)
@@ -160,7 +195,7 @@ bool dhcp4_first_choose(struct dhcp4_step *step, uint32_t *ret_ip)
 		ip = choose(step, &asked);
 		if (ip == 0)
 			return false;
-		dhcp4_ahead_note_offer(ahead, step->view, step->subnet, ip, step->host != NULL);
+		dhcp4_ahead_note_offer(ahead, step->view, step->subnet, ip);
 	}
 	dhcp4_ahead_offer(ahead, step->view, ip, client);
 	if (step->rounds == 0)

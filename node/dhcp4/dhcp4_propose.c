@@ -87,7 +87,7 @@ void dhcp4_propose_offer(struct dhcp4_step *step)
 		return;
 	}
 	if (dhcp4_first_puts_off(step)) {
-		dhcp4_step_drop(step, DHCP4_COUNT_DROP_REFUSED);
+		dhcp4_step_drop(step, DHCP4_COUNT_DROP_ALL_OFFERED);
 		return;
 	}
 	uint64_t ticket = enter(step, DHCP4_PURPOSE_OFFER, 0);

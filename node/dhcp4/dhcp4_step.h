@@ -243,6 +243,8 @@ bool dhcp4_first_puts_off(struct dhcp4_step *step);
 /* Which address the log is to be asked for: the one that the client would like, if no other was
  * offered it, else one of ours; 0: any. */
 uint32_t dhcp4_first_wanted(struct dhcp4_step *step);
+/* The log's verdict on that has come. */
+void dhcp4_first_decided(struct dhcp4_step *step, uint32_t wanted_ip);
 
 /* ---- dhcp4_proxy.c */
 void dhcp4_proxy_answer(struct dhcp4_step *step);

@@ -46,6 +46,22 @@ static int teardown(void **state)
 	return 0;
 }
 
+static const Pxe__Subnet *put_large(struct rig *rig)
+{
+	Pxe__Subnet subnet = PXE__SUBNET__INIT;
+	uint8_t network_ip[4];
+	Pxe__Put put = PXE__PUT__INIT;
+	msg_ip4_put(IP(10, 64, 0, 0), network_ip);
+	subnet.name = (char *)(uintptr_t) "large";
+	subnet.network_ip = (ProtobufCBinaryData){4, network_ip};
+	subnet.prefix_len = 12;
+	put.object_case = PXE__PUT__OBJECT_SUBNET;
+	put.subnet = &subnet;
+	rig_put(rig, &put);
+	rig_pool(rig, "large", "large", IP(10, 64, 0, 1), IP(10, 79, 255, 254));
+	return model_subnet(rig->model, "large");
+}
+
 static uint32_t offer(struct rig *rig, unsigned client)
 {
 	struct ask ask = {.type = DHCP4_DISCOVER, .client = client, .xid = client};
@@ -251,32 +267,69 @@ static void who_needs_no_new_address_is_not_put_off(void **state)
 {
 	struct cluster *cluster = *state;
 	struct rig *rig = &cluster->node[0];
-	for (unsigned client = 1; client < 100; client++) {
-		char name[16];
-		snprintf(name, sizeof name, "h%u", client);
-		rig_host(rig, name, client, 0, false);
-	}
 	rig_host(rig, "web", 200, IP(10, 0, 0, 20), false);
 	(void)run_out(rig);
 	assert_true(rig_ask(rig, &(struct ask){.type = DHCP4_DISCOVER, .client = 200}));
 	assert_true(rig_ask(rig, &(struct ask){.type = DHCP4_DISCOVER, .client = 1, .xid = 1}));
 }
 
-static void strangers_do_not_put_off_a_declared_host(void **state)
+static void who_never_says_how_long_it_has_waited_is_put_off_once(void **state)
 {
 	struct cluster *cluster = *state;
 	struct rig *rig = &cluster->node[0];
-	rig_host(rig, "web", 200, 0, false);
-	(void)run_out(rig);
-	assert_true(rig_ask(rig, &(struct ask){.type = DHCP4_DISCOVER, .client = 200}));
+	unsigned client = run_out(rig);
+	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_ALL_OFFERED), 1);
+	assert_true(rig_ask(
+		rig, &(struct ask){.type = DHCP4_DISCOVER, .client = client, .xid = client}));
 }
 
-/* Its clients are left to the log, whose choice must not meet what the others offer. */
-static void where_one_node_has_none_all_ask_the_log(void **state)
+static void who_meets_an_election_is_held_and_not_put_off(void **state)
 {
 	struct cluster *cluster = *state;
 	struct rig *rig = &cluster->node[0];
-	struct ask ask = {.type = DHCP4_DISCOVER, .client = 1000};
+	(void)run_out(rig);
+	rig->view.has_quorum = false;
+	rig->view.waiting = true;
+	rig_send(rig, &(struct ask){.type = DHCP4_DISCOVER, .client = 200});
+	assert_int_equal(dhcp4_engine_waiting(rig->engine), 1);
+}
+
+/* The other nodes see that these are free, and go on offering theirs. */
+static void offers_that_were_not_taken_are_for_the_log_to_give(void **state)
+{
+	struct cluster *cluster = *state;
+	struct rig *rig = &cluster->node[0];
+	unsigned end = run_out(rig);
+	rig_pass(rig, DHCP4_AHEAD_TAKE_MS);
+	for (unsigned client = 101; client < 100 + end; client++) {
+		assert_true(rig_ask(rig, &(struct ask){.type = DHCP4_DISCOVER, .client = client}));
+		assert_int_equal(dhcp4_ahead_owner(&rig->view, rig->reply.header.yiaddr), 1);
+	}
+}
+
+/* It takes all places at which offers are remembered, and few of the addresses. */
+static void a_flood_puts_nobody_off_in_a_large_pool(void **state)
+{
+	struct cluster *cluster = *state;
+	struct rig *rig = &cluster->node[0];
+	static struct dhcp4_ahead ahead;
+	const Pxe__Subnet *large = put_large(rig);
+	unsigned lacking = 0;
+	for (uint64_t client = 1; client < 2 * DHCP4_AHEAD_OFFERS; client++) {
+		uint32_t ip = dhcp4_ahead_choose(&ahead, &rig->view, large);
+		if (ip != 0) {
+			dhcp4_ahead_offer(&ahead, &rig->view, ip, client << 1);
+			dhcp4_ahead_note_offer(&ahead, &rig->view, large, ip);
+		}
+		lacking += ip == 0;
+		assert_int_equal(dhcp4_ahead_find_end(&ahead, &rig->view, large), 0);
+	}
+	assert_true(lacking > 0);
+}
+
+/* The pool has plenty, but nothing in the strips of node 2. */
+static void lease_all_of_second(struct rig *rig)
+{
 	rig_pool(rig, "more", "lab", IP(10, 0, 0, 200), IP(10, 0, 0, 250));
 	for (uint32_t ip = IP(10, 0, 0, 100); ip <= IP(10, 0, 0, 250); ip++) {
 		const struct ask take = {.type = DHCP4_REQUEST,
@@ -286,15 +339,30 @@ static void where_one_node_has_none_all_ask_the_log(void **state)
 		if (dhcp4_ahead_owner(&rig->view, ip) == 2)
 			assert_true(rig_ask(rig, &take));
 	}
-	(void)offer(rig, 1); /* while that one is dead */
+}
+
+/* Node 2 lives, too; a client whose turn is ours must be for the log. */
+static void discover_beside_second(struct rig *rig)
+{
+	struct ask ask = {.type = DHCP4_DISCOVER, .client = 1000};
 	rig->view.live[rig->view.live_count++] = 2;
 	rig_pass(rig, DHCP4_AHEAD_SHARE_MS);
 	do {
 		ask.client++;
 		rig_send(rig, &ask);
 		assert_false(rig->effects.has_reply);
-	} while (!rig->effects.has_proposal && ask.client < 1100); /* until it is our turn */
+	} while (!rig->effects.has_proposal && ask.client < 1100);
 	assert_true(rig->effects.has_proposal);
+}
+
+/* Its clients are left to the log, whose choice must not meet what the others offer. */
+static void where_one_node_has_none_all_ask_the_log(void **state)
+{
+	struct cluster *cluster = *state;
+	struct rig *rig = &cluster->node[0];
+	lease_all_of_second(rig);
+	(void)offer(rig, 1); /* while that one is dead */
+	discover_beside_second(rig);
 }
 
 static void what_the_log_is_asked_for_is_offered_to_no_other(void **state)
@@ -309,19 +377,22 @@ static void what_the_log_is_asked_for_is_offered_to_no_other(void **state)
 	rig_fini(&other);
 }
 
-/* A machine that was moved would like the address that it had elsewhere. */
-static void for_an_address_of_another_network_one_of_ours_is_named(void **state)
+/* A machine would like what it had in another network, or what is another's by now. */
+static void for_an_address_that_is_not_to_be_had_one_of_ours_is_named(void **state)
 {
 	struct cluster *cluster = *state;
 	struct rig *rig = &cluster->node[0];
-	struct ask ask = {.type = DHCP4_DISCOVER,
-		.client = 1,
-		.secs = DHCP4_LONG_WAIT_S,
-		.requested = IP(192, 168, 0, 7)};
-	rig_send(rig, &ask);
-	assert_true(rig->effects.has_proposal);
-	uint32_t ip = msg_ip4_get(rig->effects.proposal.offer.wanted_ip);
-	assert_true(model_is_free(rig->model, ip) && dhcp4_ahead_owner(&rig->view, ip) == 1);
+	const uint32_t wanted_ip[] = {IP(192, 168, 0, 7), rig_lease(&cluster->node[1], 9)};
+	for (unsigned i = 0; i < 2; i++) {
+		rig_send(rig, &(struct ask){.type = DHCP4_DISCOVER,
+				      .client = 1 + i,
+				      .secs = DHCP4_LONG_WAIT_S,
+				      .requested = wanted_ip[i]});
+		assert_true(rig->effects.has_proposal);
+		uint32_t ip = msg_ip4_get(rig->effects.proposal.offer.wanted_ip);
+		assert_true(
+			model_is_free(rig->model, ip) && dhcp4_ahead_owner(&rig->view, ip) == 1);
+	}
 }
 
 /* All nodes ask the log for a client that asks again, each for another address. */
@@ -411,6 +482,21 @@ static void a_node_that_is_behind_asks_the_log_for_one_that_is_ready(void **stat
 	assert_int_equal(rig->reply.header.yiaddr, (uint32_t)ticket[2]);
 }
 
+static void where_one_node_has_none_the_log_is_asked_for_one_that_is_ready(void **state)
+{
+	struct cluster *cluster = *state;
+	struct rig *rig = &cluster->node[0];
+	uint64_t ticket[DHCP4_AHEAD_READY_MAX];
+	lease_all_of_second(rig);
+	size_t count = ask_ahead(rig, ticket);
+	for (size_t i = 0; i < count; i++)
+		tell(rig, ticket[i], false);
+	discover_beside_second(rig);
+	assert_int_equal(rig_commit(rig), PXE__VERDICT__VERDICT_OK);
+	rig_expect_reply(rig, DHCP4_OFFER);
+	assert_int_equal(rig->reply.header.yiaddr, (uint32_t)ticket[0]);
+}
+
 /* Those that are ready were chosen before. */
 static void what_is_ready_is_not_offered_when_it_is_to_be_a_reserve(void **state)
 {
@@ -433,18 +519,7 @@ static void in_a_large_pool_an_address_is_found_at_once(void **state)
 	struct cluster *cluster = *state;
 	struct rig *rig = &cluster->node[0];
 	static struct dhcp4_ahead ahead;
-	Pxe__Subnet subnet = PXE__SUBNET__INIT;
-	uint8_t network_ip[4];
-	Pxe__Put put = PXE__PUT__INIT;
-	msg_ip4_put(IP(10, 64, 0, 0), network_ip);
-	subnet.name = (char *)(uintptr_t) "large";
-	subnet.network_ip = (ProtobufCBinaryData){4, network_ip};
-	subnet.prefix_len = 12;
-	put.object_case = PXE__PUT__OBJECT_SUBNET;
-	put.subnet = &subnet;
-	rig_put(rig, &put);
-	rig_pool(rig, "large", "large", IP(10, 64, 0, 1), IP(10, 79, 255, 254));
-	const Pxe__Subnet *large = model_subnet(rig->model, "large");
+	const Pxe__Subnet *large = put_large(rig);
 	assert_int_not_equal(dhcp4_ahead_choose(&ahead, &rig->view, large), 0);
 	for (size_t i = 0; i < DHCP4_AHEAD_SUBNETS; i++) {
 		ahead.next[i].given.any_ip = IP(10, 72, 0, 0);
@@ -593,13 +668,19 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			who_needs_no_new_address_is_not_put_off, setup, teardown),
 		cmocka_unit_test_setup_teardown(
-			strangers_do_not_put_off_a_declared_host, setup, teardown),
+			who_never_says_how_long_it_has_waited_is_put_off_once, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			who_meets_an_election_is_held_and_not_put_off, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			offers_that_were_not_taken_are_for_the_log_to_give, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			a_flood_puts_nobody_off_in_a_large_pool, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			where_one_node_has_none_all_ask_the_log, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			what_the_log_is_asked_for_is_offered_to_no_other, setup, teardown),
 		cmocka_unit_test_setup_teardown(
-			for_an_address_of_another_network_one_of_ours_is_named, setup, teardown),
+			for_an_address_that_is_not_to_be_had_one_of_ours_is_named, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			what_the_log_did_not_give_is_chosen_again, setup, teardown),
 		cmocka_unit_test_setup_teardown(who_comes_later_waits_for_nobody, setup, teardown),
@@ -620,6 +701,9 @@ int main(void)
 			where_nobody_can_be_asked_it_is_not_tried_again_and_again, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			busy_subnets_do_not_forget_each_other, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			where_one_node_has_none_the_log_is_asked_for_one_that_is_ready, setup,
+			teardown),
 		cmocka_unit_test_setup_teardown(silence_does_not_count_for_ever, setup, teardown),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
