@@ -1,13 +1,12 @@
 #include "node/dhcp4/dhcp4_ahead.h"
 
 #include "node/dhcp4/dhcp4_request.h"
+#include "node/dhcp4/dhcp4_strip.h"
 #include "proto/msg/msg_ip4.h"
 #include <string.h>
 
-#define STRIP_IPS  16u  /* neighbours that one node offers */
-#define STRIPS_MAX 1024 /* looked at for one address */
-#define PLACES     16   /* where a subnet may be remembered */
-#define SEATS      16   /* where a client may be */
+#define PLACES 16 /* where a subnet may be remembered */
+#define SEATS  16 /* where a client may be */
 
 /* ---- what is offered */
 
@@ -88,32 +87,6 @@ static bool has_place(const struct dhcp4_ahead *ahead, const struct dhcp4_view *
 	       !model_is_free(view->model, offer->ip); /* its client has it by now */
 }
 
-/* ---- whose strip */
-
-static uint64_t score_of(uint32_t strip, uint64_t member)
-{
-	uint8_t bytes[4] = {(uint8_t)(strip >> 24), (uint8_t)(strip >> 16), (uint8_t)(strip >> 8),
-		(uint8_t)strip};
-	return dhcp4_request_hash(bytes, sizeof bytes, member);
-}
-
-/* Also of members that are dead: what they offered may be asked for yet. */
-uint64_t dhcp4_ahead_owner(const struct dhcp4_view *view, uint32_t ip)
-{
-	const Pxe__Member *member[MODEL_MEMBERS_MAX];
-	size_t count = model_members(view->model, member, MODEL_MEMBERS_MAX);
-	uint64_t owner = 0, highest = 0;
-	for (size_t i = 0; i < count; i++) {
-		uint64_t score = score_of(ip / STRIP_IPS, member[i]->id);
-		if (member[i]->role != PXE__MEMBER_ROLE__MEMBER_FULL ||
-			(owner != 0 && score <= highest))
-			continue;
-		owner = member[i]->id;
-		highest = score;
-	}
-	return owner;
-}
-
 /* ---- which one is next */
 
 static uint64_t subnet_hash(const Pxe__Subnet *subnet)
@@ -124,7 +97,8 @@ static uint64_t subnet_hash(const Pxe__Subnet *subnet)
 /* What this node offered before it was restarted may be asked for yet. */
 static uint32_t begin_at(const struct dhcp4_view *view, const Pxe__Subnet *subnet)
 {
-	uint32_t place = (uint32_t)score_of(subnet->prefix_len, view->reserve_view.incarnation);
+	uint32_t place =
+		(uint32_t)dhcp4_strip_score(subnet->prefix_len, view->reserve_view.incarnation);
 	return msg_ip4_get(subnet->network_ip) + place % (UINT32_C(1) << (32 - subnet->prefix_len));
 }
 
@@ -156,45 +130,16 @@ static struct dhcp4_ahead_next *next_of(
 	return next;
 }
 
-/* The search for a free address of a member's strips that is not about to be a reserve's. */
-struct search {
-	uint64_t member;
-	uint32_t ip; /* where it goes on */
-	unsigned looked, rounds;
-};
-
-/* 0: there is none, or it was looked for long enough. */
-static uint32_t search_on(struct search *search, const struct dhcp4_view *view,
-	const Pxe__Subnet *subnet, const struct model_given_next *given)
-{
-	while (search->looked < STRIPS_MAX && search->rounds < 2) {
-		uint32_t ip = model_next_free(view->model, subnet, search->ip);
-		search->looked++;
-		if (ip == 0 || ip >= given->any_ip) { /* so are all behind it */
-			search->ip = 0;
-			search->rounds++;
-		} else if (model_is_given_next(view->model, given, ip)) {
-			search->ip = (ip | (MODEL_BLOCK_IPS - 1)) + 1;
-		} else if (dhcp4_ahead_owner(view, ip) != search->member) {
-			search->ip = (ip | (STRIP_IPS - 1)) + 1;
-		} else {
-			search->ip = ip + 1;
-			return ip;
-		}
-	}
-	return 0;
-}
-
 uint32_t dhcp4_ahead_choose(
 	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, const Pxe__Subnet *subnet)
 {
 	struct dhcp4_ahead_next *next = next_of(ahead, view, subnet);
 	if (next->none_ms != 0 && view->boot_ms - next->none_ms < DHCP4_AHEAD_NONE_MS)
 		return 0;
-	struct search search = {.member = view->self, .ip = next->ip};
+	struct dhcp4_strip_search search = {.member = view->self, .ip = next->ip};
 	uint32_t ip;
 	do
-		ip = search_on(&search, view, subnet, &next->given);
+		ip = dhcp4_strip_find(&search, view, subnet, &next->given);
 	while (ip != 0 && !has_place(ahead, view, ip));
 	next->ip = search.ip;
 	next->none_ms = ip == 0 ? view->boot_ms : 0;
@@ -210,18 +155,27 @@ static bool is_open(const struct dhcp4_ahead_offer *offer, const struct dhcp4_vi
 	return view->boot_ms + left_ms < offer->until_ms;
 }
 
-/* One whose offer was not taken in time, or for whose offer there was no place. */
+/* Has a node gone so lately that what it offered may be taken yet? */
+static bool has_lost_one(const struct dhcp4_ahead_next *next, const struct dhcp4_view *view)
+{
+	return view->live_count < next->live_count &&
+	       view->boot_ms - next->live_ms < DHCP4_AHEAD_TAKE_MS;
+}
+
+/* One whose offer was not taken in time, for whose offer there was no place, or of a node that has
+ * gone. */
 static uint32_t choose_spare(
 	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, const Pxe__Subnet *subnet)
 {
 	struct dhcp4_ahead_next *next = next_of(ahead, view, subnet);
 	struct dhcp4_ahead_spare *spare = &next->spare;
-	struct search search = {.member = view->self, .ip = spare->ip};
+	struct dhcp4_strip_search search = {
+		.member = view->self, .inherits = !has_lost_one(next, view), .ip = spare->ip};
 	uint32_t ip;
 	if (spare->none_ms != 0 && view->boot_ms - spare->none_ms < DHCP4_AHEAD_SHARE_MS)
 		return 0;
 	spare->met_open = false;
-	while ((ip = search_on(&search, view, subnet, &next->given)) != 0) {
+	while ((ip = dhcp4_strip_find(&search, view, subnet, &next->given)) != 0) {
 		const struct dhcp4_ahead_offer *offer = offer_of(ahead, ip);
 		if (offer->ip == ip && offer->client == 0) /* it is in use */
 			continue;
@@ -273,9 +227,9 @@ bool dhcp4_ahead_all_have(
 	next->share_ms = view->boot_ms;
 	next->all_have = true;
 	for (size_t i = 0; i < view->live_count && next->all_have; i++) {
-		struct search search = {.member = view->live[i], .ip = next->ip};
-		next->all_have = search_on(&search, view, subnet, &next->given) != 0 ||
-				 search.looked == STRIPS_MAX;
+		struct dhcp4_strip_search search = {.member = view->live[i], .ip = next->ip};
+		next->all_have = dhcp4_strip_find(&search, view, subnet, &next->given) != 0 ||
+				 search.looked == DHCP4_STRIP_LOOKS_MAX;
 	}
 	return next->all_have;
 }
@@ -286,6 +240,10 @@ void dhcp4_ahead_note_offer(struct dhcp4_ahead *ahead, const struct dhcp4_view *
 	struct dhcp4_ahead_next *next = next_of(ahead, view, subnet);
 	next->last_ip = ip;
 	next->last_ms = view->now_ms;
+	if (has_lost_one(next, view))
+		return;
+	next->live_count = view->live_count;
+	next->live_ms = view->boot_ms;
 }
 
 /* The other nodes went on offering until our last address was taken. Their clients are thought to
@@ -347,7 +305,7 @@ static bool is_stale(const struct dhcp4_ahead *ahead, const struct dhcp4_view *v
 	       (asked->ticket == 0 && (!model_is_free(view->model, asked->ip) ||
 					      !has_place(ahead, view, asked->ip) ||
 					      is_given_next(ahead, view, asked->ip) ||
-					      dhcp4_ahead_owner(view, asked->ip) != view->self));
+					      dhcp4_strip_owner(view, asked->ip) != view->self));
 }
 
 static void drop_stale(struct dhcp4_ahead *ahead, const struct dhcp4_view *view)

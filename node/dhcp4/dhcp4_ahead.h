@@ -3,9 +3,8 @@
  *
  * Pure, but for its memory. The log decides who has an address, when the client asks for the one
  * that it was offered; so nothing is lost if two nodes offer the same. They do not: each offers
- * from strips of its own, by rendezvous hash over all full members, whoever is dead, and a node that
- * was restarted begins at another place. Addresses come one after the other, for neighbours share a
- * page of the disk.
+ * from strips of its own (dhcp4_strip.h), whoever is dead, and a node that was restarted begins at
+ * another place. Addresses come one after the other, for neighbours share a page of the disk.
  *
  *   free and ours --ask the link--> asked --nobody has it--> ready --> offered --> forgotten after
  *                                     `---- a client waits for the answer ---^     DHCP4_AHEAD_OFFER_MS
@@ -70,6 +69,8 @@ struct dhcp4_ahead {
 		bool all_have;      /* each live node has a free address in its strips */
 		uint32_t last_ip;   /* of the last OFFER without the log; 0: none */
 		uint64_t last_ms;   /* when that was: cluster time, as in leases */
+		size_t live_count;  /* the most nodes that were live at such an OFFER lately, */
+		uint64_t live_ms;   /* and when last */
 		struct dhcp4_ahead_spare {
 			uint32_t ip;   /* where to look next */
 			bool met_open; /* the last search came by an offer that may be taken yet */
@@ -93,15 +94,13 @@ uint32_t dhcp4_ahead_offered(
 /* Has somebody else been offered it? */
 bool dhcp4_ahead_is_others(const struct dhcp4_ahead *ahead, const struct dhcp4_view *view,
 	uint32_t ip, uint64_t client);
-/* The member from whose strips the address is. */
-uint64_t dhcp4_ahead_owner(const struct dhcp4_view *view, uint32_t ip);
 /* The address is the client's until it is forgotten. */
 void dhcp4_ahead_offer(
 	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, uint32_t ip, uint64_t client);
 /* The next address to offer in a subnet; 0: none is ours. */
 uint32_t dhcp4_ahead_choose(
 	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, const Pxe__Subnet *subnet);
-/* The address to ask the log for: the next one to offer, else one of ours for which nobody seems to
+/* The address to ask the log for: the next one to offer, else one for which nobody seems to
  * wait; 0: none. */
 uint32_t dhcp4_ahead_choose_for_log(
 	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, const Pxe__Subnet *subnet);

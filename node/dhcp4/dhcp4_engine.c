@@ -161,6 +161,7 @@ void dhcp4_engine_on_packet(struct dhcp4_engine *engine, const struct dhcp4_view
 		return;
 	}
 	dhcp4_declined_note(&step);
+	dhcp4_reserve_note(&step);
 	unsigned rank;
 	uint64_t first = dhcp4_lease_is_for_log(&step) ? view->leader : dhcp4_first_owner(&step);
 	bool ours = is_our_turn(&step, first, &rank);

@@ -5,6 +5,8 @@
  * while nodes are given their reserves, and whatever is unknown since a recovery. */
 #include "node/dhcp4/dhcp4_step.h"
 
+#include "node/dhcp4/dhcp4_strip.h"
+
 static uint64_t client_hash(const struct dhcp4_step *step)
 {
 	return dhcp4_request_hash(step->request->client, step->request->client_bytes, 0xf125) | 1;
@@ -95,7 +97,7 @@ uint64_t dhcp4_first_owner(const struct dhcp4_step *step)
 		!state_level_is(step->view->model, STATE_LEVEL_FIRST_OFFERS) ||
 		!model_is_free(step->view->model, ip))
 		return 0;
-	return dhcp4_ahead_owner(step->view, ip);
+	return dhcp4_strip_owner(step->view, ip);
 }
 
 /* The log is asked for what we would offer ourselves: a leader under load is behind for moments, and

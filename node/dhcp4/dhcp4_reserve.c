@@ -62,6 +62,18 @@ bool dhcp4_reserve_offer(struct dhcp4_step *step)
 	return true;
 }
 
+void dhcp4_reserve_note(struct dhcp4_step *step)
+{
+	const struct dhcp4_request *request = step->request;
+	Pxe__ClientInfo who;
+	if (!has_reserve(step) || !step->view->has_quorum ||
+		request->stage != DHCP4_STAGE_SELECTING || request->wanted_ip == 0)
+		return;
+	dhcp4_step_who(step, &who);
+	reserve_on_selected(
+		step->view->reserve, &step->view->reserve_view, &who, request->wanted_ip);
+}
+
 /* true: a write for the client is under way, and this request was seen to. */
 static bool is_under_way(struct dhcp4_step *step, uint32_t ip)
 {

@@ -204,6 +204,9 @@ bool dhcp4_reserve_leases(const struct dhcp4_step *step);
 bool dhcp4_reserve_stands_in(const struct dhcp4_step *step);
 /* false: there is nothing for the client; nothing was done. */
 bool dhcp4_reserve_offer(struct dhcp4_step *step);
+/* Each request, whoever's turn it is. In a full pool all nodes offer an address of their own to a
+ * host that asks again; those that it does not take are needed for the next one. */
+void dhcp4_reserve_note(struct dhcp4_step *step);
 bool dhcp4_reserve_request(struct dhcp4_step *step, uint32_t ip);
 bool dhcp4_reserve_decline(struct dhcp4_step *step);
 /* A stranger uses an address that the client was to get of our own reserve; false: it is not of it.

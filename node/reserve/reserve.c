@@ -237,6 +237,18 @@ bool reserve_offer(struct reserve *reserve, const struct reserve_view *view,
 	return true;
 }
 
+void reserve_on_selected(struct reserve *reserve, const struct reserve_view *view,
+	const Pxe__ClientInfo *who, uint32_t ip)
+{
+	struct reserve_client client;
+	if (reserve->table.offered_count == 0 || !reserve_client_of(who, &client))
+		return;
+	struct reserve_offered *offered =
+		reserve_table_offered_to(&reserve->table, &client, view->boot_ms);
+	if (offered != NULL && offered->ip != ip)
+		reserve_table_withdraw(&reserve->table, offered);
+}
+
 static bool find_grant(const struct reserve *reserve, const struct reserve_ask *ask, uint32_t ip,
 	uint32_t asked_s, struct reserve_grant *ret_grant)
 {

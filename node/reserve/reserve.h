@@ -74,6 +74,10 @@ int reserve_load(struct reserve *reserve, const uint8_t *value, size_t value_byt
 bool reserve_offer(struct reserve *reserve, const struct reserve_view *view,
 	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, uint32_t wanted_ip, uint32_t asked_s,
 	struct reserve_grant *ret_grant);
+/* The client has taken the offer of `ip`, from whomever: another address that we keep for it is
+ * free again. */
+void reserve_on_selected(struct reserve *reserve, const struct reserve_view *view,
+	const Pxe__ClientInfo *who, uint32_t ip);
 /* REQUEST of `ip`, in `subnet` or its shared network: may the client have it? On true the entry in
  * ret_write must be durable before the ACK leaves; it counts as taken from now on. */
 bool reserve_grant(struct reserve *reserve, const struct reserve_view *view,

@@ -1,5 +1,6 @@
 /* First OFFERs without the log, of addresses that were asked for before anybody came. */
 #include "node/dhcp4/dhcp4_ahead.h"
+#include "node/dhcp4/dhcp4_strip.h"
 #include "tests/unit/node/dhcp4/dhcp4_rig.h"
 
 #define NODES 3
@@ -201,9 +202,20 @@ static void a_reservation_and_a_wanted_address_are_for_the_log(void **state)
 
 /* ---- when a node's addresses run out */
 
+/* The other nodes live, so their strips are theirs. As it is not among them itself, this one answers
+ * whoever comes. */
+static void hear_others(struct rig *rig)
+{
+	rig->view.live_count = 0;
+	for (uint64_t member = 1; member <= NODES; member++)
+		if (member != rig->view.self)
+			rig->view.live[rig->view.live_count++] = member;
+}
+
 /* Clients from 1 on come, and none takes its OFFER yet. Returns the first one that gets none. */
 static unsigned run_out(struct rig *rig)
 {
+	hear_others(rig);
 	for (unsigned client = 1; client < 100; client++) {
 		rig_send(rig,
 			&(struct ask){.type = DHCP4_DISCOVER, .client = client, .xid = client});
@@ -222,6 +234,7 @@ static void a_burst_is_offered_no_address_twice(void **state)
 	unsigned offered = 0;
 	for (unsigned client = 1; client <= 200; client++) {
 		struct rig *rig = &cluster->node[client % NODES];
+		hear_others(rig);
 		if (!rig_ask(rig, &(struct ask){.type = DHCP4_DISCOVER, .client = client}))
 			continue;
 		assert_false(seen[rig->reply.header.yiaddr & 255]);
@@ -303,8 +316,35 @@ static void offers_that_were_not_taken_are_for_the_log_to_give(void **state)
 	rig_pass(rig, DHCP4_AHEAD_TAKE_MS);
 	for (unsigned client = 101; client < 100 + end; client++) {
 		assert_true(rig_ask(rig, &(struct ask){.type = DHCP4_DISCOVER, .client = client}));
-		assert_int_equal(dhcp4_ahead_owner(&rig->view, rig->reply.header.yiaddr), 1);
+		assert_int_equal(dhcp4_strip_owner(&rig->view, rig->reply.header.yiaddr), 1);
 	}
+}
+
+/* Else a third of the pool would be out of reach for a burst. */
+static void the_strips_of_a_node_that_died_are_the_others_when_its_offers_are_over(void **state)
+{
+	struct cluster *cluster = *state;
+	struct dhcp4_view view = cluster->node[0].view;
+	const Pxe__Subnet *lab = model_subnet(view.model, "lab");
+	static struct dhcp4_ahead ahead;
+	uint32_t ip;
+	unsigned of_dead = 0;
+	view.live[1] = 2;
+	view.live[2] = 3;
+	view.live_count = 3;
+	while ((ip = dhcp4_ahead_choose(&ahead, &view, lab)) != 0) {
+		dhcp4_ahead_offer(&ahead, &view, ip, ip);
+		dhcp4_ahead_note_offer(&ahead, &view, lab, ip);
+	}
+	view.live_count = 1;
+	view.boot_ms += DHCP4_AHEAD_TAKE_MS - DHCP4_AHEAD_SHARE_MS;
+	assert_int_equal(dhcp4_ahead_choose_for_log(&ahead, &view, lab), 0);
+	view.boot_ms += DHCP4_AHEAD_SHARE_MS;
+	while ((ip = dhcp4_ahead_choose_for_log(&ahead, &view, lab)) != 0) {
+		dhcp4_ahead_name(&ahead, &view, ip, ip);
+		of_dead += dhcp4_strip_owner(&view, ip) != 1;
+	}
+	assert_true(of_dead > 0);
 }
 
 /* It takes all places at which offers are remembered, and few of the addresses. */
@@ -336,7 +376,7 @@ static void lease_all_of_second(struct rig *rig)
 			.client = ip & 255,
 			.requested = ip,
 			.server = RIG_SERVER_IP};
-		if (dhcp4_ahead_owner(&rig->view, ip) == 2)
+		if (dhcp4_strip_owner(&rig->view, ip) == 2)
 			assert_true(rig_ask(rig, &take));
 	}
 }
@@ -391,7 +431,7 @@ static void for_an_address_that_is_not_to_be_had_one_of_ours_is_named(void **sta
 		assert_true(rig->effects.has_proposal);
 		uint32_t ip = msg_ip4_get(rig->effects.proposal.offer.wanted_ip);
 		assert_true(
-			model_is_free(rig->model, ip) && dhcp4_ahead_owner(&rig->view, ip) == 1);
+			model_is_free(rig->model, ip) && dhcp4_strip_owner(&rig->view, ip) == 1);
 	}
 }
 
@@ -704,6 +744,9 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			where_one_node_has_none_the_log_is_asked_for_one_that_is_ready, setup,
 			teardown),
+		cmocka_unit_test_setup_teardown(
+			the_strips_of_a_node_that_died_are_the_others_when_its_offers_are_over,
+			setup, teardown),
 		cmocka_unit_test_setup_teardown(silence_does_not_count_for_ever, setup, teardown),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -519,6 +519,27 @@ static void a_full_pool_leaves_the_nodes_own_reserve_to_declared_machines(void *
 	assert_int_equal(model_lease_count(rig->model), 2);
 }
 
+static void an_own_address_is_free_again_when_its_host_takes_another(void **state)
+{
+	struct node *node = *state;
+	struct rig *rig = &node->rig;
+	struct ask ask = {.type = DHCP4_DISCOVER, .client = 1, .xid = 7};
+	uint32_t total, before, after, leased;
+	rig_host(rig, "n01", 1, 0, false);
+	node_give(node, 1, 50);
+	node_give(node, 2, 50);
+	assert_true(rig_ask(rig, &ask));
+	reserve_usage(node->reserve, &rig->view.reserve_view, &total, &before, &leased);
+	ask.type = DHCP4_REQUEST;
+	ask.server = RIG_SERVER_IP;
+	ask.requested = IP(10, 0, 0, 100);
+	while (model_block_of(rig->model, ask.requested)->owner != 2)
+		ask.requested++;
+	rig_send(rig, &ask);
+	reserve_usage(node->reserve, &rig->view.reserve_view, &total, &after, &leased);
+	assert_int_equal(after, before + 1);
+}
+
 static void what_only_this_node_knows_it_renews_until_the_cluster_knows(void **state)
 {
 	struct node *node = *state;
@@ -741,6 +762,7 @@ int main(void)
 		TEST(a_proposal_under_way_when_the_quorum_goes_is_met_from_the_reserve),
 		TEST(an_outcome_without_a_leader_is_answered_from_the_reserve_if_isolated),
 		TEST(a_full_pool_leaves_the_nodes_own_reserve_to_declared_machines),
+		TEST(an_own_address_is_free_again_when_its_host_takes_another),
 		TEST(what_only_this_node_knows_it_renews_until_the_cluster_knows),
 		TEST(an_answer_that_took_long_tells_what_is_left_by_now),
 		TEST(an_address_in_another_nodes_reserve_is_answered_with_silence),
