@@ -61,15 +61,17 @@ static size_t new_seat(
 	return oldest;
 }
 
-void dhcp4_ahead_offer(
-	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, uint32_t ip, uint64_t client)
+void dhcp4_ahead_offer(struct dhcp4_ahead *ahead, const struct dhcp4_view *view, uint32_t ip,
+	uint64_t client, bool is_host)
 {
 	size_t seat = seat_of(ahead, client);
 	if (seat == SIZE_MAX)
 		seat = new_seat(ahead, view, client);
 	ahead->offered[seat] = (struct dhcp4_ahead_client){.client = client, .ip = ip};
-	ahead->offer[ip & (DHCP4_AHEAD_OFFERS - 1)] = (struct dhcp4_ahead_offer){
-		.ip = ip, .client = client, .until_ms = view->boot_ms + DHCP4_AHEAD_OFFER_MS};
+	ahead->offer[ip & (DHCP4_AHEAD_OFFERS - 1)] = (struct dhcp4_ahead_offer){.ip = ip,
+		.is_host = is_host,
+		.client = client,
+		.until_ms = view->boot_ms + DHCP4_AHEAD_OFFER_MS};
 }
 
 bool dhcp4_ahead_is_others(const struct dhcp4_ahead *ahead, const struct dhcp4_view *view,
@@ -164,11 +166,11 @@ static bool has_lost_one(const struct dhcp4_ahead_next *next, const struct dhcp4
 
 /* One whose offer was not taken in time, for whose offer there was no place, or of a node that has
  * gone. */
-static uint32_t choose_spare(
-	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, const Pxe__Subnet *subnet)
+static uint32_t choose_spare(struct dhcp4_ahead *ahead, const struct dhcp4_view *view,
+	const Pxe__Subnet *subnet, bool for_host)
 {
 	struct dhcp4_ahead_next *next = next_of(ahead, view, subnet);
-	struct dhcp4_ahead_spare *spare = &next->spare;
+	struct dhcp4_ahead_spare *spare = &next->spare[for_host];
 	struct dhcp4_strip_search search = {
 		.member = view->self, .inherits = !has_lost_one(next, view), .ip = spare->ip};
 	uint32_t ip;
@@ -179,7 +181,8 @@ static uint32_t choose_spare(
 		const struct dhcp4_ahead_offer *offer = offer_of(ahead, ip);
 		if (offer->ip == ip && offer->client == 0) /* it is in use */
 			continue;
-		if (offer->ip != ip || !is_open(offer, view))
+		if (offer->ip != ip || !is_open(offer, view) ||
+			(for_host && !offer->is_host && !offer->is_named))
 			break;
 		spare->met_open = true;
 	}
@@ -188,11 +191,11 @@ static uint32_t choose_spare(
 	return ip;
 }
 
-uint32_t dhcp4_ahead_choose_for_log(
-	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, const Pxe__Subnet *subnet)
+uint32_t dhcp4_ahead_choose_for_log(struct dhcp4_ahead *ahead, const struct dhcp4_view *view,
+	const Pxe__Subnet *subnet, bool for_host)
 {
 	uint32_t ip = dhcp4_ahead_choose(ahead, view, subnet);
-	return ip != 0 ? ip : choose_spare(ahead, view, subnet);
+	return ip != 0 ? ip : choose_spare(ahead, view, subnet, for_host);
 }
 
 void dhcp4_ahead_name(
@@ -256,8 +259,8 @@ static bool others_may_wait(const struct dhcp4_ahead_next *next, const struct dh
 	       view->now_ms < lease.started_ms + (lease.started_ms - next->last_ms);
 }
 
-uint32_t dhcp4_ahead_find_end(
-	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, const Pxe__Subnet *subnet)
+uint32_t dhcp4_ahead_find_end(struct dhcp4_ahead *ahead, const struct dhcp4_view *view,
+	const Pxe__Subnet *subnet, bool for_host)
 {
 	struct dhcp4_ahead_next *next = next_of(ahead, view, subnet);
 	if (next->last_ip == 0 || view->now_ms - next->last_ms >= DHCP4_AHEAD_TAKE_MS)
@@ -267,12 +270,12 @@ uint32_t dhcp4_ahead_find_end(
 		next->ip = ip;
 		return 0;
 	}
-	ip = choose_spare(ahead, view, subnet);
+	ip = choose_spare(ahead, view, subnet, for_host);
 	if (ip != 0) {
-		next->spare.ip = ip;
+		next->spare[for_host].ip = ip;
 		return 0;
 	}
-	return next->spare.met_open || others_may_wait(next, view) ? next->last_ip : 0;
+	return next->spare[for_host].met_open || others_may_wait(next, view) ? next->last_ip : 0;
 }
 
 /* ---- what was asked for */
@@ -405,7 +408,7 @@ uint64_t dhcp4_ahead_heard(struct dhcp4_ahead *ahead, const struct dhcp4_view *v
 		ahead->heard = (size_t)(asked - ahead->asked);
 		asked->is_free = asked_link && !in_use;
 		if (in_use) /* nobody is to have it, and it is not asked for again at once */
-			dhcp4_ahead_offer(ahead, view, ip, 0);
+			dhcp4_ahead_offer(ahead, view, ip, 0, false);
 		asked->ticket = 0;
 		if (!asked->is_free || ticket != 0)
 			asked->ip = 0;

@@ -42,6 +42,7 @@
 struct dhcp4_ahead_offer {
 	uint32_t ip;     /* 0: empty */
 	bool is_named;   /* only the log was asked for it */
+	bool is_host;    /* the client is a declared one */
 	uint64_t client; /* hash */
 	uint64_t until_ms;
 };
@@ -75,7 +76,7 @@ struct dhcp4_ahead {
 			uint32_t ip;   /* where to look next */
 			bool met_open; /* the last search came by an offer that may be taken yet */
 			uint64_t none_ms; /* when there was none; 0: there was */
-		} spare;
+		} spare[2];               /* for strangers, and for declared hosts */
 		/* One that is given to a node's reserve would be gone when its client asks for it. */
 		struct model_given_next given;
 	} next[DHCP4_AHEAD_SUBNETS];
@@ -95,15 +96,15 @@ uint32_t dhcp4_ahead_offered(
 bool dhcp4_ahead_is_others(const struct dhcp4_ahead *ahead, const struct dhcp4_view *view,
 	uint32_t ip, uint64_t client);
 /* The address is the client's until it is forgotten. */
-void dhcp4_ahead_offer(
-	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, uint32_t ip, uint64_t client);
+void dhcp4_ahead_offer(struct dhcp4_ahead *ahead, const struct dhcp4_view *view, uint32_t ip,
+	uint64_t client, bool is_host);
 /* The next address to offer in a subnet; 0: none is ours. */
 uint32_t dhcp4_ahead_choose(
 	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, const Pxe__Subnet *subnet);
 /* The address to ask the log for: the next one to offer, else one for which nobody seems to
- * wait; 0: none. */
-uint32_t dhcp4_ahead_choose_for_log(
-	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, const Pxe__Subnet *subnet);
+ * wait; 0: none. Strangers may be a flood: a declared host does not heed that they wait. */
+uint32_t dhcp4_ahead_choose_for_log(struct dhcp4_ahead *ahead, const struct dhcp4_view *view,
+	const Pxe__Subnet *subnet, bool for_host);
 /* The log is asked for the address on behalf of the client. */
 void dhcp4_ahead_name(
 	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, uint32_t ip, uint64_t client);
@@ -118,8 +119,8 @@ void dhcp4_ahead_note_offer(struct dhcp4_ahead *ahead, const struct dhcp4_view *
 	const Pxe__Subnet *subnet, uint32_t ip);
 /* Looks for an address for the log, and leaves it to be chosen. If there is none while such offers
  * may be taken yet: the one that was offered last; else 0. */
-uint32_t dhcp4_ahead_find_end(
-	struct dhcp4_ahead *ahead, const struct dhcp4_view *view, const Pxe__Subnet *subnet);
+uint32_t dhcp4_ahead_find_end(struct dhcp4_ahead *ahead, const struct dhcp4_view *view,
+	const Pxe__Subnet *subnet, bool for_host);
 
 /* Of those that were asked for: the next one to offer; *ret_asked NULL: none. It is out of the list
  * if the link was silent; else the caller enters who waits for the verdict. */

@@ -153,7 +153,8 @@ bool dhcp4_first_puts_off(struct dhcp4_step *step)
 	Pxe__ClientInfo who;
 	if (!step->view->has_quorum || has_waited(step))
 		return false;
-	uint32_t last_ip = dhcp4_ahead_find_end(&step->engine->ahead, step->view, step->subnet);
+	uint32_t last_ip = dhcp4_ahead_find_end(
+		&step->engine->ahead, step->view, step->subnet, step->host != NULL);
 	if (last_ip == 0 || preferred(step) != 0 || !is_new(step))
 		return false;
 	dhcp4_step_who(step, &who);
@@ -170,7 +171,8 @@ uint32_t dhcp4_first_wanted(struct dhcp4_step *step)
 		return dhcp4_ahead_choose(ahead, step->view, step->subnet);
 	ip = take_ready(step);
 	if (ip == 0)
-		ip = dhcp4_ahead_choose_for_log(ahead, step->view, step->subnet);
+		ip = dhcp4_ahead_choose_for_log(
+			ahead, step->view, step->subnet, step->host != NULL);
 	if (ip != 0)
 		dhcp4_ahead_name(ahead, step->view, ip, client_hash(step));
 	return ip;
@@ -199,7 +201,7 @@ bool dhcp4_first_choose(struct dhcp4_step *step, uint32_t *ret_ip)
 			return false;
 		dhcp4_ahead_note_offer(ahead, step->view, step->subnet, ip);
 	}
-	dhcp4_ahead_offer(ahead, step->view, ip, client);
+	dhcp4_ahead_offer(ahead, step->view, ip, client, step->host != NULL);
 	if (step->rounds == 0)
 		dhcp4_step_event(
 			step, PXE__EVENT_KIND__EVENT_DHCP_DISCOVER, step->request->wanted_ip, "");

@@ -286,6 +286,24 @@ static void who_needs_no_new_address_is_not_put_off(void **state)
 	assert_true(rig_ask(rig, &(struct ask){.type = DHCP4_DISCOVER, .client = 1, .xid = 1}));
 }
 
+static void a_declared_host_is_put_off_by_other_hosts_and_not_by_strangers(void **state)
+{
+	struct cluster *cluster = *state;
+	struct rig *rig = &cluster->node[0], *other = &cluster->node[1];
+	rig_host(rig, "first", 1, 0, false);
+	rig_host(rig, "web", 200, 0, false);
+	(void)run_out(rig);
+	assert_true(rig_ask(rig, &(struct ask){.type = DHCP4_DISCOVER, .client = 200}));
+	assert_int_equal(dhcp4_strip_owner(&rig->view, rig->reply.header.yiaddr), 1);
+	for (unsigned client = 2; client < 100; client++) {
+		char name[16];
+		snprintf(name, sizeof name, "h%u", client);
+		rig_host(rig, name, client, 0, false);
+	}
+	(void)run_out(other);
+	assert_int_equal(rig_count(other, DHCP4_COUNT_DROP_ALL_OFFERED), 1);
+}
+
 static void who_never_says_how_long_it_has_waited_is_put_off_once(void **state)
 {
 	struct cluster *cluster = *state;
@@ -333,14 +351,14 @@ static void the_strips_of_a_node_that_died_are_the_others_when_its_offers_are_ov
 	view.live[2] = 3;
 	view.live_count = 3;
 	while ((ip = dhcp4_ahead_choose(&ahead, &view, lab)) != 0) {
-		dhcp4_ahead_offer(&ahead, &view, ip, ip);
+		dhcp4_ahead_offer(&ahead, &view, ip, ip, false);
 		dhcp4_ahead_note_offer(&ahead, &view, lab, ip);
 	}
 	view.live_count = 1;
 	view.boot_ms += DHCP4_AHEAD_TAKE_MS - DHCP4_AHEAD_SHARE_MS;
-	assert_int_equal(dhcp4_ahead_choose_for_log(&ahead, &view, lab), 0);
+	assert_int_equal(dhcp4_ahead_choose_for_log(&ahead, &view, lab, false), 0);
 	view.boot_ms += DHCP4_AHEAD_SHARE_MS;
-	while ((ip = dhcp4_ahead_choose_for_log(&ahead, &view, lab)) != 0) {
+	while ((ip = dhcp4_ahead_choose_for_log(&ahead, &view, lab, false)) != 0) {
 		dhcp4_ahead_name(&ahead, &view, ip, ip);
 		of_dead += dhcp4_strip_owner(&view, ip) != 1;
 	}
@@ -358,11 +376,11 @@ static void a_flood_puts_nobody_off_in_a_large_pool(void **state)
 	for (uint64_t client = 1; client < 2 * DHCP4_AHEAD_OFFERS; client++) {
 		uint32_t ip = dhcp4_ahead_choose(&ahead, &rig->view, large);
 		if (ip != 0) {
-			dhcp4_ahead_offer(&ahead, &rig->view, ip, client << 1);
+			dhcp4_ahead_offer(&ahead, &rig->view, ip, client << 1, false);
 			dhcp4_ahead_note_offer(&ahead, &rig->view, large, ip);
 		}
 		lacking += ip == 0;
-		assert_int_equal(dhcp4_ahead_find_end(&ahead, &rig->view, large), 0);
+		assert_int_equal(dhcp4_ahead_find_end(&ahead, &rig->view, large, false), 0);
 	}
 	assert_true(lacking > 0);
 }
@@ -668,7 +686,7 @@ static void in_a_crowd_each_client_keeps_its_offer(void **state)
 	for (unsigned i = 0; i < CROWD; i++) {
 		random = random * 6364136223846793005u + 1442695040888963407u;
 		client[i] = random >> 16 | 1;
-		dhcp4_ahead_offer(&ahead, view, IP(10, 64, 0, 0) + i, client[i]);
+		dhcp4_ahead_offer(&ahead, view, IP(10, 64, 0, 0) + i, client[i], false);
 	}
 	for (unsigned i = 0; i < CROWD; i++)
 		assert_int_equal(
@@ -747,6 +765,9 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			the_strips_of_a_node_that_died_are_the_others_when_its_offers_are_over,
 			setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			a_declared_host_is_put_off_by_other_hosts_and_not_by_strangers, setup,
+			teardown),
 		cmocka_unit_test_setup_teardown(silence_does_not_count_for_ever, setup, teardown),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
