@@ -304,6 +304,34 @@ static void a_declared_host_is_put_off_by_other_hosts_and_not_by_strangers(void 
 	assert_int_equal(rig_count(other, DHCP4_COUNT_DROP_ALL_OFFERED), 1);
 }
 
+static void whose_pool_is_another_is_not_put_off(void **state)
+{
+	struct cluster *cluster = *state;
+	struct rig *rig = &cluster->node[0];
+	char name[] = "phones", *names[] = {name};
+	Pxe__Match match = PXE__MATCH__INIT;
+	Pxe__Group group = PXE__GROUP__INIT;
+	Pxe__Put put = PXE__PUT__INIT;
+	struct ask ask = {.type = DHCP4_DISCOVER, .client = 200};
+	match.n_vendor_class = 1;
+	match.vendor_class = names;
+	group.name = name;
+	group.match = &match;
+	put.object_case = PXE__PUT__OBJECT_GROUP;
+	put.group = &group;
+	rig_put(rig, &put);
+	Pxe__Pool pool = *model_pool(rig->model, "lab");
+	pool.n_except = 1;
+	pool.except = names;
+	put.object_case = PXE__PUT__OBJECT_POOL;
+	put.pool = &pool;
+	rig_put(rig, &put);
+	(void)run_out(rig);
+	ask_text(&ask, DHCP4_VENDOR_CLASS, name);
+	rig_send(rig, &ask);
+	assert_true(rig->effects.has_proposal);
+}
+
 static void who_never_says_how_long_it_has_waited_is_put_off_once(void **state)
 {
 	struct cluster *cluster = *state;
@@ -768,6 +796,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			a_declared_host_is_put_off_by_other_hosts_and_not_by_strangers, setup,
 			teardown),
+		cmocka_unit_test_setup_teardown(
+			whose_pool_is_another_is_not_put_off, setup, teardown),
 		cmocka_unit_test_setup_teardown(silence_does_not_count_for_ever, setup, teardown),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
