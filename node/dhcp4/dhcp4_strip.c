@@ -11,41 +11,37 @@ uint64_t dhcp4_strip_score(uint32_t strip, uint64_t member)
 	return dhcp4_request_hash(bytes, sizeof bytes, member);
 }
 
+/* Which of these members has the strip of the address; 0: there is none. */
+static uint64_t winner_of(uint32_t ip, const uint64_t *member, size_t count)
+{
+	uint64_t winner = 0, highest = 0;
+	for (size_t i = 0; i < count; i++) {
+		uint64_t score = dhcp4_strip_score(ip / STRIP_IPS, member[i]);
+		if (winner != 0 && score <= highest)
+			continue;
+		winner = member[i];
+		highest = score;
+	}
+	return winner;
+}
+
 uint64_t dhcp4_strip_owner(const struct dhcp4_view *view, uint32_t ip)
 {
 	const Pxe__Member *member[MODEL_MEMBERS_MAX];
-	size_t count = model_members(view->model, member, MODEL_MEMBERS_MAX);
-	uint64_t owner = 0, highest = 0;
-	for (size_t i = 0; i < count; i++) {
-		uint64_t score = dhcp4_strip_score(ip / STRIP_IPS, member[i]->id);
-		if (member[i]->role != PXE__MEMBER_ROLE__MEMBER_FULL ||
-			(owner != 0 && score <= highest))
-			continue;
-		owner = member[i]->id;
-		highest = score;
-	}
-	return owner;
+	uint64_t full[MODEL_MEMBERS_MAX];
+	size_t count = model_members(view->model, member, MODEL_MEMBERS_MAX), full_count = 0;
+	for (size_t i = 0; i < count; i++)
+		if (member[i]->role == PXE__MEMBER_ROLE__MEMBER_FULL)
+			full[full_count++] = member[i]->id;
+	return winner_of(ip, full, full_count);
 }
 
-/* Who has the strip among the live ones: its owner, if that is one of them. */
-static uint64_t heir_of(const struct dhcp4_view *view, uint32_t ip)
-{
-	uint64_t heir = 0, highest = 0;
-	for (size_t i = 0; i < view->live_count; i++) {
-		uint64_t score = dhcp4_strip_score(ip / STRIP_IPS, view->live[i]);
-		if (heir != 0 && score <= highest)
-			continue;
-		heir = view->live[i];
-		highest = score;
-	}
-	return heir;
-}
-
+/* An owner that lives wins among the live ones, too: only the strips of the others are inherited. */
 static bool is_members(
 	const struct dhcp4_strip_search *search, const struct dhcp4_view *view, uint32_t ip)
 {
 	return dhcp4_strip_owner(view, ip) == search->member ||
-	       (search->inherits && heir_of(view, ip) == search->member);
+	       (search->inherits && winner_of(ip, view->live, view->live_count) == search->member);
 }
 
 uint32_t dhcp4_strip_find(struct dhcp4_strip_search *search, const struct dhcp4_view *view,
