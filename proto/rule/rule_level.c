@@ -4,7 +4,7 @@
 
 /* A build for tests may know one more than there is. */
 #ifndef PXE_LEVEL_MAX
-#define PXE_LEVEL_MAX 2
+#define PXE_LEVEL_MAX 3
 #endif
 
 uint32_t rule_level_max(void)
@@ -18,6 +18,7 @@ static const struct {
 	{"a newer version", "a newer version"},
 	{"0.1.0", "0.1.0 or newer"},
 	{"0.2.0", "0.2.0 or newer"},
+	{"0.3.0", "0.3.0 or newer"},
 };
 
 static size_t index_of(uint32_t level)

@@ -182,18 +182,21 @@ static void each_line_of_the_table_names_something_that_exists(void **state)
 	}
 }
 
-/* ---- what the first release had */
+/* ---- what each release had */
 
 struct walk {
-	char *surface; /* of that release: lines "message NAME TYPE FIELD = NUMBER" */
+	uint32_t level; /* of the release */
+	char *surface;  /* of that release: lines "message NAME TYPE FIELD = NUMBER" */
 	const void *seen[128];
 	size_t seen_count;
 };
 
-static char *read_surface(void)
+static char *read_surface(uint32_t level)
 {
 	static char text[1 << 18];
-	char *path = beside("surface/0.1.0.txt");
+	char name[64];
+	snprintf(name, sizeof name, "surface/%s.txt", rule_level_release(level));
+	char *path = beside(name);
 	FILE *file = fopen(path, "r");
 	free(path);
 	assert_non_null(file);
@@ -202,10 +205,10 @@ static char *read_surface(void)
 	return text;
 }
 
-static bool is_in_table(const void *of, const char *name)
+static bool has_later_level(const struct walk *walk, const void *of, const char *name)
 {
 	struct state_level_item item;
-	return state_level_find(&state_level_table, of, name, &item);
+	return state_level_find(&state_level_table, of, name, &item) && item.level > walk->level;
 }
 
 /* Had it a line "message TYPE ... NAME = NUMBER"? */
@@ -213,23 +216,24 @@ static void expect_known(
 	const struct walk *walk, const void *of, const char *type, const char *name, int number)
 {
 	char begin[96], end[96];
-	snprintf(begin, sizeof begin, "\nmessage %s ", type);
+	snprintf(begin, sizeof begin, "\nmessage %s ", type + strlen("pxe."));
 	snprintf(end, sizeof end, " %s = %d\n", name, number);
 	for (const char *at = walk->surface; (at = strstr(at, begin)) != NULL; at++) {
 		const char *stop = strstr(at, end), *line = strchr(at + 1, '\n');
 		if (stop != NULL && stop < line)
 			return;
 	}
-	if (!is_in_table(of, name))
+	if (!has_later_level(walk, of, name))
 		fail_msg(
-			"%s.%s came after 0.1.0: it needs a line in state_level_fields.c, or a level in field.c",
-			type, name);
+			"%s.%s came after %s: it needs a level above %u in state_level_fields.c or "
+			"in field.c",
+			type, name, rule_level_release(walk->level), walk->level);
 }
 
 static void walk_enum(const struct walk *walk, const ProtobufCEnumDescriptor *values)
 {
 	for (unsigned i = 0; i < values->n_values; i++)
-		expect_known(walk, values, values->short_name, values->values[i].name,
+		expect_known(walk, values, values->name, values->values[i].name,
 			values->values[i].value);
 }
 
@@ -243,8 +247,8 @@ static void walk_message(struct walk *walk, const ProtobufCMessageDescriptor *me
 	walk->seen[walk->seen_count++] = message;
 	for (unsigned i = 0; i < message->n_fields; i++) {
 		const ProtobufCFieldDescriptor *field = &message->fields[i];
-		expect_known(walk, message, message->short_name, field->name, (int)field->id);
-		if (is_in_table(message, field->name))
+		expect_known(walk, message, message->name, field->name, (int)field->id);
+		if (has_later_level(walk, message, field->name))
 			continue; /* what is in it came with it */
 		if (field->type == PROTOBUF_C_TYPE_MESSAGE)
 			walk_message(walk, field->descriptor);
@@ -255,10 +259,12 @@ static void walk_message(struct walk *walk, const ProtobufCMessageDescriptor *me
 
 static void whatever_a_command_can_say_has_a_level(void **state)
 {
-	struct walk walk = {.surface = read_surface()};
 	(void)state;
-	walk_message(&walk, &pxe__command__descriptor);
-	assert_true(walk.seen_count > 40);
+	for (uint32_t level = STATE_LEVEL_FIRST; level < state_level_max(); level++) {
+		struct walk walk = {.level = level, .surface = read_surface(level)};
+		walk_message(&walk, &pxe__command__descriptor);
+		assert_true(walk.seen_count > 40);
+	}
 }
 
 int main(void)

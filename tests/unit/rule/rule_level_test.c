@@ -17,7 +17,8 @@ static void test_each_level_has_a_release(void **state)
 		{0, "a newer version", "a newer version"},
 		{1, "0.1.0", "0.1.0 or newer"},
 		{2, "0.2.0", "0.2.0 or newer"},
-		{3, "a newer version", "a newer version"},
+		{3, "0.3.0", "0.3.0 or newer"},
+		{4, "a newer version", "a newer version"},
 		{UINT32_MAX, "a newer version", "a newer version"},
 	};
 
@@ -27,7 +28,7 @@ static void test_each_level_has_a_release(void **state)
 		assert_string_equal(rule_level_needs(cases[i].level), cases[i].needs);
 	}
 	/* A build for tests of upgrades knows one more. */
-	assert_true(rule_level_max() == 2 || rule_level_max() == 3);
+	assert_true(rule_level_max() == 3 || rule_level_max() == 4);
 }
 
 int main(void)
