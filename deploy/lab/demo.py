@@ -81,7 +81,7 @@ def holder(lab):
                 if service and service[0]["taken"] and service[0]["held_by"] == [other.name] == [service[0]["holder"]]:
                     return other
         return None
-    return wait_for(f"a node to have {SERVICE}", held, timeout=30)
+    return wait_for(f"a node to have {SERVICE}", held)
 
 
 def boot_through_a_kill(lab, summary):
@@ -91,8 +91,7 @@ def boot_through_a_kill(lab, summary):
     seen = len(victim.log.read_text(errors="replace"))
     try:
         machine.start()
-        wait_for(f"{victim.name} to send the boot program", lambda: "TFTP done" in victim.log.read_text(errors="replace")[seen:],
-                 timeout=60, every=0.02)
+        wait_for(f"{victim.name} to send the boot program", lambda: "TFTP done" in victim.log.read_text(errors="replace")[seen:], every=0.02)
         began = time.monotonic()
         victim.kill(signal.SIGKILL)
         summary.add(f"kill -9 of {victim.name}, which has {SERVICE}, while it serves", None, "the boot's first files are sent")
@@ -119,7 +118,7 @@ def boot_once(lab, summary, disk):
         if marker.get("phone") != "ok":
             raise LabError(f"db1: the booted system could not phone home: {marker}")
         summary.add("armed for one boot: power on to its system's report", took)
-        wait_for("that boot to be over", lambda: other.json("boot", "show", "db1")["state"] == "ONCE_DONE", timeout=20)
+        wait_for("that boot to be over", lambda: other.json("boot", "show", "db1")["state"] == "ONCE_DONE")
         machine.start()
         wait_for("db1 to boot its disk", lambda: DISK_MARKER in machine.console(), timeout=120)
         if machine.marker():
@@ -188,7 +187,7 @@ def play(lab, guest, summary):
     told = len([line for line in notes.read_text().splitlines() if line.startswith(("bound", "renew"))])
     os.kill(udhcpc_pid(staying), signal.SIGUSR1)
     wait_for("the renewal to be answered", lambda: len(
-        [line for line in notes.read_text().splitlines() if line.startswith(("bound", "renew"))]) > told, timeout=60)
+        [line for line in notes.read_text().splitlines() if line.startswith(("bound", "renew"))]) > told)
     same = read_bound(notes)["ip"] == before_ip(before, staying.mac)
     if not same:
         raise LabError("the renewing client was given another address")

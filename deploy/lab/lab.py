@@ -19,19 +19,20 @@ import time
 from pathlib import Path
 from typing import Any
 
+import agreement
 from sandbox import user_of
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
 PREFIX = "10.77.0"  # nodes .11 to .17, pool from .100
-STATE = Path("/run/pxecluster-lab")
+PATIENCE = 120  # seconds to wait for anything that must happen; only a failing test waits that long
 
 
 class LabError(Exception):
     """Something of the lab did not work; the text is for a person."""
 
 
-def run(*args, check=True, timeout=60, **kwargs):
+def run(*args, check=True, timeout=PATIENCE, **kwargs):
     """Run a command; returns CompletedProcess with text output."""
     words = [str(a) for a in args]
     try:
@@ -45,16 +46,44 @@ def run(*args, check=True, timeout=60, **kwargs):
     return done
 
 
-def wait_for(what, condition, timeout=30, every=0.05):
-    """Wait until condition() is true and return its value; LabError names what was waited for."""
-    end = time.monotonic() + timeout
+def wait_for(what, condition, timeout=PATIENCE, every=None):
+    """Wait until condition() is true and return its value; LabError names what was waited for.
+    Most conditions start a process, so without `every` the interval grows from 50 to 500 ms."""
+    if timeout < PATIENCE:
+        raise ValueError(f"waiting for {what}: a timeout below {PATIENCE} s fails on a busy host; leave it out")
+    began = time.monotonic()
     while True:
         value = condition()
         if value:
             return value
-        if time.monotonic() > end:
+        waited = time.monotonic() - began
+        if waited > timeout:
             raise LabError(f"gave up after {timeout} s waiting for {what}")
-        time.sleep(every)
+        time.sleep(every or min(max(waited / 8, 0.05), 0.5))
+
+
+def wait_without(what, obstacles):
+    """Wait until obstacles() returns an empty list; LabError shows the last list."""
+    last: list[str] = []
+
+    def none():
+        last[:] = obstacles()
+        return not last
+    try:
+        wait_for(what, none)
+    except LabError as error:
+        raise LabError("\n  ".join([str(error), *last])) from None
+
+
+def spawn(words, nice=0, **kwargs):
+    """Start a process in a session of its own, with this process's priority plus `nice`.
+    Linux weighs sessions first (autogroups), and a new session does not inherit the weight."""
+    process = subprocess.Popen(words, stdin=subprocess.DEVNULL, start_new_session=True, **kwargs)
+    priority = max(os.getpriority(os.PRIO_PROCESS, 0) + nice, -20)
+    with contextlib.suppress(OSError):  # the process has ended, or the kernel has no autogroups
+        os.setpriority(os.PRIO_PROCESS, process.pid, priority)
+        Path(f"/proc/{process.pid}/autogroup").write_text(str(priority), encoding="ascii")
+    return process
 
 
 class Node:
@@ -71,6 +100,7 @@ class Node:
         self.bin = lab.bin  # the build that it runs
         self.process = None
         self.sandbox = []  # words before pxed's own: sandboxed()
+        self.log_mark = 0  # logged() starts at this byte
 
     @property
     def conf(self):
@@ -91,11 +121,10 @@ class Node:
     def start(self, wait=True):
         environment = dict(os.environ, ASAN_OPTIONS="abort_on_error=0:detect_leaks=1")
         with open(self.log, "ab") as log:
-            self.process = subprocess.Popen(
-                ["ip", "netns", "exec", self.ns, *self.sandbox, str(self.pxed()), "--dir", str(self.conf)],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True, env=environment)
+            self.process = spawn(["ip", "netns", "exec", self.ns, *self.sandbox, str(self.pxed()), "--dir", str(self.conf)],
+                                 stdout=log, stderr=log, env=environment)
         if wait:
-            wait_for(f"{self.name} to answer pxectl (see {self.log})", self.answers, timeout=60)
+            wait_for(f"{self.name} to answer pxectl (see {self.log})", self.answers)
 
     def pxed(self):
         return self.dir / "run" / "pxed" if self.sandbox else self.bin / "node" / "pxed"
@@ -112,7 +141,7 @@ class Node:
     def answers(self):
         if self.process is not None and self.process.poll() is not None:
             raise LabError(f"{self.name} ended with exit code {self.process.returncode}:\n{self.tail()}")
-        return self.pxectl("status", check=False, timeout=10).returncode in (0, 1, 4)
+        return self.pxectl("status", check=False).returncode in (0, 1, 4)
 
     def kill(self, sig=signal.SIGKILL):
         """Send a signal; one that ends the process is waited for. Returns the exit code, None while it lives or when it was not there."""
@@ -121,7 +150,7 @@ class Node:
         with contextlib.suppress(ProcessLookupError):
             os.kill(self.process.pid, sig)
         if sig not in (signal.SIGSTOP, signal.SIGCONT):
-            code = self.process.wait(timeout=30)
+            code = self.process.wait(timeout=PATIENCE)
             self.process = None
             return code
         return None
@@ -135,14 +164,54 @@ class Node:
             shutil.rmtree(self.dir / part, ignore_errors=True)
             (self.dir / part).mkdir(parents=True)
 
-    def pxectl(self, *args, check=True, timeout=60, **kwargs):
-        return self.exec(self.bin / "ctl" / "pxectl", "--dir", self.conf, *args, check=check, timeout=timeout, **kwargs)
+    def pxectl(self, *args, check=True, settle=True, **kwargs):
+        """In a lab that settles, a successful change returns when every reachable node has applied it: any node may answer the next
+        client. A test of what happens before that passes settle=False."""
+        done = self.exec(self.bin / "ctl" / "pxectl", "--dir", self.conf, *args, check=check, **kwargs)
+        if settle and self.lab.settles and done.returncode == 0 and agreement.is_change(args):
+            self.wait_applied(*args[args.index("--node"):][:2] if "--node" in args else ())
+        return done
+
+    def status(self, *options):
+        """None if no node answers."""
+        done = self.pxectl("-o", "json", *options, "status", check=False)
+        return json.loads(done.stdout) if done.stdout else None
+
+    def own_status(self):
+        """The status from this node and no other; None if it does not answer."""
+        return self.status("--node", self.name) if self.alive() else None
+
+    def counters(self):
+        return {row["name"]: int(row["value"]) for row in self.json("--node", self.name, "status", check=False)["counters"]}
+
+    def wait_applied(self, *options):
+        """Until every reachable node has applied what the answering node has applied now."""
+        index = None
+
+        def lagging():
+            nonlocal index
+            status = self.status(*options)
+            if status is None or not status.get("leader"):
+                return []  # removed, or without quorum: nothing is replicated from here
+            index = index or int(status["applied"])
+            return agreement.lagging(status, index)
+        wait_without("all reachable nodes to apply the change", lagging)
 
     def json(self, *args, **kwargs):
         return json.loads(self.pxectl("-o", "json", *args, **kwargs).stdout)
 
     def tail(self, lines=15):
         return "\n".join(self.log.read_text(errors="replace").splitlines()[-lines:]) if self.log.exists() else "(no log)"
+
+    def mark_log(self):
+        self.log_mark = self.log.stat().st_size if self.log.exists() else 0
+
+    def logged(self):
+        """The log since mark_log(), which runs before each test: earlier tests of a shared cluster do not show in it."""
+        return self.log.read_bytes()[self.log_mark:].decode(errors="replace") if self.log.exists() else ""
+
+    def wait_logged(self, text):
+        wait_for(f"{self.name} to log '{text}'", lambda: text in self.logged())
 
     def dump_state(self):
         return {(lease["ip"], lease["mac"]): lease for lease in self.json("lease", "list").get("leases", [])}
@@ -172,7 +241,7 @@ class Client:
     def run(self, *args, **kwargs):
         return run(*self.isolated(*args), **kwargs)
 
-    def udhcpc(self, *more, timeout=60):
+    def udhcpc(self, *more, timeout=PATIENCE):
         """One DHCP exchange; returns what the server said (a dict of udhcpc's variables), or None without a lease."""
         out = self.dir / "udhcpc.out"
         out.unlink(missing_ok=True)
@@ -186,11 +255,9 @@ class Client:
         """A client that keeps its lease and renews it; returns (process, file of what it was told)."""
         out = self.dir / "udhcpc-stay.out"
         out.unlink(missing_ok=True)
-        process = subprocess.Popen(
-            self.isolated("env", f"OUT={out}", "udhcpc", "-i", "eth0", "-f", "-t", "10", "-T", "1", "-A", "1", "-s",
-                          HERE / "udhcpc-script"),
-            stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True)
-        wait_for(f"{self.name} to get its lease", lambda: out.exists() and read_bound(out), timeout=30)
+        process = spawn(self.isolated("env", f"OUT={out}", "udhcpc", "-i", "eth0", "-f", "-t", "10", "-T", "1", "-A", "1", "-s",
+                                      HERE / "udhcpc-script"), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        wait_for(f"{self.name} to get its lease", lambda: out.exists() and read_bound(out))
         return process, out
 
     def forget_address(self):
@@ -263,11 +330,9 @@ class Machine:
             words += ["-vga", "std"]
         if self.disk:
             words += ["-drive", f"file={self.disk},format=raw,if=none,id=d0", "-device", "virtio-blk-pci,drive=d0,bootindex=2"]
-        if self.first:
-            words = ["nice", "-n", "-15", *words]
         self.started = time.monotonic()
-        self.process = subprocess.Popen(["ip", "netns", "exec", lab.switch, *words], stdin=subprocess.DEVNULL,
-                                        stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, start_new_session=True)
+        self.process = spawn(["ip", "netns", "exec", lab.switch, *words], nice=-15 if self.first else 0,
+                             stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
 
     def uefi_words(self):
         """OVMF instead of SeaBIOS, with variables of its own; without the card's ROM, whose iPXE would take the card from it."""
@@ -347,9 +412,10 @@ def wait_machines(machines, timeout=600):
 
 
 class Lab:
-    """The segment, its nodes and its clients."""
+    """The segment, its nodes and its clients.
+    in_memory: its directory is a tmpfs, so a disk that others keep busy causes no election. settles: see Node.pxectl()."""
 
-    def __init__(self, name, nodes=3, build=None):
+    def __init__(self, name, nodes=3, build=None, in_memory=False, settles=False):
         if os.geteuid() != 0:
             raise LabError("the lab needs root (network namespaces): run it with sudo")
         self.name = name
@@ -357,6 +423,8 @@ class Lab:
         self.bin = Path(build or ROOT / "build" / "dev")
         self.dir: Any = None  # a Path while it is up
         self.count = nodes
+        self.in_memory = in_memory
+        self.settles = settles
         self.nodes = []
         self.hosts = []
         for tool in ("ip", "nft"):
@@ -375,10 +443,11 @@ class Lab:
     def up(self):
         """Make the segment and the nodes' namespaces; what an earlier lab of this name left is removed first."""
         remove(self.name)
-        STATE.mkdir(parents=True, exist_ok=True)
         self.dir = Path(tempfile.mkdtemp(prefix=f"pxecluster-{self.name}.", dir="/var/tmp"))
+        state_file(self.name).write_text(json.dumps({"dir": str(self.dir), "nodes": self.count}))
+        if self.in_memory:
+            run("mount", "-t", "tmpfs", "-o", "size=32g", "pxecluster-lab", self.dir)
         self.dir.chmod(0o755)
-        (STATE / f"{self.name}.json").write_text(json.dumps({"dir": str(self.dir), "nodes": self.count}))
         run("ip", "netns", "add", self.switch)
         self.sw("ip", "link", "set", "lo", "up")
         self.sw("ip", "link", "add", "br0", "type", "bridge", "stp_state", "0", "forward_delay", "0", "mcast_snooping", "0")
@@ -396,7 +465,7 @@ class Lab:
         ns = f"{self.name}-gw"
         self.add_host(ns, "gw", None, f"{PREFIX}.1/24")
         wait_for("the router's IPv6 address", lambda: "tentative" not in (shown := run(
-            "ip", "-n", ns, "-6", "addr", "show", "dev", "eth0").stdout) and "fe80" in shown, timeout=10)
+            "ip", "-n", ns, "-6", "addr", "show", "dev", "eth0").stdout) and "fe80" in shown)
         subprocess.Popen(["ip", "netns", "exec", ns, "/usr/bin/python3", str(HERE / "router.py")],
                          stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True)
 
@@ -415,7 +484,7 @@ class Lab:
             run("ip", "-n", ns, "addr", "add", address, "dev", "eth0")
         run("ip", "-n", ns, "link", "set", "eth0", "up")
         wait_for(f"port {port} to forward", lambda: "state forwarding" in self.sw(
-            "bridge", "link", "show", "dev", port).stdout, timeout=10)
+            "bridge", "link", "show", "dev", port).stdout)
 
     def client(self, name, mac):
         client = Client(self, name, mac)
@@ -466,36 +535,27 @@ class Lab:
         node.start()
         self.wait_voters(member, [node])
 
-    def wait_voters(self, asked, nodes, timeout=60):
+    def wait_voters(self, asked, nodes):
         names = {n.name for n in nodes}
         wait_for(f"{', '.join(sorted(names))} to vote",
-                 lambda: names <= {n["name"] for n in asked.json("status")["nodes"] if n["raft_role"] in ("leader", "voter")},
-                 timeout=timeout, every=0.2)
+                 lambda: names <= {n["name"] for n in asked.json("status")["nodes"] if n["raft_role"] in ("leader", "voter")})
 
-    def wait_serving(self, timeout=60):
+    def wait_serving(self):
         """Until each living node knows of itself and of every other living one that it serves: then one of them answers a client."""
         names = {n.name for n in self.living()}
 
         def all_serve(node):
-            done = node.pxectl("-o", "json", "--node", node.name, "status", check=False)
-            return done.stdout and names == {n["name"] for n in json.loads(done.stdout)["nodes"] if n["state"] == "ok"}
+            status = node.own_status()
+            return status and names == {n["name"] for n in status["nodes"] if n["state"] == "ok"}
         for node in self.living():
-            wait_for(f"{node.name} to see {', '.join(sorted(names))} serve", lambda n=node: all_serve(n), timeout=timeout)
+            wait_for(f"{node.name} to see {', '.join(sorted(names))} serve", lambda n=node: all_serve(n))
 
-    def leader(self, timeout=30):
+    def leader(self):
         """The node that leads, by what a majority of the living nodes says."""
         def agreed():
-            said: dict[str, int] = {}
-            for node in self.living():
-                done = node.pxectl("-o", "json", "--node", node.name, "status", check=False, timeout=10)
-                if done.stdout:
-                    name = json.loads(done.stdout).get("leader")
-                    said[name] = said.get(name, 0) + 1
-            for node in self.living():
-                if said.get(node.name, 0) * 2 > len(self.nodes):
-                    return node
-            return None
-        return wait_for("a leader", agreed, timeout=timeout)
+            said = [(node.own_status() or {}).get("leader") for node in self.living()]
+            return next((node for node in self.living() if said.count(node.name) * 2 > len(self.nodes)), None)
+        return wait_for("a leader", agreed)
 
     def living(self):
         return [n for n in self.nodes if n.alive()]
@@ -505,22 +565,39 @@ class Lab:
         return [node for node in self.nodes
                 if f" {ip}/" in run("ip", "-n", node.ns, "-4", "-o", "addr", "show", "dev", "eth0").stdout]
 
-    def wait_equal(self, nodes=None, timeout=60):
-        """Until all nodes have applied the same entries and the digests of their state at the last entry are equal."""
-        nodes = nodes or self.living()
-        names = {n.name for n in nodes}
-        rows: list[dict] = []
+    @contextlib.contextmanager
+    def receiving(self, *counters, nodes=None):
+        """On leaving, wait until each node has counted one of these: it has handled what was sent in the block."""
+        def count(node):
+            now = node.counters()
+            return sum(now[name] for name in counters)
+        before = {node: count(node) for node in nodes or self.living()}
+        yield
+        for node, then in before.items():
+            wait_for(f"{node.name} to count {' or '.join(counters)}", lambda n=node, t=then: count(n) > t)
 
-        def equal():
-            rows[:] = [n for n in nodes[0].json("status")["nodes"] if n["name"] in names]
-            states = {(row["applied"], row["digest_index"], row["digest_sha256"]) for row in rows}
-            return (len(rows) == len(names) and len(states) == 1 and rows[0]["applied"] == rows[0]["digest_index"]
-                    and all(int(row["behind"]) == 0 for row in rows))
-        try:
-            wait_for("equal state on " + ", ".join(sorted(names)), equal, timeout=timeout, every=0.1)
-        except LabError as error:
-            said = [f"{row['name']} applied {row['applied']}, digest {row['digest_sha256'][:12]} at {row['digest_index']}" for row in rows]
-            raise LabError("\n  ".join([str(error), *said])) from None
+    def unanswered(self, send, counter="dhcp_discover", nodes=None):
+        """Whether send() gets no reply, also after each node has handled it once. Silence alone could be a stalled node."""
+        with self.receiving(counter, nodes=nodes):
+            first = send()
+        return first is None and send() is None
+
+    def disagreement(self, nodes=None):
+        """Empty if each node itself reports that it serves, and all have the same state; else one line per reason.
+        Each node is queried, because the others report a restarted node as it was before."""
+        nodes = nodes or self.living()
+        own = [node.own_status() for node in nodes]
+        return ([line for node, status in zip(nodes, own) for line in agreement.not_serving(node.name, status)]
+                or [f"{status['node']} is behind" for status in own if int(status["applied"]) < int(own[0]["applied"])]
+                or agreement.differing({node.name for node in nodes}, own[0]))
+
+    def wait_equal(self, nodes=None):
+        nodes = nodes or self.living()
+        wait_without("equal state on " + ", ".join(node.name for node in nodes), lambda: self.disagreement(nodes))
+
+
+def state_file(name):
+    return Path(f"/run/pxecluster-lab-{name}.json")
 
 
 def port_of(thing):
@@ -545,9 +622,10 @@ def remove(name):
         time.sleep(0.05 * (attempt + 1))
     for ns in found:
         run("ip", "netns", "del", ns, check=False)
-    state = STATE / f"{name}.json"
+    state = state_file(name)
     if state.exists():
-        shutil.rmtree(json.loads(state.read_text())["dir"], ignore_errors=True)
+        directory = json.loads(state.read_text())["dir"]
+        if os.path.ismount(directory):
+            run("umount", "--lazy", directory)
+        shutil.rmtree(directory, ignore_errors=True)
         state.unlink()
-    with contextlib.suppress(OSError):
-        STATE.rmdir()

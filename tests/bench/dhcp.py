@@ -131,7 +131,7 @@ class Kea(Servers):
             logs = [(n.dir / "kea.log").read_text() if (n.dir / "kea.log").exists() else "" for n in self.lab.nodes]
             return all("to HOT-STANDBY" in log for log in logs)
         try:
-            wait_for("both Kea servers in HOT-STANDBY", ready, timeout=90, every=0.5)
+            wait_for("both Kea servers in HOT-STANDBY", ready, every=0.5)
         except LabError as error:
             said = "\n".join((n.dir / "kea.out").read_text()[-1500:] for n in self.lab.nodes)
             raise LabError(f"{error}\n{said}") from None

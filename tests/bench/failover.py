@@ -55,9 +55,9 @@ def one(lab, newcomers, act, role, chance):
     at = loss.at
     time.sleep(DOWN_S)
     loss.undo()
-    wait_for(f"{node.name} to answer", node.answers, 60)
-    wait_for(f"{node.name} to keep up", lambda: keeps_up(lab, node), 60)
-    wait_for("somebody who began after it", lambda: newcomers.begun_between(at + DOWN_S, at + 60), 30)
+    wait_for(f"{node.name} to answer", node.answers)
+    wait_for(f"{node.name} to keep up", lambda: keeps_up(lab, node))
+    wait_for("somebody who began after it", lambda: newcomers.begun_between(at + DOWN_S, at + 60))
     newcomers.settle()
     begun = newcomers.begun_between(at - BEFORE_S, at + DOWN_S)
     waits = sorted((client["done"] - client["begun"]) * 1000 for client in begun if client["done"])

@@ -162,7 +162,7 @@ def start_rival(lab: Lab, name: str, number: int, command: Callable[[Path], list
     with open(host.dir / "out", "wb") as out:
         subprocess.Popen(host.isolated(*command(host.dir)), stdin=subprocess.DEVNULL, stdout=out, stderr=out, start_new_session=True)
     try:
-        wait_for(f"{name} to serve", lambda: listens in run("ip", "netns", "exec", host.ns, "ss", "-lntu").stdout, timeout=20)
+        wait_for(f"{name} to serve", lambda: listens in run("ip", "netns", "exec", host.ns, "ss", "-lntu").stdout)
     except LabError as error:
         raise LabError(f"{error}\n{(host.dir / 'out').read_text(encoding='utf-8')[-1500:]}") from None
     return ip

@@ -162,7 +162,7 @@ class Many(Ours):
             done = node.pxectl("-o", "json", "--node", node.name, "status", check=False)
             return done.stdout.startswith("{") and any(
                 each["name"] == node.name and each["state"] == "ok" for each in json.loads(done.stdout)["nodes"])
-        wait_for(f"{node.name} to serve", serves, timeout=60, every=0.02)
+        wait_for(f"{node.name} to serve", serves, every=0.02)
         return time.monotonic() - began
 
     def start_all(self) -> float:
@@ -171,12 +171,12 @@ class Many(Ours):
             node.kill()
         newcomers = Newcomers(self.client, rate=50, prefix="52:54:7f")
         try:
-            wait_for("clients that begin", lambda: newcomers.process.poll() is None, timeout=10)
+            wait_for("clients that begin", lambda: newcomers.process.poll() is None)
             time.sleep(1)
             began = time.monotonic()
             for node in self.lab.nodes:
                 node.start(wait=False)
-            wait_for("a client's lease", lambda: any(client["done"] for client in newcomers.seen), timeout=60, every=0.01)
+            wait_for("a client's lease", lambda: any(client["done"] for client in newcomers.seen), every=0.01)
             return float(min(client["done"] for client in newcomers.seen if client["done"])) - began
         finally:
             newcomers.stop()

@@ -121,7 +121,7 @@ def ganesha(lab: Lab) -> Server:
         if process.poll() is not None:
             raise LabError("ganesha.nfsd ended:\n" + (log if log.exists() else host.dir / "ganesha.out").read_text(encoding="utf-8")[-1500:])
         return f":{MOUNT_PORT} " in run("ip", "netns", "exec", host.ns, "ss", "-ltn").stdout
-    wait_for("ganesha.nfsd to serve", serves, timeout=60, every=0.5)
+    wait_for("ganesha.nfsd to serve", serves, every=0.5)
     return Server("nfs-ganesha", process.pid, "--server", ip, "--mount-port", MOUNT_PORT, "--folder", lab.dir / "bench")
 
 

@@ -72,7 +72,7 @@ def boot(lab: Lab, raws: dict[str, RawClient]) -> None:
 def lease(lab: Lab) -> None:
     """Leases in every state; the last one is given by node 1 alone, and in its journal."""
     one, two = lab.nodes
-    wait_for("reserves", lambda: all(int(n["reserve_held"]) > 0 for n in one.json("status")["nodes"]), timeout=60)
+    wait_for("reserves", lambda: all(int(n["reserve_held"]) > 0 for n in one.json("status")["nodes"]))
     raws = {name: RawClient(lab.client(name, mac)) for name, mac in CLIENTS.items()}
     bound = {name: raws[name].lease(options={**FIRMWARE, **(UUID_OF_N01 if name == "c1" else {})})
              for name in CLIENTS if name not in ("u3", "u4")}
@@ -87,7 +87,7 @@ def lease(lab: Lab) -> None:
     raws["u1"].ask("send", type="release", ciaddr=bound["u1"]["ip"], server=bound["u1"]["server"])
     time.sleep(0.03)
     two.kill()
-    wait_for("node 1 to go on alone", lambda: one.json("--node", one.name, "status", check=False)["nodes"][0].get("isolated"), timeout=60)
+    wait_for("node 1 to go on alone", lambda: one.json("--node", one.name, "status", check=False)["nodes"][0].get("isolated"))
     raws["u4"].lease()
     for raw in raws.values():
         raw.close()

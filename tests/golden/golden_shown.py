@@ -17,7 +17,7 @@ BACKUP_RECORD = b"\x12"  # the first byte of a frame that holds a record
 
 
 def lab_name() -> str:
-    return f"pxold{os.getpid() % 10000}"
+    return f"pxold{os.getpid()}"
 
 
 def start_alone(node: Node) -> None:

@@ -62,7 +62,7 @@ class Watch:
     def __exit__(self, *exception):
         with contextlib.suppress(BrokenPipeError):
             self.process.stdin.close()
-        self.process.wait(timeout=10)
+        self.process.wait()
 
     def read(self):
         self.seen = [json.loads(line) for line in self.out.read_text().splitlines() if line.endswith("}")]

@@ -39,7 +39,7 @@ sys.path.insert(0, str(ROOT / "deploy" / "lab"))
 sys.path.insert(0, str(ROOT / "tests" / "lab"))
 
 import roots  # noqa: E402
-from lab import PREFIX, Lab, LabError, remove, run, wait_for  # noqa: E402
+from lab import PATIENCE, PREFIX, Lab, LabError, remove, run, wait_for  # noqa: E402
 from loss import DEATHS, Loss, Outage  # noqa: E402
 
 SERVICE = [f"{PREFIX}.50", f"{PREFIX}.51"]
@@ -198,7 +198,7 @@ class Sniffer:
 
     def stop(self):
         self.process.kill()
-        self.process.wait(timeout=30)
+        self.process.wait(timeout=PATIENCE)
         self.reader.join()
         self.process.stdout.close()
 
@@ -326,7 +326,7 @@ class Fetch:
     def stop(self):
         if self.process.poll() is None:
             os.killpg(self.process.pid, signal.SIGKILL)
-        self.process.wait(timeout=30)
+        self.process.wait(timeout=PATIENCE)
         self.process.stdout.close()
         self.out.unlink(missing_ok=True)
 
@@ -377,14 +377,14 @@ class Storm:
     def settle(self):
         """Until every service address is at one node."""
         for ip in SERVICE:
-            wait_for(f"{ip} to be held by one node", lambda ip=ip: len(self.lab.holders(ip)) == 1, 30)
+            wait_for(f"{ip} to be held by one node", lambda ip=ip: len(self.lab.holders(ip)) == 1)
 
     def mend(self, loss):
         """Until the node that was lost is as the others are."""
         if loss.death == "stop":
             time.sleep(max(0, loss.at + STOP_S - time.monotonic()))
         loss.undo()
-        wait_for(f"{loss.node.name} to answer", loss.node.answers, 60)
+        wait_for(f"{loss.node.name} to answer", loss.node.answers)
         self.lab.wait_serving()
         self.lab.wait_equal()
         self.settle()
@@ -541,7 +541,7 @@ def main():
         sys.exit("none of these clients can be hit so")
     if not (Path(options.guest) / "vmlinuz").exists():
         run(ROOT / "deploy" / "lab" / "guest", options.guest, timeout=600)
-    name = f"pxb{os.getpid() % 10000}"
+    name = f"pxb{os.getpid()}"
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # whatever ends it, nothing is left behind
     try:
         lab = Lab(name, nodes=3, build=options.build)

@@ -74,7 +74,7 @@ class Browser:
         if message["method"] == "Log.entryAdded" and params["entry"]["level"] == "error":
             self.complaints.append(f"{params['entry']['source']}: {params['entry']['text']}")
 
-    def call(self, method: str, timeout: float = 60, **params: Any) -> dict[str, Any]:
+    def call(self, method: str, timeout: float = 120, **params: Any) -> dict[str, Any]:
         self.number += 1
         message: dict[str, Any] = {"id": self.number, "method": method, "params": params}
         if self.session:
@@ -111,7 +111,7 @@ class Browser:
     def text(self) -> str:
         return self.js("document.body.innerText")
 
-    def wait(self, what: str, condition: str, timeout: float = 30) -> Any:
+    def wait(self, what: str, condition: str, timeout: float = 120) -> Any:
         end = time.monotonic() + timeout
         while True:
             value = self.js(condition)

@@ -30,7 +30,7 @@ from clients import mac_of  # noqa: E402
 from conftest import FAULTS  # noqa: E402
 from faults import Disk, Hands, Segment, make_plan  # noqa: E402
 
-from lab import Lab, LabError, remove, run, wait_for  # noqa: E402
+from lab import PATIENCE, Lab, LabError, remove, run, wait_for  # noqa: E402
 
 HERE = Path(__file__).resolve().parent
 PORTS = {"ca": "e1", "cb": "e2", "cc": "e3"}   # port of the bridge -> the crowd's interface
@@ -101,7 +101,7 @@ class Capture:
 
     def stop(self):
         """How many packets it saw and how many it missed."""
-        said = json.loads(self.process.communicate(timeout=30)[0])
+        said = json.loads(self.process.communicate(timeout=PATIENCE)[0])
         self.log.close()
         return said
 
@@ -175,7 +175,7 @@ class Chaos:
 
     def __init__(self, seed, build, clients, tell=print):
         self.seed, self.clients = seed, clients
-        self.name = f"pxz{os.getpid() % 10000}"
+        self.name = f"pxz{os.getpid()}"
         self.lab = Lab(self.name, nodes=3, build=build)
         self.out, self.acts = tell, []
         self.began = time.time()
@@ -284,12 +284,12 @@ class Chaos:
 
     def verify(self, healed):
         for node in self.lab.nodes:
-            wait_for(f"{node.name} to answer", node.answers, timeout=60)
+            wait_for(f"{node.name} to answer", node.answers)
         self.tell("all nodes answer")
         self.wait_served(healed)
         self.crowd.say("freeze")
         frozen = time.time()
-        self.lab.wait_equal(timeout=60)
+        self.lab.wait_equal()
         wrong = self.wait_merged()
         read = self.capture.reader.read()
         held = history.holdings(read)
@@ -326,7 +326,7 @@ class Chaos:
         def rows():
             return {node.name: row for node in self.lab.nodes for row in node.json("--node", node.name, "status")["nodes"]
                     if row["name"] == node.name}
-        wait_for("the journals to be merged", lambda: all(int(row.get("journal", 0)) == 0 for row in rows().values()), 30, every=0.5)
+        wait_for("the journals to be merged", lambda: all(int(row.get("journal", 0)) == 0 for row in rows().values()), every=0.5)
         conflicts = int(self.lab.nodes[0].json("status").get("merge_conflicts", 0))
         return [f"{conflicts} merges found an address to be another client's"] if conflicts else []
 

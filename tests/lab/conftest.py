@@ -13,7 +13,8 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "deploy" / "lab"))
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 
-from lab import Lab, remove  # noqa: E402
+import stalls  # noqa: E402
+from lab import PATIENCE, Lab, remove  # noqa: E402
 
 signal.signal(signal.SIGTERM, signal.default_int_handler)  # pytest ends in order, and labs are removed
 
@@ -24,26 +25,44 @@ GUEST = os.environ.get("PXE_GUEST", str(ROOT / "build" / "guest"))
 # What no node may ever write: reports of sanitizers and assertions, states that differ, merges that conflict [R6].
 FAULTS = re.compile(r"AddressSanitizer|LeakSanitizer|ThreadSanitizer|MemorySanitizer|runtime error:|Assertion .* failed|"
                     r"assertion failed|state differs from|merge conflict|stack smashing|corrupted size")
+HOST_STALLS = stalls.HostStalls()
+LABS = []  # every lab of this process
+MARKS = {"full": "left to tests/run --full",
+         "vm": "boots a virtual machine: runs after the other lab tests",
+         "sanitized": "runs on the build with ASan and UBSan; with --full also on the plain build",
+         "needs(job)": "starts after this job of the runner",
+         "promise(*numbers)": "fails when these promises of the README are broken; the short run has one for each"}
 
 
-def make_lab(name, nodes):
-    lab = Lab(name, nodes=nodes, build=BUILD)
+def pytest_addoption(parser):
+    parser.addoption("--sanitized", action="store_true", help="refuse a pxed that was built without ASan and UBSan")
+
+
+def pytest_configure(config):
+    for name, meaning in MARKS.items():
+        config.addinivalue_line("markers", f"{name}: {meaning}")
+    if config.getoption("--sanitized"):
+        program = (Path(BUILD) / "node" / "pxed").read_bytes()
+        if b"__asan_report_" not in program or b"__ubsan_handle_" not in program:
+            raise pytest.UsageError(f"{BUILD}/node/pxed was built without ASan and UBSan")
+
+
+def make_lab(name, nodes, in_memory=True):
+    lab = Lab(name, nodes=nodes, build=BUILD, in_memory=in_memory, settles=True)
     lab.up()
+    LABS.append(lab)
     return lab
 
 
-def faults(node, seen):
-    """Lines of the node's log from byte `seen` on that no log may hold, and why its process ended if no test ended it."""
-    found = []
-    if node.log.exists():
-        with open(node.log, "rb") as log:
-            log.seek(seen)
-            lines = log.read().decode(errors="replace").splitlines()
-        for number, line in enumerate(lines):
-            if FAULTS.search(line):
-                found += [f"{node.name}: {text}" for text in lines[number:number + 30]]
-                break
-    return found + died(node)
+def nodes_up():
+    return [node for lab in LABS if lab.dir.exists() for node in lab.nodes]
+
+
+def faults(node):
+    """Lines of the node's log since its mark that no log may hold, and why its process ended if no test ended it."""
+    lines = node.logged().splitlines()
+    first = next((number for number, line in enumerate(lines) if FAULTS.search(line)), len(lines))
+    return [f"{node.name}: {text}" for text in lines[first:first + 30]] + died(node)
 
 
 def died(node):
@@ -53,20 +72,17 @@ def died(node):
     return [f"{node.name} ended by itself with exit code {node.process.returncode}:\n{node.tail(10)}"]
 
 
-def log_sizes(lab):
-    return {node.name: node.log.stat().st_size if node.log.exists() else 0 for node in lab.nodes}
-
-
 def finish(lab):
     """Stop every node as a service manager does: each ends in order, and no log holds a fault."""
-    seen = log_sizes(lab)
+    for node in lab.nodes:
+        node.mark_log()
     for node in lab.living():
         node.process.send_signal(signal.SIGCONT)
         node.process.send_signal(signal.SIGTERM)
-    codes = {node.name: node.process.wait(timeout=60) for node in lab.nodes if node.process is not None}
+    codes = {node.name: node.process.wait(timeout=PATIENCE) for node in lab.nodes if node.process is not None}
     for node in lab.nodes:
         node.process = None
-    wrong = [text for node in lab.nodes for text in faults(node, seen[node.name])]
+    wrong = [text for node in lab.nodes for text in faults(node)]
     wrong += [f"{name} ended with exit code {code} after SIGTERM" for name, code in codes.items() if code != 0]
     assert not wrong, "\n".join(wrong)
 
@@ -74,20 +90,20 @@ def finish(lab):
 @pytest.fixture(autouse=True)
 def sound(request):
     """Fails a test in which a node ended by itself, or whose logs hold what no log may hold."""
-    if "lab" not in request.fixturenames:
-        yield
-        return
-    lab = request.getfixturevalue("lab")
-    seen = log_sizes(lab)
+    lab = request.getfixturevalue("lab") if "lab" in request.fixturenames else None
+    HOST_STALLS.reset()
+    early = [text for node in lab.nodes if node.log_mark == 0 for text in faults(node)] if lab else []  # while the cluster formed
+    for node in nodes_up():
+        node.mark_log()
     yield
-    wrong = [text for node in lab.nodes for text in faults(node, seen.get(node.name, 0))]
+    wrong = early + [text for node in lab.nodes for text in faults(node)] if lab else []
     assert not wrong, "\n".join(wrong)
 
 
 @pytest.fixture(scope="module")
 def lab(request):
     """Three formed nodes with subnet `lab` 10.77.0.0/24 and a pool of 100 addresses; removed afterwards, whatever happens."""
-    name = f"pxt{os.getpid() % 10000}"
+    name = f"pxt{os.getpid()}"
     try:
         lab = make_lab(name, 3)
         lab.form()
@@ -114,7 +130,7 @@ def configure_big_lab(lab):
 @contextlib.contextmanager
 def big_lab():
     """Three formed nodes on such a segment; removed afterwards, whatever happens."""
-    name = f"pxg{os.getpid() % 10000}"
+    name = f"pxg{os.getpid()}"
     try:
         lab = make_lab(name, 3)
         configure_big_lab(lab)
@@ -169,10 +185,10 @@ def bootable(lab, files):
 
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item, call):
-    """A failed lab test shows the last lines of each node's log."""
+    """A failed lab test shows the last lines of each node's log, and the longest stalls."""
     outcome = yield
     report = outcome.get_result()
-    lab = item.funcargs.get("lab") if hasattr(item, "funcargs") else None
-    if report.failed and lab is not None:
-        for node in lab.nodes:
-            report.sections.append((f"log of {node.name}", node.tail(25)))
+    if report.failed and hasattr(report.longrepr, "addsection"):
+        for node in nodes_up():
+            report.longrepr.addsection(f"log of {node.name}", node.tail(15))
+        report.longrepr.addsection("longest stalls", stalls.report(HOST_STALLS, nodes_up()))

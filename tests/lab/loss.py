@@ -4,7 +4,7 @@ term (SIGTERM). Outage: to lose all of them."""
 import signal
 import time
 
-from lab import LabError
+from lab import PATIENCE, LabError
 
 DEATHS = ["kill", "stop", "power", "cut", "term"]
 
@@ -31,7 +31,7 @@ class Loss:
         if self.death in ("power", "cut"):
             self.lab.sw("ip", "link", "set", self.node.port, "up")
         if self.death == "term":
-            code = self.node.process.wait(timeout=60)
+            code = self.node.process.wait(timeout=PATIENCE)
             self.node.process = None
             if code != 0:
                 raise LabError(f"{self.node.name} ended with exit code {code} after SIGTERM")

@@ -106,7 +106,7 @@ class Newcomers:
     def begun_between(self, start, end):
         return [client for client in list(self.seen) if start <= client["begun"] < end]
 
-    def settle(self, timeout=30):
+    def settle(self, timeout=120):
         """Wait until all that began before the one that is done last are done, too, or have given up."""
         def missing():
             numbers = {int(client["mac"].replace(":", "")[-6:], 16) for client in list(self.seen)}
@@ -120,7 +120,7 @@ class Newcomers:
 
     def stop(self):
         self.process.kill()
-        self.process.wait(timeout=30)
+        self.process.wait()
         self.reader.join()
         self.process.stdout.close()
 

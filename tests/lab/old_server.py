@@ -120,7 +120,7 @@ class OldServer(Lab):
         with open(self.dir / "log", "wb") as log:
             self.process = subprocess.Popen(["ip", "netns", "exec", self.ns, *map(str, self.words(program))], stdin=subprocess.DEVNULL,
                                             stdout=log, stderr=log, env=environment, start_new_session=True)
-        wait_for(f"{self.server} to start:\n{self.log}", self.is_ready, timeout=60)
+        wait_for(f"{self.server} to start:\n{self.log}", self.is_ready)
 
     def is_ready(self):
         if self.process.poll() is not None:

@@ -231,7 +231,7 @@ class RawClient:
 
     def close(self):
         self.process.stdin.close()
-        self.process.wait(timeout=10)
+        self.process.wait()
 
 
 if __name__ == "__main__":

@@ -134,6 +134,7 @@ def test_a_certificate_that_cannot_be_checked_is_told_at_once(ansible):
     assert unknown["failed"] and "is ca_path what `pxectl cluster ca` prints?" in unknown["msg"], unknown
 
 
+@pytest.mark.full
 def test_a_host_boots_once_for_each_serial_or_until_it_has(lab, ansible):
     node = lab.nodes[0]
     client = lab.client("once", "52:54:00:5d:00:21")

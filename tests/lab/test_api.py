@@ -11,6 +11,8 @@ from conftest import ROOT
 
 from lab import wait_for
 
+pytestmark = pytest.mark.sanitized
+
 HERE = ROOT / "tests" / "lab"
 
 

@@ -17,7 +17,7 @@ PASSPHRASE = "four words of no poem"
 @pytest.fixture(scope="module")
 def lab():
     """A formed node, and one that is none yet, with an image that boots."""
-    name = f"pxb{os.getpid() % 10000}"
+    name = f"pxb{os.getpid()}"
     try:
         lab = make_lab(name, 2)
         lab.spare = lab.nodes.pop()
@@ -75,9 +75,9 @@ def test_a_file_of_an_image_is_fetched_and_kept_once(lab, tmp_path):
     foreign.write_text("dear")
     before[foreign.name] = foreign.stat().st_ino
     node.pxectl("image", "remove", "notes", "--yes")
-    wait_for("the image to be gone", lambda: "notes" not in node.pxectl("image", "list").stdout, 20)
+    wait_for("the image to be gone", lambda: "notes" not in node.pxectl("image", "list").stdout)
     wait_for("another second", lambda: node.pxectl("backup", "create", "--images", "--keep", "1", folder) and
-             len(list(folder.glob("*.pxb"))) == 1 and held(folder) == before, 10)
+             len(list(folder.glob("*.pxb"))) == 1 and held(folder) == before)
 
 
 def test_a_directory_lists_its_backups_newest_first(lab, tmp_path):
@@ -255,6 +255,8 @@ def test_a_restore_names_the_identifier_that_stays_an_old_nodes(lab, tmp_path):
             fresh.wipe()
 
 
+@pytest.mark.vm
+@pytest.mark.full
 def test_a_sealed_backup_brings_back_a_cluster_that_boots(lab, many, tmp_path):
     node, fresh, folder, secret = lab.nodes[0], lab.spare, tmp_path / "backups", tmp_path / "passphrase"
     secret.write_text(PASSPHRASE + "\n")
@@ -294,7 +296,7 @@ def test_a_sealed_backup_brings_back_a_cluster_that_boots(lab, many, tmp_path):
     assert "images that are back" in done.stderr, done
     lab.nodes[:] = [fresh]
     fresh.start()
-    wait_for("it to lead", lambda: fresh.json("status")["leader"] == "anew", 20)
+    wait_for("it to lead", lambda: fresh.json("status")["leader"] == "anew")
     fresh.pxectl("image", "pull", "many", tmp_path / "pulled", timeout=300)
     assert all((tmp_path / "pulled" / path.name).read_bytes() == path.read_bytes() for path in many.iterdir())
     try:

@@ -3,11 +3,11 @@
 import hashlib
 import os
 import signal
-import subprocess
 from pathlib import Path
 
 import pytest
 from conftest import GUEST
+from watching import watching
 
 from lab import run, wait_for, wait_machines
 
@@ -28,35 +28,32 @@ def booted(marker):
     assert marker["phone"] == "ok", marker
 
 
+@pytest.mark.vm
+@pytest.mark.promise("P6")
 def test_bios_and_uefi_machines_boot(healthy, images):
     machines = [healthy.machine("b1", "52:54:00:70:00:01", "bios"), healthy.machine("u1", "52:54:00:70:00:02", "uefi")]
-    watch = subprocess.Popen(
-        ["ip", "netns", "exec", healthy.nodes[2].ns, str(healthy.bin / "ctl" / "pxectl"), "--dir", str(healthy.nodes[2].conf),
-         "watch"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
-    try:
-        for machine in machines:
-            machine.start()
-        addresses = set()
-        for marker, _ in wait_machines(machines):
-            booted(marker)
-            addresses.add(marker["ip"])
-        assert len(addresses) == 2
-        # one machine, one address, through ROM, iPXE and Linux
-        for machine in machines:
-            mine = [lease["ip"] for lease in healthy.nodes[1].json("lease", "list")["leases"] if lease["mac"] == machine.mac]
-            assert len(mine) == 1, mine
-    finally:
-        for machine in machines:
-            machine.stop()
-        watch.terminate()
-        said = watch.communicate()[0]
-    # any node's watch shows every stage of both boots, whichever node served it
-    for machine in machines:
-        assert machine.mac in said or machine.name in said, said
-    for stage in ("DISCOVER", "OFFER", "ACK", "TFTP", "HTTP"):
-        assert stage in said, f"no {stage} in:\n{said}"
+    with watching(healthy.nodes[2]) as watch:
+        try:
+            for machine in machines:
+                machine.start()
+            addresses = set()
+            for marker, _ in wait_machines(machines):
+                booted(marker)
+                addresses.add(marker["ip"])
+            assert len(addresses) == 2
+            # one machine, one address, through ROM, iPXE and Linux
+            for machine in machines:
+                mine = [lease["ip"] for lease in healthy.nodes[1].json("lease", "list")["leases"] if lease["mac"] == machine.mac]
+                assert len(mine) == 1, mine
+        finally:
+            for machine in machines:
+                machine.stop()
+        # any node's watch shows every stage of both boots, whichever node served it
+        watch.wait_for(*[machine.mac for machine in machines], "DISCOVER", "OFFER", "ACK", "TFTP", "HTTP")
 
 
+@pytest.mark.vm
+@pytest.mark.full
 def test_boots_go_on_with_one_node_dead(healthy, images):
     healthy.leader().kill(signal.SIGKILL)
     machine = healthy.machine("b2", "52:54:00:70:00:03", "bios")
@@ -68,6 +65,7 @@ def test_boots_go_on_with_one_node_dead(healthy, images):
         machine.stop()
 
 
+@pytest.mark.promise("P7")
 def test_an_image_is_on_every_node_and_every_byte_is_right(healthy, images, client):
     client.udhcpc()
     wanted = {}
@@ -144,17 +142,18 @@ def test_strangers_cannot_leave_the_tree_or_write(healthy, images, client):
     assert done.returncode != 0
 
 
+@pytest.mark.promise("P7")
 def test_a_pushed_image_replaces_the_old_one_everywhere_at_once(healthy, images, client):
     client.udhcpc()
     work = healthy.dir / "img"
     work.mkdir(exist_ok=True)
     for text in ("first version", "second version"):
         (work / "file.txt").write_text(text)
-        healthy.nodes[0].pxectl("image", "push", "words", work, timeout=60)
+        healthy.nodes[0].pxectl("image", "push", "words", work)
         for node in healthy.nodes:
             # visible on each node as soon as that node has applied it
             wait_for(f"{node.name} to show {text}", lambda n=node, t=text: client.run(
-                "curl", "-sS", f"http://{n.ip}/words/file.txt").stdout == t, 10)
+                "curl", "-sS", f"http://{n.ip}/words/file.txt").stdout == t)
 
 
 def test_an_image_reaches_a_node_that_was_down_while_it_was_pushed(healthy, images, client):
@@ -172,4 +171,4 @@ def test_an_image_reaches_a_node_that_was_down_while_it_was_pushed(healthy, imag
     def same():
         done = client.run("curl", "-sS", "-f", "-o", client.dir / "late", f"http://{absent.ip}/late/data", check=False)
         return done.returncode == 0 and hashlib.sha256((client.dir / "late").read_bytes()).hexdigest() == want
-    wait_for(f"{absent.name} to serve the image", same, 60)
+    wait_for(f"{absent.name} to serve the image", same)

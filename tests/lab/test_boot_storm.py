@@ -4,20 +4,21 @@ import os
 
 import pytest
 from boot_storm import Storm
-from conftest import BUILD, GUEST, finish
+from conftest import GUEST, finish, make_lab
 
-from lab import Lab, remove
+from lab import remove
 
 HITS = [("tftp-hpa", "tftp", "kill"), ("atftp", "tftp", "cut"), ("busybox", "tftp", "stop"), ("curl-tftp", "tftp", "power"),
-        ("curl", "http", "stop"), ("curl", "http", "term"), ("bios", "loader", "kill"), ("bios", "kernel", "stop"), ("uefi", "script", "power")]
+        ("curl", "http", "stop"), ("curl", "http", "term"),
+        *[pytest.param(*hit, marks=[pytest.mark.vm, pytest.mark.full])
+          for hit in [("bios", "loader", "kill"), ("bios", "kernel", "stop"), ("uefi", "script", "power")]]]
 
 
 @pytest.fixture(scope="module")
 def storm():
-    name = f"pxs{os.getpid() % 10000}"
+    name = f"pxs{os.getpid()}"
     try:
-        lab = Lab(name, nodes=3, build=BUILD)
-        lab.up()
+        lab = make_lab(name, 3)
         storm = Storm(lab, GUEST, seed=1, say=lambda text: None)
         storm.form()
         yield storm
@@ -26,7 +27,7 @@ def storm():
         remove(name)
 
 
-@pytest.mark.parametrize(("client", "stage", "death"), HITS, ids=["-".join(hit) for hit in HITS])
+@pytest.mark.parametrize(("client", "stage", "death"), HITS)
 def test_the_boot_completes_by_itself(storm, client, stage, death, capsys):
     if client not in storm.normal:
         storm.measure(client, times=1)

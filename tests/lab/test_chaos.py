@@ -13,6 +13,7 @@ from rawclient import RawClient
 from lab import Node, wait_for
 
 
+@pytest.mark.promise("P1", "P2", "P3", "P4")
 def test_every_promise_holds_under_faults_by_chance():
     """A minute of tests/chaos; first, since it makes a lab of its own."""
     run_chaos(1.7, int(os.environ.get("PXE_SEED") or random.getrandbits(31)), BUILD, clients=50)
@@ -44,7 +45,7 @@ def leases(node):
 def wait_known(nodes, given):
     """Until each node knows all that was given: address -> client."""
     for node in nodes:
-        wait_for(f"{node.name} to know {len(given)} leases", lambda n=node: given.items() <= leases(n).items(), 20)
+        wait_for(f"{node.name} to know {len(given)} leases", lambda n=node: given.items() <= leases(n).items())
 
 
 class Load(threading.Thread):
@@ -74,7 +75,7 @@ class Load(threading.Thread):
     def served(self, more):
         """Wait until so many more clients were served, or something went wrong."""
         wanted = len(self.given) + more
-        wait_for(f"{more} more clients to be served", lambda: len(self.given) >= wanted or self.wrong or not self.is_alive(), 60)
+        wait_for(f"{more} more clients to be served", lambda: len(self.given) >= wanted or self.wrong or not self.is_alive())
 
     def end(self):
         """Stop, and check: nobody was refused or left without an answer, no address has two owners."""
@@ -151,7 +152,7 @@ def test_a_leader_that_is_cut_off_decides_nothing_and_takes_nothing_of_the_other
                 note(reply)
         renewed = raw.request(ciaddr=bound["ip"])
         assert renewed and renewed["type"] == "ack" and renewed["ip"] == bound["ip"]
-        done = leader.pxectl("--node", leader.name, "host", "add", "cut-off", "--mac", "52:54:02:ff:ff:ff", check=False, timeout=60)
+        done = leader.pxectl("--node", leader.name, "host", "add", "cut-off", "--mac", "52:54:02:ff:ff:ff", check=False)
         assert done.returncode == 4, done
         alone = leader.pxectl("-o", "json", "--node", leader.name, "status", check=False)
         assert '"health": "no quorum"' in alone.stdout, alone
@@ -202,7 +203,7 @@ def test_a_node_joins_and_leaves_under_load(healthy, load):
         wait_known([fourth], dict(load.given))
         # two of four may not be needed: one may go, and the rest serves on
         healthy.nodes[0].pxectl("node", "remove", fourth.name, "--yes")
-        wait_for("the removal", lambda: fourth.name not in [n["name"] for n in healthy.nodes[0].json("node", "list")["nodes"]], 30)
+        wait_for("the removal", lambda: fourth.name not in [n["name"] for n in healthy.nodes[0].json("node", "list")["nodes"]])
     finally:
         healthy.nodes.remove(fourth)
         fourth.kill()

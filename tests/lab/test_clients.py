@@ -10,7 +10,7 @@ import pytest
 from chaos import Capture
 from lease_time import is_rest_of
 
-from lab import run, wait_for
+from lab import PATIENCE, run, wait_for
 
 HERE = Path(__file__).resolve().parent
 LEASE_S = 20
@@ -124,7 +124,7 @@ class System:
         if self.process is not None:
             pids = run("ip", "netns", "pids", self.host.ns).stdout.split()
             self.process.send_signal(sig)
-            self.process.wait(timeout=20)
+            self.process.wait(timeout=PATIENCE)
             self.process = None
             if sig == signal.SIGKILL and pids:
                 run("kill", "-KILL", *pids, check=False)
@@ -184,7 +184,7 @@ def systems(lab):
 
 def wait_bound(system):
     try:
-        system.ip = wait_for(f"{system.name} to be bound", system.bound, 30)
+        system.ip = wait_for(f"{system.name} to be bound", system.bound)
     except Exception as error:
         raise AssertionError(f"{error}\n{system.log()}") from None
     return system.ip
@@ -212,7 +212,7 @@ def test_each_gets_an_address_and_the_options_of_its_subnet(lab, system):
 def test_networkd_does_as_it_was_told(systems):
     """The kernel's own view of the one client here that configures everything by itself."""
     ns = systems["networkd"].host.ns
-    wait_for("the MTU", lambda: "mtu 1400" in run("ip", "-n", ns, "link", "show", "eth0").stdout, 10)
+    wait_for("the MTU", lambda: "mtu 1400" in run("ip", "-n", ns, "link", "show", "eth0").stdout)
     table = run("ip", "-n", ns, "route").stdout
     assert "default via 10.77.0.1" in table and "10.99.0.0/16 via 10.77.0.254" in table, table
 
@@ -232,7 +232,7 @@ def test_ipconfig_of_an_initramfs_finds_its_address_again(systems, client):
 
 
 def test_each_renews_and_keeps_its_address(system):
-    acks = wait_for(f"{system.name} to renew", lambda: system.wire.renewed(system.mac), 2 * LEASE_S)
+    acks = wait_for(f"{system.name} to renew", lambda: system.wire.renewed(system.mac))
     assert {ack.ip for ack in acks} == {system.ip}
     assert all(is_rest_of(LEASE_S, ack.lease, system.wire.waited_s(ack)) for ack in acks), acks
     assert not system.wire.sent(system.mac, "nak") and not system.wire.sent(system.mac, "decline")
@@ -244,13 +244,13 @@ def test_each_keeps_its_address_while_the_node_it_renews_at_is_dead_and_after(he
     healthy.nodes[0].kill(signal.SIGKILL)
     dead = time.time()
     for system in systems.values():
-        acks = wait_for(f"{system.name} to be answered by another node", lambda s=system: s.wire.renewed(s.mac, dead), 2 * LEASE_S)
+        acks = wait_for(f"{system.name} to be answered by another node", lambda s=system: s.wire.renewed(s.mac, dead))
         assert {ack.ip for ack in acks} == {system.ip} and "n1" not in {ack.port for ack in acks}
     healthy.nodes[0].start()
     healthy.wait_serving()
     back = time.time()
     for system in systems.values():
-        acks = wait_for(f"{system.name} to renew again", lambda s=system: s.wire.renewed(s.mac, back), 2 * LEASE_S)
+        acks = wait_for(f"{system.name} to renew again", lambda s=system: s.wire.renewed(s.mac, back))
         assert {ack.ip for ack in acks} == {system.ip}
         assert not system.wire.sent(system.mac, "discover", dead), f"{system.name} lost its lease\n{system.log()}"
 
@@ -261,7 +261,7 @@ def test_each_has_its_address_again_after_a_crash(healthy, systems):
     since = time.time()
     for system in systems.values():
         wait_for(f"{system.name} to renew for longer", lambda s=system: any(
-            is_rest_of(600, ack.lease, s.wire.waited_s(ack)) for ack in s.wire.renewed(s.mac, since)), 2 * LEASE_S)
+            is_rest_of(600, ack.lease, s.wire.waited_s(ack)) for ack in s.wire.renewed(s.mac, since)))
     for system in systems.values():
         system.end(signal.SIGKILL)
         system.host.forget_address()
@@ -281,13 +281,13 @@ def test_each_gives_its_address_back(healthy, system):
     if system.name == "dhclient":
         system.host.run(*[word if word != "-d" else "-r" for word in system.dhclient()])
     system.end(signal.SIGTERM)
-    released = wait_for(f"{system.name} to release", lambda: system.wire.sent(system.mac, "release"), 10)
+    released = wait_for(f"{system.name} to release", lambda: system.wire.sent(system.mac, "release"))
     assert released[-1].ciaddr == system.ip
 
     def free():
         states = {lease["ip"]: lease["state"] for lease in healthy.nodes[1].json("lease", "list")["leases"]}
         return states.get(system.ip) != "LEASE_BOUND"
-    wait_for("the address to be free", free, 10)
+    wait_for("the address to be free", free)
 
 
 def test_no_promise_was_broken_on_the_wire(systems):

@@ -105,7 +105,7 @@ def test_an_ignored_group_hears_nothing(healthy, client, raw):
     node = healthy.nodes[2]
     node.pxectl("group", "add", "blocked", "--match", f"mac={client.mac}", "--ignore", "yes")
     healthy.wait_equal()
-    assert raw.discover(tries=3) is None
+    assert healthy.unanswered(lambda: raw.discover(tries=3))
     node.pxectl("group", "set", "blocked", "--ignore", "no")
     assert raw.discover()["type"] == "offer"
     node.pxectl("group", "remove", "blocked", "--yes")
@@ -165,7 +165,7 @@ def test_groups_are_listed_on_every_node_and_go_with_a_backup(healthy, client, t
     node.pxectl("group", "add", "rack1", "--match", "circuit=eth0/1*", "--match", "arch=bios,uefi-x64", "--order", "5",
                 "--quirk", "reply-delay=500ms", "--option", "routers=10.77.0.254")
     for other in healthy.nodes:
-        wait_for(f"{other.name} to know the group", lambda n=other: "rack1" in n.pxectl("-o", "name", "group", "list").stdout.split(), 10)
+        wait_for(f"{other.name} to know the group", lambda n=other: "rack1" in n.pxectl("-o", "name", "group", "list").stdout.split())
     text = node.pxectl("group", "show", "rack1").stdout
     for line in ("circuit=eth0/1*", "arch=bios,uefi-x64", "routers=10.77.0.254", "reply-delay=500ms"):
         assert line in text, text

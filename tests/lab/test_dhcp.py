@@ -17,7 +17,7 @@ def test_udhcpc_gets_a_lease_that_all_nodes_know(healthy, client):
     assert bound, "no lease"
     assert bound["mask"] in ("24", "255.255.255.0") and bound["router"] == "10.77.0.1" and asking.got(bound["lease"], 600)
     for node in healthy.nodes:
-        wait_for(f"{node.name} to know the lease", lambda n=node: leases(n).get(bound["ip"], {}).get("mac") == client.mac, 10)
+        wait_for(f"{node.name} to know the lease", lambda n=node: leases(n).get(bound["ip"], {}).get("mac") == client.mac)
 
 
 def test_udhcpc_asks_again_and_keeps_its_address(healthy, client):
@@ -32,7 +32,7 @@ def test_dhclient_gets_a_lease_and_keeps_it_through_init_reboot(healthy, client)
              client.dir / "dhclient.pid", "eth0"]
 
     def bound():
-        done = client.run(*words, timeout=90)
+        done = client.run(*words)
         stop = ["sh", "-c", f"kill $(cat {client.dir}/dhclient.pid)"]
         client.run(*stop, check=False)
         lines = done.stderr + done.stdout
@@ -55,11 +55,12 @@ def test_an_ignored_host_hears_nothing(healthy, client):
     healthy.wait_equal()
     raw = RawClient(client)
     try:
-        assert raw.discover(tries=3) is None
+        assert healthy.unanswered(lambda: raw.discover(tries=3))
     finally:
         raw.close()
 
 
+@pytest.mark.promise("P4")
 def test_one_server_identifier_whoever_answers(healthy, client):
     raw = RawClient(client)
     try:
@@ -91,16 +92,17 @@ def test_release_gives_the_address_back_and_decline_quarantines_it(healthy, clie
     try:
         ack = raw.lease()
         raw.ask("send", type="release", ciaddr=ack["ip"], server=ack["server"])
-        wait_for("the release", lambda: leases(healthy.nodes[0]).get(ack["ip"], {}).get("state") != "LEASE_BOUND", 10)
+        wait_for("the release", lambda: leases(healthy.nodes[0]).get(ack["ip"], {}).get("state") != "LEASE_BOUND")
         ack = raw.lease()
         raw.ask("send", type="decline", requested=ack["ip"], server=ack["server"])
-        wait_for("the quarantine", lambda: leases(healthy.nodes[2]).get(ack["ip"], {}).get("state") == "LEASE_DECLINED", 10)
+        wait_for("the quarantine", lambda: leases(healthy.nodes[2]).get(ack["ip"], {}).get("state") == "LEASE_DECLINED")
         again = raw.lease()
         assert again["ip"] != ack["ip"]
     finally:
         raw.close()
 
 
+@pytest.mark.promise("P4")
 def test_nak_only_for_what_the_cluster_knows(healthy, client):
     raw = RawClient(client)
     try:
@@ -108,7 +110,7 @@ def test_nak_only_for_what_the_cluster_knows(healthy, client):
         answer = raw.request(requested="192.168.99.5", tries=3)
         assert answer and answer["type"] == "nak"
         # an address of ours that the cluster knows nothing about: silence, the client starts over
-        assert raw.request(requested="10.77.0.198", tries=2) is None
+        assert healthy.unanswered(lambda: raw.request(requested="10.77.0.198", tries=2), "dhcp_request")
         # somebody else's address: NAK
         other = raw.lease(mac="52:54:00:7b:00:01")
         answer = raw.request(requested=other["ip"], tries=3)

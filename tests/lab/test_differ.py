@@ -55,13 +55,13 @@ def test_a_state_that_differs_is_replaced_and_then_the_node_stays_off(site):
     odd = follower(lab)
     asked = next(node for node in lab.nodes if node is not odd)
     make_odd(odd)
-    wait_for(f"{odd.name} to take the others' state", lambda: int(row_of(asked, odd).get("repaired_ms", 0)) > 0, 30)
+    wait_for(f"{odd.name} to take the others' state", lambda: int(row_of(asked, odd).get("repaired_ms", 0)) > 0)
     lab.wait_equal()
     assert f"the state of {odd.name} differed" in warnings(asked)
     assert row_of(asked, odd)["state"] == "ok"
     assert lab.raw.lease()["ip"]
     make_odd(odd)
-    wait_for(f"{odd.name} to stay off", lambda: "differs again" in warnings(asked), 30)
+    wait_for(f"{odd.name} to stay off", lambda: "differs again" in warnings(asked))
     assert "takes theirs" in odd.log.read_text() and "serves nothing more" in odd.log.read_text()
     assert "differs again" in warnings(odd)         # asked itself it says so, too
     for number in range(2, 6):                      # the others serve
@@ -75,12 +75,12 @@ def test_of_two_the_leader_goes_on_and_the_other_answers_its_operator(site):
     odd = follower(lab)
     other = next(node for node in lab.nodes if node is not odd)
     make_odd(odd)
-    wait_for(f"{odd.name} to take the leader's state", lambda: int(row_of(other, odd).get("repaired_ms", 0)) > 0, 30)
+    wait_for(f"{odd.name} to take the leader's state", lambda: int(row_of(other, odd).get("repaired_ms", 0)) > 0)
     lab.wait_equal()
     make_odd(odd)
-    wait_for(f"{odd.name} to stay off", lambda: "differs again" in warnings(odd), 30)
+    wait_for(f"{odd.name} to stay off", lambda: "differs again" in warnings(odd))
     assert lab.raw.lease(mac="52:54:00:aa:00:07")["ip"]
     odd.pxectl("--node", odd.name, "host", "add", "n01", "--mac", "52:54:00:bb:00:01")
     odd.pxectl("--node", odd.name, "node", "remove", odd.name, "--force", "--yes")
-    wait_for("one node to be left", lambda: len(other.json("status")["nodes"]) == 1, 60)
+    wait_for("one node to be left", lambda: len(other.json("status")["nodes"]) == 1)
     assert lab.raw.lease(mac="52:54:00:aa:00:08")["ip"]

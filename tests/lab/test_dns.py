@@ -8,9 +8,9 @@ import subprocess
 import time
 
 import pytest
-from conftest import BUILD, ROOT, finish
+from conftest import ROOT, finish, make_lab
 
-from lab import PREFIX, Lab, remove, run, wait_for
+from lab import PATIENCE, PREFIX, remove, run, wait_for
 
 ZONE = "lab.example"
 REVERSE = "77.10.in-addr.arpa"
@@ -57,11 +57,11 @@ class NameServer:
         with open(self.dir / "log", "ab") as log:
             self.process = subprocess.Popen(["ip", "netns", "exec", self.ns, *words, self.dir / "conf"],
                                             stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        wait_for(f"{self.kind} to answer", lambda: self.ask(f"ns.{ZONE}", "A") == [f"{PREFIX}.2"], 20)
+        wait_for(f"{self.kind} to answer", lambda: self.ask(f"ns.{ZONE}", "A") == [f"{PREFIX}.2"])
 
     def stop(self):
         self.process.terminate()
-        self.process.wait(timeout=30)
+        self.process.wait(timeout=PATIENCE)
 
     def ask(self, name, kind="A"):
         done = run("ip", "netns", "exec", self.ns, "dig", "+short", "+tries=1", "+time=1", f"@{self.ip}", name, kind, check=False)
@@ -86,10 +86,9 @@ class NameServer:
 
 @pytest.fixture(scope="module")
 def lab():
-    name = f"pxn{os.getpid() % 10000}"
+    name = f"pxn{os.getpid()}"
     try:
-        lab = Lab(name, nodes=3, build=BUILD)
-        lab.up()
+        lab = make_lab(name, 3)
         lab.form()
         node = lab.nodes[0]
         node.pxectl("subnet", "add", "lab", f"{PREFIX}.0/24", "--lease", "10m")
@@ -112,7 +111,7 @@ def server(lab, request):
     node = lab.living()[0]
     node.pxectl("dns", "key", "set", server.key)
     node.pxectl("cluster", "set", f"dns-update={server.ip}", f"domain={ZONE}")
-    wait_for("the reserved address to have its name", lambda: server.has("n01", f"{PREFIX}.50"), 30)
+    wait_for("the reserved address to have its name", lambda: server.has("n01", f"{PREFIX}.50"))
     return server
 
 
@@ -170,7 +169,7 @@ def test_an_outage_and_a_failover_lose_no_name(lab, server):
     leader.kill()
     lab.leader()
     server.start()
-    wait_for("what was removed to be gone", lambda: all(server.lacks(f"m{i}") for i in range(10, 20)), 60)
+    wait_for("what was removed to be gone", lambda: all(server.lacks(f"m{i}") for i in range(10, 20)))
     wait_for("what was moved", lambda: server.has("m20", f"{PREFIX}.60") and server.address(f"{PREFIX}.70") == [])
     assert all(server.has(f"m{i}", f"{PREFIX}.{i + 50}") for i in range(21, 30))
     leader.start()
@@ -193,7 +192,7 @@ def test_removals_outlast_a_restart_of_all_nodes(lab, server):
         each.start()
     lab.wait_serving()
     server.start()
-    wait_for("it to be gone", lambda: server.lacks("short", f"{PREFIX}.80"), 60)
+    wait_for("it to be gone", lambda: server.lacks("short", f"{PREFIX}.80"))
 
 
 def test_who_has_a_name_keeps_it(lab, server):

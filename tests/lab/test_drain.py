@@ -11,7 +11,9 @@ import time
 import pytest
 from test_service import ALL, FIRST, holder, log_of, others, set_service, tell
 
-from lab import PREFIX, run, wait_for
+from lab import PATIENCE, PREFIX, run, wait_for
+
+pytestmark = pytest.mark.sanitized
 
 LOOP = r"""
 # Fetches a file again and again through a service address as a script of ours does: with retries. Tells what was lost.
@@ -50,7 +52,7 @@ def site(lab, tmp_path_factory):
 @pytest.fixture
 def spread(site, healthy):
     """Each node holds one address."""
-    wait_for("the addresses to be spread", lambda: len({holder(site, ip).name for ip in ALL}) == 3, timeout=60)
+    wait_for("the addresses to be spread", lambda: len({holder(site, ip).name for ip in ALL}) == 3)
     yield site
     for node in site.nodes:
         if not node.alive():
@@ -79,7 +81,7 @@ def fetch(client, url, name):
 
 
 def is_whole(site, process, into, name):
-    error = process.communicate(timeout=90)[1]
+    error = process.communicate(timeout=PATIENCE)[1]
     assert process.returncode == 0, error
     assert hashlib.sha256(into.read_bytes()).hexdigest() == site.digests[name]
 
@@ -89,12 +91,8 @@ def pxectl(node, *args):
                             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
 
 
-def counters(node):
-    return {row["name"]: int(row["value"]) for row in node.json("--node", node.name, "status")["counters"]}
-
-
 def running(node, name, at_least=1):
-    wait_for(f"{name} on {node.name}", lambda: counters(node)[name] >= at_least, timeout=20)
+    wait_for(f"{name} on {node.name}", lambda: node.counters()[name] >= at_least)
 
 
 @pytest.mark.parametrize("machine", ["slow"], indirect=True)
@@ -108,7 +106,7 @@ def test_draining_gives_the_addresses_away_and_lets_transfers_end(spread, machin
     running(old, "tftp_active")
     began = time.monotonic()
     drain = pxectl(other, "node", "drain", old.name)
-    out, err = drain.communicate(timeout=90)
+    out, err = drain.communicate(timeout=PATIENCE)
     tell(capsys, f"drained after {time.monotonic() - began:.1f} s: {' / '.join(line.strip() for line in err.splitlines())}")
     assert drain.returncode == 0, (out, err)
     assert f"{old.name} is drained: it is safe to stop it" in out
@@ -122,6 +120,7 @@ def test_draining_gives_the_addresses_away_and_lets_transfers_end(spread, machin
 
 
 @pytest.mark.parametrize("machine", ["slow"], indirect=True)
+@pytest.mark.full
 def test_a_download_that_takes_long_goes_on_at_the_next_holder_and_holds_no_drain_up(spread, machine):
     lab = spread
     old = holder(lab, FIRST)
@@ -130,7 +129,7 @@ def test_a_download_that_takes_long_goes_on_at_the_next_holder_and_holds_no_drai
         machine.isolated("curl", "-sS", "--retry", "20", "--retry-all-errors", "--retry-delay", "1", "-o", into, f"http://{FIRST}/slow/long"),
         stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
     running(old, "http_active")
-    done = others(lab, old)[0].pxectl("--timeout", "1m", "node", "drain", old.name, timeout=90)
+    done = others(lab, old)[0].pxectl("--timeout", "1m", "node", "drain", old.name)
     assert f"{old.name} is drained: it is safe to stop it" in done.stdout, done
     is_whole(lab, transfer, into, "long")
 
@@ -159,8 +158,8 @@ def test_the_last_node_that_can_take_over_is_not_drained_unless_forced(spread, m
 
     def state_of(node):
         return next(row["state"] for row in first.json("status")["nodes"] if row["name"] == node.name)
-    wait_for("it to be down", lambda: state_of(third) == "down", timeout=20)
-    wait_for("the election, if it led", lambda: first.json("status").get("leader") in (first.name, second.name) and state_of(first) == "ok", 20)
+    wait_for("it to be down", lambda: state_of(third) == "down")
+    wait_for("the election, if it led", lambda: first.json("status").get("leader") in (first.name, second.name) and state_of(first) == "ok")
     done = first.pxectl("node", "drain", first.name, check=False)
     assert done.returncode == 9, done
     assert f"{second.name} drains, {third.name} is down" in done.stderr and "--force" in done.stderr
@@ -190,7 +189,7 @@ def test_the_status_tells_who_has_each_address(spread):
 
     def told():
         return all(f"SERVICE {ip} on {holder(lab, ip).name} for " in node.pxectl("status").stdout for ip in ALL)
-    wait_for("the status to tell it", told, timeout=10)
+    wait_for("the status to tell it", told)
     status = node.json("status")
     assert [address["ip"] for address in status["service"]] == ALL and status["server_ip"] == FIRST
     for address in status["service"]:
@@ -203,7 +202,7 @@ def test_the_status_tells_who_has_each_address(spread):
         text = node.exec("curl", "-sS", f"http://{node.ip}/metrics", check=False).stdout
         there = all(f'pxecluster_service_address{{ip="{ip}",node="{holder(lab, ip).name}"}} 1' in text for ip in ALL)
         return text if there else None
-    text = wait_for("the metrics to tell it", metrics, timeout=40)
+    text = wait_for("the metrics to tell it", metrics)
     assert re.search(r"\npxecluster_service_addresses_taken_total \d+", text)
 
 
@@ -213,12 +212,12 @@ def test_without_the_quorum_the_status_tells_where_they_were(spread):
     names = {ip: holder(lab, ip).name for ip in ALL}
     for other in rest:
         other.kill(signal.SIGKILL)
-    wait_for("it to have lost the quorum", lambda: node.json("status")["health"] == "no quorum", timeout=20)
+    wait_for("it to have lost the quorum", lambda: node.json("status")["health"] == "no quorum")
 
     def told():
         shown = node.pxectl("status").stdout
         return all(f"SERVICE {ip} was on {name} when the quorum was lost" in shown for ip, name in names.items())
-    wait_for("the status to tell it", told, timeout=20)
+    wait_for("the status to tell it", told)
 
 
 def test_each_node_is_stopped_in_turn_and_no_file_is_lost(spread, machine, capsys):
@@ -239,7 +238,7 @@ def test_each_node_is_stopped_in_turn_and_no_file_is_lost(spread, machine, capsy
         holder(lab, FIRST)
     finally:
         stop.touch()
-        out = loop.communicate(timeout=60)[0]
+        out = loop.communicate(timeout=PATIENCE)[0]
     told = json.loads(out)
     tell(capsys, f"{told['whole']} files, {told['retried']} of them by a retry, the longest took {told['longest_s']:.1f} s")
     assert told["whole"] >= len(lab.nodes) and told["lost"] == [], told
@@ -261,8 +260,8 @@ def test_a_stop_waits_for_what_runs_and_a_second_signal_ends_it(spread, machine)
     running(node, "http_active")
     seen = len(log_of(node))
     node.process.send_signal(signal.SIGTERM)
-    wait_for("it to wait", lambda: "waiting for running transfers to end" in log_of(node)[seen:], timeout=10)
+    wait_for("it to wait", lambda: "waiting for running transfers to end" in log_of(node)[seen:])
     assert node.alive()
     assert node.kill(signal.SIGTERM) == 0
     assert "stopping at once: asked to a second time" in log_of(node)
-    assert transfer.wait(timeout=60) != 0, "the file was cut"
+    assert transfer.wait(timeout=PATIENCE) != 0, "the file was cut"

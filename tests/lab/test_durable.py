@@ -10,9 +10,10 @@ import threading
 import time
 
 import pytest
+from conftest import BUILD, make_lab
 from rawclient import RawClient
 
-from lab import Lab, LabError, remove, run, wait_for
+from lab import PATIENCE, remove, run, wait_for
 
 PAGE = 4096
 COOKIE = rb"\x63\x82\x53\x63\x35\x01"  # DHCP's magic cookie, then the message type, as strace -xx prints them
@@ -21,11 +22,9 @@ COOKIE = rb"\x63\x82\x53\x63\x35\x01"  # DHCP's magic cookie, then the message t
 @pytest.fixture(scope="module")
 def lab(request):
     """Three nodes with some thousand addresses, and a number of machines that ask for them."""
-    from conftest import BUILD
-    name = f"pxd{os.getpid() % 10000}"
+    name = f"pxd{os.getpid()}"
     try:
-        lab = Lab(name, nodes=3, build=BUILD)
-        lab.up()
+        lab = make_lab(name, 3, in_memory=False)
         for node in lab.nodes:
             node.exec("ip", "addr", "flush", "dev", "eth0")
             node.exec("ip", "addr", "add", f"{node.ip}/16", "dev", "eth0")
@@ -51,12 +50,9 @@ def healthy(lab):
 
 
 @pytest.fixture(scope="module")
-def lossy(tmp_path_factory):
+def lossy():
     """The library that remembers what no sync has covered."""
-    library = tmp_path_factory.mktemp("lossy") / "lossy_disk.so"
-    source = os.path.join(os.path.dirname(__file__), "lossy_disk.c")
-    run("cc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-O1", "-o", library, source, "-ldl")
-    return library
+    return os.path.join(BUILD, "tests", "lossy_disk.so")
 
 
 def leases(node):
@@ -115,7 +111,7 @@ def check_promises(lab, acked):
     ips = [ip for ip, mac in acked]
     assert len(ips) == len(set(ips)), "an address was promised to two machines"
     for node in lab.living():
-        wait_for(f"{node.name} to know all {len(acked)} leases", lambda n=node: acked <= leases(n), 30, every=0.3)
+        wait_for(f"{node.name} to know all {len(acked)} leases", lambda n=node: acked <= leases(n), every=0.3)
 
 
 # ---- an ACK leaves after the sync
@@ -132,7 +128,7 @@ class Trace:
         self.process = subprocess.Popen(
             ["strace", "-ff", "-ttt", "-T", "-y", "-xx", "-s", "700", "-e", f"trace={self.CALLS}",
              "-o", str(directory / "t"), "-p", str(self.pid)], stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        wait_for("strace to attach", self.attached, 10)
+        wait_for("strace to attach", self.attached)
         self.synchronous = set()
         for fd in os.listdir(f"/proc/{self.pid}/fdinfo"):
             flags = re.search(r"flags:\s+(\d+)", self.told(f"fdinfo/{fd}"))
@@ -154,7 +150,7 @@ class Trace:
 
     def stop(self):
         self.process.terminate()
-        self.process.wait(timeout=10)
+        self.process.wait(timeout=PATIENCE)
 
     def calls(self):
         found = []
@@ -197,7 +193,8 @@ def syncs_of_state(calls, synchronous):
 def synced_before_ack(lab, tmp_path, raw, mac):
     """Bind one machine under strace; on how many nodes was the state synced between its REQUEST and its ACK."""
     offer = raw.discover(mac=mac)
-    time.sleep(0.5)  # what the OFFER left to be written is written
+    lab.wait_equal()
+    time.sleep(0.5)  # applied entries are written behind, and no counter shows when
     traces = [Trace(node, tmp_path / f"{node.name}-{mac.replace(':', '')}") for node in lab.nodes]
     xid = random.getrandbits(32)
     try:
@@ -216,6 +213,7 @@ def synced_before_ack(lab, tmp_path, raw, mac):
                for of_node, trace in zip(calls, traces))
 
 
+@pytest.mark.promise("P2")
 def test_an_ack_leaves_after_a_majority_has_synced(healthy, tmp_path):
     raw = RawClient(healthy.clients[0])
     try:
@@ -235,7 +233,7 @@ def restart_with(lab, monkeypatch, environment):
                 patch.setenv(name, str(value))
             node.start(wait=False)
     for node in lab.nodes:
-        wait_for(f"{node.name} to answer", node.answers, 60)
+        wait_for(f"{node.name} to answer", node.answers)
     lab.leader()
 
 
@@ -297,6 +295,7 @@ def cut_power(nodes, chance):
 
 
 @pytest.mark.parametrize("rounds", [int(os.environ.get("PXE_DURABLE_ROUNDS", "5"))])
+@pytest.mark.promise("P2")
 def test_power_fails_everywhere_at_once_and_no_promise_is_lost(healthy, lossy, monkeypatch, rounds):
     """Under load, all nodes lose power in the same moment, with whatever of their writes was not synced yet."""
     acked, lost = set(), 0
@@ -319,6 +318,7 @@ def test_power_fails_everywhere_at_once_and_no_promise_is_lost(healthy, lossy, m
     assert rounds < 5 or lost > 0, "no cut hit a write: the test shows nothing"
 
 
+@pytest.mark.full
 def test_killed_all_at_once_under_load(healthy):
     """kill -9 of all three, again and again; every promise is there each time."""
     rounds = int(os.environ.get("PXE_DURABLE_ROUNDS", "5"))
@@ -334,7 +334,7 @@ def test_killed_all_at_once_under_load(healthy):
         for node in healthy.nodes:
             node.start(wait=False)
         for node in healthy.nodes:
-            wait_for(f"{node.name} to answer", node.answers, 60)
+            wait_for(f"{node.name} to answer", node.answers)
         healthy.leader()
         check_promises(healthy, acked)
     healthy.wait_equal()
@@ -353,9 +353,9 @@ def test_power_fails_at_one_node_after_the_other(healthy, lossy, monkeypatch):
                 patch.setenv("LD_PRELOAD", str(lossy))
                 patch.setenv("PXE_UNDO", str(undo_file(node)))
                 node.start(wait=False)
-            wait_for(f"{node.name} to answer", node.answers, 60)
+            wait_for(f"{node.name} to answer", node.answers)
             asked = next(other for other in healthy.nodes if other is not node)
-            wait_for(f"{node.name} to catch up", lambda n=node, a=asked: caught_up(a, n), 60, every=0.3)
+            wait_for(f"{node.name} to catch up", lambda n=node, a=asked: caught_up(a, n), every=0.3)
     assert load.acked
     check_promises(healthy, load.acked)
     healthy.wait_equal()
@@ -366,7 +366,7 @@ def test_power_fails_at_one_node_after_the_other(healthy, lossy, monkeypatch):
 
 def expect_end(node, *words):
     """The node has ended by itself, not by a signal, and one line of its log says why."""
-    wait_for(f"{node.name} to end", lambda: node.process.poll() is not None, 30)
+    wait_for(f"{node.name} to end", lambda: node.process.poll() is not None)
     assert node.process.returncode == 1, f"exit {node.process.returncode}:\n{node.tail(30)}"
     node.process = None
     lines = [line for line in node.tail(400).splitlines() if " error: " in line]
@@ -390,7 +390,7 @@ class Fault:
 
     def __exit__(self, *exception):
         self.process.terminate()
-        self.process.wait(timeout=10)
+        self.process.wait(timeout=PATIENCE)
 
 
 @pytest.mark.parametrize("call,error,words", [("fdatasync", "EIO", "disk may be failing"),
@@ -401,15 +401,15 @@ class Fault:
 def test_a_disk_that_fails_ends_its_node_only(healthy, role, call, error, words):
     victim = victim_of(healthy, role)
     with Load(healthy) as load:
-        time.sleep(0.5)
+        load.run_for_a_while()
         with Fault(victim, call, error):
             expect_end(victim, words, "data.mdb")
         before = len(load.acked)
-        wait_for("the others to go on", lambda: len(load.acked) > before + 20, 30)
+        wait_for("the others to go on", lambda: len(load.acked) > before + 20)
         for other in healthy.living():
-            wait_for(f"{other.name} to say why", lambda o=other: re.search(f"node {victim.name} ended .*{words}", warnings(o), re.I), 10)
+            wait_for(f"{other.name} to say why", lambda o=other: re.search(f"node {victim.name} ended .*{words}", warnings(o), re.I))
         victim.start(wait=False)
-        wait_for(f"{victim.name} to answer", victim.answers, 60)
+        wait_for(f"{victim.name} to answer", victim.answers)
     healthy.wait_equal()
     assert f"node {victim.name} ended" not in warnings(healthy.nodes[0])
     check_promises(healthy, load.acked)
@@ -424,13 +424,13 @@ def test_the_last_node_says_why_the_others_ended(healthy, role):
             with Fault(node, "pwrite64", "ENOSPC"):
                 expect_end(node, "no space left")
         for node in others:
-            wait_for(f"why {node.name} ended", lambda n=node: re.search(f"node {n.name} ended .*no space left", warnings(last)), 10)
+            wait_for(f"why {node.name} ended", lambda n=node: re.search(f"node {n.name} ended .*no space left", warnings(last)))
         # A node that ends says so at once; the quorum is missed when nobody was heard for the time of an election.
-        wait_for(f"{last.name} to miss the quorum", lambda: "no quorum" in warnings(last), 10)
+        wait_for(f"{last.name} to miss the quorum", lambda: "no quorum" in warnings(last))
         for node in others:
             node.start(wait=False)
         for node in others:
-            wait_for(f"{node.name} to answer", node.answers, 60)
+            wait_for(f"{node.name} to answer", node.answers)
     healthy.wait_equal()
 
 
@@ -526,22 +526,24 @@ def test_a_disk_that_becomes_read_only_ends_its_node_only(healthy):
 
 
 def make_leader(lab, node):
-    """The leader stops in order while the third node sleeps, so it hands over to this one."""
-    for _ in range(10):
+    """The leader hands over until this node leads."""
+    def leads():
         leader = lab.leader()
-        if leader is node:
-            return
-        third = next(other for other in lab.nodes if other not in (leader, node))
-        third.kill(signal.SIGSTOP)
-        time.sleep(1)  # until the leader does not take it for alive
-        os.kill(leader.process.pid, signal.SIGTERM)
-        time.sleep(0.1)
-        third.kill(signal.SIGCONT)
-        leader.process.wait(timeout=30)
-        leader.process = None
-        leader.start()
-        lab.wait_equal()
-    raise LabError(f"{node.name} never came to lead")
+        if leader is not node:
+            third = next(other for other in lab.nodes if other not in (leader, node))
+            third.kill(signal.SIGSTOP)
+            try:
+                wait_for(f"{leader.name} to miss {third.name}", lambda: state_of(leader, third) == "down")
+                leader.pxectl("node", "step-down", leader.name, check=False)
+            finally:
+                third.kill(signal.SIGCONT)
+            lab.wait_equal()
+        return leader is node
+    wait_for(f"{node.name} to lead", leads)
+
+
+def state_of(asked, node):
+    return next(row["state"] for row in asked.own_status()["nodes"] if row["name"] == node.name)
 
 
 def warnings(node):
@@ -557,14 +559,13 @@ def test_a_leader_whose_disk_is_nearly_full_hands_over_and_all_goes_on(healthy):
         healthy.wait_equal()
         make_leader(healthy, victim)
         disk.fill(5)
-        wait_for("another leader", lambda: healthy.leader() is not victim, 30)
+        wait_for("another leader", lambda: healthy.leader() is not victim)
         other = healthy.leader()
-        wait_for("the warning", lambda: f"disk of node {victim.name} is nearly full" in warnings(other), 10)
+        wait_for("the warning", lambda: f"disk of node {victim.name} is nearly full" in warnings(other))
         with Load(healthy) as load:
-            time.sleep(1.0)
-        assert load.acked
+            load.run_for_a_while()
         disk.empty()
-        wait_for("room again", lambda: "nearly full" not in warnings(other), 20)
+        wait_for("room again", lambda: "nearly full" not in warnings(other))
         healthy.wait_equal()
         check_promises(healthy, load.acked)
 
@@ -582,24 +583,24 @@ def test_without_room_on_a_majority_what_adds_is_refused_and_what_renews_or_remo
                 disk.fill(24)
                 node.start(wait=False)
             for node in (small, other):
-                wait_for(f"{node.name} to answer", node.answers, 60)
+                wait_for(f"{node.name} to answer", node.answers)
             mac = next(lab.macs)
             ack = raw.lease(mac=mac)
             for disk in (one, two):
                 disk.fill(5)
             asked = lab.nodes[2]
-            wait_for("the warning", lambda: "disks of a majority are nearly full" in warnings(asked), 20)
+            wait_for("the warning", lambda: "disks of a majority are nearly full" in warnings(asked))
             for node in lab.nodes:
                 done = node.pxectl("host", "add", "more", "--mac", "52:54:02:00:00:02", check=False)
                 assert done.returncode != 0 and "no space" in done.stderr, done
-            assert raw.discover(tries=3, mac=next(lab.macs)) is None, "a new machine was taken"
+            assert lab.unanswered(lambda: raw.discover(tries=3, mac=next(lab.macs))), "a new machine was taken"
             again = raw.request(mac=mac, ciaddr=ack["ip"])
             assert again and again["type"] == "ack" and again["ip"] == ack["ip"], again
-            assert any("no space" in node.log.read_text() for node in lab.nodes)
+            wait_for("the refusal in a log", lambda: any("no space" in node.logged() for node in lab.nodes))
             asked.pxectl("host", "delete", "before", "--yes")
             for disk in (one, two):
                 disk.empty()
-            wait_for("room", lambda: "nearly full" not in warnings(asked), 20)
+            wait_for("room", lambda: "nearly full" not in warnings(asked))
             asked.pxectl("host", "add", "more", "--mac", "52:54:02:00:00:02")
             asked.pxectl("host", "delete", "more", "--yes")
             assert raw.lease(mac=next(lab.macs))["type"] == "ack"
@@ -667,7 +668,7 @@ def test_a_damaged_state_is_never_served(healthy, count):
             run("cp", "-a", state_file(node), kept)
             flip(state_file(node), count, seed)
             node.start(wait=False)
-            wait_for("an end or an answer", lambda: node.process.poll() is not None or node.answers(), 30)
+            wait_for("an end or an answer", lambda: node.process.poll() is not None or node.answers())
             if node.process.poll() is None:
                 raw.lease(mac=next(lab.macs))  # reads and writes go through it
             if node.process.poll() is None:
@@ -689,16 +690,13 @@ def with_others(lab, node):
     def same():
         if node.process.poll() is not None:
             return True
-        try:
-            lab.wait_equal(timeout=5)
-            return True
-        except LabError:
-            return "differs" in warnings(node) or "diverged" in node.tail(50)
-    wait_for("the damage to show or the state to be equal", same, 30)
+        return not lab.disagreement() or "differs" in warnings(node) or "diverged" in node.tail(50)
+    wait_for("the damage to show or the state to be equal", same)
 
 
 # ---- nodes that were away
 
+@pytest.mark.full
 def test_a_node_that_missed_more_than_the_log_keeps_gets_the_state(healthy):
     """While one is down, so many entries are written that the log is cut behind it; it comes back while the load goes on."""
     lab = healthy
@@ -713,8 +711,8 @@ def test_a_node_that_missed_more_than_the_log_keeps_gets_the_state(healthy):
     with Load(lab) as load:
         wait_for("the log to be cut", lambda: applied() > target, 300, every=0.5)
         node.start(wait=False)
-        wait_for(f"{node.name} to answer", node.answers, 60)
-        wait_for(f"{node.name} to catch up", lambda: caught_up(asked, node), 60, every=0.3)
+        wait_for(f"{node.name} to answer", node.answers)
+        wait_for(f"{node.name} to catch up", lambda: caught_up(asked, node), every=0.3)
     lab.wait_equal()
     check_promises(lab, load.acked)
 
@@ -727,7 +725,7 @@ def caught_up(asked, node):
 def test_two_of_three_start_and_the_third_follows_later(healthy):
     lab = healthy
     with Load(lab) as load:
-        time.sleep(1)
+        load.run_for_a_while()
         for node in lab.nodes:
             node.process.kill()
         for node in lab.nodes:
@@ -735,9 +733,9 @@ def test_two_of_three_start_and_the_third_follows_later(healthy):
         for node in lab.nodes[1:]:
             node.start(wait=False)
         for node in lab.nodes[1:]:
-            wait_for(f"{node.name} to answer", node.answers, 60)
+            wait_for(f"{node.name} to answer", node.answers)
         before = len(load.acked)
-        wait_for("two to serve", lambda: len(load.acked) > before + 20, 60)
+        wait_for("two to serve", lambda: len(load.acked) > before + 20)
     check_promises(lab, load.acked)
     lab.nodes[0].start()
     lab.wait_equal()

@@ -7,18 +7,17 @@ import socket
 import subprocess
 
 import pytest
-from conftest import BUILD, finish
+from conftest import finish, make_lab
 
-from lab import Lab, remove, run, wait_for
+from lab import PATIENCE, remove, run, wait_for
 
 
 @pytest.fixture(scope="module")
 def lab(request):
     """One formed node, a second namespace without a node."""
-    name = f"pxe{os.getpid() % 10000}"
+    name = f"pxe{os.getpid()}"
     try:
-        lab = Lab(name, nodes=2, build=BUILD)
-        lab.up()
+        lab = make_lab(name, 2)
         first = lab.nodes[0]
         first.pxectl("cluster", "init", "--name", "lab", "--interface", "eth0", "--node-name", first.name,
                      "--data", first.dir / "data", "--socket", first.dir / "run" / "api.sock", "--no-start")
@@ -30,7 +29,7 @@ def lab(request):
 
 
 def pxed(node, *args):
-    return node.exec(node.lab.bin / "node" / "pxed", "--dir", node.conf, *args, check=False, timeout=30)
+    return node.exec(node.lab.bin / "node" / "pxed", "--dir", node.conf, *args, check=False)
 
 
 def one_line(done, *words):
@@ -105,7 +104,7 @@ def test_a_daemon_that_ends_while_pxectl_greets_it_is_not_said_to_have_another_k
         connection = dying.accept()[0]
         connection.recv(1)
     connection.close()
-    said = asking.communicate(timeout=60)[1]
+    said = asking.communicate(timeout=PATIENCE)[1]
     assert asking.returncode == 3 and "API key" not in said, said
 
 
@@ -124,7 +123,7 @@ def test_busy_port_names_its_holder(stopped):
     holder = subprocess.Popen(["ip", "netns", "exec", stopped.ns, "/usr/bin/python3", "-m", "http.server", "80"],
                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     try:
-        wait_for("the other server", lambda: ":80 " in stopped.exec("ss", "-ltn").stdout, 10)
+        wait_for("the other server", lambda: ":80 " in stopped.exec("ss", "-ltn").stdout)
         one_line(pxed(stopped), "80", "python3")
     finally:
         holder.kill()
@@ -190,7 +189,7 @@ def test_full_disk_stops_the_node_and_loses_nothing(lab, stopped):
         acknowledged = []
         for number in range(400):
             done = stopped.pxectl("host", "add", f"h{number}", "--mac", f"52:54:00:66:{number // 256:02x}:{number % 256:02x}",
-                                  check=False, timeout=30)
+                                  check=False)
             if done.returncode != 0:
                 break
             acknowledged.append(f"h{number}")

@@ -12,6 +12,8 @@ from rawclient import RawClient
 
 from lab import wait_for
 
+pytestmark = pytest.mark.sanitized
+
 
 def leases(node):
     return {(lease["ip"], lease["mac"]) for lease in node.json("lease", "list").get("leases", [])}
@@ -48,7 +50,7 @@ def test_death_between_request_and_ack(healthy, client, role):
     finally:
         raw.close()
     survivor = healthy.living()[0]
-    wait_for("the survivor to have applied the lease", lambda: (offer["ip"], client.mac) in leases(survivor), 10)
+    wait_for("the survivor to have applied the lease", lambda: (offer["ip"], client.mac) in leases(survivor))
 
 
 def test_every_acknowledged_lease_survives_the_leader(healthy, client):
@@ -64,7 +66,7 @@ def test_every_acknowledged_lease_survives_the_leader(healthy, client):
     finally:
         raw.close()
     for node in healthy.living():
-        wait_for(f"{node.name} to know all", lambda n=node: acknowledged <= leases(n), 10)
+        wait_for(f"{node.name} to know all", lambda n=node: acknowledged <= leases(n))
 
 
 @pytest.mark.parametrize("role", ["leader", "follower"])
@@ -90,10 +92,10 @@ def test_all_three_stop_and_start(healthy, client):
     for node in healthy.nodes:
         node.start(wait=False)
     for node in healthy.nodes:
-        wait_for(f"{node.name} to answer", node.answers, 60)
+        wait_for(f"{node.name} to answer", node.answers)
     healthy.leader()
     for node in healthy.nodes:
-        wait_for(f"{node.name} to know all leases", lambda n=node: before <= leases(n), 20)
+        wait_for(f"{node.name} to know all leases", lambda n=node: before <= leases(n))
     client.forget_address()
     assert client.udhcpc()["ip"] == bound["ip"]
 
@@ -123,7 +125,7 @@ def test_an_orderly_stop_in_the_middle_of_everything(healthy, client, tmp_path):
                                 stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         raw = RawClient(client)
         try:
-            wait_for(f"transfers from {node.name}", lambda n=node: serves(n), 30)
+            wait_for(f"transfers from {node.name}", lambda n=node: serves(n))
             for number in range(20):
                 raw.ask("send", type="discover", xid=number, mac=f"52:54:00:7f:00:{number:02x}")
             assert node.kill(signal.SIGTERM) == 0, node.tail()
@@ -152,16 +154,17 @@ def test_a_wiped_node_rejoins(healthy, client):
     victim.wipe()
     survivor = healthy.living()[0]
     survivor.pxectl("node", "remove", victim.name, "--force", "--yes")
-    wait_for("the removal", lambda: victim.name not in [m["name"] for m in survivor.json("node", "list")["nodes"]], 30)
+    wait_for("the removal", lambda: victim.name not in [m["name"] for m in survivor.json("node", "list")["nodes"]])
     healthy.join(victim)
     healthy.wait_equal()
     assert (bound["ip"], client.mac) in leases(victim)
 
 
+@pytest.mark.promise("P3")
 def test_a_minority_changes_nothing_and_answers_from_its_own(healthy, client):
     """Without the quorum a node leases an address of its own, changes nothing, and says so."""
     leader = healthy.leader()
-    wait_for("addresses of its own", lambda: all(int(row["reserve_held"]) > 0 for row in leader.json("status")["nodes"]), 30)
+    wait_for("addresses of its own", lambda: all(int(row["reserve_held"]) > 0 for row in leader.json("status")["nodes"]))
     for node in healthy.nodes:
         if node is not leader:
             node.kill(signal.SIGKILL)
@@ -169,7 +172,7 @@ def test_a_minority_changes_nothing_and_answers_from_its_own(healthy, client):
     try:
         ack = raw.lease()
         assert ack and ack["type"] == "ack"
-        done = leader.pxectl("host", "add", "nobody", "--mac", "52:54:00:00:00:99", check=False, timeout=90)
+        done = leader.pxectl("host", "add", "nobody", "--mac", "52:54:00:00:00:99", check=False)
         assert done.returncode == 4, done
         assert "quorum" in done.stderr
         # reading goes on, and says that it may be old
@@ -180,7 +183,7 @@ def test_a_minority_changes_nothing_and_answers_from_its_own(healthy, client):
     for node in healthy.nodes:
         if node is not leader:
             node.start()
-    wait_for("the cluster to know the lease", lambda: (ack["ip"], client.mac) in leases(healthy.nodes[0]), 30)
+    wait_for("the cluster to know the lease", lambda: (ack["ip"], client.mac) in leases(healthy.nodes[0]))
 
 
 def test_clients_that_come_all_the_time_while_nodes_die(healthy, client):
@@ -195,7 +198,7 @@ def test_clients_that_come_all_the_time_while_nodes_die(healthy, client):
             node.kill(signal.SIGKILL)
             time.sleep(1.0)
             node.start(wait=False)
-            wait_for(f"{node.name} to answer", node.answers, 60)
+            wait_for(f"{node.name} to answer", node.answers)
             healthy.wait_equal()
     killer = threading.Thread(target=reaper)
     killer.start()
@@ -218,11 +221,11 @@ def test_clients_that_come_all_the_time_while_nodes_die(healthy, client):
 def test_the_backup_of_a_node_that_is_cut_off_says_so_and_replaces_no_other(healthy, tmp_path):
     alone, *others = healthy.nodes
     create = ["--node", alone.name, "backup", "create", "--keep", "1", tmp_path]
-    wait_for("a backup that is up to date", lambda: "may be missing" not in alone.pxectl(*create).stderr, 30)
+    wait_for("a backup that is up to date", lambda: "may be missing" not in alone.pxectl(*create).stderr)
     good = set(tmp_path.glob("*.pxb"))
     healthy.partition([alone], others)
-    wait_for("the quorum to be missed", lambda: alone.json("--node", alone.name, "lease", "list")["stale"], 30)
-    wait_for("another second, which names a backup", lambda: time.strftime("%H%M%SZ", time.gmtime()) not in max(good).name, 10)
+    wait_for("the quorum to be missed", lambda: alone.json("--node", alone.name, "lease", "list")["stale"])
+    wait_for("another second, which names a backup", lambda: time.strftime("%H%M%SZ", time.gmtime()) not in max(good).name)
     done = alone.pxectl("-q", *create)
     assert f"{alone.name} has no quorum or is catching up" in done.stderr and "nothing older was removed" in done.stderr, done
     assert good < set(tmp_path.glob("*.pxb"))

@@ -10,8 +10,9 @@ from pathlib import Path
 
 import pytest
 from rawclient import RawClient
+from watching import watching
 
-from lab import run, wait_for
+from lab import PATIENCE, run, wait_for
 
 ATTACKER = Path(__file__).with_name("attacker.py")
 
@@ -58,17 +59,13 @@ def descriptors(node):
     return len(os.listdir(f"/proc/{node.process.pid}/fd"))
 
 
-def counters(node):
-    return {c["name"]: c["value"] for c in node.json("--node", node.name, "status")["counters"]}
-
-
 def attack(lab, *words):
     return subprocess.Popen(["ip", "netns", "exec", lab.evil.ns, "/usr/bin/python3", str(ATTACKER), *map(str, words)],
                             stdout=subprocess.PIPE, text=True)
 
 
 def result(process):
-    out = process.communicate(timeout=60)[0]
+    out = process.communicate(timeout=PATIENCE)[0]
     assert process.returncode == 0, out
     return json.loads(out.splitlines()[-1])
 
@@ -80,7 +77,7 @@ def fetch_http(lab, node, path="words/big.bin"):
     return out.read_bytes()
 
 
-def fetch_tftp(lab, node, timeout=30):
+def fetch_tftp(lab, node, timeout=PATIENCE):
     out = lab.good.dir / "tftp"
     out.unlink(missing_ok=True)
     lab.good.run("atftp", "--option", "blksize 1428", "--option", "windowsize 8", "-g", "-r", "words/big.bin", "-l", out,
@@ -141,14 +138,15 @@ def test_mutated_packets_are_counted_and_harm_nobody(steady):
     assert sent > 5000
     for renewer in renewers:
         renewer.finish()
-    assert counters(steady.nodes[0])["dhcp_malformed"] > 500
+    assert steady.nodes[0].counters()["dhcp_malformed"] > 500
 
 
 def test_forged_messages_have_no_effect(steady):
     client, ip = steady.known[4]
     assert client.request(ciaddr=ip)["type"] == "ack"
-    result(attack(steady, "forged", ip, client.mac))
-    time.sleep(0.5)
+    with steady.receiving("dhcp_release", "dhcp_decline"):
+        result(attack(steady, "forged", ip, client.mac))
+    steady.wait_equal()
     for node in steady.nodes:
         now = {(lease["ip"], lease["mac"], lease["state"]) for lease in node.json("--node", node.name, "lease", "list")["leases"]
                if lease["ip"] == ip}
@@ -160,7 +158,7 @@ def test_half_open_transfers_do_not_shut_the_tftp_server(steady):
     node = steady.nodes[0]
     # each of the made-up addresses has its share, and one of them is our neighbour's
     assert result(attack(steady, "tftp-half-open", node.ip, "words/big.bin", 5000, 2500))["sent"] == 5000
-    assert counters(node)["tftp_active"] > 2000
+    assert node.counters()["tftp_active"] > 2000
     assert fetch_tftp(steady, node) == steady.big
 
 
@@ -168,7 +166,7 @@ def test_malformed_tftp_is_answered_as_it_should(steady):
     node = steady.nodes[1]
     answers = result(attack(steady, "tftp-garbage", node.ip, 2000))["answers"]
     assert answers == {"wrq": [5, 2], "dots": [5, 2], "missing": [5, 1]}
-    assert counters(node)["tftp_malformed"] > 500
+    assert node.counters()["tftp_malformed"] > 500
     assert fetch_tftp(steady, node) == steady.big
 
 
@@ -216,7 +214,7 @@ def test_transfers_under_loss_have_every_byte(steady, options):
     try:
         out = steady.good.dir / "lossy"
         words = [word for option in options for word in ("--option", option)]
-        steady.good.run("atftp", *words, "-g", "-r", "words/big.bin", "-l", out, steady.nodes[2].ip, timeout=60)
+        steady.good.run("atftp", *words, "-g", "-r", "words/big.bin", "-l", out, steady.nodes[2].ip)
         assert out.read_bytes() == steady.big
     finally:
         run("ip", "netns", "exec", steady.good.ns, "nft", "delete", "table", "netdev", "loss")
@@ -231,7 +229,7 @@ def test_idle_connections_leave_room_for_others(steady):
     assert fetch_tftp(steady, node) == steady.big
     result(process)
     # nothing of it stays, though half of the connections never said what they wanted
-    wait_for("the connections to be let go", lambda: descriptors(node) <= calm + 20, timeout=40, every=0.5)
+    wait_for("the connections to be let go", lambda: descriptors(node) <= calm + 20, every=0.5)
 
 
 def test_bodies_that_drip_are_let_go(steady):
@@ -248,16 +246,11 @@ def test_absurd_http_is_refused(steady):
 def test_control_characters_reach_neither_log_nor_terminal(steady):
     node = steady.nodes[1]
     for output in ([], ["-o", "json"]):
-        watch = subprocess.Popen(
-            ["ip", "netns", "exec", node.ns, str(steady.bin / "ctl" / "pxectl"), "--dir", str(node.conf), *output, "watch"],
-            stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
-        time.sleep(0.5)
-        steady.evil.run("curl", "-sS", "-o", "/dev/null",
-                        f"http://{node.ip}/phone-home/52:54:00:00:00:01?marker=a%1b%5b2J%07%c2%9b31m%ff%0d%0aEND&os=%9b5m")
-        time.sleep(1)
-        watch.terminate()
-        said = watch.communicate()[0]
-        assert b"END" in said, said
+        with watching(node, *output) as watch:
+            steady.evil.run("curl", "-sS", "-o", "/dev/null",
+                            f"http://{node.ip}/phone-home/52:54:00:00:00:01?marker=a%1b%5b2J%07%c2%9b31m%ff%0d%0aEND&os=%9b5m")
+            watch.wait_for("END")
+        said = watch.raw()
         assert not re.search(rb"[\x00-\x09\x0b-\x1f\x7f\x9b]", said), said
     assert not re.search(rb"[\x00-\x09\x0b-\x1f\x7f\x9b]", node.log.read_bytes())
 
@@ -268,29 +261,30 @@ def test_a_flood_of_phone_calls_home_is_logged_within_bounds(steady):
     started = time.monotonic()
     calls = "\n".join(f'url = "http://{node.ip}/phone-home/52:54:00:00:{i >> 8:02x}:{i & 255:02x}?marker=x"\noutput = /dev/null'
                       for i in range(4000))
-    steady.evil.run("curl", "-sS", "-K", "-", input=calls, timeout=60)
+    steady.evil.run("curl", "-sS", "-K", "-", input=calls)
     seconds = time.monotonic() - started
     lines = len(node.log.read_text().splitlines()) - before
     assert lines <= 201 * (seconds + 2), f"{lines} lines in {seconds:.1f} s"
 
 
 @pytest.mark.parametrize("port", [7440, 7441, 7442])
+@pytest.mark.promise("P8")
 def test_strangers_at_the_cluster_ports_get_nowhere(steady, port):
     node = steady.leader()
     calm = descriptors(node)
     process = attack(steady, "tcp-garbage", node.ip, port, 600, 2)
-    time.sleep(1)
+    wait_for("the first connections", lambda: descriptors(node) > calm or process.poll() is not None)
     assert node.answers()
     assert fetch_http(steady, node, "words/file.txt") == b"words\n"
     result(process)
-    wait_for("all to be well", lambda: node.pxectl("status", check=False).returncode == 0, timeout=30)
-    wait_for("the connections to be let go", lambda: descriptors(node) <= calm + 20, timeout=30, every=0.5)
+    wait_for("all to be well", lambda: node.pxectl("status", check=False).returncode == 0)
+    wait_for("the connections to be let go", lambda: descriptors(node) <= calm + 20, every=0.5)
 
 
 def test_offers_of_a_flood_run_out_and_the_pool_recovers(steady):
     client = RawClient(steady.client("late", "52:54:00:7b:00:41"))
-    offer = wait_for("a free address", lambda: client.discover(tries=1), timeout=90, every=1)
+    offer = wait_for("a free address", lambda: client.discover(tries=1), every=1)
     assert offer["type"] == "offer"
     client.close()
     wait_for("the pool to be free again", lambda: next(
-        pool for pool in steady.nodes[0].json("status")["pools"] if pool["name"] == "lab")["used"] < 50, timeout=90, every=1)
+        pool for pool in steady.nodes[0].json("status")["pools"] if pool["name"] == "lab")["used"] < 50, every=1)

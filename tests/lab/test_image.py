@@ -13,7 +13,7 @@ import time
 from pathlib import Path
 
 import pytest
-from lab import wait_for
+from lab import PATIENCE, wait_for
 
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -60,9 +60,7 @@ def test_archives_become_trees(healthy, tree, tmp_path, kind):
     node = healthy.nodes[0]
     archive = tmp_path / f"installer.{kind}"
     if kind == "iso":
-        helper = tmp_path / "make_iso"
-        subprocess.run(["cc", "-o", helper, ROOT / "tests" / "lab" / "make_iso.c", "-larchive"], check=True)
-        subprocess.run([helper, archive, tree], check=True)
+        subprocess.run([healthy.bin / "tests" / "make_iso", archive, tree], check=True)
     else:
         make_tar(tree, archive, f"w:{kind.split('.')[1]}")
     node.pxectl("image", "push", "unpacked", archive, timeout=120, env={**os.environ, "TMPDIR": str(tmp_path)})
@@ -98,7 +96,7 @@ def test_three_thousand_small_files(healthy, tmp_path):
     healthy.nodes[0].pxectl("image", "push", "many", many, timeout=300)
     print(f"3000 files pushed to three nodes in {time.monotonic() - start:.1f} s")
     assert len(files_of(healthy.nodes[0], "many")) == 3000
-    wait_for("all copies", lambda: all(len(v["holders"]) == 3 for v in healthy.nodes[0].json("image", "show", "many")["image_versions"]), 30)
+    wait_for("all copies", lambda: all(len(v["holders"]) == 3 for v in healthy.nodes[0].json("image", "show", "many")["image_versions"]))
 
 
 def test_a_file_that_changes_meanwhile_is_refused(healthy, tmp_path):
@@ -192,7 +190,7 @@ class Web:
         assert self.process.stdout.readline() == "up\n"
 
     def asked(self):
-        out, _ = self.process.communicate(timeout=20)
+        out, _ = self.process.communicate(timeout=PATIENCE)
         return eval(out)  # a list of numbers
 
 
@@ -221,6 +219,7 @@ def test_an_image_of_a_url_with_a_download_that_breaks_off(healthy, tree, archiv
     assert files_of(node, "local") == tree_of(tree) and archive.exists()
 
 
+@pytest.mark.full
 def test_a_download_is_continued_by_the_next_run(healthy, tree, archive, cache, tmp_path):
     node = healthy.nodes[0]
     node.exec("ip", "link", "set", "lo", "up")
@@ -236,6 +235,7 @@ def test_a_download_is_continued_by_the_next_run(healthy, tree, archive, cache, 
     assert files_of(node, "later") == tree_of(tree)
 
 
+@pytest.mark.full
 def test_urls_that_are_wrong_say_what(healthy, archive, cache, tmp_path):
     node = healthy.nodes[0]
     node.exec("ip", "link", "set", "lo", "up")
@@ -332,7 +332,7 @@ def test_a_boot_goes_on_with_its_version_whatever_is_pushed(healthy, versions, c
         node.pxectl("image", "push", "os", versions[1], timeout=120)
     for other in healthy.nodes:
         out = client.dir / "kernel"
-        wait_for("the node to be up to date", lambda: b"later 2" == client_get(client, f"http://{other.ip}/os/vmlinuz"), 20)
+        wait_for("the node to be up to date", lambda: b"later 2" == client_get(client, f"http://{other.ip}/os/vmlinuz"))
         client.run("curl", "-sS", "-f", "-o", out, f"http://{other.ip}/{reference}/vmlinuz")
         assert out.read_bytes() == kernel
         assert client_get(client, f"http://{other.ip}/{reference}/only2") == b"mine\n"
@@ -401,10 +401,10 @@ def test_ctrl_c_leaves_nothing_behind(healthy, tree, tmp_path):
     process = subprocess.Popen(
         ["ip", "netns", "exec", node.ns, str(healthy.bin / "ctl" / "pxectl"), "--dir", str(node.conf), "image", "push", "large", str(archive)],
         env={**os.environ, "TMPDIR": str(tmp_path)}, stderr=subprocess.DEVNULL)
-    wait_for("the directory", lambda: leftovers(tmp_path), 20, 0.005)
+    wait_for("the directory", lambda: leftovers(tmp_path), every=0.005)
     process.send_signal(signal.SIGINT)
-    process.wait(timeout=20)
-    wait_for("its removal", lambda: not leftovers(tmp_path), 20)
+    process.wait(timeout=PATIENCE)
+    wait_for("its removal", lambda: not leftovers(tmp_path))
 
 
 DEBIAN = next(Path("/usr/lib/debian-installer/images").glob("*/amd64/text"))
@@ -425,7 +425,7 @@ def test_a_profile_for_the_debian_installer_is_made_of_its_image(healthy):
     script = node.pxectl("boot", "explain", "52:54:00:77:00:01", "--arch", "bios", "--script").stdout
     assert "debian-installer/amd64/linux" in script and "/t/52-54-00-77-00-01/preseed.cfg" in script and "console=ttyS0" in script
     url = f"http://{node.ip}/t/52-54-00-77-00-01/preseed.cfg"
-    text = wait_for("the template", lambda: node.exec("curl", "-fsS", url, check=False).stdout, 10)
+    text = wait_for("the template", lambda: node.exec("curl", "-fsS", url, check=False).stdout)
     assert "partman-auto/disk string /dev/vda" in text and "mirror/http/hostname string 10.77.0.1" in text
     assert "get_hostname string victim" in text and "phone-home/52:54:00:77:00:01?status=ok" in text and "{{" not in text
     done = subprocess.run(["debconf-set-selections", "--checkonly"], input=text, text=True, capture_output=True, check=False)
@@ -453,7 +453,7 @@ def test_verify_finds_a_damaged_file_and_it_is_fetched_anew(healthy, tree):
     blob = damage(other, digest, 1000)
     done = node.pxectl("image", "verify", "sound", check=False, timeout=120)
     assert done.returncode == 1 and "pxe2" in done.stderr and "install.amd/vmlinuz" in done.stderr, done
-    wait_for("the file to be whole again", lambda: node.pxectl("image", "verify", "sound", check=False, timeout=120).returncode == 0, 60, 1)
+    wait_for("the file to be whole again", lambda: node.pxectl("image", "verify", "sound", check=False, timeout=120).returncode == 0, every=1)
     assert hashlib.sha256(blob.read_bytes()).hexdigest() == digest
 
 
@@ -463,19 +463,20 @@ def push_and_damage(healthy, tree, image):
     text = f"words of {image}, " * 100
     (tree / "README").write_text(text)
     node.pxectl("image", "push", image, tree, timeout=120)
-    wait_for("all nodes to hold it", lambda: node.pxectl("image", "verify", image, check=False, timeout=120).stdout.count(" ok") == 3, 60, 1)
+    wait_for("all nodes to hold it", lambda: node.pxectl("image", "verify", image, check=False, timeout=120).stdout.count(" ok") == 3, every=1)
     return text, damage(other, hashlib.sha256(text.encode()).hexdigest(), 100)
 
 
+@pytest.mark.promise("P7")
 def test_a_damaged_small_file_is_given_to_nobody_and_heals(healthy, tree):
     node, other = healthy.nodes[0], healthy.nodes[1]
     text, blob = push_and_damage(healthy, tree, "asked")
     answers = [node.exec("curl", "-fsSL", f"http://{other.ip}/asked/README").stdout for _ in range(20)]
     assert set(answers) == {text}
-    wait_for("the file to be whole again", lambda: blob.exists() and blob.read_text(errors="replace") == text, 60, 1)
+    wait_for("the file to be whole again", lambda: blob.exists() and blob.read_text(errors="replace") == text, every=1)
 
 
 def test_who_asks_for_a_damaged_small_file_by_tftp_gets_it_when_it_is_healed(healthy, tree):
     node, other = healthy.nodes[0], healthy.nodes[1]
     text, _ = push_and_damage(healthy, tree, "loaded")
-    assert node.exec("curl", "-fsS", f"tftp://{other.ip}/loaded/README", timeout=60).stdout == text
+    assert node.exec("curl", "-fsS", f"tftp://{other.ip}/loaded/README").stdout == text

@@ -8,7 +8,7 @@ from test_image import tree_of
 from test_nfs import READER, Readers, reading
 from test_service import FIRST, holder, set_service
 
-from lab import PREFIX, run, wait_for
+from lab import PATIENCE, PREFIX, run, wait_for
 
 FILES = 20_000
 
@@ -36,7 +36,7 @@ def read_by_nfs(node, folder, file, directory):
                               stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
     line = reader.stdout.readline()
     stop.touch()
-    assert reader.wait(timeout=60) == 0 and "connections" in line, reader.stderr.read()
+    assert reader.wait(timeout=PATIENCE) == 0 and "connections" in line, reader.stderr.read()
 
 
 def forget_list(node, digest):
@@ -45,6 +45,7 @@ def forget_list(node, digest):
     (node.dir / "data" / "blobs" / digits[:2] / digits).unlink(missing_ok=True)
 
 
+@pytest.mark.full
 def test_many_files_reach_all_nodes_though_one_dies(healthy, many, tmp_path):
     first, second, third = healthy.nodes
     pushed = subprocess.Popen(["ip", "netns", "exec", first.ns, first.bin / "ctl" / "pxectl", "--dir", first.conf, "image", "push", "many", many],
@@ -59,7 +60,7 @@ def test_many_files_reach_all_nodes_though_one_dies(healthy, many, tmp_path):
     first.pxectl("image", "push", "later", many / "d0", "--only", "File1", timeout=300)
     third.start()
     for node in healthy.nodes:
-        wait_for(f"{node.name} to catch up", lambda n=node: n.exec("curl", "-sf", f"http://{n.ip}/later/File1", check=False).returncode == 0, 60)
+        wait_for(f"{node.name} to catch up", lambda n=node: n.exec("curl", "-sf", f"http://{n.ip}/later/File1", check=False).returncode == 0)
     file = many / "d7" / "File7001"
     for node in reversed(healthy.nodes):  # at first the one that lacks most of it yet, and what there is in it
         read_by_nfs(node, "many/d7", file, tmp_path)
@@ -83,11 +84,11 @@ def test_who_reads_one_of_many_goes_on_when_its_node_is_lost(healthy, many, serv
     file, stop = many / "d7" / "File7049", client.dir / "stop"
     words = ["/usr/bin/python3", "-c", READER, FIRST, "many/d7", file.name, file, stop]
     with reading(Readers(client, *words)) as reader:
-        wait_for("the file to be read", reader.lines, 60)
+        wait_for("the file to be read", reader.lines)
         service.kill()
         holder(healthy, FIRST, other_than=service)
         seen = len(reader.lines())
-        wait_for("the file to be read from the next node", lambda: reader.lines()[seen + 1:], 60)
+        wait_for("the file to be read from the next node", lambda: reader.lines()[seen + 1:])
         stop.touch()
 
 

@@ -11,13 +11,13 @@ import signal
 
 import ask
 import pytest
-from conftest import BUILD, ROOT, finish
+from conftest import ROOT, finish, make_lab
 from lease_time import Asking
 from likeness import IPXE, boot_end, boots, differences, program
 from old_server import OldServer, add_relay
 from rawclient import RawClient
 
-from lab import Lab, remove, run
+from lab import remove, run
 
 CORPUS = sorted((ROOT / "tests" / "import").iterdir())
 OLD = "10.77.0.1"
@@ -28,10 +28,9 @@ PROGRAMS = ["pxelinux.0", "memtest.0", "grubx64.efi", "grubaa64.efi", "undionly.
 @pytest.fixture(scope="module")
 def lab():
     """One node, stopped, as `cluster init` leaves it, with the loaders; and a machine that asks."""
-    name = f"pxi{os.getpid() % 10000}"
+    name = f"pxi{os.getpid()}"
     try:
-        lab = Lab(name, nodes=1, build=BUILD)
-        lab.up()
+        lab = make_lab(name, 1)
         lab.form()
         node = lab.nodes[0]
         node.pxectl("image", "add-loaders", "ipxe", timeout=120)

@@ -12,7 +12,7 @@ from lab import PREFIX, Lab, wait_for
 @pytest.fixture
 def fresh():
     """A node's machine that is no node yet."""
-    with Lab(f"pxi{os.getpid() % 10000}", nodes=1, build=BUILD) as lab:
+    with Lab(f"pxi{os.getpid()}", nodes=1, build=BUILD) as lab:
         yield lab
 
 
@@ -32,7 +32,7 @@ def test_a_dnsmasq_that_pings_before_its_offer_is_found(fresh, tmp_path):
              f"--dhcp-range={PREFIX}.60,{PREFIX}.80,2m", f"--dhcp-leasefile={tmp_path}/leases"],
             stdin=subprocess.DEVNULL, stdout=out, stderr=out)
     try:
-        wait_for("dnsmasq to run", lambda: "DHCP, IP range" in log.read_text(), timeout=20)
+        wait_for("dnsmasq to run", lambda: "DHCP, IP range" in log.read_text())
         said = init(fresh.nodes[0])
         assert f"another DHCP server answers on this segment: {PREFIX}.3" in said and "stays silent" in said, said
     finally:
@@ -62,7 +62,7 @@ def test_a_cluster_may_begin_with_service_addresses(fresh):
     fresh.sw("ip", "-n", machine.ns, "addr", "del", f"{PREFIX}.6/24", "dev", "eth0")
     node.start()
     shown = wait_for("the node to have its addresses", lambda: (lambda text: text if text.count(" on pxe1 for ") == 3 else None)(
-        node.pxectl("status").stdout), timeout=20)
+        node.pxectl("status").stdout))
     assert f"SERVICE {PREFIX}.5 on pxe1 for " in shown and f"server {PREFIX}.5 " in shown
     done = node.pxectl("cluster", "set", f"service={PREFIX}.7")
     assert f"the DHCP server identifier is {PREFIX}.7 now, it was {PREFIX}.5" in done.stderr

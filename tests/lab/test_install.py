@@ -10,6 +10,8 @@ from conftest import GUEST
 
 from lab import DISK_MARKER, make_disk, wait_for
 
+pytestmark = [pytest.mark.vm, pytest.mark.full]
+
 INSTALLER = next(Path("/usr/lib/debian-installer/images").glob("*/amd64/text"))
 FILES = [f"debian-installer/amd64/{name}" for name in ("linux", "initrd.gz")]
 
@@ -49,7 +51,7 @@ def site(lab):
 
 def events(lab, mac):
     """What all nodes logged of the machine."""
-    return [line for node in lab.nodes for line in node.log.read_text(errors="replace").splitlines() if mac in line]
+    return [line for node in lab.nodes for line in node.logged().splitlines() if mac in line]
 
 
 def installs(lab, machine, name, words):
@@ -120,13 +122,13 @@ def test_a_machine_installs_once_and_then_boots_its_disk(healthy, diskful):
     machine.start()
     marker, _ = machine.wait()
     assert marker["payload"] == "ok" and marker["phone"] == "ok", marker
-    wait_for("the boot to be over", lambda: once(healthy, name)["state"] == "ONCE_DONE", 20)
+    wait_for("the boot to be over", lambda: once(healthy, name)["state"] == "ONCE_DONE")
     assert once(healthy, name)["tries"] == 1
     boots_its_disk(machine)  # and no loop
 
 
 def events_of(node):
-    return node.log.read_text(errors="replace").splitlines()
+    return node.logged().splitlines()
 
 
 def test_the_node_dies_between_claim_and_kernel(healthy, diskful):
@@ -140,7 +142,7 @@ def test_the_node_dies_between_claim_and_kernel(healthy, diskful):
     assert marker["payload"] == "ok", marker
     node.start()
     healthy.wait_serving()
-    wait_for("the boot to be over", lambda: once(healthy, name)["state"] == "ONCE_DONE", 20)
+    wait_for("the boot to be over", lambda: once(healthy, name)["state"] == "ONCE_DONE")
     boots_its_disk(machine)
 
 
@@ -184,4 +186,4 @@ def test_a_boot_that_cannot_be_claimed_waits_for_the_majority(healthy, diskful):
             os.kill(other.process.pid, signal.SIGCONT)
     marker, _ = machine.wait()
     assert marker["payload"] == "ok", marker
-    wait_for("the boot to be over", lambda: once(healthy, name)["state"] == "ONCE_DONE", 20)
+    wait_for("the boot to be over", lambda: once(healthy, name)["state"] == "ONCE_DONE")

@@ -6,6 +6,8 @@ import shutil
 import signal
 import threading
 
+import pytest
+
 from lab import Node, wait_for
 
 
@@ -26,6 +28,7 @@ def new_token(node, *words):
     return node.pxectl("key", "add", *words).stdout.split()[0]
 
 
+@pytest.mark.promise("P8")
 def test_a_key_opens_what_its_role_says_until_it_is_revoked(healthy, client):
     node = healthy.nodes[0]
     client.udhcpc()
@@ -189,5 +192,5 @@ def test_changes_come_from_where_people_are(healthy, client):
         done = first.pxectl("cluster", "rotate-key", "--keep-old", "1h", check=False)
         assert done.returncode == 0 or done.returncode == 7 and "somebody has just changed the API key" in done.stderr, done
         return done.returncode == 0
-    wait_for("the first node to know of the change before", is_changed, 20)
+    wait_for("the first node to know of the change before", is_changed)
     assert re.search("the old one is good for (1h|59m)", first.pxectl("status").stdout)

@@ -46,6 +46,7 @@ def no_two_for_one(lab):
     assert len(clients) == len(set(clients)), "a client holds two addresses"
 
 
+@pytest.mark.full
 def test_perfdhcp_finds_no_duplicate(lab, crowd):
     text, received = perfdhcp(crowd, "-r", "300", "-R", "3000", "-p", "8")
     assert min(received.values()) > 1000, text

@@ -10,6 +10,8 @@ from conftest import GUEST
 
 from lab import LabError, wait_for, wait_machines
 
+pytestmark = [pytest.mark.vm, pytest.mark.full]
+
 SHIM = Path("/usr/lib/shim/shimx64.efi.signed")
 GRUB = Path("/usr/lib/grub/x86_64-efi-signed/grubnetx64.efi.signed")
 SYSLINUX = [Path("/usr/lib/PXELINUX/pxelinux.0"), Path("/usr/lib/syslinux/modules/bios/ldlinux.c32")]

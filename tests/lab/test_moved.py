@@ -6,10 +6,6 @@ import signal
 from lab import PREFIX, wait_for
 
 
-def says(node, text):
-    wait_for(f"{node.name} to say '{text}'", lambda: text in node.tail(400), timeout=30)
-
-
 def lease(lab):
     number = next(lab.numbers)
     return lab.client(f"c{number}", f"52:54:00:79:00:{number:02x}").udhcpc()
@@ -27,8 +23,8 @@ def test_a_node_with_an_older_disk_gets_the_rest_from_the_others(lab, healthy, t
     shutil.rmtree(node.dir / "data")
     shutil.copytree(tmp_path / "data", node.dir / "data")
     node.start()
-    says(node, "disk has gone back in time")
-    says(node, "has all changes again")
+    node.wait_logged("disk has gone back in time")
+    node.wait_logged("has all changes again")
     lab.wait_serving()
     lab.wait_equal()
     assert len(before) == 3
@@ -52,8 +48,8 @@ def test_a_node_that_was_moved_serves_when_the_others_know_where_it_is(lab, heal
         node.kill(signal.SIGTERM)
         move(node, ip)
         node.start()
-        says(node, f"this node is at {ip}:7440")
-        wait_for("the others to miss it", lambda: "down" in first.pxectl("status", check=False).stdout, timeout=30)
+        node.wait_logged(f"this node is at {ip}:7440")
+        wait_for("the others to miss it", lambda: "down" in first.pxectl("status", check=False).stdout)
         first.pxectl("node", "set", node.name, "--address", ip)
         lab.wait_serving()
         lab.wait_equal()

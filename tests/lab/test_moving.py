@@ -6,9 +6,9 @@ import os
 import subprocess
 
 import pytest
-from conftest import BUILD, finish
+from conftest import finish, make_lab
 
-from lab import Lab, remove, run, wait_for
+from lab import remove, run, wait_for
 
 CONF = """\
 port=0
@@ -27,10 +27,9 @@ dhcp-boot=tag:ipxe,http://10.77.0.250/menu.ipxe
 
 @pytest.fixture
 def lab():
-    name = f"pxv{os.getpid() % 10000}"
+    name = f"pxv{os.getpid()}"
     try:
-        lab = Lab(name, nodes=3, build=BUILD)
-        lab.up()
+        lab = make_lab(name, 3)
         yield lab
         finish(lab)
     finally:
@@ -45,7 +44,7 @@ def dnsmasq(lab, conf, leases):
                                 f"--dhcp-leasefile={leases}", "--user=root"],
                                stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     try:
-        wait_for("dnsmasq", lambda: ":67 " in old.run("ss", "-lun").stdout, 10)
+        wait_for("dnsmasq", lambda: ":67 " in old.run("ss", "-lun").stdout)
         yield
     finally:
         process.terminate()

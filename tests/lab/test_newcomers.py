@@ -22,7 +22,7 @@ def test_every_new_machine_is_served_while_the_leader_is_lost(healthy, client, a
     try:
         wait_for("the first to be served", lambda: len(newcomers.seen) >= 10)
         loss = Loss(healthy, leader, act)
-        wait_for("those that began without it", lambda: len(newcomers.begun_between(loss.at, loss.at + 60)) >= 50, 60)
+        wait_for("those that began without it", lambda: len(newcomers.begun_between(loss.at, loss.at + 60)) >= 50)
         newcomers.settle()
     finally:
         newcomers.stop()

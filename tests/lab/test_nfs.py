@@ -11,7 +11,7 @@ import time
 import pytest
 from test_service import ALL, FIRST, holder, others, set_service, tell
 
-from lab import PREFIX, run, wait_for
+from lab import PATIENCE, PREFIX, run, wait_for
 
 # In a client: mounts an image and reads a file of it again and again, as Linux does: some calls at once on one connection; when that ends,
 # a new one from the same port, on which what was not answered is asked again. What was sent is only repeated then: TCP sees to the rest.
@@ -151,7 +151,7 @@ class Readers:
         return self.told.read_text().splitlines(keepends=True)
 
     def end(self):
-        assert self.process.wait(timeout=60) == 0, self.process.stderr.read()
+        assert self.process.wait(timeout=PATIENCE) == 0, self.process.stderr.read()
 
     def close(self):
         if self.process.poll() is None:
@@ -170,7 +170,7 @@ class Reader(Readers):
     def reads_on(self, what):
         """Until all of the file was read that is asked for from now on. Linux would wait for a minute where a word of ours is missing."""
         seen = len(self.lines())
-        return json.loads(wait_for(f"the file to be read {what}", lambda: self.lines()[seen + 1:], timeout=30)[0])
+        return json.loads(wait_for(f"the file to be read {what}", lambda: self.lines()[seen + 1:])[0])
 
     def end(self):
         self.stop.touch()
@@ -191,7 +191,7 @@ class Crowd(Readers):
         def told():
             lines = [json.loads(line) for line in self.lines()[seen:] if line.endswith("\n")]
             return lines if lines and lines[-1]["all_since_s"] > now else None
-        return max(line["longest_s"] for line in wait_for(f"all to read {what}", told, timeout=60))
+        return max(line["longest_s"] for line in wait_for(f"all to read {what}", told))
 
     def end(self):
         self.process.terminate()
@@ -247,7 +247,7 @@ def unplugged(lab, node):
 def drained(lab, node):
     """What reads by NFS never ends, so it is not waited for."""
     other = others(lab, node)[0]
-    assert "it is safe to stop it" in other.pxectl("--timeout", "1m", "node", "drain", node.name, timeout=90).stdout
+    assert "it is safe to stop it" in other.pxectl("--timeout", "1m", "node", "drain", node.name).stdout
     try:
         yield
     finally:
@@ -294,7 +294,7 @@ def test_who_comes_back_to_a_node_from_the_same_port_meets_no_old_connection(sit
     try:
         now = holder(site, FIRST)
         with hung(site, now) if now is not old else contextlib.nullcontext():  # it may have got its share back already
-            wait_for("the first node to have it again", lambda: old in site.holders(FIRST), timeout=30)
+            wait_for("the first node to have it again", lambda: old in site.holders(FIRST))
             reader.reads_on("from the first node again")
     finally:
         third.pxectl("node", "undrain", third.name)
@@ -304,7 +304,7 @@ def test_a_replaced_version_stays_for_its_readers(site, reader):
     node, directory = site.nodes[0], site.copy.parent.parent
     reader.reads_on("at first")
     wait_for("the cluster to know it",
-             lambda: any("read_ms" in version for version in node.json("image", "show", "root")["image_versions"]), timeout=10)
+             lambda: any("read_ms" in version for version in node.json("image", "show", "root")["image_versions"]))
     for number in range(10):  # more than stay for those that began to boot them
         (directory / "vmlinuz").write_bytes(b"%d" % number)
         node.pxectl("image", "push", "root", directory, timeout=120)
@@ -316,7 +316,7 @@ def test_it_is_turned_off_and_on_while_somebody_reads(site, reader):
     node = holder(site, FIRST)
     reader.reads_on("at first")
     node.pxectl("cluster", "set", "nfs=no")
-    wait_for("the port to be closed", lambda: ":2049" not in node.exec("ss", "-ltn").stdout, timeout=10)
+    wait_for("the port to be closed", lambda: ":2049" not in node.exec("ss", "-ltn").stdout)
     node.pxectl("cluster", "set", "nfs=default")
     reader.reads_on("again")
 
@@ -329,5 +329,5 @@ def test_the_metrics_tell_what_is_read(site, reader):
         text = node.exec("curl", "-sS", f"http://{node.ip}/metrics", check=False).stdout
         values = {name: int(value) for name, value in re.findall(r"^pxecluster_nfs_(\w+) (\d+)$", text, re.MULTILINE)}
         return values if values.get("bytes_total", 0) > 5 << 20 and values["connections_active"] > 0 else None
-    values = wait_for("the metrics to tell it", metrics, timeout=40)
+    values = wait_for("the metrics to tell it", metrics)
     assert values["requests_total"] > 100 and values["errors_total"] == 0

@@ -9,14 +9,15 @@ import time
 
 import pytest
 from conftest import finish, make_lab
-from lab import remove, wait_for
+from lab import PATIENCE, remove, wait_for
 from rawclient import RawClient
+from watching import watching
 
 
 @pytest.fixture
 def lab(request):
     """Three formed nodes of its own for each test, which may end with fewer; a short MCLT, so that removals by force end in time."""
-    name = f"pxn{os.getpid() % 10000}"
+    name = f"pxn{os.getpid()}"
     try:
         lab = make_lab(name, 4)
         lab.spare = lab.nodes.pop()
@@ -58,7 +59,7 @@ def reserves(node):
 def wait_reserves(lab, names=None):
     """Until every node (of these) holds addresses of its own."""
     wanted = names or [n.name for n in lab.nodes]
-    wait_for("each node's reserve", lambda: all(reserves(lab.living()[0]).get(name, 0) > 0 for name in wanted), 30)
+    wait_for("each node's reserve", lambda: all(reserves(lab.living()[0]).get(name, 0) > 0 for name in wanted))
 
 
 def pxectl_process(node, *words):
@@ -80,7 +81,7 @@ def test_a_witness_votes_and_serves_nothing(lab, client):
     witness.pxectl("cluster", "join", token, *join_options(witness))
     lab.nodes.append(witness)
     witness.start()
-    wait_for("the witness to vote", lambda: nodes_of(first).get(witness.name, {}).get("raft_role") in ("witness", "leader"), 30)
+    wait_for("the witness to vote", lambda: nodes_of(first).get(witness.name, {}).get("raft_role") in ("witness", "leader"))
     found = witness.pxectl("doctor", check=False).stdout
     assert "port 7440" in found and "port 67" not in found, found
     assert nodes_of(first)[witness.name]["state"] == "ok"
@@ -98,7 +99,7 @@ def test_a_witness_votes_and_serves_nothing(lab, client):
     with machine(client) as raw:
         ack = raw.lease()
     assert ack["type"] == "ack"
-    wait_for("the lease on the witness", lambda: (ack["ip"], client.mac) in leases(witness), 10)
+    wait_for("the lease on the witness", lambda: (ack["ip"], client.mac) in leases(witness))
     assert int(nodes_of(first)[witness.name]["reserve_held"]) == 0
 
 
@@ -107,13 +108,13 @@ def test_a_demoted_node_serves_without_a_vote_until_it_is_promoted(lab, client):
     other = next(n for n in lab.nodes if n is not leader)
     done = other.pxectl("node", "demote", leader.name)
     assert "votes no more" in done.stdout
-    wait_for("the node to be a learner", lambda: nodes_of(other)[leader.name]["raft_role"] == "learner", 30)
-    wait_for("it to serve as standby", lambda: nodes_of(other)[leader.name]["state"] == "standby", 10)
+    wait_for("the node to be a learner", lambda: nodes_of(other)[leader.name]["raft_role"] == "learner")
+    wait_for("it to serve as standby", lambda: nodes_of(other)[leader.name]["state"] == "standby")
     assert lab.leader() is not leader
     assert other.json("status")["voters"] == 2
     assert client.udhcpc()
     done = other.pxectl("node", "promote", leader.name)
-    wait_for("the node to vote again", lambda: nodes_of(other)[leader.name]["raft_role"] in ("voter", "leader"), 30)
+    wait_for("the node to vote again", lambda: nodes_of(other)[leader.name]["raft_role"] in ("voter", "leader"))
     lab.wait_equal()
     assert other.pxectl("node", "demote", "pxe77", check=False).returncode == 6
 
@@ -141,12 +142,12 @@ def test_a_drained_node_gives_up_lead_and_clients_and_waits_for_its_transfers(la
     drain = None
     try:
         wait_for("the transfer", lambda: any(row["name"] == "http_active" and int(row["value"]) > 0 for row in json.loads(
-            leader.pxectl("-o", "json", "--node", leader.name, "status").stdout)["counters"]), 10)
+            leader.pxectl("-o", "json", "--node", leader.name, "status").stdout)["counters"]))
         drain = pxectl_process(other, "node", "drain", leader.name)
-        wait_for("it to be draining", lambda: nodes_of(other)[leader.name]["draining"], 10)
+        wait_for("it to be draining", lambda: nodes_of(other)[leader.name]["draining"])
         assert drain.poll() is None and transfer.poll() is None
-        assert transfer.wait(timeout=60) == 0
-        out, err = drain.communicate(timeout=60)
+        assert transfer.wait(timeout=PATIENCE) == 0
+        out, err = drain.communicate(timeout=PATIENCE)
         assert drain.returncode == 0, (out, err)
         assert "safe to stop" in out and "still running" in err
     finally:
@@ -165,7 +166,7 @@ def test_a_drained_node_gives_up_lead_and_clients_and_waits_for_its_transfers(la
             for status in (before, leader.json("--node", leader.name, "status"))]
     assert sent[1] - sent[0] == 0, "new clients belong to the others"
     leader.pxectl("node", "undrain", leader.name)
-    wait_for("it to serve again", lambda: nodes_of(other)[leader.name]["state"] == "ok", 10)
+    wait_for("it to serve again", lambda: nodes_of(other)[leader.name]["state"] == "ok")
 
 
 def test_a_node_leaves_in_order_and_hands_its_addresses_back(lab, client):
@@ -175,7 +176,7 @@ def test_a_node_leaves_in_order_and_hands_its_addresses_back(lab, client):
     done = first.pxectl("node", "remove", gone.name, "--yes", timeout=120)
     assert f"node {gone.name} removed" in done.stdout
     assert gone.name not in nodes_of(first)
-    wait_for("the node to know", lambda: gone.json("status")["health"] == "removed", 15)
+    wait_for("the node to know", lambda: gone.json("status")["health"] == "removed")
     assert (bound["ip"], client.mac) in leases(first)
     pool = first.json("status")["pools"][0]
     assert int(pool["reserve"]) == sum(reserves(first).values()), "no address is left in nobody's reserve"
@@ -184,12 +185,13 @@ def test_a_node_leaves_in_order_and_hands_its_addresses_back(lab, client):
     lab.join(gone)
 
 
+@pytest.mark.full
 def test_a_dead_node_is_removed_by_force_only_and_its_addresses_come_back(lab, client):
     first, dead = lab.nodes[0], lab.nodes[2]
     wait_reserves(lab)
     held = reserves(first)[dead.name]
     dead.kill(signal.SIGKILL)
-    wait_for("it to be down", lambda: nodes_of(first)[dead.name]["state"] == "down", 10)
+    wait_for("it to be down", lambda: nodes_of(first)[dead.name]["state"] == "down")
     done = first.pxectl("node", "remove", dead.name, "--yes", check=False)
     assert done.returncode == 9 and f"node remove {dead.name} --force" in done.stderr and f"{held} own addresses" in done.stderr
     done = first.pxectl("node", "remove", dead.name, "--force", check=False)
@@ -200,14 +202,14 @@ def test_a_dead_node_is_removed_by_force_only_and_its_addresses_come_back(lab, c
     pool = first.json("status")["pools"][0]
     assert int(pool["reserve"]) - sum(reserves(first).values()) == held, "nobody has them yet"
     wait_for("its addresses to be free", lambda: (lambda p: int(p["reserve"]) == sum(reserves(first).values()))(
-        first.json("status")["pools"][0]), 60)
+        first.json("status")["pools"][0]))
     assert time.monotonic() - forced >= 30, "not before the longest lease that it could have given"
     # it was not off for good: its addresses are others' now, so it must not lease them [R7]
     dead.start()
-    wait_for("it to know that it was removed", lambda: dead.json("status")["health"] == "removed", 30)
+    wait_for("it to know that it was removed", lambda: dead.json("status")["health"] == "removed")
     lab.partition([dead, client], lab.nodes[:2])
     with machine(client) as raw:
-        assert raw.discover(mac="52:54:00:6d:00:77") is None, "a removed node answers nobody"
+        assert lab.unanswered(lambda: raw.discover(mac="52:54:00:6d:00:77", tries=5), nodes=[dead]), "a removed node answers nobody"
     lab.heal()
     shown = dead.pxectl("status").stdout
     assert "was removed from the cluster" in shown and "goes on alone" not in shown
@@ -223,36 +225,35 @@ def test_an_isolated_node_says_what_it_may_do(lab, client):
     wait_reserves(lab)
     held = reserves(first)[alone.name]
     time.sleep(1.6)  # for so long others look after a request whose node may have died
-    watch = pxectl_process(alone, "--node", alone.name, "--timeout", "15s", "watch")
-    lab.partition([alone], lab.nodes[:2])
+    with watching(alone, "--node", alone.name) as watch:
+        lab.partition([alone], lab.nodes[:2])
 
-    def told():
-        row = nodes_of(alone)[alone.name]
-        return row if row["state"] == "isolated" and row["isolated"] and int(row["isolated_ms"]) > 0 else None
-    row = wait_for("pxe3 to go on alone", told, 20)
-    assert int(row["reserve_held"]) == held and 0 < int(row["reserve_free"]) <= held
-    shown = alone.pxectl("--node", alone.name, "status").stdout
-    assert "goes on alone" in shown and "isolated for" in shown and "extended, at most" in shown
-    assert "is to be answered" not in shown
-    shown = first.pxectl("status").stdout
-    assert f"{alone.name} may go on alone with its own {held} addresses" in shown
-    # a machine that only the isolated node hears gets one of its own addresses, and the status counts it
-    lab.partition([alone, client], lab.nodes[:2])
-    with machine(client) as raw:
-        ack = raw.lease(mac="52:54:00:6d:00:01")
-        assert ack and ack["type"] == "ack"
-    wait_for("the lease to wait to be merged", lambda: int(nodes_of(alone)[alone.name]["journal"]) == 1, 10)
-    assert "1 lease waits to be merged" in alone.pxectl("--node", alone.name, "status").stdout
-    done = alone.pxectl("--node", alone.name, "lease", "list")
-    assert ack["ip"] in done.stdout and "1 of them given by pxe3 alone" in done.stderr
-    done = alone.pxectl("--node", alone.name, "host", "add", "none", "--mac", "52:54:00:57:00:03", check=False)
-    assert done.returncode == 4 and "bring back 1 of pxe1, pxe2" in done.stderr and "goes on alone meanwhile" in done.stderr
-    lab.heal()
-    wait_for("the merge", lambda: (ack["ip"], "52:54:00:6d:00:01") in leases(first), 20)
-    wait_for("the journal to be empty", lambda: int(nodes_of(first)[alone.name]["journal"]) == 0, 20)
-    out, _ = watch.communicate(timeout=40)
-    assert "isolated" in out and "goes on alone" in out and f"bring back {lab.nodes[0].name} or {lab.nodes[1].name}" in out
-    wait_for("the news of the merge", lambda: "is back: 1 lease merged" in alone.log.read_text(), 10)
+        def told():
+            row = nodes_of(alone)[alone.name]
+            return row if row["state"] == "isolated" and row["isolated"] and int(row["isolated_ms"]) > 0 else None
+        row = wait_for("pxe3 to go on alone", told)
+        assert int(row["reserve_held"]) == held and 0 < int(row["reserve_free"]) <= held
+        shown = alone.pxectl("--node", alone.name, "status").stdout
+        assert "goes on alone" in shown and "isolated for" in shown and "extended, at most" in shown
+        assert "is to be answered" not in shown
+        shown = first.pxectl("status").stdout
+        assert f"{alone.name} may go on alone with its own {held} addresses" in shown
+        # a machine that only the isolated node hears gets one of its own addresses, and the status counts it
+        lab.partition([alone, client], lab.nodes[:2])
+        with machine(client) as raw:
+            ack = raw.lease(mac="52:54:00:6d:00:01")
+            assert ack and ack["type"] == "ack"
+        wait_for("the lease to wait to be merged", lambda: int(nodes_of(alone)[alone.name]["journal"]) == 1)
+        assert "1 lease waits to be merged" in alone.pxectl("--node", alone.name, "status").stdout
+        done = alone.pxectl("--node", alone.name, "lease", "list")
+        assert ack["ip"] in done.stdout and "1 of them given by pxe3 alone" in done.stderr
+        done = alone.pxectl("--node", alone.name, "host", "add", "none", "--mac", "52:54:00:57:00:03", check=False)
+        assert done.returncode == 4 and "bring back 1 of pxe1, pxe2" in done.stderr and "goes on alone meanwhile" in done.stderr
+        lab.heal()
+        wait_for("the merge", lambda: (ack["ip"], "52:54:00:6d:00:01") in leases(first))
+        wait_for("the journal to be empty", lambda: int(nodes_of(first)[alone.name]["journal"]) == 0)
+        watch.wait_for("isolated", "goes on alone", f"bring back {lab.nodes[0].name} or {lab.nodes[1].name}")
+    alone.wait_logged("is back: 1 lease merged")
     assert int(first.json("status")["merge_conflicts"]) == 0
     assert (bound["ip"], client.mac) in leases(alone)
 
@@ -261,7 +262,7 @@ def test_settings_are_changed_by_name_and_told(lab):
     first, second = lab.nodes[0], lab.nodes[1]
     done = first.pxectl("cluster", "set", "mclt=5m", "reserve=30%")
     assert "30s -> 5m" in done.stdout and "50 % -> 30 %" in done.stdout
-    wait_for("the other node to know", lambda: "5m" in second.pxectl("--node", second.name, "cluster", "info").stdout, 10)
+    wait_for("the other node to know", lambda: "5m" in second.pxectl("--node", second.name, "cluster", "info").stdout)
     assert first.pxectl("cluster", "set", "mclt=1s", check=False).returncode == 2
     done = first.pxectl("cluster", "set", "profile=nothere", check=False)
     assert done.returncode in (2, 6, 7) and "nothere" in done.stderr
@@ -287,7 +288,7 @@ def test_the_last_survivor_goes_on_and_the_old_nodes_are_strangers(lab, client):
     assert list((survivor.dir / "data").glob("state.mdb.before-recover-*/data.mdb"))
     lab.nodes[:] = [survivor]
     survivor.start()
-    wait_for("it to lead", lambda: survivor.json("status")["leader"] == survivor.name, 20)
+    wait_for("it to lead", lambda: survivor.json("status")["leader"] == survivor.name)
     status = survivor.json("status")
     assert int(status["epoch"]) == 2 and int(status["voters"]) == 1 and int(status["unknown_until_ms"]) > 0
     assert known <= leases(survivor)
@@ -305,7 +306,7 @@ def test_the_last_survivor_goes_on_and_the_old_nodes_are_strangers(lab, client):
         assert nodes_of(old)[old.name]["raft_role"] != "leader"
         # two are a majority of what they knew, and nothing may be changed there
         other.start()
-        wait_for("them to agree", lambda: old.json("--node", old.name, "status", check=False).get("leader"), 20)
+        wait_for("them to agree", lambda: old.json("--node", old.name, "status", check=False).get("leader"))
         done = old.pxectl("--node", old.name, "host", "add", "lost", "--mac", "52:54:00:57:00:09", check=False)
         assert done.returncode == 4 and "was left behind" in done.stderr, done
         warnings = " ".join(old.json("--node", old.name, "status", check=False)["warnings"])
@@ -349,9 +350,10 @@ def test_a_backup_becomes_a_cluster_again(lab, client, tmp_path):
         node.kill(signal.SIGKILL)
     done = fresh.pxectl("backup", "restore", file, "--node-name", "anew", *join_options(fresh), timeout=120)
     assert "restored on node anew" in done.stdout and "epoch 2" in done.stdout and "not known" in done.stderr
+    fresh.name = "anew"
     lab.nodes[:] = [fresh]
     fresh.start()
-    wait_for("it to lead", lambda: fresh.json("status")["leader"] == "anew", 20)
+    wait_for("it to lead", lambda: fresh.json("status")["leader"] == "anew")
     assert set(nodes_of(fresh) or {row["name"] for row in fresh.json("status")["nodes"]}) == {"anew"}
     hosts = {row["name"] for row in fresh.json("host", "list")["hosts"]}
     assert "kept" in hosts and "later" not in hosts
@@ -359,7 +361,7 @@ def test_a_backup_becomes_a_cluster_again(lab, client, tmp_path):
     client.forget_address()
     assert client.udhcpc()["ip"] == bound["ip"], "a known machine renews"
     with machine(client) as raw:
-        assert raw.discover(mac="52:54:00:6c:00:09", tries=3) is None, "an unknown one waits"
+        assert lab.unanswered(lambda: raw.discover(mac="52:54:00:6c:00:09", tries=3)), "an unknown one waits"
         ack = raw.lease(mac="52:54:00:6c:00:01")
         assert ack["ip"] == "10.77.0.90", "a reservation is known"
     fresh.pxectl("host", "add", "after", "--mac", "52:54:00:6c:00:03")
@@ -393,15 +395,16 @@ def test_a_backup_is_tried_beside_its_cluster_only_in_silence(lab, client, tmp_p
         fresh.exec("ip", "route", "del", "unreachable", f"{node.ip}/32")
     done = fresh.pxectl(*restore, "--silent", timeout=120)
     assert "pxectl cluster set service=10.77.0.5 dhcp=on" in done.stderr, done
+    fresh.name = "anew"
     lab.nodes[:] = [fresh]
     fresh.start()
-    wait_for("it to lead", lambda: fresh.json("status")["leader"] == "anew", 20)
+    wait_for("it to lead", lambda: fresh.json("status")["leader"] == "anew")
     status = fresh.json("status")
     assert status["dhcp"] == "off" and not status.get("service"), status
     for node in old:
         node.kill(signal.SIGKILL)
     with machine(client) as raw:
-        assert raw.discover(mac="52:54:00:6c:00:01", tries=3) is None, "nobody answers"
+        assert lab.unanswered(lambda: raw.discover(mac="52:54:00:6c:00:01", tries=3)), "nobody answers"
         fresh.pxectl("cluster", "set", "service=10.77.0.5", "dhcp=on")
-        wait_for("the service address", lambda: lab.holders("10.77.0.5"), 30)
+        wait_for("the service address", lambda: lab.holders("10.77.0.5"))
         assert raw.lease(mac="52:54:00:6c:00:01")["ip"] == "10.77.0.90"

@@ -3,9 +3,10 @@
 import os
 import signal
 import subprocess
-import time
 
-from lab import wait_for
+from watching import watching
+
+from lab import PATIENCE, wait_for
 
 
 def pxectl_process(node, *words):
@@ -30,18 +31,16 @@ def test_every_node_logs_who_changed_what(healthy):
     done = first.pxectl("host", "add", "audit", "--mac", "52:54:00:57:00:01", "--ip", "10.77.0.90")
     assert done.stderr == "", "nothing to complain of"
     line = "host audit added, from pxe1"
-    wait_for("the change in the log of pxe2", lambda: line in second.log.read_text() and line in first.log.read_text())
+    wait_for("the change in the log of pxe2", lambda: line in second.logged() and line in first.logged())
 
 
 def test_a_watch_moves_to_another_node_and_ends_in_time(healthy):
     node = healthy.nodes[0]
-    watch = pxectl_process(node, "--timeout", "8s", "watch")
-    time.sleep(1)
-    node.kill(signal.SIGKILL)
-    healthy.nodes[1].pxectl("host", "add", "seen", "--mac", "52:54:00:57:00:02")
-    out, err = watch.communicate(timeout=30)
-    assert watch.returncode == 0, (out, err)
-    assert "pxe1 no longer answers" in err and "pxe1 is down" in out
+    with watching(node, "--timeout", "15s") as watch:
+        node.kill(signal.SIGKILL)
+        healthy.nodes[1].pxectl("host", "add", "seen", "--mac", "52:54:00:57:00:02")
+        assert watch.process.wait(timeout=PATIENCE) == 0, (watch.text(), watch.notes())
+    assert "pxe1 no longer answers" in watch.notes() and "pxe1 is down" in watch.text()
     node.start()
 
 
@@ -69,7 +68,7 @@ def test_a_broken_off_push_goes_on_where_it_was(healthy):
     wait_for("a part of the file to arrive", lambda: any(
         entry.is_file() and entry.stat().st_size > (1 << 22) for top in incoming if top.exists() for entry in top.rglob("*")), every=0.01)
     push.send_signal(signal.SIGINT)
-    push.communicate(timeout=30)
+    push.communicate(timeout=PATIENCE)
     node.pxectl("image", "push", "big", file, timeout=120)
     assert "big" in healthy.nodes[1].pxectl("image", "list").stdout
     node.pxectl("image", "remove", "big", "--yes")
@@ -95,7 +94,8 @@ def test_a_token_works_once_for_its_name_and_runs_out(healthy):
     done = try_join(node, token, "--name", "other", "--address", node.ip)
     assert done.returncode == 5 and "for node pxe9" in done.stderr
     short = new_token(node, "--valid", "1s")
-    time.sleep(2.5)
+    made_ms = int(node.json("status")["cluster_ms"])
+    wait_for("the token to expire", lambda: int(node.json("status")["cluster_ms"]) > made_ms + 2000)
     done = try_join(node, short)
     assert done.returncode == 5 and "run out" in done.stderr
     assert try_join(node, token[:-4] + "AAAA").returncode == 2
@@ -116,7 +116,7 @@ def test_a_removed_node_says_so_and_its_key_opens_nothing(healthy):
     first, gone = healthy.nodes[0], healthy.nodes[2]
     first.pxectl("node", "remove", gone.name, "--yes")
     wait_for("pxe3 to know that it was removed", lambda: gone.json("status")["health"] == "removed")
-    wait_for("its log to say so", lambda: "was removed from the cluster" in gone.log.read_text())
+    gone.wait_logged("was removed from the cluster")
     assert gone.log.read_text().count("was removed from the cluster") == 1
     done = gone.pxectl("--node", first.name, "status", check=False)
     assert done.returncode == 5 and "refuses this key" in done.stderr

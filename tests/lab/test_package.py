@@ -12,6 +12,8 @@ from conftest import ROOT, finish, make_lab
 from lab import PREFIX, remove, run, wait_for
 from system import System
 
+pytestmark = [pytest.mark.full, pytest.mark.needs("root file system")]
+
 SUITE = os.environ.get("PXE_PACKAGES", "bookworm")
 INITRD = {"bookworm": "dracut", "trixie": "live-boot"}[SUITE]
 SERVICE = f"{PREFIX}.50"
@@ -44,9 +46,9 @@ def fetch_what_they_need(tree, packages):
 @pytest.fixture(scope="module")
 def lab():
     """Two nodes of the build with a service address."""
-    name = f"pxp{os.getpid() % 10000}"
+    name = f"pxp{os.getpid()}"
     try:
-        lab = make_lab(name, 2)
+        lab = make_lab(name, 2, in_memory=False)
         lab.form()
         first = lab.nodes[0]
         first.pxectl("subnet", "add", "lab", f"{PREFIX}.0/24", "--gateway", f"{PREFIX}.1", "--lease", "10m")
@@ -130,7 +132,7 @@ def member(lab, system):
     """The machine is the third node."""
     token = lab.nodes[0].pxectl("cluster", "token", "create", "--for", "pxe3").stdout.split()[0]
     system.run("pxectl", "cluster", "join", token, "--interface", "eth0")
-    wait_for("the machine to vote", lambda: roles(lab).get("pxe3") in ("voter", "leader"), 60)
+    wait_for("the machine to vote", lambda: roles(lab).get("pxe3") in ("voter", "leader"))
     return system
 
 
@@ -175,4 +177,4 @@ def test_a_purged_node_keeps_its_leases_and_goes_on_when_it_is_installed_again(l
     assert not ports(member) & {67, 69, 4011}, ports(member)
     wait_for("the others to miss it", lambda: "pxe3" not in roles(lab))
     install(member, "packages")
-    wait_for("the node to be back", lambda: roles(lab).get("pxe3") == "voter", 60)
+    wait_for("the node to be back", lambda: roles(lab).get("pxe3") == "voter")

@@ -86,6 +86,7 @@ def test_it_shows_nodes_and_a_boot_as_text_and_goes_on_when_its_node_dies(health
     browser.wait("a boot that the other node tells", f"document.querySelector('#boot-rows a[href*=\"{later.mac.replace(':', '%3A')}\"]') !== null")
 
 
+@pytest.mark.full
 def test_it_tells_that_a_boot_came_to_a_standstill(healthy, tokens, browser):
     machine = healthy.client("b4", "52:54:00:7b:00:04")
     browser.open(f"https://{healthy.nodes[0].ip}:7443/#token={tokens['viewer']}")

@@ -4,7 +4,7 @@ import subprocess
 
 import pytest
 
-from lab import PREFIX, run, wait_for
+from lab import PREFIX, run
 
 ADDRESSES = [f"{PREFIX}.{number}" for number in range(231, 240)]
 EACH = 480  # a node allows 512 of one address
@@ -42,7 +42,7 @@ def test_the_longest_idle_gives_way_and_the_operator_is_told(healthy, crowded, c
     client.udhcpc()
     for _ in range(20):
         assert "boot server" in client.run("curl", "-sS", "-f", f"http://{crowded.ip}/").stdout
-    wait_for("the log to tell", lambda: "places for connections run short" in crowded.log.read_text(), 10)
+    crowded.wait_logged("places for connections run short")
     assert "places for connections run short" in crowded.pxectl("--node", crowded.name, "status").stdout
     done = crowded.pxectl("--node", crowded.name, "doctor", check=False)
     assert done.returncode == 1 and "places for connections run short" in done.stdout, done.stdout

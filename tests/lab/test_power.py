@@ -6,9 +6,9 @@ import signal
 import subprocess
 
 import pytest
-from conftest import BUILD, finish
+from conftest import finish, make_lab
 
-from lab import PREFIX, Lab, remove, run, wait_for
+from lab import PATIENCE, PREFIX, remove, run, wait_for
 
 HERE = os.path.dirname(__file__)
 MAC = "52:54:00:ee:00:"
@@ -31,7 +31,7 @@ class Controller:
 
     def stop(self):
         self.process.terminate()
-        self.process.wait(timeout=30)
+        self.process.wait(timeout=PATIENCE)
 
 
 class Redfish(Controller):
@@ -127,11 +127,10 @@ class Ipmi(Controller):
 
 @pytest.fixture(scope="module")
 def lab():
-    name = f"pxw{os.getpid() % 10000}"
+    name = f"pxw{os.getpid()}"
     controllers = []
     try:
-        lab = Lab(name, nodes=2, build=BUILD)
-        lab.up()
+        lab = make_lab(name, 2)
         lab.form()
         node = lab.nodes[0]
         lab.nodes[1].kill(signal.SIGTERM)  # one runs as under the systemd unit
@@ -240,7 +239,7 @@ def test_boot_once_restarts_machines_and_wakes_others(lab):
     assert heard.stdout.readline() == "ready\n"
     done = node.pxectl("boot", "once", "n01", "n03", "install", "--wake")
     assert "n01  switched on" in done.stdout and "n03  called by wake on LAN" in done.stdout
-    assert heard.communicate(timeout=60)[0].strip() == "ff" * 6 + (MAC + "03").replace(":", "") * 16
+    assert heard.communicate(timeout=PATIENCE)[0].strip() == "ff" * 6 + (MAC + "03").replace(":", "") * 16
     assert lab.redfish.system()["boot"] == "Pxe"
     refused(node.pxectl("boot", "once", "n03", "install", "--power-cycle", "--yes", check=False), "n03", "no management controller", "--bmc")
     done = node.pxectl("boot", "once", "n01", "install", "--power-cycle", "--yes")
@@ -272,6 +271,7 @@ def test_one_controller_is_that_of_one_machine(lab):
     power(node, "cycle", "n01")
 
 
+@pytest.mark.full
 def test_one_that_was_perhaps_switched_is_told_as_that(lab):
     node, controller = lab.nodes[0], lab.redfish
     controller.moods(slow_reset_s=25)
@@ -314,6 +314,7 @@ def test_by_the_http_api_a_retry_switches_once(lab):
     assert len([path for method, path, _ in lab.redfish.asked() if method == "POST" and path.endswith("Reset")]) == 1
 
 
+@pytest.mark.full
 def test_what_goes_wrong_is_told_clearly(lab):
     node, controller = lab.nodes[0], lab.redfish
     for host in ("n01", "n02"):
@@ -349,7 +350,7 @@ def test_a_rack_does_not_start_as_one(lab):
         for name in ("r11", "r12"):
             clients[name].udhcpc()
             seen += [started.stdout.readline(), started.stdout.readline()]
-        assert started.wait(timeout=60) == 0
+        assert started.wait(timeout=PATIENCE) == 0
     assert [line.split()[:2] for line in seen] == [["r11", "called"], ["r11", "starts:"], ["r12", "called"], ["r12", "starts:"], ["r13", "called"]]
 
 
@@ -366,7 +367,7 @@ def test_ctrl_c_leaves_the_rest_as_it_is(lab):
             seen += started.stdout.readline()
         started.send_signal(signal.SIGINT)
         told = started.stdout.read()
-        assert started.wait(timeout=60) == -signal.SIGINT
+        assert started.wait(timeout=PATIENCE) == -signal.SIGINT
     assert "r22: nothing was done" in told and "r23: nothing was done" in told, told
     assert "still to boot install when they next start, whenever that is: r22 r23" in told, told
     assert "power" not in node.pxectl("boot", "log", "r22", check=False).stdout

@@ -53,21 +53,22 @@ def prometheus(healthy, tmp_path):
         started.log.close()
 
 
+@pytest.mark.full
 def test_the_dashboard_has_data_and_an_alert_knows_a_node_that_died(healthy, client, prometheus):
     healthy.nodes[0].pxectl("subnet", "set", "lab", "--profile", "local")
     healthy.nodes[0].pxectl("cluster", "set", "service=10.77.0.5")
     assert client.udhcpc("-V", "PXEClient:Arch:00000:UNDI:002001")
-    wait_for("each node to tell of the boot", lambda: len(prometheus.query('pxecluster_boots_begun_total{profile="local"} == 1')) == 3, 60, 0.5)
-    wait_for("a second value", lambda: len(prometheus.query("rate(pxecluster_dhcp_ack_sent_total[1m])")) == 3, 60, 0.5)
+    wait_for("each node to tell of the boot", lambda: len(prometheus.query('pxecluster_boots_begun_total{profile="local"} == 1')) == 3, every=0.5)
+    wait_for("a second value", lambda: len(prometheus.query("rate(pxecluster_dhcp_ack_sent_total[1m])")) == 3, every=0.5)
 
-    wait_for("a node to tell that it has the service address", lambda: prometheus.query("pxecluster_service_address == 1"), 60, 0.5)
+    wait_for("a node to tell that it has the service address", lambda: prometheus.query("pxecluster_service_address == 1"), every=0.5)
 
     variables = {**metrics.VARIABLES, "$node": ".+"}
     empty = {panel["title"] for panel in json.loads(metrics.DASHBOARD.read_text())["panels"] for target in panel.get("targets", [])
              if not prometheus.query(metrics.filled_in(target["expr"], variables))}
     assert empty <= SILENT, empty - SILENT
-    wait_for("all alerts to be quiet", lambda: prometheus.query("pxecluster_quorum") and not prometheus.alerts(), 60, 0.5)
+    wait_for("all alerts to be quiet", lambda: prometheus.query("pxecluster_quorum") and not prometheus.alerts(), every=0.5)
 
     victim = healthy.nodes[2]
     victim.kill(signal.SIGKILL)
-    wait_for("the alert to wait for its time", lambda: ("PxeNodeDown", victim.name) in prometheus.alerts(), 60, 0.5)
+    wait_for("the alert to wait for its time", lambda: ("PxeNodeDown", victim.name) in prometheus.alerts(), every=0.5)

@@ -6,10 +6,10 @@ import random
 import subprocess
 
 import pytest
-from conftest import BUILD, finish
+from conftest import finish, make_lab
 from rawclient import RawClient
 
-from lab import Lab, remove, wait_for
+from lab import remove, wait_for
 
 PXE = {"60": b"PXEClient:Arch:00000:UNDI:002001".hex(), "93": "0000", "94": "010201", "97": "00" + "77" * 16}
 
@@ -17,18 +17,17 @@ PXE = {"60": b"PXEClient:Arch:00000:UNDI:002001".hex(), "93": "0000", "94": "010
 @pytest.fixture(scope="module")
 def lab(request):
     """One node beside dnsmasq in the same namespace; the cluster was made while dnsmasq ran."""
-    name = f"pxp{os.getpid() % 10000}"
+    name = f"pxp{os.getpid()}"
     other = None
     try:
-        lab = Lab(name, nodes=1, build=BUILD)
-        lab.up()
+        lab = make_lab(name, 1)
         node = lab.nodes[0]
         other = subprocess.Popen(
             ["ip", "netns", "exec", node.ns, "dnsmasq", "-d", "--conf-file=/dev/null", "--port=0", "--interface=eth0", "--bind-interfaces",
              "--dhcp-authoritative", "--no-ping", f"--dhcp-leasefile={lab.dir}/other.leases",
              "--dhcp-range=10.77.0.200,10.77.0.220,1h", "--user=root"],
             stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        wait_for("the other server", lambda: ":67 " in node.exec("ss", "-lun").stdout, 10)
+        wait_for("the other server", lambda: ":67 " in node.exec("ss", "-lun").stdout)
         done = node.pxectl("cluster", "init", "--name", "lab", "--interface", "eth0", "--node-name", node.name,
                            "--data", node.dir / "data", "--socket", node.dir / "run" / "api.sock", "--no-start")
         lab.said_at_init = done.stderr
@@ -74,7 +73,7 @@ def test_each_server_does_its_own_part(lab, machine, files):
     node.pxectl("profile", "add", "tiny", "--image", "tiny", "--kernel", "vmlinuz")
     node.pxectl("cluster", "set", "profile=tiny")
     node.pxectl("cluster", "set", "dhcp=proxy")
-    heard = wait_for("both to answer", lambda: len(got := replies(machine, options=PXE)) >= 2 and got, 30)
+    heard = wait_for("both to answer", lambda: len(got := replies(machine, options=PXE)) >= 2 and got)
     addresses = [reply for reply in heard if reply["ip"] != "0.0.0.0"]
     boots = [reply for reply in heard if reply["ip"] == "0.0.0.0"]
     assert len(addresses) == 1 and addresses[0]["ip"].startswith("10.77.0.2"), heard
@@ -94,7 +93,7 @@ def test_it_answers_beside_the_other_server_when_the_interface_was_down(lab, mac
     node = lab.nodes[0]
     node.exec("ip", "link", "set", "eth0", "down")
     node.exec("ip", "link", "set", "eth0", "up")
-    wait_for("our part", lambda: any(reply["ip"] == "0.0.0.0" for reply in replies(machine, options=PXE)), 30)
+    wait_for("our part", lambda: any(reply["ip"] == "0.0.0.0" for reply in replies(machine, options=PXE)))
 
 
 def test_the_port_is_taken_over_when_the_other_server_ends(lab, machine):
@@ -104,6 +103,6 @@ def test_the_port_is_taken_over_when_the_other_server_ends(lab, machine):
     node.pxectl("cluster", "set", "dhcp=on")
     node.pxectl("subnet", "add", "lab", "10.77.0.0/24", "--lease", "10m")
     node.pxectl("pool", "add", "lab", "--subnet", "lab", "--range", "10.77.0.100-10.77.0.150")
-    wait_for("port 67 to be ours", lambda: "port 67 on eth0 is ours now" in node.log.read_text(), 30)
+    node.wait_logged("port 67 on eth0 is ours now")
     assert "pxed" in node.exec("ss", "-lunp", "sport", "=", ":67").stdout
     assert machine.lease()["server"] == node.ip

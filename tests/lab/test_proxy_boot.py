@@ -20,7 +20,7 @@ def beside(lab):
          f"--dhcp-leasefile={server.dir}/leases", "--dhcp-range=10.77.0.210,10.77.0.230,1h", "--user=root"],
         stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     try:
-        wait_for("the other server", lambda: ":67 " in server.run("ss", "-lun").stdout, 10)
+        wait_for("the other server", lambda: ":67 " in server.run("ss", "-lun").stdout)
         node.pxectl("image", "add-loaders", "ipxe", timeout=120)
         node.pxectl("image", "push", "tiny", GUEST, "--only", "vmlinuz", "--only", "initrd.img", timeout=120)
         node.pxectl("profile", "add", "tiny", "--image", "tiny", "--kernel", "vmlinuz", "--initrd", "initrd.img",
@@ -51,6 +51,8 @@ def boot(lab, machines):
     return [marker["ip"] for marker in markers]
 
 
+@pytest.mark.vm
+@pytest.mark.full
 def test_bios_and_uefi_boot_beside_another_server(healthy, beside):
     """FIELD 29, 30, 32, 39, 40: iPXE in ROM, which waits two seconds for a proxy, and EDK2, which asks port 4011."""
     machines = [healthy.machine("b1", "52:54:00:7c:00:01", "bios"), healthy.machine("u1", "52:54:00:7c:00:02", "uefi")]
@@ -65,10 +67,12 @@ def test_bios_and_uefi_boot_beside_another_server(healthy, beside):
         def logged(mac=machine.mac, ip=address):
             sender.run("bash", "-c", f"printf '<13>of {ip}' >/dev/udp/{node.ip}/514", check=False)
             return f"of {ip}" in healthy.nodes[1].pxectl("boot", "log", mac).stdout
-        wait_for(f"the line of {machine.name} in its log", logged, 15, 0.3)
+        wait_for(f"the line of {machine.name} in its log", logged, every=0.3)
         sender.run("ip", "addr", "del", f"{address}/24", "dev", "eth0")
 
 
+@pytest.mark.vm
+@pytest.mark.full
 def test_a_menu_boots_its_first_item_when_nobody_chooses(healthy, beside):
     """FIELD 31, 37: iPXE's own menu, for BIOS and UEFI alike."""
     healthy.nodes[1].pxectl("subnet", "set", "lab", "--profile", "choice")
@@ -88,7 +92,7 @@ def test_one_node_answers_and_another_when_it_is_dead(healthy, beside):
         assert len(heard) == 1, heard
         first = next(node for node in healthy.nodes if node.ip == heard[0]["from"])
         first.kill()
-        heard = wait_for("another node", lambda: boots(0x7c02), 20)
+        heard = wait_for("another node", lambda: boots(0x7c02))
         assert all(r["from"] != first.ip for r in heard), heard
         first.start()
     finally:

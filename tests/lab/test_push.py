@@ -67,7 +67,7 @@ def test_the_node_pushed_to_dies_in_the_middle(healthy, versions, client):
     node = healthy.nodes[1]
     before = held(node)
     pushing = push(healthy, node, versions[1])
-    wait_for("a part of the image to arrive", lambda: held(node) > before + (SIZE >> 3) or pushing.poll() is not None, 60, every=0.005)
+    wait_for("a part of the image to arrive", lambda: held(node) > before + (SIZE >> 3) or pushing.poll() is not None, every=0.005)
     node.kill(signal.SIGKILL)
     said = pushing.communicate(timeout=180)[0]
     others = [other for other in healthy.nodes if other is not node]
@@ -96,7 +96,7 @@ def test_a_node_dies_while_it_fetches(healthy, versions, client, tmp_path):
     target, source = healthy.nodes[2], healthy.nodes[0]
     before = held(target)
     pushing = push(healthy, source, fresh)
-    wait_for("the other node to fetch", lambda: held(target) > before + (1 << 20) or pushing.poll() is not None, 60, every=0.002)
+    wait_for("the other node to fetch", lambda: held(target) > before + (1 << 20) or pushing.poll() is not None, every=0.002)
     target.kill(signal.SIGKILL)
     partly = held(target) - before
     said = pushing.communicate(timeout=180)[0]
@@ -137,7 +137,7 @@ def test_a_node_without_room_holds_nobody_up_and_serves_the_image(healthy, shrin
     assert f"{full.name} has no room: it serves the files from the others" in done.stderr, done
     assert "on 2 nodes" in done.stdout, done
     for node in healthy.nodes:
-        wait_for("the image", lambda: client.run("curl", "-sS", "-f", f"http://{node.ip}/roomy/small", check=False).returncode == 0, 20)
+        wait_for("the image", lambda: client.run("curl", "-sS", "-f", f"http://{node.ip}/roomy/small", check=False).returncode == 0)
         assert fetched(client, node, "roomy/kernel") == digest(tmp_path / "kernel")
     shown = healthy.nodes[0].pxectl("image", "show", "roomy").stdout
     assert f"no room on {full.name}" in shown, shown
@@ -152,10 +152,10 @@ def test_a_disk_without_inodes_is_told_from_a_full_one(healthy, shrink, client, 
     disk = shrink(full, "nr_inodes=100")
     healthy.nodes[0].pxectl("image", "push", "crowd", tmp_path, timeout=120)
     told = f"image crowd is not on {full.name}: its disk can hold no more files"
-    wait_for("the warning", lambda: told in healthy.nodes[0].pxectl("status").stdout, 20)
+    wait_for("the warning", lambda: told in healthy.nodes[0].pxectl("status").stdout)
     assert client.run("curl", "-sSf", f"http://{full.ip}/crowd/f299").stdout == "299\n"
     subprocess.run(["mount", "-o", "remount,nr_inodes=10000", disk], check=True)
-    wait_for("the image everywhere", lambda: "crowd" not in healthy.nodes[0].pxectl("status").stdout, 60, every=0.5)
+    wait_for("the image everywhere", lambda: "crowd" not in healthy.nodes[0].pxectl("status").stdout, every=0.5)
     healthy.nodes[0].pxectl("image", "remove", "crowd", "--yes")
 
 
@@ -166,5 +166,5 @@ def test_without_room_on_most_nodes_a_push_says_so_and_is_published_when_there_i
     assert done.returncode != 0 and "is not published" in done.stderr, done
     assert all(node.name in done.stderr for node in healthy.nodes[1:]), done
     subprocess.run(["mount", "-o", "remount,size=200m", disks[0]], check=True)
-    wait_for("the image to be published", lambda: healthy.nodes[0].json("image", "show", "vast")["images"][0].get("current_digest"), 60, every=0.5)
+    wait_for("the image to be published", lambda: healthy.nodes[0].json("image", "show", "vast")["images"][0].get("current_digest"), every=0.5)
     healthy.nodes[0].pxectl("image", "remove", "vast", "--yes")

@@ -68,7 +68,7 @@ def test_a_token_survives_a_join_that_was_refused(healthy):
     assert node.pxectl("cluster", "join", token, check=False).returncode == 7, "a member joins nothing"
     assert node.pxectl("node", "remove", "pxe4", "--yes", check=False).returncode == 9, "it cannot be asked"
     node.pxectl("node", "remove", "pxe4", "--force", "--yes")
-    wait_for("the removal", lambda: "pxe4" not in [n["name"] for n in node.json("node", "list")["nodes"]], 30)
+    wait_for("the removal", lambda: "pxe4" not in [n["name"] for n in node.json("node", "list")["nodes"]])
     # the token was used
     shutil.rmtree(fourth.dir / "etc")
     done = fourth.pxectl(*words, check=False)
@@ -100,7 +100,7 @@ def test_changes_during_a_change_of_leader_apply_once(healthy):
     timer = threading.Timer(0.3, lambda: leader.kill(signal.SIGKILL))
     timer.start()
     for number in range(30):
-        done = asked.pxectl("host", "add", f"once{number}", "--mac", f"52:54:00:56:00:{number:02x}", timeout=60, check=False)
+        done = asked.pxectl("host", "add", f"once{number}", "--mac", f"52:54:00:56:00:{number:02x}", check=False)
         assert done.returncode == 0, (number, done)
     timer.join()
     names = [h["name"] for h in asked.json("host", "list")["hosts"]]
@@ -148,7 +148,7 @@ def test_a_machine_is_meant_by_its_address_or_its_hosts_name(healthy, bootable):
     node.pxectl("profile", "add", "cafe", "--image", "tiny", "--kernel", "vmlinuz")
     node.pxectl("boot", "once", "cafe", "cafe")
     for word in ("cafe", "52:54:00:55:00:41", "5254.0055.0041"):
-        wait_for(f"the log of {word}", lambda word=word: "armed cafe" in node.pxectl("boot", "log", word).stdout, 10)
+        wait_for(f"the log of {word}", lambda word=word: "armed cafe" in node.pxectl("boot", "log", word).stdout)
         assert node.pxectl("--timeout", "1s", "watch", word).stderr == ""
 
 
@@ -206,7 +206,7 @@ def test_health_is_yes_or_no_with_its_reasons(healthy):
     assert told["healthy"] is False and any("pxe3" in reason for reason in told["reasons"])
     assert first.pxectl("--timeout", "1s", "health", "--wait", check=False).returncode == 1
     third.start(wait=False)
-    assert first.pxectl("--timeout", "60s", "health", "--wait", timeout=70).stdout == "healthy\n"
+    assert first.pxectl("--timeout", "60s", "health", "--wait").stdout == "healthy\n"
     done = first.pxectl("--socket", "/nonexistent", "--node", "pxe1", "--timeout", "2s", "--dir", "/nonexistent", "health", check=False)
     assert done.returncode not in (0, 1), "not asked is no answer"
 

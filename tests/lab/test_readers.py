@@ -48,7 +48,7 @@ def test_every_node_tells_who_reads_which_version(site, diskless):  # noqa: F811
     first, second = diskless(host="d01"), diskless()
     current = node.json("image", "list", "root")["images"][0]["current_digest"]
     for other in site.nodes:
-        wait_for(f"{other.name} to know both", lambda other=other: read_by(other, first) == read_by(other, second) == current, timeout=20)
+        wait_for(f"{other.name} to know both", lambda other=other: read_by(other, first) == read_by(other, second) == current)
         assert "ROOTS 2 machines\n" in other.pxectl("--node", other.name, "status").stdout
     shown = node.pxectl("image", "show", "root").stdout
     assert "2 machines read it by NFS:" in shown and f"d01  {first.ip}  mounted" in shown and f"{second.mac}  {second.ip}  mounted" in shown
@@ -59,7 +59,7 @@ def test_every_node_tells_who_reads_which_version(site, diskless):  # noqa: F811
     second.reader = Reader(second)  # mounts the new version, as a machine does that is started anew
     second.reader.reads_on("of the new version")
     for other in site.nodes:
-        wait_for(f"{other.name} to know the new version", lambda other=other: read_by(other, second) not in (None, current), timeout=20)
+        wait_for(f"{other.name} to know the new version", lambda other=other: read_by(other, second) not in (None, current))
         assert read_by(other, first) == current
         assert "ROOTS 2 machines, 1 of them on replaced versions\n" in other.pxectl("--node", other.name, "status").stdout
         status = other.json("--node", other.name, "status")
@@ -80,24 +80,26 @@ def runs(node, client):
     return found if found is not None and found["state"] == "LEASE_BOUND" else None
 
 
+@pytest.mark.full
 def test_the_lease_of_who_reads_goes_on_and_ends_after_it(site, short, diskless):  # noqa: F811
     node, client = site.nodes[0], diskless()
     given = runs(node, client)
     extended = wait_for("the lease to be extended twice", lambda: (
-        now := runs(node, client)) and int(now["expires_ms"]) > int(given["expires_ms"]) + 20000 and now, timeout=90)
+        now := runs(node, client)) and int(now["expires_ms"]) > int(given["expires_ms"]) + 20000 and now)
     assert extended["mac"] == client.mac and extended["since_ms"] == given["since_ms"]
     client.reader.end()
-    wait_for("the lease to end", lambda: not runs(node, client), timeout=90)
+    wait_for("the lease to end", lambda: not runs(node, client))
 
 
+@pytest.mark.full
 def test_who_waited_for_the_nodes_has_its_lease_again(site, short, diskless):  # noqa: F811
     client = diskless()
     ends_ms = int(runs(site.nodes[0], client)["expires_ms"])
     for node in site.nodes:
         node.kill(signal.SIGKILL)
-    wait_for("the lease to be over", lambda: time.time() * 1000 > ends_ms + 1000, timeout=60)
+    wait_for("the lease to be over", lambda: time.time() * 1000 > ends_ms + 1000)
     for node in site.nodes:
         node.start()
     site.wait_serving()
-    wait_for("the lease to run again", lambda: runs(site.nodes[0], client), timeout=60)
+    wait_for("the lease to run again", lambda: runs(site.nodes[0], client))
     client.reader.reads_on("after that")

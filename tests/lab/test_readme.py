@@ -6,9 +6,11 @@ import re
 import shutil
 
 import pytest
-from conftest import BUILD, GUEST, ROOT, finish
+from conftest import GUEST, ROOT, finish, make_lab
 
-from lab import Lab, remove, run
+from lab import remove, run
+
+pytestmark = [pytest.mark.vm, pytest.mark.full]
 
 # What stands around a command here: no sudo, packages are there, and the files of three nodes are on one machine.
 SUDO = '#!/bin/sh\nexec "$@"\n'
@@ -21,10 +23,9 @@ exec {bin}/ctl/pxectl --dir {dir}/etc "$@"
 
 @pytest.fixture
 def lab():
-    name = f"pxr{os.getpid() % 10000}"
+    name = f"pxr{os.getpid()}"
     try:
-        lab = Lab(name, nodes=3, build=BUILD)
-        lab.up()
+        lab = make_lab(name, 3)
         for node in lab.nodes:
             run("ip", "-n", node.ns, "link", "set", "eth0", "down")
             run("ip", "-n", node.ns, "link", "set", "eth0", "name", "eth1", "up")

@@ -18,7 +18,7 @@ def served(healthy, client, tmp_path_factory):
     directory = tmp_path_factory.mktemp("kept")
     (directory / "file").write_bytes(os.urandom(100_000))
     wanted = hashlib.sha256((directory / "file").read_bytes()).hexdigest()
-    healthy.nodes[0].pxectl("image", "push", "kept", directory, timeout=60)
+    healthy.nodes[0].pxectl("image", "push", "kept", directory)
     versions = healthy.nodes[0].json("image", "show", "kept")["images"]
     client.udhcpc()
     yield healthy
@@ -60,7 +60,7 @@ def test_a_push_that_is_cut_leaves_the_version_before_in_service(served, tmp_pat
     before = held(node)
     pushing = subprocess.Popen(["ip", "netns", "exec", node.ns, str(served.bin / "ctl" / "pxectl"), "--dir", str(node.conf),
                                 "image", "push", "kept", str(directory)], stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-    wait_for("a part of it to arrive", lambda: held(node) > before + (4 << 20) or pushing.poll() is not None, 60, every=0.002)
+    wait_for("a part of it to arrive", lambda: held(node) > before + (4 << 20) or pushing.poll() is not None, every=0.002)
     pushing.send_signal(signal.SIGKILL)
     pushing.communicate()
     assert pushing.returncode == -signal.SIGKILL, "it had ended before it was killed"

@@ -7,7 +7,7 @@ import pytest
 from lease_time import Asking
 from rawclient import RawClient
 
-from lab import Client, run, wait_for
+from lab import PATIENCE, Client, run, wait_for
 
 CIRCUIT = "0106636972637531"  # sub-option 1, circuit-id "circu1"
 RELAY, FAR_ROUTER = "10.77.0.9", "10.78.0.1"
@@ -49,11 +49,11 @@ def relaying(lab, relay, *words):
     process = subprocess.Popen(relay.isolated("dhcrelay", "-4", "-d", "-a", "--no-pid", *words, *[node.ip for node in lab.nodes]),
                                stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     try:
-        wait_for("dhcrelay to listen", lambda: ":67 " in run("ip", "netns", "exec", relay.ns, "ss", "-lun").stdout, 10)
+        wait_for("dhcrelay to listen", lambda: ":67 " in run("ip", "netns", "exec", relay.ns, "ss", "-lun").stdout)
         yield relay
     finally:
         process.terminate()
-        process.wait(timeout=10)
+        process.wait(timeout=PATIENCE)
 
 
 @pytest.fixture
@@ -159,7 +159,8 @@ def test_a_link_that_no_subnet_describes_is_left_alone(healthy, relay, raw):
     run("ip", "-n", relay.ns, "addr", "add", "10.79.0.1/24", "dev", "eth1")
     for node in healthy.nodes:
         node.exec("ip", "route", "add", "10.79.0.0/24", "via", RELAY)
-    assert ask(raw, healthy.nodes[0], "discover", CIRCUIT, giaddr="10.79.0.1", mac="52:54:00:79:02:03", wait=1.5) is None
+    assert healthy.unanswered(lambda: ask(raw, healthy.nodes[0], "discover", CIRCUIT, giaddr="10.79.0.1", mac="52:54:00:79:02:03", wait=1.5),
+                              nodes=healthy.nodes[:1])
 
 
 @pytest.mark.parametrize("agent", ["01", "0105", "01ff00", "00", "", "0504", "0b0200"])

@@ -25,6 +25,7 @@ REPEATS = int(os.environ.get("PXE_RETRIES", "0"))
 # firmware, profile, is there a service address, what is under way
 FEW = [("bios", "ipxe", False, "kernel"), ("bios", "ipxe", True, "initrd"), ("uefi", "grub", False, "initrd"), ("uefi", "grub", True, "kernel")]
 REST = [("bios", "ipxe", True, "kernel"), ("bios", "ipxe", False, "initrd"), ("uefi", "grub", True, "initrd"), ("uefi", "grub", False, "kernel")]
+SHORT = [case for case in FEW if case[2]]  # BIOS and UEFI with a service address; the others are left to --full
 CASES = FEW + REST if REPEATS else FEW
 
 
@@ -48,7 +49,7 @@ def images(lab):
 
 def set_service(lab, wanted):
     lab.living()[0].pxectl("cluster", "set", f"service={SERVICE if wanted else 'none'}")
-    wait_for("the service address", lambda: len(lab.holders(SERVICE)) == (1 if wanted else 0), 30)
+    wait_for("the service address", lambda: len(lab.holders(SERVICE)) == (1 if wanted else 0))
     lab.wait_equal()
 
 
@@ -64,8 +65,10 @@ def kill_in_the_middle(lab, sniffer, machine, stage):
     return victim, sniffer.stage_at(time.monotonic())
 
 
-@pytest.mark.parametrize("case", CASES, ids=names)
+@pytest.mark.parametrize("case", [pytest.param(case, marks=pytest.mark.promise("P5") if case in SHORT else pytest.mark.full) for case in CASES],
+                         ids=names)
 @pytest.mark.parametrize("repeat", range(max(1, REPEATS)))
+@pytest.mark.vm
 def test_a_boot_goes_on_when_the_node_dies_that_gives_it_its_files(healthy, images, case, repeat, capsys):
     firmware, profile, service, stage = case
     set_service(images, service)
@@ -105,7 +108,7 @@ def test_a_download_goes_on_at_another_node_by_range_and_validator(healthy, imag
     tag = f'"{hashlib.sha256(data).hexdigest()}"'
     out, heads = client.dir / "part", client.dir / "heads"
     for ip in [SERVICE, *[node.ip for node in images.nodes]]:
-        wait_for(f"{ip} to have the file", lambda ip=ip: tag in client.run("curl", "-sS", "-I", f"http://{ip}/big/file").stdout, 30)
+        wait_for(f"{ip} to have the file", lambda ip=ip: tag in client.run("curl", "-sS", "-I", f"http://{ip}/big/file").stdout)
         client.run("curl", "-sS", "-f", "-D", heads, "-o", out, "-r", "20000000-", "-H", f"If-Range: {tag}", f"http://{ip}/big/file")
         assert " 206 " in heads.read_text().splitlines()[0] and out.read_bytes() == data[20000000:]
         client.run("curl", "-sS", "-f", "-D", heads, "-o", out, "-r", "20000000-", "-H", 'If-Range: "0"', f"http://{ip}/big/file")
@@ -124,7 +127,7 @@ def test_a_download_from_the_service_address_goes_on_when_its_holder_dies(health
     out, killed = client.dir / "resumed", []
 
     def killer():
-        wait_for("the first bytes", lambda: out.exists() and out.stat().st_size > 1 << 20, 30)
+        wait_for("the first bytes", lambda: out.exists() and out.stat().st_size > 1 << 20)
         victim = images.holders(SERVICE)[0]
         victim.kill(signal.SIGKILL)
         killed.append(out.stat().st_size)

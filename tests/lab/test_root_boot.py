@@ -10,6 +10,8 @@ from conftest import GUEST, ROOT
 
 from lab import run, wait_for
 
+pytestmark = [pytest.mark.vm, pytest.mark.full]
+
 
 @pytest.fixture(scope="module")
 def tree(lab, tmp_path_factory):
@@ -59,6 +61,7 @@ DEBIANS = [([], "bookworm", "dracut", "bios"), (["--by", "http"], "bookworm", "d
 
 @pytest.mark.parametrize("number", range(len(DEBIANS) if "PXE_ROOTS" in os.environ else 1),
                          ids=lambda number: " ".join([*DEBIANS[number][1:], *DEBIANS[number][0]]))
+@pytest.mark.needs("root file system")
 def test_debian_comes_up_with_its_own_initrd(healthy, tree, number):
     how, suite, initrd, firmware = DEBIANS[number]
     node, image, name = healthy.nodes[0], f"{suite}-{initrd}", f"d{10 + number}"

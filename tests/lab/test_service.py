@@ -11,7 +11,7 @@ import time
 import pytest
 from arpwatch import Watch
 
-from lab import PREFIX, ROOT, run, wait_for
+from lab import PATIENCE, PREFIX, ROOT, run, wait_for
 
 FIRST, *REST = ALL = [f"{PREFIX}.{50 + i}" for i in range(3)]
 
@@ -26,11 +26,15 @@ def holder(lab, ip, other_than=None):
     def one():
         nodes = lab.holders(ip)
         return nodes[0] if len(nodes) == 1 and nodes[0] is not other_than else None
-    return wait_for(f"{ip} to be held", one, timeout=30, every=0.02)
+    return wait_for(f"{ip} to be held", one, every=0.02)
 
 
 def others(lab, node):
     return [other for other in lab.nodes if other is not node]
+
+
+def placed_at(node, ip):
+    return next(address["holder"] for address in node.own_status()["service"] if address["ip"] == ip)
 
 
 def log_of(node):
@@ -38,7 +42,7 @@ def log_of(node):
 
 
 def alarms(lab, text):
-    return [line for node in lab.nodes for line in log_of(node).splitlines() if "ALARM" in line and text in line]
+    return [line for node in lab.nodes for line in node.logged().splitlines() if "ALARM" in line and text in line]
 
 
 def set_service(lab, addresses):
@@ -75,7 +79,7 @@ def moved(watch, ip, old, capsys, what):
     lab, old_mac = old.lab, mac_of(old)
     macs = {mac_of(node): node for node in lab.nodes}
     wait_for(f"another node than {old.name} to answer for {ip}",
-             lambda: any(mac != old_mac for mac in watch.owners(ip)), timeout=30)
+             lambda: any(mac != old_mac for mac in watch.owners(ip)))
     time.sleep(1.5)  # longer than any kernel keeps what is not renewed: an old answer would be seen now
     owners = watch.owners(ip)
     assert len(owners) == 2 and owners[0] == old_mac and owners[1] in macs, owners
@@ -86,10 +90,10 @@ def moved(watch, ip, old, capsys, what):
 
 def test_each_address_is_held_by_one_node_and_answered_by_it_alone(service):
     lab, watcher = service
-    wait_for("the addresses to be spread", lambda: len({holder(lab, ip).name for ip in ALL}) == 3, timeout=60)
+    wait_for("the addresses to be spread", lambda: len({holder(lab, ip).name for ip in ALL}) == 3)
     holders = {ip: holder(lab, ip) for ip in ALL}
     with Watch(watcher, ALL) as watch:
-        wait_for("answers", lambda: len(watch.read()) > 90, timeout=10)
+        wait_for("answers", lambda: len(watch.read()) > 90)
         for ip in ALL:
             assert watch.owners(ip) == [mac_of(holders[ip])]
 
@@ -107,16 +111,16 @@ def test_a_holder_that_dies_or_hangs_loses_it_by_its_own_kernel(service, capsys,
     lab, watcher = service
     leader = lab.leader()
     ip = wait_for(f"a {role} to hold an address",  # at the latest when they are spread again
-                  lambda: next((ip for ip in ALL if (holder(lab, ip) is leader) == (role == "leader")), None), timeout=60)
+                  lambda: next((ip for ip in ALL if (holder(lab, ip) is leader) == (role == "leader")), None))
     old = holder(lab, ip)
     with Watch(watcher, ALL) as watch:
-        wait_for("its answers", lambda: watch.owners(ip) == [mac_of(old)], timeout=10)
+        wait_for("its answers", lambda: watch.owners(ip) == [mac_of(old)])
         old.kill(sig)
         new = moved(watch, ip, old, capsys, f"{sig.name} of a {role}")
         assert lab.holders(ip) == [new]
         if sig == signal.SIGSTOP:
             old.kill(signal.SIGCONT)
-            wait_for("it to be with the majority again", lambda: old.json("status", check=False).get("leader"), timeout=30)
+            wait_for("it to be with the majority again", lambda: old.json("status", check=False).get("leader"))
             assert watch.owners(ip) == [mac_of(old), mac_of(new)] and lab.holders(ip) == [new]
 
 
@@ -124,37 +128,37 @@ def test_an_orderly_stop_hands_it_over_at_once(service, capsys):
     lab, watcher = service
     old = holder(lab, FIRST)
     with Watch(watcher, ALL) as watch:
-        wait_for("its answers", lambda: watch.owners(FIRST) == [mac_of(old)], timeout=10)
+        wait_for("its answers", lambda: watch.owners(FIRST) == [mac_of(old)])
         assert old.kill(signal.SIGTERM) == 0
         moved(watch, FIRST, old, capsys, "SIGTERM")
-    assert "address left" in log_of(old)
+    old.wait_logged("address left")
 
 
 def test_a_holder_that_is_cut_off_loses_it_before_another_has_it(service, capsys):
     lab, watcher = service
     old = holder(lab, FIRST)
     with Watch(watcher, ALL) as watch:
-        wait_for("its answers", lambda: watch.owners(FIRST) == [mac_of(old)], timeout=10)
+        wait_for("its answers", lambda: watch.owners(FIRST) == [mac_of(old)])
         lab.partition([old], others(lab, old))
         new = moved(watch, FIRST, old, capsys, "cut off")
         lab.heal()
         lab.wait_serving()
         assert watch.owners(FIRST) == [mac_of(old), mac_of(new)]
-    assert "no contact with a majority" in log_of(old)
+    old.wait_logged("no contact with a majority")
 
 
 def test_a_pulled_cable_moves_it(service, capsys):
     lab, watcher = service
     old = holder(lab, FIRST)
     with Watch(watcher, ALL) as watch:
-        wait_for("its answers", lambda: watch.owners(FIRST) == [mac_of(old)], timeout=10)
+        wait_for("its answers", lambda: watch.owners(FIRST) == [mac_of(old)])
         lab.sw("ip", "link", "set", old.port, "down")
         try:
-            wait_for(f"{old.name} to have it no more", lambda: old not in lab.holders(FIRST), timeout=10)
+            wait_for(f"{old.name} to have it no more", lambda: old not in lab.holders(FIRST))
             moved(watch, FIRST, old, capsys, "cable pulled")
         finally:
             lab.sw("ip", "link", "set", old.port, "up")
-    assert "has no link" in log_of(old)
+    old.wait_logged("has no link")
 
 
 def test_what_an_earlier_life_left_on_the_interface_is_removed(service):
@@ -163,11 +167,11 @@ def test_what_an_earlier_life_left_on_the_interface_is_removed(service):
     old.kill(signal.SIGKILL)
     old.exec("ip", "addr", "replace", f"{FIRST}/32", "dev", "eth0", "valid_lft", "forever", "preferred_lft", "forever")
     wait_for("the next holder to ask who has it", lambda: alarms(
-        lab, f"{FIRST} is still answered by the node with hardware address {mac_of(old)}"), timeout=40)
+        lab, f"{FIRST} is still answered by the node with hardware address {mac_of(old)}"))
     assert lab.holders(FIRST) == [old]
     old.start()
     wait_for("it to be gone", lambda: "forever" not in old.exec(
-        "ip", "-4", "addr", "show", "dev", "eth0", "to", f"{FIRST}/32").stdout, timeout=10)
+        "ip", "-4", "addr", "show", "dev", "eth0", "to", f"{FIRST}/32").stdout)
     holder(lab, FIRST)
     assert alarms(lab, "which is no node") == []
 
@@ -175,18 +179,18 @@ def test_what_an_earlier_life_left_on_the_interface_is_removed(service):
 def test_a_stranger_that_has_it_is_an_alarm_and_is_not_fought(service):
     lab, watcher = service
     set_service(lab, REST)
-    wait_for("the address to be free", lambda: not lab.holders(FIRST), timeout=10)
+    wait_for("the address to be free", lambda: not lab.holders(FIRST))
     stranger = lab.client("stranger", "52:54:00:79:01:02")
     run("ip", "-n", stranger.ns, "addr", "add", f"{FIRST}/24", "dev", "eth0")
     with Watch(watcher, [FIRST]) as watch:
-        wait_for("the stranger's answers", lambda: watch.owners(FIRST) == [stranger.mac], timeout=10)
+        wait_for("the stranger's answers", lambda: watch.owners(FIRST) == [stranger.mac])
         set_service(lab, ALL)
-        wait_for("the alarm", lambda: alarms(lab, f"{FIRST} is answered by {stranger.mac}, which is no node"), timeout=20)
+        wait_for("the alarm", lambda: alarms(lab, f"{FIRST} is answered by {stranger.mac}, which is no node"))
         time.sleep(3)
         assert watch.owners(FIRST) == [stranger.mac] and not lab.holders(FIRST)
         run("ip", "-n", stranger.ns, "addr", "del", f"{FIRST}/24", "dev", "eth0")
         new = holder(lab, FIRST)
-        wait_for("its answers", lambda: watch.owners(FIRST) == [stranger.mac, mac_of(new)], timeout=10)
+        wait_for("its answers", lambda: watch.owners(FIRST) == [stranger.mac, mac_of(new)])
     assert len(alarms(lab, f"{stranger.mac}, which is no node")) == 1
 
 
@@ -220,7 +224,7 @@ def test_a_node_whose_interface_comes_back_hears_its_segment(service, again, mac
         """Who looks for a machine says who he is."""
         stranger.run("curl", "-s", "--interface", FIRST, "--max-time", "1", f"http://{PREFIX}.9/", check=False)
         return alarms(lab, f"{FIRST} is answered by {mac}, which is no node")
-    wait_for("the alarm", told, timeout=20)
+    wait_for("the alarm", told)
     run("ip", "-n", stranger.ns, "addr", "del", f"{FIRST}/24", "dev", "eth0")
 
     def heard():
@@ -228,7 +232,7 @@ def test_a_node_whose_interface_comes_back_hears_its_segment(service, again, mac
         return [count["dhcp_discover"] for count in counts]
     before = heard()
     assert lab.client(f"asks{mac[-1]}", f"52:54:00:79:02:f{mac[-1]}").udhcpc()
-    wait_for("each node to have heard it", lambda: all(now > then for now, then in zip(heard(), before)), timeout=10)
+    wait_for("each node to have heard it", lambda: all(now > then for now, then in zip(heard(), before)))
 
 
 def test_one_that_was_configured_by_hand_is_an_alarm_on_that_node(service):
@@ -237,7 +241,7 @@ def test_one_that_was_configured_by_hand_is_an_alarm_on_that_node(service):
     other = others(lab, held)[0]
     other.exec("ip", "addr", "add", f"{FIRST}/32", "dev", "lo")
     try:
-        wait_for("the alarm", lambda: "was put on this node by hand" in log_of(other), timeout=30)
+        other.wait_logged("was put on this node by hand")
     finally:
         other.exec("ip", "addr", "del", f"{FIRST}/32", "dev", "lo")
 
@@ -296,9 +300,9 @@ def test_the_kernel_of_a_dead_daemon_refuses_nobody_in_its_name(service, machine
     old.kill(signal.SIGKILL)
     try:
         with Watch(watcher, [FIRST]) as watch:
-            asked = machine.run("/usr/bin/python3", "-c", REFUSED, "1.2", FIRST, old.ip, timeout=30)
+            asked = machine.run("/usr/bin/python3", "-c", REFUSED, "1.2", FIRST, old.ip)
             done = time.monotonic()
-            wait_for("its answer", lambda: (watch.last(FIRST, mac_of(old)) or 0) > done, timeout=10)
+            wait_for("its answer", lambda: (watch.last(FIRST, mac_of(old)) or 0) > done)
     finally:
         old.exec("ip", "addr", "del", f"{FIRST}/32", "dev", "eth0")
     counts = json.loads(asked.stdout)
@@ -328,7 +332,7 @@ except ConnectionResetError:
         assert talk.stdout.readline().startswith("HTTP/1.1 404")
         old.kill(signal.SIGSTOP)  # no word to the client, as when a machine loses power
         holder(lab, FIRST, other_than=old)
-        assert talk.communicate("go on\n", timeout=60)[0].strip() == "reset"
+        assert talk.communicate("go on\n", timeout=PATIENCE)[0].strip() == "reset"
     finally:
         talk.kill()
         talk.wait()
@@ -397,12 +401,12 @@ def test_transfers_that_begin_while_their_holder_starts_again_come_to_their_end(
                                   stdout=subprocess.PIPE, text=True)
         assert asking.stdout.readline() == "begins\n"
         old.kill(signal.SIGKILL)
-        time.sleep(0.65)
+        wait_for("the address to be placed elsewhere", lambda o=old: placed_at(others(lab, o)[0], FIRST) != o.name, every=0.02)
         old.start(wait=False)
-        said = json.loads(asking.communicate(timeout=60)[0])
+        said = json.loads(asking.communicate(timeout=PATIENCE)[0])
         print(said)
         assert said["whole"] == 50 and said["stuck at byte"] == []
-        wait_for(f"{old.name} to answer", old.answers, 60)
+        wait_for(f"{old.name} to answer", old.answers)
         lab.wait_serving()
 
 
@@ -418,7 +422,7 @@ def start_by(node, *privileges):
         node.process = subprocess.Popen(
             ["ip", "netns", "exec", node.ns, "setpriv", *privileges, str(node.lab.bin / "node" / "pxed"), "--dir", str(node.conf)],
             stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
-    wait_for(f"{node.name} to answer", node.answers, timeout=30)
+    wait_for(f"{node.name} to answer", node.answers)
 
 
 def test_a_node_without_the_right_to_change_addresses_says_what_to_do(service):
@@ -427,7 +431,7 @@ def test_a_node_without_the_right_to_change_addresses_says_what_to_do(service):
     node.kill(signal.SIGTERM)
     seen = len(log_of(node))
     start_by(node, "--bounding-set", "-net_admin", "--inh-caps", "-net_admin")
-    wait_for("the alarm", lambda: "lacks CAP_NET_ADMIN" in log_of(node)[seen:], timeout=20)
+    wait_for("the alarm", lambda: "lacks CAP_NET_ADMIN" in log_of(node)[seen:])
     lab.wait_serving()
     assert not any(node in lab.holders(ip) for ip in ALL)
     node.kill(signal.SIGTERM)
@@ -448,7 +452,7 @@ def test_the_units_user_with_its_capabilities_holds_addresses(service):
                  "--no-new-privs")
         for other in others(lab, node):
             other.pxectl("node", "drain", other.name)
-        wait_for(f"{node.name} to hold all", lambda: all(lab.holders(ip) == [node] for ip in ALL), timeout=30)
+        wait_for(f"{node.name} to hold all", lambda: all(lab.holders(ip) == [node] for ip in ALL))
         assert "pxecluster" in node.exec("nft", "list", "tables").stdout
         assert "ALARM" not in log_of(node)[seen:]
     finally:
@@ -462,8 +466,8 @@ def test_a_firewall_that_loads_its_rules_anew_does_not_keep_our_table_away(servi
     lab, _ = service
     node = holder(lab, FIRST)
     node.exec("nft", "flush", "ruleset")
-    wait_for("the table to be back", lambda: "pxecluster" in node.exec("nft", "list", "tables").stdout, timeout=30)
-    wait_for("the log to say so", lambda: "the table pxecluster is gone" in log_of(node), timeout=10)
+    wait_for("the table to be back", lambda: "pxecluster" in node.exec("nft", "list", "tables").stdout)
+    node.wait_logged("the table pxecluster is gone")
 
 
 TABLE = """table inet pxecluster {
@@ -492,14 +496,14 @@ def test_a_table_that_a_newer_nftables_left_is_replaced(service):
     node.exec("/usr/bin/python3", ROOT / "tests" / "lab" / "newer_table.py")
     node.start()
     lab.wait_serving()
-    wait_for("our own table", lambda: node.exec("nft", "-s", "list", "table", "inet", "pxecluster", check=False).stdout == TABLE, 30)
+    wait_for("our own table", lambda: node.exec("nft", "-s", "list", "table", "inet", "pxecluster", check=False).stdout == TABLE)
 
 
 def test_addresses_that_are_no_service_addresses_any_more_are_gone_from_all(service):
     lab, _ = service
     set_service(lab, [])
-    wait_for("all to be gone", lambda: not any(lab.holders(ip) for ip in ALL), timeout=10)
+    wait_for("all to be gone", lambda: not any(lab.holders(ip) for ip in ALL))
     wait_for("the tables to be gone", lambda: all(
-        "pxecluster" not in node.exec("nft", "list", "tables").stdout for node in lab.nodes), timeout=10)
+        "pxecluster" not in node.exec("nft", "list", "tables").stdout for node in lab.nodes))
     set_service(lab, ALL)
     holder(lab, FIRST)

@@ -48,7 +48,7 @@ def moving(served):  # noqa: F811
     def own():
         mac = asks_anew(machine)
         return mac if mac not in [mac_of(node) for node in lab.nodes] else None
-    yield lab, expected, wait_for("an address that is no node's", own, timeout=60, every=0.5), machine
+    yield lab, expected, wait_for("an address that is no node's", own, every=0.5), machine
     lab.nodes[0].pxectl("cluster", "set", "service-mac=default")
 
 
@@ -69,6 +69,7 @@ def stop(lab, node):
 
 
 @pytest.mark.parametrize("loss", [kill, hang, cut, stop])
+@pytest.mark.full
 def test_a_machine_that_never_asks_again_goes_on(moving, healthy, tmp_path, loss):
     lab, expected, mac, machine = moving
     old = holder(lab)
@@ -80,10 +81,10 @@ def test_a_machine_that_never_asks_again_goes_on(moving, healthy, tmp_path, loss
         download.wait_under_way()
         loss(lab, old)
         try:
-            wait_for("the next holder", lambda: holder(lab) is not old, timeout=30, every=0.02)
+            wait_for("the next holder", lambda: holder(lab) is not old, every=0.02)
             assert download.client.poll() is None, "it had ended before the address moved"
             assert download.finish(expected)[:3:2] == (0, True)
-            wait_for("it to be answered by HTTP", lambda: loads(machine), timeout=10)
+            wait_for("it to be answered by HTTP", lambda: loads(machine))
         finally:
             if loss is hang:
                 old.kill(signal.SIGCONT)
@@ -97,15 +98,15 @@ def test_a_node_that_restarts_knows_that_its_network_takes_it(moving, healthy):
     old = holder(lab)
     dead, again = (node for node in lab.nodes if node is not old)
     never_asks_again(machine, mac)
-    wait_for("all nodes to have tried", lambda: "begins there some seconds after" not in old.pxectl("doctor", check=False).stdout, 30)
+    wait_for("all nodes to have tried", lambda: "begins there some seconds after" not in old.pxectl("doctor", check=False).stdout)
     dead.kill(signal.SIGKILL)
     again.kill(signal.SIGTERM)
     again.start()
     lab.wait_serving()
-    old.pxectl("node", "drain", old.name, timeout=90)
+    old.pxectl("node", "drain", old.name)
     try:
         assert holder(lab) is again
-        wait_for("it to be answered", lambda: loads(machine), timeout=10)
+        wait_for("it to be answered", lambda: loads(machine))
     finally:
         old.pxectl("node", "undrain", old.name)
 
@@ -132,7 +133,7 @@ def test_it_is_heard_again_after_a_firewall_removed_all_tables(moving, healthy):
     never_asks_again(machine, mac)
     assert loads(machine)
     holder(lab).exec("nft", "flush", "ruleset")
-    wait_for("it to be answered", lambda: loads(machine), timeout=10)
+    wait_for("it to be answered", lambda: loads(machine))
 
 
 def test_where_the_network_drops_it_the_nodes_own_address_serves(moving, healthy):
@@ -141,9 +142,9 @@ def test_where_the_network_drops_it_the_nodes_own_address_serves(moving, healthy
     rules = " ".join(f"iifname {node.port} ether saddr != {mac_of(node)} drop;" for node in lab.nodes)
     lab.sw("nft", f"table bridge pxown {{ chain p {{ type filter hook prerouting priority 0; {rules} }}; }}")
     try:
-        wait_for("a node's own hardware address", lambda: asks_anew(machine) == mac_of(holder(lab)), timeout=60, every=0.5)
+        wait_for("a node's own hardware address", lambda: asks_anew(machine) == mac_of(holder(lab)), every=0.5)
         assert loads(machine)
-        wait_for("doctor to tell", lambda: "service-mac=yes does not work there" in lab.nodes[0].pxectl("doctor", check=False).stdout, 10)
+        wait_for("doctor to tell", lambda: "service-mac=yes does not work there" in lab.nodes[0].pxectl("doctor", check=False).stdout)
     finally:
         lab.sw("nft", "delete", "table", "bridge", "pxown")
-    wait_for("the address that moves", lambda: asks_anew(machine) == mac, timeout=60, every=0.5)
+    wait_for("the address that moves", lambda: asks_anew(machine) == mac, every=0.5)

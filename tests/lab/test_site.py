@@ -6,6 +6,8 @@ import re
 import subprocess
 import time
 
+from lab import PATIENCE
+
 SITE = """
 version: 1
 name: site-test
@@ -210,7 +212,7 @@ hosts:
             asked += os.read(apply.stderr.fileno(), 4096) or b"[y/N] was not asked"
         node.pxectl("host", "set", "p1", "--lease", "3h")
         os.write(ours, b"y\n")
-        out, err = apply.communicate(timeout=60)
+        out, err = apply.communicate(timeout=PATIENCE)
     finally:
         os.close(ours)
         os.close(theirs)

@@ -160,6 +160,7 @@ def test_a_byte_that_is_wrong_fails_a_machine(lab, crowd):
     assert any("wrong bytes" in line for line in storm.lines)
 
 
+@pytest.mark.full
 def test_all_boot(lab, crowd):
     before = {node.name: memory_kb(node) for node in lab.nodes}
     capture, storm = Capture(lab, [crowd.name]), Storm(lab, crowd, MACHINES, START_OVER_S)
@@ -173,6 +174,7 @@ def test_all_boot(lab, crowd):
     assert all(after[name] - before[name] < GROWN_KB for name in before), (before, after)
 
 
+@pytest.mark.promise("P1", "P5")
 def test_all_boot_while_a_holder_and_the_leader_are_killed(lab, crowd):
     """The holder of the first service address dies and comes back, then the leader dies."""
     capture, storm = Capture(lab, [crowd.name]), Storm(lab, crowd, MACHINES, START_OVER_S)

@@ -9,7 +9,7 @@ import sys
 
 import pytest
 
-from lab import PREFIX, port_of, wait_for
+from lab import PATIENCE, PREFIX, port_of, wait_for
 
 SERVICE = f"{PREFIX}.50"
 FILE = "takeover/initrd.img"
@@ -73,7 +73,7 @@ class Download:
         code = self.client.wait(timeout=120)
         self.watch.stdin.close()
         pause = int(self.watch.stdout.read())
-        self.watch.wait(timeout=10)
+        self.watch.wait(timeout=PATIENCE)
         got = self.directory / "got"
         right = got.exists() and hashlib.sha256(got.read_bytes()).hexdigest() == expected
         return code, (self.directory / "said").read_text(), right, pause
@@ -83,7 +83,7 @@ def holder(lab):
     def one():
         nodes = [node for node in lab.holders(SERVICE) if node.alive()]
         return nodes[0] if len(nodes) == 1 else None
-    return wait_for(f"{SERVICE} to be held", one, timeout=30, every=0.02)
+    return wait_for(f"{SERVICE} to be held", one, every=0.02)
 
 
 @pytest.fixture(scope="module")
@@ -108,7 +108,7 @@ def hang(node):
 
 
 def drain(node):
-    node.pxectl("node", "drain", node.name, timeout=90)
+    node.pxectl("node", "drain", node.name)
 
 
 @pytest.mark.parametrize("loss", [kill, hang, drain])
@@ -123,7 +123,7 @@ def test_downloads_go_on_when_the_holder_is_lost(served, healthy, tmp_path, caps
             download.wait_under_way()
         assert all(download.client.poll() is None for download in downloads)
         loss(old)
-        wait_for("the next holder", lambda: holder(lab) is not old, timeout=30, every=0.02)
+        wait_for("the next holder", lambda: holder(lab) is not old, every=0.02)
         assert any(download.client.poll() is None for download in downloads), "all had ended before the address moved"
         results = {download.name: download.finish(expected) for download in downloads}
     if loss is hang:
@@ -136,12 +136,13 @@ def test_downloads_go_on_when_the_holder_is_lost(served, healthy, tmp_path, caps
         assert (code, right) == (0, True), f"{name}: exit code {code}, file right: {right}, it said:\n{said}"
 
 
+@pytest.mark.full
 def test_a_download_goes_on_at_a_holder_that_lacks_the_file(served, healthy, tmp_path):
     """Its disk has lost the file, so it fetches from the third node what it sends."""
     lab, expected = served
     old = holder(lab)
     heir, third = [node for node in lab.nodes if node is not old]
-    third.pxectl("node", "drain", third.name, timeout=90)  # so that nobody else takes the address
+    third.pxectl("node", "drain", third.name)  # so that nobody else takes the address
     blob = next(path for path in (heir.dir / "data").rglob("*") if path.name == expected)
     with contextlib.ExitStack() as stack:
         download = Download(lab, "atftp", tmp_path)
@@ -150,11 +151,11 @@ def test_a_download_goes_on_at_a_holder_that_lacks_the_file(served, healthy, tmp
         download.wait_under_way()
         blob.unlink()
         kill(old)
-        wait_for("the heir to hold the address", lambda: holder(lab) is heir, timeout=30, every=0.02)
+        wait_for("the heir to hold the address", lambda: holder(lab) is heir, every=0.02)
         assert download.client.poll() is None, "it had ended before the address moved"
         code, said, right, _ = download.finish(expected)
     third.pxectl("node", "undrain", third.name)
     assert (code, right) == (0, True), f"exit code {code}, file right: {right}, it said:\n{said}"
     verify = ["--node", heir.name, "image", "verify", "takeover"]  # the old holder is still dead
-    wait_for("the file to be on the disk again", lambda: heir.pxectl(*verify, check=False, timeout=120).returncode == 0, 60, 1)
+    wait_for("the file to be on the disk again", lambda: heir.pxectl(*verify, check=False, timeout=120).returncode == 0, every=1)
     assert blob.exists()

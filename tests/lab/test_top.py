@@ -71,11 +71,11 @@ class Terminal:
                 self.lines[row] = ""
         return "\n".join(self.lines.get(number, "").rstrip() for number in range(1, max(self.lines, default=0) + 1))
 
-    def wait_for(self, pattern, timeout=30):
+    def wait_for(self, pattern):
         def seen():
             return re.search(pattern, self.read(), re.M)
         try:
-            return wait_for(f"'{pattern}' on the terminal", seen, timeout)
+            return wait_for(f"'{pattern}' on the terminal", seen)
         except Exception as error:
             raise AssertionError(f"{error}\n{self.read()}") from error
 
@@ -84,7 +84,7 @@ class Terminal:
         def said():
             self.read()
             return re.search(pattern, self.said[self.pressed:])
-        return wait_for(f"'{pattern}' from the shell", said, 30)
+        return wait_for(f"'{pattern}' from the shell", said)
 
     def end(self):
         """Its exit status, once it has ended; the terminal must be as it was."""
@@ -118,6 +118,8 @@ def images(lab):
     return lab
 
 
+@pytest.mark.vm
+@pytest.mark.full
 def test_a_boot_and_the_death_of_the_node_that_answers_are_seen_as_they_happen(healthy, images):
     top = Terminal(healthy.nodes[0], "top")
     machine = healthy.machine("t1", MAC, "bios")

@@ -4,25 +4,24 @@ import os
 import re
 import signal
 import subprocess
+from pathlib import Path
 
 import pytest
 
-from conftest import ROOT, finish, make_lab
+from conftest import BUILD, finish, make_lab
 from lab import remove, run, wait_for
 from rawclient import RawClient
 
 
 @pytest.fixture(scope="module")
-def clock(tmp_path_factory):
-    library = tmp_path_factory.mktemp("clock") / "synced_clock.so"
-    run("cc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-O1", "-o", library, ROOT / "tests" / "lab" / "synced_clock.c", "-ldl")
-    return library
+def clock():
+    return Path(BUILD) / "tests" / "synced_clock.so"
 
 
 @pytest.fixture(scope="module")
 def lab(clock):
     """Two nodes with a service address, as systemd would run them on machines that keep their time."""
-    name = f"pxu{os.getpid() % 10000}"
+    name = f"pxu{os.getpid()}"
     try:
         lab = make_lab(name, 2)
         lab.form()
@@ -63,7 +62,7 @@ def test_everything_is_served(healthy, client, files):
     node = healthy.nodes[0]
     node.pxectl("image", "push", "tiny", files, timeout=120)
     client.udhcpc()
-    wait_for("the service address to be held", lambda: healthy.holders("10.77.0.50"), 30)
+    wait_for("the service address to be held", lambda: healthy.holders("10.77.0.50"))
     for scheme in ("http", "tftp"):
         client.run("curl", "-sS", "-f", "-o", client.dir / "kernel", "--max-time", "30", f"{scheme}://10.77.0.50/tiny/vmlinuz")
         assert (client.dir / "kernel").read_bytes() == (files / "vmlinuz").read_bytes()
@@ -79,7 +78,7 @@ def test_service_addresses_have_hardware_addresses_that_move(healthy, client):
     run("ip", "-n", client.ns, "addr", "add", "10.77.0.98/24", "dev", "eth0")
     run("ip", "-n", client.ns, "neigh", "add", "10.77.0.50", "lladdr", mac, "nud", "permanent", "dev", "eth0")
     wait_for("it to answer there", lambda: client.run(
-        "curl", "-s", "--max-time", "1", "-o", "/dev/null", "http://10.77.0.50/", check=False).returncode == 0, 60)
+        "curl", "-s", "--max-time", "1", "-o", "/dev/null", "http://10.77.0.50/", check=False).returncode == 0)
 
 
 def test_a_node_that_restarts_alone_renews_the_leases_it_knows(healthy, client):
@@ -92,7 +91,7 @@ def test_a_node_that_restarts_alone_renews_the_leases_it_knows(healthy, client):
         other.kill(signal.SIGKILL)
         survivor.kill(signal.SIGTERM)
         survivor.start()
-        wait_for("the node to be alone", lambda: own(survivor)["state"] == "isolated", 30)
+        wait_for("the node to be alone", lambda: own(survivor)["state"] == "isolated")
         row = own(survivor)
         assert row["extends_leases"] and not row["clock_unsynchronised"], row
         renewed = raw.request(tries=10, requested=ack["ip"])
@@ -111,7 +110,7 @@ def test_who_holds_a_port_is_named(healthy):
     try:
         wait_for("the port to be taken", lambda: ":80 " in node.exec("ss", "-ltn").stdout)
         node.start(wait=False)
-        wait_for("the log to name who holds it", lambda: "a process of user root" in node.log.read_text()[seen:], 30)
+        wait_for("the log to name who holds it", lambda: "a process of user root" in node.log.read_text()[seen:])
     finally:
         holder.kill()
         holder.wait()

@@ -1,6 +1,6 @@
 """Nodes go from one version to another one by one, back and up again, while machines boot, clients renew and an operator changes things:
 nobody goes without an answer or is refused, no state differs, and nothing is lost. Then the level of the state is raised, and there is no
-way back. All of it from 0.1.0 to this tree, and from this tree to itself with one level more.
+way back. All of it from each release to this tree, and from this tree to itself with one level more.
 
 PXE_UPGRADES=N adds N steps by chance: any node takes the other version, any other one is killed; PXE_SEED repeats them.
 """
@@ -10,7 +10,6 @@ import json
 import os
 import random
 import signal
-import subprocess
 import time
 from pathlib import Path
 
@@ -21,40 +20,39 @@ from conftest import BUILD, ROOT, finish, make_lab
 from everyday import LEASE_S, Clients, Operator
 from test_storm import SERVICE, Storm, push_files, wait_held
 
-from lab import LabError, remove, run, wait_for
+from lab import PATIENCE, LabError, remove, run, wait_for
+
+pytestmark = pytest.mark.full
 
 MACHINES = 8  # boot in each step
 FILES = {"snponly.efi": 200 << 10, "kernel": 1 << 20, "initrd": 2 << 20}
 REFUSED = 9  # exit code of pxectl
 LISTS = [("host", "list"), ("group", "list"), ("subnet", "list"), ("pool", "list"), ("profile", "list"), ("image", "list"), ("lease", "list"),
          ("cluster", "info")]
+RELEASES = [line.split()[0] for line in (ROOT / "deploy" / "releases").read_text().splitlines() if not line.startswith("#")]
 
 
-def release(version):
-    """The folder with a released version's programs."""
-    subprocess.run([ROOT / "deploy" / "build-release", version], check=True)
-    return ROOT / "build" / version
+def built(name):
+    """The folder with the programs of a release, or `next`: this tree with one level more. tests/run builds them."""
+    folder = ROOT / "build" / name
+    assert (folder / "node" / "pxed").exists(), f"{folder} is not built: run sudo tests/run --full build"
+    return folder
 
 
-def next_version(level):
-    """The folder with programs of this tree that know this level of the state, one more than there is."""
-    subprocess.run([ROOT / "deploy" / "build", "next", "-DPXE_TESTS=OFF", f"-DPXE_LEVEL_MAX={level}"], check=True)
-    return ROOT / "build" / "next"
-
-
-@pytest.fixture(scope="module", params=["0.1.0", "next"])
+@pytest.fixture(scope="module", params=[pytest.param(name, marks=pytest.mark.needs(f"build/{name}")) for name in [*RELEASES, "next"]])
 def lab(request):
     """Three nodes of the old version. `sleeper` is a member without a vote, and off; `fresh` has not joined yet."""
-    name = f"pxu{os.getpid() % 10000}"
+    name = f"pxu{os.getpid()}"
     try:
         lab = make_lab(name, 5)
-        lab.old = Path(BUILD) if request.param == "next" else release(request.param)
+        lab.old = Path(BUILD) if request.param == "next" else built(request.param)
         for node in lab.nodes:
             node.bin = lab.old
         lab.fresh = lab.nodes.pop()
         lab.form()
         lab.level = int(lab.nodes[0].json("status").get("level", 1))  # 0.1.0 does not know that it has one
-        lab.new = next_version(lab.level + 1) if request.param == "next" else Path(BUILD)
+        lab.new = built("next") if request.param == "next" else Path(BUILD)
+        lab.new_level = lab.level + 1 if request.param == "next" else len(RELEASES) + 1  # each release has brought one level
         configure(lab)
         lab.sleeper = lab.nodes.pop()
         lab.nodes[0].pxectl("node", "demote", lab.sleeper.name)
@@ -274,9 +272,9 @@ def test_who_slept_through_it_all_catches_up(lab):
 def raise_level(lab):
     """All use what the new version brings."""
     wake(lab)
-    if levels(lab) != {lab.level + 1}:
+    if levels(lab) != {lab.new_level}:
         under_way(lab, lambda: upgrade(lab))
-        assert levels(lab) == {lab.level + 1}
+        assert levels(lab) == {lab.new_level}
 
 
 def test_one_node_of_the_old_version_keeps_the_way_back_open(lab):
@@ -299,7 +297,7 @@ def test_the_old_version_refuses_what_a_raised_cluster_stored(lab):
     assert node.kill(signal.SIGTERM) == 0
     node.bin, seen = lab.old, node.log.stat().st_size
     node.start(wait=False)
-    code, node.process = node.process.wait(timeout=60), None
+    code, node.process = node.process.wait(timeout=PATIENCE), None
     said = node.log.read_bytes()[seen:].decode()
     assert code > 0 and "install" in said and len(said.splitlines()) < 4, said
     node.bin = lab.new

@@ -7,9 +7,10 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from conftest import BUILD, finish
+from conftest import finish, make_lab
+from watching import watching
 
-from lab import Lab, remove, run, wait_for
+from lab import remove, run, wait_for
 
 ROGUE = "10.77.0.250"
 SQUATTED = "10.77.0.100"
@@ -18,10 +19,9 @@ SQUATTED = "10.77.0.100"
 @pytest.fixture(scope="module")
 def lab(request):
     """One formed node with a pool of two addresses, of which a machine of its own has taken the first."""
-    name = f"pxw{os.getpid() % 10000}"
+    name = f"pxw{os.getpid()}"
     try:
-        lab = Lab(name, nodes=2, build=BUILD)
-        lab.up()
+        lab = make_lab(name, 2)
         init(lab.nodes[0], "cluster", "--dhcp", "on")
         first = lab.nodes[0]
         first.start()
@@ -55,16 +55,12 @@ def rogue(lab):
          "--dhcp-authoritative", "--no-ping", f"--dhcp-leasefile={lab.dir}/rogue.leases", "--dhcp-range=10.77.0.240,10.77.0.245,1h",
          "--user=root"], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     try:
-        wait_for("the other server", lambda: ":67 " in run("ip", "netns", "exec", ns, "ss", "-lun").stdout, 10)
+        wait_for("the other server", lambda: ":67 " in run("ip", "netns", "exec", ns, "ss", "-lun").stdout)
         yield ns
     finally:
         process.terminate()
         process.wait()
         unplug(lab, "rogue")
-
-
-def counters(node):
-    return {c["name"]: int(c["value"]) for c in node.json("status").get("counters", [])}
 
 
 def metrics(node):
@@ -86,11 +82,11 @@ def test_an_address_that_a_machine_took_by_itself_is_never_offered(lab):
     second = lab.client("c2", "52:54:00:7a:00:02")
     leased = first.udhcpc("-B")
     assert leased["ip"] == "10.77.0.101"
-    assert second.udhcpc("-B", "-t", "3") is None
+    assert lab.unanswered(lambda: second.udhcpc("-B", "-t", "3"))
     held = {lease["ip"]: lease for lease in node.json("lease", "list")["leases"]}
     assert held[SQUATTED]["state"] == "LEASE_DECLINED"
-    assert counters(node)["dhcp_probe_taken"] >= 1
-    assert f"{SQUATTED} is used on eth0 by" in node.log.read_text()
+    assert node.counters()["dhcp_probe_taken"] >= 1
+    node.wait_logged(f"{SQUATTED} is used on eth0 by")
     unplug(lab, "squat")
 
 
@@ -114,7 +110,7 @@ def test_doctor_names_who_holds_a_port_and_what_to_do(lab):
     holder = subprocess.Popen(["ip", "netns", "exec", node.ns, "/usr/bin/python3", "-m", "http.server", "80"],
                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     try:
-        wait_for("the other server", lambda: ":80 " in node.exec("ss", "-ltn").stdout, 10)
+        wait_for("the other server", lambda: ":80 " in node.exec("ss", "-ltn").stdout)
         done = node.pxectl("doctor", check=False)
         assert done.returncode == 1
         assert re.search(r"(?m)^bad +port 80 .*python3 \(pid \d+\)", done.stdout), done.stdout
@@ -133,11 +129,11 @@ def test_doctor_tells_who_keeps_images_from_being_mounted(lab):
     holder = subprocess.Popen(["ip", "netns", "exec", node.ns, "/usr/bin/python3", "-m", "http.server", "2049"],
                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     try:
-        wait_for("the other server", lambda: ":2049 " in node.exec("ss", "-ltn").stdout, 10)
+        wait_for("the other server", lambda: ":2049 " in node.exec("ss", "-ltn").stdout)
         node.start()
         lab.wait_serving()
         assert re.search(r"(?m)^warn +port 2049 .*python3 \(pid \d+\).*nfs=no", node.pxectl("doctor", check=False).stdout)
-        assert "cannot serve images by NFS at TCP port 2049" in node.log.read_text()
+        node.wait_logged("cannot serve images by NFS at TCP port 2049")
         node.pxectl("cluster", "set", "nfs=no")
         assert "port 2049" not in node.pxectl("doctor", check=False).stdout
     finally:
@@ -166,7 +162,7 @@ def test_metrics_are_sums_and_tell_of_no_machine(lab):
     node.pxectl("host", "add", "secretname", "--mac", machine.mac, "--ip", "10.77.0.50")
     assert machine.udhcpc("-B")["ip"] == "10.77.0.50"
     text = wait_for("metrics that know of the lease", lambda: (
-        got := metrics(node)) and (value(got, "pxecluster_dhcp_ack_sent_total") or 0) >= 1 and got, 40, every=0.5)
+        got := metrics(node)) and (value(got, "pxecluster_dhcp_ack_sent_total") or 0) >= 1 and got, every=0.5)
     assert value(text, "pxecluster_quorum") == 1
     assert value(text, 'pxecluster_raft_role{role="leader"}') == 1
     assert value(text, "pxecluster_isolated") == 0
@@ -179,24 +175,19 @@ def test_metrics_are_sums_and_tell_of_no_machine(lab):
 def test_another_server_is_told_of(lab, rogue):
     """In the log, as an event, in the status and by doctor: who it is, what it gave, what to do."""
     node = lab.nodes[0]
-    watch = subprocess.Popen(["ip", "netns", "exec", node.ns, str(lab.bin / "ctl" / "pxectl"), "--dir", str(node.conf), "watch"],
-                             stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
-    try:
+    with watching(node) as watch:
         stranger = lab.client("c4", "52:54:00:7a:00:04")
-        got = wait_for("a lease of the other server", lambda: stranger.udhcpc("-B", "-t", "3"), 30)
+        got = wait_for("a lease of the other server", lambda: stranger.udhcpc("-B", "-t", "3"))
         assert got["serverid"] == ROGUE
-        servers = wait_for("the status to tell", lambda: node.json("status").get("foreign"), 10)
+        servers = wait_for("the status to tell", lambda: node.json("status").get("foreign"))
         assert [server["ip"] for server in servers] == [ROGUE]
         assert servers[0]["offered_ip"].startswith("10.77.0.24") and not servers[0].get("expected")
         shown = node.pxectl("status").stdout
         assert re.search(rf"(?m)^!  another DHCP server .*{ROGUE}.*dhcp=proxy", shown), shown
         done = node.pxectl("doctor", check=False)
         assert done.returncode == 1 and re.search(rf"(?m)^bad +DHCP servers +{ROGUE}", done.stdout), done.stdout
-        assert f"another DHCP server answers on eth0: {ROGUE}" in node.log.read_text()
-    finally:
-        watch.terminate()
-        said, _ = watch.communicate()
-    assert re.search(rf"other server.*{ROGUE}|{ROGUE}.*other", said), said
+        node.wait_logged(f"another DHCP server answers on eth0: {ROGUE}")
+        wait_for("the event", lambda: re.search(rf"other server.*{ROGUE}|{ROGUE}.*other", watch.text()))
 
 
 def test_what_a_vlan_on_the_interface_hears_is_not_of_the_segment(lab):
@@ -212,7 +203,7 @@ def test_what_a_vlan_on_the_interface_hears_is_not_of_the_segment(lab):
 
         def told():
             return {server["ip"] for server in node.json("status").get("foreign", [])} - {ROGUE}
-        wait_for("the last server of the segment to be told", lambda: "10.77.0.221" in told(), 10)
+        wait_for("the last server of the segment to be told", lambda: "10.77.0.221" in told())
         assert told() == {"10.77.0.221", "10.77.0.223"}
     finally:
         run("ip", "-n", node.ns, "link", "del", "v20")
@@ -227,7 +218,7 @@ def test_a_new_cluster_stays_silent_where_another_server_answers(lab, rogue):
     second.start()
     try:
         assert second.json("status")["dhcp"] == "off"
-        assert counters(second).get("dhcp_offer_sent", 0) == 0
+        assert second.counters().get("dhcp_offer_sent", 0) == 0
         second.pxectl("cluster", "set", "dhcp=proxy")
         assert second.json("status")["dhcp"] == "proxy"
     finally:

@@ -9,9 +9,9 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from conftest import BUILD, ROOT, finish
+from conftest import ROOT, finish, make_lab
 
-from lab import PREFIX, Lab, remove, wait_for
+from lab import PREFIX, remove, wait_for
 
 PORT = 8080
 
@@ -47,10 +47,9 @@ class Receiver:
 
 @pytest.fixture(scope="module")
 def lab():
-    name = f"pxw{os.getpid() % 10000}"
+    name = f"pxw{os.getpid()}"
     try:
-        lab = Lab(name, nodes=3, build=BUILD)
-        lab.up()
+        lab = make_lab(name, 3)
         lab.form()
         node = lab.nodes[0]
         lab.receivers = [Receiver(lab, "ops", 2), Receiver(lab, "chat", 3)]
@@ -108,7 +107,7 @@ def test_every_event_arrives_though_the_leader_dies_and_the_receiver_is_down(lab
         warnings = node.json("status", check=False)["warnings"]
         return any("webhook ops has failed for" in text and "Connection refused" in text and "wait for it" in text for text in warnings)
     for node in lab.living():
-        wait_for(f"{node.name} to warn", lambda node=node: warned(node), 60)
+        wait_for(f"{node.name} to warn", lambda node=node: warned(node))
     row = lab.living()[0].json("webhook", "show", "ops")
     assert row["waiting"] >= len(names) and row["problem"] == "no connection: Connection refused"
 
@@ -177,7 +176,7 @@ def test_what_a_node_noticed_while_it_was_cut_off_arrives_later(lab):
     cut = next(node for node in lab.nodes if node is not leader)
     lab.partition([cut], [node for node in lab.nodes if node is not cut])
     news = f"{cut.name} has no contact with a majority"
-    wait_for("the node to notice", lambda: news in cut.log.read_text(errors="replace"))
+    cut.wait_logged(news)
     assert not ops.has(news)
     lab.heal()
     wait_for("its event", lambda: ops.has(news))

@@ -7,9 +7,11 @@ if(PXE_SANITIZE)
 endif()
 
 # The seeds that found bugs, then a short run of every mode; `tests/sim/run` is the long one.
-add_test(NAME sim/cluster COMMAND cluster_sim --mode all --seeds 1-3000 --keep-going
+add_test(NAME sim/cluster COMMAND cluster_sim --mode all --seeds 1-300 --keep-going
   --list ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
 set_tests_properties(sim/cluster PROPERTIES TIMEOUT 3600 LABELS sim)
+add_test(NAME sim/cluster/more_seeds COMMAND cluster_sim --mode all --seeds 301-3000 --keep-going)
+set_tests_properties(sim/cluster/more_seeds PROPERTIES TIMEOUT 3600 LABELS "sim;full")
 
 # Each scenario is a test: what is done to a cluster, and what is to come of it, as text.
 file(GLOB scenarios CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/scenarios/*.txt)
@@ -35,5 +37,5 @@ find_package(Python3 COMPONENTS Interpreter)
 if(Python3_FOUND AND NOT PXE_SANITIZE AND CMAKE_GENERATOR STREQUAL "Ninja")
   add_test(NAME sim/cluster/mutants COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/../mutants.py
     cluster --build ${PROJECT_BINARY_DIR} --jobs 2)
-  set_tests_properties(sim/cluster/mutants PROPERTIES TIMEOUT 3600 LABELS "sim;slow" PROCESSORS 2)
+  set_tests_properties(sim/cluster/mutants PROPERTIES TIMEOUT 3600 LABELS "sim;full" PROCESSORS 2)
 endif()

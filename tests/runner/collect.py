@@ -1,0 +1,61 @@
+"""Lists the tests that pytest finds, with their marks. The runner plans by this list, and expects a result for each entry."""
+
+import contextlib
+import json
+import os
+import subprocess
+import sys
+from dataclasses import dataclass
+from pathlib import Path
+
+import pytest
+
+
+@dataclass
+class Collected:
+    file: Path
+    name: str
+    marks: dict[str, list[str]]  # name -> arguments
+
+
+class CollectionError(Exception):
+    """A test file cannot be imported; the text is pytest's output."""
+
+
+def collect(folder: Path) -> list[Collected]:
+    """In a process of its own: importing the lab's files changes signal handlers and sys.path."""
+    done = subprocess.run([sys.executable, __file__, folder], text=True, capture_output=True, check=False,
+                          env={**os.environ, "PYTHONDONTWRITEBYTECODE": "1"})
+    if done.returncode != 0:
+        raise CollectionError(done.stderr)
+    return [Collected(Path(file), name, marks) for file, name, marks in json.loads(done.stdout)]
+
+
+class Plugin:
+    def __init__(self) -> None:
+        self.found: list[tuple[str, str, dict[str, list[str]]]] = []
+        self.skipped_files: list[str] = []
+
+    def pytest_collectreport(self, report: pytest.CollectReport) -> None:
+        if report.skipped:
+            self.skipped_files.append(report.nodeid)
+
+    def pytest_itemcollected(self, item: pytest.Item) -> None:
+        marks: dict[str, list[str]] = {}
+        for mark in item.iter_markers():
+            marks.setdefault(mark.name, []).extend(word for word in mark.args if isinstance(word, str))
+        self.found.append((str(item.path), item.name, marks))
+
+
+def main(folder: str) -> int:
+    plugin = Plugin()
+    with contextlib.redirect_stdout(sys.stderr):
+        code = pytest.main(["--collect-only", "-qq", "--strict-markers", "-p", "no:cacheprovider", folder], plugins=[plugin])
+        for name in plugin.skipped_files:
+            print(f"{name} skips itself as a whole, so its tests cannot be counted: skip them one by one")
+    print(json.dumps(plugin.found))
+    return 1 if code != 0 or plugin.skipped_files else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1]))

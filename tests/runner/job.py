@@ -1,0 +1,96 @@
+"""One command of the test run: how it starts, how it is ended, and what it used."""
+
+import contextlib
+import os
+import signal
+import subprocess
+import tempfile
+import time
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from reports import Report
+
+ROOT = Path(__file__).resolve().parents[2]
+BUILD = ROOT / "build"
+CORES = len(os.sched_getaffinity(0))
+PYTHON = "/usr/bin/python3"
+DAY = 24 * 3600
+REAL_TIME_NICE = -10  # as in pxed's systemd unit
+GRACE_S = 60  # between SIGTERM and SIGKILL: a lab removes its namespaces in this time
+
+
+@dataclass
+class Job:
+    """Without a report the job is one test, which passes with exit code 0."""
+
+    stage: str
+    name: str
+    words: Sequence[str | Path]
+    lane: str = "compute"
+    size: int = 1  # slots of its lane
+    needs: Sequence[str] = ()  # names of jobs
+    timeout_s: float = 3600
+    report: Report | None = None
+    env: dict[str, str] = field(default_factory=dict)
+    real_time: bool = False  # it depends on real clocks, so it runs at a higher priority than compilers and simulations
+    full: bool = False  # left to --full
+
+
+def raise_priority() -> None:
+    """Linux weighs sessions first (autogroups), then the processes of a session. Containers may forbid both."""
+    with contextlib.suppress(OSError):
+        os.setpriority(os.PRIO_PROCESS, 0, REAL_TIME_NICE)
+        Path("/proc/self/autogroup").write_text(str(REAL_TIME_NICE), encoding="ascii")
+
+
+class Execution:
+    """A started job, in a session of its own. `code` is None while it runs."""
+
+    def __init__(self, job: Job) -> None:
+        if job.report:
+            job.report.path.parent.mkdir(parents=True, exist_ok=True)
+            job.report.path.unlink(missing_ok=True)
+        self.job = job
+        self.code: int | None = None
+        self.timed_out = False
+        self.cpu_s = 0.0
+        self.began = self.ended = time.monotonic()
+        self.file = tempfile.TemporaryFile("w+", errors="replace")
+        # Through env(1), a program that does not exist is a job that fails, and not an exception here.
+        self.process = subprocess.Popen(["env", *job.words], stdin=subprocess.DEVNULL, stdout=self.file, stderr=self.file, cwd=ROOT,
+                                        env={**os.environ, **job.env}, start_new_session=True,
+                                        preexec_fn=raise_priority if job.real_time else None)
+
+    def reap(self) -> bool:
+        """Like Popen.poll(), and records the processor time of the job and of the children that it waited for."""
+        if self.code is None:
+            pid, status, used = os.wait4(self.process.pid, os.WNOHANG)
+            if pid:
+                self.code = self.process.returncode = os.waitstatus_to_exitcode(status)
+                self.cpu_s, self.ended = used.ru_utime + used.ru_stime, time.monotonic()
+        return self.code is not None
+
+    def is_over(self) -> bool:
+        """Ends a job that is past its time limit."""
+        if not self.reap() and time.monotonic() - self.began > self.job.timeout_s:
+            self.timed_out = True
+            self.stop()
+        return self.code is not None
+
+    def stop(self) -> None:
+        if self.reap():
+            return
+        os.killpg(self.process.pid, signal.SIGTERM)
+        deadline = time.monotonic() + GRACE_S
+        while not self.reap():
+            if time.monotonic() > deadline:
+                os.killpg(self.process.pid, signal.SIGKILL)
+            time.sleep(0.05)
+
+    def output(self) -> str:
+        """Once, when it is over."""
+        with self.file:
+            self.file.seek(0)
+            return self.file.read()

@@ -1,0 +1,130 @@
+"""Runs one linter or type checker on the files that it applies to. Call it at the top of the tree.
+
+A check applies to the files that were added after it was. Files of the release NEW_AFTER keep the checks that they had, also when
+they are edited or moved.
+"""
+
+import argparse
+import json
+import os
+import re
+import subprocess
+import sys
+from collections.abc import Callable, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path, PurePath
+
+NEW_AFTER = "0.2.0"
+RECENT_COMMITS = 20
+COMPILE_COMMANDS = "build/asan"
+# Most of the analyzer's time goes into the paths beyond this bound; the scope "deep" follows them.
+ANALYZER_BOUND = [f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=30000")]
+
+
+def git(*words: str, codes: Sequence[int] = (0,)) -> list[str]:
+    done = subprocess.run(["git", "-c", "core.quotePath=false", *words], text=True, capture_output=True, check=False)
+    if done.returncode not in codes:
+        sys.exit(f"{done.stderr}git {words[0]} failed. The linters need a clone with its history: git fetch --unshallow")
+    return done.stdout.splitlines()
+
+
+def files(*patterns: str) -> list[str]:
+    """Also those that are not committed yet."""
+    return sorted(path for path in git("ls-files", "--cached", "--others", "--exclude-standard", "--", *patterns) if Path(path).exists())
+
+
+def containing(pattern: str, *paths: str) -> list[str]:
+    return git("grep", "--untracked", "-lE", pattern, "--", *paths, codes=(0, 1))
+
+
+def differing(commit: str, kinds: str) -> set[str]:
+    return {*git("diff", "--name-only", "--find-renames", "-l0", f"--diff-filter={kinds}", commit),
+            *git("ls-files", "--others", "--exclude-standard")}
+
+
+def new_among(paths: Sequence[str]) -> list[str]:
+    releases = dict(line.split() for line in Path("deploy/releases").read_text(encoding="utf-8").splitlines() if line[:1].isdigit())
+    return sorted(differing(releases[NEW_AFTER], "A").intersection(paths))
+
+
+def python_files() -> list[str]:
+    return sorted({*files("*.py"), *containing("^#!.*python")})
+
+
+def is_python_test(path: str) -> bool:
+    """The lab's folder holds tests and their fixtures; the other programs under tests/ are sources."""
+    return path.startswith("tests/lab/") or PurePath(path).match("test_*.py") or PurePath(path).name == "conftest.py"
+
+
+def passes(words: Sequence[str], paths: Sequence[str]) -> bool:
+    return not paths or subprocess.run([*words, *paths], check=False).returncode == 0
+
+
+def mypy() -> bool:
+    """New sources need annotations. They are checked one folder at a time, since modules of different folders share names."""
+    command = ["mypy", "--check-untyped-defs", "--cache-dir=build/mypy"]
+    results = [passes(command, [path for path in python_files() if path.startswith("deploy/")])]
+    new = [path for path in new_among(python_files()) if not is_python_test(path)]
+    strict = [*command, "--disallow-untyped-defs", "--follow-imports=silent", "--scripts-are-modules"]
+    for folder in sorted({PurePath(path).parent for path in new}):
+        results.append(passes(["env", "MYPYPATH=deploy/lab:tests/lab", *strict], [path for path in new if PurePath(path).parent == folder]))
+    return all(results)
+
+
+def tsc() -> bool:
+    """The scripts of a folder share their globals, so tsc reads all of them; only its findings in new files count."""
+    scripts = files("*.js")
+    new, findings = new_among(scripts), []
+    for folder in sorted({PurePath(path).parent for path in new}):
+        together = [path for path in scripts if PurePath(path).parent == folder]
+        done = subprocess.run(["tsc", "--allowJs", "--checkJs", "--noEmit", "--target", "es2022", "--pretty", "false", *together],
+                              text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+        said = re.split(r"\n(?=\S)", done.stdout.strip()) if done.returncode else []
+        findings += [text for text in said if text.partition("(")[0] not in set(together).difference(new)]
+    print(*findings, sep="\n")
+    return not findings
+
+
+def tidy(units: Sequence[str], *options: str) -> bool:
+    def one(unit: str) -> bool:
+        return passes(["clang-tidy", "-p", COMPILE_COMMANDS, "--quiet", *options], [unit])
+    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        return all(list(pool.map(one, units)))
+
+
+def clang_tidy(scope: str) -> bool:
+    """The product's sources, and new files under tests/. A header is checked through a source file that includes it."""
+    sources = files("*.c", "*.h")
+    product = [path for path in sources if not path.startswith("tests/")]
+    tests = new_among([path for path in sources if path.startswith("tests/")])
+    if scope == "recent":
+        changed = differing(git("rev-list", "--first-parent", f"--max-count={RECENT_COMMITS + 1}", "HEAD")[-1], "ACMR")
+        product, tests = sorted(changed.intersection(product)), sorted(changed.intersection(tests))
+
+    def units(paths: Sequence[str], *within: str) -> list[str]:
+        def includer(header: str) -> list[str]:
+            return containing(f'^#include "(.*/)?{re.escape(PurePath(header).name)}"', *within)[:1]
+        return sorted({unit for path in paths for unit in ([path] if path.endswith(".c") else includer(path))})
+    bound = [] if scope == "deep" else ANALYZER_BOUND
+    only_new = "--line-filter=" + json.dumps([{"name": path} for path in tests])  # not the older headers that they include
+    return all([tidy(units(product, "*.c", ":!tests"), *bound), tidy(units(tests, "tests/*.c"), *bound, only_new)])
+
+
+def main() -> int:
+    tools: dict[str, Callable[[], bool]] = {
+        "clang-format": lambda: passes(["clang-format", "--dry-run", "--Werror"], files("*.c", "*.h")),
+        "clang-tidy": lambda: clang_tidy(args.scope),
+        "flake8": lambda: passes(["flake8", "--max-line-length=150"], python_files()),
+        "mypy": mypy,
+        "shellcheck": lambda: passes(["shellcheck"], containing(r"^#!/bin/(ba)?sh\b")),
+        "tsc": tsc}
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("tool", choices=tools)
+    parser.add_argument("--scope", choices=["recent", "all", "deep"], default="all",
+                        help=f"of clang-tidy: files changed in the last {RECENT_COMMITS} commits or since; all; all, with an unbounded analyzer")
+    args = parser.parse_args()
+    return 0 if tools[args.tool]() else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())

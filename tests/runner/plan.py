@@ -1,0 +1,142 @@
+"""The jobs of the three sizes of the test run, in the order in which each lane starts them."""
+
+import os
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from pathlib import Path
+
+from collect import Collected
+from job import BUILD, CORES, DAY, PYTHON, ROOT, Job
+from plan_pytest import ASAN, GUEST, PACKAGE_TEST, PROGRAMS, lab_job, lab_jobs, pytest_job
+from reports import CtestReport
+
+STAGES = {"build": "gcc; clang with ASan, UBSan and the fuzzers; warnings are errors. With --full: TSan, and released versions from git",
+          "runner": "tests of this runner and of the linters' file selection",
+          "lab": "real daemons and real clients in network namespaces",
+          "unit": "unit tests under ASan and UBSan",
+          "sim": "simulations of the Raft core and of whole clusters, and the logs of releases. With --full: more seeds, planted bugs",
+          "fuzz": "each fuzzer's corpus. With --full: some seconds of fuzzing",
+          "style": "linters and type checkers; the manual's commands; nothing is gone that a release had",
+          "demo": "(--full) the demo, as its reader runs it",
+          "threads": "(--full) tests of code that runs on several threads, under TSan",
+          "debian13": "(--full) gcc and libraries of Debian 13 in a root tree; unit tests of what uses libraries",
+          "packages": "(--full) packages for Debian 12 and 13, reproducible, installed and upgraded on a machine with systemd"}
+DEV, TSAN, DEBIAN13 = "build/dev", "build/tsan", "build/debian13"  # a build's job has the name of its folder
+SHORT_TARGETS = "pxed pxectl reference cluster_sim raft_sim golden_replay"
+LEFT_OUT_OF_13 = "^unit/(model|raft|replica)/|/(kv_check|kv_rate|tftp_takeover)_test$"  # they use no library, or take long
+
+
+def only_full(*jobs: Job) -> Iterator[Job]:
+    return (replace(job, full=True) for job in jobs)
+
+
+def build(name: str, *options: str, targets: str = "all") -> Job:
+    return Job("build", name, ["deploy/build", Path(name).name, *options], size=CORES, env={"PXE_TARGET": targets})
+
+
+def ctest(stage: str, name: str, folder: str, *selection: str, inside: Sequence[str | Path] = (), real_time: bool = True) -> Job:
+    """One test more at a time than there are processors, because tests of whole clusters wait. cmocka's cases are read from the output."""
+    report = CtestReport(ROOT / folder / f"{name.replace(' ', '-')}.xml", [*inside, "ctest", "--test-dir", ROOT / folder, *selection])
+    return Job(stage, name, [*report.selection, f"-j{CORES + 1}", "--output-on-failure", "--test-output-size-passed", "16000000",
+                             "--output-junit", report.path], size=CORES, needs=[folder], report=report, real_time=real_time)
+
+
+def upgrade_builds() -> Iterator[Job]:
+    """Each release, and this tree with one feature level more."""
+    for version in re.findall(r"^(\d\S*) ", (ROOT / "deploy" / "releases").read_text(encoding="utf-8"), re.M):
+        yield Job("build", f"build/{version}", ["deploy/build-release", version], size=CORES)
+    level, = re.findall(r"#define PXE_LEVEL_MAX (\d+)", (ROOT / "proto" / "rule" / "rule_level.c").read_text(encoding="utf-8"))
+    yield build("build/next", "-DPXE_TESTS=OFF", f"-DPXE_LEVEL_MAX={int(level) + 1}")
+
+
+def fuzz_jobs(full: bool, long: bool) -> Iterator[Job]:
+    """Fuzzing starts from the corpus and from what earlier runs left in build/found. Only a longer run takes a new seed."""
+    seconds = int(os.environ.get("PXE_FUZZ_SECONDS", 600 if long else 3 if full else 0))
+    seed = 0 if long or "PXE_FUZZ_SECONDS" in os.environ else 1
+    folder = ROOT / "tests" / "fuzz"
+    for source in sorted(folder.glob("*_fuzz.c")):
+        found = BUILD / "found" / source.stem
+        found.mkdir(parents=True, exist_ok=True)
+        extent = [f"-max_total_time={seconds}", f"-seed={seed}", str(found)] if seconds else ["-runs=0"]
+        yield Job("fuzz", f"fuzz/{source.stem}", [ROOT / ASAN / "tests" / source.stem, "-max_len=4096", "-timeout=10", f"-artifact_prefix={found}/",
+                                                  *extent, folder / "corpus" / source.stem.removesuffix("_fuzz")],
+                  needs=[ASAN], timeout_s=seconds + 120, real_time=True, env={"LSAN_OPTIONS": f"suppressions={folder / 'lsan.supp'}"})
+
+
+def style_jobs(full: bool, long: bool) -> Iterator[Job]:
+    lint = [PYTHON, "tests/runner/lint.py"]
+    yield Job("style", "clang-tidy", [*lint, "clang-tidy", "--scope", "deep" if long else "all" if full else "recent"], size=CORES, needs=[ASAN])
+    for tool in ("clang-format", "flake8", "mypy", "shellcheck", "tsc"):
+        yield Job("style", tool, [*lint, tool])
+    yield Job("style", "a test for each quirk of the field", [PYTHON, "tests/field.py"])
+    yield Job("style", "files of releases are as they were", ["sha256sum", "--check", "--quiet", "tests/released.sha256"])
+    yield Job("style", "what users of releases rely on is there", ["tests/surface/surface", DEV, "check"], needs=[DEV])
+    yield Job("style", "commands and links of the pages are right", [PYTHON, "tests/docs.py", ROOT / DEV], needs=[DEV])
+    yield Job("style", "dashboard and alerts name what there is", [PYTHON, "tests/metrics.py", ROOT / DEV], needs=[DEV])
+
+
+def debian13_jobs() -> Iterator[Job]:
+    inside = ROOT / "tests" / "on-debian-13"
+    yield Job("debian13", "root tree of Debian 13", ["deploy/debian-tree", "trixie"], lane="downloads")
+    yield Job("debian13", DEBIAN13, [inside, "deploy/build", "debian13", "-DCMAKE_BUILD_TYPE=Release", "-DCMAKE_C_FLAGS_RELEASE=-O2"],
+              size=CORES, needs=["root tree of Debian 13"])
+    yield ctest("debian13", "unit tests on Debian 13", DEBIAN13, "-L", "unit", "-E", LEFT_OUT_OF_13, inside=[inside])
+
+
+def package_jobs(tests: Sequence[Collected], long: bool) -> Iterator[Job]:
+    """They are installed on Debian 12, and in a long run on 13."""
+    yield Job("packages", "root tree of Debian 12", ["deploy/debian-tree", "bookworm"], lane="downloads")
+    for number, suite in ((12, "bookworm"), (13, "trixie")):
+        packages = f"packages for Debian {number}"
+        yield Job("packages", packages, ["deploy/package", suite], size=CORES, needs=[f"root tree of Debian {number}"])
+        if number == 12 or long:
+            yield Job("packages", f"{packages}, made again of an archive", ["tests/same-packages", suite], size=CORES, needs=[packages])
+            job = lab_job("packages", f"lab/{PACKAGE_TEST}+{suite}", [test for test in tests if test.file.stem == PACKAGE_TEST], PROGRAMS)
+            yield replace(job, lane="downloads", needs=[*job.needs, packages], timeout_s=3600, env={**job.env, "PXE_PACKAGES": suite})
+
+
+def campaigns() -> Iterator[Job]:
+    """What --long adds: hours."""
+    dev = ROOT / DEV
+    yield Job("sim", "100 000 seeds of the Raft core", [dev / "tests" / "sim" / "raft" / "raft_sim", "--mode", "all", "--seeds", "1-100000"],
+              needs=[DEV], timeout_s=DAY)
+    yield Job("sim", "100 000 seeds of clusters", ["tests/sim/run", "--seeds", "1-100000", "--keep-going"], size=CORES, needs=[DEV], timeout_s=DAY)
+    yield Job("sim", "planted bugs by tests and by simulation", ["tests/sim/mutants.py", "raft", "--build", dev, "--seeds", "600", "--search"],
+              size=CORES, needs=[DEV], timeout_s=DAY)
+    yield Job("lab", "an hour of faults", ["tests/chaos", "--minutes", "60", "--build", dev], lane="lab", needs=[DEV], timeout_s=DAY, real_time=True)
+    yield Job("lab", "100 boots that lose a node", ["tests/boot-storm", "--boots", "100", "--build", dev, "--guest", ROOT / GUEST],
+              lane="machines", needs=[DEV, GUEST], timeout_s=DAY, real_time=True)
+
+
+def all_jobs(lab: Sequence[Collected], own: Sequence[Collected], full: bool, long: bool) -> Iterator[Job]:
+    """lab, own: the tests of tests/lab and of this folder. The list includes the jobs that are left to --full."""
+    # The lab has a build folder of its own: relinking a program removes it for a moment, and the lab runs them all the time.
+    yield build(PROGRAMS, targets="lab_programs")
+    yield Job("build", GUEST, ["deploy/lab/guest", GUEST], lane="downloads")
+    yield from only_full(*upgrade_builds(), Job("lab", "root file system", ["tests/root-tree", "bookworm", "dracut"], lane="downloads"))
+    yield from lab_jobs(lab, full, long)
+    yield build(ASAN, "-DCMAKE_C_COMPILER=clang", "-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_C_FLAGS=-O1", "-DPXE_SANITIZE=address,undefined",
+                "-DPXE_FUZZ=ON")
+    yield build(DEV, targets="all" if full else SHORT_TARGETS)
+    yield ctest("unit", "unit tests", ASAN, "-L", "unit")
+    yield ctest("sim", "simulations", DEV, "-LE", "unit|full", real_time=False)
+    yield from style_jobs(full, long)
+    yield from fuzz_jobs(full, long)
+    yield replace(pytest_job("runner", "runner", own), real_time=True)
+    yield from only_full(
+        Job("demo", "deploy/demo", ["deploy/demo"], lane="machines", needs=[DEV, GUEST], real_time=True),
+        ctest("sim", "long simulations", DEV, "-L", "full", real_time=False),
+        build(TSAN, "-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_C_FLAGS=-O1", "-DPXE_SANITIZE=thread", targets="threaded_tests"),
+        ctest("threads", "thread tests", TSAN, "-L", "threads"),
+        *debian13_jobs(), *package_jobs(lab, long))
+    if long:
+        yield from campaigns()
+
+
+def with_prerequisites(jobs: Sequence[Job], stages: Sequence[str]) -> list[Job]:
+    """The jobs of these stages, and all that they need."""
+    wanted = {job.name for job in jobs if job.stage in stages}
+    while more := {name for job in jobs if job.name in wanted for name in job.needs} - wanted:
+        wanted |= more
+    return [job for job in jobs if job.name in wanted]

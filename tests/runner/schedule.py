@@ -1,0 +1,66 @@
+"""Runs jobs side by side in lanes.
+
+Lab tests wait most of the time, so several files run at once, and compilers and simulations use the rest of the processors at a lower
+priority. Virtual machines take a whole processor each: they start when the other lab tests are over.
+"""
+
+import time
+from collections.abc import Sequence
+
+from job import CORES, Execution, Job
+from reports import Result
+from tally import Tally, judge
+
+LANES = {"compute": CORES, "lab": 4, "machines": 2, "downloads": 1}
+
+
+class Schedule:
+    def __init__(self, jobs: Sequence[Job], tally: Tally) -> None:
+        self.waiting = list(jobs)
+        self.running: list[Execution] = []
+        self.finished: list[Execution] = []
+        self.passed: dict[str, bool] = {}
+        self.tally = tally
+
+    def record(self, job: Job, results: list[Result]) -> None:
+        for result in results:
+            self.tally.add(result)
+        self.passed[job.name] = all(result.verdict != "failed" for result in results)
+
+    def refuse(self, job: Job, why: str) -> None:
+        self.waiting.remove(job)
+        self.record(job, [Result(job.name, "failed", why)])
+
+    def collect(self) -> None:
+        for execution in [execution for execution in self.running if execution.is_over()]:
+            self.running.remove(execution)
+            self.finished.append(execution)
+            self.record(execution.job, judge(execution))
+            print(f"        {execution.job.name}: {execution.ended - execution.began:.1f} s, {execution.cpu_s:.1f} s of processor time", flush=True)
+
+    def fill(self, lane: str) -> None:
+        """Starts the lane's jobs in order; one whose prerequisites are not over lets later ones pass."""
+        if lane == "machines" and any(job.lane == "lab" for job in [*self.waiting, *(execution.job for execution in self.running)]):
+            return
+        for job in [job for job in self.waiting if job.lane == lane]:
+            if failed := [name for name in job.needs if self.passed.get(name) is False]:
+                self.refuse(job, f"not run, because it needs a job that failed: {failed[0]}")
+            elif all(name in self.passed for name in job.needs):
+                if sum(execution.job.size for execution in self.running if execution.job.lane == lane) + job.size > LANES[lane]:
+                    return
+                self.waiting.remove(job)
+                self.running.append(Execution(job))
+
+    def run(self) -> None:
+        try:
+            while self.waiting or self.running:
+                self.collect()
+                before = len(self.waiting)
+                for lane in LANES:
+                    self.fill(lane)
+                if self.waiting and not self.running and len(self.waiting) == before:
+                    self.refuse(self.waiting[0], f"cannot start; it needs: {', '.join(self.waiting[0].needs)}")
+                time.sleep(0.1)
+        finally:
+            for execution in self.running:
+                execution.stop()

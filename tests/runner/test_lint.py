@@ -1,0 +1,98 @@
+"""New files get the new checks and older files do not: the real linters in a small repository."""
+
+import json
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from job import ROOT
+from lint import NEW_AFTER, RECENT_COMMITS
+
+UNTYPED = "def twice(number):\n    return 2 * number\n"
+TYPED = "def twice(number: int) -> int:\n    return 2 * number\n"
+BAD_C = "static inline int same(int a)\n{\n\tif (a > 0)\n\t\treturn 1;\n\telse\n\t\treturn 1;\n}\n"
+OLD = {"deploy/old.py": UNTYPED, "tests/unit/old_test.c": BAD_C, "tests/unit/old.h": "/* old */\n" + BAD_C,
+       "node/page/old.js": "function shared(a) { return a; }\nmisspelt();\n", ".gitignore": "/build/\n"}
+
+
+def git(*words):
+    return subprocess.run(["git", "-c", "user.name=test", "-c", "user.email=test@example.org", "-c", "commit.gpgsign=false", *words],
+                          text=True, capture_output=True, check=True).stdout.strip()
+
+
+def write(files):
+    for name, text in files.items():
+        Path(name).parent.mkdir(parents=True, exist_ok=True)
+        Path(name).write_text(text)
+
+
+def commit():
+    git("add", "--all")
+    git("commit", "--allow-empty", "--message", "step")
+
+
+def lint(*words):
+    units = [{"directory": str(Path.cwd()), "file": str(path), "command": f"cc -I{Path.cwd()} -c {path}"} for path in Path.cwd().rglob("*.c")]
+    write({"build/asan/compile_commands.json": json.dumps(units)})
+    return subprocess.run([sys.executable, ROOT / "tests" / "runner" / "lint.py", *words], text=True, capture_output=True, check=False)
+
+
+@pytest.fixture(autouse=True)
+def released(tmp_path, monkeypatch):
+    """A release in which each file breaks the new checks."""
+    monkeypatch.chdir(tmp_path)
+    git("init")
+    write(OLD)
+    shutil.copy(ROOT / ".clang-tidy", tmp_path)
+    commit()
+    write({"deploy/releases": f"# versions\n{NEW_AFTER} {git('rev-parse', 'HEAD')}\n"})
+    commit()
+
+
+GOOD = {"mypy": {"deploy/new.py": TYPED, "tests/tool/new.py": TYPED, "tests/tool/test_new.py": UNTYPED, "tests/lab/helper.py": UNTYPED},
+        "tsc": {"node/page/new.js": "shared(1);\n"},
+        "clang-tidy": {"tests/unit/new_test.c": '#include "tests/unit/old.h"\nint main(void) { return same(1); }\n'}}
+
+
+@pytest.mark.parametrize("tool", GOOD)
+def test_good_new_files_pass_beside_old_ones_that_were_edited_or_moved(tool):
+    write(GOOD[tool])
+    write({"node/page/old.js": OLD["node/page/old.js"] + "shared(2);\n"})
+    git("mv", "deploy/old.py", "deploy/moved.py")
+    git("mv", "tests/unit/old_test.c", "tests/unit/moved_test.c")
+    commit()
+    done = lint(tool)
+    assert done.returncode == 0, done
+
+
+@pytest.mark.parametrize(("tool", "name", "text", "finding"), [
+    ("mypy", "deploy/new.py", UNTYPED + "# new\n" * 20, "missing a type annotation"),
+    ("mypy", "tests/tool/new", "#!/usr/bin/python3\n" + UNTYPED, "missing a type annotation"),
+    ("tsc", "node/page/new.js", "'text'.noSuchMethod();\n", "noSuchMethod"),
+    ("clang-tidy", "tests/unit/new_test.c", BAD_C, "bugprone-branch-clone"),
+    ("clang-tidy", "node/new.c", BAD_C, "bugprone-branch-clone")], ids=lambda value: value if "/" in value[:12] else "")
+def test_a_bad_new_file_fails_before_it_is_committed(tool, name, text, finding):
+    write({name: text})
+    done = lint(tool, "--scope", "recent")
+    assert done.returncode == 1 and finding in done.stdout and name in done.stdout, done
+
+
+def test_a_new_header_is_checked_through_an_old_test():
+    write({"tests/unit/new.h": BAD_C.replace("same", "other"), "tests/unit/old_test.c": '#include "tests/unit/new.h"\n' + BAD_C})
+    done = lint("clang-tidy")
+    assert done.returncode == 1 and "new.h:" in done.stdout and "old_test.c:" not in done.stdout, done
+
+
+def test_the_full_scope_finds_what_is_not_recent_any_more():
+    write({"tests/unit/new_test.c": BAD_C})
+    for _ in range(RECENT_COMMITS + 1):
+        commit()
+    assert (lint("clang-tidy", "--scope", "recent").returncode, lint("clang-tidy", "--scope", "all").returncode) == (0, 1)
+
+
+def test_a_clone_without_the_release_fails_and_says_what_to_do():
+    write({"deploy/releases": f"{NEW_AFTER} {'1' * 40}\n"})
+    done = lint("tsc")
+    assert done.returncode == 1 and "git fetch --unshallow" in done.stderr, done

@@ -1,0 +1,64 @@
+"""What the sizes of the test run contain."""
+
+import re
+
+import pytest
+from collect import collect
+from job import ROOT
+from plan import STAGES, all_jobs, with_prerequisites
+from plan_pytest import ASAN
+from reports import PytestReport
+
+
+@pytest.fixture(scope="module")
+def lab():
+    return collect(ROOT / "tests" / "lab")
+
+
+def jobs(lab, full, long=False):
+    return [job for job in all_jobs(lab, lab[:1], full, long) if full or not job.full]
+
+
+def lab_tests_in(jobs):
+    return sum(job.report.collected for job in jobs if isinstance(job.report, PytestReport) and job.stage != "runner")
+
+
+def short(lab):
+    return [test for test in lab if "full" not in test.marks]
+
+
+def test_the_short_run_has_a_lab_test_for_each_promise(lab):
+    promises = set(re.findall(r"^\| (P\d+) \|", (ROOT / "README.md").read_text(), re.M))
+    assert len(promises) >= 8
+    assert {number for test in short(lab) for number in test.marks.get("promise", [])} == promises
+
+
+@pytest.mark.parametrize("firmware", ["bios", "uefi"])
+def test_the_short_run_boots_real_firmware(lab, firmware):
+    assert any("vm" in test.marks and firmware in test.name for test in short(lab))
+
+
+@pytest.mark.parametrize("full", [False, True])
+def test_the_daemon_runs_under_sanitizers(lab, full):
+    names = {job.name for job in jobs(lab, full) if job.env.get("PXE_BUILD") == str(ROOT / ASAN)}
+    assert names >= {"lab/test_failover+asan", "lab/test_drain+asan", "lab/test_api+asan"}
+
+
+def test_each_lab_test_is_planned(lab):
+    assert lab_tests_in(jobs(lab, False)) == len(short(lab))
+    assert lab_tests_in(jobs(lab, True)) == len(lab) + sum("sanitized" in test.marks for test in lab)
+
+
+def test_upgrades_are_tested_from_each_release(lab):
+    releases = {path.name.removesuffix(".tar.gz") for path in (ROOT / "tests" / "golden").glob("*.tar.gz")}
+    upgrade, = [job for job in jobs(lab, True) if job.name == "lab/test_upgrade"]
+    assert len(releases) >= 2 and {f"build/{name}" for name in [*releases, "next"]} <= set(upgrade.needs)
+
+
+@pytest.mark.parametrize(("full", "long"), [(False, False), (True, False), (True, True)])
+def test_each_size_has_what_its_jobs_need(lab, full, long):
+    planned = jobs(lab, full, long)
+    names = [job.name for job in planned]
+    assert len(names) == len(set(names))
+    assert {name for job in planned for name in job.needs} <= set(names)
+    assert with_prerequisites(planned, list(STAGES)) == planned
