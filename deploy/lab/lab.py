@@ -49,8 +49,6 @@ def run(*args, check=True, timeout=PATIENCE, **kwargs):
 def wait_for(what, condition, timeout=PATIENCE, every=None):
     """Wait until condition() is true and return its value; LabError names what was waited for.
     Most conditions start a process, so without `every` the interval grows from 50 to 500 ms."""
-    if timeout < PATIENCE:
-        raise ValueError(f"waiting for {what}: a timeout below {PATIENCE} s fails on a busy host; leave it out")
     began = time.monotonic()
     while True:
         value = condition()

@@ -96,7 +96,7 @@ def test_it_tells_that_a_boot_came_to_a_standstill(healthy, tokens, browser):
     browser.wait("the boot, live", f"{row} !== null")
     newest = f"[...seen.boots.values()].find((one) => one.mac === '{machine.mac}').newest_ms"
     browser.wait("a reading later, as for another machine", f"nowMs() - {newest} > 8000 && (soon.boots(), true)")
-    browser.wait("its standstill", f"{row}.innerText.includes('stands still after')", 90)
+    browser.wait("its standstill", f"{row}.innerText.includes('stands still after')")
 
 
 def test_it_tells_which_node_it_could_not_go_on_with(healthy, client, tokens, browser):

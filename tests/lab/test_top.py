@@ -14,7 +14,7 @@ import time
 import pytest
 from conftest import GUEST
 
-from lab import wait_for
+from lab import PATIENCE, wait_for
 
 PROFILE = ["--image", "tiny", "--kernel", "vmlinuz", "--initrd", "initrd.img", "--own-ipxe", "yes", "--args",
            "console=ttyS0 quiet phone={{base_url}}/phone-home/{{mac}}"]
@@ -71,11 +71,11 @@ class Terminal:
                 self.lines[row] = ""
         return "\n".join(self.lines.get(number, "").rstrip() for number in range(1, max(self.lines, default=0) + 1))
 
-    def wait_for(self, pattern):
+    def wait_for(self, pattern, timeout=PATIENCE):
         def seen():
             return re.search(pattern, self.read(), re.M)
         try:
-            return wait_for(f"'{pattern}' on the terminal", seen)
+            return wait_for(f"'{pattern}' on the terminal", seen, timeout)
         except Exception as error:
             raise AssertionError(f"{error}\n{self.read()}") from error
 

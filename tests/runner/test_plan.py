@@ -1,5 +1,6 @@
 """What the sizes of the test run contain."""
 
+import ast
 import re
 
 import pytest
@@ -62,3 +63,12 @@ def test_each_size_has_what_its_jobs_need(lab, full, long):
     assert len(names) == len(set(names))
     assert {name for job in planned for name in job.needs} <= set(names)
     assert with_prerequisites(planned, list(STAGES)) == planned
+
+
+def test_no_lab_test_waits_for_less_than_the_default():
+    calls = [(path.name, call) for path in (ROOT / "tests" / "lab").glob("*.py") for call in ast.walk(ast.parse(path.read_text()))
+             if isinstance(call, ast.Call) and ast.unparse(call.func) == "wait_for"]
+    assert len(calls) > 100
+    assert [f"{name}:{call.lineno}" for name, call in calls
+            for timeout in [*call.args[2:3], *(keyword.value for keyword in call.keywords if keyword.arg == "timeout")]
+            if isinstance(timeout, ast.Constant) and timeout.value < 120] == []
