@@ -5,9 +5,10 @@ from typing import Any
 
 Status = dict[str, Any]
 
-# A command with one of these words changes nothing that is replicated, or works on a stopped node.
+# A command with one of these as its noun or verb changes nothing that is replicated, or works on a stopped node.
 NO_CHANGE = frozenset("status health watch top doctor list show info explain history log export diff validate verify pull inspect "
-                      "backup context version help --help init join recover".split())
+                      "backup context version help init join recover".split())
+GLOBAL_OPTIONS = "-o --output --node --dir --socket --context --timeout --color --endpoint --key --server-key".split()  # with a value
 # A node in one of these states is not expected to follow the leader.
 UNREACHABLE = ("down", "isolated", "stopping", "removing", "removed")
 IN_SERVICE = ("ok", "standby", "draining")
@@ -15,7 +16,9 @@ IN_SERVICE = ("ok", "standby", "draining")
 
 def is_change(words: Iterable[object]) -> bool:
     """Whether this pxectl command line may change the replicated state."""
-    return NO_CHANGE.isdisjoint(map(str, words))
+    text = [str(word) for word in words]
+    command = [word for before, word in zip(["", *text], text) if before not in GLOBAL_OPTIONS and not word.startswith("-")]
+    return "--help" not in text and NO_CHANGE.isdisjoint(command[:2])
 
 
 def lagging(status: Status, index: int) -> list[str]:

@@ -73,10 +73,10 @@ def wait_without(what, obstacles):
         raise LabError("\n  ".join([str(error), *last])) from None
 
 
-def spawn(words, nice=0, **kwargs):
+def spawn(words, nice=0, stdin=subprocess.DEVNULL, **kwargs):
     """Start a process in a session of its own, with this process's priority plus `nice`.
     Linux weighs sessions first (autogroups), and a new session does not inherit the weight."""
-    process = subprocess.Popen(words, stdin=subprocess.DEVNULL, start_new_session=True, **kwargs)
+    process = subprocess.Popen(words, stdin=stdin, start_new_session=True, **kwargs)
     priority = max(os.getpriority(os.PRIO_PROCESS, 0) + nice, -20)
     with contextlib.suppress(OSError):  # the process has ended, or the kernel has no autogroups
         os.setpriority(os.PRIO_PROCESS, process.pid, priority)

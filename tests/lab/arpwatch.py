@@ -62,7 +62,7 @@ class Watch:
     def __exit__(self, *exception):
         with contextlib.suppress(BrokenPipeError):
             self.process.stdin.close()
-        self.process.wait()
+        self.process.wait(timeout=120)
 
     def read(self):
         self.seen = [json.loads(line) for line in self.out.read_text().splitlines() if line.endswith("}")]

@@ -39,7 +39,7 @@ sys.path.insert(0, str(ROOT / "deploy" / "lab"))
 sys.path.insert(0, str(ROOT / "tests" / "lab"))
 
 import roots  # noqa: E402
-from lab import PATIENCE, PREFIX, Lab, LabError, remove, run, wait_for  # noqa: E402
+from lab import PATIENCE, PREFIX, Lab, LabError, remove, run, spawn, wait_for  # noqa: E402
 from loss import DEATHS, Loss, Outage  # noqa: E402
 
 SERVICE = [f"{PREFIX}.50", f"{PREFIX}.51"]
@@ -308,8 +308,8 @@ class Fetch:
 
     def start(self):
         self.started = time.monotonic()
-        self.process = subprocess.Popen(self.client.isolated(*self.words()), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                                        stderr=subprocess.STDOUT, text=True, start_new_session=True)
+        self.process = spawn(self.client.isolated(*self.words()), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                             stderr=subprocess.STDOUT, text=True)
 
     def done(self):
         if self.process.poll() is None:

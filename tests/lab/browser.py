@@ -9,6 +9,8 @@ import time
 from pathlib import Path
 from typing import Any, Callable, Optional
 
+from lab import spawn
+
 
 class BrowserError(Exception):
     """The browser, or what runs in it, did not do what was asked."""
@@ -24,8 +26,7 @@ class Browser:
                         "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--disable-background-networking", "--no-proxy-server",
                         "--no-first-run", "--remote-debugging-pipe", f"--user-data-dir={folder}/chromium", *flags, "about:blank")
         with open(folder / "chromium.log", "ab") as log:
-            self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, pass_fds=(theirs_in, theirs_out),
-                                            start_new_session=True)
+            self.process = spawn(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, pass_fds=(theirs_in, theirs_out))
         os.close(theirs_in)
         os.close(theirs_out)
         self.held = b""

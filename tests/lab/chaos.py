@@ -30,7 +30,7 @@ from clients import mac_of  # noqa: E402
 from conftest import FAULTS  # noqa: E402
 from faults import Disk, Hands, Segment, make_plan  # noqa: E402
 
-from lab import PATIENCE, Lab, LabError, remove, run, wait_for  # noqa: E402
+from lab import PATIENCE, Lab, LabError, remove, run, spawn, wait_for  # noqa: E402
 
 HERE = Path(__file__).resolve().parent
 PORTS = {"ca": "e1", "cb": "e2", "cc": "e3"}   # port of the bridge -> the crowd's interface
@@ -68,8 +68,8 @@ class Crowd:
             run("ip", "netns", "exec", self.ns, "sysctl", "-qw", f"net.ipv6.conf.{name}.disable_ipv6=1")
             run("ip", "-n", self.ns, "link", "set", name, "up")
         what = {"ports": list(PORTS.values()), "clients": count, "seed": seed, "stay": STAY}
-        self.process = subprocess.Popen(["ip", "netns", "exec", self.ns, "/usr/bin/python3", str(HERE / "clients.py"), json.dumps(what)],
-                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self.log, text=True, start_new_session=True)
+        self.process = spawn(["ip", "netns", "exec", self.ns, "/usr/bin/python3", str(HERE / "clients.py"), json.dumps(what)],
+                             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self.log, text=True)
 
     def say(self, command):
         """One command, and the counts that answer it."""
@@ -93,8 +93,7 @@ class Capture:
         self.path, self.names = lab.dir / "dhcp.pcap", lab.dir / "ports.json"
         self.log = open(lab.dir / "capture.log", "ab")
         words = ["ip", "netns", "exec", lab.switch, "/usr/bin/python3", str(HERE / "capture.py"), self.path, self.names]
-        self.process = subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self.log, text=True,
-                                        start_new_session=True)
+        self.process = spawn(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self.log, text=True)
         if self.process.stdout.readline() != "ready\n":
             raise LabError(f"the capture did not start: {(lab.dir / 'capture.log').read_text()}")
         self.reader = Reader(self.path, self.names, [node.port for node in lab.nodes], hosts)
@@ -229,10 +228,10 @@ class Chaos:
             self.real.append(machine.udhcpc_stay()[0])
         conf = machines[2].dir / "dhclient.conf"
         conf.write_text("timeout 10;\nretry 3;\nreboot 3;\ninitial-interval 1;\nbackoff-cutoff 4;\n")
-        self.real.append(subprocess.Popen(
+        self.real.append(spawn(
             machines[2].isolated("dhclient", "-d", "-q", "-cf", conf, "-lf", machines[2].dir / "leases", "-pf", machines[2].dir / "pid",
                                  "-sf", "/bin/true", "eth0"),
-            stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True))
+            stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
 
     def close(self):
         with uninterrupted():

@@ -41,6 +41,7 @@ def pytest_addoption(parser):
 def pytest_configure(config):
     for name, meaning in MARKS.items():
         config.addinivalue_line("markers", f"{name}: {meaning}")
+    config.addinivalue_line("filterwarnings", "error::pytest.PytestUnhandledThreadExceptionWarning")
     if config.getoption("--sanitized"):
         program = (Path(BUILD) / "node" / "pxed").read_bytes()
         if b"__asan_report_" not in program or b"__ubsan_handle_" not in program:

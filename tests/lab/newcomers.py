@@ -120,7 +120,7 @@ class Newcomers:
 
     def stop(self):
         self.process.kill()
-        self.process.wait()
+        self.process.wait(timeout=120)
         self.reader.join()
         self.process.stdout.close()
 

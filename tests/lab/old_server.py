@@ -24,7 +24,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "deploy" / "lab"))
 
 import ask  # noqa: E402
-from lab import Lab, LabError, run, wait_for  # noqa: E402
+from lab import Lab, LabError, run, spawn, wait_for  # noqa: E402
 from old_conf import Copy  # noqa: E402
 from rawclient import RawClient  # noqa: E402
 
@@ -118,8 +118,8 @@ class OldServer(Lab):
         program = shutil.copy(installed, self.dir)  # AppArmor lets the installed one read its usual folders only
         environment = {**os.environ, "KEA_LOCKFILE_DIR": "none", "KEA_PIDFILE_DIR": str(self.dir)}
         with open(self.dir / "log", "wb") as log:
-            self.process = subprocess.Popen(["ip", "netns", "exec", self.ns, *map(str, self.words(program))], stdin=subprocess.DEVNULL,
-                                            stdout=log, stderr=log, env=environment, start_new_session=True)
+            self.process = spawn(["ip", "netns", "exec", self.ns, *map(str, self.words(program))], stdin=subprocess.DEVNULL,
+                                 stdout=log, stderr=log, env=environment)
         wait_for(f"{self.server} to start:\n{self.log}", self.is_ready)
 
     def is_ready(self):

@@ -231,7 +231,7 @@ class RawClient:
 
     def close(self):
         self.process.stdin.close()
-        self.process.wait()
+        self.process.wait(timeout=120)
 
 
 if __name__ == "__main__":

@@ -10,7 +10,7 @@ import pytest
 from chaos import Capture
 from lease_time import is_rest_of
 
-from lab import PATIENCE, run, wait_for
+from lab import PATIENCE, run, spawn, wait_for
 
 HERE = Path(__file__).resolve().parent
 LEASE_S = 20
@@ -111,8 +111,8 @@ class System:
     def start(self):
         self.out.unlink(missing_ok=True)
         with open(self.host.dir / "log", "ab") as log:
-            self.process = subprocess.Popen(self.host.isolated(*getattr(self, self.name)()), stdin=subprocess.DEVNULL, stdout=log,
-                                            stderr=log, start_new_session=True)
+            self.process = spawn(self.host.isolated(*getattr(self, self.name)()), stdin=subprocess.DEVNULL, stdout=log,
+                                 stderr=log)
 
     def bound(self):
         """The address that it has. What else it is told comes with it."""

@@ -16,6 +16,7 @@ from lab import PATIENCE, PREFIX, run, wait_for
 # In a client: mounts an image and reads a file of it again and again, as Linux does: some calls at once on one connection; when that ends,
 # a new one from the same port, on which what was not answered is asked again. What was sent is only repeated then: TCP sees to the rest.
 # Every byte is compared. A line for each time that the whole file was read; ends when it is told to by a file.
+HALF_SILENCE_S = 30  # after 60 s of silence the kernel drops a stale connection by itself, which must not make a test pass
 READER = r"""
 import errno, json, os, select, socket, struct, sys, time
 ip, image, name, copy, stop = sys.argv[1:]
@@ -170,7 +171,7 @@ class Reader(Readers):
     def reads_on(self, what):
         """Until all of the file was read that is asked for from now on. Linux would wait for a minute where a word of ours is missing."""
         seen = len(self.lines())
-        return json.loads(wait_for(f"the file to be read {what}", lambda: self.lines()[seen + 1:])[0])
+        return json.loads(wait_for(f"the file to be read {what}", lambda: self.lines()[seen + 1:], HALF_SILENCE_S)[0])
 
     def end(self):
         self.stop.touch()
@@ -191,7 +192,7 @@ class Crowd(Readers):
         def told():
             lines = [json.loads(line) for line in self.lines()[seen:] if line.endswith("\n")]
             return lines if lines and lines[-1]["all_since_s"] > now else None
-        return max(line["longest_s"] for line in wait_for(f"all to read {what}", told))
+        return max(line["longest_s"] for line in wait_for(f"all to read {what}", told, 2 * HALF_SILENCE_S))
 
     def end(self):
         self.process.terminate()

@@ -8,6 +8,8 @@ from watching import watching
 
 from lab import PATIENCE, wait_for
 
+WATCH_S = 30  # one watch must outlast the fail-over and then end by itself
+
 
 def pxectl_process(node, *words):
     """A pxectl that runs beside the test; its output is read at the end."""
@@ -36,7 +38,7 @@ def test_every_node_logs_who_changed_what(healthy):
 
 def test_a_watch_moves_to_another_node_and_ends_in_time(healthy):
     node = healthy.nodes[0]
-    with watching(node, "--timeout", "15s") as watch:
+    with watching(node, "--timeout", f"{WATCH_S}s") as watch:
         node.kill(signal.SIGKILL)
         healthy.nodes[1].pxectl("host", "add", "seen", "--mac", "52:54:00:57:00:02")
         assert watch.process.wait(timeout=PATIENCE) == 0, (watch.text(), watch.notes())
@@ -69,7 +71,7 @@ def test_a_broken_off_push_goes_on_where_it_was(healthy):
         entry.is_file() and entry.stat().st_size > (1 << 22) for top in incoming if top.exists() for entry in top.rglob("*")), every=0.01)
     push.send_signal(signal.SIGINT)
     push.communicate(timeout=PATIENCE)
-    node.pxectl("image", "push", "big", file, timeout=120)
+    node.pxectl("image", "push", "big", file, settle=False)
     assert "big" in healthy.nodes[1].pxectl("image", "list").stdout
     node.pxectl("image", "remove", "big", "--yes")
 

@@ -11,9 +11,10 @@ import time
 import pytest
 from arpwatch import Watch
 
-from lab import PATIENCE, PREFIX, ROOT, run, wait_for
+from lab import PATIENCE, PREFIX, ROOT, run, spawn, wait_for
 
 FIRST, *REST = ALL = [f"{PREFIX}.{50 + i}" for i in range(3)]
+REBALANCE_S = 10  # after this a restarted node may get an address back, and its renewal hides what it found on the interface
 
 
 def mac_of(node):
@@ -171,9 +172,9 @@ def test_what_an_earlier_life_left_on_the_interface_is_removed(service):
     assert lab.holders(FIRST) == [old]
     old.start()
     wait_for("it to be gone", lambda: "forever" not in old.exec(
-        "ip", "-4", "addr", "show", "dev", "eth0", "to", f"{FIRST}/32").stdout)
+        "ip", "-4", "addr", "show", "dev", "eth0", "to", f"{FIRST}/32").stdout, REBALANCE_S)
     holder(lab, FIRST)
-    assert alarms(lab, "which is no node") == []
+    assert not any("which is no node" in log_of(node) for node in lab.nodes), "a false alarm in this test or an earlier one"
 
 
 def test_a_stranger_that_has_it_is_an_alarm_and_is_not_fought(service):
@@ -401,6 +402,7 @@ def test_transfers_that_begin_while_their_holder_starts_again_come_to_their_end(
                                   stdout=subprocess.PIPE, text=True)
         assert asking.stdout.readline() == "begins\n"
         old.kill(signal.SIGKILL)
+        old.exec("ip", "addr", "replace", f"{FIRST}/32", "dev", "eth0", "noprefixroute", "valid_lft", "60", "preferred_lft", "60")
         wait_for("the address to be placed elsewhere", lambda o=old: placed_at(others(lab, o)[0], FIRST) != o.name, every=0.02)
         old.start(wait=False)
         said = json.loads(asking.communicate(timeout=PATIENCE)[0])
@@ -419,9 +421,9 @@ def test_events_tell_who_has_it_and_how_long_it_took(service):
 def start_by(node, *privileges):
     """Start the node's daemon with other rights than root's."""
     with open(node.log, "ab") as log:
-        node.process = subprocess.Popen(
+        node.process = spawn(
             ["ip", "netns", "exec", node.ns, "setpriv", *privileges, str(node.lab.bin / "node" / "pxed"), "--dir", str(node.conf)],
-            stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
+            stdin=subprocess.DEVNULL, stdout=log, stderr=log)
     wait_for(f"{node.name} to answer", node.answers)
 
 

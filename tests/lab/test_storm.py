@@ -14,7 +14,7 @@ import pytest
 from chaos import Capture
 from conftest import big_lab
 
-from lab import LabError, run, wait_for
+from lab import LabError, run, spawn, wait_for
 
 MACHINES = int(os.environ.get("PXE_STORM", "100"))
 START_OVER_S = max(5, MACHINES // 20)
@@ -87,8 +87,8 @@ class Storm:
         self.lines = []
         words = [lab.bin / "tests" / "storm" / "pxe_storm", "--interface", "eth0", "--files", files or lab.files, "--machines", machines,
                  "--start-over", f"{over_s}s", "--timeout", f"{LIMIT_S}s", "--json", self.report]
-        self.process = subprocess.Popen(["ip", "netns", "exec", crowd.ns, *[str(word) for word in words]], stdin=subprocess.DEVNULL,
-                                        stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, start_new_session=True)
+        self.process = spawn(["ip", "netns", "exec", crowd.ns, *[str(word) for word in words]], stdin=subprocess.DEVNULL,
+                             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         self.reader = threading.Thread(target=self.read)
         self.reader.start()
 

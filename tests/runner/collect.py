@@ -34,11 +34,6 @@ def collect(folder: Path) -> list[Collected]:
 class Plugin:
     def __init__(self) -> None:
         self.found: list[tuple[str, str, dict[str, list[str]]]] = []
-        self.skipped_files: list[str] = []
-
-    def pytest_collectreport(self, report: pytest.CollectReport) -> None:
-        if report.skipped:
-            self.skipped_files.append(report.nodeid)
 
     def pytest_itemcollected(self, item: pytest.Item) -> None:
         marks: dict[str, list[str]] = {}
@@ -51,10 +46,11 @@ def main(folder: str) -> int:
     plugin = Plugin()
     with contextlib.redirect_stdout(sys.stderr):
         code = pytest.main(["--collect-only", "-qq", "--strict-markers", "-p", "no:cacheprovider", folder], plugins=[plugin])
-        for name in plugin.skipped_files:
-            print(f"{name} skips itself as a whole, so its tests cannot be counted: skip them one by one")
+    empty = sorted(set(map(str, Path(folder).resolve().glob("test_*.py"))) - {file for file, _, _ in plugin.found})
+    for file in empty:
+        print(f"{file} yields no tests: it has none, cannot be imported, or skips itself as a whole", file=sys.stderr)
     print(json.dumps(plugin.found))
-    return 1 if code != 0 or plugin.skipped_files else 0
+    return 1 if code != 0 or empty else 0
 
 
 if __name__ == "__main__":

@@ -137,6 +137,12 @@ def test_a_file_that_cannot_be_collected_is_an_error(tmp_path, text):
         python_tests(tmp_path, text)
 
 
+def test_a_file_without_tests_is_an_error(tmp_path):
+    (tmp_path / "test_empty.py").touch()
+    with pytest.raises(CollectionError, match="test_empty.py yields no tests"):
+        python_tests(tmp_path, "")
+
+
 # ---- ctest and cmocka
 
 CMOCKA = """
