@@ -257,8 +257,8 @@ def test_each_keeps_its_address_while_the_node_it_renews_at_is_dead_and_after(he
 
 def test_each_has_its_address_again_after_a_crash(healthy, systems):
     """The machine is cut off without a word and comes back while another node than before may answer."""
+    since = time.time()  # a client that renews during the change does not do so again for minutes
     healthy.nodes[0].pxectl("subnet", "set", "lab", "--lease", "10m")  # the lease that it remembers is to run still when it is back
-    since = time.time()
     for system in systems.values():
         wait_for(f"{system.name} to renew for longer", lambda s=system: any(
             is_rest_of(600, ack.lease, s.wire.waited_s(ack)) for ack in s.wire.renewed(s.mac, since)))

@@ -45,7 +45,6 @@ def forget_list(node, digest):
     (node.dir / "data" / "blobs" / digits[:2] / digits).unlink(missing_ok=True)
 
 
-@pytest.mark.full
 def test_many_files_reach_all_nodes_though_one_dies(healthy, many, tmp_path):
     first, second, third = healthy.nodes
     pushed = subprocess.Popen(["ip", "netns", "exec", first.ns, first.bin / "ctl" / "pxectl", "--dir", first.conf, "image", "push", "many", many],
