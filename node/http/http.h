@@ -3,7 +3,7 @@
  *
  * Edge file. Own threads; answers come from durable state and blob files, never from the loop. Files
  * leave by sendfile. ETag is the file's SHA-256 in quotes; single
- * ranges (RFC 9110 §14), If-Range, If-None-Match.
+ * ranges (RFC 9110 §14), If-Range, If-Match, If-None-Match.
  *
  * /metrics is the node's counters, as the loop last wrote them down: sums alone, nothing of any one
  * machine.

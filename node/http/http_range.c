@@ -59,24 +59,23 @@ enum http_range http_range_parse(
 	return HTTP_RANGE_PART;
 }
 
-bool http_etag_in(const char *header, const char *etag)
+static bool is_listed(const char *header, const char *etag, bool weak_counts)
 {
 	size_t etag_bytes = strlen(etag);
 
-	if (header == NULL)
-		return false;
 	header = skip_blanks(header);
 	if (header[0] == '*' && *skip_blanks(header + 1) == '\0')
 		return true;
 	while (*header != '\0') {
 		const char *end;
-		header += strncmp(header, "W/", 2) == 0 ? 2 : 0;
+		bool is_weak = strncmp(header, "W/", 2) == 0;
+		header += is_weak ? 2 : 0;
 		if (*header != '"')
 			return false;
 		end = strchr(header + 1, '"');
 		if (end == NULL)
 			return false;
-		if ((size_t)(end + 1 - header) == etag_bytes &&
+		if ((weak_counts || !is_weak) && (size_t)(end + 1 - header) == etag_bytes &&
 			memcmp(header, etag, etag_bytes) == 0)
 			return true;
 		header = skip_blanks(end + 1);
@@ -86,6 +85,16 @@ bool http_etag_in(const char *header, const char *etag)
 			return false;
 	}
 	return false;
+}
+
+bool http_etag_in(const char *header, const char *etag)
+{
+	return header != NULL && is_listed(header, etag, true);
+}
+
+bool http_if_match(const char *header, const char *etag)
+{
+	return header == NULL || is_listed(header, etag, false);
 }
 
 bool http_if_range(const char *header, const char *etag)

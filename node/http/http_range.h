@@ -17,6 +17,9 @@ enum http_range http_range_parse(
  * matches all. */
 bool http_etag_in(const char *header, const char *etag);
 
+/* May the request proceed under this If-Match (strong comparison, §13.1.1)? NULL: there is none. */
+bool http_if_match(const char *header, const char *etag);
+
 /* May the range be given under this If-Range (§13.1.5)? Only for the same strong tag; a date never
  * matches, since files have none. */
 bool http_if_range(const char *header, const char *etag);

@@ -95,13 +95,22 @@ static void answer_unsatisfiable(struct http_conn *conn, uint64_t bytes)
 	answer_text(conn, 416, "no such range\n", line);
 }
 
-static void answer_not_modified(struct http_conn *conn, const char *etag)
+/* RFC 9110 §13.2.2. Firmware that resumes a download with If-Match must not get the rest of another
+ * version. etag "": the content has none. true: the request has been answered. */
+static bool answer_precondition(struct http_conn *conn, const char *etag)
 {
 	char line[HTTP_ETAG_BYTES + 10];
 
+	if (!http_if_match(header_of(conn, "If-Match"), etag)) {
+		answer_text(conn, 412, "the file has changed\n", "");
+		return true;
+	}
+	if (etag[0] == '\0' || !http_etag_in(header_of(conn, "If-None-Match"), etag))
+		return false;
 	atomic_fetch_add(&conn->server->counters.not_modified, 1);
 	snprintf(line, sizeof line, "ETag: %s\r\n", etag);
 	answer(conn, 304, line, "", 0);
+	return true;
 }
 
 /* ---- by kind of content */
@@ -139,10 +148,8 @@ static void answer_file(
 	struct http_reply_head head;
 
 	etag_of(content, etag);
-	if (http_etag_in(header_of(conn, "If-None-Match"), etag)) {
-		answer_not_modified(conn, etag);
+	if (answer_precondition(conn, etag))
 		return;
-	}
 	/* A range is defined for GET alone (RFC 9110 §14.2). */
 	if (!request->is_head && http_if_range(header_of(conn, "If-Range"), etag))
 		range = http_range_parse(
@@ -185,10 +192,8 @@ static void answer_made(
 	char etag[HTTP_ETAG_BYTES], lines[HTTP_LINES_BYTES];
 
 	etag_of(content, etag);
-	if (content->has_sha256 && http_etag_in(header_of(conn, "If-None-Match"), etag)) {
-		answer_not_modified(conn, etag);
+	if (answer_precondition(conn, content->has_sha256 ? etag : ""))
 		return;
-	}
 	snprintf(lines, sizeof lines, "Content-Type: %s\r\nCache-Control: %s\r\n%s%s%s",
 		content->media_type, content->has_sha256 ? "no-cache" : "no-store",
 		content->has_sha256 ? "ETag: " : "", content->has_sha256 ? etag : "",

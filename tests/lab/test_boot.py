@@ -123,6 +123,9 @@ def test_http_ranges_and_validators(healthy, images, client):
     assert hashlib.sha256(whole).hexdigest() in etag
     code = client.run("curl", "-sS", "-o", "/dev/null", "-w", "%{http_code}", "-H", f"If-None-Match: {etag}", base).stdout
     assert code == "304"
+    for header, wanted in ((etag, "206"), (f'"old", {etag}', "206"), ("*", "206"), ('"old"', "412"), (f"W/{etag}", "412")):
+        assert client.run("curl", "-sS", "-o", out, "-w", "%{http_code}", "-r", "1000-", "-H", f"If-Match: {header}", base).stdout == wanted
+        assert (out.read_bytes() == whole[1000:]) == (wanted == "206")
     # an interrupted download goes on at another node: the same ETag, the same bytes
     half = client.dir / "resume"
     half.write_bytes(whole[:len(whole) // 2])
