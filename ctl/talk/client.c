@@ -418,6 +418,8 @@ static bool go_on(struct request *request)
 static void run(struct request *request)
 {
 	request->exit_code = -1;
+	/* A node may have come back since the last request. */
+	link_wait(request->client->links, request->client->endpoints.count, 0);
 	while (request->exit_code < 0) {
 		uint64_t now = ctl_now_ms();
 		if (total_ms(request) != UINT_MAX && now - request->start_ms >= total_ms(request)) {

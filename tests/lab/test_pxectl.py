@@ -4,8 +4,9 @@ import json
 import re
 import shutil
 import signal
+import subprocess
 
-from lab import Node, wait_for
+from lab import PATIENCE, Node, wait_for
 
 
 def test_status_names_every_node(healthy):
@@ -188,6 +189,18 @@ def test_what_hardly_anybody_means_is_taken_and_told_at_once(healthy, bootable, 
     node.pxectl("cluster", "set", "service=none")
     for noun in ("profile", "group", "subnet"):
         node.pxectl("--yes", noun, "remove", "odd")
+
+
+def test_health_waits_for_a_node_that_is_down_when_it_starts(healthy):
+    node = healthy.nodes[0]
+    node.kill(signal.SIGKILL)
+    trace = node.dir / "connects"
+    waiting = subprocess.Popen(["ip", "netns", "exec", node.ns, "strace", "-f", "-e", "trace=connect", "-o", trace, node.bin / "ctl" / "pxectl",
+                                "--dir", node.conf, "--node", node.name, "--timeout", f"{PATIENCE}s", "health", "--wait"],
+                               stdout=subprocess.PIPE, text=True)
+    wait_for("refused connections", lambda: trace.exists() and trace.read_text().count("ECONNREFUSED") >= 3)
+    node.start()
+    assert waiting.communicate()[0] == "healthy\n"
 
 
 def test_health_is_yes_or_no_with_its_reasons(healthy):
