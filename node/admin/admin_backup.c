@@ -5,6 +5,7 @@
 
 #include "node/admin/admin_impl.h"
 #include "node/log/log.h"
+#include "store/model/record.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -74,8 +75,19 @@ static uint64_t wall_ms(void)
 	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
-struct still *admin_backup_begin(const struct replica *replica, struct backup_writer *writer,
-	void *ctx, void (*put)(void *ctx, const uint8_t *data, size_t bytes))
+/* A pxed of 0.1.0 accepts format 1 and would restore a newer state without its level and key roles.
+ * It refuses a record of a kind that it does not know; later versions drop this one on a restore. */
+static void bar_first_release(const struct model *model, struct backup_writer *writer)
+{
+	const uint8_t key = RECORD_API_KEYS;
+
+	if (model_state_level(model) > STATE_LEVEL_FIRST && model_api_keys(model) == NULL)
+		backup_write_record(writer, &key, sizeof key, &key, 0);
+}
+
+struct still *admin_backup_begin(const struct replica *replica, bool as_format_1,
+	struct backup_writer *writer, void *ctx,
+	void (*put)(void *ctx, const uint8_t *data, size_t bytes))
 {
 	const struct model *model = replica_model(replica);
 	const Pxe__Settings *settings = model_settings(model);
@@ -86,6 +98,7 @@ struct still *admin_backup_begin(const struct replica *replica, struct backup_wr
 
 	replica_get_view(replica, &view);
 	self = model_member(model, view.self);
+	header.version = as_format_1 ? BACKUP_VERSION_1 : 0;
 	header.cluster = settings->cluster;
 	header.cluster_id = settings->cluster_id;
 	header.epoch = model_epoch(model);
@@ -98,6 +111,8 @@ struct still *admin_backup_begin(const struct replica *replica, struct backup_wr
 	if (self != NULL)
 		header.node = self->name;
 	backup_write_header(writer, ctx, put, &header);
+	if (as_format_1)
+		bar_first_release(model, writer);
 	return still_new(model);
 }
 
@@ -142,8 +157,8 @@ static void *backup_begin(struct admin_pending *pending)
 	backup->admin = admin;
 	backup->is_stale = is_stale(admin->config.replica);
 	backup->client = &pending->client;
-	backup->records =
-		admin_backup_begin(admin->config.replica, &backup->writer, backup, on_bytes);
+	backup->records = admin_backup_begin(admin->config.replica, pending->client.level == 0,
+		&backup->writer, backup, on_bytes);
 	return backup;
 }
 

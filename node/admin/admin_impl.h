@@ -48,6 +48,7 @@ struct admin_client {
 	uint8_t identity[ADMIN_IDENTITY_MAX];
 	size_t identity_bytes;
 	uint64_t sequence;
+	uint32_t level;              /* AdminRequest.level; 0: a pxectl of 0.1.0 */
 	char key[64];                /* of the connection, in Z85; "" on the unix socket */
 	char user[ADMIN_USER_BYTES]; /* "local", "operator:alice", "node:pxe2" */
 	Pxe__KeyRole role;

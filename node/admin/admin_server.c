@@ -324,6 +324,7 @@ void admin_on_request(
 		return;
 	}
 	client->sequence = request->sequence;
+	client->level = request->level;
 	snprintf(client->login, sizeof client->login, "%s", request->user);
 	if (request->request_id.len != 0 && request->request_id.len != 16) {
 		admin->stats.malformed++;

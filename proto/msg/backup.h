@@ -34,6 +34,7 @@ struct backup_writer {
 	bool failed;
 };
 
+/* header->version 0: the one that its level needs. */
 void backup_write_header(struct backup_writer *writer, void *ctx,
 	void (*put)(void *ctx, const uint8_t *data, size_t bytes), const Pxe__BackupHeader *header);
 void backup_write_record(struct backup_writer *writer, const uint8_t *key, size_t key_bytes,

@@ -9,6 +9,7 @@ import contextlib
 import json
 import os
 import random
+import re
 import signal
 import time
 from pathlib import Path
@@ -289,6 +290,29 @@ def test_the_cluster_is_raised_while_all_goes_on(lab):
     raise_level(lab)
     step(lab, lab.nodes[0], lab.new, lab.nodes[1])
     check(lab)
+
+
+def test_the_old_pxectl_backs_up_a_raised_cluster_and_only_the_new_version_restores_that(lab, tmp_path):
+    raise_level(lab)
+    node, fresh, file = lab.nodes[0], lab.fresh, tmp_path / "raised.pxb"
+    node.exec(lab.old / "ctl" / "pxectl", "--dir", node.conf, "backup", "create", file)
+    hosts = {host["name"] for host in node.json("host", "list")["hosts"]}
+    restore = ["backup", "restore", file, "--interface", "eth0", "--node-name", fresh.name, "--data", fresh.dir / "data", "--yes", "--no-start"]
+    lab.sw("ip", "link", "set", fresh.port, "nomaster")  # the cluster runs
+    try:
+        fresh.bin = lab.old
+        done = fresh.pxectl(*restore, check=False)
+        assert done.returncode != 0 and re.search("newer version|install", done.stderr), done
+        fresh.wipe()
+        fresh.bin = lab.new
+        fresh.pxectl(*restore)
+        fresh.start()
+        assert {host["name"] for host in fresh.json("host", "list")["hosts"]} == hosts != set()
+        assert fresh.json("status")["level"] == lab.new_level
+    finally:
+        fresh.kill()
+        fresh.wipe()
+        lab.sw("ip", "link", "set", fresh.port, "master", "br0")
 
 
 def test_the_old_version_refuses_what_a_raised_cluster_stored(lab):
