@@ -73,9 +73,10 @@ static void warn_of_state(struct status *status, const Pxe__NodeStatus *node)
 	} else if (status->view.has_quorum && strcmp(node->state, "down") == 0 &&
 		   node->reserve_held > 0) {
 		admin_status_warn(status,
-			"%s may go on alone with its own %" PRIu32
-			" addresses; nobody else leases them meanwhile",
-			node->name, node->reserve_held);
+			"%s is down and holds %" PRIu32
+			" addresses in its fallback pool, which other nodes cannot lease. To free "
+			"them, start it, or if it is permanently off: pxectl node remove %s --force",
+			node->name, node->reserve_held, node->name);
 	} else if (node->journal > 0) {
 		admin_status_warn(status, "%" PRIu32 " leases that %s gave alone are being merged",
 			node->journal, node->name);

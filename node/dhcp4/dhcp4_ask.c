@@ -44,6 +44,14 @@ void dhcp4_ask_remember(struct dhcp4_step *step, uint32_t ip, bool is_for_all)
 		(struct dhcp4_probed){ip, is_for_all ? 0 : client_hash(step), step->view->boot_ms};
 }
 
+void dhcp4_engine_on_arp(struct dhcp4_engine *engine, uint32_t ip)
+{
+	struct dhcp4_probed *slot = probed_slot(engine, ip);
+	dhcp4_preprobe_cancel(&engine->preprobe, ip);
+	if (slot->ip == ip && slot->client == 0) /* else its own client is known to use it */
+		slot->ip = 0;
+}
+
 static bool is_to_be_asked_for(const struct dhcp4_step *step, const struct lease *lease)
 {
 	const Pxe__Settings *settings = model_settings(step->view->model);
@@ -72,13 +80,12 @@ static bool is_under_way(struct dhcp4_step *step, uint32_t ip)
 	return true;
 }
 
-uint64_t dhcp4_ask_wait(struct dhcp4_step *step, uint32_t ip)
+/* Returns the ticket of the probe that the request now waits for; 0: too many wait. */
+static uint64_t wait_for_probe(struct dhcp4_step *step, uint32_t ip)
 {
 	struct dhcp4_hold *probing = &step->engine->probing;
-	struct dhcp4_held *held = dhcp4_hold_find(probing, step->request, DHCP4_PURPOSE_PROBE);
-	if (held != NULL) /* for another address */
-		dhcp4_hold_remove(probing, held);
-	held = dhcp4_hold_add(probing, step->input, step->request, DHCP4_PURPOSE_PROBE, step->view);
+	struct dhcp4_held *held = dhcp4_hold_add(
+		probing, step->input, step->request, DHCP4_PURPOSE_PROBE, step->view);
 	if (held == NULL)
 		return 0;
 	held->wanted_ip = ip;
@@ -96,7 +103,7 @@ static bool ask(struct dhcp4_step *step, uint32_t ip)
 	assert(!effects->has_probe && ip != 0);
 	if (is_under_way(step, ip))
 		return true;
-	uint64_t ticket = dhcp4_ask_wait(step, ip);
+	uint64_t ticket = wait_for_probe(step, ip);
 	if (ticket == 0)
 		return false;
 	effects->has_probe = true;
@@ -109,6 +116,8 @@ bool dhcp4_ask_first(struct dhcp4_step *step, const struct lease *lease)
 {
 	if (dhcp4_step_is_unknown_time(step))
 		return dhcp4_ask_whose(step, lease->ip);
+	if (dhcp4_preprobe_spend(&step->engine->preprobe, step->view, lease->ip))
+		dhcp4_ask_remember(step, lease->ip, true);
 	return is_to_be_asked_for(step, lease) && ask(step, lease->ip);
 }
 

@@ -48,7 +48,7 @@ enum dhcp4_count {
 	DHCP4_COUNT_DROP_PENDING_FULL,
 	DHCP4_COUNT_DROP_CLIENT_BUSY,   /* the client has another proposal under way */
 	DHCP4_COUNT_DROP_DEFERRED_FULL, /* the oldest deferred request gave way */
-	DHCP4_COUNT_DROP_ALL_OFFERED,   /* the client is to ask again: dhcp4_first_puts_off() */
+	DHCP4_COUNT_DROP_ALL_OFFERED,   /* never counted; the metric keeps its name */
 	DHCP4_COUNT_DROP_REFUSED,       /* verdict of the log: silence */
 	DHCP4_COUNT_DROP_BUSY,          /* the replica has too many proposals outstanding */
 	DHCP4_COUNT_DROP_OUTCOME,       /* the outcome of the proposal stayed unknown */

@@ -107,8 +107,8 @@ static bool calls_for_nak(
 	       !(asked_everybody && dhcp4_lease_is_unknown(step, ip));
 }
 
-/* It was free when it was offered, and became part of this node's reserve before the client asked for
- * it: nobody else can let the client have it. */
+/* A node of 0.2.0 offered it without a commit, and it became part of this node's reserve before the
+ * client requested it: nobody else can let the client have it. */
 static bool is_ours_by_now(const struct dhcp4_step *step, uint32_t ip)
 {
 	const Pxe__Block *block = model_block_of(step->view->model, ip);
@@ -126,8 +126,11 @@ static bool is_met_from_reserve(struct dhcp4_step *step, enum dhcp4_purpose purp
 		       dhcp4_reserve_request(step, wanted_ip);
 	if (result->verdict != PXE__VERDICT__VERDICT_POOL_FULL)
 		return false;
+	if ((dhcp4_reserve_stands_in(step) && dhcp4_reserve_offer(step)) ||
+		dhcp4_wait_for_returns(step))
+		return true;
 	dhcp4_propose_found_full(step);
-	return dhcp4_reserve_stands_in(step) && dhcp4_reserve_offer(step);
+	return false;
 }
 
 static void refuse_decision(struct dhcp4_step *step, enum dhcp4_purpose purpose, uint32_t wanted_ip,
@@ -155,8 +158,6 @@ void dhcp4_decided(struct dhcp4_step *step, enum dhcp4_purpose purpose, uint32_t
 		dhcp4_heard_decided(step);
 		return;
 	}
-	if (purpose == DHCP4_PURPOSE_OFFER)
-		dhcp4_first_decided(step, wanted_ip);
 	bool accepted = result->verdict == PXE__VERDICT__VERDICT_OK ||
 			result->verdict == PXE__VERDICT__VERDICT_DUPLICATE;
 	if (accepted)

@@ -87,16 +87,6 @@ static void count_received(struct dhcp4_engine *engine, enum dhcp4_count parsed)
 		dhcp4_step_count(engine, DHCP4_COUNT_BOOTP);
 }
 
-/* Some do not name the server whose OFFER they take, or not the address: only we know then. */
-static bool takes_our_offer(const struct dhcp4_step *step)
-{
-	const struct dhcp4_request *request = step->request;
-	bool is_vague = request->stage == DHCP4_STAGE_INIT_REBOOT ||
-			(request->stage == DHCP4_STAGE_SELECTING && request->wanted_ip == 0);
-	uint32_t ip = is_vague ? dhcp4_first_offered(step) : 0;
-	return ip != 0 && (request->wanted_ip == 0 || request->wanted_ip == ip);
-}
-
 /* What was sent to us alone, and what only we know of, is ours; what everyone heard goes by rank,
  * unless the client asks again. A RELEASE is never taken over later: the client may have been given
  * the lease again by then, and a release that is lost costs nobody anything [R9]. Without the
@@ -108,7 +98,6 @@ static bool is_our_turn(struct dhcp4_step *step, uint64_t first, unsigned *ret_r
 	bool repeat = dhcp4_answer_is_repeat(&step->engine->repeats, request, step->view->boot_ms);
 	step->is_repeat = repeat;
 	if (request->unicast || dhcp4_reserve_knows(step, request->wanted_ip) ||
-		takes_our_offer(step) ||
 		(request->stage == DHCP4_STAGE_DISCOVER && dhcp4_reserve_leases(step)))
 		return true;
 	if (step->view->isolated)
@@ -163,7 +152,8 @@ void dhcp4_engine_on_packet(struct dhcp4_engine *engine, const struct dhcp4_view
 	dhcp4_declined_note(&step);
 	dhcp4_reserve_note(&step);
 	unsigned rank;
-	uint64_t first = dhcp4_lease_is_for_log(&step) ? view->leader : dhcp4_first_owner(&step);
+	uint64_t first =
+		dhcp4_lease_is_for_log(&step) ? view->leader : dhcp4_suggest_responder(&step);
 	bool ours = is_our_turn(&step, first, &rank);
 	struct dhcp4_held *earlier =
 		dhcp4_hold_find(&engine->deferred, step.request, DHCP4_PURPOSE_TURN);

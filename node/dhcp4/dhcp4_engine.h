@@ -7,11 +7,12 @@
  *   packet -> decode -> is it for us? -> whose turn? -> another's: deferred
  *                                             |            | tick: that node is gone
  *                                             v            v
- *     known and fresh:          OFFER, NAK at once; ACK after a word that the state is still the
- *                               newest (dhcp4_wait.c) [R9]
+ *     known and fresh:          OFFER at once; ACK or NAK after a word that the state is still
+ *                               the newest (dhcp4_wait.c) [R9]
  *     else:                     PROPOSE, and wait (pending) -> outcome of the log -> OFFER, ACK,
  *                               NAK or silence
- *     a first OFFER of the log: PROBE, and wait (probing) -> nobody answers -> OFFER; somebody does
+ *     a first OFFER, unless its
+ *     address was pre-probed:   PROBE, and wait (probing) -> nobody answers -> OFFER; somebody does
  *                               -> PROPOSE the address's quarantine -> the DISCOVER begins anew
  *     since a recovery:         the same before every OFFER and ACK, see dhcp4_ask.c
  *     without the quorum, or    the node's reserve: OFFER, or JOURNAL, and wait (pending) ->
@@ -48,15 +49,14 @@
 #define DHCP4_REFUSED_SLOTS 1024
 #define DHCP4_REFUSED_BURST 20 /* refusals told in that time, of all clients together */
 /* An OFFER is repeated without the log if it holds for so much longer. */
-#define DHCP4_OFFER_LEFT_MS  10000
-#define DHCP4_WAITING_MAX    2048 /* clients held for the quorum; the oldest gives way */
-#define DHCP4_WAIT_MS        2000 /* held for so long at most; clients then ask again themselves */
-#define DHCP4_WORD_MS        150  /* a word that takes longer is not waited for: the log is asked */
-#define DHCP4_RETRY_MS       40   /* what the log did not take is tried again after this */
-#define DHCP4_EVENTS_MAX     4
-#define DHCP4_DELAYED_MAX    1024 /* clients whose DISCOVER is answered later */
-#define DHCP4_UNKNOWN_PER_S  2500 /* Settings.unknown_per_s, if it is not set */
-#define DHCP4_UNKNOWN_BY_LOG 5    /* then each that needs the log counts as so many */
+#define DHCP4_OFFER_LEFT_MS 10000
+#define DHCP4_WAITING_MAX   2048 /* clients held for the quorum; the oldest gives way */
+#define DHCP4_WAIT_MS       2000 /* held for so long at most; clients then ask again themselves */
+#define DHCP4_WORD_MS       150  /* a word that takes longer is not waited for: the log is asked */
+#define DHCP4_RETRY_MS      40   /* what the log did not take is tried again after this */
+#define DHCP4_EVENTS_MAX    4
+#define DHCP4_DELAYED_MAX   1024 /* clients whose DISCOVER is answered later */
+#define DHCP4_UNKNOWN_PER_S 2500 /* Settings.unknown_per_s, if it is not set */
 /* Clients whose OFFER waits for a probe; more are offered without. */
 #define DHCP4_PROBING_MAX  2048
 #define DHCP4_PROBE_MS     1000  /* without a verdict for so long an address counts as free */
@@ -144,9 +144,12 @@ void dhcp4_engine_on_durable(struct dhcp4_engine *engine, const struct dhcp4_vie
 void dhcp4_engine_on_probe(struct dhcp4_engine *engine, const struct dhcp4_view *view,
 	uint64_t ticket, const struct dhcp4_heard *heard, struct dhcp4_effects *ret_effects);
 
-/* Is an address to be asked for before anybody comes for it? true: that is the effect, and there may
- * be more: call again. */
-bool dhcp4_engine_ask_ahead(struct dhcp4_engine *engine, const struct dhcp4_view *view,
+/* A device on our link sent ARP from this address: no earlier probe shows it to be free. */
+void dhcp4_engine_on_arp(struct dhcp4_engine *engine, uint32_t ip);
+
+/* Is an address to be probed before a client needs it? true: that is the effect, and there may be
+ * more: call again. */
+bool dhcp4_engine_preprobe(struct dhcp4_engine *engine, const struct dhcp4_view *view,
 	struct dhcp4_effects *ret_effects);
 
 /* Time passes: look after requests that are deferred or wait for the quorum. true: there are

@@ -68,10 +68,9 @@ static bool is_still_offered(const struct dhcp4_step *step, uint32_t ip)
 			lease_state_at(&lease, now_ms) == PXE__LEASE_STATE__LEASE_BOUND &&
 			dhcp4_lease_is_still_given(step, lease.ip)))
 		return false;
-	return dhcp4_first_offered(step) == ip ||
-	       (model_lease_of_ip(step->view->model, ip, &lease) &&
-		       dhcp4_step_is_clients(step, &lease) &&
-		       lease_state_at(&lease, now_ms) == PXE__LEASE_STATE__LEASE_OFFERED);
+	return model_lease_of_ip(step->view->model, ip, &lease) &&
+	       dhcp4_step_is_clients(step, &lease) &&
+	       lease_state_at(&lease, now_ms) == PXE__LEASE_STATE__LEASE_OFFERED;
 }
 
 static void conclude(struct dhcp4_step *step, uint32_t ip, const struct dhcp4_heard *heard)
@@ -110,11 +109,10 @@ void dhcp4_engine_on_probe(struct dhcp4_engine *engine, const struct dhcp4_view 
 {
 	assert(engine != NULL && view != NULL && view->model != NULL && heard != NULL);
 	dhcp4_step_clear_effects(ret_effects);
-	if ((ticket & DHCP4_AHEAD_TICKET) != 0) {
-		ticket = dhcp4_ahead_heard(
-			&engine->ahead, view, (uint32_t)ticket, heard->asked, heard->in_use);
-		if (ticket == 0)
-			return;
+	if ((ticket & DHCP4_PREPROBE_TICKET) != 0) {
+		dhcp4_preprobe_on_result(
+			&engine->preprobe, view, (uint32_t)ticket, heard->asked, heard->in_use);
+		return;
 	}
 	struct dhcp4_held *held = dhcp4_hold_of_ticket(&engine->probing, ticket);
 	if (held == NULL) {

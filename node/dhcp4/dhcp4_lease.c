@@ -74,7 +74,7 @@ static bool is_known_lease(const struct dhcp4_step *step, uint32_t ip, struct le
 static uint32_t own_address(const struct dhcp4_step *step)
 {
 	struct lease lease;
-	return dhcp4_step_lease(step, &lease) ? lease.ip : dhcp4_first_offered(step);
+	return dhcp4_step_lease(step, &lease) ? lease.ip : 0;
 }
 
 /* An address that nobody holds and that is nobody's, asked for by a client to whom nothing else is
@@ -130,6 +130,13 @@ bool dhcp4_lease_is_for_log(const struct dhcp4_step *step)
 	       (leads && step->view->now_ms < lease.started_ms + DHCP4_LEASE_NEWS_MS);
 }
 
+/* Our state was the newest one after the request had arrived. A paused virtual machine cannot tell
+ * that by its own clocks [R9]. */
+static bool is_confirmed(const struct dhcp4_step *step)
+{
+	return step->is_confirmed || step->view->word_ms == UINT64_MAX;
+}
+
 /* Bind the client to `ip` and acknowledge it: from the state [R9], by our reserve, or by the log.
  * create: as in Pxe__Bind. */
 static void bind_lease(struct dhcp4_step *step, uint32_t ip, bool create)
@@ -139,7 +146,7 @@ static void bind_lease(struct dhcp4_step *step, uint32_t ip, bool create)
 	if (dhcp4_ask_whose(step, ip))
 		return;
 	bool is_known = is_known_lease(step, ip, &lease);
-	bool is_sure = step->is_confirmed || step->view->word_ms == UINT64_MAX;
+	bool is_sure = is_confirmed(step);
 	if (is_known && !is_sure && dhcp4_wait_for_word(step))
 		return;
 	if (is_known && is_sure &&
@@ -187,16 +194,11 @@ void dhcp4_lease_offer(struct dhcp4_step *step, uint32_t ip)
 /* To a client for whom our state holds nothing that may be offered as it is. */
 static void offer_new(struct dhcp4_step *step)
 {
-	uint32_t ip;
-	if (step->view->isolated) {
-		if ((dhcp4_step_is_known(step) || dhcp4_pace_admit(step, false)) &&
-			!dhcp4_reserve_offer(step))
-			dhcp4_step_drop(step, DHCP4_COUNT_DROP_ISOLATED);
-	} else if (!dhcp4_first_choose(step, &ip)) {
+	if (!step->view->isolated)
 		dhcp4_propose_offer(step);
-	} else if (ip != 0) {
-		dhcp4_lease_offer(step, ip);
-	}
+	else if ((dhcp4_step_is_known(step) || dhcp4_pace_admit(step)) &&
+		 !dhcp4_reserve_offer(step))
+		dhcp4_step_drop(step, DHCP4_COUNT_DROP_ISOLATED);
 }
 
 static void answer_discover(struct dhcp4_step *step)
@@ -221,13 +223,23 @@ static void answer_discover(struct dhcp4_step *step)
 /* May the log bind the client to a pool address that it knows nothing of? Who starts anew from what
  * it remembers has to have a lease; and since a recovery an OFFER from before may have been passed
  * on by those who are gone. */
-static bool may_create(const struct dhcp4_step *step, uint32_t ip)
+static bool may_create(const struct dhcp4_step *step)
 {
 	enum dhcp4_stage stage = step->request->stage;
 	if (stage == DHCP4_STAGE_SELECTING)
 		return !dhcp4_step_is_unknown_time(step);
-	/* Some do not name the server whose OFFER they take. */
-	return stage != DHCP4_STAGE_INIT_REBOOT || dhcp4_first_offered(step) == ip;
+	return stage != DHCP4_STAGE_INIT_REBOOT;
+}
+
+/* Why our state refuses the address to the client; NULL: it does not. */
+static const char *local_refusal(const struct dhcp4_step *step, uint32_t ip)
+{
+	if (!step->view->fresh)
+		return NULL;
+	if (step->request->stage != DHCP4_STAGE_RENEWING && step->view->has_quorum &&
+		dhcp4_step_subnet_of(step, ip) == NULL)
+		return "wrong network";
+	return dhcp4_lease_is_mistaken(step, ip) ? "this client has another address" : NULL;
 }
 
 static void answer_request(struct dhcp4_step *step)
@@ -238,19 +250,13 @@ static void answer_request(struct dhcp4_step *step)
 		dhcp4_step_drop(step, DHCP4_COUNT_DROP_UNKNOWN);
 		return;
 	}
-	bool renews = request->stage == DHCP4_STAGE_RENEWING;
-	if (!renews && dhcp4_step_subnet_of(step, ip) == NULL && step->view->has_quorum &&
-		step->view->fresh) {
+	const char *why = local_refusal(step, ip);
+	if (why != NULL && is_confirmed(step)) {
 		dhcp4_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_REQUEST, ip, "");
-		dhcp4_send_nak(step, ip, "wrong network");
-		return;
+		dhcp4_send_nak(step, ip, why);
+	} else if (why == NULL || !dhcp4_wait_for_word(step)) {
+		bind_lease(step, ip, may_create(step));
 	}
-	if (step->view->fresh && dhcp4_lease_is_mistaken(step, ip)) {
-		dhcp4_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_REQUEST, ip, "");
-		dhcp4_send_nak(step, ip, "this client has another address");
-		return;
-	}
-	bind_lease(step, ip, may_create(step, ip));
 }
 
 /* ---- clients that get no OFFER: those that have an address already, and those of before DHCP */

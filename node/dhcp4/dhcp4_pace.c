@@ -64,16 +64,13 @@ static void tell(struct dhcp4_step *step, uint64_t per_s)
 	dhcp4_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_REFUSED, 0, text);
 }
 
-bool dhcp4_pace_admit(struct dhcp4_step *step, bool by_log)
+bool dhcp4_pace_admit(struct dhcp4_step *step)
 {
 	struct dhcp4_strangers *strangers = &step->engine->strangers;
 	uint64_t per_s = rate_per_s(step->view);
 	fill(strangers, per_s, step->view->boot_ms);
-	uint64_t cost = THOUSANDTHS;
-	if (by_log && model_settings(step->view->model)->unknown_per_s == 0)
-		cost *= DHCP4_UNKNOWN_BY_LOG;
-	if (strangers->left >= cost) {
-		strangers->left -= cost;
+	if (strangers->left >= THOUSANDTHS) {
+		strangers->left -= THOUSANDTHS;
 		return true;
 	}
 	strangers->refused++;

@@ -11,7 +11,6 @@
 #define PROBE_BODY_MAX   128
 #define PROBE_TURN_MAX   256 /* frames read in one turn of the loop, and sent again */
 #define PROBE_PUT_OFF_MS 40  /* at most, for that: a second probe needs time for its answer */
-#define PROBE_STALE_MAX  4096
 
 static const uint8_t everybody[ARP_MAC_BYTES] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
 
@@ -112,18 +111,10 @@ static bool send_probe(struct dhcp4_probe *probe, uint32_t ip)
 	return false;
 }
 
-/* Nobody's ARP wakes the loop while nothing is asked. */
-static void rest_if_done(struct dhcp4_probe *probe)
-{
-	if (probe->table.count > 0)
-		return;
-	uv_poll_stop(&probe->poll);
-	uv_timer_stop(&probe->timer);
-}
-
 static void on_arp(struct dhcp4_probe *probe, const struct arp_packet *packet)
 {
 	struct dhcp4_probe_verdict verdict;
+	probe->config.on_sender(probe->config.ctx, packet->sender_ip);
 	while (dhcp4_probe_table_on_arp(&probe->table, packet, probe->mac, &verdict)) {
 		probe->stats.in_use++;
 		probe->config.on_verdict(
@@ -167,7 +158,8 @@ static void on_tick(uv_timer_t *timer)
 	}
 	if (sent >= PROBE_TURN_MAX) /* the others in the next turn */
 		uv_timer_start(timer, on_tick, 1, DHCP4_PROBE_TICK_MS);
-	rest_if_done(probe);
+	if (probe->table.count == 0)
+		uv_timer_stop(timer);
 }
 
 static void on_readable(uv_poll_t *poll, int status, int events)
@@ -178,23 +170,10 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 		packet_watch_on(poll, on_readable);
 	else
 		read_answers(probe);
-	rest_if_done(probe);
-}
-
-/* What came while nothing was asked is of no use. */
-static void forget_stale(struct dhcp4_probe *probe)
-{
-	uint8_t body[PROBE_BODY_MAX];
-	struct packet_frame frame;
-	bool more = true;
-	for (unsigned i = 0; i < PROBE_STALE_MAX && more; i++)
-		(void)packet_receive(probe->fd, body, sizeof body, &frame, &more);
 }
 
 bool dhcp4_probe_ask(struct dhcp4_probe *probe, uint32_t ip, uint64_t ticket)
 {
-	if (probe->table.count == 0)
-		forget_stale(probe);
 	if (probe->table.count == DHCP4_PROBE_SLOTS) {
 		probe->stats.full++;
 		return false;
@@ -204,10 +183,8 @@ bool dhcp4_probe_ask(struct dhcp4_probe *probe, uint32_t ip, uint64_t ticket)
 	/* Not from the turn's beginning, which may be long ago. */
 	(void)dhcp4_probe_table_add(&probe->table, ip, ticket, uv_hrtime() / 1000000);
 	probe->stats.asked++;
-	if (!uv_is_active((uv_handle_t *)&probe->timer)) {
-		uv_poll_start(&probe->poll, UV_READABLE, on_readable);
+	if (!uv_is_active((uv_handle_t *)&probe->timer))
 		uv_timer_start(&probe->timer, on_tick, DHCP4_PROBE_TICK_MS, DHCP4_PROBE_TICK_MS);
-	}
 	return true;
 }
 
@@ -242,7 +219,8 @@ static int open_socket(struct dhcp4_probe *probe)
 
 int dhcp4_probe_open(const struct dhcp4_probe_config *config, struct dhcp4_probe **ret_probe)
 {
-	assert(config->loop != NULL && config->interface != NULL && config->on_verdict != NULL);
+	assert(config->loop != NULL && config->interface != NULL);
+	assert(config->on_sender != NULL && config->on_verdict != NULL);
 	struct dhcp4_probe *probe = calloc(1, sizeof *probe);
 	if (probe == NULL)
 		return -ENOMEM;
@@ -262,6 +240,7 @@ int dhcp4_probe_open(const struct dhcp4_probe_config *config, struct dhcp4_probe
 	uv_timer_init(config->loop, &probe->timer);
 	probe->poll.data = probe->timer.data = probe;
 	probe->handles_open = 2;
+	uv_poll_start(&probe->poll, UV_READABLE, on_readable);
 	*ret_probe = probe;
 	return 0;
 }

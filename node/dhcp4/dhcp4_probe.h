@@ -63,6 +63,8 @@ struct dhcp4_probe_config {
 	uv_loop_t *loop; /* borrowed until closed */
 	const char *interface;
 	void *ctx;
+	/* The sender address of each ARP packet on the link, also while nothing is probed. */
+	void (*on_sender)(void *ctx, uint32_t ip);
 	/* Never from inside dhcp4_probe_ask(). `mac`: who uses it; NULL: nobody. */
 	void (*on_verdict)(void *ctx, uint64_t ticket, uint32_t ip, const uint8_t *mac);
 };

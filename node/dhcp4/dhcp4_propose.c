@@ -45,7 +45,7 @@ static uint64_t enter(struct dhcp4_step *step, enum dhcp4_purpose purpose, uint3
 		return 0;
 	}
 	bool known = dhcp4_step_is_known(step);
-	if (!known && purpose == DHCP4_PURPOSE_OFFER && !dhcp4_pace_admit(step, true))
+	if (!known && purpose == DHCP4_PURPOSE_OFFER && !dhcp4_pace_admit(step))
 		return 0;
 	if (known || engine->pending.strangers < DHCP4_STRANGERS_MAX)
 		held = dhcp4_hold_add(
@@ -81,20 +81,18 @@ static bool is_full_for(const struct dhcp4_step *step)
 
 void dhcp4_propose_offer(struct dhcp4_step *step)
 {
+	if (!dhcp4_step_is_known(step) && !dhcp4_reserve_stands_in(step) &&
+		dhcp4_wait_for_returns(step))
+		return;
 	if (is_full_for(step)) {
 		if (!dhcp4_reserve_stands_in(step) || !dhcp4_reserve_offer(step))
 			dhcp4_step_drop(step, DHCP4_COUNT_DROP_REFUSED);
 		return;
 	}
-	if (dhcp4_first_puts_off(step)) {
-		dhcp4_step_drop(step, DHCP4_COUNT_DROP_ALL_OFFERED);
-		return;
-	}
 	uint64_t ticket = enter(step, DHCP4_PURPOSE_OFFER, 0);
 	if (ticket == 0)
 		return;
-	uint32_t ip = dhcp4_first_wanted(step);
-	dhcp4_hold_of_ticket(&step->engine->pending, ticket)->wanted_ip = ip;
+	uint32_t ip = dhcp4_suggest_address(step);
 	struct dhcp4_proposal *proposal = begin(step, ticket, ip);
 	dhcp4_step_who(step, &proposal->who);
 	pxe__offer__init(&proposal->offer);

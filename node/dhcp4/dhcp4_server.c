@@ -123,6 +123,12 @@ static bool on_probe_wanted(void *ctx, uint32_t ip, uint64_t ticket)
 	return server->probe != NULL && dhcp4_probe_ask(server->probe, ip, ticket);
 }
 
+static void on_arp_sender(void *ctx, uint32_t ip)
+{
+	struct dhcp4_server *server = ctx;
+	dhcp4_service_on_arp(server->service, ip);
+}
+
 static void on_verdict(void *ctx, uint64_t ticket, uint32_t ip, const uint8_t *mac)
 {
 	struct dhcp4_server *server = ctx;
@@ -447,6 +453,7 @@ static void open_ears(struct dhcp4_server *server)
 	struct dhcp4_probe_config probe = {.loop = server->loop,
 		.interface = server->interface,
 		.ctx = server,
+		.on_sender = on_arp_sender,
 		.on_verdict = on_verdict};
 	struct dhcp4_watch_config watch = {.loop = server->loop,
 		.interface = server->interface,

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #define PROPOSALS_MAX   4096 /* told to the replica and not yet decided */
-#define SERVICE_ASK_MAX 128  /* addresses asked for ahead in one turn of the loop */
+#define SERVICE_ASK_MAX 128  /* addresses pre-probed in one turn of the loop */
 #define UNASKED_MS      1000 /* what nobody waits for is not tried for longer: it grows stale */
 #define ISOLATED_MS     200 /* without a quorum that this process had; its loss took some time, too */
 #define STARTED_MS      2000 /* without one since the start of the process */
@@ -360,10 +360,10 @@ static void do_duties(struct dhcp4_service *service)
 /* ---- what happens */
 
 /* Not for all at once: clients wait meanwhile. */
-static void ask_ahead(struct dhcp4_service *service)
+static void preprobe(struct dhcp4_service *service)
 {
 	for (unsigned i = 0; i < SERVICE_ASK_MAX; i++) {
-		if (!dhcp4_engine_ask_ahead(
+		if (!dhcp4_engine_preprobe(
 			    service->engine, current_view(service), &service->effects))
 			return;
 		run_effects(service);
@@ -379,7 +379,7 @@ void dhcp4_service_on_packets(
 		dhcp4_engine_on_packet(service->engine, view, &input[i], &service->effects);
 		run_effects(service);
 	}
-	ask_ahead(service);
+	preprobe(service);
 	tell_journal_state(service);
 }
 
@@ -424,6 +424,11 @@ bool dhcp4_service_on_probe(struct dhcp4_service *service, uint64_t ticket, cons
 	return is_stranger;
 }
 
+void dhcp4_service_on_arp(struct dhcp4_service *service, uint32_t ip)
+{
+	dhcp4_engine_on_arp(service->engine, ip);
+}
+
 static void answer_who_waits(struct dhcp4_service *service)
 {
 	const struct dhcp4_view *view = refresh_view(service);
@@ -443,7 +448,7 @@ void dhcp4_service_tick(struct dhcp4_service *service)
 {
 	assert(!service->closing);
 	answer_who_waits(service);
-	ask_ahead(service);
+	preprobe(service);
 	do_duties(service);
 	tell_journal_state(service);
 }

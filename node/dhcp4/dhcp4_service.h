@@ -72,6 +72,8 @@ void dhcp4_service_on_word(struct dhcp4_service *service);
 /* The verdict on what config.probe took; never from inside that call. mac: who uses the address;
  * NULL: nobody. true: that one has no right to it. */
 bool dhcp4_service_on_probe(struct dhcp4_service *service, uint64_t ticket, const uint8_t mac[6]);
+/* A device sent ARP from this address. Call it before the verdicts that the packet brings. */
+void dhcp4_service_on_arp(struct dhcp4_service *service, uint32_t ip);
 /* Every DHCP4_SERVICE_TICK_MS. */
 void dhcp4_service_tick(struct dhcp4_service *service);
 /* The turn of the loop is over: what was looked up for it is forgotten. */

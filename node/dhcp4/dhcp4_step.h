@@ -10,7 +10,7 @@
  *   dhcp4_pace.c       later, or not so often
  *   dhcp4_ask.c        asks the link for an address
  *   dhcp4_reserve.c    from the node's own reserve
- *   dhcp4_first.c      first OFFERs without the log
+ *   dhcp4_suggest.c    which address to suggest to the log
  *   dhcp4_propose.c    commands for it
  *   dhcp4_proxy.c      beside another server, and as a boot server
  *   dhcp4_lease.c      what each state of a client gets
@@ -23,10 +23,10 @@
 #define NODE_DHCP4_DHCP4_STEP_H
 
 #include "node/dhcp4/dhcp4_acked.h"
-#include "node/dhcp4/dhcp4_ahead.h"
 #include "node/dhcp4/dhcp4_answer.h"
 #include "node/dhcp4/dhcp4_engine.h"
 #include "node/dhcp4/dhcp4_hold.h"
+#include "node/dhcp4/dhcp4_preprobe.h"
 #include "node/dhcp4/dhcp4_terms.h"
 
 struct dhcp4_told {
@@ -84,7 +84,8 @@ struct dhcp4_engine {
 	struct boot_decision boot;
 	struct model_levels levels;
 	struct dhcp4_strangers strangers;
-	struct dhcp4_ahead ahead;
+	struct dhcp4_stripes stripes;
+	struct dhcp4_preprobe preprobe;
 };
 
 /* One request on its way to an answer. */
@@ -169,15 +170,18 @@ void dhcp4_send_refusal(struct dhcp4_step *step, uint32_t ip, const char *why);
 /* The log is out of reach: held, or, if that is not to be, counted. */
 void dhcp4_wait_for_quorum(struct dhcp4_step *step);
 void dhcp4_wait_hold(struct dhcp4_step *step, uint64_t due_ms); /* in any case */
-/* An ACK from our state waits for somebody to say that it is the newest. false: ask the log. */
+/* An ACK or NAK from our state waits for somebody to say that it is the newest. false: ask the log. */
 bool dhcp4_wait_for_word(struct dhcp4_step *step);
+/* The pools have no free address, and live nodes are about to return some of their reserves.
+ * true: the DISCOVER is queued until then, so that the client need not retransmit [P3]. */
+bool dhcp4_wait_for_returns(struct dhcp4_step *step);
 
 /* ---- dhcp4_pace.c: what is answered later, or not so often */
 /* The answer to this DISCOVER is to wait: it will. */
 bool dhcp4_pace_delay(struct dhcp4_step *step);
 /* May a machine that is not known have one more first OFFER now? If not it is counted, and told
- * once in a while. by_log: it costs each node a write. */
-bool dhcp4_pace_admit(struct dhcp4_step *step, bool by_log);
+ * once in a while. */
+bool dhcp4_pace_admit(struct dhcp4_step *step);
 
 /* ---- dhcp4_ask.c */
 /* Is the address to be asked for before it is offered? true: the OFFER waits. */
@@ -187,9 +191,6 @@ bool dhcp4_ask_first(struct dhcp4_step *step, const struct lease *lease);
 bool dhcp4_ask_whose(struct dhcp4_step *step, uint32_t ip);
 /* Nobody can be asked. true: the client gets nothing, and people are told why. */
 bool dhcp4_ask_is_withheld(struct dhcp4_step *step, uint32_t ip);
-/* The OFFER waits for the verdict on an address that was asked for already. Returns its ticket; 0:
- * so many wait that this one cannot. */
-uint64_t dhcp4_ask_wait(struct dhcp4_step *step, uint32_t ip);
 /* It was asked for, and is free for this client, or for all. */
 void dhcp4_ask_remember(struct dhcp4_step *step, uint32_t ip, bool is_for_all);
 
@@ -231,23 +232,13 @@ void dhcp4_propose_found_full(struct dhcp4_step *step);
 bool dhcp4_propose_again(struct dhcp4_engine *engine, const struct dhcp4_view *view,
 	struct dhcp4_effects *ret_effects);
 
-/* ---- dhcp4_first.c */
-/* The address to offer now; 0: the client waits for the link, or was refused. false: the log is to
- * choose; nothing was done. */
-bool dhcp4_first_choose(struct dhcp4_step *step, uint32_t *ret_ip);
-/* What we offered to the client a moment ago by ourselves, and is free yet; 0: nothing. */
-uint32_t dhcp4_first_offered(const struct dhcp4_step *step);
-/* The member that knows whether the address that the client would like was offered to another; 0:
- * nobody need know. */
-uint64_t dhcp4_first_owner(const struct dhcp4_step *step);
-/* Is the client to ask again, as the log would take for it what another was just offered? Never one
- * that has waited for long. */
-bool dhcp4_first_puts_off(struct dhcp4_step *step);
-/* Which address the log is to be asked for: the one that the client would like, if no other was
- * offered it, else one of ours; 0: any. */
-uint32_t dhcp4_first_wanted(struct dhcp4_step *step);
-/* The log's verdict on that has come. */
-void dhcp4_first_decided(struct dhcp4_step *step, uint32_t wanted_ip);
+/* ---- dhcp4_suggest.c */
+/* For Offer.wanted_ip: the address that the client requests if it can have that, else a free one of
+ * our stripes; 0: any. */
+uint32_t dhcp4_suggest_address(struct dhcp4_step *step);
+/* The member that answers first; 0: by rank. Nodes of 0.2.0 leave a DISCOVER that requests a free
+ * address to the owner of its stripe, so at their level all nodes must. */
+uint64_t dhcp4_suggest_responder(const struct dhcp4_step *step);
 
 /* ---- dhcp4_proxy.c */
 void dhcp4_proxy_answer(struct dhcp4_step *step);

@@ -1,8 +1,10 @@
 /* Requests that meet no quorum: whether there is one will be clear soon. Then they are answered, in
  * whichever way, without the client having to ask again [P3].
  *
- * And those that are acknowledged from the state: first somebody else must say, after the request
- * came, that it is still the newest. A machine that slept without seeing it has another one. */
+ * And those that are acknowledged or refused from the state: first somebody else must say, after the
+ * request came, that it is still the newest. A machine that slept without seeing it has another one.
+ *
+ * And DISCOVERs that find the pools empty while nodes return addresses of their reserves. */
 #include "node/dhcp4/dhcp4_step.h"
 
 #include <assert.h>
@@ -57,4 +59,37 @@ void dhcp4_wait_for_quorum(struct dhcp4_step *step)
 		dhcp4_wait_hold(step, step->view->boot_ms);
 	else
 		dhcp4_step_drop(step, DHCP4_COUNT_DROP_NO_QUORUM);
+}
+
+/* No subnet of the link has a free address, and a live node holds more than it is to. */
+static bool are_returns_due(const struct dhcp4_view *view, const Pxe__Subnet *link)
+{
+	const Pxe__Subnet *subnet[MODEL_LINK_SUBNETS_MAX];
+	size_t count = model_link_subnets(view->model, link, subnet);
+	bool are_due = false;
+	for (size_t i = 0; i < count; i++) {
+		for (size_t k = 0; k < view->live_count; k++) {
+			uint64_t member = view->live[k], free_count, held;
+			model_reserve_usage(view->model, subnet[i], member, &free_count, &held);
+			if (free_count > 0)
+				return false;
+			are_due = are_due ||
+				  held > model_reserve_target(view->model, subnet[i], member);
+		}
+	}
+	return are_due;
+}
+
+bool dhcp4_wait_for_returns(struct dhcp4_step *step)
+{
+	const struct dhcp4_view *view = step->view;
+	const struct dhcp4_hold *waiting = &step->engine->waiting;
+	uint64_t due_ms = view->boot_ms + DHCP4_RETRY_MS;
+	/* A flood of unknown clients must leave room for requests that wait for other reasons. */
+	if (!view->has_quorum || waiting->count >= waiting->capacity / 2 ||
+		(step->give_up_ms != 0 && due_ms >= step->give_up_ms) ||
+		!are_returns_due(view, step->subnet))
+		return false;
+	dhcp4_wait_hold(step, due_ms);
+	return true;
 }

@@ -139,6 +139,22 @@ static uint64_t excess_of(const struct reserve_view *view, const Pxe__Subnet *su
 	return held > target + slack ? held - target : 0;
 }
 
+/* Clients wait while a subnet's pools are empty, so it is looked at out of turn. */
+static bool give_back_if_empty(void *ctx, const void *object)
+{
+	struct too_many *too_many = ctx;
+	const struct reserve_view *view = too_many->view;
+	uint64_t free_count, held;
+	model_reserve_usage(view->model, object, view->self, &free_count, &held);
+	if (free_count > 0 || held == 0)
+		return true;
+	too_many->subnet = object;
+	too_many->excess = excess_of(view, object);
+	if (too_many->excess > 0)
+		model_each_block(view->model, view->self, give_back_of_block, too_many);
+	return too_many->reserve->job.count == 0;
+}
+
 /* One subnet at a time; blocks of subnets that are gone with the first. A node that leaves gives
  * everything back. */
 static void choose_returns(struct reserve *reserve, const struct reserve_view *view)
@@ -177,6 +193,9 @@ static void choose(struct reserve *reserve, const struct reserve_view *view)
 	job->count = 0;
 	job->at = 0;
 	choose_entries(reserve, view);
+	if (job->count == 0)
+		model_each(view->model, PXE__OBJECT_KIND__OBJECT_SUBNET, give_back_if_empty,
+			&(struct too_many){.reserve = reserve, .view = view});
 	if (job->count == 0)
 		choose_returns(reserve, view);
 	if (job->count > 0)

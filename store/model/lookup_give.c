@@ -1,9 +1,12 @@
-/* store/model/lookup_give.c: how many addresses of a subnet each member holds for itself, is to hold,
- * and which ones it is given next. Pure. */
+/* store/model/lookup_give.c: how many addresses of a subnet each member holds for itself, and is to
+ * hold. Pure. */
 #include "store/model/keep.h"
 #include "store/model/levels.h"
 
 #define LOOKUP_RESERVE_PERCENT 50 /* what settings of 0 mean */
+/* With that default, the most that one of three or more voters holds: the others keep the quorum
+ * when it is down, and can lease all the rest. */
+#define LOOKUP_MEMBER_PERCENT 10
 
 /* Addresses that members hold in the subnet; owner 0: all of them. */
 static uint64_t lookup_held(const struct model *model, const Pxe__Subnet *subnet, uint64_t owner)
@@ -39,116 +42,28 @@ uint64_t model_reserve_target(const struct model *model, const Pxe__Subnet *subn
 		return lookup_held(model, subnet, member);
 	if (!lookup_has_reserve(model_member(model, member)) || members->count < 2)
 		return 0;
-	uint64_t sharers = 0, free, held;
-	for (size_t i = 0; i < members->count; i++)
-		if (lookup_has_reserve((const Pxe__Member *)members->records[i]->message))
-			sharers++;
+	uint64_t sharers = 0, voters = 0, free, held;
+	for (size_t i = 0; i < members->count; i++) {
+		const Pxe__Member *each = (const Pxe__Member *)members->records[i]->message;
+		sharers += lookup_has_reserve(each);
+		voters += !each->removing && !each->standby;
+	}
 	const Pxe__Settings *settings = model_settings(model);
-	uint32_t percent = settings != NULL ? settings->reserve_percent : 0;
-	if (percent == 0)
-		percent = LOOKUP_RESERVE_PERCENT;
+	bool is_default = settings == NULL || settings->reserve_percent == 0;
+	uint32_t percent = is_default ? LOOKUP_RESERVE_PERCENT : settings->reserve_percent;
 	model_reserve_usage(model, subnet, 0, &free, &held);
-	return (free + held) * percent / 100 / sharers;
+	uint64_t target = (free + held) * percent / 100 / sharers;
+	if (!state_level_is(model, STATE_LEVEL_USABLE_POOLS))
+		return target;
+	if (is_default && voters >= 3)
+		target = internal_min(
+			target, internal_max((free + held) * LOOKUP_MEMBER_PERCENT / 100, 1));
+	/* A dead member's addresses count in `held`, and it cannot return them. This bound is above
+	 * the share while all members follow their targets. */
+	return internal_min(target, (free + lookup_held(model, subnet, member)) * percent / 100);
 }
 
 bool model_reserve_is_enough(uint64_t held, uint64_t target)
 {
 	return held * 4 >= target * 3;
-}
-
-struct lookup_to_give {
-	uint64_t windows, rest; /* whole ones, and addresses of others */
-};
-
-/* What the members are to be given yet, and a window more for each: leases change meanwhile. */
-static struct lookup_to_give lookup_to_give(const struct model *model, const Pxe__Subnet *subnet)
-{
-	const Pxe__Member *member[MODEL_MEMBERS_MAX];
-	size_t count = model_members(model, member, MODEL_MEMBERS_MAX);
-	uint64_t target = 0;
-	struct lookup_to_give to_give = {0, 0};
-	if (model->stamp_ms < model->unknown_until_ms)
-		return to_give;
-	for (size_t i = 0; i < count; i++) {
-		if (!lookup_has_reserve(member[i]) || member[i]->draining)
-			continue;
-		if (target == 0) /* the same for all */
-			target = model_reserve_target(model, subnet, member[i]->id);
-		uint64_t held = lookup_held(model, subnet, member[i]->id);
-		if (model_reserve_is_enough(held, target))
-			continue;
-		to_give.windows += (target - held) / MODEL_BLOCK_IPS;
-		to_give.rest += (target - held) % MODEL_BLOCK_IPS + MODEL_BLOCK_IPS;
-	}
-	return to_give;
-}
-
-/* Visit the windows of a subnet's pools from the top, as they are given; false stops. */
-static void lookup_each_window(const struct model *model, const Pxe__Subnet *subnet,
-	bool (*visit)(void *ctx, uint32_t window_ip, uint64_t free), void *ctx)
-{
-	uint32_t first, last;
-	size_t begin;
-	internal_subnet_range(subnet, &first, &last);
-	for (size_t i = pool_map_spans_in(&model->pools, first, last, &begin); i > begin; i--) {
-		const struct pool_span *span = &model->pools.spans[i - 1];
-		uint32_t lowest = span->first / MODEL_BLOCK_IPS;
-		for (uint32_t w = span->last / MODEL_BLOCK_IPS + 1; w > lowest; w--) {
-			uint32_t window_ip = (w - 1) * MODEL_BLOCK_IPS;
-			if (!visit(ctx, window_ip, pool_map_window(span, window_ip, POOL_FREE)))
-				return;
-		}
-	}
-}
-
-struct lookup_next {
-	struct lookup_to_give to_give;
-	struct model_given_next *found;
-};
-
-static bool lookup_visit_whole(void *ctx, uint32_t window_ip, uint64_t free)
-{
-	struct lookup_next *next = ctx;
-	if (next->to_give.windows == 0)
-		return false;
-	if (free != UINT64_MAX)
-		return true;
-	next->to_give.windows--;
-	next->found->whole_ip = window_ip;
-	return true;
-}
-
-static bool lookup_visit_any(void *ctx, uint32_t window_ip, uint64_t free)
-{
-	struct lookup_next *next = ctx;
-	uint64_t count = (uint64_t)__builtin_popcountll(free);
-	if (next->to_give.rest == 0)
-		return false;
-	if (free == UINT64_MAX && window_ip >= next->found->whole_ip)
-		return true;
-	next->to_give.rest -= count < next->to_give.rest ? count : next->to_give.rest;
-	next->found->any_ip = window_ip;
-	return true;
-}
-
-void model_get_given_next(
-	const struct model *model, const Pxe__Subnet *subnet, struct model_given_next *ret_next)
-{
-	struct lookup_next next = {lookup_to_give(model, subnet), ret_next};
-	*ret_next = (struct model_given_next){UINT32_MAX, UINT32_MAX};
-	lookup_each_window(model, subnet, lookup_visit_whole, &next);
-	next.to_give.rest += next.to_give.windows * MODEL_BLOCK_IPS; /* there are not so many */
-	lookup_each_window(model, subnet, lookup_visit_any, &next);
-	if (next.to_give.rest > 0)
-		ret_next->any_ip = 0;
-}
-
-bool model_is_given_next(
-	const struct model *model, const struct model_given_next *next, uint32_t ip)
-{
-	if (ip >= next->any_ip || ip < next->whole_ip)
-		return ip >= next->any_ip;
-	const struct pool_span *span = pool_map_span_of(&model->pools, ip);
-	return span != NULL &&
-	       pool_map_window(span, ip - ip % MODEL_BLOCK_IPS, POOL_FREE) == UINT64_MAX;
 }

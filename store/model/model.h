@@ -269,15 +269,13 @@ struct model_pool_use {
 size_t model_pool_uses(
 	const struct model *model, uint64_t now_ms, struct model_pool_use *ret_uses, size_t max);
 
-/* ---- first offers without the log */
+/* ---- free addresses */
 
 /* Nothing is known of the address, and a pool has it. */
 bool model_is_free(const struct model *model, uint32_t ip);
 /* The lowest free address at or after `from` in pools of the subnet that are for everybody; 0: none.
  */
 uint32_t model_next_free(const struct model *model, const Pxe__Subnet *subnet, uint32_t from);
-/* The pools of the subnet are far from where the last addresses are kept for declared hosts. */
-bool model_has_plenty(const struct model *model, const Pxe__Subnet *subnet);
 
 /* ---- reserves, and what a node may do without the quorum [R1] [R3] [R5] */
 
@@ -303,23 +301,12 @@ const Pxe__Block *model_block_of(const struct model *model, uint32_t ip);
 void model_reserve_usage(const struct model *model, const Pxe__Subnet *subnet, uint64_t owner,
 	uint64_t *ret_free, uint64_t *ret_held);
 /* How many addresses of the subnet this member should hold: its equal share of the percentage of
- * what is free or held. 0 for a witness, a member that is leaving, and when it is the only member.
- */
+ * what is free or held. It falls to 0 as the pools fill, whatever a dead member holds. 0 for a
+ * witness, a member that is leaving, and when it is the only member. Not used by apply. */
 uint64_t model_reserve_target(
 	const struct model *model, const Pxe__Subnet *subnet, uint64_t member);
 /* A member that holds so many of them is given no more. */
 bool model_reserve_is_enough(uint64_t held, uint64_t target);
-/* Which free addresses of a subnet may be given to members any time, as these have not enough yet:
- * of windows of 64 that are all free those from whole_ip on, of all windows those from any_ip on. */
-struct model_given_next {
-	uint32_t whole_ip, any_ip; /* UINT32_MAX: none */
-};
-/* O(pools and windows of the subnet). */
-void model_get_given_next(
-	const struct model *model, const Pxe__Subnet *subnet, struct model_given_next *ret_next);
-/* One that is free, as it was when `next` was found. */
-bool model_is_given_next(
-	const struct model *model, const struct model_given_next *next, uint32_t ip);
 /* May this client lease the address, as far as reservations and holds go: fixed to it now, and in
  * every state that some member may still act on [R5]; in no block, and with no record of another
  * machine's lease, ended or not. */

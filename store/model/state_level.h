@@ -62,8 +62,8 @@ enum state_level {
 	STATE_LEVEL_IMPORTS = 2,
 	/* A lease that a node extended alone counts as granted when its client was told so. */
 	STATE_LEVEL_MERGED_ANEW = 2,
-	/* Not of what is applied, but every member does so: nodes make first OFFERs without the
-	 * log, and leave to the leader what it decides. */
+	/* Not of what is applied, but every member does so: nodes leave to the leader what it
+	 * decides. Nodes of 0.2.0 also make first OFFERs without the log. */
 	STATE_LEVEL_FIRST_OFFERS = 2,
 	/* Keys have roles and an end. */
 	STATE_LEVEL_ROLES = 2,
@@ -71,6 +71,9 @@ enum state_level {
 	STATE_LEVEL_AUDIT = 2,
 	/* Secrets that the members share (Vault). */
 	STATE_LEVEL_VAULT = 2,
+	/* Not of what is applied, but the leader and each member must agree on it: reserves are sized
+	 * so that nearly all of a pool can be leased while a member is down. */
+	STATE_LEVEL_USABLE_POOLS = 3,
 };
 
 /* The highest level that this program knows. */

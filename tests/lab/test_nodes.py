@@ -237,7 +237,7 @@ def test_an_isolated_node_says_what_it_may_do(lab, client):
         assert "goes on alone" in shown and "isolated for" in shown and "extended, at most" in shown
         assert "is to be answered" not in shown
         shown = first.pxectl("status").stdout
-        assert f"{alone.name} may go on alone with its own {held} addresses" in shown
+        assert f"{alone.name} is down and holds {held} addresses in its fallback pool" in shown
         # a machine that only the isolated node hears gets one of its own addresses, and the status counts it
         lab.partition([alone, client], lab.nodes[:2])
         with machine(client) as raw:

@@ -21,6 +21,7 @@
 #define DECLINE_US (FRESH_US + (MODEL_RELEASE_MS + 500) * SIM_MS)
 #define ANSWER_US  (7 * (uint64_t)SIM_S)
 #define LEFT_US    (3 * (uint64_t)SIM_S) /* of a lease that is offered once more */
+#define OFFER_MS   4000                  /* firmware collects offers for so long */
 #define ADDRESSES  (SIM_SUBNETS_MAX * SIM_SUBNET_IPS)
 
 void sim_check_reset(struct sim *sim)
@@ -256,6 +257,7 @@ void sim_check_told(struct sim *sim, struct sim_node *node, struct sim_client *c
 	sim_trace(sim, SIM_TRACE_ACK, (int)node->at, (int)client->at, ip, lease_s,
 		known ? (view.has_quorum ? "quorum" : "known, no quorum") : "isolated");
 	sim->counts.acks++;
+	client->promised_ip = 0;
 	sim->counts.isolated_acks += !known;
 	if (!awaited)
 		return;
@@ -328,6 +330,30 @@ static bool knows_best(const struct sim_node *node, const struct sim_client *cli
 	return model_block_of(model, client->ip) != NULL && told->at_us >= node->up_since_us;
 }
 
+/* An OFFER that is made with the quorum is a promise [P4], unless it repeats one that is about to
+ * end. What comes from a node's reserve is in that node's memory only. */
+static void note_promise(
+	struct sim *sim, const struct sim_node *node, struct sim_client *client, uint32_t ip)
+{
+	const struct model *model = replica_model(node->replica);
+	struct lease lease;
+	bool is_ending = model_lease_of_ip(model, ip, &lease) &&
+			 lease.expires_ms < log_time_ms(sim, node) + OFFER_MS + SLACK_MS;
+
+	client->promised_ip =
+		is_isolated(node) || is_ending || model_block_of(model, ip) != NULL ? 0 : ip;
+	client->promised_us = sim->now_us;
+}
+
+static bool is_promised(const struct sim *sim, const struct sim_client *client, uint32_t ip)
+{
+	const struct sim_address *address = sim_address((struct sim *)(uintptr_t)sim, ip);
+
+	return address != NULL && client->promised_ip == ip && !sim->forgets && !address->touched &&
+	       client->promised_us >= address->declined_us &&
+	       sim->now_us < client->promised_us + OFFER_MS * (uint64_t)SIM_MS;
+}
+
 /* A machine keeps its address from one stage of its boot to the next [P6], as far as this node
  * knows of it: what it leased alone stands until the cluster has taken it over, and then too. */
 void sim_check_offered(
@@ -335,6 +361,7 @@ void sim_check_offered(
 {
 	const struct sim_address *address = sim_address(sim, client->ip);
 
+	note_promise(sim, node, client, ip);
 	if (address == NULL || client->ip == ip || address->told.client != client->at + 1 ||
 		address->told.node != node->at || address->told.quorum ||
 		address->told.until_us < sim->now_us + LEFT_US || is_excused(address) ||
@@ -362,6 +389,9 @@ void sim_check_nak(struct sim *sim, struct sim_node *node, struct sim_client *cl
 	if (address != NULL && !is_excused(address) && sim_check_holds(sim, client, ip) &&
 		!has_another_fixed(node, client, ip))
 		fail(sim, SIM_BAD_NAK, client, ip, "node %u refuses client %u what it holds",
+			node->at + 1, client->at);
+	if (is_promised(sim, client, ip) && !has_another_fixed(node, client, ip))
+		fail(sim, SIM_BAD_NAK, client, ip, "node %u refuses client %u what it was offered",
 			node->at + 1, client->at);
 }
 

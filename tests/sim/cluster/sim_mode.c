@@ -272,7 +272,7 @@ static const struct mode modes[] = {
 			.step_down = 2,
 			CLIENTS,
 			LINKS}},
-	/* Pools with plenty: first OFFERs come without the log. */
+	/* Large pools. */
 	{"plenty", 2, 5, 0, 10, 80, 12000, 60000, false,
 		{.gap_ms = 600,
 			.crash = 8,

@@ -203,11 +203,33 @@ static void test_r1_blocks_and_leases_outlive_pool_and_subnet(void **state)
 	kit_fini(&kit);
 }
 
-static void test_r1_targets_are_equal_shares(void **state)
+/* The pool has 10 addresses. */
+static void test_r1_a_member_that_is_down_blocks_a_tenth_of_the_pool(void **state)
 {
 	(void)state;
 	struct kit kit;
 	kit_init(&kit);
+	const Pxe__Subnet *lab = model_subnet(kit.model, "lab");
+	kit_join(&kit, 2, FULL);
+	assert_int_equal(model_reserve_target(kit.model, lab, 1), 2); /* a pair: a quarter */
+	kit_join(&kit, 3, WITNESS);
+	assert_int_equal(model_reserve_target(kit.model, lab, 1), 1);
+	assert_int_equal(kit_bind(&kit, 1, IP(10), 0, true), V(OK));
+	assert_int_equal(model_reserve_target(kit.model, lab, 1), 1); /* not rounded to none */
+	/* What the other one holds is no reason to keep the last address. */
+	assert_int_equal(kit_give(&kit, 1, 1), V(OK));
+	assert_int_equal(kit_give(&kit, 2, 8), V(OK));
+	assert_int_equal(model_reserve_target(kit.model, lab, 1), 0);
+	kit_fini(&kit);
+}
+
+static void test_r1_targets_are_equal_shares(void **state)
+{
+	(void)state;
+	struct kit kit;
+	kit_init_at(&kit, STATE_LEVEL_USABLE_POOLS - 1);
+	assert_int_equal(kit_subnet(&kit, "lab", "10.0.0.0", 24, "10.0.0.1"), V(OK));
+	assert_int_equal(kit_pool(&kit, "lab-1", "lab", "10.0.0.10", "10.0.0.19"), V(OK));
 	const Pxe__Subnet *lab = model_subnet(kit.model, "lab");
 	assert_int_equal(model_reserve_target(kit.model, lab, 1), 0); /* alone */
 	kit_join(&kit, 2, WITNESS);
@@ -661,6 +683,7 @@ int main(void)
 		cmocka_unit_test(test_r1_a_reserved_address_of_another_subnet_is_refused),
 		cmocka_unit_test(test_r1_blocks_and_leases_outlive_pool_and_subnet),
 		cmocka_unit_test(test_r1_targets_are_equal_shares),
+		cmocka_unit_test(test_r1_a_member_that_is_down_blocks_a_tenth_of_the_pool),
 		cmocka_unit_test(test_r6_a_lease_of_the_reserve_becomes_an_ordinary_one),
 		cmocka_unit_test(test_r6_entries_of_others_blocks_are_stale),
 		cmocka_unit_test(test_r6_a_declined_address_goes_into_quarantine),

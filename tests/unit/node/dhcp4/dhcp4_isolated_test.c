@@ -499,10 +499,10 @@ static void a_full_pool_leaves_the_nodes_own_reserve_to_declared_machines(void *
 	 */
 	struct ask stranger = {.type = DHCP4_DISCOVER, .client = 3, .xid = 7};
 	rig_send(rig, &stranger);
-	assert_int_equal(rig_commit(rig), PXE__VERDICT__VERDICT_POOL_FULL);
 	rig_expect_silence(rig);
 	rig_send(rig, &stranger);
 	rig_expect_silence(rig);
+	assert_int_equal(dhcp4_engine_waiting(rig->engine), 1);
 	for (unsigned client = 1; client <= 2; client++) {
 		struct ask ask = {.type = DHCP4_DISCOVER, .client = client, .xid = 7};
 		rig_send(rig, &ask);

@@ -324,7 +324,7 @@ static void a_little_above_the_target_is_given_back_when_the_pool_has_nothing_le
 	node_give(node, 1, 26);
 	node_give(node, 2, 74);
 	assert_int_equal(node_settle(node), 1);
-	assert_int_equal(held(node), 25);
+	assert_int_equal(held(node), 13); /* as many as are free now */
 }
 
 /* The crash came before the proposal, or before its outcome. */

@@ -1,0 +1,64 @@
+/* Which address a node suggests when it proposes an OFFER.
+ *
+ * The state machine is the only chooser of pool addresses, and an OFFER leaves after its commit. So
+ * no node offers or leases the address to another client while the offer stands [P4]. A suggestion
+ * that is taken by then costs the client one ARP probe, and nothing else. */
+#include "node/dhcp4/dhcp4_step.h"
+
+/* It is free, or its last lease is long enough over. */
+static bool is_available(const struct dhcp4_step *step, uint32_t ip)
+{
+	struct lease lease;
+	return model_is_free(step->view->model, ip) ||
+	       (model_lease_of_ip(step->view->model, ip, &lease) &&
+		       lease_state_at(&lease, step->view->now_ms) == PXE__LEASE_STATE__LEASE_FREE);
+}
+
+static bool has_address(const struct dhcp4_step *step)
+{
+	struct lease lease;
+	Pxe__ClientInfo who;
+	dhcp4_step_who(step, &who);
+	return dhcp4_step_lease(step, &lease) ||
+	       model_reserved_ip(step->view->model, step->subnet, &who) != 0;
+}
+
+uint32_t dhcp4_suggest_address(struct dhcp4_step *step)
+{
+	const struct dhcp4_view *view = step->view;
+	uint32_t ip = step->request->wanted_ip;
+	bool is_new = !has_address(step);
+	if (ip != 0 && (!is_new || is_available(step, ip)))
+		return ip;
+	bool is_on_our_link = step->subnet == model_subnet_of(view->model, view->serve_ip);
+	ip = is_new && is_on_our_link ? dhcp4_preprobe_take(&step->engine->preprobe, view) : 0;
+	return ip != 0 ? ip : dhcp4_stripe_next(&step->engine->stripes, view, step->subnet);
+}
+
+uint64_t dhcp4_suggest_responder(const struct dhcp4_step *step)
+{
+	const struct model *model = step->view->model;
+	uint32_t ip = step->request->wanted_ip;
+	if (step->request->stage != DHCP4_STAGE_DISCOVER || ip == 0 ||
+		model_state_level(model) != STATE_LEVEL_FIRST_OFFERS || !model_is_free(model, ip))
+		return 0;
+	return dhcp4_stripe_owner(step->view, ip);
+}
+
+bool dhcp4_engine_preprobe(struct dhcp4_engine *engine, const struct dhcp4_view *view,
+	struct dhcp4_effects *ret_effects)
+{
+	const struct model *model = view->model;
+	dhcp4_step_clear_effects(ret_effects);
+	if (dhcp4_step_gate(view) != DHCP4_COUNT_NONE ||
+		model_settings(model)->probe == PXE__TOGGLE__TOGGLE_NO || !view->has_quorum ||
+		view->last || view->now_ms < model_unknown_until_ms(model) ||
+		model_dhcp_mode(model, model_subnet_of(model, view->serve_ip)) !=
+			PXE__DHCP_MODE__DHCP_ON)
+		return false;
+	uint32_t ip = dhcp4_preprobe_next(&engine->preprobe, &engine->stripes, view);
+	ret_effects->has_probe = ip != 0;
+	ret_effects->probe_ip = ip;
+	ret_effects->probe_ticket = DHCP4_PREPROBE_TICKET | ip;
+	return ip != 0;
+}
