@@ -6,7 +6,7 @@ Clients are tests/storm/load.c: so many under way at once, and when one has its 
 share this machine's cores. Kea acknowledges from memory (its lease file is written, not synced); ours are on the disks of a majority. What is
 measured, each time with clients that nobody has seen:
 
-  new-50, new-250        50 and 250 in flight; nobody asks the link whether an address is in use (Kea never does)
+  new-50, new-250        50 and 250 in flight; without ARP probes and the limit on unknown clients (Kea has neither)
   default-50, default-250  the same with the settings that a cluster has
   renew-50               leases that run, renewed through the log
   storm                  2 000 clients within one second
@@ -39,15 +39,19 @@ HOOKS = "/usr/lib/x86_64-linux-gnu/kea/hooks"
 RENEW_LEASE_S = 24  # a renewal within the first quarter needs no log
 RENEW_CLIENTS = 4000
 STORM_CLIENTS = 2000
+POOL = "10.64.0.1-10.71.255.254"
+
+DEFAULTS = ["probe=default", "unknown-per-s=none"]
+UNLIMITED = ["probe=no", "unknown-per-s=100000"]
 
 # what: (arguments of pxe_load, settings of our cluster)
 WHAT: dict[str, tuple[list[str], list[str]]] = {
-    "new-50": (["--in-flight", "50"], ["probe=no"]),
-    "new-250": (["--in-flight", "250"], ["probe=no"]),
-    "default-50": (["--in-flight", "50"], ["probe=yes"]),
-    "default-250": (["--in-flight", "250"], ["probe=yes"]),
-    "renew-50": (["--in-flight", "50", "--clients", str(RENEW_CLIENTS), "--renew-after", str(RENEW_LEASE_S // 4 + 2)], ["probe=no"]),
-    "storm": (["--clients", str(STORM_CLIENTS), "--within", "1000"], ["probe=yes"]),
+    "new-50": (["--in-flight", "50"], UNLIMITED),
+    "new-250": (["--in-flight", "250"], UNLIMITED),
+    "default-50": (["--in-flight", "50"], DEFAULTS),
+    "default-250": (["--in-flight", "250"], DEFAULTS),
+    "renew-50": (["--in-flight", "50", "--clients", str(RENEW_CLIENTS), "--renew-after", str(RENEW_LEASE_S // 4 + 2)], UNLIMITED),
+    "storm": (["--clients", str(STORM_CLIENTS), "--within", "1000"], DEFAULTS),
 }
 
 
@@ -95,14 +99,12 @@ class Servers:
 class Ours(Servers):
     title = "pxecluster, 3 nodes"
 
-    def __init__(self, build: str | None, name: str = "pxbench") -> None:
+    def __init__(self, build: str | None, name: str = "pxbench", pool: str = POOL) -> None:
         super().__init__(name, 3, build)
         self.lab.form()
         first = self.lab.nodes[0]
-        # every client is a stranger here, and comes faster than strangers do
-        first.pxectl("cluster", "set", "unknown-per-s=100000")
         first.pxectl("subnet", "add", "big", "10.64.0.0/12", "--lease", "1h")
-        first.pxectl("pool", "add", "big", "--subnet", "big", "--range", "10.64.0.1-10.71.255.254")
+        first.pxectl("pool", "add", "big", "--subnet", "big", "--range", pool)
 
     def prepare(self, settings: list[str]) -> None:
         first = self.lab.nodes[0]
@@ -123,8 +125,9 @@ class Ours(Servers):
 class Kea(Servers):
     title = "Kea HA, 2 servers"
 
-    def __init__(self, build: str | None) -> None:
+    def __init__(self, build: str | None, pool: str = POOL) -> None:
         super().__init__("pxbkea", 2, build)
+        self.pool = pool
         self.servers = [self.start(node) for node in self.lab.nodes]
 
         def ready() -> bool:
@@ -162,8 +165,10 @@ class Kea(Servers):
             "hooks-libraries": [{"library": f"{HOOKS}/libdhcp_lease_cmds.so"},
                                 {"library": f"{HOOKS}/libdhcp_ha.so", "parameters": {"high-availability": [relationship]}}],
             "valid-lifetime": 3600,
-            "subnet4": [{"id": 1, "subnet": "10.64.0.0/12", "interface": "eth0", "pools": [{"pool": "10.64.0.1-10.71.255.254"}]}],
-            "loggers": [{"name": "kea-dhcp4", "severity": "INFO", "output_options": [{"output": str(node.dir / "kea.log")}]}]}}
+            "subnet4": [{"id": 1, "subnet": "10.64.0.0/12", "interface": "eth0", "pools": [{"pool": self.pool}]}],
+            # The HA library logs its state changes, for which the start waits, and nothing per lease.
+            "loggers": [{"name": name, "severity": severity, "output_options": [{"output": str(node.dir / "kea.log")}]}
+                        for name, severity in (("kea-dhcp4", "WARN"), ("kea-dhcp4.ha-hooks", "INFO"))]}}
 
     def pids(self) -> list[int]:
         return [server.pid for server in self.servers]
@@ -185,7 +190,7 @@ class Bare(Servers):
         self.servers.insert(0, self.start(first, *duties, *peers))
 
     def takes(self, what: str) -> bool:
-        return not what.startswith("renew") and (not self.probes or "probe=yes" in WHAT[what][1])
+        return not what.startswith("renew") and (not self.probes or WHAT[what][1] is DEFAULTS)
 
     def start(self, node: Any, *arguments: str) -> subprocess.Popen[bytes]:
         return subprocess.Popen(["ip", "netns", "exec", node.ns, self.lab.bin / "tests" / "storm" / "pxe_bare", "--interface", "eth0",
