@@ -431,7 +431,7 @@ int replica_offline_restore(struct kv *kv, const struct replica_offline_record *
 		(void)offline_error(ret_error, error_bytes, status,
 			"a record of the backup cannot be read: damaged, or written by a newer "
 			"version");
-	else if (status != 0 && own.id >= next_id)
+	else if (status == -EINVAL && own.id >= next_id)
 		(void)offline_error(
 			ret_error, error_bytes, status, "this node's own record is unfit");
 	if (status == 0)
