@@ -45,7 +45,10 @@ uint32_t dhcp4_preprobe_next(struct dhcp4_preprobe *preprobe, struct dhcp4_strip
 	if (subnet == NULL || view->boot_ms < preprobe->paused_until_ms ||
 		preprobe->count >= wanted)
 		return 0;
-	uint32_t ip = dhcp4_stripe_next(stripes, view, subnet);
+	uint64_t free_count, held;
+	model_reserve_usage(view->model, subnet, 0, &free_count, &held);
+	uint32_t ip =
+		free_count > DHCP4_PREPROBE_FREE_MIN ? dhcp4_stripe_next(stripes, view, subnet) : 0;
 	if (ip == 0)
 		preprobe->paused_until_ms = view->boot_ms + DHCP4_PREPROBE_NONE_MS;
 	if (ip == 0 || result_of(preprobe, view, ip) != NULL)

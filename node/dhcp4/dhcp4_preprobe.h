@@ -21,6 +21,8 @@
 #define DHCP4_PREPROBE_CALM_MS  10000 /* and is over so long after that happened last */
 #define DHCP4_PREPROBE_PAUSE_MS 1000  /* after a probe could not be sent */
 #define DHCP4_PREPROBE_NONE_MS  100   /* pause after a search found no address */
+/* With no more free addresses than this, no burst is large enough to be worth an older result. */
+#define DHCP4_PREPROBE_FREE_MIN 64
 /* Marks the ticket of a probe that no client waits for; the low bits are the address. */
 #define DHCP4_PREPROBE_TICKET (UINT64_C(1) << 63)
 
