@@ -474,33 +474,38 @@ static void busy_port_names_its_holder(void **state)
 
 /* ---- an address that a stranger uses */
 
-/* Answer, as who has it, the next probe that is seen; the server runs meanwhile. */
-static uint32_t take_probed_address(struct site *site, int arp)
+/* A device that uses the first address for which it sees a probe. As a real one it answers every
+ * probe for that address: the server may probe it in advance, and again before the OFFER. */
+struct squatter {
+	uv_poll_t poll;
+	int fd;
+	uint32_t ip; /* 0: none yet */
+};
+
+static void answer_probes(uv_poll_t *poll, int status, int events)
 {
-	static const uint8_t stranger[6] = {0x52, 0x54, 0, 0xff, 0xff, 0xfe};
+	static const uint8_t mac[6] = {0x52, 0x54, 0, 0xff, 0xff, 0xfe};
+	struct squatter *squatter = poll->data;
 	uint8_t body[128];
 	struct sockaddr_ll from;
+	socklen_t from_bytes = sizeof from;
 	struct arp_packet probe;
-	for (unsigned i = 0; i < PATIENCE_S * 1000; i++) {
-		socklen_t from_bytes = sizeof from;
-		uv_run(&site->loop, UV_RUN_NOWAIT);
-		ssize_t size = recvfrom(arp, body, sizeof body, MSG_DONTWAIT,
-			(struct sockaddr *)&from, &from_bytes);
-		if (size < 0 || arp_decode(body, (size_t)size, &probe) != ARP_OK ||
-			probe.sender_ip != 0) {
-			usleep(1000);
+	ssize_t size;
+	(void)status;
+	(void)events;
+	while ((size = recvfrom(squatter->fd, body, sizeof body, MSG_DONTWAIT,
+			(struct sockaddr *)&from, &from_bytes)) >= 0) {
+		if (arp_decode(body, (size_t)size, &probe) != ARP_OK || probe.sender_ip != 0 ||
+			(squatter->ip != 0 && probe.target_ip != squatter->ip))
 			continue;
-		}
-		struct arp_packet answer = arp_reply(&probe, stranger);
+		squatter->ip = probe.target_ip;
+		struct arp_packet answer = arp_reply(&probe, mac);
 		arp_encode(&answer, body);
 		from.sll_protocol = htons(ARP_ETHERTYPE);
-		assert_int_equal(
-			sendto(arp, body, ARP_BYTES, 0, (struct sockaddr *)&from, sizeof from),
+		assert_int_equal(sendto(squatter->fd, body, ARP_BYTES, 0, (struct sockaddr *)&from,
+					 sizeof from),
 			ARP_BYTES);
-		return probe.target_ip;
 	}
-	fail_msg("no probe");
-	return 0;
 }
 
 static void an_address_that_a_stranger_uses_is_not_offered(void **state)
@@ -513,11 +518,16 @@ static void an_address_that_a_stranger_uses_is_not_offered(void **state)
 	int arp = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	address.sll_ifindex = site->client_index;
 	assert_int_equal(bind(arp, (struct sockaddr *)&address, sizeof address), 0);
+	struct squatter squatter = {.fd = arp, .poll.data = &squatter};
+	assert_int_equal(uv_poll_init(&site->loop, &squatter.poll, arp), 0);
+	assert_int_equal(uv_poll_start(&squatter.poll, UV_READABLE, answer_probes), 0);
 	client_send(site, 3, DHCP4_DISCOVER, 0, 0);
-	uint32_t taken = take_probed_address(site, arp);
 	client_receive(site, &frame);
+	uv_close((uv_handle_t *)&squatter.poll, NULL);
+	uv_run(&site->loop, UV_RUN_NOWAIT);
 	assert_int_equal(site->reply.type, DHCP4_OFFER);
-	assert_int_not_equal(site->reply.header.yiaddr, taken);
+	assert_int_not_equal(squatter.ip, 0);
+	assert_int_not_equal(site->reply.header.yiaddr, squatter.ip);
 	close(arp);
 }
 
