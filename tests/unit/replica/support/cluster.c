@@ -633,10 +633,27 @@ struct cluster_node *cluster_join(struct cluster *cluster)
 	return node;
 }
 
+/* Followers connect to each other independently of the leader, and possibly much later. */
+static bool is_fully_connected(struct cluster *cluster, void *ctx)
+{
+	(void)ctx;
+	for (unsigned i = 0; i < cluster->count; i++) {
+		const struct cluster_node *node = &cluster->node[i];
+		for (unsigned k = 0; k < cluster->count; k++) {
+			const struct cluster_node *peer = &cluster->node[k];
+			if (node->running && peer->running &&
+				!replica_is_live(node->replica, peer->id))
+				return false;
+		}
+	}
+	return true;
+}
+
 void cluster_grow(struct cluster *cluster, unsigned count)
 {
 	while (cluster->count < count)
 		cluster_join(cluster);
+	cluster_wait(cluster, is_fully_connected, NULL, "every node hears every other node");
 	cluster_wait_equal(cluster);
 }
 
