@@ -155,6 +155,9 @@ char *cmd_status_service(
 	text_duration_short(age_ms < 1000 ? 1000 : age_ms, age);
 	if (address->holder_id == 0) {
 		snprintf(ret_text, bytes, "on nobody for %s", age);
+	} else if (!held && address->n_held_by > 0) {
+		snprintf(ret_text, bytes, "on %s in place of %s", address->held_by[0],
+			address->holder);
 	} else if (strcmp(status->health, "no quorum") == 0 && !held) {
 		snprintf(ret_text, bytes, "was on %s when the quorum was lost", address->holder);
 	} else if (held && address->taken) {

@@ -40,6 +40,7 @@ struct address_slot {
 	unsigned refused;          /* how often it could not be added, in a row */
 	uint64_t probing_since_ms; /* 0: it does not */
 	uint8_t claimed_by[ARP_MAC_BYTES];
+	uint8_t rival[ARP_MAC_BYTES]; /* the last node whose probe said that it holds the address */
 };
 
 struct address_service {
@@ -301,7 +302,30 @@ static void on_claim(void *ctx, uint32_t ip, const uint8_t mac[ARP_MAC_BYTES])
 		return;
 	memcpy(service->slot[slot].claimed_by, mac, ARP_MAC_BYTES);
 	msg_ip4_put(ip, bytes);
-	hold_on_arp(&service->hold, bytes, sizeof bytes, is_members(service, mac), now_ms(service));
+	bool is_member = memcmp(service->slot[slot].rival, mac, ARP_MAC_BYTES) == 0 ||
+			 is_members(service, mac);
+	hold_on_arp(&service->hold, bytes, sizeof bytes, is_member, now_ms(service));
+}
+
+static void on_timer(uv_timer_t *timer);
+
+/* Nodes of version 0.2.0 and older send no claim, and probe only when they are entitled. */
+static void on_probe(
+	void *ctx, uint32_t ip, const uint8_t mac[ARP_MAC_BYTES], const struct hold_claim *claim)
+{
+	static const struct hold_claim entitled = {.rank = HOLD_RANK_ENTITLED};
+	struct address_service *service = ctx;
+	uint8_t bytes[4];
+	unsigned slot;
+	if (place_of(service, ip, &slot) == NULL || (claim == NULL && !is_members(service, mac)))
+		return;
+	if (claim != NULL && claim->holding)
+		memcpy(service->slot[slot].rival, mac, ARP_MAC_BYTES);
+	msg_ip4_put(ip, bytes);
+	hold_on_probe(&service->hold, bytes, sizeof bytes, claim == NULL ? entitled : *claim,
+		now_ms(service));
+	if (service->hold.slot[slot].state == HOLD_HELD && service->hold.slot[slot].outranked)
+		uv_timer_start(&service->timer, on_timer, 0, ADDRESS_TICK_MS);
 }
 
 static void tell_conflict(struct address_service *service, unsigned slot, uint32_t ip)
@@ -321,7 +345,7 @@ static void watch_probing(struct address_service *service, unsigned number)
 	struct address_slot *slot = &service->slot[number];
 	const struct hold_slot *hold = &service->hold.slot[number];
 	char text[TEXT_IP4_BYTES], mac[TEXT_MAC_BYTES];
-	if (hold->state != HOLD_PROBING) {
+	if (hold->state != HOLD_PROBING || hold_is_behind(&service->hold, now_ms(service))) {
 		slot->probing_since_ms = 0;
 		slot->denied = slot->denied && hold->state != HOLD_HELD;
 		return;
@@ -440,7 +464,7 @@ static bool carry_out(struct address_service *service, const struct hold_effect 
 	switch (effect->op) {
 	case HOLD_ADD: return add_address(service, effect);
 	case HOLD_REMOVE: return remove_address(service, effect);
-	case HOLD_PROBE: address_arp_probe(service->arp, ip); break;
+	case HOLD_PROBE: address_arp_probe(service->arp, ip, effect->claim); break;
 	case HOLD_ANNOUNCE: address_arp_announce(service->arp, ip); break;
 	case HOLD_TAKEN: propose_taken(service, effect); break;
 	case HOLD_CONFLICT: tell_conflict(service, effect->slot, ip); break;
@@ -464,6 +488,8 @@ static const char *why_left(
 		return "it is no service address any more";
 	if (service->lack[0] == '\0' && !service->link.is_up)
 		return "the interface has no link";
+	if (service->hold.slot[number].outranked)
+		return "another node has priority for it";
 	if (service->input.place[number].mine)
 		return service->input.fresh_age_ms > HOLD_FRESH_MS ? "no contact with a majority"
 								   : "this node may hold none now";
@@ -488,7 +514,10 @@ static void on_held(struct address_service *service, unsigned number)
 	address_arp_announce(service->arp, slot->ip);
 	if (service->config.on_held != NULL)
 		service->config.on_held(service->config.ctx, slot->ip);
-	if (service->input.place[number].taken)
+	if (hold->rank != HOLD_RANK_ENTITLED)
+		tell(service, PXE__EVENT_KIND__EVENT_SERVICE_HELD, slot->ip,
+			"without quorum: no other node answers for it");
+	else if (service->input.place[number].taken)
 		tell(service, PXE__EVENT_KIND__EVENT_SERVICE_HELD, slot->ip, "again");
 	else
 		tell(service, PXE__EVENT_KIND__EVENT_SERVICE_HELD, slot->ip,
@@ -499,10 +528,10 @@ static void on_left(struct address_service *service, unsigned number)
 {
 	struct address_slot *slot = &service->slot[number];
 	char why[ADDRESS_WHY_BYTES];
+	bool moved = !service->input.place[number].mine || service->hold.slot[number].outranked;
 	slot->held = false;
 	if (service->config.on_left != NULL)
-		service->config.on_left(
-			service->config.ctx, slot->ip, !service->input.place[number].mine);
+		service->config.on_left(service->config.ctx, slot->ip, moved);
 	tell(service, PXE__EVENT_KIND__EVENT_SERVICE_LEFT, slot->ip, "%s",
 		why_left(service, number, why));
 }
@@ -546,8 +575,6 @@ Pxe__ServiceMacLack address_mac_lack(const struct address_service *service)
 }
 
 /* ---- a look */
-
-static void on_timer(uv_timer_t *timer);
 
 static void take_input(struct address_service *service)
 {
@@ -632,7 +659,8 @@ static void open_edge(struct address_service *service)
 	struct address_arp_config arp = {.loop = service->config.loop,
 		.interface = service->interface,
 		.ctx = service,
-		.on_claim = on_claim};
+		.on_claim = on_claim,
+		.on_probe = on_probe};
 	int result = address_netlink_open(service->interface, &service->netlink);
 	if (result == 0)
 		result = address_netlink_check(service->netlink);

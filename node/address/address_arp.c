@@ -9,10 +9,12 @@
 #include <unistd.h>
 
 #define ARP_SENDER_IP_AT 14 /* in the body */
+#define ARP_TARGET_IP_AT 24
 #define ARP_BODY_MAX     128
 #define ARP_TURN_MAX     64 /* frames read in one turn of the loop */
 
 static const uint8_t everybody[ARP_MAC_BYTES] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
+static const uint8_t claim_magic[2] = {0x52, 0x50};
 
 struct address_arp {
 	struct address_arp_config config;
@@ -25,10 +27,12 @@ struct address_arp {
 
 void address_arp_filter(const uint32_t *ips, size_t count, struct packet_filter *ret_filter)
 {
-	assert(count <= ADDRESS_ARP_WATCHED_MAX && count + 3 <= PACKET_FILTER_MAX);
+	assert(count <= ADDRESS_ARP_WATCHED_MAX && count + 5 <= PACKET_FILTER_MAX);
 	struct sock_filter *code = ret_filter->code;
 	unsigned short at = 0;
 	code[at++] = (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS, ARP_SENDER_IP_AT);
+	code[at++] = (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, 0, 0, 1);
+	code[at++] = (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS, ARP_TARGET_IP_AT);
 	for (size_t i = 0; i < count; i++)
 		code[at++] = (struct sock_filter)BPF_JUMP(
 			BPF_JMP | BPF_JEQ | BPF_K, ips[i], (uint8_t)(count - i), 0);
@@ -39,6 +43,16 @@ void address_arp_filter(const uint32_t *ips, size_t count, struct packet_filter 
 
 /* ---- what is heard */
 
+static void on_probe(struct address_arp *arp, const struct arp_packet *packet)
+{
+	const uint8_t *field = packet->target_mac;
+	const struct hold_claim claim = {.holding = field[2] == 1,
+		.rank = (uint32_t)field[3] << 16 | (uint32_t)field[4] << 8 | field[5]};
+	bool has_claim = memcmp(field, claim_magic, sizeof claim_magic) == 0;
+	arp->config.on_probe(
+		arp->config.ctx, packet->target_ip, packet->sender_mac, has_claim ? &claim : NULL);
+}
+
 static void on_frame(struct address_arp *arp, const struct arp_packet *packet)
 {
 	if (memcmp(packet->sender_mac, arp->mac, sizeof arp->mac) == 0)
@@ -47,6 +61,11 @@ static void on_frame(struct address_arp *arp, const struct arp_packet *packet)
 		if (arp->watched[i] == packet->sender_ip) {
 			arp->config.on_claim(
 				arp->config.ctx, packet->sender_ip, packet->sender_mac);
+			return;
+		}
+		if (packet->op == ARP_REQUEST && packet->sender_ip == 0 &&
+			arp->watched[i] == packet->target_ip) {
+			on_probe(arp, packet);
 			return;
 		}
 	}
@@ -103,9 +122,12 @@ static void send_packet(struct address_arp *arp, const struct arp_packet *packet
 		arp->fd, arp->interface_index, ARP_ETHERTYPE, everybody, body, sizeof body);
 }
 
-void address_arp_probe(struct address_arp *arp, uint32_t ip)
+void address_arp_probe(struct address_arp *arp, uint32_t ip, struct hold_claim claim)
 {
 	struct arp_packet packet = arp_probe(arp->mac, ip);
+	const uint8_t field[ARP_MAC_BYTES] = {claim_magic[0], claim_magic[1], claim.holding,
+		(uint8_t)(claim.rank >> 16), (uint8_t)(claim.rank >> 8), (uint8_t)claim.rank};
+	memcpy(packet.target_mac, field, sizeof field);
 	send_packet(arp, &packet);
 }
 
@@ -137,7 +159,8 @@ static int open_socket(struct address_arp *arp)
 
 int address_arp_open(const struct address_arp_config *config, struct address_arp **ret_arp)
 {
-	assert(config->loop != NULL && config->interface != NULL && config->on_claim != NULL);
+	assert(config->loop != NULL && config->interface != NULL && config->on_claim != NULL &&
+		config->on_probe != NULL);
 	struct address_arp *arp = calloc(1, sizeof *arp);
 	if (arp == NULL)
 		return -ENOMEM;

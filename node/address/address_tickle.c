@@ -24,11 +24,12 @@ _Static_assert(ADDRESS_TOLD_BYTES == REPLICA_CONNECTION_BYTES &&
 		       ADDRESS_TOLD_MAX <= REPLICA_CONNECTIONS_MAX,
 	"members drop what is longer, or of another length");
 
-/* An address that was taken over, and whose clients are to speak. */
+/* An address that has moved to or from this node, and whose clients are to speak. */
 struct taken {
 	uint32_t ip;
 	uint64_t since_ms;
 	unsigned times;
+	struct address_told_list own; /* the connections that this node had when it lost it */
 };
 
 struct address_tickle {
@@ -127,6 +128,10 @@ static void speak_all(struct address_tickle *tickle, const struct taken *taken)
 {
 	char text[TEXT_IP4_BYTES];
 	size_t sent = 0;
+	if (taken->own.list != NULL) {
+		(void)speak(tickle, &taken->own, taken->ip);
+		return;
+	}
 	for (size_t i = 0; tickle->fd >= 0 && i < MODEL_MEMBERS_MAX; i++) {
 		const struct address_told_member *member = &tickle->told.member[i];
 		size_t own = speak(tickle, &member->own, taken->ip);
@@ -138,7 +143,8 @@ static void speak_all(struct address_tickle *tickle, const struct taken *taken)
 			text_ip4_format(taken->ip, text), sent);
 }
 
-void address_tickle_on_held(struct address_tickle *tickle, uint32_t ip)
+/* Takes over own.list. */
+static void begin(struct address_tickle *tickle, uint32_t ip, struct address_told_list own)
 {
 	struct taken *taken = NULL;
 	for (size_t i = 0; i < tickle->taken_count; i++)
@@ -146,11 +152,32 @@ void address_tickle_on_held(struct address_tickle *tickle, uint32_t ip)
 			taken = &tickle->taken[i];
 	if (taken == NULL && tickle->taken_count < MODEL_SERVICE_MAX)
 		taken = &tickle->taken[tickle->taken_count++];
-	if (taken == NULL)
+	if (taken == NULL) {
+		free(own.list);
 		return;
-	*taken = (struct taken){.ip = ip, .since_ms = uv_now(tickle->config.loop)};
+	}
+	free(taken->own.list);
+	*taken = (struct taken){.ip = ip, .since_ms = uv_now(tickle->config.loop), .own = own};
 	speak_all(tickle, taken);
 	taken->times = 1;
+}
+
+void address_tickle_on_held(struct address_tickle *tickle, uint32_t ip)
+{
+	begin(tickle, ip, (struct address_told_list){0});
+}
+
+void address_tickle_on_left(struct address_tickle *tickle, uint32_t ip)
+{
+	size_t count =
+		tickle->config.connections(tickle->config.ctx, tickle->scratch, TICKLE_OPEN_MAX);
+	if (count == 0 || tickle->fd < 0)
+		return;
+	struct address_told_list own = {.list = malloc(count * sizeof *own.list), .count = count};
+	if (own.list == NULL)
+		return;
+	memcpy(own.list, tickle->scratch, count * sizeof *own.list);
+	begin(tickle, ip, own);
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -163,7 +190,9 @@ static void on_timer(uv_timer_t *timer)
 	for (size_t i = 0; i < tickle->taken_count; i++) {
 		struct taken *taken = &tickle->taken[i];
 		if (taken->times >= TICKLE_TIMES) {
+			free(taken->own.list);
 			*taken = tickle->taken[--tickle->taken_count];
+			tickle->taken[tickle->taken_count].own.list = NULL;
 			i--;
 		} else if (now_ms - taken->since_ms >= tickle_at_ms[taken->times]) {
 			speak_all(tickle, taken);
@@ -210,6 +239,8 @@ void address_tickle_close(struct address_tickle *tickle)
 	if (tickle == NULL)
 		return;
 	address_told_fini(&tickle->told);
+	for (size_t i = 0; i < tickle->taken_count; i++)
+		free(tickle->taken[i].own.list);
 	if (tickle->fd >= 0)
 		close(tickle->fd);
 	uv_close((uv_handle_t *)&tickle->timer, on_closed);

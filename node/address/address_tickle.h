@@ -42,6 +42,9 @@ void address_tickle_on_connections(
 	struct address_tickle *tickle, uint64_t from, const Pxe__Connections *connections);
 /* The address is ours now; host order. */
 void address_tickle_on_held(struct address_tickle *tickle, uint32_t ip);
+/* The address has moved to another node, which does not know this node's connections if the two
+ * were partitioned. Call it before they are closed. */
+void address_tickle_on_left(struct address_tickle *tickle, uint32_t ip);
 /* Memory goes when the loop has run once more. NULL is allowed. */
 void address_tickle_close(struct address_tickle *tickle);
 

@@ -17,8 +17,11 @@ static void tell(
 {
 	assert(effects->count < HOLD_EFFECTS_MAX);
 	struct hold_effect *effect = &effects->list[effects->count++];
-	*effect = (struct hold_effect){
-		.op = op, .slot = number, .ip_bytes = slot->ip_bytes, .serial = slot->serial};
+	*effect = (struct hold_effect){.op = op,
+		.slot = number,
+		.ip_bytes = slot->ip_bytes,
+		.serial = slot->serial,
+		.claim = {.rank = slot->rank, .holding = slot->state == HOLD_HELD}};
 	memcpy(effect->ip, slot->ip, sizeof effect->ip);
 }
 
@@ -44,6 +47,32 @@ void hold_on_found(struct hold *hold, unsigned slot, const uint8_t *ip, size_t i
 	assert(slot < HOLD_SLOTS_MAX && (ip_bytes == 4 || ip_bytes == 16));
 	set_address(&hold->slot[slot], ip, ip_bytes);
 	hold->slot[slot].there = true;
+}
+
+/* ---- ranks */
+
+static bool is_fresh(const struct hold_input *input)
+{
+	return input->fresh_age_ms <= HOLD_FRESH_MS;
+}
+
+static uint32_t rank_of(const struct hold_input *input, const struct hold_place *place)
+{
+	if (place->mine && is_fresh(input))
+		return HOLD_RANK_ENTITLED;
+	return (place->mine ? HOLD_RANK_PLACED : HOLD_RANK_OTHER) +
+	       (uint32_t)(input->self % HOLD_RANK_PLACED);
+}
+
+static bool is_entitled(const struct hold_slot *slot)
+{
+	return slot->rank == HOLD_RANK_ENTITLED;
+}
+
+static void defer(struct hold_slot *slot, uint64_t until_ms)
+{
+	if (until_ms > slot->defer_until_ms)
+		slot->defer_until_ms = until_ms;
 }
 
 /* ---- the states */
@@ -80,7 +109,7 @@ static void probe_from(struct hold_slot *slot, uint64_t at_ms)
 	slot->due_ms = at_ms;
 }
 
-/* What this node was alone to have, it need not wait for: nobody was given it since. */
+/* A placement that was taken before needs no wait: its previous holders are gone. */
 static void begin(struct hold_slot *slot, const struct hold_place *place, uint64_t now_ms)
 {
 	slot->serial = place->serial;
@@ -97,10 +126,22 @@ static void wait_step(struct hold_slot *slot, const struct hold_place *place, ui
 		probe_from(slot, now_ms);
 }
 
+/* Until then the kernel certainly has the address, and answers other nodes' probes. */
+static uint64_t defended_until_ms(const struct hold_slot *slot)
+{
+	return slot->kernel_until_ms - HOLD_LATE_MS - HOLD_CLOCK_MS;
+}
+
+/* An ADD relies on fresh state, on the previous ADD, or on the probes just before it. */
 static void add(struct hold_slot *slot, unsigned number, const struct hold_input *input,
 	struct effects *effects)
 {
-	slot->fresh_until_ms = input->now_ms + HOLD_FRESH_MS - input->fresh_age_ms;
+	if (is_entitled(slot))
+		slot->add_by_ms = input->now_ms + HOLD_FRESH_MS - input->fresh_age_ms;
+	else if (slot->state == HOLD_HELD)
+		slot->add_by_ms = defended_until_ms(slot);
+	else
+		slot->add_by_ms = input->now_ms + HOLD_PROBE_MS;
 	slot->due_ms = input->now_ms + HOLD_RENEW_MS;
 	tell(effects, HOLD_ADD, slot, number);
 }
@@ -117,6 +158,11 @@ static void probe_again(
 	struct hold_slot *slot, unsigned number, uint64_t now_ms, struct effects *effects)
 {
 	bool is_member = slot->answered_member;
+	if (!is_entitled(slot)) { /* it may not know the other nodes' MAC addresses: no alarm */
+		defer(slot, now_ms + HOLD_WATCH_MS);
+		probe_from(slot, now_ms);
+		return;
+	}
 	if (!is_member)
 		tell_conflict(slot, number, effects);
 	probe_from(slot, now_ms + (is_member ? HOLD_PROBE_MS : HOLD_PROBE_AGAIN_MS));
@@ -131,8 +177,13 @@ static void probe_step(struct hold_slot *slot, unsigned number, const struct hol
 	}
 	if (input->now_ms < slot->due_ms)
 		return;
+	if (!is_entitled(slot) && input->now_ms < slot->defer_until_ms)
+		return;
+	if (!is_entitled(slot) && input->now_ms - slot->probed_ms >= HOLD_RENEW_MS)
+		slot->probes = 0; /* too old to show that the address is free */
 	if (slot->probes < HOLD_PROBES) {
 		slot->probes++;
+		slot->probed_ms = input->now_ms;
 		slot->due_ms = input->now_ms + HOLD_PROBE_MS;
 		tell(effects, HOLD_PROBE, slot, number);
 	} else {
@@ -140,23 +191,26 @@ static void probe_step(struct hold_slot *slot, unsigned number, const struct hol
 	}
 }
 
-/* On old news it is not renewed; when the kernel's clock has run out, its lateness need not be
- * waited for. What the kernel may have dropped already does not wait for the next renewal. */
+/* What the kernel may have dropped already does not wait for the next renewal. */
 static void keep(struct hold_slot *slot, unsigned number, const struct hold_input *input,
 	bool renew, struct effects *effects)
 {
-	bool is_over = input->now_ms >= slot->kernel_until_ms;
-	if (input->fresh_age_ms <= HOLD_FRESH_MS && (renew || is_over || !slot->there))
+	if (renew || !slot->there || input->now_ms >= slot->kernel_until_ms)
 		add(slot, number, input, effects);
-	else if (slot->there && input->now_ms >= slot->kernel_until_ms - HOLD_LATE_MS)
-		tell(effects, HOLD_REMOVE, slot, number);
+	if (slot->challenged || (renew && !is_entitled(slot)))
+		tell(effects, HOLD_PROBE, slot, number);
+	if (slot->challenged) { /* the other holder's clients must update their ARP caches */
+		slot->added_ms = input->now_ms;
+		slot->announces = 0;
+	}
+	slot->challenged = false;
 }
 
 static void held_step(struct hold_slot *slot, unsigned number, const struct hold_place *place,
 	const struct hold_input *input, struct effects *effects)
 {
 	uint64_t now_ms = input->now_ms;
-	if (slot->answered && !slot->answered_member) {
+	if (slot->answered && !slot->answered_member && is_entitled(slot)) {
 		tell_conflict(slot, number, effects);
 		slot->conflict_ms = now_ms;
 	} else if (slot->conflict && now_ms - slot->conflict_ms >= HOLD_CALM_MS) {
@@ -171,7 +225,7 @@ static void held_step(struct hold_slot *slot, unsigned number, const struct hold
 		slot->announced_ms = now_ms;
 		tell(effects, HOLD_ANNOUNCE, slot, number);
 	}
-	if (!place->taken && now_ms - slot->told_ms >= HOLD_TOLD_MS) {
+	if (place->mine && !place->taken && now_ms - slot->told_ms >= HOLD_TOLD_MS) {
 		slot->told_ms = now_ms;
 		tell(effects, HOLD_TAKEN, slot, number);
 	}
@@ -179,9 +233,39 @@ static void held_step(struct hold_slot *slot, unsigned number, const struct hold
 
 /* ---- one step */
 
-static void slot_step(struct hold_slot *slot, unsigned number, const struct hold_input *input,
+/* A holder that is not entitled loses the address to a better claim, and when it failed to renew
+ * it in time: another node may have taken it meanwhile. */
+static bool has_lost(const struct hold_slot *slot, uint64_t now_ms)
+{
+	return slot->state == HOLD_HELD && !is_entitled(slot) &&
+	       (slot->outranked || !slot->there || now_ms >= defended_until_ms(slot));
+}
+
+/* false: the slot is ABSENT now. */
+static bool stay(const struct hold *hold, struct hold_slot *slot, unsigned number,
+	const struct hold_input *input, struct effects *effects)
+{
+	const struct hold_place *place = &input->place[number];
+	bool stood_in = slot->state == HOLD_HELD && input->now_ms < hold->handover_until_ms;
+	bool stands_in = stood_in && !(is_fresh(input) && place->served);
+	if (stands_in)
+		slot->serial = place->serial;
+	/* Placed elsewhere and back: somebody may have had it meanwhile. */
+	bool is_other = slot->state != HOLD_ABSENT && slot->serial != place->serial;
+	bool wants = place->mine || stands_in || hold_is_behind(hold, input->now_ms);
+	if (wants && input->may_hold && !is_other && !has_lost(slot, input->now_ms))
+		return true;
+	if (stood_in) /* makes the remaining holder announce the address */
+		tell(effects, HOLD_PROBE, slot, number);
+	(void)leave(slot, number, effects);
+	return false;
+}
+
+static void slot_step(struct hold *hold, unsigned number, const struct hold_input *input,
 	bool renew, struct effects *effects)
 {
+	struct hold_slot *slot = &hold->slot[number];
+	bool is_isolated = hold_is_behind(hold, input->now_ms);
 	const struct hold_place *place = &input->place[number];
 	uint64_t now_ms = input->now_ms;
 	if (slot->ip_bytes != 0 && !is_address(slot, place->ip, place->ip_bytes)) {
@@ -193,17 +277,16 @@ static void slot_step(struct hold_slot *slot, unsigned number, const struct hold
 		return;
 	if (slot->ip_bytes == 0)
 		set_address(slot, place->ip, place->ip_bytes);
-	/* Placed elsewhere and back: somebody may have had it meanwhile. */
-	bool is_other = slot->state != HOLD_ABSENT && slot->serial != place->serial;
-	if (!place->mine || !input->may_hold || is_other) {
-		(void)leave(slot, number, effects);
+	slot->rank = rank_of(input, place);
+	if (!stay(hold, slot, number, input, effects))
 		return;
-	}
 	if (slot->state == HOLD_ABSENT)
 		begin(slot, place, now_ms);
+	if (slot->state == HOLD_WAITING && is_isolated)
+		probe_from(slot, now_ms);
 	if (slot->state == HOLD_WAITING)
 		wait_step(slot, place, now_ms);
-	if (slot->state == HOLD_PROBING && input->fresh_age_ms <= HOLD_FRESH_MS)
+	if (slot->state == HOLD_PROBING && (is_entitled(slot) || is_isolated))
 		probe_step(slot, number, input, effects);
 	if (slot->state == HOLD_HELD) {
 		keep(slot, number, input, renew, effects);
@@ -225,12 +308,14 @@ size_t hold_step(struct hold *hold, const struct hold_input *input,
 {
 	struct effects effects = {.list = ret_effects};
 	bool renew = is_time_to_renew(hold, input->now_ms);
-	if (input->fresh_age_ms <= HOLD_FRESH_MS)
+	if (is_fresh(input))
 		hold->old_since_ms = 0;
 	else if (hold->old_since_ms == 0)
 		hold->old_since_ms = input->now_ms;
+	if (hold_is_behind(hold, input->now_ms))
+		hold->handover_until_ms = input->now_ms + HOLD_HANDOVER_MS;
 	for (unsigned i = 0; i < HOLD_SLOTS_MAX; i++)
-		slot_step(&hold->slot[i], i, input, renew, &effects);
+		slot_step(hold, i, input, renew, &effects);
 	return effects.count;
 }
 
@@ -238,7 +323,7 @@ size_t hold_step(struct hold *hold, const struct hold_input *input,
 
 static bool is_late(const struct hold_slot *slot, uint64_t now_ms)
 {
-	return now_ms > slot->fresh_until_ms + HOLD_CLOCK_MS;
+	return now_ms > slot->add_by_ms + HOLD_CLOCK_MS;
 }
 
 bool hold_is_in_time(const struct hold *hold, const struct hold_effect *effect, uint64_t now_ms)
@@ -263,6 +348,7 @@ static bool on_added(struct hold_slot *slot, uint64_t now_ms)
 		slot->due_ms = now_ms; /* once more, by what is known then */
 		return true;
 	}
+	slot->outranked = slot->outranked && was_there && !is_entitled(slot);
 	if (!was_there) {
 		slot->added_ms = now_ms;
 		slot->announces = 0;
@@ -309,6 +395,26 @@ void hold_on_arp(
 			slot->announces = HOLD_ANNOUNCES - 1;
 		slot->answered = true;
 		slot->answered_member = slot->answered_member || is_member;
+	}
+}
+
+void hold_on_probe(struct hold *hold, const uint8_t *ip, size_t ip_bytes, struct hold_claim claim,
+	uint64_t now_ms)
+{
+	for (unsigned i = 0; i < HOLD_SLOTS_MAX; i++) {
+		struct hold_slot *slot = &hold->slot[i];
+		bool is_better = claim.rank < slot->rank;
+		bool has_priority = is_better && claim.rank == HOLD_RANK_ENTITLED;
+		if (!is_address(slot, ip, ip_bytes))
+			continue;
+		if (has_priority)
+			defer(slot, now_ms + HOLD_WAIT_MS);
+		if (slot->state != HOLD_HELD && (claim.holding || is_better))
+			slot->answered = slot->answered_member = true;
+		else if (has_priority || (claim.holding && is_better))
+			slot->outranked = true;
+		else if (claim.holding && claim.rank > slot->rank)
+			slot->challenged = true;
 	}
 }
 

@@ -10,15 +10,20 @@
  *     |        placed elsewhere, or this node may hold none    | asked again       |
  *     \____________________________________________________________________________/
  *
- * An address is given to the kernel with a lifetime and renewed while this node's state is fresh:
- * everything that was committed HOLD_FRESH_MS ago is applied. So whoever has it by an older
- * placement, dead, hung or cut off, has let go of it HOLD_WAIT_MS after the new placement was
- * committed, without a word. The next holder waits that long, unless all that may have it say that
- * they do not (Place.maybe, PeerStatus.held_slots, .place_serial), and then asks the link.
+ * An address is given to the kernel with a lifetime and renewed by this process, so a dead or hung
+ * holder loses it within HOLD_WAIT_MS. A node is *entitled* to an address that is placed on it
+ * while its state is fresh: everything that was committed HOLD_FRESH_MS ago is applied. It waits
+ * HOLD_WAIT_MS, unless all previous holders report that they have released the address
+ * (Place.maybe, PeerStatus.held_slots, .place_serial), and then probes the link.
  *
- * A node that is not fresh stops renewing and goes on holding until its kernel's clock ends that,
- * which it helps along: an election is shorter. Placed here and fresh again, it has the address
- * back at once: nobody else can have had it meanwhile.
+ * Serving files needs no quorum, so a node that is not fresh keeps its addresses. After
+ * HOLD_BEHIND_MS it is *isolated*, and also takes every address whose probes go unanswered.
+ * Conflicts are settled on the link, because the nodes may have no other connection: each probe
+ * carries the sender's rank (struct hold_claim), and a holder that is not entitled probes with each
+ * renewal. It yields to any probe of an entitled node, and to a holder of better rank.
+ *
+ * When its state is fresh again, it keeps the addresses of other nodes until they claim them, for
+ * at most HOLD_HANDOVER_MS: the cluster may still have to place those of a dead node.
  *
  * What the kernel refused is at the end of PROBING again, and is added anew after HOLD_RENEW_MS.
  *
@@ -56,6 +61,19 @@
 #define HOLD_CALM_MS        60000u /* without a claim of it by a stranger: the next is news */
 #define HOLD_TOLD_MS        500u   /* PlaceTaken is proposed again */
 #define HOLD_BEHIND_MS      2000u  /* not fresh for so long: longer than any election */
+#define HOLD_WATCH_MS       500u   /* an isolated node probes again after an answer */
+#define HOLD_HANDOVER_MS    4000u  /* after isolation: time to place and take an address */
+
+/* Lower ranks win. The member id is added to the last two, as a tie-break. */
+#define HOLD_RANK_ENTITLED 0u
+#define HOLD_RANK_PLACED   0x400000u /* placed here, according to a state that is not fresh */
+#define HOLD_RANK_OTHER    0x800000u
+
+/* What a node's ARP probe tells the other nodes. */
+struct hold_claim {
+	uint32_t rank; /* 24 bits */
+	bool holding;  /* false: it wants to take the address */
+};
 
 enum hold_state { HOLD_ABSENT, HOLD_WAITING, HOLD_PROBING, HOLD_HELD };
 
@@ -64,13 +82,15 @@ struct hold_place {
 	uint8_t ip[16];   /* network order */
 	uint8_t ip_bytes; /* 4 (or 16); 0: no address has this slot */
 	uint64_t serial;
-	bool mine;  /* this node is to have it */
-	bool taken; /* Place.taken */
-	bool clear; /* all that may have it say, having applied this placement, that they do not */
+	bool mine;   /* this node is to have it */
+	bool taken;  /* Place.taken */
+	bool clear;  /* all that may have it say, having applied this placement, that they do not */
+	bool served; /* it is placed on another node, which reports that it holds it */
 };
 
 struct hold_input {
 	uint64_t now_ms;
+	uint64_t self; /* member id */
 	uint64_t
 		fresh_age_ms; /* everything committed so long ago is applied; UINT64_MAX: unknown */
 	bool may_hold;        /* a full member, state sound, link up, interface may be changed */
@@ -92,9 +112,10 @@ struct hold_effect {
 	uint8_t ip[16];
 	uint8_t ip_bytes;
 	uint64_t serial;
+	struct hold_claim claim; /* of a PROBE */
 };
 
-#define HOLD_EFFECTS_MAX (4u * HOLD_SLOTS_MAX)
+#define HOLD_EFFECTS_MAX (5u * HOLD_SLOTS_MAX)
 
 struct hold_slot {
 	enum hold_state state;
@@ -107,9 +128,13 @@ struct hold_slot {
 	bool there;
 	/* By then the kernel has dropped it, unless its clock stood still. */
 	uint64_t kernel_until_ms;
-	uint64_t fresh_until_ms; /* what the last ADD was decided on is fresh enough until then */
-	uint64_t added_ms;       /* announcements count from here */
-	uint64_t announced_ms, told_ms;
+	uint64_t add_by_ms; /* the decision for the last ADD is valid until then */
+	uint64_t added_ms;  /* announcements count from here */
+	uint64_t announced_ms, told_ms, probed_ms;
+	uint64_t defer_until_ms; /* unless entitled, this node does not probe before then */
+	uint32_t rank;           /* of this node, at the last step */
+	bool outranked;          /* a better claim was heard since it was added */
+	bool challenged;         /* a holder of worse rank was heard since the last step */
 	unsigned probes, announces;
 	bool answered;        /* by somebody else, since the last round of probes began */
 	bool answered_member; /* and that was a member */
@@ -120,6 +145,7 @@ struct hold_slot {
 struct hold {
 	struct hold_slot slot[HOLD_SLOTS_MAX];
 	uint64_t old_since_ms; /* the first step in a row on old news; 0: the last one was fresh */
+	uint64_t handover_until_ms; /* HOLD_HANDOVER_MS after the last step in isolation */
 };
 
 void hold_init(struct hold *hold);
@@ -150,11 +176,15 @@ void hold_on_found(struct hold *hold, unsigned slot, const uint8_t *ip, size_t i
 void hold_on_arp(
 	struct hold *hold, const uint8_t *ip, size_t ip_bytes, bool is_member, uint64_t now_ms);
 
+/* Another node has probed for the address. */
+void hold_on_probe(struct hold *hold, const uint8_t *ip, size_t ip_bytes, struct hold_claim claim,
+	uint64_t now_ms);
+
 /* Slots that the interface has or may have: PeerStatus.held_slots. */
 uint32_t hold_slots(const struct hold *hold);
 
-/* For HOLD_BEHIND_MS no address could be renewed, though the process runs: its disk is too slow, or
- * it is being given the whole state. PeerStatus.behind: others are to have the addresses. */
+/* The state has not been fresh for HOLD_BEHIND_MS: there is no quorum, the disk is too slow, or a
+ * snapshot is being installed. PeerStatus.behind: the leader places the addresses elsewhere. */
 bool hold_is_behind(const struct hold *hold, uint64_t now_ms);
 
 #endif

@@ -40,6 +40,17 @@ static bool maybe_are_clear(const struct replica_view *view, const Pxe__Place *p
 	return true;
 }
 
+static bool is_served_elsewhere(const struct replica_view *view, const Pxe__Place *place)
+{
+	for (unsigned i = 0; i < view->member_count; i++) {
+		const struct replica_member_view *member = &view->member[i];
+		if (member->id == place->holder && member->id != view->self)
+			return member->live && member->status.place_serial >= place->serial &&
+			       (member->status.held_slots & (1u << place->slot)) != 0;
+	}
+	return false;
+}
+
 static void fill_place(const struct model *model, const struct replica_view *view,
 	const Pxe__Place *place, struct hold_place *ret_place)
 {
@@ -49,6 +60,7 @@ static void fill_place(const struct model *model, const struct replica_view *vie
 	ret_place->serial = place->serial;
 	ret_place->mine = place->holder == view->self;
 	ret_place->taken = place->taken;
+	ret_place->served = is_served_elsewhere(view, place);
 	ret_place->clear =
 		is_new ? all_are_clear(model, view, place) : maybe_are_clear(view, place);
 }
@@ -61,6 +73,7 @@ void hold_input_of(
 	const Pxe__Place *places[MODEL_SERVICE_MAX];
 	size_t count = model_places(model, places);
 	*ret_input = (struct hold_input){.fresh_age_ms = view->fresh_age_ms,
+		.self = view->self,
 		.may_hold = self != NULL && self->role == PXE__MEMBER_ROLE__MEMBER_FULL &&
 			    !view->diverged};
 	for (size_t i = 0; i < count; i++)

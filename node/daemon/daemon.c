@@ -384,6 +384,8 @@ static void on_left(void *ctx, uint32_t ip, bool moved)
 	const struct daemon *daemon = ctx;
 
 	tftp_server_on_left(daemon->tftp, ip);
+	if (moved && daemon->tickle != NULL)
+		address_tickle_on_left(daemon->tickle, ip);
 	if (moved && daemon->http != NULL)
 		http_server_leave(daemon->http, ip);
 	if (moved && daemon->nfs != NULL)

@@ -7,10 +7,11 @@
  * HOLD_LATE_MS late; only a loss of power empties it. A call to the kernel may be held up by a stop
  * of the process right before it, or its outcome by one right behind it.
  *
- * Never: two interfaces have one address, but for the moment between a call that a stop held up,
- * and the one that takes it back; and for HOLD_WAIT_MS after a whole machine stood still, which
- * knows nothing of the time that has passed (sim_node_freeze()). After the chaos: each address is
- * on exactly one.
+ * Never: two entitled nodes have one address, whatever happens to ARP; nor any two nodes between
+ * which ARP has passed for SETTLE_US. Excepted are the moment between a call that a stop held up
+ * and the one that takes it back, and the time after a whole machine stood still, which knows
+ * nothing of the time that has passed (sim_node_freeze()). After the chaos: each address is on
+ * exactly one.
  */
 #include "tests/sim/cluster/sim.h"
 
@@ -23,6 +24,7 @@
 
 #define LOOK_US              (50 * SIM_MS)
 #define ARP_US               (3 * SIM_MS)
+#define SETTLE_US            (2 * (uint64_t)SIM_S)
 #define BUSY_MS              14000
 #define ROUNDS               4
 #define STOP_PERMILLE        2   /* of the calls that add, most of which are renewals */
@@ -39,7 +41,7 @@ void sim_address_reset(struct sim *sim, uint64_t seed)
 {
 	sim->address_random = seed * 0x9e3779b97f4a7c15u + 1;
 	sim->service_count = 0;
-	sim->arp_lost = false;
+	sim->arp_lost = sim->arp_passes = false;
 	memset(sim->service, 0, sizeof sim->service);
 	sim->blows = sim->unquiet_us = sim->quiet_leader = 0;
 }
@@ -48,6 +50,7 @@ void sim_address_choose(struct sim *sim, bool some)
 {
 	sim->service_count =
 		draw(sim, 2) == 0 && !some ? 0 : 1 + (unsigned)draw(sim, SIM_SERVICES_MAX);
+	sim->arp_passes = draw(sim, 3) == 0;
 }
 
 /* The first is the server identifier in any case. */
@@ -112,6 +115,19 @@ unsigned sim_address_count(struct sim *sim, unsigned number)
 	return count;
 }
 
+static bool has_by_right(const struct sim_node *node, const struct sim_interface *interface)
+{
+	return has(node, interface) && interface->entitled_until_us > node->sim->now_us;
+}
+
+unsigned sim_address_count_entitled(struct sim *sim, unsigned number)
+{
+	unsigned count = 0;
+	for (unsigned i = 0; i < sim->node_count; i++)
+		count += has_by_right(&sim->node[i], &sim->node[i].interface[number]);
+	return count;
+}
+
 struct sim_node *sim_address_holder(struct sim *sim, unsigned number)
 {
 	for (unsigned i = 0; i < sim->node_count; i++)
@@ -158,15 +174,46 @@ static bool is_excused(const struct sim_node *node)
 	       node->sim->now_us < node->thaw_us + HOLD_WAIT_MS * (uint64_t)SIM_MS;
 }
 
+static bool is_cut(const struct sim *sim, unsigned from, unsigned to)
+{
+	return sim->cut[from][to] && !sim->arp_passes;
+}
+
+static void disturb(struct sim *sim, unsigned number, unsigned a, unsigned b)
+{
+	sim->service[number].disturbed_us[a][b] = sim->now_us;
+	sim->service[number].disturbed_us[b][a] = sim->now_us;
+}
+
+/* A node that stood in for another becomes entitled without the wait. */
+static bool has_waited(struct sim_node *node, const struct sim_interface *interface)
+{
+	return has_by_right(node, interface) &&
+	       node->env.now_boot_ms(node) > node->hold.handover_until_ms;
+}
+
+static bool may_share(struct sim_node *a, struct sim_node *b, unsigned number)
+{
+	const struct sim *sim = a->sim;
+	if (is_excused(a) || is_excused(b))
+		return true;
+	if (has_waited(a, &a->interface[number]) && has_waited(b, &b->interface[number]))
+		return false;
+	return is_cut(sim, a->at, b->at) || is_cut(sim, b->at, a->at) ||
+	       sim->now_us < sim->service[number].disturbed_us[a->at][b->at] + SETTLE_US;
+}
+
 /* A call that a stop of the process held up is taken back at once: only what stays counts. */
 static void check_alone(struct sim_node *node, uint32_t ip)
 {
 	struct sim *sim = node->sim;
-	if (!has(node, interface_of(node, ip)) || is_excused(node))
+	unsigned number = (unsigned)(interface_of(node, ip) - node->interface);
+	if (!has(node, interface_of(node, ip)))
 		return;
 	for (unsigned i = 0; i < sim->node_count; i++) {
 		struct sim_node *other = &sim->node[i];
-		if (other != node && !is_excused(other) && has(other, interface_of(other, ip)))
+		if (other != node && has(other, interface_of(other, ip)) &&
+			!may_share(node, other, number))
 			sim_fail(sim, SIM_TWO_HOLDERS,
 				"node %u adds %08x, which node %u has for %llu ms more",
 				node->at + 1, ip, i + 1,
@@ -176,6 +223,12 @@ static void check_alone(struct sim_node *node, uint32_t ip)
 	}
 }
 
+void sim_address_on_cut(struct sim *sim, unsigned from, unsigned to)
+{
+	for (unsigned n = 0; n < SIM_SERVICES_MAX && !sim->arp_passes; n++)
+		disturb(sim, n, from, to);
+}
+
 void sim_address_check_alone(struct sim *sim)
 {
 	for (unsigned i = 0; i < sim->node_count; i++)
@@ -183,7 +236,7 @@ void sim_address_check_alone(struct sim *sim)
 			check_alone(&sim->node[i], sim_address_ip(sim, n));
 }
 
-static void kernel_add(struct sim_node *node, uint32_t ip)
+static void kernel_add(struct sim_node *node, uint32_t ip, bool is_entitled)
 {
 	struct sim *sim = node->sim;
 	struct sim_interface *interface = interface_of(node, ip);
@@ -198,6 +251,8 @@ static void kernel_add(struct sim_node *node, uint32_t ip)
 	sim_takeover_on_renewed(node, number);
 	interface->until_us =
 		sim->now_us + HOLD_LIFETIME_S * (uint64_t)SIM_S + draw(sim, HOLD_LATE_MS) * SIM_MS;
+	if (is_entitled)
+		interface->entitled_until_us = interface->until_us;
 }
 
 static void kernel_remove(struct sim_node *node, uint32_t ip)
@@ -206,14 +261,15 @@ static void kernel_remove(struct sim_node *node, uint32_t ip)
 	if (!has(node, interface))
 		return;
 	sim_trace(node->sim, SIM_TRACE_ADDRESS, (int)node->at, -1, ip, 0, "has it no more");
-	interface->until_us = node->sim->now_us;
+	interface->until_us = interface->entitled_until_us = node->sim->now_us;
 }
 
 void sim_address_linger(struct sim_node *node, uint64_t for_us)
 {
 	for (unsigned i = 0; i < SIM_SERVICES_MAX; i++)
 		if (has(node, &node->interface[i]))
-			node->interface[i].until_us = node->sim->now_us + for_us;
+			node->interface[i].until_us = node->interface[i].entitled_until_us =
+				node->sim->now_us + for_us;
 }
 
 void sim_address_power_off(struct sim_node *node)
@@ -223,18 +279,18 @@ void sim_address_power_off(struct sim_node *node)
 
 /* ---- ARP */
 
-static bool both_ways(const struct sim *sim, unsigned a, unsigned b)
+/* `to` hears a probe with this claim; NULL: that the address is another one's. */
+static void post(struct sim_node *to, uint32_t ip, const struct hold_claim *claim)
 {
-	return !sim->cut[a][b] && !sim->cut[b][a];
-}
-
-/* `to` hears that the address is another one's. */
-static void post_claim(struct sim_node *to, uint32_t ip)
-{
+	if (!to->up)
+		return;
 	struct sim_bytes *bytes = calloc(1, sizeof *bytes);
 	if (bytes == NULL)
 		abort();
 	bytes->source_ip = ip;
+	bytes->is_probe = claim != NULL;
+	if (claim != NULL)
+		bytes->claim = *claim;
 	sim_post(to->sim, 1 + draw(to->sim, ARP_US),
 		&(struct sim_event){.kind = SIM_EVENT_ARP,
 			.node = (uint16_t)to->at,
@@ -242,26 +298,35 @@ static void post_claim(struct sim_node *to, uint32_t ip)
 			.data = bytes});
 }
 
-static bool is_lost(struct sim *sim)
+static bool arrives(struct sim_node *from, const struct sim_node *to, uint32_t ip)
 {
-	return sim->arp_lost || draw(sim, 1000) < sim->chaos.segment_loss_permille;
+	struct sim *sim = from->sim;
+	if (from == to || to->witness)
+		return false;
+	if (!is_cut(sim, from->at, to->at) && !sim->arp_lost && to->thaw_us <= sim->now_us &&
+		draw(sim, 1000) >= sim->chaos.segment_loss_permille)
+		return true;
+	disturb(sim, (unsigned)(interface_of(from, ip) - from->interface), from->at, to->at);
+	return false;
 }
 
-static void arp_probe(struct sim_node *node, uint32_t ip)
+static void arp_probe(struct sim_node *node, uint32_t ip, const struct hold_claim *claim)
 {
-	struct sim *sim = node->sim;
-	for (unsigned i = 0; i < sim->node_count; i++)
-		if (i != node->at && both_ways(sim, i, node->at) && !is_lost(sim) &&
-			has(&sim->node[i], interface_of(&sim->node[i], ip)))
-			post_claim(node, ip);
+	for (unsigned i = 0; i < node->sim->node_count; i++) {
+		struct sim_node *other = &node->sim->node[i];
+		if (!arrives(node, other, ip))
+			continue;
+		post(other, ip, claim);
+		if (has(other, interface_of(other, ip)) && arrives(other, node, ip))
+			post(node, ip, NULL);
+	}
 }
 
 static void arp_announce(struct sim_node *node, uint32_t ip)
 {
-	struct sim *sim = node->sim;
-	for (unsigned i = 0; i < sim->node_count; i++)
-		if (i != node->at && sim->node[i].up && !sim->cut[node->at][i] && !is_lost(sim))
-			post_claim(&sim->node[i], ip);
+	for (unsigned i = 0; i < node->sim->node_count; i++)
+		if (arrives(node, &node->sim->node[i], ip))
+			post(&node->sim->node[i], ip, NULL);
 }
 
 void sim_address_on_arp(struct sim_node *node, const struct sim_event *event)
@@ -269,7 +334,11 @@ void sim_address_on_arp(struct sim_node *node, const struct sim_event *event)
 	const struct sim_bytes *bytes = event->data;
 	uint8_t ip[4];
 	msg_ip4_put(bytes->source_ip, ip);
-	hold_on_arp(&node->hold, ip, sizeof ip, true, node->env.now_boot_ms(node));
+	if (bytes->is_probe)
+		hold_on_probe(
+			&node->hold, ip, sizeof ip, bytes->claim, node->env.now_boot_ms(node));
+	else
+		hold_on_arp(&node->hold, ip, sizeof ip, true, node->env.now_boot_ms(node));
 }
 
 /* ---- a look, as node/address/address.c takes it */
@@ -307,9 +376,9 @@ static void carry_out(struct sim_node *node, const struct hold_effect *effect)
 {
 	uint32_t ip = ip_of(effect);
 	switch (effect->op) {
-	case HOLD_ADD: kernel_add(node, ip); break;
+	case HOLD_ADD: kernel_add(node, ip, effect->claim.rank == HOLD_RANK_ENTITLED); break;
 	case HOLD_REMOVE: kernel_remove(node, ip); break;
-	case HOLD_PROBE: arp_probe(node, ip); return;
+	case HOLD_PROBE: arp_probe(node, ip, &effect->claim); return;
 	case HOLD_ANNOUNCE: arp_announce(node, ip); return;
 	case HOLD_TAKEN: propose_taken(node, effect); return;
 	case HOLD_CONFLICT:

@@ -368,8 +368,10 @@ void sim_net_reply(struct sim *sim, struct sim_node *node, const struct dhcp4_re
 
 void sim_link_cut(struct sim *sim, unsigned from, unsigned to, bool cut)
 {
-	if (from != to)
-		sim->cut[from][to] = cut;
+	if (from == to || sim->cut[from][to] == cut)
+		return;
+	sim->cut[from][to] = cut;
+	sim_address_on_cut(sim, from, to);
 }
 
 /* Clients of sides 0 and 1 stay with the first nodes, of 2 and 3 with the others. */
@@ -410,7 +412,9 @@ void sim_heal_links(struct sim *sim)
 {
 	sim_trace(sim, SIM_TRACE_HEAL, -1, -1, 0, 0, "links");
 	sim_takeover_on_blow(sim, 0);
-	memset(sim->cut, 0, sizeof sim->cut);
+	for (unsigned i = 0; i < SIM_NODES_MAX; i++)
+		for (unsigned k = 0; k < SIM_NODES_MAX; k++)
+			sim_link_cut(sim, i, k, false);
 	memset(sim->up_cut, 0, sizeof sim->up_cut);
 	memset(sim->down_cut, 0, sizeof sim->down_cut);
 }

@@ -5,7 +5,8 @@
  * the address, if nothing else happened to any node or link meanwhile.
  *
  * Demanded: when one node leads, a node that may have service addresses is in touch with it, and
- * nothing happens to any node or link for QUIET_US, then each is on exactly one by then.
+ * nothing happens to any node or link for QUIET_US, then each is on exactly one entitled node by
+ * then. And while a node runs without quorum, no address is without a holder for QUIET_US.
  */
 #include "tests/sim/cluster/sim.h"
 
@@ -101,7 +102,7 @@ static void check_one(struct sim *sim, const struct model *model, unsigned numbe
 {
 	struct sim_service *service = &sim->service[number];
 	bool is_service = sim_address_is_service(sim, model, number);
-	unsigned having = sim_address_count(sim, number);
+	unsigned having = sim_address_count_entitled(sim, number);
 	if (service->right_us < sim->unquiet_us)
 		service->right_us = sim->unquiet_us;
 	if (having == is_service)
@@ -113,12 +114,32 @@ static void check_one(struct sim *sim, const struct model *model, unsigned numbe
 			is_service ? "a service address" : "no service address any more", having);
 }
 
+static void check_without_quorum(struct sim_node *node)
+{
+	struct sim *sim = node->sim;
+	bool is_alone = sim_node_runs(node) && node->can_hold && node->hold.old_since_ms != 0;
+	for (unsigned n = 0; n < sim->service_count; n++) {
+		uint64_t *since_us = &node->interface[n].missing_since_us;
+		if (!is_alone || *since_us == 0 || sim_address_count(sim, n) > 0 ||
+			!sim_address_is_service(sim, replica_model(node->replica), n))
+			*since_us = sim->now_us;
+		if (*since_us < sim->unquiet_us)
+			*since_us = sim->unquiet_us;
+		if (sim->now_us >= *since_us + QUIET_US)
+			sim_fail(sim, SIM_NOT_ONE,
+				"node %u runs without quorum, and no node has had address %u for 5 s",
+				node->at + 1, n + 1);
+	}
+}
+
 void sim_takeover_check(struct sim *sim)
 {
 	const struct sim_node *leader = sim_node_leader(sim);
 	if (sim->service_count == 0)
 		return;
 	sim_address_check_alone(sim);
+	for (unsigned i = 0; i < sim->node_count; i++)
+		check_without_quorum(&sim->node[i]);
 	bool is_due = still_leads(sim, leader) && !leader->disk_short &&
 		      sim->now_us > sim->unquiet_us && can_any(sim, leader);
 	for (unsigned n = 0; n < sim->service_count; n++)

@@ -46,9 +46,11 @@ static void only_claims_of_watched_addresses_wake_the_loop(void **state)
 		packet.op = ARP_REPLY;
 		packet.target_ip = 0x0a000063;
 		assert_true(passes(&filter, &packet));
-		packet = arp_probe(mac, ips[i]); /* who asks does not have it */
-		assert_false(passes(&filter, &packet));
+		packet = arp_probe(mac, ips[i]); /* it may carry another node's claim */
+		assert_true(passes(&filter, &packet));
 	}
+	struct arp_packet probe = arp_probe(mac, 0x0a000007);
+	assert_false(passes(&filter, &probe));
 	struct arp_packet other = arp_announcement(mac, 0x0a000007);
 	other.target_ip = 0x0a000005;
 	assert_false(passes(&filter, &other));

@@ -33,6 +33,7 @@ static int setup(void **state)
 	assert_non_null(node);
 	hold_init(&node->hold);
 	node->input.now_ms = 100000;
+	node->input.self = 2;
 	node->input.fresh_age_ms = 60;
 	node->input.may_hold = true;
 	*state = node;
@@ -123,7 +124,7 @@ static void it_takes_nothing_on_old_news(void **state)
 	set_place(node, 0, 7, true);
 	node->input.place[0].clear = true;
 	node->input.fresh_age_ms = HOLD_FRESH_MS + 1;
-	for (unsigned i = 0; i < 100; i++) {
+	for (unsigned ms = 0; ms < HOLD_BEHIND_MS; ms += 50) {
 		step(node, 50);
 		assert_int_equal(node->count, 0);
 	}
@@ -198,29 +199,189 @@ static void an_answer_is_of_one_address_alone(void **state)
 	assert_int_equal(hold_slots(&node->hold), 1);
 }
 
-static void it_renews_only_while_it_is_fresh(void **state)
+/* ---- without quorum ---- */
+
+static const uint8_t first_ip[4] = {10, 0, 0, 10};
+
+static void hear(struct node *node, uint32_t rank, bool holding)
+{
+	hold_on_probe(
+		&node->hold, first_ip, 4, (struct hold_claim){rank, holding}, node->input.now_ms);
+}
+
+/* Steps through `ms`; returns how often `op` came. */
+static unsigned run_for(struct node *node, unsigned ms, enum hold_op op)
+{
+	unsigned count = 0;
+	for (unsigned i = 0; i < ms / 50; i++) {
+		step(node, 50);
+		count += count_of(node, op);
+	}
+	return count;
+}
+
+static struct hold_claim claim_of(const struct node *node)
+{
+	for (size_t i = 0; i < node->count; i++)
+		if (node->effects[i].op == HOLD_PROBE)
+			return node->effects[i].claim;
+	fail_msg("no probe was sent");
+	return (struct hold_claim){0};
+}
+
+/* The address is placed on another node, and this one has no quorum. */
+static void lose_quorum(struct node *node)
+{
+	set_place(node, 0, 7, false);
+	node->input.place[0].taken = true;
+	node->input.fresh_age_ms = UINT64_MAX;
+}
+
+static void stand_in(struct node *node)
+{
+	lose_quorum(node);
+	steps_until(node, HOLD_ADD, HOLD_BEHIND_MS + 300);
+}
+
+static void without_quorum_it_keeps_the_address_and_says_so(void **state)
 {
 	struct node *node = *state;
 	hold_one(node);
-	for (unsigned i = 0; i < 100; i++)
-		step(node, 50);
-	assert_int_equal(hold_slots(&node->hold), 1);
+	assert_int_equal(run_for(node, 5000, HOLD_PROBE), 0);
 	node->input.fresh_age_ms = HOLD_FRESH_MS + 1;
-	unsigned held = 0, removed = 0;
-	for (unsigned i = 0; i < 40; i++) {
-		step(node, 50);
-		assert_int_equal(count_of(node, HOLD_ADD), 0);
-		removed += count_of(node, HOLD_REMOVE);
-		held += hold_slots(&node->hold) != 0;
-	}
-	assert_in_range(held, 15, 20); /* the kernel's clock since the last renewal */
-	assert_int_equal(removed, 1);  /* without waiting for how late the kernel may be */
-	/* Still its own by the same placement: back at once, and told to the link. */
+	assert_int_equal(run_for(node, 60000, HOLD_REMOVE), 0);
+	assert_int_equal(run_for(node, 1000, HOLD_ADD), 1000 / HOLD_RENEW_MS);
+	steps_until(node, HOLD_PROBE, HOLD_RENEW_MS);
+	assert_int_equal(claim_of(node).rank, HOLD_RANK_PLACED + 2);
+	assert_true(claim_of(node).holding);
 	node->input.fresh_age_ms = 10;
-	assert_int_equal(steps_until(node, HOLD_ADD, 100), 0);
-	step(node, 50);
-	assert_int_equal(count_of(node, HOLD_ANNOUNCE), 1);
+	assert_int_equal(run_for(node, 10000, HOLD_REMOVE), 0);
+	assert_int_equal(run_for(node, 1000, HOLD_PROBE), 0);
 }
+
+static void an_isolated_node_takes_only_what_is_not_answered(void **state)
+{
+	struct node *node = *state;
+	unsigned probes = 0;
+	lose_quorum(node);
+	assert_int_equal(steps_until(node, HOLD_PROBE, 5000), HOLD_BEHIND_MS);
+	assert_int_equal(claim_of(node).rank, HOLD_RANK_OTHER + 2);
+	assert_false(claim_of(node).holding);
+	for (unsigned i = 0; i < 200; i++) {
+		if (count_of(node, HOLD_PROBE) > 0)
+			hold_on_arp(&node->hold, first_ip, 4, false, node->input.now_ms);
+		step(node, 50);
+		probes += count_of(node, HOLD_PROBE);
+		assert_int_equal(count_of(node, HOLD_ADD) + count_of(node, HOLD_CONFLICT), 0);
+	}
+	assert_in_range(probes, 15, 20); /* in 10 s */
+	steps_until(node, HOLD_ADD, 1000);
+	steps_until(node, HOLD_ANNOUNCE, 50);
+	node->input.place[0].taken = false;
+	assert_int_equal(run_for(node, 2000, HOLD_TAKEN), 0);
+}
+
+static void it_yields_to_an_entitled_node_and_leaves_it_time(void **state)
+{
+	struct node *node = *state;
+	stand_in(node);
+	hear(node, HOLD_RANK_ENTITLED, false);
+	step(node, 0);
+	assert_int_equal(hold_slots(&node->hold), 0);
+	assert_true(steps_until(node, HOLD_ADD, 5000) >= HOLD_WAIT_MS);
+	assert_int_equal(run_for(node, 5000, HOLD_REMOVE), 0);
+}
+
+static void of_two_isolated_holders_the_better_rank_stays(void **state)
+{
+	struct node *node = *state;
+	stand_in(node);
+	hear(node, HOLD_RANK_PLACED + 3, false); /* a candidate does not displace a holder */
+	hear(node, HOLD_RANK_OTHER + 3, true);
+	assert_int_equal(run_for(node, 3000, HOLD_REMOVE), 0);
+	hear(node, HOLD_RANK_OTHER + 1, true);
+	step(node, 0);
+	assert_int_equal(hold_slots(&node->hold), 0);
+	assert_true(claim_of(node).holding); /* so that the winner announces the address */
+}
+
+static void of_two_isolated_candidates_the_better_rank_goes_first(void **state)
+{
+	struct node *node = *state;
+	lose_quorum(node);
+	for (unsigned i = 0; i < 100; i++) {
+		hear(node, HOLD_RANK_OTHER + 1, false);
+		step(node, 50);
+	}
+	assert_int_equal(hold_slots(&node->hold), 0);
+	for (unsigned i = 0; i < 20; i++) {
+		hear(node, HOLD_RANK_OTHER + 3, false);
+		step(node, 50);
+	}
+	assert_int_equal(hold_slots(&node->hold), 1);
+}
+
+static void an_entitled_holder_answers_a_rival(void **state)
+{
+	struct node *node = *state;
+	hold_one(node);
+	assert_int_equal(run_for(node, 5000, HOLD_ANNOUNCE), HOLD_ANNOUNCES);
+	hear(node, HOLD_RANK_PLACED + 1, false);
+	assert_int_equal(run_for(node, 1000, HOLD_PROBE), 0);
+	hear(node, HOLD_RANK_PLACED + 1, true);
+	step(node, 50);
+	assert_int_equal(claim_of(node).rank, HOLD_RANK_ENTITLED);
+	assert_int_equal(count_of(node, HOLD_ANNOUNCE), 1);
+	assert_int_equal(run_for(node, 5000, HOLD_ANNOUNCE), HOLD_ANNOUNCES - 1);
+	assert_int_equal(hold_slots(&node->hold), 1);
+}
+
+static void old_probes_do_not_justify_taking_an_address(void **state)
+{
+	struct node *node = *state;
+	lose_quorum(node);
+	steps_until(node, HOLD_PROBE, 5000);
+	assert_int_equal(run_for(node, 100, HOLD_PROBE), HOLD_PROBES - 1);
+	step(node, 1000); /* the process was stopped */
+	assert_int_equal(count_of(node, HOLD_ADD), 0);
+	steps_until(node, HOLD_ADD, 300);
+	step(node, 1000); /* and again, for as long as the kernel keeps an address */
+	assert_int_equal(count_of(node, HOLD_ADD), 0);
+	assert_int_equal(hold_slots(&node->hold), 0);
+}
+
+static void a_stand_in_serves_until_the_placed_node_does(void **state)
+{
+	struct node *node = *state;
+	stand_in(node);
+	node->input.fresh_age_ms = 10;
+	set_place(node, 0, 8, false);
+	assert_int_equal(run_for(node, HOLD_WAIT_MS, HOLD_REMOVE), 0);
+	node->input.place[0].served = true;
+	steps_until(node, HOLD_REMOVE, 0);
+}
+
+static void a_stand_in_does_not_stay_for_ever(void **state)
+{
+	struct node *node = *state;
+	stand_in(node);
+	node->input.fresh_age_ms = 10;
+	assert_int_equal(steps_until(node, HOLD_REMOVE, 10000), HOLD_HANDOVER_MS);
+	assert_int_equal(run_for(node, 10000, HOLD_PROBE), 0);
+}
+
+static void a_stand_in_that_is_placed_keeps_the_address(void **state)
+{
+	struct node *node = *state;
+	stand_in(node);
+	node->input.fresh_age_ms = 10;
+	set_place(node, 0, 8, true);
+	steps_until(node, HOLD_TAKEN, HOLD_TOLD_MS);
+	assert_int_equal(node->effects[node->count - 1].serial, 8);
+	assert_int_equal(run_for(node, 10000, HOLD_REMOVE), 0);
+}
+
+/* ---- the kernel ---- */
 
 /* The machine was suspended: now_ms went on, the clock by which the kernel drops addresses did not.
  */
@@ -228,6 +389,7 @@ static void an_address_counts_as_held_until_it_was_removed(void **state)
 {
 	struct node *node = *state;
 	hold_one(node);
+	node->input.place[0].taken = true;
 	node->input.now_ms += 60000;
 	assert_int_equal(hold_slots(&node->hold), 1);
 	node->input.fresh_age_ms = 60000;
@@ -235,8 +397,8 @@ static void an_address_counts_as_held_until_it_was_removed(void **state)
 	assert_int_equal(count_of(node, HOLD_REMOVE), 1);
 	assert_int_equal(hold_slots(&node->hold), 0);
 	node->input.fresh_age_ms = 10;
-	step(node, 50);
-	assert_int_equal(count_of(node, HOLD_ADD), 1);
+	steps_until(node, HOLD_PROBE, 0); /* another node may have taken it meanwhile */
+	steps_until(node, HOLD_ADD, 300);
 	node->input.now_ms += 60000;
 	set_place(node, 0, 8, false);
 	assert_int_equal(hold_slots(&node->hold), 1);
@@ -545,6 +707,18 @@ static bool is_clear(const struct world *world, unsigned past)
 	return true;
 }
 
+/* The link loses nothing: cuts affect replication only. */
+static void probe_link(
+	struct world *world, struct world_node *from, const struct hold_effect *probe)
+{
+	for (struct world_node *to = world->node; to < world->node + NODES; to++) {
+		if (to != from && !to->dead)
+			hold_on_probe(&to->hold, probe->ip, 4, probe->claim, world->now_ms);
+		if (to != from && to->kernel_until_ms > world->now_ms)
+			hold_on_arp(&from->hold, probe->ip, 4, true, world->now_ms);
+	}
+}
+
 /* The call itself may come late, as the process may stand still before it. */
 static void carry_out(struct world *world, unsigned n, const struct hold_effect *effect)
 {
@@ -560,6 +734,8 @@ static void carry_out(struct world *world, unsigned n, const struct hold_effect 
 			world->now_ms + 1000 * HOLD_LIFETIME_S + chance(world, HOLD_LATE_MS);
 		world->adds++;
 		assert_false(hold_on_done(&node->hold, effect, 0, world->now_ms));
+	} else if (effect->op == HOLD_PROBE) {
+		probe_link(world, node, effect);
 	} else if (effect->op == HOLD_REMOVE) {
 		node->kernel_until_ms = 0;
 		hold_on_done(&node->hold, effect, 0, world->now_ms);
@@ -576,6 +752,7 @@ static void world_node_step(struct world *world, unsigned n)
 	unsigned past = known_to(world, n);
 	struct hold_input input = {.now_ms = world->now_ms,
 		.fresh_age_ms = world->now_ms - node->heard_ms,
+		.self = n + 1,
 		.may_hold = true};
 	input.place[0] = (struct hold_place){.ip = {10, 0, 0, 10},
 		.ip_bytes = 4,
@@ -657,7 +834,16 @@ int main(void)
 		HOLD_TEST(it_asks_again_while_a_member_answers),
 		HOLD_TEST(a_stranger_is_told_once_and_not_fought),
 		HOLD_TEST(an_answer_is_of_one_address_alone),
-		HOLD_TEST(it_renews_only_while_it_is_fresh),
+		HOLD_TEST(without_quorum_it_keeps_the_address_and_says_so),
+		HOLD_TEST(an_isolated_node_takes_only_what_is_not_answered),
+		HOLD_TEST(it_yields_to_an_entitled_node_and_leaves_it_time),
+		HOLD_TEST(of_two_isolated_holders_the_better_rank_stays),
+		HOLD_TEST(of_two_isolated_candidates_the_better_rank_goes_first),
+		HOLD_TEST(an_entitled_holder_answers_a_rival),
+		HOLD_TEST(old_probes_do_not_justify_taking_an_address),
+		HOLD_TEST(a_stand_in_serves_until_the_placed_node_does),
+		HOLD_TEST(a_stand_in_does_not_stay_for_ever),
+		HOLD_TEST(a_stand_in_that_is_placed_keeps_the_address),
 		HOLD_TEST(an_address_counts_as_held_until_it_was_removed),
 		HOLD_TEST(a_renewal_that_is_refused_is_tried_again_while_the_kernel_has_it),
 		HOLD_TEST(one_that_the_kernel_has_dropped_is_not_told_to_be_here),
