@@ -154,7 +154,7 @@ bool dhcp4_ask_is_withheld(struct dhcp4_step *step, uint32_t ip)
 	const struct dhcp4_view *view = step->view;
 	char address[TEXT_IP4_BYTES], left[TEXT_DURATION_BYTES];
 	char text[sizeof step->effects->event[0].text];
-	if (is_certain(step, ip))
+	if (!dhcp4_step_is_unknown_time(step) || is_certain(step, ip))
 		return false;
 	snprintf(text, sizeof text,
 		"since a backup was restored %s may be another machine's, and %s: for another %s",
@@ -172,4 +172,15 @@ bool dhcp4_ask_whose(struct dhcp4_step *step, uint32_t ip)
 	if (!dhcp4_step_is_unknown_time(step) || is_probed(step, ip))
 		return false;
 	return (is_in_reach(step, ip) && ask(step, ip)) || dhcp4_ask_is_withheld(step, ip);
+}
+
+/* ---- without quorum */
+
+/* A client that renews uses the address itself, possibly through another of its ports. */
+bool dhcp4_ask_before_extending(struct dhcp4_step *step, uint32_t ip)
+{
+	enum dhcp4_stage stage = step->request->stage;
+	return (stage == DHCP4_STAGE_SELECTING || stage == DHCP4_STAGE_INIT_REBOOT) &&
+	       model_settings(step->view->model)->probe != PXE__TOGGLE__TOGGLE_NO &&
+	       is_in_reach(step, ip) && !is_probed(step, ip) && ask(step, ip);
 }

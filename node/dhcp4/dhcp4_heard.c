@@ -98,7 +98,8 @@ static void end_probe(
 	dhcp4_hold_remove(&step->engine->probing, held);
 	if (!dhcp4_step_resume(step, held))
 		return;
-	if (dhcp4_step_is_unknown_time(step) && step->subnet != NULL)
+	bool is_extension = step->view->isolated && step->request->stage != DHCP4_STAGE_DISCOVER;
+	if ((dhcp4_step_is_unknown_time(step) || is_extension) && step->subnet != NULL)
 		conclude_whose(step, ip, heard);
 	else
 		conclude(step, ip, heard);

@@ -137,6 +137,28 @@ static bool is_confirmed(const struct dhcp4_step *step)
 	return step->is_confirmed || step->view->word_ms == UINT64_MAX;
 }
 
+/* An isolated node extends a known lease by its own clock [R3], and nobody can confirm that. To a
+ * virtual machine that was paused, the moments after it resumes look the same, although the others
+ * may have given the address to another client long ago. So the node first leaves its connections
+ * time to return, and then probes the address. A reserved address does not move without it [R5].
+ * true: the request waits. */
+static bool defer_extension(struct dhcp4_step *step, uint32_t ip)
+{
+	const struct dhcp4_view *view = step->view;
+	struct lease lease;
+	Pxe__ClientInfo who;
+	dhcp4_step_who(step, &who);
+	if (!view->isolated || !view->others_suffice ||
+		!model_lease_of_ip(view->model, ip, &lease) ||
+		!dhcp4_step_is_clients(step, &lease) ||
+		model_reserved_ip(view->model, step->subnet, &who) == ip)
+		return false;
+	if (view->no_quorum_ms >= DHCP4_WAKE_MS)
+		return dhcp4_ask_before_extending(step, ip);
+	dhcp4_wait_hold(step, view->boot_ms + DHCP4_RETRY_MS);
+	return true;
+}
+
 /* Bind the client to `ip` and acknowledge it: from the state [R9], by our reserve, or by the log.
  * create: as in Pxe__Bind. */
 static void bind_lease(struct dhcp4_step *step, uint32_t ip, bool create)
@@ -157,6 +179,8 @@ static void bind_lease(struct dhcp4_step *step, uint32_t ip, bool create)
 		dhcp4_send_ack(step, &lease);
 		return;
 	}
+	if (defer_extension(step, ip))
+		return;
 	/* What we gave alone we renew alone until the cluster has taken it over. */
 	bool isolated = step->view->isolated;
 	if ((isolated || dhcp4_reserve_knows(step, ip)) && dhcp4_reserve_request(step, ip))

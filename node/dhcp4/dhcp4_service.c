@@ -65,6 +65,16 @@ static const struct replica_member_view *member_view(
 	return NULL;
 }
 
+static bool do_others_suffice(const struct replica_view *view)
+{
+	unsigned voters = 0, others = 0;
+	for (unsigned i = 0; i < view->member_count; i++) {
+		voters += view->member[i].voter;
+		others += view->member[i].voter && view->member[i].id != view->self;
+	}
+	return others > voters / 2;
+}
+
 /* Only who has a state can know that it has no quorum. */
 static bool is_isolated(const struct dhcp4_service *service, const struct replica_view *view)
 {
@@ -138,6 +148,8 @@ static const struct dhcp4_view *refresh_view(struct dhcp4_service *service)
 		.word_ms = seen->word_ms,
 		.refusing = seen->refusing,
 		.isolated = is_isolated(service, seen),
+		.others_suffice = do_others_suffice(seen),
+		.no_quorum_ms = seen->no_quorum_ms,
 		.diverged = seen->diverged,
 		.removed = service->removed && !seen->has_quorum,
 		.self = service->config.self,

@@ -189,6 +189,8 @@ bool dhcp4_ask_first(struct dhcp4_step *step, const struct lease *lease);
 /* Since a recovery: is the client to be told nothing of the address yet, or nothing at all? true:
  * it is being asked for, or the request was seen to. */
 bool dhcp4_ask_whose(struct dhcp4_step *step, uint32_t ip);
+/* An isolated node is about to extend a known lease. true: the request waits for a probe. */
+bool dhcp4_ask_before_extending(struct dhcp4_step *step, uint32_t ip);
 /* Nobody can be asked. true: the client gets nothing, and people are told why. */
 bool dhcp4_ask_is_withheld(struct dhcp4_step *step, uint32_t ip);
 /* It was asked for, and is free for this client, or for all. */

@@ -471,6 +471,9 @@ static bool is_fresh(const struct sim_node *node)
 
 	if (!sim_node_runs(node) || node->former)
 		return false;
+	/* After its clocks stood still a node looks fresh to itself, and answers only when confirmed. */
+	if (node->thaw_us != 0 && node->sim->now_us < node->thaw_us + SIM_S)
+		return false;
 	replica_get_view(node->replica, &view);
 	return view.has_quorum && view.fresh && !view.left_behind;
 }
