@@ -51,6 +51,7 @@ void content_fini(struct content *content)
 {
 	if (content->fd >= 0)
 		close(content->fd);
+	content_verifier_close(&content->verifier);
 	free(content->text);
 	relay_close(content->relay);
 	content_bytes_free(content->held);
@@ -193,7 +194,11 @@ static int open_blob(struct content_source *source, struct content_kv *state,
 	content->media_type = content_media_type(path->file);
 	if (!blob_exists(source->config.blobs, path->sha256, &content->bytes))
 		return content_open_blob_elsewhere(source, state, request, content);
-	return content_open_here(source, request->takes_bytes, content) == 0 ? 0 : -EIO;
+	if (content_open_here(source, request->takes_bytes, content) != 0)
+		return -EIO;
+	if (request->query != NULL && strcmp(request->query, FETCH_QUERY_REPAIR) == 0)
+		content->verifier.repairs = false;
+	return 0;
 }
 
 /* ---- names without an image */

@@ -34,6 +34,7 @@
 
 #include "node/content/content_claim.h"
 #include "node/content/content_hot.h"
+#include "node/content/content_verify.h"
 #include "node/images/relay.h"
 #include "proto/msg/event.pb-c.h"
 #include "store/blob/blob.h"
@@ -85,6 +86,7 @@ enum content_kind {
 struct content {
 	enum content_kind kind;
 	int fd;
+	struct content_verifier verifier; /* of fd: no byte of it is sent without */
 	uint64_t bytes;
 	uint8_t sha256[32];
 	struct content_bytes *held; /* a share, if takes_bytes */

@@ -71,6 +71,18 @@ static void find_members(struct content_source *source, struct content_kv *state
 	}
 }
 
+void content_find_sources(struct content_source *source, struct relay_want *ret_want)
+{
+	struct content_kv state;
+	struct holders holders;
+
+	ret_want->base_url_count = 0;
+	if (content_kv_init(&state, source->config.kv, source->settings) != 0)
+		return;
+	find_members(source, &state, NULL, 0, ret_want, &holders);
+	content_kv_fini(&state);
+}
+
 /* ---- files */
 
 static int redirect(const char *base, const struct content_path *path, struct content *content)

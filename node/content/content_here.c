@@ -39,6 +39,10 @@ int content_open_here(struct content_source *source, bool takes_bytes, struct co
 	if (content->fd < 0)
 		return -ENOENT;
 	err = actual == content->bytes ? prove(source, content, &read) : -EIO;
+	if (err == 0 && !may_be_hot &&
+		content_verifier_open(
+			source, content->sha256, content->fd, actual, &content->verifier) != 0)
+		err = -EIO;
 	if (err != 0) {
 		content_suspect(source, content->sha256);
 		content->damaged = actual == content->bytes;

@@ -34,8 +34,8 @@ int content_version_digest(const struct content_source *source, struct content_k
 	const struct content_path *path, uint8_t ret_digest[32]);
 
 /* ---- content_here.c */
-/* The file of content->sha256 and ->bytes from this node's own disk. A small one is read at once: wrong
- * bytes never leave [P7]. 0; -ENOENT: it is not here; -EIO: it is damaged, which the puller is told. */
+/* The file of content->sha256 and ->bytes from this node's own disk. A small one is verified at once, and
+ * a descriptor comes with its verifier [P7]. 0; -ENOENT: it is not here; -EIO: it is damaged, which the puller is told. */
 int content_open_here(struct content_source *source, bool takes_bytes, struct content *content);
 
 /* ---- content_elsewhere.c: what this node lacks, and others have */
@@ -47,6 +47,8 @@ int content_open_elsewhere(struct content_source *source, struct content_kv *sta
 /* A blob by its hash alone, of request->relay_bytes. As content_open(). */
 int content_open_blob_elsewhere(struct content_source *source, struct content_kv *state,
 	const struct content_request *request, struct content *content);
+/* The other nodes to ask for ret_want->sha256, the most promising first. Not within content_open(). */
+void content_find_sources(struct content_source *source, struct relay_want *ret_want);
 /* The list of the version's files into the cache. 0; -EINPROGRESS: it comes, *ret_relay, which is
  * the caller's, tells when; -EIO: nobody can give it. */
 int content_fetch_list(struct content_source *source, struct content_kv *state,

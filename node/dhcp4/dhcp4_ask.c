@@ -180,7 +180,10 @@ bool dhcp4_ask_whose(struct dhcp4_step *step, uint32_t ip)
 bool dhcp4_ask_before_extending(struct dhcp4_step *step, uint32_t ip)
 {
 	enum dhcp4_stage stage = step->request->stage;
+	/* A result from before the quorum was lost may be from before a pause. */
+	uint64_t age_ms = step->view->boot_ms - probed_slot(step->engine, ip)->at_ms;
+	bool is_free = is_probed(step, ip) && age_ms < step->view->no_quorum_ms;
 	return (stage == DHCP4_STAGE_SELECTING || stage == DHCP4_STAGE_INIT_REBOOT) &&
 	       model_settings(step->view->model)->probe != PXE__TOGGLE__TOGGLE_NO &&
-	       is_in_reach(step, ip) && !is_probed(step, ip) && ask(step, ip);
+	       is_in_reach(step, ip) && !is_free && ask(step, ip);
 }

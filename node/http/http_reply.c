@@ -93,14 +93,20 @@ void http_reply_text(struct http_reply *reply, const struct http_reply_head *hea
 }
 
 bool http_reply_file(struct http_reply *reply, const struct http_reply_head *head, int fd,
-	uint64_t offset, uint64_t length)
+	const struct content_verifier *verifier, uint64_t offset, uint64_t length)
 {
 	ssize_t got;
 
+	/* While an error status can still be sent. */
+	if (!content_verify(verifier, fd, offset, length < SMALL_BYTES ? length : SMALL_BYTES)) {
+		close(fd);
+		return false;
+	}
 	if (length > SMALL_BYTES) {
 		begin(reply, head, 0);
 		reply->body = HTTP_BODY_FILE;
 		reply->fd = fd;
+		reply->verifier = content_verifier_share(verifier);
 		reply->at = offset;
 		reply->end = offset + length;
 		return true;
@@ -144,6 +150,7 @@ void http_reply_fini(struct http_reply *reply)
 		close(reply->fd);
 	if (reply->body == HTTP_BODY_RELAY)
 		relay_close(reply->relay);
+	content_verifier_close(&reply->verifier);
 	content_bytes_free(reply->held);
 	free(reply->text);
 	*reply = (struct http_reply){.text = NULL};
@@ -220,7 +227,11 @@ static enum http_sent send_file(struct http_reply *reply, int socket)
 			return result;
 		if (reply->at >= turn_end)
 			return HTTP_SENT_PART;
-		sent = sendfile(socket, reply->fd, &at, bytes < piece ? bytes : piece);
+		bytes = content_verify_some(
+			&reply->verifier, reply->fd, reply->at, bytes < piece ? bytes : piece);
+		if (bytes == 0)
+			return HTTP_SENT_UNREAD;
+		sent = sendfile(socket, reply->fd, &at, bytes);
 		if (sent == 0 || (sent < 0 && (errno == EIO || errno == EINVAL)))
 			return HTTP_SENT_UNREAD;
 		if (sent < 0 && errno != EINTR)

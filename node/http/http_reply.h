@@ -8,6 +8,7 @@
 #define NODE_HTTP_HTTP_REPLY_H
 
 #include "node/content/content_hot.h"
+#include "node/content/content_verify.h"
 #include "node/images/relay.h"
 
 #include <stdbool.h>
@@ -19,10 +20,11 @@ struct http_reply {
 	char *text; /* the head, and a small body; heap */
 	size_t text_bytes, text_sent;
 	enum { HTTP_BODY_NONE, HTTP_BODY_HELD, HTTP_BODY_FILE, HTTP_BODY_RELAY } body;
-	int fd;                     /* FILE: its own; RELAY: the relay's */
-	struct relay *relay;        /* its share */
-	struct content_bytes *held; /* its share */
-	uint64_t at, end;           /* in the file */
+	int fd;                           /* FILE: its own; RELAY: the relay's */
+	struct content_verifier verifier; /* FILE: its share */
+	struct relay *relay;              /* its share */
+	struct content_bytes *held;       /* its share */
+	uint64_t at, end;                 /* in the file */
 };
 
 /* What the head says. */
@@ -40,7 +42,7 @@ void http_reply_text(struct http_reply *reply, const struct http_reply_head *hea
 /* A part of a file, whose descriptor is the reply's from here on. False: it cannot be read, and
  * there is no reply. */
 bool http_reply_file(struct http_reply *reply, const struct http_reply_head *head, int fd,
-	uint64_t offset, uint64_t length);
+	const struct content_verifier *verifier, uint64_t offset, uint64_t length);
 /* The same of a small file in memory, of which it takes a share. */
 void http_reply_held(struct http_reply *reply, const struct http_reply_head *head,
 	struct content_bytes *held, uint64_t offset, uint64_t length);
@@ -54,7 +56,7 @@ enum http_sent {
 	HTTP_SENT_FULL,   /* the socket takes no more now */
 	HTTP_SENT_WAITS,  /* for bytes of the relay behind reply->at */
 	HTTP_SENT_BROKEN, /* the client is gone, or the relay has failed */
-	HTTP_SENT_UNREAD, /* the file ends early, or its disk fails */
+	HTTP_SENT_UNREAD, /* the file is damaged, or its disk fails */
 };
 
 /* Is it sent by and by, so that a part of it may have arrived when it is broken off? */

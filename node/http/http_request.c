@@ -134,7 +134,7 @@ static bool begin_file(struct http_conn *conn, const struct http_reply_head *hea
 		return true;
 	}
 	content->fd = -1;
-	return http_reply_file(&conn->reply, head, fd, offset, length);
+	return http_reply_file(&conn->reply, head, fd, &content->verifier, offset, length);
 }
 
 static void answer_file(

@@ -73,11 +73,13 @@ static int on_progress(
 
 void fetch_set_options(const struct fetch *fetch, CURL *curl, const char *base_url, bool is_borne)
 {
-	char url[FETCH_URL_BYTES + 80];
+	char url[FETCH_URL_BYTES + 96];
 	int used = snprintf(url, sizeof url, "%s/blob/", base_url);
 
 	for (size_t i = 0; i < 32; i++)
 		used += snprintf(url + used, sizeof url - (size_t)used, "%02x", fetch->sha256[i]);
+	if (fetch->query != NULL)
+		snprintf(url + used, sizeof url - (size_t)used, "?%s", fetch->query);
 	curl_easy_reset(curl);
 	curl_easy_setopt(curl, CURLOPT_URL, url);
 	curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http");

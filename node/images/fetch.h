@@ -21,7 +21,8 @@ struct fetch {
 	struct blob_store *blobs;
 	uint8_t sha256[32];
 	uint64_t bytes;
-	bool is_unkept; /* there is no room: as blob_writer_open_unkept() */
+	const char *query; /* of the URL, or NULL */
+	bool is_unkept;    /* there is no room: as blob_writer_open_unkept() */
 	const char (*base_urls)[FETCH_URL_BYTES]; /* "http://10.0.0.2:80", tried in this order */
 	size_t base_url_count;
 	const atomic_bool *stop; /* set: give up soon, keep what is there */
@@ -60,5 +61,11 @@ struct fetch {
  * over the network. */
 int fetch_run(
 	const struct fetch *fetch, uint64_t *ret_received, char *ret_error, size_t error_bytes);
+
+/* Tells the other node not to repair its own copy for this request. */
+#define FETCH_QUERY_REPAIR "repair"
+/* A range of a blob from one node, unverified, within a second. */
+bool fetch_range(const char *base_url, const uint8_t sha256[32], uint64_t offset, size_t bytes,
+	void *ret_data);
 
 #endif

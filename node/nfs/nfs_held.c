@@ -12,6 +12,7 @@ static void close_file(struct nfs_held_file *file)
 		return;
 	if (file->fd >= 0)
 		close(file->fd);
+	content_verifier_close(&file->verifier);
 	relay_close(file->relay);
 	*file = (struct nfs_held_file){.state = NFS_HELD_NONE, .fd = -1};
 }
@@ -65,8 +66,10 @@ static struct nfs_held_file *open_file(struct nfs_held *held, struct content_sou
 			return NULL;
 		close_file(file); /* that may have been the room */
 	}
-	*file = (struct nfs_held_file){
-		.state = NFS_HELD_AWAITED, .fd = content.fd, .relay = content.relay};
+	*file = (struct nfs_held_file){.state = NFS_HELD_AWAITED,
+		.fd = content.fd,
+		.verifier = content_verifier_share(&content.verifier),
+		.relay = content.relay};
 	content.fd = -1;
 	content.relay = NULL;
 	content_fini(&content);
@@ -76,13 +79,16 @@ static struct nfs_held_file *open_file(struct nfs_held *held, struct content_sou
 
 /* A relay's file is taken when its bytes are proven. It is kept with the relay: the file may be in
  * memory alone, for as long as somebody reads it. */
-static void take_relayed(struct nfs_held_file *file)
+static void take_relayed(struct nfs_held_file *file, struct content_source *source)
 {
 	uint64_t ready;
-	if (relay_ready(file->relay, &ready) < 0)
-		close_file(file); /* the next call begins anew */
-	else if (ready == relay_bytes(file->relay))
+	int err = relay_ready(file->relay, &ready);
+	if (err == 0 && ready == relay_bytes(file->relay))
 		file->fd = fcntl(relay_fd(file->relay), F_DUPFD_CLOEXEC, 0);
+	if (file->fd >= 0)
+		err = content_verifier_open(source, file->sha256, file->fd, ready, &file->verifier);
+	if (err != 0)
+		close_file(file); /* the next call begins anew */
 }
 
 int nfs_held_get(struct nfs_held *held, struct content_source *content,
@@ -98,7 +104,10 @@ int nfs_held_get(struct nfs_held *held, struct content_source *content,
 		return -1;
 	file->used_ms = now_ms;
 	if (file->fd < 0)
-		take_relayed(file);
+		take_relayed(file, content);
+	if (file->fd >= 0 &&
+		!content_verify(&file->verifier, file->fd, answer->body_offset, answer->body_bytes))
+		close_file(file); /* the next call may find another copy */
 	if (file->fd >= 0)
 		file->state = NFS_HELD_READ;
 	return file->fd;

@@ -21,6 +21,7 @@
 struct nfs_held_file {
 	enum { NFS_HELD_NONE, NFS_HELD_AWAITED, NFS_HELD_READ } state;
 	int fd; /* -1: not whole yet */
+	struct content_verifier verifier;
 	struct relay *relay;
 	uint8_t sha256[32];
 	uint64_t used_ms;
@@ -31,7 +32,7 @@ struct nfs_held {
 	struct nfs_held_file files[NFS_HELD_MAX];
 };
 
-/* The file that the answer has bytes of, until the next call; -1: the client is to ask again. */
+/* The file that the answer has bytes of, which are verified, until the next call; -1: the client is to ask again. */
 int nfs_held_get(struct nfs_held *held, struct content_source *content,
 	const struct nfs_answer *answer, uint32_t client_ip, uint64_t now_ms);
 void nfs_held_close(struct nfs_held *held);

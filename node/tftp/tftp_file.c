@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -13,9 +14,12 @@ static struct tftp_file **bucket_of(struct tftp_files *files, const uint8_t sha2
 	return &files->bucket[sha256[0] % TFTP_FILE_BUCKETS];
 }
 
-int tftp_file_map(struct tftp_files *files, int fd, uint64_t bytes, const uint8_t sha256[32],
-	struct tftp_file **ret_file)
+int tftp_file_map(
+	struct tftp_files *files, const struct content *content, struct tftp_file **ret_file)
 {
+	const uint8_t *sha256 = content->sha256;
+	uint64_t bytes = content->bytes;
+	int fd = content->fd;
 	struct tftp_file **bucket = bucket_of(files, sha256);
 	for (struct tftp_file *file = *bucket; file != NULL; file = file->next) {
 		if (file->bytes == bytes && memcmp(file->sha256, sha256, 32) == 0) {
@@ -32,10 +36,16 @@ int tftp_file_map(struct tftp_files *files, int fd, uint64_t bytes, const uint8_
 	struct tftp_file *file = calloc(1, sizeof *file);
 	if (file == NULL)
 		return -ENOMEM;
+	file->fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+	if (file->fd < 0) {
+		free(file);
+		return -EMFILE;
+	}
 	if (bytes > 0) {
 		void *data = mmap(NULL, (size_t)bytes, PROT_READ, MAP_SHARED, fd, 0);
 		if (data == MAP_FAILED) {
 			int status_code = -errno;
+			close(file->fd);
 			free(file);
 			return status_code;
 		}
@@ -45,6 +55,7 @@ int tftp_file_map(struct tftp_files *files, int fd, uint64_t bytes, const uint8_
 	file->bytes = bytes;
 	file->users = 1;
 	file->mapped = 1;
+	file->verifier = content_verifier_share(&content->verifier);
 	memcpy(file->sha256, sha256, 32);
 	file->next = *bucket;
 	*bucket = file;
@@ -165,8 +176,11 @@ void tftp_file_release(struct tftp_files *files, struct tftp_file *file)
 	if (--file->users > 0)
 		return;
 	if (file->mapped || file->relay != NULL) {
-		if (file->mapped)
+		if (file->mapped) {
 			unlink_file(files, file);
+			content_verifier_close(&file->verifier);
+			close(file->fd);
+		}
 		relay_close(file->relay);
 		if (file->data != NULL)
 			munmap(file->data, (size_t)file->bytes);

@@ -8,7 +8,7 @@
 #ifndef NODE_TFTP_TFTP_FILE_H
 #define NODE_TFTP_TFTP_FILE_H
 
-#include "node/images/relay.h"
+#include "node/content/content.h"
 
 #include <stddef.h>
 #include <stdint.h>
@@ -19,9 +19,11 @@ struct tftp_file {
 	uint8_t *data; /* NULL if bytes is 0 */
 	uint64_t bytes;
 	unsigned users;
-	uint8_t sha256[32];     /* of a mapped file */
-	int mapped;             /* else of one transfer alone: on the heap, or */
-	struct relay *relay;    /* on its way from another node, mapped when there is something */
+	uint8_t sha256[32];  /* of a mapped file */
+	int mapped;          /* else of one transfer alone: on the heap, or */
+	struct relay *relay; /* on its way from another node, mapped when there is something */
+	int fd;              /* of a mapped file, for its verifier */
+	struct content_verifier verifier;
 	struct tftp_file *next; /* in its bucket */
 };
 
@@ -30,11 +32,11 @@ struct tftp_files {
 	struct tftp_file *bucket[TFTP_FILE_BUCKETS];
 };
 
-/* The file with this hash, mapped from `fd` unless it is mapped already; the descriptor may be
- * closed at once. 0 with one more user in *ret_file, or negative errno. Release with
+/* A CONTENT_FILE, mapped unless a file with its hash is mapped already; the content may be closed
+ * at once. 0 with one more user in *ret_file, or negative errno. Release with
  * tftp_file_release(). */
-int tftp_file_map(struct tftp_files *files, int fd, uint64_t bytes, const uint8_t sha256[32],
-	struct tftp_file **ret_file);
+int tftp_file_map(
+	struct tftp_files *files, const struct content *content, struct tftp_file **ret_file);
 
 /* A file of its own, from a copy of `bytes` at `data`. NULL: no memory. */
 struct tftp_file *tftp_file_of_text(const void *data, size_t bytes);

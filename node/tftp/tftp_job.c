@@ -291,9 +291,20 @@ static void job_finish(struct tftp_job *job, enum tftp_transfer_end end)
 	}
 }
 
+static bool are_intact(const struct tftp_job *job, const struct tftp_transfer_effects *effects)
+{
+	const struct tftp_file *file = job->file;
+	uint64_t offset = (effects->first_block - 1) * job->transfer.blksize;
+	uint64_t end = effects->last_block * job->transfer.blksize;
+	end = end < file->bytes ? end : file->bytes;
+	return content_verify(&file->verifier, file->fd, offset, end - offset);
+}
+
 static int send_blocks(struct tftp_job *job, const struct tftp_transfer_effects *effects)
 {
 	uint64_t bytes;
+	if (!are_intact(job, effects))
+		return -EFAULT;
 	int status = tftp_socket_send_blocks(
 		&job->socket, &job->transfer, job->file->data, effects, &bytes);
 	tftp_count_add(job->table->counts, TFTP_COUNT_SENT_BYTES, bytes);
@@ -365,7 +376,7 @@ static void job_apply(struct tftp_job *job, struct tftp_transfer_effects effects
 		effects = tftp_transfer_on_gone(&job->transfer);
 	if (effects.end != TFTP_TRANSFER_RUNNING) {
 		job_finish(job, effects.end);
-	} else if (status == -EFAULT) { /* a page of the file could not be read */
+	} else if (status == -EFAULT) { /* a part of the file is damaged or unreadable */
 		if (job->file->mapped && job->table->suspect != NULL)
 			job->table->suspect(job->table->source, job->file->sha256);
 		send_error(job, "the server cannot read the file");

@@ -112,6 +112,8 @@ int blob_store_open(
 		err = make_directory(fd, "incoming");
 	if (err == 0)
 		err = make_directory(fd, "bad");
+	if (err == 0) /* on a full disk the node starts without it, and keeps checksums in memory */
+		(void)make_directory(fd, "sums");
 	if (err != 0) {
 		snprintf(ret_error, error_bytes, "image directory %s: %s", directory,
 			strerror(-err));
@@ -120,12 +122,14 @@ int blob_store_open(
 		return err;
 	}
 	store = calloc(1, sizeof *store);
-	if (store == NULL || pthread_mutex_init(&store->suspects_lock, NULL) != 0)
+	if (store == NULL || pthread_mutex_init(&store->suspects_lock, NULL) != 0 ||
+		pthread_mutex_init(&store->chunks_lock, NULL) != 0)
 		abort();
 	store->fd = fd;
 	atomic_init(&store->owners, 1);
 	remove_old(store, "incoming", BLOB_PART_KEEP_S);
 	remove_old(store, "bad", BLOB_BAD_KEEP_S);
+	blob_sums_remove_orphans(store);
 	*ret_store = store;
 	return 0;
 }
@@ -141,6 +145,9 @@ void blob_store_close(struct blob_store *store)
 {
 	if (store != NULL && atomic_fetch_sub(&store->owners, 1) == 1) {
 		close(store->fd);
+		for (size_t i = 0; i < BLOB_CHUNKS_CACHED; i++)
+			blob_chunks_close(store->chunks[i]);
+		pthread_mutex_destroy(&store->chunks_lock);
 		pthread_mutex_destroy(&store->suspects_lock);
 		free(store);
 	}
@@ -178,7 +185,7 @@ int blob_open(const struct blob_store *store, const uint8_t sha256[32], uint64_t
 	return fd;
 }
 
-int blob_hash_file(int fd, struct blob_hash *hash, uint64_t *ret_bytes)
+int blob_hash_file(int fd, struct blob_hash *hash, struct blob_sums *sums, uint64_t *ret_bytes)
 {
 	uint8_t *buffer = malloc(BLOB_READ_BYTES);
 	uint64_t total = 0;
@@ -190,6 +197,7 @@ int blob_hash_file(int fd, struct blob_hash *hash, uint64_t *ret_bytes)
 		got = pread(fd, buffer, BLOB_READ_BYTES, (off_t)total);
 		if (got > 0) {
 			blob_hash_update(hash, buffer, (size_t)got);
+			blob_sums_update(sums, buffer, (size_t)got);
 			total += (uint64_t)got;
 		}
 	} while (got > 0 || (got < 0 && errno == EINTR));
@@ -215,19 +223,20 @@ static int set_aside(struct blob_store *store, const uint8_t sha256[32])
 
 int blob_verify(struct blob_store *store, const uint8_t sha256[32])
 {
-	int fd = blob_open(store, sha256, NULL), err;
-	struct blob_hash *hash;
-	uint8_t actual[32];
-	uint64_t bytes;
+	struct blob_sums sums;
+	uint64_t bytes = 0;
+	int fd = blob_open(store, sha256, &bytes), err;
 
 	if (fd < 0)
 		return fd;
-	hash = blob_hash_new();
-	err = blob_hash_file(fd, hash, &bytes);
-	blob_hash_final(hash, actual);
+	blob_sums_init(&sums, sha256, bytes);
+	err = blob_sums_compute(&sums, fd);
+	if (err == 0)
+		blob_sums_save(&sums, store);
+	blob_sums_fini(&sums);
 	close(fd);
 	/* A sector that cannot be read is as bad as a wrong one. */
-	if (err == -EIO || (err == 0 && memcmp(actual, sha256, 32) != 0)) {
+	if (err == -EIO || err == -EBADMSG) {
 		err = set_aside(store, sha256);
 		return err != 0 ? err : -EBADMSG;
 	}
@@ -239,6 +248,7 @@ int blob_remove(struct blob_store *store, const uint8_t sha256[32])
 	char name[BLOB_NAME_BYTES];
 
 	blob_name(sha256, name);
+	blob_sums_remove(store, sha256);
 	return unlinkat(store->fd, name, 0) == 0 ? 0 : -errno;
 }
 

@@ -28,7 +28,7 @@ bool blob_exists(const struct blob_store *store, const uint8_t sha256[32], uint6
 /* A read-only descriptor (the caller closes it) and the size, or -ENOENT... */
 int blob_open(const struct blob_store *store, const uint8_t sha256[32], uint64_t *ret_bytes);
 /* Read all of it and compare: 0, -ENOENT, -EBADMSG (the bytes are wrong: the blob is set aside as
- * DIR/bad/...). */
+ * DIR/bad/...). The checksums of an intact blob (blob_chunks.h) are stored anew. */
 int blob_verify(struct blob_store *store, const uint8_t sha256[32]);
 int blob_remove(struct blob_store *store, const uint8_t sha256[32]);
 
@@ -97,5 +97,7 @@ struct blob_hash;
 struct blob_hash *blob_hash_new(void);
 void blob_hash_update(struct blob_hash *hash, const void *data, size_t bytes);
 void blob_hash_final(struct blob_hash *hash, uint8_t ret_sha256[32]); /* frees it */
+/* A fast 64-bit checksum of bytes of that blob. It detects damage, not forgery. */
+uint64_t blob_checksum(const uint8_t sha256[32], const uint8_t *data, size_t bytes);
 
 #endif

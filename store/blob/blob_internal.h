@@ -2,14 +2,15 @@
 #ifndef STORE_BLOB_BLOB_INTERNAL_H
 #define STORE_BLOB_BLOB_INTERNAL_H
 
-#include "store/blob/blob.h"
+#include "store/blob/blob_sums.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
 
-#define BLOB_NAME_BYTES (3 + 64 + 1)     /* "ab/" and 64 digits */
-#define BLOB_PART_BYTES (9 + 64 + 5 + 1) /* "incoming/", 64 digits, ".part" */
-#define BLOB_READ_BYTES (256u << 10)
+#define BLOB_NAME_BYTES    (3 + 64 + 1)     /* "ab/" and 64 digits */
+#define BLOB_PART_BYTES    (9 + 64 + 5 + 1) /* "incoming/", 64 digits, ".part" */
+#define BLOB_READ_BYTES    (256u << 10)
+#define BLOB_CHUNKS_CACHED 4096u /* blobs; of two with the same slot the later one stays */
 
 /* It waits, or was taken at the given time. */
 struct blob_suspect {
@@ -23,7 +24,11 @@ struct blob_store {
 	pthread_mutex_t suspects_lock; /* of the next two */
 	struct blob_suspect suspect[BLOB_SUSPECTS_MAX];
 	size_t suspect_count;
+	pthread_mutex_t chunks_lock;
+	struct blob_chunks *chunks[BLOB_CHUNKS_CACHED]; /* a share of each */
 };
+
+uint64_t blob_clock_ms(void); /* CLOCK_MONOTONIC */
 
 void blob_name(const uint8_t sha256[32], char ret_name[BLOB_NAME_BYTES]);
 void blob_part_name(const uint8_t sha256[32], char ret_name[BLOB_PART_BYTES]);
@@ -37,7 +42,7 @@ int blob_writer_prove(struct blob_writer *writer);
 /* Give the blob its name; *ret_made: the folder that holds it is new. Until that is synced,
  * blob_writer_abort(writer, false) takes the blob away again. */
 int blob_writer_name(struct blob_writer *writer, bool *ret_made);
-/* Read fd from its start to the end into the hash; *ret_bytes is what was read. */
-int blob_hash_file(int fd, struct blob_hash *hash, uint64_t *ret_bytes);
+/* Read fd from its start to the end into hash and sums; *ret_bytes is what was read. */
+int blob_hash_file(int fd, struct blob_hash *hash, struct blob_sums *sums, uint64_t *ret_bytes);
 
 #endif

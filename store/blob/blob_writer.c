@@ -26,6 +26,7 @@ struct blob_writer {
 	uint64_t expected_bytes, written_bytes;
 	uint64_t begun_bytes; /* that the disk was told to write */
 	struct blob_hash *hash;
+	struct blob_sums sums;
 	int fd;
 	bool is_unkept; /* in memory, without a name */
 	bool is_named;  /* as the blob; until then it is the part file */
@@ -105,7 +106,7 @@ static int part_resume(struct blob_writer *writer, bool resume)
 		return -errno;
 	if (!resume || (uint64_t)st.st_size > writer->expected_bytes)
 		return ftruncate(writer->fd, 0) == 0 ? 0 : -errno;
-	err = blob_hash_file(writer->fd, writer->hash, &writer->written_bytes);
+	err = blob_hash_file(writer->fd, writer->hash, &writer->sums, &writer->written_bytes);
 	return err;
 }
 
@@ -130,6 +131,7 @@ static void writer_free(struct blob_writer *writer)
 
 	if (writer->hash != NULL)
 		blob_hash_final(writer->hash, unused);
+	blob_sums_fini(&writer->sums);
 	if (writer->fd >= 0)
 		close(writer->fd); /* and with it the lock */
 	free(writer);
@@ -175,8 +177,10 @@ int blob_writer_open(struct blob_store *store, const uint8_t sha256[32], uint64_
 	err = part_open(store, name, &writer->fd);
 	if (err == 0)
 		err = part_check_room(writer);
-	if (err == 0)
+	if (err == 0) { /* only now is the size known to be reasonable */
+		blob_sums_init(&writer->sums, sha256, expected_bytes);
 		err = part_resume(writer, resume);
+	}
 	if (err != 0) {
 		writer_free(writer);
 		return err;
@@ -248,6 +252,7 @@ int blob_writer_append(struct blob_writer *writer, const void *data, size_t byte
 		if (put <= 0)
 			return put < 0 ? -errno : -EIO;
 		blob_hash_update(writer->hash, at, (size_t)put);
+		blob_sums_update(&writer->sums, at, (size_t)put);
 		at += put;
 		left -= (size_t)put;
 		writer->written_bytes += (uint64_t)put;
@@ -281,6 +286,7 @@ int blob_writer_name(struct blob_writer *writer, bool *ret_made)
 	*ret_made = mkdirat(writer->store->fd, folder, 0750) == 0;
 	if (!*ret_made && errno != EEXIST)
 		return -errno;
+	blob_sums_save(&writer->sums, writer->store);
 	if (fchmod(writer->fd, 0440) != 0 ||
 		renameat(writer->store->fd, part, writer->store->fd, name) != 0)
 		return -errno;

@@ -145,7 +145,7 @@ def test_a_holder_that_is_cut_off_loses_it_before_another_has_it(service, capsys
         lab.heal()
         lab.wait_serving()
         assert watch.owners(FIRST) == [mac_of(old), mac_of(new)]
-    old.wait_logged("no contact with a majority")
+    old.wait_logged("another node has priority for it")
 
 
 def test_a_pulled_cable_moves_it(service, capsys):

@@ -4,6 +4,7 @@
 #include "node/images/fetch_many.h"
 #include "node/images/guard.h"
 #include "node/images/plan.h"
+#include "store/blob/blob_sums.h"
 #include "tests/unit/node/content/content_fixture.h"
 
 #include <arpa/inet.h>
@@ -419,6 +420,23 @@ static void test_no_source_and_stop(void **state)
 	assert_false(blob_exists(net->here->blobs, net->sha256, NULL));
 }
 
+/* The source sends wrong bytes, as a node of an older version would. */
+static void damage_unnoticed(struct fixture *f, const struct blob_small *file)
+{
+	struct blob_sums sums;
+	uint8_t *wrong = malloc(file->bytes);
+
+	fixture_damage(f, file->sha256, 500);
+	int fd = blob_open(f->blobs, file->sha256, NULL);
+	assert_int_equal(pread(fd, wrong, file->bytes, 0), file->bytes);
+	close(fd);
+	blob_sums_init(&sums, file->sha256, file->bytes);
+	blob_sums_update(&sums, wrong, file->bytes);
+	blob_sums_save(&sums, f->blobs);
+	blob_sums_fini(&sums);
+	free(wrong);
+}
+
 /* One is written by somebody else, one is damaged there, and the last but one is not there: the rest
  * is left for another node. */
 static void test_many_come_together(void **state)
@@ -434,7 +452,7 @@ static void test_many_come_together(void **state)
 		fixture_blob((i == 4 ? net->b : net->a).f->blobs, (const char *)net->bytes + i,
 			files[i].bytes, files[i].sha256);
 	}
-	fixture_damage(net->a.f, files[3].sha256, 500);
+	damage_unnoticed(net->a.f, &files[3]);
 	assert_int_equal(blob_writer_open(net->here->blobs, files[1].sha256, files[1].bytes, false,
 				 &writer, NULL),
 		0);
