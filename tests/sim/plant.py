@@ -6,7 +6,7 @@ dropped; another constant is returned. What compiles to the same code costs noth
 of the file's folder, by a scenario, or by some seeds of a simulation: the fastest judges are asked first. What survives is of no
 consequence, or nothing demands what it breaks: then a test is missing.
 
-usage: tests/sim/plant.py FILE... --build DIR [--seed N] [--count N] [--seeds N] [--jobs N] [--slowest S]
+usage: tests/sim/plant.py FILE... --build DIR [--seed N] [--count N] [--seeds N] [--jobs N] [--slowest S] [--judges REGEX]
 """
 import argparse
 import concurrent.futures
@@ -128,10 +128,12 @@ def judges_of(build: Build, files: list[str], seeds: int) -> Iterator[Judge]:
 class Court:
     """The judges of some files, each with the time that it takes."""
 
-    def __init__(self, build: Build, files: list[str], seeds: int, slowest_s: float):
+    def __init__(self, build: Build, files: list[str], seeds: int, slowest_s: float, names: str):
         self.build = build
         self.of: dict[str, list[Judge]] = {file: [] for file in files}
         for judge in judges_of(build, files, seeds):
+            if not re.search(names, judge.name):
+                continue
             if judge.target not in build.links:
                 build.need(judge.target)
             sources = sources_in(build, judge.target)
@@ -180,6 +182,7 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--seeds", type=int, default=300, help="of each simulation")
     parser.add_argument("--jobs", type=int, default=1)
     parser.add_argument("--slowest", type=float, default=20, help="seconds that a judge may take")
+    parser.add_argument("--judges", default="", metavar="REGEX", help="only the tests and simulations whose names match")
     return parser.parse_args()
 
 
@@ -190,7 +193,7 @@ def main() -> int:
     texts = {file: (build.root / file).read_text(encoding="utf-8") for file in files}
     changes = [change for file in files for change in changes_of(file, texts[file])]
     random.Random(args.seed).shuffle(changes)
-    court, began, tally = Court(build, files, args.seeds, args.slowest), time.monotonic(), dict.fromkeys(files, (0, 0))
+    court, began, tally = Court(build, files, args.seeds, args.slowest, args.judges), time.monotonic(), dict.fromkeys(files, (0, 0))
     with tempfile.TemporaryDirectory(prefix="pxecluster-plant.") as directory, concurrent.futures.ThreadPoolExecutor(args.jobs) as pool:
         for file in files:
             with tempfile.TemporaryDirectory(dir=directory) as scratch:

@@ -87,6 +87,45 @@ static void the_first_level_does_not_have_it(void **state)
 	kit_fini(&kit);
 }
 
+/* The survivor may have leased from the block while it was alone, and not merged that yet. */
+static void a_doubted_block_of_the_survivor_stays_held(void **state)
+{
+	(void)state;
+	struct kit kit;
+	kit_init_three(&kit);
+	struct model *known = kit_load(&kit.disk);
+	assert_int_equal(kit_give(&kit, 1, 1), V(OK)); /* .19 */
+	assert_int_equal(kit_give(&kit, 3, 1), V(OK)); /* .18 */
+	assert_int_equal(kit_recover(&kit, 1, 1, false, UNKNOWN_S), V(OK));
+	model_doubt(kit.model, known, &kit.sink);
+	model_free(known);
+	uint64_t until_ms = model_unknown_until_ms(kit.model);
+	kit_at(&kit, 1000);
+	assert_int_equal(kit_known(&kit, until_ms), V(OK));
+	assert_true(model_sweep_due(kit.model, kit.now_ms));
+	assert_int_equal(kit_sweep(&kit, 0), V(OK));
+	assert_null(model_block_of(kit.model, IP(18)));
+	assert_non_null(model_block_of(kit.model, IP(19)));
+	assert_false(model_sweep_due(kit.model, until_ms - 1));
+	assert_true(model_sweep_due(kit.model, until_ms));
+	kit_fini(&kit);
+}
+
+static void a_block_that_is_free_already_keeps_its_time(void **state)
+{
+	(void)state;
+	struct kit kit;
+	kit_init_three(&kit);
+	assert_int_equal(kit_give(&kit, 3, 1), V(OK));
+	assert_int_equal(kit_leave(&kit, "pxe3", true), V(OK));
+	uint64_t free_at_ms = model_block_of(kit.model, IP(19))->free_at_ms;
+	kit_at(&kit, free_at_ms - KIT_START_MS + 1000);
+	assert_int_equal(kit_recover(&kit, 1, 1, false, UNKNOWN_S), V(OK));
+	assert_int_equal(kit_known(&kit, model_unknown_until_ms(kit.model)), V(OK));
+	assert_int_equal(model_block_of(kit.model, IP(19))->free_at_ms, free_at_ms);
+	kit_fini(&kit);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -95,6 +134,8 @@ int main(void)
 		cmocka_unit_test(a_reservation_made_since_waits_for_the_members_alone),
 		cmocka_unit_test(what_lost_members_held_is_free),
 		cmocka_unit_test(the_first_level_does_not_have_it),
+		cmocka_unit_test(a_doubted_block_of_the_survivor_stays_held),
+		cmocka_unit_test(a_block_that_is_free_already_keeps_its_time),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -672,6 +672,60 @@ static void test_r3_a_shorter_mclt_counts_when_all_know_it(void **state)
 	kit_fini(&kit);
 }
 
+static void test_r1_a_gift_of_64_addresses_is_one_whole_window(void **state)
+{
+	(void)state;
+	struct kit kit;
+	kit_init_bare(&kit);
+	kit_join(&kit, 2, FULL);
+	assert_int_equal(kit_subnet(&kit, "lab", "10.0.0.0", 24, NULL), V(OK));
+	assert_int_equal(kit_pool(&kit, "high", "lab", "10.0.0.100", "10.0.0.200"), V(OK));
+	assert_int_equal(kit_give(&kit, 1, 64), V(OK));
+	assert_true(model_block(kit.model, 1)->mask == UINT64_MAX);
+	kit_fini(&kit);
+}
+
+static void test_r1_a_return_has_1_to_1024_parts(void **state)
+{
+	(void)state;
+	struct kit kit;
+	Pxe__BlockPart part = PXE__BLOCK_PART__INIT, *parts[1025];
+	Pxe__ReserveReturn given = PXE__RESERVE_RETURN__INIT;
+	Pxe__Command command = PXE__COMMAND__INIT;
+	kit_init_three(&kit);
+	assert_int_equal(kit_give(&kit, 2, 1), V(OK));
+	part.serial = 1;
+	part.mask = BIT(19);
+	for (size_t i = 0; i < 1025; i++)
+		parts[i] = &part;
+	given.part = parts;
+	command.origin = 2;
+	command.op_case = PXE__COMMAND__OP_RESERVE_RETURN;
+	command.reserve_return = &given;
+	const size_t counts[] = {0, 1025, 1024};
+	for (size_t i = 0; i < 3; i++) {
+		given.n_part = counts[i];
+		command.seq = ++kit.seq;
+		assert_int_equal(kit_apply(&kit, &command), counts[i] == 1024 ? V(OK) : V(INVALID));
+	}
+	kit_fini(&kit);
+}
+
+static void test_r7_a_sweep_frees_no_more_blocks_than_it_may(void **state)
+{
+	(void)state;
+	struct kit kit;
+	kit_init_three(&kit);
+	assert_int_equal(kit_give(&kit, 3, 1), V(OK));
+	assert_int_equal(kit_give(&kit, 3, 1), V(OK));
+	assert_int_equal(kit_leave(&kit, "pxe3", true), V(OK));
+	kit_at(&kit, model_block(kit.model, 1)->free_at_ms - KIT_START_MS);
+	assert_int_equal(kit_sweep(&kit, 1), V(OK));
+	assert_null(model_block(kit.model, 1));
+	assert_non_null(model_block(kit.model, 2));
+	kit_fini(&kit);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -702,6 +756,9 @@ int main(void)
 		cmocka_unit_test(test_settle_is_judged_and_never_goes_back),
 		cmocka_unit_test(test_settle_is_bounded_and_goes_on),
 		cmocka_unit_test(test_r3_a_shorter_mclt_counts_when_all_know_it),
+		cmocka_unit_test(test_r1_a_gift_of_64_addresses_is_one_whole_window),
+		cmocka_unit_test(test_r1_a_return_has_1_to_1024_parts),
+		cmocka_unit_test(test_r7_a_sweep_frees_no_more_blocks_than_it_may),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

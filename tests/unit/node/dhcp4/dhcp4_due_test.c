@@ -1,0 +1,173 @@
+/* Requests that are held: for a confirmation of the state, for the quorum, or for another node. */
+#include "tests/unit/node/dhcp4/dhcp4_rig.h"
+
+static int setup(void **state)
+{
+	struct rig *rig = malloc(sizeof *rig);
+	assert_non_null(rig);
+	rig_init(rig);
+	*state = rig;
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	rig_fini(*state);
+	free(*state);
+	return 0;
+}
+
+static bool tick_after(struct rig *rig, uint64_t ms)
+{
+	rig_pass(rig, ms);
+	bool worked = dhcp4_engine_tick(rig->engine, &rig->view, &rig->effects);
+	rig_note_effects(rig);
+	return worked;
+}
+
+/* Client 1 repeats the REQUEST for its lease. The state was last confirmed in the same millisecond,
+ * which may have been before the request. */
+static void request_known_lease(struct rig *rig)
+{
+	struct ask ask = {.type = DHCP4_REQUEST, .client = 1, .xid = 9};
+	ask.requested = rig_lease(rig, 1);
+	rig->view.word_ms = rig->view.boot_ms;
+	rig_send(rig, &ask);
+	rig_expect_silence(rig);
+	assert_true(rig->effects.wants_word);
+}
+
+static void lose_quorum(struct rig *rig)
+{
+	rig->view.has_quorum = rig->view.fresh = false;
+	rig->view.waiting = true;
+}
+
+static void regain_quorum(struct rig *rig)
+{
+	rig->view.has_quorum = rig->view.fresh = true;
+	rig->view.waiting = false;
+}
+
+static void discover(struct rig *rig, unsigned client)
+{
+	rig_send(rig, &(struct ask){.type = DHCP4_DISCOVER, .client = client, .xid = client});
+}
+
+static void fail_proposal(struct rig *rig)
+{
+	assert_true(rig->effects.has_proposal);
+	dhcp4_engine_on_outcome(
+		rig->engine, &rig->view, rig->ticket, DHCP4_OUTCOME_NO_QUORUM, NULL, &rig->effects);
+	rig_note_effects(rig);
+}
+
+static void a_confirmation_from_after_the_request_releases_the_ack(void **state)
+{
+	struct rig *rig = *state;
+	request_known_lease(rig);
+	assert_false(tick_after(rig, 1));
+	rig->view.word_ms++;
+	assert_true(tick_after(rig, 1));
+	rig_expect_reply(rig, DHCP4_ACK);
+	assert_false(rig->effects.has_proposal);
+	assert_false(tick_after(rig, DHCP4_WORD_MS));
+}
+
+/* A machine that was paused resumes with the clock of its last confirmation [P1]. */
+static void without_a_later_confirmation_the_log_decides(void **state)
+{
+	struct rig *rig = *state;
+	request_known_lease(rig);
+	assert_false(tick_after(rig, DHCP4_WORD_MS - 1));
+	assert_true(tick_after(rig, 1));
+	assert_false(rig->effects.has_reply);
+	rig_commit(rig);
+	rig_expect_reply(rig, DHCP4_ACK);
+}
+
+static void a_request_that_waited_for_the_quorum_still_needs_a_confirmation(void **state)
+{
+	struct rig *rig = *state;
+	struct ask ask = {.type = DHCP4_REQUEST, .client = 1, .xid = 9};
+	ask.requested = rig_lease(rig, 1);
+	rig->view.word_ms = rig->view.boot_ms - 1;
+	lose_quorum(rig);
+	rig_send(rig, &ask);
+	assert_false(tick_after(rig, 10));
+	regain_quorum(rig);
+	assert_true(tick_after(rig, 10));
+	rig_expect_silence(rig);
+	assert_true(rig->effects.wants_word);
+}
+
+static void a_request_waits_for_the_quorum_for_a_limited_time(void **state)
+{
+	struct rig *rig = *state;
+	lose_quorum(rig);
+	discover(rig, 1);
+	rig_pass(rig, 1);
+	discover(rig, 2);
+	assert_false(tick_after(rig, DHCP4_WAIT_MS - 1));
+	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_NO_QUORUM), 1);
+	regain_quorum(rig);
+	assert_true(tick_after(rig, 0));
+	rig_commit(rig);
+	assert_int_equal(rig->reply.header.xid, 2);
+	assert_false(tick_after(rig, 0));
+}
+
+static void a_proposal_that_fails_is_repeated_until_the_first_deadline(void **state)
+{
+	struct rig *rig = *state;
+	discover(rig, 1);
+	fail_proposal(rig);
+	assert_false(tick_after(rig, DHCP4_RETRY_MS - 1));
+	assert_true(tick_after(rig, 1));
+	rig_pass(rig, DHCP4_WAIT_MS - DHCP4_RETRY_MS);
+	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_NO_QUORUM), 0);
+	fail_proposal(rig);
+	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_NO_QUORUM), 1);
+	assert_false(tick_after(rig, DHCP4_RETRY_MS));
+}
+
+static void a_retry_does_not_extend_the_wait_for_the_quorum(void **state)
+{
+	struct rig *rig = *state;
+	discover(rig, 1);
+	rig_pass(rig, DHCP4_WAIT_MS - 1);
+	lose_quorum(rig);
+	fail_proposal(rig);
+	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_NO_QUORUM), 0);
+	assert_false(tick_after(rig, 1));
+	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_NO_QUORUM), 1);
+}
+
+static void an_isolated_node_does_not_wait_for_its_proposals(void **state)
+{
+	struct rig *rig = *state;
+	discover(rig, 1);
+	assert_false(tick_after(rig, 10));
+	lose_quorum(rig);
+	rig->view.waiting = false;
+	rig->view.isolated = true;
+	assert_true(tick_after(rig, 10));
+	assert_int_equal(dhcp4_engine_pending(rig->engine), 0);
+	assert_false(tick_after(rig, 10));
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(a_confirmation_from_after_the_request_releases_the_ack),
+		TEST(without_a_later_confirmation_the_log_decides),
+		TEST(a_request_that_waited_for_the_quorum_still_needs_a_confirmation),
+		TEST(a_request_waits_for_the_quorum_for_a_limited_time),
+		TEST(a_proposal_that_fails_is_repeated_until_the_first_deadline),
+		TEST(a_retry_does_not_extend_the_wait_for_the_quorum),
+		TEST(an_isolated_node_does_not_wait_for_its_proposals),
+	};
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
