@@ -45,6 +45,7 @@ static void answer(struct dhcp4_engine *engine, const struct dhcp4_view *view,
 	if (held->purpose == DHCP4_PURPOSE_WORD) {
 		step.is_confirmed = view->word_ms > held->heard_ms;
 		step.has_waited = true;
+		step.delayed = true; /* a reply delay comes before this wait */
 	}
 	dhcp4_hold_remove(table, held);
 	if (dhcp4_step_resume(&step, held))

@@ -7,8 +7,8 @@
  *   packet -> decode -> is it for us? -> whose turn? -> another's: deferred
  *                                             |            | tick: that node is gone
  *                                             v            v
- *     known and fresh:          OFFER at once; ACK or NAK after a word that the state is still
- *                               the newest (dhcp4_wait.c) [R9]
+ *     known and fresh:          OFFER, ACK or NAK after a word that the state is still the
+ *                               newest (dhcp4_wait.c) [R9]
  *     else:                     PROPOSE, and wait (pending) -> outcome of the log -> OFFER, ACK,
  *                               NAK or silence
  *     a first OFFER, unless its

@@ -238,6 +238,13 @@ static void answer_discover(struct dhcp4_step *step)
 		offer_new(step);
 		return;
 	}
+	/* A virtual machine that has just resumed would offer what is another client's by now, and
+	 * the NAK that follows ends a UEFI boot [P4]. */
+	if (!is_confirmed(step) && !step->was_proposed) {
+		if (!dhcp4_wait_for_word(step))
+			offer_new(step);
+		return;
+	}
 	dhcp4_step_count(step->engine, DHCP4_COUNT_FROM_STATE);
 	dhcp4_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_DISCOVER, step->request->wanted_ip, "");
 	if (!dhcp4_ask_first(step, &lease))

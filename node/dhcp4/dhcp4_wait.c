@@ -1,8 +1,8 @@
 /* Requests that meet no quorum: whether there is one will be clear soon. Then they are answered, in
  * whichever way, without the client having to ask again [P3].
  *
- * And those that are acknowledged or refused from the state: first somebody else must say, after the
- * request came, that it is still the newest. A machine that slept without seeing it has another one.
+ * And those that are answered from the state: first somebody else must say, after the request came,
+ * that it is still the newest. A machine that slept without seeing it has another one.
  *
  * And DISCOVERs that find the pools empty while nodes return addresses of their reserves. */
 #include "node/dhcp4/dhcp4_step.h"

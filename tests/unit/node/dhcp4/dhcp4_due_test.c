@@ -156,6 +156,24 @@ static void an_isolated_node_does_not_wait_for_its_proposals(void **state)
 	assert_false(tick_after(rig, 10));
 }
 
+static void an_offer_of_a_known_lease_needs_a_confirmation_or_the_log(void **state)
+{
+	struct rig *rig = *state;
+	uint32_t ip = rig_lease(rig, 1);
+	for (unsigned is_confirmed = 0; is_confirmed < 2; is_confirmed++) {
+		rig->view.word_ms = rig->view.boot_ms;
+		discover(rig, 1);
+		rig_expect_silence(rig);
+		rig->view.word_ms += is_confirmed;
+		assert_true(tick_after(rig, DHCP4_WORD_MS));
+		assert_int_equal(rig->effects.has_proposal, !is_confirmed);
+		if (!is_confirmed)
+			rig_commit(rig);
+		rig_expect_reply(rig, DHCP4_OFFER);
+		assert_int_equal(rig->reply.header.yiaddr, ip);
+	}
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -168,6 +186,7 @@ int main(void)
 		TEST(a_proposal_that_fails_is_repeated_until_the_first_deadline),
 		TEST(a_retry_does_not_extend_the_wait_for_the_quorum),
 		TEST(an_isolated_node_does_not_wait_for_its_proposals),
+		TEST(an_offer_of_a_known_lease_needs_a_confirmation_or_the_log),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
