@@ -194,6 +194,7 @@ static void dispatch(struct sim *sim, struct sim_event *event)
 	case SIM_EVENT_CHECK: sim_check_now(sim); break;
 	case SIM_EVENT_OPERATION: sim_operator_on_event(sim, event); break;
 	case SIM_EVENT_RECUT: sim_fault_recut(sim); break;
+	case SIM_EVENT_LINKS_UP: sim_vary_on_links_up(sim, event->life); break;
 	case SIM_EVENT_RETURN: sim_disaster_return(node); break;
 	}
 }

@@ -362,6 +362,7 @@ void sim_check_offered(
 	const struct sim_address *address = sim_address(sim, client->ip);
 
 	note_promise(sim, node, client, ip);
+	client->offered_alone = client->offered_alone || is_isolated(node);
 	if (address == NULL || client->ip == ip || address->told.client != client->at + 1 ||
 		address->told.node != node->at || address->told.quorum ||
 		address->told.until_us < sim->now_us + LEFT_US || is_excused(address) ||

@@ -6,7 +6,7 @@
  *
  * A client counts its lease from when it sent the request (RFC 2131 §4.4.1), on an exact clock.
  * What it sends again has the same transaction id, or a new one each time: then only the answer to
- * the newest counts.
+ * the newest counts. Boot firmware has other rules up to its ACK: see sim_firmware.c.
  */
 #include "proto/wire/dhcp4_build.h"
 #include "tests/sim/cluster/sim.h"
@@ -38,12 +38,17 @@ struct sim_client *sim_client_new(struct sim *sim, unsigned subnet)
 	return client;
 }
 
-static void set_timer(struct sim *sim, struct sim_client *client, uint64_t after_us)
+void sim_client_set_timer(struct sim *sim, struct sim_client *client, uint64_t after_us)
 {
 	sim_post(sim, after_us,
 		&(struct sim_event){.kind = SIM_EVENT_CLIENT,
 			.client = (uint16_t)client->at,
 			.life = ++client->timer});
+}
+
+static bool is_in_firmware(const struct sim_client *client)
+{
+	return client->firmware.running != SIM_FIRMWARE_NONE;
 }
 
 /* ---- packets */
@@ -65,7 +70,9 @@ void sim_client_say(struct sim *sim, struct sim_client *client, const struct sim
 		.ciaddr = packet->ciaddr};
 	uint8_t bytes[DHCP4_MIN_BYTES + 100], id[SIM_CLIENT_IDENTITY_BYTES], uuid[17] = {0};
 
-	if (client->began_us != 0)
+	if (is_in_firmware(client))
+		header.secs = client->firmware.secs;
+	else if (client->began_us != 0)
 		header.secs = (uint16_t)((sim->now_us - client->began_us) / SIM_S);
 	if (client->relayed && packet->only < 0) {
 		header.giaddr = sim_ip(sim, client->subnet, 1);
@@ -83,8 +90,15 @@ void sim_client_say(struct sim *sim, struct sim_client *client, const struct sim
 	dhcp4_build_option(&builder, DHCP4_CLIENT_ID, id, sizeof id);
 	sim_client_uuid(client->at, uuid + 1);
 	dhcp4_build_option(&builder, DHCP4_CLIENT_UUID, uuid, sizeof uuid);
-	if (client->is_rapid && packet->type == DHCP4_DISCOVER)
+	if (packet->vendor_class != NULL) {
+		uint8_t architecture[2] = {0, (uint8_t)packet->architecture};
+
+		dhcp4_build_option(&builder, DHCP4_VENDOR_CLASS, packet->vendor_class,
+			strlen(packet->vendor_class));
+		dhcp4_build_option(&builder, DHCP4_CLIENT_ARCH, architecture, sizeof architecture);
+	} else if (client->is_rapid && packet->type == DHCP4_DISCOVER) {
 		dhcp4_build_option(&builder, DHCP4_RAPID_COMMIT, NULL, 0);
+	}
 	if (packet->server != 0)
 		dhcp4_build_ip4(&builder, DHCP4_SERVER_ID, packet->server);
 	if (packet->requested != 0)
@@ -157,7 +171,7 @@ static void enter(struct sim *sim, struct sim_client *client, enum sim_client_st
 	uint64_t wait_us = FIRST_RETRY_MS * SIM_MS;
 	if (state == SIM_CLIENT_RENEW || state == SIM_CLIENT_REBIND)
 		wait_us += (client->expires_us - sim->now_us) / 8;
-	set_timer(sim, client, wait_us + sim_random(sim, 200 * SIM_MS));
+	sim_client_set_timer(sim, client, wait_us + sim_random(sim, 200 * SIM_MS));
 }
 
 /* Begins anew. */
@@ -184,7 +198,9 @@ void sim_client_on(struct sim *sim, struct sim_client *client, uint64_t after_us
 	if (client->state != SIM_CLIENT_OFF)
 		return;
 	client->began_us = 0;
-	if (client->ip != 0 && sim_chance(sim, 500))
+	if (client->firmware.installed != SIM_FIRMWARE_NONE)
+		sim_firmware_start(sim, client, client->firmware.installed);
+	else if (client->ip != 0 && sim_chance(sim, 500))
 		enter(sim, client, SIM_CLIENT_REBOOT);
 	else
 		discover(sim, client);
@@ -196,6 +212,7 @@ void sim_client_off(struct sim *sim, struct sim_client *client)
 		return;
 	sim_trace(sim, SIM_TRACE_CLIENT, -1, (int)client->at, client->ip, 0, "off");
 	client->state = SIM_CLIENT_OFF;
+	client->firmware.running = SIM_FIRMWARE_NONE;
 	client->began_us = client->heard_us = 0;
 	client->timer++;
 	if (sim_chance(sim, 300))
@@ -226,7 +243,7 @@ static void give_up(struct sim *sim, struct sim_client *client, enum dhcp4_type 
 	client->ip = client->offered_ip = 0;
 	client->expires_us = 0;
 	client->began_us = client->heard_us = 0;
-	set_timer(sim, client, rest_us);
+	sim_client_set_timer(sim, client, rest_us);
 }
 
 void sim_client_release(struct sim *sim, struct sim_client *client)
@@ -253,7 +270,8 @@ static void back_off(struct sim *sim, struct sim_client *client)
 
 	wait_ms = wait_ms < RETRY_MAX_MS ? wait_ms : RETRY_MAX_MS;
 	send_state(sim, client);
-	set_timer(sim, client, (wait_ms + sim_random(sim, wait_ms / 2)) * (uint64_t)SIM_MS);
+	sim_client_set_timer(
+		sim, client, (wait_ms + sim_random(sim, wait_ms / 2)) * (uint64_t)SIM_MS);
 }
 
 /* Half of what is left, as RFC 2131 §4.4.5 wants it, but not for minutes. */
@@ -266,7 +284,7 @@ static void ask_again(struct sim *sim, struct sim_client *client)
 	wait_us = wait_us < RENEW_MIN_US ? RENEW_MIN_US : wait_us;
 	if (sim->now_us + wait_us > end_us)
 		wait_us = end_us > sim->now_us ? end_us - sim->now_us : 1;
-	set_timer(sim, client, wait_us);
+	sim_client_set_timer(sim, client, wait_us);
 }
 
 static void on_lease_timer(struct sim *sim, struct sim_client *client)
@@ -291,11 +309,19 @@ void sim_client_on_timer(struct sim *sim, struct sim_client *client, uint32_t ti
 		scenario_on_timer(sim, client);
 		return;
 	}
+	if (is_in_firmware(client)) {
+		sim_firmware_on_timer(sim, client);
+		return;
+	}
 	switch (client->state) {
 	case SIM_CLIENT_OFF: break;
 	case SIM_CLIENT_WAIT:
 		client->began_us = 0;
-		discover(sim, client);
+		/* A client that waits with an address is between two stages of its boot. */
+		if (client->firmware.installed != SIM_FIRMWARE_NONE && client->ip != 0)
+			sim_firmware_start(sim, client, SIM_FIRMWARE_IPXE);
+		else
+			discover(sim, client);
 		break;
 	case SIM_CLIENT_DISCOVER: back_off(sim, client); break;
 	case SIM_CLIENT_REQUEST:
@@ -319,6 +345,10 @@ static void on_offer(
 {
 	if (client->state != SIM_CLIENT_DISCOVER || message->header.yiaddr == 0)
 		return;
+	if (is_in_firmware(client)) {
+		sim_firmware_on_offer(sim, client, message->header.yiaddr);
+		return;
+	}
 	if (client->strays && sim_chance(sim, 50))
 		return; /* it liked another server better, and comes back */
 	sim->counts.offers++;
@@ -375,6 +405,7 @@ static void on_ack(struct sim *sim, struct sim_client *client, const struct dhcp
 		sim_fail(sim, SIM_CONTRACT, "client %u asked for %08x and is told %08x for %u s",
 			client->at, wanted, ip, lease_s);
 	note_wait(sim, client);
+	client->firmware.running = SIM_FIRMWARE_NONE;
 	client->ip = ip;
 	client->expires_us = client->asked_us + lease_s * (uint64_t)SIM_S;
 	client->t1_us = client->asked_us + lease_s * (uint64_t)SIM_S / 2;
@@ -388,7 +419,7 @@ static void on_ack(struct sim *sim, struct sim_client *client, const struct dhcp
 		/* The next stage of the boot asks for itself. */
 		client->boots++;
 		client->state = SIM_CLIENT_WAIT;
-		set_timer(sim, client, sim_random(sim, 500 * SIM_MS));
+		sim_client_set_timer(sim, client, sim_random(sim, 500 * SIM_MS));
 		return;
 	}
 	if (is_new && client->strays && sim_chance(sim, sim->chaos.decline)) {
@@ -396,7 +427,7 @@ static void on_ack(struct sim *sim, struct sim_client *client, const struct dhcp
 		return;
 	}
 	uint64_t t1_us = client->t1_us > sim->now_us ? client->t1_us - sim->now_us : 1;
-	set_timer(sim, client, t1_us);
+	sim_client_set_timer(sim, client, t1_us);
 	if (is_new)
 		ask_bootp(sim, client);
 }
@@ -410,8 +441,12 @@ static void on_nak(struct sim *sim, struct sim_client *client)
 		sim_check_given_up(sim, client, client->ip);
 	client->ip = 0;
 	client->expires_us = 0;
+	if (is_in_firmware(client)) {
+		sim_firmware_on_nak(sim, client);
+		return;
+	}
 	client->state = SIM_CLIENT_WAIT;
-	set_timer(sim, client, 100 * SIM_MS);
+	sim_client_set_timer(sim, client, 100 * SIM_MS);
 }
 
 void sim_client_on_reply(struct sim *sim, struct sim_client *client, struct sim_node *node,
@@ -458,6 +493,10 @@ void sim_client_on_sent(struct sim *sim, struct sim_client *client, struct sim_n
 		sim_trace(sim, SIM_TRACE_OFFER, (int)node->at, (int)client->at,
 			message.header.yiaddr, lease_s, "");
 		sim_check_offered(sim, node, client, message.header.yiaddr);
+		/* A resumed machine completes exchanges that the client has abandoned meanwhile. */
+		if (message.header.xid != client->xid && node->thaw_us != 0 &&
+			sim->now_us < node->thaw_us + SIM_S)
+			client->promised_ip = 0;
 	} else if (message.type == DHCP4_ACK) {
 		sim_check_told(sim, node, client, message.header.yiaddr, lease_s,
 			message.header.xid == client->xid);

@@ -53,7 +53,8 @@ static void fault_pause(struct sim *sim)
 {
 	struct sim_node *node = pick_node(sim);
 
-	sim_node_pause(node, some_time(sim));
+	sim_node_pause(node, sim_vary_pause_us(sim, some_time(sim)));
+	sim_vary_links_down(node);
 }
 
 static void fault_sleep(struct sim *sim)
@@ -62,8 +63,11 @@ static void fault_sleep(struct sim *sim)
 
 	/* Its wall clock tells of it, if that can be believed. A service address stays on its
 	 * interface for as long as before. */
-	if (node->wall_synchronised && sim->service_count == 0)
-		sim_node_freeze(node, sim_between(sim, 300, 12000) * (uint64_t)SIM_MS);
+	if (!node->wall_synchronised || sim->service_count > 0)
+		return;
+	uint64_t usual_us = sim_between(sim, 300, 12000) * (uint64_t)SIM_MS;
+	sim_node_freeze(node, sim_vary_pause_us(sim, usual_us));
+	sim_vary_links_down(node);
 }
 
 static void fault_stop(struct sim *sim)
@@ -444,6 +448,7 @@ void sim_heal(struct sim *sim)
 	sim->healed_us = sim->now_us;
 	sim_takeover_unquiet(sim, sim->now_us);
 	sim_heal_links(sim);
+	sim_firmware_remove(sim);
 	sim->chaos.peer_loss_permille = sim->chaos.segment_loss_permille = 0;
 	for (unsigned i = 0; i < sim->node_count; i++) {
 		struct sim_node *node = &sim->node[i];

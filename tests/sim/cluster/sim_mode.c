@@ -294,8 +294,34 @@ static const struct mode modes[] = {
 			.decline = 60,
 			LINKS,
 			.asks_link = true}},
+	{"rack", 1, 5, 0, 0, 0, 0, 0, false,
+		{.peer_loss_permille = 10,
+			.peer_repeat_permille = 10,
+			.peer_delay_ms = 4,
+			.segment_repeat_permille = 20,
+			.segment_delay_ms = 10,
+			.drift_ppm = 200}},
+	{"suspend", 3, 5, 0, 6, 30, 500, 900, false, {LINKS}},
 };
 #define MODES (sizeof modes / sizeof modes[0])
+
+/* Modes that follow a script of their own instead of drawing faults. */
+static const struct script {
+	const char *mode;
+	void (*options)(struct sim *sim, struct sim_options *options);
+	void (*run)(struct sim *sim);
+} scripts[] = {
+	{"rack", sim_rack_options, sim_rack_run},
+	{"suspend", sim_suspend_options, sim_suspend_run},
+};
+
+static const struct script *script_of(unsigned mode)
+{
+	for (size_t i = 0; i < sizeof scripts / sizeof scripts[0]; i++)
+		if (strcmp(scripts[i].mode, modes[mode].name) == 0)
+			return &scripts[i];
+	return NULL;
+}
 
 unsigned sim_mode_count(void)
 {
@@ -371,6 +397,9 @@ void sim_mode_options(
 		m->chaos.pool > 0 && ret_options->subnets > 1 && sim_chance(sim, 500);
 	ret_options->hosts =
 		m->chaos.is_slow || sim_chance(sim, 500) ? ret_options->clients / 4 : 0;
+	const struct script *script = script_of(mode);
+	if (script != NULL)
+		script->options(sim, ret_options);
 }
 
 void sim_mode_chaos(struct sim *sim, unsigned mode)
@@ -381,6 +410,7 @@ void sim_mode_chaos(struct sim *sim, unsigned mode)
 		sim->chaos.peer_loss_permille *= 10;
 	if (sim_chance(sim, 200))
 		sim->chaos.peer_loss_permille = sim->chaos.peer_repeat_permille = 0;
+	sim_vary_links(sim);
 }
 
 /* Whoever was lost is replaced while the chaos goes on, as far as it lets us. */
@@ -394,12 +424,9 @@ static void replace_lost(struct sim *sim)
 	sim_join(sim, leader, false);
 }
 
-void sim_mode_run(struct sim *sim)
+static void run_chaos(struct sim *sim)
 {
-	sim->link_answers = sim->chaos.asks_link || sim->chaos.restore + sim->chaos.left > 0;
-	sim_address_choose(sim, strcmp(modes[sim->options.mode].name, "service") == 0);
-	sim_setup(sim);
-	sim_post(sim, 1, &(struct sim_event){.kind = SIM_EVENT_CHECK});
+	sim_vary_clients(sim);
 	for (unsigned i = 0; i < sim->client_count; i++)
 		sim_client_on(sim, &sim->client[i], 1 + sim_random(sim, 3 * SIM_S));
 	sim_run_until(sim, sim->now_us + SIM_S);
@@ -411,6 +438,19 @@ void sim_mode_run(struct sim *sim)
 		sim_run_until(sim, sim->now_us + 200 * SIM_MS);
 		replace_lost(sim);
 	}
+}
+
+void sim_mode_run(struct sim *sim)
+{
+	sim->link_answers = sim->chaos.asks_link || sim->chaos.restore + sim->chaos.left > 0;
+	sim_address_choose(sim, strcmp(modes[sim->options.mode].name, "service") == 0);
+	sim_setup(sim);
+	sim_post(sim, 1, &(struct sim_event){.kind = SIM_EVENT_CHECK});
+	const struct script *script = script_of(sim->options.mode);
+	if (script != NULL)
+		script->run(sim);
+	else
+		run_chaos(sim);
 	sim_heal(sim);
 	sim_check_healed(sim);
 }
