@@ -63,7 +63,7 @@ struct address_service {
 	uint64_t missed_ms;       /* there was no interface by the name, then; 0: there is one */
 	uint64_t broken_until_ms; /* the kernel refused an address */
 	char lack[ADDRESS_WHY_BYTES];
-	bool lack_told, unfiltered, closing;
+	bool lack_told, unfiltered, closing, removed;
 	uint32_t told_slots; /* to the others */
 	bool told_can_hold, told_behind;
 	uint64_t told_serial;
@@ -97,8 +97,13 @@ __attribute__((format(printf, 4, 5))) static void tell(
 bool address_can_hold(const struct address_service *service)
 {
 	return service != NULL && service->lack[0] == '\0' && service->link.is_up &&
-	       service->input.may_hold && !service->closing &&
+	       service->input.may_hold && !service->closing && !service->removed &&
 	       now_ms(service) >= service->broken_until_ms;
+}
+
+void address_set_removed(struct address_service *service, bool removed)
+{
+	service->removed = removed;
 }
 
 bool address_is_behind(const struct address_service *service)

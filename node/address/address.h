@@ -46,6 +46,8 @@ void address_on_record(struct address_service *service, const uint8_t *key, size
 /* For PeerStatus. All slots that are in use while placements wait to be looked at. */
 uint32_t address_held_slots(const struct address_service *service);
 bool address_can_hold(const struct address_service *service);
+/* A node that was removed from the cluster holds no address, from its next look on. */
+void address_set_removed(struct address_service *service, bool removed);
 /* There are addresses, and the state has not been fresh for a while: see hold_is_behind(). */
 bool address_is_behind(const struct address_service *service);
 /* There are addresses, and no table of address_filter.h, for nftables refuses it. */

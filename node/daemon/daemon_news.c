@@ -126,6 +126,8 @@ void daemon_news_on_tick(struct daemon *daemon, const struct replica_view *now)
 		dial_the_silent(daemon, now);
 	if (daemon->dhcp4 != NULL)
 		dhcp4_server_set_removed(daemon->dhcp4, removal != DAEMON_REMOVAL_NONE);
+	if (daemon->addresses != NULL)
+		address_set_removed(daemon->addresses, removed);
 	if (removed && !daemon->removed) {
 		post(daemon, PXE__EVENT_KIND__EVENT_ALARM,
 			"%.63s was removed from the cluster and answers no DHCP. Stop its pxed. To "

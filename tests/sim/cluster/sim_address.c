@@ -484,7 +484,8 @@ static void look(struct sim_node *node)
 		replica_get_view(node->replica, &view);
 		hold_input_of(replica_model(node->replica), &view, &input);
 		input.now_ms = before_ms;
-		input.may_hold = input.may_hold && !node->closing;
+		input.may_hold =
+			input.may_hold && !node->closing && node->removal != DAEMON_REMOVAL_SURE;
 		node->can_hold = input.may_hold;
 		node->looked_serial = model_place_serial(replica_model(node->replica));
 		adopt_found(node, &input);
