@@ -726,6 +726,20 @@ static void test_r7_a_sweep_frees_no_more_blocks_than_it_may(void **state)
 	kit_fini(&kit);
 }
 
+static void test_r1_a_serial_is_not_used_again_after_a_restart(void **state)
+{
+	(void)state;
+	struct kit kit;
+	kit_init_three(&kit);
+	assert_int_equal(kit_give(&kit, 2, 1), V(OK));
+	assert_int_equal(kit_return(&kit, 2, 1, BIT(19)), V(OK));
+	model_free(kit.model);
+	kit.model = kit_load(&kit.disk);
+	assert_int_equal(kit_give(&kit, 2, 1), V(OK));
+	assert_int_equal(model_block_of(kit.model, IP(19))->serial, 2);
+	kit_fini(&kit);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -759,6 +773,7 @@ int main(void)
 		cmocka_unit_test(test_r1_a_gift_of_64_addresses_is_one_whole_window),
 		cmocka_unit_test(test_r1_a_return_has_1_to_1024_parts),
 		cmocka_unit_test(test_r7_a_sweep_frees_no_more_blocks_than_it_may),
+		cmocka_unit_test(test_r1_a_serial_is_not_used_again_after_a_restart),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

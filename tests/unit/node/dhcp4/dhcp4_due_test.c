@@ -174,6 +174,70 @@ static void an_offer_of_a_known_lease_needs_a_confirmation_or_the_log(void **sta
 	}
 }
 
+/* Sends DISCOVERs of new clients until one is left to node 2. */
+static void defer_one(struct rig *rig, unsigned *client)
+{
+	uint64_t before = rig_count(rig, DHCP4_COUNT_DEFERRED);
+	rig->view.live[1] = 2;
+	rig->view.live_count = 2;
+	while (rig_count(rig, DHCP4_COUNT_DEFERRED) == before)
+		(void)rig_ask(rig, &(struct ask){.type = DHCP4_DISCOVER, .client = ++*client});
+}
+
+static void take_overs_go_on_after_a_deferred_request_was_dropped(void **state)
+{
+	struct rig *rig = *state;
+	unsigned client = 0;
+	defer_one(rig, &client);
+	defer_one(rig, &client);
+	rig->view.live_count = 1;
+	assert_true(tick_after(rig, DHCP4_TURN_MS));
+	rig_commit(rig);
+	rig->view.live_count = 2;
+	assert_false(tick_after(rig, DHCP4_WATCH_MS));
+	defer_one(rig, &client);
+	rig->view.live_count = 1;
+	assert_true(tick_after(rig, DHCP4_TURN_MS));
+	rig_commit(rig);
+	assert_int_equal(rig_count(rig, DHCP4_COUNT_TAKEN_OVER), 2);
+	/* An isolated node answers late as a rule, which is no take-over. */
+	defer_one(rig, &client);
+	rig->view.live_count = 1;
+	rig->view.has_quorum = rig->view.fresh = false;
+	rig->view.isolated = true;
+	assert_true(tick_after(rig, DHCP4_TURN_MS));
+	assert_int_equal(rig_count(rig, DHCP4_COUNT_TAKEN_OVER), 2);
+}
+
+static void a_delayed_offer_is_not_delayed_again_after_its_confirmation(void **state)
+{
+	struct rig *rig = *state;
+	Pxe__Put put = PXE__PUT__INIT;
+	Pxe__Subnet subnet = *model_subnet(rig->model, "lab");
+	Pxe__Quirks quirks = PXE__QUIRKS__INIT;
+	(void)rig_lease(rig, 1);
+	quirks.reply_delay_ms = 500;
+	subnet.quirks = &quirks;
+	put.object_case = PXE__PUT__OBJECT_SUBNET;
+	put.subnet = &subnet;
+	rig_put(rig, &put);
+	rig->view.word_ms = 0;
+	discover(rig, 1);
+	assert_true(tick_after(rig, 500));
+	rig->view.word_ms = rig->view.boot_ms + 1;
+	assert_true(tick_after(rig, 2));
+	rig_expect_reply(rig, DHCP4_OFFER);
+}
+
+static void a_failed_proposal_is_not_repeated_once_dhcp_is_off(void **state)
+{
+	struct rig *rig = *state;
+	discover(rig, 1);
+	rig_mode(rig, PXE__DHCP_MODE__DHCP_OFF);
+	fail_proposal(rig);
+	assert_false(tick_after(rig, DHCP4_RETRY_MS));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -187,6 +251,9 @@ int main(void)
 		TEST(a_retry_does_not_extend_the_wait_for_the_quorum),
 		TEST(an_isolated_node_does_not_wait_for_its_proposals),
 		TEST(an_offer_of_a_known_lease_needs_a_confirmation_or_the_log),
+		TEST(take_overs_go_on_after_a_deferred_request_was_dropped),
+		TEST(a_delayed_offer_is_not_delayed_again_after_its_confirmation),
+		TEST(a_failed_proposal_is_not_repeated_once_dhcp_is_off),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
