@@ -66,7 +66,7 @@ static const struct command_option join_options[] = {
 
 static const struct command_option health_options[] = {
 	{"wait", NULL, false,
-		"wait until it is healthy, for at most --timeout (here 10m by default)"},
+		"wait until all nodes are ready, for at most --timeout (here 10m by default)"},
 };
 
 static const struct command_option rotate_options[] = {
@@ -339,7 +339,9 @@ const struct command command_table[] = {
 		"  pxectl status\n  pxectl -o json status | jq .nodes", NO_OPTIONS, cmd_status},
 	{"health", NULL, "", 0, 0, "check that the cluster is healthy, for monitoring",
 		"Exit code 0: healthy. 1: not healthy, or no node answers; the reasons are "
-		"printed, one per line. (status exits with 0 whatever it shows.)",
+		"printed, one per line. (status exits with 0 whatever it shows.) A cluster is "
+		"also not healthy when machines cannot boot, for example because a kernel is "
+		"missing. --wait prints such reasons, but exits with 0 once the nodes are ready.",
 		"  pxectl health\n  pxectl --timeout 5m health --wait", OPTIONS(health_options),
 		cmd_health},
 	{"watch", NULL, "[HOST|MAC]", 0, 1, "show boots on all nodes as they happen",

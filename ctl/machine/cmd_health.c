@@ -27,6 +27,7 @@ static int ask(struct ctl *ctl, unsigned timeout_ms, struct health *ret_health)
 	result = client_try(ctl, &request, &reply, text, sizeof text);
 	ctl->timeout_ms = saved_ms;
 	ret_health->count = 0;
+	ret_health->ready = false;
 	if (result == CTL_UNREACHABLE && text[0] != '\0') {
 		for (char *line = strtok(text, "\n"); line != NULL; line = strtok(NULL, "\n"))
 			health_add(ret_health, "%s", line + strspn(line, " "));
@@ -50,6 +51,7 @@ static int print_json(const struct ctl *ctl, const struct health *health)
 	for (size_t i = 0; i < health->count; i++)
 		json_array_append_new(reasons, json_string(health->reason[i]));
 	json_object_set_new(all, "healthy", json_boolean(health->count == 0));
+	json_object_set_new(all, "ready", json_boolean(health->ready));
 	json_object_set_new(all, "reasons", reasons);
 	text = json_dumps(all, JSON_INDENT(2));
 	json_decref(all);
@@ -70,7 +72,7 @@ static int print(const struct ctl *ctl, const struct health *health)
 		fprintf(ctl->out, "healthy\n");
 	for (size_t i = 0; ctl->format != CTL_JSON && i < health->count; i++)
 		fprintf(ctl->out, "%s\n", health->reason[i]);
-	return result == CTL_OK && health->count > 0 ? CTL_NO : result;
+	return result;
 }
 
 int cmd_health(struct ctl *ctl, const struct invocation *in)
@@ -90,7 +92,7 @@ int cmd_health(struct ctl *ctl, const struct invocation *in)
 		result = ask(
 			ctl, left_ms < HEALTH_ASK_MS || !wait ? left_ms : HEALTH_ASK_MS, health);
 		spent_ms = ctl_now_ms() - start_ms;
-		if (result != CTL_OK || health->count == 0 || !wait ||
+		if (result != CTL_OK || health->ready || !wait ||
 			spent_ms + HEALTH_PAUSE_MS >= limit_ms)
 			break;
 		ctl_pause(HEALTH_PAUSE_MS);
@@ -100,6 +102,9 @@ int cmd_health(struct ctl *ctl, const struct invocation *in)
 	}
 	if (result == CTL_OK)
 		result = print(ctl, health);
+	/* --wait paces restarts, which a problem of the configuration must not hold up. */
+	if (result == CTL_OK && (wait ? !health->ready : health->count > 0))
+		result = CTL_NO;
 	free(health);
 	return result;
 }

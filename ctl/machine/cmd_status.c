@@ -249,6 +249,7 @@ int cmd_node_list(struct ctl *ctl, const struct invocation *in)
 		Pxe__Status nodes = PXE__STATUS__INIT;
 		nodes = *reply->state;
 		nodes.n_pools = nodes.n_warnings = nodes.n_counters = nodes.n_service = 0;
+		nodes.n_problems = 0;
 		result = ctl_print_json(ctl, &nodes.base);
 	} else if (ctl->format == CTL_NAME) {
 		for (size_t i = 0; i < reply->state->n_nodes; i++)

@@ -1,5 +1,6 @@
 #include "ctl/machine/doctor.h"
 
+#include "ctl/machine/health.h"
 #include "ctl/talk/cmd.h"
 #include "ctl/talk/show.h"
 #include "proto/wire/text.h"
@@ -78,6 +79,8 @@ static void check_node(struct doctor *doctor, const Pxe__NodeStatus *node)
 	} else if (node->behind > CLUSTER_BEHIND) {
 		doctor_tell(doctor, DOCTOR_WARN, what,
 			"%" PRIu64 " entries behind: look at its disk and network", node->behind);
+	} else if (node->disk_full) {
+		doctor_tell(doctor, DOCTOR_WARN, what, "its disk is full: make room there");
 	} else if (node->free_bytes > 0 && node->free_bytes < CLUSTER_DISK_LOW) {
 		doctor_tell(doctor, DOCTOR_WARN, what, "%s of disk left: make room there",
 			show_size(node->free_bytes, size));
@@ -249,6 +252,19 @@ static void check_dns(struct doctor *doctor)
 	}
 }
 
+static void check_problems(struct doctor *doctor)
+{
+	const Pxe__Status *status = doctor->status;
+
+	if (status->no_space)
+		doctor_tell(doctor, DOCTOR_BAD, "disks", "%s", HEALTH_NO_SPACE);
+	for (size_t i = 0; i < status->n_problems; i++) {
+		const Pxe__Problem *problem = status->problems[i];
+		if (strcmp(problem->kind, "pool") != 0) /* check_pools() reports those */
+			doctor_tell(doctor, DOCTOR_BAD, problem->kind, "%s", problem->text);
+	}
+}
+
 void doctor_cluster(struct doctor *doctor)
 {
 	if (doctor->status == NULL) {
@@ -271,4 +287,5 @@ void doctor_cluster(struct doctor *doctor)
 	check_http(doctor);
 	check_service(doctor);
 	check_dns(doctor);
+	check_problems(doctor);
 }

@@ -54,6 +54,7 @@ void health_of(const Pxe__Status *status, struct health *ret_health)
 {
 	assert(status != NULL && ret_health != NULL);
 	ret_health->count = 0;
+	ret_health->ready = status->ready || strcmp(status->health, "healthy") == 0;
 	if (strcmp(status->health, "healthy") == 0)
 		return;
 	if (strcmp(status->health, "no quorum") == 0) {
@@ -65,10 +66,15 @@ void health_of(const Pxe__Status *status, struct health *ret_health)
 		judge_service(status, ret_health);
 	}
 	if (status->no_space)
-		health_add(ret_health, "no space: the disks of a majority are nearly full");
-	if (ret_health->count == 0) /* what stands behind it is among the node's warnings */
+		health_add(ret_health, "%s", HEALTH_NO_SPACE);
+	if (ret_health->count == 0 && !status->ready) {
+		/* The cause is among the node's warnings, which include the problems. */
 		for (size_t i = 0; i < status->n_warnings; i++)
 			health_add(ret_health, "%s", status->warnings[i]);
+	} else {
+		for (size_t i = 0; i < status->n_problems; i++)
+			health_add(ret_health, "%s", status->problems[i]->text);
+	}
 	if (ret_health->count == 0)
 		health_add(ret_health, "%s calls the cluster %s", status->node, status->health);
 }

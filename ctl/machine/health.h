@@ -8,9 +8,13 @@
 #include <stddef.h>
 
 #define HEALTH_REASONS_MAX 64
-#define HEALTH_TEXT_BYTES  400
+#define HEALTH_TEXT_BYTES  640
+#define HEALTH_NO_SPACE                                                                            \
+	"no space: the disks of a majority are nearly full; "                                      \
+	"new leases are refused until you free space there"
 
 struct health {
+	bool ready;   /* the nodes are up and in agreement; there may still be reasons */
 	size_t count; /* of reasons; 0: it is healthy. More than HEALTH_REASONS_MAX are left out */
 	char reason[HEALTH_REASONS_MAX][HEALTH_TEXT_BYTES];
 };

@@ -56,7 +56,8 @@ static enum canvas_look judge_well(const Pxe__Status *status, char *text)
 static enum canvas_look judge(const Pxe__Status *status, char *text)
 {
 	static const char lost[] = "no quorum: ";
-	bool is_degraded = strcmp(status->health, "degraded") == 0, is_bad = status->no_space;
+	bool is_degraded = strcmp(status->health, "degraded") == 0,
+	     is_bad = status->no_space || status->n_problems > 0;
 	struct health health;
 	size_t up, all;
 

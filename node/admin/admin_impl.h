@@ -9,6 +9,7 @@
 
 #include "node/admin/admin.h"
 #include "node/admin/admin_unread.h"
+#include "node/boot/boot_check.h"
 #include "node/gate/gate.h"
 #include "proto/msg/admin.pb-c.h"
 #include "store/model/state_level_fields.h"
@@ -132,6 +133,12 @@ struct admin_imported {
 	char who[ADMIN_USER_BYTES + 8];
 };
 
+/* The last result of boot_check(), which is too costly to repeat for every status. */
+struct admin_boot_cache {
+	struct boot_report report;
+	uint64_t revision, expires_ms;
+};
+
 struct admin {
 	struct admin_config config;
 	struct admin_door doors[ADMIN_DOORS];
@@ -162,6 +169,7 @@ struct admin {
 	void *web_ctx;
 	struct admin_stats stats;
 	struct admin_imported imported;
+	struct admin_boot_cache boot_cache;
 	uint64_t join_told_ms, joins_untold; /* refused joins in the log */
 	uint64_t join_second; /* of the loop's time; joins with unknown tokens in it */
 	unsigned joins_in_second;

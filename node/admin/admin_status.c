@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define STATUS_BEHIND    1000u /* entries: more is told as a state */
-#define STATUS_POOL_FULL 90u   /* per cent */
+#define STATUS_BEHIND         1000u /* entries: more is told as a state */
+#define STATUS_LEVEL_PROBLEMS 3u    /* a pxectl of this level or above knows Status.problems */
 
 /* ---- images */
 
@@ -158,6 +158,7 @@ static void add_held(struct status *status, const struct replica_member_view *vi
 	node->held_ip = status->held_ip[n];
 	node->n_held_ip = admin_service_held(
 		admin_model(status->admin), view->status.held_slots, status->held_ip[n]);
+	node->disk_full = view->status.disk_full;
 	node->can_hold = view->status.can_hold;
 	node->busy = view->status.busy;
 	node->unfiltered = view->status.unfiltered;
@@ -227,12 +228,6 @@ static void add_pool(struct status *status, const struct model_pool_use *use)
 	shown->used = use->used;
 	shown->reserve = use->reserve;
 	status->pool_list[n] = shown;
-	if (shown->size > 0 && shown->used * 100 >= shown->size * STATUS_POOL_FULL) {
-		admin_status_warn(status,
-			"pool %s is %s: %" PRIu64 " of %" PRIu64 " used; add one: pxectl pool add",
-			shown->name, shown->used == shown->size ? "full" : "nearly full",
-			shown->used, shown->size);
-	}
 }
 
 static void add_pools(struct status *status)
@@ -417,10 +412,12 @@ static void fill_head(struct status *status)
 	status->message.cluster_ms = replica_now_ms(status->admin->config.replica);
 }
 
+static char healthy[] = "healthy", degraded[] = "degraded";
+
+/* The health of the nodes, without regard to Status.problems. */
 static char *health_of(const struct status *status)
 {
-	static char healthy[] = "healthy", degraded[] = "degraded", none[] = "no quorum",
-		    removed[] = "removed";
+	static char none[] = "no quorum", removed[] = "removed";
 
 	if (admin_is_removed(status->admin))
 		return removed;
@@ -460,6 +457,7 @@ static void fill(struct status *status)
 	status->message.pools = status->pool_list;
 	status->message.counters = status->counter_list;
 	status->message.warnings = status->warning_list;
+	status->message.problems = status->problem_list;
 	fill_head(status);
 	admin_status_warn_of_settings(status, model_settings(model));
 	add_pools(status);
@@ -473,6 +471,7 @@ static void fill(struct status *status)
 	warn_of_images(status);
 	for (unsigned i = 0; i < status->view.member_count; i++)
 		add_node(status, i);
+	admin_status_find_problems(status);
 	admin_status_warn_of_nodes(status);
 	add_service(status);
 	add_level(status);
@@ -481,6 +480,9 @@ static void fill(struct status *status)
 	add_counters(status);
 	admin_status_warn_of_http(status);
 	status->message.health = health_of(status);
+	status->message.ready = status->message.health == healthy;
+	if (status->message.ready && status->message.n_problems > 0)
+		status->message.health = degraded;
 }
 
 const Pxe__Status *admin_status_new(struct admin *admin)
@@ -510,6 +512,10 @@ void admin_on_status(struct admin *admin, const struct admin_client *client)
 	}
 	reply.body_case = PXE__ADMIN_REPLY__BODY_STATE;
 	reply.state = (Pxe__Status *)(uintptr_t)status;
+	/* `health --wait` of an older pxectl knows only this word, and a problem must not stall the
+	 * upgrade that it waits in. It still gets the problems as warnings. */
+	if (status->ready && client->level < STATUS_LEVEL_PROBLEMS)
+		reply.state->health = healthy;
 	admin_reply(admin, client, &reply);
 	admin_status_free(status);
 }

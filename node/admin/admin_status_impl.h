@@ -1,5 +1,5 @@
 /* node/admin/admin_status_impl.h: a status in the making: admin_status.c fills it,
- * admin_status_warn.c judges it. */
+ * admin_status_warn.c and admin_status_problem.c judge it. */
 #ifndef NODE_ADMIN_ADMIN_STATUS_IMPL_H
 #define NODE_ADMIN_ADMIN_STATUS_IMPL_H
 
@@ -8,6 +8,8 @@
 
 #define STATUS_POOLS_MAX    256
 #define STATUS_WARNINGS_MAX 24
+#define STATUS_PROBLEMS_MAX 12
+#define STATUS_LINES_MAX    (STATUS_WARNINGS_MAX + STATUS_PROBLEMS_MAX)
 
 struct status {
 	Pxe__Status message; /* first: admin_status_new() gives it out */
@@ -18,7 +20,8 @@ struct status {
 	Pxe__PoolStatus pools[STATUS_POOLS_MAX], *pool_list[STATUS_POOLS_MAX];
 	Pxe__Counter counters[ADMIN_COUNTERS_MAX], *counter_list[ADMIN_COUNTERS_MAX];
 	char counter_names[ADMIN_COUNTERS_MAX][48];
-	char warnings[STATUS_WARNINGS_MAX][640], *warning_list[STATUS_WARNINGS_MAX];
+	char warnings[STATUS_LINES_MAX][640], *warning_list[STATUS_LINES_MAX];
+	Pxe__Problem problems[STATUS_PROBLEMS_MAX], *problem_list[STATUS_PROBLEMS_MAX];
 	unsigned versions, held[MODEL_MEMBERS_MAX], missing[MODEL_MEMBERS_MAX];
 	const char *missing_image[MODEL_MEMBERS_MAX]; /* one of them */
 	unsigned lost; /* versions that no node has; not among the missing */
@@ -35,6 +38,12 @@ struct status {
 /* One more line for the operator; beyond STATUS_WARNINGS_MAX they are left out. */
 void admin_status_warn(struct status *status, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
+/* Adds a problem and its warning; beyond STATUS_PROBLEMS_MAX they are left out. `kind` is a string
+ * literal. */
+void admin_status_problem(struct status *status, const char *kind, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
+/* Call it after the nodes and pools are filled in. */
+void admin_status_find_problems(struct status *status);
 /* What the node knows of the others is old, and nothing to look after. */
 bool admin_status_is_out(const struct status *status);
 void admin_status_warn_of_settings(struct status *status, const Pxe__Settings *settings);

@@ -15,18 +15,41 @@
 #define STATUS_DISK_LOW    (512ull * 1000 * 1000)
 #define STATUS_REPAIRED_MS (24ull * 3600 * 1000) /* so long a repaired state is told */
 
+__attribute__((format(printf, 2, 0))) static char *add_line(
+	struct status *status, const char *format, va_list args)
+{
+	size_t i = status->message.n_warnings++;
+
+	vsnprintf(status->warnings[i], sizeof status->warnings[i], format, args);
+	status->warning_list[i] = status->warnings[i];
+	return status->warnings[i];
+}
+
 void admin_status_warn(struct status *status, const char *format, ...)
 {
-	size_t i = status->message.n_warnings;
 	va_list args;
 
-	if (i == STATUS_WARNINGS_MAX)
+	if (status->message.n_warnings - status->message.n_problems == STATUS_WARNINGS_MAX)
 		return;
 	va_start(args, format);
-	vsnprintf(status->warnings[i], sizeof status->warnings[i], format, args);
+	add_line(status, format, args);
 	va_end(args);
-	status->warning_list[i] = status->warnings[i];
-	status->message.n_warnings++;
+}
+
+void admin_status_problem(struct status *status, const char *kind, const char *format, ...)
+{
+	size_t i = status->message.n_problems;
+	va_list args;
+
+	if (i == STATUS_PROBLEMS_MAX)
+		return;
+	pxe__problem__init(&status->problems[i]);
+	status->problems[i].kind = (char *)(uintptr_t)kind;
+	va_start(args, format);
+	status->problems[i].text = add_line(status, format, args);
+	va_end(args);
+	status->problem_list[i] = &status->problems[i];
+	status->message.n_problems++;
 }
 
 static uint64_t counter_of(const struct status *status, const char *name)
@@ -132,6 +155,9 @@ static void warn_of_nodes(struct status *status)
 				"the disk of node %s is nearly full; once it is full, the "
 				"node stops: free space there",
 				node->name);
+		} else if (node->disk_full) {
+			admin_status_warn(status, "the disk of node %s is full; free space there",
+				node->name);
 		} else if (node->free_bytes > 0 && node->free_bytes < STATUS_DISK_LOW) {
 			admin_status_warn(status,
 				"node %s has little disk left: %s; free space there", node->name,
@@ -226,20 +252,8 @@ static void warn_of_voters(struct status *status)
 	}
 }
 
-/* After a recovery, or of a broken promise. */
-static void warn_of_unknown(struct status *status)
+static void warn_of_conflicts(struct status *status)
 {
-	char text[TEXT_DURATION_BYTES];
-
-	if (status->message.unknown_until_ms > status->message.cluster_ms) {
-		admin_status_warn(status,
-			"some leases may be unknown here: for %s more, new machines wait or "
-			"get one of a node's own addresses; if all machines are off: pxectl "
-			"cluster known",
-			text_duration_short(admin_whole_seconds(status->message.unknown_until_ms -
-								status->message.cluster_ms),
-				text));
-	}
 	if (status->message.merge_conflicts > 0) {
 		admin_status_warn(status,
 			"%" PRIu64
@@ -333,7 +347,7 @@ void admin_status_warn_of_settings(struct status *status, const Pxe__Settings *s
 		admin_quorum_advice(&status->view, model, text, sizeof text);
 		admin_status_warn(status, "%.390s", text);
 	}
-	warn_of_unknown(status);
+	warn_of_conflicts(status);
 	warn_of_secrets(status);
 	warn_of_api_key(status);
 	warn_of_dns(status);

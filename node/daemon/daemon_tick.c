@@ -9,6 +9,8 @@
 #include <sys/statvfs.h>
 #include <systemd/sd-daemon.h>
 
+#define TICK_DISK_FULL_BYTES (4u << 20) /* a disk with less free space counts as full */
+
 /* The instruction of the first start is done with once our own member record is durable here: from
  * then on the state says who we are, and an emptied disk can never be taken for a first start
  * again. */
@@ -29,11 +31,15 @@ static void finish_start(struct daemon *daemon)
 	daemon->start = (struct node_start){.kind = NODE_START_NONE};
 }
 
-static uint64_t free_bytes_of(const char *directory)
+static void tell_disk(const char *directory, Pxe__PeerStatus *status)
 {
 	struct statvfs fs;
 
-	return statvfs(directory, &fs) == 0 ? (uint64_t)fs.f_bavail * fs.f_frsize : 0;
+	if (statvfs(directory, &fs) != 0)
+		return;
+	status->free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
+	/* Some file systems, such as ramfs, report no size at all. */
+	status->disk_full = fs.f_blocks > 0 && status->free_bytes < TICK_DISK_FULL_BYTES;
 }
 
 void daemon_tick_get_isolation(struct daemon *daemon, struct dhcp4_isolation *ret_isolation)
@@ -105,7 +111,7 @@ void daemon_tick_tell_peers(struct daemon *daemon, const struct replica_view *vi
 	}
 	status.boots =
 		atomic_load(&daemon->scripts) - daemon->scripts_at[daemon->ticks % DAEMON_BOOTS_S];
-	status.free_bytes = free_bytes_of(daemon->conf.data_dir);
+	tell_disk(daemon->conf.data_dir, &status);
 	status.stopping = daemon->stopping;
 	if (daemon->puller != NULL) {
 		struct image_puller_stats images;

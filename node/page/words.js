@@ -47,6 +47,9 @@ function kindWords(kind) {
 const ARCHES = {0: "BIOS", 6: "UEFI 32-bit", 7: "UEFI", 9: "UEFI", 10: "UEFI ARM 32-bit", 11: "UEFI ARM", 16: "UEFI HTTP", 19: "UEFI ARM HTTP"};
 const archWords = (arch) => ARCHES[arch] || `architecture ${arch}`;
 
+/* Short forms; the warnings have the details. */
+const PROBLEMS = {boot: "some machines cannot boot", pool: "a pool is full", recovery: "new machines get no address yet", disks: "the disks are full"};
+
 /* How the cluster is: {level: good, warn or bad; text}. */
 function judge(status) {
 	const down = status.nodes.filter((node) => node.state === "down").map((node) => node.name);
@@ -70,8 +73,10 @@ function judge(status) {
 		why.push(`${address.ip}: ${address.problem}`);
 	if (status.no_space)
 		why.push("the disks are nearly full");
+	const problems = status.problems || []; // nodes before 0.3.0 send none
+	why.push(...new Set(problems.map((problem) => PROBLEMS[problem.kind] || problem.text)));
 	const what = status.health === "degraded" ? "is degraded" : isAlone ? "has no quorum" : `is ${status.health}`;
 	const then = isAlone ? " Nothing can be changed now." : up.length > 0 ? ` ${count(up.length, "node")} still serve${up.length === 1 ? "s" : ""}.` : "";
-	return {level: status.health !== "degraded" || lost.length > 0 || status.no_space ? "bad" : "warn",
+	return {level: status.health !== "degraded" || lost.length > 0 || status.no_space || problems.length > 0 ? "bad" : "warn",
 		text: `${status.cluster} ${what}${why.length > 0 ? `: ${why.join("; ")}` : ""}.${then}`};
 }

@@ -295,6 +295,7 @@ void replica_set_status(struct replica *r, const Pxe__PeerStatus *status)
 	r->status.dhcp_per_s = status->dhcp_per_s;
 	r->status.boots = status->boots;
 	r->status.free_bytes = status->free_bytes;
+	r->status.disk_full = status->disk_full;
 	r->status.stopping = status->stopping;
 	r->status.isolated = status->isolated;
 	r->status.reserve_free = status->reserve_free;

@@ -300,7 +300,7 @@ def test_the_last_survivor_goes_on_and_the_old_nodes_are_strangers(lab, client):
     try:
         time.sleep(3)
         assert set(nodes_of(survivor)) == {survivor.name}
-        assert survivor.json("status")["health"] == "healthy"
+        assert survivor.json("status")["ready"]
         done = old.pxectl("--node", survivor.name, "status", check=False)
         assert done.returncode == 5, done
         assert nodes_of(old)[old.name]["raft_role"] != "leader"

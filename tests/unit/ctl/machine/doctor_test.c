@@ -91,6 +91,21 @@ static void a_sound_cluster_is_ok_throughout(void **state)
 		assert_int_equal(s->doctor.finding[i].level, DOCTOR_OK);
 }
 
+static void what_keeps_machines_from_booting_is_bad(void **state)
+{
+	struct site *s = *state;
+	char kind[] = "boot";
+	Pxe__Problem boot = PXE__PROBLEM__INIT, *problems[] = {&boot};
+
+	boot.kind = kind;
+	s->status.problems = problems;
+	s->status.n_problems = 1;
+	assert_int_equal(level_of(s, "boot"), DOCTOR_BAD);
+	assert_int_equal(level_of(s, "disks"), -1);
+	s->status.no_space = true;
+	assert_int_equal(level_of(s, "disks"), DOCTOR_BAD);
+}
+
 static void voters_and_nodes(void **state)
 {
 	struct site *s = *state;
@@ -236,6 +251,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(a_sound_cluster_is_ok_throughout),
+		TEST(what_keeps_machines_from_booting_is_bad),
 		TEST(voters_and_nodes),
 		TEST(a_node_that_is_out_is_told_nothing_about_the_others),
 		TEST(service_addresses_and_who_can_hold_them),

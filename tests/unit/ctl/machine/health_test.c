@@ -67,6 +67,7 @@ static void a_healthy_cluster_has_no_reason_whatever_it_is_advised(void **state)
 
 	health_of(&s->status, &s->health);
 	assert_int_equal(s->health.count, 0);
+	assert_true(s->health.ready); /* although Status.ready is unset, as by an older node */
 }
 
 static void each_thing_that_degrades_is_a_reason(void **state)
@@ -84,8 +85,32 @@ static void each_thing_that_degrades_is_a_reason(void **state)
 	assert_string_equal(s->health.reason[0], "node pxe2 is down for 4m");
 	assert_string_equal(s->health.reason[1], "the state of node pxe3 differs from the others'");
 	assert_string_equal(s->health.reason[2], "service address 10.0.0.5: nobody answers for it");
-	assert_string_equal(
-		s->health.reason[3], "no space: the disks of a majority are nearly full");
+	assert_string_equal(s->health.reason[3], HEALTH_NO_SPACE);
+	assert_false(s->health.ready);
+}
+
+static void a_problem_is_a_reason_but_leaves_the_nodes_ready(void **state)
+{
+	struct site *s = *state;
+	char text[] = "profile p cannot boot";
+	Pxe__Problem boot = PXE__PROBLEM__INIT, *problems[] = {&boot};
+
+	boot.text = text;
+	s->status.problems = problems;
+	s->status.n_problems = 1;
+	s->status.health = degraded;
+	s->status.ready = true;
+	health_of(&s->status, &s->health);
+	assert_true(s->health.ready);
+	assert_int_equal(s->health.count, 1);
+	assert_string_equal(s->health.reason[0], text);
+
+	s->status.ready = false;
+	s->node[1].state = down;
+	health_of(&s->status, &s->health);
+	assert_false(s->health.ready);
+	assert_int_equal(s->health.count, 2);
+	assert_string_equal(s->health.reason[1], text);
 }
 
 static void a_lost_quorum_is_the_first_reason(void **state)
@@ -124,6 +149,8 @@ int main(void)
 			a_healthy_cluster_has_no_reason_whatever_it_is_advised, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			each_thing_that_degrades_is_a_reason, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			a_problem_is_a_reason_but_leaves_the_nodes_ready, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_lost_quorum_is_the_first_reason, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			what_has_no_words_here_is_told_by_the_warnings, setup, teardown),

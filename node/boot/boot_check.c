@@ -1,0 +1,360 @@
+#include "node/boot/boot_check.h"
+
+#include "node/boot/boot_script.h"
+#include "proto/wire/dhcp4_names.h"
+#include "proto/wire/text.h"
+#include "store/model/table.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define CHECK_USES_MAX   ((size_t)2 * MODEL_PROFILES_MAX) /* further ones are not checked */
+#define CHECK_SLOTS      (2 * CHECK_USES_MAX)
+#define CHECK_ANY_ARCH   (-1)
+#define CHECK_TEXT_BYTES 256
+
+/* A profile that something names. The strings belong to the model. */
+struct use {
+	const char *profile;
+	const char *user_kind, *user_name; /* the first object that names it */
+	int32_t arch;                      /* or CHECK_ANY_ARCH */
+};
+
+struct check {
+	const struct model *model;
+	struct boot_source source;
+	struct use use[CHECK_USES_MAX]; /* each pair of profile and architecture once */
+	size_t use_count;
+	uint32_t slot[CHECK_SLOTS]; /* hash table: an index into `use` plus 1; 0 is empty */
+};
+
+/* ---- profiles in use */
+
+static void use_add(struct check *check, struct use use)
+{
+	size_t at;
+
+	if (use.profile[0] == '\0' || check->use_count == CHECK_USES_MAX)
+		return;
+	at = table_hash(use.profile, strlen(use.profile), (uint64_t)use.arch) % CHECK_SLOTS;
+	for (; check->slot[at] != 0; at = (at + 1) % CHECK_SLOTS) {
+		const struct use *known = &check->use[check->slot[at] - 1];
+		if (known->arch == use.arch && strcmp(known->profile, use.profile) == 0)
+			return;
+	}
+	check->use[check->use_count++] = use;
+	check->slot[at] = (uint32_t)check->use_count;
+}
+
+static void use_level(struct check *check, const char *kind, const char *name, const char *profile,
+	Pxe__ArchProfile *const *by_arch, size_t count)
+{
+	use_add(check, (struct use){profile, kind, name, CHECK_ANY_ARCH});
+	for (size_t i = 0; i < count; i++) {
+		use_add(check, (struct use){by_arch[i]->profile, kind, name,
+				       dhcp4_arch_parse(by_arch[i]->arch)});
+	}
+}
+
+static bool use_subnet(void *check, const void *object)
+{
+	const Pxe__Subnet *subnet = object;
+
+	use_level(check, "subnet ", subnet->name, subnet->profile, subnet->profiles,
+		subnet->n_profiles);
+	return true;
+}
+
+static bool use_group(void *check, const void *object)
+{
+	const Pxe__Group *group = object;
+
+	if (!group->ignore) {
+		use_level(check, "group ", group->name, group->profile, group->profiles,
+			group->n_profiles);
+	}
+	return true;
+}
+
+static bool use_host(void *check, const void *object)
+{
+	const Pxe__Host *host = object;
+
+	if (!host->ignore) {
+		use_level(check, "host ", host->name, host->profile, host->profiles,
+			host->n_profiles);
+	}
+	return true;
+}
+
+static bool use_once(void *check, const void *object)
+{
+	const Pxe__Once *once = object;
+
+	if (boot_once_is_open(once))
+		use_level(check, "the next boot of host ", once->host, once->profile, NULL, 0);
+	return true;
+}
+
+static void use_all(struct check *check)
+{
+	const Pxe__Settings *settings = model_settings(check->model);
+
+	if (settings != NULL) {
+		use_level(check, "the cluster", "", settings->profile, settings->profiles,
+			settings->n_profiles);
+	}
+	model_each(check->model, PXE__OBJECT_KIND__OBJECT_SUBNET, use_subnet, check);
+	model_each(check->model, PXE__OBJECT_KIND__OBJECT_GROUP, use_group, check);
+	model_each(check->model, PXE__OBJECT_KIND__OBJECT_HOST, use_host, check);
+	model_each(check->model, PXE__OBJECT_KIND__OBJECT_ONCE, use_once, check);
+	/* The list grows during this loop, so menus inside menus are followed too. */
+	for (size_t i = 0; i < check->use_count; i++) {
+		const Pxe__Profile *profile = model_profile(check->model, check->use[i].profile);
+		size_t count =
+			profile != NULL && profile->menu != NULL ? profile->menu->n_items : 0;
+
+		if (count > 1 && !boot_profile_has_menu(profile))
+			count = 1; /* the menu is not shown; its first item boots */
+		for (size_t item = 0; item < count; item++) {
+			use_add(check,
+				(struct use){profile->menu->items[item]->profile,
+					"the menu of profile ", profile->name, check->use[i].arch});
+		}
+	}
+}
+
+/* ---- one profile. Each check returns false with a line in ret_cause if it finds a fault. */
+
+static bool find_pinned(void *ctx, const void *object)
+{
+	struct boot_image *image = ctx;
+	const Pxe__ImageVersion *version = object;
+	const char *pin = strchr(image->reference, '@') + 1;
+	char digits[65];
+
+	if (strcmp(version->image, image->name) != 0)
+		return true;
+	text_hex_format(version->digest.data, version->digest.len, digits, sizeof digits);
+	if (strncmp(digits, pin, strlen(pin)) == 0)
+		image->version = version;
+	return image->version == NULL;
+}
+
+/* The version must exist, and some node must hold its files. */
+static bool check_image(const struct check *check, const char *reference,
+	struct boot_image *ret_image, char ret_cause[BOOT_CHECK_CAUSE_BYTES])
+{
+	if (!boot_image_find(
+		    &check->source, reference, ret_image, ret_cause, BOOT_CHECK_CAUSE_BYTES))
+		return false;
+	if (ret_image->version == NULL) {
+		model_each(check->model, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, find_pinned,
+			ret_image);
+	}
+	if (ret_image->version == NULL) {
+		snprintf(ret_cause, BOOT_CHECK_CAUSE_BYTES,
+			"version %s does not exist: push it again, or name one that pxectl image "
+			"show %s lists",
+			ret_image->reference, ret_image->name);
+		return false;
+	}
+	if (ret_image->version->n_holders == 0) {
+		snprintf(ret_cause, BOOT_CHECK_CAUSE_BYTES,
+			"no node has the files of image %s: add it again with pxectl image push or "
+			"pxectl image add-loaders",
+			ret_image->name);
+		return false;
+	}
+	return true;
+}
+
+static bool check_loader(const struct check *check, const struct boot_choice *choice, uint16_t arch,
+	struct boot_loader *ret_loader, char ret_cause[BOOT_CHECK_CAUSE_BYTES])
+{
+	char text[BOOT_CHECK_CAUSE_BYTES], reference[BOOT_FILE_MAX];
+	struct boot_image image;
+
+	if (boot_loader_find(&check->source, choice, arch, ret_loader, text, sizeof text)) {
+		snprintf(reference, sizeof reference, "%.*s", (int)strcspn(ret_loader->path, "/"),
+			ret_loader->path);
+		if (check_image(check, reference, &image, text))
+			return true;
+	}
+	snprintf(ret_cause, BOOT_CHECK_CAUSE_BYTES, "no boot loader: %.380s", text);
+	return false;
+}
+
+/* A loader that the operator named must exist, whatever other architectures can boot. */
+static bool check_named_loaders(const struct check *check, const struct boot_choice *choice,
+	Pxe__Loader *const *loaders, size_t count, char ret_cause[BOOT_CHECK_CAUSE_BYTES])
+{
+	struct boot_loader loader;
+
+	for (size_t i = 0; i < count; i++) {
+		int32_t arch = dhcp4_arch_parse(loaders[i]->arch);
+		/* The path stays empty if the profile is not meant for this architecture. */
+		if (arch >= 0 && !check_loader(check, choice, (uint16_t)arch, &loader, ret_cause) &&
+			loader.path[0] != '\0')
+			return false;
+	}
+	return true;
+}
+
+/* Does the profile ask for another boot program than iPXE? It may be NULL. */
+static bool has_chain(const Pxe__Profile *profile)
+{
+	return profile != NULL && profile->chain != PXE__CHAIN__CHAIN_DEFAULT &&
+	       profile->chain != PXE__CHAIN__CHAIN_IPXE;
+}
+
+/* Finds an architecture that has a loader. If the profile asks for GRUB, shim or PXELINUX, the
+ * architectures that merely fall back to iPXE do not count. */
+static bool check_any_loader(const struct check *check, const struct boot_choice *choice,
+	uint16_t *ret_arch, char ret_cause[BOOT_CHECK_CAUSE_BYTES])
+{
+	static const uint16_t archs[] = {DHCP4_ARCH_BIOS, DHCP4_ARCH_UEFI_X64, DHCP4_ARCH_UEFI_X86,
+		DHCP4_ARCH_UEFI_ARM64, DHCP4_ARCH_RISCV64, DHCP4_ARCH_RPI};
+	char cause[BOOT_CHECK_CAUSE_BYTES];
+	bool found = false, lacks_chain = false;
+	struct boot_loader loader;
+
+	for (size_t i = 0; i < sizeof archs / sizeof archs[0]; i++) {
+		if (check_loader(check, choice, archs[i], &loader, cause)) {
+			if (!found || loader.chain)
+				*ret_arch = archs[i];
+			if (loader.chain || !has_chain(choice->profile))
+				return true;
+			found = true;
+		} else if (i == 0 || (loader.chain && !lacks_chain)) {
+			memcpy(ret_cause, cause, sizeof cause);
+			lacks_chain = loader.chain;
+		}
+	}
+	return found && !lacks_chain;
+}
+
+/* Stores an architecture that can boot in *ret_arch. */
+static bool check_loaders(const struct check *check, const struct boot_choice *choice, int32_t arch,
+	uint16_t *ret_arch, char ret_cause[BOOT_CHECK_CAUSE_BYTES])
+{
+	const Pxe__Profile *profile = choice->profile;
+	const Pxe__Settings *settings = choice->settings;
+	struct boot_loader loader;
+
+	if (arch >= 0) {
+		*ret_arch = (uint16_t)arch;
+		/* A BIOS ROM shows a menu by itself. */
+		return (arch == DHCP4_ARCH_BIOS && boot_profile_has_menu(profile)) ||
+		       check_loader(check, choice, *ret_arch, &loader, ret_cause);
+	}
+	if (settings != NULL && !check_named_loaders(check, choice, settings->loaders,
+					settings->n_loaders, ret_cause))
+		return false;
+	if (profile != NULL && profile->n_loaders > 0) {
+		*ret_arch = (uint16_t)dhcp4_arch_parse(profile->loaders[0]->arch);
+		if (!check_named_loaders(
+			    check, choice, profile->loaders, profile->n_loaders, ret_cause))
+			return false;
+		if (!has_chain(profile))
+			return true;
+	}
+	return boot_profile_has_menu(profile) ||
+	       check_any_loader(check, choice, ret_arch, ret_cause);
+}
+
+/* A GRUB or PXELINUX script of the profile's own replaces its kernel and initrds. */
+static bool starts_kernel(const struct boot_choice *choice, uint16_t arch)
+{
+	const Pxe__Profile *profile = choice->profile;
+
+	if (profile->kernel[0] == '\0' || profile->menu != NULL)
+		return false;
+	return boot_choice_has_script(choice, arch) ||
+	       (profile->grub_script[0] == '\0' && profile->pxelinux_script[0] == '\0');
+}
+
+static bool check_files(const struct check *check, const struct boot_script_work *work,
+	char ret_cause[BOOT_CHECK_CAUSE_BYTES])
+{
+	bool has_kernel = starts_kernel(&work->choice, work->client->arch);
+	char text[CHECK_TEXT_BYTES];
+	struct boot_image image;
+
+	if (!has_kernel && work->choice.image[0] == '\0')
+		return true;
+	if (!check_image(check, work->choice.image, &image, ret_cause))
+		return false;
+	if (!has_kernel || boot_script_kernel_check(work, &image, text, sizeof text))
+		return true;
+	snprintf(ret_cause, BOOT_CHECK_CAUSE_BYTES,
+		"%s: push the image with that file, or correct the path with pxectl profile set",
+		text);
+	return false;
+}
+
+/* ---- the report */
+
+static void report_add(struct boot_report *report, const struct use *use, const char *cause)
+{
+	struct boot_fault *fault;
+
+	for (size_t i = 0; i < report->fault_count; i++)
+		if (strcmp(report->fault[i].cause, cause) == 0)
+			return;
+	if (report->fault_count == BOOT_CHECK_FAULTS_MAX) {
+		report->has_more = true;
+		return;
+	}
+	fault = &report->fault[report->fault_count++];
+	snprintf(fault->profile, sizeof fault->profile, "%s", use->profile);
+	snprintf(fault->user, sizeof fault->user, "%s%s", use->user_kind, use->user_name);
+	snprintf(fault->cause, sizeof fault->cause, "%s", cause);
+}
+
+static void report_use(const struct check *check, const struct use *use, struct boot_report *report)
+{
+	static const struct model_levels no_levels;
+	struct boot_client client = {.levels = &no_levels};
+	struct boot_script_work work = {.source = &check->source, .client = &client};
+	const struct boot_choice *choice = &work.choice;
+	char cause[BOOT_CHECK_CAUSE_BYTES];
+
+	snprintf(client.profile, sizeof client.profile, "%s", use->profile);
+	snprintf(client.profile_from, sizeof client.profile_from, "configuration");
+	boot_choose(&check->source, &client, &work.choice);
+	if (choice->local || (choice->profile == NULL && strcmp(use->profile, "none") == 0))
+		return;
+	if (choice->problem[0] != '\0') {
+		report_add(report, use, choice->problem);
+		return;
+	}
+	if (choice->profile != NULL && choice->profile->menu != NULL &&
+		choice->profile->menu->n_items > 0 && !boot_profile_has_menu(choice->profile))
+		return; /* only its first item boots, which is a use of its own */
+	if (!check_loaders(check, choice, use->arch, &client.arch, cause))
+		report_add(report, use, cause);
+	if (choice->profile != NULL && !check_files(check, &work, cause))
+		report_add(report, use, cause);
+}
+
+int boot_check(const struct model *model, struct boot_lists lists, struct boot_report *ret_report)
+{
+	struct check *check = calloc(1, sizeof *check);
+
+	assert(model != NULL && ret_report != NULL);
+	if (check == NULL)
+		return -ENOMEM;
+	check->model = model;
+	boot_source_of_model(model, &check->source);
+	check->source.lists = lists;
+	use_all(check);
+	memset(ret_report, 0, sizeof *ret_report);
+	for (size_t i = 0; i < check->use_count && !ret_report->has_more; i++)
+		report_use(check, &check->use[i], ret_report);
+	free(check);
+	return 0;
+}
