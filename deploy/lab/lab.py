@@ -493,9 +493,13 @@ class Lab:
     def machine(self, name, mac, firmware, **kwargs):
         return Machine(self, name, mac, firmware, **kwargs)
 
-    def partition(self, *groups):
-        """Only nodes (or bridge ports) of the same group hear each other; ports in no group hear all."""
-        rules = []
+    def partition(self, *groups, arp=None):
+        """Only nodes (or bridge ports) of the same group hear each other; ports in no group hear all.
+
+        Groups of nodes alone stand for a failed replication network, so ARP still passes, unless `arp` is False."""
+        if arp is None:
+            arp = all(isinstance(thing, Node) for group in groups for thing in group)
+        rules = ["ether type arp accept"] if arp else []
         for i, left in enumerate(groups):
             for j, right in enumerate(groups):
                 if i != j:

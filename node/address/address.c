@@ -10,6 +10,7 @@
 #include "proto/msg/service_mac.h"
 #include "proto/wire/text.h"
 #include "store/model/record.h"
+#include "store/model/state_level.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -298,6 +299,9 @@ static bool is_members(const struct address_service *service, const uint8_t mac[
 	return now_ms(service) - service->opened_ms < ADDRESS_YOUNG_MS;
 }
 
+/* Nodes of version 0.2.0 and older send no claim, and probe or hold only when they are entitled. */
+static const struct hold_claim old_claim = {.rank = HOLD_RANK_ENTITLED};
+
 static void on_claim(void *ctx, uint32_t ip, const uint8_t mac[ARP_MAC_BYTES])
 {
 	struct address_service *service = ctx;
@@ -310,15 +314,16 @@ static void on_claim(void *ctx, uint32_t ip, const uint8_t mac[ARP_MAC_BYTES])
 	bool is_member = memcmp(service->slot[slot].rival, mac, ARP_MAC_BYTES) == 0 ||
 			 is_members(service, mac);
 	hold_on_arp(&service->hold, bytes, sizeof bytes, is_member, now_ms(service));
+	if (is_member && service->hold.slot[slot].state == HOLD_HELD &&
+		!state_level_is(replica_model(service->config.replica), STATE_LEVEL_ADDRESS_CLAIMS))
+		hold_on_probe(&service->hold, bytes, sizeof bytes, old_claim, now_ms(service));
 }
 
 static void on_timer(uv_timer_t *timer);
 
-/* Nodes of version 0.2.0 and older send no claim, and probe only when they are entitled. */
 static void on_probe(
 	void *ctx, uint32_t ip, const uint8_t mac[ARP_MAC_BYTES], const struct hold_claim *claim)
 {
-	static const struct hold_claim entitled = {.rank = HOLD_RANK_ENTITLED};
 	struct address_service *service = ctx;
 	uint8_t bytes[4];
 	unsigned slot;
@@ -327,7 +332,7 @@ static void on_probe(
 	if (claim != NULL && claim->holding)
 		memcpy(service->slot[slot].rival, mac, ARP_MAC_BYTES);
 	msg_ip4_put(ip, bytes);
-	hold_on_probe(&service->hold, bytes, sizeof bytes, claim == NULL ? entitled : *claim,
+	hold_on_probe(&service->hold, bytes, sizeof bytes, claim == NULL ? old_claim : *claim,
 		now_ms(service));
 	if (service->hold.slot[slot].state == HOLD_HELD && service->hold.slot[slot].outranked)
 		uv_timer_start(&service->timer, on_timer, 0, ADDRESS_TICK_MS);

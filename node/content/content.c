@@ -31,6 +31,7 @@ int content_source_open(
 	source->hot = content_hot_new(CONTENT_HOT_ALL_BYTES);
 	source->proof = content_proof_new();
 	source->settings = content_config_new(config->kv);
+	blob_set_repair(blob_store_share(config->blobs), content_repair, source);
 	*ret_source = source;
 	return 0;
 }
@@ -38,6 +39,8 @@ int content_source_open(
 void content_source_close(struct content_source *source)
 {
 	if (source != NULL) {
+		blob_set_repair(source->config.blobs, NULL, NULL);
+		blob_store_close(source->config.blobs);
 		content_cache_free(source->cache);
 		content_hot_free(source->hot);
 		content_proof_free(source->proof);

@@ -71,16 +71,23 @@ static void find_members(struct content_source *source, struct content_kv *state
 	}
 }
 
-void content_find_sources(struct content_source *source, struct relay_want *ret_want)
+size_t content_find_sources(struct content_source *source, struct relay_want *ret_want)
 {
+	struct plan_peer peers[MODEL_MEMBERS_MAX];
 	struct content_kv state;
-	struct holders holders;
+	uint64_t self = source->config.self;
+	size_t live_count = 0;
 
 	ret_want->base_url_count = 0;
 	if (content_kv_init(&state, source->config.kv, source->settings) != 0)
-		return;
-	find_members(source, &state, NULL, 0, ret_want, &holders);
+		return 0;
+	size_t count = peers_of(source, &state, NULL, peers);
 	content_kv_fini(&state);
+	ret_want->base_url_count = plan_sources(
+		peers, count, self, ret_want->sha256, ret_want->base_urls, RELAY_SOURCES_MAX);
+	for (size_t i = 0; i < count; i++)
+		live_count += peers[i].live && peers[i].full && peers[i].id != self;
+	return live_count < ret_want->base_url_count ? live_count : ret_want->base_url_count;
 }
 
 /* ---- files */

@@ -38,6 +38,9 @@ int content_version_digest(const struct content_source *source, struct content_k
  * a descriptor comes with its verifier [P7]. 0; -ENOENT: it is not here; -EIO: it is damaged, which the puller is told. */
 int content_open_here(struct content_source *source, bool takes_bytes, struct content *content);
 
+/* ---- content_verify.c */
+blob_repair_fn content_repair;
+
 /* ---- content_elsewhere.c: what this node lacks, and others have */
 /* A published file: through us from a member that has it, or else the client is sent there. 0 or
  * -EIO. */
@@ -47,8 +50,9 @@ int content_open_elsewhere(struct content_source *source, struct content_kv *sta
 /* A blob by its hash alone, of request->relay_bytes. As content_open(). */
 int content_open_blob_elsewhere(struct content_source *source, struct content_kv *state,
 	const struct content_request *request, struct content *content);
-/* The other nodes to ask for ret_want->sha256, the most promising first. Not within content_open(). */
-void content_find_sources(struct content_source *source, struct relay_want *ret_want);
+/* The other nodes to ask for ret_want->sha256, the live ones first: returns how many those are.
+ * Not within content_open(). */
+size_t content_find_sources(struct content_source *source, struct relay_want *ret_want);
 /* The list of the version's files into the cache. 0; -EINPROGRESS: it comes, *ret_relay, which is
  * the caller's, tells when; -EIO: nobody can give it. */
 int content_fetch_list(struct content_source *source, struct content_kv *state,

@@ -28,40 +28,43 @@ void content_verifier_close(struct content_verifier *verifier)
 	*verifier = (struct content_verifier){.chunks = NULL};
 }
 
-/* 0; -EBADMSG: no node has sent the chunk intact; or the disk's error. */
-static int fetch_chunk(const struct content_verifier *verifier, int fd, uint64_t offset)
+/* As blob_repair_fn; -EBADMSG: no node has the chunk intact. */
+static int fetch_chunk(
+	struct content_source *source, struct blob_chunks *chunks, int fd, uint64_t offset)
 {
-	size_t bytes = blob_chunks_bytes_at(verifier->chunks, offset);
+	size_t bytes = blob_chunks_bytes_at(chunks, offset);
 	uint8_t *data = malloc(bytes);
 	struct relay_want want = {.bytes = 0};
 	int err = -EBADMSG;
 
 	if (data == NULL)
 		abort();
-	memcpy(want.sha256, blob_chunks_sha256(verifier->chunks), sizeof want.sha256);
-	content_find_sources(verifier->source, &want);
-	for (size_t i = 0; i < want.base_url_count && err == -EBADMSG; i++)
+	memcpy(want.sha256, blob_chunks_sha256(chunks), sizeof want.sha256);
+	size_t live_count = content_find_sources(source, &want);
+	for (size_t i = 0; i < live_count && err == -EBADMSG; i++)
 		if (fetch_range(want.base_urls[i], want.sha256, offset, bytes, data))
-			err = blob_chunks_repair(verifier->chunks, fd, offset, data);
+			err = blob_chunks_repair(chunks, fd, offset, data);
 	free(data);
-	return err;
+	return err == -EBADMSG && live_count < want.base_url_count ? -EHOSTDOWN : err;
 }
 
-static void repair(const struct content_verifier *verifier, int fd, uint64_t offset)
+int content_repair(void *source, struct blob_chunks *chunks, int fd, uint64_t offset)
 {
 	char digits[65];
-	int err = fetch_chunk(verifier, fd, offset);
+	int err = fetch_chunk(source, chunks, fd, offset);
 
-	text_hex_format(blob_chunks_sha256(verifier->chunks), 32, digits, sizeof digits);
+	text_hex_format(blob_chunks_sha256(chunks), 32, digits, sizeof digits);
 	if (err == 0)
 		log_warn("file %.12s was damaged at byte %llu and is repaired from another node; "
 			 "check this node's disk",
 			digits, (unsigned long long)offset);
 	else
-		log_warn("file %.12s is damaged at byte %llu and cannot be repaired: %s; the "
-			 "transfer is aborted",
-			digits, (unsigned long long)offset,
-			err == -EBADMSG ? "no other node sent an intact copy" : strerror(-err));
+		log_warn("file %.12s is damaged at byte %llu and cannot be repaired: %s", digits,
+			(unsigned long long)offset,
+			err == -EBADMSG     ? "no other node has it intact; push its image again"
+			: err == -EHOSTDOWN ? "bring back the nodes that are down"
+					    : strerror(-err));
+	return err;
 }
 
 uint64_t content_verify_some(
@@ -72,10 +75,9 @@ uint64_t content_verify_some(
 	uint64_t intact = blob_chunks_verify(verifier->chunks, fd, offset, bytes);
 	if (intact > 0)
 		return intact;
-	if (verifier->repairs) {
-		repair(verifier, fd, offset - offset % BLOB_CHUNK_BYTES);
+	if (verifier->repairs && content_repair(verifier->source, verifier->chunks, fd,
+					 offset - offset % BLOB_CHUNK_BYTES) == 0)
 		intact = blob_chunks_verify(verifier->chunks, fd, offset, bytes);
-	}
 	/* All of the file is read next: other chunks may be damaged too. */
 	content_suspect(verifier->source, blob_chunks_sha256(verifier->chunks));
 	return intact;

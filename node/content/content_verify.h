@@ -1,7 +1,7 @@
 /* node/content/content_verify.h: the servers verify each part of a file before they send it [P7].
  *
  * A damaged chunk is fetched from another node and repaired in place, on the calling thread, so the
- * transfer continues. That takes milliseconds, or up to a second for each node that does not answer.
+ * transfer continues. That takes milliseconds, or up to a second for each node that has just failed.
  * Any thread.
  */
 #ifndef NODE_CONTENT_CONTENT_VERIFY_H

@@ -579,7 +579,7 @@ static void after_verify(uv_work_t *request, int status)
 	puller->verifying = false;
 	for (size_t i = 0; i < work->found.count && !puller->closing; i++) {
 		text_hex_format(work->found.at[i].sha256, 32, digits, sizeof digits);
-		log_warn("blob %.12s was damaged on this disk: set aside, fetching it again",
+		log_warn("blob %.12s was damaged on this disk: it is repaired or fetched again",
 			digits);
 		puller->stats.damaged++;
 	}

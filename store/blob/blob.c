@@ -123,7 +123,8 @@ int blob_store_open(
 	}
 	store = calloc(1, sizeof *store);
 	if (store == NULL || pthread_mutex_init(&store->suspects_lock, NULL) != 0 ||
-		pthread_mutex_init(&store->chunks_lock, NULL) != 0)
+		pthread_mutex_init(&store->chunks_lock, NULL) != 0 ||
+		pthread_mutex_init(&store->repair_lock, NULL) != 0)
 		abort();
 	store->fd = fd;
 	atomic_init(&store->owners, 1);
@@ -148,6 +149,7 @@ void blob_store_close(struct blob_store *store)
 		for (size_t i = 0; i < BLOB_CHUNKS_CACHED; i++)
 			blob_chunks_close(store->chunks[i]);
 		pthread_mutex_destroy(&store->chunks_lock);
+		pthread_mutex_destroy(&store->repair_lock);
 		pthread_mutex_destroy(&store->suspects_lock);
 		free(store);
 	}
@@ -234,12 +236,12 @@ int blob_verify(struct blob_store *store, const uint8_t sha256[32])
 	if (err == 0)
 		blob_sums_save(&sums, store);
 	blob_sums_fini(&sums);
-	close(fd);
 	/* A sector that cannot be read is as bad as a wrong one. */
 	if (err == -EIO || err == -EBADMSG) {
-		err = set_aside(store, sha256);
-		return err != 0 ? err : -EBADMSG;
+		err = blob_chunks_salvage(store, sha256, fd, bytes) ? 0 : set_aside(store, sha256);
+		err = err != 0 ? err : -EBADMSG;
 	}
+	close(fd);
 	return err;
 }
 

@@ -27,8 +27,9 @@ void blob_store_close(struct blob_store *store);
 bool blob_exists(const struct blob_store *store, const uint8_t sha256[32], uint64_t *ret_bytes);
 /* A read-only descriptor (the caller closes it) and the size, or -ENOENT... */
 int blob_open(const struct blob_store *store, const uint8_t sha256[32], uint64_t *ret_bytes);
-/* Read all of it and compare: 0, -ENOENT, -EBADMSG (the bytes are wrong: the blob is set aside as
- * DIR/bad/...). The checksums of an intact blob (blob_chunks.h) are stored anew. */
+/* Read all of it and compare: 0, -ENOENT, or -EBADMSG: it was damaged. Then it is repaired
+ * (blob_set_repair()), kept until it can be, or else set aside as DIR/bad/... The checksums of an
+ * intact blob (blob_chunks.h) are stored anew. */
 int blob_verify(struct blob_store *store, const uint8_t sha256[32]);
 int blob_remove(struct blob_store *store, const uint8_t sha256[32]);
 

@@ -16,6 +16,7 @@ struct blob_chunks {
 	atomic_uint shares;
 	dev_t device;
 	ino_t inode; /* a replaced copy may still be open, and is another file */
+	struct timespec changed; /* after a write to the file, a new reader trusts nothing */
 	struct blob_sums sums;
 	_Atomic uint64_t intact_until_ms[];
 };
@@ -54,6 +55,8 @@ static struct blob_chunks *find_cached(
 	pthread_mutex_lock(&store->chunks_lock);
 	struct blob_chunks *cached = *slot_of(store, sha256);
 	if (cached != NULL && cached->inode == file->st_ino && cached->device == file->st_dev &&
+		cached->changed.tv_sec == file->st_ctim.tv_sec &&
+		cached->changed.tv_nsec == file->st_ctim.tv_nsec &&
 		cached->sums.bytes == bytes && memcmp(cached->sums.sha256, sha256, 32) == 0)
 		found = blob_chunks_share(cached);
 	pthread_mutex_unlock(&store->chunks_lock);
@@ -105,6 +108,7 @@ int blob_chunks_open(struct blob_store *store, const uint8_t sha256[32], int fd,
 	atomic_init(&chunks->shares, 1);
 	chunks->device = file.st_dev;
 	chunks->inode = file.st_ino;
+	chunks->changed = file.st_ctim;
 	chunks->sums = sums;
 	cache(store, chunks);
 	*ret_chunks = chunks;
@@ -188,4 +192,48 @@ int blob_chunks_repair(struct blob_chunks *chunks, int fd, uint64_t offset, cons
 	int err = written == (ssize_t)bytes ? 0 : written < 0 ? -errno : -EIO;
 	close(writable);
 	return err;
+}
+
+void blob_set_repair(struct blob_store *store, blob_repair_fn *repair, void *ctx)
+{
+	pthread_mutex_lock(&store->repair_lock);
+	store->repair = repair;
+	store->repair_ctx = ctx;
+	pthread_mutex_unlock(&store->repair_lock);
+}
+
+static int repair_one(struct blob_store *store, struct blob_chunks *chunks, int fd, size_t chunk)
+{
+	int err = -EBADMSG;
+
+	pthread_mutex_lock(&store->repair_lock);
+	if (store->repair != NULL)
+		err = store->repair(
+			store->repair_ctx, chunks, fd, (uint64_t)chunk * BLOB_CHUNK_BYTES);
+	pthread_mutex_unlock(&store->repair_lock);
+	return err == 0 && !read_and_compare(chunks, fd, chunk) ? -EIO : err;
+}
+
+bool blob_chunks_salvage(struct blob_store *store, const uint8_t sha256[32], int fd, uint64_t bytes)
+{
+	struct blob_chunks *chunks = NULL;
+	struct blob_sums stored;
+	int err = 0;
+
+	blob_sums_init(&stored, sha256, bytes);
+	bool has_sums = blob_sums_load(&stored, store);
+	blob_sums_fini(&stored);
+	if (!has_sums || blob_chunks_open(store, sha256, fd, bytes, &chunks) != 0 || chunks == NULL)
+		return false;
+	for (size_t i = 0; i < chunks->sums.count && err == 0; i++)
+		if (!read_and_compare(chunks, fd, i))
+			err = repair_one(store, chunks, fd, i);
+	blob_chunks_close(chunks);
+	if (err != 0)
+		return err == -EHOSTDOWN;
+	/* The SHA-256 decides: the checksums say nothing of a file that has the wrong size. */
+	blob_sums_init(&stored, sha256, bytes);
+	err = blob_sums_compute(&stored, fd);
+	blob_sums_fini(&stored);
+	return err == 0;
 }

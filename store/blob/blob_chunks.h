@@ -33,4 +33,11 @@ size_t blob_chunks_bytes_at(const struct blob_chunks *chunks, uint64_t offset);
  * 0; -EBADMSG: `data` does not match its checksum, and nothing is written; or the disk's error. */
 int blob_chunks_repair(struct blob_chunks *chunks, int fd, uint64_t offset, const uint8_t *data);
 
+/* Repairs the chunk at `offset`. 0; -EHOSTDOWN: not now, but a node that is down may have it; or
+ * another negative errno. */
+typedef int blob_repair_fn(void *ctx, struct blob_chunks *chunks, int fd, uint64_t offset);
+/* blob_verify() calls it for each damaged chunk before it gives a blob up. NULL: nothing is
+ * repaired. Returns when no call of the previous function is under way. */
+void blob_set_repair(struct blob_store *store, blob_repair_fn *repair, void *ctx);
+
 #endif

@@ -24,10 +24,16 @@ struct blob_store {
 	pthread_mutex_t suspects_lock; /* of the next two */
 	struct blob_suspect suspect[BLOB_SUSPECTS_MAX];
 	size_t suspect_count;
+	pthread_mutex_t repair_lock; /* of the next two, and held during a call */
+	blob_repair_fn *repair;
+	void *repair_ctx;
 	pthread_mutex_t chunks_lock;
 	struct blob_chunks *chunks[BLOB_CHUNKS_CACHED]; /* a share of each */
 };
 
+/* The blob is damaged. true: it is repaired, or worth keeping until a node that is down returns. */
+bool blob_chunks_salvage(
+	struct blob_store *store, const uint8_t sha256[32], int fd, uint64_t bytes);
 uint64_t blob_clock_ms(void); /* CLOCK_MONOTONIC */
 
 void blob_name(const uint8_t sha256[32], char ret_name[BLOB_NAME_BYTES]);

@@ -89,6 +89,29 @@ def test_a_chunk_that_is_damaged_everywhere_fails_the_transfer(healthy, machine,
     healthy.nodes[0].pxectl("image", "remove", file.image, "--yes")
 
 
+def test_copies_that_are_damaged_in_different_chunks_repair_each_other(healthy, machine):
+    file = File(healthy)
+    places = [(0, 3 << 20), (1 << 20,), (1 << 20, 3 << 20, 2 << 20)]
+    blobs = [damage(node, file.digest, offset) for node, offsets in zip(healthy.nodes, places) for offset in offsets]
+    assert download(machine, healthy.nodes[0], file, "http", "--range", "0-99") == file.data[:100]
+    healthy.nodes[0].pxectl("image", "verify", file.image, check=False)
+    wait_for("all copies to be intact", lambda: all(blob.exists() and blob.read_bytes() == file.data for blob in blobs))
+    assert not any((node.dir / "data" / "blobs" / "bad" / file.digest).exists() for node in healthy.nodes)
+
+
+def test_the_last_node_keeps_a_damaged_copy_until_the_others_are_back(healthy, machine):
+    node, file = healthy.nodes[1], File(healthy)
+    for other in (healthy.nodes[0], healthy.nodes[2]):
+        other.kill()
+    node.wait_logged("quorum lost")
+    damage(node, file.digest, 2 << 20)
+    assert download(machine, node, file, "http") is None
+    node.wait_logged(f"blob {file.digest[:12]} was damaged")
+    assert download(machine, node, file, "http", "--range", "0-99") == file.data[:100]
+    healthy.nodes[0].start()
+    wait_for("the repair", lambda: download(machine, node, file, "http") == file.data)
+
+
 def test_a_file_that_an_older_version_stored_is_verified_too(healthy, machine):
     node, file = healthy.nodes[1], File(healthy)
     shutil.rmtree(node.dir / "data" / "blobs" / "sums")

@@ -67,10 +67,10 @@ def test_two_nodes_without_quorum_settle_it_by_arp(site, machine):  # noqa: F811
     """Replication stays cut when the segment is repaired."""
     placed = holder(site, FIRST)
     other, third = others(site, placed)
-    site.partition([placed], [other], [third])
+    site.partition([placed], [other], [third], arp=False)
     third.kill(signal.SIGKILL)
     wait_for("both to hold all addresses", lambda: all(site.holders(ip) == sorted([placed, other], key=site.nodes.index) for ip in ALL))
-    site.sw("nft", "insert", "rule", "bridge", "pxlab", "f", "ether", "type", "arp", "accept")
+    site.partition([placed], [other], [third], arp=True)
     for ip in ALL:
         holder(site, ip)
     assert holder(site, FIRST) is placed
