@@ -15,7 +15,7 @@
 struct blob_chunks {
 	atomic_uint shares;
 	dev_t device;
-	ino_t inode; /* a replaced copy may still be open, and is another file */
+	ino_t inode;             /* a replaced copy may still be open, and is another file */
 	struct timespec changed; /* after a write to the file, a new reader trusts nothing */
 	struct blob_sums sums;
 	_Atomic uint64_t intact_until_ms[];
@@ -56,8 +56,8 @@ static struct blob_chunks *find_cached(
 	struct blob_chunks *cached = *slot_of(store, sha256);
 	if (cached != NULL && cached->inode == file->st_ino && cached->device == file->st_dev &&
 		cached->changed.tv_sec == file->st_ctim.tv_sec &&
-		cached->changed.tv_nsec == file->st_ctim.tv_nsec &&
-		cached->sums.bytes == bytes && memcmp(cached->sums.sha256, sha256, 32) == 0)
+		cached->changed.tv_nsec == file->st_ctim.tv_nsec && cached->sums.bytes == bytes &&
+		memcmp(cached->sums.sha256, sha256, 32) == 0)
 		found = blob_chunks_share(cached);
 	pthread_mutex_unlock(&store->chunks_lock);
 	return found;
