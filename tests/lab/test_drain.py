@@ -206,7 +206,7 @@ def test_the_status_tells_who_has_each_address(spread):
     assert re.search(r"\npxecluster_service_addresses_taken_total \d+", text)
 
 
-def test_without_the_quorum_the_status_tells_where_they_were(spread):
+def test_without_the_quorum_the_status_tells_who_stands_in(spread):
     lab = spread
     node, *rest = lab.nodes
     names = {ip: holder(lab, ip).name for ip in ALL}
@@ -216,7 +216,8 @@ def test_without_the_quorum_the_status_tells_where_they_were(spread):
 
     def told():
         shown = node.pxectl("status").stdout
-        return all(f"SERVICE {ip} was on {name} when the quorum was lost" in shown for ip, name in names.items())
+        return all(f"SERVICE {ip} on {node.name} " + ("for " if name == node.name else f"in place of {name}") in shown
+                   for ip, name in names.items())
     wait_for("the status to tell it", told)
 
 
