@@ -16,47 +16,6 @@
 #define BLOB_PART_KEEP_S (24 * 3600)     /* an interrupted download may go on for a day */
 #define BLOB_BAD_KEEP_S  (7 * 24 * 3600) /* a damaged blob may be looked at for a week */
 
-static const char hex_digits[] = "0123456789abcdef";
-
-static void digits_of(const uint8_t sha256[32], char *at)
-{
-	for (size_t i = 0; i < 32; i++) {
-		*at++ = hex_digits[sha256[i] >> 4];
-		*at++ = hex_digits[sha256[i] & 15];
-	}
-	*at = '\0';
-}
-
-void blob_name(const uint8_t sha256[32], char ret_name[BLOB_NAME_BYTES])
-{
-	digits_of(sha256, ret_name + 3);
-	ret_name[0] = ret_name[3];
-	ret_name[1] = ret_name[4];
-	ret_name[2] = '/';
-}
-
-void blob_part_name(const uint8_t sha256[32], char ret_name[BLOB_PART_BYTES])
-{
-	memcpy(ret_name, "incoming/", 9);
-	digits_of(sha256, ret_name + 9);
-	memcpy(ret_name + 9 + 64, ".part", 6);
-}
-
-bool blob_name_parse(const char *digits, uint8_t ret_sha256[32])
-{
-	uint8_t sha256[32];
-
-	if (strspn(digits, hex_digits) != 64 || digits[64] != '\0')
-		return false;
-	for (size_t i = 0; i < 32; i++) {
-		const char *high = strchr(hex_digits, digits[2 * i]),
-			   *low = strchr(hex_digits, digits[2 * i + 1]);
-		sha256[i] = (uint8_t)((high - hex_digits) << 4 | (low - hex_digits));
-	}
-	memcpy(ret_sha256, sha256, sizeof sha256);
-	return true;
-}
-
 int blob_sync_directory(const struct blob_store *store, const char *name)
 {
 	int fd = openat(store->fd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -155,67 +114,12 @@ void blob_store_close(struct blob_store *store)
 	}
 }
 
-bool blob_exists(const struct blob_store *store, const uint8_t sha256[32], uint64_t *ret_bytes)
-{
-	char name[BLOB_NAME_BYTES];
-	struct stat st;
-
-	blob_name(sha256, name);
-	if (fstatat(store->fd, name, &st, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISREG(st.st_mode))
-		return false;
-	if (ret_bytes != NULL)
-		*ret_bytes = (uint64_t)st.st_size;
-	return true;
-}
-
-int blob_open(const struct blob_store *store, const uint8_t sha256[32], uint64_t *ret_bytes)
-{
-	char name[BLOB_NAME_BYTES];
-	struct stat st;
-	int fd;
-
-	blob_name(sha256, name);
-	fd = openat(store->fd, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-	if (fd < 0)
-		return -errno;
-	if (fstat(fd, &st) != 0 || !S_ISREG(st.st_mode)) {
-		close(fd);
-		return -EIO;
-	}
-	if (ret_bytes != NULL)
-		*ret_bytes = (uint64_t)st.st_size;
-	return fd;
-}
-
-int blob_hash_file(int fd, struct blob_hash *hash, struct blob_sums *sums, uint64_t *ret_bytes)
-{
-	uint8_t *buffer = malloc(BLOB_READ_BYTES);
-	uint64_t total = 0;
-	ssize_t got;
-
-	if (buffer == NULL)
-		abort();
-	do {
-		got = pread(fd, buffer, BLOB_READ_BYTES, (off_t)total);
-		if (got > 0) {
-			blob_hash_update(hash, buffer, (size_t)got);
-			blob_sums_update(sums, buffer, (size_t)got);
-			total += (uint64_t)got;
-		}
-	} while (got > 0 || (got < 0 && errno == EINTR));
-	*ret_bytes = total;
-	got = got < 0 ? -errno : 0;
-	free(buffer);
-	return (int)got;
-}
-
 static int set_aside(struct blob_store *store, const uint8_t sha256[32])
 {
 	char name[BLOB_NAME_BYTES], aside[4 + 64 + 1];
 
 	blob_name(sha256, name);
-	memcpy(aside, "bad/", 4);
-	digits_of(sha256, aside + 4);
+	snprintf(aside, sizeof aside, "bad/%s", name + 3);
 	if (renameat(store->fd, name, store->fd, aside) != 0)
 		return -errno;
 	/* Its age begins now: remove_old() keeps it for a week from today. */
@@ -288,7 +192,8 @@ int blob_each(struct blob_store *store,
 
 	assert(store != NULL && visit != NULL);
 	for (unsigned i = 0; more && i < 256; i++) {
-		char folder[3] = {hex_digits[i >> 4], hex_digits[i & 15], '\0'};
+		char folder[9];
+		snprintf(folder, sizeof folder, "%02x", i);
 		more = each_in(store, folder, visit, ctx);
 	}
 	return 0;

@@ -69,6 +69,28 @@ void blob_sums_update(struct blob_sums *sums, const uint8_t *data, size_t bytes)
 	}
 }
 
+int blob_hash_file(int fd, struct blob_hash *hash, struct blob_sums *sums, uint64_t *ret_bytes)
+{
+	uint8_t *buffer = malloc(BLOB_READ_BYTES);
+	uint64_t total = 0;
+	ssize_t got;
+
+	if (buffer == NULL)
+		abort();
+	do {
+		got = pread(fd, buffer, BLOB_READ_BYTES, (off_t)total);
+		if (got > 0) {
+			blob_hash_update(hash, buffer, (size_t)got);
+			blob_sums_update(sums, buffer, (size_t)got);
+			total += (uint64_t)got;
+		}
+	} while (got > 0 || (got < 0 && errno == EINTR));
+	*ret_bytes = total;
+	got = got < 0 ? -errno : 0;
+	free(buffer);
+	return (int)got;
+}
+
 int blob_sums_compute(struct blob_sums *sums, int fd)
 {
 	struct blob_hash *hash = blob_hash_new();
