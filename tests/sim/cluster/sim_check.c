@@ -423,6 +423,19 @@ static bool is_untold(const struct sim *sim, const struct sim_told *told)
 	return node->former && told->at_us >= node->returned_us;
 }
 
+/* The cluster has acknowledged a reserved address to that client since. The ACK may be lost, and the
+ * reservation gone again. */
+static bool was_moved(const struct sim *sim, const struct sim_told *told)
+{
+	for (size_t i = 0; i < (size_t)SIM_SUBNETS_MAX * SIM_SUBNET_IPS; i++) {
+		const struct sim_address *other = &sim->address[i];
+		if (other->touched && other->told.quorum && other->told.client == told->client &&
+			other->told.at_us > told->at_us)
+			return true;
+	}
+	return false;
+}
+
 /* [P2] what was acknowledged with the quorum is known wherever the state is as new as the leader's.
  */
 static void check_told_at(struct sim *sim, const struct sim_node *node, bool isolated_too)
@@ -439,7 +452,8 @@ static void check_told_at(struct sim *sim, const struct sim_node *node, bool iso
 			(!address->told.quorum && !isolated_too) || is_untold(sim, &address->told))
 			continue;
 		uint64_t left_ms = (address->told.until_us - sim->now_us) / SIM_MS;
-		if (state_promises(sim, node, client, client->ip, left_ms, &lease))
+		if (state_promises(sim, node, client, client->ip, left_ms, &lease) ||
+			was_moved(sim, &address->told))
 			continue;
 		/* It declined the address, or gave it back, before it was told so by a node that
 		 * was alone, or did not know yet: kept for it until that is merged, or over. */
