@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define STATUS_BEHIND         1000u /* entries: more is told as a state */
+#define STATUS_BEHIND         1000u /* log entries; a larger lag shows in the state */
 #define STATUS_LEVEL_PROBLEMS 3u    /* a pxectl of this level or above knows Status.problems */
 
 /* ---- images */

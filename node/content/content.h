@@ -86,7 +86,7 @@ enum content_kind {
 struct content {
 	enum content_kind kind;
 	int fd;
-	struct content_verifier verifier; /* of fd: no byte of it is sent without */
+	struct content_verifier verifier; /* checks each range of fd before it is sent */
 	uint64_t bytes;
 	uint8_t sha256[32];
 	struct content_bytes *held; /* a share, if takes_bytes */

@@ -35,7 +35,7 @@ int content_version_digest(const struct content_source *source, struct content_k
 
 /* ---- content_here.c */
 /* The file of content->sha256 and ->bytes from this node's own disk. A small one is verified at once, and
- * a descriptor comes with its verifier [P7]. 0; -ENOENT: it is not here; -EIO: it is damaged, which the puller is told. */
+ * a descriptor comes with its verifier [P7]. 0; -ENOENT: it is not here; -EIO: it is damaged, and the puller is notified. */
 int content_open_here(struct content_source *source, bool takes_bytes, struct content *content);
 
 /* ---- content_verify.c */

@@ -88,7 +88,7 @@ static void take_relayed(struct nfs_held_file *file, struct content_source *sour
 	if (file->fd >= 0)
 		err = content_verifier_open(source, file->sha256, file->fd, ready, &file->verifier);
 	if (err != 0)
-		close_file(file); /* the next call begins anew */
+		close_file(file); /* the next call reopens it */
 }
 
 int nfs_held_get(struct nfs_held *held, struct content_source *content,

@@ -29,7 +29,7 @@ bool blob_exists(const struct blob_store *store, const uint8_t sha256[32], uint6
 int blob_open(const struct blob_store *store, const uint8_t sha256[32], uint64_t *ret_bytes);
 /* Read all of it and compare: 0, -ENOENT, or -EBADMSG: it was damaged. Then it is repaired
  * (blob_set_repair()), kept until it can be, or else set aside as DIR/bad/... The checksums of an
- * intact blob (blob_chunks.h) are stored anew. */
+ * intact blob (blob_chunks.h) are rewritten. */
 int blob_verify(struct blob_store *store, const uint8_t sha256[32]);
 int blob_remove(struct blob_store *store, const uint8_t sha256[32]);
 
