@@ -176,6 +176,7 @@ static const struct command_option profile_show_options[] = {
 static const struct command_option push_options[] = {
 	{"only", "PATTERN", true, "only files that match, such as \"*.efi\""},
 	{"as-file", NULL, false, "keep an ISO image or archive as one file, do not unpack it"},
+	{"keep-iso", NULL, false, "also store the whole ISO, as image.iso beside its files"},
 	{"root", NULL, false, "a root file system for diskless machines, packed into one file"},
 	{"kernel", "PATH", false, "with --root: use this kernel of the tree, not the newest"},
 	{"initrd", "PATH", false, "with --root: use this initial RAM disk of the tree"},
@@ -198,9 +199,10 @@ static const struct command_option gc_options[] = {
 };
 
 static const struct command_option image_add_options[] = {
-	{"sha256", "HEX", false, "SHA-256 that the file must have"},
+	{"sha256", "HEX", true, "SHA-256 that the file must have; one for each URL, in order"},
 	{"only", "PATTERN", true, "only files that match, such as \"*.efi\""},
 	{"as-file", NULL, false, "keep an ISO image or archive as one file, do not unpack it"},
+	{"keep-iso", NULL, false, "also store the whole ISO, as image.iso beside its files"},
 };
 
 static const struct command_option import_options[] = {
@@ -612,10 +614,11 @@ const struct command command_table[] = {
 		"something needs your attention.",
 		"  pxectl import kea /etc/kea/kea-dhcp4.conf > site.yaml", OPTIONS(import_options),
 		cmd_import_kea},
-	{"image", "push", "NAME DIR|FILE|ISO|TAR|-", 2, 2,
+	{"image", "push", "NAME DIR|FILE|ISO|TAR|- ...", 2, COMMAND_ARGS_MAX,
 		"upload files for machines; they appear on all nodes at once",
 		"ISO images, tar (also .gz .xz .zst .bz2) and zip archives are unpacked first, "
-		"in $TMPDIR or /var/tmp. Only what the cluster does not have yet is sent. The "
+		"in $TMPDIR or /var/tmp. Several sources make one image. "
+		"Only what the cluster does not have yet is sent. The "
 		"command ends when every running node has the image; a node without room for it "
 		"says so, and serves the files from the others.\n\n"
 		"A root file system (--root) comes from a directory, a tar archive (- reads it "
@@ -625,7 +628,10 @@ const struct command command_table[] = {
 		"  pxectl image push rescue systemrescue.iso\n"
 		"  podman export CONTAINER | pxectl image push rocky9 - --root",
 		OPTIONS(push_options), cmd_image_push},
-	{"image", "add", "NAME URL", 2, 2, "make an image from a file on an HTTP server",
+	{"image", "add", "NAME URL ...", 2, COMMAND_ARGS_MAX,
+		"make an image from files on HTTP servers",
+		"Several URLs make one image, such as a kernel and its initrd. ISO images, tar "
+		"and zip archives are recognised by their content and unpacked.\n\n"
 		"An interrupted download is continued by the next run; its part is kept in "
 		"~/.cache/pxectl.",
 		"  pxectl image add netboot "

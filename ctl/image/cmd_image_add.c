@@ -1,9 +1,9 @@
-/* image add: a URL's file -> the cache -> digest -> as image push.
+/* image add: each URL's file -> the cache -> digest -> as image push.
  *
  * The part of a download stays in $XDG_CACHE_HOME/pxectl (~/.cache/pxectl), in a directory named by
  * the URL's hash, until the image is pushed. */
 #include "ctl/image/fetch_url.h"
-#include "ctl/image/image_push.h"
+#include "ctl/image/image_hash.h"
 #include "ctl/image/temp_tree.h"
 #include "ctl/object/edit.h"
 #include "ctl/talk/cmd.h"
@@ -28,9 +28,11 @@
 
 struct download {
 	const struct ctl *ctl;
-	const char *url;
+	const char *url, *sha256; /* sha256: NULL if none was given */
+	char *scheme, *url_path;
 	char directory[ADD_PATH_BYTES / 2], path[ADD_PATH_BYTES], validator[ADD_PATH_BYTES];
-	int fd;
+	int fd;          /* of the file in the cache; -1: none */
+	bool is_useless; /* the cached file is of no use to another run */
 };
 
 /* ---- the URL */
@@ -88,7 +90,7 @@ static int make_directory(const struct ctl *ctl, const char *path)
 	return ctl_fail(ctl, CTL_REFUSED, "cannot make %s: %s", path, strerror(errno));
 }
 
-static int open_cache(struct download *download, const char *url_path)
+static int open_cache(struct download *download)
 {
 	const char *cache = getenv("XDG_CACHE_HOME"), *home = getenv("HOME");
 	char base[ADD_PATH_BYTES / 3], name[200], digits[33];
@@ -108,7 +110,7 @@ static int open_cache(struct download *download, const char *url_path)
 	result = result == CTL_OK ? make_directory(download->ctl, base) : result;
 	snprintf(download->directory, sizeof download->directory, "%s/%s", base, digits);
 	result = result == CTL_OK ? make_directory(download->ctl, download->directory) : result;
-	name_of(url_path, name, sizeof name);
+	name_of(download->url_path, name, sizeof name);
 	snprintf(download->path, sizeof download->path, "%s/%s", download->directory, name);
 	snprintf(download->validator, sizeof download->validator, "%s.validator",
 		download->directory);
@@ -197,8 +199,10 @@ static int fetch(struct download *download)
 
 /* ---- the digest */
 
-static int check_digest(const struct ctl *ctl, const char *path, const char *wanted)
+static int check_digest(const struct download *download, const char *path)
 {
+	const struct ctl *ctl = download->ctl;
+	const char *wanted = download->sha256;
 	struct image_hash file = {.source = path};
 	char digits[65];
 	struct stat st;
@@ -214,11 +218,11 @@ static int check_digest(const struct ctl *ctl, const char *path, const char *wan
 	if (strcasecmp(digits, wanted) == 0)
 		return CTL_OK;
 	return ctl_fail(ctl, CTL_REFUSED,
-		"the file is not the one that was meant:\n"
+		"the file is not the one that was meant: %s\n"
 		"  SHA-256 wanted %s\n"
 		"  SHA-256 found  %s\n"
 		"  nothing was pushed",
-		wanted, digits);
+		download->url, wanted, digits);
 }
 
 static int check_wanted(const struct ctl *ctl, const char *wanted)
@@ -234,65 +238,96 @@ static int check_wanted(const struct ctl *ctl, const char *wanted)
 
 /* ---- the command */
 
-static int push_file(struct ctl *ctl, const struct invocation *in, const char *path)
+/* One download for each URL, with the --sha256 of the same position. */
+static int read_arguments(
+	const struct ctl *ctl, const struct invocation *in, struct download *downloads)
 {
-	const char *patterns[COMMAND_GIVEN_MAX];
-	size_t pattern_count = cmd_push_patterns(in, patterns);
-	struct image_source source;
-	int result = image_source_open(ctl, path, command_flag(in, "as-file"), &source);
+	size_t count = in->arg_count - 1, digest_count = 0, iterator = 0;
+	const char *digest;
+	int result = CTL_OK;
 
-	if (result == CTL_OK) {
-		result = image_push_path(ctl, in->args[0], source.path, patterns, pattern_count);
-		image_source_close(&source);
+	for (size_t i = 0; i < count; i++)
+		downloads[i] = (struct download){.ctl = ctl, .url = in->args[i + 1], .fd = -1};
+	for (; (digest = command_next(in, "sha256", &iterator)) != NULL; digest_count++)
+		if (digest_count < count)
+			downloads[digest_count].sha256 = digest;
+	if (digest_count != 0 && digest_count != count) {
+		return ctl_fail(ctl, CTL_USAGE,
+			"%zu --sha256 for %zu URL%s: give one for each URL, in the same order",
+			digest_count, count, count == 1 ? "" : "s");
+	}
+	for (size_t i = 0; i < count && result == CTL_OK; i++) {
+		struct download *download = &downloads[i];
+		for (size_t k = 0; k < i; k++)
+			if (strcmp(downloads[k].url, download->url) == 0)
+				return ctl_fail(ctl, CTL_USAGE, "%s is given twice", download->url);
+		result = check_wanted(ctl, download->sha256);
+		if (result == CTL_OK)
+			result = read_url(
+				ctl, download->url, &download->scheme, &download->url_path);
 	}
 	return result;
 }
 
-static int add_download(struct ctl *ctl, const struct invocation *in, const char *url_path)
+/* Download and verify the file. *ret_path: where it is. */
+static int obtain(struct download *download, const char **ret_path)
 {
-	struct download download = {.ctl = ctl, .url = in->args[1], .fd = -1};
-	int result = open_cache(&download, url_path);
+	int result;
 
-	if (result == CTL_OK) {
-		result = fetch(&download);
-		bool is_useless = result == CTL_NOT_FOUND;
-		if (result == CTL_OK) {
-			result = check_digest(ctl, download.path, command_text(in, "sha256"));
-			is_useless = result == CTL_REFUSED;
-		}
-		if (result == CTL_OK) {
-			/* What was refused may have lacked room: it is pushed again from here. */
-			result = push_file(ctl, in, download.path);
-			is_useless = result == CTL_OK || result == CTL_USAGE;
-		}
-		if (is_useless) {
-			forget(&download);
-		} else if (result == CTL_REFUSED) {
-			ctl_note(ctl, "the download stays in %s; the same command goes on from it",
-				download.directory);
-		}
+	if (strcmp(download->scheme, "file") == 0) {
+		*ret_path = download->url_path;
+		return check_digest(download, download->url_path);
 	}
-	if (download.fd >= 0)
-		close(download.fd);
+	*ret_path = download->path;
+	result = open_cache(download);
+	if (result != CTL_OK)
+		return result;
+	result = fetch(download);
+	download->is_useless = result == CTL_NOT_FOUND;
+	if (result == CTL_OK) {
+		result = check_digest(download, download->path);
+		download->is_useless = result == CTL_REFUSED;
+	}
 	return result;
+}
+
+static void finish(struct download *download, int result)
+{
+	if (download->fd >= 0) {
+		if (download->is_useless) {
+			forget(download);
+		} else if (result == CTL_REFUSED) {
+			ctl_note(download->ctl,
+				"the download stays in %s; the same command goes on from it",
+				download->directory);
+		}
+		close(download->fd);
+	}
+	free(download->scheme);
+	free(download->url_path);
 }
 
 int cmd_image_add(struct ctl *ctl, const struct invocation *in)
 {
-	char *scheme = NULL, *path = NULL;
-	int result = edit_check_name(ctl, "image", in->args[0]);
+	size_t count = in->arg_count - 1;
+	struct download *downloads = calloc(count, sizeof *downloads);
+	const char *paths[COMMAND_ARGS_MAX];
+	int result;
 
+	assert(downloads != NULL);
+	result = read_arguments(ctl, in, downloads);
 	if (result == CTL_OK)
-		result = check_wanted(ctl, command_text(in, "sha256"));
-	if (result == CTL_OK)
-		result = read_url(ctl, in->args[1], &scheme, &path);
+		result = cmd_push_check(ctl, in);
+	for (size_t i = 0; i < count && result == CTL_OK; i++)
+		result = obtain(&downloads[i], &paths[i]);
 	if (result == CTL_OK) {
-		bool is_here = strcmp(scheme, "file") == 0;
-		result = is_here ? check_digest(ctl, path, command_text(in, "sha256")) : CTL_OK;
-		if (result == CTL_OK)
-			result = is_here ? push_file(ctl, in, path) : add_download(ctl, in, path);
+		result = cmd_push_paths(ctl, in, paths, true);
+		/* A refused push may have lacked disk space: the next run uses the same files. */
+		for (size_t i = 0; i < count; i++)
+			downloads[i].is_useless = result == CTL_OK || result == CTL_USAGE;
 	}
-	free(scheme);
-	free(path);
+	for (size_t i = 0; i < count; i++)
+		finish(&downloads[i], result);
+	free(downloads);
 	return result;
 }

@@ -94,7 +94,7 @@ static int read_side(
 		side->version = result == CTL_OK ? (Pxe__ImageVersion *)(uintptr_t)version : NULL;
 		return result;
 	}
-	result = image_source_open(ctl, text, false, &source);
+	result = image_source_open(ctl, text, IMAGE_UNPACK_BY_NAME, &source);
 	if (result == CTL_OK) {
 		result = image_files_read(ctl, "diff", source.path, NULL, 0, &side->files);
 		side->version = side->files.version;

@@ -55,6 +55,18 @@ bool image_archive_is(const char *name)
 	return false;
 }
 
+enum image_archive_kind image_archive_kind(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	char name[5];
+	bool is_disc = fd >= 0 && pread(fd, name, sizeof name, 16 * 2048 + 1) == sizeof name &&
+		       memcmp(name, "CD001", sizeof name) == 0;
+
+	if (fd >= 0)
+		close(fd);
+	return is_disc ? IMAGE_ARCHIVE_DISC : IMAGE_ARCHIVE_NONE;
+}
+
 static const char *printable(const char *path, char ret_text[ARCHIVE_NAME_BYTES])
 {
 	size_t i;

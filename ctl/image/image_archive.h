@@ -16,6 +16,9 @@
 /* By its name, in any case:
  * .iso .tar .tar.gz .tgz .tar.xz .txz .tar.zst .tzst .tar.bz2 .tbz2 .zip */
 bool image_archive_is(const char *name);
+enum image_archive_kind { IMAGE_ARCHIVE_NONE, IMAGE_ARCHIVE_DISC };
+/* By the content of the regular file `path`. */
+enum image_archive_kind image_archive_kind(const char *path);
 /* Unpack into `directory`, which is empty and nobody else's; at most room_bytes. Links to files and
  * directories of the archive become symbolic links there, which stay inside. CTL_OK; CTL_USAGE (the
  * archive) or CTL_REFUSED (this machine) after telling; then the directory holds a part. */

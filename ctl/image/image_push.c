@@ -274,8 +274,16 @@ int image_push(struct ctl *ctl, struct image_files *files)
 
 /* ---- sources */
 
-int image_source_open(
-	const struct ctl *ctl, const char *path, bool as_file, struct image_source *ret_source)
+static bool is_unpacked(const char *path, enum image_unpack unpack)
+{
+	if (unpack == IMAGE_UNPACK_NEVER)
+		return false;
+	return image_archive_is(path) || (unpack == IMAGE_UNPACK_BY_CONTENT &&
+						 image_archive_kind(path) != IMAGE_ARCHIVE_NONE);
+}
+
+int image_source_open(const struct ctl *ctl, const char *path, enum image_unpack unpack,
+	struct image_source *ret_source)
 {
 	struct temp_tree *tree;
 	struct stat st;
@@ -284,12 +292,13 @@ int image_source_open(
 	memset(ret_source, 0, sizeof *ret_source);
 	if (stat(path, &st) != 0)
 		return ctl_fail(ctl, CTL_USAGE, "cannot read %s: %s", path, strerror(errno));
-	if (as_file || !S_ISREG(st.st_mode) || !image_archive_is(path)) {
-		return snprintf(ret_source->path, sizeof ret_source->path, "%s", path) <
-				       (int)sizeof ret_source->path
-			       ? CTL_OK
-			       : ctl_fail(ctl, CTL_USAGE, "the path is too long");
-	}
+	if (snprintf(ret_source->path, sizeof ret_source->path, "%s", path) >=
+		(int)sizeof ret_source->path)
+		return ctl_fail(ctl, CTL_USAGE, "the path is too long");
+	if (!S_ISREG(st.st_mode) || !is_unpacked(path, unpack))
+		return CTL_OK;
+	if (image_archive_kind(path) == IMAGE_ARCHIVE_DISC)
+		snprintf(ret_source->iso, sizeof ret_source->iso, "%s", path);
 	tree = calloc(1, sizeof *tree);
 	assert(tree != NULL);
 	result = temp_tree_open(ctl, tree);
@@ -322,18 +331,5 @@ int image_push_list(struct ctl *ctl, const char *image, struct image_file_at *li
 		result = image_push(ctl, &files);
 		image_files_fini(&files);
 	}
-	return result;
-}
-
-int image_push_path(struct ctl *ctl, const char *image, const char *path,
-	const char *const *patterns, size_t pattern_count)
-{
-	struct image_file_at *list;
-	size_t count;
-	int result = image_files_find(ctl, path, patterns, pattern_count, &list, &count);
-
-	if (result == CTL_OK)
-		result = image_push_list(ctl, image, list, count);
-	image_files_free_list(list, count);
 	return result;
 }

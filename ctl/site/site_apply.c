@@ -161,7 +161,7 @@ static int do_image(struct ctl *ctl, struct site *site, const struct site_object
 	struct image_source source;
 	struct image_files files;
 	char was[SHOW_BYTES], is[SHOW_BYTES], bytes[SHOW_BYTES];
-	int result = image_source_open(ctl, object->from, false, &source);
+	int result = image_source_open(ctl, object->from, IMAGE_UNPACK_BY_NAME, &source);
 
 	*ret_differs = false;
 	if (result != CTL_OK)

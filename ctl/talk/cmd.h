@@ -70,8 +70,11 @@ int cmd_lease_import(struct ctl *ctl, const struct invocation *in);
 int cmd_image_list(struct ctl *ctl, const struct invocation *in);
 int cmd_image_show(struct ctl *ctl, const struct invocation *in);
 int cmd_image_remove(struct ctl *ctl, const struct invocation *in);
-/* The values of --only. */
-size_t cmd_push_patterns(const struct invocation *in, const char *ret_patterns[COMMAND_GIVEN_MAX]);
+/* Shared by image push and image add: validate the name and the options; push `paths`, one for each
+ * argument after the name. by_content: also unpack archives whose name does not say what they are. */
+int cmd_push_check(const struct ctl *ctl, const struct invocation *in);
+int cmd_push_paths(
+	struct ctl *ctl, const struct invocation *in, const char *const *paths, bool by_content);
 int cmd_profile_add_os(struct ctl *ctl, const struct invocation *in);
 int cmd_image_tag(struct ctl *ctl, const struct invocation *in);
 int cmd_image_diff(struct ctl *ctl, const struct invocation *in);

@@ -1,0 +1,114 @@
+#include "ctl/image/image_set.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+static int compare_paths(const void *a, const void *b)
+{
+	return strcmp(
+		((const struct image_file_at *)a)->path, ((const struct image_file_at *)b)->path);
+}
+
+/* The set takes over the strings of `files`, and stays sorted by path. */
+static void append(struct image_set *set, const struct image_file_at *files, size_t count)
+{
+	if (count == 0)
+		return;
+	set->files = reallocarray(set->files, set->file_count + count, sizeof *set->files);
+	assert(set->files != NULL);
+	memcpy(set->files + set->file_count, files, count * sizeof *files);
+	set->file_count += count;
+	qsort(set->files, set->file_count, sizeof *set->files, compare_paths);
+}
+
+static int check_unique(const struct ctl *ctl, const struct image_set *set, const char *added)
+{
+	for (size_t i = 1; i < set->file_count; i++) {
+		if (compare_paths(&set->files[i - 1], &set->files[i]) == 0) {
+			return ctl_fail(ctl, CTL_USAGE,
+				"%s and an earlier source both provide '%s'; nothing was pushed. "
+				"Put the files in one directory under different names, and push that",
+				added, set->files[i].path);
+		}
+	}
+	return CTL_OK;
+}
+
+int image_set_add(const struct ctl *ctl, struct image_set *set, const char *path,
+	enum image_unpack unpack, const char *const *patterns, size_t pattern_count)
+{
+	struct image_source *source;
+	struct image_file_at *files;
+	size_t count;
+	int result;
+
+	set->sources = reallocarray(set->sources, set->source_count + 1, sizeof *set->sources);
+	assert(set->sources != NULL);
+	source = &set->sources[set->source_count];
+	result = image_source_open(ctl, path, unpack, source);
+	if (result != CTL_OK)
+		return result;
+	set->source_count++;
+	result = image_files_find(ctl, source->path, patterns, pattern_count, &files, &count);
+	append(set, files, count);
+	free(files);
+	return result == CTL_OK ? check_unique(ctl, set, path) : result;
+}
+
+const char *image_set_iso(const struct image_set *set)
+{
+	const char *iso = NULL;
+
+	for (size_t i = 0; i < set->source_count; i++) {
+		if (set->sources[i].iso[0] == '\0')
+			continue;
+		if (iso != NULL)
+			return NULL;
+		iso = set->sources[i].iso;
+	}
+	return iso;
+}
+
+int image_set_keep_iso(const struct ctl *ctl, struct image_set *set)
+{
+	const char *iso = image_set_iso(set);
+	struct image_file_at file;
+	struct stat st;
+
+	if (iso == NULL) {
+		return ctl_fail(ctl, CTL_USAGE,
+			"--keep-iso requires exactly one ISO image among the sources; nothing was "
+			"pushed");
+	}
+	for (size_t i = 0; i < set->file_count; i++) {
+		if (strcmp(set->files[i].path, IMAGE_SET_ISO) != 0)
+			continue;
+		if (strcmp(set->files[i].source, iso) == 0)
+			return CTL_OK;
+		return ctl_fail(ctl, CTL_USAGE,
+			"cannot keep %s whole: the image already has a file named " IMAGE_SET_ISO
+			". Leave that file out with --only, or push the ISO as a second image with "
+			"--as-file",
+			iso);
+	}
+	if (stat(iso, &st) != 0)
+		return ctl_fail(ctl, CTL_USAGE, "cannot read %s: %s", iso, strerror(errno));
+	file = (struct image_file_at){strdup(IMAGE_SET_ISO), strdup(iso), (uint64_t)st.st_size};
+	assert(file.path != NULL && file.source != NULL);
+	append(set, &file, 1);
+	return CTL_OK;
+}
+
+void image_set_fini(struct image_set *set)
+{
+	image_files_free_list(set->files, set->file_count);
+	/* In reverse order: the cleanup process of a temporary tree inherits the descriptors that keep
+	 * the earlier trees alive. */
+	while (set->source_count > 0)
+		image_source_close(&set->sources[--set->source_count]);
+	free(set->sources);
+	memset(set, 0, sizeof *set);
+}
