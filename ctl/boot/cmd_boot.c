@@ -242,6 +242,8 @@ static const char *boot_state(Pxe__BootState state)
 	case PXE__BOOT_STATE__BOOT_FAILED: return "FAILED";
 	case PXE__BOOT_STATE__BOOT_REPLACED: return "began again";
 	case PXE__BOOT_STATE__BOOT_TO_DISK: return "to its disk";
+	case PXE__BOOT_STATE__BOOT_INSTALLING: return "installing";
+	case PXE__BOOT_STATE__BOOT_INSTALLED: return "installed";
 	case PXE__BOOT_STATE__BOOT_STATE_NONE:
 	case _PXE__BOOT_STATE_IS_INT_SIZE: break;
 	}

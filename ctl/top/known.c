@@ -88,6 +88,7 @@ uint64_t known_open_since(const struct known *known, uint64_t now_ms, uint64_t s
 	for (size_t i = 0; i < known->boot_count; i++) {
 		const Pxe__Boot *boot = known->boot[i];
 		bool is_open = boot->state == PXE__BOOT_STATE__BOOT_RUNNING ||
+			       boot->state == PXE__BOOT_STATE__BOOT_INSTALLING ||
 			       boot->state == PXE__BOOT_STATE__BOOT_STALLED;
 		if (is_open && boot->newest_ms < since_ms && boot->newest_ms + OPEN_MS > now_ms)
 			since_ms = boot->newest_ms;

@@ -90,6 +90,8 @@ static enum stages_end end_of(Pxe__BootState state)
 	case PXE__BOOT_STATE__BOOT_STALLED: return END_STALLED;
 	case PXE__BOOT_STATE__BOOT_REPLACED: return END_REPLACED;
 	case PXE__BOOT_STATE__BOOT_TO_DISK: return END_DISK;
+	case PXE__BOOT_STATE__BOOT_INSTALLING: return END_INSTALLING;
+	case PXE__BOOT_STATE__BOOT_INSTALLED: return END_INSTALLED;
 	case PXE__BOOT_STATE__BOOT_RUNNING:
 	case PXE__BOOT_STATE__BOOT_STATE_NONE:
 	case _PXE__BOOT_STATE_IS_INT_SIZE: break;
@@ -99,7 +101,7 @@ static enum stages_end end_of(Pxe__BootState state)
 
 static uint64_t ended_ms(const Pxe__Boot *boot, enum stages_end end, uint64_t now_ms)
 {
-	uint64_t at_ms = end == END_RUNNING ? now_ms : boot->newest_ms;
+	uint64_t at_ms = end == END_RUNNING || end == END_INSTALLING ? now_ms : boot->newest_ms;
 
 	for (size_t i = 0; end == END_UP && i < boot->n_steps; i++) {
 		if (is_over(boot->steps[i])) {
@@ -192,7 +194,9 @@ char *stages_words(const struct stages *stages, char *ret_text, size_t bytes)
 		[END_FAILED] = "failed after",
 		[END_STALLED] = "stands still",
 		[END_REPLACED] = "began again",
-		[END_DISK] = "to its disk"};
+		[END_DISK] = "to its disk",
+		[END_INSTALLING] = "installing",
+		[END_INSTALLED] = "installed"};
 	char took[32];
 
 	stages_took(stages->to_ms - stages->from_ms, took, sizeof took);

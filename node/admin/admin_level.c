@@ -4,7 +4,6 @@
 #include "node/admin/admin_impl.h"
 
 #include "proto/rule/rule.h"
-#include "proto/template/template_names.h"
 #include "proto/wire/text.h"
 
 #include <stdio.h>
@@ -142,9 +141,9 @@ static void ignore(const struct rule *rule, const char *text)
 	(void)text;
 }
 
-/* Does a text of the object use a {{name}} that the level does not have? Other flaws are told when
- * it is applied. */
-static bool uses_newer_name(
+/* Does a text of the object use something that the level does not have? Other flaws are reported
+ * when the command is applied. */
+static bool uses_newer_text(
 	const Pxe__Command *command, uint32_t level, struct state_level_flaw *ret_flaw)
 {
 	struct rule rule = {.on_flaw = ignore, .level = level};
@@ -158,12 +157,11 @@ static bool uses_newer_name(
 		rule_group(&rule, put->group);
 	else if (put != NULL && put->object_case == PXE__PUT__OBJECT_HOST)
 		rule_host(&rule, put->host);
-	if (rule.newer == NULL)
-		return false;
-	for (ret_flaw->level = level; template_name_newer(rule.newer, ret_flaw->level) != NULL;)
-		ret_flaw->level++;
-	snprintf(ret_flaw->what, sizeof ret_flaw->what, "{{%s}}", rule.newer);
-	return true;
+	else if (put != NULL && put->object_case == PXE__PUT__OBJECT_SETTINGS)
+		rule_settings(&rule, put->settings);
+	ret_flaw->level = rule.newer_level;
+	snprintf(ret_flaw->what, sizeof ret_flaw->what, "%s", rule.newer);
+	return rule.newer_level != 0;
 }
 
 const char *admin_level_refuse(
@@ -176,7 +174,7 @@ const char *admin_level_refuse(
 	if (command->op_case == PXE__COMMAND__OP_LEVEL_RAISE)
 		return refuse_raise(admin, command->level_raise, ret_text, text_bytes);
 	if (state_level_admits(&state_level_table, now, &command->base, &flaw) &&
-		!uses_newer_name(command, now, &flaw))
+		!uses_newer_text(command, now, &flaw))
 		return NULL;
 	admin_level_get(admin, &level);
 	return admin_level_flaw_text(

@@ -98,6 +98,12 @@ static const struct field fields[] = {
 	{OF_PROFILE, "chain", "chain", "chain", FIELD_WORD,
 		.value = "default|ipxe|grub|shim|pxelinux",
 		.help = "what starts the kernel: ipxe (default), grub, shim (Secure Boot), pxelinux"},
+	{OF_PROFILE, "ends", "ends", "ends", FIELD_WORD, .value = "address|report", .level = 3,
+		.help = "what ends a one-time boot: the system's first DHCP request (default), or "
+			"the report of an installer"},
+	{OF_PROFILE, "time_limit_s", "time_limit", "time-limit", FIELD_SECONDS,
+		RULE_TIME_LIMIT_MIN_S, RULE_TIME_LIMIT_MAX_S, .level = 3,
+		.help = "with --ends report: an installation fails if a try takes longer; default 2h"},
 	{OF_PROFILE, "script", "script", "script", FIELD_SCRIPT,
 		.help = "a complete iPXE script instead of kernel and initrd; or none"},
 	{OF_PROFILE, "grub_script", "grub_script", "grub-script", FIELD_SCRIPT,

@@ -74,6 +74,15 @@ bool rule_name(struct rule *rule, const char *what, const char *name)
 	return true;
 }
 
+bool rule_has_level(struct rule *rule, uint32_t level, const char *what)
+{
+	if (rule->level == 0 || rule->level >= level)
+		return true;
+	snprintf(rule->newer, sizeof rule->newer, "%s", what);
+	rule->newer_level = level;
+	return false;
+}
+
 bool rule_text(struct rule *rule, const char *what, const char *text, size_t max, bool multiline)
 {
 	size_t bytes = strlen(text);

@@ -27,8 +27,10 @@
 #define RULE_INITRDS_MAX         16 /* of one profile */
 #define RULE_DELAY_MAX_MS        10000     /* before an answer */
 #define RULE_LEASE_MAX_S         31536000u /* a year */
-#define RULE_TEXT_BYTES          240       /* of what is told of a flaw */
-#define RULE_HOSTS_MAX           100000    /* of a cluster, as all below */
+#define RULE_TIME_LIMIT_MIN_S    5u        /* of an installation */
+#define RULE_TIME_LIMIT_MAX_S    604800u
+#define RULE_TEXT_BYTES          240    /* of what is told of a flaw */
+#define RULE_HOSTS_MAX           100000 /* of a cluster, as all below */
 #define RULE_LEASES_MAX          200000
 #define RULE_IMPORT_MAX          512 /* leases of another server in one command */
 #define RULE_SUBNETS_MAX         1024
@@ -49,8 +51,16 @@ struct rule {
 	size_t flaws; /* before this one */
 	/* Of the state (rule_level.h): names that later levels brought are unknown. 0: none is. */
 	uint32_t level;
-	const char *newer; /* one that was refused for that; NULL: none was */
+	/* Set when something was refused because it needs a higher level: what, and which level. */
+	char newer[48];
+	uint32_t newer_level;
 };
+
+/* The level that brought template filters, and variables that are long or have several lines. */
+#define RULE_LEVEL_QUOTING 3
+
+/* Does the state have this level? If not, records that `what` needs it. */
+bool rule_has_level(struct rule *rule, uint32_t level, const char *what);
 
 /* Objects. All that is wrong is told, one flaw for each value. */
 bool rule_subnet(struct rule *rule, const Pxe__Subnet *subnet);

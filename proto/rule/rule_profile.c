@@ -30,12 +30,11 @@ static bool rule_template_name(
 	void *ctx, const char *name, struct template_place place, bool section)
 {
 	struct rule_names *names = ctx;
-	const char *newer =
-		names->rule->level != 0 ? template_name_newer(name, names->rule->level) : NULL;
+	char tag[sizeof names->rule->newer];
 	(void)section;
-	if (newer != NULL)
-		names->rule->newer = newer;
-	else if (template_name_is_known(name))
+	snprintf(tag, sizeof tag, "{{%.40s}}", name);
+	if (template_name_is_known(name) &&
+		rule_has_level(names->rule, template_name_level(name), tag))
 		return true;
 	names->is_good = false;
 	rule_refuse(names->rule,
@@ -49,7 +48,14 @@ static bool rule_template(struct rule *rule, const char *what, const char *text)
 	char error[120];
 	struct template_place place;
 	struct rule_names names = {.rule = rule, .what = what, .is_good = true};
-	if (template_check(text, &place, error, sizeof(error)) != 0)
+	int err = template_check(text, &place, error, sizeof(error));
+	if (rule->level != 0 && rule->level < RULE_LEVEL_QUOTING) {
+		bool is_valid_later = err == 0;
+		err = template_check_without_filters(text, &place, error, sizeof(error));
+		if (err != 0 && is_valid_later)
+			rule_has_level(rule, RULE_LEVEL_QUOTING, "a template filter");
+	}
+	if (err != 0)
 		return rule_refuse(rule, "%s, line %u: %s", what, place.line, error);
 	template_each_name(text, rule_template_name, &names);
 	return names.is_good;
@@ -181,6 +187,20 @@ static const char *rule_profile_flaw(const Pxe__Profile *profile)
 	return NULL;
 }
 
+static void rule_profile_end(struct rule *rule, const Pxe__Profile *profile, const char *what)
+{
+	if (profile->ends != PXE__ENDS__ENDS_ADDRESS && profile->ends != PXE__ENDS__ENDS_REPORT)
+		rule_refuse(rule_at(rule, "ends", 0),
+			"%s has an unknown end: use address or report", what);
+	if (profile->ends == PXE__ENDS__ENDS_REPORT && (profile->local || profile->menu != NULL))
+		rule_refuse(rule_at(rule, "ends", 0),
+			"%s is a menu or boots the local disk, so it cannot report: set 'ends' on "
+			"the installer's profile",
+			what);
+	rule_seconds(rule_at(rule, "time_limit_s", 0), "time limit", profile->time_limit_s,
+		RULE_TIME_LIMIT_MIN_S, RULE_TIME_LIMIT_MAX_S);
+}
+
 bool rule_profile(struct rule *rule, const Pxe__Profile *profile)
 {
 	size_t before = rule->flaws;
@@ -198,6 +218,7 @@ bool rule_profile(struct rule *rule, const Pxe__Profile *profile)
 		rule_refuse(rule_at(rule, "chain", 0),
 			"chain %d of %s is not known: use ipxe, grub, shim, pxelinux or default",
 			(int)profile->chain, what);
+	rule_profile_end(rule, profile, what);
 	rule_vars(rule_at(rule, "vars", 0), what, profile->vars, profile->n_vars);
 	rule_owner(rule_at(rule, "owner", 0), profile->owner);
 	rule_menu(rule_at(rule, "menu", 0), profile);

@@ -9,7 +9,8 @@
 
 #define RULE_ARCHS_MAX        32
 #define RULE_VARS_MAX         64
-#define RULE_VAR_BYTES_MAX    1024
+#define RULE_VAR_BYTES_MAX    16384
+#define RULE_VAR_LINE_MAX     1024 /* bytes, before RULE_LEVEL_QUOTING */
 #define RULE_DOMAIN_MAX       253
 #define RULE_OPTIONS_MAX      64
 #define RULE_OPTION_BYTES_MAX 1024 /* a value: it goes in pieces (RFC 3396) */
@@ -192,6 +193,14 @@ static bool rule_is_variable_name(const char *name)
 		       bytes;
 }
 
+static bool rule_var_value(struct rule *rule, const char *value)
+{
+	bool is_long = (strlen(value) > RULE_VAR_LINE_MAX || strpbrk(value, "\t\r\n") != NULL) &&
+		       rule_has_level(rule, RULE_LEVEL_QUOTING, "a long or multi-line variable");
+	return rule_text(rule, "value of a variable", value,
+		is_long ? RULE_VAR_BYTES_MAX : RULE_VAR_LINE_MAX, is_long);
+}
+
 bool rule_vars(struct rule *rule, const char *what, Pxe__Variable *const *vars, size_t count)
 {
 	if (count > RULE_VARS_MAX)
@@ -203,8 +212,7 @@ bool rule_vars(struct rule *rule, const char *what, Pxe__Variable *const *vars, 
 			return rule_refuse(rule,
 				"variable %zu of %s: name it with letters, digits and '_'", i + 1,
 				what);
-		if (!rule_text(
-			    rule, "value of a variable", vars[i]->value, RULE_VAR_BYTES_MAX, false))
+		if (!rule_var_value(rule, vars[i]->value))
 			return false;
 		for (size_t j = 0; j < i; j++) {
 			if (strcmp(vars[j]->name, vars[i]->name) != 0)

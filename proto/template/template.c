@@ -1,5 +1,7 @@
 #include "proto/template/template.h"
 
+#include "proto/template/template_filter.h"
+
 #include <assert.h>
 #include <ctype.h>
 #include <errno.h>
@@ -26,12 +28,14 @@ struct token {
 	size_t text_bytes;
 	enum tag tag;
 	char name[TEMPLATE_NAME_MAX + 1];
+	template_filter_cb *filter;  /* NULL: none */
 	struct template_place place; /* of the tag */
 };
 
 struct scanner {
 	const char *at;
 	bool at_line_start;          /* nothing but `at` onwards stands on its line */
+	bool has_filters;            /* false: '|' is an error */
 	struct template_place place; /* of `at` */
 	char open[TEMPLATE_DELIMITER_MAX + 1], close[TEMPLATE_DELIMITER_MAX + 1];
 	char *error;
@@ -42,6 +46,7 @@ static void scanner_init(struct scanner *scanner, const char *text, char *error,
 {
 	*scanner = (struct scanner){.at = text,
 		.at_line_start = true,
+		.has_filters = true,
 		.place = {1, 1},
 		.open = "{{",
 		.close = "}}",
@@ -125,6 +130,29 @@ static int read_name(struct scanner *scanner, const char *from, const char *to, 
 	return 0;
 }
 
+/* "name" or "name|filter" */
+static int read_value(
+	struct scanner *scanner, const char *from, const char *to, struct token *token)
+{
+	const char *bar = scanner->has_filters ? memchr(from, '|', (size_t)(to - from)) : NULL;
+	const char *filter;
+
+	if (bar == NULL)
+		return read_name(scanner, from, to, token);
+	filter = bar + 1;
+	while (filter < to && isspace((unsigned char)*filter))
+		filter++;
+	while (to > filter && isspace((unsigned char)to[-1]))
+		to--;
+	token->filter = template_filter_find(filter, (size_t)(to - filter));
+	if (token->filter == NULL) {
+		return complain(scanner,
+			"'%.*s' is not a filter: use one of " TEMPLATE_FILTER_NAMES,
+			to - filter < 40 ? (int)(to - filter) : 40, filter);
+	}
+	return read_name(scanner, from, bar, token);
+}
+
 /* "=<% %>=" */
 static int read_delimiters(struct scanner *scanner, const char *from, const char *to)
 {
@@ -187,6 +215,8 @@ static int read_tag(
 		return complain(scanner, "other templates cannot be included ({{>...}})");
 	if (sigil == '=')
 		return read_delimiters(scanner, in, to);
+	if (token->tag == TAG_VALUE)
+		return read_value(scanner, in, to, token);
 	return sigil == '!' ? 0 : read_name(scanner, in, to, token);
 }
 
@@ -274,8 +304,8 @@ static int check_closed(
 		scanner, "section '%s' is not closed", sections->open[sections->count - 1].name);
 }
 
-int template_check(
-	const char *text, struct template_place *ret_place, char *ret_error, size_t error_bytes)
+static int check(const char *text, bool has_filters, struct template_place *ret_place,
+	char *ret_error, size_t error_bytes)
 {
 	struct scanner scanner;
 	struct sections sections = {.count = 0};
@@ -285,6 +315,7 @@ int template_check(
 	assert(text != NULL && ret_place != NULL && ret_error != NULL && error_bytes > 0);
 	*ret_place = (struct template_place){1, 1};
 	scanner_init(&scanner, text, ret_error, error_bytes);
+	scanner.has_filters = has_filters;
 	if (strnlen(text, TEMPLATE_BYTES_MAX + 1) > TEMPLATE_BYTES_MAX)
 		return complain(&scanner, "the text has more than %d bytes", TEMPLATE_BYTES_MAX);
 	while (err == 0 && token.tag != TAG_NONE) {
@@ -295,6 +326,18 @@ int template_check(
 			err = nest(&scanner, &sections, &token, true);
 	}
 	return err != 0 ? err : check_closed(&scanner, &sections, ret_place);
+}
+
+int template_check(
+	const char *text, struct template_place *ret_place, char *ret_error, size_t error_bytes)
+{
+	return check(text, true, ret_place, ret_error, error_bytes);
+}
+
+int template_check_without_filters(
+	const char *text, struct template_place *ret_place, char *ret_error, size_t error_bytes)
+{
+	return check(text, false, ret_place, ret_error, error_bytes);
 }
 
 void template_each_name(const char *text,
@@ -340,16 +383,35 @@ static int put(struct scanner *scanner, struct output *output, const char *text,
 	return 0;
 }
 
-static int put_value(struct scanner *scanner, struct output *output,
-	const struct template_values *values, const char *name)
+static int put_filtered(struct scanner *scanner, struct output *output, template_filter_cb *filter,
+	const char *value)
 {
-	const char *value = values->value(values->ctx, name);
+	char *text = NULL;
+	size_t bytes = 0;
+	FILE *file = open_memstream(&text, &bytes);
+	int err;
+
+	if (file == NULL)
+		abort();
+	filter(value, file);
+	if (fclose(file) != 0)
+		abort();
+	err = put(scanner, output, text, bytes);
+	free(text);
+	return err;
+}
+
+static int put_value(struct scanner *scanner, struct output *output,
+	const struct template_values *values, const struct token *token)
+{
+	const char *name = token->name, *value = values->value(values->ctx, name);
 
 	if (value == NULL) {
 		snprintf(scanner->error, scanner->error_bytes, "{{%s}} is not defined", name);
 		return -ENOENT;
 	}
-	return put(scanner, output, value, strlen(value));
+	return token->filter != NULL ? put_filtered(scanner, output, token->filter, value)
+				     : put(scanner, output, value, strlen(value));
 }
 
 /* One token after the other; *ret_place: of the last one. */
@@ -369,7 +431,7 @@ static int fill_in(struct scanner *scanner, struct output *output,
 		if (err != 0 || token.tag == TAG_NONE || token.tag == TAG_NOTHING)
 			continue;
 		if (token.tag == TAG_VALUE) {
-			err = shown ? put_value(scanner, output, values, token.name) : 0;
+			err = shown ? put_value(scanner, output, values, &token) : 0;
 		} else {
 			bool set = token.tag != TAG_END && is_set(values, token.name);
 			err = nest(scanner, &sections, &token, set == (token.tag == TAG_SECTION));

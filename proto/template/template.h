@@ -5,7 +5,8 @@
  * neither undefined, "", "false" nor "no"; {{^x}}...{{/x}}: if it is; {{! comment}}; {{=<% %>=}}:
  * other delimiters. Names may have dots ("vars.disk"). A tag that stands alone on its line takes
  * the line with it, but for values. An undefined value is an error, an undefined name of a section
- * is none. ${...} is left alone: it belongs to iPXE and GRUB.
+ * is none. ${...} is left alone: it belongs to iPXE and GRUB. {{x|filter}} quotes the value
+ * (template_filter.h).
  */
 #ifndef PROTO_TEMPLATE_TEMPLATE_H
 #define PROTO_TEMPLATE_TEMPLATE_H
@@ -31,6 +32,9 @@ struct template_place {
 /* Is the text sound: tags closed, sections matched? 0, or -EINVAL with what is wrong, without the
  * place, in ret_error. */
 int template_check(
+	const char *text, struct template_place *ret_place, char *ret_error, size_t error_bytes);
+/* The same check for state levels that have no filters. */
+int template_check_without_filters(
 	const char *text, struct template_place *ret_place, char *ret_error, size_t error_bytes);
 
 /* Every name that the text uses, in order; `section`: only asked whether it is set. False stops.

@@ -69,10 +69,10 @@ bool template_name_is_known(const char *name)
 	return template_name_variable(name) != NULL;
 }
 
-const char *template_name_newer(const char *name, uint32_t level)
+uint32_t template_name_level(const char *name)
 {
 	for (size_t i = 0; i < sizeof later / sizeof later[0]; i++)
-		if (strcmp(later[i].name, name) == 0 && later[i].level > level)
-			return later[i].name;
-	return NULL;
+		if (strcmp(later[i].name, name) == 0)
+			return later[i].level;
+	return 1;
 }

@@ -19,9 +19,8 @@ struct template_name {
 const struct template_name *template_name_at(size_t index);
 /* One of them, or "vars." and a variable's name (letters, digits and '_', at most 63 bytes). */
 bool template_name_is_known(const char *name);
-/* The name itself if a level of the state after `level` brought it (proto/rule/rule_level.h): nodes
- * at that level do not know it. Else NULL. */
-const char *template_name_newer(const char *name, uint32_t level);
+/* The level of the state that brought the name (proto/rule/rule_level.h). */
+uint32_t template_name_level(const char *name);
 /* "disk" of "vars.disk"; NULL: not of that form. */
 const char *template_name_variable(const char *name);
 

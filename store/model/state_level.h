@@ -45,7 +45,7 @@ enum state_level {
 	/* Of what a client has on one link, it is offered the lease that runs, not one that is
 	 * over. */
 	STATE_LEVEL_RUNNING_FIRST = 2,
-	/* Templates know the names that later versions brought (template_name_newer()). */
+	/* Templates know the names that later versions brought (template_name_level()). */
 	STATE_LEVEL_NAMES = 2,
 	/* A version of an image that machines read from stays for them (Seen.read). */
 	STATE_LEVEL_READ = 2,

@@ -35,6 +35,12 @@ static const struct state_level_item items[] = {
 	{&pxe__image_version__descriptor, "read_ms", 2, false, NULL},
 	{&pxe__image_version__descriptor, "list_files", 2, false, "an image of so many files"},
 	{&pxe__image_version__descriptor, "list_bytes", 2, false, "an image of so many files"},
+	{&pxe__once__descriptor, "installation", 3, false, NULL},
+	{&pxe__once__descriptor, "deadline_ms", 3, false, NULL},
+	{&pxe__once__descriptor, "progress", 3, false, NULL},
+	{&pxe__once__descriptor, "reported", 3, false, NULL},
+	{&pxe__boot_end_kind__descriptor, "BOOT_END_PROGRESS", 3, false, NULL},
+	{&pxe__boot_end_kind__descriptor, "BOOT_END_SILENT", 3, false, NULL},
 };
 
 const struct state_level_table state_level_table = {items, sizeof items / sizeof items[0], true};

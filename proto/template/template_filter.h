@@ -1,0 +1,18 @@
+/* proto/template/template_filter.h: the filters of {{name|filter}}, which quote a value for the
+ * language that surrounds it. Pure.
+ */
+#ifndef PROTO_TEMPLATE_TEMPLATE_FILTER_H
+#define PROTO_TEMPLATE_TEMPLATE_FILTER_H
+
+#include <stddef.h>
+#include <stdio.h>
+
+#define TEMPLATE_FILTER_NAMES "sh, json, list, xml, url"
+
+/* Writes the quoted form of `value`, which is UTF-8 text. */
+typedef void template_filter_cb(const char *value, FILE *out);
+
+/* Returns NULL if there is no such filter. `name` need not be NUL-terminated. */
+template_filter_cb *template_filter_find(const char *name, size_t name_bytes);
+
+#endif
