@@ -186,12 +186,18 @@ static const struct command_option add_os_options[] = {
 	{"image", "NAME", false,
 		"image that holds the installer (default: the one named like the profile or "
 		"the system)"},
-	{"preseed", "FILE", false,
-		"your own answer file (preseed, kickstart, autoinstall) instead of the "
-		"generated one"},
+	{"ask", NULL, false, "no answer file: the installer asks its questions"},
+	{"answers", "FILE", false,
+		"your own answer file (preseed, kickstart, autoinstall) instead of the recipe's"},
+	{"preseed", "FILE", false, "the same as --answers"},
 	{"args", "TEXT", false, "more kernel arguments"},
-	{"var", "NAME=VALUE", true, "variable for the answer file; see: profile show NAME"},
-	{"chain", "ipxe|grub|shim|pxelinux", false, "what starts the kernel"},
+	{"var", "NAME=VALUE", true, "variable for the answer file; --list shows them"},
+	{"chain", "ipxe|grub|shim|pxelinux", false,
+		"what starts the kernel; shim is the medium's own, if the recipe names it"},
+	{"replace", NULL, false,
+		"replace the profile if it exists, keeping its image, chain and variables"},
+	{"recipe", "DIR", false, "use the recipe in this folder, or prefer the recipes below it"},
+	{"list", NULL, false, "list the recipes, or those for OS, with their variables"},
 };
 
 static const struct command_option gc_options[] = {
@@ -550,17 +556,18 @@ const struct command command_table[] = {
 		"--root keeps what was added, --by and --in-memory; --by nfs ends "
 		"--in-memory.",
 		"  pxectl profile set diskless --root node13", PROFILE_OPTIONS, objects_set},
-	{"profile", "add-os", "OS NAME", 2, 2,
-		"add an unattended installation, from an image that holds the installer",
-		"OS is one of: debian-11, debian-12, debian-13, ubuntu, fedora, rhel, opensuse, "
-		"alpine, arch, memtest. Try it on one machine first.\n\n"
-		"Variables for debian-*, on any level of the configuration: disk (default: the "
-		"first), mirror, mirror_directory, suite, proxy, locale, keyboard, timezone, "
-		"tasks, packages, root_password_hash, ssh_key.",
+	{"profile", "add-os", "[OS] NAME", 0, 2,
+		"add a profile that installs or boots the system in an image",
+		"A recipe recognises the system by the files of the image. With OS, such as "
+		"debian-12, ubuntu or rhel, an image that holds another system or release is "
+		"refused.\n\n"
+		"Unless --ask is given, an installer runs unattended and erases one disk: the only "
+		"one, or the one that the variable disk names. Try it on one machine first. "
+		"Variables may also be set for a host, a group, a subnet or the cluster.",
 		"  pxectl image push debian-12 /usr/lib/debian-installer/images/12/amd64/text\n"
-		"  pxectl profile add-os debian-12 install --var disk=/dev/sda "
+		"  pxectl profile add-os install --image debian-12 "
 		"--var ssh_key=\"$(cat key.pub)\"\n"
-		"  pxectl boot once n07 install",
+		"  pxectl profile add-os --list debian",
 		OPTIONS(add_os_options), cmd_profile_add_os},
 	REMOVE("profile"),
 	{"lease", "list", "[IP|MAC|HOST]", 0, 1, "list leases: who has which address",

@@ -9,6 +9,11 @@ install(FILES systemd/pxecluster.sysusers DESTINATION ${sysusers_dir} RENAME pxe
 install(FILES systemd/pxecluster.tmpfiles DESTINATION ${tmpfiles_dir} RENAME pxecluster.conf)
 install(DIRECTORY examples/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/pxecluster/examples USE_SOURCE_PERMISSIONS)
 
+# pxectl looks for recipes in ../share/pxecluster/systems, as seen from the program. The link makes that work in a build tree too.
+install(DIRECTORY systems DESTINATION share/pxecluster)
+file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/share/pxecluster)
+file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/systems ${PROJECT_BINARY_DIR}/share/pxecluster/systems SYMBOLIC)
+
 # Made of pxectl's table of commands.
 add_executable(pages pages/pages.c)
 target_link_libraries(pages PRIVATE pxe_flags pxe_ctl)

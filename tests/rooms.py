@@ -9,8 +9,8 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[1]
-FLOORS = {"talk": 0, "old": 1, "import": 2, "lease": 2, "object": 2, "image": 3, "boot": 3, "machine": 3, "access": 3, "dns": 3, "hook": 3,
-          "site": 4, "backup": 4, "top": 4}
+FLOORS = {"talk": 0, "old": 1, "import": 2, "lease": 2, "object": 2, "system": 3, "image": 4, "boot": 4, "machine": 4, "access": 4, "dns": 4,
+          "hook": 4, "site": 5, "backup": 5, "top": 5}
 
 
 def main() -> int:

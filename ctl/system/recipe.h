@@ -1,0 +1,125 @@
+/* ctl/system/recipe.h: a recipe: how to recognise the medium of one operating system and how to
+ * boot or install it. deploy/docs/recipes.md describes the format.
+ *
+ * A recipe is a folder with recipe.yaml and templates. Only pxectl reads recipes; the nodes get an
+ * ordinary profile. All memory of a recipe belongs to the yaml_tree that it was read into.
+ */
+#ifndef CTL_SYSTEM_RECIPE_H
+#define CTL_SYSTEM_RECIPE_H
+
+#include "proto/cred/yaml_tree.h"
+
+#include <stdint.h>
+
+#define RECIPE_ERROR_BYTES 1024
+/* The whole ISO in an image that was pushed with --keep-iso. */
+#define RECIPE_ISO "image.iso"
+
+/* How far tests have come with the real system. */
+enum recipe_tried {
+	RECIPE_TRIED_NOT,
+	RECIPE_TRIED_ANSWERS,
+	RECIPE_TRIED_START,
+	RECIPE_TRIED_WHOLE
+};
+
+struct recipe_texts {
+	const char **text;
+	size_t count;
+};
+
+struct recipe_pair {
+	const char *name, *value;
+};
+
+struct recipe_pairs {
+	struct recipe_pair *pair;
+	size_t count;
+};
+
+/* A text to be taken from a small file of the medium. */
+struct recipe_value {
+	const char *name;
+	const char *file;     /* NULL: the recipe has no such value */
+	const char *after;    /* the value follows this text */
+	const char *drop;     /* characters to remove; may be NULL */
+	const char *fallback; /* if the file or text is missing; NULL: that is an error */
+	bool to_line_end;     /* otherwise one word */
+};
+
+struct recipe_release {
+	const char *name; /* "12" */
+	struct recipe_pairs vars;
+};
+
+struct recipe_var {
+	const char *name, *help;
+	const char *fallback; /* NULL: no default */
+	bool is_required;
+};
+
+struct recipe_template {
+	const char *name, *path, *text;
+};
+
+/* What goes into the profile: one part always, the other unless --ask is given. */
+struct recipe_part {
+	const char *args; /* may be NULL */
+	struct recipe_texts initrd;
+	struct recipe_template *templates;
+	size_t template_count;
+};
+
+/* Optional texts are NULL when absent. */
+struct recipe {
+	const char *name, *folder, *title;
+	struct recipe_texts names;
+
+	struct recipe_texts has, lacks;
+	const char *contains_file, *contains_text;
+	struct recipe_value release;
+	struct recipe_release *releases;
+	size_t release_count;
+	const char *refuse;
+
+	const char *kernel, *secure_boot;
+	struct recipe_pairs loaders, files;
+	struct recipe_value *values;
+	size_t value_count;
+	bool needs_iso;
+	struct recipe_part always, unattended;
+	bool has_unattended, ends_with_report;
+	uint32_t time_limit_s;
+	struct recipe_texts needs_one_of, sources;
+	struct recipe_var *vars;
+	size_t var_count;
+
+	const char *note, *obtain, *memory, *tried_text;
+	enum recipe_tried tried;
+
+	/* A recipe of this name that takes precedence is invalid: its error. This one then still
+	 * recognises media, but must not be used in its place. */
+	const char *overridden_by_error;
+};
+
+/* Reads and validates FOLDER/recipe.yaml and its templates; a template that the folder lacks is
+ * taken from the first of `commons` that has it. Blocks on the disk. NULL with the first error, as
+ * "FILE:LINE: ...", in ret_error. */
+struct recipe *recipe_read(struct yaml_tree *tree, const char *name, const char *folder,
+	const struct recipe_texts *commons, char ret_error[RECIPE_ERROR_BYTES]);
+
+/* "not", "answers", "start" or "whole". */
+const char *recipe_tried_word(enum recipe_tried tried);
+
+/* Is `word` the recipe's name, one of its `names`, or one of those followed by "-RELEASE"? Then
+ * *ret_release is that release, or NULL. */
+bool recipe_is_named(
+	const struct recipe *recipe, const char *word, const struct recipe_release **ret_release);
+
+/* The entry of `releases` for what a medium says: "12" stands for "12" and "12.5". NULL: none. */
+const struct recipe_release *recipe_release_of(const struct recipe *recipe, const char *release);
+
+/* The next "@{name}" in `text`, with the length of the name; NULL: there is none. */
+const char *recipe_next_placeholder(const char *text, size_t *ret_name_bytes);
+
+#endif

@@ -1,0 +1,169 @@
+#include "ctl/system/recipe_choose.h"
+
+#include "proto/cred/suggest.h"
+
+#include <stdarg.h>
+#include <string.h>
+
+#define CHOOSE_TEXT_BYTES 3000
+
+static void append(char text[CHOOSE_TEXT_BYTES], const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+
+static void append(char text[CHOOSE_TEXT_BYTES], const char *format, ...)
+{
+	size_t used = strlen(text);
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(text + used, CHOOSE_TEXT_BYTES - used, format, args);
+	va_end(args);
+}
+
+int recipe_choose_check_word(const struct ctl *ctl, const struct recipe_set *set, const char *word)
+{
+	const struct recipe_release *release;
+	char known[CHOOSE_TEXT_BYTES] = "";
+	const char *nearest = NULL;
+
+	for (size_t i = 0; word != NULL && i < set->invalid.count; i++)
+		if (strcmp(set->invalid.pair[i].name, word) == 0)
+			return ctl_fail(ctl, CTL_USAGE, "%s", set->invalid.pair[i].value);
+	for (size_t i = 0; word != NULL && i < set->count; i++) {
+		const struct recipe *recipe = set->recipes[i];
+		if (recipe_is_named(recipe, word, &release))
+			return CTL_OK;
+		if (recipe->refuse != NULL)
+			continue;
+		append(known, "%s%s", known[0] != '\0' ? ", " : "", recipe->name);
+		for (size_t k = 0; k < recipe->release_count; k++)
+			append(known, ", %s-%s", recipe->name, recipe->releases[k].name);
+		if (nearest == NULL)
+			nearest = suggest_nearest(word, &recipe->name, 1);
+	}
+	if (word == NULL)
+		return CTL_OK;
+	return ctl_fail(ctl, CTL_USAGE,
+		"there is no recipe for '%s'%s%s%s\n  Known systems: %s\n"
+		"  Leave the system out to have the image recognised, or use pxectl profile add",
+		word, nearest != NULL ? "; did you mean '" : "", nearest != NULL ? nearest : "",
+		nearest != NULL ? "'?" : "", known);
+}
+
+/* There is no medium yet, so the only placeholder is @{release}. */
+static void append_obtain(char text[CHOOSE_TEXT_BYTES], const char *obtain, const char *release)
+{
+	const char *at;
+	size_t bytes;
+
+	append(text, "\n  ");
+	while ((at = recipe_next_placeholder(obtain, &bytes)) != NULL) {
+		append(text, "%.*s%s", (int)(at - obtain), obtain, release);
+		obtain = at + bytes + strlen("@{}");
+	}
+	append(text, "%s", obtain);
+}
+
+int recipe_choose_refuse_no_image(
+	const struct ctl *ctl, const struct recipe_set *set, const char *word, const char *error)
+{
+	char text[CHOOSE_TEXT_BYTES] = "";
+
+	for (size_t i = 0; word != NULL && i < set->count; i++) {
+		const struct recipe *recipe = set->recipes[i];
+		const struct recipe_release *release;
+		if (recipe->obtain != NULL && recipe_is_named(recipe, word, &release))
+			append_obtain(
+				text, recipe->obtain, release != NULL ? release->name : "RELEASE");
+	}
+	return ctl_fail(ctl, CTL_NOT_FOUND,
+		"%s\n  Push the installer first, or name its image with --image%s", error, text);
+}
+
+static void append_conditions(char text[CHOOSE_TEXT_BYTES], const struct recipe *recipe)
+{
+	append(text, "\n  Recipe %s looks for ", recipe->name);
+	for (size_t i = 0; i < recipe->has.count; i++)
+		append(text, "%s%s", i > 0 ? ", " : "", recipe->has.text[i]);
+	for (size_t i = 0; i < recipe->lacks.count; i++)
+		append(text, ", no %s", recipe->lacks.text[i]);
+	if (recipe->contains_file != NULL)
+		append(text, ", '%s' in %s", recipe->contains_text, recipe->contains_file);
+}
+
+static int refuse_no_match(const struct recipe_job *job, const struct recipe_set *set,
+	const char *word, const char *image)
+{
+	const struct recipe_match other = recipe_match(set, job->medium, NULL);
+	char text[CHOOSE_TEXT_BYTES] = "", system[RECIPE_MATCH_TEXT_BYTES];
+
+	if (other.recipe == NULL)
+		append(text, "no recipe recognises image %s", image);
+	else
+		append(text, "image %s is not %s: it holds %s", image, word,
+			recipe_match_text(&other, system));
+	if (other.recipe != NULL && other.recipe->refuse != NULL)
+		return ctl_fail(job->ctl, CTL_NOT_FOUND, "%s\n  %s", text, other.recipe->refuse);
+	for (size_t i = 0; i < set->count; i++) {
+		const struct recipe_release *release;
+		if (set->recipes[i]->refuse == NULL &&
+			(word != NULL ? recipe_is_named(set->recipes[i], word, &release)
+				      : set->count == 1))
+			append_conditions(text, set->recipes[i]);
+	}
+	if (other.recipe != NULL) {
+		append(text, "\n  To use it as that: pxectl profile add-os %s NAME --image %s",
+			other.recipe->name, image);
+	} else {
+		append(text,
+			"\n  See its files: pxectl image show %s"
+			"\n  See the recipes: pxectl profile add-os --list",
+			image);
+	}
+	return ctl_fail(job->ctl, CTL_NOT_FOUND, "%s", text);
+}
+
+/* A medium that does not say its release is taken for the named one. */
+static int check_release(struct recipe_job *job, const char *word, const char *image)
+{
+	struct recipe_match *match = &job->match;
+	char system[RECIPE_MATCH_TEXT_BYTES];
+	const struct recipe_release *named;
+
+	if (word == NULL || !recipe_is_named(match->recipe, word, &named) || named == NULL)
+		return CTL_OK;
+	if (match->release[0] == '\0')
+		match->release = named->name;
+	if (recipe_release_of(match->recipe, match->release) == named)
+		return CTL_OK;
+	return ctl_fail(job->ctl, CTL_NOT_FOUND,
+		"image %s is not %s: it holds %s\n"
+		"  Push release %s, or use the image as it is: pxectl profile add-os NAME --image %s",
+		image, word, recipe_match_text(match, system), named->name, image);
+}
+
+int recipe_choose(
+	struct recipe_job *job, const struct recipe_set *set, const char *word, const char *image)
+{
+	const struct recipe_match *match = &job->match;
+	char system[RECIPE_MATCH_TEXT_BYTES];
+
+	job->match = recipe_match(set, job->medium, word);
+	if (job->medium->error[0] != '\0')
+		return ctl_fail(job->ctl, CTL_UNREACHABLE, "%s", job->medium->error);
+	if (match->recipe == NULL)
+		return refuse_no_match(job, set, word, image);
+	if (match->tied != NULL) {
+		return ctl_fail(job->ctl, CTL_CONFLICT,
+			"the recipes %s and %s match image %s equally well. Name one of them: pxectl "
+			"profile add-os %s NAME --image %s",
+			match->recipe->name, match->tied->name, image, match->recipe->name, image);
+	}
+	if (match->recipe->overridden_by_error != NULL)
+		return ctl_fail(job->ctl, CTL_USAGE, "%s", match->recipe->overridden_by_error);
+	if (match->recipe->refuse != NULL) {
+		return ctl_fail(job->ctl, CTL_NOT_FOUND, "image %s holds %s\n  %s", image,
+			recipe_match_text(match, system), match->recipe->refuse);
+	}
+	return check_release(job, word, image);
+}

@@ -1,0 +1,191 @@
+/* The texts of a recipe: placeholders, kernel arguments, variables in use. */
+#include "ctl/system/recipe_profile.h"
+#include "proto/template/template.h"
+#include "proto/template/template_names.h"
+
+#include <assert.h>
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- placeholders */
+
+/* Paths go into URLs among kernel arguments, so blanks and the like are percent-encoded. */
+static void put_path(FILE *out, const char *path, size_t bytes)
+{
+	for (size_t i = 0; i < bytes; i++) {
+		unsigned char c = (unsigned char)path[i];
+		if (isalnum(c) || strchr("-._~/+", c) != NULL)
+			fputc(c, out);
+		else
+			fprintf(out, "%%%02X", c);
+	}
+}
+
+static bool put_file(const struct recipe_job *job, const char *pattern, FILE *out)
+{
+	const struct medium_file *file = medium_find(job->medium, job->match.folder, pattern);
+	size_t folder_bytes = strlen(job->match.folder);
+
+	if (file == NULL) {
+		ctl_fail(job->ctl, CTL_NOT_FOUND, "recipe %s needs %s%s, which the image lacks",
+			job->match.recipe->name, job->match.folder, pattern);
+		return false;
+	}
+	put_path(out, file->path + folder_bytes, strlen(file->path) - folder_bytes);
+	return true;
+}
+
+static bool put_value(const struct recipe_job *job, const struct recipe_value *value, FILE *out)
+{
+	const char *text = medium_value(job->medium, job->match.folder, value);
+
+	if (job->medium->error[0] != '\0') {
+		ctl_fail(job->ctl, CTL_UNREACHABLE, "%s", job->medium->error);
+		return false;
+	}
+	if (text == NULL) {
+		ctl_fail(job->ctl, CTL_NOT_FOUND,
+			"recipe %s needs the text after '%s' in %s%s, which the image lacks",
+			job->match.recipe->name, value->after, job->match.folder, value->file);
+		return false;
+	}
+	fputs(text, out);
+	return true;
+}
+
+static bool put_placeholder(const struct recipe_job *job, const char *name, FILE *out)
+{
+	const struct recipe *recipe = job->match.recipe;
+	const char *folder = job->match.folder;
+
+	for (size_t i = 0; i < recipe->files.count; i++)
+		if (strcmp(recipe->files.pair[i].name, name) == 0)
+			return put_file(job, recipe->files.pair[i].value, out);
+	for (size_t i = 0; i < recipe->value_count; i++)
+		if (strcmp(recipe->values[i].name, name) == 0)
+			return put_value(job, &recipe->values[i], out);
+	if (strcmp(name, "release") == 0) {
+		fputs(job->match.release, out);
+		return true;
+	}
+	assert(strcmp(name, "url") == 0); /* recipe_read() refuses other names */
+	fputs("{{image_url}}", out);
+	if (folder[0] != '\0') {
+		fputc('/', out);
+		put_path(out, folder, strlen(folder) - 1);
+	}
+	return true;
+}
+
+char *recipe_profile_expand(const struct recipe_job *job, const char *text)
+{
+	char *expanded = NULL;
+	size_t expanded_bytes, bytes;
+	FILE *out = open_memstream(&expanded, &expanded_bytes);
+	bool is_good = true;
+	const char *at;
+
+	assert(out != NULL);
+	while (is_good && (at = recipe_next_placeholder(text, &bytes)) != NULL) {
+		fwrite(text, 1, (size_t)(at - text), out);
+		is_good = put_placeholder(job, arena_copy(&job->medium->arena, at + 2, bytes), out);
+		text = at + bytes + strlen("@{}");
+	}
+	fputs(text, out);
+	if (fclose(out) != 0)
+		abort();
+	if (is_good)
+		return expanded;
+	free(expanded);
+	return NULL;
+}
+
+/* ---- kernel arguments */
+
+static bool is_sound(const char *text, size_t bytes)
+{
+	char *copy = strndup(text, bytes), error[160];
+	struct template_place place;
+	bool result;
+
+	assert(copy != NULL);
+	result = template_check(copy, &place, error, sizeof error) == 0;
+	free(copy);
+	return result;
+}
+
+/* The first word "---" that is not inside a section, or else the end of the text. */
+static const char *find_dashes(const char *args)
+{
+	for (const char *at = strstr(args, "---"); at != NULL; at = strstr(at + 3, "---"))
+		if ((at == args || at[-1] == ' ') && strchr(" \n{", at[3]) != NULL &&
+			is_sound(args, (size_t)(at - args)))
+			return at;
+	return args + strlen(args);
+}
+
+/* Appends the text from `at` to `end`, with one blank before it. YAML's block texts have line ends,
+ * which become blanks. */
+static void put_words(FILE *out, const char *at, const char *end)
+{
+	while (at < end && isspace((unsigned char)*at))
+		at++;
+	while (at < end && isspace((unsigned char)end[-1]))
+		end--;
+	if (at < end && ftell(out) > 0)
+		fputc(' ', out);
+	for (; at < end; at++)
+		fputc(*at == '\n' ? ' ' : *at, out);
+}
+
+char *recipe_profile_join_args(const char *const *parts, size_t count)
+{
+	char *args = NULL;
+	size_t bytes;
+	FILE *out = open_memstream(&args, &bytes);
+	bool has_dashes = false;
+
+	assert(out != NULL);
+	for (size_t i = 0; i < count; i++)
+		if (parts[i] != NULL)
+			put_words(out, parts[i], find_dashes(parts[i]));
+	for (size_t i = 0; i < count; i++) {
+		const char *dashes = parts[i] != NULL ? find_dashes(parts[i]) : "";
+		if (*dashes == '\0')
+			continue;
+		put_words(out, dashes + (has_dashes ? 3 : 0), dashes + strlen(dashes));
+		has_dashes = true;
+	}
+	if (fclose(out) != 0)
+		abort();
+	return args;
+}
+
+/* ---- variables */
+
+struct use {
+	const char *name;
+	bool is_found;
+};
+
+static bool find_use(void *ctx, const char *name, struct template_place place, bool section)
+{
+	const char *variable = template_name_variable(name);
+	struct use *use = ctx;
+
+	(void)place;
+	(void)section;
+	use->is_found = use->is_found || (variable != NULL && strcmp(variable, use->name) == 0);
+	return !use->is_found;
+}
+
+bool recipe_profile_uses(const Pxe__Profile *profile, const char *name)
+{
+	struct use use = {.name = name};
+
+	template_each_name(profile->args, find_use, &use);
+	for (size_t i = 0; i < profile->n_templates && !use.is_found; i++)
+		template_each_name(profile->templates[i]->text, find_use, &use);
+	return use.is_found;
+}

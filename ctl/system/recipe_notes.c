@@ -1,0 +1,179 @@
+/* What profile add-os prints after it has stored a profile. */
+#include "ctl/system/recipe_profile.h"
+#include "proto/cred/suggest.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define NOTES_VARS_MAX 128
+
+static bool is_set(const Pxe__Profile *profile, const char *name)
+{
+	for (size_t i = 0; i < profile->n_vars; i++)
+		if (strcmp(profile->vars[i]->name, name) == 0)
+			return profile->vars[i]->value[0] != '\0';
+	return false;
+}
+
+static void note_system(const struct recipe_job *job)
+{
+	const struct recipe_match *match = &job->match;
+	char system[RECIPE_MATCH_TEXT_BYTES];
+
+	ctl_note(job->ctl, "system: %s", recipe_match_text(match, system));
+	if (match->other_folder != NULL) {
+		ctl_note(job->ctl,
+			"note: the image holds this system in %s and in %s; the profile uses %s. To use "
+			"another folder, push only that one",
+			match->folder, match->other_folder, match->folder);
+	}
+	if (match->recipe->memory != NULL)
+		ctl_note(job->ctl, "note: the machine needs %s of memory", match->recipe->memory);
+}
+
+static void note_tried(const struct recipe_job *job)
+{
+	static const char *const texts[] = {
+		[RECIPE_TRIED_NOT] = "this system has never been started with this recipe",
+		[RECIPE_TRIED_ANSWERS] =
+			"only the recipe's answer files were validated; the system "
+			"has never been started with them",
+		[RECIPE_TRIED_START] = "this recipe was tested only in part",
+		[RECIPE_TRIED_WHOLE] = "this recipe was tested from start to end"};
+	const struct recipe *recipe = job->match.recipe;
+
+	ctl_note(job->ctl, "note: %s%s", texts[recipe->tried],
+		recipe->tried != RECIPE_TRIED_WHOLE ? ". Try it on one machine first" : "");
+	if (recipe->tried_text != NULL)
+		ctl_note(job->ctl, "      %s", recipe->tried_text);
+}
+
+/* ---- variables */
+
+static void note_required(const struct recipe_job *job, const Pxe__Profile *profile)
+{
+	const struct recipe *recipe = job->match.recipe;
+
+	for (size_t i = 0; i < recipe->var_count; i++) {
+		const struct recipe_var *var = &recipe->vars[i];
+		if (!var->is_required || is_set(profile, var->name) ||
+			!recipe_profile_uses(profile, var->name))
+			continue;
+		ctl_note(job->ctl,
+			"warning: the variable %s is required (%s). Set it for the host, a group or "
+			"the profile: pxectl profile set %s --var %s=VALUE",
+			var->name, var->help != NULL ? var->help : "see the recipe", profile->name,
+			var->name);
+	}
+}
+
+static void note_needs_one(const struct recipe_job *job, const Pxe__Profile *profile)
+{
+	const struct recipe_texts *names = &job->match.recipe->needs_one_of;
+	bool is_used = false;
+	char list[400] = "";
+
+	for (size_t i = 0; i < names->count; i++) {
+		size_t used = strlen(list);
+		if (is_set(profile, names->text[i]))
+			return;
+		is_used = is_used || recipe_profile_uses(profile, names->text[i]);
+		snprintf(list + used, sizeof list - used, "%s%s", i > 0 ? " or " : "",
+			names->text[i]);
+	}
+	if (job->is_unattended && is_used) {
+		ctl_note(job->ctl,
+			"warning: the installed system needs %s, and the profile sets none. Set one "
+			"for the host, a group or the profile: pxectl profile set %s --var %s=VALUE",
+			list, profile->name, names->text[0]);
+	}
+}
+
+/* A mistyped --var would otherwise go unnoticed until the machine is installed. */
+static void note_unused(const struct recipe_job *job, const Pxe__Profile *profile)
+{
+	const struct recipe *recipe = job->match.recipe;
+	const char *known[NOTES_VARS_MAX];
+	size_t count = 0;
+
+	for (; count < recipe->var_count && count < NOTES_VARS_MAX; count++)
+		known[count] = recipe->vars[count].name;
+	for (size_t i = 0; i < profile->n_vars; i++) {
+		const char *name = profile->vars[i]->name;
+		const char *nearest = suggest_nearest(name, known, count);
+		if ((nearest != NULL && strcmp(nearest, name) == 0) ||
+			recipe_profile_uses(profile, name))
+			continue;
+		ctl_note(job->ctl, "warning: the profile does not use the variable %s%s%s%s", name,
+			nearest != NULL ? "; did you mean " : "", nearest != NULL ? nearest : "",
+			nearest != NULL ? "?" : "");
+	}
+}
+
+/* ---- the rest */
+
+static void note_files(const struct recipe_job *job, const Pxe__Profile *profile)
+{
+	const struct recipe *recipe = job->match.recipe;
+
+	if (recipe->needs_iso && medium_find(job->medium, "", RECIPE_ISO) == NULL &&
+		!is_set(profile, "iso_url")) {
+		ctl_note(job->ctl,
+			"warning: the installer loads its whole ISO, which the image lacks. Push the ISO "
+			"(pxectl image push %.*s FILE.iso) and repeat this command with --replace, or "
+			"name its URL: pxectl profile set %s --var iso_url=URL",
+			(int)strcspn(profile->image, "@"), profile->image, profile->name);
+	}
+	if (profile->chain == PXE__CHAIN__CHAIN_SHIM && profile->n_loaders == 0) {
+		ctl_note(job->ctl,
+			"note: the profile uses the shim of image 'shim', not one from the medium. With "
+			"Secure Boot on, a shim starts only kernels signed by its own distribution");
+	}
+	if (job->replaced != NULL && strcmp(job->replaced->args, profile->args) != 0) {
+		ctl_note(job->ctl,
+			"note: the kernel arguments were replaced; pass your own again with --args. They "
+			"were: %s",
+			job->replaced->args);
+	}
+}
+
+static void note_erasing(const struct recipe_job *job, const Pxe__Profile *profile)
+{
+	if (!job->is_unattended)
+		return;
+	if (job->answers != NULL && job->match.recipe->ends_with_report && false) {
+		ctl_note(job->ctl,
+			"note: your answer file does not report to {{phone_home}}, so a one-time boot "
+			"counts as done when the installer starts, whatever its result");
+	}
+	if (job->answers != NULL) {
+		ctl_note(job->ctl,
+			"warning: profile %s installs unattended; your answer file decides which disks "
+			"it erases",
+			profile->name);
+	} else {
+		ctl_note(job->ctl,
+			"warning: profile %s installs unattended and ERASES A DISK of each machine that "
+			"boots it. For an installer that asks its questions, use --ask",
+			profile->name);
+	}
+}
+
+void recipe_notes(const struct recipe_job *job, const Pxe__Profile *profile)
+{
+	const struct recipe *recipe = job->match.recipe;
+	char *note = recipe->note != NULL ? recipe_profile_expand(job, recipe->note) : NULL;
+
+	fflush(job->ctl->out);
+	note_system(job);
+	note_tried(job);
+	if (note != NULL)
+		ctl_note(job->ctl, "note: %s", note);
+	free(note);
+	note_files(job, profile);
+	note_required(job, profile);
+	note_needs_one(job, profile);
+	note_unused(job, profile);
+	note_erasing(job, profile);
+	ctl_note(job->ctl, "next: pxectl boot once HOST %s --wait", profile->name);
+}

@@ -1,0 +1,272 @@
+#include "ctl/system/recipe_profile.h"
+
+#include "ctl/object/edit.h"
+#include "ctl/object/edit_template.h"
+
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+
+static void set_field(
+	const struct recipe_job *job, Pxe__Profile *profile, const char *option, const char *text)
+{
+	const struct field *field = field_by_option(OF_PROFILE, option);
+
+	if (field != NULL)
+		edit_values(job->ctl, &profile->base, field, NULL, &text, 1);
+}
+
+/* ---- templates and arguments */
+
+static int add_templates(
+	const struct recipe_job *job, const struct recipe_part *part, Pxe__Profile *profile)
+{
+	int result = CTL_OK;
+
+	for (size_t i = 0; i < part->template_count && result == CTL_OK; i++) {
+		const struct recipe_template *source = &part->templates[i];
+		Pxe__Template *template = edit_new(&pxe__template__descriptor);
+		char *text;
+
+		edit_set_text(&template->name, source->name);
+		edit_append_message(&profile->templates, &profile->n_templates, template);
+		if (i == 0 && part == &job->match.recipe->unattended && job->answers != NULL) {
+			edit_set_text(&template->text, job->answers);
+			continue;
+		}
+		text = recipe_profile_expand(job, source->text);
+		if (text == NULL)
+			return CTL_NOT_FOUND;
+		edit_set_text(&template->text, text);
+		result = edit_template_check(job->ctl, source->path, text);
+		free(text);
+	}
+	return result;
+}
+
+static int set_args(const struct recipe_job *job, Pxe__Profile *profile)
+{
+	const struct recipe *recipe = job->match.recipe;
+	const char *parts[] = {
+		recipe->always.args, job->is_unattended ? recipe->unattended.args : NULL};
+	char *joined = recipe_profile_join_args(parts, 2),
+	     *args = recipe_profile_expand(job, joined);
+	char source[PATH_MAX + 32];
+	int result;
+
+	free(joined);
+	if (args == NULL)
+		return CTL_NOT_FOUND;
+	snprintf(source, sizeof source, "%s/recipe.yaml: args", recipe->folder);
+	result = edit_template_check(job->ctl, source, args);
+	if (result == CTL_OK && job->more_args != NULL)
+		result = edit_template_check(job->ctl, "--args", job->more_args);
+	joined = recipe_profile_join_args((const char *[]){args, job->more_args}, 2);
+	edit_set_text(&profile->args, joined);
+	free(joined);
+	free(args);
+	return result;
+}
+
+/* ---- files */
+
+static int refuse_missing(const struct recipe_job *job, const char *image, const char *pattern)
+{
+	char system[RECIPE_MATCH_TEXT_BYTES];
+
+	return ctl_fail(job->ctl, CTL_NOT_FOUND,
+		"image %s looks like %s, but lacks %s%s. Push the complete medium", image,
+		recipe_match_text(&job->match, system), job->match.folder, pattern);
+}
+
+static int refuse_without_iso(const struct recipe_job *job, const char *image)
+{
+	return ctl_fail(job->ctl, CTL_NOT_FOUND,
+		"recipe %s needs the ISO itself, and image %s holds only its files. Push the ISO: "
+		"pxectl image push %.*s FILE.iso --keep-iso",
+		job->match.recipe->name, image, (int)strcspn(image, "@"), image);
+}
+
+static bool has_template(const Pxe__Profile *profile, const char *name)
+{
+	for (size_t i = 0; i < profile->n_templates; i++)
+		if (strcmp(profile->templates[i]->name, name) == 0)
+			return true;
+	return false;
+}
+
+/* `entry` is PATTERN or PATTERN=NAME; a '?' after either makes it optional. */
+static int add_initrd(const struct recipe_job *job, const char *entry, Pxe__Profile *profile)
+{
+	const char *pattern = arena_copy(&job->medium->arena, entry, strcspn(entry, "=?"));
+	const char *name = strchrnul(entry, '=');
+	bool is_iso = strcmp(pattern, RECIPE_ISO) == 0;
+	const struct medium_file *file =
+		medium_find(job->medium, is_iso ? "" : job->match.folder, pattern);
+	char text[1024];
+
+	if (file == NULL && !(name[0] == '=' && has_template(profile, pattern))) {
+		if (strchr(entry, '?') != NULL)
+			return CTL_OK;
+		return is_iso ? refuse_without_iso(job, profile->image)
+			      : refuse_missing(job, profile->image, pattern);
+	}
+	snprintf(text, sizeof text, "%s%.*s", file != NULL ? file->path : pattern,
+		(int)strcspn(name, "?"), name);
+	edit_append_text(&profile->initrd, &profile->n_initrd, text, strlen(text));
+	return CTL_OK;
+}
+
+static int add_part(
+	const struct recipe_job *job, const struct recipe_part *part, Pxe__Profile *profile)
+{
+	int result = add_templates(job, part, profile);
+
+	for (size_t i = 0; i < part->initrd.count && result == CTL_OK; i++)
+		result = add_initrd(job, part->initrd.text[i], profile);
+	return result;
+}
+
+/* Replaces an earlier loader of the same architecture. */
+static void set_loader(Pxe__Profile *profile, const char *arch, const char *path)
+{
+	Pxe__Loader *loader = NULL;
+
+	for (size_t i = 0; i < profile->n_loaders; i++)
+		if (strcmp(profile->loaders[i]->arch, arch) == 0)
+			loader = profile->loaders[i];
+	if (loader == NULL) {
+		loader = edit_new(&pxe__loader__descriptor);
+		edit_append_message(&profile->loaders, &profile->n_loaders, loader);
+	}
+	edit_set_text(&loader->arch, arch);
+	edit_set_text(&loader->path, path);
+}
+
+static int set_kernel_and_loaders(const struct recipe_job *job, Pxe__Profile *profile)
+{
+	const struct recipe *recipe = job->match.recipe;
+	const struct medium_file *file;
+
+	if (recipe->kernel != NULL) {
+		file = medium_find(job->medium, job->match.folder, recipe->kernel);
+		if (file == NULL)
+			return refuse_missing(job, profile->image, recipe->kernel);
+		edit_set_text(&profile->kernel, file->path);
+	}
+	for (size_t i = 0; i < recipe->loaders.count; i++) {
+		const struct recipe_pair *loader = &recipe->loaders.pair[i];
+		file = medium_find(job->medium, job->match.folder, loader->value);
+		if (file == NULL)
+			return refuse_missing(job, profile->image, loader->value);
+		set_loader(profile, loader->name, file->path);
+	}
+	if (profile->chain != PXE__CHAIN__CHAIN_SHIM || recipe->secure_boot == NULL)
+		return CTL_OK;
+	file = medium_find(job->medium, job->match.folder, recipe->secure_boot);
+	if (file != NULL) {
+		set_loader(profile,
+			strcasestr(file->name, "aa64") != NULL ? "uefi-arm64" : "uefi-x64",
+			file->path);
+	}
+	return CTL_OK;
+}
+
+/* Without the ISO in the image, the recipe may still take it from {{vars.iso_url}}. */
+static int set_iso(const struct recipe_job *job, Pxe__Profile *profile)
+{
+	const struct medium_file *file = medium_find(job->medium, "", RECIPE_ISO);
+
+	if (file != NULL)
+		set_field(job, profile, "iso", file->path);
+	else if (!recipe_profile_uses(profile, "iso_url"))
+		return refuse_without_iso(job, profile->image);
+	return CTL_OK;
+}
+
+/* ---- variables */
+
+static void set_var(Pxe__Profile *profile, const char *name, const char *value)
+{
+	Pxe__Variable *variable = NULL;
+
+	for (size_t i = 0; i < profile->n_vars; i++)
+		if (strcmp(profile->vars[i]->name, name) == 0)
+			variable = profile->vars[i];
+	if (variable == NULL) {
+		variable = edit_new(&pxe__variable__descriptor);
+		edit_append_message(&profile->vars, &profile->n_vars, variable);
+	}
+	edit_set_text(&variable->name, name);
+	edit_set_text(&variable->value, value);
+}
+
+/* The release's variables come last: a replaced profile may have been made for another release. */
+static int set_vars(const struct recipe_job *job, Pxe__Profile *profile)
+{
+	const struct recipe *recipe = job->match.recipe;
+	const struct recipe_release *release = recipe_release_of(recipe, job->match.release);
+
+	for (size_t i = 0; i < recipe->var_count; i++) {
+		char *value;
+		if (recipe->vars[i].fallback == NULL)
+			continue;
+		value = recipe_profile_expand(job, recipe->vars[i].fallback);
+		if (value == NULL)
+			return CTL_NOT_FOUND;
+		set_var(profile, recipe->vars[i].name, value);
+		free(value);
+	}
+	for (size_t i = 0; job->replaced != NULL && i < job->replaced->n_vars; i++)
+		set_var(profile, job->replaced->vars[i]->name, job->replaced->vars[i]->value);
+	for (size_t i = 0; release != NULL && i < release->vars.count; i++)
+		set_var(profile, release->vars.pair[i].name, release->vars.pair[i].value);
+	return CTL_OK;
+}
+
+/* ---- the end of the installation */
+
+/* Does a line that is not a comment send a report, or fetch the library that does? cloud-init's own
+ * key "phone_home:" does not count: it may name any server. */
+static bool sends_report(const char *answers)
+{
+	static const char *const signs[] = {"phone_home}}", "phone_home }}", "phone_home|",
+		"phone_home%>", "phone_home %>", "/phone-home/", "}}/install.sh", "%>/install.sh"};
+
+	for (const char *line = answers; *line != '\0'; line += strcspn(line, "\n")) {
+		line += strspn(line, " \t\r\n");
+		for (size_t i = 0; i < sizeof signs / sizeof signs[0] && *line != '#'; i++)
+			if (memmem(line, strcspn(line, "\n"), signs[i], strlen(signs[i])) != NULL)
+				return true;
+	}
+	return false;
+}
+
+static void set_end(const struct recipe_job *job, Pxe__Profile *profile)
+{
+	const struct recipe *recipe = job->match.recipe;
+
+	if (!job->is_unattended || !recipe->ends_with_report ||
+		(job->answers != NULL && !sends_report(job->answers)))
+		return;
+	set_field(job, profile, "ends", "report");
+}
+
+int recipe_profile_make(const struct recipe_job *job, Pxe__Profile *profile)
+{
+	const struct recipe *recipe = job->match.recipe;
+	int result = set_kernel_and_loaders(job, profile);
+
+	if (result == CTL_OK)
+		result = add_part(job, &recipe->always, profile);
+	if (result == CTL_OK && job->is_unattended)
+		result = add_part(job, &recipe->unattended, profile);
+	if (result == CTL_OK)
+		result = set_args(job, profile);
+	if (result == CTL_OK && recipe->needs_iso)
+		result = set_iso(job, profile);
+	if (result == CTL_OK)
+		result = set_vars(job, profile);
+	set_end(job, profile);
+	return job->medium->error[0] != '\0' ? CTL_UNREACHABLE : result;
+}

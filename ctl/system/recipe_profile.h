@@ -1,0 +1,34 @@
+/* ctl/system/recipe_profile.h: the profile that a recipe makes of a medium. Pure but for reading
+ * the medium and for messages on ctl->err. */
+#ifndef CTL_SYSTEM_RECIPE_PROFILE_H
+#define CTL_SYSTEM_RECIPE_PROFILE_H
+
+#include "ctl/system/recipe_match.h"
+
+struct recipe_job {
+	const struct ctl *ctl;
+	struct medium *medium;
+	struct recipe_match match; /* `release` is the named one if the medium does not say */
+	bool is_unattended;
+	const char *answers;          /* the operator's answer file as text; NULL: the recipe's */
+	const char *more_args;        /* the operator's; may be NULL */
+	const Pxe__Profile *replaced; /* its variables are kept; may be NULL */
+};
+
+/* Fills in `profile`, which has its name, image and chain. An exit code; the error is printed. */
+int recipe_profile_make(const struct recipe_job *job, Pxe__Profile *profile);
+
+/* `text` with each @{name} replaced; heap. NULL after printing what the medium lacks. */
+char *recipe_profile_expand(const struct recipe_job *job, const char *text);
+
+/* Joins kernel arguments, of which any may be NULL. What follows "---" in each comes after a single
+ * "---" at the end, because Debian's installer copies that part to the installed system. Heap. */
+char *recipe_profile_join_args(const char *const *parts, size_t count);
+
+/* Do the arguments or a template of the profile use {{vars.NAME}}? */
+bool recipe_profile_uses(const Pxe__Profile *profile, const char *name);
+
+/* Prints what the operator should know of a profile that was just stored (recipe_notes.c). */
+void recipe_notes(const struct recipe_job *job, const Pxe__Profile *profile);
+
+#endif

@@ -1,0 +1,333 @@
+/* Reads a recipe's folder into a struct recipe, and validates it. */
+#include "ctl/system/recipe_yaml.h"
+#include "ctl/talk/text_file.h"
+#include "proto/rule/rule.h"
+#include "proto/template/template.h"
+#include "proto/template/template_names.h"
+#include "proto/wire/text.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+struct reader {
+	struct recipe_yaml yaml;
+	struct recipe *recipe;
+	const struct recipe_texts *commons;
+};
+
+/* FOLDER/NAME into *ret_file. 0, or -errno with the reason in ret_why. */
+static int read_file(struct yaml_tree *tree, const char *folder, const char *name,
+	struct recipe_template *ret_file, char ret_why[200])
+{
+	char path[PATH_MAX], *text;
+	size_t bytes;
+	int result;
+
+	snprintf(path, sizeof path, "%s/%s", folder, name);
+	ret_file->name = name;
+	ret_file->path = yaml_tree_copy(tree, path, strlen(path));
+	result = text_file_read(path, TEMPLATE_BYTES_MAX, &text, &bytes, ret_why, 200);
+	if (result != 0)
+		return result;
+	ret_file->text = yaml_tree_copy(tree, text, bytes);
+	free(text);
+	return 0;
+}
+
+/* ---- placeholders */
+
+static bool has_placeholder(const struct recipe *recipe, const char *name)
+{
+	for (size_t i = 0; i < recipe->files.count; i++)
+		if (strcmp(recipe->files.pair[i].name, name) == 0)
+			return true;
+	for (size_t i = 0; i < recipe->value_count; i++)
+		if (strcmp(recipe->values[i].name, name) == 0)
+			return true;
+	return strcmp(name, "url") == 0 || strcmp(name, "release") == 0;
+}
+
+/* `text` begins at `place`. */
+static void check_placeholders(struct reader *reader, struct yaml_node place, const char *text)
+{
+	const char *at;
+	size_t bytes;
+
+	while ((at = recipe_next_placeholder(text, &bytes)) != NULL) {
+		const char *name = yaml_tree_copy(reader->yaml.tree, at + 2, bytes);
+		for (; text <= at; text++)
+			place.line += *text == '\n';
+		if (!has_placeholder(reader->recipe, name)) {
+			recipe_yaml_fail(&reader->yaml, &place,
+				"@{%s} is not defined; define it under 'files' or 'values'", name);
+		}
+	}
+}
+
+/* An optional text that may hold placeholders. */
+static const char *read_expandable(
+	struct reader *reader, const struct yaml_node *map, const char *key)
+{
+	const char *text = recipe_yaml_text(&reader->yaml, map, key);
+
+	if (text != NULL)
+		check_placeholders(reader, *yaml_tree_get(map, key), text);
+	return text;
+}
+
+/* ---- recognition */
+
+static void read_match(struct reader *reader, const struct yaml_node *root)
+{
+	struct recipe_yaml *yaml = &reader->yaml;
+	struct recipe *recipe = reader->recipe;
+	const struct yaml_node *match = recipe_yaml_map(
+		yaml, yaml_tree_get(root, "match"), WORDS("has", "lacks", "contains"));
+	const struct yaml_node *contains =
+		recipe_yaml_map(yaml, yaml_tree_get(match, "contains"), WORDS("file", "text"));
+
+	recipe->has = recipe_yaml_texts(yaml, match, "has");
+	recipe->lacks = recipe_yaml_texts(yaml, match, "lacks");
+	if (recipe->has.count == 0) {
+		recipe_yaml_fail(yaml, match != NULL ? match : root,
+			"a recipe needs at least one file to recognise: match: {has: [PATH]}");
+	}
+	if (contains != NULL) {
+		recipe->contains_file = recipe_yaml_need(yaml, contains, "file");
+		recipe->contains_text = recipe_yaml_need(yaml, contains, "text");
+	}
+}
+
+static struct recipe_value read_value(struct recipe_yaml *yaml, const struct yaml_node *node)
+{
+	const struct yaml_node *map =
+		recipe_yaml_map(yaml, node, WORDS("file", "after", "until", "drop", "default"));
+	struct recipe_value value = {.name = node->key->text};
+
+	if (map == NULL)
+		recipe_yaml_fail(yaml, node, "%s needs {file: PATH, after: TEXT}", value.name);
+	value.file = recipe_yaml_need(yaml, map, "file");
+	value.after = recipe_yaml_text(yaml, map, "after");
+	value.after = value.after != NULL ? value.after : "";
+	value.to_line_end = recipe_yaml_choice(yaml, map, "until", WORDS("word", "line")) == 1;
+	value.drop = recipe_yaml_text(yaml, map, "drop");
+	value.fallback = recipe_yaml_text(yaml, map, "default");
+	return value;
+}
+
+/* The first entry of the map under `key`, and zeroed memory for all entries in *ret_array. */
+static const struct yaml_node *first_entry(struct recipe_yaml *yaml, const struct yaml_node *root,
+	const char *key, size_t entry_bytes, void **ret_array)
+{
+	const struct yaml_node *map = recipe_yaml_map(yaml, yaml_tree_get(root, key), NULL);
+
+	*ret_array =
+		map == NULL ? NULL : yaml_tree_alloc(yaml->tree, (map->count + 1) * entry_bytes);
+	return map == NULL ? NULL : map->first;
+}
+
+static void read_releases(struct reader *reader, const struct yaml_node *root)
+{
+	struct recipe *recipe = reader->recipe;
+	void *array;
+	const struct yaml_node *at =
+		first_entry(&reader->yaml, root, "releases", sizeof *recipe->releases, &array);
+
+	for (recipe->releases = array; at != NULL; at = at->next) {
+		recipe->releases[recipe->release_count++] = (struct recipe_release){
+			at->key->text, recipe_yaml_pairs(&reader->yaml, at)};
+	}
+}
+
+static void read_values(struct reader *reader, const struct yaml_node *root)
+{
+	struct recipe *recipe = reader->recipe;
+	void *array;
+	const struct yaml_node *at =
+		first_entry(&reader->yaml, root, "values", sizeof *recipe->values, &array);
+
+	for (recipe->values = array; at != NULL; at = at->next)
+		recipe->values[recipe->value_count++] = read_value(&reader->yaml, at);
+}
+
+/* ---- what goes into the profile */
+
+static void read_vars(struct reader *reader, const struct yaml_node *root)
+{
+	struct recipe_yaml *yaml = &reader->yaml;
+	struct recipe *recipe = reader->recipe;
+	void *array;
+	const struct yaml_node *at = first_entry(yaml, root, "vars", sizeof *recipe->vars, &array);
+
+	for (recipe->vars = array; at != NULL; at = at->next) {
+		const struct yaml_node *map =
+			recipe_yaml_map(yaml, at, WORDS("help", "default", "required"));
+		struct recipe_var *var = &recipe->vars[recipe->var_count++];
+		char name[128];
+
+		var->name = at->key->text;
+		var->help = recipe_yaml_text(yaml, map, "help");
+		var->fallback = read_expandable(reader, map, "default");
+		var->is_required =
+			recipe_yaml_choice(yaml, map, "required", WORDS("false", "true")) == 1;
+		snprintf(name, sizeof name, "vars.%s", var->name);
+		if (template_name_variable(name) == NULL) {
+			recipe_yaml_fail(yaml, at->key,
+				"'%.80s' is not a variable name: use letters, digits and '_'",
+				var->name);
+		}
+	}
+}
+
+static void read_template(struct reader *reader, const struct yaml_node *list, const char *name,
+	struct recipe_template *ret_template)
+{
+	struct recipe_yaml *yaml = &reader->yaml;
+	char why[200];
+	int result;
+
+	if (!rule_is_name(name)) {
+		recipe_yaml_fail(yaml, list,
+			"'%.80s' is not a template name: use letters, digits, '-', '_' and '.'",
+			name);
+		return;
+	}
+	result = read_file(yaml->tree, reader->recipe->folder, name, ret_template, why);
+	for (size_t i = 0; result == -ENOENT && i < reader->commons->count; i++)
+		result = read_file(yaml->tree, reader->commons->text[i], name, ret_template, why);
+	if (result == -ENOENT) {
+		recipe_yaml_fail(yaml, list,
+			"template %s is neither in the recipe's folder nor in common/", name);
+	} else if (result != 0) {
+		recipe_yaml_fail(yaml, list, "cannot read %s: %s", ret_template->path, why);
+	} else {
+		check_placeholders(reader,
+			(struct yaml_node){.file = ret_template->path, .line = 1},
+			ret_template->text);
+	}
+}
+
+static struct recipe_part read_part(struct reader *reader, const struct yaml_node *map)
+{
+	struct recipe_texts names = recipe_yaml_texts(&reader->yaml, map, "templates");
+	struct recipe_part part = {.template_count = names.count};
+
+	part.args = read_expandable(reader, map, "args");
+	part.initrd = recipe_yaml_texts(&reader->yaml, map, "initrd");
+	part.templates =
+		yaml_tree_alloc(reader->yaml.tree, (names.count + 1) * sizeof *part.templates);
+	for (size_t i = 0; i < names.count; i++)
+		read_template(
+			reader, yaml_tree_get(map, "templates"), names.text[i], &part.templates[i]);
+	return part;
+}
+
+static void read_unattended(struct reader *reader, const struct yaml_node *root)
+{
+	struct recipe_yaml *yaml = &reader->yaml;
+	struct recipe *recipe = reader->recipe;
+	const struct yaml_node *map = recipe_yaml_map(yaml, yaml_tree_get(root, "unattended"),
+		WORDS("args", "templates", "initrd", "ends", "time_limit", "needs_one_of"));
+	const char *limit = recipe_yaml_text(yaml, map, "time_limit");
+	uint64_t limit_ms = 0;
+
+	recipe->has_unattended = map != NULL;
+	recipe->unattended = read_part(reader, map);
+	recipe->ends_with_report =
+		recipe_yaml_choice(yaml, map, "ends", WORDS("address", "report")) == 1;
+	recipe->needs_one_of = recipe_yaml_texts(yaml, map, "needs_one_of");
+	if (limit != NULL && (text_duration_parse(limit, &limit_ms) != 0 || limit_ms < 1000 ||
+				     limit_ms / 1000 > UINT32_MAX)) {
+		recipe_yaml_fail(yaml, yaml_tree_get(map, "time_limit"),
+			"time_limit '%.80s' is not a duration such as 90m or 2h", limit);
+	}
+	recipe->time_limit_s = (uint32_t)(limit_ms / 1000);
+}
+
+static void read_boot(struct reader *reader, const struct yaml_node *root)
+{
+	struct recipe_yaml *yaml = &reader->yaml;
+	struct recipe *recipe = reader->recipe;
+
+	recipe->kernel = recipe_yaml_text(yaml, root, "kernel");
+	recipe->loaders = recipe_yaml_pairs(yaml, yaml_tree_get(root, "loaders"));
+	if (recipe->kernel == NULL && recipe->loaders.count == 0)
+		recipe_yaml_fail(yaml, root, "a recipe needs 'kernel', 'loaders' or 'refuse'");
+	recipe->secure_boot = recipe_yaml_text(yaml, root, "secure_boot");
+	recipe->needs_iso = recipe_yaml_choice(yaml, root, "iso", WORDS("unpacked", "whole")) == 1;
+	recipe->files = recipe_yaml_pairs(yaml, yaml_tree_get(root, "files"));
+	read_values(reader, root); /* before any text that may hold placeholders */
+	read_releases(reader, root);
+	read_vars(reader, root);
+	recipe->always = read_part(reader, root);
+	read_unattended(reader, root);
+	recipe->note = read_expandable(reader, root, "note");
+	recipe->obtain = recipe_yaml_text(yaml, root, "obtain");
+	recipe->memory = recipe_yaml_text(yaml, root, "memory");
+	recipe->tried = (enum recipe_tried)recipe_yaml_choice(
+		yaml, root, "tried", WORDS("not", "answers", "start", "whole"));
+	recipe->tried_text = recipe_yaml_text(yaml, root, "tried_text");
+}
+
+static void read_root(struct reader *reader, const struct yaml_node *root)
+{
+	struct recipe_yaml *yaml = &reader->yaml;
+	struct recipe *recipe = reader->recipe;
+
+	recipe_yaml_map(yaml, root,
+		WORDS("title", "names", "match", "release", "releases", "refuse", "kernel",
+			"initrd", "loaders", "secure_boot", "iso", "files", "values", "args",
+			"templates", "unattended", "vars", "note", "obtain", "memory", "tried",
+			"tried_text", "sources"));
+	recipe->title = recipe_yaml_need(yaml, root, "title");
+	recipe->names = recipe_yaml_texts(yaml, root, "names");
+	recipe->sources = recipe_yaml_texts(yaml, root, "sources");
+	read_match(reader, root);
+	if (yaml_tree_get(root, "release") != NULL)
+		recipe->release = read_value(yaml, yaml_tree_get(root, "release"));
+	recipe->refuse = recipe_yaml_text(yaml, root, "refuse");
+	if (recipe->refuse == NULL) {
+		read_boot(reader, root);
+		return;
+	}
+	for (const struct yaml_node *at = root->first; at != NULL; at = at->next) {
+		char word[32];
+		snprintf(word, sizeof word, " %s ", at->key->text);
+		if (strstr(" title names match release refuse sources ", word) == NULL) {
+			recipe_yaml_fail(yaml, at->key,
+				"a recipe with 'refuse' boots nothing: remove '%s'", at->key->text);
+		}
+	}
+}
+
+struct recipe *recipe_read(struct yaml_tree *tree, const char *name, const char *folder,
+	const struct recipe_texts *commons, char ret_error[RECIPE_ERROR_BYTES])
+{
+	struct recipe *recipe = yaml_tree_alloc(tree, sizeof *recipe);
+	struct reader reader = {.yaml = {.tree = tree}, .recipe = recipe, .commons = commons};
+	const struct yaml_node *root;
+	struct yaml_tree_error error;
+	struct recipe_template file;
+	char why[200];
+
+	recipe->name = yaml_tree_copy(tree, name, strlen(name));
+	recipe->folder = yaml_tree_copy(tree, folder, strlen(folder));
+	if (read_file(tree, folder, "recipe.yaml", &file, why) != 0) {
+		snprintf(ret_error, RECIPE_ERROR_BYTES, "cannot read %.500s: %s", file.path, why);
+		return NULL;
+	}
+	root = yaml_tree_read(tree, file.path, file.text, &error);
+	if (root == NULL) {
+		snprintf(ret_error, RECIPE_ERROR_BYTES, "%.500s:%u: %s", file.path, error.line,
+			error.text);
+		return NULL;
+	}
+	read_root(&reader, root);
+	snprintf(ret_error, RECIPE_ERROR_BYTES, "%s", reader.yaml.error);
+	return ret_error[0] == '\0' ? recipe : NULL;
+}

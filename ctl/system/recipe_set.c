@@ -1,0 +1,187 @@
+#include "ctl/system/recipe_set.h"
+
+#include <assert.h>
+#include <dirent.h>
+#include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define SHIPPED_BELOW_PREFIX "share/pxecluster/systems"
+
+static const char *join(struct yaml_tree *tree, const char *directory, const char *name)
+{
+	size_t bytes = strlen(directory) + strlen(name) + 2;
+	char *path = yaml_tree_alloc(tree, bytes);
+
+	snprintf(path, bytes, "%s/%s", directory, name);
+	return path;
+}
+
+static struct recipe_texts commons_of(
+	struct yaml_tree *tree, const struct recipe_texts *directories)
+{
+	struct recipe_texts commons = {
+		.text = yaml_tree_alloc(tree, (directories->count + 1) * sizeof *commons.text)};
+
+	for (size_t i = 0; i < directories->count; i++)
+		if (access(directories->text[i], F_OK) == 0)
+			commons.text[commons.count++] = join(tree, directories->text[i], "common");
+	return commons;
+}
+
+static void add_invalid(struct recipe_set *set, const char *name, const char *error)
+{
+	struct recipe_pairs *invalid = &set->invalid;
+
+	invalid->pair = reallocarray(invalid->pair, invalid->count + 1, sizeof *invalid->pair);
+	assert(invalid->pair != NULL);
+	invalid->pair[invalid->count++] =
+		(struct recipe_pair){yaml_tree_copy(set->tree, name, strlen(name)),
+			yaml_tree_copy(set->tree, error, strlen(error))};
+}
+
+static void add_recipe(struct recipe_set *set, const char *name, const char *folder,
+	const struct recipe_texts *commons)
+{
+	char error[RECIPE_ERROR_BYTES];
+	struct recipe *recipe;
+
+	for (size_t i = 0; i < set->count; i++)
+		if (strcmp(set->recipes[i]->name, name) == 0)
+			return;
+	recipe = recipe_read(set->tree, name, folder, commons, error);
+	if (recipe == NULL) {
+		add_invalid(set, name, error);
+		return;
+	}
+	for (size_t i = 0; i < set->invalid.count; i++)
+		if (strcmp(set->invalid.pair[i].name, name) == 0)
+			recipe->overridden_by_error = set->invalid.pair[i].value;
+	set->recipes = reallocarray(set->recipes, set->count + 1, sizeof(struct recipe *));
+	assert(set->recipes != NULL);
+	set->recipes[set->count++] = recipe;
+}
+
+/* A folder without recipe.yaml counts, so that a misnamed file is reported. */
+static bool is_recipe_folder(struct yaml_tree *tree, const char *folder, const char *name)
+{
+	return name[0] != '.' && strcmp(name, "common") != 0 &&
+	       (access(join(tree, folder, "."), F_OK) == 0 || errno == EACCES);
+}
+
+static void add_directory(
+	struct recipe_set *set, const char *directory, const struct recipe_texts *commons)
+{
+	char error[RECIPE_ERROR_BYTES];
+	struct dirent **entries;
+	int count;
+
+	if (access(directory, F_OK) != 0)
+		return;
+	count = scandir(directory, &entries, NULL, alphasort);
+	if (count < 0) {
+		snprintf(error, sizeof error, "cannot read %.500s: %s", directory, strerror(errno));
+		add_invalid(set, "", error);
+		return;
+	}
+	for (int i = 0; i < count; i++) {
+		const char *folder = join(set->tree, directory, entries[i]->d_name);
+		if (is_recipe_folder(set->tree, folder, entries[i]->d_name))
+			add_recipe(set, entries[i]->d_name, folder, commons);
+		free(entries[i]);
+	}
+	free(entries);
+}
+
+static int by_name(const void *a, const void *b)
+{
+	const struct recipe *const *one = a, *const *other = b;
+
+	return strcmp((*one)->name, (*other)->name);
+}
+
+void recipe_set_read(const struct recipe_texts *directories, struct recipe_set *ret_set)
+{
+	struct recipe_texts commons;
+
+	*ret_set = (struct recipe_set){.tree = yaml_tree_new()};
+	commons = commons_of(ret_set->tree, directories);
+	for (size_t i = 0; i < directories->count; i++)
+		add_directory(ret_set, directories->text[i], &commons);
+	if (ret_set->count > 1)
+		qsort(ret_set->recipes, ret_set->count, sizeof(struct recipe *), by_name);
+}
+
+/* ---- the usual directories */
+
+static void find_shipped(char ret_path[PATH_MAX])
+{
+	char program[PATH_MAX - sizeof SHIPPED_BELOW_PREFIX - 1] = "";
+
+	if (readlink("/proc/self/exe", program, sizeof program - 1) < 0)
+		program[0] = '\0';
+	for (int i = 0; i < 2 && strrchr(program, '/') != NULL; i++)
+		*strrchr(program, '/') = '\0';
+	snprintf(ret_path, PATH_MAX, "%s/" SHIPPED_BELOW_PREFIX, program);
+	if (access(ret_path, F_OK) != 0)
+		snprintf(ret_path, PATH_MAX, "/usr/" SHIPPED_BELOW_PREFIX);
+}
+
+/* The recipe in `folder`, an absolute path, is the only one. The common/ beside it comes first. */
+static int load_one(const struct ctl *ctl, const char *folder, struct recipe_texts *directories,
+	struct recipe_set *set)
+{
+	struct recipe_texts commons;
+
+	set->tree = yaml_tree_new();
+	directories->text[0] = join(set->tree, folder, "..");
+	commons = commons_of(set->tree, directories);
+	add_recipe(set, strrchr(folder, '/') + 1, folder, &commons);
+	return set->count == 1 ? CTL_OK
+			       : ctl_fail(ctl, CTL_USAGE, "%s", set->invalid.pair[0].value);
+}
+
+static int check_own(const struct ctl *ctl, const char *folder, const struct recipe_set *set)
+{
+	size_t bytes = strlen(folder);
+
+	for (size_t i = 0; i < set->count; i++) {
+		const char *other = set->recipes[i]->folder;
+		if (strncmp(other, folder, bytes) == 0 && strrchr(other, '/') == other + bytes)
+			return CTL_OK;
+	}
+	return ctl_fail(ctl, CTL_USAGE,
+		"--recipe: %s holds neither a recipe.yaml nor a folder with a valid recipe",
+		folder);
+}
+
+int recipe_set_load(const struct ctl *ctl, const char *own, struct recipe_set *ret_set)
+{
+	char folder[PATH_MAX] = "", site[PATH_MAX], shipped[PATH_MAX], file[PATH_MAX + 16];
+	const char *paths[] = {folder, site, shipped};
+	struct recipe_texts directories = {paths, sizeof paths / sizeof paths[0]};
+
+	*ret_set = (struct recipe_set){.count = 0};
+	if (own != NULL && realpath(own, folder) == NULL)
+		return ctl_fail(
+			ctl, CTL_USAGE, "--recipe: cannot read %s: %s", own, strerror(errno));
+	snprintf(site, sizeof site, "%s/systems", ctl->directory);
+	find_shipped(shipped);
+	snprintf(file, sizeof file, "%s/recipe.yaml", folder);
+	if (own != NULL && access(file, F_OK) == 0)
+		return load_one(ctl, folder, &directories, ret_set);
+	recipe_set_read(&directories, ret_set);
+	for (size_t i = 0; i < ret_set->invalid.count; i++)
+		ctl_note(ctl, "warning: invalid recipe: %s", ret_set->invalid.pair[i].value);
+	return own != NULL ? check_own(ctl, folder, ret_set) : CTL_OK;
+}
+
+void recipe_set_fini(struct recipe_set *set)
+{
+	free(set->recipes);
+	free(set->invalid.pair);
+	yaml_tree_free(set->tree);
+	*set = (struct recipe_set){.count = 0};
+}
