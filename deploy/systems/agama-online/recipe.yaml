@@ -1,0 +1,36 @@
+title: openSUSE Leap 16, SLES 16 (online ISO, without packages)
+names: [opensuse, sles]
+match:
+  has: [boot/x86_64/loader/linux, boot/x86_64/loader/initrd, LiveOS/squashfs.img]
+kernel: boot/x86_64/loader/linux
+initrd: [boot/x86_64/loader/initrd]
+secure_boot: EFI/BOOT/bootx64.efi
+args: >-
+  ip=dhcp BOOTIF=01-{{mac_dash}}
+  root=live:@{url}/LiveOS/squashfs.img{{#vars.repo_url}} inst.install_url={{vars.repo_url}}{{/vars.repo_url}}
+unattended:
+  args: "inst.script={{base_url}}/t/{{mac_dash}}/agama-disk.sh inst.auto={{base_url}}/t/{{mac_dash}}/profile.jsonnet"
+  templates: [profile.jsonnet, agama-disk.sh, install.sh, keys]
+  ends: report
+  time_limit: 2h
+  needs_one_of: [ssh_key, root_password_hash]
+vars:
+  product: {default: openSUSE_Leap, help: "Agama's product ID: openSUSE_Leap, SLES, Tumbleweed"}
+  registration_code: {help: "SUSE registration code; anybody on the segment can read it"}
+  disk: {help: "the disk to erase; needed if the machine has several"}
+  ssh_key: {help: "public SSH keys of root, one per line"}
+  root_password_hash: {help: "password hash of root (mkpasswd -m sha-512)"}
+  locale: {default: en_US.UTF-8, help: "locale"}
+  keyboard: {default: us, help: "keyboard layout"}
+  timezone: {default: UTC, help: "time zone"}
+  repo_url: {help: "URL of the package repository; default: SUSE's servers"}
+note: >-
+  This medium has no packages: machines download them from SUSE or from repo_url. For SLES, set
+  product=SLES and registration_code. Agama cannot report an error: the installation then fails by
+  its time limit or its number of tries.
+memory: 3G
+tried: not
+tried_text: "Only recognition and URLs were tested, with placeholder files."
+sources:
+  - "Agama: Network-based installation; Boot options; Profile reference"
+  - "Agama: agama-autoinstall, storage/finisher.rb, software/manager.rb"

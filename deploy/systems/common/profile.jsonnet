@@ -1,0 +1,50 @@
+// Agama profile for {{hostname}} ({{mac}}). It erases one disk.
+local disk = importstr '/tmp/pxe-one-disk';  // written by agama-disk.sh
+local keys = {{#vars.ssh_key}}{{vars.ssh_key|list}}{{/vars.ssh_key}}{{^vars.ssh_key}}[]{{/vars.ssh_key}};
+
+{
+  product: {
+    id: {{vars.product|json}},
+{{#vars.registration_code}}
+    registrationCode: {{vars.registration_code|json}},
+{{/vars.registration_code}}
+  },
+  hostname: { static: {{hostname|json}} },
+  localization: {
+    language: {{vars.locale|json}},
+    keyboard: {{vars.keyboard|json}},
+    timezone: {{vars.timezone|json}},
+  },
+  root: {
+{{#vars.root_password_hash}}
+    password: {{vars.root_password_hash|json}},
+    hashedPassword: true,
+{{/vars.root_password_hash}}
+    // Leap 16.0 accepts one key here. The script below stores all of them.
+    [if keys != [] then 'sshPublicKey']: keys[0],
+  },
+  storage: {
+    drives: [{
+      search: disk,
+      partitions: [{ search: '*', delete: true }, { generate: 'default' }],
+    }],
+  },
+  scripts: {
+    // Agama runs this after it has installed the boot loader.
+    post: [{
+      name: 'report',
+      chroot: false,
+      content: |||
+        #!/bin/sh
+        . /tmp/install.sh
+        umask 077
+        if mkdir -p /mnt/root/.ssh && fetch keys /mnt/root/.ssh/authorized_keys &&
+          systemctl --root=/mnt enable sshd.service; then
+          report ok
+        else
+          report failed "cannot set up the SSH server"
+        fi
+      |||,
+    }],
+  },
+}

@@ -1,0 +1,30 @@
+title: Fedora CoreOS (live ISO, or its three PXE files)
+names: [coreos]
+match:
+  has:
+    - "images/pxeboot/vmlinuz|*-live-kernel.x86_64|*-live-kernel-x86_64"
+    - "images/pxeboot/initrd.img|*-live-initramfs.x86_64.img"
+    - "images/pxeboot/rootfs.img|*-live-rootfs.x86_64.img"
+kernel: "images/pxeboot/vmlinuz|*-live-kernel.x86_64|*-live-kernel-x86_64"
+initrd: ["images/pxeboot/initrd.img|*-live-initramfs.x86_64.img"]
+files: {rootfs: "images/pxeboot/rootfs.img|*-live-rootfs.x86_64.img"}
+args: >-
+  ip=dhcp BOOTIF=01-{{mac_dash}} coreos.live.rootfs_url=@{url}/@{rootfs}
+  ignition.firstboot ignition.platform.id=metal
+unattended:
+  # The live system runs write-disk.sh, which can select the disk and report before the reboot.
+  args: "ignition.config.url={{base_url}}/t/{{mac_dash}}/live.ign"
+  templates: [config.ign, live.ign, write-disk.sh, install.sh]
+  ends: report
+  time_limit: 1h
+  needs_one_of: [ssh_key, root_password_hash]
+vars:
+  disk: {help: "the disk to erase; needed if the machine has several"}
+  ssh_key: {help: "public SSH keys of the user core, one per line"}
+  root_password_hash: {help: "password hash of the user core (mkpasswd -m sha-512)"}
+memory: 4G
+tried: not
+tried_text: "Only recognition and URLs were tested, with placeholder files."
+sources:
+  - "Fedora CoreOS documentation: Live-booting via PXE and iPXE"
+  - "coreos-installer: coreos-installer-service and its systemd units"

@@ -1,0 +1,28 @@
+title: Flatcar Container Linux (PXE kernel and initrd)
+match:
+  has: [flatcar_production_pxe.vmlinuz, flatcar_production_pxe_image.cpio.gz]
+release: {file: version.txt, after: "FLATCAR_VERSION="}
+kernel: flatcar_production_pxe.vmlinuz
+initrd: [flatcar_production_pxe_image.cpio.gz]
+args: "BOOTIF=01-{{mac_dash}} flatcar.first_boot=1 flatcar.autologin"
+unattended:
+  # The live system runs write-disk.sh, which can select the disk and report before the reboot.
+  args: "ignition.config.url={{base_url}}/t/{{mac_dash}}/live.ign"
+  templates: [config.ign, live.ign, write-disk.sh, install.sh]
+  ends: report
+  time_limit: 1h
+  needs_one_of: [ssh_key, root_password_hash]
+vars:
+  disk: {help: "the disk to erase; needed if the machine has several"}
+  ssh_key: {help: "public SSH keys of the user core, one per line"}
+  root_password_hash: {help: "password hash of the user core (mkpasswd -m sha-512)"}
+note: >-
+  Add flatcar_production_image.bin.bz2 of the same version to the image. Without it, each machine
+  downloads that file from Flatcar's servers.
+memory: 4G
+tried: not
+tried_text: "Only recognition and URLs were tested, with placeholder files."
+sources:
+  - "Flatcar documentation: Installing to disk; Startup process"
+  - "Flatcar: flatcar-install"
+  - "netboot.xyz: flatcar.ipxe"

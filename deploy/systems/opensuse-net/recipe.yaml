@@ -1,0 +1,34 @@
+title: openSUSE Leap 15, Tumbleweed (NET ISO, without packages)
+names: [opensuse]
+match:
+  has: [boot/x86_64/loader/linux, boot/x86_64/loader/initrd, boot/x86_64/loader/isolinux.cfg]
+  lacks: [LiveOS/squashfs.img, "repodata/repomd.xml|*/repodata/repomd.xml"]
+kernel: boot/x86_64/loader/linux
+initrd: [boot/x86_64/loader/initrd]
+secure_boot: EFI/BOOT/bootx64.efi
+args: "netsetup=dhcp BOOTIF=01-{{mac_dash}} install={{vars.mirror}}"
+unattended:
+  args: "autoyast={{base_url}}/t/{{mac_dash}}/autoinst.xml"
+  templates: [autoinst.xml, install.sh, keys]
+  ends: report
+  time_limit: 2h
+  needs_one_of: [ssh_key, root_password_hash]
+vars:
+  mirror: {required: true, help: "URL of the release's repository, such as .../leap/15.6/repo/oss"}
+  disk: {help: "the disk to erase; needed if the machine has several"}
+  ssh_key: {help: "public SSH keys of root, one per line"}
+  root_password_hash: {help: "password hash of root (mkpasswd -m sha-512)"}
+  locale: {default: en_US.UTF-8, help: "locale"}
+  keyboard: {default: us, help: "keyboard layout"}
+  timezone: {default: UTC, help: "time zone"}
+note: >-
+  This medium has no packages. Set the variable mirror, or push the DVD instead.
+  AutoYaST cannot report an error. It shows the error on the console and waits, until the time limit.
+memory: 2G
+tried: not
+tried_text: "Only recognition and URLs were tested, with placeholder files."
+sources:
+  - "linuxrc: file.c"
+  - "AutoYaST: schema, script.rb, autosetup_helpers.rb"
+  - "yast-installation: inst_finish.rb, Vendor.rb"
+  - "netboot.xyz: opensuse.ipxe"

@@ -1,0 +1,35 @@
+title: Proxmox VE 8.4 and newer (ISO prepared to fetch its answers by HTTP)
+names: [proxmox]
+match:
+  has: [boot/linux26, boot/initrd.img, .cd-info|.disk/info]
+  contains: {file: auto-installer-mode.toml, text: 'mode = "http"'}
+kernel: boot/linux26
+# The ISO comes first: after a compressed initrd, an archive may start at an unaligned offset.
+initrd: [image.iso=proxmox.iso, boot/initrd.img]
+iso: whole
+args: "ramdisk_size=16777216 rw quiet BOOTIF=01-{{mac_dash}}"
+unattended:
+  args: proxmox-start-auto-installer
+  templates: [answer.toml]
+  ends: report
+  time_limit: 2h
+  needs_one_of: [ssh_key, root_password_hash]
+vars:
+  disk: {required: true, help: "the disk to erase, by its kernel name: sda, nvme0n1"}
+  ssh_key: {help: "public SSH keys of root, one per line"}
+  root_password_hash: {help: "password hash of root; the web interface needs it"}
+  keyboard: {default: en-us, help: "keyboard layout, by Proxmox's name: en-us, de, no"}
+  country: {default: us, help: "country code, in lower case"}
+  timezone: {default: UTC, help: "time zone"}
+  email: {default: root@localhost.localdomain, help: "address for notifications"}
+note: >-
+  The URL in the ISO, or else DHCP option 250, must be http://ADDRESS/t/answer.toml, where ADDRESS
+  is a service address or a node's address. Proxmox keeps its DHCP address as a static one, so give
+  the host a fixed address. The installer cannot report an error: it waits until the time limit.
+memory: 6G
+tried: not
+tried_text: "Only recognition and URLs were tested, with placeholder files."
+sources:
+  - "pve-installer: unconfigured.sh, proxmox-fetch-answer, proxmox-auto-installer, proxmox-post-hook"
+  - "pve-installer: proxmox-auto-install-assistant"
+  - "netboot.xyz: proxmox.ipxe"

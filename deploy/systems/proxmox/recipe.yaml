@@ -1,0 +1,19 @@
+title: Proxmox VE (ISO as released; asks its questions)
+match:
+  has: [boot/linux26, boot/initrd.img, .cd-info|.disk/info]
+kernel: boot/linux26
+# The ISO comes first: after a compressed initrd, an archive may start at an unaligned offset.
+initrd: [image.iso=proxmox.iso, boot/initrd.img]
+iso: whole
+args: "ramdisk_size=16777216 rw quiet BOOTIF=01-{{mac_dash}}"
+note: >-
+  This ISO cannot install unattended. For that, push the ISO made by:
+  proxmox-auto-install-assistant prepare-iso FILE.iso --fetch-from http --url http://ADDRESS/t/answer.toml
+  where ADDRESS is a service address or a node's address.
+memory: 6G
+tried: not
+tried_text: "Only recognition and URLs were tested, with placeholder files."
+sources:
+  - "pve-installer: unconfigured.sh, proxmox-fetch-answer, proxmox-auto-installer, proxmox-post-hook"
+  - "pve-installer: proxmox-auto-install-assistant"
+  - "netboot.xyz: proxmox.ipxe"

@@ -1,0 +1,14 @@
+title: Rocky Linux, AlmaLinux, Fedora up to 41 (live ISO)
+match:
+  has: [images/pxeboot/vmlinuz, images/pxeboot/initrd.img, LiveOS/squashfs.img]
+kernel: images/pxeboot/vmlinuz
+initrd: [images/pxeboot/initrd.img]
+secure_boot: EFI/BOOT/BOOTX64.EFI
+args: >-
+  ip=dhcp BOOTIF=01-{{mac_dash}} root=live:@{url}/LiveOS/squashfs.img ro rd.live.image
+note: This starts a live session. For an unattended installation, push the DVD or the netinst ISO.
+memory: 6G
+tried: not
+tried_text: "Only recognition and URLs were tested, with placeholder files."
+sources:
+  - "netboot.xyz: live-fedora.ipxe"

@@ -1,0 +1,33 @@
+title: RHEL and its relatives, Fedora (boot.iso or netinst, without packages)
+names: [rhel, fedora, rocky, almalinux, centos]
+match:
+  has: [images/pxeboot/vmlinuz, images/pxeboot/initrd.img, images/install.img]
+  lacks: ["repodata/repomd.xml|*/repodata/repomd.xml|images/pxeboot/rootfs.img"]
+release: {file: .treeinfo, after: "version = "}
+kernel: images/pxeboot/vmlinuz
+initrd: [images/pxeboot/initrd.img]
+secure_boot: EFI/BOOT/BOOTX64.EFI
+args: >-
+  ip=dhcp BOOTIF=01-{{mac_dash}} inst.stage2=@{url}
+  inst.repo={{vars.mirror}}{{#syslog}} inst.syslog={{syslog}}{{/syslog}}
+unattended:
+  args: "inst.ks={{base_url}}/t/{{mac_dash}}/ks.cfg"
+  templates: [ks.cfg, install.sh]
+  ends: report
+  time_limit: 2h
+  needs_one_of: [ssh_key, root_password_hash]
+vars:
+  mirror: {required: true, help: "URL of the release's package tree, such as .../9/BaseOS/x86_64/os"}
+  disk: {help: "the disk to erase; needed if the machine has several"}
+  ssh_key: {help: "public SSH keys of root, one per line"}
+  root_password_hash: {help: "password hash of root (mkpasswd -m sha-512)"}
+  locale: {default: en_US.UTF-8, help: "locale"}
+  keyboard: {default: us, help: "keyboard layout"}
+  timezone: {default: UTC, help: "time zone"}
+note: This medium has no packages. Set the variable mirror, or push the DVD instead.
+memory: 4G
+tried: not
+tried_text: "Only recognition and URLs were tested, with placeholder files."
+sources:
+  - "Anaconda: Boot options; kickstart.py, modules/boss/installation.py"
+  - "pykickstart: parser.py"

@@ -1,0 +1,34 @@
+title: RHEL, Rocky Linux, AlmaLinux, CentOS Stream, Fedora Server (DVD)
+names: [fedora, rocky, almalinux, centos]
+match:
+  has:
+    - images/pxeboot/vmlinuz
+    - images/pxeboot/initrd.img
+    - images/install.img|LiveOS/squashfs.img
+    - "repodata/repomd.xml|*/repodata/repomd.xml"
+  lacks: [images/pxeboot/rootfs.img]
+release: {file: .treeinfo, after: "version = "}
+kernel: images/pxeboot/vmlinuz
+initrd: [images/pxeboot/initrd.img]
+secure_boot: EFI/BOOT/BOOTX64.EFI
+args: >-
+  ip=dhcp BOOTIF=01-{{mac_dash}} inst.repo=@{url}{{#syslog}} inst.syslog={{syslog}}{{/syslog}}
+unattended:
+  args: "inst.ks={{base_url}}/t/{{mac_dash}}/ks.cfg"
+  templates: [ks.cfg, install.sh]
+  ends: report
+  time_limit: 2h
+  needs_one_of: [ssh_key, root_password_hash]
+vars:
+  disk: {help: "the disk to erase; needed if the machine has several"}
+  ssh_key: {help: "public SSH keys of root, one per line"}
+  root_password_hash: {help: "password hash of root (mkpasswd -m sha-512)"}
+  locale: {default: en_US.UTF-8, help: "locale"}
+  keyboard: {default: us, help: "keyboard layout"}
+  timezone: {default: UTC, help: "time zone"}
+memory: 4G
+tried: not
+tried_text: "Only recognition and URLs were tested, with placeholder files."
+sources:
+  - "Anaconda: Boot options; kickstart.py, modules/boss/installation.py"
+  - "pykickstart: parser.py"

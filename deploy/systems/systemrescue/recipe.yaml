@@ -1,0 +1,16 @@
+title: SystemRescue (live ISO)
+match:
+  has: [sysresccd/boot/x86_64/vmlinuz, sysresccd/boot/x86_64/sysresccd.img]
+kernel: sysresccd/boot/x86_64/vmlinuz
+initrd:
+  - sysresccd/boot/intel_ucode.img?
+  - sysresccd/boot/amd_ucode.img?
+  - sysresccd/boot/x86_64/sysresccd.img
+args: "ip=dhcp BOOTIF=01-{{mac_dash}} archisobasedir=sysresccd archiso_http_srv=@{url}/ checksum=y"
+memory: 2G
+tried: not
+tried_text: "Only recognition and URLs were tested, with placeholder files."
+sources:
+  - "SystemRescue manual: PXE network booting"
+  - "mkinitcpio-archiso: hooks archiso_pxe_common and archiso_pxe_http"
+  - "netboot.xyz: systemrescue.ipxe"

@@ -1,0 +1,23 @@
+title: Ubuntu Desktop and its flavours (live session)
+match:
+  has: [casper/vmlinuz, casper/initrd, .disk/info]
+  contains: {file: .disk/info, text: "buntu "}  # "Ubuntu 24.04", "Xubuntu 24.04"; not "Ubuntu-Server"
+release: {file: .disk/info, after: "buntu "}
+kernel: casper/vmlinuz
+initrd: [casper/initrd]
+secure_boot: EFI/boot/bootx64.efi
+iso: whole
+args: >-
+  boot=casper ip=dhcp BOOTIF=01-{{mac_dash}} cloud-config-url=/dev/null
+  url={{#vars.iso_url}}{{vars.iso_url}}{{/vars.iso_url}}{{^vars.iso_url}}{{iso_url}}{{/vars.iso_url}}
+vars:
+  iso_url: {help: "URL of the ISO, ending in .iso; default: the ISO kept in the image"}
+note: >-
+  This starts a live session from a copy of the ISO in memory. For an unattended installation,
+  push the live server ISO.
+memory: 12G
+tried: not
+tried_text: "Only recognition and URLs were tested, with placeholder files."
+sources:
+  - "Ubuntu Server documentation: How to netboot the server installer on amd64"
+  - "netboot.xyz: ubuntu.ipxe"

@@ -1,0 +1,37 @@
+title: Ubuntu Server (netboot archive)
+names: [ubuntu]
+match:
+  has: [amd64/linux|arm64/linux, amd64/initrd|arm64/initrd]
+kernel: amd64/linux|arm64/linux
+initrd: [amd64/initrd|arm64/initrd]
+secure_boot: amd64/bootx64.efi
+# Without cloud-config-url, cloud-init takes url= for its configuration and loads the ISO again.
+args: >-
+  ip=dhcp BOOTIF=01-{{mac_dash}} root=/dev/ram0 ramdisk_size=1500000 cloud-config-url=/dev/null
+  url={{vars.iso_url}}
+unattended:
+  # Unlike ds=nocloud, ds=nocloud-net also works with the cloud-init of 20.04 and 22.04.
+  args: "autoinstall ds=nocloud-net;s={{base_url}}/t/{{mac_dash}}/"
+  templates: [user-data, meta-data, vendor-data, install.sh]
+  ends: report
+  time_limit: 2h
+  needs_one_of: [ssh_key, root_password_hash]
+vars:
+  iso_url: {required: true, help: "URL of the live server ISO of the same release, ending in .iso"}
+  disk: {help: "the disk to erase; needed if the machine has several"}
+  user: {default: ubuntu, help: "name of the administrator's account"}
+  ssh_key: {help: "public SSH keys of that account, one per line"}
+  root_password_hash: {help: "password hash of that account; without it, sudo needs no password"}
+  locale: {default: en_US.UTF-8, help: "locale"}
+  keyboard: {default: us, help: "keyboard layout"}
+  timezone: {default: UTC, help: "time zone"}
+note: >-
+  The archive has only the kernel and initrd; each machine downloads the ISO from iso_url.
+  To serve it from the cluster, push the live server ISO instead of this archive.
+memory: 6G
+tried: not
+tried_text: "Only recognition and URLs were tested, with placeholder files."
+sources:
+  - "Ubuntu specification: Publishing netboot artifacts"
+  - "Ubuntu Server documentation: How to netboot the server installer on amd64"
+  - "Subiquity: Autoinstall configuration reference; server.py, controllers/cmdlist.py"

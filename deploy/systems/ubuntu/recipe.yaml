@@ -1,0 +1,35 @@
+title: Ubuntu Server 20.04 and newer (live server ISO)
+match:
+  has: [casper/vmlinuz, casper/initrd]
+  lacks: [casper/filesystem.manifest-remove]  # desktop media with the Ubiquity installer
+release: {file: .disk/info, after: "Ubuntu-Server "}
+kernel: casper/vmlinuz
+initrd: [casper/initrd]
+secure_boot: EFI/boot/bootx64.efi
+iso: whole
+# Without cloud-config-url, cloud-init takes url= for its configuration and loads the ISO again.
+args: >-
+  ip=dhcp BOOTIF=01-{{mac_dash}} root=/dev/ram0 ramdisk_size=1500000 cloud-config-url=/dev/null
+  url={{#vars.iso_url}}{{vars.iso_url}}{{/vars.iso_url}}{{^vars.iso_url}}{{iso_url}}{{/vars.iso_url}}
+unattended:
+  # Unlike ds=nocloud, ds=nocloud-net also works with the cloud-init of 20.04 and 22.04.
+  args: "autoinstall ds=nocloud-net;s={{base_url}}/t/{{mac_dash}}/"
+  templates: [user-data, meta-data, vendor-data, install.sh]
+  ends: report
+  time_limit: 2h
+  needs_one_of: [ssh_key, root_password_hash]
+vars:
+  iso_url: {help: "URL of the ISO, ending in .iso; default: the ISO kept in the image"}
+  disk: {help: "the disk to erase; needed if the machine has several"}
+  user: {default: ubuntu, help: "name of the administrator's account"}
+  ssh_key: {help: "public SSH keys of that account, one per line"}
+  root_password_hash: {help: "password hash of that account; without it, sudo needs no password"}
+  locale: {default: en_US.UTF-8, help: "locale"}
+  keyboard: {default: us, help: "keyboard layout"}
+  timezone: {default: UTC, help: "time zone"}
+memory: 6G
+tried: not
+tried_text: "Only recognition and URLs were tested, with placeholder files."
+sources:
+  - "Ubuntu Server documentation: How to netboot the server installer on amd64"
+  - "Subiquity: Autoinstall configuration reference; server.py, controllers/cmdlist.py"
