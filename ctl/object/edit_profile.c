@@ -48,7 +48,7 @@ static bool boots_anything(const Pxe__Profile *profile)
 {
 	return profile->local || profile->kernel[0] != '\0' || profile->script[0] != '\0' ||
 	       profile->grub_script[0] != '\0' || profile->pxelinux_script[0] != '\0' ||
-	       profile->n_loaders > 0 || profile->menu != NULL;
+	       profile->iso[0] != '\0' || profile->n_loaders > 0 || profile->menu != NULL;
 }
 
 int edit_profile(struct ctl *ctl, const struct invocation *in, Pxe__Profile *profile)

@@ -63,6 +63,7 @@ static const char *profile_boots(struct yaml_tree *tree, const Pxe__Profile *pro
 	return profile->local               ? "local disk"
 	       : profile->script[0] != '\0' ? "script"
 	       : profile->kernel[0] != '\0' ? profile->kernel
+	       : profile->iso[0] != '\0'    ? profile->iso
 	       : profile->menu != NULL ? yaml_format(tree, "menu of %zu", profile->menu->n_items)
 				       : yaml_format(tree, "%zu loaders", profile->n_loaders);
 }

@@ -26,8 +26,7 @@ struct boot_script_work {
 /* Text for an echo or a comment, up to the end of its line: no control bytes, nothing that iPXE
  * would expand, end the command at, or go on with on the next line. */
 void boot_script_plain(FILE *out, const char *text);
-/* A path as part of a URL: everything but unreserved characters and '/' is percent-encoded (RFC
- * 3986 §2.3). */
+/* A path as part of a URL, as boot_url_path() encodes it. */
 void boot_script_path(FILE *out, const char *path);
 /* Say what is wrong where the operator stands, and leave the way to the next boot device. */
 void boot_script_problem(FILE *out, const char *text);

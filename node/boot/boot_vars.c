@@ -179,9 +179,16 @@ static void server_of_url(const char *url, char *server, size_t server_bytes)
 
 static void fill_urls(struct boot_vars *vars)
 {
+	const Pxe__Profile *profile = vars->choice->profile;
+	char path[BOOT_URL_PATH_BYTES];
+
 	if (vars->base_url[0] != '\0' && vars->image[0] != '\0') {
 		snprintf(vars->image_url, sizeof vars->image_url, "%s/%s", vars->base_url,
 			vars->image);
+	}
+	if (vars->image_url[0] != '\0' && profile != NULL && is_set(profile->iso)) {
+		snprintf(vars->iso_url, sizeof vars->iso_url, "%s/%s", vars->image_url,
+			boot_url_path(profile->iso, path));
 	}
 	if (vars->base_url[0] != '\0' && vars->mac[0] != '\0') {
 		snprintf(vars->phone_home, sizeof vars->phone_home, "%s/phone-home/%s",
@@ -314,6 +321,7 @@ const char *boot_vars_value(
 		{"phone_home", vars->phone_home, false},
 		{"image_url", vars->image_url, false},
 		{"image", vars->image, false},
+		{"iso_url", vars->iso_url, false},
 		{"root_server", vars->root_server, false},
 		{"syslog", vars->syslog, false},
 	};

@@ -9,6 +9,7 @@
 
 #include "node/boot/boot.h"
 #include "node/boot/boot_choice.h"
+#include "node/boot/boot_url.h"
 #include "proto/template/template.h"
 #include "proto/wire/text.h"
 #include "store/model/levels.h"
@@ -38,6 +39,7 @@ struct boot_vars {
 	char phone_home[BOOT_VARS_URL_MAX + 64];
 	char image[BOOT_REFERENCE_BYTES]; /* NAME@DIGITS */
 	char image_url[BOOT_VARS_URL_MAX + BOOT_REFERENCE_BYTES];
+	char iso_url[BOOT_VARS_URL_MAX + BOOT_REFERENCE_BYTES + BOOT_URL_PATH_BYTES];
 	char syslog[BOOT_VARS_URL_MAX];   /* "": the cluster takes no log lines */
 	char root_server[TEXT_IP4_BYTES]; /* "": there is no service address */
 };

@@ -89,7 +89,12 @@ static const struct field fields[] = {
 	{OF_PROFILE, "kernel", "kernel", "kernel", FIELD_TEXT, .value = "PATH",
 		.help = "kernel, in the image"},
 	{OF_PROFILE, "initrd", "initrd", "initrd", FIELD_TEXTS, .max = RULE_INITRDS_MAX,
-		.value = "PATH", .help = "initial RAM disk, in the image"},
+		.value = "PATH",
+		.help = "initial RAM disk, in the image; PATH=NAME adds the image's file PATH, or "
+			"the template PATH, to the initramfs as /NAME"},
+	{OF_PROFILE, "iso", "iso", "iso", FIELD_TEXT, .value = "PATH", .level = 3,
+		.help = "ISO file in the image, booted as it is if there is no kernel or script; "
+			"{{iso_url}} is its URL; or none"},
 	{OF_PROFILE, "args", "args", "args", FIELD_ARGS,
 		.help = "kernel command line; {{mac}}, {{ip}}, "
 			"{{name}}, {{base_url}} and others are filled in"},

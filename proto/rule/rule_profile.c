@@ -168,6 +168,8 @@ static void rule_profile_files(struct rule *rule, const Pxe__Profile *profile)
 			profile->n_initrd, RULE_INITRDS_MAX);
 	for (size_t i = 0; i < profile->n_initrd && i < RULE_INITRDS_MAX; i++)
 		rule_path(rule_at(rule, "initrd", i), "initrd", profile->initrd[i]);
+	if (profile->iso[0] != '\0')
+		rule_path(rule_at(rule, "iso", 0), "iso", profile->iso);
 	rule_loaders(rule_at(rule, "loaders", 0), "loader", profile->loaders, profile->n_loaders);
 }
 
@@ -175,7 +177,7 @@ static const char *rule_profile_flaw(const Pxe__Profile *profile)
 {
 	bool has_kernel = profile->kernel[0] != '\0', has_script = profile->script[0] != '\0';
 	bool has_other = profile->grub_script[0] != '\0' || profile->pxelinux_script[0] != '\0';
-	bool has_files = has_kernel || profile->n_loaders > 0;
+	bool has_files = has_kernel || profile->n_loaders > 0 || profile->iso[0] != '\0';
 	if (has_kernel && has_script)
 		return "has a kernel and a script: the script replaces the kernel, keep one";
 	if (profile->n_initrd > 0 && !has_kernel && !has_script && !has_other)

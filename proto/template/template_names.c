@@ -18,6 +18,7 @@ static const struct template_name names[] = {
 	{"image_url",
 		"URL of the files of its profile's image, in the version that is current now"},
 	{"image", "that image in that version, NAME@DIGITS"},
+	{"iso_url", "URL of its profile's ISO file in that version"},
 	{"root_server", "service address from which it reads its root file system"},
 	{"node", "name of the node that serves it"},
 	{"server", "address of the node that serves it"},
@@ -38,6 +39,7 @@ static const struct {
 } later[] = {
 	{"image", 2},
 	{"root_server", 2},
+	{"iso_url", 3},
 };
 
 const struct template_name *template_name_at(size_t index)
