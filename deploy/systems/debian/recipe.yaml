@@ -1,0 +1,40 @@
+title: Debian 11, 12, 13 (netboot, amd64 and arm64)
+match:
+  has:
+    - "debian-installer/amd64/linux|debian-installer/arm64/linux"
+    - "debian-installer/amd64/initrd.gz|debian-installer/arm64/initrd.gz"
+release: {file: version.info, after: "Debian version:  "}
+releases:
+  "11": {suite: bullseye}
+  "12": {suite: bookworm}
+  "13": {suite: trixie}
+kernel: "debian-installer/amd64/linux|debian-installer/arm64/linux"
+initrd: ["debian-installer/amd64/initrd.gz|debian-installer/arm64/initrd.gz"]
+args: "BOOTIF=01-{{mac_dash}}{{#syslog}} log_host={{syslog}} log_port=514{{/syslog}}"
+unattended:
+  args: >-
+    auto=true priority=critical url={{base_url}}/t/{{mac_dash}}/preseed.cfg interface=auto
+    hostname={{hostname}} domain={{#domain}}{{domain}}{{/domain}}{{^domain}}unassigned-domain{{/domain}}
+  templates: [preseed.cfg, debian.sh, install.sh, keys]
+  ends: report
+  time_limit: 2h
+  needs_one_of: [ssh_key, root_password_hash]
+vars:
+  disk: {help: "the disk to erase; needed if the machine has several"}
+  ssh_key: {help: "root's public SSH keys, one per line"}
+  root_password_hash: {help: "root's password for the console, from mkpasswd -m sha-512"}
+  locale: {default: en_US.UTF-8, help: "language and country"}
+  keyboard: {default: us, help: "keyboard layout"}
+  timezone: {default: UTC, help: "time zone"}
+  mirror: {default: deb.debian.org, help: "HOST or HOST:PORT of the package mirror"}
+  mirror_directory: {default: /debian, help: "path of the archive on the mirror"}
+  security_mirror: {default: security.debian.org, help: "host of security updates, or no"}
+  proxy: {help: "URL of an HTTP proxy for the mirrors"}
+  suite: {help: "release to install; by default that of the installer"}
+  tasks: {default: standard, help: "tasksel's tasks, separated by commas"}
+  packages: {help: "further packages, separated by spaces"}
+memory: 1G
+tried: start
+tried_text: "Debian 12's installer started in QEMU and loaded these answers."
+sources:
+  - "Sources of Debian's installer: preseed, partman-base, partman-auto, partman-efi, partman-lvm, partman-md, user-setup, apt-setup, grub-installer, finish-install"
