@@ -253,6 +253,11 @@ static const struct command_option power_login_options[] = {
 	{"remove", NULL, false, "forget the login instead"},
 };
 
+#define WAIT_FOR_BOOT_OPTION                                                                                                  \
+	{                                                                                                                     \
+		"wait", NULL, false,                                                                                          \
+			"show progress until the boot has ended; exit code 1 if it failed, or has not ended within --timeout" \
+	}
 static const struct command_option boot_once_options[] = {
 	{"tries", "N", false,
 		"how often the machine may start with it, 1 to 20 (default 3; 1 for systems "
@@ -262,7 +267,9 @@ static const struct command_option boot_once_options[] = {
 	{"wake", NULL, false,
 		"then switch on the machines that are off; the others boot it when they next start"},
 	BATCH_OPTION,
+	WAIT_FOR_BOOT_OPTION,
 };
+static const struct command_option boot_show_options[] = {WAIT_FOR_BOOT_OPTION};
 
 static const struct command_option boot_history_options[] = {
 	{"limit", "N", false, "show at most N boots (default 100)"},
@@ -695,15 +702,17 @@ const struct command command_table[] = {
 		"boot something else once, at the next start",
 		"HOST is a name, a range (n[01-16]), a pattern (n0*), or @GROUP for the hosts "
 		"that name this group. The one-time boot is over when the booted system asks "
-		"for an address or reports to its phone-home URL. A machine that restarts "
-		"before that boots the same again, up to --tries times.",
+		"for an address or reports to its phone-home URL; an installation (a profile "
+		"with --ends report) only when the installer reports its result. A machine "
+		"that restarts before that boots the same again, up to --tries times. A "
+		"profile that cannot be rendered for the host is refused.",
 		"  pxectl boot once n[01-04] debian12-install\n"
-		"  pxectl boot once n[01-40] debian12-install --power-cycle",
+		"  pxectl boot once n[01-40] debian12-install --power-cycle --wait",
 		OPTIONS(boot_once_options), cmd_boot_once},
 	{"boot", "cancel", "HOST ...", 1, COMMAND_ARGS_MAX, "cancel what was set with boot once",
 		NULL, NULL, NO_OPTIONS, cmd_boot_cancel},
 	{"boot", "show", "HOST", 1, 1, "show a host's one-time boot, and how it went", NULL, NULL,
-		NO_OPTIONS, cmd_boot_show},
+		OPTIONS(boot_show_options), cmd_boot_show},
 	{"boot", "history", "[HOST|MAC]", 0, 1, "list past boots, newest first",
 		"Asks all nodes. -o json shows every step of each boot.",
 		"  pxectl boot history 'n0*' --limit 20", OPTIONS(boot_history_options),

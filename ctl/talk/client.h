@@ -55,6 +55,9 @@ int client_try(struct ctl *ctl, Pxe__AdminRequest *request, Pxe__AdminReply **re
 /* All parts of a list as one. Warns on err when it is a copy without the quorum. */
 int client_list(
 	struct ctl *ctl, Pxe__ObjectKind kind, const char *name, Pxe__ObjectList **ret_list);
+/* As client_list(), but the error is returned in ret_text instead of being printed. */
+int client_try_list(struct ctl *ctl, Pxe__ObjectKind kind, const char *name,
+	Pxe__ObjectList **ret_list, char *ret_text, size_t text_bytes);
 /* The same for a table: profiles may come without the texts of their scripts and templates. */
 int client_list_brief(
 	struct ctl *ctl, Pxe__ObjectKind kind, const char *name, Pxe__ObjectList **ret_list);

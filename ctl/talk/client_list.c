@@ -51,7 +51,9 @@ uint64_t client_list_now_ms(const Pxe__ObjectList *list)
 	return list->now_ms != 0 ? list->now_ms : list->as_of_ms;
 }
 
-static int ask(struct ctl *ctl, const Pxe__ListQuery *query, Pxe__ObjectList **ret_list)
+/* ret_text NULL: errors are printed. */
+static int try_ask(struct ctl *ctl, const Pxe__ListQuery *query, Pxe__ObjectList **ret_list,
+	char *ret_text, size_t text_bytes)
 {
 	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	struct gathered all = {NULL, 0};
@@ -60,7 +62,8 @@ static int ask(struct ctl *ctl, const Pxe__ListQuery *query, Pxe__ObjectList **r
 
 	request.body_case = PXE__ADMIN_REQUEST__BODY_LIST;
 	request.list = (Pxe__ListQuery *)(uintptr_t)query; /* only read */
-	result = client_ask(ctl, &request, &call);
+	result = ret_text != NULL ? client_try_ask(ctl, &request, &call, ret_text, text_bytes)
+				  : client_ask(ctl, &request, &call);
 	*ret_list = NULL;
 	if (result == CTL_OK) {
 		*ret_list = pxe__object_list__unpack(NULL, all.bytes, all.data);
@@ -72,6 +75,11 @@ static int ask(struct ctl *ctl, const Pxe__ListQuery *query, Pxe__ObjectList **r
 		warn_stale(ctl, *ret_list);
 	free(all.data);
 	return result;
+}
+
+static int ask(struct ctl *ctl, const Pxe__ListQuery *query, Pxe__ObjectList **ret_list)
+{
+	return try_ask(ctl, query, ret_list, NULL, 0);
 }
 
 static Pxe__ListQuery query_of(const struct ctl *ctl, Pxe__ObjectKind kind, const char *name)
@@ -89,6 +97,15 @@ int client_list(struct ctl *ctl, Pxe__ObjectKind kind, const char *name, Pxe__Ob
 	Pxe__ListQuery query = query_of(ctl, kind, name);
 
 	return ask(ctl, &query, ret_list);
+}
+
+int client_try_list(struct ctl *ctl, Pxe__ObjectKind kind, const char *name,
+	Pxe__ObjectList **ret_list, char *ret_text, size_t text_bytes)
+{
+	Pxe__ListQuery query = query_of(ctl, kind, name);
+
+	ret_text[0] = '\0';
+	return try_ask(ctl, &query, ret_list, ret_text, text_bytes);
 }
 
 int client_list_brief(

@@ -5,6 +5,7 @@
 #include "node/timeline/timeline_service.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/wire/text.h"
+#include "store/model/state_level.h"
 
 #include <fnmatch.h>
 #include <stdio.h>
@@ -67,6 +68,10 @@ static void fill_steps(const struct timeline *timeline, const struct timeline_bo
 
 Pxe__BootState admin_boot_state(Pxe__BootState state, uint32_t level)
 {
+	if (state == PXE__BOOT_STATE__BOOT_INSTALLING && level < STATE_LEVEL_INSTALLATIONS)
+		return PXE__BOOT_STATE__BOOT_RUNNING;
+	if (state == PXE__BOOT_STATE__BOOT_INSTALLED && level < STATE_LEVEL_INSTALLATIONS)
+		return PXE__BOOT_STATE__BOOT_REPORTED;
 	return state == PXE__BOOT_STATE__BOOT_TO_DISK && level < 2 ? PXE__BOOT_STATE__BOOT_RUNNING
 								   : state;
 }

@@ -8,6 +8,7 @@
 #include "node/admin/admin_impl.h"
 
 #include "node/admin/admin_right.h"
+#include "node/boot/boot_ready.h"
 #include "node/log/log.h"
 #include "proto/cred/token.h"
 #include "proto/wire/text.h"
@@ -338,6 +339,23 @@ static const char *boot_of(const Pxe__Command *command)
 								  : "";
 }
 
+/* Returns true if it has replied. A serial that has had its boot arms nothing. */
+static bool refuse_unbootable(
+	struct admin *admin, const struct admin_client *client, const Pxe__BootOnce *once)
+{
+	const Pxe__Once *old = model_once(admin_model(admin), once->host);
+	char error[BOOT_READY_ERROR_BYTES];
+
+	if ((old != NULL && once->serial != 0 && once->serial <= old->serial) ||
+		boot_ready(
+			admin_model(admin), admin->config.lists, once->host, once->profile, error))
+		return false;
+	admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+		"host %s is not armed, because it cannot boot profile %s: %s", once->host,
+		once->profile, error);
+	return true;
+}
+
 void admin_on_change(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
@@ -355,6 +373,9 @@ void admin_on_change(
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, "%s", refusal);
 		return;
 	}
+	if (command->op_case == PXE__COMMAND__OP_BOOT_ONCE &&
+		refuse_unbootable(admin, client, command->boot_once))
+		return;
 	if (command->op_case == PXE__COMMAND__OP_LEASE_IMPORT) {
 		if (command->lease_import->n_leases > 0) {
 			admin_on_import(admin, client, command->lease_import);

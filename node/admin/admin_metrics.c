@@ -3,6 +3,7 @@
 #include "node/admin/admin_impl.h"
 #include "node/timeline/timeline_service.h"
 #include "proto/msg/msg_ip4.h"
+#include "proto/msg/once_text.h"
 #include "proto/wire/text.h"
 
 #include <inttypes.h>
@@ -230,6 +231,27 @@ static void put_boots(FILE *out, const struct timeline_counts *boots)
 	}
 }
 
+static void put_installations(FILE *out, const struct admin_installations *installations)
+{
+	put_head(out, "installations", "gauge",
+		"Hosts by the state of their newest one-time installation; do not add up nodes.");
+	for (unsigned state = PXE__ONCE_STATE__ONCE_ARMED; state <= PXE__ONCE_STATE__ONCE_FAILED;
+		state++) {
+		fprintf(out, "pxecluster_installations{state=\"%s\"} %" PRIu64 "\n",
+			once_text_state((Pxe__OnceState)state, true), installations->count[state]);
+	}
+}
+
+static bool count_installation(void *ctx, const void *object)
+{
+	struct admin_installations *installations = ctx;
+	const Pxe__Once *once = object;
+
+	if (once->installation && (unsigned)once->state <= PXE__ONCE_STATE__ONCE_FAILED)
+		installations->count[once->state]++;
+	return true;
+}
+
 /* ---- counters */
 
 static bool ends_in(const char *name, const char *ending)
@@ -261,7 +283,8 @@ static void put_counter(FILE *out, const Pxe__Counter *counter)
 	fputc('\n', out);
 }
 
-char *admin_metrics_format(const Pxe__Status *status, const struct timeline_counts *boots)
+char *admin_metrics_format(const Pxe__Status *status, const struct timeline_counts *boots,
+	const struct admin_installations *installations)
 {
 	char *text = NULL;
 	size_t bytes = 0;
@@ -282,6 +305,8 @@ char *admin_metrics_format(const Pxe__Status *status, const struct timeline_coun
 	put_service(out, status);
 	if (boots != NULL)
 		put_boots(out, boots);
+	if (installations != NULL)
+		put_installations(out, installations);
 	for (size_t i = 0; i < status->n_counters; i++)
 		put_counter(out, status->counters[i]);
 	if (fclose(out) != 0) {
@@ -297,8 +322,12 @@ char *admin_metrics(struct admin *admin)
 	const struct timeline_counts *boots =
 		admin->config.timelines == NULL ? NULL
 						: timeline_service_counts(admin->config.timelines);
-	char *text = status == NULL ? NULL : admin_metrics_format(status, boots);
+	struct admin_installations installations = {{0}};
+	char *text;
 
+	model_each(admin_model(admin), PXE__OBJECT_KIND__OBJECT_ONCE, count_installation,
+		&installations);
+	text = status == NULL ? NULL : admin_metrics_format(status, boots, &installations);
 	admin_status_free(status);
 	return text;
 }

@@ -8,8 +8,14 @@
 #include "node/timeline/timeline_count.h"
 #include "proto/msg/admin.pb-c.h"
 
-/* Exposition format 0.0.4. boots: NULL: not known. To be freed; NULL: no memory. */
-char *admin_metrics_format(const Pxe__Status *status, const struct timeline_counts *boots);
+/* How many hosts have an installation in each state, indexed by Pxe__OnceState. */
+struct admin_installations {
+	uint64_t count[PXE__ONCE_STATE__ONCE_FAILED + 1];
+};
+
+/* Exposition format 0.0.4. boots, installations: NULL: not known. To be freed; NULL: no memory. */
+char *admin_metrics_format(const Pxe__Status *status, const struct timeline_counts *boots,
+	const struct admin_installations *installations);
 /* What a counter means, by its name in the status. NULL: nobody has said. */
 const char *admin_metrics_help(const char *counter);
 

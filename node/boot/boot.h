@@ -98,6 +98,7 @@ struct boot_client {
 	bool is_system;
 	uint64_t last_boot_ms;
 	char last_profile[64];
+	bool recalls_menu; /* if its profile is a menu, `last_profile` is what it chose there */
 	bool without_once; /* no one-shot boot: it could not be claimed */
 	/* Not by the levels: an item of a menu, or what the answer of DHCP knew; "": by these. */
 	char profile[64];

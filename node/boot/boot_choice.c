@@ -223,6 +223,17 @@ static void choose_once_image(struct boot_choice *choice)
 		choice->image = choice->once->image;
 }
 
+static void choose_recalled(const struct boot_source *source, const struct boot_client *client,
+	struct boot_choice *choice)
+{
+	if (!client->recalls_menu || client->has_item || !is_set(client->last_profile) ||
+		(choice->builtin != BOOT_BUILTIN_MENU && !boot_profile_has_menu(choice->profile)))
+		return;
+	choice->profile_name = client->last_profile;
+	snprintf(choice->profile_from, sizeof choice->profile_from, "menu");
+	choose_profile(source, choice);
+}
+
 static void choose_who(const struct boot_source *source, const struct boot_client *client,
 	const struct model_levels *levels, struct boot_choice *choice)
 {
@@ -267,6 +278,7 @@ void boot_choose(const struct boot_source *source, const struct boot_client *cli
 	}
 	choose_profile(source, ret_choice);
 	choose_once_image(ret_choice);
+	choose_recalled(source, client, ret_choice);
 }
 
 static void choose_item(

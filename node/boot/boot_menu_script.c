@@ -92,6 +92,8 @@ static bool put_profile_item(void *ctx, const void *object)
 
 	fprintf(out, "item %s ", profile->name);
 	boot_script_plain(out, profile->name);
+	if (profile->ends == PXE__ENDS__ENDS_REPORT)
+		fputs(" (unattended installation: ERASES A DISK)", out);
 	fputc('\n', out);
 	return true;
 }

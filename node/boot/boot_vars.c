@@ -343,7 +343,12 @@ const char *boot_vars_value(
 
 static const char *value_for_template(void *ctx, const char *name)
 {
-	return boot_vars_value(ctx, name, NULL);
+	const struct boot_vars *vars = ctx;
+	const char *value = boot_vars_value(vars, name, NULL);
+
+	return value != NULL || vars->fallback == NULL
+		       ? value
+		       : vars->fallback->value(vars->fallback->ctx, name);
 }
 
 /* What to do about a name that has no value. */

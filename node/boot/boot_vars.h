@@ -20,6 +20,8 @@
 struct boot_vars {
 	const struct boot_choice *choice;
 	struct model_levels levels;
+	/* Asked for the names that a text uses and that are not defined; may be NULL. */
+	const struct template_values *fallback;
 	/* "" is not defined, unless it is said otherwise. */
 	char mac[TEXT_HWADDR_BYTES], mac_dash[TEXT_HWADDR_BYTES];
 	char ip[TEXT_IP4_BYTES];

@@ -44,6 +44,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#define CONTENT_BODY_MAX 4096 /* bytes of a POST that are read */
+
 struct content_source;
 
 struct content_source_config {
@@ -65,7 +67,8 @@ struct content_request {
 	bool list_awaited; /* the same of a CONTENT_AWAITED */
 	bool by_tftp;      /* boot programs ask so, and hardly any system */
 	bool takes_bytes;  /* a small file may come as bytes */
-	const char *body;  /* of a POST to phone-home, a string; else NULL */
+	const char *body;  /* of a POST, a string; else NULL */
+	bool body_is_cut;  /* it had more than CONTENT_BODY_MAX bytes */
 	bool body_is_form; /* "a=b&c=d" */
 };
 
@@ -105,6 +108,7 @@ struct content {
 	bool script, phone_home;
 	char report[200]; /* phone_home: what the system says, printable */
 	bool failed;      /* phone_home: it says that it failed */
+	bool interim;     /* phone_home: its status is neither success nor failure */
 	bool blob;        /* asked for by hash: a node's fetch, not a machine's boot */
 	bool service;     /* it was a service address that was asked */
 	bool damaged;     /* here, though of the right size: a relay would take it from the disk */

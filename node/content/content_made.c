@@ -177,6 +177,18 @@ static char *copy_text(const char *text)
 	return copy;
 }
 
+/* The profile that the running system was booted with. Without a quorum a choice from a menu is not
+ * recorded, so the recorded one may be that of an earlier boot. */
+static void choose_for_system(struct content_source *source, struct content_boot *boot)
+{
+	struct content_nodes nodes;
+
+	(void)content_source_get_nodes(source, &nodes);
+	boot->client.goes_on = boot->client.is_system = true;
+	boot->client.recalls_menu = !nodes.isolated;
+	content_boot_choose(boot);
+}
+
 /* Templates belong to a boot that has begun, so nothing is claimed for them. */
 int content_open_template(struct content_source *source, struct content_kv *state,
 	const struct content_request *request, const struct content_path *path,
@@ -189,8 +201,7 @@ int content_open_template(struct content_source *source, struct content_kv *stat
 	char what[160], error[512], *text;
 
 	content_boot_init(&boot, source, state, request, path);
-	boot.client.goes_on = boot.client.is_system = true;
-	content_boot_choose(&boot);
+	choose_for_system(source, &boot);
 	template = template_of(boot.choice.profile, path->file);
 	if (template == NULL)
 		return -ENOENT;
@@ -271,37 +282,6 @@ int content_open_config(struct content_source *source, struct content_kv *state,
 
 /* ---- phone home */
 
-/* What a stranger wrote, cut and made printable; with ", " between two texts. */
-static void report_add(struct content *content, const char *text)
-{
-	size_t used = strlen(content->report);
-	char *from = content->report + used;
-
-	snprintf(from, sizeof content->report - used, "%s%.150s", used > 0 ? ", " : "", text);
-	for (; *from != '\0'; from++)
-		*from = *from < ' ' || *from >= 0x7f ? '?' : *from;
-}
-
-/* In forms a blank may be written as '+'. */
-static void report_read(const char *query, struct content *content)
-{
-	static const char *const names[] = {"status", "text", "marker", "os"};
-	char value[256], *form = copy_text(query != NULL ? query : "");
-
-	for (char *at = strchr(form, '+'); at != NULL; at = strchr(at, '+'))
-		*at = ' ';
-	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-		if (content_query(form, names[i], value, sizeof value) != 0 || value[0] == '\0')
-			continue;
-		if (i == 0) {
-			content->failed = content->failed || strcmp(value, "failed") == 0 ||
-					  strcmp(value, "error") == 0;
-		}
-		report_add(content, value);
-	}
-	free(form);
-}
-
 int content_open_phone_home(struct content_source *source, struct content_kv *state,
 	const struct content_request *request, const struct content_path *path,
 	struct content *content)
@@ -309,15 +289,10 @@ int content_open_phone_home(struct content_source *source, struct content_kv *st
 	struct content_boot boot;
 
 	content_boot_init(&boot, source, state, request, path);
-	boot.client.goes_on = boot.client.is_system = true;
-	content_boot_choose(&boot);
+	choose_for_system(source, &boot);
 	content_boot_name(&boot, content);
 	set_text(content, copy_text("ok\n"), PXE__BOOT_STAGE__STAGE_NONE);
 	content->phone_home = true;
-	report_read(request->query, content);
-	if (request->body != NULL && request->body_is_form)
-		report_read(request->body, content);
-	else if (request->body != NULL && request->body[0] != '\0')
-		report_add(content, request->body);
+	content_report_read(request, content);
 	return 0;
 }

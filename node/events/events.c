@@ -183,6 +183,7 @@ static void fill_message(struct events *events, struct event *from, uint64_t now
 	message->profile = from->profile;
 	message->arch = from->arch;
 	message->failed = from->failed;
+	message->interim = from->interim;
 	message->number = ++events->number;
 }
 

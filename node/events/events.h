@@ -33,7 +33,7 @@ struct event {
 	uint8_t uuid[16];
 	char vendor_class[64], hostname[64]; /* control bytes as '?' */
 	bool is_ipxe;                        /* an iPXE sent it, not the firmware itself */
-	bool failed;                         /* PHONE_HOME: the system reports a failure */
+	bool failed, interim;                /* as in event.proto */
 };
 
 /* A script, or a loader's configuration, is given to a machine: it boots what we say. */

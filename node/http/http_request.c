@@ -12,8 +12,7 @@
 #include <sys/socket.h>
 
 #define HTTP_ETAG_BYTES  67
-#define HTTP_LINES_BYTES 800  /* of an answer's own headers */
-#define HTTP_POST_BYTES  4096 /* of a report */
+#define HTTP_LINES_BYTES 800 /* of an answer's own headers */
 
 /* ---- answers */
 
@@ -334,6 +333,7 @@ static void answer_path(struct http_conn *conn, const char *uri)
 	if (request->is_post) {
 		const char *type = header_of(conn, "Content-Type");
 		asked.body = request->posted != NULL ? request->posted : "";
+		asked.body_is_cut = request->is_cut;
 		asked.body_is_form =
 			type != NULL &&
 			strncasecmp(type, "application/x-www-form-urlencoded", 33) == 0;
@@ -352,9 +352,6 @@ void http_request_answer(struct http_conn *conn)
 	if (!request->is_get && !request->is_head && !request->is_post) {
 		atomic_fetch_add(&counters->refused_method, 1);
 		answer_text(conn, 405, "GET and HEAD only\n", "Allow: GET, HEAD\r\n");
-	} else if (request->too_long) {
-		atomic_fetch_add(&counters->malformed, 1);
-		answer_text(conn, 413, "a report has at most 4096 bytes\n", "");
 	} else if (request->too_slow) {
 		atomic_fetch_add(&counters->malformed, 1);
 		answer_text(conn, 408, "the request did not arrive whole within 10 s\n", "");
@@ -365,14 +362,14 @@ void http_request_answer(struct http_conn *conn)
 
 /* ---- from the first to the last byte */
 
-/* POST is for phone-home alone. */
-static bool is_report(const struct http_request *request)
+/* Reports and templates take POST; some installers fetch their answer file that way. */
+static bool takes_post(const struct http_request *request)
 {
 	const char *path = uri_of(request);
 
 	path += strspn(path, "/");
 	return strcmp(request->head.method, "POST") == 0 &&
-	       strncasecmp(path, "phone-home/", 11) == 0;
+	       (strncasecmp(path, "phone-home/", 11) == 0 || strncasecmp(path, "t/", 2) == 0);
 }
 
 bool http_request_begin(struct http_conn *conn)
@@ -384,31 +381,35 @@ bool http_request_begin(struct http_conn *conn)
 
 	request->is_get = strcmp(head->method, "GET") == 0;
 	request->is_head = strcmp(head->method, "HEAD") == 0;
-	request->is_post = is_report(request);
+	request->is_post = takes_post(request);
 	request->body_left = head->body_bytes;
 	if (!has_body || !head->expects_continue || head->is_1_0)
 		return true;
 	/* A body that nobody wants need not come. */
-	if (request->is_post && head->body_bytes <= HTTP_POST_BYTES &&
+	if (request->is_post &&
 		send(conn->fd, go_on, sizeof go_on - 1, MSG_NOSIGNAL) == sizeof go_on - 1)
 		return true;
 	request->is_shut = true;
-	request->too_long = request->is_post;
+	request->is_cut = true;
 	return false;
 }
 
-/* Only that of a report means anything (RFC 9110 §9.3.1). */
+/* Keeps the beginning of a POST; other bodies have no meaning (RFC 9110 §9.3.1). */
 void http_request_take_body(struct http_request *request, const char *data, size_t bytes)
 {
+	size_t room;
+
 	if (!request->is_post || bytes == 0)
 		return;
 	if (request->posted == NULL)
-		request->posted = calloc(1, HTTP_POST_BYTES + 1);
-	if (request->posted == NULL || bytes > HTTP_POST_BYTES - request->posted_bytes) {
-		request->too_long = true;
-		return;
+		request->posted = calloc(1, CONTENT_BODY_MAX + 1);
+	room = request->posted != NULL ? CONTENT_BODY_MAX - request->posted_bytes : 0;
+	if (bytes > room) {
+		request->is_cut = true;
+		bytes = room;
 	}
-	memcpy(request->posted + request->posted_bytes, data, bytes);
+	if (bytes > 0)
+		memcpy(request->posted + request->posted_bytes, data, bytes);
 	request->posted_bytes += bytes;
 }
 

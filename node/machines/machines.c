@@ -14,7 +14,7 @@
 #include <string.h>
 
 #define SETTLE_MS      4      /* between two looks at the durable state */
-#define ENDS_MAX       1024   /* that wait for a quorum */
+#define ENDS_MAX       4096   /* that wait for a quorum */
 #define END_KEEP_MS    600000 /* for so long they do */
 #define PROPOSE_END_MS 5000
 
@@ -129,6 +129,7 @@ static void tell(struct task *task)
 	if (after == NULL || !machines_end_text(task->had_before ? &task->before : NULL, after,
 				     event.text, sizeof event.text))
 		return;
+	event.failed = after->state == PXE__ONCE_STATE__ONCE_FAILED;
 	snprintf(event.host, sizeof event.host, "%s", task->host);
 	snprintf(event.profile, sizeof event.profile, "%s", after->profile);
 	if (host != NULL && host->n_mac > 0 && host->mac[0].len <= sizeof event.mac) {
@@ -317,27 +318,68 @@ static void propose_end(struct task *task)
 		task->state = TASK_QUEUED; /* tried again by the pace timer */
 }
 
-static void end_boot(struct machines *machines, const struct event *event, const Pxe__Host *host)
+static bool is_ending(const struct machines *machines, const char *host, Pxe__BootEndKind kind)
 {
-	char text[256];
-	Pxe__BootEndKind kind = machines_end_of(model_once(model_of(machines), host->name), event,
-		replica_now_ms(machines->config.replica), text, sizeof text);
+	for (const struct task *task = machines->tasks; task != NULL; task = task->next)
+		if (task->kind == TASK_END && task->end == kind && strcmp(task->host, host) == 0)
+			return true;
+	return false;
+}
+
+/* How long a message waits for a quorum. An installer does not repeat its result, and a machine
+ * whose result was lost would be installed again. */
+static uint64_t keep_ms_of(const Pxe__Once *once, Pxe__BootEndKind kind)
+{
+	if (kind == PXE__BOOT_END_KIND__BOOT_END_PROGRESS)
+		return 0;
+	return once->installation ? UINT64_C(1000) * RULE_TIME_LIMIT_MAX_S : END_KEEP_MS;
+}
+
+static void queue_end(
+	struct machines *machines, const Pxe__Once *once, Pxe__BootEndKind kind, const char *text)
+{
+	bool is_result = kind == PXE__BOOT_END_KIND__BOOT_END_OK ||
+			 kind == PXE__BOOT_END_KIND__BOOT_END_FAILED;
 	struct task *task;
 
-	if (kind == PXE__BOOT_END_KIND__BOOT_END_NONE || machines->ends >= ENDS_MAX)
+	/* The other kinds are repeated or dispensable, so they leave room for results. */
+	if (machines->ends >= (is_result ? ENDS_MAX : ENDS_MAX / 8))
+		return;
+	if (kind == PXE__BOOT_END_KIND__BOOT_END_SILENT && is_ending(machines, once->host, kind))
 		return;
 	task = new_task(machines, TASK_END);
 	if (task == NULL)
 		return;
-	snprintf(task->host, sizeof task->host, "%s", host->name);
+	snprintf(task->host, sizeof task->host, "%s", once->host);
 	snprintf(task->text, sizeof task->text, "%s", text);
 	task->end = kind;
 	task->arrived_ms = replica_now_ms(machines->config.replica);
-	task->deadline_ms = uv_now(machines->config.loop) + END_KEEP_MS;
+	task->deadline_ms = uv_now(machines->config.loop) + keep_ms_of(once, kind);
 	task->next = machines->tasks;
 	machines->tasks = task;
 	machines->ends++;
 	propose_end(task);
+}
+
+static void end_boot(struct machines *machines, const struct event *event, const Pxe__Host *host)
+{
+	const Pxe__Once *once = model_once(model_of(machines), host->name);
+	char text[256];
+	Pxe__BootEndKind kind = machines_end_of(
+		once, event, replica_now_ms(machines->config.replica), text, sizeof text);
+
+	if (kind != PXE__BOOT_END_KIND__BOOT_END_NONE)
+		queue_end(machines, once, kind, text);
+}
+
+/* Every node proposes this, because the leader may be a witness. The first proposal counts. */
+static bool end_if_overdue(void *ctx, const void *once)
+{
+	struct machines *machines = ctx;
+
+	if (model_once_is_overdue(once, replica_now_ms(machines->config.replica)))
+		queue_end(machines, once, PXE__BOOT_END_KIND__BOOT_END_SILENT, "");
+	return true;
 }
 
 static void retry_ends(struct machines *machines)
@@ -352,8 +394,9 @@ static void retry_ends(struct machines *machines)
 			propose_end(task);
 			continue;
 		}
-		log_warn("the end of the boot of %s was not told to the cluster: no quorum",
-			task->host);
+		if (task->end != PXE__BOOT_END_KIND__BOOT_END_PROGRESS)
+			log_warn("the end of the boot of %s was not told to the cluster: no quorum",
+				task->host);
 		unlink_task(machines, task);
 		machines->ends--;
 		free(task);
@@ -446,6 +489,7 @@ static void on_pace(uv_timer_t *timer)
 	struct machines *machines = timer->data;
 
 	retry_ends(machines);
+	model_each(model_of(machines), PXE__OBJECT_KIND__OBJECT_ONCE, end_if_overdue, machines);
 	propose_seen(machines);
 }
 

@@ -3,7 +3,7 @@
  *   DHCP events  -> inventory -> Seen, at most one every 2 s      -> Machine records of the cluster
  *   a boot's edge (HTTP, TFTP; any thread) -> claim -> BootClaim  -> told when this node's durable
  *                                                                    state shows what was decided
- *   system up, phone home -> BootEnd                              -> Once is done, or failed
+ *   system up, phone home, time limit -> BootEnd                  -> Once is done, or failed
  *
  * What becomes of a boot that was armed once is told by the node that proposed it
  * (EVENT_BOOT_ONCE). Loop thread, but for machines_claim(). Decisions are in machines_inventory.h

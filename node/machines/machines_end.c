@@ -1,5 +1,6 @@
 #include "node/machines/machines_end.h"
 
+#include "proto/msg/once_text.h"
 #include "proto/wire/dhcp4_names.h"
 #include "store/model/model.h"
 
@@ -25,13 +26,53 @@ bool machines_end_begins_again(const Pxe__Once *once, const struct event *event,
 	       now_ms >= once->claimed_ms + MODEL_ONCE_SAME_MS;
 }
 
+static Pxe__BootEndKind result_of(const struct event *event, char *ret_text, size_t text_bytes)
+{
+	snprintf(ret_text, text_bytes, "phone home: %.200s",
+		event->text[0] != '\0' ? event->text
+		: event->failed        ? "failed"
+				       : "ok");
+	return event->failed ? PXE__BOOT_END_KIND__BOOT_END_FAILED
+			     : PXE__BOOT_END_KIND__BOOT_END_OK;
+}
+
+/* An installation ends only with a final report, or when the machine has used up its tries. */
+static Pxe__BootEndKind end_of_installation(const Pxe__Once *once, const struct event *event,
+	uint64_t now_ms, char *ret_text, size_t text_bytes)
+{
+	static const char usual_status[] = "installing, ";
+	const size_t usual_bytes = sizeof usual_status - 1;
+	bool is_report = event->kind == PXE__EVENT_KIND__EVENT_PHONE_HOME;
+
+	if (is_back(once, event, now_ms))
+		return PXE__BOOT_END_KIND__BOOT_END_SILENT;
+	if (is_report && !event->interim)
+		return result_of(event, ret_text, text_bytes);
+	if (is_report) {
+		snprintf(ret_text, text_bytes, "%s",
+			event->text + (strncmp(event->text, usual_status, usual_bytes) == 0
+						      ? usual_bytes
+						      : 0));
+	} else if (event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP && once->progress[0] == '\0') {
+		snprintf(ret_text, text_bytes, "the installer has started");
+	}
+	return ret_text[0] != '\0' && strcmp(ret_text, once->progress) != 0
+		       ? PXE__BOOT_END_KIND__BOOT_END_PROGRESS
+		       : PXE__BOOT_END_KIND__BOOT_END_NONE;
+}
+
 Pxe__BootEndKind machines_end_of(const Pxe__Once *once, const struct event *event, uint64_t now_ms,
 	char *ret_text, size_t text_bytes)
 {
 	assert(event != NULL && ret_text != NULL && text_bytes > 0);
 	ret_text[0] = '\0';
+	if (once != NULL && event->kind == PXE__EVENT_KIND__EVENT_PHONE_HOME && event->failed &&
+		model_once_may_still_fail(once, now_ms))
+		return result_of(event, ret_text, text_bytes);
 	if (once == NULL || once->state != PXE__ONCE_STATE__ONCE_CLAIMED)
 		return PXE__BOOT_END_KIND__BOOT_END_NONE;
+	if (once->installation)
+		return end_of_installation(once, event, now_ms, ret_text, text_bytes);
 	if (is_back(once, event, now_ms)) {
 		snprintf(ret_text, text_bytes, "it came back %u times without a report",
 			once->tries);
@@ -43,12 +84,7 @@ Pxe__BootEndKind machines_end_of(const Pxe__Once *once, const struct event *even
 	}
 	if (event->kind != PXE__EVENT_KIND__EVENT_PHONE_HOME)
 		return PXE__BOOT_END_KIND__BOOT_END_NONE;
-	snprintf(ret_text, text_bytes, "phone home: %.200s",
-		event->text[0] != '\0' ? event->text
-		: event->failed        ? "failed"
-				       : "ok");
-	return event->failed ? PXE__BOOT_END_KIND__BOOT_END_FAILED
-			     : PXE__BOOT_END_KIND__BOOT_END_OK;
+	return result_of(event, ret_text, text_bytes);
 }
 
 bool machines_end_text(
@@ -69,14 +105,15 @@ bool machines_end_text(
 			after->tries_max, after->tries_max == 1 ? "y" : "ies");
 		return true;
 	case PXE__ONCE_STATE__ONCE_CLAIMED:
-		snprintf(ret_text, text_bytes, "claimed %.63s, try %u of %u", after->profile,
-			after->tries, after->tries_max);
+		snprintf(ret_text, text_bytes, "%s %.63s, try %u of %u",
+			after->installation ? once_text_state(after->state, true) : "claimed",
+			after->profile, after->tries, after->tries_max);
 		return true;
 	case PXE__ONCE_STATE__ONCE_DONE:
 	case PXE__ONCE_STATE__ONCE_FAILED:
 		snprintf(ret_text, text_bytes, "%s %.63s: %.160s",
-			after->state == PXE__ONCE_STATE__ONCE_DONE ? "done" : "failed",
-			after->profile, after->text);
+			once_text_state(after->state, after->installation), after->profile,
+			after->text);
 		return true;
 	case PXE__ONCE_STATE__ONCE_NONE:
 	case _PXE__ONCE_STATE_IS_INT_SIZE: break;

@@ -11,8 +11,8 @@
 #define MACHINES_BACK_MS 20000
 
 /* Does this event of the host's machine end the boot? The booted system was seen, it reported, or
- * the firmware is back and no tries are left. once: NULL is none. now_ms: cluster time. On OK and
- * FAILED the reason, in at most text_bytes, is in ret_text. */
+ * the firmware is back and no tries are left. For an installation it may also be PROGRESS. once:
+ * NULL is none. now_ms: cluster time. The reason or the progress is in ret_text. */
 Pxe__BootEndKind machines_end_of(const Pxe__Once *once, const struct event *event, uint64_t now_ms,
 	char *ret_text, size_t text_bytes);
 

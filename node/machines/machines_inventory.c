@@ -66,6 +66,10 @@ static bool tells_arch(const struct event *event, const Pxe__Machine *known)
 
 bool machines_inventory_is_urgent(const struct event *event, const Pxe__Machine *known)
 {
+	/* It may have chosen this profile from a menu, and is about to fetch its templates. */
+	if (event_is_script(event) &&
+		(known == NULL || strcmp(known->profile, event->profile) != 0))
+		return true;
 	return is_dhcp(event->kind) && tells_arch(event, known) &&
 	       (known == NULL || !known->has_arch || known->arch != event->arch - 1);
 }

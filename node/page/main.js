@@ -64,8 +64,9 @@ function keepBoot(boot) {
 const STANDSTILL_MS = 660000;
 
 function bootsSince() {
-	const silent = [...seen.boots.values()].filter((boot) => boot.state === "BOOT_RUNNING").map((boot) => nowMs() - boot.newest_ms);
-	return Math.ceil(Math.max(Date.now() - bootsReadAt, ...silent.filter((ms) => ms < STANDSTILL_MS)) / 1000) + 3;
+	const silent = [...seen.boots.values()].filter((boot) => boot.state === "BOOT_INSTALLING" ||
+		(boot.state === "BOOT_RUNNING" && nowMs() - boot.newest_ms < STANDSTILL_MS)).map((boot) => nowMs() - boot.newest_ms);
+	return Math.ceil(Math.max(Date.now() - bootsReadAt, ...silent) / 1000) + 3;
 }
 
 async function readBoots() {

@@ -2,7 +2,9 @@
 
 const STAGES = ["DHCP", "loader", "kernel", "initrd", "system"];
 const [DHCP, LOADER, KERNEL, INITRD, SYSTEM] = STAGES.keys();
-const ENDS = {BOOT_UP: "up", BOOT_REPORTED: "up", BOOT_FAILED: "failed", BOOT_STALLED: "stalled", BOOT_REPLACED: "replaced", BOOT_TO_DISK: "disk"};
+const ENDS = {BOOT_UP: "up", BOOT_REPORTED: "up", BOOT_FAILED: "failed", BOOT_STALLED: "stalled", BOOT_REPLACED: "replaced", BOOT_TO_DISK: "disk",
+	BOOT_INSTALLING: "installing", BOOT_INSTALLED: "installed"};
+const isUnderWay = (end) => end === "running" || end === "installing";
 
 const isFile = (step) => /^EVENT_(TFTP|HTTP)_/.test(step.kind);
 const isOver = (step) => step.kind === "EVENT_SYSTEM_UP" || step.kind === "EVENT_PHONE_HOME";
@@ -26,7 +28,7 @@ function stageOf(step, before, loaded) {
 function readBoot(boot, now) {
 	const from = boot.started_ms, end = ENDS[boot.state] || "running";
 	const over = boot.steps.find(isOver);
-	const to = Math.max(from, end === "running" ? now : end === "up" && over ? over.at_ms : boot.newest_ms);
+	const to = Math.max(from, isUnderWay(end) ? now : end === "up" && over ? over.at_ms : boot.newest_ms);
 	const parts = [{stage: DHCP, from, to, nodes: []}], moves = [], slips = [];
 	let loadedAt = 0, part = parts[0];
 	const enter = (stage, at) => {

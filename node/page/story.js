@@ -64,16 +64,25 @@ function drawWhy(why) {
 		why.script && h("details", {}, h("summary", {}, "The boot script that it gets"), h("pre", {}, why.script))];
 }
 
+const INSTALLATION_STATES = {ONCE_ARMED: "armed", ONCE_CLAIMED: "installing", ONCE_DONE: "installed", ONCE_FAILED: "failed"};
+
+function installationWords(once) {
+	const detail = once.state === "ONCE_CLAIMED" ? `, try ${once.tries} of ${once.tries_max}` : once.state === "ONCE_FAILED" ? `: ${once.text}` : "";
+	return `${once.profile}, ${INSTALLATION_STATES[once.state]}${detail}`;
+}
+
 function drawMachineStory(name) {
 	const machine = (seen.machines || []).find((one) => one.mac === name || one.name === name) || {mac: name, kind: "unknown", name: "", last_ms: 0};
 	const lastMs = lastSeen(machine);
 	const data = story.of === name ? story.data : null;
-	const once = seen.once.find((one) => one.host === machine.name && ["ONCE_ARMED", "ONCE_CLAIMED"].includes(one.state));
+	const newest = seen.once.find((one) => one.host === machine.name);
+	const once = newest && ["ONCE_ARMED", "ONCE_CLAIMED"].includes(newest.state) && newest;
 	const isHost = machine.kind === "host", lease = data && data.lease;
 	return [
 		h("div.head", {}, h("h2", {id: "panel-title"}, machine.name || machine.mac), h("button", {onclick: closePanel}, "Close")),
 		pairs([["host", isHost ? "" : "none is declared"], ["hardware address", machine.mac], ["address", lease ? lease.ip : machine.ip],
-			["boots next", once && `${once.profile}, once`], ["firmware", machine.arch], ["calls itself", machine.vendor], ["seen", lastMs > 0 && ago(nowMs() - lastMs)]]),
+			["boots next", once && `${once.profile}, once`], ["installation", newest && newest.installation && installationWords(newest)],
+			["firmware", machine.arch], ["calls itself", machine.vendor], ["seen", lastMs > 0 && ago(nowMs() - lastMs)]]),
 		h("div.acts", {}, !isHost && act("operator", "Declare as a host…", adoptQuestion(machine)), isHost && !once && act("operator", "Boot once…", onceQuestion(machine)),
 			isHost && once && act("operator", "Cancel the one-time boot…", cancelQuestion(machine, once)),
 			lease && lease.state === "LEASE_BOUND" && act("operator", `Release ${lease.ip}…`, releaseQuestion(lease))),

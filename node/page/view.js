@@ -141,8 +141,9 @@ function drawStores(status) {
 
 /* ---- boots */
 
-const END_WORDS = {running: "", up: "up after ", failed: "failed after ", stalled: "stands still after ", replaced: "began again after ", disk: "to its disk after "};
-const END_LEVEL = {running: "soft", up: "good", failed: "bad", stalled: "warn", replaced: "soft", disk: "good"};
+const END_WORDS = {running: "", up: "up after ", failed: "failed after ", stalled: "stands still after ", replaced: "began again after ", disk: "to its disk after ",
+	installing: "installing for ", installed: "installed after "};
+const END_LEVEL = {running: "soft", up: "good", failed: "bad", stalled: "warn", replaced: "soft", disk: "good", installing: "soft", installed: "good"};
 
 /* Who served, and where another node took over, written below the bar; what would overlap is joined. */
 function servedBy(read, place) {
@@ -165,7 +166,7 @@ function drawTrack(read, seconds, reason) {
 			title: `${STAGES[part.stage]} ${duration(part.to - part.from)}${part.nodes.length > 0 ? `, from ${list(part.nodes)}` : ""}`,
 			style: {left: `${place(part.from)}%`, width: `${place(part.to) - place(part.from)}%`}})),
 		read.slips.map((slip, i) => h("div.slip", {key: `slip${i}`, title: slip.text, style: {left: `${place(slip.at)}%`}})),
-		read.end !== "running" && read.end !== "replaced" && h(`div.end.${END_LEVEL[read.end]}`, {key: `end${read.end}`, style: {left: `calc(${place(read.to)}% - 1px)`}}),
+		!isUnderWay(read.end) && read.end !== "replaced" && h(`div.end.${END_LEVEL[read.end]}`, {key: `end${read.end}`, style: {left: `calc(${place(read.to)}% - 1px)`}}),
 		reason && h(`span.reason.cut.${END_LEVEL[read.end]}`, {title: reason, style: {left: `calc(${place(read.to)}% + 9px)`}}, reason),
 		servedBy(read, place));
 }
@@ -188,7 +189,7 @@ function drawBoot({boot, read}, seconds) {
 }
 
 const BOOT_KINDS = [["all", "all"], ["running", "booting"], ["up", "up"], ["wrong", "failed"]];
-const bootKind = (end) => (end === "failed" || end === "stalled" ? "wrong" : end === "disk" ? "up" : end);
+const bootKind = (end) => (end === "failed" || end === "stalled" ? "wrong" : end === "disk" || end === "installed" ? "up" : isUnderWay(end) ? "running" : end);
 
 function chips(rows, kinds, chosen, choose) {
 	return h("div.chips", {role: "group", "aria-label": "show"}, kinds.map(([kind, words]) => {
@@ -204,7 +205,7 @@ function chips(rows, kinds, chosen, choose) {
 const readings = new WeakMap();
 function reading(boot, now) {
 	const read = readings.get(boot) || readBoot(boot, now);
-	if (read.end !== "running")
+	if (!isUnderWay(read.end))
 		readings.set(boot, read);
 	return read;
 }

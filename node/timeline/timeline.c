@@ -405,8 +405,32 @@ static void follow_transfers(struct timeline_boot *boot, Pxe__EventKind kind)
 		boot->transfers--;
 }
 
+/* The same rules as for the one-time boot's record (store/model/apply_boot.c). Returns false if
+ * the event is an ordinary step of the boot. */
+static bool follow_installation(struct timeline_boot *boot, const Pxe__Event *event)
+{
+	bool is_report = event->kind == PXE__EVENT_KIND__EVENT_PHONE_HOME;
+	bool is_given_up = event->kind == PXE__EVENT_KIND__EVENT_BOOT_ONCE && event->failed;
+
+	if (boot->has_result &&
+		!(is_report && event->failed && boot->state == PXE__BOOT_STATE__BOOT_INSTALLED &&
+			event->at_ms < boot->newest_ms + TIMELINE_LATE_FAILURE_MS))
+		return true;
+	if (!is_end(event->kind) && !is_given_up)
+		return false;
+	boot->has_result = is_given_up || (is_report && !event->interim);
+	boot->state = !boot->has_result ? PXE__BOOT_STATE__BOOT_INSTALLING
+		      : event->failed   ? PXE__BOOT_STATE__BOOT_FAILED
+					: PXE__BOOT_STATE__BOOT_INSTALLED;
+	event_text_clean(
+		is_report || is_given_up ? event->text : "", boot->text, sizeof boot->text);
+	return true;
+}
+
 static void follow_state(struct timeline_boot *boot, const Pxe__Event *event)
 {
+	if (boot->installs && follow_installation(boot, event))
+		return;
 	if (event->kind == PXE__EVENT_KIND__EVENT_PHONE_HOME) {
 		boot->state = event->failed ? PXE__BOOT_STATE__BOOT_FAILED
 					    : PXE__BOOT_STATE__BOOT_REPORTED;
@@ -439,6 +463,7 @@ static void tell_of_state(struct timeline *timeline, struct timeline_boot *boot)
 {
 	if (boot->state == PXE__BOOT_STATE__BOOT_UP ||
 		boot->state == PXE__BOOT_STATE__BOOT_REPORTED ||
+		boot->state == PXE__BOOT_STATE__BOOT_INSTALLED ||
 		boot->state == PXE__BOOT_STATE__BOOT_TO_DISK)
 		tell(timeline, boot, TIMELINE_FINISHED);
 	else if (boot->state == PXE__BOOT_STATE__BOOT_FAILED)
@@ -455,9 +480,11 @@ static void follow(struct timeline *timeline, struct timeline_boot *boot, const 
 	follow_transfers(boot, event->kind);
 	if (rank_of(event) > boot->rank)
 		boot->rank = rank_of(event);
-	if (!late || is_end(event->kind)) {
+	if (names_profile(boot, event))
+		boot->installs = ahead == TIMELINE_INSTALLS;
+	if (!late || is_end(event->kind) || (boot->installs && event->failed)) {
 		follow_state(boot, event);
-		boot->settled = ahead != TIMELINE_GOES_ON;
+		boot->settled = ahead == TIMELINE_SETTLED || ahead == TIMELINE_TO_DISK;
 		if (ahead == TIMELINE_TO_DISK && boot->state == PXE__BOOT_STATE__BOOT_RUNNING) {
 			boot->state = PXE__BOOT_STATE__BOOT_TO_DISK;
 			boot->text[0] = '\0';
@@ -480,9 +507,11 @@ static void follow(struct timeline *timeline, struct timeline_boot *boot, const 
 
 static void replace(struct timeline *timeline, struct timeline_boot *boot)
 {
-	if (boot->state == PXE__BOOT_STATE__BOOT_RUNNING && !boot->settled)
+	bool is_installing = boot->state == PXE__BOOT_STATE__BOOT_INSTALLING;
+
+	if (is_installing || (boot->state == PXE__BOOT_STATE__BOOT_RUNNING && !boot->settled))
 		tell(timeline, boot, TIMELINE_FAILED);
-	if (boot->state == PXE__BOOT_STATE__BOOT_RUNNING ||
+	if (is_installing || boot->state == PXE__BOOT_STATE__BOOT_RUNNING ||
 		boot->state == PXE__BOOT_STATE__BOOT_STALLED)
 		boot->state = PXE__BOOT_STATE__BOOT_REPLACED;
 }

@@ -8,7 +8,8 @@
  *                                      v  |
  *                         STALLED (or FAILED, if its last transfer failed)
  *   RUNNING --told to boot from its disk--> TO_DISK --the system asks--> UP
- *   a new boot of the machine makes what was RUNNING or STALLED REPLACED
+ *   an installation is INSTALLING instead of UP, until it is INSTALLED or FAILED
+ *   a new boot of the machine makes what was RUNNING, STALLED or INSTALLING REPLACED
  *
  * A DISCOVER begins a boot when the machine was silent for TIMELINE_AGAIN_MS, or had got further
  * than its firmware goes: past the address for the firmware itself, past the loader for an iPXE
@@ -32,6 +33,8 @@
 #define TIMELINE_AGAIN_MS   60000
 #define TIMELINE_EARLY_MS   30000  /* silence before the kernel was fetched: stalled */
 #define TIMELINE_LATE_MS    600000 /* after it, and while a transfer runs */
+/* For this long after an installer reported success, its report of a failure overrides that. */
+#define TIMELINE_LATE_FAILURE_MS 120000
 
 struct timeline;
 
@@ -61,13 +64,15 @@ struct timeline_boot {
 	unsigned told;        /* bit of each enum timeline_news */
 	unsigned transfers;   /* that run */
 	bool settled;         /* nothing more is to be fetched: the local disk, a menu ... */
+	bool installs;        /* its profile is an installation */
+	bool has_result;      /* of that installation */
 	uint32_t first, last; /* steps, 1 + place in the pool */
 	unsigned step_count;
 	uint32_t mac_next, ip_next; /* 1 + index: older boots of the same hash */
 };
 
 /* What is told of a boot, each at most once: BEGUN when its profile is known, or with the next one;
- * FINISHED when the system is up, or the machine was
+ * FINISHED when the system is up or installed, or the machine was
  * told to boot from its disk; FAILED when it failed, stalled, or began anew before it was done. A
  * boot may go on after it stalled, and then finish, too. */
 enum timeline_news { TIMELINE_BEGUN, TIMELINE_FINISHED, TIMELINE_FAILED };
@@ -83,6 +88,7 @@ void timeline_watch(struct timeline *timeline, timeline_news_cb *news, void *ctx
 /* What follows for the machine by what an event tells. */
 enum timeline_ahead {
 	TIMELINE_GOES_ON,
+	TIMELINE_INSTALLS, /* it goes on, and ends with an installer's report */
 	TIMELINE_SETTLED, /* nothing (more) is to be fetched: its profile is the disk, a menu, none */
 	TIMELINE_TO_DISK, /* ... and now it was told to boot from its disk */
 };

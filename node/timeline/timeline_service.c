@@ -19,6 +19,8 @@
 #define SEARCHES_MAX 32
 #define TELL_MS      120000 /* a stall that is older is no news */
 
+static_assert(TIMELINE_LATE_FAILURE_MS == MODEL_ONCE_SAME_MS, "history and boot show agree");
+
 struct search {
 	struct search *next;
 	struct timeline_filter filter;
@@ -96,6 +98,8 @@ static enum timeline_ahead ahead_of(const struct timeline_service *service, cons
 	profile = model_profile(replica_model(service->config.replica), event->profile);
 	if (profile != NULL ? profile->local : strcmp(event->profile, "local") == 0)
 		return is_told(event) ? TIMELINE_TO_DISK : TIMELINE_SETTLED;
+	if (profile != NULL && profile->ends == PXE__ENDS__ENDS_REPORT)
+		return TIMELINE_INSTALLS;
 	return rule_is_builtin_profile(event->profile) || (profile != NULL && profile->menu != NULL)
 		       ? TIMELINE_SETTLED
 		       : TIMELINE_GOES_ON;

@@ -2,6 +2,7 @@
 #include "proto/rule/rule.h"
 
 #include "proto/rule/args.h"
+#include "proto/rule/field.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
 
@@ -191,6 +192,9 @@ static const char *rule_profile_flaw(const Pxe__Profile *profile)
 
 static void rule_profile_end(struct rule *rule, const Pxe__Profile *profile, const char *what)
 {
+	/* Older nodes do not read these fields, and all must reach the same verdict. */
+	if (rule->level != 0 && rule->level < field_by_json(OF_PROFILE, "ends")->level)
+		return;
 	if (profile->ends != PXE__ENDS__ENDS_ADDRESS && profile->ends != PXE__ENDS__ENDS_REPORT)
 		rule_refuse(rule_at(rule, "ends", 0),
 			"%s has an unknown end: use address or report", what);

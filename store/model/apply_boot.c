@@ -5,8 +5,10 @@
  * it. */
 #include "store/model/keep.h"
 
+#include "proto/msg/once_text.h"
 #include "proto/wire/text.h"
 #include "store/model/check.h"
+#include "store/model/state_level.h"
 #include <stdio.h>
 #include <string.h>
 
@@ -17,8 +19,15 @@
 #define BOOT_TRIES      3 /* unless it is said otherwise */
 #define BOOT_TRIES_MAX  20
 #define BOOT_TEXT_MAX   255
+#define BOOT_LIMIT_S    7200 /* of an installation whose profile names none */
 
 /* ---- arming ---- */
+
+static bool boot_installs(const struct model *model, const Pxe__Profile *profile)
+{
+	return profile != NULL && profile->ends == PXE__ENDS__ENDS_REPORT &&
+	       state_level_is(model, STATE_LEVEL_INSTALLATIONS);
+}
 
 /* How often to try when nobody said: the disk, a program of its own and a kernel without an initrd,
  * such as memtest, never tell that they run, so a second boot with them would be one too many. */
@@ -29,6 +38,8 @@ static uint32_t boot_tries(const struct model *model, const Pxe__BootOnce *once)
 		return once->tries;
 	if (profile == NULL)
 		return 1;
+	if (boot_installs(model, profile))
+		return BOOT_TRIES;
 	return (profile->kernel[0] != '\0' && profile->n_initrd > 0) ||
 			       profile->script[0] != '\0' || profile->grub_script[0] != '\0' ||
 			       profile->pxelinux_script[0] != '\0'
@@ -70,6 +81,7 @@ Pxe__Verdict apply_boot_once(struct apply *a, const Pxe__BootOnce *once)
 	draft.serial = once->serial != 0 ? once->serial : old != NULL ? old->serial : 0;
 	draft.tries_max = boot_tries(a->model, once);
 	draft.armed_ms = a->now_ms;
+	draft.installation = boot_installs(a->model, model_profile(a->model, once->profile));
 	keep_message(a->model, a->sink, RECORD_ONCE, keep_copy(&draft.base));
 	return OK;
 }
@@ -97,33 +109,102 @@ Pxe__Verdict apply_boot_cancel(struct apply *a, const Pxe__BootCancel *cancel)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND,
 			"host %s has no boot that is armed: pxectl boot show %s", cancel->host,
 			cancel->host);
+	Pxe__Once cancelled = *once;
+	cancelled.installation = false; /* else DONE would mean "installed" */
 	if (once->serial != 0)
-		boot_end(a, once, PXE__ONCE_STATE__ONCE_DONE, "cancelled");
+		boot_end(a, &cancelled, PXE__ONCE_STATE__ONCE_DONE, ONCE_TEXT_CANCELLED);
 	else
 		keep_remove(a->model, a->sink, RECORD_ONCE, cancel->host, strlen(cancel->host));
 	return OK;
 }
 
-Pxe__Verdict apply_boot_end(struct apply *a, const Pxe__BootEnd *end)
+bool model_once_is_overdue(const Pxe__Once *once, uint64_t now_ms)
+{
+	return once->installation && once->state == PXE__ONCE_STATE__ONCE_CLAIMED &&
+	       now_ms >= once->deadline_ms;
+}
+
+bool model_once_may_still_fail(const Pxe__Once *once, uint64_t now_ms)
+{
+	return once->installation && once->state == PXE__ONCE_STATE__ONCE_DONE &&
+	       now_ms < internal_after(once->ended_ms, MODEL_ONCE_SAME_MS);
+}
+
+/* Fails a boot that will not report any more. */
+static void boot_end_silent(struct apply *a, const Pxe__Once *once)
+{
+	char text[BOOT_TEXT_MAX + 1], limit[TEXT_DURATION_BYTES];
+	if (model_once_is_overdue(once, a->now_ms))
+		snprintf(text, sizeof(text), "no result within the time limit of %s",
+			text_duration_short(once->deadline_ms - once->claimed_ms, limit));
+	else if (once->installation)
+		snprintf(text, sizeof(text), "the machine restarted during the last try (%u of %u)",
+			once->tries, once->tries_max);
+	else
+		snprintf(text, sizeof(text), "it came back %u times without a report", once->tries);
+	boot_end(a, once, PXE__ONCE_STATE__ONCE_FAILED, text);
+}
+
+static bool boot_is_result(const Pxe__BootEnd *end)
+{
+	return end->kind == PXE__BOOT_END_KIND__BOOT_END_OK ||
+	       end->kind == PXE__BOOT_END_KIND__BOOT_END_FAILED;
+}
+
+/* An installation that has ended takes two kinds of report: a failure just after its success, and a
+ * result that a node had received in time but could not replicate, for lack of a quorum. */
+static bool boot_takes(const Pxe__Once *once, const Pxe__BootEnd *end)
+{
+	if (once->state == PXE__ONCE_STATE__ONCE_CLAIMED)
+		return once->installation || boot_is_result(end);
+	if (!boot_is_result(end) || end->arrived_ms == 0)
+		return false;
+	if (model_once_may_still_fail(once, end->arrived_ms))
+		return end->kind == PXE__BOOT_END_KIND__BOOT_END_FAILED;
+	return once->installation && once->state == PXE__ONCE_STATE__ONCE_FAILED &&
+	       !once->reported && once->tries > 0 && end->arrived_ms < once->ended_ms;
+}
+
+static void boot_report(struct apply *a, const Pxe__Once *once, const Pxe__BootEnd *end)
 {
 	char text[BOOT_TEXT_MAX + 1];
+	Pxe__Once draft = *once;
+	check_clean(end->text, text, sizeof(text));
+	if (end->kind == PXE__BOOT_END_KIND__BOOT_END_PROGRESS) {
+		draft.progress = text;
+		keep_message(a->model, a->sink, RECORD_ONCE, keep_copy(&draft.base));
+		return;
+	}
+	draft.reported = once->installation;
+	boot_end(a, &draft,
+		end->kind == PXE__BOOT_END_KIND__BOOT_END_OK ? PXE__ONCE_STATE__ONCE_DONE
+							     : PXE__ONCE_STATE__ONCE_FAILED,
+		text);
+}
+
+Pxe__Verdict apply_boot_end(struct apply *a, const Pxe__BootEnd *end)
+{
+	bool is_silent = end->kind == PXE__BOOT_END_KIND__BOOT_END_SILENT;
 	if (!check_name(a, "host", end->host))
 		return INVALID;
-	if (end->kind != PXE__BOOT_END_KIND__BOOT_END_OK &&
-		end->kind != PXE__BOOT_END_KIND__BOOT_END_FAILED)
+	if (!boot_is_result(end) &&
+		!(state_level_is(a->model, STATE_LEVEL_INSTALLATIONS) &&
+			(is_silent || end->kind == PXE__BOOT_END_KIND__BOOT_END_PROGRESS)))
 		return internal_refuse(a, INVALID, "a boot ends well or with a failure");
 	const Pxe__Once *once = model_once(a->model, end->host);
-	if (once == NULL || once->state != PXE__ONCE_STATE__ONCE_CLAIMED)
+	if (once == NULL || !boot_takes(once, end))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND,
 			"host %s has no boot that is under way", end->host);
 	if (end->arrived_ms != 0 && end->arrived_ms < once->claimed_ms)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_STALE,
 			"this is of the system that ran before the boot of host %s", end->host);
-	check_clean(end->text, text, sizeof(text));
-	boot_end(a, once,
-		end->kind == PXE__BOOT_END_KIND__BOOT_END_OK ? PXE__ONCE_STATE__ONCE_DONE
-							     : PXE__ONCE_STATE__ONCE_FAILED,
-		text);
+	if (is_silent && once->tries < once->tries_max && !model_once_is_overdue(once, a->now_ms))
+		return internal_refuse(a, PXE__VERDICT__VERDICT_STALE,
+			"the installation of host %s has time and tries left", end->host);
+	if (is_silent)
+		boot_end_silent(a, once);
+	else
+		boot_report(a, once, end);
 	return OK;
 }
 
@@ -156,12 +237,23 @@ bool model_once_applies(const Pxe__Once *once, const char *boot, uint64_t now_ms
 	return once != NULL && (once->state == PXE__ONCE_STATE__ONCE_ARMED ||
 				       model_once_is_of(once, boot, now_ms) ||
 				       (once->state == PXE__ONCE_STATE__ONCE_CLAIMED &&
-					       once->tries < once->tries_max));
+					       once->tries < once->tries_max &&
+					       !model_once_is_overdue(once, now_ms)));
 }
 
 static void boot_claim(struct apply *a, const Pxe__Once *once, const Pxe__BootClaim *claim)
 {
 	Pxe__Once *copy = (Pxe__Once *)keep_copy(&once->base);
+	const Pxe__Profile *profile = model_profile(a->model, once->profile);
+	copy->installation = boot_installs(a->model, profile);
+	copy->deadline_ms =
+		!copy->installation
+			? 0
+			: internal_after(a->now_ms,
+				  UINT64_C(1000) * (profile->time_limit_s != 0
+								   ? profile->time_limit_s
+								   : BOOT_LIMIT_S));
+	keep_set_string(&copy->progress, "");
 	copy->state = PXE__ONCE_STATE__ONCE_CLAIMED;
 	copy->tries++;
 	copy->claimed_ms = a->now_ms;
@@ -181,7 +273,6 @@ static void boot_name(struct apply *a, const Pxe__Once *once, const char *boot)
 
 Pxe__Verdict apply_boot_claim(struct apply *a, const Pxe__BootClaim *claim)
 {
-	char text[96];
 	struct rule rule = check_rule(a);
 	if (!check_name(a, "host", claim->host) ||
 		(claim->image[0] != '\0' &&
@@ -204,8 +295,7 @@ Pxe__Verdict apply_boot_claim(struct apply *a, const Pxe__BootClaim *claim)
 		boot_claim(a, once, claim);
 		return OK;
 	}
-	snprintf(text, sizeof(text), "it came back %u times without a report", once->tries);
-	boot_end(a, once, PXE__ONCE_STATE__ONCE_FAILED, text);
+	boot_end_silent(a, once);
 	return internal_refuse(a, PXE__VERDICT__VERDICT_CONFLICT,
 		"host %s came back and no tries are left: it boots what else applies; arm it "
 		"again: pxectl boot once %s",

@@ -76,6 +76,8 @@ enum state_level {
 	STATE_LEVEL_USABLE_POOLS = 3,
 	/* Every node states its claim to a service address in its ARP probes. */
 	STATE_LEVEL_ADDRESS_CLAIMS = 3,
+	/* A one-time boot may be an installation, which ends with its report (Profile.ends). */
+	STATE_LEVEL_INSTALLATIONS = 3,
 };
 
 /* The highest level that this program knows. */

@@ -39,7 +39,7 @@ def browser(client):
         assert not refused, refused
 
 
-def boot(lab, number):
+def boot(lab, number, report=""):
     """As a UEFI machine with iPXE does it, with curl; what it says of itself is HTML."""
     machine = lab.client(f"b{number}", f"52:54:00:7b:00:{number:02x}")
     bound = machine.udhcpc("-V", f"PXEClient:{MARKUP}", "-x", "0x5d:0007")
@@ -48,7 +48,7 @@ def boot(lab, number):
     version = next(word for word in script.split() if "/tiny@" in word).split("/")[1]
     for file in ("vmlinuz", "initrd.img"):
         machine.run("curl", "-sf", "-o", "/dev/null", f"http://{server}/{version}/{file}")
-    machine.run("curl", "-sf", f"http://{server}/phone-home/{dashed}")
+    machine.run("curl", "-sf", f"http://{server}/phone-home/{dashed}{report}")
     return machine
 
 
@@ -97,6 +97,22 @@ def test_it_tells_that_a_boot_came_to_a_standstill(healthy, tokens, browser):
     newest = f"[...seen.boots.values()].find((one) => one.mac === '{machine.mac}').newest_ms"
     browser.wait("a reading later, as for another machine", f"nowMs() - {newest} > 8000 && (soon.boots(), true)")
     browser.wait("its standstill", f"{row}.innerText.includes('stands still after')")
+
+
+def test_it_shows_an_installation_until_its_result(healthy, tokens, browser):
+    node, mac = healthy.nodes[0], "52:54:00:7b:00:05"
+    node.pxectl("profile", "add", "installer", "--image", "tiny", "--kernel", "vmlinuz", "--initrd", "initrd.img", "--ends", "report")
+    node.pxectl("host", "add", "b5", "--mac", mac, "--profile", "local")
+    node.pxectl("boot", "once", "b5", "installer")
+    browser.open(f"https://{node.ip}:7443/#token={tokens['viewer']}")
+    browser.wait("the boots", "typeof seen !== 'undefined' && seen.bootsRead")
+    machine = boot(healthy, 5, "?status=installing")
+    browser.js(f"location.hash = 'machine/{mac}'")
+    panel = "document.querySelector('#panel').innerText"
+    browser.wait("the running installation", f"{panel}.includes('installing, try 1 of 3') && {panel}.includes('installing for')")
+    machine.run("curl", "-sf", f"http://{node.ip}/phone-home/{mac}?status=ok")
+    browser.wait("its result", f"{panel}.includes('installer, installed') && {panel}.includes('installed after')")
+    browser.js("document.querySelector('#panel .head button').click()")
 
 
 def test_it_tells_which_node_it_could_not_go_on_with(healthy, client, tokens, browser):

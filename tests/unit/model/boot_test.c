@@ -394,6 +394,103 @@ static void test_no_two_boots_hold_one_claim_whatever_happens(void **state)
 		fail_msg("%u granted, %u refused, %u ended", grants_seen, refused, ended);
 }
 
+/* ---- installations */
+
+#define END(name) PXE__BOOT_END_KIND__BOOT_END_##name
+
+static Pxe__Verdict put_installer(struct kit *kit, const char *args)
+{
+	Pxe__Profile profile = PXE__PROFILE__INIT;
+	Pxe__Put put = PXE__PUT__INIT;
+	profile.name = (char *)(uintptr_t) "os";
+	profile.kernel = profile.image = profile.name;
+	profile.args = (char *)(uintptr_t)args;
+	profile.ends = PXE__ENDS__ENDS_REPORT;
+	profile.time_limit_s = 600;
+	put.object_case = PXE__PUT__OBJECT_PROFILE;
+	put.profile = &profile;
+	put.level = state_level_max();
+	return kit_put(kit, &put);
+}
+
+static void begin_installation(struct kit *kit, uint32_t serial)
+{
+	kit_expect(kit, put_installer(kit, ""), V(OK), "");
+	kit_expect(kit, arm(kit, "n1", "os", 0, serial), V(OK), "");
+	kit_expect(kit, claim(kit, "n1", "b1"), V(OK), "");
+}
+
+static void test_each_try_of_an_installation_has_its_own_time_limit(void **state)
+{
+	struct kit *kit = *state;
+	begin_installation(kit, 0);
+	kit_expect(kit, end(kit, "n1", END(PROGRESS), kit->now_ms), V(OK), "");
+	expect_state(kit, ONCE(CLAIMED), "b1", 1);
+	kit->now_ms += 500000;
+	kit_expect(kit, claim(kit, "n1", "b2"), V(OK), "");
+	assert_string_equal(model_once(kit->model, "n1")->progress, "");
+	kit->now_ms += 500000;
+	kit_expect(kit, end(kit, "n1", END(SILENT), kit->now_ms), V(STALE), "time and tries left");
+	/* The disk may be in use by now, so the remaining try is not given. */
+	kit->now_ms += 100000;
+	assert_false(model_once_applies(model_once(kit->model, "n1"), "b3", kit->now_ms));
+	kit_expect(kit, claim(kit, "n1", "b3"), V(CONFLICT), "");
+	expect_state(kit, ONCE(FAILED), "b2", 2);
+	assert_non_null(strstr(model_once(kit->model, "n1")->text, "time limit of 10m"));
+}
+
+static void test_a_result_that_arrived_in_time_overrides_the_time_limit(void **state)
+{
+	struct kit *kit = *state;
+	begin_installation(kit, 0);
+	const uint64_t in_time_ms = kit->now_ms + 1000;
+	kit->now_ms += 700000;
+	kit_expect(kit, end(kit, "n1", END(SILENT), kit->now_ms), V(OK), "");
+	kit_expect(kit, end(kit, "n1", END(OK), kit->now_ms + 1000), V(NOT_FOUND), "");
+	expect_state(kit, ONCE(FAILED), "b1", 1);
+	kit_expect(kit, end(kit, "n1", END(OK), in_time_ms), V(OK), "");
+	kit_expect(kit, end(kit, "n1", END(SILENT), kit->now_ms), V(NOT_FOUND), "");
+	expect_state(kit, ONCE(DONE), "b1", 1);
+}
+
+static void test_a_failure_overrides_only_a_recent_success(void **state)
+{
+	struct kit *kit = *state;
+	begin_installation(kit, 0);
+	const uint64_t reported_ms = kit->now_ms;
+	kit_expect(kit, end(kit, "n1", END(OK), reported_ms), V(OK), "");
+	kit_expect(kit, end(kit, "n1", END(FAILED), reported_ms + 200000), V(NOT_FOUND), "");
+	kit->now_ms += 2000;
+	kit_expect(kit, end(kit, "n1", END(FAILED), kit->now_ms), V(OK), "");
+	kit_expect(kit, end(kit, "n1", END(OK), reported_ms), V(NOT_FOUND), "");
+	expect_state(kit, ONCE(FAILED), "b1", 1);
+}
+
+static void test_a_cancelled_installation_is_not_installed(void **state)
+{
+	struct kit *kit = *state;
+	begin_installation(kit, 7);
+	assert_true(model_once(kit->model, "n1")->installation);
+	kit_expect(kit, cancel(kit, "n1"), V(OK), "");
+	assert_false(model_once(kit->model, "n1")->installation);
+}
+
+/* At level 1 the fields are stored unread, as nodes of 0.1.0 do. */
+static void test_older_levels_have_no_installations_or_filters(void **state)
+{
+	struct kit *kit = *state;
+	kit_expect(kit, put_installer(kit, "{{name|sh}}"), V(OK), "");
+	kit_fini(kit);
+	kit_init_at(kit, STATE_LEVEL_FIRST);
+	kit_expect(kit, kit_host(kit, "n1", 1, 0, NULL), V(OK), "");
+	kit_expect(kit, put_installer(kit, "{{name|sh}}"), V(INVALID), "'name|sh' is not a name");
+	begin_installation(kit, 0);
+	assert_false(model_once(kit->model, "n1")->installation);
+	assert_int_equal(model_once(kit->model, "n1")->deadline_ms, 0);
+	kit_expect(
+		kit, end(kit, "n1", END(PROGRESS), 0), V(INVALID), "ends well or with a failure");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -414,6 +511,17 @@ int main(void)
 			test_no_two_boots_hold_one_claim_whatever_happens, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			test_what_was_armed_does_not_boot_after_a_recovery, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			test_each_try_of_an_installation_has_its_own_time_limit, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			test_a_result_that_arrived_in_time_overrides_the_time_limit, setup,
+			teardown),
+		cmocka_unit_test_setup_teardown(
+			test_a_failure_overrides_only_a_recent_success, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			test_a_cancelled_installation_is_not_installed, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			test_older_levels_have_no_installations_or_filters, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_a_report_ends_it, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_a_serial_arms_once, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_cancel_takes_it_back, setup, teardown),

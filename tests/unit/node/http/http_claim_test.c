@@ -178,9 +178,10 @@ static void test_a_report_is_taken_by_post(void **state)
 	assert_string_equal(event.text, "failed, no disk");
 }
 
-static void test_a_report_that_is_too_long_is_refused(void **state)
+static void test_a_long_report_is_cut_and_is_no_success(void **state)
 {
 	struct site *s = *state;
+	struct event event;
 	char request[6000];
 	int used = snprintf(request, sizeof request,
 		"POST /phone-home/52-54-00-aa-00-02 HTTP/1.1\r\nHost: x\r\n"
@@ -188,7 +189,12 @@ static void test_a_report_that_is_too_long_is_refused(void **state)
 
 	memset(request + used, 'a', 4097);
 	request[used + 4097] = '\0';
-	http_expect(http_ask(s->server, request), "HTTP/1.1 413 ", "4096");
+	http_expect(http_ask(s->server, request), "HTTP/1.1 200 ", "ok\n");
+	pthread_mutex_lock(&s->lock);
+	event = s->event;
+	pthread_mutex_unlock(&s->lock);
+	assert_true(event.interim);
+	assert_int_equal(strspn(event.text, "a"), 150);
 }
 
 int main(void)
@@ -200,7 +206,7 @@ int main(void)
 		WITH_SITE(test_who_would_send_a_body_waits_for_the_claim),
 		WITH_SITE(test_the_server_closes_while_a_claim_is_under_way),
 		WITH_SITE(test_a_report_is_taken_by_post),
-		WITH_SITE(test_a_report_that_is_too_long_is_refused),
+		WITH_SITE(test_a_long_report_is_cut_and_is_no_success),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

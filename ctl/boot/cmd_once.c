@@ -1,0 +1,185 @@
+/* boot once, cancel, show: one-time boots and installations. */
+#include "ctl/boot/once_wait.h"
+#include "ctl/boot/power_run.h"
+#include "ctl/object/objects.h"
+#include "ctl/talk/client.h"
+#include "ctl/talk/cmd.h"
+#include "ctl/talk/select.h"
+#include "ctl/talk/show.h"
+
+#include "proto/msg/once_text.h"
+#include "proto/wire/text.h"
+
+#include <inttypes.h>
+
+/* is_quiet: the result of the boot is printed instead. */
+static int arm(struct ctl *ctl, char *host, char *profile, uint32_t tries, bool is_quiet)
+{
+	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__BootOnce once = PXE__BOOT_ONCE__INIT;
+	struct client_done done;
+	char what[160];
+	int result;
+
+	once.host = host;
+	once.profile = profile;
+	once.tries = tries;
+	command.op_case = PXE__COMMAND__OP_BOOT_ONCE;
+	command.boot_once = &once;
+	result = client_change(ctl, &command, &done);
+	if (result != CTL_OK || is_quiet)
+		return result;
+	snprintf(what, sizeof what, "boots %.63s once, at its next boot", profile);
+	return objects_print_done(ctl, "host", host, what, done.revision, done.detail);
+}
+
+static int arm_all(struct ctl *ctl, const struct select_names *names, char *profile, uint32_t tries,
+	bool waits)
+{
+	for (size_t i = 0; i < names->count; i++) {
+		int result =
+			arm(ctl, names->name[i], profile, tries, waits && ctl->format == CTL_JSON);
+		if (result != CTL_OK && i > 0) {
+			return ctl_fail(ctl, (enum ctl_exit)result,
+				"stopped at %s; the %zu before it stay%s armed. To undo that: pxectl "
+				"boot cancel HOST ...",
+				names->name[i], i, i == 1 ? "s" : "");
+		}
+		if (result != CTL_OK)
+			return result;
+	}
+	return CTL_OK;
+}
+
+static int cancel(struct ctl *ctl, char *host)
+{
+	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__BootCancel message = PXE__BOOT_CANCEL__INIT;
+	struct client_done done;
+	int result;
+
+	message.host = host;
+	command.op_case = PXE__COMMAND__OP_BOOT_CANCEL;
+	command.boot_cancel = &message;
+	result = client_change(ctl, &command, &done);
+	return result != CTL_OK ? result
+				: objects_print_done(ctl, "host", host, "boots as it always does",
+					  done.revision, done.detail);
+}
+
+/* Nobody is armed before all can be switched: who stays armed boots it weeks later. */
+static int check_power(
+	struct ctl *ctl, const struct select_names *names, const struct power_order *power)
+{
+	const struct power_order check = {.action = power->action, .only_check = true};
+	char question[200];
+	int result = power_run(ctl, names, &check);
+
+	if (result != CTL_OK) {
+		ctl_note(ctl, "nothing was changed");
+		return result;
+	}
+	snprintf(question, sizeof question, "switched off and on, and boot %.63s", power->once);
+	return power->action == PXE__POWER_ACTION__POWER_CYCLE
+		       ? select_confirm(ctl, names, question)
+		       : CTL_OK;
+}
+
+int cmd_boot_once(struct ctl *ctl, const struct invocation *in)
+{
+	struct select_names names;
+	const bool cycles = command_flag(in, "power-cycle"), wakes = command_flag(in, "wake");
+	struct power_order power = {
+		.action = cycles ? PXE__POWER_ACTION__POWER_CYCLE : PXE__POWER_ACTION__POWER_ON,
+		.pxe = true};
+	char profile[128];
+	uint64_t tries = 0;
+	int result = power_run_batch(ctl, in, &power.batch);
+
+	if (result != CTL_OK)
+		return result;
+	if (cycles && wakes)
+		return ctl_fail(ctl, CTL_USAGE,
+			"--power-cycle restarts machines that run, --wake lets them run: choose one");
+	if (command_text(in, "batch") != NULL && !cycles && !wakes)
+		return ctl_fail(ctl, CTL_USAGE, "--batch needs --power-cycle or --wake");
+	snprintf(profile, sizeof profile, "%s", in->args[in->arg_count - 1]);
+	if (command_text(in, "tries") != NULL &&
+		(text_u64_parse(command_text(in, "tries"), 20, &tries) != 0 || tries == 0)) {
+		return ctl_fail(ctl, CTL_USAGE, "--tries %s: write a number from 1 to 20",
+			command_text(in, "tries"));
+	}
+	ctl->reads_newest = true;
+	result = select_ask(ctl, in->args, in->arg_count - 1, &names);
+	if (result != CTL_OK)
+		return result;
+	power.once = profile;
+	if (cycles || wakes)
+		result = check_power(ctl, &names, &power);
+	if (result == CTL_OK)
+		result = arm_all(ctl, &names, profile, (uint32_t)tries, command_flag(in, "wait"));
+	if (result == CTL_OK && (cycles || wakes))
+		result = power_run(ctl, &names, &power);
+	if (result == CTL_OK && command_flag(in, "wait"))
+		result = once_wait(ctl, &names);
+	select_names_fini(&names);
+	return result;
+}
+
+int cmd_boot_cancel(struct ctl *ctl, const struct invocation *in)
+{
+	struct select_names names;
+	int result;
+
+	ctl->reads_newest = true;
+	result = select_ask(ctl, in->args, in->arg_count, &names);
+	if (result != CTL_OK)
+		return result;
+	for (size_t i = 0; i < names.count && result == CTL_OK; i++)
+		result = cancel(ctl, names.name[i]);
+	select_names_fini(&names);
+	return result;
+}
+
+static void show_once(const struct ctl *ctl, const Pxe__Once *once, uint64_t now_ms)
+{
+	char text[SHOW_BYTES];
+
+	show_pair(ctl, "host", once->host);
+	show_pair(ctl, "profile", once->profile);
+	show_pair(ctl, "state", once_text_state(once->state, once->installation));
+	show_pair(ctl, "why", once->text);
+	if (once->state != PXE__ONCE_STATE__ONCE_DONE)
+		show_pair(ctl, "progress", once->progress);
+	snprintf(text, sizeof text, "%" PRIu32 " of %" PRIu32, once->tries, once->tries_max);
+	show_pair(ctl, "tries", text);
+	show_pair(ctl, "image", once->image);
+	show_pair(ctl, "armed", once->armed_ms == 0 ? "" : show_when(once->armed_ms, now_ms, text));
+	show_pair(ctl, "begun",
+		once->claimed_ms == 0 ? "" : show_when(once->claimed_ms, now_ms, text));
+	if (once->installation && once->state == PXE__ONCE_STATE__ONCE_CLAIMED)
+		show_pair(ctl, "time limit", show_when(once->deadline_ms, now_ms, text));
+	show_pair(ctl, "ended", once->ended_ms == 0 ? "" : show_when(once->ended_ms, now_ms, text));
+}
+
+int cmd_boot_show(struct ctl *ctl, const struct invocation *in)
+{
+	Pxe__ObjectList *list;
+	int result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_ONCE, in->args[0], &list);
+
+	if (result != CTL_OK)
+		return result;
+	if (command_flag(in, "wait") && list->n_once > 0) {
+		const struct select_names names = {&list->once[0]->host, 1};
+		result = once_wait(ctl, &names);
+		pxe__object_list__free_unpacked(list, NULL);
+		return result;
+	}
+	for (size_t i = 0; i < list->n_once && result == CTL_OK; i++)
+		if (ctl->format == CTL_JSON)
+			result = ctl_print_json(ctl, &list->once[i]->base);
+		else
+			show_once(ctl, list->once[i], client_list_now_ms(list));
+	pxe__object_list__free_unpacked(list, NULL);
+	return result;
+}

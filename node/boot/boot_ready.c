@@ -1,0 +1,169 @@
+#include "node/boot/boot_ready.h"
+
+#include "node/boot/boot_script.h"
+#include "proto/msg/msg_ip4.h"
+#include "proto/rule/args.h"
+#include "proto/template/template_names.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Stands for any value that is known only at boot time. */
+#define READY_UNKNOWN "unknown"
+
+struct ready {
+	const struct model *model;
+	struct boot_source source;
+	struct boot_client client;
+	struct boot_script_work work;
+	struct template_values guesses;
+};
+
+struct search {
+	const char *name;
+	bool is_found;
+};
+
+static bool search_vars(struct search *search, Pxe__Variable *const *vars, size_t count)
+{
+	for (size_t i = 0; i < count && !search->is_found; i++)
+		search->is_found = strcmp(vars[i]->name, search->name) == 0;
+	return !search->is_found;
+}
+
+static bool search_subnet(void *search, const void *object)
+{
+	const Pxe__Subnet *subnet = object;
+
+	return search_vars(search, subnet->vars, subnet->n_vars);
+}
+
+static bool search_group(void *search, const void *object)
+{
+	const Pxe__Group *group = object;
+
+	return group->match == NULL || search_vars(search, group->vars, group->n_vars);
+}
+
+/* The value of a name that is undefined now but may be defined when the machine boots. */
+static const char *guess(void *ctx, const char *name)
+{
+	static const char *const from_machine[] = {"mac", "mac_dash", "ip", "uuid", "phone_home"};
+	const struct ready *ready = ctx;
+	const Pxe__Host *host = ready->work.choice.host;
+	struct search search = {template_name_variable(name), false};
+
+	for (size_t i = 0; i < sizeof from_machine / sizeof from_machine[0]; i++)
+		if (strcmp(name, from_machine[i]) == 0)
+			return READY_UNKNOWN;
+	if (search.name == NULL)
+		return NULL;
+	model_each(ready->model, PXE__OBJECT_KIND__OBJECT_GROUP, search_group, &search);
+	if (!search.is_found && (host->ip.len == 0 || host->n_more_ip > 0))
+		model_each(ready->model, PXE__OBJECT_KIND__OBJECT_SUBNET, search_subnet, &search);
+	return search.is_found ? READY_UNKNOWN : NULL;
+}
+
+static void client_of(const Pxe__Host *host, const char *profile, struct boot_client *ret_client)
+{
+	*ret_client =
+		(struct boot_client){.arch = UINT16_MAX, .is_pxe = true, .without_once = true};
+	if (host->n_mac > 0 && host->mac[0].len <= sizeof ret_client->mac) {
+		ret_client->mac_bytes = (uint8_t)host->mac[0].len;
+		memcpy(ret_client->mac, host->mac[0].data, host->mac[0].len);
+	}
+	if (host->uuid.len == sizeof ret_client->uuid) {
+		ret_client->has_uuid = true;
+		memcpy(ret_client->uuid, host->uuid.data, sizeof ret_client->uuid);
+	}
+	if (host->n_client_id > 0)
+		ret_client->client_id = host->client_id[0];
+	if (host->n_circuit_id > 0)
+		ret_client->circuit_id = host->circuit_id[0];
+	ret_client->ip = ret_client->subnet_ip = msg_ip4_get(host->ip);
+	snprintf(ret_client->profile, sizeof ret_client->profile, "%s", profile);
+}
+
+static bool check_text(
+	const struct boot_vars *vars, const char *what, const char *text, char *ret_error)
+{
+	char *rendered = NULL;
+	int err = boot_vars_render(
+		vars, what, text, &rendered, NULL, ret_error, BOOT_READY_ERROR_BYTES);
+
+	free(rendered);
+	return err == 0;
+}
+
+static bool check_texts(const struct boot_vars *vars, char *ret_error)
+{
+	const Pxe__Profile *profile = vars->choice->profile;
+	char what[96];
+	bool is_good = check_text(vars, "script", profile->script, ret_error) &&
+		       check_text(vars, "grub script", profile->grub_script, ret_error) &&
+		       check_text(vars, "pxelinux script", profile->pxelinux_script, ret_error);
+
+	for (size_t i = 0; is_good && i < profile->n_templates; i++) {
+		snprintf(what, sizeof what, "template %.80s", profile->templates[i]->name);
+		is_good = check_text(vars, what, profile->templates[i]->text, ret_error);
+	}
+	return is_good;
+}
+
+static bool check_kernel(const struct boot_script_work *work, char *ret_error)
+{
+	const size_t bytes = BOOT_READY_ERROR_BYTES;
+	enum args_program program = args_program_of(work->choice.profile->chain);
+	struct boot_image image;
+	char *args = NULL;
+	bool is_good =
+		boot_image_find(work->source, work->choice.image, &image, ret_error, bytes) &&
+		boot_script_kernel_check(work, &image, ret_error, bytes) &&
+		(program != ARGS_IPXE ||
+			boot_vars_check_args(&work->vars, ret_error, bytes) == 0) &&
+		boot_vars_render_args(&work->vars, &args, ret_error, bytes) == 0 &&
+		args_check(program, args, ret_error, bytes);
+
+	free(args);
+	return is_good;
+}
+
+static bool check(struct ready *ready, const Pxe__Host *host, char *ret_error)
+{
+	static const char *const base_urls[] = {"http://" READY_UNKNOWN};
+	struct boot_script_work *work = &ready->work;
+
+	work->source = &ready->source;
+	work->client = &ready->client;
+	boot_choose(work->source, work->client, &work->choice);
+	if (work->choice.host != host || work->choice.profile == NULL || work->choice.local)
+		return true;
+	boot_vars_init(&work->vars, work->source, work->client, &work->choice, base_urls, 1);
+	snprintf(work->vars.node, sizeof work->vars.node, READY_UNKNOWN);
+	ready->guesses = (struct template_values){ready, guess};
+	work->vars.fallback = &ready->guesses;
+	return (work->choice.profile->kernel[0] == '\0' || check_kernel(work, ret_error)) &&
+	       check_texts(&work->vars, ret_error);
+}
+
+bool boot_ready(const struct model *model, struct boot_lists lists, const char *host,
+	const char *profile, char ret_error[BOOT_READY_ERROR_BYTES])
+{
+	const Pxe__Host *record = model_host(model, host);
+	struct ready *ready;
+	bool is_good;
+
+	if (record == NULL || model_profile(model, profile) == NULL)
+		return true;
+	ready = calloc(1, sizeof *ready);
+	if (ready == NULL)
+		abort();
+	ready->model = model;
+	boot_source_of_model(model, &ready->source);
+	ready->source.lists = lists;
+	client_of(record, profile, &ready->client);
+	is_good = check(ready, record, ret_error);
+	free(ready);
+	return is_good;
+}

@@ -1,0 +1,19 @@
+/* node/boot/boot_ready.h: checks that a profile can be rendered for a host, before a one-time boot
+ * is armed. Pure, except through `lists`.
+ *
+ * Only certain failures count. What is not known until the machine boots (its address, its UUID,
+ * and variables of a subnet or group that may turn out to apply) is assumed to be defined.
+ */
+#ifndef NODE_BOOT_BOOT_READY_H
+#define NODE_BOOT_BOOT_READY_H
+
+#include "node/boot/boot.h"
+
+#define BOOT_READY_ERROR_BYTES 400
+
+/* Returns false with the cause in ret_error. A host or profile that does not exist passes, because
+ * `apply` refuses it. */
+bool boot_ready(const struct model *model, struct boot_lists lists, const char *host,
+	const char *profile, char ret_error[BOOT_READY_ERROR_BYTES]);
+
+#endif

@@ -1,0 +1,107 @@
+/* /phone-home/MAC: reads the report of a booted system or an installer. */
+#include "node/content/content_impl.h"
+
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#define REPORT_VALUE_BYTES (CONTENT_BODY_MAX + 1)
+
+/* Ordered so that the worse of two statuses in one request wins. */
+enum status { STATUS_NONE, STATUS_OK, STATUS_INTERIM, STATUS_FAILED };
+
+struct report {
+	struct content *content;
+	enum status status;
+};
+
+static enum status status_of(const char *word)
+{
+	static const struct {
+		const char *word;
+		enum status status;
+	} words[] = {
+		{"ok", STATUS_OK},
+		{"done", STATUS_OK},
+		{"success", STATUS_OK},
+		{"installed", STATUS_OK},
+		{"failed", STATUS_FAILED},
+		{"failure", STATUS_FAILED},
+		{"error", STATUS_FAILED},
+	};
+
+	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
+		if (strcasecmp(words[i].word, word) == 0)
+			return words[i].status;
+	return STATUS_INTERIM;
+}
+
+static void add_status(struct report *report, enum status status)
+{
+	if (status > report->status)
+		report->status = status;
+}
+
+/* Appends untrusted text, shortened and made printable. */
+static void add_text(struct report *report, const char *text)
+{
+	char *all = report->content->report;
+	size_t used = strlen(all);
+
+	snprintf(all + used, sizeof report->content->report - used, "%s%.150s",
+		used > 0 ? ", " : "", text);
+	for (char *c = all + used; *c != '\0'; c++)
+		*c = *c < ' ' || *c >= 0x7f ? '?' : *c;
+}
+
+/* A query or a form. '+' stands for a space, and a truncated form may end inside an escape. */
+static void read_form(struct report *report, const char *text)
+{
+	static const char *const names[] = {"status", "text", "marker", "os"};
+	char form[REPORT_VALUE_BYTES], value[REPORT_VALUE_BYTES], *escape;
+
+	snprintf(form, sizeof form, "%s", text);
+	for (char *at = strchr(form, '+'); at != NULL; at = strchr(at, '+'))
+		*at = ' ';
+	escape = strrchr(form, '%');
+	if (escape != NULL && strlen(escape) < 3)
+		*escape = '\0';
+	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+		if (content_query(form, names[i], value, sizeof value) != 0 || value[0] == '\0')
+			continue;
+		if (i == 0)
+			add_status(report, status_of(value));
+		add_text(report, value);
+	}
+}
+
+static void read_json_status(struct report *report, const char *body)
+{
+	json_t *object = json_loads(body, 0, NULL);
+	const char *status = json_string_value(json_object_get(object, "status"));
+
+	if (status != NULL)
+		add_status(report, status_of(status));
+	json_decref(object);
+}
+
+void content_report_read(const struct content_request *request, struct content *content)
+{
+	struct report report = {content, STATUS_NONE};
+	const char *body = request->body != NULL ? request->body : "";
+
+	read_form(&report, request->query != NULL ? request->query : "");
+	if (body[0] == '{')
+		read_json_status(&report, body);
+	if (request->body_is_form && body[0] != '{')
+		read_form(&report, body);
+	else if (body[0] != '\0')
+		add_text(&report, body);
+	/* The missing part of a truncated body may have reported a failure. */
+	if (report.status == STATUS_NONE && request->body_is_cut)
+		report.status = STATUS_INTERIM;
+	content->failed = report.status == STATUS_FAILED;
+	content->interim = report.status == STATUS_INTERIM;
+}
