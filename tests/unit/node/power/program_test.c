@@ -10,6 +10,7 @@
 #include "node/power/program.h"
 
 #include <signal.h>
+#include <stdbool.h>
 #include <stdlib.h>
 
 static const char *const environment[] = {"PATH=/usr/bin:/bin", "WORD=secret", NULL};
@@ -80,13 +81,40 @@ static void who_does_not_end_is_ended(void **state)
 	assert_string_equal(seen.text, "no answer in time");
 }
 
-/* It has ended, and somebody else has its output. */
+static void find_process(uv_handle_t *handle, void *ret_is_running)
+{
+	if (handle->type == UV_PROCESS)
+		*(bool *)ret_is_running = uv_is_active(handle) != 0;
+}
+
+static void expire_timer(uv_handle_t *handle, void *unused)
+{
+	(void)unused;
+	if (handle->type == UV_TIMER) {
+		uv_timer_set_repeat((uv_timer_t *)handle, 1);
+		assert_int_equal(uv_timer_again((uv_timer_t *)handle), 0);
+	}
+}
+
+/* The program has exited, and its child keeps the output open. The time limit is made to expire
+ * after the exit, however slow the machine is. */
 static void what_it_started_is_not_waited_for(void **state)
 {
-	struct seen seen = run("echo done; sleep 1000 & echo $!", 300);
-	int other = atoi(strchr(seen.text, '\n'));
+	const char *const args[] = {"sh", "-c", "sleep 1000 & echo $!", NULL};
+	struct seen seen = {0};
+	uv_loop_t loop;
+	int other;
 
 	(void)state;
+	uv_loop_init(&loop);
+	assert_non_null(program_run(&loop, args, environment, 600000, on_done, &seen));
+	for (bool is_running = true; is_running; uv_walk(&loop, find_process, &is_running))
+		uv_run(&loop, UV_RUN_ONCE);
+	uv_walk(&loop, expire_timer, NULL);
+	uv_run(&loop, UV_RUN_DEFAULT);
+	assert_int_equal(uv_loop_close(&loop), 0);
+	assert_int_equal(seen.calls, 1);
+	other = (int)strtol(seen.text, NULL, 10);
 	assert_int_equal(seen.exit_code, 0);
 	assert_true(other > 1);
 	assert_int_equal(kill(other, SIGKILL), 0);
