@@ -7,8 +7,16 @@
 
 #define SAME_MS 2000 /* a node that did not hear the beginning has the boot begin later */
 
+static bool is_replaced_by(const Pxe__Boot *first, const Pxe__Boot *next)
+{
+	return first->state == PXE__BOOT_STATE__BOOT_REPLACED &&
+	       first->newest_ms < next->started_ms;
+}
+
 static bool is_same_boot(const Pxe__Boot *a, const Pxe__Boot *b)
 {
+	if (is_replaced_by(a, b) || is_replaced_by(b, a))
+		return false;
 	return a->mac.len == b->mac.len && memcmp(a->mac.data, b->mac.data, a->mac.len) == 0 &&
 	       a->started_ms <= b->newest_ms + SAME_MS && b->started_ms <= a->newest_ms + SAME_MS;
 }

@@ -50,7 +50,7 @@ class Host:
         return self.node.json("boot", "show", self.name)
 
     def history(self):
-        return self.node.json("--node", self.node.name, "boot", "history", self.name)["boots"]
+        return self.node.json("boot", "history", self.name)["boots"]
 
     def metric(self, line):
         return float(next((text.split()[-1] for text in self.get("/metrics").splitlines() if text.startswith(line + " ")), 0))
