@@ -3,6 +3,7 @@
 #include "node/boot/boot_choice.h"
 #include "node/boot/boot_vars.h"
 #include "proto/msg/msg_ip4.h"
+#include "proto/msg/once_text.h"
 #include "proto/rule/args.h"
 #include "proto/wire/dhcp4_names.h"
 #include "proto/wire/text.h"
@@ -93,7 +94,6 @@ static void explain_who(Pxe__BootExplanation *explanation, const struct boot_cli
 /* The boot that was armed, and how far it is. */
 static void explain_once(Pxe__BootExplanation *explanation, const struct boot_choice *choice)
 {
-	static const char *const states[] = {"", "armed", "under way", "done", "failed"};
 	const Pxe__Once *once = choice->once;
 	char from[64] = "boot once";
 
@@ -102,7 +102,7 @@ static void explain_once(Pxe__BootExplanation *explanation, const struct boot_ch
 	if (once->serial != 0)
 		snprintf(from, sizeof from, "site file, serial %u", once->serial);
 	boot_explain_line(explanation, "next boot", from, "%s: %s, try %u of %u%s%s", once->profile,
-		states[once->state], once->tries, once->tries_max,
+		once_text_state(once->state, once->installation), once->tries, once->tries_max,
 		once->text[0] != '\0' ? ", " : "", once->text);
 }
 

@@ -256,6 +256,8 @@ static void make_put_other(struct maker *m)
 		m->profile.name = pick_name(m, m->name, "prof", 3);
 		m->profile.image = pick_name(m, m->name2, "img", 2);
 		m->profile.kernel = m->name2;
+		m->profile.ends = (Pxe__Ends)kit_below(&m->seed, 2);
+		m->profile.time_limit_s = 30 * (uint32_t)kit_below(&m->seed, 3);
 		m->put.object_case = PXE__PUT__OBJECT_PROFILE;
 		m->put.profile = &m->profile;
 		return;
@@ -446,7 +448,7 @@ static void make_boot_op(struct maker *m)
 	case 4:
 		pxe__boot_end__init(&m->end);
 		m->end.host = m->name;
-		m->end.kind = (Pxe__BootEndKind)kit_below(&m->seed, 3);
+		m->end.kind = (Pxe__BootEndKind)kit_below(&m->seed, 5);
 		m->end.text = m->name;
 		m->end.arrived_ms = KIT_START_MS + kit_below(&m->seed, 2000000);
 		m->command.op_case = PXE__COMMAND__OP_BOOT_END;
