@@ -1,5 +1,5 @@
 /* image push. */
-#include "ctl/image/image_set.h"
+#include "ctl/image/image_system.h"
 #include "ctl/image/root_image.h"
 #include "ctl/object/edit.h"
 #include "ctl/talk/cmd.h"
@@ -12,6 +12,32 @@ int cmd_push_check(const struct ctl *ctl, const struct invocation *in)
 			"alone: use one of them");
 	}
 	return edit_check_name(ctl, "image", in->args[0]);
+}
+
+/* With --only the operator has chosen the files, so the ISO is not added unasked. */
+static int push_set(struct ctl *ctl, const struct invocation *in, struct image_set *set)
+{
+	bool keeps_iso = command_flag(in, "keep-iso");
+	struct image_system system = image_system_of(ctl, in->args[0], set, keeps_iso);
+	int result = CTL_OK;
+
+	if (!keeps_iso && system.needs_iso && image_set_iso(set) != NULL &&
+		command_text(in, "only") == NULL) {
+		ctl_note(
+			ctl, "this installer loads its whole ISO, so it is kept as " IMAGE_SET_ISO);
+		keeps_iso = true;
+	}
+	if (keeps_iso)
+		result = image_set_keep_iso(ctl, set);
+	if (result == CTL_OK)
+		result =
+			image_push_list(ctl, in->args[0], set->files, set->file_count, system.json);
+	if (result == CTL_OK && !ctl->quiet) {
+		fflush(ctl->out);
+		fputs(system.notes, ctl->err);
+	}
+	image_system_fini(&system);
+	return result;
 }
 
 int cmd_push_paths(
@@ -29,10 +55,8 @@ int cmd_push_paths(
 		patterns[pattern_count++] = pattern;
 	for (size_t i = 0; i + 1 < in->arg_count && result == CTL_OK; i++)
 		result = image_set_add(ctl, &set, paths[i], unpack, patterns, pattern_count);
-	if (result == CTL_OK && command_flag(in, "keep-iso"))
-		result = image_set_keep_iso(ctl, &set);
 	if (result == CTL_OK)
-		result = image_push_list(ctl, in->args[0], set.files, set.file_count);
+		result = push_set(ctl, in, &set);
 	image_set_fini(&set);
 	return result;
 }
@@ -55,7 +79,7 @@ static int push_root(struct ctl *ctl, const struct invocation *in)
 	}
 	result = root_image_make(ctl, in->args[1], &wanted, &image);
 	if (result == CTL_OK)
-		result = image_push_list(ctl, in->args[0], image.files, image.file_count);
+		result = image_push_list(ctl, in->args[0], image.files, image.file_count, NULL);
 	root_image_fini(&image);
 	return result;
 }

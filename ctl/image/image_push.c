@@ -224,14 +224,14 @@ static int push_once(struct push *push)
 	return result == CTL_OK ? commit(push) : result;
 }
 
-static int print_result(const struct push *push, const char *image)
+static int print_result(const struct push *push, const char *image, const char *system_json)
 {
 	char digest[SHOW_BYTES];
 
 	if (push->state == NULL)
 		return ctl_fail(push->ctl, CTL_REFUSED, "the node's answer is malformed");
 	if (push->ctl->format == CTL_JSON)
-		return ctl_print_json(push->ctl, &push->state->base);
+		return ctl_print_json_with(push->ctl, &push->state->base, "system", system_json);
 	fprintf(push->ctl->out, "image %s -> sha256:%s, on %zu node%s (revision %" PRIu64 ")\n",
 		image, show_digest(&push->files->version->digest, digest), push->state->n_holders,
 		push->state->n_holders == 1 ? "" : "s", push->state->revision);
@@ -242,7 +242,7 @@ static int print_result(const struct push *push, const char *image)
 	return CTL_OK;
 }
 
-int image_push(struct ctl *ctl, struct image_files *files)
+static int push_files(struct ctl *ctl, struct image_files *files, const char *system_json)
 {
 	struct push push = {.ctl = ctl, .files = files, .record = files->version};
 	struct image_list list;
@@ -264,12 +264,17 @@ int image_push(struct ctl *ctl, struct image_files *files)
 		ctl_note(ctl, "trying again with another node");
 	}
 	if (result == CTL_OK)
-		result = print_result(&push, files->version->image);
+		result = print_result(&push, files->version->image, system_json);
 	forget_missing(&push);
 	if (push.list != NULL)
 		image_list_fini(&list);
 	pxe__push_state__free_unpacked(push.state, NULL);
 	return result;
+}
+
+int image_push(struct ctl *ctl, struct image_files *files)
+{
+	return push_files(ctl, files, NULL);
 }
 
 /* ---- sources */
@@ -320,7 +325,8 @@ void image_source_close(struct image_source *source)
 	}
 }
 
-int image_push_list(struct ctl *ctl, const char *image, struct image_file_at *list, size_t count)
+int image_push_list(struct ctl *ctl, const char *image, struct image_file_at *list, size_t count,
+	const char *system_json)
 {
 	struct image_files files;
 	int result = image_room_check(ctl, list, count);
@@ -328,7 +334,7 @@ int image_push_list(struct ctl *ctl, const char *image, struct image_file_at *li
 	if (result == CTL_OK)
 		result = image_files_of(ctl, image, list, count, &files);
 	if (result == CTL_OK) {
-		result = image_push(ctl, &files);
+		result = push_files(ctl, &files, system_json);
 		image_files_fini(&files);
 	}
 	return result;

@@ -109,8 +109,10 @@ int cmd_doctor(struct ctl *ctl, const struct invocation *in)
 	doctor->status = reply != NULL ? reply->state : NULL;
 	doctor_local(doctor);
 	doctor_cluster(doctor);
-	if (doctor->status != NULL)
+	if (doctor->status != NULL) {
 		doctor_fetch(doctor);
+		doctor_profiles(doctor);
+	}
 	if (ctl->format == CTL_JSON)
 		result = print_json(doctor);
 	else

@@ -9,6 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+static const char foreign_hint[] =
+	"  If the file uses {{ for another template language (Jinja, Go), make {{=<% %>=}} its first "
+	"line, and write our names as <%hostname%>\n";
+
 struct name_check {
 	char unknown[96];
 	struct template_place place;
@@ -74,6 +78,8 @@ int edit_template_read(const struct ctl *ctl, const char *option, const char *pa
 	result = edit_template_check(ctl, path, text);
 	if (result == CTL_OK)
 		edit_set_text(field, text);
+	else if (strstr(text, "{{=") == NULL)
+		fputs(foreign_hint, ctl->err);
 	free(text);
 	return result;
 }

@@ -3,6 +3,7 @@
 #include "ctl/object/doubt.h"
 #include "ctl/object/image_ref.h"
 #include "ctl/object/objects.h"
+#include "ctl/object/variable_need.h"
 #include "ctl/talk/client.h"
 #include "ctl/talk/show.h"
 #include "proto/template/template.h"
@@ -89,34 +90,38 @@ static void note_image(struct ctl *ctl, const struct invocation *in, const Pxe__
 
 /* ---- variables */
 
-#define VARIABLES_MAX 32
+#define VARIABLES_MAX 128
 
+/* A variable in one text. */
 struct variable {
 	char name[64], what[96];
+	const char *text;
 	bool is_said;
 };
 
 struct variables {
+	const Pxe__Profile *profile;
 	struct variable variable[VARIABLES_MAX];
 	size_t count;
-	const char *what; /* the text that is being read */
+	const char *what, *text; /* the text that is being read */
 };
 
 static bool add_variable(void *ctx, const char *name, struct template_place place, bool section)
 {
 	struct variables *variables = ctx;
+	struct variable *added = &variables->variable[variables->count];
 	const char *variable = template_name_variable(name);
 
 	(void)place;
-	if (variable == NULL || section)
+	(void)section;
+	if (variable == NULL)
 		return true;
-	for (size_t i = 0; i < variables->count; i++)
-		if (strcmp(variables->variable[i].name, variable) == 0)
+	for (const struct variable *known = variables->variable; known < added; known++)
+		if (known->text == variables->text && strcmp(known->name, variable) == 0)
 			return true;
-	snprintf(variables->variable[variables->count].name, sizeof variables->variable[0].name,
-		"%s", variable);
-	snprintf(variables->variable[variables->count].what, sizeof variables->variable[0].what,
-		"%s", variables->what);
+	snprintf(added->name, sizeof added->name, "%s", variable);
+	snprintf(added->what, sizeof added->what, "%s", variables->what);
+	added->text = variables->text;
 	return ++variables->count < VARIABLES_MAX;
 }
 
@@ -126,6 +131,7 @@ static void add_text(struct variables *variables, const char *what, const char *
 	char error[256];
 
 	variables->what = what;
+	variables->text = text;
 	if (variables->count < VARIABLES_MAX &&
 		template_check(text, &place, error, sizeof error) == 0)
 		template_each_name(text, add_variable, variables);
@@ -141,13 +147,27 @@ static void mark(struct variables *variables, Pxe__Variable *const *vars, size_t
 	}
 }
 
-static size_t unsaid(const struct variables *variables)
+static bool is_said(const void *ctx, const char *name)
 {
-	size_t count = 0;
+	const struct variables *variables = ctx;
 
 	for (size_t i = 0; i < variables->count; i++)
-		count += !variables->variable[i].is_said;
-	return count;
+		if (strcmp(variables->variable[i].name, name) == 0)
+			return variables->variable[i].is_said;
+	return false;
+}
+
+/* The first variable that is not set and that its text needs; NULL: none. */
+static const struct variable *find_missing(const struct variables *variables)
+{
+	const struct variable_scope scope = {variables->profile, is_said, variables};
+
+	for (size_t i = 0; i < variables->count; i++) {
+		const struct variable *variable = &variables->variable[i];
+		if (!variable->is_said && variable_need(variable->text, variable->name, &scope))
+			return variable;
+	}
+	return NULL;
 }
 
 static void mark_list(struct variables *variables, const Pxe__ObjectList *list)
@@ -168,7 +188,8 @@ static void note_variables(struct ctl *ctl, const Pxe__Profile *profile)
 	static const Pxe__ObjectKind kinds[] = {PXE__OBJECT_KIND__OBJECT_SETTINGS,
 		PXE__OBJECT_KIND__OBJECT_SUBNET, PXE__OBJECT_KIND__OBJECT_GROUP,
 		PXE__OBJECT_KIND__OBJECT_HOST};
-	struct variables variables = {.count = 0};
+	struct variables variables = {.profile = profile};
+	const struct variable *missing;
 	char what[96];
 
 	add_text(&variables, "its arguments", profile->args);
@@ -180,22 +201,23 @@ static void note_variables(struct ctl *ctl, const Pxe__Profile *profile)
 		add_text(&variables, what, profile->templates[i]->text);
 	}
 	mark(&variables, profile->vars, profile->n_vars);
-	for (size_t i = 0; i < sizeof kinds / sizeof kinds[0] && unsaid(&variables) > 0; i++) {
+	for (size_t i = 0; i < sizeof kinds / sizeof kinds[0] && find_missing(&variables) != NULL;
+		i++) {
 		Pxe__ObjectList *list;
 		if (client_list(ctl, kinds[i], "", &list) != CTL_OK)
 			return;
 		mark_list(&variables, list);
 		pxe__object_list__free_unpacked(list, NULL);
 	}
-	for (size_t i = 0; i < variables.count; i++) {
-		const struct variable *variable = &variables.variable[i];
-		if (!variable->is_said) {
-			ctl_note(ctl,
-				"note: {{vars.%s}} stands in %s, and nothing says it yet: machines "
-				"get an error instead until something does, such as: pxectl "
-				"profile set %s --var %s=VALUE",
-				variable->name, variable->what, profile->name, variable->name);
-		}
+	while ((missing = find_missing(&variables)) != NULL) {
+		ctl_note(ctl,
+			"note: {{vars.%s}} stands in %s, and nothing says it yet: machines "
+			"get an error instead until something does, such as: pxectl "
+			"profile set %s --var %s=VALUE",
+			missing->name, missing->what, profile->name, missing->name);
+		for (size_t i = 0; i < variables.count; i++)
+			if (strcmp(variables.variable[i].name, missing->name) == 0)
+				variables.variable[i].is_said = true;
 	}
 }
 

@@ -4,10 +4,11 @@
  * A host gets the profiles of its own `boot`, of its groups, its subnet or the cluster; machines
  * that nobody declared get those of groups that match, of subnets, of the cluster. Which groups a
  * host is in by what it will send is not known here: a variable that any group with a `match` gives
- * counts as given, so what is told is certain. A variable that a text asks for ({{#vars.x}}) may be
- * missing. */
+ * counts as given, so what is told is certain. A variable that a text asks for ({{#vars.x}}), or that
+ * stands in a section which is left out, may be missing. */
 #include "ctl/site/site_check.h"
 
+#include "ctl/object/variable_need.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/field.h"
 #include "proto/template/template.h"
@@ -95,6 +96,7 @@ struct variable {
 struct text {
 	const char *what; /* "args", "template preseed.cfg" */
 	const char *key;  /* in the file */
+	const char *text;
 	struct variable *variables;
 	struct text *next;
 };
@@ -146,6 +148,7 @@ static void add_text(struct check *check, struct profile *profile, const char *k
 		return;
 	check->text = yaml_tree_alloc(check->view->site->tree, sizeof *check->text);
 	check->text->key = key;
+	check->text->text = text;
 	check->text->what = yaml_tree_copy(check->view->site->tree, what, strlen(what));
 	template_each_name(text, add_variable, check);
 	if (check->text->variables != NULL) {
@@ -276,18 +279,29 @@ static void tell(const struct check *check, const struct profile *profile, const
 struct more_args {
 	const struct check *check;
 	const struct site_object *object;
+	const char *text;
 };
+
+static bool any_says(const void *ctx, const char *name)
+{
+	const struct site_view *view = ctx;
+
+	for (size_t i = 0; i < view->count; i++)
+		if (says(view->objects[i], name))
+			return true;
+	return says(view->cluster, name);
+}
 
 static bool check_more_name(void *ctx, const char *name, struct template_place place, bool section)
 {
 	const struct more_args *more = ctx;
 	struct site_view *view = more->check->view;
+	const struct variable_scope scope = {.is_set = any_says, .ctx = view};
 	const char *variable = template_name_variable(name);
-	bool is_said = variable == NULL || section || says(view->cluster, variable);
+	bool is_said = variable == NULL || section || says(view->cluster, variable) ||
+		       !variable_need(more->text, variable, &scope) || any_says(view, variable);
 
 	(void)place;
-	for (size_t i = 0; i < view->count && !is_said; i++)
-		is_said = says(view->objects[i], variable);
 	if (!is_said) {
 		site_miss(view, site_key_node(more->object, "args+"),
 			"{{vars.%s}} stands in args+ of %s %s: no level says vars.%s", variable,
@@ -299,13 +313,35 @@ static bool check_more_name(void *ctx, const char *name, struct template_place p
 static void check_more_args(const struct check *check, const struct site_object *object)
 {
 	char **args = field_at(object->message, "more_args", NULL);
-	struct more_args more = {check, object};
+	struct more_args more = {check, object, args != NULL ? *args : NULL};
 
 	if (args != NULL && object->node != NULL && !object->broken)
 		template_each_name(*args, check_more_name, &more);
 }
 
 /* ---- who gets which profile */
+
+struct booting {
+	const struct check *check;
+	const struct site_object *profile, *who;
+};
+
+static bool is_said_to(const void *ctx, const char *name)
+{
+	const struct booting *booting = ctx;
+
+	return is_said(booting->check, booting->profile, booting->who, name);
+}
+
+static bool is_missing(
+	const struct booting *booting, const struct text *text, const struct variable *variable)
+{
+	const struct variable_scope scope = {
+		(const Pxe__Profile *)(const void *)booting->profile->message, is_said_to, booting};
+
+	return !variable->is_asked && !is_said_to(booting, variable->name) &&
+	       variable_need(text->text, variable->name, &scope);
+}
 
 /* `who` has it from a level below, which is told by itself unless some hosts do have what it needs.
  */
@@ -319,8 +355,8 @@ static void check_profile(const struct check *check, const struct site_object *w
 	for (const struct text *text = profile == NULL ? NULL : profile->texts; text != NULL;
 		text = text->next) {
 		struct variable *variable = text->variables;
-		while (variable != NULL && (variable->is_asked || is_said(check, profile->object,
-									  who, variable->name)))
+		const struct booting booting = {check, profile->object, who};
+		while (variable != NULL && !is_missing(&booting, text, variable))
 			variable = variable->next;
 		/* One for each text and machine is enough. */
 		if (variable != NULL && (!inherited || some_host_says(check, variable)))

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #define CHOOSE_TEXT_BYTES 3000
+#define CHOOSE_NAMES_MAX  256
 
 static void append(char text[CHOOSE_TEXT_BYTES], const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
@@ -20,34 +21,56 @@ static void append(char text[CHOOSE_TEXT_BYTES], const char *format, ...)
 	va_end(args);
 }
 
+/* The distinct names of the recipes that boot something. Returns their number. */
+static size_t list_names(const struct recipe_set *set, const char *ret_names[CHOOSE_NAMES_MAX])
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < set->count; i++) {
+		const struct recipe *recipe = set->recipes[i];
+		for (size_t k = 0; k <= recipe->names.count && recipe->refuse == NULL; k++) {
+			const char *name = k == 0 ? recipe->name : recipe->names.text[k - 1];
+			size_t at = 0;
+			while (at < count && strcmp(ret_names[at], name) != 0)
+				at++;
+			if (at == count && count < CHOOSE_NAMES_MAX)
+				ret_names[count++] = name;
+		}
+	}
+	return count;
+}
+
+static int refuse_word(const struct ctl *ctl, const struct recipe_set *set, const char *word)
+{
+	const char *names[CHOOSE_NAMES_MAX];
+	size_t count = list_names(set, names);
+	const char *nearest = suggest_nearest(word, names, count);
+	char text[CHOOSE_TEXT_BYTES] = "";
+
+	append(text, "there is no recipe for '%s'", word);
+	if (nearest != NULL)
+		append(text, "; did you mean '%s'?", nearest);
+	for (size_t i = 0; i < count; i++)
+		append(text, "%s%s", i == 0 ? "\n  Known systems: " : ", ", names[i]);
+	return ctl_fail(ctl, CTL_USAGE,
+		"%s\n  Their releases and variables: pxectl profile add-os --list\n"
+		"  Leave the system out to have the image recognised, or use pxectl profile add",
+		text);
+}
+
 int recipe_choose_check_word(const struct ctl *ctl, const struct recipe_set *set, const char *word)
 {
 	const struct recipe_release *release;
-	char known[CHOOSE_TEXT_BYTES] = "";
-	const char *nearest = NULL;
 
-	for (size_t i = 0; word != NULL && i < set->invalid.count; i++)
-		if (strcmp(set->invalid.pair[i].name, word) == 0)
-			return ctl_fail(ctl, CTL_USAGE, "%s", set->invalid.pair[i].value);
-	for (size_t i = 0; word != NULL && i < set->count; i++) {
-		const struct recipe *recipe = set->recipes[i];
-		if (recipe_is_named(recipe, word, &release))
-			return CTL_OK;
-		if (recipe->refuse != NULL)
-			continue;
-		append(known, "%s%s", known[0] != '\0' ? ", " : "", recipe->name);
-		for (size_t k = 0; k < recipe->release_count; k++)
-			append(known, ", %s-%s", recipe->name, recipe->releases[k].name);
-		if (nearest == NULL)
-			nearest = suggest_nearest(word, &recipe->name, 1);
-	}
 	if (word == NULL)
 		return CTL_OK;
-	return ctl_fail(ctl, CTL_USAGE,
-		"there is no recipe for '%s'%s%s%s\n  Known systems: %s\n"
-		"  Leave the system out to have the image recognised, or use pxectl profile add",
-		word, nearest != NULL ? "; did you mean '" : "", nearest != NULL ? nearest : "",
-		nearest != NULL ? "'?" : "", known);
+	for (size_t i = 0; i < set->invalid.count; i++)
+		if (strcmp(set->invalid.pair[i].name, word) == 0)
+			return ctl_fail(ctl, CTL_USAGE, "%s", set->invalid.pair[i].value);
+	for (size_t i = 0; i < set->count; i++)
+		if (recipe_is_named(set->recipes[i], word, &release))
+			return CTL_OK;
+	return refuse_word(ctl, set, word);
 }
 
 /* There is no medium yet, so the only placeholder is @{release}. */

@@ -116,8 +116,7 @@ static void note_files(const struct recipe_job *job, const Pxe__Profile *profile
 {
 	const struct recipe *recipe = job->match.recipe;
 
-	if (recipe->needs_iso && medium_find(job->medium, "", RECIPE_ISO) == NULL &&
-		!is_set(profile, "iso_url")) {
+	if (recipe->needs_iso && profile->iso[0] == '\0' && !is_set(profile, "iso_url")) {
 		ctl_note(job->ctl,
 			"warning: the installer loads its whole ISO, which the image lacks. Push the ISO "
 			"(pxectl image push %.*s FILE.iso) and repeat this command with --replace, or "
@@ -141,7 +140,8 @@ static void note_erasing(const struct recipe_job *job, const Pxe__Profile *profi
 {
 	if (!job->is_unattended)
 		return;
-	if (job->answers != NULL && job->match.recipe->ends_with_report && false) {
+	if (job->answers != NULL && job->match.recipe->ends_with_report &&
+		profile->ends != PXE__ENDS__ENDS_REPORT) {
 		ctl_note(job->ctl,
 			"note: your answer file does not report to {{phone_home}}, so a one-time boot "
 			"counts as done when the installer starts, whatever its result");

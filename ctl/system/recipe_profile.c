@@ -1,20 +1,11 @@
 #include "ctl/system/recipe_profile.h"
 
-#include "ctl/object/edit.h"
+#include "ctl/object/edit_field.h"
 #include "ctl/object/edit_template.h"
 
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-
-static void set_field(
-	const struct recipe_job *job, Pxe__Profile *profile, const char *option, const char *text)
-{
-	const struct field *field = field_by_option(OF_PROFILE, option);
-
-	if (field != NULL)
-		edit_values(job->ctl, &profile->base, field, NULL, &text, 1);
-}
 
 /* ---- templates and arguments */
 
@@ -178,7 +169,7 @@ static int set_iso(const struct recipe_job *job, Pxe__Profile *profile)
 	const struct medium_file *file = medium_find(job->medium, "", RECIPE_ISO);
 
 	if (file != NULL)
-		set_field(job, profile, "iso", file->path);
+		edit_set_text(&profile->iso, file->path);
 	else if (!recipe_profile_uses(profile, "iso_url"))
 		return refuse_without_iso(job, profile->image);
 	return CTL_OK;
@@ -201,7 +192,25 @@ static void set_var(Pxe__Profile *profile, const char *name, const char *value)
 	edit_set_text(&variable->value, value);
 }
 
-/* The release's variables come last: a replaced profile may have been made for another release. */
+/* Is this what the recipe sets for some release, or for an unknown one? */
+static bool is_of_a_release(const struct recipe *recipe, const Pxe__Variable *variable)
+{
+	for (size_t i = 0; i < recipe->release_count; i++) {
+		const struct recipe_pairs *vars = &recipe->releases[i].vars;
+		for (size_t k = 0; k < vars->count; k++)
+			if (strcmp(vars->pair[k].name, variable->name) == 0 &&
+				strcmp(vars->pair[k].value, variable->value) == 0)
+				return true;
+	}
+	for (size_t i = 0; i < recipe->var_count; i++) {
+		const struct recipe_var *var = &recipe->vars[i];
+		if (strcmp(var->name, variable->name) == 0 && var->fallback != NULL)
+			return strcmp(var->fallback, variable->value) == 0;
+	}
+	return false;
+}
+
+/* A replaced profile keeps its variables, except the defaults of another release. */
 static int set_vars(const struct recipe_job *job, Pxe__Profile *profile)
 {
 	const struct recipe *recipe = job->match.recipe;
@@ -217,10 +226,13 @@ static int set_vars(const struct recipe_job *job, Pxe__Profile *profile)
 		set_var(profile, recipe->vars[i].name, value);
 		free(value);
 	}
-	for (size_t i = 0; job->replaced != NULL && i < job->replaced->n_vars; i++)
-		set_var(profile, job->replaced->vars[i]->name, job->replaced->vars[i]->value);
 	for (size_t i = 0; release != NULL && i < release->vars.count; i++)
 		set_var(profile, release->vars.pair[i].name, release->vars.pair[i].value);
+	for (size_t i = 0; job->replaced != NULL && i < job->replaced->n_vars; i++) {
+		const Pxe__Variable *kept = job->replaced->vars[i];
+		if (release == NULL || !is_of_a_release(recipe, kept))
+			set_var(profile, kept->name, kept->value);
+	}
 	return CTL_OK;
 }
 
@@ -249,7 +261,8 @@ static void set_end(const struct recipe_job *job, Pxe__Profile *profile)
 	if (!job->is_unattended || !recipe->ends_with_report ||
 		(job->answers != NULL && !sends_report(job->answers)))
 		return;
-	set_field(job, profile, "ends", "report");
+	profile->ends = PXE__ENDS__ENDS_REPORT;
+	profile->time_limit_s = recipe->time_limit_s;
 }
 
 int recipe_profile_make(const struct recipe_job *job, Pxe__Profile *profile)

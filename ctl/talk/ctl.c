@@ -77,15 +77,26 @@ enum ctl_exit ctl_confirm(const struct ctl *ctl, const char *question)
 	return CTL_NO;
 }
 
-int ctl_print_json(const struct ctl *ctl, const ProtobufCMessage *message)
+int ctl_print_json_with(const struct ctl *ctl, const ProtobufCMessage *message, const char *key,
+	const char *value_json)
 {
 	char *text = msg_json(message, true);
 
 	if (text == NULL)
 		return ctl_fail(ctl, CTL_REFUSED, "no memory");
-	fprintf(ctl->out, "%s\n", text);
+	if (value_json != NULL) {
+		fprintf(ctl->out, "%.*s,\n  \"%s\": %s\n}\n", (int)(strlen(text) - strlen("\n}")),
+			text, key, value_json);
+	} else {
+		fprintf(ctl->out, "%s\n", text);
+	}
 	free(text);
 	return CTL_OK;
+}
+
+int ctl_print_json(const struct ctl *ctl, const ProtobufCMessage *message)
+{
+	return ctl_print_json_with(ctl, message, NULL, NULL);
 }
 
 uint64_t ctl_now_ms(void)

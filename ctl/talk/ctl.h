@@ -76,6 +76,9 @@ void ctl_hold_signals(sigset_t *ret_before);
 bool ctl_is_ending(void);
 /* A message as JSON on out. */
 int ctl_print_json(const struct ctl *ctl, const ProtobufCMessage *message);
+/* The same with one more member at the end, unless `value_json` is NULL. */
+int ctl_print_json_with(const struct ctl *ctl, const ProtobufCMessage *message, const char *key,
+	const char *value_json);
 
 /* Run one command line (argv[0] is the program). Returns the exit code. */
 int ctl_main(int argc, char **argv);

@@ -1,10 +1,8 @@
-/* Which version of an image is meant, how two differ, where an installer keeps its kernel. */
+/* Which version of an image is meant, how two differ, what boot loaders are called. */
 #include "ctl/image/image_diff.h"
 #include "ctl/image/loaders.h"
-#include "ctl/image/os_layout.h"
 #include "ctl/object/edit_field.h"
 #include "ctl/object/image_ref.h"
-#include "proto/template/template.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -186,105 +184,7 @@ static void test_differences_are_told_in_order_of_path(void **state)
 	pxe__image_version__free_unpacked(after, NULL);
 }
 
-/* ---- installers */
-
-static void test_an_installer_is_found_where_it_lies(void **state)
-{
-	Pxe__ImageVersion *version = version_of("a", 1);
-	const struct os_layout *layout;
-	char folder[256];
-
-	(void)state;
-	add_file(version, "x/debian-installer/amd64/linux", 1, 1);
-	assert_null(os_layout_find("debian-12", version, folder, sizeof folder)); /* no initrd */
-	add_file(version, "x/debian-installer/amd64/initrd.gz", 1, 1);
-	add_file(version, "gtk/y/debian-installer/amd64/linux", 1, 1);
-	add_file(version, "gtk/y/debian-installer/amd64/initrd.gz", 1, 1);
-	layout = os_layout_find("debian-12", version, folder, sizeof folder);
-	assert_non_null(layout);
-	assert_string_equal(layout->os, "debian-12");
-	assert_string_equal(folder, "x/");
-	assert_null(os_layout_find("fedora", version, folder, sizeof folder));
-	assert_false(os_layout_known("plan9"));
-	pxe__image_version__free_unpacked(version, NULL);
-}
-
-static void test_a_name_that_only_ends_like_a_kernel_is_none(void **state)
-{
-	Pxe__ImageVersion *version = version_of("a", 1);
-	char folder[256];
-
-	(void)state;
-	add_file(version, "notmemtest.bin", 1, 1);
-	add_file(version, "memtest.efi", 1, 1);
-	assert_null(os_layout_find("memtest", version, folder, sizeof folder));
-	add_file(version, "memtest.bin", 1, 1);
-	assert_non_null(os_layout_find("memtest", version, folder, sizeof folder));
-	assert_string_equal(folder, "");
-	pxe__image_version__free_unpacked(version, NULL);
-}
-
-static void test_the_folder_is_filled_into_arguments(void **state)
-{
-	char *text = os_layout_fill("repo={{image_url}}%F/ x", "a/b/");
-
-	(void)state;
-	assert_string_equal(text, "repo={{image_url}}/a/b/ x");
-	free(text);
-	text = os_layout_fill("{{image_url}}%F", "");
-	assert_string_equal(text, "{{image_url}}");
-	free(text);
-}
-
-/* A push during an installation must not mix versions: what is taken of the image is pinned. */
-static void test_no_installer_takes_files_of_an_unpinned_image(void **state)
-{
-	(void)state;
-	for (size_t i = 0; os_layout_at(i) != NULL; i++) {
-		const char *at = os_layout_at(i)->args;
-		while (at != NULL && (at = strstr(at, "{{base_url}}")) != NULL) {
-			at += strlen("{{base_url}}");
-			assert_memory_equal(at, "/t/", 3);
-		}
-	}
-}
-
-/* Values of every name that is built in, and none of those that are up to the operator. */
-static const char *value_of(void *ctx, const char *name)
-{
-	const struct os_layout *layout = ctx;
-
-	for (size_t i = 0; strncmp(name, "vars.", 5) == 0 && i < OS_LAYOUT_VARS; i++)
-		if (layout->vars[i].name != NULL && strcmp(layout->vars[i].name, name + 5) == 0)
-			return layout->vars[i].value;
-	return strcmp(name, "vars.iso_url") == 0 ? "http://x/y.iso"
-	       : strncmp(name, "vars.", 5) == 0  ? NULL
-						 : "VALUE";
-}
-
-static void test_every_layout_can_be_filled_in_with_its_defaults(void **state)
-{
-	(void)state;
-	for (size_t i = 0; os_layout_at(i) != NULL; i++) {
-		const struct os_layout *layout = os_layout_at(i);
-		const struct template_values values = {
-			.ctx = (void *)(uintptr_t)layout, .value = value_of};
-		const char *texts[] = {
-			layout->args, layout->templates[0].text, layout->templates[1].text};
-		for (size_t k = 0; k < 3; k++) {
-			struct template_place place;
-			char error[400], *text = NULL;
-			size_t bytes;
-			if (texts[k] != NULL) {
-				assert_int_equal(template_render(texts[k], &values, &text, &bytes,
-							 &place, error, sizeof error),
-					0);
-				assert_null(strstr(text, "{{"));
-				free(text);
-			}
-		}
-	}
-}
+/* ---- loaders */
 
 static void test_loaders_have_the_names_that_nodes_look_for(void **state)
 {
@@ -312,11 +212,6 @@ int main(void)
 		cmocka_unit_test(test_a_reference_finds_its_version),
 		cmocka_unit_test(test_a_version_stays_for_a_week_after_it_was_read),
 		cmocka_unit_test(test_differences_are_told_in_order_of_path),
-		cmocka_unit_test(test_an_installer_is_found_where_it_lies),
-		cmocka_unit_test(test_a_name_that_only_ends_like_a_kernel_is_none),
-		cmocka_unit_test(test_the_folder_is_filled_into_arguments),
-		cmocka_unit_test(test_no_installer_takes_files_of_an_unpinned_image),
-		cmocka_unit_test(test_every_layout_can_be_filled_in_with_its_defaults),
 		cmocka_unit_test(test_loaders_have_the_names_that_nodes_look_for),
 	};
 

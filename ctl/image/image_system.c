@@ -1,0 +1,128 @@
+#include "ctl/image/image_system.h"
+
+#include "ctl/image/medium_image.h"
+#include "ctl/system/recipe_match.h"
+#include "proto/rule/rule.h"
+
+#include <assert.h>
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SYSTEM_COMMAND_BYTES 300
+
+/* The command that makes a profile of the image; "" if the medium cannot boot. */
+static void next_command(
+	const struct recipe_match *match, const char *image, char ret_text[SYSTEM_COMMAND_BYTES])
+{
+	const struct recipe *recipe = match->recipe;
+	bool has_prefix = recipe->has_unattended && strncmp(image, "install", 7) != 0 &&
+			  strlen("install-") + strlen(image) <= RULE_NAME_MAX;
+
+	ret_text[0] = '\0';
+	if (recipe->refuse != NULL)
+		return;
+	snprintf(ret_text, SYSTEM_COMMAND_BYTES, "pxectl profile add-os %.100s%s%s%s --image %s",
+		match->tied != NULL ? recipe->name : "", match->tied != NULL ? " " : "",
+		has_prefix ? "install-" : "", image, image);
+}
+
+static char *system_json(const struct recipe_match *match, const char *next)
+{
+	const struct recipe *recipe = match->recipe;
+	json_t *release = json_string(match->release); /* NULL unless it is UTF-8 */
+	json_t *object = json_pack("{s:s, s:s, s:o, s:s, s:s, s:s}", "recipe", recipe->name,
+		"title", recipe->title, "release", release != NULL ? release : json_string(""),
+		"tied_with", match->tied != NULL ? match->tied->name : "", "refusal",
+		recipe->refuse != NULL ? recipe->refuse : "", "next", next);
+	char *text = json_dumps(object, 0);
+
+	json_decref(object);
+	return text;
+}
+
+static void note_recognised(FILE *out, const struct recipe_match *match, const char *next)
+{
+	const struct recipe *recipe = match->recipe;
+	char system[RECIPE_MATCH_TEXT_BYTES];
+
+	fprintf(out, "recognised: %s\n", recipe_match_text(match, system));
+	if (match->tied != NULL) {
+		fprintf(out,
+			"warning: the recipes %s and %s match equally well; name the right one\n",
+			recipe->name, match->tied->name);
+	}
+	if (recipe->refuse != NULL) {
+		fprintf(out, "warning: %s\n", recipe->refuse);
+		return;
+	}
+	if (recipe->value_count > 0 || recipe->files.count > 0) {
+		fputs("note: a profile for this system holds values from the medium. Renew one made "
+		      "for an earlier version of the image: pxectl profile add-os NAME --replace\n",
+			out);
+	}
+	if (recipe->var_count > 0)
+		fprintf(out, "variables: pxectl profile add-os --list %s\n", recipe->name);
+	fprintf(out, "next: %s\n", next);
+}
+
+static void note_unrecognised(FILE *out, const char *image, const struct image_set *set,
+	struct medium *medium, bool keeps_iso)
+{
+	const struct medium_file *file =
+		medium->count == 1 ? medium_find(medium, "", "*.iso") : NULL;
+	const char *iso = image_set_iso(set);
+
+	if (iso != NULL) {
+		fputs("no recipe recognises this ISO. A small, self-contained ISO can boot as it is\n",
+			out);
+		if (!keeps_iso)
+			fputs("next: repeat this command with --keep-iso, then\n", out);
+		fprintf(out, "%s pxectl profile add %s --image %s --iso " IMAGE_SET_ISO "\n",
+			keeps_iso ? "next:" : "     ", image, image);
+	} else if (file != NULL) {
+		fprintf(out,
+			"note: the ISO was not unpacked, so its system was not recognised. To boot it "
+			"as it is: pxectl profile add %s --image %s --iso '%s'\n",
+			image, image, file->path);
+	}
+}
+
+struct image_system image_system_of(
+	const struct ctl *ctl, const char *image, const struct image_set *set, bool keeps_iso)
+{
+	struct image_system system = {.needs_iso = false};
+	char next[SYSTEM_COMMAND_BYTES];
+	struct recipe_set recipes;
+	struct recipe_match match;
+	struct medium medium;
+	size_t bytes;
+	FILE *notes = open_memstream(&system.notes, &bytes);
+
+	assert(notes != NULL);
+	(void)recipe_set_load(ctl, NULL, &recipes);
+	medium_image_local(set->files, set->file_count, &medium);
+	match = recipe_match(&recipes, &medium, NULL);
+	if (medium.error[0] != '\0') {
+		fprintf(notes, "warning: the system was not recognised: %s\n", medium.error);
+	} else if (match.recipe != NULL) {
+		next_command(&match, image, next);
+		note_recognised(notes, &match, next);
+		system.json = system_json(&match, next);
+		system.needs_iso =
+			match.recipe->needs_iso || (match.tied != NULL && match.tied->needs_iso);
+	} else {
+		note_unrecognised(notes, image, set, &medium, keeps_iso);
+	}
+	if (fclose(notes) != 0)
+		abort();
+	medium_fini(&medium);
+	recipe_set_fini(&recipes);
+	return system;
+}
+
+void image_system_fini(struct image_system *system)
+{
+	free(system->notes);
+	free(system->json);
+}

@@ -1,0 +1,55 @@
+/* Stored profiles that still hold an answer file which pxectl 0.1.0 or 0.2.0 generated. An upgrade
+ * does not change profiles, and those files choose the disks to erase without asking. */
+#include "ctl/machine/doctor.h"
+#include "ctl/talk/client.h"
+
+#include <string.h>
+
+/* The faulty lines themselves, so that an edited copy is found as long as it has them. */
+static const struct {
+	const char *lines, *fault;
+} old_answers[] = {
+	{"ignoredisk --only-use={{vars.disk}}\n{{/vars.disk}}\nzerombr\nclearpart --all",
+		"erases every disk unless the variable disk is set"},
+	{"disk=$(list-devices disk | head -n 1); debconf-set partman-auto/disk",
+		"erases the first disk that it finds unless the variable disk is set"},
+	{"root-password-crypted password {{#vars.root_password_hash}}{{vars.root_password_hash}}"
+	 "{{/vars.root_password_hash}}{{^vars.root_password_hash}}!{{/",
+		"stops to ask for the root password unless root_password_hash is set"},
+	{"      name: direct\n{{#vars.disk}}\n      match: {path: {{vars.disk}} }\n",
+		"erases the largest disk unless the variable disk is set"},
+};
+
+static void check_template(
+	struct doctor *doctor, const Pxe__Profile *profile, const Pxe__Template *template)
+{
+	char faults[300] = "";
+
+	for (size_t i = 0; i < sizeof old_answers / sizeof old_answers[0]; i++) {
+		size_t used = strlen(faults);
+		if (strstr(template->text, old_answers[i].lines) != NULL) {
+			snprintf(faults + used, sizeof faults - used, "%s%s",
+				used > 0 ? ", and " : "", old_answers[i].fault);
+		}
+	}
+	if (faults[0] == '\0')
+		return;
+	doctor_tell(doctor, DOCTOR_WARN, "profiles",
+		"%s of profile %s comes from an earlier pxectl: it %s. Replace the profile, keeping "
+		"its variables%s: pxectl profile add-os %s --replace",
+		template->name, profile->name, faults,
+		profile->owner[0] != '\0' ? ", and update its site file afterwards" : "",
+		profile->name);
+}
+
+void doctor_profiles(struct doctor *doctor)
+{
+	Pxe__ObjectList *list;
+
+	if (client_list(doctor->ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", &list) != CTL_OK)
+		return;
+	for (size_t i = 0; i < list->n_profiles; i++)
+		for (size_t k = 0; k < list->profiles[i]->n_templates; k++)
+			check_template(doctor, list->profiles[i], list->profiles[i]->templates[k]);
+	pxe__object_list__free_unpacked(list, NULL);
+}

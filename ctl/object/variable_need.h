@@ -1,0 +1,20 @@
+/* ctl/object/variable_need.h: does a template fail without a variable? Pure. */
+#ifndef CTL_OBJECT_VARIABLE_NEED_H
+#define CTL_OBJECT_VARIABLE_NEED_H
+
+#include "proto/msg/records.pb-c.h"
+
+#include <stdbool.h>
+
+/* The other variables, which decide what sections are rendered. */
+struct variable_scope {
+	const Pxe__Profile *profile; /* gives values; may be NULL */
+	bool (*is_set)(const void *ctx, const char *name);
+	const void *ctx;
+};
+
+/* Is {{vars.NAME}} reached when `text` is rendered without it? Not if it stands only in its own
+ * section, or in another that is left out. */
+bool variable_need(const char *text, const char *name, const struct variable_scope *scope);
+
+#endif

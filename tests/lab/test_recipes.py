@@ -1,0 +1,293 @@
+"""Recipes: every shipped one on an ISO of its layout.txt, media that look alike, and recipes of the site."""
+
+import json
+import os
+import re
+import shlex
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+from conftest import finish, make_lab
+from lab import remove
+from test_image import files_of
+
+pytestmark = pytest.mark.sanitized
+
+SYSTEMS = Path(__file__).resolve().parents[2] / "deploy" / "systems"
+RECIPES = sorted(path.parent.name for path in SYSTEMS.glob("*/recipe.yaml"))
+NOT_LINUX = {"memtest", "esxi"}
+SHORT_RUN = {"debian", "ubuntu", "rhel", "proxmox-auto", "nixos", "windows"}  # between them they use most keys of a recipe
+MAC, KEY = "52:54:00:7c:00:01", "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIExample Kim's key"
+
+OWN = """title: Own system
+match:
+  has: [own/kernel]
+release: {file: own/version, after: "version="}
+releases: {"1": {suite: one}, "2": {suite: two}}
+kernel: own/kernel
+secure_boot: efi/boot/bootx64.efi
+args: "from=@{url} suite={{vars.suite}} --- quiet"
+unattended: {args: "answers={{base_url}}/t/{{mac_dash}}/answers", templates: [answers, keys], ends: report, time_limit: 90m, needs_one_of: [ssh_key]}
+vars:
+  disk: {help: the disk, required: true}
+  ssh_key: {help: keys}
+  suite: {default: any}
+"""
+
+
+@pytest.fixture(scope="module")
+def lab():
+    """One node: recipes are pxectl's work."""
+    name = f"pxr{os.getpid()}"
+    try:
+        lab = make_lab(name, 1)
+        lab.settles = False
+        lab.form()
+        lab.nodes[0].pxectl("subnet", "add", "lab", "10.77.0.0/24", "--gateway", "10.77.0.1")
+        lab.nodes[0].pxectl("host", "add", "n01", "--mac", MAC, "--ip", "10.77.0.60")
+        yield lab
+        finish(lab)
+    finally:
+        remove(name)
+
+
+@pytest.fixture
+def node(lab):
+    """The node, without site recipes afterwards."""
+    yield lab.nodes[0]
+    shutil.rmtree(lab.nodes[0].conf / "systems", ignore_errors=True)
+
+
+def write(top, files):
+    for name, text in files.items():
+        (top / name).parent.mkdir(parents=True, exist_ok=True)
+        (top / name).write_text(text)
+    return top
+
+
+def layout(recipe):
+    lines = [line.partition("\t") for line in (SYSTEMS / recipe / "layout.txt").read_text().splitlines() if line and line[0] != "#"]
+    return {path: text.replace("\\n", "\n") or f"stands for {path}\n" for path, _, text in lines}
+
+
+def iso_of(files, directory):
+    subprocess.run(["genisoimage", "-quiet", "-R", "-o", directory / "medium.iso", write(directory / "tree", files)], check=True)
+    return directory / "medium.iso"
+
+
+def site_recipe(node, name, text=OWN):
+    return write(node.conf / "systems" / name, {"recipe.yaml": text, "answers": "disk={{vars.disk}} release=@{release}\n"})
+
+
+def push_own(node, image, directory, version="1.5"):
+    files = {"a b/own/kernel": "kernel", "a b/own/version": f"version={version}\n", "a b/EFI/BOOT/BOOTX64.EFI": "shim"}
+    return node.pxectl("image", "push", image, write(directory / image, files))
+
+
+def add_os(node, *words):
+    return node.pxectl("profile", "add-os", *words, check=False)
+
+
+def profile(node, name):
+    return next(each for each in node.json("profile", "show", name)["profiles"] if each["name"] == name)
+
+
+def variables(node, name):
+    return {each["name"]: each["value"] for each in profile(node, name)["vars"]}
+
+
+def fetch(node, urls):
+    """{URL: status}"""
+    words = [word for url in urls for word in ("-o", "/dev/null", url)]
+    lines = node.exec("curl", "-s", "--noproxy", "*", "-w", "%{http_code}\n", *words).stdout.split()
+    return dict(zip(urls, lines, strict=True))
+
+
+def check_boots(node, name, files):
+    """Everything that the profile makes a machine fetch from the cluster is there. Returns the kernel's line of the script."""
+    node.pxectl("host", "set", "n01", "--profile", name)
+    script = node.pxectl("boot", "explain", "n01", "--arch", "uefi-x64", "--render", "boot.ipxe").stdout
+    stored, templates = profile(node, name), f"http://{node.ip}/t/{MAC.replace(':', '-')}/"
+    folders = {str(parent) for path in files for parent in Path(path).parents}
+    urls = {templates + each["name"] for each in stored["templates"]}
+    for url in re.findall(rf"http://{node.ip}/[^\s;'\"|]*", script):
+        below = re.fullmatch(r"http://[^/]*/[^/]*@[0-9a-f]+/?(.*)", url)
+        if url != templates and not (below and str(Path(below[1])) in folders) and "$" not in url:  # a folder is a base for the installer's requests
+            urls.add(url)
+    assert any(url.endswith(stored["kernel"]) for url in urls), script
+    assert {url: status for url, status in fetch(node, sorted(urls)).items() if status != "200"} == {}
+    assert "@{" not in json.dumps(stored)
+    return next(line for line in script.splitlines() if re.match(r"(kernel|chain|imgload) ", line) and stored["kernel"] in line)
+
+
+@pytest.mark.parametrize("name", [pytest.param(name, marks=[] if name in SHORT_RUN else pytest.mark.full) for name in RECIPES])
+def test_a_shipped_recipe_recognises_and_boots_its_medium(node, tmp_path, name):
+    recipe = next(each for each in node.json("profile", "add-os", "--list", name)["recipes"] if each["name"] == name)
+    system = node.json("image", "push", name, iso_of(layout(name), tmp_path))["system"]
+    assert (system["recipe"], system["tied_with"]) == (name, "")
+    assert ("image.iso" in files_of(node, name)) == recipe["needs_iso"]
+    if recipe["kind"] == "refused":
+        done = add_os(node, name)
+        assert done.returncode == 6 and system["refusal"] in done.stderr and system["next"] == "", done
+        return
+    given = [word for var in recipe["vars"] if var["required"] and var["name"] != "suite" or var["name"] == "ssh_key"
+             for word in ("--var", f"{var['name']}={KEY if var['name'] == 'ssh_key' else 'value'}")]
+    command = shlex.split(system["next"])[3:]
+    done = add_os(node, *command, *given)
+    assert done.returncode == 0 and f"boot once HOST {command[0]} --wait" in done.stderr, done
+    warnings = [line for line in done.stderr.splitlines() if line.startswith("warning")]
+    assert ["ERASES A DISK" in line for line in warnings] == [True] * (recipe["kind"] == "unattended"), done
+    assert (profile(node, command[0])["ends"] == "ENDS_REPORT") == recipe["reports"]
+    assert "nothing says it" not in node.pxectl("profile", "set", command[0], "--var", "unused=1").stderr
+    asking = add_os(node, name, f"ask-{name}", "--image", name, "--ask", *given)
+    assert asking.returncode == 0 and "ERASES" not in asking.stderr, asking
+    assert profile(node, f"ask-{name}")["ends"] != "ENDS_REPORT"
+    lines = [check_boots(node, each, layout(name)) for each in (command[0], f"ask-{name}")]
+    assert name in NOT_LINUX or all(f" BOOTIF=01-{MAC.replace(':', '-')}" in line for line in lines), lines
+    assert (profile(node, command[0])["args"] != profile(node, f"ask-{name}")["args"]) == (recipe["kind"] == "unattended")
+
+
+def test_the_names_of_earlier_versions_are_known(node):
+    for word in ("debian-11", "debian-12", "debian-13", "ubuntu", "fedora", "rhel", "opensuse", "alpine", "arch", "memtest"):
+        assert add_os(node, word, "none", "--image", "missing").returncode == 6, word
+    done = add_os(node, "ubunto", "none")
+    assert done.returncode == 2 and "did you mean 'ubuntu'" in done.stderr, done
+
+
+@pytest.mark.parametrize("word, medium", [("fedora", "fedora-coreos"), ("rhel", "rhel-live"), ("opensuse", "fedora-live"), ("debian-12", "debian-disc")])
+def test_another_system_than_named_is_refused(node, tmp_path, word, medium):
+    node.pxectl("image", "push", "alike", write(tmp_path, layout(medium)))
+    done = add_os(node, word, "alike")
+    assert done.returncode == 6 and f"(recipe {medium})" in done.stderr, done
+
+
+def test_the_medium_decides_among_recipes_of_one_name(node, tmp_path):
+    node.pxectl("image", "push", "boot-iso", write(tmp_path, layout("rhel-netinst")))
+    done = add_os(node, "rhel", "boot-iso")
+    assert done.returncode == 0 and "(recipe rhel-netinst)" in done.stderr and "mirror is required" in done.stderr, done
+
+
+def test_an_installer_that_needs_its_iso_says_how_to_get_it(node, tmp_path):
+    for name in ("ubuntu", "proxmox"):
+        node.pxectl("image", "push", f"{name}-files", write(tmp_path / name, layout(name)))
+    done = add_os(node, "ubuntu-files")
+    assert done.returncode == 0 and "--var iso_url=URL" in done.stderr, done
+    done = add_os(node, "proxmox-files")
+    assert done.returncode == 6 and "FILE.iso --keep-iso" in done.stderr, done
+
+
+def test_an_unknown_iso_gets_a_command_that_boots_it(node, tmp_path):
+    iso = iso_of({"tool.com": "x"}, tmp_path)
+    assert "--keep-iso" in node.pxectl("image", "push", "tool", iso).stderr
+    assert "system" not in node.json("image", "push", "tool", iso)
+    assert add_os(node, "tool").returncode == 6
+    node.pxectl(*shlex.split(node.pxectl("image", "push", "tool", iso, "--keep-iso").stderr.split("next: pxectl")[1]))
+    assert profile(node, "tool")["iso"] == "image.iso"
+
+
+def test_a_site_recipe_makes_a_profile(node, tmp_path):
+    site_recipe(node, "own", "\ufeff" + OWN.replace("\n", "\r\n"))
+    assert "recognised: Own system, release 1.5" in push_own(node, "own", tmp_path).stderr
+    done = add_os(node, "own-2", "own")
+    assert done.returncode == 6 and "release 1.5" in done.stderr, done
+    done = add_os(node, "own-1", "own", "--args", "console=ttyS0 --- nomodeset", "--chain", "shim", "--var", "sshkey=x")
+    assert all(text in done.stderr for text in ("disk is required", "needs ssh_key", "did you mean ssh_key", "never been started")), done
+    stored = profile(node, "own")
+    assert stored["args"] == "from={{image_url}}/a%20b suite={{vars.suite}} answers={{base_url}}/t/{{mac_dash}}/answers console=ttyS0 --- quiet nomodeset"
+    assert stored["loaders"] == [{"arch": "uefi-x64", "path": "a b/EFI/BOOT/BOOTX64.EFI"}]
+    assert (stored["kernel"], stored["ends"], stored["time_limit_s"]) == ("a b/own/kernel", "ENDS_REPORT", 5400)
+    assert stored["templates"][0]["text"] == "disk={{vars.disk}} release=1.5\n" and variables(node, "own")["suite"] == "one"
+
+
+def test_replace_keeps_the_variables_but_follows_the_release(node, tmp_path):
+    site_recipe(node, "own")
+    push_own(node, "rolling", tmp_path)
+    node.pxectl("profile", "add-os", "follows", "--image", "rolling", "--var", "disk=sdb")
+    node.pxectl("profile", "add-os", "stays", "--image", "rolling", "--var", "suite=mine")
+    push_own(node, "rolling", tmp_path, "2")
+    assert add_os(node, "follows", "--image", "rolling").returncode == 7
+    for name in ("follows", "stays"):
+        node.pxectl("profile", "add-os", name, "--replace")
+    assert (variables(node, "follows"), variables(node, "stays")) == ({"disk": "sdb", "suite": "two"}, {"suite": "mine"})
+
+
+@pytest.mark.parametrize("text, reports", [("wget {{phone_home}}?status=ok\n", True), (". {{base_url}}/t/{{mac_dash}}/install.sh\n", True),
+                                           ("{{=<% %>=}}\n{{ jinja }} <%phone_home%>\n", True), ("# {{phone_home}}\nreboot\n", False),
+                                           ("phone_home:\n  url: http://elsewhere/install.sh\n", False)])
+def test_own_answers_end_with_a_report_only_if_they_send_one(node, tmp_path, text, reports):
+    site_recipe(node, "own")
+    push_own(node, "answered", tmp_path)
+    done = node.pxectl("profile", "add-os", "answered", "--replace", "--answers", write(tmp_path, {"mine": text}) / "mine")
+    stored = profile(node, "answered")
+    assert (stored["templates"][0]["text"], stored["ends"] == "ENDS_REPORT", "does not report" in done.stderr) == (text, reports, not reports)
+
+
+def test_unusable_answers_are_refused(node, tmp_path):
+    site_recipe(node, "own")
+    push_own(node, "foreign", tmp_path)
+    for text in ("{{ ds.meta_data.hostname }}\n", "{{ .Values.x | quote }}\n"):
+        done = add_os(node, "foreign", "--preseed", write(tmp_path, {"mine": text}) / "mine")
+        assert done.returncode == 2 and "mine:1:" in done.stderr and "{{=<% %>=}}" in done.stderr, done
+    done = add_os(node, "foreign", "--ask", "--answers", tmp_path / "mine")
+    assert done.returncode == 2 and "--ask" in done.stderr, done
+
+
+def test_a_tie_names_both_recipes_and_a_name_settles_it(node, tmp_path):
+    site_recipe(node, "one")
+    site_recipe(node, "two")
+    assert "one and two match equally well" in push_own(node, "tie", tmp_path).stderr
+    done = add_os(node, "tie")
+    assert done.returncode == 7 and "one and two" in done.stderr, done
+    assert "(recipe two)" in node.pxectl("profile", "add-os", "two", "tie").stderr
+
+
+def test_the_site_overrides_a_shipped_recipe_and_the_option_overrides_both(node, tmp_path):
+    text = (SYSTEMS / "memtest" / "recipe.yaml").read_text()
+    node.pxectl("image", "push", "override", write(tmp_path / "tree", layout("memtest")))
+    site_recipe(node, "memtest", text + "args: site\n")
+    write(tmp_path, {"all/memtest/recipe.yaml": text + "args: directory\n", "single/recipe.yaml": text + "args: folder\n"})
+    for words, args in [([], "site"), (["--recipe", tmp_path / "all"], "directory"), (["--recipe", tmp_path / "single"], "folder")]:
+        node.pxectl("profile", "add-os", "override", "--replace", *words)
+        assert profile(node, "override")["args"] == args
+    assert add_os(node, "override", "--replace", "--recipe", tmp_path / "tree").returncode == 2
+
+
+def test_an_invalid_site_recipe_fails_only_what_needs_it(node, tmp_path):
+    error = f"{site_recipe(node, 'memtest', OWN.replace('kernel: own', 'kernal: own'))}/recipe.yaml:6: unknown key 'kernal'; did you mean 'kernel'?"
+    site_recipe(node, "own")
+    assert error in node.pxectl("image", "push", "shadowed", write(tmp_path / "tree", layout("memtest"))).stderr
+    for words in (["memtest", "shadowed"], ["shadowed"]):  # the shipped recipe does not take its place
+        done = add_os(node, *words)
+        assert done.returncode == 2 and f"pxectl: {error}" in done.stderr, done
+    push_own(node, "unaffected", tmp_path)
+    assert add_os(node, "unaffected").returncode == 0
+
+
+def test_only_variables_that_rendering_needs_are_reported(node, tmp_path):
+    text = "{{#vars.a}}{{vars.a}}{{vars.b}}{{/vars.a}}{{^vars.a}}{{vars.c}}{{/vars.a}}"
+
+    def missing(*words):
+        return re.findall(r"\{\{vars\.(\w+)\}\} stands", node.pxectl("profile", *words).stderr)
+    assert missing("add", "optional", "--local", "--args", text) == ["c"]
+    assert missing("set", "optional", "--var", "a=1") == ["b"]
+    site = ("version: 1\nprofiles: [{name: p, image: i, kernel: k, args: '%s', vars: {c: x}}]\n"
+            "hosts: [{name: h, mac: '52:54:00:7c:00:02', boot: p, args+: '{{#vars.d}}{{vars.d}}{{/vars.d}}', vars: {%s}}]\n")
+    for given, wanted in (("", []), ("a: x", ["b"])):
+        done = node.pxectl("validate", write(tmp_path, {"site.yaml": site % (text, given)}) / "site.yaml", check=False)
+        assert re.findall(r"no level says vars\.(\w+)", done.stdout + done.stderr) == wanted, done
+
+
+@pytest.mark.parametrize("name, file, fault", [("debian", "preseed.cfg", "root password"), ("rhel", "ks.cfg", "every disk"),
+                                               ("ubuntu", "user-data", "largest disk")])
+def test_doctor_finds_the_answer_files_of_earlier_versions(node, tmp_path, name, file, fault):
+    def findings():
+        return [each["text"] for each in node.json("doctor", check=False)["findings"] if each["what"] == "profiles"]
+    node.pxectl("image", "push", "old", write(tmp_path, layout(name)))
+    node.pxectl("profile", "add", f"old-{name}", "--image", "old", "--kernel", "linux", "--var", "timezone=Europe/Oslo",
+                "--template", f"{file}={Path(__file__).parent / 'answers-0.2.0' / file}")
+    [text] = findings()
+    assert fault in text
+    node.pxectl(*text.rsplit("pxectl ", 1)[1].split())
+    assert findings() == [] and variables(node, f"old-{name}")["timezone"] == "Europe/Oslo"
