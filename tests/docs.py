@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 """Holds the README and the pages of deploy/docs against the product: every `pxectl` command in them is one that exists, with options that it
-takes; every link leads somewhere; and the reference is what the program prints.
+takes; every link leads somewhere; and the reference and the tables of systems are what the program prints.
 
     tests/docs.py build/dev              exit code 1 and a line for each thing that is wrong
-    tests/docs.py build/dev --write      first writes deploy/docs/reference.md anew
+    tests/docs.py build/dev --write      first regenerates deploy/docs/reference.md and the tables of deploy/docs/systems.md
 """
 
+import json
 import re
 import shlex
 import subprocess
@@ -15,6 +16,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 REFERENCE = ROOT / "deploy" / "docs" / "reference.md"
+SYSTEMS = ROOT / "deploy" / "docs" / "systems.md"
 
 
 def pages() -> list[Path]:
@@ -60,13 +62,34 @@ def wrong_links(page: Path) -> Iterator[str]:
             yield f"{page.relative_to(ROOT)}: nothing is at {target}"
 
 
+def table(titles: list[str], rows: list[list[str]]) -> str:
+    lines = ["| " + " | ".join(cell.replace("|", "\\|") for cell in row) + " |\n" for row in [titles, *rows]]
+    return lines[0] + "|---" * len(titles) + "|\n" + "".join(lines[1:])
+
+
+def systems_page(pxectl: Path) -> str:
+    """The page up to the end of its HTML comment, then tables of the shipped recipes; --dir hides those of this machine's site."""
+    done = subprocess.run([pxectl, "--dir", "/nonexistent", "-o", "json", "profile", "add-os", "--list"], text=True, capture_output=True, check=True)
+    if done.stderr:
+        sys.exit(done.stderr)
+    recipes = json.loads(done.stdout)["recipes"]
+    booting = [[f"`{each['name']}`", each["title"], "yes" if each["kind"] == "unattended" else "no", each["memory"], each["tried"], each["tried_text"]]
+               for each in recipes if each["kind"] != "refused"]
+    refused = [[each["title"], each["refusal"]] for each in recipes if each["kind"] == "refused"]
+    return (SYSTEMS.read_text().partition("-->")[0] + "-->\n\n## Systems that boot\n\n"
+            + table(["recipe", "system and medium", "unattended", "memory", "tried", "what ran"], booting)
+            + "\n## Media that are recognised but cannot boot\n\n" + table(["medium", "why, and what to do"], refused))
+
+
 def main() -> int:
     build = Path(sys.argv[1]).resolve()
     reference = subprocess.run([build / "deploy" / "reference"], text=True, capture_output=True, check=True).stdout
-    if "--write" in sys.argv:
-        REFERENCE.write_text(reference)
-    wrong = [] if REFERENCE.read_text() == reference else [
-        f"deploy/docs/reference.md is not what the program prints: tests/docs.py {sys.argv[1]} --write"]
+    wrong = []
+    for page, text in ((REFERENCE, reference), (SYSTEMS, systems_page(build / "ctl" / "pxectl"))):
+        if "--write" in sys.argv:
+            page.write_text(text)
+        if page.read_text() != text:
+            wrong.append(f"{page.relative_to(ROOT)} is not what the program prints: tests/docs.py {sys.argv[1]} --write")
     for page in pages():
         wrong += wrong_links(page)
         wrong += wrong_commands(page, build / "ctl" / "pxectl")

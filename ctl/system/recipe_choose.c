@@ -42,7 +42,7 @@ static size_t list_names(const struct recipe_set *set, const char *ret_names[CHO
 
 static int refuse_word(const struct ctl *ctl, const struct recipe_set *set, const char *word)
 {
-	const char *names[CHOOSE_NAMES_MAX];
+	const char *names[CHOOSE_NAMES_MAX] = {NULL};
 	size_t count = list_names(set, names);
 	const char *nearest = suggest_nearest(word, names, count);
 	char text[CHOOSE_TEXT_BYTES] = "";

@@ -91,7 +91,7 @@ def add_os(node, *words):
 
 
 def profile(node, name):
-    return next(each for each in node.json("profile", "show", name)["profiles"] if each["name"] == name)
+    return node.json("profile", "show", name)
 
 
 def variables(node, name):
@@ -108,13 +108,13 @@ def fetch(node, urls):
 def check_boots(node, name, files):
     """Everything that the profile makes a machine fetch from the cluster is there. Returns the kernel's line of the script."""
     node.pxectl("host", "set", "n01", "--profile", name)
-    script = node.pxectl("boot", "explain", "n01", "--arch", "uefi-x64", "--render", "boot.ipxe").stdout
+    script = node.pxectl("boot", "explain", "n01", "--arch", "uefi-x64", "--render", "boot.ipxe").stdout.replace("${base}", f"http://{node.ip}")
     stored, templates = profile(node, name), f"http://{node.ip}/t/{MAC.replace(':', '-')}/"
     folders = {str(parent) for path in files for parent in Path(path).parents}
     urls = {templates + each["name"] for each in stored["templates"]}
     for url in re.findall(rf"http://{node.ip}/[^\s;'\"|]*", script):
         below = re.fullmatch(r"http://[^/]*/[^/]*@[0-9a-f]+/?(.*)", url)
-        if url != templates and not (below and str(Path(below[1])) in folders) and "$" not in url:  # a folder is a base for the installer's requests
+        if url != templates and not (below and str(Path(below[1])) in folders):  # a folder is a base for the installer's requests
             urls.add(url)
     assert any(url.endswith(stored["kernel"]) for url in urls), script
     assert {url: status for url, status in fetch(node, sorted(urls)).items() if status != "200"} == {}
@@ -132,7 +132,7 @@ def test_a_shipped_recipe_recognises_and_boots_its_medium(node, tmp_path, name):
         done = add_os(node, name)
         assert done.returncode == 6 and system["refusal"] in done.stderr and system["next"] == "", done
         return
-    given = [word for var in recipe["vars"] if var["required"] and var["name"] != "suite" or var["name"] == "ssh_key"
+    given = [word for var in recipe["vars"] if var["required"] or var["name"] == "ssh_key"
              for word in ("--var", f"{var['name']}={KEY if var['name'] == 'ssh_key' else 'value'}")]
     command = shlex.split(system["next"])[3:]
     done = add_os(node, *command, *given)

@@ -33,6 +33,9 @@ vars:
   suite: {help: "release to install; by default that of the installer"}
   tasks: {default: standard, help: "tasksel's tasks, separated by commas"}
   packages: {help: "further packages, separated by spaces"}
+obtain: >-
+  Debian: apt install debian-installer-@{release}-netboot-amd64, then
+  pxectl image push debian-@{release} /usr/lib/debian-installer/images/@{release}/amd64/text
 memory: 1G
 tried: start
 tried_text: "Debian 12's installer started in QEMU and loaded these answers."
