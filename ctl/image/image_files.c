@@ -134,7 +134,7 @@ static int walk(struct search *search, const char *root)
 			result = add_file(search, path, source, (uint64_t)st.st_size);
 		} else if (S_ISDIR(st.st_mode) && is_above(levels, depth, &st)) {
 			ctl_note(search->ctl, "left out: %s: it leads back to a directory above it",
-				source);
+				path);
 		} else if (S_ISDIR(st.st_mode) && depth + 1 < DEPTH_MAX) {
 			DIR *directory = opendir(source);
 			if (directory == NULL) {

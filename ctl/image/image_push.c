@@ -279,12 +279,21 @@ int image_push(struct ctl *ctl, struct image_files *files)
 
 /* ---- sources */
 
-static bool is_unpacked(const char *path, enum image_unpack unpack)
+static bool is_unpacked(const struct ctl *ctl, const char *path, enum image_unpack unpack)
 {
 	if (unpack == IMAGE_UNPACK_NEVER)
 		return false;
-	return image_archive_is(path) || (unpack == IMAGE_UNPACK_BY_CONTENT &&
-						 image_archive_kind(path) != IMAGE_ARCHIVE_NONE);
+	if (image_archive_is(path))
+		return true;
+	if (image_archive_kind(path) == IMAGE_ARCHIVE_NONE)
+		return false;
+	if (unpack == IMAGE_UNPACK_BY_NAME) {
+		ctl_note(ctl,
+			"%s is an archive, but its name does not say so: it stays one file. To unpack "
+			"it, rename it or run: pxectl image add NAME file:///PATH",
+			path);
+	}
+	return unpack == IMAGE_UNPACK_BY_CONTENT;
 }
 
 int image_source_open(const struct ctl *ctl, const char *path, enum image_unpack unpack,
@@ -300,7 +309,7 @@ int image_source_open(const struct ctl *ctl, const char *path, enum image_unpack
 	if (snprintf(ret_source->path, sizeof ret_source->path, "%s", path) >=
 		(int)sizeof ret_source->path)
 		return ctl_fail(ctl, CTL_USAGE, "the path is too long");
-	if (!S_ISREG(st.st_mode) || !is_unpacked(path, unpack))
+	if (!S_ISREG(st.st_mode) || !is_unpacked(ctl, path, unpack))
 		return CTL_OK;
 	if (image_archive_kind(path) == IMAGE_ARCHIVE_DISC)
 		snprintf(ret_source->iso, sizeof ret_source->iso, "%s", path);

@@ -1,0 +1,149 @@
+/* file -> zlib, if it is gzip -> libarchive's filters. libarchive can inflate gzip too, but it ignores
+ * the CRC and length in the trailer. */
+#include "ctl/image/unpack_stream.h"
+
+#include "ctl/image/unpack.h"
+
+#include <archive.h>
+#include <assert.h>
+#include <stdlib.h>
+#include <unistd.h>
+#include <zlib.h>
+
+#define GZIP_WINDOW_BITS (MAX_WBITS + 16) /* zlib's code for the gzip format */
+
+struct unpack_stream {
+	struct unpack_stream_state state;
+	int fd;
+	bool is_gzip, is_in_member, has_ended;
+	z_stream gzip;
+	struct archive *filters;
+	uint8_t in[UNPACK_READ_BYTES], out[UNPACK_READ_BYTES];
+};
+
+static ssize_t fail(struct unpack_stream *stream, const char *why)
+{
+	if (stream->state.error == NULL)
+		stream->state.error = why != NULL ? why : "the compressed data is damaged";
+	return -1;
+}
+
+static ssize_t read_file(struct unpack_stream *stream)
+{
+	ssize_t bytes =
+		pread(stream->fd, stream->in, sizeof stream->in, (off_t)stream->state.file_offset);
+
+	if (bytes < 0)
+		return fail(stream, "the file cannot be read");
+	stream->state.file_offset += (uint64_t)bytes;
+	stream->state.is_at_file_end = bytes == 0;
+	return bytes;
+}
+
+/* A file may consist of several members (RFC 1952 §2.2). Like gzip, ignore padding after the last. */
+static ssize_t read_gzip(struct unpack_stream *stream)
+{
+	z_stream *gzip = &stream->gzip;
+
+	gzip->next_out = stream->out;
+	gzip->avail_out = sizeof stream->out;
+	while (gzip->avail_out == sizeof stream->out) {
+		int status;
+		if (gzip->avail_in == 0) {
+			ssize_t bytes = read_file(stream);
+			if (bytes < 0)
+				return -1;
+			if (bytes == 0)
+				return stream->is_in_member
+					       ? fail(stream, "the gzip data is truncated")
+					       : 0;
+			gzip->next_in = stream->in;
+			gzip->avail_in = (uInt)bytes;
+		}
+		if (!stream->is_in_member &&
+			(gzip->next_in[0] != 0x1f || inflateReset(gzip) != Z_OK))
+			return 0;
+		status = inflate(gzip, Z_NO_FLUSH);
+		stream->is_in_member = status != Z_STREAM_END;
+		if (status != Z_OK && status != Z_STREAM_END) {
+			/* Return what came before the damage: it shows what kind of file this is. */
+			fail(stream, "the gzip data is damaged");
+			break;
+		}
+	}
+	return (ssize_t)(sizeof stream->out - gzip->avail_out);
+}
+
+static la_ssize_t on_read(struct archive *archive, void *ctx, const void **ret_block)
+{
+	struct unpack_stream *stream = ctx;
+
+	(void)archive;
+	if (stream->state.error != NULL)
+		return -1;
+	*ret_block = stream->is_gzip ? stream->out : stream->in;
+	return stream->is_gzip ? read_gzip(stream) : read_file(stream);
+}
+
+struct unpack_stream *unpack_stream_new(int fd)
+{
+	struct unpack_stream *stream = calloc(1, sizeof *stream);
+	struct archive_entry *entry;
+	int status = ARCHIVE_FATAL;
+	uint8_t magic[2];
+
+	assert(stream != NULL);
+	stream->fd = fd;
+	stream->is_gzip = pread(fd, magic, 2, 0) == 2 && magic[0] == 0x1f && magic[1] == 0x8b;
+	stream->filters = archive_read_new();
+	assert(stream->filters != NULL);
+	archive_read_support_filter_gzip(stream->filters); /* some servers compress a second time */
+	archive_read_support_filter_xz(stream->filters);
+	archive_read_support_filter_zstd(stream->filters);
+	archive_read_support_filter_bzip2(stream->filters);
+	archive_read_support_format_raw(stream->filters);
+	archive_read_support_format_empty(stream->filters);
+	if (inflateInit2(&stream->gzip, GZIP_WINDOW_BITS) == Z_OK &&
+		archive_read_open(stream->filters, stream, NULL, on_read, NULL) == ARCHIVE_OK)
+		status = archive_read_next_header(stream->filters, &entry);
+	stream->has_ended = status != ARCHIVE_OK;
+	if (status != ARCHIVE_OK && status != ARCHIVE_EOF)
+		fail(stream, archive_error_string(stream->filters));
+	return stream;
+}
+
+void unpack_stream_free(struct unpack_stream *stream)
+{
+	if (stream == NULL)
+		return;
+	archive_read_free(stream->filters);
+	inflateEnd(&stream->gzip);
+	free(stream);
+}
+
+ssize_t unpack_stream_read(struct unpack_stream *stream, const void **ret_block)
+{
+	size_t bytes = 0, data_bytes;
+	int64_t offset;
+
+	while (!stream->has_ended && bytes == 0) {
+		int status = archive_read_data_block(stream->filters, ret_block, &bytes, &offset);
+		stream->has_ended = status != ARCHIVE_OK;
+		if (status != ARCHIVE_OK && status != ARCHIVE_EOF)
+			fail(stream, archive_error_string(stream->filters));
+	}
+	if (stream->has_ended)
+		return stream->state.error != NULL ? -1 : 0;
+	data_bytes = bytes;
+	while (data_bytes > 0 && ((const uint8_t *)*ret_block)[data_bytes - 1] == 0)
+		data_bytes--;
+	if (data_bytes > 0)
+		stream->state.data_bytes = stream->state.bytes + data_bytes;
+	stream->state.bytes += bytes;
+	return (ssize_t)bytes;
+}
+
+const struct unpack_stream_state *unpack_stream_state(const struct unpack_stream *stream)
+{
+	return &stream->state;
+}
