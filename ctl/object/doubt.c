@@ -2,13 +2,14 @@
 
 #include "proto/cred/suggest.h"
 #include "proto/rule/field.h"
+#include "proto/rule/initrd.h"
 #include "proto/wire/text.h"
 
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
-#define DOUBT_BYTES       400
 #define DOUBT_LEASE_S     10u /* what `cluster set lease=` asks for, too */
 #define DOUBT_NAMES_MAX   4096
 #define DOUBT_MAC_LETTERS 3 /* of a byte: "52:" */
@@ -61,15 +62,60 @@ static void doubt_match(const Pxe__Match *match, doubt_tell *tell, void *ctx)
 	}
 }
 
+bool doubt_is_iso(const char *path)
+{
+	size_t bytes = strlen(path);
+
+	return bytes > 4 && strcasecmp(path + bytes - 4, ".iso") == 0;
+}
+
+bool doubt_kernel_is_iso(const Pxe__Profile *profile, char ret_text[DOUBT_BYTES])
+{
+	snprintf(ret_text, DOUBT_BYTES,
+		"%.80s is an ISO, not a kernel. To boot it as it is, write --iso %.64s/%.80s "
+		"instead (in a site file: iso); to install a system from it, see pxectl profile "
+		"add-os",
+		profile->kernel, profile->image[0] != '\0' ? profile->image : "IMAGE",
+		profile->kernel);
+	return doubt_is_iso(profile->kernel);
+}
+
+static void doubt_profile(const Pxe__Profile *profile, doubt_tell *tell, void *ctx)
+{
+	char text[DOUBT_BYTES];
+
+	if (doubt_kernel_is_iso(profile, text))
+		tell(ctx, "kernel", 0, text);
+}
+
 void doubt_object(const ProtobufCMessage *object, doubt_tell *tell, void *ctx)
 {
 	assert(object != NULL && tell != NULL);
 	doubt_lease(object, tell, ctx);
 	if (object->descriptor == &pxe__group__descriptor)
 		doubt_match(((const Pxe__Group *)(const void *)object)->match, tell, ctx);
+	if (object->descriptor == &pxe__profile__descriptor)
+		doubt_profile((const Pxe__Profile *)(const void *)object, tell, ctx);
 }
 
 /* ---- files of an image */
+
+/* As the nodes find it: by its path, or the only one that differs from it in case. */
+static const Pxe__ImageFile *find_file(const Pxe__ImageVersion *version, const char *path)
+{
+	const Pxe__ImageFile *found = NULL;
+	size_t count = 0;
+
+	for (size_t i = 0; i < version->n_files; i++) {
+		if (strcmp(version->files[i]->path, path) == 0)
+			return version->files[i];
+		if (strcasecmp(version->files[i]->path, path) == 0) {
+			found = version->files[i];
+			count++;
+		}
+	}
+	return count == 1 ? found : NULL;
+}
 
 static void doubt_file(const char *path, const Pxe__ImageVersion *version, const char *field,
 	size_t index, doubt_tell *tell, void *ctx)
@@ -78,9 +124,9 @@ static void doubt_file(const char *path, const Pxe__ImageVersion *version, const
 	char text[2 * DOUBT_BYTES];
 	size_t count = 0;
 
+	if (find_file(version, path) != NULL)
+		return;
 	for (size_t i = 0; i < version->n_files; i++) {
-		if (strcmp(version->files[i]->path, path) == 0)
-			return;
 		if (count == DOUBT_NAMES_MAX) {
 			names[0] = suggest_nearest(path, names, count);
 			count = names[0] != NULL;
@@ -95,6 +141,35 @@ static void doubt_file(const char *path, const Pxe__ImageVersion *version, const
 	tell(ctx, field, index, text);
 }
 
+static void doubt_initrd(const Pxe__Profile *profile, size_t index,
+	const Pxe__ImageVersion *version, doubt_tell *tell, void *ctx)
+{
+	const char *whole = profile->initrd[index];
+	const Pxe__ImageFile *file;
+	struct initrd_entry entry;
+	char text[DOUBT_BYTES];
+
+	if (find_file(version, whole) != NULL)
+		return;
+	if (!initrd_split(whole, &entry)) {
+		doubt_file(whole, version, "initrd", index, tell, ctx);
+		if (strchr(whole, '=') != NULL)
+			tell(ctx, "initrd", index,
+				"in PATH=NAME, the name may have only letters, digits and . _ + - /");
+		return;
+	}
+	file = find_file(version, entry.path);
+	if (file == NULL && initrd_template(profile, entry.path) == NULL)
+		doubt_file(entry.path, version, "initrd", index, tell, ctx);
+	if (file != NULL && file->bytes > INITRD_FILE_MAX) {
+		snprintf(text, sizeof text,
+			"%.200s is too large for an initramfs, whose files must be smaller than 4 GiB: "
+			"machines cannot boot this profile",
+			entry.path);
+		tell(ctx, "initrd", index, text);
+	}
+}
+
 void doubt_files(
 	const Pxe__Profile *profile, const Pxe__ImageVersion *version, doubt_tell *tell, void *ctx)
 {
@@ -104,5 +179,7 @@ void doubt_files(
 	if (profile->kernel[0] != '\0')
 		doubt_file(profile->kernel, version, "kernel", 0, tell, ctx);
 	for (size_t i = 0; i < profile->n_initrd; i++)
-		doubt_file(profile->initrd[i], version, "initrd", i, tell, ctx);
+		doubt_initrd(profile, i, version, tell, ctx);
+	if (profile->iso[0] != '\0')
+		doubt_file(profile->iso, version, "iso", 0, tell, ctx);
 }

@@ -8,16 +8,24 @@
 #define CTL_OBJECT_DOUBT_H
 
 #include "proto/msg/records.pb-c.h"
+#include <stdbool.h>
 #include <stddef.h>
+
+#define DOUBT_BYTES 400
 
 /* Of a field of the record ("match.mac": of one inside), and which of a list; the text says what to
  * do, too. */
 typedef void doubt_tell(void *ctx, const char *field, size_t index, const char *text);
 
-/* A subnet, pool, group, host, the settings; of others there is nothing to tell. */
+/* A subnet, pool, group, host, profile, or the settings. */
 void doubt_object(const ProtobufCMessage *object, doubt_tell *tell, void *ctx);
 /* Files that the profile names and this version of its image has not. */
 void doubt_files(
 	const Pxe__Profile *profile, const Pxe__ImageVersion *version, doubt_tell *tell, void *ctx);
+
+/* By its name. */
+bool doubt_is_iso(const char *path);
+/* True, with what to write instead, if the profile's kernel is an ISO. */
+bool doubt_kernel_is_iso(const Pxe__Profile *profile, char ret_text[DOUBT_BYTES]);
 
 #endif

@@ -1,6 +1,7 @@
 /* Profiles: what to boot, and the menu that PXE firmware shows. */
 #include "ctl/object/edit.h"
 
+#include "ctl/object/edit_iso.h"
 #include "ctl/object/value.h"
 
 #include <assert.h>
@@ -59,9 +60,12 @@ int edit_profile(struct ctl *ctl, const struct invocation *in, Pxe__Profile *pro
 	assert(args_before != NULL);
 	if (result == CTL_OK)
 		result = set_menu(ctl, in, profile);
+	if (result == CTL_OK)
+		result = edit_iso(ctl, in, profile);
 	if (command_flag(in, "local"))
 		profile->local = true;
-	if (command_text(in, "kernel") != NULL || command_text(in, "script") != NULL)
+	if (command_text(in, "kernel") != NULL || command_text(in, "script") != NULL ||
+		(command_text(in, "iso") != NULL && profile->iso[0] != '\0'))
 		profile->local = command_flag(in, "local");
 	if (result == CTL_OK && in->command->profile != NULL)
 		result = in->command->profile->edit(ctl, in, args_before, profile);
@@ -69,7 +73,7 @@ int edit_profile(struct ctl *ctl, const struct invocation *in, Pxe__Profile *pro
 	if (result == CTL_OK && !boots_anything(profile)) {
 		return ctl_fail(ctl, CTL_USAGE,
 			"a profile needs something to boot: --image and --kernel, --root IMAGE, "
-			"--loader ARCH=PATH, --script FILE, --menu-item TEXT=PROFILE, or --local");
+			"--iso IMAGE/FILE, --loader ARCH=PATH, --script FILE, --menu-item TEXT=PROFILE, or --local");
 	}
 	return result;
 }

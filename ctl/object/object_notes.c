@@ -221,11 +221,29 @@ static void note_variables(struct ctl *ctl, const Pxe__Profile *profile)
 	}
 }
 
+static void note_iso(
+	const struct ctl *ctl, const struct invocation *in, const Pxe__Profile *profile)
+{
+	if (command_text(in, "iso") == NULL || profile->iso[0] == '\0')
+		return;
+	if (profile->kernel[0] != '\0' || profile->script[0] != '\0') {
+		ctl_note(ctl, "note: the profile boots its %s; the ISO only defines {{iso_url}}",
+			profile->kernel[0] != '\0' ? "kernel" : "script");
+		return;
+	}
+	ctl_note(ctl,
+		"note: under iPXE the ISO disappears when its kernel starts, so this suits only ISOs "
+		"that run from memory (firmware updaters, memory tests, network installers). UEFI "
+		"HTTP Boot loads the whole ISO into memory, where Linux may find it. For a "
+		"distribution's installer or live system, use pxectl profile add-os");
+}
+
 void object_notes_of_profile(
 	struct ctl *ctl, const struct invocation *in, const Pxe__Profile *profile)
 {
 	if (!ctl->quiet) {
 		note_image(ctl, in, profile);
+		note_iso(ctl, in, profile);
 		note_variables(ctl, profile);
 	}
 }

@@ -1,11 +1,14 @@
-/* Kernels and initrds that no machine could load: they are not in the profile's image. */
+/* Kernels, initrds and ISOs that no machine could load: they are not in the profile's image. */
 #include "ctl/site/site_check.h"
 
 #include "ctl/image/image_list.h"
 #include "ctl/object/doubt.h"
 #include "ctl/object/image_ref.h"
+#include "proto/rule/initrd.h"
 
+#include <dirent.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 
 #define PATH_BYTES 4096
@@ -25,13 +28,31 @@ static void warn(void *ctx, const char *field, size_t index, const char *text)
 	site_warn(files->site, site_item_node(files->profile, field, index), "%s", text);
 }
 
+/* Nodes serve a file whatever the case of the name that is asked for. */
 static bool is_there(const char *directory, const char *path)
 {
 	char text[PATH_BYTES];
+	size_t used = (size_t)snprintf(text, sizeof text, "%s", directory);
 	struct stat info;
 
-	return snprintf(text, sizeof text, "%s/%s", directory, path) >= (int)sizeof text ||
-	       stat(text, &info) == 0;
+	if (used + 1 + strlen(path) >= sizeof text)
+		return true;
+	for (const char *part = path; *part != '\0'; part += *part == '/') {
+		size_t bytes = strcspn(part, "/");
+		DIR *parent = opendir(text);
+		const struct dirent *entry;
+
+		snprintf(text + used, sizeof text - used, "/%.*s", (int)bytes, part);
+		while (parent != NULL && stat(text, &info) != 0 &&
+			(entry = readdir(parent)) != NULL)
+			if (strcasecmp(entry->d_name, text + used + 1) == 0)
+				memcpy(text + used + 1, entry->d_name, bytes);
+		if (parent != NULL)
+			closedir(parent);
+		used += 1 + bytes;
+		part += bytes;
+	}
+	return stat(text, &info) == 0;
 }
 
 static void check_in_directory(const struct files *files, const char *directory, const char *key,
@@ -53,8 +74,16 @@ static void check_directory(const struct files *files, const char *directory)
 	if (stat(directory, &info) != 0 || !S_ISDIR(info.st_mode))
 		return; /* what an archive holds is seen when it is pushed */
 	check_in_directory(files, directory, "kernel", 0, profile->kernel);
-	for (size_t i = 0; i < profile->n_initrd; i++)
-		check_in_directory(files, directory, "initrd", i, profile->initrd[i]);
+	check_in_directory(files, directory, "iso", 0, profile->iso);
+	for (size_t i = 0; i < profile->n_initrd; i++) {
+		const char *whole = profile->initrd[i];
+		struct initrd_entry entry;
+
+		if (is_there(directory, whole) || !initrd_split(whole, &entry))
+			check_in_directory(files, directory, "initrd", i, whole);
+		else if (initrd_template(profile, entry.path) == NULL)
+			check_in_directory(files, directory, "initrd", i, entry.path);
+	}
 }
 
 static void check_profile(struct files *files)
@@ -65,7 +94,7 @@ static void check_profile(struct files *files)
 	struct image_ref ref;
 	char error[256];
 
-	if ((profile->kernel[0] == '\0' && profile->n_initrd == 0) ||
+	if ((profile->kernel[0] == '\0' && profile->n_initrd == 0 && profile->iso[0] == '\0') ||
 		image_ref_parse(profile->image, &ref, error, sizeof error) != 0)
 		return;
 	image = site_find(files->site, SITE_IMAGE, ref.name);

@@ -2,6 +2,7 @@
 #include "ctl/site/site_impl.h"
 
 #include "ctl/object/edit_field.h"
+#include "ctl/object/edit_iso.h"
 #include "ctl/object/value.h"
 #include "proto/rule/rule.h"
 
@@ -147,6 +148,20 @@ static void read_owner(struct site *site, const struct yaml_node *node)
 	site->owner = node->text;
 }
 
+/* Without `image`, `iso` is IMAGE/FILE. */
+static void read_profile(struct site *site, const struct yaml_node *map)
+{
+	struct site_object *object = read_object(site, SITE_PROFILE, map);
+	Pxe__Profile *profile = object != NULL ? (Pxe__Profile *)(void *)object->message : NULL;
+
+	if (profile != NULL && profile->image[0] == '\0' && profile->iso[0] != '\0' &&
+		!edit_iso_split(profile)) {
+		site_error(site, site_key_node(object, "iso"),
+			"iso: write IMAGE/FILE, or name the image with the key 'image'");
+		object->broken = true;
+	}
+}
+
 static void read_section(struct site *site, const struct yaml_node *list, enum site_kind kind)
 {
 	if (yaml_tree_is_empty(list) || (list->kind == YAML_MAP && list->count == 0))
@@ -161,6 +176,8 @@ static void read_section(struct site *site, const struct yaml_node *list, enum s
 			read_subnet(site, item);
 		else if (kind == SITE_GROUP)
 			read_group(site, item);
+		else if (kind == SITE_PROFILE)
+			read_profile(site, item);
 		else
 			(void)read_object(site, kind, item);
 }

@@ -2,6 +2,7 @@
 
 #include "node/boot/boot_choice.h"
 #include "node/boot/boot_service.h"
+#include "node/boot/boot_url.h"
 #include "proto/wire/dhcp4_names.h"
 #include "proto/wire/text.h"
 
@@ -151,7 +152,7 @@ static void decide_rom(const struct boot_source *source, const struct boot_choic
 	const struct boot_client *client, const char *base, struct boot_decision *decision)
 {
 	struct boot_loader loader;
-	char problem[256];
+	char problem[256], encoded[BOOT_URL_PATH_BYTES];
 	int bytes = 0;
 
 	if (choice->local) {
@@ -164,7 +165,8 @@ static void decide_rom(const struct boot_source *source, const struct boot_choic
 	}
 	if (client->is_http) {
 		decision->kind = BOOT_HTTP;
-		bytes = snprintf(decision->file, sizeof decision->file, "%s/%s", base, loader.path);
+		bytes = snprintf(decision->file, sizeof decision->file, "%s/%s", base,
+			boot_url_path(loader.path, encoded));
 	} else {
 		decision->kind = BOOT_LOADER;
 		bytes = snprintf(decision->file, sizeof decision->file, "%s", loader.path);

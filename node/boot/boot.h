@@ -27,8 +27,9 @@ struct model_levels;
 
 /* Which files a version has whose record does not list them (ImageVersion.list_files). */
 struct boot_lists {
-	/* 1; 0: it has none of this path; or negative: not known here, or not now. May be NULL. */
-	int (*has)(void *ctx, const Pxe__ImageVersion *version, const char *path);
+	/* As boot_image_file(). May be NULL. */
+	int (*has)(
+		void *ctx, const Pxe__ImageVersion *version, const char *path, uint64_t *ret_bytes);
 	void *ctx;
 };
 
@@ -53,7 +54,9 @@ struct boot_source {
 	/* Optional (NULL: files are taken to be there): lets a decision say that the image lacks
 	 * the program it names. */
 	const Pxe__ImageVersion *(*version)(void *ctx, const char *image, const uint8_t digest[32]);
-	struct boot_lists lists; /* as the last one */
+	/* Optional: the same by the first hexadecimal digits of the digest. */
+	const Pxe__ImageVersion *(*pinned)(void *ctx, const char *image, const char *digits);
+	struct boot_lists lists; /* optional, too */
 	/* Optional: what the levels of the configuration say for the machine, store/model/levels.h.
 	 */
 	void (*levels)(

@@ -2,7 +2,6 @@
 
 #include "node/boot/boot_script.h"
 #include "proto/wire/dhcp4_names.h"
-#include "proto/wire/text.h"
 #include "store/model/table.h"
 
 #include <assert.h>
@@ -129,32 +128,13 @@ static void use_all(struct check *check)
 
 /* ---- one profile. Each check returns false with a line in ret_cause if it finds a fault. */
 
-static bool find_pinned(void *ctx, const void *object)
-{
-	struct boot_image *image = ctx;
-	const Pxe__ImageVersion *version = object;
-	const char *pin = strchr(image->reference, '@') + 1;
-	char digits[65];
-
-	if (strcmp(version->image, image->name) != 0)
-		return true;
-	text_hex_format(version->digest.data, version->digest.len, digits, sizeof digits);
-	if (strncmp(digits, pin, strlen(pin)) == 0)
-		image->version = version;
-	return image->version == NULL;
-}
-
 /* The version must exist, and some node must hold its files. */
 static bool check_image(const struct check *check, const char *reference,
 	struct boot_image *ret_image, char ret_cause[BOOT_CHECK_CAUSE_BYTES])
 {
-	if (!boot_image_find(
+	if (!boot_image_open(
 		    &check->source, reference, ret_image, ret_cause, BOOT_CHECK_CAUSE_BYTES))
 		return false;
-	if (ret_image->version == NULL) {
-		model_each(check->model, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, find_pinned,
-			ret_image);
-	}
 	if (ret_image->version == NULL) {
 		snprintf(ret_cause, BOOT_CHECK_CAUSE_BYTES,
 			"version %s does not exist: push it again, or name one that pxectl image "
@@ -280,15 +260,16 @@ static bool starts_kernel(const struct boot_choice *choice, uint16_t arch)
 static bool check_files(const struct check *check, const struct boot_script_work *work,
 	char ret_cause[BOOT_CHECK_CAUSE_BYTES])
 {
-	bool has_kernel = starts_kernel(&work->choice, work->client->arch);
+	bool has_files = starts_kernel(&work->choice, work->client->arch) ||
+			 boot_profile_boots_iso(work->choice.profile);
 	char text[CHECK_TEXT_BYTES];
 	struct boot_image image;
 
-	if (!has_kernel && work->choice.image[0] == '\0')
+	if (!has_files && work->choice.image[0] == '\0')
 		return true;
 	if (!check_image(check, work->choice.image, &image, ret_cause))
 		return false;
-	if (!has_kernel || boot_script_kernel_check(work, &image, text, sizeof text))
+	if (!has_files || boot_script_files_check(work, &image, text, sizeof text))
 		return true;
 	snprintf(ret_cause, BOOT_CHECK_CAUSE_BYTES,
 		"%s: push the image with that file, or correct the path with pxectl profile set",

@@ -326,7 +326,8 @@ void boot_choose_of_menu(const struct boot_source *source, const struct boot_cli
 
 bool boot_profile_has_script(const Pxe__Profile *profile)
 {
-	return is_set(profile->kernel) || is_set(profile->script) || boot_profile_has_menu(profile);
+	return is_set(profile->kernel) || is_set(profile->script) ||
+	       boot_profile_has_menu(profile) || boot_profile_boots_iso(profile);
 }
 
 /* "NAME@DIGITS" -> NAME and DIGITS; false if it is not of that form. */
@@ -441,24 +442,4 @@ void boot_image_refer(
 		refer_to_image(source, text, &image, &digest, problem, sizeof problem)
 			? image.reference
 			: "");
-}
-
-int boot_image_look(const struct boot_image *image, const char *path)
-{
-	const Pxe__ImageVersion *version = image->version;
-	const struct boot_lists *lists = &image->lists;
-
-	if (version == NULL)
-		return -1;
-	if (version->list_files != 0)
-		return lists->has != NULL ? lists->has(lists->ctx, version, path) : -1;
-	for (size_t i = 0; i < version->n_files; i++)
-		if (strcmp(version->files[i]->path, path) == 0)
-			return 1;
-	return 0;
-}
-
-bool boot_image_has(const struct boot_image *image, const char *path)
-{
-	return boot_image_look(image, path) != 0;
 }

@@ -62,7 +62,13 @@ bool boot_image_find(const struct boot_source *source, const char *text,
 /* What URLs call it, "NAME@DIGITS"; "": it is not there. Reads no version: their lists are long. */
 void boot_image_refer(
 	const struct boot_source *source, const char *text, char *ret_reference, size_t bytes);
-/* 1, 0, or negative: not known. */
+/* As boot_image_find(), but it also looks up a version that is named by digits, which is slower. */
+bool boot_image_open(const struct boot_source *source, const char *text,
+	struct boot_image *ret_image, char *ret_problem, size_t problem_bytes);
+/* Has it that file, or exactly one whose path differs only in case? 1, with its size; 0; or
+ * negative: not known. */
+int boot_image_file(const struct boot_image *image, const char *path, uint64_t *ret_bytes);
+/* The same without the size. */
 int boot_image_look(const struct boot_image *image, const char *path);
 /* Or may have: what is not known is taken to be there. */
 bool boot_image_has(const struct boot_image *image, const char *path);
@@ -91,6 +97,12 @@ bool boot_once_is_open(const Pxe__Once *once);
 
 /* Does the profile have a menu from which somebody has to choose? It may be NULL. */
 bool boot_profile_has_menu(const Pxe__Profile *profile);
+
+/* Does the profile boot its ISO as it is? It may be NULL. */
+bool boot_profile_boots_iso(const Pxe__Profile *profile);
+/* Does it start the shim of its own image, whose GRUB then needs a generated configuration? It may
+ * be NULL. */
+bool boot_profile_has_own_shim(const Pxe__Profile *profile);
 
 /* Does the profile have something that an iPXE script can start? */
 bool boot_profile_has_script(const Pxe__Profile *profile);

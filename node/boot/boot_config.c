@@ -90,6 +90,8 @@ enum boot_config_kind boot_config_kind_of(struct boot_script_work *work, boot_co
 		return BOOT_CONFIG_ITEMS;
 	if (choice->profile != NULL && can_start(choice->profile, own))
 		return is_set(own(choice->profile)) ? BOOT_CONFIG_OWN : BOOT_CONFIG_KERNEL;
+	if (boot_profile_boots_iso(choice->profile))
+		return problem(work, "only iPXE and UEFI HTTP Boot can start a plain ISO");
 	snprintf(text, sizeof text,
 		"profile %.63s has nothing that this boot program can start: pxectl profile set "
 		"%.63s --kernel PATH",
@@ -97,14 +99,14 @@ enum boot_config_kind boot_config_kind_of(struct boot_script_work *work, boot_co
 	return problem(work, text);
 }
 
-int boot_config_kernel(const struct boot_script_work *work, struct boot_image *ret_image,
-	char *ret_error, size_t error_bytes)
+struct boot_initrds *boot_config_kernel(const struct boot_script_work *work,
+	struct boot_image *ret_image, char *ret_error, size_t error_bytes)
 {
-	bool is_there = boot_image_find(work->source, work->choice.image, ret_image, ret_error,
-				error_bytes) &&
-			boot_script_kernel_check(work, ret_image, ret_error, error_bytes);
-
-	return is_there ? 0 : -EINVAL;
+	if (!boot_image_open(work->source, work->choice.image, ret_image, ret_error, error_bytes) ||
+		!boot_script_files_check(work, ret_image, ret_error, error_bytes))
+		return NULL;
+	return boot_initrds_new(
+		work, ret_image, BOOT_INITRD_GRUB_OR_PXELINUX, ret_error, error_bytes);
 }
 
 int boot_config_args(const struct boot_script_work *work, size_t node, char **ret_args,

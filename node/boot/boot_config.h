@@ -7,6 +7,7 @@
 #ifndef NODE_BOOT_BOOT_CONFIG_H
 #define NODE_BOOT_BOOT_CONFIG_H
 
+#include "node/boot/boot_initrd.h"
 #include "node/boot/boot_script.h"
 
 #define BOOT_CONFIG_ERROR_BYTES 512
@@ -36,11 +37,10 @@ struct boot_script_work *boot_config_item(
 	const struct boot_script_work *work, const char *profile_name, boot_config_own own);
 enum boot_config_kind boot_config_kind_of(struct boot_script_work *work, boot_config_own own);
 
-/* The image of the profile's kernel, which has all its files. 0, or -EINVAL with a line in
- * ret_error.
- */
-int boot_config_kernel(const struct boot_script_work *work, struct boot_image *ret_image,
-	char *ret_error, size_t error_bytes);
+/* The image of the profile's kernel, which has all its files, and the initrds to load: heap
+ * (free()). NULL, with a line in ret_error, if the kernel cannot be started. */
+struct boot_initrds *boot_config_kernel(const struct boot_script_work *work,
+	struct boot_image *ret_image, char *ret_error, size_t error_bytes);
 /* The kernel's arguments if the node of that index serves; a service address is named in any case.
  * 0, and *ret_args is heap: one line, control bytes as blanks; or -EINVAL. */
 int boot_config_args(const struct boot_script_work *work, size_t node, char **ret_args,

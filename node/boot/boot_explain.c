@@ -1,6 +1,7 @@
 #include "node/boot/boot.h"
 
 #include "node/boot/boot_choice.h"
+#include "node/boot/boot_initrd.h"
 #include "node/boot/boot_vars.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/msg/once_text.h"
@@ -267,6 +268,27 @@ static void explain_file(Pxe__BootExplanation *explanation, const char *value, c
 	}
 }
 
+static void explain_initrd(Pxe__BootExplanation *explanation, const char *from,
+	const struct boot_image *image, const Pxe__Profile *profile, size_t index)
+{
+	struct boot_initrd initrd;
+	char problem[320];
+	bool is_good = image != NULL &&
+		       boot_initrd_find(profile, index, image, &initrd, problem, sizeof problem);
+
+	if (is_good && initrd.entry.name[0] != '\0') {
+		boot_explain_line(explanation, "initrd", from, "%s %s as /%s",
+			initrd.template != NULL ? "template" : "file", initrd.entry.path,
+			initrd.entry.name);
+	} else {
+		boot_explain_line(explanation, "initrd", from, "%s", profile->initrd[index]);
+	}
+	if (image != NULL && !is_good) {
+		boot_explain_line(explanation, "problem", from,
+			"%s: push the image again, or correct the profile", problem);
+	}
+}
+
 static void explain_menu(Pxe__BootExplanation *explanation, const Pxe__Profile *profile)
 {
 	char from[96];
@@ -289,13 +311,15 @@ static void explain_kernel(const struct boot_source *source, Pxe__BootExplanatio
 
 	snprintf(from, sizeof from, "profile %.63s", profile->name);
 	if (choice->image[0] != '\0') {
-		if (boot_image_find(source, choice->image, &image, problem, sizeof problem)) {
+		if (boot_image_open(source, choice->image, &image, problem, sizeof problem)) {
 			boot_explain_line(explanation, "image", from, "%s", image.reference);
 			found = &image;
 		} else {
 			boot_explain_line(explanation, "problem", from, "%s", problem);
 		}
 	}
+	if (profile->iso[0] != '\0')
+		explain_file(explanation, "iso", from, found, profile->iso);
 	if (profile->script != NULL && profile->script[0] != '\0') {
 		boot_explain_line(
 			explanation, "script", from, "its own, %zu bytes", strlen(profile->script));
@@ -305,7 +329,7 @@ static void explain_kernel(const struct boot_source *source, Pxe__BootExplanatio
 		return;
 	explain_file(explanation, "kernel", from, found, boot_choice_kernel(choice, arch));
 	for (size_t i = 0; i < profile->n_initrd && i < EXPLAIN_INITRD_MAX; i++)
-		explain_file(explanation, "initrd", from, found, profile->initrd[i]);
+		explain_initrd(explanation, from, found, profile, i);
 	if (profile->args != NULL && profile->args[0] != '\0')
 		boot_explain_line(explanation, "args", from, "%s", profile->args);
 }

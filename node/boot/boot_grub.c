@@ -55,7 +55,7 @@ static void put_local(FILE *out)
 	      "    boot\n"
 	      "  fi\n"
 	      "fi\n"
-	      "exit\n",
+	      "exit 1\n",
 		out);
 }
 
@@ -101,10 +101,10 @@ static void put_nodes(const struct boot_script_work *work, FILE *out)
 	fputs("fi\n", out);
 }
 
-/* A path of the image on the node that a variable names. */
-static void put_path(FILE *out, const char *node, const struct boot_image *image, const char *path)
+/* A path on the node that a variable names. The folder needs no quotes. */
+static void put_path(FILE *out, const char *node, const char *folder, const char *path)
 {
-	fprintf(out, " \"$%s\"/%s/", node, image->reference);
+	fprintf(out, " \"$%s\"/%s/", node, folder);
 	put_quoted(out, path, strlen(path));
 }
 
@@ -146,7 +146,7 @@ static int put_linux(const struct boot_script_work *work, const struct boot_imag
 		if (err == 0) {
 			snprintf(node, sizeof node, "node%zu", i);
 			fputs(i == 0 ? "  if linux" : "  elif linux", out);
-			put_path(out, node, image,
+			put_path(out, node, image->reference,
 				boot_choice_kernel(&work->choice, work->client->arch));
 			put_args(out, args);
 			fprintf(out, "; then\n    set pxe_from=%zu\n", i);
@@ -158,17 +158,20 @@ static int put_linux(const struct boot_script_work *work, const struct boot_imag
 }
 
 /* The initrds from the node that gave the kernel, from the next when that fails. */
-static void put_initrds(
-	const struct boot_script_work *work, const struct boot_image *image, size_t from, FILE *out)
+static void put_initrds(const struct boot_script_work *work, const struct boot_initrds *initrds,
+	size_t from, FILE *out)
 {
-	const Pxe__Profile *profile = work->choice.profile;
-
 	fprintf(out, "if [ \"$pxe_from\" = %zu ]; then\n  for node in", from);
 	for (size_t i = 0; i < work->base_url_count; i++)
 		fprintf(out, " \"$node%zu\"", (from + i) % work->base_url_count);
 	fputs("; do\n    if initrd", out);
-	for (size_t i = 0; i < profile->n_initrd; i++)
-		put_path(out, "node", image, profile->initrd[i]);
+	for (size_t i = 0; i < initrds->count; i++) {
+		const char *path = initrds->part[i].path;
+		char folder[BOOT_REFERENCE_BYTES];
+
+		snprintf(folder, sizeof folder, "%.*s", (int)strcspn(path, "/"), path);
+		put_path(out, "node", folder, path + strlen(folder) + 1);
+	}
 	fputs("; then\n      boot\n    fi\n  done\nfi\n", out);
 }
 
@@ -192,9 +195,9 @@ static void put_rounds(const char *round, FILE *out)
 
 /* One round over all nodes, as heap text. */
 static int write_round(const struct boot_script_work *work, const struct boot_image *image,
-	char **ret_text, char *ret_error, size_t error_bytes)
+	const struct boot_initrds *initrds, char **ret_text, char *ret_error, size_t error_bytes)
 {
-	bool has_initrd = work->choice.profile->n_initrd > 0;
+	bool has_initrd = initrds->count > 0;
 	size_t size = 0;
 	FILE *out = open_memstream(ret_text, &size);
 	int err;
@@ -203,7 +206,7 @@ static int write_round(const struct boot_script_work *work, const struct boot_im
 		abort();
 	err = put_linux(work, image, out, ret_error, error_bytes);
 	for (size_t i = 0; err == 0 && has_initrd && i < work->base_url_count; i++)
-		put_initrds(work, image, i, out);
+		put_initrds(work, initrds, i, out);
 	if (!has_initrd)
 		put_boot(out);
 	if (fclose(out) != 0)
@@ -216,15 +219,17 @@ static void put_kernel(const struct boot_script_work *work, FILE *out)
 	char error[BOOT_CONFIG_ERROR_BYTES] = "no node gave kernel and initrd", line[256];
 	char *round = NULL;
 	struct boot_image image;
+	struct boot_initrds *initrds = boot_config_kernel(work, &image, error, sizeof error);
 
-	if (boot_config_kernel(work, &image, error, sizeof error) == 0 &&
-		write_round(work, &image, &round, error, sizeof error) == 0) {
+	if (initrds != NULL &&
+		write_round(work, &image, initrds, &round, error, sizeof error) == 0) {
 		snprintf(line, sizeof line, "Booting %s (%s)", work->choice.profile_name,
 			image.reference);
 		put_say(out, line);
 		put_rounds(round, out);
 	}
 	free(round);
+	free(initrds);
 	put_problem(out, error);
 }
 

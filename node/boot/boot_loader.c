@@ -144,6 +144,9 @@ static bool loader_own(const struct boot_choice *choice, uint16_t arch, struct b
 		profile != NULL ? loader_of(profile->loaders, profile->n_loaders, arch) : NULL;
 	int bytes;
 
+	/* UEFI HTTP Boot loads an ISO into a RAM disk and boots that (UEFI 2.10 §24.7.3.1). */
+	if (path == NULL && boot_profile_boots_iso(profile) && dhcp4_arch_is_http(arch))
+		path = profile->iso;
 	if (path == NULL)
 		return false;
 	bytes = snprintf(loader->path, sizeof loader->path, "%s/%s",
@@ -173,9 +176,25 @@ const char *boot_choice_kernel(const struct boot_choice *choice, uint16_t arch)
 	return program != NULL && !starts_kernels(program) ? program : profile->kernel;
 }
 
-/* Starts at *index; NULL: no (more) path. */
+bool boot_profile_boots_iso(const Pxe__Profile *profile)
+{
+	return profile != NULL && profile->iso[0] != '\0' && profile->kernel[0] == '\0' &&
+	       profile->script[0] == '\0' && profile->grub_script[0] == '\0' &&
+	       profile->pxelinux_script[0] == '\0' && profile->menu == NULL && !profile->local;
+}
+
+bool boot_profile_has_own_shim(const Pxe__Profile *profile)
+{
+	return profile != NULL && profile->chain == PXE__CHAIN__CHAIN_SHIM &&
+	       profile->n_loaders > 0 &&
+	       (profile->kernel[0] != '\0' || profile->grub_script[0] != '\0');
+}
+
+/* Starts at *index; NULL: no (more) path. GRUB and PXELINUX cannot start a plain ISO. */
 static const char *chain_next(const Pxe__Profile *profile, const char *arch, size_t *index)
 {
+	if (boot_profile_boots_iso(profile))
+		return NULL;
 	for (; *index < sizeof loader_chain / sizeof loader_chain[0]; (*index)++)
 		if (loader_chain[*index].chain == profile->chain &&
 			strcmp(dhcp4_arch_name(loader_chain[*index].arch), arch) == 0)

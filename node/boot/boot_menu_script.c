@@ -42,19 +42,19 @@ static void put_self(const struct boot_script_work *script, const char *first, F
 	}
 }
 
-/* Ask each node in turn for the script of what was chosen. */
+/* Ask each node in turn for the script of what was chosen. It replaces this one, so its exit status
+ * goes to the firmware and is not mistaken for a failed download. */
 static void put_chosen(const struct boot_script_work *script, const char *first, FILE *out)
 {
 	boot_script_rounds_begin(script, out);
 	for (size_t i = 0; i < script->base_url_count; i++) {
-		boot_script_chain(i, out);
+		boot_script_try(i, "chain --autofree --replace", out);
 		put_self(script, first, out);
 		if (script->client->profile[0] != '\0' && strncmp(first, "item", 4) == 0) {
 			fputs("&profile=", out);
 			boot_script_path(out, script->client->profile);
 		}
 		boot_script_next(script, i, out);
-		fputs("exit\n", out);
 	}
 	boot_script_rounds_end(script, out);
 }
@@ -81,7 +81,8 @@ void boot_menu_script_items(const struct boot_script_work *script, FILE *out)
 	fputs("choose ", out);
 	if (menu->timeout_s < DHCP4_MENU_FOR_EVER)
 		fprintf(out, "--timeout %u ", menu->timeout_s * 1000);
-	fputs("selected || exit\niseq ${selected} 0 && exit ||\n", out);
+	fputs("selected || " BOOT_SCRIPT_EXIT "\niseq ${selected} 0 && " BOOT_SCRIPT_EXIT " ||\n",
+		out);
 	put_chosen(script, "item=${selected}", out);
 }
 
@@ -105,7 +106,9 @@ void boot_menu_script_all(const struct boot_script_work *script, FILE *out)
 	fputs("menu What shall this machine boot?\nitem local The local disk\n", out);
 	if (script->source->each_profile != NULL)
 		script->source->each_profile(script->source->ctx, put_profile_item, out);
-	fputs("choose selected || exit\niseq ${selected} local && exit ||\n", out);
+	fputs("choose selected || " BOOT_SCRIPT_EXIT "\niseq ${selected} local && " BOOT_SCRIPT_EXIT
+	      " ||\n",
+		out);
 	put_chosen(script, "profile=${selected}", out);
 }
 

@@ -1,8 +1,8 @@
 #include "node/boot/boot.h"
 
-#include "store/model/model.h"
-
+#include "proto/wire/text.h"
 #include "store/model/levels.h"
+#include "store/model/model.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -49,6 +49,34 @@ static const Pxe__ImageVersion *model_source_version(
 	void *ctx, const char *image, const uint8_t digest[32])
 {
 	return model_image_version(ctx, image, digest);
+}
+
+struct pinned {
+	const char *image, *digits;
+	const Pxe__ImageVersion *version;
+};
+
+static bool find_pinned(void *ctx, const void *object)
+{
+	struct pinned *pinned = ctx;
+	const Pxe__ImageVersion *version = object;
+	char digits[65];
+
+	if (strcmp(version->image, pinned->image) != 0)
+		return true;
+	text_hex_format(version->digest.data, version->digest.len, digits, sizeof digits);
+	if (strncmp(digits, pinned->digits, strlen(pinned->digits)) == 0)
+		pinned->version = version;
+	return pinned->version == NULL;
+}
+
+static const Pxe__ImageVersion *model_source_pinned(
+	void *ctx, const char *image, const char *digits)
+{
+	struct pinned pinned = {image, digits, NULL};
+
+	model_each(ctx, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, find_pinned, &pinned);
+	return pinned.version;
 }
 
 static const Pxe__Place *model_source_place(void *ctx, const uint8_t *ip, size_t ip_bytes)
@@ -111,6 +139,7 @@ void boot_source_of_model(const struct model *model, struct boot_source *ret_sou
 		.image = model_source_image,
 		.member = model_source_member,
 		.version = model_source_version,
+		.pinned = model_source_pinned,
 		.once = model_source_once,
 		.place = model_source_place,
 		.each_profile = model_source_each_profile,

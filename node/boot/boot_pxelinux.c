@@ -81,11 +81,25 @@ static int check_path(const char *path, char *ret_error, size_t error_bytes)
 	return 0;
 }
 
-static int check_uboot(const Pxe__Profile *profile, char *ret_error, size_t error_bytes)
+/* What a label needs. */
+struct kernel {
+	struct boot_image image;
+	struct boot_initrds *initrds;
+	char *args;
+};
+
+static int check_uboot(const Pxe__Profile *profile, const struct boot_initrds *initrds,
+	char *ret_error, size_t error_bytes)
 {
-	if (profile->n_initrd > 1) {
+	if (initrds->has_named) {
+		snprintf(ret_error, error_bytes,
+			"U-Boot loads one initrd and cannot add the named files of profile %.63s",
+			profile->name);
+		return -EINVAL;
+	}
+	if (initrds->count > 1) {
 		snprintf(ret_error, error_bytes, "U-Boot loads one initrd, profile %.63s has %zu",
-			profile->name, profile->n_initrd);
+			profile->name, initrds->count);
 		return -EINVAL;
 	}
 	return 0;
@@ -96,23 +110,22 @@ static const char *writer_kernel(const struct writer *writer)
 	return boot_choice_kernel(&writer->work->choice, writer->work->client->arch);
 }
 
-static int check_kernel(const struct writer *writer, const struct boot_image *image,
-	const char *args, char *ret_error, size_t error_bytes)
+static int check_kernel(const struct writer *writer, const struct kernel *kernel, char *ret_error,
+	size_t error_bytes)
 {
-	const Pxe__Profile *profile = writer->work->choice.profile;
-	size_t initrds = 0, whole;
+	const struct boot_initrds *initrds = kernel->initrds;
+	size_t whole = strlen(kernel->args) + sizeof " initrd=";
 	int err = check_path(writer_kernel(writer), ret_error, error_bytes);
 
-	for (size_t i = 0; err == 0 && i < profile->n_initrd; i++) {
-		err = check_path(profile->initrd[i], ret_error, error_bytes);
-		initrds += strlen(profile->initrd[i]) + strlen(image->reference) + 5;
+	for (size_t i = 0; err == 0 && i < initrds->count; i++) {
+		err = check_path(strchr(initrds->part[i].path, '/') + 1, ret_error, error_bytes);
+		whole += strlen(initrds->part[i].path) + strlen("::/,");
 	}
 	if (err == 0 && writer->uboot)
-		err = check_uboot(profile, ret_error, error_bytes);
-	if (err == 0 && !args_check(writer->uboot ? ARGS_UBOOT : ARGS_PXELINUX, args, ret_error,
-				error_bytes))
+		err = check_uboot(writer->work->choice.profile, initrds, ret_error, error_bytes);
+	if (err == 0 && !args_check(writer->uboot ? ARGS_UBOOT : ARGS_PXELINUX, kernel->args,
+				ret_error, error_bytes))
 		err = -EINVAL;
-	whole = strlen(args) + initrds + sizeof " initrd=";
 	if (err == 0 && whole > PXELINUX_COMMAND_MAX) {
 		snprintf(ret_error, error_bytes,
 			"kernel arguments and initrds have %zu bytes, a kernel takes %d", whole,
@@ -122,42 +135,57 @@ static int check_kernel(const struct writer *writer, const struct boot_image *im
 	return err;
 }
 
+/* False, with a line in ret_error, if it cannot be started. kernel_fini() follows in any case. */
+static bool kernel_init(
+	struct kernel *kernel, const struct writer *writer, char *ret_error, size_t error_bytes)
+{
+	kernel->args = NULL;
+	kernel->initrds = boot_config_kernel(writer->work, &kernel->image, ret_error, error_bytes);
+	return kernel->initrds != NULL &&
+	       boot_config_args(writer->work, 0, &kernel->args, ret_error, error_bytes) == 0 &&
+	       check_kernel(writer, kernel, ret_error, error_bytes) == 0;
+}
+
+static void kernel_fini(struct kernel *kernel)
+{
+	free(kernel->initrds);
+	free(kernel->args);
+}
+
 /* "LABEL linux" and what is in it. */
 static void put_label(const struct writer *writer, const char *label, const char *title,
-	const struct boot_image *image, const char *args)
+	const struct kernel *kernel)
 {
-	const Pxe__Profile *profile = writer->work->choice.profile;
+	const struct boot_initrds *initrds = kernel->initrds;
 	const char *root = writer->uboot ? "/" : "::/";
 	FILE *out = writer->out;
 
 	fprintf(out, "LABEL %s\n  MENU LABEL ", label);
 	boot_config_plain(out, title);
-	fprintf(out, "\n  LINUX %s%s/%s\n", root, image->reference, writer_kernel(writer));
-	for (size_t i = 0; i < profile->n_initrd; i++) {
-		fprintf(out, "%s%s%s/%s%s", i == 0 ? "  INITRD " : ",", root, image->reference,
-			profile->initrd[i], i + 1 == profile->n_initrd ? "\n" : "");
+	fprintf(out, "\n  LINUX %s%s/%s\n", root, kernel->image.reference, writer_kernel(writer));
+	for (size_t i = 0; i < initrds->count; i++) {
+		fprintf(out, "%s%s%s%s", i == 0 ? "  INITRD " : ",", root, initrds->part[i].path,
+			i + 1 == initrds->count ? "\n" : "");
 	}
-	if (args[strspn(args, " ")] != '\0')
-		fprintf(out, "  APPEND %s\n", args);
+	if (kernel->args[strspn(kernel->args, " ")] != '\0')
+		fprintf(out, "  APPEND %s\n", kernel->args);
 }
 
 static void put_kernel(const struct writer *writer)
 {
-	char error[BOOT_CONFIG_ERROR_BYTES], line[256], *args = NULL;
-	struct boot_image image;
+	char error[BOOT_CONFIG_ERROR_BYTES], line[256];
+	struct kernel kernel;
 
-	if (boot_config_kernel(writer->work, &image, error, sizeof error) != 0 ||
-		boot_config_args(writer->work, 0, &args, error, sizeof error) != 0 ||
-		check_kernel(writer, &image, args, error, sizeof error) != 0) {
+	if (!kernel_init(&kernel, writer, error, sizeof error)) {
 		put_problem(writer, error);
 	} else {
 		snprintf(line, sizeof line, "Booting %s (%s)", writer->work->choice.profile_name,
-			image.reference);
+			kernel.image.reference);
 		put_note(writer, line);
 		put_default(writer, "linux", 0);
-		put_label(writer, "linux", writer->work->choice.profile_name, &image, args);
+		put_label(writer, "linux", writer->work->choice.profile_name, &kernel);
 	}
-	free(args);
+	kernel_fini(&kernel);
 }
 
 /* Longer lines would be read as two. */
@@ -210,22 +238,20 @@ static void put_entry(
 	const struct writer *menu, const struct boot_script_work *item, const char *title)
 {
 	struct writer writer = {item, menu->out, menu->uboot};
-	char error[BOOT_CONFIG_ERROR_BYTES], line[BOOT_CONFIG_ERROR_BYTES + 96], *args = NULL;
-	struct boot_image image;
+	char error[BOOT_CONFIG_ERROR_BYTES], line[BOOT_CONFIG_ERROR_BYTES + 96];
+	struct kernel kernel;
 
 	if (item->choice.local)
 		return; /* stands there already */
-	if (boot_config_kernel(item, &image, error, sizeof error) != 0 ||
-		boot_config_args(item, 0, &args, error, sizeof error) != 0 ||
-		check_kernel(&writer, &image, args, error, sizeof error) != 0) {
+	if (!kernel_init(&kernel, &writer, error, sizeof error)) {
 		snprintf(line, sizeof line, "%.63s cannot be started: %.400s",
 			item->choice.profile_name, error);
 		put_choice(&writer, "", line);
 	} else {
 		put_choice(&writer, item->choice.profile_name, title);
-		put_label(&writer, item->choice.profile_name, title, &image, args);
+		put_label(&writer, item->choice.profile_name, title, &kernel);
 	}
-	free(args);
+	kernel_fini(&kernel);
 }
 
 static const char *no_own_text(const Pxe__Profile *profile)

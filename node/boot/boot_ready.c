@@ -111,19 +111,25 @@ static bool check_texts(const struct boot_vars *vars, char *ret_error)
 	return is_good;
 }
 
+static bool check_files(const struct boot_script_work *work, char *ret_error)
+{
+	const size_t bytes = BOOT_READY_ERROR_BYTES;
+	struct boot_image image;
+
+	return boot_image_open(work->source, work->choice.image, &image, ret_error, bytes) &&
+	       boot_script_files_check(work, &image, ret_error, bytes);
+}
+
 static bool check_kernel(const struct boot_script_work *work, char *ret_error)
 {
 	const size_t bytes = BOOT_READY_ERROR_BYTES;
 	enum args_program program = args_program_of(work->choice.profile->chain);
-	struct boot_image image;
 	char *args = NULL;
-	bool is_good =
-		boot_image_find(work->source, work->choice.image, &image, ret_error, bytes) &&
-		boot_script_kernel_check(work, &image, ret_error, bytes) &&
-		(program != ARGS_IPXE ||
-			boot_vars_check_args(&work->vars, ret_error, bytes) == 0) &&
-		boot_vars_render_args(&work->vars, &args, ret_error, bytes) == 0 &&
-		args_check(program, args, ret_error, bytes);
+	bool is_good = check_files(work, ret_error) &&
+		       (program != ARGS_IPXE ||
+			       boot_vars_check_args(&work->vars, ret_error, bytes) == 0) &&
+		       boot_vars_render_args(&work->vars, &args, ret_error, bytes) == 0 &&
+		       args_check(program, args, ret_error, bytes);
 
 	free(args);
 	return is_good;
@@ -144,6 +150,7 @@ static bool check(struct ready *ready, const Pxe__Host *host, char *ret_error)
 	ready->guesses = (struct template_values){ready, guess};
 	work->vars.fallback = &ready->guesses;
 	return (work->choice.profile->kernel[0] == '\0' || check_kernel(work, ret_error)) &&
+	       (!boot_profile_boots_iso(work->choice.profile) || check_files(work, ret_error)) &&
 	       check_texts(&work->vars, ret_error);
 }
 

@@ -12,6 +12,12 @@
 /* A download without progress for so long has failed (iPXE's --timeout, since 2013). */
 #define BOOT_SCRIPT_STALL_MS 4000
 
+/* Leaves iPXE for the next boot device. After a plain "exit", UEFI firmware takes the boot for
+ * finished and opens its own menu (UEFI 2.10 §3.1.1). */
+#define BOOT_SCRIPT_EXIT "exit 1"
+/* Runs the program that was fetched last. Its failure is not a failure of the node. */
+#define BOOT_SCRIPT_RUN "boot ||\n" BOOT_SCRIPT_EXIT "\n"
+
 /* A script that is being written. */
 struct boot_script_work {
 	const struct boot_source *source;
@@ -33,17 +39,16 @@ void boot_script_problem(FILE *out, const char *text);
 /* ":start", and the nodes as ${node0}, ${node1}...; then ":tryN" of each; then ":failed" and what
  * follows it. */
 void boot_script_rounds_begin(const struct boot_script_work *script, FILE *out);
-/* ":tryN" of a node: load and start from it what the caller adds, a path. */
-void boot_script_chain(size_t index, FILE *out);
+/* ":tryN" of a node: `command` fetches from it what the caller adds, a path. */
+void boot_script_try(size_t index, const char *command, FILE *out);
 void boot_script_next(const struct boot_script_work *script, size_t index, FILE *out);
 void boot_script_rounds_end(const struct boot_script_work *script, FILE *out);
 /* ":giveup": the way to the next boot device. */
 void boot_script_giveup(FILE *out);
 
-/* Has the image the kernel and initrds of the work's profile? False, with a line in ret_error, if
- * not.
- */
-bool boot_script_kernel_check(const struct boot_script_work *work, const struct boot_image *image,
+/* Has the image the kernel and initrds, or the ISO, that the work's profile boots? False, with a
+ * line in ret_error, if not. */
+bool boot_script_files_check(const struct boot_script_work *work, const struct boot_image *image,
 	char *ret_error, size_t error_bytes);
 
 /* ---- boot_menu_script.c: bodies of scripts that ask again; at least one node */

@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 int content_source_open(
@@ -113,6 +114,11 @@ static bool begins_boot(const struct content_request *request, const struct cont
 
 	if (!boot_once_is_open(choice->once))
 		return false;
+	/* The script of an iPXE that reads the ISO has claimed the boot already. */
+	if (content_boot_is_iso(boot, path->image, path->file)) {
+		return choice->once->state == PXE__ONCE_STATE__ONCE_ARMED ||
+		       dhcp4_arch_is_http(boot->client.arch);
+	}
 	if (stage == PXE__BOOT_STAGE__STAGE_LOADER)
 		return content_boot_is_own(boot);
 	return request->by_tftp && choice->is_once &&
@@ -136,6 +142,9 @@ static int name_client(struct content_source *source, struct content_kv *state,
 	content_boot_choose(&boot);
 	content->stage = content_boot_stage(&boot, path->image, path->file);
 	content_boot_name(&boot, content);
+	content->is_disk = content_boot_is_iso(&boot, path->image, path->file);
+	if (content->is_disk) /* whatever its name ends with */
+		content->media_type = content_media_type("disk.iso");
 	if (!begins_boot(request, path, &boot, content->stage))
 		return 0;
 	boot.client.goes_on = false;
@@ -159,12 +168,11 @@ static int know_files(struct content_source *source, struct content_kv *state,
 	return 0;
 }
 
-static int open_file(struct content_source *source, struct content_kv *state,
-	const struct content_request *request, const struct content_path *path,
+int content_find_file(struct content_source *source, struct content_kv *state,
+	const struct content_request *request, const struct content_path *path, uint8_t digest[32],
 	struct content *content)
 {
-	uint8_t digest[32];
-	int found, err = content_version_digest(source, state, path, digest);
+	int found, err = content_version_digest(state, path->image, path->pin, digest);
 
 	if (err != 0)
 		return err;
@@ -177,8 +185,18 @@ static int open_file(struct content_source *source, struct content_kv *state,
 		found = content_cache_find(
 			source->cache, digest, path->file, content->sha256, &content->bytes);
 	}
-	if (found <= 0)
-		return -ENOENT;
+	return found > 0 ? 0 : -ENOENT;
+}
+
+static int open_file(struct content_source *source, struct content_kv *state,
+	const struct content_request *request, const struct content_path *path,
+	struct content *content)
+{
+	uint8_t digest[32];
+	int err = content_find_file(source, state, request, path, digest, content);
+
+	if (err != 0 || content->kind != CONTENT_FILE)
+		return err;
 	content->media_type = content_media_type(path->file);
 	err = name_client(source, state, request, path, content);
 	if (err != 0 || content->kind == CONTENT_CLAIM)
@@ -258,6 +276,7 @@ static int open_named(struct content_source *source, struct content_kv *state,
 		return content_open_phone_home(source, state, request, path, content);
 	case CONTENT_NAME_TEMPLATE:
 		return content_open_template(source, state, request, path, content);
+	case CONTENT_NAME_INITRD: return content_open_initrd(source, state, request, path, content);
 	case CONTENT_NAME_GRUB:
 	case CONTENT_NAME_PXELINUX:
 	case CONTENT_NAME_UBOOT: return content_open_config(source, state, request, path, content);
@@ -282,14 +301,48 @@ static int open_pinned_below(struct content_source *source, struct content_kv *s
 	return -ENOENT;
 }
 
+/* In the directory of one of the profile's own loaders, or below it. */
+static bool is_beside_loader(const Pxe__Profile *profile, const char *file)
+{
+	for (size_t i = 0; i < profile->n_loaders; i++) {
+		const char *path = profile->loaders[i]->path, *slash = strrchr(path, '/');
+		if (slash == NULL || strncasecmp(file, path, (size_t)(slash + 1 - path)) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Does the GRUB of a medium whose own shim was started ask for its configuration? It looks beside
+ * itself, or under a path that was built into it and names no version. The medium's own grub.cfg
+ * would start the kernel without the profile's arguments. */
+static bool is_config_of_medium(struct content_source *source, struct content_kv *state,
+	const struct content_request *request, const struct content_path *made)
+{
+	struct content_path path;
+	struct content_boot boot;
+
+	if (made->kind != CONTENT_NAME_GRUB)
+		return false;
+	content_boot_init(&boot, source, state, request, made);
+	boot.client.goes_on = true;
+	content_boot_choose(&boot);
+	return boot_profile_has_own_shim(boot.choice.profile) &&
+	       (content_path_parse(request->path, &path) != 0 || path.pin[0] == '\0' ||
+		       is_beside_loader(boot.choice.profile, path.file));
+}
+
 /* What the path says; else a file that should be beside the machine's others; else what is made
  * under such a name. */
 static int open_any(struct content_source *source, struct content_kv *state,
 	const struct content_request *request, struct content *content)
 {
 	struct content_path path;
-	int err = content_path_parse(request->path, &path);
+	int err;
 
+	if (content_path_parse_made(request->path, &path) == 0 &&
+		is_config_of_medium(source, state, request, &path))
+		return open_named(source, state, request, &path, content);
+	err = content_path_parse(request->path, &path);
 	if (err == 0)
 		err = open_named(source, state, request, &path, content);
 	if (err == -ENOENT && path.kind == CONTENT_NAME_FILE)

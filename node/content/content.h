@@ -11,6 +11,9 @@
  *                         grub.cfg-HEXIP: for that machine
  *   .../pxelinux.cfg/NAME PXELINUX's and U-Boot's: 01-MAC, a UUID, HEXIP, or "default"
  *   .../extlinux.conf     U-Boot's; all of these may have "boot/QUERY/" in front
+ *   @head/IMAGE/PATH=NAME a cpio header for that file as /NAME; @pad/IMAGE/PATH: padding behind it
+ *   @cpio/PROFILE/t/MAC/TEMPLATE=NAME   that template as /NAME in a cpio archive;
+ *                         @text/PROFILE/t/MAC/TEMPLATE: without the archive (boot_initrd.h)
  *   blob/SHA256[/NAME]    a file by its hash (nodes fetch from each other); NAME tells its type
  *   phone-home/MAC        HTTP: the booted system reports; answered with "ok"
  *   PATH, SERIAL/PATH     a file of the image that the asking machine boots by its host, subnet or
@@ -18,7 +21,8 @@
  *                         are the 8 digits of a Raspberry Pi
  *   .../IMAGE@DIGEST/PATH as without the folders in front, which U-Boot puts there
  *
- * A file of an image comes before what is made under its name. What a one-shot boot begins with
+ * A file of an image comes before what is made under its name, except the grub.cfg of a medium
+ * whose own shim the machine's profile starts. What a one-shot boot begins with
  * must be claimed first: CONTENT_CLAIM. That is a script, a configuration or the profile's own
  * program; or, by TFTP, whatever a machine gets first of the armed profile's image: a Raspberry Pi
  * loads nothing else.
@@ -111,7 +115,8 @@ struct content {
 	bool interim;     /* phone_home: its status is neither success nor failure */
 	bool blob;        /* asked for by hash: a node's fetch, not a machine's boot */
 	bool service;     /* it was a service address that was asked */
-	bool damaged;     /* here, though of the right size: a relay would take it from the disk */
+	bool is_disk; /* the ISO that the machine boots, which iPXE reads in many small ranges */
+	bool damaged; /* here, though of the right size: a relay would take it from the disk */
 };
 
 int content_source_open(

@@ -1,6 +1,7 @@
 #include "node/content/content_impl.h"
 #include "node/images/version_list.h"
 #include "proto/msg/msg_ip4.h"
+#include "proto/rule/initrd.h"
 #include "proto/wire/dhcp4_names.h"
 #include "proto/wire/text.h"
 
@@ -78,6 +79,15 @@ static void read_query(struct content_boot *boot)
 		boot->retry = (unsigned)number;
 }
 
+static const Pxe__ImageVersion *source_pinned(void *state, const char *image, const char *digits)
+{
+	uint8_t digest[32];
+
+	return content_version_digest(state, image, digits, digest) == 0
+		       ? content_kv_version(state, image, digest)
+		       : NULL;
+}
+
 void content_boot_init(struct content_boot *boot, struct content_source *source,
 	struct content_kv *state, const struct content_request *request,
 	const struct content_path *path)
@@ -89,6 +99,7 @@ void content_boot_init(struct content_boot *boot, struct content_source *source,
 	boot->request = request;
 	boot->query = path->query[0] != '\0' ? path->query : request->query;
 	content_kv_boot_source(state, source->config.self, &boot->source);
+	boot->source.pinned = source_pinned;
 	boot->source.lists = (struct boot_lists){version_list_has, source->config.blobs};
 	client->is_pxe = client->is_ipxe = true;
 	client->arch = UINT16_MAX;
@@ -135,6 +146,22 @@ bool content_boot_is_image(const struct content_boot *boot, const char *image)
 	return boot->choice.profile != NULL && is_image(boot->choice.image, image);
 }
 
+bool content_boot_is_iso(const struct content_boot *boot, const char *image, const char *file)
+{
+	const Pxe__Profile *profile = boot->choice.profile;
+
+	return boot_profile_boots_iso(profile) && content_boot_is_image(boot, image) &&
+	       strcmp(profile->iso, file) == 0;
+}
+
+static bool is_initrd(const char *text, const char *file)
+{
+	struct initrd_entry entry;
+
+	return strcmp(text, file) == 0 ||
+	       (initrd_split(text, &entry) && strcmp(entry.path, file) == 0);
+}
+
 Pxe__BootStage content_boot_stage(
 	const struct content_boot *boot, const char *image, const char *file)
 {
@@ -144,10 +171,10 @@ Pxe__BootStage content_boot_stage(
 	const char *slash;
 
 	if (profile != NULL && is_image(boot->choice.image, image)) {
-		if (strcmp(profile->kernel, file) == 0)
+		if (strcmp(profile->kernel, file) == 0 || content_boot_is_iso(boot, image, file))
 			return PXE__BOOT_STAGE__STAGE_KERNEL;
 		for (size_t i = 0; i < profile->n_initrd; i++)
-			if (strcmp(profile->initrd[i], file) == 0)
+			if (is_initrd(profile->initrd[i], file))
 				return PXE__BOOT_STAGE__STAGE_INITRD;
 	}
 	if (boot->choice.local || !boot_loader_find(&boot->source, &boot->choice, boot->client.arch,

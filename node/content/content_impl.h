@@ -28,10 +28,22 @@ bool content_member_serves(const Pxe__Member *member);
 bool content_source_get_nodes(struct content_source *source, struct content_nodes *ret_nodes);
 void content_base_url(uint32_t ip, uint32_t port, char url[CONTENT_BASE_URL_BYTES]);
 
+/* Hash and size of the file that the path names into `content`, and its version into `digest`. As
+ * content_open(); `content` is no CONTENT_FILE while the version's list is on its way. */
+int content_find_file(struct content_source *source, struct content_kv *state,
+	const struct content_request *request, const struct content_path *path, uint8_t digest[32],
+	struct content *content);
+
 /* ---- content_version.c */
-/* The digest of the version that the path means, among the published ones [P7]. 0 or -ENOENT. */
-int content_version_digest(const struct content_source *source, struct content_kv *state,
-	const struct content_path *path, uint8_t ret_digest[32]);
+/* The digest of the published version [P7] that begins with the digits of `pin`; "": the current
+ * one. 0 or -ENOENT. */
+int content_version_digest(
+	struct content_kv *state, const char *name, const char *pin, uint8_t ret_digest[32]);
+
+/* ---- content_initrd.c: CONTENT_NAME_INITRD. As content_open(). */
+int content_open_initrd(struct content_source *source, struct content_kv *state,
+	const struct content_request *request, const struct content_path *path,
+	struct content *content);
 
 /* ---- content_here.c */
 /* The file of content->sha256 and ->bytes from this node's own disk. A small one is verified at once, and
@@ -86,6 +98,8 @@ Pxe__BootStage content_boot_stage(
 	const struct content_boot *boot, const char *image, const char *file);
 /* Is it the image that the machine's profile has, whatever its version? */
 bool content_boot_is_image(const struct content_boot *boot, const char *image);
+/* Is it the plain ISO that the machine's profile boots? */
+bool content_boot_is_iso(const struct content_boot *boot, const char *image, const char *file);
 /* Is the machine's first program the profile's own, so that perhaps nothing else is asked for that
  * would claim the boot? iPXE asks for its script, if there is one. */
 bool content_boot_is_own(const struct content_boot *boot);
@@ -95,7 +109,10 @@ int content_boot_claim(struct content_boot *boot, struct content *content);
 /* Its own decision: give up to claim it, and choose what else applies. */
 void content_boot_without_once(struct content_boot *boot);
 
-/* ---- content_made.c: what is made for a machine. As content_open(). */
+/* ---- content_made.c */
+/* Gives a CONTENT_TEXT the hash of its bytes. */
+void content_hash_text(struct content *content);
+/* What is made for a machine. As content_open(). */
 int content_open_script(struct content_source *source, struct content_kv *state,
 	const struct content_request *request, const struct content_path *path,
 	struct content *content);

@@ -159,7 +159,7 @@ static const Pxe__Template *template_of(const Pxe__Profile *profile, const char 
 	return NULL;
 }
 
-static void set_hash(struct content *content)
+void content_hash_text(struct content *content)
 {
 	struct blob_hash *hash = blob_hash_new();
 
@@ -202,6 +202,10 @@ int content_open_template(struct content_source *source, struct content_kv *stat
 
 	content_boot_init(&boot, source, state, request, path);
 	choose_for_system(source, &boot);
+	/* The loader's configuration has named the profile; no one-time boot replaces it now. */
+	if (path->kind == CONTENT_NAME_INITRD && boot.choice.is_once &&
+		strcmp(boot.choice.profile_name, boot.client.profile) != 0)
+		content_boot_without_once(&boot);
 	template = template_of(boot.choice.profile, path->file);
 	if (template == NULL)
 		return -ENOENT;
@@ -219,7 +223,7 @@ int content_open_template(struct content_source *source, struct content_kv *stat
 	}
 	set_text(content, text, PXE__BOOT_STAGE__STAGE_TEMPLATE);
 	content->media_type = content_media_type(template->name);
-	set_hash(content);
+	content_hash_text(content);
 	return 0;
 }
 

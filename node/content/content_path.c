@@ -1,10 +1,12 @@
 #include "node/content/content_path.h"
 
+#include "node/boot/boot_initrd.h"
 #include "proto/wire/text.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <stdbool.h>
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
@@ -151,10 +153,58 @@ static bool parse_file(const char *text, struct content_path *path)
 	return true;
 }
 
+/* "PROFILE/t/MAC/NAME" */
+static bool parse_template_of(const char *text, struct content_path *path)
+{
+	char profile[RULE_NAME_MAX + 1];
+	size_t bytes = strcspn(text, "/");
+
+	if (text[bytes] != '/' || bytes >= sizeof profile)
+		return false;
+	snprintf(profile, sizeof profile, "%.*s", (int)bytes, text);
+	snprintf(path->query, sizeof path->query, "profile=%s", profile);
+	return rule_is_name(profile) && parse_template(text + bytes + 1, path);
+}
+
+/* "@head/IMAGE/PATH=NAME" and the others of boot_initrd.h. */
+static bool parse_initrd(const char *text, struct content_path *path)
+{
+	static const struct {
+		const char *prefix;
+		bool has_name;
+		bool (*parse)(const char *text, struct content_path *path);
+	} parts[] = {
+		[CONTENT_PART_HEAD] = {BOOT_INITRD_HEAD "/", true, parse_file},
+		[CONTENT_PART_PAD] = {BOOT_INITRD_PAD "/", false, parse_file},
+		[CONTENT_PART_CPIO] = {BOOT_INITRD_CPIO "/", true, parse_template_of},
+		[CONTENT_PART_TEXT] = {BOOT_INITRD_TEXT "/", false, parse_template_of},
+	};
+	char rest[CONTENT_PATH_MAX], *sign;
+
+	for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
+		if (strncmp(text, parts[i].prefix, strlen(parts[i].prefix)) != 0)
+			continue;
+		strcpy(rest, text + strlen(parts[i].prefix));
+		sign = strrchr(rest, '=');
+		if (parts[i].has_name) {
+			if (sign == NULL || !initrd_is_name(sign + 1))
+				return false;
+			snprintf(path->name, sizeof path->name, "%s", sign + 1);
+			*sign = '\0';
+		}
+		if (!parts[i].parse(rest, path))
+			return false;
+		path->kind = CONTENT_NAME_INITRD;
+		path->part = (enum content_part)i;
+		return true;
+	}
+	return false;
+}
+
 int content_path_parse(const char *path, struct content_path *ret_path)
 {
-	bool (*const parsers[])(const char *text, struct content_path *path) = {
-		parse_script, parse_phone_home, parse_template, parse_blob, parse_file};
+	bool (*const parsers[])(const char *text, struct content_path *path) = {parse_script,
+		parse_phone_home, parse_template, parse_blob, parse_initrd, parse_file};
 	char text[CONTENT_PATH_MAX];
 	int err = content_path_normalise(path, text);
 

@@ -17,8 +17,11 @@ enum content_name {
 	CONTENT_NAME_TEMPLATE,
 	CONTENT_NAME_GRUB,     /* a configuration that is made for a machine */
 	CONTENT_NAME_PXELINUX, /* the same */
-	CONTENT_NAME_UBOOT     /* the same */
+	CONTENT_NAME_UBOOT,    /* the same */
+	CONTENT_NAME_INITRD    /* generated from a FILE or a TEMPLATE, whose fields are set */
 };
+
+enum content_part { CONTENT_PART_HEAD, CONTENT_PART_PAD, CONTENT_PART_CPIO, CONTENT_PART_TEXT };
 
 struct content_path {
 	enum content_name kind;
@@ -35,6 +38,8 @@ struct content_path {
 	uint32_t ip;
 	char query[256]; /* SCRIPT, GRUB, PXELINUX: "a=b&c=d" that stands in the path; "": none */
 	bool by_name; /* PXELINUX: its loader asks for other names, too, if this one is not there */
+	enum content_part part; /* INITRD */
+	char name[256];         /* INITRD, HEAD and CPIO: of the file in the initramfs */
 };
 
 /* '\\' to '/', empty and "." parts dropped, leading '/' too. 0; -EINVAL: a ".." part, a control

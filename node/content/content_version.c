@@ -46,30 +46,30 @@ static bool digest_begins(const ProtobufCBinaryData *digest, const char *digits)
 					    digits, strlen(digits)) == 0;
 }
 
-int content_version_digest(const struct content_source *source, struct content_kv *state,
-	const struct content_path *path, uint8_t ret_digest[32])
+int content_version_digest(
+	struct content_kv *state, const char *name, const char *pin, uint8_t ret_digest[32])
 {
-	struct pin_visit visit = {path->pin, {0}, 0};
+	struct pin_visit visit = {pin, {0}, 0};
 	uint8_t prefix[RECORD_KEY_MAX];
 	const Pxe__Image *image;
 
-	image = model_image(state->model, path->image);
+	image = model_image(state->model, name);
 	if (image == NULL)
 		return -ENOENT;
-	if (path->pin[0] == '\0') {
+	if (pin[0] == '\0') {
 		if (image->current_digest.len != 32)
 			return -ENOENT;
 		memcpy(ret_digest, image->current_digest.data, 32);
 		return 0;
 	}
 	/* All digits of a version that the image points to need no search. */
-	if (strlen(path->pin) == 64 && digest_begins(&image->current_digest, path->pin)) {
+	if (strlen(pin) == 64 && digest_begins(&image->current_digest, pin)) {
 		memcpy(ret_digest, image->current_digest.data, 32);
 		return 0;
 	}
-	(void)kv_state_each_prefix(source->config.kv, prefix,
-		record_key(RECORD_IMAGE_VERSION, path->image, strlen(path->image) + 1, prefix),
-		visit_version, &visit);
+	(void)kv_state_each_prefix(state->kv, prefix,
+		record_key(RECORD_IMAGE_VERSION, name, strlen(name) + 1, prefix), visit_version,
+		&visit);
 	if (visit.matches != 1)
 		return -ENOENT;
 	memcpy(ret_digest, visit.digest, 32);
@@ -89,7 +89,7 @@ int content_version_find(struct content_source *source, const char *path,
 		err = content_kv_init(&state, source->config.kv, source->settings);
 	if (err != 0)
 		return err;
-	err = content_version_digest(source, &state, &parsed, ret_version->digest);
+	err = content_version_digest(&state, parsed.image, parsed.pin, ret_version->digest);
 	content_kv_fini(&state);
 	if (err == 0) {
 		strcpy(ret_version->image, parsed.image);

@@ -178,7 +178,8 @@ static void answer_file(
 	if (!request->is_head) {
 		request->body_bytes = length;
 		memcpy(request->sha256, content->sha256, 32);
-		http_watch_begin(conn, content, asked, length);
+		if (!content->is_disk || offset == 0) /* not an event for each block */
+			http_watch_begin(conn, content, asked, length);
 	}
 }
 
@@ -202,7 +203,8 @@ static void answer_made(
 	if (request->is_head)
 		return;
 	request->body_bytes = content->bytes;
-	if (content->stage == PXE__BOOT_STAGE__STAGE_TEMPLATE)
+	if (content->stage == PXE__BOOT_STAGE__STAGE_TEMPLATE ||
+		content->stage == PXE__BOOT_STAGE__STAGE_INITRD)
 		http_watch_begin(conn, content, asked, content->bytes);
 	else
 		http_watch_text(server, content, asked);

@@ -1,6 +1,7 @@
 #include "node/images/version_list.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -134,36 +135,84 @@ static int read_line_at(int fd, uint64_t low, uint64_t at, uint64_t high,
 	return 0;
 }
 
-/* Lines are in the order of their paths' bytes. */
-static int search(int fd, uint64_t bytes, const char *path)
+/* The first file whose path begins with `prefix`; lines are in the order of their paths' bytes. 1,
+ * 0 or -EIO. */
+static int search_prefix(int fd, uint64_t bytes, const char *prefix, struct manifest_file *ret_file)
 {
 	uint64_t low = 0, high = bytes, begin, end;
 	struct manifest_file file;
+	int found = 0;
 
 	while (low < high) {
 		int order, err = read_line_at(
 				   fd, low, low + (high - low) / 2, high, &file, &begin, &end);
 		if (err != 0)
 			return err;
-		order = strcmp(path, file.path);
-		if (order == 0)
-			return 1;
-		if (order < 0)
+		order = strncmp(prefix, file.path, strlen(prefix));
+		if (order == 0) {
+			*ret_file = file;
+			found = 1;
+		}
+		if (order <= 0)
 			high = begin;
 		else
 			low = end;
 	}
-	return 0;
+	return found;
 }
 
-int version_list_has(void *blobs, const Pxe__ImageVersion *version, const char *path)
+/* Tries each letter in both cases, but only behind a prefix that some file has. */
+static int search_folded(int fd, uint64_t bytes, const char *path, uint64_t *ret_bytes)
+{
+	char prefix[MANIFEST_PATH_MAX + 1] = "";
+	size_t length = strlen(path), depth = 0, count = 0;
+	struct manifest_file file;
+	int found = 1;
+
+	while (length > 0 && length <= MANIFEST_PATH_MAX && count < 2) {
+		if (found == 1 && depth < length) {
+			prefix[depth] = (char)toupper((unsigned char)path[depth]);
+			depth++;
+		} else {
+			while (depth > 0 && !isupper((unsigned char)prefix[depth - 1]))
+				depth--;
+			if (depth == 0)
+				break;
+			prefix[depth - 1] = (char)tolower((unsigned char)prefix[depth - 1]);
+		}
+		prefix[depth] = '\0';
+		found = search_prefix(fd, bytes, prefix, &file);
+		if (found < 0)
+			return found;
+		if (found == 1 && depth == length && file.path_bytes == length) {
+			*ret_bytes = file.bytes;
+			count++;
+		}
+	}
+	return count == 1;
+}
+
+static int search(int fd, uint64_t bytes, const char *path, uint64_t *ret_bytes)
+{
+	struct manifest_file file;
+	int found = search_prefix(fd, bytes, path, &file);
+
+	if (found == 1 && strcmp(file.path, path) == 0) {
+		*ret_bytes = file.bytes;
+		return 1;
+	}
+	return found < 0 ? found : search_folded(fd, bytes, path, ret_bytes);
+}
+
+int version_list_has(
+	void *blobs, const Pxe__ImageVersion *version, const char *path, uint64_t *ret_bytes)
 {
 	uint64_t actual;
 	int fd = blob_open(blobs, version->digest.data, &actual), result;
 
 	if (fd < 0)
 		return fd == -ENOENT ? -ENOENT : -EIO;
-	result = actual == version->list_bytes ? search(fd, actual, path) : -EIO;
+	result = actual == version->list_bytes ? search(fd, actual, path, ret_bytes) : -EIO;
 	close(fd);
 	if (result == -EIO)
 		blob_suspect(blobs, version->digest.data);

@@ -21,10 +21,11 @@ int version_list_read_file(int fd, const Pxe__ImageVersion *version, char **ret_
 /* Up to `max` bytes of it from `at` on, unproven, cut behind the last whole line. */
 int version_list_read_part(struct blob_store *blobs, const Pxe__ImageVersion *version, uint64_t at,
 	size_t max, char **ret_text, size_t *ret_bytes);
-/* Is this path, with its case, one of the version's files? 1, 0, or as version_list_read(). Some
- * lines are read, unproven, and so few that the loop may ask. `blobs` is a struct blob_store, for
- * struct boot_lists. */
-int version_list_has(void *blobs, const Pxe__ImageVersion *version, const char *path);
+/* Has the version that file, or exactly one whose path differs only in case? 1, with its size; 0;
+ * or as version_list_read(). Some lines are read, unproven, and so few that the loop may ask.
+ * `blobs` is a struct blob_store, for struct boot_lists. */
+int version_list_has(
+	void *blobs, const Pxe__ImageVersion *version, const char *path, uint64_t *ret_bytes);
 /* Into version->files, unless they are there; `version` is the caller's own. As above, or -EINVAL:
  * the blob is no list of this version. */
 int version_list_fill(struct blob_store *blobs, Pxe__ImageVersion *version);

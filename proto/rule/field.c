@@ -92,9 +92,9 @@ static const struct field fields[] = {
 		.value = "PATH",
 		.help = "initial RAM disk, in the image; PATH=NAME adds the image's file PATH, or "
 			"the template PATH, to the initramfs as /NAME"},
-	{OF_PROFILE, "iso", "iso", "iso", FIELD_TEXT, .value = "PATH", .level = 3,
-		.help = "ISO file in the image, booted as it is if there is no kernel or script; "
-			"{{iso_url}} is its URL; or none"},
+	{OF_PROFILE, "iso", "iso", "iso", FIELD_TEXT, .value = "IMAGE/FILE", .level = 3,
+		.help = "ISO file: IMAGE/FILE, an IMAGE that has one, or FILE with --image; booted as "
+			"it is unless there is a kernel or script; {{iso_url}} is its URL; or none"},
 	{OF_PROFILE, "args", "args", "args", FIELD_ARGS,
 		.help = "kernel command line; {{mac}}, {{ip}}, "
 			"{{name}}, {{base_url}} and others are filled in"},

@@ -153,7 +153,7 @@ static void expect_no_part(enum loader loader, const char *part)
 	"    boot\n"                                                                               \
 	"  fi\n"                                                                                   \
 	"fi\n"                                                                                     \
-	"exit\n"
+	"exit 1\n"
 
 /* ---- GRUB */
 

@@ -476,6 +476,7 @@ static void test_script_tries_every_node(void **state)
 		"initrd --timeout 4000 --name initrd.img "
 		"${base}/debian12@9f86d081884c7d65/boot/initrd.img || goto try1\n"
 		"boot || goto failed\n"
+		"exit 1\n"
 		":try1\n"
 		"set base ${node1}\n"
 		"imgfree\n"
@@ -486,6 +487,7 @@ static void test_script_tries_every_node(void **state)
 		"initrd --timeout 4000 --name initrd.img "
 		"${base}/debian12@9f86d081884c7d65/boot/initrd.img || goto failed\n"
 		"boot || goto failed\n"
+		"exit 1\n"
 		":failed\n"
 		"echo Could not boot from http://10.0.0.1:8080 http://10.0.0.2:8080\n"
 		"inc round\n"
@@ -495,7 +497,7 @@ static void test_script_tries_every_node(void **state)
 		":giveup\n"
 		"echo Giving up: the next boot device follows\n"
 		"sleep 5\n"
-		"exit\n");
+		"exit 1\n");
 }
 
 /* The kernel's arguments name the service address, whichever node gives the files: what is there
@@ -515,6 +517,7 @@ static void test_with_a_service_address_an_initrd_that_fails_is_fetched_alone(vo
 		"initrd --timeout 4000 --name initrd.img "
 		"${base}/debian12@9f86d081884c7d65/boot/initrd.img || goto try1i0\n"
 		"boot || goto failed\n"
+		"exit 1\n"
 		":try1\n"
 		"set base ${node1}\n");
 	expect_script_part("01 bios ipxe",
@@ -523,6 +526,7 @@ static void test_with_a_service_address_an_initrd_that_fails_is_fetched_alone(vo
 		"initrd --timeout 4000 --name initrd.img "
 		"${base}/debian12@9f86d081884c7d65/boot/initrd.img || goto failed\n"
 		"boot || goto failed\n"
+		"exit 1\n"
 		":failed\n");
 }
 
@@ -558,6 +562,7 @@ static void test_script_carries_nothing_hostile(void **state)
 		"initrd --timeout 4000 --name rescue_firmware.cpio "
 		"${base}/debian12@9f86d081884c7d65/rescue%20firmware.cpio || goto failed\n"
 		"boot || goto failed\n"
+		"exit 1\n"
 		":failed\n"
 		"echo Could not boot from http://10.0.0.1:8080\n"
 		"inc round\n"
@@ -567,7 +572,7 @@ static void test_script_carries_nothing_hostile(void **state)
 		":giveup\n"
 		"echo Giving up: the next boot device follows\n"
 		"sleep 5\n"
-		"exit\n");
+		"exit 1\n");
 }
 
 /* A word that begins with '-' is an option of the command, and a backslash at the end of a line
@@ -617,7 +622,7 @@ static void expect_problem(const char *client_text, const char *profile_name, co
 		print_error("%s\n", script);
 	assert_non_null(strstr(script, part));
 	assert_int_equal(strncmp(script, "#!ipxe\n", 7), 0);
-	assert_non_null(strstr(script, "\nexit\n"));
+	assert_non_null(strstr(script, "\nexit 1\n"));
 	assert_null(strstr(script, "kernel $"));
 	free(script);
 }
@@ -652,9 +657,9 @@ static void test_own_program_is_chained(void **state)
 	(void)state;
 	client_parse("02 bios ipxe", &client);
 	script = boot_script(&site, &client, nodes, 2);
-	assert_non_null(
-		strstr(script, "chain --timeout 4000 "
-			       "${base}/syslinux@9f86d081884c7d65/pxelinux.0 || goto try1\n"));
+	assert_non_null(strstr(script,
+		"imgselect --timeout 4000 "
+		"${base}/syslinux@9f86d081884c7d65/pxelinux.0 || goto try1\nboot ||\nexit 1\n"));
 	free(script);
 }
 

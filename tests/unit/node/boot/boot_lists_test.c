@@ -29,8 +29,9 @@ static const Pxe__ImageVersion *get_version(void *ctx, const char *wanted, const
 }
 
 /* ctx: the one file; NULL: the list is not here. */
-static int has(void *ctx, const Pxe__ImageVersion *of, const char *path)
+static int has(void *ctx, const Pxe__ImageVersion *of, const char *path, uint64_t *ret_bytes)
 {
+	*ret_bytes = 1;
 	assert_ptr_equal(of, &version);
 	return ctx == NULL ? -ENOENT : strcmp(ctx, path) == 0;
 }

@@ -242,9 +242,9 @@ static void ipxe_shows_the_menu_and_asks_for_the_item(void **state)
 	put_menu(rig, &m, 3, 10);
 	char *script = script_of(rig, false, 0);
 	const char *const lines[] = {"\nmenu choose\n", "\nitem 32769 Debian\n", "\nitem 0 Disk\n",
-		"\nitem 32771 Test\n", "\nchoose --timeout 10000 selected || exit\n",
-		"\niseq ${selected} 0 && exit ||\n",
-		"\nchain --timeout 4000 ${base}/boot/52-54-00-00-00-01.ipxe?item=${selected}",
+		"\nitem 32771 Test\n", "\nchoose --timeout 10000 selected || exit 1\n",
+		"\niseq ${selected} 0 && exit 1 ||\n",
+		"\nchain --autofree --replace --timeout 4000 ${base}/boot/52-54-00-00-00-01.ipxe?item=${selected}",
 		"?item=${selected}&arch=7 || goto try1\n",
 		"?item=${selected}&arch=7 || goto failed\n"};
 	for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++)
@@ -253,14 +253,14 @@ static void ipxe_shows_the_menu_and_asks_for_the_item(void **state)
 	m.menu.timeout_s = 255;
 	pxe_put_profile(rig, &m.profile);
 	script = script_of(rig, false, 0);
-	assert_non_null(strstr(script, "\nchoose selected || exit\n"));
+	assert_non_null(strstr(script, "\nchoose selected || exit 1\n"));
 	free(script);
 	script = script_of(rig, true, 0x8001);
 	assert_non_null(strstr(script, "kernel --timeout 4000 ${base}/debian12@"));
 	assert_null(strstr(script, "choose"));
 	free(script);
 	script = script_of(rig, true, 0);
-	assert_non_null(strstr(script, "\nexit\n"));
+	assert_non_null(strstr(script, "\nexit 1\n"));
 	assert_null(strstr(script, "kernel"));
 	free(script);
 	script = script_of(rig, true, 0x9999);
