@@ -91,6 +91,16 @@ static int read_answers(struct add_os *add)
 	return result;
 }
 
+/* A profile that asked its questions must not begin to erase disks because it is renewed. */
+static bool keeps_asking(const struct recipe_job *job)
+{
+	const struct recipe_part *unattended = &job->match.recipe->unattended;
+
+	if (job->replaced == NULL || job->answers != NULL || unattended->template_count == 0)
+		return false;
+	return recipe_profile_template(job->replaced, unattended->templates[0].name) == NULL;
+}
+
 static int make_profile(struct add_os *add)
 {
 	Pxe__Profile *profile = add->profile;
@@ -98,6 +108,13 @@ static int make_profile(struct add_os *add)
 	int result;
 
 	job->is_unattended = job->match.recipe->has_unattended && !command_flag(add->in, "ask");
+	if (job->is_unattended && keeps_asking(job)) {
+		ctl_note(add->ctl,
+			"note: profile %s has no answer file, and gets none now. For an unattended "
+			"installation, add a profile of another name",
+			add->name);
+		job->is_unattended = false;
+	}
 	job->more_args = command_text(add->in, "args");
 	edit_set_text(&profile->name, add->name);
 	edit_set_text(&profile->image, image_of(add));

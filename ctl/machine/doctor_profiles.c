@@ -35,11 +35,11 @@ static void check_template(
 	if (faults[0] == '\0')
 		return;
 	doctor_tell(doctor, DOCTOR_WARN, "profiles",
-		"%s of profile %s comes from an earlier pxectl: it %s. Replace the profile, keeping "
-		"its variables%s: pxectl profile add-os %s --replace",
+		"%s of profile %s comes from an earlier pxectl: it %s. Replace the profile%s; its "
+		"variables are kept, edits to its templates and arguments are not: pxectl profile "
+		"add-os %s --replace",
 		template->name, profile->name, faults,
-		profile->owner[0] != '\0' ? ", and update its site file afterwards" : "",
-		profile->name);
+		profile->owner[0] != '\0' ? " and then update its site file" : "", profile->name);
 }
 
 void doctor_profiles(struct doctor *doctor)

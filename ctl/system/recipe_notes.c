@@ -128,7 +128,18 @@ static void note_files(const struct recipe_job *job, const Pxe__Profile *profile
 			"note: the profile uses the shim of image 'shim', not one from the medium. With "
 			"Secure Boot on, a shim starts only kernels signed by its own distribution");
 	}
-	if (job->replaced != NULL && strcmp(job->replaced->args, profile->args) != 0) {
+}
+
+static void note_replaced(const struct recipe_job *job, const Pxe__Profile *profile)
+{
+	for (size_t i = 0; i < job->replaced->n_templates; i++) {
+		const Pxe__Template *old = job->replaced->templates[i];
+		const char *text = recipe_profile_template(profile, old->name);
+		if (text == NULL || strcmp(text, old->text) != 0)
+			ctl_note(job->ctl, "note: template %s was %s", old->name,
+				text == NULL ? "removed" : "replaced");
+	}
+	if (strcmp(job->replaced->args, profile->args) != 0) {
 		ctl_note(job->ctl,
 			"note: the kernel arguments were replaced; pass your own again with --args. They "
 			"were: %s",
@@ -171,6 +182,8 @@ void recipe_notes(const struct recipe_job *job, const Pxe__Profile *profile)
 		ctl_note(job->ctl, "note: %s", note);
 	free(note);
 	note_files(job, profile);
+	if (job->replaced != NULL)
+		note_replaced(job, profile);
 	note_required(job, profile);
 	note_needs_one(job, profile);
 	note_unused(job, profile);

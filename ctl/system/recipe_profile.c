@@ -78,12 +78,12 @@ static int refuse_without_iso(const struct recipe_job *job, const char *image)
 		job->match.recipe->name, image, (int)strcspn(image, "@"), image);
 }
 
-static bool has_template(const Pxe__Profile *profile, const char *name)
+const char *recipe_profile_template(const Pxe__Profile *profile, const char *name)
 {
 	for (size_t i = 0; i < profile->n_templates; i++)
 		if (strcmp(profile->templates[i]->name, name) == 0)
-			return true;
-	return false;
+			return profile->templates[i]->text;
+	return NULL;
 }
 
 /* `entry` is PATTERN or PATTERN=NAME; a '?' after either makes it optional. */
@@ -96,7 +96,7 @@ static int add_initrd(const struct recipe_job *job, const char *entry, Pxe__Prof
 		medium_find(job->medium, is_iso ? "" : job->match.folder, pattern);
 	char text[1024];
 
-	if (file == NULL && !(name[0] == '=' && has_template(profile, pattern))) {
+	if (file == NULL && (name[0] != '=' || recipe_profile_template(profile, pattern) == NULL)) {
 		if (strchr(entry, '?') != NULL)
 			return CTL_OK;
 		return is_iso ? refuse_without_iso(job, profile->image)

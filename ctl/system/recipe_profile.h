@@ -25,6 +25,9 @@ char *recipe_profile_expand(const struct recipe_job *job, const char *text);
  * "---" at the end, because Debian's installer copies that part to the installed system. Heap. */
 char *recipe_profile_join_args(const char *const *parts, size_t count);
 
+/* The text of the profile's template; NULL: it has none of this name. */
+const char *recipe_profile_template(const Pxe__Profile *profile, const char *name);
+
 /* Do the arguments or a template of the profile use {{vars.NAME}}? */
 bool recipe_profile_uses(const Pxe__Profile *profile, const char *name);
 

@@ -117,6 +117,7 @@ def test_the_tools_are_there(system):
     assert system.run(*complete, "-o", "json", "subnet", "add", "lab", "--gate").stdout == "--gateway\n"
     for page in ("man1/pxectl.1", "man8/pxed.8"):
         assert ".SH SYNOPSIS" in system.run("zcat", f"/usr/share/man/{page}.gz").stdout
+    assert system.run("pxectl", "-o", "name", "profile", "add-os", "--list", "debian-12").stdout == "debian\n"
 
 
 def test_fish_and_zsh_complete_as_bash_does(system):

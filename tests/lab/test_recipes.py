@@ -108,7 +108,7 @@ def fetch(node, urls):
 def check_boots(node, name, files):
     """Everything that the profile makes a machine fetch from the cluster is there. Returns the kernel's line of the script."""
     node.pxectl("host", "set", "n01", "--profile", name)
-    script = node.pxectl("boot", "explain", "n01", "--arch", "uefi-x64", "--render", "boot.ipxe").stdout.replace("${base}", f"http://{node.ip}")
+    script = node.pxectl("boot", "explain", "n01", "--arch", "bios", "--render", "boot.ipxe").stdout.replace("${base}", f"http://{node.ip}")
     stored, templates = profile(node, name), f"http://{node.ip}/t/{MAC.replace(':', '-')}/"
     folders = {str(parent) for path in files for parent in Path(path).parents}
     urls = {templates + each["name"] for each in stored["templates"]}
@@ -211,6 +211,15 @@ def test_replace_keeps_the_variables_but_follows_the_release(node, tmp_path):
     for name in ("follows", "stays"):
         node.pxectl("profile", "add-os", name, "--replace")
     assert (variables(node, "follows"), variables(node, "stays")) == ({"disk": "sdb", "suite": "two"}, {"suite": "mine"})
+
+
+def test_replace_does_not_make_an_asking_profile_erase_disks(node, tmp_path):
+    site_recipe(node, "own")
+    push_own(node, "asking", tmp_path)
+    node.pxectl("profile", "add-os", "asking", "--ask")
+    before = profile(node, "asking")
+    node.pxectl("profile", "add-os", "asking", "--replace")
+    assert profile(node, "asking") == before and before["templates"] == []
 
 
 @pytest.mark.parametrize("text, reports", [("wget {{phone_home}}?status=ok\n", True), (". {{base_url}}/t/{{mac_dash}}/install.sh\n", True),
