@@ -413,6 +413,11 @@ static Pxe__Verdict put_installer(struct kit *kit, const char *args)
 	return kit_put(kit, &put);
 }
 
+static void pass_time(struct kit *kit, uint64_t ms)
+{
+	kit_at(kit, kit->now_ms - KIT_START_MS + ms);
+}
+
 static void begin_installation(struct kit *kit, uint32_t serial)
 {
 	kit_expect(kit, put_installer(kit, ""), V(OK), "");
@@ -426,13 +431,13 @@ static void test_each_try_of_an_installation_has_its_own_time_limit(void **state
 	begin_installation(kit, 0);
 	kit_expect(kit, end(kit, "n1", END(PROGRESS), kit->now_ms), V(OK), "");
 	expect_state(kit, ONCE(CLAIMED), "b1", 1);
-	kit->now_ms += 500000;
+	pass_time(kit, 500000);
 	kit_expect(kit, claim(kit, "n1", "b2"), V(OK), "");
 	assert_string_equal(model_once(kit->model, "n1")->progress, "");
-	kit->now_ms += 500000;
+	pass_time(kit, 500000);
 	kit_expect(kit, end(kit, "n1", END(SILENT), kit->now_ms), V(STALE), "time and tries left");
 	/* The disk may be in use by now, so the remaining try is not given. */
-	kit->now_ms += 100000;
+	pass_time(kit, 100000);
 	assert_false(model_once_applies(model_once(kit->model, "n1"), "b3", kit->now_ms));
 	kit_expect(kit, claim(kit, "n1", "b3"), V(CONFLICT), "");
 	expect_state(kit, ONCE(FAILED), "b2", 2);
@@ -444,7 +449,7 @@ static void test_a_result_that_arrived_in_time_overrides_the_time_limit(void **s
 	struct kit *kit = *state;
 	begin_installation(kit, 0);
 	const uint64_t in_time_ms = kit->now_ms + 1000;
-	kit->now_ms += 700000;
+	pass_time(kit, 700000);
 	kit_expect(kit, end(kit, "n1", END(SILENT), kit->now_ms), V(OK), "");
 	kit_expect(kit, end(kit, "n1", END(OK), kit->now_ms + 1000), V(NOT_FOUND), "");
 	expect_state(kit, ONCE(FAILED), "b1", 1);
@@ -460,7 +465,7 @@ static void test_a_failure_overrides_only_a_recent_success(void **state)
 	const uint64_t reported_ms = kit->now_ms;
 	kit_expect(kit, end(kit, "n1", END(OK), reported_ms), V(OK), "");
 	kit_expect(kit, end(kit, "n1", END(FAILED), reported_ms + 200000), V(NOT_FOUND), "");
-	kit->now_ms += 2000;
+	pass_time(kit, 2000);
 	kit_expect(kit, end(kit, "n1", END(FAILED), kit->now_ms), V(OK), "");
 	kit_expect(kit, end(kit, "n1", END(OK), reported_ms), V(NOT_FOUND), "");
 	expect_state(kit, ONCE(FAILED), "b1", 1);

@@ -152,13 +152,32 @@ static void test_names_of_later_levels(void **state)
 	told_init(&told);
 	told.rule.level = 2;
 	assert_true(profile.judge(&told.rule, object));
-	assert_null(told.rule.newer);
+	assert_int_equal(told.rule.newer_level, 0);
 	told.rule.level = 1;
 	assert_false(profile.judge(&told.rule, object));
-	assert_string_equal(told.rule.newer, "image");
+	assert_string_equal(told.rule.newer, "{{image}}");
+	assert_int_equal(told.rule.newer_level, 2);
 	assert_string_equal(told.text, "args: kernel arguments, line 1: there is no {{image}}; a "
 				       "variable of your own is {{vars.NAME}}");
 	protobuf_c_message_free_unpacked(object, NULL);
+}
+
+static void test_filters_and_long_variables_need_their_level(void **state)
+{
+	static const char *const texts[] = {"args='{{name|url}}'", "vars{ name=a value=<1025> }"};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+		ProtobufCMessage *object = record_text_new(profile.type, profile.base, texts[i]);
+		struct told told;
+		told_init(&told);
+		told.rule.level = RULE_LEVEL_QUOTING;
+		assert_true(profile.judge(&told.rule, object));
+		told.rule.level = RULE_LEVEL_QUOTING - 1;
+		assert_false(profile.judge(&told.rule, object));
+		assert_int_equal(told.rule.newer_level, RULE_LEVEL_QUOTING);
+		protobuf_c_message_free_unpacked(object, NULL);
+	}
 }
 
 /* What is filled in for a machine is not looked at here. */
@@ -191,6 +210,7 @@ int main(void)
 		cmocka_unit_test(test_templates),
 		cmocka_unit_test(test_sizes_of_texts),
 		cmocka_unit_test(test_names_of_later_levels),
+		cmocka_unit_test(test_filters_and_long_variables_need_their_level),
 		cmocka_unit_test(test_arguments_that_a_program_would_change),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

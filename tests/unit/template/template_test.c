@@ -176,9 +176,23 @@ static void test_known_names(void **state)
 	assert_null(template_name_at(1000));
 }
 
+static void filters_quote_values(void **state)
+{
+	(void)state;
+	expect("{{vars.disk|sh}} {{empty|sh}}", "'/dev/sda & \"x\" <y>' ''");
+	expect("{{ vars.disk | json }} {{no|json}}", "\"/dev/sda & \\\"x\\\" <y>\" \"no\"");
+	expect("{{no|list}} {{empty|list}}", "[\"no\"] []");
+	expect("{{vars.disk|xml}}", "/dev/sda &#38; &#34;x&#34; &#60;y&#62;");
+	expect("{{vars.disk|url}}", "%2Fdev%2Fsda%20%26%20%22x%22%20%3Cy%3E");
+	expect_error("a\n{{mac|upper}}", -EINVAL, 2, 1, "'upper' is not a filter");
+	expect_error("{{#mac|sh}}{{/mac}}", -EINVAL, 1, 1, "is not a name");
+	expect_error("{{absent|sh}}", -ENOENT, 1, 1, "{{absent}} is not defined");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(filters_quote_values),
 		cmocka_unit_test(test_values_are_filled_in_unescaped),
 		cmocka_unit_test(test_sections_ask_whether_a_value_is_set),
 		cmocka_unit_test(test_a_tag_alone_takes_its_line),
