@@ -73,6 +73,11 @@ static bool take_metadata(struct disc_udf_input *input, uint32_t block, const ui
 		input->entry_block = block;
 		input->after_bytes = 0;
 	} else {
+		if (input->after_bytes == input->after_room_bytes) {
+			input->after_room_bytes = 2 * input->after_room_bytes + DISC_BLOCK_BYTES;
+			input->after = realloc(input->after, input->after_room_bytes);
+			assert(input->after != NULL);
+		}
 		memcpy(input->after + input->after_bytes, data, DISC_BLOCK_BYTES);
 		input->after_bytes += DISC_BLOCK_BYTES;
 	}
@@ -105,10 +110,8 @@ static uint32_t on_size(udfread_block_input *base)
 
 void disc_udf_input_init(struct disc_udf_input *input, const struct unpack *unpack)
 {
-	*input = (struct disc_udf_input){.base = {.read = on_read, .size = on_size},
-		.unpack = unpack,
-		.after = malloc(UDF_AFTER_BYTES_MAX)};
-	assert(input->after != NULL);
+	*input = (struct disc_udf_input){
+		.base = {.read = on_read, .size = on_size}, .unpack = unpack};
 }
 
 void disc_udf_input_fini(struct disc_udf_input *input)

@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define DEPTH_MAX  16
+#define DEPTH_MAX  ((MANIFEST_PATH_MAX + 1) / 2) /* the deepest that a valid path can be */
 #define SOURCE_MAX 4096
 
 struct search {
@@ -21,7 +21,7 @@ struct search {
 	const char *const *patterns;
 	size_t pattern_count;
 	struct image_file_at *files;
-	size_t count;
+	size_t count, directory_count;
 	char *root; /* of a directory, without symbolic links; NULL: one file */
 };
 
@@ -135,6 +135,10 @@ static int walk(struct search *search, const char *root)
 		} else if (S_ISDIR(st.st_mode) && is_above(levels, depth, &st)) {
 			ctl_note(search->ctl, "left out: %s: it leads back to a directory above it",
 				path);
+		} else if (S_ISDIR(st.st_mode) && ++search->directory_count > MANIFEST_MANY_MAX) {
+			result = ctl_fail(search->ctl, CTL_USAGE,
+				"more than %d directories, counting those that links lead to",
+				MANIFEST_MANY_MAX);
 		} else if (S_ISDIR(st.st_mode) && depth + 1 < DEPTH_MAX) {
 			DIR *directory = opendir(source);
 			if (directory == NULL) {

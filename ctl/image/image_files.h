@@ -17,7 +17,7 @@ struct image_file_at {
 	uint64_t bytes;
 };
 /* patterns: keep only files whose path or last name matches one of them; none: all. Symbolic links
- * are followed in the directory, unless they lead in a circle (16 levels); a file that is outside
+ * are followed in the directory, unless they lead in a circle; a file that is outside
  * of it refuses the whole. CTL_OK, or an exit code after telling. */
 int image_files_find(const struct ctl *ctl, const char *path, const char *const *patterns,
 	size_t pattern_count, struct image_file_at **ret_list, size_t *ret_count);

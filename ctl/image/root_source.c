@@ -1,6 +1,7 @@
 #include "ctl/image/root_source.h"
 
 #include "ctl/image/root_path.h"
+#include "ctl/image/unpack_stream.h"
 
 #include <archive.h>
 #include <assert.h>
@@ -14,17 +15,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define SOURCE_READ_BYTES (256 * 1024)
-#define TAR_END_BYTES     1024 /* of zeros */
-
 struct root_source {
 	const struct ctl *ctl;
-	const char *file, *name;
+	const char *name;
+	struct unpack_stream *stream; /* of a tar */
 	struct archive *archive; /* of a tar; of a directory, what reads owners and attributes */
 	struct archive_entry *entry;
 	FTS *walk; /* NULL: a tar */
 	size_t top_bytes;
-	int fd; /* the entry's file, in a directory */
+	int fd; /* the tar, or the entry's file in a directory */
 	uint64_t left_bytes;
 	void *seen; /* tree of the tar's entries so far: struct seen */
 	char path[PATH_MAX];
@@ -148,8 +147,10 @@ static ssize_t read_of_directory(struct root_source *source, void *data, size_t 
 
 static int refuse_tar(const struct root_source *source)
 {
-	const char *why = archive_error_string(source->archive);
+	const char *why = unpack_stream_state(source->stream)->error;
 
+	if (why == NULL)
+		why = archive_error_string(source->archive);
 	return ctl_fail(source->ctl, CTL_USAGE, "%s is not a whole tar archive: %s%s%s%s",
 		source->name, why != NULL ? why : "it cannot be read",
 		source->path[0] != '\0' ? " (at '" : "", source->path,
@@ -158,36 +159,21 @@ static int refuse_tar(const struct root_source *source)
 
 static int open_tar(struct root_source *source, const char *path)
 {
-	struct archive *archive = archive_read_new();
-
-	assert(archive != NULL);
-	source->archive = archive;
-	archive_read_support_filter_gzip(archive);
-	archive_read_support_filter_xz(archive);
-	archive_read_support_filter_zstd(archive);
-	archive_read_support_filter_bzip2(archive);
-	archive_read_support_format_tar(archive);
-	return archive_read_open_filename(archive, path, SOURCE_READ_BYTES) == ARCHIVE_OK
-		       ? CTL_OK
-		       : refuse_tar(source);
+	source->fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (source->fd < 0)
+		return refuse_entry(source, source->name, errno);
+	source->stream = unpack_stream_new(source->fd);
+	source->archive = archive_read_new();
+	assert(source->archive != NULL);
+	return unpack_stream_open_tar(source->stream, source->archive) ? CTL_OK
+								       : refuse_tar(source);
 }
 
-/* Where one ends early between two entries, only the zeros behind the last one are missing. */
 static int check_end(const struct root_source *source)
 {
-	char end[TAR_END_BYTES];
-	int fd = open(source->file, O_RDONLY | O_CLOEXEC);
-	off_t size = fd >= 0 ? lseek(fd, 0, SEEK_END) : -1;
-	bool is_whole = size >= TAR_END_BYTES &&
-			pread(fd, end, sizeof end, size - TAR_END_BYTES) == TAR_END_BYTES;
+	const char *why = unpack_stream_end_tar(source->stream, source->archive);
 
-	for (size_t i = 0; is_whole && i < sizeof end; i++)
-		is_whole = end[i] == 0;
-	if (fd >= 0)
-		close(fd);
-	return is_whole || archive_filter_code(source->archive, 0) != ARCHIVE_FILTER_NONE
-		       ? CTL_OK
-		       : refuse(source, "it is cut short: the end of the archive is missing");
+	return why == NULL ? CTL_OK : refuse(source, why);
 }
 
 /* A hard link's target has the form of names, too. */
@@ -270,7 +256,6 @@ int root_source_open(
 
 	assert(source != NULL && path != NULL && name != NULL);
 	source->ctl = ctl;
-	source->file = path;
 	source->name = name;
 	source->fd = -1;
 	if (stat(path, &st) != 0) {
@@ -298,6 +283,7 @@ void root_source_close(struct root_source *source)
 	tdestroy(source->seen, free);
 	archive_entry_free(source->entry);
 	archive_read_free(source->archive);
+	unpack_stream_free(source->stream);
 	free(source);
 }
 

@@ -106,7 +106,7 @@ static bool plain_path(const char *text, char ret_path[PATH_MAX])
 		from += strspn(from, "/");
 	}
 	bytes = strlen(from);
-	while (bytes > 0 && from[bytes - 1] == '/' && from != text + bytes)
+	while (bytes > 0 && from[bytes - 1] == '/')
 		bytes--;
 	if (strcmp(from, ".") == 0 || (bytes == 0 && text[0] == '.')) {
 		ret_path[0] = '\0';

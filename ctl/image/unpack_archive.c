@@ -9,7 +9,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#define TAR_BLOCK_BYTES     512
 #define ZIP_END_BYTES       22 /* the end of central directory record, without its comment */
 #define ZIP_LOCATOR_BYTES   20 /* precedes that record in a Zip64 archive */
 #define ZIP_END_RANGE_BYTES (ZIP_LOCATOR_BYTES + ZIP_END_BYTES + UINT16_MAX)
@@ -130,47 +129,19 @@ static int take_entries(struct reader *reader)
 
 /* ---- tar */
 
-static la_ssize_t on_read(struct archive *archive, void *ctx, const void **ret_block)
-{
-	(void)archive;
-	return unpack_stream_read(ctx, ret_block);
-}
-
 /* Close the reader in every case. */
 static bool open_tar(struct reader *reader, int fd)
 {
 	reader->stream = unpack_stream_new(fd);
 	reader->archive = archive_read_new();
 	assert(reader->archive != NULL);
-	archive_read_support_format_tar(reader->archive);
-	return archive_read_open(reader->archive, reader->stream, NULL, on_read, NULL) ==
-	       ARCHIVE_OK;
+	return unpack_stream_open_tar(reader->stream, reader->archive);
 }
 
 static void close_reader(const struct reader *reader)
 {
 	archive_read_free(reader->archive);
 	unpack_stream_free(reader->stream);
-}
-
-/* libarchive stops without an error at the end of its input, and at the first header that is all
- * zeros. It never gets to the checksum at the end of the compressed data. */
-static int check_tar_end(const struct reader *reader)
-{
-	const struct unpack_stream_state *state = unpack_stream_state(reader->stream);
-	uint64_t end = (uint64_t)archive_read_header_position(reader->archive);
-	const void *block;
-
-	while (unpack_stream_read(reader->stream, &block) > 0) {
-	}
-	if (state->error != NULL)
-		return refuse(reader, NULL);
-	if (state->bytes < end + TAR_BLOCK_BYTES)
-		return unpack_refuse_source(reader->unpack, NULL, "the tar end marker is missing");
-	if (state->data_bytes > end)
-		return unpack_refuse_source(
-			reader->unpack, NULL, "data follows the tar end marker");
-	return CTL_OK;
 }
 
 bool unpack_archive_is_tar(int fd)
@@ -195,9 +166,11 @@ int unpack_archive_tar(struct unpack *unpack)
 	struct reader reader = {.unpack = unpack};
 	int result = open_tar(&reader, unpack->source_fd) ? take_entries(&reader)
 							  : refuse(&reader, NULL);
+	const char *why =
+		result == CTL_OK ? unpack_stream_end_tar(reader.stream, reader.archive) : NULL;
 
-	if (result == CTL_OK)
-		result = check_tar_end(&reader);
+	if (why != NULL)
+		result = unpack_refuse_source(unpack, NULL, why);
 	close_reader(&reader);
 	return result;
 }

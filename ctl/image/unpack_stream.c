@@ -10,10 +10,13 @@
 #include <unistd.h>
 #include <zlib.h>
 
+#define TAR_BLOCK_BYTES  512
 #define GZIP_WINDOW_BITS (MAX_WBITS + 16) /* zlib's code for the gzip format */
 
 struct unpack_stream {
 	struct unpack_stream_state state;
+	uint64_t bytes;      /* decompressed so far */
+	uint64_t data_bytes; /* the same, without the zeros at the end */
 	int fd;
 	bool is_gzip, is_in_member, has_ended;
 	z_stream gzip;
@@ -74,7 +77,7 @@ static ssize_t read_gzip(struct unpack_stream *stream)
 	return (ssize_t)(sizeof stream->out - gzip->avail_out);
 }
 
-static la_ssize_t on_read(struct archive *archive, void *ctx, const void **ret_block)
+static la_ssize_t on_filter_read(struct archive *archive, void *ctx, const void **ret_block)
 {
 	struct unpack_stream *stream = ctx;
 
@@ -104,7 +107,8 @@ struct unpack_stream *unpack_stream_new(int fd)
 	archive_read_support_format_raw(stream->filters);
 	archive_read_support_format_empty(stream->filters);
 	if (inflateInit2(&stream->gzip, GZIP_WINDOW_BITS) == Z_OK &&
-		archive_read_open(stream->filters, stream, NULL, on_read, NULL) == ARCHIVE_OK)
+		archive_read_open(stream->filters, stream, NULL, on_filter_read, NULL) ==
+			ARCHIVE_OK)
 		status = archive_read_next_header(stream->filters, &entry);
 	stream->has_ended = status != ARCHIVE_OK;
 	if (status != ARCHIVE_OK && status != ARCHIVE_EOF)
@@ -121,11 +125,13 @@ void unpack_stream_free(struct unpack_stream *stream)
 	free(stream);
 }
 
-ssize_t unpack_stream_read(struct unpack_stream *stream, const void **ret_block)
+static la_ssize_t on_tar_read(struct archive *archive, void *ctx, const void **ret_block)
 {
+	struct unpack_stream *stream = ctx;
 	size_t bytes = 0, data_bytes;
 	int64_t offset;
 
+	(void)archive;
 	while (!stream->has_ended && bytes == 0) {
 		int status = archive_read_data_block(stream->filters, ret_block, &bytes, &offset);
 		stream->has_ended = status != ARCHIVE_OK;
@@ -138,9 +144,31 @@ ssize_t unpack_stream_read(struct unpack_stream *stream, const void **ret_block)
 	while (data_bytes > 0 && ((const uint8_t *)*ret_block)[data_bytes - 1] == 0)
 		data_bytes--;
 	if (data_bytes > 0)
-		stream->state.data_bytes = stream->state.bytes + data_bytes;
-	stream->state.bytes += bytes;
+		stream->data_bytes = stream->bytes + data_bytes;
+	stream->bytes += bytes;
 	return (ssize_t)bytes;
+}
+
+bool unpack_stream_open_tar(struct unpack_stream *stream, struct archive *archive)
+{
+	archive_read_support_format_tar(archive);
+	return archive_read_open(archive, stream, NULL, on_tar_read, NULL) == ARCHIVE_OK;
+}
+
+/* libarchive stops without an error at the end of its input, and at the first header that is all
+ * zeros. It never gets to the checksum at the end of the compressed data. */
+const char *unpack_stream_end_tar(struct unpack_stream *stream, struct archive *archive)
+{
+	uint64_t end = (uint64_t)archive_read_header_position(archive);
+	const void *block;
+
+	while (on_tar_read(archive, stream, &block) > 0) {
+	}
+	if (stream->state.error != NULL)
+		return stream->state.error;
+	if (stream->bytes < end + TAR_BLOCK_BYTES)
+		return "it is cut short: the tar end marker is missing";
+	return stream->data_bytes > end ? "data follows the tar end marker" : NULL;
 }
 
 const struct unpack_stream_state *unpack_stream_state(const struct unpack_stream *stream)

@@ -37,6 +37,7 @@ MEDIA = {
     "streamed.zip": 'zip -qr - . | cat > "$1"',
 }
 QUICK = ("rock.iso", "windows.iso", "rock-partial.iso", "two-sessions.iso", "a.tar.gz", "a.zip")
+LARGE = ["genisoimage -R -allow-limited-size", "genisoimage -allow-limited-size", XORRISO + " -R -iso-level 3"]
 CUTS = int(os.environ.get("PXE_CUTS", 8))
 
 
@@ -47,7 +48,8 @@ def sha256(path):
 
 def make(command, tree, path):
     """Run a shell command in `tree` that writes the file "$1"."""
-    subprocess.run(["sh", "-ec", command, "sh", path], cwd=tree, check=True, capture_output=True, env={"PATH": "/usr/bin:/usr/sbin", "LC_ALL": "C.UTF-8"})
+    subprocess.run(["sh", "-ec", command, "sh", path], cwd=tree, check=True, capture_output=True,
+                   env={"PATH": "/usr/bin:/usr/sbin", "LC_ALL": "C.UTF-8"})
     return Path(path)
 
 
@@ -131,6 +133,27 @@ def test_damage_that_leaves_a_readable_archive_is_refused(node, tree, tmp_path):
     assert node.pxectl("image", "show", "damaged", check=False).returncode == 6
 
 
+def test_a_root_archive_is_checked_to_its_end(node, tree, tmp_path):
+    tar = make(MEDIA["a.tar"], tree, tmp_path / "a.tar").read_bytes()
+    header = tarfile.open(fileobj=io.BytesIO(tar)).getmembers()[9].offset
+    for data, reason in [(gzip.compress(tar)[:-8] + bytes(8), "gzip data is damaged"), (gzip.compress(tar[:header]), "cut short")]:
+        (tmp_path / "root.tgz").write_bytes(data)
+        done = node.pxectl("image", "push", "root", tmp_path / "root.tgz", "--root", check=False)
+        assert done.returncode == 2 and reason in done.stderr, done
+
+
+@pytest.mark.parametrize("format", ["gnu", "posix"])
+def test_deep_and_sparse_files_arrive_despite_a_warning_about_their_owner(node, tree, tmp_path, format):
+    deep = tree / ("d/" * 100) / "file"
+    deep.parent.mkdir(parents=True)
+    deep.write_text("deep\n")
+    os.truncate(tree / "README.TXT", 1 << 20)
+    os.truncate(tree / "boot/empty", 1 << 20)
+    medium = make(f'tar --format={format} --sparse --owner="$(printf "j\\366rg"):7" -cf "$1" .', tree, tmp_path / "a.tar")
+    node.pxectl("image", "push", "unusual", medium)
+    assert files_of(node, "unusual") == tree_of(tree)
+
+
 def test_a_full_temporary_disk_fails_the_push(node, tree, tmp_path):
     """The file system has bytes to spare and runs out of inodes, so the estimate passes and a write fails."""
     iso = make(MEDIA["windows.iso"], tree, tmp_path / "a.iso")
@@ -186,7 +209,7 @@ def test_a_udf_file_system_that_libudfread_cannot_read_is_refused_by_name(node, 
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("command", [XORRISO + " -R -iso-level 3", "genisoimage -allow-limited-size", "genisoimage -R -allow-limited-size"])
+@pytest.mark.parametrize("command", LARGE if os.environ.get("PXE_LARGE") == "all" else LARGE[:1])
 def test_a_file_above_4_gib_is_unpacked_whole(node, tmp_path, command):
     """`image diff` unpacks and hashes as a push does, without storing 4 GiB on each node. All files here are sparse."""
     tree = tmp_path / "tree"
@@ -234,8 +257,9 @@ def add(node, tmp_path, monkeypatch):
 
 def test_several_urls_make_one_image_and_initrds_stay_files(node, add, tree, tmp_path):
     files = [make(command, tree, tmp_path / name) for name, command in {
-        "vmlinuz": 'cp boot/vmlinuz "$1"', "pxe.cpio.gz": 'find . | cpio -o -H newc | gzip > "$1"', "initramfs.xz": 'find . | cpio -o -H newc | xz > "$1"',
-        "initrd": 'find . | cpio -o -H newc > "$1"', "disk.img": 'truncate -s 1M "$1"', "disk.gz": 'gzip < /dev/null > "$1"'}.items()]
+        "vmlinuz": 'cp boot/vmlinuz "$1"', "pxe.cpio.gz": 'find . | cpio -o -H newc | gzip > "$1"',
+        "initramfs.xz": 'find . | cpio -o -H newc | xz > "$1"', "initrd": 'find . | cpio -o -H newc > "$1"',
+        "disk.img": 'truncate -s 1M "$1"', "disk.gz": 'gzip < /dev/null > "$1"'}.items()]
     urls, digests = [f"/{file.name}" for file in files], [f"--sha256={sha256(file)}" for file in files]
     done = add("urls", *urls, *digests[:-1])
     assert done.returncode == 2 and "one for each URL" in done.stderr, done

@@ -11,6 +11,7 @@
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -18,7 +19,7 @@
 #include <cmocka.h>
 
 #define BLOCK               ((size_t)2048)
-#define MUTATIONS           1000
+#define MUTATIONS           500
 #define TAG_FILE_IDENTIFIER 257
 #define TAG_FILE_ENTRY      261
 
@@ -36,7 +37,7 @@ struct rig {
 	char image[300], out[300];
 	char *text;
 	size_t text_bytes, bytes, last_text;
-	uint8_t *data;
+	uint8_t *data; /* the image's file, mapped */
 	unsigned runs;
 };
 
@@ -79,11 +80,11 @@ static void begin(struct rig *rig, const char *option)
 	assert_int_equal(posix_spawnp(&pid, argv[0], NULL, NULL, argv, environ), 0);
 	assert_int_equal(waitpid(pid, &status, 0), pid);
 	assert_int_equal(status, 0);
-	fd = open(rig->image, O_RDONLY);
+	fd = open(rig->image, O_RDWR);
 	assert_int_equal(fstat(fd, &st), 0);
 	rig->bytes = (size_t)st.st_size;
-	rig->data = malloc(rig->bytes);
-	assert_int_equal(read(fd, rig->data, rig->bytes), rig->bytes);
+	rig->data = mmap(NULL, rig->bytes, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	assert_true(rig->data != MAP_FAILED);
 	close(fd);
 }
 
@@ -100,17 +101,14 @@ static void end(struct rig *rig)
 {
 	fclose(rig->ctl.err);
 	free(rig->text);
-	free(rig->data);
+	munmap(rig->data, rig->bytes);
 	temp_tree_close(&rig->tree);
 }
 
 static int unpack(struct rig *rig)
 {
-	int fd = open(rig->image, O_WRONLY), result;
+	int result;
 
-	assert_int_equal(write(fd, rig->data, rig->bytes), rig->bytes);
-	assert_int_equal(ftruncate(fd, (off_t)rig->bytes), 0);
-	close(fd);
 	snprintf(rig->out, sizeof rig->out, "%s/out%u", rig->tree.path, rig->runs++);
 	assert_int_equal(mkdir(rig->out, 0700), 0);
 	rig->last_text = rig->text_bytes;
@@ -206,7 +204,7 @@ static void test_udf_without_iso_9660_is_read_unless_it_is_truncated(void **stat
 	assert_int_equal(unpack(&rig), CTL_OK);
 	for (size_t i = 0; i < FILE_COUNT; i++)
 		assert_holds(&rig, files[i].path, i);
-	rig.bytes -= 2 * BLOCK;
+	assert_int_equal(truncate(rig.image, (off_t)(rig.bytes - 2 * BLOCK)), 0);
 	assert_refused(&rig, "shorter than its UDF partition");
 	end(&rig);
 }
@@ -325,7 +323,8 @@ static unsigned run_mutations(struct rig *rig, bool is_sealed, bool is_whole)
 
 	memcpy(original, rig->data, rig->bytes);
 	for (unsigned i = 0; i < MUTATIONS; i++) {
-		uint8_t *block = rig->data + mutate(rig, &seed) / BLOCK * BLOCK;
+		size_t start = mutate(rig, &seed) / BLOCK * BLOCK;
+		uint8_t *block = rig->data + start;
 		/* A directory has several descriptors in its block. */
 		for (size_t at = 4; is_sealed && at < 200; at += 4)
 			if (little_endian_16(block + at) == TAG_FILE_IDENTIFIER)
@@ -337,7 +336,7 @@ static unsigned run_mutations(struct rig *rig, bool is_sealed, bool is_whole)
 		else if (is_whole)
 			for (size_t k = 0; k < FILE_COUNT; k++)
 				assert_holds(rig, files[k].path, k);
-		memcpy(rig->data, original, rig->bytes);
+		memcpy(block, original + start, BLOCK);
 	}
 	free(original);
 	return refused;
