@@ -73,8 +73,8 @@ def systems_page(pxectl: Path) -> str:
     if done.stderr:
         sys.exit(done.stderr)
     recipes = json.loads(done.stdout)["recipes"]
-    booting = [[f"`{each['name']}`", each["title"], "yes" if each["kind"] == "unattended" else "no", each["memory"], each["tried"], each["tried_text"]]
-               for each in recipes if each["kind"] != "refused"]
+    booting = [[f"`{each['name']}`", each["title"], "yes" if each["kind"] == "unattended" else "no", each["memory"], each["tried"],
+                each["tried_text"]] for each in recipes if each["kind"] != "refused"]
     refused = [[each["title"], each["refusal"]] for each in recipes if each["kind"] == "refused"]
     return (SYSTEMS.read_text().partition("-->")[0] + "-->\n\n## Systems that boot\n\n"
             + table(["recipe", "system and medium", "unattended", "memory", "tried", "what ran"], booting)

@@ -36,8 +36,7 @@ static void note_tried(const struct recipe_job *job)
 	static const char *const texts[] = {
 		[RECIPE_TRIED_NOT] = "this system has never been started with this recipe",
 		[RECIPE_TRIED_ANSWERS] =
-			"only the recipe's answer files were validated; the system "
-			"has never been started with them",
+			"the answer files were validated, but the system never ran",
 		[RECIPE_TRIED_START] = "this recipe was tested only in part",
 		[RECIPE_TRIED_WHOLE] = "this recipe was tested from start to end"};
 	const struct recipe *recipe = job->match.recipe;

@@ -156,7 +156,8 @@ def test_the_names_of_earlier_versions_are_known(node):
     assert done.returncode == 2 and "did you mean 'ubuntu'" in done.stderr, done
 
 
-@pytest.mark.parametrize("word, medium", [("fedora", "fedora-coreos"), ("rhel", "rhel-live"), ("opensuse", "fedora-live"), ("debian-12", "debian-disc")])
+@pytest.mark.parametrize("word, medium", [("fedora", "fedora-coreos"), ("rhel", "rhel-live"), ("opensuse", "fedora-live"),
+                                          ("debian-12", "debian-disc")])
 def test_another_system_than_named_is_refused(node, tmp_path, word, medium):
     node.pxectl("image", "push", "alike", write(tmp_path, layout(medium)))
     done = add_os(node, word, "alike")
@@ -195,7 +196,8 @@ def test_a_site_recipe_makes_a_profile(node, tmp_path):
     done = add_os(node, "own-1", "own", "--args", "console=ttyS0 --- nomodeset", "--chain", "shim", "--var", "sshkey=x")
     assert all(text in done.stderr for text in ("disk is required", "needs ssh_key", "did you mean ssh_key", "never been started")), done
     stored = profile(node, "own")
-    assert stored["args"] == "from={{image_url}}/a%20b suite={{vars.suite}} answers={{base_url}}/t/{{mac_dash}}/answers console=ttyS0 --- quiet nomodeset"
+    assert stored["args"] == ("from={{image_url}}/a%20b suite={{vars.suite}} answers={{base_url}}/t/{{mac_dash}}/answers "
+                              "console=ttyS0 --- quiet nomodeset")
     assert stored["loaders"] == [{"arch": "uefi-x64", "path": "a b/EFI/BOOT/BOOTX64.EFI"}]
     assert (stored["kernel"], stored["ends"], stored["time_limit_s"]) == ("a b/own/kernel", "ENDS_REPORT", 5400)
     assert stored["templates"][0]["text"] == "disk={{vars.disk}} release=1.5\n" and variables(node, "own")["suite"] == "one"
