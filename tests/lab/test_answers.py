@@ -13,7 +13,7 @@ import yaml
 from conftest import ROOT
 from installer_shell import InstallerShell
 
-from lab import wait_for
+from lab import LabError, wait_for
 
 pytestmark = pytest.mark.full
 
@@ -227,8 +227,10 @@ def test_the_installer_stops_if_it_cannot_fetch_the_library(target, recipe):
 @pytest.mark.parametrize("recipe, name", [("proxmox-auto", "answer.toml"), ("esxi", "ks.cfg")])
 def test_an_installer_that_cannot_select_a_disk_gets_no_answers_without_one(target, recipe, name):
     machine = target(recipe, {"root_password_hash": HASH})
-    done = machine.node.pxectl("boot", "explain", machine.client.name, "--arch", "uefi-x64", "--render", name, check=False)
-    assert done.returncode != 0 and "vars.disk" in done.stdout + done.stderr
+    with pytest.raises(LabError, match="returned error"):
+        machine.template(name)
+    machine.node.pxectl("host", "set", machine.client.name, "--var", "disk=sda")
+    assert "sda" in machine.template(name)
 
 
 @pytest.mark.parametrize("recipe, program", [("fedora-coreos", "coreos-installer"), ("flatcar", "flatcar-install")])
@@ -244,6 +246,7 @@ def test_the_error_hook_reports_a_failure(target, recipe):
     machine = target(recipe, {})
     if recipe == "ubuntu":
         config = yaml.safe_load(machine.template("user-data"))["autoinstall"]
+        machine.shell.write("/autoinstall.yaml", "")
         scripts = config["early-commands"] + config["error-commands"]
     else:
         sections = dict(kickstart(machine.template("ks.cfg"))[1])

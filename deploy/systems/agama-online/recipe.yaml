@@ -29,8 +29,8 @@ note: >-
   product=SLES and registration_code. Agama cannot report an error: the installation then fails by
   its time limit or its number of tries.
 memory: 3G
-tried: not
-tried_text: "Only recognition and URLs were tested, with placeholder files."
+tried: answers
+tried_text: "Agama's schema accepts the profile, and its scripts ran in a chroot. The installer did not run."
 sources:
   - "Agama: Network-based installation; Boot options; Profile reference"
   - "Agama: agama-autoinstall, storage/finisher.rb, software/manager.rb"

@@ -23,7 +23,7 @@ note: >-
   The module list belongs to this ISO. After you push another ISO, run add-os again.
 memory: 8G
 tried: not
-tried_text: "Only recognition and URLs were tested, with placeholder files."
+tried_text: "The URLs in boot.cfg were fetched, and the script sections ran under BusyBox. No ESXi program ran."
 sources:
   - "esx-boot: mboot/config.c, mboot/mboot.c"
   - "VMware ESXi Installation and Setup: Installation and Upgrade Script Commands"

@@ -23,8 +23,8 @@ vars:
   ssh_key: {help: "public SSH keys of the user core, one per line"}
   root_password_hash: {help: "password hash of the user core (mkpasswd -m sha-512)"}
 memory: 4G
-tried: not
-tried_text: "Only recognition and URLs were tested, with placeholder files."
+tried: answers
+tried_text: "ignition-validate accepts both configs, and the script ran in a chroot with a stub installer."
 sources:
   - "Fedora CoreOS documentation: Live-booting via PXE and iPXE"
   - "coreos-installer: coreos-installer-service and its systemd units"

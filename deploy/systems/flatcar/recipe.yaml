@@ -20,8 +20,8 @@ note: >-
   Add flatcar_production_image.bin.bz2 of the same version to the image. Without it, each machine
   downloads that file from Flatcar's servers.
 memory: 4G
-tried: not
-tried_text: "Only recognition and URLs were tested, with placeholder files."
+tried: answers
+tried_text: "ignition-validate accepts both configs, and the script ran in a chroot with a stub installer."
 sources:
   - "Flatcar documentation: Installing to disk; Startup process"
   - "Flatcar: flatcar-install"

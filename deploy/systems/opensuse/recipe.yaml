@@ -21,8 +21,8 @@ vars:
   timezone: {default: UTC, help: "time zone"}
 note: AutoYaST cannot report an error. It shows the error on the console and waits, until the time limit.
 memory: 2G
-tried: not
-tried_text: "Only recognition and URLs were tested, with placeholder files."
+tried: answers
+tried_text: "AutoYaST's schema accepts five of the profile's eleven sections (the rest were only parsed), and its scripts ran in a chroot. The installer did not run."
 sources:
   - "linuxrc: file.c"
   - "AutoYaST: schema, script.rb, autosetup_helpers.rb"

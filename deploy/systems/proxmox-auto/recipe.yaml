@@ -27,8 +27,8 @@ note: >-
   is a service address or a node's address. Proxmox keeps its DHCP address as a static one, so give
   the host a fixed address. The installer cannot report an error: it waits until the time limit.
 memory: 6G
-tried: not
-tried_text: "Only recognition and URLs were tested, with placeholder files."
+tried: answers
+tried_text: "A TOML parser accepts the answer file, and curl made the installer's requests. The installer did not run."
 sources:
   - "pve-installer: unconfigured.sh, proxmox-fetch-answer, proxmox-auto-installer, proxmox-post-hook"
   - "pve-installer: proxmox-auto-install-assistant"

@@ -26,8 +26,8 @@ vars:
   timezone: {default: UTC, help: "time zone"}
 note: This medium has no packages. Set the variable mirror, or push the DVD instead.
 memory: 4G
-tried: not
-tried_text: "Only recognition and URLs were tested, with placeholder files."
+tried: answers
+tried_text: "ksvalidator accepts the kickstart for RHEL 7 to 10 and Fedora 43, and its scripts ran in a chroot. The installer did not run."
 sources:
   - "Anaconda: Boot options; kickstart.py, modules/boss/installation.py"
   - "pykickstart: parser.py"

@@ -29,8 +29,8 @@ note: >-
   The archive has only the kernel and initrd; each machine downloads the ISO from iso_url.
   To serve it from the cluster, push the live server ISO instead of this archive.
 memory: 6G
-tried: not
-tried_text: "Only recognition and URLs were tested, with placeholder files."
+tried: answers
+tried_text: "The schemas of Subiquity and cloud-init accept the answer file, and its scripts ran in a chroot. The installer did not run."
 sources:
   - "Ubuntu specification: Publishing netboot artifacts"
   - "Ubuntu Server documentation: How to netboot the server installer on amd64"

@@ -28,8 +28,8 @@ vars:
   keyboard: {default: us, help: "keyboard layout"}
   timezone: {default: UTC, help: "time zone"}
 memory: 6G
-tried: not
-tried_text: "Only recognition and URLs were tested, with placeholder files."
+tried: answers
+tried_text: "The schemas of Subiquity and cloud-init accept the answer file, and its scripts ran in a chroot. The installer did not run."
 sources:
   - "Ubuntu Server documentation: How to netboot the server installer on amd64"
   - "Subiquity: Autoinstall configuration reference; server.py, controllers/cmdlist.py"
