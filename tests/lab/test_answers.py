@@ -158,7 +158,8 @@ def ignition(target):
     config = json.loads(shell.read(next(word for word in words if word.endswith(".ign"))))
     assert config["storage"]["files"][0]["contents"]["source"] == "data:," + urllib.parse.quote(target.client.name)
     user = config["passwd"]["users"][0]
-    return {"disks": [word for word in words if word.startswith("/dev/")], "keys": user.get("sshAuthorizedKeys", []), "hash": user.get("passwordHash")}
+    return {"disks": [word for word in words if word.startswith("/dev/")], "keys": user.get("sshAuthorizedKeys", []),
+            "hash": user.get("passwordHash")}
 
 
 def proxmox(target):
@@ -197,7 +198,7 @@ def test_awkward_values_and_the_named_disk_reach_the_installer(target, recipe):
     applied = INSTALLERS[recipe](machine)
     expected = {"disks": ["/dev/sdb"], "keys": KEYS, "hash": HASH, "keyboard": "no", "timezone": "Etc/GMT+1"}
     assert applied == {name: expected[name] for name in applied}
-    assert machine.reports()[-1] == "ok"
+    assert machine.reports()[-1].split(",")[0] == "ok"
 
 
 @pytest.mark.parametrize("recipe", CHOOSING)

@@ -4,7 +4,7 @@ match:
     - boot/vmlinuz-lts|boot/vmlinuz-virt
     - boot/initramfs-lts|boot/initramfs-virt
     - boot/modloop-lts|boot/modloop-virt
-# The archive does not state its release. Only the ISO has this file.
+# The archive does not state its release; files copied from the standard ISO do.
 release: {file: .alpine-release, after: "alpine-standard-"}
 releases:
   "3.19": {repo: "http://dl-cdn.alpinelinux.org/alpine/v3.19/main"}

@@ -89,8 +89,8 @@ disk=$(one_disk)
 # a driver update runs after that, in the installed system, with its directory as the argument.
 mkdir -p /update/900/install
 cp /tmp/install.sh /update/900/install/
-cat > /update/900/install/update.post2 <<'END'
-#!/bin/sh
+echo '#!/bin/sh' > /update/900/install/update.post2
+cat >> /update/900/install/update.post2 <<'END'
 . "$1/install.sh"
 umask 077
 if mkdir -p /root/.ssh && fetch keys /root/.ssh/authorized_keys; then
