@@ -5,7 +5,6 @@ match:
 release: {file: .disk/info, after: "buntu "}
 kernel: casper/vmlinuz
 initrd: [casper/initrd]
-secure_boot: EFI/boot/bootx64.efi
 iso: whole
 args: >-
   boot=casper ip=dhcp BOOTIF=01-{{mac_dash}} cloud-config-url=/dev/null

@@ -27,6 +27,7 @@ vars:
   locale: {default: en_US.UTF-8, help: "locale"}
   keyboard: {default: us, help: "keyboard layout"}
   timezone: {default: UTC, help: "time zone"}
+note: For Secure Boot, use Ubuntu's netboot archive instead. The GRUB on this ISO is not built for TFTP.
 memory: 6G
 tried: answers
 tried_text: "The schemas of Subiquity and cloud-init accept the answer file, and its scripts ran in a chroot. The installer did not run."
