@@ -293,15 +293,17 @@ def make_disk(path):
 class Machine:
     """A virtual machine that boots from the segment. Its firmware: bios (with iPXE as the card's ROM), uefi (PXE), uefi-http (HTTP
     Boot) or uefi-secure (PXE, with Microsoft's keys). Its console is a serial line; some programs want a screen, too.
+    other_disks: they come before `disk` on the bus, and the firmware does not boot them.
     first: it runs before everything else on this host. GRUB learns how fast its clock runs from a single millisecond: who takes the
     processor away just then makes its timeouts last several times as long."""
 
-    def __init__(self, lab, name, mac, firmware, memory=None, disk=None, screen=False, first=False):
+    def __init__(self, lab, name, mac, firmware, memory=None, disk=None, screen=False, first=False, other_disks=()):
         self.lab = lab
         self.name = name
         self.mac = mac
         self.firmware = firmware
         self.disk = disk
+        self.other_disks = other_disks
         self.screen = screen
         self.first = first
         self.memory = memory or (256 if firmware == "bios" else 512)
@@ -326,8 +328,9 @@ class Machine:
             words += self.uefi_words()
         if self.screen:
             words += ["-vga", "std"]
-        if self.disk:
-            words += ["-drive", f"file={self.disk},format=raw,if=none,id=d0", "-device", "virtio-blk-pci,drive=d0,bootindex=2"]
+        for i, disk in enumerate([*self.other_disks, self.disk] if self.disk else []):
+            words += ["-drive", f"file={disk},format=raw,cache=unsafe,if=none,id=d{i}",
+                      "-device", f"virtio-blk-pci,drive=d{i}" + (",bootindex=2" if disk == self.disk else "")]
         self.started = time.monotonic()
         self.process = spawn(["ip", "netns", "exec", lab.switch, *words], nice=-15 if self.first else 0,
                              stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)

@@ -45,7 +45,6 @@ def site(lab):
                 "--template", f"preseed.cfg={preseed}", "--own-ipxe", "yes", "--args",
                 "console=ttyS0 auto=true priority=critical DEBIAN_FRONTEND=text url={{base_url}}/t/{{mac_dash}}/preseed.cfg "
                 "log_host={{syslog}} --- quiet", "--var", "disk=/dev/vda")
-    node.pxectl("profile", "add-os", "debian-12", "generated", "--image", "debian12", "--args", "console=ttyS0", "--var", "mirror=10.77.0.1")
     return lab
 
 
@@ -62,19 +61,13 @@ def installs(lab, machine, name, words):
     wait_for(f"'{words}' in its log", lambda: words in lab.nodes[1].pxectl("boot", "log", machine.mac).stdout, 300, every=1)
 
 
-@pytest.mark.parametrize("firmware", ["uefi"] + ["bios"] * ("PXE_INSTALLS" in os.environ))
-def test_debians_installer_fetches_its_own_preseed_and_its_log_arrives(healthy, site, firmware):
-    name = f"di-{firmware}"
-    mac = {"bios": "52:54:00:71:00:01", "uefi": "52:54:00:71:00:02"}[firmware]
-    node = healthy.nodes[0]
-    if firmware == "bios":  # as an operator installs: one boot, over for the cluster before the preseed is fetched
-        profile, words = "debian12", f"early command of {name}"
-        node.pxectl("host", "add", name, "--mac", mac, "--profile", "local")
-        node.pxectl("boot", "once", name, profile)
-    else:  # with the arguments and answers that add-os writes
-        profile, words = "generated", "successfully loaded preseed file from http://"
-        node.pxectl("host", "add", name, "--mac", mac, "--profile", profile)
-    machine = healthy.machine(f"i{firmware[0]}", mac, firmware, memory=1024)
+@pytest.mark.skipif("PXE_INSTALLS" not in os.environ, reason="left to --long; test_install_debian.py starts the installer with --full")
+def test_debians_installer_fetches_its_own_preseed_and_its_log_arrives(healthy, site):
+    name, mac, profile = "di-bios", "52:54:00:71:00:01", "debian12"
+    words = f"early command of {name}"
+    healthy.nodes[0].pxectl("host", "add", name, "--mac", mac, "--profile", "local")
+    healthy.nodes[0].pxectl("boot", "once", name, profile)  # over for the cluster before the preseed is fetched
+    machine = healthy.machine("ib", mac, "bios", memory=1024)
     try:
         installs(healthy, machine, name, words)
     finally:

@@ -39,7 +39,7 @@ pxe_encode() (
 	export LC_ALL=C
 	printf '%s' "$1" | tr -c ' -~' ' ' | sed -e 's/^\(.\{400\}\).*/\1/' -e 's/%/%25/g' \
 		-e 's/&/%26/g; s/+/%2B/g; s/#/%23/g; s/;/%3B/g; s/"/%22/g; s/=/%3D/g' -e "s/'/%27/g" \
-		-e 's/\[/%5B/g; s/]/%5D/g; s/[^A-Za-z0-9%.,:/()_@*!?-]/+/g'
+		-e 's/\[/%5B/g; s/]/%5D/g; s/[^A-Za-z0-9%.,:/()_@*!?$-]/+/g'
 )
 
 # report STATUS [TEXT]: STATUS is ok, failed, or installing for progress. A result is retried for

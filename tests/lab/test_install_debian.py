@@ -1,0 +1,113 @@
+"""Debian's real installer, started by the commands of deploy/docs/installing.md.
+
+With --full it runs until it needs a mirror. With --long it gets the mirror of this host's apt. If that lacks packages which the installer
+needs, as a package cache may, the test is skipped and says where the installer stopped.
+"""
+
+import hashlib
+import os
+import shutil
+
+import pytest
+from debian_mirror import ADDRESS, Mirror
+from installer_root import NETBOOT, RELEASE
+
+from lab import run, wait_for
+
+pytestmark = [pytest.mark.vm, pytest.mark.full]
+LONG = "PXE_INSTALLS" in os.environ
+HOURS = 2 * 3600  # the recipe's time limit
+
+
+@pytest.fixture(scope="module")
+def key(lab):
+    """The private key of root. The profile `install` is there."""
+    node, path = lab.nodes[0], lab.dir / "key"
+    run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "Kim's laptop", "-f", path)
+    node.pxectl("cluster", "set", "syslog=yes", f"dns={ADDRESS}")
+    node.pxectl("image", "add-loaders", "ipxe")
+    node.pxectl("image", "push", f"debian-{RELEASE}", NETBOOT, timeout=600)
+    node.pxectl("profile", "add-os", f"debian-{RELEASE}", "install", "--var", f"mirror={ADDRESS}", "--var", "security_mirror=no",
+                "--var", "tasks=ssh-server", "--var", f"ssh_key={path.with_suffix('.pub').read_text().strip()}")
+    return path
+
+
+@pytest.fixture
+def new_machine(healthy, key, tmp_path):
+    """Makes a host, and a machine with disks of these sizes. Each disk starts with data."""
+    machines = []
+
+    def make(firmware, *sizes):
+        number = next(healthy.numbers)
+        disks = [tmp_path / f"disk{i}" for i in range(len(sizes))]
+        for disk, size in zip(disks, sizes):
+            disk.write_bytes(b"data" * 1024)
+            os.truncate(disk, size)
+        machine = healthy.machine(f"n{number:02}", f"52:54:00:73:00:{number:02x}", firmware, memory=1024, screen=True,
+                                  disk=disks[-1], other_disks=disks[:-1])
+        healthy.nodes[0].pxectl("host", "add", machine.name, "--mac", machine.mac, "--ip", "auto", "--profile", "local")
+        machines.append(machine)
+        return machine
+    yield make
+    for machine in machines:
+        machine.stop()
+    shutil.rmtree(tmp_path)
+
+
+def install(lab, machine, timeout):
+    """The one-time boot when it has ended."""
+    def ended():
+        once = lab.nodes[1].json("boot", "show", machine.name)
+        return once if once["state"] in ("ONCE_DONE", "ONCE_FAILED") else None
+    lab.nodes[0].pxectl("boot", "once", machine.name, "install")
+    machine.start()
+    return wait_for(f"the installation of {machine.name} to end", ended, timeout=timeout, every=2)
+
+
+def install_from_mirror(lab, machine):
+    with Mirror(lab) as mirror:
+        once = install(lab, machine, HOURS)
+    if mirror.missing and once["state"] == "ONCE_FAILED":
+        pytest.skip(f"the mirror lacks {mirror.missing[0]}; the installer reported: {once['text']}")
+    return once
+
+
+def digests(*disks):
+    return [hashlib.sha256(disk.read_bytes()).digest() for disk in disks]
+
+
+def test_the_installer_reports_a_mirror_that_it_cannot_reach(healthy, new_machine):
+    machine = new_machine("uefi", 16 << 20)
+    before = digests(machine.disk)
+    once = install(healthy, machine, 900)
+    assert once["state"] == "ONCE_FAILED" and "dialog in step choose-mirror" in once["text"], once
+    assert digests(machine.disk) == before
+    assert "netcfg" in healthy.nodes[2].pxectl("boot", "log", machine.name).stdout  # the installer's own lines
+    stages = {step.get("stage") for step in healthy.nodes[1].json("boot", "history", machine.name)["boots"][0]["steps"]}
+    assert {"STAGE_SCRIPT", "STAGE_KERNEL", "STAGE_INITRD", "STAGE_TEMPLATE"} <= stages
+
+
+@pytest.mark.skipif(not LONG, reason="left to --long")
+def test_the_installer_stops_at_two_disks(healthy, new_machine):
+    machine = new_machine("bios", 16 << 20, 16 << 20)
+    before = digests(machine.disk, *machine.other_disks)
+    once = install_from_mirror(healthy, machine)
+    assert once["state"] == "ONCE_FAILED" and "several disks" in once["text"], once
+    assert digests(machine.disk, *machine.other_disks) == before
+
+
+@pytest.mark.skipif(not LONG, reason="left to --long")
+@pytest.mark.parametrize("firmware", ["bios", "uefi"])
+def test_the_named_disk_is_installed_and_root_logs_in(healthy, new_machine, key, firmware):
+    node, machine = healthy.nodes[0], new_machine(firmware, 16 << 20, 6 << 30)
+    before = digests(*machine.other_disks)
+    node.pxectl("host", "set", machine.name, "--var", "disk=vdb")
+    once = install_from_mirror(healthy, machine)
+    assert once["state"] == "ONCE_DONE", once
+    wait_for("the installer to restart the machine", lambda: machine.process.poll() is not None)
+    machine.stop()
+    machine.start()
+    ssh = ["ssh", "-F", "none", "-i", key, "-o", "BatchMode=yes", "-o", "StrictHostKeyChecking=no", "-o", "UserKnownHostsFile=/dev/null",
+           "-o", "ConnectTimeout=30", f"root@{node.json('host', 'show', machine.name)['ip']}"]
+    assert wait_for("an SSH login", lambda: node.exec(*ssh, "hostname", check=False).stdout, timeout=900, every=5) == machine.name + "\n"
+    assert digests(*machine.other_disks) == before
