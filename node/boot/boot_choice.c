@@ -324,6 +324,13 @@ void boot_choose_of_menu(const struct boot_source *source, const struct boot_cli
 	}
 }
 
+bool boot_profile_boots_iso(const Pxe__Profile *profile)
+{
+	return profile != NULL && is_set(profile->iso) && !is_set(profile->kernel) &&
+	       !is_set(profile->script) && !is_set(profile->grub_script) &&
+	       !is_set(profile->pxelinux_script) && profile->menu == NULL && !profile->local;
+}
+
 bool boot_profile_has_script(const Pxe__Profile *profile)
 {
 	return is_set(profile->kernel) || is_set(profile->script) ||

@@ -45,8 +45,10 @@ static void put_say(FILE *out, const char *text)
 	fputc('\n', out);
 }
 
-/* The next boot device: firmware has it for EFI; a BIOS is not sure to go on, so the disk's own
- * boot sector comes first. */
+/* The disk, else the next boot device. A BIOS is not sure to go on after "exit", and Debian's GRUB
+ * ignores the exit status, so that UEFI firmware may open its own menu. GRUB therefore starts the
+ * disk's boot sector or UEFI boot loader itself. The default loader comes last, because shim's
+ * fallback there rewrites the boot order. */
 static void put_local(FILE *out)
 {
 	fputs("if [ \"$grub_platform\" = pc ]; then\n"
@@ -54,6 +56,15 @@ static void put_local(FILE *out)
 	      "  if chainloader +1; then\n"
 	      "    boot\n"
 	      "  fi\n"
+	      "elif [ \"$grub_cpu\" = x86_64 ]; then\n"
+	      "  for pxe_disk in (hd*)/EFI/*/shimx64.efi (hd*)/EFI/*/shim.efi "
+	      "(hd*)/EFI/*/grubx64.efi (hd*)/EFI/BOOT/BOOTX64.EFI; do\n"
+	      "    if [ -f \"$pxe_disk\" ]; then\n"
+	      "      if chainloader \"$pxe_disk\"; then\n"
+	      "        boot\n"
+	      "      fi\n"
+	      "    fi\n"
+	      "  done\n"
 	      "fi\n"
 	      "exit 1\n",
 		out);

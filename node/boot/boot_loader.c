@@ -176,13 +176,6 @@ const char *boot_choice_kernel(const struct boot_choice *choice, uint16_t arch)
 	return program != NULL && !starts_kernels(program) ? program : profile->kernel;
 }
 
-bool boot_profile_boots_iso(const Pxe__Profile *profile)
-{
-	return profile != NULL && profile->iso[0] != '\0' && profile->kernel[0] == '\0' &&
-	       profile->script[0] == '\0' && profile->grub_script[0] == '\0' &&
-	       profile->pxelinux_script[0] == '\0' && profile->menu == NULL && !profile->local;
-}
-
 bool boot_profile_has_own_shim(const Pxe__Profile *profile)
 {
 	return profile != NULL && profile->chain == PXE__CHAIN__CHAIN_SHIM &&

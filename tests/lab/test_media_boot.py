@@ -41,13 +41,13 @@ def cpio(directory):
     return Path(f"{directory}.cpio").read_bytes()
 
 
-def efi_disk(path, commands, *modules):
-    """A FAT file system whose default boot program is a GRUB that runs the commands."""
+def efi_disk(path, commands, *modules, loader="BOOT/BOOTX64.EFI"):
+    """A FAT file system whose boot loader is a GRUB that runs the commands."""
     work = write(Path(f"{path}.files"), {"grub.cfg": commands})
     run("grub-mkimage", "-O", "x86_64-efi", "-p", "/", "-c", work / "grub.cfg", "-o", work / "BOOTX64.EFI", *modules)
     run("mformat", "-C", "-T", "4096", "-h", "16", "-s", "32", "-i", path, "::")
-    run("mmd", "-i", path, "::EFI", "::EFI/BOOT")
-    run("mcopy", "-i", path, work / "BOOTX64.EFI", "::EFI/BOOT/")
+    run("mmd", "-i", path, "::EFI", f"::EFI/{Path(loader).parent}")
+    run("mcopy", "-i", path, work / "BOOTX64.EFI", f"::EFI/{loader}")
     return path
 
 
@@ -139,7 +139,9 @@ def disks(lab, node):
     node.pxectl("profile", "add", "unbootable", "--iso", "broken")
     node.pxectl("profile", "add", "to-faulty", "--menu-timeout", "1s", "--menu-item", "Faulty=faulty", "--menu-item", "Disk=local")
     (lab.dir / "bios.disk").write_bytes(((BOOT_SECTOR + f"{DISK}\r\n".encode()).ljust(510, b"\0") + b"\x55\xaa").ljust(1 << 20, b"\0"))
-    return {"bios": lab.dir / "bios.disk", "uefi": efi_disk(lab.dir / "uefi.disk", f"echo {DISK}\nsleep 600\n", "echo", "sleep")}
+    program = (f"echo {DISK}\nsleep 600\n", "echo", "sleep")
+    return {"bios": lab.dir / "bios.disk", "uefi": efi_disk(lab.dir / "uefi.disk", *program),
+            "faulty-shim": efi_disk(lab.dir / "installed.disk", *program, loader="debian/grubx64.efi")}
 
 
 @pytest.mark.parametrize("firmware, profile, reason", [
@@ -147,7 +149,7 @@ def disks(lab, node):
     ("bios", "to-faulty", "vars.unset"), ("bios", "faulty-pxelinux", "vars.unset"), ("bios", "unbootable", "cannot")])
 def test_the_disk_follows_a_boot_that_fails(disks, power_on, firmware, profile, reason):
     """UiApp is OVMF's menu. A chosen script that fails is not a failed node, so no other node is asked."""
-    console = wait_console(power_on(firmware, profile, disk=disks[firmware]), DISK, "UiApp", "Could not boot from")
+    console = wait_console(power_on(firmware, profile, disk=disks.get(profile, disks[firmware])), DISK, "UiApp", "Could not boot from")
     assert DISK in console and reason in console and "Could not boot from" not in console, console[-1500:]
 
 

@@ -152,6 +152,15 @@ static void expect_no_part(enum loader loader, const char *part)
 	"  if chainloader +1; then\n"                                                              \
 	"    boot\n"                                                                               \
 	"  fi\n"                                                                                   \
+	"elif [ \"$grub_cpu\" = x86_64 ]; then\n"                                                  \
+	"  for pxe_disk in (hd*)/EFI/*/shimx64.efi (hd*)/EFI/*/shim.efi "                          \
+	"(hd*)/EFI/*/grubx64.efi (hd*)/EFI/BOOT/BOOTX64.EFI; do\n"                                 \
+	"    if [ -f \"$pxe_disk\" ]; then\n"                                                      \
+	"      if chainloader \"$pxe_disk\"; then\n"                                               \
+	"        boot\n"                                                                           \
+	"      fi\n"                                                                               \
+	"    fi\n"                                                                                 \
+	"  done\n"                                                                                 \
 	"fi\n"                                                                                     \
 	"exit 1\n"
 
