@@ -179,7 +179,7 @@ static bool parse_initrd(const char *text, struct content_path *path)
 		[CONTENT_PART_CPIO] = {BOOT_INITRD_CPIO "/", true, parse_template_of},
 		[CONTENT_PART_TEXT] = {BOOT_INITRD_TEXT "/", false, parse_template_of},
 	};
-	char rest[CONTENT_PATH_MAX], *sign;
+	char rest[CONTENT_PATH_MAX], plain[CONTENT_PATH_MAX], *sign;
 
 	for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
 		if (strncmp(text, parts[i].prefix, strlen(parts[i].prefix)) != 0)
@@ -192,7 +192,8 @@ static bool parse_initrd(const char *text, struct content_path *path)
 			snprintf(path->name, sizeof path->name, "%s", sign + 1);
 			*sign = '\0';
 		}
-		if (!parts[i].parse(rest, path))
+		/* Cutting off the name may have left ".." at the end. */
+		if (content_path_normalise(rest, plain) != 0 || !parts[i].parse(plain, path))
 			return false;
 		path->kind = CONTENT_NAME_INITRD;
 		path->part = (enum content_part)i;
