@@ -16,7 +16,7 @@
 struct watched {
 	const char *host;
 	uint64_t armed_ms; /* identifies the boot; 0: not read yet */
-	bool is_over, is_listed;
+	bool is_over, is_good, is_listed;
 	char line[WAIT_LINE_BYTES]; /* the newest one that was printed */
 };
 
@@ -68,8 +68,20 @@ static void finish(struct wait *wait, struct watched *watched, const Pxe__Once *
 		fprintf(wait->ctl->out, "%s: %s\n", watched->host, watched->line);
 	fflush(wait->ctl->out);
 	watched->is_over = true;
+	watched->is_good = once->state == PXE__ONCE_STATE__ONCE_DONE;
 	wait->over++;
-	wait->good += once->state == PXE__ONCE_STATE__ONCE_DONE;
+	wait->good += watched->is_good;
+}
+
+/* An installer may report a failure after its success, while other hosts are still awaited. */
+static void revise(struct wait *wait, struct watched *watched, const Pxe__Once *once)
+{
+	if (once->armed_ms != watched->armed_ms || once->state != PXE__ONCE_STATE__ONCE_FAILED)
+		return;
+	wait->over--;
+	wait->good--;
+	describe(once, watched->line);
+	finish(wait, watched, once);
 }
 
 static void follow(struct wait *wait, struct watched *watched, const Pxe__Once *once)
@@ -105,6 +117,8 @@ static void follow_all(struct wait *wait, Pxe__Once *const *boots, size_t count)
 		if (watched != NULL && !watched->is_over) {
 			watched->is_listed = true;
 			follow(wait, watched, boots[i]);
+		} else if (watched != NULL && watched->is_good) {
+			revise(wait, watched, boots[i]);
 		}
 	}
 	for (size_t i = 0; i < wait->count; i++) {

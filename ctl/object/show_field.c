@@ -65,6 +65,18 @@ const char *show_field(struct yaml_tree *tree, const struct field *field,
 	return text;
 }
 
+/* A text of several lines continues below its first one. */
+static void show_lines(
+	const struct ctl *ctl, struct yaml_tree *tree, const char *key, const char *text)
+{
+	while (*text != '\0') {
+		size_t bytes = strcspn(text, "\r\n");
+		show_pair(ctl, key, yaml_format(tree, "%.*s", (int)bytes, text));
+		text += bytes + strspn(text + bytes, "\r\n");
+		key = "";
+	}
+}
+
 static void show_node(const struct ctl *ctl, struct yaml_tree *tree, const struct field *field,
 	const struct yaml_node *node)
 {
@@ -73,7 +85,7 @@ static void show_node(const struct ctl *ctl, struct yaml_tree *tree, const struc
 		return;
 	}
 	for (const struct yaml_node *item = node->first; item != NULL; item = item->next) {
-		show_pair(ctl, node->key->text,
+		show_lines(ctl, tree, node->key->text,
 			node->kind == YAML_MAP ? entry_text(tree, item) : node_text(tree, item));
 	}
 }

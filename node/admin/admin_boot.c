@@ -76,11 +76,22 @@ Pxe__BootState admin_boot_state(Pxe__BootState state, uint32_t level)
 								   : state;
 }
 
+/* A host that is not declared by this hardware address is found by the name in the events. */
+static const Pxe__Host *host_of(const struct boot_part *part, const struct timeline_boot *boot)
+{
+	const struct model *model = admin_model(part->admin);
+	const Pxe__Host *host = model_host_of_mac(model, boot->mac, boot->mac_bytes);
+
+	if (host != NULL)
+		return host;
+	host = model_host(model, boot->host);
+	return host != NULL && host->n_mac == 0 ? host : NULL;
+}
+
 static void fill(struct boot_part *part, const struct timeline_boot *boot)
 {
 	struct boot_message *message = &part->message[part->count];
-	const Pxe__Host *host =
-		model_host_of_mac(admin_model(part->admin), boot->mac, boot->mac_bytes);
+	const Pxe__Host *host = host_of(part, boot);
 
 	pxe__boot__init(&message->boot);
 	message->boot.mac = (ProtobufCBinaryData){boot->mac_bytes, (uint8_t *)(uintptr_t)boot->mac};
@@ -133,7 +144,7 @@ static bool matches(const struct boot_part *part, const struct timeline_boot *bo
 	if (text_hwaddr_parse(filter, mac, &mac_bytes) == 0 && mac_bytes == boot->mac_bytes &&
 		memcmp(mac, boot->mac, mac_bytes) == 0)
 		return true;
-	host = model_host_of_mac(admin_model(part->admin), boot->mac, boot->mac_bytes);
+	host = host_of(part, boot);
 	return fnmatch(filter, text_hwaddr_format(boot->mac, boot->mac_bytes, text), 0) == 0 ||
 	       (host != NULL && fnmatch(filter, host->name, 0) == 0);
 }

@@ -72,7 +72,6 @@ struct content_request {
 	bool by_tftp;      /* boot programs ask so, and hardly any system */
 	bool takes_bytes;  /* a small file may come as bytes */
 	const char *body;  /* of a POST, a string; else NULL */
-	bool body_is_cut;  /* it had more than CONTENT_BODY_MAX bytes */
 	bool body_is_form; /* "a=b&c=d" */
 };
 

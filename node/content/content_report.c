@@ -17,7 +17,7 @@ struct report {
 	enum status status;
 };
 
-static enum status status_of(const char *word)
+static enum status status_of(const char *text)
 {
 	static const struct {
 		const char *word;
@@ -31,7 +31,10 @@ static enum status status_of(const char *word)
 		{"failure", STATUS_FAILED},
 		{"error", STATUS_FAILED},
 	};
+	char word[16], more;
 
+	if (sscanf(text, " %15s %c", word, &more) != 1)
+		return STATUS_INTERIM;
 	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
 		if (strcasecmp(words[i].word, word) == 0)
 			return words[i].status;
@@ -92,6 +95,7 @@ void content_report_read(const struct content_request *request, struct content *
 	struct report report = {content, STATUS_NONE};
 	const char *body = request->body != NULL ? request->body : "";
 
+	body += strspn(body, " \t\r\n");
 	read_form(&report, request->query != NULL ? request->query : "");
 	if (body[0] == '{')
 		read_json_status(&report, body);
@@ -99,9 +103,7 @@ void content_report_read(const struct content_request *request, struct content *
 		read_form(&report, body);
 	else if (body[0] != '\0')
 		add_text(&report, body);
-	/* The missing part of a truncated body may have reported a failure. */
-	if (report.status == STATUS_NONE && request->body_is_cut)
-		report.status = STATUS_INTERIM;
 	content->failed = report.status == STATUS_FAILED;
-	content->interim = report.status == STATUS_INTERIM;
+	/* A report without a readable status may be a failure, so it is no success. */
+	content->interim = report.status == STATUS_INTERIM || report.status == STATUS_NONE;
 }

@@ -75,7 +75,6 @@ struct http_request {
 	struct http_relay *list;  /* of files, was awaited; NULL: none */
 	struct http1_chunks chunks;
 	uint64_t body_left; /* to come, if its length was told */
-	bool is_cut;        /* `posted` is only the beginning of the body */
 	bool too_slow;
 	char *posted; /* NUL-terminated; NULL: nothing yet */
 	size_t posted_bytes;

@@ -335,7 +335,6 @@ static void answer_path(struct http_conn *conn, const char *uri)
 	if (request->is_post) {
 		const char *type = header_of(conn, "Content-Type");
 		asked.body = request->posted != NULL ? request->posted : "";
-		asked.body_is_cut = request->is_cut;
 		asked.body_is_form =
 			type != NULL &&
 			strncasecmp(type, "application/x-www-form-urlencoded", 33) == 0;
@@ -392,7 +391,6 @@ bool http_request_begin(struct http_conn *conn)
 		send(conn->fd, go_on, sizeof go_on - 1, MSG_NOSIGNAL) == sizeof go_on - 1)
 		return true;
 	request->is_shut = true;
-	request->is_cut = true;
 	return false;
 }
 
@@ -406,10 +404,7 @@ void http_request_take_body(struct http_request *request, const char *data, size
 	if (request->posted == NULL)
 		request->posted = calloc(1, CONTENT_BODY_MAX + 1);
 	room = request->posted != NULL ? CONTENT_BODY_MAX - request->posted_bytes : 0;
-	if (bytes > room) {
-		request->is_cut = true;
-		bytes = room;
-	}
+	bytes = bytes < room ? bytes : room;
 	if (bytes > 0)
 		memcpy(request->posted + request->posted_bytes, data, bytes);
 	request->posted_bytes += bytes;

@@ -17,6 +17,8 @@
 #define ENDS_MAX       4096   /* that wait for a quorum */
 #define END_KEEP_MS    600000 /* for so long they do */
 #define PROPOSE_END_MS 5000
+/* After the quorum has returned, queued results are replicated within this time. */
+#define RESULTS_DUE_MS (PROPOSE_END_MS + 2 * MACHINES_PACE_MS)
 
 enum task_kind { TASK_CLAIM, TASK_END, TASK_SEEN };
 
@@ -58,6 +60,7 @@ struct machines {
 	size_t ends;
 	bool seen_proposed, seen_waits; /* there is urgent news besides */
 	uint64_t seen_ms;               /* when it was proposed last, by the loop's clock */
+	uint64_t no_quorum_ms;          /* when there last was none, by the loop's clock */
 	uv_async_t wake;
 	uv_timer_t pace, settle;
 	unsigned open_handles;
@@ -209,6 +212,37 @@ static void on_claimed(void *ctx, enum replica_outcome outcome, const struct mod
 	}
 }
 
+static bool is_ending(const struct machines *machines, const char *host, Pxe__BootEndKind kind)
+{
+	for (const struct task *task = machines->tasks; task != NULL; task = task->next)
+		if (task->kind == TASK_END && task->end == kind && strcmp(task->host, host) == 0)
+			return true;
+	return false;
+}
+
+static void watch_quorum(struct machines *machines)
+{
+	struct replica_view view;
+
+	replica_get_view(machines->config.replica, &view);
+	if (!view.has_quorum)
+		machines->no_quorum_ms = uv_now(machines->config.loop);
+}
+
+/* Another try erases the disk again, so it must not overtake a result that this node or another one
+ * has queued. The machine repeats a request whose claim failed. */
+static bool may_overtake_result(struct machines *machines, const char *host)
+{
+	const Pxe__Once *once = model_once(model_of(machines), host);
+
+	if (once == NULL || !once->installation || once->state != PXE__ONCE_STATE__ONCE_CLAIMED)
+		return false;
+	watch_quorum(machines);
+	return uv_now(machines->config.loop) < machines->no_quorum_ms + RESULTS_DUE_MS ||
+	       is_ending(machines, host, PXE__BOOT_END_KIND__BOOT_END_OK) ||
+	       is_ending(machines, host, PXE__BOOT_END_KIND__BOOT_END_FAILED);
+}
+
 static void propose_claim(struct task *task)
 {
 	struct machines *machines = task->machines;
@@ -225,8 +259,9 @@ static void propose_claim(struct task *task)
 	machines->tasks = task;
 	task->state = TASK_PROPOSED;
 	task->deadline_ms = uv_now(machines->config.loop) + MACHINES_CLAIM_MS;
-	if (replica_propose(machines->config.replica, &command, MACHINES_CLAIM_MS, on_claimed,
-		    task) != REPLICA_APPLIED)
+	if (may_overtake_result(machines, task->host) ||
+		replica_propose(machines->config.replica, &command, MACHINES_CLAIM_MS, on_claimed,
+			task) != REPLICA_APPLIED)
 		end_claim(task);
 }
 
@@ -316,14 +351,6 @@ static void propose_end(struct task *task)
 	if (replica_propose(task->machines->config.replica, &command, PROPOSE_END_MS, on_ended,
 		    task) != REPLICA_APPLIED)
 		task->state = TASK_QUEUED; /* tried again by the pace timer */
-}
-
-static bool is_ending(const struct machines *machines, const char *host, Pxe__BootEndKind kind)
-{
-	for (const struct task *task = machines->tasks; task != NULL; task = task->next)
-		if (task->kind == TASK_END && task->end == kind && strcmp(task->host, host) == 0)
-			return true;
-	return false;
 }
 
 /* How long a message waits for a quorum. An installer does not repeat its result, and a machine
@@ -488,6 +515,7 @@ static void on_pace(uv_timer_t *timer)
 {
 	struct machines *machines = timer->data;
 
+	watch_quorum(machines);
 	retry_ends(machines);
 	model_each(model_of(machines), PXE__OBJECT_KIND__OBJECT_ONCE, end_if_overdue, machines);
 	propose_seen(machines);
@@ -556,6 +584,8 @@ void machines_on_event(struct machines *machines, const struct event *event)
 	if (machines_inventory_is_urgent(&known, machine))
 		hurry(machines);
 	host = model_host_of_mac(model, known.mac, known.mac_bytes);
+	if (host == NULL && known.host[0] != '\0')
+		host = model_host(model, known.host); /* it is declared by UUID, for example */
 	if (host != NULL) {
 		end_boot(machines, &known, host);
 		claim_again(machines, &known, host);
@@ -580,6 +610,7 @@ int machines_open(const struct machines_config *config, struct machines **ret_ma
 	if (machines == NULL)
 		return -ENOMEM;
 	machines->config = *config;
+	machines->no_quorum_ms = uv_now(config->loop);
 	rc = uv_mutex_init(&machines->lock);
 	if (rc == 0) {
 		rc = uv_async_init(config->loop, &machines->wake, on_wake);

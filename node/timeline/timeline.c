@@ -529,6 +529,31 @@ static bool is_known(
 	return false;
 }
 
+/* The newest boot of a host, whichever of its network cards it used. */
+static struct timeline_boot *boot_of_host(struct timeline *timeline, const char *host)
+{
+	for (size_t i = timeline->count; i-- > 0 && host[0] != '\0';) {
+		struct timeline_boot *boot =
+			&timeline->boot[(timeline->oldest + i) % TIMELINE_BOOTS];
+		if (strcmp(boot->host, host) == 0)
+			return boot;
+	}
+	return NULL;
+}
+
+static struct timeline_boot *boot_of_event(struct timeline *timeline, const Pxe__Event *event)
+{
+	struct timeline_boot *boot =
+		event->kind == PXE__EVENT_KIND__EVENT_BOOT_ONCE && event->failed
+			? boot_of_host(timeline, event->host)
+			: NULL;
+
+	if (boot != NULL)
+		return boot;
+	return event->mac.len > 0 ? boot_of_mac(timeline, event->mac.data, event->mac.len)
+				  : boot_of_ip(timeline, msg_ip4_get(event->ip));
+}
+
 const struct timeline_boot *timeline_step(
 	struct timeline *timeline, const Pxe__Event *event, enum timeline_ahead ahead)
 {
@@ -537,8 +562,7 @@ const struct timeline_boot *timeline_step(
 	assert(timeline != NULL && event != NULL);
 	if (!concerns_boots(event) || event->mac.len > sizeof boot->mac)
 		return NULL;
-	boot = event->mac.len > 0 ? boot_of_mac(timeline, event->mac.data, event->mac.len)
-				  : boot_of_ip(timeline, msg_ip4_get(event->ip));
+	boot = boot_of_event(timeline, event);
 	if (event->mac.len > 0 && begins(boot, event)) {
 		if (boot != NULL)
 			replace(timeline, boot);

@@ -5,6 +5,7 @@ import os
 import signal
 import subprocess
 import tomllib
+import uuid
 import xml.etree.ElementTree as xml
 
 import pytest
@@ -34,14 +35,27 @@ class Host:
     def boot(self, query=""):
         """From the firmware's DHCP request to the system's. Returns whether it got a kernel."""
         assert self.client.udhcpc(*IPXE)
-        script = self.get(f"/boot/{self.client.mac}.ipxe?boot={os.urandom(4).hex()}{query}")
-        if "vmlinuz" not in script:
+        if "vmlinuz" not in self.script(os.urandom(4).hex(), query):
             return False
+        self.start_installer()
+        return True
+
+    def script(self, number, query=""):
+        return self.get(f"/boot/{self.client.mac}.ipxe?boot={number}{query}")
+
+    def start_installer(self):
         self.get("/tiny/vmlinuz")
         self.get("/tiny/initrd.img")
         wait_for("the history to show the initrd", lambda: "initrd.img" in str(self.history()[0]["steps"]))
         assert self.client.udhcpc("-V", "d-i")
-        return True
+
+    def boot_again(self):
+        """Repeats the request, as iPXE does, while a cluster that has just gained its quorum holds another try back."""
+        assert self.client.udhcpc(*IPXE)
+        number = os.urandom(4).hex()
+        script = wait_for("a decision", lambda: "Trying again" not in (text := self.script(number)) and text)
+        assert "vmlinuz" in script, "a machine that was reset must get the installer again, not its half-written disk"
+        self.start_installer()
 
     def report(self, query, *more):
         assert self.get(f"/phone-home/{self.client.mac}?{query}", *more) == "ok\n"
@@ -106,7 +120,7 @@ def test_an_installation_ends_with_its_report_and_survives_a_reset(make_host):
     host.has_printed("try 1 of 3: partitioning")
     assert host.metric(finished) == 0
 
-    assert host.boot(), "a machine that was reset must get the installer again, not its half-written disk"
+    host.boot_again()
     host.has_printed("installing, try 2 of 3")
     host.report("status=ok")
     code, out = host.result()
@@ -117,7 +131,7 @@ def test_an_installation_ends_with_its_report_and_survives_a_reset(make_host):
     assert not host.boot()
 
 
-@pytest.mark.parametrize("reports", [[("status=failed&text=no+disk",)], [("", "-d", '{"status": "failed", "text": "no disk"}')],
+@pytest.mark.parametrize("reports", [[("status=failed&text=no+disk",)], [("", "-d", ' {"status": "failed", "text": "no disk"}')],
                                      [("status=ok",), ("status=ERROR&text=no+disk",)]], ids=["query", "json", "after success"])
 def test_a_reported_failure_is_final(make_host, reports):
     host = make_host("--ends", "report")
@@ -137,7 +151,8 @@ def test_a_silent_installation_fails_at_its_time_limit(make_host):
     host = make_host("--ends", "report", "--time-limit", "5s")
     host.arm_and_wait("-o", "json")
     assert host.boot()
-    host.report("", "-d", "log=" + "x" * 9000 + "&status=failed")  # truncated before its status: not a success
+    for unreadable in (("-d", "log=" + "x" * 9000 + "&status=failed"), ("-F", "status=failed"), ("-d", '{"status": "failed"'), ()):
+        host.report("", *unreadable)
     code, out = host.result()
     assert code == 1 and json.loads(out)["text"] == "no result within the time limit of 5s", out
     host.shows("failed", "ONCE_FAILED", "BOOT_FAILED")
@@ -163,9 +178,24 @@ def test_a_report_without_a_quorum_counts_and_waiting_outlasts_its_node(make_hos
         node.kill(signal.SIGKILL)
     host.has_printed("still waiting")
     host.report("status=ok")
-    healthy.nodes[2].start()
+    healthy.nodes[2].start(wait=False)
+    script = wait_for("a decision on its next boot", lambda: "Trying again" not in (text := host.script("2")) and text, every=0.05)
+    assert "vmlinuz" not in script, "the installed disk would be erased"
     code, out = host.result()
     assert code == 0 and "installed after" in out, out
+
+
+@pytest.mark.parametrize("status, once, boot", [("ok", "ONCE_DONE", "BOOT_INSTALLED"), ("installing", "ONCE_FAILED", "BOOT_FAILED")])
+def test_a_host_that_is_declared_by_uuid_is_followed_too(make_host, status, once, boot):
+    host = make_host("--ends", "report", "--time-limit", "5s" if once == "ONCE_FAILED" else "1h")
+    digits = f"{int(host.client.mac[-2:], 16):02x}" * 8
+    host.node.pxectl("host", "remove", host.name, "--yes")
+    host.node.pxectl("host", "add", host.name, "--uuid", str(uuid.UUID(digits + "0123456789abcdef")), "--profile", "local")
+    host.node.pxectl("boot", "once", host.name, host.profile)
+    assert host.client.udhcpc(*IPXE, "-x", f"97:00{digits}0123456789abcdef")
+    wait_for("the machine to be known by its UUID", lambda: "vmlinuz" in host.script("1"))
+    host.report(f"status={status}")
+    wait_for("its result", lambda: host.once()["state"] == once and host.history()[0]["state"] == boot)
 
 
 def test_other_profiles_still_end_with_the_first_address(make_host):
