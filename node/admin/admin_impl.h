@@ -105,6 +105,7 @@ struct admin_pending {
 	uint64_t number; /* TOKEN: expiry in ms; COMMIT: revision */
 	size_t holders;  /* COMMIT: as last told */
 	bool published;
+	uint64_t complete_index; /* COMMIT: applied when the version was complete; 0: not yet */
 	uint64_t told_ms;
 	size_t without_room;             /* COMMIT: nodes, when it began at since_ms */
 	uint64_t since_ms;               /* LIST and LONG, too */

@@ -125,7 +125,8 @@ struct replica_member_view {
 struct replica_view {
 	uint64_t self, leader; /* leader 0: unknown */
 	uint64_t term, commit, applied, last;
-	bool is_leader; /* and an entry of its own term is committed */
+	uint64_t stored; /* applied index of the state on disk, which other threads read */
+	bool is_leader;  /* and an entry of its own term is committed */
 	/* Leader known and heard from (or we lead with fresh contact to a majority). */
 	bool has_quorum;
 	uint64_t no_quorum_ms; /* for how long it has been without; 0 with */
