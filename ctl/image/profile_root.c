@@ -1,22 +1,19 @@
 #include "ctl/image/profile_root.h"
 
-#include "ctl/image/image_fetch.h"
 #include "ctl/image/image_list.h"
+#include "ctl/image/root_facts.h"
 #include "ctl/image/root_image.h"
 #include "ctl/image/root_initrd.h"
-#include "ctl/image/temp_tree.h"
 #include "ctl/object/edit.h"
 #include "ctl/talk/client.h"
-#include "proto/cred/yaml.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define FACTS_BYTES_MAX 4096
-#define TREE_URL        "{{image_url}}/" ROOT_IMAGE_TREE
-#define TREE_MOUNT      "{{root_server}}:/{{image}}"
-#define EACH            " systemd.hostname={{hostname}}"
+#define TREE_URL   "{{image_url}}/" ROOT_IMAGE_TREE
+#define TREE_MOUNT "{{root_server}}:/{{image}}"
+#define EACH       " systemd.hostname={{hostname}}"
 /* Not ip=dhcp: dracut gives that address the lease's lifetime, and who was held up for longer would
  * lose the network under its root. */
 #define DRACUT_NETWORK                                                                             \
@@ -87,6 +84,13 @@ static struct written read_written(const char *args)
 	return (struct written){.line = -1, .more = ""};
 }
 
+bool profile_root_needs_nfs(const Pxe__Profile *profile)
+{
+	struct written written = read_written(profile->args);
+
+	return written.line >= 0 && lines[written.line].way == ROOT_BY_NFS && !written.in_memory;
+}
+
 /* Do they say by themselves where the root is? */
 static bool names_root(const char *args)
 {
@@ -103,64 +107,9 @@ static bool names_root(const char *args)
 
 /* ---- what is in the image */
 
-static const Pxe__ImageFile *find_file(const Pxe__ImageVersion *version, const char *path)
-{
-	for (size_t i = 0; i < version->n_files; i++)
-		if (strcmp(version->files[i]->path, path) == 0)
-			return version->files[i];
-	return NULL;
-}
-
-/* "system: live-boot" */
-static enum root_system read_system(const char *path)
-{
-	char text[FACTS_BYTES_MAX] = "", error[400], word[32];
-	enum root_system system = ROOT_SYSTEM_NONE;
-	FILE *file = fopen(path, "re");
-	struct yaml_pair pair;
-	struct yaml *yaml;
-	void *iterator = NULL;
-
-	if (file != NULL) {
-		text[fread(text, 1, sizeof text - 1, file)] = '\0';
-		fclose(file);
-	}
-	if (yaml_open(text, path, error, sizeof error, &yaml) != 0)
-		return ROOT_SYSTEM_NONE;
-	while (yaml_next_pair(yaml, &iterator, &pair))
-		if (strcmp(pair.key, "system") == 0 && yaml_scalar(pair.value, word, sizeof word))
-			system = root_system_of_name(word);
-	yaml_close(yaml);
-	return system;
-}
-
-static int fetch_system(struct ctl *ctl, const struct image_lists *lists,
-	const Pxe__ImageVersion *version, const Pxe__ImageFile *facts, enum root_system *ret_system)
-{
-	struct image_fetch fetch;
-	struct temp_tree tree;
-	char path[sizeof tree.path + 32];
-	int result = image_fetch_open(ctl, lists, version, &fetch);
-
-	if (result == CTL_OK)
-		result = temp_tree_open(ctl, &tree);
-	if (result != CTL_OK) {
-		image_fetch_close(&fetch);
-		return result;
-	}
-	snprintf(path, sizeof path, "%s/" ROOT_IMAGE_FACTS, tree.path);
-	result = image_fetch_file(&fetch, facts, path);
-	if (result == CTL_OK)
-		*ret_system = read_system(path);
-	temp_tree_close(&tree);
-	image_fetch_close(&fetch);
-	return result;
-}
-
-static int find_system(struct ctl *ctl, const char *image, enum root_system *ret_system)
+static int find_facts(struct ctl *ctl, const char *image, struct root_facts *ret_facts)
 {
 	const Pxe__ImageVersion *version = NULL;
-	const Pxe__ImageFile *facts;
 	struct image_lists lists;
 	struct image_ref ref;
 	char error[400];
@@ -177,15 +126,14 @@ static int find_system(struct ctl *ctl, const char *image, enum root_system *ret
 	}
 	if (result == CTL_OK)
 		result = image_list_fill(ctl, &lists, version);
-	facts = version != NULL ? find_file(version, ROOT_IMAGE_FACTS) : NULL;
-	if (result == CTL_OK && (facts == NULL || facts->bytes >= FACTS_BYTES_MAX)) {
+	if (result == CTL_OK && version != NULL && root_facts_file(version) == NULL) {
 		result = ctl_fail(ctl, CTL_USAGE,
 			"image %s holds no root file system: push it with --root: pxectl image "
 			"push %s DIR --root",
 			ref.name, ref.name);
 	}
 	if (result == CTL_OK)
-		result = fetch_system(ctl, &lists, version, facts, ret_system);
+		result = root_facts_fetch(ctl, &lists, version, ret_facts);
 	image_lists_fini(&lists);
 	return result;
 }
@@ -372,7 +320,7 @@ int profile_root_write(const struct ctl *ctl, const struct invocation *in, enum 
 int profile_root_edit(struct ctl *ctl, const struct invocation *in, const char *args_before,
 	Pxe__Profile *profile)
 {
-	enum root_system system = ROOT_SYSTEM_NONE;
+	struct root_facts facts = {0};
 	int result = check_options(ctl, in);
 
 	if (result == CTL_OK && command_text(in, "root") == NULL)
@@ -384,7 +332,10 @@ int profile_root_edit(struct ctl *ctl, const struct invocation *in, const char *
 	if (result == CTL_OK && way_of(in, args_before) == ROOT_BY_NFS)
 		result = check_nfs(ctl);
 	if (result == CTL_OK)
-		result = find_system(ctl, command_text(in, "root"), &system);
-	return result == CTL_OK ? profile_root_write(ctl, in, system, args_before, profile)
-				: result;
+		result = find_facts(ctl, command_text(in, "root"), &facts);
+	if (result == CTL_OK)
+		result = profile_root_write(ctl, in, facts.system, args_before, profile);
+	if (result == CTL_OK && facts.is_outdated && profile_root_needs_nfs(profile))
+		ctl_note(ctl, "note: image %s: " ROOT_FACTS_OUTDATED, profile->image);
+	return result;
 }

@@ -177,6 +177,17 @@ static int check_secrets(const struct making *making)
 	return (int)ctl_confirm(making->ctl, question);
 }
 
+static void note_network(const struct making *making)
+{
+	if (making->survey.drops_network && !making->survey.keeps_network) {
+		ctl_note(making->ctl,
+			"note: %s has ifupdown or systemd-networkd, so machines that read it by NFS "
+			"may hang at reboot and poweroff. Use --in-memory in their profile, or unpack "
+			"it and push the directory: unsquashfs -d DIR FILE",
+			making->name);
+	}
+}
+
 static int refuse_initrd(const struct making *making)
 {
 	const struct root_survey *survey = &making->survey;
@@ -236,6 +247,7 @@ static int pack(struct making *making)
 		.zstd = has_line(root_survey_part(survey, ROOT_CONFIG, making->version),
 			"CONFIG_SQUASHFS_ZSTD=y"),
 		.makes_keys = survey->has_sshd && survey->has_systemd,
+		.keeps_network = survey->has_systemd,
 		.newest_s = survey->newest_s,
 		.bytes = survey->bytes};
 	struct root_source *source;
@@ -253,7 +265,7 @@ static int write_facts(const struct making *making)
 	FILE *file = fopen(making->facts, "we");
 
 	if (file != NULL) {
-		fprintf(file, "system: %s\n", root_system_name(making->system));
+		fprintf(file, "format: 2\nsystem: %s\n", root_system_name(making->system));
 		if (making->version[0] != '\0')
 			fprintf(file, "kernel: \"%s\"\n", making->version);
 	}
@@ -328,6 +340,8 @@ static int make(struct making *making, struct root_image *image)
 		result = choose_kernel(making);
 	if (result == CTL_OK)
 		result = check_initrd(making);
+	if (result == CTL_OK && making->is_packed)
+		note_network(making);
 	if (result == CTL_OK && !making->is_packed)
 		result = pack(making);
 	if (result == CTL_OK)

@@ -1,5 +1,6 @@
 #include "ctl/image/root_pack.h"
 
+#include "ctl/image/root_network.h"
 #include "ctl/image/root_path.h"
 #include "ctl/talk/progress.h"
 
@@ -234,12 +235,16 @@ static bool add(struct packing *packing, const char *path, unsigned mode, const 
 static int put_own(struct packing *packing)
 {
 	bool done = add(packing, "etc/machine-id", AE_IFREG | 0444, NULL, NULL);
+	const struct root_network_file *file;
 
 	if (done && packing->pack->makes_keys) {
 		done = add(packing, UNIT_FOLDER "/" UNIT_NAME, AE_IFREG | 0644, unit, NULL) &&
 		       add(packing, UNIT_FOLDER "/multi-user.target.wants/" UNIT_NAME,
 			       AE_IFLNK | 0777, NULL, "../" UNIT_NAME);
 	}
+	for (size_t i = 0; packing->pack->keeps_network && (file = root_network_file(i)) != NULL;
+		i++)
+		done = done && add(packing, file->path, AE_IFREG | file->mode, file->text, NULL);
 	return done ? CTL_OK : CTL_REFUSED;
 }
 

@@ -9,9 +9,10 @@
 #include "ctl/image/root_source.h"
 
 struct root_pack {
-	const char *out; /* the file; there is none yet */
-	bool zstd;       /* else gzip: the tree's kernel must be able to read it */
-	bool makes_keys; /* add a unit that makes keys of the SSH server at each start */
+	const char *out;    /* the file; there is none yet */
+	bool zstd;          /* else gzip: the tree's kernel must be able to read it */
+	bool makes_keys;    /* add a unit that makes keys of the SSH server at each start */
+	bool keeps_network; /* add the files of root_network.h */
 	uint64_t newest_s, bytes;
 };
 

@@ -1,5 +1,7 @@
 #include "ctl/image/root_path.h"
 
+#include "ctl/image/root_network.h"
+
 #include <assert.h>
 #include <fnmatch.h>
 #include <stdio.h>
@@ -21,6 +23,7 @@ static const struct {
 	{"var/lib/dbus/machine-id", ROOT_LEFT_OUT},
 	{"var/lib/systemd/random-seed", ROOT_LEFT_OUT},
 	{".dockerenv", ROOT_LEFT_OUT}, /* systemd would think that it is in a container */
+	{"usr/lib/systemd/system/*pxecluster-ssh-keys.service", ROOT_LEFT_OUT}, /* added anew */
 	{"etc/ssh/ssh_host_*key", ROOT_SECRET},
 	{"etc/ssh/ssh_host_*key.pub", ROOT_LEFT_OUT},
 };
@@ -56,6 +59,10 @@ enum root_fate root_path_fate(const char *path, bool is_folder)
 	for (size_t i = 0; i < COUNT(files); i++)
 		if (fnmatch(files[i].pattern, path, 0) == 0)
 			return files[i].fate;
+	/* A tree that was unpacked from an image has these already; the current ones are added. */
+	for (size_t i = 0; root_network_file(i) != NULL; i++)
+		if (strcmp(root_network_file(i)->path, path) == 0)
+			return ROOT_LEFT_OUT;
 	return ROOT_KEPT;
 }
 

@@ -1,5 +1,7 @@
 #include "ctl/image/root_squashfs.h"
 
+#include "ctl/image/root_network.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -57,7 +59,10 @@ int root_squashfs_parts(const struct ctl *ctl, const char *path, const char *fol
 	const char *const words[] = {"unsquashfs", "-no-progress", "-no-xattrs", "-quiet", "-d",
 		folder, path, "boot", "usr/lib/modules/*/vmlinuz", "usr/lib/modules/*/initr*",
 		"lib/modules/*/vmlinuz", "lib/modules/*/initr*", "etc/ssh/ssh_host_*key",
-		"etc/machine-id", NULL};
+		"etc/machine-id", "lib/systemd/system/networking.service",
+		"usr/lib/systemd/system/networking.service",
+		"etc/systemd/system/multi-user.target.wants/systemd-networkd.service",
+		"etc/netplan", (ROOT_NETWORK_GENERATOR), NULL};
 	posix_spawn_file_actions_t actions;
 	int result = check_whole(ctl, path), status = -1, error;
 	pid_t pid;

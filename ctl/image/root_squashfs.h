@@ -1,6 +1,6 @@
 /* ctl/image/root_squashfs.h: a finished squashfs file as the source of a root image: only its kernels,
- * and what each machine should have for itself, are taken out, by Debian's unsquashfs. Blocks on
- * the disk and on that program.
+ * what each machine should have for itself, and signs of its network manager are taken out, by
+ * Debian's unsquashfs. Blocks on the disk and on that program.
  */
 #ifndef CTL_IMAGE_ROOT_SQUASHFS_H
 #define CTL_IMAGE_ROOT_SQUASHFS_H

@@ -1,5 +1,7 @@
 #include "ctl/image/root_survey.h"
 
+#include "ctl/image/root_network.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -91,6 +93,12 @@ static void look_at(const char *path, struct root_survey *survey)
 		{"usr/bin/sshd", &survey->has_sshd},
 		{"usr/bin/dracut", &survey->has_dracut},
 		{"usr/bin/apt-get", &survey->has_apt},
+		{"lib/systemd/system/networking.service", &survey->drops_network},
+		{"usr/lib/systemd/system/networking.service", &survey->drops_network},
+		{"etc/systemd/system/multi-user.target.wants/systemd-networkd.service",
+			&survey->drops_network},
+		{"etc/netplan", &survey->drops_network},
+		{ROOT_NETWORK_GENERATOR, &survey->keeps_network},
 	};
 
 	for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++)

@@ -113,6 +113,8 @@ int cmd_doctor(struct ctl *ctl, const struct invocation *in)
 		doctor_fetch(doctor);
 		doctor_profiles(doctor);
 	}
+	if (doctor->status != NULL && strcmp(doctor->status->health, "no quorum") != 0)
+		doctor_root(doctor);
 	if (ctl->format == CTL_JSON)
 		result = print_json(doctor);
 	else

@@ -5,6 +5,7 @@
  *   doctor_cluster.c  the cluster as a node shows it; pure but for telling
  *   doctor_fetch.c    boot programs, from each node as a machine would load them
  *   doctor_profiles.c answer files of earlier versions that are still stored
+ *   doctor_root.c     root images of diskless machines that must be pushed again
  *
  * Blocks on the network for some seconds.
  */
@@ -40,6 +41,7 @@ void doctor_local(struct doctor *doctor);
 void doctor_cluster(struct doctor *doctor);
 void doctor_fetch(struct doctor *doctor);
 void doctor_profiles(struct doctor *doctor);
+void doctor_root(struct doctor *doctor);
 
 /* Bytes of the file by TFTP (RFC 1350, 2348) or HTTP, all read; -1 with a reason in ret_error. */
 int64_t doctor_fetch_tftp(

@@ -1,12 +1,36 @@
-"""A root file system whose files the lab's guest reads and proves (deploy/lab/guest-live)."""
+"""A root file system whose files the lab's guest reads and proves (deploy/lab/guest-live), and one of Debian (root-guest)."""
 
 import hashlib
 import os
 import shutil
 from pathlib import Path
 
+from lab import run
+
 VERSION = "6.1.0-1-guest"
 FILES = 12  # of 4 MiB
+CONSOLE = "StandardOutput=tty\nStandardError=tty\nTTYPath=/dev/ttyS0\n"
+UNITS = {
+    # Starts before the network manager, and so it stops after it.
+    "around-network": "[Unit]\nDefaultDependencies=no\nAfter=local-fs.target\nWants=network-pre.target\nConflicts=shutdown.target\n"
+                      "Before=network-pre.target shutdown.target\n[Service]\nType=oneshot\nRemainAfterExit=yes\n"
+                      "ExecStart=/root-guest prepare\nExecStop=/root-guest last\n",
+    "report": "[Unit]\nAfter=network.target\n[Service]\nExecStart=/root-guest report\n",
+}
+
+
+def make_debian(top, archive):
+    """The tree of tests/root-tree, with units that run root-guest."""
+    units = top / "etc/systemd/system"
+    run("tar", "-C", top, "-xf", archive, timeout=300)
+    shutil.copy(Path(__file__).with_name("root-guest"), top)
+    for name, text in UNITS.items():
+        (units / f"{name}.service").write_text(f"{text}PassEnvironment=manager ending\n{CONSOLE}[Install]\nWantedBy=multi-user.target\n")
+    run("systemctl", "--root", top, "enable", *UNITS)
+    run("systemctl", "--root", top, "mask", "serial-getty@ttyS0.service")  # would take the console
+    (top / "etc/resolv.conf").write_text("")  # mmdebstrap copies this machine's
+    (units / "systemd-networkd.service.d").mkdir()
+    (units / "systemd-networkd.service.d/log.conf").write_text("[Service]\nEnvironment=SYSTEMD_LOG_LEVEL=debug\n")  # logs renewals
 
 
 def make_tree(top, guest):
@@ -33,7 +57,9 @@ def push(node, top):
 def add_machine(lab, name, mac, *how, image="root", firmware="bios", memory=512, args=""):
     """A machine, not started, with an address of its own and a profile that is made for the image; how: options of `profile add --root`."""
     node = lab.nodes[0]
-    node.pxectl("profile", "add", f"{name}-root", "--root", image, *how, "--args", f"console=ttyS0 quiet {args} phone={{{{phone_home}}}}")
+    # no_timer_check: on a busy host the emulated timer is late, and the kernel would panic.
+    args = f"console=ttyS0 quiet no_timer_check {args} phone={{{{phone_home}}}}"
+    node.pxectl("profile", "add", f"{name}-root", "--root", image, *how, "--args", args)
     node.pxectl("host", "add", name, "--mac", mac, "--ip", "auto", "--profile", f"{name}-root")
     lab.wait_equal()
     return lab.machine(name, mac, firmware, memory=memory)

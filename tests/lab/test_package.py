@@ -15,7 +15,6 @@ from system import System
 pytestmark = [pytest.mark.full, pytest.mark.needs("root file system")]
 
 SUITE = os.environ.get("PXE_PACKAGES", "bookworm")
-INITRD = {"bookworm": "dracut", "trixie": "live-boot"}[SUITE]
 SERVICE = f"{PREFIX}.50"
 SHELLS = ["fish", "zsh"]
 # What zsh's completion would offer for the words behind it.
@@ -66,9 +65,8 @@ def system(lab):
     """The machine, with the packages of before."""
     tree = lab.dir / "debian"
     tree.mkdir()
-    tar = run(ROOT / "tests" / "root-tree", SUITE, INITRD, timeout=1800).stdout.strip()
+    tar = run(ROOT / "tests" / "root-tree", SUITE, timeout=1800).stdout.strip()
     run("tar", "-C", tree, "-xf", tar, timeout=300)
-    (tree / "etc/systemd/system/report.service").unlink()  # would power it off
     packages = sorted((ROOT / "build" / "packages" / SUITE).glob("*.deb"))
     make_older(packages, tree / "before")
     shutil.copytree(packages[0].parent, tree / "packages")

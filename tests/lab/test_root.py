@@ -10,6 +10,7 @@ import pytest
 from lab import run
 
 MAC = "52:54:00:71:00:01"
+GENERATOR = "etc/systemd/system-generators/pxecluster-root-network"
 OLD, NEW = "6.1.0-9-amd64", "6.1.0-10-amd64"
 
 
@@ -86,7 +87,7 @@ def test_the_tree_keeps_what_it_is_and_loses_what_each_machine_makes(healthy, tr
     assert "left out: host keys" in said
     assert (got / "vmlinuz").read_text() == f"kernel {NEW}"
     assert (got / "initrd.img").read_bytes() == (tree / f"boot/initrd.img-{NEW}").read_bytes()
-    assert (got / "root.yaml").read_text() == f'system: live-boot\nkernel: "{NEW}"\n'
+    assert (got / "root.yaml").read_text() == f'format: 2\nsystem: live-boot\nkernel: "{NEW}"\n'
     found = listing(got / "live/filesystem.squashfs")
     assert found["/"] == "drwxr-xr-x 0/0"
     assert found["etc/passwd"].endswith(" 1234/33")
@@ -129,6 +130,33 @@ def test_a_finished_squashfs_is_pushed_as_it_is(healthy, tree, push, tmp_path):
     whole.write_bytes(whole.read_bytes()[:1000])
     done = push(whole, check=False)
     assert done.returncode == 2 and "cut short" in done.stderr, done
+
+
+def test_an_unpacked_image_is_packed_with_the_current_additions(healthy, tree, push, tmp_path):
+    push(tree)
+    first, top = pull(healthy, tmp_path / "first"), tmp_path / "unpacked"
+    run("unsquashfs", "-q", "-n", "-d", top, first / "live/filesystem.squashfs")
+    generator = (top / GENERATOR).read_text()
+    (top / GENERATOR).write_text("of an older release")
+    push(top, "--kernel", first / "vmlinuz", "--initrd", first / "initrd.img")
+    second = pull(healthy, tmp_path / "second") / "live/filesystem.squashfs"
+    found = listing(second)
+    assert found == listing(first / "live/filesystem.squashfs")
+    assert found[GENERATOR] == "-rwxr-xr-x 0/0" and found["usr/lib/pxecluster"] == "drwxr-xr-x 0/0"
+    assert run("unsquashfs", "-cat", second, GENERATOR).stdout == generator
+
+
+def test_a_finished_squashfs_that_may_hang_at_reboot_gets_a_note(healthy, tree, push, tmp_path):
+    def notes(name):
+        run("mksquashfs", tree, tmp_path / name, "-quiet", "-no-progress")
+        return push(tmp_path / name, "--yes").stderr
+
+    assert "hang at reboot" not in notes("plain")
+    (tree / "usr/lib/systemd/system/networking.service").write_text("[Unit]\n")
+    assert "hang at reboot" in notes("ifupdown")
+    assert "hang at reboot" not in push(tree).stderr
+    assert "hang at reboot" not in push(pull(healthy, tmp_path / "got") / "live/filesystem.squashfs", "--kernel", tree / f"boot/vmlinuz-{NEW}",
+                                        "--initrd", tree / f"boot/initrd.img-{NEW}").stderr
 
 
 def test_another_kernel_of_the_tree_is_named(healthy, tree, push, tmp_path):
@@ -218,3 +246,21 @@ def test_a_machine_is_told_to_fetch_its_root(healthy, tree, push, client, tmp_pa
                         (["--root", "root"], "pxectl cluster set service=IP"), (["--image", "root", "--in-memory"], "belong to --root")):
         done = node.pxectl("profile", "add", "wrong", *wrong, check=False)
         assert done.returncode != 0 and told in done.stderr, done
+
+
+def test_an_image_of_an_older_release_is_pointed_out_until_it_is_pushed_again(healthy, tree, push, tmp_path):
+    node = healthy.nodes[0]
+    push(tree)
+    got = pull(healthy, tmp_path / "got")
+    (got / "root.yaml").write_text(f'system: live-boot\nkernel: "{NEW}"\n')  # as 0.2.0 writes it
+    node.pxectl("image", "push", "root", got)
+    node.pxectl("cluster", "set", "service=10.77.0.5")
+    try:
+        assert "hang at reboot" in node.pxectl("profile", "add", "by-nfs", "--root", "root").stderr
+        assert "hang at reboot" not in node.pxectl("profile", "add", "copied", "--root", "root", "--in-memory").stderr
+        warnings = [line for line in node.pxectl("doctor", check=False).stdout.splitlines() if "hang at reboot" in line]
+        assert len(warnings) == 1 and "profile by-nfs" in warnings[0], warnings
+        push(tree)
+        assert "hang at reboot" not in node.pxectl("doctor", check=False).stdout
+    finally:
+        node.pxectl("cluster", "set", "service=none", "--yes")

@@ -1,7 +1,10 @@
-"""Diskless machines come up with a root file system that was pushed as one, and read every byte of it right, whatever happens to nodes."""
+"""Diskless machines come up with a root file system that was pushed as one, and read every byte of it right, whatever happens to nodes.
+They reboot and power off with each network manager."""
 
+import functools
 import os
 import re
+import shutil
 import signal
 
 import pytest
@@ -54,23 +57,65 @@ def test_a_machine_reads_its_root_from_the_nodes_and_loses_one(healthy, tree):
         machine.stop()
 
 
-# (option of `profile add --root`, suite, initrd, firmware); the first one always, the others take minutes, too.
-DEBIANS = [([], "bookworm", "dracut", "bios"), (["--by", "http"], "bookworm", "dracut", "bios"), (["--in-memory"], "bookworm", "dracut", "bios"),
-           ([], "trixie", "live-boot", "uefi"), ([], "bookworm", "live-boot", "uefi")]
+DNS = "10.77.0.53"
+# What a kernel argument starts for each manager of root-guest. udev starts ifup@.service for an allow-hotplug stanza.
+MANAGERS = {"ifupdown": "systemd.wants=networking.service",
+            "ifupdown-auto": "systemd.wants=networking.service systemd.mask=ifup@.service",
+            "ifupdown-allow-hotplug": "systemd.wants=networking.service systemd.wants=ifup@eth0.service net.ifnames=0",
+            "networkd": "systemd.wants=systemd-networkd.service systemd.mask=ifup@.service",
+            "NetworkManager": "systemd.wants=NetworkManager.service systemd.mask=ifup@.service"}
+KERNEL_SAYS = {"reboot": "reboot: Restarting system", "poweroff": "reboot: Power down"}
+# (suite, initrd, firmware, manager, ending, options of `profile add --root`)
+DEBIANS = [("bookworm", "live-boot", "bios", "ifupdown", "reboot"),
+           ("bookworm", "dracut", "bios", "ifupdown-auto", "poweroff"),
+           ("bookworm", "live-boot", "bios", "networkd", "reboot"),
+           ("bookworm", "live-boot", "bios", "NetworkManager", "poweroff")]
+if "PXE_ROOTS" in os.environ:
+    DEBIANS += [("bookworm", "live-boot", "uefi", "ifupdown-allow-hotplug", "poweroff"),
+                ("bookworm", "dracut", "bios", "networkd", "poweroff"),
+                ("bookworm", "dracut", "bios", "NetworkManager", "reboot"),
+                ("bookworm", "dracut", "bios", "networkd", "reboot", "--by", "http"),
+                ("bookworm", "dracut", "bios", "ifupdown-auto", "reboot", "--in-memory"),
+                ("trixie", "live-boot", "uefi", "ifupdown", "poweroff"),
+                ("trixie", "live-boot", "bios", "networkd", "reboot"),
+                ("trixie", "live-boot", "bios", "NetworkManager", "reboot")]
 
 
-@pytest.mark.parametrize("number", range(len(DEBIANS) if "PXE_ROOTS" in os.environ else 1),
-                         ids=lambda number: " ".join([*DEBIANS[number][1:], *DEBIANS[number][0]]))
+@pytest.fixture(scope="module")
+def debian(tree, tmp_path_factory):
+    """debian(suite, initrd): the name of such an image, which is pushed at the first call."""
+    node, place = tree.nodes[0], tmp_path_factory.mktemp("debian")
+    node.pxectl("subnet", "set", "lab", "--dns", DNS)
+
+    @functools.cache
+    def image(suite, initrd):
+        top = place / suite
+        if not top.exists():
+            top.mkdir()
+            roots.make_debian(top, run(ROOT / "tests" / "root-tree", suite, timeout=1800).stdout.strip())
+        node.pxectl("image", "push", f"{suite}-{initrd}", top, "--root", *(["--initrd", "dracut.img"] if initrd == "dracut" else []), timeout=600)
+        return f"{suite}-{initrd}"
+    yield image
+    shutil.rmtree(place)
+
+
+@pytest.mark.parametrize("number", range(len(DEBIANS)), ids=lambda number: " ".join(DEBIANS[number]))
 @pytest.mark.needs("root file system")
-def test_debian_comes_up_with_its_own_initrd(healthy, tree, number):
-    how, suite, initrd, firmware = DEBIANS[number]
-    node, image, name = healthy.nodes[0], f"{suite}-{initrd}", f"d{10 + number}"
-    if node.pxectl("image", "show", image, check=False).returncode != 0:
-        archive = run(ROOT / "tests" / "root-tree", suite, initrd, timeout=1800).stdout.strip()
-        node.pxectl("image", "push", image, archive, "--root", timeout=600)
-    machine = start(healthy, 10 + number, *how, image=image, firmware=firmware, memory=1024)
+def test_debian_comes_up_with_its_own_initrd_and_shuts_down(healthy, debian, number):
+    suite, initrd, firmware, manager, ending, *how = DEBIANS[number]
+    name = f"d{10 + number}"
+    machine = roots.add_machine(healthy, name, f"52:54:00:72:01:{number:02x}", *how, image=debian(suite, initrd), firmware=firmware,
+                                memory=2048 if how else 1024, args=f"manager={manager} ending={ending} {MANAGERS[manager]}")
+    healthy.nodes[0].pxectl("host", "set", name, "--lease", "20s", "--lease-min", "20s")  # a DHCP client renews before the report
+    healthy.wait_equal()
+    machine.start()
     try:
-        marker, _ = machine.wait(1200)
+        marker, _ = wait_for("the machine to boot", machine.booted, 1200)
         assert (marker["hostname"], marker["root"], marker["on"]) == (name, "ok", "overlay"), machine.last_words()
+        assert how or marker["lifetime"] == "forever"  # else an outage of DHCP would take the root away for good
+        assert marker["dns"] == (DNS if initrd == "live-boot" or manager.startswith("ifupdown") else "")
+        wait_for(f"the machine's {ending}", lambda: machine.process.poll() is not None, 300)
+        assert KERNEL_SAYS[ending] in machine.console() and "PXECLUSTER-STILL-READS" in machine.console(), machine.last_words()
     finally:
+        print(machine.console())
         machine.stop()

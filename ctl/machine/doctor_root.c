@@ -1,0 +1,42 @@
+#include "ctl/machine/doctor.h"
+
+#include "ctl/image/profile_root.h"
+#include "ctl/image/root_facts.h"
+#include "ctl/talk/client.h"
+
+static void check_profile(
+	struct doctor *doctor, const struct image_lists *lists, const Pxe__Profile *profile)
+{
+	const Pxe__ImageVersion *version;
+	struct root_facts facts;
+	struct image_ref ref;
+	char error[400], what[48];
+
+	if (image_ref_parse(profile->image, &ref, error, sizeof error) != 0)
+		return;
+	version = image_lists_find(lists, &ref, error, sizeof error);
+	if (version == NULL || root_facts_file(version) == NULL ||
+		root_facts_fetch(doctor->ctl, lists, version, &facts) != CTL_OK ||
+		!facts.is_outdated)
+		return;
+	snprintf(what, sizeof what, "profile %.39s", profile->name);
+	doctor_tell(doctor, DOCTOR_WARN, what, "image %s: " ROOT_FACTS_OUTDATED, profile->image);
+}
+
+void doctor_root(struct doctor *doctor)
+{
+	struct image_lists lists = {0};
+	Pxe__ObjectList *list;
+
+	if (client_list_brief(doctor->ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", &list) != CTL_OK)
+		return;
+	for (size_t i = 0; i < list->n_profiles; i++) {
+		if (!profile_root_needs_nfs(list->profiles[i]))
+			continue;
+		if (lists.images == NULL && image_lists_load(doctor->ctl, &lists) != CTL_OK)
+			break;
+		check_profile(doctor, &lists, list->profiles[i]);
+	}
+	image_lists_fini(&lists);
+	pxe__object_list__free_unpacked(list, NULL);
+}
