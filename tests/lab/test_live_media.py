@@ -27,12 +27,12 @@ def make_medium(recipe, initrd, work):
         roots.make_tree(tree, GUEST)
     else:
         tree.mkdir()
-        run("tar", "-C", tree, "-xf", run(ROOT / "tests" / "root-tree", "bookworm", initrd, timeout=1800).stdout.strip())
+        roots.make_debian(tree, run(ROOT / "tests" / "root-tree", "bookworm", timeout=1800).stdout.strip())
     paths = [medium / path for path in MEDIA[recipe]]
     for path in paths:
         path.parent.mkdir(parents=True, exist_ok=True)
     shutil.copy(next(tree.glob("boot/vmlinuz-*")), paths[0])
-    shutil.copy(next(tree.glob("boot/initrd.img-*")), paths[1])
+    shutil.copy(next(tree.glob("boot/dracut.img" if initrd == "dracut" else "boot/initrd.img-*")), paths[1])
     run("mksquashfs", tree, paths[2], "-comp", "zstd", "-Xcompression-level", "1", "-quiet", timeout=600)
     shutil.rmtree(tree)
     if recipe in MARKERS:
