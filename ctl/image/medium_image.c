@@ -58,8 +58,8 @@ static bool read_remote(void *ctx, const struct medium_file *file, char *ret_dat
 	image_fetch_close(&fetch);
 	if (!is_read) {
 		snprintf(ret_error, error_bytes,
-			"cannot identify image %s without reading its %s by HTTP. %.600s",
-			image->version->image, file->path, error);
+			"cannot fetch %s of image %s from a node by HTTP. %.600s", file->path,
+			image->version->image, error);
 	}
 	return is_read;
 }

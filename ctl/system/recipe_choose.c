@@ -172,8 +172,12 @@ int recipe_choose(
 	char system[RECIPE_MATCH_TEXT_BYTES];
 
 	job->match = recipe_match(set, job->medium, word);
-	if (job->medium->error[0] != '\0')
+	if (!match->is_certain)
 		return ctl_fail(job->ctl, CTL_UNREACHABLE, "%s", job->medium->error);
+	/* An operator's machine may reach the API, but not the nodes' HTTP port. */
+	if (job->medium->error[0] != '\0')
+		ctl_note(job->ctl, "warning: the release was not checked: %s", job->medium->error);
+	job->medium->error[0] = '\0';
 	if (match->recipe == NULL)
 		return refuse_no_match(job, set, word, image);
 	if (match->tied != NULL) {

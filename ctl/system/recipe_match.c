@@ -162,9 +162,11 @@ struct recipe_match recipe_match(
 		search.last_folder = NULL;
 		medium_each_folder(medium, search.recipe->has.text[0], try_folder, &search);
 	}
+	bool is_certain = medium->error[0] == '\0';
 	keep_winners(&search, word);
 	if (search.count > 0)
 		match = choose(&search, word);
+	match.is_certain = is_certain;
 	free(search.hits);
 	return match;
 }

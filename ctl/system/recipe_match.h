@@ -17,6 +17,7 @@ struct recipe_match {
 	const char *folder;          /* "" or "text/" */
 	const char *other_folder;    /* where the recipe matches too; usually NULL */
 	const char *release;         /* what the medium says; "": unknown */
+	bool is_certain;             /* every file that a condition names could be read */
 };
 
 /* With `word`, only a winner that has this name counts, which also settles a tie. */

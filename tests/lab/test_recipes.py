@@ -245,6 +245,18 @@ def test_unusable_answers_are_refused(node, tmp_path):
     assert done.returncode == 2 and "--ask" in done.stderr, done
 
 
+def test_a_file_that_cannot_be_fetched_is_fatal_unless_it_only_holds_the_release(node, tmp_path):
+    def without_temporary_files():
+        return node.pxectl("profile", "add-os", "own-1", "unread", "--replace", check=False, env={**os.environ, "TMPDIR": str(tmp_path / "missing")})
+    site_recipe(node, "own")
+    push_own(node, "unread", tmp_path)
+    done = without_temporary_files()
+    assert done.returncode == 0 and "release was not checked" in done.stderr and variables(node, "unread")["suite"] == "one", done
+    site_recipe(node, "own", OWN.replace("match:\n", "match:\n  contains: {file: own/version, text: version}\n"))
+    done = without_temporary_files()
+    assert done.returncode == 3 and "cannot fetch a b/own/version" in done.stderr, done
+
+
 def test_a_tie_names_both_recipes_and_a_name_settles_it(node, tmp_path):
     site_recipe(node, "one")
     site_recipe(node, "two")
