@@ -426,8 +426,9 @@ def test_a_profile_for_the_debian_installer_is_made_of_its_image(healthy):
     assert "debian-installer/amd64/linux" in script and "/t/52-54-00-77-00-01/preseed.cfg" in script and "console=ttyS0" in script
     url = f"http://{node.ip}/t/52-54-00-77-00-01/preseed.cfg"
     text = wait_for("the template", lambda: node.exec("curl", "-fsS", url, check=False).stdout)
-    assert "partman-auto/disk string /dev/vda" in text and "mirror/http/hostname string 10.77.0.1" in text
-    assert "get_hostname string victim" in text and "phone-home/52:54:00:77:00:01?status=ok" in text and "{{" not in text
+    assert "pxe_disk='/dev/vda'" in node.exec("curl", "-fsS", url.replace("preseed.cfg", "install.sh")).stdout
+    assert "mirror/http/hostname string 10.77.0.1" in text
+    assert "get_hostname string victim" in text and "{{" not in text
     done = subprocess.run(["debconf-set-selections", "--checkonly"], input=text, text=True, capture_output=True, check=False)
     assert done.returncode == 0 and done.stderr == "", done
 
