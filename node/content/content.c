@@ -126,6 +126,20 @@ static bool begins_boot(const struct content_request *request, const struct cont
 	       content_boot_is_image(boot, path->image);
 }
 
+/* Is it the plain ISO that the machine boots, by its profile or by its last choice from a menu? */
+static bool is_disk(const struct content_boot *boot, const struct content_path *path)
+{
+	struct content_boot recalled;
+
+	if (boot->choice.builtin != BOOT_BUILTIN_MENU &&
+		!boot_profile_has_menu(boot->choice.profile))
+		return content_boot_is_iso(boot, path->image, path->file);
+	recalled = *boot;
+	recalled.client.recalls_menu = true;
+	content_boot_choose(&recalled);
+	return content_boot_is_iso(&recalled, path->image, path->file);
+}
+
 /* Who is it that fetches, and what of its boot? For the events. CONTENT_CLAIM if a one-shot boot
  * begins with this file. */
 static int name_client(struct content_source *source, struct content_kv *state,
@@ -142,7 +156,7 @@ static int name_client(struct content_source *source, struct content_kv *state,
 	content_boot_choose(&boot);
 	content->stage = content_boot_stage(&boot, path->image, path->file);
 	content_boot_name(&boot, content);
-	content->is_disk = content_boot_is_iso(&boot, path->image, path->file);
+	content->is_disk = is_disk(&boot, path);
 	if (content->is_disk) /* whatever its name ends with */
 		content->media_type = content_media_type("disk.iso");
 	if (!begins_boot(request, path, &boot, content->stage))
