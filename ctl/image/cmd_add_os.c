@@ -101,6 +101,12 @@ static bool keeps_asking(const struct recipe_job *job)
 	return recipe_profile_template(job->replaced, unattended->templates[0].name) == NULL;
 }
 
+/* "add-os opensuse" made an interactive installer in 0.2.0, and scripts may rely on that. */
+static bool asks_by_name(const struct add_os *add)
+{
+	return add->word != NULL && strcmp(add->word, "opensuse") == 0 && add->answers == NULL;
+}
+
 static int make_profile(struct add_os *add)
 {
 	Pxe__Profile *profile = add->profile;
@@ -108,6 +114,13 @@ static int make_profile(struct add_os *add)
 	int result;
 
 	job->is_unattended = job->match.recipe->has_unattended && !command_flag(add->in, "ask");
+	if (job->is_unattended && asks_by_name(add)) {
+		ctl_note(add->ctl,
+			"note: this installer asks its questions. For an unattended installation, "
+			"leave out the word '%s' and use --image",
+			add->word);
+		job->is_unattended = false;
+	}
 	if (job->is_unattended && keeps_asking(job)) {
 		ctl_note(add->ctl,
 			"note: profile %s has no answer file, and gets none now. For an unattended "

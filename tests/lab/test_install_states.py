@@ -79,7 +79,8 @@ class Host:
 
     def arm_and_wait(self, *options, node=None):
         node = node or self.node
-        words = ["ip", "netns", "exec", node.ns, node.bin / "ctl" / "pxectl", "--dir", node.conf, "boot", "once", self.name, self.profile, "--wait", *options]
+        words = ["ip", "netns", "exec", node.ns, node.bin / "ctl" / "pxectl", "--dir", node.conf,
+                 "boot", "once", self.name, self.profile, "--wait", *options]
         self.progress = self.client.dir / "progress"
         with open(self.progress, "w", encoding="utf-8") as err:
             self.waiting = spawn([str(word) for word in words], stdout=subprocess.PIPE, stderr=err, text=True)

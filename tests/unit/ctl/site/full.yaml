@@ -69,6 +69,9 @@ profiles:
     initrd: [initrd.img, more.img]
     args: ["console=ttyS0", "url={{base_url}}/t/{{mac}}/preseed.cfg", "disk={{vars.disk}}"]
     chain: shim
+    ends: report
+    time_limit: 90m
+    iso: image.iso
     templates:
       preseed.cfg: "d-i mirror {{vars.mirror}}\nsecond \"line\"\\\n"
       one-line: {text: "just {{name}}"}
