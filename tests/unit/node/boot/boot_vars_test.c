@@ -207,6 +207,7 @@ static void test_every_known_name_is_looked_up(void **state)
 	settings.n_service_ip = 1;
 	settings.syslog = PXE__TOGGLE__TOGGLE_YES;
 	client.has_uuid = true;
+	profile.iso = (char *)(uintptr_t) "image.iso";
 	for (size_t i = 0; template_name_at(i) != NULL; i++)
 		assert_non_null(value_of(template_name_at(i)->name));
 }
