@@ -86,7 +86,7 @@ static int resolve(struct ctl *ctl, const struct invocation *in, Pxe__Profile *p
 	int result;
 
 	snprintf(first, sizeof first, "%.*s", (int)strcspn(profile->iso, "/"), profile->iso);
-	if (image_ref_parse(first, &ref, error, sizeof error) != 0) {
+	if (first[0] == '.' || image_ref_parse(first, &ref, error, sizeof error) != 0) {
 		return profile->image[0] != '\0'
 			       ? CTL_OK
 			       : ctl_fail(ctl, CTL_USAGE,

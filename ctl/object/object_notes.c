@@ -6,6 +6,7 @@
 #include "ctl/object/variable_need.h"
 #include "ctl/talk/client.h"
 #include "ctl/talk/show.h"
+#include "proto/rule/rule.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
 
@@ -236,6 +237,25 @@ static void note_iso(
 		"that run from memory (firmware updaters, memory tests, network installers). UEFI "
 		"HTTP Boot loads the whole ISO into memory, where Linux may find it. For a "
 		"distribution's installer or live system, use pxectl profile add-os");
+}
+
+void object_notes_of_usual_profile(struct ctl *ctl, const struct invocation *in)
+{
+	const char *name = command_text(in, "profile");
+	Pxe__ObjectList *list;
+	char error[256];
+
+	if (ctl->quiet || name == NULL || !rule_is_name(name) || rule_is_builtin_profile(name) ||
+		client_try_list(ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, name, &list, error,
+			sizeof error) != CTL_OK)
+		return;
+	if (list->n_profiles == 1 && list->profiles[0]->ends == PXE__ENDS__ENDS_REPORT) {
+		ctl_note(ctl,
+			"warning: profile %s installs unattended, so it ERASES A DISK at every network "
+			"boot. To install once, use --profile local and: pxectl boot once HOST %s",
+			name, name);
+	}
+	pxe__object_list__free_unpacked(list, NULL);
 }
 
 void object_notes_of_profile(

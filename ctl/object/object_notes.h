@@ -7,6 +7,8 @@
 
 /* Of any object: what is hardly meant (doubt.h). Asks nobody. */
 void object_notes_of_any(struct ctl *ctl, const ProtobufCMessage *object);
+/* --profile has made an unattended installer what machines boot every time. */
+void object_notes_of_usual_profile(struct ctl *ctl, const struct invocation *in);
 /* Another machine still holds its address. */
 void object_notes_of_host(struct ctl *ctl, const Pxe__Host *host);
 /* There is no such image, or it has not the files that are named; nothing says a variable that its

@@ -313,8 +313,10 @@ static int print_put(struct ctl *ctl, const struct invocation *in, bool chose_ip
 	summary(kind, object, outcome->detail, text, sizeof text);
 	result =
 		objects_print_done(ctl, kind->noun, name_of(object), done, outcome->revision, text);
-	if (result == CTL_OK)
+	if (result == CTL_OK) {
 		object_notes_of_any(ctl, object);
+		object_notes_of_usual_profile(ctl, in);
+	}
 	if (result == CTL_OK && kind->kind == PXE__OBJECT_KIND__OBJECT_HOST)
 		object_notes_of_host(ctl, (const Pxe__Host *)(const void *)object);
 	else if (result == CTL_OK && kind->kind == PXE__OBJECT_KIND__OBJECT_PROFILE)

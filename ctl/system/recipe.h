@@ -77,6 +77,7 @@ struct recipe {
 
 	struct recipe_texts has, lacks;
 	const char *contains_file, *contains_text;
+	bool contains_is_optional; /* the condition also holds without the file */
 	struct recipe_value release;
 	struct recipe_release *releases;
 	size_t release_count;

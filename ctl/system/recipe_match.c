@@ -29,7 +29,9 @@ static bool holds(const struct recipe *recipe, struct medium *medium, const char
 	for (size_t i = 0; i < recipe->lacks.count; i++)
 		if (medium_find(medium, folder, recipe->lacks.text[i]) != NULL)
 			return false;
-	if (recipe->contains_file == NULL)
+	if (recipe->contains_file == NULL ||
+		(recipe->contains_is_optional &&
+			medium_find(medium, folder, recipe->contains_file) == NULL))
 		return true;
 	text = medium_text(medium, folder, recipe->contains_file);
 	return text != NULL && strstr(text, recipe->contains_text) != NULL;

@@ -88,6 +88,21 @@ static void note_needs_one(const struct recipe_job *job, const Pxe__Profile *pro
 	}
 }
 
+/* A file name instead of a key, or a password instead of its hash, would lock everybody out. */
+static void note_logins(const struct recipe_job *job, const Pxe__Profile *profile)
+{
+	for (size_t i = 0; i < profile->n_vars; i++) {
+		const char *name = profile->vars[i]->name, *value = profile->vars[i]->value;
+		if (strcmp(name, "ssh_key") == 0 && value[0] != '\0' &&
+			strstr(value, " AAAA") == NULL)
+			ctl_note(job->ctl,
+				"warning: ssh_key is not a public key. Give the key itself: --var ssh_key=\"$(cat key.pub)\"");
+		if (strcmp(name, "root_password_hash") == 0 && strchr("$*!", value[0]) == NULL)
+			ctl_note(job->ctl,
+				"warning: root_password_hash is not a hash. Give the output of 'mkpasswd -m sha-512', in single quotes");
+	}
+}
+
 /* A mistyped --var would otherwise go unnoticed until the machine is installed. */
 static void note_unused(const struct recipe_job *job, const Pxe__Profile *profile)
 {
@@ -185,6 +200,7 @@ void recipe_notes(const struct recipe_job *job, const Pxe__Profile *profile)
 		note_replaced(job, profile);
 	note_required(job, profile);
 	note_needs_one(job, profile);
+	note_logins(job, profile);
 	note_unused(job, profile);
 	note_erasing(job, profile);
 	ctl_note(job->ctl, "next: pxectl boot once HOST %s --wait", profile->name);

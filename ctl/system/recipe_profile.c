@@ -238,17 +238,41 @@ static int set_vars(const struct recipe_job *job, Pxe__Profile *profile)
 
 /* ---- the end of the installation */
 
-/* Does a line that is not a comment send a report, or fetch the library that does? cloud-init's own
+static bool line_has(const char *line, const char *text)
+{
+	return memmem(line, strcspn(line, "\n"), text, strlen(text)) != NULL;
+}
+
+/* Does the line fetch one of the recipe's scripts, which report: by its URL, or by a bare name
+ * relative to the answer file? */
+static bool line_uses_script(const struct recipe_part *part, const char *line)
+{
+	char word[128];
+
+	for (size_t i = 0; i < part->template_count; i++) {
+		const char *name = part->templates[i].name, *dot = strrchr(name, '.');
+		snprintf(word, sizeof word, "%c%s", line_has(line, "/t/") ? '/' : ' ', name);
+		if (dot != NULL && strcmp(dot, ".sh") == 0 && line_has(line, word))
+			return true;
+	}
+	return false;
+}
+
+/* Does a line that is not a comment send a report, or fetch a script that does? cloud-init's own
  * key "phone_home:" does not count: it may name any server. */
-static bool sends_report(const char *answers)
+static bool sends_report(const struct recipe *recipe, const char *answers)
 {
 	static const char *const signs[] = {"phone_home}}", "phone_home }}", "phone_home|",
-		"phone_home%>", "phone_home %>", "/phone-home/", "}}/install.sh", "%>/install.sh"};
+		"phone_home%>", "phone_home %>", "/phone-home/", "}}/install.sh"};
 
 	for (const char *line = answers; *line != '\0'; line += strcspn(line, "\n")) {
 		line += strspn(line, " \t\r\n");
-		for (size_t i = 0; i < sizeof signs / sizeof signs[0] && *line != '#'; i++)
-			if (memmem(line, strcspn(line, "\n"), signs[i], strlen(signs[i])) != NULL)
+		if (*line == '#')
+			continue;
+		if (line_uses_script(&recipe->unattended, line))
+			return true;
+		for (size_t i = 0; i < sizeof signs / sizeof signs[0]; i++)
+			if (line_has(line, signs[i]))
 				return true;
 	}
 	return false;
@@ -259,7 +283,7 @@ static void set_end(const struct recipe_job *job, Pxe__Profile *profile)
 	const struct recipe *recipe = job->match.recipe;
 
 	if (!job->is_unattended || !recipe->ends_with_report ||
-		(job->answers != NULL && !sends_report(job->answers)))
+		(job->answers != NULL && !sends_report(recipe, job->answers)))
 		return;
 	profile->ends = PXE__ENDS__ENDS_REPORT;
 	profile->time_limit_s = recipe->time_limit_s;

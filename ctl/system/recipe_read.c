@@ -88,8 +88,8 @@ static void read_match(struct reader *reader, const struct yaml_node *root)
 	struct recipe *recipe = reader->recipe;
 	const struct yaml_node *match = recipe_yaml_map(
 		yaml, yaml_tree_get(root, "match"), WORDS("has", "lacks", "contains"));
-	const struct yaml_node *contains =
-		recipe_yaml_map(yaml, yaml_tree_get(match, "contains"), WORDS("file", "text"));
+	const struct yaml_node *contains = recipe_yaml_map(
+		yaml, yaml_tree_get(match, "contains"), WORDS("file", "text", "optional"));
 
 	recipe->has = recipe_yaml_texts(yaml, match, "has");
 	recipe->lacks = recipe_yaml_texts(yaml, match, "lacks");
@@ -100,6 +100,8 @@ static void read_match(struct reader *reader, const struct yaml_node *root)
 	if (contains != NULL) {
 		recipe->contains_file = recipe_yaml_need(yaml, contains, "file");
 		recipe->contains_text = recipe_yaml_need(yaml, contains, "text");
+		recipe->contains_is_optional =
+			recipe_yaml_choice(yaml, contains, "optional", WORDS("false", "true")) == 1;
 	}
 }
 

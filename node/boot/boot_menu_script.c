@@ -95,6 +95,8 @@ static bool put_profile_item(void *ctx, const void *object)
 	boot_script_plain(out, profile->name);
 	if (profile->ends == PXE__ENDS__ENDS_REPORT)
 		fputs(" (unattended installation: ERASES A DISK)", out);
+	else if (profile->n_templates > 0)
+		fputs(" (has answer files: may erase a disk)", out);
 	fputc('\n', out);
 	return true;
 }

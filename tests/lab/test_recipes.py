@@ -241,6 +241,21 @@ def test_own_answers_end_with_a_report_only_if_they_send_one(node, tmp_path, tex
     assert (stored["templates"][0]["text"], stored["ends"] == "ENDS_REPORT", "does not report" in done.stderr) == (text, reports, not reports)
 
 
+@pytest.mark.parametrize("recipe, answers", [("debian", "debian/preseed.cfg"), ("rhel", "common/ks.cfg"), ("ubuntu", "common/user-data")])
+def test_a_copy_of_the_shipped_answers_still_ends_with_a_report(node, tmp_path, recipe, answers):
+    node.pxectl("image", "push", "copied", write(tmp_path, layout(recipe)))
+    name = f"copied-{recipe}"
+    done = add_os(node, name, "--image", "copied", "--answers", SYSTEMS / answers, "--var", "ssh_key=key.pub")
+    assert profile(node, name)["ends"] == "ENDS_REPORT" and "ssh_key is not a public key" in done.stderr, done
+    assert "at every network boot" in node.pxectl("host", "set", "n01", "--profile", name).stderr
+
+
+@pytest.mark.parametrize("info", ["Ubuntu-MATE 24.04.1 LTS", "neon 24.04"])
+def test_a_desktop_flavour_is_not_taken_for_ubuntu_server(node, tmp_path, info):
+    medium = write(tmp_path, {"casper/vmlinuz": "k", "casper/initrd": "i", ".disk/info": info})
+    assert node.json("image", "push", "flavour", medium)["system"]["recipe"] == "ubuntu-desktop"
+
+
 def test_unusable_answers_are_refused(node, tmp_path):
     site_recipe(node, "own")
     push_own(node, "foreign", tmp_path)

@@ -1,7 +1,6 @@
-title: Ubuntu Desktop and its flavours (live session)
+title: Ubuntu Desktop, its flavours and derivatives (live session)
 match:
   has: [casper/vmlinuz, casper/initrd, .disk/info]
-  contains: {file: .disk/info, text: "buntu "}  # "Ubuntu 24.04", "Xubuntu 24.04"; not "Ubuntu-Server"
 release: {file: .disk/info, after: "buntu "}
 kernel: casper/vmlinuz
 initrd: [casper/initrd]

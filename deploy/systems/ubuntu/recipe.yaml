@@ -2,6 +2,7 @@ title: Ubuntu Server 20.04 and newer (live server ISO)
 match:
   has: [casper/vmlinuz, casper/initrd]
   lacks: [casper/filesystem.manifest-remove]  # desktop media with the Ubiquity installer
+  contains: {file: .disk/info, text: Ubuntu-Server, optional: true}
 release: {file: .disk/info, after: "Ubuntu-Server "}
 kernel: casper/vmlinuz
 initrd: [casper/initrd]
