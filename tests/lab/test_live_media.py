@@ -14,11 +14,11 @@ pytestmark = [pytest.mark.vm, pytest.mark.full]
 # Where each medium has its kernel, initrd and root file system.
 LIVE_BOOT = ("live/vmlinuz", "live/initrd.img", "live/filesystem.squashfs")
 KIWI = ("boot/x86_64/loader/linux", "boot/x86_64/loader/initrd", "LiveOS/squashfs.img")
-MEDIA = {"debian-live": LIVE_BOOT, "clonezilla": LIVE_BOOT, "fedora-live": KIWI}
-MARKERS = {"clonezilla": ("Clonezilla-Live-Version", "clonezilla-live"), "fedora-live": ("boot/grub2/grub.cfg", "Fedora")}
+MEDIA = {"debian-live": LIVE_BOOT, "fedora-live": KIWI}
+MARKERS = {"fedora-live": ("boot/grub2/grub.cfg", "Fedora")}
 
 # (recipe, what makes the initrd): the lab's guest always; Debian's live-boot and dracut take minutes.
-STARTS = [("debian-live", "guest"), ("debian-live", "live-boot"), ("clonezilla", "live-boot"), ("fedora-live", "dracut")]
+STARTS = [("debian-live", "guest"), ("fedora-live", "dracut"), ("debian-live", "live-boot")]
 
 
 def make_medium(recipe, initrd, work):

@@ -4,8 +4,10 @@ match:
 kernel: images/pxeboot/vmlinuz
 initrd: [images/pxeboot/initrd.img]
 secure_boot: EFI/BOOT/BOOTX64.EFI
+# Some versions of dracut mount a root file system without an inner rootfs.img only with overlayfs.
 args: >-
   ip=dhcp BOOTIF=01-{{mac_dash}} root=live:@{url}/LiveOS/squashfs.img ro rd.live.image
+  rd.live.overlay.overlayfs=1
 note: This starts a live session. For an unattended installation, push the DVD or the netinst ISO.
 memory: 6G
 tried: not
