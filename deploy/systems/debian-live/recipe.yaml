@@ -7,8 +7,8 @@ initrd: ["live/initrd.img|live/initrd.img*"]
 args: "boot=live components BOOTIF=01-{{mac_dash}} fetch=@{url}/live/filesystem.squashfs"
 note: Each machine copies live/filesystem.squashfs into memory, and needs about twice its size.
 memory: 4G
-tried: not
-tried_text: "Only recognition and URLs were tested, with placeholder files."
+tried: start
+tried_text: "Debian 12 with live-boot, in this medium's layout, started in QEMU with these arguments. No released ISO ran."
 sources:
   - "live-boot: 9990-cmdline-old, 9990-networking.sh"
   - "netboot.xyz: live-debian.ipxe"
