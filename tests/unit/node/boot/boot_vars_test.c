@@ -207,9 +207,12 @@ static void test_every_known_name_is_looked_up(void **state)
 	settings.n_service_ip = 1;
 	settings.syslog = PXE__TOGGLE__TOGGLE_YES;
 	client.has_uuid = true;
-	profile.iso = (char *)(uintptr_t) "image.iso";
+	assert_null(value_of("iso_url"));
+	profile.iso = text("discs/a b.iso");
 	for (size_t i = 0; template_name_at(i) != NULL; i++)
 		assert_non_null(value_of(template_name_at(i)->name));
+	assert_string_equal(
+		value_of("iso_url"), "http://10.0.0.1:8080/deb@abcd000000000000/discs/a%20b.iso");
 }
 
 static void add_level(const char *kind, const char *name, Pxe__Variable *var, Pxe__Option *option)
