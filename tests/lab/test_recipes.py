@@ -132,8 +132,9 @@ def test_a_shipped_recipe_recognises_and_boots_its_medium(node, tmp_path, name):
         done = add_os(node, name)
         assert done.returncode == 6 and system["refusal"] in done.stderr and system["next"] == "", done
         return
+    values = {"ssh_key": KEY, "root_password_hash": "$6$salt$hash"}
     given = [word for var in recipe["vars"] if var["required"] or var["name"] == "ssh_key"
-             for word in ("--var", f"{var['name']}={KEY if var['name'] == 'ssh_key' else 'value'}")]
+             for word in ("--var", f"{var['name']}={values.get(var['name'], 'value')}")]
     command = shlex.split(system["next"])[3:]
     done = add_os(node, *command, *given)
     assert done.returncode == 0 and f"boot once HOST {command[0]} --wait" in done.stderr, done
