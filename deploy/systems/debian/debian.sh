@@ -46,11 +46,12 @@ stop() {
 # ---- The watcher
 
 # The installer has no hook for failures, and most of them end in a dialog before anything is
-# logged. Its front end reads a pipe while a step runs, and the terminal only during a dialog.
+# logged. Its front end reads a pipe while a step runs, and polls the terminal during a dialog.
 shows_dialog() {
-	for pid in $(pidof debconf); do
-		case $(cat "/proc/$pid/wchan") in
-		*poll* | *select* | n_tty_read | wait_woken) return 0 ;;
+	for pid in $front_end; do
+		read -r waits_in <"/proc/$pid/wchan"
+		case $waits_in in
+		*poll* | *select*) return 0 ;;
 		esac
 	done
 	return 1
@@ -66,22 +67,21 @@ last_complaint() {
 }
 
 watch() {
-	reported='' dialogs=0
+	front_end=$(pidof debconf) reported='' dialogs=0
 	until [ -e $home/failed ] || [ -e $home/complete ]; do
-		# "NAME selected" or "NAME failed"
-		event=$(grep 'main-menu.*Menu item' $log |
-			sed -n "s/.*Menu item '\(.*\)' \(selected\|failed\).*/\1 \2/p" | tail -n 1)
-		step=${event% *}
+		event=$(grep -E "main-menu.*Menu item '.*' (selected|failed)" $log)
+		event=${event##*Menu item \'}
+		step=${event%%\'*}
 		if shows_dialog; then dialogs=$((dialogs + 1)); else dialogs=0; fi
-		if [ "${event#* }" = failed ]; then
+		if [ "${event##* }" = failed. ]; then
 			fail "step $step failed: $(last_complaint)"
-		elif [ $dialogs -ge 6 ]; then
+		elif [ $dialogs -ge 4 ]; then
 			fail "dialog in step $step: $(last_complaint)"
 		elif [ "$step" != "$reported" ]; then
 			report installing "$step"
 			reported=$step
 		fi
-		sleep 5
+		sleep 10
 	done
 }
 
