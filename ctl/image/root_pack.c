@@ -231,10 +231,12 @@ static bool add(struct packing *packing, const char *path, unsigned mode, const 
 }
 
 /* An empty /etc/machine-id: systemd makes one at each start, and takes none of them for the first
- * one, at which it would ask questions. */
+ * one, at which it would ask questions. An empty /etc/hostname: once a network manager starts
+ * systemd-hostnamed, the name in that file would replace the machine's own. */
 static int put_own(struct packing *packing)
 {
-	bool done = add(packing, "etc/machine-id", AE_IFREG | 0444, NULL, NULL);
+	bool done = add(packing, "etc/machine-id", AE_IFREG | 0444, NULL, NULL) &&
+		    add(packing, "etc/hostname", AE_IFREG | 0644, NULL, NULL);
 	const struct root_network_file *file;
 
 	if (done && packing->pack->makes_keys) {

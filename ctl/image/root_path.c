@@ -19,6 +19,7 @@ static const struct {
 	enum root_fate fate;
 } files[] = {
 	{"boot/*", ROOT_LEFT_OUT},
+	{"etc/hostname", ROOT_LEFT_OUT},
 	{"etc/machine-id", ROOT_LEFT_OUT},
 	{"var/lib/dbus/machine-id", ROOT_LEFT_OUT},
 	{"var/lib/systemd/random-seed", ROOT_LEFT_OUT},

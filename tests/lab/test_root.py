@@ -32,7 +32,8 @@ def tree(tmp_path):
     top = tmp_path / "tree"
     for folder in ("boot", "dev", "proc", "tmp", "etc/ssh", "usr/bin", "usr/sbin", "usr/lib/systemd/system"):
         (top / folder).mkdir(parents=True)
-    for name, text in {"etc/machine-id": "abcd\n", "etc/ssh/ssh_host_rsa_key": "secret", "etc/passwd": "root:x:0:0::/root:/bin/sh\n",
+    for name, text in {"etc/hostname": "builder\n", "etc/machine-id": "abcd\n", "etc/ssh/ssh_host_rsa_key": "secret",
+                       "etc/passwd": "root:x:0:0::/root:/bin/sh\n",
                        "usr/lib/systemd/systemd": "init", "usr/sbin/sshd": "sshd", "usr/bin/apt-get": "apt", "tmp/left": "x",
                        "usr/bin/tool": "tool" * 50_000, "usr/lib/a b\\x2dc é": "odd"}.items():
         (top / name).write_text(text)
@@ -99,7 +100,7 @@ def test_the_tree_keeps_what_it_is_and_loses_what_each_machine_makes(healthy, tr
     tool = tmp_path / "out/usr/bin/tool"
     assert tool.read_bytes() == (tree / "usr/bin/tool").read_bytes() and tool.stat().st_nlink == 2
     assert os.getxattr(tool, "security.capability") == os.getxattr(tree / "usr/bin/tool", "security.capability")
-    assert (tmp_path / "out/etc/machine-id").read_text() == ""
+    assert (tmp_path / "out/etc/machine-id").read_text() == (tmp_path / "out/etc/hostname").read_text() == ""
 
 
 def test_a_directory_a_tar_and_a_pipe_are_the_same_bytes(healthy, tree, push, tmp_path):
