@@ -6,7 +6,6 @@ match:
 release: {file: .disk/info, after: "Ubuntu-Server "}
 kernel: casper/vmlinuz
 initrd: [casper/initrd]
-secure_boot: EFI/boot/bootx64.efi
 iso: whole
 # Without cloud-config-url, cloud-init takes url= for its configuration and loads the ISO again.
 args: >-
