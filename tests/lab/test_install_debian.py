@@ -28,6 +28,7 @@ def key(lab):
     node.pxectl("image", "add-loaders", "ipxe")
     node.pxectl("image", "push", f"debian-{RELEASE}", NETBOOT, timeout=600)
     node.pxectl("profile", "add-os", f"debian-{RELEASE}", "install", "--var", f"mirror={ADDRESS}", "--var", "security_mirror=no",
+                "--args", "norandmaps mitigations=off",  # for the speed of the emulation
                 "--var", "tasks=ssh-server", "--var", f"ssh_key={path.with_suffix('.pub').read_text().strip()}")
     return path
 

@@ -38,6 +38,9 @@ obtain: >-
   pxectl image push debian-@{release} /usr/lib/debian-installer/images/@{release}/amd64/text
 memory: 1G
 tried: start
-tried_text: "Debian 12's installer started in QEMU and loaded these answers."
+tried_text: >-
+  Debian 12's installer ran in QEMU, with stand-ins for four parts of its partitioner. Under UEFI it
+  partitioned the named disk and began the base system; under BIOS it stopped at two disks, as it
+  should. No run reached the boot loader. Debian 11, 13 and arm64 were not started.
 sources:
   - "Sources of Debian's installer: preseed, partman-base, partman-auto, partman-efi, partman-lvm, partman-md, user-setup, apt-setup, grub-installer, finish-install"
