@@ -10,7 +10,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[1]
 FLOORS = {"talk": 0, "old": 1, "import": 2, "lease": 2, "object": 2, "system": 3, "image": 4, "boot": 4, "machine": 4, "access": 4, "dns": 4,
-          "hook": 4, "site": 5, "backup": 5, "top": 5}
+          "hook": 4, "doctor": 5, "site": 5, "backup": 5, "top": 5}
 
 
 def main() -> int:

@@ -1,4 +1,4 @@
-#include "ctl/machine/doctor.h"
+#include "ctl/doctor/doctor.h"
 
 #include "ctl/talk/client.h"
 #include "proto/wire/text.h"

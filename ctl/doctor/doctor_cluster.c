@@ -1,4 +1,4 @@
-#include "ctl/machine/doctor.h"
+#include "ctl/doctor/doctor.h"
 
 #include "ctl/machine/health.h"
 #include "ctl/talk/cmd.h"

@@ -1,4 +1,4 @@
-#include "ctl/machine/doctor.h"
+#include "ctl/doctor/doctor.h"
 
 #include "ctl/image/profile_root.h"
 #include "ctl/image/root_facts.h"

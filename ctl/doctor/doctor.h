@@ -1,4 +1,4 @@
-/* ctl/machine/doctor.h: what `pxectl doctor` looks at; each finding is one line with its remedy.
+/* ctl/doctor/doctor.h: what `pxectl doctor` looks at; each finding is one line with its remedy.
  *
  *   cmd_doctor.c      runs the rest and tells
  *   doctor_local.c    this machine, if it is a node: interface, ports, disk, clock
@@ -9,8 +9,8 @@
  *
  * Blocks on the network for some seconds.
  */
-#ifndef CTL_MACHINE_DOCTOR_H
-#define CTL_MACHINE_DOCTOR_H
+#ifndef CTL_DOCTOR_DOCTOR_H
+#define CTL_DOCTOR_DOCTOR_H
 
 #include "ctl/talk/ctl.h"
 #include "proto/cred/node_conf.h"

@@ -1,5 +1,5 @@
 /* doctor: what is wrong here, and what to do about it. */
-#include "ctl/machine/doctor.h"
+#include "ctl/doctor/doctor.h"
 #include "ctl/talk/cmd.h"
 
 #include "proto/msg/event_text.h"

@@ -1,4 +1,4 @@
-#include "ctl/machine/doctor.h"
+#include "ctl/doctor/doctor.h"
 
 #include "ctl/machine/dhcp_ask.h"
 #include "ctl/object/arp_ask.h"

@@ -1,6 +1,6 @@
 /* Stored profiles that still hold an answer file which pxectl 0.1.0 or 0.2.0 generated. An upgrade
  * does not change profiles, and those files choose the disks to erase without asking. */
-#include "ctl/machine/doctor.h"
+#include "ctl/doctor/doctor.h"
 #include "ctl/talk/client.h"
 
 #include <string.h>
