@@ -24,7 +24,7 @@ def key(lab):
     """The private key of root. The profile `install` is there."""
     node, path = lab.nodes[0], lab.dir / "key"
     run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "Kim's laptop", "-f", path)
-    node.pxectl("cluster", "set", "syslog=yes", f"dns={ADDRESS}")
+    node.pxectl("cluster", "set", "syslog=yes")  # no name server, which the installer would ask for
     node.pxectl("image", "add-loaders", "ipxe")
     node.pxectl("image", "push", f"debian-{RELEASE}", NETBOOT, timeout=600)
     node.pxectl("profile", "add-os", f"debian-{RELEASE}", "install", "--var", f"mirror={ADDRESS}", "--var", "security_mirror=no",

@@ -12,9 +12,11 @@ kernel: "debian-installer/amd64/linux|debian-installer/arm64/linux"
 initrd: ["debian-installer/amd64/initrd.gz|debian-installer/arm64/initrd.gz"]
 args: "BOOTIF=01-{{mac_dash}}{{#syslog}} log_host={{syslog}} log_port=514{{/syslog}}"
 unattended:
+  # The network is configured before the preseed is fetched, so its answers are arguments.
   args: >-
     auto=true priority=critical url={{base_url}}/t/{{mac_dash}}/preseed.cfg interface=auto
     hostname={{hostname}} domain={{#domain}}{{domain}}{{/domain}}{{^domain}}unassigned-domain{{/domain}}
+    netcfg/get_nameservers= netcfg/no_default_route=true
   templates: [preseed.cfg, debian.sh, install.sh, keys]
   ends: report
   time_limit: 2h
