@@ -88,7 +88,7 @@ int cmd_image_push(struct ctl *ctl, const struct invocation *in);
 int cmd_watch(struct ctl *ctl, const struct invocation *in);
 int cmd_boot_explain(struct ctl *ctl, const struct invocation *in);
 int cmd_top(struct ctl *ctl, const struct invocation *in); /* cmd_top.c */
-/* cmd_boot.c */
+/* cmd_once.c, cmd_boot.c */
 int cmd_boot_once(struct ctl *ctl, const struct invocation *in);
 int cmd_boot_cancel(struct ctl *ctl, const struct invocation *in);
 int cmd_boot_show(struct ctl *ctl, const struct invocation *in);
