@@ -46,7 +46,7 @@ def commands(page):
     """(prompt, command) for each line of an example, but those that wait for something to happen."""
     for line in (ROOT / page).read_text().splitlines():
         found = re.match(r"    (\w+)\$ +(.*?)(\s{2,}#.*)?$", line)
-        if found and not re.search(r" (watch|top)$| --next\b| --follow\b", found[2]):
+        if found and not re.search(r" (watch|top)$| --next\b| --follow\b| boot .* --wait\b", found[2]):
             yield found[1], found[2]
 
 
@@ -77,6 +77,9 @@ def test_a_machine_boots_after_the_commands_of_the_readme(lab, tmp_path):
         machine.stop()
     assert marker["payload"] == "ok" and marker["ip"].startswith(("10.20.2.", "10.20.3.")), marker
     (tmp_path / "deploy").symlink_to(ROOT / "deploy")
+    (tmp_path / "updater.iso").write_bytes(b"iso")
+    for profile in ("pve", "rocky9"):  # the examples change these
+        nodes["pxe2"].pxectl("profile", "add", profile, "--image", "debian12", "--kernel", "vmlinuz")
     for _, command in [*commands("deploy/docs/machines.md"), *commands("deploy/docs/booting.md")]:
         done = typed(nodes["pxe2"], command, tmp_path, check=False)
         assert done.returncode == 0 or done.returncode == 7 and "exist" in done.stderr, (command, done.returncode, done.stderr)
