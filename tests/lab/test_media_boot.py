@@ -3,6 +3,7 @@ way from the network to the disk."""
 
 import hashlib
 import os
+import re
 import shutil
 from pathlib import Path
 
@@ -76,9 +77,12 @@ def power_on(healthy, node):
         machine.stop()
 
 
+ESCAPES = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]")  # SeaBIOS moves the cursor even within a word
+
+
 def wait_console(machine, *words):
     try:
-        wait_for(" or ".join(words), lambda: any(word in machine.console() for word in words), timeout=600)
+        wait_for(" or ".join(words), lambda: any(word in ESCAPES.sub("", machine.console()) for word in words), timeout=600)
     except LabError as error:
         raise LabError(f"{error}\n{machine.last_words()}") from None
     return machine.console()
