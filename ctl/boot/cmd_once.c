@@ -67,7 +67,7 @@ static int cancel(struct ctl *ctl, char *host)
 					  done.revision, done.detail);
 }
 
-/* Nobody is armed before all can be switched: who stays armed boots it weeks later. */
+/* Checks all controllers before arming: a host left armed might boot the profile weeks later. */
 static int check_power(
 	struct ctl *ctl, const struct select_names *names, const struct power_order *power)
 {

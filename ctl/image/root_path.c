@@ -24,7 +24,7 @@ static const struct {
 	{"var/lib/dbus/machine-id", ROOT_LEFT_OUT},
 	{"var/lib/systemd/random-seed", ROOT_LEFT_OUT},
 	{".dockerenv", ROOT_LEFT_OUT}, /* systemd would think that it is in a container */
-	{"usr/lib/systemd/system/*pxecluster-ssh-keys.service", ROOT_LEFT_OUT}, /* added anew */
+	{"usr/lib/systemd/system/*pxecluster-ssh-keys.service", ROOT_LEFT_OUT}, /* push adds it */
 	{"etc/ssh/ssh_host_*key", ROOT_SECRET},
 	{"etc/ssh/ssh_host_*key.pub", ROOT_LEFT_OUT},
 };

@@ -4,8 +4,8 @@
  * A host gets the profiles of its own `boot`, of its groups, its subnet or the cluster; machines
  * that nobody declared get those of groups that match, of subnets, of the cluster. Which groups a
  * host is in by what it will send is not known here: a variable that any group with a `match` gives
- * counts as given, so what is told is certain. A variable that a text asks for ({{#vars.x}}), or that
- * stands in a section which is left out, may be missing. */
+ * counts as set, so only certain errors are reported. A variable may be unset if a section tests
+ * it ({{#vars.x}}), or if it is used only in a section that is skipped. */
 #include "ctl/site/site_check.h"
 
 #include "ctl/object/variable_need.h"
