@@ -38,6 +38,8 @@ static const struct state_level_item items[] = {
 	{&pxe__host_power__descriptor, "ended_request_id", 3, false, NULL},
 	{&pxe__host_power__descriptor, "result", 3, false, NULL},
 	{&pxe__request_outcome__descriptor, "power", 3, false, NULL},
+	{&pxe__asker__descriptor, "changes", 3, false, NULL},
+	{&pxe__asker__descriptor, "changes_omitted", 3, false, NULL},
 	{&pxe__once__descriptor, "installation", 3, false, NULL},
 	{&pxe__once__descriptor, "deadline_ms", 3, false, NULL},
 	{&pxe__once__descriptor, "progress", 3, false, NULL},
