@@ -43,6 +43,7 @@ static const enum admin_right bodies[] = {
 static const enum admin_right ops[] = {
 	[PXE__COMMAND__OP_PUT] = OPERATOR,
 	[PXE__COMMAND__OP_REMOVE] = OPERATOR,
+	[PXE__COMMAND__OP_HOST_RENAME] = OPERATOR,
 	[PXE__COMMAND__OP_RELEASE] = OPERATOR,
 	[PXE__COMMAND__OP_LEASE_IMPORT] = OPERATOR,
 	[PXE__COMMAND__OP_BOOT_ONCE] = OPERATOR,

@@ -58,6 +58,7 @@ bool duty_room_adds(const struct model *model, const Pxe__Command *command)
 	case PXE__COMMAND__OP_OFFER:
 	case PXE__COMMAND__OP_LEASE_IMPORT:
 	case PXE__COMMAND__OP_PUT:
+	case PXE__COMMAND__OP_HOST_RENAME:
 	case PXE__COMMAND__OP_IMAGE_STAGE:
 	case PXE__COMMAND__OP_IMAGE_HELD:
 	case PXE__COMMAND__OP_IMAGE_PUBLISH:

@@ -150,6 +150,7 @@ Pxe__Verdict apply_lease_sweep(struct apply *a, const Pxe__Sweep *sweep);
 Pxe__Verdict apply_put(struct apply *a, const Pxe__Put *put);
 Pxe__Verdict apply_delete(struct apply *a, const Pxe__Delete *remove);
 Pxe__Verdict apply_set(struct apply *a, const Pxe__ChangeSet *set);
+Pxe__Verdict apply_rename(struct apply *a, const Pxe__HostRename *rename);
 /* put_choose.c. NULL: nothing. */
 void put_choice_free(struct put_choice *choice);
 Pxe__Verdict apply_image_stage(struct apply *a, const Pxe__ImageStage *stage);

@@ -186,6 +186,10 @@ static Pxe__Verdict model_apply_op(struct apply *a)
 		if (state_level_is(a->model, STATE_LEVEL_SETS))
 			return apply_set(a, command->change_set);
 		break;
+	case PXE__COMMAND__OP_HOST_RENAME:
+		if (state_level_is(a->model, STATE_LEVEL_RENAMES))
+			return apply_rename(a, command->host_rename);
+		break;
 	case PXE__COMMAND__OP_IMAGE_STAGE: return apply_image_stage(a, command->image_stage);
 	case PXE__COMMAND__OP_IMAGE_HELD: return apply_image_held(a, command->image_held);
 	case PXE__COMMAND__OP_IMAGE_PUBLISH: return apply_image_publish(a, command->image_publish);

@@ -19,6 +19,8 @@ void put_host_yield(struct apply *a, const Pxe__Host *host, const Pxe__Host *nex
 /* Of a list of a heap message, what the other has too: how many are left; the rest is freed. */
 size_t put_common(ProtobufCBinaryData *list, size_t count, const ProtobufCBinaryData *other,
 	size_t other_count);
+/* Write the index records of the host, except for the addresses that `old` (may be NULL) has too. */
+void put_host_index(struct apply *a, const Pxe__Host *host, const Pxe__Host *old);
 /* Has no host two addresses in one subnet? */
 Pxe__Verdict put_hosts_have_one(struct apply *a);
 /* Remove a host's records: the index entries, then the host. */

@@ -130,8 +130,7 @@ static bool put_has_ip(const Pxe__Host *host, ProtobufCBinaryData ip)
 	return false;
 }
 
-/* The records that find the host, those that `old` had too among them. */
-static void put_index(struct apply *a, const Pxe__Host *host, const Pxe__Host *old)
+void put_host_index(struct apply *a, const Pxe__Host *host, const Pxe__Host *old)
 {
 	for (size_t i = 0; i < host->n_mac; i++)
 		keep_text(a->model, a->sink, RECORD_HOST_MAC, host->mac[i], host->name);
@@ -307,7 +306,7 @@ Pxe__Verdict put_host(struct apply *a, const Pxe__Put *put, const Pxe__Host *hos
 		put_hold(a, old, host);
 		put_unindex(a, old, host);
 	}
-	put_index(a, host, old);
+	put_host_index(a, host, old);
 	keep_message(a->model, a->sink, RECORD_HOST, keep_copy(&host->base));
 	return OK;
 }

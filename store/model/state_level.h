@@ -74,6 +74,8 @@ enum state_level {
 	/* Not of what is applied, but the leader and each member must agree on it: reserves are sized
 	 * so that nearly all of a pool can be leased while a member is down. */
 	STATE_LEVEL_USABLE_POOLS = 3,
+	/* A host can be renamed (HostRename). */
+	STATE_LEVEL_RENAMES = 3,
 	/* Every node states its claim to a service address in its ARP probes. */
 	STATE_LEVEL_ADDRESS_CLAIMS = 3,
 	/* A one-time boot may be an installation, which ends with its report (Profile.ends). */

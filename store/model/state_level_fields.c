@@ -40,6 +40,7 @@ static const struct state_level_item items[] = {
 	{&pxe__request_outcome__descriptor, "power", 3, false, NULL},
 	{&pxe__asker__descriptor, "changes", 3, false, NULL},
 	{&pxe__asker__descriptor, "changes_omitted", 3, false, NULL},
+	{&pxe__command__descriptor, "host_rename", 3, false, "host rename"},
 	{&pxe__once__descriptor, "installation", 3, false, NULL},
 	{&pxe__once__descriptor, "deadline_ms", 3, false, NULL},
 	{&pxe__once__descriptor, "progress", 3, false, NULL},

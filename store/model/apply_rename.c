@@ -1,0 +1,88 @@
+/* store/model/apply_rename.c: a host gets another name. Pure.
+ *
+ * Every record that contains the name moves in the same command: the host, its indexes, its
+ * one-time boot and the login of its management controller. Leases and holds refer to the machine,
+ * not to the name, so they do not change and the machine keeps its address.
+ */
+#include "store/model/put.h"
+#include <string.h>
+
+#define OK       PXE__VERDICT__VERDICT_OK
+#define INVALID  PXE__VERDICT__VERDICT_INVALID
+#define CONFLICT PXE__VERDICT__VERDICT_CONFLICT
+
+static const Pxe__Secret *rename_login_of(const struct model *model, const char *host)
+{
+	char name[MODEL_POWER_SECRET_BYTES];
+	model_power_secret_name(host, name);
+	return model_secret(model, name);
+}
+
+/* The command must carry the current login, sealed with the current data key. */
+static Pxe__Verdict rename_check_login(struct apply *a, const Pxe__HostRename *rename)
+{
+	const Pxe__Secret *old = rename_login_of(a->model, rename->host), *login = rename->login;
+	const Pxe__Vault *vault = model_vault(a->model);
+	if (old == NULL)
+		return OK;
+	if (!internal_same_bytes(old->box, rename->old_login) ||
+		(login != NULL && (vault == NULL || login->generation != vault->generation)))
+		return internal_refuse(a, CONFLICT,
+			"the power login of host %s has just changed: run the command again",
+			rename->host);
+	if (login != NULL && login->box.len != old->box.len)
+		return internal_refuse(
+			a, INVALID, "the power login of host %s is malformed", rename->host);
+	return OK;
+}
+
+/* A login that no node can open moves as it is, so that the status still asks for a new one. */
+static void rename_login(struct apply *a, const Pxe__HostRename *rename)
+{
+	const Pxe__Secret *old = rename_login_of(a->model, rename->host);
+	char name[MODEL_POWER_SECRET_BYTES];
+	if (old == NULL)
+		return;
+	Pxe__Secret moved = rename->login != NULL ? *rename->login : *old;
+	model_power_secret_name(rename->name, name);
+	moved.name = name;
+	keep_message(a->model, a->sink, RECORD_SECRET, keep_copy(&moved.base));
+	model_power_secret_name(rename->host, name);
+	keep_remove(a->model, a->sink, RECORD_SECRET, name, strlen(name));
+}
+
+static void rename_once(struct apply *a, const Pxe__HostRename *rename)
+{
+	const Pxe__Once *old = model_once(a->model, rename->host);
+	if (old == NULL)
+		return;
+	Pxe__Once moved = *old;
+	moved.host = rename->name;
+	keep_message(a->model, a->sink, RECORD_ONCE, keep_copy(&moved.base));
+	keep_remove(a->model, a->sink, RECORD_ONCE, rename->host, strlen(rename->host));
+}
+
+Pxe__Verdict apply_rename(struct apply *a, const Pxe__HostRename *rename)
+{
+	if (!check_name(a, "host", rename->host) || !check_name(a, "the new name", rename->name))
+		return INVALID;
+	const Pxe__Host *old = model_host(a->model, rename->host);
+	if (old == NULL)
+		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND,
+			"there is no host %s: pxectl host list", rename->host);
+	if (model_host(a->model, rename->name) != NULL)
+		return internal_refuse(a, PXE__VERDICT__VERDICT_EXISTS,
+			"host %s exists: choose another name", rename->name);
+	Pxe__Verdict verdict = rename_check_login(a, rename);
+	if (verdict != OK)
+		return verdict;
+	Pxe__Host moved = *old;
+	moved.name = rename->name;
+	keep_message(a->model, a->sink, RECORD_HOST, keep_copy(&moved.base));
+	put_host_index(a, &moved, NULL);
+	keep_remove(a->model, a->sink, RECORD_HOST, rename->host, strlen(rename->host));
+	rename_once(a, rename);
+	rename_login(a, rename);
+	keep_changed(a);
+	return OK;
+}
