@@ -35,6 +35,9 @@ pxe_library(pxe_template DIRS template)
 # What an object of the configuration may say, for nodes that refuse by it and for pxectl that tells it first.
 pxe_library(pxe_rule DIRS rule LIBS pxe_pb pxe_wire pxe_template)
 
+# Fields as text, for site files and the audit.
+pxe_library(pxe_value DIRS value LIBS pxe_rule pxe_cred)
+
 # For tests of upgrades: a program that knows one level more than there is.
 set(PXE_LEVEL_MAX "" CACHE STRING "Highest level of the state, instead of the release's own")
 if(PXE_LEVEL_MAX)

@@ -28,9 +28,6 @@ int edit_check_name(const struct ctl *ctl, const char *noun, const char *name);
 int edit_next_ip(const char **text, uint32_t *ret_ip);
 /* "52:54:00:aa:00:01" of 6, 8 or 16 bytes. */
 int edit_mac(const char *text, uint8_t ret_mac[16], size_t *ret_bytes);
-/* An identity that is text or bytes: "text:..", "hex:..", 0xaabb and aa:bb:cc are what they say,
- * all else is text. 0 or -EINVAL. */
-int edit_identity(const char *text, uint8_t *ret, size_t capacity, size_t *ret_bytes);
 /* "FIRST-LAST", also with blanks around the '-', or one address. 0; -EINVAL: not of the form;
  * -ERANGE: the last is below the first. */
 int edit_range(const char *text, uint32_t *ret_first, uint32_t *ret_last);

@@ -1,8 +1,8 @@
-/* ctl/object/value.h: values of fields: one reader and one writer for each type of proto/rule/field.h.
+/* ctl/object/value.h: values of fields: one reader for each type of proto/rule/field.h.
  *
  * Whatever people write - a key of a site file, a cell of a table, an option, KEY=VALUE - becomes
- * a node of YAML first and is read here; site files, `show`, lists and differences are made of what
- * is written here. Pure, but that scripts may be files.
+ * a node of YAML first and is read here; proto/value/value_write.h is the other direction.
+ * Pure, but that scripts may be files.
  */
 #ifndef CTL_OBJECT_VALUE_H
 #define CTL_OBJECT_VALUE_H
@@ -10,6 +10,7 @@
 #include "proto/cred/yaml_make.h"
 #include "proto/cred/yaml_tree.h"
 #include "proto/rule/field.h"
+#include "proto/value/value_write.h"
 
 #define VALUE_TOLD_BYTES 900 /* of what is wrong */
 
@@ -41,11 +42,6 @@ void value_clear(ProtobufCMessage *message, const struct field *field);
 
 /* An empty message of the kind that stands in the field, to be freed with the object. */
 ProtobufCMessage *value_new(const ProtobufCMessage *message, const struct field *field);
-
-/* The other way: by its key into the map, unless it is as by default. `shown`: for people's eyes,
- * by the name of its option if it has one. */
-void value_write(struct yaml_tree *tree, struct yaml_node *map, const struct field *field,
-	const ProtobufCMessage *message, bool shown);
 
 /* For the files that read. Tell what is wrong with the text of a node ("write ..."); or anything
  * else. */

@@ -4,6 +4,7 @@
 #include "ctl/object/edit_field.h"
 #include "proto/cred/suggest.h"
 #include "proto/rule/rule.h"
+#include "proto/value/identity.h"
 #include "proto/wire/dhcp4_names.h"
 #include "proto/wire/text.h"
 
@@ -419,7 +420,7 @@ static void add_identity(struct value_in *in, const struct yaml_node *item,
 		return;
 	if (text[0] == '\0' ||
 		((in->edits || text_hex_parse(text, data, sizeof data, &bytes) != 0) &&
-			edit_identity(text, data, sizeof data, &bytes) != 0) ||
+			identity_parse(text, data, sizeof data, &bytes) != 0) ||
 		(bytes == 0 && !in->edits)) {
 		value_wrong(in, item,
 			"write bytes (01:52:54:00:aa:00:01, hex:0aff) or text:... of at most %d "

@@ -1,6 +1,7 @@
 #include "ctl/site/import_machine.h"
 
 #include "ctl/object/edit_field.h"
+#include "proto/value/identity.h"
 #include "proto/wire/text.h"
 
 #include <string.h>
@@ -90,7 +91,7 @@ const struct old_scope *import_machine_find(const struct old *old, const char *t
 
 	if (text_hwaddr_parse(text, data, &size) == 0)
 		host = old_host_of(old, (struct old_field){0, 0}, data, size);
-	if (host == NULL && edit_identity(text + (strncmp(text, "id:", 3) == 0 ? 3 : 0), data,
+	if (host == NULL && identity_parse(text + (strncmp(text, "id:", 3) == 0 ? 3 : 0), data,
 				    sizeof data, &size) == 0)
 		host = old_host_of(old, (struct old_field){61, 0}, data, size);
 	for (const struct old_scope *at = old->first[OLD_HOST]; at != NULL && host == NULL;

@@ -6,10 +6,10 @@
 #include "ctl/site/site_auto.h"
 #include "ctl/site/site_impl.h"
 #include "ctl/site/site_way.h"
-#include "ctl/site/site_write.h"
 #include "ctl/talk/client.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/field.h"
+#include "proto/value/value_diff.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -235,11 +235,9 @@ bool site_plan_is_same(const struct site_have *before, const struct site_have *n
 	return same;
 }
 
-static bool differs(
-	enum site_kind kind, const ProtobufCMessage *before, const ProtobufCMessage *after)
+static bool differs(const ProtobufCMessage *before, const ProtobufCMessage *after)
 {
-	return !is_packed_same(before, after) &&
-	       site_each_difference(kind, before, after, ignore, NULL) > 0;
+	return !is_packed_same(before, after) && value_diff(before, after, ignore, NULL) > 0;
 }
 
 static void plan_object(struct site *site, const struct site_have *have,
@@ -252,7 +250,7 @@ static void plan_object(struct site *site, const struct site_have *have,
 	set_owner(after, before != NULL ? owner_of(before) : site_owner(site));
 	if (object->ip_auto && before != NULL)
 		site_auto_keep((const Pxe__Host *)(const void *)before, (Pxe__Host *)(void *)after);
-	if (before != NULL && !differs(object->kind, before, after) &&
+	if (before != NULL && !differs(before, after) &&
 		!(object->ip_auto && ((const Pxe__Host *)(const void *)before)->ip.len == 0)) {
 		protobuf_c_message_free_unpacked(after, NULL);
 		return;
@@ -339,7 +337,7 @@ static void plan_settings(struct site *site, const struct site_have *have, struc
 			"this cluster is %s, not %s: is it the right file, and the right cluster?",
 			before->cluster, after->cluster);
 	}
-	if (!differs(SITE_CLUSTER, &before->base, &after->base)) {
+	if (!differs(&before->base, &after->base)) {
 		pxe__settings__free_unpacked(after, NULL);
 		return;
 	}
@@ -663,12 +661,12 @@ static void show_step(const struct site_step *step, FILE *out)
 	switch (step->step) {
 	case SITE_ADD:
 		print_name(&shown, '+');
-		site_each_difference(step->kind, NULL, step->after, print_field, &shown);
+		value_diff(NULL, step->after, print_field, &shown);
 		print_auto(&shown);
 		fputc('\n', out);
 		break;
 	case SITE_CHANGE:
-		site_each_difference(step->kind, step->before, step->after, print_change, &shown);
+		value_diff(step->before, step->after, print_change, &shown);
 		if (chooses_ip(step))
 			print_change(&shown, "ip", "", "auto");
 		break;

@@ -2,6 +2,7 @@
  * name and is no different from itself. */
 #include "ctl/site/site_check.h"
 #include "ctl/site/site_write.h"
+#include "proto/value/value_diff.h"
 
 #include <assert.h>
 #include <stdint.h>
@@ -40,8 +41,7 @@ static void read_one(const char *name, const char *text)
 	for (size_t i = 0; i < site_count(site); i++) {
 		const struct site_object *object = site_at(site, i);
 		assert(site_find(site, object->kind, object->name) == object);
-		assert(site_each_difference(
-			       object->kind, object->message, object->message, ignore, NULL) == 0);
+		assert(value_diff(object->message, object->message, ignore, NULL) == 0);
 	}
 	report(site);
 	site_close(site);

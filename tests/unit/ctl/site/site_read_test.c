@@ -3,6 +3,7 @@
 #include "ctl/import/import_from.h"
 #include "ctl/site/site_plan.h"
 #include "ctl/site/site_write.h"
+#include "proto/value/value_diff.h"
 #include "tests/unit/beside.h"
 #include "tests/unit/ctl/site/site_kit.h"
 
@@ -36,8 +37,7 @@ static void check_same(const struct site_object *one, const struct site_object *
 	size_t bytes = protobuf_c_message_get_packed_size(one->message);
 	uint8_t *data = malloc(2 * bytes + 1);
 
-	assert_int_equal(
-		site_each_difference(one->kind, one->message, other->message, never, NULL), 0);
+	assert_int_equal(value_diff(one->message, other->message, never, NULL), 0);
 	if (bytes != protobuf_c_message_get_packed_size(other->message))
 		fail_msg("%s %s is not the same", site_kind_noun(one->kind), one->name);
 	assert_non_null(data);

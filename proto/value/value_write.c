@@ -1,10 +1,9 @@
 /* Fields as the values of a site file, and as people see them: what value_read() reads. */
-#include "ctl/object/value.h"
+#include "proto/value/value_write.h"
 
-#include "ctl/object/edit_field.h"
-#include "ctl/talk/show.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/rule.h"
+#include "proto/value/identity.h"
 #include "proto/wire/dhcp4_value.h"
 #include "proto/wire/text.h"
 
@@ -79,7 +78,7 @@ static const char *identity_text(const struct value_out *out, const ProtobufCBin
 		return is_text ? text : yaml_format(out->tree, "hex:%s", hex);
 	}
 	text += strlen("text:");
-	if (is_text && edit_identity(text, back, sizeof back, &bytes) == 0 &&
+	if (is_text && identity_parse(text, back, sizeof back, &bytes) == 0 &&
 		bytes == identity->len && memcmp(back, identity->data, bytes) == 0)
 		return text;
 	return yaml_pairs(out->tree, identity->data, identity->len);
@@ -150,7 +149,7 @@ static void write_script(struct yaml_tree *tree, struct yaml_node *map, const ch
 static void write_pairs(const struct value_out *out, const struct field *field,
 	ProtobufCMessage *const *list, size_t count)
 {
-	char size[SHOW_BYTES];
+	char size[TEXT_SIZE_BYTES];
 
 	for (size_t i = 0; i < count; i++) {
 		const ProtobufCFieldDescriptor *parts = list[i]->descriptor->fields;
@@ -161,7 +160,7 @@ static void write_pairs(const struct value_out *out, const struct field *field,
 		if (field->type != FIELD_TEMPLATES)
 			yaml_set(out->tree, map, name, text);
 		else if (out->shown)
-			yaml_set(out->tree, map, name, show_size(strlen(text), size));
+			yaml_set(out->tree, map, name, text_size_format(strlen(text), size));
 		else
 			write_script(out->tree, map, name, text, false);
 	}

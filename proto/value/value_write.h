@@ -1,0 +1,14 @@
+/* proto/value/value_write.h: fields of objects as text: one writer for each type of
+ * proto/rule/field.h. Site files, `show`, lists and differences are made of it. Pure. */
+#ifndef PROTO_VALUE_VALUE_WRITE_H
+#define PROTO_VALUE_VALUE_WRITE_H
+
+#include "proto/cred/yaml_make.h"
+#include "proto/rule/field.h"
+
+/* Put the field into the map by its key, unless it has its default. `shown`: for people's eyes, by
+ * the name of its option if it has one. */
+void value_write(struct yaml_tree *tree, struct yaml_node *map, const struct field *field,
+	const ProtobufCMessage *message, bool shown);
+
+#endif
