@@ -78,6 +78,9 @@ enum state_level {
 	STATE_LEVEL_RENAMES = 3,
 	/* Every node states its claim to a service address in its ARP probes. */
 	STATE_LEVEL_ADDRESS_CLAIMS = 3,
+	/* Not of what is applied: DHCID records identify the record that they stand for, in a form
+	 * that older nodes do not recognise (node/dns/dns_mark.h). */
+	STATE_LEVEL_DNS_MARKS = 3,
 	/* A one-time boot may be an installation, which ends with its report (Profile.ends). */
 	STATE_LEVEL_INSTALLATIONS = 3,
 };
