@@ -48,8 +48,7 @@ static void say_restart(void *ctx)
 {
 	const struct ctl *ctl = ctx;
 
-	ctl_note(ctl,
-		"%s no longer answers; going on with another node, some events may be missing",
+	ctl_note(ctl, "%s no longer answers; reconnecting, some events may be missing",
 		client_answered(ctl)[0] != '\0' ? client_answered(ctl) : "the node");
 }
 

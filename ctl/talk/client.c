@@ -22,6 +22,7 @@
 #define CLIENT_ELECTION_MS 1500u
 /* How long a node is asked again that says it is about to be ready. */
 #define CLIENT_AGAIN_MS   5000u
+#define CLIENT_REDIAL_MS  500u
 #define CLIENT_TEXT_BYTES 1600
 
 struct client {
@@ -56,13 +57,23 @@ int client_open(struct ctl *ctl, struct client **ret_client)
 	return CTL_OK;
 }
 
+/* Closed links are dialled again when they are needed. ZeroMQ does not recover from a failed
+ * handshake, and does not notice that a peer lost its power. */
+static void close_links(struct client *client, bool only_failed)
+{
+	for (size_t i = 0; i < ENDPOINTS_MAX; i++) {
+		if (client->dialled[i] && (!only_failed || client->links[i].state == LINK_DEAD)) {
+			link_close(&client->links[i]);
+			client->dialled[i] = false;
+		}
+	}
+}
+
 void client_close(struct client *client)
 {
 	if (client == NULL)
 		return;
-	for (size_t i = 0; i < ENDPOINTS_MAX; i++)
-		if (client->dialled[i])
-			link_close(&client->links[i]);
+	close_links(client, false);
 	zmq_ctx_term(client->zmq);
 	sodium_memzero(&client->endpoints.keys, sizeof client->endpoints.keys);
 	free(client);
@@ -82,7 +93,8 @@ struct request {
 	int asked; /* the link asked last, -1 none */
 	int bound; /* the link whose parts are being taken, -1 none */
 	bool any_sent, change, answered;
-	bool unanswered; /* some node that got it may still act on it */
+	bool was_streaming; /* a stream that had begun: it outlasts its connection */
+	bool unanswered;    /* some node that got it may still act on it */
 	int exit_code;
 	char quorum_text[CLIENT_TEXT_BYTES];
 };
@@ -324,6 +336,7 @@ static bool on_reply(struct request *request, int i, const Pxe__AdminReply *repl
 	client->current = i;
 	request->heard_ms = ctl_now_ms();
 	request->answered = true;
+	request->was_streaming = request->call->ends_in_time;
 	learn(request, reply);
 	endpoints_trust(&client->endpoints, reply->api_public_key.data, reply->api_public_key.len);
 	if (reply->status == PXE__ADMIN_STATUS__ADMIN_NO_QUORUM &&
@@ -415,11 +428,44 @@ static bool go_on(struct request *request)
 	return is_trying(request) || (request->any_sent && !lost_connection(request));
 }
 
+/* A stream continues when a node is back, unless the key was revoked. */
+static bool redial_stream(struct request *request, bool is_stuck)
+{
+	bool is_silent = ctl_now_ms() - request->heard_ms >= UINT64_C(2) * request->call->idle_ms;
+
+	if (!request->was_streaming || !(is_stuck || is_silent) || all_refuse_key(request))
+		return false;
+	ctl_pause(CLIENT_REDIAL_MS);
+	close_links(request->client, false);
+	memset(request->sent, 0, sizeof request->sent);
+	request->asked = request->bound = -1;
+	request->any_sent = request->answered = false;
+	request->heard_ms = ctl_now_ms();
+	dial_next(request);
+	return true;
+}
+
+/* False: no node is left that could answer. */
+static bool keep_trying(struct request *request)
+{
+	bool is_stuck = !go_on(request);
+
+	if (redial_stream(request, is_stuck) || !is_stuck)
+		return true;
+	/* A daemon that is being restarted is back in a moment. */
+	if (!request->any_sent || request->call->sticky ||
+		ctl_now_ms() - request->heard_ms >= CLIENT_IDLE_MS)
+		return false;
+	memset(request->sent, 0, sizeof request->sent);
+	return true;
+}
+
 static void run(struct request *request)
 {
 	request->exit_code = -1;
 	/* A node may have come back since the last request. */
 	link_wait(request->client->links, request->client->endpoints.count, 0);
+	close_links(request->client, true);
 	while (request->exit_code < 0) {
 		uint64_t now = ctl_now_ms();
 		if (total_ms(request) != UINT_MAX && now - request->start_ms >= total_ms(request)) {
@@ -428,20 +474,11 @@ static void run(struct request *request)
 						     : fail_unanswered(request);
 			return;
 		}
-		if (request->election_ms != 0 &&
-			now - request->election_ms >= 2 * CLIENT_ELECTION_MS) {
+		if ((request->election_ms != 0 &&
+			    now - request->election_ms >= 2 * CLIENT_ELECTION_MS) ||
+			!keep_trying(request)) {
 			request->exit_code = fail_unanswered(request);
 			return;
-		}
-		if (!go_on(request)) {
-			/* A daemon that is being restarted is back in a moment. */
-			if (request->any_sent && !request->call->sticky &&
-				now - request->heard_ms < CLIENT_IDLE_MS) {
-				memset(request->sent, 0, sizeof request->sent);
-			} else {
-				request->exit_code = fail_unanswered(request);
-				return;
-			}
 		}
 		link_wait(request->client->links, request->client->endpoints.count, 50);
 		if (request->ctl->on_wait != NULL &&
@@ -565,6 +602,8 @@ static int ask_silently(struct ctl *ctl, Pxe__AdminRequest *message, const struc
 		message->request_id = (ProtobufCBinaryData){0, NULL};
 	request.start_ms = request.heard_ms = ctl_now_ms();
 	run(&request);
+	if (request.exit_code == CTL_UNREACHABLE)
+		close_links(ctl->client, false);
 	free(request.data);
 	return request.exit_code;
 }

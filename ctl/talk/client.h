@@ -21,7 +21,9 @@ struct client_call {
 	unsigned total_ms; /* 0: --timeout, or 10 s. UINT_MAX: for ever, as long as answers come */
 	/* Only the node that is asked first: the request belongs to what it holds (image push). */
 	bool sticky;
-	bool ends_in_time; /* when the time is up after a first answer: that is success (watch) */
+	/* A stream such as watch; needs idle_ms. After the first reply it reconnects for as long as
+	 * it takes, and it is a success if the time ends while a node answers. */
+	bool ends_in_time;
 	/* Each reply; the last has more == false. False: that is enough. */
 	bool (*on_reply)(void *ctx, const Pxe__AdminReply *reply);
 	/* The answer is a refusal, which says more than its text. May be NULL. */

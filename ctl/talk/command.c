@@ -1,6 +1,6 @@
 #include "ctl/talk/command.h"
 
-#include "proto/cred/suggest.h"
+#include "ctl/talk/command_unknown.h"
 #include "proto/wire/text.h"
 
 #include <assert.h>
@@ -69,106 +69,7 @@ static const struct command *find(const char *const *words, size_t count, size_t
 	return NULL;
 }
 
-static int unknown_noun(const struct ctl *ctl, const char *word)
-{
-	const char *nouns[WORDS_MAX], *nearest;
-	size_t count = 0;
-
-	for (size_t i = 0; i < command_count && count < WORDS_MAX; i++) {
-		/* The commands of a noun stand together. */
-		if (i == 0 || strcmp(command_table[i].noun, command_table[i - 1].noun) != 0)
-			nouns[count++] = command_table[i].noun;
-	}
-	nearest = suggest_nearest(word, nouns, count);
-	return nearest != NULL
-		       ? ctl_fail(ctl, CTL_USAGE, "unknown command '%s'; did you mean 'pxectl %s'?",
-				 word, nearest)
-		       : ctl_fail(ctl, CTL_USAGE, "unknown command '%s'; see: pxectl help", word);
-}
-
-static int unknown_verb(const struct ctl *ctl, const char *noun, const char *word)
-{
-	const char *verbs[WORDS_MAX], *nearest;
-	size_t count = 0;
-
-	for (size_t i = 0; i < command_count && count < WORDS_MAX; i++)
-		if (strcmp(command_table[i].noun, noun) == 0)
-			verbs[count++] = command_table[i].verb;
-	nearest = suggest_nearest(word, verbs, count);
-	return nearest != NULL
-		       ? ctl_fail(ctl, CTL_USAGE,
-				 "unknown command '%s %s'; did you mean 'pxectl %s %s'?", noun,
-				 word, noun, nearest)
-		       : ctl_fail(ctl, CTL_USAGE, "unknown command '%s %s'; see: pxectl help %s",
-				 noun, word, noun);
-}
-
 /* ---- options */
-
-const char *command_value(const struct field *field)
-{
-	static const char *const values[] = {[FIELD_TEXT] = "TEXT",
-		[FIELD_NAME] = "NAME",
-		[FIELD_ARGS] = "TEXT",
-		[FIELD_SCRIPT] = "FILE",
-		[FIELD_NUMBER] = "N",
-		[FIELD_PERCENT] = "PERCENT",
-		[FIELD_SECONDS] = "TIME",
-		[FIELD_MS] = "TIME",
-		[FIELD_WAIT] = "TIME",
-		[FIELD_BOOL] = "yes|no",
-		[FIELD_TOGGLE] = "yes|no|default",
-		[FIELD_IP] = "IP",
-		[FIELD_UUID] = "UUID",
-		[FIELD_CIDR] = "CIDR",
-		[FIELD_RANGE] = "FIRST-LAST",
-		[FIELD_BOOT] = "NAME",
-		[FIELD_IPS] = "IP,IP",
-		[FIELD_SERVICE] = "IP,IP",
-		[FIELD_RESERVED] = "IP,IP",
-		[FIELD_RANGES] = "FIRST-LAST",
-		[FIELD_MACS] = "MAC",
-		[FIELD_IDENTITIES] = "TEXT|BYTES",
-		[FIELD_ITEMS] = "TEXT=PROFILE",
-		[FIELD_OPTIONS] = "NAME=VALUE",
-		[FIELD_VARS] = "NAME=VALUE",
-		[FIELD_ARCHS] = "ARCH=PROFILE",
-		[FIELD_LOADERS] = "ARCH=PATH",
-		[FIELD_TEMPLATES] = "NAME=FILE",
-		[FIELD_RECORD] = "NAME=VALUE",
-		[FIELD_ELSEWHERE] = NULL};
-
-	return field->value != NULL ? field->value : values[field->type];
-}
-
-static struct command_option option_of(const struct field *field)
-{
-	return (struct command_option){field->option, command_value(field),
-		field_is_list(field) || field_is_map(field), field->help};
-}
-
-bool command_option_at(
-	const struct command *command, size_t index, struct command_option *ret_option)
-{
-	const struct command_option *own = command == NULL ? command_globals : command->options;
-	size_t count = command == NULL ? command_global_count : command->option_count;
-	const struct field *field = NULL;
-	size_t before = count;
-
-	if (index < count) {
-		*ret_option = own[index];
-		return true;
-	}
-	if (command == NULL || command->fields == OF_CLUSTER)
-		return false;
-	while ((field = field_next(command->fields, field)) != NULL) {
-		if (field->option != NULL && before++ == index) {
-			*ret_option = option_of(field);
-			return true;
-		}
-	}
-	return false;
-}
 
 static bool find_option(const struct command *command, const char *name, size_t length,
 	struct command_option *ret_option)
@@ -178,33 +79,6 @@ static bool find_option(const struct command *command, const char *name, size_t 
 			strncmp(ret_option->name, name, length) == 0)
 			return true;
 	return false;
-}
-
-static int unknown_option(const struct ctl *ctl, const struct command *command, const char *word)
-{
-	const char *names[WORDS_MAX], *nearest;
-	char bare[SUGGEST_WORD_MAX + 1];
-	struct command_option option;
-	size_t count = 0;
-
-	for (size_t i = 0;
-		command != NULL && count < WORDS_MAX && command_option_at(command, i, &option); i++)
-		names[count++] = option.name;
-	snprintf(bare, sizeof bare, "%.*s", (int)strcspn(word + 2, "="), word + 2);
-	for (size_t i = 0; i < command_global_count && count < WORDS_MAX; i++) {
-		/* Who gives a name does not want another node to be asked. */
-		if (strcmp(bare, "name") != 0 || strcmp(command_globals[i].name, "node") != 0)
-			names[count++] = command_globals[i].name;
-	}
-	nearest = suggest_nearest(bare, names, count);
-	if (nearest != NULL) {
-		return ctl_fail(ctl, CTL_USAGE, "unknown option '--%s'; did you mean '--%s'?", bare,
-			nearest);
-	}
-	return ctl_fail(ctl, CTL_USAGE, "unknown option '%s'; see: pxectl %s%s%s --help", word,
-		command == NULL ? "" : command->noun,
-		command == NULL || command->verb == NULL ? "" : " ",
-		command == NULL || command->verb == NULL ? "" : command->verb);
 }
 
 static int set_format(struct ctl *ctl, const char *value)
@@ -338,7 +212,7 @@ static int take_option(
 	const char *value = NULL;
 
 	if (!is_own && !find_option(NULL, name, length, &option))
-		return unknown_option(parse->ctl, command, parse->argv[parse->at]);
+		return command_unknown_option(parse->ctl, command, parse->argv[parse->at]);
 	if (option.value == NULL && inline_value != NULL)
 		return ctl_fail(parse->ctl, CTL_USAGE, "--%s takes no value", option.name);
 	if (option.value != NULL && (value = take_value(parse, inline_value)) == NULL) {
@@ -409,11 +283,11 @@ static int find_command(struct parse *parse, size_t *ret_used)
 		parse->in->command = count > 1 ? find(words + 1, count - 1, ret_used) : NULL;
 		*ret_used = count > 1 && is_noun(words[1]) ? 1 : 0;
 		if (count > 1 && !is_noun(words[1]) && strcmp(words[1], COMMAND_HELP_OPTIONS) != 0)
-			return unknown_noun(parse->ctl, words[1]);
+			return command_unknown_noun(parse->ctl, words[1]);
 		return CTL_OK;
 	}
 	if (!is_noun(words[0]))
-		return unknown_noun(parse->ctl, words[0]);
+		return command_unknown_noun(parse->ctl, words[0]);
 	parse->in->command = find(words, count, ret_used);
 	if (parse->in->command != NULL)
 		return CTL_OK;
@@ -421,7 +295,7 @@ static int find_command(struct parse *parse, size_t *ret_used)
 		parse->in->help = true;
 		return CTL_OK;
 	}
-	return unknown_verb(parse->ctl, words[0], words[1]);
+	return command_unknown_verb(parse->ctl, words[0], words[1]);
 }
 
 static int check_args(const struct ctl *ctl, const struct invocation *in)

@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,7 +27,9 @@ static int open_monitor(struct link *link, void *zmq_context)
 {
 	char endpoint[64];
 
-	snprintf(endpoint, sizeof endpoint, "inproc://monitor-%p", link->socket);
+	/* The name of a link that was just closed may still be bound. */
+	snprintf(endpoint, sizeof endpoint, "inproc://monitor-%p-%08x", link->socket,
+		(unsigned)randombytes_random());
 	if (zmq_socket_monitor(link->socket, endpoint, LINK_EVENTS) != 0)
 		return -errno;
 	link->monitor = zmq_socket(zmq_context, ZMQ_PAIR);
