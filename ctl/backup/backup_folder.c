@@ -1,5 +1,7 @@
 #include "ctl/backup/backup_folder.h"
 
+#include "ctl/talk/directory.h"
+
 #include "proto/msg/backup.h"
 #include "proto/wire/text.h"
 
@@ -307,8 +309,9 @@ int backup_folder_begin(const struct ctl *ctl, const char *path, bool seal,
 	if (snprintf(ret_folder->path, sizeof ret_folder->path, "%s", path) >=
 		(int)sizeof ret_folder->path)
 		return ctl_fail(ctl, CTL_USAGE, "the path of the directory is too long");
-	if (mkdir(path, 0700) != 0 && errno != EEXIST)
-		return ctl_fail(ctl, CTL_REFUSED, "cannot make %s: %s", path, strerror(errno));
+	result = directory_make(ctl, path, 0755, 0700);
+	if (result != CTL_OK)
+		return result;
 	directory = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (directory < 0)
 		return ctl_fail(ctl, CTL_USAGE, "cannot read %s: %s", path, strerror(errno));

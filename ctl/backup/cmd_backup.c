@@ -4,6 +4,7 @@
 #include "ctl/backup/backup_prune.h"
 #include "ctl/backup/backup_take.h"
 #include "ctl/talk/cmd.h"
+#include "ctl/talk/directory.h"
 #include "ctl/talk/show.h"
 
 #include "proto/wire/text.h"
@@ -118,10 +119,23 @@ static void default_name(const struct creating *creating, char *ret_path, size_t
 	snprintf(ret_path, bytes, "%.63s-%s" BACKUP_SUFFIX, creating->content.header->cluster, day);
 }
 
+static int open_file(struct creating *creating, const char *path)
+{
+	const char *slash = strrchr(path, '/');
+	char parent[PATH_MAX];
+	int result = CTL_OK;
+
+	if (slash != NULL && slash != path) {
+		snprintf(parent, sizeof parent, "%.*s", (int)(slash - path), path);
+		result = directory_make(creating->ctl, parent, 0755, 0700);
+	}
+	return result == CTL_OK ? open_part(creating, path) : result;
+}
+
 static int open_output(struct creating *creating, const char *path)
 {
 	if (path == NULL || strcmp(path, "-") != 0)
-		return open_part(creating, path != NULL ? path : "backup" BACKUP_SUFFIX);
+		return open_file(creating, path != NULL ? path : "backup" BACKUP_SUFFIX);
 	creating->fd = STDOUT_FILENO;
 	if (isatty(creating->fd)) {
 		return ctl_fail(creating->ctl, CTL_USAGE,
@@ -298,6 +312,7 @@ int cmd_backup_create(struct ctl *ctl, const struct invocation *in)
 	const char *path = in->arg_count > 0 ? in->args[0] : NULL;
 	struct stat st;
 	bool is_there = path != NULL && stat(path, &st) == 0, wants_folder;
+	bool has_slash = path != NULL && path[0] != '\0' && path[strlen(path) - 1] == '/';
 	int result = read_options(&creating, in);
 
 	if (result == CTL_OK)
@@ -311,7 +326,7 @@ int cmd_backup_create(struct ctl *ctl, const struct invocation *in)
 			"--%s needs a directory to keep the backups in, such as "
 			"/var/backups/pxecluster",
 			creating.has_images ? "images" : "keep");
-	} else if (wants_folder || (is_there && S_ISDIR(st.st_mode))) {
+	} else if (wants_folder || has_slash || (is_there && S_ISDIR(st.st_mode))) {
 		result = create_in_folder(&creating, path);
 	} else {
 		result = create_file(&creating, path);

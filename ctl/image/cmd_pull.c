@@ -3,6 +3,7 @@
 #include "ctl/image/image_fetch.h"
 #include "ctl/image/image_list.h"
 #include "ctl/talk/cmd.h"
+#include "ctl/talk/directory.h"
 #include "ctl/talk/show.h"
 #include "proto/msg/manifest.h"
 
@@ -147,10 +148,8 @@ int cmd_image_pull(struct ctl *ctl, const struct invocation *in)
 		result = image_list_fill(ctl, &lists, pull.version);
 	if (result == CTL_OK)
 		result = open_fetches(&pull, &lists);
-	if (result == CTL_OK && mkdir(pull.directory, 0777) != 0 && errno != EEXIST) {
-		result = ctl_fail(
-			ctl, CTL_USAGE, "cannot make %s: %s", pull.directory, strerror(errno));
-	}
+	if (result == CTL_OK)
+		result = directory_make(ctl, pull.directory, 0777, 0777);
 	if (result == CTL_OK)
 		result = pull_all(&pull);
 	if (result == CTL_OK) {

@@ -1,8 +1,9 @@
 #include "ctl/machine/node_setup.h"
 
+#include "ctl/machine/offline.h"
 #include "ctl/machine/unit_paths.h"
-#include "ctl/talk/client.h"
 #include "ctl/talk/cmd.h"
+#include "ctl/talk/directory.h"
 
 #include "proto/msg/msg_ip4.h"
 #include "proto/wire/text.h"
@@ -272,40 +273,37 @@ static int check_free(const struct ctl *ctl, const struct node_conf *conf)
 	return CTL_OK;
 }
 
+/* With --no-start the files may be meant for a pxed elsewhere, such as in a container. */
+static int check_installed(const struct ctl *ctl, const struct invocation *in)
+{
+	static const char text[] =
+		"pxed is not installed on this machine: install the package pxecluster-node";
+	char path[OFFLINE_PATH_BYTES];
+
+	if (offline_find_program(path))
+		return CTL_OK;
+	if (!command_flag(in, "no-start"))
+		return ctl_fail(ctl, CTL_REFUSED, "%s first. Nothing was changed", text);
+	fprintf(ctl->err, "warning: %s\n", text);
+	return CTL_OK;
+}
+
 int node_setup_prepare(const struct ctl *ctl, const struct invocation *in, uint32_t towards,
 	struct node_conf *ret_conf)
 {
-	int result;
+	int result = check_installed(ctl, in);
 
 	node_conf_init(ctl->directory, ret_conf);
-	result = find_interface(
-		ctl, command_text(in, "interface"), command_text(in, "address"), towards, ret_conf);
+	if (result == CTL_OK) {
+		result = find_interface(ctl, command_text(in, "interface"),
+			command_text(in, "address"), towards, ret_conf);
+	}
 	if (result == CTL_OK)
 		result = read_options(ctl, in, ret_conf);
 	return result == CTL_OK ? check_free(ctl, ret_conf) : result;
 }
 
 /* ---- files */
-
-/* All of a path's missing directories; the last one gets the mode. */
-static int make_directory(const struct ctl *ctl, const char *path, mode_t mode)
-{
-	char part[300];
-
-	snprintf(part, sizeof part, "%s", path);
-	for (char *slash = strchr(part + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
-		*slash = '\0';
-		if (mkdir(part, 0755) != 0 && errno != EEXIST)
-			break;
-		*slash = '/';
-	}
-	if (mkdir(path, mode) != 0 && errno != EEXIST) {
-		return ctl_fail(ctl, errno == EACCES ? CTL_NOT_ALLOWED : CTL_REFUSED,
-			"cannot make %s: %s%s", path, strerror(errno),
-			errno == EACCES ? " (use sudo)" : "");
-	}
-	return CTL_OK;
-}
 
 /* The daemon does not run as root: what it reads and writes must be its own. */
 static void give_to_daemon(const char *path)
@@ -325,10 +323,10 @@ static int fail_file(const struct ctl *ctl, int error, const char *text)
 int node_setup_key(const struct ctl *ctl, const struct node_conf *conf, struct keyfile *ret_key)
 {
 	char path[NODE_CONF_PATH_BYTES + 16], error[400];
-	int result = make_directory(ctl, ctl->directory, 0755);
+	int result = directory_make(ctl, ctl->directory, 0755, 0755);
 
 	if (result == CTL_OK)
-		result = make_directory(ctl, conf->keys_dir, 0700);
+		result = directory_make(ctl, conf->keys_dir, 0755, 0700);
 	if (result != CTL_OK)
 		return result;
 	snprintf(path, sizeof path, "%s/node.key", conf->keys_dir);
@@ -367,13 +365,13 @@ int node_setup_write(const struct ctl *ctl, const struct node_conf *conf, const 
 {
 	char path[NODE_CONF_PATH_BYTES + 16], run[NODE_CONF_PATH_BYTES],
 		error[NODE_CONF_ERROR_BYTES], *slash;
-	int result = make_directory(ctl, conf->data_dir, 0750);
+	int result = directory_make(ctl, conf->data_dir, 0755, 0750);
 
 	snprintf(run, sizeof run, "%s", conf->socket_path);
 	slash = strrchr(run, '/');
 	if (result == CTL_OK && slash != NULL && slash != run) {
 		*slash = '\0';
-		result = make_directory(ctl, run, 0755);
+		result = directory_make(ctl, run, 0755, 0755);
 		give_to_daemon(run);
 	}
 	if (result != CTL_OK)
@@ -475,11 +473,8 @@ int node_setup_wait(struct ctl *ctl, const char *name)
 			fprintf(ctl->err, "\r  %-76s", line);
 			fflush(ctl->err);
 		}
-		if (!done) {
-			client_close(ctl->client);
-			ctl->client = NULL;
+		if (!done)
 			ctl_pause(WAIT_STEP_MS);
-		}
 	}
 	if (tty && !ctl->quiet)
 		fputc('\n', ctl->err);

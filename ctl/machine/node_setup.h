@@ -12,8 +12,8 @@
 
 /* What the options say of the node, but for its name, id and cluster: the interface and its address
  * (--interface, --address; neither: the way towards `towards`, host byte order), paths and ports
- * (--data, --socket, --http-port, --tftp-port). This machine must not be a node yet, and the data
- * directory must not hold an earlier state. All functions here: CTL_OK, or an exit code after
+ * (--data, --socket, --http-port, --tftp-port). pxed must be installed, this machine must not be a
+ * node yet, and the data directory must not hold an earlier state. All functions here: CTL_OK, or an exit code after
  * telling. */
 int node_setup_prepare(const struct ctl *ctl, const struct invocation *in, uint32_t towards,
 	struct node_conf *ret_conf);

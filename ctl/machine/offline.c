@@ -96,8 +96,19 @@ int offline_parse(const char *text, struct offline_info *ret_info)
 
 /* ---- running it */
 
-/* Beside pxectl, where it is installed, where it is built; else by PATH. */
-static void find_program(char ret_path[OFFLINE_PATH_BYTES])
+static bool find_in_path(const char *directories, char ret_path[OFFLINE_PATH_BYTES])
+{
+	for (const char *at = directories; at != NULL && *at != '\0'; at += strspn(at, ":")) {
+		size_t length = strcspn(at, ":");
+		snprintf(ret_path, OFFLINE_PATH_BYTES, "%.*s/pxed", (int)length, at);
+		if (length > 0 && access(ret_path, X_OK) == 0)
+			return true;
+		at += length;
+	}
+	return false;
+}
+
+bool offline_find_program(char ret_path[OFFLINE_PATH_BYTES])
 {
 	static const char *const places[] = {"pxed", "../sbin/pxed", "../node/pxed"};
 	char own[OFFLINE_PATH_BYTES - 32];
@@ -110,9 +121,13 @@ static void find_program(char ret_path[OFFLINE_PATH_BYTES])
 		snprintf(ret_path, OFFLINE_PATH_BYTES, "%.*s/%s", (int)(slash - own), own,
 			places[i]);
 		if (access(ret_path, X_OK) == 0)
-			return;
+			return true;
 	}
+	if (find_in_path(getenv("PATH"), ret_path) ||
+		find_in_path("/usr/local/sbin:/usr/sbin", ret_path))
+		return true;
 	snprintf(ret_path, OFFLINE_PATH_BYTES, "pxed");
+	return false;
 }
 
 static char *read_all(int fd)
@@ -176,7 +191,7 @@ static int start(const struct ctl *ctl, const char *mode, const char *argument, 
 	int result;
 
 	ret_process->mode = mode;
-	find_program(ret_process->program);
+	(void)offline_find_program(ret_process->program);
 	snprintf(directory, sizeof directory, "%s", ctl->directory);
 	snprintf(word, sizeof word, "%s", mode);
 	snprintf(more, sizeof more, "%s", argument != NULL ? argument : "");

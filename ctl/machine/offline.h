@@ -31,6 +31,10 @@ struct offline_info {
  * cluster's name is missing. Pure. */
 int offline_parse(const char *text, struct offline_info *ret_info);
 
+/* Looks for pxed relative to pxectl, in PATH, and in the sbin directories. If it is not found,
+ * returns false with "pxed" in ret_path. */
+bool offline_find_program(char ret_path[OFFLINE_PATH_BYTES]);
+
 /* Run `pxed --dir DIRECTORY MODE [ARG]` with `input` (a descriptor, -1: none) as its stdin, and
  * read its answer. CTL_OK; else an exit code after telling. */
 int offline_ask(const struct ctl *ctl, const char *mode, const char *argument, int input,

@@ -1,5 +1,6 @@
 #include "ctl/talk/context.h"
 
+#include "ctl/talk/directory.h"
 #include "proto/cred/credfile.h"
 
 #include <assert.h>
@@ -127,28 +128,6 @@ size_t context_list(char ***ret_names)
 
 /* ---- making and removing */
 
-/* With those above it. 0 or -errno. */
-static int make_directory(char *path)
-{
-	for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
-		*slash = '\0';
-		if (mkdir(path, 0700) != 0 && errno != EEXIST) {
-			int error = -errno;
-			*slash = '/';
-			return error;
-		}
-		*slash = '/';
-	}
-	return mkdir(path, 0700) != 0 && errno != EEXIST ? -errno : 0;
-}
-
-static int begin(const struct ctl *ctl, char *path)
-{
-	int result = make_directory(path);
-
-	return result == 0 ? CTL_OK : ctl_fail(ctl, CTL_REFUSED, "%s: %s", path, strerror(-result));
-}
-
 static int write_files(const struct ctl *ctl, const char *path, const struct keyfile *own,
 	const struct keyfile *api, const char *endpoints)
 {
@@ -186,7 +165,7 @@ int context_add(const struct ctl *ctl, const char *name, const struct keyfile *o
 			"pxectl context remove %s",
 			name, name);
 	}
-	result = begin(ctl, path);
+	result = directory_make(ctl, path, 0700, 0700);
 	if (result == CTL_OK)
 		result = write_files(ctl, path, own, api, endpoints);
 	context_current(current);
@@ -218,7 +197,7 @@ int context_own_key(const struct ctl *ctl, struct keyfile *ret_key)
 		return ctl_fail(ctl, CTL_REFUSED, "$HOME does not say where to keep a key");
 	result = keyfile_load_secret(path, ret_key, error, sizeof error);
 	if (result == -ENOENT) {
-		if (begin(ctl, directory) != CTL_OK)
+		if (directory_make(ctl, directory, 0700, 0700) != CTL_OK)
 			return CTL_REFUSED;
 		result = keyfile_generate("own", ret_key);
 		snprintf(error, sizeof error, "this machine gives no random numbers");
