@@ -34,6 +34,7 @@ static const char *level_word(enum doctor_level level)
 {
 	switch (level) {
 	case DOCTOR_OK: return "ok";
+	case DOCTOR_NOTE: return "note";
 	case DOCTOR_WARN: return "warn";
 	case DOCTOR_BAD: return "bad";
 	}
@@ -42,7 +43,7 @@ static const char *level_word(enum doctor_level level)
 
 static void print_lines(const struct doctor *doctor)
 {
-	static const char *const colors[] = {"\033[32m", "\033[33m", "\033[31m"};
+	static const char *const colors[] = {"\033[32m", "\033[36m", "\033[33m", "\033[31m"};
 	const struct ctl *ctl = doctor->ctl;
 
 	for (size_t i = 0; i < doctor->count; i++) {

@@ -4,7 +4,7 @@
  *   doctor_local.c    this machine, if it is a node: interface, ports, disk, clock
  *   doctor_cluster.c  the cluster as a node shows it; pure but for telling
  *   doctor_fetch.c    boot programs, from each node as a machine would load them
- *   doctor_profiles.c answer files of earlier versions that are still stored
+ *   doctor_profiles.c profiles with missing files, or with answer files of earlier versions
  *   doctor_root.c     root images of diskless machines that must be pushed again
  *
  * Blocks on the network for some seconds.
@@ -17,7 +17,8 @@
 
 #define DOCTOR_FINDINGS_MAX 256
 
-enum doctor_level { DOCTOR_OK, DOCTOR_WARN, DOCTOR_BAD };
+/* A note is no risk: something is not set up, or could not be checked. */
+enum doctor_level { DOCTOR_OK, DOCTOR_NOTE, DOCTOR_WARN, DOCTOR_BAD };
 
 struct doctor_finding {
 	enum doctor_level level;

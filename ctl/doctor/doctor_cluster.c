@@ -128,7 +128,7 @@ static void check_pools(struct doctor *doctor)
 	const Pxe__Status *status = doctor->status;
 
 	if (status->n_pools == 0 && strcmp(status->dhcp, "on") == 0) {
-		doctor_tell(doctor, DOCTOR_WARN, "pools",
+		doctor_tell(doctor, DOCTOR_NOTE, "pools",
 			"none: unknown machines get no address; "
 			"pxectl subnet add, pxectl pool add");
 	}

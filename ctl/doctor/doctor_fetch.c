@@ -1,6 +1,7 @@
 #include "ctl/doctor/doctor.h"
 
 #include "ctl/talk/client.h"
+#include "proto/wire/dhcp4_names.h"
 #include "proto/wire/text.h"
 #include "proto/wire/tftp.h"
 
@@ -197,32 +198,77 @@ int64_t doctor_fetch_http(
 
 /* ---- boot programs */
 
-/* What an unknown machine of this architecture would load: its path in ret_path, "" if nothing. */
-static void explain(struct doctor *doctor, char *arch, char ret_path[FETCH_PATH], char *ret_problem,
-	size_t problem_bytes)
+/* What an unknown machine of one architecture would get. */
+struct answer {
+	char path[FETCH_PATH]; /* of its boot loader; "": none */
+	char problem[200];
+	bool has_profile;
+};
+
+static void explain(struct doctor *doctor, char *arch, struct answer *ret_answer)
 {
 	static uint8_t nobody[6] = {0x02, 0, 0, 0, 0, 0x01};
 	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__BootExplainQuery query = PXE__BOOT_EXPLAIN_QUERY__INIT;
 	Pxe__AdminReply *reply = NULL;
 
-	ret_path[0] = ret_problem[0] = '\0';
+	*ret_answer = (struct answer){.has_profile = true};
 	query.mac = (ProtobufCBinaryData){sizeof nobody, nobody};
 	query.arch = arch;
 	request.body_case = PXE__ADMIN_REQUEST__BODY_BOOT_EXPLAIN;
 	request.boot_explain = &query;
-	if (client_try(doctor->ctl, &request, &reply, ret_problem, problem_bytes) != CTL_OK)
+	if (client_try(doctor->ctl, &request, &reply, ret_answer->problem,
+		    sizeof ret_answer->problem) != CTL_OK)
 		return;
 	for (size_t i = 0; reply->body_case == PXE__ADMIN_REPLY__BODY_EXPLANATION &&
 			   i < reply->explanation->n_lines;
 		i++) {
 		const Pxe__Explained *line = reply->explanation->lines[i];
 		if (strcmp(line->value, "program") == 0)
-			snprintf(ret_path, FETCH_PATH, "%s", line->result);
-		else if (strcmp(line->value, "problem") == 0 && ret_problem[0] == '\0')
-			snprintf(ret_problem, problem_bytes, "%s", line->result);
+			snprintf(ret_answer->path, FETCH_PATH, "%s", line->result);
+		else if (strcmp(line->value, "problem") == 0 && ret_answer->problem[0] == '\0')
+			snprintf(ret_answer->problem, sizeof ret_answer->problem, "%s",
+				line->result);
+		else if (strcmp(line->value, "profile") == 0 && strcmp(line->result, "none") == 0 &&
+			 strstr(line->from, "(not used)") == NULL)
+			ret_answer->has_profile = false;
 	}
 	pxe__admin_reply__free_unpacked(reply, NULL);
+}
+
+/* "uefi-x64" includes "uefi-x64-http". */
+static bool was_seen(const Pxe__ObjectList *machines, const char *arch)
+{
+	for (size_t i = 0; machines != NULL && i < machines->n_machines; i++) {
+		const Pxe__Machine *machine = machines->machines[i];
+		const char *name = dhcp4_arch_name((uint16_t)machine->arch);
+		if (machine->has_arch && name != NULL && strncmp(name, arch, strlen(arch)) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* A site needs no default profile, and needs boot loaders only for the machines that it has. */
+static void judge(
+	struct doctor *doctor, const char *arch, const struct answer *answer, bool is_seen)
+{
+	char what[48];
+
+	snprintf(what, sizeof what, "boot %s", arch);
+	if (answer->path[0] != '\0') {
+		doctor_tell(doctor, DOCTOR_OK, what, "%s", answer->path);
+	} else if (!answer->has_profile) {
+		doctor_tell(doctor, DOCTOR_NOTE, what,
+			"unknown machines boot nothing; to give them a profile: pxectl subnet set "
+			"NAME --profile PROFILE");
+	} else if (is_seen) {
+		doctor_tell(doctor, DOCTOR_WARN, what, "unknown machines boot nothing: %s",
+			answer->problem);
+	} else {
+		doctor_tell(doctor, DOCTOR_NOTE, what,
+			"no such machine was seen, and an unknown one would boot nothing: %s",
+			answer->problem);
+	}
 }
 
 static void fetch_from(struct doctor *doctor, const Pxe__NodeStatus *node, const char *path)
@@ -262,21 +308,20 @@ static void fetch_from(struct doctor *doctor, const Pxe__NodeStatus *node, const
 void doctor_fetch(struct doctor *doctor)
 {
 	static const char *const archs[] = {"bios", "uefi-x64", "uefi-x86", "uefi-arm64"};
-	char path[FETCH_PATH], program[FETCH_PATH] = "", problem[200], arch[16], what[48];
+	char program[FETCH_PATH] = "", arch[16], error[200];
+	Pxe__ObjectList *machines = NULL;
+	struct answer answer;
 
+	(void)client_try_list(
+		doctor->ctl, PXE__OBJECT_KIND__OBJECT_MACHINE, "", &machines, error, sizeof error);
 	for (size_t i = 0; i < sizeof archs / sizeof archs[0]; i++) {
 		snprintf(arch, sizeof arch, "%s", archs[i]);
-		snprintf(what, sizeof what, "boot %s", archs[i]);
-		explain(doctor, arch, path, problem, sizeof problem);
-		if (path[0] != '\0') {
-			doctor_tell(doctor, DOCTOR_OK, what, "%s", path);
-		} else {
-			doctor_tell(doctor, DOCTOR_WARN, what, "unknown machines boot nothing: %s",
-				problem[0] != '\0' ? problem : "no profile");
-		}
-		if (program[0] == '\0' && strchr(path, ' ') == NULL)
-			memcpy(program, path, sizeof program);
+		explain(doctor, arch, &answer);
+		judge(doctor, arch, &answer, was_seen(machines, arch));
+		if (program[0] == '\0' && strchr(answer.path, ' ') == NULL)
+			memcpy(program, answer.path, sizeof program);
 	}
+	pxe__object_list__free_unpacked(machines, NULL);
 	for (size_t i = 0; program[0] != '\0' && i < doctor->status->n_nodes; i++) {
 		const Pxe__NodeStatus *node = doctor->status->nodes[i];
 		if (strcmp(node->state, "ok") == 0 && strcmp(node->raft_role, "witness") != 0)

@@ -19,6 +19,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/timex.h>
 #include <unistd.h>
@@ -67,25 +68,25 @@ static bool has_address(const char *interface, uint32_t ip)
 	return found;
 }
 
-static unsigned flags_of(const char *interface)
+/* All zero on failure. Unlike /sys, this is always of our own network namespace. */
+static struct ifreq query_interface(const char *interface, unsigned long query)
 {
 	struct ifreq request = {0};
-	unsigned flags = 0;
 	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 
 	snprintf(request.ifr_name, sizeof request.ifr_name, "%s", interface);
-	if (fd >= 0 && ioctl(fd, SIOCGIFFLAGS, &request) == 0)
-		flags = (unsigned short)request.ifr_flags;
-	if (fd >= 0)
+	if (fd >= 0) {
+		(void)ioctl(fd, query, &request);
 		close(fd);
-	return flags;
+	}
+	return request;
 }
 
 static void check_interface(struct doctor *doctor)
 {
 	const char *name = doctor->conf->interface;
 	char ip[TEXT_IP4_BYTES], speed[40] = "";
-	long mtu = read_sys(name, "mtu"), megabits = read_sys(name, "speed");
+	long mtu = query_interface(name, SIOCGIFMTU).ifr_mtu, megabits = read_sys(name, "speed");
 	unsigned flags;
 
 	text_ip4_format(doctor->conf->serve_ip, ip);
@@ -94,7 +95,7 @@ static void check_interface(struct doctor *doctor)
 			"%s does not exist: see `ip link`, and `interface` in node.yaml", name);
 		return;
 	}
-	flags = flags_of(name);
+	flags = (unsigned short)query_interface(name, SIOCGIFFLAGS).ifr_flags;
 	if ((flags & IFF_UP) == 0) {
 		doctor_tell(doctor, DOCTOR_BAD, "interface", "%s is down: ip link set %s up", name,
 			name);
@@ -156,6 +157,30 @@ static void check_daemon(struct doctor *doctor)
 
 /* ---- ports */
 
+/* Only root learns which process holds a port. */
+static bool is_named(const char *holder)
+{
+	return strstr(holder, " (pid ") != NULL;
+}
+
+/* Without the process's name, its user must be the one who owns the socket of the running pxed. */
+static bool is_pxed(const struct doctor *doctor, int protocol, uint16_t port, const char *holder)
+{
+	struct stat info;
+
+	if (is_named(holder))
+		return strncmp(holder, "pxed ", 5) == 0;
+	return !doctor->is_idle && stat(doctor->conf->socket_path, &info) == 0 &&
+	       port_holder_is_user(protocol, port, info.st_uid);
+}
+
+static void tell_own_port(
+	struct doctor *doctor, const char *name, const char *what, const char *holder)
+{
+	doctor_tell(doctor, DOCTOR_OK, name, "%s: %s%s", what, holder,
+		is_named(holder) ? "" : ", the user of pxed");
+}
+
 /* `shared`: in proxy mode another server may have it. */
 static void check_port(
 	struct doctor *doctor, int protocol, uint16_t port, const char *what, bool shared)
@@ -171,14 +196,14 @@ static void check_port(
 			: doctor->is_idle ? "%s: free"
 					  : "%s: left to another server",
 			what);
-	} else if (strncmp(holder, "pxed ", 5) == 0) {
-		doctor_tell(doctor, DOCTOR_OK, name, "%s: %s", what, holder);
-	} else if (strstr(holder, " (pid ") == NULL) {
-		doctor_tell(doctor, DOCTOR_WARN, name,
-			"%s: in use by %s; run doctor as root to learn which", what, holder);
+	} else if (is_pxed(doctor, protocol, port, holder)) {
+		tell_own_port(doctor, name, what, holder);
 	} else if (shared) {
 		doctor_tell(doctor, DOCTOR_OK, name, "%s: %s, which this node works beside", what,
 			holder);
+	} else if (!is_named(holder)) {
+		doctor_tell(doctor, DOCTOR_WARN, name,
+			"%s: in use by %s; run doctor as root to learn which", what, holder);
 	} else {
 		doctor_tell(doctor, DOCTOR_BAD, name, "%s: in use by %s: stop it", what, holder);
 	}
@@ -208,10 +233,15 @@ static void check_nfs_port(struct doctor *doctor, int protocol, uint16_t port, c
 	snprintf(name, sizeof name, "port %u", (unsigned)port);
 	if (port_holder(protocol, port, holder, sizeof holder) < 0)
 		return;
-	/* rpcbind tells clients our port; systemd has it open for rpcbind. */
-	if (strncmp(holder, "pxed ", 5) == 0 ||
-		(port == LOCAL_MAP_PORT && (strncmp(holder, "rpcbind ", 8) == 0 ||
-						   strncmp(holder, "systemd ", 8) == 0))) {
+	if (is_pxed(doctor, protocol, port, holder)) {
+		tell_own_port(doctor, name, what, holder);
+	} else if (port == LOCAL_MAP_PORT && !is_named(holder)) {
+		doctor_tell(doctor, DOCTOR_NOTE, name,
+			"%s: in use by %s, which is fine if it is rpcbind; run doctor as root to check",
+			what, holder);
+	} else if (port == LOCAL_MAP_PORT &&
+		   (strncmp(holder, "rpcbind ", 8) == 0 || strncmp(holder, "systemd ", 8) == 0)) {
+		/* rpcbind tells clients our port; systemd has it open for rpcbind. */
 		doctor_tell(doctor, DOCTOR_OK, name, "%s: %s", what, holder);
 	} else {
 		doctor_tell(doctor, DOCTOR_WARN, name,
@@ -293,6 +323,15 @@ static void check_clock(struct doctor *doctor)
 	}
 }
 
+/* Probes need a raw socket, which only root may open. `error` is a negative errno. */
+static void tell_not_probed(struct doctor *doctor, const char *what, const char *probe, int error)
+{
+	if (error == -EPERM || error == -EACCES)
+		doctor_tell(doctor, DOCTOR_NOTE, what, "run doctor as root to %s", probe);
+	else
+		doctor_tell(doctor, DOCTOR_WARN, what, "could not %s: %s", probe, strerror(-error));
+}
+
 /* Asked only while the cluster itself is silent: else its own nodes would answer, and hold an
  * address for nobody. */
 static void check_segment(struct doctor *doctor)
@@ -306,8 +345,7 @@ static void check_segment(struct doctor *doctor)
 		return;
 	count = dhcp_ask(doctor->conf->interface, DHCP_ASK_WAIT_MS, answers);
 	if (count < 0) {
-		doctor_tell(
-			doctor, DOCTOR_WARN, "DHCP servers", "could not ask: %s", strerror(-count));
+		tell_not_probed(doctor, "DHCP servers", "look for other DHCP servers", count);
 	} else if (count == 0 && proxy) {
 		doctor_tell(doctor, DOCTOR_WARN, "DHCP servers",
 			"nobody gives addresses on %s: start the server that shall, or: pxectl "
@@ -352,11 +390,8 @@ static void check_strangers(struct doctor *doctor, const uint32_t *ips, size_t c
 	char ip[TEXT_IP4_BYTES], mac[TEXT_MAC_BYTES], what[48];
 	int answered = arp_ask(doctor->conf->interface, ips, count, ARP_ASK_WAIT_MS, answers);
 
-	if (answered < 0) {
-		doctor_tell(doctor, DOCTOR_WARN, "service",
-			"could not ask by ARP who has the addresses: %s; run doctor as root",
-			strerror(-answered));
-	}
+	if (answered < 0)
+		tell_not_probed(doctor, "service", "probe the service addresses by ARP", answered);
 	for (int i = 0; i < answered; i++) {
 		if (!is_nodes(doctor, &answers[i])) {
 			snprintf(what, sizeof what, "service %s",

@@ -1,6 +1,7 @@
-/* Stored profiles that still hold an answer file which pxectl 0.1.0 or 0.2.0 generated. An upgrade
+/* Profiles whose files are missing from their image, and stored profiles that still hold an answer file which pxectl 0.1.0 or 0.2.0 generated. An upgrade
  * does not change profiles, and those files choose the disks to erase without asking. */
 #include "ctl/doctor/doctor.h"
+#include "ctl/image/image_needs.h"
 #include "ctl/talk/client.h"
 
 #include <string.h>
@@ -42,6 +43,21 @@ static void check_template(
 		profile->owner[0] != '\0' ? " and then update its site file" : "", profile->name);
 }
 
+/* The nodes report profiles that are in use as problems, which are printed already. */
+static void on_missing_file(void *ctx, const char *user, const char *text)
+{
+	struct doctor *doctor = ctx;
+	size_t bytes = strlen(user);
+
+	for (size_t i = 0; i < doctor->status->n_problems; i++) {
+		const char *problem = doctor->status->problems[i]->text;
+		if (strncmp(problem, user, bytes) == 0 && problem[bytes] == ',' &&
+			strstr(problem, "has no file") != NULL)
+			return;
+	}
+	doctor_tell(doctor, DOCTOR_WARN, "images", "%s: %s", user, text);
+}
+
 void doctor_profiles(struct doctor *doctor)
 {
 	Pxe__ObjectList *list;
@@ -52,4 +68,5 @@ void doctor_profiles(struct doctor *doctor)
 		for (size_t k = 0; k < list->profiles[i]->n_templates; k++)
 			check_template(doctor, list->profiles[i], list->profiles[i]->templates[k]);
 	pxe__object_list__free_unpacked(list, NULL);
+	image_needs_check(doctor->ctl, on_missing_file, doctor);
 }

@@ -1,6 +1,7 @@
 /* image tag, diff, gc, verify: what is done with the versions of images. */
 #include "ctl/image/image_diff.h"
 #include "ctl/image/image_list.h"
+#include "ctl/image/image_needs.h"
 #include "ctl/image/image_push.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/image_ref.h"
@@ -65,6 +66,7 @@ int cmd_image_tag(struct ctl *ctl, const struct invocation *in)
 		snprintf(what, sizeof what, "is now %.63s@%.12s", version->image,
 			show_digest(&version->digest, text));
 		result = objects_print_done(ctl, "image", name, what, done.revision, done.detail);
+		image_needs_warn(ctl, name);
 	}
 	image_lists_fini(&lists);
 	return result;

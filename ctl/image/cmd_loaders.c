@@ -1,4 +1,5 @@
 /* image add-loaders: the boot programs of this machine's packages as images. */
+#include "ctl/image/image_needs.h"
 #include "ctl/image/image_push.h"
 #include "ctl/image/loaders.h"
 #include "ctl/talk/cmd.h"
@@ -115,6 +116,8 @@ static int add_image(struct ctl *ctl, const struct loader_image *image, bool ask
 			image_files_fini(&files);
 			*made += result == CTL_OK;
 		}
+		if (result == CTL_OK)
+			image_needs_warn(ctl, image->name);
 	}
 	forget(&gathering);
 	return result;

@@ -7,6 +7,7 @@
 
 #include "ctl/image/image_archive.h"
 #include "ctl/image/image_list.h"
+#include "ctl/image/image_needs.h"
 #include "ctl/image/image_room.h"
 #include "ctl/image/image_upload.h"
 #include "ctl/image/temp_tree.h"
@@ -346,5 +347,7 @@ int image_push_list(struct ctl *ctl, const char *image, struct image_file_at *li
 		result = push_files(ctl, &files, system_json);
 		image_files_fini(&files);
 	}
+	if (result == CTL_OK)
+		image_needs_warn(ctl, image);
 	return result;
 }

@@ -25,7 +25,7 @@ void image_source_close(struct image_source *source);
 /* Send what the cluster lacks, commit, wait until every living node holds it, tell the result. An
  * exit code. */
 int image_push(struct ctl *ctl, struct image_files *files);
-/* Is there room? Then hash and push; the list is put in order. Unless it is NULL, `system_json`
+/* Is there room? Then hash and push, and warn of missing files; the list is put in order. Unless it is NULL, `system_json`
  * becomes the member "system" of -o json. */
 int image_push_list(struct ctl *ctl, const char *image, struct image_file_at *list, size_t count,
 	const char *system_json);

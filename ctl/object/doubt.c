@@ -100,8 +100,7 @@ void doubt_object(const ProtobufCMessage *object, doubt_tell *tell, void *ctx)
 
 /* ---- files of an image */
 
-/* As the nodes find it: by its path, or the only one that differs from it in case. */
-static const Pxe__ImageFile *find_file(const Pxe__ImageVersion *version, const char *path)
+const Pxe__ImageFile *doubt_find_file(const Pxe__ImageVersion *version, const char *path)
 {
 	const Pxe__ImageFile *found = NULL;
 	size_t count = 0;
@@ -117,14 +116,14 @@ static const Pxe__ImageFile *find_file(const Pxe__ImageVersion *version, const c
 	return count == 1 ? found : NULL;
 }
 
-static void doubt_file(const char *path, const Pxe__ImageVersion *version, const char *field,
-	size_t index, doubt_tell *tell, void *ctx)
+void doubt_file(const char *path, const Pxe__ImageVersion *version, const char *field, size_t index,
+	doubt_tell *tell, void *ctx)
 {
 	const char *names[DOUBT_NAMES_MAX], *nearest;
 	char text[2 * DOUBT_BYTES];
 	size_t count = 0;
 
-	if (find_file(version, path) != NULL)
+	if (doubt_find_file(version, path) != NULL)
 		return;
 	for (size_t i = 0; i < version->n_files; i++) {
 		if (count == DOUBT_NAMES_MAX) {
@@ -149,7 +148,7 @@ static void doubt_initrd(const Pxe__Profile *profile, size_t index,
 	struct initrd_entry entry;
 	char text[DOUBT_BYTES];
 
-	if (find_file(version, whole) != NULL)
+	if (doubt_find_file(version, whole) != NULL)
 		return;
 	if (!initrd_split(whole, &entry)) {
 		doubt_file(whole, version, "initrd", index, tell, ctx);
@@ -158,7 +157,7 @@ static void doubt_initrd(const Pxe__Profile *profile, size_t index,
 				"in PATH=NAME, the name may have only letters, digits and . _ + - /");
 		return;
 	}
-	file = find_file(version, entry.path);
+	file = doubt_find_file(version, entry.path);
 	if (file == NULL && initrd_template(profile, entry.path) == NULL)
 		doubt_file(entry.path, version, "initrd", index, tell, ctx);
 	if (file != NULL && file->bytes > INITRD_FILE_MAX) {

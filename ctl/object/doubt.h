@@ -22,6 +22,11 @@ void doubt_object(const ProtobufCMessage *object, doubt_tell *tell, void *ctx);
 /* Files that the profile names and this version of its image has not. */
 void doubt_files(
 	const Pxe__Profile *profile, const Pxe__ImageVersion *version, doubt_tell *tell, void *ctx);
+/* The same for one path, which stands in `field`. */
+void doubt_file(const char *path, const Pxe__ImageVersion *version, const char *field, size_t index,
+	doubt_tell *tell, void *ctx);
+/* As the nodes find it: by its path, or the only one that differs from it in case. NULL: none. */
+const Pxe__ImageFile *doubt_find_file(const Pxe__ImageVersion *version, const char *path);
 
 /* By its name. */
 bool doubt_is_iso(const char *path);

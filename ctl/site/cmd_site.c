@@ -403,6 +403,8 @@ static int apply(struct run *run, bool dry_run)
 	if (result != CTL_OK)
 		return result;
 	result = make_changes(run, &outcome);
+	if (run->images > 0)
+		site_apply_check_images(run->ctl, run->site);
 	if (result != CTL_OK)
 		return tell_refusal(run, result, &outcome);
 	print_sum(run, out);

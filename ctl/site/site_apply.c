@@ -1,5 +1,6 @@
 #include "ctl/site/site_apply.h"
 
+#include "ctl/image/image_needs.h"
 #include "ctl/image/image_push.h"
 #include "ctl/site/site_impl.h"
 #include "ctl/talk/client.h"
@@ -206,4 +207,13 @@ int site_apply_images(struct ctl *ctl, struct site *site, const struct site_have
 		}
 	}
 	return result;
+}
+
+void site_apply_check_images(struct ctl *ctl, struct site *site)
+{
+	for (size_t i = 0; i < site_count(site); i++) {
+		const struct site_object *object = site_at(site, i);
+		if (object->kind == SITE_IMAGE && object->from != NULL)
+			image_needs_warn(ctl, object->name);
+	}
 }

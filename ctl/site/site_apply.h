@@ -21,5 +21,8 @@ int site_apply(struct ctl *ctl, const struct site_plan *plan, uint64_t guard,
  * with `push`, pushed. *ret_count: how many. An exit code. */
 int site_apply_images(struct ctl *ctl, struct site *site, const struct site_have *have, bool push,
 	FILE *out, size_t *ret_count);
+/* Warns of files that profiles need and the file's images lack. Call it after all other changes,
+ * which may adapt the profiles. */
+void site_apply_check_images(struct ctl *ctl, struct site *site);
 
 #endif

@@ -88,9 +88,26 @@ static void user_name(unsigned uid, char *ret_text, size_t text_bytes)
 		snprintf(ret_text, text_bytes, "a process of user %u", uid);
 }
 
-int port_holder(int protocol, uint16_t port, char *ret_text, size_t text_bytes)
+static unsigned long find_socket(int protocol, uint16_t port, unsigned *ret_uid)
 {
 	const bool tcp = protocol == IPPROTO_TCP;
+	unsigned long inode = inode_of_port(
+		tcp ? "/proc/self/net/tcp" : "/proc/self/net/udp", port, tcp, ret_uid);
+
+	return inode != 0 ? inode
+			  : inode_of_port(tcp ? "/proc/self/net/tcp6" : "/proc/self/net/udp6", port,
+				    tcp, ret_uid);
+}
+
+bool port_holder_is_user(int protocol, uint16_t port, uid_t user)
+{
+	unsigned uid = 0;
+
+	return find_socket(protocol, port, &uid) != 0 && uid == user;
+}
+
+int port_holder(int protocol, uint16_t port, char *ret_text, size_t text_bytes)
+{
 	unsigned long inode;
 	unsigned uid = 0;
 	char socket_name[64], name[64];
@@ -99,11 +116,7 @@ int port_holder(int protocol, uint16_t port, char *ret_text, size_t text_bytes)
 	assert((protocol == IPPROTO_TCP || protocol == IPPROTO_UDP) && ret_text != NULL &&
 		text_bytes > 0);
 	ret_text[0] = '\0';
-	inode = inode_of_port(tcp ? "/proc/self/net/tcp" : "/proc/self/net/udp", port, tcp, &uid);
-	if (inode == 0) {
-		inode = inode_of_port(
-			tcp ? "/proc/self/net/tcp6" : "/proc/self/net/udp6", port, tcp, &uid);
-	}
+	inode = find_socket(protocol, port, &uid);
 	if (inode == 0)
 		return -ENOENT;
 	user_name(uid, ret_text, text_bytes);

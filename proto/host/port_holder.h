@@ -5,12 +5,16 @@
 #ifndef PROTO_HOST_PORT_HOLDER_H
 #define PROTO_HOST_PORT_HOLDER_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 /* protocol: IPPROTO_TCP or IPPROTO_UDP. Writes "dnsmasq (pid 812)", or "a process of user dnsmasq"
  * when /proc does not tell (no permission to look), and returns 0; -ENOENT with "" when nothing is
  * bound there. IPv4 and IPv6 sockets count. */
 int port_holder(int protocol, uint16_t port, char *ret_text, size_t text_bytes);
+/* Does a socket of this user hold the port? Any user may learn that. */
+bool port_holder_is_user(int protocol, uint16_t port, uid_t user);
 
 #endif

@@ -8,9 +8,9 @@ import shutil
 import pytest
 from conftest import GUEST, ROOT, finish, make_lab
 
-from lab import remove, run
+from lab import remove, run, wait_without
 
-pytestmark = [pytest.mark.vm, pytest.mark.full]
+pytestmark = pytest.mark.full
 
 # What stands around a command here: no sudo, packages are there, and the files of three nodes are on one machine.
 SUDO = '#!/bin/sh\nexec "$@"\n'
@@ -54,10 +54,9 @@ def typed(node, command, folder, **kwargs):
     return node.exec("env", f"PATH={node.dir / 'tools'}:{os.environ['PATH']}", "sh", "-c", command, cwd=folder, timeout=120, **kwargs)
 
 
-def test_a_machine_boots_after_the_commands_of_the_readme(lab, tmp_path):
+def follow_the_readme(lab, tmp_path):
     nodes = {node.name: node for node in lab.nodes}
     token = None
-    shutil.copytree(GUEST, tmp_path / "netboot", ignore=shutil.ignore_patterns(".*"))
     for name, command in commands("README.md"):
         node = nodes[name]
         if " join " in command:
@@ -69,6 +68,25 @@ def test_a_machine_boots_after_the_commands_of_the_readme(lab, tmp_path):
         if " init " in command or " join " in command:
             node.start()
     assert {node["name"] for node in nodes["pxe3"].json("status")["nodes"]} == set(nodes)
+    return nodes
+
+
+def test_the_cluster_of_the_readme_has_no_warnings(lab, files, tmp_path):
+    """Apart from the clock and the disk, which belong to the machine that runs this test."""
+    def warnings(node):
+        findings = node.json("doctor", check=False)["findings"]
+        return [*node.json("status").get("warnings", []),
+                *(str(each) for each in findings if each["level"] not in ("ok", "note") and each["what"] not in ("clock", "disk"))]
+    files.rename(tmp_path / "netboot")
+    follow_the_readme(lab, tmp_path)
+    for node in lab.nodes:
+        wait_without(f"{node.name} to have no warnings", lambda n=node: warnings(n))
+
+
+@pytest.mark.vm
+def test_a_machine_boots_after_the_commands_of_the_readme(lab, tmp_path):
+    shutil.copytree(GUEST, tmp_path / "netboot", ignore=shutil.ignore_patterns(".*"))
+    nodes = follow_the_readme(lab, tmp_path)
     machine = lab.machine("m1", "52:54:00:7d:00:01", "bios")
     machine.start()
     try:

@@ -146,7 +146,7 @@ def test_doctor_loads_a_boot_program_as_a_machine_would(lab, files):
     """By TFTP and by HTTP, from each node; without one for an architecture it says so."""
     node = lab.nodes[0]
     done = node.pxectl("doctor", check=False)
-    assert re.search(r"(?m)^warn +boot bios +unknown machines boot nothing", done.stdout), done.stdout
+    assert re.search(r"(?m)^note +boot bios +unknown machines boot nothing", done.stdout), done.stdout
     node.pxectl("image", "add-loaders", "ipxe", timeout=120)
     node.pxectl("image", "push", "tiny", files, timeout=120)
     node.pxectl("profile", "add", "tiny", "--image", "tiny", "--kernel", "vmlinuz")

@@ -182,7 +182,7 @@ static void pools_fill(void **state)
 	s->pool.used = 100;
 	assert_int_equal(level_of(s, "pool lab"), DOCTOR_BAD);
 	s->status.n_pools = 0;
-	assert_int_equal(level_of(s, "pools"), DOCTOR_WARN);
+	assert_int_equal(level_of(s, "pools"), DOCTOR_NOTE);
 }
 
 static void other_servers(void **state)
