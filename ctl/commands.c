@@ -315,6 +315,11 @@ static const struct command_option key_options[] = {
 		"token is then not secret"},
 };
 
+static const struct command_option key_set_options[] = {
+	{"role", "ROLE", false, "viewer, operator or admin"},
+	{"expires", "TIME|never", false, "how long it is valid from now, such as 8h or 90d"},
+};
+
 static const struct command_option audit_options[] = {
 	{"since", "TIME", false, "only changes of the last 2h, 1d, ..."},
 	{"who", "NAME", false,
@@ -331,6 +336,9 @@ static const struct command_option webhook_options[] = {
 	{"replace", NULL, false,
 		"replace the webhook of that name; the events that wait for it are kept"},
 };
+
+#define HOST_WORDS                                                                                 \
+	"HOST is a name, a range (n[01-16]), a pattern (n0*), or @GROUP for the hosts that name this group."
 
 /* What can be done with every kind of object. */
 #define LIST(noun)                                                                                 \
@@ -368,8 +376,9 @@ const struct command command_table[] = {
 		"q to end it.",
 		"  pxectl top", NO_OPTIONS, cmd_top},
 	{"doctor", NULL, "", 0, 0, "find problems, and say what to do about them",
-		"Checks the cluster and, on a node and as root, this machine too: interface, "
-		"ports, disk, clock. Exit code 1 if anything is bad.",
+		"Checks the cluster and, on a node, this machine too: interface, "
+		"ports, disk, clock. Each line is ok, a note (something is not set up or was not "
+		"checked), a warning or bad. Exit code 1 if anything is bad.",
 		"  sudo pxectl doctor", NO_OPTIONS, cmd_doctor},
 	{"cluster", "init", "", 0, 0, "create a cluster; this machine becomes its first node",
 		"Writes node.yaml and keys below --dir and starts pxed. Run it as root. If "
@@ -487,7 +496,11 @@ const struct command command_table[] = {
 		FIELDS(OF_POOL), objects_set},
 	REMOVE("pool"),
 	LIST("group"),
-	SHOW("group"),
+	{"group", "show", "NAME", 1, 1, "show one group and its members",
+		"\"members\" are the hosts that name the group; @GROUP selects these. \"matching\" "
+		"are further hosts and machines that fit --match, judged by what is declared and "
+		"what they last sent.",
+		NULL, NO_OPTIONS, cmd_group_show},
 	{"group", "add", "NAME", 1, 1, "add a group of machines with settings of their own",
 		"A machine belongs to the group if it matches every KEY of --match; if a KEY "
 		"has several values, any of them will do. Patterns may contain * and ?. Without "
@@ -507,7 +520,8 @@ const struct command command_table[] = {
 		"  pxectl group set dell --match arch=none --order 20", FIELDS(OF_GROUP),
 		objects_set},
 	REMOVE("group"),
-	LIST("host"),
+	{"host", "list", "[HOST ...]", 0, COMMAND_ARGS_MAX, "list hosts", HOST_WORDS,
+		"  pxectl host list 'n[01-16]' @storage", NO_OPTIONS, cmd_host_list},
 	SHOW("host"),
 	{"host", "add", "NAME", 1, 1, "add a machine", NULL,
 		"  pxectl host add n20 --mac 52:54:00:aa:00:20 --ip auto --profile debian12",
@@ -517,11 +531,19 @@ const struct command command_table[] = {
 		"If the host already exists, this hardware address replaces its own.",
 		"  pxectl host adopt n21 --next --ip auto --group compute", OPTIONS(adopt_options),
 		cmd_host_adopt},
-	{"host", "set", "NAME", 1, 1, "change the given settings, keep all others", NULL,
-		"  pxectl host set n07 --ip 10.20.0.117", FIELDS(OF_HOST), objects_set},
+	{"host", "set", "HOST ...", 1, COMMAND_ARGS_MAX,
+		"change the given settings, keep all others",
+		HOST_WORDS " Several hosts are changed in one step: all of them, or none.",
+		"  pxectl host set n07 --ip 10.20.0.117\n"
+		"  pxectl host set 'n[01-16]' --profile debian12",
+		FIELDS(OF_HOST), cmd_host_set},
+	{"host", "rename", "NAME NEWNAME", 2, 2, "give a host another name",
+		"The host keeps its settings, address and lease, a one-time boot or running "
+		"installation, and its power login. Its name in DNS follows, unless it has a "
+		"--hostname.",
+		"  pxectl host rename n07 db2", NO_OPTIONS, cmd_host_rename},
 	{"host", "remove", "NAME ...", 1, COMMAND_ARGS_MAX, "remove hosts; asks if they are in use",
-		"HOST is a name, a range (n[01-16]), a pattern (n0*), or @GROUP for the hosts "
-		"that name this group. Several hosts are listed, and you are asked first.",
+		HOST_WORDS " Several hosts are listed, and you are asked first.",
 		"  pxectl host remove 'n[01-16]'", OPTIONS(remove_options), objects_remove},
 	{"host", "power status", "HOST ...", 1, COMMAND_ARGS_MAX, "show whether machines are on",
 		"Asks their management controllers. To set one up: host set NAME --bmc URL, then "
@@ -700,8 +722,8 @@ const struct command command_table[] = {
 		OPTIONS(remove_options), cmd_machine_remove},
 	{"boot", "once", "HOST ... PROFILE", 2, COMMAND_ARGS_MAX,
 		"boot something else once, at the next start",
-		"HOST is a name, a range (n[01-16]), a pattern (n0*), or @GROUP for the hosts "
-		"that name this group. The one-time boot is over when the booted system asks "
+		HOST_WORDS
+		" The one-time boot is over when the booted system asks "
 		"for an address or reports to its phone-home URL; an installation (a profile "
 		"with --ends report) only when the installer reports its result. A machine "
 		"that restarts before that boots the same again, up to --tries times. A "
@@ -736,7 +758,8 @@ const struct command command_table[] = {
 		"may hold passwords: keep the backup safe, or --encrypt it.\n\n"
 		"With --images, the files of images are saved, too. The directory holds each "
 		"file once for all backups that need it, so only new files are fetched. Without "
-		"FILE, the backup is CLUSTER-DATE.pxb in the current directory.",
+		"FILE, the backup is CLUSTER-DATE.pxb in the current directory. Missing "
+		"directories are created; a path that ends in / is a directory.",
 		"  pxectl backup create lab.pxb\n"
 		"  pxectl backup create - | ssh vault 'cat > lab.pxb'\n"
 		"  pxectl backup create --images --keep 14 /srv/backups/lab",
@@ -771,6 +794,11 @@ const struct command command_table[] = {
 		"The token contains the secret key, unless you give --public-key.",
 		"  pxectl key add alice --role operator --expires 90d", OPTIONS(key_options),
 		cmd_key_add},
+	{"key", "set", "NAME", 1, 1, "change the role of a key, or when it expires",
+		"The key and its token stay the same. Takes effect at once, on open connections, "
+		"too. --expires also renews a key that has expired.",
+		"  pxectl key set alice --role viewer --expires 30d", OPTIONS(key_set_options),
+		cmd_key_set},
 	{"key", "revoke", "NAME ...", 1, COMMAND_ARGS_MAX, "revoke keys",
 		"Takes effect at once, on open connections, too.", NULL, NO_OPTIONS,
 		cmd_key_revoke},

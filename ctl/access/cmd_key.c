@@ -1,5 +1,6 @@
 /* key: who may use pxectl from afar, and what for. */
 #include "ctl/object/edit.h"
+#include "ctl/object/objects.h"
 #include "ctl/talk/client.h"
 #include "ctl/talk/cmd.h"
 #include "ctl/talk/show.h"
@@ -120,11 +121,12 @@ static int read_expiry(
 	uint64_t ms = 0;
 
 	*ret_ms = 0;
-	if (text == NULL)
+	if (text == NULL || strcmp(text, "never") == 0)
 		return CTL_OK;
 	if (text_duration_parse(text, &ms) != 0 || ms < 60000 || ms > 3650ull * 86400000) {
 		return ctl_fail(ctl, CTL_USAGE,
-			"--expires '%s': write a time from 1m to 3650d, such as 8h or 90d", text);
+			"--expires '%s': write a time from 1m to 3650d, such as 8h or 90d, or never",
+			text);
 	}
 	*ret_ms = now_ms + ms;
 	return CTL_OK;
@@ -204,25 +206,32 @@ static void fill_token(const Pxe__ObjectList *info, uint64_t expires_ms, struct 
 		add_address(token, info->members[i]->api_address);
 }
 
-static int put_key(struct ctl *ctl, char *name, const struct keyfile *key, Pxe__KeyRole role,
-	uint64_t expires_ms, struct client_done *ret_done)
+static int put_key(struct ctl *ctl, Pxe__Operator *key, Pxe__Precondition precondition,
+	uint64_t if_revision, struct client_done *ret_done)
 {
 	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__Put put = PXE__PUT__INIT;
-	Pxe__Operator record = PXE__OPERATOR__INIT;
-	uint8_t public_key[32];
 
-	memcpy(public_key, key->public_key, 32);
-	record.name = name;
-	record.public_key = (ProtobufCBinaryData){32, public_key};
-	record.role = role;
-	record.expires_ms = expires_ms;
-	put.precondition = PXE__PRECONDITION__PUT_CREATE;
+	put.precondition = precondition;
+	put.if_revision = if_revision;
 	put.object_case = PXE__PUT__OBJECT_OPERATOR_KEY;
-	put.operator_key = &record;
+	put.operator_key = key;
 	command.op_case = PXE__COMMAND__OP_PUT;
 	command.put = &put;
 	return client_change(ctl, &command, ret_done);
+}
+
+static int add_key(
+	struct ctl *ctl, char *name, struct keyfile *key, Pxe__KeyRole role, uint64_t expires_ms)
+{
+	Pxe__Operator record = PXE__OPERATOR__INIT;
+	struct client_done done;
+
+	record.name = name;
+	record.public_key = (ProtobufCBinaryData){32, key->public_key};
+	record.role = role;
+	record.expires_ms = expires_ms;
+	return put_key(ctl, &record, PXE__PRECONDITION__PUT_CREATE, 0, &done);
 }
 
 static void tell_token(struct ctl *ctl, const struct token *token, const char *name,
@@ -254,7 +263,6 @@ int cmd_key_add(struct ctl *ctl, const struct invocation *in)
 	struct keyfile key = {.has_secret = false};
 	Pxe__KeyRole role = PXE__KEY_ROLE__KEY_VIEWER;
 	Pxe__AdminReply *reply;
-	struct client_done done;
 	uint64_t expires_ms;
 	int result = edit_check_name(ctl, "key", in->args[0]);
 
@@ -273,7 +281,7 @@ int cmd_key_add(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK)
 		result = check_level(ctl, reply->objects, role, expires_ms);
 	if (result == CTL_OK)
-		result = put_key(ctl, name, &key, role, expires_ms, &done);
+		result = add_key(ctl, name, &key, role, expires_ms);
 	if (result == CTL_OK) {
 		fill_token(reply->objects, expires_ms, &token);
 		tell_token(ctl, &token, name, reply->objects->settings->cluster, key.has_secret);
@@ -281,6 +289,52 @@ int cmd_key_add(struct ctl *ctl, const struct invocation *in)
 	pxe__admin_reply__free_unpacked(reply, NULL);
 	keyfile_wipe(&key);
 	sodium_memzero(&token, sizeof token);
+	return result;
+}
+
+/* ---- set */
+
+static int set_key(struct ctl *ctl, const struct invocation *in, const Pxe__ObjectList *list)
+{
+	Pxe__Operator key = *list->operators[0];
+	uint64_t now_ms = client_list_now_ms(list);
+	char when[SHOW_BYTES], text[2 * SHOW_BYTES];
+	struct client_done done;
+	int result = command_text(in, "role") != NULL ? read_role(ctl, in, &key.role) : CTL_OK;
+
+	if (result == CTL_OK && command_text(in, "expires") != NULL)
+		result = read_expiry(ctl, in, now_ms, &key.expires_ms);
+	if (result == CTL_OK && key.expires_ms != 0 && key.expires_ms <= now_ms) {
+		return ctl_fail(ctl, CTL_USAGE, "key %s has expired: renew it with --expires TIME",
+			key.name);
+	}
+	if (result == CTL_OK)
+		result = check_level(ctl, list, key.role, key.expires_ms);
+	if (result == CTL_OK)
+		result = put_key(ctl, &key, PXE__PRECONDITION__PUT_UPDATE, list->revision, &done);
+	if (result != CTL_OK)
+		return result;
+	snprintf(text, sizeof text, "%s, expires %s", role_name(key.role),
+		expires(&key, now_ms, when));
+	return objects_print_done(ctl, "key", key.name, "changed", done.revision, text);
+}
+
+int cmd_key_set(struct ctl *ctl, const struct invocation *in)
+{
+	Pxe__ObjectList *list;
+	int result = edit_check_name(ctl, "key", in->args[0]);
+
+	if (result == CTL_OK && in->given_count == 0)
+		return ctl_fail(ctl, CTL_USAGE, "nothing to change: give --role or --expires");
+	ctl->reads_newest = true;
+	if (result == CTL_OK)
+		result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_OPERATOR, in->args[0], &list);
+	if (result != CTL_OK)
+		return result;
+	result = list->n_operators == 1
+			 ? set_key(ctl, in, list)
+			 : ctl_fail(ctl, CTL_NOT_FOUND, "there is no key '%s'", in->args[0]);
+	pxe__object_list__free_unpacked(list, NULL);
 	return result;
 }
 

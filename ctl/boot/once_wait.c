@@ -123,7 +123,7 @@ static void follow_all(struct wait *wait, Pxe__Once *const *boots, size_t count)
 	}
 	for (size_t i = 0; i < wait->count; i++) {
 		if (!wait->hosts[i].is_over && !wait->hosts[i].is_listed)
-			abandon(wait, &wait->hosts[i], "was cancelled");
+			abandon(wait, &wait->hosts[i], "was cancelled, or the host was renamed");
 		wait->hosts[i].is_listed = false;
 	}
 }

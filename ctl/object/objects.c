@@ -83,31 +83,40 @@ static const char *name_of(const ProtobufCMessage *object)
 	return *(char **)field_at(object, "name", NULL);
 }
 
+int objects_print_list(struct ctl *ctl, const struct invocation *in, const Pxe__ObjectList *list)
+{
+	const struct object_kind *kind = object_kind_of(in);
+	size_t count;
+	ProtobufCMessage **objects = objects_of(list, kind->kind, &count);
+
+	if (ctl->format == CTL_JSON)
+		return objects_print_json(ctl, list, kind->kind);
+	if (ctl->format == CTL_NAME) {
+		for (size_t i = 0; i < count; i++)
+			fprintf(ctl->out, "%s\n", name_of(objects[i]));
+		return CTL_OK;
+	}
+	show_table(ctl, object_kinds_table(kind, objects, count));
+	if (count == 0 && in->arg_count > 0) {
+		ctl_note(ctl, "no %s matches", kind->noun);
+	} else if (count == 0) {
+		ctl_note(ctl, "there is no %s yet; add one: pxectl %s add --help", kind->noun,
+			kind->noun);
+	}
+	return CTL_OK;
+}
+
 int objects_list(struct ctl *ctl, const struct invocation *in)
 {
 	const struct object_kind *kind = object_kind_of(in);
 	Pxe__ObjectList *list;
-	ProtobufCMessage **objects;
-	size_t count;
 	const char *pattern = in->arg_count > 0 ? in->args[0] : "";
 	int result = ctl->format == CTL_JSON ? client_list(ctl, kind->kind, pattern, &list)
 					     : client_list_brief(ctl, kind->kind, pattern, &list);
 
 	if (result != CTL_OK)
 		return result;
-	objects = objects_of(list, kind->kind, &count);
-	if (ctl->format == CTL_JSON) {
-		result = objects_print_json(ctl, list, kind->kind);
-	} else if (ctl->format == CTL_NAME) {
-		for (size_t i = 0; i < count; i++)
-			fprintf(ctl->out, "%s\n", name_of(objects[i]));
-	} else {
-		result = show_table(ctl, object_kinds_table(kind, objects, count));
-		if (count == 0) {
-			ctl_note(ctl, "there is no %s yet; add one: pxectl %s add --help",
-				kind->noun, kind->noun);
-		}
-	}
+	result = objects_print_list(ctl, in, list);
 	pxe__object_list__free_unpacked(list, NULL);
 	return result;
 }
@@ -444,7 +453,7 @@ int objects_delete(
 static bool is_selection(const struct invocation *in)
 {
 	for (size_t i = 0; i < in->arg_count; i++)
-		if (in->args[i][0] == '@' || strpbrk(in->args[i], "*?[") != NULL)
+		if (!select_is_plain(in->args[i]))
 			return true;
 	return false;
 }

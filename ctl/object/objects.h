@@ -16,6 +16,8 @@ int objects_remove(struct ctl *ctl, const struct invocation *in);
 
 /* The objects of one kind in a list. */
 ProtobufCMessage **objects_of(const Pxe__ObjectList *list, Pxe__ObjectKind kind, size_t *ret_count);
+/* Prints a list as `list` does; `in` names the kind of object. */
+int objects_print_list(struct ctl *ctl, const struct invocation *in, const Pxe__ObjectList *list);
 /* {"hosts": [...], "revision": 18343, "stale": false, "as_of_ms": ...} on out. */
 int objects_print_json(const struct ctl *ctl, const Pxe__ObjectList *list, Pxe__ObjectKind kind);
 /* Delete one object; asks first when something uses it, unless forced. */

@@ -100,6 +100,12 @@ int cmd_power_on(struct ctl *ctl, const struct invocation *in);
 int cmd_power_off(struct ctl *ctl, const struct invocation *in);
 int cmd_power_cycle(struct ctl *ctl, const struct invocation *in);
 int cmd_power_login(struct ctl *ctl, const struct invocation *in);
+/* cmd_host.c, cmd_host_set.c */
+int cmd_host_list(struct ctl *ctl, const struct invocation *in);
+int cmd_host_rename(struct ctl *ctl, const struct invocation *in);
+int cmd_host_set(struct ctl *ctl, const struct invocation *in);
+/* cmd_group.c */
+int cmd_group_show(struct ctl *ctl, const struct invocation *in);
 /* cmd_machine.c */
 int cmd_machine_list(struct ctl *ctl, const struct invocation *in);
 int cmd_machine_show(struct ctl *ctl, const struct invocation *in);
@@ -114,6 +120,7 @@ int cmd_export(struct ctl *ctl, const struct invocation *in);
 int cmd_key_list(struct ctl *ctl, const struct invocation *in);
 int cmd_key_show(struct ctl *ctl, const struct invocation *in);
 int cmd_key_add(struct ctl *ctl, const struct invocation *in);
+int cmd_key_set(struct ctl *ctl, const struct invocation *in);
 int cmd_key_revoke(struct ctl *ctl, const struct invocation *in);
 int cmd_context_list(struct ctl *ctl, const struct invocation *in);
 int cmd_context_use(struct ctl *ctl, const struct invocation *in);

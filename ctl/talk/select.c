@@ -35,12 +35,24 @@ static int add(const struct ctl *ctl, struct select_names *names, const char *na
 	return CTL_OK;
 }
 
-static bool is_in_group(const Pxe__Host *host, const char *group)
+bool select_is_plain(const char *word)
+{
+	return word[0] != '@' && strpbrk(word, "*?[") == NULL;
+}
+
+bool select_names_group(const Pxe__Host *host, const char *group)
 {
 	for (size_t i = 0; i < host->n_groups; i++)
 		if (strcmp(host->groups[i], group) == 0)
 			return true;
 	return false;
+}
+
+/* `word` is a name, a pattern or @GROUP. */
+static bool fits(const Pxe__Host *host, const char *word)
+{
+	return word[0] == '@' ? select_names_group(host, word + 1)
+			      : fnmatch(word, host->name, 0) == 0;
 }
 
 static int add_matching(const struct ctl *ctl, const Pxe__ObjectList *hosts, const char *word,
@@ -51,8 +63,7 @@ static int add_matching(const struct ctl *ctl, const Pxe__ObjectList *hosts, con
 
 	for (size_t i = 0; i < hosts->n_hosts && result == CTL_OK; i++) {
 		const Pxe__Host *host = hosts->hosts[i];
-		if (word[0] == '@' ? is_in_group(host, word + 1)
-				   : fnmatch(word, host->name, 0) == 0) {
+		if (fits(host, word)) {
 			result = add(ctl, names, host->name);
 			any = true;
 		}
@@ -66,55 +77,99 @@ static int add_matching(const struct ctl *ctl, const Pxe__ObjectList *hosts, con
 	return result;
 }
 
-/* "01-16" of n[01-16]; false: not two numbers. Digits as many as the first has. */
-static bool read_range(
-	const char *text, size_t bytes, uint64_t *ret_first, uint64_t *ret_last, int *ret_digits)
-{
-	char first[16], last[16];
-	const char *dash = memchr(text, '-', bytes);
-	size_t last_bytes;
+/* n[01-16]x: the numbers have at least as many digits as the first one is written with. */
+struct range {
+	uint64_t first, last;
+	int digits, prefix_bytes;
+	const char *suffix;
+};
 
-	if (dash == NULL)
+static bool read_range(const char *word, struct range *ret_range)
+{
+	const char *open = strchr(word, '[');
+	char first[10], last[10];
+	int bytes = 0;
+
+	if (open == NULL || sscanf(open, "[%9[0-9]-%9[0-9]]%n", first, last, &bytes) != 2 ||
+		bytes == 0)
 		return false;
-	last_bytes = bytes - (size_t)(dash - text) - 1;
-	if (dash - text > 9 || dash == text || last_bytes > 9 || last_bytes == 0)
-		return false;
-	snprintf(first, sizeof first, "%.*s", (int)(dash - text), text);
-	snprintf(last, sizeof last, "%.*s", (int)last_bytes, dash + 1);
-	*ret_digits = (int)(dash - text);
-	return strspn(first, "0123456789") == strlen(first) &&
-	       strspn(last, "0123456789") == strlen(last) &&
-	       text_u64_parse(first, UINT32_MAX, ret_first) == 0 &&
-	       text_u64_parse(last, UINT32_MAX, ret_last) == 0;
+	ret_range->digits = (int)strlen(first);
+	ret_range->prefix_bytes = (int)(open - word);
+	ret_range->suffix = open + bytes;
+	return text_u64_parse(first, UINT32_MAX, &ret_range->first) == 0 &&
+	       text_u64_parse(last, UINT32_MAX, &ret_range->last) == 0;
+}
+
+static int check_range(const struct ctl *ctl, const char *word, const struct range *range)
+{
+	if (range->first > range->last || range->last - range->first >= SELECT_MAX) {
+		return ctl_fail(ctl, CTL_USAGE,
+			"'%s': write the lower number first, and at most %d numbers", word,
+			SELECT_MAX);
+	}
+	if (strlen(word) >= WORD_BYTES)
+		return ctl_fail(ctl, CTL_USAGE, "'%s' is too long for a name", word);
+	return CTL_OK;
+}
+
+/* A name, or a pattern if the rest of the word is one. It is shorter than the word. */
+static void range_name(
+	const char *word, const struct range *range, uint64_t number, char ret_name[WORD_BYTES])
+{
+	snprintf(ret_name, WORD_BYTES, "%.*s%0*" PRIu64 "%s", range->prefix_bytes, word,
+		range->digits, number, range->suffix);
 }
 
 static int add_word(const struct ctl *ctl, const Pxe__ObjectList *hosts, const char *word,
 	struct select_names *names)
 {
-	const char *open = strchr(word, '['), *shut = open != NULL ? strchr(open, ']') : NULL;
-	uint64_t first, last;
-	int digits, result = CTL_OK;
 	char name[WORD_BYTES];
+	struct range range;
+	int result;
 
-	if (word[0] == '@')
+	if (select_is_plain(word))
+		return add(ctl, names, word);
+	if (word[0] == '@' || !read_range(word, &range))
 		return add_matching(ctl, hosts, word, names);
-	if (shut == NULL ||
-		!read_range(open + 1, (size_t)(shut - open) - 1, &first, &last, &digits)) {
-		return strpbrk(word, "*?[") != NULL ? add_matching(ctl, hosts, word, names)
-						    : add(ctl, names, word);
+	result = check_range(ctl, word, &range);
+	for (uint64_t i = range.first; i <= range.last && result == CTL_OK; i++) {
+		range_name(word, &range, i, name);
+		result = select_is_plain(name) ? add(ctl, names, name)
+					       : add_matching(ctl, hosts, name, names);
 	}
-	if (first > last || last - first >= SELECT_MAX) {
-		return ctl_fail(ctl, CTL_USAGE,
-			"'%s': write the lower number first, and at most %d numbers", word,
-			SELECT_MAX);
+	return result;
+}
+
+/* Tries each number that is written in the name, instead of each number of the range. */
+static bool range_has(const char *word, const struct range *range, const char *name)
+{
+	char pattern[WORD_BYTES];
+
+	for (const char *start = name; *start != '\0'; start++) {
+		uint64_t number = 0;
+		for (const char *at = start; *at >= '0' && *at <= '9'; at++) {
+			number = 10 * number + (uint64_t)(*at - '0');
+			if (number > range->last)
+				break;
+			range_name(word, range, number, pattern);
+			if (number >= range->first && fnmatch(pattern, name, 0) == 0)
+				return true;
+		}
 	}
-	for (uint64_t i = first; i <= last && result == CTL_OK; i++) {
-		int bytes = snprintf(name, sizeof name, "%.*s%0*" PRIu64 "%s", (int)(open - word),
-			word, digits, i, shut + 1);
-		if (bytes >= (int)sizeof name)
-			return ctl_fail(ctl, CTL_USAGE, "'%s' is too long for a name", word);
-		result = strpbrk(name, "*?[") != NULL ? add_matching(ctl, hosts, name, names)
-						      : add(ctl, names, name);
+	return false;
+}
+
+int select_mark(
+	const struct ctl *ctl, const Pxe__ObjectList *hosts, const char *word, bool *is_selected)
+{
+	struct range range;
+	bool is_range = word[0] != '@' && read_range(word, &range);
+	int result = is_range ? check_range(ctl, word, &range) : CTL_OK;
+
+	for (size_t i = 0; i < hosts->n_hosts && result == CTL_OK; i++) {
+		const Pxe__Host *host = hosts->hosts[i];
+		if (is_range ? range_has(word, &range, host->name) : fits(host, word))
+			is_selected[i] = true;
 	}
 	return result;
 }
@@ -145,20 +200,28 @@ int select_ask(struct ctl *ctl, const char *const *words, size_t word_count,
 	return result;
 }
 
-int select_confirm(const struct ctl *ctl, const struct select_names *names, const char *done)
+char *select_names_text(const struct select_names *names, char ret_text[SELECT_TEXT_BYTES])
 {
-	char question[600];
-	size_t used = (size_t)snprintf(question, sizeof question,
-		"%zu host%s will be %s:", names->count, names->count == 1 ? "" : "s", done);
+	size_t used = 0;
 
+	ret_text[0] = '\0';
 	for (size_t i = 0; i < names->count; i++) {
-		if (used > sizeof question - 80) {
-			snprintf(question + used, sizeof question - used, " and %zu more",
+		if (used > SELECT_TEXT_BYTES - 100) {
+			snprintf(ret_text + used, SELECT_TEXT_BYTES - used, " and %zu more",
 				names->count - i);
 			break;
 		}
-		used += (size_t)snprintf(question + used, sizeof question - used, "%s %s",
-			i == 0 ? "" : ",", names->name[i]);
+		used += (size_t)snprintf(ret_text + used, SELECT_TEXT_BYTES - used, "%s%.63s",
+			i == 0 ? "" : ", ", names->name[i]);
 	}
+	return ret_text;
+}
+
+int select_confirm(const struct ctl *ctl, const struct select_names *names, const char *done)
+{
+	char text[SELECT_TEXT_BYTES], question[SELECT_TEXT_BYTES + 100];
+
+	snprintf(question, sizeof question, "%zu host%s will be %s: %s", names->count,
+		names->count == 1 ? "" : "s", done, select_names_text(names, text));
 	return (int)ctl_confirm(ctl, question);
 }

@@ -10,7 +10,8 @@
 
 #include "ctl/talk/ctl.h"
 
-#define SELECT_MAX 4096 /* names of one command line */
+#define SELECT_MAX        4096 /* names of one command line */
+#define SELECT_TEXT_BYTES 512
 
 struct select_names {
 	char **name; /* each once, in the order of the words */
@@ -25,6 +26,15 @@ int select_hosts(const struct ctl *ctl, const Pxe__ObjectList *hosts, const char
 /* The same of the hosts that the cluster has. */
 int select_ask(struct ctl *ctl, const char *const *words, size_t word_count,
 	struct select_names *ret_names);
+/* For lists: sets is_selected[i] for each of `hosts` that the word means. It is no error if there
+ * is none. CTL_OK, or CTL_USAGE after printing the error. */
+int select_mark(
+	const struct ctl *ctl, const Pxe__ObjectList *hosts, const char *word, bool *is_selected);
+/* Is the word a single name, and not a range, pattern or group? */
+bool select_is_plain(const char *word);
+bool select_names_group(const Pxe__Host *host, const char *group);
+/* "n01, n02, n03 and 90 more" */
+char *select_names_text(const struct select_names *names, char ret_text[SELECT_TEXT_BYTES]);
 void select_names_fini(struct select_names *names);
 /* "3 hosts will be removed: n01, n02, n03", and ctl_confirm(). */
 int select_confirm(const struct ctl *ctl, const struct select_names *names, const char *done);

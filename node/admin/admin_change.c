@@ -376,6 +376,10 @@ void admin_on_change(
 	if (command->op_case == PXE__COMMAND__OP_BOOT_ONCE &&
 		refuse_unbootable(admin, client, command->boot_once))
 		return;
+	if (command->op_case == PXE__COMMAND__OP_HOST_RENAME) {
+		admin_on_rename(admin, client, request);
+		return;
+	}
 	if (command->op_case == PXE__COMMAND__OP_LEASE_IMPORT) {
 		if (command->lease_import->n_leases > 0) {
 			admin_on_import(admin, client, command->lease_import);

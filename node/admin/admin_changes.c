@@ -205,9 +205,8 @@ static void tell(struct admin_changes *all, size_t done, uint64_t revision)
 	if (all->refused != 0)
 		log_info("refused: %s, %s: %.300s", all->pending->text, who, all->message);
 	if (done > 0) {
-		snprintf(event.text, sizeof event.text,
-			"%zu change%s of a site file, %s (revision %" PRIu64 ")", done,
-			done == 1 ? "" : "s", who, revision);
+		snprintf(event.text, sizeof event.text, "%zu change%s, %s (revision %" PRIu64 ")",
+			done, done == 1 ? "" : "s", who, revision);
 		events_post(admin->config.events, &event);
 	}
 }
@@ -409,7 +408,6 @@ void admin_on_changes(
 	all->set = changes->together ? set_of(all->request) : NULL;
 	all->commands = all->set != NULL ? all->set->commands : all->request->commands;
 	all->count = all->set != NULL ? 1 : all->request->n_commands;
-	snprintf(all->pending->text, sizeof all->pending->text, "%zu changes of a site file",
-		changes->n_commands);
+	snprintf(all->pending->text, sizeof all->pending->text, "%zu changes", changes->n_commands);
 	go_on(all);
 }

@@ -115,6 +115,10 @@ void admin_describe(
 		what = object_of_kind(command->remove->kind);
 		name = command->remove->name;
 		done = "removed";
+	} else if (command->op_case == PXE__COMMAND__OP_HOST_RENAME) {
+		snprintf(ret_text, text_bytes, "host %.63s renamed to %.63s",
+			command->host_rename->host, command->host_rename->name);
+		return;
 	} else if (command->op_case == PXE__COMMAND__OP_BOOT_ONCE) {
 		snprintf(ret_text, text_bytes, "armed %.63s", command->boot_once->profile);
 		return;

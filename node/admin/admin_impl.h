@@ -258,6 +258,10 @@ void admin_audit(const struct admin *admin, const struct admin_client *client, c
 void admin_on_audit(
 	struct admin *admin, const struct admin_client *client, const Pxe__AuditQuery *query);
 
+/* admin_rename.c: a change that is a HostRename, and that the cluster's level admits. */
+void admin_on_rename(
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request);
+
 /* admin_change.c */
 void admin_on_change(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request);

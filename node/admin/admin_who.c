@@ -8,7 +8,7 @@
 #include <string.h>
 
 #define WHO_EXPIRED                                                                                \
-	"this key has expired: an admin can replace it, by pxectl key revoke and pxectl key add"
+	"this key has expired: an admin can renew it with pxectl key set NAME --expires TIME"
 
 static const Pxe__Member *member_of_key(const struct admin *admin, const uint8_t key[32])
 {

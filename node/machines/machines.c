@@ -37,7 +37,10 @@ struct task {
 	char host[64], text[256];
 	struct content_claim claim;
 	Pxe__BootEndKind end;
-	uint64_t arrived_ms;  /* END: cluster time */
+	uint64_t arrived_ms; /* END: cluster time */
+	uint64_t armed_ms;   /* END: with `mac`, identifies the boot if its host is renamed */
+	uint8_t mac[16];
+	size_t mac_bytes;
 	uint64_t deadline_ms; /* of the loop's clock */
 	Pxe__Once before;     /* `profile` is in before_profile */
 	bool had_before;
@@ -315,6 +318,20 @@ void machines_claim(
 
 static void propose_end(struct task *task);
 
+/* Returns true, and updates the task, if the host was renamed while its report waited. */
+static bool follow_rename(struct task *task)
+{
+	const struct model *model = model_of(task->machines);
+	const Pxe__Host *host =
+		task->mac_bytes > 0 ? model_host_of_mac(model, task->mac, task->mac_bytes) : NULL;
+	const Pxe__Once *once = host != NULL ? model_once(model, host->name) : NULL;
+
+	if (once == NULL || once->armed_ms != task->armed_ms || strcmp(once->host, task->host) == 0)
+		return false;
+	snprintf(task->host, sizeof task->host, "%s", once->host);
+	return true;
+}
+
 static void on_ended(void *ctx, enum replica_outcome outcome, const struct model_result *result)
 {
 	struct task *task = ctx;
@@ -324,7 +341,8 @@ static void on_ended(void *ctx, enum replica_outcome outcome, const struct model
 		free(task);
 		return;
 	}
-	if (outcome == REPLICA_APPLIED) {
+	if (outcome == REPLICA_APPLIED &&
+		(result->verdict == PXE__VERDICT__VERDICT_OK || !follow_rename(task))) {
 		if (result->verdict == PXE__VERDICT__VERDICT_OK)
 			tell(task);
 		unlink_task(machines, task);
@@ -367,6 +385,7 @@ static void queue_end(
 {
 	bool is_result = kind == PXE__BOOT_END_KIND__BOOT_END_OK ||
 			 kind == PXE__BOOT_END_KIND__BOOT_END_FAILED;
+	const Pxe__Host *host = model_host(model_of(machines), once->host);
 	struct task *task;
 
 	/* The other kinds are repeated or dispensable, so they leave room for results. */
@@ -379,6 +398,11 @@ static void queue_end(
 		return;
 	snprintf(task->host, sizeof task->host, "%s", once->host);
 	snprintf(task->text, sizeof task->text, "%s", text);
+	if (host != NULL && host->n_mac > 0 && host->mac[0].len <= sizeof task->mac) {
+		task->mac_bytes = host->mac[0].len;
+		memcpy(task->mac, host->mac[0].data, task->mac_bytes);
+	}
+	task->armed_ms = once->armed_ms;
 	task->end = kind;
 	task->arrived_ms = replica_now_ms(machines->config.replica);
 	task->deadline_ms = uv_now(machines->config.loop) + keep_ms_of(once, kind);

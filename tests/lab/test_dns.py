@@ -130,8 +130,10 @@ def test_names_follow_leases_and_hosts(lab, server):
     mac = next(lease for lease in node.json("lease", "list")["leases"] if lease["ip"] == ip)["mac"]
     node.pxectl("host", "add", "declared", "--mac", mac)
     wait_for("the name of its host", lambda: server.has("declared", ip) and server.lacks(other))
-    node.pxectl("host", "remove", "declared", "--yes")
-    wait_for("its own name again", lambda: server.has(other, ip) and server.lacks("declared"))
+    node.pxectl("host", "rename", "declared", "renamed")
+    wait_for("the new name of its host", lambda: server.has("renamed", ip) and server.lacks("declared"))
+    node.pxectl("host", "remove", "renamed", "--yes")
+    wait_for("its own name again", lambda: server.has(other, ip) and server.lacks("renamed"))
     node.pxectl("lease", "release", ip, "--yes")
     wait_for("no name", lambda: server.lacks(other, ip))
     assert server.has("n01", f"{PREFIX}.50")

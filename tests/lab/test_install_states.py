@@ -171,6 +171,21 @@ def test_waiting_does_not_succeed_without_a_result(make_host):
         host.has_printed(words)
 
 
+@pytest.mark.full
+def test_a_report_counts_although_the_host_was_renamed_while_it_waited(make_host, healthy):
+    host, other = make_host("--ends", "report"), healthy.nodes[1]
+    host.node.pxectl("boot", "once", host.name, host.profile)
+    assert host.boot()
+    healthy.partition(healthy.nodes[:1], healthy.nodes[1:])
+    wait_for("a leader of the majority", lambda: (other.own_status() or {}).get("leader") in ("pxe2", "pxe3"))
+    host.report("status=ok")
+    other.pxectl("host", "rename", host.name, "renamed")
+    host.name = "renamed"
+    healthy.heal()
+    wait_for("the result", lambda: other.json("boot", "show", host.name)["state"] == "ONCE_DONE")
+    healthy.wait_equal()
+
+
 def test_a_report_without_a_quorum_counts_and_waiting_outlasts_its_node(make_host, healthy):
     host = make_host("--ends", "report")
     host.arm_and_wait(node=healthy.nodes[1])

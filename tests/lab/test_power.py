@@ -187,6 +187,14 @@ def test_redfish_switches_a_machine_and_has_it_boot_from_the_network(lab):
     assert [machine["state"] for machine in node.json("host", "power", "status", "n01")["machines"]] == ["POWER_STATE_OFF"]
 
 
+def test_a_renamed_host_keeps_its_login(lab):
+    lab.nodes[0].pxectl("host", "rename", "n02", "renamed")
+    try:
+        assert power(lab.nodes[1], "status", "renamed").stdout.split() in (["renamed", "on"], ["renamed", "off"])
+    finally:
+        lab.nodes[1].pxectl("host", "rename", "renamed", "n02")
+
+
 def test_redfish_of_other_makers(lab):
     node, controller = lab.nodes[0], lab.redfish
     few = ["On", "ForceOff", "ForceRestart"]

@@ -202,6 +202,60 @@ static void a_host_takes_the_login_of_its_controller_along(void **state)
 	kit_fini(&kit);
 }
 
+/* opened_bytes: of the login that the proposing node saw. generation 0: it could not open it. */
+static Pxe__Verdict rename_host(struct kit *kit, const char *host, const char *name,
+	size_t opened_bytes, uint64_t generation)
+{
+	static const uint8_t opened[64], sealed[64] = {1};
+	Pxe__HostRename rename = PXE__HOST_RENAME__INIT;
+	Pxe__Secret login = PXE__SECRET__INIT;
+	Pxe__Command command = PXE__COMMAND__INIT;
+	rename.host = (char *)(uintptr_t)host;
+	rename.name = (char *)(uintptr_t)name;
+	rename.old_login = kit_bytes(opened, MODEL_SECRET_SEAL_BYTES + opened_bytes);
+	login.generation = generation;
+	login.box = kit_bytes(sealed, rename.old_login.len);
+	rename.login = generation != 0 ? &login : NULL;
+	command.op_case = PXE__COMMAND__OP_HOST_RENAME;
+	command.host_rename = &rename;
+	return kit_apply(kit, &command);
+}
+
+static void a_renamed_host_keeps_the_current_login(void **state)
+{
+	(void)state;
+	struct kit kit;
+	kit_init(&kit);
+	assert_int_equal(put_key(&kit, 1, (uint64_t[]){1, 0}), V(OK));
+	kit_expect(&kit, kit_host(&kit, "n1", 1, 0, NULL), V(OK), "");
+	assert_int_equal(put_secret(&kit, "power/n1", 1, 5, 0), V(OK));
+	assert_int_equal(put_key(&kit, 2, (uint64_t[]){1, 0}), V(OK));
+	kit_expect(&kit, rename_host(&kit, "n1", "n2", 4, 2), V(CONFLICT), "has just changed");
+	kit_expect(&kit, rename_host(&kit, "n1", "n2", 5, 1), V(CONFLICT), "has just changed");
+	assert_null(model_host(kit.model, "n2"));
+	assert_int_equal(rename_host(&kit, "n1", "n2", 5, 0), V(OK));
+	assert_int_equal(model_secret(kit.model, "power/n2")->generation, 1);
+	assert_int_equal(rename_host(&kit, "n2", "n3", 5, 2), V(OK));
+	assert_int_equal(model_secret(kit.model, "power/n3")->box.data[0], 1);
+	assert_null(model_secret(kit.model, "power/n1"));
+	assert_null(model_secret(kit.model, "power/n2"));
+	kit_assert_disk_is(&kit.disk, kit.model);
+	kit_fini(&kit);
+}
+
+static void a_host_is_not_renamed_before_level_3(void **state)
+{
+	(void)state;
+	for (uint32_t level = 1; level < STATE_LEVEL_RENAMES; level++) {
+		struct kit kit;
+		kit_init_at(&kit, level);
+		kit_expect(&kit, kit_host(&kit, "n1", 1, 0, NULL), V(OK), "");
+		assert_int_equal(rename_host(&kit, "n1", "n2", 0, 0), V(UNSUPPORTED));
+		assert_non_null(model_host(kit.model, "n1"));
+		kit_fini(&kit);
+	}
+}
+
 static void one_node_is_to_switch_a_machine(void **state)
 {
 	(void)state;
@@ -239,6 +293,8 @@ int main(void)
 		cmocka_unit_test(names_sizes_and_their_number_are_limited),
 		cmocka_unit_test(a_kind_has_a_limit_and_a_name_may_have_to_be_new),
 		cmocka_unit_test(a_host_takes_the_login_of_its_controller_along),
+		cmocka_unit_test(a_renamed_host_keeps_the_current_login),
+		cmocka_unit_test(a_host_is_not_renamed_before_level_3),
 		cmocka_unit_test(one_node_is_to_switch_a_machine),
 		cmocka_unit_test(the_first_level_has_no_secrets),
 	};

@@ -108,6 +108,7 @@ static void test_what_is_wrong_is_told_with_a_suggestion(void **state)
 	} cases[] = {
 		{"pxectl host lsit",
 			"unknown command 'host lsit'; did you mean 'pxectl host list'?"},
+		{"pxectl host remane a b", "did you mean 'pxectl host rename'?"},
 		{"pxectl hots list", "did you mean 'pxectl host'?"},
 		{"pxectl frobnicate", "see: pxectl help"},
 		{"pxectl host add n07 --maac x", "unknown option '--maac'; did you mean '--mac'?"},
@@ -133,6 +134,26 @@ static void test_what_is_wrong_is_told_with_a_suggestion(void **state)
 			fail_msg("'%s': expected '%s' in '%s'", cases[i].text, cases[i].told,
 				line.told);
 		}
+		done(&line);
+	}
+}
+
+static void test_nothing_destructive_is_suggested(void **state)
+{
+	(void)state;
+	static const char *const lines[] = {"pxectl group rename a b", "pxectl profile rename a b",
+		"pxectl image rename a b", "pxectl node rename a b", "pxectl host move a b",
+		"pxectl host remov a", "pxectl key renew a", "pxectl key remove a",
+		"pxectl lease reserve a", "pxectl lease renew a", "pxectl image cp a b",
+		"pxectl cluster restore", "pxectl cluster update", "pxectl backup rest a",
+		"pxectl host remove a --for", "pxectl apply --print", "pxectl host add a --yet",
+		"pxectl boot once a b --power", "pxectl host power login a --remote"};
+	for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
+		struct line line;
+		parse(&line, lines[i]);
+		assert_int_equal(line.result, CTL_USAGE);
+		if (strstr(line.told, "did you mean") != NULL || strstr(line.told, "help") == NULL)
+			fail_msg("'%s': %s", lines[i], line.told);
 		done(&line);
 	}
 }
@@ -261,6 +282,7 @@ int main(void)
 		cmocka_unit_test(test_words_options_and_globals_in_any_order),
 		cmocka_unit_test(test_synonyms_and_two_word_verbs),
 		cmocka_unit_test(test_what_is_wrong_is_told_with_a_suggestion),
+		cmocka_unit_test(test_nothing_destructive_is_suggested),
 		cmocka_unit_test(test_help_of_everything_a_noun_and_a_command),
 		cmocka_unit_test(test_the_first_help_is_a_screen_with_every_noun),
 		cmocka_unit_test(test_help_of_nouns_and_options_is_no_wider_than_a_terminal),

@@ -1,0 +1,132 @@
+/* host list, host rename. */
+#include "ctl/object/edit_field.h"
+#include "ctl/object/objects.h"
+#include "ctl/talk/client.h"
+#include "ctl/talk/cmd.h"
+#include "ctl/talk/select.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- list */
+
+/* A mistyped name of a host or group is an error; a range or pattern without hosts is not. */
+static int check_word(struct ctl *ctl, const char *word)
+{
+	bool is_group = word[0] == '@';
+	Pxe__ObjectList *list = NULL;
+	int result;
+
+	if (!is_group && !select_is_plain(word))
+		return CTL_OK;
+	result = is_group ? edit_check_name(ctl, "group", word + 1) : CTL_OK;
+	if (result == CTL_OK) {
+		result = client_list(ctl,
+			is_group ? PXE__OBJECT_KIND__OBJECT_GROUP : PXE__OBJECT_KIND__OBJECT_HOST,
+			is_group ? word + 1 : word, &list);
+	}
+	if (result == CTL_OK && list->n_groups == 1 && list->groups[0]->match != NULL) {
+		ctl_note(ctl,
+			"note: %s selects only the hosts that name the group; for those that match "
+			"it, see: pxectl group show %s",
+			word, word + 1);
+	}
+	pxe__object_list__free_unpacked(list, NULL);
+	return result;
+}
+
+static int print_selected(struct ctl *ctl, const struct invocation *in, const Pxe__ObjectList *all)
+{
+	bool *is_selected = calloc(all->n_hosts + 1, sizeof *is_selected);
+	Pxe__ObjectList selected = *all;
+	int result = CTL_OK;
+
+	selected.hosts = calloc(all->n_hosts + 1, sizeof(Pxe__Host *));
+	selected.n_hosts = 0;
+	assert(is_selected != NULL && selected.hosts != NULL);
+	for (size_t i = 0; i < in->arg_count && result == CTL_OK; i++) {
+		result = check_word(ctl, in->args[i]);
+		if (result == CTL_OK)
+			result = select_mark(ctl, all, in->args[i], is_selected);
+	}
+	for (size_t i = 0; i < all->n_hosts; i++)
+		if (is_selected[i])
+			selected.hosts[selected.n_hosts++] = all->hosts[i];
+	if (result == CTL_OK)
+		result = objects_print_list(ctl, in, &selected);
+	free(selected.hosts);
+	free(is_selected);
+	return result;
+}
+
+int cmd_host_list(struct ctl *ctl, const struct invocation *in)
+{
+	Pxe__ObjectList *all;
+	int result;
+
+	/* The node filters by one name or pattern itself. */
+	if (in->arg_count == 0 || (in->arg_count == 1 && strpbrk(in->args[0], "@[") == NULL))
+		return objects_list(ctl, in);
+	result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_HOST, "", &all);
+	if (result != CTL_OK)
+		return result;
+	result = print_selected(ctl, in, all);
+	pxe__object_list__free_unpacked(all, NULL);
+	return result;
+}
+
+/* ---- rename */
+
+/* Points out where the old name lives on. */
+static void note_old_name(struct ctl *ctl, const Pxe__HostRename *rename)
+{
+	const Pxe__Host *host;
+	Pxe__ObjectList *list;
+	char error[256];
+
+	if (ctl->quiet || client_try_list(ctl, PXE__OBJECT_KIND__OBJECT_HOST, rename->name, &list,
+				  error, sizeof error) != CTL_OK)
+		return;
+	host = list->n_hosts == 1 ? list->hosts[0] : NULL;
+	if (host != NULL && host->hostname[0] != '\0' && strcmp(host->hostname, host->name) != 0) {
+		ctl_note(ctl,
+			"note: the machine keeps the host name %s in DHCP and DNS. To use the new "
+			"name there: pxectl host set %s --hostname none",
+			host->hostname, host->name);
+	}
+	if (host != NULL && host->owner[0] != '\0') {
+		ctl_note(ctl,
+			"note: the host comes from a site file. Rename %s to %s there, too, before "
+			"you apply it again",
+			rename->host, rename->name);
+	}
+	pxe__object_list__free_unpacked(list, NULL);
+}
+
+int cmd_host_rename(struct ctl *ctl, const struct invocation *in)
+{
+	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__HostRename rename = PXE__HOST_RENAME__INIT;
+	struct client_done done;
+	char old_name[64], new_name[64], text[96];
+	int result = edit_check_name(ctl, "host", in->args[0]);
+
+	if (result == CTL_OK)
+		result = edit_check_name(ctl, "host", in->args[1]);
+	if (result != CTL_OK)
+		return result;
+	snprintf(old_name, sizeof old_name, "%s", in->args[0]);
+	snprintf(new_name, sizeof new_name, "%s", in->args[1]);
+	rename.host = old_name;
+	rename.name = new_name;
+	command.op_case = PXE__COMMAND__OP_HOST_RENAME;
+	command.host_rename = &rename;
+	result = client_change(ctl, &command, &done);
+	if (result != CTL_OK)
+		return result;
+	snprintf(text, sizeof text, "renamed to %s", new_name);
+	result = objects_print_done(ctl, "host", old_name, text, done.revision, done.detail);
+	note_old_name(ctl, &rename);
+	return result;
+}

@@ -1,0 +1,215 @@
+/* host set for several hosts: they are read, edited and written back as one change, on the condition
+ * that the configuration's revision has not moved. */
+#include "ctl/object/edit.h"
+#include "ctl/object/object_notes.h"
+#include "ctl/object/objects.h"
+#include "ctl/talk/client.h"
+#include "ctl/talk/cmd.h"
+#include "ctl/talk/select.h"
+
+#include <assert.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SET_TRIES      5
+#define SET_HOSTS_MAX  2048 /* the nodes' limits for one change */
+#define SET_BYTES_MAX  (900u << 10)
+#define SET_IDLE_MS    20000
+#define SET_TIMEOUT_MS 90000
+
+struct part {
+	Pxe__Command command;
+	Pxe__Put put;
+	uint8_t request_id[16];
+};
+
+struct set {
+	struct ctl *ctl;
+	const struct invocation *in;
+	Pxe__ObjectList *hosts;
+	struct select_names names;
+	struct part *parts; /* one for each name */
+	Pxe__Command **commands;
+	uint64_t revision; /* after the change */
+	size_t refused;    /* 1 + index of the host that the cluster refused; 0: none */
+	char error[1024];
+};
+
+static bool has_auto_ip(const struct invocation *in)
+{
+	const char *ip = command_text(in, "ip");
+
+	return ip != NULL && strcmp(ip, "auto") == 0;
+}
+
+/* The cluster would accept one controller or host name for many hosts, but that is never meant. */
+static int check_options(const struct set *set)
+{
+	static const char *const own[] = {
+		"mac", "uuid", "client-id", "circuit", "ip", "hostname", "bmc"};
+
+	for (size_t i = 0; set->names.count > 1 && i < sizeof own / sizeof own[0]; i++) {
+		const char *value = command_text(set->in, own[i]);
+		if (value != NULL && !edit_is_none(value) &&
+			!(strcmp(own[i], "ip") == 0 && has_auto_ip(set->in))) {
+			return ctl_fail(set->ctl, CTL_USAGE,
+				"--%s belongs to one machine, but %zu hosts are selected: set it for "
+				"each host on its own",
+				own[i], set->names.count);
+		}
+	}
+	return CTL_OK;
+}
+
+static Pxe__Host *find_host(const Pxe__ObjectList *hosts, const char *name)
+{
+	for (size_t i = 0; i < hosts->n_hosts; i++)
+		if (strcmp(hosts->hosts[i]->name, name) == 0)
+			return hosts->hosts[i];
+	return NULL;
+}
+
+static int edit_host(const struct set *set, const char *name, struct part *ret_part)
+{
+	Pxe__Host *host = find_host(set->hosts, name);
+	int result;
+
+	if (host == NULL) {
+		return ctl_fail(set->ctl, CTL_NOT_FOUND,
+			"there is no host '%s'; nothing was changed", name);
+	}
+	result = edit_object(set->ctl, set->in, &host->base);
+	if (has_auto_ip(set->in)) {
+		edit_set_bytes(&host->ip, NULL, 0);
+		edit_clear_bytes(&host->more_ip, &host->n_more_ip);
+	}
+	*ret_part = (struct part){.command = PXE__COMMAND__INIT, .put = PXE__PUT__INIT};
+	ret_part->put.precondition = PXE__PRECONDITION__PUT_UPDATE;
+	ret_part->put.choose_ip = has_auto_ip(set->in);
+	ret_part->put.object_case = PXE__PUT__OBJECT_HOST;
+	ret_part->put.host = host;
+	randombytes_buf(ret_part->request_id, sizeof ret_part->request_id);
+	ret_part->command.request_id =
+		(ProtobufCBinaryData){sizeof ret_part->request_id, ret_part->request_id};
+	ret_part->command.op_case = PXE__COMMAND__OP_PUT;
+	ret_part->command.put = &ret_part->put;
+	return result;
+}
+
+static int edit_hosts(struct set *set)
+{
+	size_t bytes = 0;
+	int result = check_options(set);
+
+	set->parts = calloc(set->names.count, sizeof *set->parts);
+	set->commands = calloc(set->names.count, sizeof(Pxe__Command *));
+	assert(set->parts != NULL && set->commands != NULL);
+	for (size_t i = 0; i < set->names.count && result == CTL_OK; i++) {
+		set->commands[i] = &set->parts[i].command;
+		result = edit_host(set, set->names.name[i], &set->parts[i]);
+		bytes += result == CTL_OK ? pxe__command__get_packed_size(set->commands[i]) : 0;
+		if (i == SET_HOSTS_MAX || bytes > SET_BYTES_MAX) {
+			result = ctl_fail(set->ctl, CTL_USAGE,
+				"%zu hosts are too many for one change: select at most %zu at a time",
+				set->names.count, i);
+		}
+	}
+	return result;
+}
+
+static void on_outcome(void *ctx, const Pxe__AdminReply *reply)
+{
+	struct set *set = ctx;
+
+	if (reply->body_case != PXE__ADMIN_REPLY__BODY_CHANGES_DONE)
+		return;
+	if (reply->changes_done->n_done == set->names.count)
+		set->revision = reply->changes_done->done[0]->revision;
+	if (reply->changes_done->refused <= set->names.count)
+		set->refused = reply->changes_done->refused;
+}
+
+static bool on_reply(void *ctx, const Pxe__AdminReply *reply)
+{
+	on_outcome(ctx, reply);
+	return true;
+}
+
+/* Prints nothing; the error is in set->error. */
+static int send_hosts(struct set *set)
+{
+	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
+	Pxe__Changes changes = PXE__CHANGES__INIT;
+	const struct client_call call = {.idle_ms = SET_IDLE_MS,
+		.total_ms = set->ctl->timeout_ms != 0 ? set->ctl->timeout_ms : SET_TIMEOUT_MS,
+		.on_reply = on_reply,
+		.on_refused = on_outcome,
+		.ctx = set};
+
+	changes.commands = set->commands;
+	changes.n_commands = set->names.count;
+	changes.if_revision = set->hosts->revision;
+	changes.together = true;
+	request.body_case = PXE__ADMIN_REQUEST__BODY_CHANGES;
+	request.changes = &changes;
+	return client_try_ask(set->ctl, &request, &call, set->error, sizeof set->error);
+}
+
+static int print_outcome(const struct set *set, int result)
+{
+	char count[24], names[SELECT_TEXT_BYTES];
+
+	if (result == CTL_UNKNOWN)
+		return ctl_fail(set->ctl, CTL_UNKNOWN, "%s", set->error);
+	if (result != CTL_OK) {
+		return ctl_fail(set->ctl, (enum ctl_exit)result, "%s%s%s\n  No host was changed",
+			set->refused > 0 ? set->names.name[set->refused - 1] : "",
+			set->refused > 0 ? ": " : "", set->error);
+	}
+	if (set->revision == 0)
+		return ctl_fail(set->ctl, CTL_REFUSED, "the node's answer is malformed");
+	snprintf(count, sizeof count, "%zu", set->names.count);
+	result = objects_print_done(set->ctl, count, set->names.count == 1 ? "host" : "hosts",
+		"changed", set->revision, select_names_text(&set->names, names));
+	object_notes_of_any(set->ctl, &set->parts[0].put.host->base);
+	object_notes_of_usual_profile(set->ctl, set->in);
+	return result;
+}
+
+/* *ret_retry: another change came between reading and writing, and nothing was printed. */
+static int set_once(struct ctl *ctl, const struct invocation *in, bool is_last, bool *ret_retry)
+{
+	struct set set = {.ctl = ctl, .in = in};
+	int result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_HOST, "", &set.hosts);
+
+	*ret_retry = false;
+	if (result == CTL_OK)
+		result = select_hosts(ctl, set.hosts, in->args, in->arg_count, &set.names);
+	if (result == CTL_OK)
+		result = edit_hosts(&set);
+	if (result == CTL_OK) {
+		result = send_hosts(&set);
+		*ret_retry = result == CTL_CONFLICT && set.refused == 0 && !is_last;
+		if (!*ret_retry)
+			result = print_outcome(&set, result);
+	}
+	free(set.commands);
+	free(set.parts);
+	select_names_fini(&set.names);
+	pxe__object_list__free_unpacked(set.hosts, NULL);
+	return result;
+}
+
+int cmd_host_set(struct ctl *ctl, const struct invocation *in)
+{
+	bool retry = true;
+	int result = CTL_OK;
+
+	if (in->given_count == 0 || (in->arg_count == 1 && select_is_plain(in->args[0])))
+		return objects_set(ctl, in);
+	ctl->reads_newest = true;
+	for (unsigned tries = 1; retry; tries++)
+		result = set_once(ctl, in, tries == SET_TRIES, &retry);
+	return result;
+}

@@ -1,0 +1,15 @@
+/* proto/rule/match.h: whether a machine fits the `match` of a group. Pure.
+ *
+ * The nodes decide by it when they apply the log, so a change of its result needs a feature level. */
+#ifndef PROTO_RULE_MATCH_H
+#define PROTO_RULE_MATCH_H
+
+#include "proto/msg/command.pb-c.h"
+
+#include <stdbool.h>
+
+/* `subnet`: the name of the machine's subnet, or NULL. `is_known`: a host is declared for it. */
+bool match_holds(
+	const Pxe__Match *match, const char *subnet, const Pxe__ClientInfo *who, bool is_known);
+
+#endif
