@@ -609,7 +609,8 @@ const struct command command_table[] = {
 		NO_OPTIONS, cmd_lease_release},
 	{"lease", "import", "FILE", 1, 1, "take over the leases of another server",
 		"Stop the other server first, and import before you set dhcp=on. Refused leases "
-		"are reported with their line. It is safe to run this again.",
+		"are reported with their line. It is safe to run this again. Kea's older leases are "
+		"read from FILE.2, FILE.1 or FILE.completed, so keep these beside FILE.",
 		"  pxectl lease import --from dnsmasq /var/lib/misc/dnsmasq.leases",
 		OPTIONS(lease_import_options), cmd_lease_import},
 	{"validate", NULL, "[FILE]", 0, 1, "check a site file, without asking the cluster",

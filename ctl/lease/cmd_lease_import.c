@@ -1,4 +1,5 @@
 /* lease import: another server's leases. */
+#include "ctl/lease/lease_files.h"
 #include "ctl/lease/lease_send.h"
 #include "ctl/talk/client.h"
 #include "ctl/talk/cmd.h"
@@ -14,10 +15,14 @@
 
 static const struct {
 	const char *name;
+	void (*find)(struct import *im, const char *path, struct lease_files *ret_files);
 	void (*read)(
 		struct import *im, const char *path, const char *text, struct lease_list *ret_list);
-} servers[] = {{"dnsmasq", lease_import_dnsmasq}, {"dhcpd", lease_import_dhcpd},
-	{"kea", lease_import_kea}};
+} servers[] = {
+	{"dnsmasq", lease_files_of_dnsmasq, lease_import_dnsmasq},
+	{"dhcpd", lease_files_of_dhcpd, lease_import_dhcpd},
+	{"kea", lease_files_of_kea, lease_import_kea},
+};
 
 static int refuse_size(const struct ctl *ctl, const char *path, size_t running, bool is_cut)
 {
@@ -144,19 +149,35 @@ static int take(
 	return result == CTL_OK && (dry_run ? 0 : sent.refused) + bad > 0 ? CTL_NO : result;
 }
 
-static int import_file(struct ctl *ctl, const struct invocation *in, size_t server)
+/* All files of the server, or none: a part of a journal would bring back leases that have ended. */
+static int read_files(struct ctl *ctl, struct import *im, size_t server, const char *path,
+	struct lease_list *ret_list)
 {
-	struct import *im;
-	struct lease_list list;
-	const char *path = in->args[0];
-	char why[128], *text;
-	size_t bytes;
+	struct lease_files files;
 
-	if (text_file_read(path, FILE_BYTES_MAX, &text, &bytes, why, sizeof why) != 0)
-		return ctl_fail(ctl, CTL_USAGE, "%s cannot be read: %s", path, why);
-	im = import_new();
-	servers[server].read(im, path, text, &list);
-	free(text);
+	servers[server].find(im, path, &files);
+	if (files.note != NULL)
+		ctl_note(ctl, "%s", files.note);
+	*ret_list = (struct lease_list){.count = 0};
+	for (size_t i = 0; i < files.count; i++) {
+		struct lease_list part;
+		char why[128], *text;
+		size_t bytes;
+
+		if (text_file_read(files.path[i], FILE_BYTES_MAX, &text, &bytes, why, sizeof why) !=
+			0)
+			return ctl_fail(
+				ctl, CTL_USAGE, "%s cannot be read: %s", files.path[i], why);
+		servers[server].read(im, files.path[i], text, &part);
+		free(text);
+		lease_import_append(im, ret_list, &part);
+	}
+	return CTL_OK;
+}
+
+static void note_left_out(const struct ctl *ctl, struct import *im, size_t server, const char *path,
+	const struct lease_list *list)
+{
 	for (size_t i = 0; i < import_remark_count(im) && i < LEASE_TOLD_MAX; i++) {
 		const struct import_remark *remark = import_remark_at(im, i);
 
@@ -165,12 +186,27 @@ static int import_file(struct ctl *ctl, const struct invocation *in, size_t serv
 	if (import_remark_count(im) > LEASE_TOLD_MAX)
 		ctl_note(ctl, "and %zu more that cannot be read",
 			import_remark_count(im) - LEASE_TOLD_MAX);
-	if (list.count == 0 && import_remark_count(im) > 0)
+	if (list->ipv6_count > 0)
+		ctl_note(ctl, "note: %zu DHCPv6 %s left out: the cluster serves IPv4 only",
+			list->ipv6_count, list->ipv6_count == 1 ? "entry is" : "entries are");
+	if (list->count == 0 && import_remark_count(im) > 0)
 		ctl_note(ctl, "nothing in %s is a lease of %s: is it another server's?", path,
 			servers[server].name);
-	else if (list.count == 0)
+	else if (list->count == 0)
 		ctl_note(ctl, "there are no leases in %s", path);
-	int result = take(ctl, im, &list, path, command_flag(in, "dry-run"));
+}
+
+static int import_file(struct ctl *ctl, const struct invocation *in, size_t server)
+{
+	struct import *im = import_new();
+	struct lease_list list;
+	const char *path = in->args[0];
+	int result = read_files(ctl, im, server, path, &list);
+
+	if (result == CTL_OK) {
+		note_left_out(ctl, im, server, path, &list);
+		result = take(ctl, im, &list, path, command_flag(in, "dry-run"));
+	}
 	import_free(im);
 	return result;
 }

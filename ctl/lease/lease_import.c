@@ -85,6 +85,22 @@ static void supersede(struct lease_list *list)
 	free(order);
 }
 
+void lease_import_append(struct import *im, struct lease_list *list, const struct lease_list *newer)
+{
+	if (list->count == 0) {
+		*list = *newer;
+		return;
+	}
+	list->is_cut |= newer->is_cut;
+	for (size_t i = 0; i < newer->count; i++) {
+		struct lease_entry *entry = add_entry(im, list, newer->entry[i].at);
+		if (entry == NULL)
+			break;
+		*entry = newer->entry[i];
+	}
+	supersede(list);
+}
+
 /* A copy of the line or statement that is being read, in the place of the last one. */
 struct piece {
 	char *text;
@@ -154,6 +170,7 @@ void lease_import_dnsmasq(
 	while ((line = next_line(&piece, &text)) != NULL) {
 		at.line++;
 		/* From the DUID on, they are leases of DHCPv6. */
+		ret_list->ipv6_count += v6 && isdigit((unsigned char)line[0]);
 		v6 |= strncmp(line, "duid ", 5) == 0;
 		if (line[0] == '\0' || v6)
 			continue;
@@ -225,8 +242,9 @@ static bool kea_line(
 	/* A lease for ever is written as one of 2^32 - 1 s. */
 	if (strcmp(cell[KEA_LIFETIME], "4294967295") == 0)
 		entry->expires_s = LEASE_IMPORT_ENDLESS;
-	/* 0: leased; 1: declined, 2: reclaimed. Their hardware address may be gone. */
-	entry->active = state == 0;
+	/* 0: leased; 1: declined, 2: reclaimed. Their hardware address may be gone. A lifetime of 0
+	 * deletes the lease. */
+	entry->active = state == 0 && strcmp(cell[KEA_LIFETIME], "0") != 0;
 	if (!set_mac(im, entry, cell[KEA_HWADDR]) && entry->active)
 		return false;
 	size_t length = strlen(cell[KEA_HOSTNAME]);
@@ -409,7 +427,7 @@ static bool begins_with_any(const char *text, const char *const *words)
 static struct lease_entry *dhcpd_block(
 	struct import *im, const char *statement, struct import_at at, struct lease_list *list)
 {
-	static const char *const quiet[] = {"failover ", "ia-na ", "ia-ta ", "ia-pd ", NULL};
+	static const char *const ipv6[] = {"ia-na ", "ia-ta ", "ia-pd ", NULL};
 	char ip[TEXT_IP4_BYTES];
 	struct lease_entry *entry;
 	uint32_t address;
@@ -420,7 +438,9 @@ static struct lease_entry *dhcpd_block(
 			entry->ip = address;
 		return entry;
 	}
-	if (!begins_with_any(statement, quiet))
+	if (begins_with_any(statement, ipv6))
+		list->ipv6_count++;
+	else if (strncmp(statement, "failover ", 9) != 0)
 		import_remark(im, IMPORT_LEFT_OUT, at, NULL, "no lease of dhcpd");
 	return NULL;
 }

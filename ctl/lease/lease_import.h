@@ -2,7 +2,7 @@
  *
  *   dnsmasq  dnsmasq.leases: EXPIRES MAC IP NAME CLIENT-ID, times in seconds since 1970, 0: endless
  *   dhcpd    dhcpd.leases: blocks, a journal; times in UTC
- *   kea      kea-leases4.csv: a journal; its .1, .2 files are older parts of it
+ *   kea      kea-leases4.csv: a journal; older parts of it are in other files (lease_files.h)
  */
 #ifndef CTL_LEASE_LEASE_IMPORT_H
 #define CTL_LEASE_LEASE_IMPORT_H
@@ -30,7 +30,8 @@ struct lease_entry {
 struct lease_list {
 	struct lease_entry *entry; /* import's memory */
 	size_t count, capacity;
-	bool is_cut; /* the file has more: what it says last of a lease is not known */
+	size_t ipv6_count; /* DHCPv6 leases, which are left out */
+	bool is_cut;       /* the file has more: what it says last of a lease is not known */
 };
 
 /* What matters of a subnet of the cluster. */
@@ -50,6 +51,10 @@ void lease_import_dhcpd(
 	struct import *im, const char *path, const char *text, struct lease_list *ret_list);
 void lease_import_kea(
 	struct import *im, const char *path, const char *text, struct lease_list *ret_list);
+
+/* Add the entries of a newer file of the same server. The list may be all zeros. */
+void lease_import_append(
+	struct import *im, struct lease_list *list, const struct lease_list *newer);
 
 /* Is it one to take over at `now_s`? */
 bool lease_entry_runs(const struct lease_entry *entry, uint64_t now_s);

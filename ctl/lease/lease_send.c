@@ -350,11 +350,15 @@ static void tell(const struct sender *sender, const struct lease_list *list)
 		if (is_refused && told <= LEASE_TOLD_MAX)
 			fprintf(sender->ctl->err, "%s:%u: %s: %s\n", entry->at.file, entry->at.line,
 				text_ip4_format(entry->ip, ip), parcel->why);
-		if (entry->newer != NULL && told <= LEASE_TOLD_MAX)
+		if (entry->newer != NULL && told <= LEASE_TOLD_MAX) {
+			bool is_same_file = entry->newer->at.file == entry->at.file;
 			fprintf(sender->ctl->err,
-				"%s:%u: %s: left out: its machine has %s since (line %u)\n",
+				"%s:%u: %s: left out: its machine has %s since (line %u%s%s)\n",
 				entry->at.file, entry->at.line, text_ip4_format(entry->ip, ip),
-				text_ip4_format(entry->newer->ip, newer), entry->newer->at.line);
+				text_ip4_format(entry->newer->ip, newer), entry->newer->at.line,
+				is_same_file ? "" : " of ",
+				is_same_file ? "" : entry->newer->at.file);
+		}
 		parcel += is_sent;
 	}
 	if (told > LEASE_TOLD_MAX)
