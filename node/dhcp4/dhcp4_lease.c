@@ -70,10 +70,21 @@ static bool is_known_lease(const struct dhcp4_step *step, uint32_t ip, struct le
 	return granted_ms != MODEL_BOOTP_MS && now_ms < ret_lease->started_ms + granted_ms / 4;
 }
 
-/* The address that a REQUEST without one means (FIELD 13); 0: none is known. */
-static uint32_t own_address(const struct dhcp4_step *step)
+/* The address that a REQUEST is for. One that names none means the address that was offered, else the
+ * client's last one (FIELD 13); 0: none is known. */
+static uint32_t requested_address(const struct dhcp4_step *step)
 {
 	struct lease lease;
+	Pxe__ClientInfo who;
+	if (step->request->wanted_ip != 0)
+		return step->request->wanted_ip;
+	uint32_t from_reserve = dhcp4_reserve_offered(step);
+	if (from_reserve != 0 && (step->view->isolated || dhcp4_reserve_leases(step)))
+		return from_reserve;
+	dhcp4_step_who(step, &who);
+	uint32_t ip = model_offered_ip(step->view->model, step->subnet, &who, step->view->now_ms);
+	if (ip != 0 || from_reserve != 0)
+		return ip != 0 ? ip : from_reserve;
 	return dhcp4_step_lease(step, &lease) ? lease.ip : 0;
 }
 
@@ -125,7 +136,7 @@ bool dhcp4_lease_is_for_log(const struct dhcp4_step *step)
 			request->stage != DHCP4_STAGE_INIT_REBOOT &&
 			request->stage != DHCP4_STAGE_REBINDING))
 		return false;
-	uint32_t ip = request->wanted_ip != 0 ? request->wanted_ip : own_address(step);
+	uint32_t ip = requested_address(step);
 	return !is_known_lease(step, ip, &lease) ||
 	       (leads && step->view->now_ms < lease.started_ms + DHCP4_LEASE_NEWS_MS);
 }
@@ -275,8 +286,11 @@ static const char *local_refusal(const struct dhcp4_step *step, uint32_t ip)
 
 static void answer_request(struct dhcp4_step *step)
 {
-	const struct dhcp4_request *request = step->request;
-	uint32_t ip = request->wanted_ip != 0 ? request->wanted_ip : own_address(step);
+	/* Another node may have made an offer that our state does not have yet. */
+	if (step->request->wanted_ip == 0 && step->view->has_quorum && !is_confirmed(step) &&
+		dhcp4_wait_for_word(step))
+		return;
+	uint32_t ip = requested_address(step);
 	if (ip == 0) {
 		dhcp4_step_drop(step, DHCP4_COUNT_DROP_UNKNOWN);
 		return;

@@ -18,6 +18,15 @@ bool dhcp4_reserve_knows(const struct dhcp4_step *step, uint32_t ip)
 	return reserve_knows(step->view->reserve, &step->view->reserve_view, &who, ip);
 }
 
+uint32_t dhcp4_reserve_offered(const struct dhcp4_step *step)
+{
+	Pxe__ClientInfo who;
+	if (!has_reserve(step))
+		return 0;
+	dhcp4_step_who(step, &who);
+	return reserve_offered_ip(step->view->reserve, &step->view->reserve_view, &who);
+}
+
 bool dhcp4_reserve_leases(const struct dhcp4_step *step)
 {
 	Pxe__ClientInfo who;

@@ -199,6 +199,8 @@ void dhcp4_ask_remember(struct dhcp4_step *step, uint32_t ip, bool is_for_all);
 /* ---- dhcp4_reserve.c */
 /* Was the address leased or offered to the client by us alone? */
 bool dhcp4_reserve_knows(const struct dhcp4_step *step, uint32_t ip);
+/* The address that we offered to the client from our reserve; 0: none. */
+uint32_t dhcp4_reserve_offered(const struct dhcp4_step *step);
 /* DISCOVER: does the client lease an address of us alone? */
 bool dhcp4_reserve_leases(const struct dhcp4_step *step);
 /* With the quorum: does our own reserve serve a client for whom the pool has nothing? One that

@@ -237,6 +237,17 @@ bool reserve_offer(struct reserve *reserve, const struct reserve_view *view,
 	return true;
 }
 
+uint32_t reserve_offered_ip(
+	struct reserve *reserve, const struct reserve_view *view, const Pxe__ClientInfo *who)
+{
+	struct reserve_client client;
+	if (reserve->table.offered_count == 0 || !reserve_client_of(who, &client))
+		return 0;
+	const struct reserve_offered *offered =
+		reserve_table_offered_to(&reserve->table, &client, view->boot_ms);
+	return offered != NULL ? offered->ip : 0;
+}
+
 void reserve_on_selected(struct reserve *reserve, const struct reserve_view *view,
 	const Pxe__ClientInfo *who, uint32_t ip)
 {

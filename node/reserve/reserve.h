@@ -74,6 +74,9 @@ int reserve_load(struct reserve *reserve, const uint8_t *value, size_t value_byt
 bool reserve_offer(struct reserve *reserve, const struct reserve_view *view,
 	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, uint32_t wanted_ip, uint32_t asked_s,
 	struct reserve_grant *ret_grant);
+/* The address that reserve_offer() keeps for the client; 0: none. */
+uint32_t reserve_offered_ip(
+	struct reserve *reserve, const struct reserve_view *view, const Pxe__ClientInfo *who);
 /* The client has taken the offer of `ip`, from whomever: another address that we keep for it is
  * free again. */
 void reserve_on_selected(struct reserve *reserve, const struct reserve_view *view,

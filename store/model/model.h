@@ -256,6 +256,10 @@ bool model_lease_of_client(const struct model *model, const char *subnet, const 
 /* The same of those that are bound and run at now_ms. */
 bool model_binding_of_client(const struct model *model, const char *subnet, const uint8_t *client,
 	size_t client_bytes, uint64_t now_ms, struct lease *ret_lease);
+/* The address that the client was offered last on this link, as far as the state shows it; 0: it has
+ * neither an offer nor a running lease. */
+uint32_t model_offered_ip(const struct model *model, const Pxe__Subnet *link,
+	const Pxe__ClientInfo *who, uint64_t now_ms);
 /* The address that a reservation gives this client in this subnet; 0: none. */
 uint32_t model_reserved_ip(
 	const struct model *model, const Pxe__Subnet *subnet, const Pxe__ClientInfo *who);

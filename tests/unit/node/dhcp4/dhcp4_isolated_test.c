@@ -131,6 +131,19 @@ static void a_new_client_is_served_from_the_reserve(void **state) /* [P3] [R1] *
 	take(node, &ask, ip);
 }
 
+static void a_request_without_an_address_takes_the_offer(void **state) /* FIELD 13 */
+{
+	struct node *node = *state;
+	struct ask ask = {.client = 1, .xid = 7};
+	node_give(node, 1, 20);
+	isolate(node);
+	uint32_t ip = discover(node, &ask);
+	ask.unicast = true; /* so that the node need not wait for its turn */
+	make_durable(node, request(node, &ask, 0));
+	rig_expect_reply(&node->rig, DHCP4_ACK);
+	assert_int_equal(node->rig.reply.header.yiaddr, ip);
+}
+
 static void no_ack_leaves_before_its_entry_is_durable(void **state) /* [R2] */
 {
 	struct node *node = *state;
@@ -744,6 +757,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(a_new_client_is_served_from_the_reserve),
+		TEST(a_request_without_an_address_takes_the_offer),
 		TEST(a_removed_node_answers_nobody),
 		TEST(no_ack_leaves_before_its_entry_is_durable),
 		TEST(a_slow_disk_shortens_the_time_told),

@@ -181,6 +181,35 @@ static void request_without_any_address_means_the_own_binding(void **state) /* F
 	assert_int_equal(rig->reply.header.yiaddr, ip);
 }
 
+/* DISCOVER, then a REQUEST that names no address. Returns the address of both replies. */
+static uint32_t take_offer_blindly(struct rig *rig, unsigned client, uint32_t server)
+{
+	struct ask ask = {.type = DHCP4_DISCOVER, .client = client};
+	rig_pass(rig, 1000);
+	rig_settle(rig);
+	assert_true(rig_ask(rig, &ask));
+	uint32_t ip = rig->reply.header.yiaddr;
+	ask = (struct ask){.type = DHCP4_REQUEST, .client = client, .server = server};
+	assert_true(rig_ask(rig, &ask));
+	rig_expect_reply(rig, DHCP4_ACK);
+	assert_int_equal(rig->reply.header.yiaddr, ip);
+	return ip;
+}
+
+static void request_without_any_address_gets_what_was_offered(void **state) /* FIELD 13 */
+{
+	struct rig *rig = *state;
+	rig_lease(rig, 1);
+	rig_host(rig, "reserved", 1, IP(10, 0, 0, 60), false);
+	assert_int_equal(take_offer_blindly(rig, 1, RIG_SERVER_IP), IP(10, 0, 0, 60));
+	rig_host(rig, "reserved", 1, 0, false);
+	assert_in_range(take_offer_blindly(rig, 1, 0), IP(10, 0, 0, 100), IP(10, 0, 0, 199));
+	rig_lease(rig, 2);
+	rig_pool(rig, "lab", "lab", IP(10, 0, 0, 200), IP(10, 0, 0, 209));
+	assert_in_range(
+		take_offer_blindly(rig, 2, RIG_SERVER_IP), IP(10, 0, 0, 200), IP(10, 0, 0, 209));
+}
+
 static void ciaddr_beside_option_50_is_not_believed(void **state) /* FIELD 8 */
 {
 	struct rig *rig = *state;
@@ -260,6 +289,7 @@ int main(void)
 		TEST(renewing_by_unicast_is_answered_to_ciaddr),
 		TEST(rebinding_by_broadcast_extends),
 		TEST(request_without_any_address_means_the_own_binding),
+		TEST(request_without_any_address_gets_what_was_offered),
 		TEST(ciaddr_beside_option_50_is_not_believed),
 		TEST(release_ends_the_lease_without_an_answer),
 		TEST(release_by_a_stranger_is_dropped),
