@@ -5,6 +5,7 @@
 #include "ctl/object/doubt.h"
 #include "ctl/talk/client.h"
 #include "proto/msg/event_text.h"
+#include "proto/rule/nbp.h"
 
 #include <string.h>
 
@@ -100,9 +101,8 @@ static void check_profile(struct needs *needs, const Pxe__Profile *profile)
 	if (strcmp(profile->image, needs->image) != 0 || !has_files(needs, &needs->current))
 		return;
 	doubt_files(profile, needs->current, on_missing, needs);
-	/* A loader may also be a URL, or a file on another server. */
-	for (size_t i = 0; profile->next_server_ip.len == 0 && i < profile->n_loaders; i++)
-		if (strstr(profile->loaders[i]->path, "://") == NULL)
+	for (size_t i = 0; i < profile->n_loaders; i++)
+		if (!nbp_is_remote(profile, profile->loaders[i]->path))
 			check_path(needs, profile->loaders[i]->path);
 	check_texts(needs, profile, "{{image_url}}/");
 	check_texts(needs, profile, "{{image}}/");

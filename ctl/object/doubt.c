@@ -1,6 +1,7 @@
 #include "ctl/object/doubt.h"
 
 #include "proto/cred/suggest.h"
+#include "proto/msg/msg_ip4.h"
 #include "proto/rule/field.h"
 #include "proto/rule/initrd.h"
 #include "proto/wire/text.h"
@@ -88,12 +89,48 @@ static void doubt_profile(const Pxe__Profile *profile, doubt_tell *tell, void *c
 		tell(ctx, "kernel", 0, text);
 }
 
+static void doubt_gateways(const Pxe__Subnet *subnet, doubt_tell *tell, void *ctx)
+{
+	uint32_t network = msg_ip4_get(subnet->network_ip);
+	char text[DOUBT_BYTES], address[TEXT_IP4_BYTES], cidr[TEXT_CIDR4_BYTES];
+
+	for (size_t i = 0; i <= subnet->n_more_gateway_ip; i++) {
+		uint32_t ip =
+			msg_ip4_get(i == 0 ? subnet->gateway_ip : subnet->more_gateway_ip[i - 1]);
+		if (ip == 0 || (ip & text_ip4_mask(subnet->prefix_len)) == network)
+			continue;
+		snprintf(text, sizeof text,
+			"gateway %s is outside %s: it must be on the same link, and some clients "
+			"ignore it; correct it unless that is meant",
+			text_ip4_format(ip, address),
+			text_cidr4_format(network, subnet->prefix_len, cidr));
+		tell(ctx, i == 0 ? "gateway_ip" : "more_gateway_ip", i == 0 ? 0 : i - 1, text);
+	}
+}
+
+bool doubt_is_gateway(const Pxe__Subnet *subnet, uint32_t ip, char ret_text[DOUBT_BYTES])
+{
+	bool is_gateway = msg_ip4_get(subnet->gateway_ip) == ip;
+	char address[TEXT_IP4_BYTES];
+
+	for (size_t i = 0; i < subnet->n_more_gateway_ip; i++)
+		is_gateway = is_gateway || msg_ip4_get(subnet->more_gateway_ip[i]) == ip;
+	if (!is_gateway || ip == 0)
+		return false;
+	snprintf(ret_text, DOUBT_BYTES,
+		"address %s is a gateway of subnet %s: reserve it only for the router itself",
+		text_ip4_format(ip, address), subnet->name);
+	return true;
+}
+
 void doubt_object(const ProtobufCMessage *object, doubt_tell *tell, void *ctx)
 {
 	assert(object != NULL && tell != NULL);
 	doubt_lease(object, tell, ctx);
 	if (object->descriptor == &pxe__group__descriptor)
 		doubt_match(((const Pxe__Group *)(const void *)object)->match, tell, ctx);
+	if (object->descriptor == &pxe__subnet__descriptor)
+		doubt_gateways((const Pxe__Subnet *)(const void *)object, tell, ctx);
 	if (object->descriptor == &pxe__profile__descriptor)
 		doubt_profile((const Pxe__Profile *)(const void *)object, tell, ctx);
 }

@@ -28,6 +28,9 @@ void doubt_file(const char *path, const Pxe__ImageVersion *version, const char *
 /* As the nodes find it: by its path, or the only one that differs from it in case. NULL: none. */
 const Pxe__ImageFile *doubt_find_file(const Pxe__ImageVersion *version, const char *path);
 
+/* True, with a warning for a host that reserves it, if the address is one of the subnet's gateways. */
+bool doubt_is_gateway(const Pxe__Subnet *subnet, uint32_t ip, char ret_text[DOUBT_BYTES]);
+
 /* By its name. */
 bool doubt_is_iso(const char *path);
 /* True, with what to write instead, if the profile's kernel is an ISO. */

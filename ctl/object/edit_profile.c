@@ -3,6 +3,7 @@
 
 #include "ctl/object/edit_iso.h"
 #include "ctl/object/value.h"
+#include "proto/rule/nbp.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -49,7 +50,8 @@ static bool boots_anything(const Pxe__Profile *profile)
 {
 	return profile->local || profile->kernel[0] != '\0' || profile->script[0] != '\0' ||
 	       profile->grub_script[0] != '\0' || profile->pxelinux_script[0] != '\0' ||
-	       profile->iso[0] != '\0' || profile->n_loaders > 0 || profile->menu != NULL;
+	       profile->iso[0] != '\0' || profile->n_loaders > 0 || profile->menu != NULL ||
+	       nbp_names_server(profile);
 }
 
 int edit_profile(struct ctl *ctl, const struct invocation *in, Pxe__Profile *profile)

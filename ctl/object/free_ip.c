@@ -71,6 +71,8 @@ static void take_cluster(struct taken *taken, const Pxe__Settings *settings)
 static void take_gateway(struct taken *taken, const Pxe__Subnet *subnet)
 {
 	take(taken, msg_ip4_get(subnet->gateway_ip));
+	for (size_t i = 0; i < subnet->n_more_gateway_ip; i++)
+		take(taken, msg_ip4_get(subnet->more_gateway_ip[i]));
 }
 
 /* All that no host may be given, sorted. */

@@ -6,6 +6,7 @@
 #include "ctl/object/variable_need.h"
 #include "ctl/talk/client.h"
 #include "ctl/talk/show.h"
+#include "proto/msg/msg_ip4.h"
 #include "proto/rule/rule.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
@@ -27,9 +28,26 @@ void object_notes_of_any(struct ctl *ctl, const ProtobufCMessage *object)
 	doubt_object(object, note_doubt, ctl);
 }
 
+static void note_gateways(struct ctl *ctl, const Pxe__Host *host)
+{
+	char text[DOUBT_BYTES];
+	Pxe__ObjectList *list;
+
+	if (client_try_list(ctl, PXE__OBJECT_KIND__OBJECT_SUBNET, "", &list, text, sizeof text) !=
+		CTL_OK)
+		return;
+	for (size_t i = 0; i <= host->n_more_ip; i++) {
+		uint32_t ip = msg_ip4_get(i == 0 ? host->ip : host->more_ip[i - 1]);
+		for (size_t j = 0; j < list->n_subnets; j++)
+			if (doubt_is_gateway(list->subnets[j], ip, text))
+				ctl_note(ctl, "warning: %s", text);
+	}
+	pxe__object_list__free_unpacked(list, NULL);
+}
+
 /* A reservation of an address that another machine still holds is in order, but no surprise is
  * wanted. */
-void object_notes_of_host(struct ctl *ctl, const Pxe__Host *host)
+static void note_lease(struct ctl *ctl, const Pxe__Host *host)
 {
 	char ip[SHOW_BYTES], mac[SHOW_BYTES], when[SHOW_BYTES], text[256];
 	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
@@ -37,8 +55,6 @@ void object_notes_of_host(struct ctl *ctl, const Pxe__Host *host)
 	const Pxe__ObjectList *list;
 	Pxe__AdminReply *reply;
 
-	if (host->ip.len == 0 || ctl->quiet)
-		return;
 	query.kind = PXE__OBJECT_KIND__OBJECT_LEASE;
 	query.name = (char *)show_ip(&host->ip, ip);
 	request.body_case = PXE__ADMIN_REQUEST__BODY_LIST;
@@ -61,6 +77,14 @@ void object_notes_of_host(struct ctl *ctl, const Pxe__Host *host)
 		}
 	}
 	pxe__admin_reply__free_unpacked(reply, NULL);
+}
+
+void object_notes_of_host(struct ctl *ctl, const Pxe__Host *host)
+{
+	if (host->ip.len > 0 && !ctl->quiet) {
+		note_gateways(ctl, host);
+		note_lease(ctl, host);
+	}
 }
 
 /* A profile may come before its image; a mistyped name looks the same. */

@@ -5,6 +5,7 @@
 #include "proto/cred/suggest.h"
 #include "proto/rule/rule.h"
 #include "proto/value/identity.h"
+#include "proto/wire/dhcp4.h"
 #include "proto/wire/dhcp4_names.h"
 #include "proto/wire/text.h"
 
@@ -331,9 +332,14 @@ static void read_ip(struct value_in *in, const struct field *field, const struct
 	bool is_none = value->kind == YAML_TEXT &&
 		       (in->edits ? !field->needed && strcmp(value->text, "0.0.0.0") == 0
 				  : value->text[0] == '\0');
+	bool is_list =
+		value->kind == YAML_TEXT ? strchr(value->text, ',') != NULL : value->count > 1;
 
 	if (is_none)
 		edit_set_bytes(at, NULL, 0);
+	else if (is_list && field->dhcp == DHCP4_ROUTERS)
+		value_bad(in, value, "give one gateway here, and the other routers as %s",
+			in->edits ? "--more-gateways" : "more_gateways");
 	else if (get_ip(in, value, &ip))
 		edit_set_ip(at, ip);
 }

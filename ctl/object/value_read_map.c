@@ -3,6 +3,7 @@
 
 #include "ctl/object/edit_field.h"
 #include "proto/cred/suggest.h"
+#include "proto/rule/nbp.h"
 #include "proto/rule/rule.h"
 #include "proto/template/template_names.h"
 #include "proto/wire/dhcp4_value.h"
@@ -248,6 +249,9 @@ static bool is_pair_name(
 {
 	char full[RULE_NAME_MAX + 8];
 
+	if (field->type == FIELD_LOADERS && field->of == OF_PROFILE &&
+		nbp_is_client_kind(key->text))
+		return true;
 	if (field->type == FIELD_ARCHS || field->type == FIELD_LOADERS)
 		return value_check_arch(in, key, key->text);
 	if (!in->edits)

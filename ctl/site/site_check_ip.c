@@ -2,6 +2,7 @@
  */
 #include "ctl/site/site_check.h"
 
+#include "ctl/object/doubt.h"
 #include "ctl/object/objects.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/rule.h"
@@ -165,18 +166,25 @@ static void check_reservation(struct site_view *view, const struct site_object *
 	const struct yaml_node *node = site_item_node(object, "ip", index);
 	const struct site_object *subnet = site_span_find(&view->subnets, ip);
 	const struct site_object *pool = site_span_find(&view->pools, ip);
-	char text[TEXT_IP4_BYTES];
+	char text[TEXT_IP4_BYTES], doubt[DOUBT_BYTES];
+	bool is_gateway = subnet != NULL && doubt_is_gateway(subnet_in(subnet), ip, doubt);
 
 	see_ip(view, object, node, ip);
 	text_ip4_format(ip, text);
-	if (object->node == NULL)
+	if (object->node == NULL) {
+		if (is_gateway && subnet->node != NULL)
+			site_warn(view->site, site_key_node(subnet, "gateway"), "host %s: %s",
+				object->name, doubt);
 		return;
+	}
 	if (subnet == NULL) {
 		if (knows && !object->broken)
 			site_miss(view, node, "address %s is in no subnet", text);
 	} else if (edge_of(subnet, ip) != NULL) {
 		site_error(view->site, node, "address %s is the %s of subnet %s", text,
 			edge_of(subnet, ip), subnet->name);
+	} else if (is_gateway) {
+		site_warn(view->site, node, "%s", doubt);
 	} else if (pool != NULL && !objects_is_excluded(pool_in(pool), ip)) {
 		site_warn(view->site, node,
 			"address %s lies in pool %s: it works, but the pool has one address less",
@@ -213,11 +221,6 @@ static void check_hosts(struct site_view *view)
 	for (size_t i = 0; i < view->count; i++) {
 		const struct site_object *object = view->objects[i];
 		const Pxe__Host *host = (const Pxe__Host *)(const void *)object->message;
-		if (object->kind == SITE_SUBNET && subnet_in(object)->gateway_ip.len > 0) {
-			see_ip(view, object,
-				object->node == NULL ? NULL : site_key_node(object, "gateway"),
-				msg_ip4_get(subnet_in(object)->gateway_ip));
-		}
 		if (object->kind != SITE_HOST)
 			continue;
 		if (host->ip.len > 0)
@@ -232,22 +235,38 @@ static void check_hosts(struct site_view *view)
 
 /* ---- addresses of the cluster */
 
-/* `whose` is one: no host has it, nor, unless a node may, a gateway. `node`: where the file says
- * so; NULL: it does not. */
-static void check_own(struct site_view *view, uint32_t ip, const char *whose, bool is_service,
-	const struct yaml_node *node)
+/* `whose` is one: no host has it. `node`: where the file says so; NULL: it does not. */
+static void check_own(
+	struct site_view *view, uint32_t ip, const char *whose, const struct yaml_node *node)
 {
 	char what[WHAT_BYTES], text[TEXT_IP4_BYTES];
 	const struct site_seen *seen;
 
 	snprintf(what, sizeof what, "address %s", text_ip4_format(ip, text));
 	seen = site_seen(view, what);
-	if (ip == 0 || seen == NULL || (!is_service && seen->object->kind != SITE_HOST))
+	if (ip == 0 || seen == NULL)
 		return;
 	node = seen->node != NULL ? seen->node : node;
 	if (node != NULL) {
 		site_error(view->site, node, "address %s of %s %s is %s: choose another", text,
 			site_kind_noun(seen->object->kind), seen->object->name, whose);
+	}
+}
+
+/* A node may be a gateway, but a service address may not. Otherwise as check_own(). */
+static void check_shared(
+	struct site_view *view, uint32_t ip, const char *whose, const struct yaml_node *node)
+{
+	const struct site_object *subnet = site_span_find(&view->subnets, ip);
+	char doubt[DOUBT_BYTES], text[TEXT_IP4_BYTES];
+
+	check_own(view, ip, whose, node);
+	if (subnet == NULL || !doubt_is_gateway(subnet_in(subnet), ip, doubt))
+		return;
+	node = subnet->node != NULL ? site_key_node(subnet, "gateway") : node;
+	if (node != NULL) {
+		site_error(view->site, node, "address %s of subnet %s is %s: choose another",
+			text_ip4_format(ip, text), subnet->name, whose);
 	}
 }
 
@@ -287,7 +306,7 @@ static void check_service(struct site_view *view, uint32_t ip, const struct yaml
 	const struct site_rest *rest = view->rest;
 	char text[TEXT_IP4_BYTES];
 
-	check_own(view, ip, "a service address", true, node);
+	check_shared(view, ip, "a service address", node);
 	check_prefix(view, node, subnet);
 	text_ip4_format(ip, text);
 	if (subnet != NULL && edge_of(subnet, ip) != NULL &&
@@ -332,17 +351,17 @@ static void check_cluster(struct site_view *view)
 	for (size_t i = 0; rest != NULL && i < rest->now->n_service_ip; i++) {
 		uint32_t ip = msg_ip4_get(rest->now->service_ip[i]);
 		if (!has_service(settings, ip)) {
-			check_own(view, ip, "a service address until this file is applied", true,
-				NULL);
+			check_shared(
+				view, ip, "a service address until this file is applied", NULL);
 		}
 	}
 	if (settings != NULL) {
 		check_own(view, msg_ip4_get(settings->server_ip), "the cluster's server address",
-			false, given == NULL ? NULL : yaml_tree_get(given->node, "server_id"));
+			given == NULL ? NULL : yaml_tree_get(given->node, "server_id"));
 	}
 	for (size_t i = 0; rest != NULL && i < rest->member_count; i++) {
 		snprintf(whose, sizeof whose, "the address of node %.63s", rest->members[i]->name);
-		check_own(view, msg_ip4_get(rest->members[i]->serve_ip), whose, false, NULL);
+		check_own(view, msg_ip4_get(rest->members[i]->serve_ip), whose, NULL);
 	}
 }
 

@@ -3,6 +3,8 @@
 #include "node/boot/boot_choice.h"
 #include "node/boot/boot_service.h"
 #include "node/boot/boot_url.h"
+#include "proto/msg/msg_ip4.h"
+#include "proto/rule/nbp.h"
 #include "proto/wire/dhcp4_names.h"
 #include "proto/wire/text.h"
 
@@ -106,6 +108,25 @@ static void decide_none(struct boot_decision *decision, const char *why)
 	snprintf(decision->why, sizeof decision->why, "%s", why);
 }
 
+static void decide_loader(struct boot_decision *decision, const struct boot_loader *loader)
+{
+	decision->kind = BOOT_LOADER;
+	decision->remote = loader->remote;
+	snprintf(decision->file, sizeof decision->file, "%s", loader->path);
+}
+
+static void decide_file(const struct boot_source *source, const struct boot_choice *choice,
+	const char *file, struct boot_decision *decision)
+{
+	struct boot_loader loader;
+	char problem[256];
+
+	if (boot_loader_of_file(source, choice, file, &loader, problem, sizeof problem))
+		decide_loader(decision, &loader);
+	else
+		decide_none(decision, problem);
+}
+
 /* A ROM that is an iPXE, where the profile wants the cluster's own, or that cannot load a script by
  * HTTP (FIELD 38): that one comes by TFTP and then runs on the ROM's stack, which ends the loop.
  * Only undionly does so surely: any other iPXE would be sent round for ever. */
@@ -119,7 +140,7 @@ static bool decide_own_ipxe(const struct boot_source *source, const struct boot_
 	if (choice->profile == NULL || !(choice->profile->own_ipxe || client->no_http) || !bios ||
 		client->broadcast ||
 		!boot_loader_find(source, choice, client->arch, &loader, problem, sizeof problem) ||
-		strstr(loader.path, "undionly") == NULL)
+		loader.remote || strstr(loader.path, "undionly") == NULL)
 		return false;
 	decision->kind = BOOT_LOADER;
 	snprintf(decision->file, sizeof decision->file, "tftp://%s/%.400s",
@@ -127,33 +148,58 @@ static bool decide_own_ipxe(const struct boot_source *source, const struct boot_
 	return true;
 }
 
-/* iPXE gets its script, unless all that the profile has is another program for it to start. */
+/* iPXE gets its script, unless the profile names a file for iPXE, or has nothing but another program
+ * for it to start. */
 static void decide_ipxe(const struct boot_source *source, const struct boot_choice *choice,
 	const struct boot_client *client, const char *base, struct boot_decision *decision)
 {
 	struct boot_loader loader;
 	char problem[256];
+	const char *file = nbp_find(choice->profile, NBP_IPXE);
 
 	if (!choice->local && decide_own_ipxe(source, choice, client, decision))
 		return;
+	if (!choice->local && file != NULL) {
+		decide_file(source, choice, file, decision);
+		return;
+	}
 	decision->kind = choice->local ? BOOT_LOCAL : BOOT_SCRIPT;
 	script_url(choice, client, base, decision);
 	if (choice->local || boot_choice_has_script(choice, client->arch))
 		return;
-	if (!boot_loader_find(source, choice, client->arch, &loader, problem, sizeof problem)) {
+	if (!boot_loader_find(source, choice, client->arch, &loader, problem, sizeof problem))
 		decide_none(decision, problem);
-	} else if (!boot_is_ipxe_file(loader.path)) {
-		decision->kind = BOOT_LOADER;
-		snprintf(decision->file, sizeof decision->file, "%s", loader.path);
+	else if (loader.remote || !boot_is_ipxe_file(loader.path))
+		decide_loader(decision, &loader);
+}
+
+static void decide_http(
+	const struct boot_loader *loader, const char *base, struct boot_decision *decision)
+{
+	char encoded[BOOT_URL_PATH_BYTES];
+	int bytes;
+
+	if (loader->remote && !nbp_is_url(loader->path)) {
+		decide_none(decision,
+			"UEFI HTTP Boot needs a URL, but the profile's loader is on a TFTP server: "
+			"pxectl profile set NAME --loader uefi-x64-http=URL");
+		return;
 	}
+	decide_loader(decision, loader);
+	decision->kind = BOOT_HTTP;
+	if (loader->remote)
+		return;
+	bytes = snprintf(decision->file, sizeof decision->file, "%s/%s", base,
+		boot_url_path(loader->path, encoded));
+	if (bytes < 0 || (size_t)bytes >= sizeof decision->file)
+		decide_none(decision, "the path of the boot program is too long");
 }
 
 static void decide_rom(const struct boot_source *source, const struct boot_choice *choice,
 	const struct boot_client *client, const char *base, struct boot_decision *decision)
 {
 	struct boot_loader loader;
-	char problem[256], encoded[BOOT_URL_PATH_BYTES];
-	int bytes = 0;
+	char problem[256];
 
 	if (choice->local) {
 		decision->kind = BOOT_LOCAL;
@@ -163,16 +209,40 @@ static void decide_rom(const struct boot_source *source, const struct boot_choic
 		decide_none(decision, problem);
 		return;
 	}
-	if (client->is_http) {
-		decision->kind = BOOT_HTTP;
-		bytes = snprintf(decision->file, sizeof decision->file, "%s/%s", base,
-			boot_url_path(loader.path, encoded));
-	} else {
-		decision->kind = BOOT_LOADER;
-		bytes = snprintf(decision->file, sizeof decision->file, "%s", loader.path);
+	if (client->is_http)
+		decide_http(&loader, base, decision);
+	else
+		decide_loader(decision, &loader);
+}
+
+/* The next server is named unless the reply leads the client to the cluster. */
+static void decide_servers(const Pxe__Profile *profile, struct boot_decision *decision)
+{
+	if (profile == NULL)
+		return;
+	snprintf(decision->server_name, sizeof decision->server_name, "%s", profile->server_name);
+	if (decision->kind != BOOT_MENU && (decision->remote || decision->file[0] == '\0'))
+		decision->next_server_ip = msg_ip4_get(profile->next_server_ip);
+}
+
+void boot_decide_plain(const struct boot_source *source, const struct boot_client *client,
+	uint32_t server_ip, struct boot_decision *ret_decision)
+{
+	struct boot_client plain = *client;
+	struct boot_choice choice;
+
+	memset(ret_decision, 0, sizeof *ret_decision);
+	ret_decision->server_ip = server_ip;
+	plain.is_pxe = false;
+	plain.without_once = true;
+	boot_choose(source, &plain, &choice);
+	if (nbp_find(choice.profile, NBP_ANY) != NULL) {
+		snprintf(ret_decision->profile, sizeof ret_decision->profile, "%s",
+			choice.profile_name);
+		decide_file(source, &choice, boot_profile_loader(choice.profile, client->arch),
+			ret_decision);
 	}
-	if (bytes < 0 || (size_t)bytes >= sizeof decision->file)
-		decide_none(decision, "the path of the boot program is too long");
+	decide_servers(choice.profile, ret_decision);
 }
 
 /* Menus of UEFI firmware are broken in many ways (FIELD 31), U-Boot and Raspberry Pis have none:
@@ -225,4 +295,5 @@ void boot_decide(const struct boot_source *source, const struct boot_client *cli
 	} else {
 		decide_rom(source, &choice, client, base, ret_decision);
 	}
+	decide_servers(choice.profile, ret_decision);
 }

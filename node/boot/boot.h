@@ -9,7 +9,8 @@
  * time) the first item is booted at once. First program by architecture: profile's own loader, else
  * that of its chain (GRUB, shim, PXELINUX), else the cluster's setting, else the built-in table
  * (iPXE of the image "ipxe": bios undionly.kpxe, uefi-x64 snponly.efi ...). A client that is iPXE
- * already gets the script's URL (loop break). The configuration is reached through struct
+ * already gets the script's URL (loop break). A client that is not PXE gets a file only from a
+ * profile with a loader for "any" (proto/rule/nbp.h). The configuration is reached through struct
  * boot_source, so that the DHCP engine decides from the loop's model and the HTTP threads from the
  * durable state, with the same code.
  */
@@ -132,7 +133,10 @@ enum boot_kind {
 struct boot_decision {
 	enum boot_kind kind;
 	char file[512];
-	uint32_t server_ip; /* TFTP/HTTP server to name (siaddr), host order */
+	uint32_t server_ip;      /* the cluster's TFTP/HTTP server to name, host order */
+	bool remote;             /* `file` is not the cluster's */
+	uint32_t next_server_ip; /* siaddr instead of server_ip; 0: none */
+	char server_name[64];    /* sname; "": none */
 	char profile[64];
 	char host[64];            /* name of the known machine, "" unknown */
 	const Pxe__PxeMenu *menu; /* for BOOT_MENU: borrowed from the source; else NULL */
@@ -144,6 +148,10 @@ struct boot_decision {
  * goes on at the address's next holder (boot.c says more). Total. */
 void boot_decide(const struct boot_source *source, const struct boot_client *client,
 	uint32_t server_ip, uint16_t http_port, struct boot_decision *ret_decision);
+/* The same for a client that is not PXE: a switch, U-Boot, a running system. One-time boots are not
+ * for it, and it is no problem if its profile has nothing for it: then `profile` and `why` are "". */
+void boot_decide_plain(const struct boot_source *source, const struct boot_client *client,
+	uint32_t server_ip, struct boot_decision *ret_decision);
 /* The iPXE script for the client; heap (free()), never NULL: an unknown machine gets a script that
  * says so and exits. base_urls: "http://ip:port" of this node first, then of the other members (the
  * script tries the next one when one fails); a service address stands before them. */

@@ -1,6 +1,7 @@
 #include "node/boot/boot_check.h"
 
 #include "node/boot/boot_script.h"
+#include "proto/rule/nbp.h"
 #include "proto/wire/dhcp4_names.h"
 #include "store/model/table.h"
 
@@ -161,7 +162,7 @@ static bool check_loader(const struct check *check, const struct boot_choice *ch
 	if (boot_loader_find(&check->source, choice, arch, ret_loader, text, sizeof text)) {
 		snprintf(reference, sizeof reference, "%.*s", (int)strcspn(ret_loader->path, "/"),
 			ret_loader->path);
-		if (check_image(check, reference, &image, text))
+		if (ret_loader->remote || check_image(check, reference, &image, text))
 			return true;
 	}
 	snprintf(ret_cause, BOOT_CHECK_CAUSE_BYTES, "no boot loader: %.380s", text);
@@ -184,11 +185,37 @@ static bool check_named_loaders(const struct check *check, const struct boot_cho
 	return true;
 }
 
+/* The profile's files for "any" and "ipxe". */
+static bool check_client_loaders(const struct check *check, const struct boot_choice *choice,
+	char ret_cause[BOOT_CHECK_CAUSE_BYTES])
+{
+	static const char *const kinds[] = {NBP_ANY, NBP_IPXE};
+	struct boot_loader loader;
+
+	for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+		const char *file = nbp_find(choice->profile, kinds[i]);
+		if (file != NULL && !boot_loader_of_file(&check->source, choice, file, &loader,
+					    ret_cause, BOOT_CHECK_CAUSE_BYTES))
+			return false;
+	}
+	return true;
+}
+
 /* Does the profile ask for another boot program than iPXE? It may be NULL. */
 static bool has_chain(const Pxe__Profile *profile)
 {
 	return profile != NULL && profile->chain != PXE__CHAIN__CHAIN_DEFAULT &&
 	       profile->chain != PXE__CHAIN__CHAIN_IPXE;
+}
+
+/* A profile may serve iPXE alone, or name a server and no file. ROMs then get nothing, as meant. */
+static bool is_not_for_roms(const Pxe__Profile *profile, int32_t arch)
+{
+	return profile != NULL && !boot_profile_has_script(profile) && !has_chain(profile) &&
+	       (nbp_find(profile, NBP_IPXE) != NULL ||
+		       (profile->n_loaders == 0 && nbp_names_server(profile))) &&
+	       (arch >= 0 ? boot_profile_loader(profile, (uint16_t)arch) == NULL
+			  : profile->n_loaders == 0);
 }
 
 /* Finds an architecture that has a loader. If the profile asks for GRUB, shim or PXELINUX, the
@@ -225,6 +252,8 @@ static bool check_loaders(const struct check *check, const struct boot_choice *c
 	const Pxe__Settings *settings = choice->settings;
 	struct boot_loader loader;
 
+	if (is_not_for_roms(profile, arch))
+		return true;
 	if (arch >= 0) {
 		*ret_arch = (uint16_t)arch;
 		/* A BIOS ROM shows a menu by itself. */
@@ -316,7 +345,8 @@ static void report_use(const struct check *check, const struct use *use, struct 
 	if (choice->profile != NULL && choice->profile->menu != NULL &&
 		choice->profile->menu->n_items > 0 && !boot_profile_has_menu(choice->profile))
 		return; /* only its first item boots, which is a use of its own */
-	if (!check_loaders(check, choice, use->arch, &client.arch, cause))
+	if (!check_loaders(check, choice, use->arch, &client.arch, cause) ||
+		!check_client_loaders(check, choice, cause))
 		report_add(report, use, cause);
 	if (choice->profile != NULL && !check_files(check, &work, cause))
 		report_add(report, use, cause);

@@ -1,6 +1,7 @@
 #include "node/boot/boot_choice.h"
 
 #include "proto/rule/menu.h"
+#include "proto/rule/nbp.h"
 #include "proto/wire/dhcp4_names.h"
 #include "proto/wire/text.h"
 
@@ -149,7 +150,7 @@ static bool profile_is_empty(const Pxe__Profile *profile)
 {
 	return !profile->local && !boot_profile_has_script(profile) && profile->n_loaders == 0 &&
 	       profile->menu == NULL && !is_set(profile->grub_script) &&
-	       !is_set(profile->pxelinux_script);
+	       !is_set(profile->pxelinux_script) && !nbp_names_server(profile);
 }
 
 static void choose_builtin(struct boot_choice *choice)
@@ -215,6 +216,18 @@ static void tell_no_profile(struct boot_choice *choice)
 	}
 }
 
+/* The profile was changed after the boot was armed. That boot would never be claimed, and so would
+ * repeat for ever. */
+static void check_once_profile(struct boot_choice *choice)
+{
+	if (choice->is_once && choice->profile != NULL && !nbp_allows_once(choice->profile)) {
+		snprintf(choice->problem, sizeof choice->problem,
+			"profile %.63s has a loader on another server or for 'ipxe', so it cannot be "
+			"booted once: pxectl boot cancel %.63s",
+			choice->profile_name, choice->host->name);
+	}
+}
+
 /* A boot that has claimed its profile goes on with the version that it began with. */
 static void choose_once_image(struct boot_choice *choice)
 {
@@ -277,6 +290,7 @@ void boot_choose(const struct boot_source *source, const struct boot_client *cli
 		return;
 	}
 	choose_profile(source, ret_choice);
+	check_once_profile(ret_choice);
 	choose_once_image(ret_choice);
 	choose_recalled(source, client, ret_choice);
 }

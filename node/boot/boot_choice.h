@@ -75,7 +75,8 @@ bool boot_image_has(const struct boot_image *image, const char *path);
 
 /* The first program for an architecture. */
 struct boot_loader {
-	char path[BOOT_FILE_MAX]; /* IMAGE/PATH */
+	char path[BOOT_FILE_MAX]; /* IMAGE/PATH, unless it is remote */
+	bool remote;              /* a URL, or a name on the profile's next server */
 	char from[96];            /* "profile debian12", "cluster", "built in" */
 	bool own;                 /* the profile's own */
 	bool chain;               /* it starts the profile's kernel by itself, without iPXE */
@@ -83,6 +84,12 @@ struct boot_loader {
 /* False, with a line in ret_problem, if there is none or its image lacks it. */
 bool boot_loader_find(const struct boot_source *source, const struct boot_choice *choice,
 	uint16_t arch, struct boot_loader *ret_loader, char *ret_problem, size_t problem_bytes);
+/* The same for one file of the chosen profile's own loaders. */
+bool boot_loader_of_file(const struct boot_source *source, const struct boot_choice *choice,
+	const char *file, struct boot_loader *ret_loader, char *ret_problem, size_t problem_bytes);
+/* The profile's own file for the architecture, else its file for any client; NULL: it has neither.
+ * The profile may be NULL. */
+const char *boot_profile_loader(const Pxe__Profile *profile, uint16_t arch);
 /* "uefi-x64" for UEFI HTTP Boot too; "7" style text for a number without a name (in buffer). */
 const char *boot_arch_name(uint16_t arch, char buffer[32]);
 /* The file that is started as the profile's kernel. A kernel without an initrd may be a program

@@ -6,6 +6,7 @@
 #include "proto/msg/msg_ip4.h"
 #include "proto/msg/once_text.h"
 #include "proto/rule/args.h"
+#include "proto/rule/nbp.h"
 #include "proto/wire/dhcp4_names.h"
 #include "proto/wire/text.h"
 
@@ -334,6 +335,53 @@ static void explain_kernel(const struct boot_source *source, Pxe__BootExplanatio
 		boot_explain_line(explanation, "args", from, "%s", profile->args);
 }
 
+/* Where a decision sends the client, if that is not the cluster; each line once. */
+static void explain_servers(
+	Pxe__BootExplanation *explanation, const char *from, const struct boot_decision *decision)
+{
+	char text[TEXT_IP4_BYTES];
+
+	if (decision->next_server_ip != 0 && !is_told(explanation, "next server")) {
+		boot_explain_line(explanation, "next server", from, "%s",
+			text_ip4_format(decision->next_server_ip, text));
+	}
+	if (decision->server_name[0] != '\0' && !is_told(explanation, "server name"))
+		boot_explain_line(explanation, "server name", from, "%s", decision->server_name);
+}
+
+/* What the machine gets when it asks as no PXE client, and without an architecture. */
+static void explain_plain(const struct boot_source *source, Pxe__BootExplanation *explanation,
+	const struct boot_client *client, uint32_t server_ip)
+{
+	struct boot_client plain = *client;
+	struct boot_decision decision;
+	char from[96], text[TEXT_IP4_BYTES];
+
+	plain.arch = UINT16_MAX;
+	boot_decide_plain(source, &plain, server_ip, &decision);
+	snprintf(from, sizeof from, "profile %.63s", decision.profile);
+	if (decision.kind == BOOT_LOADER && nbp_is_url(decision.file)) {
+		boot_explain_line(explanation, "without PXE", from, "%s", decision.file);
+	} else if (decision.kind == BOOT_LOADER) {
+		boot_explain_line(explanation, "without PXE", from, "%s from %s", decision.file,
+			text_ip4_format(
+				decision.remote ? decision.next_server_ip : server_ip, text));
+	} else if (decision.why[0] != '\0') {
+		boot_explain_line(explanation, "problem", "without PXE", "%s", decision.why);
+	}
+}
+
+static void explain_ipxe(Pxe__BootExplanation *explanation, const struct boot_choice *choice,
+	const struct boot_decision *decision)
+{
+	bool has_file = nbp_find(choice->profile, NBP_IPXE) != NULL;
+
+	if (decision->kind == BOOT_SCRIPT || (has_file && decision->kind == BOOT_LOADER))
+		boot_explain_line(explanation, "script", "iPXE", "%s", decision->file);
+	else if (has_file && decision->kind == BOOT_NONE)
+		boot_explain_line(explanation, "problem", "iPXE", "%s", decision->why);
+}
+
 static void explain_programs(const struct boot_source *source, Pxe__BootExplanation *explanation,
 	const struct boot_client *client, const struct boot_choice *choice, uint32_t server_ip,
 	uint16_t http_port)
@@ -341,7 +389,7 @@ static void explain_programs(const struct boot_source *source, Pxe__BootExplanat
 	struct boot_client stage = *client;
 	struct boot_decision decision;
 	struct boot_loader loader;
-	char buffer[32], problem[256];
+	char buffer[32], problem[256], from[96];
 
 	if (choice->profile != NULL && choice->profile->chain != PXE__CHAIN__CHAIN_DEFAULT) {
 		static const char *const chains[] = {"", "iPXE", "GRUB", "shim, GRUB", "PXELINUX"};
@@ -375,10 +423,12 @@ static void explain_programs(const struct boot_source *source, Pxe__BootExplanat
 	} else {
 		boot_explain_line(explanation, "problem", "program", "%s", decision.why);
 	}
+	snprintf(from, sizeof from, "profile %.63s", decision.profile);
+	explain_servers(explanation, from, &decision);
 	stage.is_ipxe = true;
 	boot_decide(source, &stage, server_ip, http_port, &decision);
-	if (decision.kind == BOOT_SCRIPT)
-		boot_explain_line(explanation, "script", "iPXE", "%s", decision.file);
+	explain_ipxe(explanation, choice, &decision);
+	explain_servers(explanation, from, &decision);
 }
 
 Pxe__BootExplanation *boot_explain(const struct boot_source *source,
@@ -411,6 +461,7 @@ Pxe__BootExplanation *boot_explain(const struct boot_source *source,
 		if (boot_profile_has_menu(choice.profile))
 			explain_menu(explanation, choice.profile);
 	}
+	explain_plain(source, explanation, client, server_ip);
 	explanation->script = boot_script(source, client, base_urls, base_url_count);
 	return explanation;
 }

@@ -1,4 +1,5 @@
 #include "node/boot/boot_choice.h"
+#include "proto/rule/nbp.h"
 #include "proto/wire/dhcp4_names.h"
 
 #include <assert.h>
@@ -127,7 +128,7 @@ static void loader_pin(const struct boot_source *source, uint16_t arch, struct b
 	struct boot_image image;
 	int bytes;
 
-	if (!loader->own || slash == NULL || dhcp4_arch_is_http(arch))
+	if (!loader->own || loader->remote || slash == NULL || dhcp4_arch_is_http(arch))
 		return;
 	snprintf(pinned, sizeof pinned, "%.*s", (int)(slash - loader->path), loader->path);
 	if (!boot_image_find(source, pinned, &image, problem, sizeof problem))
@@ -137,23 +138,47 @@ static void loader_pin(const struct boot_source *source, uint16_t arch, struct b
 		memcpy(loader->path, pinned, (size_t)bytes + 1);
 }
 
+const char *boot_profile_loader(const Pxe__Profile *profile, uint16_t arch)
+{
+	const char *file = profile != NULL && arch != UINT16_MAX
+				   ? loader_of(profile->loaders, profile->n_loaders, arch)
+				   : NULL;
+
+	return file != NULL ? file : nbp_find(profile, NBP_ANY);
+}
+
+static bool loader_fill(
+	const struct boot_choice *choice, const char *file, bool remote, struct boot_loader *loader)
+{
+	int bytes = remote ? snprintf(loader->path, sizeof loader->path, "%s", file)
+			   : snprintf(loader->path, sizeof loader->path, "%s/%s",
+				     choice->image != NULL ? choice->image : "", file);
+
+	snprintf(loader->from, sizeof loader->from, "profile %.63s", choice->profile->name);
+	loader->own = true;
+	loader->remote = remote;
+	return bytes > 0 && (size_t)bytes < sizeof loader->path;
+}
+
+bool boot_loader_of_file(const struct boot_source *source, const struct boot_choice *choice,
+	const char *file, struct boot_loader *ret_loader, char *ret_problem, size_t problem_bytes)
+{
+	memset(ret_loader, 0, sizeof *ret_loader);
+	loader_fill(choice, file, nbp_is_remote(choice->profile, file), ret_loader);
+	return ret_loader->remote ||
+	       loader_check(source, ret_loader->path, ret_problem, problem_bytes);
+}
+
 static bool loader_own(const struct boot_choice *choice, uint16_t arch, struct boot_loader *loader)
 {
 	const Pxe__Profile *profile = choice->profile;
-	const char *path =
-		profile != NULL ? loader_of(profile->loaders, profile->n_loaders, arch) : NULL;
-	int bytes;
+	const char *file = boot_profile_loader(profile, arch);
 
+	if (file != NULL)
+		return loader_fill(choice, file, nbp_is_remote(profile, file), loader);
 	/* UEFI HTTP Boot loads an ISO into a RAM disk and boots that (UEFI 2.10 §24.7.3.1). */
-	if (path == NULL && boot_profile_boots_iso(profile) && dhcp4_arch_is_http(arch))
-		path = profile->iso;
-	if (path == NULL)
-		return false;
-	bytes = snprintf(loader->path, sizeof loader->path, "%s/%s",
-		choice->image != NULL ? choice->image : "", path);
-	snprintf(loader->from, sizeof loader->from, "profile %.63s", profile->name);
-	loader->own = true;
-	return bytes > 0 && (size_t)bytes < sizeof loader->path;
+	return boot_profile_boots_iso(profile) && dhcp4_arch_is_http(arch) &&
+	       loader_fill(choice, profile->iso, false, loader);
 }
 
 /* Is it there to start kernels, by its name? */
@@ -173,7 +198,9 @@ const char *boot_choice_kernel(const struct boot_choice *choice, uint16_t arch)
 
 	if (profile->n_initrd == 0 && dhcp4_arch_is_uefi(arch))
 		program = loader_of(profile->loaders, profile->n_loaders, arch);
-	return program != NULL && !starts_kernels(program) ? program : profile->kernel;
+	return program != NULL && !starts_kernels(program) && !nbp_is_remote(profile, program)
+		       ? program
+		       : profile->kernel;
 }
 
 bool boot_profile_has_own_shim(const Pxe__Profile *profile)
@@ -300,7 +327,8 @@ bool boot_loader_find(const struct boot_source *source, const struct boot_choice
 	if (loader_own(choice, known, ret_loader) ||
 		loader_of_rpi(source, choice, known, ret_loader) ||
 		(!by_ipxe && loader_of_chain(source, choice, name, ret_loader))) {
-		if (!loader_check(source, ret_loader->path, ret_problem, problem_bytes))
+		if (!ret_loader->remote &&
+			!loader_check(source, ret_loader->path, ret_problem, problem_bytes))
 			return false;
 		loader_pin(source, known, ret_loader);
 		return true;

@@ -132,11 +132,6 @@ static void fill_client(
 void dhcp4_boot_choose(const struct dhcp4_view *view, const struct dhcp4_request *request,
 	const struct model_levels *levels, uint32_t ip, struct boot_decision *ret_decision)
 {
-	ret_decision->kind = BOOT_NONE;
-	ret_decision->file[0] = '\0';
-	ret_decision->profile[0] = '\0';
-	ret_decision->why[0] = '\0';
-	ret_decision->menu = NULL;
 	struct boot_source source;
 	struct boot_client client;
 	boot_source_of_model(view->model, &source);
@@ -144,19 +139,22 @@ void dhcp4_boot_choose(const struct dhcp4_view *view, const struct dhcp4_request
 	client.now_ms = view->now_ms;
 	struct boot_service service;
 	bool has_service = !view->isolated && boot_service_of(&source, &client, &service);
-	ret_decision->server_ip = has_service ? service.ip : view->serve_ip;
-	if (!request->is_pxe && !request->is_http)
+	client.levels = levels;
+	if (!request->is_pxe && !request->is_http) {
+		boot_decide_plain(
+			&source, &client, has_service ? service.ip : view->serve_ip, ret_decision);
 		return;
+	}
 	uint16_t layer;
 	client.has_item = dhcp4_pxe_item(request, &client.item, &layer);
-	client.levels = levels;
 	snprintf(client.boot, sizeof client.boot, "%08x", request->message.header.xid);
 	if (has_service) {
 		boot_decide(&source, &client, service.ip, service.http_port, ret_decision);
 		return;
 	}
 	boot_decide(&source, &client, view->serve_ip, view->http_port, ret_decision);
-	if (ret_decision->kind != BOOT_LOADER && ret_decision->kind != BOOT_HTTP)
+	if (ret_decision->remote ||
+		(ret_decision->kind != BOOT_LOADER && ret_decision->kind != BOOT_HTTP))
 		return;
 
 	char image[MODEL_NAME_MAX + 1], digest[65];

@@ -12,8 +12,8 @@
 #include "node/boot/boot.h"
 #include "node/dhcp4/dhcp4_request.h"
 
-/* `ip`: the client's address, 0 unknown. For a client that does not boot from the network the
- * decision is BOOT_NONE without a reason; server_ip is told to all. */
+/* `ip`: the client's address, 0 unknown. For a client that is not PXE, see boot_decide_plain();
+ * server_ip is told to all. */
 void dhcp4_boot_choose(const struct dhcp4_view *view, const struct dhcp4_request *request,
 	const struct model_levels *levels, uint32_t ip, struct boot_decision *ret_decision);
 

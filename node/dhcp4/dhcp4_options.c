@@ -108,8 +108,7 @@ static bool is_engines_own(uint32_t code, bool boot_is_ours)
 	case DHCP4_VENDOR_INFO:
 	case DHCP4_VENDOR_CLASS:
 	case DHCP4_TFTP_SERVER:
-	case DHCP4_BOOT_FILE:
-	case DHCP4_IPXE: return boot_is_ours;
+	case DHCP4_BOOT_FILE: return boot_is_ours;
 	default: return false;
 	}
 }
@@ -124,10 +123,19 @@ static void put_settings(
 	put_text(options, DHCP4_DOMAIN_NAME, settings->domain, with_nul);
 }
 
+static void put_routers(struct dhcp4_options *options, const Pxe__Subnet *subnet)
+{
+	ProtobufCBinaryData routers[1 + RULE_SERVERS_MAX] = {subnet->gateway_ip};
+	size_t count = 1;
+	for (size_t i = 0; i < subnet->n_more_gateway_ip && i < RULE_SERVERS_MAX; i++)
+		routers[count++] = subnet->more_gateway_ip[i];
+	put_ips(options, DHCP4_ROUTERS, routers, count);
+}
+
 /* A subnet's own fields are options of its level. */
 static void put_subnet(struct dhcp4_options *options, const Pxe__Subnet *subnet, bool with_nul)
 {
-	put_ips(options, DHCP4_ROUTERS, &subnet->gateway_ip, 1);
+	put_routers(options, subnet);
 	put_ips(options, DHCP4_DNS_SERVERS, subnet->dns_ip, subnet->n_dns_ip);
 	put_text(options, DHCP4_DOMAIN_NAME, subnet->domain, with_nul);
 	if (subnet->mtu > 0 && subnet->mtu <= UINT16_MAX) {
@@ -297,6 +305,18 @@ void dhcp4_options_collect(const struct model_levels *levels, const Pxe__Subnet 
 	if (!boot_is_ours)
 		join_vendor(options);
 	join_vivso(options);
+}
+
+ProtobufCBinaryData dhcp4_options_given(const struct model_levels *levels, uint8_t code)
+{
+	for (size_t i = levels != NULL ? levels->count : 0; i > 0; i--) {
+		const struct model_level *level = &levels->level[i - 1];
+		for (size_t j = 0; j < level->option_count; j++)
+			if (level->options[j]->space == SPACE_DHCP &&
+				level->options[j]->code == code)
+				return level->options[j]->data;
+	}
+	return (ProtobufCBinaryData){0, NULL};
 }
 
 struct dhcp4_option_value *dhcp4_options_find(struct dhcp4_options *options, uint8_t code)

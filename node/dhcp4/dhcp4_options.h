@@ -47,6 +47,10 @@ struct dhcp4_options {
 void dhcp4_options_collect(const struct model_levels *levels, const Pxe__Subnet *subnet,
 	bool tell_name, bool with_nul, bool boot_is_ours, struct dhcp4_options *ret_options);
 
+/* One option of the DHCP space as the strongest level gives it; empty: none does. `levels` may be
+ * NULL. */
+ProtobufCBinaryData dhcp4_options_given(const struct model_levels *levels, uint8_t code);
+
 /* The value of the DHCP space that is not yet marked as sent; NULL: none. */
 struct dhcp4_option_value *dhcp4_options_find(struct dhcp4_options *options, uint8_t code);
 

@@ -1,5 +1,6 @@
 #include "node/dhcp4/dhcp4_pxe.h"
 
+#include "node/dhcp4/dhcp4_options.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/menu.h"
 #include "proto/wire/dhcp4_names.h"
@@ -15,6 +16,16 @@
 bool dhcp4_pxe_is_rom(const struct dhcp4_request *request)
 {
 	return request->is_pxe && !request->is_ipxe && !request->is_http;
+}
+
+bool dhcp4_pxe_is_boot_client(const struct dhcp4_request *request)
+{
+	return request->is_pxe || request->is_http;
+}
+
+uint32_t dhcp4_pxe_next_server(const struct boot_decision *decision)
+{
+	return decision->next_server_ip != 0 ? decision->next_server_ip : decision->server_ip;
 }
 
 bool dhcp4_pxe_has_file(const struct boot_decision *decision)
@@ -74,8 +85,11 @@ void dhcp4_pxe_header(const struct dhcp4_plan *plan, struct dhcp4_header *header
 {
 	if (plan->boot == NULL)
 		return;
-	/* For all: U-Boot and GRUB load from there, and do not say that they boot. */
-	header->siaddr = plan->boot->server_ip;
+	/* For all: U-Boot and GRUB load from there, and do not say that they boot. After a bare
+	 * offer UEFI asks port 4011 there, so that must be the cluster. */
+	header->siaddr =
+		is_bare_offer(plan) ? plan->boot->server_ip : dhcp4_pxe_next_server(plan->boot);
+	memcpy(header->sname, plan->boot->server_name, strlen(plan->boot->server_name));
 	size_t size = strlen(plan->boot->file);
 	if (dhcp4_pxe_has_file(plan->boot) && !is_bare_offer(plan) && size < DHCP4_FILE_BYTES)
 		memcpy(header->file, plan->boot->file, size);
@@ -144,9 +158,9 @@ static void put_use_file(const struct dhcp4_plan *plan, struct dhcp4_builder *bu
 static void put_files(const struct boot_decision *boot, struct dhcp4_builder *builder)
 {
 	char server[TEXT_IP4_BYTES];
-	dhcp4_build_cstring(
-		builder, DHCP4_TFTP_SERVER, text_ip4_format(boot->server_ip, server)); /* FIELD 5 */
-	dhcp4_build_cstring(builder, DHCP4_BOOT_FILE, boot->file);                     /* FIELD 3 */
+	text_ip4_format(dhcp4_pxe_next_server(boot), server);
+	dhcp4_build_cstring(builder, DHCP4_TFTP_SERVER, server);   /* FIELD 5 */
+	dhcp4_build_cstring(builder, DHCP4_BOOT_FILE, boot->file); /* FIELD 3 */
 }
 
 static void put_rom(const struct dhcp4_plan *plan, struct dhcp4_builder *builder)
@@ -166,19 +180,49 @@ static void put_rom(const struct dhcp4_plan *plan, struct dhcp4_builder *builder
 	put_files(plan->boot, builder);
 }
 
+/* A setting of ours, unless the site has its own value for it. */
+static void put_ipxe_default(
+	struct dhcp4_sub_builder *own, ProtobufCBinaryData site, uint8_t code, uint8_t value)
+{
+	const uint8_t *data;
+	size_t size;
+	if (!dhcp4_sub_find(DHCP4_SUB_VENDOR, site.data, site.len, code, &data, &size))
+		dhcp4_sub_put_u8(own, code, value);
+}
+
+/* The site's settings come last, as they may end with an end mark. Ours only save time, and give way
+ * if one option cannot hold both. */
+static void put_ipxe_settings(
+	struct dhcp4_sub_builder *own, ProtobufCBinaryData site, struct dhcp4_builder *builder)
+{
+	size_t own_bytes = own->size;
+	if (site.len > sizeof own->data - own_bytes) {
+		if (dhcp4_build_option_if_room(builder, DHCP4_IPXE, site.data, site.len))
+			return;
+	} else if (site.len > 0) {
+		memcpy(own->data + own_bytes, site.data, site.len);
+		if (dhcp4_build_option_if_room(
+			    builder, DHCP4_IPXE, own->data, own_bytes + site.len))
+			return;
+	}
+	if (own_bytes > 0)
+		dhcp4_build_option(builder, DHCP4_IPXE, own->data, own_bytes);
+}
+
 static void put_ipxe(const struct dhcp4_plan *plan, struct dhcp4_builder *builder)
 {
+	ProtobufCBinaryData site = dhcp4_options_given(plan->levels, DHCP4_IPXE);
 	struct dhcp4_sub_builder own = {.size = 0};
 	dhcp4_build_cstring(builder, DHCP4_BOOT_FILE, plan->boot->file);
 	if (plan->manner == DHCP4_MANNER_WHOLE)
 		/* No proxy DHCP here: saves iPXE two seconds of waiting for one (FIELD 39). */
-		dhcp4_sub_put_u8(&own, DHCP4_IPXE_NO_PXEDHCP, 1);
+		put_ipxe_default(&own, site, DHCP4_IPXE_NO_PXEDHCP, 1);
 	else
 		/* iPXE listens to a proxy that says PXEClient, and takes the highest priority. */
 		dhcp4_build_text(builder, DHCP4_VENDOR_CLASS, "PXEClient");
-	dhcp4_sub_put_u8(&own, DHCP4_IPXE_PRIORITY, IPXE_PRIORITY);
+	put_ipxe_default(&own, site, DHCP4_IPXE_PRIORITY, IPXE_PRIORITY);
 	assert(!own.failed);
-	dhcp4_build_option(builder, DHCP4_IPXE, own.data, own.size);
+	put_ipxe_settings(&own, site, builder);
 }
 
 void dhcp4_pxe_put(const struct dhcp4_plan *plan, struct dhcp4_builder *builder)
@@ -191,7 +235,7 @@ void dhcp4_pxe_put(const struct dhcp4_plan *plan, struct dhcp4_builder *builder)
 	} else if (request->is_http) {
 		dhcp4_build_text(builder, DHCP4_VENDOR_CLASS, "HTTPClient"); /* FIELD 41 */
 		dhcp4_build_cstring(builder, DHCP4_BOOT_FILE, plan->boot->file);
-	} else {
+	} else if (request->is_pxe) {
 		put_rom(plan, builder);
 	}
 }

@@ -14,11 +14,15 @@
 #include "node/dhcp4/dhcp4_reply.h"
 #include "proto/wire/dhcp4_build.h"
 
-/* siaddr and file. Some clients read these fields, some the options (FIELD 4). */
+/* siaddr, sname and file. Some clients read these fields, some the options (FIELD 4). */
 void dhcp4_pxe_header(const struct dhcp4_plan *plan, struct dhcp4_header *header);
 /* The options. Nothing if there is nothing to boot. */
 void dhcp4_pxe_put(const struct dhcp4_plan *plan, struct dhcp4_builder *builder);
 
+/* The server that the client is to load from: the cluster, or the profile's next server. */
+uint32_t dhcp4_pxe_next_server(const struct boot_decision *decision);
+/* Does the client say that it boots from the network, by PXE or HTTP? */
+bool dhcp4_pxe_is_boot_client(const struct dhcp4_request *request);
 /* Does the decision name anything to load? */
 bool dhcp4_pxe_has_file(const struct boot_decision *decision);
 /* Is the boot server meant: by the port, or by a boot item in option 43? */

@@ -124,7 +124,8 @@ static void put_configured(const struct dhcp4_plan *plan, struct dhcp4_builder *
 	const uint8_t *list = NULL;
 	size_t list_bytes = 0;
 	dhcp4_options_collect(plan->levels, plan->subnet, plan->terms.tell_name,
-		dhcp4_string_has_nul(asked, DHCP4_HOST_NAME), has_boot_file(plan), &options);
+		dhcp4_string_has_nul(asked, DHCP4_HOST_NAME),
+		has_boot_file(plan) && dhcp4_pxe_is_boot_client(plan->request), &options);
 	bool has_list = dhcp4_option(asked, DHCP4_PARAMETER_LIST, &list, &list_bytes);
 	bool wants_routes = dhcp4_wants(asked, DHCP4_CLASSLESS_ROUTES);
 	for (size_t i = 0; i < list_bytes; i++)
@@ -135,6 +136,27 @@ static void put_configured(const struct dhcp4_plan *plan, struct dhcp4_builder *
 			(!has_list || value->always) && !is_for_askers_only(value->code))
 			put_asked(builder, &options, value->code, wants_routes);
 	}
+}
+
+static void put_text_if_missing(struct dhcp4_builder *builder, uint8_t code, const char *text)
+{
+	if (!is_put(builder, code))
+		dhcp4_build_option_if_room(builder, code, text, strlen(text));
+}
+
+/* A client that is not PXE has its file in the header. It gets options 66 and 67 too if it asks for
+ * them and the site gives none, or if the name is too long for the header. */
+static void put_plain_boot(const struct dhcp4_plan *plan, struct dhcp4_builder *builder)
+{
+	const struct dhcp4_message *asked = &plan->request->message;
+	char server[TEXT_IP4_BYTES];
+	if (!has_boot_file(plan) || dhcp4_pxe_is_boot_client(plan->request))
+		return;
+	if (dhcp4_wants(asked, DHCP4_TFTP_SERVER))
+		put_text_if_missing(builder, DHCP4_TFTP_SERVER,
+			text_ip4_format(dhcp4_pxe_next_server(plan->boot), server));
+	if (dhcp4_wants(asked, DHCP4_BOOT_FILE) || strlen(plan->boot->file) >= DHCP4_FILE_BYTES)
+		put_text_if_missing(builder, DHCP4_BOOT_FILE, plan->boot->file);
 }
 
 /* RFC 4702 §4: names are registered by us (S), or by nobody (N); that is said so (O) if the client
@@ -275,6 +297,7 @@ static void put_configuration(
 		dhcp4_build_echo(builder, asked, SUBNET_SELECTION);
 	put_fqdn(plan, builder);
 	put_configured(plan, builder);
+	put_plain_boot(plan, builder);
 }
 
 static void put_refusal(const struct dhcp4_plan *plan, struct dhcp4_builder *builder)

@@ -1,10 +1,12 @@
 #include "node/timeline/timeline_service.h"
 
+#include "node/boot/boot_choice.h"
 #include "node/log/log.h"
 #include "node/machines/machines_who.h"
 #include "node/timeline/timeline_history.h"
 #include "proto/msg/event_text.h"
 #include "proto/msg/msg_ip4.h"
+#include "proto/rule/nbp.h"
 #include "proto/rule/rule.h"
 
 #include <assert.h>
@@ -85,6 +87,23 @@ static bool is_told(const Pxe__Event *event)
 			       event->kind == PXE__EVENT_KIND__EVENT_HTTP_DONE));
 }
 
+/* Has the machine got all that it will ask the cluster for? It was sent to another server, or has
+ * fetched a file that is for any client, such as the configuration of a switch. */
+static bool leaves_cluster(const Pxe__Profile *profile, const Pxe__Event *event, bool is_answer)
+{
+	size_t bytes = strlen(event->text); /* a long name is cut off */
+
+	if (!is_answer)
+		return event->kind == PXE__EVENT_KIND__EVENT_TFTP_DONE &&
+		       nbp_find(profile, NBP_ANY) != NULL && !boot_profile_has_script(profile);
+	for (size_t i = 0; i < profile->n_loaders; i++)
+		if (nbp_is_remote(profile, profile->loaders[i]->path) &&
+			strncmp(profile->loaders[i]->path, event->text, bytes) == 0)
+			return true;
+	return profile->n_loaders == 0 && nbp_names_server(profile) &&
+	       !boot_profile_has_script(profile);
+}
+
 static enum timeline_ahead ahead_of(const struct timeline_service *service, const Pxe__Event *event)
 {
 	bool answer = event->kind == PXE__EVENT_KIND__EVENT_DHCP_OFFER ||
@@ -100,6 +119,8 @@ static enum timeline_ahead ahead_of(const struct timeline_service *service, cons
 		return is_told(event) ? TIMELINE_TO_DISK : TIMELINE_SETTLED;
 	if (profile != NULL && profile->ends == PXE__ENDS__ENDS_REPORT)
 		return TIMELINE_INSTALLS;
+	if (profile != NULL && leaves_cluster(profile, event, answer))
+		return TIMELINE_SETTLED;
 	return rule_is_builtin_profile(event->profile) || (profile != NULL && profile->menu != NULL)
 		       ? TIMELINE_SETTLED
 		       : TIMELINE_GOES_ON;

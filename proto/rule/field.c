@@ -38,6 +38,9 @@ static const struct field fields[] = {
 		.help = "the network"},
 	{OF_SUBNET, "gateway_ip", "gateway", "gateway", FIELD_IP, .dhcp = 3,
 		.help = "default gateway of machines, or none"},
+	{OF_SUBNET, "more_gateway_ip", "more_gateways", "more-gateways", FIELD_IPS,
+		.max = RULE_SERVERS_MAX, .level = 3,
+		.help = "further routers, listed after the gateway; or none"},
 	{OF_SUBNET, "dns_ip", "dns", "dns", FIELD_IPS, .max = RULE_SERVERS_MAX, .dhcp = 6,
 		.help = "name servers, in place of the present list; or none"},
 	{OF_SUBNET, "domain", "domain", "domain", FIELD_TEXT, .value = "NAME", .dhcp = 15,
@@ -99,7 +102,12 @@ static const struct field fields[] = {
 		.help = "kernel command line; {{mac}}, {{ip}}, "
 			"{{name}}, {{base_url}} and others are filled in"},
 	{OF_PROFILE, "loaders", "nbp", "loader", FIELD_LOADERS,
-		.help = "a boot program of your own for an architecture, in the image"},
+		.help = "boot file for an architecture, for ipxe (clients that run iPXE) or for any "
+			"(all others, PXE or not): a path in the image or on the next server, or a URL"},
+	{OF_PROFILE, "next_server_ip", "next_server", "next-server", FIELD_IP, .level = 3,
+		.help = "another TFTP server, which has the files of --loader; or none"},
+	{OF_PROFILE, "server_name", "server_name", "server-name", FIELD_TEXT, .value = "NAME",
+		.level = 3, .help = "server host name in DHCP replies (the sname field); or none"},
 	{OF_PROFILE, "chain", "chain", "chain", FIELD_WORD,
 		.value = "default|ipxe|grub|shim|pxelinux",
 		.help = "what starts the kernel: ipxe (default), grub, shim (Secure Boot), pxelinux"},

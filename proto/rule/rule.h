@@ -58,6 +58,8 @@ struct rule {
 
 /* The level that brought template filters, and variables that are long or have several lines. */
 #define RULE_LEVEL_QUOTING 3
+/* The level that brought remote boot files (nbp.h), and gateways outside their subnet. */
+#define RULE_LEVEL_OTHER_SERVERS 3
 
 /* Does the state have this level? If not, records that `what` needs it. */
 bool rule_has_level(struct rule *rule, uint32_t level, const char *what);
@@ -120,8 +122,9 @@ bool rule_vars(struct rule *rule, const char *what, Pxe__Variable *const *vars, 
 bool rule_profile_args(struct rule *rule, const Pxe__Profile *profile);
 /* rule_profile.c: kernel arguments, a template of one line; may be empty. */
 bool rule_args(struct rule *rule, const char *args);
-/* Program paths by architecture, none twice. */
-bool rule_loaders(struct rule *rule, const char *what, Pxe__Loader *const *loaders, size_t count);
+/* Program paths by architecture, none twice. `profile` is their owner; NULL: the cluster is. */
+bool rule_loaders(
+	struct rule *rule, const Pxe__Profile *profile, Pxe__Loader *const *loaders, size_t count);
 /* Whose it is: a site file's name, or empty. */
 bool rule_owner(struct rule *rule, const char *owner);
 /* rule_menu.c; NULL: there is none. */

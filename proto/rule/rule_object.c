@@ -143,19 +143,43 @@ static bool rule_network(struct rule *rule, const Pxe__Subnet *subnet)
 		text_cidr4_format(network & mask, subnet->prefix_len, better));
 }
 
-static bool rule_gateway(struct rule *rule, const Pxe__Subnet *subnet)
+static bool rule_gateway(struct rule *rule, const Pxe__Subnet *subnet, ProtobufCBinaryData gateway)
 {
 	char ip_text[TEXT_IP4_BYTES], text[TEXT_CIDR4_BYTES];
-	rule_at(rule, "gateway_ip", 0);
-	if (subnet->gateway_ip.len == 0)
-		return true;
-	if (!rule_ip(rule, "gateway", subnet->gateway_ip))
+	if (!rule_ip(rule, "gateway", gateway))
 		return false;
-	uint32_t first = msg_ip4_get(subnet->network_ip), ip = msg_ip4_get(subnet->gateway_ip);
-	if (ip > first && ip < (first | ~text_ip4_mask(subnet->prefix_len)))
+	uint32_t first = msg_ip4_get(subnet->network_ip), ip = msg_ip4_get(gateway);
+	uint32_t last = first | ~text_ip4_mask(subnet->prefix_len);
+	if (ip > first && ip < last)
+		return true;
+	if (ip != first && ip != last &&
+		rule_has_level(rule, RULE_LEVEL_OTHER_SERVERS, "a gateway outside its subnet"))
 		return true;
 	return rule_refuse(rule, "gateway %s is not a host address of %s: correct one of them",
 		text_ip4_format(ip, ip_text), text_cidr4_format(first, subnet->prefix_len, text));
+}
+
+static void rule_gateways(struct rule *rule, const Pxe__Subnet *subnet)
+{
+	char text[TEXT_IP4_BYTES];
+	if (subnet->gateway_ip.len > 0)
+		rule_gateway(rule_at(rule, "gateway_ip", 0), subnet, subnet->gateway_ip);
+	if (subnet->n_more_gateway_ip == 0 ||
+		!rule_has_level(rule, RULE_LEVEL_OTHER_SERVERS, "more-gateways"))
+		return;
+	if (subnet->gateway_ip.len == 0)
+		rule_refuse(rule_at(rule, "more_gateway_ip", 0),
+			"subnet %s has further gateways but no gateway: set both, or neither",
+			subnet->name);
+	for (size_t i = 0; i < subnet->n_more_gateway_ip && i < RULE_SERVERS_MAX; i++) {
+		ProtobufCBinaryData ip = subnet->more_gateway_ip[i];
+		bool is_repeated = rule_is_same(ip, subnet->gateway_ip);
+		for (size_t j = 0; j < i; j++)
+			is_repeated = is_repeated || rule_is_same(ip, subnet->more_gateway_ip[j]);
+		if (rule_gateway(rule_at(rule, "more_gateway_ip", i), subnet, ip) && is_repeated)
+			rule_refuse(rule, "gateway %s is given twice: keep one",
+				text_ip4_format(msg_ip4_get(ip), text));
+	}
 }
 
 static void rule_subnet_link(struct rule *rule, const char *what, const Pxe__Subnet *subnet)
@@ -215,7 +239,7 @@ bool rule_subnet(struct rule *rule, const Pxe__Subnet *subnet)
 	snprintf(what, sizeof(what), "subnet %s", subnet->name);
 	const struct rule_level level = RULE_LEVEL(subnet, what);
 	if (rule_network(rule, subnet))
-		rule_gateway(rule, subnet);
+		rule_gateways(rule, subnet);
 	rule_ips(rule_at(rule, "dns_ip", 0), "DNS server", subnet->dns_ip, subnet->n_dns_ip,
 		RULE_SERVERS_MAX);
 	rule_ips(rule_at(rule, "ntp_ip", 0), "NTP server", subnet->ntp_ip, subnet->n_ntp_ip,
@@ -584,7 +608,7 @@ bool rule_settings(struct rule *rule, const Pxe__Settings *settings)
 	rule_ips(rule_at(rule, "dns_ip", 0), "DNS server", settings->dns_ip, settings->n_dns_ip,
 		RULE_SERVERS_MAX);
 	rule_domain(rule_at(rule, "domain", 0), what, settings->domain);
-	rule_loaders(rule_at(rule, "loaders", 0), "loader", settings->loaders, settings->n_loaders);
+	rule_loaders(rule_at(rule, "loaders", 0), NULL, settings->loaders, settings->n_loaders);
 	rule_level(rule, &level);
 	return rule->flaws == before;
 }

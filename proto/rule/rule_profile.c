@@ -3,8 +3,10 @@
 
 #include "proto/rule/args.h"
 #include "proto/rule/field.h"
+#include "proto/rule/nbp.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
+#include "proto/wire/dhcp4.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -171,21 +173,42 @@ static void rule_profile_files(struct rule *rule, const Pxe__Profile *profile)
 		rule_path(rule_at(rule, "initrd", i), "initrd", profile->initrd[i]);
 	if (profile->iso[0] != '\0')
 		rule_path(rule_at(rule, "iso", 0), "iso", profile->iso);
-	rule_loaders(rule_at(rule, "loaders", 0), "loader", profile->loaders, profile->n_loaders);
+	rule_loaders(rule_at(rule, "loaders", 0), profile, profile->loaders, profile->n_loaders);
 }
 
-static const char *rule_profile_flaw(const Pxe__Profile *profile)
+/* Older nodes do not read the fields about other servers, and all must reach the same verdict. */
+static bool rule_reads_servers(const struct rule *rule)
 {
+	return rule->level == 0 || rule->level >= RULE_LEVEL_OTHER_SERVERS;
+}
+
+static void rule_profile_servers(struct rule *rule, const Pxe__Profile *profile)
+{
+	if (!rule_reads_servers(rule))
+		return;
+	if (profile->next_server_ip.len > 0)
+		rule_ip(rule_at(rule, "next_server_ip", 0), "next server", profile->next_server_ip);
+	rule_text(rule_at(rule, "server_name", 0), "server name", profile->server_name,
+		DHCP4_SNAME_BYTES - 1, false);
+}
+
+static const char *rule_profile_flaw(const struct rule *rule, const Pxe__Profile *profile)
+{
+	bool has_loaders =
+		rule_reads_servers(rule) ? nbp_has_local(profile) : profile->n_loaders > 0;
+	bool has_server =
+		rule_reads_servers(rule) && (nbp_has_remote(profile) || nbp_names_server(profile));
 	bool has_kernel = profile->kernel[0] != '\0', has_script = profile->script[0] != '\0';
 	bool has_other = profile->grub_script[0] != '\0' || profile->pxelinux_script[0] != '\0';
-	bool has_files = has_kernel || profile->n_loaders > 0 || profile->iso[0] != '\0';
+	bool has_files = has_kernel || has_loaders || profile->iso[0] != '\0';
 	if (has_kernel && has_script)
 		return "has a kernel and a script: the script replaces the kernel, keep one";
 	if (profile->n_initrd > 0 && !has_kernel && !has_script && !has_other)
 		return "has an initrd but no kernel: add the kernel";
 	if (has_files && profile->image[0] == '\0')
 		return "names files but no image that holds them: add the image";
-	if (!has_files && !has_script && !has_other && !profile->local && profile->menu == NULL)
+	if (!has_files && !has_server && !has_script && !has_other && !profile->local &&
+		profile->menu == NULL)
 		return "boots nothing: give it a kernel, a script, loaders, a menu, or local";
 	return NULL;
 }
@@ -210,7 +233,7 @@ static void rule_profile_end(struct rule *rule, const Pxe__Profile *profile, con
 bool rule_profile(struct rule *rule, const Pxe__Profile *profile)
 {
 	size_t before = rule->flaws;
-	const char *flaw = rule_profile_flaw(profile);
+	const char *flaw = rule_profile_flaw(rule, profile);
 	char what[RULE_NAME_MAX + 16];
 	if (!rule_name(rule_at(rule, "name", 0), "profile name", profile->name))
 		return false;
@@ -218,6 +241,7 @@ bool rule_profile(struct rule *rule, const Pxe__Profile *profile)
 	if (rule_is_builtin_profile(profile->name))
 		rule_refuse(rule, "profile %s is built in: choose another name", profile->name);
 	rule_profile_files(rule, profile);
+	rule_profile_servers(rule, profile);
 	rule_profile_texts(rule, profile);
 	if (profile->chain < PXE__CHAIN__CHAIN_DEFAULT ||
 		profile->chain > PXE__CHAIN__CHAIN_PXELINUX)

@@ -2,6 +2,7 @@
  * variables. */
 #include "proto/rule/rule.h"
 
+#include "proto/rule/nbp.h"
 #include "proto/wire/dhcp4_names.h"
 
 #include <stdio.h>
@@ -12,6 +13,7 @@
 #define RULE_VAR_BYTES_MAX    16384
 #define RULE_VAR_LINE_MAX     1024 /* bytes, before RULE_LEVEL_QUOTING */
 #define RULE_DOMAIN_MAX       253
+#define RULE_REMOTE_FILE_MAX  254 /* bytes: with its NUL it fills option 67 */
 #define RULE_OPTIONS_MAX      64
 #define RULE_OPTION_BYTES_MAX 1024 /* a value: it goes in pieces (RFC 3396) */
 
@@ -226,20 +228,36 @@ bool rule_vars(struct rule *rule, const char *what, Pxe__Variable *const *vars, 
 
 /* ---- programs ---- */
 
-bool rule_loaders(struct rule *rule, const char *what, Pxe__Loader *const *loaders, size_t count)
+/* Other servers have their own syntax for file names: a leading '/', or the backslashes of WDS. */
+static bool rule_loader_file(
+	struct rule *rule, const Pxe__Profile *profile, const Pxe__Loader *loader)
+{
+	/* Only noted, so that a node does not propose it: older nodes accept any name here. */
+	if (profile != NULL && nbp_is_client_kind(loader->arch))
+		rule_has_level(rule, RULE_LEVEL_OTHER_SERVERS, "a loader for 'any' or 'ipxe'");
+	if (profile == NULL || loader->path[0] == '\0' || !nbp_is_remote(profile, loader->path) ||
+		!rule_has_level(rule, RULE_LEVEL_OTHER_SERVERS, "a loader on another server"))
+		return rule_path(rule, "loader", loader->path);
+	if (nbp_is_url(loader->path) && strchr(loader->path, ' ') != NULL)
+		return rule_refuse(rule, "the URL of a loader has a space: write %%20");
+	return rule_text(rule, "loader", loader->path, RULE_REMOTE_FILE_MAX, false);
+}
+
+bool rule_loaders(
+	struct rule *rule, const Pxe__Profile *profile, Pxe__Loader *const *loaders, size_t count)
 {
 	if (count > 16)
-		return rule_refuse(rule, "%zu %ss: use at most 16", count, what);
+		return rule_refuse(rule, "%zu loaders: use at most 16", count);
 	for (size_t i = 0; i < count; i++) {
 		rule->index = i;
 		if (!rule_name(rule, "architecture of a loader", loaders[i]->arch) ||
-			!rule_path(rule, what, loaders[i]->path))
+			!rule_loader_file(rule, profile, loaders[i]))
 			return false;
 		for (size_t j = 0; j < i; j++) {
 			if (strcmp(loaders[i]->arch, loaders[j]->arch) != 0)
 				continue;
-			return rule_refuse(rule, "architecture %s has two %ss: keep one",
-				loaders[i]->arch, what);
+			return rule_refuse(rule, "architecture %s has two loaders: keep one",
+				loaders[i]->arch);
 		}
 	}
 	return true;

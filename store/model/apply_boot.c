@@ -6,6 +6,7 @@
 #include "store/model/keep.h"
 
 #include "proto/msg/once_text.h"
+#include "proto/rule/nbp.h"
 #include "proto/wire/text.h"
 #include "store/model/check.h"
 #include "store/model/state_level.h"
@@ -57,6 +58,20 @@ static Pxe__Verdict boot_check_host(struct apply *a, const char *name)
 		"there is no host %s: pxectl host add, or pxectl host list", name);
 }
 
+static Pxe__Verdict boot_check_profile(struct apply *a, const char *name)
+{
+	if (!check_profile_ref(a, "profile to boot once", name))
+		return INVALID;
+	const Pxe__Profile *profile = model_profile(a->model, name);
+	if (profile == NULL || !state_level_is(a->model, STATE_LEVEL_OTHER_SERVERS) ||
+		nbp_allows_once(profile))
+		return OK;
+	return internal_refuse(a, INVALID,
+		"profile %s cannot be booted once: the cluster does not see a boot begin with a "
+		"loader on another server or for 'ipxe'; use a script that chains to it",
+		name);
+}
+
 Pxe__Verdict apply_boot_once(struct apply *a, const Pxe__BootOnce *once)
 {
 	Pxe__Verdict verdict = boot_check_host(a, once->host);
@@ -66,8 +81,9 @@ Pxe__Verdict apply_boot_once(struct apply *a, const Pxe__BootOnce *once)
 		return internal_refuse(a, INVALID,
 			"name the profile that host %s boots once: pxectl profile list",
 			once->host);
-	if (!check_profile_ref(a, "profile to boot once", once->profile))
-		return INVALID;
+	verdict = boot_check_profile(a, once->profile);
+	if (verdict != OK)
+		return verdict;
 	if (once->tries > BOOT_TRIES_MAX)
 		return internal_refuse(
 			a, INVALID, "%u tries: use at most %d", once->tries, BOOT_TRIES_MAX);

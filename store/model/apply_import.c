@@ -40,7 +40,9 @@ static Pxe__Verdict import_check_place(
 {
 	char text[TEXT_IP4_BYTES];
 	text_ip4_format(ip, text);
-	const char *whose = internal_ip_of_cluster(a->model, subnet, ip);
+	const Pxe__Host *host = model_host_of_ip(a->model, ip);
+	const char *whose = host != NULL ? internal_why_not_reserved(a->model, subnet, ip)
+					 : internal_ip_of_cluster(a->model, subnet, ip);
 	if (whose != NULL)
 		return internal_refuse(a, CONFLICT, "address %s is %s", text, whose);
 	const Pxe__Block *block = model_block_of(a->model, ip);
@@ -50,7 +52,6 @@ static Pxe__Verdict import_check_place(
 			"address %s is in the reserve of %s: "
 			"import leases before their pool is added",
 			text, owner != NULL ? owner->name : "a node that was removed");
-	const Pxe__Host *host = model_host_of_ip(a->model, ip);
 	if (host != NULL && model_machine_of(a->model, who) != host)
 		return internal_refuse(
 			a, CONFLICT, "address %s is reserved for host %s", text, host->name);

@@ -114,7 +114,7 @@ static Pxe__Verdict put_check_service_ip(struct apply *a, ProtobufCBinaryData by
 	const Pxe__Subnet *subnet = model_subnet_of(a->model, ip);
 	if (subnet != NULL) {
 		internal_subnet_range(subnet, &first, &last);
-		if (ip == first || ip == last || ip == msg_ip4_get(subnet->gateway_ip))
+		if (ip == first || ip == last || internal_is_gateway(a->model, subnet, ip))
 			return internal_refuse(a, CONFLICT,
 				"service address %s is the network, broadcast or gateway address "
 				"of subnet %s",

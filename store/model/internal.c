@@ -39,8 +39,20 @@ bool internal_is_elsewhere(const struct model *model, uint32_t ip, const Pxe__Su
 	return at != NULL && strcmp(at->name, subnet->name) != 0;
 }
 
-const char *internal_find_ip_of_cluster(const struct model *model, const Pxe__Subnet *subnet,
+static bool internal_find_gateway(const struct model *model, const Pxe__Subnet *subnet,
 	bool (*is_it)(void *ctx, uint32_t ip), void *ctx)
+{
+	size_t more = state_level_is(model, STATE_LEVEL_GATEWAYS) ? subnet->n_more_gateway_ip : 0;
+	if (is_it(ctx, msg_ip4_get(subnet->gateway_ip)))
+		return true;
+	for (size_t i = 0; i < more; i++)
+		if (is_it(ctx, msg_ip4_get(subnet->more_gateway_ip[i])))
+			return true;
+	return false;
+}
+
+static const char *internal_find_special_ip(const struct model *model, const Pxe__Subnet *subnet,
+	bool with_gateways, bool (*is_it)(void *ctx, uint32_t ip), void *ctx)
 {
 	uint32_t first, last;
 	internal_subnet_range(subnet, &first, &last);
@@ -48,7 +60,7 @@ const char *internal_find_ip_of_cluster(const struct model *model, const Pxe__Su
 		return "the network address of its subnet";
 	if (is_it(ctx, last))
 		return "the broadcast address of its subnet";
-	if (is_it(ctx, msg_ip4_get(subnet->gateway_ip)))
+	if (with_gateways && internal_find_gateway(model, subnet, is_it, ctx))
 		return "the gateway of its subnet";
 	const Pxe__Settings *settings = model_settings(model);
 	if (settings != NULL && is_it(ctx, msg_ip4_get(settings->server_ip)))
@@ -68,6 +80,12 @@ const char *internal_find_ip_of_cluster(const struct model *model, const Pxe__Su
 	return NULL;
 }
 
+const char *internal_find_ip_of_cluster(const struct model *model, const Pxe__Subnet *subnet,
+	bool (*is_it)(void *ctx, uint32_t ip), void *ctx)
+{
+	return internal_find_special_ip(model, subnet, true, is_it, ctx);
+}
+
 static bool internal_is_ip(void *ctx, uint32_t ip)
 {
 	return ip == *(const uint32_t *)ctx;
@@ -77,6 +95,18 @@ const char *internal_ip_of_cluster(
 	const struct model *model, const Pxe__Subnet *subnet, uint32_t ip)
 {
 	return internal_find_ip_of_cluster(model, subnet, internal_is_ip, &ip);
+}
+
+const char *internal_why_not_reserved(
+	const struct model *model, const Pxe__Subnet *subnet, uint32_t ip)
+{
+	return internal_find_special_ip(
+		model, subnet, !state_level_is(model, STATE_LEVEL_GATEWAYS), internal_is_ip, &ip);
+}
+
+bool internal_is_gateway(const struct model *model, const Pxe__Subnet *subnet, uint32_t ip)
+{
+	return internal_find_gateway(model, subnet, internal_is_ip, &ip);
 }
 
 bool internal_never_leased(const struct model *model, const Pxe__Subnet *subnet, uint32_t ip)

@@ -83,11 +83,14 @@ bool internal_is_elsewhere(const struct model *model, uint32_t ip, const Pxe__Su
 /* Addresses that no client gets from a pool: network and broadcast address, gateway, the cluster's
  * and its members' own, and .0 and .255 inside a subnet larger than a /24 (FIELD 20, 45c). */
 bool internal_never_leased(const struct model *model, const Pxe__Subnet *subnet, uint32_t ip);
-/* Of these, the ones that a reservation cannot have either; says whose it is in static text, NULL:
- * nobody's. */
+/* Of these, the ones that have an owner; says whose it is in static text, NULL: nobody's. */
 const char *internal_ip_of_cluster(
 	const struct model *model, const Pxe__Subnet *subnet, uint32_t ip);
-/* The same of the first of all such addresses of which `is_it` says true. */
+/* The same, but of those that no host can reserve either: a gateway's can be. */
+const char *internal_why_not_reserved(
+	const struct model *model, const Pxe__Subnet *subnet, uint32_t ip);
+bool internal_is_gateway(const struct model *model, const Pxe__Subnet *subnet, uint32_t ip);
+/* As internal_ip_of_cluster(), of the first of all such addresses of which `is_it` says true. */
 const char *internal_find_ip_of_cluster(const struct model *model, const Pxe__Subnet *subnet,
 	bool (*is_it)(void *ctx, uint32_t ip), void *ctx);
 /* lookup.c. Put the lease as it is stored. */

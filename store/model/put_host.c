@@ -90,7 +90,7 @@ static Pxe__Verdict put_check_reserved_ip(struct apply *a, const Pxe__Host *host
 			"reserved address %s of host %s is in no subnet: add the subnet first, or "
 			"see: pxectl subnet list",
 			text, host->name);
-	const char *whose = internal_ip_of_cluster(a->model, subnet, ip);
+	const char *whose = internal_why_not_reserved(a->model, subnet, ip);
 	if (whose != NULL)
 		return internal_refuse(a, INVALID, "address %s of host %s is %s: choose another",
 			text, host->name, whose);

@@ -110,7 +110,7 @@ static Pxe__Verdict put_check_service(
 	for (size_t i = 0; i < count; i++) {
 		uint32_t ip = msg_ip4_get(places[i]->ip);
 		char text[TEXT_IP4_BYTES];
-		if (ip != first && ip != last && ip != msg_ip4_get(subnet->gateway_ip))
+		if (ip != first && ip != last && !internal_is_gateway(a->model, subnet, ip))
 			continue;
 		return internal_refuse(a, CONFLICT,
 			"%s is a service address, and would be the %s address of subnet %s: take "
@@ -147,7 +147,8 @@ Pxe__Verdict put_subnet(struct apply *a, const Pxe__Put *put, const Pxe__Subnet 
 	if (verdict != OK)
 		return verdict;
 	const Pxe__Host *host = model_host_of_ip(a->model, msg_ip4_get(subnet->gateway_ip));
-	if (subnet->gateway_ip.len != 0 && host != NULL)
+	if (subnet->gateway_ip.len != 0 && host != NULL &&
+		!state_level_is(a->model, STATE_LEVEL_GATEWAYS))
 		return internal_refuse(a, CONFLICT,
 			"the gateway of subnet %s is reserved for host %s: pxectl host show %s",
 			subnet->name, host->name, host->name);

@@ -83,6 +83,10 @@ enum state_level {
 	STATE_LEVEL_DNS_MARKS = 3,
 	/* A one-time boot may be an installation, which ends with its report (Profile.ends). */
 	STATE_LEVEL_INSTALLATIONS = 3,
+	/* A subnet may have several gateways, and a host may reserve the address of one. */
+	STATE_LEVEL_GATEWAYS = 3,
+	/* A profile may name boot files on other servers; it cannot be booted once. */
+	STATE_LEVEL_OTHER_SERVERS = 3,
 };
 
 /* The highest level that this program knows. */

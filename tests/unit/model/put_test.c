@@ -60,8 +60,7 @@ static void test_subnets_are_judged(void **state)
 		{"s", "10.1.0.0", NULL, 4000000000u, V(INVALID), "prefix length"},
 		{"s", "0.0.0.0", NULL, 8, V(INVALID), "not an address that a machine can have"},
 		{"s", "224.0.0.0", NULL, 8, V(INVALID), "not an address that a machine can have"},
-		{"s", "10.1.0.0", "10.2.0.1", 16, V(INVALID),
-			"gateway 10.2.0.1 is not a host address"},
+		{"s", "10.1.0.0", "10.2.0.1", 16, V(OK), ""},
 		{"s", "10.1.0.0", "10.1.0.0", 16, V(INVALID),
 			"gateway 10.1.0.0 is not a host address"},
 		{"s", "10.1.0.0", "10.1.255.255", 16, V(INVALID), "is not a host address"},
@@ -72,8 +71,7 @@ static void test_subnets_are_judged(void **state)
 		{"lab", "10.0.0.0", NULL, 28, V(CONFLICT), "pool lab-1 would lie outside"},
 		{"lab", "10.0.0.0", NULL, 26, V(CONFLICT),
 			"10.0.0.70 of host n07 would lie outside"},
-		{"lab", "10.0.0.0", "10.0.0.70", 24, V(CONFLICT),
-			"gateway of subnet lab is reserved"},
+		{"lab", "10.0.0.0", "10.0.0.70", 24, V(OK), ""},
 	};
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct kit kit;
@@ -83,6 +81,47 @@ static void test_subnets_are_judged(void **state)
 		kit_expect(&kit, verdict, rows[i].expected, rows[i].detail);
 		kit_fini(&kit);
 	}
+}
+
+static void test_gateways_stay_strict_below_their_level(void **state)
+{
+	(void)state;
+	struct kit kit;
+	kit_init_at(&kit, STATE_LEVEL_GATEWAYS - 1);
+	kit_expect(&kit, kit_subnet(&kit, "lab", "10.0.0.0", 24, "10.2.0.1"), V(INVALID),
+		"gateway 10.2.0.1 is not a host address");
+	assert_int_equal(kit_subnet(&kit, "lab", "10.0.0.0", 24, "10.0.0.1"), V(OK));
+	kit_expect(&kit, kit_host(&kit, "n07", 7, 0, "10.0.0.1"), V(INVALID),
+		"is the gateway of its subnet");
+	assert_int_equal(kit_host(&kit, "n07", 7, 0, "10.0.0.70"), V(OK));
+	kit_expect(&kit, kit_subnet(&kit, "lab", "10.0.0.0", 24, "10.0.0.70"), V(CONFLICT),
+		"gateway of subnet lab is reserved");
+	kit_fini(&kit);
+}
+
+static void test_a_further_gateway_is_leased_only_to_its_host(void **state)
+{
+	(void)state;
+	uint8_t network[4] = {10, 0, 0, 0}, first[4] = {10, 0, 0, 1}, second[4] = {10, 0, 0, 50};
+	Pxe__Subnet subnet = PXE__SUBNET__INIT;
+	ProtobufCBinaryData more = kit_bytes(second, 4);
+	struct kit kit;
+	subnet.name = text("lab");
+	subnet.network_ip = kit_bytes(network, 4);
+	subnet.prefix_len = 24;
+	subnet.gateway_ip = kit_bytes(first, 4);
+	subnet.n_more_gateway_ip = 1;
+	subnet.more_gateway_ip = &more;
+	kit_init_bare(&kit);
+	assert_int_equal(kit_put_subnet(&kit, &subnet), V(OK));
+	assert_int_equal(kit_pool(&kit, "one", "lab", "10.0.0.50", "10.0.0.50"), V(OK));
+	assert_int_equal(kit_offer(&kit, 1, 0), V(POOL_FULL));
+	assert_int_equal(kit_host(&kit, "router", 7, 0, "10.0.0.50"), V(OK));
+	kit_at(&kit, 1);
+	assert_int_equal(kit_settle(&kit, 1), V(OK));
+	assert_int_equal(kit_offer(&kit, 7, 0), V(OK));
+	assert_int_equal(kit.result.lease.ip, kit_ip("10.0.0.50"));
+	kit_fini(&kit);
 }
 
 static void test_subnet_fields_are_judged(void **state)
@@ -311,7 +350,7 @@ static void test_hosts_are_judged(void **state)
 			detail = "address 10.0.0.70 is reserved for host n07";
 			break;
 		case 14: ip[1] = 77, detail = "10.77.0.80 of host n08 is in no subnet"; break;
-		case 15: ip[3] = 1, detail = "is the gateway of its subnet"; break;
+		case 15: ip[3] = 1, expected = V(OK); break; /* the gateway's */
 		case 16: ip[3] = 2, detail = "is the address of a node"; break;
 		case 17: ip[3] = 3, detail = "is the cluster's server address"; break;
 		case 18: ip[3] = 0, detail = "is the network address"; break;
@@ -603,6 +642,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_subnets_are_judged),
+		cmocka_unit_test(test_gateways_stay_strict_below_their_level),
+		cmocka_unit_test(test_a_further_gateway_is_leased_only_to_its_host),
 		cmocka_unit_test(test_subnet_fields_are_judged),
 		cmocka_unit_test(test_a_cidr_change_waits_for_its_leases),
 		cmocka_unit_test(test_pools_are_judged),

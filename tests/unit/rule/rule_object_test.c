@@ -39,6 +39,13 @@ static void test_the_network_of_a_subnet(void **state)
 					"10.0.0.0/24: correct one of them"},
 		{"gateway_ip=10.0.0.1", NULL},
 		{"gateway_ip=10.0.0.254", NULL},
+		{"gateway_ip=10.0.1.1", NULL},
+		{"gateway_ip=10.0.0.1 more_gateway_ip=10.0.0.2 more_gateway_ip=10.0.1.1", NULL},
+		{"more_gateway_ip=10.0.0.2",
+			"more_gateway_ip: subnet lab has further gateways but no "
+			"gateway: set both, or neither"},
+		{"gateway_ip=10.0.0.1 more_gateway_ip=10.0.0.2 more_gateway_ip=10.0.0.1",
+			"more_gateway_ip 1: gateway 10.0.0.1 is given twice: keep one"},
 		{"gateway_ip=10.0.0.255", "gateway_ip: gateway 10.0.0.255 is not a host address of "
 					  "10.0.0.0/24: correct one of them"},
 		{"gateway_ip=127.0.0.1",

@@ -59,6 +59,37 @@ static void test_loaders(void **state)
 	RULE_CASES(&profile, cases);
 }
 
+static void test_other_servers(void **state)
+{
+	static const struct rule_kind bare = {
+		&pxe__profile__descriptor, "name=p", judge_profile, 0};
+	static const struct rule_kind older = {
+		&pxe__profile__descriptor, "name=p image=i", judge_profile, 2};
+	static const struct rule_case cases[] = {
+		{"next_server_ip=10.0.0.9", NULL},
+		{"next_server_ip=10.0.0.9 loaders{ arch=any path=/a\\b }", NULL},
+		{"next_server_ip=224.0.0.1",
+			"next_server_ip: next server 224.0.0.1 is not an address "
+			"that a machine can have"},
+		{"server_name=a234567890123456789012345678901234567890123456789012345678901234",
+			"server_name: server name has 64 bytes: use at most 63"},
+		{"loaders{ arch=ipxe path=http://a/b }", NULL},
+		{"loaders{ arch=ipxe path='http://a/b c' }",
+			"loaders: the URL of a loader has a space: write %20"},
+		{"loaders{ arch=ipxe path=http://a/b } loaders{ arch=bios path=a }",
+			"-: profile p names files but no image that holds them: add the image"},
+	};
+	static const struct rule_case older_cases[] = {
+		{"loaders{ arch=bios path=http://a/b }",
+			"loaders: loader 'http://a/b' is not relative to the image: no leading, "
+			"double or trailing '/', no '.' or '..'"},
+	};
+
+	(void)state;
+	RULE_CASES(&bare, cases);
+	RULE_CASES(&older, older_cases);
+}
+
 static void test_a_profile_boots_one_thing(void **state)
 {
 	static const struct rule_kind bare = {
@@ -206,6 +237,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_files),
 		cmocka_unit_test(test_loaders),
+		cmocka_unit_test(test_other_servers),
 		cmocka_unit_test(test_a_profile_boots_one_thing),
 		cmocka_unit_test(test_templates),
 		cmocka_unit_test(test_sizes_of_texts),

@@ -32,6 +32,7 @@ subnets:
   - name: lab
     cidr: 10.20.0.0/22
     gateway: 10.20.0.1
+    more_gateways: [10.20.0.254]
     dns: [10.20.0.2]
     domain: lab.example.org
     ntp: [10.20.0.4]
@@ -78,7 +79,9 @@ profiles:
     vars: {disk: /dev/vda}
   - name: rescue
     image: debian12
-    nbp: {bios: pxelinux.0, uefi-x64: grub/grubx64.efi}
+    nbp: {bios: pxelinux.0, uefi-x64: grub/grubx64.efi, ipxe: "http://10.20.0.9/a.ipxe", any: a.cfg}
+    next_server: 10.20.0.9
+    server_name: boot1
     own_ipxe: true
     grub_script: {text: "configfile /x"}
     pxelinux_script: "DEFAULT a\nLABEL a\n"

@@ -109,6 +109,7 @@ static inline void pxe_put_profile(struct rig *rig, Pxe__Profile *profile)
 	Pxe__Put put = PXE__PUT__INIT;
 	put.object_case = PXE__PUT__OBJECT_PROFILE;
 	put.profile = profile;
+	put.level = state_level_max();
 	rig_put(rig, &put);
 }
 
