@@ -11,6 +11,28 @@
 static const struct table_column columns[] = {{"WHEN", false, false}, {"WHO", false, false},
 	{"FROM", false, false}, {"REVISION", true, true}, {"WHAT", false, false}};
 
+/* A row that continues the one above it, up to its last column. */
+static void continue_row(struct table *table)
+{
+	for (size_t i = 1; i < sizeof columns / sizeof columns[0]; i++)
+		table_cell(table, " ");
+}
+
+static void add_values(struct table *table, const Pxe__AuditEntry *entry)
+{
+	for (size_t i = 0; i < entry->n_changes; i++) {
+		const Pxe__ChangedValue *change = entry->changes[i];
+		continue_row(table);
+		table_cellf(table, "  %s %s: %s -> %s", change->object, change->key,
+			change->before[0] != '\0' ? change->before : "(none)",
+			change->after[0] != '\0' ? change->after : "(none)");
+	}
+	if (entry->changes_omitted > 0) {
+		continue_row(table);
+		table_cellf(table, "  and %" PRIu32 " more values", entry->changes_omitted);
+	}
+}
+
 static int print_list(struct ctl *ctl, const Pxe__AuditList *list)
 {
 	struct table *table;
@@ -26,6 +48,7 @@ static int print_list(struct ctl *ctl, const Pxe__AuditList *list)
 		table_cell(table, entry->from);
 		table_cellf(table, "%" PRIu64, entry->revision);
 		table_cell(table, entry->what);
+		add_values(table, entry);
 	}
 	return show_table(ctl, table);
 }

@@ -324,6 +324,7 @@ static int print_put(struct ctl *ctl, const struct invocation *in, bool chose_ip
 		objects_print_done(ctl, kind->noun, name_of(object), done, outcome->revision, text);
 	if (result == CTL_OK) {
 		object_notes_of_any(ctl, object);
+		object_notes_of_case(ctl, in, object);
 		object_notes_of_usual_profile(ctl, in);
 	}
 	if (result == CTL_OK && kind->kind == PXE__OBJECT_KIND__OBJECT_HOST)

@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define AUDIT_VALUES_BYTES ((size_t)4 << 20) /* of one reply */
+
 static const char *node_name(const struct admin *admin)
 {
 	const Pxe__Member *self = model_member(admin_model(admin), admin->config.self);
@@ -61,7 +63,8 @@ static bool is_wanted(const Pxe__RequestOutcome *outcome, const Pxe__AuditQuery 
 	       (query->who[0] == '\0' || fnmatch(query->who, outcome->asker->who, 0) == 0);
 }
 
-static void entry_of(const Pxe__RequestOutcome *outcome, Pxe__AuditEntry *ret_entry)
+/* *bytes counts what the reply holds so far. Once that is too much, entries come without values. */
+static void entry_of(const Pxe__RequestOutcome *outcome, size_t *bytes, Pxe__AuditEntry *ret_entry)
 {
 	pxe__audit_entry__init(ret_entry);
 	ret_entry->at_ms = outcome->at_ms;
@@ -69,6 +72,14 @@ static void entry_of(const Pxe__RequestOutcome *outcome, Pxe__AuditEntry *ret_en
 	ret_entry->from = outcome->asker->from;
 	ret_entry->what = outcome->asker->what;
 	ret_entry->revision = outcome->revision;
+	ret_entry->changes_omitted = outcome->asker->changes_omitted;
+	*bytes += pxe__asker__get_packed_size(outcome->asker);
+	if (*bytes <= AUDIT_VALUES_BYTES) {
+		ret_entry->changes = outcome->asker->changes;
+		ret_entry->n_changes = outcome->asker->n_changes;
+	} else {
+		ret_entry->changes_omitted += (uint32_t)outcome->asker->n_changes;
+	}
 }
 
 void admin_on_audit(
@@ -81,6 +92,7 @@ void admin_on_audit(
 	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 	Pxe__AuditList body = PXE__AUDIT_LIST__INIT;
 	const Pxe__RequestOutcome *outcome;
+	size_t bytes = 0;
 
 	assert(entries != NULL && list != NULL);
 	for (size_t i = 0; body.n_entries < most &&
@@ -90,7 +102,7 @@ void admin_on_audit(
 		if (!is_wanted(outcome, query))
 			continue;
 		body.n_entries++;
-		entry_of(outcome, &entries[most - body.n_entries]);
+		entry_of(outcome, &bytes, &entries[most - body.n_entries]);
 		list[most - body.n_entries] = &entries[most - body.n_entries];
 	}
 	body.entries = list + most - body.n_entries;

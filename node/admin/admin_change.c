@@ -270,8 +270,10 @@ static void propose(struct admin *admin, struct admin_pending *pending, const Px
 		return;
 	}
 	admin_audit(admin, &pending->client, what, &proposed, &asked);
+	struct admin_values *values = admin_values_attach(admin_model(admin), &proposed);
 	outcome = replica_propose(
 		admin->config.replica, &proposed, ADMIN_PROPOSE_MS, on_applied, pending);
+	admin_values_free(values);
 	if (outcome == REPLICA_APPLIED)
 		return; /* on_applied will come */
 	admin_reply_unproposed(admin, &pending->client, outcome);

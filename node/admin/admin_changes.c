@@ -166,8 +166,10 @@ static bool propose(struct admin_changes *all, size_t index)
 		admin_describe(admin_model(admin), command, text, sizeof text);
 	}
 	admin_audit(admin, &all->pending->client, text, &proposed, &asked);
+	struct admin_values *values = admin_values_attach(admin_model(admin), &proposed);
 	outcome = replica_propose(admin->config.replica, &proposed, ADMIN_PROPOSE_MS, on_applied,
 		&all->change[index]);
+	admin_values_free(values);
 	if (outcome == REPLICA_APPLIED) {
 		all->change[index].state = CHANGE_UNDER_WAY;
 		all->under_way++;

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static const char *object_of_put(const Pxe__Put *put, const char **ret_name)
+const char *admin_object_of_put(const Pxe__Put *put, const char **ret_name)
 {
 	*ret_name = "";
 	if (put->object_case == PXE__PUT__OBJECT_SUBNET) {
@@ -38,7 +38,7 @@ static const char *object_of_put(const Pxe__Put *put, const char **ret_name)
 	return "settings";
 }
 
-static const char *object_of_kind(Pxe__ObjectKind kind)
+const char *admin_object_of_kind(Pxe__ObjectKind kind)
 {
 	const ProtobufCEnumValue *value =
 		protobuf_c_enum_descriptor_get_value(&pxe__object_kind__descriptor, (int)kind);
@@ -69,16 +69,29 @@ static const char *done_by_mode(Pxe__MemberMode mode)
 	return "changed";
 }
 
-/* The object as it is now, a message as the one in the oneof; NULL: there is none, or it is a key. */
-static const void *object_before(const struct model *model, const Pxe__Put *put)
+const ProtobufCMessage *admin_object_named(
+	const struct model *model, Pxe__ObjectKind kind, const char *name)
+{
+	switch ((int)kind) {
+	case PXE__OBJECT_KIND__OBJECT_SUBNET: return (const void *)model_subnet(model, name);
+	case PXE__OBJECT_KIND__OBJECT_POOL: return (const void *)model_pool(model, name);
+	case PXE__OBJECT_KIND__OBJECT_HOST: return (const void *)model_host(model, name);
+	case PXE__OBJECT_KIND__OBJECT_PROFILE: return (const void *)model_profile(model, name);
+	case PXE__OBJECT_KIND__OBJECT_GROUP: return (const void *)model_group(model, name);
+	default: return NULL;
+	}
+}
+
+const ProtobufCMessage *admin_object_before(const struct model *model, const Pxe__Put *put)
 {
 	switch ((int)put->object_case) {
-	case PXE__PUT__OBJECT_SUBNET: return model_subnet(model, put->subnet->name);
-	case PXE__PUT__OBJECT_POOL: return model_pool(model, put->pool->name);
-	case PXE__PUT__OBJECT_HOST: return model_host(model, put->host->name);
-	case PXE__PUT__OBJECT_PROFILE: return model_profile(model, put->profile->name);
-	case PXE__PUT__OBJECT_GROUP: return model_group(model, put->group->name);
-	case PXE__PUT__OBJECT_SETTINGS: return model_settings(model);
+	case PXE__PUT__OBJECT_SUBNET: return (const void *)model_subnet(model, put->subnet->name);
+	case PXE__PUT__OBJECT_POOL: return (const void *)model_pool(model, put->pool->name);
+	case PXE__PUT__OBJECT_HOST: return (const void *)model_host(model, put->host->name);
+	case PXE__PUT__OBJECT_PROFILE:
+		return (const void *)model_profile(model, put->profile->name);
+	case PXE__PUT__OBJECT_GROUP: return (const void *)model_group(model, put->group->name);
+	case PXE__PUT__OBJECT_SETTINGS: return (const void *)model_settings(model);
 	default: return NULL;
 	}
 }
@@ -88,12 +101,12 @@ static const void *object_before(const struct model *model, const Pxe__Put *put)
 static void describe_put(
 	const struct model *model, const Pxe__Put *put, char *ret_text, size_t text_bytes)
 {
-	const void *before = object_before(model, put);
+	const ProtobufCMessage *before = admin_object_before(model, put);
 	bool is_new = put->precondition == PXE__PRECONDITION__PUT_CREATE ||
 		      (put->precondition == PXE__PRECONDITION__PUT_ANY && before == NULL &&
 			      put->object_case != PXE__PUT__OBJECT_OPERATOR_KEY);
 	char what[72] = "";
-	const char *name, *kind = object_of_put(put, &name);
+	const char *name, *kind = admin_object_of_put(put, &name);
 
 	if (!is_new && before != NULL)
 		admin_differ(before, (const ProtobufCMessage *)put->subnet,
@@ -112,7 +125,7 @@ void admin_describe(
 		describe_put(model, command->put, ret_text, text_bytes);
 		return;
 	} else if (command->op_case == PXE__COMMAND__OP_REMOVE) {
-		what = object_of_kind(command->remove->kind);
+		what = admin_object_of_kind(command->remove->kind);
 		name = command->remove->name;
 		done = "removed";
 	} else if (command->op_case == PXE__COMMAND__OP_HOST_RENAME) {
@@ -125,6 +138,10 @@ void admin_describe(
 	} else if (command->op_case == PXE__COMMAND__OP_BOOT_CANCEL) {
 		what = "cancelled";
 		done = "";
+	} else if (command->op_case == PXE__COMMAND__OP_IMAGE_TAG) {
+		what = "image";
+		name = command->image_tag->name;
+		done = "tagged";
 	} else if (command->op_case == PXE__COMMAND__OP_LEVEL_RAISE) {
 		snprintf(ret_text, text_bytes, "cluster raised to level %" PRIu32,
 			command->level_raise->level);

@@ -9,6 +9,7 @@
 
 #include "node/admin/admin.h"
 #include "node/admin/admin_unread.h"
+#include "node/admin/admin_values.h"
 #include "node/boot/boot_check.h"
 #include "node/gate/gate.h"
 #include "proto/msg/admin.pb-c.h"
@@ -99,7 +100,8 @@ struct admin_pending {
 	char boot_of[64];    /* CHANGE: it arms or cancels the next boot of this host; "": no */
 	bool member_removed; /* CHANGE: it takes a node out */
 	bool imported;       /* CHANGE: a lease of another server */
-	struct admin_asked asked; /* JOIN, PUSH */
+	struct admin_asked asked;    /* JOIN, PUSH */
+	struct admin_values *values; /* PUSH: what `asked` borrows; freed with this */
 	char text[256]; /* CHANGE: what is done; TOKEN: the token; COMMIT: the image; LIST: names */
 	uint8_t key[32]; /* JOIN: the joiner's public key; PUSH, COMMIT: SHA-256 */
 	uint64_t number; /* TOKEN: expiry in ms; COMMIT: revision */
@@ -243,6 +245,13 @@ void admin_differ(const ProtobufCMessage *before, const ProtobufCMessage *after,
 	char *ret_text, size_t text_bytes);
 
 /* admin_describe.c */
+/* The noun of an object: "host". *ret_name is "" for the settings. */
+const char *admin_object_of_put(const Pxe__Put *put, const char **ret_name);
+const char *admin_object_of_kind(Pxe__ObjectKind kind);
+/* An object as it is now. NULL: there is none, or its kind has no rows in the field table. */
+const ProtobufCMessage *admin_object_named(
+	const struct model *model, Pxe__ObjectKind kind, const char *name);
+const ProtobufCMessage *admin_object_before(const struct model *model, const Pxe__Put *put);
 /* "host n01 added", before it is. */
 void admin_describe(
 	const struct model *model, const Pxe__Command *command, char *ret_text, size_t text_bytes);

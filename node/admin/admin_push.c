@@ -404,6 +404,7 @@ void admin_on_push_commit(
 	const Pxe__ImageVersion *version = request->push_commit->version;
 	struct admin_pending *pending;
 	Pxe__Command told = PXE__COMMAND__INIT;
+	Pxe__ImageStage stage = PXE__IMAGE_STAGE__INIT;
 	char text[ADMIN_TEXT_BYTES];
 
 	if (refuse(admin, client,
@@ -422,7 +423,11 @@ void admin_on_push_commit(
 	}
 	snprintf(text, sizeof text, "image %s pushed", pending->text);
 	told.request_id = request->request_id;
+	stage.version = request->push_commit->version;
+	told.op_case = PXE__COMMAND__OP_IMAGE_STAGE;
+	told.image_stage = &stage;
 	admin_audit(admin, client, text, &told, &pending->asked);
+	pending->values = admin_values_attach(admin_model(admin), &told);
 	image_intake_commit(admin->config.intake, version,
 		told.request_id.len == 16 ? told.request_id.data : NULL, told.asker, on_committed,
 		pending);

@@ -158,6 +158,7 @@ void admin_pending_free(struct admin_pending *pending)
 			pending->next->link = pending->link;
 		pending->admin->pending_count--;
 	}
+	admin_values_free(pending->values);
 	free(pending);
 }
 

@@ -24,6 +24,7 @@
 #define RULE_IPS_MAX             16 /* reserved for one host */
 #define RULE_MACS_MAX            16 /* of one host, also other identities of a kind */
 #define RULE_GROUPS_OF_MAX       32 /* that one object names */
+#define RULE_VARS_MAX            64 /* of one object */
 #define RULE_INITRDS_MAX         16 /* of one profile */
 #define RULE_DELAY_MAX_MS        10000     /* before an answer */
 #define RULE_LEASE_MAX_S         31536000u /* a year */
@@ -75,6 +76,7 @@ bool rule_settings(struct rule *rule, const Pxe__Settings *settings);
 /* Letters, digits, '-', '_' and '.', beginning with a letter or digit; 1 to RULE_NAME_MAX bytes. */
 bool rule_name(struct rule *rule, const char *what, const char *name);
 bool rule_is_name(const char *name);
+bool rule_is_variable_name(const char *name);
 bool rule_is_builtin_profile(const char *name);
 /* "known" and "unknown". */
 bool rule_is_builtin_group(const char *name);

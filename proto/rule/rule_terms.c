@@ -9,7 +9,6 @@
 #include <string.h>
 
 #define RULE_ARCHS_MAX        32
-#define RULE_VARS_MAX         64
 #define RULE_VAR_BYTES_MAX    16384
 #define RULE_VAR_LINE_MAX     1024 /* bytes, before RULE_LEVEL_QUOTING */
 #define RULE_DOMAIN_MAX       253
@@ -187,7 +186,7 @@ bool rule_boot(struct rule *rule, const char *what, const char *profile,
 
 /* ---- variables ---- */
 
-static bool rule_is_variable_name(const char *name)
+bool rule_is_variable_name(const char *name)
 {
 	size_t bytes = strlen(name);
 	return bytes > 0 && bytes <= RULE_NAME_MAX &&

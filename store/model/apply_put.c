@@ -250,6 +250,9 @@ static Pxe__Verdict put_token(struct apply *a, const Pxe__Put *put, const Pxe__T
 
 Pxe__Verdict put_object(struct apply *a, const Pxe__Put *put)
 {
+	Pxe__Verdict verdict = put_check_case(a, put);
+	if (verdict != OK)
+		return verdict;
 	switch (put->object_case) {
 	case PXE__PUT__OBJECT_SUBNET:
 		if (put->subnet != NULL)
@@ -309,18 +312,22 @@ enum record_kind put_kind(const Pxe__Put *put)
 	}
 }
 
+const ProtobufCMessage *put_old(const struct apply *a, const Pxe__Put *put)
+{
+	uint8_t key[RECORD_KEY_MAX];
+	size_t key_bytes = keep_key_of(put_kind(put), &put->subnet->base, key);
+	return key_bytes == 0 ? NULL : keep_find(a->model, put_kind(put), key + 1, key_bytes - 1);
+}
+
 ProtobufCMessage *put_keep_old(const struct apply *a, const Pxe__Put *put)
 {
 	uint32_t writer = put->level == 0 ? STATE_LEVEL_FIRST : put->level;
-	uint8_t key[RECORD_KEY_MAX];
 	if (!state_level_is(a->model, STATE_LEVEL_KEEPS) || put->subnet == NULL ||
 		put->object_case == PXE__PUT__OBJECT__NOT_SET ||
 		writer >= model_state_level(a->model))
 		return NULL;
 	const ProtobufCMessage *now = &put->subnet->base; /* whichever it is */
-	size_t key_bytes = keep_key_of(put_kind(put), now, key);
-	const ProtobufCMessage *old =
-		key_bytes == 0 ? NULL : keep_find(a->model, put_kind(put), key + 1, key_bytes - 1);
+	const ProtobufCMessage *old = put_old(a, put);
 	return old == NULL ? NULL : state_level_keep(&state_level_table, writer, old, now);
 }
 

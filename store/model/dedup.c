@@ -105,9 +105,37 @@ static void dedup_keep_words(struct model *model, const char *words)
 
 static char *dedup_text(const char *text, size_t most)
 {
-	char clean[MODEL_ASKED_MAX + 1];
+	char clean[MODEL_CHANGED_VALUE_MAX + 1];
 	check_clean(text, clean, most + 1);
 	return keep_string(clean);
+}
+
+/* As many as fit. */
+static void dedup_changes(const Pxe__Asker *asker, Pxe__Asker *kept)
+{
+	size_t bytes = 0;
+	for (; kept->n_changes < asker->n_changes; kept->n_changes++) {
+		const Pxe__ChangedValue *change = asker->changes[kept->n_changes];
+		bytes += MODEL_CHANGE_OVERHEAD_BYTES + strlen(change->object) +
+			 strlen(change->key) + strlen(change->before) + strlen(change->after);
+		if (bytes > MODEL_CHANGES_BYTES_MAX)
+			break;
+	}
+	kept->changes_omitted =
+		asker->changes_omitted + (uint32_t)(asker->n_changes - kept->n_changes);
+	if (kept->n_changes > 0 &&
+		(kept->changes = calloc(kept->n_changes, sizeof(*kept->changes))) == NULL)
+		abort();
+	for (size_t i = 0; i < kept->n_changes; i++) {
+		Pxe__ChangedValue *change = kept->changes[i] = malloc(sizeof(*change));
+		if (change == NULL)
+			abort();
+		pxe__changed_value__init(change);
+		change->object = dedup_text(asker->changes[i]->object, MODEL_ASKED_MAX);
+		change->key = dedup_text(asker->changes[i]->key, MODEL_ASKED_MAX);
+		change->before = dedup_text(asker->changes[i]->before, MODEL_CHANGED_VALUE_MAX);
+		change->after = dedup_text(asker->changes[i]->after, MODEL_CHANGED_VALUE_MAX);
+	}
 }
 
 static Pxe__Asker *dedup_asker(const struct apply *a)
@@ -122,6 +150,8 @@ static Pxe__Asker *dedup_asker(const struct apply *a)
 	kept->who = dedup_text(asker->who, MODEL_ASKER_MAX);
 	kept->from = dedup_text(asker->from, MODEL_ASKER_MAX);
 	kept->what = dedup_text(asker->what, MODEL_ASKED_MAX);
+	if (state_level_is(a->model, STATE_LEVEL_AUDIT_VALUES))
+		dedup_changes(asker, kept);
 	return kept;
 }
 

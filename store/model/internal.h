@@ -12,6 +12,7 @@
 #include "store/model/record.h"
 #include "store/model/reserve_map.h"
 #include "store/model/shelf.h"
+#include "store/model/table.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -31,7 +32,8 @@ struct model {
 	struct pool_map pools;
 	struct reserve_map reserves;
 	struct machine_map machines;
-	struct digest digest; /* not of all records: see keep_digest() */
+	struct table hosts_by_folded_name; /* Pxe__Host, by its name in any letter case */
+	struct digest digest;              /* not of all records: see keep_digest() */
 	/* What the Clock record holds. */
 	uint64_t stamp_ms, revision, serial, settled_ms, settle_after_ms, unknown_until_ms;
 	uint64_t merge_conflicts, kept_ms, mclt_was_ms, place_serial, restored_ms;
@@ -98,6 +100,8 @@ void internal_visit_lease(struct lease_record *record, const struct model_sink *
 /* The record of the reservation of this address, NULL: none. */
 const struct shelf_record *internal_reservation(const struct model *model, uint32_t ip);
 
+/* put_case.c: a host's record changed; NULL: it was not there, or is gone. */
+void internal_case_on_host(struct model *model, const Pxe__Host *old, const Pxe__Host *now);
 /* The host that an index record of this kind names; NULL: none. */
 const Pxe__Host *internal_host_by(
 	const struct model *model, enum record_kind kind, ProtobufCBinaryData identity);

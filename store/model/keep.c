@@ -240,6 +240,8 @@ static void keep_reindex(struct model *model, enum record_kind kind, const Proto
 		pool_map_on_subnet(model, (const Pxe__Subnet *)old, (const Pxe__Subnet *)now);
 	} else if (kind == RECORD_POOL) {
 		pool_map_on_pool(model, (const Pxe__Pool *)old, (const Pxe__Pool *)now);
+	} else if (kind == RECORD_HOST) {
+		internal_case_on_host(model, (const Pxe__Host *)old, (const Pxe__Host *)now);
 	} else if (kind == RECORD_MEMBER) {
 		keep_on_ip_field(model, old != NULL ? &((const Pxe__Member *)old)->serve_ip : NULL,
 			now != NULL ? &((const Pxe__Member *)now)->serve_ip : NULL);

@@ -61,6 +61,10 @@
 /* Bytes of who asked for a change, and from where; of what it was. */
 #define MODEL_ASKER_MAX 64
 #define MODEL_ASKED_MAX 200
+/* Bytes of one old or new value, and of all of one request: each counts its texts and an overhead. */
+#define MODEL_CHANGED_VALUE_MAX     1000
+#define MODEL_CHANGES_BYTES_MAX     8192
+#define MODEL_CHANGE_OVERHEAD_BYTES 16
 /* A boot whose number is not known is the one that claimed so long ago at most. */
 #define MODEL_ONCE_SAME_MS 120000
 /* A BOOTP client never asks again (RFC 1534): 100 years. */

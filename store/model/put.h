@@ -42,6 +42,10 @@ Pxe__Verdict delete_object(struct apply *a, const Pxe__Delete *remove);
 /* Does anything need the subnet? It may be off its shelf already. */
 Pxe__Verdict delete_check_subnet(struct apply *a, const Pxe__Subnet *subnet);
 enum record_kind put_kind(const Pxe__Put *put);
+/* The object that the change replaces; NULL: none. */
+const ProtobufCMessage *put_old(const struct apply *a, const Pxe__Put *put);
+/* Refuse a new host name or variable that differs from another only in letter case. */
+Pxe__Verdict put_check_case(struct apply *a, const Pxe__Put *put);
 /* The object with what an older writer does not know of it, as it was. NULL: there is no such. */
 ProtobufCMessage *put_keep_old(const struct apply *a, const Pxe__Put *put);
 

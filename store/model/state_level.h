@@ -87,6 +87,10 @@ enum state_level {
 	STATE_LEVEL_GATEWAYS = 3,
 	/* A profile may name boot files on other servers; it cannot be booted once. */
 	STATE_LEVEL_OTHER_SERVERS = 3,
+	/* The audit keeps old and new values (Asker.changes). */
+	STATE_LEVEL_AUDIT_VALUES = 3,
+	/* New hosts, and new variables of one object, must differ by more than letter case. */
+	STATE_LEVEL_ONE_SPELLING = 3,
 };
 
 /* The highest level that this program knows. */

@@ -1,0 +1,99 @@
+/* Notes on names that differ only in letter case from others in the cluster. The nodes refuse that
+ * for hosts and for the variables of one object; elsewhere it is allowed, but rarely meant. */
+#include "ctl/object/object_notes.h"
+
+#include "ctl/object/object_kinds.h"
+#include "ctl/object/objects.h"
+#include "ctl/talk/client.h"
+
+#include <string.h>
+#include <strings.h>
+
+static bool is_twin(const char *a, const char *b)
+{
+	return strcasecmp(a, b) == 0 && strcmp(a, b) != 0;
+}
+
+static const char *name_of(const ProtobufCMessage *object)
+{
+	char **name = field_at(object, "name", NULL);
+
+	return name != NULL ? *name : "cluster";
+}
+
+/* Returns true after a note. */
+static bool note_variable(
+	const struct ctl *ctl, const ProtobufCMessage *object, const ProtobufCMessage *other)
+{
+	size_t *count, *other_count;
+	Pxe__Variable **vars = *(Pxe__Variable ***)field_at(object, "vars", &count);
+	Pxe__Variable **others = *(Pxe__Variable ***)field_at(other, "vars", &other_count);
+
+	for (size_t i = 0; i < *count; i++) {
+		for (size_t j = 0; j < *other_count; j++) {
+			if (!is_twin(vars[i]->name, others[j]->name))
+				continue;
+			ctl_note(ctl,
+				"note: vars.%s differs only in letter case from vars.%s of %s; "
+				"they are two variables",
+				vars[i]->name, others[j]->name, name_of(other));
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Hosts are not searched: there may be very many. */
+static void note_variables(struct ctl *ctl, const ProtobufCMessage *object)
+{
+	static const Pxe__ObjectKind kinds[] = {PXE__OBJECT_KIND__OBJECT_SETTINGS,
+		PXE__OBJECT_KIND__OBJECT_SUBNET, PXE__OBJECT_KIND__OBJECT_GROUP,
+		PXE__OBJECT_KIND__OBJECT_PROFILE};
+	bool is_over = false;
+
+	for (size_t i = 0; i < sizeof kinds / sizeof kinds[0] && !is_over; i++) {
+		Pxe__ObjectList *list;
+		char error[256];
+		size_t count = 0;
+
+		if (client_try_list(ctl, kinds[i], "", &list, error, sizeof error) != CTL_OK)
+			return;
+		ProtobufCMessage **others = i > 0 ? objects_of(list, kinds[i], &count) : NULL;
+		is_over = i == 0 && list->settings != NULL &&
+			  note_variable(ctl, object, &list->settings->base);
+		for (size_t j = 0; j < count && !is_over; j++)
+			is_over = note_variable(ctl, object, others[j]);
+		pxe__object_list__free_unpacked(list, NULL);
+	}
+}
+
+static void note_name(struct ctl *ctl, const struct object_kind *kind, const char *name)
+{
+	Pxe__ObjectList *list;
+	ProtobufCMessage **others;
+	char error[256];
+	size_t count;
+
+	if (client_try_list(ctl, kind->kind, "", &list, error, sizeof error) != CTL_OK)
+		return;
+	others = objects_of(list, kind->kind, &count);
+	for (size_t i = 0; i < count; i++)
+		if (is_twin(name, name_of(others[i])))
+			ctl_note(ctl,
+				"note: there is also %s %s, which differs only in letter case",
+				kind->noun, name_of(others[i]));
+	pxe__object_list__free_unpacked(list, NULL);
+}
+
+void object_notes_of_case(
+	struct ctl *ctl, const struct invocation *in, const ProtobufCMessage *object)
+{
+	const struct object_kind *kind = object_kind_of(in);
+
+	if (ctl->quiet)
+		return;
+	if (command_text(in, "var") != NULL)
+		note_variables(ctl, object);
+	if (kind->kind != PXE__OBJECT_KIND__OBJECT_HOST && strcmp(in->command->verb, "add") == 0)
+		note_name(ctl, kind, name_of(object));
+}

@@ -1,0 +1,90 @@
+/* store/model/put_case.c: names that differ only in letter case. Pure.
+ *
+ * Host names become DNS names, which ignore case, and a variable in another case overrides nothing.
+ * Only new pairs are refused: those from before STATE_LEVEL_ONE_SPELLING stay, and can be changed.
+ */
+#include "store/model/put.h"
+
+#include "proto/rule/field.h"
+#include <string.h>
+#include <strings.h>
+
+#define OK PXE__VERDICT__VERDICT_OK
+
+static uint32_t case_hash(const char *name)
+{
+	uint8_t folded[MODEL_NAME_MAX];
+	size_t bytes = strnlen(name, sizeof folded);
+	for (size_t i = 0; i < bytes; i++)
+		folded[i] = (uint8_t)name[i] | 0x20;
+	return (uint32_t)table_hash(folded, bytes, 0);
+}
+
+void internal_case_on_host(struct model *model, const Pxe__Host *old, const Pxe__Host *now)
+{
+	if (old != NULL)
+		table_remove(&model->hosts_by_folded_name, case_hash(old->name), old);
+	if (now != NULL)
+		table_put(
+			&model->hosts_by_folded_name, case_hash(now->name), (void *)(uintptr_t)now);
+}
+
+static Pxe__Verdict case_check_host(struct apply *a, const char *name)
+{
+	const Pxe__Host *host, *twin = NULL;
+	size_t cursor = 0;
+	while ((host = table_next(&a->model->hosts_by_folded_name, case_hash(name), &cursor)) !=
+		NULL)
+		if (strcasecmp(host->name, name) == 0 &&
+			(twin == NULL || strcmp(host->name, twin->name) < 0))
+			twin = host;
+	if (twin == NULL)
+		return OK;
+	return internal_refuse(a, PXE__VERDICT__VERDICT_CONFLICT,
+		"host %s exists, and %s differs from it only in letter case: use that spelling, or "
+		"choose another name",
+		twin->name, name);
+}
+
+static bool case_has_variable(const ProtobufCMessage *object, const char *name)
+{
+	size_t *count;
+	Pxe__Variable ***vars = object == NULL ? NULL : field_at(object, "vars", &count);
+	for (size_t i = 0; vars != NULL && i < *count; i++)
+		if (strcmp((*vars)[i]->name, name) == 0)
+			return true;
+	return false;
+}
+
+static Pxe__Verdict case_check_variables(
+	struct apply *a, const ProtobufCMessage *old, const ProtobufCMessage *now)
+{
+	size_t *count;
+	Pxe__Variable ***vars = field_at(now, "vars", &count);
+	/* Too many variables, and bad names, are refused by the object's own rules. */
+	for (size_t i = 0; vars != NULL && *count <= RULE_VARS_MAX && i < *count; i++) {
+		for (size_t j = 0; j < i; j++) {
+			const char *first = (*vars)[j]->name, *second = (*vars)[i]->name;
+			if (strcasecmp(first, second) == 0 && strcmp(first, second) != 0 &&
+				rule_is_variable_name(first) &&
+				!(case_has_variable(old, first) && case_has_variable(old, second)))
+				return internal_refuse(a, PXE__VERDICT__VERDICT_INVALID,
+					"the variables %s and %s differ only in letter case: use "
+					"one spelling, or rename one",
+					first, second);
+		}
+	}
+	return OK;
+}
+
+Pxe__Verdict put_check_case(struct apply *a, const Pxe__Put *put)
+{
+	if (!state_level_is(a->model, STATE_LEVEL_ONE_SPELLING) || put->subnet == NULL ||
+		put->object_case == PXE__PUT__OBJECT__NOT_SET)
+		return OK;
+	const ProtobufCMessage *old = put_old(a, put);
+	Pxe__Verdict verdict = OK;
+	if (put->object_case == PXE__PUT__OBJECT_HOST && old == NULL)
+		verdict = case_check_host(a, put->host->name);
+	return verdict != OK ? verdict : case_check_variables(a, old, &put->subnet->base);
+}
