@@ -134,17 +134,23 @@ static const struct command_option restore_options[] = {
 
 #define SITE_FILE                                                                                  \
 	{                                                                                          \
-		"file", "FILE", false, "the site file (or -f FILE)"                                \
+		"file", "FILE", false,                                                             \
+			"the site file or CSV table (or -f FILE); - is standard input"             \
 	}
 #define SITE_PRUNE                                                                                 \
 	{                                                                                          \
 		"prune", NULL, false, "also remove what this file created and no longer names"     \
 	}
+#define SITE_MERGE                                                                                 \
+	{                                                                                          \
+		"merge", NULL, false, "hosts of a CSV table keep the settings that have no column" \
+	}
 static const struct command_option site_options[] = {SITE_FILE};
-static const struct command_option diff_options[] = {SITE_FILE, SITE_PRUNE};
+static const struct command_option diff_options[] = {SITE_FILE, SITE_PRUNE, SITE_MERGE};
 static const struct command_option apply_options[] = {
 	SITE_FILE,
 	SITE_PRUNE,
+	SITE_MERGE,
 	{"dry-run", NULL, false, "show what would change, change nothing"},
 	{"if-revision", "N", false,
 		"only if the cluster is still at revision N, which diff prints"},
@@ -625,6 +631,7 @@ const struct command command_table[] = {
 		"Objects that are not in the file stay. It is safe to run this again, even "
 		"after an interruption.",
 		"  pxectl apply -f site.yaml --dry-run\n"
+		"  pxectl apply -f rack7.csv --merge\n"
 		"  pxectl apply -f site.yaml --if-revision 18342",
 		OPTIONS(apply_options), cmd_apply},
 	{"export", NULL, "", 0, 0, "print the cluster's configuration as a site file",

@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #define IDENTITY_MAX_BYTES 128
 #define WORDS_BYTES        200
@@ -91,7 +92,7 @@ static int get_bool(struct value_in *in, const struct yaml_node *node, bool or_d
 	const char *text = value_text(in, node);
 
 	for (int i = 0; text != NULL && i < 6; i++)
-		if (strcmp(text, words[i]) == 0)
+		if (strcasecmp(text, words[i]) == 0)
 			return i % 2;
 	if (text != NULL)
 		value_wrong(in, node, "%s",

@@ -1,6 +1,8 @@
 /* validate, diff, apply, export: the site file. */
 #include "ctl/site/site_apply.h"
 #include "ctl/site/site_check.h"
+#include "ctl/site/site_confirm.h"
+#include "ctl/site/site_merge.h"
 #include "ctl/site/site_write.h"
 #include "ctl/talk/client.h"
 #include "ctl/talk/cmd.h"
@@ -22,8 +24,8 @@ struct run {
 	struct site_have have;
 	struct site_plan plan;
 	size_t images; /* that differ */
-	bool prune, is_apply;
-	char *agreed;         /* removals that the operator agreed to, as removals_of() says them */
+	bool prune, merge;
+	struct site_agreed agreed;
 	uint64_t if_revision; /* 0: any */
 };
 
@@ -53,28 +55,36 @@ static int report(struct run *run)
 		errors == 1 ? "" : "s");
 }
 
+static void print_counts(const struct site *site, const char *file, FILE *out)
+{
+	fprintf(out, "%s is in order:", strcmp(file, "-") == 0 ? "standard input" : file);
+	for (int kind = SITE_PROFILE; kind < SITE_KINDS; kind++) {
+		size_t count = site_count_of(site, (enum site_kind)kind);
+		fprintf(out, "%s %zu %s%s", kind == SITE_PROFILE ? "" : ",", count,
+			site_kind_noun((enum site_kind)kind), count == 1 ? "" : "s");
+	}
+	fputs(site_warnings(site) > 0 ? "; see the warnings\n" : "\n", out);
+}
+
 int cmd_validate(struct ctl *ctl, const struct invocation *in)
 {
 	const char *file = file_of(ctl, in);
-	size_t count[SITE_KINDS] = {0};
 	struct run run = {.ctl = ctl};
 	int result;
 
 	if (file == NULL)
 		return CTL_USAGE;
 	run.site = site_open(file, NULL, false);
+	site_merge_spellings(run.site, NULL);
 	site_check(run.site, NULL);
 	site_check_files(NULL, run.site);
-	result = report(&run);
-	for (size_t i = 0; i < site_count(run.site); i++)
-		count[site_at(run.site, i)->kind]++;
-	if (result == CTL_OK && !ctl->quiet) {
-		fprintf(ctl->out, "%s is in order:", file);
-		for (size_t i = SITE_PROFILE; i < SITE_KINDS; i++) {
-			fprintf(ctl->out, "%s %zu %s%s", i == SITE_PROFILE ? "" : ",", count[i],
-				site_kind_noun((enum site_kind)i), count[i] == 1 ? "" : "s");
-		}
-		fputs(site_warnings(run.site) > 0 ? "; see the warnings\n" : "\n", ctl->out);
+	if (ctl->format == CTL_JSON) {
+		site_report_json(run.site, ctl->out);
+		result = site_errors(run.site) > 0 ? CTL_USAGE : CTL_OK;
+	} else {
+		result = report(&run);
+		if (result == CTL_OK && !ctl->quiet)
+			print_counts(run.site, file, ctl->out);
 	}
 	site_close(run.site);
 	return result;
@@ -120,9 +130,18 @@ static int run_open(struct run *run, const struct invocation *in)
 	}
 	if (result == CTL_OK) {
 		run->prune = command_flag(in, "prune");
+		run->merge = command_flag(in, "merge");
 		run->site = site_open(file, NULL, false);
 		result = site_errors(run->site) > 0 ? report(run) : CTL_OK;
 	}
+	if (result == CTL_OK && run->merge && !site_has_tables(run->site))
+		result = ctl_fail(run->ctl, CTL_USAGE,
+			"--merge applies to tables of hosts (CSV), and there is none here. An "
+			"object in YAML always replaces the whole object");
+	if (result == CTL_OK && run->prune && site_is_anonymous(run->site))
+		result = ctl_fail(run->ctl, CTL_USAGE,
+			"--prune removes what the same file created, but standard input has no "
+			"file name: give the file's path, or put 'name: NAME' at the top of the YAML");
 	return result;
 }
 
@@ -131,7 +150,7 @@ static void run_close(struct run *run)
 	site_plan_fini(&run->plan);
 	site_plan_have_fini(&run->have);
 	site_close(run->site);
-	free(run->agreed);
+	site_agreed_fini(&run->agreed);
 }
 
 /* Errors are left: is the cluster itself so? Judged as a file that holds all of it, and beside one
@@ -177,6 +196,10 @@ static int run_plan(struct run *run, bool is_first)
 			": somebody changed it; look at the difference again: pxectl diff",
 			run->have.revision, run->if_revision);
 	}
+	if (result == CTL_OK && is_first)
+		site_merge_spellings(run->site, &run->have);
+	if (result == CTL_OK && run->merge)
+		site_merge(run->site, &run->have);
 	if (result == CTL_OK && is_first) {
 		site_plan_rest(run->site, &run->have, run->prune, &rest);
 		site_check(run->site, &rest);
@@ -226,11 +249,13 @@ int cmd_diff(struct ctl *ctl, const struct invocation *in)
 		result = compare_images(&run, ctl->out);
 	if (result == CTL_OK) {
 		site_plan_show(&run.plan, false, ctl->out);
+		site_confirm_warn(ctl, &run.plan);
 		print_sum(&run, ctl->out);
 		if (changes_of(&run) > 0) {
 			fprintf(ctl->out,
-				"   apply with: pxectl apply -f %s%s --if-revision %" PRIu64,
-				file_of(ctl, in), run.prune ? " --prune" : "", run.have.revision);
+				"   apply with: pxectl apply -f %s%s%s --if-revision %" PRIu64,
+				file_of(ctl, in), run.prune ? " --prune" : "",
+				run.merge ? " --merge" : "", run.have.revision);
 			result = CTL_NO;
 		}
 		fputc('\n', ctl->out);
@@ -239,58 +264,11 @@ int cmd_diff(struct ctl *ctl, const struct invocation *in)
 	return result;
 }
 
-/* "\nhost a\npool b\n", on the heap. */
-static char *removals_of(const struct site_plan *plan)
-{
-	char *text = NULL;
-	size_t size;
-	FILE *out = open_memstream(&text, &size);
-
-	assert(out != NULL);
-	fputc('\n', out);
-	for (size_t i = 0; i < plan->count; i++) {
-		if (plan->steps[i].step == SITE_REMOVE) {
-			fprintf(out, "%s %s\n", site_kind_noun(plan->steps[i].kind),
-				plan->steps[i].name);
-		}
-	}
-	if (fclose(out) != 0)
-		abort();
-	return text;
-}
-
-static bool is_agreed(const struct run *run)
-{
-	char line[96];
-
-	for (size_t i = 0; i < run->plan.count; i++) {
-		const struct site_step *step = &run->plan.steps[i];
-		snprintf(line, sizeof line, "\n%s %s\n", site_kind_noun(step->kind), step->name);
-		if (step->step == SITE_REMOVE &&
-			(run->agreed == NULL || strstr(run->agreed, line) == NULL))
-			return false;
-	}
-	return true;
-}
-
-/* Only removals are asked for; again, when others made some that were not told. */
 static int confirm(struct run *run)
 {
-	char question[256];
+	bool is_listed = !run->ctl->quiet && run->plan.count <= SHOWN_STEPS;
 
-	if (is_agreed(run))
-		return CTL_OK;
-	if (run->agreed != NULL) {
-		fputs("Somebody changed the configuration meanwhile:\n", run->ctl->err);
-		site_plan_show(&run->plan, true, run->ctl->err);
-	}
-	free(run->agreed);
-	run->agreed = removals_of(&run->plan);
-	snprintf(question, sizeof question,
-		"%zu object%s that the file '%s' made %s not in it any more and will be removed",
-		run->plan.removed, run->plan.removed == 1 ? "" : "s", site_owner(run->site),
-		run->plan.removed == 1 ? "is" : "are");
-	return (int)ctl_confirm(run->ctl, question);
+	return site_confirm(run->ctl, run->site, &run->plan, is_listed, &run->agreed);
 }
 
 /* The images are there now: what else is to change? Nothing that others changed meanwhile, if a
@@ -393,6 +371,7 @@ static int apply(struct run *run, bool dry_run)
 	else if (!run->ctl->yes)
 		site_plan_show(&run->plan, true, run->ctl->err); /* what is asked for */
 	if (dry_run) {
+		site_confirm_warn(run->ctl, &run->plan);
 		print_sum(run, out);
 		fprintf(out, "; nothing was done (revision %" PRIu64 ")\n", run->have.revision);
 		return CTL_OK;
@@ -415,7 +394,7 @@ static int apply(struct run *run, bool dry_run)
 
 int cmd_apply(struct ctl *ctl, const struct invocation *in)
 {
-	struct run run = {.ctl = ctl, .is_apply = true};
+	struct run run = {.ctl = ctl};
 	bool dry_run = command_flag(in, "dry-run");
 	int result = run_open(&run, in);
 

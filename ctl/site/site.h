@@ -33,6 +33,8 @@ enum site_kind {
 	SITE_KINDS,
 };
 
+struct site_table;
+
 struct site_object {
 	enum site_kind kind;
 	const char *name;
@@ -42,7 +44,8 @@ struct site_object {
 	bool ip_auto;             /* host: an address is to be chosen */
 	const char *once_profile; /* host: next boot; NULL: none */
 	uint32_t once_serial;
-	const char *from;   /* image: its files, as a path from here; NULL: not told */
+	const struct site_table *table; /* host: it is a row of this table; NULL: it is YAML */
+	const char *from;               /* image: its files, as a path from here; NULL: not told */
 	const char *digest; /* image: digits that its current version begins with; NULL */
 };
 
@@ -58,7 +61,7 @@ struct site_text {
 struct site;
 
 /* Read a file and all that it includes; `no_files`: it names none that is opened. `text` NULL: from
- * the file. Never NULL; whether it is sound tells site_errors(). */
+ * the file, where "-" is standard input. Never NULL; whether it is sound tells site_errors(). */
 struct site *site_open(const char *path, const char *text, bool no_files);
 /* The same of a tree that is made already, and outlives the site. */
 struct site *site_of_tree(const struct yaml_node *root);
@@ -66,7 +69,10 @@ void site_close(struct site *site);
 
 /* Who the objects are marked with: its key `name`, else the file's name without path and ending. */
 const char *site_owner(const struct site *site);
+/* It came from standard input without a key `name`, so its owner is that of any such input. */
+bool site_is_anonymous(const struct site *site);
 size_t site_count(const struct site *site);
+size_t site_count_of(const struct site *site, enum site_kind kind);
 const struct site_object *site_at(const struct site *site, size_t index);
 /* NULL: it is not in the file. */
 const struct site_object *site_find(const struct site *site, enum site_kind kind, const char *name);
@@ -115,5 +121,7 @@ size_t site_errors(const struct site *site);
 size_t site_warnings(const struct site *site);
 /* "file:line:column: error: ..." with the source line and a caret, in the order of places. */
 void site_report(struct site *site, FILE *out);
+/* The same as one JSON object, with the number of objects of each kind. */
+void site_report_json(struct site *site, FILE *out);
 
 #endif

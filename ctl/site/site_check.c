@@ -149,9 +149,9 @@ static void need(
 
 	if (name[0] == '\0' || site_view_find(view, kind, name) != NULL)
 		return;
-	for (size_t i = view->count; i > 0 && count < NAMES_MAX; i--)
-		if (view->objects[i - 1]->kind == kind)
-			names[count++] = view->objects[i - 1]->name;
+	for (size_t i = view->non_host_count; i > 0 && count < NAMES_MAX; i--)
+		if (view->non_hosts[i - 1]->kind == kind)
+			names[count++] = view->non_hosts[i - 1]->name;
 	nearest = suggest_nearest(name, names, count);
 	if (nearest != NULL && view->rest != NULL) {
 		site_error(view->site, node, "there is no %s '%.80s'; did you mean '%s'?",
@@ -368,6 +368,11 @@ static struct site_view *view_new(struct site *site, const struct site_rest *res
 		view->objects[view->count] = &rest->objects[view->count];
 	for (size_t i = 0; i < site->object_count; i++)
 		view->objects[view->count++] = site->objects[i];
+	view->non_hosts = calloc(view->count + 1, sizeof *view->non_hosts);
+	assert(view->non_hosts != NULL);
+	for (size_t i = 0; i < view->count; i++)
+		if (view->objects[i]->kind != SITE_HOST)
+			view->non_hosts[view->non_host_count++] = view->objects[i];
 	view->cluster = site_find(site, SITE_CLUSTER, "");
 	if (rest != NULL) {
 		struct site_object *cluster = yaml_tree_alloc(site->tree, sizeof *cluster);
@@ -387,6 +392,7 @@ void site_check(struct site *site, const struct site_rest *rest)
 	site_excuse_mark(site);
 	site_check_texts(site);
 	site_check_rules(view);
+	site_check_case(view);
 	for (size_t i = 0; i < view->count; i++) {
 		if (view->objects[i]->kind == SITE_HOST)
 			see_identities(view, view->objects[i]);
@@ -403,5 +409,6 @@ void site_check(struct site *site, const struct site_rest *rest)
 	free(view->subnets.list);
 	free(view->pools.list);
 	free(view->objects);
+	free(view->non_hosts);
 	free(view);
 }

@@ -32,6 +32,8 @@ struct site_view {
 	const struct site_rest *rest;       /* NULL: the cluster is not known */
 	const struct site_object **objects; /* those of the cluster first */
 	size_t count;
+	const struct site_object **non_hosts; /* so that no search for each host passes all hosts */
+	size_t non_host_count;
 	const struct site_object *cluster; /* its settings; NULL: nothing is known of them */
 	struct site_spans subnets, pools;
 	struct site_seen *seen[SITE_SEEN_SLOTS];
@@ -61,6 +63,8 @@ const struct yaml_node *site_item_node(
 
 /* site_check_rule.c: what each object of the file may say by itself (proto/rule/rule.h). */
 void site_check_rules(struct site_view *view);
+/* site_check_case.c: names and variables that differ only in letter case. */
+void site_check_case(struct site_view *view);
 /* site_check_ip.c. The first fills view->subnets and view->pools. */
 void site_check_spans(struct site_view *view);
 void site_check_ips(struct site_view *view);

@@ -1,299 +1,317 @@
-/* Hosts from a table: a header of keys, then a line for each (RFC 4180). Becomes the maps that YAML
- * would have given, so one reader takes both. Spreadsheets separate columns by ',', ';' or tabs, and
- * people put a title above the header: it is the first line with a column `name`. */
+/* Hosts from a table: a header (site_table.h), then a row for each. The rows become the maps that
+ * YAML would have given, so one reader takes both.
+ *
+ * The header is the row near the top that names the most settings, with any of the separators that
+ * spreadsheets use. Rows above it are titles. No row that may be a host is skipped silently. */
 #include "ctl/site/site_impl.h"
-#include "proto/rule/field.h"
+#include "ctl/site/site_table.h"
+
+#include "proto/cred/yaml_make.h"
 #include "proto/rule/rule.h"
+#include "proto/wire/text.h"
 
-#include <ctype.h>
 #include <string.h>
+#include <strings.h>
 
-#define COLUMNS_MAX 64
-#define TITLE_MAX   10 /* lines above the header */
+#define TITLE_LINES_MAX 100
 
-struct csv {
+struct reader {
 	struct site *site;
-	const char *file, *at, *line_start;
-	char ends[4]; /* of a cell: the separator, '\r', '\n' */
-	unsigned line;
-	struct yaml_node *columns[COLUMNS_MAX];
-	size_t column_count;
+	const struct site_table *table;
+	struct csv csv;
+	struct yaml_node *list, *row; /* `row` is NULL until a cell of it has a setting */
 };
 
-static struct yaml_node place(struct csv *csv, const char *at)
-{
-	struct yaml_node node = {.file = csv->file,
-		.line = csv->line,
-		.column = (unsigned)(at - csv->line_start) + 1,
-		.width = 1};
+/* ---- the header */
 
+/* Excel's "sep=;" in the first line, perhaps quoted. '\0': there is none. */
+static char stated_separator(const char *text)
+{
+	text += *text == '"';
+	if (strncasecmp(text, "sep=", 4) != 0 || text[4] == '\0' ||
+		strchr(",;\t|: ", text[4]) == NULL)
+		return '\0';
+	return text[4];
+}
+
+static bool find_header(const char *text, struct csv *ret_header)
+{
+	const char stated[] = {stated_separator(text), '\0'};
+	struct csv row = {.at = text, .line = 1, .column = 1};
+	size_t best = 0;
+
+	for (; row.line <= TITLE_LINES_MAX && *row.at != '\0'; csv_skip_line(&row)) {
+		/* The statement may be wrong, so it only comes first. */
+		for (size_t i = stated[0] != '\0' ? 0 : 1; i <= strlen(",;\t|"); i++) {
+			row.separator = *(i == 0 ? stated : &",;\t|"[i - 1]);
+			size_t score = 2 * site_table_score(row);
+			score -= score > 0 && *row.at == '#'; /* a comment may list the columns */
+			if (score > best) {
+				best = score;
+				*ret_header = row;
+			}
+		}
+	}
+	return best > 0;
+}
+
+bool site_is_table(const char *text)
+{
+	struct csv header;
+
+	return find_header(text, &header) && header.at[strcspn(header.at, ":[]{}\n")] <= '\n';
+}
+
+/* ---- rows that are not hosts */
+
+/* A line that begins with '#', unless that is an error value. "#NOTE!" and "#####" are error values
+ * only in a row of several cells. */
+static bool is_comment(struct csv row)
+{
+	struct csv_cell cell;
+
+	if (*row.at != '#')
+		return false;
+	bool is_alone = !csv_next(&row, &cell);
+	bool is_banner = strspn(cell.start.at, "#") == cell.bytes;
+	while (is_banner && !is_alone) {
+		struct csv_cell next;
+		is_alone = !csv_next(&row, &next);
+		if (next.bytes > 0)
+			return !csv_is_error_value(&cell);
+	}
+	return is_banner || !csv_is_error_value(&cell);
+}
+
+/* Sorting a sheet can move hosts above their header. */
+static void check_titles(struct site *site, const char *file, const char *text, struct csv header)
+{
+	struct csv csv = {.at = text, .line = 1, .column = 1, .separator = header.separator};
+
+	while (csv.at < header.at) {
+		char word[TEXT_HWADDR_BYTES];
+		struct csv_cell cell;
+		uint8_t mac[6];
+
+		if (csv.column == 1 && is_comment(csv)) {
+			csv_skip_line(&csv);
+			continue;
+		}
+		(void)csv_next(&csv, &cell);
+		struct yaml_node at = site_table_place(file, &cell);
+		csv_text(&cell, word, sizeof word);
+		word[strcspn(word, " ,;\n")] = '\0';
+		if (cell.error == CSV_OK && site_table_check_cell(site, file, &cell) &&
+			word[strspn(word, "0123456789")] != '\0' && text_mac_parse(word, mac) == 0)
+			site_error(site, &at,
+				"this row looks like a host, but it is above the header in line %u: "
+				"move the header up",
+				header.line);
+	}
+}
+
+/* Where the first column holds free text, a leading '#' need not mean a comment. */
+static void skip_comment(struct reader *reader)
+{
+	const struct site_table *table = reader->table;
+	const struct field *first = table->columns[0].field;
+	struct csv row = reader->csv;
+	struct csv_cell cell;
+	bool more = csv_next(&row, &cell) && (first == NULL || first->type == FIELD_VARS);
+	struct yaml_node at = site_table_place(table->file, &cell);
+
+	for (size_t i = 1; more && i < table->count; i++) {
+		const struct field *field = table->columns[i].field;
+		more = csv_next(&row, &cell);
+		if (cell.bytes > 0 && field != NULL && strcmp(field->key, "name") == 0)
+			site_warn(reader->site, &at,
+				"this row begins with # and is left out as a comment; if it is a "
+				"host, put its first cell in quotes");
+	}
+	csv_skip_line(&reader->csv);
+}
+
+/* Two stray quotes make one cell of all rows between them. */
+static void check_line_breaks(struct reader *reader, const struct csv_cell *cell)
+{
+	const char *end = cell->start.at + cell->bytes;
+	const char *at = cell->quoted ? memchr(cell->start.at, '\n', cell->bytes) : NULL;
+	size_t separators = 0;
+
+	for (; at != NULL && at < end; at++) {
+		separators = *at == '\n' ? 0 : separators + (*at == cell->start.separator);
+		if (separators >= 2 && separators + 1 >= reader->table->count) {
+			struct yaml_node place = site_table_place(reader->table->file, cell);
+			site_warn(reader->site, &place,
+				"this quoted cell has several lines, and one looks like a row of "
+				"its own: is a closing quote missing?");
+			return;
+		}
+	}
+}
+
+/* ---- cells */
+
+static struct yaml_node *add_node(struct reader *reader, struct yaml_node *parent,
+	enum yaml_kind kind, const struct csv_cell *cell)
+{
+	struct yaml_node *node = yaml_tree_add(reader->site->tree, parent, kind);
+	struct yaml_node at = site_table_place(reader->table->file, cell);
+
+	node->line = at.line;
+	node->column = at.column;
+	node->width = at.width;
+	node->quoted = true;
 	return node;
 }
 
-/* A cell's text with its quotes resolved; csv->at is behind it: at ',', the line's end, or NUL. */
-static char *read_cell(struct csv *csv, struct yaml_node *ret_place)
+/* Spreadsheets capitalize Auto. */
+static struct yaml_node *add_text(struct reader *reader, struct yaml_node *parent,
+	const struct field *field, const struct csv_cell *cell)
 {
-	const char *from = csv->at;
-	char *text, *end;
+	struct yaml_node *node = add_node(reader, parent, YAML_TEXT, cell);
+	char *text = csv_text(
+		cell, yaml_tree_alloc(reader->site->tree, cell->bytes + 1), cell->bytes + 1);
 
-	*ret_place = place(csv, csv->at);
-	if (*from != '"') {
-		size_t length = strcspn(from, csv->ends);
-		csv->at = from + length;
-		while (length > 0 && strchr(" \t", *from) != NULL) {
-			from++;
-			length--;
-		}
-		while (length > 0 && strchr(" \t", from[length - 1]) != NULL)
-			length--;
-		ret_place->width = length > 0 ? (unsigned)length : 1;
-		return yaml_tree_copy(csv->site->tree, from, length);
+	node->text = field->type == FIELD_RESERVED && strcasecmp(text, "auto") == 0 ? "auto" : text;
+	return node;
+}
+
+static size_t delimiter_bytes(const struct field *field, const char *at)
+{
+	return strchr(field->type == FIELD_MACS ? ",;|/" : ",;|", *at) != NULL
+		       ? 1
+		       : csv_blank_bytes(at);
+}
+
+static struct yaml_node *add_list(
+	struct reader *reader, const struct field *field, const struct csv_cell *cell)
+{
+	struct yaml_node *list = add_node(reader, reader->row, YAML_LIST, cell);
+	const char *end = cell->start.at + cell->bytes;
+	struct csv_cell item = *cell;
+
+	while (item.start.at < end) {
+		item.bytes = 0;
+		while (item.start.at + item.bytes < end &&
+			delimiter_bytes(field, item.start.at + item.bytes) == 0)
+			item.bytes++;
+		if (item.bytes > 0)
+			add_text(reader, list, field, &item);
+		csv_advance(&item.start,
+			item.bytes > 0 ? item.bytes : delimiter_bytes(field, item.start.at));
 	}
-	text = yaml_tree_alloc(csv->site->tree, strcspn(from, "\n") + 1);
-	end = text;
-	for (from++; *from != '\0' && *from != '\n'; from++) {
-		if (*from == '"' && from[1] != '"')
-			break;
-		from += *from == '"' ? 1 : 0;
-		*end++ = *from;
+	return list;
+}
+
+static struct yaml_node *map_of(struct reader *reader, const struct site_column *column)
+{
+	struct yaml_node *map = yaml_child(reader->row, column->key.text);
+
+	if (map == NULL) {
+		map = yaml_tree_add(reader->site->tree, reader->row, YAML_MAP);
+		map->key = &column->key;
 	}
-	if (*from != '"')
-		site_error(csv->site, ret_place, "the quotes are not closed on this line");
-	else
-		from++;
-	csv->at = from + strcspn(from, csv->ends);
-	if (csv->at != from)
-		site_error(csv->site, ret_place, "something stands behind the closing quotes");
-	return text;
-}
-
-/* "Name", "MAC", "vars.Slot": keys are small letters, what stands behind a dot is as it is. */
-static void make_key(char *text)
-{
-	for (; *text != '\0' && *text != '.'; text++)
-		*text = *text == ' ' ? '_' : (char)tolower((unsigned char)*text);
-}
-
-/* The field that a column sets, by the key of a site file or the name of its option; of
- * "vars.disk" the map. NULL: there is none. */
-static const struct field *field_of(struct site *site, const char *column)
-{
-	const char *name = yaml_tree_copy(site->tree, column, strcspn(column, "."));
-	const struct field *field = field_by_key(OF_HOST, name);
-
-	return field != NULL ? field : field_by_option(OF_HOST, name);
-}
-
-/* "groups" of "group": what people call it. */
-static const char *key_of(struct site *site, const char *column)
-{
-	const struct field *field = field_of(site, column);
-
-	return field == NULL || field->key == NULL || strchr(column, '.') != NULL ? column
-										  : field->key;
-}
-
-static struct yaml_node *child_map(
-	struct csv *csv, struct yaml_node *row, const char *key, const struct yaml_node *column)
-{
-	for (struct yaml_node *node = row->first; node != NULL; node = node->next)
-		if (strcmp(node->key->text, key) == 0)
-			return node;
-	struct yaml_node *map = yaml_tree_add(csv->site->tree, row, YAML_MAP);
-	struct yaml_node *name = yaml_tree_add(csv->site->tree, NULL, YAML_TEXT);
-	*name = *column;
-	name->text = key;
-	map->key = name;
 	return map;
 }
 
-/* A cell into its row: "vars.disk" goes into the map vars. */
-static void put_cell(struct csv *csv, struct yaml_node *row, const struct yaml_node *column,
-	const struct yaml_node *at, const char *text)
+/* Only variables and options keep the blanks inside their quotes. */
+static void put_cell(struct reader *reader, const struct site_column *column, struct csv_cell cell)
 {
-	const struct field *field = field_of(csv->site, column->text);
-	const char *key = key_of(csv->site, column->text), *dot = strchr(key, '.');
-	struct yaml_node *into = row, *name, *cell;
-	/* What may hold blanks itself is one value. */
-	bool is_list = field != NULL && (field_has_commas(field) || field->type == FIELD_MACS);
+	const struct field *field = column->field;
 
-	if (dot != NULL && field != NULL && field_is_map(field)) {
-		into = child_map(csv, row, field->key, column);
-		key = dot + 1;
-	}
-	name = yaml_tree_add(csv->site->tree, NULL, YAML_TEXT);
-	*name = *column;
-	name->text = key;
-	cell = yaml_tree_add(csv->site->tree, into, is_list ? YAML_LIST : YAML_TEXT);
-	cell->key = name;
-	cell->line = at->line;
-	cell->column = at->column;
-	cell->width = at->width;
-	cell->quoted = true;
-	cell->text = is_list ? NULL : text;
-	for (const char *word = text; is_list && *word != '\0';) {
-		size_t length = strcspn(word, " ;");
-		if (length > 0) {
-			struct yaml_node *item = yaml_tree_add(csv->site->tree, cell, YAML_TEXT);
-			item->text = yaml_tree_copy(csv->site->tree, word, length);
-			item->width = (unsigned)length;
-			item->quoted = true;
-		}
-		word += length + (word[length] != '\0');
-	}
+	if (field->type != FIELD_VARS && field->type != FIELD_OPTIONS)
+		csv_trim(&cell);
+	if (cell.bytes == 0)
+		return;
+	if (reader->row == NULL)
+		reader->row = yaml_tree_add(reader->site->tree, reader->list, YAML_MAP);
+	if (column->entry.text != NULL)
+		add_text(reader, map_of(reader, column), field, &cell)->key = &column->entry;
+	else if (field_has_commas(field) || field->type == FIELD_MACS)
+		add_list(reader, field, &cell)->key = &column->key;
+	else
+		add_text(reader, reader->row, field, &cell)->key = &column->key;
 }
 
-static void end_line(struct csv *csv)
+/* Returns false after reporting an error. */
+static bool read_cell(struct reader *reader, size_t index, const struct csv_cell *cell)
 {
-	csv->at += *csv->at == '\r' ? 1 : 0;
-	csv->at += *csv->at == '\n' ? 1 : 0;
-	csv->line++;
-	csv->line_start = csv->at;
-}
+	const struct site_table *table = reader->table;
+	struct yaml_node at = site_table_place(table->file, cell);
 
-static bool read_header(struct csv *csv)
-{
-	bool more = true;
-
-	while (more) {
-		struct yaml_node at;
-		char *text = read_cell(csv, &at);
-
-		make_key(text);
-		if (csv->column_count == COLUMNS_MAX) {
-			site_error(csv->site, &at, "more than %d columns", COLUMNS_MAX);
-			return false;
-		}
-		const struct field *field = field_of(csv->site, text);
-		if (field != NULL && field_is_map(field) && field->type != FIELD_RECORD &&
-			strchr(text, '.') == NULL) {
-			site_error(csv->site, &at, "name what the column sets: %s.NAME", text);
-			return false;
-		}
-		struct yaml_node *column = yaml_tree_add(csv->site->tree, NULL, YAML_TEXT);
-		*column = at;
-		column->text = text;
-		for (size_t i = 0; i < csv->column_count; i++) {
-			if (text[0] != '\0' && strcmp(key_of(csv->site, csv->columns[i]->text),
-						       key_of(csv->site, text)) == 0) {
-				site_error(csv->site, &at, "column %s is there twice", text);
-				return false;
-			}
-		}
-		csv->columns[csv->column_count++] = column;
-		more = *csv->at == csv->ends[0];
-		csv->at += more ? 1 : 0;
+	if (!site_table_check_cell(reader->site, table->file, cell))
+		return false;
+	/* Spreadsheets write empty cells to the right of the table, too. */
+	if (cell->bytes == 0)
+		return true;
+	if (index >= table->count || table->columns[index].title[0] == '\0') {
+		site_error(reader->site, &at,
+			"this column has no name: name it in the header, or put the cell before "
+			"it in quotes if this is part of that");
+		return false;
 	}
-	end_line(csv);
+	check_line_breaks(reader, cell);
+	if (table->columns[index].field != NULL)
+		put_cell(reader, &table->columns[index], *cell);
 	return true;
 }
 
-static void read_row(struct csv *csv, struct yaml_node *list)
+/* A row with a bad cell is read no further, so that one cause gives one error. */
+static void read_row(struct reader *reader)
 {
-	struct yaml_node *row = yaml_tree_add(csv->site->tree, list, YAML_MAP);
-	bool more = true;
+	bool more = true, is_good = true;
 
-	row->line = csv->line;
-	row->column = 1;
+	reader->row = NULL;
+	reader->list->line = reader->csv.line; /* the row's map takes its place from the list */
 	for (size_t i = 0; more; i++) {
-		struct yaml_node at;
-		char *text = read_cell(csv, &at);
+		struct csv_cell cell;
 
-		/* Spreadsheets write empty cells to the right of the table, too. */
-		if (text[0] != '\0' &&
-			(i >= csv->column_count || csv->columns[i]->text[0] == '\0')) {
-			site_error(csv->site, &at,
-				"this column has no name: the line above the hosts names all, such "
-				"as name,mac,ip,profile,groups");
-			csv->at += strcspn(csv->at, "\r\n");
-			break;
-		}
-		if (text[0] != '\0')
-			put_cell(csv, row, csv->columns[i], &at, text);
-		more = *csv->at == csv->ends[0];
-		csv->at += more ? 1 : 0;
+		more = csv_next(&reader->csv, &cell);
+		is_good = is_good && read_cell(reader, i, &cell);
 	}
-	end_line(csv);
+	if (reader->row != NULL)
+		reader->row->mark = !is_good;
 }
 
-/* Has the line a column `name`, if columns are separated so? */
-static bool is_header(const char *line, char separator)
+static bool read_rows(struct reader *reader)
 {
-	const char ends[] = {separator, '\r', '\n', '\0'};
-
-	for (const char *at = line;; at++) {
-		size_t length = strcspn(at, ends), blanks = strspn(at, " \"");
-
-		if (length >= blanks + 4 && strncasecmp(at + blanks, "name", 4) == 0 &&
-			strspn(at + blanks + 4, " \"") == length - blanks - 4)
-			return true;
-		at += length;
-		if (*at != separator)
+	while (*reader->csv.at != '\0') {
+		if (is_comment(reader->csv))
+			skip_comment(reader);
+		else
+			read_row(reader);
+		if (reader->list->count > RULE_HOSTS_MAX) {
+			site_error(reader->site, reader->row, "there are more than %d hosts",
+				RULE_HOSTS_MAX);
 			return false;
-	}
-}
-
-/* To the header; false: there is none, which is told. */
-static bool find_header(struct csv *csv)
-{
-	const char separators[] = {',', ';', '\t'};
-	struct csv begin = *csv;
-	struct yaml_node at = place(csv, csv->at);
-
-	for (unsigned line = 0; line < TITLE_MAX && *csv->at != '\0'; line++) {
-		for (size_t i = 0; i < sizeof separators; i++) {
-			if (is_header(csv->at, separators[i])) {
-				csv->ends[0] = separators[i];
-				return true;
-			}
-		}
-		csv->at += strcspn(csv->at, "\r\n");
-		end_line(csv);
-	}
-	*csv = begin;
-	site_error(csv->site, &at,
-		"no column is called name: a line above the hosts names all, such as "
-		"name,mac,ip,profile,groups");
-	return false;
-}
-
-/* Nothing but separators. */
-static bool is_empty(const struct csv *csv)
-{
-	const char blanks[] = {csv->ends[0], ' ', '\t', '\r', '\0'};
-	const char *end = csv->at + strspn(csv->at, blanks);
-
-	return *end == '\n' || *end == '\0';
-}
-
-struct yaml_node *site_read_csv(struct site *site, const char *file, const char *text)
-{
-	struct csv csv = {.site = site,
-		.file = file,
-		.at = text,
-		.line_start = text,
-		.line = 1,
-		.ends = ",\r\n"};
-	struct yaml_node *list = yaml_tree_add(site->tree, NULL, YAML_LIST);
-
-	list->file = file;
-	if (strncmp(text, "\xef\xbb\xbf", 3) == 0) {
-		csv.at += 3; /* as some spreadsheets write it */
-		csv.line_start = csv.at;
-	}
-	if (!find_header(&csv) || !read_header(&csv))
-		return NULL;
-	for (size_t rows = 0; *csv.at != '\0';) {
-		if (*csv.at == '#' || is_empty(&csv)) {
-			csv.at += strcspn(csv.at, "\n");
-			end_line(&csv);
-		} else if (rows++ == RULE_HOSTS_MAX) {
-			struct yaml_node row = place(&csv, csv.at);
-			site_error(site, &row, "there are more than %d hosts", RULE_HOSTS_MAX);
-			return NULL;
-		} else {
-			read_row(&csv, list);
 		}
 	}
-	return list;
+	return true;
+}
+
+void site_read_csv(struct site *site, const char *file, const char *text)
+{
+	struct reader reader = {.site = site, .list = yaml_tree_add(site->tree, NULL, YAML_LIST)};
+	struct site_table *table;
+
+	if (!find_header(text, &reader.csv)) {
+		site_error_at(site, file, 1, 1,
+			"no column is called name or hostname: a line above the hosts names the "
+			"columns, such as name,mac,ip,profile,groups");
+		return;
+	}
+	check_titles(site, file, text, reader.csv);
+	reader.table = table = site_table_read(site, file, &reader.csv);
+	reader.list->file = file;
+	if (table == NULL || !read_rows(&reader))
+		return;
+	table->next = site->tables;
+	site->tables = table;
+	for (const struct yaml_node *row = reader.list->first; row != NULL; row = row->next) {
+		struct site_object *host =
+			row->mark ? NULL : site_read_object(site, SITE_HOST, row);
+		if (host != NULL)
+			host->table = table;
+	}
 }

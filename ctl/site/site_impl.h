@@ -33,7 +33,7 @@ struct site_before {
 
 struct site {
 	struct yaml_tree *tree; /* memory of all that is read */
-	bool no_files;
+	bool no_files, from_stdin;
 	const char *path;             /* of the first file */
 	const struct yaml_node *root; /* of the first file; NULL: it is not sound */
 	struct site_file files[SITE_FILES_MAX];
@@ -41,6 +41,7 @@ struct site {
 	struct site_object **objects;
 	size_t object_count, object_capacity;
 	struct site_slot *index[SITE_INDEX_SLOTS];
+	struct site_table *tables; /* a list */
 	struct site_text *texts;
 	size_t text_count;
 	struct site_remark remarks[2 * SITE_ERRORS_MAX];
@@ -58,13 +59,15 @@ struct site {
 /* A new object, or NULL after telling that the name is bad or taken. */
 struct site_object *site_add(struct site *site, enum site_kind kind, const struct yaml_node *node,
 	const char *name, const struct yaml_node *name_node);
+const struct yaml_node *site_key_node(const struct site_object *object, const char *key);
+
+/* site_file.c */
 /* The path of a file that `from` names, relative to the file that `from` stands in. */
 char *site_path(struct site *site, const struct yaml_node *from);
 /* All of a file, kept for carets; NULL after telling why not. `is_script`: no byte of it is changed,
  * else it is read as ctl/talk/text_file.h does. */
 const char *site_read_file(struct site *site, const struct yaml_node *from, const char *path,
 	bool is_script, size_t max_bytes);
-const struct yaml_node *site_key_node(const struct site_object *object, const char *key);
 
 /* site_excuse.c: whose is an error? */
 enum site_excuse {
@@ -87,8 +90,13 @@ void site_read_values(struct site *site, struct site_object *object, const struc
 
 /* site_read.c: the sections of one file. */
 void site_read_root(struct site *site, const struct yaml_node *root, bool is_first);
-void site_read_hosts(struct site *site, const struct yaml_node *list);
-/* site_csv.c: the rows as a list of maps. */
-struct yaml_node *site_read_csv(struct site *site, const char *file, const char *text);
+/* One object of its map; NULL after telling that its name is missing, bad or taken. */
+struct site_object *site_read_object(
+	struct site *site, enum site_kind kind, const struct yaml_node *map);
+
+/* site_csv.c: the hosts of a table. The text is UTF-8 without a byte-order mark. */
+void site_read_csv(struct site *site, const char *file, const char *text);
+/* Has the text a line that can be a table's header, and is not YAML? */
+bool site_is_table(const char *text);
 
 #endif

@@ -16,7 +16,6 @@
 #include <string.h>
 
 #define FETCH_TRIES 5
-#define SHOWN_BYTES 70
 /* What one change of the cluster holds (store/model/apply_set.c). */
 #define TOGETHER_LEVEL      2
 #define TOGETHER_MAX        2048
@@ -139,7 +138,7 @@ static void set_owner(ProtobufCMessage *object, const char *owner)
 }
 
 /* Lists come in the order of names. */
-static const ProtobufCMessage *find(
+const ProtobufCMessage *site_plan_find(
 	const struct site_have *have, enum site_kind kind, const char *name)
 {
 	size_t count, low = 0;
@@ -179,7 +178,7 @@ static struct site_step *add_step(
 	return &plan->steps[plan->count++];
 }
 
-static ProtobufCMessage *copy_of(const ProtobufCMessage *message)
+ProtobufCMessage *site_plan_copy(const ProtobufCMessage *message)
 {
 	size_t bytes = protobuf_c_message_get_packed_size(message);
 	uint8_t *data = malloc(bytes + 1);
@@ -243,8 +242,8 @@ static bool differs(const ProtobufCMessage *before, const ProtobufCMessage *afte
 static void plan_object(struct site *site, const struct site_have *have,
 	const struct site_object *object, struct site_plan *plan)
 {
-	const ProtobufCMessage *before = find(have, object->kind, object->name);
-	ProtobufCMessage *after = copy_of(object->message);
+	const ProtobufCMessage *before = site_plan_find(have, object->kind, object->name);
+	ProtobufCMessage *after = site_plan_copy(object->message);
 	struct site_step *step;
 
 	set_owner(after, before != NULL ? owner_of(before) : site_owner(site));
@@ -279,7 +278,7 @@ static bool waits_for_menu(const struct site *site, const struct site_have *have
 		const struct site_object *other = site_find(site, SITE_PROFILE, name);
 		size_t at = 0;
 		if (other == NULL || other == object || !has_menu(other) ||
-			find(have, SITE_PROFILE, name) != NULL)
+			site_plan_find(have, SITE_PROFILE, name) != NULL)
 			continue;
 		while (site_at(site, at) != other)
 			at++;
@@ -330,7 +329,7 @@ static void plan_settings(struct site *site, const struct site_have *have, struc
 
 	if (object == NULL)
 		return;
-	after = (Pxe__Settings *)(void *)copy_of(&before->base);
+	after = (Pxe__Settings *)(void *)site_plan_copy(&before->base);
 	site_put_settings(site, after);
 	if (strcmp(after->cluster, before->cluster) != 0) {
 		site_error(site, site_key_node(object, "name"),
@@ -352,7 +351,7 @@ static void check_image(
 	struct site *site, const struct site_have *have, const struct site_object *object)
 {
 	const Pxe__Image *image =
-		(const Pxe__Image *)(const void *)find(have, SITE_IMAGE, object->name);
+		(const Pxe__Image *)(const void *)site_plan_find(have, SITE_IMAGE, object->name);
 	char digits[2 * 32 + 1] = "";
 
 	if (object->from != NULL)
@@ -407,7 +406,7 @@ void site_plan_rest(const struct site *site, const struct site_have *have, bool 
 	struct site_rest *ret_rest)
 {
 	const Pxe__Settings *now = have->list[SITE_CLUSTER]->settings;
-	Pxe__Settings *settings = (Pxe__Settings *)(void *)copy_of(&now->base);
+	Pxe__Settings *settings = (Pxe__Settings *)(void *)site_plan_copy(&now->base);
 	struct site_object *rest;
 	size_t count, all = 0;
 
@@ -571,121 +570,4 @@ void site_plan_command(const struct site_step *step, struct site_command *ret_co
 		ret_command->command.op_case = PXE__COMMAND__OP_PUT;
 		ret_command->command.put = &ret_command->put;
 	}
-}
-
-/* ---- how it looks */
-
-struct shown {
-	const struct site_step *step;
-	FILE *out;
-	size_t fields;
-};
-
-/* Texts of several lines are told by their first line that is another. */
-static void print_value(FILE *out, const char *text)
-{
-	size_t length = strcspn(text, "\n");
-
-	if (text[0] == '\0') {
-		fputs("(none)", out);
-	} else if (text[length] == '\0' && length <= SHOWN_BYTES) {
-		fputs(text, out);
-	} else {
-		fprintf(out, "%.*s... (%zu bytes)", (int)(length < 40 ? length : 40), text,
-			strlen(text));
-	}
-}
-
-static unsigned first_other_line(const char *a, const char *b)
-{
-	unsigned line = 1;
-
-	for (; *a != '\0' && *a == *b; a++, b++)
-		line += *a == '\n' ? 1 : 0;
-	return line;
-}
-
-static void print_name(const struct shown *shown, char sign)
-{
-	char name[96];
-
-	snprintf(name, sizeof name, "%s %s", site_kind_noun(shown->step->kind), shown->step->name);
-	fprintf(shown->out, "%c %-19s ", sign, name);
-}
-
-static void print_change(void *ctx, const char *key, const char *before, const char *after)
-{
-	struct shown *shown = ctx;
-
-	print_name(shown, '~');
-	fprintf(shown->out, "%s: ", key);
-	if (strchr(before, '\n') != NULL && strchr(after, '\n') != NULL) {
-		fprintf(shown->out, "another text from line %u on (%zu -> %zu bytes)",
-			first_other_line(before, after), strlen(before), strlen(after));
-	} else {
-		print_value(shown->out, before);
-		fputs(" -> ", shown->out);
-		print_value(shown->out, after);
-	}
-	fputc('\n', shown->out);
-}
-
-static void print_field(void *ctx, const char *key, const char *before, const char *after)
-{
-	struct shown *shown = ctx;
-
-	(void)before;
-	fprintf(shown->out, "%s%s ", shown->fields++ > 0 ? ", " : "", key);
-	print_value(shown->out, after);
-}
-
-/* The cluster chooses the address when the change is made. */
-static bool chooses_ip(const struct site_step *step)
-{
-	struct site_command command;
-
-	site_plan_command(step, &command);
-	return command.put.choose_ip;
-}
-
-static void print_auto(struct shown *shown)
-{
-	if (chooses_ip(shown->step))
-		print_field(shown, "ip", "", "auto");
-}
-
-static void show_step(const struct site_step *step, FILE *out)
-{
-	struct shown shown = {step, out, 0};
-
-	switch (step->step) {
-	case SITE_ADD:
-		print_name(&shown, '+');
-		value_diff(NULL, step->after, print_field, &shown);
-		print_auto(&shown);
-		fputc('\n', out);
-		break;
-	case SITE_CHANGE:
-		value_diff(step->before, step->after, print_change, &shown);
-		if (chooses_ip(step))
-			print_change(&shown, "ip", "", "auto");
-		break;
-	case SITE_REMOVE:
-		print_name(&shown, '-');
-		fputc('\n', out);
-		break;
-	case SITE_ARM:
-		print_name(&shown, '~');
-		fprintf(out, "once: boots %s the next time (serial %u)\n",
-			step->object->once_profile, step->object->once_serial);
-		break;
-	case SITE_MAKE_WAY: break;
-	}
-}
-
-void site_plan_show(const struct site_plan *plan, bool removals_only, FILE *out)
-{
-	for (size_t i = 0; i < plan->count; i++)
-		if (!removals_only || plan->steps[i].step == SITE_REMOVE)
-			show_step(&plan->steps[i], out);
 }

@@ -42,6 +42,11 @@ struct site_plan {
 /* CTL_OK, or an exit code after telling. */
 int site_plan_fetch(struct ctl *ctl, const struct site *site, struct site_have *ret_have);
 void site_plan_have_fini(struct site_have *have);
+/* NULL: the cluster has no such object. */
+const ProtobufCMessage *site_plan_find(
+	const struct site_have *have, enum site_kind kind, const char *name);
+/* On the heap, as protobuf-c unpacks it. */
+ProtobufCMessage *site_plan_copy(const ProtobufCMessage *message);
 /* Did nobody change an object or the settings between the two? Images do not count. */
 bool site_plan_is_same(const struct site_have *before, const struct site_have *now);
 /* For site_check(): what stays besides the file. It borrows from `have`; free its memory by
@@ -56,6 +61,9 @@ void site_plan_make(
 void site_plan_fini(struct site_plan *plan);
 /* "~ host n07  ip: a -> b", "+ host n19  ...", "- host n3". */
 void site_plan_show(const struct site_plan *plan, bool removals_only, FILE *out);
+/* One such line of a change. */
+void site_plan_show_change(const struct site_step *step, const char *key, const char *before,
+	const char *after, FILE *out);
 /* The command of a step; what it points to lives as long as the plan. */
 struct site_command {
 	Pxe__Command command;

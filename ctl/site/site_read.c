@@ -30,7 +30,7 @@ static const struct yaml_node *name_of(
 	return name;
 }
 
-static struct site_object *read_object(
+struct site_object *site_read_object(
 	struct site *site, enum site_kind kind, const struct yaml_node *map)
 {
 	const struct yaml_node *name = name_of(site, map, kind);
@@ -70,7 +70,7 @@ static void read_pool(struct site *site, const struct site_object *subnet,
 
 static void read_subnet(struct site *site, const struct yaml_node *map)
 {
-	struct site_object *subnet = read_object(site, SITE_SUBNET, map);
+	struct site_object *subnet = site_read_object(site, SITE_SUBNET, map);
 	const struct yaml_node *pools = yaml_tree_get(map, "pools");
 	size_t index = 0;
 
@@ -89,7 +89,7 @@ static void read_subnet(struct site *site, const struct yaml_node *map)
 
 static void read_group(struct site *site, const struct yaml_node *map)
 {
-	struct site_object *object = read_object(site, SITE_GROUP, map);
+	struct site_object *object = site_read_object(site, SITE_GROUP, map);
 
 	if (object == NULL)
 		return;
@@ -151,7 +151,7 @@ static void read_owner(struct site *site, const struct yaml_node *node)
 /* Without `image`, `iso` is IMAGE/FILE. */
 static void read_profile(struct site *site, const struct yaml_node *map)
 {
-	struct site_object *object = read_object(site, SITE_PROFILE, map);
+	struct site_object *object = site_read_object(site, SITE_PROFILE, map);
 	Pxe__Profile *profile = object != NULL ? (Pxe__Profile *)(void *)object->message : NULL;
 
 	if (profile != NULL && profile->image[0] == '\0' && profile->iso[0] != '\0' &&
@@ -168,7 +168,7 @@ static void read_section(struct site *site, const struct yaml_node *list, enum s
 		return;
 	if (list->kind != YAML_LIST) {
 		site_error(site, list, "%s: write a list: each %s begins with '- name: ...'",
-			list->key != NULL ? list->key->text : "hosts", site_kind_noun(kind));
+			list->key->text, site_kind_noun(kind));
 		return;
 	}
 	for (const struct yaml_node *item = list->first; item != NULL; item = item->next)
@@ -179,12 +179,7 @@ static void read_section(struct site *site, const struct yaml_node *list, enum s
 		else if (kind == SITE_PROFILE)
 			read_profile(site, item);
 		else
-			(void)read_object(site, kind, item);
-}
-
-void site_read_hosts(struct site *site, const struct yaml_node *list)
-{
-	read_section(site, list, SITE_HOST);
+			(void)site_read_object(site, kind, item);
 }
 
 void site_read_root(struct site *site, const struct yaml_node *root, bool is_first)

@@ -1,9 +1,13 @@
 #include "ctl/talk/text_file.h"
 
+#include "proto/cred/credfile.h"
+#include "proto/wire/text.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <iconv.h>
 #include <stdbool.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -35,9 +39,10 @@ static const char *encoding_of(const char *data, size_t bytes, size_t *ret_mark_
 }
 
 /* Heap, with room for a NUL; NULL: it is not in that encoding. */
-static char *to_utf8(const char *encoding, char *data, size_t bytes, size_t *ret_bytes)
+static char *to_utf8(const char *encoding, const char *source, size_t bytes, size_t *ret_bytes)
 {
-	size_t room = bytes / 2 * 3, left = room; /* at most three bytes for two */
+	char *data = (char *)(uintptr_t)source; /* iconv() only reads it */
+	size_t room = bytes * 3, left = room;
 	char *text = malloc(room + 1), *end = text;
 	iconv_t converter = iconv_open("UTF-8", encoding);
 
@@ -54,6 +59,20 @@ static char *to_utf8(const char *encoding, char *data, size_t bytes, size_t *ret
 	}
 	*ret_bytes = room - left;
 	return text;
+}
+
+char *text_file_from_windows_1252(const char *text)
+{
+	size_t bytes;
+	char *converted;
+
+	for (const char *at = text; *at != '\0'; at++)
+		if (text_utf8_bytes(at) > 1)
+			return NULL;
+	converted = to_utf8("CP1252", text, strlen(text), &bytes);
+	if (converted != NULL)
+		converted[bytes] = '\0';
+	return converted;
 }
 
 /* ---- its lines */
@@ -79,6 +98,13 @@ int text_file_decode(char *data, size_t bytes, char **ret_text, size_t *ret_byte
 	const char *encoding = encoding_of(data, bytes, &mark_bytes), *zero;
 	char *text = data;
 
+	if (begins_with(data, bytes, "PK\3\4", 4) ||
+		begins_with(data, bytes, "\xd0\xcf\x11\xe0", 4)) {
+		snprintf(ret_why, why_bytes,
+			"it is not text, but a workbook or a ZIP archive: save a sheet as CSV");
+		free(data);
+		return -EILSEQ;
+	}
 	bytes -= mark_bytes;
 	if (encoding != NULL) {
 		text = to_utf8(encoding, data + mark_bytes, bytes, &bytes);
@@ -136,13 +162,12 @@ static int read_all(FILE *file, size_t max_bytes, char **ret_data, size_t *ret_b
 int text_file_read(const char *path, size_t max_bytes, char **ret_text, size_t *ret_bytes,
 	char *ret_why, size_t why_bytes)
 {
-	FILE *file = fopen(path, "re");
+	FILE *file = credfile_open(path);
 	char *data = NULL;
 	size_t bytes = 0;
 	int error = file == NULL ? errno : read_all(file, max_bytes, &data, &bytes);
 
-	if (file != NULL)
-		fclose(file);
+	credfile_close(file);
 	if (error == 0)
 		return text_file_decode(data, bytes, ret_text, ret_bytes, ret_why, why_bytes);
 	if (error == EFBIG)

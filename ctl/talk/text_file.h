@@ -9,7 +9,7 @@
 
 #include <stddef.h>
 
-/* The whole file with a NUL behind it, freed by the caller; *ret_bytes without the NUL. 0 or
+/* The whole file ("-": standard input) with a NUL behind it, freed by the caller; *ret_bytes without the NUL. 0 or
  * -errno: -EFBIG above `max_bytes` in the file, -EILSEQ when it is no text. Then the reason, such
  * as "No such file or directory", is in ret_why, and nothing else is touched. */
 int text_file_read(const char *path, size_t max_bytes, char **ret_text, size_t *ret_bytes,
@@ -19,5 +19,9 @@ int text_file_read(const char *path, size_t max_bytes, char **ret_text, size_t *
  * taken over. Pure. */
 int text_file_decode(char *data, size_t bytes, char **ret_text, size_t *ret_bytes, char *ret_why,
 	size_t why_bytes);
+
+/* A text that is not UTF-8, read as Windows-1252; freed by the caller. NULL: it has a byte that is
+ * not defined there, or parts of it are UTF-8. Pure. */
+char *text_file_from_windows_1252(const char *text);
 
 #endif

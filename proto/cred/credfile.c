@@ -14,14 +14,32 @@
 static int complain(const char *what, const char *path, int error, char *ret_error, size_t bytes)
 {
 	snprintf(ret_error, bytes, "cannot %s %s: %s%s", what, path, strerror(error),
-		error == EACCES || error == EPERM ? " (are you root?)" : "");
+		error == EACCES || error == EPERM ? " (are you root?)"
+		: error == ENODATA                ? " (standard input can be read only once)"
+						  : "");
 	return -error;
+}
+
+FILE *credfile_open(const char *path)
+{
+	if (strcmp(path, "-") != 0)
+		return fopen(path, "re");
+	if (!feof(stdin))
+		return stdin;
+	errno = ENODATA;
+	return NULL;
+}
+
+void credfile_close(FILE *file)
+{
+	if (file != NULL && file != stdin)
+		fclose(file);
 }
 
 int credfile_read(
 	const char *path, size_t max_bytes, char **ret_text, char *ret_error, size_t error_bytes)
 {
-	FILE *file = fopen(path, "re");
+	FILE *file = credfile_open(path);
 	char *text;
 	size_t size;
 	int error;
@@ -30,13 +48,13 @@ int credfile_read(
 		return complain("read", path, errno, ret_error, error_bytes);
 	text = malloc(max_bytes + 2);
 	if (text == NULL) {
-		fclose(file);
+		credfile_close(file);
 		return complain("read", path, ENOMEM, ret_error, error_bytes);
 	}
 	errno = 0;
 	size = fread(text, 1, max_bytes + 1, file);
 	error = ferror(file) ? (errno != 0 ? errno : EIO) : size > max_bytes ? EFBIG : 0;
-	fclose(file);
+	credfile_close(file);
 	if (error != 0) {
 		free(text);
 		return complain("read", path, error, ret_error, error_bytes);

@@ -4,7 +4,13 @@
 #define PROTO_CRED_CREDFILE_H
 
 #include <stddef.h>
+#include <stdio.h>
 #include <sys/types.h>
+
+/* Open for reading; "-" is standard input. NULL with errno: ENODATA if that was read before. */
+FILE *credfile_open(const char *path);
+/* Takes NULL, and leaves standard input open. */
+void credfile_close(FILE *file);
 
 /* Read all of a file into heap memory with a NUL after it (the caller frees it). 0, -EFBIG beyond
  * max_bytes, -EINVAL if there is a zero byte in it, or the error of the system, with a line in

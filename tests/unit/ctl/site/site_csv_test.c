@@ -90,25 +90,154 @@ static void a_column_of_variables_has_the_name_of_one(void **state)
 	site_close(site);
 }
 
-static void a_wrong_column_is_told_once(void **state)
+#define MAC1 "52:54:00:aa:00:01"
+#define MAC2 "52:54:00:aa:00:02"
+
+/* Each is the host n1 with two hardware addresses, 10.0.0.1, and vars.slot "a". */
+static void spellings_of_headers_and_cells_give_the_same_host(void **state)
 {
-	static const char *const expected[] = {"rack.csv:1:10: error: unknown key 'remarks'",
-		"rack.csv:3:31: error: this column has no name"};
-	struct site *site = site_open("rack.csv",
-		"name,mac,Remarks,\n"
-		"n1,52:54:00:00:00:01,old,\n"
-		"n2,52:54:00:00:00:02,very old,x\n",
-		true);
+	static const char *const texts[] = {"Hostname,MAC Address,IP Address,vars.slot\nn1,\"" MAC1
+					    ", " MAC2 "\",10.0.0.1,a\n",
+		"HOST NAME;MAC-ADDRESS;IPV4;VARS.SLOT\nn1;\"" MAC1 "\n" MAC2 "\";10.0.0.1;a",
+		"Server|\"MAC\naddresses\"|ip_address|Vars.Slot\nn1|" MAC1 " / " MAC2
+		"|10.0.0.1|a\n",
+		"Hosts\n# columns,name,mac,ip\n\nname, mac, ip, vars.slot\n#####\nn1, \"" MAC1
+		"," MAC2 "\" , 10.0.0.1\xc2\xa0, a\n",
+		"#,Node,MAC,IP,vars.slot,#notes\n1,\" n1 \"," MAC1 ";" MAC2
+		",10.0.0.1,a,\"x\ny\"\n2,,,,,\n",
+		"\"sep=:\"\nname:mac:ip:vars.slot\nn1:525400aa0001 525400AA0002:10.0.0.1:a\n"};
 
 	(void)state;
-	site_kit_check_remarks(site, expected, 2);
+	for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+		struct site *site = site_open(i % 2 == 0 ? "rack.csv" : "rack.tsv", texts[i], true);
+
+		site_kit_check_remarks(site, NULL, 0);
+		assert_int_equal(site_count(site), 1);
+		const Pxe__Host *host = (const void *)site_at(site, 0)->message;
+		assert_string_equal(host->name, "n1");
+		assert_string_equal(host->hostname, "");
+		assert_int_equal(host->n_mac, 2);
+		assert_memory_equal(host->mac[1].data, "\x52\x54\0\xaa\0\2", 6);
+		assert_memory_equal(host->ip.data, "\x0a\0\0\1", 4);
+		assert_string_equal(host->vars[0]->name, "slot");
+		assert_string_equal(host->vars[0]->value, "a");
+		site_close(site);
+	}
+}
+
+static void hostname_beside_name_is_the_setting_and_booleans_have_any_case(void **state)
+{
+	struct site *site = site_kit_open("rack.csv",
+		"Hostname,Name,MAC,Ignore,IP,Quirks.Broadcast\nwww,n1," MAC1 ",TRUE,Auto,Yes\n");
+	const struct site_object *object = site_find(site, SITE_HOST, "n1");
+	const Pxe__Host *host = (const void *)object->message;
+
+	(void)state;
+	assert_string_equal(host->hostname, "www");
+	assert_true(host->ignore && object->ip_auto);
+	assert_int_equal(host->quirks->broadcast, PXE__TOGGLE__TOGGLE_YES);
 	site_close(site);
+}
+
+/* The text gives exactly this one error or warning. */
+static void expect(const char *text, const char *remark)
+{
+	struct site *site = site_open("t.csv", text, true);
+
+	site_check(site, NULL);
+	site_kit_check_remarks(site, &remark, 1);
+	site_close(site);
+}
+
+static void expect_of(const char *before, const char *middle, const char *after, const char *remark)
+{
+	char text[256];
+
+	snprintf(text, sizeof text, "%s%s%s", before, middle, after);
+	expect(text, remark);
+}
+
+static void other_columns_are_left_out_but_near_misses_are_errors(void **state)
+{
+	static const char *const others[] = {"Notes", "Rack", "ID", "Serial No.", "Room", "Owner",
+		"Date", "Model", "Port", "Cost"};
+	static const char *const near[] = {"profil", "Gruops", "uid", "IP Adress", "Address",
+		"Management IP", "MAC 2", "vras.slot", "vars slot", "variables.slot", "ip.x"};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
+		expect_of("name,mac,", others[i], "\nn1," MAC1 ",x\nn2," MAC2 ",y\n",
+			"t.csv:1:10: warning: column '");
+	for (size_t i = 0; i < sizeof near / sizeof near[0]; i++)
+		expect_of("name,mac,", near[i], "\nn1," MAC1 ",x\n",
+			"t.csv:1:10: error: unknown column");
+	expect("name,mac,BMC MAC,bmc\nn1," MAC1 "," MAC2 ",\n",
+		"t.csv:1:10: warning: column 'BMC MAC'");
+	expect("name,mac,MAC Address\n", "t.csv:1:10: error: column MAC Address is there twice");
+	expect("name,mac,\nn1," MAC1 ",x\n", "t.csv:2:22: error: this column has no name");
+}
+
+static void error_values_are_errors_in_every_cell(void **state)
+{
+	static const char *const values[] = {"#N/A", "#REF!", "#VALUE!", "#DIV/0!", "#NAME?", "#NV",
+		"#BEZUG!", "Err:502", "########"};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof values / sizeof values[0]; i++) {
+		expect_of("name,mac\n", values[i], "," MAC1 "\n", "t.csv:2:1: error: ");
+		expect_of("name,mac,vars.a\nn1," MAC1 ",", values[i], "\n", "t.csv:2:22: error: ");
+		expect_of("name,mac,#b\nn1," MAC1 ",\"", values[i], "\"\n", "t.csv:2:23: error: ");
+	}
+	expect("name,mac\n#N/A\n", "t.csv:2:1: error: #N/A is a spreadsheet's error value");
+	expect("#REF!,\nname,mac\n", "t.csv:1:1: error: #REF! is a spreadsheet's error value");
+}
+
+static void no_row_is_lost_without_a_message(void **state)
+{
+	(void)state;
+	expect("a1," MAC1 "\nname,mac\n", "t.csv:1:4: error: this row looks like a host");
+	expect("vars.tag,name,mac\n#17,n1," MAC1 "\n",
+		"t.csv:2:1: warning: this row begins with #");
+	expect("name,mac,#a\nn1," MAC1 ",\"x\nn2," MAC2 ",\n",
+		"t.csv:2:22: error: this quote is never");
+	expect("name,mac,#a\nn1," MAC1 ",\"x\nn2," MAC2 ",19\"\n",
+		"t.csv:2:23: warning: this quoted cell has several lines");
+	expect("name,mac\n," MAC1 "\n", "t.csv:2:1: error: the host has no name");
+}
+
+static void places_count_line_breaks_in_cells_and_characters(void **state)
+{
+	(void)state;
+	expect("name,#a,mac\nn1,\"x\ny\"," MAC1 "\nn2,\xc3\xbc\xe2\x82\xac,zz\n",
+		"t.csv:4:7: error: 'zz'");
+	expect("name,mac\nn1,\"" MAC1 "\n zz\"\n", "t.csv:3:2: error: 'zz'");
+	expect("name,mac,vars.a\nn1," MAC1 ",J\xfcrgen\n",
+		"t.csv:2:23: warning: the file is not UTF-8");
+	expect("name,mac,vars.a\nn1," MAC1 ",\xc3\xbc\xfc\n",
+		"t.csv:2:23: error: the file is neither");
+}
+
+static void names_that_differ_only_in_letter_case_are_reported(void **state)
+{
+	(void)state;
+	expect("name,mac\nweb1," MAC1 "\nWEB1," MAC2 "\n",
+		"t.csv:3:1: error: the hosts WEB1 and web1 differ only in letter case");
+	expect("name,mac,vars.slot,VARS.SLOT\nn1," MAC1 ",1,2\n",
+		"t.csv:1:20: error: the variables SLOT and slot differ only in letter case");
+	expect("name,mac,vars.slot,VARS.SLOT\nn1," MAC1 ",1,\nn2," MAC2 ",,2\n",
+		"t.csv:1:20: warning: the variables SLOT and slot differ only in letter case");
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_wrong_column_is_told_once),
+		cmocka_unit_test(spellings_of_headers_and_cells_give_the_same_host),
+		cmocka_unit_test(hostname_beside_name_is_the_setting_and_booleans_have_any_case),
+		cmocka_unit_test(other_columns_are_left_out_but_near_misses_are_errors),
+		cmocka_unit_test(error_values_are_errors_in_every_cell),
+		cmocka_unit_test(no_row_is_lost_without_a_message),
+		cmocka_unit_test(places_count_line_breaks_in_cells_and_characters),
+		cmocka_unit_test(names_that_differ_only_in_letter_case_are_reported),
 		cmocka_unit_test(a_column_of_variables_has_the_name_of_one),
 		cmocka_unit_test(a_table_of_hosts_is_read_with_its_places),
 		cmocka_unit_test(tables_of_hosts_are_read_as_people_save_them),

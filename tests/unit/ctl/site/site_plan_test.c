@@ -2,7 +2,7 @@
  * which addresses are chosen. */
 #include "ctl/object/edit_field.h"
 #include "ctl/object/free_ip.h"
-#include "ctl/site/site_plan.h"
+#include "ctl/site/site_merge.h"
 #include "proto/msg/msg_ip4.h"
 #include "tests/unit/ctl/site/site_kit.h"
 
@@ -332,9 +332,70 @@ static void a_command_chooses_no_address_that_anything_has(void **state)
 	cluster_close(&cluster);
 }
 
+static const char full_host[] =
+	"subnets: [{name: a, cidr: 10.0.0.0/24}, {name: b, cidr: 10.0.1.0/24}]\n"
+	"hosts: [{name: h, mac: \"52:54:00:00:00:01\", ip: [10.0.0.7, 10.0.1.7], lease: 2h,\n"
+	"  boot: {bios: menu, default: local}, vars: {Slot: 1, disk: sda, gone: x},\n"
+	"  options: {interface-mtu: 9000, ntp-servers: 10.0.0.2},\n"
+	"  quirks: {broadcast: true, overload: true}}]\n";
+static const char few_columns[] =
+	"NAME,MAC,PROFILE,VARS.SLOT,vars.gone,options.26,quirks.overload\n"
+	"h,52:54:00:00:00:01,local,2,,1500,no\n";
+
+static void merging_changes_only_what_has_a_column(void **state)
+{
+	struct site *site = site_open("x.csv", few_columns, true);
+	struct cluster cluster;
+	struct site_plan plan;
+	char *text = NULL;
+	size_t bytes;
+	FILE *out = open_memstream(&text, &bytes);
+
+	(void)state;
+	cluster_open(&cluster, full_host);
+	site_merge_spellings(site, &cluster.have);
+	site_merge(site, &cluster.have);
+	site_merge(site, &cluster.have); /* as for a second plan */
+	site_plan_make(site, &cluster.have, false, &plan);
+	site_plan_show(&plan, false, out);
+	fclose(out);
+	assert_string_equal(text, "~ host h              options.interface-mtu: 9000 -> 1500\n"
+				  "~ host h              quirks.overload: true -> false\n"
+				  "~ host h              vars.Slot: 1 -> 2\n"
+				  "~ host h              vars.gone: x -> (none)\n");
+	free(text);
+	site_plan_fini(&plan);
+	site_close(site);
+	cluster_close(&cluster);
+}
+
+static void without_merging_all_that_has_no_column_is_listed_as_erased(void **state)
+{
+	struct site *site = site_open("x.csv", few_columns, true);
+	struct site_erasure erasure;
+	struct cluster cluster;
+	struct site_plan plan;
+
+	(void)state;
+	cluster_open(&cluster, full_host);
+	site_merge_spellings(site, &cluster.have);
+	site_plan_make(site, &cluster.have, false, &plan);
+	site_erasure_init(&erasure, &plan);
+	assert_string_equal(erasure.summary,
+		"ip of 1 host, boot.bios of 1 host, lease of 1 host, options.ntp-servers of 1 host, "
+		"quirks.broadcast of 1 host, vars.disk of 1 host");
+	assert_non_null(strstr(erasure.lines, "ip: [10.0.0.7, 10.0.1.7] -> (none)\n"));
+	site_erasure_fini(&erasure);
+	site_plan_fini(&plan);
+	site_close(site);
+	cluster_close(&cluster);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(merging_changes_only_what_has_a_column),
+		cmocka_unit_test(without_merging_all_that_has_no_column_is_listed_as_erased),
 		cmocka_unit_test(what_the_cluster_has_is_not_missing_in_a_part_of_a_site),
 		cmocka_unit_test(what_the_cluster_has_not_is_an_error),
 		cmocka_unit_test(what_is_wrong_in_the_cluster_already_refuses_nobody),

@@ -157,7 +157,8 @@ static void what_importers_write_is_read(void **state)
 static void the_owner_is_the_files_name_without_its_ending(void **state)
 {
 	static const char *const names[][2] = {{"/etc/lab.yaml", "lab"},
-		{"lab.prod.yaml", "lab.prod"}, {"lab", "lab"}, {".yaml", "site"}, {"-", "site"}};
+		{"lab.prod.yaml", "lab.prod"}, {"lab", "lab"}, {".yaml", "site"}, {"_", "site"},
+		{"-", "stdin"}};
 
 	(void)state;
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {

@@ -1,0 +1,123 @@
+#include "ctl/site/site_confirm.h"
+
+#include "ctl/site/site_merge.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+void site_agreed_fini(struct site_agreed *agreed)
+{
+	free(agreed->removals);
+	free(agreed->erasures);
+}
+
+/* ---- removals */
+
+/* "\nhost a\npool b\n", on the heap. */
+static char *removals_of(const struct site_plan *plan)
+{
+	char *text = NULL;
+	size_t size;
+	FILE *out = open_memstream(&text, &size);
+
+	assert(out != NULL);
+	fputc('\n', out);
+	for (size_t i = 0; i < plan->count; i++) {
+		if (plan->steps[i].step == SITE_REMOVE) {
+			fprintf(out, "%s %s\n", site_kind_noun(plan->steps[i].kind),
+				plan->steps[i].name);
+		}
+	}
+	if (fclose(out) != 0)
+		abort();
+	return text;
+}
+
+static bool is_agreed(const struct site_plan *plan, const char *removals)
+{
+	char line[96];
+
+	for (size_t i = 0; i < plan->count; i++) {
+		const struct site_step *step = &plan->steps[i];
+		snprintf(line, sizeof line, "\n%s %s\n", site_kind_noun(step->kind), step->name);
+		if (step->step == SITE_REMOVE &&
+			(removals == NULL || strstr(removals, line) == NULL))
+			return false;
+	}
+	return true;
+}
+
+static int confirm_removals(const struct ctl *ctl, const struct site *site,
+	const struct site_plan *plan, struct site_agreed *agreed)
+{
+	char question[256];
+
+	if (is_agreed(plan, agreed->removals))
+		return CTL_OK;
+	if (agreed->removals != NULL) {
+		fputs("Somebody changed the configuration meanwhile:\n", ctl->err);
+		site_plan_show(plan, true, ctl->err);
+	}
+	free(agreed->removals);
+	agreed->removals = removals_of(plan);
+	snprintf(question, sizeof question,
+		"%zu object%s that the file '%s' made %s not in it any more and will be removed",
+		plan->removed, plan->removed == 1 ? "" : "s", site_owner(site),
+		plan->removed == 1 ? "is" : "are");
+	return (int)ctl_confirm(ctl, question);
+}
+
+/* ---- settings without a column */
+
+/* Also with --quiet: values are lost. */
+static void warn(const struct ctl *ctl, const struct site_erasure *erasure)
+{
+	fflush(ctl->out);
+	fprintf(ctl->err,
+		"warning: applying the table erases settings that it has no column for: %s. "
+		"--merge keeps them\n",
+		erasure->summary);
+}
+
+void site_confirm_warn(const struct ctl *ctl, const struct site_plan *plan)
+{
+	struct site_erasure erasure;
+
+	site_erasure_init(&erasure, plan);
+	if (erasure.lines[0] != '\0')
+		warn(ctl, &erasure);
+	site_erasure_fini(&erasure);
+}
+
+static int confirm_erasures(const struct ctl *ctl, const struct site_plan *plan, bool is_listed,
+	struct site_agreed *agreed)
+{
+	bool is_first = agreed->erasures == NULL;
+	struct site_erasure erasure;
+	int result = CTL_OK;
+
+	site_erasure_init(&erasure, plan);
+	if (erasure.lines[0] != '\0' &&
+		(is_first || strcmp(erasure.lines, agreed->erasures) != 0)) {
+		if (!is_first || !is_listed)
+			fputs(erasure.lines, ctl->quiet ? ctl->err : ctl->out);
+		warn(ctl, &erasure);
+		if (isatty(STDIN_FILENO))
+			result = (int)ctl_confirm(ctl, "These settings will be erased.");
+	}
+	free(agreed->erasures);
+	agreed->erasures = erasure.lines;
+	erasure.lines = NULL;
+	site_erasure_fini(&erasure);
+	return result;
+}
+
+int site_confirm(const struct ctl *ctl, const struct site *site, const struct site_plan *plan,
+	bool is_listed, struct site_agreed *agreed)
+{
+	int result = confirm_erasures(ctl, plan, is_listed, agreed);
+
+	return result == CTL_OK ? confirm_removals(ctl, site, plan, agreed) : result;
+}

@@ -1,0 +1,22 @@
+/* ctl/site/site_confirm.h: the questions before a plan loses something: removed objects, and settings
+ * that a table has no column for. */
+#ifndef CTL_SITE_SITE_CONFIRM_H
+#define CTL_SITE_SITE_CONFIRM_H
+
+#include "ctl/site/site_plan.h"
+
+/* What the operator has seen, so that a new plan asks again only if it loses something else. All
+ * zero at first. */
+struct site_agreed {
+	char *removals, *erasures;
+};
+void site_agreed_fini(struct site_agreed *agreed);
+
+/* Removals need a yes. Erased settings are always printed, but only a person at a terminal is asked.
+ * `is_listed`: the first plan was printed in full. Returns CTL_OK to continue, or an exit code. */
+int site_confirm(const struct ctl *ctl, const struct site *site, const struct site_plan *plan,
+	bool is_listed, struct site_agreed *agreed);
+/* Only the warning about erased settings, if there are any. */
+void site_confirm_warn(const struct ctl *ctl, const struct site_plan *plan);
+
+#endif
