@@ -262,6 +262,10 @@ static void add_command(struct admin_values *values, const Pxe__Command *command
 	case PXE__COMMAND__OP_BOOT_CANCEL:
 		add_once(values, command->boot_cancel->host, NULL);
 		break;
+	case PXE__COMMAND__OP_HOST_RENAME:
+		begin(values, "host", command->host_rename->host);
+		compare(values, "name", command->host_rename->host, command->host_rename->name);
+		break;
 	case PXE__COMMAND__OP_IMAGE_TAG:
 		add_image(values, command->image_tag->name, command->image_tag->digest);
 		break;

@@ -73,7 +73,9 @@ Pxe__Verdict apply_rename(struct apply *a, const Pxe__HostRename *rename)
 	if (model_host(a->model, rename->name) != NULL)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_EXISTS,
 			"host %s exists: choose another name", rename->name);
-	Pxe__Verdict verdict = rename_check_login(a, rename);
+	Pxe__Verdict verdict = put_check_host_case(a, rename->name, old);
+	if (verdict == OK)
+		verdict = rename_check_login(a, rename);
 	if (verdict != OK)
 		return verdict;
 	Pxe__Host moved = *old;

@@ -46,6 +46,8 @@ enum record_kind put_kind(const Pxe__Put *put);
 const ProtobufCMessage *put_old(const struct apply *a, const Pxe__Put *put);
 /* Refuse a new host name or variable that differs from another only in letter case. */
 Pxe__Verdict put_check_case(struct apply *a, const Pxe__Put *put);
+/* The same for a host's new name; `except` is the host that gives up its present one, or NULL. */
+Pxe__Verdict put_check_host_case(struct apply *a, const char *name, const Pxe__Host *except);
 /* The object with what an older writer does not know of it, as it was. NULL: there is no such. */
 ProtobufCMessage *put_keep_old(const struct apply *a, const Pxe__Put *put);
 

@@ -29,13 +29,13 @@ void internal_case_on_host(struct model *model, const Pxe__Host *old, const Pxe_
 			&model->hosts_by_folded_name, case_hash(now->name), (void *)(uintptr_t)now);
 }
 
-static Pxe__Verdict case_check_host(struct apply *a, const char *name)
+Pxe__Verdict put_check_host_case(struct apply *a, const char *name, const Pxe__Host *except)
 {
 	const Pxe__Host *host, *twin = NULL;
 	size_t cursor = 0;
 	while ((host = table_next(&a->model->hosts_by_folded_name, case_hash(name), &cursor)) !=
 		NULL)
-		if (strcasecmp(host->name, name) == 0 &&
+		if (host != except && strcasecmp(host->name, name) == 0 &&
 			(twin == NULL || strcmp(host->name, twin->name) < 0))
 			twin = host;
 	if (twin == NULL)
@@ -85,6 +85,6 @@ Pxe__Verdict put_check_case(struct apply *a, const Pxe__Put *put)
 	const ProtobufCMessage *old = put_old(a, put);
 	Pxe__Verdict verdict = OK;
 	if (put->object_case == PXE__PUT__OBJECT_HOST && old == NULL)
-		verdict = case_check_host(a, put->host->name);
+		verdict = put_check_host_case(a, put->host->name, NULL);
 	return verdict != OK ? verdict : case_check_variables(a, old, &put->subnet->base);
 }

@@ -101,6 +101,10 @@ def test_another_letter_case_makes_no_second_host_or_variable(healthy):
         assert done.returncode != 0 and "letter case" in done.stderr, done
     node.pxectl("apply", "-", "--merge", input="NAME,VARS.BAY\nweb1,3\n")
     assert variables(node, "web1") == {"Bay": "3"}
+    node.pxectl("host", "add", "web2", "--mac", "52:54:00:7a:00:23")
+    assert "letter case" in node.pxectl("host", "rename", "web2", "WEB1", check=False).stderr
+    node.pxectl("host", "rename", "web2", "WEB2")
+    assert last_changes(node) == {("host web2", "name"): ("web2", "WEB2")}
     node.pxectl("group", "add", "bays", "--var", "Bay=0")
     notes = node.pxectl("group", "add", "Bays", "--var", "BAY=0").stderr
     assert "there is also group bays" in notes and "from vars.Bay of bays" in notes, notes
@@ -122,6 +126,8 @@ def test_the_audit_has_the_values_of_every_kind_of_change_but_no_secrets(healthy
     assert last_changes(other) == {("settings", "domain"): ("one.example", "two.example")}
     node.pxectl("key", "add", "vera", "--role", "viewer")
     assert last_changes(other)[("key vera", "role")] == ("", "viewer")
+    node.pxectl("key", "set", "vera", "--role", "operator")
+    assert last_changes(other) == {("key vera", "role"): ("viewer", "operator")}
     node.pxectl("image", "push", "one-file", write(healthy, "one-file", "content"))
     assert last_changes(other)[("image one-file", "digest")][1].startswith("sha256:")
     shown = other.pxectl("audit", "list").stdout
