@@ -246,8 +246,15 @@ static const struct command_option machine_list_options[] = {
 			"start at most N machines at a time (default 10): the next one when one "  \
 			"is heard from, or after 5 minutes"                                        \
 	}
+#define BOOT_MODE_OPTION                                                                            \
+	{                                                                                           \
+		"boot-mode", "MODE", false,                                                         \
+			"uefi or bios, for this network boot (default: Redfish keeps its setting; " \
+			"IPMI uses that of the last boot, or uefi)"                                 \
+	}
 static const struct command_option power_start_options[] = {
 	{"pxe", NULL, false, "boot from the network this time, whatever the firmware is set to"},
+	BOOT_MODE_OPTION,
 	BATCH_OPTION,
 };
 
@@ -272,6 +279,7 @@ static const struct command_option boot_once_options[] = {
 		"then restart the machines, or switch them on, to boot from the network; asks first"},
 	{"wake", NULL, false,
 		"then switch on the machines that are off; the others boot it when they next start"},
+	BOOT_MODE_OPTION,
 	BATCH_OPTION,
 	WAIT_FOR_BOOT_OPTION,
 };

@@ -94,7 +94,7 @@ int cmd_boot_once(struct ctl *ctl, const struct invocation *in)
 		.pxe = true};
 	char profile[128];
 	uint64_t tries = 0;
-	int result = power_run_batch(ctl, in, &power.batch);
+	int result = power_run_options(ctl, in, &power);
 
 	if (result != CTL_OK)
 		return result;
@@ -103,6 +103,8 @@ int cmd_boot_once(struct ctl *ctl, const struct invocation *in)
 			"--power-cycle restarts machines that run, --wake lets them run: choose one");
 	if (command_text(in, "batch") != NULL && !cycles && !wakes)
 		return ctl_fail(ctl, CTL_USAGE, "--batch needs --power-cycle or --wake");
+	if (power.boot_mode != NULL && !cycles && !wakes)
+		return ctl_fail(ctl, CTL_USAGE, "--boot-mode needs --power-cycle or --wake");
 	snprintf(profile, sizeof profile, "%s", in->args[in->arg_count - 1]);
 	if (command_text(in, "tries") != NULL &&
 		(text_u64_parse(command_text(in, "tries"), 20, &tries) != 0 || tries == 0)) {

@@ -36,7 +36,7 @@ static int start(
 	struct ctl *ctl, const struct invocation *in, Pxe__PowerAction action, const char *question)
 {
 	struct power_order order = {.action = action, .pxe = command_flag(in, "pxe")};
-	int result = power_run_batch(ctl, in, &order.batch);
+	int result = power_run_options(ctl, in, &order);
 
 	return result == CTL_OK ? run(ctl, in, &order, question) : result;
 }

@@ -11,11 +11,13 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define BATCH_USUAL  10
-#define ASKED_MOST   32                        /* controllers that are asked at a time */
-#define ANSWER_MS    90000                     /* a node gives up before */
-#define FAILED_BYTES 1200                      /* of names */
+#define ASKED_MOST   32    /* controllers that are asked at a time */
+#define ANSWER_MS    90000 /* a node gives up before */
+#define READY_MS     30000 /* for a new node to get the key of the cluster's secrets */
+#define FAILED_BYTES 1200  /* of names */
 #define PATIENCE_MS  (UINT64_C(5) * 60 * 1000) /* servers test their memory for minutes */
 
 struct power_run {
@@ -24,18 +26,24 @@ struct power_run {
 	struct power_batch batch;
 	Pxe__PowerReport **reports; /* by machine; NULL: none yet */
 	uint64_t watch;             /* number of the request; 0: there is none */
+	uint64_t ready_ms;          /* until then, a node that is not ready is asked again */
 	int exit_code;
 };
 
-int power_run_batch(const struct ctl *ctl, const struct invocation *in, size_t *ret_batch)
+int power_run_options(const struct ctl *ctl, const struct invocation *in, struct power_order *order)
 {
-	const char *text = command_text(in, "batch");
+	const char *text = command_text(in, "batch"), *mode = command_text(in, "boot-mode");
 	uint64_t number = BATCH_USUAL;
 
 	if (text != NULL && (text_u64_parse(text, SELECT_MAX, &number) != 0 || number == 0))
 		return ctl_fail(ctl, CTL_USAGE, "--batch %s: write a number from 1 to %d", text,
 			SELECT_MAX);
-	*ret_batch = (size_t)number;
+	if (mode != NULL && strcmp(mode, "uefi") != 0 && strcmp(mode, "bios") != 0)
+		return ctl_fail(ctl, CTL_USAGE, "--boot-mode %s: write uefi or bios", mode);
+	if (mode != NULL && !order->pxe)
+		return ctl_fail(ctl, CTL_USAGE, "--boot-mode needs --pxe");
+	order->batch = (size_t)number;
+	order->boot_mode = mode;
 	return CTL_OK;
 }
 
@@ -69,6 +77,21 @@ static void tell(const struct power_run *run, const Pxe__PowerReport *report)
 		ctl_note(ctl, "%s: from now on its controller has to have this key: %s",
 			report->host, event_text_clean(report->server_key, key, sizeof key));
 	fflush(ctl->out);
+}
+
+static void tell_notes(const struct power_run *run, const Pxe__PowerReport *report)
+{
+	const struct power_order *order = run->order;
+	char text[SHOW_BYTES];
+
+	if (report->note[0] != '\0')
+		ctl_note(run->ctl, "%s: %s", report->host,
+			event_text_clean(report->note, text, sizeof text));
+	if (order->pxe && order->once == NULL && !report->changed)
+		ctl_note(run->ctl,
+			"%s: it was not restarted; to boot it from the network now: pxectl host "
+			"power cycle %s --pxe",
+			report->host, report->host);
 }
 
 /* In the order in which they were named. */
@@ -129,13 +152,15 @@ static int post(struct power_run *run, size_t index)
 		query.host = (char *)(uintptr_t)machine->name;
 		query.action = run->order->action;
 		query.pxe = run->order->pxe;
+		if (run->order->boot_mode != NULL)
+			query.boot_mode = (char *)(uintptr_t)run->order->boot_mode;
 		query.only_check = run->order->only_check;
 		request.body_case = PXE__ADMIN_REQUEST__BODY_POWER;
 		request.power = &query;
 	}
 	result = client_post(run->ctl, &request);
 	machine->sequence = request.sequence;
-	if (result == CTL_OK)
+	if (result == CTL_OK && machine->stage == POWER_WAITS)
 		power_batch_move(&run->batch, index, POWER_ASKED, ctl_now_ms());
 	return result;
 }
@@ -191,11 +216,13 @@ static void on_report(struct power_run *run, size_t index, const Pxe__PowerRepor
 
 	keep(run, index, report);
 	tell(run, report);
+	tell_notes(run, report);
 	run->batch.machine[index].switched_ms = report->at_ms;
 	power_batch_move(&run->batch, index, starts ? POWER_STARTS : POWER_DONE, ctl_now_ms());
 }
 
-static void on_reply(struct power_run *run, const Pxe__AdminReply *reply)
+/* CTL_OK, unless the connection is lost. */
+static int on_reply(struct power_run *run, const Pxe__AdminReply *reply)
 {
 	size_t index = power_batch_find(&run->batch, NULL, reply->sequence);
 
@@ -205,10 +232,14 @@ static void on_reply(struct power_run *run, const Pxe__AdminReply *reply)
 		else if (reply->status != PXE__ADMIN_STATUS__ADMIN_OK)
 			ctl_note(run->ctl, "who starts is not heard of (%s): each takes 5m",
 				reply->message);
-		return;
+		return CTL_OK;
 	}
 	if (index == POWER_BATCH_NONE || run->batch.machine[index].stage != POWER_ASKED)
-		return;
+		return CTL_OK;
+	if (reply->again && ctl_now_ms() < run->ready_ms) {
+		usleep(100 * 1000);
+		return post(run, index);
+	}
 	if (reply->status != PXE__ADMIN_STATUS__ADMIN_OK) {
 		fail(run, index, ctl_exit_of(reply->status), reply->message);
 	} else if (reply->body_case == PXE__ADMIN_REPLY__BODY_POWER) {
@@ -219,6 +250,7 @@ static void on_reply(struct power_run *run, const Pxe__AdminReply *reply)
 		report.text = (char *)(uintptr_t) "its login is removed";
 		on_report(run, index, &report);
 	}
+	return CTL_OK;
 }
 
 static void look_at_time(struct power_run *run)
@@ -253,7 +285,7 @@ static int go_on(struct power_run *run)
 	if (result == CTL_OK)
 		result = client_take(run->ctl, 500, &reply);
 	if (reply != NULL) {
-		on_reply(run, reply);
+		result = on_reply(run, reply);
 		pxe__admin_reply__free_unpacked(reply, NULL);
 	}
 	look_at_time(run);
@@ -342,6 +374,7 @@ int power_run(struct ctl *ctl, const struct select_names *names, const struct po
 			.most = order->batch != 0 ? order->batch : SIZE_MAX,
 			.asked_most = ASKED_MOST,
 			.patience_ms = PATIENCE_MS},
+		.ready_ms = ctl_now_ms() + (ctl->timeout_ms != 0 ? ctl->timeout_ms : READY_MS),
 		.exit_code = CTL_OK};
 	sigset_t before;
 	int result;

@@ -9,7 +9,8 @@
 struct power_order {
 	Pxe__PowerAction action;
 	bool pxe;
-	size_t batch; /* machines that may start at a time; 0: nobody starts */
+	const char *boot_mode; /* with pxe: "uefi" or "bios"; NULL: the machine's own */
+	size_t batch;          /* machines that may start at a time; 0: nobody starts */
 	/* Nothing is switched, and only what cannot be is told: no controller, no login. */
 	bool only_check;
 	const char *once; /* the profile that they are armed with (boot once); NULL: none */
@@ -17,8 +18,9 @@ struct power_order {
 	const Pxe__PowerLogin *login;
 };
 
-/* --batch, or 10. CTL_USAGE is told. */
-int power_run_batch(const struct ctl *ctl, const struct invocation *in, size_t *ret_batch);
+/* Reads --batch (default 10) and --boot-mode into `order`, whose `pxe` is set. CTL_USAGE is reported. */
+int power_run_options(
+	const struct ctl *ctl, const struct invocation *in, struct power_order *order);
 /* The connection has to be there (client_list()). Ctrl-C ends it in order. CTL_OK, or the exit code of
  * the first that failed; each was told. */
 int power_run(struct ctl *ctl, const struct select_names *names, const struct power_order *order);

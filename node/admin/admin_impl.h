@@ -12,6 +12,7 @@
 #include "node/admin/admin_values.h"
 #include "node/boot/boot_check.h"
 #include "node/gate/gate.h"
+#include "node/power/power_goal.h"
 #include "proto/msg/admin.pb-c.h"
 #include "store/model/state_level_fields.h"
 #include "store/transport/zmq_uv.h"
@@ -77,6 +78,17 @@ enum admin_pending_kind {
 	ADMIN_PENDING_LIST,   /* waits until this node's state is the newest */
 	ADMIN_PENDING_LONG,   /* waits for its turn, or is made piece by piece */
 	ADMIN_PENDING_POWER, /* waits for the log, then for a management controller; or the other way */
+	ADMIN_PENDING_POWER_RETRY, /* waits for the result of the first request, by the timer */
+	ADMIN_PENDING_POWER_STORE, /* its result is to be proposed again, by the timer */
+};
+
+/* The reply to a power request. */
+struct admin_power_result {
+	Pxe__AdminStatus status;
+	Pxe__PowerState state;
+	bool changed;
+	uint64_t at_ms;
+	char text[ADMIN_TEXT_BYTES], note[POWER_NOTE_BYTES];
 };
 
 struct admin_pending;
@@ -114,8 +126,9 @@ struct admin_pending {
 	Pxe__ListQuery list;             /* LIST, LONG: with text as its name */
 	const struct admin_maker *maker; /* LONG */
 	void *work;                      /* LONG: the maker's; NULL: it has not begun */
-	Pxe__PowerQuery
-		power;     /* POWER: likewise, its host; of a login `number` is the state found */
+	/* POWER: `text` is the host; of a login, `number` is the state found. */
+	struct power_goal power;
+	struct admin_power_result power_result;
 	char pin[56];      /* POWER: of a login, the controller's key */
 	bool is_other_key; /* ... not the one that it had before */
 };
@@ -408,6 +421,15 @@ void admin_on_dns_key(
 /* admin_power.c */
 void admin_on_power(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request);
+/* admin_power_result.c */
+/* Sends pending->power_result, and stores it for retries if the request has an id. Takes the record
+ * over. */
+void admin_power_conclude(struct admin_pending *pending);
+/* Was a power request with this id accepted before, by any node? */
+bool admin_power_is_retry(const struct admin *admin, const uint8_t request_id[16]);
+/* Replies with the result of the first request, now or when there is one. Takes the record over. */
+void admin_power_replay(struct admin_pending *pending);
+void admin_power_tick(struct admin *admin);
 /* admin_power_login.c */
 void admin_on_power_login(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request);

@@ -4,12 +4,13 @@
  *   on, off, cycle -> decided by the log: who, and that this node is to do it -> done -> answer
  *
  * So each is in the audit before it happens, and a request that comes twice, here or elsewhere, switches
- * once. */
+ * once. admin_power_result.c answers the second one. */
 #include "node/admin/admin_impl.h"
 
 #include "node/power/power.h"
 #include "node/power/wake.h"
 #include "node/vault/vault.h"
+#include "proto/msg/event_text.h"
 
 #include <errno.h>
 #include <sodium.h>
@@ -109,31 +110,55 @@ static const char *refuse_twin(
 }
 
 /* NULL, or what is missing, in ret_text. */
-static const char *refuse(const struct admin *admin, const Pxe__Host *host,
-	const Pxe__PowerQuery *query, char ret_text[ADMIN_TEXT_BYTES])
+static const char *refuse(const struct admin *admin, const Pxe__Host *host, Pxe__PowerAction action,
+	char ret_text[ADMIN_TEXT_BYTES])
 {
 	struct power_login login;
 	int rc;
 
-	if (query->action != STATUS && query->action != ON && query->action != OFF &&
-		query->action != CYCLE)
+	if (action != STATUS && action != ON && action != OFF && action != CYCLE)
 		return "this node does not know that action; is pxectl newer than the node?";
 	if (admin->config.power == NULL || admin->config.vault == NULL)
 		return "this node switches no machines";
 	if (host->bmc[0] != '\0') {
 		rc = open_login(admin, host, &login, ret_text);
 		sodium_memzero(&login, sizeof login);
-		return rc != 0                   ? ret_text
-		       : query->action == STATUS ? NULL
-						 : refuse_twin(admin, host, ret_text);
+		return rc != 0            ? ret_text
+		       : action == STATUS ? NULL
+					  : refuse_twin(admin, host, ret_text);
 	}
-	if (query->action == ON && can_wake(host))
+	if (action == ON && can_wake(host))
 		return NULL;
 	snprintf(ret_text, ADMIN_TEXT_BYTES,
 		"it has no management controller: pxectl host set %s --bmc redfish://ADDRESS%s",
 		host->name,
 		can_wake(host) ? " (without one it can only be switched on, by wake on LAN)" : "");
 	return ret_text;
+}
+
+/* A node that has just joined gets the vault's data key within moments. */
+static bool lacks_data_key(const struct admin *admin, const Pxe__Host *host)
+{
+	struct power_login login;
+	char text[ADMIN_TEXT_BYTES];
+	int rc = admin->config.vault != NULL ? open_login(admin, host, &login, text) : 0;
+
+	sodium_memzero(&login, sizeof login);
+	return rc == -EAGAIN;
+}
+
+/* False: the boot mode is not valid. */
+static bool read_goal(const Pxe__PowerQuery *query, struct power_goal *ret_goal)
+{
+	enum power_boot_mode mode = strcmp(query->boot_mode, "uefi") == 0   ? POWER_BOOT_UEFI
+				    : strcmp(query->boot_mode, "bios") == 0 ? POWER_BOOT_BIOS
+									    : POWER_BOOT_UNKNOWN;
+
+	*ret_goal = (struct power_goal){.action = query->action,
+		.pxe = query->pxe,
+		.mode = mode,
+		.is_mode_given = mode != POWER_BOOT_UNKNOWN};
+	return query->boot_mode[0] == '\0' || (ret_goal->is_mode_given && query->pxe);
 }
 
 /* ---- what became of it */
@@ -155,83 +180,81 @@ static void tell(const struct admin_pending *pending, const char *what)
 	events_post(admin->config.events, &event);
 }
 
-static void reply(
-	const struct admin_pending *pending, Pxe__PowerState state, bool changed, const char *text)
+/* These three take the record over. */
+static void conclude(struct admin_pending *pending, Pxe__AdminStatus status, const char *text)
 {
-	Pxe__AdminReply message = PXE__ADMIN_REPLY__INIT;
-	Pxe__PowerReport report = PXE__POWER_REPORT__INIT;
+	struct admin_power_result *result = &pending->power_result;
 
-	report.host = (char *)(uintptr_t)pending->text; /* only read, as the next */
-	report.state = state;
-	report.changed = changed;
-	report.text = (char *)(uintptr_t)text;
-	report.at_ms = replica_now_ms(pending->admin->config.replica);
-	message.body_case = PXE__ADMIN_REPLY__BODY_POWER;
-	message.power = &report;
-	admin_reply(pending->admin, &pending->client, &message);
+	result->status = status;
+	result->at_ms = replica_now_ms(pending->admin->config.replica);
+	event_text_clean(text, result->text, sizeof result->text);
+	admin_power_conclude(pending);
 }
 
-static void fail(const struct admin_pending *pending, const char *why)
+static void fail(struct admin_pending *pending, const char *why)
 {
-	char text[ADMIN_TEXT_BYTES];
+	char text[2 * ADMIN_TEXT_BYTES];
 
 	if (pending->power.action != STATUS) {
-		snprintf(text, sizeof text, "could not be %s: %s",
+		snprintf(text, sizeof text, "could not be %s: %.640s",
 			done_words[pending->power.action], why);
 		tell(pending, text);
 	}
-	admin_reply_text(
-		pending->admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED, "%s", why);
+	conclude(pending, PXE__ADMIN_STATUS__ADMIN_REFUSED, why);
 }
 
-/* It was told to switch, and did not say that it has. */
-static void fail_unsure(const struct admin_pending *pending, const char *why)
+/* The controller may have got the request, and has not confirmed the result. */
+static void fail_unsure(struct admin_pending *pending, const char *why)
 {
-	char text[ADMIN_TEXT_BYTES];
+	const char *done = done_words[pending->power.action];
+	char text[2 * ADMIN_TEXT_BYTES];
 
-	snprintf(text, sizeof text, "was perhaps %s: %.500s", done_words[pending->power.action],
-		why);
+	snprintf(text, sizeof text, "was perhaps %s: %.500s", done, why);
 	tell(pending, text);
-	admin_reply_text(pending->admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
-		"%s; it was perhaps %s all the same: see pxectl host power status %s", why,
-		done_words[pending->power.action], pending->text);
+	snprintf(text, sizeof text,
+		"%.480s; it was perhaps %s all the same: see pxectl host power status %s", why,
+		done, pending->text);
+	conclude(pending, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME, text);
 }
 
-static void on_done(void *ctx, const struct power_result *result)
+static void succeed(struct admin_pending *pending, const struct power_outcome *outcome)
+{
+	struct admin_power_result *result = &pending->power_result;
+	Pxe__PowerAction action = pending->power.action;
+	const char *text = done_words[action];
+
+	result->state = outcome->state;
+	result->changed = outcome->changed;
+	memcpy(result->note, outcome->note, sizeof result->note);
+	if (outcome->changed)
+		tell(pending, text);
+	else if (action != STATUS)
+		text = action == OFF ? "is off already" : "is on already";
+	conclude(pending, PXE__ADMIN_STATUS__ADMIN_OK, text);
+}
+
+static void on_done(void *ctx, const struct power_outcome *outcome, const struct power_login *login)
 {
 	struct admin_pending *pending = ctx;
-	Pxe__PowerAction action = pending->power.action;
-	bool is_on = result->state == PXE__POWER_STATE__POWER_STATE_ON;
-	char text[ADMIN_TEXT_BYTES];
+	char text[2 * ADMIN_TEXT_BYTES];
 
-	if (pending->admin == NULL) {
+	snprintf(text, sizeof text, "%s: %s%s%s", login->bmc, outcome->error,
+		outcome->is_login_old ? "; if that was changed: pxectl host power login " : "",
+		outcome->is_login_old ? pending->text : "");
+	if (pending->admin == NULL)
 		admin_pending_free(pending);
-		return;
-	}
-	if (result->error != NULL) {
-		snprintf(text, sizeof text, "%s: %s%s%s", result->login->bmc, result->error,
-			result->is_login_old ? "; if that was changed: pxectl host power login "
-					     : "",
-			result->is_login_old ? pending->text : "");
-		if (result->is_unsure)
-			fail_unsure(pending, text);
-		else
-			fail(pending, text);
-	} else if (result->changed) {
-		tell(pending, done_words[action]);
-		reply(pending, result->state, true, done_words[action]);
-	} else {
-		reply(pending, result->state, false,
-			action == STATUS ? ""
-			: is_on          ? "is on already"
-					 : "is off already");
-	}
-	admin_pending_free(pending);
+	else if (outcome->error[0] == '\0')
+		succeed(pending, outcome);
+	else if (outcome->is_unsure)
+		fail_unsure(pending, text);
+	else
+		fail(pending, text);
 }
 
 /* ---- doing it */
 
-static void wake(const struct admin_pending *pending, const Pxe__Host *host)
+/* Takes the record over. */
+static void wake(struct admin_pending *pending, const Pxe__Host *host)
 {
 	char text[ADMIN_TEXT_BYTES];
 	int rc = -ENODEV;
@@ -241,7 +264,8 @@ static void wake(const struct admin_pending *pending, const Pxe__Host *host)
 			rc = wake_send(pending->admin->config.interface, host->mac[i].data);
 	if (rc == 0) {
 		tell(pending, "called by wake on LAN");
-		reply(pending, PXE__POWER_STATE__POWER_STATE_UNKNOWN, true,
+		pending->power_result.changed = true;
+		conclude(pending, PXE__ADMIN_STATUS__ADMIN_OK,
 			pending->power.pxe
 				? "called by wake on LAN; its firmware says what it boots"
 				: "called by wake on LAN");
@@ -251,16 +275,15 @@ static void wake(const struct admin_pending *pending, const Pxe__Host *host)
 	}
 }
 
-/* IPMI has to be told which firmware the machine has. */
-static bool is_uefi(const struct admin *admin, const Pxe__Host *host)
+static enum power_boot_mode last_boot_mode(const struct admin *admin, const Pxe__Host *host)
 {
 	for (size_t i = 0; i < host->n_mac; i++) {
 		const Pxe__Machine *machine =
 			model_machine_seen(admin_model(admin), host->mac[i].data, host->mac[i].len);
-		if (machine != NULL && machine->has_arch)
-			return machine->arch != 0; /* RFC 4578: 0 is BIOS */
+		if (machine != NULL && machine->has_arch) /* RFC 4578: 0 is BIOS */
+			return machine->arch != 0 ? POWER_BOOT_UEFI : POWER_BOOT_BIOS;
 	}
-	return false;
+	return POWER_BOOT_UNKNOWN;
 }
 
 /* Takes the record over. The host, or its login, may have changed since it was looked at. */
@@ -268,10 +291,10 @@ static void start(struct admin_pending *pending)
 {
 	struct admin *admin = pending->admin;
 	const Pxe__Host *host = model_host(admin_model(admin), pending->text);
-	struct power_wish wish = {.action = pending->power.action, .pxe = pending->power.pxe};
+	struct power_wish wish = {.goal = pending->power};
 	char text[ADMIN_TEXT_BYTES];
 	const char *refusal =
-		host == NULL ? "the host was removed" : refuse(admin, host, &pending->power, text);
+		host == NULL ? "the host was removed" : refuse(admin, host, wish.goal.action, text);
 	int rc;
 
 	if (refusal != NULL || host->bmc[0] == '\0') {
@@ -279,10 +302,10 @@ static void start(struct admin_pending *pending)
 			fail(pending, refusal);
 		else
 			wake(pending, host);
-		admin_pending_free(pending);
 		return;
 	}
-	wish.uefi = is_uefi(admin, host);
+	if (!wish.goal.is_mode_given)
+		wish.goal.mode = last_boot_mode(admin, host);
 	rc = open_login(admin, host, &wish.login, text);
 	if (rc == 0) {
 		rc = power_start(admin->config.power, &wish, on_done, pending);
@@ -293,67 +316,34 @@ static void start(struct admin_pending *pending)
 			POWER_JOBS_MAX);
 	}
 	sodium_memzero(&wish, sizeof wish);
-	if (rc == 0)
-		return; /* on_done() will come */
-	fail(pending, text);
-	admin_pending_free(pending);
-}
-
-static void reply_known(const struct admin_pending *pending)
-{
-	reply(pending, PXE__POWER_STATE__POWER_STATE_UNKNOWN, false,
-		"this request came before, and switches nothing again");
+	if (rc != 0)
+		fail(pending, text);
 }
 
 static void on_decided(void *ctx, enum replica_outcome outcome, const struct model_result *result)
 {
 	struct admin_pending *pending = ctx;
 	struct admin *admin = pending->admin;
-	const Pxe__RequestOutcome *known = NULL;
 
-	if (admin != NULL && outcome == REPLICA_APPLIED &&
-		result->verdict == PXE__VERDICT__VERDICT_OK && result->id == admin->config.self) {
-		start(pending);
-		return;
-	}
 	if (admin == NULL) {
 		admin_pending_free(pending);
-		return;
-	}
-	if (outcome == REPLICA_APPLIED && result->verdict == PXE__VERDICT__VERDICT_DUPLICATE)
-		known = model_request(admin_model(admin), pending->request_id);
-	if (outcome != REPLICA_APPLIED)
+	} else if (outcome != REPLICA_APPLIED) {
 		admin_reply_text(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
 			"no answer from a majority: nothing was switched; run it again");
-	else if (known != NULL && known->verdict != PXE__VERDICT__VERDICT_OK)
-		admin_reply_text(admin, &pending->client,
-			admin_status_of_verdict((Pxe__Verdict)known->verdict), "%s", known->detail);
-	else if (admin_status_of_verdict(result->verdict) == PXE__ADMIN_STATUS__ADMIN_OK)
-		reply_known(pending); /* another node does it */
-	else
+		admin_pending_free(pending);
+	} else if (admin_status_of_verdict(result->verdict) != PXE__ADMIN_STATUS__ADMIN_OK) {
 		admin_reply_text(admin, &pending->client, admin_status_of_verdict(result->verdict),
 			"%s", result->detail);
-	admin_pending_free(pending);
+		admin_pending_free(pending);
+	} else if (result->verdict == PXE__VERDICT__VERDICT_OK &&
+		   result->id == admin->config.self && !result->was_known) {
+		start(pending);
+	} else {
+		admin_power_replay(pending); /* the log had it before this node knew */
+	}
 }
 
 /* ---- asked for */
-
-/* The same request came before, here or at another node: it switches once. */
-static bool is_known(const struct admin_pending *pending, const ProtobufCBinaryData *request_id)
-{
-	const struct admin_pending *other = pending->admin->pending;
-	const Pxe__RequestOutcome *known;
-
-	if (request_id->len != sizeof pending->request_id)
-		return false;
-	for (; other != NULL; other = other->next)
-		if (other != pending && other->kind == ADMIN_PENDING_POWER &&
-			other->has_request_id &&
-			memcmp(other->request_id, request_id->data, request_id->len) == 0)
-			return true;
-	known = model_request(admin_model(pending->admin), request_id->data);
-	return known != NULL && known->verdict == PXE__VERDICT__VERDICT_OK;
-}
 
 /* Takes the record over. */
 static void propose(struct admin_pending *pending, const Pxe__AdminRequest *request)
@@ -377,15 +367,11 @@ static void propose(struct admin_pending *pending, const Pxe__AdminRequest *requ
 		admin_pending_free(pending);
 		return;
 	}
-	if (pending->power.only_check) {
-		reply(pending, PXE__POWER_STATE__POWER_STATE_UNKNOWN, false, "can be switched");
-		admin_pending_free(pending);
+	if (request->power->only_check) {
+		conclude(pending, PXE__ADMIN_STATUS__ADMIN_OK, "can be switched");
 		return;
 	}
 	command.request_id = request->request_id;
-	pending->has_request_id = request->request_id.len == sizeof pending->request_id;
-	if (pending->has_request_id)
-		memcpy(pending->request_id, request->request_id.data, sizeof pending->request_id);
 	snprintf(what, sizeof what, "host %.63s to be %s", pending->text,
 		done_words[pending->power.action]);
 	admin_audit(admin, &pending->client, what, &command, &asked);
@@ -397,38 +383,54 @@ static void propose(struct admin_pending *pending, const Pxe__AdminRequest *requ
 	admin_pending_free(pending);
 }
 
+/* False: the request was refused, and the client has its reply. */
+static bool admit(
+	struct admin *admin, const struct admin_client *client, const Pxe__PowerQuery *query)
+{
+	const Pxe__Host *host = model_host(admin_model(admin), query->host);
+	char text[ADMIN_TEXT_BYTES];
+	const char *refusal = host != NULL ? refuse(admin, host, query->action, text) : NULL;
+
+	if (host == NULL)
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
+			"there is no such host: pxectl host list");
+	else if (refusal != NULL && lacks_data_key(admin, host))
+		admin_reply_unsealed(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, -EAGAIN);
+	else if (refusal != NULL)
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s", refusal);
+	return host != NULL && refusal == NULL;
+}
+
 void admin_on_power(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
 	const Pxe__PowerQuery *query = request->power;
-	const Pxe__Host *host = model_host(admin_model(admin), query->host);
+	bool has_id =
+		query->action != STATUS && !query->only_check && request->request_id.len == 16;
+	/* A retry gets the first result, even if the host has changed since. */
+	bool is_retry = has_id && admin_power_is_retry(admin, request->request_id.data);
 	struct admin_pending *pending;
-	char text[ADMIN_TEXT_BYTES];
-	const char *refusal;
+	struct power_goal goal;
 
-	if (host == NULL) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
-			"there is no such host: pxectl host list");
+	if (!read_goal(query, &goal)) {
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+			"boot_mode is uefi or bios, and requires pxe");
 		return;
 	}
-	refusal = refuse(admin, host, query, text);
-	if (refusal != NULL) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s", refusal);
+	if (!is_retry && !admit(admin, client, query))
 		return;
-	}
 	pending = admin_pending_new(admin, client, ADMIN_PENDING_POWER);
 	if (pending == NULL)
 		return;
-	snprintf(pending->text, sizeof pending->text, "%s", host->name);
-	pending->power.action = query->action;
-	pending->power.pxe = query->pxe;
-	pending->power.only_check = query->only_check;
-	if (query->action == STATUS && !query->only_check) {
+	snprintf(pending->text, sizeof pending->text, "%s", query->host);
+	pending->power = goal;
+	pending->has_request_id = has_id;
+	if (has_id)
+		memcpy(pending->request_id, request->request_id.data, sizeof pending->request_id);
+	if (is_retry)
+		admin_power_replay(pending);
+	else if (query->action == STATUS && !query->only_check)
 		start(pending);
-	} else if (is_known(pending, &request->request_id)) {
-		reply_known(pending);
-		admin_pending_free(pending);
-	} else {
+	else
 		propose(pending, request);
-	}
 }

@@ -128,28 +128,40 @@ static bool is_other_key(
 	return is_other;
 }
 
-static void on_tried(void *ctx, const struct power_result *result)
+static void on_tried(
+	void *ctx, const struct power_outcome *outcome, const struct power_login *login)
 {
 	struct admin_pending *pending = ctx;
 
-	if (pending->admin != NULL && result->error == NULL) {
-		pending->number = (uint64_t)result->state;
-		memcpy(pending->pin, result->login->pin, sizeof pending->pin);
-		pending->is_other_key = is_other_key(pending->admin, pending->text, result->login);
-		keep(pending, result->login);
+	if (pending->admin != NULL && outcome->error[0] == '\0') {
+		pending->number = (uint64_t)outcome->state;
+		memcpy(pending->pin, login->pin, sizeof pending->pin);
+		pending->is_other_key = is_other_key(pending->admin, pending->text, login);
+		keep(pending, login);
 		return;
 	}
 	if (pending->admin != NULL)
 		admin_reply_text(pending->admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			"%s: %s; the login was not kept", result->login->bmc, result->error);
+			"%s: %s; the login was not kept", login->bmc, outcome->error);
 	admin_pending_free(pending);
+}
+
+/* Checked first, so that a client that retries does not log in to the controller each time. */
+static bool lacks_data_key(const struct admin *admin)
+{
+	Pxe__Command *command = NULL;
+	int rc = vault_seal(admin->config.vault, "power/probe", "", 1, &command);
+
+	if (rc == 0)
+		pxe__command__free_unpacked(command, NULL);
+	return rc == -EAGAIN;
 }
 
 static void try_login(struct admin *admin, const struct admin_client *client, const Pxe__Host *host,
 	const Pxe__PowerLogin *login)
 {
 	struct admin_pending *pending = admin_pending_new(admin, client, ADMIN_PENDING_POWER);
-	struct power_wish wish = {.action = PXE__POWER_ACTION__POWER_STATUS, .learn = true};
+	struct power_wish wish = {.goal.action = PXE__POWER_ACTION__POWER_STATUS, .learn = true};
 
 	if (pending == NULL)
 		return;
@@ -196,6 +208,8 @@ void admin_on_power_login(
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s", refusal);
 	else if (login->user[0] == '\0')
 		remove_login(admin, client, host, request);
+	else if (lacks_data_key(admin))
+		admin_reply_unsealed(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, -EAGAIN);
 	else
 		try_login(admin, client, host, login);
 	sodium_memzero(login->password, strlen(login->password));

@@ -510,6 +510,7 @@ static void on_tick(uv_timer_t *timer)
 	admin_watch_tick(admin, now_ms);
 	admin_import_tick(admin, now_ms);
 	admin_newest_tick(admin);
+	admin_power_tick(admin);
 	admin_unread_sweep(&admin->unread);
 }
 
@@ -629,7 +630,10 @@ void admin_close(struct admin *admin)
 		if (pending->kind == ADMIN_PENDING_LONG)
 			admin_long_drop(pending);
 		else if (pending->kind == ADMIN_PENDING_COMMIT ||
-			 pending->kind == ADMIN_PENDING_LIST || pending->kind == ADMIN_PENDING_HOOK)
+			 pending->kind == ADMIN_PENDING_LIST ||
+			 pending->kind == ADMIN_PENDING_HOOK ||
+			 pending->kind == ADMIN_PENDING_POWER_RETRY ||
+			 pending->kind == ADMIN_PENDING_POWER_STORE)
 			admin_pending_free(pending); /* nobody calls it back */
 		else
 			pending->admin = NULL;

@@ -25,6 +25,7 @@ struct outward_answer {
 	 * an operator that fit behind the server's name and a colon: "no answer within 10 s". */
 	const char *error;
 	bool is_other_key; /* the server's is not the pinned one: nothing was said to it */
+	bool is_unsent;    /* with an error: no part of the request can have reached the server */
 	unsigned status;
 	const char *body; /* with a NUL behind it, which does not count */
 	size_t body_bytes;
@@ -51,6 +52,9 @@ struct outward_request {
 	size_t answer_max;           /* bytes of the answer's body; OUTWARD_ANSWER_MAX */
 	/* The answer is its status: a body that is too long, late or cut off does not matter. */
 	bool only_status;
+	/* The request is sent at most once. libcurl repeats any request, also a POST, when a
+	 * connection that it has reused closes without an answer. */
+	bool own_connection;
 	const char *ca_file; /* PEM: authorities instead of the system's */
 	/* "sha256//" and the SHA-256 of the server's public key in base64, as curl --pinnedpubkey:
 	 * it has to be this key, and no authority is asked. */

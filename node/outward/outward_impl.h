@@ -21,7 +21,7 @@ struct outward_job {
 	CURL *easy;
 	struct curl_slist *headers;
 	bool is_look; /* for the server's key only */
-	bool only_status;
+	bool only_status, own_connection;
 	unsigned time_ms, redirects;
 	size_t answer_max, answer_capacity;
 	char *body;

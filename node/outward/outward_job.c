@@ -168,6 +168,8 @@ static void set_options(struct outward_job *job, const struct outward_request *r
 	curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, job->trouble);
 	curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_data);
 	curl_easy_setopt(easy, CURLOPT_WRITEDATA, job);
+	curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, request->own_connection ? 1L : 0L);
+	curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, request->own_connection ? 1L : 0L);
 	if (request->user != NULL) {
 		curl_easy_setopt(easy, CURLOPT_USERNAME, request->user);
 		curl_easy_setopt(
@@ -192,6 +194,7 @@ struct outward_job *outward_job_new(const struct outward_request *request)
 	job->time_ms = request->time_ms != 0 ? request->time_ms : OUTWARD_TIME_MS;
 	job->answer_max = request->answer_max != 0 ? request->answer_max : OUTWARD_ANSWER_MAX;
 	job->redirects = request->redirects;
+	job->own_connection = request->own_connection;
 	job->answer.body = "";
 	job->answer.impl = job;
 	if (!check_url(job, request))
@@ -276,6 +279,10 @@ static void say_why(struct outward_job *job, CURLcode code)
 	const char *trouble = job->trouble[0] != '\0' ? job->trouble : curl_easy_strerror(code);
 	long error = 0;
 
+	job->answer.is_unsent =
+		job->own_connection && job->redirects == 0 &&
+		(code == CURLE_COULDNT_RESOLVE_HOST || code == CURLE_COULDNT_CONNECT ||
+			code == CURLE_SSL_CONNECT_ERROR || code == CURLE_SSL_PINNEDPUBKEYNOTMATCH);
 	if (code == CURLE_COULDNT_RESOLVE_HOST) {
 		fail(job, "the name servers know no address for it");
 	} else if (code == CURLE_COULDNT_CONNECT) {

@@ -1,54 +1,57 @@
-/* node/power/ipmi.h: what is done to a management controller by IPMI: runs of ipmitool, one after the other.
+/* node/power/ipmi.h: a power job as a sequence of ipmitool runs.
  *
- *   power status -> (next boot: PXE) -> (power on, off or cycle)
+ *   power status -> (bootdev pxe -> read it back) -> (power on, off or cycle -> read it back)
  *
- * What is not answered is sent again, but not a cycle: it would cut the power twice. Then the status is asked
- * for. Off, the machine was cut, and is switched on; on, nobody knows whether it was, and the operator is told.
+ * An unanswered request is retransmitted, but not a cycle, which would cut the power twice. The
+ * status is read instead: if the machine is off, it is switched on; if it is on, the outcome is
+ * unsure.
  *
- * Cipher suite 17 (SHA-256), and 3 (SHA-1) for controllers that do not have it. To be asked which they
- * have is what many do not know; ipmitool waits 9 s for that each time.
+ * A session has cipher suite 17 (SHA-256), or 3 (SHA-1) if the controller refuses that. The list of
+ * suites is not requested: many controllers ignore the request, and ipmitool then waits 9 s. The
+ * privilege level is OPERATOR, which suffices by the IPMI specification, or ADMINISTRATOR if the
+ * controller demands it.
  *
- * Pure; ipmi_run.h runs them. The password is in the program's environment, never in its arguments, which
- * everybody on this machine can read.
+ * Pure; power.c runs the program. The password is in its environment, because every local user can
+ * read its arguments.
  */
 #ifndef NODE_POWER_IPMI_H
 #define NODE_POWER_IPMI_H
 
-#include "proto/msg/admin.pb-c.h"
+#include "node/power/power_goal.h"
 #include "proto/rule/bmc.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
-#define IPMI_ARGS_MAX   24
-#define IPMI_TEXT_BYTES 200
+#define IPMI_ARGS_MAX 28
 
-enum ipmi_step { IPMI_STATUS, IPMI_BOOT, IPMI_SWITCH, IPMI_OVER };
+enum ipmi_step { IPMI_STATUS, IPMI_BOOT, IPMI_BOOT_CHECK, IPMI_SWITCH, IPMI_CHECK, IPMI_OVER };
 
 struct ipmi {
-	/* What is wanted; borrowed. */
+	/* Set by the caller; pointers are borrowed. */
+	struct power_goal goal;
 	const struct bmc *bmc;
 	const char *user;
-	Pxe__PowerAction action;
-	bool pxe, uefi; /* its next boot: from the network, by UEFI */
 
 	enum ipmi_step step;
+	unsigned delay_ms; /* before the next run */
 	char port[8];
-	bool is_old;    /* it has suite 3 */
-	unsigned tries; /* of a cycle that came to no session, so that nothing was sent */
+	bool is_old;        /* it has suite 3 */
+	bool needs_admin;   /* it has refused the level OPERATOR */
+	bool is_cycle;      /* the switch is "power cycle" */
+	bool is_unanswered; /* the switch got no response */
+	bool is_boot_set;
+	unsigned tries;  /* of a cycle that got no session, so that nothing was sent */
+	unsigned checks; /* of the power state after the switch */
 
-	/* What became of it. */
-	Pxe__PowerState state;
-	bool changed;
-	bool is_unsure;              /* with an error: it may have been switched all the same */
-	char error[IPMI_TEXT_BYTES]; /* "": all is well */
-	bool is_login_refused;
+	struct power_outcome outcome;
 };
 
-/* Arguments of the next run, NULL behind the last; borrowed from `ipmi`. */
+/* Arguments of the next run, ending with NULL; borrowed from `ipmi`. */
 void ipmi_args(struct ipmi *ipmi, const char *ret_args[IPMI_ARGS_MAX]);
-/* A run is over. `text` is what it printed; exit_code negative: it did not run, or not to its end, and
- * `text` says why. False: that was all. */
+/* A run is over, and `text` is its output. With a negative exit_code it did not run to its end, and
+ * `text` says why. False: the job is over, and `outcome` is final. */
 bool ipmi_next(struct ipmi *ipmi, int exit_code, const char *text);
+/* Time is up before the next run: the job is over. */
+void ipmi_stop(struct ipmi *ipmi);
 
 #endif

@@ -12,9 +12,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ASK_MS    20000 /* for one answer */
-#define LOGOUT_MS 5000  /* also when all time is over */
-#define TOO_SLOW  "it answers too slowly"
+#define ASK_MS     20000               /* for one answer */
+#define LOGOUT_MS  5000                /* also when all time is over */
+#define RUN_MIN_MS 2000                /* ipmitool is not started with less time */
+#define ANSWER_MAX ((size_t)512 << 10) /* systems with OEM sections exceed the default */
 
 struct job {
 	struct job *next, **link;
@@ -28,7 +29,9 @@ struct job {
 		struct redfish redfish;
 		struct ipmi ipmi;
 	};
-	bool is_login_old, is_unsure;
+	uv_timer_t delay;             /* before the next request or run */
+	struct redfish_request waits; /* for the end of the delay */
+	bool is_other_key;
 	uint64_t request;        /* under way; 0: none */
 	struct program *program; /* likewise */
 };
@@ -50,34 +53,30 @@ struct power *power_open(uv_loop_t *loop)
 	return power;
 }
 
-static void job_free(struct job *job)
+static void on_job_closed(uv_handle_t *handle)
+{
+	struct job *job = handle->data;
+
+	sodium_memzero(job, sizeof *job);
+	free(job);
+}
+
+static void finish(struct job *job, const struct power_outcome *outcome)
 {
 	*job->link = job->next;
 	if (job->next != NULL)
 		job->next->link = job->link;
 	job->power->count--;
-	sodium_memzero(job, sizeof *job);
-	free(job);
+	uv_close((uv_handle_t *)&job->delay, on_job_closed);
+	job->on_done(job->ctx, outcome, &job->wish.login);
 }
 
-/* error: "" none. */
-static void finish(struct job *job, const char *error, Pxe__PowerState state, bool changed)
+static void fail(struct job *job, const char *error)
 {
-	char text[POWER_TEXT_BYTES];
-	struct power_login login = job->wish.login;
-	const struct power_result result = {.error = error[0] != '\0' ? text : NULL,
-		.is_login_old = job->is_login_old,
-		.is_unsure = job->is_unsure,
-		.state = state,
-		.changed = changed,
-		.login = &login};
-	power_done_cb *on_done = job->on_done;
-	void *ctx = job->ctx;
+	struct power_outcome outcome = {.changed = false};
 
-	snprintf(text, sizeof text, "%s", error);
-	job_free(job);
-	on_done(ctx, &result);
-	sodium_memzero(&login, sizeof login);
+	power_outcome_fail(&outcome, "%s", error);
+	finish(job, &outcome);
 }
 
 static unsigned time_left(const struct job *job)
@@ -92,8 +91,10 @@ static unsigned time_left(const struct job *job)
 
 static void on_answer(void *ctx, const struct outward_answer *answer);
 
-static void ask(struct job *job, struct redfish_request *request)
+static void ask(uv_timer_t *timer)
 {
+	struct job *job = timer->data;
+	struct redfish_request *request = &job->waits;
 	char url[sizeof job->bmc.address + REDFISH_PATH_BYTES + 24];
 	char token[sizeof request->token + 20], etag[sizeof request->etag + 20];
 	const char *headers[5] = {"Accept: application/json", "OData-Version: 4.0"};
@@ -105,6 +106,10 @@ static void ask(struct job *job, struct redfish_request *request)
 		.body = request->body,
 		.body_bytes = strlen(request->body),
 		.time_ms = time_ms > LOGOUT_MS ? time_ms : LOGOUT_MS,
+		.answer_max = ANSWER_MAX,
+		.user = request->is_basic ? job->wish.login.user : NULL,
+		.password = job->wish.login.password,
+		.own_connection = true,
 		.pin = job->wish.login.pin,
 		.on_done = on_answer,
 		.ctx = job};
@@ -128,8 +133,8 @@ static void on_answer(void *ctx, const struct outward_answer *answer)
 {
 	struct job *job = ctx;
 	struct redfish *redfish = &job->redfish;
-	struct redfish_request request;
 	struct redfish_answer from = {.error = answer->error,
+		.is_unsent = answer->is_unsent,
 		.status = answer->status,
 		.body = answer->body,
 		.body_bytes = answer->body_bytes};
@@ -139,35 +144,30 @@ static void on_answer(void *ctx, const struct outward_answer *answer)
 		from.token = outward_header(answer, "X-Auth-Token");
 		from.location = outward_header(answer, "Location");
 		from.etag = outward_header(answer, "ETag");
-	} else if (time_left(job) == 0) {
-		from.error = TOO_SLOW;
-	}
-	job->is_login_old |= answer->is_other_key;
-	goes_on = redfish_next(redfish, &from, &request);
-	/* Whoever wanted it has given up, and may have asked again. */
-	if (goes_on && redfish->step < REDFISH_LOGOUT && time_left(job) == 0)
-		goes_on = redfish_stop(redfish, TOO_SLOW, &request);
-	if (goes_on) {
-		ask(job, &request);
-		return;
+		from.retry_after = outward_header(answer, "Retry-After");
 	}
 	job->request = 0;
-	job->is_login_old |= redfish->is_login_refused;
-	job->is_unsure = redfish->is_unsure;
-	finish(job, redfish->error, redfish->state, redfish->changed);
+	job->is_other_key |= answer->is_other_key;
+	goes_on = redfish_next(redfish, &from, &job->waits);
+	/* The client gives up soon, and may then send another request. */
+	if (goes_on && redfish->step < REDFISH_LOGOUT && time_left(job) <= job->waits.delay_ms)
+		goes_on = redfish_stop(redfish, &job->waits);
+	if (goes_on) {
+		uv_timer_start(&job->delay, ask, job->waits.delay_ms, 0);
+		return;
+	}
+	redfish->outcome.is_login_old |= job->is_other_key;
+	finish(job, &redfish->outcome);
 }
 
 static void begin_redfish(struct job *job)
 {
-	struct redfish_request request;
-
-	job->redfish = (struct redfish){.action = job->wish.action,
-		.pxe = job->wish.pxe,
+	job->redfish = (struct redfish){.goal = job->wish.goal,
+		.bmc = &job->bmc,
 		.user = job->wish.login.user,
-		.password = job->wish.login.password,
-		.wanted_system = job->bmc.system};
-	redfish_begin(&job->redfish, &request);
-	ask(job, &request);
+		.password = job->wish.login.password};
+	redfish_begin(&job->redfish, &job->waits);
+	ask(&job->delay);
 }
 
 static void on_key(void *ctx, const struct outward_answer *answer)
@@ -176,7 +176,7 @@ static void on_key(void *ctx, const struct outward_answer *answer)
 
 	job->request = 0;
 	if (answer->error != NULL) {
-		finish(job, answer->error, PXE__POWER_STATE__POWER_STATE_UNKNOWN, false);
+		fail(job, answer->error);
 		return;
 	}
 	snprintf(job->wish.login.pin, sizeof job->wish.login.pin, "%s", answer->pin);
@@ -196,7 +196,7 @@ static void learn_key(struct job *job)
 
 /* ---- IPMI */
 
-static void run_ipmitool(struct job *job);
+static void run_ipmitool(uv_timer_t *timer);
 
 static void on_ipmitool(void *ctx, int exit_code, const char *text)
 {
@@ -205,17 +205,18 @@ static void on_ipmitool(void *ctx, int exit_code, const char *text)
 	bool goes_on = ipmi_next(ipmi, exit_code, text);
 
 	job->program = NULL;
-	if (goes_on && time_left(job) > 0) {
-		run_ipmitool(job);
+	if (goes_on && time_left(job) > ipmi->delay_ms + RUN_MIN_MS) {
+		uv_timer_start(&job->delay, run_ipmitool, ipmi->delay_ms, 0);
 		return;
 	}
-	job->is_login_old = ipmi->is_login_refused;
-	job->is_unsure = ipmi->is_unsure;
-	finish(job, goes_on ? TOO_SLOW : ipmi->error, ipmi->state, ipmi->changed);
+	if (goes_on)
+		ipmi_stop(ipmi);
+	finish(job, &ipmi->outcome);
 }
 
-static void run_ipmitool(struct job *job)
+static void run_ipmitool(uv_timer_t *timer)
 {
+	struct job *job = timer->data;
 	char password[sizeof job->wish.login.password + 20];
 	const char *const environment[] = {
 		"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C", "HOME=/", password, NULL};
@@ -232,12 +233,9 @@ static void run_ipmitool(struct job *job)
 
 static void begin_ipmi(struct job *job)
 {
-	job->ipmi = (struct ipmi){.bmc = &job->bmc,
-		.user = job->wish.login.user,
-		.action = job->wish.action,
-		.pxe = job->wish.pxe,
-		.uefi = job->wish.uefi};
-	run_ipmitool(job);
+	job->ipmi = (struct ipmi){
+		.goal = job->wish.goal, .bmc = &job->bmc, .user = job->wish.login.user};
+	run_ipmitool(&job->delay);
 }
 
 /* ---- all of them */
@@ -276,6 +274,8 @@ int power_start(
 		job->next->link = &job->next;
 	power->jobs = job;
 	power->count++;
+	uv_timer_init(power->loop, &job->delay);
+	job->delay.data = job;
 	if (bmc.kind == BMC_IPMI)
 		begin_ipmi(job);
 	else if (wish->learn)
@@ -295,7 +295,7 @@ void power_close(struct power *power)
 			program_stop(job->program);
 		if (job->request != 0)
 			outward_cancel(power->outward, job->request);
-		finish(job, "this node stops", PXE__POWER_STATE__POWER_STATE_UNKNOWN, false);
+		fail(job, "this node stops");
 	}
 	outward_close(power->outward);
 	free(power);

@@ -9,42 +9,28 @@
 #ifndef NODE_POWER_POWER_H
 #define NODE_POWER_POWER_H
 
+#include "node/power/power_goal.h"
 #include "node/power/power_login.h"
-#include "proto/msg/admin.pb-c.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <uv.h>
 
-#define POWER_JOBS_MAX   64 /* at a time */
-#define POWER_TIME_MS    60000
-#define POWER_TEXT_BYTES 240
+#define POWER_JOBS_MAX 64 /* at a time */
+#define POWER_TIME_MS  60000
 
 struct power;
 
 struct power_wish {
-	Pxe__PowerAction action;
-	bool pxe;  /* the next boot is from the network ... */
-	bool uefi; /* ... by UEFI; IPMI alone needs to be told */
+	struct power_goal goal;
 	/* The controller is new: its key is learnt first, whoever it is, and is in the result. */
 	bool learn;
 	struct power_login login;
 };
 
-struct power_result {
-	const char *
-		error; /* NULL: all is well; else to stand behind the controller's name and a colon */
-	/* ... because the user, the password or the controller's key is not what it was. */
-	bool is_login_old;
-	/* ... which came when it was told to switch: it may have done so. */
-	bool is_unsure;
-	Pxe__PowerState state;
-	bool changed;
-	const struct power_login *login; /* with the key that was learnt */
-};
-
-/* All is borrowed. */
-typedef void power_done_cb(void *ctx, const struct power_result *result);
+/* All is borrowed. `login` has the key that was learnt. */
+typedef void power_done_cb(
+	void *ctx, const struct power_outcome *outcome, const struct power_login *login);
 
 struct power *power_open(uv_loop_t *loop);
 /* The wish is copied, and overwritten when it is over. Ends with one callback, never from here. -EBUSY: too

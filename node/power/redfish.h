@@ -1,38 +1,34 @@
-/* node/power/redfish.h: what is said to a management controller by Redfish, one request after the other.
+/* node/power/redfish.h: a power job as a sequence of Redfish requests (DMTF DSP0266).
  *
- *   root -> log in -> systems -> system -> (what reset takes) -> (next boot: PXE) -> (reset) -> log out
+ *   root -> log in -> systems -> system -> plan -> log out
+ *                                          |  ^
+ *                       set the boot override, read it back   (redfish_boot.c)
+ *                       reset, read the power state back      (redfish_reset.c)
  *
- * Pure: redfish_next() takes an answer and gives the next request. Controllers have few sessions, so it
- * logs out whatever has gone wrong. What a controller says is not trusted: paths that it names are asked
- * of itself alone, texts are for people and cleaned. DMTF DSP0266, ComputerSystem.v1.
+ * Either change may become a task, which is followed to its end (redfish_task.c). A success is what
+ * was read back, not what the controller acknowledged. A restart is sent once; when its result
+ * cannot be established, the outcome is unsure. Controllers have few sessions, so the job logs out
+ * whatever has gone wrong.
+ *
+ * Pure: redfish_next() takes a response and returns the next request.
  */
 #ifndef NODE_POWER_REDFISH_H
 #define NODE_POWER_REDFISH_H
 
-#include "proto/msg/admin.pb-c.h"
+#include "node/power/power_goal.h"
+#include "node/power/redfish_reply.h"
 
-#include <stdbool.h>
-#include <stddef.h>
-
-#define REDFISH_PATH_BYTES 256
-#define REDFISH_TEXT_BYTES 200
 #define REDFISH_BODY_BYTES 4096 /* a login whose every byte is escaped */
+#define REDFISH_ETAG_BYTES 128
 
 struct redfish_request {
+	unsigned delay_ms; /* before it is sent */
 	const char *method;
 	char path[REDFISH_PATH_BYTES];
 	char body[REDFISH_BODY_BYTES];  /* JSON; "": none */
 	char token[REDFISH_PATH_BYTES]; /* X-Auth-Token; "": none */
-	char etag[128];                 /* If-Match; "": none */
-};
-
-/* Texts are borrowed; a header that is not there is NULL. */
-struct redfish_answer {
-	const char *error; /* NULL, or why there is none */
-	unsigned status;
-	const char *body;
-	size_t body_bytes;
-	const char *token, *location, *etag;
+	bool is_basic;                  /* with the user and password, by HTTP Basic */
+	char etag[REDFISH_ETAG_BYTES];  /* If-Match; "": none */
 };
 
 enum redfish_step {
@@ -41,43 +37,96 @@ enum redfish_step {
 	REDFISH_SYSTEMS,
 	REDFISH_SYSTEM,
 	REDFISH_RESET_INFO,
+	REDFISH_PLAN,      /* no request: redfish_reset_plan() chooses the next step */
+	REDFISH_BOOT_READ, /* for a current ETag */
 	REDFISH_BOOT,
-	REDFISH_BOOT_AGAIN, /* without the mode: to some it is read-only, others lose theirs without */
+	REDFISH_BOOT_CHECK,
 	REDFISH_RESET,
+	REDFISH_RESET_CHECK,
+	REDFISH_TASK,
 	REDFISH_LOGOUT,
 	REDFISH_OVER,
 };
 
-struct redfish {
-	/* What is wanted; texts are borrowed. */
-	Pxe__PowerAction action;
-	bool pxe;
-	const char *user, *password; /* UTF-8; at most 127 and 255 bytes */
-	const char *wanted_system;   /* Id; "": the only one */
-
-	enum redfish_step step;
-	char sessions[REDFISH_PATH_BYTES], systems[REDFISH_PATH_BYTES];
-	char session[REDFISH_PATH_BYTES], token[REDFISH_PATH_BYTES];
-	char system[REDFISH_PATH_BYTES], reset[REDFISH_PATH_BYTES], info[REDFISH_PATH_BYTES];
-	char etag[128], mode[16];
-	char types[16][24]; /* of a reset, that it allows */
-	size_t type_count;
-
-	/* What became of it. */
-	Pxe__PowerState state;
-	bool changed;
-	bool is_unsure;                 /* with an error: it may have been switched all the same */
-	char error[REDFISH_TEXT_BYTES]; /* "": all is well */
-	bool is_login_refused;
+enum redfish_power {
+	REDFISH_POWER_UNKNOWN,
+	REDFISH_ON,
+	REDFISH_OFF,
+	REDFISH_POWERING_ON,
+	REDFISH_POWERING_OFF,
 };
 
-/* The first request; `redfish` has what is wanted, the rest is 0. */
+/* The search in the collection of systems, which may have several pages. */
+struct redfish_systems {
+	char page[REDFISH_PATH_BYTES];
+	unsigned pages;
+	size_t count;
+	char ids[120];
+};
+
+struct redfish_boot {
+	char settings[REDFISH_PATH_BYTES]; /* the system's settings object; "": none */
+	char mode[16];                     /* BootSourceOverrideMode as the system had it */
+	char header_etag[REDFISH_ETAG_BYTES], body_etag[REDFISH_ETAG_BYTES];
+	char refused_etag[REDFISH_ETAG_BYTES];
+	bool is_etag_refused;
+	unsigned etag_form, retries, checks;
+	bool uses_settings, omits_mode;
+	bool needs_off;  /* it was refused during the power-on self-test */
+	bool is_doubted; /* the response to the last PATCH reported a problem */
+	bool is_set;     /* and read back */
+	bool is_legacy, is_continuous;
+	char problem[2][REDFISH_TEXT_BYTES]; /* of the system, and of its settings object */
+};
+
+struct redfish_reset {
+	char target[REDFISH_PATH_BYTES], info[REDFISH_PATH_BYTES];
+	unsigned allowed; /* a bit for each ResetType that is of use here */
+	bool has_list;    /* of allowed types */
+	unsigned type;    /* of the request */
+	enum redfish_power power;
+	bool in_two_steps; /* a cycle by ForceOff and On */
+	bool was_cut;      /* the first of the two is done */
+	bool is_open;      /* a request may be in effect, and its result was not read yet */
+	bool sends_etag;
+	unsigned refusals, checks, waits;
+	char doubt[REDFISH_TEXT_BYTES]; /* why it may not have been accepted; "": it was */
+};
+
+struct redfish_task {
+	enum redfish_step of; /* BOOT or RESET */
+	/* The task monitor is read first, then the Task resource; "": none, or finished with. */
+	char monitor[REDFISH_PATH_BYTES], resource[REDFISH_PATH_BYTES];
+	bool has_ended; /* according to the monitor */
+};
+
+struct redfish {
+	/* Set by the caller; pointers are borrowed. */
+	struct power_goal goal;
+	const struct bmc *bmc;
+	const char *user, *password; /* UTF-8; at most 127 and 255 bytes */
+
+	enum redfish_step step;
+	unsigned delay_ms, redirects, retries; /* of the step's request */
+	char redirect[REDFISH_PATH_BYTES];     /* replaces the step's path; "": none */
+	char sessions[REDFISH_PATH_BYTES], session[REDFISH_PATH_BYTES], token[REDFISH_PATH_BYTES];
+	bool is_basic;
+	char login_message[REDFISH_TEXT_BYTES]; /* why no session was created */
+	char system[REDFISH_PATH_BYTES];
+	struct redfish_systems systems;
+	struct redfish_boot boot;
+	struct redfish_reset reset;
+	struct redfish_task task;
+
+	struct power_outcome outcome;
+};
+
+/* The first request. All that the caller does not set must be 0. */
 void redfish_begin(struct redfish *redfish, struct redfish_request *ret_request);
-/* False: it is over. */
+/* False: the job is over, and `outcome` is final. */
 bool redfish_next(struct redfish *redfish, const struct redfish_answer *answer,
 	struct redfish_request *ret_request);
-/* Instead of the request that came out last, which was not sent: the error is `why`, and all that is
- * still asked for is to log out. False: it is over. */
-bool redfish_stop(struct redfish *redfish, const char *why, struct redfish_request *ret_request);
+/* Time is up, and the request returned last was not sent. Only the logout remains, if any. */
+bool redfish_stop(struct redfish *redfish, struct redfish_request *ret_request);
 
 #endif

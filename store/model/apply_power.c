@@ -2,9 +2,14 @@
  *
  * A node does it, when this was decided. Here it changes nothing but what is remembered of requests
  * (dedup.c): who asked for it, and that it was asked for, so that the same request never switches a
- * machine twice. The outcome's id is the node that is to do it. */
+ * machine twice. The outcome's id is the node that is to do it. That node adds the result later, so
+ * that every node can answer a retry. */
 #include "store/model/check.h"
+#include "store/model/keep.h"
 #include <stdio.h>
+#include <stdlib.h>
+
+#define RESULT_TEXT_BYTES 640
 
 #define OK      PXE__VERDICT__VERDICT_OK
 #define INVALID PXE__VERDICT__VERDICT_INVALID
@@ -14,8 +19,49 @@ void model_power_secret_name(const char *host, char ret_name[MODEL_POWER_SECRET_
 	snprintf(ret_name, MODEL_POWER_SECRET_BYTES, "power/%s", host);
 }
 
+static char *result_text(const char *text)
+{
+	char clean[RESULT_TEXT_BYTES];
+
+	check_clean(text, clean, sizeof clean);
+	return keep_string(clean);
+}
+
+/* The first result stands. */
+static Pxe__Verdict apply_result(struct apply *a, const Pxe__HostPower *power)
+{
+	const Pxe__RequestOutcome *known =
+		power->ended_request_id.len == 16
+			? model_request(a->model, power->ended_request_id.data)
+			: NULL;
+	Pxe__RequestOutcome *outcome;
+	Pxe__PowerResult *result;
+
+	if (known == NULL || known->verdict != OK || known->id != a->command->origin)
+		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND,
+			"this node was given no such power request");
+	if (known->power != NULL)
+		return OK;
+	result = malloc(sizeof *result);
+	if (result == NULL)
+		abort();
+	pxe__power_result__init(result);
+	result->status = power->result->status;
+	result->state = power->result->state;
+	result->changed = power->result->changed;
+	result->at_ms = power->result->at_ms;
+	result->text = result_text(power->result->text);
+	result->note = result_text(power->result->note);
+	outcome = (Pxe__RequestOutcome *)keep_copy(&known->base);
+	outcome->power = result;
+	keep_message(a->model, a->sink, RECORD_REQUEST, &outcome->base);
+	return OK;
+}
+
 Pxe__Verdict apply_host_power(struct apply *a, const Pxe__HostPower *power)
 {
+	if (power->result != NULL && state_level_is(a->model, STATE_LEVEL_POWER_RESULTS))
+		return apply_result(a, power);
 	if (!check_name(a, "host", power->host))
 		return INVALID;
 	if (power->action != PXE__POWER_ACTION__POWER_ON &&

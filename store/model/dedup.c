@@ -84,6 +84,7 @@ bool dedup_answer(struct apply *a)
 	a->result->verdict = (Pxe__Verdict)known->verdict;
 	a->result->revision = known->revision;
 	a->result->id = known->id;
+	a->result->was_known = true;
 	const char *words = a->model->request_words[known->number % MODEL_REQUESTS_MAX];
 	if (words == NULL)
 		words = known->detail;

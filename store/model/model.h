@@ -114,6 +114,7 @@ struct model_result {
 	struct lease lease; /* OFFER, BIND: the lease as it is now, on VERDICT_OK */
 	uint64_t revision;  /* configuration revision after the command */
 	uint64_t id;        /* MEMBER_JOIN: the member id given */
+	bool was_known;     /* the outcome of an earlier command with the same request id */
 	/* LEASE_IMPORT of several: a bit for each that was not taken (model_import_refused()). */
 	uint8_t refused[RULE_IMPORT_MAX / 8];
 	unsigned conflicts; /* MERGE: entries whose address is another client's [R6]: a bug. The

@@ -7,122 +7,11 @@ import subprocess
 
 import pytest
 from conftest import finish, make_lab
+from controllers import SYSTEM, Ipmi, Redfish, first_state
 
-from lab import PATIENCE, PREFIX, remove, run, wait_for
+from lab import PATIENCE, PREFIX, remove, wait_for
 
-HERE = os.path.dirname(__file__)
 MAC = "52:54:00:ee:00:"
-SYSTEM = "437XR1138R2"
-
-
-class Controller:
-    """A management controller in a namespace of its own."""
-
-    def __init__(self, lab, name, number):
-        self.ip, self.ns = f"{PREFIX}.{number}", f"{lab.name}-{name}"
-        self.dir = lab.dir / name
-        self.dir.mkdir()
-        self.process = None
-        lab.add_host(self.ns, name, None, f"{self.ip}/24")
-
-    def run(self, *words):
-        with open(self.dir / "out", "ab") as out:
-            self.process = subprocess.Popen(["ip", "netns", "exec", self.ns, *words], cwd=self.dir, stdin=subprocess.DEVNULL, stdout=out, stderr=out)
-
-    def stop(self):
-        self.process.terminate()
-        self.process.wait(timeout=PATIENCE)
-
-
-class Redfish(Controller):
-    def __init__(self, lab, name, number, **moods):
-        super().__init__(lab, name, number)
-        self.url = f"redfish://{self.ip}"
-        self.make_certificate()
-        self.moods(**moods)
-        self.start()
-
-    def make_certificate(self):
-        run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "30", "-subj", "/CN=bmc",
-            "-keyout", self.dir / "key.pem", "-out", self.dir / "cert.pem")
-
-    def start(self):
-        self.run("/usr/bin/python3", f"{HERE}/redfish_bmc.py", self.dir, self.ip)
-        wait_for("the controller to listen", lambda: ":443" in run("ip", "netns", "exec", self.ns, "ss", "-Hltn").stdout)
-
-    def state(self):
-        return json.loads((self.dir / "state.json").read_text())
-
-    def moods(self, **moods):
-        state = self.state() if (self.dir / "state.json").exists() else first_state()
-        (self.dir / "state.json").write_text(json.dumps({**state, **moods}))
-
-    def system(self):
-        return self.state()["systems"][SYSTEM]
-
-    def asked(self):
-        """What it was asked since the last time."""
-        lines = [json.loads(line) for line in (self.dir / "log").read_text().splitlines()]
-        (self.dir / "log").write_text("")
-        return lines
-
-
-def first_state():
-    program = "import sys, json; sys.argv = ['', '.', '']; import redfish_bmc; print(json.dumps(redfish_bmc.first_state()))"
-    return json.loads(run("/usr/bin/python3", "-B", "-c", program, cwd=HERE).stdout)
-
-
-LAN = """name "bmc"
-set_working_mc 0x20
-startlan 1
-  addr {ip} 623
-  priv_limit admin
-  allowed_auths_admin none md2 md5 straight
-  guid a123456789abcdefa123456789abcdef
-endlan
-chassis_control "{dir}/chassis 0x20"
-user 2 true "admin" "s3cret" admin 10 none md2 md5 straight
-"""
-EMULATED = """mc_setbmc 0x20
-mc_add 0x20 0 no-device-sdrs 0x23 9 8 0x9f 0x1291 0xf02 persist_sdr
-mc_enable 0x20
-"""
-# Asked "ADDRESS get power boot ..." or "ADDRESS set power 1 ...".
-CHASSIS = """#!/bin/sh
-cd {dir}
-shift
-op=$1
-shift
-echo "$op $*" >> log
-[ "$*" = "power 0" ] && [ -e slow ] && sleep 8
-while [ $# -gt 0 ]; do
-  if [ "$op" = get ]; then
-    echo "$1:$(cat "is-$1" 2>/dev/null || echo 0)"
-    shift
-  else
-    echo "$2" > "is-$1"
-    shift 2
-  fi
-done
-"""
-
-
-class Ipmi(Controller):
-    def __init__(self, lab, name, number):
-        super().__init__(lab, name, number)
-        self.url = f"ipmi://{self.ip}"
-        (self.dir / "state").mkdir()
-        for file, text in {"lan.conf": LAN, "bmc.emu": EMULATED, "chassis": CHASSIS}.items():
-            (self.dir / file).write_text(text.format(ip=self.ip, dir=self.dir) if file != "bmc.emu" else text)
-        (self.dir / "chassis").chmod(0o755)
-        self.start()
-
-    def start(self):
-        self.run("ipmi_sim", "-c", "lan.conf", "-f", "bmc.emu", "-s", "state", "-n")
-        wait_for("the controller to listen", lambda: ":623" in run("ip", "netns", "exec", self.ns, "ss", "-Hlun").stdout)
-
-    def has(self, name):
-        return (self.dir / f"is-{name}").read_text().strip()
 
 
 @pytest.fixture(scope="module")
@@ -155,8 +44,8 @@ def lab():
         remove(name)
 
 
-def login(node, *hosts, password="s3cret", check=True):
-    return node.pxectl("host", "power", "login", *hosts, "--user", "admin", "--password-file", "-", input=password + "\n", check=check)
+def login(node, *hosts, user="admin", password="s3cret", check=True):
+    return node.pxectl("host", "power", "login", *hosts, "--user", user, "--password-file", "-", input=password + "\n", check=check)
 
 
 def power(node, *words, check=True):
@@ -214,14 +103,79 @@ def test_redfish_of_other_makers(lab):
     login(node, "n01")
 
 
+@pytest.fixture
+def quirky(lab):
+    """Gives the Redfish controller a quirk and a running system, for one test."""
+    before = lab.redfish.state()
+
+    def with_quirk(*quirks, state="On"):
+        system = {**before["systems"][SYSTEM], "power": state, "boot": "None", "once": "Disabled"}
+        lab.redfish.moods(quirks=quirks, booted=[], systems={SYSTEM: system})
+        return lab.redfish
+    yield with_quirk
+    lab.redfish.moods(**before)
+
+
+@pytest.mark.parametrize("quirks", ["basic-only bad-bytes pages weak-etag in-post", "slash settings body-etag no-restart", "empty-etag task"])
+def test_redfish_boots_from_the_network_once_despite_quirks(lab, quirky, quirks):
+    controller = quirky(*quirks.split())
+    assert power(lab.nodes[0], "cycle", "n01", "--pxe").stdout == "n01  switched off and on\n"
+    assert controller.state()["booted"] == ["Pxe"]
+
+
+@pytest.mark.parametrize("quirk, code, message, booted", [
+    ("hangs-up", 8, "perhaps switched off and on", ["Pxe"]),
+    ("failing-task", 9, "The power supply did not respond.", []),
+    ("ignores-boot", 9, "The boot override is locked.", []),
+    ("foreign-redirect", 9, "gets no credentials", [])])
+def test_redfish_reports_no_success_that_it_has_not_seen(lab, quirky, quirk, code, message, booted):
+    controller = quirky(quirk)
+    assert refused(power(lab.nodes[0], "cycle", "n01", "--pxe", check=False), message).returncode == code
+    assert controller.state()["booted"] == booted
+
+
+def test_redfish_cuts_the_power_of_a_machine_that_hangs_in_its_shutdown(lab, quirky):
+    controller = quirky(state="PoweringOff")
+    done = power(lab.nodes[0], "status", "n01")
+    assert done.stdout == "n01  on\n" and "shutting down" in done.stderr
+    assert power(lab.nodes[0], "off", "n01").stdout == "n01  switched off\n"
+    assert controller.system()["power"] == "Off"
+
+
 def test_ipmi_switches_a_machine(lab):
     node, controller = lab.nodes[1], lab.ipmi
     assert power(node, "status", "n02").stdout == "n02  off\n"
-    assert power(node, "cycle", "n02", "--pxe").stdout == "n02  switched off and on\n"
+    done = power(node, "cycle", "n02", "--pxe")
+    assert done.stdout == "n02  switched off and on\n" and "UEFI was assumed" in done.stderr
     assert (controller.has("power"), controller.has("boot")) == ("1", "pxe")
     assert power(node, "status", "n02").stdout == "n02  on\n"
     power(node, "off", "n02")
     assert controller.has("power") == "0"
+
+
+@pytest.mark.parametrize("habit, message", [("refuses-boot", "Parameter 5 failed: Unspecified error"), ("ignores-boot", "read back as 0008")])
+def test_ipmi_switches_nothing_without_the_boot_device(lab, habit, message):
+    controller = lab.ipmi
+    (controller.dir / "is-power").write_text("0\n")
+    (controller.dir / "is-boot").write_text("default\n")
+    (controller.dir / habit).touch()
+    try:
+        refused(power(lab.nodes[0], "on", "n02", "--pxe", check=False), message)
+    finally:
+        (controller.dir / habit).unlink()
+    assert controller.has("power") == "0"
+
+
+def test_ipmi_with_an_operator_and_a_given_boot_mode(lab):
+    node, controller = lab.nodes[0], lab.ipmi
+    (controller.dir / "is-power").write_text("0\n")
+    login(node, "n02", user="oper")
+    refused(power(node, "on", "n02", "--boot-mode", "bios", check=False), "needs --pxe")
+    refused(power(node, "on", "n02", "--pxe", "--boot-mode", "efi", check=False), "uefi or bios")
+    assert power(node, "on", "n02", "--pxe", "--boot-mode", "bios").stderr == ""
+    assert (controller.has("power"), controller.has("boot")) == ("1", "pxe")
+    assert "not restarted" in power(node, "on", "n02", "--pxe").stderr
+    login(node, "n02")
 
 
 def test_ipmi_cuts_the_power_once_though_no_answer_comes(lab):
@@ -282,6 +236,7 @@ def test_one_controller_is_that_of_one_machine(lab):
 @pytest.mark.full
 def test_one_that_was_perhaps_switched_is_told_as_that(lab):
     node, controller = lab.nodes[0], lab.redfish
+    power(node, "on", "n01")
     controller.moods(slow_reset_s=25)
     done = refused(node.pxectl("boot", "once", "n01", "install", "--power-cycle", "--yes", check=False, timeout=120),
                    "within 20 s", "perhaps switched off and on", "power status n01", "still to boot install", "boot cancel")
@@ -301,7 +256,7 @@ def test_each_is_told_and_nobody_learns_the_password(lab):
     assert "s3cret" not in "".join(shown) + "".join(each.log.read_text(errors="replace") for each in lab.nodes)
 
 
-def test_by_the_http_api_a_retry_switches_once(lab):
+def test_by_the_http_api_a_retry_gets_the_first_result(lab, quirky):
     node, ca = lab.nodes[0], lab.dir / "ca.pem"
     node.pxectl("cluster", "set", "api=on")
     ca.write_text(node.pxectl("cluster", "ca").stdout)
@@ -318,8 +273,15 @@ def test_by_the_http_api_a_retry_switches_once(lab):
     lab.redfish.asked()
     first, again, elsewhere = (curl(to, "/cycle?pxe=true", "-X", "POST", "-H", "Idempotency-Key: a") for to in (*lab.nodes[:1] * 2, lab.nodes[1]))
     assert first["changed"] and first["state"] == "POWER_STATE_ON", first
-    assert not again["changed"] and "came before" in again["text"] and "came before" in elsewhere["text"], (again, elsewhere)
+    assert first == again == elsewhere
     assert len([path for method, path, _ in lab.redfish.asked() if method == "POST" and path.endswith("Reset")]) == 1
+    for quirk, code in (("failing-task", 9), ("hangs-up", 8)):
+        quirky(quirk)
+        first = curl(node, "/cycle", "-X", "POST", "-H", f"Idempotency-Key: {quirk}")
+        quirky().asked()
+        assert first["code"] == code
+        assert [curl(to, "/cycle", "-X", "POST", "-H", f"Idempotency-Key: {quirk}") for to in lab.nodes] == [first, first]
+        assert not lab.redfish.asked()
 
 
 @pytest.mark.full

@@ -274,6 +274,53 @@ static void one_node_is_to_switch_a_machine(void **state)
 	kit_fini(&kit);
 }
 
+/* Without a text: the request itself. */
+static Pxe__Verdict power_with_id(struct kit *kit, uint64_t origin, const char *text)
+{
+	static uint64_t seq;
+	uint8_t id[16] = {9};
+	Pxe__PowerResult result = PXE__POWER_RESULT__INIT;
+	Pxe__HostPower power = PXE__HOST_POWER__INIT;
+	Pxe__Command command = PXE__COMMAND__INIT;
+	command.origin = origin;
+	command.incarnation = 7;
+	command.seq = ++seq;
+	command.op_case = PXE__COMMAND__OP_HOST_POWER;
+	command.host_power = &power;
+	if (text == NULL) {
+		power.host = (char *)(uintptr_t) "n1";
+		power.action = PXE__POWER_ACTION__POWER_ON;
+		command.request_id = (ProtobufCBinaryData){sizeof id, id};
+	} else {
+		result.text = (char *)(uintptr_t)text;
+		power.ended_request_id = (ProtobufCBinaryData){sizeof id, id};
+		power.result = &result;
+	}
+	return kit_apply(kit, &command);
+}
+
+static void the_first_result_of_the_acting_node_is_kept(void **state)
+{
+	(void)state;
+	const uint8_t id[16] = {9};
+	struct kit kit;
+	kit_init(&kit);
+	kit_expect(&kit, kit_host(&kit, "n1", 1, 0, NULL), V(OK), "");
+	assert_int_equal(power_with_id(&kit, 1, "early"), V(NOT_FOUND));
+	assert_int_equal(power_with_id(&kit, 1, NULL), V(OK));
+	assert_false(kit.result.was_known);
+	assert_int_equal(power_with_id(&kit, 1, NULL), V(OK));
+	assert_true(kit.result.was_known);
+	assert_int_equal(power_with_id(&kit, 2, "foreign"), V(NOT_FOUND));
+	assert_int_equal(power_with_id(&kit, 1, "first\n"), V(OK));
+	assert_int_equal(power_with_id(&kit, 1, "second"), V(OK));
+	assert_string_equal(model_request(kit.model, id)->power->text, "first?");
+	kit_fini(&kit);
+	kit_init_at(&kit, STATE_LEVEL_VAULT);
+	assert_int_equal(power_with_id(&kit, 1, "first"), V(UNSUPPORTED));
+	kit_fini(&kit);
+}
+
 static void the_first_level_has_no_secrets(void **state)
 {
 	(void)state;
@@ -296,6 +343,7 @@ int main(void)
 		cmocka_unit_test(a_renamed_host_keeps_the_current_login),
 		cmocka_unit_test(a_host_is_not_renamed_before_level_3),
 		cmocka_unit_test(one_node_is_to_switch_a_machine),
+		cmocka_unit_test(the_first_result_of_the_acting_node_is_kept),
 		cmocka_unit_test(the_first_level_has_no_secrets),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,6 @@
 /* Fail-over of the client, against nodes that are played by a thread: silent, without the quorum,
  * with another key, not there. */
+#include "ctl/boot/power_run.h"
 #include "ctl/talk/client.h"
 #include "proto/cred/keyfile.h"
 
@@ -24,6 +25,7 @@ struct nodes {
 	enum manner manner[NODES];
 	char endpoint[NODES][64];
 	unsigned asked[NODES];
+	unsigned logins;       /* for power; the first one comes before the vault is ready */
 	uint8_t id[NODES][16]; /* request id as it came */
 	struct keyfile own, api;
 	char directory[64], key[96], server_key[96];
@@ -49,6 +51,8 @@ static void answer(
 		reply.status = PXE__ADMIN_STATUS__ADMIN_NO_QUORUM;
 		reply.message = text;
 	} else if (nodes->manner[i] == NEVER_READY ||
+		   (request->body_case == PXE__ADMIN_REQUEST__BODY_POWER_LOGIN &&
+			   ++nodes->logins == 1) ||
 		   (nodes->manner[i] == READY_LATER && nodes->asked[i] == 1)) {
 		reply.status = PXE__ADMIN_STATUS__ADMIN_REFUSED;
 		reply.message = not_yet;
@@ -253,6 +257,28 @@ static void test_a_node_that_is_about_to_be_ready_is_asked_again(void **state)
 	close_nodes(&nodes);
 }
 
+static void test_a_power_login_waits_until_the_node_is_ready(void **state)
+{
+	(void)state;
+	Pxe__AdminRequest first = PXE__ADMIN_REQUEST__INIT;
+	Pxe__PowerLogin login = PXE__POWER_LOGIN__INIT;
+	Pxe__AdminReply *reply;
+	char host[] = "n07", *name = host, *told;
+	const struct select_names names = {&name, 1};
+	struct nodes nodes;
+	open_nodes(&nodes, OBEYS, OBEYS);
+	struct ctl ctl = person(&nodes, 30000, NULL, &told);
+	ctl.endpoint_count = 1;
+	assert_int_equal(client_get(&ctl, &first, &reply), CTL_OK); /* connects */
+	pxe__admin_reply__free_unpacked(reply, NULL);
+	assert_int_equal(power_run(&ctl, &names, &(struct power_order){.login = &login}), CTL_OK);
+	client_close(ctl.client);
+	fclose(ctl.err);
+	free(told);
+	close_nodes(&nodes);
+	assert_int_equal(nodes.logins, 2);
+}
+
 static void test_the_refusal_of_a_node_that_never_gets_ready_is_told(void **state)
 {
 	(void)state;
@@ -360,6 +386,7 @@ int main(void)
 		cmocka_unit_test(test_a_node_without_the_quorum_is_followed_by_the_next),
 		cmocka_unit_test(test_no_quorum_anywhere_is_told_as_the_nodes_say),
 		cmocka_unit_test(test_a_node_that_is_about_to_be_ready_is_asked_again),
+		cmocka_unit_test(test_a_power_login_waits_until_the_node_is_ready),
 		cmocka_unit_test(test_the_refusal_of_a_node_that_never_gets_ready_is_told),
 		cmocka_unit_test(test_without_an_answer_the_outcome_is_unknown),
 		cmocka_unit_test(

@@ -1,5 +1,5 @@
-/* Who asked for a machine to be switched has that one switched, once, whatever changes meanwhile. No
- * management controller is there: nothing of this may come as far as that. */
+/* Who asked for a machine to be switched has that one switched, once, whatever changes meanwhile. The
+ * management controller is a port of the test that refuses connections. */
 #include "tests/unit/node/admin/vault_rig.h"
 
 #include "node/power/power.h"
@@ -81,6 +81,7 @@ static void send_host(struct rig *rig, const char *name, const char *bmc)
 
 static void send_off(struct rig *rig, bool only_check)
 {
+	uint8_t request_id[16] = {7};
 	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__PowerQuery query = PXE__POWER_QUERY__INIT;
 	char name[] = "n07";
@@ -90,6 +91,7 @@ static void send_off(struct rig *rig, bool only_check)
 	query.only_check = only_check;
 	request.body_case = PXE__ADMIN_REQUEST__BODY_POWER;
 	request.power = &query;
+	request.request_id = (ProtobufCBinaryData){sizeof request_id, request_id};
 	send_request(rig->with.node, rig->with.socket, &request);
 }
 
@@ -134,6 +136,47 @@ static void a_controller_of_two_hosts_switches_neither(void **state)
 	close_power(&rig);
 }
 
+static void a_retry_gets_the_failure_of_the_first_request(void **state)
+{
+	struct rig rig;
+
+	open_power(&rig, state);
+	send_host(&rig, "n07", rig.bmc);
+	expect(&rig, PXE__ADMIN_STATUS__ADMIN_OK, "");
+	send_off(&rig, false);
+	send_off(&rig, false); /* while the first one runs */
+	expect(&rig, PXE__ADMIN_STATUS__ADMIN_REFUSED, "no connection");
+	expect(&rig, PXE__ADMIN_STATUS__ADMIN_REFUSED, "no connection");
+	send_host(&rig, "n07", "");
+	expect(&rig, PXE__ADMIN_STATUS__ADMIN_OK, "");
+	send_off(&rig, false);
+	expect(&rig, PXE__ADMIN_STATUS__ADMIN_REFUSED, "no connection");
+	close_power(&rig);
+}
+
+static void a_login_before_the_vault_is_ready_is_to_be_sent_again(void **state)
+{
+	struct node *node = *state;
+	struct rig rig = {.power = power_open(&node->loop)};
+	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
+	Pxe__PowerLogin login = PXE__POWER_LOGIN__INIT;
+	Pxe__AdminReply *reply;
+	char host[] = "n07", user[] = "admin";
+
+	hold_port(&rig);
+	vault_rig_open_keyless(&rig.with, node, rig.power);
+	send_host(&rig, host, rig.bmc);
+	expect(&rig, PXE__ADMIN_STATUS__ADMIN_OK, "");
+	login.host = host;
+	login.user = login.password = user;
+	request.body_case = PXE__ADMIN_REQUEST__BODY_POWER_LOGIN;
+	request.power_login = &login;
+	reply = ask(node, rig.with.socket, &request);
+	assert_true(reply->again);
+	pxe__admin_reply__free_unpacked(reply, NULL);
+	close_power(&rig);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -141,6 +184,10 @@ int main(void)
 			who_loses_its_controller_meanwhile_is_left_alone, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			a_controller_of_two_hosts_switches_neither, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			a_retry_gets_the_failure_of_the_first_request, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			a_login_before_the_vault_is_ready_is_to_be_sent_again, setup, teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,262 +1,183 @@
-/* What is said to a management controller by Redfish, answer by answer. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <string.h>
+/* Redfish: logging in, finding the system, and reading responses. */
+#include "tests/unit/node/power/redfish_script.h"
 
-#include <cmocka.h>
+static const struct power_goal status = {.action = STATUS};
 
-#include "node/power/redfish.h"
-
-#define SYSTEMS_OF_ONE "{\"Members\":[{\"@odata.id\":\"/redfish/v1/Systems/1\"}]}"
-#define SYSTEM(power, types)                                                                       \
-	"{\"PowerState\":\"" power "\",\"Boot\":{\"BootSourceOverrideMode\":\"UEFI\"},"            \
-	"\"Actions\":{\"#ComputerSystem.Reset\":{\"target\":\"/reset\","                           \
-	"\"ResetType@Redfish.AllowableValues\":[" types "]}}}"
-
-struct talk {
-	struct redfish redfish;
-	struct redfish_request request;
-};
-
-static void begin(struct talk *talk, Pxe__PowerAction action, bool pxe, const char *system)
+static void without_a_session_basic_authentication_is_used(void **state)
 {
-	*talk = (struct talk){.redfish = {.action = action,
-				      .pxe = pxe,
-				      .user = "admin",
-				      .password = "\"\\",
-				      .wanted_system = system}};
-	redfish_begin(&talk->redfish, &talk->request);
-	assert_string_equal(talk->request.path, "/redfish/v1/");
-}
-
-static bool answer_with(struct talk *talk, unsigned status, const char *body, const char *token)
-{
-	const struct redfish_answer answer = {.status = status,
-		.body = body,
-		.body_bytes = strlen(body),
-		.token = token,
-		.location = token != NULL ? "https://10.0.9.7/sessions/5" : NULL,
-		.etag = "\"7\""};
-
-	return redfish_next(&talk->redfish, &answer, &talk->request);
-}
-
-static void expect(const struct talk *talk, const char *method, const char *path, const char *body)
-{
-	assert_string_equal(talk->request.method, method);
-	assert_string_equal(talk->request.path, path);
-	assert_string_equal(talk->request.body, body);
-}
-
-/* Up to the question for the system. */
-static void log_in(struct talk *talk)
-{
-	assert_true(answer_with(talk, 200, "{\"Systems\":{\"@odata.id\":\"/systems\"}}", NULL));
-	expect(talk, "POST", "/redfish/v1/SessionService/Sessions",
-		"{\"UserName\":\"admin\",\"Password\":\"\\\"\\\\\"}");
-	assert_true(answer_with(talk, 201, "{}", "secret-token"));
-	expect(talk, "GET", "/systems", "");
-	assert_string_equal(talk->request.token, "secret-token");
-	assert_true(answer_with(talk, 200, SYSTEMS_OF_ONE, NULL));
-	expect(talk, "GET", "/redfish/v1/Systems/1", "");
-}
-
-static void expect_end(struct talk *talk, const char *error)
-{
-	expect(talk, "DELETE", "/sessions/5", "");
-	assert_false(answer_with(talk, 500, "", NULL));
-	if (strstr(talk->redfish.error, error) == NULL ||
-		(error[0] == '\0') != (talk->redfish.error[0] == '\0'))
-		fail_msg("'%s', not '%s'", talk->redfish.error, error);
-}
-
-static void a_machine_that_is_off_boots_from_the_network(void **state)
-{
-	struct talk talk;
+	static const unsigned statuses[] = {201, 401, 404, 405, 501, 503};
+	struct script s;
 
 	(void)state;
-	begin(&talk, PXE__POWER_ACTION__POWER_CYCLE, true, "");
-	log_in(&talk);
-	assert_true(answer_with(&talk, 200, SYSTEM("Off", "\"ForceOn\",\"PowerCycle\""), NULL));
-	expect(&talk, "PATCH", "/redfish/v1/Systems/1",
-		"{\"Boot\":{\"BootSourceOverrideTarget\":\"Pxe\",\"BootSourceOverrideEnabled\":"
-		"\"Once\",\"BootSourceOverrideMode\":\"UEFI\"}}");
-	assert_string_equal(talk.request.etag, "\"7\"");
-	assert_true(answer_with(&talk, 400, "{}", NULL));
-	expect(&talk, "PATCH", "/redfish/v1/Systems/1",
-		"{\"Boot\":{\"BootSourceOverrideTarget\":\"Pxe\",\"BootSourceOverrideEnabled\":"
-		"\"Once\"}}");
-	assert_true(answer_with(&talk, 204, "", NULL));
-	expect(&talk, "POST", "/reset", "{\"ResetType\":\"ForceOn\"}");
-	assert_true(answer_with(&talk, 202, "", NULL));
-	expect_end(&talk, "");
-	assert_true(talk.redfish.changed);
-	assert_int_equal(talk.redfish.state, PXE__POWER_STATE__POWER_STATE_ON);
+	for (size_t i = 0; i < sizeof statuses / sizeof statuses[0]; i++) {
+		begin(&s, status);
+		step(&s, "GET /redfish/v1/", 200, ROOT);
+		assert_false(s.request.is_basic);
+		step(&s, LOGIN, statuses[i], "");
+		assert_true(s.request.is_basic);
+		step(&s, "GET /s", 200, ONE);
+		step(&s, "GET /s/1", 200, SYSTEM("On"));
+		end(&s, UNCHANGED, "");
+	}
+	begin(&s, status);
+	step(&s, "GET /redfish/v1/", 401, "");
+	assert_true(s.request.is_basic);
+	step(&s, "GET /redfish/v1/", 401, "");
+	end(&s, FAILED, "it refuses the user or the password");
 }
 
-static void what_is_as_wanted_stays(void **state)
+static void a_refused_login_shows_the_reason_but_not_the_password(void **state)
 {
-	static const struct {
-		Pxe__PowerAction action;
-		const char *system;
-	} cases[] = {{PXE__POWER_ACTION__POWER_STATUS, "{\"PowerState\":\"On\"}"},
-		{PXE__POWER_ACTION__POWER_ON, SYSTEM("On", "")},
-		{PXE__POWER_ACTION__POWER_OFF, SYSTEM("Off", "")}};
-	struct talk talk;
+	static const char *const cases[][2] = {
+		{ERROR("Base.1.8.AccessDenied", "The account is locked"),
+			"it refuses the user or the password: The account is locked"},
+		{"{'error':{'message':'The value s3\\'cret is wrong'}}", "is not shown here"},
+		{"{'error':{'@Message.ExtendedInfo':[{'MessageId':'Bad','MessageArgs':['s3\\'cret']}]}}",
+			"Bad: what it says is not shown here"}};
+	struct script s;
 
 	(void)state;
-	for (size_t i = 0; i < 3; i++) {
-		begin(&talk, cases[i].action, true, "");
-		log_in(&talk);
-		assert_true(answer_with(&talk, 200, cases[i].system, NULL));
-		expect_end(&talk, "");
-		assert_false(talk.redfish.changed);
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		begin(&s, status);
+		step(&s, "GET /redfish/v1/", 200, ROOT);
+		step(&s, LOGIN, 401, cases[i][0]);
+		step(&s, "GET /s", 401, "");
+		end(&s, FAILED, cases[i][1]);
+		assert_true(s.redfish.outcome.is_login_old);
 	}
 }
 
-static void the_way_that_the_controller_has_is_taken(void **state)
+static void redirects_stay_within_the_controller(void **state)
 {
-	struct talk talk;
+	static const char *const foreign[] = {"https://other/x", "https://bmc:8443/x", "//other/x",
+		"https://bmc@other/x", "https://bmc.other/x", "/a\r\nX: y"};
+	struct script s;
 
 	(void)state;
-	begin(&talk, PXE__POWER_ACTION__POWER_CYCLE, false, "");
-	log_in(&talk);
-	assert_true(answer_with(&talk, 200, SYSTEM("On", "\"On\",\"ForceRestart\""), NULL));
-	expect(&talk, "POST", "/reset", "{\"ResetType\":\"ForceRestart\"}");
-	assert_true(answer_with(&talk, 400,
-		"{\"error\":{\"@Message.ExtendedInfo\":[{\"Message\":\"Busy\\nnow\"}]}}", NULL));
-	expect_end(&talk, "refused (400): Busy?now");
-	begin(&talk, PXE__POWER_ACTION__POWER_OFF, false, "");
-	log_in(&talk);
-	assert_true(answer_with(&talk, 200, SYSTEM("On", "\"Nmi\""), NULL));
-	expect_end(&talk, "no way to do this");
-}
-
-/* The button switches off what runs, and whether this one does is not known. */
-static void nobody_presses_the_button_of_a_system_that_may_run(void **state)
-{
-	struct talk talk;
-
-	(void)state;
-	begin(&talk, PXE__POWER_ACTION__POWER_ON, false, "");
-	log_in(&talk);
-	assert_true(answer_with(&talk, 200, SYSTEM("Off", "\"PushPowerButton\""), NULL));
-	expect(&talk, "POST", "/reset", "{\"ResetType\":\"PushPowerButton\"}");
-	begin(&talk, PXE__POWER_ACTION__POWER_ON, false, "");
-	log_in(&talk);
-	assert_true(answer_with(&talk, 200, SYSTEM("Paused", "\"PushPowerButton\""), NULL));
-	expect_end(&talk, "no way to do this");
-}
-
-static void whether_it_was_switched_may_not_be_known(void **state)
-{
-	static const struct redfish_answer none = {.error = "no answer within 20 s"};
-	struct talk talk;
-
-	(void)state;
-	for (unsigned is_sent = 0; is_sent < 2; is_sent++) {
-		begin(&talk, PXE__POWER_ACTION__POWER_CYCLE, false, "");
-		log_in(&talk);
-		assert_true(answer_with(&talk, 200, SYSTEM("On", "\"PowerCycle\""), NULL));
-		expect(&talk, "POST", "/reset", "{\"ResetType\":\"PowerCycle\"}");
-		assert_true(is_sent ? redfish_next(&talk.redfish, &none, &talk.request)
-				    : redfish_stop(&talk.redfish, "too slow", &talk.request));
-		expect_end(&talk, is_sent ? "no answer within 20 s" : "too slow");
-		assert_int_equal(talk.redfish.is_unsure, is_sent);
-		assert_false(talk.redfish.changed);
+	begin(&s, status);
+	step_to(&s, "GET /redfish/v1/", 301, "", "https://BMC:443/root");
+	step(&s, "GET /root", 200, ROOT);
+	step_to(&s, LOGIN, 308, "", "/login/");
+	exchange(&s, LOGIN_AT("/login/"), SESSION);
+	for (unsigned i = 0; i < 5; i++)
+		step_to(&s, "GET /s", 302, "", "/s");
+	end(&s, FAILED, "redirects more than 4 times");
+	for (size_t i = 0; i < sizeof foreign / sizeof foreign[0]; i++) {
+		begin(&s, status);
+		step(&s, "GET /redfish/v1/", 200, ROOT);
+		step_to(&s, LOGIN, 307, "", foreign[i]);
+		end(&s, FAILED, "gets no credentials");
 	}
 }
 
-static void a_password_that_it_repeats_is_not_shown(void **state)
+static void no_link_leads_to_another_server(void **state)
 {
-	struct talk talk;
-
-	(void)state;
-	begin(&talk, PXE__POWER_ACTION__POWER_STATUS, false, "");
-	talk.redfish.password = "s3cret";
-	assert_true(answer_with(&talk, 200, "{\"Systems\":{\"@odata.id\":\"/s\"}}", NULL));
-	assert_false(answer_with(&talk, 400,
-		"{\"error\":{\"message\":\"The value s3cret for the property Password\"}}", NULL));
-	assert_string_equal(
-		talk.redfish.error, "login: refused (400): what it says is not shown here");
-}
-
-static void of_several_systems_one_has_to_be_named(void **state)
-{
-	static const char *const two =
-		"{\"Members\":[{\"@odata.id\":\"/s/A\"},{\"@odata.id\":\"/s/B/\"}]}";
-	struct talk talk;
-
-	(void)state;
-	for (unsigned i = 0; i < 3; i++) {
-		begin(&talk, PXE__POWER_ACTION__POWER_STATUS, false,
-			i == 0   ? ""
-			: i == 1 ? "C"
-				 : "B");
-		assert_true(answer_with(&talk, 200, "{\"Systems\":{\"@odata.id\":\"/s\"}}", NULL));
-		assert_true(answer_with(&talk, 201, "{}", "t"));
-		assert_true(answer_with(&talk, 200, two, NULL));
-		if (i < 2)
-			expect_end(&talk,
-				i == 0 ? "several systems: set bmc to redfish://ADDRESS/ID with one of A, B"
-				       : "no such system");
-		else
-			expect(&talk, "GET", "/s/B/", "");
-	}
-}
-
-static void a_wrong_password_is_told_as_that(void **state)
-{
-	struct talk talk;
-
-	(void)state;
-	begin(&talk, PXE__POWER_ACTION__POWER_STATUS, false, "");
-	assert_true(answer_with(&talk, 200, "{\"Systems\":{\"@odata.id\":\"/s\"}}", NULL));
-	assert_false(answer_with(&talk, 401, "{}", NULL));
-	assert_string_equal(talk.redfish.error, "it refuses the user or the password");
-}
-
-/* Other servers, lines behind a header, lists of anything. */
-static void nothing_that_it_says_leads_elsewhere(void **state)
-{
-	static const char *const roots[] = {"", "no json", "[]", "{\"Systems\":7}",
-		"{\"Systems\":{\"@odata.id\":\"//other/x\"}}",
-		"{\"Systems\":{\"@odata.id\":\"https://other/x\"}}",
-		"{\"Systems\":{\"@odata.id\":\"/a\\r\\nX: y\"}}"};
-	static const char *const systems[] = {"{\"Members\":7}", "{\"Members\":[7,{}]}",
-		"{\"Members\":[{\"@odata.id\":\"http://other\"}]}"};
-	struct talk talk;
+	static const char *const roots[] = {"", "no json", "[]", "{'Systems':7}",
+		"{'Systems':{'@odata.id':'//other/x'}}",
+		"{'Systems':{'@odata.id':'https://other/x'}}",
+		"{'Systems':{'@odata.id':'/a\\r\\nX: y'}}"};
+	static const char *const systems[] = {"{'Members':7}", "{'Members':[7,{}]}",
+		"{'Members':[{'@odata.id':'http://other'}]}",
+		"{'Members':[],'Members@odata.nextLink':'https://other/s'}"};
+	struct script s;
 
 	(void)state;
 	for (size_t i = 0; i < sizeof roots / sizeof roots[0]; i++) {
-		begin(&talk, PXE__POWER_ACTION__POWER_ON, false, "");
-		assert_false(answer_with(&talk, 200, roots[i], NULL));
-		assert_true(talk.redfish.error[0] != '\0');
+		begin(&s, status);
+		step(&s, "GET /redfish/v1/", 200, roots[i]);
+		end(&s, FAILED, "Redfish");
 	}
 	for (size_t i = 0; i < sizeof systems / sizeof systems[0]; i++) {
-		begin(&talk, PXE__POWER_ACTION__POWER_ON, false, "");
-		assert_true(answer_with(&talk, 200, "{\"Systems\":{\"@odata.id\":\"/s\"}}", NULL));
-		assert_true(answer_with(&talk, 201, "{}", "t"));
-		assert_true(answer_with(&talk, 200, systems[i], NULL));
-		expect(&talk, "DELETE", "/sessions/5", "");
-		assert_true(talk.redfish.error[0] != '\0');
+		log_in(&s, status);
+		step(&s, "GET /s", 200, systems[i]);
+		end(&s, FAILED, "system");
 	}
+}
+
+static void systems_are_counted_over_all_pages(void **state)
+{
+	static const char *const cases[][2] = {
+		{"", "several systems: set bmc to redfish://ADDRESS/ID with one of A, B"},
+		{"C", "no such system"}, {"B", ""}};
+	struct script s;
+
+	(void)state;
+	for (size_t i = 0; i < 3; i++) {
+		log_in(&s, status);
+		strcpy(s.bmc.system, cases[i][0]);
+		step(&s, "GET /s", 200,
+			"{'Members':[{'@odata.id':'/s/A'}],'Members@odata.nextLink':'/s?$skip=1'}");
+		step(&s, "GET /s?$skip=1", 200, "{'Members':[{'@odata.id':'/s/B/'}]}");
+		if (i == 2)
+			step(&s, "GET /s/B/", 200, SYSTEM("On"));
+		end(&s, i == 2 ? UNCHANGED : FAILED, cases[i][1]);
+	}
+}
+
+static void a_malformed_string_does_not_hide_the_power_state(void **state)
+{
+	static const char *const systems[] = {"{'a':'\xff\xff','PowerState':'Off'}",
+		"{'a':'\xc3','PowerState':'Off'}", "{'a\\u0000':'r7\\u0000','PowerState':'Off'}",
+		"{'a':'\\ud800 \\x \\u12','PowerState':'Off'}", "{'a':'\t\x01','PowerState':'Off'}",
+		"{'a':'\\\\','b':'\\'','PowerState':'Off'}", "\xef\xbb\xbf{'PowerState':'Off'}\r\n",
+		"{'a':18446744073709551615,'PowerState':'Off'}"};
+	struct script s;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof systems / sizeof systems[0]; i++) {
+		start(&s, status, systems[i]);
+		end(&s, UNCHANGED, "");
+		assert_int_equal(s.redfish.outcome.state, PXE__POWER_STATE__POWER_STATE_OFF);
+	}
+}
+
+static void the_controllers_message_is_shown_in_each_form(void **state)
+{
+	static const char *const cases[][2] = {{ERROR("X", "Busy\\nnow"), "(403): Busy?now"},
+		{"{'error':{'message':'See below','@Message.ExtendedInfo':[{'MessageID':"
+		 "'iLO.0.10.LicenseKeyRequired','MessageArgs':['Advanced']}]}}",
+			"(403): iLO.0.10.LicenseKeyRequired: Advanced"},
+		{"{'error':{'@Message.ExtendedInfo':{'Message':'One'}}}", "(403): One"},
+		{"{'error':{'@Message.ExtendedInfo':[{'Message':'A'},{'Message':'B'}]}}", ": A; B"},
+		{"{'@Message.ExtendedInfo':[{'Message':'Top'}]}", "(403): Top"},
+		{"{'Boot':{'X@Message.ExtendedInfo':[{'Message':'Inner'}]}}", "(403): Inner"},
+		{"{'error':{'code':'Base.1.0.Odd'}}", "(403): Base.1.0.Odd"},
+		{"<html>", "(403): it does not say why"}};
+	struct script s;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		log_in(&s, status);
+		step(&s, "GET /s", 403, cases[i][0]);
+		end(&s, FAILED, cases[i][1]);
+	}
+}
+
+static void a_busy_controller_is_read_again_for_a_while(void **state)
+{
+	struct script s;
+
+	(void)state;
+	log_in(&s, status);
+	exchange(&s, "GET /s", (struct redfish_answer){.status = 503, .retry_after = "3"});
+	assert_int_equal(s.request.delay_ms, 3000);
+	step(&s, "GET /s", 200, ONE);
+	for (unsigned i = 0; i < 5; i++)
+		step(&s, "GET /s/1", 400, ERROR("IDRAC.2.8.SYS518", "Not ready"));
+	end(&s, FAILED, "Not ready");
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_machine_that_is_off_boots_from_the_network),
-		cmocka_unit_test(what_is_as_wanted_stays),
-		cmocka_unit_test(the_way_that_the_controller_has_is_taken),
-		cmocka_unit_test(nobody_presses_the_button_of_a_system_that_may_run),
-		cmocka_unit_test(whether_it_was_switched_may_not_be_known),
-		cmocka_unit_test(a_password_that_it_repeats_is_not_shown),
-		cmocka_unit_test(of_several_systems_one_has_to_be_named),
-		cmocka_unit_test(a_wrong_password_is_told_as_that),
-		cmocka_unit_test(nothing_that_it_says_leads_elsewhere),
+		cmocka_unit_test(without_a_session_basic_authentication_is_used),
+		cmocka_unit_test(a_refused_login_shows_the_reason_but_not_the_password),
+		cmocka_unit_test(redirects_stay_within_the_controller),
+		cmocka_unit_test(no_link_leads_to_another_server),
+		cmocka_unit_test(systems_are_counted_over_all_pages),
+		cmocka_unit_test(a_malformed_string_does_not_hide_the_power_state),
+		cmocka_unit_test(the_controllers_message_is_shown_in_each_form),
+		cmocka_unit_test(a_busy_controller_is_read_again_for_a_while),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
