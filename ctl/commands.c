@@ -352,7 +352,7 @@ static const struct command_option webhook_options[] = {
 };
 
 #define HOST_WORDS                                                                                 \
-	"HOST is a name, a range (n[01-16]), a pattern (n0*), or @GROUP for the hosts that name this group."
+	"Select hosts by name, range (n[01-16]), pattern (n0*), or @GROUP for the hosts that name this group."
 
 /* What can be done with every kind of object. */
 #define LIST(noun)                                                                                 \
@@ -534,7 +534,7 @@ const struct command command_table[] = {
 		"  pxectl group set dell --match arch=none --order 20", FIELDS(OF_GROUP),
 		objects_set},
 	REMOVE("group"),
-	{"host", "list", "[HOST ...]", 0, COMMAND_ARGS_MAX, "list hosts", HOST_WORDS,
+	{"host", "list", "[PATTERN ...]", 0, COMMAND_ARGS_MAX, "list hosts", HOST_WORDS,
 		"  pxectl host list 'n[01-16]' @storage", NO_OPTIONS, cmd_host_list},
 	SHOW("host"),
 	{"host", "add", "NAME", 1, 1, "add a machine", NULL,
@@ -545,7 +545,7 @@ const struct command command_table[] = {
 		"If the host already exists, this hardware address replaces its own.",
 		"  pxectl host adopt n21 --next --ip auto --group compute", OPTIONS(adopt_options),
 		cmd_host_adopt},
-	{"host", "set", "HOST ...", 1, COMMAND_ARGS_MAX,
+	{"host", "set", "NAME ...", 1, COMMAND_ARGS_MAX,
 		"change the given settings, keep all others",
 		HOST_WORDS " Several hosts are changed in one step: all of them, or none.",
 		"  pxectl host set n07 --ip 10.20.0.117\n"

@@ -2,6 +2,7 @@
 
 #include "ctl/machine/offline.h"
 #include "ctl/machine/unit_paths.h"
+#include "ctl/talk/client.h"
 #include "ctl/talk/cmd.h"
 #include "ctl/talk/directory.h"
 
@@ -473,8 +474,11 @@ int node_setup_wait(struct ctl *ctl, const char *name)
 			fprintf(ctl->err, "\r  %-76s", line);
 			fflush(ctl->err);
 		}
-		if (!done)
+		if (!done) {
+			client_close(ctl->client); /* so that the local node is tried first again */
+			ctl->client = NULL;
 			ctl_pause(WAIT_STEP_MS);
+		}
 	}
 	if (tty && !ctl->quiet)
 		fputc('\n', ctl->err);
