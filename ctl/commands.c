@@ -57,6 +57,9 @@ static const struct command_option join_options[] = {
 	{"interface", "IF", false,
 		"network interface on the segment where machines boot (default: the one "
 		"towards the cluster)"},
+	{"other-segment", NULL, false,
+		"join although the other nodes are on another segment; only for clusters behind "
+		"DHCP relays, without service addresses"},
 	{"address", "IP", false, "address of this node, if the interface has several"},
 	{"data", "DIR", false, "directory for the state (default /var/lib/pxecluster)"},
 	{"http-port", "PORT", false, "HTTP port (default 80)"},

@@ -111,6 +111,7 @@ int cmd_doctor(struct ctl *ctl, const struct invocation *in)
 	doctor_local(doctor);
 	doctor_cluster(doctor);
 	if (doctor->status != NULL) {
+		doctor_network(doctor);
 		doctor_fetch(doctor);
 		doctor_profiles(doctor);
 	}

@@ -3,6 +3,7 @@
  *   cmd_doctor.c      runs the rest and tells
  *   doctor_local.c    this machine, if it is a node: interface, ports, disk, clock
  *   doctor_cluster.c  the cluster as a node shows it; pure but for telling
+ *   doctor_network.c  the nodes' segments, and the interfaces that boot content is served on
  *   doctor_fetch.c    boot programs, from each node as a machine would load them
  *   doctor_profiles.c profiles with missing files, or with answer files of earlier versions
  *   doctor_root.c     root images of diskless machines that must be pushed again
@@ -40,6 +41,7 @@ void doctor_tell(struct doctor *doctor, enum doctor_level level, const char *wha
 
 void doctor_local(struct doctor *doctor);
 void doctor_cluster(struct doctor *doctor);
+void doctor_network(struct doctor *doctor);
 void doctor_fetch(struct doctor *doctor);
 void doctor_profiles(struct doctor *doctor);
 void doctor_root(struct doctor *doctor);

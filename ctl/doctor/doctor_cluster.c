@@ -73,6 +73,8 @@ static void check_node(struct doctor *doctor, const Pxe__NodeStatus *node)
 		doctor_tell(doctor, DOCTOR_BAD, what,
 			"its state differs from the others', and it serves nothing: "
 			"see pxectl status");
+	} else if (node->off_segment) {
+		doctor_tell(doctor, DOCTOR_BAD, what, "%s: machines would not reach it", text);
 	} else if (strcmp(state, "not serving") == 0) {
 		doctor_tell(doctor, DOCTOR_BAD, what,
 			"not serving: see its log (journalctl -u pxecluster)");
@@ -212,7 +214,7 @@ static void check_service(struct doctor *doctor)
 	}
 	for (size_t i = 0; i < status->n_nodes && status->n_service > 0; i++) {
 		const Pxe__NodeStatus *node = status->nodes[i];
-		if (node->witness || strcmp(node->state, "ok") != 0)
+		if (node->witness || node->segment[0] != '\0' || strcmp(node->state, "ok") != 0)
 			continue;
 		snprintf(what, sizeof what, "node %.40s", node->name);
 		if (!node->can_hold) {

@@ -1,6 +1,7 @@
 #include "ctl/doctor/doctor.h"
 
 #include "ctl/talk/client.h"
+#include "proto/msg/confine_text.h"
 #include "proto/wire/dhcp4_names.h"
 #include "proto/wire/text.h"
 #include "proto/wire/tftp.h"
@@ -284,6 +285,10 @@ static void fetch_from(struct doctor *doctor, const Pxe__NodeStatus *node, const
 		return;
 	snprintf(what, sizeof what, "files of %.36s", node->name);
 	tftp = doctor_fetch_tftp(ip, tftp_port, path, error, sizeof error);
+	if (tftp < 0 && strcmp(error, CONFINE_REFUSAL) == 0) {
+		doctor_tell(doctor, DOCTOR_NOTE, what, "not checked from this machine: %s", error);
+		return;
+	}
 	if (tftp < 0) {
 		doctor_tell(doctor, DOCTOR_BAD, what,
 			"TFTP %s: %s; does a firewall stop UDP port %u?", path, error,

@@ -1,11 +1,12 @@
 /* cluster join: this machine becomes a node of a cluster that exists.
  *
  *   token -> node key -> dial the join addresses (the server must hold the token's API key)
- *         -> JoinRequest -> files -> start -> votes
+ *         -> survey: is this the right segment? -> JoinRequest -> files -> start -> votes
  *
  * Everything may be repeated: the node key of an attempt that was broken off is used again, and the
  * request's id follows from token and key, so the cluster answers the repeated request as it
  * answered the first. */
+#include "ctl/machine/join_segment.h"
 #include "ctl/machine/node_setup.h"
 #include "ctl/object/edit.h"
 #include "ctl/talk/cmd.h"
@@ -93,7 +94,7 @@ static int prepare(struct join *join, const struct invocation *in)
 	return node_setup_key(join->ctl, &join->conf, &join->key);
 }
 
-static void pack_request(struct join *join)
+static void pack_request(struct join *join, bool survey)
 {
 	Pxe__JoinRequest request = PXE__JOIN_REQUEST__INIT;
 	Pxe__Member member;
@@ -110,6 +111,7 @@ static void pack_request(struct join *join)
 	request.token_id = (ProtobufCBinaryData){TOKEN_ID_BYTES, join->token.id};
 	request.token_secret = (ProtobufCBinaryData){TOKEN_SECRET_BYTES, join->token.secret};
 	request.member = &member;
+	request.survey = survey;
 	request.level_max = rule_level_max();
 	request.request_id = (ProtobufCBinaryData){sizeof id, id};
 	join->request_bytes = pxe__join_request__get_packed_size(&request);
@@ -227,6 +229,35 @@ static int ask_cluster(struct join *join, Pxe__JoinReply **ret_reply)
 	return reply != NULL ? CTL_OK : CTL_UNREACHABLE;
 }
 
+static int request_once(struct join *join, bool survey, Pxe__JoinReply **ret_reply)
+{
+	pack_request(join, survey);
+	memset(join->sent, 0, sizeof join->sent);
+	int result = ask_cluster(join, ret_reply);
+
+	sodium_memzero(join->request, join->request_bytes);
+	free(join->request);
+	join->request = NULL;
+	return result;
+}
+
+/* The reply to the survey is final if it is a refusal, if this machine is a member already, or if a
+ * node before 0.3.0 took the survey for the join. */
+static int request_join(struct join *join, const struct invocation *in, Pxe__JoinReply **ret_reply)
+{
+	bool survey = join->token.kind != PXE__TOKEN_KIND__TOKEN_WITNESS &&
+		      !command_flag(in, "other-segment");
+	int result = request_once(join, survey, ret_reply);
+
+	if (result != CTL_OK || !survey || (*ret_reply)->status != PXE__ADMIN_STATUS__ADMIN_OK ||
+		(*ret_reply)->self != NULL)
+		return result;
+	result = join_segment_check(join->ctl, join->conf.interface, *ret_reply);
+	pxe__join_reply__free_unpacked(*ret_reply, NULL);
+	*ret_reply = NULL;
+	return result == CTL_OK ? request_once(join, false, ret_reply) : result;
+}
+
 static int check_reply(const struct join *join, const Pxe__JoinReply *reply)
 {
 	if (reply->status != PXE__ADMIN_STATUS__ADMIN_OK) {
@@ -293,18 +324,12 @@ int cmd_cluster_join(struct ctl *ctl, const struct invocation *in)
 	if (sodium_init() < 0)
 		return ctl_fail(ctl, CTL_REFUSED, "this machine gives no random numbers");
 	result = prepare(&join, in);
-	if (result == CTL_OK) {
-		pack_request(&join);
-		result = ask_cluster(&join, &reply);
-	}
+	if (result == CTL_OK)
+		result = request_join(&join, in, &reply);
 	if (result == CTL_OK) {
 		result = finish(&join, in, reply);
 		sodium_memzero(reply->api_secret_key.data, reply->api_secret_key.len);
 		pxe__join_reply__free_unpacked(reply, NULL);
-	}
-	if (join.request != NULL) {
-		sodium_memzero(join.request, join.request_bytes);
-		free(join.request);
 	}
 	keyfile_wipe(&join.key);
 	sodium_memzero(&join.token, sizeof join.token);

@@ -65,6 +65,8 @@ struct address_service {
 	uint64_t broken_until_ms; /* the kernel refused an address */
 	char lack[ADDRESS_WHY_BYTES];
 	bool lack_told, unfiltered, closing, removed;
+	uint32_t barred_slots;
+	bool is_all_barred;
 	uint32_t told_slots; /* to the others */
 	bool told_can_hold, told_behind;
 	uint64_t told_serial;
@@ -99,12 +101,18 @@ bool address_can_hold(const struct address_service *service)
 {
 	return service != NULL && service->lack[0] == '\0' && service->link.is_up &&
 	       service->input.may_hold && !service->closing && !service->removed &&
-	       now_ms(service) >= service->broken_until_ms;
+	       !service->is_all_barred && now_ms(service) >= service->broken_until_ms;
 }
 
 void address_set_removed(struct address_service *service, bool removed)
 {
 	service->removed = removed;
+}
+
+void address_set_barred(struct address_service *service, uint32_t slots, bool is_all)
+{
+	service->barred_slots = slots;
+	service->is_all_barred = is_all;
 }
 
 bool address_is_behind(const struct address_service *service)
@@ -498,6 +506,8 @@ static const char *why_left(
 		return "it is no service address any more";
 	if (service->lack[0] == '\0' && !service->link.is_up)
 		return "the interface has no link";
+	if ((service->barred_slots & 1u << number) != 0)
+		return "machines would not reach it on this node";
 	if (service->hold.slot[number].outranked)
 		return "another node has priority for it";
 	if (service->input.place[number].mine)
@@ -593,6 +603,7 @@ static void take_input(struct address_service *service)
 	replica_get_view(service->config.replica, &view);
 	hold_input_of(replica_model(service->config.replica), &view, &service->input);
 	service->input.now_ms = before_ms;
+	service->input.barred_slots = service->barred_slots;
 	service->looked_serial = model_place_serial(replica_model(service->config.replica));
 }
 

@@ -48,6 +48,9 @@ uint32_t address_held_slots(const struct address_service *service);
 bool address_can_hold(const struct address_service *service);
 /* A node that was removed from the cluster holds no address, from its next look on. */
 void address_set_removed(struct address_service *service, bool removed);
+/* The addresses that this node must not hold (bit: Place.slot), from its next look on, and whether
+ * that is all of them. */
+void address_set_barred(struct address_service *service, uint32_t slots, bool is_all);
 /* There are addresses, and the state has not been fresh for a while: see hold_is_behind(). */
 bool address_is_behind(const struct address_service *service);
 /* There are addresses, and no table of address_filter.h, for nftables refuses it. */

@@ -253,7 +253,8 @@ static bool stay(const struct hold *hold, struct hold_slot *slot, unsigned numbe
 	/* Placed elsewhere and back: somebody may have had it meanwhile. */
 	bool is_other = slot->state != HOLD_ABSENT && slot->serial != place->serial;
 	bool wants = place->mine || stands_in || hold_is_behind(hold, input->now_ms);
-	if (wants && input->may_hold && !is_other && !has_lost(slot, input->now_ms))
+	bool may_hold = input->may_hold && (input->barred_slots & 1u << number) == 0;
+	if (wants && may_hold && !is_other && !has_lost(slot, input->now_ms))
 		return true;
 	if (stood_in) /* makes the remaining holder announce the address */
 		tell(effects, HOLD_PROBE, slot, number);

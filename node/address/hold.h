@@ -94,6 +94,7 @@ struct hold_input {
 	uint64_t
 		fresh_age_ms; /* everything committed so long ago is applied; UINT64_MAX: unknown */
 	bool may_hold;        /* a full member, state sound, link up, interface may be changed */
+	uint32_t barred_slots; /* machines would not reach these addresses here (node/segment) */
 	struct hold_place place[HOLD_SLOTS_MAX]; /* by slot */
 };
 

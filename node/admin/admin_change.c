@@ -8,6 +8,7 @@
 #include "node/admin/admin_impl.h"
 
 #include "node/admin/admin_right.h"
+#include "node/admin/admin_segment.h"
 #include "node/boot/boot_ready.h"
 #include "node/log/log.h"
 #include "proto/cred/token.h"
@@ -358,6 +359,25 @@ static bool refuse_unbootable(
 	return true;
 }
 
+/* True if the command promotes a node that machines cannot reach, and has been refused. */
+static bool refuse_promotion(
+	struct admin *admin, const struct admin_client *client, const Pxe__MemberSet *set)
+{
+	const Pxe__Member *member = model_member_named(admin_model(admin), set->name);
+	char text[ADMIN_SEGMENT_BYTES];
+	struct replica_view view;
+
+	if (set->mode != PXE__MEMBER_MODE__MEMBER_MODE_PROMOTE || member == NULL ||
+		!member->standby)
+		return false;
+	replica_get_view(admin->config.replica, &view);
+	if (admin_segment_describe(admin_model(admin), &view, member->id, text) !=
+		ADMIN_SEGMENT_PROBLEM)
+		return false;
+	admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, "not promoted: %s", text);
+	return true;
+}
+
 void admin_on_change(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
@@ -382,6 +402,9 @@ void admin_on_change(
 		admin_on_rename(admin, client, request);
 		return;
 	}
+	if (command->op_case == PXE__COMMAND__OP_MEMBER_SET &&
+		refuse_promotion(admin, client, command->member_set))
+		return;
 	if (command->op_case == PXE__COMMAND__OP_LEASE_IMPORT) {
 		if (command->lease_import->n_leases > 0) {
 			admin_on_import(admin, client, command->lease_import);

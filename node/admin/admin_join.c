@@ -4,10 +4,12 @@
  *               -> JoinReply: itself, settings, API key, members
  *
  * A retry with the same request id, or of a node that is a member already with the very same key,
- * gets the same answer.
+ * gets the same answer. A survey changes nothing: it names the serving nodes, so that the machine
+ * can check its segment before it joins.
  */
 #include "node/admin/admin_impl.h"
 
+#include "node/admin/admin_segment.h"
 #include "node/log/log.h"
 #include "proto/cred/keyfile.h"
 #include "proto/cred/token.h"
@@ -98,6 +100,35 @@ static void welcome(struct admin *admin, const struct admin_client *client, cons
 	reply.self = (Pxe__Member *)(uintptr_t)self;
 	reply.settings = (Pxe__Settings *)(uintptr_t)model_settings(admin_model(admin));
 	reply.api_secret_key = (ProtobufCBinaryData){32, admin->keys[0].secret_key};
+	send_join(admin, client, &reply);
+}
+
+static void answer_survey(struct admin *admin, const struct admin_client *client)
+{
+	Pxe__JoinReply reply = PXE__JOIN_REPLY__INIT;
+	Pxe__Neighbour neighbours[MODEL_MEMBERS_MAX], *list[MODEL_MEMBERS_MAX];
+	const Pxe__Place *places[MODEL_SERVICE_MAX];
+	const struct model *model = admin_model(admin);
+	char text[ADMIN_SEGMENT_BYTES];
+	struct replica_view view;
+
+	replica_get_view(admin->config.replica, &view);
+	for (unsigned i = 0; i < view.member_count; i++) {
+		const struct replica_member_view *seen = &view.member[i];
+		const Pxe__Member *member = model_member(model, seen->id);
+		Pxe__Neighbour *neighbour = &neighbours[reply.n_neighbours];
+		if (member == NULL || !seen->live || seen->status.link_mac.len == 0 ||
+			admin_segment_describe(model, &view, seen->id, text) ==
+				ADMIN_SEGMENT_PROBLEM)
+			continue;
+		pxe__neighbour__init(neighbour);
+		neighbour->name = member->name;
+		neighbour->ip = member->serve_ip;
+		neighbour->mac = seen->status.link_mac;
+		list[reply.n_neighbours++] = neighbour;
+	}
+	reply.neighbours = list;
+	reply.has_service = model_places(model, places) > 0;
 	send_join(admin, client, &reply);
 }
 
@@ -302,7 +333,7 @@ void admin_on_join(
 		admin->stats.malformed++;
 		return;
 	}
-	admin->stats.joins++;
+	admin->stats.joins += !request->survey;
 	refusal = refuse_request(request, client);
 	if (refusal != NULL) {
 		refuse_join(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s", refusal);
@@ -317,6 +348,8 @@ void admin_on_join(
 			"the cluster is at level %u, the version on this machine knows %u: install "
 			"%s, then join again with the same token",
 			level, level_of(request), rule_level_needs(level));
+	} else if (request->survey) {
+		answer_survey(admin, client);
 	} else {
 		propose_join(admin, client, request);
 	}

@@ -39,7 +39,8 @@ static void append(char *text, size_t text_bytes, const char *format, ...)
 
 /* ---- what is wrong */
 
-static const char *why_not(const struct replica_member_view *member, const Pxe__Member *record)
+static const char *why_not(const struct replica_member_view *member, const Pxe__Member *record,
+	const Pxe__Place *place)
 {
 	if (member == NULL || !member->live)
 		return "is down";
@@ -47,11 +48,13 @@ static const char *why_not(const struct replica_member_view *member, const Pxe__
 		return "leaves";
 	if (member->status.stopping)
 		return "stops";
+	if ((member->status.barred_slots & 1u << place->slot) != 0)
+		return "is on another segment";
 	return member->status.can_hold ? "is about to take it" : "cannot hold any, see its log";
 }
 
-static void tell_nobody(
-	const struct model *model, const struct replica_view *view, char *text, size_t text_bytes)
+static void tell_nobody(const struct model *model, const struct replica_view *view,
+	const Pxe__Place *place, char *text, size_t text_bytes)
 {
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
 	size_t count = model_members(model, members, MODEL_MEMBERS_MAX);
@@ -60,7 +63,7 @@ static void tell_nobody(
 	for (size_t i = 0; i < count; i++) {
 		if (members[i]->role == PXE__MEMBER_ROLE__MEMBER_FULL) {
 			append(why, sizeof why, "%.40s %s", members[i]->name,
-				why_not(view_of(view, members[i]->id), members[i]));
+				why_not(view_of(view, members[i]->id), members[i], place));
 		}
 	}
 	snprintf(text, text_bytes, "nobody has it: %s", why[0] == '\0' ? "no node serves" : why);
@@ -87,7 +90,7 @@ static void judge(const struct model *model, const struct replica_view *view,
 		snprintf(text, 300, "%.60s and %.60s both have it; see the logs of both",
 			address->held_by[0], address->held_by[1]);
 	} else if (place->holder == 0) {
-		tell_nobody(model, view, text, 300);
+		tell_nobody(model, view, place, text, 300);
 	} else if (holder != NULL && holder->live && !holds(holder, place) &&
 		   age_ms >= SERVICE_LATE_MS) {
 		snprintf(text, 300,

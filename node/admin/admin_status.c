@@ -160,6 +160,7 @@ static void add_held(struct status *status, const struct replica_member_view *vi
 		admin_model(status->admin), view->status.held_slots, status->held_ip[n]);
 	node->disk_full = view->status.disk_full;
 	node->can_hold = view->status.can_hold;
+	node->off_segment = admin_segment_is_off(admin_model(status->admin), &view->status);
 	node->busy = view->status.busy;
 	node->unfiltered = view->status.unfiltered;
 	node->service_mac_lack = view->status.service_mac_lack;

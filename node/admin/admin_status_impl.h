@@ -4,6 +4,7 @@
 #define NODE_ADMIN_ADMIN_STATUS_IMPL_H
 
 #include "node/admin/admin_impl.h"
+#include "node/admin/admin_segment.h"
 #include "proto/wire/text.h"
 
 #define STATUS_POOLS_MAX    256
@@ -16,6 +17,7 @@ struct status {
 	struct admin *admin;
 	struct replica_view view;
 	Pxe__NodeStatus nodes[MODEL_MEMBERS_MAX], *node_list[MODEL_MEMBERS_MAX];
+	char segment[MODEL_MEMBERS_MAX][ADMIN_SEGMENT_BYTES];
 	char addresses[MODEL_MEMBERS_MAX][TEXT_IP4_BYTES];
 	Pxe__PoolStatus pools[STATUS_POOLS_MAX], *pool_list[STATUS_POOLS_MAX];
 	Pxe__Counter counters[ADMIN_COUNTERS_MAX], *counter_list[ADMIN_COUNTERS_MAX];

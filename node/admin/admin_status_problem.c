@@ -66,6 +66,24 @@ static void find_in_disks(struct status *status)
 	}
 }
 
+/* ---- segments */
+
+static void find_in_segments(struct status *status)
+{
+	const struct model *model = admin_model(status->admin);
+
+	for (size_t i = 0; i < status->message.n_nodes; i++) {
+		Pxe__NodeStatus *node = &status->nodes[i];
+		enum admin_segment found =
+			admin_segment_describe(model, &status->view, node->id, status->segment[i]);
+		node->segment = status->segment[i];
+		if (found == ADMIN_SEGMENT_PROBLEM)
+			admin_status_problem(status, "segment", "%s", node->segment);
+		else if (found == ADMIN_SEGMENT_WARNING)
+			admin_status_warn(status, "%s", node->segment);
+	}
+}
+
 /* ---- addresses */
 
 /* NULL if the cluster does not lease addresses from this pool. */
@@ -153,6 +171,7 @@ void admin_status_find_problems(struct status *status)
 {
 	if (admin_status_is_out(status))
 		return;
+	find_in_segments(status);
 	find_in_disks(status);
 	find_in_recovery(status);
 	find_in_profiles(status);

@@ -123,6 +123,7 @@ static void counters(void *ctx, admin_count_cb *count, void *into)
 		count_nfs(daemon, count, into);
 	if (daemon->addresses != NULL)
 		count(into, "service_addresses_taken", address_taken(daemon->addresses));
+	daemon_network_count(daemon, count, into);
 	transport_get_stats(daemon->transport, &peers);
 	count(into, "peer_sent", peers.sent);
 	count(into, "peer_received", peers.received);
@@ -320,12 +321,14 @@ static int open_services(struct daemon *daemon, char *ret_error, size_t error_by
 {
 	struct http_config http = {.content = daemon->content,
 		.port = daemon->conf.http_port,
+		.confine = daemon->confine,
 		.ctx = daemon,
 		.on_event = post_event,
 		.claim_ctx = daemon->machines,
 		.claim = machines_claim};
 	struct tftp_server_config tftp = {.content = tftp_content_of(daemon->content),
 		.port = daemon->conf.tftp_port,
+		.confine = daemon->confine,
 		.single_port = daemon->conf.tftp_single_port,
 		.ctx = daemon,
 		.on_event = post_event,
@@ -341,7 +344,7 @@ static int open_services(struct daemon *daemon, char *ret_error, size_t error_by
 		.serve_ip = daemon->conf.serve_ip,
 		.http_port = daemon->conf.http_port};
 	const struct nfs_server_config nfs = {
-		.content = daemon->content, .readers = daemon->readers};
+		.content = daemon->content, .readers = daemon->readers, .confine = daemon->confine};
 	int rc = http_server_open(&http, &daemon->http, ret_error, error_bytes);
 
 	if (rc == 0) {
@@ -548,6 +551,10 @@ static void close_services(struct daemon *daemon)
 		http_server_close(daemon->http);
 		daemon->http = NULL;
 	}
+	segment_watch_close(daemon->segment);
+	daemon->segment = NULL;
+	confine_free(daemon->confine);
+	daemon->confine = NULL;
 	if (daemon->syslog != NULL) {
 		syslog_server_close(daemon->syslog);
 		daemon->syslog = NULL;
@@ -678,6 +685,8 @@ int daemon_open(
 	/* Nothing is served from addresses that an earlier life left on the interface. */
 	if (rc == 0 && !daemon_is_witness(daemon))
 		rc = open_addresses(daemon, ret_error, error_bytes);
+	if (rc == 0 && !daemon_is_witness(daemon))
+		rc = daemon_network_open(daemon, ret_error, error_bytes);
 	if (rc == 0 && !daemon_is_witness(daemon))
 		rc = open_services(daemon, ret_error, error_bytes);
 	if (rc == 0) /* also a witness may lead */

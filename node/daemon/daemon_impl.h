@@ -9,6 +9,7 @@
  *   daemon_gather.h     under load each turn does more at once
  *   daemon_vault.c      the key of the nodes' secrets follows the members
  *   daemon_dns.c        the name server that names go to, and the key that it knows
+ *   daemon_network.c    the boot interface: its segment, and boot content confined to it
  *   daemon_hooks.c      events for other programs
  *   daemon_stop.c       an orderly end
  *   daemon_end.c        an end at once, and why
@@ -21,6 +22,7 @@
 #include "node/address/address_tickle.h"
 #include "node/admin/admin.h"
 #include "node/api/api.h"
+#include "node/confine/confine.h"
 #include "node/content/content.h"
 #include "node/daemon/daemon.h"
 #include "node/daemon/daemon_gather.h"
@@ -37,6 +39,7 @@
 #include "node/nfs/nfs_readers.h"
 #include "node/nfs/nfs_server.h"
 #include "node/power/power.h"
+#include "node/segment/segment_watch.h"
 #include "node/syslog/syslog_server.h"
 #include "node/tftp/tftp_content.h"
 #include "node/tftp/tftp_server.h"
@@ -126,6 +129,8 @@ struct daemon {
 	struct dhcp4_server *dhcp4;
 	struct address_service *addresses; /* NULL on a witness */
 	struct address_tickle *tickle;     /* likewise */
+	struct segment_watch *segment;     /* likewise */
+	struct confine *confine;           /* likewise */
 	struct admin *admin;
 	struct api *api;
 
@@ -147,6 +152,12 @@ bool daemon_is_witness(const struct daemon *daemon);
 
 void daemon_vault_open(struct daemon *daemon);
 void daemon_vault_tick(struct daemon *daemon);
+
+/* After the service addresses, before the servers. 0 or negative errno and a line in ret_error. */
+int daemon_network_open(struct daemon *daemon, char *ret_error, size_t error_bytes);
+/* replica_config.on_record */
+void daemon_network_on_record(struct daemon *daemon, const uint8_t *key, size_t key_bytes);
+void daemon_network_count(struct daemon *daemon, admin_count_cb *count, void *into);
 
 int daemon_dns_open(struct daemon *daemon, char *ret_error, size_t error_bytes);
 

@@ -101,11 +101,12 @@ void daemon_tick_tell_peers(struct daemon *daemon, const struct replica_view *vi
 	if (daemon->dhcp4 != NULL) {
 		daemon_tick_get_isolation(daemon, &isolation);
 		status.serving = view->has_quorum && !view->diverged && !daemon->stopping &&
-				 !is_draining(daemon);
+				 !is_draining(daemon) && !segment_watch_is_off(daemon->segment);
 		status.dhcp_per_s = dhcp4_server_rate(daemon->dhcp4);
 		status.isolated = isolation.isolated;
 		status.reserve_free = isolation.reserve_free;
 		tell_addresses(daemon, &status);
+		segment_watch_fill_status(daemon->segment, &status);
 	} else if (!daemon_is_witness(daemon)) {
 		return; /* not all open yet: we serve nothing */
 	}

@@ -112,6 +112,7 @@ int http_server_open(const struct http_config *config, struct http_server **ret_
 	server->connections.most = server->connections.places + HTTP_SPARE;
 	server->connections.per_client = HTTP_PER_CLIENT;
 	server->content = config->content;
+	server->confine = config->confine;
 	server->ctx = config->ctx;
 	server->on_event = config->on_event;
 	server->claim_ctx = config->claim_ctx;

@@ -18,6 +18,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct confine;
 struct http_server;
 
 struct http_config {
@@ -26,7 +27,8 @@ struct http_config {
 	const uint32_t
 		*addresses; /* host order; NULL: every address. An address need not be ours yet. */
 	size_t address_count;
-	unsigned threads; /* 0: max(4, 2 * cores) */
+	struct confine *confine; /* borrowed until close; NULL: content on every interface */
+	unsigned threads;        /* 0: max(4, 2 * cores) */
 	size_t places; /* for connections; 0: 4096. Who comes then takes that of the longest idle */
 	void *ctx;
 	/* From the server's threads; may be NULL. */

@@ -34,6 +34,7 @@ struct http_counters {
 
 struct http_server {
 	struct content_source *content;
+	struct confine *confine; /* may be NULL */
 	void *ctx;
 	void (*on_event)(void *ctx, const struct event *event);
 	void *claim_ctx;

@@ -1,4 +1,5 @@
 /* One request: what is asked for, what is answered. */
+#include "node/confine/confine.h"
 #include "node/content/content_path.h"
 #include "node/http/http_impl.h"
 #include "node/http/http_range.h"
@@ -328,6 +329,10 @@ static void answer_path(struct http_conn *conn, const char *uri)
 	}
 	if (strcmp(path, "/metrics") == 0) {
 		answer_metrics(conn);
+		return;
+	}
+	if (!confine_admits_connection(conn->server->confine, CONFINE_HTTP, conn->fd, ends)) {
+		answer_text(conn, 403, CONFINE_REFUSAL "\n", "");
 		return;
 	}
 	asked.path = path;

@@ -201,8 +201,19 @@ void nfs_ports_accept(struct nfs_ports *ports, struct nfs_watch *watch,
 	pthread_mutex_unlock(&ports->lock);
 }
 
+static bool is_admitted(
+	struct confine *confine, struct msghdr *message, const struct sockaddr_in *client)
+{
+	const struct cmsghdr *header = CMSG_FIRSTHDR(message);
+	struct in_pktinfo info = {0};
+	if (header != NULL && header->cmsg_level == IPPROTO_IP && header->cmsg_type == IP_PKTINFO)
+		memcpy(&info, CMSG_DATA(header), sizeof info);
+	return confine_admits(confine, CONFINE_NFS, info.ipi_ifindex,
+		ntohl(client->sin_addr.s_addr), ntohl(info.ipi_spec_dst.s_addr));
+}
+
 /* One datagram; its answer leaves from the address that was asked. False: there is none. */
-static bool answer_one(int fd, struct nfs_answer *answer)
+static bool answer_one(struct confine *confine, int fd, struct nfs_answer *answer)
 {
 	_Alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(sizeof(struct in_pktinfo))];
 	uint8_t call[1024];
@@ -217,7 +228,8 @@ static bool answer_one(int fd, struct nfs_answer *answer)
 	ssize_t got = recvmsg(fd, &message, 0);
 	if (got < 0)
 		return false;
-	if (nfs_answer_portmap(call, (size_t)got, answer) != 0)
+	if (!is_admitted(confine, &message, &client) ||
+		nfs_answer_portmap(call, (size_t)got, answer) != 0)
 		return true;
 	part = (struct iovec){answer->head + NFS_MARK_BYTES, answer->head_bytes - NFS_MARK_BYTES};
 	(void)sendmsg(fd, &message, MSG_NOSIGNAL);
@@ -227,7 +239,8 @@ static bool answer_one(int fd, struct nfs_answer *answer)
 void nfs_ports_answer(struct nfs_ports *ports, struct nfs_watch *watch, struct nfs_answer *answer)
 {
 	pthread_mutex_lock(&ports->lock);
-	for (unsigned i = 0; i < BATCH && watch->fd >= 0 && answer_one(watch->fd, answer); i++)
+	for (unsigned i = 0;
+		i < BATCH && watch->fd >= 0 && answer_one(ports->confine, watch->fd, answer); i++)
 		;
 	watch_again(ports, watch);
 	pthread_mutex_unlock(&ports->lock);

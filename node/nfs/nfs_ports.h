@@ -8,6 +8,7 @@
 #ifndef NODE_NFS_NFS_PORTS_H
 #define NODE_NFS_NFS_PORTS_H
 
+#include "node/confine/confine.h"
 #include "node/nfs/nfs_answer.h"
 #include "node/nfs/nfs_connections.h"
 #include <pthread.h>
@@ -18,7 +19,8 @@ struct nfs_ports {
 	int epoll;        /* the sockets are added to it, with EPOLLONESHOT */
 	uint32_t address; /* host order; 0: all */
 	uint16_t number[NFS_PORTS];
-	pthread_mutex_t lock; /* so that no socket is closed while a thread has it */
+	struct confine *confine; /* set after nfs_ports_init(); may be NULL */
+	pthread_mutex_t lock;    /* so that no socket is closed while a thread has it */
 	struct nfs_watch watch[NFS_PORTS];
 	bool rests[NFS_PORTS]; /* nobody could be let in: until the next tick; under the lock */
 	bool told[NFS_PORTS];  /* that it is somebody else's */

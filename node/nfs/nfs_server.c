@@ -75,7 +75,8 @@ static void on_accepted(void *ctx, int fd)
 {
 	struct nfs_server *server = ctx;
 	struct tcp4_connection ends;
-	if (!tcp_ends_get(fd, &ends)) {
+	if (!tcp_ends_get(fd, &ends) ||
+		!confine_admits_connection(server->ports.confine, CONFINE_NFS, fd, &ends)) {
 		close(fd);
 		return;
 	}
@@ -180,6 +181,7 @@ int nfs_server_open(const struct nfs_server_config *config, struct nfs_server **
 	nfs_ports_init(&server->ports, server->epoll, config->address,
 		config->port != 0 ? config->port : NFS_PORT,
 		config->portmap_port != 0 ? config->portmap_port : NFS_PORTMAP_PORT);
+	server->ports.confine = config->confine;
 	nfs_connections_init(&server->connections,
 		config->places != 0 ? config->places : SERVER_PLACES, SERVER_PER_CLIENT);
 	server->trees = nfs_trees_new(config->content);

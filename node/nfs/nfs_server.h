@@ -19,12 +19,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct confine;
 struct nfs_readers;
 struct nfs_server;
 
 struct nfs_server_config {
 	struct content_source *content; /* borrowed until close, as the next */
 	struct nfs_readers *readers;    /* is told who reads; may be NULL */
+	struct confine *confine;        /* NULL: every interface is served */
 	uint32_t address;               /* host order; 0: all */
 	/* 0: 2049 and 111. */
 	uint16_t port, portmap_port;

@@ -25,6 +25,7 @@
 #define TFTP_SERVER_WINDOW_MAX         64 /* blocks; more are not granted */
 #define TFTP_SERVER_NETASCII_MAX_BYTES (4u << 20)
 
+struct confine;
 struct tftp_server;
 
 /* Where files come from: content_open() and content_fini() of a content source, see tftp_content.h.
@@ -46,7 +47,8 @@ struct tftp_server_config {
 	struct tftp_content content;
 	const uint32_t
 		*addresses; /* host order; NULL: every address. An address need not be ours yet. */
-	size_t address_count; /* at most 16 */
+	size_t address_count;    /* at most 16 */
+	struct confine *confine; /* borrowed until close; NULL: every interface is served */
 	uint16_t port; /* 0: any free one, the same for all addresses; see tftp_server_port() */
 	/* Transfers run at the server's port instead of a port each: for clients behind a NAT or a
 	 * container's network that loses answers from another port (FIELD 61). Against RFC 1350 §4,

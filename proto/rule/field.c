@@ -216,6 +216,10 @@ static const struct field fields[] = {
 		.help = "receive log lines from machines at UDP port 514"},
 	{OF_CLUSTER, "nfs", "nfs", "nfs", FIELD_TOGGLE, YES_NO, .usual = "default (yes)",
 		.level = 2, .help = "images can be mounted from the nodes by NFS"},
+	{OF_CLUSTER, "boot_interface_only", "boot_interface_only", "boot-interface-only",
+		FIELD_TOGGLE, YES_NO, .usual = "default (no)", .level = 3,
+		.help = "HTTP, TFTP and NFS serve boot content only on each node's boot interface; "
+			"new clusters start with yes"},
 	{OF_CLUSTER, "api", "api", "api", FIELD_TOGGLE, YES_NO, .usual = "default (no)", .level = 2,
 		.help = "the nodes answer the HTTP API, for other tools"},
 	{OF_CLUSTER, "api_port", "api_port", "api-port", FIELD_NUMBER, 1, 65535, "PORT",

@@ -197,6 +197,17 @@ static void place_judge(struct duty_place *place, const struct duty_view *view,
 	}
 }
 
+/* place_member.barred, which counts by the order of `places`. */
+static uint32_t place_barred(
+	const struct duty_view *view, uint64_t id, const Pxe__Place *const *places, size_t count)
+{
+	const Pxe__PeerStatus *status = place_status(view, id);
+	uint32_t barred = 0;
+	for (size_t i = 0; status != NULL && i < count; i++)
+		barred |= (status->barred_slots >> places[i]->slot & 1) << i;
+	return barred;
+}
+
 /* False: not now. What was noted while leading before says nothing any more; and a process that
  * stood still has not read yet what the others said meanwhile. */
 static bool place_may_look(struct duty_place *place, const struct duty_view *view)
@@ -224,6 +235,8 @@ void duty_place_look(struct duty_place *place, const struct duty_view *view, boo
 	if (!place_may_look(place, view) || is_moving || place_count == 0)
 		return;
 	place_judge(place, view, members, member_count, member, &calm_ms);
+	for (size_t i = 0; i < member_count; i++)
+		member[i].barred = place_barred(view, member[i].id, places, place_count);
 	for (size_t i = 0; i < place_count; i++) {
 		uint32_t ip = places[i]->ip.len == 4 ? msg_ip4_get(places[i]->ip) : places[i]->slot;
 		address[i] = (struct place_address){ip, places[i]->holder};

@@ -16,12 +16,17 @@ static uint64_t rank(uint64_t member, uint32_t ip)
 	return mix(mix(member) ^ ip);
 }
 
-static enum place_ability ability_of(const struct place_member *member, size_t count, uint64_t id)
+static enum place_ability ability_for(const struct place_member *member, size_t address_index)
+{
+	return (member->barred >> address_index & 1) != 0 ? PLACE_CANNOT : member->ability;
+}
+
+static bool keeps(const struct place_member *member, size_t count, uint64_t id, size_t index)
 {
 	for (size_t i = 0; i < count; i++)
 		if (member[i].id == id)
-			return member[i].ability;
-	return PLACE_CANNOT;
+			return ability_for(&member[i], index) != PLACE_CANNOT;
+	return false;
 }
 
 static size_t count_of(const uint64_t *holder, size_t count, uint64_t id)
@@ -32,15 +37,16 @@ static size_t count_of(const uint64_t *holder, size_t count, uint64_t id)
 	return has;
 }
 
-/* The member with the fewest addresses, the first by hash of several; 0: nobody can. */
+/* For address[index]: the member with the fewest addresses, the first by hash of several; 0: nobody
+ * can. */
 static uint64_t least_loaded(const struct place_member *member, size_t member_count,
-	const uint64_t *holder, size_t address_count, uint32_t ip)
+	const uint64_t *holder, size_t address_count, size_t index, uint32_t ip)
 {
 	uint64_t best = 0;
 	size_t best_has = 0;
 	for (size_t i = 0; i < member_count; i++) {
 		uint64_t id = member[i].id;
-		if (member[i].ability != PLACE_CAN)
+		if (ability_for(&member[i], index) != PLACE_CAN)
 			continue;
 		size_t has = count_of(holder, address_count, id);
 		if (best == 0 || has < best_has ||
@@ -74,7 +80,8 @@ static void balance_one(const struct place_member *member, size_t member_count,
 	}
 	if (from == address_count)
 		return;
-	uint64_t to = least_loaded(member, member_count, holder, address_count, address[from].ip);
+	uint64_t to =
+		least_loaded(member, member_count, holder, address_count, from, address[from].ip);
 	if (count_of(holder, address_count, to) + 2 <= most)
 		holder[from] = to;
 }
@@ -84,16 +91,16 @@ void place_choose(const struct place_member *member, size_t member_count,
 	uint64_t *ret_holder)
 {
 	bool moved = false;
+	assert(address_count <= 32); /* the bits of place_member.barred */
 	for (size_t i = 0; i < address_count; i++) {
-		bool stays = address[i].holder != 0 &&
-			     ability_of(member, member_count, address[i].holder) != PLACE_CANNOT;
+		bool stays = keeps(member, member_count, address[i].holder, i);
 		ret_holder[i] = stays ? address[i].holder : 0;
 	}
 	for (size_t i = 0; i < address_count; i++) {
 		if (ret_holder[i] != 0)
 			continue;
 		ret_holder[i] = least_loaded(
-			member, member_count, ret_holder, address_count, address[i].ip);
+			member, member_count, ret_holder, address_count, i, address[i].ip);
 		moved = moved || ret_holder[i] != address[i].holder;
 	}
 	if (balance && !moved)

@@ -4,7 +4,8 @@
  * one with the fewest; of several to the first by a hash of member and address, so that a dead
  * node's addresses spread. Nothing else moves, unless `balance`: then one at a time, from the one
  * with the most to the one with the fewest, while they differ by two or more; one that is busy
- * loses none by that, since a download by HTTP does not survive the move.
+ * loses none by that, since a download by HTTP does not survive the move. A member never gets or
+ * keeps an address that it is barred from.
  */
 #ifndef STORE_MODEL_PLACE_H
 #define STORE_MODEL_PLACE_H
@@ -23,6 +24,7 @@ struct place_member {
 	uint64_t id; /* not 0 */
 	enum place_ability ability;
 	bool busy;
+	uint32_t barred; /* bit i: machines would not reach address[i] on this member */
 };
 
 struct place_address {

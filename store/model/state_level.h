@@ -80,6 +80,8 @@ enum state_level {
 	STATE_LEVEL_ADDRESS_CLAIMS = 3,
 	/* The result of a power request is kept for its retries (RequestOutcome.power). */
 	STATE_LEVEL_POWER_RESULTS = 3,
+	/* Not of what is applied: a node that knows this level reports on its segment. */
+	STATE_LEVEL_SEGMENTS = 3,
 	/* Not of what is applied: DHCID records identify the record that they stand for, in a form
 	 * that older nodes do not recognise (node/dns/dns_mark.h). */
 	STATE_LEVEL_DNS_MARKS = 3,

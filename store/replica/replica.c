@@ -287,6 +287,8 @@ void replica_set_status(struct replica *r, const Pxe__PeerStatus *status)
 	if (status->stopping != r->status.stopping || status->serving != r->status.serving ||
 		status->isolated != r->status.isolated ||
 		status->held_slots != r->status.held_slots ||
+		status->segment_evidence != r->status.segment_evidence ||
+		status->barred_slots != r->status.barred_slots ||
 		status->can_hold != r->status.can_hold || place_serial != r->status.place_serial)
 		r->status_due = true;
 	snprintf(r->version, sizeof r->version, "%s",
@@ -309,6 +311,11 @@ void replica_set_status(struct replica *r, const Pxe__PeerStatus *status)
 	r->status.unfiltered = status->unfiltered;
 	r->status.behind = status->behind;
 	r->status.service_mac_lack = status->service_mac_lack;
+	r->status.segment_weight = status->segment_weight;
+	r->status.segment_evidence = status->segment_evidence;
+	r->status.segment_unheard = status->segment_unheard;
+	r->status.barred_slots = status->barred_slots;
+	r->status.lacks_address = status->lacks_address;
 	r->status.dns_from_ms = status->dns_from_ms;
 	r->status.dns_until_ms = status->dns_until_ms;
 	r->status.dns_trouble = status->dns_trouble;

@@ -192,7 +192,8 @@ void replica_get_level(const struct replica *replica, struct duty_level *ret_lev
 
 /* Fill what we tell the others about ourselves (serving, dhcp_per_s, boots, free_bytes, stopping,
  * isolated, reserve_free, held_slots, can_hold, behind, busy, unfiltered, service_mac_lack,
- * link_mac, dns_from_ms, dns_until_ms, dns_trouble, disk_full; copied).
+ * link_mac, dns_from_ms, dns_until_ms, dns_trouble, disk_full, segment_*, barred_slots,
+ * lacks_address; copied).
  * place_serial is told as it is applied at this moment: held_slots must follow no older placement
  * than that.
  * Leaves at once if something changed that others wait for. */

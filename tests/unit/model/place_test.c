@@ -32,7 +32,7 @@ static void read_members(const char *text, struct row *row)
 					     : strcmp(word, "finishes") == 0  ? PLACE_FINISHES
 									      : PLACE_CANNOT;
 		assert_true(ability != PLACE_CANNOT || strcmp(word, "cannot") == 0);
-		row->member[row->member_count++] = (struct place_member){id, ability, busy};
+		row->member[row->member_count++] = (struct place_member){id, ability, busy, 0};
 		text += used;
 		text += *text == ',';
 	}
@@ -228,9 +228,24 @@ static void balancing_ends_with_equal_shares(void **state)
 	}
 }
 
+static void a_member_neither_keeps_nor_gets_an_address_that_it_is_barred_from(void **state)
+{
+	struct place_member member[] = {{1, PLACE_CAN, false, 0x4}, {2, PLACE_CAN, false, 0x7}};
+	const struct place_address address[] = {{5, 2}, {6, 1}, {7, 1}};
+	uint64_t holder[3];
+
+	(void)state;
+	place_choose(member, 2, address, 3, true, holder);
+	assert_memory_equal(holder, ((uint64_t[]){1, 1, 0}), sizeof holder);
+	member[0].barred = 0;
+	place_choose(member, 2, address + 1, 2, true, holder);
+	assert_memory_equal(holder, ((uint64_t[]){1, 1}), 2 * sizeof *holder);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_member_neither_keeps_nor_gets_an_address_that_it_is_barred_from),
 		cmocka_unit_test(addresses_go_where_the_rows_say),
 		cmocka_unit_test(only_those_who_can_get_one_and_nothing_moves_needlessly),
 		cmocka_unit_test(balancing_ends_with_equal_shares),

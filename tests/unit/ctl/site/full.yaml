@@ -23,6 +23,7 @@ cluster:
   unknown_per_s: 100
   syslog: true
   service_mac: true
+  boot_interface_only: true
   nfs: false
   api: true
   api_port: 8443

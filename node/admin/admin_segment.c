@@ -1,0 +1,121 @@
+#include "node/admin/admin_segment.h"
+
+#include "proto/msg/msg_ip4.h"
+#include "proto/wire/text.h"
+#include "store/model/state_level.h"
+
+#include <stdio.h>
+
+/* NULL if the member is down. */
+static const Pxe__PeerStatus *status_of(const struct replica_view *view, uint64_t id)
+{
+	for (unsigned i = 0; i < view->member_count; i++)
+		if (view->member[i].id == id && view->member[i].live)
+			return &view->member[i].status;
+	return NULL;
+}
+
+bool admin_segment_is_off(const struct model *model, const Pxe__PeerStatus *status)
+{
+	const Pxe__Place *places[MODEL_SERVICE_MAX];
+	size_t count = model_places(model, places);
+
+	for (size_t i = 0; i < count; i++)
+		if ((status->barred_slots & 1u << places[i]->slot) == 0)
+			return false;
+	return count > 0;
+}
+
+/* The member that this one is separated from; 0: none. Both sides notice a split, and it is
+ * reported for the side that loses. A node that notices nothing itself, as one before 0.3.0 does,
+ * is reported by the others. */
+static uint64_t separated_from(
+	const struct replica_view *view, uint64_t id, const Pxe__PeerStatus *status)
+{
+	const Pxe__PeerStatus *other = status_of(view, status->segment_unheard);
+
+	if (status->segment_unheard != 0) {
+		bool loses =
+			status->barred_slots != 0 ||
+			(other != NULL && other->barred_slots == 0 && other->segment_unheard != 0 &&
+				other->segment_weight > status->segment_weight);
+		return loses ? status->segment_unheard : 0;
+	}
+	for (unsigned i = 0; i < view->member_count; i++) {
+		const struct replica_member_view *member = &view->member[i];
+		if (member->live && member->status.segment_unheard == id &&
+			member->status.barred_slots == 0)
+			return member->id;
+	}
+	return 0;
+}
+
+static bool has_service_addresses(const struct model *model)
+{
+	const Pxe__Place *places[MODEL_SERVICE_MAX];
+
+	return model_places(model, places) > 0;
+}
+
+static bool share_subnet(const struct model *model, const Pxe__Member *a, const Pxe__Member *b)
+{
+	const Pxe__Subnet *subnet = model_subnet_of(model, msg_ip4_get(a->serve_ip));
+
+	return subnet != NULL && subnet == model_subnet_of(model, msg_ip4_get(b->serve_ip));
+}
+
+static void describe_split(const struct model *model, const Pxe__Member *member,
+	const Pxe__Member *other, const Pxe__PeerStatus *status, char ret_text[ADMIN_SEGMENT_BYTES])
+{
+	const char *effect = "Machines may not reach the service addresses";
+	const char *remedy = "Check cables, VLANs and `interface` in node.yaml, or remove the node "
+			     "that is in the wrong place; a witness may be anywhere";
+
+	if (!has_service_addresses(model)) {
+		effect = "This works only if relays forward requests to both";
+		remedy = "The cluster cannot use service addresses";
+	} else if (admin_segment_is_off(model, status)) {
+		effect = "It holds no service address and takes no clients";
+	} else if (status->barred_slots != 0) {
+		effect = "It holds only the service addresses of its own segment";
+	}
+	snprintf(ret_text, ADMIN_SEGMENT_BYTES,
+		"%.63s is not on the segment of %.63s: ARP does not pass between their boot "
+		"interfaces. %s. %s",
+		member->name, other->name, effect, remedy);
+}
+
+enum admin_segment admin_segment_describe(const struct model *model,
+	const struct replica_view *view, uint64_t id, char ret_text[ADMIN_SEGMENT_BYTES])
+{
+	const Pxe__Member *member = model_member(model, id), *other;
+	const Pxe__PeerStatus *status = status_of(view, id);
+	bool has_service = has_service_addresses(model);
+	char ip[TEXT_IP4_BYTES];
+
+	ret_text[0] = '\0';
+	if (member == NULL || member->role != PXE__MEMBER_ROLE__MEMBER_FULL || status == NULL)
+		return ADMIN_SEGMENT_OK;
+	if (status->lacks_address) {
+		snprintf(ret_text, ADMIN_SEGMENT_BYTES,
+			"%.63s does not have its address %s, to which machines are sent. Configure "
+			"the address on its boot interface again, or change it in node.yaml and "
+			"with: pxectl node set",
+			member->name, text_ip4_format(msg_ip4_get(member->serve_ip), ip));
+		return ADMIN_SEGMENT_PROBLEM;
+	}
+	if (status->level_max >= STATE_LEVEL_SEGMENTS && status->link_mac.len > 0 &&
+		status->segment_weight == 0) {
+		snprintf(ret_text, ADMIN_SEGMENT_BYTES,
+			"the boot interface of %.63s has no link. Check its cable and switch port",
+			member->name);
+		return has_service ? ADMIN_SEGMENT_PROBLEM : ADMIN_SEGMENT_WARNING;
+	}
+	other = model_member(model, separated_from(view, id, status));
+	if (other == NULL)
+		return ADMIN_SEGMENT_OK;
+	describe_split(model, member, other, status, ret_text);
+	if (has_service)
+		return ADMIN_SEGMENT_PROBLEM;
+	return share_subnet(model, member, other) ? ADMIN_SEGMENT_WARNING : ADMIN_SEGMENT_NOTE;
+}

@@ -1,0 +1,24 @@
+/* node/admin/admin_segment.h: what the nodes report about their segment (node/segment), in words
+ * for an operator. Pure. */
+#ifndef NODE_ADMIN_ADMIN_SEGMENT_H
+#define NODE_ADMIN_ADMIN_SEGMENT_H
+
+#include "store/replica/replica.h"
+
+#define ADMIN_SEGMENT_BYTES 560
+
+enum admin_segment {
+	ADMIN_SEGMENT_OK,
+	ADMIN_SEGMENT_NOTE,    /* probably intended: nodes in several subnets, behind relays */
+	ADMIN_SEGMENT_WARNING, /* probably not intended, but there are no service addresses */
+	ADMIN_SEGMENT_PROBLEM, /* machines may fail to boot */
+};
+
+/* ret_text names the member and says what is wrong and what to do; it is empty for
+ * ADMIN_SEGMENT_OK, which is also the result for a witness and for a member that is down. */
+enum admin_segment admin_segment_describe(const struct model *model,
+	const struct replica_view *view, uint64_t id, char ret_text[ADMIN_SEGMENT_BYTES]);
+/* Are there service addresses, and is the member barred from all of them? */
+bool admin_segment_is_off(const struct model *model, const Pxe__PeerStatus *status);
+
+#endif

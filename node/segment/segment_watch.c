@@ -1,0 +1,350 @@
+#include "node/segment/segment_watch.h"
+
+#include "node/log/log.h"
+#include "node/segment/segment_file.h"
+#include "node/segment/segment_probe.h"
+#include "proto/msg/msg_ip4.h"
+#include "proto/wire/text.h"
+#include "store/model/state_level.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SEGMENT_TICK_MS         100u
+#define SEGMENT_NO_INTERFACE_MS 1000u  /* looking for a missing interface is slow */
+#define SEGMENT_SCAN_MS         2000u  /* between two listings of the host's addresses */
+#define SEGMENT_SCANS_LACKING   2u     /* in a row; a network manager may be adding it again */
+#define SEGMENT_LINK_NEW_MS     60000u /* spanning tree may block a port for 50 s */
+
+/* What the host's addresses show, for these service addresses and this own address. */
+struct segment_scan {
+	uint32_t service_ip[MODEL_SERVICE_MAX];
+	uint32_t own_ip;
+	bool has_own_ip;
+	uint32_t evidence; /* SEGMENT_ON_LINK for each slot */
+};
+
+struct segment_watch {
+	struct segment_watch_config config;
+	uv_timer_t timer;
+	struct address_netlink *netlink;
+	struct address_link link;
+	uint64_t link_due_ms, link_new_until_ms;
+	struct segment_scan scan;
+	uint64_t scan_due_ms;
+	unsigned scans_lacking;
+	struct segment_probe probe;
+	struct segment_memory memory;
+	struct segment_report report;
+	bool is_off;
+};
+
+/* One decision in the making. */
+struct segment_round {
+	const struct model *model;
+	uint32_t own_ip; /* 0: this node has no member record yet */
+	struct segment_input input;
+	uint32_t peer_ip[MODEL_MEMBERS_MAX]; /* as input.peer; 0: it is not probed */
+	uint32_t gateway_ip[MODEL_SERVICE_MAX];
+	struct segment_host host[SEGMENT_PROBE_HOSTS_MAX];
+	size_t host_count;
+};
+
+/* ---- this host */
+
+static void read_link(struct segment_watch *watch, uint64_t now_ms)
+{
+	struct address_link link = {0};
+
+	if (now_ms < watch->link_due_ms)
+		return;
+	if (address_netlink_link(watch->netlink, &link) < 0)
+		watch->link_due_ms = now_ms + SEGMENT_NO_INTERFACE_MS;
+	if (!link.is_up)
+		watch->link_new_until_ms = now_ms + SEGMENT_LINK_NEW_MS;
+	watch->link = link;
+}
+
+static void on_address(void *ctx, const struct address_found *found)
+{
+	struct segment_scan *scan = ctx;
+
+	scan->has_own_ip = scan->has_own_ip || found->ip == scan->own_ip;
+	if (!found->is_here || found->prefix_bits == 0 || found->prefix_bits >= 32)
+		return;
+	for (unsigned slot = 0; slot < MODEL_SERVICE_MAX; slot++) {
+		uint32_t ip = scan->service_ip[slot];
+		if (ip != 0 && (ip ^ found->ip) >> (32 - found->prefix_bits) == 0)
+			scan->evidence |= (uint32_t)SEGMENT_ON_LINK << slot * SEGMENT_EVIDENCE_BITS;
+	}
+}
+
+static void scan_addresses(struct segment_watch *watch, const struct segment_round *round)
+{
+	struct segment_scan scan = {.own_ip = round->own_ip};
+
+	memcpy(scan.service_ip, round->input.service_ip, sizeof scan.service_ip);
+	if (round->input.now_ms < watch->scan_due_ms && scan.own_ip == watch->scan.own_ip &&
+		memcmp(scan.service_ip, watch->scan.service_ip, sizeof scan.service_ip) == 0)
+		return;
+	watch->scan_due_ms = round->input.now_ms + SEGMENT_SCAN_MS;
+	if (address_netlink_each(watch->netlink, on_address, &scan) < 0)
+		return;
+	if (scan.has_own_ip || scan.own_ip == 0)
+		watch->scans_lacking = 0;
+	else if (watch->scans_lacking < SEGMENT_SCANS_LACKING)
+		watch->scans_lacking++;
+	watch->scan = scan;
+}
+
+/* ---- the cluster */
+
+static void add_service(struct segment_round *round)
+{
+	const Pxe__Place *places[MODEL_SERVICE_MAX];
+	size_t count = model_places(round->model, places);
+
+	for (size_t i = 0; i < count; i++) {
+		uint32_t ip = msg_ip4_get(places[i]->ip), slot = places[i]->slot;
+		const Pxe__Subnet *subnet = model_subnet_of(round->model, ip);
+		if (slot >= MODEL_SERVICE_MAX)
+			continue;
+		round->input.service_ip[slot] = ip;
+		round->gateway_ip[slot] = subnet == NULL ? 0 : msg_ip4_get(subnet->gateway_ip);
+	}
+}
+
+static void add_host(struct segment_round *round, uint32_t ip, const uint8_t mac[ARP_MAC_BYTES])
+{
+	for (size_t i = 0; i < round->host_count; i++)
+		if (round->host[i].ip == ip)
+			return;
+	round->host[round->host_count].ip = ip;
+	memcpy(round->host[round->host_count++].mac, mac, ARP_MAC_BYTES);
+}
+
+/* Nodes before 0.3.0 publish no weight; can_hold shows that they have a link. */
+static bool can_answer(const Pxe__PeerStatus *status)
+{
+	bool has_link = status->level_max >= STATE_LEVEL_SEGMENTS ? status->segment_weight != 0
+								  : status->can_hold;
+
+	return has_link && !status->lacks_address && status->link_mac.len == ARP_MAC_BYTES;
+}
+
+static void add_peer(struct segment_round *round, const Pxe__Member *member,
+	const struct replica_member_view *seen)
+{
+	size_t n = round->input.peer_count++;
+	const Pxe__PeerStatus *status = &seen->status;
+
+	round->input.peer[n].id = member->id;
+	if (!seen->live)
+		return;
+	round->input.peer[n].report = (struct segment_report){.weight = status->segment_weight,
+		.evidence = status->segment_evidence,
+		.unheard = status->segment_unheard,
+		.barred_slots = status->barred_slots,
+		.lacks_address = status->lacks_address};
+	if (!round->input.has_link || !can_answer(status))
+		return;
+	round->peer_ip[n] = msg_ip4_get(member->serve_ip);
+	add_host(round, round->peer_ip[n], status->link_mac.data);
+}
+
+static void add_members(const struct segment_watch *watch, struct segment_round *round)
+{
+	const Pxe__Member *members[MODEL_MEMBERS_MAX];
+	size_t count = model_members(round->model, members, MODEL_MEMBERS_MAX);
+	struct replica_view view;
+
+	replica_get_view(watch->config.replica, &view);
+	round->input.self = view.self;
+	for (size_t i = 0; i < count; i++) {
+		const struct replica_member_view unseen = {.live = false}, *seen = &unseen;
+		for (unsigned j = 0; j < view.member_count; j++)
+			seen = view.member[j].id == members[i]->id ? &view.member[j] : seen;
+		if (members[i]->id == view.self) {
+			round->own_ip = msg_ip4_get(members[i]->serve_ip);
+			round->input.is_drained = members[i]->draining || members[i]->removing;
+		} else if (members[i]->role == PXE__MEMBER_ROLE__MEMBER_FULL) {
+			add_peer(round, members[i], seen);
+		}
+	}
+}
+
+/* ---- probes */
+
+/* Routers are probed only while their answer can decide something. */
+static void add_gateways(const struct segment_watch *watch, struct segment_round *round)
+{
+	static const uint8_t broadcast[ARP_MAC_BYTES] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
+	bool is_wanted = watch->report.unheard != 0;
+
+	for (size_t i = 0; i < round->input.peer_count; i++)
+		is_wanted |= segment_probe_is_missing(&watch->probe, round->peer_ip[i]);
+	for (unsigned slot = 0; slot < MODEL_SERVICE_MAX; slot++)
+		if (is_wanted && round->input.has_link && round->gateway_ip[slot] != 0)
+			add_host(round, round->gateway_ip[slot], broadcast);
+}
+
+static void probe(struct segment_watch *watch, struct segment_round *round)
+{
+	struct segment_input *input = &round->input;
+
+	add_gateways(watch, round);
+	segment_probe_set_hosts(&watch->probe, round->host, round->host_count);
+	segment_probe_step(&watch->probe, &watch->link, watch->scan.has_own_ip ? round->own_ip : 0,
+		round->input.now_ms);
+	for (size_t i = 0; i < input->peer_count; i++)
+		input->peer[i].contact = segment_probe_contact(&watch->probe, round->peer_ip[i]);
+	for (unsigned slot = 0; slot < MODEL_SERVICE_MAX; slot++)
+		if (segment_probe_contact(&watch->probe, round->gateway_ip[slot]) ==
+			SEGMENT_ANSWERS)
+			input->evidence |= (uint32_t)SEGMENT_GATEWAY
+					   << slot * SEGMENT_EVIDENCE_BITS;
+}
+
+/* ---- the decision */
+
+static void log_changes(const struct segment_watch *watch, const struct segment_round *round,
+	const struct segment_report *next)
+{
+	const struct segment_report *last = &watch->report;
+	const Pxe__Member *unheard = model_member(round->model, next->unheard);
+	const char *interface = watch->config.interface;
+	char ip[TEXT_IP4_BYTES];
+
+	if (next->lacks_address && !last->lacks_address)
+		log_warn("%s, the address of this node, is not configured on %s",
+			text_ip4_format(round->own_ip, ip), interface);
+	if (unheard != NULL && last->unheard == 0)
+		log_info("%s does not answer ARP on %s: it is on another segment", unheard->name,
+			interface);
+	if (next->barred_slots != 0 && last->barred_slots == 0)
+		log_warn("this node leaves service addresses to other nodes, because machines "
+			 "would not reach them on %s; see: pxectl status",
+			interface);
+	if (next->barred_slots == 0 && last->barred_slots != 0)
+		log_info("this node may hold service addresses on %s again", interface);
+}
+
+static bool is_same(const struct segment_report *a, const struct segment_report *b)
+{
+	return a->weight == b->weight && a->evidence == b->evidence && a->unheard == b->unheard &&
+	       a->barred_slots == b->barred_slots && a->lacks_address == b->lacks_address;
+}
+
+static bool is_barred_from_all(const struct segment_input *input, uint32_t barred_slots)
+{
+	for (unsigned slot = 0; slot < MODEL_SERVICE_MAX; slot++)
+		if (input->service_ip[slot] != 0 && (barred_slots & 1u << slot) == 0)
+			return false;
+	return barred_slots != 0;
+}
+
+/* True: the result has changed. */
+static bool decide(struct segment_watch *watch, const struct segment_round *round)
+{
+	struct segment_loss before[MODEL_SERVICE_MAX];
+
+	memcpy(before, watch->memory.loss, sizeof before);
+	struct segment_report report = segment_verdict(&round->input, &watch->memory);
+	bool is_off = is_barred_from_all(&round->input, report.barred_slots);
+	bool has_changed = !is_same(&report, &watch->report) || is_off != watch->is_off;
+
+	if (memcmp(before, watch->memory.loss, sizeof before) != 0)
+		segment_file_write(
+			watch->config.data_dir, watch->config.interface, watch->memory.loss);
+	log_changes(watch, round, &report);
+	watch->report = report;
+	watch->is_off = is_off;
+	return has_changed;
+}
+
+static bool run_round(struct segment_watch *watch)
+{
+	struct segment_round round = {.model = replica_model(watch->config.replica),
+		.input.now_ms = uv_now(watch->config.loop)};
+
+	read_link(watch, round.input.now_ms);
+	round.input.has_link = watch->link.is_up;
+	round.input.is_link_new = round.input.now_ms < watch->link_new_until_ms;
+	add_service(&round);
+	add_members(watch, &round);
+	scan_addresses(watch, &round);
+	round.input.lacks_address = watch->scans_lacking == SEGMENT_SCANS_LACKING;
+	round.input.evidence = watch->scan.evidence;
+	probe(watch, &round);
+	return decide(watch, &round);
+}
+
+void segment_watch_refresh(struct segment_watch *watch)
+{
+	if (run_round(watch))
+		watch->config.on_change(watch->config.ctx);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+	segment_watch_refresh(timer->data);
+}
+
+/* ---- for the daemon */
+
+void segment_watch_fill_status(const struct segment_watch *watch, Pxe__PeerStatus *status)
+{
+	status->segment_weight = watch->report.weight;
+	status->segment_evidence = watch->report.evidence;
+	status->segment_unheard = watch->report.unheard;
+	status->barred_slots = watch->report.barred_slots;
+	status->lacks_address = watch->report.lacks_address;
+}
+
+uint32_t segment_watch_barred_slots(const struct segment_watch *watch)
+{
+	return watch->report.barred_slots;
+}
+
+bool segment_watch_is_off(const struct segment_watch *watch)
+{
+	return watch->is_off;
+}
+
+int segment_watch_open(const struct segment_watch_config *config, struct segment_watch **ret_watch)
+{
+	assert(config->loop != NULL && config->replica != NULL && config->on_change != NULL);
+	struct segment_watch *watch = calloc(1, sizeof *watch);
+	int result =
+		watch == NULL ? -ENOMEM : address_netlink_open(config->interface, &watch->netlink);
+
+	if (result < 0) {
+		free(watch);
+		return result;
+	}
+	watch->config = *config;
+	segment_probe_init(&watch->probe);
+	segment_file_read(config->data_dir, config->interface, watch->memory.loss);
+	(void)run_round(watch);
+	uv_timer_init(config->loop, &watch->timer);
+	watch->timer.data = watch;
+	uv_timer_start(&watch->timer, on_timer, SEGMENT_TICK_MS, SEGMENT_TICK_MS);
+	*ret_watch = watch;
+	return 0;
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+	free(handle->data);
+}
+
+void segment_watch_close(struct segment_watch *watch)
+{
+	if (watch == NULL)
+		return;
+	segment_probe_fini(&watch->probe);
+	address_netlink_close(watch->netlink);
+	uv_close((uv_handle_t *)&watch->timer, on_closed);
+}

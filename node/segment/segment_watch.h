@@ -1,0 +1,43 @@
+/* node/segment/segment_watch.h: is this node's boot interface on the segment of the other serving nodes?
+ *
+ *   members and their status --\
+ *   link and addresses ---------> segment_verdict.h -> service addresses, PeerStatus, the log
+ *   ARP (segment_probe.h) -----/
+ *
+ * Edge: a timer of the loop, ten times a second. A split takes effect after about four seconds.
+ */
+#ifndef NODE_SEGMENT_SEGMENT_WATCH_H
+#define NODE_SEGMENT_SEGMENT_WATCH_H
+
+#include "store/replica/replica.h"
+#include <stdbool.h>
+#include <stdint.h>
+#include <uv.h>
+
+struct segment_watch;
+
+/* All pointers are borrowed until segment_watch_close(). */
+struct segment_watch_config {
+	uv_loop_t *loop;
+	struct replica *replica;
+	const char *interface, *data_dir;
+	void *ctx;
+	/* The result of a function below has changed. Not called before the loop runs. */
+	void (*on_change)(void *ctx);
+};
+
+/* 0 or negative errno. */
+__attribute__((warn_unused_result)) int segment_watch_open(
+	const struct segment_watch_config *config, struct segment_watch **ret_watch);
+/* Decides at once; for when the service addresses have changed. */
+void segment_watch_refresh(struct segment_watch *watch);
+/* Fills segment_*, barred_slots and lacks_address. */
+void segment_watch_fill_status(const struct segment_watch *watch, Pxe__PeerStatus *status);
+/* Service addresses (bit: Place.slot) that this node must not hold. */
+uint32_t segment_watch_barred_slots(const struct segment_watch *watch);
+/* There are service addresses, and it is barred from all: it is to take no clients. */
+bool segment_watch_is_off(const struct segment_watch *watch);
+/* Memory goes when the loop has run once more. NULL is allowed. */
+void segment_watch_close(struct segment_watch *watch);
+
+#endif
