@@ -11,6 +11,9 @@
 #include <string.h>
 
 #define KEY_FILE_MAX 4096
+#define CHECK_MS     12000 /* longer than a node waits for the name server */
+#define POLL_MS      200
+#define OVERDUE_MS   10000
 
 /* ---- status */
 
@@ -79,13 +82,19 @@ static void print_status(const struct ctl *ctl, const Pxe__DnsStatus *status)
 		fprintf(ctl->out, "nothing reaches it since %s: %s\n",
 			show_clock(status->problem_ms, text), status->problem);
 	}
+	if (status->problem[0] == '\0' && status->checking > 0) {
+		fprintf(ctl->out,
+			"%" PRIu32 " names and addresses are still being compared with the name "
+			"server\n",
+			status->checking);
+	}
 	for (size_t i = 0; i < status->n_notes; i++)
 		fprintf(ctl->out, "%s\n", status->notes[i]);
 	print_names(ctl, status);
 }
 
 /* Only the leader knows: of another node, who that is. */
-static int ask_status(struct ctl *ctl, bool all, Pxe__AdminReply **ret_reply)
+static int ask_status(struct ctl *ctl, bool all, bool check, Pxe__AdminReply **ret_reply)
 {
 	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__DnsQuery query = PXE__DNS_QUERY__INIT;
@@ -94,6 +103,7 @@ static int ask_status(struct ctl *ctl, bool all, Pxe__AdminReply **ret_reply)
 	int result;
 
 	query.all = all;
+	query.check = check;
 	request.body_case = PXE__ADMIN_REQUEST__BODY_DNS;
 	request.dns = &query;
 	for (int tries = 0;; tries++) {
@@ -117,11 +127,38 @@ static int ask_status(struct ctl *ctl, bool all, Pxe__AdminReply **ret_reply)
 	}
 }
 
+/* The leader compares all names with the name server; on a large site that outlasts the wait. */
+static int check_status(struct ctl *ctl, bool all, Pxe__AdminReply **ret_reply)
+{
+	uint64_t end_ms = ctl_now_ms() + CHECK_MS;
+	int result = ask_status(ctl, all, true, ret_reply);
+
+	while (result == CTL_OK && (*ret_reply)->dns_status->checking > 0 &&
+		(*ret_reply)->dns_status->problem[0] == '\0' && ctl_now_ms() < end_ms) {
+		pxe__admin_reply__free_unpacked(*ret_reply, NULL);
+		ctl_pause(POLL_MS);
+		result = ask_status(ctl, all, false, ret_reply);
+	}
+	return result;
+}
+
+static bool is_in_order(const Pxe__DnsStatus *status)
+{
+	for (size_t i = 0; i < status->n_names; i++) {
+		const Pxe__DnsName *name = status->names[i];
+		bool is_pending = name->state == PXE__DNS_NAME_STATE__DNS_NAME_WAITING ||
+				  name->state == PXE__DNS_NAME_STATE__DNS_NAME_REMOVING;
+		if (is_pending && name->since_ms + OVERDUE_MS < status->now_ms)
+			return false;
+	}
+	return status->problem[0] == '\0' && status->refused == 0 && status->foreign == 0;
+}
+
 int cmd_dns_status(struct ctl *ctl, const struct invocation *in)
 {
 	const Pxe__DnsStatus *status;
 	Pxe__AdminReply *reply;
-	int result = ask_status(ctl, command_flag(in, "all"), &reply);
+	int result = check_status(ctl, command_flag(in, "all"), &reply);
 
 	if (result != CTL_OK)
 		return result;
@@ -130,8 +167,7 @@ int cmd_dns_status(struct ctl *ctl, const struct invocation *in)
 		result = ctl_print_json(ctl, &status->base);
 	else
 		print_status(ctl, status);
-	if (result == CTL_OK &&
-		(status->problem[0] != '\0' || status->refused > 0 || status->foreign > 0))
+	if (result == CTL_OK && !is_in_order(status))
 		result = CTL_NO;
 	pxe__admin_reply__free_unpacked(reply, NULL);
 	return result;

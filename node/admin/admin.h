@@ -57,7 +57,7 @@ struct admin_config {
 	struct events *events;
 	struct timeline_service *timelines; /* NULL: no history is kept */
 	struct vault *vault;                /* NULL: no secrets */
-	const struct dns_service *dns;      /* NULL: names go nowhere */
+	struct dns_service *dns;            /* NULL: names go nowhere */
 	struct power *power;                /* NULL: machines are not switched */
 	const char *interface;              /* that machines are woken on */
 	struct hook_service *hooks;         /* NULL: no webhooks */

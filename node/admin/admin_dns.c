@@ -1,26 +1,23 @@
-/* Names in DNS: which are right, which wait, and what is to be done; and the key for updates. */
+/* Names in DNS: which are right, which wait, and what is to be done. */
 #include "node/admin/admin_impl.h"
 
+#include "node/dns/dns_called.h"
+#include "node/dns/dns_explain.h"
 #include "node/dns/dns_service.h"
-#include "node/vault/vault.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/wire/text.h"
 
-#include <errno.h>
-#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define NAMES_MAX 10000
-#define TEXT_MAX  480
-
-/* ---- what is so */
+#define NOTES_MAX 3
+#define TEXT_MAX  (DNS_EXPLAIN_BYTES + 64)
 
 struct row {
 	Pxe__DnsName name;
 	uint8_t ip[4];
-	char text[TEXT_MAX];
+	char owner[DHCP4_DOMAIN_BYTES], text[TEXT_MAX];
 };
 
 struct rows {
@@ -31,8 +28,9 @@ struct rows {
 	struct row *row;
 	Pxe__DnsName **list;
 	size_t count;
-	size_t without_reverse; /* addresses; the zone of one */
-	char reverse[DHCP4_DOMAIN_BYTES];
+	size_t without_reverse;                  /* addresses */
+	const struct dns_entry *reverse_example; /* one of them */
+	char *notes[NOTES_MAX], note_texts[NOTES_MAX][TEXT_MAX];
 };
 
 static uint32_t *count_of(struct rows *rows, Pxe__DnsNameState state)
@@ -49,7 +47,7 @@ static uint32_t *count_of(struct rows *rows, Pxe__DnsNameState state)
 	return &rows->status.refused;
 }
 
-/* name: borrowed; ip 0: none; since_s 0: not told. */
+/* ip 0: none; since_s 0: not told. */
 static void add_row(struct rows *rows, Pxe__DnsNameState state, const char *name, uint32_t ip,
 	uint32_t since_s, const char *text)
 {
@@ -63,7 +61,8 @@ static void add_row(struct rows *rows, Pxe__DnsNameState state, const char *name
 		return;
 	}
 	pxe__dns_name__init(&row->name);
-	row->name.name = (char *)(uintptr_t)name;
+	snprintf(row->owner, sizeof row->owner, "%s", name);
+	row->name.name = row->owner;
 	row->name.state = state;
 	row->name.since_ms = (uint64_t)since_s * 1000;
 	snprintf(row->text, sizeof row->text, "%s", text);
@@ -75,123 +74,159 @@ static void add_row(struct rows *rows, Pxe__DnsNameState state, const char *name
 	rows->list[rows->count++] = &row->name;
 }
 
-/* What the name server said to an entry, and what to do. */
-static const char *tell_refusal(const struct rows *rows, const struct dns_entry *entry, char *text)
+static void add_fault(
+	struct rows *rows, const struct dns_entry *entry, const char *name, uint32_t ip)
 {
-	const char *key = rows->report->key;
-	char word[16], name[DHCP4_DOMAIN_BYTES];
-	const char *said = dns_rcode_name(entry->rcode, word);
-	const char *zone = strchr(dns_entry_name(entry, name), '.');
+	bool is_foreign = entry->fault == DNS_FAULT_FOREIGN || entry->fault == DNS_FAULT_WILDCARD;
+	char why[DNS_EXPLAIN_BYTES], text[TEXT_MAX];
 
-	zone = zone != NULL ? zone + 1 : name;
-	if (entry->rcode == DNS_NOTAUTH) {
-		snprintf(text, TEXT_MAX,
-			"%s: the name server has no zone for it: make it the primary of %.200s, or "
-			"set another domain",
-			said, zone);
-	} else if (entry->rcode == DNS_REFUSED && key[0] == '\0') {
-		snprintf(text, TEXT_MAX,
-			"%s: give the nodes a key that may update %.200s: pxectl dns key set FILE",
-			said, zone);
-	} else if (entry->rcode == DNS_REFUSED) {
-		snprintf(text, TEXT_MAX,
-			"%s: let the key %.100s update %.150s there (BIND: allow-update { key "
-			"\"%.60s\"; }; Knot: an acl with action: update)",
-			said, key, zone, key);
-	} else {
-		snprintf(text, TEXT_MAX, "%s: the log of the name server says why", said);
-	}
-	return text;
+	snprintf(text, sizeof text, "%s%s", entry->is_gone ? "not removed: " : "",
+		dns_explain_fault(entry, rows->report->key, why));
+	add_row(rows,
+		is_foreign ? PXE__DNS_NAME_STATE__DNS_NAME_FOREIGN
+			   : PXE__DNS_NAME_STATE__DNS_NAME_REFUSED,
+		name, ip, entry->asked_s, text);
 }
 
-/* After a change of the leader all names are looked at again: what was right counts as right. */
-static bool is_right(const struct dns_entry *entry)
+static void add_denial(struct rows *rows, const struct dns_address *address)
 {
-	return entry->list == DNS_RIGHT || entry->list == DNS_QUIET ||
-	       (entry->is_ours && entry->failures == 0 && entry->rcode == DNS_NOERROR &&
-		       (entry->list == DNS_CHECK ||
-			       (entry->list == DNS_UNDER_WAY && !entry->changed)));
+	struct dns_called called;
+
+	(void)dns_called(admin_model(rows->admin), address->ip,
+		replica_now_ms(rows->admin->config.replica), &called);
+	add_row(rows,
+		address->denial == DNS_DENIED_DOMAIN ? PXE__DNS_NAME_STATE__DNS_NAME_REFUSED
+						     : PXE__DNS_NAME_STATE__DNS_NAME_TAKEN,
+		called.name[0] != '\0' ? called.name : called.label, address->ip, 0,
+		dns_explain_denial((enum dns_denial)address->denial));
+}
+
+static bool has_a_record(const struct dns_address *address)
+{
+	uint32_t ips[DNS_SET_MAX], ttl_s;
+	size_t count = dns_entry_ips(&address->name->entry, ips, &ttl_s);
+
+	while (count > 0 && ips[count - 1] != address->ip)
+		count--;
+	return count > 0;
+}
+
+static void add_holder(struct rows *rows, const struct dns_address *address)
+{
+	const struct dns_entry *forward = &address->name->entry, *reverse = &address->entry;
+	const struct dns_plan *plan = rows->report->plan;
+	const char *name = address->name->text;
+
+	if (dns_entry_lacks_reverse_zone(reverse)) {
+		rows->without_reverse++;
+		rows->reverse_example = reverse;
+		reverse = forward;
+	}
+	if (forward->fault != DNS_FAULT_NONE || reverse->fault != DNS_FAULT_NONE) {
+		add_fault(rows, forward->fault != DNS_FAULT_NONE ? forward : reverse, name,
+			address->ip);
+	} else if (!has_a_record(address)) {
+		add_row(rows, PXE__DNS_NAME_STATE__DNS_NAME_TAKEN, name, address->ip, 0,
+			"the name has as many addresses as the cluster registers for one name");
+	} else if (!dns_entry_is_confirmed(plan, forward)) {
+		add_row(rows, PXE__DNS_NAME_STATE__DNS_NAME_WAITING, name, address->ip,
+			forward->asked_s, "");
+	} else {
+		add_row(rows,
+			dns_entry_is_confirmed(plan, reverse)
+				? PXE__DNS_NAME_STATE__DNS_NAME_RIGHT
+				: PXE__DNS_NAME_STATE__DNS_NAME_WAITING,
+			name, address->ip, reverse->asked_s, "");
+	}
 }
 
 static void add_address(struct rows *rows, const struct dns_address *address)
 {
-	const struct dns_entry *forward, *reverse = &address->entry;
-	char text[TEXT_MAX] = "", ip[TEXT_IP4_BYTES];
+	const struct dns_entry *reverse = &address->entry;
+	char text[DHCP4_DOMAIN_BYTES], ip[TEXT_IP4_BYTES];
 	uint32_t holder = 0;
 
-	if (address->name == NULL)
+	if (address->denial != DNS_DENIED_NONE) {
+		add_denial(rows, address);
+	} else if (dns_address_holds(address, &holder)) {
+		add_holder(rows, address);
 		return;
-	forward = &address->name->entry;
-	if (!dns_address_holds(address, &holder)) {
+	} else if (address->name != NULL) {
 		snprintf(text, sizeof text, "%s calls itself so, too, and came first",
 			text_ip4_format(holder, ip));
 		add_row(rows, PXE__DNS_NAME_STATE__DNS_NAME_TAKEN, address->name->text, address->ip,
 			0, text);
-		return;
 	}
-	if (reverse->list == DNS_NO_ZONE) {
-		rows->without_reverse++;
-		dns_entry_name(reverse, rows->reverse);
-		reverse = forward;
-	}
-	if (address->name->is_foreign || reverse->list == DNS_FOREIGN) {
-		snprintf(text, sizeof text,
-			"%s has records there that this cluster did not make: they stay; "
-			"remove them there, or rename the host",
-			address->name->is_foreign ? "the name" : "the address");
-		add_row(rows, PXE__DNS_NAME_STATE__DNS_NAME_FOREIGN, address->name->text,
-			address->ip, forward->asked_s, text);
-	} else if (forward->list == DNS_WRONG || reverse->list == DNS_WRONG) {
-		const struct dns_entry *wrong = forward->list == DNS_WRONG ? forward : reverse;
-		add_row(rows, PXE__DNS_NAME_STATE__DNS_NAME_REFUSED, address->name->text,
-			address->ip, wrong->asked_s, tell_refusal(rows, wrong, text));
-	} else {
-		bool right = is_right(forward) && is_right(reverse);
-		add_row(rows,
-			right ? PXE__DNS_NAME_STATE__DNS_NAME_RIGHT
-			      : PXE__DNS_NAME_STATE__DNS_NAME_WAITING,
-			address->name->text, address->ip,
-			is_right(forward) ? reverse->asked_s : forward->asked_s, "");
-	}
+	if (reverse->fault != DNS_FAULT_NONE && !dns_entry_lacks_reverse_zone(reverse))
+		add_fault(rows, reverse, dns_entry_name(reverse, text), address->ip);
 }
 
 static void add_all(struct rows *rows)
 {
 	const struct dns_plan *plan = rows->report->plan;
-	char text[TEXT_MAX];
 
 	for (size_t i = 0; i < plan->addresses.node_end; i++)
 		if (plan->addresses.nodes[i].item != NULL)
 			add_address(rows, plan->addresses.nodes[i].item);
 	for (size_t i = 0; i < plan->names.node_end; i++) {
 		const struct dns_name *name = plan->names.nodes[i].item;
-		if (name != NULL && name->first == NULL)
+		if (name == NULL || name->first != NULL)
+			continue;
+		if (name->entry.fault != DNS_FAULT_NONE)
+			add_fault(rows, &name->entry, name->text, 0);
+		else
 			add_row(rows, PXE__DNS_NAME_STATE__DNS_NAME_REMOVING, name->text, 0,
-				name->entry.asked_s,
-				name->entry.list == DNS_WRONG
-					? tell_refusal(rows, &name->entry, text)
-					: "");
+				name->entry.asked_s, "");
 	}
+	rows->status.checking = (uint32_t)dns_plan_checking(plan) + rows->report->is_behind;
 }
 
-static void add_notes(struct rows *rows, char *notes[2], char (*texts)[TEXT_MAX])
+/* The buffer of a new note, of TEXT_MAX bytes. */
+static char *new_note(struct rows *rows)
 {
-	const Pxe__Settings *settings = model_settings(admin_model(rows->admin));
-	char ip[TEXT_IP4_BYTES];
+	size_t at = rows->status.n_notes++;
 
-	rows->status.notes = notes;
-	if (settings != NULL && settings->domain[0] == '\0') {
-		snprintf(texts[0], TEXT_MAX,
+	rows->status.notes = rows->notes;
+	rows->notes[at] = rows->note_texts[at];
+	return rows->notes[at];
+}
+
+/* false: the domain has an empty label, and got a note. */
+static bool note_domain(struct rows *rows, const char *stored)
+{
+	char used[DHCP4_DOMAIN_BYTES];
+
+	if (dhcp4_domain_is_valid(stored) || !dns_label_domain(stored, used))
+		return true;
+	snprintf(new_note(rows), TEXT_MAX,
+		"the domain '%.200s' has an empty label; DNS uses %.200s, but DHCP sends it as it "
+		"is: correct the setting",
+		stored, used);
+	return false;
+}
+
+static bool note_subnet(void *ctx, const void *object)
+{
+	return note_domain(ctx, ((const Pxe__Subnet *)object)->domain);
+}
+
+static void add_notes(struct rows *rows)
+{
+	const struct model *model = admin_model(rows->admin);
+	const char *domain = model_settings(model)->domain;
+	char why[DNS_EXPLAIN_BYTES];
+
+	if (domain[0] == '\0') {
+		snprintf(new_note(rows), TEXT_MAX,
 			"machines of subnets without a domain have no name in DNS: pxectl cluster "
 			"set domain=NAME");
-		notes[rows->status.n_notes++] = texts[0];
 	}
+	if (note_domain(rows, domain))
+		model_each(model, PXE__OBJECT_KIND__OBJECT_SUBNET, note_subnet, rows);
 	if (rows->without_reverse > 0) {
-		snprintf(texts[1], TEXT_MAX,
-			"%zu address%s no PTR record: %s has no reverse zone for %.200s",
+		snprintf(new_note(rows), TEXT_MAX, "%zu address%s no PTR record: %s",
 			rows->without_reverse, rows->without_reverse == 1 ? " has" : "es have",
-			text_ip4_format(rows->report->server_ip, ip), rows->reverse);
-		notes[rows->status.n_notes++] = texts[1];
+			dns_explain_fault(rows->reverse_example, rows->report->key, why));
 	}
 }
 
@@ -208,15 +243,13 @@ static void reply_status(
 
 static void reply_rows(struct admin *admin, const struct admin_client *client, struct rows *rows)
 {
-	char *notes[2], texts[2][TEXT_MAX];
-
 	rows->row = calloc(NAMES_MAX, sizeof *rows->row);
 	rows->list = calloc(NAMES_MAX, sizeof *rows->list);
 	if (rows->row == NULL || rows->list == NULL) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, ADMIN_NO_MEMORY);
 	} else {
 		add_all(rows);
-		add_notes(rows, notes, texts);
+		add_notes(rows);
 		rows->status.names = rows->list;
 		rows->status.n_names = rows->count;
 		reply_status(admin, client, &rows->status);
@@ -235,6 +268,8 @@ void admin_on_dns(
 	uint8_t ip[4];
 
 	pxe__dns_status__init(&rows.status);
+	if (admin->config.dns != NULL && query->check)
+		dns_service_check(admin->config.dns);
 	if (admin->config.dns != NULL)
 		dns_service_get_report(admin->config.dns, &report);
 	if (report.server_ip == 0) {
@@ -252,73 +287,15 @@ void admin_on_dns(
 	}
 	replica_get_view(admin->config.replica, &view);
 	leader = model_member(admin_model(admin), view.leader);
+	if (view.leader == view.self && view.has_quorum && !view.diverged) {
+		rows.status.checking = 1; /* the service is still reading the state */
+		reply_status(admin, client, &rows.status);
+		return;
+	}
 	if (leader == NULL || view.leader == view.self) {
 		admin_reply_no_quorum(admin, client);
 		return;
 	}
 	rows.status.leader = leader->name;
 	reply_status(admin, client, &rows.status);
-}
-
-/* ---- the key */
-
-static const char *refuse_key(const Pxe__DnsKey *key)
-{
-	if (key->name[0] == '\0')
-		return NULL;
-	if (!dhcp4_domain_is_valid(key->name))
-		return "the key's name is not one that a name server can have";
-	if (!dns_tsig_knows(key->algorithm))
-		return "the key's algorithm is not known: use " DNS_ALGORITHMS;
-	if (key->secret.len == 0 || key->secret.len > DNS_SECRET_MAX)
-		return "the key's secret has to be of 1 to 128 bytes";
-	return NULL;
-}
-
-/* Negative errno as of vault_seal(). */
-static int make_command(struct admin *admin, const Pxe__DnsKey *key, Pxe__Command **ret_command)
-{
-	uint8_t data[16 + DHCP4_DOMAIN_BYTES + DNS_SECRET_MAX + 2];
-	size_t algorithm_bytes = strlen(key->algorithm) + 1, name_bytes = strlen(key->name) + 1;
-	int rc;
-
-	memcpy(data, key->algorithm, algorithm_bytes);
-	memcpy(data + algorithm_bytes, key->name, name_bytes);
-	memcpy(data + algorithm_bytes + name_bytes, key->secret.data, key->secret.len);
-	rc = vault_seal(admin->config.vault, DNS_KEY_SECRET, data,
-		algorithm_bytes + name_bytes + key->secret.len, ret_command);
-	sodium_memzero(data, sizeof data);
-	return rc;
-}
-
-void admin_on_dns_key(
-	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
-{
-	const Pxe__DnsKey *key = request->dns_key;
-	const char *refusal = refuse_key(key);
-	Pxe__SecretRemove removal = PXE__SECRET_REMOVE__INIT;
-	Pxe__Command remove = PXE__COMMAND__INIT, *sealed = NULL;
-	char what[256];
-	int rc = 0;
-
-	if (refusal != NULL) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s", refusal);
-		return;
-	}
-	removal.name = (char *)(uintptr_t)DNS_KEY_SECRET;
-	remove.op_case = PXE__COMMAND__OP_SECRET_REMOVE;
-	remove.secret_remove = &removal;
-	if (key->name[0] != '\0')
-		rc = make_command(admin, key, &sealed);
-	if (key->secret.len > 0)
-		sodium_memzero(key->secret.data, key->secret.len);
-	if (rc != 0) {
-		admin_reply_unsealed(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, rc);
-		return;
-	}
-	snprintf(what, sizeof what, "key for DNS %.200s%s", key->name,
-		sealed != NULL ? " set" : "removed");
-	admin_propose(admin, client, sealed != NULL ? sealed : &remove, &request->request_id, what);
-	if (sealed != NULL)
-		pxe__command__free_unpacked(sealed, NULL);
 }

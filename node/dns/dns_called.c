@@ -1,45 +1,9 @@
 #include "node/dns/dns_called.h"
 
-#include "node/dns/dns_plan.h"
+#include "proto/msg/msg_ip4.h"
 
-#include <ctype.h>
+#include <stdio.h>
 #include <string.h>
-
-/* Who has one of these is trusted by other machines. */
-static const char *const services[] = {"localhost", "wpad", "isatap"};
-
-/* How much of it stands before the domain. */
-static size_t without_domain(const char *text, const char *domain)
-{
-	size_t bytes = strlen(text), domain_bytes = strlen(domain);
-
-	if (domain_bytes > 0 && bytes > domain_bytes + 1 && text[bytes - domain_bytes - 1] == '.' &&
-		strcasecmp(text + bytes - domain_bytes, domain) == 0)
-		return bytes - domain_bytes - 1;
-	return bytes;
-}
-
-void dns_label(
-	const char *text, const char *domain, bool declared, char ret_label[DNS_LABEL_MAX + 1])
-{
-	size_t bytes = without_domain(text, domain), used = 0;
-
-	for (size_t i = 0; i < bytes && used < DNS_LABEL_MAX; i++) {
-		unsigned char c = (unsigned char)text[i];
-		if (c == '.' && !declared)
-			break; /* in a domain that is not ours to say */
-		if (isalnum(c) && c < 0x80)
-			ret_label[used++] = (char)tolower(c);
-		else if (used > 0 && ret_label[used - 1] != '-')
-			ret_label[used++] = '-';
-	}
-	while (used > 0 && ret_label[used - 1] == '-')
-		used--;
-	ret_label[used] = '\0';
-	for (size_t i = 0; i < sizeof services / sizeof services[0]; i++)
-		if (strcmp(ret_label, services[i]) == 0)
-			ret_label[0] = '\0';
-}
 
 /* Is the address its client's now? Also when the lease ran out and was promised for longer, and
  * while it is offered to the same client again. */
@@ -62,12 +26,33 @@ static uint32_t ttl_of(const Pxe__Settings *settings, const Pxe__Subnet *subnet)
 				       : ttl_s;
 }
 
+/* `text` is a host's name, or what a machine calls itself. */
+static void make_name(struct dns_called *called, const char *text, const char *stored_domain)
+{
+	bool declared = called->rank == DNS_DECLARED;
+	char domain[DHCP4_DOMAIN_BYTES];
+	bool is_valid = dns_label_domain(stored_domain, domain);
+
+	if (stored_domain[0] == '\0')
+		return;
+	dns_label(text, domain, declared, called->label);
+	if (called->label[0] == '\0') {
+		if (declared) {
+			snprintf(called->label, sizeof called->label, "%s", text);
+			called->denial = DNS_DENIED_SERVICE;
+		}
+	} else if (!is_valid || strlen(called->label) + strlen(domain) + 2 > sizeof called->name) {
+		called->denial = DNS_DENIED_DOMAIN;
+	} else {
+		stpcpy(stpcpy(stpcpy(called->name, called->label), "."), domain);
+	}
+}
+
 bool dns_called(const struct model *model, uint32_t ip, uint64_t now_ms, struct dns_called *ret)
 {
 	const Pxe__Settings *settings = model_settings(model);
 	const Pxe__Subnet *subnet = model_subnet_of(model, ip);
 	const Pxe__Host *host = model_host_of_ip(model, ip);
-	char label[DNS_LABEL_MAX + 1] = "";
 	const char *domain;
 	struct lease lease;
 	bool leased = model_lease_of_ip(model, ip, &lease);
@@ -82,23 +67,63 @@ bool dns_called(const struct model *model, uint32_t ip, uint64_t now_ms, struct 
 	else
 		leased = false;
 	if (host != NULL) {
-		dns_label(host->hostname[0] != '\0' ? host->hostname : host->name, domain, true,
-			label);
+		make_name(ret, host->hostname[0] != '\0' ? host->hostname : host->name, domain);
 	} else if (leased) {
-		dns_label(lease.hostname, domain, false, label);
 		ret->rank = lease.since_ms;
-		if (model_host(model, label) != NULL)
-			label[0] = '\0';
+		make_name(ret, lease.hostname, domain);
 	}
-	if (label[0] == '\0' || !dhcp4_domain_is_valid(domain) ||
-		strlen(label) + strlen(domain) + 2 > sizeof ret->name)
-		return true;
-	stpcpy(stpcpy(stpcpy(ret->name, label), "."), domain);
-	for (char *at = ret->name; *at != '\0'; at++)
-		*at = (char)tolower((unsigned char)*at);
-	if (ret->name[strlen(ret->name) - 1] == '.')
-		ret->name[strlen(ret->name) - 1] = '\0';
 	return true;
+}
+
+/* ---- names that an unknown client may not take */
+
+/* A node that has its own address from the cluster may use its own name. */
+static bool is_name_of_node(const struct model *model, uint32_t ip, const struct dns_called *called)
+{
+	const Pxe__Member *members[MODEL_MEMBERS_MAX];
+	size_t count = model_members(model, members, MODEL_MEMBERS_MAX);
+	char label[DNS_LABEL_MAX + 1], first[DNS_LABEL_MAX + 1];
+
+	for (size_t i = 0; i < count; i++) {
+		dns_label(members[i]->name, "", true, label);
+		dns_label(members[i]->name, "", false, first);
+		if ((strcmp(label, called->label) == 0 || strcmp(first, called->label) == 0) &&
+			msg_ip4_get(members[i]->serve_ip) != ip)
+			return true;
+	}
+	return false;
+}
+
+static void protect_names(struct dns_plan *plan, const struct model *model, uint32_t ip,
+	struct dns_called *called, uint32_t now_s)
+{
+	/* A host may be declared with or without the domain. */
+	if (dns_claims_have(&plan->claims, model, called->label) ||
+		dns_claims_have(&plan->claims, model, called->name))
+		called->denial = DNS_DENIED_HOST;
+	else if (is_name_of_node(model, ip, called))
+		called->denial = DNS_DENIED_NODE;
+	else
+		return;
+	if (!plan->filled) { /* an earlier release may have registered it */
+		dns_plan_recall(plan, called->name, 0, now_s);
+		dns_plan_recall(plan, NULL, ip, now_s);
+	}
+	called->name[0] = '\0';
+}
+
+/* ---- into the plan */
+
+/* While its domain cannot be used, a machine keeps the name that it had. */
+static void keep_name(const struct dns_address *address, struct dns_called *called)
+{
+	size_t bytes = strlen(called->label);
+
+	if (address != NULL && address->name != NULL &&
+		strncmp(address->name->text, called->label, bytes) == 0 &&
+		address->name->text[bytes] == '.' &&
+		(address->rank == DNS_DECLARED) == (called->rank == DNS_DECLARED))
+		snprintf(called->name, sizeof called->name, "%s", address->name->text);
 }
 
 /* Are both addresses leases of one machine, and is the first one its newer? */
@@ -136,7 +161,12 @@ void dns_look(struct dns_plan *plan, const struct model *model, uint32_t ip, uin
 	}
 	if (called.rank != DNS_DECLARED && is_over(plan, model, ip, now_ms))
 		called.name[0] = '\0';
+	if (called.denial == DNS_DENIED_DOMAIN)
+		keep_name(dns_plan_address(plan, ip), &called);
+	if (called.rank != DNS_DECLARED && called.name[0] != '\0')
+		protect_names(plan, model, ip, &called, now_s);
 	dns_plan_set(plan, ip, called.name, called.rank, called.ttl_s, now_s);
+	dns_plan_deny(plan, dns_plan_address(plan, ip), called.denial);
 	if (!dns_address_holds(dns_plan_address(plan, ip), &holder) && holder != ip &&
 		has_moved(model, ip, holder))
 		dns_plan_take(plan, ip, now_s);

@@ -1,37 +1,32 @@
 /* node/dns/dns_called.h: what an address is called in DNS, by the state of the cluster. Pure.
  *
  * By the host that is declared for the machine that has it, or that it is reserved for; else by what
- * the machine calls itself, unless a declared host has that name. The domain is the subnet's, else
- * the cluster's.
+ * the machine calls itself. The domain is the subnet's, else the cluster's.
  */
 #ifndef NODE_DNS_DNS_CALLED_H
 #define NODE_DNS_DNS_CALLED_H
 
-#include "proto/wire/dhcp4_domain.h"
+#include "node/dns/dns_label.h"
+#include "node/dns/dns_plan.h"
 #include "store/model/model.h"
 
 #define DNS_TTL_MIN_S 60
 #define DNS_TTL_MAX_S 3600
-#define DNS_LABEL_MAX 63
 
 struct dns_called {
 	char name[DHCP4_DOMAIN_BYTES]; /* in lower case; "": it has none */
-	uint64_t rank;                 /* as in dns_plan_set() */
-	uint32_t ttl_s;                /* a third of the lease: nobody remembers it for longer */
+	char label[DNS_LABEL_MAX + 1]; /* that it asks for, also if it is denied */
+	enum dns_denial denial;
+	uint64_t rank;  /* as in dns_plan_set() */
+	uint32_t ttl_s; /* a third of the lease: nobody remembers it for longer */
 };
 
 /* false: the state says nothing of the address. */
 bool dns_called(const struct model *model, uint32_t ip, uint64_t now_ms, struct dns_called *ret);
 
-/* What it is called goes into the plan. Of a lease that ended before the plan knew its name nothing is
- * removed: a plan is filled with the state as of its own time first, model_stamp_ms(). */
-struct dns_plan;
+/* What it is called goes into the plan, unless an unknown client asks for the name of a host or a
+ * node. Of a lease that ended before the plan knew its name nothing is removed:
+ * a plan is filled with the state as of its own time first, model_stamp_ms(). */
 void dns_look(struct dns_plan *plan, const struct model *model, uint32_t ip, uint64_t now_ms);
-
-/* One label of what a machine or a host is called: "Ann's PC" is "ann-s-pc", "n7.lab.example" in
- * the domain lab.example "n7". "": nothing is left, or it is a name by which other machines look for
- * services. */
-void dns_label(
-	const char *text, const char *domain, bool declared, char ret_label[DNS_LABEL_MAX + 1]);
 
 #endif

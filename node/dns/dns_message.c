@@ -1,75 +1,61 @@
 #include "node/dns/dns_message.h"
 
-#include "node/dns/dns_tsig.h"
-#include "proto/msg/msg_ip4.h"
+#include <string.h>
 
-static bool is_wanted(const struct dns_entry *entry)
+#define RECORD_HEAD_BYTES 12 /* besides the characters of the owner name */
+
+static size_t records_bytes(const struct dns_records *records, size_t head_bytes)
 {
-	uint32_t ips[DNS_SET_MAX], ttl_s;
+	size_t bytes = records->mark_count * (head_bytes + DNS_MARK_BYTES);
 
-	return entry->is_reverse ? dns_entry_value(entry, &ttl_s) != NULL
-				 : dns_entry_ips(entry, ips, &ttl_s) > 0;
+	for (size_t i = 0; i < records->value_count; i++)
+		bytes += head_bytes + records->value[i].bytes;
+	return bytes;
 }
 
-/* Nobody has the name, or it is marked as ours. */
-static void put_need(
-	struct dns_update *update, const struct dns_entry *entry, const uint8_t cluster_id[16])
+size_t dns_message_job_bytes(const struct dns_job *job)
 {
-	char text[DHCP4_DOMAIN_BYTES];
-	const char *name = dns_entry_name(entry, text);
-	uint8_t mark[DNS_MARK_BYTES], ip[4];
-	uint32_t ips[DNS_SET_MAX], ttl_s;
+	size_t head_bytes = strlen(job->owner) + RECORD_HEAD_BYTES;
 
-	dns_mark(cluster_id, name, mark);
-	if (dns_entry_is_doubtful(entry) && dns_entry_ips(entry, ips, &ttl_s) > 0) {
-		msg_ip4_put(ips[0], ip);
-		dns_need_record(update, name, DNS_TYPE_A, ip, sizeof ip);
-	}
-	if (entry->is_ours || !is_wanted(entry))
-		dns_need_record(update, name, DNS_TYPE_DHCID, mark, sizeof mark);
-	else
-		dns_need_unused(update, name);
+	return head_bytes + records_bytes(&job->found, head_bytes) +
+	       records_bytes(&job->wanted, head_bytes);
 }
 
-static void put_change(
-	struct dns_update *update, const struct dns_entry *entry, const uint8_t cluster_id[16])
+static void put_prerequisites(struct dns_update *update, const struct dns_job *job)
 {
-	char text[DHCP4_DOMAIN_BYTES];
-	const char *name = dns_entry_name(entry, text);
-	uint32_t ips[DNS_SET_MAX], ttl_s = 0;
-	uint8_t mark[DNS_MARK_BYTES], ip[4];
-	bool wanted = is_wanted(entry);
-
-	if (entry->is_ours || !wanted)
-		dns_remove(update, name, entry->is_reverse ? DNS_TYPE_PTR : DNS_TYPE_A);
-	if (!wanted) {
-		dns_remove(update, name, DNS_TYPE_DHCID);
-		return;
-	}
-	if (entry->is_reverse) {
-		const char *value = dns_entry_value(entry, &ttl_s);
-		dns_add_name(update, name, DNS_TYPE_PTR, ttl_s, value);
-	} else {
-		size_t count = dns_entry_ips(entry, ips, &ttl_s);
-		for (size_t i = 0; i < count; i++) {
-			msg_ip4_put(ips[i], ip);
-			dns_add(update, name, DNS_TYPE_A, ttl_s, ip, sizeof ip);
-		}
-	}
-	dns_mark(cluster_id, name, mark);
-	if (!entry->is_ours)
-		dns_add(update, name, DNS_TYPE_DHCID, ttl_s, mark, sizeof mark);
+	if (job->found.mark_count == 0)
+		dns_need_unused(update, job->owner);
+	for (size_t i = 0; i < job->found.mark_count; i++)
+		dns_need_record(update, job->owner, DNS_TYPE_DHCID, job->found.mark[i].data,
+			DNS_MARK_BYTES);
 }
 
-size_t dns_message_build(const struct dns_batch *batch, const uint8_t cluster_id[16],
-	uint16_t number, uint8_t *data, size_t capacity)
+static void put_changes(struct dns_update *update, const struct dns_job *job)
+{
+	const struct dns_records *found = &job->found, *wanted = &job->wanted;
+	enum dns_type type = dns_records_type(job->entry);
+
+	for (size_t i = 0; i < found->value_count; i++)
+		dns_remove_record(update, job->owner, type, &found->value[i]);
+	if (found->mark_count > 0)
+		dns_remove(update, job->owner, DNS_TYPE_DHCID);
+	for (size_t i = 0; i < wanted->value_count; i++)
+		dns_add(update, job->owner, type, wanted->ttl_s, wanted->value[i].data,
+			wanted->value[i].bytes);
+	for (size_t i = 0; i < wanted->mark_count; i++)
+		dns_add(update, job->owner, DNS_TYPE_DHCID, wanted->ttl_s, wanted->mark[i].data,
+			DNS_MARK_BYTES);
+}
+
+size_t dns_message_build(const struct dns_job *const *jobs, size_t count, uint16_t id,
+	uint8_t *data, size_t capacity)
 {
 	struct dns_update update;
 
-	dns_update_begin(&update, number, batch->zone, data, capacity);
-	for (size_t i = 0; i < batch->count; i++)
-		put_need(&update, batch->entry[i], cluster_id);
-	for (size_t i = 0; i < batch->count; i++)
-		put_change(&update, batch->entry[i], cluster_id);
+	dns_update_begin(&update, id, jobs[0]->outcome.zone, data, capacity);
+	for (size_t i = 0; i < count; i++)
+		put_prerequisites(&update, jobs[i]);
+	for (size_t i = 0; i < count; i++)
+		put_changes(&update, jobs[i]);
 	return dns_update_end(&update);
 }

@@ -1,13 +1,20 @@
-/* node/dns/dns_message.h: entries of the plan as a message to the name server. Pure. */
+/* node/dns/dns_message.h: the updates of several jobs as one message. Pure.
+ *
+ * As in RFC 4703, a name is added only if it is not in use, and changed only if it has the cluster's
+ * marks. Records are deleted one by one, never as a set, so that those of other writers stay.
+ */
 #ifndef NODE_DNS_DNS_MESSAGE_H
 #define NODE_DNS_DNS_MESSAGE_H
 
-#include "node/dns/dns_plan.h"
-#include "proto/wire/dns.h"
+#include "node/dns/dns_job.h"
 
-/* Of a batch that dns_plan_next() gave; `id`: the cluster's, 16 bytes (dns_mark()). Its bytes; 0:
- * there is no room. */
-size_t dns_message_build(const struct dns_batch *batch, const uint8_t cluster_id[16],
-	uint16_t number, uint8_t *data, size_t capacity);
+/* Of all jobs in one message; the rest is for its header, zone and signature. */
+#define DNS_JOBS_BYTES_MAX 60000
+
+/* An upper bound of what the job adds to a message; below DNS_JOBS_BYTES_MAX. */
+size_t dns_message_job_bytes(const struct dns_job *job);
+/* The jobs are at DNS_STEP_UPDATE, all in one zone. Returns the size; 0: there is no room. */
+size_t dns_message_build(const struct dns_job *const *jobs, size_t count, uint16_t id,
+	uint8_t *data, size_t capacity);
 
 #endif

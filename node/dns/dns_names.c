@@ -2,7 +2,6 @@
 #include "node/dns/dns_plan_impl.h"
 
 #include <assert.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -195,8 +194,8 @@ void dns_plan_touch(struct dns_plan *plan, struct dns_entry *entry, uint32_t now
 
 	entry->asked_s = now_s;
 	entry->refused_s = 0;
-	entry->failures = 0;
-	entry->not_ours = entry->not_free = false;
+	entry->term = 0;
+	dns_plan_set_fault(plan, entry, DNS_FAULT_NONE);
 	entry->maybe = entry->maybe || wanted;
 	if (entry->list == DNS_UNDER_WAY) {
 		entry->changed = true;
@@ -274,7 +273,6 @@ static void leave(struct dns_plan *plan, struct dns_address *address, uint32_t n
 	if (name->is_doubtful)
 		touch_unknown(plan, address, now_s);
 	if (name->holder == address) {
-		name->asked = 0;
 		name->holder = name->order.first;
 		if (name->holder != NULL)
 			dns_plan_touch(plan, &name->holder->entry, now_s);
@@ -353,6 +351,30 @@ void dns_plan_set(struct dns_plan *plan, uint32_t ip, const char *name, uint64_t
 	set(plan, address, name != NULL && name[0] != '\0' ? name : NULL, rank, ttl_s, now_s);
 }
 
+void dns_plan_deny(struct dns_plan *plan, struct dns_address *address, enum dns_denial denial)
+{
+	if (address->denial == DNS_DENIED_DOMAIN)
+		plan->bad_domains--;
+	address->denial = (uint8_t)denial;
+	if (denial == DNS_DENIED_DOMAIN)
+		plan->bad_domains++;
+}
+
+void dns_plan_resolve(struct dns_plan *plan, struct dns_entry *entry, const uint32_t *ips,
+	size_t count, uint32_t now_s)
+{
+	struct dns_name *name = dns_plan_as_name(entry);
+
+	name->is_doubtful = false;
+	name->holder = name->order.first;
+	for (size_t i = count; i-- > 0;) {
+		struct dns_address *address = dns_plan_address(plan, ips[i]);
+		if (address != NULL && address->name == name)
+			name->holder = address;
+	}
+	dns_plan_touch(plan, &name->holder->entry, now_s);
+}
+
 void dns_plan_take(struct dns_plan *plan, uint32_t ip, uint32_t now_s)
 {
 	struct dns_address *address = dns_plan_address(plan, ip), *holder;
@@ -380,6 +402,7 @@ void dns_plan_drop(struct dns_plan *plan, uint32_t ip, uint32_t now_s)
 		return;
 	address->known = true; /* it stays until all is done */
 	set(plan, address, NULL, 0, 0, now_s);
+	dns_plan_deny(plan, address, DNS_DENIED_NONE);
 	address->known = false;
 	(void)dns_plan_free_unused(plan, &address->entry);
 }
@@ -393,64 +416,11 @@ void dns_plan_recall(struct dns_plan *plan, const char *name, uint32_t ip, uint3
 	dns_plan_touch(plan, entry, now_s);
 }
 
-/* ---- where it is in DNS */
-
-bool dns_entry_is_doubtful(const struct dns_entry *entry)
-{
-	return !entry->is_reverse && dns_plan_as_name(entry)->is_doubtful &&
-	       dns_plan_as_name(entry)->holder != NULL;
-}
-
-const char *dns_entry_name(const struct dns_entry *entry, char ret_text[DHCP4_DOMAIN_BYTES])
-{
-	uint32_t ip;
-
-	if (!entry->is_reverse)
-		return dns_plan_as_name(entry)->text;
-	ip = dns_plan_as_address(entry)->ip;
-	snprintf(ret_text, DHCP4_DOMAIN_BYTES, "%u.%u.%u.%u." DNS_REVERSE_ZONE, ip & 0xff,
-		ip >> 8 & 0xff, ip >> 16 & 0xff, ip >> 24);
-	return ret_text;
-}
-
-struct dns_address *dns_plan_next_holder(
-	const struct dns_name *name, const struct dns_address *address)
-{
-	if (name->last_declared == NULL)
-		return address == NULL ? name->holder : NULL;
-	return address == NULL                  ? name->first
-	       : address == name->last_declared ? NULL
-						: address->next;
-}
-
-size_t dns_entry_ips(
-	const struct dns_entry *entry, uint32_t ret_ips[DNS_SET_MAX], uint32_t *ret_ttl_s)
-{
-	const struct dns_name *name = dns_plan_as_name(entry);
-	const struct dns_address *address = NULL;
-	size_t count = 0;
-
-	*ret_ttl_s = UINT32_MAX;
-	while (count < DNS_SET_MAX && (address = dns_plan_next_holder(name, address)) != NULL) {
-		ret_ips[count++] = address->ip;
-		*ret_ttl_s = address->ttl_s < *ret_ttl_s ? address->ttl_s : *ret_ttl_s;
-	}
-	return count;
-}
-
-const char *dns_entry_value(const struct dns_entry *entry, uint32_t *ret_ttl_s)
-{
-	const struct dns_address *address = dns_plan_as_address(entry);
-
-	*ret_ttl_s = address->ttl_s;
-	return dns_plan_is_wanted(entry) ? address->name->text : NULL;
-}
-
 /* ---- */
 
 void dns_plan_init(struct dns_plan *plan)
 {
-	*plan = (struct dns_plan){.gone = 0};
+	*plan = (struct dns_plan){.term = 1};
 }
 
 void dns_plan_fini(struct dns_plan *plan)
@@ -462,9 +432,10 @@ void dns_plan_fini(struct dns_plan *plan)
 			free(entry);
 		}
 	}
-	for (size_t i = 0; i < plan->parents.node_end; i++) /* unused nodes have no item */
-		free(plan->parents.nodes[i].item);
+	for (size_t i = 0; i < plan->zones.node_end; i++) /* unused nodes have no item */
+		free(plan->zones.nodes[i].item);
 	table_fini(&plan->addresses);
 	table_fini(&plan->names);
-	table_fini(&plan->parents);
+	table_fini(&plan->zones);
+	dns_claims_fini(&plan->claims);
 }

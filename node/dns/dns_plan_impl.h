@@ -23,6 +23,9 @@ void dns_plan_move(
 	struct dns_plan *plan, struct dns_entry *entry, enum dns_list list, uint32_t now_s);
 void dns_plan_put_first(struct dns_plan *plan, struct dns_entry *entry, enum dns_list list);
 
+/* Keeps plan->faults up to date. */
+void dns_plan_set_fault(struct dns_plan *plan, struct dns_entry *entry, enum dns_fault fault);
+
 /* Is anything to be there? */
 bool dns_plan_is_wanted(const struct dns_entry *entry);
 /* What is to be there changed. The entry may be freed. */

@@ -1,41 +1,31 @@
 #include "node/dns/dns_service.h"
 
 #include "node/dns/dns_called.h"
+#include "node/dns/dns_exchange.h"
 #include "node/dns/dns_link.h"
 #include "node/dns/dns_memory.h"
-#include "node/dns/dns_message.h"
 #include "node/images/plan.h"
 #include "node/log/log.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/wire/text.h"
 #include "store/model/record.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
-#define TICK_MS     100
-#define SLICE       2000 /* addresses looked at in a turn: some milliseconds */
-#define CHANGED_MAX (1u << 20)
-#define FLIGHTS     8
-#define ANSWER_MS   10000
-#define IDLE_MS     5000  /* servers close connections that are idle for longer */
-#define KEY_MS      30000 /* until a refused key is tried again */
-#define TOLD_MS     3000  /* a shorter trouble is none */
+#define TICK_MS      100
+#define SLICE        2000 /* addresses looked at in a turn: some milliseconds */
+#define CHANGED_MAX  (1u << 20)
+#define CHECKS_PER_S 100 /* addresses that requests may have compared, on average */
+#define ANSWER_MS    10000
+#define IDLE_MS      5000  /* servers close connections that are idle for longer */
+#define KEY_MS       30000 /* until a refused key is tried again */
+#define TOLD_MS      3000  /* a shorter trouble is none */
 /* A follower may see a change so much earlier than the leader. */
 #define SETTLE_MS 10000
-
-/* A message that waits for its answer. */
-struct flight {
-	bool used;
-	uint16_t number;
-	uint64_t sent_ms;
-	struct dns_batch batch;
-	struct dns_signature signature;
-};
 
 struct dns_service {
 	struct dns_service_config config;
@@ -54,14 +44,13 @@ struct dns_service {
 	size_t scan_at;
 
 	struct dns_link *link;
-	bool link_down;
-	struct flight flight[FLIGHTS];
-	unsigned in_flight;
-	uint16_t number;
+	struct dns_exchange exchange;
 	uint64_t used_ms, heard_ms, pause_until_ms;
 	unsigned failures;
 	struct dns_key key;
 	bool has_key, key_due; /* it may be another one now */
+	bool key_is_known;     /* the server has signed a response with it */
+	bool key_is_refused;   /* by the response to the last update */
 	char problem[400];
 	uint64_t problem_ms;        /* loop's clock */
 	uint64_t from_ms, until_ms; /* cluster time: what is told to the others */
@@ -173,7 +162,8 @@ void dns_service_on_record(struct dns_service *service, const uint8_t *key, size
 			msg_ip4_get((ProtobufCBinaryData){4, (uint8_t *)(uintptr_t)(key + 1)}));
 	} else if (key[0] == RECORD_SECRET || key[0] == RECORD_VAULT) {
 		service->key_due = true;
-	} else if (key[0] == RECORD_HOST || key[0] == RECORD_SUBNET || key[0] == RECORD_SETTINGS) {
+	} else if (key[0] == RECORD_HOST || key[0] == RECORD_SUBNET || key[0] == RECORD_SETTINGS ||
+		   key[0] == RECORD_MEMBER) {
 		service->scan_due = true;
 	}
 }
@@ -209,13 +199,7 @@ static void hang_up(struct dns_service *service)
 	if (service->link != NULL)
 		dns_link_close(service->link);
 	service->link = NULL;
-	service->link_down = false;
-	for (size_t i = 0; i < FLIGHTS; i++) {
-		if (service->flight[i].used)
-			dns_plan_lost(&service->plan, &service->flight[i].batch);
-		service->flight[i].used = false;
-	}
-	service->in_flight = 0;
+	dns_exchange_abort(&service->exchange);
 }
 
 static void lose(struct dns_service *service, const char *why)
@@ -234,7 +218,7 @@ static void on_down(void *ctx, const char *why)
 {
 	struct dns_service *service = ctx;
 
-	if (service->in_flight == 0)
+	if (service->exchange.open_count == 0)
 		hang_up(service); /* idle */
 	else
 		lose(service, why);
@@ -247,12 +231,7 @@ static void distrust(
 	char text[400], apart[TEXT_DURATION_BYTES];
 	int64_t ahead_s = (int64_t)answer->tsig.server_s - (int64_t)time(NULL);
 
-	if (verdict == DNS_BADKEY) {
-		snprintf(text, sizeof text,
-			"it does not know the key '%.100s' with %s (BADKEY): put the key into its "
-			"configuration, or set the one that it has: pxectl dns key set FILE",
-			service->key.name, service->key.algorithm);
-	} else if (verdict == DNS_BADTIME && answer->tsig.server_s != 0) {
+	if (verdict == DNS_BADTIME && answer->tsig.server_s != 0) {
 		text_duration_short((uint64_t)(ahead_s < 0 ? -ahead_s : ahead_s) * 1000, apart);
 		snprintf(text, sizeof text,
 			"its clock is %s %s this node's (BADTIME): synchronise both (NTP)", apart,
@@ -271,38 +250,67 @@ static void distrust(
 	set_problem(service, KEY_MS, text);
 }
 
+static void report_unknown_key(struct dns_service *service)
+{
+	char text[400];
+
+	snprintf(text, sizeof text,
+		"it does not know the key '%.100s' with %s (BADKEY): put the key into its "
+		"configuration, or set the one that it has: pxectl dns key set FILE",
+		service->key.name, service->key.algorithm);
+	set_problem(service, 0, text);
+}
+
 static void send_more(struct dns_service *service);
+
+/* DNS_NOERROR: the response counts, with the rcode that it has afterwards. */
+static enum dns_rcode authenticate(struct dns_service *service, const uint8_t *data, size_t size,
+	struct dns_answer *answer, const struct dns_request *request)
+{
+	enum dns_rcode verdict = dns_tsig_check(
+		&service->key, (uint64_t)time(NULL), data, size, answer, &request->signature);
+
+	if (verdict == DNS_NOERROR)
+		service->key_is_known = true;
+	/* Knot does not sign its refusal of a query for a zone that it does not have. */
+	if (!answer->has_tsig && answer->rcode != DNS_NOERROR && answer->rcode != DNS_NXDOMAIN)
+		return DNS_NOERROR;
+	/* Knot also reports BADKEY when its ACL denies one name or zone, so other names go on. */
+	if (verdict == DNS_BADKEY) {
+		answer->rcode = DNS_BADKEY;
+		return DNS_NOERROR;
+	}
+	return verdict;
+}
 
 static void on_message(void *ctx, const uint8_t *data, size_t size)
 {
 	struct dns_service *service = ctx;
+	enum dns_rcode verdict = DNS_NOERROR;
+	struct dns_request *request;
 	struct dns_answer answer;
-	struct flight *flight = service->flight;
-	enum dns_rcode verdict;
 
 	if (!dns_answer_parse(data, size, &answer)) {
 		lose(service, "its answer makes no sense");
 		return;
 	}
-	while (flight < service->flight + FLIGHTS && !(flight->used && flight->number == answer.id))
-		flight++;
-	if (flight == service->flight + FLIGHTS)
+	request = dns_exchange_find(&service->exchange, answer.id);
+	if (request == NULL)
 		return;
-	verdict = service->has_key ? dns_tsig_check(&service->key, (uint64_t)time(NULL), data, size,
-					     &answer, &flight->signature)
-				   : DNS_NOERROR;
-	/* Some refuse without a signature. */
-	if (verdict == DNS_BADSIG && !answer.has_tsig && answer.rcode != DNS_NOERROR)
-		verdict = DNS_NOERROR;
+	if (service->has_key && !request->is_unsigned)
+		verdict = authenticate(service, data, size, &answer, request);
 	if (verdict != DNS_NOERROR) {
 		distrust(service, verdict, &answer);
 		return;
 	}
-	clear_problem(service);
+	if (request->is_update)
+		service->key_is_refused = answer.rcode == DNS_BADKEY;
 	service->heard_ms = uv_now(service->config.loop);
-	flight->used = false;
-	service->in_flight--;
-	dns_plan_answer(&service->plan, &flight->batch, answer.rcode, now_s(service));
+	dns_exchange_answer(&service->exchange, request, &answer, now_s(service));
+	if (service->key_is_refused && !service->key_is_known && service->plan.faults > 0)
+		report_unknown_key(service);
+	else
+		clear_problem(service);
 	send_more(service);
 }
 
@@ -322,7 +330,7 @@ static void take_new_key(struct dns_service *service)
 {
 	if (!service->key_due)
 		return;
-	service->key_due = false;
+	service->key_due = service->key_is_known = service->key_is_refused = false;
 	hang_up(service);
 	service->pause_until_ms = 0;
 	dns_plan_retry(&service->plan, now_s(service));
@@ -348,40 +356,30 @@ static bool connect_link(struct dns_service *service)
 	return rc == 0;
 }
 
-static void send_batch(struct dns_service *service, struct flight *flight)
+static void send_request(struct dns_service *service, struct dns_request *request, size_t size)
 {
-	const Pxe__Settings *settings = model_settings(model_of(service));
-	size_t size;
-
-	flight->number = service->number++;
-	flight->sent_ms = service->used_ms = uv_now(service->config.loop);
-	flight->used = true;
-	service->in_flight++;
-	size = dns_message_build(&flight->batch, settings->cluster_id.data, flight->number,
-		service->data, sizeof service->data - DNS_TSIG_BYTES);
-	assert(size > 0); /* dns_plan_next() sees to that */
-	if (service->has_key)
+	request->sent_ms = service->used_ms = uv_now(service->config.loop);
+	if (service->has_key && !request->is_unsigned)
 		size = dns_tsig_sign(&service->key, (uint64_t)time(NULL), service->data, size,
-			sizeof service->data, &flight->signature);
+			sizeof service->data, &request->signature);
 	if (size > 0)
 		dns_link_send(service->link, service->data, size);
 }
 
 static void send_more(struct dns_service *service)
 {
+	struct dns_request *request;
+	size_t size;
+
 	if (uv_now(service->config.loop) < service->pause_until_ms)
 		return;
-	for (size_t i = 0; i < FLIGHTS; i++) {
-		struct flight *flight = &service->flight[i];
-		if (flight->used)
-			continue;
-		if (!dns_plan_next(&service->plan, now_s(service), &flight->batch))
-			return;
+	while ((request = dns_exchange_next(
+			&service->exchange, now_s(service), service->data, &size)) != NULL) {
 		if (!connect_link(service)) {
-			dns_plan_lost(&service->plan, &flight->batch);
+			dns_exchange_abort(&service->exchange);
 			return;
 		}
-		send_batch(service, flight);
+		send_request(service, request, size);
 	}
 }
 
@@ -391,19 +389,17 @@ static void watch_link(struct dns_service *service)
 
 	if (service->link == NULL)
 		return;
-	if (service->in_flight == 0 && now_ms - service->used_ms >= IDLE_MS)
+	if (service->exchange.open_count == 0 && now_ms - service->used_ms >= IDLE_MS)
 		hang_up(service);
-	for (size_t i = 0; i < FLIGHTS; i++) {
-		struct flight *flight = &service->flight[i];
-		if (!flight->used || now_ms - flight->sent_ms < ANSWER_MS)
+	for (size_t i = 0; i < DNS_JOBS_MAX; i++) {
+		struct dns_request *request = &service->exchange.request[i];
+		if (!request->is_open || now_ms - request->sent_ms < ANSWER_MS)
 			continue;
-		if (service->heard_ms <= flight->sent_ms) {
+		if (service->heard_ms <= request->sent_ms) {
 			lose(service, "no answer within 10 s");
 			return;
 		}
-		flight->used = false;
-		service->in_flight--;
-		dns_plan_silent(&service->plan, &flight->batch, now_s(service));
+		dns_exchange_answer(&service->exchange, request, NULL, now_s(service));
 	}
 }
 
@@ -447,11 +443,32 @@ void dns_service_tell(const struct dns_service *service, Pxe__PeerStatus *status
 		return;
 	status->dns_from_ms = service->from_ms;
 	status->dns_until_ms = service->until_ms;
-	status->dns_trouble = service->troubled || service->plan.list[DNS_WRONG].count > 0 ||
-			      service->plan.list[DNS_FOREIGN].count > 0;
+	status->dns_trouble =
+		service->troubled || service->plan.faults > 0 || service->plan.bad_domains > 0;
 }
 
 /* ---- as the settings say */
+
+static bool has_subnet_of(const void *ctx, uint32_t ip)
+{
+	return model_subnet_of(model_of(ctx), ip) != NULL;
+}
+
+/* When the upgrade is finished, all names get record marks. */
+static void follow_level(struct dns_service *service)
+{
+	const struct model *model = model_of(service);
+	struct dns_cluster *cluster = &service->exchange.cluster;
+	bool record_marks = state_level_is(model, STATE_LEVEL_DNS_MARKS);
+
+	if (service->leads && record_marks != cluster->record_marks) {
+		hang_up(service);
+		dns_plan_check(&service->plan, now_s(service));
+	}
+	*cluster = (struct dns_cluster){
+		.record_marks = record_marks, .ctx = service, .has_subnet_of = has_subnet_of};
+	memcpy(cluster->id, model_settings(model)->cluster_id.data, sizeof cluster->id);
+}
 
 static void turn_off(struct dns_service *service)
 {
@@ -461,7 +478,7 @@ static void turn_off(struct dns_service *service)
 	dns_plan_init(&service->plan);
 	service->changed_count = 0;
 	service->list_due = service->lists = service->scan_due = service->leads = false;
-	service->has_time = false;
+	service->has_time = service->key_is_known = service->key_is_refused = false;
 	service->scan_at = SIZE_MAX;
 }
 
@@ -507,6 +524,7 @@ static void on_tick(uv_timer_t *timer)
 	take_time(service, &view);
 	if (!service->has_time)
 		return;
+	follow_level(service);
 	change_role(service, view.is_leader && !view.diverged);
 	if (!service->leads)
 		follow_leader(service, &view);
@@ -531,8 +549,8 @@ int dns_service_open(const struct dns_service_config *config, struct dns_service
 		return -ENOMEM;
 	service->config = *config;
 	service->scan_at = SIZE_MAX;
-	service->number = (uint16_t)uv_hrtime();
 	dns_plan_init(&service->plan);
+	dns_exchange_init(&service->exchange, &service->plan, (uint16_t)uv_hrtime());
 	service->memory = dns_memory_new(config->loop, config->directory);
 	rc = service->memory == NULL ? -ENOMEM : uv_timer_init(config->loop, &service->tick);
 	if (rc != 0) {
@@ -546,6 +564,16 @@ int dns_service_open(const struct dns_service_config *config, struct dns_service
 	return 0;
 }
 
+void dns_service_check(struct dns_service *service)
+{
+	struct dns_plan *plan = &service->plan;
+
+	follow_settings(service);
+	if (service->leads &&
+		now_s(service) >= plan->check_s + plan->addresses.count / CHECKS_PER_S)
+		dns_plan_check(plan, now_s(service));
+}
+
 void dns_service_get_report(const struct dns_service *service, struct dns_report *ret_report)
 {
 	uint64_t since_ms = uv_now(service->config.loop) - service->problem_ms;
@@ -553,6 +581,7 @@ void dns_service_get_report(const struct dns_service *service, struct dns_report
 	*ret_report = (struct dns_report){.server_ip = service->server_ip,
 		.leads = service->leads,
 		.has_key = service->has_key,
+		.is_behind = !is_up_to_date(service) || service->key_due,
 		.plan = &service->plan};
 	if (service->has_key)
 		snprintf(ret_report->key, sizeof ret_report->key, "%s", service->key.name);

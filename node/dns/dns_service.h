@@ -1,7 +1,7 @@
 /* node/dns/dns_service.h: names of leases and hosts go to the site's name server, by whichever node
  * leads (RFC 2136, signed as RFC 8945 says).
  *
- *   state -> dns_called() -> dns_plan -> dns_message -> dns_tsig -> dns_link -> name server
+ *   state -> dns_called() -> dns_plan -> dns_exchange -> dns_tsig -> dns_link -> name server
  *
  * Off unless the cluster's settings name a server. Every node follows the state; the leader sends, a
  * few messages at a time, and tells the others up to when all is done (dns_plan.h). Nothing of this
@@ -36,9 +36,14 @@ void dns_service_on_record(struct dns_service *service, const uint8_t *key, size
 /* For PeerStatus: dns_from_ms, dns_until_ms and dns_trouble. */
 void dns_service_tell(const struct dns_service *service, Pxe__PeerStatus *status);
 
+/* On the leader: compare all names with the name server again. A large site is compared less often
+ * than that is requested. */
+void dns_service_check(struct dns_service *service);
+
 struct dns_report {
 	uint32_t server_ip; /* 0: off */
 	bool leads;         /* else only the leader knows the rest */
+	bool is_behind;     /* the plan does not have the latest changes of the state yet */
 	bool has_key;
 	char key[DHCP4_DOMAIN_BYTES];
 	char problem[400];   /* why nothing can be told to the server, and what to do; "" nothing */

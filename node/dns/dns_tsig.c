@@ -5,8 +5,7 @@
 #include <gnutls/crypto.h>
 #include <string.h>
 
-#define COUNT_AT     10 /* of additional records, in the header */
-#define DIGEST_BYTES 32
+#define COUNT_AT 10 /* of additional records, in the header */
 
 static const struct {
 	const char *name;
@@ -166,22 +165,4 @@ enum dns_rcode dns_tsig_check(const struct dns_key *key, uint64_t now_s, const u
 		return DNS_BADTIME;
 	apart = tsig->signed_s > now_s ? tsig->signed_s - now_s : now_s - tsig->signed_s;
 	return apart > tsig->fudge_s ? DNS_BADTIME : DNS_NOERROR;
-}
-
-/* ---- whose a name is */
-
-void dns_mark(const uint8_t id[16], const char *name, uint8_t ret_mark[DNS_MARK_BYTES])
-{
-	static const uint8_t head[] = {0, 1, 1}; /* a client identifier, by SHA-256 */
-	uint8_t data[16 + DHCP4_DOMAIN_BYTES + 2];
-	struct cursor_writer writer;
-
-	_Static_assert(DNS_MARK_BYTES == sizeof head + DIGEST_BYTES, "RFC 4701");
-	cursor_writer_init(&writer, data, sizeof data);
-	cursor_put_bytes(&writer, id, 16);
-	put_lower(&writer, name);
-	assert(!writer.failed);
-	memcpy(ret_mark, head, sizeof head);
-	if (gnutls_hash_fast(GNUTLS_DIG_SHA256, data, writer.size, ret_mark + sizeof head) != 0)
-		memset(ret_mark + sizeof head, 0, DIGEST_BYTES);
 }

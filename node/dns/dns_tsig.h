@@ -9,7 +9,6 @@
 #define DNS_SECRET_MAX 128
 #define DNS_TSIG_BYTES 640 /* that a signature adds, at most */
 #define DNS_FUDGE_S    300
-#define DNS_MARK_BYTES 35
 #define DNS_ALGORITHMS "hmac-sha256, hmac-sha512, hmac-sha384, hmac-sha224 or hmac-sha1"
 
 struct dns_key {
@@ -35,9 +34,5 @@ size_t dns_tsig_sign(const struct dns_key *key, uint64_t now_s, uint8_t *data, s
  * §5.3.2), and given back as well. */
 enum dns_rcode dns_tsig_check(const struct dns_key *key, uint64_t now_s, const uint8_t *data,
 	size_t size, const struct dns_answer *answer, const struct dns_signature *request);
-
-/* The DHCID record (RFC 4701) by which this cluster, `id` of 16 bytes, knows a name to be its own:
- * no other server of addresses makes the same one, and each leaves names with another's alone. */
-void dns_mark(const uint8_t id[16], const char *name, uint8_t ret_mark[DNS_MARK_BYTES]);
 
 #endif

@@ -13,6 +13,8 @@
 #define RULE_VAR_LINE_MAX     1024 /* bytes, before RULE_LEVEL_QUOTING */
 #define RULE_DOMAIN_MAX       253
 #define RULE_REMOTE_FILE_MAX  254 /* bytes: with its NUL it fills option 67 */
+#define RULE_LABEL_MAX        63
+#define RULE_LEVEL_LABELS     3 /* from this level on, each label of a domain is checked */
 #define RULE_OPTIONS_MAX      64
 #define RULE_OPTION_BYTES_MAX 1024 /* a value: it goes in pieces (RFC 3396) */
 
@@ -121,6 +123,28 @@ bool rule_owner(struct rule *rule, const char *owner)
 	return rule_text(rule, "owner", owner, RULE_NAME_MAX, false);
 }
 
+/* RFC 1035 §2.3.1 and §3.1; one dot at the end is allowed. */
+static bool rule_labels(struct rule *rule, const char *what, const char *domain)
+{
+	while (*domain != '\0') {
+		size_t bytes = strcspn(domain, ".");
+		if (bytes == 0)
+			return rule_refuse(rule,
+				"the domain of %s has an empty label: remove the leading or doubled dot",
+				what);
+		if (bytes > RULE_LABEL_MAX)
+			return rule_refuse(rule,
+				"the domain of %s has a label of %zu characters: use at most %d",
+				what, bytes, RULE_LABEL_MAX);
+		if (domain[0] == '-' || domain[bytes - 1] == '-')
+			return rule_refuse(rule,
+				"the domain of %s has the label '%.*s': do not begin or end it with '-'",
+				what, (int)bytes, domain);
+		domain += domain[bytes] == '.' ? bytes + 1 : bytes;
+	}
+	return true;
+}
+
 bool rule_domain(struct rule *rule, const char *what, const char *domain)
 {
 	size_t bytes = strlen(domain);
@@ -128,7 +152,8 @@ bool rule_domain(struct rule *rule, const char *what, const char *domain)
 		strspn(domain,
 			"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.") ==
 			bytes)
-		return true;
+		return (rule->level != 0 && rule->level < RULE_LEVEL_LABELS) ||
+		       rule_labels(rule, what, domain);
 	return rule_refuse(rule, "the domain of %s is not a domain name", what);
 }
 

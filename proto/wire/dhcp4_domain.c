@@ -103,8 +103,8 @@ void dhcp4_domain_put_compressed(struct cursor_writer *writer, const char *name)
 }
 
 /* Append the label of `length` bytes, with a dot before it if it is not the first. */
-static bool add_label(
-	char name[DHCP4_DOMAIN_BYTES], size_t *length, const uint8_t *label, size_t label_bytes)
+static bool add_label(char name[DHCP4_DOMAIN_BYTES], size_t *length, const uint8_t *label,
+	size_t label_bytes, bool (*is_allowed)(char c))
 {
 	size_t dot = *length > 0 ? 1 : 0;
 	if (*length + dot + label_bytes >= DHCP4_DOMAIN_BYTES)
@@ -112,15 +112,15 @@ static bool add_label(
 	if (dot == 1)
 		name[(*length)++] = '.';
 	for (size_t i = 0; i < label_bytes; i++) {
-		if (!is_name_byte((char)label[i]))
+		if (!is_allowed((char)label[i]))
 			return false;
 		name[(*length)++] = (char)label[i];
 	}
 	return true;
 }
 
-bool dhcp4_domain_take(
-	const uint8_t *data, size_t size, size_t *at, char ret_name[DHCP4_DOMAIN_BYTES])
+bool dhcp4_domain_take_of(const uint8_t *data, size_t size, size_t *at, bool (*is_allowed)(char c),
+	char ret_name[DHCP4_DOMAIN_BYTES])
 {
 	char name[DHCP4_DOMAIN_BYTES];
 	size_t length = 0, walk = *at, start = *at, end = 0; /* end 0: no pointer followed yet */
@@ -141,7 +141,7 @@ bool dhcp4_domain_take(
 			continue;
 		}
 		if (first > LABEL_MAX || first > size - walk - 1 ||
-			!add_label(name, &length, data + walk + 1, first))
+			!add_label(name, &length, data + walk + 1, first, is_allowed))
 			return false;
 		walk += 1u + first;
 	}
@@ -151,4 +151,10 @@ bool dhcp4_domain_take(
 	memcpy(ret_name, name, length + 1);
 	*at = end == 0 ? walk + 1 : end;
 	return true;
+}
+
+bool dhcp4_domain_take(
+	const uint8_t *data, size_t size, size_t *at, char ret_name[DHCP4_DOMAIN_BYTES])
+{
+	return dhcp4_domain_take_of(data, size, at, is_name_byte, ret_name);
 }

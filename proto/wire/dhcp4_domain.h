@@ -31,5 +31,8 @@ void dhcp4_domain_put_compressed(struct cursor_writer *writer, const char *name)
  * truncated, a bad pointer, too long, or not a name as above. The text has no dot at its end. */
 bool dhcp4_domain_take(
 	const uint8_t *data, size_t size, size_t *at, char ret_name[DHCP4_DOMAIN_BYTES]);
+/* The same for a name whose labels have the characters that `is_allowed` accepts. */
+bool dhcp4_domain_take_of(const uint8_t *data, size_t size, size_t *at, bool (*is_allowed)(char c),
+	char ret_name[DHCP4_DOMAIN_BYTES]);
 
 #endif

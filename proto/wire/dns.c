@@ -1,16 +1,19 @@
 #include "proto/wire/dns.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
-#define OPCODE_UPDATE  5u
-#define FLAG_ANSWER    0x8000u
-#define NEEDS_AT       6 /* counts in the header */
-#define CHANGES_AT     8
-#define LABEL_MAX      63u
-#define POINTER        0xc0u
-#define SERVER_S_BYTES 6
+#define OPCODE_QUERY       0u
+#define OPCODE_UPDATE      5u
+#define FLAG_AUTHORITATIVE 0x0400u
+#define FLAG_ANSWER        0x8000u
+#define NEEDS_AT           6 /* counts in the header */
+#define CHANGES_AT         8
+#define LABEL_MAX          63u
+#define POINTER            0xc0u
+#define SERVER_S_BYTES     6
 
 const char *dns_rcode_name(unsigned rcode, char ret_text[16])
 {
@@ -36,7 +39,65 @@ const char *dns_rcode_name(unsigned rcode, char ret_text[16])
 	return ret_text;
 }
 
-/* ---- changes */
+/* ---- names */
+
+static void put_name(struct cursor_writer *writer, const char *name)
+{
+	while (*name != '\0') {
+		size_t length = strcspn(name, ".");
+		assert(length > 0 && length <= LABEL_MAX);
+		cursor_put_u8(writer, (uint8_t)length);
+		cursor_put_bytes(writer, name, length);
+		name += name[length] == '.' ? length + 1 : length;
+	}
+	cursor_put_u8(writer, 0);
+}
+
+struct dns_value dns_value_of_name(const char *name)
+{
+	struct dns_value value = {.bytes = 0};
+	struct cursor_writer writer;
+
+	cursor_writer_init(&writer, value.data, sizeof value.data);
+	put_name(&writer, name);
+	assert(!writer.failed);
+	value.bytes = writer.size;
+	return value;
+}
+
+bool dns_name_is_within(const char *name, const char *zone)
+{
+	size_t bytes = strlen(name), zone_bytes = strlen(zone);
+
+	return zone_bytes > 0 && bytes >= zone_bytes &&
+	       strcmp(name + bytes - zone_bytes, zone) == 0 &&
+	       (bytes == zone_bytes || name[bytes - zone_bytes - 1] == '.');
+}
+
+/* ---- queries and changes */
+
+/* The header, and the question or zone. */
+static void put_head(struct cursor_writer *writer, uint16_t id, unsigned opcode, const char *name,
+	enum dns_type type)
+{
+	cursor_put_u16(writer, id);
+	cursor_put_u16(writer, (uint16_t)(opcode << 11));
+	cursor_put_u16(writer, 1);
+	cursor_put_fill(writer, 0, 6);
+	put_name(writer, name);
+	cursor_put_u16(writer, (uint16_t)type);
+	cursor_put_u16(writer, DNS_CLASS_IN);
+}
+
+size_t dns_query_build(
+	uint16_t id, const char *name, enum dns_type type, void *buffer, size_t capacity)
+{
+	struct cursor_writer writer;
+
+	cursor_writer_init(&writer, buffer, capacity);
+	put_head(&writer, id, OPCODE_QUERY, name, type);
+	return writer.failed ? 0 : writer.size;
+}
 
 void dns_update_begin(
 	struct dns_update *update, uint16_t id, const char *zone, void *buffer, size_t capacity)
@@ -44,20 +105,14 @@ void dns_update_begin(
 	assert(capacity <= DNS_MESSAGE_MAX);
 	*update = (struct dns_update){.needs = 0};
 	cursor_writer_init(&update->out, buffer, capacity);
-	cursor_put_u16(&update->out, id);
-	cursor_put_u16(&update->out, OPCODE_UPDATE << 11);
-	cursor_put_u16(&update->out, 1);
-	cursor_put_fill(&update->out, 0, 6);
-	dhcp4_domain_put(&update->out, zone);
-	cursor_put_u16(&update->out, DNS_TYPE_SOA);
-	cursor_put_u16(&update->out, DNS_CLASS_IN);
+	put_head(&update->out, id, OPCODE_UPDATE, zone, DNS_TYPE_SOA);
 }
 
 static void put_record(struct dns_update *update, const char *name, enum dns_type type,
 	enum dns_class class, uint32_t ttl_s, const void *data, size_t bytes)
 {
 	assert(bytes <= UINT16_MAX);
-	dhcp4_domain_put(&update->out, name);
+	put_name(&update->out, name);
 	cursor_put_u16(&update->out, (uint16_t)type);
 	cursor_put_u16(&update->out, (uint16_t) class);
 	cursor_put_u32(&update->out, ttl_s);
@@ -87,16 +142,11 @@ void dns_add(struct dns_update *update, const char *name, enum dns_type type, ui
 	update->changes++;
 }
 
-void dns_add_name(struct dns_update *update, const char *name, enum dns_type type, uint32_t ttl_s,
-	const char *value)
+void dns_remove_record(struct dns_update *update, const char *name, enum dns_type type,
+	const struct dns_value *value)
 {
-	uint8_t data[DHCP4_DOMAIN_BYTES + 2];
-	struct cursor_writer writer;
-
-	cursor_writer_init(&writer, data, sizeof data);
-	dhcp4_domain_put(&writer, value);
-	assert(!writer.failed);
-	dns_add(update, name, type, ttl_s, data, writer.size);
+	put_record(update, name, type, DNS_CLASS_NONE, 0, value->data, value->bytes);
+	update->changes++;
 }
 
 void dns_remove(struct dns_update *update, const char *name, enum dns_type type)
@@ -203,29 +253,107 @@ static void take_record(struct cursor_reader *reader, struct dns_answer *answer)
 	reader->at = end;
 }
 
+static struct dns_section take_section(
+	struct cursor_reader *reader, unsigned count, struct dns_answer *answer)
+{
+	struct dns_section section = {*reader, count};
+
+	for (; count > 0 && !reader->failed; count--)
+		take_record(reader, answer);
+	return section;
+}
+
 bool dns_answer_parse(const uint8_t *data, size_t size, struct dns_answer *ret_answer)
 {
 	struct dns_answer answer = {.has_tsig = false};
 	struct cursor_reader reader;
-	unsigned flags, zones, records = 0;
+	unsigned flags, opcode, questions, counts[3];
 
 	cursor_reader_init(&reader, data, size);
 	answer.id = cursor_u16(&reader);
 	flags = cursor_u16(&reader);
+	opcode = flags >> 11 & 0xfu;
 	answer.rcode = flags & 0xfu;
-	zones = cursor_u16(&reader);
+	answer.is_authoritative = (flags & FLAG_AUTHORITATIVE) != 0;
+	questions = cursor_u16(&reader);
 	for (int i = 0; i < 3; i++)
-		records += cursor_u16(&reader);
-	if ((flags & FLAG_ANSWER) == 0 || (flags >> 11 & 0xfu) != OPCODE_UPDATE)
+		counts[i] = cursor_u16(&reader);
+	if ((flags & FLAG_ANSWER) == 0 || (opcode != OPCODE_QUERY && opcode != OPCODE_UPDATE))
 		return false;
-	for (; zones > 0 && !reader.failed; zones--) {
+	for (; questions > 0 && !reader.failed; questions--) {
 		skip_name(&reader);
 		(void)cursor_u32(&reader);
 	}
-	for (; records > 0 && !reader.failed; records--)
-		take_record(&reader, &answer);
+	answer.answers = take_section(&reader, counts[0], &answer);
+	answer.authority = take_section(&reader, counts[1], &answer);
+	(void)take_section(&reader, counts[2], &answer);
 	if (reader.failed || cursor_left(&reader) > 0)
 		return false;
 	*ret_answer = answer;
 	return true;
+}
+
+/* ---- records of an answer */
+
+static bool is_label_byte(char c)
+{
+	return c > ' ' && c < 0x7f && c != '.';
+}
+
+static void take_any_name(struct cursor_reader *reader, char ret_name[DHCP4_DOMAIN_BYTES])
+{
+	size_t at = reader->at;
+
+	skip_name(reader);
+	if (reader->failed ||
+		!dhcp4_domain_take_of(reader->data, reader->size, &at, is_label_byte, ret_name))
+		ret_name[0] = '\0';
+	for (char *c = ret_name; *c != '\0'; c++)
+		*c = (char)tolower((unsigned char)*c);
+}
+
+/* The reader has the message up to the end of the record, and stands at the record's data. */
+static void take_value(struct cursor_reader *reader, struct dns_record *record)
+{
+	record->target[0] = record->mailbox[0] = '\0';
+	record->value.bytes = 0;
+	if (record->type == DNS_TYPE_SOA) {
+		take_any_name(reader, record->target);
+		take_any_name(reader, record->mailbox);
+	} else if (record->type == DNS_TYPE_CNAME || record->type == DNS_TYPE_PTR) {
+		take_any_name(reader, record->target);
+		if (record->target[0] != '\0')
+			record->value = dns_value_of_name(record->target);
+	} else if (cursor_left(reader) <= DNS_VALUE_MAX) {
+		record->value.bytes = cursor_left(reader);
+		cursor_copy(reader, record->value.data, record->value.bytes);
+	}
+}
+
+bool dns_section_next(
+	struct dns_section *section, enum dns_type type, struct dns_record *ret_record)
+{
+	struct cursor_reader *reader = &section->reader;
+
+	while (section->count > 0) {
+		struct cursor_reader owner = *reader, value;
+		section->count--;
+		skip_name(reader);
+		bool is_match = cursor_u16(reader) == type;
+		(void)cursor_u16(reader);
+		uint32_t ttl_s = cursor_u32(reader);
+		size_t bytes = cursor_u16(reader);
+		value = *reader;
+		(void)cursor_bytes(reader, bytes);
+		assert(!reader->failed); /* dns_answer_parse() has checked the lengths */
+		if (!is_match)
+			continue;
+		value.size = reader->at;
+		ret_record->type = type;
+		ret_record->ttl_s = ttl_s;
+		take_any_name(&owner, ret_record->owner);
+		take_value(&value, ret_record);
+		return true;
+	}
+	return false;
 }

@@ -1,8 +1,9 @@
-/* proto/wire/dns.h: messages that change a zone (RFC 2136), and the answers to them.
+/* proto/wire/dns.h: queries, messages that change a zone (RFC 2136), and the answers to both.
  *
  * Pure. A change is written in its order: what must be so (`dns_need_`), then what is to be done;
- * the server does all of it, or nothing. Names are as in dhcp4_domain.h, valid (asserted), and never
- * compressed. Answers come from outside: each malformed one is refused.
+ * the server does all of it, or nothing. Names are text without a final dot, in labels of 1 to 63
+ * printable characters (asserted): RFC 2317 uses '/'. They are written without compression.
+ * Answers come from outside: each malformed one is refused.
  */
 #ifndef PROTO_WIRE_DNS_H
 #define PROTO_WIRE_DNS_H
@@ -17,11 +18,15 @@
 #define DNS_HEADER_BYTES 12
 #define DNS_MESSAGE_MAX  65535 /* by TCP */
 #define DNS_MAC_MAX      64
+#define DNS_VALUE_MAX    255
 
 enum dns_type {
 	DNS_TYPE_A = 1,
+	DNS_TYPE_NS = 2,
+	DNS_TYPE_CNAME = 5,
 	DNS_TYPE_SOA = 6,
 	DNS_TYPE_PTR = 12,
+	DNS_TYPE_DNAME = 39,
 	DNS_TYPE_DHCID = 49,
 	DNS_TYPE_TSIG = 250,
 	DNS_TYPE_ANY = 255,
@@ -51,6 +56,20 @@ enum dns_rcode {
 /* "REFUSED"; "error 77" for one without a name, in ret_text. */
 const char *dns_rcode_name(unsigned rcode, char ret_text[16]);
 
+/* The data of a record, without compression. */
+struct dns_value {
+	size_t bytes;
+	uint8_t data[DNS_VALUE_MAX];
+};
+
+struct dns_value dns_value_of_name(const char *name);
+/* Is the name the zone, or below it? Both are in lower case. false for the zone "". */
+bool dns_name_is_within(const char *name, const char *zone);
+
+/* A query that asks for no recursion. Returns its size; 0: there was no room. */
+size_t dns_query_build(
+	uint16_t id, const char *name, enum dns_type type, void *buffer, size_t capacity);
+
 struct dns_update {
 	struct cursor_writer out;
 	unsigned needs, changes;
@@ -66,8 +85,8 @@ void dns_need_record(struct dns_update *update, const char *name, enum dns_type 
 	const void *data, size_t bytes);
 void dns_add(struct dns_update *update, const char *name, enum dns_type type, uint32_t ttl_s,
 	const void *data, size_t bytes);
-void dns_add_name(struct dns_update *update, const char *name, enum dns_type type, uint32_t ttl_s,
-	const char *value);
+void dns_remove_record(struct dns_update *update, const char *name, enum dns_type type,
+	const struct dns_value *value);
 /* All of the name's records of this type. */
 void dns_remove(struct dns_update *update, const char *name, enum dns_type type);
 /* Bytes of the message; 0: there was no room. */
@@ -86,14 +105,36 @@ struct dns_tsig {
 	size_t other_bytes;
 };
 
+/* The records of a section that are still to be read; borrows the message. */
+struct dns_section {
+	struct cursor_reader reader;
+	unsigned count;
+};
+
+/* Names are in lower case; "" is the root, or a name that is not printable. */
+struct dns_record {
+	char owner[DHCP4_DOMAIN_BYTES];
+	enum dns_type type;
+	uint32_t ttl_s;
+	struct dns_value value;           /* empty if it is too long, or a PTR without a target */
+	char target[DHCP4_DOMAIN_BYTES];  /* of a CNAME or PTR; the primary server of an SOA */
+	char mailbox[DHCP4_DOMAIN_BYTES]; /* of an SOA */
+};
+
+/* The next record of this type; false: there is none. */
+bool dns_section_next(
+	struct dns_section *section, enum dns_type type, struct dns_record *ret_record);
+
 struct dns_answer {
 	uint16_t id;
 	unsigned rcode;
+	bool is_authoritative;
+	struct dns_section answers, authority;
 	bool has_tsig;
 	struct dns_tsig tsig;
 };
 
-/* false: it is no answer to an update, or malformed. */
+/* false: it is no answer to a query or an update, or malformed. */
 bool dns_answer_parse(const uint8_t *data, size_t size, struct dns_answer *ret_answer);
 
 #endif

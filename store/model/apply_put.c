@@ -158,7 +158,11 @@ static Pxe__Verdict put_settings(
 			a, PXE__VERDICT__VERDICT_NOT_FOUND, "there is no cluster yet");
 	if (put->precondition == PXE__PRECONDITION__PUT_CREATE)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_EXISTS, "the cluster has settings");
-	if (!rule_settings(&rule, settings) ||
+	Pxe__Settings checked = *settings;
+	/* A malformed domain that an earlier level accepted does not block other changes. */
+	if (strcmp(old->domain, settings->domain) == 0)
+		checked.domain = (char *)(uintptr_t)protobuf_c_empty_string;
+	if (!rule_settings(&rule, &checked) ||
 		!check_boot_refs(a, "default profile", settings->profile, settings->profiles,
 			settings->n_profiles))
 		return INVALID;

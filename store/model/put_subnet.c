@@ -127,9 +127,13 @@ static Pxe__Verdict put_check_service(
 Pxe__Verdict put_subnet(struct apply *a, const Pxe__Put *put, const Pxe__Subnet *subnet)
 {
 	struct rule rule = check_rule(a);
-	if (!rule_subnet(&rule, subnet))
-		return INVALID;
 	const Pxe__Subnet *old = model_subnet(a->model, subnet->name);
+	Pxe__Subnet checked = *subnet;
+	/* A malformed domain that an earlier level accepted does not block other changes. */
+	if (old != NULL && strcmp(old->domain, subnet->domain) == 0)
+		checked.domain = (char *)(uintptr_t)protobuf_c_empty_string;
+	if (!rule_subnet(&rule, &checked))
+		return INVALID;
 	Pxe__Verdict verdict = put_admit(
 		a, put, old != NULL, RECORD_SUBNET, MODEL_SUBNETS_MAX, "subnet", subnet->name);
 	if (verdict != OK)

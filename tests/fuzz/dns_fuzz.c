@@ -6,6 +6,18 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
+static void read_records(const struct dns_section *from)
+{
+	static const enum dns_type types[] = {DNS_TYPE_A, DNS_TYPE_SOA, DNS_TYPE_PTR};
+	struct dns_record record;
+
+	for (size_t i = 0; i < sizeof types / sizeof types[0]; i++)
+		for (struct dns_section section = *from;
+			dns_section_next(&section, types[i], &record);)
+			if (record.value.bytes > DNS_VALUE_MAX)
+				abort();
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static const struct dns_key key = {"k", "hmac-sha256", "0123456789abcdef", 16};
@@ -14,6 +26,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	if (!dns_answer_parse(data, size, &answer))
 		return 0;
+	read_records(&answer.answers);
+	read_records(&answer.authority);
 	if (answer.has_tsig && (answer.tsig.at >= size || answer.tsig.mac < data ||
 				       answer.tsig.mac + answer.tsig.mac_bytes > data + size))
 		abort();

@@ -29,9 +29,9 @@ def snippet(kind):
 
 
 class NameServer:
-    """A name server with files of its own, in a namespace of its own."""
+    """A name server with files of its own, in a namespace of its own. `configure(server, text)` may change the manual's configuration."""
 
-    def __init__(self, lab, kind, number):
+    def __init__(self, lab, kind, number, configure=lambda server, text: text):
         self.kind, self.ip, self.ns = kind, f"{PREFIX}.{number}", f"{lab.name}-{kind}"
         self.dir = lab.dir / kind
         self.dir.mkdir()
@@ -49,7 +49,7 @@ class NameServer:
         else:
             (self.dir / "db").mkdir()
             text = f"server:\n    rundir: {self.dir}\n    listen: {self.ip}@53\ndatabase:\n    storage: {self.dir}/db\n" + text
-        (self.dir / "conf").write_text(text, encoding="utf-8")
+        (self.dir / "conf").write_text(configure(self, text), encoding="utf-8")
         self.start()
 
     def start(self):

@@ -104,6 +104,26 @@ static void no_bytes_break_the_reader(void **state)
 	assert_true(read > 1000);
 }
 
+/* "5.X CNAME 5.0/25.X", compressed; the data of the SOA record is cut short. */
+static void records_of_a_query_are_read(void **state)
+{
+	static const uint8_t data[] = {0, 1, 0x84, 3, 0, 1, 0, 1, 0, 1, 0, 0, 1, '5', 1, 'X', 0, 0,
+		6, 0, 1, 0xc0, 12, 0, 5, 0, 1, 0, 0, 0, 60, 0, 9, 1, '5', 4, '0', '/', '2', '5',
+		0xc0, 14, 0xc0, 14, 0, 6, 0, 1, 0, 0, 0, 60, 0, 4, 0xc0, 14, 9, 'h'};
+	struct dns_answer answer;
+	struct dns_record record;
+	(void)state;
+
+	assert_true(dns_answer_parse(data, sizeof data, &answer) && answer.is_authoritative);
+	assert_true(dns_section_next(&answer.answers, DNS_TYPE_CNAME, &record));
+	assert_string_equal(record.owner, "5.x");
+	assert_string_equal(record.target, "5.0/25.x");
+	assert_false(dns_section_next(&answer.answers, DNS_TYPE_SOA, &record));
+	assert_true(dns_section_next(&answer.authority, DNS_TYPE_SOA, &record));
+	assert_string_equal(record.target, "x");
+	assert_string_equal(record.mailbox, "");
+}
+
 static void errors_have_the_names_that_servers_log(void **state)
 {
 	char text[16];
@@ -122,6 +142,7 @@ int main(void)
 		cmocka_unit_test(an_answer_and_its_signature_are_read),
 		cmocka_unit_test(what_is_cut_or_is_no_answer_is_refused),
 		cmocka_unit_test(no_bytes_break_the_reader),
+		cmocka_unit_test(records_of_a_query_are_read),
 		cmocka_unit_test(errors_have_the_names_that_servers_log),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -92,9 +92,6 @@ static void machines_and_hosts_have_their_names(void **state)
 	assert_string_equal(called(kit, FIRST_IP, &rank), "laptop.lab.example");
 	assert_true(rank == kit->now_ms);
 	assert_null(called(kit, SECOND_IP, NULL));
-	/* A host's name is its own. */
-	assert_int_equal(kit_host(kit, "laptop", 2, 0, NULL), V(OK));
-	assert_string_equal(called(kit, FIRST_IP, NULL), "");
 	assert_int_equal(kit_host(kit, "n1", 1, 0, NULL), V(OK));
 	assert_string_equal(called(kit, FIRST_IP, &rank), "n1.lab.example");
 	assert_int_equal(rank, DNS_DECLARED);
@@ -187,6 +184,87 @@ static void a_lease_that_ran_out_keeps_its_name_but_gets_none(void **state)
 	dns_plan_fini(&plan);
 }
 
+static void put_host(struct kit *kit, const char *name, const char *hostname)
+{
+	Pxe__Put put = PXE__PUT__INIT;
+	Pxe__Host host;
+
+	assert_int_equal(kit_host(kit, name, 9, 0, NULL), V(OK));
+	host = *model_host(kit->model, name);
+	host.hostname = (char *)(uintptr_t)hostname;
+	put.object_case = PXE__PUT__OBJECT_HOST;
+	put.host = &host;
+	kit_expect(kit, kit_put(kit, &put), V(OK), "");
+}
+
+static void an_unknown_client_gets_no_name_of_a_host_or_node(void **state)
+{
+	static const struct {
+		const char *host, *hostname, *client;
+		enum dns_denial denial;
+	} cases[] = {{"db1", "", "DB1", DNS_DENIED_HOST}, {"DB1", "", "db1", DNS_DENIED_HOST},
+		{"db_1", "", "db-1", DNS_DENIED_HOST}, {"r2.db1", "", "r2_db1", DNS_DENIED_HOST},
+		{"db1.Lab.example", "", "db1", DNS_DENIED_HOST},
+		{"x", "Mail", "mail.elsewhere.example", DNS_DENIED_HOST},
+		{"x", "mail", "x", DNS_DENIED_HOST}, {"x", "", "PXE1", DNS_DENIED_NODE},
+		{"db1", "", "db10", DNS_DENIED_NONE}};
+	struct kit *kit = *state;
+	const uint32_t ip = kit_ip(FIRST_IP);
+	struct dns_plan plan;
+
+	set_domain(kit, "lab.example");
+	dns_plan_init(&plan);
+	dns_plan_filled(&plan);
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		put_host(kit, cases[i].host, cases[i].hostname);
+		bind_as(kit, 1, FIRST_IP, cases[i].client);
+		dns_look(&plan, kit->model, ip, kit->now_ms);
+		assert_int_equal(dns_plan_address(&plan, ip)->denial, cases[i].denial);
+		assert_int_equal(dns_plan_address(&plan, ip)->name != NULL,
+			cases[i].denial == DNS_DENIED_NONE);
+		assert_int_equal(
+			kit_delete(kit, PXE__OBJECT_KIND__OBJECT_HOST, cases[i].host, false),
+			V(OK));
+	}
+	dns_plan_fini(&plan);
+}
+
+static void a_malformed_domain_of_an_earlier_level_takes_no_name_away(void **state)
+{
+	static const char *const domains[] = {".lab.example", "lab..example", "lab.example..", "."};
+	const uint32_t ip = kit_ip(SECOND_IP);
+	struct dns_plan plan;
+	Pxe__LevelRaise raise = PXE__LEVEL_RAISE__INIT;
+	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__Subnet subnet;
+	struct kit kit;
+	(void)state;
+
+	kit_init_at(&kit, 2);
+	assert_int_equal(kit_subnet(&kit, "lab", "10.0.0.0", 24, NULL), V(OK));
+	assert_int_equal(kit_host(&kit, "n3", 3, 0, SECOND_IP), V(OK));
+	dns_plan_init(&plan);
+	for (size_t i = 0; i < sizeof domains / sizeof domains[0]; i++) {
+		set_domain(&kit, domains[i]);
+		dns_look(&plan, kit.model, ip, kit.now_ms);
+		assert_string_equal(dns_plan_address(&plan, ip)->name->text, "n3.lab.example");
+	}
+	assert_int_equal(plan.bad_domains, 1); /* nothing can be made of the last one */
+	dns_plan_fini(&plan);
+	/* After the upgrade it may stay, but no other malformed one is accepted. */
+	raise.level = 3;
+	command.op_case = PXE__COMMAND__OP_LEVEL_RAISE;
+	command.level_raise = &raise;
+	kit_expect(&kit, kit_apply(&kit, &command), V(OK), "");
+	subnet = *model_subnet(kit.model, "lab");
+	subnet.mtu = 9000;
+	kit_expect(&kit, kit_put_subnet(&kit, &subnet), V(OK), "");
+	subnet = *model_subnet(kit.model, "lab");
+	subnet.domain = (char *)(uintptr_t)domains[0];
+	kit_expect(&kit, kit_put_subnet(&kit, &subnet), V(INVALID), "empty label");
+	kit_fini(&kit);
+}
+
 static struct kit kit_of_test;
 
 static int kit_setup(void **state)
@@ -218,6 +296,9 @@ int main(void)
 			a_machine_that_moved_takes_its_name_along, kit_setup, kit_teardown),
 		cmocka_unit_test_setup_teardown(
 			a_lease_that_ran_out_keeps_its_name_but_gets_none, kit_setup, kit_teardown),
+		cmocka_unit_test_setup_teardown(
+			an_unknown_client_gets_no_name_of_a_host_or_node, kit_setup, kit_teardown),
+		cmocka_unit_test(a_malformed_domain_of_an_earlier_level_takes_no_name_away),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

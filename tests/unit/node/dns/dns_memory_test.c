@@ -18,7 +18,6 @@
 static void removed_names_come_back_as_removed(void **state)
 {
 	struct dns_plan plan;
-	struct dns_batch batch;
 	char *text;
 	(void)state;
 
@@ -39,7 +38,7 @@ static void removed_names_come_back_as_removed(void **state)
 	dns_memory_read(&plan, text, NOW_S);
 	free(text);
 	assert_int_equal(plan.gone, 2);
-	assert_true(dns_plan_next(&plan, NOW_S, &batch));
+	assert_non_null(dns_plan_next(&plan, NOW_S));
 	dns_plan_fini(&plan);
 }
 

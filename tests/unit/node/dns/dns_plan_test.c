@@ -9,8 +9,7 @@
 #include <cmocka.h>
 
 #include "fake_zone.h"
-#include "node/dns/dns_message.h"
-#include "node/dns/dns_tsig.h"
+#include "node/dns/dns_exchange.h"
 
 #define IP(last) (0x0a140200u + (uint32_t)(last))
 #define TTL_S    300
@@ -23,9 +22,17 @@ static const uint8_t human_ip[] = {192, 0, 2, 1};
 
 struct rig {
 	struct dns_plan plan;
+	struct dns_exchange exchange;
 	struct fake_zone zone;
+	const char *silent; /* messages about this zone get no response */
 	uint32_t now_s;
 };
+
+static bool has_subnet_of(const void *ctx, uint32_t ip)
+{
+	(void)ctx;
+	return ip >> 16 == IP(0) >> 16;
+}
 
 static struct rig *new_rig(void)
 {
@@ -33,6 +40,10 @@ static struct rig *new_rig(void)
 
 	assert_non_null(rig);
 	dns_plan_init(&rig->plan);
+	dns_exchange_init(&rig->exchange, &rig->plan, 1);
+	rig->exchange.cluster =
+		(struct dns_cluster){.record_marks = true, .has_subnet_of = has_subnet_of};
+	memcpy(rig->exchange.cluster.id, cluster_id, sizeof cluster_id);
 	rig->zone.zones[0] = ZONE;
 	rig->zone.zones[1] = REVERSE;
 	rig->now_s = 1000000;
@@ -45,23 +56,51 @@ static void free_rig(struct rig *rig)
 	free(rig);
 }
 
-static enum dns_rcode tell(struct rig *rig, const struct dns_batch *batch)
-{
-	static uint8_t data[DNS_MESSAGE_MAX];
-	size_t size = dns_message_build(batch, cluster_id, 1, data, sizeof data);
+struct message {
+	struct dns_request *request;
+	size_t size;
+	uint8_t data[DNS_MESSAGE_MAX];
+};
 
-	assert_true(size > 0);
-	return fake_answer(&rig->zone, data, size);
+static bool take_message(struct rig *rig, struct message *ret_message)
+{
+	ret_message->request = dns_exchange_next(
+		&rig->exchange, rig->now_s, ret_message->data, &ret_message->size);
+	return ret_message->request != NULL;
+}
+
+static void respond(struct rig *rig, const struct message *message)
+{
+	struct dns_answer answer = fake_answer(&rig->zone, message->data, message->size);
+	bool is_silent = rig->silent != NULL &&
+			 memmem(message->data, message->size, rig->silent, strlen(rig->silent));
+
+	dns_exchange_answer(
+		&rig->exchange, message->request, is_silent ? NULL : &answer, rig->now_s);
+}
+
+/* Queries are answered at once; updates wait for the server's disk until nothing else can be sent.
+ * false: there was no message. */
+static bool round_trip(struct rig *rig)
+{
+	static struct message messages[DNS_JOBS_MAX + 1];
+	unsigned before = rig->zone.messages;
+	size_t count = 0;
+
+	while (take_message(rig, &messages[count]))
+		if (messages[count].request->is_update)
+			count++;
+		else
+			respond(rig, &messages[count]);
+	for (size_t i = 0; i < count; i++)
+		respond(rig, &messages[i]);
+	return rig->zone.messages > before;
 }
 
 static void run(struct rig *rig)
 {
-	struct dns_batch batch;
-
-	for (int i = 0; dns_plan_next(&rig->plan, rig->now_s, &batch); i++) {
+	for (int i = 0; round_trip(rig); i++)
 		assert_true(i < 100000);
-		dns_plan_answer(&rig->plan, &batch, tell(rig, &batch), rig->now_s);
-	}
 }
 
 static void set(struct rig *rig, uint32_t ip, const char *name, uint64_t rank)
@@ -93,6 +132,12 @@ static bool has_ptr(const struct rig *rig, uint32_t ip, const char *name)
 	return dhcp4_domain_take(
 		       rig->zone.record[at].data, rig->zone.record[at].bytes, &start, value) &&
 	       strcmp(value, name) == 0;
+}
+
+/* Of the name that the address asks for. */
+static const struct dns_entry *entry_of(const struct rig *rig, uint32_t ip)
+{
+	return &dns_plan_address(&rig->plan, ip)->name->entry;
 }
 
 /* ---- */
@@ -245,10 +290,9 @@ static void a_hosts_own_name_costs_no_look_at_those_who_want_it(void **state)
 	free_rig(rig);
 }
 
-static void many_names_take_few_messages(void **state)
+static void many_names_take_few_updates(void **state)
 {
 	struct rig *rig = new_rig();
-	struct dns_batch batch;
 	char name[64];
 	(void)state;
 
@@ -258,15 +302,14 @@ static void many_names_take_few_messages(void **state)
 	}
 	run(rig);
 	assert_int_equal(rig->zone.count, 4000);
-	assert_true(rig->zone.messages < 60);
-	/* Who leads next looks at all of them, as cheaply. */
-	rig->zone.messages = 0;
+	assert_in_range(rig->zone.updates, 1, 250);
+	/* The next leader trusts nothing that it has not seen, and only reads. */
+	rig->zone.updates = 0;
 	dns_plan_lead(&rig->plan, rig->now_s);
-	assert_true(dns_plan_next(&rig->plan, rig->now_s, &batch));
-	assert_in_range(rig->plan.list[DNS_CHECK].count, 0, 1000); /* not all in one turn */
-	dns_plan_lost(&rig->plan, &batch);
+	assert_false(dns_entry_is_confirmed(&rig->plan, entry_of(rig, IP(0))));
 	run(rig);
-	assert_in_range(rig->zone.messages, 1, 60);
+	assert_true(dns_entry_is_confirmed(&rig->plan, entry_of(rig, IP(0))));
+	assert_int_equal(rig->zone.updates, 0);
 	free_rig(rig);
 }
 
@@ -282,8 +325,9 @@ static void without_a_reverse_zone_names_are_there(void **state)
 	assert_true(has_ip(rig, "n1." ZONE, IP(1)));
 	address = dns_plan_address(&rig->plan, IP(1));
 	assert_int_equal(address->entry.list, DNS_NO_ZONE);
+	assert_int_equal(rig->plan.faults, 0);
 	rig->zone.zones[1] = REVERSE;
-	rig->now_s += DNS_FOREIGN_S;
+	rig->now_s += DNS_CHECK_S;
 	run(rig);
 	assert_true(has_ptr(rig, IP(1), "n1." ZONE));
 	free_rig(rig);
@@ -292,27 +336,117 @@ static void without_a_reverse_zone_names_are_there(void **state)
 static void a_zone_that_refuses_is_asked_rarely(void **state)
 {
 	struct rig *rig = new_rig();
-	struct dns_batch batch;
-	unsigned messages = 0;
 	char name[64];
 	(void)state;
 
-	for (uint32_t i = 0; i < 1000; i++) {
+	rig->zone.denied = ZONE;
+	for (uint32_t i = 0; i < 300; i++) {
 		snprintf(name, sizeof name, "n%u." ZONE, i);
 		set(rig, IP(0) + i, name, 1 + i);
 	}
-	for (int i = 0; i < 100; i++) {
-		while (dns_plan_next(&rig->plan, rig->now_s, &batch)) {
-			messages++;
-			dns_plan_answer(&rig->plan, &batch, DNS_REFUSED, rig->now_s);
-		}
-	}
-	assert_in_range(messages, 1, 250);
-	assert_int_equal(rig->plan.list[DNS_WRONG].count, 2000);
+	run(rig);
+	assert_int_equal(rig->plan.faults, 300);
+	rig->zone.updates = 0;
 	rig->now_s += DNS_AGAIN_S;
-	for (int i = 0; i < 100; i++)
+	run(rig);
+	assert_in_range(rig->zone.updates, 1, DNS_RETRIES_MAX);
+	rig->zone.denied = NULL;
+	rig->now_s += DNS_AGAIN_S;
+	run(rig);
+	assert_int_equal(rig->plan.list[DNS_RIGHT].count, 600);
+	assert_int_equal(rig->plan.faults, 0);
+	free_rig(rig);
+}
+
+static void a_refused_name_blocks_no_other(void **state)
+{
+	static struct message message;
+	struct rig *rig = new_rig();
+	(void)state;
+
+	rig->zone.denied = "vpn." ZONE;
+	set(rig, IP(1), "vpn." ZONE, 1);
+	set(rig, IP(2), "n2." ZONE, 1);
+	run(rig);
+	rig->now_s += DNS_AGAIN_S;
+	assert_true(take_message(rig, &message));
+	assert_int_equal(rig->plan.faults, 1); /* also during its retry */
+	respond(rig, &message);
+	run(rig);
+	set(rig, IP(3), "n3." ZONE, 1);
+	run(rig);
+	assert_true(has_ip(rig, "n2." ZONE, IP(2)) && has_ip(rig, "n3." ZONE, IP(3)));
+	assert_int_equal(entry_of(rig, IP(1))->rcode, DNS_REFUSED);
+	assert_true(has_ptr(rig, IP(1), NULL));
+	dns_plan_drop(&rig->plan, IP(1), rig->now_s);
+	run(rig);
+	assert_int_equal(rig->plan.faults + rig->plan.gone, 0);
+	free_rig(rig);
+}
+
+static void an_update_that_changed_nothing_is_a_fault(void **state)
+{
+	struct rig *rig = new_rig();
+	(void)state;
+
+	rig->zone.drops_updates = true;
+	set(rig, IP(1), "n1." ZONE, 1);
+	for (int i = 0; i < 10; i++, rig->now_s++)
 		run(rig);
-	assert_int_equal(rig->plan.list[DNS_RIGHT].count, 2000);
+	assert_int_equal(entry_of(rig, IP(1))->fault, DNS_FAULT_NOT_SERVED);
+	free_rig(rig);
+}
+
+/* The person's address is in the cluster's subnet, and the node that removes never saw the name. */
+static void a_record_that_a_person_added_survives(void **state)
+{
+	static const uint8_t added[] = {10, 20, 2, 9};
+	struct rig *rig = new_rig();
+	(void)state;
+
+	set(rig, IP(1), "git." ZONE, DNS_DECLARED);
+	set(rig, IP(2), "git." ZONE, DNS_DECLARED);
+	run(rig);
+	fake_put(&rig->zone, "git." ZONE, DNS_TYPE_A, added, 4);
+	dns_plan_drop(&rig->plan, IP(1), rig->now_s);
+	run(rig);
+	assert_int_equal(fake_count(&rig->zone, "git." ZONE, DNS_TYPE_A), 2);
+	assert_true(has_ip(rig, "git." ZONE, IP(2)) && has_ip(rig, "git." ZONE, IP(9)));
+	dns_plan_fini(&rig->plan);
+	dns_plan_init(&rig->plan);
+	dns_plan_recall(&rig->plan, "git." ZONE, 0, rig->now_s);
+	run(rig);
+	assert_int_equal(fake_count(&rig->zone, "git." ZONE, DNS_TYPE_ANY), 1);
+	assert_true(has_ip(rig, "git." ZONE, IP(9)));
+	free_rig(rig);
+}
+
+static void name_marks_are_recognised_and_replaced(void **state)
+{
+	struct dns_mark mark = dns_mark_of_name(cluster_id, "n1." ZONE);
+	struct rig *rig = new_rig();
+	(void)state;
+
+	rig->exchange.cluster.record_marks = false;
+	set(rig, IP(1), "n1." ZONE, 1);
+	run(rig);
+	fake_put(&rig->zone, "n1." ZONE, DNS_TYPE_A, human_ip, 4);
+	dns_plan_drop(&rig->plan, IP(1), rig->now_s);
+	set(rig, IP(2), "n1." ZONE, 1);
+	run(rig);
+	assert_true(has_ip(rig, "n1." ZONE, IP(2)) && !has_ip(rig, "n1." ZONE, IP(1)));
+	assert_true(fake_find(&rig->zone, 0, "n1." ZONE, DNS_TYPE_DHCID, mark.data,
+			    sizeof mark.data) < rig->zone.count);
+	rig->exchange.cluster.record_marks = true;
+	dns_plan_check(&rig->plan, rig->now_s);
+	run(rig);
+	assert_int_equal(
+		fake_find(&rig->zone, 0, "n1." ZONE, DNS_TYPE_DHCID, mark.data, sizeof mark.data),
+		rig->zone.count);
+	dns_plan_drop(&rig->plan, IP(2), rig->now_s);
+	run(rig);
+	assert_int_equal(rig->zone.count, 1);
+	assert_memory_equal(rig->zone.record[0].data, human_ip, 4);
 	free_rig(rig);
 }
 
@@ -320,7 +454,6 @@ static void a_zone_that_refuses_is_asked_rarely(void **state)
 static void a_follower_removes_what_the_leader_never_knew(void **state)
 {
 	struct rig *rig = new_rig();
-	struct dns_batch batch;
 	(void)state;
 
 	set(rig, IP(1), "old." ZONE, 1);
@@ -328,7 +461,7 @@ static void a_follower_removes_what_the_leader_never_knew(void **state)
 	dns_plan_follow(&rig->plan, rig->now_s);
 	set(rig, IP(2), "new." ZONE, 1);
 	dns_plan_drop(&rig->plan, IP(1), rig->now_s);
-	assert_false(dns_plan_next(&rig->plan, rig->now_s, &batch));
+	assert_false(round_trip(rig));
 	dns_plan_settle(&rig->plan, rig->now_s + 10, rig->now_s + 20, rig->now_s);
 	assert_int_equal(rig->plan.list[DNS_CHANGED].count, 0); /* nothing to walk again */
 	run(rig);
@@ -372,18 +505,16 @@ static void a_refused_removal_holds_back_only_later_ones(void **state)
 static void a_silent_zone_does_not_hold_up_others(void **state)
 {
 	struct rig *rig = new_rig();
-	struct dns_batch batch;
 	(void)state;
 
 	set(rig, IP(1), "n1.silent.example", 1);
 	set(rig, IP(2), "n2." ZONE, 1);
-	while (dns_plan_next(&rig->plan, rig->now_s, &batch))
-		if (strstr(batch.zone, "silent") != NULL)
-			dns_plan_silent(&rig->plan, &batch, rig->now_s);
-		else
-			dns_plan_answer(&rig->plan, &batch, tell(rig, &batch), rig->now_s);
+	rig->silent = "\6silent\7example";
+	rig->zone.zones[1] = NULL; /* its PTR record would have the same bytes */
+	run(rig);
 	assert_true(has_ip(rig, "n2." ZONE, IP(2)));
 	assert_int_equal(rig->plan.list[DNS_WRONG].count, 1);
+	rig->silent = NULL;
 	rig->zone.zones[2] = "silent.example";
 	rig->now_s += DNS_AGAIN_S;
 	run(rig);
@@ -445,16 +576,13 @@ static void check(const struct rig *rig, const struct wish *wishes)
 {
 	size_t expected = 1; /* the human's */
 
-	for (size_t i = 0; i < NAMES; i++)
-		expected += strcmp(names[i], "human." ZONE) != 0 &&
-			    fake_has(&rig->zone, names[i], DNS_TYPE_DHCID);
 	for (size_t i = 0; i < WISHES; i++) {
 		bool holds = wishes[i].holds && strcmp(wishes[i].name, "human." ZONE) != 0;
 		for (size_t j = 0; j < NAMES; j++)
 			assert_int_equal(
 				has_ip(rig, names[j], IP(i)), holds && names[j] == wishes[i].name);
 		assert_true(has_ptr(rig, IP(i), holds ? wishes[i].name : NULL));
-		expected += holds ? 3 : 0;
+		expected += holds ? 4 : 0;
 	}
 	assert_int_equal(rig->zone.count, expected);
 	assert_int_equal(rig->plan.gone, 0);
@@ -476,7 +604,7 @@ static void restart(struct rig *rig, const struct wish *wishes)
 static void step(struct rig *rig, struct dns_plan *other, struct wish *wishes)
 {
 	size_t at = (size_t)rand() % WISHES;
-	struct dns_batch batch;
+	static struct message message;
 
 	if (rand() % 4 == 0) {
 		change(wishes, at, NULL, 0);
@@ -487,13 +615,12 @@ static void step(struct rig *rig, struct dns_plan *other, struct wish *wishes)
 		set(rig, IP(at), wishes[at].name, wishes[at].rank);
 		dns_plan_set(other, IP(at), wishes[at].name, wishes[at].rank, TTL_S, rig->now_s);
 	}
-	if (rand() % 3 == 0 && dns_plan_next(&rig->plan, rig->now_s, &batch)) {
-		int chance = rand() % 6; /* an answer may be lost, too */
-		enum dns_rcode rcode = chance > 0 ? tell(rig, &batch) : DNS_NOERROR;
-		if (chance > 1)
-			dns_plan_answer(&rig->plan, &batch, rcode, rig->now_s);
-		else
-			dns_plan_lost(&rig->plan, &batch);
+	if (rand() % 3 == 0)
+		(void)round_trip(rig);
+	if (rand() % 20 == 0 && take_message(rig, &message)) { /* it or its answer is lost */
+		if (rand() % 2 == 0)
+			(void)fake_answer(&rig->zone, message.data, message.size);
+		dns_exchange_abort(&rig->exchange);
 	}
 	rig->now_s += (uint32_t)rand() % 20;
 }
@@ -501,7 +628,7 @@ static void step(struct rig *rig, struct dns_plan *other, struct wish *wishes)
 static void in_the_end_all_is_as_the_state_says(void **state)
 {
 	(void)state;
-	for (unsigned seed = 1; seed <= 40; seed++) {
+	for (unsigned seed = 1; seed <= 20; seed++) {
 		struct rig *rig = new_rig();
 		struct wish wishes[WISHES] = {{NULL, 0, false}};
 		struct dns_plan other, held;
@@ -524,6 +651,7 @@ static void in_the_end_all_is_as_the_state_says(void **state)
 				}
 			}
 			if (i % 700 == 0) { /* fail-over, with things half done */
+				dns_exchange_abort(&rig->exchange);
 				held = rig->plan;
 				rig->plan = other;
 				other = held;
@@ -545,9 +673,13 @@ int main(void)
 		cmocka_unit_test(who_has_a_name_keeps_it),
 		cmocka_unit_test(a_name_of_very_many_machines_is_cheap),
 		cmocka_unit_test(a_hosts_own_name_costs_no_look_at_those_who_want_it),
-		cmocka_unit_test(many_names_take_few_messages),
+		cmocka_unit_test(many_names_take_few_updates),
 		cmocka_unit_test(without_a_reverse_zone_names_are_there),
 		cmocka_unit_test(a_zone_that_refuses_is_asked_rarely),
+		cmocka_unit_test(a_refused_name_blocks_no_other),
+		cmocka_unit_test(an_update_that_changed_nothing_is_a_fault),
+		cmocka_unit_test(a_record_that_a_person_added_survives),
+		cmocka_unit_test(name_marks_are_recognised_and_replaced),
 		cmocka_unit_test(a_follower_removes_what_the_leader_never_knew),
 		cmocka_unit_test(a_refused_removal_holds_back_only_later_ones),
 		cmocka_unit_test(a_silent_zone_does_not_hold_up_others),

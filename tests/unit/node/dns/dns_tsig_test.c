@@ -103,20 +103,6 @@ static void a_clock_that_is_off_is_told(void **state)
 	assert_int_equal(answer.tsig.server_s, NOW_S + 1000);
 }
 
-static void marks_tell_clusters_and_names_apart(void **state)
-{
-	uint8_t one[DNS_MARK_BYTES], other[DNS_MARK_BYTES];
-	(void)state;
-
-	dns_mark((const uint8_t *)"cluster number 1", "n1.lab.example", one);
-	dns_mark((const uint8_t *)"cluster number 1", "N1.lab.example", other);
-	assert_memory_equal(one, other, sizeof one);
-	dns_mark((const uint8_t *)"cluster number 2", "n1.lab.example", other);
-	assert_memory_not_equal(one, other, sizeof one);
-	dns_mark((const uint8_t *)"cluster number 1", "n2.lab.example", other);
-	assert_memory_not_equal(one, other, sizeof one);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -124,7 +110,6 @@ int main(void)
 		cmocka_unit_test(the_answer_of_who_knows_the_key_is_believed),
 		cmocka_unit_test(any_other_answer_is_not),
 		cmocka_unit_test(a_clock_that_is_off_is_told),
-		cmocka_unit_test(marks_tell_clusters_and_names_apart),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,5 @@
-/* A name server in memory, for tests: it reads whole messages and does what RFC 2136 says, or nothing. */
+/* A name server in memory, for tests: it answers queries from its records, and applies a whole
+ * update as RFC 2136 says, or nothing. Aliases, wildcards and delegations are left to the lab. */
 #ifndef TESTS_UNIT_NODE_DNS_FAKE_ZONE_H
 #define TESTS_UNIT_NODE_DNS_FAKE_ZONE_H
 
@@ -13,15 +14,18 @@
 struct fake_record {
 	char name[DHCP4_DOMAIN_BYTES];
 	unsigned type;
+	uint32_t ttl_s;
 	size_t bytes;
 	uint8_t data[300];
 };
 
 struct fake_zone {
-	const char *zones[4]; /* that it has; NULL ends them */
+	const char *zones[4]; /* that it has, none below another; NULL: unused */
 	size_t count;
 	struct fake_record record[FAKE_RECORDS_MAX];
-	unsigned messages;
+	unsigned messages, updates;
+	const char *denied; /* updates of this name, and of those below it, are refused */
+	bool drops_updates; /* it accepts them, and changes nothing */
 };
 
 /* type DNS_TYPE_ANY: all. data NULL: any. */
@@ -65,56 +69,148 @@ static inline void fake_remove(struct fake_zone *zone, const char *name, unsigne
 		zone->record[at] = zone->record[--zone->count];
 }
 
-static inline bool fake_is_within(const char *name, const char *zone)
+static inline size_t fake_count(const struct fake_zone *zone, const char *name, unsigned type)
 {
-	size_t bytes = strlen(name), zone_bytes = strlen(zone);
+	size_t count = 0;
 
-	return bytes >= zone_bytes && strcmp(name + bytes - zone_bytes, zone) == 0 &&
-	       (bytes == zone_bytes || name[bytes - zone_bytes - 1] == '.');
+	for (size_t at = 0; (at = fake_find(zone, at, name, type, NULL, 0)) < zone->count; at++)
+		count++;
+	return count;
 }
 
-static inline enum dns_rcode fake_answer(struct fake_zone *zone, const uint8_t *data, size_t size)
+/* ---- updates */
+
+struct fake_change {
+	struct fake_record record;
+	unsigned class;
+};
+
+static inline struct fake_change fake_take_change(struct cursor_reader *reader)
 {
-	struct cursor_reader reader;
-	char name[DHCP4_DOMAIN_BYTES], own[DHCP4_DOMAIN_BYTES];
-	unsigned needs, changes;
-	bool has = false;
+	struct fake_change change = {.class = 0};
+	bool is_name =
+		dhcp4_domain_take(reader->data, reader->size, &reader->at, change.record.name);
+
+	change.record.type = cursor_u16(reader);
+	change.class = cursor_u16(reader);
+	change.record.ttl_s = cursor_u32(reader);
+	change.record.bytes = cursor_u16(reader);
+	assert(is_name && change.record.bytes <= sizeof change.record.data);
+	cursor_copy(reader, change.record.data, change.record.bytes);
+	return change;
+}
+
+static inline size_t fake_find_record(
+	const struct fake_zone *zone, const struct fake_record *record)
+{
+	return fake_find(zone, 0, record->name, record->type, record->data, record->bytes);
+}
+
+static inline void fake_apply(struct fake_zone *zone, const struct fake_change *change)
+{
+	const struct fake_record *record = &change->record;
+	size_t at = fake_find_record(zone, record);
+
+	if (change->class == DNS_CLASS_ANY) {
+		fake_remove(zone, record->name, record->type);
+	} else if (change->class == DNS_CLASS_IN) {
+		fake_put(zone, record->name, record->type, record->data, record->bytes);
+		zone->record[at].ttl_s = record->ttl_s;
+	} else if (at < zone->count) {
+		zone->record[at] = zone->record[--zone->count];
+	}
+}
+
+static inline enum dns_rcode fake_update(
+	struct fake_zone *zone, struct cursor_reader *reader, unsigned needs, unsigned changes)
+{
+	struct cursor_reader check = *reader;
+
+	zone->updates++;
+	for (unsigned i = 0; i < needs + changes; i++) {
+		struct fake_change change = fake_take_change(&check);
+		const char *name = change.record.name;
+		if (zone->denied != NULL && dns_name_is_within(name, zone->denied))
+			return DNS_REFUSED;
+		if (i < needs && change.class == DNS_CLASS_NONE &&
+			fake_has(zone, name, DNS_TYPE_ANY))
+			return DNS_YXDOMAIN;
+		if (i < needs && change.class == DNS_CLASS_IN &&
+			fake_find_record(zone, &change.record) == zone->count)
+			return DNS_NXRRSET;
+	}
+	assert(!check.failed && cursor_left(&check) == 0);
+	for (unsigned i = 0; i < needs + changes && !zone->drops_updates; i++) {
+		struct fake_change change = fake_take_change(reader);
+		if (i >= needs)
+			fake_apply(zone, &change);
+	}
+	return DNS_NOERROR;
+}
+
+/* ---- queries */
+
+static inline void fake_write(struct cursor_writer *out, const struct fake_record *record)
+{
+	dhcp4_domain_put(out, record->name);
+	cursor_put_u16(out, (uint16_t)record->type);
+	cursor_put_u16(out, DNS_CLASS_IN);
+	cursor_put_u32(out, record->ttl_s);
+	cursor_put_u16(out, (uint16_t)record->bytes);
+	cursor_put_bytes(out, record->data, record->bytes);
+}
+
+static inline enum dns_rcode fake_query(const struct fake_zone *zone, const char *apex,
+	const char *name, unsigned type, struct cursor_writer *out)
+{
+	struct fake_record soa = {.type = DNS_TYPE_SOA, .bytes = 27, .data = "\2ns\0\1h"};
+
+	for (size_t at = 0; (at = fake_find(zone, at, name, type, NULL, 0)) < zone->count; at++) {
+		fake_write(out, &zone->record[at]);
+		out->data[7]++;
+	}
+	if (out->data[7] == 0) {
+		snprintf(soa.name, sizeof soa.name, "%s", apex);
+		fake_write(out, &soa);
+		out->data[9] = 1;
+	}
+	out->data[2] |= 4; /* authoritative */
+	return fake_has(zone, name, DNS_TYPE_ANY) ? DNS_NOERROR : DNS_NXDOMAIN;
+}
+
+static inline bool fake_is_label_byte(char c)
+{
+	return c != '.';
+}
+
+/* The answer borrows a buffer that the next call overwrites. */
+static inline struct dns_answer fake_answer(
+	struct fake_zone *zone, const uint8_t *data, size_t size)
+{
+	static uint8_t response[DNS_MESSAGE_MAX];
+	struct cursor_reader reader = {.data = data, .size = size, .at = DNS_HEADER_BYTES};
+	struct cursor_writer out = {.data = response, .capacity = sizeof response};
+	char name[DHCP4_DOMAIN_BYTES];
+	bool is_valid = dhcp4_domain_take_of(data, size, &reader.at, fake_is_label_byte, name);
+	unsigned type = cursor_u32(&reader) >> 16;
+	enum dns_rcode rcode = DNS_REFUSED;
+	struct dns_answer answer;
 
 	zone->messages++;
-	cursor_reader_init(&reader, data, size);
-	(void)cursor_bytes(&reader, 6);
-	needs = cursor_u16(&reader);
-	changes = cursor_u16(&reader);
-	(void)cursor_u16(&reader);
-	assert(dhcp4_domain_take(data, size, &reader.at, own));
-	(void)cursor_u32(&reader);
-	for (size_t i = 0; i < 4 && zone->zones[i] != NULL; i++)
-		has = has || strcmp(zone->zones[i], own) == 0;
-	if (!has)
-		return DNS_NOTAUTH;
-	for (unsigned i = 0; i < needs + changes; i++) {
-		assert(dhcp4_domain_take(data, size, &reader.at, name));
-		unsigned type = cursor_u16(&reader), class = cursor_u16(&reader);
-		(void)cursor_u32(&reader);
-		size_t bytes = cursor_u16(&reader);
-		const uint8_t *value = cursor_bytes(&reader, bytes);
-		if (!fake_is_within(name, own))
-			return DNS_NOTZONE;
-		if (i < needs) {
-			if (class == DNS_CLASS_NONE && fake_has(zone, name, type))
-				return DNS_YXDOMAIN;
-			if (class == DNS_CLASS_IN &&
-				fake_find(zone, 0, name, type, value, bytes) == zone->count)
-				return DNS_NXRRSET;
-		} else if (class == DNS_CLASS_ANY) {
-			fake_remove(zone, name, type);
-		} else {
-			assert(class == DNS_CLASS_IN);
-			fake_put(zone, name, type, value, bytes);
-		}
+	cursor_put_bytes(&out, data, reader.at);
+	response[2] |= 0x80;
+	memset(response + 6, 0, 6);
+	for (size_t i = 0; is_valid && i < 4; i++) {
+		if (zone->zones[i] == NULL || !dns_name_is_within(name, zone->zones[i]))
+			continue;
+		rcode = data[2] == 0 ? fake_query(zone, zone->zones[i], name, type, &out)
+				     : fake_update(zone, &reader, (unsigned)data[6] << 8 | data[7],
+					       (unsigned)data[8] << 8 | data[9]);
 	}
-	assert(!reader.failed && cursor_left(&reader) == 0);
-	return DNS_NOERROR;
+	response[3] = (uint8_t)rcode;
+	is_valid = is_valid && dns_answer_parse(response, out.size, &answer);
+	assert(is_valid);
+	return answer;
 }
 
 #endif

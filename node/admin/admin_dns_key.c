@@ -1,0 +1,70 @@
+/* The key that signs DNS updates: validated, sealed and proposed. */
+#include "node/admin/admin_impl.h"
+
+#include "node/dns/dns_service.h"
+#include "node/vault/vault.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+
+static const char *refuse_key(const Pxe__DnsKey *key)
+{
+	if (key->name[0] == '\0')
+		return NULL;
+	if (!dhcp4_domain_is_valid(key->name))
+		return "the key's name is not one that a name server can have";
+	if (!dns_tsig_knows(key->algorithm))
+		return "the key's algorithm is not known: use " DNS_ALGORITHMS;
+	if (key->secret.len == 0 || key->secret.len > DNS_SECRET_MAX)
+		return "the key's secret has to be of 1 to 128 bytes";
+	return NULL;
+}
+
+/* Negative errno as of vault_seal(). */
+static int make_command(struct admin *admin, const Pxe__DnsKey *key, Pxe__Command **ret_command)
+{
+	uint8_t data[16 + DHCP4_DOMAIN_BYTES + DNS_SECRET_MAX + 2];
+	size_t algorithm_bytes = strlen(key->algorithm) + 1, name_bytes = strlen(key->name) + 1;
+	int rc;
+
+	memcpy(data, key->algorithm, algorithm_bytes);
+	memcpy(data + algorithm_bytes, key->name, name_bytes);
+	memcpy(data + algorithm_bytes + name_bytes, key->secret.data, key->secret.len);
+	rc = vault_seal(admin->config.vault, DNS_KEY_SECRET, data,
+		algorithm_bytes + name_bytes + key->secret.len, ret_command);
+	sodium_memzero(data, sizeof data);
+	return rc;
+}
+
+void admin_on_dns_key(
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
+{
+	const Pxe__DnsKey *key = request->dns_key;
+	const char *refusal = refuse_key(key);
+	Pxe__SecretRemove removal = PXE__SECRET_REMOVE__INIT;
+	Pxe__Command remove = PXE__COMMAND__INIT, *sealed = NULL;
+	char what[256];
+	int rc = 0;
+
+	if (refusal != NULL) {
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s", refusal);
+		return;
+	}
+	removal.name = (char *)(uintptr_t)DNS_KEY_SECRET;
+	remove.op_case = PXE__COMMAND__OP_SECRET_REMOVE;
+	remove.secret_remove = &removal;
+	if (key->name[0] != '\0')
+		rc = make_command(admin, key, &sealed);
+	if (key->secret.len > 0)
+		sodium_memzero(key->secret.data, key->secret.len);
+	if (rc != 0) {
+		admin_reply_unsealed(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, rc);
+		return;
+	}
+	snprintf(what, sizeof what, "key for DNS %.200s%s", key->name,
+		sealed != NULL ? " set" : "removed");
+	admin_propose(admin, client, sealed != NULL ? sealed : &remove, &request->request_id, what);
+	if (sealed != NULL)
+		pxe__command__free_unpacked(sealed, NULL);
+}

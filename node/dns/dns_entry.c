@@ -1,0 +1,92 @@
+/* node/dns/dns_entry.c: what one entry of the plan should have in DNS, and what is known of it. */
+#include "node/dns/dns_plan_impl.h"
+
+#include <stdio.h>
+
+bool dns_entry_is_confirmed(const struct dns_plan *plan, const struct dns_entry *entry)
+{
+	return entry->term == plan->term && entry->fault == DNS_FAULT_NONE;
+}
+
+bool dns_entry_lacks_reverse_zone(const struct dns_entry *entry)
+{
+	return entry->is_reverse &&
+	       (entry->fault == DNS_FAULT_NO_ZONE || entry->fault == DNS_FAULT_DELEGATED);
+}
+
+bool dns_entry_is_declared(const struct dns_entry *entry)
+{
+	return !entry->is_reverse && dns_plan_as_name(entry)->last_declared != NULL;
+}
+
+bool dns_entry_awaits_name(const struct dns_entry *entry)
+{
+	const struct dns_name *name = entry->is_reverse ? dns_plan_as_address(entry)->name : NULL;
+
+	return name != NULL && name->entry.list == DNS_UNDER_WAY;
+}
+
+static bool is_failing(const struct dns_entry *entry)
+{
+	return entry->fault != DNS_FAULT_NONE && !dns_entry_lacks_reverse_zone(entry);
+}
+
+void dns_plan_set_fault(struct dns_plan *plan, struct dns_entry *entry, enum dns_fault fault)
+{
+	if (is_failing(entry))
+		plan->faults--;
+	entry->fault = (uint8_t)fault;
+	if (is_failing(entry))
+		plan->faults++;
+}
+
+bool dns_entry_is_doubtful(const struct dns_entry *entry)
+{
+	return !entry->is_reverse && dns_plan_as_name(entry)->is_doubtful &&
+	       dns_plan_as_name(entry)->holder != NULL;
+}
+
+const char *dns_entry_name(const struct dns_entry *entry, char ret_text[DHCP4_DOMAIN_BYTES])
+{
+	uint32_t ip;
+
+	if (!entry->is_reverse)
+		return dns_plan_as_name(entry)->text;
+	ip = dns_plan_as_address(entry)->ip;
+	snprintf(ret_text, DHCP4_DOMAIN_BYTES, "%u.%u.%u.%u." DNS_REVERSE_ZONE, ip & 0xff,
+		ip >> 8 & 0xff, ip >> 16 & 0xff, ip >> 24);
+	return ret_text;
+}
+
+struct dns_address *dns_plan_next_holder(
+	const struct dns_name *name, const struct dns_address *address)
+{
+	if (name->last_declared == NULL)
+		return address == NULL ? name->holder : NULL;
+	return address == NULL                  ? name->first
+	       : address == name->last_declared ? NULL
+						: address->next;
+}
+
+size_t dns_entry_ips(
+	const struct dns_entry *entry, uint32_t ret_ips[DNS_SET_MAX], uint32_t *ret_ttl_s)
+{
+	const struct dns_name *name = dns_plan_as_name(entry);
+	const struct dns_address *address = NULL;
+	size_t count = 0;
+
+	*ret_ttl_s = UINT32_MAX;
+	while (count < DNS_SET_MAX && (address = dns_plan_next_holder(name, address)) != NULL) {
+		ret_ips[count++] = address->ip;
+		*ret_ttl_s = address->ttl_s < *ret_ttl_s ? address->ttl_s : *ret_ttl_s;
+	}
+	return count;
+}
+
+const char *dns_entry_value(const struct dns_entry *entry, uint32_t *ret_ttl_s)
+{
+	const struct dns_address *address = dns_plan_as_address(entry);
+
+	*ret_ttl_s = address->ttl_s;
+	return dns_plan_is_wanted(entry) ? address->name->text : NULL;
+}

@@ -1,0 +1,15 @@
+/* node/dns/dns_explain.h: why a name is missing from DNS, and what the operator can do. Pure. */
+#ifndef NODE_DNS_DNS_EXPLAIN_H
+#define NODE_DNS_DNS_EXPLAIN_H
+
+#include "node/dns/dns_plan.h"
+
+#define DNS_EXPLAIN_BYTES 480
+
+/* The entry has a fault. `key`: the name of the key that signs the messages; "": none. Returns
+ * ret_text. */
+const char *dns_explain_fault(
+	const struct dns_entry *entry, const char *key, char ret_text[DNS_EXPLAIN_BYTES]);
+const char *dns_explain_denial(enum dns_denial denial);
+
+#endif

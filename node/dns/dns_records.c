@@ -1,0 +1,149 @@
+#include "node/dns/dns_records.h"
+
+#include "proto/msg/msg_ip4.h"
+
+#include <string.h>
+
+enum dns_type dns_records_type(const struct dns_entry *entry)
+{
+	return entry->is_reverse ? DNS_TYPE_PTR : DNS_TYPE_A;
+}
+
+static struct dns_mark name_mark_of(
+	const struct dns_entry *entry, const struct dns_cluster *cluster)
+{
+	char name[DHCP4_DOMAIN_BYTES];
+
+	return dns_mark_of_name(cluster->id, dns_entry_name(entry, name));
+}
+
+static bool has_mark(const struct dns_records *records, const struct dns_mark *mark)
+{
+	for (size_t i = 0; i < records->mark_count; i++)
+		if (memcmp(records->mark[i].data, mark->data, DNS_MARK_BYTES) == 0)
+			return true;
+	return false;
+}
+
+bool dns_records_have(const struct dns_records *records, const struct dns_value *value)
+{
+	for (size_t i = 0; i < records->value_count; i++)
+		if (records->value[i].bytes == value->bytes &&
+			memcmp(records->value[i].data, value->data, value->bytes) == 0)
+			return true;
+	return false;
+}
+
+bool dns_records_equal(const struct dns_records *a, const struct dns_records *b)
+{
+	bool equal = a->value_count == b->value_count && a->mark_count == b->mark_count;
+
+	for (size_t i = 0; equal && i < a->value_count; i++)
+		equal = dns_records_have(b, &a->value[i]);
+	for (size_t i = 0; equal && i < a->mark_count; i++)
+		equal = has_mark(b, &a->mark[i]);
+	return equal;
+}
+
+/* ---- what an entry should have */
+
+static void add_wanted_values(struct dns_records *wanted, const struct dns_entry *entry)
+{
+	uint32_t ips[DNS_SET_MAX];
+
+	if (entry->is_reverse) {
+		const char *target = dns_entry_value(entry, &wanted->ttl_s);
+		if (target != NULL)
+			wanted->value[wanted->value_count++] = dns_value_of_name(target);
+		return;
+	}
+	wanted->value_count = dns_entry_ips(entry, ips, &wanted->ttl_s);
+	for (size_t i = 0; i < wanted->value_count; i++) {
+		wanted->value[i].bytes = 4;
+		msg_ip4_put(ips[i], wanted->value[i].data);
+	}
+}
+
+void dns_records_wanted(const struct dns_entry *entry, const struct dns_cluster *cluster,
+	struct dns_records *ret_wanted)
+{
+	struct dns_mark name_mark = name_mark_of(entry, cluster);
+
+	*ret_wanted = (struct dns_records){.value_count = 0};
+	add_wanted_values(ret_wanted, entry);
+	for (size_t i = 0; i < ret_wanted->value_count; i++) {
+		struct dns_mark mark = cluster->record_marks ? dns_mark_of_record(&name_mark,
+								       &ret_wanted->value[i])
+							     : name_mark;
+		if (!has_mark(ret_wanted, &mark))
+			ret_wanted->mark[ret_wanted->mark_count++] = mark;
+	}
+}
+
+/* ---- what the name server has */
+
+bool dns_records_read_marks(struct dns_records *found, const struct dns_entry *entry,
+	const struct dns_cluster *cluster, const struct dns_answer *answer)
+{
+	struct dns_mark name_mark = name_mark_of(entry, cluster);
+	struct dns_section section = answer->answers;
+	struct dns_record record;
+
+	while (dns_section_next(&section, DNS_TYPE_DHCID, &record)) {
+		if (!dns_mark_is_ours(&name_mark, &record.value) ||
+			found->mark_count == DNS_SET_MAX) {
+			found->mark_count = 0;
+			return false;
+		}
+		memcpy(found->mark[found->mark_count++].data, record.value.data, DNS_MARK_BYTES);
+		found->ttl_s = record.ttl_s;
+	}
+	return true;
+}
+
+static bool has_any(
+	const struct dns_answer *answer, enum dns_type type, const struct dns_records *records)
+{
+	struct dns_section section = answer->answers;
+	struct dns_record record;
+
+	while (dns_section_next(&section, type, &record))
+		if (dns_records_have(records, &record.value))
+			return true;
+	return false;
+}
+
+static bool could_be_ours(const struct dns_cluster *cluster, struct dns_record *record)
+{
+	if (record->type == DNS_TYPE_PTR)
+		return record->value.bytes > 0;
+	return record->value.bytes == 4 &&
+	       cluster->has_subnet_of(
+		       cluster->ctx, msg_ip4_get((ProtobufCBinaryData){4, record->value.data}));
+}
+
+void dns_records_read_values(struct dns_records *found, const struct dns_entry *entry,
+	const struct dns_cluster *cluster, const struct dns_answer *answer)
+{
+	struct dns_mark name_mark = name_mark_of(entry, cluster);
+	struct dns_section section = answer->answers;
+	enum dns_type type = dns_records_type(entry);
+	struct dns_records wanted = {.value_count = 0};
+	struct dns_record record;
+	bool must_guess;
+
+	add_wanted_values(&wanted, entry);
+	/* Only a declared host has several records. If the single record of another entry is there,
+	 * the rest is not the cluster's. */
+	must_guess = has_mark(found, &name_mark) &&
+		     (dns_entry_is_declared(entry) || !has_any(answer, type, &wanted));
+	while (dns_section_next(&section, type, &record)) {
+		struct dns_mark mark = dns_mark_of_record(&name_mark, &record.value);
+		bool is_ours = has_mark(found, &mark) || dns_records_have(&wanted, &record.value) ||
+			       (must_guess && could_be_ours(cluster, &record));
+		if (!is_ours)
+			found->has_others = true;
+		else if (found->value_count < DNS_SET_MAX)
+			found->value[found->value_count++] = record.value;
+	}
+}

@@ -1,0 +1,45 @@
+/* node/dns/dns_records.h: the records of one entry of the plan: those it should have, and those of
+ * the cluster that the name server has. Pure.
+ */
+#ifndef NODE_DNS_DNS_RECORDS_H
+#define NODE_DNS_DNS_RECORDS_H
+
+#include "node/dns/dns_mark.h"
+#include "node/dns/dns_plan.h"
+
+/* What the state of the cluster says about marks. */
+struct dns_cluster {
+	uint8_t id[16];
+	bool record_marks; /* every node recognises them, so they are written (dns_mark.h) */
+	const void *ctx;
+	/* A name mark does not say which addresses are the cluster's: it stands for those in its
+	 * subnets. */
+	bool (*has_subnet_of)(const void *ctx, uint32_t ip);
+};
+
+/* The A or PTR records of a name, and their marks. */
+struct dns_records {
+	size_t value_count, mark_count;
+	struct dns_value value[DNS_SET_MAX];
+	struct dns_mark mark[DNS_SET_MAX];
+	uint32_t ttl_s;  /* of the marks */
+	bool has_others; /* a record of the same type that the cluster did not write */
+};
+
+enum dns_type dns_records_type(const struct dns_entry *entry);
+void dns_records_wanted(const struct dns_entry *entry, const struct dns_cluster *cluster,
+	struct dns_records *ret_wanted);
+
+/* Read the response to a DHCID query. false, and no marks are kept: one of them is not the
+ * cluster's. */
+bool dns_records_read_marks(struct dns_records *found, const struct dns_entry *entry,
+	const struct dns_cluster *cluster, const struct dns_answer *answer);
+/* Then read the response to the A or PTR query, and keep the records that the marks stand for. */
+void dns_records_read_values(struct dns_records *found, const struct dns_entry *entry,
+	const struct dns_cluster *cluster, const struct dns_answer *answer);
+
+bool dns_records_have(const struct dns_records *records, const struct dns_value *value);
+/* The same records and marks, in any order; the TTL is not compared. */
+bool dns_records_equal(const struct dns_records *a, const struct dns_records *b);
+
+#endif

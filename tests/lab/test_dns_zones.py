@@ -1,0 +1,217 @@
+"""Zones as sites have them, on BIND and Knot: update policies, wildcards, delegations, classless and missing reverse zones, and records that
+people edit. `pxectl dns status` must agree with what the server answers."""
+
+import contextlib
+import itertools
+import os
+import signal
+from pathlib import Path
+
+import pytest
+from conftest import BUILD, ROOT, finish, make_lab
+from test_dns import MAC, REVERSE, ZONE, NameServer, status, zone_file
+
+from lab import PREFIX, remove, wait_for
+
+CLASSLESS = f"0/26.0.{REVERSE}"
+RECORDS = {ZONE: "*.apps A 192.0.2.81\n*.alias CNAME www\nfar NS ns.elsewhere.invalid.\nportal CNAME www\n",
+           REVERSE: f"40.0 CNAME 40.{CLASSLESS}.\n41.0 CNAME 41.far\nfar NS ns.elsewhere.invalid.\n",
+           CLASSLESS: ""}
+NUMBERS = itertools.count(1)
+LEASES = []  # of the current test
+
+
+def configure(server, text):
+    """Adds the records above, and a policy that denies the name `vpn`."""
+    for zone, records in RECORDS.items():
+        (server.dir / zone.replace("/", "-")).write_text(zone_file(zone) + records, encoding="utf-8")
+    file = server.dir / CLASSLESS.replace("/", "-")
+    if server.kind == "knot":
+        deny = f"acl:\n  - id: deny\n    key: pxecluster\n    action: update\n    update-owner: name\n    update-owner-name: [vpn.{ZONE}.]\n"
+        text = text.replace("acl:\n", deny + "    update-owner-match: equal\n    deny: on\n", 1)
+        text = text.replace("acl: pxecluster", "acl: [deny, pxecluster]", 1)
+        return text + f"  - domain: {CLASSLESS}\n    file: {file}\n    acl: pxecluster\n"
+    # A resolver has built-in empty reverse zones. Its only root server is on its own loopback interface.
+    (server.dir / "hints").write_text(". 3600 NS root.invalid.\nroot.invalid. 3600 A 127.0.0.1\n", encoding="utf-8")
+    text = text.replace("recursion no;", "recursion yes; dnssec-validation no; notify no;")
+    text = text.replace("{ grant", f"{{ deny pxecluster name vpn.{ZONE} ANY; grant", 1)
+    return text + (f'zone "." {{ type hint; file "hints"; }};\n'
+                   f'zone "{CLASSLESS}" {{ type primary; file "{file}"; update-policy {{ grant pxecluster zonesub PTR DHCID; }}; }};\n')
+
+
+@contextlib.contextmanager
+def site(kind, build=None):
+    name = f"pxz{os.getpid()}{'o' if build else ''}"
+    try:
+        lab = make_lab(name, 1)
+        node = lab.nodes[0]
+        node.bin = build or node.bin
+        lab.form()
+        lab.server = NameServer(lab, kind, 2, configure)
+        node.pxectl("subnet", "add", "lab", f"{PREFIX}.0/24", "--lease", "10m")
+        node.pxectl("pool", "add", "lab", "--subnet", "lab", "--range", f"{PREFIX}.100-{PREFIX}.199")
+        node.pxectl("dns", "key", "set", lab.server.key)
+        node.pxectl("cluster", "set", f"dns-update={lab.server.ip}", f"domain={ZONE}")
+        yield lab
+        finish(lab)
+    finally:
+        remove(name)
+
+
+@pytest.fixture(scope="module", params=["bind", pytest.param("knot", marks=pytest.mark.full)])
+def lab(request):
+    with site(request.param) as lab:
+        yield lab
+
+
+@pytest.fixture
+def node(lab):
+    """Each test leaves a cluster without hosts and leases, whose status is in order."""
+    node = lab.nodes[0]
+    yield node
+    hosts = [host["name"] for host in node.json("host", "list").get("hosts", [])]
+    if hosts:
+        node.pxectl("host", "remove", *hosts, "--yes")
+    while LEASES:
+        node.pxectl("lease", "release", LEASES.pop(), "--yes", check=False)
+    node.pxectl("cluster", "set", f"domain={ZONE}")
+    assert checked(lab) == (0, {})
+
+
+def add_host(node, name, ip):
+    node.pxectl("host", "add", name, "--mac", f"{MAC}{next(NUMBERS):02x}", "--ip", ip)
+
+
+def unknown_client(lab, name):
+    LEASES.append(lab.client(f"z{next(NUMBERS)}", None).udhcpc("-x", f"hostname:{name}")["ip"])
+    return LEASES[-1]
+
+
+def checked(lab):
+    """The exit code of a finished check, and "STATE: why" by name for those that are not right."""
+    code, said = wait_for("a finished check", lambda: (result := status(lab)) and not result[1].get("checking") and result)
+    return code, {row["name"]: f"{row['state'].removeprefix('DNS_NAME_')}: {row.get('text', '')}" for row in said.get("names", [])}
+
+
+def test_a_refused_name_is_reported_and_blocks_no_other(lab, node):
+    add_host(node, "vpn", f"{PREFIX}.56")
+    assert checked(lab)[0] == 1
+    add_host(node, "n07", f"{PREFIX}.57")
+    code, rows = checked(lab)
+    assert code == 1 and list(rows) == [f"vpn.{ZONE}"] and rows[f"vpn.{ZONE}"].startswith("REFUSED")
+    assert lab.server.has("n07", f"{PREFIX}.57") and lab.server.lacks("vpn", f"{PREFIX}.56")
+
+
+def test_an_unknown_client_gets_no_name_of_a_host_or_node(lab, node):
+    node.pxectl("host", "add", "DB_1", "--mac", f"{MAC}f0")
+    first, second = unknown_client(lab, "db-1"), unknown_client(lab, node.name)
+    assert checked(lab) == (0, {f"db-1.{ZONE}": "TAKEN: the name belongs to a declared host",
+                                f"{node.name}.{ZONE}": "TAKEN: the name belongs to a node"})
+    assert lab.server.lacks("db-1", first) and lab.server.lacks(node.name, second)
+
+
+@pytest.mark.parametrize("domain, served", [(f"apps.{ZONE}", ["192.0.2.81"]), (f"alias.{ZONE}", ["192.0.2.80", f"www.{ZONE}."])])
+def test_only_a_declared_host_overrides_a_wildcard(lab, node, domain, served):
+    node.pxectl("cluster", "set", f"domain={domain}")
+    ip = unknown_client(lab, "shop")
+    code, rows = checked(lab)
+    assert code == 1 and "wildcard" in rows[f"shop.{domain}"]
+    assert lab.server.ask(f"shop.{domain}") == served and lab.server.address(ip) == []
+    node.pxectl("host", "add", "shop", "--mac", next(lease["mac"] for lease in node.json("lease", "list")["leases"] if lease["ip"] == ip))
+    assert checked(lab) == (0, {})
+    assert lab.server.ask(f"shop.{domain}") == [ip]
+    node.pxectl("host", "remove", "shop", "--yes")
+    assert checked(lab)[0] == 1
+    assert lab.server.ask(f"shop.{domain}") == served and lab.server.address(ip) == []
+
+
+def test_an_alias_stays(lab, node):
+    add_host(node, "portal", f"{PREFIX}.58")
+    assert checked(lab)[1][f"portal.{ZONE}"].startswith("FOREIGN")
+    assert lab.server.ask(f"portal.{ZONE}", "CNAME") == [f"www.{ZONE}."]
+
+
+def test_records_that_a_person_added_survive_a_move_and_a_removal(lab, node):
+    server = lab.server
+    add_host(node, "git", f"{PREFIX}.60")
+    assert checked(lab) == (0, {})
+    server.human(f"update add git.{ZONE} 300 A {PREFIX}.9")
+    server.human(f"update add 60.0.{REVERSE} 300 PTR other.example.")
+    node.pxectl("host", "set", "git", "--ip", f"{PREFIX}.61")
+    assert checked(lab) == (0, {})
+    assert server.ask(f"git.{ZONE}") == [f"{PREFIX}.61", f"{PREFIX}.9"] and server.address(f"{PREFIX}.60") == ["other.example."]
+    server.human(f"update delete git.{ZONE} A {PREFIX}.61")
+    assert checked(lab)[1][f"git.{ZONE}"].startswith("FOREIGN")
+    node.pxectl("host", "remove", "git", "--yes")
+    assert checked(lab) == (0, {})
+    assert server.ask(f"git.{ZONE}") == [f"{PREFIX}.9"] and server.ask(f"git.{ZONE}", "DHCID") == []
+
+
+def test_the_status_restores_a_deleted_record(lab, node):
+    add_host(node, "n62", f"{PREFIX}.62")
+    assert checked(lab) == (0, {})
+    lab.server.human(f"update delete n62.{ZONE} A")
+    assert checked(lab) == (0, {})
+    assert lab.server.has("n62", f"{PREFIX}.62")
+
+
+@pytest.mark.parametrize("domain, why", [(f"far.{ZONE}", f"far.{ZONE} is delegated"), ("lab.invalid", "has no zone")])
+def test_a_name_outside_the_servers_zones_is_reported(lab, node, domain, why):
+    node.pxectl("cluster", "set", f"domain={domain}")
+    add_host(node, "n63", f"{PREFIX}.63")
+    code, rows = checked(lab)
+    assert code == 1 and why in rows[f"n63.{domain}"]
+
+
+def test_classless_delegated_and_missing_reverse_zones(lab, node):
+    node.pxectl("subnet", "add", "other", "10.78.0.0/24")
+    for name, ip in (("n40", f"{PREFIX}.40"), ("n41", f"{PREFIX}.41"), ("n42", "10.78.0.42")):
+        add_host(node, name, ip)
+    assert checked(lab) == (0, {})
+    assert status(lab)[1]["notes"][0].startswith("2 addresses have no PTR record")
+    assert lab.server.ask(f"40.{CLASSLESS}", "PTR") == [f"n40.{ZONE}."] and lab.server.ask(f"n42.{ZONE}") == ["10.78.0.42"]
+    node.pxectl("host", "remove", "n40", "--yes")
+    assert checked(lab) == (0, {})
+    assert lab.server.ask(f"40.{CLASSLESS}", "PTR") == [] and lab.server.ask(f"40.0.{REVERSE}", "CNAME") == [f"40.{CLASSLESS}."]
+
+
+def test_a_malformed_domain_is_refused(node):
+    for words in (("cluster", "set", f"domain=.{ZONE}"), ("subnet", "set", "lab", "--domain", "lab..example")):
+        done = node.pxectl(*words, check=False)
+        assert done.returncode != 0 and "empty label" in done.stderr
+
+
+@pytest.mark.full
+@pytest.mark.needs("build/0.2.0")
+def test_records_of_0_2_0_are_recognised():
+    old = ROOT / "build" / "0.2.0"
+    with site("bind", old) as lab:
+        node, server = lab.nodes[0], lab.server
+
+        def restart(build):
+            assert node.kill(signal.SIGTERM) == 0
+            node.bin = build
+            node.start()
+            lab.wait_serving()
+
+        add_host(node, "n50", f"{PREFIX}.50")
+        node.pxectl("host", "add", "DB_1", "--mac", f"{MAC}f0")
+        ip = lab.client("zold", None).udhcpc("-x", "hostname:db-1")["ip"]
+        wait_for("the old release's records", lambda: server.has("n50", f"{PREFIX}.50") and server.has("db-1", ip))
+        restart(Path(BUILD))
+        node.pxectl("cluster", "set", f"domain=.{ZONE}")  # accepted until the upgrade is finished
+        node.pxectl("host", "set", "n50", "--ip", f"{PREFIX}.51")
+        wait_for("the move", lambda: server.has("n50", f"{PREFIX}.51") and server.address(f"{PREFIX}.50") == [])
+        wait_for("the host's name to be withdrawn from the client", lambda: server.lacks("db-1", ip))
+        assert "empty label" in status(lab)[1]["notes"][0]
+        node.pxectl("cluster", "set", f"domain={ZONE}")
+        restart(old)
+        node.pxectl("host", "set", "n50", "--ip", f"{PREFIX}.52")
+        wait_for("the old release to move it again", lambda: server.has("n50", f"{PREFIX}.52"))
+        restart(Path(BUILD))
+        name_mark = server.ask(f"n50.{ZONE}", "DHCID")
+        node.pxectl("--yes", "cluster", "upgrade")
+        wait_for("a record mark", lambda: server.ask(f"n50.{ZONE}", "DHCID") not in (None, name_mark))
+        server.human(f"update add n50.{ZONE} 300 A {PREFIX}.9")
+        node.pxectl("host", "remove", "n50", "--yes")
+        wait_for("only the person's record", lambda: server.ask(f"n50.{ZONE}") == [f"{PREFIX}.9"] and server.address(f"{PREFIX}.52") == [])
