@@ -5,7 +5,7 @@
  *   boot.ipxe             the iPXE script for the machine that asks (by query or by its address)
  *   boot/MAC.ipxe         the iPXE script for that machine; boot/QUERY/MAC.ipxe: the same by TFTP,
  *                         which has no query
- *   autoexec.ipxe         as boot.ipxe
+ *   autoexec.ipxe         as boot.ipxe; not found where only DHCP can tell what the machine boots
  *   t/NAME, t/MAC/NAME    a template of the machine's profile, filled in for it
  *   .../grub.cfg          GRUB's configuration for the machine that asks; grub.cfg-01-MAC,
  *                         grub.cfg-HEXIP: for that machine
@@ -40,6 +40,7 @@
 #include "node/content/content_hot.h"
 #include "node/content/content_verify.h"
 #include "node/images/relay.h"
+#include "node/observed/observed.h"
 #include "proto/msg/event.pb-c.h"
 #include "store/blob/blob.h"
 #include "store/kv/kv.h"
@@ -56,7 +57,8 @@ struct content_source_config {
 	struct kv *kv;
 	struct blob_store *blobs;
 	struct relays *relays; /* for files that this node lacks; NULL: clients are redirected */
-	uint64_t self;         /* member id */
+	struct observed *observed; /* borrowed; may be NULL */
+	uint64_t self;             /* member id */
 };
 
 /* Who asks; ip in host byte order, 0 unknown. local_ip: our address that was asked. */

@@ -12,7 +12,8 @@
 
 /* ---- who asks */
 
-static void read_mac(struct content_boot *boot, const struct content_path *path)
+static void read_mac(
+	struct content_boot *boot, struct observed *observed, const struct content_path *path)
 {
 	struct boot_client *client = &boot->client;
 	uint32_t ip = path->ip != 0 ? path->ip : boot->request->client_ip;
@@ -24,6 +25,9 @@ static void read_mac(struct content_boot *boot, const struct content_path *path)
 	if (client->mac_bytes == 0 && content_query(boot->query, "mac", value, sizeof value) == 0 &&
 		text_hwaddr_parse(value, client->mac, &size) == 0)
 		client->mac_bytes = (uint8_t)size;
+	if (client->mac_bytes == 0)
+		client->mac_bytes =
+			(uint8_t)observed_mac_of_ip(observed, boot->state->model, ip, client->mac);
 	if (client->mac_bytes == 0)
 		client->mac_bytes = (uint8_t)content_kv_mac_of_ip(boot->state, ip, client->mac);
 }
@@ -109,7 +113,7 @@ void content_boot_init(struct content_boot *boot, struct content_source *source,
 	memcpy(client->uuid, path->uuid, sizeof client->uuid);
 	read_query(boot);
 	if (!(path->has_uuid && path->mac_bytes == 0))
-		read_mac(boot, path);
+		read_mac(boot, source->config.observed, path);
 	read_machine(boot);
 }
 

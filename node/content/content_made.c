@@ -6,6 +6,7 @@
 #include "proto/msg/msg_ip4.h"
 #include "proto/wire/dhcp4_names.h"
 #include "proto/wire/text.h"
+#include "store/model/levels.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -127,6 +128,20 @@ static bool is_unclaimed(struct content_boot *boot, struct content *content)
 	return boot->choice.is_once;
 }
 
+/* Newer UEFI builds of iPXE run autoexec.ipxe instead of sending DHCP requests. Would the script
+ * that DHCP names be another than the one for this address? Without a quorum, the machine's
+ * architecture and UUID may not be recorded. */
+static bool needs_dhcp(struct content_source *source, const struct content_boot *boot)
+{
+	const struct model *model = boot->state->model;
+	Pxe__DhcpMode mode = model_dhcp_mode(model, model_subnet_of(model, boot->client.ip));
+	struct content_nodes nodes;
+
+	(void)content_source_get_nodes(source, &nodes);
+	return mode != PXE__DHCP_MODE__DHCP_OFF &&
+	       (boot->client.mac_bytes == 0 || nodes.isolated || model_matches_dhcp_options(model));
+}
+
 int content_open_script(struct content_source *source, struct content_kv *state,
 	const struct content_request *request, const struct content_path *path,
 	struct content *content)
@@ -137,6 +152,8 @@ int content_open_script(struct content_source *source, struct content_kv *state,
 	char *text;
 
 	content_boot_init(&boot, source, state, request, path);
+	if (path->is_autoexec && needs_dhcp(source, &boot))
+		return -ENOENT;
 	content_boot_choose(&boot);
 	base_urls(source, &boot, &bases);
 	content->script = true;

@@ -73,7 +73,8 @@ static bool parse_script(const char *text, struct content_path *path)
 	size_t bytes;
 
 	path->kind = CONTENT_NAME_SCRIPT;
-	if (strcasecmp(text, "boot.ipxe") == 0 || strcasecmp(text, "autoexec.ipxe") == 0)
+	path->is_autoexec = strcasecmp(text, "autoexec.ipxe") == 0;
+	if (strcasecmp(text, "boot.ipxe") == 0 || path->is_autoexec)
 		return true;
 	if (strncasecmp(text, "boot/", 5) != 0)
 		return false;

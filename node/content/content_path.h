@@ -38,6 +38,7 @@ struct content_path {
 	uint32_t ip;
 	char query[256]; /* SCRIPT, GRUB, PXELINUX: "a=b&c=d" that stands in the path; "": none */
 	bool by_name; /* PXELINUX: its loader asks for other names, too, if this one is not there */
+	bool is_autoexec;       /* SCRIPT: if it is not found, iPXE asks DHCP for its script */
 	enum content_part part; /* INITRD */
 	char name[256];         /* INITRD, HEAD and CPIO: of the file in the initramfs */
 };

@@ -234,12 +234,25 @@ static int open_events(struct daemon *daemon, char *ret_error, size_t error_byte
 	return rc;
 }
 
+static int open_observed(struct daemon *daemon, char *ret_error, size_t error_bytes)
+{
+	daemon->observed = observed_new();
+	if (daemon->observed == NULL) {
+		snprintf(ret_error, error_bytes, "out of memory");
+		return -ENOMEM;
+	}
+	observed_refresh(daemon->observed, replica_model(daemon->replica));
+	return 0;
+}
+
 static int open_images(struct daemon *daemon, char *ret_error, size_t error_bytes)
 {
 	struct image_intake_config intake = {.loop = &daemon->loop, .blobs = daemon->blobs};
 	struct image_puller_config puller = {.loop = &daemon->loop, .blobs = daemon->blobs};
-	struct content_source_config content = {
-		.kv = daemon->kv, .blobs = daemon->blobs, .self = daemon->conf.id};
+	struct content_source_config content = {.kv = daemon->kv,
+		.blobs = daemon->blobs,
+		.observed = daemon->observed,
+		.self = daemon->conf.id};
 	const struct relays_config relays = {.blobs = daemon->blobs};
 	int rc;
 
@@ -267,6 +280,7 @@ static int open_machines(struct daemon *daemon, char *ret_error, size_t error_by
 		.replica = daemon->replica,
 		.kv = daemon->kv,
 		.events = daemon->events,
+		.observed = daemon->observed,
 		.self = daemon->conf.id};
 	int rc = machines_open(&config, &daemon->machines);
 
@@ -282,6 +296,7 @@ static int open_syslog(struct daemon *daemon, char *ret_error, size_t error_byte
 	struct syslog_server_config config = {.loop = &daemon->loop,
 		.replica = daemon->replica,
 		.events = daemon->events,
+		.observed = daemon->observed,
 		.timelines = daemon->timelines};
 	int rc = syslog_server_open(&config, &daemon->syslog);
 
@@ -296,6 +311,7 @@ static int open_timelines(struct daemon *daemon, char *ret_error, size_t error_b
 	struct timeline_service_config config = {.loop = &daemon->loop,
 		.replica = daemon->replica,
 		.events = daemon->events,
+		.observed = daemon->observed,
 		.node = daemon->conf.name,
 		.directory = directory};
 	int rc;
@@ -339,6 +355,7 @@ static int open_services(struct daemon *daemon, char *ret_error, size_t error_by
 	struct dhcp4_server_config dhcp4 = {.loop = &daemon->loop,
 		.replica = daemon->replica,
 		.events = daemon->events,
+		.observed = daemon->observed,
 		.interface = daemon->conf.interface,
 		.self = daemon->conf.id,
 		.serve_ip = daemon->conf.serve_ip,
@@ -617,6 +634,7 @@ static void daemon_close(struct daemon *daemon)
 		zmq_ctx_term(daemon->zmq_context);
 	node_start_fini(&daemon->start);
 	nfs_readers_free(daemon->readers);
+	observed_free(daemon->observed);
 	free(daemon);
 }
 
@@ -672,6 +690,8 @@ int daemon_open(
 	if (rc == 0)
 		rc = open_events(daemon, ret_error, error_bytes);
 	/* A witness votes, and serves nothing: no image, no machine. */
+	if (rc == 0 && !daemon_is_witness(daemon))
+		rc = open_observed(daemon, ret_error, error_bytes);
 	if (rc == 0 && !daemon_is_witness(daemon))
 		rc = open_images(daemon, ret_error, error_bytes);
 	if (rc == 0 && !daemon_is_witness(daemon))

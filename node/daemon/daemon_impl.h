@@ -120,6 +120,7 @@ struct daemon {
 	struct daemon_reads reads;
 	struct tftp_server *tftp;
 	struct daemon_transfers *transfers; /* of TFTP, told to and by the others */
+	struct observed *observed;          /* NULL on a witness */
 	struct machines *machines;          /* NULL on a witness */
 	struct timeline_service *timelines;
 	struct syslog_server *syslog;

@@ -87,6 +87,8 @@ static void on_event(void *ctx, const Pxe__Event *event)
 {
 	struct daemon *daemon = ctx;
 
+	if (daemon->observed != NULL)
+		observed_on_event(daemon->observed, replica_model(daemon->replica), event);
 	if (daemon->events != NULL)
 		events_deliver_foreign(daemon->events, event);
 }

@@ -201,6 +201,8 @@ void daemon_tick_on_timer(uv_timer_t *timer)
 	finish_start(daemon);
 	if (daemon->content != NULL)
 		content_source_set_time(daemon->content, replica_now_ms(daemon->replica));
+	if (daemon->observed != NULL)
+		observed_refresh(daemon->observed, replica_model(daemon->replica));
 	daemon_news_on_tick(daemon, &view); /* first: is this node a member at all? */
 	daemon_vault_tick(daemon);
 	daemon_tick_tell_peers(daemon, &view);

@@ -149,6 +149,7 @@ void dhcp4_engine_on_packet(struct dhcp4_engine *engine, const struct dhcp4_view
 		dhcp4_step_drop(&step, count);
 		return;
 	}
+	dhcp4_proxy_observe(&step);
 	dhcp4_declined_note(&step);
 	dhcp4_reserve_note(&step);
 	unsigned rank;

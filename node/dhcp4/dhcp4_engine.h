@@ -32,6 +32,7 @@
 #include "node/dhcp4/dhcp4_reply.h"
 #include "node/dhcp4/dhcp4_view.h"
 #include "node/events/events.h"
+#include "node/observed/observed.h"
 
 #define DHCP4_PENDING_MAX 2048 /* clients whose proposal is under way */
 /* Of those, clients that the cluster does not know; fewer than one node may have under way in the
@@ -98,6 +99,7 @@ struct dhcp4_effects {
 	bool wants_word; /* view->word_ms of a later time, and then a tick */
 	size_t event_count;
 	struct event event[DHCP4_EVENTS_MAX];
+	struct observed_address observed; /* proxy mode: the address that the client has */
 	struct dhcp4_proposal proposal;
 	struct dhcp4_journal journal;
 	/* On our own link: does anybody answer for it? See dhcp4_engine_on_probe(). */

@@ -1,9 +1,14 @@
 /* What the cluster says to machines that have their address from elsewhere: beside another server
- * (proxy mode), and as a boot server (PXE 2.1 §2.2.4). No lease, no log, no state. */
+ * (proxy mode), and as a boot server (PXE 2.1 §2.2.4). No lease, no log, no state. What clients
+ * request from the other server tells their addresses, and that their system is up. */
 #include "node/dhcp4/dhcp4_step.h"
 
 #include "node/dhcp4/dhcp4_boot.h"
 #include "node/dhcp4/dhcp4_pxe.h"
+#include "proto/msg/event_text.h"
+#include "proto/wire/text.h"
+#include <stdio.h>
+#include <string.h>
 
 /* A client that has asked for so long, and more than once, has not taken our offer. */
 #define IGNORED_AFTER_S 8
@@ -11,6 +16,65 @@
 static bool is_boot_client(const struct dhcp4_request *request)
 {
 	return request->stage != DHCP4_STAGE_BOOTP && (request->is_pxe || request->is_http);
+}
+
+/* The address that the client uses or is about to use. That of a DISCOVER is only a wish. */
+static uint32_t address_of(const struct dhcp4_request *request)
+{
+	switch (request->stage) {
+	case DHCP4_STAGE_DISCOVER:
+	case DHCP4_STAGE_RELEASE:
+	case DHCP4_STAGE_DECLINE:
+	case DHCP4_STAGE_BOOTP: return 0;
+	case DHCP4_STAGE_SELECTING:
+	case DHCP4_STAGE_INIT_REBOOT:
+	case DHCP4_STAGE_RENEWING:
+	case DHCP4_STAGE_REBINDING:
+	case DHCP4_STAGE_INFORM: break;
+	}
+	return request->wanted_ip != 0 ? request->wanted_ip : request->source_ip;
+}
+
+void dhcp4_proxy_observe(struct dhcp4_step *step)
+{
+	const struct dhcp4_request *request = step->request;
+	struct observed_address *address = &step->effects->observed;
+	if (step->mode != PXE__DHCP_MODE__DHCP_PROXY || request->mac_bytes == 0)
+		return;
+	address->ip = address_of(request);
+	memcpy(address->mac, request->mac, sizeof address->mac);
+	address->mac_bytes = request->mac_bytes;
+	address->unconfirmed =
+		request->stage == DHCP4_STAGE_INIT_REBOOT && !dhcp4_pxe_is_for_boot_server(request);
+}
+
+/* Clients that never boot from the network stay out of the events. Without a quorum, the records
+ * may lack a machine that has just booted. */
+static bool is_followed(const struct dhcp4_step *step)
+{
+	const struct dhcp4_request *request = step->request;
+	return !dhcp4_request_is_system(request) || step->host != NULL || !step->view->has_quorum ||
+	       model_machine_seen(step->view->model, request->mac, request->mac_bytes) != NULL;
+}
+
+/* A message for the other server. With rapid commit (RFC 4039), no REQUEST follows a DISCOVER. */
+static void follow(struct dhcp4_step *step)
+{
+	const struct dhcp4_request *request = step->request;
+	bool selects = request->stage == DHCP4_STAGE_SELECTING;
+	bool starts = selects || request->stage == DHCP4_STAGE_INIT_REBOOT ||
+		      (request->stage == DHCP4_STAGE_DISCOVER &&
+			      dhcp4_has(&request->message, DHCP4_RAPID_COMMIT));
+	uint32_t ip = selects ? request->wanted_ip : 0;
+	char server[TEXT_IP4_BYTES], text[32];
+	if (!starts || request->port == DHCP4_PXE_PORT || !is_followed(step))
+		return;
+	if (ip != 0) {
+		snprintf(text, sizeof text, "from %s", text_ip4_format(request->server_id, server));
+		dhcp4_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_OBSERVED, ip, text);
+	}
+	if (dhcp4_request_is_system(request))
+		dhcp4_step_event(step, PXE__EVENT_KIND__EVENT_SYSTEM_UP, ip, "");
 }
 
 /* FIELD 34. */
@@ -42,6 +106,8 @@ static void answer(struct dhcp4_step *step, enum dhcp4_type type, enum dhcp4_man
 		dhcp4_step_drop(step, DHCP4_COUNT_DROP_NO_BOOT);
 		if (boot->kind == BOOT_NONE)
 			dhcp4_step_refused(step, PXE__VERDICT__VERDICT_NOT_FOUND, boot->why);
+		dhcp4_step_answered(step, PXE__EVENT_KIND__EVENT_DHCP_PROXY,
+			address_of(step->request), EVENT_TEXT_NO_OFFER, boot->profile);
 		return;
 	}
 	/* Some firmware loads from whoever the identifier names (FIELD 45b), and asks port 4011
@@ -58,7 +124,7 @@ static void answer(struct dhcp4_step *step, enum dhcp4_type type, enum dhcp4_man
 	step->effects->has_reply = true;
 	dhcp4_step_count(step->engine, dhcp4_count_of_type(type));
 	dhcp4_step_count(step->engine, DHCP4_COUNT_PROXY);
-	dhcp4_step_answered(step, PXE__EVENT_KIND__EVENT_DHCP_PROXY, step->request->wanted_ip,
+	dhcp4_step_answered(step, PXE__EVENT_KIND__EVENT_DHCP_PROXY, address_of(step->request),
 		boot->kind == BOOT_MENU ? "boot menu" : boot->file, boot->profile);
 }
 
@@ -70,13 +136,16 @@ void dhcp4_proxy_answer(struct dhcp4_step *step)
 		(request->message.type == DHCP4_REQUEST || request->message.type == DHCP4_INFORM);
 	if (!is_boot_client(request)) {
 		dhcp4_step_drop(step, DHCP4_COUNT_DROP_NOT_PXE);
+		follow(step);
 	} else if (asks_boot_server) { /* FIELD 32 */
 		answer(step, DHCP4_ACK, DHCP4_MANNER_BOOT_SERVER);
 	} else if (request->stage == DHCP4_STAGE_DISCOVER &&
 		   !dhcp4_pxe_is_for_boot_server(request)) {
+		dhcp4_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_DISCOVER, 0, "");
 		answer(step, DHCP4_OFFER, DHCP4_MANNER_BESIDE);
 		tell_if_ignored(step);
 	} else {
 		dhcp4_step_drop(step, DHCP4_COUNT_DROP_OTHER_SERVER);
+		follow(step);
 	}
 }

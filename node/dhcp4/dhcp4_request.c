@@ -144,7 +144,7 @@ static void parse_relay(const struct dhcp4_input *input, struct dhcp4_request *r
 }
 
 /* RFC 2131 §4.3.1: giaddr, else the interface; a relay may name another link (RFC 3527, RFC 3011).
- * A unicast renewal comes routed: its ciaddr tells the link. */
+ * A unicast renewal, or a request to port 4011, may come routed: its address tells the link. */
 static void parse_link(const struct dhcp4_input *input, struct dhcp4_request *request)
 {
 	const struct dhcp4_message *message = &request->message;
@@ -159,6 +159,8 @@ static void parse_link(const struct dhcp4_input *input, struct dhcp4_request *re
 			request->link_ip = link;
 		request->is_selected = request->relay.link_selection == 0 && link != 0;
 		request->server_id_override = request->relay.server_id_override;
+	} else if (request->port == DHCP4_PXE_PORT && input->unicast && input->source_ip != 0) {
+		request->link_ip = input->source_ip;
 	} else if (request->stage == DHCP4_STAGE_RENEWING || request->stage == DHCP4_STAGE_INFORM) {
 		if (request->ciaddr != 0)
 			request->link_ip = request->ciaddr;

@@ -418,6 +418,7 @@ static int open_service(struct dhcp4_server *server, const struct dhcp4_server_c
 		.self = config->self,
 		.serve_ip = config->serve_ip,
 		.http_port = config->http_port,
+		.observed = config->observed,
 		.ctx = server,
 		.send = on_send,
 		.event = on_event,

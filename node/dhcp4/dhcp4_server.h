@@ -13,6 +13,7 @@
 #include "node/dhcp4/dhcp4_service.h"
 #include "node/dhcp4/dhcp4_watch.h"
 #include "node/events/events.h"
+#include "node/observed/observed.h"
 #include "store/replica/replica.h"
 #include <stdbool.h>
 #include <stddef.h>
@@ -22,9 +23,10 @@
 struct dhcp4_server;
 
 struct dhcp4_server_config {
-	uv_loop_t *loop; /* borrowed, as the next two, until the server is closed */
+	uv_loop_t *loop; /* borrowed, as the next three, until the server is closed */
 	struct replica *replica;
 	struct events *events;
+	struct observed *observed;
 	const char *interface; /* "eth1"; copied */
 	uint64_t self;         /* member id */
 	/* Our address on the interface, host order: link of local clients, TFTP and HTTP server. */

@@ -309,6 +309,9 @@ static void ask(struct dhcp4_service *service)
 static void run_effects(struct dhcp4_service *service)
 {
 	struct dhcp4_effects *effects = &service->effects;
+	if (effects->observed.ip != 0)
+		observed_note(service->config.observed, &effects->observed,
+			replica_now_ms(service->config.replica));
 	for (size_t i = 0; i < effects->event_count; i++)
 		service->config.event(service->config.ctx, &effects->event[i]);
 	if (effects->has_reply)

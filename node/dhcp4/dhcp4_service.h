@@ -21,6 +21,7 @@
 #include "node/dhcp4/dhcp4_reply.h"
 #include "node/dhcp4/dhcp4_view.h"
 #include "node/events/events.h"
+#include "node/observed/observed.h"
 #include "store/replica/replica.h"
 
 #define DHCP4_SERVICE_TICK_MS 50
@@ -33,6 +34,7 @@ struct dhcp4_service_config {
 	uint64_t self;                 /* member id */
 	uint32_t serve_ip;             /* ours, host order: TFTP and HTTP, raw answers */
 	uint16_t http_port;
+	struct observed *observed; /* borrowed; may be NULL */
 	void *ctx;
 	void (*send)(void *ctx, const struct dhcp4_reply *reply); /* borrowed for the call */
 	void (*event)(void *ctx, const struct event *event);

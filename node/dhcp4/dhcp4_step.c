@@ -23,6 +23,7 @@ void dhcp4_step_clear_effects(struct dhcp4_effects *effects)
 	effects->has_probe = false;
 	effects->wants_word = false;
 	effects->event_count = 0;
+	effects->observed.ip = 0;
 }
 
 void dhcp4_step_drop(struct dhcp4_step *step, enum dhcp4_count count)

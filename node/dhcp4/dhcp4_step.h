@@ -245,6 +245,8 @@ uint32_t dhcp4_suggest_address(struct dhcp4_step *step);
 uint64_t dhcp4_suggest_responder(const struct dhcp4_step *step);
 
 /* ---- dhcp4_proxy.c */
+/* Every node does this for every request, whichever node answers it. */
+void dhcp4_proxy_observe(struct dhcp4_step *step);
 void dhcp4_proxy_answer(struct dhcp4_step *step);
 
 /* ---- dhcp4_lease.c */

@@ -597,8 +597,8 @@ void machines_on_event(struct machines *machines, const struct event *event)
 	const Pxe__Subnet *subnet;
 	const Pxe__Host *host;
 
-	if (known.mac_bytes == 0 &&
-		!machines_mac_of_ip(model, known.ip, now_ms, known.mac, &known.mac_bytes))
+	if (known.mac_bytes == 0 && !machines_mac_of_ip(model, machines->config.observed, known.ip,
+					    now_ms, known.mac, &known.mac_bytes))
 		return;
 	subnet = known.ip != 0 ? model_subnet_of(model, known.ip) : NULL;
 	machine = model_machine_seen(model, known.mac, known.mac_bytes);

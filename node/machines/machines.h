@@ -14,6 +14,7 @@
 
 #include "node/content/content_claim.h"
 #include "node/events/events.h"
+#include "node/observed/observed.h"
 #include "store/kv/kv.h"
 #include "store/replica/replica.h"
 #include <stddef.h>
@@ -26,9 +27,10 @@ struct machines;
 
 struct machines_config {
 	uv_loop_t *loop;
-	struct replica *replica; /* borrowed until machines_close(), as the two below */
+	struct replica *replica; /* borrowed until machines_close(), as the three below */
 	struct kv *kv;
 	struct events *events;
+	struct observed *observed;
 	uint64_t self; /* member id */
 };
 

@@ -45,7 +45,15 @@ static bool is_dhcp(Pxe__EventKind kind)
 	       kind == PXE__EVENT_KIND__EVENT_DHCP_ACK ||
 	       kind == PXE__EVENT_KIND__EVENT_DHCP_INFORM ||
 	       kind == PXE__EVENT_KIND__EVENT_DHCP_REFUSED ||
-	       kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY;
+	       kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY ||
+	       kind == PXE__EVENT_KIND__EVENT_DHCP_OBSERVED;
+}
+
+static bool tells_address(const struct event *event)
+{
+	return event->ip != 0 && (event->kind == PXE__EVENT_KIND__EVENT_DHCP_ACK ||
+					 event->kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY ||
+					 event->kind == PXE__EVENT_KIND__EVENT_DHCP_OBSERVED);
 }
 
 /* The machine boots what we say: some profiles have no script, their boot program is all. */
@@ -99,7 +107,7 @@ static struct machines_entry news_of(
 	}
 	if (!firmware)
 		snprintf(news.hostname, sizeof news.hostname, "%s", event->hostname);
-	if (event->kind == PXE__EVENT_KIND__EVENT_DHCP_ACK) {
+	if (tells_address(event)) {
 		news.ip = event->ip;
 		snprintf(news.subnet, sizeof news.subnet, "%s", subnet);
 	}

@@ -3,15 +3,21 @@
 #include <assert.h>
 #include <string.h>
 
-bool machines_mac_of_ip(const struct model *model, uint32_t ip, uint64_t now_ms,
-	uint8_t ret_mac[16], uint8_t *ret_mac_bytes)
+bool machines_mac_of_ip(const struct model *model, struct observed *observed, uint32_t ip,
+	uint64_t now_ms, uint8_t ret_mac[16], uint8_t *ret_mac_bytes)
 {
 	struct lease lease;
 	const Pxe__Host *host;
+	size_t bytes;
 
 	assert(model != NULL && ret_mac != NULL && ret_mac_bytes != NULL);
 	if (ip == 0)
 		return false;
+	bytes = observed_mac_of_ip(observed, model, ip, ret_mac);
+	if (bytes > 0) {
+		*ret_mac_bytes = (uint8_t)bytes;
+		return true;
+	}
 	if (model_lease_of_ip(model, ip, &lease) && lease.mac_len > 0 &&
 		lease_state_at(&lease, now_ms) != PXE__LEASE_STATE__LEASE_FREE) {
 		*ret_mac_bytes = lease.mac_len;

@@ -36,7 +36,7 @@ function list(words) {
 
 /* "EVENT_TFTP_DONE" as "TFTP done". */
 const KIND_WORDS = {EVENT_SYSLOG: "log", EVENT_SYSTEM_UP: "system is up", EVENT_PHONE_HOME: "system reports", EVENT_SCRIPT: "boot script",
-	EVENT_MACHINE_NEW: "first seen", EVENT_DHCP_PROXY: "PXE offer",
+	EVENT_MACHINE_NEW: "first seen", EVENT_DHCP_PROXY: "PXE offer", EVENT_DHCP_OBSERVED: "address",
 	EVENT_TFTP_DONE: "TFTP", EVENT_HTTP_DONE: "HTTP"};
 function kindWords(kind) {
 	const [first, ...rest] = kind.replace("EVENT_", "").split("_");

@@ -42,7 +42,7 @@ static bool find_sender(const struct syslog_server *server, uint32_t ip, struct 
 {
 	const struct timeline_boot *boot;
 
-	if (machines_mac_of_ip(replica_model(server->config.replica), ip,
+	if (machines_mac_of_ip(replica_model(server->config.replica), server->config.observed, ip,
 		    replica_now_ms(server->config.replica), event->mac, &event->mac_bytes))
 		return true;
 	boot = timeline_boot_of_ip(timeline_service_timeline(server->config.timelines), ip);

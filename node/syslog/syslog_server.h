@@ -10,6 +10,7 @@
 #define NODE_SYSLOG_SYSLOG_SERVER_H
 
 #include "node/events/events.h"
+#include "node/observed/observed.h"
 #include "node/timeline/timeline_service.h"
 #include "store/replica/replica.h"
 #include <uv.h>
@@ -20,8 +21,9 @@ struct syslog_server;
 
 struct syslog_server_config {
 	uv_loop_t *loop;
-	struct replica *replica; /* borrowed, as the next */
+	struct replica *replica; /* borrowed, as the next two */
 	struct events *events;
+	struct observed *observed;
 	const struct timeline_service *timelines; /* which addresses booted; borrowed, too */
 	uint16_t port;                            /* 0: SYSLOG_PORT */
 };

@@ -324,7 +324,8 @@ static bool is_dhcp(Pxe__EventKind kind)
 {
 	return (kind >= PXE__EVENT_KIND__EVENT_DHCP_DISCOVER &&
 		       kind <= PXE__EVENT_KIND__EVENT_DHCP_REFUSED) ||
-	       kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY;
+	       kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY ||
+	       kind == PXE__EVENT_KIND__EVENT_DHCP_OBSERVED;
 }
 
 /* Part of a boot at all, if the machine has one under way. A system that renews its lease is not.
@@ -373,7 +374,8 @@ static bool begins(const struct timeline_boot *boot, const Pxe__Event *event)
 	if (event->kind != PXE__EVENT_KIND__EVENT_DHCP_DISCOVER) {
 		/* Of a machine whose beginning nobody has told us. */
 		return boot == NULL && !is_end(event->kind) && !is_failure(event->kind) &&
-		       event->kind != PXE__EVENT_KIND__EVENT_BOOT_ONCE;
+		       event->kind != PXE__EVENT_KIND__EVENT_BOOT_ONCE &&
+		       event->kind != PXE__EVENT_KIND__EVENT_DHCP_OBSERVED;
 	}
 	if (boot == NULL || event->at_ms > boot->newest_ms + TIMELINE_AGAIN_MS)
 		return true;
@@ -455,6 +457,7 @@ static bool names_profile(const struct timeline_boot *boot, const Pxe__Event *ev
 		return false;
 	return boot->profile[0] == '\0' || event->kind == PXE__EVENT_KIND__EVENT_SCRIPT ||
 	       event->kind == PXE__EVENT_KIND__EVENT_DHCP_ACK ||
+	       event->kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY ||
 	       event->stage == PXE__BOOT_STAGE__STAGE_LOADER ||
 	       event->stage == PXE__BOOT_STAGE__STAGE_KERNEL;
 }
@@ -500,7 +503,8 @@ static void follow(struct timeline *timeline, struct timeline_boot *boot, const 
 		boot->arch = event->arch;
 	/* What a DISCOVER or REQUEST asks for is a wish. */
 	if (event->kind == PXE__EVENT_KIND__EVENT_DHCP_OFFER ||
-		event->kind == PXE__EVENT_KIND__EVENT_DHCP_ACK || !is_dhcp(event->kind))
+		event->kind == PXE__EVENT_KIND__EVENT_DHCP_ACK ||
+		event->kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY || !is_dhcp(event->kind))
 		learn_ip(timeline, boot, msg_ip4_get(event->ip));
 	tell_of_state(timeline, boot);
 }
@@ -573,7 +577,11 @@ const struct timeline_boot *timeline_step(
 	/* Later DHCP of a system that is up for long is not of its boot. */
 	if (event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP && boot->rank >= RANK_SYSTEM)
 		return NULL;
-	follow(timeline, boot, event, ahead);
+	/* The other server's address does not change what the proxy has decided. */
+	if (event->kind == PXE__EVENT_KIND__EVENT_DHCP_OBSERVED)
+		learn_ip(timeline, boot, msg_ip4_get(event->ip));
+	else
+		follow(timeline, boot, event, ahead);
 	add_step(timeline, boot, event);
 	return boot;
 }

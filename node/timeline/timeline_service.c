@@ -81,6 +81,8 @@ static bool is_told(const Pxe__Event *event)
 {
 	if (event->kind == PXE__EVENT_KIND__EVENT_DHCP_ACK)
 		return event->text[0] == '\0' && event->stage != PXE__BOOT_STAGE__STAGE_SYSTEM;
+	if (event->kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY)
+		return strcmp(event->text, EVENT_TEXT_NO_OFFER) == 0;
 	return event->kind == PXE__EVENT_KIND__EVENT_SCRIPT ||
 	       (event->stage == PXE__BOOT_STAGE__STAGE_SCRIPT &&
 		       (event->kind == PXE__EVENT_KIND__EVENT_TFTP_DONE ||
@@ -147,8 +149,8 @@ static void on_event(void *ctx, const Pxe__Event *event)
 		if (boot != NULL) {
 			memcpy(mac, boot->mac, sizeof mac);
 			known.mac = (ProtobufCBinaryData){boot->mac_bytes, mac};
-		} else if (machines_mac_of_ip(replica_model(service->config.replica), ip,
-				   event->at_ms, mac, &mac_bytes)) {
+		} else if (machines_mac_of_ip(replica_model(service->config.replica),
+				   service->config.observed, ip, event->at_ms, mac, &mac_bytes)) {
 			known.mac = (ProtobufCBinaryData){mac_bytes, mac};
 		}
 	}

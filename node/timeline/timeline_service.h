@@ -10,6 +10,7 @@
 #define NODE_TIMELINE_TIMELINE_SERVICE_H
 
 #include "node/events/events.h"
+#include "node/observed/observed.h"
 #include "node/timeline/timeline.h"
 #include "node/timeline/timeline_count.h"
 #include "store/replica/replica.h"
@@ -22,8 +23,9 @@ struct timeline_service;
 
 struct timeline_service_config {
 	uv_loop_t *loop;
-	struct replica *replica; /* borrowed, as the next; closed after the service */
+	struct replica *replica; /* borrowed, as the next two; closed after the service */
 	struct events *events;
+	struct observed *observed;
 	const char *node;      /* member name */
 	const char *directory; /* of the files; made if it is missing */
 };

@@ -29,6 +29,7 @@ static const struct {
 	{PXE__EVENT_KIND__EVENT_SCRIPT, "boot script"},
 	{PXE__EVENT_KIND__EVENT_PHONE_HOME, "reports"},
 	{PXE__EVENT_KIND__EVENT_DHCP_PROXY, "PXE offer"},
+	{PXE__EVENT_KIND__EVENT_DHCP_OBSERVED, "address"},
 	{PXE__EVENT_KIND__EVENT_DHCP_FOREIGN, "other server"},
 	{PXE__EVENT_KIND__EVENT_ADDRESS_TAKEN, "address in use"},
 	{PXE__EVENT_KIND__EVENT_SYSLOG, "log"},

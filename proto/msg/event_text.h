@@ -6,6 +6,8 @@
 #include <stddef.h>
 
 #define EVENT_TEXT_BYTES 768
+/* The text of an EVENT_DHCP_PROXY when the machine has nothing to load. */
+#define EVENT_TEXT_NO_OFFER "none"
 
 /* "DISCOVER", "TFTP done", "leader"; kinds of a newer version are "event". Static. */
 const char *event_text_word(Pxe__EventKind kind);

@@ -103,5 +103,8 @@ const char *model_var_of_levels(const struct model_levels *levels, const Pxe__Pr
  * by.
  */
 bool model_has_matches(const struct model *model);
+/* Is any host or group recognised by a user class, a client identifier or relay information? Only
+ * a DHCP message carries these. */
+bool model_matches_dhcp_options(const struct model *model);
 
 #endif

@@ -13,6 +13,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "deploy" / "lab"))
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 
+import modes  # noqa: E402
 import stalls  # noqa: E402
 from lab import PATIENCE, Lab, remove  # noqa: E402
 
@@ -103,7 +104,7 @@ def sound(request):
 
 @pytest.fixture(scope="module")
 def lab(request):
-    """Three formed nodes with subnet `lab` 10.77.0.0/24 and a pool of 100 addresses; removed afterwards, whatever happens."""
+    """Three formed nodes with subnet `lab` 10.77.0.0/24 and a pool of 100 addresses; removed afterwards, whatever happens. See also modes.py."""
     name = f"pxt{os.getpid()}"
     try:
         lab = make_lab(name, 3)
@@ -112,7 +113,9 @@ def lab(request):
         first.pxectl("subnet", "add", "lab", "10.77.0.0/24", "--gateway", "10.77.0.1", "--lease", "10m")
         first.pxectl("pool", "add", "lab", "--subnet", "lab", "--range", "10.77.0.100-10.77.0.199")
         lab.numbers = iter(range(1, 200))
-        yield lab
+        lab.other_server = None
+        with modes.beside_dnsmasq(lab) if getattr(request, "param", "on") == "proxy" else contextlib.nullcontext():
+            yield lab
         finish(lab)
     finally:
         remove(name)

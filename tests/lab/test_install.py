@@ -7,10 +7,11 @@ from pathlib import Path
 
 import pytest
 from conftest import GUEST
+from modes import both_modes
 
 from lab import DISK_MARKER, make_disk, wait_for
 
-pytestmark = [pytest.mark.vm, pytest.mark.full]
+pytestmark = [pytest.mark.vm, pytest.mark.full, both_modes]
 
 INSTALLER = next(Path("/usr/lib/debian-installer/images").glob("*/amd64/text"))
 FILES = [f"debian-installer/amd64/{name}" for name in ("linux", "initrd.gz")]

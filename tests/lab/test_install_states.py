@@ -10,8 +10,11 @@ import xml.etree.ElementTree as xml
 
 import pytest
 import yaml
+from modes import both_modes, ignore_proxy_offers
 
 from lab import PATIENCE, spawn, wait_for
+
+pytestmark = both_modes
 
 IPXE = ("-V", "PXEClient:Arch:00000:UNDI:002001", "-x", "93:0000", "-x", "77:69505845")
 
@@ -97,6 +100,7 @@ class Host:
 @pytest.fixture
 def make_host(healthy, bootable, client):
     made = []
+    ignore_proxy_offers(client)
 
     def make(*options):
         made.append(Host(healthy, client, *options))

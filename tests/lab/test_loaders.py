@@ -7,10 +7,11 @@ from pathlib import Path
 
 import pytest
 from conftest import GUEST
+from modes import addresses_of, both_modes
 
 from lab import LabError, wait_for, wait_machines
 
-pytestmark = [pytest.mark.vm, pytest.mark.full]
+pytestmark = [pytest.mark.vm, pytest.mark.full, both_modes]
 
 SHIM = Path("/usr/lib/shim/shimx64.efi.signed")
 GRUB = Path("/usr/lib/grub/x86_64-efi-signed/grubnetx64.efi.signed")
@@ -80,8 +81,7 @@ def boot(lab, machines):
             machine.start()
         for machine, (marker, _) in zip(made, wait_machines(made)):
             assert marker["payload"] == "ok" and marker["phone"] == "ok", (machine.name, marker)
-            mine = [lease["ip"] for lease in lab.nodes[1].json("lease", "list")["leases"] if lease["mac"] == machine.mac]
-            assert mine == [marker["ip"]], machine.name
+            assert addresses_of(lab, machine.mac) == [marker["ip"]], machine.name
         return {machine.name: (fetched(lab, machine.name), machine.console()) for machine in made}
     finally:
         for machine in made:

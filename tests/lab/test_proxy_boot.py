@@ -1,38 +1,26 @@
 """Proxy mode with real firmware: another server gives the addresses and knows nothing of booting; three nodes say what to boot."""
 
-import subprocess
-
 import pytest
 from conftest import GUEST
+from modes import proxy_mode
 from rawclient import RawClient
 
 from lab import wait_for, wait_machines
 
+pytestmark = proxy_mode
+
 
 @pytest.fixture(scope="module")
 def beside(lab):
-    """A plain dnsmasq elsewhere on the segment, and the cluster in proxy mode."""
     node = lab.nodes[0]
-    server = lab.client("other", "52:54:00:7c:00:fe")
-    server.run("ip", "addr", "add", "10.77.0.5/24", "dev", "eth0")
-    process = subprocess.Popen(
-        ["ip", "netns", "exec", server.ns, "dnsmasq", "-d", "--conf-file=/dev/null", "--port=0", "--interface=eth0", "--no-ping",
-         f"--dhcp-leasefile={server.dir}/leases", "--dhcp-range=10.77.0.210,10.77.0.230,1h", "--user=root"],
-        stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    try:
-        wait_for("the other server", lambda: ":67 " in server.run("ss", "-lun").stdout)
-        node.pxectl("image", "add-loaders", "ipxe", timeout=120)
-        node.pxectl("image", "push", "tiny", GUEST, "--only", "vmlinuz", "--only", "initrd.img", timeout=120)
-        node.pxectl("profile", "add", "tiny", "--image", "tiny", "--kernel", "vmlinuz", "--initrd", "initrd.img",
-                    "--args", "console=ttyS0 quiet phone={{base_url}}/phone-home/{{mac}}")
-        node.pxectl("profile", "add", "choice", "--menu-item", "Linux=tiny", "--menu-item", "Disk=local", "--menu-timeout", "3s",
-                    "--menu-prompt", "Wait")
-        node.pxectl("subnet", "set", "lab", "--profile", "tiny")
-        node.pxectl("cluster", "set", "dhcp=proxy")
-        yield lab
-    finally:
-        process.terminate()
-        process.wait()
+    node.pxectl("image", "add-loaders", "ipxe", timeout=120)
+    node.pxectl("image", "push", "tiny", GUEST, "--only", "vmlinuz", "--only", "initrd.img", timeout=120)
+    node.pxectl("profile", "add", "tiny", "--image", "tiny", "--kernel", "vmlinuz", "--initrd", "initrd.img",
+                "--args", "console=ttyS0 quiet phone={{base_url}}/phone-home/{{mac}}")
+    node.pxectl("profile", "add", "choice", "--menu-item", "Linux=tiny", "--menu-item", "Disk=local", "--menu-timeout", "3s",
+                "--menu-prompt", "Wait")
+    node.pxectl("subnet", "set", "lab", "--profile", "tiny")
+    return lab
 
 
 def boot(lab, machines):

@@ -12,7 +12,7 @@ PROGRAMS, ASAN, GUEST = "build/programs", "build/asan", "build/guest"  # names o
 PACKAGE_TEST = "test_package"  # belongs to the stage "packages"
 # These start first, so that none of them is left to run alone at the end.
 LONGEST = ["test_upgrade", "test_nodes", "test_durable", "test_chaos", "test_service", "test_imported_site", "test_takeover", "test_clients",
-           "test_hostile", "test_webhook", "test_install", "test_boot_storm", "test_loaders", "test_retry", "test_root_boot"]
+           "test_hostile", "test_webhook", "test_install", "test_boot_storm", "test_loaders", "test_ipxe_releases", "test_retry", "test_root_boot"]
 LONG = {"PXE_STORM": "500", "PXE_RETRIES": "3", "PXE_DURABLE_ROUNDS": "50", "PXE_UPGRADES": "30", "PXE_INSTALLS": "all", "PXE_ROOTS": "all",
         "PXE_LARGE": "all", "PXE_CUTS": "200"}
 

@@ -380,6 +380,44 @@ static void no_subnet_is_needed(void **state)
 	assert_int_equal(rig->effects.reply.ip, IP(192, 168, 7, 1));
 }
 
+/* iPXE names the server in its request to port 4011, which no relay has handled. */
+static void a_routed_request_to_port_4011_belongs_to_the_subnet_of_its_sender(void **state)
+{
+	struct rig *rig = *state;
+	struct ask ask;
+	uint8_t network[4] = {10, 9, 0, 0};
+	Pxe__Subnet subnet = PXE__SUBNET__INIT;
+	Pxe__Put put = PXE__PUT__INIT;
+	subnet.name = pxe_text("far");
+	subnet.network_ip = (ProtobufCBinaryData){4, network};
+	subnet.prefix_len = 24;
+	subnet.profile = pxe_text("local");
+	put.object_case = PXE__PUT__OBJECT_SUBNET;
+	put.subnet = &subnet;
+	rig_put(rig, &put);
+	pxe_ask_rom(&ask, UEFI, 7);
+	pxe_ask_boot_server(&ask, DHCP4_REQUEST, NODE, 0, 0);
+	ask.server = NODE;
+	ask.ciaddr = ask.from = IP(10, 9, 0, 7);
+	rig_send(rig, &ask);
+	rig_expect_silence(rig);
+	assert_string_equal(rig->effects.event[0].profile, "local");
+	assert_int_equal(rig->effects.observed.ip, IP(10, 9, 0, 7));
+}
+
+static void a_system_that_asks_for_rapid_commit_is_up(void **state)
+{
+	struct rig *rig = *state;
+	struct ask ask = {.type = DHCP4_DISCOVER, .client = 1, .requested = IP(10, 0, 0, 201)};
+	rig->view.has_quorum = false; /* so that a machine without a record is followed */
+	rig_send(rig, &ask);
+	assert_false(rig_event(rig, PXE__EVENT_KIND__EVENT_SYSTEM_UP, NULL));
+	ask_option(&ask, DHCP4_RAPID_COMMIT, "", 0);
+	rig_send(rig, &ask);
+	assert_true(rig_event(rig, PXE__EVENT_KIND__EVENT_SYSTEM_UP, NULL));
+	assert_int_equal(rig->effects.observed.ip, 0);
+}
+
 #define WHOLE(name) cmocka_unit_test_setup_teardown(name, pxe_setup, pxe_teardown)
 #define PROXY(name) cmocka_unit_test_setup_teardown(name, setup_proxy, pxe_teardown)
 
@@ -388,6 +426,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		PROXY(bios_is_told_the_file_in_the_offer),
 		PROXY(uefi_is_sent_to_port_4011),
+		PROXY(a_routed_request_to_port_4011_belongs_to_the_subnet_of_its_sender),
+		PROXY(a_system_that_asks_for_rapid_commit_is_up),
 		PROXY(boot_server_answers_go_back_to_the_port_that_asked),
 		WHOLE(boot_server_answers_go_back_to_the_port_that_asked),
 		WHOLE(port_4011_leases_nothing),

@@ -1,0 +1,48 @@
+/* node/observed/observed.h: which machine has an address that another DHCP server assigned.
+ *
+ * In proxy mode the cluster has no leases, but boot loaders request files such as autoexec.ipxe and
+ * grub.cfg without naming the machine. The table has three sources:
+ *
+ *   observed_note()      DHCP requests that this node received
+ *   observed_on_event()  those that only another node received, such as a unicast to port 4011
+ *   observed_refresh()   the replicated machine records, for addresses that were assigned while this
+ *                        node was not running; the other two sources take precedence
+ *
+ * Bounded: the oldest entries are replaced. Any thread; a NULL table is empty.
+ */
+#ifndef NODE_OBSERVED_OBSERVED_H
+#define NODE_OBSERVED_OBSERVED_H
+
+#include "proto/msg/event.pb-c.h"
+#include "store/model/model.h"
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define OBSERVED_ENTRIES 65536
+
+struct observed;
+
+struct observed_address {
+	uint32_t ip; /* host order; 0: none */
+	uint8_t mac[16];
+	uint8_t mac_bytes;
+	/* The client only remembers the address, and the server may have given it to another. */
+	bool unconfirmed;
+};
+
+/* NULL: no memory. */
+struct observed *observed_new(void);
+void observed_free(struct observed *observed);
+
+void observed_note(
+	struct observed *observed, const struct observed_address *address, uint64_t now_ms);
+void observed_on_event(
+	struct observed *observed, const struct model *model, const Pxe__Event *event);
+void observed_refresh(struct observed *observed, const struct model *model);
+
+/* The length of the hardware address; 0 if it is unknown or the subnet is not in proxy mode. */
+size_t observed_mac_of_ip(
+	struct observed *observed, const struct model *model, uint32_t ip, uint8_t ret_mac[16]);
+
+#endif

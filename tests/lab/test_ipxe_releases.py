@@ -1,0 +1,67 @@
+"""The iPXE of Debian 12 and 13, in both DHCP modes. Under UEFI the newer one runs autoexec.ipxe, which names no machine, instead of using DHCP."""
+
+import pytest
+from conftest import GUEST, ROOT
+from modes import addresses_of, both_modes
+
+from lab import run, wait_for, wait_machines
+
+pytestmark = [pytest.mark.vm, pytest.mark.full, both_modes]
+
+
+@pytest.fixture(scope="module")
+def site(lab):
+    """Each profile tells the kernel its own name."""
+    node = lab.nodes[0]
+    node.pxectl("image", "push", "tiny", GUEST, "--only", "vmlinuz", "--only", "initrd.img", timeout=120)
+    for name in ("default", "own", "once", "matched"):
+        node.pxectl("profile", "add", name, "--image", "tiny", "--kernel", "vmlinuz", "--initrd", "initrd.img", "--own-ipxe", "yes",
+                    "--args", "console=ttyS0 phone={{phone_home}} booted={{profile}}/{{name}}")
+    node.pxectl("cluster", "set", "profile=default")
+    return lab
+
+
+def use_ipxe(lab, suite):
+    lab.nodes[0].pxectl("image", "push", "ipxe", run(ROOT / "tests" / "debian-ipxe", suite, timeout=600).stdout.strip(), timeout=120)
+
+
+def declare(lab, firmware, *options):
+    number = next(lab.numbers)
+    machine = lab.machine(f"m{number}", f"52:54:00:7d:00:{number:02x}", firmware)
+    lab.nodes[0].pxectl("host", "add", machine.name, "--mac", machine.mac, *options)
+    return machine
+
+
+def boot(lab, profiles):
+    """Each machine boots its profile, and every node's history says so."""
+    try:
+        for machine in profiles:
+            machine.start()
+        markers = [marker for marker, _ in wait_machines(list(profiles))]
+    finally:
+        for machine in profiles:
+            machine.stop()
+    for (machine, profile), marker in zip(profiles.items(), markers):
+        assert f"booted={profile}/{machine.name}" in machine.console(), machine.last_words()
+        assert marker["phone"] == "ok" and marker["ip"] in addresses_of(lab, machine.mac), marker
+        for node in lab.nodes:
+            wait_for(f"{node.name} to show the boot of {machine.name} as finished",
+                     lambda n=node, m=machine: n.json("boot", "history", m.name)["boots"][0]["state"] == "BOOT_REPORTED")
+            boots = node.json("boot", "history", machine.name)["boots"]
+            assert [boot["profile"] for boot in boots] == [profile], boots
+            assert {"STAGE_LOADER", "STAGE_KERNEL", "STAGE_INITRD", "STAGE_SYSTEM"} <= {step.get("stage") for step in boots[0]["steps"]}, boots
+
+
+@pytest.mark.parametrize("suite", ["bookworm", "trixie"])
+def test_each_machine_boots_its_own_profile(healthy, site, suite):
+    use_ipxe(site, suite)
+    bios, uefi, http = (declare(site, firmware, "--profile", "own") for firmware in ("bios", "uefi", "uefi-http"))
+    site.nodes[0].pxectl("boot", "once", uefi.name, "once")
+    boot(site, {bios: "own", uefi: "once", http: "own"})
+    wait_for("the one-time boot to end", lambda: site.nodes[2].json("boot", "show", uefi.name)["state"] == "ONCE_DONE")
+
+
+def test_a_group_that_matches_a_dhcp_option_applies_although_ipxe_asks_for_autoexec(healthy, site):
+    use_ipxe(site, "trixie")
+    site.nodes[0].pxectl("group", "add", "by-class", "--match", "user-class=iPXE", "--profile", "matched")
+    boot(site, {declare(site, "uefi"): "matched"})
