@@ -9,7 +9,13 @@
 
 static bool is_replaced_by(const Pxe__Boot *first, const Pxe__Boot *next)
 {
-	return first->state == PXE__BOOT_STATE__BOOT_REPLACED &&
+	bool came_up = first->state == PXE__BOOT_STATE__BOOT_UP ||
+		       first->state == PXE__BOOT_STATE__BOOT_REPORTED ||
+		       first->state == PXE__BOOT_STATE__BOOT_INSTALLED;
+	bool starts_anew =
+		next->n_steps > 0 && next->steps[0]->kind == PXE__EVENT_KIND__EVENT_DHCP_DISCOVER;
+
+	return (first->state == PXE__BOOT_STATE__BOOT_REPLACED || (came_up && starts_anew)) &&
 	       first->newest_ms < next->started_ms;
 }
 

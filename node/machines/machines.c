@@ -61,6 +61,7 @@ struct machines {
 	size_t claims;      /* under way */
 	struct task *tasks; /* the loop's */
 	size_t ends;
+	size_t batch_count;             /* of the last proposal */
 	bool seen_proposed, seen_waits; /* there is urgent news besides */
 	uint64_t seen_ms;               /* when it was proposed last, by the loop's clock */
 	uint64_t no_quorum_ms;          /* when there last was none, by the loop's clock */
@@ -519,6 +520,7 @@ static void propose_seen(struct machines *machines)
 	snprintf(node, sizeof node, "%s", self != NULL ? self->name : "");
 	seen.n_machines =
 		machines_inventory_take(&machines->inventory, machines->batch, MACHINES_BATCH);
+	machines->batch_count = seen.n_machines;
 	for (size_t i = 0; i < seen.n_machines; i++)
 		fill(machines, i, node);
 	seen.machines = machines->messages;
@@ -558,6 +560,16 @@ static void hurry(struct machines *machines)
 		propose_seen(machines);
 	else
 		uv_timer_start(&machines->pace, on_pace, due_ms - now_ms, MACHINES_PACE_MS);
+}
+
+/* Is the machine in a proposal that has not been applied yet? */
+static bool is_proposed(const struct machines *machines, const struct event *event)
+{
+	for (size_t i = 0; machines->seen_proposed && i < machines->batch_count; i++)
+		if (machines->batch[i].mac_bytes == event->mac_bytes &&
+			memcmp(machines->batch[i].mac, event->mac, event->mac_bytes) == 0)
+			return true;
+	return false;
 }
 
 static void tell_new(struct machines *machines, const struct event *from)
@@ -603,7 +615,8 @@ void machines_on_event(struct machines *machines, const struct event *event)
 	subnet = known.ip != 0 ? model_subnet_of(model, known.ip) : NULL;
 	machine = model_machine_seen(model, known.mac, known.mac_bytes);
 	if (machines_inventory_step(&machines->inventory, &known, machine,
-		    subnet != NULL ? subnet->name : "", now_ms) == MACHINES_NEW)
+		    subnet != NULL ? subnet->name : "", now_ms) == MACHINES_NEW &&
+		!is_proposed(machines, &known))
 		tell_new(machines, &known);
 	if (machines_inventory_is_urgent(&known, machine))
 		hurry(machines);

@@ -74,6 +74,7 @@ def test_a_boot_from_the_disk_is_recorded_as_such(site, host):
     site.nodes[0].pxectl("host", "set", host.name, "--profile", "local")
     assert host.udhcpc(*UEFI)
     wait_for("the history to show the disk", lambda: history(site, host) == [("local", "BOOT_TO_DISK")])
+    assert site.nodes[0].pxectl("boot", "log", host.name).stdout.count("new machine") == 1
 
 
 def test_an_address_goes_to_the_machine_that_accepts_it_and_not_to_one_that_remembers_it(site, host):
