@@ -17,6 +17,7 @@ import concurrent.futures
 import os
 import re
 import shlex
+import signal
 import subprocess
 import sys
 import tempfile
@@ -26,6 +27,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 RAFT_MODES = ["time", "young", "walk", "epochs"]
 TIMEOUT_S = 150
+BLOCKED_S = 1800  # for a program that waits for ever
 
 
 class Mutant:
@@ -60,13 +62,16 @@ def read_mutants(path):
 
 
 def run(words, timeout=TIMEOUT_S, **kwargs):
-    """(exit code, output); what does not end has failed, too."""
+    """(exit code, output); a program that does not end has failed, too. The limit is processor time, so that a busy machine changes no verdict."""
+    limited = ["prlimit", f"--cpu={timeout}:{timeout + 1}", "--core=0", *words]
     try:
-        done = subprocess.run(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=timeout, check=False,
+        done = subprocess.run(limited, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=BLOCKED_S, check=False,
                               text=True, errors="replace", **kwargs)
-        return done.returncode, done.stdout
+        if done.returncode != -signal.SIGXCPU:
+            return done.returncode, done.stdout
     except subprocess.TimeoutExpired:
-        return -1, "FAIL: does not end"
+        pass
+    return -1, "FAIL: does not end"
 
 
 class Build:
