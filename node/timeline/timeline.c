@@ -481,6 +481,7 @@ static void follow(struct timeline *timeline, struct timeline_boot *boot, const 
 	bool late = event->at_ms < boot->newest_ms;
 
 	follow_transfers(boot, event->kind);
+	boot->by_proxy = boot->by_proxy || event->kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY;
 	if (rank_of(event) > boot->rank)
 		boot->rank = rank_of(event);
 	if (names_profile(boot, event))
@@ -588,9 +589,11 @@ const struct timeline_boot *timeline_step(
 
 /* ---- silence */
 
-static const char *expected_after(unsigned rank)
+static const char *expected_after(const struct timeline_boot *boot)
 {
-	switch ((enum rank)rank) {
+	if (boot->by_proxy && boot->rank == RANK_LOADER && strstr(boot->text, "grub") != NULL)
+		return "GRUB ignores proxy offers: name the cluster as next-server on the DHCP server";
+	switch ((enum rank)boot->rank) {
 	case RANK_ADDRESS: return "no boot file was asked for";
 	case RANK_LOADER: return "script or configuration not asked for";
 	case RANK_SCRIPT: return "kernel not asked for";
@@ -613,8 +616,7 @@ static void stall(struct timeline *timeline, struct timeline_boot *boot,
 	} else {
 		boot->state = PXE__BOOT_STATE__BOOT_STALLED;
 		snprintf(boot->text + used, sizeof boot->text - used, ": %s",
-			boot->transfers > 0 ? "the transfer has not ended"
-					    : expected_after(boot->rank));
+			boot->transfers > 0 ? "the transfer has not ended" : expected_after(boot));
 	}
 	tell(timeline, boot, TIMELINE_FAILED);
 	told(ctx, boot, last != NULL ? timeline_node_name(timeline, last->node) : "");

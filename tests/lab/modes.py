@@ -1,6 +1,7 @@
 """Runs a file's tests twice: with the cluster as the DHCP server, and in proxy mode beside dnsmasq."""
 
 import contextlib
+import signal
 import subprocess
 
 import pytest
@@ -14,14 +15,17 @@ proxy_mode = pytest.mark.parametrize("lab", ["proxy"], indirect=True, scope="mod
 
 @contextlib.contextmanager
 def beside_dnsmasq(lab):
-    """The other server assigns addresses and knows nothing of network boot. It also serves 10.78.0.0/24, behind a relay."""
+    """The other server assigns addresses, also in 10.78.0.0/24 behind a relay. It knows nothing of network boot, except for name_as_next_server()."""
     lab.nodes[0].pxectl("cluster", "set", "dhcp=proxy")
     server = lab.other_server = lab.client("other", "52:54:00:7c:00:fe")
     server.run("ip", "addr", "add", f"{OTHER_SERVER}/24", "dev", "eth0")
-    process = spawn(["ip", "netns", "exec", server.ns, "dnsmasq", "-d", "--conf-file=/dev/null", "--port=0", "--interface=eth0", "--no-ping",
-                     f"--dhcp-leasefile={server.dir}/leases", "--dhcp-range=10.77.0.210,10.77.0.250,1h", "--user=root",
-                     "--dhcp-range=10.78.0.210,10.78.0.250,255.255.255.0,1h", "--dhcp-authoritative"],
-                    stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    (server.dir / "hosts").touch()
+    process = server.process = spawn(
+        ["ip", "netns", "exec", server.ns, "dnsmasq", "-d", "--conf-file=/dev/null", "--port=0", "--interface=eth0", "--no-ping",
+         f"--dhcp-leasefile={server.dir}/leases", "--dhcp-range=10.77.0.210,10.77.0.250,1h", "--user=root",
+         "--dhcp-range=10.78.0.210,10.78.0.250,255.255.255.0,1h", "--dhcp-authoritative",
+         f"--dhcp-hostsfile={server.dir}/hosts", f"--dhcp-boot=tag:grub,,,{lab.nodes[0].ip}"],
+        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     try:
         wait_for("the other server", lambda: ":67 " in server.run("ss", "-lun").stdout)
         yield
@@ -37,6 +41,13 @@ def addresses_of(lab, mac):
         return ours
     assert ours == []
     return [words[2] for words in map(str.split, (lab.other_server.dir / "leases").read_text().splitlines()) if words[1] == mac]
+
+
+def name_as_next_server(lab, macs):
+    """FIELD 46: GRUB reads its server from the other server's reply alone."""
+    if lab.other_server is not None:
+        (lab.other_server.dir / "hosts").write_text("".join(f"{mac},set:grub\n" for mac in macs))
+        lab.other_server.process.send_signal(signal.SIGHUP)
 
 
 def ignore_proxy_offers(client):

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from conftest import GUEST
-from modes import addresses_of, both_modes
+from modes import addresses_of, both_modes, name_as_next_server
 
 from lab import LabError, wait_for, wait_machines
 
@@ -47,6 +47,7 @@ def syslinux_image(directory, node):
 @pytest.fixture(scope="module")
 def images(lab):
     node = lab.nodes[0]
+    name_as_next_server(lab, [MACS[name] for name in ("grub", "secure", "made-grub", "made-secure", "made-own")])
     grub_image(lab.dir / "grub", node)
     syslinux_image(lab.dir / "syslinux", node)
     node.pxectl("image", "add-loaders", "ipxe", timeout=120)
