@@ -3,6 +3,7 @@
 #include "ctl/doctor/doctor.h"
 #include "ctl/image/image_needs.h"
 #include "ctl/talk/client.h"
+#include "ctl/talk/show.h"
 
 #include <string.h>
 
@@ -58,6 +59,48 @@ static void on_missing_file(void *ctx, const char *user, const char *text)
 	doctor_tell(doctor, DOCTOR_WARN, "images", "%s: %s", user, text);
 }
 
+static bool uses_proxy_mode(struct doctor *doctor)
+{
+	bool uses = strcmp(doctor->status->dhcp, "proxy") == 0;
+	Pxe__ObjectList *list;
+
+	if (uses || client_list(doctor->ctl, PXE__OBJECT_KIND__OBJECT_SUBNET, "", &list) != CTL_OK)
+		return uses;
+	for (size_t i = 0; i < list->n_subnets; i++)
+		uses = uses || list->subnets[i]->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_PROXY;
+	pxe__object_list__free_unpacked(list, NULL);
+	return uses;
+}
+
+static bool starts_grub(const Pxe__Profile *profile)
+{
+	bool starts = profile->chain != PXE__CHAIN__CHAIN_DEFAULT &&
+		      profile->chain != PXE__CHAIN__CHAIN_IPXE;
+
+	for (size_t i = 0; i < profile->n_loaders; i++)
+		starts = starts || strcasestr(profile->loaders[i]->path, "grub") != NULL ||
+			 strcasestr(profile->loaders[i]->path, "shim") != NULL;
+	return starts;
+}
+
+/* FIELD 46. The other server's configuration cannot be checked from here. */
+static void check_grub(struct doctor *doctor, const Pxe__ObjectList *list)
+{
+	char names[200] = "", server[SHOW_BYTES];
+
+	for (size_t i = 0; i < list->n_profiles; i++) {
+		size_t used = strlen(names);
+		if (starts_grub(list->profiles[i]))
+			snprintf(names + used, sizeof names - used, "%s%s", used > 0 ? ", " : "",
+				list->profiles[i]->name);
+	}
+	if (names[0] != '\0' && uses_proxy_mode(doctor)) {
+		doctor_tell(doctor, DOCTOR_NOTE, "proxy mode",
+			"GRUB (profile %s) ignores proxy offers and stops at its prompt, unless the other DHCP server has %s as its next-server",
+			names, show_ip(&doctor->status->server_ip, server));
+	}
+}
+
 void doctor_profiles(struct doctor *doctor)
 {
 	Pxe__ObjectList *list;
@@ -67,6 +110,7 @@ void doctor_profiles(struct doctor *doctor)
 	for (size_t i = 0; i < list->n_profiles; i++)
 		for (size_t k = 0; k < list->profiles[i]->n_templates; k++)
 			check_template(doctor, list->profiles[i], list->profiles[i]->templates[k]);
+	check_grub(doctor, list);
 	pxe__object_list__free_unpacked(list, NULL);
 	image_needs_check(doctor->ctl, on_missing_file, doctor);
 }

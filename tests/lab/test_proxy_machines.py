@@ -115,3 +115,10 @@ def test_behind_a_relay_that_forwards_to_one_node_the_others_learn_the_address_f
     far.run("ip", "route", "replace", "default", "via", FAR_ROUTER)
     for node in site.nodes:
         wait_for(f"{node.name} to know the machine", lambda n=node: "booted=own" in fetch(far, n, "grub/grub.cfg"))
+
+
+def test_doctor_says_what_grub_needs(site):
+    node = site.nodes[0]
+    assert "next-server" not in node.pxectl("doctor", check=False).stdout
+    node.pxectl("profile", "add", "secure", "--image", "tiny", "--kernel", "vmlinuz", "--chain", "shim")
+    assert "GRUB (profile secure) ignores proxy offers" in node.pxectl("doctor", check=False).stdout

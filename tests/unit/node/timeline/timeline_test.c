@@ -443,6 +443,19 @@ static void a_boot_has_ended_when_the_machine_was_sent_to_its_disk(void **state)
 	timeline_free(timeline);
 }
 
+static void a_grub_that_stalls_in_proxy_mode_names_the_cause(void **state) /* FIELD 46 */
+{
+	struct timeline *timeline = timeline_new();
+	struct told told = {0};
+	(void)state;
+	tell(timeline, 1000, K(DHCP_DISCOVER), S(NONE), "");
+	tell(timeline, 1001, K(DHCP_PROXY), S(NONE), "grub/grubx64.efi");
+	tell(timeline, 1002, K(TFTP_DONE), S(LOADER), "grub/grubx64.efi");
+	timeline_tick(timeline, 1003 + TIMELINE_EARLY_MS, on_told, &told);
+	assert_non_null(strstr(told.text, "next-server on the DHCP server"));
+	timeline_free(timeline);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -456,6 +469,7 @@ int main(void)
 		cmocka_unit_test(old_boots_make_room_and_one_boot_takes_no_more_than_its_steps),
 		cmocka_unit_test(history_is_there_after_a_restart_and_a_torn_tail_is_cut_off),
 		cmocka_unit_test(a_boot_has_ended_when_the_machine_was_sent_to_its_disk),
+		cmocka_unit_test(a_grub_that_stalls_in_proxy_mode_names_the_cause),
 		cmocka_unit_test(files_are_bounded),
 		cmocka_unit_test(filters_take_machines_and_names),
 	};
