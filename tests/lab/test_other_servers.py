@@ -3,7 +3,10 @@
 import subprocess
 from pathlib import Path
 
+import ask
 import pytest
+import yaml
+from rawclient import RawClient
 
 from lab import spawn, wait_for
 
@@ -51,6 +54,8 @@ def test_a_switch_is_sent_to_another_server(lab, client):
     lines = explained(node, "sw1")
     assert [lines[name] for name in ("without PXE", "next server", "server name")] == ["/configs/sw1.cfg from 10.77.0.9", "10.77.0.9", "boot1"]
     assert "problem" not in lines
+    assert {"name": "sw", "nbp": {"any": "/configs/sw1.cfg"}, "next_server": "10.77.0.9", "server_name": "boot1"} in yaml.safe_load(
+        node.pxectl("export").stdout)["profiles"]
     refused = node.pxectl("boot", "once", "sw1", "sw", check=False)
     assert refused.returncode != 0 and "cannot be booted once" in refused.stderr, refused
 
@@ -76,6 +81,33 @@ def test_routers_are_listed_and_get_their_addresses(lab, client):
     assert (got["ip"], got["router"]) == ("10.77.0.250", routers)
     got = dhclient(client)
     assert (got["new_ip_address"], got["new_routers"]) == ("10.77.0.250", routers)
+
+
+@pytest.mark.full
+def test_a_boot_that_leaves_the_cluster_is_not_stalled(lab, client, tmp_path):
+    node = lab.nodes[0]
+    (tmp_path / "boot.0").write_text("program")
+    node.pxectl("image", "push", "own", tmp_path)
+    profiles = {"fetched": ["--image", "own", "--loader", "any=boot.0"], "away": ["--next-server", "10.77.0.9", "--loader", "bios=boot.0"],
+                "stuck": ["--image", "own", "--loader", "bios=boot.0"]}
+    macs = {"fetched": client.mac, "away": "52:54:00:7e:00:01", "stuck": "52:54:00:7e:00:02"}
+    for name, flags in profiles.items():
+        node.pxectl("profile", "add", name, *flags)
+        node.pxectl("host", "add", name, "--mac", macs[name], "--profile", name)
+    got = udhcpc(client)
+    client.run("curl", "-sS", "--noproxy", "*", f"tftp://{got['siaddr']}/{got['boot_file']}")
+    raw = RawClient(client)
+    try:
+        for name in ("away", "stuck"):
+            assert ask.discover(raw, f"rom-bios mac={macs[name]}", tries=10, ack=True)["file"].endswith("boot.0")
+    finally:
+        raw.close()
+
+    def states(name):
+        return [boot["state"] for boot in node.json("boot", "history", name)["boots"]]
+
+    wait_for("the last boot, which fetches nothing, to stall", lambda: "BOOT_STALLED" in states("stuck"))
+    assert "BOOT_STALLED" not in states("fetched") + states("away")
 
 
 @pytest.mark.parametrize("words, error", [
