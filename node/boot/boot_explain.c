@@ -1,12 +1,12 @@
 #include "node/boot/boot.h"
 
 #include "node/boot/boot_choice.h"
+#include "node/boot/boot_explain.h"
 #include "node/boot/boot_initrd.h"
 #include "node/boot/boot_vars.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/msg/once_text.h"
 #include "proto/rule/args.h"
-#include "proto/rule/nbp.h"
 #include "proto/wire/dhcp4_names.h"
 #include "proto/wire/text.h"
 
@@ -146,7 +146,7 @@ struct vars_used {
 	const struct boot_vars *vars;
 };
 
-static bool is_told(const Pxe__BootExplanation *explanation, const char *value)
+bool boot_explain_has(const Pxe__BootExplanation *explanation, const char *value)
 {
 	for (size_t i = 0; i < explanation->n_lines; i++)
 		if (strcmp(explanation->lines[i]->value, value) == 0)
@@ -162,7 +162,7 @@ static bool explain_name(void *ctx, const char *name, struct template_place plac
 
 	(void)place;
 	snprintf(line, sizeof line, "{{%s}}", name);
-	if (strncmp(name, "vars.", 5) != 0 || is_told(used->explanation, line))
+	if (strncmp(name, "vars.", 5) != 0 || boot_explain_has(used->explanation, line))
 		return true;
 	if (value != NULL) {
 		boot_explain_line(used->explanation, line, from, "%s", value);
@@ -335,102 +335,6 @@ static void explain_kernel(const struct boot_source *source, Pxe__BootExplanatio
 		boot_explain_line(explanation, "args", from, "%s", profile->args);
 }
 
-/* Where a decision sends the client, if that is not the cluster; each line once. */
-static void explain_servers(
-	Pxe__BootExplanation *explanation, const char *from, const struct boot_decision *decision)
-{
-	char text[TEXT_IP4_BYTES];
-
-	if (decision->next_server_ip != 0 && !is_told(explanation, "next server")) {
-		boot_explain_line(explanation, "next server", from, "%s",
-			text_ip4_format(decision->next_server_ip, text));
-	}
-	if (decision->server_name[0] != '\0' && !is_told(explanation, "server name"))
-		boot_explain_line(explanation, "server name", from, "%s", decision->server_name);
-}
-
-/* What the machine gets when it asks as no PXE client, and without an architecture. */
-static void explain_plain(const struct boot_source *source, Pxe__BootExplanation *explanation,
-	const struct boot_client *client, uint32_t server_ip)
-{
-	struct boot_client plain = *client;
-	struct boot_decision decision;
-	char from[96], text[TEXT_IP4_BYTES];
-
-	plain.arch = UINT16_MAX;
-	boot_decide_plain(source, &plain, server_ip, &decision);
-	snprintf(from, sizeof from, "profile %.63s", decision.profile);
-	if (decision.kind == BOOT_LOADER && nbp_is_url(decision.file)) {
-		boot_explain_line(explanation, "without PXE", from, "%s", decision.file);
-	} else if (decision.kind == BOOT_LOADER) {
-		boot_explain_line(explanation, "without PXE", from, "%s from %s", decision.file,
-			text_ip4_format(
-				decision.remote ? decision.next_server_ip : server_ip, text));
-	} else if (decision.why[0] != '\0') {
-		boot_explain_line(explanation, "problem", "without PXE", "%s", decision.why);
-	}
-}
-
-static void explain_ipxe(Pxe__BootExplanation *explanation, const struct boot_choice *choice,
-	const struct boot_decision *decision)
-{
-	bool has_file = nbp_find(choice->profile, NBP_IPXE) != NULL;
-
-	if (decision->kind == BOOT_SCRIPT || (has_file && decision->kind == BOOT_LOADER))
-		boot_explain_line(explanation, "script", "iPXE", "%s", decision->file);
-	else if (has_file && decision->kind == BOOT_NONE)
-		boot_explain_line(explanation, "problem", "iPXE", "%s", decision->why);
-}
-
-static void explain_programs(const struct boot_source *source, Pxe__BootExplanation *explanation,
-	const struct boot_client *client, const struct boot_choice *choice, uint32_t server_ip,
-	uint16_t http_port)
-{
-	struct boot_client stage = *client;
-	struct boot_decision decision;
-	struct boot_loader loader;
-	char buffer[32], problem[256], from[96];
-
-	if (choice->profile != NULL && choice->profile->chain != PXE__CHAIN__CHAIN_DEFAULT) {
-		static const char *const chains[] = {"", "iPXE", "GRUB", "shim, GRUB", "PXELINUX"};
-		boot_explain_line(explanation, "chain", choice->profile_from, "%s",
-			chains[choice->profile->chain]);
-	}
-	boot_explain_line(explanation, "architecture",
-		client->arch == UINT16_MAX  ? "assumed"
-		: client->arch_from != NULL ? client->arch_from
-					    : "asked",
-		"%s", boot_arch_name(client->arch, buffer));
-	if (choice->local) {
-		boot_explain_line(explanation, "program", choice->profile_from, "the local disk");
-		return;
-	}
-	stage.is_ipxe = false;
-	stage.is_pxe = true;
-	boot_decide(source, &stage, server_ip, http_port, &decision);
-	if (decision.kind == BOOT_MENU) {
-		boot_explain_line(explanation, "program", choice->profile_from,
-			"none, the ROM shows a menu of %zu items", decision.menu->n_items);
-	} else if (decision.kind == BOOT_LOCAL) {
-		boot_explain_line(explanation, "program", choice->profile_from, "the local disk");
-	} else if (decision.kind != BOOT_NONE) {
-		/* Of a menu with nothing to choose the first item is booted. */
-		if (!boot_loader_find(
-			    source, choice, client->arch, &loader, problem, sizeof problem))
-			snprintf(
-				loader.from, sizeof loader.from, "profile %.63s", decision.profile);
-		boot_explain_line(explanation, "program", loader.from, "%s", decision.file);
-	} else {
-		boot_explain_line(explanation, "problem", "program", "%s", decision.why);
-	}
-	snprintf(from, sizeof from, "profile %.63s", decision.profile);
-	explain_servers(explanation, from, &decision);
-	stage.is_ipxe = true;
-	boot_decide(source, &stage, server_ip, http_port, &decision);
-	explain_ipxe(explanation, choice, &decision);
-	explain_servers(explanation, from, &decision);
-}
-
 Pxe__BootExplanation *boot_explain(const struct boot_source *source,
 	const struct boot_client *client, uint32_t server_ip, uint16_t http_port,
 	const char *const *base_urls, size_t base_url_count)
@@ -452,7 +356,7 @@ Pxe__BootExplanation *boot_explain(const struct boot_source *source,
 	if (choice.problem[0] != '\0') {
 		boot_explain_line(explanation, "problem", "", "%s", choice.problem);
 	} else {
-		explain_programs(source, explanation, client, &choice, server_ip, http_port);
+		boot_explain_programs(source, explanation, client, &choice, server_ip, http_port);
 		if (choice.profile != NULL && !choice.local) {
 			explain_kernel(source, explanation, &choice, client->arch);
 			explain_texts(
@@ -461,7 +365,7 @@ Pxe__BootExplanation *boot_explain(const struct boot_source *source,
 		if (boot_profile_has_menu(choice.profile))
 			explain_menu(explanation, choice.profile);
 	}
-	explain_plain(source, explanation, client, server_ip);
+	boot_explain_plain(source, explanation, client, server_ip);
 	explanation->script = boot_script(source, client, base_urls, base_url_count);
 	return explanation;
 }
