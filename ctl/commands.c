@@ -224,6 +224,9 @@ static const struct command_option import_options[] = {
 	{"compare", NULL, false,
 		"show instead what the cluster would tell machines differently; for one machine "
 		"in full, add its MAC, client identifier or name after the files"},
+	{"tftp-server", "ADDRESS", false,
+		"the next-server whose files the cluster takes over, or none; other next-servers "
+		"are kept (default: the old server, if its address is known, else a guess)"},
 };
 
 static const struct command_option explain_options[] = {

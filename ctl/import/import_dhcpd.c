@@ -13,6 +13,7 @@ static const struct old_rules rules = {
 	.of_options = {0, 1, 2, 3, 4, 5, 6},
 	.of_boot = {0, 1, 2, 3, 4, 5, 6},
 	.first_class_wins = true,
+	.caps_lease = true,
 };
 
 /* ---- blocks */
@@ -240,7 +241,7 @@ static const struct {
 
 static void on_open(struct dhcpd *dd, struct old_cond *rest)
 {
-	static const char *const servers[] = {"failover", "key", "zone"};
+	static const char *const servers[] = {"failover", "key"};
 
 	if (dd->depth == DHCPD_BLOCKS_MAX) {
 		skip_block(dd, "too many blocks inside each other");
@@ -261,16 +262,17 @@ static void on_open(struct dhcpd *dd, struct old_cond *rest)
 	}
 	for (size_t i = 0; i < sizeof servers / sizeof servers[0]; i++) {
 		if (dhcpd_is(dd, 0, servers[i])) {
-			import_ignore(dd->im,
-				"blocks about failover, keys and DNS zones of dhcpd ignored");
+			import_ignore(dd->im, "blocks about failover and keys of dhcpd ignored");
 			open_block(dd, DHCPD_SKIP, NULL);
 			return;
 		}
 	}
 	skip_block(dd, dhcpd_is(dd, 0, "subnet6")  ? "DHCPv6 is not served"
 		       : dhcpd_is(dd, 0, "switch") ? "write it with 'if' and import it again"
-		       : dhcpd_is(dd, 0, "on")     ? "nothing is run for a lease"
-						   : "has no counterpart here");
+		       : dhcpd_is(dd, 0, "zone")
+			       ? "DNS updates are not taken over: see pxectl help dns"
+		       : dhcpd_is(dd, 0, "on") ? "nothing is run for a lease"
+					       : "has no counterpart here");
 }
 
 /* ---- hosts */
@@ -370,24 +372,65 @@ static void read_all(struct dhcpd *dd)
 	}
 }
 
-/* dhcpd gives no longer leases than max-lease-time says, whatever their default. */
-static void cap_leases(const struct old *old)
+/* dhcpd gives no longer leases than max-lease-time says, whatever their default; the cluster does.
+ * So each subnet, pool and host gets the time that its clients had. */
+static uint32_t lease_in(
+	const struct old *old, const struct old_scope *scope, struct old_answer *ret_answer)
 {
-	uint32_t most = UINT32_MAX;
+	const struct old_scope *subnet =
+		scope->range != NULL ? old_subnet_of(old, scope->range->first) : NULL;
+	const struct old_asker asker = {.subnet = scope->level == OLD_SUBNET ? scope : subnet,
+		.pool = scope->level == OLD_POOL ? scope : NULL,
+		.host = scope->level == OLD_HOST ? scope : NULL};
 
-	for (size_t level = 0; level < OLD_LEVELS; level++)
-		for (struct old_scope *scope = old->first[level]; scope != NULL;
-			scope = scope->next) {
-			uint32_t own = most;
+	old_ask(old, &asker, ret_answer);
+	return old_lease_s(old, ret_answer);
+}
 
-			for (const struct old_value *at = scope->first; at != NULL; at = at->next)
-				own = at->key == OLD_LEASE_MAX && at->when == NULL ? at->number
-										   : own;
-			for (struct old_value *at = scope->first; at != NULL; at = at->next)
-				if (at->key == OLD_LEASE && at->number > own)
-					at->number = own;
-			most = level == OLD_GLOBAL ? own : most;
+static bool has_lease_time(const struct old_scope *scope)
+{
+	const struct old_value *at = scope->first;
+
+	while (at != NULL && at->key != OLD_LEASE && at->key != OLD_LEASE_MAX)
+		at = at->next;
+	return at != NULL;
+}
+
+/* Within one block, whatever clients it is for. */
+static void cap_block(struct old_scope *scope)
+{
+	for (const struct old_value *most = scope->first; most != NULL; most = most->next)
+		for (struct old_value *at = scope->first; at != NULL && most->key == OLD_LEASE_MAX;
+			at = at->next)
+			if (at->key == OLD_LEASE && at->when == most->when &&
+				at->number > most->number)
+				at->number = most->number;
+}
+
+/* The narrowest first, so that each scope is queried with the defaults as they were written. */
+static void cap_leases(struct old *old)
+{
+	static const enum old_level levels[] = {OLD_HOST, OLD_POOL, OLD_SUBNET, OLD_GLOBAL};
+	struct old_answer answer;
+	uint32_t usual_s = lease_in(old, old->global, &answer);
+
+	for (size_t level = OLD_NETWORK; level < OLD_LEVELS; level++)
+		for (struct old_scope *at = old->first[level]; at != NULL; at = at->next)
+			if (level == OLD_NETWORK || level == OLD_CLASS || level == OLD_GROUP)
+				cap_block(at);
+	for (size_t i = 0; i < sizeof levels / sizeof levels[0]; i++) {
+		for (struct old_scope *at = old->first[levels[i]]; at != NULL; at = at->next) {
+			if (at->level != OLD_SUBNET && !has_lease_time(at))
+				continue;
+			uint32_t lease_s = lease_in(old, at, &answer);
+			const struct old_value *lease = answer.said[OLD_LEASE];
+			if (lease->scope == old->global && at != old->global
+					? lease_s != usual_s
+					: lease_s != lease->number)
+				old_say_number(old, at, answer.said[OLD_LEASE_MAX]->at, NULL,
+					OLD_LEASE, lease_s);
 		}
+	}
 }
 
 int import_dhcpd(struct import *im, const struct import_source *sources, size_t count)
@@ -412,7 +455,10 @@ int import_dhcpd(struct import *im, const struct import_source *sources, size_t 
 			at->hostname = dd->tells_names ? at->name : NULL;
 		drop_strange_addresses(dd, at);
 	}
+	dhcpd_end_spaces(dd);
 	cap_leases(dd->old);
+	if (!dd->ignores_client_id && dd->old->first[OLD_POOL] != NULL)
+		old_remark_identity(dd->old, IMPORT_NOTE, first);
 	old_site(dd->old);
 	return dd->failed ? -ENOENT : 0;
 }

@@ -4,6 +4,7 @@
  *   import_dhcpd.c         blocks, and who is meant by them
  *   import_dhcpd_say.c     statements: what machines are told
  *   import_dhcpd_option.c  options: their definitions and values
+ *   import_dhcpd_space.c   where the options of a space are sent
  */
 #ifndef CTL_IMPORT_IMPORT_DHCPD_H
 #define CTL_IMPORT_IMPORT_DHCPD_H
@@ -13,6 +14,8 @@
 
 #define DHCPD_WORDS_MAX  1024u
 #define DHCPD_BLOCKS_MAX 64u /* inside each other */
+
+#define DHCPD_DEFINITIONS "definitions of options, written where these are used"
 
 struct dhcpd_word {
 	const char *text, *from; /* from: in the file */
@@ -70,6 +73,16 @@ struct dhcpd_class {
 	struct dhcpd_class *next;
 };
 
+struct dhcpd_use;
+
+/* Options of a space are parts of one that holds them all. */
+struct dhcpd_space {
+	uint8_t whole;       /* 0: of 43, as vendor-option-space says where they are used */
+	uint32_t enterprise; /* of RFC 3925; 0: none */
+	bool is_site;        /* from 128 on they are DHCP's own, as pxelinux.magic */
+	struct dhcpd_use *selections;
+};
+
 struct dhcpd {
 	struct import *im;
 	struct old *old;
@@ -81,7 +94,8 @@ struct dhcpd {
 	struct dhcpd_block *block; /* the innermost */
 	struct old_cond *rest;     /* of the if that has just ended, for its else; NULL: none has */
 	struct dhcpd_class *classes;
-	bool denies;      /* somebody is not answered */
+	struct dhcpd_use *space_values;
+	bool ignores_client_id;
 	bool tells_names; /* use-host-decl-names for all, or for some subnet */
 };
 
@@ -105,10 +119,17 @@ void dhcpd_on_match(struct dhcpd *dd);
 void dhcpd_on_statement(struct dhcpd *dd);
 
 void dhcpd_on_option(struct dhcpd *dd);
-void dhcpd_on_site_space(struct dhcpd *dd);
 /* For import_language: what an option is called, also those that the files define. */
 bool dhcpd_find_field(const void *dd, const char *name, struct old_field *ret_field);
 /* The words from `from` on as an identity of a host: that option's bytes. */
 void dhcpd_on_identity(struct dhcpd *dd, const char *option, size_t from);
+
+/* Made if it is not there. */
+struct dhcpd_space *dhcpd_space(struct dhcpd *dd, const char *name);
+/* vendor-option-space and site-option-space */
+void dhcpd_on_space(struct dhcpd *dd);
+/* The newest value of the current scope is an option of this space. */
+void dhcpd_space_value(struct dhcpd *dd, struct dhcpd_space *space);
+void dhcpd_end_spaces(struct dhcpd *dd);
 
 #endif

@@ -5,28 +5,16 @@
 
 #include <string.h>
 
-/* Options of a space are parts of one that holds them all. */
-struct space {
-	uint8_t whole;       /* 0: of 43, as vendor-option-space says where they are used */
-	uint32_t enterprise; /* of RFC 3925; 0: none */
-	bool is_site;        /* from 128 on they are DHCP's own, as pxelinux.magic */
-};
-
 struct definition {
 	uint8_t code;
 	enum import_type type;
-	const struct space *space; /* NULL: DHCP's own */
+	struct dhcpd_space *space; /* NULL: DHCP's own */
 };
-
-static struct space *space_of(struct dhcpd *dd, const char *name)
-{
-	return import_get(dd->im, "dhcpd space", name, sizeof(struct space));
-}
 
 /* What an option is; false: no such name. */
 static bool find(const struct dhcpd *dd, const char *name, struct definition *ret)
 {
-	static const struct space agent = {.whole = 82};
+	static const struct dhcpd_space agent = {.whole = 82};
 	static const char *const agents[] = {"agent.circuit-id", "agent.remote-id"};
 	const struct definition *defined = import_recall(dd->im, "dhcpd option", name);
 
@@ -36,7 +24,8 @@ static bool find(const struct dhcpd *dd, const char *name, struct definition *re
 	}
 	for (uint8_t i = 0; i < 2; i++) {
 		if (strcasecmp(name, agents[i]) == 0) {
-			*ret = (struct definition){(uint8_t)(i + 1), IMPORT_HEX, &agent};
+			*ret = (struct definition){(uint8_t)(i + 1), IMPORT_HEX,
+				(struct dhcpd_space *)(uintptr_t)&agent};
 			return true;
 		}
 	}
@@ -78,7 +67,7 @@ static void define(struct dhcpd *dd)
 {
 	const char *name = dhcpd_word(dd, 1), *dot = strchr(name, '.');
 	struct definition *made = import_alloc(dd->im, sizeof *made);
-	struct space *inside;
+	struct dhcpd_space *inside;
 	uint64_t code;
 
 	if (text_u64_parse(dhcpd_word(dd, 3), UINT32_MAX, &code) != 0 || code == 0 ||
@@ -91,9 +80,9 @@ static void define(struct dhcpd *dd)
 		return;
 	}
 	if (dot != NULL)
-		made->space = space_of(dd, import_copy(dd->im, name, (size_t)(dot - name)));
+		made->space = dhcpd_space(dd, import_copy(dd->im, name, (size_t)(dot - name)));
 	if (dhcpd_is(dd, 5, "encapsulate")) {
-		inside = space_of(dd, dhcpd_word(dd, 6));
+		inside = dhcpd_space(dd, dhcpd_word(dd, 6));
 		if (strncmp(name, "vendor.", 7) == 0)
 			inside->enterprise = (uint32_t)code;
 		else
@@ -101,7 +90,7 @@ static void define(struct dhcpd *dd)
 	}
 	made->code = (uint8_t)code;
 	import_remember(dd->im, "dhcpd option", name, made);
-	import_ignore(dd->im, "definitions of options, written where these are used");
+	import_ignore(dd->im, DHCPD_DEFINITIONS);
 }
 
 /* ---- values */
@@ -146,23 +135,28 @@ static void say(
 	old_say_option(dd->old, dd->block->scope, dd->statement.at, dd->block->when, option, bytes);
 }
 
-/* Options of one space that are said one after the other are one value of the whole option. */
+/* The options of a space that stand in one block are one value of the whole option. */
 static void say_part(
 	struct dhcpd *dd, const struct definition *part, const struct import_bytes *bytes)
 {
 	const struct import_option whole = {.code = part->space->whole};
-	const struct old_value *last = dd->block->scope->last;
-	struct import_bytes store = {.size = 0}, *all = &store;
+	const char *key = import_text(dd->im, "%u", whole.code);
+	struct old_value *last = import_recall(dd->im, "dhcpd parts", key);
+	bool is_same =
+		last != NULL && last->scope == dd->block->scope && last->when == dd->block->when;
+	struct import_bytes all = {.size = is_same ? last->size : 0};
 
-	if (last != NULL && last->key == OLD_OPTION && last->option.code == whole.code &&
-		last->when == dd->block->when && last->option.space == IMPORT_DHCP) {
-		memcpy(all->data, last->data, last->size);
-		all->size = last->size;
-	}
-	if (import_put_part(all, part->code, bytes))
-		say(dd, &whole, all);
-	else
+	if (is_same)
+		memcpy(all.data, last->data, last->size);
+	if (!import_put_part(&all, part->code, bytes)) {
 		dhcpd_left_out(dd, "option %s: it is too long", dhcpd_word(dd, 1));
+		return;
+	}
+	if (last != NULL && !is_same &&
+		(last->scope->level != OLD_HOST || dd->block->kind != DHCPD_HOST))
+		old_look_parts(dd->old, dd->statement.at, whole.code, last->at);
+	say(dd, &whole, &all);
+	import_remember(dd->im, "dhcpd parts", key, dd->block->scope->last);
 }
 
 static void on_value(struct dhcpd *dd)
@@ -182,8 +176,10 @@ static void on_value(struct dhcpd *dd)
 		return;
 	}
 	option.code = defined.code;
-	if (defined.space != NULL && defined.space->is_site && defined.code >= 128)
-		defined.space = NULL;
+	if (defined.space != NULL && defined.space->whole == 82) {
+		dhcpd_left_out(dd, "option %s belongs to the relay", name);
+		return;
+	}
 	if (defined.space != NULL && defined.space->whole != 0) {
 		say_part(dd, &defined, bytes);
 		return;
@@ -195,24 +191,20 @@ static void on_value(struct dhcpd *dd)
 	if (!old_say_own(
 		    dd->old, dd->block->scope, dd->statement.at, dd->block->when, &option, bytes))
 		say(dd, &option, bytes);
+	if (option.space == IMPORT_VENDOR)
+		dhcpd_space_value(dd, defined.space);
 }
 
 void dhcpd_on_option(struct dhcpd *dd)
 {
 	if (dhcpd_is(dd, 1, "space"))
-		import_ignore(dd->im, "definitions of options, written where these are used");
+		import_ignore(dd->im, DHCPD_DEFINITIONS);
 	else if (dhcpd_is(dd, 2, "code") && !dd->statement.word[2].quoted)
 		define(dd);
 	else if (dd->block->kind == DHCPD_HOST && dhcpd_is(dd, 1, "dhcp-client-identifier"))
 		dhcpd_on_identity(dd, dhcpd_word(dd, 1), 2);
 	else
 		on_value(dd);
-}
-
-void dhcpd_on_site_space(struct dhcpd *dd)
-{
-	space_of(dd, dhcpd_word(dd, 1))->is_site = true;
-	dhcpd_note(dd, "%s: the options of that space from 128 on", dhcpd_text(dd, 0));
 }
 
 /* ---- hosts */

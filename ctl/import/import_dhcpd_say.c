@@ -106,41 +106,49 @@ static bool read_permit(struct dhcpd *dd, struct old_cond **ret_who)
 	return true;
 }
 
+static bool is_among(const char *word, const char *const *words)
+{
+	while (*words != NULL && strcasecmp(word, *words) != 0)
+		words++;
+	return *words != NULL;
+}
+
 static void on_permit(struct dhcpd *dd)
 {
+	static const char *const allowed[] = {
+		"bootp", "duplicates", "declines", "known-clients", "client-updates", NULL};
+	static const char *const denied[] = {"duplicates", "client-updates", "leasequery", NULL};
 	struct dhcpd_block *block = dd->block;
-	bool allows = dhcpd_is(dd, 0, "allow"), changes = !allows || dd->denies;
+	bool allows = dhcpd_is(dd, 0, "allow"), is_in_pool = block->kind == DHCPD_POOL;
 	struct old_cond **list = allows ? &block->allow : &block->deny, *who;
 
-	if (block->kind == DHCPD_POOL && read_permit(dd, &who)) {
+	if (is_in_pool && !block->is_if && read_permit(dd, &who))
 		old_also(dd->old, list, who);
-	} else if (changes && dhcpd_is(dd, 1, "booting")) {
-		dd->denies = true;
+	else if (is_in_pool && !block->is_if && allows && dhcpd_is(dd, 1, "all"))
+		old_also(dd->old, list, old_everybody(dd->old));
+	else if (!is_in_pool && dhcpd_is(dd, 1, "booting"))
 		say_number(dd, OLD_SILENT, allows ? 0 : 1);
-	} else if (changes && dhcpd_is(dd, 1, "unknown-clients")) {
-		dd->denies = true;
+	else if (!is_in_pool && dhcpd_is(dd, 1, "unknown-clients"))
 		old_say_number(dd->old, block->scope, dd->statement.at,
 			old_all(dd->old, block->when, old_not(dd->old, old_known(dd->old))),
 			OLD_SILENT, allows ? 0 : 1);
-	} else if (changes && dhcpd_is(dd, 1, "client-updates")) {
-		import_ignore(
-			dd->im, "statements about dhcpd's own process and DNS updates ignored");
-	} else if (allows || dhcpd_is(dd, 1, "duplicates")) {
-		dhcpd_note(dd, "%s: it is so anyway", dhcpd_text(dd, allows ? 1 : 0));
-	} else {
-		dhcpd_left_out(dd, "%s", dhcpd_text(dd, 0));
-	}
+	else if (!is_in_pool && is_among(dhcpd_word(dd, 1), allows ? allowed : denied))
+		dhcpd_note(dd, "%s: it is so anyway", dhcpd_text(dd, 0));
+	else
+		dhcpd_left_out(dd, "%s has no counterpart", dhcpd_text(dd, 0));
 }
 
 /* ---- what machines are told */
 
 static void on_boot(struct dhcpd *dd)
 {
-	bool is_file = dhcpd_is(dd, 0, "filename");
+	enum old_key key = dhcpd_is(dd, 0, "filename")      ? OLD_BOOT_FILE
+			   : dhcpd_is(dd, 0, "server-name") ? OLD_BOOT_NAME
+							    : OLD_BOOT_SERVER;
 
 	if (dd->statement.count == 2)
-		old_say_text(dd->old, dd->block->scope, dd->statement.at, dd->block->when,
-			is_file ? OLD_BOOT_FILE : OLD_BOOT_SERVER, dhcpd_word(dd, 1));
+		old_say_text(dd->old, dd->block->scope, dd->statement.at, dd->block->when, key,
+			dhcpd_word(dd, 1));
 	else
 		old_look(dd->old, dd->block->scope, dd->statement.at,
 			"dhcpd computed what to boot: %.300s. Write boot: here with a profile",
@@ -199,7 +207,46 @@ static void on_include(struct dhcpd *dd)
 
 static void on_process(struct dhcpd *dd)
 {
-	import_ignore(dd->im, "statements about dhcpd's own process and DNS updates ignored");
+	import_ignore(dd->im, "statements that change no reply, ignored");
+}
+
+static void on_own_address(struct dhcpd *dd)
+{
+	old_add_name(dd->old, &dd->old->own, dhcpd_word(dd, 1));
+	dhcpd_note(dd, "%s: the cluster has addresses of its own", dhcpd_text(dd, 0));
+}
+
+static void on_client_uids(struct dhcpd *dd)
+{
+	dd->ignores_client_id |= is_yes(dd) && dd->block->kind == DHCPD_ROOT;
+	if (is_yes(dd))
+		dhcpd_note(dd, "%s: it is so anyway", dhcpd_text(dd, 0));
+	else
+		old_remark_identity(dd->old, IMPORT_TODO, dd->statement.at);
+}
+
+/* The other statements about DNS updates do nothing without this one. */
+static void on_update_style(struct dhcpd *dd)
+{
+	if (dhcpd_is(dd, 1, "none"))
+		on_process(dd);
+	else
+		dhcpd_left_out(dd, "%s: DNS updates are not taken over: see pxectl help dns",
+			dhcpd_text(dd, 0));
+}
+
+static void on_harmless_if_off(struct dhcpd *dd)
+{
+	if (is_yes(dd))
+		dhcpd_left_out(dd, "%s has no counterpart", dhcpd_text(dd, 0));
+	else
+		on_process(dd);
+}
+
+static void on_not(struct dhcpd *dd)
+{
+	dhcpd_left_out(
+		dd, "%s: the cluster is always authoritative for its subnets", dhcpd_text(dd, 0));
 }
 
 static void on_anyway(struct dhcpd *dd)
@@ -219,25 +266,22 @@ static const struct {
 	{"min-lease-time", on_seconds}, {"abandon-lease-time", on_seconds},
 	{"always-broadcast", on_quirk}, {"echo-client-id", on_quirk},
 	{"use-host-decl-names", on_names}, {"ping-check", on_ping_check}, {"include", on_include},
-	{"failover", on_anyway}, {"authoritative", on_anyway}, {"not", on_anyway},
-	{"one-lease-per-client", on_anyway}, {"server-identifier", on_anyway},
-	{"server-name", on_anyway}, {"interface", on_anyway},
-	{"site-option-space", dhcpd_on_site_space}, {"vendor-option-space", on_process},
-	{"ddns-", on_process}, {"update-", on_process}, {"do-", on_process}, {"log", on_process},
-	{"log-", on_process}, {"lease-file-name", on_process}, {"pid-file-name", on_process},
-	{"omapi-", on_process}, {"local-", on_process}, {"db-time-format", on_process},
-	{"get-lease-hostnames", on_process}, {"dhcp-cache-threshold", on_process},
-	{"delayed-ack", on_process}, {"max-ack-delay", on_process}, {"ping-", on_process},
-	{"server-duid", on_process}, {"set", on_process}, {"lease-id-format", on_process}};
+	{"server-name", on_boot}, {"failover", on_anyway}, {"authoritative", on_anyway},
+	{"not", on_not}, {"one-lease-per-client", on_anyway}, {"interface", on_anyway},
+	{"server-identifier", on_own_address}, {"local-address", on_own_address},
+	{"ignore-client-uids", on_client_uids}, {"site-option-space", dhcpd_on_space},
+	{"vendor-option-space", dhcpd_on_space}, {"ddns-update-style", on_update_style},
+	{"get-lease-hostnames", on_harmless_if_off}};
 
-/* Does the entry's word, or its beginning up to a '-', stand there? */
-static bool is_meant(const char *entry, const char *word)
-{
-	size_t size = strlen(entry);
-
-	return strncasecmp(entry, word, size) == 0 &&
-	       (entry[size - 1] == '-' || word[size] == '\0');
-}
+/* About dhcpd's process, files and probes, and the details of DNS updates. */
+static const char *const harmless[] = {"db-time-format", "ddns-domainname",
+	"ddns-dual-stack-mixed-mode", "ddns-guard-id-must-match", "ddns-hostname",
+	"ddns-local-address4", "ddns-other-guard-is-dynamic", "ddns-rev-domainname", "ddns-ttl",
+	"ddns-updates", "delayed-ack", "dhcp-cache-threshold", "do-forward-updates",
+	"do-reverse-updates", "lease-file-name", "lease-id-format", "log", "log-facility",
+	"log-threshold-high", "log-threshold-low", "max-ack-delay", "omapi-key", "omapi-port",
+	"pid-file-name", "ping-cltt-secs", "ping-timeout", "ping-timeout-ms", "server-duid", "set",
+	"update-conflict-detection", "update-optimization", "update-static-leases", NULL};
 
 void dhcpd_on_statement(struct dhcpd *dd)
 {
@@ -247,10 +291,13 @@ void dhcpd_on_statement(struct dhcpd *dd)
 	if (statement->count == 3 && dhcpd_is(dd, 1, "="))
 		statement->word[1] = statement->word[--statement->count];
 	for (size_t i = 0; i < sizeof statements / sizeof statements[0]; i++) {
-		if (is_meant(statements[i].word, dhcpd_word(dd, 0))) {
+		if (dhcpd_is(dd, 0, statements[i].word)) {
 			statements[i].run(dd);
 			return;
 		}
 	}
-	dhcpd_left_out(dd, "%.80s has no counterpart", dhcpd_word(dd, 0));
+	if (is_among(dhcpd_word(dd, 0), harmless))
+		on_process(dd);
+	else
+		dhcpd_left_out(dd, "%.80s has no counterpart", dhcpd_word(dd, 0));
 }

@@ -59,7 +59,6 @@ static void skip_blank(struct dhcpd_file *file)
 	}
 }
 
-/* Words beyond the most that a statement can have are dropped. */
 static void read_word(struct dhcpd *dd)
 {
 	struct dhcpd_statement *statement = &dd->statement;
@@ -81,6 +80,9 @@ static void read_word(struct dhcpd *dd)
 	statement->to = file->at;
 	if (statement->count < DHCPD_WORDS_MAX)
 		statement->word[statement->count++] = word;
+	else if (import_is_first(dd->im, statement->at, "too long"))
+		dhcpd_left_out(
+			dd, "all after the first %u words of this statement", DHCPD_WORDS_MAX);
 }
 
 bool dhcpd_next(struct dhcpd *dd)

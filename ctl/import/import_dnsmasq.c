@@ -86,8 +86,10 @@ static void on_listen_address(struct dnsmasq *dn, const struct dnsmasq_line *lin
 	uint32_t ip;
 
 	for (size_t i = 0; i < line->count && dn->own_count < DNSMASQ_OWN_MAX; i++)
-		if (text_ip4_parse(line->words[i], &ip) == 0 && ip >> 24 != 127)
+		if (text_ip4_parse(line->words[i], &ip) == 0 && ip >> 24 != 127) {
 			dn->own_ip[dn->own_count++] = ip;
+			old_add_name(dn->old, &dn->old->own, line->words[i]);
+		}
 	import_ignore(dn->im, OF_PROCESS);
 }
 
@@ -95,6 +97,25 @@ static void on_port(struct dnsmasq *dn, const struct dnsmasq_line *line)
 {
 	dn->no_dns = line->count != 1 || strcmp(line->words[0], "53") != 0;
 	import_ignore(dn->im, OF_PROCESS);
+}
+
+static void on_enable_tftp(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	dn->old->has_no_tftp = false;
+	dnsmasq_note(dn, line, "enable-tftp: it is always so");
+}
+
+static void on_ignore_clid(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	dn->ignores_client_id = true;
+	dnsmasq_note(dn, line, "dhcp-ignore-clid: it is always so");
+}
+
+static void on_dns(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	if (dn->first_dns == NULL)
+		dn->first_dns = line;
+	import_ignore(dn->im, "DNS options ignored");
 }
 
 static void on_no_ping(struct dnsmasq *dn, const struct dnsmasq_line *line)
@@ -121,7 +142,7 @@ static void on_domain(struct dnsmasq *dn, const struct dnsmasq_line *line)
 	struct import_bytes bytes = {.size = 0};
 	const struct old_scope *subnet = NULL;
 	uint32_t ip;
-	unsigned prefix;
+	unsigned prefix = 0;
 
 	if (line->count > 1 && (text_cidr4_parse(line->words[1], &ip, &prefix) == 0 ||
 				       text_ip4_parse(line->words[1], &ip) == 0))
@@ -131,6 +152,11 @@ static void on_domain(struct dnsmasq *dn, const struct dnsmasq_line *line)
 	} else if (line->count > 1 && subnet == NULL) {
 		dnsmasq_left_out(dn, line, "domain of addresses that no dhcp-range has");
 	} else {
+		if (subnet != NULL &&
+			(strchr(line->words[1], '/') == NULL || prefix > subnet->prefix))
+			old_look(dn->old, dn->old->global, line->at,
+				"this domain was for some addresses of a subnet; here all of the subnet "
+				"gets it. If that matters, set domain-name in a pool's options");
 		bytes.size = strnlen(line->words[0], 255);
 		memcpy(bytes.data, line->words[0], bytes.size);
 		if (line->count == 1)
@@ -196,8 +222,8 @@ static const struct dnsmasq_directive directives[] = {
 	{"no-ping", on_no_ping, .pass = PASS_REST},
 	{"dhcp-leasefile", on_leases, .pass = PASS_REST},
 	{"dhcp-authoritative", on_note, .pass = PASS_REST, .text = ": it is always so"},
-	{"dhcp-ignore-clid", on_note, .pass = PASS_REST, .text = ": it is always so"},
-	{"enable-tftp", on_note, .pass = PASS_REST, .text = ": it is always so"},
+	{"dhcp-ignore-clid", on_ignore_clid, .pass = PASS_RANGES},
+	{"enable-tftp", on_enable_tftp, .pass = PASS_REST},
 	{"tftp-no-fail", on_note, .pass = PASS_REST, .text = ": it is always so"},
 	{"enable-ra", on_left_out, .pass = PASS_REST,
 		.text = ": only what is for IPv4 is taken over"},
@@ -212,7 +238,7 @@ static const char dns_keys[] =
 	" add-cpe-id add-mac add-subnet addn-hosts address alias all-servers auth-peer"
 	" auth-sec-servers auth-server auth-soa auth-ttl auth-zone bogus-nxdomain bogus-priv"
 	" caa-record cache-rr cache-size clear-on-reload cname connmark-allowlist"
-	" connmark-allowlist-enable dhcp-client-update dhcp-fqdn dhcp-generate-names dhcp-ignore-names"
+	" connmark-allowlist-enable dhcp-client-update dhcp-fqdn dhcp-ignore-names"
 	" dhcp-ttl dns-forward-max dns-loop-detect dns-rr dnssec"
 	" dnssec-check-unsigned dnssec-debug dnssec-limits dnssec-no-timecheck"
 	" dnssec-timestamp domain-needed dumpfile dumpmask dynamic-host edns-packet-max"
@@ -227,12 +253,12 @@ static const char dns_keys[] =
 	" use-stale-cache ";
 
 static const char server_keys[] =
-	" bind-dynamic bind-interfaces bridge-interface conntrack dhcp-lease-max"
+	" bind-dynamic bind-interfaces conntrack dhcp-lease-max"
 	" dhcp-scriptuser enable-dbus enable-ubus except-interface group keep-in-foreground"
-	" leasefile-ro leasequery log-async log-debug log-dhcp log-facility no-daemon"
+	" leasefile-ro log-async log-debug log-dhcp log-facility no-daemon"
 	" no-dhcp-interface no-dhcpv4-interface no-dhcpv6-interface pid-file quiet-dhcp"
-	" quiet-dhcp6 quiet-ra quiet-tftp script-arp script-on-renewal tftp-max tftp-mtu"
-	" tftp-no-blocksize tftp-port-range tftp-secure tftp-single-port user ";
+	" quiet-dhcp6 quiet-ra quiet-tftp script-arp script-on-renewal tftp-max"
+	" tftp-secure user ";
 
 static bool is_among(struct import *im, const char *key, const char *keys)
 {
@@ -241,8 +267,7 @@ static bool is_among(struct import *im, const char *key, const char *keys)
 
 static const struct dnsmasq_directive *directive_of(struct import *im, const char *key)
 {
-	static const struct dnsmasq_directive others[] = {
-		{"", on_ignored, .pass = PASS_REST, .text = "DNS options ignored"},
+	static const struct dnsmasq_directive others[] = {{"", on_dns, .pass = PASS_REST},
 		{"", on_ignored, .pass = PASS_REST, .text = OF_PROCESS},
 		{"", on_left_out, .pass = PASS_REST, .text = " has no counterpart"}};
 
@@ -265,6 +290,19 @@ static void run_pass(struct dnsmasq *dn, enum pass pass)
 	}
 }
 
+static void end_all(struct dnsmasq *dn, struct import_at start)
+{
+	dnsmasq_end_menus(dn);
+	dnsmasq_check_ranges(dn);
+	if (dn->first_dns != NULL && !dn->no_dns)
+		dnsmasq_left_out(dn, dn->first_dns,
+			"%s and other DNS options: the cluster is not a name server. If clients use "
+			"dnsmasq for DNS, keep it running without its dhcp-range lines",
+			dn->first_dns->key);
+	if (!dn->ignores_client_id && dn->old->first[OLD_POOL] != NULL)
+		old_remark_identity(dn->old, IMPORT_NOTE, start);
+}
+
 struct old *dnsmasq_old(
 	struct import *im, const struct import_source *sources, size_t count, int *ret_result)
 {
@@ -276,15 +314,15 @@ struct old *dnsmasq_old(
 	dnsmasq_set(&dn, start, DNSMASQ_KNOWN, old_known(dn.old));
 	dn.last = &dn.first;
 	dn.last_option = &dn.options;
+	dn.last_service = &dn.services;
+	dn.old->has_no_tftp = true;
 	*ret_result = dnsmasq_read(&dn, sources, count);
 	old_say_number(dn.old, dn.old->global, start, NULL, OLD_LEASE, DNSMASQ_LEASE_S);
-	for (struct dnsmasq_line *line = dn.first; line != NULL; line = line->next) {
+	for (struct dnsmasq_line *line = dn.first; line != NULL; line = line->next)
 		line->directive = directive_of(im, line->key);
-		dn.has_menu |= line->directive->run == dnsmasq_on_pxe_service && line->count > 1 &&
-			       strchr(line->words[0], ':') == NULL;
-	}
 	for (enum pass pass = PASS_RANGES; pass < PASSES; pass++)
 		run_pass(&dn, pass);
+	end_all(&dn, start);
 	for (const struct dnsmasq_line *line = dn.first; line != NULL; line = line->next)
 		if (line->directive->run == dnsmasq_on_match ||
 			line->directive->run == dnsmasq_on_class ||

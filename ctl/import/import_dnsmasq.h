@@ -6,6 +6,7 @@
  *   import_dnsmasq_net.c     dhcp-range: subnets and pools
  *   import_dnsmasq_host.c    dhcp-host
  *   import_dnsmasq_option.c  dhcp-option
+ *   import_dnsmasq_value.c   the names and values of options
  *   import_dnsmasq_boot.c    dhcp-boot; PXE menus, which become profiles
  *
  * dnsmasq decides by tags: a line that names some counts for machines that have all of these. Of
@@ -18,12 +19,13 @@
 #include "ctl/import/import_from.h"
 #include "ctl/old/old.h"
 
-#define DNSMASQ_LINES_MAX 1000000u
-#define DNSMASQ_WORDS_MAX 1024u
-#define DNSMASQ_OWN_MAX   16u
-#define DNSMASQ_LEAST_S   120u          /* of leases */
-#define DNSMASQ_LEASE_S   3600u         /* unless a line says another time */
-#define DNSMASQ_KNOWN     "known-hosts" /* the class of machines that a dhcp-host is for */
+#define DNSMASQ_LINES_MAX    1000000u
+#define DNSMASQ_WORDS_MAX    1024u
+#define DNSMASQ_OWN_MAX      16u
+#define DNSMASQ_SERVICES_MAX 256u
+#define DNSMASQ_LEAST_S      120u          /* of leases */
+#define DNSMASQ_LEASE_S      3600u         /* unless a line says another time */
+#define DNSMASQ_KNOWN        "known-hosts" /* the class of machines that a dhcp-host is for */
 
 struct dnsmasq_directive;
 
@@ -40,6 +42,7 @@ struct dnsmasq_line {
 
 struct dnsmasq_range;
 struct dnsmasq_option;
+struct dnsmasq_service;
 
 struct dnsmasq {
 	struct import *im;
@@ -54,8 +57,12 @@ struct dnsmasq {
 	size_t own_count;
 	bool no_dns;        /* it is no name server */
 	unsigned has_names; /* hosts with a name and no address */
-	bool has_menu;      /* of PXE, for all machines */
-	struct yaml_node *menu;
+	bool ignores_client_id;
+	const struct dnsmasq_line *first_dns; /* directive about its name service */
+	struct dnsmasq_service *services, **last_service;
+	unsigned service_count;
+	const char *prompt; /* of menus; NULL: none */
+	unsigned prompt_s;
 };
 
 /* All that the sources say; *ret_result as import_dnsmasq()'s. */
@@ -101,6 +108,7 @@ void dnsmasq_set_by_range(struct dnsmasq *dn, struct old_scope *scope, const cha
 void dnsmasq_on_match(struct dnsmasq *dn, const struct dnsmasq_line *line);
 void dnsmasq_on_class(struct dnsmasq *dn, const struct dnsmasq_line *line);
 void dnsmasq_on_tag_if(struct dnsmasq *dn, const struct dnsmasq_line *line);
+bool dnsmasq_is_tag_used(struct dnsmasq *dn, const char *name);
 /* A note if the line sets tags that no line is for. */
 void dnsmasq_note_unused(struct dnsmasq *dn, const struct dnsmasq_line *line);
 
@@ -112,12 +120,17 @@ void dnsmasq_on_range(struct dnsmasq *dn, const struct dnsmasq_line *line);
 void dnsmasq_end_ranges(struct dnsmasq *dn);
 /* Once it is said what all machines of a subnet are told: what dnsmasq tells them by itself. */
 void dnsmasq_tell_itself(struct dnsmasq *dn);
+/* Once all lines are read: reports tags of ranges that hosts with an address no longer get. */
+void dnsmasq_check_ranges(struct dnsmasq *dn);
 void dnsmasq_on_host(struct dnsmasq *dn, const struct dnsmasq_line *line);
 
 /* --- options --- */
 /* The code of "option:NAME" or "NUMBER"; 0: it is none, and a remark says so. */
 unsigned dnsmasq_option(struct dnsmasq *dn, const struct dnsmasq_line *line, const char *word,
 	enum import_type *ret_type);
+/* The type that dnsmasq gives the words from `first` on, for an option of that type. */
+enum import_type dnsmasq_value_type(
+	const struct dnsmasq_line *line, size_t first, enum import_type type);
 /* The words from `first` on as dnsmasq makes bytes of them, at the end of *bytes; false: a remark
  * says why not. */
 bool dnsmasq_value(struct dnsmasq *dn, const struct dnsmasq_line *line, size_t first,
@@ -133,5 +146,7 @@ bool dnsmasq_is_untold(const struct dnsmasq *dn, unsigned code, const char *tag)
 void dnsmasq_on_boot(struct dnsmasq *dn, const struct dnsmasq_line *line);
 void dnsmasq_on_pxe_service(struct dnsmasq *dn, const struct dnsmasq_line *line);
 void dnsmasq_on_pxe_prompt(struct dnsmasq *dn, const struct dnsmasq_line *line);
+/* Once all lines are read. */
+void dnsmasq_end_menus(struct dnsmasq *dn);
 
 #endif

@@ -1,155 +1,235 @@
-/* dnsmasq's dhcp-boot, and its PXE menus, which become profiles. */
+/* dnsmasq's dhcp-boot, and its PXE menus, which become profiles.
+ *
+ * A client's menu has the pxe-service lines of its architecture and its tags. A client for which
+ * there are none gets the file of dhcp-boot. */
 #include "ctl/import/import_dnsmasq.h"
 #include "ctl/old/import_boot.h"
+#include "ctl/old/old_client.h"
 
 #include "proto/wire/dhcp4_names.h"
 #include "proto/wire/text.h"
 
 #include <string.h>
 
+#define WAIT_FOR_KEY 255 /* as the timeout of a prompt */
+
+struct dnsmasq_service {
+	const struct dnsmasq_line *line;
+	struct dnsmasq_tags tags;
+	uint16_t arch;
+	const char *text, *server; /* server NULL: dnsmasq itself */
+	const char *file;          /* NULL: a boot server type */
+	uint64_t type;             /* 0: the local disk */
+	struct dnsmasq_service *next;
+};
+
 static void say_boot(struct dnsmasq *dn, const struct dnsmasq_line *line, struct old_cond *when,
-	const char *file, const char *server)
+	const char *const words[3])
 {
-	old_say_text(dn->old, dn->old->global, line->at, when, OLD_BOOT_FILE, file);
-	old_say_text(dn->old, dn->old->global, line->at, when, OLD_BOOT_SERVER, server);
+	old_say_text(dn->old, dn->old->global, line->at, when, OLD_BOOT_FILE, words[0]);
+	old_say_text(dn->old, dn->old->global, line->at, when, OLD_BOOT_NAME, words[1]);
+	old_say_text(dn->old, dn->old->global, line->at, when, OLD_BOOT_SERVER, words[2]);
 }
 
 /* dhcp-boot=[tag:X,]FILE[,NAME[,ADDRESS]]: without an address dnsmasq itself is the server. */
 void dnsmasq_on_boot(struct dnsmasq *dn, const struct dnsmasq_line *line)
 {
-	if (dn->has_menu) {
-		dnsmasq_note(dn, line, "machines get the menu of pxe-service instead");
-		return;
-	}
 	struct dnsmasq_tags tags = dnsmasq_tags(dn, line);
 	size_t rest = line->count - tags.count;
+	const char *words[3] = {"", "", ""};
 
 	if (rest == 0 || rest > 3) {
 		dnsmasq_left_out(dn, line, "dhcp-boot: write FILE[,NAME[,ADDRESS]]");
 		return;
 	}
+	memcpy(words, line->words + tags.count, rest * sizeof words[0]);
 	dnsmasq_once(dn, line, "dhcp-boot", &tags);
-	say_boot(dn, line, tags.when, line->words[tags.count],
-		rest == 3 ? line->words[tags.count + 2] : "");
+	say_boot(dn, line, tags.when, words);
 }
 
-/* --- menus --- */
+/* --- lines of menus --- */
 
-static struct yaml_node *menu_of(struct dnsmasq *dn, const struct dnsmasq_line *line)
-{
-	if (dn->menu == NULL) {
-		struct yaml_node *profile = import_named(
-			dn->im, "profiles", import_free_name(dn->im, "profiles", "pxe-menu"));
-
-		dn->menu = yaml_map(import_tree(dn->im), profile, "menu");
-		old_say_text(dn->old, dn->old->global, line->at, NULL, OLD_PROFILE,
-			yaml_get(profile, "name"));
-	}
-	return dn->menu;
-}
-
-/* An item of that text; the same text for another architecture is the same item. */
-static struct yaml_node *menu_item(
-	struct dnsmasq *dn, const struct dnsmasq_line *line, const char *text)
-{
-	struct yaml_node *items = yaml_list(import_tree(dn->im), menu_of(dn, line), "items");
-
-	for (struct yaml_node *item = items->first; item != NULL; item = item->next)
-		if (strcmp(yaml_get(item, "text"), text) == 0)
-			return item;
-	struct yaml_node *item = yaml_tree_add(import_tree(dn->im), items, YAML_MAP);
-	yaml_set(import_tree(dn->im), item, "text", text);
-	return item;
-}
-
-/* The file with the layer behind it, as dnsmasq adds it. */
-static const char *program_path(struct dnsmasq *dn, const char *program)
-{
-	return strchr(program, '.') != NULL ? program : import_text(dn->im, "%s.0", program);
-}
-
-static void put_item_program(struct dnsmasq *dn, const struct dnsmasq_line *line,
-	struct yaml_node *item, unsigned arch, const char *path)
-{
-	const char *name = yaml_get(item, "profile");
-
-	if (name == NULL)
-		name = import_free_name(dn->im, "profiles", import_boot_name(dn->im, path));
-	struct yaml_node *profile = import_named(dn->im, "profiles", name);
-	import_boot_need_image(dn->im, line->at, dn->old->tftp_root);
-	yaml_set(import_tree(dn->im), item, "profile", name);
-	yaml_set(import_tree(dn->im), profile, "image", IMPORT_BOOT_IMAGE);
-	yaml_set(import_tree(dn->im), yaml_map(import_tree(dn->im), profile, "nbp"),
-		import_boot_arch(dn->im, arch), import_boot_path(dn->old->tftp_root, path));
-}
-
-/* An item of the menu that all machines get. */
-static void put_item(struct dnsmasq *dn, const struct dnsmasq_line *line, unsigned arch,
-	const char *program, const char *server)
-{
-	struct yaml_node *item = menu_item(dn, line, line->words[1]);
-	uint64_t type = 0;
-
-	if (yaml_get(item, "type") != NULL || yaml_child(item, "profile") != NULL)
-		dnsmasq_note(dn, line, "the same item of the menu as in a line before");
-	if (text_u64_parse(program, UINT16_MAX, &type) != 0)
-		put_item_program(dn, line, item, arch, program_path(dn, program));
-	else if (type == 0)
-		yaml_set(import_tree(dn->im), item, "profile", "local");
-	else
-		yaml_set_plain(import_tree(dn->im), item, "type", program);
-	if (server != NULL)
-		yaml_add(import_tree(dn->im), item, "server_ip", server);
-}
-
-/* pxe-service=[tag:X,]CSA,TEXT[,BASENAME or TYPE[,SERVER]]. One for machines with tags is what
- * these boot: menus are for all. */
+/* pxe-service=[tag:X,]CSA,TEXT[,BASENAME or TYPE[,SERVER]] */
 void dnsmasq_on_pxe_service(struct dnsmasq *dn, const struct dnsmasq_line *line)
 {
-	struct dnsmasq_tags tags = dnsmasq_tags(dn, line);
-	const char *const *words = line->words + tags.count;
-	size_t count = line->count - tags.count;
+	struct dnsmasq_service service = {.line = line, .tags = dnsmasq_tags(dn, line)};
+	const char *const *words = line->words + service.tags.count;
+	size_t count = line->count - service.tags.count;
 	int32_t arch = count < 2 ? -1 : dhcp4_arch_parse(words[0]);
-	const char *program = count > 2 ? words[2] : "0", *server = count > 3 ? words[3] : NULL;
-	uint64_t type;
-	bool is_program = text_u64_parse(program, UINT16_MAX, &type) != 0;
-	const uint8_t number[] = {(uint8_t)(arch >> 8), (uint8_t)arch};
-	uint32_t ip;
 
 	if (count > 4 || arch < 0) {
 		dnsmasq_left_out(dn, line, "pxe-service: write ARCHITECTURE,TEXT,FILE");
-	} else if (tags.count > 0 && is_program) {
-		say_boot(dn, line,
-			old_all(dn->old, tags.when,
-				old_is(dn->old, (struct old_field){93, 0}, 0, number, 2, false)),
-			program_path(dn, program), server != NULL ? server : "");
-	} else if (tags.count > 0) {
-		dnsmasq_left_out(
-			dn, line, "pxe-service for tags: one menu for all machines is made");
-	} else if (server != NULL && (is_program || text_ip4_parse(server, &ip) != 0)) {
-		dnsmasq_left_out(dn, line, "pxe-service: a program on another server, %s", server);
-	} else {
-		put_item(dn, line, (unsigned)arch, program, server);
+		return;
 	}
+	if (strncmp(words[1], "Raspberry Pi Boot", 17) == 0) {
+		dnsmasq_left_out(dn, line,
+			"pxe-service for the Raspberry Pi: add a profile whose image has the Pi's "
+			"firmware files, and set it as boot: {rpi: PROFILE}");
+		return;
+	}
+	service.arch = (uint16_t)arch;
+	service.text = words[1];
+	service.server = count > 3 ? words[3] : NULL;
+	/* dnsmasq adds the layer to a name without a suffix. */
+	if (count > 2 && text_u64_parse(words[2], UINT16_MAX, &service.type) != 0)
+		service.file = strchr(words[2], '.') != NULL
+				       ? words[2]
+				       : import_text(dn->im, "%s.0", words[2]);
+	if (dn->service_count++ >= DNSMASQ_SERVICES_MAX) {
+		dnsmasq_left_out(dn, line, "more than %u pxe-service lines", DNSMASQ_SERVICES_MAX);
+		return;
+	}
+	*dn->last_service = import_alloc(dn->im, sizeof service);
+	**dn->last_service = service;
+	dn->last_service = &(*dn->last_service)->next;
 }
 
 /* pxe-prompt=TEXT[,SECONDS] */
 void dnsmasq_on_pxe_prompt(struct dnsmasq *dn, const struct dnsmasq_line *line)
 {
 	const struct dnsmasq_tags tags = dnsmasq_tags(dn, line);
-	uint64_t timeout_s = 255; /* until a key is pressed */
+	uint64_t timeout_s = WAIT_FOR_KEY;
 
-	if (!dn->has_menu) {
-		dnsmasq_note(dn, line, "there is no menu for all machines");
-		return;
-	}
 	if (tags.count > 0 || line->count < 1 || line->count > 2 ||
 		(line->count == 2 && text_u64_parse(line->words[1], 255, &timeout_s) != 0)) {
-		dnsmasq_left_out(dn, line, "pxe-prompt: not understood");
+		dnsmasq_left_out(dn, line, "pxe-prompt: write TEXT[,SECONDS], without tags");
 		return;
 	}
 	dnsmasq_once(dn, line, "pxe-prompt", &tags);
-	yaml_set(import_tree(dn->im), menu_of(dn, line), "prompt", line->words[0]);
-	yaml_set_plain(import_tree(dn->im), menu_of(dn, line), "timeout",
-		import_text(dn->im, "%u", (unsigned)timeout_s));
+	dn->prompt = line->words[0];
+	dn->prompt_s = (unsigned)timeout_s;
+}
+
+/* --- menus --- */
+
+static bool is_item_of(const struct dnsmasq_service *item, const struct dnsmasq_service *menu)
+{
+	return item->arch == menu->arch &&
+	       (item->tags.count == 0 || strcmp(item->tags.text, menu->tags.text) == 0);
+}
+
+static const char *program_profile(struct dnsmasq *dn, const struct dnsmasq_service *service)
+{
+	struct yaml_tree *tree = import_tree(dn->im);
+	struct yaml_node *profile = import_recall(dn->im, "dnsmasq program", service->file);
+
+	if (profile == NULL) {
+		profile = import_named(dn->im, "profiles",
+			import_free_name(
+				dn->im, "profiles", import_boot_name(dn->im, service->file)));
+		import_remember(dn->im, "dnsmasq program", service->file, profile);
+	}
+	if (!import_boot_is_url(service->file)) {
+		import_boot_need_image(dn->im, service->line->at, dn->old->tftp_root);
+		yaml_set(tree, profile, "image", IMPORT_BOOT_IMAGE);
+	}
+	yaml_set(tree, yaml_map(tree, profile, "nbp"), import_boot_arch(dn->im, service->arch),
+		import_boot_path(dn->old->tftp_root, service->file));
+	return yaml_get(profile, "name");
+}
+
+static void put_item(
+	struct dnsmasq *dn, struct yaml_node *menu, const struct dnsmasq_service *service)
+{
+	struct yaml_tree *tree = import_tree(dn->im);
+	struct yaml_node *item = yaml_tree_add(tree, yaml_list(tree, menu, "items"), YAML_MAP);
+	uint32_t ip;
+
+	yaml_set(tree, item, "text", service->text);
+	if (service->file != NULL)
+		yaml_set(tree, item, "profile", program_profile(dn, service));
+	else if (service->type == 0)
+		yaml_set(tree, item, "profile", "local");
+	else
+		yaml_set_plain(
+			tree, item, "type", import_text(dn->im, "%u", (unsigned)service->type));
+	if (service->server != NULL && service->file == NULL &&
+		text_ip4_parse(service->server, &ip) == 0)
+		yaml_add(tree, item, "server_ip", service->server);
+	else if (service->server != NULL)
+		import_remark(dn->im, IMPORT_TODO, service->line->at, item,
+			"this item was on the server %s. To keep it there, set next_server: in the "
+			"item's profile, or server_ip: at an item with a type",
+			service->server);
+}
+
+static const char *menu_profile(
+	struct dnsmasq *dn, const struct dnsmasq_service *first, size_t count)
+{
+	struct yaml_tree *tree = import_tree(dn->im);
+	struct yaml_node *profile =
+		import_named(dn->im, "profiles", import_free_name(dn->im, "profiles", "pxe-menu"));
+	struct yaml_node *menu = yaml_map(tree, profile, "menu");
+
+	if (dn->prompt != NULL)
+		yaml_set(tree, menu, "prompt", dn->prompt);
+	if (dn->prompt != NULL || count > 1)
+		yaml_set_plain(tree, menu, "timeout",
+			import_text(
+				dn->im, "%u", dn->prompt != NULL ? dn->prompt_s : WAIT_FOR_KEY));
+	for (const struct dnsmasq_service *at = dn->services; at != NULL; at = at->next)
+		if (is_item_of(at, first))
+			put_item(dn, menu, at);
+	return yaml_get(profile, "name");
+}
+
+/* dnsmasq gives UEFI its only service on port 4011, which it answers only as a proxy. */
+static void check_uefi(
+	struct dnsmasq *dn, const struct dnsmasq_service *service, const struct old_cond *when)
+{
+	for (const struct old_scope *at = dn->old->first[OLD_SUBNET]; at != NULL; at = at->next) {
+		struct old_asker asker;
+		struct old_answer answer;
+
+		old_kind_asker(service->arch, false, &asker);
+		asker.subnet = at;
+		old_ask(dn->old, &asker, &answer);
+		const struct old_value *file = answer.said[OLD_BOOT_FILE];
+		if (at->is_proxy || file == NULL || strcmp(file->text, service->file) == 0 ||
+			!old_holds(dn->old, &asker, when))
+			continue;
+		old_look(dn->old, dn->old->global, service->line->at,
+			"UEFI clients get %.150s here. dnsmasq also offered them %.150s (line %u); "
+			"check which of the two they booted",
+			service->file, file->text, file->at.line);
+		return;
+	}
+}
+
+/* One program is no choice. BIOS clients without tags keep their menu of one item. */
+static void say_menu(struct dnsmasq *dn, const struct dnsmasq_service *first)
+{
+	const uint8_t number[] = {(uint8_t)(first->arch >> 8), (uint8_t)first->arch};
+	struct old_cond *when = old_all(dn->old, first->tags.when,
+		old_is(dn->old, (struct old_field){93, 0}, 0, number, sizeof number, false));
+	size_t count = 0;
+
+	for (const struct dnsmasq_service *at = dn->services; at != NULL; at = at->next)
+		count += is_item_of(at, first);
+	bool is_uefi = first->arch >= DHCP4_ARCH_UEFI_X86;
+	if (count > 1 || first->file == NULL || (!is_uefi && first->tags.count == 0)) {
+		old_say_text(dn->old, dn->old->global, first->line->at, when, OLD_PROFILE,
+			menu_profile(dn, first, count));
+		return;
+	}
+	if (is_uefi)
+		check_uefi(dn, first, when);
+	say_boot(dn, first->line, when,
+		(const char *const[]){first->file, "", first->server != NULL ? first->server : ""});
+}
+
+/* Menus for tags come last, so that they override those without. */
+void dnsmasq_end_menus(struct dnsmasq *dn)
+{
+	for (int has_tags = 0; has_tags < 2; has_tags++) {
+		for (const struct dnsmasq_service *at = dn->services; at != NULL; at = at->next) {
+			const char *key = import_text(dn->im, "%u %s", at->arch, at->tags.text);
+
+			if ((at->tags.count > 0) != has_tags ||
+				import_recall(dn->im, "dnsmasq menu", key) != NULL)
+				continue;
+			import_remember(dn->im, "dnsmasq menu", key, dn);
+			say_menu(dn, at);
+		}
+	}
 }

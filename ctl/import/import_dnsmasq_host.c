@@ -94,6 +94,8 @@ static bool read_word(
 		dnsmasq_add_tag(dn, word, &host->only);
 	} else if (strncasecmp(word, "id:*", 4) == 0) {
 		dnsmasq_note(dn, line, "id:*: the hardware address counts anyway");
+	} else if (strncasecmp(word, "id:", 3) == 0 && dn->ignores_client_id) {
+		dnsmasq_note(dn, line, "%s did not count: dhcp-ignore-clid is set", word);
 	} else if (strncasecmp(word, "id:", 3) == 0) {
 		return read_client_id(word + 3, host);
 	} else if (word[0] == '[') {

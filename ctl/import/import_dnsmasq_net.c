@@ -12,6 +12,7 @@ struct dnsmasq_range {
 	struct old_scope *subnet;
 	struct old_scope *pool; /* NULL: it gives no addresses */
 	const char *tag;
+	struct import_at at;
 	struct dnsmasq_range *next;
 };
 
@@ -174,7 +175,12 @@ void dnsmasq_on_range(struct dnsmasq *dn, const struct dnsmasq_line *line)
 	if (range.broadcast != 0 &&
 		range.broadcast != (subnet->network | ~text_ip4_mask(subnet->prefix)))
 		dnsmasq_left_out(dn, line, "a broadcast address that is not the subnet's last one");
-	*record = (struct dnsmasq_range){subnet, NULL, range.tag, dn->ranges};
+	if (range.only.when != NULL && (range.is_static || range.is_proxy))
+		old_look(dn->old, subnet, line->at,
+			"this range was only for clients with the tag '%s'; here all of its subnet is "
+			"served. To exclude the others, add a group with ignore: true",
+			range.only.text);
+	*record = (struct dnsmasq_range){subnet, NULL, range.tag, line->at, dn->ranges};
 	if (!range.is_static && !range.is_proxy)
 		record->pool = make_pool(dn, line, &range, subnet);
 	dn->ranges = record;
@@ -198,6 +204,34 @@ void dnsmasq_end_ranges(struct dnsmasq *dn)
 	for (const struct dnsmasq_range *at = dn->ranges; at != NULL; at = at->next)
 		if (at->tag[0] != '\0' && is_mixed(dn, at->subnet))
 			dnsmasq_set_by_range(dn, at->pool != NULL ? at->pool : at->subnet, at->tag);
+}
+
+static bool has_reservations(const struct old *old, const struct old_scope *subnet)
+{
+	for (const struct old_scope *host = old->first[OLD_HOST]; host != NULL; host = host->next)
+		for (const struct old_range *at = host->range; at != NULL; at = at->next)
+			if (old_is_in(subnet, at->first))
+				return true;
+	return false;
+}
+
+void dnsmasq_check_ranges(struct dnsmasq *dn)
+{
+	for (const struct dnsmasq_range *at = dn->ranges; at != NULL; at = at->next) {
+		if (at->tag[0] == '\0' || !dnsmasq_is_tag_used(dn, at->tag) ||
+			!is_mixed(dn, at->subnet))
+			continue;
+		if (at->pool == NULL)
+			old_look(dn->old, at->subnet, at->at,
+				"the tag '%s' was only for hosts with an address; here its values are "
+				"for the whole subnet. If that matters, move them to a group",
+				at->tag);
+		else if (has_reservations(dn->old, at->subnet))
+			old_look(dn->old, at->subnet, at->at,
+				"hosts with an address may have had the tag '%s'; here its values are "
+				"for the pool only. Move those that the hosts need to the subnet",
+				at->tag);
+	}
 }
 
 /* --- what it tells by itself --- */
@@ -245,7 +279,11 @@ void dnsmasq_tell_itself(struct dnsmasq *dn)
 		struct old_cond *inside = old_inside(dn->old, at);
 		if (router)
 			old_say_u32(dn->old, dn->old->global, at->at, inside, 3, ip);
-		if (dns)
-			old_say_u32(dn->old, dn->old->global, at->at, inside, 6, ip);
+		if (!dns)
+			continue;
+		old_say_u32(dn->old, dn->old->global, at->at, inside, 6, ip);
+		old_look(dn->old, at, at->at,
+			"dnsmasq was this subnet's name server, and dns: still names it. Keep it "
+			"running for DNS, or write another server");
 	}
 }

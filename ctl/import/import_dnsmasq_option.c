@@ -17,68 +17,6 @@ struct dnsmasq_option {
 	struct dnsmasq_option *next;
 };
 
-/* --- names and values --- */
-
-unsigned dnsmasq_option(struct dnsmasq *dn, const struct dnsmasq_line *line, const char *word,
-	enum import_type *ret_type)
-{
-	uint64_t code = 0;
-
-	*ret_type = IMPORT_GUESS;
-	if (strncmp(word, "option6:", 8) == 0) {
-		dnsmasq_left_out(dn, line, "%s: only what is for IPv4 is taken over", line->key);
-		return 0;
-	}
-	if (strncmp(word, "option:", 7) == 0)
-		code = import_option_code(word + 7, ret_type);
-	else if (text_u64_parse(word, 254, &code) == 0 && code > 0)
-		*ret_type = import_option_type((unsigned)code);
-	else
-		code = 0;
-	if (code == 0)
-		dnsmasq_left_out(dn, line, "%s: no option is known as '%s'", line->key, word);
-	return (unsigned)code;
-}
-
-/* What the words look like, where dnsmasq goes by that. */
-static enum import_type guess(const struct dnsmasq_line *line, size_t first, enum import_type type)
-{
-	size_t ips = 0, nets = 0, count = line->count - first;
-	unsigned prefix;
-	uint32_t ip;
-
-	if (type >= IMPORT_IP && type != IMPORT_GUESS)
-		return type;
-	if (line->quoted > first)
-		return IMPORT_STRING;
-	for (size_t i = first; i < line->count; i++) {
-		ips += text_ip4_parse(line->words[i], &ip) == 0;
-		nets += text_cidr4_parse(line->words[i], &ip, &prefix) == 0;
-	}
-	if (ips == count)
-		return IMPORT_IP;
-	if (count > 1)
-		return 2 * nets == count && 2 * ips == count ? IMPORT_ROUTES : IMPORT_STRING;
-	/* "30i" says how long the number is. */
-	return type != IMPORT_HEX &&
-			       line->words[first][strspn(line->words[first], "-0123456789")] == '\0'
-		       ? type
-		       : IMPORT_GUESS;
-}
-
-bool dnsmasq_value(struct dnsmasq *dn, const struct dnsmasq_line *line, size_t first,
-	enum import_type type, struct import_bytes *bytes)
-{
-	const char *why = "";
-
-	if (first >= line->count ||
-		import_encode(dn->im, guess(line, first, type), line->words + first,
-			line->count - first, bytes, &why) == 0)
-		return true;
-	dnsmasq_left_out(dn, line, "%s: %s", line->key, why);
-	return false;
-}
-
 /* --- what stands in front of the value --- */
 
 /* encap:N, vi-encap:N and vendor:X; false: another word. */
@@ -130,9 +68,12 @@ static bool read_option(
 	/* Groups know subnets, not ranges. */
 	if (ret->tags.is_of_range && ret->tags.count > 1)
 		ret->tags = read_tags(dn, line, at, true);
+	if (strcmp(line->key, "dhcp-option-pxe") == 0)
+		ret->tags.when = old_all(dn->old, ret->tags.when,
+			old_is(dn->old, (struct old_field){60, 0}, 0, "PXEClient", 9, true));
 	const char *name = at < line->count ? line->words[at] : "";
 	ret->values = at + 1;
-	ret->option.always = strcmp(line->key, "dhcp-option-force") == 0;
+	ret->option.always = strcmp(line->key, "dhcp-option") != 0;
 	if ((ret->option.space == IMPORT_DHCP && ret->encap == 0) ||
 		strncmp(name, "option", 6) == 0)
 		ret->option.code = dnsmasq_option(dn, line, name, &ret->type);
@@ -163,6 +104,11 @@ static void put_encap(
 	if (value == NULL) {
 		value = old_say(dn->old, dn->old->global, line->at, option->tags.when, OLD_OPTION);
 		value->option.code = option->encap;
+		import_remember(dn->im, "dnsmasq encap", key, value);
+		key = import_text(dn->im, "%u", option->encap);
+		const struct old_value *other = import_recall(dn->im, "dnsmasq encap", key);
+		if (other != NULL)
+			old_look_parts(dn->old, line->at, option->encap, other->at);
 		import_remember(dn->im, "dnsmasq encap", key, value);
 	}
 	value->option.always |= option->option.always;
@@ -199,7 +145,7 @@ static struct old_cond *vendor_cond(struct dnsmasq *dn, const struct dnsmasq_opt
 	return vendor[0] == '\0' ? NULL : old_in_class(dn->old, class);
 }
 
-static void say(struct dnsmasq *dn, const struct dnsmasq_option *option)
+static void say_value(struct dnsmasq *dn, const struct dnsmasq_option *option)
 {
 	const struct dnsmasq_line *line = option->line;
 	struct import_bytes bytes = {.size = 0};
@@ -211,7 +157,8 @@ static void say(struct dnsmasq *dn, const struct dnsmasq_option *option)
 		return;
 	}
 	if (option->option.space == IMPORT_DHCP &&
-		guess(line, option->values, option->type) == IMPORT_IP && take_own_ip(dn, &bytes)) {
+		dnsmasq_value_type(line, option->values, option->type) == IMPORT_IP &&
+		take_own_ip(dn, &bytes)) {
 		/* That it is router and name server is told for the subnet. */
 		if (bytes.size == 0 && (option->option.code == 3 || option->option.code == 6) &&
 			(option->tags.count == 0 || option->tags.is_of_range))
@@ -239,35 +186,43 @@ bool dnsmasq_is_untold(const struct dnsmasq *dn, unsigned code, const char *tag)
 	       NULL;
 }
 
-/* "dhcp-option=3": without a value it is not told. */
-static void keep_untold(struct dnsmasq *dn, const struct dnsmasq_option *option)
+/* "dhcp-option=3": without a value it is not sent. */
+static void say_unsent(struct dnsmasq *dn, const struct dnsmasq_option *option)
 {
 	const struct dnsmasq_line *line = option->line;
+	struct old_value *value =
+		old_say(dn->old, dn->old->global, line->at, option->tags.when, OLD_OPTION);
 
-	if (option->tags.count == 0 || option->tags.is_of_range)
-		dnsmasq_note(
-			dn, line, "option %u is not sent unless it is given", option->option.code);
-	else
-		dnsmasq_left_out(dn, line, "machines with the tag '%s' were not told option %u",
-			option->tags.text, option->option.code);
+	value->option.code = option->option.code;
+	value->is_unsent = true;
+	dnsmasq_note(dn, line, "option %u is not sent unless it is given", option->option.code);
 	import_remember(dn->im, "dnsmasq untold",
 		import_text(dn->im, "%u %s", option->option.code, option->tags.text), dn);
 }
 
-/* When machines renew their leases is said by subnets. */
-static void say_renewal(struct dnsmasq *dn, const struct dnsmasq_option *option)
+static void say_timer(struct dnsmasq *dn, const struct dnsmasq_option *option)
 {
 	const struct dnsmasq_line *line = option->line;
 	uint32_t seconds = 0;
 
-	if (option->tags.count > 0 || option->values + 1 != line->count ||
-		!dnsmasq_time(line->words[option->values], 1, &seconds)) {
-		dnsmasq_left_out(dn, line, "option %u: write renew: and rebind: at the subnets",
-			option->option.code);
-		return;
-	}
-	for (struct old_scope *at = dn->old->first[OLD_SUBNET]; at != NULL; at = at->next)
-		old_say_u32(dn->old, at, line->at, NULL, option->option.code, seconds);
+	if (option->values + 1 != line->count ||
+		!dnsmasq_time(line->words[option->values], 1, &seconds))
+		dnsmasq_left_out(dn, line, "option %u: write a time", option->option.code);
+	else
+		old_say_u32(dn->old, dn->old->global, line->at, option->tags.when,
+			option->option.code, seconds);
+}
+
+static void say(struct dnsmasq *dn, const struct dnsmasq_option *option)
+{
+	bool is_plain = option->encap == 0 && option->option.space == IMPORT_DHCP;
+
+	if (is_plain && option->values >= option->line->count)
+		say_unsent(dn, option);
+	else if (is_plain && (option->option.code == 58 || option->option.code == 59))
+		say_timer(dn, option);
+	else
+		say_value(dn, option);
 }
 
 void dnsmasq_on_option(struct dnsmasq *dn, const struct dnsmasq_line *line)
@@ -276,12 +231,7 @@ void dnsmasq_on_option(struct dnsmasq *dn, const struct dnsmasq_line *line)
 
 	if (!read_option(dn, line, option))
 		return;
-	bool is_plain = option->encap == 0 && option->option.space == IMPORT_DHCP;
-	if (is_plain && (option->option.code == 58 || option->option.code == 59)) {
-		say_renewal(dn, option);
-	} else if (is_plain && option->values >= line->count) {
-		keep_untold(dn, option);
-	} else if (option->tags.count == 0 || option->tags.is_of_range) {
+	if (option->tags.count == 0 || option->tags.is_of_range) {
 		say(dn, option);
 	} else {
 		*dn->last_option = option;

@@ -69,7 +69,7 @@ void dnsmasq_set(struct dnsmasq *dn, struct import_at at, const char *tag, struc
 
 	tag_of(dn, tag)->is_set = true;
 	if (when == NULL)
-		when = old_not(dn->old, old_not(dn->old, NULL));
+		when = old_everybody(dn->old);
 	old_also(dn->old, &class->when, when);
 }
 
@@ -255,6 +255,11 @@ void dnsmasq_on_tag_if(struct dnsmasq *dn, const struct dnsmasq_line *line)
 		tag->is_of_range |= tags.is_of_range;
 		dnsmasq_set(dn, line->at, name, tags.when);
 	}
+}
+
+bool dnsmasq_is_tag_used(struct dnsmasq *dn, const char *name)
+{
+	return tag_of(dn, name)->is_used;
 }
 
 void dnsmasq_note_unused(struct dnsmasq *dn, const struct dnsmasq_line *line)

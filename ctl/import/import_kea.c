@@ -53,12 +53,8 @@ void kea_say(struct kea *kea, struct yaml_node *map, struct old_scope *scope)
 		enum old_key key;
 	} fields[] = {{"valid-lifetime", OLD_LEASE}, {"min-valid-lifetime", OLD_LEASE_MIN},
 		{"max-valid-lifetime", OLD_LEASE_MAX}, {"boot-file-name", OLD_BOOT_FILE},
-		{"next-server", OLD_BOOT_SERVER}};
-	const struct yaml_node *name = import_json_take(map, "server-hostname");
+		{"server-hostname", OLD_BOOT_NAME}, {"next-server", OLD_BOOT_SERVER}};
 
-	if (name != NULL && name->text != NULL && name->text[0] != '\0')
-		import_remark(kea->im, IMPORT_NOTE, import_json_at(name), NULL,
-			"server-hostname: machines find the cluster by address");
 	kea_definitions(kea, map);
 	kea_options(kea, map, scope);
 	for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
@@ -66,88 +62,13 @@ void kea_say(struct kea *kea, struct yaml_node *map, struct old_scope *scope)
 
 		if (value == NULL || value->text == NULL || value->text[0] == '\0')
 			continue;
-		if (fields[i].key == OLD_BOOT_FILE)
-			old_say_text(kea->old, scope, import_json_at(value), NULL, OLD_BOOT_FILE,
+		if (fields[i].key == OLD_BOOT_FILE || fields[i].key == OLD_BOOT_NAME)
+			old_say_text(kea->old, scope, import_json_at(value), NULL, fields[i].key,
 				value->text);
 		else if (fields[i].key == OLD_BOOT_SERVER)
 			say_server(kea, value, scope);
 		else
 			say_number(kea, value, scope, fields[i].key);
-	}
-}
-
-/* ---- what is left */
-
-static bool is_among(const char *key, const char *const *keys, size_t count)
-{
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(keys[i], key) == 0)
-			return true;
-	return false;
-}
-
-/* About Kea's process, its storage, its DNS updates, or what the cluster does anyway. */
-static bool is_process(const char *key)
-{
-	static const char *const keys[] = {"interfaces-config", "lease-database", "loggers",
-		"control-socket", "control-sockets", "dhcp-ddns", "expired-leases-processing",
-		"sanity-checks", "multi-threading", "dhcp-queue-control", "dhcp4o6-port",
-		"server-tag", "config-control", "hosts-database", "hosts-databases",
-		"hostname-char-set", "hostname-char-replacement", "statistic-default-sample-age",
-		"statistic-default-sample-count", "lenient-option-parsing", "compatibility",
-		"host-reservation-identifiers", "reservations-lookup-first",
-		"early-global-reservations-lookup", "ip-reservations-unique", "cache-max-age",
-		"cache-threshold", "store-extended-info", "parked-packet-limit", "id", "pool-id",
-		"comment", "user-context", "interface", "4o6-interface", "4o6-interface-id",
-		"4o6-subnet", "calculate-tee-times", "t1-percent", "t2-percent", "authoritative",
-		"match-client-id", "sanity-check", "allocator", "offer-lifetime",
-		"stash-agent-options", "Logging", "Control-agent", "DhcpDdns", "Dhcp6", "Netconf"};
-
-	return is_among(key, keys, sizeof keys / sizeof keys[0]) || strncmp(key, "ddns-", 5) == 0;
-}
-
-/* Every value that nobody took: one remark for all that is below it. */
-static void tell_rest(struct kea *kea, struct yaml_node *root)
-{
-	for (struct yaml_node *at = root; at != NULL; at = import_json_next(at, at->mark)) {
-		const struct yaml_node *key =
-			at->key == NULL && at->parent != NULL ? at->parent->key : at->key;
-		const char *name = key == NULL ? "value" : key->text;
-		bool empty = at->first == NULL && (at->text == NULL || at->text[0] == '\0' ||
-							  strcmp(at->text, "null") == 0);
-
-		if (at->mark)
-			continue;
-		if (is_process(name) || empty) {
-			import_ignore(kea->im,
-				"parameters about Kea's own process, its storage and DNS updates, "
-				"or without a value, ignored");
-		} else {
-			kea_left_out(kea, at, "%.80s has no counterpart", name);
-		}
-	}
-}
-
-/* Those of Kea's own libraries that change no answer are as if they were not there. */
-static void read_hooks(struct kea *kea, struct yaml_node *map)
-{
-	static const char *const quiet[] = {"ha", "lease_cmds", "stat_cmds", "host_cmds",
-		"subnet_cmds", "class_cmds", "cb_cmds", "host_cache", "lease_query", "legal_log",
-		"run_script", "mysql", "pgsql", "mysql_cb", "pgsql_cb", "perfmon", "ddns_tuning"};
-
-	for (struct yaml_node *at = import_json_first(map, "hooks-libraries"); at != NULL;
-		at = at->next) {
-		const char *path = import_json_text(at, "library");
-		const char *slash = path == NULL ? NULL : strrchr(path, '/');
-		const char *name = slash != NULL ? slash + 1 : path != NULL ? path : "";
-		size_t begin = strncmp(name, "libdhcp_", 8) == 0 ? 8 : 0;
-
-		if (is_among(import_copy(kea->im, name + begin, strcspn(name + begin, ".")), quiet,
-			    sizeof quiet / sizeof quiet[0]))
-			import_ignore(kea->im, "hooks that change no answer, ignored");
-		else
-			kea_left_out(kea, at, "what the hook %s changes", name);
-		kea_done(at);
 	}
 }
 
@@ -164,6 +85,34 @@ static void say_settings(struct kea *kea, struct yaml_node *map)
 			OLD_ECHO_CLIENT_ID, strcmp(echo->text, "true") == 0 ? 1 : 0);
 	if (decline != NULL && text_u64_parse(decline, UINT32_MAX, &seconds) == 0)
 		import_set_lease(kea->im, import_cluster(kea->im), "decline", seconds);
+}
+
+/* An interface may be written as "eth0/10.0.0.1". */
+static void read_own_addresses(struct kea *kea, const struct yaml_node *map)
+{
+	const struct yaml_node *config = yaml_child(map, "interfaces-config");
+	const struct yaml_node *list = config != NULL && config->kind == YAML_MAP
+					       ? yaml_child(config, "interfaces")
+					       : NULL;
+
+	for (const struct yaml_node *at = list != NULL ? list->first : NULL; at != NULL;
+		at = at->next)
+		if (at->text != NULL && strchr(at->text, '/') != NULL)
+			old_add_name(kea->old, &kea->old->own, strchr(at->text, '/') + 1);
+}
+
+static void read_lookup(struct kea *kea, struct yaml_node *map)
+{
+	kea->is_global_early = import_json_flag(map, "early-global-reservations-lookup", false);
+	kea->identifiers = import_json_first(map, "host-reservation-identifiers");
+	for (struct yaml_node *at = kea->identifiers; at != NULL; at = at->next) {
+		at->mark = at->text != NULL;
+		if (at != kea->identifiers && at->text != NULL &&
+			strcmp(at->text, "hw-address") == 0)
+			old_look(kea->old, kea->old->global, import_json_at(at),
+				"host-reservation-identifiers: the cluster looks a host up by hardware "
+				"address first. Check clients that match two reservations");
+	}
 }
 
 static int read_text(struct kea *kea, const char *path, const char *text)
@@ -184,11 +133,13 @@ static int read_text(struct kea *kea, const char *path, const char *text)
 	}
 	kea_say(kea, dhcp4, kea->old->global);
 	say_settings(kea, dhcp4);
+	read_own_addresses(kea, dhcp4);
+	read_lookup(kea, dhcp4);
 	kea_classes(kea, dhcp4);
 	kea_subnets(kea, dhcp4);
 	kea_end_classes(kea);
-	read_hooks(kea, dhcp4);
-	tell_rest(kea, root);
+	kea_hooks(kea, dhcp4);
+	kea_report_rest(kea, root, dhcp4);
 	return 0;
 }
 

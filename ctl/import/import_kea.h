@@ -1,11 +1,12 @@
 /* ctl/import/import_kea.h: the parts of the reader of Kea's configurations.
  *
  *   import_json.c        JSON with its places
- *   import_kea.c         settings, what all scopes can say, what is left in the end
+ *   import_kea.c         settings, what all scopes can say
  *   import_kea_net.c     shared networks, subnets, pools
  *   import_kea_class.c   client classes and who belongs to them
  *   import_kea_host.c    reservations
  *   import_kea_option.c  option-data and option-def
+ *   import_kea_rest.c    hooks, and what is left in the end
  */
 #ifndef CTL_IMPORT_IMPORT_KEA_H
 #define CTL_IMPORT_IMPORT_KEA_H
@@ -24,7 +25,11 @@ struct kea {
 	struct old *old;
 	struct kea_class *first, *last;
 	struct kea_relay *relays;
-	bool is_global_used;    /* some subnet takes reservations that stand in none */
+	bool is_global_used;  /* some subnet takes reservations that stand in none */
+	bool is_global_early; /* the classes of those count in any case */
+	struct yaml_node
+		*identifiers; /* the first of host-reservation-identifiers; NULL: all count */
+	bool has_identity_remark;
 	const char *class_name; /* whose definitions of options count before all others; "": none */
 };
 
@@ -32,7 +37,10 @@ struct kea {
 struct kea_outer {
 	/* Which reservations count: of the subnet, those for all subnets, and those within pools. */
 	bool in_subnet, is_global, in_pool;
-	uint64_t lease_s, renew_s, rebind_s; /* 0: not said */
+	bool ignores_client_id;
+	bool has_shares; /* calculate-tee-times */
+	/* renew-timer and rebind-timer, t1-percent and t2-percent; NULL: not set */
+	const struct yaml_node *timer[2], *share[2];
 };
 
 /* What the files say, as they say it; *ret_error: 0, -ENOENT or -EINVAL, as import_kea() returns
@@ -72,5 +80,9 @@ void kea_subnets(struct kea *kea, struct yaml_node *map);
 /* `reservations` of a map; subnet NULL: those for all subnets. */
 void kea_hosts(struct kea *kea, struct yaml_node *map, struct old_scope *subnet,
 	const struct kea_outer *outer);
+
+void kea_hooks(struct kea *kea, struct yaml_node *map);
+/* Reports every value that no reader took, unless it is known to be harmless. */
+void kea_report_rest(struct kea *kea, struct yaml_node *root, struct yaml_node *dhcp4);
 
 #endif

@@ -9,9 +9,10 @@
 #define VENDOR_CLASS "VENDOR_CLASS_" /* and what the machine says in option 60 */
 
 enum turn {
-	BY_TEST,  /* by what the machine sends */
-	BY_HOST,  /* without a test: hosts give it, or a hook does */
-	BY_KNOWN, /* by whether it has a reservation, or by classes that this gives */
+	BY_HOST,      /* without a test: hosts give it, or a hook does */
+	BY_TEST,      /* by what the machine sends */
+	BY_KNOWN,     /* by whether it has a reservation, or by classes that this gives */
+	BY_HOST_LATE, /* in a shared network a host's classes count once its subnet is chosen */
 	ON_DEMAND,
 	TURNS,
 };
@@ -25,9 +26,9 @@ struct kea_class {
 	struct kea_class *next;
 };
 
-static struct old_cond *everybody(struct kea *kea)
+static bool is_vendor_class(const char *name)
 {
-	return old_not(kea->old, old_not(kea->old, NULL));
+	return strncmp(name, VENDOR_CLASS, strlen(VENDOR_CLASS)) == 0;
 }
 
 static bool find_name(const void *names, const char *name, struct old_field *ret_field)
@@ -42,14 +43,14 @@ static void need_class(struct kea *kea, const char *name)
 {
 	const struct import_at nowhere = {.line = 0};
 	const char *vendor = name + strlen(VENDOR_CLASS);
-	bool is_vendor = strncmp(name, VENDOR_CLASS, strlen(VENDOR_CLASS)) == 0;
+	bool is_vendor = is_vendor_class(name);
 
 	if ((!is_vendor && strncmp(name, "HA_", 3) != 0) || old_class(kea->old, name) != NULL)
 		return;
 	old_scope(kea->old, OLD_CLASS, name, nowhere, NULL)->when =
 		is_vendor ? old_is(kea->old, (struct old_field){60, 0}, 0, vendor, strlen(vendor),
 				    false)
-			  : everybody(kea);
+			  : old_everybody(kea->old);
 }
 
 static enum turn turn_of(struct kea *kea, const struct old_cond *cond)
@@ -64,7 +65,9 @@ static enum turn turn_of(struct kea *kea, const struct old_cond *cond)
 	if (cond->test == OLD_IN_CLASS) {
 		need_class(kea, cond->text);
 		class = import_recall(kea->im, "kea class", cond->text);
-		return class == NULL || class->turn == BY_TEST ? BY_TEST : BY_KNOWN;
+		return class == NULL || class->turn == BY_TEST || is_vendor_class(class->name)
+			       ? BY_TEST
+			       : BY_KNOWN;
 	}
 	for (const struct old_cond *at = cond->first; at != NULL; at = at->next)
 		if (turn_of(kea, at) != BY_TEST)
@@ -72,7 +75,7 @@ static enum turn turn_of(struct kea *kea, const struct old_cond *cond)
 	return turn;
 }
 
-static void read_class(struct kea *kea, struct yaml_node *map)
+static void read_class(struct kea *kea, struct yaml_node *map, enum turn by_host)
 {
 	const struct import_language language = {kea->old, true, find_name, kea};
 	const char *name = import_json_text(map, "name"), *test = import_json_text(map, "test");
@@ -90,8 +93,9 @@ static void read_class(struct kea *kea, struct yaml_node *map)
 	if (class->has_test)
 		class->test = import_expression(&language, test);
 	class->turn = import_json_flag(map, "only-if-required", class->is_of_all) ? ON_DEMAND
-		      : class->has_test ? turn_of(kea, class->test)
-					: BY_HOST;
+		      : class->has_test       ? turn_of(kea, class->test)
+		      : is_vendor_class(name) ? BY_HOST
+					      : by_host;
 	if (kea->last != NULL)
 		kea->last->next = class;
 	else
@@ -109,7 +113,7 @@ static void say_class(struct kea *kea, struct kea_class *class)
 	scope = old_scope(kea->old, OLD_CLASS, class->name, at, NULL);
 	scope->at = at;
 	if (class->has_test && class->turn != ON_DEMAND)
-		scope->when = class->test != NULL ? class->test : everybody(kea);
+		scope->when = class->test != NULL ? class->test : old_everybody(kea->old);
 	if (strcmp(class->name, "DROP") == 0)
 		old_say_number(kea->old, scope, at, NULL, OLD_SILENT, 1);
 	kea->class_name = class->name;
@@ -119,10 +123,13 @@ static void say_class(struct kea *kea, struct kea_class *class)
 
 void kea_classes(struct kea *kea, struct yaml_node *map)
 {
+	bool is_shared = import_json_first(map, "subnet4") == NULL &&
+			 import_json_first(map, "reservations") == NULL;
+
 	for (struct yaml_node *at = import_json_first(map, "client-classes"); at != NULL;
 		at = at->next)
-		read_class(kea, at);
-	for (enum turn turn = BY_TEST; turn < TURNS; turn++)
+		read_class(kea, at, is_shared ? BY_HOST_LATE : BY_HOST);
+	for (enum turn turn = BY_HOST; turn < TURNS; turn++)
 		for (struct kea_class *class = kea->first; class != NULL; class = class->next)
 			if (class->turn == turn)
 				say_class(kea, class);

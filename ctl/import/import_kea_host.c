@@ -62,53 +62,87 @@ static void tell_name(struct kea *kea, struct old_scope *host, const char *hostn
 	old_hostname(kea->old, host, host->at, name);
 }
 
-static void read_host(struct kea *kea, struct yaml_node *map, struct old_scope *subnet,
+static bool is_looked_up(const struct kea *kea, const struct kea_outer *outer, const char *key)
+{
+	const struct yaml_node *at = kea->identifiers;
+
+	while (at != NULL && (at->text == NULL || strcmp(at->text, key) != 0))
+		at = at->next;
+	return (kea->identifiers == NULL || at != NULL) &&
+	       !(outer->ignores_client_id && strcmp(key, "client-id") == 0);
+}
+
+/* NULL: no client gets the reservation, and a remark says why. */
+static struct old_scope *make_host(struct kea *kea, struct yaml_node *map, struct old_scope *subnet,
 	const struct kea_outer *outer)
 {
 	static const struct {
 		const char *key;
 		struct old_field field;
 	} identities[] = {{"hw-address", {0, 0}}, {"client-id", {61, 0}}, {"circuit-id", {82, 1}}};
-	const char *hostname = import_json_text(map, "hostname"), *text;
-	struct import_at at = import_json_at(map);
+	const char *hostname = import_json_text(map, "hostname");
 	const char *name =
 		hostname == NULL ? "" : import_copy(kea->im, hostname, strcspn(hostname, ". "));
-	struct old_scope *host;
-	bool is_known = false;
 
-	map->mark = true;
-	for (size_t i = 0; i < sizeof identities / sizeof identities[0]; i++)
-		is_known |= import_json_take(map, identities[i].key) != NULL;
-	if (!is_known) {
-		kea_left_out(kea, map,
-			"a reservation without hw-address, client-id or circuit-id: write one");
-		kea_done(map);
-		return;
-	}
-	host = old_scope(kea->old, OLD_HOST, name, at, subnet);
 	for (size_t i = 0; i < sizeof identities / sizeof identities[0]; i++) {
-		text = import_json_text(map, identities[i].key);
-		if (text != NULL && !know(kea, host, identities[i].field, text))
-			kea_left_out(kea, map, "%s: '%s' is none", identities[i].key, text);
+		const char *key = identities[i].key, *text = import_json_text(map, key);
+
+		if (text == NULL)
+			continue;
+		if (!is_looked_up(kea, outer, key)) {
+			kea_left_out(kea, map,
+				"Kea did not use this reservation by %s: see "
+				"host-reservation-identifiers and match-client-id",
+				key);
+			return NULL;
+		}
+		struct old_scope *host =
+			old_scope(kea->old, OLD_HOST, name, import_json_at(map), subnet);
+		if (!know(kea, host, identities[i].field, text))
+			kea_left_out(kea, map, "%s: '%s' is none", key, text);
+		return host;
 	}
-	reserve(kea, map, host, outer);
-	if (hostname != NULL)
-		tell_name(kea, host, hostname);
+	kea_left_out(
+		kea, map, "a reservation without hw-address, client-id or circuit-id: write one");
+	return NULL;
+}
+
+static void give_classes(struct kea *kea, struct yaml_node *map, struct old_scope *host)
+{
 	for (struct yaml_node *class = import_json_first(map, "client-classes"); class != NULL;
 		class = class->next) {
-		class->mark = true;
+		class->mark = class->quoted;
 		if (class->quoted)
 			old_give(kea->old, host, class->text);
 		if (class->quoted && strcmp(class->text, "DROP") == 0)
 			old_say_number(kea->old, host, host->at, NULL, OLD_SILENT, 1);
 	}
+}
+
+static void read_host(struct kea *kea, struct yaml_node *map, struct old_scope *subnet,
+	const struct kea_outer *outer)
+{
+	struct old_scope *host = make_host(kea, map, subnet, outer);
+	const char *hostname = import_json_text(map, "hostname");
+
+	map->mark = true;
+	if (host != NULL)
+		give_classes(kea, map, host);
+	/* An early lookup takes only the classes. */
+	if (host == NULL || (subnet == NULL && !outer->is_global)) {
+		kea_done(map);
+		return;
+	}
+	reserve(kea, map, host, outer);
+	if (hostname != NULL)
+		tell_name(kea, host, hostname);
 	kea_say(kea, map, host);
 }
 
 void kea_hosts(struct kea *kea, struct yaml_node *map, struct old_scope *subnet,
 	const struct kea_outer *outer)
 {
-	bool is_used = subnet == NULL ? outer->is_global : outer->in_subnet;
+	bool is_used = subnet == NULL ? outer->is_global || kea->is_global_early : outer->in_subnet;
 
 	for (struct yaml_node *at = import_json_first(map, "reservations"); at != NULL;
 		at = at->next) {

@@ -3,6 +3,7 @@
 
 #include "proto/wire/text.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 struct kea_relay {
@@ -57,15 +58,34 @@ static void read_pool(struct kea *kea, struct yaml_node *map, struct old_scope *
 
 /* ---- subnets */
 
-static void read_time(struct yaml_node *map, const char *key, uint64_t *time_s)
+static void read_timers(struct yaml_node *map, struct kea_outer *own)
 {
-	const char *text = import_json_text(map, key);
+	static const char *const timers[] = {"renew-timer", "rebind-timer"};
+	static const char *const shares[] = {"t1-percent", "t2-percent"};
 
-	if (text != NULL && text_u64_parse(text, UINT32_MAX, time_s) != 0)
-		*time_s = 0;
+	own->has_shares = import_json_flag(map, "calculate-tee-times", own->has_shares);
+	for (size_t i = 0; i < 2; i++) {
+		if (import_json_text(map, timers[i]) != NULL)
+			own->timer[i] = import_json_take(map, timers[i]);
+		if (import_json_text(map, shares[i]) != NULL)
+			own->share[i] = import_json_take(map, shares[i]);
+	}
 }
 
-static struct kea_outer read_outer(struct yaml_node *map, const struct kea_outer *outer)
+/* It is the default, so only a configuration that asks for it gets a TODO. */
+static void read_identity(struct kea *kea, struct yaml_node *map, struct kea_outer *own)
+{
+	const struct yaml_node *match = import_json_take(map, "match-client-id");
+
+	own->ignores_client_id = !import_json_flag(map, "match-client-id", !own->ignores_client_id);
+	if (match != NULL && !own->ignores_client_id && !kea->has_identity_remark) {
+		old_remark_identity(kea->old, IMPORT_TODO, import_json_at(match));
+		kea->has_identity_remark = true;
+	}
+}
+
+static struct kea_outer read_outer(
+	struct kea *kea, struct yaml_node *map, const struct kea_outer *outer)
 {
 	const char *mode = import_json_text(map, "reservation-mode"); /* until Kea 1.9 */
 	struct kea_outer own = *outer;
@@ -78,20 +98,30 @@ static struct kea_outer read_outer(struct yaml_node *map, const struct kea_outer
 	own.is_global = import_json_flag(map, "reservations-global", own.is_global);
 	own.in_subnet = import_json_flag(map, "reservations-in-subnet", own.in_subnet);
 	own.in_pool = !import_json_flag(map, "reservations-out-of-pool", !own.in_pool);
-	read_time(map, "valid-lifetime", &own.lease_s);
-	read_time(map, "renew-timer", &own.renew_s);
-	read_time(map, "rebind-timer", &own.rebind_s);
+	read_timers(map, &own);
+	read_identity(kea, map, &own);
 	return own;
 }
 
-/* Kea tells only times within the lease. */
-static void say_renewal(struct kea *kea, struct old_scope *subnet, const struct kea_outer *own)
+static void say_timers(struct kea *kea, struct old_scope *subnet, const struct kea_outer *own)
 {
-	const uint64_t times[] = {own->renew_s, own->rebind_s};
+	for (unsigned i = 0; i < 2; i++) {
+		const struct yaml_node *timer = own->timer[i], *share = own->share[i];
+		double part = share != NULL ? strtod(share->text, NULL) : 0;
+		uint64_t seconds;
 
-	for (unsigned i = 0; i < 2; i++)
-		if (times[i] != 0 && times[i] < own->lease_s && (i == 0 || times[0] < times[1]))
-			old_say_u32(kea->old, subnet, subnet->at, NULL, 58 + i, (uint32_t)times[i]);
+		if (timer != NULL && text_u64_parse(timer->text, UINT32_MAX, &seconds) == 0)
+			old_say_u32(kea->old, subnet, import_json_at(timer), NULL, 58 + i,
+				(uint32_t)seconds);
+		else if (timer != NULL)
+			kea_left_out(kea, timer, "'%s' is not a time", timer->text);
+		else if (own->has_shares && part > 0 && part < 1)
+			old_say_number(kea->old, subnet, import_json_at(share), NULL,
+				i == 0 ? OLD_RENEW_SHARE : OLD_REBIND_SHARE,
+				(uint32_t)(part * 1e6 + 0.5));
+		else if (own->has_shares && share != NULL)
+			kea_left_out(kea, share, "'%s' is not between 0 and 1", share->text);
+	}
 }
 
 struct link {
@@ -190,9 +220,9 @@ static void read_subnet(struct kea *kea, struct yaml_node *map, struct old_scope
 	kea_say(kea, map, subnet);
 	for (struct yaml_node *at = import_json_first(map, "pools"); at != NULL; at = at->next)
 		read_pool(kea, at, subnet);
-	struct kea_outer own = read_outer(map, outer);
+	struct kea_outer own = read_outer(kea, map, outer);
 	kea->is_global_used |= own.is_global;
-	say_renewal(kea, subnet, &own);
+	say_timers(kea, subnet, &own);
 	kea_hosts(kea, map, subnet, &own);
 }
 
@@ -208,7 +238,7 @@ static void read_network(struct kea *kea, struct yaml_node *map, const struct ke
 	const char *name = import_json_text(map, "name");
 	struct old_scope *network = old_scope(
 		kea->old, OLD_NETWORK, name != NULL ? name : "network", import_json_at(map), NULL);
-	struct kea_outer own = read_outer(map, outer);
+	struct kea_outer own = read_outer(kea, map, outer);
 
 	map->mark = true;
 	network->when = kea_guard(kea, map);
@@ -220,8 +250,8 @@ static void read_network(struct kea *kea, struct yaml_node *map, const struct ke
 
 void kea_subnets(struct kea *kea, struct yaml_node *map)
 {
-	const struct kea_outer usual = {.in_subnet = true, .in_pool = true, .lease_s = KEA_LEASE_S};
-	struct kea_outer own = read_outer(map, &usual);
+	const struct kea_outer usual = {.in_subnet = true, .in_pool = true};
+	struct kea_outer own = read_outer(kea, map, &usual);
 
 	read_subnets(kea, map, NULL, &own);
 	for (struct yaml_node *at = import_json_first(map, "shared-networks"); at != NULL;
@@ -230,4 +260,7 @@ void kea_subnets(struct kea *kea, struct yaml_node *map)
 	own.is_global = kea->is_global_used;
 	kea_hosts(kea, map, NULL, &own);
 	look_at_relays(kea);
+	if (!own.ignores_client_id && !kea->has_identity_remark &&
+		kea->old->first[OLD_POOL] != NULL)
+		old_remark_identity(kea->old, IMPORT_NOTE, import_json_at(map));
 }

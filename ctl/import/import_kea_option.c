@@ -174,7 +174,10 @@ static int encode(struct kea *kea, const struct kea_definition *defined, unsigne
 	struct yaml_node *map, struct import_bytes *bytes, const char **ret_why)
 {
 	const char *data = import_json_text(map, "data"), *words[VALUES_MAX], *types[VALUES_MAX];
-	enum import_type type = defined == NULL ? import_option_type(code) : IMPORT_HEX;
+	/* A sub-option without a definition is bytes, whatever DHCP option has its code. */
+	enum import_type type = defined == NULL && strcmp(space_name(map), "dhcp4") == 0
+					? import_option_type(code)
+					: IMPORT_HEX;
 	bool is_binary = !import_json_flag(map, "csv-format", true) ||
 			 (defined == NULL && (type == IMPORT_HEX || type == IMPORT_GUESS));
 	size_t count, type_count;

@@ -333,6 +333,18 @@ void import_remark(struct import *im, enum import_remark_kind kind, struct impor
 	}
 }
 
+bool import_is_first(struct import *im, struct import_at at, const char *what)
+{
+	char key[2 * REMARK_BYTES];
+
+	snprintf(key, sizeof key, "%u %.*s %s", at.line, (int)REMARK_BYTES, what,
+		at.file != NULL ? at.file : "");
+	if (import_recall(im, "remarked", key) != NULL)
+		return false;
+	import_remember(im, "remarked", key, im);
+	return true;
+}
+
 void import_ignore(struct import *im, const char *what)
 {
 	struct ignored **at = &im->ignored;

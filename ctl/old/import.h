@@ -89,6 +89,8 @@ const char *import_clean_name(struct import *im, const char *name);
  * be long, so it is cut. */
 void import_remark(struct import *im, enum import_remark_kind kind, struct import_at at,
 	struct yaml_node *node, const char *format, ...) __attribute__((format(printf, 5, 6)));
+/* True only the first time for this place and `what`: for a remark that many clients lead to. */
+bool import_is_first(struct import *im, struct import_at at, const char *what);
 /* Something of which only the number is told: "DNS options ignored: 12". */
 void import_ignore(struct import *im, const char *what);
 size_t import_remark_count(const struct import *im);

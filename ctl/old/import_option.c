@@ -245,7 +245,25 @@ static const char *subnet_key(const struct import_option *option, const struct i
 		return NULL;
 	if ((option->code == 58 || option->code == 59) && bytes->size == 4)
 		return option->code == 58 ? "renew" : "rebind";
-	return field == NULL || (field->type == FIELD_IP && bytes->size != 4) ? NULL : field->key;
+	if (field == NULL ||
+		(field->type == FIELD_IP && (bytes->size == 0 || bytes->size % 4 != 0)))
+		return NULL;
+	return field->key;
+}
+
+static struct yaml_node *put_gateways(
+	struct import *im, struct yaml_node *subnet, const struct import_bytes *bytes)
+{
+	struct import_bytes first = {.size = 4}, more = {.size = bytes->size - 4};
+	struct yaml_node *old = yaml_child(subnet, "more_gateways");
+
+	memcpy(first.data, bytes->data, first.size);
+	memcpy(more.data, bytes->data + 4, more.size);
+	if (old != NULL)
+		yaml_drop(old);
+	put_value(im, subnet, "gateway", dhcp4_option_info(3), &first);
+	put_ips(im, subnet, "more_gateways", &more);
+	return yaml_child(subnet, "gateway");
 }
 
 struct yaml_node *import_put_option(struct import *im, struct yaml_node *object,
@@ -260,7 +278,8 @@ struct yaml_node *import_put_option(struct import *im, struct yaml_node *object,
 	named->code = (uint8_t)option->code;
 	named->always = option->always;
 	const struct dhcp4_option_info *info = dhcp4_value_info(named);
-	bool is_one = key != NULL && strcmp(key, "gateway") == 0;
+	if (key != NULL && option->code == 3)
+		return put_gateways(im, object, bytes);
 	if (key == NULL) {
 		object = yaml_map(import_tree(im), object, "options");
 		key = dhcp4_value_format_name(named, name);
@@ -268,7 +287,7 @@ struct yaml_node *import_put_option(struct import *im, struct yaml_node *object,
 	struct yaml_node *old = yaml_child(object, key);
 	if (old != NULL)
 		yaml_drop(old);
-	if (!is_one && info != NULL && info->format == DHCP4_FORMAT_IP4_LIST && bytes->size > 0 &&
+	if (info != NULL && info->format == DHCP4_FORMAT_IP4_LIST && bytes->size > 0 &&
 		bytes->size % 4 == 0)
 		put_ips(im, object, key, bytes);
 	else

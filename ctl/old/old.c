@@ -113,6 +113,11 @@ struct old_cond *old_contains(
 	return cond;
 }
 
+struct old_cond *old_everybody(struct old *old)
+{
+	return old_not(old, old_not(old, NULL));
+}
+
 struct old_cond *old_known(struct old *old)
 {
 	return new_cond(old, OLD_KNOWN);
@@ -221,22 +226,38 @@ void old_add_range(struct old *old, struct old_scope *scope, uint32_t first, uin
 	(*at)->last = last;
 }
 
+void old_add_name(struct old *old, struct old_names **set, const char *name)
+{
+	while (*set != NULL && strcmp((*set)->name, name) != 0)
+		set = &(*set)->next;
+	if (*set == NULL) {
+		*set = import_alloc(old->im, sizeof **set);
+		(*set)->name = import_text(old->im, "%s", name);
+	}
+}
+
+const struct old_cond *old_whole(
+	struct old *old, const struct old_scope *scope, const struct old_cond *when)
+{
+	struct old_cond *more = (struct old_cond *)(uintptr_t)when;
+
+	if (scope->level == OLD_GLOBAL || scope->level == OLD_HOST)
+		return when;
+	if (scope->level == OLD_CLASS || (scope->level == OLD_GROUP && !scope->has_subnets))
+		return old_all(old, old_in_class(old, scope->name), more);
+	return old_all(old, old_inside(old, scope), more);
+}
+
 void old_give(struct old *old, struct old_scope *scope, const char *class_name)
 {
 	struct old_scope *class = old_scope(old, OLD_CLASS, class_name, scope->at, NULL);
-	struct old_names **at = &scope->given;
 
 	if (scope->level == OLD_SUBNET || scope->level == OLD_POOL) {
 		old_also(old, &class->when, old_inside(old, scope));
 		return;
 	}
 	class->is_given = true;
-	while (*at != NULL && strcmp((*at)->name, class->name) != 0)
-		at = &(*at)->next;
-	if (*at == NULL) {
-		*at = import_alloc(old->im, sizeof **at);
-		(*at)->name = class->name;
-	}
+	old_add_name(old, &scope->given, class->name);
 }
 
 void old_look(
@@ -320,93 +341,4 @@ void old_know(struct old *old, struct old_scope *host, struct old_field field, c
 	old_also(old, &host->when, old_is(old, field, 0, data, size, false));
 	import_remember(
 		old->im, identity_kind(field, kind), identity_text(old->im, data, size), host);
-}
-
-/* ---- values */
-
-bool old_is_of_boot(enum old_key key)
-{
-	return key == OLD_BOOT_FILE || key == OLD_BOOT_SERVER || key == OLD_PROFILE;
-}
-
-bool old_is_of_lease(enum old_key key)
-{
-	return key == OLD_LEASE || key == OLD_LEASE_MIN || key == OLD_LEASE_MAX;
-}
-
-struct old_value *old_say(struct old *old, struct old_scope *scope, struct import_at at,
-	const struct old_cond *when, enum old_key key)
-{
-	struct old_value *value = import_alloc(old->im, sizeof *value);
-
-	value->key = key;
-	value->at = at;
-	value->scope = scope;
-	value->when = when;
-	value->order = ++old->said;
-	if (scope->last != NULL)
-		scope->last->next = value;
-	else
-		scope->first = value;
-	scope->last = value;
-	return value;
-}
-
-bool old_is_about_same(const struct old_value *one, const struct old_value *other)
-{
-	return one->key == other->key && one->option.code == other->option.code &&
-	       one->option.space == other->option.space &&
-	       one->option.enterprise == other->option.enterprise;
-}
-
-bool old_says_same(const struct old_value *one, const struct old_value *other)
-{
-	const char *text = one->text != NULL ? one->text : "";
-
-	return old_is_about_same(one, other) && one->number == other->number &&
-	       one->size == other->size &&
-	       (one->size == 0 || memcmp(one->data, other->data, one->size) == 0) &&
-	       strcmp(text, other->text != NULL ? other->text : "") == 0;
-}
-
-void old_say_number(struct old *old, struct old_scope *scope, struct import_at at,
-	const struct old_cond *when, enum old_key key, uint32_t number)
-{
-	old_say(old, scope, at, when, key)->number = number;
-}
-
-void old_say_text(struct old *old, struct old_scope *scope, struct import_at at,
-	const struct old_cond *when, enum old_key key, const char *text)
-{
-	old_say(old, scope, at, when, key)->text = import_text(old->im, "%s", text);
-}
-
-void old_say_own_ip(struct old *old, struct old_scope *scope, struct import_at at, unsigned code)
-{
-	struct old_value *value = old_say(old, scope, at, NULL, OLD_OPTION);
-
-	value->option.code = code;
-	value->text = "its own address";
-}
-
-void old_say_option(struct old *old, struct old_scope *scope, struct import_at at,
-	const struct old_cond *when, const struct import_option *option,
-	const struct import_bytes *bytes)
-{
-	struct old_value *value = old_say(old, scope, at, when, OLD_OPTION);
-
-	value->option = *option;
-	value->data = (const uint8_t *)import_copy(old->im, (const char *)bytes->data, bytes->size);
-	value->size = bytes->size;
-}
-
-void old_say_u32(struct old *old, struct old_scope *scope, struct import_at at,
-	const struct old_cond *when, unsigned code, uint32_t value)
-{
-	const struct import_option option = {.code = code};
-	struct import_bytes bytes = {.size = 4};
-
-	for (unsigned i = 0; i < 4; i++)
-		bytes.data[i] = (uint8_t)(value >> (24 - 8 * i));
-	old_say_option(old, scope, at, when, &option, &bytes);
 }

@@ -38,6 +38,7 @@ enum old_test {
 };
 
 struct old_scope;
+struct old_loads;
 
 /* NULL stands for everybody wherever a condition is taken. */
 struct old_cond {
@@ -70,6 +71,8 @@ struct old_cond *old_is(struct old *old, struct old_field field, size_t offset, 
 	size_t size, bool is_begin);
 struct old_cond *old_contains(
 	struct old *old, struct old_field field, const void *data, size_t size);
+/* Unlike NULL, it can be one of several alternatives. */
+struct old_cond *old_everybody(struct old *old);
 struct old_cond *old_known(struct old *old);
 struct old_cond *old_in_class(struct old *old, const char *name);
 struct old_cond *old_inside(struct old *old, const struct old_scope *scope);
@@ -78,15 +81,18 @@ struct old_cond *old_strange(struct old *old, const char *text);
 /* ---- what is said */
 
 enum old_key {
-	OLD_OPTION,      /* option, data */
-	OLD_BOOT_FILE,   /* text: the file's name; "": none */
-	OLD_BOOT_SERVER, /* text: its address or name; "": the DHCP server itself */
-	OLD_PROFILE,     /* text: a profile that the reader has made, a menu */
-	OLD_LEASE,       /* number: seconds; UINT32_MAX: for ever */
-	OLD_LEASE_MIN,   /* number */
-	OLD_LEASE_MAX,   /* number */
-	OLD_SILENT,      /* number: 1: never answer; 0: do */
-	OLD_BROADCAST,   /* number: 1 or 0, as those below */
+	OLD_OPTION,       /* option, data */
+	OLD_BOOT_FILE,    /* text: the file's name; "": none */
+	OLD_BOOT_SERVER,  /* text: its address or name; "": the DHCP server itself */
+	OLD_BOOT_NAME,    /* text: sname; "": none */
+	OLD_PROFILE,      /* text: a profile that the reader has made, a menu */
+	OLD_LEASE,        /* number: seconds; UINT32_MAX: for ever */
+	OLD_LEASE_MIN,    /* number */
+	OLD_LEASE_MAX,    /* number */
+	OLD_RENEW_SHARE,  /* number: T1 in millionths of the lease, unless option 58 is set */
+	OLD_REBIND_SHARE, /* number: the same for T2 and option 59 */
+	OLD_SILENT,       /* number: 1: never answer; 0: do */
+	OLD_BROADCAST,    /* number: 1 or 0, as those below */
 	OLD_RAPID_COMMIT,
 	OLD_OVERLOAD,
 	OLD_ECHO_CLIENT_ID,
@@ -107,9 +113,15 @@ struct old_value {
 	size_t size;
 	const char *text;
 	uint32_t number;
+	bool is_unsent; /* OLD_OPTION: it is withheld, whatever a weaker value says */
 	unsigned order; /* of all that is said */
 	struct old_value *next;
 };
+
+/* Of boot, or option 66 or 67. */
+bool old_decides_boot(const struct old_value *value);
+/* Netmask, broadcast address and timers: the cluster derives them from the subnet. */
+bool old_is_derived(const struct old_value *value);
 
 enum old_level {
 	OLD_GLOBAL,  /* one: old->global */
@@ -123,7 +135,7 @@ enum old_level {
 	OLD_LEVELS,
 };
 
-/* Names of classes that hosts give to their machines. */
+/* A set of names, such as the classes that a host gives to its machine. */
 struct old_names {
 	const char *name;
 	struct old_names *next;
@@ -161,6 +173,9 @@ struct old_scope {
 	unsigned order;         /* of its level */
 	struct old_scope *next; /* of its level */
 	struct yaml_node *node; /* what it became in the site file; NULL: nothing of its own */
+	const struct old_loads
+		*loads; /* what the `boot` of that node stands for; NULL: it has none */
+	bool is_twin;   /* OLD_HOST: it shares the node with another one */
 };
 
 /* How the old server decides, as its manual and its answers say. */
@@ -173,7 +188,10 @@ struct old_rules {
 	/* In one scope the last word counts; true: but what is said on a condition, before what is not.
 	 */
 	bool conditions_win;
+	bool caps_lease; /* the longest lease also limits the default one */
 };
+
+#define OLD_ARCHS_MAX 32
 
 struct old {
 	struct import *im;
@@ -182,6 +200,13 @@ struct old {
 	struct old_scope *global;
 	struct old_scope *first[OLD_LEVELS], *last[OLD_LEVELS]; /* in the order of the files */
 	const char *tftp_root;                                  /* NULL: nobody knows */
+	struct old_names *own;        /* its addresses, as far as the configuration names them */
+	bool has_no_tftp;             /* it could serve TFTP, and does not */
+	struct old_names *replaced;   /* next servers that the cluster replaces: old_load.h */
+	bool is_server_known;         /* these are not a guess */
+	uint16_t arch[OLD_ARCHS_MAX]; /* that it is queried as: old_client.h */
+	size_t arch_count;
+	bool *heard; /* by `order`: old_ask() marks the values that applied; NULL: it does not */
 	unsigned said;
 	unsigned *left; /* classes that a question may still look into: some are made of others */
 };
@@ -200,6 +225,10 @@ bool old_is_in(const struct old_scope *subnet, uint32_t ip);
  * these count first. */
 struct old_scope *old_subnet_of(const struct old *old, uint32_t ip);
 void old_add_range(struct old *old, struct old_scope *scope, uint32_t first, uint32_t last);
+void old_add_name(struct old *old, struct old_names **set, const char *name);
+/* The clients that a value of the scope is for, if it has the condition `when`. */
+const struct old_cond *old_whole(
+	struct old *old, const struct old_scope *scope, const struct old_cond *when);
 /* Machines of the scope, a host, group, subnet or pool, belong to the class. */
 void old_give(struct old *old, struct old_scope *scope, const char *class_name);
 /* The host that has this identity already, by a line before; NULL: none. Call old_know() with each
@@ -232,6 +261,10 @@ void old_say_number(struct old *old, struct old_scope *scope, struct import_at a
 	const struct old_cond *when, enum old_key key, uint32_t number);
 void old_say_text(struct old *old, struct old_scope *scope, struct import_at at,
 	const struct old_cond *when, enum old_key key, const char *text);
+/* Reports that options which the old server merged from these two places are not merged here. */
+void old_look_parts(struct old *old, struct import_at at, unsigned code, struct import_at other);
+/* Reports that the old server told clients apart by option 61. */
+void old_remark_identity(struct old *old, enum import_remark_kind kind, struct import_at at);
 /* An option with the server's own address, which nobody knows: it is compared, and not written. */
 void old_say_own_ip(struct old *old, struct old_scope *scope, struct import_at at, unsigned code);
 void old_say_option(struct old *old, struct old_scope *scope, struct import_at at,
@@ -256,11 +289,13 @@ struct old_asker {
 	uint8_t mac[16];
 	size_t mac_bytes;
 	const struct old_scope *subnet; /* that it is in; NULL: any */
+	const struct old_scope *pool;   /* that it leases from; NULL: none */
 	const struct old_scope *host;   /* to be taken for; NULL: as it is known */
 	/* To be taken for members, besides; and for known though no host is declared. */
 	const char *classes[OLD_ASKER_CLASSES];
 	size_t class_count;
 	bool is_known;
+	bool is_no_host;                  /* whatever identifiers it sends */
 	uint8_t options[OLD_ASKER_BYTES]; /* code, length, bytes */
 	size_t bytes;
 };
@@ -276,16 +311,26 @@ struct old_answer {
 bool old_asker_send(struct old_asker *asker, uint8_t code, const void *data, size_t size);
 /* Of the word of that level; the higher one counts. */
 uint8_t old_strength(const struct old *old, enum old_level level, enum old_key key);
-/* Let it be a machine that nobody knows, as its ROM asks, or the iPXE that this has loaded. */
-void old_asker_be(struct old_asker *asker, uint16_t arch, bool is_ipxe);
-/* But let it be this one, known by its hardware address and what it sends besides. */
-void old_asker_know(struct old_asker *asker, const struct old_asker *who);
+/* The host that is declared with an identifier that it sends; NULL: none. */
+const struct old_scope *old_asker_host(const struct old *old, const struct old_asker *asker);
 bool old_holds(const struct old *old, const struct old_asker *asker, const struct old_cond *cond);
 void old_ask(const struct old *old, const struct old_asker *asker, struct old_answer *ret_answer);
 
-/* What the machine, of that architecture, boots, in words: "iPXE, then http://...", "pxelinux.0",
- * "nothing". who: as for old_asker_know(). */
-const char *old_boots(struct old *old, const struct old_asker *who, uint16_t arch);
+/* Where the answer keeps values about the same as this one; NULL: no room. */
+const struct old_value **old_answer_place(struct old_answer *answer, const struct old_value *value);
+/* NULL: the answer has no such option. */
+const struct old_value *old_option_of(const struct old_answer *answer, unsigned code);
+/* For a client that requests no lease time. */
+uint32_t old_lease_s(const struct old *old, const struct old_answer *answer);
+
+/* T1 and T2. One that is not set, or does not fit into the lease, has the default of RFC 2131
+ * §4.4.5 and no value. */
+struct old_timers {
+	uint32_t seconds[2];
+	const struct old_value *value[2];
+};
+
+struct old_timers old_timers_of(const struct old_answer *answer, uint32_t lease_s);
 
 /* ---- the site file */
 

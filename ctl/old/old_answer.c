@@ -54,10 +54,10 @@ static const uint8_t *find_field(
 
 /* ---- conditions */
 
-static const struct old_scope *host_of(const struct old *old, const struct old_asker *asker)
+const struct old_scope *old_asker_host(const struct old *old, const struct old_asker *asker)
 {
 	static const struct old_field fields[] = {{0, 0}, {61, 0}, {97, 0}, {82, 1}};
-	const struct old_scope *host = asker->host;
+	const struct old_scope *host = NULL;
 
 	for (size_t i = 0; i < sizeof fields / sizeof fields[0] && host == NULL; i++) {
 		size_t size;
@@ -67,6 +67,11 @@ static const struct old_scope *host_of(const struct old *old, const struct old_a
 			host = old_host_of(old, fields[i], data, size);
 	}
 	return host;
+}
+
+static const struct old_scope *host_of(const struct old *old, const struct old_asker *asker)
+{
+	return asker->host != NULL || asker->is_no_host ? asker->host : old_asker_host(old, asker);
 }
 
 static bool holds_is(const struct old_asker *asker, const struct old_cond *cond)
@@ -88,10 +93,12 @@ static bool holds_contains(const struct old_asker *asker, const struct old_cond 
 	return data != NULL && memmem(data, size, cond->data, cond->size) != NULL;
 }
 
-static bool is_inside(const struct old_scope *subnet, const struct old_scope *wanted)
+static bool is_inside(const struct old_asker *asker, const struct old_scope *wanted)
 {
+	const struct old_scope *subnet = asker->subnet;
+
 	if (wanted->level == OLD_POOL)
-		return false; /* nobody is asked for a pool of its subnet alone */
+		return asker->pool == wanted;
 	while (subnet != NULL && subnet != wanted)
 		subnet = subnet->inside;
 	return subnet != NULL;
@@ -151,7 +158,7 @@ static bool holds(const struct old *old, const struct old_asker *asker, const st
 	case OLD_CONTAINS: return holds_contains(asker, cond);
 	case OLD_KNOWN: return asker->is_known || host_of(old, asker) != NULL;
 	case OLD_IN_CLASS: return is_member(old, asker, cond->text, depth);
-	case OLD_INSIDE: return is_inside(asker->subnet, cond->scope);
+	case OLD_INSIDE: return is_inside(asker, cond->scope);
 	case OLD_STRANGE: break;
 	}
 	return false;
@@ -204,23 +211,39 @@ static bool beats(
 	return value->order > other->order;
 }
 
+const struct old_value **old_answer_place(struct old_answer *answer, const struct old_value *value)
+{
+	size_t at = 0;
+
+	if (value->key != OLD_OPTION)
+		return &answer->said[value->key];
+	while (at < answer->option_count && !old_is_about_same(answer->option[at], value))
+		at++;
+	if (at == OLD_ANSWER_MAX)
+		return NULL;
+	if (at == answer->option_count)
+		answer->option[answer->option_count++] = NULL;
+	return &answer->option[at];
+}
+
 static void hear(const struct old *old, const struct old_value *value, struct old_answer *answer)
 {
-	const struct old_value **place = &answer->said[value->key];
+	const struct old_value **place = old_answer_place(answer, value);
 
-	if (value->key == OLD_OPTION) {
-		size_t at = 0;
-
-		while (at < answer->option_count && !old_is_about_same(answer->option[at], value))
-			at++;
-		if (at == OLD_ANSWER_MAX)
-			return;
-		place = &answer->option[at];
-		if (at == answer->option_count)
-			answer->option_count++;
-	}
-	if (*place == NULL || beats(old, value, *place))
+	if (old->heard != NULL)
+		old->heard[value->order] = true;
+	if (place != NULL && (*place == NULL || beats(old, value, *place)))
 		*place = value;
+}
+
+static void drop_unsent(struct old_answer *answer)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < answer->option_count; i++)
+		if (!answer->option[i]->is_unsent)
+			answer->option[kept++] = answer->option[i];
+	answer->option_count = kept;
 }
 
 static void hear_scope(const struct old *old, const struct old_asker *asker,
@@ -238,6 +261,8 @@ void old_ask(const struct old *old, const struct old_asker *asker, struct old_an
 	hear_scope(old, asker, old->global, ret_answer);
 	for (const struct old_scope *at = asker->subnet; at != NULL; at = at->inside)
 		hear_scope(old, asker, at, ret_answer);
+	if (asker->pool != NULL)
+		hear_scope(old, asker, asker->pool, ret_answer);
 	for (const struct old_scope *at = old->first[OLD_CLASS]; at != NULL; at = at->next)
 		if (at->first != NULL &&
 			old_holds(old, asker,
@@ -246,4 +271,59 @@ void old_ask(const struct old *old, const struct old_asker *asker, struct old_an
 	for (const struct old_scope *at = ret_answer->host; at != NULL; at = at->inside)
 		if (at->level == OLD_HOST || at->level == OLD_GROUP)
 			hear_scope(old, asker, at, ret_answer);
+	drop_unsent(ret_answer);
+}
+
+/* ---- what follows from an answer */
+
+const struct old_value *old_option_of(const struct old_answer *answer, unsigned code)
+{
+	for (size_t i = 0; i < answer->option_count; i++)
+		if (answer->option[i]->option.code == code &&
+			answer->option[i]->option.space == IMPORT_DHCP)
+			return answer->option[i];
+	return NULL;
+}
+
+uint32_t old_lease_s(const struct old *old, const struct old_answer *answer)
+{
+	const struct old_value *lease = answer->said[OLD_LEASE],
+			       *most = answer->said[OLD_LEASE_MAX];
+
+	if (lease == NULL)
+		return 0;
+	return old->rules.caps_lease && most != NULL && most->number < lease->number
+		       ? most->number
+		       : lease->number;
+}
+
+static uint32_t timer_s(const struct old_value *value, uint32_t lease_s)
+{
+	uint32_t seconds = 0;
+
+	if (value->key != OLD_OPTION)
+		return (uint32_t)(((uint64_t)lease_s * value->number + 500000) / 1000000);
+	for (size_t i = 0; i < value->size; i++)
+		seconds = seconds << 8 | value->data[i];
+	return seconds;
+}
+
+struct old_timers old_timers_of(const struct old_answer *answer, uint32_t lease_s)
+{
+	struct old_timers timers = {
+		.seconds = {lease_s / 2, (uint32_t)((uint64_t)lease_s * 7 / 8)}};
+	uint32_t limit_s = lease_s;
+
+	for (unsigned i = 2; i-- > 0;) {
+		const struct old_value *value = old_option_of(answer, 58 + i);
+
+		if (value == NULL)
+			value = answer->said[i == 0 ? OLD_RENEW_SHARE : OLD_REBIND_SHARE];
+		uint32_t seconds = value != NULL ? timer_s(value, lease_s) : 0;
+		if (seconds == 0 || seconds >= limit_s)
+			continue;
+		timers.seconds[i] = limit_s = seconds;
+		timers.value[i] = value;
+	}
+	return timers;
 }

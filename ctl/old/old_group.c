@@ -1,5 +1,6 @@
 #include "ctl/old/old_site.h"
 
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -105,7 +106,7 @@ static bool is_built_in(const struct old_group *group)
 	return group->ways.count == 1 && is_single(&group->ways.way[0], OLD_KNOWN);
 }
 
-static void find_names(struct old_site *site, struct old_group *group)
+static void find_names(struct old_site *site, struct old_group *group, bool may_be_built_in)
 {
 	const char *base = name_of(site, group->when);
 
@@ -118,8 +119,12 @@ static void find_names(struct old_site *site, struct old_group *group)
 		group->name[i] = import_free_name(site->im, "groups", base);
 		import_remember(site->im, "groups", group->name[i], group);
 	}
-	if (is_built_in(group)) {
-		group->name[0] = group->ways.way[0].term[0].is_not ? "unknown" : "known";
+	if (!may_be_built_in || !is_built_in(group))
+		return;
+	base = group->ways.way[0].term[0].is_not ? "unknown" : "known";
+	if (import_recall(site->im, "groups", base) == NULL) {
+		import_remember(site->im, "groups", base, group);
+		group->name[0] = base;
 		group->match[0] = yaml_tree_add(site->tree, NULL, YAML_MAP);
 	}
 }
@@ -133,6 +138,27 @@ static unsigned order_of(const struct old_site *site, const struct old_scope *sc
 	return site->old->rules.first_class_wins ? UINT32_MAX - scope->order : scope->order;
 }
 
+static struct old_group *add_group(struct old_site *site, const struct old_scope *scope,
+	const struct old_cond *when, struct import_at at)
+{
+	struct old_group *group = import_alloc(site->im, sizeof *group);
+
+	group->scope = scope;
+	group->when = when;
+	group->at = at;
+	group->number = site->group_count++;
+	group->strength = site->old->rules.of_options[scope->level];
+	group->order = order_of(site, scope);
+	group->ways = old_ways_of(site->old, when);
+	find_matches(site, group);
+	if (site->last != NULL)
+		site->last->next = group;
+	else
+		site->first = group;
+	site->last = group;
+	return group;
+}
+
 struct old_group *old_group_of(struct old_site *site, const struct old_scope *scope,
 	const struct old_cond *when, struct import_at at)
 {
@@ -142,23 +168,27 @@ struct old_group *old_group_of(struct old_site *site, const struct old_scope *sc
 
 	if (group != NULL)
 		return group;
-	group = import_alloc(site->im, sizeof *group);
-	group->scope = scope;
-	group->when = when;
-	group->at = at;
-	site->group_count++;
-	group->strength = site->old->rules.of_options[scope->level];
-	group->order = order_of(site, scope);
-	group->ways = old_ways_of(site->old, when);
-	find_matches(site, group);
-	find_names(site, group);
-	if (site->last != NULL)
-		site->last->next = group;
-	else
-		site->first = group;
-	site->last = group;
+	group = add_group(site, scope, when, at);
+	find_names(site, group, true);
 	import_remember(site->im, "old group", key, group);
 	return group;
+}
+
+struct old_group *old_group_last(
+	struct old_site *site, const struct old_cond *when, struct import_at at)
+{
+	struct old_group *group = add_group(site, site->old->global, when, at);
+
+	group->strength = UINT_MAX;
+	find_names(site, group, false);
+	return group;
+}
+
+bool old_group_is_before(const struct old_group *one, const struct old_group *other)
+{
+	if (one->strength != other->strength)
+		return one->strength < other->strength;
+	return one->order != other->order ? one->order < other->order : one->number < other->number;
 }
 
 /* Lines of one level count in their order, and so do groups: what an earlier group says again after
@@ -235,6 +265,7 @@ static bool put_but_some(
 		if (!way->term[i].is_not || way->term[i].cond->test == OLD_KNOWN)
 			return false;
 	old_put(site, object, value);
+	old_put_is_unreported(site, value);
 	import_remark(site->im, IMPORT_TODO, value->at, object,
 		"option %u was for machines that are %s; here all are told: if that does harm, "
 		"give it to a group of those that need it",
@@ -242,20 +273,54 @@ static bool put_but_some(
 	return true;
 }
 
+/* No setting ends the silence of a group, so it is limited to the subnets that do not end it. */
+static const struct old_cond *limit_silence(struct old *old, const struct old_cond *when)
+{
+	struct old_cond *rest = NULL;
+	bool is_limited = false;
+
+	for (const struct old_scope *subnet = old->first[OLD_SUBNET]; subnet != NULL;
+		subnet = subnet->next) {
+		const struct old_asker asker = {.subnet = subnet};
+		struct old_answer answer;
+
+		old_ask(old, &asker, &answer);
+		if (answer.said[OLD_SILENT] != NULL && answer.said[OLD_SILENT]->number == 0 &&
+			old_holds(old, &asker, when))
+			is_limited = true;
+		else
+			old_also(old, &rest, old_inside(old, subnet));
+	}
+	if (!is_limited)
+		return when;
+	return rest != NULL ? old_all(old, (struct old_cond *)(uintptr_t)when, rest)
+			    : old_not(old, NULL);
+}
+
 static void collect_value(struct old_site *site, const struct old_value *value)
 {
 	const struct old_scope *scope = value->scope;
-	const struct old_cond *when = old_whole(site, scope, value->when);
+	const struct old_cond *when = old_whole(site->old, scope, value->when);
+	bool is_of_hosts = scope->level == OLD_GROUP && !scope->has_subnets;
 
-	if (old_is_of_boot(value->key) || (scope->level == OLD_GROUP && scope->given == NULL) ||
-		(value->when == NULL && scope->level != OLD_CLASS && scope->level != OLD_GROUP))
+	/* old_check.c reports these where they matter. */
+	if (old_is_derived(value) || value->is_unsent ||
+		(value->key == OLD_SILENT && value->number == 0))
 		return;
+	if (old_is_of_boot(value->key) || (is_of_hosts && scope->given == NULL) ||
+		(value->when == NULL && scope->level != OLD_CLASS && !is_of_hosts))
+		return;
+	if (value->key == OLD_SILENT && scope->level == OLD_GLOBAL)
+		when = limit_silence(site->old, when);
 	if (scope->level == OLD_HOST) {
+		old_put_is_unreported(site, value);
 		import_remark(site->im, IMPORT_LEFT_OUT, value->at, NULL,
 			"a condition for one host: %s", old_cond_text(site->old, value->when));
 		return;
 	}
 	struct old_ways ways = old_ways_of(site->old, when);
+	if (ways.count == 0 && !ways.is_cut)
+		return;
 	if (!put_inside(site, &ways, value) && !put_but_some(site, &ways, value))
 		say(site, old_group_of(site, scope, when, value->at), value);
 }
@@ -324,7 +389,7 @@ static void raise_scope(struct old_site *site, struct old_scope *scope)
 		const struct old_group *group =
 			import_recall(site->im, "old said", option_text(site, value));
 
-		if (value->when != NULL || old_is_of_boot(value->key) || group == NULL ||
+		if (value->when != NULL || group == NULL ||
 			old_strength(old, group->scope->level, value->key) >=
 				old_strength(old, scope->level, value->key))
 			continue;
@@ -332,7 +397,7 @@ static void raise_scope(struct old_site *site, struct old_scope *scope)
 			say(site,
 				old_group_of(site, scope, old_inside(site->old, scope), value->at),
 				value);
-		} else if (scope->node != NULL) {
+		} else if (scope->node != NULL && old_put_is_unreported(site, value)) {
 			import_remark(site->im, IMPORT_TODO, value->at, scope->node,
 				"machines of group %s are told what that says, not what stands here: if "
 				"they need this, take the same option out of the group",
@@ -365,110 +430,6 @@ void old_group_collect(struct old_site *site)
 			raise_scope(site, scope);
 }
 
-/* ---- pools that are not for everybody */
-
-static void name_group(struct old_site *site, struct yaml_node *pool, const char *key,
-	const struct old_cond *cond, struct import_at at)
-{
-	const struct old_scope *class =
-		cond->test == OLD_IN_CLASS ? old_class(site->old, cond->text) : NULL;
-	struct old_group *group =
-		old_group_of(site, class != NULL ? class : site->old->global, cond, at);
-
-	group->is_needed = true;
-	for (size_t i = 0; i < group->count; i++)
-		yaml_add(site->tree, pool, key, group->name[i]);
-}
-
-static void guard(struct old_site *site, struct yaml_node *pool, const struct old_cond *cond,
-	bool is_not, struct import_at at);
-
-/* Machines but for some, which no group can match: these are the pool's `except`. */
-static bool guard_by_terms(struct old_site *site, struct yaml_node *pool,
-	const struct old_cond *cond, struct import_at at)
-{
-	struct old_ways ways = old_ways_of(site->old, cond);
-	struct old_cond *rest = NULL;
-	size_t count = 0;
-
-	for (size_t i = 0; ways.count == 1 && i < ways.way->count; i++) {
-		const struct old_term *term = &ways.way->term[i];
-		struct old_cond *copy = import_alloc(site->im, sizeof *copy);
-
-		*copy = *term->cond;
-		copy->next = NULL;
-		if (term->is_not && copy->test != OLD_KNOWN) {
-			name_group(site, pool, "except", copy, at);
-			count++;
-		} else {
-			rest = old_all(
-				site->old, rest, term->is_not ? old_not(site->old, copy) : copy);
-		}
-	}
-	if (count > 0 && rest != NULL)
-		guard(site, pool, rest, false, at);
-	return count > 0;
-}
-
-/* A pool is for any of the groups that it names: who has to meet several conditions is a group. */
-static void guard_all(struct old_site *site, struct yaml_node *pool, const struct old_cond *cond,
-	struct import_at at)
-{
-	struct old_cond *all = NULL;
-
-	for (const struct old_cond *part = cond->first; part != NULL; part = part->next) {
-		struct old_cond *copy = import_alloc(site->im, sizeof *copy);
-
-		*copy = *part;
-		copy->next = NULL;
-		if (part->test == OLD_NOT && part->first != NULL && part->first->test != OLD_KNOWN)
-			guard(site, pool, part, false, at);
-		else
-			all = old_all(site->old, all, copy);
-	}
-	if (all != NULL && all->test != OLD_ALL)
-		guard(site, pool, all, false, at);
-	else if (all != NULL && !guard_by_terms(site, pool, all, at))
-		name_group(site, pool, "only", all, at);
-}
-
-/* "All but these, or those": no list of a pool says it. */
-static bool is_or_not(const struct old_cond *any)
-{
-	for (const struct old_cond *at = any->first; at != NULL; at = at->next)
-		if (at->test == OLD_NOT && at->first != NULL && at->first->test != OLD_KNOWN)
-			return any->first != any->last;
-	return false;
-}
-
-static void guard(struct old_site *site, struct yaml_node *pool, const struct old_cond *cond,
-	bool is_not, struct import_at at)
-{
-	const char *key = is_not ? "except" : "only";
-	bool is_list = cond->test == OLD_ANY && (is_not || !is_or_not(cond));
-
-	if (cond->test == OLD_NOT && cond->first != NULL && cond->first->test == OLD_KNOWN)
-		yaml_add(site->tree, pool, key, "unknown");
-	else if (cond->test == OLD_NOT && cond->first != NULL)
-		guard(site, pool, cond->first, !is_not, at);
-	else if (cond->test == OLD_KNOWN)
-		yaml_add(site->tree, pool, key, "known");
-	else if (is_list)
-		for (const struct old_cond *part = cond->first; part != NULL; part = part->next)
-			guard(site, pool, part, is_not, at);
-	else if (cond->test == OLD_ALL && !is_not)
-		guard_all(site, pool, cond, at);
-	else if (is_not || cond->test == OLD_ANY || !guard_by_terms(site, pool, cond, at))
-		name_group(site, pool, key, cond, at);
-}
-
-void old_group_guard(struct old_site *site, struct yaml_node *pool, const struct old_cond *when,
-	struct import_at at)
-{
-	if (when != NULL)
-		guard(site, pool, when, false, at);
-}
-
 /* ---- into the site file */
 
 static int by_strength(const void *a, const void *b)
@@ -476,9 +437,7 @@ static int by_strength(const void *a, const void *b)
 	const struct old_group *one = *(struct old_group *const *)a;
 	const struct old_group *other = *(struct old_group *const *)b;
 
-	if (one->strength != other->strength)
-		return one->strength < other->strength ? -1 : 1;
-	return (one->order > other->order) - (one->order < other->order);
+	return old_group_is_before(other, one) - old_group_is_before(one, other);
 }
 
 static void write_group(struct old_site *site, struct old_group *group)
@@ -520,6 +479,8 @@ void old_group_write(struct old_site *site)
 	qsort(all, count, sizeof(struct old_group *), by_strength);
 	for (size_t i = 0; i < count; i++)
 		write_group(site, all[i]);
+	site->written = all;
+	site->written_count = count;
 }
 
 void old_group_of_host(struct old_site *site, const struct old_scope *host, struct yaml_node *node)

@@ -2,8 +2,6 @@
  * themselves. */
 #include "ctl/old/old.h"
 
-#include "proto/wire/text.h"
-
 #include <string.h>
 
 /* An old habit for a search list: "a.example b.example". The first is the machine's own. */
@@ -34,53 +32,42 @@ static void say_domains(struct old *old, struct old_scope *scope, struct import_
 		old_say_option(old, scope, at, when, &search, &all);
 }
 
-static bool is_own_broadcast(const struct old_scope *scope, const struct import_bytes *bytes)
-{
-	uint32_t last = scope->network | ~text_ip4_mask(scope->prefix);
-	const uint8_t own[] = {
-		(uint8_t)(last >> 24), (uint8_t)(last >> 16), (uint8_t)(last >> 8), (uint8_t)last};
-
-	return scope->level != OLD_SUBNET ||
-	       (bytes->size == sizeof own && memcmp(bytes->data, own, sizeof own) == 0);
-}
-
-/* A subnet has one; machines take the first. */
-static void say_gateway(struct old *old, struct old_scope *scope, struct import_at at,
-	const struct old_cond *when, const struct import_bytes *bytes)
-{
-	const struct import_option gateway = {.code = 3};
-	struct import_bytes first = {.size = 4};
-
-	memcpy(first.data, bytes->data, first.size);
-	old_say_option(old, scope, at, when, &gateway, &first);
-	import_remark(old->im, IMPORT_LEFT_OUT, at, NULL, "all gateways but the first");
-}
-
 bool old_say_own(struct old *old, struct old_scope *scope, struct import_at at,
 	const struct old_cond *when, const struct import_option *option,
 	const struct import_bytes *bytes)
 {
-	static const uint8_t own[] = {
-		1, 28, 50, 51, 52, 53, 54, 55, 56, 57, 58, 59, 61, 80, 82, 93, 94, 97, 118};
+	static const uint8_t harmless[] = {54, 57};
+	static const uint8_t fixed[] = {50, 51, 52, 53, 55, 56, 61, 80, 81, 82, 93, 94, 97, 118};
 	unsigned code = option->space == IMPORT_DHCP ? option->code : 0;
-	bool is_renewal = (code == 58 || code == 59) && scope->level == OLD_SUBNET && when == NULL;
 
 	if (code == 12 && scope->level == OLD_HOST && when == NULL)
 		old_hostname(old, scope, at,
 			import_copy(old->im, (const char *)bytes->data, bytes->size));
-	else if (code == 3 && bytes->size > 4 &&
-		 (scope->level == OLD_SUBNET || scope->level == OLD_NETWORK))
-		say_gateway(old, scope, at, when, bytes);
 	else if (code == 15)
 		say_domains(old, scope, at, when, bytes);
-	else if (code == 28 && !is_own_broadcast(scope, bytes))
-		old_look(old, scope, at,
-			"the broadcast address is not the subnet's last one: correct cidr: if it is "
-			"another network");
-	else if (code != 0 && !is_renewal && memchr(own, (int)code, sizeof own) != NULL)
-		import_remark(old->im, IMPORT_NOTE, at, NULL,
-			"option %u: the cluster says it by itself", code);
+	else if (memchr(harmless, (int)code, sizeof harmless) != NULL)
+		import_remark(
+			old->im, IMPORT_NOTE, at, NULL, "option %u: the cluster sets it", code);
+	else if (memchr(fixed, (int)code, sizeof fixed) != NULL)
+		import_remark(old->im, IMPORT_LEFT_OUT, at, NULL,
+			"option %u is part of the protocol and cannot be set here", code);
 	else
 		return false;
 	return true;
+}
+
+void old_look_parts(struct old *old, struct import_at at, unsigned code, struct import_at other)
+{
+	old_look(old, old->global, at,
+		"line %u also sets sub-options of option %u. %s merged them for a client that both "
+		"apply to; here one value replaces the other. Copy the sub-options that are needed",
+		other.line, code, old->server);
+}
+
+void old_remark_identity(struct old *old, enum import_remark_kind kind, struct import_at at)
+{
+	import_remark(old->im, kind, at, import_cluster(old->im),
+		"%s told clients apart by client identifier; the cluster goes by hardware address. "
+		"If several clients share one, set identify: client-id at their subnet",
+		old->server);
 }

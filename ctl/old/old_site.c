@@ -6,110 +6,11 @@
 
 #define INSIDE_MAX 8 /* scopes around one */
 
-/* ---- one value */
-
-/* Where it comes from, for all that is made below it. */
-static struct yaml_node *place(struct yaml_node *node, struct import_at at)
-{
-	node->file = at.file;
-	node->line = at.line;
-	for (struct yaml_node *child = node->first; child != NULL; child = child->next)
-		place(child, at);
-	return node;
-}
-
-/* What the site file calls them. */
-static const char *const names[OLD_KEYS] = {[OLD_BOOT_FILE] = "boot",
-	[OLD_BOOT_SERVER] = "boot",
-	[OLD_PROFILE] = "boot",
-	[OLD_LEASE] = "lease",
-	[OLD_LEASE_MIN] = "lease_min",
-	[OLD_LEASE_MAX] = "lease_max",
-	[OLD_SILENT] = "ignore",
-	[OLD_BROADCAST] = "broadcast",
-	[OLD_RAPID_COMMIT] = "rapid_commit",
-	[OLD_OVERLOAD] = "overload",
-	[OLD_ECHO_CLIENT_ID] = "echo_client_id",
-	[OLD_REPLY_DELAY] = "reply_delay_ms"};
-
-static void put_silent(
-	struct old_site *site, struct yaml_node *object, const struct old_value *value)
-{
-	if (import_is_in(object, "groups") || import_is_in(object, "hosts"))
-		yaml_set_plain(site->tree, object, "ignore", value->number != 0 ? "true" : "false");
-	else if (value->number != 0 && !import_is_in(object, "pools"))
-		yaml_set(site->tree, object, "dhcp", "off");
-	else if (value->number != 0)
-		import_remark(site->im, IMPORT_LEFT_OUT, value->at, NULL,
-			"machines of one pool are not to be answered");
-}
-
-static void put_quirk(
-	struct old_site *site, struct yaml_node *object, const struct old_value *value)
-{
-	const char *text = value->key == OLD_REPLY_DELAY
-				   ? import_text(site->im, "%u", value->number)
-			   : value->number != 0 ? "true"
-						: "false";
-
-	if (import_is_in(object, "pools"))
-		import_remark(site->im, IMPORT_LEFT_OUT, value->at, NULL,
-			"%s for one of several ranges of a subnet", names[value->key]);
-	else
-		yaml_set_plain(site->tree, yaml_map(site->tree, object, "quirks"),
-			names[value->key], text);
-}
-
-static void put_option(
-	struct old_site *site, struct yaml_node *object, const struct old_value *value)
-{
-	struct import_bytes bytes = {.size = value->size};
-
-	memcpy(bytes.data, value->data, value->size);
-	place(import_put_option(site->im, object, &value->option, &bytes), value->at);
-}
-
-void old_put(struct old_site *site, struct yaml_node *object, const struct old_value *value)
-{
-	if (value->key == OLD_OPTION && value->text == NULL) /* else old_say_own_ip() */
-		put_option(site, object, value);
-	else if (old_is_of_lease(value->key))
-		import_set_lease(site->im, object, names[value->key], value->number);
-	else if (value->key == OLD_SILENT)
-		put_silent(site, object, value);
-	else if (value->key != OLD_OPTION && !old_is_of_boot(value->key))
-		put_quirk(site, object, value);
-}
-
-void old_put_todos(struct old_site *site, const struct old_scope *scope, struct yaml_node *node)
-{
-	for (const struct old_todo *todo = scope->todo; todo != NULL; todo = todo->next)
-		import_remark(site->im, IMPORT_TODO, todo->at, node, "%s", todo->text);
-}
-
 static void put_all(struct old_site *site, const struct old_scope *scope, struct yaml_node *node)
 {
 	for (const struct old_value *value = scope->first; value != NULL; value = value->next)
-		if (value->when == NULL && !old_is_of_boot(value->key))
+		if (value->when == NULL)
 			old_put(site, node, value);
-}
-
-const struct old_cond *old_whole(
-	struct old_site *site, const struct old_scope *scope, const struct old_cond *when)
-{
-	struct old_cond *more = (struct old_cond *)(uintptr_t)when;
-
-	switch (scope->level) {
-	case OLD_NETWORK:
-	case OLD_SUBNET:
-	case OLD_POOL: return old_all(site->old, old_inside(site->old, scope), more);
-	case OLD_CLASS:
-	case OLD_GROUP: return old_all(site->old, old_in_class(site->old, scope->name), more);
-	case OLD_GLOBAL:
-	case OLD_HOST:
-	case OLD_LEVELS: break;
-	}
-	return when;
 }
 
 /* ---- subnets */
@@ -146,6 +47,7 @@ static void write_subnet(struct old_site *site, struct old_scope *scope)
 	while (count > 0)
 		put_all(site, around[--count], scope->node);
 	put_all(site, scope, scope->node);
+	old_put_timers(site, scope);
 	old_put_todos(site, scope, scope->node);
 }
 
@@ -169,7 +71,7 @@ static void write_range(
 		return;
 	}
 	pools = yaml_list(site->tree, subnet->node, "pools");
-	pool = place(yaml_tree_add(site->tree, pools, YAML_MAP), scope->at);
+	pool = old_place(yaml_tree_add(site->tree, pools, YAML_MAP), scope->at);
 	yaml_set(site->tree, pool, "name",
 		import_text(site->im, "%.56s-%zu", yaml_get(subnet->node, "name"), pools->count));
 	yaml_set(site->tree, pool, "range", import_text(site->im, "%s-%s", first, last));
@@ -205,7 +107,7 @@ static const char *identity_of(
 	struct old_site *site, const struct old_cond *is, const char **ret_key)
 {
 	char hex[2 * 255 + 1], mac[TEXT_HWADDR_BYTES], uuid[TEXT_UUID_BYTES];
-	uint8_t code = is->field.code;
+	uint8_t code = is->field.code, swapped[16];
 
 	*ret_key = code == 0    ? "mac"
 		   : code == 61 ? "client_id"
@@ -214,9 +116,11 @@ static const char *identity_of(
 	if (is->test != OLD_IS || is->size > 255 || (code == 0 && is->size > 16) ||
 		(code == 97 && is->size != 17))
 		return NULL;
+	if (code == 97) /* the site file has the order of dmidecode, not that of the wire */
+		text_uuid_swap(is->data + 1, swapped);
 	return import_text(site->im, "%s",
 		code == 0    ? text_hwaddr_format(is->data, is->size, mac)
-		: code == 97 ? text_uuid_format(is->data + 1, uuid)
+		: code == 97 ? text_uuid_format(swapped, uuid)
 			     : text_hex_format(is->data, is->size, hex, sizeof hex));
 }
 
@@ -263,8 +167,8 @@ static struct yaml_node *host_node(struct old_site *site, const struct old_scope
 			return node;
 		}
 	}
-	return place(import_named(site->im, "hosts",
-			     import_free_name(site->im, "hosts", host_name(site, host, name))),
+	return old_place(import_named(site->im, "hosts",
+				 import_free_name(site->im, "hosts", host_name(site, host, name))),
 		host->at);
 }
 
@@ -274,9 +178,7 @@ static const char *add_differences(struct old_site *site, const char *words,
 {
 	for (const struct old_value *value = one->first; value != NULL; value = value->next) {
 		const struct old_value *at = other->first;
-		const char *word = value->key == OLD_OPTION
-					   ? import_text(site->im, "option %u", value->option.code)
-					   : names[value->key];
+		const char *word = old_put_name(site, value);
 
 		while (at != NULL && !old_says_same(at, value))
 			at = at->next;
@@ -302,11 +204,12 @@ static bool is_given_same(const struct old_scope *one, const struct old_scope *o
 static void compare_twin(struct old_site *site, struct old_scope *host)
 {
 	const char *name = yaml_get(host->node, "name");
-	const struct old_scope *twin = import_recall(site->im, "old twin", name);
+	struct old_scope *twin = import_recall(site->im, "old twin", name);
 
 	import_remember(site->im, "old twin", name, host);
 	if (twin == NULL)
 		return;
+	host->is_twin = twin->is_twin = true;
 	const char *const words[] = {
 		add_differences(site, add_differences(site, "", host, twin), twin, host),
 		is_given_same(host, twin) ? "" : "groups",
@@ -342,7 +245,6 @@ static void write_host(struct old_site *site, struct old_scope *host)
 		yaml_set(site->tree, host->node, "hostname", host->hostname);
 	old_group_of_host(site, host, host->node);
 	put_all(site, host, host->node);
-	old_boot_host(site, host, host->node);
 	old_put_todos(site, host, host->node);
 }
 
@@ -388,6 +290,7 @@ void old_site(struct old *old)
 	yaml_list(site.tree, root, "hosts");
 	put_all(&site, old->global, old->global->node);
 	old_put_todos(&site, old->global, old->global->node);
+	old_kind_find(old);
 	name_groups(&site);
 	keep_nameless(&site);
 	for (struct old_scope *at = old->first[OLD_SUBNET]; at != NULL; at = at->next)
@@ -400,4 +303,9 @@ void old_site(struct old *old)
 	old_group_write(&site);
 	for (struct old_scope *at = old->first[OLD_HOST]; at != NULL; at = at->next)
 		write_host(&site, at);
+	for (struct old_scope *at = old->first[OLD_HOST]; at != NULL; at = at->next)
+		if (at->node != NULL)
+			old_boot_host(&site, at);
+	old_boot_check(&site);
+	old_check(&site);
 }

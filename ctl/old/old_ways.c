@@ -1,23 +1,9 @@
 #include "ctl/old/old_ways.h"
 
-#include "ctl/old/import_boot.h"
-#include "proto/wire/text.h"
-
 #include <inttypes.h>
 #include <string.h>
 
 #define DEPTH_MAX 16 /* of classes that are made of others */
-#define WORDS_MAX 8  /* conditions that a remark tells */
-
-/* ---- what groups match by */
-
-static const struct {
-	struct old_field field;
-	const char *key;
-	bool is_text; /* else pairs of digits */
-} keys[] = {{{0, 0}, "mac", false}, {{60, 0}, "vendor_class", true}, {{61, 0}, "client_id", false},
-	{{77, 0}, "user_class", true}, {{82, 1}, "circuit_id", true}, {{82, 2}, "remote_id", true},
-	{{93, 0}, "arch", true}, {{97, 0}, "uuid", true}};
 
 static bool is_of_field(const struct old_cond *cond)
 {
@@ -200,205 +186,15 @@ struct old_ways old_ways_of(struct old *old, const struct old_cond *cond)
 	return expand(old, cond, false, 0);
 }
 
-/* ---- kinds of boot programs */
-
-static bool has_word(const struct old_cond *cond, const char *word)
-{
-	return cond->size >= strlen(word) &&
-	       memmem(cond->data, cond->size, word, strlen(word)) != NULL;
-}
-
-static bool is_of_boot(const struct old_cond *cond)
-{
-	if (!is_of_field(cond))
-		return false;
-	switch (cond->field.code) {
-	case 93:
-	case 94:
-	case 175: return true;
-	case 77: return cond->test == OLD_SENT || has_word(cond, "PXE");
-	/* "PXEClient:Arch:00007:UNDI:003016"; a part of it from some byte on */
-	case 60:
-		return has_word(cond, "PXEClient") || has_word(cond, "HTTPClient") ||
-		       has_word(cond, "Arch:") || (cond->test == OLD_IS && cond->offset >= 9);
-	default: return false;
-	}
-}
-
-static bool tells_programs(const struct old_term *term)
-{
-	const struct old_cond *at = NULL;
-
-	while ((at = old_next(term->cond, at)) != NULL)
-		if (!is_of_boot(at))
-			return false;
-	return true;
-}
-
-struct old_way old_way_of_machine(const struct old_way *way)
-{
-	struct old_way rest = {.count = 0};
-
-	for (size_t i = 0; i < way->count; i++)
-		if (!tells_programs(&way->term[i]))
-			rest.term[rest.count++] = way->term[i];
-	return rest;
-}
-
-/* ---- as a group's match */
-
-static bool is_printable(const uint8_t *data, size_t size)
-{
-	for (size_t i = 0; i < size; i++)
-		if (data[i] < ' ' || data[i] > '~')
-			return false;
-	return true;
-}
-
-/* As in patterns: '?' any character, '*' any text. */
-static const char *pattern_of(struct old *old, const struct old_cond *cond, bool is_text)
-{
-	bool is_plain = is_text && is_printable(cond->data, cond->size);
-	const char *text = is_plain ? import_copy(old->im, (const char *)cond->data, cond->size)
-				    : yaml_pairs(import_tree(old->im), cond->data, cond->size);
-	const char *any = is_plain ? "?" : "\?\?:", *more = is_plain ? "*" : ":*";
-
-	if (cond->test == OLD_SENT)
-		return "*";
-	if (cond->test == OLD_CONTAINS)
-		return import_text(old->im, "*%s*", text);
-	char *front = import_alloc(old->im, cond->offset * strlen(any) + 1);
-	for (size_t i = 0; i < cond->offset; i++)
-		strcpy(front + i * strlen(any), any);
-	text = import_text(old->im, "%s%s", front, text);
-	return cond->is_begin ? import_text(old->im, "%s%s", text, more) : text;
-}
-
-static const char *arch_of(struct old *old, const struct old_cond *cond)
-{
-	if (cond->test == OLD_SENT || cond->size != 2 || cond->offset != 0)
-		return NULL;
-	return import_boot_arch(old->im, cond->data[0] * 256u + cond->data[1]);
-}
-
-static const char *uuid_of(struct old *old, const struct old_cond *cond)
-{
-	char text[TEXT_UUID_BYTES];
-
-	if (cond->test != OLD_IS || cond->size + cond->offset != 17 || cond->offset > 1)
-		return NULL;
-	return import_text(
-		old->im, "%s", text_uuid_format(cond->data + (cond->offset == 0 ? 1 : 0), text));
-}
-
-static bool match_field(struct old *old, const struct old_cond *cond, struct yaml_node *match)
-{
-	const char *key = NULL, *value = NULL;
-
-	if (cond->field.code == 175) { /* iPXE's own */
-		yaml_add(import_tree(old->im), match, "user_class", "iPXE");
-		return true;
-	}
-	if (cond->field.code == 93 && cond->test == OLD_SENT) { /* as all of these do */
-		yaml_add(import_tree(old->im), match, "vendor_class", "PXEClient*");
-		yaml_add(import_tree(old->im), match, "vendor_class", "HTTPClient*");
-		return true;
-	}
-	for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
-		if (keys[i].field.code != cond->field.code ||
-			keys[i].field.part != cond->field.part)
-			continue;
-		key = keys[i].key;
-		value = cond->field.code == 93   ? arch_of(old, cond)
-			: cond->field.code == 97 ? uuid_of(old, cond)
-						 : pattern_of(old, cond, keys[i].is_text);
-	}
-	if (value != NULL)
-		yaml_add(import_tree(old->im), match, key, value);
-	return value != NULL;
-}
-
-static bool match_inside(struct old *old, const struct old_scope *scope, struct yaml_node *match)
-{
-	bool found = false;
-
-	for (const struct old_scope *subnet = old->first[OLD_SUBNET]; subnet != NULL;
-		subnet = subnet->next) {
-		const struct old_scope *at = subnet;
-
-		while (at != NULL && at != scope)
-			at = at->inside;
-		if (at == NULL || subnet->node == NULL)
-			continue;
-		yaml_add(import_tree(old->im), match, "subnet", yaml_get(subnet->node, "name"));
-		found = true;
-	}
-	return found;
-}
-
-static bool match_term(struct old *old, const struct old_term *term, struct yaml_node *match)
-{
-	const struct old_cond *cond = term->cond, *at = NULL;
-	bool said = true;
-
-	if (cond->test == OLD_KNOWN) {
-		yaml_set_plain(
-			import_tree(old->im), match, "known", term->is_not ? "false" : "true");
-		return true;
-	}
-	if (term->is_not || cond->test == OLD_IN_CLASS || cond->test == OLD_STRANGE)
-		return false;
-	while ((at = old_next(cond, at)) != NULL)
-		said = (at->test == OLD_INSIDE ? match_inside(old, at->scope, match)
-					       : match_field(old, at, match)) &&
-		       said;
-	return said;
-}
-
-/* dhcpd's "client identifier, or else the hardware address": a group takes machines by the address
- * whatever else they send. */
-static bool is_without_id(const struct old_way *way, size_t at)
-{
-	const struct old_cond *cond = way->term[at].cond;
-
-	if (!way->term[at].is_not || cond->test != OLD_SENT || cond->field.code != 61)
-		return false;
-	for (size_t i = 0; i < way->count; i++) {
-		cond = old_next(way->term[i].cond, NULL);
-		if (!way->term[i].is_not && cond->test == OLD_IS && cond->field.code == 0)
-			return true;
-	}
-	return false;
-}
-
-bool old_way_match(struct old *old, const struct old_way *way, struct yaml_node *match)
-{
-	struct yaml_node *all = yaml_tree_add(import_tree(old->im), NULL, YAML_MAP);
-
-	for (size_t i = 0; i < way->count; i++) {
-		struct yaml_node *one = yaml_tree_add(import_tree(old->im), NULL, YAML_MAP);
-
-		if (is_without_id(way, i))
-			continue;
-		if (!match_term(old, &way->term[i], one))
-			return false;
-		/* Two of one key would be "one of them". */
-		if (one->first != NULL && yaml_child(all, one->first->key->text) != NULL)
-			return false;
-		yaml_inherit(import_tree(old->im), all, one);
-	}
-	yaml_inherit(import_tree(old->im), match, all);
-	return true;
-}
-
 /* ---- such a machine */
 
 /* The bytes over what it sends already. */
-static void lay_over(struct old_asker *asker, const struct old_cond *cond)
+void old_asker_meet(struct old_asker *asker, const struct old_cond *cond)
 {
-	uint8_t data[UINT8_MAX] = {0};
-	size_t size = 0, end = cond->offset + cond->size;
+	uint8_t data[UINT8_MAX];
+	size_t size = 0, end = cond->test == OLD_SENT ? 2 : cond->offset + cond->size;
 
+	memset(data, 'x', sizeof data);
 	if (cond->field.code == 0) {
 		if (end <= sizeof asker->mac && cond->size > 0)
 			memcpy(asker->mac + cond->offset, cond->data, cond->size);
@@ -433,20 +229,14 @@ static void fit_term(const struct old *old, const struct old_cond *cond, struct 
 	if (cond->test == OLD_ANY)
 		cond = cond->first;
 	if (is_of_field(cond)) {
-		lay_over(asker, cond);
+		if (!old_holds(old, asker, cond))
+			old_asker_meet(asker, cond);
 	} else if (cond->test == OLD_KNOWN) {
 		asker->is_known = true;
 	} else if (cond->test == OLD_IN_CLASS && asker->class_count < OLD_ASKER_CLASSES) {
 		asker->classes[asker->class_count++] = cond->text;
-	} else if (cond->test == OLD_INSIDE) {
-		const struct old_scope *at = NULL, *subnet = old->first[OLD_SUBNET];
-
-		for (; subnet != NULL && at == NULL; subnet = subnet->next) {
-			for (at = subnet; at != NULL && at != cond->scope;)
-				at = at->inside;
-			if (at != NULL)
-				asker->subnet = subnet;
-		}
+		asker->is_known |=
+			old_class(old, cond->text) != NULL && old_class(old, cond->text)->is_given;
 	}
 }
 
@@ -461,18 +251,7 @@ bool old_way_fit(const struct old *old, const struct old_way *way, struct old_as
 	return true;
 }
 
-/* ---- in words */
-
-static const char *field_text(struct old *old, const struct old_cond *cond)
-{
-	for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
-		if (keys[i].field.code == cond->field.code &&
-			keys[i].field.part == cond->field.part)
-			return keys[i].key;
-	return cond->field.part == 0
-		       ? import_text(old->im, "option %u", cond->field.code)
-		       : import_text(old->im, "option %u.%u", cond->field.code, cond->field.part);
-}
+/* ---- keys */
 
 static uint64_t hash_bytes(uint64_t hash, const void *data, size_t size)
 {
@@ -502,43 +281,4 @@ const char *old_cond_key(struct old *old, const struct old_cond *cond)
 {
 	return import_text(old->im, "%016" PRIx64,
 		cond == NULL ? 0 : hash_cond(UINT64_C(14695981039346656037), cond));
-}
-
-const char *old_cond_text(struct old *old, const struct old_cond *cond)
-{
-	const char *text = "";
-	unsigned count = 0;
-
-	if (cond == NULL)
-		return "all";
-	switch (cond->test) {
-	case OLD_ALL:
-	case OLD_ANY:
-		for (const struct old_cond *at = cond->first; at != NULL; at = at->next) {
-			if (count == WORDS_MAX)
-				return import_text(old->im, "%s ...", text);
-			text = import_text(old->im, "%s%s%s", text,
-				count++ == 0            ? ""
-				: cond->test == OLD_ALL ? " and "
-							: " or ",
-				old_cond_text(old, at));
-		}
-		return text;
-	case OLD_NOT: return import_text(old->im, "not %s", old_cond_text(old, cond->first));
-	case OLD_SENT: return import_text(old->im, "any %s", field_text(old, cond));
-	case OLD_IS:
-	case OLD_CONTAINS:
-		text = cond->field.code == 93 ? arch_of(old, cond) : NULL;
-		return import_text(old->im, "%s %s", field_text(old, cond),
-			text != NULL ? text : pattern_of(old, cond, cond->field.code != 0));
-	case OLD_KNOWN: return "known";
-	case OLD_IN_CLASS: return cond->text;
-	case OLD_INSIDE:
-		return cond->scope->name[0] != '\0' ? cond->scope->name
-		       : cond->scope->node != NULL
-			       ? yaml_get(cond->scope->node, "name")
-			       : import_text(old->im, "subnet %u", cond->scope->order + 1);
-	case OLD_STRANGE: return cond->text;
-	}
-	return text;
 }

@@ -28,13 +28,11 @@ struct old_ways {
 
 struct old_ways old_ways_of(struct old *old, const struct old_cond *cond);
 
-/* The way without terms that tell kinds of boot programs apart (architecture, iPXE, PXE itself), not
- * machines. */
-struct old_way old_way_of_machine(const struct old_way *way);
-
 /* Put it into the `match` of a group; false: groups cannot say it, and nothing is changed. */
 bool old_way_match(struct old *old, const struct old_way *way, struct yaml_node *match);
-/* Let the asker be such a machine; false: none was found. */
+/* Changes what the asker sends so that it passes this one test of a field. */
+void old_asker_meet(struct old_asker *asker, const struct old_cond *test);
+/* Let the asker be such a machine, in the subnet that it has; false: none was found. */
 bool old_way_fit(const struct old *old, const struct old_way *way, struct old_asker *asker);
 
 /* A text that no other condition has. */

@@ -1,6 +1,7 @@
 /* import: another server's configuration as a site file on stdout, judged as `apply` will judge it;
  * nothing is changed. */
 #include "ctl/import/import_from.h"
+#include "ctl/old/old_load.h"
 #include "ctl/site/import_compare.h"
 #include "ctl/site/site.h"
 #include "ctl/talk/cmd.h"
@@ -80,6 +81,8 @@ static int run_import(struct ctl *ctl, const struct invocation *in,
 			"there is no file '%s': name the old server's configuration file",
 			machines[0]);
 	}
+	if (command_text(in, "tftp-server") != NULL)
+		old_load_set_server(im, command_text(in, "tftp-server"));
 	if (run(im, sources, source_count) != 0) {
 		import_report(im, ctl->err);
 		import_free(im);

@@ -11,7 +11,8 @@
 
 bool import_told_differs(const struct import_told *told)
 {
-	return told->old == NULL || told->new == NULL || strcmp(told->old, told->new) != 0;
+	return !told->is_harmless &&
+	       (told->old == NULL || told->new == NULL || strcmp(told->old, told->new) != 0);
 }
 
 /* ---- lines */
@@ -212,6 +213,7 @@ void import_show_each(const struct import_told *told, size_t count, FILE *out, u
 			continue;
 		}
 		put_name(out, told[i].value);
-		put_text(out, told[i].old, NAME_COLUMNS + 4, width);
+		put_text(out, told[i].new != NULL ? told[i].new : "not told", NAME_COLUMNS + 4,
+			width);
 	}
 }

@@ -20,6 +20,7 @@ struct import_told {
 	const char *of, *value; /* the machine's name, "routers" */
 	const char *old, *new;
 	bool is_own; /* such as its address: that each has another one is no difference among them */
+	bool is_harmless; /* the texts may differ, but the client does the same */
 };
 
 bool import_told_differs(const struct import_told *told);

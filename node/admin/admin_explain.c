@@ -4,6 +4,7 @@
 #include "node/boot/boot.h"
 #include "node/boot/boot_service.h"
 #include "node/dhcp4/dhcp4_explain.h"
+#include "node/dhcp4/dhcp4_preview.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/wire/dhcp4_names.h"
 #include "proto/wire/text.h"
@@ -147,7 +148,25 @@ static void explain_groups(
 	free(levels);
 }
 
-void admin_on_boot_explain(
+static void reply_previews(
+	struct admin *admin, const struct admin_client *client, const Pxe__BootExplainQuery *query)
+{
+	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
+	const Pxe__Member *self = model_member(admin_model(admin), admin->config.self);
+
+	if (self == NULL || query->ip.len != 4 || query->n_discovers > DHCP4_PREVIEWS_MAX) {
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+			"previews require a member of the cluster, an address, and at most %d requests",
+			DHCP4_PREVIEWS_MAX);
+		return;
+	}
+	reply.body_case = PXE__ADMIN_REPLY__BODY_EXPLANATION;
+	reply.explanation = dhcp4_previews(admin_model(admin), self, query);
+	admin_reply(admin, client, &reply);
+	pxe__boot_explanation__free_unpacked(reply.explanation, NULL);
+}
+
+static void reply_explanation(
 	struct admin *admin, const struct admin_client *client, const Pxe__BootExplainQuery *query)
 {
 	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
@@ -198,4 +217,13 @@ void admin_on_boot_explain(
 	reply.body_case = PXE__ADMIN_REPLY__BODY_EXPLANATION;
 	admin_reply(admin, client, &reply);
 	pxe__boot_explanation__free_unpacked(reply.explanation, NULL);
+}
+
+void admin_on_boot_explain(
+	struct admin *admin, const struct admin_client *client, const Pxe__BootExplainQuery *query)
+{
+	if (query->n_discovers > 0)
+		reply_previews(admin, client, query);
+	else
+		reply_explanation(admin, client, query);
 }

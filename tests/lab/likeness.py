@@ -1,11 +1,12 @@
 """Whether two DHCP servers tell a machine the same: what may differ, and why, stands here and nowhere else.
 
-What differs has a name: "answer" (one is silent), "address", "boot", or the number of an option.
+What differs has a name: "answer" (one is silent), "address", "boot", "sname", or the number of an option.
 """
 
 import re
 
 from lease_time import is_rest_of
+from rawclient import read_options
 
 IP = r"\d+\.\d+\.\d+\.\d+"
 IPXE = re.compile(r"(^|/)(undionly|ipxe|snponly|netboot)[^/]*\.(k?k?pxe|efi)$")
@@ -86,7 +87,8 @@ def differences(old, new, said, text, waited_s):
     old, found = with_search_list(old), {}
     if place(old["yiaddr"], text) != place(new["yiaddr"], text):
         found["address"] = f"{old['yiaddr']} -> {new['yiaddr']}"
-    for code in sorted({*map(int, old["options"]), *map(int, new["options"])} - {*NOT_COMPARED}):
+    of_menus = FIRMWARE_MAY_COME if "pxe-service" in text else {}  # each server writes menus in its own way
+    for code in sorted({*map(int, old["options"]), *map(int, new["options"])} - {*NOT_COMPARED, *of_menus}):
         was, now = meaning(code, old), meaning(code, new)
         if code == 51 and new["type"] == "ack" and is_rest_of(int.from_bytes(was, "big"), int.from_bytes(now, "big"), waited_s):
             continue
@@ -125,6 +127,14 @@ def shown(code, value):
     if value and len(value) % 4 == 0:
         return " ".join(".".join(map(str, value[at:at + 4])) for at in range(0, len(value), 4))
     return value.hex(" ") or "nothing"
+
+
+def has_menu(answer):
+    """Does it offer a PXE boot menu? The file then comes from a later exchange."""
+    parts: dict[int, bytes] = {}
+    if bytes.fromhex(answer["options"].get("60", "")) == b"PXEClient":
+        read_options(bytes.fromhex(answer["options"].get("43", "")), parts)
+    return 9 in parts
 
 
 def program(answer):

@@ -13,7 +13,7 @@ import ask
 import pytest
 from conftest import ROOT, finish, make_lab
 from lease_time import Asking
-from likeness import IPXE, boot_end, boots, differences, program
+from likeness import IPXE, boot_end, boots, differences, has_menu, program
 from old_server import OldServer, add_relay
 from rawclient import RawClient
 
@@ -22,7 +22,7 @@ from lab import remove, run
 CORPUS = sorted((ROOT / "tests" / "import").iterdir())
 OLD = "10.77.0.1"
 PROGRAMS = ["pxelinux.0", "memtest.0", "grubx64.efi", "grubaa64.efi", "undionly.kpxe", "ipxe.efi", "undionly.kkpxe", "snponly.efi",
-            "netboot.xyz.kpxe", "netboot.xyz.efi", "menu.ipxe"]
+            "netboot.xyz.kpxe", "netboot.xyz.efi", "menu.ipxe", "switch.cfg"]
 
 
 @pytest.fixture(scope="module")
@@ -86,10 +86,10 @@ class Imported:
         server, name = program(answer)
         for _ in range(4):
             url = name if "://" in name else f"tftp://{server}/{name}"
-            if not name or IPXE.search(name):
-                return name
-            if self.node.ip not in url:
+            if name and self.node.ip not in url:
                 return name if "://" in name else f"{name} of {server}"
+            if not name or IPXE.search(name):
+                return re.sub(r"^tftp(@\w+)?/", "", name)
             content = self.lab.asker.run("curl", "-sS", url).stdout
             if content.startswith("file "):
                 return content.split()[1]
@@ -103,6 +103,12 @@ class Imported:
 def look_old(answer):
     server, name = program(answer)
     return name if "://" in name or server in ("", "0.0.0.0", OLD) else f"{name} of {server}"
+
+
+def is_in_options(answers):
+    """Do both replies name the file in option 67 alone, and the same one?"""
+    old, new = (bytes.fromhex(answer["options"].get("67", "")).rstrip(b"\0") for answer in answers)
+    return old == new and not any(answer["file"] for answer in answers)
 
 
 def questions(text):
@@ -129,8 +135,15 @@ def compared(question, old, new, answers, text):
     if any(answers) and (kind == "os" or not all(answers)):  # one that is silent alone may be slow
         answers = [server.ask(question, tries=10, ack=kind == "os") for server in (old, new)]
     found = differences(*answers, said, text, asking.waited_s())
-    if kind == "os" or None in answers:
-        return found  # a system that runs boots no program
+    if None in answers or has_menu(answers[0]):
+        return found
+    if answers[0]["sname"] not in ("", answers[1]["sname"]):
+        found["sname"] = f"{answers[0]['sname']} -> {answers[1]['sname']}"
+    if kind == "os":  # it has no use for an iPXE, which it got as the default file
+        was = look_old(answers[0])
+        if not IPXE.search(was) and not is_in_options(answers) and was != new.look(answers[1]):
+            found["boot"] = f"{was or 'nothing'} -> {new.look(answers[1]) or 'nothing'}"
+        return found
     if kind == "http-x64" and "://" not in program(answers[0])[1]:
         return found  # it got nothing that it could use
     was, now = (boot_end(kind, lambda each: look(answer if each == kind else server.ask(f"{each} {rest}", tries=10)))
@@ -161,6 +174,32 @@ def test_machines_hear_what_they_heard_before(lab, path):
             wrong.setdefault(f"{what}: {how}", []).append(question)
     assert not wrong and not untold, "\n".join([
         *(f"{how}\n    for {', '.join(asked)}" for how, asked in wrong.items()), *untold, new.remarks, new.site])
+
+
+@pytest.mark.parametrize("name, changes", [
+    ("architectures.dhcpd", [("any: grubaa64.efi", "any: memtest.0", ["boots, no PXE", "boots, uefi-arm64", "boots, uboot-arm64"]),
+                             ("10.77.0.250/grub.efi", "10.77.0.251/grub.efi", ["boots, uefi-x64-http"]),
+                             ("[10.77.0.3]", "[10.77.0.4]", ["routers"])]),
+    ("devices.dhcpd", [("next_server: 10.77.0.8", "next_server: 10.77.0.7", ["/phones/boot.cfg from 10.77.0.7"]),
+                       ("server_name: pbx", "server_name: other", ["sname"]),
+                       ("renew: 1m40s", "renew: 2m", ["renew"]),
+                       ("nis-domain: prefix", "nis-domain: other", ["nis-domain"]),
+                       ("10.77.0.120-", "10.77.0.121-", ["10.77.0.121-10.77.0.150"])]),
+    ("lookup.kea", [("ignore: true", "ignore: false", ["answered"]),
+                    ("ipxe: \"http://10.77.0.250/", "ipxe: \"http://10.77.0.251/", ["boots, iPXE on bios"])]),
+])
+def test_compare_shows_what_any_kind_of_client_would_get_differently(lab, name, changes):
+    new = Imported(lab, ROOT / "tests" / "import" / name)
+    new.raw.close()
+    site = lab.dir / "site.yaml"
+    text = site.read_text()
+    for before, after, _ in changes:
+        assert before in text, text
+        text = text.replace(before, after)
+    site.write_text(text)
+    new.node.pxectl("apply", "-f", site, timeout=120)
+    rows = new.compared()
+    assert [part for *_, parts in changes for part in parts if not any(part in row for row in rows)] == [], "\n".join(rows)
 
 
 def test_no_file_is_missing():

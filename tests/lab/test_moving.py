@@ -70,7 +70,7 @@ def test_machines_notice_nothing_of_a_move(lab, tmp_path):
         compared = node.pxectl("import", "dnsmasq", conf, "--compare", check=False)
         assert compared.returncode == 0 and " 0 would be told something else" in compared.stderr, compared
         one = node.pxectl("import", "dnsmasq", conf, "--compare", clients[2].mac).stdout
-        assert "10.77.0.254" in one and "iPXE, then http://10.77.0.250/menu.ipxe" in one, one
+        assert "10.77.0.254" in one and "the cluster's iPXE" in one and "http://10.77.0.250/menu.ipxe" in one, one
         one = node.pxectl("import", "dnsmasq", conf, "--compare", "id:marjorie").stdout  # known by that alone
         assert "10.77.0.31\n" in one and "new:" not in one, one
         node.pxectl("subnet", "set", "net-10.77.0.0", "--gateway", "10.77.0.9")

@@ -336,19 +336,19 @@ static void services_of_pxe_for_tags_are_programs_and_others_a_menu(void **state
 				     "pxe-service=tag:!ipxe,x86PC,a,undionly\n"
 				     "pxe-service=tag:ipxe,x86PC,b,http://10.77.0.9/menu.ipxe\n";
 	static const char both[] = "dhcp-range=10.77.0.100,10.77.0.150,255.255.255.0\n"
-				   "dhcp-boot=lost.0\n"
+				   "dhcp-boot=others.0\n"
 				   "pxe-service=x86PC,Install,pxelinux\n"
 				   "pxe-service=x86PC,Disk,0\n";
 	char *site = site_of(tagged);
 
 	(void)state;
-	assert_non_null(strstr(site, "chain http://10.77.0.9/menu.ipxe"));
+	assert_non_null(strstr(site, "http://10.77.0.9/menu.ipxe"));
 	assert_null(strstr(site, "menu:"));
 	free(site);
 	site = site_of(both);
-	assert_non_null(strstr(site, "boot: pxe-menu"));
+	assert_non_null(strstr(site, "default: boot-others.0\n    bios: pxe-menu\n"));
 	assert_non_null(strstr(site, "bios: pxelinux.0"));
-	assert_non_null(strstr(site, "dnsmasq.conf:2: machines get the menu of pxe-service"));
+	assert_non_null(strstr(site, "any: others.0"));
 	free(site);
 }
 

@@ -95,10 +95,12 @@ static void roms_get_ipxe_and_ipxe_its_script(void **state)
 	old_say_text(old, class_of(old, "bios", begins(old, vendor_class, "PXEClient:Arch:00000")),
 		line, NULL, OLD_BOOT_FILE, "undionly.kpxe");
 	text = end(old);
-	expect(text, "cluster:\n  boot: boot-menu.ipxe\n");
+	expect(text, "    bios: boot-menu.ipxe-2\n    uefi-x64: boot-menu.ipxe-2\n");
 	expect(text, "groups: []\n");
 	expect(text,
-		"- name: boot-menu.ipxe\n    script: \"#!ipxe\\nchain http://10.0.0.1/menu.ipxe\\n\"\n");
+		"- name: boot-menu.ipxe-2\n    script: \"#!ipxe\\nchain http://10.0.0.1/menu.ipxe\\n\"\n");
+	expect(text,
+		"- name: boot-menu.ipxe\n    nbp:\n      ipxe: \"http://10.0.0.1/menu.ipxe\"\n");
 	assert_null(strstr(text, "image"));
 	free(text);
 }
@@ -115,7 +117,8 @@ static void programs_by_architecture_are_one_profile(void **state)
 		OLD_BOOT_FILE, "pxelinux.0");
 	text = end(old);
 	expect(text, "  boot: boot-pxelinux.0\n");
-	expect(text, "    nbp:\n      bios: pxelinux.0\n      uefi-x64: grubx64.efi\n");
+	expect(text,
+		"    nbp:\n      any: pxelinux.0\n      uefi-x64: grubx64.efi\n      uefi-x64-http: pxelinux.0\n");
 	free(text);
 }
 
@@ -206,7 +209,8 @@ static void either_of_two_keys_takes_two_groups(void **state)
 	old_also(old, &either, begins(old, vendor_class, "Emca"));
 	say_ntp(old, class_of(old, "both", either), 1);
 	text = end(old);
-	expect(text, "match:\n      vendor_class: [\"PXEClient*\", \"HTTPClient*\"]\n");
+	expect(text,
+		"match:\n      vendor_class: [\"PXEClient*\", \"HTTPClient*\", \"U-Boot*\"]\n");
 	expect(text, "match:\n      arch: [uefi-x64]\n");
 	expect(text, "match:\n      vendor_class: [\"Acme*\", \"Emca*\"]\n");
 	free(text);

@@ -1,7 +1,9 @@
 /* `import ... --compare`: which machines it asks about, and how it tells of them. */
 #include "ctl/import/import_from.h"
-#include "ctl/site/import_machine.h"
+#include "ctl/site/import_compare.h"
+#include "ctl/site/import_offer.h"
 #include "ctl/site/import_show.h"
+#include "proto/wire/dhcp4.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -39,13 +41,14 @@ static void test_equal_differences_of_many_machines_are_told_once(void **state)
 	for (size_t i = 0; i < HOSTS; i++) {
 		snprintf(names[i], sizeof names[i], "n%03zu", i + 1);
 		snprintf(ips[i], sizeof ips[i], "10.1.%zu.%zu", i / 200, i % 200 + 1);
-		told[3 * i] = (struct import_told){i, names[i], "lease", "12h", "1h", false};
-		told[3 * i + 1] = (struct import_told){i, names[i], "address", ips[i], NULL, true};
-		told[3 * i + 2] =
-			(struct import_told){i, names[i], "routers", "10.1.0.1", "10.1.0.1", false};
+		told[3 * i] = (struct import_told){i, names[i], "lease", "12h", "1h", false, false};
+		told[3 * i + 1] =
+			(struct import_told){i, names[i], "address", ips[i], NULL, true, false};
+		told[3 * i + 2] = (struct import_told){
+			i, names[i], "routers", "10.1.0.1", "10.1.0.1", false, false};
 	}
-	told[3 * HOSTS] =
-		(struct import_told){HOSTS - 1, names[HOSTS - 1], "mtu", NULL, "9000", false};
+	told[3 * HOSTS] = (struct import_told){
+		HOSTS - 1, names[HOSTS - 1], "mtu", NULL, "9000", false, false};
 	char *text = shown(told, 3 * HOSTS + 1, 0, &unnamed);
 	assert_string_equal(text, "for 812 machines: n001, n002, n003 and 809 more\n"
 				  "  lease             old: 12h\n"
@@ -79,7 +82,8 @@ static void test_nothing_is_wider_than_the_terminal_and_nothing_is_lost(void **s
 				  "all/machines/menu.ipxe",
 			  new[] = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 				  "0123456789abcdef0123456789abcdef";
-	const struct import_told told = {0, "n001", "classless-static-routes", old, new, false};
+	const struct import_told told = {
+		0, "n001", "classless-static-routes", old, new, false, false};
 	size_t unnamed;
 	char *text = shown(&told, 1, 80, &unnamed), *wanted = NULL;
 
@@ -108,21 +112,30 @@ static void test_hosts_are_found_by_what_they_are_known_by(void **state)
 		{"52:54:00:00:00:01", "n001", 0}, {"n001", "n001", 0}};
 	const struct import_source source = {"dnsmasq.conf", text, strlen(text)};
 	struct import *im = import_new();
-	struct import_machine machine;
+	struct import_question question;
+	struct dhcp4_message discover;
 
 	(void)state;
 	assert_int_equal(import_dnsmasq(im, &source, 1), 0);
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-		const struct old_scope *host = import_machine_find(old_of(im), cases[i].word);
+		const struct old_scope *host = import_compare_host(old_of(im), cases[i].word);
+		const struct old_client client = {
+			.host = host, .subnet = old_of(im)->first[OLD_SUBNET]};
+		size_t client_id_bytes = 0;
+
 		assert_non_null(host);
-		assert_true(import_machine_of(old_of(im), host, NULL, &machine));
-		assert_string_equal(machine.name, cases[i].name);
-		assert_int_equal(machine.client_id.len, cases[i].client_id_bytes);
-		assert_int_equal(machine.mac.len, 6);
-		assert_int_equal(machine.mac.data[0], cases[i].client_id_bytes > 0 ? 0x0e : 0x52);
+		assert_string_equal(old_client_name(old_of(im), &client), cases[i].name);
+		assert_true(
+			import_offer_question(old_of(im), &client, OLD_NO_ARCH, false, &question));
+		assert_int_equal(dhcp4_decode(question.packet, question.size, &discover), DHCP4_OK);
+		dhcp4_option(&discover, DHCP4_CLIENT_ID, NULL, &client_id_bytes);
+		assert_int_equal(client_id_bytes, cases[i].client_id_bytes);
+		assert_int_equal(discover.header.hlen, 6);
+		assert_int_equal(
+			discover.header.chaddr[0], cases[i].client_id_bytes > 0 ? 0x0e : 0x52);
 	}
-	assert_null(import_machine_find(old_of(im), "52:54:00:00:00:02"));
-	assert_null(import_machine_find(old_of(im), "nobody"));
+	assert_null(import_compare_host(old_of(im), "52:54:00:00:00:02"));
+	assert_null(import_compare_host(old_of(im), "nobody"));
 	import_free(im);
 }
 

@@ -1,0 +1,215 @@
+#include "node/dhcp4/dhcp4_preview.h"
+
+#include "node/dhcp4/dhcp4_boot.h"
+#include "node/dhcp4/dhcp4_pxe.h"
+#include "node/dhcp4/dhcp4_reply.h"
+#include "proto/msg/msg_ip4.h"
+#include "proto/wire/text.h"
+#include "store/model/levels.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define RANGES_MAX 256
+
+struct work {
+	struct dhcp4_view view;
+	struct dhcp4_request request;
+	Pxe__ClientInfo who;
+	const Pxe__Subnet *link;
+	struct model_levels levels;
+	struct boot_decision boot;
+	struct dhcp4_reply reply;
+	uint32_t ip; /* to offer; 0: none */
+	Pxe__DhcpPreview *preview;
+};
+
+static void *allocate(size_t bytes)
+{
+	void *memory = calloc(1, bytes);
+
+	if (memory == NULL)
+		abort();
+	return memory;
+}
+
+static ProtobufCBinaryData copy_bytes(const void *data, size_t size)
+{
+	return (ProtobufCBinaryData){size, memcpy(allocate(size), data, size)};
+}
+
+static char *copy_text(const char *text)
+{
+	return (char *)copy_bytes(text, strlen(text) + 1).data;
+}
+
+/* ---- the address */
+
+/* The requested address if a pool admits the client to it, else the start of the first such pool. */
+static bool visit_pool(void *ctx, const void *object)
+{
+	struct work *work = ctx;
+	const Pxe__Pool *pool = object;
+	Pxe__DhcpPreview *preview = work->preview;
+	uint32_t first = msg_ip4_get(pool->first_ip), last = msg_ip4_get(pool->last_ip);
+	const Pxe__Subnet *subnet = model_subnet_on_link(work->view.model, work->link, first);
+
+	if (subnet == NULL ||
+		(model_pool_for(work->view.model, subnet, &work->who, first) == NULL &&
+			model_pool_for(work->view.model, subnet, &work->who, last) == NULL))
+		return true;
+	if (work->request.wanted_ip >= first && work->request.wanted_ip <= last)
+		work->ip = work->request.wanted_ip;
+	else if (work->ip == 0)
+		work->ip = first;
+	if (preview->ranges == NULL)
+		preview->ranges = allocate(RANGES_MAX * sizeof(Pxe__AddressRange *));
+	Pxe__AddressRange *range = preview->ranges[preview->n_ranges++] = allocate(sizeof *range);
+	pxe__address_range__init(range);
+	range->first_ip = copy_bytes(pool->first_ip.data, pool->first_ip.len);
+	range->last_ip = copy_bytes(pool->last_ip.data, pool->last_ip.len);
+	return preview->n_ranges < RANGES_MAX;
+}
+
+static void choose_address(struct work *work)
+{
+	const Pxe__Subnet *subnets[MODEL_LINK_SUBNETS_MAX];
+	size_t count = model_link_subnets(work->view.model, work->link, subnets);
+
+	for (size_t i = 0; i < count && work->ip == 0; i++)
+		work->ip = model_reserved_ip(work->view.model, subnets[i], &work->who);
+	work->preview->reserved = work->ip != 0;
+	if (work->ip == 0)
+		model_each(work->view.model, PXE__OBJECT_KIND__OBJECT_POOL, visit_pool, work);
+}
+
+/* ---- what is booted */
+
+static char *render_script(const struct work *work)
+{
+	const struct dhcp4_request *request = &work->request;
+	struct boot_client client = {.mac_bytes = request->mac_bytes,
+		.arch = request->arch,
+		.is_pxe = true,
+		.is_ipxe = true,
+		.levels = &work->levels,
+		.now_ms = work->view.now_ms,
+		.ip = work->ip,
+		.subnet_ip = request->link_ip};
+	struct boot_source source;
+	char ip[TEXT_IP4_BYTES], url[48];
+
+	memcpy(client.mac, request->mac, request->mac_bytes);
+	boot_source_of_model(work->view.model, &source);
+	snprintf(url, sizeof url, "http://%s:%u", text_ip4_format(work->view.serve_ip, ip),
+		work->view.http_port);
+	return boot_script(&source, &client, (const char *const[]){url}, 1);
+}
+
+static void describe_boot(struct work *work)
+{
+	const struct boot_decision *boot = &work->boot;
+	Pxe__DhcpPreview *preview = work->preview;
+	const struct model_level *level;
+	const char *profile = model_profile_of_levels(&work->levels, work->request.arch, &level);
+	char image[MODEL_NAME_MAX + 1], digest[65];
+
+	preview->profile = copy_text(profile != NULL ? profile : "");
+	if (!dhcp4_pxe_has_file(boot) || boot->remote)
+		return;
+	if (boot->kind == BOOT_SCRIPT || boot->kind == BOOT_LOCAL) {
+		preview->script = render_script(work);
+	} else if (dhcp4_boot_image_of(boot->file, image, digest)) {
+		const char *scheme = strstr(boot->file, "://");
+		const char *path = scheme != NULL ? strchr(scheme + 3, '/') : boot->file;
+
+		preview->builtin_ipxe = strcmp(image, "ipxe") == 0;
+		preview->path = copy_text(strchr(path + strspn(path, "/"), '/') + 1);
+	}
+}
+
+/* ---- the reply */
+
+static const char *build_offer(struct work *work, bool is_proxy)
+{
+	const struct model *model = work->view.model;
+	struct dhcp4_plan plan = {.view = &work->view,
+		.request = &work->request,
+		.subnet = is_proxy ? work->link : model_subnet_of(model, work->ip),
+		.levels = &work->levels,
+		.boot = &work->boot,
+		.type = DHCP4_OFFER,
+		/* Firmware gets the file of a proxy from port 4011. */
+		.manner = is_proxy ? DHCP4_MANNER_BOOT_SERVER : DHCP4_MANNER_WHOLE,
+		.server_id = work->view.serve_ip,
+		.ip = work->ip};
+
+	model_levels_of(model, plan.subnet, &work->who, work->ip, &work->levels);
+	plan.host = work->levels.host;
+	dhcp4_terms_of(&work->levels, &plan.terms);
+	if (!is_proxy)
+		plan.lease_s = model_lease_time_s(model, plan.subnet, &work->who, work->ip, 0);
+	dhcp4_boot_choose(&work->view, &work->request, &work->levels, work->ip, &work->boot);
+	describe_boot(work);
+	if (is_proxy && !dhcp4_pxe_has_file(&work->boot) && work->boot.kind != BOOT_MENU)
+		return work->boot.why;
+	if (!dhcp4_reply_build(&plan, &work->reply))
+		return "the reply would be too long";
+	work->preview->offer = copy_bytes(work->reply.data, work->reply.size);
+	return work->boot.kind == BOOT_NONE ? work->boot.why : "";
+}
+
+/* Returns the problem, or "". */
+static const char *preview_of(struct work *work, ProtobufCBinaryData discover, uint32_t link_ip)
+{
+	const struct dhcp4_input input = {
+		.packet = discover.data, .packet_bytes = discover.len, .link_ip = link_ip};
+	struct dhcp4_request *request = &work->request;
+
+	if (discover.len == 0 || dhcp4_request_parse(&input, request) != DHCP4_COUNT_NONE ||
+		request->stage != DHCP4_STAGE_DISCOVER)
+		return "the request is not a valid DHCPDISCOVER";
+	work->link = model_subnet_of(work->view.model, link_ip);
+	if (work->link == NULL)
+		return "its subnet is not declared";
+	if (work->link->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_OFF)
+		return "its subnet has dhcp off";
+	if (work->link->identify == PXE__SUBNET_IDENTIFY__SUBNET_IDENTIFY_CLIENT_ID)
+		dhcp4_request_by_client_id(request);
+	dhcp4_request_client_info(request, &work->who);
+	dhcp4_request_attributes(request, &work->who);
+	model_levels_of(work->view.model, work->link, &work->who, 0, &work->levels);
+	if (work->levels.ignore)
+		return "its host or one of its groups is ignored";
+	if (work->link->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_PROXY)
+		return request->is_pxe || request->is_http ? build_offer(work, true)
+							   : "its subnet is in proxy mode";
+	choose_address(work);
+	return work->ip != 0 ? build_offer(work, false) : "no pool admits it";
+}
+
+Pxe__BootExplanation *dhcp4_previews(
+	const struct model *model, const Pxe__Member *self, const Pxe__BootExplainQuery *query)
+{
+	Pxe__BootExplanation *explanation = allocate(sizeof *explanation);
+	struct work *work = allocate(sizeof *work);
+
+	pxe__boot_explanation__init(explanation);
+	explanation->previews = allocate((query->n_discovers + 1) * sizeof(Pxe__DhcpPreview *));
+	work->view = (struct dhcp4_view){.model = model,
+		.now_ms = model_stamp_ms(model),
+		.self = self->id,
+		.serve_ip = msg_ip4_get(self->serve_ip),
+		.http_port = (uint16_t)self->http_port};
+	for (size_t i = 0; i < query->n_discovers; i++) {
+		work->ip = 0;
+		work->preview = explanation->previews[explanation->n_previews++] =
+			allocate(sizeof *work->preview);
+		pxe__dhcp_preview__init(work->preview);
+		work->preview->problem =
+			copy_text(preview_of(work, query->discovers[i], msg_ip4_get(query->ip)));
+	}
+	free(work);
+	return explanation;
+}

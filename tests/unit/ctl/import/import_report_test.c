@@ -1,0 +1,229 @@
+/* What an importer does not carry over is reported; what is harmless is not. */
+#include "ctl/import/import_from.h"
+#include "ctl/old/old_load.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define DNSMASQ                                                                                    \
+	"port=0\ndhcp-range=10.0.0.10,10.0.0.99,255.255.255.0\ndhcp-option=3,10.0.0.1\n"           \
+	"enable-tftp\ntftp-root=/srv/tftp\n"
+#define SUBNET "subnet 10.0.0.0 netmask 255.255.255.0 { range 10.0.0.10 10.0.0.99; "
+#define DHCPD  SUBNET "}\n"
+#define ACME   "class \"acme\" { match if option vendor-class-identifier = \"Acme\"; "
+#define HOST   "host a { hardware ethernet 2:0:0:0:0:1; "
+#define KEA(global, subnet)                                                                        \
+	"{\"Dhcp4\": {" global "\"subnet4\": [{" subnet "\"id\": 1, \"subnet\": \"10.0.0.0/24\", " \
+	"\"pools\": [{\"pool\": \"10.0.0.10-10.0.0.99\"}]}]}}"
+
+typedef int import_run(struct import *im, const struct import_source *sources, size_t count);
+
+struct example {
+	import_run *run;
+	const char *text;
+	const char *report; /* a part of a TODO or "left out"; NULL: there is none */
+	const char *site;   /* a part of the site file; NULL: any */
+	const char *tftp_server;
+};
+
+static bool is_reported(const struct import *im, const char *part)
+{
+	for (size_t i = 0; i < import_remark_count(im); i++) {
+		const struct import_remark *remark = import_remark_at(im, i);
+
+		if (remark->kind != IMPORT_NOTE && strstr(remark->text, part) != NULL)
+			return true;
+	}
+	return false;
+}
+
+static bool holds(const struct example *example)
+{
+	struct import *im = import_new();
+	const struct import_source source = {"x", example->text, strlen(example->text)};
+	char *site = NULL;
+	size_t size;
+	FILE *out = open_memstream(&site, &size);
+
+	import_no_files(im);
+	if (example->tftp_server != NULL)
+		old_load_set_server(im, example->tftp_server);
+	assert_int_equal(example->run(im, &source, 1), 0);
+	assert_int_equal(import_write(im, "test", out), 0);
+	assert_int_equal(fclose(out), 0);
+	bool is_right = (example->report != NULL ? is_reported(im, example->report)
+						 : !is_reported(im, "")) &&
+			(example->site == NULL || strstr(site, example->site) != NULL);
+	if (!is_right) {
+		(void)fprintf(stderr, "%s\nbecame\n%s", example->text, site);
+		import_report(im, stderr);
+	}
+	free(site);
+	import_free(im);
+	return is_right;
+}
+
+static void check(const struct example *examples, size_t count)
+{
+	size_t wrong = 0;
+
+	for (size_t i = 0; i < count; i++)
+		wrong += !holds(&examples[i]);
+	assert_int_equal(wrong, 0);
+}
+
+static void dhcpd_loses_nothing_silently(void **state)
+{
+	static const struct example examples[] = {
+		{import_dhcpd, DHCPD "ddns-update-style none; log-facility local7; allow bootp;",
+			.report = NULL},
+		{import_dhcpd, DHCPD "ddns-update-style interim;", .report = "DNS updates"},
+		{import_dhcpd, DHCPD "local-port 6767;", .report = "local-port"},
+		{import_dhcpd, DHCPD "allow leasequery;", .report = "leasequery"},
+		{import_dhcpd, SUBNET "pool { allow dynamic bootp clients; range 10.0.0.200; } }",
+			.report = "dynamic bootp"},
+		{import_dhcpd, SUBNET "option subnet-mask 255.255.255.0; }", .report = NULL},
+		{import_dhcpd, DHCPD "option subnet-mask 255.255.0.0;", .report = "netmask"},
+		{import_dhcpd, DHCPD "option dhcp-parameter-request-list 1, 3;",
+			.report = "option 55"},
+		{import_dhcpd, DHCPD "option dhcp-renewal-time 60;", .site = "renew: 1m\n"},
+		{import_dhcpd, DHCPD ACME "option dhcp-renewal-time 60; }",
+			.report = "timer of 60 s"},
+		{import_dhcpd, SUBNET "max-lease-time 600; }", .site = "    lease: 10m\n"},
+		{import_dhcpd, DHCPD ACME "max-lease-time 600; }", .report = "no longer lease"},
+		{import_dhcpd, DHCPD HOST "allow booting; } deny booting;",
+			.report = "got a reply in spite of this"},
+		{import_dhcpd,
+			"deny unknown-clients;" SUBNET "allow unknown-clients; }"
+			"subnet 10.0.1.0 netmask 255.255.255.0 { range 10.0.1.10; }",
+			.site = "known: false\n      subnet: [net-10.0.1.0]\n    ignore: true"},
+		{import_dhcpd, DHCPD "if packet(24, 1) = 1 { filename \"http://a/b\"; }",
+			.report = "packet(24, 1)"},
+		{import_dhcpd, DHCPD "filename \"http://a/b\"; option bootfile-name \"c\";",
+			.report = "option 67"},
+		{import_dhcpd, DHCPD "option space s; option s.a code 1 = text; option s.a \"a\";",
+			.report = "did not send"},
+		{import_dhcpd,
+			DHCPD "option space s; option s.a code 209 = text; option s.a \"a\";"
+			      "site-option-space \"s\";",
+			.site = "pxelinux-config-file: a\n"},
+		{import_dhcpd,
+			DHCPD "option space s; option all code 175 = encapsulate s;"
+			      "option s.a code 1 = text; option s.b code 2 = text;"
+			      "option s.a \"a\";" HOST "option s.b \"b\"; }",
+			.report = "sub-options of option 175"},
+		{import_dhcpd,
+			DHCPD "host a { host-identifier option uuid-guid "
+			      "0:0:1:2:3:4:5:6:7:8:9:a:b:c:d:e:f; }",
+			.site = "03020100-0504-0706-0809-0a0b0c0d0e0f"},
+	};
+
+	(void)state;
+	check(examples, sizeof examples / sizeof examples[0]);
+}
+
+static void dnsmasq_loses_nothing_silently(void **state)
+{
+	static const struct example examples[] = {
+		{import_dnsmasq, DNSMASQ "log-dhcp\nbind-interfaces\nno-resolv\n", .report = NULL},
+		{import_dnsmasq, DNSMASQ "port=53\ndhcp-option=6\naddress=/a/10.0.0.2\n",
+			.report = "not a name server"},
+		{import_dnsmasq, DNSMASQ "bridge-interface=br0,tap0\n",
+			.report = "bridge-interface"},
+		{import_dnsmasq, DNSMASQ "dhcp-generate-names\n", .report = "dhcp-generate-names"},
+		{import_dnsmasq, DNSMASQ "dhcp-vendorclass=set:a,A\ndhcp-option=tag:a,3\n",
+			.report = "did not get this"},
+		{import_dnsmasq, DNSMASQ "domain=a.example,10.0.0.10,10.0.0.20\n",
+			.report = "some addresses"},
+		{import_dnsmasq, DNSMASQ "dhcp-range=tag:a,10.1.0.0,proxy,255.255.255.0\n",
+			.report = "tag 'a'"},
+		{import_dnsmasq, DNSMASQ "pxe-service=0,\"Raspberry Pi Boot\"\n",
+			.report = "Raspberry Pi"},
+		{import_dnsmasq, DNSMASQ "pxe-service=x86PC,a,a\npxe-service=x86PC,b,b\n",
+			.site = "timeout: 255\n"},
+		{import_dnsmasq, DNSMASQ "dhcp-boot=a.efi\npxe-service=x86-64_EFI,b,b.efi\n",
+			.report = "which of the two"},
+	};
+
+	(void)state;
+	check(examples, sizeof examples / sizeof examples[0]);
+}
+
+static void kea_loses_nothing_silently(void **state)
+{
+	static const struct example examples[] = {
+		{import_kea,
+			KEA("\"lease-database\": {\"type\": \"memfile\"}, \"match-client-id\": false, "
+			    "\"dhcp-ddns\": {\"enable-updates\": false},",
+				"\"user-context\": {\"a\": 1},"),
+			.report = NULL},
+		{import_kea, "{\"Dhcp4\": {}, \"Dhcp6\": {\"valid-lifetime\": 1}}",
+			.report = "Dhcp6"},
+		{import_kea, KEA("", "\"loggers\": [1],"), .report = "loggers"},
+		{import_kea, KEA("\"compatibility\": {\"exclude-first-last-24\": true},", ""),
+			.report = "exclude-first-last-24"},
+		{import_kea, KEA("\"lease-database\": {\"type\": \"mysql\"},", ""),
+			.report = "lease-dump"},
+		{import_kea, KEA("\"hosts-database\": {\"type\": \"mysql\"},", ""),
+			.report = "hosts-database"},
+		{import_kea, KEA("\"dhcp-ddns\": {\"enable-updates\": true},", ""),
+			.report = "DNS updates"},
+		{import_kea,
+			KEA("\"hooks-libraries\": [{\"library\": \"libdhcp_run_script.so\"}],", ""),
+			.report = "run_script"},
+		{import_kea, KEA("", "\"match-client-id\": true,"),
+			.report = "identify: client-id"},
+		{import_kea,
+			KEA("\"match-client-id\": false,",
+				"\"reservations\": [{\"client-id\": \"01:02\"}],"),
+			.report = "did not use this reservation"},
+		{import_kea,
+			KEA("\"calculate-tee-times\": true, \"t1-percent\": 0.1, \"client-classes\": "
+			    "[{\"name\": \"a\", \"test\": \"option[60].hex == 'A'\", "
+			    "\"valid-lifetime\": 1000}],",
+				""),
+			.report = "timer of 100 s", .site = "renew: 12m\n"},
+	};
+
+	(void)state;
+	check(examples, sizeof examples / sizeof examples[0]);
+}
+
+static void one_tftp_server_is_replaced_and_others_are_kept(void **state)
+{
+	static const char boot[] = DNSMASQ "dhcp-boot=a.0,,10.0.0.5\n";
+	static const char kept[] = "next_server: 10.0.0.5\n    nbp:\n      any: a.0\n";
+	static const char moved[] = "image: tftp\n    nbp:\n      any: a.0\n";
+	static const struct example examples[] = {
+		{import_dnsmasq, boot, .report = "10.0.0.5 is replaced", .site = moved},
+		{import_dnsmasq, boot, .site = moved, .tftp_server = "10.0.0.5"},
+		{import_dnsmasq, boot, .report = "no next-server 10.0.0.4", .site = moved,
+			.tftp_server = "10.0.0.4,10.0.0.5"},
+		{import_dnsmasq, boot, .site = kept, .tftp_server = "none"},
+		{import_dnsmasq, DNSMASQ "dhcp-boot=a.0,,10.0.0.5\nlisten-address=10.0.0.1\n",
+			.site = kept},
+		{import_dhcpd, DHCPD "next-server tftp.example; filename \"a.0\";",
+			.report = "tftp.example is a name", .tftp_server = "none"},
+	};
+
+	(void)state;
+	check(examples, sizeof examples / sizeof examples[0]);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(dhcpd_loses_nothing_silently),
+		cmocka_unit_test(dnsmasq_loses_nothing_silently),
+		cmocka_unit_test(kea_loses_nothing_silently),
+		cmocka_unit_test(one_tftp_server_is_replaced_and_others_are_kept),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
