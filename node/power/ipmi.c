@@ -163,7 +163,8 @@ static void on_status(struct ipmi *ipmi, const char *text)
 }
 
 /* A controller that has acknowledged the flags need not be able to return them. OpenIPMI's
- * simulator returns the device, but 0 for the first byte. */
+ * simulator returns the device, but 0 for the first byte; so does a controller that has kept the
+ * expired flags of an earlier legacy boot. */
 static void on_boot_check(struct ipmi *ipmi, const char *text)
 {
 	const char *label = strstr(text, FLAGS_LABEL);
@@ -183,7 +184,10 @@ static void on_boot_check(struct ipmi *ipmi, const char *text)
 			digits);
 		ipmi->step = IPMI_OVER;
 		return;
-	} else if ((flags & FLAG_VALID) != 0 && ((flags & FLAG_EFI) != 0) != is_uefi(ipmi)) {
+	} else if ((flags & FLAG_VALID) == 0) {
+		power_outcome_note(&ipmi->outcome,
+			"its controller accepted the boot device, but does not report it as valid");
+	} else if (((flags & FLAG_EFI) != 0) != is_uefi(ipmi)) {
 		power_outcome_note(&ipmi->outcome, "its controller ignored the boot mode");
 	}
 	if (ipmi->goal.mode == POWER_BOOT_UNKNOWN)
@@ -262,12 +266,14 @@ static void conclude(struct ipmi *ipmi)
 {
 	struct power_outcome *outcome = &ipmi->outcome;
 
-	if (outcome->error[0] == '\0' || outcome->is_unsure)
+	if (outcome->error[0] == '\0')
 		return;
-	if (outcome->changed)
+	if (outcome->changed && !outcome->is_unsure)
 		power_outcome_add(outcome, "the machine was switched off, and not on again");
-	if (ipmi->is_boot_set)
+	if (ipmi->is_boot_set && !outcome->is_unsure)
 		power_outcome_add(outcome, "its next boot remains set to the network");
+	else if (ipmi->is_boot_set)
+		power_outcome_add(outcome, "its next boot may be set to the network");
 }
 
 bool ipmi_next(struct ipmi *ipmi, int exit_code, const char *text)

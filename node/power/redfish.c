@@ -238,6 +238,7 @@ bool redfish_next(struct redfish *redfish, const struct redfish_answer *answer,
 bool redfish_stop(struct redfish *redfish, struct redfish_request *ret_request)
 {
 	assert(redfish->step < REDFISH_LOGOUT);
+	redfish->boot.is_open |= redfish->step == REDFISH_TASK && redfish->task.of == REDFISH_BOOT;
 	if (redfish->step == REDFISH_RESET_CHECK)
 		redfish_reset_give_up(redfish);
 	else

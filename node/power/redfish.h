@@ -5,10 +5,10 @@
  *                       set the boot override, read it back   (redfish_boot.c)
  *                       reset, read the power state back      (redfish_reset.c)
  *
- * Either change may become a task, which is followed to its end (redfish_task.c). A success is what
- * was read back, not what the controller acknowledged. A restart is sent once; when its result
- * cannot be established, the outcome is unsure. Controllers have few sessions, so the job logs out
- * whatever has gone wrong.
+ * Either change may become a task, which is followed (redfish_task.c). A success is what was read
+ * back, not what the controller acknowledged. A restart is sent once; when its result cannot be
+ * established, the outcome is unsure. Controllers have few sessions, so the job logs out whatever
+ * has gone wrong.
  *
  * Pure: redfish_next() takes a response and returns the next request.
  */
@@ -75,6 +75,9 @@ struct redfish_boot {
 	bool needs_off;  /* it was refused during the power-on self-test */
 	bool is_doubted; /* the response to the last PATCH reported a problem */
 	bool is_set;     /* and read back */
+	bool is_open;    /* a PATCH may be in effect, and its result was not read yet */
+	bool was_shown;  /* the network was read back as the target, in whatever mode */
+	bool is_queued;  /* its task waits for the restart */
 	bool is_legacy, is_continuous;
 	char problem[2][REDFISH_TEXT_BYTES]; /* of the system, and of its settings object */
 };
@@ -97,7 +100,8 @@ struct redfish_task {
 	enum redfish_step of; /* BOOT or RESET */
 	/* The task monitor is read first, then the Task resource; "": none, or finished with. */
 	char monitor[REDFISH_PATH_BYTES], resource[REDFISH_PATH_BYTES];
-	bool has_ended; /* according to the monitor */
+	bool has_ended;     /* according to the monitor */
+	unsigned queued_ms; /* for which it has not started */
 };
 
 struct redfish {

@@ -51,14 +51,22 @@ static const char *mode_to_send(const struct redfish *redfish)
 }
 
 /* NULL if the resource shows the override, else what it shows instead. */
-static const char *mismatch(const struct redfish *redfish, const struct redfish_reply *reply)
+static const char *target_mismatch(const struct redfish_reply *reply)
 {
-	const char *mode = property(reply, "BootSourceOverrideMode");
-
 	if (strcmp(property(reply, "BootSourceOverrideTarget"), "Pxe") != 0)
 		return "BootSourceOverrideTarget is not Pxe";
 	if (strcmp(property(reply, "BootSourceOverrideEnabled"), "Disabled") == 0)
 		return "BootSourceOverrideEnabled is Disabled";
+	return NULL;
+}
+
+/* The same, including a mode that the operator gave. */
+static const char *mismatch(const struct redfish *redfish, const struct redfish_reply *reply)
+{
+	const char *mode = property(reply, "BootSourceOverrideMode");
+
+	if (target_mismatch(reply) != NULL)
+		return target_mismatch(reply);
 	if (redfish->goal.is_mode_given &&
 		strcmp(mode, redfish->goal.mode == POWER_BOOT_BIOS ? "Legacy" : "UEFI") != 0)
 		return "BootSourceOverrideMode is not the requested one";
@@ -77,7 +85,7 @@ void redfish_boot_on_system(struct redfish *redfish, const struct redfish_reply 
 	snprintf(boot->mode, sizeof boot->mode, "%s", strlen(mode) < sizeof boot->mode ? mode : "");
 	/* Switching off can clear an override that was set before. */
 	if (!boot->uses_settings && mismatch(redfish, reply) != NULL)
-		boot->is_set = false;
+		boot->is_set = boot->was_shown = false;
 }
 
 /* ---- the request */
@@ -175,6 +183,7 @@ void redfish_boot_on_patch(struct redfish *redfish, const struct redfish_reply *
 
 	boot->checks = 0;
 	boot->is_doubted = reply->verdict != REDFISH_ACCEPTED;
+	boot->is_open |= reply->verdict != REDFISH_REFUSED;
 	memcpy(boot->problem[boot->uses_settings], reply->problem, sizeof reply->problem);
 	if (redfish_reply_needs_etag(reply) && boot->etag_form < ETAG_ANY) {
 		snprintf(boot->refused_etag, sizeof boot->refused_etag, "%.*s",
@@ -204,6 +213,10 @@ void redfish_boot_on_check(struct redfish *redfish, const struct redfish_reply *
 	const char *shown = reply->status == 200 ? mismatch(redfish, reply) : reply->problem;
 	unsigned checks = boot->is_doubted ? 1u + boot->uses_settings : BOOT_CHECKS;
 
+	if (reply->status == 200) {
+		boot->is_open = false;
+		boot->was_shown |= target_mismatch(reply) == NULL;
+	}
 	if (shown == NULL) {
 		boot->is_set = true;
 		boot->is_legacy = strcmp(property(reply, "BootSourceOverrideMode"), "Legacy") == 0;
@@ -224,9 +237,14 @@ void redfish_boot_report(struct redfish *redfish)
 {
 	const struct redfish_boot *boot = &redfish->boot;
 	struct power_outcome *outcome = &redfish->outcome;
+	bool has_failed = outcome->error[0] != '\0';
 
-	if (boot->is_set && outcome->error[0] != '\0' && !outcome->is_unsure)
+	if (has_failed && boot->was_shown && !outcome->is_unsure)
 		power_outcome_add(outcome, "its next boot remains set to the network");
+	else if (has_failed && (boot->was_shown || boot->is_open || boot->is_queued))
+		power_outcome_add(outcome, "its next boot may be set to the network");
+	if (boot->is_queued)
+		power_outcome_note(outcome, "its task for the boot device had not started yet");
 	if (boot->is_legacy && redfish->goal.mode != POWER_BOOT_BIOS)
 		power_outcome_note(outcome,
 			"its controller is set to a legacy BIOS boot; for UEFI, "

@@ -2,11 +2,16 @@
  *
  * The task monitor returns 202 while the operation runs, and then the operation's own response.
  * OpenBMC's monitor returns 204 however the task has ended, so the Task resource is read as well.
+ *
+ * The exception is a task for the boot override that does not start: settings that apply on reset
+ * (iDRAC) stay queued until the restart, so the override is read back without waiting further.
  */
 #include "node/power/redfish_impl.h"
 
 #include <stdio.h>
 #include <string.h>
+
+#define QUEUED_MAX_MS 10000
 
 static const char *state_of(const struct redfish_reply *reply)
 {
@@ -28,6 +33,14 @@ static bool is_running(const struct redfish_reply *reply)
 	const char *state = state_of(reply);
 
 	return state[0] != '\0' ? strcmp(state, "Completed") != 0 : reply->status == 202;
+}
+
+static bool is_queued(const struct redfish_reply *reply)
+{
+	const char *state = state_of(reply);
+
+	return strcmp(state, "New") == 0 || strcmp(state, "Pending") == 0 ||
+	       strcmp(state, "Starting") == 0;
 }
 
 /* The status becomes 0, so that no caller takes the failure for a refusal that can be retried. */
@@ -90,10 +103,16 @@ bool redfish_task_on_poll(struct redfish *redfish, struct redfish_reply *reply)
 	struct redfish_task *task = &redfish->task;
 	bool is_monitor = task->monitor[0] != '\0', is_lost = is_unreadable(reply, is_monitor);
 
+	if (task->resource[0] == '\0' && state_of(reply)[0] != '\0')
+		(void)redfish_reply_link(reply->body, NULL, task->resource);
 	if (!is_lost && (reply->status >= 400 || has_failed(reply))) {
 		set_failed(reply);
+	} else if (task->of == REDFISH_BOOT && is_queued(reply) &&
+		   task->queued_ms >= QUEUED_MAX_MS) {
+		redfish->boot.is_queued = true;
 	} else if (!is_lost && is_running(reply)) {
 		redfish->delay_ms = redfish_reply_delay_ms(reply, POWER_POLL_MS);
+		task->queued_ms = is_queued(reply) ? task->queued_ms + redfish->delay_ms : 0;
 		return false;
 	} else if (is_monitor && task->resource[0] != '\0' &&
 		   (is_lost || (state_of(reply)[0] == '\0' && reply->message[0] == '\0'))) {

@@ -172,7 +172,8 @@ def test_ipmi_with_an_operator_and_a_given_boot_mode(lab):
     login(node, "n02", user="oper")
     refused(power(node, "on", "n02", "--boot-mode", "bios", check=False), "needs --pxe")
     refused(power(node, "on", "n02", "--pxe", "--boot-mode", "efi", check=False), "uefi or bios")
-    assert power(node, "on", "n02", "--pxe", "--boot-mode", "bios").stderr == ""
+    notes = power(node, "on", "n02", "--pxe", "--boot-mode", "bios").stderr
+    assert notes == "n02: its controller accepted the boot device, but does not report it as valid\n"  # ipmi_sim keeps only the device
     assert (controller.has("power"), controller.has("boot")) == ("1", "pxe")
     assert "not restarted" in power(node, "on", "n02", "--pxe").stderr
     login(node, "n02")

@@ -58,6 +58,7 @@ static void the_boot_device_and_the_power_are_read_back(void **state)
 		{POWER_BOOT_UEFI, NULL, "Boot parameter data: a004000000", ""},
 		{POWER_BOOT_UNKNOWN, NULL, "Boot parameter data: a004000000", "--boot-mode bios"},
 		{POWER_BOOT_UEFI, NULL, "Boot parameter data: 8004000000", "ignored the boot mode"},
+		{POWER_BOOT_UEFI, NULL, "Boot parameter data: 0004000000", "report it as valid"},
 		{POWER_BOOT_UEFI, NULL, "Get Chassis Boot Parameter 5 failed",
 			"does not report it"}};
 
@@ -110,6 +111,12 @@ static void power_that_does_not_follow_is_no_success(void **state)
 	ipmi_stop(&ipmi);
 	assert_true(ipmi.outcome.is_unsure && !ipmi.outcome.changed);
 	assert_non_null(strstr(ipmi.outcome.error, "its power state is on"));
+	ipmi = begin_boot(POWER_BOOT_UEFI);
+	assert_true(ipmi_next(&ipmi, 0, SET));
+	assert_true(ipmi_next(&ipmi, 0, "Boot parameter data: a004000000"));
+	assert_true(ipmi_next(&ipmi, 0, "Chassis Power Control: Up/On\n"));
+	ipmi_stop(&ipmi);
+	assert_non_null(strstr(ipmi.outcome.error, "its next boot may be set to the network"));
 }
 
 static void the_suite_and_the_level_are_changed_on_demand(void **state)

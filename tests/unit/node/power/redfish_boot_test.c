@@ -114,7 +114,49 @@ static void a_mode_that_the_operator_gave_must_read_back(void **state)
 	step(&s, PATCH, 204, "");
 	for (unsigned i = 0; i < 3; i++)
 		step(&s, "GET /s/1", 200, OVERRIDE "," MODE("UEFI") "}}");
-	end(&s, FAILED, "BootSourceOverrideMode is not the requested one");
+	end(&s, FAILED, "Mode is not the requested one; its next boot remains set to the network");
+}
+
+static void an_override_that_may_remain_is_reported(void **state)
+{
+	struct script s;
+
+	(void)state;
+	start(&s, cycle, SYSTEM("On"));
+	step(&s, PATCH, 204, "");
+	for (unsigned i = 0; i < 3; i++)
+		step(&s, "GET /s/1", 403, "");
+	end(&s, FAILED, "its next boot may be set to the network");
+	start(&s, cycle, SYSTEM("On"));
+	step(&s, PATCH, 204, "");
+	step(&s, "GET /s/1", 200, IS_SET);
+	step(&s, RESET("PowerCycle"), 500, "");
+	end(&s, UNSURE, "its next boot may be set to the network");
+}
+
+static void poll_task(struct script *s, unsigned count, const char *task)
+{
+	start(s, cycle, SYSTEM("On"));
+	step_to(s, PATCH, 202, "", "/task");
+	for (unsigned i = 0; i < count; i++)
+		step(s, "GET /task", 200, task);
+}
+
+static void only_a_task_that_waits_for_the_restart_is_left(void **state)
+{
+	struct script s;
+
+	(void)state;
+	poll_task(&s, 11, "{'TaskState':'Pending'}");
+	step(&s, "GET /s/1", 200, IS_SET);
+	restarts(&s, "had not started yet");
+	poll_task(&s, 11, "{'TaskState':'Pending'}");
+	for (unsigned i = 0; i < 3; i++)
+		step(&s, "GET /s/1", 200, SYSTEM("On"));
+	end(&s, FAILED, "is not Pxe; its next boot may be set to the network");
+	poll_task(&s, 40, "{'TaskState':'Running'}");
+	s.goes_on = redfish_stop(&s.redfish, &s.request);
+	end(&s, FAILED, "not ended in time; its next boot may be set to the network");
 }
 
 static void what_remains_set_is_reported(void **state)
@@ -147,6 +189,8 @@ int main(void)
 		cmocka_unit_test(each_form_of_the_etag_is_tried),
 		cmocka_unit_test(a_machine_in_its_self_test_is_switched_off_first),
 		cmocka_unit_test(a_mode_that_the_operator_gave_must_read_back),
+		cmocka_unit_test(an_override_that_may_remain_is_reported),
+		cmocka_unit_test(only_a_task_that_waits_for_the_restart_is_left),
 		cmocka_unit_test(what_remains_set_is_reported),
 	};
 

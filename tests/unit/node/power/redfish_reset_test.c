@@ -170,6 +170,19 @@ static void a_task_is_followed_to_its_end(void **state)
 	end(&s, FAILED, "its task failed: Aborted");
 }
 
+static void a_task_that_only_its_monitor_names_is_read(void **state)
+{
+	struct script s;
+
+	(void)state;
+	start(&s, cycle, SYSTEM("On"));
+	step_to(&s, RESET("PowerCycle"), 202, "", "/monitor");
+	step(&s, "GET /monitor", 202, RUNNING);
+	step(&s, "GET /monitor", 204, "");
+	step(&s, "GET /task", 200, "{'TaskState':'Killed'}");
+	end(&s, FAILED, "its task failed: Killed");
+}
+
 static void a_task_without_a_result_is_unsure(void **state)
 {
 	struct script s;
@@ -195,6 +208,7 @@ int main(void)
 		cmocka_unit_test(after_a_conflict_the_state_is_read_again),
 		cmocka_unit_test(a_missing_or_refused_restart_becomes_off_and_on),
 		cmocka_unit_test(a_task_is_followed_to_its_end),
+		cmocka_unit_test(a_task_that_only_its_monitor_names_is_read),
 		cmocka_unit_test(a_task_without_a_result_is_unsure),
 	};
 
