@@ -124,7 +124,7 @@ void import_offer_options(const struct import_pair *pair)
 							: (uint8_t)option->code] = true;
 	}
 	msg_ip4_put(text_ip4_mask(pair->question->client->subnet->prefix), mask);
-	for (uint8_t code = 1; code < DHCP4_END; code++) {
+	for (unsigned code = 1; code < DHCP4_END; code++) {
 		const struct import_option option = {.code = code};
 		struct dhcp4_bytes old = {NULL, 0}, new = sent(pair->offer, &option);
 
@@ -133,7 +133,7 @@ void import_offer_options(const struct import_pair *pair)
 		if (code == DHCP4_HOST_NAME && hostname != NULL)
 			old = (struct dhcp4_bytes){(const uint8_t *)hostname, strlen(hostname)};
 		if (!is_done[code] && (old.data != NULL || new.data != NULL) &&
-			!is_servers_own(pair, code))
+			!is_servers_own(pair, (uint8_t)code))
 			compare(pair, option, old, new);
 	}
 }
