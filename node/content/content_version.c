@@ -138,6 +138,36 @@ int content_version_of_digest(struct content_source *source, const uint8_t *dige
 	return visit.found ? 0 : -ENOENT;
 }
 
+struct image_visit {
+	bool (*visit)(void *ctx, const char *name);
+	void *ctx;
+};
+
+static bool visit_image(
+	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes)
+{
+	const struct image_visit *visit = ctx;
+	Pxe__Image *image = pxe__image__unpack(NULL, value_bytes, value);
+	bool goes_on;
+
+	(void)key;
+	(void)key_bytes;
+	if (image == NULL)
+		return true;
+	goes_on = image->current_digest.len != 32 || visit->visit(visit->ctx, image->name);
+	pxe__image__free_unpacked(image, NULL);
+	return goes_on;
+}
+
+void content_version_each_image(
+	struct content_source *source, bool (*visit)(void *ctx, const char *name), void *ctx)
+{
+	const uint8_t kind = RECORD_IMAGE;
+	struct image_visit each = {visit, ctx};
+
+	(void)kv_state_each_prefix(source->config.kv, &kind, 1, visit_image, &each);
+}
+
 /* Into the version's own files. 0, or as content_fetch_list(). */
 static int fill_files(struct content_source *source, Pxe__ImageVersion *version)
 {

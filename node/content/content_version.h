@@ -21,6 +21,9 @@ int content_version_find(struct content_source *source, const char *path,
 /* The published version whose digest begins so; 0 or -ENOENT. */
 int content_version_of_digest(struct content_source *source, const uint8_t *digest,
 	size_t digest_bytes, struct content_version *ret_version);
+/* Calls `visit` with the name of each image that has a current version, until it returns false. */
+void content_version_each_image(
+	struct content_source *source, bool (*visit)(void *ctx, const char *name), void *ctx);
 /* Its record with all of its files, to be freed by pxe__image_version__free_unpacked(); NULL: it is
  * gone, or the list of its files is not here yet, and comes now. */
 Pxe__ImageVersion *content_version_load(

@@ -57,6 +57,9 @@ struct nfs_source {
 	const struct nfs_tree *(*of_path)(
 		void *ctx, const char *path, char ret_folder[NFS_PATH_MAX], bool *ret_is_coming);
 	void (*release)(void *ctx, const struct nfs_tree *tree);
+	/* Calls `visit` with the name of each image that can be mounted, until it returns false. */
+	void (*each_image)(
+		void *ctx, bool (*visit)(void *visit_ctx, const char *name), void *visit_ctx);
 };
 
 struct nfs_answer {

@@ -190,8 +190,8 @@ static enum nfs_status file_system_use(struct nfs_work *work)
 
 static enum nfs_status file_system_info(struct nfs_work *work)
 {
-	const uint32_t sizes[] = {
-		NFS_READ_MAX, NFS_READ_MAX, 4096, 4096, 4096, 4096, NFS_FOLDER_MAX};
+	const uint32_t sizes[] = {NFS_READ_MAX, NFS_READ_MAX, 4096, NFS_WRITE_MAX, NFS_WRITE_MAX,
+		4096, NFS_FOLDER_MAX};
 	put_own(work);
 	for (unsigned i = 0; i < sizeof sizes / sizeof sizes[0]; i++)
 		cursor_put_u32(work->out, sizes[i]);

@@ -2,9 +2,10 @@
 #include "node/nfs/nfs_answer_impl.h"
 
 #include <netinet/in.h>
+#include <stdio.h>
 #include <string.h>
 
-enum { MOUNT_MNT = 1, MOUNT_DUMP, MOUNT_UMNT, MOUNT_UMNTALL };
+enum { MOUNT_MNT = 1, MOUNT_DUMP, MOUNT_UMNT, MOUNT_UMNTALL, MOUNT_EXPORT };
 
 #define AUTH_NONE 0u
 #define AUTH_SYS  1u
@@ -46,6 +47,20 @@ static enum nfs_status find(struct nfs_work *work)
 	return work->tree->nodes[work->node].is_folder ? NFS_OK : NFS_NOTDIR;
 }
 
+/* An exportnode (RFC 1813 §5.2.5). False: the answer is full, and the other images are left out. */
+static bool put_export(void *ctx, const char *image)
+{
+	struct cursor_writer *out = ctx;
+	char path[NFS_PATH_MAX];
+	snprintf(path, sizeof path, "/%s", image);
+	if (out->size + strlen(path) > NFS_FOLDER_MAX)
+		return false;
+	cursor_put_u32(out, 1);
+	nfs_rpc_put_opaque(out, path, (uint32_t)strlen(path));
+	cursor_put_u32(out, 0); /* no groups: any client may mount it */
+	return true;
+}
+
 /* Who has mounted what is not kept: nothing is to be taken back. */
 bool nfs_mount_answer(struct nfs_work *work)
 {
@@ -62,6 +77,10 @@ bool nfs_mount_answer(struct nfs_work *work)
 		}
 		return true;
 	case MOUNT_DUMP: cursor_put_u32(out, 0); return true;
+	case MOUNT_EXPORT:
+		work->source->each_image(work->source->ctx, put_export, out);
+		cursor_put_u32(out, 0);
+		return true;
 	case MOUNT_UMNT:
 	case MOUNT_UMNTALL: return true;
 	default: return false;

@@ -12,8 +12,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* With the marks of its fragments. Only what writes would be longer (wtmax is 4096). */
-#define NFS_CALL_MAX 8192u
+/* wtmax. Nothing can be written, but libnfs refuses to mount a server that announces less. */
+#define NFS_WRITE_MAX 8192u
+/* With the marks of its fragments. The longest WRITE fits, so that it gets NFS3ERR_ROFS. */
+#define NFS_CALL_MAX (NFS_WRITE_MAX + 1024u)
 /* Of the answer to a call that is carried out, up to and with its accept_stat. */
 #define NFS_RPC_HEAD_BYTES 24u
 

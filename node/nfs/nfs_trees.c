@@ -202,8 +202,16 @@ static void release(void *ctx, const struct nfs_tree *tree)
 	pthread_mutex_unlock(&trees->lock);
 }
 
+static void each_image(void *ctx, bool (*visit)(void *visit_ctx, const char *name), void *visit_ctx)
+{
+	content_version_each_image(((struct nfs_trees *)ctx)->content, visit, visit_ctx);
+}
+
 void nfs_trees_source(struct nfs_trees *trees, struct nfs_source *ret_source)
 {
-	*ret_source = (struct nfs_source){
-		.ctx = trees, .of_id = of_id, .of_path = of_path, .release = release};
+	*ret_source = (struct nfs_source){.ctx = trees,
+		.of_id = of_id,
+		.of_path = of_path,
+		.release = release,
+		.each_image = each_image};
 }

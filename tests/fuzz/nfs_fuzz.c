@@ -55,6 +55,13 @@ static const struct nfs_tree *of_path(
 	return *ret_is_coming ? NULL : of_id(ctx, tree->id, ret_is_coming);
 }
 
+static void each_image(void *ctx, bool (*visit)(void *visit_ctx, const char *name), void *visit_ctx)
+{
+	(void)ctx;
+	while (visit(visit_ctx, "an-image"))
+		;
+}
+
 static void release(void *ctx, const struct nfs_tree *released)
 {
 	check(released == tree);
@@ -65,7 +72,7 @@ static void answer(const uint8_t *call, size_t bytes)
 {
 	static struct nfs_answer answer;
 	int users = 0;
-	const struct nfs_source source = {&users, of_id, of_path, release};
+	const struct nfs_source source = {&users, of_id, of_path, release, each_image};
 	int result = nfs_answer(&source, call, bytes, &answer);
 	check(users == 0);
 	if (result != 0)

@@ -332,3 +332,14 @@ def test_the_metrics_tell_what_is_read(site, reader):
         return values if values.get("bytes_total", 0) > 5 << 20 and values["connections_active"] > 0 else None
     values = wait_for("the metrics to tell it", metrics)
     assert values["requests_total"] > 100 and values["errors_total"] == 0
+
+
+def test_libnfs_mounts_lists_and_reads_and_cannot_write(site, machine):
+    url = f"nfs://{FIRST}/root"
+    listed = machine.run("nfs-ls", "-R", url).stdout
+    assert sorted(line.split()[-1] for line in listed.splitlines()) == ["live", "live/root", "vmlinuz"], listed
+    machine.run("nfs-cp", f"{url}/live/root", machine.dir / "copy")
+    assert (machine.dir / "copy").read_bytes() == site.copy.read_bytes()
+    assert machine.run("nfs-ls", "-D", f"nfs://{FIRST}").stdout.split() == [url]
+    written = machine.run("nfs-cp", site.copy, f"{url}/new", check=False)
+    assert written.returncode != 0 and "NFS3ERR_ROFS" in written.stderr, written

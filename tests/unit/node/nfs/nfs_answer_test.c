@@ -18,7 +18,7 @@ enum { TOP, INITRD, LIVE, VMLINUZ, LIVE_A, LIVE_B };
 
 struct site {
 	struct nfs_tree *tree;
-	unsigned users;
+	unsigned users, images;
 	struct nfs_answer answer;
 	struct nfs_kit_call call;
 	struct cursor_reader in; /* of the answer's results */
@@ -44,6 +44,13 @@ static const struct nfs_tree *of_path(
 	bool found = strncmp(path, "/img", 4) == 0;
 	snprintf(ret_folder, NFS_PATH_MAX, "%s", found && path[4] == '/' ? path + 5 : "");
 	return take(ctx, found);
+}
+
+static void each_image(void *ctx, bool (*visit)(void *visit_ctx, const char *name), void *visit_ctx)
+{
+	const struct site *s = ctx;
+	for (unsigned i = 0; i < s->images && visit(visit_ctx, "img"); i++)
+		;
 }
 
 static void release(void *ctx, const struct nfs_tree *tree)
@@ -74,7 +81,7 @@ static int teardown(void **state)
 /* Answer what was built, from memory that ends where the call does. */
 static int send_call(struct site *s)
 {
-	const struct nfs_source source = {s, of_id, of_path, release};
+	const struct nfs_source source = {s, of_id, of_path, release, each_image};
 	size_t bytes = s->call.out.size;
 	uint8_t *exact = malloc(bytes);
 	memcpy(exact, s->call.data, bytes);
@@ -331,7 +338,7 @@ static void the_file_system_tells_its_limits(void **state)
 	carry_out(s);
 	EXPECT(s, NFS_OK);
 	expect_attributes(s, TOP);
-	EXPECT(s, 1 << 20, 1 << 20, 4096, 4096, 4096, 4096, 32768, 0x7fffffff, 0xffffffff, 0,
+	EXPECT(s, 1 << 20, 1 << 20, 4096, 8192, 8192, 4096, 32768, 0x7fffffff, 0xffffffff, 0,
 		1000000, 8);
 	expect_end(s);
 	begin(s, 20, TOP);
@@ -539,7 +546,7 @@ static void a_call_comes_together_from_its_fragments(void **state)
 
 static void a_call_that_is_too_long_is_known_by_its_mark(void **state)
 {
-	uint8_t data[NFS_CALL_MAX] = {0x80, 0, 0x1f, 0xfc};
+	uint8_t data[NFS_CALL_MAX] = {0x80, 0, (NFS_CALL_MAX - 4) >> 8, (NFS_CALL_MAX - 4) & 0xff};
 	size_t bytes, used;
 	(void)state;
 	assert_int_equal(nfs_rpc_record(data, 4, &bytes, &used), 0);
@@ -552,6 +559,23 @@ static void a_call_that_is_too_long_is_known_by_its_mark(void **state)
 }
 
 #define ON_SITE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
+
+static void test_export_lists_as_many_images_as_fit(void **state)
+{
+	struct site *s = *state;
+	s->images = 1;
+	nfs_kit_begin(&s->call, NFS_MOUNT_PROGRAM, 3, 5);
+	carry_out(s);
+	EXPECT(s, 1, 4, 0x2f696d67, 0, 0); /* "/img", no groups, the end */
+	expect_end(s);
+	s->images = 100000;
+	nfs_kit_begin(&s->call, NFS_MOUNT_PROGRAM, 3, 5);
+	carry_out(s);
+	while (cursor_u32(&s->in) == 1)
+		EXPECT(s, 4, 0x2f696d67, 0);
+	expect_end(s);
+	assert_true(s->answer.head_bytes > NFS_FOLDER_MAX - 16);
+}
 
 int main(void)
 {
@@ -573,6 +597,8 @@ int main(void)
 		ON_SITE(credentials_that_promise_more_are_refused),
 		cmocka_unit_test(a_call_comes_together_from_its_fragments),
 		cmocka_unit_test(a_call_that_is_too_long_is_known_by_its_mark),
+		cmocka_unit_test_setup_teardown(
+			test_export_lists_as_many_images_as_fit, setup, teardown),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
