@@ -125,6 +125,19 @@ def test_a_refusal_is_told_in_the_words_of_the_cluster(lab, ansible):
     assert stranger["failed"] and stranger["code"] == 5 and "token" in stranger["msg"], stranger
 
 
+def test_text_that_yaml_reads_as_something_else_is_refused(lab, ansible):
+    node = lab.nodes[0]
+    refused = ["host: {name: y1, mac: 10:20:30:40:50:59}", "host: {name: y1, mac: [012345670123]}",
+               "host: {name: y1, mac: '{{ unquoted | lower }}'}", "group: {name: 010}", "group: {name: y1, vars: {bmc: 10:20:30:40:50:59}}",
+               "boot_once: {host: y1, profile: 22.10}"]
+    others = ["host: {name: y1, mac: '52:54:0:1:2:3'}", "host: {name: y2, mac: ['10:20:30:40:50:59', 525400123456], vars: {os: 22.10}}"]
+    book = "- hosts: localhost\n  gather_facts: false\n  ignore_errors: true\n  vars: {unquoted: 10:20:30:40:50:59}\n  tasks:\n"
+    *results, unpadded, quoted = ansible.play(book + "".join(f"    - pxecluster.pxe.{task}\n" for task in refused + others))
+    assert ["put it in quotes" in result.get("msg", "") for result in results] == [True] * len(refused), results
+    assert unpadded["failed"] and node.pxectl("host", "show", "y1", check=False).returncode == 6, unpadded
+    assert quoted["object"]["mac"] == ["10:20:30:40:50:59", "52:54:00:12:34:56"] and '"22.1"' in quoted["warnings"][0], quoted
+
+
 def test_a_certificate_that_cannot_be_checked_is_told_at_once(ansible):
     lacking = ansible.task("host", name="a2", ca_path="/none.pem")
     assert lacking["failed"] and "there is no file /none.pem" in lacking["msg"], lacking

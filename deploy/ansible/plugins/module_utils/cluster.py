@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import ssl
 import time
 import uuid
@@ -15,6 +16,7 @@ from urllib.parse import quote
 
 from ansible.module_utils.basic import AnsibleModule, env_fallback  # type: ignore
 from ansible.module_utils.urls import open_url  # type: ignore
+from ansible_collections.pxecluster.pxe.plugins.module_utils.values import load  # type: ignore
 
 Object = dict[str, Any]
 
@@ -128,11 +130,18 @@ def result(before: Object | None, after: Object | None) -> Object:
 # ---- objects
 
 
+def normal_mac(mac: str) -> str:
+    """A malformed address stays as it is, for the API to refuse: regrouping the digits of 52:54:0:1:2:3 would yield another one."""
+    groups = re.split(r"[:.-]", mac.lower())
+    if not all(re.fullmatch(r"([0-9a-f]{2})+", group) for group in groups):
+        return mac
+    return ":".join(re.findall("..", "".join(groups)))
+
+
 def as_told(name: str, value: Any) -> Any:
     """A value as the API tells it."""
     if name == "mac":
-        digits = ["".join(char for char in mac.lower() if char not in ":-.") for mac in value]
-        return [":".join(mac[at:at + 2] for at in range(0, len(mac), 2)) for mac in digits]
+        return [normal_mac(mac) for mac in value]
     if name == "vars":
         return [{"name": key, "value": str(text)} for key, text in sorted(value.items())]
     if name == "ip" and value not in ("", "auto"):
@@ -206,8 +215,7 @@ class Kind:
 
 def run_object(path: str, fields: Object) -> None:
     """A module for one kind of objects. fields: its options that are fields of the object; those not given stay as they are."""
-    module = AnsibleModule({"name": {"type": "str", "required": True}, "state": STATE, "more": {"type": "dict", "default": {}}, **fields,
-                            **CONNECTION}, supports_check_mode=True)
+    module = load({"name": {"type": "str", "required": True}, "state": STATE, "more": {"type": "dict", "default": {}}, **fields}, CONNECTION)
     values = module.params
     wanted = {**values["more"], **{name: as_told(name, values[name]) for name in fields if values[name] is not None}}
     run(module, lambda cluster: Kind(cluster, path).change(values["name"], wanted if values["state"] == "present" else None, module.check_mode))

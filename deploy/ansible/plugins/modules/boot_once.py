@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible.module_utils.basic import AnsibleModule  # type: ignore
 from ansible_collections.pxecluster.pxe.plugins.module_utils.cluster import CONNECTION, STATE, Cluster, result, run  # type: ignore
+from ansible_collections.pxecluster.pxe.plugins.module_utils.values import load  # type: ignore
 
 DOCUMENTATION = r"""
 module: boot_once
@@ -93,7 +93,7 @@ def change(cluster: Cluster, values: dict[str, Any], check: bool) -> dict[str, A
 
 
 def main() -> None:
-    module = AnsibleModule({**FIELDS, **CONNECTION}, supports_check_mode=True, required_if=[("state", "present", ["profile"])])
+    module = load(FIELDS, CONNECTION, required_if=[("state", "present", ["profile"])])
     run(module, lambda cluster: change(cluster, module.params, module.check_mode))
 
 

@@ -12,7 +12,7 @@ author: pxecluster
 extends_documentation_fragment: [pxecluster.pxe.api, pxecluster.pxe.object]
 options:
   mac:
-    description: Its hardware addresses.
+    description: Its hardware addresses. Put them in quotes, because YAML reads one that has only digits as a number, which is refused.
     type: list
     elements: str
   ip:
@@ -41,7 +41,7 @@ EXAMPLES = r"""
 - name: A machine of rack 7, with an address that the cluster chooses
   pxecluster.pxe.host:
     name: n07
-    mac: 52:54:00:aa:00:07
+    mac: "52:54:00:aa:00:07"
     ip: auto
     groups: rack7
 
