@@ -3,6 +3,7 @@
 
 #include "node/hooks/hook_kind.h"
 #include "node/hooks/hook_service.h"
+#include "store/model/state_level.h"
 
 #include <errno.h>
 #include <sodium.h>
@@ -37,7 +38,10 @@ static void fill_in(struct rows *rows, Pxe__Webhook *row)
 	row->problem = (char *)(uintptr_t)hook->problem;
 	if (hook->problem[0] != '\0')
 		row->problem_ms = cluster_ms(rows, hook->failing_ms);
-	if (hook->next_ms > uv_now(rows->admin->config.loop))
+	row->disabled = hook->is_gone;
+	if (hook->is_gone)
+		row->problem = (char *)(uintptr_t) "disabled: " HOOK_GONE_TEXT;
+	else if (hook->next_ms > uv_now(rows->admin->config.loop))
 		row->next_ms = cluster_ms(rows, hook->next_ms);
 }
 
@@ -176,6 +180,15 @@ void admin_on_webhook_add(
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s", refusal);
 		return;
 	}
+	/* A leader of 0.2.0 would send nothing to a webhook with a group that it does not know. */
+	if (strstr(add->webhook->events, "power") != NULL &&
+		!state_level_is(admin_model(admin), STATE_LEVEL_POWER_GROUP)) {
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+			"the group power requires the finished upgrade to %s (pxectl cluster upgrade); "
+			"the group machines includes its events",
+			state_level_release(STATE_LEVEL_POWER_GROUP));
+		return;
+	}
 	snprintf(target.url, sizeof target.url, "%s", add->webhook->url);
 	snprintf(target.events, sizeof target.events, "%s", add->webhook->events);
 	memcpy(target.secret, add->webhook->secret.data, sizeof target.secret);
@@ -222,8 +235,14 @@ void admin_on_webhook_remove(
 static void on_tested(void *ctx, const char *problem)
 {
 	struct admin_pending *pending = ctx;
+	const struct hook *hook = hook_service_get(pending->admin->config.hooks, pending->text);
 
-	if (problem == NULL) {
+	if (problem == NULL && hook != NULL && hook->is_gone) {
+		admin_reply_text(pending->admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_NO,
+			"it took the test, but gets no events since an earlier answer of HTTP 410 "
+			"(Gone); to enable it: pxectl webhook add %.63s URL --replace",
+			hook->name);
+	} else if (problem == NULL) {
 		admin_reply_text(pending->admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_OK,
 			"it took the test");
 	} else {
@@ -247,6 +266,7 @@ void admin_on_webhook_test(
 	pending = admin_pending_new(admin, client, ADMIN_PENDING_HOOK);
 	if (pending == NULL)
 		return;
+	snprintf(pending->text, sizeof pending->text, "%s", test->name);
 	if (hook_service_test(admin->config.hooks, test->name, on_tested, pending) == 0)
 		return;
 	admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,

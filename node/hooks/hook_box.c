@@ -79,6 +79,8 @@ void hook_box_set(struct hook_box *box, const struct hook_wish *wishes, size_t c
 			return;
 		snprintf(hook->name, sizeof hook->name, "%s", wishes[i].name);
 		hook->groups = wishes[i].groups;
+		hook->is_gone =
+			wishes[i].is_gone || (hook->is_gone && hook->target == wishes[i].target);
 		if (hook->target != wishes[i].target)
 			hook_box_reached(hook);
 		hook->target = wishes[i].target;
@@ -191,7 +193,8 @@ static struct hook_event *oldest_for(struct hook_box *box, uint32_t bit)
 
 const struct hook_event *hook_box_next(struct hook_box *box, struct hook *hook, uint64_t now_ms)
 {
-	if (hook->name[0] == '\0' || hook->is_busy || hook->waiting == 0 || now_ms < hook->next_ms)
+	if (hook->name[0] == '\0' || hook->is_gone || hook->is_busy || hook->waiting == 0 ||
+		now_ms < hook->next_ms)
 		return NULL;
 	hook->sent = oldest_for(box, bit_of(box, hook));
 	if (hook->sent == NULL) { /* all that are left were refused: from the first again */
@@ -249,7 +252,16 @@ struct hook_event *hook_box_answered(
 	return event;
 }
 
-void hook_box_trouble(const struct hook_box *box, uint64_t now_ms, char *ret_text, size_t bytes)
+void hook_box_defer(struct hook *hook, uint64_t pause_ms, uint64_t now_ms)
+{
+	uint64_t until_ms = now_ms + (pause_ms < HOOK_DEFER_MAX_MS ? pause_ms : HOOK_DEFER_MAX_MS);
+
+	if (until_ms > hook->next_ms)
+		hook->next_ms = until_ms;
+}
+
+static void describe_failing(
+	const struct hook_box *box, uint64_t now_ms, char *ret_text, size_t bytes)
 {
 	const struct hook *worst = NULL, *slowest = NULL;
 	char since[TEXT_DURATION_BYTES];
@@ -259,6 +271,8 @@ void hook_box_trouble(const struct hook_box *box, uint64_t now_ms, char *ret_tex
 	ret_text[0] = '\0';
 	for (size_t i = 0; i < HOOK_BOX_HOOKS; i++) {
 		const struct hook *hook = &box->hook[i];
+		if (hook->is_gone)
+			continue;
 		if (hook->waiting >= HOOK_MANY &&
 			(slowest == NULL || hook->waiting > slowest->waiting))
 			slowest = hook;
@@ -288,6 +302,21 @@ void hook_box_trouble(const struct hook_box *box, uint64_t now_ms, char *ret_tex
 	if (more > 0 && used < bytes)
 		snprintf(
 			ret_text + used, bytes - used, "; %u more fail: pxectl webhook list", more);
+}
+
+void hook_box_trouble(const struct hook_box *box, uint64_t now_ms, char *ret_text, size_t bytes)
+{
+	describe_failing(box, now_ms, ret_text, bytes);
+	for (size_t i = 0; i < HOOK_BOX_HOOKS; i++) {
+		size_t used = strlen(ret_text);
+		if (box->hook[i].is_gone) {
+			snprintf(ret_text + used, bytes - used,
+				"%swebhook %s is disabled: " HOOK_GONE_TEXT
+				"; remove it, or set it again with pxectl webhook add --replace",
+				used > 0 ? "; " : "", box->hook[i].name);
+			return;
+		}
+	}
 }
 
 /* ---- nodes tell the leader */

@@ -25,6 +25,8 @@
 #define HOOK_BOX_HOOKS    16
 #define HOOK_BOX_EVENTS   4096
 #define HOOK_PAUSE_MAX_MS 300000
+#define HOOK_DEFER_MAX_MS 3600000 /* longest pause that a receiver can request */
+#define HOOK_GONE_TEXT    "the receiver answered HTTP 410 (Gone)"
 #define HOOK_TOLD_MS      1000  /* the leader has heard of an event by itself within this */
 #define HOOK_AGAIN_MS     15000 /* the leader tells others again of what waits; all fit in between */
 #define HOOK_REFUSED_MS   10000                 /* longest pause after a refusal */
@@ -46,6 +48,7 @@ struct hook {
 	char name[RULE_NAME_MAX + 1];  /* "": none */
 	uint32_t groups;               /* hook_kind.h */
 	uint64_t target;               /* of its wish */
+	bool is_gone;                  /* its target answered 410: events wait for another target */
 	bool is_busy;                  /* a request is under way */
 	const struct hook_event *sent; /* by it; NULL: dropped meanwhile */
 	unsigned failures;             /* in a row */
@@ -70,6 +73,7 @@ struct hook_wish {
 	const char *name;
 	uint32_t groups;
 	uint64_t target; /* another number: another URL or secret, which is tried at once */
+	bool is_gone;    /* the cluster has recorded that this target answered 410 */
 };
 void hook_box_set(struct hook_box *box, const struct hook_wish *wishes, size_t count);
 /* NULL: there is none of that name. */
@@ -90,6 +94,9 @@ void hook_box_refused(struct hook_box *box, const struct hook *hook);
 /* What became of it; problem NULL: it was taken. The event, now done; NULL: not, or it is gone. */
 struct hook_event *hook_box_answered(
 	struct hook_box *box, struct hook *hook, const char *problem, uint64_t now_ms);
+/* After hook_box_answered(): the receiver requested this pause (Retry-After). It can only extend the
+ * present one, up to HOOK_DEFER_MAX_MS. */
+void hook_box_defer(struct hook *hook, uint64_t pause_ms, uint64_t now_ms);
 /* The receiver takes what it gets: no pause, no problem. */
 void hook_box_reached(struct hook *hook);
 /* Milliseconds after the n-th failure in a row: 1 s, 2 s, 4 s ... HOOK_PAUSE_MAX_MS. */
@@ -104,7 +111,7 @@ void hook_box_tell_again(struct hook_box *box, uint64_t now_ms);
 size_t hook_box_untold(
 	struct hook_box *box, uint64_t now_ms, struct hook_event **ret_events, size_t max);
 
-/* Which webhook has failed for long, and why, or else is too slow; for an operator; "" none. */
+/* Which webhook is disabled, has failed for long, and why, or else is too slow; for an operator; "" none. */
 void hook_box_trouble(const struct hook_box *box, uint64_t now_ms, char *ret_text, size_t bytes);
 
 #endif

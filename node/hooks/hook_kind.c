@@ -9,6 +9,7 @@ enum group {
 	IMAGES = 8,
 	CHANGES = 16,
 	ALARMS = 32,
+	POWER = 64,
 };
 
 static const struct {
@@ -16,12 +17,13 @@ static const struct {
 	uint32_t groups;
 } names[] = {
 	{"boots", BOOTS},
-	{"machines", MACHINES},
+	{"machines", MACHINES | POWER}, /* as in 0.2.0, which had no group for power */
+	{"power", POWER},
 	{"nodes", NODES},
 	{"images", IMAGES},
 	{"changes", CHANGES},
 	{"alarms", ALARMS},
-	{"all", BOOTS | MACHINES | NODES | IMAGES | CHANGES | ALARMS},
+	{"all", BOOTS | MACHINES | NODES | IMAGES | CHANGES | ALARMS | POWER},
 };
 
 static const uint32_t groups[] = {
@@ -34,7 +36,7 @@ static const uint32_t groups[] = {
 	[PXE__EVENT_KIND__EVENT_MACHINE_NEW] = MACHINES,
 	[PXE__EVENT_KIND__EVENT_DHCP_REFUSED] = MACHINES,
 	[PXE__EVENT_KIND__EVENT_ADDRESS_TAKEN] = MACHINES,
-	[PXE__EVENT_KIND__EVENT_POWER] = MACHINES,
+	[PXE__EVENT_KIND__EVENT_POWER] = POWER,
 	[PXE__EVENT_KIND__EVENT_NODE_LEADER] = NODES,
 	[PXE__EVENT_KIND__EVENT_NODE_UP] = NODES,
 	[PXE__EVENT_KIND__EVENT_NODE_DOWN] = NODES,

@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define HOOK_GROUPS_TEXT "boots, machines, nodes, images, changes, alarms, all"
+#define HOOK_GROUPS_TEXT "boots, machines, power, nodes, images, changes, alarms, all"
 
 /* The bit of the group; 0: of none, as each DHCP message and file, which would be thousands. */
 uint32_t hook_kind_group(Pxe__EventKind kind);

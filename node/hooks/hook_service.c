@@ -1,5 +1,6 @@
 #include "node/hooks/hook_service.h"
 
+#include "node/hooks/hook_gone.h"
 #include "node/hooks/hook_kind.h"
 #include "node/log/log.h"
 #include "node/outward/outward.h"
@@ -13,6 +14,7 @@
 
 #define TICK_MS    200
 #define TROUBLE_MS 2000 /* the leader tells of it so often */
+#define RECORD_MS  2000 /* between proposals to record a 410 */
 #define TEST_TEXT  "a test: pxectl webhook test"
 
 /* One request for a webhook. */
@@ -20,6 +22,7 @@ struct sending {
 	struct hook_service *service;
 	struct hook *hook;
 	uint64_t number; /* of outward.h; 0: none */
+	uint64_t target; /* of the webhook when it was sent */
 };
 
 struct test {
@@ -45,6 +48,7 @@ struct hook_service {
 	bool leads;
 	char trouble[500];
 	uint64_t trouble_ms; /* when we heard it, or told it */
+	uint64_t record_ms;  /* hook_gone_record() is due again then */
 	struct hook_stats stats;
 };
 
@@ -85,8 +89,11 @@ static bool read_hook(void *ctx, const Pxe__Secret *secret)
 		return true;
 	rc = hook_text_open(reading->service->config.vault, name, &target);
 	if (rc == 0) {
-		reading->wish[reading->count++] = (struct hook_wish){
-			name, hook_kind_parse(target.events), number_of(&target)};
+		uint64_t number = number_of(&target);
+		reading->wish[reading->count++] =
+			(struct hook_wish){name, hook_kind_parse(target.events), number,
+				hook_gone_is_recorded(
+					replica_model(reading->service->config.replica), number)};
 		sodium_memzero(&target, sizeof target);
 	} else if (rc == -EAGAIN) {
 		reading->is_whole = false; /* this node has no key yet */
@@ -174,6 +181,18 @@ static bool is_refusal(const struct outward_answer *answer)
 	       answer->status != 429;
 }
 
+/* What a receiver that did not accept the event requests of its sender (Standard Webhooks). */
+static void obey(const struct sending *sending, const struct outward_answer *answer)
+{
+	uint64_t pause_ms = hook_text_retry_after_ms(outward_header(answer, "Retry-After"),
+		outward_header(answer, "Date"), (uint64_t)time(NULL));
+
+	if (answer->status == 410)
+		sending->hook->is_gone = true;
+	else
+		hook_box_defer(sending->hook, pause_ms, now_ms(sending->service));
+}
+
 static void on_answer(void *ctx, const struct outward_answer *answer)
 {
 	struct sending *sending = ctx;
@@ -183,6 +202,8 @@ static void on_answer(void *ctx, const struct outward_answer *answer)
 		hook_box_refused(sending->service->box, sending->hook);
 	judge(answer, problem, sizeof problem);
 	end(sending, problem[0] != '\0' ? problem : NULL);
+	if (problem[0] != '\0' && answer->error == NULL && sending->target == sending->hook->target)
+		obey(sending, answer);
 	send_more(sending->service);
 }
 
@@ -230,6 +251,7 @@ static void send_next(struct hook_service *service, struct sending *sending)
 	event = pxe__event__unpack(NULL, next->bytes, next->data);
 	if (event == NULL)
 		abort();
+	sending->target = sending->hook->target;
 	sending->number = post(service, sending->hook->name, event, on_answer, sending, &problem);
 	pxe__event__free_unpacked(event, NULL);
 	if (sending->number == 0)
@@ -371,6 +393,9 @@ static void on_tick(uv_timer_t *timer)
 		send_more(service);
 		tell_trouble(service);
 	}
+	if (service->leads && service->has_hooks && now_ms(service) >= service->record_ms &&
+		hook_gone_record(service->config.replica, service->config.vault, service->box))
+		service->record_ms = now_ms(service) + RECORD_MS;
 	if (service->leads || (service->leader != 0 && service->leader != service->self))
 		tell_waiting(service);
 }
@@ -454,7 +479,8 @@ int hook_service_open(const struct hook_service_config *config, struct hook_serv
 	}
 	service->box = hook_box_new();
 	for (size_t i = 0; i < HOOK_BOX_HOOKS; i++)
-		service->sending[i] = (struct sending){service, &service->box->hook[i], 0};
+		service->sending[i] =
+			(struct sending){.service = service, .hook = &service->box->hook[i]};
 	follow_vault(service); /* events of the start count, too */
 	service->watch = events_watch(config->events, on_event, service);
 	uv_timer_init(config->loop, &service->tick);

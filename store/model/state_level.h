@@ -76,6 +76,8 @@ enum state_level {
 	STATE_LEVEL_USABLE_POOLS = 3,
 	/* A host can be renamed (HostRename). */
 	STATE_LEVEL_RENAMES = 3,
+	/* Not of what is applied, but any leader must know it: webhooks have the group "power". */
+	STATE_LEVEL_POWER_GROUP = 3,
 	/* Every node states its claim to a service address in its ARP probes. */
 	STATE_LEVEL_ADDRESS_CLAIMS = 3,
 	/* The result of a power request is kept for its retries (RequestOutcome.power). */

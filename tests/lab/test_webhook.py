@@ -6,7 +6,9 @@ import json
 import os
 import signal
 import subprocess
+import time
 from concurrent.futures import ThreadPoolExecutor
+from email.utils import formatdate
 
 import pytest
 from conftest import ROOT, finish, make_lab
@@ -180,6 +182,41 @@ def test_what_a_node_noticed_while_it_was_cut_off_arrives_later(lab):
     assert not ops.has(news)
     lab.heal()
     wait_for("its event", lambda: ops.has(news))
+
+
+@pytest.mark.parametrize("form, number", [("seconds", 70), pytest.param("date", 71, marks=pytest.mark.full)])
+def test_retry_after_postpones_the_next_request(lab, form, number):
+    chat, node = lab.receivers[1], lab.leader()
+    chat.file.with_suffix(".refuse").write_text("429 " + ("1800" if form == "seconds" else formatdate(time.time() + 1800, usegmt=True)))
+    name = change(node, number)
+    wait_for("the refusal", lambda: "429" in node.json("webhook", "show", "chat")["problem"])
+    row = node.json("webhook", "show", "chat")
+    assert 1500_000 < int(row["next_ms"]) - int(row["problem_ms"]) < 2100_000, row
+    chat.be("refuse", False)
+    node.pxectl("webhook", "test", "chat")
+    wait_for("the event", lambda: chat.has(name))
+
+
+def test_410_disables_a_webhook_for_every_leader_until_it_is_replaced(lab):
+    ops, chat = lab.receivers
+    refused, leader = chat.file.with_suffix(".refused"), lab.leader()
+    chat.file.with_suffix(".refuse").write_text("410")
+    names = [change(leader, 72)]
+    for node in lab.nodes:
+        wait_for(f"{node.name} to warn", lambda node=node: "webhook chat is disabled" in str(node.json("status", check=False)["warnings"]))
+    names.append(change(leader, 73))
+    leader.kill(signal.SIGTERM)
+    node = lab.leader()
+    names.append(change(node, 74))
+    wait_for("the other receiver to have them", lambda: all(ops.has(name) for name in names))
+    assert node.json("webhook", "show", "chat")["disabled"] and refused.read_text().count("410") == 1
+    chat.be("refuse", False)
+    done = node.pxectl("webhook", "test", "chat", check=False)
+    assert done.returncode == 1 and "--replace" in done.stderr, done
+    node.pxectl("webhook", "add", "chat", chat.url, "--events", "changes,power", "--replace")
+    wait_for("the events that waited", lambda: all(chat.has(name) for name in names))
+    leader.start()
+    lab.wait_serving()
 
 
 def test_a_new_webhook_gets_what_happens_next_and_a_removed_one_nothing(lab):

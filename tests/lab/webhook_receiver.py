@@ -3,7 +3,8 @@
 
     webhook_receiver.py PORT SECRET FILE
 
-It refuses all as long as FILE.refuse exists, and takes 3 s for each answer while FILE.slow does."""
+It refuses all as long as FILE.refuse exists, and takes 3 s for each answer while FILE.slow does. FILE.refuse may contain the
+status and a Retry-After; each refused request is a line of FILE.refused."""
 
 import json
 import re
@@ -26,13 +27,19 @@ class Receiver(BaseHTTPRequestHandler):
         if FILE.with_suffix(".slow").exists():
             FILE.with_suffix(".asked").touch()
             time.sleep(3)
-        refused = FILE.with_suffix(".refuse").exists()
-        if not refused:
+        try:
+            status, _, retry_after = (FILE.with_suffix(".refuse").read_text(encoding="utf-8") or "503").partition(" ")
+            with open(FILE.with_suffix(".refused"), "a", encoding="utf-8") as out:
+                out.write(status + "\n")
+        except FileNotFoundError:
+            status, retry_after = "204", ""
             line = {"id": self.headers["webhook-id"], "genuine": names["is_genuine"](SECRET, self.headers, body),
                     "forged": names["is_genuine"](SECRET, self.headers, body + b" "), "event": json.loads(body)}
             with open(FILE, "a", encoding="utf-8") as out:
                 out.write(json.dumps(line) + "\n")
-        self.send_response(503 if refused else 204)
+        self.send_response(int(status))
+        if retry_after:
+            self.send_header("Retry-After", retry_after)
         self.send_header("Content-Length", "0")
         self.end_headers()
 

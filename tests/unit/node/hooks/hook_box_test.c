@@ -10,7 +10,8 @@
 
 #include <cmocka.h>
 
-static const struct hook_wish both[] = {{"ops", 63, 1}, {"chat", 4, 1}}; /* all; nodes */
+static const struct hook_wish both[] = {
+	{"ops", 63, 1, false}, {"chat", 4, 1, false}}; /* all; nodes */
 
 static int setup(void **state)
 {
@@ -59,7 +60,7 @@ static uint64_t send(struct hook_box *box, const char *name, const char *problem
 
 static void test_groups_say_who_gets_what(void **state)
 {
-	assert_int_equal(hook_kind_parse("all"), 63);
+	assert_int_equal(hook_kind_parse("all"), 127);
 	assert_int_equal(hook_kind_parse("nodes,alarms"),
 		hook_kind_group(PXE__EVENT_KIND__EVENT_NODE_UP) |
 			hook_kind_group(PXE__EVENT_KIND__EVENT_ALARM));
@@ -143,7 +144,7 @@ static void test_what_is_refused_holds_up_nothing_else(void **state)
 
 static void test_a_new_url_is_tried_at_once(void **state)
 {
-	struct hook_wish wishes[] = {{"ops", 63, 1}, {"chat", 4, 1}};
+	struct hook_wish wishes[] = {{"ops", 63, 1, false}, {"chat", 4, 1, false}};
 
 	add_down(*state, 1, 0);
 	assert_int_equal(send(*state, "ops", "no connection", 0), 1);
@@ -219,7 +220,7 @@ static void test_a_full_box_drops_what_was_taken_then_the_oldest_and_counts_it(v
 
 static void test_a_new_webhook_gets_events_from_then_on(void **state)
 {
-	const struct hook_wish wishes[] = {{"late", 63, 1}, {"ops", 63, 1}};
+	const struct hook_wish wishes[] = {{"late", 63, 1, false}, {"ops", 63, 1, false}};
 
 	add_down(*state, 1, 0);
 	hook_box_set(*state, wishes, 2); /* in the place of chat */
@@ -227,6 +228,49 @@ static void test_a_new_webhook_gets_events_from_then_on(void **state)
 	add_down(*state, 2, 0);
 	assert_int_equal(send(*state, "late", NULL, 0), 2);
 	assert_int_equal(send(*state, "ops", NULL, 0), 1);
+}
+
+static void test_power_has_a_group_and_stays_in_machines(void **state)
+{
+	uint32_t power = hook_kind_group(PXE__EVENT_KIND__EVENT_POWER);
+
+	(void)state;
+	assert_int_equal(hook_kind_parse("power"), power);
+	assert_true((hook_kind_parse("machines") & power) != 0);
+	assert_int_equal(hook_kind_group(PXE__EVENT_KIND__EVENT_MACHINE_NEW) & power, 0);
+}
+
+static void test_a_requested_pause_extends_the_backoff_up_to_a_limit(void **state)
+{
+	struct hook_box *box = *state;
+	struct hook *hook = hook_box_find(box, "ops");
+
+	add_down(box, 1, 0);
+	assert_int_equal(send(box, "ops", "429", 0), 1);
+	hook_box_defer(hook, 0, 0);
+	assert_int_equal(send(box, "ops", NULL, 999), 0);
+	hook_box_defer(hook, 60000, 0);
+	assert_int_equal(send(box, "ops", NULL, 59999), 0);
+	assert_int_equal(send(box, "ops", "429", 60000), 1);
+	hook_box_defer(hook, UINT64_MAX, 60000);
+	assert_int_equal(send(box, "ops", NULL, 60000 + HOOK_DEFER_MAX_MS - 1), 0);
+	assert_int_equal(send(box, "ops", NULL, 60000 + HOOK_DEFER_MAX_MS), 1);
+}
+
+static void test_events_of_a_disabled_webhook_wait_for_another_target(void **state)
+{
+	static const struct hook_wish gone = {"ops", 63, 1, true}, replaced = {"ops", 63, 2, false};
+	struct hook_box *box = *state;
+	char text[500];
+
+	hook_box_set(box, &gone, 1);
+	add_down(box, 1, 0);
+	hook_box_new_leader(box, 0);
+	assert_int_equal(send(box, "ops", NULL, HOOK_DEFER_MAX_MS), 0);
+	hook_box_trouble(box, 0, text, sizeof text);
+	assert_non_null(strstr(text, "webhook ops is disabled"));
+	hook_box_set(box, &replaced, 1);
+	assert_int_equal(send(box, "ops", NULL, 0), 1);
 }
 
 int main(void)
@@ -242,6 +286,12 @@ int main(void)
 		WITH_BOX(test_the_next_leader_has_what_is_left),
 		WITH_BOX(test_a_full_box_drops_what_was_taken_then_the_oldest_and_counts_it),
 		WITH_BOX(test_a_new_webhook_gets_events_from_then_on),
+		cmocka_unit_test_setup_teardown(
+			test_power_has_a_group_and_stays_in_machines, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			test_a_requested_pause_extends_the_backoff_up_to_a_limit, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			test_events_of_a_disabled_webhook_wait_for_another_target, setup, teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
