@@ -323,6 +323,8 @@ static const struct command_option lease_import_options[] = {
 
 static const struct command_option ca_options[] = {
 	{"new", NULL, false, "replace it with a new one; asks first"},
+	{"allow", "NAME|NETWORK", true,
+		"with --new: a further domain, node name or IPv4 network that it may certify"},
 };
 
 static const struct command_option key_options[] = {
@@ -352,7 +354,7 @@ static const struct command_option dns_status_options[] = {
 
 static const struct command_option webhook_options[] = {
 	{"events", "GROUP,...", false,
-		"boots, machines, nodes, images, changes, alarms; default: all of them"},
+		"boots, machines, power, nodes, images, changes, alarms; default: all of them"},
 	{"replace", NULL, false,
 		"replace the webhook of that name; the events that wait for it are kept"},
 };
@@ -420,7 +422,8 @@ const struct command command_table[] = {
 		"print the certificate that other tools need to trust the HTTP API",
 		"It is in PEM format and not secret. The cluster has one once the API is on. If "
 		"you removed a node that you do not trust, make a new one: that node knows the "
-		"key of the old one.",
+		"key of the old one. An authority can certify only the cluster's own names and "
+		"networks; -o json lists them.",
 		"  pxectl cluster ca > lab-ca.pem\n"
 		"  curl --cacert lab-ca.pem https://pxe1:7443/api/v1/status\n"
 		"  pxectl cluster ca --new > new-ca.pem",

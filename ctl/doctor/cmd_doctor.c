@@ -114,6 +114,7 @@ int cmd_doctor(struct ctl *ctl, const struct invocation *in)
 		doctor_network(doctor);
 		doctor_fetch(doctor);
 		doctor_profiles(doctor);
+		doctor_authority(doctor);
 	}
 	if (doctor->status != NULL && strcmp(doctor->status->health, "no quorum") != 0)
 		doctor_root(doctor);

@@ -6,6 +6,7 @@
  *   doctor_network.c  the nodes' segments, and the interfaces that boot content is served on
  *   doctor_fetch.c    boot programs, from each node as a machine would load them
  *   doctor_profiles.c profiles with missing files, or with answer files of earlier versions
+ *   doctor_authority.c name constraints of the HTTP API's certificate authority
  *   doctor_root.c     root images of diskless machines that must be pushed again
  *
  * Blocks on the network for some seconds.
@@ -44,6 +45,7 @@ void doctor_cluster(struct doctor *doctor);
 void doctor_network(struct doctor *doctor);
 void doctor_fetch(struct doctor *doctor);
 void doctor_profiles(struct doctor *doctor);
+void doctor_authority(struct doctor *doctor);
 void doctor_root(struct doctor *doctor);
 
 /* Bytes of the file by TFTP (RFC 1350, 2348) or HTTP, all read; -1 with a reason in ret_error. */

@@ -1,5 +1,7 @@
 #include "node/admin/admin_right.h"
 
+#include <stdio.h>
+
 #define VIEWER   ADMIN_RIGHT_VIEWER
 #define OPERATOR ADMIN_RIGHT_OPERATOR
 #define ADMIN    ADMIN_RIGHT_ADMIN
@@ -161,6 +163,9 @@ enum admin_right admin_right_of(const Pxe__AdminRequest *request)
 		return rank(of_command(request->change->command));
 	if (request->body_case == PXE__ADMIN_REQUEST__BODY_AUTHORITY && request->authority->renew)
 		return ADMIN;
+	if (request->body_case == PXE__ADMIN_REQUEST__BODY_POWER &&
+		request->power->action == PXE__POWER_ACTION__POWER_STATUS && !request->power->pxe)
+		return VIEWER;
 	if (request->body_case != PXE__ADMIN_REQUEST__BODY_CHANGES)
 		return needed;
 	for (size_t i = 0; i < request->changes->n_commands; i++) {
@@ -181,7 +186,7 @@ bool admin_right_has(Pxe__KeyRole role, enum admin_right needed)
 	return false;
 }
 
-const char *admin_right_role(Pxe__KeyRole role)
+static const char *role_text(Pxe__KeyRole role)
 {
 	return role == PXE__KEY_ROLE__KEY_ADMIN      ? "an admin"
 	       : role == PXE__KEY_ROLE__KEY_OPERATOR ? "an operator"
@@ -191,4 +196,12 @@ const char *admin_right_role(Pxe__KeyRole role)
 const char *admin_right_text(enum admin_right needed)
 {
 	return needed == VIEWER ? "a viewer" : needed == OPERATOR ? "an operator" : "an admin";
+}
+
+const char *admin_right_refusal(const char *name, Pxe__KeyRole role, enum admin_right needed,
+	char *ret_text, size_t text_bytes)
+{
+	snprintf(ret_text, text_bytes, "%s is %s here, and this needs %s: pxectl key show %s", name,
+		role_text(role), admin_right_text(needed), name);
+	return ret_text;
 }

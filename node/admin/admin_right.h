@@ -29,7 +29,9 @@ enum admin_right admin_right_of_kind(Pxe__ObjectKind kind);
 enum admin_right admin_right_of(const Pxe__AdminRequest *request);
 bool admin_right_has(Pxe__KeyRole role, enum admin_right needed);
 /* "a viewer", "an operator", "an admin". */
-const char *admin_right_role(Pxe__KeyRole role);
 const char *admin_right_text(enum admin_right needed);
+/* Writes why the key of this name may not make a request, and returns ret_text. */
+const char *admin_right_refusal(const char *name, Pxe__KeyRole role, enum admin_right needed,
+	char *ret_text, size_t text_bytes);
 
 #endif

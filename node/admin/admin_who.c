@@ -68,8 +68,6 @@ const char *admin_refuse_right(const struct admin_client *client, const Pxe__Adm
 
 	if (admin_right_has(client->role, needed))
 		return NULL;
-	snprintf(ret_text, text_bytes, "%s is %s here, and this needs %s: pxectl key show %s",
-		colon != NULL ? colon + 1 : client->user, admin_right_role(client->role),
-		admin_right_text(needed), colon != NULL ? colon + 1 : "");
-	return ret_text;
+	return admin_right_refusal(colon != NULL ? colon + 1 : client->user, client->role, needed,
+		ret_text, text_bytes);
 }

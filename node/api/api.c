@@ -5,7 +5,7 @@
 #include "node/api/api_feed.h"
 #include "node/api/api_keys.h"
 #include "node/api/api_server.h"
-#include "node/cert/cert.h"
+#include "node/cert/cert_cluster.h"
 #include "node/log/log.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/wire/text.h"
@@ -13,7 +13,6 @@
 #include <assert.h>
 #include <errno.h>
 #include <sodium.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -94,6 +93,7 @@ static void on_stored(void *ctx, enum replica_outcome outcome, const struct mode
 static void make_authority(struct api *api)
 {
 	const Pxe__Settings *settings = model_settings(replica_model(api->config.replica));
+	struct cert_scope scope = {.count = 0};
 	char pem[CERT_PEM_BYTES];
 	struct replica_view view;
 	Pxe__Command *command;
@@ -101,8 +101,9 @@ static void make_authority(struct api *api)
 	replica_get_view(api->config.replica, &view);
 	if (api->storing || !view.is_leader || !view.has_quorum)
 		return;
-	if (cert_make_authority(
-		    settings->cluster, replica_now_ms(api->config.replica) / 1000, pem) == 0 &&
+	cert_cluster_scope(replica_model(api->config.replica), &scope);
+	if (cert_make_authority(settings->cluster, &scope,
+		    replica_now_ms(api->config.replica) / 1000, pem) == 0 &&
 		vault_seal(api->config.vault, CERT_SECRET, pem, strlen(pem), &command) == 0) {
 		api->storing = replica_propose(api->config.replica, command, 0, on_stored, api) ==
 			       REPLICA_APPLIED;
@@ -134,28 +135,6 @@ static void replace_lost(struct api *api)
 
 /* ---- what the certificate is for */
 
-static void add_name(struct cert_names *names, const char *format, ...)
-	__attribute__((format(printf, 2, 3)));
-
-static void add_name(struct cert_names *names, const char *format, ...)
-{
-	va_list args;
-
-	if (names->count == CERT_NAMES_MAX)
-		return;
-	va_start(args, format);
-	vsnprintf(names->name[names->count++], sizeof names->name[0], format, args);
-	va_end(args);
-}
-
-static void add_ip(struct cert_names *names, const ProtobufCBinaryData *ip)
-{
-	char text[TEXT_IP4_BYTES];
-
-	if (ip->len == 4)
-		add_name(names, "%s", text_ip4_format(msg_ip4_get(*ip), text));
-}
-
 /* The node's name and addresses, and the addresses that it may have one day. False: it is no member
  * yet. */
 static bool get_names(const struct api *api, struct cert_names *ret_names)
@@ -163,21 +142,10 @@ static bool get_names(const struct api *api, struct cert_names *ret_names)
 	const struct model *model = replica_model(api->config.replica);
 	const Pxe__Settings *settings = model_settings(model);
 	const Pxe__Member *self = model_member(model, api->config.self);
-	size_t colon;
 
-	memset(ret_names, 0, sizeof *ret_names);
 	if (settings == NULL || self == NULL)
 		return false;
-	add_name(ret_names, "%s", self->name);
-	if (settings->domain[0] != '\0' && strlen(self->name) + strlen(settings->domain) < 63)
-		add_name(ret_names, "%s.%s", self->name, settings->domain);
-	add_name(ret_names, "localhost");
-	add_name(ret_names, "127.0.0.1");
-	add_ip(ret_names, &self->serve_ip);
-	colon = strcspn(self->api_address, ":");
-	add_name(ret_names, "%.*s", (int)colon, self->api_address);
-	for (size_t i = 0; i < settings->n_service_ip; i++)
-		add_ip(ret_names, &settings->service_ip[i]);
+	cert_cluster_names(settings, self, ret_names);
 	return true;
 }
 
@@ -188,6 +156,15 @@ static bool is_cert_current(const struct api *api, const struct cert_names *name
 	return now_s + API_CLOCK_BACK_S >= api->made_s &&
 	       now_s < api->made_s + CERT_RENEW_DAYS * UINT64_C(86400) &&
 	       memcmp(names, &api->names, sizeof *names) == 0;
+}
+
+/* An authority without name constraints was made by 0.2.0, so there may be watchers that expect
+ * power events under their old name. Replacing the authority takes a visit to each of them. */
+static void follow_authority(struct api *api, const char *authority)
+{
+	struct cert_scope scope;
+
+	api_feed_copy_power(api->feed, cert_get_scope(authority, &scope) == 0 && scope.count == 0);
 }
 
 /* The first one, or a new one when anything of it has changed. */
@@ -215,6 +192,7 @@ static void keep_cert(struct api *api)
 	memcpy(api->authority, hash, sizeof hash);
 	api->names = names;
 	api->made_s = now_s;
+	follow_authority(api, authority);
 	api_server_certify(api->server, authority, &names, now_s);
 }
 

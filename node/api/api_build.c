@@ -10,30 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define FLAWS_MAX 100 /* in one answer */
+
 /* ---- parameters */
-
-json_t *api_build_params(const char *query)
-{
-	json_t *params = json_object();
-	char *copy = strdup(query), *rest = copy, *pair;
-	bool good = copy != NULL && params != NULL;
-
-	while (good && (pair = strsep(&rest, "&")) != NULL) {
-		char *value = strchr(pair, '=');
-		if (pair[0] == '\0')
-			continue;
-		if (value != NULL)
-			*value++ = '\0';
-		good = api_unescape(pair, '+') && (value == NULL || api_unescape(value, '+')) &&
-		       json_object_set_new(
-			       params, pair, json_string(value != NULL ? value : "true")) == 0;
-	}
-	free(copy);
-	if (good)
-		return params;
-	json_decref(params);
-	return NULL;
-}
 
 static json_t *typed(const ProtobufCFieldDescriptor *field, const char *text)
 {
@@ -203,8 +182,11 @@ Pxe__AdminRequest *api_build_put(const struct api_kind *kind, ProtobufCMessage *
 
 static void on_flaw(const struct rule *rule, const char *text)
 {
-	json_t *flaws = rule->ctx, *flaw = json_object();
+	json_t *flaws = rule->ctx, *flaw;
 
+	if (json_array_size(flaws) == FLAWS_MAX)
+		return;
+	flaw = json_object();
 	json_object_set_new(flaw, "field", json_string(rule->field != NULL ? rule->field : ""));
 	json_object_set_new(flaw, "index", json_integer((json_int_t)rule->index));
 	/* Not all that was sent need be UTF-8 once it is cut. */

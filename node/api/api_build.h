@@ -9,9 +9,6 @@
 
 #include <jansson.h>
 
-/* "a=1&b=x%20y" as an object of texts; NULL: malformed. */
-json_t *api_build_params(const char *query);
-
 /* A request that asks for what a route asks, empty but for that and the route's fixed fields; heap.
  * ret_inner: the message that its parameters, its name and its body go to. */
 Pxe__AdminRequest *api_build_request(const struct api_route *route, ProtobufCMessage **ret_inner);

@@ -1,6 +1,7 @@
 #include "node/api/api_call.h"
 
 #include "node/api/api_build.h"
+#include "node/api/api_input.h"
 #include "proto/msg/msg_json_read.h"
 #include "proto/rule/rule.h"
 
@@ -194,14 +195,13 @@ static enum api_next remove_it(struct api_call *call, uint64_t if_revision)
 {
 	static const struct api_route removal = {
 		.asks = PXE__ADMIN_REQUEST__BODY_CHANGE, .op = PXE__COMMAND__OP_REMOVE};
-	const char *force = json_string_value(json_object_get(call->params, "force"));
 	ProtobufCMessage *inner;
 	Pxe__AdminRequest *request = api_build_request(&removal, &inner);
 	Pxe__Delete *message = (Pxe__Delete *)(void *)inner;
 
 	message->kind = call->route->kind;
 	message->name = strdup(call->name);
-	message->even_if_used = force != NULL && strcmp(force, "true") == 0;
+	message->even_if_used = api_input_is_forced(call->params);
 	message->if_revision = if_revision;
 	return ask(call, request, CALL_CHANGE);
 }
@@ -390,29 +390,6 @@ static void make_seed(const struct api_http *http, struct api_call *call)
 	crypto_generichash_final(&state, call->seed, sizeof call->seed);
 }
 
-static bool takes_body(const struct api_route *route)
-{
-	return route->what == API_CREATE || route->what == API_REPLACE ||
-	       route->what == API_MODIFY || (route->what == API_COMMAND && route->field == NULL);
-}
-
-static bool read_body(struct api_call *call, const struct api_http *http)
-{
-	json_error_t error;
-
-	if (!takes_body(call->route))
-		return true;
-	call->body = json_loadb(http->body_bytes > 0 ? http->body : "", http->body_bytes,
-		JSON_REJECT_DUPLICATES, &error);
-	if (call->body != NULL && json_is_object(call->body))
-		return true;
-	api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID,
-		"the body is to be a JSON object: %s%s",
-		call->body != NULL ? "this is none" : error.text,
-		http->body_bytes == 0 ? " (it is empty)" : "");
-	return false;
-}
-
 /* The API's names are exact: patterns are for lists. */
 static bool check_name(struct api_call *call)
 {
@@ -470,9 +447,9 @@ static void copy_header(const char *header, char ret_text[API_NAME_BYTES])
 	snprintf(ret_text, API_NAME_BYTES, "%s", header != NULL ? header : "");
 }
 
-static enum api_next find_route(struct api_call *call, const char *method, const char *path)
+static enum api_next find_route(struct api_call *call, const char *method, const char *uri)
 {
-	enum api_match match = api_route_find(method, path, &call->route, call->name);
+	enum api_match match = api_route_find(method, uri, &call->route, call->name);
 
 	if (match == API_MATCH_OK)
 		return API_NEXT_ASK;
@@ -484,37 +461,41 @@ static enum api_next find_route(struct api_call *call, const char *method, const
 	api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID,
 		"this path does not take %.12s", method);
 	call->answer.status = 405;
-	api_route_methods(path, call->answer.allow, sizeof call->answer.allow);
+	api_route_methods(uri, call->answer.allow, sizeof call->answer.allow);
 	return API_NEXT_ANSWER;
 }
 
 enum api_next api_call_begin(const struct api_http *http, struct api_call **ret_call)
 {
 	struct api_call *call = calloc(1, sizeof *call);
-	char *path = strndup(http->uri, strcspn(http->uri, "?#"));
 	const char *query = strchr(http->uri, '?');
 	enum api_next next;
 
-	if (call == NULL || path == NULL)
+	if (call == NULL)
 		abort();
 	*ret_call = call;
 	call->now_ms = http->now_ms;
-	next = find_route(call, http->method, path);
-	free(path);
+	next = find_route(call, http->method, http->uri);
 	if (next != API_NEXT_ASK)
 		return next;
 	call->kind = api_kind_of(call->route->kind);
-	call->params = api_build_params(query != NULL ? query + 1 : "");
+	call->params = api_input_params(call->route, query != NULL ? query + 1 : "", &call->answer);
 	if (call->params == NULL)
+		return API_NEXT_ANSWER;
+	if (http->if_match != NULL &&
+		(call->route->what == API_CREATE || call->route->what == API_COMMAND))
 		return refuse(call, PXE__ADMIN_STATUS__ADMIN_INVALID,
-			"the parameters behind '?' are malformed");
+			"this path cannot check If-Match: send the request without it");
 	if (http->once != NULL && strlen(http->once) > CALL_KEY_MAX)
 		return refuse(call, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"an Idempotency-Key has at most 255 characters");
 	copy_header(http->if_match, call->if_match);
 	copy_header(http->if_none_match, call->if_none_match);
 	make_seed(http, call);
-	return check_name(call) && read_body(call, http) ? begin(call) : API_NEXT_ANSWER;
+	if (!check_name(call) || !api_input_body(call->route, http->body, http->body_bytes,
+					 &call->body, &call->answer))
+		return API_NEXT_ANSWER;
+	return begin(call);
 }
 
 /* ---- for who drives it */

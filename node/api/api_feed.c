@@ -52,6 +52,7 @@ struct api_feed {
 	atomic_size_t put, taken; /* so many so far */
 	atomic_bool lost;         /* some did not fit */
 	atomic_bool closed;
+	atomic_bool copies_power; /* api_feed_copy_power() */
 
 	pthread_mutex_t lock; /* of all below */
 	struct told_event ring[API_FEED_EVENTS];
@@ -185,6 +186,11 @@ size_t api_feed_watchers(struct api_feed *feed)
 	return count;
 }
 
+void api_feed_copy_power(struct api_feed *feed, bool copies)
+{
+	atomic_store(&feed->copies_power, copies);
+}
+
 void api_feed_close(struct api_feed *feed)
 {
 	atomic_store(&feed->closed, true);
@@ -290,6 +296,8 @@ static const char *name_of(Pxe__EventKind kind)
 		(kind >= PXE__EVENT_KIND__EVENT_IMAGE_STAGED &&
 			kind <= PXE__EVENT_KIND__EVENT_IMAGE_PUBLISHED))
 		return "change";
+	if (kind == PXE__EVENT_KIND__EVENT_POWER)
+		return "power";
 	return kind >= PXE__EVENT_KIND__EVENT_NODE_LEADER ? "cluster" : "machine";
 }
 
@@ -331,9 +339,12 @@ static const char *json_of(struct told_event *event)
 static bool put(char *buffer, size_t max, size_t *used, const struct api_watcher *watcher,
 	const char *name, const char *json)
 {
+	bool has_copy = strcmp(name, "power") == 0 && atomic_load(&watcher->feed->copies_power);
 	char id[API_MARK_BYTES];
-	int bytes = snprintf(buffer + *used, max - *used, "id: %s\nevent: %s\ndata: %s\n\n",
-		api_mark_format(&watcher->mark, id), name, json);
+	/* The copy comes first and has no id, so a client that is cut off in between loses neither. */
+	int bytes = snprintf(buffer + *used, max - *used, "%s%s%sid: %s\nevent: %s\ndata: %s\n\n",
+		has_copy ? "event: cluster\ndata: " : "", has_copy ? json : "",
+		has_copy ? "\n\n" : "", api_mark_format(&watcher->mark, id), name, json);
 
 	if (bytes < 0 || (size_t)bytes >= max - *used)
 		return false;

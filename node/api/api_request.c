@@ -1,7 +1,10 @@
 /* A request as libmicrohttpd brings it, piece by piece:
  *
  *   NEW --good token--> BODY --all of it--> [api_call.h: ASKED, again and again] --> answer
- *    `--no good token--> WRONG, a second --> answer (401), or BODY: the key may be as new as that
+ *    `--no good token, or role too low--> WRONG, a second --> answer (401), or BODY
+ *
+ * The threads' copy of the keys may be a second old, so a key is looked up again before it is
+ * refused. The body of a request that the role does not allow is discarded, and the answer is 403.
  *
  * While the node is asked the connection rests; whoever has the outcome lets it go on, and the
  * handler is called again. */
@@ -16,9 +19,8 @@
 #include <string.h>
 #include <time.h>
 
-#define URI_MAX    2048
-#define BUSY_S     2 /* after that one may ask again */
-#define BODY_FIRST 4096
+#define URI_MAX 2048
+#define BUSY_S  2 /* after that one may ask again */
 
 static const char *header_of(struct MHD_Connection *connection, const char *name)
 {
@@ -151,6 +153,20 @@ static enum MHD_Result refuse_token(struct api_request *request, const char *why
 		request, MHD_HTTP_UNAUTHORIZED, 0, PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED, why);
 }
 
+static bool has_right(const struct api_request *request)
+{
+	return admin_right_has(request->owner.role, request->needed);
+}
+
+static enum MHD_Result refuse_role(struct api_request *request)
+{
+	char text[256];
+
+	return send_error(request, MHD_HTTP_FORBIDDEN, 0, PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED,
+		admin_right_refusal(request->owner.name, request->owner.role, request->needed, text,
+			sizeof text));
+}
+
 /* *ret_in: it has a good token. Else it was answered, or rests. */
 static enum MHD_Result let_in(struct api_request *request, bool *ret_in)
 {
@@ -161,15 +177,15 @@ static enum MHD_Result let_in(struct api_request *request, bool *ret_in)
 	*ret_in = false;
 	if (why != NULL)
 		return refuse_token(request, why);
-	state = api_keys_look(request->server->config.keys, request->key);
-	*ret_in = state == API_KEY_GOOD;
-	if (*ret_in)
-		return MHD_YES;
-	if (request->state != API_REQUEST_WRONG) {
+	state = api_keys_find(request->server->config.keys, request->key, &request->owner);
+	if ((state != API_KEY_GOOD || !has_right(request)) && request->state != API_REQUEST_WRONG) {
 		request->state = API_REQUEST_WRONG;
 		if (api_server_delay(request->server, request))
 			return MHD_YES;
 	}
+	*ret_in = state == API_KEY_GOOD;
+	if (*ret_in)
+		return MHD_YES;
 	return refuse_token(request, state == API_KEY_EXPIRED
 					     ? "this token has expired: an admin can make a new one"
 					     : "this cluster does not know the token (any more)");
@@ -276,13 +292,11 @@ static enum MHD_Result send_self(struct api_request *request)
 {
 	Pxe__Operator self = PXE__OPERATOR__INIT;
 	struct api_answer answer = {.status = MHD_HTTP_OK};
-	struct known_key found = {0};
 
-	(void)api_keys_find(request->server->config.keys, request->key, &found);
-	self.name = found.name;
-	self.public_key = (ProtobufCBinaryData){sizeof found.key, found.key};
-	self.role = found.role;
-	self.expires_ms = found.expires_ms;
+	self.name = request->owner.name;
+	self.public_key = (ProtobufCBinaryData){sizeof request->key, request->key};
+	self.role = request->owner.role;
+	self.expires_ms = request->owner.expires_ms;
 	api_answer_object(&answer, &self.base);
 	return send_answer(request, &answer);
 }
@@ -375,8 +389,8 @@ static enum MHD_Result begin(struct api_request *request, const char *method)
 		.if_match = header_of(request->connection, "If-Match"),
 		.if_none_match = header_of(request->connection, "If-None-Match"),
 		.once = header_of(request->connection, "Idempotency-Key"),
-		.body = request->body,
-		.body_bytes = request->body_bytes,
+		.body = request->body.data,
+		.body_bytes = request->body.bytes,
 		.key = request->key};
 
 	clock_gettime(CLOCK_REALTIME, &now);
@@ -385,32 +399,6 @@ static enum MHD_Result begin(struct api_request *request, const char *method)
 }
 
 /* ---- piece by piece */
-
-static enum MHD_Result take_body(struct api_request *request, const char *data, size_t *data_bytes)
-{
-	size_t bytes = *data_bytes, needed = request->body_bytes + bytes;
-
-	*data_bytes = 0;
-	if (request->too_long || needed > API_BODY_MAX) {
-		request->too_long = true;
-		return MHD_YES;
-	}
-	if (needed > request->body_capacity) {
-		size_t capacity = needed + needed / 2 + BODY_FIRST;
-		size_t grown = capacity - request->body_capacity;
-		char *more = atomic_load(&request->server->bodies_bytes) + grown > API_BODIES_MAX
-				     ? NULL
-				     : realloc(request->body, capacity);
-		if (more == NULL)
-			return MHD_NO;
-		atomic_fetch_add(&request->server->bodies_bytes, grown);
-		request->body = more;
-		request->body_capacity = capacity;
-	}
-	memcpy(request->body + request->body_bytes, data, bytes);
-	request->body_bytes = needed;
-	return MHD_YES;
-}
 
 static bool is_announced_too_long(const struct api_request *request)
 {
@@ -427,16 +415,28 @@ static enum MHD_Result refuse_length(struct api_request *request)
 		"a body has at most 1 MiB; images are pushed by pxectl");
 }
 
+/* NULL: there is none, and api_call_begin() will say why. */
+static const struct api_route *route_of(const char *method, const char *uri)
+{
+	const struct api_route *route;
+	char name[API_NAME_BYTES];
+
+	return uri != NULL && api_route_find(method, uri, &route, name) == API_MATCH_OK ? route
+											: NULL;
+}
+
 static enum MHD_Result on_head(struct api_request *request, const char *method)
 {
 	unsigned status;
 	struct MHD_Response *open =
 		api_browser_answer(&request->server->browser, method, request->uri, &status);
+	const struct api_route *route = route_of(method, request->uri);
 	enum MHD_Result result;
 	bool is_in;
 
 	if (open != NULL)
 		return queue(request, status, open);
+	request->needed = route != NULL ? api_route_right(route) : ADMIN_RIGHT_VIEWER;
 	result = let_in(request, &is_in);
 	if (!is_in)
 		return result;
@@ -444,7 +444,25 @@ static enum MHD_Result on_head(struct api_request *request, const char *method)
 	if (request->uri == NULL)
 		return send_error(request, MHD_HTTP_URI_TOO_LONG, 0,
 			PXE__ADMIN_STATUS__ADMIN_INVALID, "the path has more than 2047 bytes");
+	if (route != NULL && api_route_is_change(route) && has_right(request))
+		api_body_init(&request->body, &request->server->bodies_bytes);
 	return is_announced_too_long(request) ? refuse_length(request) : MHD_YES;
+}
+
+static enum MHD_Result on_complete(struct api_request *request, const char *method)
+{
+	enter(request, HTTP_SERVED);
+	if (!has_right(request))
+		return refuse_role(request);
+	api_body_end(&request->body);
+	if (request->body.state == API_BODY_TOO_LONG)
+		return refuse_length(request);
+	if (request->body.state == API_BODY_NO_ROOM)
+		return send_error(request, MHD_HTTP_SERVICE_UNAVAILABLE, BUSY_S,
+			PXE__ADMIN_STATUS__ADMIN_REFUSED,
+			"this node has no memory for more request bodies now, nothing was done; "
+			"retry in a moment");
+	return begin(request, method);
 }
 
 enum MHD_Result api_request_on_access(void *cls, struct MHD_Connection *connection, const char *url,
@@ -463,10 +481,11 @@ enum MHD_Result api_request_on_access(void *cls, struct MHD_Connection *connecti
 		return on_head(request, method);
 	if (request->state == API_REQUEST_ASKED)
 		return on_asked(request);
-	if (*upload_data_size > 0)
-		return take_body(request, upload_data, upload_data_size);
-	enter(request, HTTP_SERVED);
-	return request->too_long ? refuse_length(request) : begin(request, method);
+	if (*upload_data_size == 0)
+		return on_complete(request, method);
+	api_body_append(&request->body, upload_data, *upload_data_size);
+	*upload_data_size = 0;
+	return MHD_YES;
 }
 
 void *api_request_on_uri(void *cls, const char *uri, struct MHD_Connection *connection)
@@ -497,8 +516,7 @@ void api_request_on_completed(void *cls, struct MHD_Connection *connection, void
 	enter(request, HTTP_RESTING);
 	api_ask_fini(&request->ask);
 	api_call_free(request->call);
-	atomic_fetch_sub(&request->server->bodies_bytes, request->body_capacity);
-	free(request->body);
+	api_body_fini(&request->body);
 	free(request->uri);
 	free(request);
 	*request_cls = NULL;

@@ -16,7 +16,7 @@ static const struct api_route routes[] = {
 	{"GET", "/status", API_READ, .asks = PXE__ADMIN_REQUEST__BODY_STATUS,
 		.help = "the cluster as the node that answers sees it"},
 	{"GET", "/events", API_EVENTS, .asks = PXE__ADMIN_REQUEST__BODY_WATCH,
-		.help = "what happens, as server-sent events"},
+		.help = "what happens, as server-sent events named machine, power, change, cluster and reset"},
 	{"GET", "/boots", API_READ, .asks = PXE__ADMIN_REQUEST__BODY_BOOT_HISTORY,
 		.help = "boots of machines, newest first, each with its steps"},
 	{"GET", "/boots/{mac}", API_READ, .asks = PXE__ADMIN_REQUEST__BODY_BOOT_HISTORY, .field = "filter",
@@ -144,6 +144,31 @@ const ProtobufCMessageDescriptor *api_kind_type(const struct api_kind *kind)
 	return field->descriptor;
 }
 
+/* ---- what a route takes */
+
+bool api_route_is_change(const struct api_route *route)
+{
+	return strcmp(route->method, "GET") != 0;
+}
+
+bool api_route_takes_body(const struct api_route *route)
+{
+	return route->what == API_CREATE || route->what == API_REPLACE ||
+	       route->what == API_MODIFY || (route->what == API_COMMAND && route->field == NULL);
+}
+
+enum admin_right api_route_right(const struct api_route *route)
+{
+	if (!api_route_is_change(route))
+		return ADMIN_RIGHT_VIEWER;
+	if (route->op == PXE__COMMAND__OP_PUT)
+		return admin_right_of_object(api_kind_of(route->kind)->put);
+	if (route->op == PXE__COMMAND__OP_REMOVE)
+		return admin_right_of_kind(route->kind);
+	return route->op != PXE__COMMAND__OP__NOT_SET ? admin_right_of_op(route->op)
+						      : admin_right_of_body(route->asks);
+}
+
 /* ---- matching */
 
 static int digit(char c)
@@ -185,9 +210,11 @@ static bool decode(const char *text, size_t bytes, char ret_name[API_NAME_BYTES]
 
 static bool fits(const char *pattern, const char *path, char ret_name[API_NAME_BYTES])
 {
-	while (*pattern != '\0' && *path != '\0') {
+	const char *end = path + strcspn(path, "?#");
+
+	while (*pattern != '\0' && path < end) {
 		if (*pattern == '{') {
-			size_t bytes = strcspn(path, "/");
+			size_t bytes = strcspn(path, "/?#");
 			if (!decode(path, bytes, ret_name))
 				return false;
 			pattern += strcspn(pattern, "}") + 1;
@@ -196,7 +223,7 @@ static bool fits(const char *pattern, const char *path, char ret_name[API_NAME_B
 			return false;
 		}
 	}
-	return *pattern == '\0' && *path == '\0';
+	return *pattern == '\0' && path == end;
 }
 
 /* Behind API_ROOT; NULL: it is not below it. */

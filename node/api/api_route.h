@@ -7,6 +7,7 @@
 #ifndef NODE_API_API_ROUTE_H
 #define NODE_API_API_ROUTE_H
 
+#include "node/admin/admin_right.h"
 #include "proto/msg/admin.pb-c.h"
 
 #include <stdbool.h>
@@ -47,12 +48,17 @@ struct api_route {
 const struct api_route *api_routes(void);
 
 enum api_match { API_MATCH_OK, API_MATCH_NO_PATH, API_MATCH_NO_METHOD };
-/* `path` as it came, without the query. HEAD is GET. ret_name gets what stands for {name},
+/* `path` as it came; a query behind it is ignored. HEAD is GET. ret_name gets what stands for {name},
  * decoded. */
 enum api_match api_route_find(const char *method, const char *path,
 	const struct api_route **ret_route, char ret_name[API_NAME_BYTES]);
 /* The methods of a path: "GET, PUT". */
 void api_route_methods(const char *path, char *ret_text, size_t text_bytes);
+
+bool api_route_is_change(const struct api_route *route);
+bool api_route_takes_body(const struct api_route *route);
+/* What admin_right_of() will say of the route's request, known before its body is read. */
+enum admin_right api_route_right(const struct api_route *route);
 
 /* %20 as a blank, and `blank` as well ('+' in parameters); in place. False: malformed. */
 bool api_unescape(char *text, char blank);

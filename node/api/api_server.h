@@ -5,11 +5,12 @@
  * too long). They ask the loop through api_desk.h and do all else by themselves.
  *
  * Who has no good token gets 401, whatever he asks for but the web page (api_browser.h); a wrong one
- * is told so a second later.
+ * is told so a second later. The role is checked before the body is read.
  */
 #ifndef NODE_API_API_SERVER_H
 #define NODE_API_API_SERVER_H
 
+#include "node/api/api_body.h"
 #include "node/api/api_desk.h"
 #include "node/api/api_feed.h"
 #include "node/api/api_keys.h"
@@ -18,9 +19,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define API_BODY_MAX      ((size_t)1 << 20)
-#define API_BODIES_MAX    ((size_t)64 << 20) /* bytes of all bodies that come */
-#define API_PLACES        1400               /* connections; API_WATCHERS_MAX of them may watch */
+#define API_PLACES        1400 /* connections; API_WATCHERS_MAX of them may watch */
 #define API_PER_ADDRESS   400
 #define API_ANSWERS_MAX   ((size_t)128 << 20) /* bytes of answers that clients have not taken yet */
 #define API_WRONG_TOKEN_S 1

@@ -47,7 +47,7 @@ struct api_server {
 enum api_request_state {
 	API_REQUEST_NEW,
 	API_REQUEST_BODY,  /* comes */
-	API_REQUEST_WRONG, /* its token is; it waits */
+	API_REQUEST_WRONG, /* its token or role is; it waits */
 	API_REQUEST_ASKED, /* the node */
 };
 
@@ -58,10 +58,10 @@ struct api_request {
 	char *uri; /* as received, with the query; NULL: too long */
 	enum api_request_state state;
 	uint8_t key[32];
-	char address[64]; /* of the client */
-	char *body;
-	size_t body_bytes, body_capacity;
-	bool too_long;
+	char address[64];        /* of the client */
+	struct known_key owner;  /* of the token */
+	enum admin_right needed; /* by the path */
+	struct api_body body;
 	struct api_call *call;
 	struct api_ask ask;
 	uint64_t due_ms;          /* WRONG: told then */

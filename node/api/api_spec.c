@@ -13,6 +13,10 @@
 #include <string.h>
 
 #define REF_BYTES 96
+#define DESCRIPTION                                                                                 \
+	"Each operation requires the role in x-role. A request other than GET is refused (400) if " \
+	"it has a parameter or a body member that is not listed here. A body has at most 1 MiB "    \
+	"and 16384 values (413)."
 
 /* ---- messages */
 
@@ -249,10 +253,10 @@ static json_t *body_schema(const struct api_route *route, json_t *schemas)
 	Pxe__AdminRequest *request;
 	json_t *schema;
 
-	if (route->what == API_CREATE || route->what == API_REPLACE || route->what == API_MODIFY)
-		return schema_of(api_kind_type(api_kind_of(route->kind)), schemas);
-	if (route->what != API_COMMAND || route->field != NULL)
+	if (!api_route_takes_body(route))
 		return NULL;
+	if (route->what != API_COMMAND)
+		return schema_of(api_kind_type(api_kind_of(route->kind)), schemas);
 	request = api_build_request(route, &inner);
 	schema = schema_of(inner->descriptor, schemas);
 	pxe__admin_request__free_unpacked(request, NULL);
@@ -262,15 +266,7 @@ static json_t *body_schema(const struct api_route *route, json_t *schemas)
 /* "viewer", "operator" or "admin". */
 static const char *role_of(const struct api_route *route)
 {
-	const struct api_kind *kind = api_kind_of(route->kind);
-	enum admin_right right =
-		route->what == API_SPEC || route->what == API_SELF ? ADMIN_RIGHT_VIEWER
-		: route->op == PXE__COMMAND__OP_PUT      ? admin_right_of_object(kind->put)
-		: route->op == PXE__COMMAND__OP_REMOVE   ? admin_right_of_kind(route->kind)
-		: route->op != PXE__COMMAND__OP__NOT_SET ? admin_right_of_op(route->op)
-							 : admin_right_of_body(route->asks);
-
-	return strchr(admin_right_text(right), ' ') + 1;
+	return strchr(admin_right_text(api_route_right(route)), ' ') + 1;
 }
 
 static json_t *operation(const struct api_route *route, json_t *schemas)
@@ -309,10 +305,11 @@ char *api_spec(void)
 		json_object_set_new(path, method, operation(route, schemas));
 	}
 	spec = json_pack(
-		"{s:s, s:{s:s, s:s}, s:[{s:s}], s:[{s:[]}], s:o, s:{s:o, s:{s:{s:s, s:s}}}}",
+		"{s:s, s:{s:s, s:s, s:s}, s:[{s:s}], s:[{s:[]}], s:o, s:{s:o, s:{s:{s:s, s:s}}}}",
 		"openapi", "3.0.3", "info", "title", "pxecluster", "version", PXE_VERSION,
-		"servers", "url", API_ROOT, "security", "token", "paths", paths, "components",
-		"schemas", schemas, "securitySchemes", "token", "type", "http", "scheme", "bearer");
+		"description", DESCRIPTION, "servers", "url", API_ROOT, "security", "token",
+		"paths", paths, "components", "schemas", schemas, "securitySchemes", "token",
+		"type", "http", "scheme", "bearer");
 	text = json_dumps(spec, JSON_COMPACT);
 	json_decref(spec);
 	return text;

@@ -1,10 +1,13 @@
 #include "node/cert/cert.h"
 
+#include "proto/wire/text.h"
+
 #include <arpa/inet.h>
 #include <assert.h>
 #include <errno.h>
 #include <gnutls/crypto.h>
 #include <gnutls/gnutls.h>
+#include <gnutls/x509-ext.h>
 #include <gnutls/x509.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -81,9 +84,99 @@ static bool write_key(gnutls_x509_privkey_t key, char *ret_pem, size_t pem_bytes
 	return true;
 }
 
+static bool read_cert(const char *pem, gnutls_x509_crt_t cert)
+{
+	const gnutls_datum_t text = {
+		(unsigned char *)(uintptr_t)pem, (unsigned)strlen(pem)}; /* only read */
+
+	return gnutls_x509_crt_import(cert, &text, GNUTLS_X509_FMT_PEM) == 0;
+}
+
+/* ---- name constraints */
+
+static bool add_permitted(
+	gnutls_x509_name_constraints_t constraints, const struct cert_subtree *subtree)
+{
+	uint32_t range[2] = {htonl(subtree->network), htonl(subtree->mask)};
+	const gnutls_datum_t network = {(unsigned char *)range, sizeof range};
+	const gnutls_datum_t name = {
+		(unsigned char *)(uintptr_t)subtree->text, (unsigned)strlen(subtree->text)};
+
+	return gnutls_x509_name_constraints_add_permitted(constraints,
+		       subtree->mask != 0 ? GNUTLS_SAN_IPADDRESS : GNUTLS_SAN_DNSNAME,
+		       subtree->mask != 0 ? &network : &name) == 0;
+}
+
+/* The key purpose rules out mail and code signing, whose names these constraints do not limit.
+ * IPv6 is excluded explicitly, because GnuTLS does not apply IPv4 constraints to it. */
+static bool constrain(gnutls_x509_crt_t cert, const struct cert_scope *scope)
+{
+	unsigned char zeros[32] = {0};
+	const gnutls_datum_t all_ip6 = {zeros, sizeof zeros};
+	gnutls_x509_name_constraints_t constraints;
+	bool good = true;
+
+	if (gnutls_x509_name_constraints_init(&constraints) != 0)
+		return false;
+	for (size_t i = 0; good && i < scope->count; i++)
+		good = add_permitted(constraints, &scope->subtree[i]);
+	good = good &&
+	       gnutls_x509_name_constraints_add_excluded(
+		       constraints, GNUTLS_SAN_IPADDRESS, &all_ip6) == 0 &&
+	       gnutls_x509_crt_set_name_constraints(cert, constraints, 1) == 0 &&
+	       gnutls_x509_crt_set_key_purpose_oid(cert, GNUTLS_KP_TLS_WWW_SERVER, 0) == 0;
+	gnutls_x509_name_constraints_deinit(constraints);
+	return good;
+}
+
+static bool read_permitted(gnutls_x509_name_constraints_t constraints, struct cert_scope *scope)
+{
+	gnutls_datum_t name;
+	unsigned type;
+
+	for (unsigned i = 0;
+		gnutls_x509_name_constraints_get_permitted(constraints, i, &type, &name) == 0;
+		i++) {
+		char text[CERT_NAME_BYTES] = "";
+		uint32_t range[2];
+		if (type == GNUTLS_SAN_IPADDRESS && name.size == sizeof range) {
+			memcpy(range, name.data, sizeof range);
+			text_cidr4_format(
+				ntohl(range[0]), (unsigned)__builtin_popcount(range[1]), text);
+		} else if (type == GNUTLS_SAN_DNSNAME && name.size > 0) {
+			snprintf(
+				text, sizeof text, "%.*s", (int)name.size, (const char *)name.data);
+		}
+		if (cert_scope_add(scope, text) != 0)
+			return false;
+	}
+	return true;
+}
+
+int cert_get_scope(const char *authority, struct cert_scope *ret_scope)
+{
+	gnutls_x509_name_constraints_t constraints = NULL;
+	gnutls_x509_crt_t cert = NULL;
+	bool good = gnutls_x509_crt_init(&cert) == 0 && read_cert(authority, cert) &&
+		    gnutls_x509_name_constraints_init(&constraints) == 0;
+
+	*ret_scope = (struct cert_scope){.count = 0};
+	if (good) {
+		int result = gnutls_x509_crt_get_name_constraints(cert, constraints, 0, NULL);
+		good = result == GNUTLS_E_REQUESTED_DATA_NOT_AVAILABLE ||
+		       (result == 0 && read_permitted(constraints, ret_scope));
+	}
+	if (constraints != NULL)
+		gnutls_x509_name_constraints_deinit(constraints);
+	if (cert != NULL)
+		gnutls_x509_crt_deinit(cert);
+	return good ? 0 : -EIO;
+}
+
 /* ---- the authority */
 
-int cert_make_authority(const char *cluster, uint64_t now_s, char ret_pem[CERT_PEM_BYTES])
+int cert_make_authority(const char *cluster, const struct cert_scope *scope, uint64_t now_s,
+	char ret_pem[CERT_PEM_BYTES])
 {
 	gnutls_x509_privkey_t key;
 	gnutls_x509_crt_t cert = NULL;
@@ -97,6 +190,7 @@ int cert_make_authority(const char *cluster, uint64_t now_s, char ret_pem[CERT_P
 	       gnutls_x509_crt_set_basic_constraints(cert, 1, 0) == 0 &&
 	       gnutls_x509_crt_set_key_usage(
 		       cert, GNUTLS_KEY_KEY_CERT_SIGN | GNUTLS_KEY_CRL_SIGN) == 0 &&
+	       (scope == NULL || constrain(cert, scope)) &&
 	       gnutls_x509_crt_sign2(cert, cert, key, GNUTLS_DIG_SHA256, 0) == 0 &&
 	       write_key(key, ret_pem, CERT_PEM_BYTES);
 	used = good ? strlen(ret_pem) : 0;
@@ -125,7 +219,7 @@ static bool sign(gnutls_x509_crt_t cert, const char *authority)
 	size_t id_bytes = sizeof id;
 	bool good = gnutls_x509_privkey_init(&key) == 0 && gnutls_x509_crt_init(&issuer) == 0 &&
 		    gnutls_x509_privkey_import(key, &text, GNUTLS_X509_FMT_PEM) == 0 &&
-		    gnutls_x509_crt_import(issuer, &text, GNUTLS_X509_FMT_PEM) == 0 &&
+		    read_cert(authority, issuer) &&
 		    gnutls_x509_crt_get_subject_key_id(issuer, id, &id_bytes, NULL) == 0 &&
 		    gnutls_x509_crt_set_authority_key_id(cert, id, id_bytes) == 0 &&
 		    gnutls_x509_crt_sign2(cert, issuer, key, GNUTLS_DIG_SHA256, 0) == 0;
@@ -137,16 +231,34 @@ static bool sign(gnutls_x509_crt_t cert, const char *authority)
 	return good;
 }
 
+static bool select_names(
+	const char *authority, const struct cert_names *names, struct cert_names *ret_permitted)
+{
+	struct cert_scope scope;
+
+	ret_permitted->count = 0;
+	if (cert_get_scope(authority, &scope) != 0)
+		return false;
+	for (size_t i = 0; i < names->count; i++)
+		if (cert_scope_permits(&scope, names->name[i]))
+			memcpy(ret_permitted->name[ret_permitted->count++], names->name[i],
+				CERT_NAME_BYTES);
+	return ret_permitted->count > 0;
+}
+
 int cert_issue(const char *authority, const struct cert_names *names, uint64_t now_s,
 	char ret_cert[CERT_PEM_BYTES], char ret_key[CERT_PEM_BYTES])
 {
 	gnutls_x509_privkey_t key;
 	gnutls_x509_crt_t cert = NULL;
+	struct cert_names permitted;
 	bool good = make_key(&key) && gnutls_x509_crt_init(&cert) == 0;
 
 	assert(names->count > 0 && names->count <= CERT_NAMES_MAX && now_s > DAY_S);
-	good = good && fill(cert, key, names->name[0], now_s, CERT_DAYS) &&
-	       add_names(cert, names) && gnutls_x509_crt_set_basic_constraints(cert, 0, -1) == 0 &&
+	good = good && select_names(authority, names, &permitted) &&
+	       fill(cert, key, permitted.name[0], now_s, CERT_DAYS) &&
+	       add_names(cert, &permitted) &&
+	       gnutls_x509_crt_set_basic_constraints(cert, 0, -1) == 0 &&
 	       gnutls_x509_crt_set_key_usage(cert, GNUTLS_KEY_DIGITAL_SIGNATURE) == 0 &&
 	       gnutls_x509_crt_set_key_purpose_oid(cert, GNUTLS_KP_TLS_WWW_SERVER, 0) == 0 &&
 	       sign(cert, authority) && write_cert(cert, ret_cert, CERT_PEM_BYTES) &&

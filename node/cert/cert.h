@@ -2,10 +2,13 @@
  *
  * The authority is a key and its certificate, in one PEM text; the nodes share it as a secret
  * (CERT_SECRET, node/vault/vault.h). Each makes its own certificate by it, whose key never leaves
- * the process. ECDSA over P-256. Pure but for chance (GnuTLS); each takes about a millisecond.
+ * the process. It certifies only the HTTP API; nodes and pxectl authenticate each other with CURVE
+ * keys. ECDSA over P-256. Pure but for chance (GnuTLS); each takes about a millisecond.
  */
 #ifndef NODE_CERT_CERT_H
 #define NODE_CERT_CERT_H
+
+#include "node/cert/cert_scope.h"
 
 #include <stddef.h>
 #include <stdint.h>
@@ -19,14 +22,19 @@
 /* Names that a certificate is for: addresses as they are written, or names. */
 struct cert_names {
 	size_t count;
-	char name[CERT_NAMES_MAX][64];
+	char name[CERT_NAMES_MAX][CERT_NAME_BYTES];
 };
 
-/* A new authority for a cluster of this name; now_s: since 1970. 0 or -EIO. */
-int cert_make_authority(const char *cluster, uint64_t now_s, char ret_pem[CERT_PEM_BYTES]);
+/* A new authority for a cluster of this name, limited to TLS servers within the scope (NULL: any).
+ * now_s: since 1970. 0 or -EIO. */
+int cert_make_authority(const char *cluster, const struct cert_scope *scope, uint64_t now_s,
+	char ret_pem[CERT_PEM_BYTES]);
 /* Of an authority: the part that everybody may know. Borrowed; NULL: there is none. */
 const char *cert_public(const char *authority);
-/* A certificate and its key. 0, or -EIO: the authority is malformed. */
+/* The name constraints of an authority, or of its public part. 0, or -EIO: it is malformed. */
+int cert_get_scope(const char *authority, struct cert_scope *ret_scope);
+/* A certificate and its key. Names outside the authority's scope are left out, because clients
+ * would reject the whole certificate. 0, or -EIO: the authority is malformed, or permits no name. */
 int cert_issue(const char *authority, const struct cert_names *names, uint64_t now_s,
 	char ret_cert[CERT_PEM_BYTES], char ret_key[CERT_PEM_BYTES]);
 

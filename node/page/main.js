@@ -147,7 +147,7 @@ function onEvent(kind, event) {
 		soon.machines();
 		soon.images();
 	}
-	if (kind !== "machine")
+	if (kind !== "machine" && kind !== "power")
 		return;
 	soon.boots();
 	if (event.kind === "EVENT_BOOT_ONCE")

@@ -1,7 +1,9 @@
 /* Requests of the HTTP API as steps: what is asked of the node, and what the client gets for its
  * replies. */
 #include "node/admin/admin_right.h"
+#include "node/api/api_body.h"
 #include "node/api/api_call.h"
+#include "node/api/api_input.h"
 #include "node/api/api_spec.h"
 #include "proto/msg/msg_json_read.h"
 
@@ -9,6 +11,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -198,6 +201,10 @@ static void test_what_is_wrong_is_refused_before_the_node_is_asked(void **state)
 		{"PUT", "/api/v1/hosts/a", "{\"name\": \"b\"}", 400, "objects keep their names"},
 		{"PUT", "/api/v1/hosts/a%20b", "{}", 400, "\"flaws\": [{\"field\": \"name\""},
 		{"PUT", "/api/v1/hosts/a%ff", "{}", 400, "not UTF-8"},
+		{"DELETE", "/api/v1/hosts/a?force=yes", NULL, 400, "force: write true or false"},
+		{"DELETE", "/api/v1/hosts/a?force=0&force=1", NULL, 400, "given twice"},
+		{"PUT", "/api/v1/hosts/a?force=true", "{}", 400, "no parameter 'force'"},
+		{"POST", "/api/v1/hosts/a/power/on", "pxe=true", 400, "JSON object"},
 	};
 
 	(void)state;
@@ -445,6 +452,130 @@ static void test_the_parts_of_a_list_become_one(void **state)
 	api_call_free(call);
 }
 
+/* ---- input */
+
+static const char *uri_of(const struct api_route *route, const char *query)
+{
+	static char uri[200];
+	const char *open = strchr(route->path, '{');
+
+	snprintf(uri, sizeof uri, API_ROOT "%.*s%s%s%s", (int)strcspn(route->path, "{"),
+		route->path, open != NULL ? "n07" : "", open != NULL ? strchr(open, '}') + 1 : "",
+		query);
+	return uri;
+}
+
+static void test_every_change_refuses_what_it_does_not_know(void **state)
+{
+	(void)state;
+	for (const struct api_route *route = api_routes(); route->method != NULL; route++) {
+		struct api_call *call;
+		enum api_next next;
+		if (!api_route_is_change(route))
+			continue;
+		assert_int_equal(begin(route->method, uri_of(route, "?dry_run=true"), "{}", &call),
+			API_NEXT_ANSWER);
+		expect_answer(call, 400, "'dry_run'");
+		if (route->what == API_MODIFY && route->kind != PXE__OBJECT_KIND__OBJECT_HOST)
+			continue; /* its body is applied to the object once that is read, as for a host */
+		next = begin(route->method, uri_of(route, ""), "{\"dry_run\": true}", &call);
+		if (route->what == API_MODIFY)
+			next = answer_host(call, 42, "local", NULL);
+		assert_int_equal(next, API_NEXT_ANSWER);
+		expect_answer(call, 400, "'dry_run'");
+	}
+}
+
+static void test_a_delete_takes_force_and_an_empty_object(void **state)
+{
+	const struct api_http conditional = {.method = "POST",
+		.uri = "/api/v1/hosts/n07/power/off",
+		.if_match = "\"0123\"",
+		.key = key};
+	struct api_call *call;
+
+	(void)state;
+	assert_int_equal(begin("DELETE", "/api/v1/images/a?force=1", "{}", &call), API_NEXT_ASK);
+	assert_true(api_call_request(call)->change->command->remove->even_if_used);
+	api_call_free(call);
+	assert_int_equal(
+		begin("DELETE", "/api/v1/images/a?force=false", NULL, &call), API_NEXT_ASK);
+	assert_false(api_call_request(call)->change->command->remove->even_if_used);
+	api_call_free(call);
+	assert_int_equal(api_call_begin(&conditional, &call), API_NEXT_ANSWER);
+	expect_answer(call, 400, "If-Match");
+}
+
+static void test_the_role_of_a_path_is_that_of_its_request(void **state)
+{
+	size_t compared = 0;
+
+	(void)state;
+	for (const struct api_route *route = api_routes(); route->method != NULL; route++) {
+		struct api_call *call;
+		bool reads_first = route->what == API_MODIFY || route->what == API_RELEASE;
+		if (begin(route->method, uri_of(route, ""), "{}", &call) == API_NEXT_ASK &&
+			!reads_first) {
+			assert_int_equal(
+				api_route_right(route), admin_right_of(api_call_request(call)));
+			compared++;
+		}
+		api_call_free(call);
+	}
+	assert_true(compared > 35);
+}
+
+/* `count` times `item` between `head` and `tail`; heap. */
+static char *repeated(const char *head, const char *item, size_t count, const char *tail)
+{
+	char *text = malloc(strlen(head) + count * strlen(item) + strlen(tail) + 1), *at;
+
+	assert_non_null(text);
+	at = stpcpy(text, head);
+	for (size_t i = 0; i < count; i++)
+		at = stpcpy(at, item);
+	memcpy(at, tail, strlen(tail) + 1);
+	return text;
+}
+
+static void test_values_are_counted_before_parsing_but_not_in_strings(void **state)
+{
+	char *many = repeated("{\"options\": [", "{},", API_VALUES_MAX, "{}]}");
+	char *text = repeated("{\"host\": \"", "\\\"{[,", API_VALUES_MAX, "\"}");
+	struct api_call *call;
+
+	(void)state;
+	assert_int_equal(begin("PUT", "/api/v1/hosts/a", many, &call), API_NEXT_ANSWER);
+	expect_answer(call, 413, "JSON values");
+	assert_int_equal(begin("POST", "/api/v1/boot-cancel", text, &call), API_NEXT_ASK);
+	api_call_free(call);
+	free(many);
+	free(text);
+}
+
+static void test_bodies_share_one_budget_that_includes_parsing(void **state)
+{
+	char *text = repeated("[", "0,", API_VALUES_MAX - 2, "0]");
+	struct api_body bodies[16];
+	atomic_size_t total = 0;
+	size_t kept = 0;
+
+	(void)state;
+	for (size_t i = 0; i < 16; i++) {
+		api_body_init(&bodies[i], &total);
+		api_body_append(&bodies[i], text, strlen(text));
+		api_body_end(&bodies[i]);
+		kept += bodies[i].state == API_BODY_KEPT;
+		assert_true(total <= API_BODIES_MAX);
+	}
+	assert_int_equal(kept, 7);
+	assert_int_equal(bodies[15].state, API_BODY_NO_ROOM);
+	for (size_t i = 0; i < 16; i++)
+		api_body_fini(&bodies[i]);
+	assert_int_equal(total, 0);
+	free(text);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -461,6 +592,11 @@ int main(void)
 		cmocka_unit_test(test_refusals_have_the_node_s_words_and_a_status_of_http),
 		cmocka_unit_test(test_each_path_is_described_with_its_role),
 		cmocka_unit_test(test_the_parts_of_a_list_become_one),
+		cmocka_unit_test(test_every_change_refuses_what_it_does_not_know),
+		cmocka_unit_test(test_a_delete_takes_force_and_an_empty_object),
+		cmocka_unit_test(test_the_role_of_a_path_is_that_of_its_request),
+		cmocka_unit_test(test_values_are_counted_before_parsing_but_not_in_strings),
+		cmocka_unit_test(test_bodies_share_one_budget_that_includes_parsing),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -333,6 +333,28 @@ static void test_who_has_left_gives_up_its_place(void **state)
 	}
 }
 
+static void test_power_events_have_their_own_name_and_obey_the_filter(void **state)
+{
+	struct watching *rig = *state;
+	struct api_watcher *own = watch(rig, "n07", NULL), *other = watch(rig, "n08", NULL);
+	const char *text;
+
+	post(rig->feed, 1, 2000, 1, PXE__EVENT_KIND__EVENT_POWER, "switched off");
+	api_feed_turn(rig->feed, 1);
+	text = read_all(own, NULL);
+	assert_non_null(strstr(text, "event: power\n"));
+	assert_null(strstr(text, "event: cluster"));
+	api_feed_copy_power(rig->feed, true);
+	post(rig->feed, 1, 2001, 2, PXE__EVENT_KIND__EVENT_POWER, "switched on");
+	api_feed_turn(rig->feed, 2);
+	text = read_all(own, NULL);
+	assert_ptr_equal(strstr(text, "event: cluster\ndata: {"), text);
+	assert_non_null(strstr(text, "event: power\n"));
+	assert_null(strstr(read_all(other, NULL), "EVENT_POWER"));
+	api_watcher_free(own);
+	api_watcher_free(other);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -352,6 +374,8 @@ int main(void)
 			test_there_are_so_many_watchers_and_no_more, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			test_who_has_left_gives_up_its_place, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			test_power_events_have_their_own_name_and_obey_the_filter, setup, teardown),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

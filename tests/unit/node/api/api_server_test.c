@@ -48,8 +48,8 @@ static int setup(void **state)
 	struct api_server_config config = {0};
 
 	assert_non_null(door);
-	assert_int_equal(cert_make_authority("lab", (uint64_t)time(NULL), door->first), 0);
-	assert_int_equal(cert_make_authority("lab", (uint64_t)time(NULL), door->second), 0);
+	assert_int_equal(cert_make_authority("lab", NULL, (uint64_t)time(NULL), door->first), 0);
+	assert_int_equal(cert_make_authority("lab", NULL, (uint64_t)time(NULL), door->second), 0);
 	door->port = config.port = free_port();
 	door->keys = config.keys = api_keys_new();
 	door->feed = config.feed = api_feed_new(door->keys, 1000);

@@ -60,7 +60,8 @@ static void open_rig(struct rig *rig, struct node *node)
 	Pxe__Command *command;
 
 	vault_rig_open(&rig->with, node, NULL);
-	assert_int_equal(cert_make_authority("lab", (uint64_t)real_time(NULL), rig->authority), 0);
+	assert_int_equal(
+		cert_make_authority("lab", NULL, (uint64_t)real_time(NULL), rig->authority), 0);
 	assert_int_equal(vault_seal(rig->with.vault, CERT_SECRET, rig->authority,
 				 strlen(rig->authority), &command),
 		0);

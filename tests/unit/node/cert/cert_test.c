@@ -1,6 +1,7 @@
 /* A node's certificate is good for its names, by the cluster's authority and no other one. */
 #include "node/cert/cert.h"
 
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdbool.h>
@@ -52,8 +53,8 @@ static void test_a_certificate_is_for_its_names_by_its_own_authority(void **stat
 	uint64_t now_s = (uint64_t)time(NULL);
 
 	(void)state;
-	assert_int_equal(cert_make_authority("lab", now_s, first), 0);
-	assert_int_equal(cert_make_authority("lab", now_s, second), 0);
+	assert_int_equal(cert_make_authority("lab", NULL, now_s, first), 0);
+	assert_int_equal(cert_make_authority("lab", NULL, now_s, second), 0);
 	assert_int_equal(cert_issue(first, &names, now_s, cert, key), 0);
 	assert_non_null(strstr(key, "PRIVATE KEY"));
 	assert_null(strstr(cert, "PRIVATE KEY"));
@@ -71,7 +72,7 @@ static void test_of_an_authority_only_its_certificate_is_public(void **state)
 	char authority[CERT_PEM_BYTES], cert[CERT_PEM_BYTES], key[CERT_PEM_BYTES];
 
 	(void)state;
-	assert_int_equal(cert_make_authority("lab", (uint64_t)time(NULL), authority), 0);
+	assert_int_equal(cert_make_authority("lab", NULL, (uint64_t)time(NULL), authority), 0);
 	assert_non_null(strstr(authority, "PRIVATE KEY"));
 	assert_null(strstr(cert_public(authority), "PRIVATE KEY"));
 	assert_null(cert_public("nothing"));
@@ -80,11 +81,64 @@ static void test_of_an_authority_only_its_certificate_is_public(void **state)
 	assert_int_not_equal(cert_issue("nothing", &names, (uint64_t)time(NULL), cert, key), 0);
 }
 
+static void test_names_outside_the_constraints_are_left_out(void **state)
+{
+	static const struct cert_names wanted = {
+		5, {"late", "pxe1.lab.example", "pxe1.otherlab.example", "10.20.3.9", "10.20.4.9"}};
+	static const struct cert_names foreign = {1, {"www.example.com"}};
+	char authority[CERT_PEM_BYTES], cert[CERT_PEM_BYTES], key[CERT_PEM_BYTES];
+	uint64_t now_s = (uint64_t)time(NULL);
+	struct cert_scope scope = {.count = 0};
+
+	(void)state;
+	assert_int_equal(cert_scope_add(&scope, "Lab.Example"), 0);
+	assert_int_equal(cert_scope_add(&scope, "10.20.0.11/22"), 0);
+	assert_int_equal(cert_make_authority("lab", &scope, now_s, authority), 0);
+	assert_int_equal(cert_issue(authority, &wanted, now_s, cert, key), 0);
+	for (size_t i = 0; i < wanted.count; i++)
+		assert_int_equal(is_trusted(authority, cert, wanted.name[i]), i == 1 || i == 3);
+	assert_int_equal(cert_issue(authority, &foreign, now_s, cert, key), -EIO);
+	assert_int_equal(cert_get_scope(cert_public(authority), &scope), 0);
+	assert_int_equal(scope.count, 2);
+	assert_string_equal(scope.subtree[0].text, "lab.example");
+	assert_string_equal(scope.subtree[1].text, "10.20.0.0/22");
+}
+
+static void test_malformed_constraints_are_refused(void **state)
+{
+	static const char *const wrong[] = {"", ".lab", "lab.", "a..b", "*.lab", "-a", "a-.b",
+		"a b", "10.20.0", "42", "0.0.0.0/0", "10.0.0.0/33", "fd00::/8"};
+	struct cert_scope scope = {.count = 0};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++)
+		assert_int_equal(cert_scope_add(&scope, wrong[i]), -EINVAL);
+}
+
+static void test_an_authority_with_a_full_scope_fits_into_the_vault(void **state)
+{
+	char authority[CERT_PEM_BYTES], name[CERT_NAME_BYTES];
+	struct cert_scope scope = {.count = 0};
+	unsigned number = 0;
+
+	(void)state;
+	do
+		snprintf(name, sizeof name, "n%045u", number++);
+	while (cert_scope_add(&scope, name) == 0);
+	assert_int_equal(scope.der_bytes, CERT_SCOPE_DER_BYTES);
+	memset(name, 'c', sizeof name - 1);
+	name[sizeof name - 1] = '\0';
+	assert_int_equal(cert_make_authority(name, &scope, (uint64_t)time(NULL), authority), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_a_certificate_is_for_its_names_by_its_own_authority),
 		cmocka_unit_test(test_of_an_authority_only_its_certificate_is_public),
+		cmocka_unit_test(test_names_outside_the_constraints_are_left_out),
+		cmocka_unit_test(test_malformed_constraints_are_refused),
+		cmocka_unit_test(test_an_authority_with_a_full_scope_fits_into_the_vault),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -150,7 +150,7 @@ static int start_server(void **state)
 	FILE *file;
 
 	(void)state;
-	assert_int_equal(cert_make_authority("test", now_s, authority), 0);
+	assert_int_equal(cert_make_authority("test", NULL, now_s, authority), 0);
 	assert_int_equal(cert_issue(authority, &names, now_s, cert, key), 0);
 	snprintf(server.ca_file, sizeof server.ca_file, "/tmp/outward_test.%d.pem", (int)getpid());
 	file = fopen(server.ca_file, "w");

@@ -1,0 +1,139 @@
+#include "node/cert/cert_cluster.h"
+
+#include "proto/msg/msg_ip4.h"
+#include "proto/wire/text.h"
+
+#include <arpa/inet.h>
+#include <ctype.h>
+#include <ifaddrs.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define DEFAULT_PREFIX 24 /* of an address whose network this host does not know */
+#define NUMBERS_AROUND 15 /* with a node pxe3, pxe0 to pxe18 are permitted */
+
+/* ---- names of a node */
+
+static void add_name(struct cert_names *names, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+
+static void add_name(struct cert_names *names, const char *format, ...)
+{
+	char *name;
+	va_list args;
+
+	if (names->count == CERT_NAMES_MAX)
+		return;
+	name = names->name[names->count++];
+	va_start(args, format);
+	vsnprintf(name, CERT_NAME_BYTES, format, args);
+	va_end(args);
+	for (; *name != '\0'; name++)
+		*name = (char)tolower((unsigned char)*name);
+}
+
+static void add_ip(struct cert_names *names, const ProtobufCBinaryData *ip)
+{
+	char text[TEXT_IP4_BYTES];
+
+	if (ip->len == 4)
+		add_name(names, "%s", text_ip4_format(msg_ip4_get(*ip), text));
+}
+
+void cert_cluster_names(
+	const Pxe__Settings *settings, const Pxe__Member *member, struct cert_names *ret_names)
+{
+	memset(ret_names, 0, sizeof *ret_names);
+	add_name(ret_names, "%s", member->name);
+	if (settings->domain[0] != '\0' && strlen(member->name) + strlen(settings->domain) < 63)
+		add_name(ret_names, "%s.%s", member->name, settings->domain);
+	add_name(ret_names, "localhost");
+	add_name(ret_names, "127.0.0.1");
+	add_ip(ret_names, &member->serve_ip);
+	add_name(ret_names, "%.*s", (int)strcspn(member->api_address, ":"), member->api_address);
+	for (size_t i = 0; i < settings->n_service_ip; i++)
+		add_ip(ret_names, &settings->service_ip[i]);
+}
+
+/* ---- the scope of an authority */
+
+static uint32_t ip_of(const struct sockaddr *address)
+{
+	return ntohl(((const struct sockaddr_in *)(const void *)address)->sin_addr.s_addr);
+}
+
+/* Of the attached network that contains the address. Point-to-point links say nothing about it. */
+static unsigned prefix_of(const struct ifaddrs *interfaces, uint32_t ip)
+{
+	if (ip == INADDR_LOOPBACK)
+		return 32;
+	for (const struct ifaddrs *one = interfaces; one != NULL; one = one->ifa_next) {
+		uint32_t mask;
+		unsigned prefix;
+		if (one->ifa_addr == NULL || one->ifa_addr->sa_family != AF_INET ||
+			one->ifa_netmask == NULL)
+			continue;
+		mask = ip_of(one->ifa_netmask);
+		prefix = (unsigned)__builtin_popcount(mask);
+		if (prefix >= 8 && prefix < 30 && ((ip_of(one->ifa_addr) ^ ip) & mask) == 0)
+			return prefix;
+	}
+	return DEFAULT_PREFIX;
+}
+
+static void permit(struct cert_scope *scope, const struct ifaddrs *interfaces, const char *name)
+{
+	char network[TEXT_CIDR4_BYTES];
+	uint32_t ip;
+
+	if (text_ip4_parse(name, &ip) == 0)
+		name = text_cidr4_format(ip, prefix_of(interfaces, ip), network);
+	(void)cert_scope_add(scope, name);
+}
+
+/* A constraint cannot be a pattern, so the names are listed. No public top-level domain ends in a
+ * number. */
+static void permit_neighbours(struct cert_scope *scope, const char *name)
+{
+	size_t end = strcspn(name, "."), begin = end;
+	char other[2 * CERT_NAME_BYTES];
+	long number;
+
+	while (begin > 0 && isdigit((unsigned char)name[begin - 1]))
+		begin--;
+	if (begin == 0 || begin == end || end - begin > 6)
+		return;
+	number = strtol(name + begin, NULL, 10);
+	for (long i = number > NUMBERS_AROUND ? number - NUMBERS_AROUND : 0;
+		i <= number + NUMBERS_AROUND; i++) {
+		snprintf(other, sizeof other, "%.*s%0*ld%s", (int)begin, name, (int)(end - begin),
+			i, name + end);
+		(void)cert_scope_add(scope, other);
+	}
+}
+
+void cert_cluster_scope(const struct model *model, struct cert_scope *scope)
+{
+	const Pxe__Settings *settings = model_settings(model);
+	const Pxe__Member *members[MODEL_MEMBERS_MAX];
+	size_t count = model_members(model, members, MODEL_MEMBERS_MAX);
+	struct ifaddrs *interfaces = NULL;
+	struct cert_names names;
+
+	if (getifaddrs(&interfaces) != 0)
+		interfaces = NULL;
+	permit(scope, interfaces, "localhost");
+	permit(scope, interfaces, "127.0.0.1");
+	permit(scope, interfaces, settings->domain);
+	for (size_t i = 0; i < count; i++) {
+		cert_cluster_names(settings, members[i], &names);
+		for (size_t k = 0; k < names.count; k++)
+			permit(scope, interfaces, names.name[k]);
+	}
+	for (size_t i = 0; i < count; i++)
+		permit_neighbours(scope, members[i]->name);
+	if (interfaces != NULL)
+		freeifaddrs(interfaces);
+}
