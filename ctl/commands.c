@@ -361,6 +361,8 @@ static const struct command_option webhook_options[] = {
 
 #define HOST_WORDS                                                                                 \
 	"Select hosts by name, range (n[01-16]), pattern (n0*), or @GROUP for the hosts that name this group."
+#define MEMBER_WORDS                                                                               \
+	"Select hosts by name, range (n[01-16]), pattern (n0*), or @GROUP for the hosts that name or match this group."
 
 /* What can be done with every kind of object. */
 #define LIST(noun)                                                                                 \
@@ -520,7 +522,7 @@ const struct command command_table[] = {
 	REMOVE("pool"),
 	LIST("group"),
 	{"group", "show", "NAME", 1, 1, "show one group and its members",
-		"\"members\" are the hosts that name the group; @GROUP selects these. \"matching\" "
+		"\"members\" are the hosts that name the group. \"matching\" "
 		"are further hosts and machines that fit --match, judged by what is declared and "
 		"what they last sent.",
 		NULL, NO_OPTIONS, cmd_group_show},
@@ -543,7 +545,7 @@ const struct command command_table[] = {
 		"  pxectl group set dell --match arch=none --order 20", FIELDS(OF_GROUP),
 		objects_set},
 	REMOVE("group"),
-	{"host", "list", "[PATTERN ...]", 0, COMMAND_ARGS_MAX, "list hosts", HOST_WORDS,
+	{"host", "list", "[PATTERN ...]", 0, COMMAND_ARGS_MAX, "list hosts", MEMBER_WORDS,
 		"  pxectl host list 'n[01-16]' @storage", NO_OPTIONS, cmd_host_list},
 	SHOW("host"),
 	{"host", "add", "NAME", 1, 1, "add a machine", NULL,
@@ -556,7 +558,7 @@ const struct command command_table[] = {
 		cmd_host_adopt},
 	{"host", "set", "NAME ...", 1, COMMAND_ARGS_MAX,
 		"change the given settings, keep all others",
-		HOST_WORDS " Several hosts are changed in one step: all of them, or none.",
+		MEMBER_WORDS " Several hosts are changed in one step: all of them, or none.",
 		"  pxectl host set n07 --ip 10.20.0.117\n"
 		"  pxectl host set 'n[01-16]' --profile debian12",
 		FIELDS(OF_HOST), cmd_host_set},

@@ -306,13 +306,32 @@ static int read_options(struct creating *creating, const struct invocation *in)
 	return CTL_OK;
 }
 
+static bool has_extension(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return strchr(slash != NULL ? slash : path, '.') != NULL;
+}
+
+/* Of a path that does not exist. A new name in an existing directory is a file, as scripts expect. */
+static bool means_folder(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+	char parent[PATH_MAX];
+
+	if (slash == NULL)
+		return false;
+	snprintf(parent, sizeof parent, "%.*s/", (int)(slash - path), path);
+	return slash[1] == '\0' || (!has_extension(path) && access(parent, F_OK) != 0);
+}
+
 int cmd_backup_create(struct ctl *ctl, const struct invocation *in)
 {
 	struct creating creating = {.ctl = ctl, .fd = -1};
 	const char *path = in->arg_count > 0 ? in->args[0] : NULL;
 	struct stat st;
 	bool is_there = path != NULL && stat(path, &st) == 0, wants_folder;
-	bool has_slash = path != NULL && path[0] != '\0' && path[strlen(path) - 1] == '/';
+	bool is_folder = is_there ? S_ISDIR(st.st_mode) : path != NULL && means_folder(path);
 	int result = read_options(&creating, in);
 
 	if (result == CTL_OK)
@@ -326,10 +345,17 @@ int cmd_backup_create(struct ctl *ctl, const struct invocation *in)
 			"--%s needs a directory to keep the backups in, such as "
 			"/var/backups/pxecluster",
 			creating.has_images ? "images" : "keep");
-	} else if (wants_folder || has_slash || (is_there && S_ISDIR(st.st_mode))) {
+	} else if (wants_folder || is_folder) {
 		result = create_in_folder(&creating, path);
 	} else {
 		result = create_file(&creating, path);
+		if (result == CTL_OK && path != NULL && creating.part[0] != '\0' &&
+			!has_extension(path)) {
+			ctl_note(ctl,
+				"note: %s is a file, and the next backup to this path replaces it. For a "
+				"directory of backups, end a new path with /",
+				path);
+		}
 	}
 	backup_content_fini(&creating.content);
 	passphrase_end(&creating.passphrase);

@@ -26,12 +26,6 @@ static int check_word(struct ctl *ctl, const char *word)
 			is_group ? PXE__OBJECT_KIND__OBJECT_GROUP : PXE__OBJECT_KIND__OBJECT_HOST,
 			is_group ? word + 1 : word, &list);
 	}
-	if (result == CTL_OK && list->n_groups == 1 && list->groups[0]->match != NULL) {
-		ctl_note(ctl,
-			"note: %s selects only the hosts that name the group; for those that match "
-			"it, see: pxectl group show %s",
-			word, word + 1);
-	}
 	pxe__object_list__free_unpacked(list, NULL);
 	return result;
 }

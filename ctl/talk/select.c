@@ -1,6 +1,7 @@
 #include "ctl/talk/select.h"
 
 #include "ctl/talk/client.h"
+#include "ctl/talk/matching.h"
 
 #include "proto/wire/text.h"
 
@@ -20,11 +21,18 @@ void select_names_fini(struct select_names *names)
 	*names = (struct select_names){0};
 }
 
-static int add(const struct ctl *ctl, struct select_names *names, const char *name)
+static bool has_name(const struct select_names *names, const char *name)
 {
 	for (size_t i = 0; i < names->count; i++)
 		if (strcmp(names->name[i], name) == 0)
-			return CTL_OK;
+			return true;
+	return false;
+}
+
+static int add(const struct ctl *ctl, struct select_names *names, const char *name)
+{
+	if (has_name(names, name))
+		return CTL_OK;
 	if (names->count == SELECT_MAX)
 		return ctl_fail(ctl, CTL_USAGE, "more than %d hosts at once", SELECT_MAX);
 	names->name = realloc(names->name, (names->count + 1) * sizeof *names->name);
@@ -112,6 +120,24 @@ static int check_range(const struct ctl *ctl, const char *word, const struct ran
 	return CTL_OK;
 }
 
+/* As a pattern, n[1-3,10] would match single digits, and so other hosts than were meant. */
+static int check_no_list(const struct ctl *ctl, const char *word)
+{
+	const char *open = strchr(word, '[');
+	size_t bytes = open != NULL ? strspn(open + 1, "0123456789,-") : 0;
+
+	if (bytes == 0 || open[bytes + 1] != ']' || memchr(open + 1, ',', bytes) == NULL)
+		return CTL_OK;
+	for (size_t i = 1; i < bytes; i++) {
+		if (strspn(open + i, "0123456789") > 1) {
+			return ctl_fail(ctl, CTL_USAGE,
+				"'%s': write each range as its own argument, such as 'n[01-04]' n07",
+				word);
+		}
+	}
+	return CTL_OK;
+}
+
 /* A name, or a pattern if the rest of the word is one. It is shorter than the word. */
 static void range_name(
 	const char *word, const struct range *range, uint64_t number, char ret_name[WORD_BYTES])
@@ -129,8 +155,10 @@ static int add_word(const struct ctl *ctl, const Pxe__ObjectList *hosts, const c
 
 	if (select_is_plain(word))
 		return add(ctl, names, word);
-	if (word[0] == '@' || !read_range(word, &range))
-		return add_matching(ctl, hosts, word, names);
+	if (word[0] == '@' || !read_range(word, &range)) {
+		result = check_no_list(ctl, word);
+		return result == CTL_OK ? add_matching(ctl, hosts, word, names) : result;
+	}
 	result = check_range(ctl, word, &range);
 	for (uint64_t i = range.first; i <= range.last && result == CTL_OK; i++) {
 		range_name(word, &range, i, name);
@@ -159,18 +187,68 @@ static bool range_has(const char *word, const struct range *range, const char *n
 	return false;
 }
 
-int select_mark(
-	const struct ctl *ctl, const Pxe__ObjectList *hosts, const char *word, bool *is_selected)
+/* Marks the hosts that fit the match rules of a group. */
+static int mark_matching(
+	struct ctl *ctl, const Pxe__ObjectList *hosts, const char *group, bool *is_selected)
+{
+	struct matching matching;
+	int result = matching_init(ctl, group, &matching);
+
+	for (size_t i = 0; matching.match != NULL && i < hosts->n_hosts; i++)
+		if (matching_has_host(&matching, hosts->hosts[i]))
+			is_selected[i] = true;
+	if (matching.match != NULL)
+		matching_note_limits(ctl, &matching);
+	matching_fini(&matching);
+	return result;
+}
+
+int select_mark(struct ctl *ctl, const Pxe__ObjectList *hosts, const char *word, bool *is_selected)
 {
 	struct range range;
 	bool is_range = word[0] != '@' && read_range(word, &range);
-	int result = is_range ? check_range(ctl, word, &range) : CTL_OK;
+	int result = is_range ? check_range(ctl, word, &range) : check_no_list(ctl, word);
 
 	for (size_t i = 0; i < hosts->n_hosts && result == CTL_OK; i++) {
 		const Pxe__Host *host = hosts->hosts[i];
 		if (is_range ? range_has(word, &range, host->name) : fits(host, word))
 			is_selected[i] = true;
 	}
+	return word[0] == '@' ? mark_matching(ctl, hosts, word + 1, is_selected) : result;
+}
+
+static int add_members(
+	struct ctl *ctl, const Pxe__ObjectList *hosts, const char *word, struct select_names *names)
+{
+	bool *is_member = calloc(hosts->n_hosts + 1, sizeof *is_member), any = false;
+	int result;
+
+	assert(is_member != NULL);
+	result = select_mark(ctl, hosts, word, is_member);
+	for (size_t i = 0; i < hosts->n_hosts && result == CTL_OK; i++) {
+		any = any || is_member[i];
+		result = is_member[i] ? add(ctl, names, hosts->hosts[i]->name) : CTL_OK;
+	}
+	free(is_member);
+	if (result == CTL_OK && !any) {
+		return ctl_fail(ctl, CTL_NOT_FOUND,
+			"no host belongs to a group '%s'; see: pxectl group list", word + 1);
+	}
+	return result;
+}
+
+int select_with_matching(struct ctl *ctl, const Pxe__ObjectList *hosts, const char *const *words,
+	size_t word_count, struct select_names *ret_names)
+{
+	int result = CTL_OK;
+
+	*ret_names = (struct select_names){0};
+	for (size_t i = 0; i < word_count && result == CTL_OK; i++) {
+		result = words[i][0] == '@' ? add_members(ctl, hosts, words[i], ret_names)
+					    : add_word(ctl, hosts, words[i], ret_names);
+	}
+	if (result != CTL_OK)
+		select_names_fini(ret_names);
 	return result;
 }
 
@@ -187,6 +265,32 @@ int select_hosts(const struct ctl *ctl, const Pxe__ObjectList *hosts, const char
 	return result;
 }
 
+static void warn_left_out(struct ctl *ctl, const Pxe__ObjectList *hosts, const char *group,
+	const struct select_names *selected)
+{
+	struct select_names left = {
+		.name = calloc(hosts->n_hosts + 1, sizeof(char *))}; /* borrowed */
+	char text[SELECT_TEXT_BYTES];
+	struct matching matching;
+
+	assert(left.name != NULL);
+	(void)matching_init(ctl, group, &matching);
+	for (size_t i = 0; matching.match != NULL && i < hosts->n_hosts; i++) {
+		const Pxe__Host *host = hosts->hosts[i];
+		if (matching_has_host(&matching, host) && !select_names_group(host, group) &&
+			!has_name(selected, host->name))
+			left.name[left.count++] = host->name;
+	}
+	if (left.count > 0) {
+		fprintf(ctl->err,
+			"warning: this command leaves out hosts that only match the group %s: %s\n"
+			"  To include them: $(pxectl -o name host list @%s)\n",
+			group, select_names_text(&left, text), group);
+	}
+	matching_fini(&matching);
+	free(left.name);
+}
+
 int select_ask(struct ctl *ctl, const char *const *words, size_t word_count,
 	struct select_names *ret_names)
 {
@@ -196,6 +300,9 @@ int select_ask(struct ctl *ctl, const char *const *words, size_t word_count,
 	if (result != CTL_OK)
 		return result;
 	result = select_hosts(ctl, hosts, words, word_count, ret_names);
+	for (size_t i = 0; i < word_count; i++)
+		if (words[i][0] == '@')
+			warn_left_out(ctl, hosts, words[i] + 1, ret_names);
 	pxe__object_list__free_unpacked(hosts, NULL);
 	return result;
 }

@@ -23,13 +23,16 @@ struct select_names {
  * refused. CTL_OK, or the exit code, and it was told. */
 int select_hosts(const struct ctl *ctl, const Pxe__ObjectList *hosts, const char *const *words,
 	size_t word_count, struct select_names *ret_names);
-/* The same of the hosts that the cluster has. */
+/* The same, but a group also means the hosts that fit its match rules. Blocks on the cluster. */
+int select_with_matching(struct ctl *ctl, const Pxe__ObjectList *hosts, const char *const *words,
+	size_t word_count, struct select_names *ret_names);
+/* select_hosts() among the cluster's hosts, for commands that can interrupt a machine. Warns of
+ * hosts that are left out because they only match a group. */
 int select_ask(struct ctl *ctl, const char *const *words, size_t word_count,
 	struct select_names *ret_names);
-/* For lists: sets is_selected[i] for each of `hosts` that the word means. It is no error if there
- * is none. CTL_OK, or CTL_USAGE after printing the error. */
-int select_mark(
-	const struct ctl *ctl, const Pxe__ObjectList *hosts, const char *word, bool *is_selected);
+/* For lists: sets is_selected[i] for each of `hosts` that the word means, including those that
+ * match a group. It is no error if there is none. CTL_OK, or an exit code after printing the error. */
+int select_mark(struct ctl *ctl, const Pxe__ObjectList *hosts, const char *word, bool *is_selected);
 /* Is the word a single name, and not a range, pattern or group? */
 bool select_is_plain(const char *word);
 bool select_names_group(const Pxe__Host *host, const char *group);

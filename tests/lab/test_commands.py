@@ -75,6 +75,9 @@ def test_host_list_takes_ranges_and_groups(node, rack):
     assert "no group 'evne'" in refused(node, 6, "host", "list", "@evne")
     assert "no host 'r04'" in refused(node, 6, "host", "list", "r01", "r04")
     assert "lower number first" in refused(node, 2, "host", "list", "r[3-1]")
+    assert listed(node, "r0[1,3]") == ["r01", "r03"]
+    for words in (("list",), ("set", "--lease", "2h")):
+        assert "its own argument" in refused(node, 2, "host", *words, "r[1-3,10]")
 
 
 def test_host_set_changes_all_selected_hosts_or_none(node, rack):
@@ -97,6 +100,19 @@ def test_group_show_lists_members_by_name_and_by_match(node, rack, client):
     assert client.udhcpc("-V", "PXEClient:Arch:00000:UNDI:002001", "-x", "93:0000")
     wait_for("the machine to be listed", lambda: client.mac in node.pxectl("machine", "list").stdout)
     assert re.search(rf"(?m)^members +none\nmatching +r01 {client.mac}$", node.pxectl("group", "show", "vendor").stdout)
+
+
+def test_a_group_means_its_matching_hosts_or_the_command_says_that_it_does_not(node, rack):
+    node.pxectl("group", "add", "mixed", "--match", f"mac={MAC}:02:0*")
+    node.pxectl("host", "add", "fits", "--mac", f"{MAC}:02:01")
+    assert "only match the group mixed: fits\n" in refused(node, 6, "boot", "once", "@mixed", "local")
+    node.pxectl("host", "add", "named", "--mac", f"{MAC}:02:11", "--group", "mixed")
+    assert listed(node, "@mixed") == ["fits", "named"]
+    assert "2 hosts changed: fits, named" in node.pxectl("host", "set", "@mixed", "--lease", "3h").stdout
+    assert "only match the group mixed: fits\n" in node.pxectl("-q", "--yes", "host", "remove", "@mixed").stderr
+    assert listed(node, "@mixed") == ["fits"]
+    assert "warning" not in node.pxectl("--yes", "host", "remove", "fits").stderr
+    refused(node, 6, "host", "set", "@mixed", "--lease", "3h")
 
 
 def test_a_renamed_host_keeps_what_it_has(node, rack, client):
@@ -173,11 +189,12 @@ def test_doctor_of_a_group_member_does_not_warn_about_pxed(node):
 
 def test_backup_create_makes_its_directory(node, tmp_path):
     for words, pattern in (([tmp_path / "a/b/lab.pxb"], "a/b/lab.pxb"), ([f"{tmp_path}/c/d/"], "c/d/lab-*.pxb"),
-                           (["--keep", "2", tmp_path / "e/f"], "e/f/lab-*.pxb")):
+                           (["--keep", "2", tmp_path / "e/f"], "e/f/lab-*.pxb"), ([tmp_path / "g/h"], "g/h/lab-*.pxb")):
         node.pxectl("backup", "create", *words)
         backup, = tmp_path.glob(pattern)
         assert backup.parent.stat().st_mode & 0o777 == 0o700
         node.pxectl("backup", "inspect", backup)
+    assert "plain is a file" in node.pxectl("backup", "create", tmp_path / "plain").stderr and (tmp_path / "plain").is_file()
 
 
 def test_init_and_join_without_pxed_change_nothing(lab, node, tmp_path):
