@@ -20,7 +20,7 @@ static bool has_secret_word(const char *text, size_t bytes)
 {
 	static const char *const parts[] = {"pass", "pwd", "secret", "token", "key", "cred", "auth",
 		"hash", "crypt", "psk", "salt", "private", "licen", "registration", "regcode",
-		"activation", "bearer", "community", "cookie", "signature", "webhook", "rootpw"};
+		"activation", "bearer", "community", "cookie", "signature", "hook", "rootpw"};
 	static const char *const words[] = {"pw", "pin", "otp", "jwt", "sig", "pat"};
 	static const char *const harmless[] = {"keyboard", "keymap", "keytable", "passthrough"};
 
@@ -42,7 +42,7 @@ static bool has_secret_word(const char *text, size_t bytes)
 	return false;
 }
 
-/* 32 or more letters and digits in a row, with both among them. */
+/* 20 or more letters and digits in a row, with both among them. */
 static bool has_random_run(const char *text, size_t bytes)
 {
 	size_t run = 0, digits = 0;
@@ -51,13 +51,14 @@ static bool has_random_run(const char *text, size_t bytes)
 		bool continues = isalnum((unsigned char)text[at]) || text[at] == '+';
 		run = continues ? run + 1 : 0;
 		digits = continues ? digits + (isdigit((unsigned char)text[at]) != 0) : 0;
-		if (run >= 32 && digits > 0 && digits < run)
+		if (run >= 20 && digits > 0 && digits < run)
 			return true;
 	}
 	return false;
 }
 
-/* A crypt(3) hash, USER:PASSWORD@HOST, a PEM block, a JSON web token, or a random string. */
+/* A crypt(3) hash, USER:PASSWORD@HOST, a URL with a query, a PEM block, a JSON web token, or a random
+ * string. */
 static bool has_secret_form(const char *text, size_t bytes)
 {
 	const char *colon = memchr(text, ':', bytes);
@@ -71,7 +72,7 @@ static bool has_secret_form(const char *text, size_t bytes)
 		if (strncmp(text + at, "-----BEGIN", 10) == 0 || strncmp(text + at, "eyJ", 3) == 0)
 			return true;
 	}
-	return (colon != NULL && memchr(colon, '@', bytes - (size_t)(colon - text)) != NULL) ||
+	return (colon != NULL && strcspn(colon, "@?") < bytes - (size_t)(colon - text)) ||
 	       has_random_run(text, bytes);
 }
 
@@ -87,11 +88,10 @@ static void hide_arguments(const char *args, char ret_text[ADMIN_VALUE_BYTES])
 
 	ret_text[0] = '\0';
 	for (const char *at = args; *at != '\0' && used < ADMIN_VALUE_BYTES;) {
-		size_t bytes = strcspn(at, " "), name = strcspn(at, "= ");
+		size_t bytes = strcspn(at, " "), name = strcspn(at, "=: ");
 		bool hides = is_secret(at, bytes);
-		size_t shown = !hides                                       ? bytes
-			       : name < bytes && !has_secret_form(at, name) ? name + 1
-									    : 0;
+		bool has_name = at[name] == '=' && !has_secret_form(at, name);
+		size_t shown = !hides ? bytes : has_name ? name + 1 : 0;
 
 		used += (size_t)snprintf(ret_text + used, ADMIN_VALUE_BYTES - used, "%s%.*s%s",
 			used > 0 ? " " : "", (int)shown, at, hides ? ADMIN_SECRET : "");
@@ -113,9 +113,12 @@ const char *admin_value_public(const char *key, const char *value, char ret_text
 		return "";
 	if (is_free_text && (has_secret_word(entry, strlen(entry)) || is_secret(value, bytes)))
 		return ADMIN_SECRET;
+	/* Option 175 holds iPXE's iSCSI passwords, in hexadecimal. */
+	if (strcmp(key, "options.ipxe") == 0)
+		return ADMIN_SECRET;
 	/* A boot loader may be a URL with credentials. */
 	if (strstr(value, "://") != NULL && !begins_with(key, "args") && !is_script &&
-		(has_secret_form(value, bytes) || strchr(value, '?') != NULL))
+		has_secret_form(value, bytes))
 		return ADMIN_SECRET;
 	if (is_script || strchr(value, '\n') != NULL || bytes >= ADMIN_VALUE_BYTES)
 		snprintf(ret_text, ADMIN_VALUE_BYTES, "(%zu bytes)", bytes);

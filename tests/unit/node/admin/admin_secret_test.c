@@ -38,6 +38,8 @@ static void a_secret_is_known_by_its_name_or_its_form(void **state)
 		"http://ann:hunter2@proxy.example:3128",
 		"-----BEGIN OPENSSH PRIVATE KEY-----\nb3Bl\n",
 		"https://example.org/config?token=hunter2", "eyJhbGciOi.eyJzdWIi.c2ln",
+		"https://hooks.example/services/T0/B0/abcdefghijklmnopqrstuvwx",
+		"https://example.org/config?t=hunter2", "xy-a1b2c3d4e5f6g7h8i9j0",
 		"0f343b0931126a20f133d67c2b018a3b"};
 
 	(void)state;
@@ -45,6 +47,7 @@ static void a_secret_is_known_by_its_name_or_its_form(void **state)
 		expect(names[i], "hunter2", ADMIN_SECRET);
 	for (size_t i = 0; i < sizeof values / sizeof values[0]; i++)
 		expect("vars.x", values[i], ADMIN_SECRET);
+	expect("options.ipxe", "bf:03:61:62:63", ADMIN_SECRET);
 	expect("nbp.ipxe", "http://ann:hunter2@boot.example/menu.ipxe", ADMIN_SECRET);
 }
 
@@ -54,6 +57,8 @@ static void kernel_arguments_lose_only_their_secrets(void **state)
 	expect("args", "quiet k3s.token=hunter2 ro", "quiet k3s.token=(secret) ro");
 	expect("args+", "netroot=iscsi:ann:hunter2@10.0.0.9::::iqn ro", "netroot=(secret) ro");
 	expect("args", "ro rootpw=\"two words\" quiet", "ro rootpw=(secret)");
+	expect("args", "inst.ks=http://example.org/ks?t=hunter2 ro", "inst.ks=(secret) ro");
+	expect("args", "ro http://ann:hunter2=x@example.org/", "ro (secret)");
 	expect("args", "ro --password hunter2", "ro (secret)");
 }
 
