@@ -1,8 +1,9 @@
 /* Names of objects and of variables that differ only in letter case.
  *
- * The nodes refuse a new pair of hosts, and a new pair of variables in one object. A cluster may have
- * such a pair from before: then the error's text, which names no place, excuses it (site_excuse.c).
- * Other pairs are warnings. */
+ * Errors are a pair of hosts or of a host's variables in a table, and a host beside one that only the
+ * cluster has. A cluster may have such a pair from before: then the error's text, which names no
+ * place, excuses it (site_excuse.c). Other pairs are warnings: YAML may be the export of a cluster
+ * that has them. */
 #include "ctl/site/site_check.h"
 
 #include "proto/cred/yaml_make.h"
@@ -24,16 +25,16 @@ static const char *folded(const char *noun, const char *name, char ret_what[WHAT
 	return ret_what;
 }
 
-/* Without the cluster, YAML may be the export of one that has the pair. */
-static void report(struct site_view *view, const struct site_object *object,
-	const struct yaml_node *node, const char *const names[3], bool is_refused)
+static void report(struct site_view *view, const struct yaml_node *node, const char *const names[3],
+	bool is_refused)
 {
 	bool is_in_order = strcmp(names[1], names[2]) < 0;
 	const char *text = yaml_format(view->site->tree,
 		"the %ss %s and %s differ only in letter case: use one spelling, or rename one",
 		names[0], names[is_in_order ? 1 : 2], names[is_in_order ? 2 : 1]);
 
-	if (is_refused && (view->rest != NULL || object->table != NULL))
+	/* When the cluster itself is checked, its pairs are collected as errors. */
+	if (is_refused || view->site->told != NULL)
 		site_error(view->site, node, "%s", text);
 	else
 		site_warn(view->site, node, "%s", text);
@@ -48,9 +49,11 @@ static void check_name(struct site_view *view, const struct site_object *object)
 	if (other == NULL)
 		site_see(view, object, NULL, what);
 	else if (object->node != NULL)
-		report(view, object, site_key_node(object, "name"),
+		report(view, site_key_node(object, "name"),
 			(const char *const[]){noun, other->object->name, object->name},
-			object->kind == SITE_HOST);
+			object->kind == SITE_HOST &&
+				(object->table != NULL || other->object->table != NULL ||
+					other->object->node == NULL));
 }
 
 /* The first of the object's variables that has this name in any letter case. */
@@ -83,8 +86,9 @@ static void check_variable(
 	const struct yaml_node *vars = yaml_tree_get(object->node, "vars");
 	const struct yaml_node *value = yaml_tree_get(vars, name);
 	value = value != NULL ? value : yaml_tree_get(vars, other);
-	report(view, object, value != NULL ? value->key : object->node,
-		(const char *const[]){"variable", other, name}, other == own);
+	report(view, value != NULL ? value->key : object->node,
+		(const char *const[]){"variable", other, name},
+		other == own && object->table != NULL);
 }
 
 static void check_variables(struct site_view *view, const struct site_object *object)

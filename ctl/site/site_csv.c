@@ -64,8 +64,8 @@ bool site_is_table(const char *text)
 
 /* ---- rows that are not hosts */
 
-/* A line that begins with '#', unless that is an error value. "#NOTE!" and "#####" are error values
- * only in a row of several cells. */
+/* A line that begins with '#', unless that is an error value. "#####" is one only in a row that
+ * has further values. */
 static bool is_comment(struct csv row)
 {
 	struct csv_cell cell;

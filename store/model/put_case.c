@@ -2,6 +2,7 @@
  *
  * Host names become DNS names, which ignore case, and a variable in another case overrides nothing.
  * Only new pairs are refused: those from before STATE_LEVEL_ONE_SPELLING stay, and can be changed.
+ * A site file may also create them, so that a cluster can be set up again from its file.
  */
 #include "store/model/put.h"
 
@@ -77,12 +78,24 @@ static Pxe__Verdict case_check_variables(
 	return OK;
 }
 
+/* `pxectl apply` has checked what it creates. The settings always exist and have no owner, so their
+ * first variables count as that. */
+static bool case_is_from_site_file(const ProtobufCMessage *old, const ProtobufCMessage *now)
+{
+	char **owner = field_at(now, "owner", NULL);
+	if (now->descriptor == &pxe__settings__descriptor)
+		return old == NULL || ((const Pxe__Settings *)old)->n_vars == 0;
+	return old == NULL && owner != NULL && **owner != '\0';
+}
+
 Pxe__Verdict put_check_case(struct apply *a, const Pxe__Put *put)
 {
 	if (!state_level_is(a->model, STATE_LEVEL_ONE_SPELLING) || put->subnet == NULL ||
 		put->object_case == PXE__PUT__OBJECT__NOT_SET)
 		return OK;
 	const ProtobufCMessage *old = put_old(a, put);
+	if (case_is_from_site_file(old, &put->subnet->base))
+		return OK;
 	Pxe__Verdict verdict = OK;
 	if (put->object_case == PXE__PUT__OBJECT_HOST && old == NULL)
 		verdict = put_check_host_case(a, put->host->name, NULL);

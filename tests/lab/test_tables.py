@@ -110,6 +110,21 @@ def test_another_letter_case_makes_no_second_host_or_variable(healthy):
     assert "there is also group bays" in notes and "from vars.Bay of bays" in notes, notes
 
 
+def test_yaml_with_both_spellings_creates_them_with_a_warning(healthy):
+    node = healthy.nodes[0]
+    site = ("cluster: {vars: {row: a, ROW: b}}\n"
+            "hosts: [{name: old1, mac: '52:54:00:7a:00:41', vars: {u: a, U: b}}, {name: OLD1, mac: '52:54:00:7a:00:42'}]\n")
+    assert "letter case" in node.pxectl("apply", "-", input=site).stderr
+    assert variables(node, "old1") == {"u": "a", "U": "b"} and node.json("host", "show", "OLD1")["name"] == "OLD1"
+    assert "0 changes" in node.pxectl("apply", "-", input=site).stdout
+    table = "name,mac,vars.u,vars.U\nold1,52:54:00:7a:00:41,a,b\nOLD1,52:54:00:7a:00:42,,\n"
+    assert "0 changes" in node.pxectl("apply", "-", input=table).stdout
+    for words, text in [(["apply", "-"], "hosts: [{name: Old1, mac: '52:54:00:7a:00:43'}]\n"),
+                        (["host", "set", "OLD1", "--var", "v=1", "--var", "V=2"], "")]:
+        done = node.pxectl(*words, input=text, check=False)
+        assert done.returncode != 0 and "letter case" in done.stderr, done
+
+
 def test_the_audit_has_the_values_of_every_kind_of_change_but_no_secrets(healthy):
     node, other = healthy.nodes[:2]
     node.pxectl("host", "add", "v1", "--mac", "52:54:00:7a:00:31", "--ip", "auto", "--var", f"root_password_hash={HASH}")
