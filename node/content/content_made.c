@@ -194,6 +194,23 @@ static char *copy_text(const char *text)
 	return copy;
 }
 
+/* If the machine last booted the profile of a group that only DHCP can match, the request gets it
+ * too, as the script's URL did. */
+static bool recall_group(void *ctx, const void *object)
+{
+	const Pxe__Group *group = object;
+	struct boot_client *client = ctx;
+	bool is_its = strcmp(group->profile, client->last_profile) == 0;
+
+	for (size_t i = 0; i < group->n_profiles; i++)
+		is_its = is_its || strcmp(group->profiles[i]->profile, client->last_profile) == 0;
+	if (!is_its || !model_group_matches_dhcp_options(group))
+		return true;
+	snprintf(client->profile, sizeof client->profile, "%s", client->last_profile);
+	snprintf(client->profile_from, sizeof client->profile_from, "menu or group");
+	return false;
+}
+
 /* The profile that the running system was booted with. Without a quorum a choice from a menu is not
  * recorded, so the recorded one may be that of an earlier boot. */
 static void choose_for_system(struct content_source *source, struct content_boot *boot)
@@ -204,6 +221,12 @@ static void choose_for_system(struct content_source *source, struct content_boot
 	boot->client.goes_on = boot->client.is_system = true;
 	boot->client.recalls_menu = !nodes.isolated;
 	content_boot_choose(boot);
+	if (boot->client.last_profile[0] == '\0' || boot->client.profile[0] != '\0' ||
+		strncmp(boot->choice.profile_from, "host", 4) == 0)
+		return;
+	model_each(boot->state->model, PXE__OBJECT_KIND__OBJECT_GROUP, recall_group, &boot->client);
+	if (boot->client.profile[0] != '\0')
+		content_boot_choose(boot);
 }
 
 /* Templates belong to a boot that has begun, so nothing is claimed for them. */

@@ -459,7 +459,8 @@ static bool names_profile(const struct timeline_boot *boot, const Pxe__Event *ev
 	       event->kind == PXE__EVENT_KIND__EVENT_DHCP_ACK ||
 	       event->kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY ||
 	       event->stage == PXE__BOOT_STAGE__STAGE_LOADER ||
-	       event->stage == PXE__BOOT_STAGE__STAGE_KERNEL;
+	       event->stage == PXE__BOOT_STAGE__STAGE_SCRIPT ||
+	       (event->stage == PXE__BOOT_STAGE__STAGE_KERNEL && !boot->has_script);
 }
 
 static void tell_of_state(struct timeline *timeline, struct timeline_boot *boot)
@@ -481,6 +482,7 @@ static void follow(struct timeline *timeline, struct timeline_boot *boot, const 
 	bool late = event->at_ms < boot->newest_ms;
 
 	follow_transfers(boot, event->kind);
+	boot->has_script = boot->has_script || rank_of(event) == RANK_SCRIPT;
 	boot->by_proxy = boot->by_proxy || event->kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY;
 	if (rank_of(event) > boot->rank)
 		boot->rank = rank_of(event);

@@ -66,6 +66,7 @@ struct timeline_boot {
 	bool settled;         /* nothing more is to be fetched: the local disk, a menu ... */
 	bool installs;        /* its profile is an installation */
 	bool has_result;      /* of that installation */
+	bool has_script;      /* a script has named its profile */
 	bool by_proxy;        /* another DHCP server gave it its address */
 	uint32_t first, last; /* steps, 1 + place in the pool */
 	unsigned step_count;

@@ -159,15 +159,20 @@ bool model_has_matches(const struct model *model)
 	return model->shelf[RECORD_GROUP].count > 0 || model->shelf[RECORD_HOST_CIRCUIT].count > 0;
 }
 
+bool model_group_matches_dhcp_options(const Pxe__Group *group)
+{
+	const Pxe__Match *match = group->match;
+	return match != NULL && (match->n_user_class > 0 || match->n_client_id > 0 ||
+					match->n_circuit_id > 0 || match->n_remote_id > 0);
+}
+
 bool model_matches_dhcp_options(const struct model *model)
 {
 	const struct shelf *groups = &model->shelf[RECORD_GROUP];
-	for (size_t i = 0; i < groups->count; i++) {
-		const Pxe__Match *match = ((const Pxe__Group *)groups->records[i]->message)->match;
-		if (match != NULL && (match->n_user_class > 0 || match->n_client_id > 0 ||
-					     match->n_circuit_id > 0 || match->n_remote_id > 0))
+	for (size_t i = 0; i < groups->count; i++)
+		if (model_group_matches_dhcp_options(
+			    (const Pxe__Group *)groups->records[i]->message))
 			return true;
-	}
 	return model->shelf[RECORD_HOST_CLIENT_ID].count > 0 ||
 	       model->shelf[RECORD_HOST_CIRCUIT].count > 0;
 }

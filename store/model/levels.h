@@ -106,5 +106,6 @@ bool model_has_matches(const struct model *model);
 /* Is any host or group recognised by a user class, a client identifier or relay information? Only
  * a DHCP message carries these. */
 bool model_matches_dhcp_options(const struct model *model);
+bool model_group_matches_dhcp_options(const Pxe__Group *group);
 
 #endif

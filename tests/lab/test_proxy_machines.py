@@ -23,7 +23,7 @@ def site(lab, tmp_path_factory):
     (files / "answers").write_text("booted={{profile}}\n")
     node.pxectl("image", "add-loaders", "ipxe", timeout=120)
     node.pxectl("image", "push", "tiny", files, timeout=120)
-    for name in ("default", "own", "once"):
+    for name in ("default", "own", "once", "matched"):
         node.pxectl("profile", "add", name, "--image", "tiny", "--kernel", "vmlinuz", "--initrd", "initrd.img", "--args", "booted={{profile}}",
                     "--template", f"answers={files / 'answers'}")
     node.pxectl("cluster", "set", "profile=default")
@@ -122,3 +122,14 @@ def test_doctor_says_what_grub_needs(site):
     assert "next-server" not in node.pxectl("doctor", check=False).stdout
     node.pxectl("profile", "add", "secure", "--image", "tiny", "--kernel", "vmlinuz", "--chain", "shim")
     assert "GRUB (profile secure) ignores proxy offers" in node.pxectl("doctor", check=False).stdout
+
+
+def test_a_profile_that_only_dhcp_can_choose_also_gives_the_answers(site, client):
+    node = site.nodes[0]
+    node.pxectl("group", "add", "by-class", "--match", "user-class=iPXE", "--profile", "matched")
+    ignore_proxy_offers(client)
+    assert client.udhcpc(*UEFI)
+    assert fetch(client, node, "autoexec.ipxe") == ""
+    assert "booted=matched" in fetch(client, node, f"boot/profile=matched/{client.mac}.ipxe")
+    wait_for("the answers of that profile", lambda: "booted=matched" in fetch(client, site.nodes[1], "t/answers"))
+    node.pxectl("group", "remove", "by-class", "--yes")
