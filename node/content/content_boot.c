@@ -26,8 +26,8 @@ static void read_mac(
 		text_hwaddr_parse(value, client->mac, &size) == 0)
 		client->mac_bytes = (uint8_t)size;
 	if (client->mac_bytes == 0)
-		client->mac_bytes =
-			(uint8_t)observed_mac_of_ip(observed, boot->state->model, ip, client->mac);
+		client->mac_bytes = (uint8_t)observed_mac_of_ip(
+			observed, boot->state->model, ip, client->now_ms, client->mac);
 	if (client->mac_bytes == 0)
 		client->mac_bytes = (uint8_t)content_kv_mac_of_ip(boot->state, ip, client->mac);
 }

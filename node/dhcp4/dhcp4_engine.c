@@ -145,11 +145,11 @@ void dhcp4_engine_on_packet(struct dhcp4_engine *engine, const struct dhcp4_view
 		.effects = ret_effects,
 	};
 	count = dhcp4_step_resolve(&step);
+	dhcp4_proxy_observe(&step); /* also of hosts that are ignored */
 	if (count != DHCP4_COUNT_NONE) {
 		dhcp4_step_drop(&step, count);
 		return;
 	}
-	dhcp4_proxy_observe(&step);
 	dhcp4_declined_note(&step);
 	dhcp4_reserve_note(&step);
 	unsigned rank;

@@ -18,21 +18,26 @@ static bool is_boot_client(const struct dhcp4_request *request)
 	return request->stage != DHCP4_STAGE_BOOTP && (request->is_pxe || request->is_http);
 }
 
-/* The address that the client uses or is about to use. That of a DISCOVER is only a wish. */
+/* The address that the message is about. That of a DISCOVER is only a wish. */
 static uint32_t address_of(const struct dhcp4_request *request)
 {
-	switch (request->stage) {
-	case DHCP4_STAGE_DISCOVER:
-	case DHCP4_STAGE_RELEASE:
-	case DHCP4_STAGE_DECLINE:
-	case DHCP4_STAGE_BOOTP: return 0;
-	case DHCP4_STAGE_SELECTING:
-	case DHCP4_STAGE_INIT_REBOOT:
-	case DHCP4_STAGE_RENEWING:
-	case DHCP4_STAGE_REBINDING:
-	case DHCP4_STAGE_INFORM: break;
-	}
+	if (request->stage == DHCP4_STAGE_DISCOVER || request->stage == DHCP4_STAGE_BOOTP)
+		return 0;
 	return request->wanted_ip != 0 ? request->wanted_ip : request->source_ip;
+}
+
+static enum observed_claim claim_of(const struct dhcp4_step *step)
+{
+	const struct dhcp4_request *request = step->request;
+	if (request->stage == DHCP4_STAGE_RELEASE)
+		return OBSERVED_RELEASES;
+	if (request->stage == DHCP4_STAGE_DECLINE)
+		return OBSERVED_DECLINES;
+	if (request->stage != DHCP4_STAGE_INIT_REBOOT || dhcp4_pxe_is_for_boot_server(request))
+		return OBSERVED_USES;
+	bool is_reserved = step->host != NULL &&
+			   step->host == model_host_of_ip(step->view->model, request->wanted_ip);
+	return is_reserved ? OBSERVED_USES : OBSERVED_REMEMBERS;
 }
 
 void dhcp4_proxy_observe(struct dhcp4_step *step)
@@ -44,8 +49,7 @@ void dhcp4_proxy_observe(struct dhcp4_step *step)
 	address->ip = address_of(request);
 	memcpy(address->mac, request->mac, sizeof address->mac);
 	address->mac_bytes = request->mac_bytes;
-	address->unconfirmed =
-		request->stage == DHCP4_STAGE_INIT_REBOOT && !dhcp4_pxe_is_for_boot_server(request);
+	address->claim = claim_of(step);
 }
 
 /* Clients that never boot from the network stay out of the events. Without a quorum, the records

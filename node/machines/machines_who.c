@@ -13,7 +13,7 @@ bool machines_mac_of_ip(const struct model *model, struct observed *observed, ui
 	assert(model != NULL && ret_mac != NULL && ret_mac_bytes != NULL);
 	if (ip == 0)
 		return false;
-	bytes = observed_mac_of_ip(observed, model, ip, ret_mac);
+	bytes = observed_mac_of_ip(observed, model, ip, now_ms, ret_mac);
 	if (bytes > 0) {
 		*ret_mac_bytes = (uint8_t)bytes;
 		return true;

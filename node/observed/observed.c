@@ -15,11 +15,15 @@ _Static_assert(OBSERVED_ENTRIES == WAYS << SET_BITS, "the sets fill the table");
 /* In order of precedence. */
 enum source { SOURCE_NONE, SOURCE_UNCONFIRMED, SOURCE_RECORD, SOURCE_REQUEST };
 
+struct owner {
+	uint8_t mac[16];
+	uint8_t mac_bytes; /* 0: none */
+};
+
 struct entry {
 	uint64_t at_ms;
 	uint32_t ip;
-	uint8_t mac[16];
-	uint8_t mac_bytes;
+	struct owner owner, previous;
 	uint8_t source;
 };
 
@@ -71,23 +75,47 @@ static bool replaces(const struct entry *fresh, const struct entry *old)
 {
 	if (fresh->ip != old->ip)
 		return fresh->source == SOURCE_REQUEST || fresh->at_ms >= old->at_ms;
-	if (fresh->source != old->source)
+	if (fresh->source != old->source && old->owner.mac_bytes > 0)
 		return fresh->source > old->source;
 	return fresh->at_ms >= old->at_ms;
+}
+
+static bool is_owner(const struct owner *owner, const uint8_t *mac, size_t mac_bytes)
+{
+	return owner->mac_bytes == mac_bytes && memcmp(owner->mac, mac, mac_bytes) == 0;
 }
 
 static void put(struct observed *observed, struct entry fresh, const uint8_t *mac, size_t mac_bytes)
 {
 	struct entry *old;
 
-	if (observed == NULL || fresh.ip == 0 || mac_bytes == 0 || mac_bytes > sizeof fresh.mac)
+	if (observed == NULL || fresh.ip == 0 || mac_bytes == 0 ||
+		mac_bytes > sizeof fresh.owner.mac)
 		return;
-	memcpy(fresh.mac, mac, mac_bytes);
-	fresh.mac_bytes = (uint8_t)mac_bytes;
+	memcpy(fresh.owner.mac, mac, mac_bytes);
+	fresh.owner.mac_bytes = (uint8_t)mac_bytes;
 	pthread_mutex_lock(&observed->lock);
 	old = find(observed, fresh.ip);
+	if (old->ip == fresh.ip)
+		fresh.previous = is_owner(&old->owner, mac, mac_bytes) ? old->previous : old->owner;
 	if (replaces(&fresh, old))
 		*old = fresh;
+	pthread_mutex_unlock(&observed->lock);
+}
+
+static void give_up(
+	struct observed *observed, const struct observed_address *address, uint64_t now_ms)
+{
+	const struct owner nobody = {.mac_bytes = 0};
+	struct entry *entry;
+
+	pthread_mutex_lock(&observed->lock);
+	entry = find(observed, address->ip);
+	if (entry->ip == address->ip && is_owner(&entry->owner, address->mac, address->mac_bytes)) {
+		entry->owner = address->claim == OBSERVED_DECLINES ? entry->previous : nobody;
+		entry->previous = nobody;
+		entry->at_ms = now_ms;
+	}
 	pthread_mutex_unlock(&observed->lock);
 }
 
@@ -96,9 +124,12 @@ void observed_note(
 {
 	const struct entry fresh = {.at_ms = now_ms,
 		.ip = address->ip,
-		.source = address->unconfirmed ? SOURCE_UNCONFIRMED : SOURCE_REQUEST};
+		.source = address->claim == OBSERVED_USES ? SOURCE_REQUEST : SOURCE_UNCONFIRMED};
 
-	put(observed, fresh, address->mac, address->mac_bytes);
+	if (address->claim == OBSERVED_USES || address->claim == OBSERVED_REMEMBERS)
+		put(observed, fresh, address->mac, address->mac_bytes);
+	else if (observed != NULL)
+		give_up(observed, address, now_ms);
 }
 
 void observed_on_event(
@@ -149,9 +180,10 @@ void observed_refresh(struct observed *observed, const struct model *model)
 		model_each(model, PXE__OBJECT_KIND__OBJECT_MACHINE, put_record, &refresh);
 }
 
-size_t observed_mac_of_ip(
-	struct observed *observed, const struct model *model, uint32_t ip, uint8_t ret_mac[16])
+size_t observed_mac_of_ip(struct observed *observed, const struct model *model, uint32_t ip,
+	uint64_t now_ms, uint8_t ret_mac[16])
 {
+	const Pxe__Host *reserver;
 	struct entry found;
 
 	if (observed == NULL || !is_proxied(model, ip))
@@ -159,8 +191,12 @@ size_t observed_mac_of_ip(
 	pthread_mutex_lock(&observed->lock);
 	found = *find(observed, ip);
 	pthread_mutex_unlock(&observed->lock);
-	if (found.ip != ip)
+	if (found.ip != ip || found.owner.mac_bytes == 0)
 		return 0;
-	memcpy(ret_mac, found.mac, found.mac_bytes);
-	return found.mac_bytes;
+	reserver = now_ms > found.at_ms + OBSERVED_FRESH_MS ? model_host_of_ip(model, ip) : NULL;
+	if (reserver != NULL &&
+		reserver != model_host_of_mac(model, found.owner.mac, found.owner.mac_bytes))
+		return 0;
+	memcpy(ret_mac, found.owner.mac, found.owner.mac_bytes);
+	return found.owner.mac_bytes;
 }

@@ -20,15 +20,23 @@
 #include <stdint.h>
 
 #define OBSERVED_ENTRIES 65536
+/* Leases of the other server end unseen, so an older entry yields to another host's reservation. */
+#define OBSERVED_FRESH_MS 600000
 
 struct observed;
+
+enum observed_claim {
+	OBSERVED_USES,
+	OBSERVED_REMEMBERS, /* the server may have given it to another client since */
+	OBSERVED_RELEASES,
+	OBSERVED_DECLINES, /* because another machine uses it */
+};
 
 struct observed_address {
 	uint32_t ip; /* host order; 0: none */
 	uint8_t mac[16];
 	uint8_t mac_bytes;
-	/* The client only remembers the address, and the server may have given it to another. */
-	bool unconfirmed;
+	enum observed_claim claim;
 };
 
 /* NULL: no memory. */
@@ -42,7 +50,7 @@ void observed_on_event(
 void observed_refresh(struct observed *observed, const struct model *model);
 
 /* The length of the hardware address; 0 if it is unknown or the subnet is not in proxy mode. */
-size_t observed_mac_of_ip(
-	struct observed *observed, const struct model *model, uint32_t ip, uint8_t ret_mac[16]);
+size_t observed_mac_of_ip(struct observed *observed, const struct model *model, uint32_t ip,
+	uint64_t now_ms, uint8_t ret_mac[16]);
 
 #endif

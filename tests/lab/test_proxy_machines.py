@@ -83,10 +83,13 @@ def test_an_address_goes_to_the_machine_that_accepts_it_and_not_to_one_that_reme
     try:
         assert raw.ask("request", xid=1, requested=ip)["type"] == "nak"
         assert all("booted=own" in fetch(host, node, "t/answers") for node in site.nodes)
-        raw.ask("send", type="request", xid=2, requested=ip, server=OTHER_SERVER)
+        for kind, profile in (("request", "default"), ("decline", "own")):
+            raw.ask("send", type=kind, xid=2, requested=ip, server=OTHER_SERVER)
+            wait_for(f"the {kind} to count", lambda p=profile: all(f"booted={p}" in fetch(host, node, "t/answers") for node in site.nodes))
+        raw.ask("send", type="release", xid=3, mac=host.mac, ciaddr=ip, server=OTHER_SERVER)
+        wait_for("the release to count", lambda: all("booted=default" in fetch(host, node, "t/answers") for node in site.nodes))
     finally:
         raw.close()
-    wait_for("all nodes to forget the first machine", lambda: all("booted=default" in fetch(host, node, "t/answers") for node in site.nodes))
     assert "52:54:00:7c:01:01" not in site.nodes[0].pxectl("machine", "list").stdout, "it has never booted from the network"
 
 
