@@ -113,13 +113,14 @@ static bool rule_reads_later_fields(const struct rule *rule)
 	return rule->level != 1;
 }
 
-/* What came after the first level, whose refusals are stored with words of their own. */
+/* What came after the first level, whose refusals are stored with words of their own. Fields above
+ * the state's level are not checked: older nodes do not read them, and all must reach one verdict. */
 static void rule_later_fields(struct rule *rule, const char *what, const ProtobufCMessage *message)
 {
 	const struct field *field = NULL;
 	while (rule_reads_later_fields(rule) &&
 		(field = field_next(field_of_type(message->descriptor), field)) != NULL)
-		if (field->level > 1)
+		if (field->level > 1 && (rule->level == 0 || field->level <= rule->level))
 			rule_field(rule, what, message, field);
 }
 

@@ -56,6 +56,20 @@ static void test_the_network_of_a_subnet(void **state)
 	RULE_CASES(&subnet, cases);
 }
 
+/* The verdicts of 0.2.0, whose nodes do not read more_gateway_ip. */
+static void test_gateways_at_level_2(void **state)
+{
+	const struct rule_kind older = {subnet.type, subnet.base, subnet.judge, 2};
+	static const struct rule_case cases[] = {
+		{"more_gateway_ip=127.0.0.1", NULL},
+		{"gateway_ip=10.0.1.1", "gateway_ip: gateway 10.0.1.1 is not a host address of "
+					"10.0.0.0/24: correct one of them"},
+	};
+
+	(void)state;
+	RULE_CASES(&older, cases);
+}
+
 static void test_what_machines_of_a_subnet_are_told(void **state)
 {
 	static const struct rule_case cases[] = {
@@ -354,6 +368,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_the_network_of_a_subnet),
+		cmocka_unit_test(test_gateways_at_level_2),
 		cmocka_unit_test(test_what_machines_of_a_subnet_are_told),
 		cmocka_unit_test(test_when_clients_of_a_subnet_renew),
 		cmocka_unit_test(test_the_first_level_does_not_read_later_fields),
