@@ -222,7 +222,7 @@ static void check_once_profile(struct boot_choice *choice)
 {
 	if (choice->is_once && choice->profile != NULL && !nbp_allows_once(choice->profile)) {
 		snprintf(choice->problem, sizeof choice->problem,
-			"profile %.63s has a loader on another server or for 'ipxe', so it cannot be "
+			"profile %.63s uses another server or a loader for 'ipxe', so it cannot be "
 			"booted once: pxectl boot cancel %.63s",
 			choice->profile_name, choice->host->name);
 	}
@@ -307,6 +307,7 @@ static void choose_item(
 	snprintf(
 		choice->profile_from, sizeof choice->profile_from, "menu item '%.64s'", item->text);
 	choose_profile(source, choice);
+	check_once_profile(choice);
 }
 
 bool boot_profile_has_menu(const Pxe__Profile *profile)

@@ -52,7 +52,16 @@ bool nbp_names_server(const Pxe__Profile *profile)
 	return profile->next_server_ip.len > 0 || profile->server_name[0] != '\0';
 }
 
+static bool is_server_only(const Pxe__Profile *profile)
+{
+	return nbp_names_server(profile) && profile->n_loaders == 0 && profile->kernel[0] == '\0' &&
+	       profile->iso[0] == '\0' && profile->script[0] == '\0' &&
+	       profile->grub_script[0] == '\0' && profile->pxelinux_script[0] == '\0' &&
+	       profile->menu == NULL && !profile->local;
+}
+
 bool nbp_allows_once(const Pxe__Profile *profile)
 {
-	return !nbp_has_remote(profile) && nbp_find(profile, NBP_IPXE) == NULL;
+	return !nbp_has_remote(profile) && nbp_find(profile, NBP_IPXE) == NULL &&
+	       !is_server_only(profile);
 }

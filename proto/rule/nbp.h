@@ -30,7 +30,7 @@ bool nbp_has_local(const Pxe__Profile *profile);
  * the name of their file. */
 bool nbp_names_server(const Pxe__Profile *profile);
 /* Can the profile be booted once? The cluster must see the boot begin, which it does not for remote
- * files and for the NBP_IPXE entry. */
+ * files, for the NBP_IPXE entry, and for a profile that names only a server. */
 bool nbp_allows_once(const Pxe__Profile *profile);
 
 #endif

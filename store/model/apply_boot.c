@@ -58,18 +58,33 @@ static Pxe__Verdict boot_check_host(struct apply *a, const char *name)
 		"there is no host %s: pxectl host add, or pxectl host list", name);
 }
 
+/* The profile itself or one in its menu, if that cannot be booted once; else NULL. */
+static const Pxe__Profile *boot_find_unseen(const struct model *model, const Pxe__Profile *profile)
+{
+	if (!nbp_allows_once(profile))
+		return profile;
+	for (size_t i = 0; profile->menu != NULL && i < profile->menu->n_items; i++) {
+		const Pxe__Profile *item = model_profile(model, profile->menu->items[i]->profile);
+		if (item != NULL && !nbp_allows_once(item))
+			return item;
+	}
+	return NULL;
+}
+
 static Pxe__Verdict boot_check_profile(struct apply *a, const char *name)
 {
 	if (!check_profile_ref(a, "profile to boot once", name))
 		return INVALID;
 	const Pxe__Profile *profile = model_profile(a->model, name);
-	if (profile == NULL || !state_level_is(a->model, STATE_LEVEL_OTHER_SERVERS) ||
-		nbp_allows_once(profile))
+	if (profile == NULL || !state_level_is(a->model, STATE_LEVEL_OTHER_SERVERS))
+		return OK;
+	const Pxe__Profile *unseen = boot_find_unseen(a->model, profile);
+	if (unseen == NULL)
 		return OK;
 	return internal_refuse(a, INVALID,
-		"profile %s cannot be booted once: the cluster does not see a boot begin with a "
-		"loader on another server or for 'ipxe'; use a script that chains to it",
-		name);
+		"profile %s%s cannot be booted once: the cluster does not see a boot from another "
+		"server or with a loader for 'ipxe'; use a script that chains to the file",
+		unseen->name, unseen != profile ? ", an item of the menu," : "");
 }
 
 Pxe__Verdict apply_boot_once(struct apply *a, const Pxe__BootOnce *once)

@@ -209,24 +209,56 @@ static void a_proxy_names_the_next_server_with_the_file(void **state)
 	assert_int_equal(rig_ip4(rig, DHCP4_SERVER_ID), CLUSTER);
 }
 
-static void a_remote_file_is_never_a_one_time_boot(void **state)
+/* Of host "h". refusal: a part of the expected error; NULL: none is expected. */
+static void boot_once(struct rig *rig, const char *profile, const char *refusal)
 {
-	struct rig *rig = *state;
 	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__BootOnce once = PXE__BOOT_ONCE__INIT;
 	struct model_result result;
 	once.host = pxe_text("h");
-	once.profile = pxe_text("p");
+	once.profile = pxe_text(profile);
 	command.op_case = PXE__COMMAND__OP_BOOT_ONCE;
 	command.boot_once = &once;
+	assert_int_equal(rig_apply(rig, &command, &result),
+		refusal == NULL ? PXE__VERDICT__VERDICT_OK : PXE__VERDICT__VERDICT_INVALID);
+	if (refusal != NULL)
+		assert_non_null(strstr(result.detail, refusal));
+}
+
+static void a_remote_file_is_never_a_one_time_boot(void **state)
+{
+	struct rig *rig = *state;
 	rig_host(rig, "h", 1, 0, false);
-	put(rig, &(struct wanted){.script = "#!ipxe\nshell\n"});
-	assert_int_equal(rig_apply(rig, &command, &result), PXE__VERDICT__VERDICT_OK);
+	put(rig, &(struct wanted){.script = "#!ipxe\nshell\n", .next_server = OTHER});
+	boot_once(rig, "p", NULL);
 	put(rig, &(struct wanted){.next_server = OTHER, .nbp = {{"bios", "install.0"}}});
 	ask_firmware(rig, ROM, DHCP4_ARCH_BIOS, false);
 	pxe_expect_no_boot(rig);
-	assert_int_equal(rig_apply(rig, &command, &result), PXE__VERDICT__VERDICT_INVALID);
-	assert_non_null(strstr(result.detail, "cannot be booted once"));
+	boot_once(rig, "p", "profile p cannot be booted once");
+	put(rig, &(struct wanted){.next_server = OTHER});
+	boot_once(rig, "p", "profile p cannot be booted once");
+}
+
+static void nor_is_a_menu_that_leads_to_one(void **state)
+{
+	struct rig *rig = *state;
+	Pxe__PxeItem item = PXE__PXE_ITEM__INIT, *items[] = {&item};
+	Pxe__PxeMenu menu = PXE__PXE_MENU__INIT;
+	Pxe__Profile profile = PXE__PROFILE__INIT;
+	item.text = pxe_text("Install");
+	item.profile = pxe_text("p");
+	menu.items = items;
+	menu.n_items = 1;
+	profile.name = pxe_text("m");
+	profile.menu = &menu;
+	rig_host(rig, "h", 1, 0, false);
+	put(rig, &(struct wanted){.script = "#!ipxe\nshell\n"});
+	pxe_put_profile(rig, &profile);
+	boot_once(rig, "m", NULL);
+	put(rig, &(struct wanted){.next_server = OTHER, .nbp = {{"bios", "install.0"}}});
+	ask_firmware(rig, ROM, DHCP4_ARCH_BIOS, false);
+	pxe_expect_no_boot(rig);
+	boot_once(rig, "m", "profile p, an item of the menu, cannot be booted once");
 }
 
 static void expect_ipxe_settings(struct rig *rig, const uint8_t *wanted, size_t wanted_bytes)
@@ -267,6 +299,7 @@ int main(void)
 		TEST(the_clusters_own_files_stay_on_the_cluster),
 		TEST(a_proxy_names_the_next_server_with_the_file),
 		TEST(a_remote_file_is_never_a_one_time_boot),
+		TEST(nor_is_a_menu_that_leads_to_one),
 		TEST(the_sites_settings_for_ipxe_join_ours),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
