@@ -35,13 +35,13 @@ static bool is_barred(const struct segment_peer *peer, unsigned slot)
 	return (peer->report.barred_slots & 1u << slot) != 0;
 }
 
-static uint64_t weight_of(const struct segment_input *input)
+static uint64_t weight_of(const struct segment_input *input, uint64_t link_since_ms)
 {
 	uint64_t weight = WEIGHT_PER_NODE + (WEIGHT_AGE_MAX - (input->self & WEIGHT_AGE_MAX));
 
 	for (size_t i = 0; i < input->peer_count; i++)
 		weight += input->peer[i].contact == SEGMENT_ANSWERS ? WEIGHT_PER_NODE : 0;
-	weight += input->is_link_new ? 0 : WEIGHT_SETTLED;
+	weight += input->now_ms - link_since_ms < SEGMENT_LINK_NEW_MS ? 0 : WEIGHT_SETTLED;
 	return weight + (input->is_drained ? 0 : WEIGHT_UNDRAINED);
 }
 
@@ -141,7 +141,10 @@ struct segment_report segment_verdict(
 	const struct segment_input *input, struct segment_memory *memory)
 {
 	assert(input != NULL && input->peer_count <= MODEL_MEMBERS_MAX && memory != NULL);
-	struct segment_report report = {.weight = input->has_link ? weight_of(input) : 0,
+	if (!input->has_link || memory->link_since_ms == 0)
+		memory->link_since_ms = input->has_link ? input->now_ms : 0;
+	struct segment_report report = {
+		.weight = input->has_link ? weight_of(input, memory->link_since_ms) : 0,
 		.evidence = input->evidence,
 		.unheard = heaviest_silent(input),
 		.lacks_address = input->lacks_address};

@@ -31,7 +31,8 @@ enum segment_evidence {
 	SEGMENT_ON_LINK = 2, /* the address is in a network of the interface */
 };
 #define SEGMENT_EVIDENCE_BITS 2u
-#define SEGMENT_BEATEN_MS     1500u /* three rounds of probes */
+#define SEGMENT_BEATEN_MS     1500u  /* three rounds of probes */
+#define SEGMENT_LINK_NEW_MS   60000u /* spanning tree may block a port for 50 s */
 
 /* What a node publishes in its PeerStatus. */
 struct segment_report {
@@ -58,7 +59,7 @@ struct segment_peer {
 struct segment_input {
 	uint64_t now_ms; /* monotonic, above 0 */
 	uint64_t self;
-	bool has_link, is_link_new, is_drained, lacks_address;
+	bool has_link, is_drained, lacks_address;
 	uint32_t service_ip[MODEL_SERVICE_MAX]; /* by slot, host order; 0: the slot is free */
 	uint32_t evidence;
 	struct segment_peer peer[MODEL_MEMBERS_MAX];
@@ -72,8 +73,9 @@ struct segment_loss {
 	uint32_t evidence; /* of the winner */
 };
 
-/* By slot; starts as zeros. */
+/* The arrays are by slot. Starts as zeros. */
 struct segment_memory {
+	uint64_t link_since_ms; /* 0: no link. A link found at startup is new, as after a reboot */
 	struct segment_loss loss[MODEL_SERVICE_MAX];
 	uint32_t listed_ip
 		[MODEL_SERVICE_MAX]; /* the slot's address at the last call, and since when */

@@ -13,10 +13,9 @@
 #include <string.h>
 
 #define SEGMENT_TICK_MS         100u
-#define SEGMENT_NO_INTERFACE_MS 1000u  /* looking for a missing interface is slow */
-#define SEGMENT_SCAN_MS         2000u  /* between two listings of the host's addresses */
-#define SEGMENT_SCANS_LACKING   2u     /* in a row; a network manager may be adding it again */
-#define SEGMENT_LINK_NEW_MS     60000u /* spanning tree may block a port for 50 s */
+#define SEGMENT_NO_INTERFACE_MS 1000u /* looking for a missing interface is slow */
+#define SEGMENT_SCAN_MS         2000u /* between two listings of the host's addresses */
+#define SEGMENT_SCANS_LACKING   2u    /* in a row; a network manager may be adding it again */
 
 /* What the host's addresses show, for these service addresses and this own address. */
 struct segment_scan {
@@ -31,7 +30,7 @@ struct segment_watch {
 	uv_timer_t timer;
 	struct address_netlink *netlink;
 	struct address_link link;
-	uint64_t link_due_ms, link_new_until_ms;
+	uint64_t link_due_ms;
 	struct segment_scan scan;
 	uint64_t scan_due_ms;
 	unsigned scans_lacking;
@@ -62,8 +61,6 @@ static void read_link(struct segment_watch *watch, uint64_t now_ms)
 		return;
 	if (address_netlink_link(watch->netlink, &link) < 0)
 		watch->link_due_ms = now_ms + SEGMENT_NO_INTERFACE_MS;
-	if (!link.is_up)
-		watch->link_new_until_ms = now_ms + SEGMENT_LINK_NEW_MS;
 	watch->link = link;
 }
 
@@ -271,7 +268,6 @@ static bool run_round(struct segment_watch *watch)
 
 	read_link(watch, round.input.now_ms);
 	round.input.has_link = watch->link.is_up;
-	round.input.is_link_new = round.input.now_ms < watch->link_new_until_ms;
 	add_service(&round);
 	add_members(watch, &round);
 	scan_addresses(watch, &round);

@@ -17,7 +17,7 @@ struct node {
 	struct segment_report report;
 	uint32_t evidence;
 	char segment; /* 0: not a member */
-	bool is_down, is_drained, is_link_new, lacks_address;
+	bool is_down, is_drained, lacks_link, lacks_address;
 };
 
 static void decide(struct node nodes[NODES], size_t self, size_t addresses)
@@ -25,8 +25,7 @@ static void decide(struct node nodes[NODES], size_t self, size_t addresses)
 	struct node *node = &nodes[self];
 	struct segment_input input = {.now_ms = node->now_ms += 500,
 		.self = self + 1,
-		.has_link = true,
-		.is_link_new = node->is_link_new,
+		.has_link = !node->lacks_link,
 		.is_drained = node->is_drained,
 		.lacks_address = node->lacks_address,
 		.evidence = node->evidence};
@@ -60,6 +59,12 @@ static void expect(struct node nodes[NODES], size_t addresses, const char *barre
 		found[i] = (char)('0' + nodes[i].report.barred_slots);
 	}
 	assert_string_equal(found, barred);
+}
+
+static void let_links_settle(struct node nodes[NODES])
+{
+	for (size_t i = 0; i < NODES; i++)
+		nodes[i].now_ms += SEGMENT_LINK_NEW_MS;
 }
 
 static void one_segment_bars_no_node_whatever_its_subnet(void **state)
@@ -106,7 +111,10 @@ static void equal_evidence_leaves_it_to_the_weight(void **state)
 
 	(void)state;
 	expect(nodes, 1, "011");
-	nodes[0].is_link_new = true;
+	let_links_settle(nodes);
+	nodes[0].lacks_link = true;
+	decide(nodes, 0, 1);
+	nodes[0].lacks_link = false;
 	expect(nodes, 1, "101");
 	nodes[2].segment = 'a';
 	expect(nodes, 1, "010");
@@ -114,6 +122,20 @@ static void equal_evidence_leaves_it_to_the_weight(void **state)
 	expect(nodes, 1, "101");
 	nodes[1].is_down = true;
 	expect(nodes, 1, "0-0");
+}
+
+/* Its link is up before its daemon starts, and spanning tree still blocks its switch port. */
+static void a_rebooted_node_takes_nothing_from_one_that_kept_running(void **state)
+{
+	struct node nodes[NODES] = {{.segment = 'a'}, {.segment = 'a'}};
+
+	(void)state;
+	expect(nodes, 1, "00-");
+	let_links_settle(nodes);
+	nodes[0] = (struct node){.segment = 'b', .now_ms = nodes[0].now_ms};
+	expect(nodes, 1, "10-");
+	nodes[0].segment = 'a';
+	expect(nodes, 1, "00-");
 }
 
 static void each_address_stays_on_its_own_segment(void **state)
@@ -212,6 +234,7 @@ int main(void)
 		cmocka_unit_test(evidence_beats_number_and_age),
 		cmocka_unit_test(a_node_shares_the_evidence_of_its_side),
 		cmocka_unit_test(equal_evidence_leaves_it_to_the_weight),
+		cmocka_unit_test(a_rebooted_node_takes_nothing_from_one_that_kept_running),
 		cmocka_unit_test(each_address_stays_on_its_own_segment),
 		cmocka_unit_test(a_loss_on_evidence_outlasts_the_winner_and_its_gateway),
 		cmocka_unit_test(a_loss_ends_with_new_evidence_contact_or_the_winners_removal),
