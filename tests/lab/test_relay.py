@@ -114,7 +114,8 @@ def test_the_relays_circuit_and_card_decide(healthy, relay):
         relay.far.forget_address()
         first, asking = relay.far.udhcpc(), Asking()
         second = other.udhcpc()
-    assert first["ip"].startswith("10.78.0.1") and 590 <= int(first["lease"]) <= 600 and first["domain"] == ""
+    # The first may get what is left of its lease from an earlier test.
+    assert first["ip"].startswith("10.78.0.1") and 0 < int(first["lease"]) <= 600 and first["domain"] == ""
     assert second["ip"].startswith("10.80.0.1") and second["router"] == "10.80.0.1"
     assert asking.got(second["lease"], 900) and second["domain"] == "card2.example"
 
