@@ -172,6 +172,7 @@ static int judge(struct fetching *fetching, CURLcode code, bool *ret_again, char
 	*ret_again = false;
 	ret_error[0] = '\0';
 	curl_easy_getinfo(fetching->curl, CURLINFO_RESPONSE_CODE, &status);
+	fetch->status = status;
 	if (code == CURLE_OK && !fetching->begun && !begin(fetching)) /* an empty file */
 		code = CURLE_WRITE_ERROR;
 	if (code == CURLE_OK)

@@ -22,7 +22,8 @@ struct fetch_url {
 	uint64_t put_bytes;
 	void *ctx;
 	struct progress *progress; /* NULL: none */
-	void *curl; /* of curl_easy_init(): keeps the connection for the next file; NULL: none */
+	void *curl;  /* of curl_easy_init(): keeps the connection for the next file; NULL: none */
+	long status; /* set by fetch_url(): the HTTP status of the last try; 0: none */
 };
 
 /* CTL_OK; CTL_UNREACHABLE, CTL_NOT_FOUND (404), CTL_REFUSED, ... with the reason in ret_error. ""

@@ -1,6 +1,7 @@
 #include "ctl/image/image_fetch.h"
 
 #include "ctl/image/image_hash.h"
+#include "proto/msg/confine_text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/wire/text.h"
 
@@ -122,6 +123,20 @@ static int put(void *ctx, const void *data, size_t bytes)
 	return 0;
 }
 
+/* As fetch_url(). A node refuses a file of an image only because of the interface. */
+static int ask_node(
+	const struct ctl *ctl, struct fetch_url *from, char *ret_error, size_t error_bytes)
+{
+	int result = fetch_url(ctl, from, ret_error, error_bytes);
+
+	if (result == CTL_REFUSED && from->status == 403) {
+		snprintf(ret_error, error_bytes,
+			"HTTP 403: " CONFINE_REFUSAL " (boot-interface-only=yes); run this command "
+			"on a node");
+	}
+	return result;
+}
+
 /* From one node. False: the reason is in ret_error. */
 static bool fetch_from(struct image_fetch *fetch, const Pxe__Member *node,
 	const Pxe__ImageFile *file, const char *part, char *ret_error, size_t error_bytes)
@@ -145,7 +160,7 @@ static bool fetch_from(struct image_fetch *fetch, const Pxe__Member *node,
 	if (gnutls_hash_init(&taking.hash, GNUTLS_DIG_SHA256) != 0)
 		abort();
 	make_url(fetch, node, file, url);
-	result = fetch_url(fetch->ctl, &from, ret_error, error_bytes);
+	result = ask_node(fetch->ctl, &from, ret_error, error_bytes);
 	gnutls_hash_deinit(taking.hash, sha256);
 	close(taking.fd);
 	if (result == CTL_OK &&
@@ -197,7 +212,7 @@ static int blob_from(struct image_fetch *fetch, size_t at, struct fetch_url *int
 		snprintf(ret_error, error_bytes, "it did not answer");
 		return CTL_UNREACHABLE;
 	}
-	result = fetch_url(fetch->ctl, into, ret_error, error_bytes);
+	result = ask_node(fetch->ctl, into, ret_error, error_bytes);
 	fetch->silent[at] = result == CTL_UNREACHABLE ? fetch->silent[at] + 1 : 0;
 	if (result == CTL_OK && !is_right(into->ctx)) {
 		snprintf(ret_error, error_bytes, "the bytes are not those that were pushed");

@@ -137,6 +137,20 @@ def test_boot_content_is_refused_on_the_management_interface(lab, server):
     wait_for("the metrics", lambda: "pxecluster_http_wrong_interface_total" in fetch(lab.office, f"http://{server}/metrics"))
 
 
+def test_pxectl_on_the_management_network_says_why_it_gets_no_files(lab, tmp_path):
+    first = lab.nodes[0]
+
+    def pxectl(*words):
+        return within(lab.office, "env", f"HOME={tmp_path}", "XDG_CONFIG_HOME=", lab.bin / "ctl" / "pxectl",
+                      "--dir", tmp_path / "no-node", *words)
+
+    added = pxectl("context", "add", "lab", first.pxectl("key", "add", "office", "--role", "viewer").stdout.split()[0])
+    assert added.returncode == 0, added.stderr
+    for words in (("image", "pull", "os", tmp_path / "os"), ("backup", "create", "--images", tmp_path / "backup")):
+        done = pxectl("--node", first.name, *words)
+        assert done.returncode != 0 and "boot-interface-only=yes" in done.stderr, done
+
+
 def findings(node, what):
     return [(f["level"], f["text"]) for f in node.json("doctor", check=False)["findings"] if f["what"] == what]
 
