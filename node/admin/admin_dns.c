@@ -11,7 +11,7 @@
 #include <stdlib.h>
 
 #define NAMES_MAX 10000
-#define NOTES_MAX 3
+#define NOTES_MAX 4
 #define TEXT_MAX  (DNS_EXPLAIN_BYTES + 64)
 
 struct row {
@@ -157,7 +157,9 @@ static void add_address(struct rows *rows, const struct dns_address *address)
 		add_row(rows, PXE__DNS_NAME_STATE__DNS_NAME_TAKEN, address->name->text, address->ip,
 			0, text);
 	}
-	if (reverse->fault != DNS_FAULT_NONE && !dns_entry_lacks_reverse_zone(reverse))
+	/* Without a reverse zone, a removal is only pending if the record was there before. */
+	if (reverse->fault != DNS_FAULT_NONE &&
+		(reverse->is_gone || !dns_entry_lacks_reverse_zone(reverse)))
 		add_fault(rows, reverse, dns_entry_name(reverse, text), address->ip);
 }
 
@@ -227,6 +229,12 @@ static void add_notes(struct rows *rows)
 		snprintf(new_note(rows), TEXT_MAX, "%zu address%s no PTR record: %s",
 			rows->without_reverse, rows->without_reverse == 1 ? " has" : "es have",
 			dns_explain_fault(rows->reverse_example, rows->report->key, why));
+	}
+	if (rows->report->key_is_doubtful && rows->report->problem[0] == '\0') {
+		snprintf(new_note(rows), TEXT_MAX,
+			"the name server answers BADKEY to queries signed with the key '%.100s', so "
+			"updates may fail too; compare the key with the server's configuration",
+			rows->report->key);
 	}
 }
 

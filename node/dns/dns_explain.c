@@ -13,7 +13,9 @@ static void explain_error(
 
 	if (entry->fault == DNS_FAULT_QUERY) {
 		snprintf(text, DNS_EXPLAIN_BYTES,
-			"%s: the query for %.200s failed; see the name server's log", rcode, name);
+			"%s: the query for %.200s failed; the name server must have the zone loaded "
+			"and allow queries from the nodes",
+			rcode, name);
 	} else if (key[0] == '\0' && (is_denied || entry->rcode == DNS_NOTAUTH)) {
 		snprintf(text, DNS_EXPLAIN_BYTES,
 			"%s: give the nodes a key that may update %.200s: pxectl dns key set FILE",
@@ -37,17 +39,20 @@ static void explain_error(
 
 static void explain_zone(const struct dns_entry *entry, const char *name, char *text)
 {
-	const char *advice =
-		entry->is_reverse ? "" : "; add the zone there, or change dns-update or the domain";
+	bool is_refused = entry->rcode == DNS_REFUSED;
+	const char *advice = "; add the zone there, or change dns-update or the domain";
 
+	if (entry->is_reverse)
+		advice = "";
+	else if (is_refused)
+		advice = "; add the zone, allow the queries, or change dns-update or the domain";
 	if (entry->fault == DNS_FAULT_DELEGATED) {
 		snprintf(text, DNS_EXPLAIN_BYTES, "%.250s is delegated to another name server%s",
 			entry->zone, advice);
 	} else {
 		snprintf(text, DNS_EXPLAIN_BYTES, "the name server has no %szone for %.250s%s%s",
 			entry->is_reverse ? "reverse " : "", name,
-			entry->rcode == DNS_REFUSED ? ", or refuses queries from this node" : "",
-			advice);
+			is_refused ? ", or refuses queries from this node" : "", advice);
 	}
 }
 

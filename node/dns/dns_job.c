@@ -184,7 +184,8 @@ static void on_zone(struct dns_job *job, const struct dns_answer *answer, uint32
 	}
 	if (!(find(answer->answers, DNS_TYPE_SOA, &record) ||
 		    find(answer->authority, DNS_TYPE_SOA, &record)) ||
-		!dns_name_is_within(job->owner, record.owner) || is_empty_zone(&record)) {
+		!dns_name_is_within(job->owner, record.owner) ||
+		(job->entry->is_reverse && is_empty_zone(&record))) {
 		dns_job_end(job, DNS_FAULT_NO_ZONE, DNS_NOERROR);
 		return;
 	}

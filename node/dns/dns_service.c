@@ -51,6 +51,7 @@ struct dns_service {
 	bool has_key, key_due; /* it may be another one now */
 	bool key_is_known;     /* the server has signed a response with it */
 	bool key_is_refused;   /* by the response to the last update */
+	bool key_is_rejected;  /* by any response, also to a query */
 	char problem[400];
 	uint64_t problem_ms;        /* loop's clock */
 	uint64_t from_ms, until_ms; /* cluster time: what is told to the others */
@@ -278,6 +279,7 @@ static enum dns_rcode authenticate(struct dns_service *service, const uint8_t *d
 	/* Knot also reports BADKEY when its ACL denies one name or zone, so other names go on. */
 	if (verdict == DNS_BADKEY) {
 		answer->rcode = DNS_BADKEY;
+		service->key_is_rejected = true;
 		return DNS_NOERROR;
 	}
 	return verdict;
@@ -326,11 +328,17 @@ static bool get_key(struct dns_service *service)
 	return false;
 }
 
+static void forget_key_results(struct dns_service *service)
+{
+	service->key_is_known = service->key_is_refused = service->key_is_rejected = false;
+}
+
 static void take_new_key(struct dns_service *service)
 {
 	if (!service->key_due)
 		return;
-	service->key_due = service->key_is_known = service->key_is_refused = false;
+	service->key_due = false;
+	forget_key_results(service);
 	hang_up(service);
 	service->pause_until_ms = 0;
 	dns_plan_retry(&service->plan, now_s(service));
@@ -478,7 +486,8 @@ static void turn_off(struct dns_service *service)
 	dns_plan_init(&service->plan);
 	service->changed_count = 0;
 	service->list_due = service->lists = service->scan_due = service->leads = false;
-	service->has_time = service->key_is_known = service->key_is_refused = false;
+	service->has_time = false;
+	forget_key_results(service);
 	service->scan_at = SIZE_MAX;
 }
 
@@ -581,6 +590,7 @@ void dns_service_get_report(const struct dns_service *service, struct dns_report
 	*ret_report = (struct dns_report){.server_ip = service->server_ip,
 		.leads = service->leads,
 		.has_key = service->has_key,
+		.key_is_doubtful = service->key_is_rejected && !service->key_is_known,
 		.is_behind = !is_up_to_date(service) || service->key_due,
 		.plan = &service->plan};
 	if (service->has_key)

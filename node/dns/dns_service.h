@@ -45,6 +45,7 @@ struct dns_report {
 	bool leads;         /* else only the leader knows the rest */
 	bool is_behind;     /* the plan does not have the latest changes of the state yet */
 	bool has_key;
+	bool key_is_doubtful; /* the server has answered BADKEY, and has signed no response */
 	char key[DHCP4_DOMAIN_BYTES];
 	char problem[400];   /* why nothing can be told to the server, and what to do; "" nothing */
 	uint64_t problem_ms; /* since when, cluster time */

@@ -300,13 +300,20 @@ static bool is_label_byte(char c)
 	return c > ' ' && c < 0x7f && c != '.';
 }
 
-static void take_any_name(struct cursor_reader *reader, char ret_name[DHCP4_DOMAIN_BYTES])
+/* The local part of a mail address is one label, which may have dots (RFC 1035 §8). */
+static bool is_mailbox_byte(char c)
+{
+	return c != '\0';
+}
+
+static void take_name_of(
+	struct cursor_reader *reader, bool (*is_allowed)(char c), char ret_name[DHCP4_DOMAIN_BYTES])
 {
 	size_t at = reader->at;
 
 	skip_name(reader);
 	if (reader->failed ||
-		!dhcp4_domain_take_of(reader->data, reader->size, &at, is_label_byte, ret_name))
+		!dhcp4_domain_take_of(reader->data, reader->size, &at, is_allowed, ret_name))
 		ret_name[0] = '\0';
 	for (char *c = ret_name; *c != '\0'; c++)
 		*c = (char)tolower((unsigned char)*c);
@@ -318,10 +325,10 @@ static void take_value(struct cursor_reader *reader, struct dns_record *record)
 	record->target[0] = record->mailbox[0] = '\0';
 	record->value.bytes = 0;
 	if (record->type == DNS_TYPE_SOA) {
-		take_any_name(reader, record->target);
-		take_any_name(reader, record->mailbox);
+		take_name_of(reader, is_label_byte, record->target);
+		take_name_of(reader, is_mailbox_byte, record->mailbox);
 	} else if (record->type == DNS_TYPE_CNAME || record->type == DNS_TYPE_PTR) {
-		take_any_name(reader, record->target);
+		take_name_of(reader, is_label_byte, record->target);
 		if (record->target[0] != '\0')
 			record->value = dns_value_of_name(record->target);
 	} else if (cursor_left(reader) <= DNS_VALUE_MAX) {
@@ -351,7 +358,7 @@ bool dns_section_next(
 		value.size = reader->at;
 		ret_record->type = type;
 		ret_record->ttl_s = ttl_s;
-		take_any_name(&owner, ret_record->owner);
+		take_name_of(&owner, is_label_byte, ret_record->owner);
 		take_value(&value, ret_record);
 		return true;
 	}

@@ -8,7 +8,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void read_records(const struct dns_section *from)
 {
-	static const enum dns_type types[] = {DNS_TYPE_A, DNS_TYPE_SOA, DNS_TYPE_PTR};
+	static const enum dns_type types[] = {DNS_TYPE_A, DNS_TYPE_NS, DNS_TYPE_CNAME, DNS_TYPE_SOA,
+		DNS_TYPE_PTR, DNS_TYPE_DHCID};
 	struct dns_record record;
 
 	for (size_t i = 0; i < sizeof types / sizeof types[0]; i++)

@@ -11,7 +11,7 @@ import pytest
 from conftest import BUILD, ROOT, finish, make_lab
 from test_dns import MAC, REVERSE, ZONE, NameServer, status, zone_file
 
-from lab import PREFIX, remove, wait_for
+from lab import PREFIX, remove, run, wait_for
 
 CLASSLESS = f"0/26.0.{REVERSE}"
 RECORDS = {ZONE: "*.apps A 192.0.2.81\n*.alias CNAME www\nfar NS ns.elsewhere.invalid.\nportal CNAME www\n",
@@ -24,7 +24,10 @@ LEASES = []  # of the current test
 def configure(server, text):
     """Adds the records above, and a policy that denies the name `vpn`."""
     for zone, records in RECORDS.items():
-        (server.dir / zone.replace("/", "-")).write_text(zone_file(zone) + records, encoding="utf-8")
+        head = zone_file(zone)
+        if zone != CLASSLESS:  # its own primary, like a built-in empty zone, and a mail address with a dot in its first label
+            head = head.replace(f"SOA ns.{ZONE}. hostmaster", r"SOA @ ann\.lee")
+        (server.dir / zone.replace("/", "-")).write_text(head + records, encoding="utf-8")
     file = server.dir / CLASSLESS.replace("/", "-")
     if server.kind == "knot":
         deny = f"acl:\n  - id: deny\n    key: pxecluster\n    action: update\n    update-owner: name\n    update-owner-name: [vpn.{ZONE}.]\n"
@@ -110,7 +113,8 @@ def test_an_unknown_client_gets_no_name_of_a_host_or_node(lab, node):
     assert lab.server.lacks("db-1", first) and lab.server.lacks(node.name, second)
 
 
-@pytest.mark.parametrize("domain, served", [(f"apps.{ZONE}", ["192.0.2.81"]), (f"alias.{ZONE}", ["192.0.2.80", f"www.{ZONE}."])])
+@pytest.mark.parametrize("domain, served", [(f"apps.{ZONE}", ["192.0.2.81"]),
+                                            pytest.param(f"alias.{ZONE}", ["192.0.2.80", f"www.{ZONE}."], marks=pytest.mark.full)])
 def test_only_a_declared_host_overrides_a_wildcard(lab, node, domain, served):
     node.pxectl("cluster", "set", f"domain={domain}")
     ip = unknown_client(lab, "shop")
@@ -125,6 +129,7 @@ def test_only_a_declared_host_overrides_a_wildcard(lab, node, domain, served):
     assert lab.server.ask(f"shop.{domain}") == served and lab.server.address(ip) == []
 
 
+@pytest.mark.full
 def test_an_alias_stays(lab, node):
     add_host(node, "portal", f"{PREFIX}.58")
     assert checked(lab)[1][f"portal.{ZONE}"].startswith("FOREIGN")
@@ -147,6 +152,7 @@ def test_records_that_a_person_added_survive_a_move_and_a_removal(lab, node):
     assert server.ask(f"git.{ZONE}") == [f"{PREFIX}.9"] and server.ask(f"git.{ZONE}", "DHCID") == []
 
 
+@pytest.mark.full
 def test_the_status_restores_a_deleted_record(lab, node):
     add_host(node, "n62", f"{PREFIX}.62")
     assert checked(lab) == (0, {})
@@ -155,7 +161,8 @@ def test_the_status_restores_a_deleted_record(lab, node):
     assert lab.server.has("n62", f"{PREFIX}.62")
 
 
-@pytest.mark.parametrize("domain, why", [(f"far.{ZONE}", f"far.{ZONE} is delegated"), ("lab.invalid", "has no zone")])
+@pytest.mark.parametrize("domain, why", [(f"far.{ZONE}", f"far.{ZONE} is delegated"),
+                                         pytest.param("lab.invalid", "has no zone", marks=pytest.mark.full)])
 def test_a_name_outside_the_servers_zones_is_reported(lab, node, domain, why):
     node.pxectl("cluster", "set", f"domain={domain}")
     add_host(node, "n63", f"{PREFIX}.63")
@@ -173,6 +180,46 @@ def test_classless_delegated_and_missing_reverse_zones(lab, node):
     node.pxectl("host", "remove", "n40", "--yes")
     assert checked(lab) == (0, {})
     assert lab.server.ask(f"40.{CLASSLESS}", "PTR") == [] and lab.server.ask(f"40.0.{REVERSE}", "CNAME") == [f"40.{CLASSLESS}."]
+
+
+@pytest.mark.full
+def test_an_unknown_key_is_noted_before_an_update_needs_it(lab, node, tmp_path):
+    add_host(node, "n64", f"{PREFIX}.64")
+    assert checked(lab) == (0, {})
+    wrong = tmp_path / "wrong.key"
+    wrong.write_text(run("tsig-keygen", "stranger").stdout, encoding="utf-8")
+    node.pxectl("dns", "key", "set", wrong)
+    wait_for("the note", lambda: any("BADKEY" in note and "stranger" in note for note in status(lab)[1].get("notes", [])))
+    node.pxectl("dns", "key", "set", lab.server.key)
+    wait_for("the note to go", lambda: not any("stranger" in note for note in status(lab)[1].get("notes", [])))
+
+
+@pytest.mark.full
+def test_denied_queries_are_reported_and_changes_wait(lab, node):
+    server, conf = lab.server, lab.server.dir / "conf"
+    allowing = conf.read_text(encoding="utf-8")
+    if server.kind == "bind":
+        denying = allowing.replace("recursion yes;", f"allow-query {{ {server.ip}; }}; recursion yes;")
+    else:
+        module = f"mod-queryacl:\n  - id: own\n    address: {server.ip}\ntemplate:\n  - id: default\n    module: mod-queryacl/own\n"
+        denying = allowing.replace("\nzone:\n", f"\n{module}zone:\n")
+
+    def restart(text):
+        server.stop()
+        conf.write_text(text, encoding="utf-8")
+        server.start()
+
+    add_host(node, "n65", f"{PREFIX}.65")
+    assert checked(lab) == (0, {})
+    restart(denying)
+    add_host(node, "n66", f"{PREFIX}.66")
+    node.pxectl("host", "remove", "n65", "--yes")
+    code, rows = checked(lab)
+    restart(allowing)
+    assert code == 1 and "allow" in rows[f"n66.{ZONE}"] and "queries" in rows[f"n66.{ZONE}"]
+    assert "not removed" in rows[f"n65.{ZONE}"] and "not removed" in rows[f"65.0.{REVERSE}"]
+    assert checked(lab) == (0, {})
+    assert server.has("n66", f"{PREFIX}.66") and server.lacks("n65", f"{PREFIX}.65")
 
 
 def test_a_malformed_domain_is_refused(node):
