@@ -1,6 +1,7 @@
 /* ISC dhcpd's configuration: blocks are scopes; an `if` is a condition for what stands in it. */
 #include "ctl/import/import_dhcpd.h"
 
+#include "ctl/import/import_dhcpd_lease.h"
 #include "ctl/old/old_site.h"
 #include "proto/wire/text.h"
 
@@ -291,6 +292,46 @@ static void close_host(struct dhcpd *dd)
 		host->hostname = at->tells_names < 0 ? undecided : host->name;
 }
 
+/* By the nearest group that says so, wherever in the group that statement stands. */
+static bool tells_name(const struct dhcpd *dd, const struct old_scope *host)
+{
+	const struct old_scope *subnet =
+		host->range != NULL ? old_subnet_of(dd->old, host->range->first) : NULL;
+	const struct old_scope *const chains[] = {host, subnet};
+
+	for (size_t i = 0; i < 2; i++) {
+		for (const struct old_scope *at = chains[i]; at != NULL; at = at->inside) {
+			const struct dhcpd_block *block = import_recall(
+				dd->im, "dhcpd names", import_text(dd->im, "%p", (const void *)at));
+
+			if (block != NULL)
+				return block->tells_names > 0;
+		}
+	}
+	return dd->tells_names;
+}
+
+/* A host inherits from the subnet that it is declared in, even if its address is in another. */
+static void check_place(struct dhcpd *dd)
+{
+	struct old_scope *host = dd->block->scope;
+	const struct dhcpd_block *around = dd->block;
+	const struct old_range *range = host->range;
+	char ip[TEXT_IP4_BYTES];
+
+	while (around != NULL && around->kind != DHCPD_SUBNET)
+		around = around->outer;
+	if (around == NULL || around->scope->first == NULL)
+		return;
+	while (range != NULL && old_is_in(around->scope, range->first))
+		range = range->next;
+	if (range != NULL)
+		old_look(dd->old, host, host->at,
+			"%s is not in the subnet around this host (line %u). dhcpd sent that "
+			"subnet's settings, its router too; here the host gets those of its own subnet",
+			text_ip4_format(range->first, ip), around->scope->at.line);
+}
+
 /* An address outside of all subnets is none that dhcpd gave. It knew the machine then, but told it
  * nothing of what stands in its block. */
 static void drop_strange_addresses(struct dhcpd *dd, struct old_scope *host)
@@ -339,8 +380,10 @@ static void on_close(struct dhcpd *dd)
 			import_remark(
 				dd->im, IMPORT_LEFT_OUT, block->at, NULL, "a pool without a range");
 	}
-	if (block->kind == DHCPD_HOST && !block->is_if)
+	if (block->kind == DHCPD_HOST && !block->is_if) {
 		close_host(dd);
+		check_place(dd);
+	}
 	if (block->kind == DHCPD_SUBNET && block->is_if)
 		block->outer->pool = block->pool;
 	dd->rest = block->rest;
@@ -372,67 +415,6 @@ static void read_all(struct dhcpd *dd)
 	}
 }
 
-/* dhcpd gives no longer leases than max-lease-time says, whatever their default; the cluster does.
- * So each subnet, pool and host gets the time that its clients had. */
-static uint32_t lease_in(
-	const struct old *old, const struct old_scope *scope, struct old_answer *ret_answer)
-{
-	const struct old_scope *subnet =
-		scope->range != NULL ? old_subnet_of(old, scope->range->first) : NULL;
-	const struct old_asker asker = {.subnet = scope->level == OLD_SUBNET ? scope : subnet,
-		.pool = scope->level == OLD_POOL ? scope : NULL,
-		.host = scope->level == OLD_HOST ? scope : NULL};
-
-	old_ask(old, &asker, ret_answer);
-	return old_lease_s(old, ret_answer);
-}
-
-static bool has_lease_time(const struct old_scope *scope)
-{
-	const struct old_value *at = scope->first;
-
-	while (at != NULL && at->key != OLD_LEASE && at->key != OLD_LEASE_MAX)
-		at = at->next;
-	return at != NULL;
-}
-
-/* Within one block, whatever clients it is for. */
-static void cap_block(struct old_scope *scope)
-{
-	for (const struct old_value *most = scope->first; most != NULL; most = most->next)
-		for (struct old_value *at = scope->first; at != NULL && most->key == OLD_LEASE_MAX;
-			at = at->next)
-			if (at->key == OLD_LEASE && at->when == most->when &&
-				at->number > most->number)
-				at->number = most->number;
-}
-
-/* The narrowest first, so that each scope is queried with the defaults as they were written. */
-static void cap_leases(struct old *old)
-{
-	static const enum old_level levels[] = {OLD_HOST, OLD_POOL, OLD_SUBNET, OLD_GLOBAL};
-	struct old_answer answer;
-	uint32_t usual_s = lease_in(old, old->global, &answer);
-
-	for (size_t level = OLD_NETWORK; level < OLD_LEVELS; level++)
-		for (struct old_scope *at = old->first[level]; at != NULL; at = at->next)
-			if (level == OLD_NETWORK || level == OLD_CLASS || level == OLD_GROUP)
-				cap_block(at);
-	for (size_t i = 0; i < sizeof levels / sizeof levels[0]; i++) {
-		for (struct old_scope *at = old->first[levels[i]]; at != NULL; at = at->next) {
-			if (at->level != OLD_SUBNET && !has_lease_time(at))
-				continue;
-			uint32_t lease_s = lease_in(old, at, &answer);
-			const struct old_value *lease = answer.said[OLD_LEASE];
-			if (lease->scope == old->global && at != old->global
-					? lease_s != usual_s
-					: lease_s != lease->number)
-				old_say_number(old, at, answer.said[OLD_LEASE_MAX]->at, NULL,
-					OLD_LEASE, lease_s);
-		}
-	}
-}
-
 int import_dhcpd(struct import *im, const struct import_source *sources, size_t count)
 {
 	const struct import_at nowhere = {NULL, 0},
@@ -452,11 +434,12 @@ int import_dhcpd(struct import *im, const struct import_source *sources, size_t 
 	close_classes(dd);
 	for (struct old_scope *at = dd->old->first[OLD_HOST]; at != NULL; at = at->next) {
 		if (at->hostname == undecided)
-			at->hostname = dd->tells_names ? at->name : NULL;
+			at->hostname = tells_name(dd, at) ? at->name : NULL;
 		drop_strange_addresses(dd, at);
 	}
 	dhcpd_end_spaces(dd);
-	cap_leases(dd->old);
+	dhcpd_limit_leases(dd->old);
+	dhcpd_check_unknown(dd->old);
 	if (!dd->ignores_client_id && dd->old->first[OLD_POOL] != NULL)
 		old_remark_identity(dd->old, IMPORT_NOTE, first);
 	old_site(dd->old);

@@ -5,6 +5,7 @@
  *   import_dhcpd_say.c     statements: what machines are told
  *   import_dhcpd_option.c  options: their definitions and values
  *   import_dhcpd_space.c   where the options of a space are sent
+ *   import_dhcpd_lease.c   limits of lease times, and who is an unknown client
  */
 #ifndef CTL_IMPORT_IMPORT_DHCPD_H
 #define CTL_IMPORT_IMPORT_DHCPD_H

@@ -182,7 +182,10 @@ static void on_quirk(struct dhcpd *dd)
 static void on_names(struct dhcpd *dd)
 {
 	dd->block->tells_names = is_yes(dd) ? 1 : 0;
-	if (dd->block->kind == DHCPD_ROOT || is_yes(dd))
+	if (dd->block->kind == DHCPD_GROUP || dd->block->kind == DHCPD_HOST)
+		import_remember(dd->im, "dhcpd names",
+			import_text(dd->im, "%p", (void *)dd->block->scope), dd->block);
+	else if (dd->block->kind == DHCPD_ROOT || is_yes(dd))
 		dd->tells_names = is_yes(dd);
 	dhcpd_note(dd, "machines are told the names of their hosts");
 }

@@ -3,6 +3,7 @@
 
 #include "proto/wire/text.h"
 
+#include <ctype.h>
 #include <string.h>
 
 #define IDENTITIES_MAX 24
@@ -207,7 +208,7 @@ static struct old_scope *scope_of(
 		const char *const words[] = {
 			host->lease_s == (lease != NULL ? lease->number : 0) ? "" : "lease",
 			has_same_tags(host, scope) ? "" : "groups",
-			host->name == NULL || strcmp(host->name, name) == 0 ? "" : "hostname"};
+			host->name == NULL || strcasecmp(host->name, name) == 0 ? "" : "hostname"};
 
 		old_look_twin(dn->old, scope, line->at, scope->at, words, 3);
 		return scope;
@@ -226,6 +227,21 @@ static struct old_scope *scope_of(
 	return scope;
 }
 
+/* Of "N01.example.org" dnsmasq sends the first label, in lower case if it was built with IDN
+ * support, as Debian's is. */
+static void put_name(struct dnsmasq *dn, const struct dnsmasq_line *line, struct old_scope *scope,
+	const char *name)
+{
+	old_hostname(dn->old, scope, line->at, import_copy(dn->im, name, strcspn(name, ".")));
+	scope->name = scope->hostname != NULL ? scope->hostname : "";
+	if (scope->hostname == NULL)
+		return;
+	char *lower = import_text(dn->im, "%s", scope->hostname);
+	for (char *at = lower; *at != '\0'; at++)
+		*at = (char)tolower((unsigned char)*at);
+	scope->hostname = lower;
+}
+
 static void put_host(struct dnsmasq *dn, const struct dnsmasq_line *line, const struct host *host)
 {
 	struct old_scope *scope = scope_of(dn, line, host);
@@ -236,12 +252,8 @@ static void put_host(struct dnsmasq *dn, const struct dnsmasq_line *line, const 
 		if (old_host_of(dn->old, id->field, id->data, id->size) != scope)
 			old_know(dn->old, scope, id->field, id->data, id->size);
 	}
-	/* Of "n01.example.org" machines are told the first part. */
-	if (host->name != NULL) {
-		old_hostname(dn->old, scope, line->at,
-			import_copy(dn->im, host->name, strcspn(host->name, ".")));
-		scope->name = scope->hostname != NULL ? scope->hostname : "";
-	}
+	if (host->name != NULL)
+		put_name(dn, line, scope, host->name);
 	if (host->ip != 0)
 		old_add_range(dn->old, scope, host->ip, host->ip);
 	else if (host->name != NULL && !dn->no_dns && !dn->has_names++)

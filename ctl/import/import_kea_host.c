@@ -19,13 +19,14 @@ static bool know(struct kea *kea, struct old_scope *host, struct old_field field
 	return true;
 }
 
-static bool is_in_pool(const struct old *old, const struct old_scope *subnet, uint32_t ip)
+static const struct old_scope *pool_of(
+	const struct old *old, const struct old_scope *subnet, uint32_t ip)
 {
 	for (const struct old_scope *pool = old->first[OLD_POOL]; pool != NULL; pool = pool->next)
 		if (pool->inside == subnet && pool->range != NULL && pool->range->first <= ip &&
 			ip <= pool->range->last)
-			return true;
-	return false;
+			return pool;
+	return NULL;
 }
 
 static void reserve(struct kea *kea, struct yaml_node *map, struct old_scope *host,
@@ -42,9 +43,15 @@ static void reserve(struct kea *kea, struct yaml_node *map, struct old_scope *ho
 		return;
 	}
 	subnet = host->inside != NULL ? host->inside : old_subnet_of(kea->old, ip);
+	const struct old_scope *pool = pool_of(kea->old, subnet, ip);
+	if (pool != NULL && pool->first != NULL && outer->in_pool)
+		old_look(kea->old, host, import_json_at(map),
+			"%s is in a pool, whose options Kea also sent to this host; here they are not "
+			"for reservations. Copy those that the host needs",
+			text);
 	if (subnet == NULL || (ip & text_ip4_mask(subnet->prefix)) != subnet->network)
 		kea_left_out(kea, map, "%s is in no subnet that has the reservation", text);
-	else if (!outer->in_pool && is_in_pool(kea->old, subnet, ip))
+	else if (!outer->in_pool && pool != NULL)
 		import_remark(kea->im, IMPORT_NOTE, import_json_at(map), NULL,
 			"%s is not reserved: it is of a pool, and reservations-out-of-pool is true",
 			text);

@@ -150,6 +150,8 @@ static int encode_sized(const char *word, struct import_bytes *bytes)
 		return -EINVAL;
 	memcpy(digits, word, length);
 	digits[length] = '\0';
+	if (digits[0] == '-' && size > 0)
+		return encode_number(digits, size, bytes);
 	if (text_u64_parse(digits, UINT32_MAX, &value) != 0)
 		return -EINVAL;
 	if (size == 0)

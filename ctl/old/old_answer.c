@@ -3,7 +3,8 @@
 
 #include <string.h>
 
-#define CLASS_DEPTH_MAX 16 /* classes that are made of others */
+#define CLASS_DEPTH_MAX 16  /* classes that are made of others */
+#define DHCPD_LEAST_S   300 /* the default of min-lease-time, unless max-lease-time is less */
 
 /* ---- what the machine sent */
 
@@ -288,13 +289,16 @@ const struct old_value *old_option_of(const struct old_answer *answer, unsigned 
 uint32_t old_lease_s(const struct old *old, const struct old_answer *answer)
 {
 	const struct old_value *lease = answer->said[OLD_LEASE],
+			       *least = answer->said[OLD_LEASE_MIN],
 			       *most = answer->said[OLD_LEASE_MAX];
 
-	if (lease == NULL)
-		return 0;
-	return old->rules.caps_lease && most != NULL && most->number < lease->number
-		       ? most->number
-		       : lease->number;
+	if (lease == NULL || !old->rules.caps_lease)
+		return lease != NULL ? lease->number : 0;
+	uint32_t seconds =
+		lease->number < DHCPD_LEAST_S && least == NULL ? DHCPD_LEAST_S : lease->number;
+	if (most != NULL && most->number < seconds)
+		seconds = most->number;
+	return least != NULL && least->number > seconds ? least->number : seconds;
 }
 
 static uint32_t timer_s(const struct old_value *value, uint32_t lease_s)

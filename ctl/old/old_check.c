@@ -92,13 +92,35 @@ static bool is_address(const struct old_value *value, uint32_t ip)
 	return value == NULL || (value->size == 4 && memcmp(value->data, bytes, 4) == 0);
 }
 
+/* lease_s: what the old server granted, within its limits. */
+static void compare_lease(const struct check *check, uint32_t lease_s)
+{
+	const struct old_value *lease = check->before.said[OLD_LEASE];
+	const struct old_value *least = check->before.said[OLD_LEASE_MIN];
+	const struct old_value *after = check->after.said[OLD_LEASE];
+
+	if (lease == NULL || lease->number == lease_s)
+		compare(check, lease, after);
+	else if (after == NULL || after->number == lease_s)
+		return;
+	else if (lease_s < lease->number)
+		report(check, check->before.said[OLD_LEASE_MAX],
+			"got no longer lease than this, but here lease: overrides lease_max:. Set "
+			"lease: in a group or at the host");
+	else
+		report(check, least != NULL ? least : lease,
+			import_text(check->site->im,
+				"got a lease of %u s because of min-lease-time, and gets %u s here. Set "
+				"lease: in a group or at the host",
+				lease_s, after->number));
+}
+
 static void compare_derived(const struct check *check)
 {
 	const struct old *old = check->site->old;
 	const struct old_scope *subnet = check->client->subnet;
 	const struct old_value *netmask = old_option_of(&check->before, 1);
 	const struct old_value *broadcast = old_option_of(&check->before, 28);
-	const struct old_value *lease = check->before.said[OLD_LEASE];
 	uint32_t mask = text_ip4_mask(subnet->prefix), lease_s = old_lease_s(old, &check->before);
 	struct old_timers before = old_timers_of(&check->before, lease_s);
 	struct old_timers after = old_timers_of(&check->after, lease_s);
@@ -108,13 +130,7 @@ static void compare_derived(const struct check *check)
 	if (!is_address(broadcast, subnet->network | ~mask))
 		report(check, broadcast,
 			"got a broadcast address that is not the subnet's last. Check cidr:");
-	if (lease != NULL && lease->number != lease_s && check->after.said[OLD_LEASE] != NULL &&
-		check->after.said[OLD_LEASE]->number != lease_s)
-		report(check, check->before.said[OLD_LEASE_MAX],
-			"got no longer lease than this, but here lease: overrides lease_max:. Set "
-			"lease: in a group or at the host");
-	else if (lease == NULL || lease->number == lease_s)
-		compare(check, lease, check->after.said[OLD_LEASE]);
+	compare_lease(check, lease_s);
 	for (size_t i = 0; i < 2; i++)
 		if (before.seconds[i] != after.seconds[i])
 			report(check, before.value[i] != NULL ? before.value[i] : after.value[i],

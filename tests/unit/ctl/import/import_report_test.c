@@ -97,6 +97,20 @@ static void dhcpd_loses_nothing_silently(void **state)
 			.report = "timer of 60 s"},
 		{import_dhcpd, SUBNET "max-lease-time 600; }", .site = "    lease: 10m\n"},
 		{import_dhcpd, DHCPD ACME "max-lease-time 600; }", .report = "no longer lease"},
+		{import_dhcpd, DHCPD ACME "min-lease-time 50000; }",
+			.report = "50000 s because of min-lease-time"},
+		{import_dhcpd, DHCPD ACME "default-lease-time 60; }",
+			.report = "300 s because of min-lease-time"},
+		{import_dhcpd, SUBNET "deny unknown-clients; }" HOST "fixed-address 10.0.0.5; }",
+			.report = NULL},
+		{import_dhcpd,
+			SUBNET "deny unknown-clients; }" HOST "fixed-address 10.0.1.5; }"
+			       "subnet 10.0.1.0 netmask 255.255.255.0 { }",
+			.report = "fixed address in another subnet, such as a"},
+		{import_dhcpd,
+			SUBNET "option routers 10.0.0.1;" HOST "fixed-address 10.0.1.5; } }"
+			       "subnet 10.0.1.0 netmask 255.255.255.0 { }",
+			.report = "10.0.1.5 is not in the subnet around"},
 		{import_dhcpd, DHCPD HOST "allow booting; } deny booting;",
 			.report = "got a reply in spite of this"},
 		{import_dhcpd,
@@ -136,6 +150,9 @@ static void dnsmasq_loses_nothing_silently(void **state)
 			.report = "not a name server"},
 		{import_dnsmasq, DNSMASQ "bridge-interface=br0,tap0\n",
 			.report = "bridge-interface"},
+		{import_dnsmasq, DNSMASQ "dhcp-option=226,-2s\n", .site = "hex:ff:fe"},
+		{import_dnsmasq, DNSMASQ "dhcp-host=02:00:00:00:00:01,N01\n",
+			.site = "hostname: n01\n"},
 		{import_dnsmasq, DNSMASQ "dhcp-generate-names\n", .report = "dhcp-generate-names"},
 		{import_dnsmasq, DNSMASQ "dhcp-vendorclass=set:a,A\ndhcp-option=tag:a,3\n",
 			.report = "did not get this"},
@@ -177,6 +194,16 @@ static void kea_loses_nothing_silently(void **state)
 		{import_kea,
 			KEA("\"hooks-libraries\": [{\"library\": \"libdhcp_run_script.so\"}],", ""),
 			.report = "run_script"},
+		{import_kea,
+			"{\"Dhcp4\": {\"subnet4\": [{\"subnet\": \"10.0.0.0/24\", \"pools\": "
+			"[{\"pool\": \"10.0.0.0/25\", \"option-data\": [{\"code\": 3, \"data\": \"10.0.0.200\"}]}], "
+			"\"reservations\": [{\"hw-address\": \"02:00:00:00:00:01\", \"ip-address\": \"10.0.0.9\"}]}]}}",
+			.report = "10.0.0.9 is in a pool"},
+		{import_kea,
+			"{\"Dhcp4\": {\"subnet4\": [{\"subnet\": \"10.0.0.0/24\", \"pools\": "
+			"[{\"pool\": \"10.0.0.10-10.0.0.99\", \"client-class\": \"KNOWN\"}]}, {\"subnet\": \"10.0.1.0/24\", "
+			"\"reservations\": [{\"hw-address\": \"02:00:00:00:00:01\"}]}]}}",
+			.report = "was UNKNOWN in this pool"},
 		{import_kea, KEA("", "\"match-client-id\": true,"),
 			.report = "identify: client-id"},
 		{import_kea,

@@ -1,0 +1,14 @@
+/* ctl/import/import_dhcpd_lease.h: who gets a lease from dhcpd and for how long, where the cluster
+ * decides in another way. */
+#ifndef CTL_IMPORT_IMPORT_DHCPD_LEASE_H
+#define CTL_IMPORT_IMPORT_DHCPD_LEASE_H
+
+#include "ctl/old/old.h"
+
+/* dhcpd keeps the default lease time between min-lease-time and max-lease-time; the cluster does
+ * not. Gives each subnet, pool and host the time that its clients had. */
+void dhcpd_limit_leases(struct old *old);
+/* Reports a "deny unknown-clients" that also barred hosts with a fixed address on another link. */
+void dhcpd_check_unknown(struct old *old);
+
+#endif
