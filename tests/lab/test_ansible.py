@@ -128,14 +128,22 @@ def test_a_refusal_is_told_in_the_words_of_the_cluster(lab, ansible):
 def test_text_that_yaml_reads_as_something_else_is_refused(lab, ansible):
     node = lab.nodes[0]
     refused = ["host: {name: y1, mac: 10:20:30:40:50:59}", "host: {name: y1, mac: [012345670123]}",
-               "host: {name: y1, mac: '{{ unquoted | lower }}'}", "group: {name: 010}", "group: {name: y1, vars: {bmc: 10:20:30:40:50:59}}",
-               "boot_once: {host: y1, profile: 22.10}"]
+               "host: {name: y1, mac: '{{ unquoted | lower }}'}", "group: {name: y1, vars: {bmc_mac: 10:20:30:40:50:59}}",
+               "boot_once: {host: y1, profile: no}"]
     others = ["host: {name: y1, mac: '52:54:0:1:2:3'}", "host: {name: y2, mac: ['10:20:30:40:50:59', 525400123456], vars: {os: 22.10}}"]
     book = "- hosts: localhost\n  gather_facts: false\n  ignore_errors: true\n  vars: {unquoted: 10:20:30:40:50:59}\n  tasks:\n"
     *results, unpadded, quoted = ansible.play(book + "".join(f"    - pxecluster.pxe.{task}\n" for task in refused + others))
     assert ["put it in quotes" in result.get("msg", "") for result in results] == [True] * len(refused), results
     assert unpadded["failed"] and node.pxectl("host", "show", "y1", check=False).returncode == 6, unpadded
     assert quoted["object"]["mac"] == ["10:20:30:40:50:59", "52:54:00:12:34:56"] and '"22.1"' in quoted["warnings"][0], quoted
+
+
+def test_a_numeric_name_and_a_large_variable_are_stored(lab, ansible):
+    group = ansible.task("group", name=101, vars={"disk_bytes": 10 << 30})
+    host = ansible.task("host", name="y3", mac="52:54:00:5d:00:13", groups=[101])
+    assert changed([group, host]) == [True, True] and '"101"' in host["warnings"][0], host
+    assert lab.nodes[0].json("group", "show", "101")["vars"] == [{"name": "disk_bytes", "value": "10737418240"}]
+    assert lab.nodes[0].json("host", "show", "y3")["groups"] == ["101"]
 
 
 def test_a_certificate_that_cannot_be_checked_is_told_at_once(ansible):

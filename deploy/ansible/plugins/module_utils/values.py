@@ -26,25 +26,32 @@ def mac_of(module: AnsibleModule, value: Any) -> str:
     return text
 
 
+def warn(module: AnsibleModule, name: str, value: Any) -> None:
+    module.warn(f'{name} is not a string in YAML and is taken as "{value}"; put it in quotes to keep it as written')
+
+
 def text_of(module: AnsibleModule, name: str, value: Any) -> str:
+    """A number such as 101 is usually as it was written, so it only gets a warning."""
     if name == "mac":
         return mac_of(module, value)
+    if isinstance(value, bool) or not isinstance(value, (str, int, float)):
+        refuse(module, name, value, "no")
     if not isinstance(value, str):
-        refuse(module, name, value, "010")
+        warn(module, name, value)
     return str(value)
 
 
 def check_vars(module: AnsibleModule, variables: dict[str, Any]) -> None:
-    """Numbers and booleans are common here, so they only get a warning."""
+    """Only its name distinguishes a hardware address in base 60 from a number such as a size in bytes."""
     for name, value in variables.items():
-        if isinstance(value, int) and value in MAC_IN_BASE_60:
+        if isinstance(value, int) and value in MAC_IN_BASE_60 and re.search(r"mac(?![a-z])|mac_?addr|hwaddr", name.lower()):
             refuse(module, f"vars.{name}", value, "10:20:30:40:50:59")
         if not isinstance(value, str):
-            module.warn(f'vars.{name} is not a string in YAML and is stored as "{value}"; put it in quotes to keep it as written')
+            warn(module, f"vars.{name}", value)
 
 
 def load(options: dict[str, Any], connection: dict[str, Any], **more: Any) -> AnsibleModule:
-    """The module. It fails if one of `options` that is a string, or a list of strings, was given as anything else."""
+    """The module. Those of `options` that are strings, or lists of strings, are checked before they are converted."""
     texts = {name: spec for name, spec in options.items() if "str" in (spec["type"], spec.get("elements")) and "choices" not in spec}
     unconverted = {name: {"type": "raw", "required": spec.get("required", False)} for name, spec in texts.items()}
     module = AnsibleModule({**options, **unconverted, **connection}, supports_check_mode=True, **more)
