@@ -36,15 +36,10 @@ static int confirm(struct ctl *ctl)
 		return CTL_OK;
 	if (result != CTL_OK)
 		return tell(ctl, result, text);
-	snprintf(text, sizeof text,
-		"Tools and browsers that check the nodes by the present certificate will refuse "
-		"them until they have the new one, which this command prints.%s",
-		reply->body_case == PXE__ADMIN_REPLY__BODY_AUTHORITY &&
-				reply->authority->unconstrained
-			? " The API will also stop repeating 'power' events under the name 'cluster'."
-			: "");
 	pxe__admin_reply__free_unpacked(reply, NULL);
-	return (int)ctl_confirm(ctl, text);
+	return (int)ctl_confirm(ctl,
+		"Tools and browsers that check the nodes by the present certificate will refuse "
+		"them until they have the new one, which this command prints.");
 }
 
 /* `query->allow` has room for ALLOW_MAX. */

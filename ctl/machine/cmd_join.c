@@ -298,6 +298,8 @@ static int finish(struct join *join, const struct invocation *in, const Pxe__Joi
 	bool started;
 	int result = check_reply(join, reply);
 
+	if (result == CTL_OK && reply->message[0] != '\0')
+		ctl_note(join->ctl, "warning: %s", reply->message);
 	if (result == CTL_OK)
 		result = write_files(join, reply);
 	if (result == CTL_OK)

@@ -1,6 +1,7 @@
 /* cluster set: the cluster's settings, one KEY=VALUE each; shows what was and what is. */
 #include "ctl/object/cmd_set.h"
 
+#include "ctl/object/authority_note.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/objects.h"
 #include "ctl/object/service_note.h"
@@ -267,6 +268,8 @@ static int change_and_put(struct ctl *ctl, const struct invocation *in, Pxe__Obj
 		note_server(ctl, list->settings);
 	else if (result == CTL_OK)
 		note_identifier(ctl, was_id, msg_ip4_get(msg_server_ip(list->settings)));
+	if (result == CTL_OK && list->settings->api == PXE__TOGGLE__TOGGLE_YES)
+		authority_note(ctl);
 	return result;
 }
 

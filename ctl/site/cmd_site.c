@@ -1,4 +1,5 @@
 /* validate, diff, apply, export: the site file. */
+#include "ctl/object/authority_note.h"
 #include "ctl/site/site_apply.h"
 #include "ctl/site/site_check.h"
 #include "ctl/site/site_confirm.h"
@@ -353,6 +354,17 @@ static int make_changes(struct run *run, struct site_outcome *ret_outcome)
 	return result;
 }
 
+static void note_settings(const struct run *run)
+{
+	for (size_t i = 0; i < run->plan.count; i++) {
+		const struct site_step *step = &run->plan.steps[i];
+		const Pxe__Settings *settings = (const void *)step->after;
+		if (step->kind == SITE_CLUSTER && settings != NULL &&
+			settings->api == PXE__TOGGLE__TOGGLE_YES)
+			authority_note(run->ctl);
+	}
+}
+
 static int apply(struct run *run, bool dry_run)
 {
 	FILE *out = run->ctl->out;
@@ -386,6 +398,7 @@ static int apply(struct run *run, bool dry_run)
 		site_apply_check_images(run->ctl, run->site);
 	if (result != CTL_OK)
 		return tell_refusal(run, result, &outcome);
+	note_settings(run);
 	print_sum(run, out);
 	fprintf(out, " (revision %" PRIu64 ")\n",
 		outcome.revision != 0 ? outcome.revision : run->have.revision);

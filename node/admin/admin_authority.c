@@ -1,9 +1,10 @@
 /* The certificate authority of the HTTP API: shown with its name constraints, and replaced. */
-#include "node/admin/admin_impl.h"
+#include "node/admin/admin_authority.h"
 
 #include "node/cert/cert_cluster.h"
 #include "node/log/log.h"
 #include "node/vault/vault.h"
+#include "proto/wire/text.h"
 
 #include <errno.h>
 #include <sodium.h>
@@ -71,22 +72,72 @@ static void add_missing(struct coverage *coverage, const char name[CERT_NAME_BYT
 	missing->count++;
 }
 
+/* False: the certificate is malformed. */
+static bool find_missing(const struct model *model, const char *certificate,
+	const Pxe__Member *const *members, size_t count, struct coverage *ret_coverage)
+{
+	struct cert_names names;
+
+	ret_coverage->missing.count = 0;
+	if (cert_get_scope(certificate, &ret_coverage->scope) != 0)
+		return false;
+	for (size_t i = 0; i < count; i++) {
+		cert_cluster_names(model_settings(model), members[i], &names);
+		for (size_t k = 0; k < names.count; k++)
+			add_missing(ret_coverage, names.name[k]);
+	}
+	return true;
+}
+
+static bool check_members(const struct admin *admin, const Pxe__Member *const *members,
+	size_t count, bool addresses_only, char ret_text[ADMIN_TEXT_BYTES])
+{
+	char pem[CERT_PEM_BYTES], names[200] = "";
+	struct coverage coverage;
+
+	if (model_settings(admin_model(admin)) == NULL || !get_certificate(admin, pem) ||
+		!find_missing(admin_model(admin), pem, members, count, &coverage))
+		return false;
+	for (size_t i = 0; i < coverage.missing.count; i++) {
+		size_t used = strlen(names);
+		uint32_t ip;
+		if (!addresses_only || text_ip4_parse(coverage.missing.name[i], &ip) == 0)
+			snprintf(names + used, sizeof names - used, "%s%s", used > 0 ? ", " : "",
+				coverage.missing.name[i]);
+	}
+	if (names[0] == '\0')
+		return false;
+	snprintf(ret_text, ADMIN_TEXT_BYTES,
+		"the HTTP API's authority cannot certify %s, so HTTPS clients cannot verify a node "
+		"there; to replace the authority: pxectl cluster ca --new",
+		names);
+	return true;
+}
+
+bool admin_authority_check_member(
+	const struct admin *admin, const Pxe__Member *member, char ret_text[ADMIN_TEXT_BYTES])
+{
+	return check_members(admin, &member, 1, false, ret_text);
+}
+
+bool admin_authority_check_addresses(const struct admin *admin, char ret_text[ADMIN_TEXT_BYTES])
+{
+	const Pxe__Member *members[MODEL_MEMBERS_MAX];
+	size_t count = model_members(admin_model(admin), members, MODEL_MEMBERS_MAX);
+
+	return check_members(admin, members, count, true, ret_text);
+}
+
 static void describe_scope(
 	const struct model *model, struct coverage *coverage, Pxe__Authority *authority)
 {
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
 	size_t count = model_members(model, members, MODEL_MEMBERS_MAX);
-	struct cert_names names;
 
-	if (cert_get_scope(authority->certificate, &coverage->scope) != 0)
+	if (!find_missing(model, authority->certificate, members, count, coverage))
 		return;
 	for (size_t i = 0; i < coverage->scope.count; i++)
 		coverage->permitted[i] = coverage->scope.subtree[i].text;
-	for (size_t i = 0; i < count; i++) {
-		cert_cluster_names(model_settings(model), members[i], &names);
-		for (size_t k = 0; k < names.count; k++)
-			add_missing(coverage, names.name[k]);
-	}
 	authority->unconstrained = coverage->scope.count == 0;
 	authority->permitted = coverage->permitted;
 	authority->n_permitted = coverage->scope.count;

@@ -7,6 +7,7 @@
  * gets the same answer. A survey changes nothing: it names the serving nodes, so that the machine
  * can check its segment before it joins.
  */
+#include "node/admin/admin_authority.h"
 #include "node/admin/admin_impl.h"
 
 #include "node/admin/admin_segment.h"
@@ -93,7 +94,10 @@ static void welcome(struct admin *admin, const struct admin_client *client, cons
 {
 	Pxe__JoinReply reply = PXE__JOIN_REPLY__INIT;
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
+	char warning[ADMIN_TEXT_BYTES];
 
+	if (admin_authority_check_member(admin, self, warning))
+		reply.message = warning;
 	admin_members_of(admin, members, &reply.n_members);
 	reply.members = (Pxe__Member **)(uintptr_t)
 		members; /* only read while packing, as are the next two */

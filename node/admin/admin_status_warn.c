@@ -1,4 +1,5 @@
 /* What an operator should look after, one line each, with what to do. */
+#include "node/admin/admin_authority.h"
 #include "node/admin/admin_status_impl.h"
 #include "node/admin/admin_uuid.h"
 
@@ -352,6 +353,9 @@ void admin_status_warn_of_settings(struct status *status, const Pxe__Settings *s
 	warn_of_api_key(status);
 	warn_of_dns(status);
 	warn_of_hooks(status);
+	if (settings->api == PXE__TOGGLE__TOGGLE_YES &&
+		admin_authority_check_addresses(status->admin, text))
+		admin_status_warn(status, "%.390s", text);
 	if (settings->dhcp == PXE__DHCP_MODE__DHCP_OFF) {
 		admin_status_warn(status,
 			"DHCP is off: no machine is answered; to change that: pxectl cluster set "

@@ -158,13 +158,17 @@ static bool is_cert_current(const struct api *api, const struct cert_names *name
 	       memcmp(names, &api->names, sizeof *names) == 0;
 }
 
-/* An authority without name constraints was made by 0.2.0, so there may be watchers that expect
- * power events under their old name. Replacing the authority takes a visit to each of them. */
-static void follow_authority(struct api *api, const char *authority)
+static void log_omitted(const char *authority, const struct cert_names *names)
 {
 	struct cert_scope scope;
 
-	api_feed_copy_power(api->feed, cert_get_scope(authority, &scope) == 0 && scope.count == 0);
+	if (cert_get_scope(authority, &scope) != 0)
+		return;
+	for (size_t i = 0; i < names->count; i++)
+		if (!cert_scope_permits(&scope, names->name[i]))
+			log_warn("the HTTP API's certificate omits %s, which its authority cannot "
+				 "certify; to replace the authority: pxectl cluster ca --new",
+				names->name[i]);
 }
 
 /* The first one, or a new one when anything of it has changed. */
@@ -192,7 +196,7 @@ static void keep_cert(struct api *api)
 	memcpy(api->authority, hash, sizeof hash);
 	api->names = names;
 	api->made_s = now_s;
-	follow_authority(api, authority);
+	log_omitted(authority, &names);
 	api_server_certify(api->server, authority, &names, now_s);
 }
 

@@ -465,10 +465,23 @@ static enum api_next find_route(struct api_call *call, const char *method, const
 	return API_NEXT_ANSWER;
 }
 
+/* A change must not ignore a precondition (RFC 9110 §13.1). NULL: the route evaluates them all. */
+static const char *check_preconditions(const struct api_route *route, const struct api_http *http)
+{
+	bool can_create = route->what == API_CREATE || route->what == API_REPLACE;
+
+	if (http->if_match != NULL && (route->what == API_CREATE || route->what == API_COMMAND))
+		return "this path cannot check If-Match: send the request without it";
+	if (http->if_none_match != NULL && api_route_is_change(route) &&
+		!(can_create && strcmp(http->if_none_match, "*") == 0))
+		return "a change takes If-None-Match only as '*', and only to create an object";
+	return NULL;
+}
+
 enum api_next api_call_begin(const struct api_http *http, struct api_call **ret_call)
 {
 	struct api_call *call = calloc(1, sizeof *call);
-	const char *query = strchr(http->uri, '?');
+	const char *query = strchr(http->uri, '?'), *refusal;
 	enum api_next next;
 
 	if (call == NULL)
@@ -482,10 +495,9 @@ enum api_next api_call_begin(const struct api_http *http, struct api_call **ret_
 	call->params = api_input_params(call->route, query != NULL ? query + 1 : "", &call->answer);
 	if (call->params == NULL)
 		return API_NEXT_ANSWER;
-	if (http->if_match != NULL &&
-		(call->route->what == API_CREATE || call->route->what == API_COMMAND))
-		return refuse(call, PXE__ADMIN_STATUS__ADMIN_INVALID,
-			"this path cannot check If-Match: send the request without it");
+	refusal = check_preconditions(call->route, http);
+	if (refusal != NULL)
+		return refuse(call, PXE__ADMIN_STATUS__ADMIN_INVALID, refusal);
 	if (http->once != NULL && strlen(http->once) > CALL_KEY_MAX)
 		return refuse(call, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"an Idempotency-Key has at most 255 characters");

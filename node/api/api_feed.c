@@ -52,7 +52,6 @@ struct api_feed {
 	atomic_size_t put, taken; /* so many so far */
 	atomic_bool lost;         /* some did not fit */
 	atomic_bool closed;
-	atomic_bool copies_power; /* api_feed_copy_power() */
 
 	pthread_mutex_t lock; /* of all below */
 	struct told_event ring[API_FEED_EVENTS];
@@ -184,11 +183,6 @@ size_t api_feed_watchers(struct api_feed *feed)
 	count = feed->watcher_count;
 	pthread_mutex_unlock(&feed->lock);
 	return count;
-}
-
-void api_feed_copy_power(struct api_feed *feed, bool copies)
-{
-	atomic_store(&feed->copies_power, copies);
 }
 
 void api_feed_close(struct api_feed *feed)
@@ -339,9 +333,10 @@ static const char *json_of(struct told_event *event)
 static bool put(char *buffer, size_t max, size_t *used, const struct api_watcher *watcher,
 	const char *name, const char *json)
 {
-	bool has_copy = strcmp(name, "power") == 0 && atomic_load(&watcher->feed->copies_power);
+	bool has_copy = strcmp(name, "power") == 0;
 	char id[API_MARK_BYTES];
-	/* The copy comes first and has no id, so a client that is cut off in between loses neither. */
+	/* Watchers written for 0.2.0 expect power events under the name `cluster`. That copy comes
+	 * first and has no id, so a client that is cut off in between loses neither. */
 	int bytes = snprintf(buffer + *used, max - *used, "%s%s%sid: %s\nevent: %s\ndata: %s\n\n",
 		has_copy ? "event: cluster\ndata: " : "", has_copy ? json : "",
 		has_copy ? "\n\n" : "", api_mark_format(&watcher->mark, id), name, json);

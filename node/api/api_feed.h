@@ -39,8 +39,6 @@ bool api_feed_post(struct api_feed *feed, const Pxe__Event *event, uint64_t node
 /* Writes down what is in the box and wakes who waits. One thread at a time; now_ms: CLOCK_MONOTONIC. */
 void api_feed_turn(struct api_feed *feed, uint64_t now_ms);
 size_t api_feed_watchers(struct api_feed *feed);
-/* Any thread. Whether each `power` event is also sent as `cluster`, its name in 0.2.0. */
-void api_feed_copy_power(struct api_feed *feed, bool copies);
 /* All watchers end, and the next api_feed_turn() wakes those that sleep. Waits for nobody. */
 void api_feed_close(struct api_feed *feed);
 

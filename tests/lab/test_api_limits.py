@@ -6,8 +6,9 @@ import sys
 import pytest
 from browser import Browser
 from test_api import tools, trusts  # noqa: F401 (a fixture)
+from test_operator import new_token, try_join
 
-from lab import run, wait_for
+from lab import Node, run, wait_for
 
 # Sends the same PATCH on many connections at once, and prints the statuses.
 FLOOD = """
@@ -69,7 +70,8 @@ def test_the_authority_covers_later_addresses_and_reports_other_names(healthy, c
     text = run("openssl", "x509", "-noout", "-text", "-in", ca).stdout
     assert "Name Constraints: critical" in text and "IP:10.77.0.0/255.255.255.0" in text and "TLS Web Server Authentication" in text, text
     assert not findings(node)
-    node.pxectl("cluster", "set", f"service={service}", "domain=lab.example")
+    changed = node.pxectl("cluster", "set", f"service={service}", "domain=lab.example")
+    assert "cannot certify pxe1.lab.example" in changed.stderr, changed
     wait_for("a certificate for the service address", lambda: trusted(service))
     assert trusted("pxe1") and trusted(node.ip) and not trusted("pxe1.lab.example")
     assert "pxe1.lab.example" in findings(node)[0]
@@ -80,6 +82,27 @@ def test_the_authority_covers_later_addresses_and_reports_other_names(healthy, c
     wait_for("a certificate for the domain", lambda: trusted("pxe1.lab.example"))
     assert "10.30.0.0/16" in made["permitted"] and not findings(node)
     node.pxectl("cluster", "set", "service=", "domain=")
+
+
+def test_a_node_or_address_outside_the_authority_is_reported_at_once(healthy, client, tools):  # noqa: F811
+    node, site = healthy.nodes[0], client.dir / "site.yaml"
+
+    def warned():
+        return [line for line in node.json("status", check=False)["warnings"] if "cannot certify" in line]
+
+    assert not warned()
+    assert "cannot certify 10.88.0.5," in node.pxectl("cluster", "set", "service=10.88.0.5").stderr
+    assert "10.88.0.5" in warned()[0]
+    wait_for("the log to report it", lambda: "certificate omits 10.88.0.5" in node.log.read_text())
+    site.write_text(node.pxectl("export").stdout)
+    assert "cannot certify" not in node.pxectl("cluster", "set", "service=").stderr and not warned()
+    assert "cannot certify 10.88.0.5," in node.pxectl("apply", "-f", site, "--yes").stderr
+    node.pxectl("cluster", "set", "service=")
+    fourth = Node(healthy, 4)
+    fourth.setup()
+    joined = try_join(fourth, new_token(node), "--name", "annex")
+    node.pxectl("node", "remove", "annex", "--force", "--yes")
+    assert joined.returncode == 0 and "cannot certify annex," in joined.stderr, joined
 
 
 @pytest.mark.full

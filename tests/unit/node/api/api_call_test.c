@@ -506,6 +506,26 @@ static void test_a_delete_takes_force_and_an_empty_object(void **state)
 	expect_answer(call, 400, "If-Match");
 }
 
+static void test_a_change_does_not_ignore_if_none_match(void **state)
+{
+	static const char *const refused[][2] = {
+		{"DELETE", "*"}, {"PATCH", "*"}, {"PUT", "\"01\""}};
+	struct api_http http = {
+		.uri = "/api/v1/groups/g", .body = "{}", .body_bytes = 2, .key = key};
+	struct api_call *call;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof refused / sizeof refused[0]; i++) {
+		http.method = refused[i][0];
+		http.if_none_match = refused[i][1];
+		assert_int_equal(api_call_begin(&http, &call), API_NEXT_ANSWER);
+		expect_answer(call, 400, "If-None-Match");
+	}
+	http.if_none_match = "*";
+	assert_int_equal(api_call_begin(&http, &call), API_NEXT_ASK);
+	api_call_free(call);
+}
+
 static void test_the_role_of_a_path_is_that_of_its_request(void **state)
 {
 	size_t compared = 0;
@@ -594,6 +614,7 @@ int main(void)
 		cmocka_unit_test(test_the_parts_of_a_list_become_one),
 		cmocka_unit_test(test_every_change_refuses_what_it_does_not_know),
 		cmocka_unit_test(test_a_delete_takes_force_and_an_empty_object),
+		cmocka_unit_test(test_a_change_does_not_ignore_if_none_match),
 		cmocka_unit_test(test_the_role_of_a_path_is_that_of_its_request),
 		cmocka_unit_test(test_values_are_counted_before_parsing_but_not_in_strings),
 		cmocka_unit_test(test_bodies_share_one_budget_that_includes_parsing),

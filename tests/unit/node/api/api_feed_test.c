@@ -342,13 +342,7 @@ static void test_power_events_have_their_own_name_and_obey_the_filter(void **sta
 	post(rig->feed, 1, 2000, 1, PXE__EVENT_KIND__EVENT_POWER, "switched off");
 	api_feed_turn(rig->feed, 1);
 	text = read_all(own, NULL);
-	assert_non_null(strstr(text, "event: power\n"));
-	assert_null(strstr(text, "event: cluster"));
-	api_feed_copy_power(rig->feed, true);
-	post(rig->feed, 1, 2001, 2, PXE__EVENT_KIND__EVENT_POWER, "switched on");
-	api_feed_turn(rig->feed, 2);
-	text = read_all(own, NULL);
-	assert_ptr_equal(strstr(text, "event: cluster\ndata: {"), text);
+	assert_non_null(strstr(text, "\n\nevent: cluster\ndata: {")); /* without an id */
 	assert_non_null(strstr(text, "event: power\n"));
 	assert_null(strstr(read_all(other, NULL), "EVENT_POWER"));
 	api_watcher_free(own);
