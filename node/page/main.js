@@ -110,16 +110,20 @@ async function readImages() {
 }
 
 /* Read soon, and not again before so long has passed as the last time took ten times over, at most mostMs: a busy cluster is
- * not made busier. */
+ * not made busier. A call during a read causes another read, because that one may miss the change. */
 function gentle(read, leastMs, mostMs) {
-	let timer = 0, notBefore = 0;
-	return () => {
+	let timer = 0, notBefore = 0, wanted = false;
+	return function schedule() {
+		wanted = true;
 		timer = timer || setTimeout(async () => {
 			const began = Date.now();
+			wanted = false;
 			if (talk.token && !document.hidden)
 				await read().catch(failed);
 			notBefore = Date.now() + Math.max(leastMs, Math.min(mostMs, 10 * (Date.now() - began)));
 			timer = 0;
+			if (wanted)
+				schedule();
 		}, Math.max(150, notBefore - Date.now()));
 	};
 }

@@ -1,6 +1,6 @@
 /* The panel: one machine's story, or one node. Its address is in the URL's fragment, so "back" closes it. */
 
-const story = {of: "", data: null, error: ""};
+const story = {of: "", data: null, error: "", reads: 0};
 
 function panelOf() {
 	const found = /^#(machine|node)\/(.+)$/.exec(location.hash);
@@ -23,13 +23,13 @@ async function readStory() {
 	const panel = panelOf();
 	if (!panel || panel.kind !== "machine")
 		return;
-	const name = encodeURIComponent(panel.name);
+	const name = encodeURIComponent(panel.name), number = ++story.reads;
 	const known = (seen.machines || []).find((one) => one.mac === panel.name || one.name === panel.name);
 	const explain = known && known.kind === "host" ? `/hosts/${encodeURIComponent(known.name)}/explain` : `/machines/${name}/explain`;
 	try {
 		const [boots, log, why, leases] = await Promise.all([ask(`/boots/${name}?limit=5`), ask(`/boots/${name}/log?limit=200`),
 			quietly(ask(explain)), quietly(ask(`/leases?name=${name}`))]);
-		if (location.hash && panelOf() && panelOf().name === panel.name)
+		if (number === story.reads && location.hash && panelOf() && panelOf().name === panel.name)
 			Object.assign(story, {of: panel.name, data: {boots: boots.boots, log: log.events, why, lease: leases && leases.leases[0]}, error: ""});
 	} catch (error) {
 		Object.assign(story, {of: panel.name, error: error.message});
