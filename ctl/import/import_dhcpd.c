@@ -15,6 +15,7 @@ static const struct old_rules rules = {
 	.of_boot = {0, 1, 2, 3, 4, 5, 6},
 	.first_class_wins = true,
 	.caps_lease = true,
+	.client_id_wins = true,
 };
 
 /* ---- blocks */

@@ -306,8 +306,10 @@ static void end_all(struct dnsmasq *dn, struct import_at start)
 struct old *dnsmasq_old(
 	struct import *im, const struct import_source *sources, size_t count, int *ret_result)
 {
-	static const struct old_rules rules = {
-		.of_options = {0, 0, 1, 2, 3, 0, 4}, .conditions_win = true};
+	static const struct old_rules rules = {.of_options = {0, 0, 1, 2, 3, 0, 4},
+		.conditions_win = true,
+		.client_id_wins = true,
+		.name_option_wins = true};
 	const struct import_at start = {count > 0 ? sources[0].path : "", 0};
 	struct dnsmasq dn = {.im = im, .old = old_new(im, "dnsmasq", &rules)};
 

@@ -186,6 +186,15 @@ bool dnsmasq_is_untold(const struct dnsmasq *dn, unsigned code, const char *tag)
 	       NULL;
 }
 
+static bool has_named_host(const struct old *old)
+{
+	const struct old_scope *host = old->first[OLD_HOST];
+
+	while (host != NULL && host->hostname == NULL)
+		host = host->next;
+	return host != NULL;
+}
+
 /* "dhcp-option=3": without a value it is not sent. */
 static void say_unsent(struct dnsmasq *dn, const struct dnsmasq_option *option)
 {
@@ -195,7 +204,13 @@ static void say_unsent(struct dnsmasq *dn, const struct dnsmasq_option *option)
 
 	value->option.code = option->option.code;
 	value->is_unsent = true;
-	dnsmasq_note(dn, line, "option %u is not sent unless it is given", option->option.code);
+	if (option->option.code == 12 && has_named_host(dn->old))
+		old_look(dn->old, dn->old->global, line->at,
+			"an empty option 12 also withheld the names of dhcp-host; the cluster sends "
+			"them. To withhold one, set the quirk tell_name: false and remove hostname:");
+	else
+		dnsmasq_note(
+			dn, line, "option %u is not sent unless it is given", option->option.code);
 	import_remember(dn->im, "dnsmasq untold",
 		import_text(dn->im, "%u %s", option->option.code, option->tags.text), dn);
 }

@@ -263,6 +263,21 @@ static int encode_inner(struct kea *kea, const struct kea_definition *holder, st
 	return 0;
 }
 
+/* Kea sends a configured option 12 only if neither the reservation nor the client has a name.
+ * False: it never sent this one. */
+static bool check_name_option(struct kea *kea, const struct yaml_node *map, struct old_scope *scope)
+{
+	if (scope->hostname != NULL) {
+		import_remark(kea->im, IMPORT_NOTE, import_json_at(map), NULL,
+			"option host-name: Kea sent the reservation's hostname instead");
+		return false;
+	}
+	old_look(kea->old, scope, import_json_at(map),
+		"option host-name: a client that sent its own name got that back from Kea; here it "
+		"gets this one. Remove it if such clients must keep their names");
+	return true;
+}
+
 static void say_option(struct kea *kea, struct yaml_node *map, struct old_scope *scope)
 {
 	const char *space = space_name(map), *name = import_json_text(map, "name"), *why = "";
@@ -288,6 +303,9 @@ static void say_option(struct kea *kea, struct yaml_node *map, struct old_scope 
 	} else if (option.space == IMPORT_DHCP && bytes->size <= (option.code == 125 ? 4 : 0) &&
 		   (option.code == 43 || option.code == 125)) {
 		import_ignore(kea->im, "options that only hold others: these are written alone");
+	} else if (option.space == IMPORT_DHCP && option.code == 12 &&
+		   !check_name_option(kea, map, scope)) {
+		kea_done(map);
 	} else if (!old_say_own(kea->old, scope, import_json_at(map), when, &option, bytes)) {
 		old_say_option(kea->old, scope, import_json_at(map), when, &option, bytes);
 	}

@@ -188,7 +188,9 @@ struct old_rules {
 	/* In one scope the last word counts; true: but what is said on a condition, before what is not.
 	 */
 	bool conditions_win;
-	bool caps_lease; /* the longest lease also limits the default one */
+	bool caps_lease;     /* the longest lease also limits the default one */
+	bool client_id_wins; /* a host is looked up by client identifier before hardware address */
+	bool name_option_wins; /* option 12 of any scope overrides the name of a host */
 };
 
 #define OLD_ARCHS_MAX 32

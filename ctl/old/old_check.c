@@ -176,6 +176,22 @@ static void compare_options(const struct check *check)
 	}
 }
 
+/* In the cluster, hostname: overrides option 12 of a group, a subnet or the cluster. */
+static void compare_name(const struct check *check)
+{
+	const struct old_scope *host = check->client->host;
+	const struct old_value *option = old_option_of(&check->before, 12);
+
+	if (!check->site->old->rules.name_option_wins || option == NULL || host == NULL ||
+		host->node == NULL || yaml_child(host->node, "hostname") == NULL)
+		return;
+	const char *name = yaml_get(host->node, "hostname");
+	if (option->size != strlen(name) || memcmp(option->data, name, option->size) != 0)
+		report(check, option,
+			"got this instead of its host name, but here hostname: overrides it. "
+			"Remove hostname: from the hosts that need the option");
+}
+
 static void compare_answers(const struct check *check)
 {
 	const struct old_value *before = check->before.said[OLD_SILENT];
@@ -192,6 +208,7 @@ static void compare_answers(const struct check *check)
 		return;
 	compare_derived(check);
 	compare_options(check);
+	compare_name(check);
 }
 
 static bool check_client(void *ctx, const struct old_client *client)

@@ -248,6 +248,57 @@ static void write_host(struct old_site *site, struct old_scope *host)
 	old_put_todos(site, host, host->node);
 }
 
+static bool has_mac(const struct old_scope *host)
+{
+	const struct old_cond *at = old_next(host->when, NULL);
+
+	while (at != NULL && at->field.code != 0)
+		at = old_next(host->when, at);
+	return at != NULL;
+}
+
+/* Reports a client identifier that may select this host for a client with another host's hardware
+ * address. It is likely to if it is made of that address; else one note stands for all. */
+static void check_client_id(
+	struct old_site *site, const struct old_scope *host, const struct old_cond *id)
+{
+	const struct old *old = site->old;
+	const struct old_scope *other =
+		id->size == 7 && id->data[0] == 1
+			? old_host_of(old, (struct old_field){0, 0}, id->data + 1, 6)
+			: NULL;
+
+	if (other != NULL && other->node != host->node) {
+		import_remark(site->im, IMPORT_TODO, host->at, host->node,
+			"this client identifier contains the hardware address of host %s. %s preferred "
+			"this host; the cluster prefers that one. Merge the two, or remove one",
+			yaml_get(other->node, "name"), old->server);
+		return;
+	}
+	if (import_recall(site->im, "old note", "client id") != NULL)
+		return;
+	other = old->first[OLD_HOST];
+	while (other != NULL && (other->node == host->node || !has_mac(other)))
+		other = other->next;
+	if (other == NULL)
+		return;
+	import_remember(site->im, "old note", "client id", host->node);
+	import_remark(site->im, IMPORT_NOTE, host->at, NULL,
+		"if a client matches one host by client identifier and another by hardware "
+		"address, %s preferred the first; the cluster prefers the second",
+		old->server);
+}
+
+static void check_client_ids(struct old_site *site)
+{
+	for (const struct old_scope *host = site->old->first[OLD_HOST]; host != NULL;
+		host = host->next)
+		for (const struct old_cond *at = old_next(host->when, NULL); at != NULL;
+			at = old_next(host->when, at))
+			if (at->field.code == 61)
+				check_client_id(site, host, at);
+}
+
 /* Hosts that stand in a group belong to it by name; one of subnets alone is none of the cluster's.
  */
 static void name_groups(struct old_site *site)
@@ -306,6 +357,8 @@ void old_site(struct old *old)
 	for (struct old_scope *at = old->first[OLD_HOST]; at != NULL; at = at->next)
 		if (at->node != NULL)
 			old_boot_host(&site, at);
+	if (old->rules.client_id_wins)
+		check_client_ids(&site);
 	old_boot_check(&site);
 	old_check(&site);
 }

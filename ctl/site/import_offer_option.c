@@ -18,9 +18,15 @@
 static const char *text_of(const struct dhcp4_value_option *option, struct dhcp4_bytes value,
 	char ret_text[TEXT_BYTES])
 {
+	const struct dhcp4_option_info *info = dhcp4_value_info(option);
+
 	if (value.data == NULL)
 		return NULL;
-	dhcp4_value_format(dhcp4_value_info(option), value.data, value.size, ret_text, TEXT_BYTES);
+	/* Receivers ignore NULs at the end of a text (RFC 2132 §2); option 67 is sent with one. */
+	while (info != NULL && info->format == DHCP4_FORMAT_TEXT && value.size > 0 &&
+		value.data[value.size - 1] == '\0')
+		value.size--;
+	dhcp4_value_format(info, value.data, value.size, ret_text, TEXT_BYTES);
 	return ret_text;
 }
 
@@ -106,7 +112,9 @@ static bool is_servers_own(const struct import_pair *pair, uint8_t code)
 void import_offer_options(const struct import_pair *pair)
 {
 	const struct old_answer *answer = pair->answer;
-	const char *hostname = answer->host != NULL ? answer->host->hostname : NULL;
+	bool is_renamed = pair->rows->old->rules.name_option_wins &&
+			  old_option_of(answer, DHCP4_HOST_NAME) != NULL;
+	const char *hostname = answer->host != NULL && !is_renamed ? answer->host->hostname : NULL;
 	bool boots = old_kind_is_pxe(pair->question->arch) &&
 		     (pair->load.file != NULL || pair->load.menu != NULL);
 	bool is_done[UINT8_MAX + 1] = {false};

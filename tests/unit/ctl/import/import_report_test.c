@@ -21,6 +21,8 @@
 #define KEA(global, subnet)                                                                        \
 	"{\"Dhcp4\": {" global "\"subnet4\": [{" subnet "\"id\": 1, \"subnet\": \"10.0.0.0/24\", " \
 	"\"pools\": [{\"pool\": \"10.0.0.10-10.0.0.99\"}]}]}}"
+#define KEA_MAC  "\"hw-address\": \"02:00:00:00:00:01\""
+#define KEA_NAME "\"option-data\": [{\"name\": \"host-name\", \"data\": \"b\"}]"
 
 typedef int import_run(struct import *im, const struct import_source *sources, size_t count);
 
@@ -30,14 +32,15 @@ struct example {
 	const char *report; /* a part of a TODO or "left out"; NULL: there is none */
 	const char *site;   /* a part of the site file; NULL: any */
 	const char *tftp_server;
+	bool has_order_note; /* about the order in which hosts are looked up */
 };
 
-static bool is_reported(const struct import *im, const char *part)
+static bool has_remark(const struct import *im, bool is_note, const char *part)
 {
 	for (size_t i = 0; i < import_remark_count(im); i++) {
 		const struct import_remark *remark = import_remark_at(im, i);
 
-		if (remark->kind != IMPORT_NOTE && strstr(remark->text, part) != NULL)
+		if ((remark->kind == IMPORT_NOTE) == is_note && strstr(remark->text, part) != NULL)
 			return true;
 	}
 	return false;
@@ -57,8 +60,9 @@ static bool holds(const struct example *example)
 	assert_int_equal(example->run(im, &source, 1), 0);
 	assert_int_equal(import_write(im, "test", out), 0);
 	assert_int_equal(fclose(out), 0);
-	bool is_right = (example->report != NULL ? is_reported(im, example->report)
-						 : !is_reported(im, "")) &&
+	bool is_right = (example->report != NULL ? has_remark(im, false, example->report)
+						 : !has_remark(im, false, "")) &&
+			has_remark(im, true, "matches one host") == example->has_order_note &&
 			(example->site == NULL || strstr(site, example->site) != NULL);
 	if (!is_right) {
 		(void)fprintf(stderr, "%s\nbecame\n%s", example->text, site);
@@ -222,6 +226,62 @@ static void kea_loses_nothing_silently(void **state)
 	check(examples, sizeof examples / sizeof examples[0]);
 }
 
+static void a_client_identifier_that_won_over_a_mac_is_reported(void **state)
+{
+	static const struct example examples[] = {
+		{import_dhcpd,
+			DHCPD HOST "} host b { option dhcp-client-identifier 1:2:0:0:0:0:1; }",
+			.report = "hardware address of host a"},
+		{import_dhcpd, DHCPD HOST "} host b { option dhcp-client-identifier \"b\"; }",
+			.has_order_note = true},
+		{import_dhcpd, DHCPD HOST "option dhcp-client-identifier 1:2:0:0:0:0:1; }",
+			.report = NULL},
+		{import_dnsmasq,
+			DNSMASQ
+			"dhcp-host=02:00:00:00:00:01,a\ndhcp-host=id:01:02:00:00:00:00:01,b\n",
+			.report = "hardware address of host a"},
+		{import_dnsmasq, DNSMASQ "dhcp-host=02:00:00:00:00:01,a\ndhcp-host=id:b,b\n",
+			.has_order_note = true},
+		{import_dnsmasq, DNSMASQ "dhcp-host=id:a,a\ndhcp-host=id:b,b\n", .report = NULL},
+		{import_kea,
+			KEA("", "\"reservations\": [{" KEA_MAC
+				"}, {\"client-id\": \"01:02:00:00:00:00:01\"}],"),
+			.report = NULL},
+	};
+
+	(void)state;
+	check(examples, sizeof examples / sizeof examples[0]);
+}
+
+static void another_host_name_than_before_is_reported(void **state)
+{
+	static const struct example examples[] = {
+		{import_dnsmasq,
+			DNSMASQ "dhcp-host=02:00:00:00:00:01,set:t,A\ndhcp-option=tag:t,12,b\n",
+			.report = "hostname: overrides it"},
+		{import_dnsmasq,
+			DNSMASQ
+			"dhcp-host=02:00:00:00:00:01,A\ndhcp-host=02:00:00:00:00:02,set:t\ndhcp-option=tag:t,12,b\n",
+			.report = NULL},
+		/* Without hostname:, the option overrides the name in the cluster, too. */
+		{import_dnsmasq, DNSMASQ "dhcp-host=02:00:00:00:00:01,a\ndhcp-option=12,b\n",
+			.report = NULL},
+		{import_dnsmasq, DNSMASQ "dhcp-host=02:00:00:00:00:01,a\ndhcp-option=12\n",
+			.report = "withheld the names"},
+		{import_dnsmasq, DNSMASQ "dhcp-option=12\n", .report = NULL},
+		{import_kea, KEA("", "\"reservations\": [{" KEA_MAC "," KEA_NAME "}],"),
+			.report = "its own name", .site = "hostname: b\n"},
+		{import_kea, KEA("", KEA_NAME ","), .report = "its own name"},
+		{import_kea,
+			KEA("", "\"reservations\": [{" KEA_MAC
+				", \"hostname\": \"a.example\"," KEA_NAME "}],"),
+			.site = "hostname: a.example\n"},
+	};
+
+	(void)state;
+	check(examples, sizeof examples / sizeof examples[0]);
+}
+
 static void one_tftp_server_is_replaced_and_others_are_kept(void **state)
 {
 	static const char boot[] = DNSMASQ "dhcp-boot=a.0,,10.0.0.5\n";
@@ -249,6 +309,8 @@ int main(void)
 		cmocka_unit_test(dhcpd_loses_nothing_silently),
 		cmocka_unit_test(dnsmasq_loses_nothing_silently),
 		cmocka_unit_test(kea_loses_nothing_silently),
+		cmocka_unit_test(a_client_identifier_that_won_over_a_mac_is_reported),
+		cmocka_unit_test(another_host_name_than_before_is_reported),
 		cmocka_unit_test(one_tftp_server_is_replaced_and_others_are_kept),
 	};
 

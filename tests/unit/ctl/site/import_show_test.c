@@ -4,6 +4,7 @@
 #include "ctl/site/import_offer.h"
 #include "ctl/site/import_show.h"
 #include "proto/wire/dhcp4.h"
+#include "proto/wire/dhcp4_build.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -139,12 +140,56 @@ static void test_hosts_are_found_by_what_they_are_known_by(void **state)
 	import_free(im);
 }
 
+static void test_boot_file_and_overriding_name_are_compared_as_text(void **state)
+{
+	static const char text[] =
+		"dhcp-range=10.1.0.10,10.1.0.99,255.255.255.0\n"
+		"dhcp-host=52:54:00:00:00:01,a\ndhcp-option=12,b\ndhcp-option=67,a.cfg\n";
+	const struct import_source source = {"dnsmasq.conf", text, strlen(text)};
+	const struct dhcp4_header header = {.op = DHCP4_BOOTREPLY, .htype = 1, .hlen = 6};
+	struct import *im = import_new();
+	struct import_question question;
+	struct old_answer answer;
+	struct dhcp4_builder builder;
+	struct dhcp4_message offer;
+	uint8_t packet[IMPORT_OFFER_BYTES];
+	size_t found = 0;
+
+	(void)state;
+	assert_int_equal(import_dnsmasq(im, &source, 1), 0);
+	struct import_rows rows = {.old = old_of(im), .keeps_all = true};
+	const struct old_client client = {
+		.host = rows.old->first[OLD_HOST], .subnet = rows.old->first[OLD_SUBNET]};
+	assert_true(import_offer_question(rows.old, &client, OLD_NO_ARCH, false, &question));
+	old_ask(rows.old, &question.asker, &answer);
+	dhcp4_build_init(&builder, packet, sizeof packet, sizeof packet);
+	dhcp4_build_header(&builder, &header);
+	dhcp4_build_u8(&builder, DHCP4_MESSAGE_TYPE, DHCP4_OFFER);
+	dhcp4_build_option(&builder, DHCP4_HOST_NAME, (const uint8_t *)"b", 1);
+	dhcp4_build_option(&builder, DHCP4_BOOT_FILE, (const uint8_t *)"a.cfg", sizeof "a.cfg");
+	assert_int_equal(dhcp4_decode(packet, dhcp4_build_finish(&builder), &offer), DHCP4_OK);
+	import_offer_options(&(struct import_pair){
+		.rows = &rows, .question = &question, .answer = &answer, .offer = &offer});
+	for (size_t i = 0; i < rows.count; i++) {
+		bool is_file = strcmp(rows.told[i].value, "boot-file") == 0;
+
+		if (!is_file && strcmp(rows.told[i].value, "host-name") != 0)
+			continue;
+		assert_string_equal(rows.told[i].old, is_file ? "a.cfg" : "b");
+		assert_string_equal(rows.told[i].new, is_file ? "a.cfg" : "b");
+		found++;
+	}
+	assert_int_equal(found, 2);
+	import_free(im);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_equal_differences_of_many_machines_are_told_once),
 		cmocka_unit_test(test_nothing_is_wider_than_the_terminal_and_nothing_is_lost),
 		cmocka_unit_test(test_hosts_are_found_by_what_they_are_known_by),
+		cmocka_unit_test(test_boot_file_and_overriding_name_are_compared_as_text),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
