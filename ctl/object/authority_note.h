@@ -1,8 +1,17 @@
-/* ctl/object/authority_note.h: a warning after a change of the cluster's names or addresses. */
+/* ctl/object/authority_note.h: which of the cluster's names the HTTP API's authority cannot certify. */
 #ifndef CTL_OBJECT_AUTHORITY_NOTE_H
 #define CTL_OBJECT_AUTHORITY_NOTE_H
 
 #include "ctl/talk/ctl.h"
+
+#define AUTHORITY_NAMES_BYTES 300
+
+/* A reply with the authority, to be freed with pxe__admin_reply__free_unpacked(). NULL, without a
+ * message, if there is no authority or no answer. */
+Pxe__AdminReply *authority_ask(struct ctl *ctl);
+/* The names that it cannot certify, separated by commas and cut to fit. Returns ret_text. */
+char *authority_not_permitted(
+	const Pxe__Authority *authority, char ret_text[AUTHORITY_NAMES_BYTES]);
 
 /* Asks the cluster which of its names and addresses the HTTP API's certificate authority cannot
  * certify, and warns about them. Prints nothing if there is no authority or no answer. */
