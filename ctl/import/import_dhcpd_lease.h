@@ -1,5 +1,5 @@
-/* ctl/import/import_dhcpd_lease.h: who gets a lease from dhcpd and for how long, where the cluster
- * decides in another way. */
+/* ctl/import/import_dhcpd_lease.h: dhcpd's rules for access to leases and for lease times, where
+ * they differ from the cluster's. */
 #ifndef CTL_IMPORT_IMPORT_DHCPD_LEASE_H
 #define CTL_IMPORT_IMPORT_DHCPD_LEASE_H
 

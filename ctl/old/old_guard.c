@@ -44,7 +44,7 @@ static bool guard_by_terms(struct old_site *site, struct yaml_node *pool,
 	return count > 0;
 }
 
-/* A pool is for any of the groups that it names: who has to meet several conditions is a group. */
+/* A pool admits any of the groups that it names, so several conditions become one group. */
 static void guard_all(struct old_site *site, struct yaml_node *pool, const struct old_cond *cond,
 	struct import_at at)
 {

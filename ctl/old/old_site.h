@@ -47,7 +47,7 @@ struct old_site {
 	size_t group_count;
 	struct old_group **written; /* weakest first */
 	size_t written_count;
-	bool has_nameless; /* some host is told no name */
+	bool has_nameless; /* some host gets no host name option */
 };
 
 /* One value into an object of the site file; not what is booted, and not old_is_derived(). */

@@ -13,7 +13,7 @@ struct shown {
 	size_t fields;
 };
 
-/* Texts of several lines are told by their first line that is another. */
+/* A long or multi-line text is shown by its beginning and its size. */
 static void print_value(FILE *out, const char *text)
 {
 	size_t length = strcspn(text, "\n");

@@ -72,7 +72,7 @@ int command_unknown_option(const struct ctl *ctl, const struct command *command,
 		names[count++] = option.name;
 	snprintf(bare, sizeof bare, "%.*s", (int)strcspn(word + 2, "="), word + 2);
 	for (size_t i = 0; i < command_global_count && count < WORDS_MAX; i++) {
-		/* Who gives a name does not want another node to be asked. */
+		/* Do not suggest --node for --name: it would select another node. */
 		if (strcmp(bare, "name") != 0 || strcmp(command_globals[i].name, "node") != 0)
 			names[count++] = command_globals[i].name;
 	}

@@ -201,7 +201,7 @@ static bool make_scope(struct admin *admin, const struct admin_client *client,
 	return true;
 }
 
-/* NULL, and the reason is told: it cannot be made now. */
+/* Returns NULL, after replying with the reason, if it cannot be created now. */
 static Pxe__Command *new_authority(
 	struct admin *admin, const struct admin_client *client, const struct cert_scope *scope)
 {
