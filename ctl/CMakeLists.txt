@@ -1,5 +1,5 @@
 # pxectl: talks to any node; depends on the formats of proto/ alone.
-file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c ${CMAKE_CURRENT_SOURCE_DIR}/*/*.c)
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
 list(FILTER sources EXCLUDE REGEX "/pxectl\\.c$")
 if(sources)
   add_library(pxe_ctl STATIC ${sources})

@@ -1,8 +1,8 @@
 /* The table of commands: what exists, how it is called, how it is explained. */
+#include "ctl/cli/cmd.h"
 #include "ctl/image/image_list.h"
 #include "ctl/image/profile_root.h"
 #include "ctl/object/objects.h"
-#include "ctl/talk/cmd.h"
 
 #define OPTIONS(array) array, sizeof array / sizeof array[0], 0, NULL
 #define FIELDS(of)     NULL, 0, (of), NULL

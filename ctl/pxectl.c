@@ -1,5 +1,5 @@
 /* pxectl: the operator's tool. Everything is in the library, so that tests can call it. */
-#include "ctl/talk/ctl.h"
+#include "ctl/cli/ctl.h"
 
 #include <string.h>
 

@@ -10,14 +10,14 @@ pxe_library(pxe_node DIRS ${dirs}
   LIBS pxe_replica pxe_blob pxe_wire pxe_msg pxe_cred pxe_value pxe_host PkgConfig::MHD PkgConfig::SYSTEMD
   PkgConfig::MNL)
 
-# The web page, as bytes: "node/page/page_bytes.h". The scripts in the order in which they are read.
+# The web page, as bytes: "node/web/page_bytes.h". The scripts in the order in which they are read.
 set(page_scripts draw stages words talk view act story main)
-set(page_header ${PROJECT_BINARY_DIR}/gen/node/page/page_bytes.h)
-file(GLOB page_parts CONFIGURE_DEPENDS page/*.html page/*.css page/*.js page/*.cmake)
+set(page_header ${PROJECT_BINARY_DIR}/gen/node/web/page_bytes.h)
+file(GLOB page_parts CONFIGURE_DEPENDS web/*.html web/*.css web/*.js web/*.cmake)
 list(JOIN page_scripts " " page_order)
 add_custom_command(OUTPUT ${page_header}
-  COMMAND ${CMAKE_COMMAND} -DFROM=${CMAKE_CURRENT_SOURCE_DIR}/page -DTO=${page_header} "-DSCRIPTS=${page_order}"
-    -P ${CMAKE_CURRENT_SOURCE_DIR}/page/embed.cmake
+  COMMAND ${CMAKE_COMMAND} -DFROM=${CMAKE_CURRENT_SOURCE_DIR}/web -DTO=${page_header} "-DSCRIPTS=${page_order}"
+    -P ${CMAKE_CURRENT_SOURCE_DIR}/web/embed.cmake
   DEPENDS ${page_parts} VERBATIM)
 target_sources(pxe_node PRIVATE ${page_header})
 target_include_directories(pxe_node PRIVATE ${PROJECT_BINARY_DIR}/gen)

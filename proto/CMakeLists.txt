@@ -1,5 +1,6 @@
-# Formats only: wire codecs, messages, credential texts. No sockets, no policy.
-pxe_library(pxe_wire DIRS wire)
+# The base library and the formats: wire codecs, messages, YAML, credentials. No policy.
+pxe_library(pxe_base DIRS base LIBS PkgConfig::PROTOBUF_C PkgConfig::GNUTLS)
+pxe_library(pxe_wire DIRS wire LIBS pxe_base)
 
 # Messages: generated from proto/msg/*.proto by protoc-c into the build tree, included as "proto/msg/NAME.pb-c.h".
 find_program(PROTOC_C protoc-c REQUIRED)
@@ -23,14 +24,14 @@ if(PXE_SANITIZE)
 endif()
 
 pxe_library(pxe_msg DIRS msg LIBS pxe_pb pxe_wire PkgConfig::JANSSON PkgConfig::SODIUM)
-pxe_library(pxe_arena DIRS arena LIBS PkgConfig::PROTOBUF_C)
-pxe_library(pxe_cred DIRS cred LIBS pxe_arena pxe_pb pxe_wire PkgConfig::SODIUM PkgConfig::FYAML)
+pxe_library(pxe_yaml DIRS yaml LIBS pxe_base PkgConfig::FYAML)
+pxe_library(pxe_cred DIRS cred LIBS pxe_yaml pxe_pb pxe_wire PkgConfig::SODIUM)
 
 # What this machine says of itself in /proc, and of its pxed in /run.
-pxe_library(pxe_host DIRS host)
+pxe_library(pxe_host DIRS host LIBS pxe_base)
 
 # Templates, for nodes that fill them in and for pxectl that checks them.
-pxe_library(pxe_template DIRS template)
+pxe_library(pxe_template DIRS template LIBS pxe_base)
 
 # What an object of the configuration may say, for nodes that refuse by it and for pxectl that tells it first.
 pxe_library(pxe_rule DIRS rule LIBS pxe_pb pxe_wire pxe_template)

@@ -9,8 +9,8 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[1]
-FLOORS = {"talk": 0, "old": 1, "import": 2, "lease": 2, "object": 2, "system": 3, "image": 4, "boot": 4, "machine": 4, "access": 4, "dns": 4,
-          "hook": 4, "doctor": 5, "site": 5, "backup": 5, "top": 5}
+FLOORS = {"cli": 0, "client": 1, "object": 2, "system": 3, "image": 4, "boot": 4, "cluster": 4, "access": 4, "dns": 4, "webhook": 4,
+          "doctor": 5, "site": 5, "backup": 5, "top": 5, "import": 6, "lease": 7}
 
 
 def main() -> int:

@@ -1,9 +1,9 @@
 /* audit: who changed what, when and from where. */
-#include "ctl/talk/client.h"
-#include "ctl/talk/cmd.h"
-#include "ctl/talk/show.h"
+#include "ctl/cli/cmd.h"
+#include "ctl/cli/show.h"
+#include "ctl/client/client.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <inttypes.h>
 #include <time.h>

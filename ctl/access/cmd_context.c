@@ -1,12 +1,12 @@
 /* context: clusters that this person uses from a machine that is no node. */
-#include "ctl/talk/client.h"
-#include "ctl/talk/cmd.h"
-#include "ctl/talk/context.h"
-#include "ctl/talk/show.h"
+#include "ctl/cli/cmd.h"
+#include "ctl/cli/show.h"
+#include "ctl/client/client.h"
+#include "ctl/client/context.h"
 
-#include "proto/cred/credfile.h"
+#include "proto/base/file.h"
+#include "proto/base/text.h"
 #include "proto/cred/token.h"
-#include "proto/wire/text.h"
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -27,7 +27,7 @@ static void show_nodes(const char *name, char ret_text[SHOW_BYTES])
 	if (!context_path(name, path))
 		return;
 	snprintf(file, sizeof file, "%s/" CONTEXT_ENDPOINTS, path);
-	if (credfile_read(file, 8192, &text, error, sizeof error) != 0)
+	if (file_read_text(file, 8192, &text, error, sizeof error) != 0)
 		return;
 	for (char *line = strtok_r(text, "\n", &save); line != NULL && used < SHOW_BYTES;
 		line = strtok_r(NULL, "\n", &save)) {

@@ -1,12 +1,12 @@
 /* key: who may use pxectl from afar, and what for. */
+#include "ctl/cli/cmd.h"
+#include "ctl/cli/show.h"
+#include "ctl/client/client.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/objects.h"
-#include "ctl/talk/client.h"
-#include "ctl/talk/cmd.h"
-#include "ctl/talk/show.h"
 
+#include "proto/base/text.h"
 #include "proto/cred/token.h"
-#include "proto/wire/text.h"
 
 #include <inttypes.h>
 #include <sodium.h>

@@ -1,9 +1,9 @@
 #include "ctl/backup/backup_fetch.h"
 
+#include "ctl/cli/show.h"
+#include "ctl/client/client.h"
 #include "ctl/image/image_fetch.h"
-#include "ctl/talk/client.h"
-#include "ctl/talk/show.h"
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <assert.h>
 #include <errno.h>

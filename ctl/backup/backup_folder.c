@@ -1,9 +1,9 @@
 #include "ctl/backup/backup_folder.h"
 
-#include "ctl/talk/directory.h"
+#include "ctl/cli/directory.h"
 
+#include "proto/base/text.h"
 #include "proto/msg/backup.h"
-#include "proto/wire/text.h"
 
 #include <assert.h>
 #include <dirent.h>

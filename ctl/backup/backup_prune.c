@@ -1,7 +1,7 @@
 #include "ctl/backup/backup_prune.h"
 
 #include "ctl/backup/backup_images.h"
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <assert.h>
 #include <dirent.h>

@@ -1,6 +1,6 @@
 #include "ctl/backup/backup_take.h"
 
-#include "ctl/talk/client.h"
+#include "ctl/client/client.h"
 
 #include <errno.h>
 #include <string.h>

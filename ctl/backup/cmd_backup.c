@@ -3,11 +3,11 @@
 #include "ctl/backup/backup_fetch.h"
 #include "ctl/backup/backup_prune.h"
 #include "ctl/backup/backup_take.h"
-#include "ctl/talk/cmd.h"
-#include "ctl/talk/directory.h"
-#include "ctl/talk/show.h"
+#include "ctl/cli/cmd.h"
+#include "ctl/cli/directory.h"
+#include "ctl/cli/show.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -1,10 +1,10 @@
 /* backup inspect: what a backup holds, and whether it is whole. */
 #include "ctl/backup/backup_images.h"
-#include "ctl/talk/cmd.h"
-#include "ctl/talk/progress.h"
-#include "ctl/talk/show.h"
+#include "ctl/cli/cmd.h"
+#include "ctl/cli/progress.h"
+#include "ctl/cli/show.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -1,7 +1,7 @@
 /* backup list: the backups in a directory, newest first. */
 #include "ctl/backup/backup_images.h"
-#include "ctl/talk/cmd.h"
-#include "ctl/talk/show.h"
+#include "ctl/cli/cmd.h"
+#include "ctl/cli/show.h"
 
 #include <assert.h>
 #include <errno.h>

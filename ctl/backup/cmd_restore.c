@@ -9,17 +9,17 @@
  * members are strangers to it. pxed does not start while start.yaml says "restore": until then all is
  * taken back when something fails, or by the next restore when this one was killed. */
 #include "ctl/backup/restore_files.h"
-#include "ctl/machine/dhcp_ask.h"
-#include "ctl/machine/node_setup.h"
-#include "ctl/machine/offline.h"
-#include "ctl/machine/others_ask.h"
+#include "ctl/cli/cmd.h"
+#include "ctl/cli/show.h"
+#include "ctl/cluster/dhcp_ask.h"
+#include "ctl/cluster/node_setup.h"
+#include "ctl/cluster/offline.h"
+#include "ctl/cluster/others_ask.h"
 #include "ctl/object/edit.h"
-#include "ctl/talk/cmd.h"
-#include "ctl/talk/show.h"
 
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/msg/msg_settings.h"
-#include "proto/wire/text.h"
 
 #include <errno.h>
 #include <ftw.h>

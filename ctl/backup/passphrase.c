@@ -1,6 +1,6 @@
 #include "ctl/backup/passphrase.h"
 
-#include "ctl/talk/hidden_line.h"
+#include "ctl/cli/hidden_line.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -5,7 +5,7 @@
 #define CTL_BACKUP_PASSPHRASE_H
 
 #include "ctl/backup/seal.h"
-#include "ctl/talk/command.h"
+#include "ctl/cli/command.h"
 
 #define PASSPHRASE_BYTES    1024
 #define PASSPHRASE_KEYS_MAX 8

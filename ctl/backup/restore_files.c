@@ -1,9 +1,9 @@
 #include "ctl/backup/restore_files.h"
 
+#include "ctl/cli/progress.h"
+#include "ctl/cli/show.h"
+#include "ctl/cluster/offline.h"
 #include "ctl/image/temp_tree.h"
-#include "ctl/machine/offline.h"
-#include "ctl/talk/progress.h"
-#include "ctl/talk/show.h"
 #include "proto/msg/restore_files.h"
 
 #include <errno.h>

@@ -1,14 +1,14 @@
 /* boot history, boot log. */
 #include "ctl/boot/boot_merge.h"
 #include "ctl/boot/machine_word.h"
-#include "ctl/talk/client.h"
-#include "ctl/talk/cmd.h"
-#include "ctl/talk/show.h"
+#include "ctl/cli/cmd.h"
+#include "ctl/cli/show.h"
+#include "ctl/client/client.h"
 
+#include "proto/base/text.h"
 #include "proto/msg/event_text.h"
 #include "proto/msg/msg_json.h"
 #include "proto/wire/dhcp4_names.h"
-#include "proto/wire/text.h"
 
 #include <inttypes.h>
 #include <limits.h>

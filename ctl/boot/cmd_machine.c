@@ -1,12 +1,12 @@
 /* machine list, show, remove; host adopt. */
+#include "ctl/cli/cmd.h"
+#include "ctl/cli/show.h"
+#include "ctl/client/client.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/objects.h"
-#include "ctl/talk/client.h"
-#include "ctl/talk/cmd.h"
-#include "ctl/talk/show.h"
 
+#include "proto/base/text.h"
 #include "proto/wire/dhcp4_names.h"
-#include "proto/wire/text.h"
 
 #include <limits.h>
 #include <string.h>

@@ -1,14 +1,14 @@
 /* boot once, cancel, show: one-time boots and installations. */
 #include "ctl/boot/once_wait.h"
 #include "ctl/boot/power_run.h"
+#include "ctl/cli/cmd.h"
+#include "ctl/cli/show.h"
+#include "ctl/client/client.h"
+#include "ctl/client/select.h"
 #include "ctl/object/objects.h"
-#include "ctl/talk/client.h"
-#include "ctl/talk/cmd.h"
-#include "ctl/talk/select.h"
-#include "ctl/talk/show.h"
 
+#include "proto/base/text.h"
 #include "proto/msg/once_text.h"
-#include "proto/wire/text.h"
 
 #include <inttypes.h>
 

@@ -1,7 +1,7 @@
 /* host power status, on, off, cycle, login. */
 #include "ctl/boot/power_run.h"
-#include "ctl/talk/cmd.h"
-#include "ctl/talk/hidden_line.h"
+#include "ctl/cli/cmd.h"
+#include "ctl/cli/hidden_line.h"
 
 #include <sodium.h>
 #include <stdlib.h>

@@ -1,13 +1,13 @@
 /* watch, boot explain, version, help. */
 #include "ctl/boot/machine_word.h"
+#include "ctl/cli/cmd.h"
+#include "ctl/cli/show.h"
+#include "ctl/client/client.h"
 #include "ctl/object/value.h"
-#include "ctl/talk/client.h"
-#include "ctl/talk/cmd.h"
-#include "ctl/talk/show.h"
 
+#include "proto/base/text.h"
 #include "proto/msg/event_text.h"
 #include "proto/msg/msg_json.h"
-#include "proto/wire/text.h"
 
 #include <limits.h>
 #include <stdlib.h>

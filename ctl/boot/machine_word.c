@@ -1,10 +1,10 @@
 #include "ctl/boot/machine_word.h"
 
+#include "ctl/client/client.h"
 #include "ctl/object/edit_field.h"
-#include "ctl/talk/client.h"
 
+#include "proto/base/text.h"
 #include "proto/rule/rule.h"
-#include "proto/wire/text.h"
 
 #include <assert.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 #ifndef CTL_BOOT_MACHINE_WORD_H
 #define CTL_BOOT_MACHINE_WORD_H
 
-#include "ctl/talk/ctl.h"
+#include "ctl/cli/ctl.h"
 
 #define MACHINE_WORD_BYTES 64
 

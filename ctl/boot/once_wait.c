@@ -1,7 +1,7 @@
 #include "ctl/boot/once_wait.h"
 
-#include "ctl/talk/client.h"
-#include "ctl/talk/show.h"
+#include "ctl/cli/show.h"
+#include "ctl/client/client.h"
 #include "proto/msg/event_text.h"
 #include "proto/msg/once_text.h"
 

@@ -2,7 +2,7 @@
 #ifndef CTL_BOOT_ONCE_WAIT_H
 #define CTL_BOOT_ONCE_WAIT_H
 
-#include "ctl/talk/select.h"
+#include "ctl/client/select.h"
 
 /* Prints progress on `err` and each result on `out`. Outlasts the loss of a node or of the quorum.
  * Returns CTL_OK only if every boot ended well; CTL_NO if one failed, was cancelled or replaced, or

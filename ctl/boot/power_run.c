@@ -1,11 +1,11 @@
 #include "ctl/boot/power_run.h"
 
 #include "ctl/boot/power_batch.h"
-#include "ctl/talk/client.h"
-#include "ctl/talk/show.h"
+#include "ctl/cli/show.h"
+#include "ctl/client/client.h"
 
+#include "proto/base/text.h"
 #include "proto/msg/event_text.h"
-#include "proto/wire/text.h"
 
 #include <assert.h>
 #include <inttypes.h>

@@ -3,8 +3,8 @@
 #ifndef CTL_BOOT_POWER_RUN_H
 #define CTL_BOOT_POWER_RUN_H
 
-#include "ctl/talk/command.h"
-#include "ctl/talk/select.h"
+#include "ctl/cli/command.h"
+#include "ctl/client/select.h"
 
 struct power_order {
 	Pxe__PowerAction action;

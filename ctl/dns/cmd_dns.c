@@ -1,9 +1,9 @@
 /* dns: names of machines in the site's DNS. */
+#include "ctl/cli/cmd.h"
+#include "ctl/cli/show.h"
+#include "ctl/cli/text_file.h"
+#include "ctl/client/client.h"
 #include "ctl/dns/dns_key.h"
-#include "ctl/talk/client.h"
-#include "ctl/talk/cmd.h"
-#include "ctl/talk/show.h"
-#include "ctl/talk/text_file.h"
 
 #include <inttypes.h>
 #include <sodium.h>

@@ -1,6 +1,6 @@
 /* doctor: what is wrong here, and what to do about it. */
+#include "ctl/cli/cmd.h"
 #include "ctl/doctor/doctor.h"
-#include "ctl/talk/cmd.h"
 
 #include "proto/msg/event_text.h"
 

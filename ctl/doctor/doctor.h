@@ -14,7 +14,7 @@
 #ifndef CTL_DOCTOR_DOCTOR_H
 #define CTL_DOCTOR_DOCTOR_H
 
-#include "ctl/talk/ctl.h"
+#include "ctl/cli/ctl.h"
 #include "proto/cred/node_conf.h"
 
 #define DOCTOR_FINDINGS_MAX 256

@@ -2,7 +2,7 @@
  * to certify other sites, and it should cover every node. */
 #include "ctl/doctor/doctor.h"
 #include "ctl/object/authority_note.h"
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 static void check_coverage(struct doctor *doctor, const Pxe__Authority *authority)
 {

@@ -1,9 +1,9 @@
 #include "ctl/doctor/doctor.h"
 
-#include "ctl/machine/health.h"
-#include "ctl/talk/cmd.h"
-#include "ctl/talk/show.h"
-#include "proto/wire/text.h"
+#include "ctl/cli/cmd.h"
+#include "ctl/cli/show.h"
+#include "ctl/cluster/health.h"
+#include "proto/base/text.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 #include "ctl/doctor/doctor.h"
 
-#include "ctl/talk/client.h"
+#include "ctl/client/client.h"
+#include "proto/base/text.h"
 #include "proto/msg/confine_text.h"
 #include "proto/wire/dhcp4_names.h"
-#include "proto/wire/text.h"
 #include "proto/wire/tftp.h"
 
 #include <arpa/inet.h>

@@ -1,15 +1,15 @@
 #include "ctl/doctor/doctor.h"
 
-#include "ctl/machine/dhcp_ask.h"
+#include "ctl/client/client.h"
+#include "ctl/cluster/dhcp_ask.h"
 #include "ctl/object/arp_ask.h"
 #include "ctl/object/service_note.h"
-#include "ctl/talk/client.h"
+#include "proto/base/text.h"
 #include "proto/host/last_words.h"
 #include "proto/host/port_holder.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/msg/service_mac.h"
 #include "proto/wire/dhcp4.h"
-#include "proto/wire/text.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

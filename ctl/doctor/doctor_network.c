@@ -1,6 +1,6 @@
 #include "ctl/doctor/doctor.h"
 
-#include "ctl/talk/client.h"
+#include "ctl/client/client.h"
 
 #include <string.h>
 

@@ -1,9 +1,9 @@
 /* Profiles whose files are missing from their image, and stored profiles that still hold an answer file which pxectl 0.1.0 or 0.2.0 generated. An upgrade
  * does not change profiles, and those files choose the disks to erase without asking. */
+#include "ctl/cli/show.h"
+#include "ctl/client/client.h"
 #include "ctl/doctor/doctor.h"
 #include "ctl/image/image_needs.h"
-#include "ctl/talk/client.h"
-#include "ctl/talk/show.h"
 
 #include <string.h>
 

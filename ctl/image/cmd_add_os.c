@@ -1,12 +1,12 @@
 /* profile add-os: a profile that boots or installs the operating system in an image. */
+#include "ctl/cli/cmd.h"
+#include "ctl/client/client.h"
 #include "ctl/image/medium_image.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/edit_template.h"
 #include "ctl/object/objects.h"
 #include "ctl/system/recipe_choose.h"
 #include "ctl/system/recipe_list.h"
-#include "ctl/talk/client.h"
-#include "ctl/talk/cmd.h"
 
 #include <stdlib.h>
 #include <string.h>

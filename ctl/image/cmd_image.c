@@ -1,9 +1,9 @@
 /* image list, show. */
+#include "ctl/cli/cmd.h"
+#include "ctl/cli/show.h"
+#include "ctl/client/client.h"
 #include "ctl/image/image_list.h"
 #include "ctl/object/objects.h"
-#include "ctl/talk/client.h"
-#include "ctl/talk/cmd.h"
-#include "ctl/talk/show.h"
 #include "proto/msg/manifest.h"
 
 #include <inttypes.h>

@@ -2,13 +2,13 @@
  *
  * The part of a download stays in $XDG_CACHE_HOME/pxectl (~/.cache/pxectl), in a directory named by
  * the URL's hash, until the image is pushed. */
+#include "ctl/cli/cmd.h"
+#include "ctl/cli/show.h"
 #include "ctl/image/fetch_url.h"
 #include "ctl/image/image_hash.h"
 #include "ctl/image/temp_tree.h"
 #include "ctl/object/edit.h"
-#include "ctl/talk/cmd.h"
-#include "ctl/talk/show.h"
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <assert.h>
 #include <curl/curl.h>

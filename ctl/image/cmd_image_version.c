@@ -1,4 +1,7 @@
 /* image tag, diff, gc, verify: what is done with the versions of images. */
+#include "ctl/cli/cmd.h"
+#include "ctl/cli/show.h"
+#include "ctl/client/client.h"
 #include "ctl/image/image_diff.h"
 #include "ctl/image/image_list.h"
 #include "ctl/image/image_needs.h"
@@ -6,11 +9,8 @@
 #include "ctl/object/edit.h"
 #include "ctl/object/image_ref.h"
 #include "ctl/object/objects.h"
-#include "ctl/talk/client.h"
-#include "ctl/talk/cmd.h"
-#include "ctl/talk/show.h"
+#include "proto/base/text.h"
 #include "proto/msg/manifest.h"
-#include "proto/wire/text.h"
 
 #include <assert.h>
 #include <inttypes.h>

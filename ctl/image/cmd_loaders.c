@@ -1,8 +1,8 @@
 /* image add-loaders: the boot programs of this machine's packages as images. */
+#include "ctl/cli/cmd.h"
 #include "ctl/image/image_needs.h"
 #include "ctl/image/image_push.h"
 #include "ctl/image/loaders.h"
-#include "ctl/talk/cmd.h"
 
 #include <assert.h>
 #include <glob.h>

@@ -1,10 +1,10 @@
 /* image pull: the files of a version, from whichever node has them. */
+#include "ctl/cli/cmd.h"
+#include "ctl/cli/directory.h"
+#include "ctl/cli/show.h"
 #include "ctl/image/image_crew.h"
 #include "ctl/image/image_fetch.h"
 #include "ctl/image/image_list.h"
-#include "ctl/talk/cmd.h"
-#include "ctl/talk/directory.h"
-#include "ctl/talk/show.h"
 #include "proto/msg/manifest.h"
 
 #include <assert.h>

@@ -1,8 +1,8 @@
 /* image push. */
+#include "ctl/cli/cmd.h"
 #include "ctl/image/image_system.h"
 #include "ctl/image/root_image.h"
 #include "ctl/object/edit.h"
-#include "ctl/talk/cmd.h"
 
 int cmd_push_check(const struct ctl *ctl, const struct invocation *in)
 {

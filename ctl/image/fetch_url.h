@@ -6,7 +6,7 @@
 #ifndef CTL_IMAGE_FETCH_URL_H
 #define CTL_IMAGE_FETCH_URL_H
 
-#include "ctl/talk/progress.h"
+#include "ctl/cli/progress.h"
 
 struct fetch_url {
 	const char *url;

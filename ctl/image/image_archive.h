@@ -7,7 +7,7 @@
 #ifndef CTL_IMAGE_IMAGE_ARCHIVE_H
 #define CTL_IMAGE_IMAGE_ARCHIVE_H
 
-#include "ctl/talk/ctl.h"
+#include "ctl/cli/ctl.h"
 
 enum image_archive_kind {
 	IMAGE_ARCHIVE_NONE,

@@ -3,7 +3,7 @@
 #ifndef CTL_IMAGE_IMAGE_CREW_H
 #define CTL_IMAGE_IMAGE_CREW_H
 
-#include "ctl/talk/progress.h"
+#include "ctl/cli/progress.h"
 
 #include <stdatomic.h>
 

@@ -2,7 +2,7 @@
 #ifndef CTL_IMAGE_IMAGE_DIFF_H
 #define CTL_IMAGE_IMAGE_DIFF_H
 
-#include "ctl/talk/ctl.h"
+#include "ctl/cli/ctl.h"
 
 enum image_diff_kind { IMAGE_DIFF_ADDED, IMAGE_DIFF_REMOVED, IMAGE_DIFF_CHANGED };
 

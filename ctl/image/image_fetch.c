@@ -1,9 +1,9 @@
 #include "ctl/image/image_fetch.h"
 
 #include "ctl/image/image_hash.h"
+#include "proto/base/text.h"
 #include "proto/msg/confine_text.h"
 #include "proto/msg/msg_ip4.h"
-#include "proto/wire/text.h"
 
 #include <curl/curl.h>
 #include <errno.h>

@@ -3,7 +3,7 @@
 #ifndef CTL_IMAGE_IMAGE_HASH_H
 #define CTL_IMAGE_IMAGE_HASH_H
 
-#include "ctl/talk/ctl.h"
+#include "ctl/cli/ctl.h"
 
 #include <sys/stat.h>
 #include <time.h>

@@ -1,9 +1,9 @@
 #include "ctl/image/image_list.h"
 
+#include "ctl/client/client.h"
 #include "ctl/image/image_fetch.h"
 #include "ctl/image/temp_tree.h"
 #include "ctl/object/edit.h"
-#include "ctl/talk/client.h"
 #include "proto/msg/manifest_list.h"
 
 #include <assert.h>

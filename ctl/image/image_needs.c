@@ -1,9 +1,9 @@
 #include "ctl/image/image_needs.h"
 
+#include "ctl/client/client.h"
 #include "ctl/image/image_list.h"
 #include "ctl/image/loaders.h"
 #include "ctl/object/doubt.h"
-#include "ctl/talk/client.h"
 #include "proto/msg/event_text.h"
 #include "proto/rule/nbp.h"
 

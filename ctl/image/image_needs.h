@@ -7,7 +7,7 @@
 #ifndef CTL_IMAGE_IMAGE_NEEDS_H
 #define CTL_IMAGE_IMAGE_NEEDS_H
 
-#include "ctl/talk/ctl.h"
+#include "ctl/cli/ctl.h"
 
 /* `user`: "profile debian12" or "the cluster". `text` names the image and the file. */
 typedef void image_needs_report(void *ctx, const char *user, const char *text);

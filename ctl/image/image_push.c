@@ -5,6 +5,8 @@
  * anew with another: what that one holds already is not sent again. */
 #include "ctl/image/image_push.h"
 
+#include "ctl/cli/show.h"
+#include "ctl/client/client.h"
 #include "ctl/image/image_archive.h"
 #include "ctl/image/image_list.h"
 #include "ctl/image/image_needs.h"
@@ -12,8 +14,6 @@
 #include "ctl/image/image_upload.h"
 #include "ctl/image/temp_tree.h"
 #include "ctl/object/edit.h"
-#include "ctl/talk/client.h"
-#include "ctl/talk/show.h"
 #include "proto/msg/manifest.h"
 
 #include <assert.h>

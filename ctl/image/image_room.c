@@ -1,8 +1,8 @@
 #include "ctl/image/image_room.h"
 
-#include "ctl/talk/client.h"
-#include "ctl/talk/cmd.h"
-#include "ctl/talk/show.h"
+#include "ctl/cli/cmd.h"
+#include "ctl/cli/show.h"
+#include "ctl/client/client.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 #include "ctl/image/image_upload.h"
 
-#include "ctl/talk/progress.h"
+#include "ctl/cli/progress.h"
 
 #include <assert.h>
 #include <errno.h>

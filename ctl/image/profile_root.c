@@ -1,11 +1,11 @@
 #include "ctl/image/profile_root.h"
 
+#include "ctl/client/client.h"
 #include "ctl/image/image_list.h"
 #include "ctl/image/root_facts.h"
 #include "ctl/image/root_image.h"
 #include "ctl/image/root_initrd.h"
 #include "ctl/object/edit.h"
-#include "ctl/talk/client.h"
 
 #include <assert.h>
 #include <stdlib.h>

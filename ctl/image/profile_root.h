@@ -4,8 +4,8 @@
 #ifndef CTL_IMAGE_PROFILE_ROOT_H
 #define CTL_IMAGE_PROFILE_ROOT_H
 
+#include "ctl/cli/command.h"
 #include "ctl/image/root_initrd.h"
-#include "ctl/talk/command.h"
 
 /* By --root, --in-memory and --by, which add to what is written before: `args_before` are the
  * profile's arguments without this command's --args. These come behind what mounts the root.

@@ -3,7 +3,7 @@
 #include "ctl/image/image_fetch.h"
 #include "ctl/image/root_image.h"
 #include "ctl/image/temp_tree.h"
-#include "proto/cred/yaml.h"
+#include "proto/yaml/yaml.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 #include "ctl/image/root_pack.h"
 
+#include "ctl/cli/progress.h"
 #include "ctl/image/root_network.h"
 #include "ctl/image/root_path.h"
-#include "ctl/talk/progress.h"
 
 #include <archive.h>
 #include <assert.h>

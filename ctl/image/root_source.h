@@ -6,7 +6,7 @@
 #ifndef CTL_IMAGE_ROOT_SOURCE_H
 #define CTL_IMAGE_ROOT_SOURCE_H
 
-#include "ctl/talk/ctl.h"
+#include "ctl/cli/ctl.h"
 
 #include <archive_entry.h>
 #include <sys/types.h>

@@ -5,7 +5,7 @@
 #ifndef CTL_IMAGE_ROOT_SQUASHFS_H
 #define CTL_IMAGE_ROOT_SQUASHFS_H
 
-#include "ctl/talk/ctl.h"
+#include "ctl/cli/ctl.h"
 
 bool root_squashfs_is(const char *path);
 /* Into `folder`, which is made, with the paths of the tree; there may be none. CTL_OK, or an exit

@@ -4,7 +4,7 @@
 #ifndef CTL_IMAGE_TEMP_TREE_H
 #define CTL_IMAGE_TEMP_TREE_H
 
-#include "ctl/talk/ctl.h"
+#include "ctl/cli/ctl.h"
 
 #include <sys/types.h>
 

@@ -1,6 +1,6 @@
 #include "ctl/image/unpack.h"
 
-#include "ctl/talk/show.h"
+#include "ctl/cli/show.h"
 #include "proto/msg/manifest.h"
 
 #include <errno.h>

@@ -7,7 +7,7 @@
 #ifndef CTL_IMAGE_UNPACK_H
 #define CTL_IMAGE_UNPACK_H
 
-#include "ctl/talk/progress.h"
+#include "ctl/cli/progress.h"
 
 #include <limits.h>
 

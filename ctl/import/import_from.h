@@ -4,7 +4,7 @@
 #ifndef CTL_IMPORT_IMPORT_FROM_H
 #define CTL_IMPORT_IMPORT_FROM_H
 
-#include "ctl/old/import.h"
+#include "ctl/import/common/import.h"
 
 struct import_source {
 	const char *path;

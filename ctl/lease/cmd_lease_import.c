@@ -1,9 +1,9 @@
 /* lease import: another server's leases. */
+#include "ctl/cli/cmd.h"
+#include "ctl/cli/text_file.h"
+#include "ctl/client/client.h"
 #include "ctl/lease/lease_files.h"
 #include "ctl/lease/lease_send.h"
-#include "ctl/talk/client.h"
-#include "ctl/talk/cmd.h"
-#include "ctl/talk/text_file.h"
 
 #include "proto/rule/rule.h"
 

@@ -10,7 +10,7 @@
 #ifndef CTL_LEASE_LEASE_FILES_H
 #define CTL_LEASE_LEASE_FILES_H
 
-#include "ctl/old/import.h"
+#include "ctl/import/common/import.h"
 
 #define LEASE_FILES_MAX 3
 

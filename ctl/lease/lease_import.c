@@ -1,9 +1,9 @@
 #include "ctl/lease/lease_import.h"
 
-#include "ctl/old/import_option.h"
+#include "ctl/import/common/import_option.h"
 
+#include "proto/base/text.h"
 #include "proto/rule/rule.h"
-#include "proto/wire/text.h"
 
 #include <assert.h>
 #include <ctype.h>

@@ -7,7 +7,7 @@
 #ifndef CTL_LEASE_LEASE_IMPORT_H
 #define CTL_LEASE_LEASE_IMPORT_H
 
-#include "ctl/old/import.h"
+#include "ctl/import/common/import.h"
 
 #define LEASE_IMPORT_MAX     2000000u /* entries of a file: journals say a lease many times */
 #define LEASE_IMPORT_ENDLESS UINT64_MAX

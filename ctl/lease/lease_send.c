@@ -1,11 +1,11 @@
 #include "ctl/lease/lease_send.h"
 
-#include "ctl/talk/client.h"
-#include "ctl/talk/progress.h"
+#include "ctl/cli/progress.h"
+#include "ctl/client/client.h"
 
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/rule.h"
-#include "proto/wire/text.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -11,8 +11,8 @@
 #ifndef CTL_LEASE_LEASE_SEND_H
 #define CTL_LEASE_LEASE_SEND_H
 
+#include "ctl/cli/ctl.h"
 #include "ctl/lease/lease_import.h"
-#include "ctl/talk/ctl.h"
 
 #define LEASE_TOLD_MAX 20 /* refused ones, and lines, that are told one by one */
 

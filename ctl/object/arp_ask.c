@@ -1,7 +1,7 @@
 #include "ctl/object/arp_ask.h"
 
+#include "ctl/cli/ctl.h"
 #include "ctl/object/segment.h"
-#include "ctl/talk/ctl.h"
 #include "proto/wire/arp.h"
 
 #include <assert.h>

@@ -1,6 +1,6 @@
 #include "ctl/object/authority_note.h"
 
-#include "ctl/talk/client.h"
+#include "ctl/client/client.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
 #ifndef CTL_OBJECT_AUTHORITY_NOTE_H
 #define CTL_OBJECT_AUTHORITY_NOTE_H
 
-#include "ctl/talk/ctl.h"
+#include "ctl/cli/ctl.h"
 
 #define AUTHORITY_NAMES_BYTES 300
 

@@ -1,10 +1,10 @@
 /* group show: the group's settings, and the machines that belong to it. */
+#include "ctl/cli/cmd.h"
+#include "ctl/cli/show.h"
+#include "ctl/client/client.h"
+#include "ctl/client/matching.h"
+#include "ctl/client/select.h"
 #include "ctl/object/objects.h"
-#include "ctl/talk/client.h"
-#include "ctl/talk/cmd.h"
-#include "ctl/talk/matching.h"
-#include "ctl/talk/select.h"
-#include "ctl/talk/show.h"
 
 #include <string.h>
 

@@ -1,9 +1,9 @@
 /* host list, host rename. */
+#include "ctl/cli/cmd.h"
+#include "ctl/client/client.h"
+#include "ctl/client/select.h"
 #include "ctl/object/edit_field.h"
 #include "ctl/object/objects.h"
-#include "ctl/talk/client.h"
-#include "ctl/talk/cmd.h"
-#include "ctl/talk/select.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,11 +1,11 @@
 /* host set for several hosts: they are read, edited and written back as one change, on the condition
  * that the configuration's revision has not moved. */
+#include "ctl/cli/cmd.h"
+#include "ctl/client/client.h"
+#include "ctl/client/select.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/object_notes.h"
 #include "ctl/object/objects.h"
-#include "ctl/talk/client.h"
-#include "ctl/talk/cmd.h"
-#include "ctl/talk/select.h"
 
 #include <assert.h>
 #include <sodium.h>

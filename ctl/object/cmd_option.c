@@ -1,6 +1,6 @@
 /* option list: what can be written behind --option, and the names of architectures. Asks nobody. */
-#include "ctl/talk/cmd.h"
-#include "ctl/talk/show.h"
+#include "ctl/cli/cmd.h"
+#include "ctl/cli/show.h"
 
 #include "proto/msg/msg_json.h"
 #include "proto/wire/dhcp4_names.h"

@@ -1,21 +1,21 @@
 /* cluster set: the cluster's settings, one KEY=VALUE each; shows what was and what is. */
 #include "ctl/object/cmd_set.h"
 
+#include "ctl/cli/cmd.h"
+#include "ctl/cli/show.h"
+#include "ctl/client/client.h"
 #include "ctl/object/authority_note.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/objects.h"
 #include "ctl/object/service_note.h"
 #include "ctl/object/show_field.h"
 #include "ctl/object/value.h"
-#include "ctl/talk/client.h"
-#include "ctl/talk/cmd.h"
-#include "ctl/talk/show.h"
 
+#include "proto/base/suggest.h"
+#include "proto/base/text.h"
 #include "proto/cred/node_conf.h"
-#include "proto/cred/suggest.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/msg/msg_settings.h"
-#include "proto/wire/text.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #ifndef CTL_OBJECT_CMD_SET_H
 #define CTL_OBJECT_CMD_SET_H
 
-#include "ctl/talk/ctl.h"
+#include "ctl/cli/ctl.h"
 
 /* Put each "KEY=VALUE" into the settings (as protobuf-c unpacks them); a line for each to
  * `changes`: "mclt  10m -> 5m". CTL_OK, or CTL_USAGE after telling what is wrong. */

@@ -1,10 +1,10 @@
 #include "ctl/object/doubt.h"
 
-#include "proto/cred/suggest.h"
+#include "proto/base/suggest.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/field.h"
 #include "proto/rule/initrd.h"
-#include "proto/wire/text.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -7,8 +7,8 @@
 #ifndef CTL_OBJECT_EDIT_H
 #define CTL_OBJECT_EDIT_H
 
+#include "ctl/cli/command.h"
 #include "ctl/object/edit_field.h"
-#include "ctl/talk/command.h"
 #include "proto/rule/field.h"
 
 /* The options of add and set into an object, which must then have what its kind needs. */

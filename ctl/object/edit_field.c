@@ -1,8 +1,8 @@
 #include "ctl/object/edit_field.h"
 
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/rule.h"
-#include "proto/wire/text.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -3,7 +3,7 @@
 #ifndef CTL_OBJECT_EDIT_FIELD_H
 #define CTL_OBJECT_EDIT_FIELD_H
 
-#include "ctl/talk/command.h"
+#include "ctl/cli/command.h"
 
 void edit_set_text(char **field, const char *value);
 void edit_set_bytes(ProtobufCBinaryData *field, const void *data, size_t bytes);

@@ -3,8 +3,8 @@
 #ifndef CTL_OBJECT_EDIT_ISO_H
 #define CTL_OBJECT_EDIT_ISO_H
 
-#include "ctl/talk/command.h"
-#include "ctl/talk/ctl.h"
+#include "ctl/cli/command.h"
+#include "ctl/cli/ctl.h"
 
 /* Moves IMAGE of an `iso` that is IMAGE/FILE into `image`. False: it has no '/'. */
 bool edit_iso_split(Pxe__Profile *profile);

@@ -1,8 +1,8 @@
 #include "ctl/object/edit_template.h"
 
 #include "ctl/object/edit_field.h"
-#include "proto/cred/credfile.h"
-#include "proto/cred/suggest.h"
+#include "proto/base/file.h"
+#include "proto/base/suggest.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
 
@@ -73,7 +73,7 @@ int edit_template_read(const struct ctl *ctl, const char *option, const char *pa
 		edit_set_text(field, "");
 		return CTL_OK;
 	}
-	if (credfile_read(path, TEMPLATE_BYTES_MAX, &text, error, sizeof error) != 0)
+	if (file_read_text(path, TEMPLATE_BYTES_MAX, &text, error, sizeof error) != 0)
 		return ctl_fail(ctl, CTL_USAGE, "--%s: %s", option, error);
 	result = edit_template_check(ctl, path, text);
 	if (result == CTL_OK)

@@ -5,7 +5,7 @@
 #ifndef CTL_OBJECT_EDIT_TEMPLATE_H
 #define CTL_OBJECT_EDIT_TEMPLATE_H
 
-#include "ctl/talk/ctl.h"
+#include "ctl/cli/ctl.h"
 
 /* Is the text a sound template that uses names which exist? `source` is what places begin with. */
 int edit_template_check(const struct ctl *ctl, const char *source, const char *text);

@@ -1,7 +1,7 @@
 #include "ctl/object/image_ref.h"
 
-#include "ctl/talk/client.h"
-#include "proto/wire/text.h"
+#include "ctl/client/client.h"
+#include "proto/base/text.h"
 
 #include <assert.h>
 #include <ctype.h>

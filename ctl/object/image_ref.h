@@ -3,7 +3,7 @@
 #ifndef CTL_OBJECT_IMAGE_REF_H
 #define CTL_OBJECT_IMAGE_REF_H
 
-#include "ctl/talk/ctl.h"
+#include "ctl/cli/ctl.h"
 
 #define IMAGE_REF_DIGITS_MIN 6
 

@@ -3,8 +3,8 @@
 #ifndef CTL_OBJECT_OBJECT_KINDS_H
 #define CTL_OBJECT_OBJECT_KINDS_H
 
-#include "ctl/talk/command.h"
-#include "ctl/talk/table.h"
+#include "ctl/cli/command.h"
+#include "ctl/cli/table.h"
 
 struct object_kind {
 	const char *noun;

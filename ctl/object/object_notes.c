@@ -1,11 +1,11 @@
 #include "ctl/object/object_notes.h"
 
+#include "ctl/cli/show.h"
+#include "ctl/client/client.h"
 #include "ctl/object/doubt.h"
 #include "ctl/object/image_ref.h"
 #include "ctl/object/objects.h"
 #include "ctl/object/variable_need.h"
-#include "ctl/talk/client.h"
-#include "ctl/talk/show.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/rule.h"
 #include "proto/template/template.h"

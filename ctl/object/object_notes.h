@@ -3,7 +3,7 @@
 #ifndef CTL_OBJECT_OBJECT_NOTES_H
 #define CTL_OBJECT_OBJECT_NOTES_H
 
-#include "ctl/talk/command.h"
+#include "ctl/cli/command.h"
 
 /* Of any object: what is hardly meant (doubt.h). Asks nobody. */
 void object_notes_of_any(struct ctl *ctl, const ProtobufCMessage *object);

@@ -2,9 +2,9 @@
  * for hosts and for the variables of one object; elsewhere it is allowed, but rarely meant. */
 #include "ctl/object/object_notes.h"
 
+#include "ctl/client/client.h"
 #include "ctl/object/object_kinds.h"
 #include "ctl/object/objects.h"
-#include "ctl/talk/client.h"
 
 #include <string.h>
 #include <strings.h>

@@ -1,13 +1,13 @@
 #include "ctl/object/objects.h"
 
+#include "ctl/cli/show.h"
+#include "ctl/client/client.h"
+#include "ctl/client/select.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/edit_field.h"
 #include "ctl/object/free_ip.h"
 #include "ctl/object/object_kinds.h"
 #include "ctl/object/object_notes.h"
-#include "ctl/talk/client.h"
-#include "ctl/talk/select.h"
-#include "ctl/talk/show.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/msg/msg_json.h"
 

@@ -6,7 +6,7 @@
 #ifndef CTL_OBJECT_OBJECTS_H
 #define CTL_OBJECT_OBJECTS_H
 
-#include "ctl/talk/command.h"
+#include "ctl/cli/command.h"
 
 int objects_list(struct ctl *ctl, const struct invocation *in);
 int objects_show(struct ctl *ctl, const struct invocation *in);

@@ -1,7 +1,7 @@
 #include "ctl/object/service_note.h"
 
 #include "ctl/object/arp_ask.h"
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <arpa/inet.h>
 #include <assert.h>

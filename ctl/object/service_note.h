@@ -3,7 +3,7 @@
 #ifndef CTL_OBJECT_SERVICE_NOTE_H
 #define CTL_OBJECT_SERVICE_NOTE_H
 
-#include "ctl/talk/ctl.h"
+#include "ctl/cli/ctl.h"
 
 #define SERVICE_NOTE_MAX 16
 

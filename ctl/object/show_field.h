@@ -3,9 +3,9 @@
 #ifndef CTL_OBJECT_SHOW_FIELD_H
 #define CTL_OBJECT_SHOW_FIELD_H
 
-#include "ctl/talk/show.h"
-#include "proto/cred/yaml_make.h"
+#include "ctl/cli/show.h"
 #include "proto/rule/field.h"
+#include "proto/yaml/yaml_make.h"
 
 /* All that is said in a line: "10.0.0.1,10.0.0.2", "broadcast=yes reply-delay=500ms"; "": nothing
  * is. `part`: of a map only this entry, by any of its names. The text belongs to tree. */

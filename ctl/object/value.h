@@ -7,10 +7,10 @@
 #ifndef CTL_OBJECT_VALUE_H
 #define CTL_OBJECT_VALUE_H
 
-#include "proto/cred/yaml_make.h"
-#include "proto/cred/yaml_tree.h"
 #include "proto/rule/field.h"
 #include "proto/value/value_write.h"
+#include "proto/yaml/yaml_make.h"
+#include "proto/yaml/yaml_tree.h"
 
 #define VALUE_TOLD_BYTES 900 /* of what is wrong */
 

@@ -2,12 +2,12 @@
 #include "ctl/object/value.h"
 
 #include "ctl/object/edit_field.h"
-#include "proto/cred/suggest.h"
+#include "proto/base/suggest.h"
+#include "proto/base/text.h"
 #include "proto/rule/rule.h"
 #include "proto/value/identity.h"
 #include "proto/wire/dhcp4.h"
 #include "proto/wire/dhcp4_names.h"
-#include "proto/wire/text.h"
 
 #include <errno.h>
 #include <stdarg.h>

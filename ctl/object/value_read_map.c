@@ -2,7 +2,7 @@
 #include "ctl/object/value.h"
 
 #include "ctl/object/edit_field.h"
-#include "proto/cred/suggest.h"
+#include "proto/base/suggest.h"
 #include "proto/rule/nbp.h"
 #include "proto/rule/rule.h"
 #include "proto/template/template_names.h"

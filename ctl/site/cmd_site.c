@@ -1,19 +1,19 @@
 /* validate, diff, apply, export: the site file. */
+#include "ctl/cli/cmd.h"
+#include "ctl/client/client.h"
 #include "ctl/object/authority_note.h"
 #include "ctl/site/site_apply.h"
 #include "ctl/site/site_check.h"
 #include "ctl/site/site_confirm.h"
 #include "ctl/site/site_merge.h"
 #include "ctl/site/site_write.h"
-#include "ctl/talk/client.h"
-#include "ctl/talk/cmd.h"
 
 #include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #define APPLY_TRIES 5
 #define SHOWN_STEPS 100 /* of a large site only removals and the sum are told */

@@ -1,6 +1,6 @@
 /* ctl/site/site.h: a site file: everything that the cluster should do, as objects with their places.
  *
- *   site_open()   YAML and CSV files -> maps (proto/cred/yaml_tree.h) -> objects of the records
+ *   site_open()   YAML and CSV files -> maps (proto/yaml/yaml_tree.h) -> objects of the records
  *   site_check()  what is undefined, given twice, outside of its subnet ...
  *   site_plan.h   against what the cluster has: what is added, changed, removed
  *   site_write.h  objects -> site file
@@ -13,8 +13,8 @@
 #ifndef CTL_SITE_SITE_H
 #define CTL_SITE_SITE_H
 
-#include "ctl/talk/ctl.h"
-#include "proto/cred/yaml_tree.h"
+#include "ctl/cli/ctl.h"
+#include "proto/yaml/yaml_tree.h"
 
 #define SITE_ERRORS_MAX     20 /* told in one run */
 #define SITE_FILES_MAX      1024u

@@ -1,10 +1,10 @@
 #include "ctl/site/site_apply.h"
 
+#include "ctl/cli/show.h"
+#include "ctl/client/client.h"
 #include "ctl/image/image_needs.h"
 #include "ctl/image/image_push.h"
 #include "ctl/site/site_impl.h"
-#include "ctl/talk/client.h"
-#include "ctl/talk/show.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -2,10 +2,10 @@
  * site_check_rule.c; addresses: site_check_ip.c; templates and variables: site_check_vars.c. */
 #include "ctl/site/site_check.h"
 
-#include "proto/cred/suggest.h"
+#include "proto/base/suggest.h"
+#include "proto/base/text.h"
 #include "proto/rule/rule.h"
 #include "proto/wire/dhcp4_value.h"
-#include "proto/wire/text.h"
 
 #include <assert.h>
 #include <stdarg.h>

@@ -6,9 +6,9 @@
  * that has them. */
 #include "ctl/site/site_check.h"
 
-#include "proto/cred/yaml_make.h"
 #include "proto/rule/field.h"
 #include "proto/rule/rule.h"
+#include "proto/yaml/yaml_make.h"
 
 #include <ctype.h>
 #include <stdio.h>

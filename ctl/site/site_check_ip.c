@@ -4,9 +4,9 @@
 
 #include "ctl/object/doubt.h"
 #include "ctl/object/objects.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/rule.h"
-#include "proto/wire/text.h"
 
 #include <assert.h>
 #include <stdlib.h>

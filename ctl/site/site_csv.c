@@ -6,9 +6,9 @@
 #include "ctl/site/site_impl.h"
 #include "ctl/site/site_table.h"
 
-#include "proto/cred/yaml_make.h"
+#include "proto/base/text.h"
 #include "proto/rule/rule.h"
-#include "proto/wire/text.h"
+#include "proto/yaml/yaml_make.h"
 
 #include <string.h>
 #include <strings.h>

@@ -1,9 +1,9 @@
 /* The files of a site: the first one, those that it includes, and scripts. */
 #include "ctl/site/site_impl.h"
 
-#include "ctl/talk/text_file.h"
-#include "proto/cred/credfile.h"
-#include "proto/wire/text.h"
+#include "ctl/cli/text_file.h"
+#include "proto/base/file.h"
+#include "proto/base/text.h"
 
 #include <assert.h>
 #include <glob.h>
@@ -53,7 +53,7 @@ const char *site_read_file(struct site *site, const struct yaml_node *from, cons
 		site_error(site, from, "%s: files are not read here", path);
 		return NULL;
 	}
-	if (is_script && credfile_read(path, max_bytes, &text, error, sizeof error) != 0) {
+	if (is_script && file_read_text(path, max_bytes, &text, error, sizeof error) != 0) {
 		site_error(site, from, "%s", error);
 		return NULL;
 	}

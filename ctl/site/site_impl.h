@@ -65,7 +65,7 @@ const struct yaml_node *site_key_node(const struct site_object *object, const ch
 /* The path of a file that `from` names, relative to the file that `from` stands in. */
 char *site_path(struct site *site, const struct yaml_node *from);
 /* All of a file, kept for carets; NULL after telling why not. `is_script`: no byte of it is changed,
- * else it is read as ctl/talk/text_file.h does. */
+ * else it is read as ctl/cli/text_file.h does. */
 const char *site_read_file(struct site *site, const struct yaml_node *from, const char *path,
 	bool is_script, size_t max_bytes);
 

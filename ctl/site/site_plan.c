@@ -1,12 +1,12 @@
 /* The file against the cluster. */
 #include "ctl/site/site_plan.h"
 
+#include "ctl/client/client.h"
 #include "ctl/object/edit_field.h"
 #include "ctl/object/objects.h"
 #include "ctl/site/site_auto.h"
 #include "ctl/site/site_impl.h"
 #include "ctl/site/site_way.h"
-#include "ctl/talk/client.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/field.h"
 #include "proto/value/value_diff.h"

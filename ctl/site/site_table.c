@@ -1,7 +1,7 @@
 #include "ctl/site/site_table.h"
 
 #include "ctl/site/site_impl.h"
-#include "proto/cred/suggest.h"
+#include "proto/base/suggest.h"
 
 #include <ctype.h>
 #include <stdio.h>

@@ -1,10 +1,10 @@
 #include "ctl/site/site_way.h"
 
+#include "ctl/client/client.h"
 #include "ctl/object/edit_field.h"
 #include "ctl/site/site_impl.h"
-#include "ctl/talk/client.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
-#include "proto/wire/text.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 
 #include "ctl/object/objects.h"
 #include "ctl/object/value.h"
-#include "proto/cred/yaml_make.h"
+#include "proto/yaml/yaml_make.h"
 
 #include <errno.h>
 #include <stdlib.h>

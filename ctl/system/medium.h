@@ -8,7 +8,7 @@
 #define CTL_SYSTEM_MEDIUM_H
 
 #include "ctl/system/recipe.h"
-#include "proto/arena/arena.h"
+#include "proto/base/arena.h"
 
 /* Larger files are treated as if they had no text. */
 #define MEDIUM_TEXT_BYTES_MAX (256u << 10)

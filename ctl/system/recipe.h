@@ -7,7 +7,7 @@
 #ifndef CTL_SYSTEM_RECIPE_H
 #define CTL_SYSTEM_RECIPE_H
 
-#include "proto/cred/yaml_tree.h"
+#include "proto/yaml/yaml_tree.h"
 
 #include <stdint.h>
 

@@ -1,6 +1,6 @@
 #include "ctl/system/recipe_choose.h"
 
-#include "proto/cred/suggest.h"
+#include "proto/base/suggest.h"
 
 #include <stdarg.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* What profile add-os prints after it has stored a profile. */
 #include "ctl/system/recipe_profile.h"
-#include "proto/cred/suggest.h"
+#include "proto/base/suggest.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 /* Reads a recipe's folder into a struct recipe, and validates it. */
+#include "ctl/cli/text_file.h"
 #include "ctl/system/recipe_yaml.h"
-#include "ctl/talk/text_file.h"
+#include "proto/base/text.h"
 #include "proto/rule/rule.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
-#include "proto/wire/text.h"
 
 #include <errno.h>
 #include <limits.h>

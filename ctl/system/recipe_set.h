@@ -6,8 +6,8 @@
 #ifndef CTL_SYSTEM_RECIPE_SET_H
 #define CTL_SYSTEM_RECIPE_SET_H
 
+#include "ctl/cli/ctl.h"
 #include "ctl/system/recipe.h"
-#include "ctl/talk/ctl.h"
 
 struct recipe_set {
 	struct yaml_tree *tree;

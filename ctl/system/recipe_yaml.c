@@ -1,6 +1,6 @@
 #include "ctl/system/recipe_yaml.h"
 
-#include "proto/cred/suggest.h"
+#include "proto/base/suggest.h"
 
 #include <stdarg.h>
 #include <stdio.h>

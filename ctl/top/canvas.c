@@ -1,6 +1,6 @@
 #include "ctl/top/canvas.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <assert.h>
 #include <stdarg.h>

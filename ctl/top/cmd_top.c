@@ -3,8 +3,8 @@
  * One request at a time; while an answer is waited for, ctl->on_wait comes back here, so keys and the
  * clock do not wait for a node. How often a node is asked depends on how long it took to answer.
  */
-#include "ctl/talk/client.h"
-#include "ctl/talk/cmd.h"
+#include "ctl/cli/cmd.h"
+#include "ctl/client/client.h"
 #include "ctl/top/draw.h"
 #include "ctl/top/story.h"
 #include "ctl/top/terminal.h"

@@ -1,6 +1,6 @@
 #include "ctl/top/draw_impl.h"
 
-#include "ctl/talk/show.h"
+#include "ctl/cli/show.h"
 #include "proto/msg/event_text.h"
 
 #include <assert.h>

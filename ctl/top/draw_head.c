@@ -1,8 +1,8 @@
 #include "ctl/top/draw_impl.h"
 
-#include "ctl/machine/health.h"
-#include "ctl/talk/cmd.h"
-#include "ctl/talk/show.h"
+#include "ctl/cli/cmd.h"
+#include "ctl/cli/show.h"
+#include "ctl/cluster/health.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 #include "ctl/top/draw_impl.h"
 
-#include "ctl/talk/cmd.h"
-#include "ctl/talk/show.h"
+#include "ctl/cli/cmd.h"
+#include "ctl/cli/show.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 #include "ctl/top/known.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
 #ifndef CTL_TOP_TERMINAL_H
 #define CTL_TOP_TERMINAL_H
 
-#include "ctl/talk/ctl.h"
+#include "ctl/cli/ctl.h"
 #include "ctl/top/canvas.h"
 #include "ctl/top/known.h"
 

@@ -3,7 +3,7 @@
  *   pages man        the manual page pxectl(1)
  *   pages commands   a line for each command, for deploy/completion/pxectl.bash
  */
-#include "ctl/talk/command.h"
+#include "ctl/cli/command.h"
 
 #include <assert.h>
 #include <stdio.h>

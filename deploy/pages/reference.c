@@ -1,6 +1,6 @@
 /* deploy/pages/reference.c: prints deploy/docs/reference.md, made of the tables that pxectl and the nodes
  * go by: commands, fields, template variables. tests/docs.py holds the page against it. */
-#include "ctl/talk/command.h"
+#include "ctl/cli/command.h"
 #include "proto/template/template_names.h"
 
 #include <stdio.h>

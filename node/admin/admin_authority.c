@@ -4,7 +4,7 @@
 #include "node/cert/cert_cluster.h"
 #include "node/log/log.h"
 #include "node/vault/vault.h"
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <errno.h>
 #include <sodium.h>

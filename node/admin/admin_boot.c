@@ -3,8 +3,8 @@
 #include "node/admin/admin_impl.h"
 
 #include "node/timeline/timeline_service.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
-#include "proto/wire/text.h"
 #include "store/model/state_level.h"
 
 #include <fnmatch.h>

@@ -11,8 +11,8 @@
 #include "node/admin/admin_segment.h"
 #include "node/boot/boot_ready.h"
 #include "node/log/log.h"
+#include "proto/base/text.h"
 #include "proto/cred/token.h"
-#include "proto/wire/text.h"
 
 #include <inttypes.h>
 #include <sodium.h>

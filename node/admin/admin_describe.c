@@ -1,7 +1,7 @@
 /* Changes in words, as they read in a log. */
 #include "node/admin/admin_impl.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include "store/model/levels.h"
 
 #include <inttypes.h>

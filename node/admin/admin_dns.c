@@ -4,8 +4,8 @@
 #include "node/dns/dns_called.h"
 #include "node/dns/dns_explain.h"
 #include "node/dns/dns_service.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
-#include "proto/wire/text.h"
 
 #include <stdio.h>
 #include <stdlib.h>

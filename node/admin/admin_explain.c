@@ -5,9 +5,9 @@
 #include "node/boot/boot_service.h"
 #include "node/dhcp4/dhcp4_explain.h"
 #include "node/dhcp4/dhcp4_preview.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/wire/dhcp4_names.h"
-#include "proto/wire/text.h"
 #include "store/model/levels.h"
 
 #include <inttypes.h>

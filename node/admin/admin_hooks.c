@@ -1,8 +1,8 @@
 /* Webhooks: made, removed, tried, and how they fare. */
 #include "node/admin/admin_impl.h"
 
-#include "node/hooks/hook_kind.h"
-#include "node/hooks/hook_service.h"
+#include "node/webhook/hook_kind.h"
+#include "node/webhook/hook_service.h"
 #include "store/model/state_level.h"
 
 #include <errno.h>

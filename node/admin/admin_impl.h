@@ -11,7 +11,7 @@
 #include "node/admin/admin_unread.h"
 #include "node/admin/admin_values.h"
 #include "node/boot/boot_check.h"
-#include "node/gate/gate.h"
+#include "node/key_proxy/gate.h"
 #include "node/power/power_goal.h"
 #include "proto/msg/admin.pb-c.h"
 #include "store/model/state_level_fields.h"

@@ -1,12 +1,12 @@
 /* The doors for pxectl and for joiners answer to the API's key, and to those of before that are still
- * good: each has an address of its own on the loopback interface, the gate (node/gate/gate.h) knows
+ * good: each has an address of its own on the loopback interface, the gate (node/key_proxy/gate.h) knows
  * which. While there is one key, clients come straight to the doors.
  */
 #include "node/admin/admin_impl.h"
 
 #include "node/log/log.h"
+#include "proto/base/text.h"
 #include "proto/cred/keyfile.h"
-#include "proto/wire/text.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -3,8 +3,8 @@
  */
 #include "node/admin/admin_impl.h"
 
+#include "proto/base/text.h"
 #include "proto/rule/rule.h"
-#include "proto/wire/text.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -5,8 +5,8 @@
  * is packed. */
 #include "node/admin/admin_impl.h"
 
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
-#include "proto/wire/text.h"
 #include "store/model/levels.h"
 #include "store/model/still.h"
 

@@ -2,9 +2,9 @@
 
 #include "node/admin/admin_impl.h"
 #include "node/timeline/timeline_service.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/msg/once_text.h"
-#include "proto/wire/text.h"
 
 #include <inttypes.h>
 #include <stdio.h>

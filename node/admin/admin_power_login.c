@@ -3,7 +3,7 @@
 
 #include "node/power/power.h"
 #include "node/vault/vault.h"
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <errno.h>
 #include <sodium.h>

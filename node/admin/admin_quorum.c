@@ -2,7 +2,7 @@
  */
 #include "node/admin/admin_impl.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

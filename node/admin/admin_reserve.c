@@ -2,7 +2,7 @@
  * a time without the quorum. */
 #include "node/admin/admin_impl.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <inttypes.h>
 #include <stdio.h>

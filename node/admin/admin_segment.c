@@ -1,7 +1,7 @@
 #include "node/admin/admin_segment.h"
 
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
-#include "proto/wire/text.h"
 #include "store/model/state_level.h"
 
 #include <stdio.h>

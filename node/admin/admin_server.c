@@ -4,9 +4,9 @@
 
 #include "node/log/log.h"
 #include "node/vault/vault.h"
+#include "proto/base/text.h"
 #include "proto/cred/keyfile.h"
 #include "proto/msg/budget.h"
-#include "proto/wire/text.h"
 
 #include <assert.h>
 #include <errno.h>

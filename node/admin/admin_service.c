@@ -2,7 +2,7 @@
  * what is wrong. What the members say is 100 ms old; while an address moves nothing is wrong. */
 #include "node/admin/admin_impl.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <assert.h>
 #include <stdarg.h>

@@ -2,9 +2,9 @@
  * images, and what an operator should look after. */
 #include "node/admin/admin_status_impl.h"
 
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/msg/msg_settings.h"
-#include "proto/wire/text.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

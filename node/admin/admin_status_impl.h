@@ -5,7 +5,7 @@
 
 #include "node/admin/admin_impl.h"
 #include "node/admin/admin_segment.h"
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #define STATUS_POOLS_MAX    256
 #define STATUS_WARNINGS_MAX 24

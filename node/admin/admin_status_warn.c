@@ -4,9 +4,9 @@
 #include "node/admin/admin_uuid.h"
 
 #include "node/cert/cert.h"
-#include "node/hooks/hook_service.h"
 #include "node/vault/vault.h"
-#include "proto/wire/text.h"
+#include "node/webhook/hook_service.h"
+#include "proto/base/text.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 #include "node/admin/admin_uuid.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include "store/model/levels.h"
 
 #include <stdio.h>

@@ -2,10 +2,10 @@
 
 #include "node/admin/admin_impl.h"
 
-#include "proto/cred/yaml_make.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/value/value_diff.h"
-#include "proto/wire/text.h"
+#include "proto/yaml/yaml_make.h"
 #include "store/model/levels.h"
 #include "store/model/state_level.h"
 #include "store/model/state_level_fields.h"

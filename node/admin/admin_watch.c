@@ -4,7 +4,7 @@
  * how many. */
 #include "node/admin/admin_impl.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <errno.h>
 #include <fnmatch.h>

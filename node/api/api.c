@@ -7,8 +7,8 @@
 #include "node/api/api_server.h"
 #include "node/cert/cert_cluster.h"
 #include "node/log/log.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
-#include "proto/wire/text.h"
 
 #include <assert.h>
 #include <errno.h>

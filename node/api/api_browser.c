@@ -1,6 +1,6 @@
 #include "node/api/api_browser.h"
 
-#include "node/page/page.h"
+#include "node/web/page.h"
 
 #include <stdio.h>
 #include <stdlib.h>

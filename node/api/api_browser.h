@@ -1,4 +1,4 @@
-/* node/api/api_browser.h: what browsers want of the API's door: the web page (node/page), and leave
+/* node/api/api_browser.h: what browsers want of the API's door: the web page (node/web), and leave
  * for the page of one node to ask another one, when its own is dead.
  *
  * Any thread. No token is needed for either: neither tells or changes anything. Who has no token is

@@ -1,9 +1,9 @@
 #include "node/api/api_build.h"
 
+#include "proto/base/text.h"
 #include "proto/msg/msg_field.h"
 #include "proto/msg/msg_json_read.h"
 #include "proto/rule/rule_level.h"
-#include "proto/wire/text.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 #include "node/api/api_feed.h"
 
+#include "proto/base/text.h"
 #include "proto/msg/msg_json.h"
-#include "proto/wire/text.h"
 
 #include <assert.h>
 #include <fnmatch.h>

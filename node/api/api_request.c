@@ -10,7 +10,7 @@
  * handler is called again. */
 #include "node/api/api_server_impl.h"
 #include "node/api/api_spec.h"
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <arpa/inet.h>
 #include <assert.h>

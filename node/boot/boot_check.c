@@ -1,9 +1,9 @@
 #include "node/boot/boot_check.h"
 
 #include "node/boot/boot_script.h"
+#include "proto/base/hash_table.h"
 #include "proto/rule/nbp.h"
 #include "proto/wire/dhcp4_names.h"
-#include "store/model/table.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -39,7 +39,7 @@ static void use_add(struct check *check, struct use use)
 
 	if (use.profile[0] == '\0' || check->use_count == CHECK_USES_MAX)
 		return;
-	at = table_hash(use.profile, strlen(use.profile), (uint64_t)use.arch) % CHECK_SLOTS;
+	at = hash_mixed(use.profile, strlen(use.profile), (uint64_t)use.arch) % CHECK_SLOTS;
 	for (; check->slot[at] != 0; at = (at + 1) % CHECK_SLOTS) {
 		const struct use *known = &check->use[check->slot[at] - 1];
 		if (known->arch == use.arch && strcmp(known->profile, use.profile) == 0)

@@ -1,9 +1,9 @@
 #include "node/boot/boot_choice.h"
 
+#include "proto/base/text.h"
 #include "proto/rule/menu.h"
 #include "proto/rule/nbp.h"
 #include "proto/wire/dhcp4_names.h"
-#include "proto/wire/text.h"
 
 #include <assert.h>
 #include <stdio.h>

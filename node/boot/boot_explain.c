@@ -4,11 +4,11 @@
 #include "node/boot/boot_explain.h"
 #include "node/boot/boot_initrd.h"
 #include "node/boot/boot_vars.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/msg/once_text.h"
 #include "proto/rule/args.h"
 #include "proto/wire/dhcp4_names.h"
-#include "proto/wire/text.h"
 
 #include <assert.h>
 #include <stdarg.h>

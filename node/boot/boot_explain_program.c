@@ -1,8 +1,8 @@
 /* The lines of an explanation that say what DHCP replies name: the boot file and its server. */
 #include "node/boot/boot_explain.h"
 
+#include "proto/base/text.h"
 #include "proto/rule/nbp.h"
-#include "proto/wire/text.h"
 
 #include <stdio.h>
 

@@ -1,8 +1,8 @@
 /* iPXE scripts that ask for another script: menus, and those that wait. They name all nodes, and
  * replace themselves by the answer, so that waiting for days takes no memory. */
 #include "node/boot/boot_script.h"
+#include "proto/base/text.h"
 #include "proto/rule/menu.h"
-#include "proto/wire/text.h"
 
 #include <assert.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 #include "node/boot/boot.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include "store/model/levels.h"
 #include "store/model/model.h"
 

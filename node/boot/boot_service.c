@@ -1,7 +1,7 @@
 #include "node/boot/boot_service.h"
 
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
-#include "proto/wire/text.h"
 
 #include <assert.h>
 #include <string.h>

@@ -10,8 +10,8 @@
 #include "node/boot/boot.h"
 #include "node/boot/boot_choice.h"
 #include "node/boot/boot_url.h"
+#include "proto/base/text.h"
 #include "proto/template/template.h"
-#include "proto/wire/text.h"
 #include "store/model/levels.h"
 
 #define BOOT_VARS_FROM_BYTES 96

@@ -1,6 +1,6 @@
 #include "node/cert/cert.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <arpa/inet.h>
 #include <assert.h>

@@ -1,6 +1,6 @@
 #include "node/cert/cert_scope.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <ctype.h>
 #include <errno.h>

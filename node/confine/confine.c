@@ -1,8 +1,8 @@
 #include "node/confine/confine.h"
 
 #include "node/log/log.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
-#include "proto/wire/text.h"
 
 #include <net/if.h>
 #include <netinet/in.h>

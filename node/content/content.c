@@ -4,9 +4,9 @@
 #include "node/content/content_cache.h"
 #include "node/content/content_impl.h"
 #include "node/content/content_path.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/wire/dhcp4_names.h"
-#include "proto/wire/text.h"
 #include "store/model/model.h"
 
 #include <assert.h>

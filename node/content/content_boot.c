@@ -1,9 +1,9 @@
 #include "node/content/content_impl.h"
 #include "node/images/version_list.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/initrd.h"
 #include "proto/wire/dhcp4_names.h"
-#include "proto/wire/text.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -2,8 +2,8 @@
 #include "node/content/content_cache.h"
 #include "node/content/content_impl.h"
 #include "node/images/plan.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
-#include "proto/wire/text.h"
 
 #include <ctype.h>
 #include <errno.h>

@@ -3,9 +3,9 @@
 #include "node/boot/boot_service.h"
 #include "node/boot/boot_vars.h"
 #include "node/content/content_impl.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/wire/dhcp4_names.h"
-#include "proto/wire/text.h"
 #include "store/model/levels.h"
 
 #include <assert.h>

@@ -1,7 +1,7 @@
 #include "node/content/content_path.h"
 
 #include "node/boot/boot_initrd.h"
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <assert.h>
 #include <errno.h>

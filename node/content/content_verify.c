@@ -2,7 +2,7 @@
 
 #include "node/content/content_impl.h"
 #include "node/log/log.h"
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 
 #include "node/content/content_cache.h"
 #include "node/content/content_impl.h"
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -18,8 +18,6 @@
 #ifndef NODE_DAEMON_DAEMON_IMPL_H
 #define NODE_DAEMON_DAEMON_IMPL_H
 
-#include "node/address/address.h"
-#include "node/address/address_tickle.h"
 #include "node/admin/admin.h"
 #include "node/api/api.h"
 #include "node/confine/confine.h"
@@ -31,7 +29,6 @@
 #include "node/dhcp4/dhcp4_server.h"
 #include "node/dns/dns_service.h"
 #include "node/events/events.h"
-#include "node/hooks/hook_service.h"
 #include "node/http/http.h"
 #include "node/images/intake.h"
 #include "node/images/puller.h"
@@ -40,12 +37,15 @@
 #include "node/nfs/nfs_server.h"
 #include "node/power/power.h"
 #include "node/segment/segment_watch.h"
+#include "node/service_ip/address.h"
+#include "node/service_ip/address_tickle.h"
 #include "node/syslog/syslog_server.h"
 #include "node/tftp/tftp_content.h"
 #include "node/tftp/tftp_server.h"
 #include "node/timeline/timeline_service.h"
 #include "node/vault/cluster_key.h"
 #include "node/vault/vault.h"
+#include "node/webhook/hook_service.h"
 #include "proto/cred/keyfile.h"
 #include "store/blob/blob.h"
 #include "store/kv/kv.h"

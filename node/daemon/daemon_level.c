@@ -2,7 +2,7 @@
 
 #include "node/admin/admin_backup.h"
 #include "node/log/log.h"
-#include "proto/cred/credfile.h"
+#include "proto/base/file.h"
 #include "proto/cred/node_conf.h"
 
 #include <stdio.h>
@@ -50,7 +50,7 @@ static void write_file(uv_work_t *work)
 {
 	struct kept_state *kept = work->data;
 
-	kept->result = credfile_replace_bytes(
+	kept->result = file_replace(
 		kept->path, 0600, kept->data, kept->used, kept->error, sizeof kept->error);
 }
 

@@ -1,7 +1,7 @@
 #include "node/daemon/daemon_impl.h"
 #include "node/daemon/daemon_removal.h"
 #include "node/log/log.h"
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -16,7 +16,7 @@
  */
 #include "node/dhcp4/dhcp4_step.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include <assert.h>
 #include <stdio.h>
 

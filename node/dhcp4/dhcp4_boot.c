@@ -3,9 +3,9 @@
 #include "node/boot/boot_service.h"
 #include "node/dhcp4/dhcp4_answer.h"
 #include "node/dhcp4/dhcp4_pxe.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/wire/dhcp4_sub.h"
-#include "proto/wire/text.h"
 #include <stdio.h>
 #include <string.h>
 

@@ -2,8 +2,8 @@
 
 #include "node/dhcp4/dhcp4_options.h"
 #include "node/dhcp4/dhcp4_terms.h"
+#include "proto/base/text.h"
 #include "proto/wire/dhcp4_value.h"
-#include "proto/wire/text.h"
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* What each state of a client gets (RFC 2131 §4.3): an answer, a proposal, or silence. */
 #include "node/dhcp4/dhcp4_step.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include <stdio.h>
 #include <string.h>
 

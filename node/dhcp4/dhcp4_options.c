@@ -1,10 +1,10 @@
 #include "node/dhcp4/dhcp4_options.h"
 
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/wire/dhcp4.h"
 #include "proto/wire/dhcp4_names.h"
 #include "proto/wire/dhcp4_sub.h"
-#include "proto/wire/text.h"
 #include <string.h>
 
 #define LIST_MAX         255

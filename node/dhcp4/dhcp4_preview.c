@@ -3,8 +3,8 @@
 #include "node/dhcp4/dhcp4_boot.h"
 #include "node/dhcp4/dhcp4_pxe.h"
 #include "node/dhcp4/dhcp4_reply.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
-#include "proto/wire/text.h"
 #include "store/model/levels.h"
 
 #include <stdio.h>

@@ -5,8 +5,8 @@
 
 #include "node/dhcp4/dhcp4_boot.h"
 #include "node/dhcp4/dhcp4_pxe.h"
+#include "proto/base/text.h"
 #include "proto/msg/event_text.h"
-#include "proto/wire/text.h"
 #include <stdio.h>
 #include <string.h>
 

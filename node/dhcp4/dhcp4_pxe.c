@@ -1,11 +1,11 @@
 #include "node/dhcp4/dhcp4_pxe.h"
 
 #include "node/dhcp4/dhcp4_options.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/menu.h"
 #include "proto/wire/dhcp4_names.h"
 #include "proto/wire/dhcp4_sub.h"
-#include "proto/wire/text.h"
 #include <assert.h>
 #include <string.h>
 

@@ -5,8 +5,8 @@
 
 #include "node/dhcp4/dhcp4_options.h"
 #include "node/dhcp4/dhcp4_pxe.h"
+#include "proto/base/text.h"
 #include "proto/wire/dhcp4_build.h"
-#include "proto/wire/text.h"
 #include <assert.h>
 #include <string.h>
 

@@ -1,10 +1,10 @@
 #include "node/dhcp4/dhcp4_request.h"
 
+#include "proto/base/text.h"
 #include "proto/wire/dhcp4_build.h"
 #include "proto/wire/dhcp4_domain.h"
 #include "proto/wire/dhcp4_names.h"
 #include "proto/wire/dhcp4_sub.h"
-#include "proto/wire/text.h"
 #include <assert.h>
 #include <string.h>
 

@@ -4,8 +4,8 @@
 #include "node/dhcp4/dhcp4_socket.h"
 #include "node/log/log.h"
 #include "node/packet/packet.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
-#include "proto/wire/text.h"
 #include "store/model/levels.h"
 #include <assert.h>
 #include <errno.h>

@@ -1,7 +1,7 @@
 #include "node/dns/dns_claims.h"
 
 #include "node/dns/dns_label.h"
-#include "store/model/table.h"
+#include "proto/base/hash_table.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +13,7 @@ static uint64_t hash_label(const char *text)
 	char label[DNS_LABEL_MAX + 1];
 
 	dns_label(text, "", true, label);
-	return table_hash(label, strlen(label), 0) | UINT64_C(1) << 63;
+	return hash_mixed(label, strlen(label), 0) | UINT64_C(1) << 63;
 }
 
 /* The slot that has the hash, or the free one where it belongs. */

@@ -1,8 +1,8 @@
 #include "node/dns/dns_memory.h"
 
 #include "node/log/log.h"
-#include "proto/cred/credfile.h"
-#include "proto/wire/text.h"
+#include "proto/base/file.h"
+#include "proto/base/text.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -75,7 +75,7 @@ static void write_file(uv_work_t *work)
 
 	if (memory->text[0] == '\0')
 		(void)unlink(memory->path);
-	else if (credfile_replace(memory->path, 0600, memory->text, error, sizeof error) != 0)
+	else if (file_replace_text(memory->path, 0600, memory->text, error, sizeof error) != 0)
 		log_warn("names that are to be removed from DNS are forgotten at a restart: %s",
 			error);
 }
@@ -126,7 +126,7 @@ void dns_memory_recall(struct dns_memory *memory, struct dns_plan *plan, uint32_
 	if (memory->text != NULL)
 		text = strdup(memory->text);
 	else
-		rc = credfile_read(memory->path, BYTES_MAX, &text, error, sizeof error);
+		rc = file_read_text(memory->path, BYTES_MAX, &text, error, sizeof error);
 	if (rc == 0 && text != NULL) {
 		if (memory->text == NULL)
 			memory->text = strdup(text);

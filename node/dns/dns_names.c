@@ -74,12 +74,12 @@ struct dns_name *dns_plan_as_name(const struct dns_entry *entry)
 
 uint32_t dns_plan_hash(const char *text)
 {
-	return (uint32_t)table_hash(text, strlen(text), 0);
+	return (uint32_t)hash_mixed(text, strlen(text), 0);
 }
 
 static uint32_t hash_ip(uint32_t ip)
 {
-	return (uint32_t)table_hash(&ip, sizeof ip, 0);
+	return (uint32_t)hash_mixed(&ip, sizeof ip, 0);
 }
 
 struct dns_address *dns_plan_address(const struct dns_plan *plan, uint32_t ip)
@@ -87,7 +87,7 @@ struct dns_address *dns_plan_address(const struct dns_plan *plan, uint32_t ip)
 	struct dns_address *address;
 	size_t cursor = 0;
 
-	while ((address = table_next(&plan->addresses, hash_ip(ip), &cursor)) != NULL)
+	while ((address = hash_table_next(&plan->addresses, hash_ip(ip), &cursor)) != NULL)
 		if (address->ip == ip)
 			return address;
 	return NULL;
@@ -102,7 +102,7 @@ static struct dns_address *get_address(struct dns_plan *plan, uint32_t ip, uint3
 	address = dns_plan_allocate(sizeof *address);
 	address->ip = ip;
 	address->entry.is_reverse = true;
-	table_put(&plan->addresses, hash_ip(ip), address);
+	hash_table_put(&plan->addresses, hash_ip(ip), address);
 	list_add(plan, &address->entry, DNS_QUIET, now_s);
 	return address;
 }
@@ -113,12 +113,12 @@ static struct dns_name *get_name(struct dns_plan *plan, const char *text, uint32
 	struct dns_name *name;
 	size_t cursor = 0;
 
-	while ((name = table_next(&plan->names, hash, &cursor)) != NULL)
+	while ((name = hash_table_next(&plan->names, hash, &cursor)) != NULL)
 		if (strcmp(name->text, text) == 0)
 			return name;
 	name = dns_plan_allocate(sizeof *name + strlen(text) + 1);
 	memcpy(name->text, text, strlen(text) + 1);
-	table_put(&plan->names, hash, name);
+	hash_table_put(&plan->names, hash, name);
 	list_add(plan, &name->entry, DNS_QUIET, now_s);
 	return name;
 }
@@ -152,12 +152,12 @@ bool dns_plan_free_unused(struct dns_plan *plan, struct dns_entry *entry)
 		struct dns_address *address = dns_plan_as_address(entry);
 		if (address->known || address->name != NULL)
 			return false;
-		table_remove(&plan->addresses, hash_ip(address->ip), address);
+		hash_table_remove(&plan->addresses, hash_ip(address->ip), address);
 	} else {
 		struct dns_name *name = dns_plan_as_name(entry);
 		if (name->first != NULL)
 			return false;
-		table_remove(&plan->names, dns_plan_hash(name->text), name);
+		hash_table_remove(&plan->names, dns_plan_hash(name->text), name);
 	}
 	list_remove(plan, entry);
 	free(entry);
@@ -434,8 +434,8 @@ void dns_plan_fini(struct dns_plan *plan)
 	}
 	for (size_t i = 0; i < plan->zones.node_end; i++) /* unused nodes have no item */
 		free(plan->zones.nodes[i].item);
-	table_fini(&plan->addresses);
-	table_fini(&plan->names);
-	table_fini(&plan->zones);
+	hash_table_fini(&plan->addresses);
+	hash_table_fini(&plan->names);
+	hash_table_fini(&plan->zones);
 	dns_claims_fini(&plan->claims);
 }

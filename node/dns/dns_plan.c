@@ -11,12 +11,12 @@ static const char *keep_zone(struct dns_plan *plan, const char *text)
 	size_t cursor = 0;
 	char *zone;
 
-	while ((zone = table_next(&plan->zones, hash, &cursor)) != NULL)
+	while ((zone = hash_table_next(&plan->zones, hash, &cursor)) != NULL)
 		if (strcmp(zone, text) == 0)
 			return zone;
 	zone = dns_plan_allocate(strlen(text) + 1);
 	memcpy(zone, text, strlen(text) + 1);
-	table_put(&plan->zones, hash, zone);
+	hash_table_put(&plan->zones, hash, zone);
 	return zone;
 }
 

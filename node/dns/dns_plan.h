@@ -23,8 +23,8 @@
 
 #include "node/dns/dns_claims.h"
 #include "node/dns/dns_order.h"
+#include "proto/base/hash_table.h"
 #include "proto/wire/dhcp4_domain.h"
-#include "store/model/table.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -129,7 +129,7 @@ struct dns_queue {
 };
 
 struct dns_plan {
-	struct table addresses, names, zones;
+	struct hash_table addresses, names, zones;
 	struct dns_claims claims;
 	struct dns_queue list[DNS_LISTS];
 	bool filled;        /* the state was read once: who has a name keeps it */

@@ -6,8 +6,8 @@
 #include "node/dns/dns_memory.h"
 #include "node/images/plan.h"
 #include "node/log/log.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
-#include "proto/wire/text.h"
 #include "store/model/record.h"
 
 #include <errno.h>
@@ -117,7 +117,7 @@ static void list(struct dns_service *service, size_t max)
  * one is looked at when it comes. */
 static void scan(struct dns_service *service, size_t max)
 {
-	const struct table *table = &service->plan.addresses;
+	const struct hash_table *table = &service->plan.addresses;
 
 	for (size_t i = 0; i < max && service->scan_at < table->node_end; i++) {
 		const struct dns_address *address = table->nodes[service->scan_at++].item;

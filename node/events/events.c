@@ -15,8 +15,8 @@
 #include "node/events/events.h"
 
 #include "node/log/log.h"
+#include "proto/base/text.h"
 #include "proto/msg/event_text.h"
-#include "proto/wire/text.h"
 
 #include <assert.h>
 #include <errno.h>

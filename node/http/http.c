@@ -1,8 +1,8 @@
 /* Opens and closes the server, and tells others about it. */
 #include "node/http/http_impl.h"
 #include "node/log/log.h"
+#include "proto/base/text.h"
 #include "proto/host/port_holder.h"
-#include "proto/wire/text.h"
 
 #include <arpa/inet.h>
 #include <assert.h>

@@ -3,7 +3,7 @@
 #include "node/content/content_path.h"
 #include "node/http/http_impl.h"
 #include "node/http/http_range.h"
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 #include "node/images/fetch_many.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <assert.h>
 #include <curl/curl.h>

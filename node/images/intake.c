@@ -10,7 +10,7 @@
 #include "proto/msg/manifest.h"
 
 #include "node/images/intake_impl.h"
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -1,6 +1,6 @@
 #include "node/images/plan.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <assert.h>
 #include <stdio.h>

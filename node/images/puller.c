@@ -12,9 +12,9 @@
 #include "node/images/plan.h"
 #include "node/images/puller_impl.h"
 #include "node/log/log.h"
+#include "proto/base/text.h"
 #include "proto/msg/manifest.h"
 #include "proto/msg/msg_ip4.h"
-#include "proto/wire/text.h"
 #include "store/model/record.h"
 
 #include <assert.h>

@@ -1,6 +1,6 @@
 /* An image that this node has no room for: told once, until it is here or gone. */
 #include "node/images/puller_impl.h"
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
 
 #include "node/images/sources.h"
 #include "node/log/log.h"
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <assert.h>
 #include <curl/curl.h>

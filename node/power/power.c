@@ -1,6 +1,6 @@
 #include "node/power/power.h"
 
-#include "node/outward/outward.h"
+#include "node/http_client/outward.h"
 #include "node/power/ipmi.h"
 #include "node/power/program.h"
 #include "node/power/redfish.h"

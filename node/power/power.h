@@ -1,7 +1,7 @@
 /* node/power/power.h: machines are switched on and off by their management controllers, and asked for their
  * power.
  *
- *   power_start() -> redfish.h over node/outward, or ipmi.h over program.h -> callback
+ *   power_start() -> redfish.h over node/http_client, or ipmi.h over program.h -> callback
  *
  * Nothing blocks; each job has a time in which it ends, whatever the controller does. Who may ask, and that
  * it is told, is node/admin's. Loop thread only.

@@ -1,6 +1,6 @@
 #include "node/power/redfish_reply.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <stdio.h>
 #include <stdlib.h>

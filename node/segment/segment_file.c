@@ -1,7 +1,7 @@
 /* A line for each loss: interface, slot, service address, winner, the winner's evidence. */
 #include "node/segment/segment_file.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <inttypes.h>
 #include <limits.h>

@@ -10,8 +10,8 @@
 #ifndef NODE_SEGMENT_SEGMENT_PROBE_H
 #define NODE_SEGMENT_SEGMENT_PROBE_H
 
-#include "node/address/address_netlink.h"
 #include "node/segment/segment_verdict.h"
+#include "node/service_ip/address_netlink.h"
 #include "proto/wire/arp.h"
 
 #define SEGMENT_PROBE_HOSTS_MAX (MODEL_MEMBERS_MAX + MODEL_SERVICE_MAX)

@@ -3,8 +3,8 @@
 #include "node/log/log.h"
 #include "node/segment/segment_file.h"
 #include "node/segment/segment_probe.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
-#include "proto/wire/text.h"
 #include "store/model/state_level.h"
 
 #include <assert.h>

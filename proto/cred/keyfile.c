@@ -1,6 +1,6 @@
 #include "proto/cred/keyfile.h"
 
-#include "proto/cred/credfile.h"
+#include "proto/base/file.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -204,7 +204,7 @@ static int save_one(const char *path, const struct keyfile *key, bool with_secre
 		snprintf(ret_error, error_bytes, "%s: the key's name is too long", path);
 		return result;
 	}
-	result = credfile_replace(path, with_secret ? 0600 : 0644, text, ret_error, error_bytes);
+	result = file_replace_text(path, with_secret ? 0600 : 0644, text, ret_error, error_bytes);
 	sodium_memzero(text, sizeof text);
 	return result;
 }
@@ -228,7 +228,7 @@ int keyfile_save(const char *path, const struct keyfile *key, char *ret_error, s
 int keyfile_load(const char *path, struct keyfile *ret_key, char *ret_error, size_t error_bytes)
 {
 	char *text;
-	int result = credfile_read(path, KEYFILE_TEXT_MAX, &text, ret_error, error_bytes);
+	int result = file_read_text(path, KEYFILE_TEXT_MAX, &text, ret_error, error_bytes);
 
 	if (result != 0)
 		return result;

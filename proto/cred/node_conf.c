@@ -1,9 +1,9 @@
 #include "proto/cred/node_conf.h"
 
-#include "proto/cred/credfile.h"
-#include "proto/cred/suggest.h"
-#include "proto/cred/yaml.h"
-#include "proto/wire/text.h"
+#include "proto/base/file.h"
+#include "proto/base/suggest.h"
+#include "proto/base/text.h"
+#include "proto/yaml/yaml.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -364,7 +364,7 @@ int node_conf_load(
 	int result = path_in(directory, NODE_CONF_FILE, path, ret_error, error_bytes);
 
 	if (result == 0)
-		result = credfile_read(path, NODE_CONF_TEXT_MAX, &text, ret_error, error_bytes);
+		result = file_read_text(path, NODE_CONF_TEXT_MAX, &text, ret_error, error_bytes);
 	if (result == 0) {
 		result = node_conf_parse(text, path, ret_conf, ret_error, error_bytes);
 		free(text);
@@ -382,5 +382,5 @@ int node_conf_save(
 		snprintf(ret_error, error_bytes, "%s: the values are too long", path);
 		result = -ENOSPC;
 	}
-	return result != 0 ? result : credfile_replace(path, 0640, text, ret_error, error_bytes);
+	return result != 0 ? result : file_replace_text(path, 0640, text, ret_error, error_bytes);
 }

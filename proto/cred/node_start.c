@@ -1,8 +1,8 @@
 /* start.yaml: records as base64, so that whatever a newer version adds to them goes through
  * unharmed. */
-#include "proto/cred/credfile.h"
+#include "proto/base/file.h"
 #include "proto/cred/node_conf.h"
-#include "proto/cred/yaml.h"
+#include "proto/yaml/yaml.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -213,7 +213,7 @@ int node_start_load(
 		snprintf(ret_error, error_bytes, "%s: the path is too long", directory);
 		return result;
 	}
-	result = credfile_read(path, START_TEXT_MAX, &text, ret_error, error_bytes);
+	result = file_read_text(path, START_TEXT_MAX, &text, ret_error, error_bytes);
 	if (result == -ENOENT) {
 		memset(ret_start, 0, sizeof *ret_start);
 		return 0;
@@ -235,7 +235,7 @@ int node_start_save(
 	if (result != 0)
 		snprintf(ret_error, error_bytes, "%s: %s", directory, strerror(-result));
 	else
-		result = credfile_replace(path, 0640, text, ret_error, error_bytes);
+		result = file_replace_text(path, 0640, text, ret_error, error_bytes);
 	free(text);
 	return result;
 }

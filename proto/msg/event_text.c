@@ -1,6 +1,6 @@
 #include "proto/msg/event_text.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <assert.h>
 #include <stdbool.h>

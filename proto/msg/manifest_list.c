@@ -1,6 +1,6 @@
 #include "proto/msg/manifest_list.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -1,7 +1,7 @@
 #include "proto/msg/msg_json.h"
 
+#include "proto/base/text.h"
 #include "proto/msg/msg_field.h"
-#include "proto/wire/text.h"
 
 #include <arpa/inet.h>
 #include <assert.h>

@@ -1,6 +1,6 @@
 #include "proto/rule/bmc.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <stdbool.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 /* Subnets, pools, groups, hosts, and the cluster's settings. */
 #include "proto/rule/rule.h"
 
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/bmc.h"
 #include "proto/wire/dhcp4_names.h"
-#include "proto/wire/text.h"
 
 #include <stdio.h>
 #include <string.h>

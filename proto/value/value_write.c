@@ -1,11 +1,11 @@
 /* Fields as the values of a site file, and as people see them: what value_read() reads. */
 #include "proto/value/value_write.h"
 
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/rule.h"
 #include "proto/value/identity.h"
 #include "proto/wire/dhcp4_value.h"
-#include "proto/wire/text.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -3,8 +3,8 @@
 #ifndef PROTO_VALUE_VALUE_WRITE_H
 #define PROTO_VALUE_VALUE_WRITE_H
 
-#include "proto/cred/yaml_make.h"
 #include "proto/rule/field.h"
+#include "proto/yaml/yaml_make.h"
 
 /* Put the field into the map by its key, unless it has its default. `shown`: for people's eyes, by
  * the name of its option if it has one. */

@@ -3,8 +3,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "proto/base/text.h"
 #include "proto/wire/dhcp4.h"
-#include "proto/wire/text.h"
 
 struct arch_entry {
 	uint16_t arch;

@@ -6,9 +6,9 @@
 #include <string.h>
 #include <strings.h>
 
+#include "proto/base/text.h"
 #include "proto/wire/dhcp4.h"
 #include "proto/wire/dhcp4_value_parse.h"
-#include "proto/wire/text.h"
 
 #define VIVSO         125
 #define CODE_MAX      254

@@ -5,11 +5,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/base/text.h"
 #include "proto/wire/dhcp4_domain.h"
 #include "proto/wire/dhcp4_sub.h"
 #include "proto/wire/dhcp4_value.h"
 #include "proto/wire/dhcp4_value_parse.h"
-#include "proto/wire/text.h"
 
 #define PREFIX_BYTES 6 /* the longest is "text:", with NUL */
 /* Shorter bytes that happen to be printable are not taken for text. */

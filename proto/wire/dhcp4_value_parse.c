@@ -9,9 +9,9 @@
 #include <string.h>
 #include <strings.h>
 
+#include "proto/base/text.h"
 #include "proto/wire/dhcp4_domain.h"
 #include "proto/wire/dhcp4_value.h"
-#include "proto/wire/text.h"
 
 #define BLANKS " \t"
 

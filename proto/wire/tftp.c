@@ -5,8 +5,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "proto/base/text.h"
 #include "proto/wire/cursor.h"
-#include "proto/wire/text.h"
 
 struct tftp_option_rule {
 	const char *name;

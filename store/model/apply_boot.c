@@ -5,9 +5,9 @@
  * it. */
 #include "store/model/keep.h"
 
+#include "proto/base/text.h"
 #include "proto/msg/once_text.h"
 #include "proto/rule/nbp.h"
-#include "proto/wire/text.h"
 #include "store/model/check.h"
 #include "store/model/state_level.h"
 #include <stdio.h>

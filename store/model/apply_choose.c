@@ -1,6 +1,6 @@
 #include "store/model/apply_choose.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include "store/model/keep.h"
 #include "store/model/levels.h"
 #include <stdio.h>
@@ -109,7 +109,7 @@ static uint32_t choose_dynamic(struct apply *a, const struct lease_asker *asker,
 		return wanted;
 	struct choose_guarded guarded = {a->model, asker};
 	struct pool_guard guard = {&guarded, choose_guard_admits};
-	uint64_t hash = table_hash(asker->who->client.data, asker->who->client.len, 0);
+	uint64_t hash = hash_mixed(asker->who->client.data, asker->who->client.len, 0);
 	uint32_t ip = pool_map_pick(&a->model->pools, asker->first, asker->last, hash, &guard);
 	while (ip == 0 && choose_reclaim(a, asker))
 		ip = pool_map_pick(&a->model->pools, asker->first, asker->last, hash, &guard);

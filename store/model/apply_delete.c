@@ -1,6 +1,6 @@
 /* store/model/apply_delete.c: removal of configuration objects, unless something still uses them.
  * Pure. */
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include "store/model/levels.h"
 #include "store/model/put.h"
 #include <stdlib.h>

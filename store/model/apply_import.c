@@ -2,7 +2,7 @@
  *
  * They are taken as they are: nothing that a client was told is shortened, and nothing that the
  * cluster gave. An address need not be in a pool: it runs out and is not renewed then. */
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include "store/model/check.h"
 #include "store/model/keep.h"
 #include "store/model/levels.h"

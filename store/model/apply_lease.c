@@ -18,7 +18,7 @@
  * given up keeps its promise so long (released_ms), for a node that does not know may extend it
  * [R3].
  */
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include "store/model/apply_choose.h"
 #include "store/model/check.h"
 #include "store/model/keep.h"

@@ -6,7 +6,7 @@
  * removed by force is taken to be off from then on; its reserve is free when the last lease that it
  * may have given is over [R7]. A recovery does so to all but one.
  */
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include "store/model/check.h"
 #include "store/model/keep.h"
 #include <sodium.h>

@@ -8,7 +8,7 @@
  * the cluster. An entry whose lease is over, or whose end nobody knows (from an earlier life of the
  * node, long ago perhaps), is no conflict when the cluster has passed the address on since.
  */
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include "store/model/check.h"
 #include "store/model/keep.h"
 #include <string.h>

@@ -6,7 +6,7 @@
  */
 #include "store/model/keep.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include <stdlib.h>
 #include <string.h>
 

@@ -2,7 +2,7 @@
  * kind's own rules. Pure. */
 #include "store/model/put.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include "store/model/state_level_fields.h"
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 #include "store/model/check.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include "store/model/levels.h"
 #include <stdlib.h>
 #include <string.h>

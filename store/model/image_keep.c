@@ -8,7 +8,7 @@
  * stay so, the newest. One that machines read from by NFS stays for MODEL_READ_MS since they last
  * did: it may be their root. There are at most MODEL_READ_MAX of those.
  */
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include "store/model/keep.h"
 #include <string.h>
 

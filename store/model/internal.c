@@ -1,6 +1,6 @@
 #include "store/model/internal.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -3,6 +3,7 @@
 #ifndef STORE_MODEL_INTERNAL_H
 #define STORE_MODEL_INTERNAL_H
 
+#include "proto/base/hash_table.h"
 #include "proto/msg/msg_ip4.h"
 #include "store/model/digest.h"
 #include "store/model/lease_table.h"
@@ -12,7 +13,6 @@
 #include "store/model/record.h"
 #include "store/model/reserve_map.h"
 #include "store/model/shelf.h"
-#include "store/model/table.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -32,8 +32,8 @@ struct model {
 	struct pool_map pools;
 	struct reserve_map reserves;
 	struct machine_map machines;
-	struct table hosts_by_folded_name; /* Pxe__Host, by its name in any letter case */
-	struct digest digest;              /* not of all records: see keep_digest() */
+	struct hash_table hosts_by_folded_name; /* Pxe__Host, by its name in any letter case */
+	struct digest digest;                   /* not of all records: see keep_digest() */
 	/* What the Clock record holds. */
 	uint64_t stamp_ms, revision, serial, settled_ms, settle_after_ms, unknown_until_ms;
 	uint64_t merge_conflicts, kept_ms, mclt_was_ms, place_serial, restored_ms;

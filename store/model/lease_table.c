@@ -16,8 +16,8 @@ static uint32_t lease_ip_hash(uint32_t ip)
 
 static uint32_t lease_client_hash(const char *subnet, const uint8_t *client, size_t client_bytes)
 {
-	uint64_t seed = table_hash(subnet, strlen(subnet), 0);
-	return (uint32_t)table_hash(client, client_bytes, seed);
+	uint64_t seed = hash_mixed(subnet, strlen(subnet), 0);
+	return (uint32_t)hash_mixed(client, client_bytes, seed);
 }
 
 const uint8_t *lease_record_client(const struct lease_record *record)
@@ -160,7 +160,7 @@ struct lease_record *lease_table_find(const struct lease_table *leases, uint32_t
 {
 	size_t cursor = 0;
 	struct lease_record *record;
-	while ((record = table_next(&leases->by_ip, lease_ip_hash(ip), &cursor)) != NULL)
+	while ((record = hash_table_next(&leases->by_ip, lease_ip_hash(ip), &cursor)) != NULL)
 		if (record->ip == ip)
 			return record;
 	return NULL;
@@ -172,8 +172,8 @@ struct lease_record *lease_table_set(struct lease_table *leases, const Pxe__Leas
 	struct lease_record *old = lease_table_find(leases, record->ip);
 	if (old != NULL)
 		lease_table_remove(leases, old);
-	table_put(&leases->by_ip, lease_ip_hash(record->ip), record);
-	table_put(&leases->by_client, lease_record_hash(record), record);
+	hash_table_put(&leases->by_ip, lease_ip_hash(record->ip), record);
+	hash_table_put(&leases->by_client, lease_record_hash(record), record);
 	leases->count++;
 	record->freeing = (struct heap_node){.at_ms = record->free_at_ms, .ip = record->ip};
 	heap_put(&leases->freeing, &record->freeing);
@@ -186,8 +186,8 @@ struct lease_record *lease_table_set(struct lease_table *leases, const Pxe__Leas
 void lease_table_remove(struct lease_table *leases, struct lease_record *record)
 {
 	assert(leases->count > 0);
-	table_remove(&leases->by_ip, lease_ip_hash(record->ip), record);
-	table_remove(&leases->by_client, lease_record_hash(record), record);
+	hash_table_remove(&leases->by_ip, lease_ip_hash(record->ip), record);
+	hash_table_remove(&leases->by_client, lease_record_hash(record), record);
 	heap_remove(&leases->freeing, &record->freeing);
 	if (record->released_ms != 0)
 		heap_remove(&leases->released, &record->released);
@@ -200,7 +200,7 @@ struct lease_record *lease_table_next_of_client(const struct lease_table *leases
 {
 	uint32_t hash = lease_client_hash(subnet, client, client_bytes);
 	struct lease_record *record;
-	while ((record = table_next(&leases->by_client, hash, cursor)) != NULL)
+	while ((record = hash_table_next(&leases->by_client, hash, cursor)) != NULL)
 		if (record->client_bytes == client_bytes &&
 			memcmp(lease_record_client(record), client, client_bytes) == 0 &&
 			strcmp(lease_record_subnet(record), subnet) == 0)
@@ -327,7 +327,7 @@ void lease_table_fini(struct lease_table *leases)
 	(void)lease_table_fini_some(leases, SIZE_MAX);
 	heap_fini(&leases->freeing);
 	heap_fini(&leases->released);
-	table_fini(&leases->by_ip);
-	table_fini(&leases->by_client);
+	hash_table_fini(&leases->by_ip);
+	hash_table_fini(&leases->by_client);
 	*leases = (struct lease_table){0};
 }

@@ -7,9 +7,9 @@
 #ifndef STORE_MODEL_LEASE_TABLE_H
 #define STORE_MODEL_LEASE_TABLE_H
 
+#include "proto/base/hash_table.h"
+#include "proto/base/heap.h"
 #include "proto/msg/records.pb-c.h"
-#include "store/model/heap.h"
-#include "store/model/table.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -33,7 +33,7 @@ struct lease_record {
 
 /* All zero is an empty table. */
 struct lease_table {
-	struct table by_ip, by_client;
+	struct hash_table by_ip, by_client;
 	struct heap freeing;  /* all, by when they become free */
 	struct heap released; /* those that were given up early, by when */
 	size_t count;

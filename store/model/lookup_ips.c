@@ -7,7 +7,7 @@
 static size_t ips_of_leases(
 	const struct model *model, struct model_ips *ips, uint32_t *ret_ips, size_t max)
 {
-	const struct table *table = &model->leases.by_ip;
+	const struct hash_table *table = &model->leases.by_ip;
 	size_t count = 0;
 	for (; count < max && ips->lease < table->node_end; ips->lease++) {
 		const struct lease_record *record = table->nodes[ips->lease].item;

@@ -20,7 +20,7 @@ void model_clear(struct model *model)
 	pool_map_fini(&model->pools);
 	reserve_map_fini(&model->reserves);
 	machine_map_fini(&model->machines);
-	table_fini(&model->hosts_by_folded_name);
+	hash_table_fini(&model->hosts_by_folded_name);
 	for (size_t i = 0; i < INTERNAL_KINDS; i++)
 		shelf_fini(&model->shelf[i]);
 	lease_table_fini(&model->leases);

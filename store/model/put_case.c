@@ -18,15 +18,15 @@ static uint32_t case_hash(const char *name)
 	size_t bytes = strnlen(name, sizeof folded);
 	for (size_t i = 0; i < bytes; i++)
 		folded[i] = (uint8_t)name[i] | 0x20;
-	return (uint32_t)table_hash(folded, bytes, 0);
+	return (uint32_t)hash_mixed(folded, bytes, 0);
 }
 
 void internal_case_on_host(struct model *model, const Pxe__Host *old, const Pxe__Host *now)
 {
 	if (old != NULL)
-		table_remove(&model->hosts_by_folded_name, case_hash(old->name), old);
+		hash_table_remove(&model->hosts_by_folded_name, case_hash(old->name), old);
 	if (now != NULL)
-		table_put(
+		hash_table_put(
 			&model->hosts_by_folded_name, case_hash(now->name), (void *)(uintptr_t)now);
 }
 
@@ -34,8 +34,8 @@ Pxe__Verdict put_check_host_case(struct apply *a, const char *name, const Pxe__H
 {
 	const Pxe__Host *host, *twin = NULL;
 	size_t cursor = 0;
-	while ((host = table_next(&a->model->hosts_by_folded_name, case_hash(name), &cursor)) !=
-		NULL)
+	while ((host = hash_table_next(
+			&a->model->hosts_by_folded_name, case_hash(name), &cursor)) != NULL)
 		if (host != except && strcasecmp(host->name, name) == 0 &&
 			(twin == NULL || strcmp(host->name, twin->name) < 0))
 			twin = host;

@@ -1,7 +1,7 @@
 /* store/model/put_choose.c: the address that a host reserves when nobody says which. Pure. */
 #include "store/model/put.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* store/model/put_host.c: hosts, and the records that find them by hardware address, UUID and
  * reserved address. Pure. */
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include "store/model/put.h"
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* store/model/put_subnet.c: subnets and their pools. Pure. */
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include "store/model/put.h"
 #include <stdio.h>
 #include <string.h>

@@ -27,12 +27,12 @@ void reserve_map_on_block(struct model *model, const Pxe__Block *old, const Pxe_
 	uint64_t changed = 0;
 	if (old != NULL) {
 		assert(msg_ip4_get(old->first_ip) == first_ip);
-		table_remove(&map->blocks, hash, old);
+		hash_table_remove(&map->blocks, hash, old);
 		map->orphans -= old->free_at_ms != 0 ? 1 : 0;
 		changed ^= old->mask;
 	}
 	if (now != NULL) {
-		table_put(&map->blocks, hash, (void *)(uintptr_t)now);
+		hash_table_put(&map->blocks, hash, (void *)(uintptr_t)now);
 		map->orphans += now->free_at_ms != 0 ? 1 : 0;
 		changed ^= now->mask;
 	}
@@ -44,7 +44,7 @@ const Pxe__Block *reserve_map_next_block(
 	const struct reserve_map *map, uint32_t window, size_t *cursor)
 {
 	const Pxe__Block *block;
-	while ((block = table_next(&map->blocks, reserve_hash(window), cursor)) != NULL)
+	while ((block = hash_table_next(&map->blocks, reserve_hash(window), cursor)) != NULL)
 		if (msg_ip4_get(block->first_ip) / MODEL_BLOCK_IPS == window)
 			return block;
 	return NULL;
@@ -66,7 +66,7 @@ const Pxe__Block *model_block_of(const struct model *model, uint32_t ip)
 static struct reserve_hold *reserve_next(const struct reserve_map *map, uint32_t ip, size_t *cursor)
 {
 	struct reserve_hold *entry;
-	while ((entry = table_next(&map->holds, reserve_hash(ip), cursor)) != NULL)
+	while ((entry = hash_table_next(&map->holds, reserve_hash(ip), cursor)) != NULL)
 		if (entry->node.ip == ip)
 			return entry;
 	return NULL;
@@ -80,7 +80,7 @@ static void reserve_drop_hold(struct reserve_map *map, const Pxe__Hold *hold)
 	while ((entry = reserve_next(map, ip, &cursor)) != NULL && entry->hold != hold)
 		;
 	assert(entry != NULL);
-	table_remove(&map->holds, reserve_hash(ip), entry);
+	hash_table_remove(&map->holds, reserve_hash(ip), entry);
 	heap_remove(&map->oldest, &entry->node);
 	free(entry);
 }
@@ -92,7 +92,7 @@ static void reserve_add_hold(struct reserve_map *map, const Pxe__Hold *hold)
 		abort();
 	*entry = (struct reserve_hold){
 		.node = {.at_ms = hold->since_ms, .ip = msg_ip4_get(hold->ip)}, .hold = hold};
-	table_put(&map->holds, reserve_hash(entry->node.ip), entry);
+	hash_table_put(&map->holds, reserve_hash(entry->node.ip), entry);
 	heap_put(&map->oldest, &entry->node);
 }
 
@@ -131,8 +131,8 @@ void reserve_map_fini(struct reserve_map *map)
 	for (size_t i = 0; i < map->oldest.count; i++)
 		free((struct reserve_hold *)(void *)map->oldest.nodes[i]);
 	heap_fini(&map->oldest);
-	table_fini(&map->blocks);
-	table_fini(&map->holds);
+	hash_table_fini(&map->blocks);
+	hash_table_fini(&map->holds);
 	held_count_fini(&map->held);
 	*map = (struct reserve_map){0};
 }

@@ -5,10 +5,10 @@
 #ifndef STORE_MODEL_RESERVE_MAP_H
 #define STORE_MODEL_RESERVE_MAP_H
 
+#include "proto/base/hash_table.h"
+#include "proto/base/heap.h"
 #include "proto/msg/records.pb-c.h"
-#include "store/model/heap.h"
 #include "store/model/held_count.h"
-#include "store/model/table.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -17,10 +17,10 @@ struct model;
 
 /* All zero is an empty map. */
 struct reserve_map {
-	struct table blocks; /* Pxe__Block, borrowed, by its window */
-	struct table holds;  /* struct reserve_hold, by address */
-	struct heap oldest;  /* holds by since_ms */
-	size_t orphans;      /* blocks with free_at_ms */
+	struct hash_table blocks; /* Pxe__Block, borrowed, by its window */
+	struct hash_table holds;  /* struct reserve_hold, by address */
+	struct heap oldest;       /* holds by since_ms */
+	size_t orphans;           /* blocks with free_at_ms */
 	struct held_count held;
 };
 

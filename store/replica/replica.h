@@ -16,8 +16,8 @@
 #define STORE_REPLICA_REPLICA_H
 
 #include "proto/msg/peer.pb-c.h"
-#include "store/duty/duty_level.h"
 #include "store/kv/kv.h"
+#include "store/leader/duty_level.h"
 #include "store/model/model.h"
 #include "store/transport/transport.h"
 #include <stdbool.h>

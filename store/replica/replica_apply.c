@@ -5,7 +5,7 @@
  */
 #include "store/replica/replica_impl.h"
 
-#include "proto/arena/arena.h"
+#include "proto/base/arena.h"
 #include <stdlib.h>
 #include <string.h>
 

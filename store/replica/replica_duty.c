@@ -1,11 +1,11 @@
 /* store/replica/replica_duty.c: leader: ten times a second, it carries out what the duties
- * (store/duty) make of what it sees.
+ * (store/leader) make of what it sees.
  */
 #include "store/replica/replica_impl.h"
 
-#include "store/duty/duty_conf.h"
-#include "store/duty/duty_reserve.h"
-#include "store/duty/duty_tidy.h"
+#include "store/leader/duty_conf.h"
+#include "store/leader/duty_reserve.h"
+#include "store/leader/duty_tidy.h"
 
 _Static_assert(DUTY_COMMANDS_MAX >= REPLICA_PENDING_MAX, "what is left out would be refused");
 

@@ -26,7 +26,7 @@
  *   replica_time.c      leader: cluster time by the members' clocks
  *   replica_pending.c   own proposals until their outcome is known
  *   replica_repair.c    a state that differs from the others'
- *   replica_sight.c     the cluster as the leader's duties (store/duty) look at it
+ *   replica_sight.c     the cluster as the leader's duties (store/leader) look at it
  *   replica_level.c     a level of the state that this program does not know
  *
  *   replica_raft.c      core's effects -> disk and peers
@@ -49,8 +49,8 @@
 #ifndef STORE_REPLICA_REPLICA_IMPL_H
 #define STORE_REPLICA_REPLICA_IMPL_H
 
-#include "store/duty/duty_conf.h"
-#include "store/duty/duty_place.h"
+#include "store/leader/duty_conf.h"
+#include "store/leader/duty_place.h"
 #include "store/model/digest.h"
 #include "store/raft/raft.h"
 #include "store/replica/cluster_time.h"

@@ -1,7 +1,7 @@
 /* store/replica/replica_level.c: what this program does at a level of the state that it does not
  * know.
  *
- * The leader raises the level when all are ready for it (store/duty/duty_level.h). Who was put back
+ * The leader raises the level when all are ready for it (store/leader/duty_level.h). Who was put back
  * to an older program all the same meets the command in the log, and ends before it is applied:
  * with the newer program it goes on from there.
  */

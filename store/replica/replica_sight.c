@@ -1,4 +1,4 @@
-/* store/replica/replica_sight.c: the cluster as the leader's duties look at it (store/duty). */
+/* store/replica/replica_sight.c: the cluster as the leader's duties look at it (store/leader). */
 #include "store/replica/replica_impl.h"
 
 _Static_assert(DUTY_PEERS_MAX >= REPLICA_MEMBERS + 1, "the others, and ourselves");

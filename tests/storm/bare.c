@@ -10,9 +10,9 @@
  * no answer. All read what clients broadcast, and answers leave as frames, as at nodes. Ends when
  * it is killed.
  */
+#include "proto/base/text.h"
 #include "proto/wire/arp.h"
 #include "proto/wire/dhcp4_build.h"
-#include "proto/wire/text.h"
 #include "proto/wire/udp4.h"
 
 #include <arpa/inet.h>

@@ -8,7 +8,7 @@
  * files 00000 to N-1 are asked for one after the other, over and over. TFTP: as storm_tftp.h, every byte
  * compared with FILE. Prints one line of JSON: what came in which time. Exit code 1 if anything failed.
  */
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include "tests/storm/storm_tftp.h"
 
 #include <arpa/inet.h>

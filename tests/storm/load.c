@@ -10,8 +10,8 @@
  * their leases it waits, lets each renew its own by broadcast, and tells of that only. Prints one
  * JSON object; exit code 0, or 2 if it could not begin.
  */
+#include "proto/base/text.h"
 #include "proto/wire/dhcp4_build.h"
-#include "proto/wire/text.h"
 #include "tests/storm/storm_dhcp.h"
 #include "tests/storm/storm_link.h"
 

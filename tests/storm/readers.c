@@ -18,7 +18,7 @@
  * wrong byte or error of the server.
  */
 #include "node/nfs/nfs_answer.h"
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

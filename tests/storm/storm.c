@@ -8,7 +8,7 @@
  * how many machines are where, at the end the table of storm_report.h. Exit code 0 if every machine
  * has booted, 1 if not, 2 if it could not begin.
  */
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include "tests/storm/storm_machine.h"
 #include "tests/storm/storm_report.h"
 

@@ -1,6 +1,6 @@
 #include "tests/storm/storm_http.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <arpa/inet.h>
 #include <assert.h>

@@ -1,6 +1,6 @@
 #include "tests/storm/storm_machine.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include "tests/storm/storm_http.h"
 #include "tests/storm/storm_script.h"
 #include "tests/storm/storm_tftp.h"

@@ -1,6 +1,6 @@
 #include "tests/storm/storm_report.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* tests/sim/cluster/scenario_expect.c: what is to come of the lines of a scenario. */
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include "tests/sim/cluster/scenario.h"
 
 #include <inttypes.h>

@@ -1,6 +1,6 @@
 #include "tests/sim/cluster/scenario_words.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* tests/sim/cluster/sim_trace.c: what happened: a hash of all of it, and the newest events to be
  * read. */
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include "tests/sim/cluster/sim.h"
 
 #include <inttypes.h>

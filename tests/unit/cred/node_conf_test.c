@@ -1,8 +1,8 @@
 /* node.yaml and start.yaml: defaults, errors with their place, and what is written is read back.
  * Suggestions for mistyped words. */
-#include "proto/cred/credfile.h"
+#include "proto/base/file.h"
+#include "proto/base/suggest.h"
 #include "proto/cred/node_conf.h"
-#include "proto/cred/suggest.h"
 
 #include <errno.h>
 #include <setjmp.h>
@@ -110,7 +110,7 @@ static void test_what_stands_behind_a_zero_byte_is_not_left_out_in_silence(void 
 	assert_true(fd >= 0);
 	assert_int_equal(write(fd, "a: 1\n\0b: 2\n", 11), 11);
 	close(fd);
-	assert_int_equal(credfile_read(path, 100, &text, error, sizeof error), -EINVAL);
+	assert_int_equal(file_read_text(path, 100, &text, error, sizeof error), -EINVAL);
 	assert_non_null(strstr(error, "zero byte at 5"));
 	assert_null(text);
 	unlink(path);

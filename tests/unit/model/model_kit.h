@@ -11,8 +11,8 @@
 #include <cmocka.h>
 /* clang-format on */
 
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
-#include "proto/wire/text.h"
 #include "store/model/model.h"
 #include "store/model/record.h"
 #include <errno.h>

@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
+#include "proto/base/text.h"
 #include "proto/wire/dhcp4_value.h"
-#include "proto/wire/text.h"
 
 /* `text` for option `code` becomes the bytes of `hex`, and these become `again`; code 0: no format.
  */

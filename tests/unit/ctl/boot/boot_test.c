@@ -1,6 +1,6 @@
 /* Hosts that words mean; boots and lines of several nodes as one. */
 #include "ctl/boot/boot_merge.h"
-#include "ctl/talk/select.h"
+#include "ctl/client/select.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* What doctor says of a cluster's status, and what counts as another server's OFFER. */
+#include "ctl/cluster/dhcp_ask.h"
 #include "ctl/doctor/doctor.h"
-#include "ctl/machine/dhcp_ask.h"
 
 #include "proto/wire/dhcp4_build.h"
 #include "proto/wire/udp4.h"

@@ -1,7 +1,7 @@
 /* What dnsmasq 2.90 answers, and what its configuration says once it is read: the same. Each answer
  * here was seen from dnsmasq itself (tests/lab/old_server.py), without what it tells everybody. */
-#include "ctl/import/import_dnsmasq.h"
-#include "proto/wire/text.h"
+#include "ctl/import/dnsmasq/import_dnsmasq.h"
+#include "proto/base/text.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

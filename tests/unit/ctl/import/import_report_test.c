@@ -1,6 +1,6 @@
 /* What an importer does not carry over is reported; what is harmless is not. */
+#include "ctl/import/common/old_load.h"
 #include "ctl/import/import_from.h"
-#include "ctl/old/old_load.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* Small configurations of Kea and what they tell machines: each answer is that of kea-dhcp4 2.2. */
-#include "ctl/import/import_kea.h"
+#include "ctl/import/kea/import_kea.h"
 
 #include "tests/unit/ctl/import/asker.h"
 

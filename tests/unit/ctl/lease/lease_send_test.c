@@ -2,7 +2,7 @@
  * one that refuses some, one that somebody does not wait for. */
 #include "ctl/lease/lease_send.h"
 
-#include "ctl/talk/client.h"
+#include "ctl/client/client.h"
 
 #include <pthread.h>
 #include <setjmp.h>

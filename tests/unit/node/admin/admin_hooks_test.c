@@ -1,8 +1,8 @@
 /* Webhooks are added by several people at a time, and by requests that come twice. */
 #include "tests/unit/node/admin/vault_rig.h"
 
-#include "node/hooks/hook_box.h"
-#include "node/hooks/hook_text.h"
+#include "node/webhook/hook_box.h"
+#include "node/webhook/hook_text.h"
 
 /* Not waited for. The secret is 32 bytes. */
 static void send_add(struct vault_rig *rig, const char *name, uint8_t id)

@@ -1,7 +1,7 @@
 /* Boot decisions as a table of text (client -> answer), and the scripts word by word. */
 #include "node/boot/boot.h"
+#include "proto/base/text.h"
 #include "proto/wire/dhcp4_names.h"
-#include "proto/wire/text.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

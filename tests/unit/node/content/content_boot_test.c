@@ -2,7 +2,7 @@
  * disk. */
 #include "node/content/content_config.h"
 #include "node/tftp/tftp_claim.h"
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include "tests/unit/node/content/content_fixture.h"
 
 #include <errno.h>

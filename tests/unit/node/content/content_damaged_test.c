@@ -1,6 +1,6 @@
 /* Small files that this node's disk has wrong: nobody gets them, not even who asks first [P7]. */
 #include "node/content/content_version.h"
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include "tests/unit/node/content/content_fixture.h"
 
 #include <errno.h>

@@ -4,7 +4,7 @@
 #include "proto/msg/manifest.h"
 #include "tests/unit/node/content/content_fixture.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include <errno.h>
 
 #include <setjmp.h>

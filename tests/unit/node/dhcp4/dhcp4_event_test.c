@@ -1,5 +1,5 @@
 /* What DHCP tells of machines and of their boots: for the inventory and the timelines. */
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include "tests/unit/node/dhcp4/dhcp4_pxe_kit.h"
 
 static const struct event *event_of(const struct rig *rig, Pxe__EventKind kind)

@@ -1,6 +1,6 @@
 /* Several boards have one UUID, as vendors ship them: what is set for the host is theirs, its
  * address is one machine's at a time [P1]. */
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include "tests/unit/node/reserve/reserve_rig.h"
 
 #define FIXED_IP IP(10, 0, 0, 150)

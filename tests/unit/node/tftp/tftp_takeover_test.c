@@ -12,7 +12,7 @@
 
 #include "node/tftp/tftp_job.h"
 #include "node/tftp/tftp_server.h"
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 #include "tests/unit/node/support/tftp_client.h"
 
 #include <arpa/inet.h>

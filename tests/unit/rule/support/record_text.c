@@ -1,6 +1,6 @@
 #include "tests/unit/rule/support/record_text.h"
 
-#include "proto/wire/text.h"
+#include "proto/base/text.h"
 
 #include <assert.h>
 #include <setjmp.h>

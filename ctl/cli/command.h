@@ -1,0 +1,105 @@
+/* ctl/cli/command.h: the shape of a command, and the parser that reads command lines by the table of
+ * commands.
+ *
+ * Pure but for the messages that it prints. One table drives the parser, the help and the
+ * suggestions for mistyped words.
+ */
+#ifndef CTL_CLI_COMMAND_H
+#define CTL_CLI_COMMAND_H
+
+#include "ctl/cli/ctl.h"
+#include "proto/rule/field.h"
+
+#define COMMAND_ARGS_MAX  32
+#define COMMAND_GIVEN_MAX 128
+
+struct command_option {
+	const char *name;  /* "gateway" for --gateway */
+	const char *value; /* "IP"; NULL: a flag */
+	bool many;         /* may be given several times */
+	const char *help;
+};
+
+struct invocation;
+struct image_lists;
+typedef int command_run(struct ctl *ctl, const struct invocation *in);
+
+/* What a command that makes a profile needs of images. */
+struct command_profile {
+	/* What else its options make of the profile. `args_before`: its arguments without this
+	 * command's --args. */
+	int (*edit)(struct ctl *ctl, const struct invocation *in, const char *args_before,
+		Pxe__Profile *profile);
+	/* The files of a version that has too many for its record, into it; tells nothing. */
+	void (*fill)(
+		const struct ctl *ctl, struct image_lists *lists, const Pxe__ImageVersion *version);
+};
+
+struct command {
+	const char *noun;
+	const char *verb; /* "add", "token create"; NULL: the noun alone */
+	const char *args; /* "NAME CIDR", for the help */
+	size_t args_min, args_max;
+	const char *help;    /* one line */
+	const char *more;    /* what else to know, in paragraphs; may be NULL */
+	const char *example; /* lines; may be NULL */
+	const struct command_option *options;
+	size_t option_count;
+	/* Of what it takes the fields, too (enum field_of): as options; those of the cluster as
+	 * KEY=VALUE. */
+	unsigned fields;
+	const struct command_profile *profile; /* NULL: it makes none */
+	command_run *run;
+};
+
+/* A line of the first help: nouns that belong together. */
+struct command_topic {
+	const char *nouns; /* "subnet, pool" */
+	const char *help;
+};
+
+/* A parsed command line. Texts are those of argv. */
+struct invocation {
+	const struct command *command;
+	const char *args[COMMAND_ARGS_MAX];
+	size_t arg_count;
+	struct {
+		const char *option; /* its name */
+		const char *value;  /* NULL for a flag */
+	} given[COMMAND_GIVEN_MAX];
+	size_t given_count;
+	bool help;
+};
+
+/* The table (commands.c). */
+extern const struct command command_table[];
+extern const size_t command_count;
+extern const struct command_topic command_topics[];
+extern const size_t command_topic_count;
+extern const struct command_option command_globals[];
+extern const size_t command_global_count;
+
+/* The options of a command by number, those of its fields behind its own; NULL: those of all
+ * commands. False: there are no more. */
+bool command_option_at(
+	const struct command *command, size_t index, struct command_option *ret_option);
+/* What the help shows for the value of a field: "IP,IP". */
+const char *command_value(const struct field *field);
+
+/* Read argv[1...]: global options into *ctl, the rest into *ret_in. CTL_OK, or CTL_USAGE after
+ * telling on ctl->err. Without words, or for `help`, `pxectl NOUN help` and --help, ret_in->help is
+ * true; ret_in->command may then be NULL and args[0] the noun. */
+int command_parse(struct ctl *ctl, int argc, char **argv, struct invocation *ret_in);
+
+/* Value of an option, NULL when not given (the last one counts). */
+const char *command_text(const struct invocation *in, const char *option);
+bool command_flag(const struct invocation *in, const char *option);
+/* The values of an option that may be given several times; *iterator starts as 0. NULL: no more. */
+const char *command_next(const struct invocation *in, const char *option, size_t *iterator);
+
+/* Help on a command; else, as it is NULL, on a noun: its verbs, or for COMMAND_HELP_OPTIONS what all
+ * commands take; else, as both are NULL, all nouns on one screen. */
+#define COMMAND_HELP_OPTIONS "options"
+void command_help(FILE *out, const char *noun, const struct command *command);
+
+#endif

@@ -1,0 +1,67 @@
+/* The options of a command: its own, and one for each field of its object. */
+#include "ctl/cli/command.h"
+
+const char *command_value(const struct field *field)
+{
+	static const char *const values[] = {[FIELD_TEXT] = "TEXT",
+		[FIELD_NAME] = "NAME",
+		[FIELD_ARGS] = "TEXT",
+		[FIELD_SCRIPT] = "FILE",
+		[FIELD_NUMBER] = "N",
+		[FIELD_PERCENT] = "PERCENT",
+		[FIELD_SECONDS] = "TIME",
+		[FIELD_MS] = "TIME",
+		[FIELD_WAIT] = "TIME",
+		[FIELD_BOOL] = "yes|no",
+		[FIELD_TOGGLE] = "yes|no|default",
+		[FIELD_IP] = "IP",
+		[FIELD_UUID] = "UUID",
+		[FIELD_CIDR] = "CIDR",
+		[FIELD_RANGE] = "FIRST-LAST",
+		[FIELD_BOOT] = "NAME",
+		[FIELD_IPS] = "IP,IP",
+		[FIELD_SERVICE] = "IP,IP",
+		[FIELD_RESERVED] = "IP,IP",
+		[FIELD_RANGES] = "FIRST-LAST",
+		[FIELD_MACS] = "MAC",
+		[FIELD_IDENTITIES] = "TEXT|BYTES",
+		[FIELD_ITEMS] = "TEXT=PROFILE",
+		[FIELD_OPTIONS] = "NAME=VALUE",
+		[FIELD_VARS] = "NAME=VALUE",
+		[FIELD_ARCHS] = "ARCH=PROFILE",
+		[FIELD_LOADERS] = "ARCH=PATH",
+		[FIELD_TEMPLATES] = "NAME=FILE",
+		[FIELD_RECORD] = "NAME=VALUE",
+		[FIELD_ELSEWHERE] = NULL};
+
+	return field->value != NULL ? field->value : values[field->type];
+}
+
+static struct command_option option_of(const struct field *field)
+{
+	return (struct command_option){field->option, command_value(field),
+		field_is_list(field) || field_is_map(field), field->help};
+}
+
+bool command_option_at(
+	const struct command *command, size_t index, struct command_option *ret_option)
+{
+	const struct command_option *own = command == NULL ? command_globals : command->options;
+	size_t count = command == NULL ? command_global_count : command->option_count;
+	const struct field *field = NULL;
+	size_t before = count;
+
+	if (index < count) {
+		*ret_option = own[index];
+		return true;
+	}
+	if (command == NULL || command->fields == OF_CLUSTER)
+		return false;
+	while ((field = field_next(command->fields, field)) != NULL) {
+		if (field->option != NULL && before++ == index) {
+			*ret_option = option_of(field);
+			return true;
+		}
+	}
+	return false;
+}

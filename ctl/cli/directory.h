@@ -1,0 +1,13 @@
+/* ctl/cli/directory.h: creating a directory together with its parents. Blocks on the disk. */
+#ifndef CTL_CLI_DIRECTORY_H
+#define CTL_CLI_DIRECTORY_H
+
+#include "ctl/cli/ctl.h"
+
+#include <sys/types.h>
+
+/* As mkdir -p. New parents get `parent_mode`; existing directories keep their mode. Returns CTL_OK,
+ * or an exit code after printing the error. */
+int directory_make(const struct ctl *ctl, const char *path, mode_t parent_mode, mode_t mode);
+
+#endif

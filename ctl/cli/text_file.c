@@ -1,0 +1,178 @@
+#include "ctl/cli/text_file.h"
+
+#include "proto/base/file.h"
+#include "proto/base/text.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <iconv.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define TEXT_FILE_READ_BYTES ((size_t)64 << 10)
+
+/* ---- what it is written in */
+
+static bool begins_with(const char *data, size_t bytes, const char *mark, size_t mark_bytes)
+{
+	return bytes >= mark_bytes && memcmp(data, mark, mark_bytes) == 0;
+}
+
+/* As iconv calls it, and how long its mark is. NULL: UTF-8, or a code page. */
+static const char *encoding_of(const char *data, size_t bytes, size_t *ret_mark_bytes)
+{
+	*ret_mark_bytes = 2;
+	if (begins_with(data, bytes, "\xff\xfe", 2))
+		return "UTF-16LE";
+	if (begins_with(data, bytes, "\xfe\xff", 2))
+		return "UTF-16BE";
+	*ret_mark_bytes = 0;
+	if (bytes >= 2 && data[0] != '\0' && data[1] == '\0')
+		return "UTF-16LE";
+	if (bytes >= 2 && data[0] == '\0' && data[1] != '\0')
+		return "UTF-16BE";
+	*ret_mark_bytes = begins_with(data, bytes, "\xef\xbb\xbf", 3) ? 3 : 0;
+	return NULL;
+}
+
+/* Heap, with room for a NUL; NULL: it is not in that encoding. */
+static char *to_utf8(const char *encoding, const char *source, size_t bytes, size_t *ret_bytes)
+{
+	char *data = (char *)(uintptr_t)source; /* iconv() only reads it */
+	size_t room = bytes * 3, left = room;
+	char *text = malloc(room + 1), *end = text;
+	iconv_t converter = iconv_open("UTF-8", encoding);
+
+	assert(text != NULL);
+	if (converter == (iconv_t)-1) { /* this system does not know the encoding */
+		free(text);
+		return NULL;
+	}
+	bool fits = iconv(converter, &data, &bytes, &end, &left) != (size_t)-1 && bytes == 0;
+	iconv_close(converter);
+	if (!fits) {
+		free(text);
+		return NULL;
+	}
+	*ret_bytes = room - left;
+	return text;
+}
+
+char *text_file_from_windows_1252(const char *text)
+{
+	size_t bytes;
+	char *converted;
+
+	for (const char *at = text; *at != '\0'; at++)
+		if (text_utf8_bytes(at) > 1)
+			return NULL;
+	converted = to_utf8("CP1252", text, strlen(text), &bytes);
+	if (converted != NULL)
+		converted[bytes] = '\0';
+	return converted;
+}
+
+/* ---- its lines */
+
+static size_t end_lines_alike(char *text, size_t bytes)
+{
+	size_t used = 0;
+
+	if (memchr(text, '\r', bytes) == NULL)
+		return bytes;
+	for (size_t i = 0; i < bytes; i++)
+		if (text[i] != '\r')
+			text[used++] = text[i];
+		else if (i + 1 == bytes || text[i + 1] != '\n')
+			text[used++] = '\n';
+	return used;
+}
+
+int text_file_decode(char *data, size_t bytes, char **ret_text, size_t *ret_bytes, char *ret_why,
+	size_t why_bytes)
+{
+	size_t mark_bytes;
+	const char *encoding = encoding_of(data, bytes, &mark_bytes), *zero;
+	char *text = data;
+
+	if (begins_with(data, bytes, "PK\3\4", 4) ||
+		begins_with(data, bytes, "\xd0\xcf\x11\xe0", 4)) {
+		snprintf(ret_why, why_bytes,
+			"it is not text, but a workbook or a ZIP archive: save a sheet as CSV");
+		free(data);
+		return -EILSEQ;
+	}
+	bytes -= mark_bytes;
+	if (encoding != NULL) {
+		text = to_utf8(encoding, data + mark_bytes, bytes, &bytes);
+		free(data);
+	} else {
+		memmove(text, text + mark_bytes, bytes);
+	}
+	if (text == NULL) {
+		snprintf(ret_why, why_bytes,
+			"it is neither text nor whole UTF-16: save it as UTF-8");
+		return -EILSEQ;
+	}
+	zero = memchr(text, '\0', bytes);
+	if (zero != NULL) {
+		snprintf(ret_why, why_bytes, "it is not text: there is a zero byte at %zu",
+			(size_t)(zero - text) + mark_bytes);
+		free(text);
+		return -EILSEQ;
+	}
+	bytes = end_lines_alike(text, bytes);
+	text[bytes] = '\0';
+	*ret_text = text;
+	*ret_bytes = bytes;
+	return 0;
+}
+
+/* ---- the file */
+
+/* 0 or an errno. */
+static int read_all(FILE *file, size_t max_bytes, char **ret_data, size_t *ret_bytes)
+{
+	size_t size = 0, capacity = TEXT_FILE_READ_BYTES, got;
+	char *data = malloc(capacity + 1);
+
+	assert(data != NULL);
+	errno = 0;
+	while (size <= max_bytes && (got = fread(data + size, 1, capacity - size, file)) > 0) {
+		size += got;
+		if (size == capacity) {
+			capacity *= 2;
+			data = realloc(data, capacity + 1);
+			assert(data != NULL);
+		}
+	}
+	int error = ferror(file) ? (errno != 0 ? errno : EIO) : size > max_bytes ? EFBIG : 0;
+	if (error != 0) {
+		free(data);
+		return error;
+	}
+	*ret_data = data;
+	*ret_bytes = size;
+	return 0;
+}
+
+int text_file_read(const char *path, size_t max_bytes, char **ret_text, size_t *ret_bytes,
+	char *ret_why, size_t why_bytes)
+{
+	FILE *file = file_open_input(path);
+	char *data = NULL;
+	size_t bytes = 0;
+	int error = file == NULL ? errno : read_all(file, max_bytes, &data, &bytes);
+
+	file_close_input(file);
+	if (error == 0)
+		return text_file_decode(data, bytes, ret_text, ret_bytes, ret_why, why_bytes);
+	if (error == EFBIG)
+		snprintf(ret_why, why_bytes, "it has more than %zu MiB", max_bytes >> 20);
+	else
+		snprintf(ret_why, why_bytes, "%s", strerror(error));
+	return -error;
+}

@@ -1,0 +1,154 @@
+#include "ctl/client/matching.h"
+
+#include "ctl/client/client.h"
+#include "proto/base/text.h"
+#include "proto/msg/msg_ip4.h"
+#include "proto/rule/match.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+static int compare_machine(const void *key, const void *element)
+{
+	const ProtobufCBinaryData *mac = key, *other = &(*(Pxe__Machine *const *)element)->mac;
+	size_t common = mac->len < other->len ? mac->len : other->len;
+	int order = common > 0 ? memcmp(mac->data, other->data, common) : 0;
+
+	return order != 0 ? order : (mac->len > other->len) - (mac->len < other->len);
+}
+
+static int order_machines(const void *a, const void *b)
+{
+	return compare_machine(&(*(Pxe__Machine *const *)a)->mac, b);
+}
+
+/* Marks it as declared. NULL: the machine was not seen. */
+static const Pxe__Machine *take_machine(struct matching *matching, const ProtobufCBinaryData *mac)
+{
+	const Pxe__ObjectList *list = matching->machines;
+	Pxe__Machine **found = list->n_machines == 0
+				       ? NULL
+				       : bsearch(mac, list->machines, list->n_machines,
+						 sizeof(Pxe__Machine *), compare_machine);
+
+	if (found == NULL)
+		return NULL;
+	matching->is_declared[found - list->machines] = true;
+	return *found;
+}
+
+static const char *subnet_of(const struct matching *matching, ProtobufCBinaryData ip)
+{
+	const Pxe__ObjectList *list = matching->subnets;
+
+	for (size_t i = 0; ip.len == 4 && i < list->n_subnets; i++) {
+		const Pxe__Subnet *subnet = list->subnets[i];
+		if ((msg_ip4_get(ip) & text_ip4_mask(subnet->prefix_len)) ==
+			msg_ip4_get(subnet->network_ip))
+			return subnet->name;
+	}
+	return NULL;
+}
+
+/* Either of `host` and `machine` may be NULL. What the machine sent overrides what is declared. */
+static bool matches(const struct matching *matching, const Pxe__Host *host,
+	const Pxe__Machine *machine, ProtobufCBinaryData mac)
+{
+	Pxe__ClientInfo who = PXE__CLIENT_INFO__INIT;
+	const char *subnet = NULL;
+
+	who.mac = mac;
+	if (host != NULL) {
+		who.uuid = host->uuid;
+		who.client_id = host->n_client_id > 0 ? host->client_id[0] : who.client_id;
+		who.circuit_id = host->n_circuit_id > 0 ? host->circuit_id[0] : who.circuit_id;
+		subnet = subnet_of(matching, host->ip);
+	}
+	if (machine != NULL) {
+		who.uuid = machine->uuid.len > 0 ? machine->uuid : who.uuid;
+		who.has_arch = machine->has_arch;
+		who.arch = machine->arch;
+		who.vendor_class = (ProtobufCBinaryData){
+			strlen(machine->vendor_class), (uint8_t *)machine->vendor_class};
+		subnet = machine->subnet[0] != '\0' ? machine->subnet : subnet;
+	}
+	return match_holds(matching->match, subnet, &who, host != NULL);
+}
+
+bool matching_has_host(struct matching *matching, const Pxe__Host *host)
+{
+	const Pxe__ObjectList *seen = matching->machines;
+	bool any =
+		host->n_mac == 0 && matches(matching, host, NULL, (ProtobufCBinaryData){0, NULL});
+
+	for (size_t i = 0; i < host->n_mac; i++)
+		any |= matches(matching, host, take_machine(matching, &host->mac[i]), host->mac[i]);
+	for (size_t i = 0; host->uuid.len == 16 && i < seen->n_machines; i++) {
+		const Pxe__Machine *machine = seen->machines[i];
+		if (machine->uuid.len == 16 &&
+			memcmp(machine->uuid.data, host->uuid.data, 16) == 0) {
+			matching->is_declared[i] = true;
+			any |= matches(matching, host, machine, machine->mac);
+		}
+	}
+	return any;
+}
+
+bool matching_has_machine(const struct matching *matching, size_t index)
+{
+	const Pxe__Machine *machine = matching->machines->machines[index];
+
+	return !matching->is_declared[index] && matches(matching, NULL, machine, machine->mac);
+}
+
+void matching_note_limits(const struct ctl *ctl, const struct matching *matching)
+{
+	const Pxe__Match *match = matching->match;
+
+	if (match->n_user_class + match->n_client_id + match->n_circuit_id + match->n_remote_id >
+		0) {
+		ctl_note(ctl,
+			"note: more machines may match. The cluster does not remember the user classes, "
+			"client identifiers and relay information that machines send");
+	}
+}
+
+static int load_machines(struct ctl *ctl, struct matching *matching)
+{
+	int result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_MACHINE, "", &matching->machines);
+	const Pxe__ObjectList *seen = matching->machines;
+
+	if (result != CTL_OK)
+		return result;
+	matching->is_declared = calloc(seen->n_machines + 1, sizeof *matching->is_declared);
+	assert(matching->is_declared != NULL);
+	if (seen->n_machines > 0)
+		qsort(seen->machines, seen->n_machines, sizeof(Pxe__Machine *), order_machines);
+	return client_list(ctl, PXE__OBJECT_KIND__OBJECT_SUBNET, "", &matching->subnets);
+}
+
+int matching_init(struct ctl *ctl, const char *group, struct matching *ret_matching)
+{
+	const Pxe__Match *match = NULL;
+	int result;
+
+	*ret_matching = (struct matching){0};
+	result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_GROUP, "", &ret_matching->groups);
+	for (size_t i = 0; result == CTL_OK && i < ret_matching->groups->n_groups; i++)
+		if (strcmp(ret_matching->groups->groups[i]->name, group) == 0)
+			match = ret_matching->groups->groups[i]->match;
+	if (match != NULL)
+		result = load_machines(ctl, ret_matching);
+	if (result == CTL_OK)
+		ret_matching->match = match;
+	return result;
+}
+
+void matching_fini(struct matching *matching)
+{
+	pxe__object_list__free_unpacked(matching->groups, NULL);
+	pxe__object_list__free_unpacked(matching->machines, NULL);
+	pxe__object_list__free_unpacked(matching->subnets, NULL);
+	free(matching->is_declared);
+}

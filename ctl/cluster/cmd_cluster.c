@@ -1,0 +1,162 @@
+/* cluster token create, cluster info. */
+#include "ctl/cli/cmd.h"
+#include "ctl/client/client.h"
+#include "ctl/object/edit.h"
+#include "ctl/object/show_field.h"
+
+#include "proto/base/text.h"
+#include "proto/cred/keyfile.h"
+#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_settings.h"
+#include "proto/msg/service_mac.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+int cmd_cluster_token_create(struct ctl *ctl, const struct invocation *in)
+{
+	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
+	Pxe__TokenCreate create = PXE__TOKEN_CREATE__INIT;
+	const char *valid = command_text(in, "valid"), *for_name = command_text(in, "for"),
+		   *same = command_text(in, "name");
+	char name[64], text[SHOW_BYTES];
+	uint64_t ms = 3600000;
+	Pxe__AdminReply *reply;
+	int result;
+
+	if (valid != NULL &&
+		(text_duration_parse(valid, &ms) != 0 || ms < 1000 || ms > 30ull * 86400000))
+		return ctl_fail(ctl, CTL_USAGE, "--valid '%s': write a time from 1s to 30d", valid);
+	if (for_name != NULL && same != NULL && strcmp(for_name, same) != 0) {
+		return ctl_fail(ctl, CTL_USAGE, "the token is for '%s' and '%s': write --for once",
+			for_name, same);
+	}
+	for_name = for_name != NULL ? for_name : same;
+	if (for_name != NULL && edit_check_name(ctl, "node", for_name) != CTL_OK)
+		return CTL_USAGE;
+	snprintf(name, sizeof name, "%s", for_name == NULL ? "" : for_name);
+	create.kind = command_flag(in, "witness") ? PXE__TOKEN_KIND__TOKEN_WITNESS
+						  : PXE__TOKEN_KIND__TOKEN_NODE;
+	create.for_name = name;
+	create.valid_s = (uint32_t)(ms / 1000);
+	request.body_case = PXE__ADMIN_REQUEST__BODY_TOKEN_CREATE;
+	request.token_create = &create;
+	result = client_get(ctl, &request, &reply);
+	if (result != CTL_OK)
+		return result;
+	if (reply->body_case != PXE__ADMIN_REPLY__BODY_TOKEN) {
+		result = ctl_fail(ctl, CTL_REFUSED, "the node's answer is malformed");
+	} else if (ctl->format == CTL_JSON) {
+		result = ctl_print_json(ctl, &reply->token->base);
+	} else {
+		fprintf(ctl->out, "%s\n", reply->token->token);
+		ctl_note(ctl,
+			"(single use, valid %s%s%s%s; on the new node: sudo pxectl cluster join "
+			"TOKEN)",
+			text_duration_short(ms, text), name[0] == '\0' ? "" : ", for ", name,
+			command_flag(in, "witness") ? ", a witness" : "");
+	}
+	pxe__admin_reply__free_unpacked(reply, NULL);
+	return result;
+}
+
+/* For who looks at the tables of a switch or router. */
+static void show_service_macs(const struct ctl *ctl, const Pxe__Settings *settings)
+{
+	char line[TEXT_IP4_BYTES + TEXT_MAC_BYTES + 8], ip[TEXT_IP4_BYTES], text[TEXT_MAC_BYTES];
+	uint8_t mac[SERVICE_MAC_BYTES];
+
+	if (settings->service_mac != PXE__TOGGLE__TOGGLE_YES)
+		return;
+	for (size_t i = 0; i < settings->n_service_ip; i++) {
+		uint32_t address = msg_ip4_get(settings->service_ip[i]);
+		service_mac(settings->cluster_id.data, settings->cluster_id.len, address, mac);
+		snprintf(line, sizeof line, "%s for %s", text_mac_format(mac, text),
+			text_ip4_format(address, ip));
+		show_pair(ctl, "service-mac", line);
+	}
+}
+
+static void print_settings(struct ctl *ctl, const Pxe__Settings *settings)
+{
+	char text[SHOW_BYTES], key[KEYFILE_Z85_BYTES];
+	const ProtobufCBinaryData server_ip = msg_server_ip(settings);
+
+	if (settings->cluster_id.len == 16) {
+		show_pair(ctl, "id",
+			text_hex_format(settings->cluster_id.data, 16, text, sizeof text));
+	}
+	if (settings->api_public_key.len == 32)
+		show_pair(ctl, "API key", keyfile_z85_encode(settings->api_public_key.data, key));
+	show_pair(ctl, "server", show_ip(&server_ip, text));
+	snprintf(text, sizeof text, "%" PRIu64, settings->epoch);
+	show_pair(ctl, "epoch", text);
+	show_service_macs(ctl, settings);
+	show_fields(ctl, &settings->base);
+}
+
+/* Keys of before, and how long nodes still answer to them. */
+static void show_old_keys(struct ctl *ctl, const Pxe__ObjectList *list)
+{
+	uint64_t now_ms = client_list_now_ms(list);
+	char text[KEYFILE_Z85_BYTES + TEXT_DURATION_BYTES + 16], key[KEYFILE_Z85_BYTES],
+		left[TEXT_DURATION_BYTES];
+
+	for (size_t i = 0; i < list->n_old_api_keys; i++) {
+		const Pxe__ApiKey *old = list->old_api_keys[i];
+		if (old->public_key.len != 32 || old->until_ms <= now_ms)
+			continue;
+		snprintf(text, sizeof text, "%s, good for %s",
+			keyfile_z85_encode(old->public_key.data, key),
+			text_duration_short(old->until_ms - now_ms, left));
+		show_pair(ctl, "old API key", text);
+	}
+}
+
+static const struct table_column member_columns[] = {{"NODE", false, false}, {"ID", true, false},
+	{"ROLE", false, false}, {"PEER", false, false}, {"API", false, false},
+	{"JOIN", false, false}};
+
+static int print_info(struct ctl *ctl, const Pxe__ObjectList *list)
+{
+	struct table *table;
+
+	if (ctl->format == CTL_JSON)
+		return ctl_print_json(ctl, &list->base);
+	if (list->settings != NULL)
+		print_settings(ctl, list->settings);
+	show_old_keys(ctl, list);
+	table = table_new(member_columns, sizeof member_columns / sizeof member_columns[0]);
+	for (size_t i = 0; i < list->n_members; i++) {
+		const Pxe__Member *member = list->members[i];
+		table_cell(table, member->name);
+		table_cellf(table, "%" PRIu64, member->id);
+		table_cell(table, member->removing                                   ? "removing"
+				  : member->role == PXE__MEMBER_ROLE__MEMBER_WITNESS ? "witness"
+										     : "full");
+		table_cell(table, member->peer_address);
+		table_cell(table, member->api_address);
+		table_cell(table, member->join_address);
+	}
+	return show_table(ctl, table);
+}
+
+int cmd_cluster_info(struct ctl *ctl, const struct invocation *in)
+{
+	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
+	Pxe__InfoQuery query = PXE__INFO_QUERY__INIT;
+	Pxe__AdminReply *reply;
+	int result;
+
+	(void)in;
+	request.body_case = PXE__ADMIN_REQUEST__BODY_INFO;
+	request.info = &query;
+	result = client_get(ctl, &request, &reply);
+	if (result != CTL_OK)
+		return result;
+	result = reply->body_case == PXE__ADMIN_REPLY__BODY_OBJECTS
+			 ? print_info(ctl, reply->objects)
+			 : ctl_fail(ctl, CTL_REFUSED, "the node's answer is malformed");
+	pxe__admin_reply__free_unpacked(reply, NULL);
+	return result;
+}

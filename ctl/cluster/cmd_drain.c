@@ -1,0 +1,216 @@
+/* node drain: leadership, service addresses and machines go elsewhere; ends when it is safe to stop
+ * the node. */
+#include "ctl/cli/cmd.h"
+#include "ctl/cli/show.h"
+#include "ctl/client/client.h"
+#include "ctl/cluster/drain.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#define DRAIN_STEP_MS  250u
+#define DRAIN_QUERY_MS 2000u
+#define DRAIN_LIMIT_MS 3600000u
+#define DRAIN_REST_MS  2000u /* a machine's next file may follow the one that ended */
+#define DRAIN_IPS_MAX  16u
+
+/* What was told of the way. */
+struct drain {
+	struct ctl *ctl;
+	const char *name;
+	bool forced, led;
+	bool alone;                  /* nobody could take over from it, as last seen */
+	char with[DRAIN_TEXT_BYTES]; /* drain_breaks_with(), as last seen */
+	struct {
+		char ip[SHOW_BYTES];
+		bool gone;
+	} address[DRAIN_IPS_MAX]; /* that it had when it began */
+	size_t address_count;
+	uint64_t transfers; /* as last told */
+};
+
+/* ---- before */
+
+/* Who is missing already; is there a quorum without it? */
+static bool note_quorum(struct ctl *ctl, const Pxe__Status *status, const char *name)
+{
+	unsigned voters = 0, up = 0;
+	char down[256] = "";
+
+	for (size_t i = 0; i < status->n_nodes; i++) {
+		const Pxe__NodeStatus *node = status->nodes[i];
+		size_t used = strlen(down);
+		bool other = strcmp(node->name, name) != 0, is_down = !strcmp(node->state, "down");
+		bool votes = strcmp(node->raft_role, "learner") != 0;
+		voters += votes;
+		up += votes && other && !is_down;
+		if (other && is_down) {
+			snprintf(down + used, sizeof down - used, "%s%s", used == 0 ? "" : ", ",
+				node->name);
+		}
+	}
+	const char *are = strchr(down, ',') != NULL ? " are down already" : " is down already";
+	if (up < voters / 2 + 1) {
+		ctl_note(ctl,
+			"note: %s%s%sonce %s stops, %u of %u voters are left, "
+			"and that is no quorum: until it is back,\n"
+			"  nothing can be changed and each node leases from its own addresses",
+			down, down[0] == '\0' ? "" : are, down[0] == '\0' ? "" : "; ", name, up,
+			voters);
+		return false;
+	}
+	if (down[0] != '\0')
+		ctl_note(ctl, "note: %s%s", down, are);
+	return true;
+}
+
+static void remember(struct drain *drain, const Pxe__Status *status)
+{
+	const Pxe__NodeStatus *node = cmd_node_find(status, drain->name);
+
+	drain->led = strcmp(status->leader, drain->name) == 0;
+	for (size_t i = 0; i < node->n_held_ip && i < DRAIN_IPS_MAX; i++) {
+		show_ip(&node->held_ip[i], drain->address[i].ip);
+		drain->address_count = i + 1;
+	}
+}
+
+static int begin(struct drain *drain, bool *ret_breaks)
+{
+	struct ctl *ctl = drain->ctl;
+	Pxe__AdminReply *reply;
+	char why[DRAIN_TEXT_BYTES];
+	int result = cmd_status_get(ctl, &reply);
+
+	if (result != CTL_OK)
+		return result;
+	result = cmd_node_check(ctl, reply->state, drain->name);
+	if (result == CTL_OK && !drain->forced && !drain_has_heir(reply->state, drain->name, why)) {
+		result = ctl_fail(ctl, CTL_REFUSED,
+			"no other node can take over from %s: %s. Bring one back, or, if machines "
+			"may go without an answer once it stops: pxectl node drain %s --force",
+			drain->name, why, drain->name);
+	}
+	if (result == CTL_OK) {
+		*ret_breaks = !note_quorum(ctl, reply->state, drain->name);
+		remember(drain, reply->state);
+		if (drain_breaks_with(reply->state, drain->name, drain->with)) {
+			ctl_note(ctl, "note: %s %s already: do not stop %s at once", drain->with,
+				strchr(drain->with, ',') != NULL ? "drain" : "drains",
+				strchr(drain->with, ',') != NULL ? "all of them" : "both");
+		}
+		result = cmd_node_set_mode(ctl, drain->name, PXE__MEMBER_MODE__MEMBER_MODE_DRAIN);
+	}
+	pxe__admin_reply__free_unpacked(reply, NULL);
+	return result;
+}
+
+/* ---- meanwhile */
+
+static void tell_address(struct drain *drain, const Pxe__Status *status, size_t i)
+{
+	char ip[SHOW_BYTES];
+
+	for (size_t k = 0; k < status->n_service; k++) {
+		const Pxe__ServiceAddress *address = status->service[k];
+		if (strcmp(show_ip(&address->ip, ip), drain->address[i].ip) == 0 &&
+			address->taken && strcmp(address->holder, drain->name) != 0) {
+			ctl_note(drain->ctl, "  service address %s -> %s", ip, address->holder);
+			drain->address[i].gone = true;
+		}
+	}
+}
+
+static void tell(struct drain *drain, const Pxe__Status *status)
+{
+	uint64_t transfers = drain_transfers(status, drain->name);
+	char why[DRAIN_TEXT_BYTES];
+
+	drain->alone = !drain_has_heir(status, drain->name, why);
+	drain_breaks_with(status, drain->name, drain->with);
+	if (drain->led && status->leader[0] != '\0' && strcmp(status->leader, drain->name) != 0) {
+		ctl_note(drain->ctl, "  leader -> %s", status->leader);
+		drain->led = false;
+	}
+	for (size_t i = 0; i < drain->address_count; i++)
+		if (!drain->address[i].gone)
+			tell_address(drain, status, i);
+	if (transfers != drain->transfers && transfers > 0) {
+		ctl_note(drain->ctl, "  %" PRIu64 " transfer%s of %s %s still running", transfers,
+			transfers == 1 ? "" : "s", drain->name, transfers == 1 ? "is" : "are");
+	}
+	drain->transfers = transfers;
+}
+
+/* Until it is safe, and was for DRAIN_REST_MS. */
+static int wait_safe(struct drain *drain)
+{
+	struct ctl *ctl = drain->ctl;
+	unsigned limit_ms = ctl->timeout_ms != 0 ? ctl->timeout_ms : DRAIN_LIMIT_MS;
+	uint64_t start_ms = ctl_now_ms(), safe_since_ms = 0;
+	char text[DRAIN_TEXT_BYTES] = "it was not asked";
+
+	while (ctl_now_ms() - start_ms < limit_ms) {
+		Pxe__AdminReply *reply = cmd_status_try(ctl, drain->name, DRAIN_QUERY_MS);
+		if (reply == NULL) {
+			return ctl_fail(ctl, CTL_UNREACHABLE,
+				"%s does not answer any more; it is marked as draining",
+				drain->name);
+		}
+		tell(drain, reply->state);
+		if (!drain_is_safe(reply->state, drain->name, drain->forced, text))
+			safe_since_ms = 0;
+		else if (safe_since_ms == 0)
+			safe_since_ms = ctl_now_ms();
+		pxe__admin_reply__free_unpacked(reply, NULL);
+		if (safe_since_ms != 0 && ctl_now_ms() - safe_since_ms >= DRAIN_REST_MS)
+			return CTL_OK;
+		ctl_pause(DRAIN_STEP_MS);
+	}
+	return ctl_fail(ctl, CTL_NO,
+		"%s is not safe to stop yet: %s; it stays draining. Wait on with the same command, "
+		"or end it: pxectl node undrain %s",
+		drain->name, text[0] == '\0' ? "it is idle since a moment only" : text,
+		drain->name);
+}
+
+/* `breaks`: there is no quorum without it. */
+static void print_safe(const struct drain *drain, bool breaks)
+{
+	char text[2 * DRAIN_TEXT_BYTES] = "it is safe to stop it";
+
+	if (drain->alone) {
+		snprintf(
+			text, sizeof text, "it may be stopped, machines go without an answer then");
+	} else if (breaks) {
+		snprintf(text, sizeof text, "it may be stopped, the cluster has no quorum then");
+	} else if (drain->with[0] != '\0') {
+		snprintf(text, sizeof text,
+			"it is safe to stop it while %s %s: stopping %s leaves no majority, and "
+			"nothing can be changed then",
+			drain->with, strchr(drain->with, ',') != NULL ? "run" : "runs",
+			strchr(drain->with, ',') != NULL ? "all of them" : "both");
+	}
+	fprintf(drain->ctl->out, "%s is drained: %s. Afterwards:  pxectl node undrain %s\n",
+		drain->name, text, drain->name);
+}
+
+int cmd_node_drain(struct ctl *ctl, const struct invocation *in)
+{
+	struct drain drain = {.ctl = ctl, .name = in->args[0], .forced = command_flag(in, "force")};
+	bool breaks = false;
+	int result = begin(&drain, &breaks);
+
+	if (result != CTL_OK)
+		return result;
+	if (command_flag(in, "no-wait")) {
+		fprintf(ctl->out,
+			"%s drains. To wait until it is safe to stop it:  pxectl node drain %s\n",
+			drain.name, drain.name);
+		return CTL_OK;
+	}
+	result = wait_safe(&drain);
+	if (result == CTL_OK)
+		print_safe(&drain, breaks);
+	return result;
+}

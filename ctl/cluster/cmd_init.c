@@ -1,0 +1,270 @@
+/* cluster init: a new cluster, whose first node is this machine. */
+#include "ctl/cli/cmd.h"
+#include "ctl/cli/show.h"
+#include "ctl/cluster/dhcp_ask.h"
+#include "ctl/cluster/node_setup.h"
+#include "ctl/object/edit.h"
+#include "ctl/object/edit_field.h"
+#include "ctl/object/service_note.h"
+
+#include "proto/base/text.h"
+#include "proto/host/port_holder.h"
+#include "proto/msg/msg_ip4.h"
+#include "proto/wire/dhcp4.h"
+
+#include <netinet/in.h>
+#include <sodium.h>
+#include <string.h>
+
+#define INIT_LEASE_S   3600u
+#define INIT_MCLT_S    600u
+#define INIT_OFFER_S   60u
+#define INIT_DECLINE_S 3600u
+
+/* --node names a node to ask everywhere else; here there is none yet, so it is the new one's name.
+ */
+static int read_name(const struct ctl *ctl, const struct invocation *in, const char **ret_name)
+{
+	const char *given[] = {
+		command_text(in, "node-name"), command_text(in, "name-node"), ctl->node};
+	const char *name = NULL;
+
+	for (size_t i = 0; i < sizeof given / sizeof given[0]; i++) {
+		if (name != NULL && given[i] != NULL && strcmp(name, given[i]) != 0) {
+			return ctl_fail(ctl, CTL_USAGE,
+				"the node is called '%s' and '%s': write --node-name once", name,
+				given[i]);
+		}
+		name = name == NULL ? given[i] : name;
+	}
+	*ret_name = name == NULL ? "pxe1" : name;
+	return edit_check_name(ctl, "node", *ret_name);
+}
+
+static int prepare(struct ctl *ctl, const struct invocation *in, struct node_conf *conf)
+{
+	const char *cluster = command_text(in, "name"), *name = "";
+	int result;
+
+	if (cluster == NULL || command_text(in, "interface") == NULL) {
+		return ctl_fail(ctl, CTL_USAGE,
+			"cluster init needs --name NAME and --interface IF, the network interface "
+			"where machines boot");
+	}
+	result = edit_check_name(ctl, "cluster", cluster);
+	if (result == CTL_OK)
+		result = read_name(ctl, in, &name);
+	if (result == CTL_OK)
+		result = node_setup_prepare(ctl, in, 0, conf);
+	if (result != CTL_OK)
+		return result;
+	snprintf(conf->name, sizeof conf->name, "%s", name);
+	conf->id = 1;
+	ctl->node = NULL;
+	return CTL_OK;
+}
+
+/* ---- other servers */
+
+static void tell_silent(const struct ctl *ctl, const char *whom)
+{
+	ctl_note(ctl,
+		"  This node stays silent until you run\n"
+		"      pxectl cluster set dhcp=on          (or dhcp=proxy to leave addresses to "
+		"%s)",
+		whom);
+}
+
+/* true: somebody else answers already, which was told. */
+static bool others_answer(const struct ctl *ctl, const struct node_conf *conf)
+{
+	struct dhcp_answer answers[DHCP_ASK_MAX];
+	char ip[TEXT_IP4_BYTES] = "", mac[TEXT_MAC_BYTES], offered[TEXT_IP4_BYTES], holder[128];
+	int count;
+
+	if (port_holder(IPPROTO_UDP, DHCP4_SERVER_PORT, holder, sizeof holder) == 0) {
+		ctl_note(ctl, "  a DHCP server runs on this machine already: %s.", holder);
+		tell_silent(ctl, "it");
+		return true;
+	}
+	count = dhcp_ask(conf->interface, DHCP_ASK_WAIT_MS, answers);
+	if (count < 0) {
+		ctl_note(ctl, "  could not look for other DHCP servers on %s: %s", conf->interface,
+			strerror(-count));
+		return false;
+	}
+	for (int i = 0; i < count; i++) {
+		ctl_note(ctl,
+			"  another DHCP server answers on this segment: %s (%s), it offered %s.",
+			text_ip4_format(answers[i].server_ip, ip),
+			text_mac_format(answers[i].mac, mac),
+			answers[i].offered_ip == 0
+				? "no address"
+				: text_ip4_format(answers[i].offered_ip, offered));
+	}
+	if (count > 0)
+		tell_silent(ctl, count == 1 ? ip : "them");
+	return count > 0;
+}
+
+/* As --dhcp says; else on, unless somebody else answers already. */
+static int choose_mode(const struct ctl *ctl, const struct invocation *in,
+	const struct node_conf *conf, Pxe__DhcpMode *ret_mode)
+{
+	const char *wanted = command_text(in, "dhcp");
+	int mode =
+		wanted == NULL ? -1 : field_word_number(field_by_json(OF_CLUSTER, "dhcp"), wanted);
+
+	if (wanted != NULL && mode < 0)
+		return ctl_fail(ctl, CTL_USAGE, "--dhcp '%s': write on, proxy or off", wanted);
+	if (wanted != NULL)
+		*ret_mode = (Pxe__DhcpMode)mode;
+	else
+		*ret_mode = others_answer(ctl, conf) ? PXE__DHCP_MODE__DHCP_OFF
+						     : PXE__DHCP_MODE__DHCP_ON;
+	return CTL_OK;
+}
+
+/* ---- files */
+
+/* --service IP[,IP...]: at most SERVICE_NOTE_MAX, none twice and none the node's own. */
+static int read_service(const struct ctl *ctl, const struct invocation *in,
+	const struct node_conf *conf, uint32_t ret_ips[SERVICE_NOTE_MAX], size_t *ret_count)
+{
+	const char *text = command_text(in, "service");
+	char word[TEXT_IP4_BYTES];
+	size_t count = 0;
+	uint32_t ip;
+	int more = 0;
+
+	while (text != NULL && (more = edit_next_ip(&text, &ip)) > 0) {
+		text_ip4_format(ip, word);
+		if (count == SERVICE_NOTE_MAX) {
+			return ctl_fail(ctl, CTL_USAGE, "--service: write up to %d addresses",
+				SERVICE_NOTE_MAX);
+		}
+		for (size_t i = 0; i < count; i++) {
+			if (ret_ips[i] == ip) {
+				return ctl_fail(
+					ctl, CTL_USAGE, "--service: %s is given twice", word);
+			}
+		}
+		if (ip == conf->serve_ip) {
+			return ctl_fail(ctl, CTL_USAGE,
+				"--service %s is this node's own address: "
+				"choose one that no machine has",
+				word);
+		}
+		ret_ips[count++] = ip;
+	}
+	if (more < 0) {
+		return ctl_fail(ctl, CTL_USAGE,
+			"--service '%.*s': write up to %d IPv4 addresses with commas",
+			(int)strcspn(text, ","), text, SERVICE_NOTE_MAX);
+	}
+	*ret_count = count;
+	return CTL_OK;
+}
+
+static void put_service(Pxe__Settings *settings, const uint32_t *ips, size_t count,
+	uint8_t bytes[SERVICE_NOTE_MAX][4], ProtobufCBinaryData list[SERVICE_NOTE_MAX])
+{
+	for (size_t i = 0; i < count; i++) {
+		msg_ip4_put(ips[i], bytes[i]);
+		list[i] = (ProtobufCBinaryData){4, bytes[i]};
+	}
+	settings->service_ip = list;
+	settings->n_service_ip = count;
+}
+
+/* Start instruction: settings, of which the caller knows some, and first member. */
+static int write_files(struct ctl *ctl, const struct invocation *in, struct node_conf *conf,
+	Pxe__Settings *settings, struct keyfile *node_key, struct keyfile *api_key)
+{
+	const char *server_id = command_text(in, "server-id");
+	Pxe__Member self;
+	struct node_start start = {
+		.kind = NODE_START_BOOTSTRAP, .settings = settings, .self = &self};
+	char name[64];
+	uint8_t ip[4], server_ip[4];
+	uint32_t address;
+
+	snprintf(name, sizeof name, "%s", command_text(in, "name"));
+	node_setup_member(conf, node_key, ip, &self);
+	self.id = conf->id;
+	settings->cluster = name;
+	settings->cluster_id = (ProtobufCBinaryData){sizeof conf->cluster_id, conf->cluster_id};
+	settings->server_ip = self.serve_ip;
+	if (server_id != NULL) {
+		if (text_ip4_parse(server_id, &address) != 0 || address == 0) {
+			return ctl_fail(ctl, CTL_USAGE, "--server-id '%s' is not an IPv4 address",
+				server_id);
+		}
+		for (size_t i = 0; i < sizeof server_ip; i++)
+			server_ip[i] = (uint8_t)(address >> (24 - 8 * i));
+		settings->server_ip = (ProtobufCBinaryData){sizeof server_ip, server_ip};
+	}
+	settings->lease_s = INIT_LEASE_S;
+	settings->mclt_s = INIT_MCLT_S;
+	settings->offer_s = INIT_OFFER_S;
+	settings->decline_s = INIT_DECLINE_S;
+	settings->api_public_key = (ProtobufCBinaryData){32, api_key->public_key};
+	settings->next_member_id = 2;
+	settings->service_mac = PXE__TOGGLE__TOGGLE_YES;
+	settings->boot_interface_only = PXE__TOGGLE__TOGGLE_YES;
+	settings->epoch = 1;
+	return node_setup_write(ctl, conf, api_key, &start);
+}
+
+static void tell(struct ctl *ctl, const struct node_conf *conf)
+{
+	char ip[TEXT_IP4_BYTES];
+
+	ctl_note(ctl, "  interface %s %s, cluster ports %d-%d, HTTP %u, TFTP %u", conf->interface,
+		text_ip4_format(conf->serve_ip, ip), NODE_CONF_PEER_PORT, NODE_CONF_JOIN_PORT,
+		(unsigned)conf->http_port, (unsigned)conf->tftp_port);
+}
+
+int cmd_cluster_init(struct ctl *ctl, const struct invocation *in)
+{
+	struct keyfile node_key, api_key;
+	struct node_conf conf;
+	Pxe__DhcpMode mode = PXE__DHCP_MODE__DHCP_OFF;
+	bool started = false;
+	Pxe__Settings settings = PXE__SETTINGS__INIT;
+	uint32_t service[SERVICE_NOTE_MAX];
+	uint8_t service_bytes[SERVICE_NOTE_MAX][4];
+	ProtobufCBinaryData service_list[SERVICE_NOTE_MAX];
+	size_t service_count = 0;
+	int result = prepare(ctl, in, &conf);
+
+	if (result != CTL_OK)
+		return result;
+	result = read_service(ctl, in, &conf, service, &service_count);
+	if (result != CTL_OK)
+		return result;
+	put_service(&settings, service, service_count, service_bytes, service_list);
+	tell(ctl, &conf);
+	service_note(ctl, conf.interface, service, service_count);
+	result = choose_mode(ctl, in, &conf, &mode);
+	settings.dhcp = mode;
+	if (result == CTL_OK)
+		result = node_setup_key(ctl, &conf, &node_key);
+	if (result == CTL_OK && keyfile_generate("api", &api_key) != 0)
+		result = ctl_fail(ctl, CTL_REFUSED, "this machine gives no random numbers");
+	if (result != CTL_OK)
+		return result;
+	randombytes_buf(conf.cluster_id, sizeof conf.cluster_id);
+	result = write_files(ctl, in, &conf, &settings, &node_key, &api_key);
+	keyfile_wipe(&node_key);
+	keyfile_wipe(&api_key);
+	if (result == CTL_OK)
+		result = node_setup_start(ctl, in, &started);
+	if (result == CTL_OK && started)
+		result = node_setup_wait(ctl, conf.name);
+	if (result == CTL_OK) {
+		fprintf(ctl->out, "cluster '%s' created, node %s%s\n", command_text(in, "name"),
+			conf.name, started ? " is leader (1 of 1). Next:  pxectl subnet add" : "");
+	}
+	return result;
+}

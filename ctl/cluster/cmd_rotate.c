@@ -1,0 +1,54 @@
+/* cluster rotate-key: a new key by which pxectl knows the cluster. */
+#include "ctl/cli/cmd.h"
+#include "ctl/client/client.h"
+#include "ctl/object/objects.h"
+
+#include "proto/base/text.h"
+
+#define KEEP_DEFAULT_MS (UINT64_C(7) * 86400000)
+#define KEEP_MIN_MS     UINT64_C(60000)
+#define KEEP_MAX_MS     (UINT64_C(90) * 86400000)
+
+static int read_options(
+	const struct ctl *ctl, const struct invocation *in, Pxe__RotateKey *ret_rotate)
+{
+	const char *keep = command_text(in, "keep-old");
+
+	ret_rotate->end_old = command_flag(in, "end-old");
+	ret_rotate->keep_ms = KEEP_DEFAULT_MS;
+	if (keep != NULL && ret_rotate->end_old)
+		return ctl_fail(ctl, CTL_USAGE, "--keep-old and --end-old do not go together");
+	if (keep != NULL &&
+		(text_duration_parse(keep, &ret_rotate->keep_ms) != 0 ||
+			ret_rotate->keep_ms < KEEP_MIN_MS || ret_rotate->keep_ms > KEEP_MAX_MS))
+		return ctl_fail(
+			ctl, CTL_USAGE, "--keep-old '%s': write a time from 1m to 90d", keep);
+	return CTL_OK;
+}
+
+int cmd_cluster_rotate_key(struct ctl *ctl, const struct invocation *in)
+{
+	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
+	Pxe__RotateKey rotate = PXE__ROTATE_KEY__INIT;
+	Pxe__AdminReply *reply;
+	char keep[TEXT_DURATION_BYTES];
+	int result = read_options(ctl, in, &rotate);
+
+	request.body_case = PXE__ADMIN_REQUEST__BODY_ROTATE_KEY;
+	request.rotate_key = &rotate;
+	if (result == CTL_OK)
+		result = client_get(ctl, &request, &reply);
+	if (result != CTL_OK)
+		return result;
+	result = objects_print_done(ctl, rotate.end_old ? "older" : "the",
+		rotate.end_old ? "API keys" : "API key", rotate.end_old ? "ended" : "changed",
+		reply->body_case == PXE__ADMIN_REPLY__BODY_DONE ? reply->done->revision : 0, "");
+	pxe__admin_reply__free_unpacked(reply, NULL);
+	if (result == CTL_OK && !rotate.end_old) {
+		ctl_note(ctl,
+			"the old one is good for %s more: every pxectl that is used until then "
+			"learns the new one by itself",
+			text_duration_short(rotate.keep_ms, keep));
+	}
+	return result;
+}

@@ -1,0 +1,30 @@
+/* ctl/cluster/drain.h: what a node that drains still has, and who could take it over. Pure. */
+#ifndef CTL_CLUSTER_DRAIN_H
+#define CTL_CLUSTER_DRAIN_H
+
+#include "proto/msg/admin.pb-c.h"
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define DRAIN_TEXT_BYTES 400
+
+/* Is there another node that takes machines, and (where `name` has service addresses) one that can
+ * hold these? When not, ret_why says of each other node why: "pxe2 is down, pxe3 drains". */
+bool drain_has_heir(const Pxe__Status *status, const char *name, char ret_why[DRAIN_TEXT_BYTES]);
+
+/* Is there a majority without `name`, but none if the other nodes that drain are stopped, too? Then
+ * ret_names are these: "pxe2, pxe3"; else it is "". */
+bool drain_breaks_with(
+	const Pxe__Status *status, const char *name, char ret_names[DRAIN_TEXT_BYTES]);
+
+/* Transfers that run on the node; `status` is what it answered itself. */
+uint64_t drain_transfers(const Pxe__Status *status, const char *name);
+
+/* May it be stopped? true: ret_text is "". Else what there is to wait for: "it leads; it has
+ * 10.20.0.5; 3 transfers run". A node goes on serving while no other one can take over; then only
+ * transfers are waited for if that is `forced`. `status` is what it answered itself. */
+bool drain_is_safe(
+	const Pxe__Status *status, const char *name, bool forced, char ret_text[DRAIN_TEXT_BYTES]);
+
+#endif

@@ -1,0 +1,63 @@
+#include "ctl/cluster/join_segment.h"
+
+#include "ctl/object/arp_ask.h"
+#include "proto/base/text.h"
+#include "proto/msg/msg_ip4.h"
+
+#include <string.h>
+
+#define SEGMENT_QUICK_MS    60u
+#define SEGMENT_THOROUGH_MS 1800u
+
+/* 1 if a node answers from its boot interface, 0 if none does, or negative errno. An answer from
+ * another hardware address is that of a router with proxy ARP, or of another interface. */
+static int find_neighbour(const char *interface, const Pxe__JoinReply *survey, unsigned wait_ms)
+{
+	size_t count = survey->n_neighbours < ARP_ASK_MAX ? survey->n_neighbours : ARP_ASK_MAX;
+	struct arp_answer answers[ARP_ASK_MAX];
+	uint32_t ips[ARP_ASK_MAX];
+
+	for (size_t i = 0; i < count; i++)
+		ips[i] = msg_ip4_get(survey->neighbours[i]->ip);
+	int answered = arp_ask(interface, ips, count, wait_ms, answers);
+
+	for (int a = 0; a < answered; a++) {
+		for (size_t i = 0; i < count; i++) {
+			const ProtobufCBinaryData *mac = &survey->neighbours[i]->mac;
+			if (answers[a].ip == ips[i] && mac->len == sizeof answers[a].mac &&
+				memcmp(mac->data, answers[a].mac, mac->len) == 0)
+				return 1;
+		}
+	}
+	return answered < 0 ? answered : 0;
+}
+
+int join_segment_check(const struct ctl *ctl, const char *interface, const Pxe__JoinReply *survey)
+{
+	char ip[TEXT_IP4_BYTES];
+
+	if (survey->n_neighbours == 0)
+		return CTL_OK;
+	int found = find_neighbour(interface, survey, SEGMENT_QUICK_MS);
+
+	if (found == 0)
+		found = find_neighbour(interface, survey, SEGMENT_THOROUGH_MS);
+	if (found < 0) {
+		ctl_note(ctl, "note: cannot check that %s is on the segment of the other nodes: %s",
+			interface, strerror(-found));
+	}
+	if (found != 0)
+		return CTL_OK;
+	return ctl_fail(ctl, CTL_REFUSED,
+		"%s is not on the segment of the serving nodes: %s (%s) does not answer ARP there. "
+		"This machine has not joined, and the token was not used.\n"
+		"  Name the boot interface with --interface, or check its cable and VLAN.\n"
+		"  A witness may be on any segment: pxectl cluster token create --witness\n"
+		"  %s",
+		interface, survey->neighbours[0]->name,
+		text_ip4_format(msg_ip4_get(survey->neighbours[0]->ip), ip),
+		survey->has_service
+			? "Machines could not reach the cluster's service addresses on this node."
+			: "If DHCP relays forward requests to every node, join with --other-segment; "
+			  "the cluster cannot use service addresses then.");
+}

@@ -1,0 +1,35 @@
+/* ctl/cluster/node_setup.h: making this machine a node: what `cluster init` and `cluster join` have in
+ * common. Blocks on disk and system calls.
+ *
+ * Files are written so that node.yaml, which makes the machine a node, comes last: what is broken
+ * off before can simply be run again. */
+#ifndef CTL_CLUSTER_NODE_SETUP_H
+#define CTL_CLUSTER_NODE_SETUP_H
+
+#include "ctl/cli/command.h"
+#include "proto/cred/keyfile.h"
+#include "proto/cred/node_conf.h"
+
+/* What the options say of the node, but for its name, id and cluster: the interface and its address
+ * (--interface, --address; neither: the way towards `towards`, host byte order), paths and ports
+ * (--data, --socket, --http-port, --tftp-port). pxed must be installed, this machine must not be a
+ * node yet, and the data directory must not hold an earlier state. All functions here: CTL_OK, or an exit code after
+ * telling. */
+int node_setup_prepare(const struct ctl *ctl, const struct invocation *in, uint32_t towards,
+	struct node_conf *ret_conf);
+/* Make the directories and read or make the node's key: keys/node.key. */
+int node_setup_key(const struct ctl *ctl, const struct node_conf *conf, struct keyfile *ret_key);
+/* Write the API key, start.yaml and node.yaml; files belong to the daemon's user if there is one.
+ */
+int node_setup_write(const struct ctl *ctl, const struct node_conf *conf, const struct keyfile *api,
+	const struct node_start *start);
+/* Start pxed by systemd where it is installed. *ret_started: false: nothing to start it with; how
+ * to do it by hand was told. */
+int node_setup_start(struct ctl *ctl, const struct invocation *in, bool *ret_started);
+/* Wait until the local daemon says that it votes (or leads), with progress. */
+int node_setup_wait(struct ctl *ctl, const char *name);
+/* The record of this node, without id; its fields borrow from conf, key and the buffers. */
+void node_setup_member(
+	struct node_conf *conf, struct keyfile *key, uint8_t ip[4], Pxe__Member *ret_member);
+
+#endif

@@ -1,0 +1,133 @@
+/* import: another server's configuration as a site file on stdout, judged as `apply` will judge it;
+ * nothing is changed. */
+#include "ctl/cli/cmd.h"
+#include "ctl/import/common/old_load.h"
+#include "ctl/import/compare/import_compare.h"
+#include "ctl/import/import_from.h"
+#include "ctl/site/site.h"
+
+#include "proto/base/text.h"
+
+#include <string.h>
+#include <unistd.h>
+
+/* The value that an error is about: of a key, what stands behind it. */
+static struct yaml_node *value_of(const struct yaml_node *node)
+{
+	struct yaml_node *child = node->parent != NULL ? node->parent->first : NULL;
+
+	while (child != NULL && child != node && child->key != node)
+		child = child->next;
+	return child != NULL ? child : node->parent;
+}
+
+/* What the cluster would refuse gets a remark at its place, with the line that it comes from. */
+static void judge(struct import *im)
+{
+	struct site *site = site_of_tree(import_root(im));
+	const struct yaml_node *node;
+	const char *text;
+	size_t index = 0;
+
+	site_check(site, NULL);
+	while (site_next_error(site, &index, &node, &text)) {
+		const struct import_at at = {
+			node != NULL && node->file != NULL ? node->file : "site",
+			node != NULL ? node->line : 0};
+
+		import_remark(im, IMPORT_TODO, at, node != NULL ? value_of(node) : NULL,
+			"the cluster refuses it: %s", text);
+	}
+	if (site_errors(site) > SITE_ERRORS_MAX)
+		import_remark(im, IMPORT_TODO, (struct import_at){"site", 0}, NULL,
+			"and %zu more that it refuses: pxectl validate -f tells them",
+			site_errors(site) - SITE_ERRORS_MAX);
+	site_close(site);
+}
+
+/* Machines to compare are words that are no paths. */
+static size_t take_machines(const struct invocation *in, struct import_source *sources,
+	size_t *ret_sources, const char **machines)
+{
+	size_t count = 0;
+
+	*ret_sources = 0;
+	for (size_t i = 0; i < in->arg_count; i++) {
+		const char *word = in->args[i];
+
+		if (command_flag(in, "compare") && access(word, F_OK) != 0 &&
+			strchr(word, '/') == NULL)
+			machines[count++] = word;
+		else
+			sources[(*ret_sources)++].path = word;
+	}
+	return count;
+}
+
+static int run_import(struct ctl *ctl, const struct invocation *in,
+	int (*run)(struct import *im, const struct import_source *sources, size_t count))
+{
+	struct import_source sources[COMMAND_ARGS_MAX];
+	const char *machines[COMMAND_ARGS_MAX];
+	size_t source_count, machine_count;
+	struct import *im = import_new();
+	int result = CTL_OK;
+
+	memset(sources, 0, sizeof sources);
+	machine_count = take_machines(in, sources, &source_count, machines);
+	if (source_count == 0) {
+		import_free(im);
+		return ctl_fail(ctl, CTL_USAGE,
+			"there is no file '%s': name the old server's configuration file",
+			machines[0]);
+	}
+	if (command_text(in, "tftp-server") != NULL)
+		old_load_set_server(im, command_text(in, "tftp-server"));
+	if (run(im, sources, source_count) != 0) {
+		import_report(im, ctl->err);
+		import_free(im);
+		return ctl_fail(ctl, CTL_USAGE, "not imported: see above");
+	}
+	if (command_flag(in, "compare")) {
+		size_t lost = import_count(im, IMPORT_LEFT_OUT);
+
+		result = import_compare(ctl, old_of(im), machines, machine_count);
+		if (lost > 0)
+			ctl_note(ctl,
+				"not taken over, and so not compared: %zu %s of the files; the "
+				"import without --compare says which",
+				lost, lost == 1 ? "line" : "lines");
+		import_free(im);
+		return result;
+	}
+	if (old_of(im)->first[OLD_SUBNET] == NULL)
+		import_remark(im, IMPORT_TODO, (struct import_at){sources[0].path, 0}, NULL,
+			"nothing here says which addresses machines get: is that in another file, such "
+			"as one of /etc/dnsmasq.d? Give all of them at once");
+	judge(im);
+	if (import_write(im, in->command->verb, ctl->out) != 0) {
+		result = ctl_fail(ctl, CTL_REFUSED, "cannot write the site file");
+	} else {
+		import_report(im, ctl->err);
+		result = import_count(im, IMPORT_LEFT_OUT) + import_count(im, IMPORT_TODO) > 0
+				 ? CTL_NO
+				 : CTL_OK;
+	}
+	import_free(im);
+	return result;
+}
+
+int cmd_import_dnsmasq(struct ctl *ctl, const struct invocation *in)
+{
+	return run_import(ctl, in, import_dnsmasq);
+}
+
+int cmd_import_dhcpd(struct ctl *ctl, const struct invocation *in)
+{
+	return run_import(ctl, in, import_dhcpd);
+}
+
+int cmd_import_kea(struct ctl *ctl, const struct invocation *in)
+{
+	return run_import(ctl, in, import_kea);
+}

@@ -1,0 +1,461 @@
+#include "ctl/import/common/import.h"
+
+#include "ctl/cli/text_file.h"
+#include "proto/base/text.h"
+
+#include <assert.h>
+#include <ctype.h>
+#include <errno.h>
+#include <limits.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define NAME_BYTES_MAX 63u
+#define REMARK_BYTES   500u /* longer ones are cut */
+
+/* Each is the root of eight others, by three bits of their hashes. */
+struct named {
+	struct named *below[8];
+	uint64_t hash;
+	const char *kind, *name;
+	void *what;
+};
+
+struct ignored {
+	const char *what;
+	size_t count;
+	struct ignored *next;
+};
+
+struct import {
+	struct yaml_tree *tree;
+	struct yaml_node *root;
+	struct named *named;
+	struct import_remark *remarks;
+	size_t remark_count, remark_capacity;
+	struct ignored *ignored;
+	unsigned files;
+	bool no_files;
+};
+
+struct import *import_new(void)
+{
+	static const char *const lists[] = {"subnets", "groups", "hosts"};
+	struct import *im = calloc(1, sizeof *im);
+
+	assert(im != NULL);
+	im->tree = yaml_tree_new();
+	im->root = yaml_tree_add(im->tree, NULL, YAML_MAP);
+	yaml_set_plain(im->tree, im->root, "version", "1");
+	yaml_map(im->tree, im->root, "cluster");
+	for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++)
+		yaml_list(im->tree, im->root, lists[i]);
+	return im;
+}
+
+void import_free(struct import *im)
+{
+	if (im == NULL)
+		return;
+	yaml_tree_free(im->tree);
+	free(im->remarks);
+	free(im);
+}
+
+struct yaml_tree *import_tree(const struct import *im)
+{
+	return im->tree;
+}
+
+struct yaml_node *import_root(struct import *im)
+{
+	return im->root;
+}
+
+struct yaml_node *import_cluster(struct import *im)
+{
+	return yaml_map(im->tree, im->root, "cluster");
+}
+
+void *import_alloc(struct import *im, size_t bytes)
+{
+	return yaml_tree_alloc(im->tree, bytes);
+}
+
+char *import_copy(struct import *im, const char *text, size_t bytes)
+{
+	return yaml_tree_copy(im->tree, text, bytes);
+}
+
+char *import_text(struct import *im, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	char *text = yaml_vformat(im->tree, format, args);
+	va_end(args);
+	return text;
+}
+
+void *import_grow(struct import *im, void *items, size_t count, size_t item_bytes, size_t *capacity)
+{
+	if (count < *capacity)
+		return items;
+	*capacity = *capacity == 0 ? 256 : 2 * *capacity;
+	void *more = import_alloc(im, *capacity * item_bytes);
+	if (count > 0)
+		memcpy(more, items, count * item_bytes);
+	return more;
+}
+
+void import_no_files(struct import *im)
+{
+	im->no_files = true;
+}
+
+/* Below a directory where servers have their configurations? */
+static bool is_of_this_machine(const char *path)
+{
+	static const char *const places[] = {"/etc/", "/usr/", "/var/", "/opt/"};
+	char *whole = realpath(path, NULL);
+	bool found = false;
+
+	for (size_t i = 0; whole != NULL && i < sizeof places / sizeof places[0]; i++)
+		found |= strncmp(whole, places[i], strlen(places[i])) == 0;
+	free(whole);
+	return found;
+}
+
+/* NULL: it is not there. */
+static const char *path_beside(struct import *im, const char *path, const char *file)
+{
+	const char *slash = strrchr(file, '/');
+	int length = slash == NULL ? 0 : (int)(slash + 1 - file);
+
+	for (path += strspn(path, "/"); *path != '\0'; path += strspn(path, "/")) {
+		const char *beside = import_text(im, "%.*s%s", length, file, path);
+
+		if (access(beside, F_OK) == 0)
+			return beside;
+		path += strcspn(path, "/");
+	}
+	return NULL;
+}
+
+static bool is_same_file(const char *one, const char *other)
+{
+	struct stat first, second;
+
+	return stat(one, &first) == 0 && stat(other, &second) == 0 &&
+	       first.st_dev == second.st_dev && first.st_ino == second.st_ino;
+}
+
+const char *import_path(struct import *im, const char *path, struct import_at at)
+{
+	if (im->no_files || at.file == NULL || strlen(path) >= PATH_MAX)
+		return path;
+	bool is_here = access(path, F_OK) == 0;
+	if (is_here && is_of_this_machine(at.file))
+		return path;
+	const char *beside = path_beside(im, path, at.file);
+	if (is_here && beside == NULL && path[0] == '/')
+		import_remark(im, IMPORT_TODO, at, NULL,
+			"%s of this machine is read: if it is not the old server's, copy that one beside "
+			"this file and import again",
+			path);
+	else if (is_here && beside != NULL && !is_same_file(beside, path))
+		import_remark(im, IMPORT_NOTE, at, NULL, "%s is read, not %s of this machine",
+			beside, path);
+	return beside != NULL ? beside : path;
+}
+
+char *import_open(struct import *im, const char *path, struct import_at at, size_t *ret_bytes)
+{
+	const struct import_at whole = {import_text(im, "%s", path), 0};
+	char why[200] = "no files are read here", *read, *text = NULL;
+
+	if (!im->no_files && ++im->files > IMPORT_FILES_MAX) {
+		snprintf(why, sizeof why, "more than %u files", IMPORT_FILES_MAX);
+	} else if (!im->no_files && text_file_read(path, IMPORT_FILE_BYTES_MAX, &read, ret_bytes,
+					    why, sizeof why) == 0) {
+		text = import_copy(im, read, *ret_bytes);
+		free(read);
+	}
+	if (text == NULL) {
+		import_remark(im, IMPORT_LEFT_OUT, at.file != NULL ? at : whole, NULL,
+			"%s cannot be read: %s", path, why);
+	}
+	return text;
+}
+
+/* --- named objects --- */
+
+static uint64_t hash_text(uint64_t hash, const char *text)
+{
+	for (; *text != '\0'; text++)
+		hash = (hash ^ (uint8_t)*text) * UINT64_C(1099511628211);
+	return hash;
+}
+
+static uint64_t hash_of(const char *kind, const char *name)
+{
+	uint64_t hash = hash_text(hash_text(UINT64_C(14695981039346656037), kind), name);
+
+	return hash ^ hash >> 32;
+}
+
+/* Where it is, or is to be. */
+static struct named **find_named(struct import *im, const char *kind, const char *name)
+{
+	const uint64_t whole = hash_of(kind, name);
+	struct named **at = &im->named;
+
+	for (uint64_t hash = whole;
+		*at != NULL && ((*at)->hash != whole || strcmp((*at)->name, name) != 0 ||
+				       strcmp((*at)->kind, kind) != 0);
+		hash >>= 3)
+		at = &(*at)->below[hash & 7];
+	return at;
+}
+
+const char *import_clean_name(struct import *im, const char *name)
+{
+	size_t length = strlen(name);
+	char *clean = import_copy(im, name, length > NAME_BYTES_MAX ? NAME_BYTES_MAX : length);
+
+	for (char *at = clean; *at != '\0'; at++)
+		if (!isalnum((unsigned char)*at) && strchr("-_.", *at) == NULL)
+			*at = '-';
+	return clean[0] == '\0' ? "unnamed" : clean;
+}
+
+void *import_recall(const struct import *im, const char *kind, const char *name)
+{
+	struct named *const *found = find_named((struct import *)(uintptr_t)im, kind, name);
+
+	return *found == NULL ? NULL : (*found)->what;
+}
+
+void import_remember(struct import *im, const char *kind, const char *name, void *what)
+{
+	struct named **at = find_named(im, kind, name);
+
+	if (*at == NULL) {
+		*at = import_alloc(im, sizeof **at);
+		(*at)->hash = hash_of(kind, name);
+		(*at)->kind = import_text(im, "%s", kind);
+		(*at)->name = import_text(im, "%s", name);
+	}
+	(*at)->what = what;
+}
+
+void *import_get(struct import *im, const char *kind, const char *name, size_t bytes)
+{
+	void *what = import_recall(im, kind, name);
+
+	if (what == NULL) {
+		what = import_alloc(im, bytes);
+		import_remember(im, kind, name, what);
+	}
+	return what;
+}
+
+struct yaml_node *import_named(struct import *im, const char *kind, const char *name)
+{
+	const char *clean = import_clean_name(im, name);
+	struct yaml_node *node = import_recall(im, kind, clean);
+
+	if (node == NULL) {
+		node = yaml_tree_add(im->tree, yaml_list(im->tree, im->root, kind), YAML_MAP);
+		yaml_set(im->tree, node, "name", clean);
+		import_remember(im, kind, clean, node);
+	}
+	return node;
+}
+
+bool import_is_in(const struct yaml_node *object, const char *kind)
+{
+	return object->parent != NULL && object->parent->key != NULL &&
+	       strcmp(object->parent->key->text, kind) == 0;
+}
+
+const char *import_free_name(struct import *im, const char *kind, const char *name)
+{
+	const char *clean = import_clean_name(im, name);
+	const char *made, *numbers = import_text(im, "%s numbered", kind);
+	unsigned *used;
+
+	if (import_recall(im, kind, clean) == NULL)
+		return clean;
+	used = import_get(im, numbers, clean, sizeof *used);
+	do
+		made = import_text(im, "%.52s-%u", clean, ++*used + 1);
+	while (import_recall(im, kind, made) != NULL);
+	return made;
+}
+
+/* --- remarks --- */
+
+void import_remark(struct import *im, enum import_remark_kind kind, struct import_at at,
+	struct yaml_node *node, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	char *text = yaml_vformat(im->tree, format, args);
+	va_end(args);
+	/* What was read goes to terminals and into comments: one line, nothing that acts. */
+	for (size_t bytes, i = 0, size = strlen(text); i < size; i += bytes) {
+		bytes = text_utf8_bytes(text + i);
+		if (bytes == 0 || text_is_control(text + i)) {
+			bytes = bytes == 0 ? 1 : bytes;
+			memset(text + i, '?', bytes);
+		}
+		if (i >= REMARK_BYTES && i + 3 < size) {
+			strcpy(text + i, "...");
+			break;
+		}
+	}
+	if (im->remark_count == im->remark_capacity) {
+		im->remark_capacity = im->remark_capacity == 0 ? 64 : im->remark_capacity * 2;
+		im->remarks = realloc(im->remarks, im->remark_capacity * sizeof *im->remarks);
+		assert(im->remarks != NULL);
+	}
+	im->remarks[im->remark_count++] = (struct import_remark){kind, at, text};
+	if (kind == IMPORT_TODO && node != NULL) {
+		node->todo = node->todo == NULL
+				     ? import_text(im, "%s:%u: %s", at.file, at.line, text)
+				     : import_text(im, "%s\n%s:%u: %s", node->todo, at.file,
+					       at.line, text);
+	}
+}
+
+bool import_is_first(struct import *im, struct import_at at, const char *what)
+{
+	char key[2 * REMARK_BYTES];
+
+	snprintf(key, sizeof key, "%u %.*s %s", at.line, (int)REMARK_BYTES, what,
+		at.file != NULL ? at.file : "");
+	if (import_recall(im, "remarked", key) != NULL)
+		return false;
+	import_remember(im, "remarked", key, im);
+	return true;
+}
+
+void import_ignore(struct import *im, const char *what)
+{
+	struct ignored **at = &im->ignored;
+
+	while (*at != NULL && strcmp((*at)->what, what) != 0)
+		at = &(*at)->next;
+	if (*at == NULL) {
+		*at = import_alloc(im, sizeof **at);
+		(*at)->what = import_text(im, "%s", what);
+	}
+	(*at)->count++;
+}
+
+size_t import_remark_count(const struct import *im)
+{
+	return im->remark_count;
+}
+
+const struct import_remark *import_remark_at(const struct import *im, size_t index)
+{
+	assert(index < im->remark_count);
+	return &im->remarks[index];
+}
+
+size_t import_count(const struct import *im, enum import_remark_kind kind)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < im->remark_count; i++)
+		count += im->remarks[i].kind == kind ? 1 : 0;
+	return count;
+}
+
+static size_t list_size(const struct import *im, const char *kind)
+{
+	const struct yaml_node *list = yaml_child(im->root, kind);
+	size_t count = 0;
+
+	for (const struct yaml_node *node = list == NULL ? NULL : list->first; node != NULL;
+		node = node->next)
+		count++;
+	return count;
+}
+
+static int by_place(const void *a, const void *b)
+{
+	const struct import_remark *one = a, *other = b;
+	int order = strcmp(one->at.file, other->at.file);
+
+	if (order == 0)
+		order = (one->at.line > other->at.line) - (one->at.line < other->at.line);
+	return order != 0 ? order : strcmp(one->text, other->text);
+}
+
+static void report_size(const struct import *im, const char *kind, FILE *err)
+{
+	size_t size = list_size(im, kind);
+
+	/* Without the last letter when there is one. */
+	fprintf(err, "%zu %.*s, ", size, (int)strlen(kind) - (size == 1 ? 1 : 0), kind);
+}
+
+void import_report(struct import *im, FILE *err)
+{
+	static const char *const words[] = {
+		[IMPORT_NOTE] = "note", [IMPORT_TODO] = "TODO", [IMPORT_LEFT_OUT] = "left out"};
+
+	if (im->remark_count > 0)
+		qsort(im->remarks, im->remark_count, sizeof *im->remarks, by_place);
+	for (size_t i = 0; i < im->remark_count; i++) {
+		const struct import_remark *remark = &im->remarks[i];
+
+		fprintf(err, "%s:", remark->at.file);
+		if (remark->at.line > 0)
+			fprintf(err, "%u:", remark->at.line);
+		fprintf(err, " %s (%s)\n", remark->text, words[remark->kind]);
+	}
+	for (const struct ignored *at = im->ignored; at != NULL; at = at->next)
+		fprintf(err, "%s: %zu\n", at->what, at->count);
+	report_size(im, "subnets", err);
+	report_size(im, "groups", err);
+	report_size(im, "hosts", err);
+	report_size(im, "profiles", err);
+	fprintf(err, "%zu left out, %zu to look at (marked # TODO)\n",
+		import_count(im, IMPORT_LEFT_OUT), import_count(im, IMPORT_TODO));
+}
+
+bool import_netmask(uint32_t mask, unsigned *ret_prefix)
+{
+	unsigned prefix = 0;
+
+	while (prefix < 32 && text_ip4_mask(prefix) != mask)
+		prefix++;
+	*ret_prefix = prefix;
+	return text_ip4_mask(prefix) == mask;
+}
+
+void import_set_lease(struct import *im, struct yaml_node *map, const char *key, uint64_t seconds)
+{
+	char text[TEXT_DURATION_BYTES];
+	bool endless = seconds >= UINT32_MAX;
+
+	/* The longest that text and protocol both know; a machine asks again after half of it. */
+	yaml_set(im->tree, map, key,
+		text_duration_format((endless ? UINT64_C(365) * 86400 : seconds) * 1000, text));
+	if (endless)
+		import_ignore(im, "lease times without end became a year, which machines renew");
+}
+
+int import_write(const struct import *im, const char *from, FILE *out)
+{
+	fprintf(out, "# site.yaml, imported from %s. Lines marked TODO need a look.\n", from);
+	return yaml_write(im->root, out);
+}

@@ -1,0 +1,64 @@
+#include "ctl/import/common/import_boot.h"
+
+#include "proto/wire/dhcp4_names.h"
+
+#include <string.h>
+
+bool import_boot_is_ipxe(const char *path)
+{
+	static const char *const words[] = {"ipxe", "undionly", "snponly"};
+	const char *slash = strrchr(path, '/');
+	const char *name = slash != NULL ? slash + 1 : path, *dot = strrchr(name, '.');
+
+	if (dot != NULL && strcasecmp(dot, ".ipxe") == 0)
+		return false; /* a script */
+	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
+		if (strcasestr(name, words[i]) != NULL)
+			return true;
+	return strcasecmp(name, "snp.efi") == 0;
+}
+
+bool import_boot_is_url(const char *path)
+{
+	return strstr(path, "://") != NULL;
+}
+
+const char *import_boot_arch(struct import *im, unsigned number)
+{
+	const char *name = dhcp4_arch_name((uint16_t)number);
+
+	return name != NULL ? name : import_text(im, "%u", number);
+}
+
+const char *import_boot_path(const char *root, const char *path)
+{
+	size_t length = root == NULL ? 0 : strlen(root);
+
+	if (length > 0 && strncmp(path, root, length) == 0)
+		path += length;
+	return path + strspn(path, "/");
+}
+
+void import_boot_need_image(struct import *im, struct import_at at, const char *root)
+{
+	if (import_recall(im, "images", IMPORT_BOOT_IMAGE) != NULL)
+		return;
+	struct yaml_node *image = import_named(im, "images", IMPORT_BOOT_IMAGE);
+
+	yaml_set(import_tree(im), image, "from", root != NULL ? root : "/srv/tftp");
+	if (root == NULL) {
+		import_remark(im, IMPORT_TODO, at, image,
+			"copy the files of the old TFTP server to this machine and write their "
+			"directory at from: they become the image '%s'",
+			IMPORT_BOOT_IMAGE);
+	}
+}
+
+const char *import_boot_name(struct import *im, const char *path)
+{
+	const char *slash = strrchr(path, '/');
+	const char *name = slash != NULL && slash[1] != '\0' ? slash + 1 : path;
+	size_t length = strcspn(name, "?#");
+
+	return import_clean_name(im, import_text(im, "boot-%.*s", (int)length, name));
+}

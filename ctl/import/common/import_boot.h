@@ -1,0 +1,24 @@
+/* ctl/import/common/import_boot.h: boot programs of other servers' configurations as profiles. Pure.
+ *
+ * The files of their TFTP servers become one image, "tftp", which a person pushes. iPXE itself is
+ * not taken over: machines get that of this project without being told.
+ */
+#ifndef CTL_IMPORT_COMMON_IMPORT_BOOT_H
+#define CTL_IMPORT_COMMON_IMPORT_BOOT_H
+
+#include "ctl/import/common/import.h"
+
+#define IMPORT_BOOT_IMAGE "tftp" /* the files of the old TFTP server */
+
+bool import_boot_is_ipxe(const char *path);
+bool import_boot_is_url(const char *path);
+/* "bios" or the usual name of one of IANA's numbers; the number itself if it has none. */
+const char *import_boot_arch(struct import *im, unsigned number);
+/* The image of the TFTP server's files; root NULL: nobody knows where they are, which is a remark.
+ */
+void import_boot_need_image(struct import *im, struct import_at at, const char *root);
+/* Path in the image. */
+const char *import_boot_path(const char *root, const char *path);
+const char *import_boot_name(struct import *im, const char *path);
+
+#endif

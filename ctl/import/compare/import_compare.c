@@ -1,0 +1,272 @@
+#include "ctl/import/compare/import_compare.h"
+
+#include "ctl/cli/progress.h"
+#include "ctl/cli/show.h"
+#include "ctl/cli/table.h"
+#include "ctl/client/client.h"
+#include "ctl/import/compare/import_offer.h"
+#include "proto/base/text.h"
+#include "proto/msg/msg_ip4.h"
+#include "proto/value/identity.h"
+
+#include <string.h>
+
+#define PROGRESS_LEAST 1000 /* hosts; fewer take a few seconds */
+#define KINDS_MAX      (2 * OLD_ARCHS_MAX)
+
+struct compare {
+	struct ctl *ctl;
+	struct old *old;
+	struct import_rows rows;
+	const char *name; /* of the client; NULL: as the files call it */
+	size_t differing;
+	int result;
+	struct progress progress; /* total 0: it is not worth while */
+	/* The kinds of one client. */
+	struct import_question question[KINDS_MAX];
+	ProtobufCBinaryData discover[KINDS_MAX];
+};
+
+/* ---- one client */
+
+static size_t make_questions(struct compare *compare, const struct old_client *client)
+{
+	const struct old *old = compare->old;
+	size_t count = 0;
+
+	for (size_t i = 0; i < 2 * old->arch_count; i++) {
+		struct import_question *question = &compare->question[count];
+
+		if (!import_offer_question(old, client, old->arch[i / 2], i % 2 != 0, question))
+			continue;
+		compare->discover[count++] =
+			(ProtobufCBinaryData){question->size, question->packet};
+	}
+	return count;
+}
+
+static int ask_cluster(struct compare *compare, const struct old_client *client, size_t count,
+	Pxe__AdminReply **ret_reply)
+{
+	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
+	Pxe__BootExplainQuery query = PXE__BOOT_EXPLAIN_QUERY__INIT;
+	struct old_asker *asker = &compare->question[0].asker;
+	uint8_t ip[4];
+
+	msg_ip4_put(client->subnet->network + 1, ip);
+	query.ip = (ProtobufCBinaryData){sizeof ip, ip};
+	query.mac = (ProtobufCBinaryData){asker->mac_bytes, asker->mac};
+	query.discovers = compare->discover;
+	query.n_discovers = count;
+	request.body_case = PXE__ADMIN_REQUEST__BODY_BOOT_EXPLAIN;
+	request.boot_explain = &query;
+	int result = client_get(compare->ctl, &request, ret_reply);
+	if (result != CTL_OK || ((*ret_reply)->body_case == PXE__ADMIN_REPLY__BODY_EXPLANATION &&
+					(*ret_reply)->explanation->n_previews == count))
+		return result;
+	pxe__admin_reply__free_unpacked(*ret_reply, NULL);
+	return ctl_fail(compare->ctl, CTL_REFUSED,
+		"the node is too old to show its DHCP replies. Upgrade it, or choose an upgraded "
+		"one with --node");
+}
+
+static bool compare_client(void *ctx, const struct old_client *client)
+{
+	struct compare *compare = ctx;
+	struct import_rows *rows = &compare->rows;
+	size_t count = client->subnet != NULL ? make_questions(compare, client) : 0;
+	Pxe__AdminReply *reply;
+	struct old_loads loads;
+	bool differs = false;
+
+	if (compare->progress.total > 0 && client->host != NULL && client->trait == NULL &&
+		(client->host->range == NULL
+				? client->subnet == compare->old->first[OLD_SUBNET]
+				: old_client_address(client) == client->host->range->first))
+		progress_add(&compare->progress, 1);
+	if (count == 0 || (compare->result = ask_cluster(compare, client, count, &reply)) != CTL_OK)
+		return compare->result == CTL_OK;
+	rows->of = compare->name != NULL ? compare->name : old_client_name(compare->old, client);
+	rows->first = rows->count;
+	rows->kinds = 0;
+	old_loads_of(compare->old, client, &loads);
+	for (size_t i = 0; i < count; i++)
+		import_offer_compare(
+			rows, &compare->question[i], &loads, reply->explanation->previews[i]);
+	pxe__admin_reply__free_unpacked(reply, NULL);
+	for (size_t i = rows->first; i < rows->count; i++)
+		differs = differs || import_told_differs(&rows->told[i]);
+	rows->machines++;
+	compare->differing += differs;
+	return true;
+}
+
+/* ---- which clients */
+
+static void compare_all(struct compare *compare)
+{
+	struct old *old = compare->old;
+	const struct old_traits traits = old_traits_of_all(old);
+
+	if (old->last[OLD_HOST] != NULL && old->last[OLD_HOST]->order >= PROGRESS_LEAST)
+		progress_start(&compare->progress, compare->ctl, "machines",
+			old->last[OLD_HOST]->order + 1);
+	compare->progress.is_count = true;
+	if (old_client_each(old, &traits, compare_client, compare) && compare->progress.total > 0)
+		progress_end(&compare->progress);
+}
+
+const struct old_scope *import_compare_host(const struct old *old, const char *text)
+{
+	const struct old_scope *host = NULL;
+	uint8_t data[255];
+	size_t size;
+
+	if (text_hwaddr_parse(text, data, &size) == 0)
+		host = old_host_of(old, (struct old_field){0, 0}, data, size);
+	if (host == NULL && identity_parse(text + (strncmp(text, "id:", 3) == 0 ? 3 : 0), data,
+				    sizeof data, &size) == 0)
+		host = old_host_of(old, (struct old_field){61, 0}, data, size);
+	for (const struct old_scope *at = old->first[OLD_HOST]; at != NULL && host == NULL;
+		at = at->next)
+		host = at->when != NULL && strcmp(at->name, text) == 0 ? at : NULL;
+	return host;
+}
+
+static void compare_one(struct compare *compare, const char *text)
+{
+	const struct old_scope *host = import_compare_host(compare->old, text);
+	uint8_t mac[16];
+	size_t size;
+
+	compare->name = text;
+	if (host != NULL) {
+		old_client_each_of_host(compare->old, host, compare_client, compare);
+	} else if (text_hwaddr_parse(text, mac, &size) != 0 || size != 6) {
+		compare->result = ctl_fail(compare->ctl, CTL_USAGE,
+			"'%s' is no file, and no host of the files has it as its hardware address, "
+			"client identifier or name",
+			text);
+	} else {
+		ctl_note(compare->ctl,
+			"%s is no host of the files: as any machine of the first subnet", text);
+		compare_client(
+			compare, &(struct old_client){
+					 .subnet = compare->old->first[OLD_SUBNET], .mac = mac});
+	}
+}
+
+/* ---- what is told */
+
+static const struct table_column columns[] = {{"MACHINE", false, false}, {"VALUE", false, false},
+	{"OLD SERVER", false, false}, {"CLUSTER", false, false}, {"", false, false}};
+
+/* A row for each machine and value, for those who search and sort. */
+static void show_rows(const struct compare *compare, bool shows_all)
+{
+	struct table *table = table_new(columns, sizeof columns / sizeof columns[0]);
+
+	for (size_t i = 0; i < compare->rows.count; i++) {
+		const struct import_told *told = &compare->rows.told[i];
+		bool differs = import_told_differs(told);
+
+		if (!differs && !shows_all)
+			continue;
+		table_cell(table, told->of);
+		table_cell(table, told->value);
+		table_cell(table, told->old != NULL ? told->old : "-");
+		table_cell(table, told->new != NULL ? told->new : "-");
+		table_cell(table, differs ? "differs" : "");
+	}
+	show_table(compare->ctl, table);
+}
+
+static void show(const struct compare *compare, bool shows_all)
+{
+	const struct ctl *ctl = compare->ctl;
+	size_t unnamed = 0;
+
+	if (ctl->format == CTL_WIDE || ctl->format == CTL_JSON)
+		show_rows(compare, shows_all);
+	else if (shows_all)
+		import_show_each(
+			compare->rows.told, compare->rows.count, ctl->out, show_width(ctl));
+	else
+		unnamed = import_show_equal(compare->old->im, compare->rows.told,
+			compare->rows.count, ctl->out, show_width(ctl));
+	fflush(ctl->out); /* before what is told of it */
+	if (unnamed > 0)
+		ctl_note(ctl, "with -o wide, every machine has its own rows");
+}
+
+static bool has_subnet(const Pxe__ObjectList *cluster, const struct old_scope *subnet)
+{
+	for (size_t i = 0; i < cluster->n_subnets; i++)
+		if (cluster->subnets[i]->network_ip.len == 4 &&
+			msg_ip4_get(cluster->subnets[i]->network_ip) == subnet->network &&
+			cluster->subnets[i]->prefix_len == subnet->prefix)
+			return true;
+	return false;
+}
+
+/* What to do first, if the cluster is not told yet what the files say. */
+static void advise(const struct compare *compare, const Pxe__ObjectList *cluster)
+{
+	const char *first = NULL;
+	char cidr[TEXT_CIDR4_BYTES];
+	size_t missing = 0;
+
+	for (const struct old_scope *at = compare->old->first[OLD_SUBNET]; at != NULL;
+		at = at->next)
+		if (!has_subnet(cluster, at) && missing++ == 0)
+			first = text_cidr4_format(at->network, at->prefix, cidr);
+	if (missing > 0)
+		ctl_note(compare->ctl,
+			"the cluster lacks %zu %s of the files: %s%s. First do this:\n"
+			"  pxectl import %s FILE ... > site.yaml    # then look at its TODOs\n"
+			"  pxectl apply -f site.yaml",
+			missing, missing == 1 ? "subnet" : "subnets", first,
+			missing == 1 ? "" : " ...", compare->old->server);
+}
+
+static void conclude(const struct compare *compare)
+{
+	const struct old *old = compare->old;
+	size_t machines = compare->rows.machines;
+
+	if (!old->is_server_known && old->replaced != NULL)
+		ctl_note(compare->ctl,
+			"assumed that the cluster replaces the TFTP server %s; if not, add "
+			"--tftp-server none",
+			old->replaced->name);
+	ctl_note(compare->ctl, "%zu %s compared, %zu would be told something else", machines,
+		machines == 1 ? "machine" : "machines", compare->differing);
+}
+
+int import_compare(struct ctl *ctl, struct old *old, const char *const *machines, size_t count)
+{
+	struct compare *compare = import_alloc(old->im, sizeof *compare);
+	Pxe__ObjectList *cluster;
+
+	compare->ctl = ctl;
+	compare->old = compare->rows.old = old;
+	compare->rows.keeps_all = count > 0;
+	if (old->first[OLD_SUBNET] == NULL)
+		return ctl_fail(ctl, CTL_USAGE, "the files name no subnet: nothing to compare");
+	compare->result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_SUBNET, NULL, &cluster);
+	if (compare->result != CTL_OK)
+		return compare->result;
+	if (count == 0)
+		compare_all(compare);
+	for (size_t i = 0; i < count && compare->result == CTL_OK; i++)
+		compare_one(compare, machines[i]);
+	if (compare->result == CTL_OK) {
+		show(compare, count > 0);
+		conclude(compare);
+		advise(compare, cluster);
+	}
+	pxe__object_list__free_unpacked(cluster, NULL);
+	return compare->result != CTL_OK ? compare->result
+	       : compare->differing > 0  ? CTL_NO
+					 : CTL_OK;
+}

@@ -1,0 +1,448 @@
+/* ISC dhcpd's configuration: blocks are scopes; an `if` is a condition for what stands in it. */
+#include "ctl/import/dhcpd/import_dhcpd.h"
+
+#include "ctl/import/common/old_site.h"
+#include "ctl/import/dhcpd/import_dhcpd_lease.h"
+#include "proto/base/text.h"
+
+#include <errno.h>
+#include <string.h>
+
+/* dhcpd runs what stands around an address first, then the classes, the last one first, then the
+ * host with the groups around it; what runs later overrides. */
+static const struct old_rules rules = {
+	.of_options = {0, 1, 2, 3, 4, 5, 6},
+	.of_boot = {0, 1, 2, 3, 4, 5, 6},
+	.first_class_wins = true,
+	.caps_lease = true,
+	.client_id_wins = true,
+};
+
+/* ---- blocks */
+
+/* The scope of the block around, of one of the kinds up to `kind`; NULL: the global one. */
+static struct old_scope *scope_around(const struct dhcpd *dd, enum dhcpd_kind kind)
+{
+	for (const struct dhcpd_block *at = dd->block; at->kind != DHCPD_ROOT; at = at->outer)
+		if (at->kind == kind || at->kind == DHCPD_GROUP)
+			return at->scope;
+	return NULL;
+}
+
+static struct dhcpd_block *open_block(
+	struct dhcpd *dd, enum dhcpd_kind kind, struct old_scope *scope)
+{
+	struct dhcpd_block *block = import_alloc(dd->im, sizeof *block);
+
+	*block = (struct dhcpd_block){.kind = kind,
+		.at = dd->statement.at,
+		.scope = scope,
+		.outer = dd->block,
+		.tells_names = -1};
+	dd->block = block;
+	dd->depth++;
+	return block;
+}
+
+static void skip_block(struct dhcpd *dd, const char *why)
+{
+	dhcpd_left_out(dd, "%s: %s", dhcpd_word(dd, 0), why);
+	open_block(dd, DHCPD_SKIP, NULL);
+}
+
+static struct old_scope *new_scope(struct dhcpd *dd, enum old_level level, enum dhcpd_kind around)
+{
+	return old_scope(dd->old, level, level == OLD_SUBNET ? "" : dhcpd_word(dd, 1),
+		dd->statement.at, scope_around(dd, around));
+}
+
+/* subnet NETWORK netmask MASK */
+static void open_subnet(struct dhcpd *dd)
+{
+	uint32_t network, mask;
+	unsigned prefix;
+
+	if (!dhcpd_is(dd, 2, "netmask") || text_ip4_parse(dhcpd_word(dd, 1), &network) != 0 ||
+		text_ip4_parse(dhcpd_word(dd, 3), &mask) != 0 || !import_netmask(mask, &prefix)) {
+		skip_block(
+			dd, "write NETWORK netmask MASK, such as 10.0.0.0 netmask 255.255.255.0");
+		return;
+	}
+	struct old_scope *subnet = new_scope(dd, OLD_SUBNET, DHCPD_NETWORK);
+	subnet->prefix = prefix;
+	subnet->network = network & mask;
+	open_block(dd, DHCPD_SUBNET, subnet);
+}
+
+static void open_network(struct dhcpd *dd)
+{
+	open_block(dd, DHCPD_NETWORK, new_scope(dd, OLD_NETWORK, DHCPD_GROUP));
+}
+
+static void open_pool(struct dhcpd *dd)
+{
+	open_block(dd, DHCPD_POOL,
+		old_scope(dd->old, OLD_POOL, "", dd->statement.at, dd->block->scope));
+}
+
+static void open_group(struct dhcpd *dd)
+{
+	struct old_scope *group = new_scope(dd, OLD_GROUP, DHCPD_GROUP);
+
+	if (group->name[0] != '\0')
+		import_remember(dd->im, "dhcpd group", group->name, group);
+	open_block(dd, DHCPD_GROUP, group);
+}
+
+static void open_host(struct dhcpd *dd)
+{
+	open_block(dd, DHCPD_HOST, new_scope(dd, OLD_HOST, DHCPD_GROUP));
+}
+
+/* ---- classes */
+
+static struct dhcpd_class *class_of(struct dhcpd *dd, const char *name)
+{
+	struct dhcpd_class *class = import_recall(dd->im, "dhcpd class", name);
+
+	if (class != NULL)
+		return class;
+	class = import_alloc(dd->im, sizeof *class);
+	class->scope = old_scope(dd->old, OLD_CLASS, name, dd->statement.at, NULL);
+	/* Subclasses get the even numbers, since they override their class. */
+	class->scope->order = dd->classes == NULL ? 1 : dd->classes->scope->order + 2;
+	class->next = dd->classes;
+	dd->classes = class;
+	import_remember(dd->im, "dhcpd class", name, class);
+	return class;
+}
+
+static void open_class(struct dhcpd *dd)
+{
+	open_block(dd, DHCPD_CLASS, class_of(dd, dhcpd_word(dd, 1))->scope);
+}
+
+/* Those members alone of whom `what` says the value of the words from `from` on. */
+static struct old_cond *members(struct dhcpd *dd, const char *what, size_t from)
+{
+	return import_expression(
+		&dd->language, import_text(dd->im, "%s = %s", what, dhcpd_text(dd, from)));
+}
+
+/* subclass "NAME" VALUE, alone or with a block of its own. */
+static void on_subclass(struct dhcpd *dd)
+{
+	struct dhcpd_class *class = import_recall(dd->im, "dhcpd class", dhcpd_word(dd, 1));
+	bool has_block = dd->statement.end == '{';
+
+	if (class == NULL || class->match == NULL || dd->statement.count < 3) {
+		dhcpd_left_out(
+			dd, "subclass: no class '%s' says what it is known by", dhcpd_word(dd, 1));
+		if (has_block)
+			open_block(dd, DHCPD_SKIP, NULL);
+		return;
+	}
+	old_also(dd->old, &class->members, members(dd, class->match, 2));
+	if (has_block) {
+		struct old_scope *own = old_scope(dd->old, OLD_CLASS,
+			import_text(dd->im, "%s-%s", class->scope->name, dhcpd_word(dd, 2)),
+			dd->statement.at, NULL);
+
+		own->when = old_all(dd->old, class->when, members(dd, class->match, 2));
+		own->order = class->scope->order - 1;
+		class->is_used = true;
+		open_block(dd, DHCPD_CLASS, own);
+	}
+}
+
+static void match_by(struct dhcpd *dd, struct dhcpd_class *class, const char *what)
+{
+	class->match = what;
+	if (strcasestr(what, "pick-first-value") != NULL && strcasestr(what, "hardware") != NULL)
+		dhcpd_note(dd, "machines are known by their hardware address here whatever client "
+			       "identifier they send");
+}
+
+void dhcpd_on_match(struct dhcpd *dd)
+{
+	struct dhcpd_class *class =
+		dd->block->kind != DHCPD_CLASS
+			? NULL
+			: import_recall(dd->im, "dhcpd class", dd->block->scope->name);
+
+	if (class == NULL)
+		dhcpd_left_out(dd, "%s outside of a class", dhcpd_word(dd, 0));
+	else if (dhcpd_is(dd, 0, "match") && dhcpd_is(dd, 1, "if"))
+		class->when = import_expression(&dd->language, dhcpd_text(dd, 2));
+	else if (dhcpd_is(dd, 0, "match"))
+		match_by(dd, class, dhcpd_text(dd, 1));
+	else /* spawn with: a class for each value, for all that have one */
+		class->members = import_expression(
+			&dd->language, import_text(dd->im, "exists %s",
+					       dhcpd_text(dd, dhcpd_is(dd, 2, "option") ? 3 : 2)));
+}
+
+static void close_classes(struct dhcpd *dd)
+{
+	for (struct dhcpd_class *at = dd->classes; at != NULL; at = at->next) {
+		if (at->members != NULL || at->match == NULL)
+			at->scope->when = old_all(dd->old, at->when, at->members);
+		if (at->scope->first == NULL && !at->is_used)
+			import_remark(dd->im, IMPORT_NOTE, at->scope->at, NULL,
+				"class %s: its machines are told nothing of their own",
+				at->scope->name);
+	}
+}
+
+/* ---- conditions */
+
+static void open_if(struct dhcpd *dd, struct old_cond *rest, const char *text)
+{
+	struct dhcpd_block *outer = dd->block;
+	struct old_cond *cond = text == NULL ? NULL : import_expression(&dd->language, text);
+	struct dhcpd_block *block = open_block(dd, outer->kind, outer->scope);
+
+	block->is_if = true;
+	block->pool = outer->pool;
+	block->when = old_all(dd->old, outer->when, old_all(dd->old, rest, cond));
+	if (text != NULL)
+		block->rest = old_all(dd->old, rest, old_not(dd->old, cond));
+}
+
+/* Is it a part of an `if`? `rest`: whom the parts before do not mean; NULL: there are none. */
+static bool on_if(struct dhcpd *dd, struct old_cond *rest)
+{
+	bool is_else = dhcpd_is(dd, 0, "else") || dhcpd_is(dd, 0, "elsif");
+	size_t from = dhcpd_is(dd, 0, "else") && dhcpd_is(dd, 1, "if") ? 2 : 1;
+
+	if (!is_else && !dhcpd_is(dd, 0, "if"))
+		return false;
+	if (is_else && rest == NULL)
+		skip_block(dd, "no 'if' stands before it");
+	else
+		open_if(dd, is_else ? rest : NULL,
+			dhcpd_is(dd, 0, "else") && from == 1 ? NULL : dhcpd_text(dd, from));
+	return true;
+}
+
+/* ---- what opens and closes */
+
+static const struct {
+	const char *word;
+	void (*open)(struct dhcpd *dd);
+	unsigned inside; /* a bit for each kind of block */
+} blocks[] = {
+	{"subnet", open_subnet, 1u << DHCPD_ROOT | 1u << DHCPD_NETWORK | 1u << DHCPD_GROUP},
+	{"shared-network", open_network, 1u << DHCPD_ROOT | 1u << DHCPD_GROUP},
+	{"pool", open_pool, 1u << DHCPD_SUBNET | 1u << DHCPD_NETWORK},
+	{"group", open_group, ~(1u << DHCPD_HOST | 1u << DHCPD_CLASS)},
+	{"host", open_host, ~(1u << DHCPD_HOST | 1u << DHCPD_CLASS)},
+	{"class", open_class, ~(1u << DHCPD_CLASS)},
+	{"subclass", on_subclass, ~(1u << DHCPD_CLASS)},
+};
+
+static void on_open(struct dhcpd *dd, struct old_cond *rest)
+{
+	static const char *const servers[] = {"failover", "key"};
+
+	if (dd->depth == DHCPD_BLOCKS_MAX) {
+		skip_block(dd, "too many blocks inside each other");
+		return;
+	}
+	if (dd->block->kind == DHCPD_SKIP) {
+		open_block(dd, DHCPD_SKIP, NULL);
+		return;
+	}
+	if (on_if(dd, rest))
+		return;
+	for (size_t i = 0; i < sizeof blocks / sizeof blocks[0]; i++) {
+		if (dhcpd_is(dd, 0, blocks[i].word) &&
+			(blocks[i].inside & 1u << dd->block->kind) != 0) {
+			blocks[i].open(dd);
+			return;
+		}
+	}
+	for (size_t i = 0; i < sizeof servers / sizeof servers[0]; i++) {
+		if (dhcpd_is(dd, 0, servers[i])) {
+			import_ignore(dd->im, "blocks about failover and keys of dhcpd ignored");
+			open_block(dd, DHCPD_SKIP, NULL);
+			return;
+		}
+	}
+	skip_block(dd, dhcpd_is(dd, 0, "subnet6")  ? "DHCPv6 is not served"
+		       : dhcpd_is(dd, 0, "switch") ? "write it with 'if' and import it again"
+		       : dhcpd_is(dd, 0, "zone")
+			       ? "DNS updates are not taken over: see pxectl help dns"
+		       : dhcpd_is(dd, 0, "on") ? "nothing is run for a lease"
+					       : "has no counterpart here");
+}
+
+/* ---- hosts */
+
+static const char undecided[] = ""; /* whether the host's name is told */
+
+/* Whether machines are told their hosts' names: by the innermost block that says so. */
+static void close_host(struct dhcpd *dd)
+{
+	struct old_scope *host = dd->block->scope;
+	const struct dhcpd_block *at = dd->block;
+
+	while (at->outer != NULL && at->tells_names < 0)
+		at = at->outer;
+	if (host->hostname == NULL && at->tells_names != 0)
+		host->hostname = at->tells_names < 0 ? undecided : host->name;
+}
+
+/* By the nearest group that says so, wherever in the group that statement stands. */
+static bool tells_name(const struct dhcpd *dd, const struct old_scope *host)
+{
+	const struct old_scope *subnet =
+		host->range != NULL ? old_subnet_of(dd->old, host->range->first) : NULL;
+	const struct old_scope *const chains[] = {host, subnet};
+
+	for (size_t i = 0; i < 2; i++) {
+		for (const struct old_scope *at = chains[i]; at != NULL; at = at->inside) {
+			const struct dhcpd_block *block = import_recall(
+				dd->im, "dhcpd names", import_text(dd->im, "%p", (const void *)at));
+
+			if (block != NULL)
+				return block->tells_names > 0;
+		}
+	}
+	return dd->tells_names;
+}
+
+/* A host inherits from the subnet that it is declared in, even if its address is in another. */
+static void check_place(struct dhcpd *dd)
+{
+	struct old_scope *host = dd->block->scope;
+	const struct dhcpd_block *around = dd->block;
+	const struct old_range *range = host->range;
+	char ip[TEXT_IP4_BYTES];
+
+	while (around != NULL && around->kind != DHCPD_SUBNET)
+		around = around->outer;
+	if (around == NULL || around->scope->first == NULL)
+		return;
+	while (range != NULL && old_is_in(around->scope, range->first))
+		range = range->next;
+	if (range != NULL)
+		old_look(dd->old, host, host->at,
+			"%s is not in the subnet around this host (line %u). dhcpd sent that "
+			"subnet's settings, its router too; here the host gets those of its own subnet",
+			text_ip4_format(range->first, ip), around->scope->at.line);
+}
+
+/* An address outside of all subnets is none that dhcpd gave. It knew the machine then, but told it
+ * nothing of what stands in its block. */
+static void drop_strange_addresses(struct dhcpd *dd, struct old_scope *host)
+{
+	struct old_range **at = &host->range;
+	char ip[TEXT_IP4_BYTES];
+
+	while (*at != NULL) {
+		if (old_subnet_of(dd->old, (*at)->first) != NULL) {
+			at = &(*at)->next;
+			continue;
+		}
+		import_remark(dd->im, IMPORT_LEFT_OUT, host->at, NULL,
+			"host %s: %s is of no subnet: dhcpd did not use it", host->name,
+			text_ip4_format((*at)->first, ip));
+		*at = (*at)->next;
+		if (host->range == NULL)
+			host->first = host->last = NULL;
+	}
+}
+
+/* ---- the whole */
+
+/* "allow unknown-clients; deny known-clients;" says one thing twice. */
+static bool is_contrary(const struct old_cond *one, const struct old_cond *other)
+{
+	return one != NULL && other != NULL && one->test == OLD_KNOWN && other->test == OLD_NOT &&
+	       other->first->test == OLD_KNOWN;
+}
+
+static void on_close(struct dhcpd *dd)
+{
+	struct dhcpd_block *block = dd->block;
+
+	if (block->outer == NULL) {
+		dhcpd_left_out(dd, "a '}' without its '{'");
+		return;
+	}
+	if (block->kind == DHCPD_POOL && !block->is_if) {
+		if (is_contrary(block->allow, block->deny) ||
+			is_contrary(block->deny, block->allow))
+			block->deny = NULL;
+		block->scope->when = old_all(dd->old, block->allow,
+			block->deny == NULL ? NULL : old_not(dd->old, block->deny));
+		if (block->scope->range == NULL)
+			import_remark(
+				dd->im, IMPORT_LEFT_OUT, block->at, NULL, "a pool without a range");
+	}
+	if (block->kind == DHCPD_HOST && !block->is_if) {
+		close_host(dd);
+		check_place(dd);
+	}
+	if (block->kind == DHCPD_SUBNET && block->is_if)
+		block->outer->pool = block->pool;
+	dd->rest = block->rest;
+	dd->block = block->outer;
+	dd->depth--;
+}
+
+static void read_all(struct dhcpd *dd)
+{
+	const struct dhcpd_block *root = dd->block;
+
+	while (dhcpd_next(dd)) {
+		struct old_cond *rest = dd->rest;
+
+		dd->rest = NULL;
+		if (dd->statement.end == '}')
+			on_close(dd);
+		else if (dd->statement.end == '{')
+			on_open(dd, rest);
+		else if (dhcpd_is(dd, 0, "subclass"))
+			on_subclass(dd);
+		else if (dd->block->kind != DHCPD_SKIP)
+			dhcpd_on_statement(dd);
+	}
+	while (dd->block != root) {
+		import_remark(
+			dd->im, IMPORT_LEFT_OUT, dd->block->at, NULL, "a '{' without its '}'");
+		on_close(dd);
+	}
+}
+
+int import_dhcpd(struct import *im, const struct import_source *sources, size_t count)
+{
+	const struct import_at nowhere = {NULL, 0},
+			       first = {count > 0 ? sources[0].path : "dhcpd.conf", 0};
+	struct dhcpd *dd = import_alloc(im, sizeof *dd);
+
+	dd->im = im;
+	dd->old = old_new(im, "dhcpd", &rules);
+	dd->language = (struct import_language){dd->old, false, dhcpd_find_field, dd};
+	dd->block = open_block(dd, DHCPD_ROOT, dd->old->global);
+	old_say_number(dd->old, dd->old->global, first, NULL, OLD_LEASE, 43200);
+	old_say_number(dd->old, dd->old->global, first, NULL, OLD_LEASE_MAX, 86400);
+	for (size_t i = 0; i < count; i++) {
+		dhcpd_push(dd, sources[i].path, sources[i].text, nowhere);
+		read_all(dd);
+	}
+	close_classes(dd);
+	for (struct old_scope *at = dd->old->first[OLD_HOST]; at != NULL; at = at->next) {
+		if (at->hostname == undecided)
+			at->hostname = tells_name(dd, at) ? at->name : NULL;
+		drop_strange_addresses(dd, at);
+	}
+	dhcpd_end_spaces(dd);
+	dhcpd_limit_leases(dd->old);
+	dhcpd_check_unknown(dd->old);
+	if (!dd->ignores_client_id && dd->old->first[OLD_POOL] != NULL)
+		old_remark_identity(dd->old, IMPORT_NOTE, first);
+	old_site(dd->old);
+	return dd->failed ? -ENOENT : 0;
+}

@@ -1,0 +1,136 @@
+/* ctl/import/dhcpd/import_dhcpd.h: the parts of the ISC dhcpd importer.
+ *
+ *   import_dhcpd_token.c   files into statements of words
+ *   import_dhcpd.c         blocks, and who is meant by them
+ *   import_dhcpd_say.c     statements: what machines are told
+ *   import_dhcpd_option.c  options: their definitions and values
+ *   import_dhcpd_space.c   where the options of a space are sent
+ *   import_dhcpd_lease.c   limits of lease times, and who is an unknown client
+ */
+#ifndef CTL_IMPORT_DHCPD_IMPORT_DHCPD_H
+#define CTL_IMPORT_DHCPD_IMPORT_DHCPD_H
+
+#include "ctl/import/common/import_expression.h"
+#include "ctl/import/import_from.h"
+
+#define DHCPD_WORDS_MAX  1024u
+#define DHCPD_BLOCKS_MAX 64u /* inside each other */
+
+#define DHCPD_DEFINITIONS "definitions of options, written where these are used"
+
+struct dhcpd_word {
+	const char *text, *from; /* from: in the file */
+	size_t size;
+	bool quoted;
+};
+
+/* Words up to ';', '{' or '}'. */
+struct dhcpd_statement {
+	struct import_at at;
+	struct dhcpd_word word[DHCPD_WORDS_MAX];
+	size_t count;
+	const char *to; /* behind the last word, in the file */
+	char end;       /* ';', '{', '}'; '\0': the end of all files */
+};
+
+struct dhcpd_file {
+	const char *path, *at;
+	unsigned line;
+	struct dhcpd_file *below;
+};
+
+enum dhcpd_kind {
+	DHCPD_ROOT,
+	DHCPD_NETWORK,
+	DHCPD_SUBNET,
+	DHCPD_POOL,
+	DHCPD_GROUP,
+	DHCPD_HOST,
+	DHCPD_CLASS,
+	DHCPD_SKIP, /* nothing in it is taken; told once */
+};
+
+struct dhcpd_block {
+	enum dhcpd_kind kind;
+	struct import_at at;
+	struct old_scope *scope;
+	struct dhcpd_block *outer;
+	bool is_if;
+	struct old_cond *when;  /* of all ifs around: for whom it holds; NULL: everybody */
+	struct old_cond *rest;  /* an if: whom neither it nor those before it mean */
+	int tells_names;        /* use-host-decl-names: 1 or 0; -1: nothing is said */
+	struct old_scope *pool; /* DHCPD_SUBNET: of the ranges that stand there */
+	/* DHCPD_POOL: who may have an address; NULL: nothing is said */
+	struct old_cond *allow, *deny;
+};
+
+/* A class, and by what it knows its subclasses. */
+struct dhcpd_class {
+	struct old_scope *scope;
+	const char *match;        /* an expression; NULL: there is none */
+	struct old_cond *when;    /* match if; NULL: none */
+	struct old_cond *members; /* those of subclasses */
+	bool is_used;             /* by a pool or a subclass */
+	struct dhcpd_class *next;
+};
+
+struct dhcpd_use;
+
+/* Options of a space are parts of one that holds them all. */
+struct dhcpd_space {
+	uint8_t whole;       /* 0: of 43, as vendor-option-space says where they are used */
+	uint32_t enterprise; /* of RFC 3925; 0: none */
+	bool is_site;        /* from 128 on they are DHCP's own, as pxelinux.magic */
+	struct dhcpd_use *selections;
+};
+
+struct dhcpd {
+	struct import *im;
+	struct old *old;
+	struct import_language language;
+	struct dhcpd_file *top;
+	size_t files, depth;
+	bool failed;
+	struct dhcpd_statement statement;
+	struct dhcpd_block *block; /* the innermost */
+	struct old_cond *rest;     /* of the if that has just ended, for its else; NULL: none has */
+	struct dhcpd_class *classes;
+	struct dhcpd_use *space_values;
+	bool ignores_client_id;
+	bool tells_names; /* use-host-decl-names for all, or for some subnet */
+};
+
+/* Opens a file above the one that is being read; text NULL: it is read from there. */
+void dhcpd_push(struct dhcpd *dd, const char *path, const char *text, struct import_at at);
+/* Reads the next statement of all files into dd->statement; false: the end. */
+bool dhcpd_next(struct dhcpd *dd);
+/* A word of the statement, ""; and all from there on, as it is written. */
+const char *dhcpd_word(const struct dhcpd *dd, size_t at);
+bool dhcpd_is(const struct dhcpd *dd, size_t at, const char *text);
+const char *dhcpd_text(const struct dhcpd *dd, size_t from);
+
+#define dhcpd_left_out(dd, ...)                                                                    \
+	import_remark((dd)->im, IMPORT_LEFT_OUT, (dd)->statement.at, NULL, __VA_ARGS__)
+#define dhcpd_note(dd, ...)                                                                        \
+	import_remark((dd)->im, IMPORT_NOTE, (dd)->statement.at, NULL, __VA_ARGS__)
+
+/* import_dhcpd.c: "match", "match if", "spawn with" of a class */
+void dhcpd_on_match(struct dhcpd *dd);
+
+void dhcpd_on_statement(struct dhcpd *dd);
+
+void dhcpd_on_option(struct dhcpd *dd);
+/* For import_language: what an option is called, also those that the files define. */
+bool dhcpd_find_field(const void *dd, const char *name, struct old_field *ret_field);
+/* The words from `from` on as an identity of a host: that option's bytes. */
+void dhcpd_on_identity(struct dhcpd *dd, const char *option, size_t from);
+
+/* Made if it is not there. */
+struct dhcpd_space *dhcpd_space(struct dhcpd *dd, const char *name);
+/* vendor-option-space and site-option-space */
+void dhcpd_on_space(struct dhcpd *dd);
+/* The newest value of the current scope is an option of this space. */
+void dhcpd_space_value(struct dhcpd *dd, struct dhcpd_space *space);
+void dhcpd_end_spaces(struct dhcpd *dd);
+
+#endif

@@ -1,0 +1,306 @@
+/* dhcpd's statements: what they tell machines, and who may have an address of a pool. */
+#include "ctl/import/dhcpd/import_dhcpd.h"
+
+#include "proto/base/text.h"
+
+#include <string.h>
+
+static void say_number(struct dhcpd *dd, enum old_key key, uint32_t number)
+{
+	old_say_number(dd->old, dd->block->scope, dd->statement.at, dd->block->when, key, number);
+}
+
+static bool is_yes(const struct dhcpd *dd)
+{
+	return dhcpd_is(dd, 1, "on") || dhcpd_is(dd, 1, "true") || dhcpd_is(dd, 1, "1");
+}
+
+/* ---- addresses */
+
+/* range [dynamic-bootp] FIRST [LAST]; */
+static void on_range(struct dhcpd *dd)
+{
+	struct dhcpd_block *block = dd->block;
+	size_t at = dhcpd_is(dd, 1, "dynamic-bootp") ? 2 : 1;
+	uint32_t first, last;
+
+	if ((block->kind != DHCPD_POOL && block->kind != DHCPD_SUBNET) ||
+		text_ip4_parse(dhcpd_word(dd, at), &first) != 0 ||
+		text_ip4_parse(dhcpd_word(dd, at + 1 < dd->statement.count ? at + 1 : at), &last) !=
+			0) {
+		dhcpd_left_out(dd, "range: not understood");
+		return;
+	}
+	if (block->kind == DHCPD_SUBNET && block->pool == NULL)
+		block->pool = old_scope(dd->old, OLD_POOL, "", dd->statement.at, block->scope);
+	old_add_range(dd->old, block->kind == DHCPD_POOL ? block->scope : block->pool,
+		first < last ? first : last, first < last ? last : first);
+}
+
+/* fixed-address IP, IP; */
+static void on_fixed_address(struct dhcpd *dd)
+{
+	uint32_t ip;
+
+	if (dd->block->kind != DHCPD_HOST) {
+		dhcpd_left_out(dd, "fixed-address outside of a host");
+		return;
+	}
+	for (size_t i = 1; i < dd->statement.count; i++) {
+		if (text_ip4_parse(dhcpd_word(dd, i), &ip) == 0)
+			old_add_range(dd->old, dd->block->scope, ip, ip);
+		else if (!dhcpd_is(dd, i, ","))
+			old_look(dd->old, dd->block->scope, dd->statement.at,
+				"write the address of %s here, as ip:", dhcpd_word(dd, i));
+	}
+}
+
+/* ---- who the machine is */
+
+static void on_hardware(struct dhcpd *dd)
+{
+	if (dhcpd_is(dd, 1, "ethernet"))
+		dhcpd_on_identity(dd, "hardware", 2);
+	else
+		dhcpd_left_out(dd, "hardware %s", dhcpd_word(dd, 1));
+}
+
+static void on_uid(struct dhcpd *dd)
+{
+	dhcpd_on_identity(dd, "dhcp-client-identifier", 1);
+}
+
+/* host-identifier option agent.circuit-id "port7"; */
+static void on_host_identifier(struct dhcpd *dd)
+{
+	dhcpd_on_identity(dd, dhcpd_word(dd, 2), 3);
+}
+
+/* group NAME; of a host */
+static void on_group(struct dhcpd *dd)
+{
+	struct old_scope *group = import_recall(dd->im, "dhcpd group", dhcpd_word(dd, 1));
+
+	if (group == NULL || dd->block->kind != DHCPD_HOST)
+		dhcpd_left_out(dd, "no group is called '%s'", dhcpd_word(dd, 1));
+	else
+		dd->block->scope->inside = group;
+}
+
+/* ---- who may */
+
+/* "members of CLASS", "known-clients", "unknown clients"; false: something else. */
+static bool read_permit(struct dhcpd *dd, struct old_cond **ret_who)
+{
+	bool is_known = dhcpd_is(dd, 1, "known-clients") || dhcpd_is(dd, 1, "known");
+	struct dhcpd_class *class = import_recall(dd->im, "dhcpd class", dhcpd_word(dd, 3));
+
+	if (dhcpd_is(dd, 1, "members") && class != NULL) {
+		class->is_used = true;
+		*ret_who = old_in_class(dd->old, class->scope->name);
+	} else if (is_known || dhcpd_is(dd, 1, "unknown-clients") || dhcpd_is(dd, 1, "unknown")) {
+		*ret_who = is_known ? old_known(dd->old) : old_not(dd->old, old_known(dd->old));
+	} else {
+		return false;
+	}
+	return true;
+}
+
+static bool is_among(const char *word, const char *const *words)
+{
+	while (*words != NULL && strcasecmp(word, *words) != 0)
+		words++;
+	return *words != NULL;
+}
+
+static void on_permit(struct dhcpd *dd)
+{
+	static const char *const allowed[] = {
+		"bootp", "duplicates", "declines", "known-clients", "client-updates", NULL};
+	static const char *const denied[] = {"duplicates", "client-updates", "leasequery", NULL};
+	struct dhcpd_block *block = dd->block;
+	bool allows = dhcpd_is(dd, 0, "allow"), is_in_pool = block->kind == DHCPD_POOL;
+	struct old_cond **list = allows ? &block->allow : &block->deny, *who;
+
+	if (is_in_pool && !block->is_if && read_permit(dd, &who))
+		old_also(dd->old, list, who);
+	else if (is_in_pool && !block->is_if && allows && dhcpd_is(dd, 1, "all"))
+		old_also(dd->old, list, old_everybody(dd->old));
+	else if (!is_in_pool && dhcpd_is(dd, 1, "booting"))
+		say_number(dd, OLD_SILENT, allows ? 0 : 1);
+	else if (!is_in_pool && dhcpd_is(dd, 1, "unknown-clients"))
+		old_say_number(dd->old, block->scope, dd->statement.at,
+			old_all(dd->old, block->when, old_not(dd->old, old_known(dd->old))),
+			OLD_SILENT, allows ? 0 : 1);
+	else if (!is_in_pool && is_among(dhcpd_word(dd, 1), allows ? allowed : denied))
+		dhcpd_note(dd, "%s: it is so anyway", dhcpd_text(dd, 0));
+	else
+		dhcpd_left_out(dd, "%s has no counterpart", dhcpd_text(dd, 0));
+}
+
+/* ---- what machines are told */
+
+static void on_boot(struct dhcpd *dd)
+{
+	enum old_key key = dhcpd_is(dd, 0, "filename")      ? OLD_BOOT_FILE
+			   : dhcpd_is(dd, 0, "server-name") ? OLD_BOOT_NAME
+							    : OLD_BOOT_SERVER;
+
+	if (dd->statement.count == 2)
+		old_say_text(dd->old, dd->block->scope, dd->statement.at, dd->block->when, key,
+			dhcpd_word(dd, 1));
+	else
+		old_look(dd->old, dd->block->scope, dd->statement.at,
+			"dhcpd computed what to boot: %.300s. Write boot: here with a profile",
+			dhcpd_text(dd, 0));
+}
+
+static void on_seconds(struct dhcpd *dd)
+{
+	bool is_endless = dhcpd_is(dd, 1, "infinite") || dhcpd_is(dd, 1, "-1");
+	uint64_t seconds = UINT32_MAX;
+
+	if (!is_endless && (dd->statement.count != 2 ||
+				   text_u64_parse(dhcpd_word(dd, 1), UINT32_MAX, &seconds) != 0))
+		dhcpd_left_out(dd, "%s: not a number of seconds", dhcpd_word(dd, 0));
+	else if (dhcpd_is(dd, 0, "abandon-lease-time"))
+		import_set_lease(dd->im, import_cluster(dd->im), "decline", seconds);
+	else
+		say_number(dd,
+			dhcpd_is(dd, 0, "default-lease-time") ? OLD_LEASE
+			: dhcpd_is(dd, 0, "max-lease-time")   ? OLD_LEASE_MAX
+							      : OLD_LEASE_MIN,
+			(uint32_t)seconds);
+}
+
+static void on_quirk(struct dhcpd *dd)
+{
+	say_number(dd, dhcpd_is(dd, 0, "always-broadcast") ? OLD_BROADCAST : OLD_ECHO_CLIENT_ID,
+		is_yes(dd) ? 1 : 0);
+}
+
+static void on_names(struct dhcpd *dd)
+{
+	dd->block->tells_names = is_yes(dd) ? 1 : 0;
+	if (dd->block->kind == DHCPD_GROUP || dd->block->kind == DHCPD_HOST)
+		import_remember(dd->im, "dhcpd names",
+			import_text(dd->im, "%p", (void *)dd->block->scope), dd->block);
+	else if (dd->block->kind == DHCPD_ROOT || is_yes(dd))
+		dd->tells_names = is_yes(dd);
+	dhcpd_note(dd, "machines are told the names of their hosts");
+}
+
+static void on_ping_check(struct dhcpd *dd)
+{
+	if (dd->block->kind != DHCPD_ROOT && is_yes(dd))
+		dhcpd_note(dd, "ping-check: it is so anyway");
+	else if (dd->block->kind != DHCPD_ROOT)
+		dhcpd_left_out(dd, "ping-check here: it holds for the cluster");
+	else
+		yaml_set_plain(import_tree(dd->im), import_cluster(dd->im), "probe",
+			is_yes(dd) ? "true" : "false");
+}
+
+/* ---- the rest */
+
+static void on_include(struct dhcpd *dd)
+{
+	dhcpd_push(dd, dhcpd_word(dd, 1), NULL, dd->statement.at);
+}
+
+static void on_process(struct dhcpd *dd)
+{
+	import_ignore(dd->im, "statements that change no reply, ignored");
+}
+
+static void on_own_address(struct dhcpd *dd)
+{
+	old_add_name(dd->old, &dd->old->own, dhcpd_word(dd, 1));
+	dhcpd_note(dd, "%s: the cluster has addresses of its own", dhcpd_text(dd, 0));
+}
+
+static void on_client_uids(struct dhcpd *dd)
+{
+	dd->ignores_client_id |= is_yes(dd) && dd->block->kind == DHCPD_ROOT;
+	if (is_yes(dd))
+		dhcpd_note(dd, "%s: it is so anyway", dhcpd_text(dd, 0));
+	else
+		old_remark_identity(dd->old, IMPORT_TODO, dd->statement.at);
+}
+
+/* The other statements about DNS updates do nothing without this one. */
+static void on_update_style(struct dhcpd *dd)
+{
+	if (dhcpd_is(dd, 1, "none"))
+		on_process(dd);
+	else
+		dhcpd_left_out(dd, "%s: DNS updates are not taken over: see pxectl help dns",
+			dhcpd_text(dd, 0));
+}
+
+static void on_harmless_if_off(struct dhcpd *dd)
+{
+	if (is_yes(dd))
+		dhcpd_left_out(dd, "%s has no counterpart", dhcpd_text(dd, 0));
+	else
+		on_process(dd);
+}
+
+static void on_not(struct dhcpd *dd)
+{
+	dhcpd_left_out(
+		dd, "%s: the cluster is always authoritative for its subnets", dhcpd_text(dd, 0));
+}
+
+static void on_anyway(struct dhcpd *dd)
+{
+	dhcpd_note(dd, "%s: the cluster sees to it", dhcpd_text(dd, 0));
+}
+
+static const struct {
+	const char *word;
+	void (*run)(struct dhcpd *dd);
+} statements[] = {{"option", dhcpd_on_option}, {"supersede", dhcpd_on_option}, {"range", on_range},
+	{"filename", on_boot}, {"next-server", on_boot}, {"hardware", on_hardware}, {"uid", on_uid},
+	{"fixed-address", on_fixed_address}, {"host-identifier", on_host_identifier},
+	{"group", on_group}, {"match", dhcpd_on_match}, {"spawn", dhcpd_on_match},
+	{"allow", on_permit}, {"deny", on_permit}, {"ignore", on_permit},
+	{"default-lease-time", on_seconds}, {"max-lease-time", on_seconds},
+	{"min-lease-time", on_seconds}, {"abandon-lease-time", on_seconds},
+	{"always-broadcast", on_quirk}, {"echo-client-id", on_quirk},
+	{"use-host-decl-names", on_names}, {"ping-check", on_ping_check}, {"include", on_include},
+	{"server-name", on_boot}, {"failover", on_anyway}, {"authoritative", on_anyway},
+	{"not", on_not}, {"one-lease-per-client", on_anyway}, {"interface", on_anyway},
+	{"server-identifier", on_own_address}, {"local-address", on_own_address},
+	{"ignore-client-uids", on_client_uids}, {"site-option-space", dhcpd_on_space},
+	{"vendor-option-space", dhcpd_on_space}, {"ddns-update-style", on_update_style},
+	{"get-lease-hostnames", on_harmless_if_off}};
+
+/* About dhcpd's process, files and probes, and the details of DNS updates. */
+static const char *const harmless[] = {"db-time-format", "ddns-domainname",
+	"ddns-dual-stack-mixed-mode", "ddns-guard-id-must-match", "ddns-hostname",
+	"ddns-local-address4", "ddns-other-guard-is-dynamic", "ddns-rev-domainname", "ddns-ttl",
+	"ddns-updates", "delayed-ack", "dhcp-cache-threshold", "do-forward-updates",
+	"do-reverse-updates", "lease-file-name", "lease-id-format", "log", "log-facility",
+	"log-threshold-high", "log-threshold-low", "max-ack-delay", "omapi-key", "omapi-port",
+	"pid-file-name", "ping-cltt-secs", "ping-timeout", "ping-timeout-ms", "server-duid", "set",
+	"update-conflict-detection", "update-optimization", "update-static-leases", NULL};
+
+void dhcpd_on_statement(struct dhcpd *dd)
+{
+	struct dhcpd_statement *statement = &dd->statement;
+
+	/* "ping-check = 1": a constant as an expression. */
+	if (statement->count == 3 && dhcpd_is(dd, 1, "="))
+		statement->word[1] = statement->word[--statement->count];
+	for (size_t i = 0; i < sizeof statements / sizeof statements[0]; i++) {
+		if (dhcpd_is(dd, 0, statements[i].word)) {
+			statements[i].run(dd);
+			return;
+		}
+	}
+	if (is_among(dhcpd_word(dd, 0), harmless))
+		on_process(dd);
+	else
+		dhcpd_left_out(dd, "%.80s has no counterpart", dhcpd_word(dd, 0));
+}

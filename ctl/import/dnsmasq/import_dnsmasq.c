@@ -1,0 +1,342 @@
+/* dnsmasq's directives. */
+#include "ctl/import/dnsmasq/import_dnsmasq.h"
+
+#include "proto/base/text.h"
+
+#include <string.h>
+
+#define OF_PROCESS "directives about dnsmasq's own process and interfaces ignored"
+
+typedef void on_line(struct dnsmasq *dn, const struct dnsmasq_line *line);
+
+void dnsmasq_once(struct dnsmasq *dn, const struct dnsmasq_line *line, const char *what,
+	const struct dnsmasq_tags *tags)
+{
+	const char *key = import_text(dn->im, "%s for %s", what, tags->text);
+	const struct dnsmasq_line *before = import_recall(dn->im, "dnsmasq said", key);
+
+	if (before != NULL)
+		dnsmasq_note(dn, before, "%s is given again in line %u: that counts", what,
+			line->at.line);
+	import_remember(dn->im, "dnsmasq said", key, (struct dnsmasq_line *)(uintptr_t)line);
+}
+
+/* Lines may name tags that lines below them set: so their order alone does not do. */
+enum pass {
+	PASS_RANGES,  /* and dnsmasq itself */
+	PASS_TAGS,    /* hosts and others that set them */
+	PASS_TAG_IF,  /* tags made of these */
+	PASS_OPTIONS, /* and dhcp-boot, which pxe-service overrides */
+	PASS_REST,
+	PASSES
+};
+
+struct dnsmasq_directive {
+	const char *key;
+	on_line *run;
+	enum pass pass;
+	const char *text;  /* what those below say */
+	enum old_key said; /* by on_tags() */
+};
+
+/* --- for machines with tags --- */
+
+/* KEY=TAG,TAG with or without "tag:" in front; KEY alone: all machines. */
+static void on_tags(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	struct dnsmasq_tags tags = {.text = ""};
+
+	for (size_t i = 0; i < line->count; i++)
+		dnsmasq_add_tag(dn, line->words[i], &tags);
+	dnsmasq_once(dn, line, line->key, &tags);
+	if (tags.is_of_range)
+		dnsmasq_left_out(dn, line, "%s: dnsmasq does not know the tag of a dhcp-range here",
+			line->key);
+	else
+		old_say_number(dn->old, dn->old->global, line->at, tags.when, line->directive->said,
+			line->directive->said == OLD_OVERLOAD ? 0 : 1);
+}
+
+static void on_reply_delay(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	struct dnsmasq_tags tags = dnsmasq_tags(dn, line);
+	uint64_t seconds;
+
+	if (line->count != tags.count + 1 ||
+		text_u64_parse(line->words[tags.count], 3600, &seconds) != 0)
+		dnsmasq_left_out(dn, line, "dhcp-reply-delay: write a number of seconds");
+	else
+		old_say_number(dn->old, dn->old->global, line->at, tags.when, OLD_REPLY_DELAY,
+			(uint32_t)seconds * 1000);
+	dnsmasq_once(dn, line, line->key, &tags);
+}
+
+/* --- dnsmasq itself --- */
+
+static void on_interface(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	for (size_t i = 0; i < line->count; i++)
+		if (dn->interface_count++ == 0)
+			dn->interface = line->words[i];
+	import_ignore(dn->im, OF_PROCESS);
+}
+
+static void on_listen_address(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	uint32_t ip;
+
+	for (size_t i = 0; i < line->count && dn->own_count < DNSMASQ_OWN_MAX; i++)
+		if (text_ip4_parse(line->words[i], &ip) == 0 && ip >> 24 != 127) {
+			dn->own_ip[dn->own_count++] = ip;
+			old_add_name(dn->old, &dn->old->own, line->words[i]);
+		}
+	import_ignore(dn->im, OF_PROCESS);
+}
+
+static void on_port(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	dn->no_dns = line->count != 1 || strcmp(line->words[0], "53") != 0;
+	import_ignore(dn->im, OF_PROCESS);
+}
+
+static void on_enable_tftp(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	dn->old->has_no_tftp = false;
+	dnsmasq_note(dn, line, "enable-tftp: it is always so");
+}
+
+static void on_ignore_clid(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	dn->ignores_client_id = true;
+	dnsmasq_note(dn, line, "dhcp-ignore-clid: it is always so");
+}
+
+static void on_dns(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	if (dn->first_dns == NULL)
+		dn->first_dns = line;
+	import_ignore(dn->im, "DNS options ignored");
+}
+
+static void on_no_ping(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	(void)line;
+	yaml_set_plain(import_tree(dn->im), import_cluster(dn->im), "probe", "false");
+}
+
+static void on_tftp_root(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	if (line->count != 1 || line->words[0][0] == '\0') {
+		dnsmasq_left_out(dn, line, "tftp-root of one interface");
+		return;
+	}
+	dn->old->tftp_root = line->words[0];
+}
+
+/* --- the rest --- */
+
+/* domain=NAME[,SUBNET|FIRST,LAST]: dnsmasq tells it unless a dhcp-option says another. */
+static void on_domain(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	const struct import_option option = {.code = 15};
+	struct import_bytes bytes = {.size = 0};
+	const struct old_scope *subnet = NULL;
+	uint32_t ip;
+	unsigned prefix = 0;
+
+	if (line->count > 1 && (text_cidr4_parse(line->words[1], &ip, &prefix) == 0 ||
+				       text_ip4_parse(line->words[1], &ip) == 0))
+		subnet = old_subnet_of(dn->old, ip);
+	if (line->count == 0 || line->words[0][0] == '\0' || line->words[0][0] == '#') {
+		dnsmasq_left_out(dn, line, "domain: write its name");
+	} else if (line->count > 1 && subnet == NULL) {
+		dnsmasq_left_out(dn, line, "domain of addresses that no dhcp-range has");
+	} else {
+		if (subnet != NULL &&
+			(strchr(line->words[1], '/') == NULL || prefix > subnet->prefix))
+			old_look(dn->old, dn->old->global, line->at,
+				"this domain was for some addresses of a subnet; here all of the subnet "
+				"gets it. If that matters, set domain-name in a pool's options");
+		bytes.size = strnlen(line->words[0], 255);
+		memcpy(bytes.data, line->words[0], bytes.size);
+		if (line->count == 1)
+			dnsmasq_once(dn, line, "option 15", &(struct dnsmasq_tags){.text = ""});
+		old_say_own(dn->old, dn->old->global, line->at,
+			subnet == NULL ? NULL : old_inside(dn->old, subnet), &option, &bytes);
+	}
+}
+
+static void on_leases(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	dnsmasq_note(dn, line, "take its leases over with: pxectl lease import --from dnsmasq %s",
+		line->count > 0 ? line->words[0] : "FILE");
+}
+
+/* --- all of them --- */
+
+static void on_left_out(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	dnsmasq_left_out(dn, line, "%.80s%s", line->key, line->directive->text);
+}
+
+static void on_ignored(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	import_ignore(dn->im, line->directive->text);
+}
+
+static void on_note(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	dnsmasq_note(dn, line, "%s%s", line->key, line->directive->text);
+}
+
+static const struct dnsmasq_directive directives[] = {
+	{"interface", on_interface, .pass = PASS_RANGES},
+	{"listen-address", on_listen_address, .pass = PASS_RANGES},
+	{"port", on_port, .pass = PASS_RANGES},
+	{"tftp-root", on_tftp_root, .pass = PASS_RANGES},
+	{"dhcp-range", dnsmasq_on_range, .pass = PASS_RANGES},
+	{"dhcp-match", dnsmasq_on_match, .pass = PASS_TAGS},
+	{"dhcp-mac", dnsmasq_on_class, .pass = PASS_TAGS},
+	{"dhcp-vendorclass", dnsmasq_on_class, .pass = PASS_TAGS},
+	{"dhcp-userclass", dnsmasq_on_class, .pass = PASS_TAGS},
+	{"dhcp-circuitid", dnsmasq_on_class, .pass = PASS_TAGS},
+	{"dhcp-remoteid", dnsmasq_on_class, .pass = PASS_TAGS},
+	{"dhcp-subscrid", dnsmasq_on_class, .pass = PASS_TAGS},
+	{"dhcp-name-match", dnsmasq_on_class, .pass = PASS_TAGS},
+	{"dhcp-host", dnsmasq_on_host, .pass = PASS_TAGS},
+	{"shared-network", on_left_out, .pass = PASS_REST,
+		.text = ": write shared_network: NAME at the subnets of the link"},
+	{"domain", on_domain, .pass = PASS_TAGS},
+	{"tag-if", dnsmasq_on_tag_if, .pass = PASS_TAG_IF},
+	{"dhcp-option", dnsmasq_on_option, .pass = PASS_OPTIONS},
+	{"dhcp-option-force", dnsmasq_on_option, .pass = PASS_OPTIONS},
+	{"dhcp-option-pxe", dnsmasq_on_option, .pass = PASS_OPTIONS},
+	{"dhcp-boot", dnsmasq_on_boot, .pass = PASS_OPTIONS},
+	{"pxe-service", dnsmasq_on_pxe_service, .pass = PASS_REST},
+	{"pxe-prompt", dnsmasq_on_pxe_prompt, .pass = PASS_REST},
+	{"dhcp-ignore", on_tags, .pass = PASS_REST, .said = OLD_SILENT},
+	{"dhcp-broadcast", on_tags, .pass = PASS_REST, .said = OLD_BROADCAST},
+	{"dhcp-rapid-commit", on_tags, .pass = PASS_REST, .said = OLD_RAPID_COMMIT},
+	{"dhcp-no-override", on_tags, .pass = PASS_REST, .said = OLD_OVERLOAD},
+	{"dhcp-reply-delay", on_reply_delay, .pass = PASS_REST},
+	{"no-ping", on_no_ping, .pass = PASS_REST},
+	{"dhcp-leasefile", on_leases, .pass = PASS_REST},
+	{"dhcp-authoritative", on_note, .pass = PASS_REST, .text = ": it is always so"},
+	{"dhcp-ignore-clid", on_ignore_clid, .pass = PASS_RANGES},
+	{"enable-tftp", on_enable_tftp, .pass = PASS_REST},
+	{"tftp-no-fail", on_note, .pass = PASS_REST, .text = ": it is always so"},
+	{"enable-ra", on_left_out, .pass = PASS_REST,
+		.text = ": only what is for IPv4 is taken over"},
+	{"ra-param", on_left_out, .pass = PASS_REST,
+		.text = ": only what is for IPv4 is taken over"},
+	{"dhcp-duid", on_left_out, .pass = PASS_REST,
+		.text = ": only what is for IPv4 is taken over"},
+};
+
+/* With a blank around each. */
+static const char dns_keys[] =
+	" add-cpe-id add-mac add-subnet addn-hosts address alias all-servers auth-peer"
+	" auth-sec-servers auth-server auth-soa auth-ttl auth-zone bogus-nxdomain bogus-priv"
+	" caa-record cache-rr cache-size clear-on-reload cname connmark-allowlist"
+	" connmark-allowlist-enable dhcp-client-update dhcp-fqdn dhcp-ignore-names"
+	" dhcp-ttl dns-forward-max dns-loop-detect dns-rr dnssec"
+	" dnssec-check-unsigned dnssec-debug dnssec-limits dnssec-no-timecheck"
+	" dnssec-timestamp domain-needed dumpfile dumpmask dynamic-host edns-packet-max"
+	" expand-hosts fast-dns-retry filter-A filter-AAAA filter-rr filterwin2k host-record"
+	" hostsdir ignore-address interface-name ipset local local-service local-ttl"
+	" localise-queries localmx log-queries max-cache-ttl max-port max-tcp-connections"
+	" max-ttl min-cache-ttl min-port mx-host mx-target naptr-record neg-ttl nftset"
+	" no-0x20-encode no-hosts no-ident no-negcache no-poll no-resolv no-round-robin"
+	" port-limit proxy-dnssec ptr-record query-port rebind-domain-ok rebind-localhost-ok"
+	" resolv-file rev-server selfmx server servers-file srv-host stop-dns-rebind"
+	" strict-order strip-mac strip-subnet synth-domain trust-anchor txt-record umbrella"
+	" use-stale-cache ";
+
+static const char server_keys[] =
+	" bind-dynamic bind-interfaces conntrack dhcp-lease-max"
+	" dhcp-scriptuser enable-dbus enable-ubus except-interface group keep-in-foreground"
+	" leasefile-ro log-async log-debug log-dhcp log-facility no-daemon"
+	" no-dhcp-interface no-dhcpv4-interface no-dhcpv6-interface pid-file quiet-dhcp"
+	" quiet-dhcp6 quiet-ra quiet-tftp script-arp script-on-renewal tftp-max"
+	" tftp-secure user ";
+
+static bool is_among(struct import *im, const char *key, const char *keys)
+{
+	return strchr(key, ' ') == NULL && strstr(keys, import_text(im, " %s ", key)) != NULL;
+}
+
+static const struct dnsmasq_directive *directive_of(struct import *im, const char *key)
+{
+	static const struct dnsmasq_directive others[] = {{"", on_dns, .pass = PASS_REST},
+		{"", on_ignored, .pass = PASS_REST, .text = OF_PROCESS},
+		{"", on_left_out, .pass = PASS_REST, .text = " has no counterpart"}};
+
+	for (size_t i = 0; i < sizeof directives / sizeof directives[0]; i++)
+		if (strcmp(directives[i].key, key) == 0)
+			return &directives[i];
+	return &others[is_among(im, key, dns_keys) ? 0 : is_among(im, key, server_keys) ? 1 : 2];
+}
+
+static void run_pass(struct dnsmasq *dn, enum pass pass)
+{
+	for (const struct dnsmasq_line *line = dn->first; line != NULL; line = line->next)
+		if (line->directive->pass == pass)
+			line->directive->run(dn, line);
+	if (pass == PASS_RANGES)
+		dnsmasq_end_ranges(dn);
+	if (pass == PASS_OPTIONS) {
+		dnsmasq_tell_itself(dn);
+		dnsmasq_end_options(dn);
+	}
+}
+
+static void end_all(struct dnsmasq *dn, struct import_at start)
+{
+	dnsmasq_end_menus(dn);
+	dnsmasq_check_ranges(dn);
+	if (dn->first_dns != NULL && !dn->no_dns)
+		dnsmasq_left_out(dn, dn->first_dns,
+			"%s and other DNS options: the cluster is not a name server. If clients use "
+			"dnsmasq for DNS, keep it running without its dhcp-range lines",
+			dn->first_dns->key);
+	if (!dn->ignores_client_id && dn->old->first[OLD_POOL] != NULL)
+		old_remark_identity(dn->old, IMPORT_NOTE, start);
+}
+
+struct old *dnsmasq_old(
+	struct import *im, const struct import_source *sources, size_t count, int *ret_result)
+{
+	static const struct old_rules rules = {.of_options = {0, 0, 1, 2, 3, 0, 4},
+		.conditions_win = true,
+		.client_id_wins = true,
+		.name_option_wins = true};
+	const struct import_at start = {count > 0 ? sources[0].path : "", 0};
+	struct dnsmasq dn = {.im = im, .old = old_new(im, "dnsmasq", &rules)};
+
+	dnsmasq_set(&dn, start, DNSMASQ_KNOWN, old_known(dn.old));
+	dn.last = &dn.first;
+	dn.last_option = &dn.options;
+	dn.last_service = &dn.services;
+	dn.old->has_no_tftp = true;
+	*ret_result = dnsmasq_read(&dn, sources, count);
+	old_say_number(dn.old, dn.old->global, start, NULL, OLD_LEASE, DNSMASQ_LEASE_S);
+	for (struct dnsmasq_line *line = dn.first; line != NULL; line = line->next)
+		line->directive = directive_of(im, line->key);
+	for (enum pass pass = PASS_RANGES; pass < PASSES; pass++)
+		run_pass(&dn, pass);
+	end_all(&dn, start);
+	for (const struct dnsmasq_line *line = dn.first; line != NULL; line = line->next)
+		if (line->directive->run == dnsmasq_on_match ||
+			line->directive->run == dnsmasq_on_class ||
+			line->directive->run == dnsmasq_on_tag_if)
+			dnsmasq_note_unused(&dn, line);
+	return dn.old;
+}
+
+int import_dnsmasq(struct import *im, const struct import_source *sources, size_t count)
+{
+	int result;
+
+	old_site(dnsmasq_old(im, sources, count, &result));
+	return result;
+}

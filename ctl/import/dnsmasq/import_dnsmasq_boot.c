@@ -1,0 +1,235 @@
+/* dnsmasq's dhcp-boot, and its PXE menus, which become profiles.
+ *
+ * A client's menu has the pxe-service lines of its architecture and its tags. A client for which
+ * there are none gets the file of dhcp-boot. */
+#include "ctl/import/common/import_boot.h"
+#include "ctl/import/common/old_client.h"
+#include "ctl/import/dnsmasq/import_dnsmasq.h"
+
+#include "proto/base/text.h"
+#include "proto/wire/dhcp4_names.h"
+
+#include <string.h>
+
+#define WAIT_FOR_KEY 255 /* as the timeout of a prompt */
+
+struct dnsmasq_service {
+	const struct dnsmasq_line *line;
+	struct dnsmasq_tags tags;
+	uint16_t arch;
+	const char *text, *server; /* server NULL: dnsmasq itself */
+	const char *file;          /* NULL: a boot server type */
+	uint64_t type;             /* 0: the local disk */
+	struct dnsmasq_service *next;
+};
+
+static void say_boot(struct dnsmasq *dn, const struct dnsmasq_line *line, struct old_cond *when,
+	const char *const words[3])
+{
+	old_say_text(dn->old, dn->old->global, line->at, when, OLD_BOOT_FILE, words[0]);
+	old_say_text(dn->old, dn->old->global, line->at, when, OLD_BOOT_NAME, words[1]);
+	old_say_text(dn->old, dn->old->global, line->at, when, OLD_BOOT_SERVER, words[2]);
+}
+
+/* dhcp-boot=[tag:X,]FILE[,NAME[,ADDRESS]]: without an address dnsmasq itself is the server. */
+void dnsmasq_on_boot(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	struct dnsmasq_tags tags = dnsmasq_tags(dn, line);
+	size_t rest = line->count - tags.count;
+	const char *words[3] = {"", "", ""};
+
+	if (rest == 0 || rest > 3) {
+		dnsmasq_left_out(dn, line, "dhcp-boot: write FILE[,NAME[,ADDRESS]]");
+		return;
+	}
+	memcpy(words, line->words + tags.count, rest * sizeof words[0]);
+	dnsmasq_once(dn, line, "dhcp-boot", &tags);
+	say_boot(dn, line, tags.when, words);
+}
+
+/* --- lines of menus --- */
+
+/* pxe-service=[tag:X,]CSA,TEXT[,BASENAME or TYPE[,SERVER]] */
+void dnsmasq_on_pxe_service(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	struct dnsmasq_service service = {.line = line, .tags = dnsmasq_tags(dn, line)};
+	const char *const *words = line->words + service.tags.count;
+	size_t count = line->count - service.tags.count;
+	int32_t arch = count < 2 ? -1 : dhcp4_arch_parse(words[0]);
+
+	if (count > 4 || arch < 0) {
+		dnsmasq_left_out(dn, line, "pxe-service: write ARCHITECTURE,TEXT,FILE");
+		return;
+	}
+	if (strncmp(words[1], "Raspberry Pi Boot", 17) == 0) {
+		dnsmasq_left_out(dn, line,
+			"pxe-service for the Raspberry Pi: add a profile whose image has the Pi's "
+			"firmware files, and set it as boot: {rpi: PROFILE}");
+		return;
+	}
+	service.arch = (uint16_t)arch;
+	service.text = words[1];
+	service.server = count > 3 ? words[3] : NULL;
+	/* dnsmasq adds the layer to a name without a suffix. */
+	if (count > 2 && text_u64_parse(words[2], UINT16_MAX, &service.type) != 0)
+		service.file = strchr(words[2], '.') != NULL
+				       ? words[2]
+				       : import_text(dn->im, "%s.0", words[2]);
+	if (dn->service_count++ >= DNSMASQ_SERVICES_MAX) {
+		dnsmasq_left_out(dn, line, "more than %u pxe-service lines", DNSMASQ_SERVICES_MAX);
+		return;
+	}
+	*dn->last_service = import_alloc(dn->im, sizeof service);
+	**dn->last_service = service;
+	dn->last_service = &(*dn->last_service)->next;
+}
+
+/* pxe-prompt=TEXT[,SECONDS] */
+void dnsmasq_on_pxe_prompt(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	const struct dnsmasq_tags tags = dnsmasq_tags(dn, line);
+	uint64_t timeout_s = WAIT_FOR_KEY;
+
+	if (tags.count > 0 || line->count < 1 || line->count > 2 ||
+		(line->count == 2 && text_u64_parse(line->words[1], 255, &timeout_s) != 0)) {
+		dnsmasq_left_out(dn, line, "pxe-prompt: write TEXT[,SECONDS], without tags");
+		return;
+	}
+	dnsmasq_once(dn, line, "pxe-prompt", &tags);
+	dn->prompt = line->words[0];
+	dn->prompt_s = (unsigned)timeout_s;
+}
+
+/* --- menus --- */
+
+static bool is_item_of(const struct dnsmasq_service *item, const struct dnsmasq_service *menu)
+{
+	return item->arch == menu->arch &&
+	       (item->tags.count == 0 || strcmp(item->tags.text, menu->tags.text) == 0);
+}
+
+static const char *program_profile(struct dnsmasq *dn, const struct dnsmasq_service *service)
+{
+	struct yaml_tree *tree = import_tree(dn->im);
+	struct yaml_node *profile = import_recall(dn->im, "dnsmasq program", service->file);
+
+	if (profile == NULL) {
+		profile = import_named(dn->im, "profiles",
+			import_free_name(
+				dn->im, "profiles", import_boot_name(dn->im, service->file)));
+		import_remember(dn->im, "dnsmasq program", service->file, profile);
+	}
+	if (!import_boot_is_url(service->file)) {
+		import_boot_need_image(dn->im, service->line->at, dn->old->tftp_root);
+		yaml_set(tree, profile, "image", IMPORT_BOOT_IMAGE);
+	}
+	yaml_set(tree, yaml_map(tree, profile, "nbp"), import_boot_arch(dn->im, service->arch),
+		import_boot_path(dn->old->tftp_root, service->file));
+	return yaml_get(profile, "name");
+}
+
+static void put_item(
+	struct dnsmasq *dn, struct yaml_node *menu, const struct dnsmasq_service *service)
+{
+	struct yaml_tree *tree = import_tree(dn->im);
+	struct yaml_node *item = yaml_tree_add(tree, yaml_list(tree, menu, "items"), YAML_MAP);
+	uint32_t ip;
+
+	yaml_set(tree, item, "text", service->text);
+	if (service->file != NULL)
+		yaml_set(tree, item, "profile", program_profile(dn, service));
+	else if (service->type == 0)
+		yaml_set(tree, item, "profile", "local");
+	else
+		yaml_set_plain(
+			tree, item, "type", import_text(dn->im, "%u", (unsigned)service->type));
+	if (service->server != NULL && service->file == NULL &&
+		text_ip4_parse(service->server, &ip) == 0)
+		yaml_add(tree, item, "server_ip", service->server);
+	else if (service->server != NULL)
+		import_remark(dn->im, IMPORT_TODO, service->line->at, item,
+			"this item was on the server %s. To keep it there, set next_server: in the "
+			"item's profile, or server_ip: at an item with a type",
+			service->server);
+}
+
+static const char *menu_profile(
+	struct dnsmasq *dn, const struct dnsmasq_service *first, size_t count)
+{
+	struct yaml_tree *tree = import_tree(dn->im);
+	struct yaml_node *profile =
+		import_named(dn->im, "profiles", import_free_name(dn->im, "profiles", "pxe-menu"));
+	struct yaml_node *menu = yaml_map(tree, profile, "menu");
+
+	if (dn->prompt != NULL)
+		yaml_set(tree, menu, "prompt", dn->prompt);
+	if (dn->prompt != NULL || count > 1)
+		yaml_set_plain(tree, menu, "timeout",
+			import_text(
+				dn->im, "%u", dn->prompt != NULL ? dn->prompt_s : WAIT_FOR_KEY));
+	for (const struct dnsmasq_service *at = dn->services; at != NULL; at = at->next)
+		if (is_item_of(at, first))
+			put_item(dn, menu, at);
+	return yaml_get(profile, "name");
+}
+
+/* dnsmasq gives UEFI its only service on port 4011, which it answers only as a proxy. */
+static void check_uefi(
+	struct dnsmasq *dn, const struct dnsmasq_service *service, const struct old_cond *when)
+{
+	for (const struct old_scope *at = dn->old->first[OLD_SUBNET]; at != NULL; at = at->next) {
+		struct old_asker asker;
+		struct old_answer answer;
+
+		old_kind_asker(service->arch, false, &asker);
+		asker.subnet = at;
+		old_ask(dn->old, &asker, &answer);
+		const struct old_value *file = answer.said[OLD_BOOT_FILE];
+		if (at->is_proxy || file == NULL || strcmp(file->text, service->file) == 0 ||
+			!old_holds(dn->old, &asker, when))
+			continue;
+		old_look(dn->old, dn->old->global, service->line->at,
+			"UEFI clients get %.150s here. dnsmasq also offered them %.150s (line %u); "
+			"check which of the two they booted",
+			service->file, file->text, file->at.line);
+		return;
+	}
+}
+
+/* One program is no choice. BIOS clients without tags keep their menu of one item. */
+static void say_menu(struct dnsmasq *dn, const struct dnsmasq_service *first)
+{
+	const uint8_t number[] = {(uint8_t)(first->arch >> 8), (uint8_t)first->arch};
+	struct old_cond *when = old_all(dn->old, first->tags.when,
+		old_is(dn->old, (struct old_field){93, 0}, 0, number, sizeof number, false));
+	size_t count = 0;
+
+	for (const struct dnsmasq_service *at = dn->services; at != NULL; at = at->next)
+		count += is_item_of(at, first);
+	bool is_uefi = first->arch >= DHCP4_ARCH_UEFI_X86;
+	if (count > 1 || first->file == NULL || (!is_uefi && first->tags.count == 0)) {
+		old_say_text(dn->old, dn->old->global, first->line->at, when, OLD_PROFILE,
+			menu_profile(dn, first, count));
+		return;
+	}
+	if (is_uefi)
+		check_uefi(dn, first, when);
+	say_boot(dn, first->line, when,
+		(const char *const[]){first->file, "", first->server != NULL ? first->server : ""});
+}
+
+/* Menus for tags come last, so that they override those without. */
+void dnsmasq_end_menus(struct dnsmasq *dn)
+{
+	for (int has_tags = 0; has_tags < 2; has_tags++) {
+		for (const struct dnsmasq_service *at = dn->services; at != NULL; at = at->next) {
+			const char *key = import_text(dn->im, "%u %s", at->arch, at->tags.text);
+
+			if ((at->tags.count > 0) != has_tags ||
+				import_recall(dn->im, "dnsmasq menu", key) != NULL)
+				continue;
+			import_remember(dn->im, "dnsmasq menu", key, dn);
+			say_menu(dn, at);
+		}
+	}
+}

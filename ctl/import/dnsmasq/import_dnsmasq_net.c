@@ -1,0 +1,289 @@
+/* dnsmasq's dhcp-range: subnets and pools; what it tells their machines by itself. */
+#include "ctl/import/dnsmasq/import_dnsmasq.h"
+
+#include "proto/base/text.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* A range and the tag that it sets, until all are known; the first one's is the subnet's name. */
+struct dnsmasq_range {
+	struct old_scope *subnet;
+	struct old_scope *pool; /* NULL: it gives no addresses */
+	const char *tag;
+	struct import_at at;
+	struct dnsmasq_range *next;
+};
+
+/* What a line says. */
+struct range {
+	const char *tag;
+	struct dnsmasq_tags only;
+	uint32_t first, last, lease_s, mask, broadcast; /* 0: not said */
+	unsigned prefix;                                /* of the mask */
+	bool is_static, is_proxy;
+};
+
+bool dnsmasq_time(const char *word, uint32_t least_s, uint32_t *ret_seconds)
+{
+	static const char units[] = "smhdw";
+	static const uint64_t factors[] = {1, 60, 3600, 86400, 604800};
+	size_t digits = strspn(word, "0123456789");
+	const char *unit =
+		word[digits] == '\0' ? units : strchr(units, tolower((unsigned char)word[digits]));
+
+	if (strcmp(word, "infinite") == 0) {
+		*ret_seconds = UINT32_MAX;
+		return true;
+	}
+	if (digits == 0 || digits > 10 || unit == NULL ||
+		(word[digits] != '\0' && word[digits + 1] != '\0'))
+		return false;
+	uint64_t seconds = strtoull(word, NULL, 10) * factors[unit - units];
+	*ret_seconds = seconds > UINT32_MAX ? UINT32_MAX
+		       : seconds < least_s  ? least_s
+					    : (uint32_t)seconds;
+	return true;
+}
+
+/* --- what a line says --- */
+
+/* Words in front of the first address. */
+static size_t read_range_tags(
+	struct dnsmasq *dn, const struct dnsmasq_line *line, struct range *range)
+{
+	size_t at = 0;
+
+	for (; at + 1 < line->count; at++) {
+		const char *word = line->words[at];
+
+		if (strspn(word, "0123456789abcdefABCDEF.: ") == strlen(word))
+			break;
+		if (strncmp(word, "tag:", 4) == 0 || strncmp(word, "net:", 4) == 0)
+			dnsmasq_add_tag(dn, word, &range->only);
+		else
+			range->tag = strncmp(word, "set:", 4) == 0 ? word + 4 : word;
+	}
+	return at;
+}
+
+static bool read_ip(const struct dnsmasq_line *line, size_t *at, uint32_t *ret_ip)
+{
+	if (*at >= line->count || text_ip4_parse(line->words[*at], ret_ip) != 0)
+		return false;
+	++*at;
+	return true;
+}
+
+/* START,END|static|proxy[,NETMASK[,BROADCAST]][,TIME]; false: a remark tells why not. */
+static bool read_range(struct dnsmasq *dn, const struct dnsmasq_line *line, struct range *range)
+{
+	size_t at = read_range_tags(dn, line, range);
+	const char *first = at < line->count ? line->words[at] : "";
+
+	if (!read_ip(line, &at, &range->first)) {
+		dnsmasq_left_out(dn, line,
+			strchr(first, ':') != NULL
+				? "dhcp-range: only what is for IPv4 is taken over, not '%s'"
+				: "dhcp-range: '%s' is no address",
+			first);
+		return false;
+	}
+	range->is_static = at < line->count && strcmp(line->words[at], "static") == 0;
+	range->is_proxy = at < line->count && strcmp(line->words[at], "proxy") == 0;
+	range->last = range->first;
+	if (range->is_static || range->is_proxy)
+		at++;
+	else if (!read_ip(line, &at, &range->last))
+		at = line->count + 1;
+	if (read_ip(line, &at, &range->mask))
+		(void)read_ip(line, &at, &range->broadcast);
+	if (at < line->count && dnsmasq_time(line->words[at], DNSMASQ_LEAST_S, &range->lease_s))
+		at++;
+	if (range->last < range->first) { /* exchanged */
+		range->last ^= range->first;
+		range->first ^= range->last;
+		range->last ^= range->first;
+	}
+	if (at != line->count) {
+		dnsmasq_left_out(dn, line, "dhcp-range: '%s' is not understood",
+			at < line->count ? line->words[at] : "no end");
+	} else if (range->mask != 0 && (!import_netmask(range->mask, &range->prefix) ||
+					       ((range->first ^ range->last) & range->mask) != 0)) {
+		dnsmasq_left_out(dn, line, "dhcp-range: its addresses are not of one subnet");
+	} else {
+		return true;
+	}
+	return false;
+}
+
+/* --- subnets --- */
+
+/* Without a mask dnsmasq takes that of its interface: /24, or as many as the range needs. */
+static struct old_scope *make_subnet(
+	struct dnsmasq *dn, const struct dnsmasq_line *line, const struct range *range)
+{
+	struct old_scope *scope = old_scope(dn->old, OLD_SUBNET, range->tag, line->at, NULL);
+	char cidr[TEXT_CIDR4_BYTES];
+
+	scope->prefix = range->mask != 0 ? range->prefix : 24;
+	while (range->mask == 0 && scope->prefix > 8 &&
+		((range->first ^ range->last) & text_ip4_mask(scope->prefix)) != 0)
+		scope->prefix--;
+	scope->network = range->first & text_ip4_mask(scope->prefix);
+	scope->is_proxy = range->is_proxy;
+	if (range->mask == 0) {
+		old_look(dn->old, scope, line->at,
+			"the netmask was that of the interface: correct cidr: if it was not %s",
+			text_cidr4_format(scope->network, scope->prefix, cidr));
+	}
+	if (range->lease_s != DNSMASQ_LEASE_S)
+		old_say_number(dn->old, scope, line->at, NULL, OLD_LEASE, range->lease_s);
+	return scope;
+}
+
+/* --- pools --- */
+
+static struct old_scope *make_pool(struct dnsmasq *dn, const struct dnsmasq_line *line,
+	const struct range *range, struct old_scope *subnet)
+{
+	struct old_scope *pool = old_scope(dn->old, OLD_POOL, range->tag, line->at, subnet);
+	/* Nothing but that is said of subnets so far. */
+	uint32_t lease_s = subnet->first != NULL ? subnet->first->number : DNSMASQ_LEASE_S;
+
+	old_add_range(dn->old, pool, range->first, range->last);
+	pool->when = range->only.when;
+	if (range->lease_s != lease_s)
+		old_say_number(dn->old, pool, line->at, NULL, OLD_LEASE, range->lease_s);
+	return pool;
+}
+
+void dnsmasq_on_range(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	struct range range = {.tag = "", .only = {.text = ""}, .lease_s = DNSMASQ_LEASE_S};
+	struct dnsmasq_range *record = import_alloc(dn->im, sizeof *record);
+
+	if (!read_range(dn, line, &range))
+		return;
+	struct old_scope *subnet = old_subnet_of(dn->old, range.first);
+	if (subnet == NULL || subnet->is_proxy != range.is_proxy ||
+		old_subnet_of(dn->old, range.last) != subnet)
+		subnet = make_subnet(dn, line, &range);
+	else if (range.is_static)
+		dnsmasq_note(dn, line, "static: reserved addresses need no range");
+	if (range.broadcast != 0 &&
+		range.broadcast != (subnet->network | ~text_ip4_mask(subnet->prefix)))
+		dnsmasq_left_out(dn, line, "a broadcast address that is not the subnet's last one");
+	if (range.only.when != NULL && (range.is_static || range.is_proxy))
+		old_look(dn->old, subnet, line->at,
+			"this range was only for clients with the tag '%s'; here all of its subnet is "
+			"served. To exclude the others, add a group with ignore: true",
+			range.only.text);
+	*record = (struct dnsmasq_range){subnet, NULL, range.tag, line->at, dn->ranges};
+	if (!range.is_static && !range.is_proxy)
+		record->pool = make_pool(dn, line, &range, subnet);
+	dn->ranges = record;
+}
+
+/* Do its ranges set different tags? */
+static bool is_mixed(const struct dnsmasq *dn, const struct old_scope *subnet)
+{
+	const struct dnsmasq_range *at = dn->ranges;
+
+	while (at != NULL && (at->subnet != subnet || strcmp(at->tag, subnet->name) == 0))
+		at = at->next;
+	return at != NULL;
+}
+
+void dnsmasq_end_ranges(struct dnsmasq *dn)
+{
+	for (struct old_scope *at = dn->old->first[OLD_SUBNET]; at != NULL; at = at->next)
+		if (at->name[0] != '\0' && !is_mixed(dn, at))
+			dnsmasq_set_by_range(dn, at, at->name);
+	for (const struct dnsmasq_range *at = dn->ranges; at != NULL; at = at->next)
+		if (at->tag[0] != '\0' && is_mixed(dn, at->subnet))
+			dnsmasq_set_by_range(dn, at->pool != NULL ? at->pool : at->subnet, at->tag);
+}
+
+static bool has_reservations(const struct old *old, const struct old_scope *subnet)
+{
+	for (const struct old_scope *host = old->first[OLD_HOST]; host != NULL; host = host->next)
+		for (const struct old_range *at = host->range; at != NULL; at = at->next)
+			if (old_is_in(subnet, at->first))
+				return true;
+	return false;
+}
+
+void dnsmasq_check_ranges(struct dnsmasq *dn)
+{
+	for (const struct dnsmasq_range *at = dn->ranges; at != NULL; at = at->next) {
+		if (at->tag[0] == '\0' || !dnsmasq_is_tag_used(dn, at->tag) ||
+			!is_mixed(dn, at->subnet))
+			continue;
+		if (at->pool == NULL)
+			old_look(dn->old, at->subnet, at->at,
+				"the tag '%s' was only for hosts with an address; here its values are "
+				"for the whole subnet. If that matters, move them to a group",
+				at->tag);
+		else if (has_reservations(dn->old, at->subnet))
+			old_look(dn->old, at->subnet, at->at,
+				"hosts with an address may have had the tag '%s'; here its values are "
+				"for the pool only. Move those that the hosts need to the subnet",
+				at->tag);
+	}
+}
+
+/* --- what it tells by itself --- */
+
+static bool is_told(const struct dnsmasq *dn, const struct old_scope *subnet,
+	const struct old_answer *answer, unsigned code)
+{
+	for (size_t i = 0; i < answer->option_count; i++)
+		if (answer->option[i]->option.code == code &&
+			answer->option[i]->option.space == IMPORT_DHCP)
+			return true;
+	return dnsmasq_is_untold(dn, code, "") || dnsmasq_is_untold(dn, code, subnet->name);
+}
+
+void dnsmasq_tell_itself(struct dnsmasq *dn)
+{
+	for (struct old_scope *at = dn->old->first[OLD_SUBNET]; at != NULL; at = at->next) {
+		const struct old_asker asker = {.subnet = at};
+		struct old_answer answer;
+		uint32_t ip = 0;
+
+		old_ask(dn->old, &asker, &answer);
+		bool router = !is_told(dn, at, &answer, 3);
+		bool dns = !dn->no_dns && !is_told(dn, at, &answer, 6);
+		for (size_t i = 0; i < dn->own_count && ip == 0; i++)
+			if (old_subnet_of(dn->old, dn->own_ip[i]) == at)
+				ip = dn->own_ip[i];
+		if (at->is_proxy || (!router && !dns))
+			continue;
+		if (ip == 0) {
+			if (router)
+				old_say_own_ip(dn->old, at, at->at, 3);
+			if (dns)
+				old_say_own_ip(dn->old, at, at->at, 6);
+			old_look(dn->old, at, at->at,
+				"dnsmasq told its own address as %s: write %s",
+				!dns      ? "gateway"
+				: !router ? "name server"
+					  : "gateway and name server",
+				!dns      ? "gateway:"
+				: !router ? "dns:"
+					  : "gateway: and dns:");
+			continue;
+		}
+		struct old_cond *inside = old_inside(dn->old, at);
+		if (router)
+			old_say_u32(dn->old, dn->old->global, at->at, inside, 3, ip);
+		if (!dns)
+			continue;
+		old_say_u32(dn->old, dn->old->global, at->at, inside, 6, ip);
+		old_look(dn->old, at, at->at,
+			"dnsmasq was this subnet's name server, and dns: still names it. Keep it "
+			"running for DNS, or write another server");
+	}
+}

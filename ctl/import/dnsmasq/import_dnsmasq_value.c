@@ -1,0 +1,86 @@
+/* The names and values of dnsmasq's options. dnsmasq knows the types of few options; the value of any
+ * other becomes bytes by what it looks like, whatever the option's standard says. */
+#include "ctl/import/dnsmasq/import_dnsmasq.h"
+
+#include "proto/base/text.h"
+
+#include <string.h>
+
+static enum import_type type_of(unsigned code)
+{
+	static const uint8_t addresses[] = {1, 3, 6, 7, 9, 16, 21, 28, 32, 33, 41, 42, 44, 45, 48,
+		49, 65, 68, 69, 70, 71, 74, 150};
+	static const uint8_t texts[] = {12, 15, 17, 18, 40, 64, 66, 67, 100, 101};
+	static const uint8_t bytes[] = {19, 20, 23, 27, 31, 34, 36, 37, 46};
+	static const uint8_t shorts[] = {13, 22, 26, 93}, longs[] = {2, 35, 38, 108};
+
+	return memchr(addresses, (int)code, sizeof addresses) != NULL ? IMPORT_IP
+	       : memchr(texts, (int)code, sizeof texts) != NULL       ? IMPORT_STRING
+	       : memchr(bytes, (int)code, sizeof bytes) != NULL       ? IMPORT_U8
+	       : memchr(shorts, (int)code, sizeof shorts) != NULL     ? IMPORT_U16
+	       : memchr(longs, (int)code, sizeof longs) != NULL       ? IMPORT_U32
+	       : code == 119                                          ? IMPORT_DOMAINS
+	       : code == 120                                          ? IMPORT_SIP
+								      : IMPORT_GUESS;
+}
+
+unsigned dnsmasq_option(struct dnsmasq *dn, const struct dnsmasq_line *line, const char *word,
+	enum import_type *ret_type)
+{
+	uint64_t code = 0;
+
+	*ret_type = IMPORT_GUESS;
+	if (strncmp(word, "option6:", 8) == 0) {
+		dnsmasq_left_out(dn, line, "%s: only what is for IPv4 is taken over", line->key);
+		return 0;
+	}
+	if (strncmp(word, "option:", 7) == 0)
+		code = import_option_code(word + 7, ret_type);
+	else if (text_u64_parse(word, 254, &code) != 0)
+		code = 0;
+	if (code == 0)
+		dnsmasq_left_out(dn, line, "%s: no option is known as '%s'", line->key, word);
+	*ret_type = type_of((unsigned)code);
+	return (unsigned)code;
+}
+
+enum import_type dnsmasq_value_type(
+	const struct dnsmasq_line *line, size_t first, enum import_type type)
+{
+	size_t ips = 0, nets = 0, count = line->count - first;
+	unsigned prefix;
+	uint32_t ip;
+
+	if (type == IMPORT_SIP && count == 1 && strchr(line->words[first], ':') != NULL)
+		return IMPORT_GUESS;
+	if (type >= IMPORT_IP && type != IMPORT_GUESS)
+		return type;
+	if (line->quoted > first)
+		return IMPORT_STRING;
+	for (size_t i = first; i < line->count; i++) {
+		ips += text_ip4_parse(line->words[i], &ip) == 0;
+		nets += text_cidr4_parse(line->words[i], &ip, &prefix) == 0;
+	}
+	if (ips == count)
+		return IMPORT_IP;
+	if (count > 1)
+		return 2 * nets == count && 2 * ips == count ? IMPORT_ROUTES : IMPORT_STRING;
+	/* "30i" says how long the number is. */
+	const char *word = line->words[first], *digits = word + (word[0] == '-' ? 1 : 0);
+	if (digits[0] == '\0' || digits[strspn(digits, "0123456789")] != '\0')
+		return IMPORT_GUESS;
+	return type == IMPORT_GUESS && digits != word ? IMPORT_U32 : type;
+}
+
+bool dnsmasq_value(struct dnsmasq *dn, const struct dnsmasq_line *line, size_t first,
+	enum import_type type, struct import_bytes *bytes)
+{
+	const char *why = "";
+
+	if (first >= line->count ||
+		import_encode(dn->im, dnsmasq_value_type(line, first, type), line->words + first,
+			line->count - first, bytes, &why) == 0)
+		return true;
+	dnsmasq_left_out(dn, line, "%s: %s", line->key, why);
+	return false;
+}

@@ -1,0 +1,174 @@
+/* Kea's Dhcp4: settings and what all scopes can say. Whatever nobody took is told in the end. */
+#include "ctl/import/kea/import_kea.h"
+
+#include "proto/base/text.h"
+
+#include <errno.h>
+#include <string.h>
+
+/* As kea-dhcp4 2.2 answers: classes are weaker than subnets for options, but stronger for the
+ * fields of the message and for lease times. */
+static const struct old_rules rules = {
+	.of_options = {0, 2, 3, 4, 1, 0, 5},
+	.of_boot = {0, 1, 2, 3, 4, 0, 5},
+	.leases_as_boot = true,
+	.first_class_wins = true,
+};
+
+void kea_done(struct yaml_node *node)
+{
+	node->mark = true;
+	node->first = node->last = NULL;
+}
+
+/* ---- what all scopes can say */
+
+static void say_number(
+	struct kea *kea, const struct yaml_node *value, struct old_scope *scope, enum old_key key)
+{
+	uint64_t seconds;
+
+	if (text_u64_parse(value->text, UINT32_MAX, &seconds) != 0 || seconds == 0)
+		kea_left_out(kea, value, "%s: '%s' is no time", value->key->text, value->text);
+	else
+		old_say_number(
+			kea->old, scope, import_json_at(value), NULL, key, (uint32_t)seconds);
+}
+
+/* An address of zeros says to subnets that there is no server; to classes and hosts it says
+ * nothing. */
+static void say_server(struct kea *kea, const struct yaml_node *value, struct old_scope *scope)
+{
+	bool is_none = strcmp(value->text, "0.0.0.0") == 0;
+
+	if (!is_none || (scope->level != OLD_CLASS && scope->level != OLD_HOST))
+		old_say_text(kea->old, scope, import_json_at(value), NULL, OLD_BOOT_SERVER,
+			is_none ? "" : value->text);
+}
+
+void kea_say(struct kea *kea, struct yaml_node *map, struct old_scope *scope)
+{
+	static const struct {
+		const char *name;
+		enum old_key key;
+	} fields[] = {{"valid-lifetime", OLD_LEASE}, {"min-valid-lifetime", OLD_LEASE_MIN},
+		{"max-valid-lifetime", OLD_LEASE_MAX}, {"boot-file-name", OLD_BOOT_FILE},
+		{"server-hostname", OLD_BOOT_NAME}, {"next-server", OLD_BOOT_SERVER}};
+
+	kea_definitions(kea, map);
+	kea_options(kea, map, scope);
+	for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
+		const struct yaml_node *value = import_json_take(map, fields[i].name);
+
+		if (value == NULL || value->text == NULL || value->text[0] == '\0')
+			continue;
+		if (fields[i].key == OLD_BOOT_FILE || fields[i].key == OLD_BOOT_NAME)
+			old_say_text(kea->old, scope, import_json_at(value), NULL, fields[i].key,
+				value->text);
+		else if (fields[i].key == OLD_BOOT_SERVER)
+			say_server(kea, value, scope);
+		else
+			say_number(kea, value, scope, fields[i].key);
+	}
+}
+
+/* ---- all of it */
+
+static void say_settings(struct kea *kea, struct yaml_node *map)
+{
+	const struct yaml_node *echo = import_json_take(map, "echo-client-id");
+	const char *decline = import_json_text(map, "decline-probation-period");
+	uint64_t seconds;
+
+	if (echo != NULL && echo->text != NULL)
+		old_say_number(kea->old, kea->old->global, import_json_at(echo), NULL,
+			OLD_ECHO_CLIENT_ID, strcmp(echo->text, "true") == 0 ? 1 : 0);
+	if (decline != NULL && text_u64_parse(decline, UINT32_MAX, &seconds) == 0)
+		import_set_lease(kea->im, import_cluster(kea->im), "decline", seconds);
+}
+
+/* An interface may be written as "eth0/10.0.0.1". */
+static void read_own_addresses(struct kea *kea, const struct yaml_node *map)
+{
+	const struct yaml_node *config = yaml_child(map, "interfaces-config");
+	const struct yaml_node *list = config != NULL && config->kind == YAML_MAP
+					       ? yaml_child(config, "interfaces")
+					       : NULL;
+
+	for (const struct yaml_node *at = list != NULL ? list->first : NULL; at != NULL;
+		at = at->next)
+		if (at->text != NULL && strchr(at->text, '/') != NULL)
+			old_add_name(kea->old, &kea->old->own, strchr(at->text, '/') + 1);
+}
+
+static void read_lookup(struct kea *kea, struct yaml_node *map)
+{
+	kea->is_global_early = import_json_flag(map, "early-global-reservations-lookup", false);
+	kea->identifiers = import_json_first(map, "host-reservation-identifiers");
+	for (struct yaml_node *at = kea->identifiers; at != NULL; at = at->next) {
+		at->mark = at->text != NULL;
+		if (at != kea->identifiers && at->text != NULL &&
+			strcmp(at->text, "hw-address") == 0)
+			old_look(kea->old, kea->old->global, import_json_at(at),
+				"host-reservation-identifiers: the cluster looks a host up by hardware "
+				"address first. Check clients that match two reservations");
+	}
+}
+
+static int read_text(struct kea *kea, const char *path, const char *text)
+{
+	struct yaml_node *root = import_is_of(kea->im, path, text, "kea")
+					 ? import_json_parse(kea->im, path, text)
+					 : NULL;
+
+	if (root == NULL)
+		return -EINVAL;
+	root->mark = true;
+	kea->first = kea->last = NULL;
+	kea->relays = NULL;
+	struct yaml_node *dhcp4 = import_json_take(root, "Dhcp4");
+	if (dhcp4 == NULL || dhcp4->kind != YAML_MAP) {
+		kea_left_out(kea, root, "there is no \"Dhcp4\" in it");
+		return -EINVAL;
+	}
+	kea_say(kea, dhcp4, kea->old->global);
+	say_settings(kea, dhcp4);
+	read_own_addresses(kea, dhcp4);
+	read_lookup(kea, dhcp4);
+	kea_classes(kea, dhcp4);
+	kea_subnets(kea, dhcp4);
+	kea_end_classes(kea);
+	kea_hooks(kea, dhcp4);
+	kea_report_rest(kea, root, dhcp4);
+	return 0;
+}
+
+struct old *kea_read(
+	struct import *im, const struct import_source *sources, size_t count, int *ret_error)
+{
+	struct kea kea = {.im = im, .old = old_new(im, "kea", &rules), .class_name = ""};
+	const struct import_at first = {count > 0 ? sources[0].path : "", 0};
+
+	*ret_error = 0;
+	kea_standard_definitions(&kea);
+	old_say_number(kea.old, kea.old->global, first, NULL, OLD_LEASE, KEA_LEASE_S);
+	for (size_t i = 0; i < count; i++) {
+		const struct import_at nowhere = {NULL, 0};
+		size_t bytes;
+		const char *text = sources[i].text != NULL
+					   ? sources[i].text
+					   : import_open(im, sources[i].path, nowhere, &bytes);
+		int error = text == NULL ? -ENOENT : read_text(&kea, sources[i].path, text);
+
+		*ret_error = error != 0 ? error : *ret_error;
+	}
+	return kea.old;
+}
+
+int import_kea(struct import *im, const struct import_source *sources, size_t count)
+{
+	int error;
+
+	old_site(kea_read(im, sources, count, &error));
+	return error;
+}

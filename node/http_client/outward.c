@@ -1,0 +1,127 @@
+#include "node/http_client/outward_impl.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+static void leave_live(struct outward *client, const struct outward_job *job)
+{
+	struct outward_job **at = &client->live;
+
+	while (*at != job)
+		at = &(*at)->next_live;
+	*at = job->next_live;
+	client->live_count--;
+}
+
+/* The lock is free while a callback runs, which may close the client. */
+static void on_ended(uv_async_t *async)
+{
+	struct outward *client = async->data;
+
+	while (!client->closed) {
+		struct outward_job *job;
+		uv_mutex_lock(&client->lock);
+		job = outward_list_take(&client->ended);
+		uv_mutex_unlock(&client->lock);
+		if (job == NULL)
+			return;
+		leave_live(client, job);
+		if (!atomic_load(&job->cancelled))
+			job->on_done(job->ctx, &job->answer);
+		outward_job_free(job);
+	}
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+	struct outward *client = handle->data;
+
+	curl_multi_cleanup(client->multi);
+	curl_global_cleanup();
+	uv_mutex_destroy(&client->lock);
+	free(client);
+}
+
+int outward_open(uv_loop_t *loop, unsigned at_once, struct outward **ret_client)
+{
+	struct outward *client = calloc(1, sizeof *client);
+	int rc;
+
+	assert(loop != NULL && at_once > 0 && ret_client != NULL);
+	if (client == NULL || uv_mutex_init(&client->lock) != 0)
+		abort();
+	curl_global_init(CURL_GLOBAL_DEFAULT); /* counted: each owner may */
+	client->at_once = at_once;
+	client->multi = curl_multi_init();
+	if (client->multi == NULL)
+		abort();
+	atomic_init(&client->stop, false);
+	client->done.data = client;
+	rc = uv_async_init(loop, &client->done, on_ended);
+	if (rc != 0) {
+		on_closed((uv_handle_t *)&client->done);
+		return rc;
+	}
+	rc = uv_thread_create(&client->thread, outward_thread, client);
+	if (rc != 0) {
+		client->closed = true;
+		uv_close((uv_handle_t *)&client->done, on_closed);
+		return rc;
+	}
+	*ret_client = client;
+	return 0;
+}
+
+uint64_t outward_send(struct outward *client, const struct outward_request *request)
+{
+	struct outward_job *job = outward_job_new(request);
+
+	assert(!client->closed);
+	job->number = ++client->last_number;
+	job->next_live = client->live;
+	client->live = job;
+	if (++client->live_count > OUTWARD_WAITING_MAX && job->answer.error == NULL) {
+		snprintf(job->error, sizeof job->error,
+			"not asked: %u requests to other servers wait already",
+			OUTWARD_WAITING_MAX);
+		job->answer.error = job->error;
+	}
+	uv_mutex_lock(&client->lock);
+	outward_list_add(job->answer.error != NULL ? &client->ended : &client->fresh, job);
+	uv_mutex_unlock(&client->lock);
+	if (job->answer.error != NULL)
+		uv_async_send(&client->done);
+	else
+		curl_multi_wakeup(client->multi);
+	return job->number;
+}
+
+void outward_cancel(struct outward *client, uint64_t number)
+{
+	for (struct outward_job *job = client->live; job != NULL; job = job->next_live) {
+		if (job->number == number) {
+			atomic_store(&job->cancelled, true);
+			curl_multi_wakeup(client->multi);
+			return;
+		}
+	}
+}
+
+void outward_close(struct outward *client)
+{
+	if (client == NULL)
+		return;
+	assert(!client->closed);
+	client->closed = true;
+	atomic_store(&client->stop, true);
+	curl_multi_wakeup(client->multi);
+	uv_thread_join(&client->thread);
+	while (client->live != NULL) {
+		struct outward_job *job = client->live;
+		client->live = job->next_live;
+		outward_job_free(job);
+	}
+	uv_close((uv_handle_t *)&client->done, on_closed);
+}

@@ -1,0 +1,80 @@
+/* node/http_client/outward_impl.h: one request on its way.
+ *
+ *   outward.c (loop) --fresh--> outward_thread.c --ended--> outward.c: callback, freed
+ *
+ * outward_job.c makes a handle of libcurl of what was asked for, and words of what became of it.
+ */
+#ifndef NODE_HTTP_CLIENT_OUTWARD_IMPL_H
+#define NODE_HTTP_CLIENT_OUTWARD_IMPL_H
+
+#include "node/http_client/outward.h"
+#include <curl/curl.h>
+#include <stdatomic.h>
+
+struct outward_job {
+	struct outward_job *next;      /* in the list of whoever has it */
+	struct outward_job *next_live; /* loop only: all that are not over */
+	uint64_t number;
+	outward_done_cb *on_done;
+	void *ctx;
+	atomic_bool cancelled;
+	CURL *easy;
+	struct curl_slist *headers;
+	bool is_look; /* for the server's key only */
+	bool only_status, own_connection;
+	unsigned time_ms, redirects;
+	size_t answer_max, answer_capacity;
+	char *body;
+	char trouble[CURL_ERROR_SIZE]; /* in libcurl's words */
+	char error[CURL_ERROR_SIZE + 80];
+	char pin[OUTWARD_PIN_BYTES];
+	struct outward_answer answer;
+};
+
+/* First in, first out. */
+struct outward_list {
+	struct outward_job *first, **end;
+};
+
+static inline void outward_list_add(struct outward_list *list, struct outward_job *job)
+{
+	if (list->first == NULL)
+		list->end = &list->first;
+	job->next = NULL;
+	*list->end = job;
+	list->end = &job->next;
+}
+
+static inline struct outward_job *outward_list_take(struct outward_list *list)
+{
+	struct outward_job *job = list->first;
+
+	if (job != NULL)
+		list->first = job->next;
+	return job;
+}
+
+/* One that cannot be sent has its error already. Ends the process without memory. */
+struct outward_job *outward_job_new(const struct outward_request *request);
+/* libcurl is done with it: sets the answer. */
+void outward_job_end(struct outward_job *job, CURLcode code);
+void outward_job_free(struct outward_job *job);
+
+struct outward {
+	uv_thread_t thread;
+	uv_async_t done;
+	CURLM *multi;
+	unsigned at_once;
+	atomic_bool stop;
+	uv_mutex_t lock; /* of the next two */
+	struct outward_list fresh, ended;
+	/* ---- loop only */
+	struct outward_job *live;
+	size_t live_count;
+	uint64_t last_number;
+	bool closed;
+};
+
+void outward_thread(void *client);
+
+#endif

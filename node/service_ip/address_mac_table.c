@@ -1,0 +1,189 @@
+#include "node/service_ip/address_mac_table.h"
+
+#include "node/service_ip/hold.h"
+#include "node/service_ip/nft.h"
+
+#include <arpa/inet.h>
+#include <assert.h>
+#include <linux/if_packet.h>
+#include <linux/netfilter.h>
+#include <linux/rtnetlink.h>
+#include <net/ethernet.h>
+
+#define MAC_TABLE      "pxecluster"
+#define MAC_OF_IP      "mac_of" /* map: service address to hardware address */
+#define MAC_SET        "macs"   /* the same hardware addresses */
+#define MAC_IN         "heard"  /* chain */
+#define MAC_OUT        "shown"  /* chain */
+#define MAC_TYPE_IPV4  7        /* what nft calls ipv4_addr, for who lists the table */
+#define MAC_TYPE_ETHER 9        /* ether_addr */
+
+#define ETHER_SOURCE_AT   6
+#define IP_SOURCE_AT      12
+#define ARP_SENDER_MAC_AT 8
+#define ARP_SENDER_IP_AT  14
+
+/* ---- steps that only these rules have */
+
+/* Go on only if the packet's address, by `flag` its source or destination, is this machine's. */
+static void demand_local(struct nlmsghdr *message, uint32_t flag)
+{
+	const uint32_t local = RTN_LOCAL; /* the kernel's own order */
+	struct nft_step step = nft_step_begin(message, "fib");
+	nft_put_u32(message, NFTA_FIB_DREG, NFT_REG_1);
+	nft_put_u32(message, NFTA_FIB_RESULT, NFT_FIB_RESULT_ADDRTYPE);
+	nft_put_u32(message, NFTA_FIB_FLAGS, flag);
+	nft_step_end(message, step);
+	nft_demand(message, &local, sizeof local);
+}
+
+static void demand_ethertype(struct nlmsghdr *message, uint16_t ethertype)
+{
+	const uint16_t value = htons(ethertype);
+	nft_load_meta(message, NFT_META_PROTOCOL);
+	nft_demand(message, &value, sizeof value);
+}
+
+static void take_as_ours(struct nlmsghdr *message)
+{
+	const uint8_t host = PACKET_HOST;
+	struct nft_step step = nft_step_begin(message, "immediate");
+	nft_put_u32(message, NFTA_IMMEDIATE_DREG, NFT_REG_1);
+	nft_put_value(message, NFTA_IMMEDIATE_DATA, &host, sizeof host);
+	nft_step_end(message, step);
+	step = nft_step_begin(message, "meta");
+	nft_put_u32(message, NFTA_META_KEY, NFT_META_PKTTYPE);
+	nft_put_u32(message, NFTA_META_SREG, NFT_REG_1);
+	nft_step_end(message, step);
+}
+
+/* Register 2: the hardware address of the service address there; go on only if it is one. */
+static void load_mac_of(struct nlmsghdr *message, uint32_t ip_at)
+{
+	nft_load_payload(message, NFT_PAYLOAD_NETWORK_HEADER, ip_at, 4);
+	struct nft_step step = nft_step_begin(message, "lookup");
+	mnl_attr_put_strz(message, NFTA_LOOKUP_SET, MAC_OF_IP);
+	nft_put_u32(message, NFTA_LOOKUP_SREG, NFT_REG_1);
+	nft_put_u32(message, NFTA_LOOKUP_DREG, NFT_REG_2);
+	nft_step_end(message, step);
+}
+
+static void write_mac(struct nlmsghdr *message, uint32_t base, uint32_t offset)
+{
+	struct nft_step step = nft_step_begin(message, "payload");
+	nft_put_u32(message, NFTA_PAYLOAD_SREG, NFT_REG_2);
+	nft_put_u32(message, NFTA_PAYLOAD_BASE, base);
+	nft_put_u32(message, NFTA_PAYLOAD_OFFSET, offset);
+	nft_put_u32(message, NFTA_PAYLOAD_LEN, SERVICE_MAC_BYTES);
+	nft_step_end(message, step);
+}
+
+/* ---- the table */
+
+static void add_set(struct nft_batch *batch, const char *name, uint32_t number, uint32_t key_type,
+	uint32_t key_bytes, bool is_map)
+{
+	struct nlmsghdr *message = nft_add(batch, NFT_MSG_NEWSET, NLM_F_CREATE, NFTA_SET_TABLE);
+	mnl_attr_put_strz(message, NFTA_SET_NAME, name);
+	nft_put_u32(message, NFTA_SET_FLAGS, is_map ? NFT_SET_MAP : 0);
+	nft_put_u32(message, NFTA_SET_KEY_TYPE, key_type);
+	nft_put_u32(message, NFTA_SET_KEY_LEN, key_bytes);
+	nft_put_u32(message, NFTA_SET_ID, number);
+	if (is_map) {
+		nft_put_u32(message, NFTA_SET_DATA_TYPE, MAC_TYPE_ETHER);
+		nft_put_u32(message, NFTA_SET_DATA_LEN, SERVICE_MAC_BYTES);
+	}
+}
+
+static void add_elements(
+	struct nft_batch *batch, const struct address_mac *list, size_t count, bool is_map)
+{
+	struct nlmsghdr *message =
+		nft_add(batch, NFT_MSG_NEWSETELEM, NLM_F_CREATE, NFTA_SET_ELEM_LIST_TABLE);
+	mnl_attr_put_strz(message, NFTA_SET_ELEM_LIST_SET, is_map ? MAC_OF_IP : MAC_SET);
+	struct nlattr *elements = mnl_attr_nest_start(message, NFTA_SET_ELEM_LIST_ELEMENTS);
+	for (size_t i = 0; i < count; i++) {
+		const uint32_t ip = htonl(list[i].ip);
+		struct nlattr *element = mnl_attr_nest_start(message, NFTA_LIST_ELEM);
+		if (is_map) {
+			nft_put_value(message, NFTA_SET_ELEM_KEY, &ip, sizeof ip);
+			nft_put_value(message, NFTA_SET_ELEM_DATA, list[i].mac, sizeof list[i].mac);
+		} else {
+			nft_put_value(message, NFTA_SET_ELEM_KEY, list[i].mac, sizeof list[i].mac);
+		}
+		mnl_attr_nest_end(message, element);
+	}
+	mnl_attr_nest_end(message, elements);
+}
+
+static void add_chain(
+	struct nft_batch *batch, const char *name, uint32_t hook_number, const char *interface)
+{
+	struct nlmsghdr *message = nft_add(batch, NFT_MSG_NEWCHAIN, NLM_F_CREATE, NFTA_CHAIN_TABLE);
+	mnl_attr_put_strz(message, NFTA_CHAIN_NAME, name);
+	mnl_attr_put_strz(message, NFTA_CHAIN_TYPE, "filter");
+	nft_put_u32(message, NFTA_CHAIN_POLICY, NF_ACCEPT);
+	struct nlattr *hook = mnl_attr_nest_start(message, NFTA_CHAIN_HOOK);
+	nft_put_u32(message, NFTA_HOOK_HOOKNUM, hook_number);
+	nft_put_u32(message, NFTA_HOOK_PRIORITY, 0);
+	mnl_attr_put_strz(message, NFTA_HOOK_DEV, interface);
+	mnl_attr_nest_end(message, hook);
+}
+
+static void add_heard(struct nft_batch *batch, bool is_arp)
+{
+	struct nlattr *steps;
+	struct nlmsghdr *message = nft_rule_begin(batch, MAC_IN, &steps);
+	nft_load_payload(message, NFT_PAYLOAD_LL_HEADER, 0, SERVICE_MAC_BYTES);
+	nft_demand_in_set(message, MAC_SET);
+	if (is_arp)
+		demand_ethertype(message, ETHERTYPE_ARP);
+	else
+		demand_local(message, NFTA_FIB_F_DADDR);
+	nft_count(message);
+	take_as_ours(message);
+	nft_rule_end(message, steps);
+}
+
+static void add_shown(struct nft_batch *batch, bool is_arp)
+{
+	struct nlattr *steps;
+	struct nlmsghdr *message = nft_rule_begin(batch, MAC_OUT, &steps);
+	demand_ethertype(message, is_arp ? ETHERTYPE_ARP : ETHERTYPE_IP);
+	load_mac_of(message, is_arp ? ARP_SENDER_IP_AT : IP_SOURCE_AT);
+	if (!is_arp) /* DHCP answers bear the first service address, from whichever node */
+		demand_local(message, NFTA_FIB_F_SADDR);
+	nft_count(message);
+	write_mac(message, NFT_PAYLOAD_LL_HEADER, ETHER_SOURCE_AT);
+	if (is_arp)
+		write_mac(message, NFT_PAYLOAD_NETWORK_HEADER, ARP_SENDER_MAC_AT);
+	nft_rule_end(message, steps);
+}
+
+int address_mac_table_set(
+	const char *interface, const struct address_mac *list, size_t count, bool is_shown)
+{
+	assert(interface != NULL && count <= HOLD_SLOTS_MAX && (list != NULL || count == 0));
+	struct nft_batch batch;
+	nft_begin(&batch, NFPROTO_NETDEV, MAC_TABLE, count == 0);
+	if (count > 0) {
+		add_set(&batch, MAC_SET, 1, MAC_TYPE_ETHER, SERVICE_MAC_BYTES, false);
+		add_elements(&batch, list, count, false);
+		add_chain(&batch, MAC_IN, NF_NETDEV_INGRESS, interface);
+		add_heard(&batch, true);
+		add_heard(&batch, false);
+	}
+	if (count > 0 && is_shown) {
+		add_set(&batch, MAC_OF_IP, 2, MAC_TYPE_IPV4, sizeof list[0].ip, true);
+		add_elements(&batch, list, count, true);
+		add_chain(&batch, MAC_OUT, NF_NETDEV_EGRESS, interface);
+		add_shown(&batch, true);
+		add_shown(&batch, false);
+	}
+	return nft_commit(&batch);
+}
+
+bool address_mac_table_is_set(void)
+{
+	return nft_table_is_there(NFPROTO_NETDEV, MAC_TABLE);
+}

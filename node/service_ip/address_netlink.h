@@ -1,0 +1,50 @@
+/* node/service_ip/address_netlink.h: IPv4 addresses of an interface, by rtnetlink.
+ *
+ * Edge. Each call asks the kernel and waits for its answer: a matter of microseconds, but all
+ * except address_netlink_link() wait while somebody else configures an interface of the machine.
+ * Addresses are in host order. The interface is the one that had the name at the last
+ * address_netlink_link(): a bond, bridge or VLAN that is made anew is another one by the same name.
+ */
+#ifndef NODE_SERVICE_IP_ADDRESS_NETLINK_H
+#define NODE_SERVICE_IP_ADDRESS_NETLINK_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct address_netlink;
+
+struct address_link {
+	int index;  /* of the interface */
+	bool is_up; /* switched on, and its cable leads somewhere */
+	bool has_mac;
+	uint8_t mac[6];
+};
+
+struct address_found {
+	uint32_t ip;
+	unsigned prefix_bits;
+	bool is_here; /* on the interface; else on another one of this machine */
+};
+
+/* 0 or negative errno; -ENODEV: there is no such interface. */
+__attribute__((warn_unused_result)) int address_netlink_open(
+	const char *interface, struct address_netlink **ret_netlink);
+/* NULL is allowed. Addresses stay as they are. */
+void address_netlink_close(struct address_netlink *netlink);
+
+/* May this process change addresses? 0, -EPERM: CAP_NET_ADMIN is missing, or another negative
+ * errno. */
+int address_netlink_check(struct address_netlink *netlink);
+/* The address (/32, no route) is on the interface for `lifetime_s` from now: added, or renewed. 0
+ * or negative errno. */
+int address_netlink_put(struct address_netlink *netlink, uint32_t ip, unsigned lifetime_s);
+/* 0, also if it was not there, or its interface is gone; or negative errno. */
+int address_netlink_remove(struct address_netlink *netlink, uint32_t ip);
+/* 0 or negative errno; -ENODEV: there is none by that name now. That answer takes some ms: the
+ * kernel looks for a module of the name. */
+int address_netlink_link(struct address_netlink *netlink, struct address_link *ret_link);
+/* All IPv4 addresses of this machine. 0 or negative errno. */
+int address_netlink_each(struct address_netlink *netlink,
+	void (*visit)(void *ctx, const struct address_found *found), void *ctx);
+
+#endif

@@ -1,0 +1,79 @@
+/* store/leader/duty.h: what the leader does of its own accord: what it sees, and the commands that
+ * follow from it. Pure: the leader (store/replica/replica_duty.c) fills the view several times a
+ * second, hands it to each duty, and proposes what comes out.
+ *
+ *   duty_conf.c     the configuration follows the model's members; who is to lead next
+ *   duty_level.c    raises what applying means once all are ready for it
+ *   duty_place.c    who is to have the service addresses
+ *   duty_reserve.c  addresses for times without the quorum; what all have settled
+ *   duty_room.c     disks that are nearly full
+ *   duty_tidy.c     what has run out, images that only dead nodes hold up
+ */
+#ifndef STORE_LEADER_DUTY_H
+#define STORE_LEADER_DUTY_H
+
+#include "proto/msg/peer.pb-c.h"
+#include "store/model/model.h"
+#include "store/raft/raft.h"
+#include <stdbool.h>
+#include <stdint.h>
+
+#define DUTY_PEERS_MAX    17                 /* ourselves, and members that come while others go */
+#define DUTY_COMMANDS_MAX (MODEL_WINDOW / 2) /* no more can be outstanding */
+
+/* One node of the cluster; times are of the host clock. */
+struct duty_peer {
+	uint64_t id;
+	bool live; /* heard of late, and does not stop; ourselves always */
+	bool heard;
+	uint64_t heard_ms;             /* when last, if ever */
+	const Pxe__PeerStatus *status; /* its newest; NULL: none yet. Of ourselves what the
+					     * others are told */
+	const struct raft_peer *raft;  /* what the core knows of its log; NULL: ourselves, or it is
+				       * in no configuration */
+	uint64_t given_ms;             /* when its reserve was looked at last; 0: never */
+};
+
+struct duty_view {
+	uint64_t self;
+	uint64_t now_ms, opened_ms, lead_since_ms; /* host clock: now; since when this process runs,
+						    * and leads */
+	uint64_t cluster_ms;                       /* cluster time */
+	const struct model *model;
+	const struct raft_conf *conf; /* in force */
+	uint64_t term, last;          /* of the core; last: index of the log's end */
+	unsigned election_ms;
+	struct duty_peer peer[DUTY_PEERS_MAX];
+	unsigned peer_count;
+};
+
+/* NULL: nothing is known of it. */
+const struct duty_peer *duty_peer(const struct duty_view *view, uint64_t id);
+bool duty_is_live(const struct duty_view *view, uint64_t id);
+
+/* What is to be proposed. Texts and bytes are the model's: propose before it changes. */
+struct duty_command {
+	Pxe__Command__OpCase op;
+	union {
+		Pxe__ImagePublish image_publish;
+		Pxe__LevelRaise level_raise;
+		Pxe__MemberGone member_gone;
+		Pxe__PlaceMove place_move;
+		Pxe__ReserveGive reserve_give;
+		Pxe__Settle settle;
+		Pxe__Sweep sweep;
+	};
+};
+
+/* In order: once one is refused, so would be those after it. */
+struct duty_commands {
+	unsigned count;
+	struct duty_command command[DUTY_COMMANDS_MAX];
+};
+
+/* False: there is no room, nor would there be for another one. */
+bool duty_put(struct duty_commands *commands, const struct duty_command *command);
+/* *ret_command borrows from *command. */
+void duty_pack(struct duty_command *command, Pxe__Command *ret_command);
+
+#endif

@@ -1,0 +1,166 @@
+/* store/leader/duty_reserve.c: giving reserves, and settling. Pure. */
+#include "store/leader/duty_reserve.h"
+
+#include "store/model/levels.h"
+#include <assert.h>
+
+#define RESERVE_GIVE_MS   200  /* a member is looked after so often */
+#define RESERVE_GIVE_MAX  1024 /* addresses of one command: the model gives no more */
+#define RESERVE_GIVES_MAX 4    /* commands for one member and subnet at a time */
+#define RESERVE_SETTLE_MS 200
+#define RESERVE_REST_MS   1000 /* without a new stamp: the cluster is at rest */
+
+/* What the member told last; NULL: nothing yet. */
+static const Pxe__PeerStatus *reserve_report(const struct duty_view *view, uint64_t id)
+{
+	const struct duty_peer *peer = duty_peer(view, id);
+	return peer == NULL ? NULL : peer->status;
+}
+
+/* ---- giving */
+
+struct reserve_give {
+	const struct duty_view *view;
+	uint64_t owner;
+	struct duty_commands *commands;
+};
+
+static bool reserve_give_subnet(void *ctx, const void *object)
+{
+	const struct reserve_give *give = ctx;
+	const struct model *model = give->view->model;
+	const Pxe__Subnet *subnet = object;
+	uint64_t target = model_reserve_target(model, subnet, give->owner), free_count, held;
+	/* Where another server gives the addresses, its leases may be taken over yet. */
+	if (target == 0 || model_dhcp_mode(model, subnet) != PXE__DHCP_MODE__DHCP_ON)
+		return true;
+	model_reserve_usage(model, subnet, give->owner, &free_count, &held);
+	if (model_reserve_is_enough(held, target))
+		return true;
+	uint64_t left = target - held < free_count ? target - held : free_count;
+	for (unsigned i = 0; i < RESERVE_GIVES_MAX && left > 0; i++) {
+		Pxe__ReserveGive part = PXE__RESERVE_GIVE__INIT;
+		part.owner = give->owner;
+		part.subnet = subnet->name;
+		part.count = left < RESERVE_GIVE_MAX ? (uint32_t)left : RESERVE_GIVE_MAX;
+		if (!duty_put(give->commands,
+			    &(struct duty_command){
+				    .op = PXE__COMMAND__OP_RESERVE_GIVE, .reserve_give = part}))
+			return false;
+		left -= part.count;
+	}
+	return true;
+}
+
+/* It is there, knows its journal, and is to stay. */
+static bool reserve_may_take(const struct duty_view *view, const Pxe__Member *member)
+{
+	const Pxe__PeerStatus *report = reserve_report(view, member->id);
+	return member->role == PXE__MEMBER_ROLE__MEMBER_FULL && !member->removing &&
+	       !member->draining && duty_is_live(view, member->id) && report != NULL &&
+	       report->settled_ms != 0 && !report->isolated;
+}
+
+/* Whose turn it is: who was looked at longest ago. 0: nobody's yet. */
+static uint64_t reserve_next(const struct duty_view *view)
+{
+	const Pxe__Member *member[MODEL_MEMBERS_MAX];
+	size_t count = model_members(view->model, member, MODEL_MEMBERS_MAX);
+	uint64_t next = 0, given_ms = UINT64_MAX;
+	for (size_t i = 0; i < count; i++) {
+		const struct duty_peer *peer = duty_peer(view, member[i]->id);
+		if (peer == NULL || peer->given_ms >= given_ms ||
+			(peer->given_ms != 0 && view->now_ms - peer->given_ms < RESERVE_GIVE_MS) ||
+			!reserve_may_take(view, member[i]))
+			continue;
+		next = member[i]->id;
+		given_ms = peer->given_ms;
+	}
+	return next;
+}
+
+uint64_t duty_reserve_give(const struct duty_view *view, struct duty_commands *commands)
+{
+	assert(view != NULL && commands != NULL);
+	struct reserve_give give = {view, reserve_next(view), commands};
+	if (give.owner != 0)
+		model_each(
+			view->model, PXE__OBJECT_KIND__OBJECT_SUBNET, reserve_give_subnet, &give);
+	return give.owner;
+}
+
+/* ---- settling */
+
+static void reserve_put_settle(
+	struct duty_commands *commands, uint64_t settled_ms, uint64_t lives_ms)
+{
+	Pxe__Settle settle = PXE__SETTLE__INIT;
+	settle.settled_ms = settled_ms;
+	settle.lives_ms = lives_ms;
+	(void)duty_put(
+		commands, &(struct duty_command){.op = PXE__COMMAND__OP_SETTLE, .settle = settle});
+}
+
+/* Will it know a newer stamp as soon as there is one? */
+static bool reserve_follows(const struct duty_view *view, const Pxe__Member *member)
+{
+	const Pxe__PeerStatus *report = reserve_report(view, member->id);
+	return duty_is_live(view, member->id) && report != NULL && report->settled_ms != 0 &&
+	       report->journal == 0;
+}
+
+/* Nobody can know of anything newer than at_ms; or some wait for a stamp that is newer than what
+ * they answered from their state, and the cluster is at rest. */
+static bool reserve_lacks_stamp(const struct duty_view *view, uint64_t at_ms)
+{
+	uint64_t stamp_ms = model_stamp_ms(view->model);
+	return stamp_ms <= at_ms || view->cluster_ms - stamp_ms >= RESERVE_REST_MS;
+}
+
+/* Somebody who is to leave waits to know that he is, and there is no newer stamp to show it. */
+static bool reserve_leaver_waits(
+	const struct duty_view *view, const Pxe__Member *const *member, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (member[i]->removing && !member[i]->forced &&
+			member[i]->role == PXE__MEMBER_ROLE__MEMBER_FULL &&
+			reserve_follows(view, member[i]) &&
+			reserve_lacks_stamp(view, member[i]->removing_ms) &&
+			reserve_report(view, member[i]->id)->settled_ms <= member[i]->removing_ms)
+			return true;
+	return false;
+}
+
+void duty_reserve_settle(
+	const struct duty_view *view, uint64_t settle_ms, struct duty_commands *commands)
+{
+	const Pxe__Member *member[MODEL_MEMBERS_MAX];
+	assert(view != NULL && commands != NULL);
+	size_t count = model_members(view->model, member, MODEL_MEMBERS_MAX);
+	uint64_t oldest_ms = model_unsettled_ms(view->model), known_ms = UINT64_MAX, lives_ms = 0;
+	bool all_follow = oldest_ms != 0;
+	for (size_t i = 0; i < count; i++) {
+		if (member[i]->role != PXE__MEMBER_ROLE__MEMBER_FULL || member[i]->forced)
+			continue;
+		const Pxe__PeerStatus *report = reserve_report(view, member[i]->id);
+		uint64_t settled_ms =
+			report == NULL || report->life_ms == 0 ? 0 : report->settled_ms;
+		if (report != NULL && report->life_ms > lives_ms)
+			lives_ms = report->life_ms;
+		if (settled_ms < known_ms)
+			known_ms = settled_ms;
+		all_follow =
+			all_follow && (settled_ms > oldest_ms || reserve_follows(view, member[i]));
+	}
+	if (known_ms == UINT64_MAX)
+		return; /* nobody counts: nothing is known of anybody */
+	bool may = view->cluster_ms >= model_settle_after_ms(view->model);
+	if (may && oldest_ms != 0 && known_ms > oldest_ms) {
+		reserve_put_settle(commands, known_ms, lives_ms);
+		return;
+	}
+	bool rests = may && all_follow && reserve_lacks_stamp(view, oldest_ms);
+	if ((rests || reserve_leaver_waits(view, member, count)) &&
+		(settle_ms == 0 || view->now_ms - settle_ms >= RESERVE_SETTLE_MS))
+		reserve_put_settle(commands, model_settled_ms(view->model), UINT64_MAX);
+}

@@ -1,0 +1,11 @@
+/* store/leader/duty_tidy.h: what has run out is swept away, and an image that only dead nodes hold up
+ * is published. Pure. */
+#ifndef STORE_DUTY_TIDY_H
+#define STORE_DUTY_TIDY_H
+
+#include "store/leader/duty.h"
+
+void duty_tidy_sweep(const struct duty_view *view, struct duty_commands *commands);
+void duty_tidy_publish(const struct duty_view *view, struct duty_commands *commands);
+
+#endif

@@ -1,0 +1,113 @@
+/* What the status says of the state's level: when it is raised, and who holds it back. */
+#include "ctl/cli/cmd.h"
+
+#include "proto/rule/rule_level.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define HOUR_MS 3600000u
+
+static char name[2][8] = {"pxe1", "pxe2"}, older[] = "0.1.0", newer[] = "0.2.0";
+
+struct site {
+	Pxe__Status status;
+	Pxe__NodeStatus node[2], *nodes[2];
+	char *held[2];
+	char text[640];
+};
+
+/* Two nodes of a new version, the state as the old one left it. */
+static const char *text_of(struct site *s, uint32_t next, size_t held_count)
+{
+	pxe__status__init(&s->status);
+	for (size_t i = 0; i < 2; i++) {
+		pxe__node_status__init(&s->node[i]);
+		s->node[i].name = name[i];
+		s->node[i].version = newer;
+		s->node[i].level_max = 2;
+		s->nodes[i] = &s->node[i];
+	}
+	s->status.nodes = s->nodes;
+	s->status.n_nodes = 2;
+	s->status.level = 1;
+	s->status.level_next = next;
+	s->status.cluster_ms = 5 * HOUR_MS;
+	s->status.level_at_ms = held_count == 0 ? 26 * HOUR_MS : 0;
+	s->status.level_held_by = s->held;
+	s->status.n_level_held_by = held_count;
+	return cmd_upgrade_text(&s->status, s->text, sizeof s->text);
+}
+
+static void it_says_until_when_one_can_go_back(void **state)
+{
+	struct site s;
+	(void)state;
+	assert_string_equal(text_of(&s, 2, 0),
+		"to level 2 by itself in 21h; until then the way back to 0.1.0 is open; now: "
+		"pxectl cluster upgrade");
+	s.status.cluster_ms = 27 * HOUR_MS;
+	assert_non_null(strstr(
+		cmd_upgrade_text(&s.status, s.text, sizeof s.text), "level 2 by itself soon"));
+}
+
+static void it_names_who_holds_it_back(void **state)
+{
+	char old[] = "pxe2 has 0.1.0", setting[] = "hold-upgrade=yes";
+	struct site s = {.held = {old, setting}};
+	(void)state;
+	assert_string_equal(text_of(&s, 2, 2),
+		"to level 2 waits: pxe2 has 0.1.0; the way back to 0.1.0 is open");
+	s.held[0] = setting;
+	assert_string_equal(text_of(&s, 2, 1),
+		"to level 2 waits: hold-upgrade=yes; the way back to 0.1.0 is open; now: pxectl "
+		"cluster upgrade");
+}
+
+static void an_old_node_tells_what_the_others_know(void **state)
+{
+	struct site s;
+	(void)state;
+	text_of(&s, 0, 0);
+	s.node[1].version = older;
+	s.node[1].level_max = 1;
+	assert_string_equal(cmd_upgrade_text(&s.status, s.text, sizeof s.text),
+		"to level 2 waits: pxe2 has 0.1.0; the way back to 0.1.0 is open");
+}
+
+static void there_is_nothing_to_say_at_the_highest_level_or_by_the_first_release(void **state)
+{
+	struct site s;
+	(void)state;
+	text_of(&s, 0, 0);
+	s.status.level = 2;
+	assert_string_equal(cmd_upgrade_text(&s.status, s.text, sizeof s.text), "");
+	s.status.level = 0;
+	assert_string_equal(cmd_upgrade_text(&s.status, s.text, sizeof s.text), "");
+}
+
+static void levels_are_known_by_their_release(void **state)
+{
+	(void)state;
+	assert_string_equal(rule_level_release(1), "0.1.0");
+	assert_string_equal(rule_level_needs(2), "0.2.0 or newer");
+	assert_string_equal(rule_level_needs(1000), "a newer version");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(it_says_until_when_one_can_go_back),
+		cmocka_unit_test(it_names_who_holds_it_back),
+		cmocka_unit_test(an_old_node_tells_what_the_others_know),
+		cmocka_unit_test(
+			there_is_nothing_to_say_at_the_highest_level_or_by_the_first_release),
+		cmocka_unit_test(levels_are_known_by_their_release),
+	};
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

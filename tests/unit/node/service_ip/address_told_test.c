@@ -1,0 +1,209 @@
+/* HTTP connections as the nodes tell each other of them. */
+#include "node/service_ip/address_told.h"
+#include "proto/msg/msg_ip4.h"
+#include "store/model/record.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+static void connections_come_back_from_their_message(void **state)
+{
+	(void)state;
+	static const struct tcp4_connection list[2] = {{.local_ip = 0x0a000032,
+							       .client_ip = 0x0a000064,
+							       .local_port = 80,
+							       .client_port = 65535},
+		{.local_ip = 0xc0a80001,
+			.client_ip = 0x01020304,
+			.local_port = 8080,
+			.client_port = 1}};
+	static const uint8_t expected[24] = {10, 0, 0, 50, 10, 0, 0, 100, 0, 80, 255, 255, 192, 168,
+		0, 1, 1, 2, 3, 4, 0x1f, 0x90, 0, 1};
+	struct tcp4_connection again[2];
+	uint8_t bytes[24];
+	assert_int_equal(address_told_pack(list, 2, bytes), sizeof bytes);
+	assert_memory_equal(bytes, expected, sizeof expected);
+	assert_int_equal(address_told_unpack(bytes, sizeof bytes, again, 2), 2);
+	for (unsigned i = 0; i < 2; i++) {
+		assert_int_equal(again[i].local_ip, list[i].local_ip);
+		assert_int_equal(again[i].client_ip, list[i].client_ip);
+		assert_int_equal(again[i].local_port, list[i].local_port);
+		assert_int_equal(again[i].client_port, list[i].client_port);
+	}
+}
+
+static void what_is_cut_short_or_too_much_is_left_out(void **state)
+{
+	(void)state;
+	static const uint8_t bytes[36] = {10, 0, 0, 1};
+	struct tcp4_connection list[2];
+	assert_int_equal(address_told_unpack(bytes, 11, list, 2), 0);
+	assert_int_equal(address_told_unpack(bytes, 23, list, 2), 1);
+	assert_int_equal(address_told_unpack(bytes, 36, list, 2), 2);
+}
+
+/* ---- who told what */
+
+static void join(struct model *model, uint64_t id)
+{
+	uint8_t key[32] = {(uint8_t)id};
+	uint8_t value[256], record[16] = {'m'};
+	char name[] = {'n', (char)('0' + id), '\0'};
+	Pxe__Member member = PXE__MEMBER__INIT;
+	member.id = id;
+	member.name = name;
+	member.public_key = (ProtobufCBinaryData){sizeof key, key};
+	record[8] = (uint8_t)id;
+	size_t bytes = pxe__member__pack(&member, value);
+	assert_int_equal(model_load(model, record, 9, value, bytes), 0);
+}
+
+struct rig {
+	struct model *model;
+	struct address_told told;
+};
+
+static int setup(void **state)
+{
+	struct rig *rig = calloc(1, sizeof *rig);
+	assert_non_null(rig);
+	rig->model = model_new();
+	assert_non_null(rig->model);
+	for (uint64_t id = 1; id <= 3; id++)
+		join(rig->model, id);
+	*state = rig;
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	struct rig *rig = *state;
+	address_told_fini(&rig->told);
+	model_free(rig->model);
+	free(rig);
+	return 0;
+}
+
+/* One connection from this port of a client. */
+static const uint8_t *from_port(uint8_t port)
+{
+	static uint8_t packed[ADDRESS_TOLD_BYTES] = {10, 0, 0, 50, 10, 0, 0, 100, 0, 80, 0, 0};
+	packed[11] = port;
+	return packed;
+}
+
+static const struct address_told_member *member(struct rig *rig, uint64_t id)
+{
+	for (unsigned i = 0; i < MODEL_MEMBERS_MAX; i++)
+		if (rig->told.member[i].id == id)
+			return &rig->told.member[i];
+	return NULL;
+}
+
+static void what_a_node_says_replaces_what_it_said_before(void **state)
+{
+	struct rig *rig = *state;
+	address_told_put(&rig->told, rig->model, 2, from_port(1), ADDRESS_TOLD_BYTES);
+	address_told_put(&rig->told, rig->model, 2, from_port(2), ADDRESS_TOLD_BYTES);
+	assert_int_equal(member(rig, 2)->own.count, 1);
+	assert_int_equal(member(rig, 2)->own.list[0].client_port, 2);
+	address_told_put(&rig->told, rig->model, 2, NULL, 0);
+	assert_int_equal(member(rig, 2)->own.count, 0);
+}
+
+static void what_others_were_told_counts_beside_it(void **state)
+{
+	struct rig *rig = *state;
+	address_told_put(&rig->told, rig->model, 2, from_port(1), ADDRESS_TOLD_BYTES);
+	address_told_relay(&rig->told, rig->model, 2, from_port(2), ADDRESS_TOLD_BYTES);
+	assert_int_equal(member(rig, 2)->own.count, 1);
+	assert_int_equal(member(rig, 2)->own.list[0].client_port, 1);
+	assert_int_equal(member(rig, 2)->relayed.count, 1);
+	assert_int_equal(member(rig, 2)->relayed.list[0].client_port, 2);
+}
+
+static void who_never_spoke_to_us_is_known_by_others(void **state)
+{
+	struct rig *rig = *state;
+	address_told_relay(&rig->told, rig->model, 3, from_port(7), ADDRESS_TOLD_BYTES);
+	assert_int_equal(member(rig, 3)->relayed.list[0].client_port, 7);
+}
+
+static void who_speaks_itself_needs_no_others(void **state)
+{
+	struct rig *rig = *state;
+	address_told_relay(&rig->told, rig->model, 2, from_port(2), ADDRESS_TOLD_BYTES);
+	address_told_put(&rig->told, rig->model, 2, from_port(3), ADDRESS_TOLD_BYTES);
+	assert_int_equal(member(rig, 2)->relayed.count, 0);
+	assert_int_equal(member(rig, 2)->own.list[0].client_port, 3);
+}
+
+static void members_that_are_gone_make_room_and_members_do_not(void **state)
+{
+	struct rig *rig = *state;
+	address_told_put(&rig->told, rig->model, 2, from_port(1), ADDRESS_TOLD_BYTES);
+	for (uint64_t stranger = 100; stranger < 100 + 2 * MODEL_MEMBERS_MAX; stranger++)
+		address_told_put(
+			&rig->told, rig->model, stranger, from_port(9), ADDRESS_TOLD_BYTES);
+	assert_non_null(member(rig, 2));
+	address_told_put(&rig->told, rig->model, 3, from_port(4), ADDRESS_TOLD_BYTES);
+	assert_int_equal(member(rig, 3)->own.list[0].client_port, 4);
+}
+
+/* ---- what is told */
+
+static void serve_at(struct model *model, uint32_t ip)
+{
+	uint8_t key[RECORD_KEY_MAX], value[64], bytes[4];
+	Pxe__Place place = PXE__PLACE__INIT;
+	msg_ip4_put(ip, bytes);
+	place.ip = (ProtobufCBinaryData){sizeof bytes, bytes};
+	size_t key_bytes = record_key(RECORD_PLACE, bytes, sizeof bytes, key);
+	assert_int_equal(
+		model_load(model, key, key_bytes, value, pxe__place__pack(&place, value)), 0);
+}
+
+static void connections_on_other_addresses_push_none_off(void **state)
+{
+	enum { OTHERS = ADDRESS_TOLD_MAX + 5, ALL = OTHERS + ADDRESS_TOLD_MAX + 1 };
+	const struct rig *rig = *state;
+	struct tcp4_connection *list = calloc(ALL, sizeof *list);
+	serve_at(rig->model, 0x0a000032);
+	for (uint32_t i = 0; i < ALL; i++) {
+		list[i].local_ip = i < OTHERS ? 0x0a000001 : 0x0a000032;
+		list[i].client_ip = i;
+	}
+	assert_int_equal(address_told_choose(rig->model, list, OTHERS + 3), 3);
+	for (uint32_t i = 0; i < 3; i++)
+		assert_int_equal(list[i].client_ip, OTHERS + i);
+	for (uint32_t i = 0; i < ALL; i++)
+		list[i] = (struct tcp4_connection){.local_ip = 0x0a000032, .client_ip = i};
+	assert_int_equal(address_told_choose(rig->model, list, ALL), ADDRESS_TOLD_MAX);
+	assert_int_equal(list[ADDRESS_TOLD_MAX - 1].client_ip, ADDRESS_TOLD_MAX - 1);
+	free(list);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(connections_come_back_from_their_message),
+		cmocka_unit_test(what_is_cut_short_or_too_much_is_left_out),
+		cmocka_unit_test_setup_teardown(
+			what_a_node_says_replaces_what_it_said_before, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			what_others_were_told_counts_beside_it, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			who_never_spoke_to_us_is_known_by_others, setup, teardown),
+		cmocka_unit_test_setup_teardown(who_speaks_itself_needs_no_others, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			members_that_are_gone_make_room_and_members_do_not, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			connections_on_other_addresses_push_none_off, setup, teardown),
+	};
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
