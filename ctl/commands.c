@@ -3,8 +3,9 @@
 #include "ctl/image/image_list.h"
 #include "ctl/image/profile_root.h"
 #include "ctl/object/objects.h"
+#include "proto/base/array.h"
 
-#define OPTIONS(array) array, sizeof array / sizeof array[0], 0, NULL
+#define OPTIONS(array) array, ARRAY_COUNT(array), 0, NULL
 #define FIELDS(of)     NULL, 0, (of), NULL
 #define NO_OPTIONS     NULL, 0, 0, NULL
 
@@ -28,7 +29,7 @@ const struct command_option command_globals[] = {
 	{"color", "WHEN", false, "auto, always or never (NO_COLOR is honoured)"},
 	{"help", NULL, false, "show help for the command"},
 };
-const size_t command_global_count = sizeof command_globals / sizeof command_globals[0];
+const size_t command_global_count = ARRAY_COUNT(command_globals);
 
 static const struct command_option init_options[] = {
 	{"name", "NAME", false, "name of the cluster (required)"},
@@ -175,8 +176,7 @@ static const struct command_option profile_options[] = {
 };
 static const struct command_profile profile_of_images = {profile_root_edit, image_list_try};
 #define PROFILE_OPTIONS                                                                            \
-	profile_options, sizeof profile_options / sizeof profile_options[0], OF_PROFILE | OF_MENU, \
-		&profile_of_images
+	profile_options, ARRAY_COUNT(profile_options), OF_PROFILE | OF_MENU, &profile_of_images
 
 static const struct command_option profile_show_options[] = {
 	{"template", "NAME", false, "print this template as it is stored"},
@@ -882,7 +882,7 @@ const struct command command_table[] = {
 		cmd_version},
 	{"help", NULL, "[NOUN [VERB]]", 0, 2, "show this help", NULL, NULL, NO_OPTIONS, cmd_help},
 };
-const size_t command_count = sizeof command_table / sizeof command_table[0];
+const size_t command_count = ARRAY_COUNT(command_table);
 
 const struct command_topic command_topics[] = {
 	{"status", "quorum, nodes, pools and what needs attention"},
@@ -902,4 +902,4 @@ const struct command_topic command_topics[] = {
 	{"option", "DHCP options by name"},
 	{"version, help", "this program"},
 };
-const size_t command_topic_count = sizeof command_topics / sizeof command_topics[0];
+const size_t command_topic_count = ARRAY_COUNT(command_topics);

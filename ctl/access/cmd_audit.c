@@ -3,6 +3,7 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 
 #include <inttypes.h>
@@ -14,7 +15,7 @@ static const struct table_column columns[] = {{"WHEN", false, false}, {"WHO", fa
 /* A row that continues the one above it, up to its last column. */
 static void continue_row(struct table *table)
 {
-	for (size_t i = 1; i < sizeof columns / sizeof columns[0]; i++)
+	for (size_t i = 1; i < ARRAY_COUNT(columns); i++)
 		table_cell(table, " ");
 }
 
@@ -40,7 +41,7 @@ static int print_list(struct ctl *ctl, const Pxe__AuditList *list)
 
 	if (ctl->format == CTL_JSON)
 		return ctl_print_json(ctl, &list->base);
-	table = table_new(columns, sizeof columns / sizeof columns[0]);
+	table = table_new(columns, ARRAY_COUNT(columns));
 	for (size_t i = 0; i < list->n_entries; i++) {
 		const Pxe__AuditEntry *entry = list->entries[i];
 		table_cell(table, show_clock(entry->at_ms, text));

@@ -4,6 +4,7 @@
 #include "ctl/client/client.h"
 #include "ctl/client/context.h"
 
+#include "proto/base/array.h"
 #include "proto/base/file.h"
 #include "proto/base/text.h"
 #include "proto/cred/token.h"
@@ -41,7 +42,7 @@ static void show_nodes(const char *name, char ret_text[SHOW_BYTES])
 int cmd_context_list(struct ctl *ctl, const struct invocation *in)
 {
 	char current[CONTEXT_NAME_MAX + 1], nodes[SHOW_BYTES], **names;
-	struct table *table = table_new(columns, sizeof columns / sizeof columns[0]);
+	struct table *table = table_new(columns, ARRAY_COUNT(columns));
 	size_t count = context_list(&names);
 
 	(void)in;

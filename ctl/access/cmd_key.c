@@ -5,6 +5,7 @@
 #include "ctl/object/edit.h"
 #include "ctl/object/objects.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/cred/token.h"
 
@@ -22,7 +23,7 @@ static const struct {
 
 static const char *role_name(Pxe__KeyRole role)
 {
-	for (size_t i = 0; i < sizeof roles / sizeof roles[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(roles); i++)
 		if (roles[i].role == role)
 			return roles[i].name;
 	return "?"; /* of a newer version */
@@ -55,7 +56,7 @@ int cmd_key_list(struct ctl *ctl, const struct invocation *in)
 		for (size_t i = 0; i < list->n_operators; i++)
 			fprintf(ctl->out, "%s\n", list->operators[i]->name);
 	} else {
-		struct table *table = table_new(columns, sizeof columns / sizeof columns[0]);
+		struct table *table = table_new(columns, ARRAY_COUNT(columns));
 		for (size_t i = 0; i < list->n_operators; i++) {
 			const Pxe__Operator *key = list->operators[i];
 			table_cell(table, key->name);
@@ -101,7 +102,7 @@ static int read_role(const struct ctl *ctl, const struct invocation *in, Pxe__Ke
 {
 	const char *text = command_text(in, "role");
 
-	for (size_t i = 0; text != NULL && i < sizeof roles / sizeof roles[0]; i++) {
+	for (size_t i = 0; text != NULL && i < ARRAY_COUNT(roles); i++) {
 		if (strcmp(text, roles[i].name) == 0) {
 			*ret_role = roles[i].role;
 			return CTL_OK;

@@ -3,13 +3,13 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/image/image_fetch.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <gnutls/crypto.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -240,11 +240,10 @@ static int check_room(const struct fetching *fetching, uint64_t bytes)
 static int bring_all(struct fetching *fetching, const struct backup_needs *needs)
 {
 	const struct backup_folder *folder = fetching->folder;
-	bool *has = calloc(needs->count + 1, sizeof *has);
+	bool *has = mem_calloc(needs->count + 1, sizeof *has);
 	uint64_t bytes = 0;
 	int result;
 
-	assert(has != NULL);
 	fetching->fetched.files = needs->count;
 	fetching->fetched.files_bytes = needs->bytes;
 	fetching->fetched.missed = 0;

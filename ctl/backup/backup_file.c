@@ -1,9 +1,9 @@
 #include "ctl/backup/backup_file.h"
 
-#include <assert.h>
+#include "proto/base/mem.h"
+
 #include <errno.h>
 #include <fcntl.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -59,9 +59,8 @@ static void keep_version(struct backup_content *content, const uint8_t *value, s
 
 	if (version == NULL)
 		return;
-	content->version = reallocarray(
-		content->version, content->version_count + 1, sizeof *content->version);
-	assert(content->version != NULL);
+	content->version =
+		mem_realloc(content->version, content->version_count + 1, sizeof *content->version);
 	content->version[content->version_count++] = version;
 }
 

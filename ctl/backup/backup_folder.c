@@ -2,10 +2,10 @@
 
 #include "ctl/cli/directory.h"
 
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/backup.h"
 
-#include <assert.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -139,11 +139,9 @@ int backup_folder_states(const struct ctl *ctl, const char *path, struct backup_
 	while ((entry = readdir(directory)) != NULL) {
 		if (!is_state(entry->d_name))
 			continue;
-		ret_states->name = reallocarray(
+		ret_states->name = mem_realloc(
 			ret_states->name, ret_states->count + 1, sizeof *ret_states->name);
-		assert(ret_states->name != NULL);
-		ret_states->name[ret_states->count] = strdup(entry->d_name);
-		assert(ret_states->name[ret_states->count] != NULL);
+		ret_states->name[ret_states->count] = mem_strdup(entry->d_name);
 		ret_states->count++;
 	}
 	closedir(directory);

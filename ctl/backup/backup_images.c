@@ -1,5 +1,6 @@
 #include "ctl/backup/backup_images.h"
 
+#include "proto/base/mem.h"
 #include "proto/msg/manifest_list.h"
 
 #include <assert.h>
@@ -84,8 +85,7 @@ static void add(struct backup_needs *needs, const uint8_t sha256[32], uint64_t b
 
 	if (needs->count == needs->capacity) {
 		needs->capacity = needs->capacity == 0 ? 256 : 2 * needs->capacity;
-		needs->at = reallocarray(needs->at, needs->capacity, sizeof *needs->at);
-		assert(needs->at != NULL);
+		needs->at = mem_realloc(needs->at, needs->capacity, sizeof *needs->at);
 	}
 	need = &needs->at[needs->count++];
 	memcpy(need->blob.sha256, sha256, 32);
@@ -178,8 +178,7 @@ static bool read_list(const char *folder, const struct seal_key *key,
 	if (blob.bytes > (uint64_t)MANIFEST_MANY_MAX * MANIFEST_LINE_MAX ||
 		!backup_folder_has(folder, key, &blob))
 		return true;
-	text.data = malloc(text.bytes + 1);
-	assert(text.data != NULL);
+	text.data = mem_alloc(text.bytes + 1);
 	(void)backup_blob_read(folder, key, &blob, keep_text, &text, &is_right);
 	is_right = is_right && add_list(&text, version, needs);
 	free(text.data);

@@ -1,6 +1,7 @@
 #include "ctl/backup/backup_prune.h"
 
 #include "ctl/backup/backup_images.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 
 #include <assert.h>
@@ -34,8 +35,7 @@ static void add_needs(
 {
 	size_t used = 0;
 
-	names->at = reallocarray(names->at, names->count + needs->count + 1, sizeof *names->at);
-	assert(names->at != NULL);
+	names->at = mem_realloc(names->at, names->count + needs->count + 1, sizeof *names->at);
 	for (size_t i = 0; i < needs->count; i++) {
 		struct name *name = &names->at[names->count++];
 		if (key != NULL)

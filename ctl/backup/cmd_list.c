@@ -2,8 +2,9 @@
 #include "ctl/backup/backup_images.h"
 #include "ctl/cli/cmd.h"
 #include "ctl/cli/show.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -56,8 +57,7 @@ static bool is_complete(struct listing *listing, const char *folder, const struc
 		if (memcmp(listing->known[i].digest, version->digest.data, 32) == 0)
 			return listing->known[i].is_complete;
 	listing->known =
-		reallocarray(listing->known, listing->known_count + 1, sizeof *listing->known);
-	assert(listing->known != NULL);
+		mem_realloc(listing->known, listing->known_count + 1, sizeof *listing->known);
 	known = &listing->known[listing->known_count++];
 	memcpy(known->digest, version->digest.data, 32);
 	known->is_complete = look_for_files(folder, key, version);
@@ -132,10 +132,9 @@ static bool is_sealed(const char *path)
 
 static Pxe__BackupItem *new_item(struct listing *listing, const char *name)
 {
-	Pxe__BackupItem *item = malloc(sizeof *item);
+	Pxe__BackupItem *item = mem_alloc(sizeof *item);
 	struct stat st;
 
-	assert(item != NULL);
 	pxe__backup_item__init(item);
 	if (asprintf(&item->file, "%s/%s", listing->folder, name) < 0)
 		abort();
@@ -168,8 +167,7 @@ static int read_all(struct listing *listing, Pxe__BackupList *list)
 
 	if (result != CTL_OK)
 		return result;
-	list->backups = calloc(states.count + 1, sizeof(Pxe__BackupItem *));
-	assert(list->backups != NULL);
+	list->backups = mem_calloc(states.count + 1, sizeof(Pxe__BackupItem *));
 	for (size_t i = 0; i < states.count; i++)
 		list->backups[list->n_backups++] = new_item(listing, states.name[i]);
 	qsort(list->backups, list->n_backups, sizeof list->backups[0], compare_items);
@@ -213,7 +211,7 @@ static int show(const struct ctl *ctl, const Pxe__BackupList *list)
 			fprintf(ctl->out, "%s\n", list->backups[i]->file);
 		return CTL_OK;
 	}
-	table = table_new(columns, sizeof columns / sizeof columns[0]);
+	table = table_new(columns, ARRAY_COUNT(columns));
 	for (size_t i = 0; i < list->n_backups; i++)
 		add_row(table, list->backups[i]);
 	return show_table(ctl, table);
@@ -235,10 +233,9 @@ int cmd_backup_list(struct ctl *ctl, const struct invocation *in)
 {
 	struct listing listing = {
 		.ctl = ctl, .folder = in->arg_count > 0 ? in->args[0] : LIST_FOLDER};
-	Pxe__BackupList *list = malloc(sizeof *list);
+	Pxe__BackupList *list = mem_alloc(sizeof *list);
 	int result = passphrase_begin(ctl, in, &listing.passphrase);
 
-	assert(list != NULL);
 	pxe__backup_list__init(list);
 	if (result == CTL_OK)
 		result = read_all(&listing, list);

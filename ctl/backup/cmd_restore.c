@@ -17,6 +17,7 @@
 #include "ctl/cluster/others_ask.h"
 #include "ctl/object/edit.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/msg/msg_settings.h"
@@ -148,11 +149,11 @@ static void take_back(const struct ctl *ctl, const struct node_conf *conf)
 	static const char *const trees[] = {"state.mdb", "blobs"};
 	char path[NODE_CONF_PATH_BYTES + 32];
 
-	for (size_t i = 0; i < sizeof trees / sizeof trees[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(trees); i++) {
 		snprintf(path, sizeof path, "%s/%s", conf->data_dir, trees[i]);
 		(void)nftw(path, remove_one, 16, FTW_DEPTH | FTW_PHYS);
 	}
-	for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(files); i++) {
 		snprintf(path, sizeof path, "%.200s/%s", ctl->directory, files[i]);
 		(void)unlink(path);
 	}

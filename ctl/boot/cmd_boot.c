@@ -5,6 +5,7 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/msg/event_text.h"
 #include "proto/msg/msg_json.h"
@@ -161,8 +162,7 @@ int cmd_boot_history(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK && ctl->format == CTL_JSON) {
 		result = ctl_print_json(ctl, &all->base);
 	} else if (result == CTL_OK) {
-		table = table_new(
-			history_columns, sizeof history_columns / sizeof history_columns[0]);
+		table = table_new(history_columns, ARRAY_COUNT(history_columns));
 		for (size_t i = 0; i < all->n_boots && i < query.limit; i++)
 			history_row(table, all->boots[i]);
 		result = show_table(ctl, table);

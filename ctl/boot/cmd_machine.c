@@ -5,6 +5,7 @@
 #include "ctl/object/edit.h"
 #include "ctl/object/objects.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/wire/dhcp4_names.h"
 
@@ -91,7 +92,7 @@ static int print_machines(
 			fprintf(ctl->out, "%s\n", show_mac(&machines->machines[i]->mac, text));
 		return CTL_OK;
 	}
-	table = table_new(machine_columns, sizeof machine_columns / sizeof machine_columns[0]);
+	table = table_new(machine_columns, ARRAY_COUNT(machine_columns));
 	for (size_t i = 0; i < machines->n_machines; i++) {
 		machine_row(table, machines->machines[i],
 			host_of(hosts, &machines->machines[i]->mac), client_list_now_ms(machines));

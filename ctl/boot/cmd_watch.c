@@ -5,6 +5,7 @@
 #include "ctl/client/client.h"
 #include "ctl/object/value.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/msg/event_text.h"
 #include "proto/msg/msg_json.h"
@@ -95,7 +96,7 @@ static int print_explanation(
 		fputs(explanation->rendered, ctl->out);
 		return CTL_OK;
 	}
-	table = table_new(explain_columns, sizeof explain_columns / sizeof explain_columns[0]);
+	table = table_new(explain_columns, ARRAY_COUNT(explain_columns));
 	for (size_t i = 0; i < explanation->n_lines; i++) {
 		table_cell(table, explanation->lines[i]->value);
 		table_cell(table, explanation->lines[i]->result);

@@ -4,12 +4,12 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/event_text.h"
 
 #include <assert.h>
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -106,9 +106,8 @@ static void print_states(const struct power_run *run)
 static void keep(struct power_run *run, size_t index, const Pxe__PowerReport *report)
 {
 	size_t bytes = pxe__power_report__get_packed_size(report);
-	uint8_t *data = malloc(bytes + 1);
+	uint8_t *data = mem_alloc(bytes + 1);
 
-	assert(data != NULL);
 	pxe__power_report__pack(report, data);
 	run->reports[index] = pxe__power_report__unpack(NULL, bytes, data);
 	assert(run->reports[index] != NULL);

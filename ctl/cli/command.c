@@ -1,9 +1,9 @@
 #include "ctl/cli/command.h"
 
 #include "ctl/cli/command_unknown.h"
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -15,7 +15,7 @@ static const struct {
 
 static const char *synonym(const char *word)
 {
-	for (size_t i = 0; i < sizeof synonyms / sizeof synonyms[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(synonyms); i++)
 		if (strcmp(word, synonyms[i].word) == 0)
 			return synonyms[i].means;
 	return word;

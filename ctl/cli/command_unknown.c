@@ -1,5 +1,6 @@
 #include "ctl/cli/command_unknown.h"
 
+#include "proto/base/array.h"
 #include "proto/base/suggest.h"
 
 #include <stdio.h>
@@ -20,7 +21,7 @@ static const char *nearest_harmless(const char *word, const char *const *candida
 	const char *nearest = suggest_nearest(word, candidates, count);
 	const char *blank = nearest != NULL ? strrchr(nearest, ' ') : NULL;
 
-	for (size_t i = 0; nearest != NULL && i < sizeof destructive / sizeof destructive[0]; i++)
+	for (size_t i = 0; nearest != NULL && i < ARRAY_COUNT(destructive); i++)
 		if (strcmp(blank != NULL ? blank + 1 : nearest, destructive[i]) == 0)
 			return NULL;
 	return nearest;

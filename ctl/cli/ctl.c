@@ -1,6 +1,7 @@
 #include "ctl/cli/command.h"
 #include "ctl/client/client.h"
 
+#include "proto/base/array.h"
 #include "proto/cred/node_conf.h"
 #include "proto/msg/event_text.h"
 #include "proto/msg/msg_json.h"
@@ -121,7 +122,7 @@ void ctl_hold_signals(sigset_t *ret_before)
 	sigset_t ending;
 
 	sigemptyset(&ending);
-	for (size_t i = 0; i < sizeof ending_signals / sizeof ending_signals[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(ending_signals); i++)
 		sigaddset(&ending, ending_signals[i]);
 	sigprocmask(SIG_BLOCK, &ending, ret_before);
 }
@@ -133,7 +134,7 @@ bool ctl_is_ending(void)
 
 	sigemptyset(&pending);
 	sigpending(&pending);
-	for (size_t i = 0; i < sizeof ending_signals / sizeof ending_signals[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(ending_signals); i++)
 		/* Those that nohup and the like ignore wait, too. */
 		if (sigismember(&pending, ending_signals[i]) == 1 &&
 			sigaction(ending_signals[i], NULL, &action) == 0 &&

@@ -1,10 +1,10 @@
 #include "ctl/cli/table.h"
 
+#include "proto/base/mem.h"
 #include "proto/msg/event_text.h"
 
 #include <assert.h>
 #include <stdarg.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define TABLE_CELL_BYTES 512
@@ -47,8 +47,7 @@ void table_cell(struct table *table, const char *text)
 		assert(table->cells != NULL);
 	}
 	event_text_clean(text == NULL || text[0] == '\0' ? "-" : text, clean, sizeof clean);
-	table->cells[table->cell_count] = strdup(clean);
-	assert(table->cells[table->cell_count] != NULL);
+	table->cells[table->cell_count] = mem_strdup(clean);
 	table->cell_count++;
 }
 

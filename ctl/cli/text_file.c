@@ -1,6 +1,7 @@
 #include "ctl/cli/text_file.h"
 
 #include "proto/base/file.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 
 #include <assert.h>
@@ -9,7 +10,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define TEXT_FILE_READ_BYTES ((size_t)64 << 10)
@@ -137,9 +137,8 @@ int text_file_decode(char *data, size_t bytes, char **ret_text, size_t *ret_byte
 static int read_all(FILE *file, size_t max_bytes, char **ret_data, size_t *ret_bytes)
 {
 	size_t size = 0, capacity = TEXT_FILE_READ_BYTES, got;
-	char *data = malloc(capacity + 1);
+	char *data = mem_alloc(capacity + 1);
 
-	assert(data != NULL);
 	errno = 0;
 	while (size <= max_bytes && (got = fread(data + size, 1, capacity - size, file)) > 0) {
 		size += got;

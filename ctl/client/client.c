@@ -1,10 +1,11 @@
 #include "ctl/client/client.h"
 
 #include "ctl/client/endpoints.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/rule/rule_level.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <limits.h>
 #include <pwd.h>
@@ -561,7 +562,7 @@ static const char *login_name(void)
 	static const char *const names[] = {"SUDO_USER", "LOGNAME", "USER"};
 	const struct passwd *user;
 
-	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
 		const char *name = getenv(names[i]);
 		if (name != NULL && name[0] != '\0')
 			return name;
@@ -595,8 +596,7 @@ static int ask_silently(struct ctl *ctl, Pxe__AdminRequest *message, const struc
 		message->request_id = (ProtobufCBinaryData){sizeof request_id, request_id};
 	}
 	request.bytes = pxe__admin_request__get_packed_size(message);
-	request.data = malloc(request.bytes + 1);
-	assert(request.data != NULL);
+	request.data = mem_alloc(request.bytes + 1);
 	pxe__admin_request__pack(message, request.data);
 	if (message->request_id.data == request_id)
 		message->request_id = (ProtobufCBinaryData){0, NULL};
@@ -635,9 +635,8 @@ static bool keep_reply(void *ctx, const Pxe__AdminReply *reply)
 {
 	Pxe__AdminReply **kept = ctx;
 	size_t bytes = pxe__admin_reply__get_packed_size(reply);
-	uint8_t *data = malloc(bytes + 1);
+	uint8_t *data = mem_alloc(bytes + 1);
 
-	assert(data != NULL);
 	pxe__admin_reply__pack(reply, data);
 	if (*kept != NULL)
 		pxe__admin_reply__free_unpacked(*kept, NULL);
@@ -752,8 +751,7 @@ int client_post(struct ctl *ctl, Pxe__AdminRequest *request)
 	request->user = (char *)(uintptr_t)login_name(); /* only read */
 	request->request_id = (ProtobufCBinaryData){sizeof request_id, request_id};
 	bytes = pxe__admin_request__get_packed_size(request);
-	data = malloc(bytes + 1);
-	assert(data != NULL);
+	data = mem_alloc(bytes + 1);
 	pxe__admin_request__pack(request, data);
 	request->request_id = (ProtobufCBinaryData){0, NULL};
 	sent = link_send(link, data, bytes);

@@ -1,6 +1,7 @@
 #include "ctl/client/context.h"
 
 #include "ctl/cli/directory.h"
+#include "proto/base/array.h"
 #include "proto/base/file.h"
 
 #include <assert.h>
@@ -180,7 +181,7 @@ int context_remove(const struct ctl *ctl, const char *name)
 
 	if (!context_exists(name) || !context_path(name, path))
 		return no_context(ctl, name);
-	for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(files); i++) {
 		snprintf(file, sizeof file, "%s/%s", path, files[i]);
 		unlink(file);
 	}

@@ -1,11 +1,11 @@
 #include "ctl/client/matching.h"
 
 #include "ctl/client/client.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/match.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -121,8 +121,7 @@ static int load_machines(struct ctl *ctl, struct matching *matching)
 
 	if (result != CTL_OK)
 		return result;
-	matching->is_declared = calloc(seen->n_machines + 1, sizeof *matching->is_declared);
-	assert(matching->is_declared != NULL);
+	matching->is_declared = mem_calloc(seen->n_machines + 1, sizeof *matching->is_declared);
 	if (seen->n_machines > 0)
 		qsort(seen->machines, seen->n_machines, sizeof(Pxe__Machine *), order_machines);
 	return client_list(ctl, PXE__OBJECT_KIND__OBJECT_SUBNET, "", &matching->subnets);

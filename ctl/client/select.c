@@ -3,12 +3,12 @@
 #include "ctl/client/client.h"
 #include "ctl/client/matching.h"
 
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 
 #include <assert.h>
 #include <fnmatch.h>
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define WORD_BYTES 128
@@ -37,8 +37,7 @@ static int add(const struct ctl *ctl, struct select_names *names, const char *na
 		return ctl_fail(ctl, CTL_USAGE, "more than %d hosts at once", SELECT_MAX);
 	names->name = realloc(names->name, (names->count + 1) * sizeof *names->name);
 	assert(names->name != NULL);
-	names->name[names->count] = strdup(name);
-	assert(names->name[names->count] != NULL);
+	names->name[names->count] = mem_strdup(name);
 	names->count++;
 	return CTL_OK;
 }
@@ -220,10 +219,9 @@ int select_mark(struct ctl *ctl, const Pxe__ObjectList *hosts, const char *word,
 static int add_members(
 	struct ctl *ctl, const Pxe__ObjectList *hosts, const char *word, struct select_names *names)
 {
-	bool *is_member = calloc(hosts->n_hosts + 1, sizeof *is_member), any = false;
+	bool *is_member = mem_calloc(hosts->n_hosts + 1, sizeof *is_member), any = false;
 	int result;
 
-	assert(is_member != NULL);
 	result = select_mark(ctl, hosts, word, is_member);
 	for (size_t i = 0; i < hosts->n_hosts && result == CTL_OK; i++) {
 		any = any || is_member[i];

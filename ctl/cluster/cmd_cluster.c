@@ -4,6 +4,7 @@
 #include "ctl/object/edit.h"
 #include "ctl/object/show_field.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/cred/keyfile.h"
 #include "proto/msg/msg_ip4.h"
@@ -126,7 +127,7 @@ static int print_info(struct ctl *ctl, const Pxe__ObjectList *list)
 	if (list->settings != NULL)
 		print_settings(ctl, list->settings);
 	show_old_keys(ctl, list);
-	table = table_new(member_columns, sizeof member_columns / sizeof member_columns[0]);
+	table = table_new(member_columns, ARRAY_COUNT(member_columns));
 	for (size_t i = 0; i < list->n_members; i++) {
 		const Pxe__Member *member = list->members[i];
 		table_cell(table, member->name);

@@ -7,6 +7,7 @@
 #include "ctl/object/edit_field.h"
 #include "ctl/object/service_note.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/host/port_holder.h"
 #include "proto/msg/msg_ip4.h"
@@ -29,7 +30,7 @@ static int read_name(const struct ctl *ctl, const struct invocation *in, const c
 		command_text(in, "node-name"), command_text(in, "name-node"), ctl->node};
 	const char *name = NULL;
 
-	for (size_t i = 0; i < sizeof given / sizeof given[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(given); i++) {
 		if (name != NULL && given[i] != NULL && strcmp(name, given[i]) != 0) {
 			return ctl_fail(ctl, CTL_USAGE,
 				"the node is called '%s' and '%s': write --node-name once", name,

@@ -12,13 +12,12 @@
 #include "ctl/cluster/node_setup.h"
 #include "ctl/object/edit.h"
 
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/cred/token.h"
 #include "proto/rule/rule_level.h"
 
-#include <assert.h>
 #include <sodium.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <zmq.h>
@@ -115,8 +114,7 @@ static void pack_request(struct join *join, bool survey)
 	request.level_max = rule_level_max();
 	request.request_id = (ProtobufCBinaryData){sizeof id, id};
 	join->request_bytes = pxe__join_request__get_packed_size(&request);
-	join->request = malloc(join->request_bytes + 1);
-	assert(join->request != NULL);
+	join->request = mem_alloc(join->request_bytes + 1);
 	pxe__join_request__pack(&request, join->request);
 }
 

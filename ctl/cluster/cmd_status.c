@@ -3,6 +3,7 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 
 #include <inttypes.h>
@@ -76,7 +77,7 @@ char *cmd_status_state(const Pxe__NodeStatus *node, char *ret_text, size_t bytes
 
 static int print_nodes(const struct ctl *ctl, const Pxe__Status *status)
 {
-	struct table *table = table_new(node_columns, sizeof node_columns / sizeof node_columns[0]);
+	struct table *table = table_new(node_columns, ARRAY_COUNT(node_columns));
 	char text[SHOW_BYTES];
 
 	for (size_t i = 0; i < status->n_nodes; i++) {

@@ -6,6 +6,7 @@
 #include "ctl/cluster/offline.h"
 #include "ctl/cluster/unit_paths.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 
@@ -177,7 +178,7 @@ static bool has_unit(void)
 		"/usr/lib/systemd/system/", "/usr/local/lib/systemd/system/"};
 	char path[128];
 
-	for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(places); i++) {
 		snprintf(path, sizeof path, "%s%s", places[i], DAEMON_UNIT);
 		if (access(path, F_OK) == 0)
 			return access("/run/systemd/system", F_OK) == 0;
@@ -348,7 +349,7 @@ static void give_all(const struct ctl *ctl, const struct node_conf *conf)
 		"node.key", "node.key_secret", "api.key", "api.key_secret"};
 	char path[NODE_CONF_PATH_BYTES + 32];
 
-	for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(files); i++) {
 		snprintf(path, sizeof path, "%s/%s", conf->keys_dir, files[i]);
 		give_to_daemon(path);
 	}

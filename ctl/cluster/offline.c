@@ -1,5 +1,6 @@
 #include "ctl/cluster/offline.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 
 #include <errno.h>
@@ -62,13 +63,13 @@ static int read_words(char *const *words, size_t count, struct offline_info *inf
 
 	if (strcmp(words[0], "member") == 0)
 		return read_member(words, count, info);
-	for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(numbers); i++) {
 		if (strcmp(words[0], numbers[i].key) == 0) {
 			return count == 2 ? text_u64_parse(words[1], UINT64_MAX, numbers[i].number)
 					  : -EINVAL;
 		}
 	}
-	for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(texts); i++)
 		if (strcmp(words[0], texts[i].key) == 0 && count == 2)
 			snprintf(texts[i].text, texts[i].bytes, "%s", words[1]);
 	return 0;
@@ -117,7 +118,7 @@ bool offline_find_program(char ret_path[OFFLINE_PATH_BYTES])
 
 	own[length > 0 ? length : 0] = '\0';
 	slash = strrchr(own, '/');
-	for (size_t i = 0; slash != NULL && i < sizeof places / sizeof places[0]; i++) {
+	for (size_t i = 0; slash != NULL && i < ARRAY_COUNT(places); i++) {
 		snprintf(ret_path, OFFLINE_PATH_BYTES, "%.*s/%s", (int)(slash - own), own,
 			places[i]);
 		if (access(ret_path, X_OK) == 0)

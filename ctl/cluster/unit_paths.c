@@ -1,5 +1,7 @@
 #include "ctl/cluster/unit_paths.h"
 
+#include "proto/base/array.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <string.h>
@@ -53,7 +55,7 @@ static bool has_unit(const char *root)
 	static const char *const places[] = {"/etc", "/lib", "/usr/lib", "/usr/local/lib"};
 	char path[PATH_BYTES];
 
-	for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(places); i++) {
 		snprintf(path, sizeof path, "%s%s/systemd/system/pxecluster.service", root,
 			places[i]);
 		if (access(path, F_OK) == 0)
@@ -81,7 +83,7 @@ static const char *hidden_of(const char *data_dir)
 {
 	static const char *const hidden[] = {"/home", "/root", "/run/user", "/tmp", "/var/tmp"};
 
-	for (size_t i = 0; i < sizeof hidden / sizeof hidden[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(hidden); i++)
 		if (is_below(data_dir, hidden[i]))
 			return hidden[i];
 	return NULL;

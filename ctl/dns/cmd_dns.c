@@ -4,6 +4,7 @@
 #include "ctl/cli/text_file.h"
 #include "ctl/client/client.h"
 #include "ctl/dns/dns_key.h"
+#include "proto/base/array.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -34,7 +35,7 @@ static void print_counts(const struct ctl *ctl, const Pxe__DnsStatus *status)
 	char text[SHOW_BYTES] = "";
 	size_t used = 0;
 
-	for (size_t i = 0; i < sizeof counts / sizeof counts[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(counts); i++)
 		if (counts[i] > 0 || i == 0)
 			used += (size_t)snprintf(text + used, sizeof text - used,
 				"%s%" PRIu32 " %s", i == 0 ? "" : ", ", counts[i], states[i]);
@@ -43,7 +44,7 @@ static void print_counts(const struct ctl *ctl, const Pxe__DnsStatus *status)
 
 static void print_names(const struct ctl *ctl, const Pxe__DnsStatus *status)
 {
-	struct table *table = table_new(columns, sizeof columns / sizeof columns[0]);
+	struct table *table = table_new(columns, ARRAY_COUNT(columns));
 	char text[SHOW_BYTES];
 
 	for (size_t i = 0; i < status->n_names; i++) {
@@ -51,7 +52,7 @@ static void print_names(const struct ctl *ctl, const Pxe__DnsStatus *status)
 		size_t state = (size_t)name->state;
 		table_cell(table, name->name);
 		table_cell(table, show_ip(&name->ip, text));
-		table_cell(table, state < sizeof states / sizeof states[0] ? states[state] : "?");
+		table_cell(table, state < ARRAY_COUNT(states) ? states[state] : "?");
 		table_cell(table,
 			name->since_ms == 0 ? "" : show_when(name->since_ms, status->now_ms, text));
 		table_cell(table, name->text);

@@ -1,6 +1,7 @@
 #include "ctl/doctor/doctor.h"
 
 #include "ctl/client/client.h"
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/msg/confine_text.h"
 #include "proto/wire/dhcp4_names.h"
@@ -319,7 +320,7 @@ void doctor_fetch(struct doctor *doctor)
 
 	(void)client_try_list(
 		doctor->ctl, PXE__OBJECT_KIND__OBJECT_MACHINE, "", &machines, error, sizeof error);
-	for (size_t i = 0; i < sizeof archs / sizeof archs[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(archs); i++) {
 		snprintf(arch, sizeof arch, "%s", archs[i]);
 		explain(doctor, arch, &answer);
 		judge(doctor, arch, &answer, was_seen(machines, arch));

@@ -4,6 +4,7 @@
 #include "ctl/client/client.h"
 #include "ctl/doctor/doctor.h"
 #include "ctl/image/image_needs.h"
+#include "proto/base/array.h"
 
 #include <string.h>
 
@@ -27,7 +28,7 @@ static void check_template(
 {
 	char faults[300] = "";
 
-	for (size_t i = 0; i < sizeof old_answers / sizeof old_answers[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(old_answers); i++) {
 		size_t used = strlen(faults);
 		if (strstr(template->text, old_answers[i].lines) != NULL) {
 			snprintf(faults + used, sizeof faults - used, "%s%s",

@@ -4,6 +4,7 @@
 #include "ctl/client/client.h"
 #include "ctl/image/image_list.h"
 #include "ctl/object/objects.h"
+#include "proto/base/array.h"
 #include "proto/msg/manifest.h"
 
 #include <inttypes.h>
@@ -122,7 +123,7 @@ int cmd_image_list(struct ctl *ctl, const struct invocation *in)
 		for (size_t i = 0; i < images->n_images; i++)
 			fprintf(ctl->out, "%s\n", images->images[i]->name);
 	} else if (result == CTL_OK) {
-		table = table_new(image_columns, sizeof image_columns / sizeof image_columns[0]);
+		table = table_new(image_columns, ARRAY_COUNT(image_columns));
 		for (size_t i = 0; i < images->n_images; i++)
 			image_row(table, images->images[i], versions, members);
 		result = show_table(ctl, table);

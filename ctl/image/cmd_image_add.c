@@ -8,6 +8,7 @@
 #include "ctl/image/image_hash.h"
 #include "ctl/image/temp_tree.h"
 #include "ctl/object/edit.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 
 #include <assert.h>
@@ -310,11 +311,10 @@ static void finish(struct download *download, int result)
 int cmd_image_add(struct ctl *ctl, const struct invocation *in)
 {
 	size_t count = in->arg_count - 1;
-	struct download *downloads = calloc(count, sizeof *downloads);
+	struct download *downloads = mem_calloc(count, sizeof *downloads);
 	const char *paths[COMMAND_ARGS_MAX];
 	int result;
 
-	assert(downloads != NULL);
 	result = read_arguments(ctl, in, downloads);
 	if (result == CTL_OK)
 		result = cmd_push_check(ctl, in);

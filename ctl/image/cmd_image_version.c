@@ -9,13 +9,13 @@
 #include "ctl/object/edit.h"
 #include "ctl/object/image_ref.h"
 #include "ctl/object/objects.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/manifest.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <limits.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -213,8 +213,7 @@ static void choose_garbage(struct gc *gc)
 {
 	const Pxe__ObjectList *all = gc->lists.versions;
 
-	gc->versions = calloc(all->n_image_versions + 1, sizeof *gc->versions);
-	assert(gc->versions != NULL);
+	gc->versions = mem_calloc(all->n_image_versions + 1, sizeof *gc->versions);
 	for (size_t i = 0; i < all->n_image_versions; i++) {
 		const Pxe__ImageVersion *version = all->image_versions[i];
 		uint64_t until_ms = image_lists_until_ms(&gc->lists, version);
@@ -463,7 +462,7 @@ int cmd_image_verify(struct ctl *ctl, const struct invocation *in)
 		image_lists_fini(&lists);
 		return result;
 	}
-	verify.table = table_new(verify_columns, sizeof verify_columns / sizeof verify_columns[0]);
+	verify.table = table_new(verify_columns, ARRAY_COUNT(verify_columns));
 	for (size_t i = 0; i < lists.members->n_members; i++) {
 		const Pxe__Member *member = lists.members->members[i];
 		if (member->role == PXE__MEMBER_ROLE__MEMBER_FULL &&

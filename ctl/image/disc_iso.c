@@ -2,9 +2,8 @@
 
 #include "ctl/image/disc_rock.h"
 #include "ctl/image/little_endian.h"
+#include "proto/base/mem.h"
 
-#include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -124,8 +123,7 @@ static int add_extent(struct reader *reader, const uint8_t *record)
 	if (extent.offset + extent.bytes > reader->unpack->source_bytes)
 		return unpack_refuse_source(
 			reader->unpack, entry->path, "a file lies beyond its end");
-	entry->extents = reallocarray(entry->extents, entry->extent_count + 1, sizeof extent);
-	assert(entry->extents != NULL);
+	entry->extents = mem_realloc(entry->extents, entry->extent_count + 1, sizeof extent);
 	entry->extents[entry->extent_count++] = extent;
 	entry->block = (uint32_t)(entry->extents[0].offset / DISC_BLOCK_BYTES);
 	entry->bytes += extent.bytes;

@@ -1,9 +1,8 @@
 /* The content of a file in an ISO 9660 file system: as it is, or compressed with zisofs. */
 #include "ctl/image/disc_iso.h"
 #include "ctl/image/little_endian.h"
+#include "proto/base/mem.h"
 
-#include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 #include <zlib.h>
@@ -109,10 +108,9 @@ static int copy_zisofs(struct copy *copy)
 
 int disc_iso_file_copy(struct unpack *unpack, const struct disc_entry *entry)
 {
-	struct copy *copy = malloc(sizeof *copy);
+	struct copy *copy = mem_alloc(sizeof *copy);
 	int result;
 
-	assert(copy != NULL);
 	copy->unpack = unpack;
 	copy->entry = entry;
 	result = entry->is_zisofs ? copy_zisofs(copy) : copy_plain(copy);

@@ -1,9 +1,9 @@
 #include "ctl/image/disc_udf.h"
 
 #include "ctl/image/disc_udf_input.h"
+#include "proto/base/mem.h"
 
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 #include <udfread/udfread.h>
 
@@ -19,9 +19,8 @@ struct disc_udf {
 
 struct disc_udf *disc_udf_new(struct unpack *unpack)
 {
-	struct disc_udf *udf = calloc(1, sizeof *udf);
+	struct disc_udf *udf = mem_calloc(1, sizeof *udf);
 
-	assert(udf != NULL);
 	udf->unpack = unpack;
 	udf->volume = udfread_init();
 	assert(udf->volume != NULL);
@@ -119,8 +118,7 @@ static int read_file_entry(struct disc_udf *udf, struct disc_entry *entry)
 		return refuse(udf, entry->path);
 	entry->kind = found.kind;
 	entry->bytes = found.bytes;
-	entry->udf_path = strdup(entry->path);
-	assert(entry->udf_path != NULL);
+	entry->udf_path = mem_strdup(entry->path);
 	is_valid = found.kind != DISC_DIRECTORY;
 	if (found.kind == DISC_LINK)
 		is_valid = read_target(udf, file, entry);

@@ -2,6 +2,7 @@
 
 #include "ctl/image/disc.h"
 #include "ctl/image/unpack_archive.h"
+#include "proto/base/array.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -18,7 +19,7 @@ bool image_archive_is(const char *name)
 		".tar.zst", ".tzst", ".tar.bz2", ".tbz2", ".zip"};
 	size_t bytes = strlen(name);
 
-	for (size_t i = 0; i < sizeof suffixes / sizeof suffixes[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(suffixes); i++) {
 		size_t suffix = strlen(suffixes[i]);
 		if (bytes > suffix && strcasecmp(name + bytes - suffix, suffixes[i]) == 0)
 			return true;

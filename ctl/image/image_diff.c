@@ -1,6 +1,7 @@
 #include "ctl/image/image_diff.h"
 
-#include <assert.h>
+#include "proto/base/mem.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,10 +19,10 @@ static bool same(const Pxe__ImageFile *a, const Pxe__ImageFile *b)
 struct image_diff_line *image_diff(
 	Pxe__ImageVersion *before, Pxe__ImageVersion *after, size_t *ret_count)
 {
-	struct image_diff_line *lines = calloc(before->n_files + after->n_files + 1, sizeof *lines);
+	struct image_diff_line *lines =
+		mem_calloc(before->n_files + after->n_files + 1, sizeof *lines);
 	size_t b = 0, a = 0, count = 0;
 
-	assert(lines != NULL);
 	qsort(before->files, before->n_files, sizeof *before->files, compare_paths);
 	qsort(after->files, after->n_files, sizeof *after->files, compare_paths);
 	while (b < before->n_files || a < after->n_files) {

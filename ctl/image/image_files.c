@@ -1,6 +1,7 @@
 #include "ctl/image/image_files.h"
 
 #include "ctl/object/edit.h"
+#include "proto/base/mem.h"
 #include "proto/msg/manifest.h"
 
 #include <assert.h>
@@ -200,8 +201,7 @@ static void take_files(const struct image_file_at *list, size_t count, struct im
 		edit_set_text(&entry->path, list[i].path);
 		edit_set_bytes(&entry->sha256, unknown, sizeof unknown);
 		entry->bytes = list[i].bytes;
-		files->sources[i] = strdup(list[i].source);
-		assert(files->sources[i] != NULL);
+		files->sources[i] = mem_strdup(list[i].source);
 		files->version->files[i] = entry;
 		files->version->n_files = i + 1;
 	}

@@ -14,13 +14,12 @@
 #include "ctl/image/image_upload.h"
 #include "ctl/image/temp_tree.h"
 #include "ctl/object/edit.h"
+#include "proto/base/mem.h"
 #include "proto/msg/manifest.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -52,8 +51,7 @@ static bool keep_missing(void *ctx, const Pxe__AdminReply *reply)
 	if (all == NULL)
 		all = push->missing = edit_new(&pxe__push_missing__descriptor);
 	all->sha256 =
-		reallocarray(all->sha256, all->n_sha256 + more->n_sha256 + 1, sizeof *all->sha256);
-	assert(all->sha256 != NULL);
+		mem_realloc(all->sha256, all->n_sha256 + more->n_sha256 + 1, sizeof *all->sha256);
 	for (size_t i = 0; i < more->n_sha256; i++) {
 		all->sha256[all->n_sha256] = (ProtobufCBinaryData){0, NULL};
 		edit_set_bytes(
@@ -183,8 +181,7 @@ static bool keep_state(void *ctx, const Pxe__AdminReply *reply)
 	changed = push->state == NULL || push->state->n_holders != state->n_holders ||
 		  push->state->published != state->published;
 	bytes = pxe__push_state__get_packed_size(state);
-	data = malloc(bytes + 1);
-	assert(data != NULL);
+	data = mem_alloc(bytes + 1);
 	pxe__push_state__pack(state, data);
 	pxe__push_state__free_unpacked(push->state, NULL);
 	push->state = pxe__push_state__unpack(NULL, bytes, data);
@@ -314,8 +311,7 @@ int image_source_open(const struct ctl *ctl, const char *path, enum image_unpack
 		return CTL_OK;
 	if (image_archive_kind(path) == IMAGE_ARCHIVE_DISC)
 		snprintf(ret_source->iso, sizeof ret_source->iso, "%s", path);
-	tree = calloc(1, sizeof *tree);
-	assert(tree != NULL);
+	tree = mem_calloc(1, sizeof *tree);
 	result = temp_tree_open(ctl, tree);
 	if (result == CTL_OK)
 		result = image_archive_unpack(ctl, path, tree->path, temp_tree_room(tree->path));

@@ -3,8 +3,8 @@
 #include "ctl/cli/cmd.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
+#include "proto/base/mem.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -25,8 +25,7 @@ static uint64_t *sizes_held(const Pxe__ObjectList *versions, size_t *ret_count)
 
 	for (size_t i = 0; i < versions->n_image_versions; i++)
 		count += versions->image_versions[i]->n_files;
-	sizes = calloc(count + 1, sizeof *sizes);
-	assert(sizes != NULL);
+	sizes = mem_calloc(count + 1, sizeof *sizes);
 	for (size_t i = 0; i < versions->n_image_versions; i++) {
 		const Pxe__ImageVersion *version = versions->image_versions[i];
 		for (size_t k = 0; k < version->n_files; k++)
@@ -54,9 +53,8 @@ uint64_t image_room_needed(
 	uint64_t unlisted = unlisted_bytes(versions);
 	size_t held_count;
 	uint64_t *held = sizes_held(versions, &held_count), needed = 0;
-	uint64_t *own = calloc(count + 1, sizeof *own);
+	uint64_t *own = mem_calloc(count + 1, sizeof *own);
 
-	assert(own != NULL);
 	for (size_t i = 0; i < count; i++)
 		own[i] = list[i].bytes;
 	qsort(own, count, sizeof *own, compare_sizes);

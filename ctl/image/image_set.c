@@ -1,5 +1,7 @@
 #include "ctl/image/image_set.h"
 
+#include "proto/base/mem.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -17,8 +19,7 @@ static void append(struct image_set *set, const struct image_file_at *files, siz
 {
 	if (count == 0)
 		return;
-	set->files = reallocarray(set->files, set->file_count + count, sizeof *set->files);
-	assert(set->files != NULL);
+	set->files = mem_realloc(set->files, set->file_count + count, sizeof *set->files);
 	memcpy(set->files + set->file_count, files, count * sizeof *files);
 	set->file_count += count;
 	qsort(set->files, set->file_count, sizeof *set->files, compare_paths);
@@ -45,8 +46,7 @@ int image_set_add(const struct ctl *ctl, struct image_set *set, const char *path
 	size_t count;
 	int result;
 
-	set->sources = reallocarray(set->sources, set->source_count + 1, sizeof *set->sources);
-	assert(set->sources != NULL);
+	set->sources = mem_realloc(set->sources, set->source_count + 1, sizeof *set->sources);
 	source = &set->sources[set->source_count];
 	result = image_source_open(ctl, path, unpack, source);
 	if (result != CTL_OK)

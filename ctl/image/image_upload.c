@@ -1,6 +1,7 @@
 #include "ctl/image/image_upload.h"
 
 #include "ctl/cli/progress.h"
+#include "proto/base/mem.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -382,10 +383,9 @@ static int compare_wanted(const void *a, const void *b)
 /* What is missing, by hash; heap. */
 static struct wanted *sort_missing(const Pxe__PushMissing *missing, size_t *ret_count)
 {
-	struct wanted *wanted = calloc(missing->n_sha256 + 1, sizeof *wanted);
+	struct wanted *wanted = mem_calloc(missing->n_sha256 + 1, sizeof *wanted);
 	size_t count = 0, once = 0;
 
-	assert(wanted != NULL);
 	for (size_t i = 0; i < missing->n_sha256; i++)
 		if (missing->sha256[i].len == 32)
 			wanted[count++].sha256 = missing->sha256[i].data;

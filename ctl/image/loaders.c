@@ -1,8 +1,8 @@
 #include "ctl/image/loaders.h"
 
-#include <string.h>
+#include "proto/base/array.h"
 
-#define COUNT(array) (sizeof array / sizeof array[0])
+#include <string.h>
 
 static const struct loader_file ipxe_files[] = {
 	{"/usr/lib/ipxe/undionly.kpxe", "undionly.kpxe", "ipxe", false},
@@ -57,21 +57,22 @@ static const struct loader_file memtest_files[] = {
 
 static const struct loader_image images[] = {
 	{"ipxe", "iPXE, which profiles are booted by unless they say otherwise", ipxe_files,
-		COUNT(ipxe_files)},
-	{"grub", "GRUB for UEFI, signed by Debian", grub_files, COUNT(grub_files)},
-	{"shim", "shim and GRUB, for UEFI with Secure Boot", shim_files, COUNT(shim_files)},
-	{"pxelinux", "PXELINUX for BIOS, with its modules", pxelinux_files, COUNT(pxelinux_files)},
-	{"memtest", "Memtest86+", memtest_files, COUNT(memtest_files)},
+		ARRAY_COUNT(ipxe_files)},
+	{"grub", "GRUB for UEFI, signed by Debian", grub_files, ARRAY_COUNT(grub_files)},
+	{"shim", "shim and GRUB, for UEFI with Secure Boot", shim_files, ARRAY_COUNT(shim_files)},
+	{"pxelinux", "PXELINUX for BIOS, with its modules", pxelinux_files,
+		ARRAY_COUNT(pxelinux_files)},
+	{"memtest", "Memtest86+", memtest_files, ARRAY_COUNT(memtest_files)},
 };
 
 const struct loader_image *loader_image_at(size_t index)
 {
-	return index < COUNT(images) ? &images[index] : NULL;
+	return index < ARRAY_COUNT(images) ? &images[index] : NULL;
 }
 
 const struct loader_image *loader_image_find(const char *name)
 {
-	for (size_t i = 0; i < COUNT(images); i++)
+	for (size_t i = 0; i < ARRAY_COUNT(images); i++)
 		if (strcmp(images[i].name, name) == 0)
 			return &images[i];
 	return NULL;

@@ -6,8 +6,8 @@
 #include "ctl/image/root_image.h"
 #include "ctl/image/root_initrd.h"
 #include "ctl/object/edit.h"
+#include "proto/base/array.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -44,7 +44,7 @@ static const struct {
 
 static int find_line(enum root_system system, enum root_way way)
 {
-	for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(lines); i++)
 		if (lines[i].system == system && lines[i].way == way)
 			return (int)i;
 	return -1;
@@ -65,7 +65,7 @@ static bool is_end_of_word(char next)
 
 static struct written read_written(const char *args)
 {
-	for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(lines); i++) {
 		const char *memory = lines[i].in_memory, *rest;
 		struct written written = {.line = (int)i};
 		if (strncmp(args, lines[i].args, strlen(lines[i].args)) != 0)
@@ -97,7 +97,7 @@ static bool names_root(const char *args)
 	static const char *const words[] = {"root=", "boot=", "nfsroot=", "fetch="};
 
 	for (const char *at = args; *at != '\0'; at += strspn(at, " ")) {
-		for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
+		for (size_t i = 0; i < ARRAY_COUNT(words); i++)
 			if (strncmp(at, words[i], strlen(words[i])) == 0)
 				return true;
 		at += strcspn(at, " ");
@@ -195,7 +195,7 @@ static int check_options(const struct ctl *ctl, const struct invocation *in)
 			       ? CTL_OK
 			       : ctl_fail(ctl, CTL_USAGE, "--by and --in-memory belong to --root");
 	}
-	for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(others); i++) {
 		const char *value = command_text(in, others[i]);
 		if (command_flag(in, others[i]) && (value == NULL || !edit_is_none(value))) {
 			return ctl_fail(ctl, CTL_USAGE, "--root says what boots: leave --%s away",
@@ -230,7 +230,7 @@ static int check_others(
 		{"pxelinux-script", profile->pxelinux_script},
 	};
 
-	for (size_t i = 0; i < sizeof scripts / sizeof scripts[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(scripts); i++) {
 		if (scripts[i].text[0] != '\0' && command_text(in, scripts[i].option) == NULL) {
 			return ctl_fail(ctl, CTL_USAGE,
 				"the profile has a script that would boot instead of the root; to "

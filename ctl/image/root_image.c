@@ -3,12 +3,12 @@
 #include "ctl/image/root_initrd.h"
 #include "ctl/image/root_pack.h"
 #include "ctl/image/root_squashfs.h"
+#include "proto/base/mem.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <locale.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -286,8 +286,7 @@ static int list_files(const struct making *making, struct root_image *image)
 		{ROOT_IMAGE_KERNEL, making->kernel},
 	};
 
-	image->files = calloc(ROOT_IMAGE_FILES, sizeof *image->files);
-	assert(image->files != NULL);
+	image->files = mem_calloc(ROOT_IMAGE_FILES, sizeof *image->files);
 	for (size_t i = 0; i < ROOT_IMAGE_FILES; i++) {
 		struct stat st;
 		if (stat(files[i].source, &st) != 0 || !S_ISREG(st.st_mode)) {

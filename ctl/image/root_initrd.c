@@ -1,5 +1,7 @@
 #include "ctl/image/root_initrd.h"
 
+#include "proto/base/array.h"
+
 #include <archive.h>
 #include <archive_entry.h>
 #include <assert.h>
@@ -56,7 +58,7 @@ const char *root_system_name(enum root_system system)
 
 enum root_system root_system_of_name(const char *name)
 {
-	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(names); i++)
 		if (strcmp(names[i], name) == 0)
 			return (enum root_system)i;
 	return ROOT_SYSTEM_NONE;
@@ -67,7 +69,7 @@ static void look_at(const char *path, unsigned *parts)
 	const char *slash = strrchr(path, '/'), *last = slash != NULL ? slash + 1 : path;
 
 	path += strncmp(path, "./", 2) == 0 ? 2 : 0;
-	for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(marks); i++) {
 		const char *mark = marks[i].path;
 		if (mark[0] == '*' ? strcmp(mark + 1, last) == 0 : strcmp(mark, path) == 0)
 			*parts |= marks[i].part;

@@ -1,5 +1,7 @@
 #include "ctl/image/root_network.h"
 
+#include "proto/base/array.h"
+
 #define ROOT_SERVER   "usr/lib/pxecluster/root-server"
 #define NETWORKD_KEEP "usr/lib/pxecluster/networkd-keep"
 
@@ -74,5 +76,5 @@ static const struct root_network_file files[] = {
 
 const struct root_network_file *root_network_file(size_t index)
 {
-	return index < sizeof files / sizeof files[0] ? &files[index] : NULL;
+	return index < ARRAY_COUNT(files) ? &files[index] : NULL;
 }

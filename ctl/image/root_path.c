@@ -1,6 +1,7 @@
 #include "ctl/image/root_path.h"
 
 #include "ctl/image/root_network.h"
+#include "proto/base/array.h"
 
 #include <assert.h>
 #include <fnmatch.h>
@@ -29,8 +30,6 @@ static const struct {
 	{"etc/ssh/ssh_host_*key.pub", ROOT_LEFT_OUT},
 };
 
-#define COUNT(array) (sizeof array / sizeof array[0])
-
 static bool is_below(const char *path, const char *folder)
 {
 	size_t bytes = strlen(folder);
@@ -40,7 +39,7 @@ static bool is_below(const char *path, const char *folder)
 
 bool root_path_is_void(const char *folder)
 {
-	for (size_t i = 0; i < COUNT(voids); i++)
+	for (size_t i = 0; i < ARRAY_COUNT(voids); i++)
 		if (strcmp(folder, voids[i]) == 0)
 			return true;
 	return false;
@@ -49,15 +48,15 @@ bool root_path_is_void(const char *folder)
 enum root_fate root_path_fate(const char *path, bool is_folder)
 {
 	assert(path != NULL);
-	for (size_t i = 0; i < COUNT(voids); i++)
+	for (size_t i = 0; i < ARRAY_COUNT(voids); i++)
 		if (is_below(path, voids[i]))
 			return ROOT_LEFT_OUT;
-	for (size_t i = 0; i < COUNT(caches); i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(caches); i++) {
 		/* Their folders stay: who fills them may not make them. */
 		if (!is_folder && fnmatch(caches[i], path, 0) == 0)
 			return ROOT_LEFT_OUT;
 	}
-	for (size_t i = 0; i < COUNT(files); i++)
+	for (size_t i = 0; i < ARRAY_COUNT(files); i++)
 		if (fnmatch(files[i].pattern, path, 0) == 0)
 			return files[i].fate;
 	/* A tree that was unpacked from an image has these already; the current ones are added. */
@@ -92,7 +91,7 @@ bool root_path_part(
 {
 	size_t bytes = strlen(path);
 
-	for (size_t i = 0; i < COUNT(parts); i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(parts); i++) {
 		size_t before = strlen(parts[i].before), after = strlen(parts[i].after);
 		size_t version = bytes > before + after ? bytes - before - after : 0;
 		if (version == 0 || version >= ROOT_VERSION_BYTES ||

@@ -2,6 +2,7 @@
 
 #include "ctl/image/root_path.h"
 #include "ctl/image/unpack_stream.h"
+#include "proto/base/mem.h"
 
 #include <archive.h>
 #include <assert.h>
@@ -10,7 +11,6 @@
 #include <fts.h>
 #include <limits.h>
 #include <search.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -206,10 +206,9 @@ static int by_path(const void *a, const void *b)
 static int check_new(struct root_source *source, struct archive_entry *entry)
 {
 	size_t bytes = strlen(source->path) + 1;
-	struct seen *seen = malloc(sizeof *seen + bytes), **found;
+	struct seen *seen = mem_alloc(sizeof *seen + bytes), **found;
 	bool is_same;
 
-	assert(seen != NULL);
 	*seen = (struct seen){.mode = archive_entry_mode(entry),
 		.uid = archive_entry_uid(entry),
 		.gid = archive_entry_gid(entry)};

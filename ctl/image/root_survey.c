@@ -1,6 +1,7 @@
 #include "ctl/image/root_survey.h"
 
 #include "ctl/image/root_network.h"
+#include "proto/base/array.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -101,7 +102,7 @@ static void look_at(const char *path, struct root_survey *survey)
 		{ROOT_NETWORK_GENERATOR, &survey->keeps_network},
 	};
 
-	for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(marks); i++)
 		*marks[i].mark |= strcmp(marks[i].path, path) == 0;
 	survey->has_init |= survey->has_systemd;
 }

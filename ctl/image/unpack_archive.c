@@ -2,6 +2,7 @@
 
 #include "ctl/image/little_endian.h"
 #include "ctl/image/unpack_stream.h"
+#include "proto/base/array.h"
 
 #include <archive.h>
 #include <archive_entry.h>
@@ -98,7 +99,7 @@ static bool is_harmless_warning(const char *text)
 	static const char *const marks[] = {
 		"be converted", "Parse error: SCHILY.acl", "ACL", "xattr"};
 
-	for (size_t i = 0; text != NULL && i < sizeof marks / sizeof marks[0]; i++)
+	for (size_t i = 0; text != NULL && i < ARRAY_COUNT(marks); i++)
 		if (strstr(text, marks[i]) != NULL)
 			return true;
 	return false;

@@ -2,9 +2,10 @@
  * kernel would follow an absolute link or ".." to the files of this host. */
 #include "ctl/image/unpack.h"
 
+#include "proto/base/mem.h"
+
 #include <assert.h>
 #include <fcntl.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -91,9 +92,8 @@ static enum link_end step(int root_fd, struct walk *walk)
 /* The target that leads from the link `path` directly to `at`. Heap. */
 static char *direct_target(const char *path, const char *at)
 {
-	char *target = malloc(3 * strlen(path) + strlen(at) + 2), *end = target;
+	char *target = mem_alloc(3 * strlen(path) + strlen(at) + 2), *end = target;
 
-	assert(target != NULL);
 	for (const char *slash = strchr(path, '/'); slash != NULL; slash = strchr(slash + 1, '/'))
 		end = stpcpy(end, "../");
 	stpcpy(end, at[0] != '\0' ? at : ".");

@@ -3,10 +3,10 @@
 #include "ctl/image/unpack_stream.h"
 
 #include "ctl/image/unpack.h"
+#include "proto/base/mem.h"
 
 #include <archive.h>
 #include <assert.h>
-#include <stdlib.h>
 #include <unistd.h>
 #include <zlib.h>
 
@@ -90,12 +90,11 @@ static la_ssize_t on_filter_read(struct archive *archive, void *ctx, const void 
 
 struct unpack_stream *unpack_stream_new(int fd)
 {
-	struct unpack_stream *stream = calloc(1, sizeof *stream);
+	struct unpack_stream *stream = mem_calloc(1, sizeof *stream);
 	struct archive_entry *entry;
 	int status = ARCHIVE_FATAL;
 	uint8_t magic[2];
 
-	assert(stream != NULL);
 	stream->fd = fd;
 	stream->is_gzip = pread(fd, magic, 2, 0) == 2 && magic[0] == 0x1f && magic[1] == 0x8b;
 	stream->filters = archive_read_new();

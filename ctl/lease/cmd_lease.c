@@ -4,6 +4,7 @@
 #include "ctl/client/client.h"
 #include "ctl/object/objects.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 
 #include <inttypes.h>
@@ -58,7 +59,7 @@ int cmd_lease_list(struct ctl *ctl, const struct invocation *in)
 		for (size_t i = 0; i < list->n_leases; i++)
 			fprintf(ctl->out, "%s\n", show_ip(&list->leases[i]->ip, text));
 	} else {
-		table = table_new(lease_columns, sizeof lease_columns / sizeof lease_columns[0]);
+		table = table_new(lease_columns, ARRAY_COUNT(lease_columns));
 		for (size_t i = 0; i < list->n_leases; i++)
 			lease_row(table, list->leases[i], client_list_now_ms(list));
 		result = show_table(ctl, table);

@@ -5,6 +5,7 @@
 #include "ctl/lease/lease_files.h"
 #include "ctl/lease/lease_send.h"
 
+#include "proto/base/array.h"
 #include "proto/rule/rule.h"
 
 #include <stdlib.h>
@@ -215,7 +216,7 @@ int cmd_lease_import(struct ctl *ctl, const struct invocation *in)
 {
 	const char *from = command_text(in, "from");
 
-	for (size_t i = 0; from != NULL && i < sizeof servers / sizeof servers[0]; i++)
+	for (size_t i = 0; from != NULL && i < ARRAY_COUNT(servers); i++)
 		if (strcmp(servers[i].name, from) == 0)
 			return import_file(ctl, in, i);
 	return ctl_fail(ctl, CTL_USAGE, "--from: write dnsmasq, dhcpd or kea");

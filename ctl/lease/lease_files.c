@@ -1,5 +1,7 @@
 #include "ctl/lease/lease_files.h"
 
+#include "proto/base/array.h"
+
 #include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -31,7 +33,7 @@ static const char *kea_current(struct import *im, const char *path)
 {
 	static const char *const suffixes[] = {".1", ".2", ".completed"};
 
-	for (size_t i = 0; i < sizeof suffixes / sizeof suffixes[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(suffixes); i++) {
 		if (!ends_with(path, suffixes[i]) || !exists(path))
 			continue;
 		const char *current = import_copy(im, path, strlen(path) - strlen(suffixes[i]));

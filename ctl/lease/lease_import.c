@@ -2,10 +2,10 @@
 
 #include "ctl/import/common/import_option.h"
 
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/rule/rule.h"
 
-#include <assert.h>
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
@@ -74,9 +74,8 @@ static int by_ip(const void *a, const void *b)
 
 static void supersede(struct lease_list *list)
 {
-	struct lease_entry **order = calloc(list->count + 1, sizeof(struct lease_entry *));
+	struct lease_entry **order = mem_calloc(list->count + 1, sizeof(struct lease_entry *));
 
-	assert(order != NULL);
 	for (size_t i = 0; i < list->count; i++)
 		order[i] = &list->entry[i];
 	qsort(order, list->count, sizeof(struct lease_entry *), by_ip);
@@ -112,8 +111,7 @@ static char *piece_set(struct piece *piece, const char *text, size_t length)
 	if (length >= piece->capacity) {
 		piece->capacity = 2 * length + 256;
 		free(piece->text);
-		piece->text = malloc(piece->capacity);
-		assert(piece->text != NULL);
+		piece->text = mem_alloc(piece->capacity);
 	}
 	memcpy(piece->text, text, length);
 	piece->text[length] = '\0';
@@ -546,10 +544,9 @@ static bool find_owner(struct lease_entry *entry, const struct lease_subnet *sub
 size_t lease_import_choose(const struct lease_list *list, const struct lease_subnet *subnets,
 	size_t subnet_count, uint64_t now_s)
 {
-	struct owned *owned = calloc(list->count + 1, sizeof *owned);
+	struct owned *owned = mem_calloc(list->count + 1, sizeof *owned);
 	size_t count = 0, older = 0;
 
-	assert(owned != NULL);
 	for (size_t i = 0; i < list->count; i++)
 		if (lease_entry_runs(&list->entry[i], now_s))
 			count += find_owner(&list->entry[i], subnets, subnet_count, &owned[count]);

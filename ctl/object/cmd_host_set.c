@@ -6,6 +6,7 @@
 #include "ctl/object/edit.h"
 #include "ctl/object/object_notes.h"
 #include "ctl/object/objects.h"
+#include "proto/base/array.h"
 
 #include <assert.h>
 #include <sodium.h>
@@ -49,7 +50,7 @@ static int check_options(const struct set *set)
 	static const char *const own[] = {
 		"mac", "uuid", "client-id", "circuit", "ip", "hostname", "bmc"};
 
-	for (size_t i = 0; set->names.count > 1 && i < sizeof own / sizeof own[0]; i++) {
+	for (size_t i = 0; set->names.count > 1 && i < ARRAY_COUNT(own); i++) {
 		const char *value = command_text(set->in, own[i]);
 		if (value != NULL && !edit_is_none(value) &&
 			!(strcmp(own[i], "ip") == 0 && has_auto_ip(set->in))) {

@@ -2,6 +2,7 @@
 #include "ctl/cli/cmd.h"
 #include "ctl/cli/show.h"
 
+#include "proto/base/array.h"
 #include "proto/msg/msg_json.h"
 #include "proto/wire/dhcp4_names.h"
 
@@ -106,8 +107,7 @@ int cmd_option_list(struct ctl *ctl, const struct invocation *in)
 	struct rows rows = {.ctl = ctl,
 		.pattern = in->arg_count > 0 ? in->args[0] : NULL,
 		.keys = archs ? arch_keys : option_keys,
-		.key_count = archs ? sizeof arch_keys / sizeof arch_keys[0]
-				   : sizeof option_keys / sizeof option_keys[0]};
+		.key_count = archs ? ARRAY_COUNT(arch_keys) : ARRAY_COUNT(option_keys)};
 
 	rows.table = table_new(archs ? arch_columns : option_columns, rows.key_count);
 	if (ctl->format == CTL_JSON)

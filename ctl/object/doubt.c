@@ -1,5 +1,6 @@
 #include "ctl/object/doubt.h"
 
+#include "proto/base/array.h"
 #include "proto/base/suggest.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
@@ -20,7 +21,7 @@ static void doubt_lease(const ProtobufCMessage *object, doubt_tell *tell, void *
 	static const char *const fields[] = {"lease_s", "lease_max_s"};
 	char text[DOUBT_BYTES], time[TEXT_DURATION_BYTES];
 
-	for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(fields); i++) {
 		const uint32_t *lease_s = field_at(object, fields[i], NULL);
 		if (lease_s == NULL || *lease_s == 0 || *lease_s >= DOUBT_LEASE_S)
 			continue;

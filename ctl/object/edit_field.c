@@ -1,12 +1,12 @@
 #include "ctl/object/edit_field.h"
 
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/rule.h"
 
 #include <assert.h>
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* ---- memory */
@@ -19,9 +19,8 @@ static void free_text(char *text)
 
 void edit_set_text(char **field, const char *value)
 {
-	char *copy = strdup(value);
+	char *copy = mem_strdup(value);
 
-	assert(copy != NULL);
 	free_text(*field);
 	*field = copy;
 }

@@ -3,10 +3,9 @@
 
 #include "ctl/object/edit_iso.h"
 #include "ctl/object/value.h"
+#include "proto/base/mem.h"
 #include "proto/rule/nbp.h"
 
-#include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 static bool names_menu(const struct invocation *in)
@@ -56,10 +55,9 @@ static bool boots_anything(const Pxe__Profile *profile)
 
 int edit_profile(struct ctl *ctl, const struct invocation *in, Pxe__Profile *profile)
 {
-	char *args_before = strdup(profile->args);
+	char *args_before = mem_strdup(profile->args);
 	int result = edit_fields(ctl, in, &profile->base);
 
-	assert(args_before != NULL);
 	if (result == CTL_OK)
 		result = set_menu(ctl, in, profile);
 	if (result == CTL_OK)

@@ -1,6 +1,7 @@
 #include "ctl/object/free_ip.h"
 
 #include "ctl/object/objects.h"
+#include "proto/base/mem.h"
 #include "proto/msg/msg_ip4.h"
 
 #include <assert.h>
@@ -116,8 +117,7 @@ static bool is_planned(const struct free_ip_from *from, const Pxe__Pool *pool)
 static void collect_pools(const struct free_ip_from *from, struct cursor *cursor)
 {
 	cursor->pools =
-		calloc(from->pools->n_pools + from->planned_count + 1, sizeof *cursor->pools);
-	assert(cursor->pools != NULL);
+		mem_calloc(from->pools->n_pools + from->planned_count + 1, sizeof *cursor->pools);
 	for (size_t i = 0; i < from->planned_count; i++)
 		if (from->planned[i]->descriptor == &pxe__pool__descriptor)
 			cursor->pools[cursor->count++] =
@@ -167,8 +167,7 @@ struct leased {
 static void collect_leases(const struct free_ip_from *from, struct leased *leased)
 {
 	leased->count = from->leases->n_leases;
-	leased->leases = calloc(leased->count + 1, sizeof(Pxe__Lease *));
-	assert(leased->leases != NULL);
+	leased->leases = mem_calloc(leased->count + 1, sizeof(Pxe__Lease *));
 	for (size_t i = 0; i < leased->count; i++)
 		leased->leases[i] = from->leases->leases[i];
 	qsort(leased->leases, leased->count, sizeof(Pxe__Lease *), by_mac);
@@ -208,9 +207,8 @@ struct free_ip {
 
 struct free_ip *free_ip_open(const struct free_ip_from *from)
 {
-	struct free_ip *free_ip = calloc(1, sizeof *free_ip);
+	struct free_ip *free_ip = mem_calloc(1, sizeof *free_ip);
 
-	assert(free_ip != NULL);
 	collect(from, &free_ip->taken);
 	collect_pools(from, &free_ip->cursor);
 	collect_leases(from, &free_ip->leased);

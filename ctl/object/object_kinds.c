@@ -1,6 +1,7 @@
 #include "ctl/object/object_kinds.h"
 
 #include "ctl/object/show_field.h"
+#include "proto/base/array.h"
 #include "proto/msg/msg_ip4.h"
 
 #include <assert.h>
@@ -166,7 +167,7 @@ int object_kinds_show_template(struct ctl *ctl, const Pxe__Profile *profile, con
 	return ctl_fail(ctl, CTL_NOT_FOUND, "profile %s has no template '%s'", profile->name, name);
 }
 
-#define COLUMNS(columns) columns, sizeof columns / sizeof columns[0]
+#define COLUMNS(columns) columns, ARRAY_COUNT(columns)
 
 static const struct object_kind kinds[] = {
 	{"subnet", PXE__OBJECT_KIND__OBJECT_SUBNET, &pxe__subnet__descriptor,
@@ -184,7 +185,7 @@ static const struct object_kind kinds[] = {
 
 const struct object_kind *object_kind_of(const struct invocation *in)
 {
-	for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(kinds); i++)
 		if (strcmp(kinds[i].noun, in->command->noun) == 0)
 			return &kinds[i];
 	abort(); /* a command of the table names a kind that is not here */

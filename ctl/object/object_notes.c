@@ -6,6 +6,7 @@
 #include "ctl/object/image_ref.h"
 #include "ctl/object/objects.h"
 #include "ctl/object/variable_need.h"
+#include "proto/base/array.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/rule.h"
 #include "proto/template/template.h"
@@ -226,8 +227,7 @@ static void note_variables(struct ctl *ctl, const Pxe__Profile *profile)
 		add_text(&variables, what, profile->templates[i]->text);
 	}
 	mark(&variables, profile->vars, profile->n_vars);
-	for (size_t i = 0; i < sizeof kinds / sizeof kinds[0] && find_missing(&variables) != NULL;
-		i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(kinds) && find_missing(&variables) != NULL; i++) {
 		Pxe__ObjectList *list;
 		if (client_list(ctl, kinds[i], "", &list) != CTL_OK)
 			return;

@@ -5,6 +5,7 @@
 #include "ctl/client/client.h"
 #include "ctl/object/object_kinds.h"
 #include "ctl/object/objects.h"
+#include "proto/base/array.h"
 
 #include <string.h>
 #include <strings.h>
@@ -51,7 +52,7 @@ static void note_variables(struct ctl *ctl, const ProtobufCMessage *object)
 		PXE__OBJECT_KIND__OBJECT_PROFILE};
 	bool is_over = false;
 
-	for (size_t i = 0; i < sizeof kinds / sizeof kinds[0] && !is_over; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(kinds) && !is_over; i++) {
 		Pxe__ObjectList *list;
 		char error[256];
 		size_t count = 0;

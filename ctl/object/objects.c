@@ -8,6 +8,7 @@
 #include "ctl/object/free_ip.h"
 #include "ctl/object/object_kinds.h"
 #include "ctl/object/object_notes.h"
+#include "proto/base/array.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/msg/msg_json.h"
 
@@ -36,7 +37,7 @@ static const ProtobufCFieldDescriptor *field_of(Pxe__ObjectKind kind)
 		{PXE__OBJECT_KIND__OBJECT_ONCE, "once"},
 		{PXE__OBJECT_KIND__OBJECT_LEASE, "leases"}};
 
-	for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(fields); i++) {
 		if (fields[i].kind == kind) {
 			return protobuf_c_message_descriptor_get_field_by_name(
 				&pxe__object_list__descriptor, fields[i].field);

@@ -1,5 +1,7 @@
 #include "ctl/site/csv.h"
 
+#include "proto/base/array.h"
+
 #include <ctype.h>
 #include <string.h>
 #include <strings.h>
@@ -33,7 +35,7 @@ size_t csv_blank_bytes(const char *text)
 
 	if ((unsigned char)*text < 0x80)
 		return *text == ' ' || *text == '\t' || *text == '\r' || *text == '\n';
-	for (size_t i = 0; i < sizeof wide / sizeof wide[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(wide); i++)
 		if (strncmp(text, wide[i], strlen(wide[i])) == 0)
 			return strlen(wide[i]);
 	return 0;
@@ -144,7 +146,7 @@ bool csv_is_error_value(const struct csv_cell *cell)
 		return strlen(text) == 7 && strspn(text + 4, "0123456789") == 3;
 	if (text[0] != '#')
 		return false;
-	for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(others); i++)
 		if (strcasecmp(text, others[i]) == 0)
 			return true;
 	/* A cell that was too narrow for its value is saved as it is shown. */

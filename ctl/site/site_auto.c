@@ -3,9 +3,8 @@
 #include "ctl/object/edit_field.h"
 #include "ctl/object/free_ip.h"
 #include "ctl/site/site_impl.h"
+#include "proto/base/mem.h"
 
-#include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 void site_auto_keep(const Pxe__Host *before, Pxe__Host *after)
@@ -35,8 +34,7 @@ static struct free_ip *open_for(struct site *site, const struct site_have *have)
 		.leases = have->leases};
 	struct free_ip *free_ip;
 
-	from.planned = calloc(site_count(site) + 1, sizeof *from.planned);
-	assert(from.planned != NULL);
+	from.planned = mem_calloc(site_count(site) + 1, sizeof *from.planned);
 	for (size_t i = 0; i < site_count(site); i++)
 		if (site_at(site, i)->message != NULL)
 			from.planned[from.planned_count++] = site_at(site, i)->message;

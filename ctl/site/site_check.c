@@ -2,12 +2,12 @@
  * site_check_rule.c; addresses: site_check_ip.c; templates and variables: site_check_vars.c. */
 #include "ctl/site/site_check.h"
 
+#include "proto/base/mem.h"
 #include "proto/base/suggest.h"
 #include "proto/base/text.h"
 #include "proto/rule/rule.h"
 #include "proto/wire/dhcp4_value.h"
 
-#include <assert.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -356,20 +356,17 @@ static void see_identities(struct site_view *view, const struct site_object *obj
 
 static struct site_view *view_new(struct site *site, const struct site_rest *rest)
 {
-	struct site_view *view = calloc(1, sizeof *view);
+	struct site_view *view = mem_calloc(1, sizeof *view);
 	size_t count = rest == NULL ? 0 : rest->count;
 
-	assert(view != NULL);
 	view->site = site;
 	view->rest = rest;
-	view->objects = calloc(count + site->object_count + 1, sizeof *view->objects);
-	assert(view->objects != NULL);
+	view->objects = mem_calloc(count + site->object_count + 1, sizeof *view->objects);
 	for (; view->count < count; view->count++)
 		view->objects[view->count] = &rest->objects[view->count];
 	for (size_t i = 0; i < site->object_count; i++)
 		view->objects[view->count++] = site->objects[i];
-	view->non_hosts = calloc(view->count + 1, sizeof *view->non_hosts);
-	assert(view->non_hosts != NULL);
+	view->non_hosts = mem_calloc(view->count + 1, sizeof *view->non_hosts);
 	for (size_t i = 0; i < view->count; i++)
 		if (view->objects[i]->kind != SITE_HOST)
 			view->non_hosts[view->non_host_count++] = view->objects[i];

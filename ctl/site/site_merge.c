@@ -5,6 +5,7 @@
 #include "ctl/object/value.h"
 #include "ctl/site/site_impl.h"
 #include "ctl/site/site_table.h"
+#include "proto/base/array.h"
 #include "proto/msg/msg_field.h"
 #include "proto/value/value_diff.h"
 #include "proto/wire/dhcp4_value.h"
@@ -76,7 +77,7 @@ static const char *find_spelling(
 	for (size_t i = 0; i < site->object_count; i++)
 		if (site->objects[i]->table == NULL)
 			see_object(&spelling, site->objects[i]->message);
-	for (size_t i = 0; have != NULL && i < sizeof kinds / sizeof kinds[0]; i++) {
+	for (size_t i = 0; have != NULL && i < ARRAY_COUNT(kinds); i++) {
 		size_t count;
 		ProtobufCMessage **objects =
 			objects_of(have->list[kinds[i].kind], kinds[i].listed, &count);

@@ -7,6 +7,7 @@
 #include "ctl/site/site_auto.h"
 #include "ctl/site/site_impl.h"
 #include "ctl/site/site_way.h"
+#include "proto/base/mem.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/field.h"
 #include "proto/value/value_diff.h"
@@ -208,8 +209,7 @@ static bool is_packed_same(const ProtobufCMessage *a, const ProtobufCMessage *b)
 
 	if (bytes != protobuf_c_message_get_packed_size(b))
 		return false;
-	data = malloc(2 * bytes + 1);
-	assert(data != NULL);
+	data = mem_alloc(2 * bytes + 1);
 	protobuf_c_message_pack(a, data);
 	protobuf_c_message_pack(b, data + bytes);
 	same = memcmp(data, data + bytes, bytes) == 0;
@@ -291,10 +291,9 @@ static bool waits_for_menu(const struct site *site, const struct site_have *have
 /* Those that name each other in a circle come last: the cluster says what is wrong with them. */
 static void plan_menus(struct site *site, const struct site_have *have, struct site_plan *plan)
 {
-	bool *planned = calloc(site_count(site) + 1, sizeof *planned);
+	bool *planned = mem_calloc(site_count(site) + 1, sizeof *planned);
 	bool more = true, is_circle = false;
 
-	assert(planned != NULL);
 	while (more || !is_circle) {
 		is_circle = !more;
 		more = false;
@@ -414,8 +413,7 @@ void site_plan_rest(const struct site *site, const struct site_have *have, bool 
 		(void)objects_of(have->list[kind], object_kinds[kind], &count);
 		all += count;
 	}
-	rest = calloc(all + 1, sizeof *rest);
-	assert(rest != NULL);
+	rest = mem_calloc(all + 1, sizeof *rest);
 	site_put_settings(site, settings);
 	*ret_rest = (struct site_rest){.objects = rest,
 		.now = now,

@@ -4,6 +4,7 @@
 #include "ctl/object/edit_field.h"
 #include "ctl/object/edit_iso.h"
 #include "ctl/object/value.h"
+#include "proto/base/array.h"
 #include "proto/rule/rule.h"
 
 #include <stdio.h>
@@ -201,10 +202,9 @@ void site_read_root(struct site *site, const struct yaml_node *root, bool is_fir
 		const char *key = value->key->text;
 		size_t at = 0;
 
-		while (at < sizeof sections / sizeof sections[0] &&
-			strcmp(sections[at].key, key) != 0)
+		while (at < ARRAY_COUNT(sections) && strcmp(sections[at].key, key) != 0)
 			at++;
-		if (at < sizeof sections / sizeof sections[0]) {
+		if (at < ARRAY_COUNT(sections)) {
 			read_section(site, value, sections[at].kind);
 		} else if (strcmp(key, "cluster") == 0) {
 			read_cluster(site, value);
@@ -218,8 +218,7 @@ void site_read_root(struct site *site, const struct yaml_node *root, bool is_fir
 		} else if (strcmp(key, "include") != 0) {
 			char text[VALUE_TOLD_BYTES];
 			site_error(site, value->key, "%s",
-				value_unknown_key(
-					key, names, sizeof names / sizeof names[0], text));
+				value_unknown_key(key, names, ARRAY_COUNT(names), text));
 		}
 	}
 }

@@ -1,6 +1,7 @@
 #include "ctl/site/site_table.h"
 
 #include "ctl/site/site_impl.h"
+#include "proto/base/array.h"
 #include "proto/base/suggest.h"
 
 #include <ctype.h>
@@ -8,9 +9,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define WORD_BYTES   64
-#define COUNT(array) (sizeof(array) / sizeof(array)[0])
-
+#define WORD_BYTES 64
 /* ---- cells */
 
 struct yaml_node site_table_place(const char *file, const struct csv_cell *cell)
@@ -80,14 +79,14 @@ static char *word_of(const char *title, char ret_word[WORD_BYTES])
 	return ret_word;
 }
 
-/* Lower is better; COUNT(name_titles): the column does not hold names. */
+/* Lower is better; ARRAY_COUNT(name_titles): the column does not hold names. */
 static size_t name_rank(const char *title)
 {
 	char word[WORD_BYTES];
-	size_t rank = strchr(title, '.') == NULL ? 0 : COUNT(name_titles);
+	size_t rank = strchr(title, '.') == NULL ? 0 : ARRAY_COUNT(name_titles);
 
 	word_of(title, word);
-	while (rank < COUNT(name_titles) && strcmp(word, name_titles[rank]) != 0)
+	while (rank < ARRAY_COUNT(name_titles) && strcmp(word, name_titles[rank]) != 0)
 		rank++;
 	return rank;
 }
@@ -116,7 +115,7 @@ static const struct field *field_of(const char *word, bool typos)
 		if (field->key != NULL &&
 			(matches(word, field->key, typos) || matches(word, field->option, typos)))
 			return field;
-	for (size_t i = 0; i < COUNT(aliases); i++)
+	for (size_t i = 0; i < ARRAY_COUNT(aliases); i++)
 		if (matches(word, aliases[i].word, typos && strlen(aliases[i].word) > 4))
 			return field_by_key(OF_HOST, aliases[i].key);
 	return NULL;
@@ -135,7 +134,8 @@ size_t site_table_score(struct csv row)
 		if (cell.error == CSV_OPEN_QUOTE)
 			break;
 		csv_trim(&cell);
-		bool is_name = name_rank(csv_text(&cell, title, sizeof title)) < COUNT(name_titles);
+		bool is_name =
+			name_rank(csv_text(&cell, title, sizeof title)) < ARRAY_COUNT(name_titles);
 		has_name = has_name || is_name;
 		score += is_name || field_of(word_of(title, word), false) != NULL;
 	}

@@ -3,6 +3,7 @@
 #include "ctl/client/client.h"
 #include "ctl/object/edit_field.h"
 #include "ctl/site/site_impl.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 
@@ -110,10 +111,9 @@ static ProtobufCMessage *way_of_host(const struct site_step *step)
 {
 	const Pxe__Host *before = (const Pxe__Host *)(const void *)step->before;
 	size_t bytes = pxe__host__get_packed_size(before);
-	uint8_t *data = malloc(bytes + 1);
+	uint8_t *data = mem_alloc(bytes + 1);
 	Pxe__Host *host;
 
-	assert(data != NULL);
 	pxe__host__pack(before, data);
 	host = pxe__host__unpack(NULL, bytes, data);
 	free(data);

@@ -1,5 +1,7 @@
 #include "ctl/system/medium.h"
 
+#include "proto/base/mem.h"
+
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,8 +13,7 @@
 void medium_init(struct medium *medium, size_t capacity, medium_read *read, void *ctx)
 {
 	*medium = (struct medium){.capacity = capacity, .read = read, .ctx = ctx};
-	medium->files = calloc(capacity + 1, sizeof *medium->files);
-	assert(medium->files != NULL);
+	medium->files = mem_calloc(capacity + 1, sizeof *medium->files);
 }
 
 void medium_add(struct medium *medium, const char *path, uint64_t bytes, const void *origin)

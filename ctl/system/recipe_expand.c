@@ -1,5 +1,6 @@
 /* The texts of a recipe: placeholders, kernel arguments, variables in use. */
 #include "ctl/system/recipe_profile.h"
+#include "proto/base/mem.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
 
@@ -105,11 +106,10 @@ char *recipe_profile_expand(const struct recipe_job *job, const char *text)
 
 static bool is_sound(const char *text, size_t bytes)
 {
-	char *copy = strndup(text, bytes), error[160];
+	char *copy = mem_strndup(text, bytes), error[160];
 	struct template_place place;
 	bool result;
 
-	assert(copy != NULL);
 	result = template_check(copy, &place, error, sizeof error) == 0;
 	free(copy);
 	return result;

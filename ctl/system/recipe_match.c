@@ -1,6 +1,7 @@
 #include "ctl/system/recipe_match.h"
 
-#include <assert.h>
+#include "proto/base/mem.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -54,8 +55,7 @@ static void try_folder(void *ctx, const char *folder)
 		hit.depth += *c == '/';
 	if (search->count == search->capacity) {
 		search->capacity = 2 * search->capacity + 8;
-		search->hits = reallocarray(search->hits, search->capacity, sizeof *search->hits);
-		assert(search->hits != NULL);
+		search->hits = mem_realloc(search->hits, search->capacity, sizeof *search->hits);
 	}
 	search->hits[search->count++] = hit;
 }

@@ -2,6 +2,7 @@
 
 #include "ctl/object/edit_field.h"
 #include "ctl/object/edit_template.h"
+#include "proto/base/array.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -271,7 +272,7 @@ static bool sends_report(const struct recipe *recipe, const char *answers)
 			continue;
 		if (line_uses_script(&recipe->unattended, line))
 			return true;
-		for (size_t i = 0; i < sizeof signs / sizeof signs[0]; i++)
+		for (size_t i = 0; i < ARRAY_COUNT(signs); i++)
 			if (line_has(line, signs[i]))
 				return true;
 	}

@@ -1,6 +1,8 @@
 #include "ctl/system/recipe_set.h"
 
-#include <assert.h>
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <limits.h>
@@ -35,8 +37,7 @@ static void add_invalid(struct recipe_set *set, const char *name, const char *er
 {
 	struct recipe_pairs *invalid = &set->invalid;
 
-	invalid->pair = reallocarray(invalid->pair, invalid->count + 1, sizeof *invalid->pair);
-	assert(invalid->pair != NULL);
+	invalid->pair = mem_realloc(invalid->pair, invalid->count + 1, sizeof *invalid->pair);
 	invalid->pair[invalid->count++] =
 		(struct recipe_pair){yaml_tree_copy(set->tree, name, strlen(name)),
 			yaml_tree_copy(set->tree, error, strlen(error))};
@@ -59,8 +60,7 @@ static void add_recipe(struct recipe_set *set, const char *name, const char *fol
 	for (size_t i = 0; i < set->invalid.count; i++)
 		if (strcmp(set->invalid.pair[i].name, name) == 0)
 			recipe->overridden_by_error = set->invalid.pair[i].value;
-	set->recipes = reallocarray(set->recipes, set->count + 1, sizeof(struct recipe *));
-	assert(set->recipes != NULL);
+	set->recipes = mem_realloc(set->recipes, set->count + 1, sizeof(struct recipe *));
 	set->recipes[set->count++] = recipe;
 }
 
@@ -161,7 +161,7 @@ int recipe_set_load(const struct ctl *ctl, const char *own, struct recipe_set *r
 {
 	char folder[PATH_MAX] = "", site[PATH_MAX], shipped[PATH_MAX], file[PATH_MAX + 16];
 	const char *paths[] = {folder, site, shipped};
-	struct recipe_texts directories = {paths, sizeof paths / sizeof paths[0]};
+	struct recipe_texts directories = {paths, ARRAY_COUNT(paths)};
 
 	*ret_set = (struct recipe_set){.count = 0};
 	if (own != NULL && realpath(own, folder) == NULL)

@@ -1,11 +1,10 @@
 #include "ctl/top/canvas.h"
 
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 
-#include <assert.h>
 #include <stdarg.h>
 #include <stdint.h>
-#include <stdlib.h>
 #include <string.h>
 
 static unsigned within(unsigned value, unsigned most)
@@ -19,8 +18,7 @@ void canvas_init(struct canvas *canvas, unsigned rows, unsigned cols, bool utf8,
 		.cols = within(cols, CANVAS_COLS_MAX),
 		.utf8 = utf8,
 		.color = color};
-	canvas->cells = calloc((size_t)canvas->rows * canvas->cols, sizeof *canvas->cells);
-	assert(canvas->cells != NULL);
+	canvas->cells = mem_calloc((size_t)canvas->rows * canvas->cols, sizeof *canvas->cells);
 	for (size_t i = 0; i < (size_t)canvas->rows * canvas->cols; i++)
 		canvas->cells[i].text[0] = ' ';
 }

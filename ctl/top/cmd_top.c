@@ -8,10 +8,10 @@
 #include "ctl/top/draw.h"
 #include "ctl/top/story.h"
 #include "ctl/top/terminal.h"
+#include "proto/base/mem.h"
 #include "proto/msg/event_text.h"
 
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define DRAW_MS       1000u
@@ -299,8 +299,7 @@ int cmd_top(struct ctl *ctl, const struct invocation *in)
 	(void)in;
 	if (result != CTL_OK)
 		return result;
-	top = calloc(1, sizeof *top);
-	assert(top != NULL);
+	top = mem_calloc(1, sizeof *top);
 	top->ctl = *ctl;
 	top->ctl.format = CTL_TABLE;
 	top->ctl.timeout_ms = ctl->timeout_ms != 0 ? ctl->timeout_ms : ANSWER_MS;

@@ -1,9 +1,10 @@
 #include "ctl/top/draw_impl.h"
 
 #include "ctl/cli/show.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/msg/event_text.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -82,7 +83,7 @@ static uint64_t scale_of(const struct rows *rows)
 			took[count++] = rows->row[i].stages.to_ms - rows->row[i].stages.from_ms;
 	qsort(took, count, sizeof *took, compare_took);
 	most_ms = count == 0 ? 0 : took[(count - 1) * 95 / 100];
-	for (size_t i = 0; i < sizeof seconds / sizeof *seconds; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(seconds); i++)
 		if (seconds[i] * UINT64_C(1000) >= most_ms)
 			return seconds[i] * UINT64_C(1000);
 	return 3600000;
@@ -120,8 +121,7 @@ static void rows_make(const struct known *known, size_t first, size_t count, uin
 	const struct canvas *canvas, struct rows *ret_rows)
 {
 	*ret_rows = (struct rows){.count = count};
-	ret_rows->row = calloc(count + 1, sizeof *ret_rows->row);
-	assert(ret_rows->row != NULL);
+	ret_rows->row = mem_calloc(count + 1, sizeof *ret_rows->row);
 	for (size_t i = 0; i < count; i++) {
 		struct row *row = &ret_rows->row[i];
 		row->boot = known->boot[first + i];

@@ -1,5 +1,6 @@
 #include "ctl/top/known.h"
 
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 
 #include <assert.h>
@@ -115,8 +116,7 @@ static ProtobufCBinaryData *macs_of(const Pxe__ObjectList *hosts, size_t *ret_co
 
 	for (size_t i = 0; i < hosts->n_hosts; i++)
 		count += hosts->hosts[i]->n_mac;
-	macs = malloc((count + 1) * sizeof *macs);
-	assert(macs != NULL);
+	macs = mem_alloc((count + 1) * sizeof *macs);
 	count = 0;
 	for (size_t i = 0; i < hosts->n_hosts; i++)
 		for (size_t j = 0; j < hosts->hosts[i]->n_mac; j++)

@@ -1,10 +1,10 @@
 #include "ctl/top/story.h"
 
 #include "ctl/top/stages.h"
+#include "proto/base/mem.h"
 #include "proto/msg/event_text.h"
 
 #include <stdbool.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define ALIKE_MS 1000 /* what several nodes heard at about the same time is one thing */
@@ -44,11 +44,9 @@ static struct story_line *find_alike(
 
 size_t story_read(const Pxe__Boot *boot, struct story_line **ret_lines)
 {
-	struct story_line *lines = calloc(boot->n_steps + 1, sizeof *lines), *line;
+	struct story_line *lines = mem_calloc(boot->n_steps + 1, sizeof *lines), *line;
 	size_t count = 0;
 
-	if (lines == NULL)
-		abort();
 	for (size_t i = 0; i < boot->n_steps; i++) {
 		const Pxe__BootStep *step = boot->steps[i];
 		bool is_file = stages_is_file(step), is_end = is_file && !stages_is_start(step);

@@ -1,5 +1,7 @@
 #include "ctl/top/terminal.h"
 
+#include "proto/base/array.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <langinfo.h>
@@ -136,7 +138,7 @@ void terminal_take(void)
 	raw.c_iflag &= ~(tcflag_t)(IXON | ICRNL);
 	raw.c_cc[VMIN] = 0;
 	raw.c_cc[VTIME] = 0;
-	for (size_t i = 0; i < sizeof ends / sizeof ends[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(ends); i++)
 		if (has_default(ends[i]))
 			signal(ends[i], on_end);
 	is_wanted = 1;
@@ -223,7 +225,7 @@ static enum view_key read_sequence(void)
 		if (byte >= '@' && byte <= '~')
 			break;
 	}
-	for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(keys); i++)
 		if (strcmp(text, keys[i].text) == 0)
 			return keys[i].key;
 	return KEY_NONE;

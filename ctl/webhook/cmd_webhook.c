@@ -2,6 +2,7 @@
 #include "ctl/cli/cmd.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
+#include "proto/base/array.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -78,7 +79,7 @@ int cmd_webhook_list(struct ctl *ctl, const struct invocation *in)
 	if (ctl->format == CTL_JSON) {
 		result = ctl_print_json(ctl, &list->base);
 	} else {
-		table = table_new(columns, sizeof columns / sizeof columns[0]);
+		table = table_new(columns, ARRAY_COUNT(columns));
 		for (size_t i = 0; i < list->n_webhooks; i++) {
 			const Pxe__Webhook *webhook = list->webhooks[i];
 			table_cell(table, webhook->name);

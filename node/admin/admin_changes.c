@@ -13,11 +13,11 @@
 #include "node/admin/admin_impl.h"
 
 #include "node/log/log.h"
+#include "proto/base/mem.h"
 
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define CHANGES_WINDOW 64
@@ -324,10 +324,9 @@ static void part_of(const Pxe__Command *command, Pxe__ChangeSet__Part *ret_part)
 
 static struct changes_set *set_of(const Pxe__Changes *request)
 {
-	struct changes_set *set = calloc(1, sizeof *set);
+	struct changes_set *set = mem_calloc(1, sizeof *set);
 	size_t count = request->n_commands;
 
-	assert(set != NULL);
 	set->list = calloc(count, sizeof *set->list);
 	set->parts = calloc(count, sizeof *set->parts);
 	assert(set->list != NULL && set->parts != NULL);

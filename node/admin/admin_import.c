@@ -9,11 +9,10 @@
 #include "node/admin/admin_impl.h"
 
 #include "node/log/log.h"
+#include "proto/base/mem.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define IMPORT_QUIET_MS 1500
@@ -86,9 +85,8 @@ struct refusals {
 
 static struct refusals *refusals_new(void)
 {
-	struct refusals *refusals = malloc(sizeof *refusals);
+	struct refusals *refusals = mem_alloc(sizeof *refusals);
 
-	assert(refusals != NULL);
 	refusals->count = 0;
 	return refusals;
 }
@@ -184,11 +182,10 @@ static struct admin_import *import_new(const struct admin *admin, const Pxe__Lea
 {
 	const struct model *model = admin_model(admin);
 	bool may_skip = knows_the_newest(admin);
-	struct admin_import *import = calloc(1, sizeof *import);
+	struct admin_import *import = mem_calloc(1, sizeof *import);
 	Pxe__LeaseImport news = PXE__LEASE_IMPORT__INIT;
 	Pxe__Lease *list[RULE_IMPORT_MAX];
 
-	assert(import != NULL);
 	for (size_t i = 0; i < request->n_leases; i++) {
 		if (may_skip && model_import_is_known(model, request->leases[i])) {
 			import->known++;
@@ -199,8 +196,7 @@ static struct admin_import *import_new(const struct admin *admin, const Pxe__Lea
 	}
 	news.leases = list;
 	size_t bytes = pxe__lease_import__get_packed_size(&news);
-	uint8_t *data = malloc(bytes + 1);
-	assert(data != NULL);
+	uint8_t *data = mem_alloc(bytes + 1);
 	pxe__lease_import__pack(&news, data);
 	import->leases = pxe__lease_import__unpack(NULL, bytes, data);
 	import->count = news.n_leases;

@@ -5,6 +5,7 @@
  * is packed. */
 #include "node/admin/admin_impl.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "store/model/levels.h"
@@ -60,7 +61,7 @@ static const struct {
 
 static int find_kind(Pxe__ObjectKind kind)
 {
-	for (size_t i = 0; i < sizeof list_kinds / sizeof list_kinds[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(list_kinds); i++)
 		if (list_kinds[i].kind == kind)
 			return (int)i;
 	return -1;

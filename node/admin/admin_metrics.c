@@ -2,6 +2,7 @@
 
 #include "node/admin/admin_impl.h"
 #include "node/timeline/timeline_service.h"
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/msg/once_text.h"
@@ -92,7 +93,7 @@ static void put_self(FILE *out, const Pxe__Status *status)
 	if (self == NULL)
 		return;
 	put_head(out, "raft_role", "gauge", "1 for the role of this node.");
-	for (size_t i = 0; i < sizeof roles / sizeof roles[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(roles); i++) {
 		fprintf(out, "pxecluster_raft_role{role=\"%s\"} %d\n", roles[i],
 			strcmp(roles[i], self->raft_role) == 0);
 	}

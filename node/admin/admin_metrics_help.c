@@ -1,6 +1,8 @@
 /* What each counter means, for the metrics. A row for each: tests/metrics.py finds those that have none. */
 #include "node/admin/admin_metrics.h"
 
+#include "proto/base/array.h"
+
 #include <string.h>
 
 static const struct {
@@ -131,7 +133,7 @@ static const struct {
 
 const char *admin_metrics_help(const char *counter)
 {
-	for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(rows); i++)
 		if (strcmp(rows[i].name, counter) == 0)
 			return rows[i].help;
 	return NULL;

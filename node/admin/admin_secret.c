@@ -4,12 +4,12 @@
  * guessed, from names and from the forms of hashes, keys and credentials; in doubt it is hidden. */
 #include "node/admin/admin_values.h"
 
+#include "proto/base/array.h"
+
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
-
-#define COUNT(array) (sizeof(array) / sizeof(array)[0])
 
 static bool begins_with(const char *text, const char *start)
 {
@@ -28,13 +28,13 @@ static bool has_secret_word(const char *text, size_t bytes)
 		bool is_harmless = false,
 		     is_start = at == 0 || !isalpha((unsigned char)text[at - 1]);
 
-		for (size_t i = 0; i < COUNT(harmless); i++)
+		for (size_t i = 0; i < ARRAY_COUNT(harmless); i++)
 			is_harmless = is_harmless || begins_with(text + at, harmless[i]);
-		for (size_t i = 0; i < COUNT(parts) && !is_harmless; i++)
+		for (size_t i = 0; i < ARRAY_COUNT(parts) && !is_harmless; i++)
 			if (begins_with(text + at, parts[i]))
 				return true;
 		/* "pw" also ends names such as adminpw. */
-		for (size_t i = 0; i < COUNT(words); i++)
+		for (size_t i = 0; i < ARRAY_COUNT(words); i++)
 			if ((is_start || i == 0) && begins_with(text + at, words[i]) &&
 				!isalpha((unsigned char)text[at + strlen(words[i])]))
 				return true;

@@ -7,6 +7,7 @@
 #include "node/api/api_server.h"
 #include "node/cert/cert_cluster.h"
 #include "node/log/log.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 
@@ -41,10 +42,8 @@ struct api {
 
 struct api *api_new(const struct api_config *config)
 {
-	struct api *api = calloc(1, sizeof *api);
+	struct api *api = mem_calloc(1, sizeof *api);
 
-	if (api == NULL)
-		abort();
 	api->config = *config;
 	return api;
 }

@@ -1,5 +1,6 @@
 #include "node/api/api_answer.h"
 
+#include "proto/base/mem.h"
 #include "proto/msg/msg_field.h"
 #include "proto/msg/msg_json.h"
 
@@ -83,10 +84,8 @@ void api_answer_refused(struct api_answer *answer, const struct api_part *part)
 void api_etag(const ProtobufCMessage *object, char ret_etag[API_ETAG_BYTES])
 {
 	size_t bytes = protobuf_c_message_get_packed_size(object);
-	uint8_t *data = malloc(bytes + 1), hash[16];
+	uint8_t *data = mem_alloc(bytes + 1), hash[16];
 
-	if (data == NULL)
-		abort();
 	protobuf_c_message_pack(object, data);
 	crypto_generichash(hash, sizeof hash, data, bytes, NULL, 0);
 	free(data);

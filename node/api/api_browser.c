@@ -1,6 +1,7 @@
 #include "node/api/api_browser.h"
 
 #include "node/web/page.h"
+#include "proto/base/array.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -92,6 +93,6 @@ void api_browser_allow(const struct api_browser *browser, struct MHD_Connection 
 	if (origin == NULL || !api_browser_is_node(origin, browser->port))
 		return;
 	(void)MHD_add_response_header(response, "Access-Control-Allow-Origin", origin);
-	for (size_t i = 0; i < sizeof headers / sizeof headers[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(headers); i++)
 		(void)MHD_add_response_header(response, headers[i][0], headers[i][1]);
 }

@@ -1,5 +1,6 @@
 #include "node/api/api_build.h"
 
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_field.h"
 #include "proto/msg/msg_json_read.h"
@@ -142,10 +143,8 @@ Pxe__AdminRequest *api_build_request(const struct api_route *route, ProtobufCMes
 
 static char *copied(const char *text)
 {
-	char *copy = strdup(text);
+	char *copy = mem_strdup(text);
 
-	if (copy == NULL)
-		abort();
 	return copy;
 }
 

@@ -2,6 +2,7 @@
 
 #include "node/api/api_build.h"
 #include "node/api/api_input.h"
+#include "proto/base/mem.h"
 #include "proto/msg/msg_json_read.h"
 #include "proto/rule/rule.h"
 
@@ -67,9 +68,7 @@ static enum api_next ask(struct api_call *call, Pxe__AdminRequest *request, enum
 	set_id(call);
 	if (request->body_case == PXE__ADMIN_REQUEST__BODY_CHANGE ||
 		request->body_case == PXE__ADMIN_REQUEST__BODY_POWER) {
-		request->request_id.data = malloc(CALL_ID_BYTES);
-		if (request->request_id.data == NULL)
-			abort();
+		request->request_id.data = mem_alloc(CALL_ID_BYTES);
 		memcpy(request->request_id.data, call->id, CALL_ID_BYTES);
 		request->request_id.len = CALL_ID_BYTES;
 	}
@@ -237,9 +236,7 @@ static enum api_next explain(struct api_call *call, const Pxe__Host *host)
 						 "the host has no hardware address; ask for a "
 						 "machine: /machines/MAC/explain");
 	}
-	query->mac.data = malloc(host->mac[0].len + 1);
-	if (query->mac.data == NULL)
-		abort();
+	query->mac.data = mem_alloc(host->mac[0].len + 1);
 	memcpy(query->mac.data, host->mac[0].data, query->mac.len = host->mac[0].len);
 	return ask(call, request, CALL_ASKED);
 }

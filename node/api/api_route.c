@@ -1,5 +1,7 @@
 #include "node/api/api_route.h"
 
+#include "proto/base/array.h"
+
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
@@ -129,7 +131,7 @@ static const struct api_kind kinds[] = {
 
 const struct api_kind *api_kind_of(Pxe__ObjectKind kind)
 {
-	for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(kinds); i++)
 		if (kinds[i].kind == kind)
 			return &kinds[i];
 	return NULL;

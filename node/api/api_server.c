@@ -2,6 +2,7 @@
 
 #include "node/api/api_server_impl.h"
 #include "node/log/log.h"
+#include "proto/base/mem.h"
 #include "proto/host/port_holder.h"
 
 #include <errno.h>
@@ -301,10 +302,8 @@ struct api_server *api_server_new(const struct api_server_config *config)
 void api_server_certify(
 	struct api_server *server, char *authority, const struct cert_names *names, uint64_t now_s)
 {
-	struct api_order *order = malloc(sizeof *order);
+	struct api_order *order = mem_alloc(sizeof *order);
 
-	if (order == NULL)
-		abort();
 	*order = (struct api_order){authority, *names, now_s};
 	free_order(atomic_exchange(&server->order, order)); /* the one before was not begun */
 	api_server_wake(server);

@@ -1,6 +1,7 @@
 #include "node/boot/boot_check.h"
 
 #include "node/boot/boot_script.h"
+#include "proto/base/array.h"
 #include "proto/base/hash_table.h"
 #include "proto/rule/nbp.h"
 #include "proto/wire/dhcp4_names.h"
@@ -192,7 +193,7 @@ static bool check_client_loaders(const struct check *check, const struct boot_ch
 	static const char *const kinds[] = {NBP_ANY, NBP_IPXE};
 	struct boot_loader loader;
 
-	for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(kinds); i++) {
 		const char *file = nbp_find(choice->profile, kinds[i]);
 		if (file != NULL && !boot_loader_of_file(&check->source, choice, file, &loader,
 					    ret_cause, BOOT_CHECK_CAUSE_BYTES))
@@ -229,7 +230,7 @@ static bool check_any_loader(const struct check *check, const struct boot_choice
 	bool found = false, lacks_chain = false;
 	struct boot_loader loader;
 
-	for (size_t i = 0; i < sizeof archs / sizeof archs[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(archs); i++) {
 		if (check_loader(check, choice, archs[i], &loader, cause)) {
 			if (!found || loader.chain)
 				*ret_arch = archs[i];

@@ -1,5 +1,6 @@
 #include "node/boot/boot_choice.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/rule/menu.h"
 #include "proto/rule/nbp.h"
@@ -164,7 +165,7 @@ static void choose_builtin(struct boot_choice *choice)
 		{"wait", BOOT_BUILTIN_WAIT},
 	};
 
-	for (size_t i = 0; i < sizeof table / sizeof table[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(table); i++) {
 		if (strcmp(choice->profile_name, table[i].name) == 0) {
 			choice->builtin = table[i].builtin;
 			choice->local = choice->builtin == BOOT_BUILTIN_LOCAL;
@@ -386,7 +387,7 @@ static bool is_of_loaders(const char *image)
 {
 	static const char *const images[] = {"ipxe", "grub", "shim", "pxelinux", "memtest"};
 
-	for (size_t i = 0; i < sizeof images / sizeof images[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(images); i++)
 		if (strcmp(images[i], image) == 0)
 			return true;
 	return false;

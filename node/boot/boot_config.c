@@ -1,5 +1,7 @@
 #include "node/boot/boot_config.h"
 #include "node/boot/boot_service.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -13,10 +15,8 @@ static bool is_set(const char *text)
 
 static struct boot_script_work *work_alloc(void)
 {
-	struct boot_script_work *work = calloc(1, sizeof *work);
+	struct boot_script_work *work = mem_calloc(1, sizeof *work);
 
-	if (work == NULL)
-		abort();
 	return work;
 }
 
@@ -117,7 +117,7 @@ int boot_config_args(const struct boot_script_work *work, size_t node, char **re
 	size_t count = work->base_url_count;
 	int err;
 
-	assert(count <= sizeof urls / sizeof urls[0] && node < count);
+	assert(count <= ARRAY_COUNT(urls) && node < count);
 	if (vars == NULL)
 		abort();
 	/* A service address is for as long as the system runs, whichever node the kernel came from.

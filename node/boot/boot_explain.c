@@ -4,6 +4,8 @@
 #include "node/boot/boot_explain.h"
 #include "node/boot/boot_initrd.h"
 #include "node/boot/boot_vars.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/msg/once_text.h"
@@ -21,10 +23,8 @@
 
 static char *copy_text(const char *text)
 {
-	char *copy = strdup(text);
+	char *copy = mem_strdup(text);
 
-	if (copy == NULL)
-		abort();
 	return copy;
 }
 
@@ -40,9 +40,7 @@ void boot_explain_line(Pxe__BootExplanation *explanation, const char *value, con
 	va_start(args, format);
 	vsnprintf(result, sizeof result, format, args);
 	va_end(args);
-	line = malloc(sizeof *line);
-	if (line == NULL)
-		abort();
+	line = mem_alloc(sizeof *line);
 	pxe__explained__init(line);
 	line->value = copy_text(value);
 	line->result = copy_text(result);
@@ -112,12 +110,10 @@ static void explain_once(Pxe__BootExplanation *explanation, const struct boot_ch
 static void explain_profile(Pxe__BootExplanation *explanation, const struct boot_source *source,
 	const struct boot_client *client, const struct boot_choice *choice)
 {
-	struct model_levels *room = malloc(sizeof *room);
+	struct model_levels *room = mem_alloc(sizeof *room);
 	const struct model_levels *levels;
 	char from[128];
 
-	if (room == NULL)
-		abort();
 	if (choice->profile_name == NULL) {
 		boot_explain_line(explanation, "profile", "", "none");
 	} else {
@@ -247,7 +243,7 @@ static void explain_texts(Pxe__BootExplanation *explanation, const struct boot_s
 			"/t/%s/%s, %zu bytes before it is filled in", vars->mac_dash, file->name,
 			strlen(file->text));
 	}
-	for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(texts); i++)
 		template_each_name(texts[i], explain_name, &used);
 	for (size_t i = 0; i < profile->n_templates; i++)
 		template_each_name(profile->templates[i]->text, explain_name, &used);
@@ -346,9 +342,7 @@ Pxe__BootExplanation *boot_explain(const struct boot_source *source,
 	if (explanation == NULL)
 		abort();
 	pxe__boot_explanation__init(explanation);
-	explanation->lines = calloc(EXPLAIN_LINES_MAX, sizeof *explanation->lines);
-	if (explanation->lines == NULL)
-		abort();
+	explanation->lines = mem_calloc(EXPLAIN_LINES_MAX, sizeof *explanation->lines);
 	boot_choose(source, client, &choice);
 	explain_who(explanation, client, &choice);
 	explain_once(explanation, &choice);
@@ -386,9 +380,7 @@ char *boot_explain_render(const struct boot_source *source, const struct boot_cl
 	if (strcmp(name, "boot.ipxe") == 0)
 		return boot_script(source, client, base_urls, base_url_count);
 	boot_choose(source, client, &choice);
-	vars = malloc(sizeof *vars);
-	if (vars == NULL)
-		abort();
+	vars = mem_alloc(sizeof *vars);
 	boot_vars_init(vars, source, client, &choice, base_urls, base_url_count);
 	for (size_t i = 0; choice.profile != NULL && i < choice.profile->n_templates; i++) {
 		const Pxe__Template *file = choice.profile->templates[i];

@@ -1,8 +1,10 @@
 #include "node/boot/boot_initrd.h"
 
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+
 #include <assert.h>
 #include <stdarg.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -54,7 +56,7 @@ __attribute__((format(printf, 3, 4))) static struct boot_initrd_part *part_add(
 	struct boot_initrd_part *part = &initrds->part[initrds->count];
 	va_list args;
 
-	assert(initrds->count < sizeof initrds->part / sizeof initrds->part[0]);
+	assert(initrds->count < ARRAY_COUNT(initrds->part));
 	initrds->count++;
 	va_start(args, format);
 	vsnprintf(part->path, sizeof part->path, format, args);
@@ -70,7 +72,7 @@ __attribute__((format(printf, 3, 4))) static struct boot_initrd_part *part_add(
 /* iPXE looks files up without regard to case, and the kernel is one of them. */
 static void labels_make_unique(struct boot_initrds *initrds, const char *kernel)
 {
-	bool twice[sizeof initrds->part / sizeof initrds->part[0]];
+	bool twice[ARRAY_COUNT(initrds->part)];
 	char label[sizeof initrds->part[0].label];
 
 	for (size_t i = 0; i < initrds->count; i++) {
@@ -165,9 +167,7 @@ struct boot_initrds *boot_initrds_new(const struct boot_script_work *work,
 			return NULL;
 		has_named = has_named || initrd[i].entry.name[0] != '\0';
 	}
-	initrds = calloc(1, sizeof *initrds);
-	if (initrds == NULL)
-		abort();
+	initrds = mem_calloc(1, sizeof *initrds);
 	initrds->has_named = has_named;
 	for (size_t i = 0; i < count; i++) {
 		if (initrd[i].template != NULL) {

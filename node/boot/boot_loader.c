@@ -1,8 +1,8 @@
 #include "node/boot/boot_choice.h"
+#include "proto/base/array.h"
 #include "proto/rule/nbp.h"
 #include "proto/wire/dhcp4_names.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -215,7 +215,7 @@ static const char *chain_next(const Pxe__Profile *profile, const char *arch, siz
 {
 	if (boot_profile_boots_iso(profile))
 		return NULL;
-	for (; *index < sizeof loader_chain / sizeof loader_chain[0]; (*index)++)
+	for (; *index < ARRAY_COUNT(loader_chain); (*index)++)
 		if (loader_chain[*index].chain == profile->chain &&
 			strcmp(dhcp4_arch_name(loader_chain[*index].arch), arch) == 0)
 			return loader_chain[(*index)++].path;
@@ -283,7 +283,7 @@ static bool loader_of_rpi(const struct boot_source *source, const struct boot_ch
 	if (arch != DHCP4_ARCH_RPI || choice->profile == NULL || choice->local ||
 		!boot_image_find(source, choice->image, &image, problem, sizeof problem))
 		return false;
-	for (size_t i = 0; i < sizeof loader_rpi / sizeof loader_rpi[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(loader_rpi); i++) {
 		if (boot_image_look(&image, loader_rpi[i]) == 1) {
 			snprintf(loader->path, sizeof loader->path, "%s/%s", choice->image,
 				loader_rpi[i]);
@@ -305,8 +305,7 @@ static const char *loader_of_cluster(const struct boot_choice *choice, uint16_t 
 		path = loader_of(choice->settings->loaders, choice->settings->n_loaders, arch);
 		snprintf(loader->from, sizeof loader->from, "cluster");
 	}
-	for (size_t i = 0; path == NULL && i < sizeof loader_builtin / sizeof loader_builtin[0];
-		i++) {
+	for (size_t i = 0; path == NULL && i < ARRAY_COUNT(loader_builtin); i++) {
 		if (strcmp(dhcp4_arch_name(loader_builtin[i].arch), name) == 0) {
 			path = loader_builtin[i].path;
 			snprintf(loader->from, sizeof loader->from, "built in");

@@ -1,12 +1,13 @@
 #include "node/boot/boot_ready.h"
 
 #include "node/boot/boot_script.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/args.h"
 #include "proto/template/template_names.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* Stands for any value that is known only at boot time. */
@@ -54,7 +55,7 @@ static const char *guess(void *ctx, const char *name)
 	const Pxe__Host *host = ready->work.choice.host;
 	struct search search = {template_name_variable(name), false};
 
-	for (size_t i = 0; i < sizeof from_machine / sizeof from_machine[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(from_machine); i++)
 		if (strcmp(name, from_machine[i]) == 0)
 			return READY_UNKNOWN;
 	if (search.name == NULL)
@@ -163,9 +164,7 @@ bool boot_ready(const struct model *model, struct boot_lists lists, const char *
 
 	if (record == NULL || model_profile(model, profile) == NULL)
 		return true;
-	ready = calloc(1, sizeof *ready);
-	if (ready == NULL)
-		abort();
+	ready = mem_calloc(1, sizeof *ready);
 	ready->model = model;
 	boot_source_of_model(model, &ready->source);
 	ready->source.lists = lists;

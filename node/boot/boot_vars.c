@@ -1,5 +1,6 @@
 #include "node/boot/boot_vars.h"
 
+#include "proto/base/array.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/template/template_names.h"
 #include "proto/wire/dhcp4.h"
@@ -329,7 +330,7 @@ const char *boot_vars_value(
 	assert(vars != NULL && name != NULL);
 	if (template_name_variable(name) != NULL)
 		return variable(vars, template_name_variable(name), ret_from);
-	for (size_t i = 0; i < sizeof table / sizeof table[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(table); i++) {
 		if (strcmp(table[i].name, name) != 0)
 			continue;
 		if (ret_from != NULL)

@@ -1,8 +1,8 @@
 #include "node/content/content_cache.h"
 
 #include "node/content/content_list.h"
+#include "proto/base/mem.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -143,17 +143,13 @@ static void list_fill(
 	struct cache_list *list, const uint8_t digest[32], const Pxe__ImageVersion *version)
 {
 	memcpy(list->digest, digest, 32);
-	list->files = calloc(version->n_files + 1, sizeof *list->files);
-	if (list->files == NULL)
-		abort();
+	list->files = mem_calloc(version->n_files + 1, sizeof *list->files);
 	for (size_t i = 0; i < version->n_files; i++) {
 		const Pxe__ImageFile *from = version->files[i];
 		struct cache_file *file = &list->files[list->count];
 		if (from->sha256.len != 32)
 			continue;
-		file->path = strdup(from->path);
-		if (file->path == NULL)
-			abort();
+		file->path = mem_strdup(from->path);
 		file->bytes = from->bytes;
 		memcpy(file->sha256, from->sha256.data, 32);
 		list->count++;

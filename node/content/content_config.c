@@ -1,5 +1,6 @@
 #include "node/content/content_config.h"
 
+#include "proto/base/mem.h"
 #include "store/model/record.h"
 #include "store/model/refresh.h"
 
@@ -155,9 +156,7 @@ static struct content_snapshot *load(struct content_config *config)
 	uint64_t clears = kv_state_clears(config->kv);
 
 	if (snapshot == NULL) {
-		snapshot = calloc(1, sizeof *snapshot);
-		if (snapshot == NULL)
-			abort();
+		snapshot = mem_calloc(1, sizeof *snapshot);
 		snapshot->model = model_new();
 	}
 	model_refresh_begin(&loading.refresh, snapshot->model);

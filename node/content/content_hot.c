@@ -1,5 +1,7 @@
 #include "node/content/content_hot.h"
 
+#include "proto/base/mem.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <pthread.h>
@@ -50,10 +52,8 @@ void content_bytes_free(struct content_bytes *bytes)
 int content_bytes_read(struct content_proof *proof, const uint8_t sha256[32], int fd, size_t length,
 	struct content_bytes **ret_bytes)
 {
-	struct content_bytes *bytes = malloc(sizeof *bytes + length);
+	struct content_bytes *bytes = mem_alloc(sizeof *bytes + length);
 
-	if (bytes == NULL)
-		abort();
 	atomic_init(&bytes->shares, 1);
 	bytes->bytes = length;
 	if (pread(fd, bytes->data, length, 0) != (ssize_t)length ||

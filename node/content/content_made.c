@@ -3,15 +3,14 @@
 #include "node/boot/boot_service.h"
 #include "node/boot/boot_vars.h"
 #include "node/content/content_impl.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/wire/dhcp4_names.h"
 #include "store/model/levels.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* ---- nodes */
@@ -187,10 +186,8 @@ void content_hash_text(struct content *content)
 
 static char *copy_text(const char *text)
 {
-	char *copy = strdup(text);
+	char *copy = mem_strdup(text);
 
-	if (copy == NULL)
-		abort();
 	return copy;
 }
 

@@ -1,6 +1,7 @@
 #include "node/content/content_path.h"
 
 #include "node/boot/boot_initrd.h"
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 
 #include <assert.h>
@@ -182,7 +183,7 @@ static bool parse_initrd(const char *text, struct content_path *path)
 	};
 	char rest[CONTENT_PATH_MAX], plain[CONTENT_PATH_MAX], *sign;
 
-	for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(parts); i++) {
 		if (strncmp(text, parts[i].prefix, strlen(parts[i].prefix)) != 0)
 			continue;
 		strcpy(rest, text + strlen(parts[i].prefix));
@@ -212,7 +213,7 @@ int content_path_parse(const char *path, struct content_path *ret_path)
 
 	if (err != 0)
 		return err;
-	for (size_t i = 0; i < sizeof parsers / sizeof parsers[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(parsers); i++) {
 		memset(ret_path, 0, sizeof *ret_path);
 		if (parsers[i](text, ret_path))
 			return 0;
@@ -372,7 +373,7 @@ const char *content_media_type(const char *path)
 	};
 	size_t bytes = strlen(path);
 
-	for (size_t i = 0; i < sizeof table / sizeof table[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(table); i++) {
 		size_t tail = strlen(table[i].extension);
 		if (bytes > tail && strcasecmp(path + bytes - tail, table[i].extension) == 0)
 			return table[i].type;

@@ -1,10 +1,10 @@
 #include "node/content/content_proof.h"
 
+#include "proto/base/mem.h"
 #include "store/blob/blob.h"
 
 #include <assert.h>
 #include <stdatomic.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define PROOF_FILES (1u << 18) /* 2 MiB; of two that share a place the later one is known */
@@ -15,10 +15,8 @@ struct content_proof {
 
 struct content_proof *content_proof_new(void)
 {
-	struct content_proof *proof = calloc(1, sizeof *proof);
+	struct content_proof *proof = mem_calloc(1, sizeof *proof);
 
-	if (proof == NULL)
-		abort();
 	return proof;
 }
 

@@ -1,6 +1,8 @@
 /* /phone-home/MAC: reads the report of a booted system or an installer. */
 #include "node/content/content_impl.h"
 
+#include "proto/base/array.h"
+
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -35,7 +37,7 @@ static enum status status_of(const char *text)
 
 	if (sscanf(text, " %15s %c", word, &more) != 1)
 		return STATUS_INTERIM;
-	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(words); i++)
 		if (strcasecmp(words[i].word, word) == 0)
 			return words[i].status;
 	return STATUS_INTERIM;
@@ -71,7 +73,7 @@ static void read_form(struct report *report, const char *text)
 	escape = strrchr(form, '%');
 	if (escape != NULL && strlen(escape) < 3)
 		*escape = '\0';
-	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
 		if (content_query(form, names[i], value, sizeof value) != 0 || value[0] == '\0')
 			continue;
 		if (i == 0)

@@ -3,12 +3,12 @@
 #include "node/dhcp4/dhcp4_boot.h"
 #include "node/dhcp4/dhcp4_pxe.h"
 #include "node/dhcp4/dhcp4_reply.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "store/model/levels.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define RANGES_MAX 256
@@ -27,10 +27,8 @@ struct work {
 
 static void *allocate(size_t bytes)
 {
-	void *memory = calloc(1, bytes);
+	void *memory = mem_calloc(1, bytes);
 
-	if (memory == NULL)
-		abort();
 	return memory;
 }
 

@@ -5,6 +5,7 @@
 
 #include "node/dhcp4/dhcp4_options.h"
 #include "node/dhcp4/dhcp4_pxe.h"
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/wire/dhcp4_build.h"
 #include <assert.h>
@@ -80,7 +81,7 @@ static size_t option_bytes(size_t size)
 /* Has the answer the option already? Boot programs, identifiers and echoes stand first. */
 static bool is_put(const struct dhcp4_builder *builder, uint8_t code)
 {
-	for (size_t i = 0; i < sizeof builder->area / sizeof builder->area[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(builder->area); i++) {
 		const struct dhcp4_area *area = &builder->area[i];
 		size_t at = area->start;
 		while (at < area->at) {

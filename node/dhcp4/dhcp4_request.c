@@ -1,5 +1,6 @@
 #include "node/dhcp4/dhcp4_request.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/wire/dhcp4_build.h"
 #include "proto/wire/dhcp4_domain.h"
@@ -107,7 +108,7 @@ static bool is_raspberry(const struct dhcp4_request *request)
 	static const uint8_t ouis[][3] = {{0xb8, 0x27, 0xeb}, {0xdc, 0xa6, 0x32},
 		{0xe4, 0x5f, 0x01}, {0x28, 0xcd, 0xc1}, {0xd8, 0x3a, 0xdd}, {0x2c, 0xcf, 0x67}};
 	bool says_bios = request->arch == DHCP4_ARCH_BIOS || request->arch == UINT16_MAX;
-	for (size_t i = 0; says_bios && i < sizeof ouis / sizeof ouis[0]; i++)
+	for (size_t i = 0; says_bios && i < ARRAY_COUNT(ouis); i++)
 		if (request->mac_bytes == 6 && memcmp(request->mac, ouis[i], 3) == 0)
 			return true;
 	return false;
@@ -420,7 +421,7 @@ bool dhcp4_request_is_odd(const struct dhcp4_request *request)
 {
 	const struct dhcp4_message *message = &request->message;
 	size_t size;
-	for (size_t i = 0; i < sizeof fixed_lengths / sizeof fixed_lengths[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(fixed_lengths); i++)
 		if (dhcp4_option(message, fixed_lengths[i].code, NULL, &size) &&
 			size != fixed_lengths[i].bytes)
 			return true;

@@ -1,6 +1,7 @@
 #include "node/dhcp4/dhcp4_socket.h"
 
 #include "node/packet/packet.h"
+#include "proto/base/array.h"
 #include "proto/host/port_holder.h"
 #include "proto/wire/dhcp4.h"
 #include "proto/wire/udp4.h"
@@ -239,7 +240,7 @@ void dhcp4_socket_close(struct dhcp4_socket *sock)
 		return;
 	const int fds[] = {sock->udp[DHCP4_DOOR_SERVER], sock->udp[DHCP4_DOOR_PXE], sock->beside,
 		sock->raw, sock->ip};
-	for (size_t i = 0; i < sizeof fds / sizeof fds[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(fds); i++)
 		if (fds[i] >= 0)
 			close(fds[i]);
 	free(sock);
@@ -250,7 +251,7 @@ bool dhcp4_socket_follow(struct dhcp4_socket *sock, int interface_index)
 	const int fds[] = {sock->udp[DHCP4_DOOR_SERVER], sock->udp[DHCP4_DOOR_PXE], sock->ip};
 	if (interface_index == sock->interface_index)
 		return false;
-	for (size_t i = 0; i < sizeof fds / sizeof fds[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(fds); i++)
 		if (fds[i] >= 0 && bind_to_interface(sock, fds[i]) < 0)
 			return false;
 	if (sock->beside >= 0 && packet_bind(sock->beside, interface_index, ETHERTYPE_IP) < 0)

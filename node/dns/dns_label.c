@@ -1,5 +1,7 @@
 #include "node/dns/dns_label.h"
 
+#include "proto/base/array.h"
+
 #include <ctype.h>
 #include <string.h>
 
@@ -34,7 +36,7 @@ void dns_label(
 	while (used > 0 && ret_label[used - 1] == '-')
 		used--;
 	ret_label[used] = '\0';
-	for (size_t i = 0; i < sizeof services / sizeof services[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(services); i++)
 		if (strcmp(ret_label, services[i]) == 0)
 			ret_label[0] = '\0';
 }

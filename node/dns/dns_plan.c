@@ -1,6 +1,8 @@
 /* node/dns/dns_plan.c: which entry is due next, and what the outcome of its job means. */
 #include "node/dns/dns_plan_impl.h"
 
+#include "proto/base/array.h"
+
 #include <assert.h>
 #include <string.h>
 
@@ -186,7 +188,7 @@ void dns_plan_retry(struct dns_plan *plan, uint32_t now_s)
 {
 	static const enum dns_list lists[] = {DNS_WRONG, DNS_FOREIGN, DNS_NO_ZONE};
 
-	for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(lists); i++)
 		while (plan->list[lists[i]].first != NULL)
 			dns_plan_move(plan, plan->list[lists[i]].first, DNS_CHECK, now_s);
 }

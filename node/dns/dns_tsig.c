@@ -1,5 +1,7 @@
 #include "node/dns/dns_tsig.h"
 
+#include "proto/base/array.h"
+
 #include <assert.h>
 #include <ctype.h>
 #include <gnutls/crypto.h>
@@ -16,7 +18,7 @@ static const struct {
 
 static gnutls_mac_algorithm_t find_mac(const char *algorithm)
 {
-	for (size_t i = 0; i < sizeof algorithms / sizeof algorithms[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(algorithms); i++)
 		if (strcasecmp(algorithms[i].name, algorithm) == 0)
 			return algorithms[i].mac;
 	return GNUTLS_MAC_UNKNOWN;

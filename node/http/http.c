@@ -1,6 +1,7 @@
 /* Opens and closes the server, and tells others about it. */
 #include "node/http/http_impl.h"
 #include "node/log/log.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/host/port_holder.h"
 
@@ -10,7 +11,6 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <time.h>
@@ -102,9 +102,7 @@ int http_server_open(const struct http_config *config, struct http_server **ret_
 
 	assert(config->content != NULL && ret_server != NULL && ret_error != NULL);
 	assert(count >= 1 && count <= HTTP_ADDRESSES_MAX && (config->port != 0 || count == 1));
-	server = calloc(1, sizeof *server);
-	if (server == NULL)
-		abort();
+	server = mem_calloc(1, sizeof *server);
 	pthread_mutex_init(&server->metrics_lock, NULL);
 	pthread_mutex_init(&server->claims_lock, NULL);
 	http_connections_init(

@@ -2,7 +2,7 @@
  * them, or its request cannot be answered before all of a blob is here. The relay wakes it. */
 #include "node/http/http_impl.h"
 
-#include <stdlib.h>
+#include "proto/base/mem.h"
 
 struct http_relay {
 	struct relay *relay;
@@ -17,10 +17,8 @@ static void on_ready(void *ctx)
 
 struct http_relay *http_relay_await(struct http_conn *conn, struct relay *relay, uint64_t at)
 {
-	struct http_relay *reader = calloc(1, sizeof *reader);
+	struct http_relay *reader = mem_calloc(1, sizeof *reader);
 
-	if (reader == NULL)
-		abort();
 	reader->relay = relay_share(relay);
 	reader->conn = conn;
 	reader->waiter = (struct relay_waiter){.offset = at, .on_ready = on_ready, .ctx = conn};

@@ -1,11 +1,12 @@
 #include "node/http/http_reply.h"
 
+#include "proto/base/mem.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/sendfile.h>
 #include <sys/socket.h>
@@ -71,9 +72,7 @@ static void begin(
 		snprintf(length, sizeof length, "Content-Length: %llu\r\n",
 			(unsigned long long)head->length);
 	}
-	reply->text = malloc(room);
-	if (reply->text == NULL)
-		abort();
+	reply->text = mem_alloc(room);
 	reply->text_bytes =
 		(size_t)snprintf(reply->text, room, "HTTP/1.1 %u %s\r\nDate: %s\r\n%s%s%s\r\n",
 			head->status, reason_of(head->status), date_now(),

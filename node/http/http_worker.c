@@ -2,11 +2,11 @@
  * stay with it. A cold disk read blocks only its thread, which is why there are more than cores. */
 #include "node/http/http_impl.h"
 #include "node/log/log.h"
+#include "proto/base/mem.h"
 #include "proto/host/tcp_ends.h"
 
 #include <errno.h>
 #include <signal.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
@@ -303,9 +303,7 @@ int http_workers_start(struct http_server *server, size_t count)
 	sigset_t all, before;
 	int err = 0;
 
-	server->worker = calloc(count, sizeof *server->worker);
-	if (server->worker == NULL)
-		abort();
+	server->worker = mem_calloc(count, sizeof *server->worker);
 	sigfillset(&all); /* signals are the main thread's; SIGPIPE is nobody's */
 	pthread_sigmask(SIG_SETMASK, &all, &before);
 	while (server->worker_count < count && err == 0) {

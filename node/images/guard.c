@@ -1,5 +1,7 @@
 #include "node/images/guard.h"
 
+#include "proto/base/mem.h"
+
 #include <assert.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -61,10 +63,8 @@ static int compare_hash(const void *a, const void *b)
 
 static void *copy_hashes(const uint8_t (*sha256)[32], size_t count)
 {
-	void *copy = malloc((count + 1) * 32);
+	void *copy = mem_alloc((count + 1) * 32);
 
-	if (copy == NULL)
-		abort();
 	if (count > 0)
 		memcpy(copy, sha256, count * 32);
 	return copy;
@@ -146,9 +146,7 @@ void image_guard_add_list(struct image_guard *guard, const uint8_t digest[32],
 	list = list_of(guard, digest);
 	if (list == NULL) {
 		guard->lists =
-			reallocarray(guard->lists, guard->list_count + 1, sizeof *guard->lists);
-		if (guard->lists == NULL)
-			abort();
+			mem_realloc(guard->lists, guard->list_count + 1, sizeof *guard->lists);
 		list = &guard->lists[guard->list_count++];
 		*list = (struct guard_list){.sha256 = sha256, .count = count};
 		memcpy(list->digest, digest, 32);

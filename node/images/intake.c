@@ -10,6 +10,7 @@
 #include "proto/msg/manifest.h"
 
 #include "node/images/intake_impl.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 
 #include <assert.h>
@@ -51,10 +52,8 @@ static void declare(struct image_intake *intake, const uint8_t sha256[32], uint6
 
 struct intake_op *intake_op_new(struct image_intake *intake, enum intake_kind kind, void *ctx)
 {
-	struct intake_op *op = calloc(1, sizeof *op);
+	struct intake_op *op = mem_calloc(1, sizeof *op);
 
-	if (op == NULL)
-		abort();
 	op->intake = intake;
 	op->kind = kind;
 	op->ctx = ctx;
@@ -353,9 +352,7 @@ void image_intake_data(struct image_intake *intake, const uint8_t sha256[32], ui
 		intake_files_add(op, data);
 		return;
 	}
-	op->data = malloc(bytes + 1);
-	if (op->data == NULL)
-		abort();
+	op->data = mem_alloc(bytes + 1);
 	if (bytes > 0)
 		memcpy(op->data, data, bytes);
 	op->blob = blob;
@@ -415,9 +412,7 @@ int image_intake_open(const struct image_intake_config *config, struct image_int
 	assert(config != NULL && config->loop != NULL && config->blobs != NULL &&
 		config->guard != NULL);
 	assert(config->cluster.propose != NULL && ret_intake != NULL);
-	intake = calloc(1, sizeof *intake);
-	if (intake == NULL)
-		abort();
+	intake = mem_calloc(1, sizeof *intake);
 	intake->config = *config;
 	blob_store_share(config->blobs);
 	intake->references = 1;

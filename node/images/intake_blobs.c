@@ -1,6 +1,8 @@
 /* The blobs that are being pushed, found by their hash: there may be 100 000s. */
 #include "node/images/intake_impl.h"
 
+#include "proto/base/mem.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -46,10 +48,8 @@ static void grow(struct image_intake *intake)
 
 struct intake_blob *intake_blob_add(struct image_intake *intake, const uint8_t sha256[32])
 {
-	struct intake_blob *blob = calloc(1, sizeof *blob);
+	struct intake_blob *blob = mem_calloc(1, sizeof *blob);
 
-	if (blob == NULL)
-		abort();
 	if (intake->blob_count == intake->blob_room)
 		grow(intake);
 	memcpy(blob->sha256, sha256, 32);

@@ -1,9 +1,9 @@
 /* What the intake does on workers: compare a file list with the store, write chunks, prove a
  * version. */
 #include "node/images/intake_impl.h"
+#include "proto/base/array.h"
 #include "proto/msg/manifest.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -166,7 +166,7 @@ static void fail_disk(struct intake_op *op, int err)
 		{-EBADMSG, "the bytes are not what their SHA-256 says: push again"},
 	};
 
-	for (size_t i = 0; i < sizeof table / sizeof table[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(table); i++) {
 		if (table[i].error == err) {
 			intake_fail(op, err, table[i].what);
 			return;

@@ -12,6 +12,7 @@
 #include "node/images/plan.h"
 #include "node/images/puller_impl.h"
 #include "node/log/log.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/manifest.h"
 #include "proto/msg/msg_ip4.h"
@@ -172,10 +173,8 @@ static void proposal_done(
 static void propose(struct image_puller *puller, struct puller_version *version,
 	Pxe__Command *command, bool held)
 {
-	struct puller_proposal *proposal = calloc(1, sizeof *proposal);
+	struct puller_proposal *proposal = mem_calloc(1, sizeof *proposal);
 
-	if (proposal == NULL)
-		abort();
 	proposal->puller = puller;
 	proposal->held = held;
 	memcpy(proposal->image, version->image, sizeof proposal->image);
@@ -725,9 +724,7 @@ int image_puller_open(const struct image_puller_config *config, struct image_pul
 	assert(config->cluster.model != NULL && config->cluster.is_live != NULL &&
 		config->cluster.is_leader != NULL && config->cluster.propose != NULL &&
 		ret_puller != NULL);
-	puller = calloc(1, sizeof *puller);
-	if (puller == NULL)
-		abort();
+	puller = mem_calloc(1, sizeof *puller);
 	puller->config = *config;
 	blob_store_share(config->blobs);
 	atomic_init(&puller->stop, false);

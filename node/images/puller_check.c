@@ -1,6 +1,7 @@
 /* Reading versions because an operator asked: one after the other, each on a worker. */
 #include "node/images/puller_impl.h"
 
+#include "proto/base/mem.h"
 #include "proto/msg/manifest.h"
 #include "store/model/record.h"
 
@@ -122,9 +123,7 @@ int image_puller_verify(
 		return -EBUSY;
 	if (image != NULL && model_image(model_of(puller), image) == NULL)
 		return -ENOENT;
-	gather.check = calloc(1, sizeof *gather.check);
-	if (gather.check == NULL)
-		abort();
+	gather.check = mem_calloc(1, sizeof *gather.check);
 	gather.check->done = done;
 	gather.check->ctx = ctx;
 	model_each(

@@ -1,8 +1,8 @@
 /* What the puller does on workers: looking for blobs, fetching, reading and comparing, removing. */
 #include "node/images/puller_impl.h"
 #include "node/images/version_list.h"
+#include "proto/base/mem.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -34,10 +34,8 @@ uint64_t puller_now_ms(void)
 
 struct puller_work *puller_work_new(struct image_puller *puller, enum puller_work_kind kind)
 {
-	struct puller_work *work = calloc(1, sizeof *work);
+	struct puller_work *work = mem_calloc(1, sizeof *work);
 
-	if (work == NULL)
-		abort();
 	work->puller = puller;
 	work->kind = kind;
 	work->now_ms = puller_now_ms();

@@ -4,6 +4,7 @@
 
 #include "node/images/sources.h"
 #include "node/log/log.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 
 #include <assert.h>
@@ -315,10 +316,8 @@ static void end(struct relay_run *run, int err, const char *text)
 /* Under the lock. */
 static struct relay *add(struct relays *relays, const struct relay_want *want, bool is_unkept)
 {
-	struct relay *relay = calloc(1, sizeof *relay);
+	struct relay *relay = mem_calloc(1, sizeof *relay);
 
-	if (relay == NULL)
-		abort();
 	relay->relays = relays;
 	relay->want = *want;
 	relay->fd = -1;

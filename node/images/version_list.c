@@ -1,9 +1,10 @@
 #include "node/images/version_list.h"
 
+#include "proto/base/mem.h"
+
 #include <assert.h>
 #include <ctype.h>
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -30,9 +31,7 @@ static int read_range(struct blob_store *blobs, const Pxe__ImageVersion *version
 
 	if (fd < 0)
 		return fd == -ENOENT ? -ENOENT : -EIO;
-	text = malloc(bytes + 1);
-	if (text == NULL)
-		abort();
+	text = mem_alloc(bytes + 1);
 	result = actual == version->list_bytes ? read_all(fd, at, text, bytes) : -EIO;
 	close(fd);
 	if (result == 0)
@@ -54,11 +53,9 @@ static bool is_right(const Pxe__ImageVersion *version, const char *text)
 
 int version_list_read_file(int fd, const Pxe__ImageVersion *version, char **ret_text)
 {
-	char *text = malloc(version->list_bytes + 1);
+	char *text = mem_alloc(version->list_bytes + 1);
 	int result;
 
-	if (text == NULL)
-		abort();
 	result = read_all(fd, 0, text, version->list_bytes);
 	if (result == 0 && is_right(version, text)) {
 		*ret_text = text;

@@ -2,6 +2,7 @@
 #include "node/nfs/nfs_answer.h"
 
 #include "node/nfs/nfs_answer_impl.h"
+#include "proto/base/array.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -90,7 +91,7 @@ int nfs_answer(const struct nfs_source *source, const void *call, size_t call_by
 	struct nfs_answer *ret_answer)
 {
 	assert(source != NULL && ret_answer != NULL);
-	return answer(source, sizeof programs / sizeof programs[0], call, call_bytes, ret_answer);
+	return answer(source, ARRAY_COUNT(programs), call, call_bytes, ret_answer);
 }
 
 int nfs_answer_portmap(const void *call, size_t call_bytes, struct nfs_answer *ret_answer)

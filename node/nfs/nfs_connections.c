@@ -1,7 +1,8 @@
 #include "node/nfs/nfs_connections.h"
 
+#include "proto/base/mem.h"
+
 #include <assert.h>
-#include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
@@ -65,9 +66,7 @@ bool nfs_connections_add(struct nfs_connections *connections, struct nfs_peer *p
 	if (may && connections->count == connections->capacity) {
 		size_t capacity = connections->capacity * 2 + 64;
 		struct nfs_peer **more =
-			reallocarray(connections->list, capacity, sizeof(struct nfs_peer *));
-		if (more == NULL)
-			abort();
+			mem_realloc(connections->list, capacity, sizeof(struct nfs_peer *));
 		connections->list = more;
 		connections->capacity = capacity;
 	}

@@ -1,6 +1,8 @@
 /* NFS 3 (RFC 1813 §3.3) over trees that never change. */
 #include "node/nfs/nfs_answer_impl.h"
 
+#include "proto/base/array.h"
+
 #include <string.h>
 
 #define MAGIC "PXF1"
@@ -193,7 +195,7 @@ static enum nfs_status file_system_info(struct nfs_work *work)
 	const uint32_t sizes[] = {NFS_READ_MAX, NFS_READ_MAX, 4096, NFS_WRITE_MAX, NFS_WRITE_MAX,
 		4096, NFS_FOLDER_MAX};
 	put_own(work);
-	for (unsigned i = 0; i < sizeof sizes / sizeof sizes[0]; i++)
+	for (unsigned i = 0; i < ARRAY_COUNT(sizes); i++)
 		cursor_put_u32(work->out, sizes[i]);
 	cursor_put_u64(work->out, INT64_MAX);
 	put_time(work->out, 1);         /* times are as exact as that */
@@ -206,7 +208,7 @@ static enum nfs_status path_limits(struct nfs_work *work)
 	/* Links, name; no_trunc, chown_restricted, case_insensitive, case_preserving. */
 	const uint32_t limits[] = {1, 255, 1, 1, 0, 1};
 	put_own(work);
-	for (unsigned i = 0; i < sizeof limits / sizeof limits[0]; i++)
+	for (unsigned i = 0; i < ARRAY_COUNT(limits); i++)
 		cursor_put_u32(work->out, limits[i]);
 	return NFS_OK;
 }

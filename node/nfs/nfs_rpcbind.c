@@ -1,6 +1,7 @@
 #include "node/nfs/nfs_rpcbind.h"
 
 #include "node/nfs/nfs_answer.h"
+#include "proto/base/array.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -12,7 +13,7 @@
 #define RESERVED_END   1024
 
 static const uint32_t programs[] = {NFS_PROGRAM, NFS_MOUNT_PROGRAM};
-#define PROGRAMS (sizeof programs / sizeof programs[0])
+#define PROGRAMS (ARRAY_COUNT(programs))
 _Static_assert(NFS_RPCBIND_ALL == (1u << PROGRAMS) - 1, "a bit for each");
 
 static int open_socket(uint16_t portmap_port)
@@ -72,7 +73,7 @@ unsigned nfs_rpcbind_end(int fd)
 		/* REPLY, ACCEPTED, no verifier, SUCCESS; then the port. */
 		const uint32_t expected[] = {1, 0, 0, 0, 0, NFS_PORT};
 		bool is_ours = true;
-		for (unsigned i = 0; i < sizeof expected / sizeof expected[0]; i++)
+		for (unsigned i = 0; i < ARRAY_COUNT(expected); i++)
 			is_ours = is_ours && cursor_u32(&reader) == expected[i];
 		for (unsigned i = 0; i < PROGRAMS; i++)
 			registered |= (unsigned)(is_ours && program == programs[i]) << i;

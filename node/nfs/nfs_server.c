@@ -6,6 +6,8 @@
 #include "node/nfs/nfs_ports.h"
 #include "node/nfs/nfs_talk.h"
 #include "node/nfs/nfs_trees.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/host/tcp_ends.h"
 
 #include <arpa/inet.h>
@@ -65,7 +67,7 @@ static void set_options(int fd)
 		{IPPROTO_TCP, TCP_KEEPIDLE, SERVER_PROBE_S},
 		{IPPROTO_TCP, TCP_KEEPINTVL, SERVER_PROBE_S},
 		{IPPROTO_TCP, TCP_USER_TIMEOUT, SERVER_SILENCE_S * 1000}};
-	for (size_t i = 0; i < sizeof options / sizeof options[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(options); i++)
 		(void)setsockopt(fd, options[i].level, options[i].name, &options[i].value,
 			sizeof options[i].value);
 	(void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &none, sizeof none);
@@ -150,9 +152,7 @@ static void *run(void *ctx)
 static int start_threads(struct nfs_server *server, const struct nfs_server_config *config)
 {
 	for (unsigned i = 0; i < SERVER_THREADS; i++) {
-		struct worker *worker = calloc(1, sizeof *worker);
-		if (worker == NULL)
-			abort();
+		struct worker *worker = mem_calloc(1, sizeof *worker);
 		server->desk[i].content = config->content;
 		server->desk[i].readers = config->readers;
 		server->desk[i].counters = &server->counters;

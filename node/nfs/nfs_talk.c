@@ -1,7 +1,8 @@
 #include "node/nfs/nfs_talk.h"
 
+#include "proto/base/mem.h"
+
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/sendfile.h>
 #include <sys/socket.h>
@@ -11,9 +12,7 @@
 
 struct nfs_talk *nfs_talk_new(int fd, const struct tcp4_connection *ends)
 {
-	struct nfs_talk *talk = calloc(1, sizeof *talk);
-	if (talk == NULL)
-		abort();
+	struct nfs_talk *talk = mem_calloc(1, sizeof *talk);
 	talk->peer.watch = (struct nfs_watch){NFS_WATCH_TALK, fd};
 	talk->peer.ends = *ends;
 	pthread_mutex_init(&talk->turn, NULL);
@@ -107,9 +106,7 @@ static int send_answer(
 		send_bytes(talk, answer->head, answer->head_bytes, answer->body_bytes > 0, &bytes);
 	if (result == 0) {
 		talk->head_bytes = answer->head_bytes - bytes;
-		talk->head = malloc(talk->head_bytes);
-		if (talk->head == NULL)
-			abort();
+		talk->head = mem_alloc(talk->head_bytes);
 		memcpy(talk->head, answer->head + bytes, talk->head_bytes);
 	}
 	return result > 0 ? send_body(talk, desk) : result;

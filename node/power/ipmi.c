@@ -2,6 +2,7 @@
 #include "node/power/ipmi.h"
 
 #include "node/power/program.h"
+#include "proto/base/array.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -86,7 +87,7 @@ static const char *error_line(const char *text, char ret_line[LINE_BYTES])
 			line = at;
 		at += strcspn(at, "\r\n");
 	}
-	for (size_t i = sizeof reasons / sizeof reasons[0]; i-- > 0;)
+	for (size_t i = ARRAY_COUNT(reasons); i-- > 0;)
 		if (has(text, reasons[i]))
 			line = strstr(text, reasons[i]);
 	snprintf(ret_line, LINE_BYTES, "%.*s", (int)strcspn(line, "\r\n"), line);

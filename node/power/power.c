@@ -4,8 +4,8 @@
 #include "node/power/ipmi.h"
 #include "node/power/program.h"
 #include "node/power/redfish.h"
+#include "proto/base/mem.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -45,10 +45,8 @@ struct power {
 
 struct power *power_open(uv_loop_t *loop)
 {
-	struct power *power = calloc(1, sizeof *power);
+	struct power *power = mem_calloc(1, sizeof *power);
 
-	if (power == NULL)
-		abort();
 	power->loop = loop;
 	return power;
 }
@@ -259,9 +257,7 @@ int power_start(
 		rc = open_outward(power);
 	if (rc != 0)
 		return rc;
-	job = calloc(1, sizeof *job);
-	if (job == NULL)
-		abort();
+	job = mem_calloc(1, sizeof *job);
 	*job = (struct job){.next = power->jobs,
 		.link = &power->jobs,
 		.power = power,

@@ -1,5 +1,6 @@
 #include "node/power/redfish_reply.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 
 #include <stdio.h>
@@ -94,7 +95,7 @@ static bool is_success_id(const char *id)
 		"RestartRequired", "SystemResetRequired", "ResetInProgress"};
 	const char *dot = strrchr(id, '.');
 
-	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(names); i++)
 		if (strcmp(dot != NULL ? dot + 1 : id, names[i]) == 0)
 			return true;
 	return false;

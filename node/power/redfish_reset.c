@@ -5,6 +5,8 @@
  */
 #include "node/power/redfish_impl.h"
 
+#include "proto/base/array.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -39,7 +41,7 @@ static void take_power(struct redfish *redfish, const struct redfish_reply *repl
 	const char *name = redfish_reply_string(reply->body, "PowerState");
 	enum redfish_power power = REDFISH_POWER_UNKNOWN;
 
-	for (unsigned i = 0; i < sizeof power_names / sizeof power_names[0]; i++)
+	for (unsigned i = 0; i < ARRAY_COUNT(power_names); i++)
 		if (strcmp(name, power_names[i]) == 0)
 			power = (enum redfish_power)i;
 	redfish->reset.power = power;

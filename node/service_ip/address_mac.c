@@ -5,6 +5,7 @@
 #include "node/service_ip/address_mac_table.h"
 #include "node/service_ip/address_trial.h"
 #include "node/service_ip/hold.h"
+#include "proto/base/array.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/wire/arp.h"
 
@@ -163,7 +164,7 @@ static int open_socket(struct address_macs *macs)
 		BPF_STMT(BPF_RET | BPF_K, UINT16_MAX),
 		BPF_STMT(BPF_RET | BPF_K, 0),
 	};
-	const struct sock_fprog program = {sizeof code / sizeof code[0], code};
+	const struct sock_fprog program = {ARRAY_COUNT(code), code};
 	const struct sockaddr_ll address = {.sll_family = AF_PACKET,
 		.sll_protocol = htons(ARP_ETHERTYPE),
 		.sll_ifindex = macs->interface_index};

@@ -1,5 +1,7 @@
 #include "node/syslog/syslog_line.h"
 
+#include "proto/base/array.h"
+
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
@@ -192,7 +194,7 @@ const char *syslog_line_severity(unsigned severity)
 	static const char *const words[] = {
 		"emergency", "alert", "critical", "error", "warning", "notice", "info", "debug"};
 
-	return severity < sizeof words / sizeof words[0] ? words[severity] : "";
+	return severity < ARRAY_COUNT(words) ? words[severity] : "";
 }
 
 /* ---- how many */

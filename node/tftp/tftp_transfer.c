@@ -1,5 +1,7 @@
 #include "node/tftp/tftp_transfer.h"
 
+#include "proto/base/array.h"
+
 #include <assert.h>
 
 static uint64_t min_u64(uint64_t a, uint64_t b)
@@ -470,6 +472,6 @@ const char *tftp_transfer_end_name(enum tftp_transfer_end end)
 		[TFTP_TRANSFER_GONE] = "client gone",
 		[TFTP_TRANSFER_SILENT] = "client silent",
 	};
-	assert((unsigned)end < sizeof names / sizeof names[0]);
+	assert((unsigned)end < ARRAY_COUNT(names));
 	return names[end];
 }

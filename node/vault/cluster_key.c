@@ -1,8 +1,9 @@
 #include "node/vault/cluster_key.h"
 
+#include "proto/base/mem.h"
+
 #include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 static bool find(struct vault *vault, ProtobufCBinaryData public_key, const struct cluster_key *own,
@@ -68,10 +69,8 @@ static int seal(struct vault *vault, const struct cluster_key *key, Pxe__Secret 
 
 static void *allocate(size_t bytes)
 {
-	void *memory = calloc(1, bytes);
+	void *memory = mem_calloc(1, bytes);
 
-	if (memory == NULL)
-		abort();
 	return memory;
 }
 

@@ -1,13 +1,13 @@
 #include "node/vault/vault.h"
 
 #include "node/vault/vault_keys.h"
+#include "proto/base/mem.h"
 #include "store/model/record.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 struct vault {
@@ -22,10 +22,8 @@ struct vault {
 
 static void *allocate(size_t bytes)
 {
-	void *memory = calloc(1, bytes);
+	void *memory = mem_calloc(1, bytes);
 
-	if (memory == NULL)
-		abort();
 	return memory;
 }
 

@@ -1,8 +1,9 @@
 #include "node/vault/vault_keys.h"
 
+#include "proto/base/mem.h"
+
 #include <assert.h>
 #include <sodium.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define NONCE_BYTES crypto_aead_xchacha20poly1305_ietf_NPUBBYTES
@@ -14,10 +15,8 @@ _Static_assert(NONCE_BYTES + TAG_BYTES == MODEL_SECRET_SEAL_BYTES, "what sealing
 
 static void *allocate(size_t bytes)
 {
-	void *memory = calloc(1, bytes + 1);
+	void *memory = mem_calloc(1, bytes + 1);
 
-	if (memory == NULL)
-		abort();
 	return memory;
 }
 

@@ -1,19 +1,16 @@
 #include "node/webhook/hook_box.h"
 
 #include "node/webhook/hook_kind.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 
-#include <assert.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 struct hook_box *hook_box_new(void)
 {
-	struct hook_box *box = calloc(1, sizeof *box);
+	struct hook_box *box = mem_calloc(1, sizeof *box);
 
-	if (box == NULL)
-		abort();
 	return box;
 }
 
@@ -144,13 +141,9 @@ struct hook_event *hook_box_add(struct hook_box *box, const Pxe__Event *from, ui
 		return event;
 	if (box->count == HOOK_BOX_EVENTS && !make_room(box, from->at_ms))
 		return NULL;
-	event = calloc(1, sizeof *event);
-	if (event == NULL)
-		abort();
+	event = mem_calloc(1, sizeof *event);
 	event->bytes = pxe__event__get_packed_size(from);
-	event->data = malloc(event->bytes);
-	if (event->data == NULL)
-		abort();
+	event->data = mem_alloc(event->bytes);
 	pxe__event__pack(from, event->data);
 	snprintf(event->node, sizeof event->node, "%s", from->node);
 	event->at_ms = from->at_ms;

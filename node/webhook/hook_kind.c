@@ -1,5 +1,7 @@
 #include "node/webhook/hook_kind.h"
 
+#include "proto/base/array.h"
+
 #include <string.h>
 
 enum group {
@@ -57,12 +59,12 @@ static const uint32_t groups[] = {
 
 uint32_t hook_kind_group(Pxe__EventKind kind)
 {
-	return (size_t)kind < sizeof groups / sizeof groups[0] ? groups[kind] : 0;
+	return (size_t)kind < ARRAY_COUNT(groups) ? groups[kind] : 0;
 }
 
 static uint32_t groups_of(const char *name, size_t bytes)
 {
-	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(names); i++)
 		if (strlen(names[i].name) == bytes && memcmp(names[i].name, name, bytes) == 0)
 			return names[i].groups;
 	return 0;

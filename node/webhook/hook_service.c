@@ -4,6 +4,7 @@
 #include "node/log/log.h"
 #include "node/webhook/hook_gone.h"
 #include "node/webhook/hook_kind.h"
+#include "proto/base/mem.h"
 
 #include <errno.h>
 #include <sodium.h>
@@ -424,12 +425,10 @@ static void on_test_answer(void *ctx, const struct outward_answer *answer)
 int hook_service_test(
 	struct hook_service *service, const char *name, hook_tested_cb *on_tested, void *ctx)
 {
-	struct test *test = calloc(1, sizeof *test);
+	struct test *test = mem_calloc(1, sizeof *test);
 	Pxe__Event event = PXE__EVENT__INIT;
 	const char *problem = NULL;
 
-	if (test == NULL)
-		abort();
 	*test = (struct test){service, "", on_tested, ctx, service->tests};
 	snprintf(test->name, sizeof test->name, "%s", name);
 	event.node = service->node;

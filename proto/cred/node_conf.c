@@ -1,5 +1,6 @@
 #include "proto/cred/node_conf.h"
 
+#include "proto/base/array.h"
 #include "proto/base/file.h"
 #include "proto/base/suggest.h"
 #include "proto/base/text.h"
@@ -57,7 +58,7 @@ static const struct conf_key conf_keys[] = {
 	CONF_KEY("log_level", CONF_LEVEL, log_level, false),
 };
 
-#define CONF_KEY_COUNT (sizeof conf_keys / sizeof conf_keys[0])
+#define CONF_KEY_COUNT (ARRAY_COUNT(conf_keys))
 
 static const struct {
 	const char *name;
@@ -123,7 +124,7 @@ static bool set_port(uint16_t *field, const char *text)
 
 static bool set_level(int *field, const char *text)
 {
-	for (size_t i = 0; i < sizeof conf_levels / sizeof conf_levels[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(conf_levels); i++) {
 		if (strcmp(text, conf_levels[i].name) == 0) {
 			*field = conf_levels[i].level;
 			return true;
@@ -284,7 +285,7 @@ int node_conf_parse(const char *text, const char *filename, struct node_conf *re
 
 static const char *level_name(int level)
 {
-	for (size_t i = 0; i < sizeof conf_levels / sizeof conf_levels[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(conf_levels); i++)
 		if (conf_levels[i].level == level)
 			return conf_levels[i].name;
 	return "info";

@@ -1,5 +1,6 @@
 #include "proto/msg/event_text.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 
 #include <assert.h>
@@ -59,7 +60,7 @@ static const struct {
 
 const char *event_text_word(Pxe__EventKind kind)
 {
-	for (size_t i = 0; i < sizeof event_words / sizeof event_words[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(event_words); i++)
 		if (event_words[i].kind == kind)
 			return event_words[i].word;
 	return "event";

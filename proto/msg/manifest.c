@@ -1,5 +1,7 @@
 #include "proto/msg/manifest.h"
 
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/msg/manifest_list.h"
 
 #include <assert.h>
@@ -18,10 +20,8 @@ static int compare_files(const void *a, const void *b)
 /* The files in order of path; heap. */
 static Pxe__ImageFile **sorted_files(const Pxe__ImageVersion *version)
 {
-	Pxe__ImageFile **files = calloc(version->n_files + 1, sizeof(Pxe__ImageFile *));
+	Pxe__ImageFile **files = mem_calloc(version->n_files + 1, sizeof(Pxe__ImageFile *));
 
-	if (files == NULL)
-		abort();
 	for (size_t i = 0; i < version->n_files; i++)
 		files[i] = version->files[i];
 	qsort(files, version->n_files, sizeof(Pxe__ImageFile *), compare_files);
@@ -53,7 +53,7 @@ bool manifest_name_is_taken(const char *image)
 	static const char *const taken[] = {
 		"t", "boot", "blob", "phone-home", "boot.ipxe", "autoexec.ipxe"};
 
-	for (size_t i = 0; i < sizeof taken / sizeof taken[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(taken); i++)
 		if (strcmp(image, taken[i]) == 0)
 			return true;
 	return false;
@@ -194,11 +194,9 @@ int manifest_text(const Pxe__ImageVersion *version, char **ret_text, size_t *ret
 Pxe__ImageVersion *manifest_copy(const Pxe__ImageVersion *version)
 {
 	size_t bytes = pxe__image_version__get_packed_size(version);
-	uint8_t *packed = malloc(bytes + 1);
+	uint8_t *packed = mem_alloc(bytes + 1);
 	Pxe__ImageVersion *copy;
 
-	if (packed == NULL)
-		abort();
 	pxe__image_version__pack(version, packed);
 	copy = pxe__image_version__unpack(NULL, bytes, packed);
 	free(packed);

@@ -1,5 +1,6 @@
 #include "proto/msg/msg_json_read.h"
 
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_field.h"
 
@@ -49,10 +50,8 @@ ProtobufCMessage *msg_json_empty(const ProtobufCMessageDescriptor *type)
 
 static void *allocate(size_t count, size_t bytes)
 {
-	void *memory = calloc(count > 0 ? count : 1, bytes);
+	void *memory = mem_calloc(count > 0 ? count : 1, bytes);
 
-	if (memory == NULL)
-		abort();
 	return memory;
 }
 

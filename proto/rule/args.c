@@ -1,5 +1,7 @@
 #include "proto/rule/args.h"
 
+#include "proto/base/array.h"
+
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
@@ -65,7 +67,7 @@ bool args_check(enum args_program program, const char *args, char *ret_error, si
 		return check_words(args, ret_error, error_bytes);
 	for (const char *c = args; *c != '\0'; c++) {
 		quotes += *c == '"';
-		for (size_t i = 0; i < sizeof refused / sizeof refused[0]; i++)
+		for (size_t i = 0; i < ARRAY_COUNT(refused); i++)
 			if (refused[i].program == program && refused[i].character == *c)
 				return refuse(program, refused[i].name, ret_error, error_bytes);
 	}

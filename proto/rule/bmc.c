@@ -1,5 +1,6 @@
 #include "proto/rule/bmc.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 
 #include <stdbool.h>
@@ -34,7 +35,7 @@ const char *bmc_parse(const char *text, struct bmc *ret_bmc)
 	uint64_t number;
 	size_t bytes;
 
-	for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(kinds); i++) {
 		if (strncmp(text, kinds[i].scheme, strlen(kinds[i].scheme)) == 0) {
 			bmc.kind = kinds[i].kind;
 			bmc.port = kinds[i].port;

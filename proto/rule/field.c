@@ -1,5 +1,6 @@
 #include "proto/rule/field.h"
 
+#include "proto/base/array.h"
 #include "proto/rule/rule.h"
 
 #include <assert.h>
@@ -285,7 +286,7 @@ static const struct field fields[] = {
 	{OF_ITEM, "server_ip", "server", "server", .type = FIELD_IPS},
 	{OF_ITEM, "server_ip", "server_ip", NULL, FIELD_IPS, .other_way = true},
 };
-#define FIELDS (sizeof fields / sizeof fields[0])
+#define FIELDS (ARRAY_COUNT(fields))
 
 /* ---- rows */
 
@@ -356,7 +357,7 @@ static const struct {
 	{&pxe__image__descriptor, OF_IMAGE}, {&pxe__quirks__descriptor, OF_QUIRKS},
 	{&pxe__match__descriptor, OF_MATCH}, {&pxe__pxe_menu__descriptor, OF_MENU},
 	{&pxe__pxe_item__descriptor, OF_ITEM}};
-#define KINDS (sizeof kinds / sizeof kinds[0])
+#define KINDS (ARRAY_COUNT(kinds))
 
 unsigned field_of_type(const ProtobufCMessageDescriptor *type)
 {

@@ -1,5 +1,7 @@
 #include "proto/rule/rule_level.h"
 
+#include "proto/base/array.h"
+
 #include <stddef.h>
 
 /* A build for tests may know one more than there is. */
@@ -23,7 +25,7 @@ static const struct {
 
 static size_t index_of(uint32_t level)
 {
-	return level < sizeof levels / sizeof levels[0] ? level : 0;
+	return level < ARRAY_COUNT(levels) ? level : 0;
 }
 
 const char *rule_level_release(uint32_t level)

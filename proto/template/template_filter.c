@@ -1,5 +1,7 @@
 #include "proto/template/template_filter.h"
 
+#include "proto/base/array.h"
+
 #include <stdbool.h>
 #include <string.h>
 
@@ -101,7 +103,7 @@ template_filter_cb *template_filter_find(const char *name, size_t name_bytes)
 		{"url", put_url},
 	};
 
-	for (size_t i = 0; i < sizeof filters / sizeof filters[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(filters); i++)
 		if (strlen(filters[i].name) == name_bytes &&
 			memcmp(filters[i].name, name, name_bytes) == 0)
 			return filters[i].put;

@@ -1,5 +1,7 @@
 #include "proto/template/template_names.h"
 
+#include "proto/base/array.h"
+
 #include <assert.h>
 #include <string.h>
 
@@ -44,7 +46,7 @@ static const struct {
 
 const struct template_name *template_name_at(size_t index)
 {
-	return index < sizeof names / sizeof names[0] ? &names[index] : NULL;
+	return index < ARRAY_COUNT(names) ? &names[index] : NULL;
 }
 
 const char *template_name_variable(const char *name)
@@ -65,7 +67,7 @@ const char *template_name_variable(const char *name)
 
 bool template_name_is_known(const char *name)
 {
-	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(names); i++)
 		if (strcmp(names[i].name, name) == 0)
 			return true;
 	return template_name_variable(name) != NULL;
@@ -73,7 +75,7 @@ bool template_name_is_known(const char *name)
 
 uint32_t template_name_level(const char *name)
 {
-	for (size_t i = 0; i < sizeof later / sizeof later[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(later); i++)
 		if (strcmp(later[i].name, name) == 0)
 			return later[i].level;
 	return 1;

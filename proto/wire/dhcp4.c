@@ -8,6 +8,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "proto/base/array.h"
 #include "proto/wire/cursor.h"
 
 #define DHCP4_COOKIE       0x63825363u
@@ -427,7 +428,7 @@ size_t dhcp4_user_classes(
 bool dhcp4_has_user_class(const struct dhcp4_message *message, const char *name)
 {
 	struct dhcp4_bytes classes[32];
-	size_t count = dhcp4_user_classes(message, classes, sizeof classes / sizeof classes[0]);
+	size_t count = dhcp4_user_classes(message, classes, ARRAY_COUNT(classes));
 	size_t length = strlen(name);
 	for (size_t i = 0; i < count; i++)
 		if (classes[i].size == length && memcmp(classes[i].data, name, length) == 0)

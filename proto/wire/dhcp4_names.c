@@ -3,6 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/wire/dhcp4.h"
 
@@ -60,7 +61,7 @@ static const struct arch_entry arch_table[] = {
 	{40, true, true, "uefi-loongarch64-http"},
 	{41, false, false, "rpi"},
 };
-#define ARCH_COUNT (sizeof arch_table / sizeof arch_table[0])
+#define ARCH_COUNT (ARRAY_COUNT(arch_table))
 
 /* The table's numbers are its indices; dhcp4_names_test checks it. */
 static const struct arch_entry *arch_entry(uint16_t arch)
@@ -98,7 +99,7 @@ int32_t dhcp4_arch_parse(const char *text)
 	for (size_t i = 0; i < ARCH_COUNT; i++)
 		if (strcmp(arch_table[i].name, text) == 0)
 			return arch_table[i].arch;
-	for (size_t i = 0; i < sizeof arch_synonyms / sizeof arch_synonyms[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(arch_synonyms); i++)
 		if (strcasecmp(arch_synonyms[i].name, text) == 0)
 			return arch_synonyms[i].arch;
 	uint64_t number;
@@ -145,5 +146,5 @@ const char *dhcp4_type_name(unsigned type)
 		[DHCP4_LEASEUNKNOWN] = "LEASEUNKNOWN",
 		[DHCP4_LEASEACTIVE] = "LEASEACTIVE",
 	};
-	return type < sizeof names / sizeof names[0] ? names[type] : NULL;
+	return type < ARRAY_COUNT(names) ? names[type] : NULL;
 }

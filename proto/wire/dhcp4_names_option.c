@@ -8,6 +8,8 @@
 
 #include "proto/wire/dhcp4_names.h"
 
+#include "proto/base/array.h"
+
 /* In the order of codes. */
 static const struct dhcp4_option_info option_table[] = {
 	{1, DHCP4_FORMAT_MASK, "subnet-mask"},
@@ -171,7 +173,7 @@ static const struct dhcp4_option_info option_table[] = {
 	{249, DHCP4_FORMAT_ROUTES, "ms-classless-static-routes"},
 	{252, DHCP4_FORMAT_TEXT, "wpad"},
 };
-#define OPTION_COUNT (sizeof option_table / sizeof option_table[0])
+#define OPTION_COUNT (ARRAY_COUNT(option_table))
 
 /* What else people call them, in the order of codes: dnsmasq, then ISC dhcpd and Kea. */
 static const struct option_synonym {
@@ -306,7 +308,7 @@ static const struct option_synonym {
 	{249, "ms-classless-static-route"},
 	{252, "wpad-url"},
 };
-#define SYNONYM_COUNT (sizeof option_synonyms / sizeof option_synonyms[0])
+#define SYNONYM_COUNT (ARRAY_COUNT(option_synonyms))
 
 static int compare_code(const void *key, const void *element)
 {

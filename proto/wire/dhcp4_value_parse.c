@@ -2,13 +2,13 @@
  * says what is wrong in words that name the option and what it expects. */
 #include "proto/wire/dhcp4_value_parse.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/wire/dhcp4_domain.h"
 #include "proto/wire/dhcp4_value.h"
@@ -38,7 +38,7 @@ uint32_t dhcp4_value_least(const struct dhcp4_option_info *info)
 		uint8_t code;
 		uint32_t least;
 	} limits[] = {{22, 576}, {23, 1}, {25, 68}, {26, 68}, {37, 1}, {57, 576}};
-	for (size_t i = 0; info != NULL && i < sizeof limits / sizeof limits[0]; i++)
+	for (size_t i = 0; info != NULL && i < ARRAY_COUNT(limits); i++)
 		if (limits[i].code == info->code)
 			return limits[i].least;
 	return 0;
@@ -465,7 +465,7 @@ static const struct prefix prefixes[] = {
 
 static const struct prefix *find_prefix(const char *text)
 {
-	for (size_t i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(prefixes); i++)
 		if (strncmp(text, prefixes[i].word, strlen(prefixes[i].word)) == 0)
 			return &prefixes[i];
 	return NULL;

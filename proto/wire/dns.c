@@ -1,5 +1,7 @@
 #include "proto/wire/dns.h"
 
+#include "proto/base/array.h"
+
 #include <assert.h>
 #include <ctype.h>
 #include <stdio.h>
@@ -33,7 +35,7 @@ const char *dns_rcode_name(unsigned rcode, char ret_text[16])
 		[DNS_BADTIME] = "BADTIME",
 		[DNS_BADTRUNC] = "BADTRUNC"};
 
-	if (rcode < sizeof names / sizeof names[0] && names[rcode] != NULL)
+	if (rcode < ARRAY_COUNT(names) && names[rcode] != NULL)
 		return names[rcode];
 	snprintf(ret_text, 16, "error %u", rcode & 0xffffu);
 	return ret_text;

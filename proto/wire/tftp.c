@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/wire/cursor.h"
 
@@ -21,7 +22,7 @@ static const struct tftp_option_rule option_rules[] = {
 	{"tsize", TFTP_HAS_TSIZE, 0, UINT64_MAX},
 	{"windowsize", TFTP_HAS_WINDOWSIZE, 1, TFTP_WINDOWSIZE_MAX},
 };
-#define OPTION_COUNT (sizeof option_rules / sizeof option_rules[0])
+#define OPTION_COUNT (ARRAY_COUNT(option_rules))
 
 static void option_set(struct tftp_options *options, unsigned bit, uint64_t value)
 {
@@ -174,7 +175,7 @@ const char *tftp_error_text(uint16_t code)
 		[TFTP_ENOUSER] = "No such user",
 		[TFTP_EOPTION] = "Options refused",
 	};
-	return code < sizeof texts / sizeof texts[0] ? texts[code] : texts[TFTP_EUNDEF];
+	return code < ARRAY_COUNT(texts) ? texts[code] : texts[TFTP_EUNDEF];
 }
 
 static void put_options(struct cursor_writer *writer, const struct tftp_options *options)

@@ -3,13 +3,13 @@
 #include "proto/base/text.h"
 
 #include "proto/base/arena.h"
+#include "proto/base/mem.h"
 
 #include <assert.h>
 #include <libfyaml.h>
 #include <stdarg.h>
 #include <stdint.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define KEY_SLOTS 64u /* the newest keys that were made, by their texts' hash */
@@ -33,9 +33,8 @@ struct builder {
 
 struct yaml_tree *yaml_tree_new(void)
 {
-	struct yaml_tree *tree = calloc(1, sizeof *tree);
+	struct yaml_tree *tree = mem_calloc(1, sizeof *tree);
 
-	assert(tree != NULL);
 	return tree;
 }
 

@@ -1,5 +1,7 @@
 #include "proto/yaml/yaml_make.h"
 
+#include "proto/base/array.h"
+
 #include <ctype.h>
 #include <errno.h>
 #include <stdint.h>
@@ -36,7 +38,7 @@ static bool is_plain(const char *text)
 	for (const char *at = text; *at != '\0'; at++)
 		if (!isalnum((unsigned char)*at) && strchr("._/+-", *at) == NULL)
 			return false;
-	for (size_t i = 0; i < sizeof reserved / sizeof reserved[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(reserved); i++)
 		if (strcasecmp(text, reserved[i]) == 0)
 			return false;
 	return true;

@@ -1,5 +1,6 @@
 #include "store/blob/blob_chunks.h"
 
+#include "proto/base/mem.h"
 #include "store/blob/blob_internal.h"
 #include "store/blob/blob_sums.h"
 
@@ -102,9 +103,7 @@ int blob_chunks_open(struct blob_store *store, const uint8_t sha256[32], int fd,
 		return err;
 	}
 	struct blob_chunks *chunks =
-		calloc(1, sizeof *chunks + sums.count * sizeof *chunks->intact_until_ms);
-	if (chunks == NULL)
-		abort();
+		mem_calloc(1, sizeof *chunks + sums.count * sizeof *chunks->intact_until_ms);
 	atomic_init(&chunks->shares, 1);
 	chunks->device = file.st_dev;
 	chunks->inode = file.st_ino;

@@ -1,5 +1,6 @@
 #include "store/blob/blob_sums.h"
 
+#include "proto/base/mem.h"
 #include "store/blob/blob_internal.h"
 
 #include <dirent.h>
@@ -18,9 +19,7 @@ void blob_sums_init(struct blob_sums *sums, const uint8_t sha256[32], uint64_t b
 	*sums = (struct blob_sums){.bytes = bytes,
 		.count = (size_t)(bytes / BLOB_CHUNK_BYTES + (bytes % BLOB_CHUNK_BYTES != 0))};
 	memcpy(sums->sha256, sha256, sizeof sums->sha256);
-	sums->sum = calloc(sums->count + 1, sizeof *sums->sum);
-	if (sums->sum == NULL)
-		abort();
+	sums->sum = mem_calloc(sums->count + 1, sizeof *sums->sum);
 }
 
 void blob_sums_fini(struct blob_sums *sums)

@@ -1,12 +1,12 @@
 #include "store/blob/blob.h"
 
+#include "proto/base/mem.h"
 #include "store/blob/blob_internal.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/mman.h>
@@ -140,10 +140,8 @@ static void writer_free(struct blob_writer *writer)
 static struct blob_writer *writer_new(
 	struct blob_store *store, const uint8_t sha256[32], uint64_t expected_bytes)
 {
-	struct blob_writer *writer = calloc(1, sizeof *writer);
+	struct blob_writer *writer = mem_calloc(1, sizeof *writer);
 
-	if (writer == NULL)
-		abort();
 	writer->store = store;
 	memcpy(writer->sha256, sha256, 32);
 	writer->expected_bytes = expected_bytes;

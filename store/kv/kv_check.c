@@ -9,6 +9,7 @@
  * Format: LMDB 0.9, data version 1, 64 bit, native byte order (lmdb's mdb.c: MDB_page, MDB_node,
  * MDB_db, MDB_meta). Another version is left to LMDB to refuse.
  */
+#include "proto/base/array.h"
 #include "store/kv/kv_internal.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -177,7 +178,7 @@ static bool check_value(struct check *check, enum purpose purpose, const uint8_t
 		return wrong(check, "a record is not what it should be");
 	if (flags & NODE_SUB) {
 		if (purpose != PURPOSE_MAIN || bytes != DB_BYTES || bytes > room_bytes ||
-			check->sub_count == sizeof check->sub / sizeof check->sub[0])
+			check->sub_count == ARRAY_COUNT(check->sub))
 			return wrong(check, "the list of databases is damaged");
 		check->sub[check->sub_count++] = tree_at(value);
 		return true;

@@ -9,6 +9,7 @@
  * points the image to a version that is published already: back to an older one, or under another
  * name. Which versions stay is said in image_keep.c.
  */
+#include "proto/base/mem.h"
 #include "proto/msg/manifest.h"
 #include "store/model/check.h"
 #include "store/model/keep.h"
@@ -299,9 +300,7 @@ static Pxe__Image *image_draft(struct apply *a, const char *name)
 	const Pxe__Image *image = model_image(a->model, name);
 	if (image != NULL)
 		return (Pxe__Image *)keep_copy(&image->base);
-	Pxe__Image *draft = malloc(sizeof(*draft));
-	if (draft == NULL)
-		abort();
+	Pxe__Image *draft = mem_alloc(sizeof(*draft));
 	pxe__image__init(draft);
 	draft->name = keep_string(name);
 	return draft;

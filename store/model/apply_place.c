@@ -6,8 +6,8 @@
  */
 #include "store/model/keep.h"
 
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
-#include <stdlib.h>
 #include <string.h>
 
 #define OK PXE__VERDICT__VERDICT_OK
@@ -18,9 +18,7 @@
 static Pxe__Place place_draft(const Pxe__Place *old)
 {
 	Pxe__Place draft = *old;
-	draft.maybe = calloc(old->n_maybe + 1, sizeof(*draft.maybe));
-	if (draft.maybe == NULL)
-		abort();
+	draft.maybe = mem_calloc(old->n_maybe + 1, sizeof(*draft.maybe));
 	for (size_t i = 0; i < old->n_maybe; i++)
 		draft.maybe[i] = old->maybe[i];
 	return draft;

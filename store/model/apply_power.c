@@ -4,10 +4,10 @@
  * (dedup.c): who asked for it, and that it was asked for, so that the same request never switches a
  * machine twice. The outcome's id is the node that is to do it. That node adds the result later, so
  * that every node can answer a retry. */
+#include "proto/base/mem.h"
 #include "store/model/check.h"
 #include "store/model/keep.h"
 #include <stdio.h>
-#include <stdlib.h>
 
 #define RESULT_TEXT_BYTES 640
 
@@ -42,9 +42,7 @@ static Pxe__Verdict apply_result(struct apply *a, const Pxe__HostPower *power)
 			"this node was given no such power request");
 	if (known->power != NULL)
 		return OK;
-	result = malloc(sizeof *result);
-	if (result == NULL)
-		abort();
+	result = mem_alloc(sizeof *result);
 	pxe__power_result__init(result);
 	result->status = power->result->status;
 	result->state = power->result->state;

@@ -11,6 +11,7 @@
  *
  * The first refusal takes all of it back (undo.h). Each object stands in a set once.
  */
+#include "proto/base/mem.h"
 #include "store/model/put.h"
 #include "store/model/undo.h"
 #include <stdint.h>
@@ -415,9 +416,7 @@ Pxe__Verdict apply_set(struct apply *a, const Pxe__ChangeSet *command)
 	if (set.count == 0 || set.count > MODEL_SET_MAX)
 		return internal_refuse(
 			a, INVALID, "a set has 1 to %d changes, not %zu", MODEL_SET_MAX, set.count);
-	set.parts = calloc(set.count, sizeof *set.parts);
-	if (set.parts == NULL)
-		abort();
+	set.parts = mem_calloc(set.count, sizeof *set.parts);
 	for (size_t i = 0; i < set.count; i++)
 		set.parts[i] = set_part_of(command->parts[i], i);
 	qsort(set.parts, set.count, sizeof *set.parts, set_compare);

@@ -7,8 +7,8 @@
  * knows, and has nothing in its journal that was decided on less; what is older is then as if it
  * had always been so.
  */
+#include "proto/base/mem.h"
 #include "store/model/keep.h"
-#include <stdlib.h>
 
 #define OK PXE__VERDICT__VERDICT_OK
 
@@ -66,9 +66,7 @@ static void settle_intersect(Pxe__Hold *hold, const Pxe__Hold *with)
 /* Pointers to the host's own bytes; heap. */
 static ProtobufCBinaryData *settle_list(const ProtobufCBinaryData *from, size_t count)
 {
-	ProtobufCBinaryData *list = calloc(count + 1, sizeof(*list));
-	if (list == NULL)
-		abort();
+	ProtobufCBinaryData *list = mem_calloc(count + 1, sizeof(*list));
 	for (size_t i = 0; i < count; i++)
 		list[i] = from[i];
 	return list;

@@ -3,6 +3,7 @@
  * Proposals of nodes: a window per member over its sequence numbers; what has left the window below
  * is taken as seen. Requests of operators: their outcome is remembered, the oldest forgotten first.
  */
+#include "proto/base/mem.h"
 #include "store/model/check.h"
 #include "store/model/keep.h"
 #include <stdio.h>
@@ -32,9 +33,7 @@ static void dedup_shift(uint8_t bits[DEDUP_BYTES], uint64_t by)
 
 static void dedup_write(struct apply *a, uint64_t highest, const uint8_t bits[DEDUP_BYTES])
 {
-	Pxe__ProposerWindow *window = malloc(sizeof(*window));
-	if (window == NULL)
-		abort();
+	Pxe__ProposerWindow *window = mem_alloc(sizeof(*window));
 	pxe__proposer_window__init(window);
 	window->origin = a->command->origin;
 	window->incarnation = a->command->incarnation;
@@ -144,9 +143,7 @@ static Pxe__Asker *dedup_asker(const struct apply *a)
 	const Pxe__Asker *asker = a->command->asker;
 	if (asker == NULL || !state_level_is(a->model, STATE_LEVEL_AUDIT))
 		return NULL;
-	Pxe__Asker *kept = malloc(sizeof(*kept));
-	if (kept == NULL)
-		abort();
+	Pxe__Asker *kept = mem_alloc(sizeof(*kept));
 	pxe__asker__init(kept);
 	kept->who = dedup_text(asker->who, MODEL_ASKER_MAX);
 	kept->from = dedup_text(asker->from, MODEL_ASKER_MAX);
@@ -168,9 +165,7 @@ void dedup_remember(struct apply *a)
 		memcpy(id, oldest->request_id.data, sizeof(id));
 		keep_remove(model, a->sink, RECORD_REQUEST, id, sizeof(id));
 	}
-	Pxe__RequestOutcome *outcome = malloc(sizeof(*outcome));
-	if (outcome == NULL)
-		abort();
+	Pxe__RequestOutcome *outcome = mem_alloc(sizeof(*outcome));
 	pxe__request_outcome__init(outcome);
 	outcome->request_id = keep_data(a->command->request_id.data, 16);
 	outcome->verdict = (uint32_t)a->result->verdict;

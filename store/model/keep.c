@@ -1,5 +1,7 @@
 #include "store/model/keep.h"
 
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "store/model/undo.h"
 #include <assert.h>
 #include <errno.h>
@@ -148,9 +150,7 @@ size_t keep_key_of(
 
 static void *keep_alloc(size_t bytes)
 {
-	void *memory = malloc(bytes == 0 ? 1 : bytes);
-	if (memory == NULL)
-		abort();
+	void *memory = mem_alloc(bytes == 0 ? 1 : bytes);
 	return memory;
 }
 
@@ -294,7 +294,7 @@ static const enum record_kind keep_restless[] = {RECORD_CLOCK, RECORD_WINDOW};
 
 static bool keep_is_restless(uint8_t kind)
 {
-	for (size_t i = 0; i < sizeof keep_restless / sizeof keep_restless[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(keep_restless); i++)
 		if (kind == keep_restless[i])
 			return true;
 	return false;
@@ -303,7 +303,7 @@ static bool keep_is_restless(uint8_t kind)
 void keep_digest(const struct model *model, uint8_t ret_digest[DIGEST_BYTES])
 {
 	struct digest digest = model->digest;
-	for (size_t i = 0; i < sizeof keep_restless / sizeof keep_restless[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(keep_restless); i++) {
 		const struct shelf *shelf = &model->shelf[keep_restless[i]];
 		for (size_t at = 0; at < shelf->count; at++) {
 			const struct shelf_record *record = shelf->records[at];

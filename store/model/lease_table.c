@@ -1,5 +1,6 @@
 #include "store/model/lease_table.h"
 
+#include "proto/base/mem.h"
 #include "store/model/internal.h"
 #include <assert.h>
 #include <stdlib.h>
@@ -115,9 +116,7 @@ static struct lease_record *lease_record_new(const Pxe__Lease *lease)
 	size_t hostname_bytes = strlen(lease->hostname), subnet_bytes = strlen(lease->subnet);
 	size_t bytes = lease->client.len + lease->mac.len + lease->client_id.len + lease->uuid.len +
 		       hostname_bytes + subnet_bytes + 2;
-	struct lease_record *record = calloc(1, sizeof(*record) + bytes);
-	if (record == NULL)
-		abort();
+	struct lease_record *record = mem_calloc(1, sizeof(*record) + bytes);
 	record->ip = msg_ip4_get(lease->ip);
 	record->state = (uint8_t)lease->state;
 	record->client_bytes = lease_length(lease->client.len);
@@ -298,9 +297,7 @@ struct lease_record **lease_table_sorted(const struct lease_table *leases)
 	struct lease_order order;
 	if (leases->count == 0)
 		return NULL;
-	struct lease_record **sorted = malloc(leases->count * sizeof(struct lease_record *));
-	if (sorted == NULL)
-		abort();
+	struct lease_record **sorted = mem_alloc(leases->count * sizeof(struct lease_record *));
 	lease_order_init(&order, leases, false);
 	while (lease_order_step(&order))
 		;

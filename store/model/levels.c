@@ -1,5 +1,6 @@
 #include "store/model/levels.h"
 
+#include "proto/base/array.h"
 #include "proto/rule/match.h"
 #include "proto/wire/dhcp4_names.h"
 #include "store/model/keep.h"
@@ -56,7 +57,7 @@ bool model_uuid_is_common(const uint8_t uuid[16])
 		{0x78, 0x56, 0x34, 0x12, 0x34, 0x12, 0x78, 0x56, 0x90, 0xab, 0xcd, 0xde, 0xef, 0xaa,
 			0xbb, 0xcc},
 	};
-	for (size_t i = 0; i < sizeof common / sizeof common[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(common); i++)
 		if (memcmp(uuid, common[i], sizeof common[i]) == 0)
 			return true;
 	return memcmp(uuid, uuid + 1, 15) == 0; /* all bytes are one */

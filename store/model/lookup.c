@@ -1,9 +1,9 @@
 /* store/model/lookup.c: reading the state. Pure. */
+#include "proto/base/mem.h"
 #include "proto/msg/msg_settings.h"
 #include "store/model/keep.h"
 #include "store/model/levels.h"
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 static const ProtobufCMessage *lookup_named(
@@ -308,12 +308,10 @@ uint32_t model_reserved_ip(
 static uint64_t *lookup_count_over(const struct model *model, uint64_t now_ms)
 {
 	const struct pool_map *pools = &model->pools;
-	uint64_t *over = calloc(pools->span_count + 1, sizeof(*over));
+	uint64_t *over = mem_calloc(pools->span_count + 1, sizeof(*over));
 	uint64_t until_ms = internal_after(now_ms, MODEL_REST_MS);
 	const struct lease_record *record;
 	size_t cursor = 0;
-	if (over == NULL)
-		abort();
 	while ((record = lease_table_next_free(&model->leases, until_ms, &cursor)) != NULL) {
 		const struct pool_span *span = pool_map_span_of(pools, record->ip);
 		if (span == NULL || !pool_map_is(span, record->ip, POOL_LEASED))

@@ -1,16 +1,14 @@
 /* store/model/model.c: life of the model, batches, and the way of each command to its file. Pure.
  */
+#include "proto/base/mem.h"
 #include "store/model/keep.h"
 #include "store/model/state_level_fields.h"
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 struct model *model_new(void)
 {
-	struct model *model = calloc(1, sizeof(*model));
-	if (model == NULL)
-		abort();
+	struct model *model = mem_calloc(1, sizeof(*model));
 	return model;
 }
 
@@ -122,9 +120,7 @@ bool model_command_is_sound(const Pxe__Command *command)
 	if (model_is_of_nodes(command))
 		return true;
 	size_t bytes = pxe__command__get_packed_size(command);
-	uint8_t *packed = malloc(bytes + 1);
-	if (packed == NULL)
-		abort();
+	uint8_t *packed = mem_alloc(bytes + 1);
 	pxe__command__pack(command, packed);
 	Pxe__Command *again = pxe__command__unpack(NULL, bytes, packed);
 	free(packed);

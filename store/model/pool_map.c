@@ -1,5 +1,6 @@
 #include "store/model/pool_map.h"
 
+#include "proto/base/mem.h"
 #include "store/model/internal.h"
 #include "store/model/pool_fill.h"
 #include <assert.h>
@@ -225,9 +226,7 @@ static struct pool_span *pool_span_insert(struct model *model, const Pxe__Pool *
 			abort();
 	}
 	size_t words = (pool_span_size(&span) + 63) / 64;
-	span.bits[0] = calloc(POOL_USES * words, sizeof(uint64_t));
-	if (span.bits[0] == NULL)
-		abort();
+	span.bits[0] = mem_calloc(POOL_USES * words, sizeof(uint64_t));
 	for (size_t use = 1; use < POOL_USES; use++)
 		span.bits[use] = span.bits[0] + use * words;
 	size_t at = pool_map_span_from(map, span.first);

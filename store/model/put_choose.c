@@ -1,6 +1,7 @@
 /* store/model/put_choose.c: the address that a host reserves when nobody says which. Pure. */
 #include "store/model/put.h"
 
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include <stdlib.h>
 #include <string.h>
@@ -52,12 +53,8 @@ static struct put_choice *choose_begin(struct apply *a)
 {
 	if (a->choice != NULL)
 		return a->choice;
-	a->choice = calloc(1, sizeof *a->choice);
-	if (a->choice == NULL)
-		abort();
-	a->choice->leases = calloc(a->model->leases.count + 1, sizeof *a->choice->leases);
-	if (a->choice->leases == NULL)
-		abort();
+	a->choice = mem_calloc(1, sizeof *a->choice);
+	a->choice->leases = mem_calloc(a->model->leases.count + 1, sizeof *a->choice->leases);
 	return a->choice;
 }
 
@@ -168,9 +165,7 @@ static bool choose_as_it_is(const struct apply *a, Pxe__Host *host)
 		model_subnet_of(a->model, msg_ip4_get(old->ip)) == NULL)
 		return false;
 	keep_set_data(&host->ip, old->ip.data, old->ip.len);
-	host->more_ip = calloc(old->n_more_ip + 1, sizeof *host->more_ip);
-	if (host->more_ip == NULL)
-		abort();
+	host->more_ip = mem_calloc(old->n_more_ip + 1, sizeof *host->more_ip);
 	for (size_t i = 0; i < old->n_more_ip; i++)
 		host->more_ip[host->n_more_ip++] =
 			keep_data(old->more_ip[i].data, old->more_ip[i].len);

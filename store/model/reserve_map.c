@@ -1,8 +1,8 @@
 #include "store/model/reserve_map.h"
 
+#include "proto/base/mem.h"
 #include "store/model/internal.h"
 #include <assert.h>
-#include <stdlib.h>
 
 static uint32_t reserve_hash(uint32_t number)
 {
@@ -87,9 +87,7 @@ static void reserve_drop_hold(struct reserve_map *map, const Pxe__Hold *hold)
 
 static void reserve_add_hold(struct reserve_map *map, const Pxe__Hold *hold)
 {
-	struct reserve_hold *entry = calloc(1, sizeof(*entry));
-	if (entry == NULL)
-		abort();
+	struct reserve_hold *entry = mem_calloc(1, sizeof(*entry));
 	*entry = (struct reserve_hold){
 		.node = {.at_ms = hold->since_ms, .ip = msg_ip4_get(hold->ip)}, .hold = hold};
 	hash_table_put(&map->holds, reserve_hash(entry->node.ip), entry);

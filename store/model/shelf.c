@@ -1,5 +1,7 @@
 #include "store/model/shelf.h"
 
+#include "proto/base/mem.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -73,9 +75,7 @@ struct shelf_record *shelf_make(struct shelf *shelf, const uint8_t *key, size_t 
 		return shelf->records[at];
 	if (shelf->count == shelf->capacity)
 		shelf_grow(shelf);
-	struct shelf_record *record = calloc(1, sizeof(*record) + key_bytes);
-	if (record == NULL)
-		abort();
+	struct shelf_record *record = mem_calloc(1, sizeof(*record) + key_bytes);
 	memcpy(record->key, key, key_bytes);
 	record->key_bytes = key_bytes;
 	memmove(&shelf->records[at + 1], &shelf->records[at],

@@ -1,5 +1,6 @@
 #include "store/model/state_level_fields.h"
 
+#include "proto/base/array.h"
 #include "proto/msg/msg_field.h"
 #include "proto/rule/field.h"
 #include "store/model/keep.h"
@@ -49,7 +50,7 @@ static const struct state_level_item items[] = {
 	{&pxe__boot_end_kind__descriptor, "BOOT_END_SILENT", 3, false, NULL},
 };
 
-const struct state_level_table state_level_table = {items, sizeof items / sizeof items[0], true};
+const struct state_level_table state_level_table = {items, ARRAY_COUNT(items), true};
 
 /* ---- fields by their descriptors */
 

@@ -1,8 +1,8 @@
 #include "store/model/still.h"
 
+#include "proto/base/mem.h"
 #include "store/model/internal.h"
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* A copied record; its key and its value follow it. */
@@ -21,9 +21,7 @@ struct still {
 
 struct still *still_of_leases_new(const struct model *model)
 {
-	struct still *still = calloc(1, sizeof(*still));
-	if (still == NULL)
-		abort();
+	struct still *still = mem_calloc(1, sizeof(*still));
 	lease_table_hold(&model->leases, &still->leases);
 	return still;
 }
@@ -61,9 +59,7 @@ struct still *still_new(const struct model *model)
 	size_t bytes = 0;
 	for (size_t kind = 0; kind < INTERNAL_KINDS; kind++)
 		bytes += still_shelf_bytes(&model->shelf[kind]);
-	still->copied = malloc(bytes + 1);
-	if (still->copied == NULL)
-		abort();
+	still->copied = mem_alloc(bytes + 1);
 	for (size_t kind = 0; kind < INTERNAL_KINDS; kind++) {
 		if (kind == RECORD_LEASE)
 			still->before_bytes = still->copied_bytes;

@@ -1,6 +1,8 @@
 /* store/replica/replica_bytes.c: memory, and what is packed by more than one part. Pure. */
 #include "store/replica/replica_impl.h"
 
+#include "proto/base/mem.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,9 +19,7 @@ uint8_t *replica_copy(const uint8_t *bytes, size_t count)
 {
 	if (count == 0)
 		return NULL;
-	uint8_t *copy = malloc(count);
-	if (copy == NULL)
-		abort();
+	uint8_t *copy = mem_alloc(count);
 	memcpy(copy, bytes, count);
 	return copy;
 }

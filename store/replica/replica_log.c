@@ -1,7 +1,8 @@
 #include "store/replica/replica_log.h"
 
+#include "proto/base/mem.h"
+
 #include <assert.h>
-#include <stdlib.h>
 
 #define REPLICA_LOG_CAPACITY_FIRST 256
 
@@ -26,9 +27,7 @@ void replica_log_fini(struct replica_log *log)
 static void replica_log_grow(struct replica_log *log)
 {
 	size_t capacity = log->capacity == 0 ? REPLICA_LOG_CAPACITY_FIRST : log->capacity * 2;
-	struct replica_log_entry *entry = calloc(capacity, sizeof *entry);
-	if (entry == NULL)
-		abort();
+	struct replica_log_entry *entry = mem_calloc(capacity, sizeof *entry);
 	for (size_t i = 0; i < log->count; i++)
 		entry[i] = *replica_log_at(log, i);
 	free(log->entry);

@@ -1,6 +1,8 @@
 #include "ctl/import/common/import.h"
 
 #include "ctl/cli/text_file.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 
 #include <assert.h>
@@ -44,14 +46,13 @@ struct import {
 struct import *import_new(void)
 {
 	static const char *const lists[] = {"subnets", "groups", "hosts"};
-	struct import *im = calloc(1, sizeof *im);
+	struct import *im = mem_calloc(1, sizeof *im);
 
-	assert(im != NULL);
 	im->tree = yaml_tree_new();
 	im->root = yaml_tree_add(im->tree, NULL, YAML_MAP);
 	yaml_set_plain(im->tree, im->root, "version", "1");
 	yaml_map(im->tree, im->root, "cluster");
-	for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(lists); i++)
 		yaml_list(im->tree, im->root, lists[i]);
 	return im;
 }
@@ -123,7 +124,7 @@ static bool is_of_this_machine(const char *path)
 	char *whole = realpath(path, NULL);
 	bool found = false;
 
-	for (size_t i = 0; whole != NULL && i < sizeof places / sizeof places[0]; i++)
+	for (size_t i = 0; whole != NULL && i < ARRAY_COUNT(places); i++)
 		found |= strncmp(whole, places[i], strlen(places[i])) == 0;
 	free(whole);
 	return found;

@@ -1,5 +1,6 @@
 #include "ctl/import/common/import_boot.h"
 
+#include "proto/base/array.h"
 #include "proto/wire/dhcp4_names.h"
 
 #include <string.h>
@@ -12,7 +13,7 @@ bool import_boot_is_ipxe(const char *path)
 
 	if (dot != NULL && strcasecmp(dot, ".ipxe") == 0)
 		return false; /* a script */
-	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(words); i++)
 		if (strcasestr(name, words[i]) != NULL)
 			return true;
 	return strcasecmp(name, "snp.efi") == 0;

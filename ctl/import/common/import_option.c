@@ -1,10 +1,10 @@
 #include "ctl/import/common/import_option.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/rule/field.h"
 #include "proto/wire/dhcp4_value.h"
 
-#include <assert.h>
 #include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -64,7 +64,7 @@ bool import_type_by_name(const char *name, enum import_type *ret_type)
 		{"16", IMPORT_U16}, {"uint16", IMPORT_U16}, {"int16", IMPORT_U16},
 		{"32", IMPORT_U32}, {"uint32", IMPORT_U32}, {"int32", IMPORT_U32}};
 
-	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
 		if (strcasecmp(names[i].name, name) == 0) {
 			*ret_type = names[i].type;
 			return true;

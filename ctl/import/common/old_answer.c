@@ -1,6 +1,8 @@
 /* What the old server tells a machine: who belongs to which class, and whose word counts. */
 #include "ctl/import/common/old.h"
 
+#include "proto/base/array.h"
+
 #include <string.h>
 
 #define CLASS_DEPTH_MAX 16  /* classes that are made of others */
@@ -60,7 +62,7 @@ const struct old_scope *old_asker_host(const struct old *old, const struct old_a
 	static const struct old_field fields[] = {{0, 0}, {61, 0}, {97, 0}, {82, 1}};
 	const struct old_scope *host = NULL;
 
-	for (size_t i = 0; i < sizeof fields / sizeof fields[0] && host == NULL; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(fields) && host == NULL; i++) {
 		size_t size;
 		const uint8_t *data = find_field(asker, fields[i], &size);
 

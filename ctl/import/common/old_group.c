@@ -1,5 +1,7 @@
 #include "ctl/import/common/old_site.h"
 
+#include "proto/base/array.h"
+
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -424,7 +426,7 @@ void old_group_collect(struct old_site *site)
 			import_remember(
 				site->im, "old said", option_text(site, said->value), group);
 	}
-	for (size_t i = 0; last != NULL && i < sizeof raised / sizeof raised[0]; i++)
+	for (size_t i = 0; last != NULL && i < ARRAY_COUNT(raised); i++)
 		for (struct old_scope *scope = site->old->first[raised[i]]; scope != NULL;
 			scope = scope->next)
 			raise_scope(site, scope);

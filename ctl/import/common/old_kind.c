@@ -1,6 +1,7 @@
 /* The kinds of clients: which architectures a configuration is queried as, and what they send. */
 #include "ctl/import/common/old_client.h"
 
+#include "proto/base/array.h"
 #include "proto/wire/dhcp4_names.h"
 
 #include <stdlib.h>
@@ -64,7 +65,7 @@ void old_kind_find(struct old *old)
 		DHCP4_ARCH_UBOOT_ARM64};
 
 	memcpy(old->arch, common, sizeof common);
-	old->arch_count = sizeof common / sizeof common[0];
+	old->arch_count = ARRAY_COUNT(common);
 	for (size_t level = 0; level < OLD_LEVELS; level++) {
 		for (const struct old_scope *scope = old->first[level]; scope != NULL;
 			scope = scope->next) {

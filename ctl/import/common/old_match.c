@@ -2,6 +2,7 @@
 #include "ctl/import/common/old_ways.h"
 
 #include "ctl/import/common/import_boot.h"
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/wire/dhcp4_names.h"
 
@@ -119,7 +120,7 @@ static bool match_field(struct old *old, const struct old_cond *cond, struct yam
 		yaml_add(import_tree(old->im), match, "vendor_class", "U-Boot*");
 		return true;
 	}
-	for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(keys); i++) {
 		if (keys[i].field.code != cond->field.code ||
 			keys[i].field.part != cond->field.part)
 			continue;
@@ -212,7 +213,7 @@ bool old_way_match(struct old *old, const struct old_way *way, struct yaml_node 
 
 static const char *field_text(struct old *old, const struct old_cond *cond)
 {
-	for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(keys); i++)
 		if (keys[i].field.code == cond->field.code &&
 			keys[i].field.part == cond->field.part)
 			return keys[i].key;

@@ -5,6 +5,7 @@
 #include "ctl/cli/table.h"
 #include "ctl/client/client.h"
 #include "ctl/import/compare/import_offer.h"
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/value/identity.h"
@@ -164,7 +165,7 @@ static const struct table_column columns[] = {{"MACHINE", false, false}, {"VALUE
 /* A row for each machine and value, for those who search and sort. */
 static void show_rows(const struct compare *compare, bool shows_all)
 {
-	struct table *table = table_new(columns, sizeof columns / sizeof columns[0]);
+	struct table *table = table_new(columns, ARRAY_COUNT(columns));
 
 	for (size_t i = 0; i < compare->rows.count; i++) {
 		const struct import_told *told = &compare->rows.told[i];

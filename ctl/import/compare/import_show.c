@@ -1,9 +1,9 @@
 #include "ctl/import/compare/import_show.h"
 
+#include "proto/base/mem.h"
 #include "proto/msg/event_text.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define NAME_COLUMNS 16u
@@ -36,14 +36,12 @@ static size_t fitting(const char *text, size_t room)
 static void put_text(FILE *out, const char *text, unsigned indent, unsigned width)
 {
 	size_t bytes = 4 * strlen(text) + 1;
-	char *clean = malloc(bytes);
+	char *clean = mem_alloc(bytes);
 	const char *at = clean;
 	size_t room = width == 0                    ? SIZE_MAX
 		      : width < indent + TEXT_LEAST ? TEXT_LEAST
 						    : width - indent;
 
-	if (clean == NULL)
-		abort();
 	event_text_clean(text, clean, bytes);
 	for (size_t used = fitting(at, room); at[used] != '\0'; used = fitting(at, room)) {
 		fprintf(out, "%.*s\n%*s", (int)used, at, (int)indent, "");

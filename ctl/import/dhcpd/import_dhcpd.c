@@ -3,6 +3,7 @@
 
 #include "ctl/import/common/old_site.h"
 #include "ctl/import/dhcpd/import_dhcpd_lease.h"
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 
 #include <errno.h>
@@ -255,14 +256,14 @@ static void on_open(struct dhcpd *dd, struct old_cond *rest)
 	}
 	if (on_if(dd, rest))
 		return;
-	for (size_t i = 0; i < sizeof blocks / sizeof blocks[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(blocks); i++) {
 		if (dhcpd_is(dd, 0, blocks[i].word) &&
 			(blocks[i].inside & 1u << dd->block->kind) != 0) {
 			blocks[i].open(dd);
 			return;
 		}
 	}
-	for (size_t i = 0; i < sizeof servers / sizeof servers[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(servers); i++) {
 		if (dhcpd_is(dd, 0, servers[i])) {
 			import_ignore(dd->im, "blocks about failover and keys of dhcpd ignored");
 			open_block(dd, DHCPD_SKIP, NULL);

@@ -1,6 +1,7 @@
 #include "ctl/import/dhcpd/import_dhcpd_lease.h"
 
 #include "ctl/import/common/old_client.h"
+#include "proto/base/array.h"
 
 /* ---- lease times */
 
@@ -71,7 +72,7 @@ void dhcpd_limit_leases(struct old *old)
 		for (struct old_scope *at = old->first[level]; at != NULL; at = at->next)
 			if (level == OLD_NETWORK || level == OLD_CLASS || level == OLD_GROUP)
 				cap_block(at);
-	for (size_t i = 0; i < sizeof levels / sizeof levels[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(levels); i++)
 		for (struct old_scope *at = old->first[levels[i]]; at != NULL; at = at->next)
 			if (at->level == OLD_SUBNET || has_lease_time(at))
 				limit_scope(old, at);

@@ -1,6 +1,7 @@
 /* dhcpd's statements: what they tell machines, and who may have an address of a pool. */
 #include "ctl/import/dhcpd/import_dhcpd.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 
 #include <string.h>
@@ -293,7 +294,7 @@ void dhcpd_on_statement(struct dhcpd *dd)
 	/* "ping-check = 1": a constant as an expression. */
 	if (statement->count == 3 && dhcpd_is(dd, 1, "="))
 		statement->word[1] = statement->word[--statement->count];
-	for (size_t i = 0; i < sizeof statements / sizeof statements[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(statements); i++) {
 		if (dhcpd_is(dd, 0, statements[i].word)) {
 			statements[i].run(dd);
 			return;

@@ -1,6 +1,7 @@
 /* dnsmasq's directives. */
 #include "ctl/import/dnsmasq/import_dnsmasq.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 
 #include <string.h>
@@ -271,7 +272,7 @@ static const struct dnsmasq_directive *directive_of(struct import *im, const cha
 		{"", on_ignored, .pass = PASS_REST, .text = OF_PROCESS},
 		{"", on_left_out, .pass = PASS_REST, .text = " has no counterpart"}};
 
-	for (size_t i = 0; i < sizeof directives / sizeof directives[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(directives); i++)
 		if (strcmp(directives[i].key, key) == 0)
 			return &directives[i];
 	return &others[is_among(im, key, dns_keys) ? 0 : is_among(im, key, server_keys) ? 1 : 2];

@@ -1,6 +1,9 @@
 /* dnsmasq's files: lines of KEY=WORD,WORD; quotes, comments, includes. */
 #include "ctl/import/dnsmasq/import_dnsmasq.h"
 
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -174,7 +177,7 @@ static bool is_wanted(const char *name, const char *const *rules, size_t count)
 	bool only = false, found = false;
 	size_t length = strlen(name);
 
-	for (size_t i = 0; i < sizeof left / sizeof left[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(left); i++)
 		if (ends_with(name, left[i]))
 			return false;
 	if (name[0] == '.' || (name[0] == '#' && name[length - 1] == '#'))
@@ -236,7 +239,7 @@ static bool include(struct reader *reader, struct dnsmasq_line *line)
 		{"dhcp-hostsdir", "dhcp-host"}, {"dhcp-optsfile", "dhcp-option"},
 		{"dhcp-optsdir", "dhcp-option"}, {"read-ethers", "ethers"}};
 	static const char *ethers[] = {"/etc/ethers"};
-	size_t i = 0, count = sizeof includes / sizeof includes[0];
+	size_t i = 0, count = ARRAY_COUNT(includes);
 
 	while (i < count && strcmp(line->key, includes[i].key) != 0)
 		i++;
@@ -266,11 +269,9 @@ static void read_line(struct reader *reader)
 	struct open_file *file = reader->top;
 	struct dnsmasq *dn = reader->dn;
 	size_t length = strcspn(file->rest, "\n"), quoted = 0;
-	char *clean = malloc(length + 1);
+	char *clean = mem_alloc(length + 1);
 	struct dnsmasq_line **before = dn->last;
 
-	if (clean == NULL)
-		abort();
 	file->line++;
 	size_t size = clean_line(file->rest, length, clean, &quoted);
 	file->rest += length + (file->rest[length] == '\n' ? 1 : 0);

@@ -1,6 +1,7 @@
 /* Kea's Dhcp4: settings and what all scopes can say. Whatever nobody took is told in the end. */
 #include "ctl/import/kea/import_kea.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 
 #include <errno.h>
@@ -57,7 +58,7 @@ void kea_say(struct kea *kea, struct yaml_node *map, struct old_scope *scope)
 
 	kea_definitions(kea, map);
 	kea_options(kea, map, scope);
-	for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(fields); i++) {
 		const struct yaml_node *value = import_json_take(map, fields[i].name);
 
 		if (value == NULL || value->text == NULL || value->text[0] == '\0')

@@ -3,6 +3,7 @@
 #include "ctl/import/kea/import_kea.h"
 
 #include "ctl/import/common/import_expression.h"
+#include "proto/base/array.h"
 
 #include <string.h>
 
@@ -165,7 +166,7 @@ void kea_ask_classes(struct kea *kea, struct yaml_node *map, struct old_scope *s
 {
 	static const char *const keys[] = {"require-client-classes", "evaluate-additional-classes"};
 
-	for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(keys); i++) {
 		for (struct yaml_node *at = import_json_first(map, keys[i]); at != NULL;
 			at = at->next) {
 			struct kea_class *class =

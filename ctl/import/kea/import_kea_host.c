@@ -1,6 +1,7 @@
 /* Kea's reservations. */
 #include "ctl/import/kea/import_kea.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 
 #include <ctype.h>
@@ -91,7 +92,7 @@ static struct old_scope *make_host(struct kea *kea, struct yaml_node *map, struc
 	const char *name =
 		hostname == NULL ? "" : import_copy(kea->im, hostname, strcspn(hostname, ". "));
 
-	for (size_t i = 0; i < sizeof identities / sizeof identities[0]; i++) {
+	for (size_t i = 0; i < ARRAY_COUNT(identities); i++) {
 		const char *key = identities[i].key, *text = import_json_text(map, key);
 
 		if (text == NULL)

@@ -1,6 +1,7 @@
 /* Kea's option-data and option-def. */
 #include "ctl/import/kea/import_kea.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 
 #include <ctype.h>
@@ -97,7 +98,7 @@ void kea_standard_definitions(struct kea *kea)
 		{"rdnss-selection", "dhcp4", NULL, 146, "uint8, ipv4-address, ipv4-address, fqdn"},
 		{"tftp-servers", "vendor-4491", NULL, 2, "ipv4-address"}};
 
-	for (size_t i = 0; i < sizeof standard / sizeof standard[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(standard); i++)
 		remember(kea, &standard[i]);
 }
 

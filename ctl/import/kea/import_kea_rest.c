@@ -2,6 +2,8 @@
  * it is harmless in that place and with that value; any other is reported. */
 #include "ctl/import/kea/import_kea.h"
 
+#include "proto/base/array.h"
+
 #include <string.h>
 
 #define SCOPES " Dhcp4 shared-networks subnet4 "
@@ -74,7 +76,7 @@ static const char *key_of(const struct yaml_node *node)
 
 static const struct parameter *parameter_of(struct import *im, const struct yaml_node *node)
 {
-	for (size_t i = 0; i < sizeof parameters / sizeof parameters[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(parameters); i++)
 		if (node->key != NULL && is_among(im, node->key->text, parameters[i].keys) &&
 			(parameters[i].inside == NULL ||
 				is_among(im, key_of(node->parent), parameters[i].inside)))
@@ -107,7 +109,7 @@ void kea_report_rest(struct kea *kea, struct yaml_node *root, struct yaml_node *
 {
 	static const char *const searched[] = {"lease-database", "dhcp-ddns", "compatibility"};
 
-	for (size_t i = 0; i < sizeof searched / sizeof searched[0]; i++)
+	for (size_t i = 0; i < ARRAY_COUNT(searched); i++)
 		(void)import_json_take(dhcp4, searched[i]);
 	for (struct yaml_node *at = root; at != NULL; at = import_json_next(at, at->mark))
 		if (!at->mark)
