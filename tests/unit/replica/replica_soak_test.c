@@ -613,7 +613,7 @@ static void soak_open(struct soak *s)
 {
 	struct soak *founded =
 		mmap(NULL, sizeof *s, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	char command[200];
+	char command[256];
 	int status;
 	pid_t pid;
 
