@@ -8,12 +8,17 @@
 #include <stdio.h>
 #include <string.h>
 
+const char *rule_wording(const struct rule *rule, const char *text)
+{
+	return rule->wording != NULL ? rule->wording(text) : text;
+}
+
 bool rule_refuse(struct rule *rule, const char *format, ...)
 {
 	char text[RULE_TEXT_BYTES];
 	va_list arguments;
 	va_start(arguments, format);
-	vsnprintf(text, sizeof(text), format, arguments);
+	vsnprintf(text, sizeof(text), rule_wording(rule, format), arguments);
 	va_end(arguments);
 	rule->on_flaw(rule, text);
 	rule->flaws++;

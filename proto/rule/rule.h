@@ -55,6 +55,8 @@ struct rule {
 	/* Set when something was refused because it needs a higher level: what, and which level. */
 	char newer[48];
 	uint32_t newer_level;
+	/* Maps a text to the wording that the state stores (store/model/legacy_text.h); may be NULL. */
+	const char *(*wording)(const char *text);
 };
 
 /* The level that brought template filters, and variables that are long or have several lines. */
@@ -102,6 +104,9 @@ bool rule_field(struct rule *rule, const char *what, const ProtobufCMessage *mes
 
 /* For the files of this folder. Tell a flaw; false. */
 bool rule_refuse(struct rule *rule, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* A phrase that becomes part of an error, in the wording that the caller requires. rule_refuse()
+ * does this for its format. */
+const char *rule_wording(const struct rule *rule, const char *text) __attribute__((format_arg(2)));
 /* What is judged next. */
 struct rule *rule_at(struct rule *rule, const char *field, size_t index);
 

@@ -1,6 +1,7 @@
 #include "store/model/check.h"
 
 #include "proto/base/text.h"
+#include "store/model/legacy_text.h"
 #include "store/model/levels.h"
 #include <stdlib.h>
 #include <string.h>
@@ -17,8 +18,10 @@ static void check_on_flaw(const struct rule *rule, const char *text)
 
 struct rule check_rule(struct apply *a)
 {
-	return (struct rule){
-		.on_flaw = check_on_flaw, .ctx = a, .level = model_state_level(a->model)};
+	return (struct rule){.on_flaw = check_on_flaw,
+		.ctx = a,
+		.level = model_state_level(a->model),
+		.wording = internal_stores_detail(a) ? legacy_text : NULL};
 }
 
 bool check_name(struct apply *a, const char *what, const char *name)

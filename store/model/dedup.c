@@ -169,7 +169,7 @@ void dedup_remember(struct apply *a)
 	pxe__request_outcome__init(outcome);
 	outcome->request_id = keep_data(a->command->request_id.data, 16);
 	outcome->verdict = (uint32_t)a->result->verdict;
-	bool quiet = state_level_is(model, STATE_LEVEL_QUIET_REFUSALS);
+	bool quiet = !internal_stores_detail(a);
 	outcome->detail = keep_string(quiet ? "" : a->result->detail);
 	dedup_keep_words(model, quiet ? a->result->detail : "");
 	outcome->revision = a->result->revision;

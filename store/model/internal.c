@@ -1,16 +1,29 @@
 #include "store/model/internal.h"
 
 #include "proto/base/text.h"
+#include "store/model/legacy_text.h"
 #include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
+bool internal_stores_detail(const struct apply *a)
+{
+	return a->command != NULL && a->command->request_id.len == 16 &&
+	       !state_level_is(a->model, STATE_LEVEL_QUIET_REFUSALS);
+}
+
+const char *internal_wording(const struct apply *a, const char *text)
+{
+	return internal_stores_detail(a) ? legacy_text(text) : text;
+}
+
 Pxe__Verdict internal_refuse(struct apply *a, Pxe__Verdict verdict, const char *format, ...)
 {
 	va_list arguments;
 	va_start(arguments, format);
-	vsnprintf(a->result->detail, sizeof(a->result->detail), format, arguments);
+	vsnprintf(a->result->detail, sizeof(a->result->detail), internal_wording(a, format),
+		arguments);
 	va_end(arguments);
 	return verdict;
 }

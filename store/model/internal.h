@@ -61,6 +61,12 @@ struct apply {
 	struct put_choice *choice; /* of addresses for hosts; NULL until there is one */
 };
 
+/* Is the reason for refusing this command stored in the state? Then its wording is frozen. */
+bool internal_stores_detail(const struct apply *a);
+/* A phrase that becomes part of a refusal: frozen (legacy_text.h) if that is stored.
+ * internal_refuse() does this for its format. */
+const char *internal_wording(const struct apply *a, const char *text)
+	__attribute__((format_arg(2)));
 /* Write result->detail and return the verdict. Text from outside may be printed only after it was
  * checked. */
 Pxe__Verdict internal_refuse(struct apply *a, Pxe__Verdict verdict, const char *format, ...)

@@ -10,3 +10,6 @@ foreach(file ${golden_files})
   add_test(NAME golden/${name} COMMAND golden_replay ${file})
   set_tests_properties(golden/${name} PROPERTIES TIMEOUT 600 LABELS golden)
 endforeach()
+
+add_test(NAME golden/texts COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/texts.py)
+set_tests_properties(golden/texts PROPERTIES LABELS golden)

@@ -1,0 +1,66 @@
+#!/usr/bin/python3
+"""Checks that model_apply() still produces every text that released versions store (store/model/legacy_text.h).
+
+The golden logs contain only some refusals. texts.txt lists all texts of more than one word, each with the number of places
+that produce it. A place produces a text if it has that string literal, or a current wording that legacy_text.c maps to it.
+Lower a number only when places are merged, and never edit a text.
+"""
+import re
+import sys
+from collections import Counter
+from collections.abc import Iterator
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parent.parent.parent
+TABLE = ROOT / "store/model/legacy_text.c"
+SOURCES = ("store/model/*.c", "proto/rule/*.c", "proto/template/template.c")
+STRING = r'"(?:[^"\\\n]|\\.)*"'
+TOKEN = re.compile(rf"/\*.*?\*/|#include[^\n]*|'(?:[^'\\\n]|\\.)'|({STRING}(?:\s*{STRING})*)|(\w*\(|[),])", re.S)
+# The functions that map a text, and which argument that is.
+MAPPERS = {("internal_refuse(", 2), ("internal_wording(", 1), ("boot_wording(", 1), ("rule_refuse(", 1), ("rule_wording(", 1)}
+
+
+def literals(source: str) -> Iterator[tuple[str, bool]]:
+    """Each string literal, and whether it is passed to a function that maps it."""
+    calls = [("", 0)]
+    for string, mark in TOKEN.findall(source):
+        if string:
+            yield "".join(part[1:-1] for part in re.findall(STRING, string)), calls[-1] in MAPPERS
+        elif mark == ",":
+            calls[-1] = (calls[-1][0], calls[-1][1] + 1)
+        elif mark == ")":
+            calls.pop()
+        elif mark:
+            calls.append((mark, 0))
+
+
+def conversions(text: str) -> list[str]:
+    """The types of the arguments of a format."""
+    return ["".join(found) for found in re.findall(r"%[-0-9.]*(\*?)([a-z]*?[cdsux]|%)", text) if found[1] != "%"]
+
+
+def errors() -> Iterator[str]:
+    table = TABLE.read_text()
+    texts = [text for text, _ in literals(table[table.index("legacy_pairs[] ="):])]
+    pairs = dict(zip(texts[::2], texts[1::2], strict=True))
+    if 2 * len(pairs) != len(texts):
+        yield "legacy_text.c has two pairs with the same current text"
+    found = Counter(use for pattern in SOURCES for path in ROOT.glob(pattern) if path != TABLE for use in literals(path.read_text()))
+    produced: Counter[str] = Counter()
+    for (text, is_mapped), count in found.items():
+        produced[pairs.get(text, text) if is_mapped else text] += count
+    frozen = {text: int(count) for count, text in re.findall(r'^(\d+) "(.*)"$', Path(__file__).with_suffix(".txt").read_text(), re.M)}
+    for text, count in frozen.items():
+        if produced[text] < count:
+            yield f'"{text}" is produced in {produced[text]} of {count} places: map its new wording to it in legacy_text.c'
+    for current, old in pairs.items():
+        if (current, True) not in found:
+            yield f'"{current}" is in legacy_text.c, but no code passes it to a function that maps it'
+        if conversions(current) != conversions(old):
+            yield f'"{current}" does not take the same arguments as "{old}"'
+        if " " in old and old not in frozen:
+            yield f'"{old}" is in legacy_text.c, but not in texts.txt'
+
+
+if __name__ == "__main__":
+    sys.exit("\n".join(errors()) or None)
