@@ -1,14 +1,42 @@
-/* pxectl: the operator's tool. Everything is in the library, so that tests can call it. */
-#include "ctl/cli/ctl.h"
+/* pxectl: parses the command line and runs the command. */
+#include "ctl/cli/command.h"
+#include "ctl/client/client.h"
+#include "proto/cred/node_conf.h"
 
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
+
+static const char *getenv_given(const char *name)
+{
+	const char *value = getenv(name);
+
+	return value != NULL && value[0] != '\0' ? value : NULL;
+}
 
 int main(int argc, char **argv)
 {
 	static char version[] = "version";
+	struct ctl ctl = {.directory = getenv_given("PXECTL_DIR"),
+		.context = getenv_given("PXECTL_CONTEXT"),
+		.out = stdout,
+		.err = stderr};
+	struct invocation in;
+	int result;
 
-	/* As every program has it; here it is a command. */
 	if (argc == 2 && strcmp(argv[1], "--version") == 0)
 		argv[1] = version;
-	return ctl_main(argc, argv);
+	if (ctl.directory == NULL)
+		ctl.directory = NODE_CONF_DIRECTORY;
+	ctl.color =
+		isatty(STDOUT_FILENO) && isatty(STDERR_FILENO) && getenv_given("NO_COLOR") == NULL;
+	result = command_parse(&ctl, argc, argv, &in);
+	if (result == CTL_OK && in.help)
+		command_help(ctl.out, in.args[0], in.command);
+	else if (result == CTL_OK)
+		result = in.command->run(&ctl, &in);
+	client_close(ctl.client);
+	if (fflush(stdout) != 0 && result == CTL_OK)
+		result = ctl_fail(&ctl, CTL_REFUSED, "cannot write the output");
+	return result;
 }

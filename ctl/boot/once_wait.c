@@ -2,6 +2,7 @@
 
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
+#include "proto/base/clock.h"
 #include "proto/msg/event_text.h"
 #include "proto/msg/once_text.h"
 
@@ -174,7 +175,7 @@ int once_wait(struct ctl *ctl, const struct select_names *names)
 {
 	struct wait wait = {.ctl = ctl, .count = names->count};
 	const unsigned limit_ms = ctl->timeout_ms;
-	const uint64_t start_ms = ctl_now_ms();
+	const uint64_t start_ms = clock_now_ms();
 	int result;
 
 	wait.hosts = calloc(names->count + 1, sizeof *wait.hosts);
@@ -188,8 +189,8 @@ int once_wait(struct ctl *ctl, const struct select_names *names)
 	ctl->reads_newest = true;
 	ctl->timeout_ms = WAIT_REQUEST_MS;
 	while ((result = poll_cluster(&wait)) == CTL_OK && wait.over < wait.count &&
-		(limit_ms == 0 || ctl_now_ms() - start_ms < limit_ms))
-		ctl_pause(WAIT_PAUSE_MS);
+		(limit_ms == 0 || clock_now_ms() - start_ms < limit_ms))
+		clock_sleep_ms(WAIT_PAUSE_MS);
 	ctl->timeout_ms = limit_ms;
 	if (result == CTL_OK)
 		result = conclude(&wait);

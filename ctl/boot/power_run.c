@@ -4,6 +4,7 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 
+#include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/event_text.h"
@@ -129,7 +130,7 @@ static void fail(struct power_run *run, size_t index, enum ctl_exit code, const 
 	if (run->exit_code == CTL_OK)
 		run->exit_code = (int)code;
 	ctl_fail(run->ctl, code, "%s: %s", report.host, text);
-	power_batch_move(&run->batch, index, starts ? POWER_STARTS : POWER_DONE, ctl_now_ms());
+	power_batch_move(&run->batch, index, starts ? POWER_STARTS : POWER_DONE, clock_now_ms());
 }
 
 /* ---- asking */
@@ -160,7 +161,7 @@ static int post(struct power_run *run, size_t index)
 	result = client_post(run->ctl, &request);
 	machine->sequence = request.sequence;
 	if (result == CTL_OK && machine->stage == POWER_WAITS)
-		power_batch_move(&run->batch, index, POWER_ASKED, ctl_now_ms());
+		power_batch_move(&run->batch, index, POWER_ASKED, clock_now_ms());
 	return result;
 }
 
@@ -206,7 +207,7 @@ static void on_event(struct power_run *run, const Pxe__Event *event)
 		return;
 	ctl_note(run->ctl, "%s  starts: heard of after %s", machine->name,
 		text_duration_short(event->at_ms - machine->switched_ms, took));
-	power_batch_move(&run->batch, index, POWER_DONE, ctl_now_ms());
+	power_batch_move(&run->batch, index, POWER_DONE, clock_now_ms());
 }
 
 static void on_report(struct power_run *run, size_t index, const Pxe__PowerReport *report)
@@ -217,7 +218,7 @@ static void on_report(struct power_run *run, size_t index, const Pxe__PowerRepor
 	tell(run, report);
 	tell_notes(run, report);
 	run->batch.machine[index].switched_ms = report->at_ms;
-	power_batch_move(&run->batch, index, starts ? POWER_STARTS : POWER_DONE, ctl_now_ms());
+	power_batch_move(&run->batch, index, starts ? POWER_STARTS : POWER_DONE, clock_now_ms());
 }
 
 /* CTL_OK, unless the connection is lost. */
@@ -235,7 +236,7 @@ static int on_reply(struct power_run *run, const Pxe__AdminReply *reply)
 	}
 	if (index == POWER_BATCH_NONE || run->batch.machine[index].stage != POWER_ASKED)
 		return CTL_OK;
-	if (reply->again && ctl_now_ms() < run->ready_ms) {
+	if (reply->again && clock_now_ms() < run->ready_ms) {
 		usleep(100 * 1000);
 		return post(run, index);
 	}
@@ -254,7 +255,7 @@ static int on_reply(struct power_run *run, const Pxe__AdminReply *reply)
 
 static void look_at_time(struct power_run *run)
 {
-	uint64_t now_ms = ctl_now_ms();
+	uint64_t now_ms = clock_now_ms();
 	size_t index;
 
 	while ((index = power_batch_overdue(&run->batch, ANSWER_MS, now_ms)) != POWER_BATCH_NONE) {
@@ -373,7 +374,7 @@ int power_run(struct ctl *ctl, const struct select_names *names, const struct po
 			.most = order->batch != 0 ? order->batch : SIZE_MAX,
 			.asked_most = ASKED_MOST,
 			.patience_ms = PATIENCE_MS},
-		.ready_ms = ctl_now_ms() + (ctl->timeout_ms != 0 ? ctl->timeout_ms : READY_MS),
+		.ready_ms = clock_now_ms() + (ctl->timeout_ms != 0 ? ctl->timeout_ms : READY_MS),
 		.exit_code = CTL_OK};
 	sigset_t before;
 	int result;

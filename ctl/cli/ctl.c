@@ -1,16 +1,12 @@
-#include "ctl/cli/command.h"
-#include "ctl/client/client.h"
+#include "ctl/cli/ctl.h"
 
 #include "proto/base/array.h"
-#include "proto/cred/node_conf.h"
-#include "proto/msg/event_text.h"
 #include "proto/msg/msg_json.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <time.h>
 #include <unistd.h>
 
 int ctl_fail(const struct ctl *ctl, enum ctl_exit code, const char *format, ...)
@@ -100,21 +96,6 @@ int ctl_print_json(const struct ctl *ctl, const ProtobufCMessage *message)
 	return ctl_print_json_with(ctl, message, NULL, NULL);
 }
 
-uint64_t ctl_now_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
-
-void ctl_pause(unsigned ms)
-{
-	struct timespec pause = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000L};
-
-	nanosleep(&pause, NULL);
-}
-
 static const int ending_signals[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM};
 
 void ctl_hold_signals(sigset_t *ret_before)
@@ -141,35 +122,4 @@ bool ctl_is_ending(void)
 			action.sa_handler != SIG_IGN)
 			return true;
 	return false;
-}
-
-static const char *getenv_given(const char *name)
-{
-	const char *value = getenv(name);
-
-	return value != NULL && value[0] != '\0' ? value : NULL;
-}
-
-int ctl_main(int argc, char **argv)
-{
-	struct ctl ctl = {.directory = getenv_given("PXECTL_DIR"),
-		.context = getenv_given("PXECTL_CONTEXT"),
-		.out = stdout,
-		.err = stderr};
-	struct invocation in;
-	int result;
-
-	if (ctl.directory == NULL)
-		ctl.directory = NODE_CONF_DIRECTORY;
-	ctl.color =
-		isatty(STDOUT_FILENO) && isatty(STDERR_FILENO) && getenv_given("NO_COLOR") == NULL;
-	result = command_parse(&ctl, argc, argv, &in);
-	if (result == CTL_OK && in.help)
-		command_help(ctl.out, in.args[0], in.command);
-	else if (result == CTL_OK)
-		result = in.command->run(&ctl, &in);
-	client_close(ctl.client);
-	if (fflush(stdout) != 0 && result == CTL_OK)
-		result = ctl_fail(&ctl, CTL_REFUSED, "cannot write the output");
-	return result;
 }

@@ -67,9 +67,6 @@ enum ctl_exit ctl_exit_of(Pxe__AdminStatus status);
 /* Before something dangerous: show what will be done and ask. CTL_OK to go on; CTL_USAGE without a
  * terminal and without --yes; CTL_NO when the answer is no. */
 enum ctl_exit ctl_confirm(const struct ctl *ctl, const char *question);
-/* CLOCK_MONOTONIC. */
-uint64_t ctl_now_ms(void);
-void ctl_pause(unsigned ms);
 /* Ctrl-C and its like wait from here on, until sigprocmask(SIG_SETMASK, ret_before, NULL). */
 void ctl_hold_signals(sigset_t *ret_before);
 /* One of them waits, and would end the program. */
@@ -79,8 +76,5 @@ int ctl_print_json(const struct ctl *ctl, const ProtobufCMessage *message);
 /* The same with one more member at the end, unless `value_json` is NULL. */
 int ctl_print_json_with(const struct ctl *ctl, const ProtobufCMessage *message, const char *key,
 	const char *value_json);
-
-/* Run one command line (argv[0] is the program). Returns the exit code. */
-int ctl_main(int argc, char **argv);
 
 #endif

@@ -1,5 +1,6 @@
 #include "ctl/cli/progress.h"
 
+#include "proto/base/clock.h"
 #include "proto/base/text.h"
 
 #include <string.h>
@@ -51,7 +52,7 @@ char *progress_line(
 static void draw(struct progress *progress, bool last)
 {
 	char line[256];
-	uint64_t now = ctl_now_ms();
+	uint64_t now = clock_now_ms();
 	unsigned tenth =
 		progress->total == 0 ? 10 : (unsigned)(progress->done * 10 / progress->total);
 
@@ -76,7 +77,7 @@ void progress_start(
 	progress->ctl = ctl;
 	progress->phase = phase;
 	progress->total = total;
-	progress->start_ms = ctl_now_ms();
+	progress->start_ms = clock_now_ms();
 	progress->tty = isatty(fileno(ctl->err));
 }
 

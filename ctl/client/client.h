@@ -1,12 +1,17 @@
-/* ctl/client/client.h: requests to the cluster, whichever node answers.
+/* ctl/client/client.h: requests to the cluster, through whichever node responds.
  *
- * Dials the candidates in order, 150 ms apart, and takes the first that is up: the unix socket of
- * this node, then the TCP doors of the members. A request that stays unanswered for idle_ms goes,
- * with the same request id, to the next node too; the first answer wins. The state machine applies
- * a change once, whatever number of nodes it was sent to.
+ * The client connects to the endpoints in order, 150 ms apart, and uses the first that is up: the
+ * unix socket of the local node, then the members' TCP ports. A request without a reply after idle_ms
+ * is also sent to the next node, with the same request id; the first reply wins. The state machine
+ * applies a change once, however many nodes received it.
  *
- * Answers carry the list of members; on a node it is kept in DIRECTORY/endpoints, so the others are
- * known when our own daemon is dead.
+ * Replies carry the list of members. A node saves it in DIRECTORY/endpoints, so that pxectl can reach
+ * the other nodes while the local daemon is down.
+ *
+ * Functions return an exit code and print the error. Those named client_try_* do not print it: see
+ * client_error(). A `body` is a member of AdminRequest's oneof, such as &status_query.base. The
+ * client owns the replies and lists that it returns (NULL on failure); they are valid until
+ * client_release() or client_close().
  */
 #ifndef CTL_CLIENT_CLIENT_H
 #define CTL_CLIENT_CLIENT_H
@@ -14,7 +19,73 @@
 #include "ctl/cli/ctl.h"
 #include "ctl/client/link.h"
 
-struct client;
+#define CLIENT_ANY_REPLY PXE__ADMIN_REPLY__BODY__NOT_SET
+#define CLIENT_MALFORMED "the node's reply is malformed"
+
+/* Reads the configuration and keys that the options select, without connecting. The first request
+ * calls it for ctl->client. */
+int client_open(struct ctl *ctl, struct client **ret_client);
+void client_close(struct client *client);
+
+/* Send a request and wait for its reply. A reply with a body other than `expected` is an error.
+ * `ret_reply` may be NULL. */
+int client_request(struct ctl *ctl, const ProtobufCMessage *body,
+	Pxe__AdminReply__BodyCase expected, const Pxe__AdminReply **ret_reply);
+int client_try_request(struct ctl *ctl, const ProtobufCMessage *body,
+	Pxe__AdminReply__BodyCase expected, const Pxe__AdminReply **ret_reply);
+/* For a request that takes a node up to wait_ms: no other node is tried during that time. */
+int client_try_slow_request(struct ctl *ctl, const ProtobufCMessage *body, unsigned wait_ms,
+	Pxe__AdminReply__BodyCase expected, const Pxe__AdminReply **ret_reply);
+
+/* client_release() frees the replies and lists received since client_mark(). A loop calls it in each
+ * iteration, so that its memory does not grow. */
+size_t client_mark(const struct ctl *ctl);
+void client_release(struct ctl *ctl, size_t mark);
+
+/* Why the last request failed; "" if it succeeded, or if client_open() failed and printed why. */
+const char *client_error(const struct ctl *ctl);
+/* Prints client_error() unless `result` is CTL_OK, and returns `result`. */
+int client_report(const struct ctl *ctl, int result);
+/* Prints CLIENT_MALFORMED, for a reply with unusable content. Returns CTL_REFUSED. */
+int client_malformed(const struct ctl *ctl);
+/* The name of the node that replied last; "" if unknown. */
+const char *client_answered(const struct ctl *ctl);
+
+/* ---- common requests */
+
+int client_status(struct ctl *ctl, const Pxe__Status **ret_status);
+/* `node` NULL: as --node says. */
+int client_try_status(
+	struct ctl *ctl, const char *node, unsigned timeout_ms, const Pxe__Status **ret_status);
+
+enum client_detail {
+	CLIENT_FULL,
+	CLIENT_BRIEF, /* profiles may lack the texts of their scripts and templates */
+	CLIENT_READERS, /* image versions include the machines that read them; older nodes send none */
+};
+
+/* List objects; `name` may be NULL. Prints a warning if the node has no quorum. */
+int client_objects(
+	struct ctl *ctl, Pxe__ObjectKind kind, const char *name, const Pxe__ObjectList **ret_list);
+int client_try_objects(
+	struct ctl *ctl, Pxe__ObjectKind kind, const char *name, const Pxe__ObjectList **ret_list);
+int client_objects_with(struct ctl *ctl, Pxe__ObjectKind kind, const char *name,
+	enum client_detail detail, const Pxe__ObjectList **ret_list);
+/* The cluster time at which a list was sent, even if its content is older. */
+uint64_t client_list_now_ms(const Pxe__ObjectList *list);
+
+struct client_done {
+	uint64_t revision, id;
+	char detail[256]; /* truncated to fit */
+};
+
+/* Propose one change. */
+int client_change(struct ctl *ctl, Pxe__Command *command, struct client_done *ret_done);
+/* Also copies client_error() to `ret_text`, which may be NULL. */
+int client_try_change(struct ctl *ctl, Pxe__Command *command, struct client_done *ret_done,
+	char *ret_text, size_t text_bytes);
+
+/* ---- requests with several replies */
 
 struct client_call {
 	unsigned idle_ms;  /* 0: 2 s. Silence after which the next node is asked */
@@ -33,60 +104,37 @@ struct client_call {
 	void *ctx;
 };
 
-/* Reads the node's configuration and keys as the options say. Does not connect yet. On failure the
- * exit code, and it has been told. */
-int client_open(struct ctl *ctl, struct client **ret_client);
-void client_close(struct client *client);
+/* Pass each reply to call->on_reply. Returns the exit code for the last reply's status, or
+ * CTL_UNREACHABLE or CTL_UNKNOWN. */
+int client_stream(struct ctl *ctl, const ProtobufCMessage *body, const struct client_call *call);
+int client_try_stream(
+	struct ctl *ctl, const ProtobufCMessage *body, const struct client_call *call);
 
-/* Ask, and give each reply to call->on_reply. Fills request->sequence, and request->request_id if
- * it is empty. Returns the exit code of the last reply's status, or CTL_UNREACHABLE / CTL_UNKNOWN;
- * in every case but CTL_OK it has been told on err. */
-int client_ask(struct ctl *ctl, Pxe__AdminRequest *request, const struct client_call *call);
-/* As client_ask(), but says nothing on err: the text of what went wrong is in ret_text. */
-int client_try_ask(struct ctl *ctl, Pxe__AdminRequest *request, const struct client_call *call,
-	char *ret_text, size_t text_bytes);
-/* The usual: one reply, kept. *ret_reply is freed with pxe__admin_reply__free_unpacked(); NULL
- * unless CTL_OK. */
-int client_get(struct ctl *ctl, Pxe__AdminRequest *request, Pxe__AdminReply **ret_reply);
-/* As client_get, for what takes a node up to wait_ms: nobody else is asked in that time. */
-int client_get_late(
-	struct ctl *ctl, Pxe__AdminRequest *request, unsigned wait_ms, Pxe__AdminReply **ret_reply);
-/* As client_get; says nothing on err, the text of what went wrong is in ret_text. */
-int client_try(struct ctl *ctl, Pxe__AdminRequest *request, Pxe__AdminReply **ret_reply,
-	char *ret_text, size_t text_bytes);
-/* All parts of a list as one. Warns on err when it is a copy without the quorum. */
-int client_list(
-	struct ctl *ctl, Pxe__ObjectKind kind, const char *name, Pxe__ObjectList **ret_list);
-/* As client_list(), but the error is returned in ret_text instead of being printed. */
-int client_try_list(struct ctl *ctl, Pxe__ObjectKind kind, const char *name,
-	Pxe__ObjectList **ret_list, char *ret_text, size_t text_bytes);
-/* The same for a table: profiles may come without the texts of their scripts and templates. */
-int client_list_brief(
-	struct ctl *ctl, Pxe__ObjectKind kind, const char *name, Pxe__ObjectList **ret_list);
-/* Versions of images, with the machines that read from them; older nodes tell of none. */
-int client_list_read(struct ctl *ctl, const char *name, Pxe__ObjectList **ret_versions);
-/* Propose one change. On CTL_OK the outcome is in *ret_done (by value; detail is cut to fit). */
-struct client_done {
-	uint64_t revision, id;
-	char detail[256];
-};
-int client_change(struct ctl *ctl, Pxe__Command *command, struct client_done *ret_done);
-/* client_change without a word on err: the text is in ret_text. */
-int client_try_change(struct ctl *ctl, Pxe__Command *command, struct client_done *ret_done,
-	char *ret_text, size_t text_bytes);
+/* ---- many requests in flight, without fail-over, to the node that replied last */
 
-/* Many requests under way to the node that answered last, and to it alone (image push): what it was
- * sent is there and nowhere else. Replies come in any order, told apart by their sequence.
- * client_post fills request->sequence; client_take waits for the next reply (NULL: none came in
- * time; freed by the caller). CTL_OK, or CTL_UNREACHABLE after telling: that node is gone. */
-int client_post(struct ctl *ctl, Pxe__AdminRequest *request);
+/* Replies arrive in any order and carry their request's sequence number. Both functions fail with
+ * CTL_UNREACHABLE when the connection is lost. */
+int client_send(struct ctl *ctl, const ProtobufCMessage *body, uint64_t *ret_sequence);
+/* The next reply, which the caller frees; NULL after the timeout. */
 int client_take(struct ctl *ctl, unsigned timeout_ms, Pxe__AdminReply **ret_reply);
 
-/* Against which the times of a list are told: cluster time when it was made, also where what it
- * tells is older. */
-uint64_t client_list_now_ms(const Pxe__ObjectList *list);
+/* ---- deprecated: the caller builds the whole request and frees the reply */
 
-/* Name of the node that answered last; "" unknown. */
-const char *client_answered(const struct ctl *ctl);
+int client_ask(struct ctl *ctl, Pxe__AdminRequest *request, const struct client_call *call);
+int client_try_ask(struct ctl *ctl, Pxe__AdminRequest *request, const struct client_call *call,
+	char *ret_text, size_t text_bytes);
+int client_get(struct ctl *ctl, Pxe__AdminRequest *request, Pxe__AdminReply **ret_reply);
+int client_get_late(
+	struct ctl *ctl, Pxe__AdminRequest *request, unsigned wait_ms, Pxe__AdminReply **ret_reply);
+int client_try(struct ctl *ctl, Pxe__AdminRequest *request, Pxe__AdminReply **ret_reply,
+	char *ret_text, size_t text_bytes);
+int client_list(
+	struct ctl *ctl, Pxe__ObjectKind kind, const char *name, Pxe__ObjectList **ret_list);
+int client_try_list(struct ctl *ctl, Pxe__ObjectKind kind, const char *name,
+	Pxe__ObjectList **ret_list, char *ret_text, size_t text_bytes);
+int client_list_brief(
+	struct ctl *ctl, Pxe__ObjectKind kind, const char *name, Pxe__ObjectList **ret_list);
+int client_list_read(struct ctl *ctl, const char *name, Pxe__ObjectList **ret_list);
+int client_post(struct ctl *ctl, Pxe__AdminRequest *request);
 
 #endif

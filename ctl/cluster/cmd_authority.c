@@ -1,6 +1,7 @@
 /* cluster ca. */
 #include "ctl/cli/cmd.h"
 #include "ctl/client/client.h"
+#include "proto/base/clock.h"
 
 #define ALLOW_MAX      64     /* the node has the actual limit */
 #define MADE_WITHIN_MS 10000u /* after the API was turned on, or the cluster has begun */
@@ -88,12 +89,12 @@ int cmd_cluster_ca(struct ctl *ctl, const struct invocation *in)
 		result = confirm(ctl);
 	if (result != CTL_OK)
 		return result;
-	start_ms = ctl_now_ms();
+	start_ms = clock_now_ms();
 	do {
 		result = ask(ctl, &query, &reply, text, sizeof text);
 		if (result == CTL_NO)
-			ctl_pause(LOOK_AGAIN_MS);
-	} while (result == CTL_NO && ctl_now_ms() - start_ms < MADE_WITHIN_MS);
+			clock_sleep_ms(LOOK_AGAIN_MS);
+	} while (result == CTL_NO && clock_now_ms() - start_ms < MADE_WITHIN_MS);
 	if (result != CTL_OK)
 		return tell(ctl, result, text);
 	if (reply->body_case != PXE__ADMIN_REPLY__BODY_AUTHORITY)

@@ -4,6 +4,7 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/cluster/drain.h"
+#include "proto/base/clock.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -147,10 +148,10 @@ static int wait_safe(struct drain *drain)
 {
 	struct ctl *ctl = drain->ctl;
 	unsigned limit_ms = ctl->timeout_ms != 0 ? ctl->timeout_ms : DRAIN_LIMIT_MS;
-	uint64_t start_ms = ctl_now_ms(), safe_since_ms = 0;
+	uint64_t start_ms = clock_now_ms(), safe_since_ms = 0;
 	char text[DRAIN_TEXT_BYTES] = "it was not asked";
 
-	while (ctl_now_ms() - start_ms < limit_ms) {
+	while (clock_now_ms() - start_ms < limit_ms) {
 		Pxe__AdminReply *reply = cmd_status_try(ctl, drain->name, DRAIN_QUERY_MS);
 		if (reply == NULL) {
 			return ctl_fail(ctl, CTL_UNREACHABLE,
@@ -161,11 +162,11 @@ static int wait_safe(struct drain *drain)
 		if (!drain_is_safe(reply->state, drain->name, drain->forced, text))
 			safe_since_ms = 0;
 		else if (safe_since_ms == 0)
-			safe_since_ms = ctl_now_ms();
+			safe_since_ms = clock_now_ms();
 		pxe__admin_reply__free_unpacked(reply, NULL);
-		if (safe_since_ms != 0 && ctl_now_ms() - safe_since_ms >= DRAIN_REST_MS)
+		if (safe_since_ms != 0 && clock_now_ms() - safe_since_ms >= DRAIN_REST_MS)
 			return CTL_OK;
-		ctl_pause(DRAIN_STEP_MS);
+		clock_sleep_ms(DRAIN_STEP_MS);
 	}
 	return ctl_fail(ctl, CTL_NO,
 		"%s is not safe to stop yet: %s; it stays draining. Wait on with the same command, "

@@ -2,6 +2,7 @@
 #include "ctl/cli/cmd.h"
 #include "ctl/client/client.h"
 #include "ctl/cluster/health.h"
+#include "proto/base/clock.h"
 
 #include <jansson.h>
 #include <stdlib.h>
@@ -81,7 +82,7 @@ int cmd_health(struct ctl *ctl, const struct invocation *in)
 	unsigned limit_ms = ctl->timeout_ms != 0 ? ctl->timeout_ms
 			    : wait               ? HEALTH_WAIT_MS
 						 : HEALTH_ASK_MS;
-	uint64_t start_ms = ctl_now_ms(), spent_ms = 0;
+	uint64_t start_ms = clock_now_ms(), spent_ms = 0;
 	struct health *health = calloc(1, sizeof *health);
 	int result;
 
@@ -91,12 +92,12 @@ int cmd_health(struct ctl *ctl, const struct invocation *in)
 		unsigned left_ms = limit_ms - (unsigned)spent_ms;
 		result = ask(
 			ctl, left_ms < HEALTH_ASK_MS || !wait ? left_ms : HEALTH_ASK_MS, health);
-		spent_ms = ctl_now_ms() - start_ms;
+		spent_ms = clock_now_ms() - start_ms;
 		if (result != CTL_OK || health->ready || !wait ||
 			spent_ms + HEALTH_PAUSE_MS >= limit_ms)
 			break;
-		ctl_pause(HEALTH_PAUSE_MS);
-		spent_ms = ctl_now_ms() - start_ms;
+		clock_sleep_ms(HEALTH_PAUSE_MS);
+		spent_ms = clock_now_ms() - start_ms;
 		if (spent_ms >= limit_ms)
 			break;
 	}

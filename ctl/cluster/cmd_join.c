@@ -12,6 +12,7 @@
 #include "ctl/cluster/node_setup.h"
 #include "ctl/object/edit.h"
 
+#include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/cred/token.h"
@@ -202,16 +203,16 @@ static int fail_join(const struct join *join)
 static int ask_cluster(struct join *join, Pxe__JoinReply **ret_reply)
 {
 	unsigned total_ms = join->ctl->timeout_ms != 0 ? join->ctl->timeout_ms : JOIN_TOTAL_MS;
-	uint64_t start = ctl_now_ms(), asked = 0;
+	uint64_t start = clock_now_ms(), asked = 0;
 	void *zmq = zmq_ctx_new();
 	Pxe__JoinReply *reply = NULL;
 
 	for (size_t i = 0; i < join->token.address_count; i++)
 		dial(join, zmq, i);
-	while (reply == NULL && ctl_now_ms() - start < total_ms && !all_dead(join)) {
-		if (asked == 0 || ctl_now_ms() - asked >= JOIN_RESEND_MS) {
+	while (reply == NULL && clock_now_ms() - start < total_ms && !all_dead(join)) {
+		if (asked == 0 || clock_now_ms() - asked >= JOIN_RESEND_MS) {
 			if (ask_next(join))
-				asked = ctl_now_ms();
+				asked = clock_now_ms();
 			else if (asked != 0)
 				memset(join->sent, 0, sizeof join->sent);
 		}

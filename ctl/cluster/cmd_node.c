@@ -3,6 +3,7 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/object/objects.h"
+#include "proto/base/clock.h"
 
 #include <string.h>
 
@@ -110,10 +111,10 @@ int cmd_node_undrain(struct ctl *ctl, const struct invocation *in)
 /* Until another node than `name` leads: its name; false: nobody does in time. */
 static bool wait_leader(struct ctl *ctl, const char *name, char ret_leader[64])
 {
-	uint64_t start_ms = ctl_now_ms();
+	uint64_t start_ms = clock_now_ms();
 	bool found = false;
 
-	while (!found && ctl_now_ms() - start_ms < NODE_LEAD_MS) {
+	while (!found && clock_now_ms() - start_ms < NODE_LEAD_MS) {
 		Pxe__AdminReply *reply = cmd_status_try(ctl, NULL, NODE_QUERY_MS);
 		if (reply != NULL) {
 			const char *leader = reply->state->leader;
@@ -122,7 +123,7 @@ static bool wait_leader(struct ctl *ctl, const char *name, char ret_leader[64])
 			pxe__admin_reply__free_unpacked(reply, NULL);
 		}
 		if (!found)
-			ctl_pause(NODE_STEP_MS);
+			clock_sleep_ms(NODE_STEP_MS);
 	}
 	return found;
 }

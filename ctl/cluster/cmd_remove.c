@@ -9,6 +9,7 @@
 #include "ctl/client/client.h"
 #include "ctl/object/objects.h"
 
+#include "proto/base/clock.h"
 #include "proto/base/text.h"
 
 #include <inttypes.h>
@@ -139,11 +140,11 @@ static bool look(struct ctl *ctl, const char *name, char ret_line[REMOVE_LINE_BY
 static int wait_gone(struct ctl *ctl, const char *name)
 {
 	unsigned limit_ms = ctl->timeout_ms != 0 ? ctl->timeout_ms : REMOVE_WAIT_MS;
-	uint64_t start_ms = ctl_now_ms();
+	uint64_t start_ms = clock_now_ms();
 	char line[REMOVE_LINE_BYTES] = "", told[REMOVE_LINE_BYTES] = "";
 	bool tty = isatty(fileno(ctl->err)), gone = false;
 
-	while (!(gone = look(ctl, name, line)) && ctl_now_ms() - start_ms < limit_ms) {
+	while (!(gone = look(ctl, name, line)) && clock_now_ms() - start_ms < limit_ms) {
 		if (!ctl->quiet && tty) {
 			fprintf(ctl->err, "\r  %-76s", line);
 			fflush(ctl->err);
@@ -151,7 +152,7 @@ static int wait_gone(struct ctl *ctl, const char *name)
 			ctl_note(ctl, "  %s", line);
 			snprintf(told, sizeof told, "%s", line);
 		}
-		ctl_pause(REMOVE_STEP_MS);
+		clock_sleep_ms(REMOVE_STEP_MS);
 	}
 	if (!ctl->quiet && tty)
 		fprintf(ctl->err, "\r%-78s\r", "");

@@ -2,6 +2,7 @@
 
 #include "ctl/cli/ctl.h"
 #include "ctl/object/segment.h"
+#include "proto/base/clock.h"
 #include "proto/wire/dhcp4_build.h"
 #include "proto/wire/udp4.h"
 
@@ -105,7 +106,7 @@ int dhcp_ask(const char *interface, unsigned wait_ms, struct dhcp_answer ret_ans
 	struct sockaddr_ll everybody;
 	uint8_t mac[6];
 	uint32_t xid = randombytes_random();
-	uint64_t start_ms = ctl_now_ms(), waited_ms = 0;
+	uint64_t start_ms = clock_now_ms(), waited_ms = 0;
 	bool again = false;
 	int count = 0, result, fd = segment_open(interface, ETHERTYPE_IP, mac, &everybody);
 
@@ -116,7 +117,7 @@ int dhcp_ask(const char *interface, unsigned wait_ms, struct dhcp_answer ret_ans
 		struct pollfd ready = {.fd = fd, .events = POLLIN};
 		(void)poll(&ready, 1, 50);
 		collect(fd, xid, ret_answers, &count);
-		waited_ms = ctl_now_ms() - start_ms;
+		waited_ms = clock_now_ms() - start_ms;
 		if (count > 0 && waited_ms + ASK_OTHERS_MS < wait_ms)
 			wait_ms = (unsigned)waited_ms + ASK_OTHERS_MS;
 		if (!again && waited_ms >= ASK_AGAIN_MS) {

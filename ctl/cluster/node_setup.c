@@ -7,6 +7,7 @@
 #include "ctl/cluster/unit_paths.h"
 
 #include "proto/base/array.h"
+#include "proto/base/clock.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 
@@ -478,7 +479,7 @@ int node_setup_wait(struct ctl *ctl, const char *name)
 		if (!done) {
 			client_close(ctl->client); /* so that the local node is tried first again */
 			ctl->client = NULL;
-			ctl_pause(WAIT_STEP_MS);
+			clock_sleep_ms(WAIT_STEP_MS);
 		}
 	}
 	if (tty && !ctl->quiet)

@@ -1,6 +1,7 @@
 #include "ctl/cluster/others_ask.h"
 
 #include "ctl/cli/ctl.h"
+#include "proto/base/clock.h"
 #include "proto/base/text.h"
 
 #include <arpa/inet.h>
@@ -86,7 +87,7 @@ const Pxe__Member *others_ask(
 {
 	struct doors doors = {.count = 0};
 	const Pxe__Member *found = NULL;
-	uint64_t now_ms = ctl_now_ms(), until_ms = now_ms + wait_ms;
+	uint64_t now_ms = clock_now_ms(), until_ms = now_ms + wait_ms;
 	size_t left;
 
 	for (size_t i = 0; i < count; i++) {
@@ -99,7 +100,7 @@ const Pxe__Member *others_ask(
 	while (found == NULL && left > 0 && now_ms < until_ms) {
 		if (poll(doors.at, doors.count, (int)(until_ms - now_ms)) > 0)
 			found = look(&doors, &left);
-		now_ms = ctl_now_ms();
+		now_ms = clock_now_ms();
 	}
 	for (size_t i = 0; i < doors.count; i++)
 		if (doors.at[i].fd >= 0)

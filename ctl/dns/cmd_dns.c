@@ -5,6 +5,7 @@
 #include "ctl/client/client.h"
 #include "ctl/dns/dns_key.h"
 #include "proto/base/array.h"
+#include "proto/base/clock.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -131,13 +132,13 @@ static int ask_status(struct ctl *ctl, bool all, bool check, Pxe__AdminReply **r
 /* The leader compares all names with the name server; on a large site that outlasts the wait. */
 static int check_status(struct ctl *ctl, bool all, Pxe__AdminReply **ret_reply)
 {
-	uint64_t end_ms = ctl_now_ms() + CHECK_MS;
+	uint64_t end_ms = clock_now_ms() + CHECK_MS;
 	int result = ask_status(ctl, all, true, ret_reply);
 
 	while (result == CTL_OK && (*ret_reply)->dns_status->checking > 0 &&
-		(*ret_reply)->dns_status->problem[0] == '\0' && ctl_now_ms() < end_ms) {
+		(*ret_reply)->dns_status->problem[0] == '\0' && clock_now_ms() < end_ms) {
 		pxe__admin_reply__free_unpacked(*ret_reply, NULL);
-		ctl_pause(POLL_MS);
+		clock_sleep_ms(POLL_MS);
 		result = ask_status(ctl, all, false, ret_reply);
 	}
 	return result;

@@ -1,5 +1,7 @@
 #include "ctl/image/fetch_url.h"
 
+#include "proto/base/clock.h"
+
 #include <assert.h>
 #include <curl/curl.h>
 #include <errno.h>
@@ -241,7 +243,7 @@ int fetch_url(const struct ctl *ctl, struct fetch_url *fetch, char *ret_error, s
 	assert(fetch->put != NULL ? fetch->tries == 1 : fetch->fd >= 0);
 	for (unsigned i = 0; i < fetch->tries && again; i++) {
 		if (i > 0) {
-			ctl_pause(pause_ms);
+			clock_sleep_ms(pause_ms);
 			pause_ms *= 2;
 		}
 		result = try_once(ctl, fetch, &again, ret_error, error_bytes);

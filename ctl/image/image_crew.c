@@ -1,5 +1,7 @@
 #include "ctl/image/image_crew.h"
 
+#include "proto/base/clock.h"
+
 #include <assert.h>
 #include <pthread.h>
 #include <unistd.h>
@@ -75,7 +77,7 @@ int image_crew_run(struct image_crew *crew, struct progress *progress, size_t *r
 	if (started == 0)
 		on_thread(&running);
 	for (unsigned pause_ms = 1; atomic_load(&running.ended) < (started > 0 ? started : 1);) {
-		ctl_pause(pause_ms);
+		clock_sleep_ms(pause_ms);
 		pause_ms = pause_ms < CREW_TELL_MS ? 2 * pause_ms : pause_ms;
 		tell(crew, progress);
 	}

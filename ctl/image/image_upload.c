@@ -1,6 +1,7 @@
 #include "ctl/image/image_upload.h"
 
 #include "ctl/cli/progress.h"
+#include "proto/base/clock.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -207,7 +208,7 @@ static int send_batch(struct upload *upload, size_t from, uint64_t now_ms)
 /* Fill the window. */
 static int send_more(struct upload *upload)
 {
-	uint64_t now_ms = ctl_now_ms();
+	uint64_t now_ms = clock_now_ms();
 	int result = CTL_OK;
 
 	while (upload->low < upload->item_count && upload->items[upload->low].done)
@@ -242,7 +243,7 @@ static void set_done(struct upload *upload, struct item *item)
  * it has it soon, or gives it up and takes ours. */
 static int wait_busy(struct upload *upload, struct item *item, const char *message)
 {
-	uint64_t now_ms = ctl_now_ms();
+	uint64_t now_ms = clock_now_ms();
 
 	if (item->busy_since_ms == 0) {
 		item->busy_since_ms = now_ms;
@@ -333,7 +334,7 @@ static int on_reply(struct upload *upload, const Pxe__AdminReply *reply)
 		if (flight.sequence != reply->sequence)
 			continue;
 		upload->flights[i] = upload->flights[--upload->flight_count];
-		upload->heard_ms = ctl_now_ms();
+		upload->heard_ms = clock_now_ms();
 		for (size_t k = 0; k < flight.item_count; k++)
 			upload->items[flight.items[k]].flying--;
 		if (flight.batch)
@@ -349,7 +350,7 @@ static int run(struct upload *upload)
 {
 	int result = CTL_OK;
 
-	upload->heard_ms = ctl_now_ms();
+	upload->heard_ms = clock_now_ms();
 	while (result == CTL_OK && upload->done_count < upload->item_count) {
 		Pxe__AdminReply *reply = NULL;
 		result = send_more(upload);
@@ -358,7 +359,7 @@ static int run(struct upload *upload)
 		if (result == CTL_OK && reply != NULL) {
 			result = on_reply(upload, reply);
 		} else if (result == CTL_OK && upload->flight_count > 0 &&
-			   ctl_now_ms() - upload->heard_ms >= UPLOAD_IDLE_MS) {
+			   clock_now_ms() - upload->heard_ms >= UPLOAD_IDLE_MS) {
 			result = ctl_fail(upload->ctl, CTL_UNREACHABLE,
 				"the node has not answered for %u s", UPLOAD_IDLE_MS / 1000);
 		}

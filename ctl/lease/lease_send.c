@@ -3,6 +3,7 @@
 #include "ctl/cli/progress.h"
 #include "ctl/client/client.h"
 
+#include "proto/base/clock.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/rule.h"
@@ -208,13 +209,13 @@ static int on_answer(
 
 static int take_next(struct sender *sender)
 {
-	uint64_t end_ms = ctl_now_ms() + SEND_IDLE_MS;
+	uint64_t end_ms = clock_now_ms() + SEND_IDLE_MS;
 	Pxe__AdminReply *reply;
 	int result;
 
 	do
 		result = client_take(sender->ctl, SEND_LOOK_MS, &reply);
-	while (result == CTL_OK && reply == NULL && !ctl_is_ending() && ctl_now_ms() < end_ms);
+	while (result == CTL_OK && reply == NULL && !ctl_is_ending() && clock_now_ms() < end_ms);
 	if (result != CTL_OK || (reply == NULL && ctl_is_ending()))
 		return result;
 	if (reply == NULL)
@@ -318,11 +319,11 @@ static bool may_go_on(struct sender *sender, int *result, unsigned tries, uint64
 	if (ctl_is_ending() || sender->parcels == NULL)
 		return false;
 	if (*result == CTL_OK && sender->hindrance == HINDRANCE_BUSY) {
-		if (ctl_now_ms() - heard_ms >= SEND_BUSY_MS) {
+		if (clock_now_ms() - heard_ms >= SEND_BUSY_MS) {
 			*result = ctl_fail(sender->ctl, CTL_REFUSED, "%s", sender->busy);
 			return false;
 		}
-		ctl_pause(SEND_BUSY_PAUSE_MS);
+		clock_sleep_ms(SEND_BUSY_PAUSE_MS);
 		return true;
 	}
 	/* The node that was asked died, or the leader did. */
@@ -330,7 +331,7 @@ static bool may_go_on(struct sender *sender, int *result, unsigned tries, uint64
 		(*result != CTL_UNREACHABLE && *result != CTL_UNKNOWN && *result != CTL_NO_QUORUM))
 		return false;
 	ctl_note(sender->ctl, "going on in a moment, with whichever node answers");
-	ctl_pause(SEND_PAUSE_MS);
+	clock_sleep_ms(SEND_PAUSE_MS);
 	return true;
 }
 
@@ -370,7 +371,7 @@ int lease_send(struct ctl *ctl, struct import *im, struct lease_list *list, uint
 {
 	struct sender sender = {
 		.ctl = ctl, .im = im, .now_s = now_s, .is_trial = is_trial, .sent = ret_sent};
-	uint64_t heard_ms = ctl_now_ms();
+	uint64_t heard_ms = clock_now_ms();
 	unsigned tries = 0;
 	int result;
 
@@ -379,7 +380,7 @@ int lease_send(struct ctl *ctl, struct import *im, struct lease_list *list, uint
 		sender.heard = false;
 		result = send_once(&sender, list);
 		tries = sender.heard ? 1 : tries + 1;
-		heard_ms = sender.heard ? ctl_now_ms() : heard_ms;
+		heard_ms = sender.heard ? clock_now_ms() : heard_ms;
 	} while (may_go_on(&sender, &result, tries, heard_ms));
 	if (sender.hindrance == HINDRANCE_OLD)
 		judge_by_subnets(&sender);

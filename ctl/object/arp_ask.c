@@ -2,6 +2,7 @@
 
 #include "ctl/cli/ctl.h"
 #include "ctl/object/segment.h"
+#include "proto/base/clock.h"
 #include "proto/wire/arp.h"
 
 #include <assert.h>
@@ -31,7 +32,7 @@ static int collect(int fd, uint64_t until_ms, const uint32_t *ips, size_t ip_cou
 {
 	uint64_t now_ms;
 
-	while ((now_ms = ctl_now_ms()) < until_ms) {
+	while ((now_ms = clock_now_ms()) < until_ms) {
 		struct pollfd ready = {.fd = fd, .events = POLLIN};
 		uint8_t body[64];
 		struct arp_packet packet;
@@ -53,7 +54,7 @@ int arp_ask(const char *interface, const uint32_t *ips, size_t count, unsigned w
 {
 	struct sockaddr_ll everybody;
 	uint8_t mac[6], body[ARP_BYTES];
-	uint64_t start_ms = ctl_now_ms();
+	uint64_t start_ms = clock_now_ms();
 	int fd, answers = 0;
 
 	assert(interface != NULL && ips != NULL && count <= ARP_ASK_MAX && ret_answers != NULL);

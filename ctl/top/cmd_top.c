@@ -8,6 +8,7 @@
 #include "ctl/top/draw.h"
 #include "ctl/top/story.h"
 #include "ctl/top/terminal.h"
+#include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/msg/event_text.h"
 
@@ -39,7 +40,7 @@ struct top {
 
 static uint64_t cluster_ms(const struct top *top)
 {
-	return ctl_now_ms() + top->ahead_ms;
+	return clock_now_ms() + top->ahead_ms;
 }
 
 /* ---- the screen */
@@ -53,7 +54,7 @@ static void redraw(struct top *top)
 	top->is_over = !terminal_show(&canvas, &top->shown) || top->is_over;
 	canvas_fini(&top->shown);
 	top->shown = canvas;
-	top->drawn_ms = ctl_now_ms();
+	top->drawn_ms = clock_now_ms();
 }
 
 /* Keys, signals, the clock. False: it is over. */
@@ -70,7 +71,7 @@ static bool attend(struct top *top, unsigned wait_ms)
 	if (is_other)
 		canvas_fini(&top->shown); /* so that all is drawn */
 	if (!top->is_over &&
-		(key != KEY_NONE || is_other || ctl_now_ms() >= top->drawn_ms + DRAW_MS))
+		(key != KEY_NONE || is_other || clock_now_ms() >= top->drawn_ms + DRAW_MS))
 		redraw(top);
 	return !top->is_over;
 }
@@ -105,12 +106,12 @@ static int read_status(struct top *top)
 			known_forget_boots(&top->known);
 			top->boots_due = 0;
 		}
-		top->ahead_ms = reply->state->cluster_ms - ctl_now_ms();
+		top->ahead_ms = reply->state->cluster_ms - clock_now_ms();
 		known_status(&top->known, reply->state);
 		reply->body_case = PXE__ADMIN_REPLY__BODY__NOT_SET;
 		pxe__admin_reply__free_unpacked(reply, NULL);
 	}
-	top->status_due = ctl_now_ms() + STATUS_MS;
+	top->status_due = clock_now_ms() + STATUS_MS;
 	return result;
 }
 
@@ -126,7 +127,7 @@ static void read_boots(struct top *top)
 	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__BootHistoryQuery query = PXE__BOOT_HISTORY_QUERY__INIT;
 	struct client_call call = {.on_reply = take_boots, .ctx = &top->known};
-	uint64_t began_ms = ctl_now_ms(), at_ms = cluster_ms(top), took_ms;
+	uint64_t began_ms = clock_now_ms(), at_ms = cluster_ms(top), took_ms;
 	bool silent = at_ms >= top->silent_ms + SILENT_MS;
 	char text[512];
 
@@ -141,10 +142,10 @@ static void read_boots(struct top *top)
 		top->boots_ms = at_ms;
 		top->silent_ms = silent ? at_ms : top->silent_ms;
 	}
-	took_ms = 10 * (ctl_now_ms() - began_ms);
-	top->boots_due = ctl_now_ms() + (took_ms < BOOTS_MS               ? BOOTS_MS
-						: took_ms > BOOTS_MOST_MS ? BOOTS_MOST_MS
-									  : took_ms);
+	took_ms = 10 * (clock_now_ms() - began_ms);
+	top->boots_due = clock_now_ms() + (took_ms < BOOTS_MS               ? BOOTS_MS
+						  : took_ms > BOOTS_MOST_MS ? BOOTS_MOST_MS
+									    : took_ms);
 }
 
 static void free_list(Pxe__ObjectList *list)
@@ -168,18 +169,18 @@ static void read_lists(struct top *top, Pxe__ObjectKind first, Pxe__ObjectKind s
 
 static void read_machines(struct top *top)
 {
-	uint64_t began_ms = ctl_now_ms();
+	uint64_t began_ms = clock_now_ms();
 
 	read_lists(top, PXE__OBJECT_KIND__OBJECT_MACHINE, PXE__OBJECT_KIND__OBJECT_HOST,
 		known_unknown);
-	top->machines_due = ctl_now_ms() + MACHINES_MS + 100 * (ctl_now_ms() - began_ms);
+	top->machines_due = clock_now_ms() + MACHINES_MS + 100 * (clock_now_ms() - began_ms);
 }
 
 static void read_images(struct top *top)
 {
 	read_lists(top, PXE__OBJECT_KIND__OBJECT_IMAGE, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION,
 		known_images);
-	top->images_due = ctl_now_ms() + IMAGES_MS;
+	top->images_due = clock_now_ms() + IMAGES_MS;
 }
 
 /* ---- the story of a machine: as `boot show` and `boot explain` tell it */
@@ -235,7 +236,7 @@ static void read_story(struct top *top)
 	FILE *out = open_memstream(&text, &bytes);
 
 	assert(out != NULL);
-	top->story_due = ctl_now_ms() + STORY_MS; /* Enter may have it come sooner */
+	top->story_due = clock_now_ms() + STORY_MS; /* Enter may have it come sooner */
 	if (chosen < top->known.boot_count) {
 		const Pxe__Boot *boot = top->known.boot[chosen];
 		snprintf(host, sizeof host, "%s", boot->host);
@@ -260,7 +261,7 @@ static void read_story(struct top *top)
 /* The next thing that is due. False: nothing is. */
 static bool read_next(struct top *top)
 {
-	uint64_t now_ms = ctl_now_ms();
+	uint64_t now_ms = clock_now_ms();
 
 	if (now_ms >= top->status_due) {
 		read_status(top);

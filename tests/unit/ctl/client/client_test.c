@@ -260,17 +260,16 @@ static void test_a_node_that_is_about_to_be_ready_is_asked_again(void **state)
 static void test_a_power_login_waits_until_the_node_is_ready(void **state)
 {
 	(void)state;
-	Pxe__AdminRequest first = PXE__ADMIN_REQUEST__INIT;
+	Pxe__InfoQuery first = PXE__INFO_QUERY__INIT;
 	Pxe__PowerLogin login = PXE__POWER_LOGIN__INIT;
-	Pxe__AdminReply *reply;
 	char host[] = "n07", *name = host, *told;
 	const struct select_names names = {&name, 1};
 	struct nodes nodes;
 	open_nodes(&nodes, OBEYS, OBEYS);
 	struct ctl ctl = person(&nodes, 30000, NULL, &told);
 	ctl.endpoint_count = 1;
-	assert_int_equal(client_get(&ctl, &first, &reply), CTL_OK); /* connects */
-	pxe__admin_reply__free_unpacked(reply, NULL);
+	assert_int_equal(
+		client_request(&ctl, &first.base, CLIENT_ANY_REPLY, NULL), CTL_OK); /* connects */
 	assert_int_equal(power_run(&ctl, &names, &(struct power_order){.login = &login}), CTL_OK);
 	client_close(ctl.client);
 	fclose(ctl.err);
@@ -311,28 +310,50 @@ static void test_without_an_answer_any_change_is_unknown_and_a_question_is_not(v
 	(void)state;
 	Pxe__Changes changes = PXE__CHANGES__INIT;
 	Pxe__AuthorityQuery anew = PXE__AUTHORITY_QUERY__INIT, show = PXE__AUTHORITY_QUERY__INIT;
-	Pxe__AdminRequest requests[3] = {
-		PXE__ADMIN_REQUEST__INIT, PXE__ADMIN_REQUEST__INIT, PXE__ADMIN_REQUEST__INIT};
+	const ProtobufCMessage *bodies[3] = {&changes.base, &anew.base, &show.base};
 	const int expected[3] = {CTL_UNKNOWN, CTL_UNKNOWN, CTL_UNREACHABLE};
 	struct nodes nodes;
 
 	anew.renew = true;
-	requests[0].body_case = PXE__ADMIN_REQUEST__BODY_CHANGES;
-	requests[0].changes = &changes;
-	requests[1].body_case = requests[2].body_case = PXE__ADMIN_REQUEST__BODY_AUTHORITY;
-	requests[1].authority = &anew;
-	requests[2].authority = &show;
 	open_nodes(&nodes, SILENT, SILENT);
 	for (size_t i = 0; i < 3; i++) {
-		Pxe__AdminReply *reply;
+		const Pxe__AdminReply *reply;
 		char *told;
 		struct ctl ctl = person(&nodes, 500, NULL, &told);
-		assert_int_equal(client_get(&ctl, &requests[i], &reply), expected[i]);
+		assert_int_equal(
+			client_request(&ctl, bodies[i], CLIENT_ANY_REPLY, &reply), expected[i]);
 		assert_null(reply);
 		client_close(ctl.client);
 		fclose(ctl.err);
 		free(told);
 	}
+	close_nodes(&nodes);
+}
+
+static void test_the_client_owns_replies_and_rejects_the_wrong_kind(void **state)
+{
+	(void)state;
+	Pxe__InfoQuery query = PXE__INFO_QUERY__INIT;
+	const Pxe__AdminReply *first, *reply;
+	struct nodes nodes;
+	char *told;
+	open_nodes(&nodes, OBEYS, OBEYS);
+	struct ctl ctl = person(&nodes, 30000, NULL, &told);
+	assert_int_equal(
+		client_request(&ctl, &query.base, PXE__ADMIN_REPLY__BODY_DONE, &first), CTL_OK);
+	size_t mark = client_mark(&ctl);
+	assert_int_equal(client_request(&ctl, &query.base, CLIENT_ANY_REPLY, &reply), CTL_OK);
+	assert_int_equal(client_mark(&ctl), mark + 1);
+	client_release(&ctl, mark);
+	assert_int_equal(client_request(&ctl, &query.base, PXE__ADMIN_REPLY__BODY_STATE, &reply),
+		CTL_REFUSED);
+	assert_null(reply);
+	assert_int_equal(client_mark(&ctl), mark);
+	assert_int_equal(first->done->revision, 7);
+	client_close(ctl.client);
+	fclose(ctl.err);
+	assert_string_equal(told, "pxectl: " CLIENT_MALFORMED "\n");
+	free(told);
 	close_nodes(&nodes);
 }
 
@@ -391,6 +412,7 @@ int main(void)
 		cmocka_unit_test(test_without_an_answer_the_outcome_is_unknown),
 		cmocka_unit_test(
 			test_without_an_answer_any_change_is_unknown_and_a_question_is_not),
+		cmocka_unit_test(test_the_client_owns_replies_and_rejects_the_wrong_kind),
 		cmocka_unit_test(test_silence_and_no_quorum_together_are_unknown),
 		cmocka_unit_test(test_another_clusters_key_is_named_as_the_cause),
 		cmocka_unit_test(test_where_nobody_listens_is_told_at_once),

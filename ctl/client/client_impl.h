@@ -1,0 +1,36 @@
+/* ctl/client/client_impl.h: what the files of the client share. */
+#ifndef CTL_CLIENT_CLIENT_IMPL_H
+#define CTL_CLIENT_CLIENT_IMPL_H
+
+#include "ctl/client/client.h"
+#include "ctl/client/endpoints.h"
+
+#define CLIENT_TEXT_BYTES 1600
+
+struct client {
+	void *zmq;
+	struct endpoints endpoints;
+	struct link links[ENDPOINTS_MAX]; /* parallel to endpoints.list */
+	bool dialled[ENDPOINTS_MAX];
+	int current; /* the link that answered last; -1 none */
+	uint64_t sequence, members_revision;
+	bool members_known;
+	char text[CLIENT_TEXT_BYTES]; /* why the last request failed */
+	ProtobufCMessage **kept;      /* the replies and lists that callers have received */
+	size_t kept_count;
+};
+
+/* ---- client_failover.c */
+
+/* Send a packed request with the sequence number client->sequence to one node after another until
+ * one responds. Returns the exit code; the error is in client->text. */
+int client_failover_run(struct ctl *ctl, const struct client_call *call, const uint8_t *data,
+	size_t bytes, bool is_change);
+void client_failover_close_links(struct client *client, bool only_failed);
+
+/* ---- client.c */
+
+/* The open client takes ownership of an unpacked message. */
+void client_keep(struct ctl *ctl, ProtobufCMessage *message);
+
+#endif
