@@ -1,6 +1,6 @@
 /* pxectl: parses the command line and runs the command. */
-#include "ctl/cli/command.h"
 #include "ctl/client/client.h"
+#include "ctl/commands.h"
 #include "proto/cred/node_conf.h"
 
 #include <stdlib.h>
@@ -30,9 +30,9 @@ int main(int argc, char **argv)
 		ctl.directory = NODE_CONF_DIRECTORY;
 	ctl.color =
 		isatty(STDOUT_FILENO) && isatty(STDERR_FILENO) && getenv_given("NO_COLOR") == NULL;
-	result = command_parse(&ctl, argc, argv, &in);
+	result = command_parse(&ctl, commands_table(), argc, argv, &in);
 	if (result == CTL_OK && in.help)
-		command_help(ctl.out, in.args[0], in.command);
+		command_help(ctl.out, commands_table(), in.args[0], in.command);
 	else if (result == CTL_OK)
 		result = in.command->run(&ctl, &in);
 	client_close(ctl.client);

@@ -1,5 +1,5 @@
 /* audit: who changed what, when and from where. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 
@@ -69,7 +69,7 @@ static int read_since(const struct ctl *ctl, const struct invocation *in, uint64
 	return CTL_OK;
 }
 
-int cmd_audit_list(struct ctl *ctl, const struct invocation *in)
+static int cmd_audit_list(struct ctl *ctl, const struct invocation *in)
 {
 	const char *who = command_text(in, "who");
 	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
@@ -92,3 +92,18 @@ int cmd_audit_list(struct ctl *ctl, const struct invocation *in)
 	pxe__admin_reply__free_unpacked(reply, NULL);
 	return result;
 }
+
+static const struct command_option audit_options[] = {
+	{"since", "TIME", false, "only changes of the last 2h, 1d, ..."},
+	{"who", "NAME", false,
+		"only changes by this user, or by users whose names match a pattern"},
+};
+
+const struct command audit_commands[] = {
+	{"audit", "list", "", 0, 0, "show who changed what, when and from where",
+		"The cluster keeps the newest 4096 requests; those that changed something are "
+		"shown. To see what machines did: pxectl boot history",
+		"  pxectl audit list --since 1d --who alice", OPTIONS(audit_options),
+		cmd_audit_list},
+	{0},
+};

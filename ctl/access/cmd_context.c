@@ -1,5 +1,5 @@
 /* context: clusters that this person uses from a machine that is no node. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/client/context.h"
@@ -39,7 +39,7 @@ static void show_nodes(const char *name, char ret_text[SHOW_BYTES])
 	free(text);
 }
 
-int cmd_context_list(struct ctl *ctl, const struct invocation *in)
+static int cmd_context_list(struct ctl *ctl, const struct invocation *in)
 {
 	char current[CONTEXT_NAME_MAX + 1], nodes[SHOW_BYTES], **names;
 	struct table *table = table_new(columns, ARRAY_COUNT(columns));
@@ -63,17 +63,17 @@ int cmd_context_list(struct ctl *ctl, const struct invocation *in)
 	return CTL_OK;
 }
 
-int cmd_context_use(struct ctl *ctl, const struct invocation *in)
+static int cmd_context_use(struct ctl *ctl, const struct invocation *in)
 {
 	return context_use(ctl, in->args[0]);
 }
 
-int cmd_context_remove(struct ctl *ctl, const struct invocation *in)
+static int cmd_context_remove(struct ctl *ctl, const struct invocation *in)
 {
 	return context_remove(ctl, in->args[0]);
 }
 
-int cmd_context_key(struct ctl *ctl, const struct invocation *in)
+static int cmd_context_key(struct ctl *ctl, const struct invocation *in)
 {
 	char hex[2 * KEYFILE_KEY_BYTES + 1];
 	struct keyfile key;
@@ -143,7 +143,7 @@ static void greet(struct ctl *ctl, const char *name)
 	pxe__admin_reply__free_unpacked(reply, NULL);
 }
 
-int cmd_context_add(struct ctl *ctl, const struct invocation *in)
+static int cmd_context_add(struct ctl *ctl, const struct invocation *in)
 {
 	const char *name = in->args[0];
 	struct keyfile own, api = {.has_secret = false};
@@ -171,3 +171,21 @@ int cmd_context_add(struct ctl *ctl, const struct invocation *in)
 	greet(ctl, name);
 	return CTL_OK;
 }
+
+const struct command context_commands[] = {
+	{"context", "list", "", 0, 0, "list the clusters that you use from this host", NULL, NULL,
+		NO_OPTIONS, cmd_context_list},
+	{"context", "add", "NAME TOKEN", 2, 2, "use a cluster from this host, which is not a node",
+		"TOKEN is what 'pxectl key add' printed for you. Use - to paste it at a prompt, "
+		"because other users of this host can see the command line. It is stored in "
+		"~/.config/pxectl, which only you can read.",
+		"  pxectl context add lab -", NO_OPTIONS, cmd_context_add},
+	{"context", "use", "NAME", 1, 1, "set the default cluster", NULL, NULL, NO_OPTIONS,
+		cmd_context_use},
+	{"context", "remove", "NAME", 1, 1, "remove a context and your key for it", NULL, NULL,
+		NO_OPTIONS, cmd_context_remove},
+	{"context", "key", "", 0, 0, "print your public key, for: key add --public-key",
+		"Creates a key if you have none. The secret key never leaves this host.", NULL,
+		NO_OPTIONS, cmd_context_key},
+	{0},
+};

@@ -1,5 +1,5 @@
 /* key: who may use pxectl from afar, and what for. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/object/edit.h"
@@ -41,7 +41,7 @@ static const char *expires(const Pxe__Operator *key, uint64_t now_ms, char text[
 					   : show_when(key->expires_ms, now_ms, text);
 }
 
-int cmd_key_list(struct ctl *ctl, const struct invocation *in)
+static int cmd_key_list(struct ctl *ctl, const struct invocation *in)
 {
 	char text[SHOW_BYTES], hex[SHOW_BYTES];
 	Pxe__ObjectList *list;
@@ -71,7 +71,7 @@ int cmd_key_list(struct ctl *ctl, const struct invocation *in)
 	return result;
 }
 
-int cmd_key_show(struct ctl *ctl, const struct invocation *in)
+static int cmd_key_show(struct ctl *ctl, const struct invocation *in)
 {
 	char text[SHOW_BYTES];
 	Pxe__ObjectList *list;
@@ -257,7 +257,7 @@ static int check_level(
 		"pxectl status),\n  or add one with --role admin and without --expires");
 }
 
-int cmd_key_add(struct ctl *ctl, const struct invocation *in)
+static int cmd_key_add(struct ctl *ctl, const struct invocation *in)
 {
 	char name[64];
 	struct token token = {.kind = TOKEN_OF_KEY};
@@ -320,7 +320,7 @@ static int set_key(struct ctl *ctl, const struct invocation *in, const Pxe__Obje
 	return objects_print_done(ctl, "key", key.name, "changed", done.revision, text);
 }
 
-int cmd_key_set(struct ctl *ctl, const struct invocation *in)
+static int cmd_key_set(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__ObjectList *list;
 	int result = edit_check_name(ctl, "key", in->args[0]);
@@ -341,7 +341,7 @@ int cmd_key_set(struct ctl *ctl, const struct invocation *in)
 
 /* ---- revoke */
 
-int cmd_key_revoke(struct ctl *ctl, const struct invocation *in)
+static int cmd_key_revoke(struct ctl *ctl, const struct invocation *in)
 {
 	int result = CTL_OK;
 
@@ -361,3 +361,39 @@ int cmd_key_revoke(struct ctl *ctl, const struct invocation *in)
 	}
 	return result;
 }
+
+static const struct command_option key_options[] = {
+	{"role", "ROLE", false,
+		"viewer: may read everything; operator: may also change the configuration for "
+		"machines; admin: may also change nodes, settings and keys (required)"},
+	{"expires", "TIME", false,
+		"how long the key is valid, such as 8h or 90d (default: forever)"},
+	{"public-key", "KEY", false,
+		"the public key that 'pxectl context key' printed on the user's computer; the "
+		"token is then not secret"},
+};
+
+static const struct command_option key_set_options[] = {
+	{"role", "ROLE", false, "viewer, operator or admin"},
+	{"expires", "TIME|never", false, "how long the key is valid from now, such as 8h or 90d"},
+};
+
+const struct command key_commands[] = {
+	{"key", "list", "[PATTERN]", 0, 1, "list the keys for remote access, and their roles", NULL,
+		NULL, NO_OPTIONS, cmd_key_list},
+	{"key", "show", "NAME", 1, 1, "show one key", NULL, NULL, NO_OPTIONS, cmd_key_show},
+	{"key", "add", "NAME", 1, 1, "create a key for remote access with pxectl or the HTTP API",
+		"Prints a token for 'pxectl context add', or for a tool that uses the HTTP API. "
+		"The token contains the secret key, unless you give --public-key.",
+		"  pxectl key add alice --role operator --expires 90d", OPTIONS(key_options),
+		cmd_key_add},
+	{"key", "set", "NAME", 1, 1, "change the role of a key, or when it expires",
+		"The key and its token stay the same. Takes effect immediately, also on open "
+		"connections. --expires also renews a key that has expired.",
+		"  pxectl key set alice --role viewer --expires 30d", OPTIONS(key_set_options),
+		cmd_key_set},
+	{"key", "revoke", "NAME ...", 1, COMMAND_ARGS_MAX, "revoke keys",
+		"Takes effect immediately, also on open connections.", NULL, NO_OPTIONS,
+		cmd_key_revoke},
+	{0},
+};

@@ -3,7 +3,8 @@
 #include "ctl/backup/backup_fetch.h"
 #include "ctl/backup/backup_prune.h"
 #include "ctl/backup/backup_take.h"
-#include "ctl/cli/cmd.h"
+#include "ctl/backup/passphrase.h"
+#include "ctl/cli/command.h"
 #include "ctl/cli/directory.h"
 #include "ctl/cli/show.h"
 
@@ -325,7 +326,7 @@ static bool means_folder(const char *path)
 	return slash[1] == '\0' || (!has_extension(path) && access(parent, F_OK) != 0);
 }
 
-int cmd_backup_create(struct ctl *ctl, const struct invocation *in)
+static int cmd_backup_create(struct ctl *ctl, const struct invocation *in)
 {
 	struct creating creating = {.ctl = ctl, .fd = -1};
 	const char *path = in->arg_count > 0 ? in->args[0] : NULL;
@@ -361,3 +362,28 @@ int cmd_backup_create(struct ctl *ctl, const struct invocation *in)
 	passphrase_end(&creating.passphrase);
 	return result;
 }
+
+static const struct command_option backup_options[] = {
+	{"images", NULL, false, "include image files; requires a directory"},
+	{"keep", "N", false,
+		"then delete all but the newest N backups of this cluster in that directory"},
+	{"encrypt", NULL, false, "encrypt the backup with a passphrase"},
+	PASSPHRASE_FILE_OPTION,
+};
+
+const struct command backup_commands[] = {
+	{"backup", "create", "[FILE|DIR|-]", 0, 1,
+		"save the cluster's state to a file or directory",
+		"Included: settings, subnets, pools, hosts, profiles, leases, the file lists of "
+		"images, and public keys. Not included: secret keys and node.yaml. Profiles and "
+		"variables may contain passwords: keep the backup safe, or --encrypt it.\n\n"
+		"With --images, image files are saved, too. The directory stores each file once "
+		"for all backups that need it, so only new files are fetched. Without FILE, the "
+		"backup is CLUSTER-DATE.pxb in the current directory. Missing directories are "
+		"created; a path that ends in / is a directory.",
+		"  pxectl backup create lab.pxb\n"
+		"  pxectl backup create - | ssh vault 'cat > lab.pxb'\n"
+		"  pxectl backup create --images --keep 14 /srv/backups/lab",
+		OPTIONS(backup_options), cmd_backup_create},
+	{0},
+};

@@ -1,6 +1,7 @@
 /* backup inspect: what a backup holds, and whether it is whole. */
 #include "ctl/backup/backup_images.h"
-#include "ctl/cli/cmd.h"
+#include "ctl/backup/passphrase.h"
+#include "ctl/cli/command.h"
 #include "ctl/cli/progress.h"
 #include "ctl/cli/show.h"
 
@@ -123,7 +124,7 @@ static int inspect(struct ctl *ctl, const struct backup_source *source, bool is_
 	return result;
 }
 
-int cmd_backup_inspect(struct ctl *ctl, const struct invocation *in)
+static int cmd_backup_inspect(struct ctl *ctl, const struct invocation *in)
 {
 	struct passphrase passphrase;
 	struct backup_source source;
@@ -137,3 +138,13 @@ int cmd_backup_inspect(struct ctl *ctl, const struct invocation *in)
 	passphrase_end(&passphrase);
 	return result;
 }
+
+static const struct command_option inspect_options[] = {PASSPHRASE_FILE_OPTION};
+
+const struct command backup_inspect_commands[] = {
+	{"backup", "inspect", "FILE|DIR", 1, 1,
+		"show what a backup contains, and whether it is complete",
+		"For a directory, checks the newest backup and every image file that it needs.",
+		NULL, OPTIONS(inspect_options), cmd_backup_inspect},
+	{0},
+};

@@ -1,6 +1,6 @@
 /* backup list: the backups in a directory, newest first. */
 #include "ctl/backup/backup_images.h"
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
@@ -229,7 +229,7 @@ static int tell_unknown(const struct listing *listing)
 				 listing->unread);
 }
 
-int cmd_backup_list(struct ctl *ctl, const struct invocation *in)
+static int cmd_backup_list(struct ctl *ctl, const struct invocation *in)
 {
 	struct listing listing = {
 		.ctl = ctl, .folder = in->arg_count > 0 ? in->args[0] : LIST_FOLDER};
@@ -251,3 +251,17 @@ int cmd_backup_list(struct ctl *ctl, const struct invocation *in)
 	passphrase_end(&listing.passphrase);
 	return result;
 }
+
+static const struct command_option backup_list_options[] = {
+	{"passphrase-file", "FILE", false,
+		"file whose first line is the passphrase, to also show the contents of encrypted "
+		"backups (default: $PXECTL_PASSPHRASE)"},
+};
+
+const struct command backup_list_commands[] = {
+	{"backup", "list", "[DIR]", 0, 1, "list the backups in a directory, newest first",
+		"Without DIR: /var/backups/pxecluster, where the nightly backups are. \"1 of "
+		"3\" under IMAGES means that files of two images are missing.",
+		NULL, OPTIONS(backup_list_options), cmd_backup_list},
+	{0},
+};

@@ -8,8 +8,9 @@
  * The restored cluster has a new epoch, a new member for this machine and a new API key; the old
  * members are strangers to it. pxed does not start while start.yaml says "restore": until then all is
  * taken back when something fails, or by the next restore when this one was killed. */
+#include "ctl/backup/passphrase.h"
 #include "ctl/backup/restore_files.h"
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
 #include "ctl/cluster/dhcp_ask.h"
 #include "ctl/cluster/node_setup.h"
@@ -344,7 +345,7 @@ static int restore(struct ctl *ctl, const struct invocation *in, const struct ba
 	return result;
 }
 
-int cmd_backup_restore(struct ctl *ctl, const struct invocation *in)
+static int cmd_backup_restore(struct ctl *ctl, const struct invocation *in)
 {
 	struct passphrase passphrase;
 	struct backup_source source;
@@ -370,3 +371,35 @@ int cmd_backup_restore(struct ctl *ctl, const struct invocation *in)
 	passphrase_end(&passphrase);
 	return result;
 }
+
+static const struct command_option restore_options[] = {
+	{"interface", "IF", false,
+		"network interface on the segment where machines boot (required)"},
+	{"address", "IP", false, "address of this node, if the interface has several"},
+	{"node-name", "NAME", false, "name of this node (default pxe1)"},
+	{"data", "DIR", false, "directory for the state (default /var/lib/pxecluster)"},
+	{"http-port", "PORT", false, "HTTP port (default 80)"},
+	{"tftp-port", "PORT", false, "TFTP port (default 69)"},
+	{"silent", NULL, false,
+		"test the backup while the old cluster may still run: no DHCP and no service "
+		"addresses until you turn them on"},
+	{"partial", NULL, false, "continue if image files are missing or corrupt"},
+	PASSPHRASE_FILE_OPTION,
+	{"no-start", NULL, false, "restore, but do not start pxed"},
+};
+
+const struct command restore_commands[] = {
+	{"backup", "restore", "FILE|DIR", 1, 1,
+		"create a new first node from a backup, when all nodes are lost",
+		"This host, which must not be a node yet, becomes the only node of the cluster. "
+		"From a directory, the newest backup is restored, with its image files. Leases "
+		"granted after the backup are unknown: until they have expired, machines that "
+		"are not in the backup may have to wait for an address. Run it as root.\n\n"
+		"The restore is refused while a node of the cluster responds, because two "
+		"clusters would give the same addresses to different machines. To test a backup, "
+		"use --silent.",
+		"  sudo pxectl backup restore lab.pxb --interface eth1\n"
+		"  sudo pxectl backup restore /srv/backups/lab --interface eth1 --silent",
+		OPTIONS(restore_options), cmd_backup_restore},
+	{0},
+};

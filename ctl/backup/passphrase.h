@@ -10,6 +10,13 @@
 #define PASSPHRASE_BYTES    1024
 #define PASSPHRASE_KEYS_MAX 8
 
+#define PASSPHRASE_FILE_OPTION                                                                     \
+	{                                                                                          \
+		"passphrase-file", "FILE", false,                                                  \
+			"file whose first line is the passphrase of an encrypted backup "          \
+			"(default: $PXECTL_PASSPHRASE, else a prompt)"                             \
+	}
+
 struct passphrase {
 	const struct ctl *ctl;
 	const char *file; /* --passphrase-file */

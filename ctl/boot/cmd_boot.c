@@ -1,7 +1,7 @@
 /* boot history, boot log. */
 #include "ctl/boot/boot_merge.h"
 #include "ctl/boot/machine_word.h"
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 
@@ -139,7 +139,7 @@ static int limit_of(const struct ctl *ctl, const struct invocation *in, uint64_t
 	return CTL_OK;
 }
 
-int cmd_boot_history(struct ctl *ctl, const struct invocation *in)
+static int cmd_boot_history(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__BootHistoryQuery query = PXE__BOOT_HISTORY_QUERY__INIT;
@@ -224,7 +224,7 @@ static bool follow_event(void *ctx, const Pxe__AdminReply *reply)
 	return !ferror(ctl->out);
 }
 
-int cmd_boot_log(struct ctl *ctl, const struct invocation *in)
+static int cmd_boot_log(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__BootLogQuery query = PXE__BOOT_LOG_QUERY__INIT;
@@ -265,3 +265,25 @@ int cmd_boot_log(struct ctl *ctl, const struct invocation *in)
 	boot_merge_events_fini(&all);
 	return result;
 }
+
+static const struct command_option boot_history_options[] = {
+	{"limit", "N", false, "show at most N boots (default 100)"},
+};
+
+static const struct command_option boot_log_options[] = {
+	{"limit", "N", false, "show the newest N lines (default 1000, at most 1900)"},
+	{"follow", NULL, false, "keep showing new lines until Ctrl-C; queries only one node"},
+};
+
+const struct command boot_commands[] = {
+	{"boot", "history", "[HOST|MAC]", 0, 1, "list past boots, newest first",
+		"Queries all nodes. -o json shows every step of each boot.",
+		"  pxectl boot history 'n0*' --limit 20", OPTIONS(boot_history_options),
+		cmd_boot_history},
+	{"boot", "log", "HOST|MAC", 1, 1,
+		"show the steps of a machine's boots, and what its system logged",
+		"Log lines are received only while syslog is enabled: pxectl cluster set "
+		"syslog=yes",
+		"  pxectl boot log n07 --follow", OPTIONS(boot_log_options), cmd_boot_log},
+	{0},
+};

@@ -1,5 +1,5 @@
 /* machine list, show, remove; host adopt. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/object/edit.h"
@@ -103,7 +103,7 @@ static int print_machines(
 	return result;
 }
 
-int cmd_machine_list(struct ctl *ctl, const struct invocation *in)
+static int cmd_machine_list(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__ObjectList *machines = NULL, *hosts = NULL;
 	int result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_MACHINE,
@@ -143,7 +143,7 @@ static void show_machine(const struct ctl *ctl, const Pxe__Machine *machine, uin
 	}
 }
 
-int cmd_machine_show(struct ctl *ctl, const struct invocation *in)
+static int cmd_machine_show(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__ObjectList *list;
 	int result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_MACHINE, in->args[0], &list);
@@ -161,7 +161,7 @@ int cmd_machine_show(struct ctl *ctl, const struct invocation *in)
 	return result;
 }
 
-int cmd_machine_remove(struct ctl *ctl, const struct invocation *in)
+static int cmd_machine_remove(struct ctl *ctl, const struct invocation *in)
 {
 	int result = CTL_OK;
 
@@ -249,7 +249,7 @@ static int declare(
 	return is_declared(hosts, in->args[0]) ? objects_set(ctl, &host) : objects_add(ctl, &host);
 }
 
-int cmd_host_adopt(struct ctl *ctl, const struct invocation *in)
+static int cmd_host_adopt(struct ctl *ctl, const struct invocation *in)
 {
 	struct adoption adoption = {.ctl = ctl};
 	const char *mac = command_text(in, "mac");
@@ -275,3 +275,34 @@ int cmd_host_adopt(struct ctl *ctl, const struct invocation *in)
 	pxe__object_list__free_unpacked(hosts, NULL);
 	return result;
 }
+
+static const struct command_option machine_list_options[] = {
+	{"unknown", NULL, false, "only machines that are not declared as hosts"},
+};
+
+static const struct command_option adopt_options[] = {
+	{"next", NULL, false,
+		"the next unknown machine that sends a DHCP request; --timeout limits the wait"},
+	{"mac", "MAC", false, "the machine with this MAC address"},
+	{"ip", "IP,IP", true,
+		"reserved address; auto: the machine's current address, or a free one"},
+	{"profile", "NAME", false, "profile that the host boots"},
+	{"group", "GROUP,GROUP", true, "groups that the host belongs to"},
+};
+
+const struct command machine_commands[] = {
+	{"host", "adopt", "NAME", 1, 1,
+		"declare a machine that was seen, or the next unknown one, as a host",
+		"If the host already exists, the machine's MAC address replaces the host's.",
+		"  pxectl host adopt n21 --next --ip auto --group compute", OPTIONS(adopt_options),
+		cmd_host_adopt},
+	{"machine", "list", "[MAC|IP|HOST]", 0, 1,
+		"list machines seen on the network, whether declared as hosts or not", NULL,
+		"  pxectl machine list --unknown", OPTIONS(machine_list_options), cmd_machine_list},
+	{"machine", "show", "MAC|HOST", 1, 1, "show everything that is known about a machine", NULL,
+		NULL, NO_OPTIONS, cmd_machine_show},
+	{"machine", "remove", "MAC ...", 1, COMMAND_ARGS_MAX,
+		"remove machines from the list; they reappear with their next request", NULL, NULL,
+		OPTIONS(command_force_options), cmd_machine_remove},
+	{0},
+};

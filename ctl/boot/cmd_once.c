@@ -1,7 +1,7 @@
 /* boot once, cancel, show: one-time boots and installations. */
+#include "ctl/boot/cmd_once.h"
 #include "ctl/boot/once_wait.h"
 #include "ctl/boot/power_run.h"
-#include "ctl/cli/cmd.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/client/select.h"
@@ -85,7 +85,7 @@ static int check_power(
 		       : CTL_OK;
 }
 
-int cmd_boot_once(struct ctl *ctl, const struct invocation *in)
+static int cmd_boot_once(struct ctl *ctl, const struct invocation *in)
 {
 	struct select_names names;
 	const bool cycles = command_flag(in, "power-cycle"), wakes = command_flag(in, "wake");
@@ -128,7 +128,7 @@ int cmd_boot_once(struct ctl *ctl, const struct invocation *in)
 	return result;
 }
 
-int cmd_boot_cancel(struct ctl *ctl, const struct invocation *in)
+static int cmd_boot_cancel(struct ctl *ctl, const struct invocation *in)
 {
 	struct select_names names;
 	int result;
@@ -185,3 +185,44 @@ int cmd_boot_show(struct ctl *ctl, const struct invocation *in)
 	pxe__object_list__free_unpacked(list, NULL);
 	return result;
 }
+
+#define WAIT_FOR_BOOT_OPTION                                                                                                  \
+	{                                                                                                                     \
+		"wait", NULL, false,                                                                                          \
+			"show progress until the boot has ended; exit code 1 if it failed, or has not ended within --timeout" \
+	}
+static const struct command_option boot_once_options[] = {
+	{"tries", "N", false,
+		"how many times the machine may try to boot the profile, 1 to 20 (default 3; 1 "
+		"for systems that never report)"},
+	{"power-cycle", NULL, false,
+		"then power-cycle the machines, or power them on, to boot from the network; asks "
+		"first"},
+	{"wake", NULL, false,
+		"then power on the machines that are off; the others use the profile at their "
+		"next boot"},
+	POWER_BOOT_MODE_OPTION,
+	POWER_BATCH_OPTION,
+	WAIT_FOR_BOOT_OPTION,
+};
+
+static const struct command_option boot_show_options[] = {WAIT_FOR_BOOT_OPTION};
+
+const struct command once_commands[] = {
+	{"boot", "once", "HOST ... PROFILE", 2, COMMAND_ARGS_MAX,
+		"set a one-time boot: use another profile for the next boot",
+		SELECT_HELP
+		" The one-time boot ends when the booted system requests an address or reports "
+		"to its phone-home URL. An installation (a profile with --ends report) ends only "
+		"when the installer reports its result. A machine that restarts before that "
+		"boots the same profile again, up to --tries times. A profile that cannot be "
+		"rendered for the host is refused.",
+		"  pxectl boot once n[01-04] debian12-install\n"
+		"  pxectl boot once n[01-40] debian12-install --power-cycle --wait",
+		OPTIONS(boot_once_options), cmd_boot_once},
+	{"boot", "cancel", "HOST ...", 1, COMMAND_ARGS_MAX, "cancel a one-time boot", NULL, NULL,
+		NO_OPTIONS, cmd_boot_cancel},
+	{"boot", "show", "HOST", 1, 1, "show a host's one-time boot and its result", NULL, NULL,
+		OPTIONS(boot_show_options), cmd_boot_show},
+	{0},
+};

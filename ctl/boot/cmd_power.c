@@ -1,6 +1,6 @@
 /* host power status, on, off, cycle, login. */
 #include "ctl/boot/power_run.h"
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/cli/hidden_line.h"
 
 #include <sodium.h>
@@ -25,7 +25,7 @@ static int run(struct ctl *ctl, const struct invocation *in, struct power_order 
 	return result;
 }
 
-int cmd_power_status(struct ctl *ctl, const struct invocation *in)
+static int cmd_power_status(struct ctl *ctl, const struct invocation *in)
 {
 	struct power_order order = {.action = PXE__POWER_ACTION__POWER_STATUS};
 
@@ -41,17 +41,17 @@ static int start(
 	return result == CTL_OK ? run(ctl, in, &order, question) : result;
 }
 
-int cmd_power_on(struct ctl *ctl, const struct invocation *in)
+static int cmd_power_on(struct ctl *ctl, const struct invocation *in)
 {
 	return start(ctl, in, PXE__POWER_ACTION__POWER_ON, NULL);
 }
 
-int cmd_power_cycle(struct ctl *ctl, const struct invocation *in)
+static int cmd_power_cycle(struct ctl *ctl, const struct invocation *in)
 {
 	return start(ctl, in, PXE__POWER_ACTION__POWER_CYCLE, "switched off and on");
 }
 
-int cmd_power_off(struct ctl *ctl, const struct invocation *in)
+static int cmd_power_off(struct ctl *ctl, const struct invocation *in)
 {
 	struct power_order order = {.action = PXE__POWER_ACTION__POWER_OFF};
 
@@ -100,7 +100,7 @@ static int get_password(
 	return result;
 }
 
-int cmd_power_login(struct ctl *ctl, const struct invocation *in)
+static int cmd_power_login(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__PowerLogin login = PXE__POWER_LOGIN__INIT;
 	struct power_order order = {.login = &login};
@@ -122,3 +122,48 @@ int cmd_power_login(struct ctl *ctl, const struct invocation *in)
 	sodium_memzero(password, sizeof password);
 	return result;
 }
+
+static const struct command_option power_start_options[] = {
+	{"pxe", NULL, false,
+		"boot from the network this time, regardless of the firmware's boot order"},
+	POWER_BOOT_MODE_OPTION,
+	POWER_BATCH_OPTION,
+};
+
+static const struct command_option power_login_options[] = {
+	{"user", "NAME", false, "user name on the BMCs"},
+	{"password-file", "FILE", false,
+		"file whose first line is the password, or - for standard input (default: a "
+		"prompt)"},
+	{"remove", NULL, false, "remove the stored login instead"},
+};
+
+const struct command power_commands[] = {
+	{"host", "power status", "HOST ...", 1, COMMAND_ARGS_MAX, "show whether machines are on",
+		"Queries their BMCs. To set one up: host set NAME --bmc URL, then host power "
+		"login NAME.",
+		"  pxectl host power status 'n[01-40]'", NO_OPTIONS, cmd_power_status},
+	{"host", "power on", "HOST ...", 1, COMMAND_ARGS_MAX, "power machines on",
+		"Uses their BMCs. Machines without a BMC are powered on by Wake-on-LAN, which "
+		"works only on the nodes' own segment.",
+		"  pxectl host power on 'n[01-40]' --batch 5", OPTIONS(power_start_options),
+		cmd_power_on},
+	{"host", "power off", "HOST ...", 1, COMMAND_ARGS_MAX,
+		"power machines off immediately; asks first",
+		"This cuts the power: operating systems are not shut down.",
+		"  pxectl host power off n07", NO_OPTIONS, cmd_power_off},
+	{"host", "power cycle", "HOST ...", 1, COMMAND_ARGS_MAX,
+		"power machines off and on again; asks first",
+		"Machines that are off are powered on. Operating systems are not shut down.",
+		"  pxectl host power cycle n07 --pxe", OPTIONS(power_start_options),
+		cmd_power_cycle},
+	{"host", "power login", "HOST ...", 1, COMMAND_ARGS_MAX,
+		"store the login that the nodes use for machines' BMCs",
+		"The login is tested before it is stored. The nodes store it encrypted and never "
+		"reveal it. With Redfish, they also pin the BMC's public key: if its certificate "
+		"changes, set the login again.",
+		"  pxectl host set n07 --bmc redfish://10.0.9.7\n"
+		"  pxectl host power login n07 --user admin",
+		OPTIONS(power_login_options), cmd_power_login},
+	{0},
+};

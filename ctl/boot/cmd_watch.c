@@ -1,6 +1,6 @@
 /* watch, boot explain, version, help. */
 #include "ctl/boot/machine_word.h"
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/object/value.h"
@@ -55,7 +55,7 @@ static void say_restart(void *ctx)
 
 /* A node that dies is replaced by another; Ctrl-C ends it. --timeout ends it, too, with success:
  * that is how scripts look for a while. */
-int cmd_watch(struct ctl *ctl, const struct invocation *in)
+static int cmd_watch(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__WatchQuery query = PXE__WATCH_QUERY__INIT;
@@ -118,7 +118,7 @@ static void explain_text(
 	}
 }
 
-int cmd_boot_explain(struct ctl *ctl, const struct invocation *in)
+static int cmd_boot_explain(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__BootExplainQuery query = PXE__BOOT_EXPLAIN_QUERY__INIT;
@@ -160,18 +160,30 @@ int cmd_boot_explain(struct ctl *ctl, const struct invocation *in)
 	return result;
 }
 
-int cmd_version(struct ctl *ctl, const struct invocation *in)
-{
-	(void)in;
-	if (ctl->format == CTL_JSON)
-		fprintf(ctl->out, "{\"version\": \"%s\"}\n", PXE_VERSION);
-	else
-		fprintf(ctl->out, "pxectl %s\n", PXE_VERSION);
-	return CTL_OK;
-}
+static const struct command_option explain_options[] = {
+	{"arch", "ARCH", false,
+		"architecture, by name as above or by number (default: what the machine last "
+		"sent, else uefi-x64)"},
+	{"class", "TEXT", false, "assume this vendor class (default: what the machine last sent)"},
+	{"user-class", "TEXT", false, "assume this user class"},
+	{"render", "NAME", false,
+		"print only this file, as the machine would receive it: a template of its "
+		"profile, boot.ipxe, grub.cfg, pxelinux.cfg or extlinux.conf"},
+	{"uuid", "UUID", false, "the machine's UUID"},
+	{"script", NULL, false, "also show the iPXE script"},
+};
 
-int cmd_help(struct ctl *ctl, const struct invocation *in)
-{
-	command_help(ctl->out, in->arg_count > 0 ? in->args[0] : NULL, NULL);
-	return CTL_OK;
-}
+const struct command watch_commands[] = {
+	{"watch", NULL, "[HOST|MAC]", 0, 1, "show boots on all nodes as they happen",
+		"One line per event. A pattern such as 'n0*' selects hosts. Ends with Ctrl-C.",
+		"  pxectl watch 52:54:00:aa:00:02", NO_OPTIONS, cmd_watch},
+	{"boot", "explain", "MAC|HOST", 1, 1, "show what a machine would boot, and why",
+		"Each value comes from the last scope that sets it: cluster, subnet, pool, "
+		"groups in their order, host.\n\n"
+		"Architectures: bios, uefi-x86, uefi-x64, uefi-arm32, uefi-arm64, uefi-riscv64, "
+		"uefi-x64-http, uefi-arm64-http and the others of option 93; for the full list "
+		"see: pxectl option list --arch",
+		"  pxectl boot explain 52:54:00:aa:00:02 --arch bios", OPTIONS(explain_options),
+		cmd_boot_explain},
+	{0},
+};

@@ -18,6 +18,19 @@ struct power_order {
 	const Pxe__PowerLogin *login;
 };
 
+#define POWER_BATCH_OPTION                                                                         \
+	{                                                                                          \
+		"batch", "N", false,                                                               \
+			"start at most N machines at a time (default 10); the next starts when "   \
+			"one of them sends a request, or after 5 minutes"                          \
+	}
+#define POWER_BOOT_MODE_OPTION                                                                     \
+	{                                                                                          \
+		"boot-mode", "MODE", false,                                                        \
+			"uefi or bios, for this network boot (default: Redfish keeps its "         \
+			"setting; IPMI uses the mode of the last boot, or uefi)"                   \
+	}
+
 /* Reads --batch (default 10) and --boot-mode into `order`, whose `pxe` is set. CTL_USAGE is reported. */
 int power_run_options(
 	const struct ctl *ctl, const struct invocation *in, struct power_order *order);

@@ -23,10 +23,10 @@ static const char *synonym(const char *word)
 
 /* ---- finding the command */
 
-static bool is_noun(const char *word)
+static bool is_noun(const struct command_table *table, const char *word)
 {
-	for (size_t i = 0; i < command_count; i++)
-		if (strcmp(command_table[i].noun, word) == 0)
+	for (size_t i = 0; i < table->count; i++)
+		if (strcmp(table->commands[i].noun, word) == 0)
 			return true;
 	return false;
 }
@@ -48,10 +48,11 @@ static size_t match_verb(const char *verb, const char *const *words, size_t coun
 	return used;
 }
 
-static const struct command *find(const char *const *words, size_t count, size_t *ret_used)
+static const struct command *find(
+	const struct command_table *table, const char *const *words, size_t count, size_t *ret_used)
 {
-	for (size_t i = 0; i < command_count; i++) {
-		const struct command *command = &command_table[i];
+	for (size_t i = 0; i < table->count; i++) {
+		const struct command *command = &table->commands[i];
 		size_t used;
 		if (strcmp(command->noun, words[0]) != 0)
 			continue;
@@ -64,7 +65,7 @@ static const struct command *find(const char *const *words, size_t count, size_t
 	/* `get` is list without a name and show with one. */
 	if (count > 1 && strcmp(words[1], "get") == 0) {
 		const char *as[2] = {words[0], count > 2 ? "show" : "list"};
-		return find(as, 2, ret_used);
+		return find(table, as, 2, ret_used);
 	}
 	return NULL;
 }
@@ -174,6 +175,7 @@ static const char *long_name(char letter)
 
 struct parse {
 	struct ctl *ctl;
+	const struct command_table *table;
 	int argc, at;
 	char **argv;
 	struct invocation *in;
@@ -280,22 +282,24 @@ static int find_command(struct parse *parse, size_t *ret_used)
 	*ret_used = 0;
 	if (count == 0 || strcmp(words[0], "help") == 0) {
 		parse->in->help = true;
-		parse->in->command = count > 1 ? find(words + 1, count - 1, ret_used) : NULL;
-		*ret_used = count > 1 && is_noun(words[1]) ? 1 : 0;
-		if (count > 1 && !is_noun(words[1]) && strcmp(words[1], COMMAND_HELP_OPTIONS) != 0)
-			return command_unknown_noun(parse->ctl, words[1]);
+		parse->in->command =
+			count > 1 ? find(parse->table, words + 1, count - 1, ret_used) : NULL;
+		*ret_used = count > 1 && is_noun(parse->table, words[1]) ? 1 : 0;
+		if (count > 1 && !is_noun(parse->table, words[1]) &&
+			strcmp(words[1], COMMAND_HELP_OPTIONS) != 0)
+			return command_unknown_noun(parse->ctl, parse->table, words[1]);
 		return CTL_OK;
 	}
-	if (!is_noun(words[0]))
-		return command_unknown_noun(parse->ctl, words[0]);
-	parse->in->command = find(words, count, ret_used);
+	if (!is_noun(parse->table, words[0]))
+		return command_unknown_noun(parse->ctl, parse->table, words[0]);
+	parse->in->command = find(parse->table, words, count, ret_used);
 	if (parse->in->command != NULL)
 		return CTL_OK;
 	if (count == 1 || strcmp(words[1], "help") == 0) {
 		parse->in->help = true;
 		return CTL_OK;
 	}
-	return command_unknown_verb(parse->ctl, words[0], words[1]);
+	return command_unknown_verb(parse->ctl, parse->table, words[0], words[1]);
 }
 
 static int check_args(const struct ctl *ctl, const struct invocation *in)
@@ -314,9 +318,10 @@ static int check_args(const struct ctl *ctl, const struct invocation *in)
 		in->args[command->args_max], usage);
 }
 
-int command_parse(struct ctl *ctl, int argc, char **argv, struct invocation *ret_in)
+int command_parse(struct ctl *ctl, const struct command_table *table, int argc, char **argv,
+	struct invocation *ret_in)
 {
-	struct parse parse = {.ctl = ctl, .argc = argc, .argv = argv, .in = ret_in};
+	struct parse parse = {.ctl = ctl, .table = table, .argc = argc, .argv = argv, .in = ret_in};
 	bool only_words = false;
 	size_t used;
 	int result;

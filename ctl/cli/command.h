@@ -8,6 +8,7 @@
 #define CTL_CLI_COMMAND_H
 
 #include "ctl/cli/ctl.h"
+#include "proto/base/array.h"
 #include "proto/rule/field.h"
 
 #define COMMAND_ARGS_MAX  32
@@ -52,6 +53,11 @@ struct command {
 	command_run *run;
 };
 
+/* For rows of commands: the members from `options` to `profile`. */
+#define OPTIONS(array) array, ARRAY_COUNT(array), 0, NULL
+#define FIELDS(of)     NULL, 0, (of), NULL
+#define NO_OPTIONS     NULL, 0, 0, NULL
+
 /* A line of the first help: nouns that belong together. */
 struct command_topic {
 	const char *nouns; /* "subnet, pool" */
@@ -71,11 +77,15 @@ struct invocation {
 	bool help;
 };
 
-/* The table (commands.c). */
-extern const struct command command_table[];
-extern const size_t command_count;
-extern const struct command_topic command_topics[];
-extern const size_t command_topic_count;
+struct command_table {
+	struct command *commands; /* those of a noun are adjacent */
+	size_t count;
+	const struct command_topic *topics;
+	size_t topic_count;
+};
+
+/* --force, for the commands that remove objects. */
+extern const struct command_option command_force_options[1];
 extern const struct command_option command_globals[];
 extern const size_t command_global_count;
 
@@ -89,7 +99,8 @@ const char *command_value(const struct field *field);
 /* Read argv[1...]: global options into *ctl, the rest into *ret_in. CTL_OK, or CTL_USAGE after
  * telling on ctl->err. Without words, or for `help`, `pxectl NOUN help` and --help, ret_in->help is
  * true; ret_in->command may then be NULL and args[0] the noun. */
-int command_parse(struct ctl *ctl, int argc, char **argv, struct invocation *ret_in);
+int command_parse(struct ctl *ctl, const struct command_table *table, int argc, char **argv,
+	struct invocation *ret_in);
 
 /* Value of an option, NULL when not given (the last one counts). */
 const char *command_text(const struct invocation *in, const char *option);
@@ -100,6 +111,7 @@ const char *command_next(const struct invocation *in, const char *option, size_t
 /* Help on a command; else, as it is NULL, on a noun: its verbs, or for COMMAND_HELP_OPTIONS what all
  * commands take; else, as both are NULL, all nouns on one screen. */
 #define COMMAND_HELP_OPTIONS "options"
-void command_help(FILE *out, const char *noun, const struct command *command);
+void command_help(FILE *out, const struct command_table *table, const char *noun,
+	const struct command *command);
 
 #endif

@@ -100,10 +100,10 @@ static void print_command(FILE *out, const struct command *command)
 		fprintf(out, "\nexample:\n%s\n", command->example);
 }
 
-static void print_verbs(FILE *out, const char *noun)
+static void print_verbs(FILE *out, const struct command_table *table, const char *noun)
 {
-	for (size_t i = 0; i < command_count; i++) {
-		const struct command *command = &command_table[i];
+	for (size_t i = 0; i < table->count; i++) {
+		const struct command *command = &table->commands[i];
 		char left[96];
 		if (strcmp(noun, command->noun) != 0 || command->verb == NULL)
 			continue;
@@ -114,26 +114,27 @@ static void print_verbs(FILE *out, const char *noun)
 	fprintf(out, "\nMore: pxectl help %s VERB\n", noun);
 }
 
-static void print_topics(FILE *out)
+static void print_topics(FILE *out, const struct command_table *table)
 {
 	fprintf(out, "pxectl: operate a cluster of PXE boot servers\n\n"
 		     "usage: pxectl COMMAND [options]\n\n");
-	for (size_t i = 0; i < command_topic_count; i++)
-		print_row(out, command_topics[i].nouns, command_topics[i].help, VERB_COLUMNS);
+	for (size_t i = 0; i < table->topic_count; i++)
+		print_row(out, table->topics[i].nouns, table->topics[i].help, VERB_COLUMNS);
 	fprintf(out, "\nMore: pxectl help COMMAND; options of all commands: "
 		     "pxectl help " COMMAND_HELP_OPTIONS "\n");
 }
 
-void command_help(FILE *out, const char *noun, const struct command *command)
+void command_help(FILE *out, const struct command_table *table, const char *noun,
+	const struct command *command)
 {
 	if (command != NULL) {
 		print_command(out, command);
 	} else if (noun == NULL) {
-		print_topics(out);
+		print_topics(out, table);
 	} else if (strcmp(noun, COMMAND_HELP_OPTIONS) == 0) {
 		fprintf(out, "options of all commands:\n");
 		print_options(out, NULL);
 	} else {
-		print_verbs(out, noun);
+		print_verbs(out, table, noun);
 	}
 }

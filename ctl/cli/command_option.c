@@ -1,6 +1,34 @@
 /* The options of a command: its own, and one for each field of its object. */
 #include "ctl/cli/command.h"
 
+const struct command_option command_globals[] = {
+	{"output", "FORMAT", false, "table, wide, json (stable field names) or name"},
+	{"node", "NAME", false, "send requests only to this node"},
+	{"dir", "DIR", false,
+		"the node's configuration directory (default /etc/pxecluster, or $PXECTL_DIR)"},
+	{"socket", "PATH", false, "the node's unix socket (default: from its node.yaml)"},
+	{"context", "NAME", false,
+		"the context that names the cluster (default: $PXECTL_CONTEXT, else the node on "
+		"this host, else the current context)"},
+	{"endpoint", "IP[:PORT]", true,
+		"connect to this address, with the keys of the context or node"},
+	{"key", "FILE", false, "your key file, with --endpoint"},
+	{"server-key", "KEY", false,
+		"the cluster's API key (40 characters or a file), with --endpoint or after the "
+		"key was changed"},
+	{"timeout", "TIME", false, "give up after this time (default 10s)"},
+	{"quiet", NULL, false, "print results only"},
+	{"yes", NULL, false, "do not ask for confirmation"},
+	{"no-header", NULL, false, "print tables without a header line"},
+	{"color", "WHEN", false, "auto, always or never (NO_COLOR is honoured)"},
+	{"help", NULL, false, "show help for the command"},
+};
+const size_t command_global_count = ARRAY_COUNT(command_globals);
+
+const struct command_option command_force_options[] = {
+	{"force", NULL, false, "remove without confirmation, even if in use"},
+};
+
 const char *command_value(const struct field *field)
 {
 	static const char *const values[] = {[FIELD_TEXT] = "TEXT",

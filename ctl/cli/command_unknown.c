@@ -27,15 +27,15 @@ static const char *nearest_harmless(const char *word, const char *const *candida
 	return nearest;
 }
 
-int command_unknown_noun(const struct ctl *ctl, const char *word)
+int command_unknown_noun(const struct ctl *ctl, const struct command_table *table, const char *word)
 {
 	const char *nouns[WORDS_MAX], *nearest;
 	size_t count = 0;
 
-	for (size_t i = 0; i < command_count && count < WORDS_MAX; i++) {
+	for (size_t i = 0; i < table->count && count < WORDS_MAX; i++) {
 		/* The commands of a noun stand together. */
-		if (i == 0 || strcmp(command_table[i].noun, command_table[i - 1].noun) != 0)
-			nouns[count++] = command_table[i].noun;
+		if (i == 0 || strcmp(table->commands[i].noun, table->commands[i - 1].noun) != 0)
+			nouns[count++] = table->commands[i].noun;
 	}
 	nearest = nearest_harmless(word, nouns, count);
 	return nearest != NULL
@@ -44,14 +44,15 @@ int command_unknown_noun(const struct ctl *ctl, const char *word)
 		       : ctl_fail(ctl, CTL_USAGE, "unknown command '%s'; see: pxectl help", word);
 }
 
-int command_unknown_verb(const struct ctl *ctl, const char *noun, const char *word)
+int command_unknown_verb(const struct ctl *ctl, const struct command_table *table, const char *noun,
+	const char *word)
 {
 	const char *verbs[WORDS_MAX], *nearest;
 	size_t count = 0;
 
-	for (size_t i = 0; i < command_count && count < WORDS_MAX; i++)
-		if (strcmp(command_table[i].noun, noun) == 0)
-			verbs[count++] = command_table[i].verb;
+	for (size_t i = 0; i < table->count && count < WORDS_MAX; i++)
+		if (strcmp(table->commands[i].noun, noun) == 0)
+			verbs[count++] = table->commands[i].verb;
 	nearest = nearest_harmless(word, verbs, count);
 	return nearest != NULL
 		       ? ctl_fail(ctl, CTL_USAGE,

@@ -7,8 +7,10 @@
 
 #include "ctl/cli/command.h"
 
-int command_unknown_noun(const struct ctl *ctl, const char *word);
-int command_unknown_verb(const struct ctl *ctl, const char *noun, const char *word);
+int command_unknown_noun(
+	const struct ctl *ctl, const struct command_table *table, const char *word);
+int command_unknown_verb(const struct ctl *ctl, const struct command_table *table, const char *noun,
+	const char *word);
 /* `word` as typed, with its dashes. `command` may be NULL. */
 int command_unknown_option(const struct ctl *ctl, const struct command *command, const char *word);
 

@@ -303,6 +303,14 @@ int client_status(struct ctl *ctl, const Pxe__Status **ret_status)
 	return client_report(ctl, client_try_status(ctl, NULL, ctl->timeout_ms, ret_status));
 }
 
+const Pxe__NodeStatus *client_status_node(const Pxe__Status *status, const char *name)
+{
+	for (size_t i = 0; i < status->n_nodes; i++)
+		if (strcmp(status->nodes[i]->name, name) == 0)
+			return status->nodes[i];
+	return NULL;
+}
+
 int client_try_change(struct ctl *ctl, Pxe__Command *command, struct client_done *ret_done,
 	char *ret_text, size_t text_bytes)
 {

@@ -57,6 +57,8 @@ int client_status(struct ctl *ctl, const Pxe__Status **ret_status);
 /* `node` NULL: as --node says. */
 int client_try_status(
 	struct ctl *ctl, const char *node, unsigned timeout_ms, const Pxe__Status **ret_status);
+/* NULL if the cluster has no such node. */
+const Pxe__NodeStatus *client_status_node(const Pxe__Status *status, const char *name);
 
 enum client_detail {
 	CLIENT_FULL,

@@ -13,6 +13,13 @@
 #define SELECT_MAX        4096 /* names of one command line */
 #define SELECT_TEXT_BYTES 512
 
+#define SELECT_HELP                                                                                \
+	"Select hosts by name, range (n[01-16]), pattern (n0*), or @GROUP for the hosts that "     \
+	"name this group."
+#define SELECT_MATCHING_HELP                                                                       \
+	"Select hosts by name, range (n[01-16]), pattern (n0*), or @GROUP for the hosts that "     \
+	"name or match this group."
+
 struct select_names {
 	char **name; /* each once, in the order of the words */
 	size_t count;

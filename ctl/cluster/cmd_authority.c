@@ -1,5 +1,5 @@
 /* cluster ca. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/client/client.h"
 #include "proto/base/clock.h"
 
@@ -75,7 +75,7 @@ static int print(struct ctl *ctl, const Pxe__AuthorityQuery *query, const Pxe__A
 	return result;
 }
 
-int cmd_cluster_ca(struct ctl *ctl, const struct invocation *in)
+static int cmd_cluster_ca(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__AuthorityQuery query = PXE__AUTHORITY_QUERY__INIT;
 	Pxe__AdminReply *reply = NULL;
@@ -104,3 +104,25 @@ int cmd_cluster_ca(struct ctl *ctl, const struct invocation *in)
 	pxe__admin_reply__free_unpacked(reply, NULL);
 	return result;
 }
+
+static const struct command_option ca_options[] = {
+	{"new", NULL, false, "replace the CA with a new one; asks first"},
+	{"allow", "NAME|NETWORK", true,
+		"with --new: an additional domain, node name or IPv4 network that the CA may "
+		"certify"},
+};
+
+const struct command authority_commands[] = {
+	{"cluster", "ca", "", 0, 0,
+		"print the CA certificate that clients of the HTTP API must trust",
+		"The certificate is in PEM format and is not secret. The cluster creates its "
+		"certificate authority (CA) when the API is enabled. After removing a node that "
+		"you do not trust, create a new CA, because that node knows the old CA's key. "
+		"The CA can certify only the cluster's own names and networks; -o json lists "
+		"them.",
+		"  pxectl cluster ca > lab-ca.pem\n"
+		"  curl --cacert lab-ca.pem https://pxe1:7443/api/v1/status\n"
+		"  pxectl cluster ca --new > new-ca.pem",
+		OPTIONS(ca_options), cmd_cluster_ca},
+	{0},
+};

@@ -1,5 +1,5 @@
 /* cluster token create, cluster info. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/client/client.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/show_field.h"
@@ -14,7 +14,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-int cmd_cluster_token_create(struct ctl *ctl, const struct invocation *in)
+static int cmd_cluster_token_create(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__TokenCreate create = PXE__TOKEN_CREATE__INIT;
@@ -142,7 +142,7 @@ static int print_info(struct ctl *ctl, const Pxe__ObjectList *list)
 	return show_table(ctl, table);
 }
 
-int cmd_cluster_info(struct ctl *ctl, const struct invocation *in)
+static int cmd_cluster_info(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__InfoQuery query = PXE__INFO_QUERY__INIT;
@@ -161,3 +161,20 @@ int cmd_cluster_info(struct ctl *ctl, const struct invocation *in)
 	pxe__admin_reply__free_unpacked(reply, NULL);
 	return result;
 }
+
+static const struct command_option token_options[] = {
+	{"for", "NAME", false, "only a node with this name may use the token"},
+	{"name", "NAME", false, "same as --for"},
+	{"witness", NULL, false, "for a witness, which votes but serves nothing"},
+	{"valid", "TIME", false, "how long the token is valid (default 1h)"},
+};
+
+const struct command cluster_commands[] = {
+	{"cluster", "token create", "", 0, 0, "create a token that lets one new node join",
+		"The token works once. Keep it secret: it allows any computer to become a node.",
+		"  sudo pxectl cluster token create --for pxe2", OPTIONS(token_options),
+		cmd_cluster_token_create},
+	{"cluster", "info", "", 0, 0, "show identity, keys and settings of the cluster", NULL, NULL,
+		NO_OPTIONS, cmd_cluster_info},
+	{0},
+};

@@ -1,8 +1,9 @@
 /* node drain: leadership, service addresses and machines go elsewhere; ends when it is safe to stop
  * the node. */
-#include "ctl/cli/cmd.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
+#include "ctl/cluster/cmd_node.h"
+#include "ctl/cluster/cmd_status.h"
 #include "ctl/cluster/drain.h"
 #include "proto/base/clock.h"
 
@@ -67,7 +68,7 @@ static bool note_quorum(struct ctl *ctl, const Pxe__Status *status, const char *
 
 static void remember(struct drain *drain, const Pxe__Status *status)
 {
-	const Pxe__NodeStatus *node = cmd_node_find(status, drain->name);
+	const Pxe__NodeStatus *node = client_status_node(status, drain->name);
 
 	drain->led = strcmp(status->leader, drain->name) == 0;
 	for (size_t i = 0; i < node->n_held_ip && i < DRAIN_IPS_MAX; i++) {
@@ -196,7 +197,7 @@ static void print_safe(const struct drain *drain, bool breaks)
 		drain->name, text, drain->name);
 }
 
-int cmd_node_drain(struct ctl *ctl, const struct invocation *in)
+static int cmd_node_drain(struct ctl *ctl, const struct invocation *in)
 {
 	struct drain drain = {.ctl = ctl, .name = in->args[0], .forced = command_flag(in, "force")};
 	bool breaks = false;
@@ -215,3 +216,23 @@ int cmd_node_drain(struct ctl *ctl, const struct invocation *in)
 		print_safe(&drain, breaks);
 	return result;
 }
+
+static const struct command_option node_drain_options[] = {
+	{"force", NULL, false,
+		"drain even if no other node can take over; the node then serves until it stops"},
+	{"no-wait", NULL, false, "return immediately; do not wait until the node is drained"},
+};
+
+const struct command drain_commands[] = {
+	{"node", "drain", "NAME", 1, 1,
+		"prepare a node for maintenance: the others take over its work",
+		"Leadership and service addresses move to other nodes, along with the TFTP "
+		"transfers from these addresses. HTTP downloads from them have ten seconds to "
+		"finish; after that their clients retry with the new owner. Other transfers may "
+		"finish. The command shows its progress and ends when the node can be stopped "
+		"safely, or with exit code 1 if that is not the case after --timeout. The node "
+		"keeps its vote.",
+		"  pxectl node drain pxe1\n  pxectl node drain pxe1 --timeout 2m",
+		OPTIONS(node_drain_options), cmd_node_drain},
+	{0},
+};

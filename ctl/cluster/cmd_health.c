@@ -1,5 +1,5 @@
 /* health: yes or no for monitoring and for scripts that restart one node after the other. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/client/client.h"
 #include "ctl/cluster/health.h"
 #include "proto/base/clock.h"
@@ -76,7 +76,7 @@ static int print(const struct ctl *ctl, const struct health *health)
 	return result;
 }
 
-int cmd_health(struct ctl *ctl, const struct invocation *in)
+static int cmd_health(struct ctl *ctl, const struct invocation *in)
 {
 	bool wait = command_flag(in, "wait");
 	unsigned limit_ms = ctl->timeout_ms != 0 ? ctl->timeout_ms
@@ -109,3 +109,19 @@ int cmd_health(struct ctl *ctl, const struct invocation *in)
 	free(health);
 	return result;
 }
+
+static const struct command_option health_options[] = {
+	{"wait", NULL, false,
+		"wait until all nodes are ready, for at most --timeout (here 10m by default)"},
+};
+
+const struct command health_commands[] = {
+	{"health", NULL, "", 0, 0, "check that the cluster is healthy, for monitoring",
+		"Exit code 0: healthy. 1: not healthy, or no node answers; the reasons are "
+		"printed, one per line. (status always exits with 0.) A cluster is also not "
+		"healthy when machines cannot boot, for example because a kernel is missing. "
+		"--wait prints such reasons, but exits with 0 once the nodes are ready.",
+		"  pxectl health\n  pxectl --timeout 5m health --wait", OPTIONS(health_options),
+		cmd_health},
+	{0},
+};

@@ -1,5 +1,5 @@
 /* cluster init: a new cluster, whose first node is this machine. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
 #include "ctl/cluster/dhcp_ask.h"
 #include "ctl/cluster/node_setup.h"
@@ -226,7 +226,7 @@ static void tell(struct ctl *ctl, const struct node_conf *conf)
 		(unsigned)conf->http_port, (unsigned)conf->tftp_port);
 }
 
-int cmd_cluster_init(struct ctl *ctl, const struct invocation *in)
+static int cmd_cluster_init(struct ctl *ctl, const struct invocation *in)
 {
 	struct keyfile node_key, api_key;
 	struct node_conf conf;
@@ -269,3 +269,34 @@ int cmd_cluster_init(struct ctl *ctl, const struct invocation *in)
 	}
 	return result;
 }
+
+static const struct command_option init_options[] = {
+	{"name", "NAME", false, "name of the cluster (required)"},
+	{"interface", "IF", false,
+		"network interface on the segment where machines boot (required)"},
+	{"server-id", "IP", false,
+		"DHCP server identifier of the cluster (default: this node's address)"},
+	{"service", "IP[,IP...]", false,
+		"service addresses: unused addresses that the nodes share and that machines load "
+		"boot files from; the first is also the DHCP server identifier"},
+	{"address", "IP", false, "address of this node, if the interface has several"},
+	{"node-name", "NAME", false, "name of this node (default pxe1)"},
+	{"name-node", "NAME", false, "same as --node-name"},
+	{"data", "DIR", false, "directory for the state (default /var/lib/pxecluster)"},
+	{"http-port", "PORT", false, "HTTP port (default 80)"},
+	{"tftp-port", "PORT", false, "TFTP port (default 69)"},
+	{"dhcp", "on|proxy|off", false,
+		"how the cluster answers DHCP (default: on, or off if another DHCP server "
+		"answers)"},
+	{"no-start", NULL, false, "write the files, but do not start pxed"},
+};
+
+const struct command init_commands[] = {
+	{"cluster", "init", "", 0, 0, "create a cluster; this host becomes its first node",
+		"Writes node.yaml and keys in --dir and starts pxed. Run it as root. If another "
+		"DHCP server answers on the segment, the cluster does not answer DHCP until you "
+		"choose a DHCP mode.",
+		"  sudo pxectl cluster init --name lab --interface eth1", OPTIONS(init_options),
+		cmd_cluster_init},
+	{0},
+};

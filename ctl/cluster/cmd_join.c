@@ -6,7 +6,7 @@
  * Everything may be repeated: the node key of an attempt that was broken off is used again, and the
  * request's id follows from token and key, so the cluster answers the repeated request as it
  * answered the first. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/client/link.h"
 #include "ctl/cluster/join_segment.h"
 #include "ctl/cluster/node_setup.h"
@@ -316,7 +316,7 @@ static int finish(struct join *join, const struct invocation *in, const Pxe__Joi
 	return CTL_OK;
 }
 
-int cmd_cluster_join(struct ctl *ctl, const struct invocation *in)
+static int cmd_cluster_join(struct ctl *ctl, const struct invocation *in)
 {
 	struct join join = {.ctl = ctl};
 	Pxe__JoinReply *reply = NULL;
@@ -336,3 +336,28 @@ int cmd_cluster_join(struct ctl *ctl, const struct invocation *in)
 	sodium_memzero(&join.token, sizeof join.token);
 	return result;
 }
+
+static const struct command_option join_options[] = {
+	{"name", "NAME", false,
+		"name of this node (default: the name in the token, else the next pxeN)"},
+	{"node-name", "NAME", false, "same as --name"},
+	{"interface", "IF", false,
+		"network interface on the segment where machines boot (default: the one with the "
+		"route to the cluster)"},
+	{"other-segment", NULL, false,
+		"join although the other nodes are on another segment; only for clusters behind "
+		"DHCP relays, without service addresses"},
+	{"address", "IP", false, "address of this node, if the interface has several"},
+	{"data", "DIR", false, "directory for the state (default /var/lib/pxecluster)"},
+	{"http-port", "PORT", false, "HTTP port (default 80)"},
+	{"tftp-port", "PORT", false, "TFTP port (default 69)"},
+	{"no-start", NULL, false, "write the files, but do not start pxed"},
+};
+
+const struct command join_commands[] = {
+	{"cluster", "join", "TOKEN", 1, 1, "add this host to an existing cluster as a node",
+		"Writes node.yaml and keys in --dir and starts pxed. Run it as root.",
+		"  sudo pxectl cluster join pxe1.MFRGGZDF...", OPTIONS(join_options),
+		cmd_cluster_join},
+	{0},
+};

@@ -1,6 +1,6 @@
 /* cluster known: an operator ends the time, after a recovery, in which new machines wait. */
-#include "ctl/cli/cmd.h"
 #include "ctl/client/client.h"
+#include "ctl/cluster/cmd_status.h"
 #include "ctl/object/objects.h"
 
 #include "proto/base/text.h"
@@ -44,7 +44,7 @@ static int ask(struct ctl *ctl, const Pxe__Status *status)
 	return answer == CTL_OK ? end_wait(ctl, status) : answer;
 }
 
-int cmd_cluster_known(struct ctl *ctl, const struct invocation *in)
+static int cmd_cluster_known(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__AdminReply *reply;
 	int result = cmd_status_get(ctl, &reply);
@@ -56,3 +56,14 @@ int cmd_cluster_known(struct ctl *ctl, const struct invocation *in)
 	pxe__admin_reply__free_unpacked(reply, NULL);
 	return result;
 }
+
+const struct command known_commands[] = {
+	{"cluster", "known", "", 0, 0,
+		"after recover or restore: confirm that all active leases are listed; asks first",
+		"New machines then no longer have to wait for an address (see: pxectl status). "
+		"Use it when all machines are off, or when 'pxectl lease list' shows every "
+		"running machine. If a machine uses an address that is not listed, another "
+		"machine may be given the same address.",
+		"  sudo pxectl cluster known --yes", NO_OPTIONS, cmd_cluster_known},
+	{0},
+};

@@ -1,7 +1,8 @@
 /* node promote, demote, step-down, undrain. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cluster/cmd_node.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
+#include "ctl/cluster/cmd_status.h"
 #include "ctl/object/objects.h"
 #include "proto/base/clock.h"
 
@@ -11,17 +12,9 @@
 #define NODE_QUERY_MS 2000u
 #define NODE_LEAD_MS  10000u /* how long another leader is waited for */
 
-const Pxe__NodeStatus *cmd_node_find(const Pxe__Status *status, const char *name)
-{
-	for (size_t i = 0; i < status->n_nodes; i++)
-		if (strcmp(status->nodes[i]->name, name) == 0)
-			return status->nodes[i];
-	return NULL;
-}
-
 int cmd_node_check(const struct ctl *ctl, const Pxe__Status *status, const char *name)
 {
-	return cmd_node_find(status, name) != NULL
+	return client_status_node(status, name) != NULL
 		       ? CTL_OK
 		       : ctl_fail(ctl, CTL_NOT_FOUND,
 				 "there is no node '%s'; see: pxectl node list", name);
@@ -67,7 +60,7 @@ static int set_and_tell(
 		return result;
 	result = cmd_node_check(ctl, reply->state, in->args[0]);
 	if (result == CTL_OK && strcmp(reply->state->health, "no quorum") != 0)
-		so = is_so(cmd_node_find(reply->state, in->args[0]), mode);
+		so = is_so(client_status_node(reply->state, in->args[0]), mode);
 	if (so != NULL) {
 		result = objects_print_done(
 			ctl, "node", in->args[0], so, reply->state->revision, "nothing to do");
@@ -89,19 +82,19 @@ int cmd_node_set_mode(struct ctl *ctl, const char *name, Pxe__MemberMode mode)
 	return set_mode(ctl, name, mode, &done);
 }
 
-int cmd_node_promote(struct ctl *ctl, const struct invocation *in)
+static int cmd_node_promote(struct ctl *ctl, const struct invocation *in)
 {
 	return set_and_tell(ctl, in, PXE__MEMBER_MODE__MEMBER_MODE_PROMOTE,
 		"promoted: it votes as soon as it has caught up");
 }
 
-int cmd_node_demote(struct ctl *ctl, const struct invocation *in)
+static int cmd_node_demote(struct ctl *ctl, const struct invocation *in)
 {
 	return set_and_tell(ctl, in, PXE__MEMBER_MODE__MEMBER_MODE_DEMOTE,
 		"demoted: it serves on, and votes no more");
 }
 
-int cmd_node_undrain(struct ctl *ctl, const struct invocation *in)
+static int cmd_node_undrain(struct ctl *ctl, const struct invocation *in)
 {
 	return set_and_tell(ctl, in, PXE__MEMBER_MODE__MEMBER_MODE_UNDRAIN, "takes clients again");
 }
@@ -146,7 +139,7 @@ static int ask_step_down(struct ctl *ctl, const char *name)
 	return result;
 }
 
-int cmd_node_step_down(struct ctl *ctl, const struct invocation *in)
+static int cmd_node_step_down(struct ctl *ctl, const struct invocation *in)
 {
 	const char *name = in->args[0];
 	char leader[64];
@@ -163,3 +156,16 @@ int cmd_node_step_down(struct ctl *ctl, const struct invocation *in)
 	fprintf(ctl->out, "%s leads now, %s has stepped down\n", leader, name);
 	return CTL_OK;
 }
+
+const struct command node_commands[] = {
+	{"node", "undrain", "NAME", 1, 1, "return a drained node to service", NULL, NULL,
+		NO_OPTIONS, cmd_node_undrain},
+	{"node", "step-down", "NAME", 1, 1, "transfer leadership to another node", NULL, NULL,
+		NO_OPTIONS, cmd_node_step_down},
+	{"node", "promote", "NAME", 1, 1, "make a demoted node a voter again", NULL, NULL,
+		NO_OPTIONS, cmd_node_promote},
+	{"node", "demote", "NAME", 1, 1, "make a node a non-voter; it still serves machines",
+		"Use this for a node behind a bad link, so that it does not slow down the others.",
+		NULL, NO_OPTIONS, cmd_node_demote},
+	{0},
+};

@@ -1,7 +1,8 @@
 /* node set: a node that was moved has another address. Itself it cannot say so: nobody calls it
  * there. */
-#include "ctl/cli/cmd.h"
 #include "ctl/client/client.h"
+#include "ctl/cluster/cmd_node.h"
+#include "ctl/cluster/cmd_status.h"
 #include "ctl/object/objects.h"
 #include "proto/base/text.h"
 
@@ -80,7 +81,7 @@ static int move(struct ctl *ctl, const Pxe__Member *known, const char *ip, const
 					  done.detail);
 }
 
-int cmd_node_set(struct ctl *ctl, const struct invocation *in)
+static int cmd_node_set(struct ctl *ctl, const struct invocation *in)
 {
 	const char *name = in->args[0], *text = command_text(in, "address");
 	char ip[TEXT_IP4_BYTES], port[8] = "";
@@ -99,7 +100,7 @@ int cmd_node_set(struct ctl *ctl, const struct invocation *in)
 	if (result != CTL_OK)
 		return result;
 	result = cmd_node_check(ctl, reply->state, name);
-	if (result == CTL_OK && cmd_node_find(reply->state, name)->silent_ms == 0) {
+	if (result == CTL_OK && client_status_node(reply->state, name)->silent_ms == 0) {
 		result = ctl_fail(ctl, CTL_CONFLICT,
 			"%s answers where it is sought. Give it its new address first (peer, api, "
 			"join and serve_ip in its node.yaml, then systemctl restart pxecluster), "
@@ -117,3 +118,16 @@ int cmd_node_set(struct ctl *ctl, const struct invocation *in)
 	pxe__object_list__free_unpacked(list, NULL);
 	return result;
 }
+
+static const struct command_option node_set_options[] = {
+	{"address", "IP[:PORT]", false, "the node's new address"},
+};
+
+const struct command node_set_commands[] = {
+	{"node", "set", "NAME", 1, 1, "change the address of a node",
+		"First change the address in that node's node.yaml, then run this on another "
+		"node. The node serves nothing until the other nodes reach it at the new address.",
+		"  pxectl node set pxe2 --address 10.20.0.22", OPTIONS(node_set_options),
+		cmd_node_set},
+	{0},
+};

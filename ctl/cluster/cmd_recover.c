@@ -3,8 +3,8 @@
  *   look (pxed --offline-info) -> does another node run? -> show -> the cluster's name is typed
  *        -> copy of the database -> pxed --recover -> next steps
  */
-#include "ctl/cli/cmd.h"
 #include "ctl/cli/show.h"
+#include "ctl/cluster/cmd_status.h"
 #include "ctl/cluster/offline.h"
 
 #include "proto/base/text.h"
@@ -216,7 +216,7 @@ static void tell_next(struct ctl *ctl, const struct offline_info *info)
 		text_duration_short(info->unknown_s * 1000, wait));
 }
 
-int cmd_cluster_recover(struct ctl *ctl, const struct invocation *in)
+static int cmd_cluster_recover(struct ctl *ctl, const struct invocation *in)
 {
 	struct offline_info info;
 	struct node_conf conf;
@@ -251,3 +251,14 @@ int cmd_cluster_recover(struct ctl *ctl, const struct invocation *in)
 		tell_next(ctl, &info);
 	return result;
 }
+
+const struct command recover_commands[] = {
+	{"cluster", "recover", "", 0, 0,
+		"continue with only this node after the others are permanently lost; stop pxed "
+		"first",
+		"The other nodes must be off, and have to join again. Changes that they "
+		"committed without this node are lost. A copy of the database is kept.",
+		"  sudo systemctl stop pxecluster && sudo pxectl cluster recover", NO_OPTIONS,
+		cmd_cluster_recover},
+	{0},
+};

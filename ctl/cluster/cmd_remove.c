@@ -4,9 +4,10 @@
  * it is gone. By force: it cannot be asked any more; the operator's word that it is off stands for
  * it, and its addresses are free once the longest lease that it could have given has run out [R7].
  */
-#include "ctl/cli/cmd.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
+#include "ctl/cluster/cmd_node.h"
+#include "ctl/cluster/cmd_status.h"
 #include "ctl/object/objects.h"
 
 #include "proto/base/clock.h"
@@ -123,7 +124,7 @@ static bool look(struct ctl *ctl, const char *name, char ret_line[REMOVE_LINE_BY
 	snprintf(ret_line, REMOVE_LINE_BYTES, "no node answers at the moment");
 	if (reply == NULL)
 		return false;
-	node = cmd_node_find(reply->state, name);
+	node = client_status_node(reply->state, name);
 	gone = node == NULL || strcmp(reply->state->health, "removed") == 0;
 	if (node != NULL && node->forced) {
 		snprintf(ret_line, REMOVE_LINE_BYTES, "%.40s is being taken out of the voters",
@@ -188,7 +189,7 @@ static int ask(struct ctl *ctl, const char *name, bool force)
 		return result;
 	result = cmd_node_check(ctl, reply->state, name);
 	if (result == CTL_OK) {
-		const Pxe__NodeStatus *node = cmd_node_find(reply->state, name);
+		const Pxe__NodeStatus *node = client_status_node(reply->state, name);
 		if (!force && is_down(node)) {
 			result = refuse_down(ctl, node);
 		} else if (!force && node->differs) {
@@ -202,7 +203,7 @@ static int ask(struct ctl *ctl, const char *name, bool force)
 	return result;
 }
 
-int cmd_node_remove(struct ctl *ctl, const struct invocation *in)
+static int cmd_node_remove(struct ctl *ctl, const struct invocation *in)
 {
 	bool force = command_flag(in, "force");
 	struct client_done done;
@@ -219,3 +220,21 @@ int cmd_node_remove(struct ctl *ctl, const struct invocation *in)
 				: objects_print_done(
 					  ctl, "node", name, "removed", done.revision, done.detail);
 }
+
+static const struct command_option node_remove_options[] = {
+	{"force", NULL, false,
+		"the node is permanently down: do not wait for it to release its fallback "
+		"addresses"},
+};
+
+const struct command remove_commands[] = {
+	{"node", "remove", "NAME", 1, 1, "remove a node from the cluster",
+		"The node must be running, because it first releases its fallback addresses. The "
+		"command ends when the node has been removed. Leases that it granted remain "
+		"valid. To return, it must join again with a token. Use --force for a node that "
+		"is permanently down: its fallback addresses become free after the maximum "
+		"client lead time (MCLT).",
+		"  pxectl node remove pxe3\n  pxectl node remove pxe3 --force",
+		OPTIONS(node_remove_options), cmd_node_remove},
+	{0},
+};

@@ -1,5 +1,5 @@
 /* cluster rotate-key: a new key by which pxectl knows the cluster. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/client/client.h"
 #include "ctl/object/objects.h"
 
@@ -26,7 +26,7 @@ static int read_options(
 	return CTL_OK;
 }
 
-int cmd_cluster_rotate_key(struct ctl *ctl, const struct invocation *in)
+static int cmd_cluster_rotate_key(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__RotateKey rotate = PXE__ROTATE_KEY__INIT;
@@ -52,3 +52,21 @@ int cmd_cluster_rotate_key(struct ctl *ctl, const struct invocation *in)
 	}
 	return result;
 }
+
+static const struct command_option rotate_options[] = {
+	{"keep-old", "TIME", false, "how long the nodes still accept the old key (default 7d)"},
+	{"end-old", NULL, false, "do not rotate; stop accepting the old keys now"},
+};
+
+const struct command rotate_commands[] = {
+	{"cluster", "rotate-key", "", 0, 0,
+		"replace the API key that identifies the cluster to pxectl",
+		"pxectl learns the new key automatically if it is used while the old key is "
+		"still valid. Otherwise it needs the new key, which 'pxectl cluster info' shows "
+		"on a node. The cluster also rotates the key automatically when a node is "
+		"removed.",
+		"  pxectl cluster rotate-key --keep-old 30d\n"
+		"  pxectl cluster rotate-key --end-old",
+		OPTIONS(rotate_options), cmd_cluster_rotate_key},
+	{0},
+};

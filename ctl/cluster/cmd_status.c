@@ -1,7 +1,8 @@
 /* status, node list: the cluster as one node sees it. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cluster/cmd_status.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
+#include "ctl/cluster/cmd_upgrade.h"
 
 #include "proto/base/array.h"
 #include "proto/base/text.h"
@@ -208,7 +209,7 @@ static void print_upgrade(const struct ctl *ctl, const Pxe__Status *status)
 		fprintf(ctl->out, "UPGRADE %s\n", text);
 }
 
-int cmd_status(struct ctl *ctl, const struct invocation *in)
+static int cmd_status(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__AdminReply *reply;
 	int result = cmd_status_get(ctl, &reply);
@@ -238,7 +239,7 @@ int cmd_status(struct ctl *ctl, const struct invocation *in)
 	return result;
 }
 
-int cmd_node_list(struct ctl *ctl, const struct invocation *in)
+static int cmd_node_list(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__AdminReply *reply;
 	int result = cmd_status_get(ctl, &reply);
@@ -261,3 +262,11 @@ int cmd_node_list(struct ctl *ctl, const struct invocation *in)
 	pxe__admin_reply__free_unpacked(reply, NULL);
 	return result;
 }
+
+const struct command status_commands[] = {
+	{"status", NULL, "", 0, 0, "show quorum, nodes, pools and what needs attention", NULL,
+		"  pxectl status\n  pxectl -o json status | jq .nodes", NO_OPTIONS, cmd_status},
+	{"node", "list", "", 0, 0, "list the nodes and their state", NULL, NULL, NO_OPTIONS,
+		cmd_node_list},
+	{0},
+};

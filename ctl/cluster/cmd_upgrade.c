@@ -1,6 +1,7 @@
 /* cluster upgrade: the level of the state, which says what all nodes do, whatever their version. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cluster/cmd_upgrade.h"
 #include "ctl/client/client.h"
+#include "ctl/cluster/cmd_status.h"
 #include "ctl/object/objects.h"
 
 #include "proto/base/text.h"
@@ -167,7 +168,7 @@ static int upgrade(struct ctl *ctl, const Pxe__Status *status)
 	return ask_and_raise(ctl, status, next);
 }
 
-int cmd_cluster_upgrade(struct ctl *ctl, const struct invocation *in)
+static int cmd_cluster_upgrade(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__AdminReply *reply;
 	int result = cmd_status_get(ctl, &reply);
@@ -179,3 +180,13 @@ int cmd_cluster_upgrade(struct ctl *ctl, const struct invocation *in)
 	pxe__admin_reply__free_unpacked(reply, NULL);
 	return result;
 }
+
+const struct command upgrade_commands[] = {
+	{"cluster", "upgrade", "", 0, 0,
+		"finish an upgrade now, if all nodes run the new version; asks first",
+		"Without this command, the cluster raises its feature level one day after the "
+		"last node was upgraded. Until then each node can be downgraded to the previous "
+		"version; afterwards none can. See: pxectl status",
+		"  sudo pxectl cluster upgrade --yes", NO_OPTIONS, cmd_cluster_upgrade},
+	{0},
+};

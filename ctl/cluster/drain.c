@@ -1,7 +1,7 @@
 #include "ctl/cluster/drain.h"
 
-#include "ctl/cli/cmd.h"
 #include "ctl/cli/show.h"
+#include "ctl/client/client.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -42,7 +42,7 @@ static const char *why_not(const Pxe__NodeStatus *node, bool needs_address)
 
 bool drain_has_heir(const Pxe__Status *status, const char *name, char ret_why[DRAIN_TEXT_BYTES])
 {
-	const Pxe__NodeStatus *self = cmd_node_find(status, name);
+	const Pxe__NodeStatus *self = client_status_node(status, name);
 	bool needs_address = self != NULL && self->n_held_ip > 0;
 
 	assert(ret_why != NULL);
@@ -95,7 +95,7 @@ static uint64_t counter(const Pxe__Status *status, const char *name)
 
 uint64_t drain_transfers(const Pxe__Status *status, const char *name)
 {
-	const Pxe__NodeStatus *self = cmd_node_find(status, name);
+	const Pxe__NodeStatus *self = client_status_node(status, name);
 	uint64_t active = counter(status, "http_active") + counter(status, "tftp_active");
 
 	/* Answers that were given to the kernel whole may be on their way; transfers from service
@@ -106,7 +106,7 @@ uint64_t drain_transfers(const Pxe__Status *status, const char *name)
 bool drain_is_safe(
 	const Pxe__Status *status, const char *name, bool forced, char ret_text[DRAIN_TEXT_BYTES])
 {
-	const Pxe__NodeStatus *self = cmd_node_find(status, name);
+	const Pxe__NodeStatus *self = client_status_node(status, name);
 	uint64_t transfers = drain_transfers(status, name);
 	char ips[SHOW_BYTES], why[DRAIN_TEXT_BYTES];
 	bool has_heir = drain_has_heir(status, name, why), moves = has_heir || !forced;

@@ -1,8 +1,8 @@
 #include "ctl/cluster/node_setup.h"
 
-#include "ctl/cli/cmd.h"
 #include "ctl/cli/directory.h"
 #include "ctl/client/client.h"
+#include "ctl/cluster/cmd_status.h"
 #include "ctl/cluster/offline.h"
 #include "ctl/cluster/unit_paths.h"
 
@@ -451,7 +451,7 @@ static bool votes(struct ctl *ctl, const char *name, char *ret_line, size_t byte
 	snprintf(ret_line, bytes, "waiting for pxed");
 	if (reply == NULL)
 		return false;
-	node = cmd_node_find(reply->state, name);
+	node = client_status_node(reply->state, name);
 	if (node != NULL) {
 		snprintf(ret_line, bytes,
 			"state %" PRIu64 " entries, %" PRIu64 " to go, images %" PRIu32 "/%" PRIu32

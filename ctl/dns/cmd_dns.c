@@ -1,5 +1,5 @@
 /* dns: names of machines in the site's DNS. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
 #include "ctl/cli/text_file.h"
 #include "ctl/client/client.h"
@@ -156,7 +156,7 @@ static bool is_in_order(const Pxe__DnsStatus *status)
 	return status->problem[0] == '\0' && status->refused == 0 && status->foreign == 0;
 }
 
-int cmd_dns_status(struct ctl *ctl, const struct invocation *in)
+static int cmd_dns_status(struct ctl *ctl, const struct invocation *in)
 {
 	const Pxe__DnsStatus *status;
 	Pxe__AdminReply *reply;
@@ -193,7 +193,7 @@ static int send_key(struct ctl *ctl, Pxe__DnsKey *key, const char *what)
 	return CTL_OK;
 }
 
-int cmd_dns_key_set(struct ctl *ctl, const struct invocation *in)
+static int cmd_dns_key_set(struct ctl *ctl, const struct invocation *in)
 {
 	struct dns_key_text found;
 	Pxe__DnsKey key = PXE__DNS_KEY__INIT;
@@ -218,10 +218,29 @@ int cmd_dns_key_set(struct ctl *ctl, const struct invocation *in)
 	return result;
 }
 
-int cmd_dns_key_remove(struct ctl *ctl, const struct invocation *in)
+static int cmd_dns_key_remove(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__DnsKey key = PXE__DNS_KEY__INIT;
 	(void)in;
 
 	return send_key(ctl, &key, "names are not signed any more");
 }
+
+static const struct command_option dns_status_options[] = {
+	{"all", NULL, false, "also show names that are correct"},
+};
+
+const struct command dns_commands[] = {
+	{"dns", "status", "", 0, 0,
+		"show which machine names are missing from DNS, and how to fix that",
+		"Names are sent to the DNS server that is set with 'cluster set dns-update=IP'. "
+		"Exit code 1: something needs your attention.",
+		"  pxectl dns status --all", OPTIONS(dns_status_options), cmd_dns_status},
+	{"dns", "key set", "FILE", 1, 1, "set the key that signs updates for the DNS server",
+		"FILE is what BIND's 'tsig-keygen NAME' or Knot's 'keymgr -t NAME' printed. The "
+		"nodes store the key and never reveal it.",
+		"  pxectl dns key set pxecluster.key", NO_OPTIONS, cmd_dns_key_set},
+	{"dns", "key remove", "", 0, 0, "stop signing updates", NULL, NULL, NO_OPTIONS,
+		cmd_dns_key_remove},
+	{0},
+};

@@ -1,5 +1,5 @@
 /* doctor: what is wrong here, and what to do about it. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cluster/cmd_status.h"
 #include "ctl/doctor/doctor.h"
 
 #include "proto/msg/event_text.h"
@@ -94,7 +94,7 @@ static void load_conf(struct doctor *doctor, struct node_conf *conf)
 		doctor_tell(doctor, DOCTOR_BAD, "node.yaml", "%s", error);
 }
 
-int cmd_doctor(struct ctl *ctl, const struct invocation *in)
+static int cmd_doctor(struct ctl *ctl, const struct invocation *in)
 {
 	struct doctor *doctor = calloc(1, sizeof *doctor);
 	struct node_conf conf;
@@ -129,3 +129,12 @@ int cmd_doctor(struct ctl *ctl, const struct invocation *in)
 	free(doctor);
 	return result;
 }
+
+const struct command doctor_commands[] = {
+	{"doctor", NULL, "", 0, 0, "find problems and suggest fixes",
+		"Checks the cluster and, on a node, also this host: interface, ports, disk, "
+		"clock. Each line is ok, a note (something is not set up or was not checked), a "
+		"warning or bad. Exit code 1 if anything is bad.",
+		"  sudo pxectl doctor", NO_OPTIONS, cmd_doctor},
+	{0},
+};

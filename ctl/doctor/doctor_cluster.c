@@ -1,7 +1,8 @@
 #include "ctl/doctor/doctor.h"
 
-#include "ctl/cli/cmd.h"
 #include "ctl/cli/show.h"
+#include "ctl/cluster/cmd_status.h"
+#include "ctl/cluster/cmd_upgrade.h"
 #include "ctl/cluster/health.h"
 #include "proto/base/text.h"
 

@@ -1,5 +1,5 @@
 /* profile add-os: a profile that boots or installs the operating system in an image. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/client/client.h"
 #include "ctl/image/medium_image.h"
 #include "ctl/object/edit.h"
@@ -184,7 +184,7 @@ static int add_profile(struct add_os *add)
 	return result == CTL_OK ? put_profile(add) : result;
 }
 
-int cmd_profile_add_os(struct ctl *ctl, const struct invocation *in)
+static int cmd_profile_add_os(struct ctl *ctl, const struct invocation *in)
 {
 	struct add_os add = {.ctl = ctl, .in = in, .job = {.ctl = ctl}};
 	bool lists = command_flag(in, "list");
@@ -215,3 +215,40 @@ int cmd_profile_add_os(struct ctl *ctl, const struct invocation *in)
 	recipe_set_fini(&add.recipes);
 	return result;
 }
+
+static const struct command_option add_os_options[] = {
+	{"image", "NAME", false,
+		"image that contains the installer (default: the one named like the profile or "
+		"the system)"},
+	{"ask", NULL, false, "use no answer file: the installer runs interactively"},
+	{"answers", "FILE", false,
+		"your own answer file (preseed, kickstart, autoinstall) instead of the recipe's"},
+	{"preseed", "FILE", false, "same as --answers"},
+	{"args", "TEXT", false, "additional kernel arguments"},
+	{"var", "NAME=VALUE", true, "variable for the answer file; --list shows them"},
+	{"chain", "ipxe|grub|shim|pxelinux", false,
+		"the boot loader that starts the kernel; shim uses the medium's shim, if the "
+		"recipe names one"},
+	{"replace", NULL, false,
+		"replace the profile if it exists, keeping its image, chain and variables"},
+	{"recipe", "DIR", false,
+		"use the recipe in this directory, or prefer the recipes below it"},
+	{"list", NULL, false, "list the recipes, or those for OS, with their variables"},
+};
+
+const struct command add_os_commands[] = {
+	{"profile", "add-os", "[OS] NAME", 0, 2,
+		"add a profile that installs or boots the system in an image",
+		"A recipe recognises the system by the files of the image. With OS, such as "
+		"debian-12, ubuntu or rhel, an image that contains a different system or release "
+		"is refused.\n\n"
+		"Unless --ask is given, an installer runs unattended and erases one disk: the "
+		"only one, or the one that the variable disk names. Try it on one machine first. "
+		"Variables may also be set for a host, a group, a subnet or the cluster.",
+		"  pxectl image push debian-12 /usr/lib/debian-installer/images/12/amd64/text\n"
+		"  pxectl profile add-os install --image debian-12 "
+		"--var ssh_key=\"$(cat key.pub)\"\n"
+		"  pxectl profile add-os --list debian",
+		OPTIONS(add_os_options), cmd_profile_add_os},
+	{0},
+};

@@ -1,5 +1,5 @@
 /* image list, show. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/image/image_list.h"
@@ -110,7 +110,7 @@ static void free_all(Pxe__ObjectList *images, Pxe__ObjectList *versions, Pxe__Ob
 	pxe__object_list__free_unpacked(members, NULL);
 }
 
-int cmd_image_list(struct ctl *ctl, const struct invocation *in)
+static int cmd_image_list(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__ObjectList *images = NULL, *versions = NULL, *members = NULL;
 	struct table *table;
@@ -235,7 +235,7 @@ static void show_version(struct ctl *ctl, const Pxe__Image *image, const Pxe__Im
 	}
 }
 
-int cmd_image_show(struct ctl *ctl, const struct invocation *in)
+static int cmd_image_show(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__ObjectList *images = NULL, *versions = NULL, *members = NULL;
 	int result = list_all(ctl, in->args[0], true, &images, &versions, &members);
@@ -277,3 +277,11 @@ int cmd_image_show(struct ctl *ctl, const struct invocation *in)
 	free_all(images, versions, members);
 	return result;
 }
+
+const struct command image_commands[] = {
+	{"image", "list", "[PATTERN]", 0, 1, "list images and the nodes that store them", NULL,
+		NULL, NO_OPTIONS, cmd_image_list},
+	{"image", "show", "NAME", 1, 1, "show versions and files of an image", NULL, NULL,
+		NO_OPTIONS, cmd_image_show},
+	{0},
+};

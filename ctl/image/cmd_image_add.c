@@ -2,8 +2,8 @@
  *
  * The part of a download stays in $XDG_CACHE_HOME/pxectl (~/.cache/pxectl), in a directory named by
  * the URL's hash, until the image is pushed. */
-#include "ctl/cli/cmd.h"
 #include "ctl/cli/show.h"
+#include "ctl/image/cmd_push.h"
 #include "ctl/image/fetch_url.h"
 #include "ctl/image/image_hash.h"
 #include "ctl/image/temp_tree.h"
@@ -308,7 +308,7 @@ static void finish(struct download *download, int result)
 	free(download->url_path);
 }
 
-int cmd_image_add(struct ctl *ctl, const struct invocation *in)
+static int cmd_image_add(struct ctl *ctl, const struct invocation *in)
 {
 	size_t count = in->arg_count - 1;
 	struct download *downloads = mem_calloc(count, sizeof *downloads);
@@ -331,3 +331,24 @@ int cmd_image_add(struct ctl *ctl, const struct invocation *in)
 	free(downloads);
 	return result;
 }
+
+static const struct command_option image_add_options[] = {
+	{"sha256", "HEX", true, "SHA-256 that the file must have; one for each URL, in order"},
+	{"only", "PATTERN", true, "only files that match, such as \"*.efi\""},
+	{"as-file", NULL, false, "keep an ISO image or archive as one file, do not unpack it"},
+	{"keep-iso", NULL, false, "also store the whole ISO, as image.iso beside its files"},
+};
+
+const struct command image_add_commands[] = {
+	{"image", "add", "NAME URL ...", 2, COMMAND_ARGS_MAX,
+		"create an image from files on HTTP servers",
+		"Several URLs, such as a kernel and its initrd, are combined into one image. ISO "
+		"images, tar and zip archives are recognised by their content and unpacked.\n\n"
+		"The next run resumes an interrupted download; the partial file is kept in "
+		"~/.cache/pxectl.",
+		"  pxectl image add netboot "
+		"https://deb.debian.org/debian/dists/bookworm/main/"
+		"installer-amd64/current/images/netboot/netboot.tar.gz",
+		OPTIONS(image_add_options), cmd_image_add},
+	{0},
+};

@@ -1,5 +1,5 @@
 /* image tag, diff, gc, verify: what is done with the versions of images. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/image/image_diff.h"
@@ -39,7 +39,7 @@ static int find_version(struct ctl *ctl, const struct image_lists *lists, const 
 
 /* ---- tag */
 
-int cmd_image_tag(struct ctl *ctl, const struct invocation *in)
+static int cmd_image_tag(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__ImageTag tag = PXE__IMAGE_TAG__INIT;
@@ -128,7 +128,7 @@ static void print_diff(const struct ctl *ctl, const struct image_diff_line *line
 	}
 }
 
-int cmd_image_diff(struct ctl *ctl, const struct invocation *in)
+static int cmd_image_diff(struct ctl *ctl, const struct invocation *in)
 {
 	struct image_lists lists = {NULL, NULL, NULL};
 	struct side before = {NULL, {NULL, NULL, NULL}}, after = {NULL, {NULL, NULL, NULL}};
@@ -288,7 +288,7 @@ static int collect(struct ctl *ctl, const struct gc *gc, bool dry_run)
 	return result;
 }
 
-int cmd_image_gc(struct ctl *ctl, const struct invocation *in)
+static int cmd_image_gc(struct ctl *ctl, const struct invocation *in)
 {
 	struct gc gc;
 	int result;
@@ -347,7 +347,7 @@ static int remove_version(struct ctl *ctl, const char *text, bool force)
 	return result;
 }
 
-int cmd_image_remove(struct ctl *ctl, const struct invocation *in)
+static int cmd_image_remove(struct ctl *ctl, const struct invocation *in)
 {
 	bool force = command_flag(in, "force");
 	int result = CTL_OK;
@@ -449,7 +449,7 @@ static int check_image(struct ctl *ctl, const struct image_lists *lists, const c
 	return ctl_fail(ctl, CTL_NOT_FOUND, "there is no image '%s'", image);
 }
 
-int cmd_image_verify(struct ctl *ctl, const struct invocation *in)
+static int cmd_image_verify(struct ctl *ctl, const struct invocation *in)
 {
 	const char *image = in->arg_count > 0 ? in->args[0] : "";
 	struct verify verify = {.ctl = ctl};
@@ -473,3 +473,35 @@ int cmd_image_verify(struct ctl *ctl, const struct invocation *in)
 	image_lists_fini(&lists);
 	return verify.bad ? CTL_NO : CTL_OK;
 }
+
+static const struct command_option gc_options[] = {
+	{"dry-run", NULL, false, "show what would be removed, remove nothing"},
+};
+
+const struct command image_version_commands[] = {
+	{"image", "tag", "NAME[@DIGEST|@prev] [NEWNAME]", 1, 2,
+		"point a name at another version, on all nodes at once", NULL,
+		"  pxectl image tag debian12@prev          back to the previous version\n"
+		"  pxectl image tag debian12 debian12-stable",
+		NO_OPTIONS, cmd_image_tag},
+	{"image", "diff", "A B", 2, 2, "show which files differ; exit code 1 if any do",
+		"A, B: NAME, NAME@prev, NAME@DIGEST, or a directory or archive (a path with "
+		"a '/', or one that exists).",
+		"  pxectl image diff debian12@prev debian12\n"
+		"  pxectl image diff debian12 ./images/debian12",
+		NO_OPTIONS, cmd_image_diff},
+	{"image", "verify", "[NAME]", 0, 1, "verify the copies on every node",
+		"Corrupt files are set aside and fetched again. Exit code 1 if a file was "
+		"corrupt or missing, or if a node was unreachable.",
+		"  pxectl image verify debian12", NO_OPTIONS, cmd_image_verify},
+	{"image", "gc", "", 0, 0, "remove unused versions; asks first",
+		"The current, previous and staged versions are kept, and so are those that a "
+		"profile names, that a one-time boot still needs, or that machines may still "
+		"use: for some hours after a version was replaced, and for a week after a "
+		"machine last read from it by NFS.",
+		"  pxectl image gc --dry-run", OPTIONS(gc_options), cmd_image_gc},
+	{"image", "remove", "NAME[@DIGEST] ...", 1, COMMAND_ARGS_MAX,
+		"remove an image or one of its versions; asks if it is in use", NULL, NULL,
+		OPTIONS(command_force_options), cmd_image_remove},
+	{0},
+};

@@ -1,5 +1,5 @@
 /* image add-loaders: the boot programs of this machine's packages as images. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/image/image_needs.h"
 #include "ctl/image/image_push.h"
 #include "ctl/image/loaders.h"
@@ -123,7 +123,7 @@ static int add_image(struct ctl *ctl, const struct loader_image *image, bool ask
 	return result;
 }
 
-int cmd_image_add_loaders(struct ctl *ctl, const struct invocation *in)
+static int cmd_image_add_loaders(struct ctl *ctl, const struct invocation *in)
 {
 	const struct loader_image *image;
 	size_t made = 0;
@@ -148,3 +148,13 @@ int cmd_image_add_loaders(struct ctl *ctl, const struct invocation *in)
 	}
 	return result;
 }
+
+const struct command loaders_commands[] = {
+	{"image", "add-loaders", "[ipxe|grub|shim|pxelinux|memtest ...]", 0, COMMAND_ARGS_MAX,
+		"create images from the boot loaders installed on this host",
+		"From Debian's ipxe, grub-efi-amd64-signed, shim-signed, pxelinux, "
+		"syslinux-common and memtest86+. Without names, all installed boot loaders are "
+		"added.",
+		"  pxectl image add-loaders ipxe", NO_OPTIONS, cmd_image_add_loaders},
+	{0},
+};

@@ -1,5 +1,5 @@
 /* image pull: the files of a version, from whichever node has them. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/cli/directory.h"
 #include "ctl/cli/show.h"
 #include "ctl/image/image_crew.h"
@@ -130,7 +130,7 @@ static int open_fetches(struct pull *pull, const struct image_lists *lists)
 	return result;
 }
 
-int cmd_image_pull(struct ctl *ctl, const struct invocation *in)
+static int cmd_image_pull(struct ctl *ctl, const struct invocation *in)
 {
 	struct pull pull = {.ctl = ctl, .directory = in->args[1]};
 	char error[400], digest[SHOW_BYTES], size[SHOW_BYTES];
@@ -163,3 +163,12 @@ int cmd_image_pull(struct ctl *ctl, const struct invocation *in)
 	image_lists_fini(&lists);
 	return result;
 }
+
+const struct command pull_commands[] = {
+	{"image", "pull", "NAME[@DIGEST|@prev] DIR", 2, 2,
+		"download the files of a version, from any node that has them",
+		"Each file is checked against its checksum. Files that are already in DIR are "
+		"not downloaded again.",
+		"  pxectl image pull debian12 ./debian12", NO_OPTIONS, cmd_image_pull},
+	{0},
+};

@@ -1,5 +1,5 @@
 /* image push. */
-#include "ctl/cli/cmd.h"
+#include "ctl/image/cmd_push.h"
 #include "ctl/image/image_system.h"
 #include "ctl/image/root_image.h"
 #include "ctl/object/edit.h"
@@ -84,7 +84,7 @@ static int push_root(struct ctl *ctl, const struct invocation *in)
 	return result;
 }
 
-int cmd_image_push(struct ctl *ctl, const struct invocation *in)
+static int cmd_image_push(struct ctl *ctl, const struct invocation *in)
 {
 	int result = cmd_push_check(ctl, in);
 
@@ -97,3 +97,31 @@ int cmd_image_push(struct ctl *ctl, const struct invocation *in)
 		result = cmd_push_paths(ctl, in, in->args + 1, command_flag(in, "keep-iso"));
 	return result;
 }
+
+static const struct command_option push_options[] = {
+	{"only", "PATTERN", true, "only files that match, such as \"*.efi\""},
+	{"as-file", NULL, false, "keep an ISO image or archive as one file, do not unpack it"},
+	{"keep-iso", NULL, false, "also store the whole ISO, as image.iso beside its files"},
+	{"root", NULL, false, "a root file system for diskless machines, packed into one file"},
+	{"kernel", "PATH", false,
+		"with --root: use this kernel from the file system, not the newest"},
+	{"initrd", "PATH", false, "with --root: use this initrd from the file system"},
+};
+
+const struct command push_commands[] = {
+	{"image", "push", "NAME DIR|FILE|ISO|TAR|- ...", 2, COMMAND_ARGS_MAX,
+		"upload files as an image, which is replicated to all nodes",
+		"ISO images, tar (also .gz .xz .zst .bz2) and zip archives are unpacked first, "
+		"in $TMPDIR or /var/tmp. Several sources are combined into one image. Only files "
+		"that the cluster does not have yet are sent. The command ends when every "
+		"running node has the image; a node without enough disk space reports that, and "
+		"serves the files by reading them from the other nodes.\n\n"
+		"A root file system (--root) comes from a directory, a tar archive (- reads it "
+		"from a pipe) or a finished squashfs file; squashfs-tools must be installed on "
+		"this host. Then run: pxectl profile add --root.",
+		"  pxectl image push debian12 ./images/debian12\n"
+		"  pxectl image push rescue systemrescue.iso\n"
+		"  podman export CONTAINER | pxectl image push rocky9 - --root",
+		OPTIONS(push_options), cmd_image_push},
+	{0},
+};

@@ -1,6 +1,5 @@
 #include "ctl/image/image_room.h"
 
-#include "ctl/cli/cmd.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "proto/base/mem.h"
@@ -71,7 +70,7 @@ uint64_t image_room_needed(
 
 static int judge(const struct ctl *ctl, const Pxe__Status *status, uint64_t needed)
 {
-	const Pxe__NodeStatus *self = cmd_node_find(status, status->node), *other = NULL;
+	const Pxe__NodeStatus *self = client_status_node(status, status->node), *other = NULL;
 	char need[SHOW_BYTES], room[SHOW_BYTES];
 
 	if (self == NULL || self->free_bytes == 0 || self->free_bytes >= needed)
@@ -92,7 +91,7 @@ static int judge(const struct ctl *ctl, const Pxe__Status *status, uint64_t need
 int image_room_check(struct ctl *ctl, const struct image_file_at *list, size_t count)
 {
 	Pxe__ObjectList *versions = NULL;
-	Pxe__AdminReply *reply = NULL;
+	const Pxe__Status *status;
 	uint64_t total = 0;
 	int result;
 
@@ -102,11 +101,9 @@ int image_room_check(struct ctl *ctl, const struct image_file_at *list, size_t c
 		return CTL_OK;
 	result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, "", &versions);
 	if (result == CTL_OK)
-		result = cmd_status_get(ctl, &reply);
-	if (result == CTL_OK) {
-		result = judge(ctl, reply->state, image_room_needed(versions, list, count));
-		pxe__admin_reply__free_unpacked(reply, NULL);
-	}
+		result = client_status(ctl, &status);
+	if (result == CTL_OK)
+		result = judge(ctl, status, image_room_needed(versions, list, count));
 	pxe__object_list__free_unpacked(versions, NULL);
 	return result;
 }

@@ -1,6 +1,6 @@
 /* import: another server's configuration as a site file on stdout, judged as `apply` will judge it;
  * nothing is changed. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/import/common/old_load.h"
 #include "ctl/import/compare/import_compare.h"
 #include "ctl/import/import_from.h"
@@ -117,17 +117,52 @@ static int run_import(struct ctl *ctl, const struct invocation *in,
 	return result;
 }
 
-int cmd_import_dnsmasq(struct ctl *ctl, const struct invocation *in)
+static int cmd_import_dnsmasq(struct ctl *ctl, const struct invocation *in)
 {
 	return run_import(ctl, in, import_dnsmasq);
 }
 
-int cmd_import_dhcpd(struct ctl *ctl, const struct invocation *in)
+static int cmd_import_dhcpd(struct ctl *ctl, const struct invocation *in)
 {
 	return run_import(ctl, in, import_dhcpd);
 }
 
-int cmd_import_kea(struct ctl *ctl, const struct invocation *in)
+static int cmd_import_kea(struct ctl *ctl, const struct invocation *in)
 {
 	return run_import(ctl, in, import_kea);
 }
+
+static const struct command_option import_options[] = {
+	{"compare", NULL, false,
+		"instead, show where the cluster's replies would differ from the old server's; "
+		"for all details of one machine, add its MAC address, client identifier or name "
+		"after the files"},
+	{"tftp-server", "ADDRESS", false,
+		"the next-server whose files the cluster takes over, or none; other next-servers "
+		"are kept (default: the old server, if its address is known, else a guess)"},
+};
+
+const struct command import_commands[] = {
+	{"import", "dnsmasq", "PATH ...", 1, COMMAND_ARGS_MAX,
+		"print dnsmasq's configuration as a site file; changes nothing",
+		"Accepts files and directories; included files are read, too. Unsupported "
+		"statements are reported with file and line. Exit code 1 if something needs your "
+		"attention.",
+		"  pxectl import dnsmasq /etc/dnsmasq.conf /etc/dnsmasq.d > site.yaml\n"
+		"  pxectl import dnsmasq /etc/dnsmasq.conf --compare\n"
+		"  pxectl import dnsmasq /etc/dnsmasq.conf --compare 52:54:00:aa:00:02",
+		OPTIONS(import_options), cmd_import_dnsmasq},
+	{"import", "dhcpd", "PATH ...", 1, COMMAND_ARGS_MAX,
+		"print ISC dhcpd's configuration as a site file; changes nothing",
+		"Unsupported statements are reported with file and line. Exit code 1 if "
+		"something needs your attention.",
+		"  pxectl import dhcpd /etc/dhcp/dhcpd.conf > site.yaml", OPTIONS(import_options),
+		cmd_import_dhcpd},
+	{"import", "kea", "PATH ...", 1, COMMAND_ARGS_MAX,
+		"print Kea's DHCPv4 configuration as a site file; changes nothing",
+		"Unsupported statements are reported with file and line. Exit code 1 if "
+		"something needs your attention.",
+		"  pxectl import kea /etc/kea/kea-dhcp4.conf > site.yaml", OPTIONS(import_options),
+		cmd_import_kea},
+	{0},
+};

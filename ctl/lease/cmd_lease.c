@@ -1,5 +1,5 @@
 /* lease list, show, release. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/object/objects.h"
@@ -43,7 +43,7 @@ static void lease_row(struct table *table, const Pxe__Lease *lease, uint64_t now
 	table_cell(table, show_uuid(&lease->uuid, text));
 }
 
-int cmd_lease_list(struct ctl *ctl, const struct invocation *in)
+static int cmd_lease_list(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__ObjectList *list;
 	struct table *table;
@@ -93,7 +93,7 @@ static void show_lease(struct ctl *ctl, const Pxe__Lease *lease, uint64_t now_ms
 	show_pair(ctl, "since", show_when(lease->since_ms, now_ms, text));
 }
 
-int cmd_lease_show(struct ctl *ctl, const struct invocation *in)
+static int cmd_lease_show(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__ObjectList *list;
 	int result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_LEASE, in->args[0], &list);
@@ -127,7 +127,7 @@ static int confirm_release(struct ctl *ctl, const Pxe__Lease *lease, uint64_t no
 	return (int)ctl_confirm(ctl, question);
 }
 
-int cmd_lease_release(struct ctl *ctl, const struct invocation *in)
+static int cmd_lease_release(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__Release release = PXE__RELEASE__INIT;
@@ -162,3 +162,15 @@ int cmd_lease_release(struct ctl *ctl, const struct invocation *in)
 				: objects_print_done(ctl, "lease", in->args[0], "released",
 					  done.revision, done.detail);
 }
+
+const struct command lease_commands[] = {
+	{"lease", "list", "[IP|MAC|HOST]", 0, 1, "list leases",
+		"In a pattern, * stands for any characters and ? for one.",
+		"  pxectl lease list '10.20.2.*'", NO_OPTIONS, cmd_lease_list},
+	{"lease", "show", "IP|MAC|HOST", 1, 1, "show everything about one lease", NULL, NULL,
+		NO_OPTIONS, cmd_lease_show},
+	{"lease", "release", "IP", 1, 1, "end a lease; asks first if it is still active",
+		"The machine is not notified: it keeps using the address until it renews.", NULL,
+		NO_OPTIONS, cmd_lease_release},
+	{0},
+};

@@ -1,5 +1,5 @@
 /* lease import: another server's leases. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/cli/text_file.h"
 #include "ctl/client/client.h"
 #include "ctl/lease/lease_files.h"
@@ -212,7 +212,7 @@ static int import_file(struct ctl *ctl, const struct invocation *in, size_t serv
 	return result;
 }
 
-int cmd_lease_import(struct ctl *ctl, const struct invocation *in)
+static int cmd_lease_import(struct ctl *ctl, const struct invocation *in)
 {
 	const char *from = command_text(in, "from");
 
@@ -221,3 +221,18 @@ int cmd_lease_import(struct ctl *ctl, const struct invocation *in)
 			return import_file(ctl, in, i);
 	return ctl_fail(ctl, CTL_USAGE, "--from: write dnsmasq, dhcpd or kea");
 }
+
+static const struct command_option lease_import_options[] = {
+	{"from", "SERVER", false, "dnsmasq, dhcpd or kea (required)"},
+	{"dry-run", NULL, false, "show what would happen to each lease, change nothing"},
+};
+
+const struct command lease_import_commands[] = {
+	{"lease", "import", "FILE", 1, 1, "import the leases of another DHCP server",
+		"Stop the other server first, and import before you set dhcp=on. Refused leases "
+		"are reported with their line. It is safe to run this again. Kea's older leases are "
+		"read from FILE.2, FILE.1 or FILE.completed, so keep these beside FILE.",
+		"  pxectl lease import --from dnsmasq /var/lib/misc/dnsmasq.leases",
+		OPTIONS(lease_import_options), cmd_lease_import},
+	{0},
+};

@@ -1,5 +1,5 @@
 /* group show: the group's settings, and the machines that belong to it. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/client/matching.h"
@@ -84,7 +84,7 @@ static int print_members(struct members *members)
 	return result;
 }
 
-int cmd_group_show(struct ctl *ctl, const struct invocation *in)
+static int cmd_group_show(struct ctl *ctl, const struct invocation *in)
 {
 	struct members members = {.ctl = ctl, .group = in->args[0]};
 	int result = objects_show(ctl, in);
@@ -97,3 +97,12 @@ int cmd_group_show(struct ctl *ctl, const struct invocation *in)
 	pxe__object_list__free_unpacked(members.hosts, NULL);
 	return result;
 }
+
+const struct command group_commands[] = {
+	{"group", "show", "NAME", 1, 1, "show one group and its members",
+		"\"members\" are the hosts that name the group. \"matching\" are other hosts and "
+		"machines that satisfy --match, based on their declaration and their last "
+		"request.",
+		NULL, NO_OPTIONS, cmd_group_show},
+	{0},
+};

@@ -1,5 +1,5 @@
 /* host list, host rename. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/client/client.h"
 #include "ctl/client/select.h"
 #include "ctl/object/edit_field.h"
@@ -54,7 +54,7 @@ static int print_selected(struct ctl *ctl, const struct invocation *in, const Px
 	return result;
 }
 
-int cmd_host_list(struct ctl *ctl, const struct invocation *in)
+static int cmd_host_list(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__ObjectList *all;
 	int result;
@@ -98,7 +98,7 @@ static void note_old_name(struct ctl *ctl, const Pxe__HostRename *rename)
 	pxe__object_list__free_unpacked(list, NULL);
 }
 
-int cmd_host_rename(struct ctl *ctl, const struct invocation *in)
+static int cmd_host_rename(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__HostRename rename = PXE__HOST_RENAME__INIT;
@@ -124,3 +124,14 @@ int cmd_host_rename(struct ctl *ctl, const struct invocation *in)
 	note_old_name(ctl, &rename);
 	return result;
 }
+
+const struct command host_commands[] = {
+	{"host", "list", "[PATTERN ...]", 0, COMMAND_ARGS_MAX, "list hosts", SELECT_MATCHING_HELP,
+		"  pxectl host list 'n[01-16]' @storage", NO_OPTIONS, cmd_host_list},
+	{"host", "rename", "NAME NEWNAME", 2, 2, "rename a host",
+		"The host keeps its settings, address and lease, a one-time boot or running "
+		"installation, and its power login. Its DNS name changes too, unless it has a "
+		"--hostname.",
+		"  pxectl host rename n07 db2", NO_OPTIONS, cmd_host_rename},
+	{0},
+};

@@ -1,6 +1,6 @@
 /* host set for several hosts: they are read, edited and written back as one change, on the condition
  * that the configuration's revision has not moved. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/client/client.h"
 #include "ctl/client/select.h"
 #include "ctl/object/edit.h"
@@ -202,7 +202,7 @@ static int set_once(struct ctl *ctl, const struct invocation *in, bool is_last, 
 	return result;
 }
 
-int cmd_host_set(struct ctl *ctl, const struct invocation *in)
+static int cmd_host_set(struct ctl *ctl, const struct invocation *in)
 {
 	bool retry = true;
 	int result = CTL_OK;
@@ -214,3 +214,14 @@ int cmd_host_set(struct ctl *ctl, const struct invocation *in)
 		result = set_once(ctl, in, tries == SET_TRIES, &retry);
 	return result;
 }
+
+const struct command host_set_commands[] = {
+	{"host", "set", "NAME ...", 1, COMMAND_ARGS_MAX,
+		"change the given settings, keep all others",
+		SELECT_MATCHING_HELP
+		" Several hosts are changed in one step: all of them, or none.",
+		"  pxectl host set n07 --ip 10.20.0.117\n"
+		"  pxectl host set 'n[01-16]' --profile debian12",
+		FIELDS(OF_HOST), cmd_host_set},
+	{0},
+};

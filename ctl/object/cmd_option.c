@@ -1,5 +1,5 @@
 /* option list: what can be written behind --option, and the names of architectures. Asks nobody. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
 
 #include "proto/base/array.h"
@@ -101,7 +101,7 @@ static void add_archs(struct rows *rows)
 	}
 }
 
-int cmd_option_list(struct ctl *ctl, const struct invocation *in)
+static int cmd_option_list(struct ctl *ctl, const struct invocation *in)
 {
 	bool archs = command_flag(in, "arch");
 	struct rows rows = {.ctl = ctl,
@@ -126,3 +126,16 @@ int cmd_option_list(struct ctl *ctl, const struct invocation *in)
 			      : ctl_fail(ctl, CTL_NOT_FOUND, "no %s is called '%s'",
 					archs ? "architecture" : "option", rows.pattern);
 }
+
+static const struct command_option option_list_options[] = {
+	{"arch", NULL, false, "list architectures instead, for --arch, --loader and --match arch="},
+};
+
+const struct command option_commands[] = {
+	{"option", "list", "[PATTERN]", 0, 1, "list DHCP options, and how their values are written",
+		"These names are for --option NAME=VALUE. Options that are not listed, vendor.N "
+		"(inside option 43) and 125.ENTERPRISE.N need hex:, text:, ip:, u8:, u16:, u32: "
+		"or flag: before the value.",
+		"  pxectl option list '*server*'", OPTIONS(option_list_options), cmd_option_list},
+	{0},
+};

@@ -1,7 +1,7 @@
 /* cluster set: the cluster's settings, one KEY=VALUE each; shows what was and what is. */
 #include "ctl/object/cmd_set.h"
 
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/object/authority_note.h"
@@ -317,7 +317,7 @@ static int check_words(const struct ctl *ctl, const struct invocation *in)
 	return result;
 }
 
-int cmd_cluster_set(struct ctl *ctl, const struct invocation *in)
+static int cmd_cluster_set(struct ctl *ctl, const struct invocation *in)
 {
 	struct client_done done;
 	char text[SET_TEXT_BYTES] = "", *changes = NULL;
@@ -347,3 +347,13 @@ int cmd_cluster_set(struct ctl *ctl, const struct invocation *in)
 				: objects_print_done(ctl, "settings", "of the cluster", "changed",
 					  done.revision, done.detail);
 }
+
+const struct command cluster_set_commands[] = {
+	{"cluster", "set", "KEY=VALUE ...", 1, COMMAND_ARGS_MAX, "change settings of the cluster",
+		NULL,
+		"  pxectl cluster set mclt=5m reserve=30%\n"
+		"  pxectl cluster set dhcp=off\n"
+		"  pxectl cluster set option.ntp-servers=10.20.0.2 quirk.rapid-commit=yes",
+		FIELDS(OF_CLUSTER), cmd_cluster_set},
+	{0},
+};

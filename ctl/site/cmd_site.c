@@ -1,5 +1,5 @@
 /* validate, diff, apply, export: the site file. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/client/client.h"
 #include "ctl/object/authority_note.h"
 #include "ctl/site/site_apply.h"
@@ -67,7 +67,7 @@ static void print_counts(const struct site *site, const char *file, FILE *out)
 	fputs(site_warnings(site) > 0 ? "; see the warnings\n" : "\n", out);
 }
 
-int cmd_validate(struct ctl *ctl, const struct invocation *in)
+static int cmd_validate(struct ctl *ctl, const struct invocation *in)
 {
 	const char *file = file_of(ctl, in);
 	struct run run = {.ctl = ctl};
@@ -102,7 +102,7 @@ static int write_all(const struct site_have *have, FILE *out)
 	return site_write(&lists, have->list[SITE_CLUSTER]->settings->cluster, out);
 }
 
-int cmd_export(struct ctl *ctl, const struct invocation *in)
+static int cmd_export(struct ctl *ctl, const struct invocation *in)
 {
 	struct site_have have;
 	int result = site_plan_fetch(ctl, NULL, &have);
@@ -239,7 +239,7 @@ static void print_sum(const struct run *run, FILE *out)
 		fprintf(out, ", %zu image%s to push", run->images, run->images == 1 ? "" : "s");
 }
 
-int cmd_diff(struct ctl *ctl, const struct invocation *in)
+static int cmd_diff(struct ctl *ctl, const struct invocation *in)
 {
 	struct run run = {.ctl = ctl};
 	int result = run_open(&run, in);
@@ -405,7 +405,7 @@ static int apply(struct run *run, bool dry_run)
 	return CTL_OK;
 }
 
-int cmd_apply(struct ctl *ctl, const struct invocation *in)
+static int cmd_apply(struct ctl *ctl, const struct invocation *in)
 {
 	struct run run = {.ctl = ctl};
 	bool dry_run = command_flag(in, "dry-run");
@@ -419,3 +419,51 @@ int cmd_apply(struct ctl *ctl, const struct invocation *in)
 	run_close(&run);
 	return result;
 }
+
+#define SITE_FILE                                                                                  \
+	{                                                                                          \
+		"file", "FILE", false,                                                             \
+			"the site file or CSV table (or -f FILE); - is standard input"             \
+	}
+#define SITE_PRUNE                                                                                 \
+	{                                                                                          \
+		"prune", NULL, false, "also remove what this file created and no longer contains"  \
+	}
+#define SITE_MERGE                                                                                 \
+	{                                                                                          \
+		"merge", NULL, false, "hosts of a CSV table keep the settings that have no column" \
+	}
+static const struct command_option site_options[] = {SITE_FILE};
+
+static const struct command_option diff_options[] = {SITE_FILE, SITE_PRUNE, SITE_MERGE};
+
+static const struct command_option apply_options[] = {
+	SITE_FILE,
+	SITE_PRUNE,
+	SITE_MERGE,
+	{"dry-run", NULL, false, "show what would change, change nothing"},
+	{"if-revision", "N", false,
+		"apply only if the cluster is still at revision N, which diff prints"},
+};
+
+const struct command site_commands[] = {
+	{"validate", NULL, "[FILE]", 0, 1, "check a site file, without contacting the cluster",
+		"Errors are reported with file, line and column. Included files, scripts and "
+		"templates are read, too. A name that the file does not define causes only a "
+		"warning, as it may exist in the cluster; diff and apply look there.",
+		"  pxectl validate -f site.yaml", OPTIONS(site_options), cmd_validate},
+	{"diff", NULL, "[FILE]", 0, 1, "show what applying a site file would change",
+		"Exit code 0: nothing would change. 1: something would.",
+		"  pxectl diff -f site.yaml", OPTIONS(diff_options), cmd_diff},
+	{"apply", NULL, "[FILE]", 0, 1, "make the cluster match a site file",
+		"Objects that are not in the file are kept. It is safe to run this again, even "
+		"after an interruption.",
+		"  pxectl apply -f site.yaml --dry-run\n"
+		"  pxectl apply -f rack7.csv --merge\n"
+		"  pxectl apply -f site.yaml --if-revision 18342",
+		OPTIONS(apply_options), cmd_apply},
+	{"export", NULL, "", 0, 0, "print the cluster's configuration as a site file",
+		"Exports everything except nodes, keys, leases and image files.",
+		"  pxectl export > site.yaml", NO_OPTIONS, cmd_export},
+	{0},
+};

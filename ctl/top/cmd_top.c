@@ -3,8 +3,9 @@
  * One request at a time; while an answer is waited for, ctl->on_wait comes back here, so keys and the
  * clock do not wait for a node. How often a node is asked depends on how long it took to answer.
  */
-#include "ctl/cli/cmd.h"
+#include "ctl/boot/cmd_once.h"
 #include "ctl/client/client.h"
+#include "ctl/cluster/cmd_status.h"
 #include "ctl/top/draw.h"
 #include "ctl/top/story.h"
 #include "ctl/top/terminal.h"
@@ -291,7 +292,7 @@ static void run(struct top *top)
 	terminal_give_back();
 }
 
-int cmd_top(struct ctl *ctl, const struct invocation *in)
+static int cmd_top(struct ctl *ctl, const struct invocation *in)
 {
 	struct top *top;
 	sigset_t before;
@@ -322,3 +323,12 @@ int cmd_top(struct ctl *ctl, const struct invocation *in)
 	free(top);
 	return result;
 }
+
+const struct command top_commands[] = {
+	{"top", NULL, "", 0, 0, "show a live, full-screen view of the cluster and its boots",
+		"Shows the same as the web page: the cluster's health, the leader, the owner of "
+		"each service address, and each boot with its stages. If the connected node "
+		"fails, top switches to another. Press ? for help, q to quit.",
+		"  pxectl top", NO_OPTIONS, cmd_top},
+	{0},
+};

@@ -1,7 +1,7 @@
 #include "ctl/top/draw_impl.h"
 
-#include "ctl/cli/cmd.h"
 #include "ctl/cli/show.h"
+#include "ctl/cluster/cmd_status.h"
 
 #include <inttypes.h>
 #include <string.h>

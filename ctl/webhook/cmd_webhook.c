@@ -1,5 +1,5 @@
 /* webhook: events for other programs. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "proto/base/array.h"
@@ -64,7 +64,7 @@ static int ask_list(struct ctl *ctl, const char *name, Pxe__AdminReply **ret_rep
 static const struct table_column columns[] = {{"NAME", false, false}, {"EVENTS", false, false},
 	{"WAITING", true, false}, {"URL", false, false}, {"PROBLEM", false, false}};
 
-int cmd_webhook_list(struct ctl *ctl, const struct invocation *in)
+static int cmd_webhook_list(struct ctl *ctl, const struct invocation *in)
 {
 	const Pxe__WebhookList *list;
 	struct table *table;
@@ -119,7 +119,7 @@ static void print_webhook(const struct ctl *ctl, const Pxe__Webhook *webhook, ui
 		show_pair(ctl, "next try", show_when(webhook->next_ms, now_ms, text));
 }
 
-int cmd_webhook_show(struct ctl *ctl, const struct invocation *in)
+static int cmd_webhook_show(struct ctl *ctl, const struct invocation *in)
 {
 	const Pxe__WebhookList *list;
 	Pxe__AdminReply *reply;
@@ -136,7 +136,7 @@ int cmd_webhook_show(struct ctl *ctl, const struct invocation *in)
 	return result;
 }
 
-int cmd_webhook_test(struct ctl *ctl, const struct invocation *in)
+static int cmd_webhook_test(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__WebhookTest test = PXE__WEBHOOK_TEST__INIT;
@@ -156,7 +156,7 @@ int cmd_webhook_test(struct ctl *ctl, const struct invocation *in)
 
 /* ---- changes */
 
-int cmd_webhook_add(struct ctl *ctl, const struct invocation *in)
+static int cmd_webhook_add(struct ctl *ctl, const struct invocation *in)
 {
 	char text[sizeof SECRET_PREFIX +
 		  sodium_base64_ENCODED_LEN(SECRET_BYTES, sodium_base64_VARIANT_ORIGINAL)];
@@ -193,7 +193,7 @@ int cmd_webhook_add(struct ctl *ctl, const struct invocation *in)
 	return result;
 }
 
-int cmd_webhook_remove(struct ctl *ctl, const struct invocation *in)
+static int cmd_webhook_remove(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__WebhookRemove removal = PXE__WEBHOOK_REMOVE__INIT;
@@ -210,3 +210,26 @@ int cmd_webhook_remove(struct ctl *ctl, const struct invocation *in)
 	fprintf(ctl->out, "webhook %s removed\n", in->args[0]);
 	return CTL_OK;
 }
+
+static const struct command_option webhook_options[] = {
+	{"events", "GROUP,...", false,
+		"boots, machines, power, nodes, images, changes, alarms; default: all of them"},
+	{"replace", NULL, false, "replace the webhook of that name; its queued events are kept"},
+};
+
+const struct command webhook_commands[] = {
+	{"webhook", "list", "", 0, 0, "list webhooks, and how many events are queued for each",
+		NULL, NULL, NO_OPTIONS, cmd_webhook_list},
+	{"webhook", "show", "NAME", 1, 1, "show one webhook and its last error", NULL, NULL,
+		NO_OPTIONS, cmd_webhook_show},
+	{"webhook", "add", "NAME URL", 2, 2, "send events to another program, by HTTPS or HTTP",
+		"Prints the secret that the receiver uses to verify the sender. It is shown only "
+		"once.",
+		"  pxectl webhook add ops https://ops.example.net/pxe --events nodes,alarms",
+		OPTIONS(webhook_options), cmd_webhook_add},
+	{"webhook", "remove", "NAME", 1, 1, "remove a webhook", NULL, NULL, NO_OPTIONS,
+		cmd_webhook_remove},
+	{"webhook", "test", "NAME", 1, 1, "send a test event, and show the response", NULL, NULL,
+		NO_OPTIONS, cmd_webhook_test},
+	{0},
+};

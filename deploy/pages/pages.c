@@ -3,7 +3,7 @@
  *   pages man        the manual page pxectl(1)
  *   pages commands   a line for each command, for deploy/completion/pxectl.bash
  */
-#include "ctl/cli/command.h"
+#include "ctl/commands.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -121,8 +121,8 @@ static void print_man(void)
 	fputs(page_begin, stdout);
 	put_options(NULL);
 	puts(".SH COMMANDS");
-	for (size_t i = 0; i < command_count; i++)
-		put_command(&command_table[i]);
+	for (size_t i = 0; i < commands_table()->count; i++)
+		put_command(&commands_table()->commands[i]);
 	fputs(page_end, stdout);
 }
 
@@ -171,8 +171,8 @@ static void print_line(const struct command *command)
 static void print_commands(void)
 {
 	print_line(NULL);
-	for (size_t i = 0; i < command_count; i++)
-		print_line(&command_table[i]);
+	for (size_t i = 0; i < commands_table()->count; i++)
+		print_line(&commands_table()->commands[i]);
 }
 
 int main(int argc, char **argv)

@@ -1,6 +1,6 @@
 /* deploy/pages/reference.c: prints deploy/docs/reference.md, made of the tables that pxectl and the nodes
  * go by: commands, fields, template variables. tests/docs.py holds the page against it. */
-#include "ctl/cli/command.h"
+#include "ctl/commands.h"
 #include "proto/template/template_names.h"
 
 #include <stdio.h>
@@ -132,8 +132,8 @@ static void put_command(const struct command *command)
 static void put_commands(void)
 {
 	puts("\n## Commands");
-	for (size_t i = 0; i < command_count; i++)
-		put_command(&command_table[i]);
+	for (size_t i = 0; i < commands_table()->count; i++)
+		put_command(&commands_table()->commands[i]);
 	puts("\n## Options of all commands\n\n| option | what |\n|---|---|");
 	for (size_t i = 0; i < command_global_count; i++)
 		put_option(&command_globals[i]);

@@ -1,5 +1,5 @@
 /* The command line: what is taken, what is refused, what is suggested; and the table itself. */
-#include "ctl/cli/command.h"
+#include "ctl/commands.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -36,9 +36,9 @@ static void parse(struct line *line, const char *text)
 	for (char *word = strtok_r(line->text, " ", &save); word != NULL;
 		word = strtok_r(NULL, " ", &save))
 		line->argv[argc++] = word;
-	line->result = command_parse(&line->ctl, argc, line->argv, &line->in);
+	line->result = command_parse(&line->ctl, commands_table(), argc, line->argv, &line->in);
 	if (line->result == CTL_OK && line->in.help)
-		command_help(line->ctl.out, line->in.args[0], line->in.command);
+		command_help(line->ctl.out, commands_table(), line->in.args[0], line->in.command);
 	fclose(line->ctl.err);
 	fclose(line->ctl.out);
 }
@@ -203,11 +203,11 @@ static void test_the_first_help_is_a_screen_with_every_noun(void **state)
 
 	parse(&line, "pxectl help");
 	assert_true(lines_of(line.help) < 24); /* the prompt needs one, too */
-	for (size_t i = 0; i < command_count; i++) {
-		const char *noun = command_table[i].noun;
+	for (size_t i = 0; i < commands_table()->count; i++) {
+		const char *noun = commands_table()->commands[i].noun;
 		size_t found = 0;
-		for (size_t topic = 0; topic < command_topic_count; topic++) {
-			const char *at = command_topics[topic].nouns;
+		for (size_t topic = 0; topic < commands_table()->topic_count; topic++) {
+			const char *at = commands_table()->topics[topic].nouns;
 			for (size_t length; *at != '\0'; at += length, at += strspn(at, ", ")) {
 				length = strcspn(at, ", ");
 				found += length == strlen(noun) && strncmp(at, noun, length) == 0;
@@ -228,10 +228,10 @@ static void test_help_of_nouns_and_options_is_no_wider_than_a_terminal(void **st
 	parse(&line, "pxectl help options");
 	assert_true(lines_of(line.help) > command_global_count);
 	done(&line);
-	for (size_t i = 0; i < command_count; i++) {
-		if (command_table[i].verb == NULL)
+	for (size_t i = 0; i < commands_table()->count; i++) {
+		if (commands_table()->commands[i].verb == NULL)
 			continue;
-		snprintf(text, sizeof text, "pxectl help %s", command_table[i].noun);
+		snprintf(text, sizeof text, "pxectl help %s", commands_table()->commands[i].noun);
 		parse(&line, text);
 		assert_true(lines_of(line.help) > 2);
 		done(&line);
@@ -241,16 +241,19 @@ static void test_help_of_nouns_and_options_is_no_wider_than_a_terminal(void **st
 static void test_every_entry_of_the_table_is_whole(void **state)
 {
 	(void)state;
-	for (size_t i = 0; i < command_count; i++) {
-		const struct command *command = &command_table[i];
+	for (size_t i = 0; i < commands_table()->count; i++) {
+		const struct command *command = &commands_table()->commands[i];
 		assert_non_null(command->run);
 		assert_true(command->help[0] != '\0');
 		assert_true(command->args_min <= command->args_max &&
 			    command->args_max <= COMMAND_ARGS_MAX);
-		for (size_t j = i + 1; j < command_count; j++) {
-			assert_false(strcmp(command->noun, command_table[j].noun) == 0 &&
-				     (command->verb == NULL || command_table[j].verb == NULL ||
-					     strcmp(command->verb, command_table[j].verb) == 0));
+		for (size_t j = i + 1; j < commands_table()->count; j++) {
+			assert_false(
+				strcmp(command->noun, commands_table()->commands[j].noun) == 0 &&
+				(command->verb == NULL ||
+					commands_table()->commands[j].verb == NULL ||
+					strcmp(command->verb, commands_table()->commands[j].verb) ==
+						0));
 		}
 		struct command_option option;
 		for (size_t o = 0; command_option_at(command, o, &option); o++) {

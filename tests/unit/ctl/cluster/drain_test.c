@@ -1,5 +1,5 @@
 /* When a node that drains may be stopped, and how the status tells where a service address is. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cluster/cmd_status.h"
 #include "ctl/cluster/drain.h"
 
 #include <setjmp.h>

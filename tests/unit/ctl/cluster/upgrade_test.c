@@ -1,5 +1,5 @@
 /* What the status says of the state's level: when it is raised, and who holds it back. */
-#include "ctl/cli/cmd.h"
+#include "ctl/cluster/cmd_upgrade.h"
 
 #include "proto/rule/rule_level.h"
 

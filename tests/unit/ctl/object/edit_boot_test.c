@@ -1,5 +1,6 @@
 /* What boots, by architecture; variables, templates and scripts: read from a command line, and
  * refused before they are sent. */
+#include "ctl/commands.h"
 #include "ctl/object/edit.h"
 
 #include <setjmp.h>
@@ -34,7 +35,8 @@ static void open_line(struct line *line, const char *text)
 	for (char *word = strtok_r(line->text, " ", &save); word != NULL;
 		word = strtok_r(NULL, " ", &save))
 		line->argv[argc++] = word;
-	assert_int_equal(command_parse(&line->ctl, argc, line->argv, &line->in), CTL_OK);
+	assert_int_equal(
+		command_parse(&line->ctl, commands_table(), argc, line->argv, &line->in), CTL_OK);
 }
 
 static void close_line(struct line *line, const char *expected)

@@ -1,5 +1,6 @@
 /* What every level may say - options, quirks, lease times - and who belongs to a group: read from a
  * command line, changed one by one, and shown so that it reads back. */
+#include "ctl/commands.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/show_field.h"
 
@@ -39,7 +40,8 @@ static void open_line(struct line *line, const char *text)
 			*c = *c == '_' ? ' ' : *c;
 		line->argv[argc++] = word;
 	}
-	assert_int_equal(command_parse(&line->ctl, argc, line->argv, &line->in), CTL_OK);
+	assert_int_equal(
+		command_parse(&line->ctl, commands_table(), argc, line->argv, &line->in), CTL_OK);
 }
 
 static void close_line(struct line *line, const char *expected)

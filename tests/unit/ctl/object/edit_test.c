@@ -1,5 +1,6 @@
 /* Options into objects: what is named changes and nothing else; wrong values are told and change
  * nothing that is sent. */
+#include "ctl/commands.h"
 #include "ctl/image/profile_root.h"
 #include "ctl/object/edit.h"
 
@@ -36,7 +37,8 @@ static void open_line(struct line *line, const char *text)
 	for (char *word = strtok_r(line->text, " ", &save); word != NULL;
 		word = strtok_r(NULL, " ", &save))
 		line->argv[argc++] = word;
-	assert_int_equal(command_parse(&line->ctl, argc, line->argv, &line->in), CTL_OK);
+	assert_int_equal(
+		command_parse(&line->ctl, commands_table(), argc, line->argv, &line->in), CTL_OK);
 }
 
 static void close_line(struct line *line, const char *expected)

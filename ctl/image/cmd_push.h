@@ -1,0 +1,13 @@
+/* ctl/image/cmd_push.h: what `image push` and `image add` share. */
+#ifndef CTL_IMAGE_CMD_PUSH_H
+#define CTL_IMAGE_CMD_PUSH_H
+
+#include "ctl/cli/command.h"
+
+/* Validate the name and the options; push `paths`, one for each
+ * argument after the name. by_content: also unpack archives whose name does not say what they are. */
+int cmd_push_check(const struct ctl *ctl, const struct invocation *in);
+int cmd_push_paths(
+	struct ctl *ctl, const struct invocation *in, const char *const *paths, bool by_content);
+
+#endif
