@@ -13,7 +13,7 @@
 
 static const char *node_name(const struct admin *admin)
 {
-	const Pxe__Member *self = model_member(admin_model(admin), admin->config.self);
+	const Pxe__Member *self = admin_self(admin);
 
 	return self != NULL ? self->name : "";
 }
@@ -83,13 +83,13 @@ static void entry_of(const Pxe__RequestOutcome *outcome, size_t *bytes, Pxe__Aud
 }
 
 void admin_on_audit(
-	struct admin *admin, const struct admin_client *client, const Pxe__AuditQuery *query)
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
+	const Pxe__AuditQuery *query = request->audit;
 	size_t most = query->limit == 0 || query->limit > MODEL_REQUESTS_MAX ? MODEL_REQUESTS_MAX
 									     : query->limit;
 	Pxe__AuditEntry *entries = calloc(most, sizeof *entries);
 	Pxe__AuditEntry **list = calloc(most, sizeof *list);
-	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 	Pxe__AuditList body = PXE__AUDIT_LIST__INIT;
 	const Pxe__RequestOutcome *outcome;
 	size_t bytes = 0;
@@ -107,9 +107,7 @@ void admin_on_audit(
 	}
 	body.entries = list + most - body.n_entries;
 	body.now_ms = replica_now_ms(admin->config.replica);
-	reply.body_case = PXE__ADMIN_REPLY__BODY_AUDIT_LIST;
-	reply.audit_list = &body;
-	admin_reply(admin, client, &reply);
+	admin_reply_body(admin, client, &body.base);
 	free(list);
 	free(entries);
 }

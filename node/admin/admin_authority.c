@@ -147,7 +147,6 @@ static void describe_scope(
 
 static void show_authority(struct admin *admin, const struct admin_client *client)
 {
-	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 	Pxe__Authority authority = PXE__AUTHORITY__INIT;
 	struct coverage coverage = {.missing.count = 0};
 	char pem[CERT_PEM_BYTES];
@@ -155,9 +154,7 @@ static void show_authority(struct admin *admin, const struct admin_client *clien
 	if (get_certificate(admin, pem)) {
 		authority.certificate = pem;
 		describe_scope(admin_model(admin), &coverage, &authority);
-		reply.body_case = PXE__ADMIN_REPLY__BODY_AUTHORITY;
-		reply.authority = &authority;
-		admin_reply(admin, client, &reply);
+		admin_reply_body(admin, client, &authority.base);
 	} else {
 		tell_no_authority(admin, client);
 	}
@@ -257,6 +254,8 @@ void admin_on_authority(
 
 	if (!request->authority->renew)
 		show_authority(admin, client);
+	else if (admin_is_left_behind(admin))
+		admin_reply_no_quorum(admin, client);
 	else if (make_scope(admin, client, request->authority, &scope))
 		renew_authority(admin, client, &scope, &request->request_id);
 }

@@ -189,9 +189,11 @@ static void backup_free(void *work)
 	free(backup);
 }
 
-void admin_on_backup(struct admin *admin, const struct admin_client *client)
+void admin_on_backup(
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
 	static const struct admin_maker maker = {backup_begin, backup_next, backup_free};
 
+	(void)request;
 	admin_long_ask(admin, client, &maker, NULL);
 }

@@ -250,7 +250,6 @@ static void on_log(void *ctx, Pxe__Event *const *events, size_t count)
 {
 	struct admin_pending *pending = ctx;
 	struct admin *admin = pending->admin;
-	Pxe__WatchQuery watch = PXE__WATCH_QUERY__INIT;
 
 	for (size_t i = 0; admin != NULL && i < count; i++) {
 		Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
@@ -261,8 +260,7 @@ static void on_log(void *ctx, Pxe__Event *const *events, size_t count)
 			break;
 	}
 	if (admin != NULL && pending->number != 0) {
-		watch.filter = pending->text;
-		admin_on_watch(admin, &pending->client, &watch);
+		admin_watch_start(admin, &pending->client, pending->text);
 	} else if (admin != NULL) {
 		Pxe__AdminReply end = PXE__ADMIN_REPLY__INIT;
 		admin_reply(admin, &pending->client, &end);
@@ -271,8 +269,9 @@ static void on_log(void *ctx, Pxe__Event *const *events, size_t count)
 }
 
 void admin_on_boot_log(
-	struct admin *admin, const struct admin_client *client, const Pxe__BootLogQuery *query)
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
+	const Pxe__BootLogQuery *query = request->boot_log;
 	struct admin_pending *pending;
 	struct timeline_filter filter;
 	size_t limit = query->limit == 0 ? LINES_DEFAULT : query->limit;

@@ -367,8 +367,9 @@ static bool is_retry(const struct admin *admin, const Pxe__Changes *changes)
 }
 
 void admin_on_changes(
-	struct admin *admin, const struct admin_client *client, const Pxe__Changes *changes)
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
+	const Pxe__Changes *changes = request->changes;
 	uint64_t revision = model_revision(admin_model(admin));
 	struct admin_changes *all;
 	size_t index;

@@ -241,12 +241,8 @@ static void add_notes(struct rows *rows)
 static void reply_status(
 	struct admin *admin, const struct admin_client *client, Pxe__DnsStatus *status)
 {
-	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
-
 	status->now_ms = replica_now_ms(admin->config.replica);
-	reply.body_case = PXE__ADMIN_REPLY__BODY_DNS_STATUS;
-	reply.dns_status = status;
-	admin_reply(admin, client, &reply);
+	admin_reply_body(admin, client, &status->base);
 }
 
 static void reply_rows(struct admin *admin, const struct admin_client *client, struct rows *rows)
@@ -267,8 +263,9 @@ static void reply_rows(struct admin *admin, const struct admin_client *client, s
 }
 
 void admin_on_dns(
-	struct admin *admin, const struct admin_client *client, const Pxe__DnsQuery *query)
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
+	const Pxe__DnsQuery *query = request->dns;
 	struct dns_report report = {.server_ip = 0};
 	struct rows rows = {.admin = admin, .report = &report, .all = query->all};
 	struct replica_view view;

@@ -47,10 +47,8 @@ void admin_on_dns_key(
 	char what[256];
 	int rc = 0;
 
-	if (refusal != NULL) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s", refusal);
+	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, refusal))
 		return;
-	}
 	removal.name = (char *)(uintptr_t)DNS_KEY_SECRET;
 	remove.op_case = PXE__COMMAND__OP_SECRET_REMOVE;
 	remove.secret_remove = &removal;

@@ -152,7 +152,7 @@ static void reply_previews(
 	struct admin *admin, const struct admin_client *client, const Pxe__BootExplainQuery *query)
 {
 	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
-	const Pxe__Member *self = model_member(admin_model(admin), admin->config.self);
+	const Pxe__Member *self = admin_self(admin);
 
 	if (self == NULL || query->ip.len != 4 || query->n_discovers > DHCP4_PREVIEWS_MAX) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
@@ -170,7 +170,7 @@ static void reply_explanation(
 	struct admin *admin, const struct admin_client *client, const Pxe__BootExplainQuery *query)
 {
 	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
-	const Pxe__Member *self = model_member(admin_model(admin), admin->config.self);
+	const Pxe__Member *self = admin_self(admin);
 	char urls[BASE_URLS_MAX][48];
 	const char *url_list[BASE_URLS_MAX];
 	struct boot_service service = {0, 0}, server;
@@ -182,10 +182,8 @@ static void reply_explanation(
 
 	if (refusal == NULL && self == NULL)
 		refusal = "this node is not (or no longer) a member of the cluster";
-	if (refusal != NULL) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s", refusal);
+	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, refusal))
 		return;
-	}
 	uint32_t beside = query->ip.len == 4 ? msg_ip4_get(query->ip) : 0;
 	who.ip = beside != 0 ? reserved_beside(admin_model(admin), &who, beside)
 			     : known_ip(admin_model(admin), &who);
@@ -220,8 +218,10 @@ static void reply_explanation(
 }
 
 void admin_on_boot_explain(
-	struct admin *admin, const struct admin_client *client, const Pxe__BootExplainQuery *query)
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
+	const Pxe__BootExplainQuery *query = request->boot_explain;
+
 	if (query->n_discovers > 0)
 		reply_previews(admin, client, query);
 	else

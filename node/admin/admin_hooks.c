@@ -73,7 +73,6 @@ static bool add_row(void *ctx, const Pxe__Secret *secret)
 /* False: another node leads, or none; the client has been told. */
 static bool is_leader(struct admin *admin, const struct admin_client *client)
 {
-	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 	Pxe__WebhookList list = PXE__WEBHOOK_LIST__INIT;
 	struct replica_view view;
 	const Pxe__Member *leader;
@@ -87,9 +86,7 @@ static bool is_leader(struct admin *admin, const struct admin_client *client)
 		return false;
 	}
 	list.leader = leader->name;
-	reply.body_case = PXE__ADMIN_REPLY__BODY_WEBHOOK_LIST;
-	reply.webhook_list = &list;
-	admin_reply(admin, client, &reply);
+	admin_reply_body(admin, client, &list.base);
 	return false;
 }
 
@@ -101,10 +98,10 @@ static void reply_unknown(struct admin *admin, const struct admin_client *client
 }
 
 void admin_on_webhooks(
-	struct admin *admin, const struct admin_client *client, const Pxe__WebhookQuery *query)
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
+	const Pxe__WebhookQuery *query = request->webhooks;
 	struct rows rows = {.admin = admin, .name = query->name};
-	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 
 	if (!is_leader(admin, client))
 		return;
@@ -112,13 +109,10 @@ void admin_on_webhooks(
 	rows.list.webhooks = rows.pointer;
 	rows.list.now_ms = replica_now_ms(admin->config.replica);
 	model_each_secret(admin_model(admin), add_row, &rows);
-	if (query->name[0] != '\0' && rows.list.n_webhooks == 0) {
+	if (query->name[0] != '\0' && rows.list.n_webhooks == 0)
 		reply_unknown(admin, client, query->name);
-	} else {
-		reply.body_case = PXE__ADMIN_REPLY__BODY_WEBHOOK_LIST;
-		reply.webhook_list = &rows.list;
-		admin_reply(admin, client, &reply);
-	}
+	else
+		admin_reply_body(admin, client, &rows.list.base);
 	sodium_memzero(rows.target, sizeof rows.target);
 }
 
@@ -176,10 +170,8 @@ void admin_on_webhook_add(
 	char what[128];
 	int rc;
 
-	if (refusal != NULL) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s", refusal);
+	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, refusal))
 		return;
-	}
 	/* A leader of 0.2.0 would send nothing to a webhook with a group that it does not know. */
 	if (strstr(add->webhook->events, "power") != NULL &&
 		!state_level_is(admin_model(admin), STATE_LEVEL_POWER_GROUP)) {
@@ -253,8 +245,9 @@ static void on_tested(void *ctx, const char *problem)
 }
 
 void admin_on_webhook_test(
-	struct admin *admin, const struct admin_client *client, const Pxe__WebhookTest *test)
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
+	const Pxe__WebhookTest *test = request->webhook_test;
 	struct admin_pending *pending;
 
 	if (!is_leader(admin, client))

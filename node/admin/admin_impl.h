@@ -8,6 +8,7 @@
 #define NODE_ADMIN_ADMIN_IMPL_H
 
 #include "node/admin/admin.h"
+#include "node/admin/admin_requests.h"
 #include "node/admin/admin_unread.h"
 #include "node/admin/admin_values.h"
 #include "node/boot/boot_check.h"
@@ -17,6 +18,7 @@
 #include "store/model/state_level_fields.h"
 #include "store/transport/zmq_uv.h"
 #include <stdbool.h>
+#include <sys/queue.h>
 
 #define ADMIN_IDENTITY_MAX  255 /* ZeroMQ's limit */
 #define ADMIN_DOORS         4
@@ -104,7 +106,7 @@ struct admin_maker {
 
 struct admin_pending {
 	struct admin *admin; /* NULL: the server is closed, only free this */
-	struct admin_pending *next, **link;
+	LIST_ENTRY(admin_pending) link;
 	struct admin_client client;
 	enum admin_pending_kind kind;
 	uint8_t request_id[16];
@@ -174,9 +176,9 @@ struct admin {
 	char socket_path[108];
 	uv_timer_t timer;  /* 200 ms: progress of pushes; keep-alive of watchers */
 	uv_timer_t newest; /* runs while more LIST wait for their answer than one turn gives */
-	uv_timer_t lane, web_lane; /* each runs while a LONG is in it */
-	unsigned handles;          /* that are open */
-	struct admin_pending *pending;
+	uv_timer_t lane, web_lane;          /* each runs while a LONG is in it */
+	unsigned handles;                   /* that are open */
+	LIST_HEAD(, admin_pending) pending; /* newest first */
 	size_t pending_count;
 	struct admin_unread *unread;
 	struct admin_watcher watchers[ADMIN_WATCHERS_MAX];
@@ -191,7 +193,13 @@ struct admin {
 	unsigned joins_in_second;
 };
 
-/* admin_server.c */
+/* admin_requests.h */
+typedef void admin_handler(
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request);
+#define ADMIN_DECLARE(body, handler, role, quorum) admin_handler handler;
+ADMIN_REQUESTS(ADMIN_DECLARE)
+
+/* admin_reply.c */
 /* Send to a client. -EHOSTUNREACH: it is gone; -EAGAIN: its queue is full, the reply was dropped
  * and counted. */
 int admin_send(
@@ -199,6 +207,12 @@ int admin_send(
 /* Set sequence (and, on the last reply, the members) and send. The reply's own fields are borrowed.
  */
 int admin_reply(struct admin *admin, const struct admin_client *client, Pxe__AdminReply *reply);
+/* A final reply with this body, whose type selects the member of AdminReply.body. */
+void admin_reply_body(
+	struct admin *admin, const struct admin_client *client, const ProtobufCMessage *body);
+/* Sends `refusal` as the final reply and returns true, unless it is NULL. */
+bool admin_refuse(struct admin *admin, const struct admin_client *client, Pxe__AdminStatus status,
+	const char *refusal);
 /* A last reply that is only a status and a line. */
 void admin_reply_text(struct admin *admin, const struct admin_client *client,
 	Pxe__AdminStatus status, const char *format, ...) __attribute__((format(printf, 4, 5)));
@@ -215,20 +229,14 @@ void admin_pending_keep_query(struct admin_pending *pending, const Pxe__ListQuer
 /* False: too much of earlier answers is on the way to it, and it gets a refusal or nothing. */
 bool admin_is_reading(struct admin *admin, const struct admin_client *client);
 const struct model *admin_model(const struct admin *admin);
+/* The record of this node; NULL if it is not a member. */
+const Pxe__Member *admin_self(const struct admin *admin);
 void admin_members_of(
 	const struct admin *admin, const Pxe__Member **ret_members, size_t *ret_count);
 
-/* A request of a client, as its bytes came. */
+/* admin_request.c: decodes a request, checks it and calls its handler. */
 void admin_on_request(
 	struct admin *admin, struct admin_client *client, const uint8_t *data, size_t bytes);
-
-/* admin_web.c */
-/* As admin_send(), to who asked by HTTP. */
-int admin_send_web(const struct admin *admin, const struct admin_client *client, const void *data,
-	size_t bytes);
-/* What the certificates of the HTTP API are checked by. */
-void admin_on_authority(
-	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request);
 
 /* admin_who.c */
 /* Is it a member's or an operator's? */
@@ -246,10 +254,6 @@ int admin_keys_look(struct admin *admin);
 void admin_keys_tick(struct admin *admin);
 /* Clients come straight to the doors, or through the gate: whichever the keys need. */
 void admin_keys_steer(struct admin *admin);
-/* The key that clients are to know from now on; empty: not yet. */
-ProtobufCBinaryData admin_keys_told(const struct admin *admin);
-void admin_on_rotate_key(
-	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request);
 
 /* admin_differ.c */
 /* "lease, dns": what differs between two records of one kind, whose writer knows levels up to
@@ -277,18 +281,12 @@ void admin_describe_all(const struct model *model, Pxe__Command *const *commands
  * from ret_asked. */
 void admin_audit(const struct admin *admin, const struct admin_client *client, const char *what,
 	Pxe__Command *command, struct admin_asked *ret_asked);
-void admin_on_audit(
-	struct admin *admin, const struct admin_client *client, const Pxe__AuditQuery *query);
 
 /* admin_rename.c: a change that is a HostRename, and that the cluster's level admits. */
 void admin_on_rename(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request);
 
 /* admin_change.c */
-void admin_on_change(
-	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request);
-void admin_on_token_create(
-	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request);
 /* Propose what a node makes for an operator; the answer is a ChangeDone. `what` is done by it. */
 void admin_propose(struct admin *admin, const struct admin_client *client,
 	const Pxe__Command *command, const ProtobufCBinaryData *request_id, const char *what);
@@ -317,12 +315,6 @@ void admin_import_count(struct admin *admin, const struct admin_client *client, 
 void admin_import_tick(struct admin *admin, uint64_t now_ms);
 /* No tick comes any more: those that it has not told yet. */
 void admin_import_close(struct admin *admin);
-/* What would become of several leases of another server; nothing is changed. */
-void admin_on_judge(
-	struct admin *admin, const struct admin_client *client, const Pxe__LeaseImport *request);
-/* admin_changes.c */
-void admin_on_changes(
-	struct admin *admin, const struct admin_client *client, const Pxe__Changes *changes);
 /* admin_quorum.c: "no quorum: 1 of 3 voters answers (pxe3); pxe1 silent for 4m 12s ..." */
 char *admin_quorum_line(const struct replica_view *view, const struct model *model, char *ret_text,
 	size_t text_bytes);
@@ -337,24 +329,17 @@ bool admin_is_left_behind(const struct admin *admin);
 void admin_reply_no_quorum(struct admin *admin, const struct admin_client *client);
 
 /* admin_list.c */
-void admin_on_list(
-	struct admin *admin, const struct admin_client *client, const Pxe__ListQuery *query);
-void admin_on_info(struct admin *admin, const struct admin_client *client);
 /* What admin_on_list() answers where the node's copy will do. */
 void admin_give_list(
 	struct admin *admin, const struct admin_client *client, const Pxe__ListQuery *query);
 /* admin_newest.c: the same, when this node's copy is the newest. */
 void admin_give_newest(
 	struct admin *admin, const struct admin_client *client, const Pxe__ListQuery *query);
-void admin_newest_tick(struct admin *admin);
 /* admin_long.c: answered by `maker` when it is its turn. query may be NULL. */
 void admin_long_ask(struct admin *admin, const struct admin_client *client,
 	const struct admin_maker *maker, const Pxe__ListQuery *query);
 /* Frees it, however far it is. */
 void admin_long_drop(struct admin_pending *pending);
-/* admin_explain.c */
-void admin_on_boot_explain(
-	struct admin *admin, const struct admin_client *client, const Pxe__BootExplainQuery *query);
 /* admin_alone.c: leases that this node gave without the quorum, that run, and that the cluster does
  * not know: as they would be in the state. NULL: none, or no memory. */
 struct admin_alone *admin_alone_new(const struct admin *admin, uint64_t now_ms);
@@ -366,7 +351,6 @@ bool admin_alone_has(const struct admin_alone *alone, uint32_t ip);
 /* What admin_on_status() answers; to be freed by admin_status_free(). NULL: no memory. */
 const Pxe__Status *admin_status_new(struct admin *admin);
 void admin_status_free(const Pxe__Status *status);
-void admin_on_status(struct admin *admin, const struct admin_client *client);
 /* admin_service.c: service addresses, for the status. */
 struct admin_service {
 	size_t count;
@@ -403,24 +387,7 @@ void admin_reserve_fill(const struct admin *admin, const struct replica_member_v
 /* "pxe3 has no quorum for 4m 12s and goes on alone: ..." */
 char *admin_reserve_text(
 	const struct admin *admin, const Pxe__NodeStatus *node, char *ret_text, size_t text_bytes);
-/* admin_hooks.c */
-void admin_on_webhooks(
-	struct admin *admin, const struct admin_client *client, const Pxe__WebhookQuery *query);
-void admin_on_webhook_add(
-	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request);
-void admin_on_webhook_remove(
-	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request);
-void admin_on_webhook_test(
-	struct admin *admin, const struct admin_client *client, const Pxe__WebhookTest *test);
 
-/* admin_dns.c */
-void admin_on_dns(
-	struct admin *admin, const struct admin_client *client, const Pxe__DnsQuery *query);
-void admin_on_dns_key(
-	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request);
-/* admin_power.c */
-void admin_on_power(
-	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request);
 /* admin_power_result.c */
 /* Sends pending->power_result, and stores it for retries if the request has an id. Takes the record
  * over. */
@@ -430,11 +397,6 @@ bool admin_power_is_retry(const struct admin *admin, const uint8_t request_id[16
 /* Replies with the result of the first request, now or when there is one. Takes the record over. */
 void admin_power_replay(struct admin_pending *pending);
 void admin_power_tick(struct admin *admin);
-/* admin_power_login.c */
-void admin_on_power_login(
-	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request);
-/* admin_backup.c */
-void admin_on_backup(struct admin *admin, const struct admin_client *client);
 /* admin_level.c: the level of the state, and who holds it back. */
 struct admin_level {
 	struct duty_level state;
@@ -453,33 +415,15 @@ const char *admin_level_refuse(
 /* "--label needs 0.3.0 or newer on all nodes (pxe2 has 0.2.0)". Pure; now_ms: cluster time. */
 char *admin_level_flaw_text(const struct state_level_flaw *flaw, const struct admin_level *level,
 	uint64_t now_ms, char *ret_text, size_t text_bytes);
-/* admin_node.c */
-void admin_on_step_down(struct admin *admin, const struct admin_client *client);
 /* admin_watch.c */
-void admin_on_watch(
-	struct admin *admin, const struct admin_client *client, const Pxe__WatchQuery *query);
+void admin_watch_start(struct admin *admin, const struct admin_client *client, const char *filter);
 void admin_watch_event(void *admin, const Pxe__Event *event);
 void admin_watch_tick(struct admin *admin, uint64_t now_ms);
 /* admin_boot.c */
 #define ADMIN_LOG_LINES_MAX 1900 /* fewer than replies that may wait for a client */
-void admin_on_boot_history(
-	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request);
 /* In words that a client of this level has: an older pxectl shows others as a number. Pure. */
 Pxe__BootState admin_boot_state(Pxe__BootState state, uint32_t level);
-void admin_on_boot_log(
-	struct admin *admin, const struct admin_client *client, const Pxe__BootLogQuery *query);
 /* admin_push.c */
-void admin_on_push_begin(
-	struct admin *admin, const struct admin_client *client, const Pxe__PushBegin *push);
-void admin_on_push_files(
-	struct admin *admin, const struct admin_client *client, const Pxe__PushFiles *push);
-/* admin_verify.c */
-void admin_on_image_verify(
-	struct admin *admin, const struct admin_client *client, const Pxe__ImageVerifyQuery *query);
-void admin_on_push_data(
-	struct admin *admin, const struct admin_client *client, const Pxe__PushData *push);
-void admin_on_push_commit(
-	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request);
 void admin_push_tick(struct admin *admin, uint64_t now_ms);
 /* admin_join.c */
 void admin_on_join(

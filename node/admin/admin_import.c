@@ -111,7 +111,6 @@ static void refuse(struct refusals *refusals, uint32_t index, const struct model
 static void reply_done(struct admin *admin, const struct admin_client *client, uint64_t revision,
 	uint32_t known, struct refusals *refusals)
 {
-	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 	Pxe__ChangeDone done = PXE__CHANGE_DONE__INIT;
 
 	done.revision = revision;
@@ -120,9 +119,7 @@ static void reply_done(struct admin *admin, const struct admin_client *client, u
 		done.n_refused = refusals->count;
 		done.refused = refusals->list;
 	}
-	reply.body_case = PXE__ADMIN_REPLY__BODY_DONE;
-	reply.done = &done;
-	admin_reply(admin, client, &reply);
+	admin_reply_body(admin, client, &done.base);
 }
 
 static void reply_known(struct admin *admin, const struct admin_client *client, uint32_t known)
@@ -254,26 +251,27 @@ void admin_on_import(
 	}
 }
 
-void admin_on_judge(
-	struct admin *admin, const struct admin_client *client, const Pxe__LeaseImport *request)
+void admin_on_lease_judge(
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
+	const Pxe__LeaseImport *query = request->lease_judge;
 	const struct model *model = admin_model(admin);
 	struct refusals *refusals;
 	uint32_t known = 0;
 
-	if (request->n_leases > RULE_IMPORT_MAX) {
+	if (query->n_leases > RULE_IMPORT_MAX) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"a request holds a list of 1 to %d leases", RULE_IMPORT_MAX);
 		return;
 	}
 	refusals = refusals_new();
-	for (size_t i = 0; i < request->n_leases; i++) {
+	for (size_t i = 0; i < query->n_leases; i++) {
 		struct model_result judged;
-		if (model_import_is_known(model, request->leases[i])) {
+		if (model_import_is_known(model, query->leases[i])) {
 			known++;
 			continue;
 		}
-		model_import_judge(model, request->leases[i], &judged);
+		model_import_judge(model, query->leases[i], &judged);
 		if (judged.verdict != PXE__VERDICT__VERDICT_OK)
 			refuse(refusals, (uint32_t)i, &judged);
 	}

@@ -17,7 +17,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define KEYS_TOLD_MS    3000
 #define KEYS_REST_TICKS 10 /* until ZeroMQ has closed what it listened with */
 
 static const enum admin_door_kind doors[GATE_DOORS_MAX] = {ADMIN_DOOR_API, ADMIN_DOOR_JOIN};
@@ -229,18 +228,6 @@ void admin_keys_tick(struct admin *admin)
 	log_error("cannot answer to the new API key: %s", strerror(-result));
 }
 
-/* Not before all nodes can answer to it. With one key there is nothing else to know. */
-ProtobufCBinaryData admin_keys_told(const struct admin *admin)
-{
-	const Pxe__ApiKeys *keys = model_api_keys(admin_model(admin));
-	bool is_new = keys != NULL && keys->n_old > 0 &&
-		      replica_now_ms(admin->config.replica) < keys->changed_ms + KEYS_TOLD_MS;
-
-	return admin->key_count == 0 || is_new
-		       ? (ProtobufCBinaryData){0, NULL}
-		       : (ProtobufCBinaryData){32, (uint8_t *)(uintptr_t)admin->keys[0].public_key};
-}
-
 /* ---- a new one */
 
 static Pxe__AdminStatus status_of(int error)
@@ -264,10 +251,8 @@ void admin_on_rotate_key(
 	end.op_case = PXE__COMMAND__OP_API_KEY_END;
 	end.api_key_end = &all;
 	refusal = admin_level_refuse(admin, &end, text, sizeof text);
-	if (refusal != NULL) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, "%s", refusal);
+	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, refusal))
 		return;
-	}
 	if (rotate->end_old) {
 		admin_propose(admin, client, &end, &request->request_id, "older API keys ended");
 		return;

@@ -446,20 +446,24 @@ void admin_give_list(
 }
 
 void admin_on_list(
-	struct admin *admin, const struct admin_client *client, const Pxe__ListQuery *query)
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
+	const Pxe__ListQuery *query = request->list;
+
 	if (query->consistent)
 		admin_give_newest(admin, client, query);
 	else
 		admin_give_list(admin, client, query);
 }
 
-void admin_on_info(struct admin *admin, const struct admin_client *client)
+void admin_on_info(
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
 	const Pxe__ApiKeys *keys = model_api_keys(admin_model(admin));
 	Pxe__ListQuery query = PXE__LIST_QUERY__INIT;
 	struct list list;
 
+	(void)request;
 	query.kind = PXE__OBJECT_KIND__OBJECT_SETTINGS;
 	list_init(&list, admin, client, &query);
 	visit(&list);

@@ -23,7 +23,8 @@ static size_t look_at(const uv_timer_t *lane, struct admin_pending **ret_oldest)
 	size_t count = 0;
 
 	*ret_oldest = NULL;
-	for (struct admin_pending *one = admin->pending; one != NULL; one = one->next) {
+	for (struct admin_pending *one = LIST_FIRST(&admin->pending); one != NULL;
+		one = LIST_NEXT(one, link)) {
 		if (one->kind == ADMIN_PENDING_LONG && lane_of(admin, &one->client) == lane) {
 			*ret_oldest = one;
 			count++;

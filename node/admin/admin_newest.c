@@ -41,7 +41,8 @@ static struct admin_pending *find_due(struct admin *admin, const struct replica_
 {
 	struct admin_pending *due = NULL;
 
-	for (struct admin_pending *one = admin->pending; one != NULL; one = one->next)
+	for (struct admin_pending *one = LIST_FIRST(&admin->pending); one != NULL;
+		one = LIST_NEXT(one, link))
 		if (one->kind == ADMIN_PENDING_LIST &&
 			(!has_quorum(view) || view->word_ms > one->number || is_late(one)) &&
 			(due == NULL || one->since_ms <= due->since_ms))
@@ -66,10 +67,10 @@ static void answer(struct admin_pending *pending, const struct replica_view *vie
 
 static bool has_waiting(const struct admin *admin)
 {
-	const struct admin_pending *one = admin->pending;
+	const struct admin_pending *one = LIST_FIRST(&admin->pending);
 
 	while (one != NULL && one->kind != ADMIN_PENDING_LIST)
-		one = one->next;
+		one = LIST_NEXT(one, link);
 	return one != NULL;
 }
 
@@ -102,9 +103,4 @@ void admin_on_word(struct admin *admin)
 {
 	if (!uv_is_active((const uv_handle_t *)&admin->newest))
 		answer_next(admin);
-}
-
-void admin_newest_tick(struct admin *admin)
-{
-	admin_on_word(admin);
 }

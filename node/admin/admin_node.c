@@ -20,12 +20,14 @@ static bool has_heir(const struct replica_view *view)
 	return false;
 }
 
-void admin_on_step_down(struct admin *admin, const struct admin_client *client)
+void admin_on_step_down(
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
 	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 	Pxe__ChangeDone done = PXE__CHANGE_DONE__INIT;
 	struct replica_view view;
 
+	(void)request;
 	replica_get_view(admin->config.replica, &view);
 	if (!view.is_leader) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NO,

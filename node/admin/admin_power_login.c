@@ -49,7 +49,6 @@ static void on_kept(void *ctx, enum replica_outcome outcome, const struct model_
 {
 	struct admin_pending *pending = ctx;
 	struct admin *admin = pending->admin;
-	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 	Pxe__PowerReport report = PXE__POWER_REPORT__INIT;
 	char pin[sizeof pending->pin];
 
@@ -70,9 +69,7 @@ static void on_kept(void *ctx, enum replica_outcome outcome, const struct model_
 							  : "the login is good, and kept");
 		report.server_key = pin;
 		report.at_ms = replica_now_ms(admin->config.replica);
-		reply.body_case = PXE__ADMIN_REPLY__BODY_POWER;
-		reply.power = &report;
-		admin_reply(admin, &pending->client, &reply);
+		admin_reply_body(admin, &pending->client, &report.base);
 	}
 	admin_pending_free(pending);
 }

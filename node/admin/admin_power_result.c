@@ -40,7 +40,6 @@ static Pxe__PowerResult message_of(struct admin_pending *pending)
 
 static void reply(struct admin_pending *pending, const Pxe__PowerResult *result)
 {
-	Pxe__AdminReply message = PXE__ADMIN_REPLY__INIT;
 	Pxe__PowerReport report = PXE__POWER_REPORT__INIT;
 
 	if (result->status != PXE__ADMIN_STATUS__ADMIN_OK) {
@@ -54,9 +53,7 @@ static void reply(struct admin_pending *pending, const Pxe__PowerResult *result)
 	report.text = result->text;
 	report.note = result->note;
 	report.at_ms = result->at_ms;
-	message.body_case = PXE__ADMIN_REPLY__BODY_POWER;
-	message.power = &report;
-	admin_reply(pending->admin, &pending->client, &message);
+	admin_reply_body(pending->admin, &pending->client, &report.base);
 }
 
 /* ---- the first request */
@@ -111,7 +108,8 @@ bool admin_power_is_retry(const struct admin *admin, const uint8_t request_id[16
 {
 	const Pxe__RequestOutcome *known = model_request(admin_model(admin), request_id);
 
-	for (const struct admin_pending *first = admin->pending; first != NULL; first = first->next)
+	for (const struct admin_pending *first = LIST_FIRST(&admin->pending); first != NULL;
+		first = LIST_NEXT(first, link))
 		if (first->kind == ADMIN_PENDING_POWER && first->has_request_id &&
 			memcmp(first->request_id, request_id, sizeof first->request_id) == 0)
 			return true;
@@ -153,8 +151,9 @@ void admin_power_tick(struct admin *admin)
 {
 	struct admin_pending *next;
 
-	for (struct admin_pending *pending = admin->pending; pending != NULL; pending = next) {
-		next = pending->next;
+	for (struct admin_pending *pending = LIST_FIRST(&admin->pending); pending != NULL;
+		pending = next) {
+		next = LIST_NEXT(pending, link);
 		if (pending->kind == ADMIN_PENDING_POWER_STORE)
 			store(pending);
 		else if (pending->kind == ADMIN_PENDING_POWER_RETRY && answer_retry(pending))

@@ -37,7 +37,7 @@ static Pxe__AdminStatus status_of_error(int error)
 /* True: an answer was given, there is nothing to do. */
 static bool refuse(struct admin *admin, const struct admin_client *client, const char *why)
 {
-	const Pxe__Member *self = model_member(admin_model(admin), admin->config.self);
+	const Pxe__Member *self = admin_self(admin);
 
 	/* What only a witness held, no other node could fetch: it serves nothing. */
 	if (why == NULL &&
@@ -69,7 +69,6 @@ static void on_listed(void *ctx, int error, const char *message, const uint8_t (
 {
 	struct admin_pending *pending = ctx;
 	struct admin *admin = pending->admin;
-	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 	Pxe__PushMissing list = PXE__PUSH_MISSING__INIT;
 
 	if (admin != NULL && error != 0) {
@@ -82,9 +81,7 @@ static void on_listed(void *ctx, int error, const char *message, const uint8_t (
 		}
 		list.n_sha256 = list.sha256 == NULL ? 0 : missing_count;
 		list.list_next = next;
-		reply.body_case = PXE__ADMIN_REPLY__BODY_MISSING;
-		reply.missing = &list;
-		admin_reply(admin, &pending->client, &reply);
+		admin_reply_body(admin, &pending->client, &list.base);
 		free(list.sha256);
 	}
 	admin_pending_free(pending);
@@ -110,8 +107,9 @@ static const char *refuse_level(
 }
 
 void admin_on_push_begin(
-	struct admin *admin, const struct admin_client *client, const Pxe__PushBegin *push)
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
+	const Pxe__PushBegin *push = request->push_begin;
 	const char *why = push->version == NULL ? "the request names no image" : NULL;
 	struct admin_pending *pending;
 	char text[ADMIN_TEXT_BYTES];
@@ -134,7 +132,6 @@ static void on_received(void *ctx, int error, const char *message, uint64_t rece
 {
 	struct admin_pending *pending = ctx;
 	struct admin *admin = pending->admin;
-	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 	Pxe__PushProgress progress = PXE__PUSH_PROGRESS__INIT;
 
 	if (admin != NULL && error != 0) {
@@ -142,16 +139,15 @@ static void on_received(void *ctx, int error, const char *message, uint64_t rece
 	} else if (admin != NULL) {
 		progress.sha256 = (ProtobufCBinaryData){sizeof pending->key, pending->key};
 		progress.received = received;
-		reply.body_case = PXE__ADMIN_REPLY__BODY_PROGRESS;
-		reply.progress = &progress;
-		admin_reply(admin, &pending->client, &reply);
+		admin_reply_body(admin, &pending->client, &progress.base);
 	}
 	admin_pending_free(pending);
 }
 
 void admin_on_push_data(
-	struct admin *admin, const struct admin_client *client, const Pxe__PushData *push)
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
+	const Pxe__PushData *push = request->push_data;
 	struct admin_pending *pending;
 
 	if (refuse(admin, client, push->sha256.len != 32 ? "the request names no file" : NULL))
@@ -173,8 +169,9 @@ static void on_files(void *ctx, int error, const char *message)
 
 /* Files that are whole; the answer names the last. */
 void admin_on_push_files(
-	struct admin *admin, const struct admin_client *client, const Pxe__PushFiles *push)
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
+	const Pxe__PushFiles *push = request->push_files;
 	struct blob_small files[INTAKE_FILES_MAX];
 	struct admin_pending *pending;
 	const char *why = NULL;
@@ -369,8 +366,9 @@ void admin_push_tick(struct admin *admin, uint64_t now_ms)
 {
 	struct admin_pending *next;
 
-	for (struct admin_pending *pending = admin->pending; pending != NULL; pending = next) {
-		next = pending->next;
+	for (struct admin_pending *pending = LIST_FIRST(&admin->pending); pending != NULL;
+		pending = next) {
+		next = LIST_NEXT(pending, link);
 		if (pending->kind == ADMIN_PENDING_COMMIT && follow(admin, pending, now_ms))
 			admin_pending_free(pending);
 	}

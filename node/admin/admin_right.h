@@ -1,7 +1,7 @@
 /* node/admin/admin_right.h: which role each request of pxectl needs. Pure.
  *
- * One table for requests, one for the changes that they may hold. What is in neither is refused to
- * everybody but admins: a new request or command gets its row, or the test of this file fails.
+ * The roles of requests are in admin_requests.h; those of the commands inside a request are here.
+ * Anything without a row requires an admin, and makes the test of this file fail.
  */
 #ifndef NODE_ADMIN_ADMIN_RIGHT_H
 #define NODE_ADMIN_ADMIN_RIGHT_H

@@ -1,349 +1,22 @@
-/* The doors: sockets, who may pass, parsing, dispatch, replies. What a request does is in the files
- * beside. */
+/* The listeners: their sockets and who may connect; opening and closing the admin server. */
 #include "node/admin/admin_impl.h"
 
-#include "node/log/log.h"
-#include "node/vault/vault.h"
-#include "proto/base/text.h"
 #include "proto/cred/keyfile.h"
-#include "proto/msg/budget.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <sodium.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define ADMIN_TICK_MS   200
-#define ADMIN_REPLY_HWM 2000 /* messages for one connection */
-/* Answers on the way to one key's clients: above it requests are refused, and then not even that. */
-#define ADMIN_UNREAD_MAX      (128u << 20)
-#define ADMIN_UNREAD_REFUSALS (1u << 20)
-#define ADMIN_PATTERN_MAX     255
-#define ADMIN_PATTERN_STARS   8
-#define ADMIN_REQUEST_HWM     8 /* requests of one connection that wait for us */
-/* Of memory, for the largest sound request: an image's file list takes three blocks for a file, a
- * host of a set of changes up to thirty. */
-#define ADMIN_REQUEST_BLOCKS   131072
-#define ADMIN_REQUEST_HEAP     (16u << 20) /* bytes */
-#define ADMIN_HANDSHAKE_MS     3000        /* a connection that does not say who it is ends */
+#define ADMIN_TICK_MS          200
+#define ADMIN_REPLY_HWM        2000  /* messages for one connection */
+#define ADMIN_REQUEST_HWM      8     /* requests of one connection that wait for us */
+#define ADMIN_HANDSHAKE_MS     3000  /* a connection that does not say who it is ends */
 #define ADMIN_JOIN_REQUEST_MAX 16384 /* bytes; anybody with a token's public part may send one */
-
-/* ---- replies */
-
-int admin_send(
-	struct admin *admin, const struct admin_client *client, const void *data, size_t bytes)
-{
-	zmq_msg_t message;
-	int result = -EHOSTUNREACH;
-
-	if (client->door->kind == ADMIN_DOOR_WEB)
-		return admin_send_web(admin, client, data, bytes);
-	if (client->door->socket == NULL)
-		return result;
-	result = admin_unread_message(&admin->unread, client->key, data, bytes, &message);
-	if (result == 0) {
-		result = zmq_uv_send_message(
-			client->door->socket, client->identity, client->identity_bytes, &message);
-		if (result != 0)
-			zmq_msg_close(&message);
-	}
-	if (result == -EAGAIN || result == -ENOMEM)
-		admin->stats.replies_dropped++;
-	return result;
-}
-
-const struct model *admin_model(const struct admin *admin)
-{
-	return replica_model(admin->config.replica);
-}
-
-void admin_members_of(const struct admin *admin, const Pxe__Member **ret_members, size_t *ret_count)
-{
-	*ret_count = model_members(admin_model(admin), ret_members, MODEL_MEMBERS_MAX);
-}
-
-int admin_reply(struct admin *admin, const struct admin_client *client, Pxe__AdminReply *reply)
-{
-	const Pxe__Member *members[MODEL_MEMBERS_MAX];
-	uint8_t *data;
-	size_t bytes;
-	int result;
-
-	reply->sequence = client->sequence;
-	if (!reply->more && reply->body_case != PXE__ADMIN_REPLY__BODY_PROGRESS) {
-		admin_members_of(admin, members, &reply->n_members);
-		reply->members = (Pxe__Member **)(uintptr_t)members; /* only read while packing */
-		reply->members_revision = model_revision(admin_model(admin));
-		reply->api_public_key = admin_keys_told(admin);
-	}
-	reply->level = model_state_level(admin_model(admin));
-	bytes = pxe__admin_reply__get_packed_size(reply);
-	data = malloc(bytes + 1);
-	if (data == NULL) {
-		admin->stats.replies_dropped++;
-		return -ENOMEM;
-	}
-	pxe__admin_reply__pack(reply, data);
-	result = admin_send(admin, client, data, bytes);
-	free(data);
-	reply->n_members = 0;
-	reply->members = NULL;
-	return result;
-}
-
-void admin_reply_text(struct admin *admin, const struct admin_client *client,
-	Pxe__AdminStatus status, const char *format, ...)
-{
-	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
-	char text[ADMIN_TEXT_BYTES];
-	va_list args;
-
-	va_start(args, format);
-	vsnprintf(text, sizeof text, format, args);
-	va_end(args);
-	reply.status = status;
-	reply.message = text;
-	admin_reply(admin, client, &reply);
-}
-
-void admin_reply_unsealed(
-	struct admin *admin, const struct admin_client *client, Pxe__AdminStatus status, int error)
-{
-	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
-
-	reply.status = status;
-	reply.message = (char *)(uintptr_t)vault_error(error); /* only read while packing */
-	reply.again = error == -EAGAIN;
-	admin_reply(admin, client, &reply);
-}
-
-/* ---- what waits */
-
-struct admin_pending *admin_pending_new(
-	struct admin *admin, const struct admin_client *client, enum admin_pending_kind kind)
-{
-	struct admin_pending *pending =
-		admin->pending_count >= ADMIN_PENDING_MAX ? NULL : calloc(1, sizeof *pending);
-
-	if (pending == NULL) {
-		if (client->door->kind != ADMIN_DOOR_JOIN) {
-			admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-				"this node has %zu requests open already; run it again in a moment",
-				admin->pending_count);
-		}
-		return NULL;
-	}
-	pending->admin = admin;
-	pending->client = *client;
-	pending->kind = kind;
-	pending->next = admin->pending;
-	pending->link = &admin->pending;
-	if (pending->next != NULL)
-		pending->next->link = &pending->next;
-	admin->pending = pending;
-	admin->pending_count++;
-	return pending;
-}
-
-void admin_pending_free(struct admin_pending *pending)
-{
-	if (pending->admin != NULL) {
-		*pending->link = pending->next;
-		if (pending->next != NULL)
-			pending->next->link = pending->link;
-		pending->admin->pending_count--;
-	}
-	admin_values_free(pending->values);
-	free(pending);
-}
-
-void admin_pending_keep_query(struct admin_pending *pending, const Pxe__ListQuery *query)
-{
-	snprintf(pending->text, sizeof pending->text, "%s", query->name);
-	pending->list = *query;
-	pending->list.name = pending->text;
-	pending->list.base.n_unknown_fields = 0;
-	pending->list.base.unknown_fields = NULL;
-}
-
-/* ---- requests */
-
-/* Nodes that a recovery left behind may be a majority, among themselves: what they agree on is
- * lost.
- */
-static bool needs_the_cluster(const Pxe__AdminRequest *request)
-{
-	return request->body_case == PXE__ADMIN_REQUEST__BODY_CHANGE ||
-	       request->body_case == PXE__ADMIN_REQUEST__BODY_CHANGES ||
-	       request->body_case == PXE__ADMIN_REQUEST__BODY_TOKEN_CREATE ||
-	       request->body_case == PXE__ADMIN_REQUEST__BODY_ROTATE_KEY ||
-	       request->body_case == PXE__ADMIN_REQUEST__BODY_DNS_KEY ||
-	       request->body_case == PXE__ADMIN_REQUEST__BODY_POWER ||
-	       request->body_case == PXE__ADMIN_REQUEST__BODY_POWER_LOGIN ||
-	       request->body_case == PXE__ADMIN_REQUEST__BODY_WEBHOOK_ADD ||
-	       request->body_case == PXE__ADMIN_REQUEST__BODY_WEBHOOK_REMOVE ||
-	       request->body_case == PXE__ADMIN_REQUEST__BODY_PUSH_BEGIN ||
-	       request->body_case == PXE__ADMIN_REQUEST__BODY_PUSH_COMMIT ||
-	       (request->body_case == PXE__ADMIN_REQUEST__BODY_AUTHORITY &&
-		       request->authority->renew) ||
-	       request->body_case == PXE__ADMIN_REQUEST__BODY_BACKUP;
-}
-
-static void dispatch(
-	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
-{
-	if (needs_the_cluster(request) && admin_is_left_behind(admin)) {
-		admin_reply_no_quorum(admin, client);
-		return;
-	}
-	switch (request->body_case) {
-	case PXE__ADMIN_REQUEST__BODY_STATUS: admin_on_status(admin, client); return;
-	case PXE__ADMIN_REQUEST__BODY_LIST: admin_on_list(admin, client, request->list); return;
-	case PXE__ADMIN_REQUEST__BODY_CHANGE: admin_on_change(admin, client, request); return;
-	case PXE__ADMIN_REQUEST__BODY_TOKEN_CREATE:
-		admin_on_token_create(admin, client, request);
-		return;
-	case PXE__ADMIN_REQUEST__BODY_WATCH: admin_on_watch(admin, client, request->watch); return;
-	case PXE__ADMIN_REQUEST__BODY_BOOT_EXPLAIN:
-		admin_on_boot_explain(admin, client, request->boot_explain);
-		return;
-	case PXE__ADMIN_REQUEST__BODY_PUSH_BEGIN:
-		admin_on_push_begin(admin, client, request->push_begin);
-		return;
-	case PXE__ADMIN_REQUEST__BODY_PUSH_DATA:
-		admin_on_push_data(admin, client, request->push_data);
-		return;
-	case PXE__ADMIN_REQUEST__BODY_PUSH_FILES:
-		admin_on_push_files(admin, client, request->push_files);
-		return;
-	case PXE__ADMIN_REQUEST__BODY_IMAGE_VERIFY:
-		admin_on_image_verify(admin, client, request->image_verify);
-		return;
-	case PXE__ADMIN_REQUEST__BODY_PUSH_COMMIT:
-		admin_on_push_commit(admin, client, request);
-		return;
-	case PXE__ADMIN_REQUEST__BODY_INFO: admin_on_info(admin, client); return;
-	case PXE__ADMIN_REQUEST__BODY_AUTHORITY: admin_on_authority(admin, client, request); return;
-	case PXE__ADMIN_REQUEST__BODY_STEP_DOWN: admin_on_step_down(admin, client); return;
-	case PXE__ADMIN_REQUEST__BODY_BACKUP: admin_on_backup(admin, client); return;
-	case PXE__ADMIN_REQUEST__BODY_BOOT_HISTORY:
-		admin_on_boot_history(admin, client, request);
-		return;
-	case PXE__ADMIN_REQUEST__BODY_BOOT_LOG:
-		admin_on_boot_log(admin, client, request->boot_log);
-		return;
-	case PXE__ADMIN_REQUEST__BODY_CHANGES:
-		admin_on_changes(admin, client, request->changes);
-		return;
-	case PXE__ADMIN_REQUEST__BODY_LEASE_JUDGE:
-		admin_on_judge(admin, client, request->lease_judge);
-		return;
-	case PXE__ADMIN_REQUEST__BODY_AUDIT: admin_on_audit(admin, client, request->audit); return;
-	case PXE__ADMIN_REQUEST__BODY_ROTATE_KEY:
-		admin_on_rotate_key(admin, client, request);
-		return;
-	case PXE__ADMIN_REQUEST__BODY_DNS: admin_on_dns(admin, client, request->dns); return;
-	case PXE__ADMIN_REQUEST__BODY_DNS_KEY: admin_on_dns_key(admin, client, request); return;
-	case PXE__ADMIN_REQUEST__BODY_POWER: admin_on_power(admin, client, request); return;
-	case PXE__ADMIN_REQUEST__BODY_POWER_LOGIN:
-		admin_on_power_login(admin, client, request);
-		return;
-	case PXE__ADMIN_REQUEST__BODY_WEBHOOKS:
-		admin_on_webhooks(admin, client, request->webhooks);
-		return;
-	case PXE__ADMIN_REQUEST__BODY_WEBHOOK_ADD:
-		admin_on_webhook_add(admin, client, request);
-		return;
-	case PXE__ADMIN_REQUEST__BODY_WEBHOOK_REMOVE:
-		admin_on_webhook_remove(admin, client, request);
-		return;
-	case PXE__ADMIN_REQUEST__BODY_WEBHOOK_TEST:
-		admin_on_webhook_test(admin, client, request->webhook_test);
-		return;
-	case PXE__ADMIN_REQUEST__BODY__NOT_SET:
-	case _PXE__ADMIN_REQUEST__BODY__CASE_IS_INT_SIZE: break;
-	}
-	admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
-		"this node (version %s) does not know that request; is pxectl newer than the node?",
-		PXE_VERSION);
-}
-
-/* Names are compared with it one after the other, on the loop. */
-static bool is_pattern_too_long(const Pxe__AdminRequest *request)
-{
-	const char *pattern = "";
-	size_t stars = 0;
-
-	if (request->body_case == PXE__ADMIN_REQUEST__BODY_LIST)
-		pattern = request->list->name;
-	else if (request->body_case == PXE__ADMIN_REQUEST__BODY_AUDIT)
-		pattern = request->audit->who;
-	else if (request->body_case == PXE__ADMIN_REQUEST__BODY_BOOT_HISTORY)
-		pattern = request->boot_history->filter;
-	for (const char *at = pattern; *at != '\0' && stars <= ADMIN_PATTERN_STARS; at++)
-		stars += *at == '*';
-	return stars > ADMIN_PATTERN_STARS || strlen(pattern) > ADMIN_PATTERN_MAX;
-}
-
-/* Who asks on and on and reads nothing gets no more. */
-bool admin_is_reading(struct admin *admin, const struct admin_client *client)
-{
-	size_t unread = admin_unread_bytes(admin->unread, client->key);
-	size_t most = admin->config.unread_max != 0 ? admin->config.unread_max : ADMIN_UNREAD_MAX;
-	char size[TEXT_SIZE_BYTES];
-
-	if (unread <= most)
-		return true;
-	if (unread > most + ADMIN_UNREAD_REFUSALS) {
-		admin->stats.replies_dropped++;
-		return false;
-	}
-	admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-		"%s of this node's answers to you are still on the way: run it again when your "
-		"other commands are done",
-		text_size_format(unread, size));
-	return false;
-}
-
-void admin_on_request(
-	struct admin *admin, struct admin_client *client, const uint8_t *data, size_t bytes)
-{
-	struct msg_budget budget;
-	Pxe__AdminRequest *request;
-	const char *refusal;
-	char text[ADMIN_TEXT_BYTES];
-
-	msg_budget_init(&budget, ADMIN_REQUEST_BLOCKS, ADMIN_REQUEST_HEAP);
-	request = pxe__admin_request__unpack(&budget.allocator, bytes, data);
-	if (request == NULL) {
-		admin->stats.malformed++;
-		return;
-	}
-	client->sequence = request->sequence;
-	client->level = request->level;
-	snprintf(client->login, sizeof client->login, "%s", request->user);
-	if (request->request_id.len != 0 && request->request_id.len != 16) {
-		admin->stats.malformed++;
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
-			"malformed request: its id has %zu bytes, not 16", request->request_id.len);
-	} else if ((refusal = admin_refuse_client(admin, client)) != NULL ||
-		   (refusal = admin_refuse_right(client, request, text, sizeof text)) != NULL) {
-		admin_reply_text(
-			admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED, "%s", refusal);
-	} else if (is_pattern_too_long(request)) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
-			"a pattern of names has at most %d characters, and %d of them are *",
-			ADMIN_PATTERN_MAX, ADMIN_PATTERN_STARS);
-	} else if (admin_is_reading(admin, client)) {
-		dispatch(admin, client, request);
-	}
-	pxe__admin_request__free_unpacked(request, NULL);
-}
 
 /* Frames: identity, body. */
 static void on_message(void *ctx, const zmq_msg_t *frames, size_t frame_count, const char *user_id)
@@ -509,7 +182,7 @@ static void on_tick(uv_timer_t *timer)
 	admin_push_tick(admin, now_ms);
 	admin_watch_tick(admin, now_ms);
 	admin_import_tick(admin, now_ms);
-	admin_newest_tick(admin);
+	admin_on_word(admin);
 	admin_power_tick(admin);
 	admin_unread_sweep(&admin->unread);
 }
@@ -625,8 +298,8 @@ void admin_close(struct admin *admin)
 	}
 	if (admin->socket_path[0] != '\0')
 		unlink(admin->socket_path);
-	for (pending = admin->pending; pending != NULL; pending = next) {
-		next = pending->next;
+	for (pending = LIST_FIRST(&admin->pending); pending != NULL; pending = next) {
+		next = LIST_NEXT(pending, link);
 		if (pending->kind == ADMIN_PENDING_LONG)
 			admin_long_drop(pending);
 		else if (pending->kind == ADMIN_PENDING_COMMIT ||

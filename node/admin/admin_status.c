@@ -502,11 +502,13 @@ void admin_status_free(const Pxe__Status *message)
 	free((struct status *)(uintptr_t)message);
 }
 
-void admin_on_status(struct admin *admin, const struct admin_client *client)
+void admin_on_status(
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
 	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 	const Pxe__Status *status = admin_status_new(admin);
 
+	(void)request;
 	if (status == NULL) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, ADMIN_NO_MEMORY);
 		return;

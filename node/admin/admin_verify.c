@@ -18,7 +18,7 @@ static void on_verified(void *ctx, const struct image_puller_verified *verified,
 		admin_reply_text(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_OK,
 			"there are no images to verify");
 	} else if (admin != NULL) {
-		self = model_member(admin_model(admin), admin->config.self);
+		self = admin_self(admin);
 		body.node = self != NULL ? self->name : body.node;
 		body.image = (char *)(uintptr_t)verified->image;
 		body.digest = (ProtobufCBinaryData){32, (uint8_t *)(uintptr_t)verified->digest};
@@ -38,8 +38,9 @@ static void on_verified(void *ctx, const struct image_puller_verified *verified,
 }
 
 void admin_on_image_verify(
-	struct admin *admin, const struct admin_client *client, const Pxe__ImageVerifyQuery *query)
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
+	const Pxe__ImageVerifyQuery *query = request->image_verify;
 	struct admin_pending *pending;
 	int err;
 

@@ -63,8 +63,7 @@ static void tell(struct admin *admin, struct admin_watcher *watcher, const Pxe__
 	}
 }
 
-void admin_on_watch(
-	struct admin *admin, const struct admin_client *client, const Pxe__WatchQuery *query)
+void admin_watch_start(struct admin *admin, const struct admin_client *client, const char *filter)
 {
 	struct admin_watcher *watcher = find_slot(admin, client);
 
@@ -78,10 +77,16 @@ void admin_on_watch(
 	memset(watcher, 0, sizeof *watcher);
 	watcher->used = true;
 	watcher->client = *client;
-	snprintf(watcher->filter, sizeof watcher->filter, "%s", query->filter);
+	snprintf(watcher->filter, sizeof watcher->filter, "%s", filter);
 	if (text_hwaddr_parse(watcher->filter, watcher->mac, &watcher->mac_bytes) != 0)
 		watcher->mac_bytes = 0;
 	tell(admin, watcher, NULL);
+}
+
+void admin_on_watch(
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
+{
+	admin_watch_start(admin, client, request->watch->filter);
 }
 
 static bool is_mac_of_host(

@@ -15,18 +15,6 @@ void admin_set_web(struct admin *admin, admin_web_cb *on_reply, void *ctx)
 	admin->web_ctx = ctx;
 }
 
-int admin_send_web(const struct admin *admin, const struct admin_client *client, const void *data,
-	size_t bytes)
-{
-	uint64_t number;
-
-	assert(client->identity_bytes == sizeof number);
-	memcpy(&number, client->identity, sizeof number);
-	return admin->on_web != NULL && admin->on_web(admin->web_ctx, number, data, bytes)
-		       ? 0
-		       : -EHOSTUNREACH;
-}
-
 static struct admin_client client_of(struct admin *admin, const struct admin_web *request)
 {
 	struct admin_client client = {

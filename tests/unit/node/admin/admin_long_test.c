@@ -250,7 +250,7 @@ static void test_nothing_is_made_for_who_has_waited_too_long(void **state)
 
 	ask_for_leases(node, 0, "");
 	ask_for_leases(node, 1, "");
-	node->admin->pending->since_ms -= ADMIN_PROPOSE_MS + 1;
+	LIST_FIRST(&node->admin->pending)->since_ms -= ADMIN_PROPOSE_MS + 1;
 	wait_for_all(node);
 	assert_int_equal(askers[0].leases, LEASES);
 	assert_int_equal(askers[1].status, PXE__ADMIN_STATUS__ADMIN_REFUSED);

@@ -23,7 +23,8 @@ static unsigned count_missing(
 			(field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) == 0 ||
 			right((int)field->id) != ADMIN_RIGHT_NONE)
 			continue;
-		print_error("%s.%s has no row in admin_right.c\n", type->short_name, field->name);
+		print_error("%s.%s has no row in admin_requests.h or admin_right.c\n",
+			type->short_name, field->name);
 		missing++;
 	}
 	return missing;
