@@ -3,8 +3,10 @@
 #include "ctl/image/image_fetch.h"
 #include "ctl/image/root_image.h"
 #include "ctl/image/temp_tree.h"
-#include "proto/yaml/yaml.h"
+#include "proto/base/file.h"
+#include "proto/yaml/yaml_tree.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define FACTS_BYTES_MAX 4096
@@ -21,25 +23,22 @@ const Pxe__ImageFile *root_facts_file(const Pxe__ImageVersion *version)
 
 static struct root_facts read_facts(const char *path)
 {
-	char text[FACTS_BYTES_MAX] = "", error[400], word[32];
 	struct root_facts facts = {.system = ROOT_SYSTEM_NONE, .is_outdated = true};
-	FILE *file = fopen(path, "re");
-	struct yaml_pair pair;
-	struct yaml *yaml;
-	void *iterator = NULL;
+	struct yaml_tree_error error;
+	size_t bytes;
+	char *text;
 
-	if (file != NULL) {
-		text[fread(text, 1, sizeof text - 1, file)] = '\0';
-		fclose(file);
-	}
-	if (yaml_open(text, path, error, sizeof error, &yaml) != 0)
+	if (file_read(path, FACTS_BYTES_MAX, &text, &bytes) != 0)
 		return facts;
-	while (yaml_next_pair(yaml, &iterator, &pair))
-		if (strcmp(pair.key, "system") == 0 && yaml_scalar(pair.value, word, sizeof word))
-			facts.system = root_system_of_name(word);
-		else if (strcmp(pair.key, "format") == 0)
-			facts.is_outdated = false;
-	yaml_close(yaml);
+	struct yaml_tree *tree = yaml_tree_new();
+	const struct yaml_node *root = yaml_tree_read(tree, path, text, &error);
+	const struct yaml_node *system = yaml_tree_get(root, "system");
+
+	if (system != NULL && system->kind == YAML_TEXT)
+		facts.system = root_system_of_name(system->text);
+	facts.is_outdated = yaml_tree_get(root, "format") == NULL;
+	yaml_tree_free(tree);
+	free(text);
 	return facts;
 }
 

@@ -1,7 +1,8 @@
 #include "node/dns/dns_claims.h"
 
 #include "node/dns/dns_label.h"
-#include "proto/base/hash_table.h"
+#include "proto/base/hash.h"
+#include "proto/base/mem.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -59,9 +60,7 @@ static void rebuild(struct dns_claims *claims, const struct model *model)
 	claims->capacity = 1;
 	while (claims->capacity < SLOTS_PER_HOST * hosts)
 		claims->capacity *= 2;
-	claims->hashes = calloc(claims->capacity, sizeof *claims->hashes);
-	if (claims->hashes == NULL)
-		abort(); /* as the model does */
+	claims->hashes = mem_calloc(claims->capacity, sizeof *claims->hashes);
 	claims->revision = model_revision(model);
 	model_each(model, PXE__OBJECT_KIND__OBJECT_HOST, add_host, claims);
 }

@@ -8,12 +8,6 @@ bool dns_entry_is_confirmed(const struct dns_plan *plan, const struct dns_entry 
 	return entry->term == plan->term && entry->fault == DNS_FAULT_NONE;
 }
 
-bool dns_entry_lacks_reverse_zone(const struct dns_entry *entry)
-{
-	return entry->is_reverse &&
-	       (entry->fault == DNS_FAULT_NO_ZONE || entry->fault == DNS_FAULT_DELEGATED);
-}
-
 bool dns_entry_is_declared(const struct dns_entry *entry)
 {
 	return !entry->is_reverse && dns_plan_as_name(entry)->last_declared != NULL;
@@ -24,20 +18,6 @@ bool dns_entry_awaits_name(const struct dns_entry *entry)
 	const struct dns_name *name = entry->is_reverse ? dns_plan_as_address(entry)->name : NULL;
 
 	return name != NULL && name->entry.list == DNS_UNDER_WAY;
-}
-
-static bool is_failing(const struct dns_entry *entry)
-{
-	return entry->fault != DNS_FAULT_NONE && !dns_entry_lacks_reverse_zone(entry);
-}
-
-void dns_plan_set_fault(struct dns_plan *plan, struct dns_entry *entry, enum dns_fault fault)
-{
-	if (is_failing(entry))
-		plan->faults--;
-	entry->fault = (uint8_t)fault;
-	if (is_failing(entry))
-		plan->faults++;
 }
 
 bool dns_entry_is_doubtful(const struct dns_entry *entry)

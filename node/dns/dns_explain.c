@@ -13,8 +13,8 @@ static void explain_error(
 
 	if (entry->fault == DNS_FAULT_QUERY) {
 		snprintf(text, DNS_EXPLAIN_BYTES,
-			"%s: the query for %.200s failed; the name server must have the zone loaded "
-			"and allow queries from the nodes",
+			"%s: the query for %.200s failed; the DNS server must have the zone "
+			"loaded and allow queries from the nodes",
 			rcode, name);
 	} else if (key[0] == '\0' && (is_denied || entry->rcode == DNS_NOTAUTH)) {
 		snprintf(text, DNS_EXPLAIN_BYTES,
@@ -27,13 +27,13 @@ static void explain_error(
 			rcode, key, name, entry->zone);
 	} else if (entry->rcode == DNS_NOTAUTH) {
 		snprintf(text, DNS_EXPLAIN_BYTES,
-			"%s: the name server is not the primary of %.200s; set dns-update to the "
+			"%s: the DNS server is not the primary of %.200s; set dns-update to the "
 			"primary",
 			rcode, entry->zone);
 	} else {
 		snprintf(text, DNS_EXPLAIN_BYTES,
-			"%s: the update of the zone %.200s failed; see the name server's log",
-			rcode, entry->zone);
+			"%s: the update of the zone %.200s failed; see the DNS server's log", rcode,
+			entry->zone);
 	}
 }
 
@@ -47,10 +47,10 @@ static void explain_zone(const struct dns_entry *entry, const char *name, char *
 	else if (is_refused)
 		advice = "; add the zone, allow the queries, or change dns-update or the domain";
 	if (entry->fault == DNS_FAULT_DELEGATED) {
-		snprintf(text, DNS_EXPLAIN_BYTES, "%.250s is delegated to another name server%s",
+		snprintf(text, DNS_EXPLAIN_BYTES, "%.250s is delegated to another DNS server%s",
 			entry->zone, advice);
 	} else {
-		snprintf(text, DNS_EXPLAIN_BYTES, "the name server has no %szone for %.250s%s%s",
+		snprintf(text, DNS_EXPLAIN_BYTES, "the DNS server has no %szone for %.250s%s%s",
 			entry->is_reverse ? "reverse " : "", name,
 			is_refused ? ", or refuses queries from this node" : "", advice);
 	}
@@ -75,7 +75,7 @@ const char *dns_explain_fault(
 		text = "a wildcard serves this name, so an unknown client does not get it; declare "
 		       "the machine with pxectl host add, or use a domain without a wildcard";
 		break;
-	case DNS_FAULT_SILENT: text = "the name server did not respond; see its log"; break;
+	case DNS_FAULT_SILENT: text = "the DNS server did not respond; see its log"; break;
 	case DNS_FAULT_NOT_SERVED:
 		text = "queries do not return what the updates write; set dns-update to the primary, "
 		       "and check its views";

@@ -64,8 +64,8 @@ static void on_read(uv_stream_t *stream, ssize_t bytes, const uv_buf_t *buffer)
 	(void)buffer;
 
 	if (bytes < 0) {
-		go_down(link,
-			bytes == UV_EOF ? "it closed the connection" : uv_strerror((int)bytes));
+		go_down(link, bytes == UV_EOF ? "the server closed the connection"
+					      : uv_strerror((int)bytes));
 		return;
 	}
 	link->used += (size_t)bytes;

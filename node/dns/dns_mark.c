@@ -1,15 +1,16 @@
 #include "node/dns/dns_mark.h"
 
+#include "proto/base/sha256.h"
+
 #include <assert.h>
 #include <ctype.h>
-#include <sodium.h>
 #include <string.h>
 
 #define HEAD_BYTES   3
 #define TAG_BYTES    4
 #define PREFIX_BYTES (DNS_MARK_BYTES - TAG_BYTES)
 
-_Static_assert(DNS_MARK_BYTES == HEAD_BYTES + crypto_hash_sha256_BYTES, "RFC 4701 §3.3");
+_Static_assert(DNS_MARK_BYTES == HEAD_BYTES + SHA256_BYTES, "RFC 4701 §3.3");
 
 struct dns_mark dns_mark_of_name(const uint8_t cluster_id[16], const char *name)
 {
@@ -23,16 +24,16 @@ struct dns_mark dns_mark_of_name(const uint8_t cluster_id[16], const char *name)
 	assert(!writer.failed);
 	for (size_t i = 16; i < writer.size; i++) /* no label length is a capital letter */
 		data[i] = (uint8_t)tolower(data[i]);
-	crypto_hash_sha256(mark.data + HEAD_BYTES, data, writer.size);
+	sha256_of(data, writer.size, mark.data + HEAD_BYTES);
 	return mark;
 }
 
 struct dns_mark dns_mark_of_record(const struct dns_mark *name_mark, const struct dns_value *value)
 {
-	uint8_t digest[crypto_hash_sha256_BYTES];
+	uint8_t digest[SHA256_BYTES];
 	struct dns_mark mark = *name_mark;
 
-	crypto_hash_sha256(digest, value->data, value->bytes);
+	sha256_of(value->data, value->bytes, digest);
 	memcpy(mark.data + PREFIX_BYTES, digest, TAG_BYTES);
 	return mark;
 }

@@ -2,6 +2,8 @@
 
 #include "node/log/log.h"
 #include "proto/base/file.h"
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 
 #include <errno.h>
@@ -27,30 +29,17 @@ struct dns_memory {
 
 /* ---- text */
 
-static size_t line_bytes(const struct dns_entry *entry)
-{
-	return entry->is_reverse ? TEXT_IP4_BYTES
-				 : strlen(((const struct dns_name *)entry)->text) + 1;
-}
-
 char *dns_memory_text(const struct dns_plan *plan)
 {
-	char ip[TEXT_IP4_BYTES], *text, *end;
-	size_t bytes = 1;
+	char ip[TEXT_IP4_BYTES];
+	struct strbuf text = {0};
 
-	for (const struct dns_entry *at = plan->first_gone; at != NULL; at = at->next_gone)
-		bytes += line_bytes(at);
-	end = text = malloc(bytes);
-	if (text == NULL)
-		return NULL;
 	for (const struct dns_entry *at = plan->first_gone; at != NULL; at = at->next_gone) {
-		const char *line =
+		strbuf_printf(&text, "%s\n",
 			at->is_reverse ? text_ip4_format(((const struct dns_address *)at)->ip, ip)
-				       : ((const struct dns_name *)at)->text;
-		end = stpcpy(stpcpy(end, line), "\n");
+				       : ((const struct dns_name *)at)->text);
 	}
-	*end = '\0';
-	return text;
+	return strbuf_take(&text);
 }
 
 void dns_memory_read(struct dns_plan *plan, char *text, uint32_t now_s)
@@ -76,7 +65,7 @@ static void write_file(uv_work_t *work)
 	if (memory->text[0] == '\0')
 		(void)unlink(memory->path);
 	else if (file_replace_text(memory->path, 0600, memory->text, error, sizeof error) != 0)
-		log_warn("names that are to be removed from DNS are forgotten at a restart: %s",
+		log_warn("cannot save pending DNS removals, so a restart would lose them: %s",
 			error);
 }
 
@@ -96,7 +85,7 @@ static bool take_text(struct dns_memory *memory, const struct dns_plan *plan)
 {
 	char *text = dns_memory_text(plan);
 
-	if (text == NULL || strcmp(text, memory->text != NULL ? memory->text : "") == 0) {
+	if (strcmp(text, memory->text != NULL ? memory->text : "") == 0) {
 		free(text);
 		return false;
 	}
@@ -107,10 +96,8 @@ static bool take_text(struct dns_memory *memory, const struct dns_plan *plan)
 
 struct dns_memory *dns_memory_new(uv_loop_t *loop, const char *directory)
 {
-	struct dns_memory *memory = calloc(1, sizeof *memory);
+	struct dns_memory *memory = mem_calloc(1, sizeof *memory);
 
-	if (memory == NULL)
-		return NULL;
 	memory->loop = loop;
 	memory->work.data = memory;
 	snprintf(memory->path, sizeof memory->path, "%s/" FILE_NAME, directory);
@@ -124,15 +111,15 @@ void dns_memory_recall(struct dns_memory *memory, struct dns_plan *plan, uint32_
 
 	/* A worker may be writing it: then the file is older, and the text is not ours to free. */
 	if (memory->text != NULL)
-		text = strdup(memory->text);
+		text = mem_strdup(memory->text);
 	else
 		rc = file_read_text(memory->path, BYTES_MAX, &text, error, sizeof error);
-	if (rc == 0 && text != NULL) {
+	if (rc == 0) {
 		if (memory->text == NULL)
-			memory->text = strdup(text);
+			memory->text = mem_strdup(text);
 		dns_memory_read(plan, text, now_s);
-	} else if (rc != 0 && rc != -ENOENT) {
-		log_warn("names that were to be removed from DNS are forgotten: %s", error);
+	} else if (rc != -ENOENT) {
+		log_warn("cannot load pending DNS removals, so their records stay: %s", error);
 	}
 	free(text);
 }

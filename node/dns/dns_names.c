@@ -1,17 +1,32 @@
 /* node/dns/dns_names.c: which address has which name, and so what is to be in DNS. */
 #include "node/dns/dns_plan_impl.h"
 
+#include "proto/base/mem.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-void *dns_plan_allocate(size_t bytes)
-{
-	void *memory = calloc(1, bytes);
+/* ---- faults */
 
-	if (memory == NULL)
-		abort(); /* as the model does */
-	return memory;
+bool dns_entry_lacks_reverse_zone(const struct dns_entry *entry)
+{
+	return entry->is_reverse &&
+	       (entry->fault == DNS_FAULT_NO_ZONE || entry->fault == DNS_FAULT_DELEGATED);
+}
+
+static bool is_failing(const struct dns_entry *entry)
+{
+	return entry->fault != DNS_FAULT_NONE && !dns_entry_lacks_reverse_zone(entry);
+}
+
+void dns_plan_set_fault(struct dns_plan *plan, struct dns_entry *entry, enum dns_fault fault)
+{
+	if (is_failing(entry))
+		plan->faults--;
+	entry->fault = (uint8_t)fault;
+	if (is_failing(entry))
+		plan->faults++;
 }
 
 /* ---- lists */
@@ -99,7 +114,7 @@ static struct dns_address *get_address(struct dns_plan *plan, uint32_t ip, uint3
 
 	if (address != NULL)
 		return address;
-	address = dns_plan_allocate(sizeof *address);
+	address = mem_calloc(1, sizeof *address);
 	address->ip = ip;
 	address->entry.is_reverse = true;
 	hash_table_put(&plan->addresses, hash_ip(ip), address);
@@ -116,7 +131,7 @@ static struct dns_name *get_name(struct dns_plan *plan, const char *text, uint32
 	while ((name = hash_table_next(&plan->names, hash, &cursor)) != NULL)
 		if (strcmp(name->text, text) == 0)
 			return name;
-	name = dns_plan_allocate(sizeof *name + strlen(text) + 1);
+	name = mem_calloc(1, sizeof *name + strlen(text) + 1);
 	memcpy(name->text, text, strlen(text) + 1);
 	hash_table_put(&plan->names, hash, name);
 	list_add(plan, &name->entry, DNS_QUIET, now_s);

@@ -2,6 +2,7 @@
 #include "node/dns/dns_plan_impl.h"
 
 #include "proto/base/array.h"
+#include "proto/base/mem.h"
 
 #include <assert.h>
 #include <string.h>
@@ -16,7 +17,7 @@ static const char *keep_zone(struct dns_plan *plan, const char *text)
 	while ((zone = hash_table_next(&plan->zones, hash, &cursor)) != NULL)
 		if (strcmp(zone, text) == 0)
 			return zone;
-	zone = dns_plan_allocate(strlen(text) + 1);
+	zone = mem_calloc(1, strlen(text) + 1);
 	memcpy(zone, text, strlen(text) + 1);
 	hash_table_put(&plan->zones, hash, zone);
 	return zone;

@@ -10,8 +10,6 @@
 
 #define DNS_REVERSE_ZONE "in-addr.arpa"
 
-/* All 0; never NULL. */
-void *dns_plan_allocate(size_t bytes);
 uint32_t dns_plan_hash(const char *text);
 
 /* The address or the name that the entry is of. */

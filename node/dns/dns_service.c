@@ -6,6 +6,7 @@
 #include "node/dns/dns_memory.h"
 #include "node/images/plan.h"
 #include "node/log/log.h"
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "store/model/record.h"
@@ -37,7 +38,7 @@ struct dns_service {
 	bool has_time; /* all names of the stored state are in the plan, and a leader was heard */
 
 	uint32_t *changed; /* addresses to be looked at; some may be there twice */
-	size_t changed_count, changed_capacity;
+	size_t changed_count;
 	bool list_due, scan_due; /* all that the state has anew; all addresses that are known */
 	bool lists;
 	struct model_ips list;
@@ -84,22 +85,12 @@ static void look(struct dns_service *service, uint32_t ip)
 
 static void note(struct dns_service *service, uint32_t ip)
 {
-	size_t capacity = service->changed_capacity;
-
-	if (service->changed_count == capacity) {
-		capacity = capacity == 0 ? 1024 : 2 * capacity;
-		uint32_t *changed = capacity > CHANGED_MAX
-					    ? NULL
-					    : realloc(service->changed, capacity * sizeof *changed);
-		if (changed == NULL) { /* all of them, later */
-			service->changed_count = 0;
-			service->list_due = true;
-			return;
-		}
-		service->changed = changed;
-		service->changed_capacity = capacity;
+	if (service->changed_count < CHANGED_MAX) {
+		ARRAY_PUSH(service->changed, service->changed_count, ip);
+	} else { /* check all addresses later instead */
+		service->changed_count = 0;
+		service->list_due = true;
 	}
-	service->changed[service->changed_count++] = ip;
 }
 
 /* Of the state's addresses, the next ones. */
@@ -174,7 +165,7 @@ void dns_service_on_record(struct dns_service *service, const uint8_t *key, size
 static void clear_problem(struct dns_service *service)
 {
 	if (service->troubled)
-		log_info("the name server takes names again");
+		log_info("the DNS server accepts updates again");
 	service->troubled = false;
 	service->failures = 0;
 	service->problem[0] = '\0';
@@ -191,7 +182,7 @@ static void set_problem(struct dns_service *service, uint64_t pause_ms, const ch
 	service->pause_until_ms = now_ms + pause_ms;
 	if (!service->troubled && now_ms - service->problem_ms >= TOLD_MS) {
 		service->troubled = true;
-		log_warn("names wait for the name server: %s", text);
+		log_warn("DNS updates are delayed: %s", text);
 	}
 }
 
@@ -208,8 +199,8 @@ static void lose(struct dns_service *service, const char *why)
 	char ip[TEXT_IP4_BYTES], text[300];
 
 	snprintf(text, sizeof text,
-		"%s does not answer at TCP port %u: %s. Does the name server run there, and may "
-		"the nodes reach it?",
+		"%s did not respond on TCP port %u: %s. Check that the DNS server is running and "
+		"that the nodes can reach it",
 		text_ip4_format(service->server_ip, ip), DNS_PORT, why);
 	hang_up(service);
 	set_problem(service, plan_backoff_ms(++service->failures), text);
@@ -235,16 +226,17 @@ static void distrust(
 	if (verdict == DNS_BADTIME && answer->tsig.server_s != 0) {
 		text_duration_short((uint64_t)(ahead_s < 0 ? -ahead_s : ahead_s) * 1000, apart);
 		snprintf(text, sizeof text,
-			"its clock is %s %s this node's (BADTIME): synchronise both (NTP)", apart,
-			ahead_s < 0 ? "behind" : "ahead of");
+			"the DNS server's clock is %s %s this node's (BADTIME): synchronise both "
+			"(NTP)",
+			apart, ahead_s < 0 ? "behind" : "ahead of");
 	} else if (verdict == DNS_BADTIME) {
 		snprintf(text, sizeof text,
-			"its clock and this node's differ by more than 5 minutes (BADTIME): "
-			"synchronise both (NTP)");
+			"the DNS server's clock and this node's differ by more than 5 minutes "
+			"(BADTIME): synchronise both (NTP)");
 	} else {
 		snprintf(text, sizeof text,
-			"it has another secret for the key '%.100s' (BADSIG): pxectl dns key set "
-			"FILE",
+			"the DNS server has a different secret for the key '%.100s' (BADSIG): "
+			"pxectl dns key set FILE",
 			service->key.name);
 	}
 	hang_up(service);
@@ -256,8 +248,8 @@ static void report_unknown_key(struct dns_service *service)
 	char text[400];
 
 	snprintf(text, sizeof text,
-		"it does not know the key '%.100s' with %s (BADKEY): put the key into its "
-		"configuration, or set the one that it has: pxectl dns key set FILE",
+		"the DNS server does not know the key '%.100s' with %s (BADKEY): add the key to "
+		"its configuration, or set its key on the cluster: pxectl dns key set FILE",
 		service->key.name, service->key.algorithm);
 	set_problem(service, 0, text);
 }
@@ -293,7 +285,7 @@ static void on_message(void *ctx, const uint8_t *data, size_t size)
 	struct dns_answer answer;
 
 	if (!dns_answer_parse(data, size, &answer)) {
-		lose(service, "its answer makes no sense");
+		lose(service, "malformed response");
 		return;
 	}
 	request = dns_exchange_find(&service->exchange, answer.id);
@@ -404,7 +396,7 @@ static void watch_link(struct dns_service *service)
 		if (!request->is_open || now_ms - request->sent_ms < ANSWER_MS)
 			continue;
 		if (service->heard_ms <= request->sent_ms) {
-			lose(service, "no answer within 10 s");
+			lose(service, "no response within 10 s");
 			return;
 		}
 		dns_exchange_answer(&service->exchange, request, NULL, now_s(service));

@@ -15,6 +15,7 @@
 #include "node/events/events.h"
 
 #include "node/log/log.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/event_text.h"
 
@@ -115,7 +116,7 @@ static void write_log(struct events *events, const Pxe__Event *event)
 	char line[EVENT_TEXT_BYTES], fields[EVENTS_FIELD_BYTES] = "", mac[TEXT_HWADDR_BYTES];
 	enum log_level level = level_of(event->kind);
 	uint64_t left_out;
-	size_t used = 0;
+	struct strbuf list = strbuf_over(fields, sizeof fields);
 
 	if (!log_wants(level))
 		return;
@@ -128,19 +129,19 @@ static void write_log(struct events *events, const Pxe__Event *event)
 			return;
 	}
 	if (event->mac.len > 0) {
-		used = (size_t)snprintf(fields, sizeof fields, "PXE_MAC=%s ",
+		strbuf_printf(&list, "PXE_MAC=%s ",
 			text_hwaddr_format(event->mac.data, event->mac.len, mac));
 	}
 	if (event->ip.len == 4) {
-		used += (size_t)snprintf(fields + used, sizeof fields - used, "PXE_IP=%u.%u.%u.%u ",
-			event->ip.data[0], event->ip.data[1], event->ip.data[2], event->ip.data[3]);
+		strbuf_printf(&list, "PXE_IP=%u.%u.%u.%u ", event->ip.data[0], event->ip.data[1],
+			event->ip.data[2], event->ip.data[3]);
 	}
 	if (event->host[0] != '\0' && strpbrk(event->host, " \t\n") == NULL)
-		snprintf(fields + used, sizeof fields - used, "PXE_HOST=%s", event->host);
+		strbuf_printf(&list, "PXE_HOST=%s", event->host);
 	if (strcmp(event->node, events->node) == 0) {
 		log_write(level, fields, "%s", event_text_line(event, line));
 	} else {
-		log_write(level, fields, "%s  [told by %.63s]", event_text_line(event, line),
+		log_write(level, fields, "%s  [reported by %.63s]", event_text_line(event, line),
 			event->node);
 	}
 }

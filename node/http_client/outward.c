@@ -1,19 +1,11 @@
 #include "node/http_client/outward_impl.h"
 
+#include "proto/base/mem.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
-
-static void leave_live(struct outward *client, const struct outward_job *job)
-{
-	struct outward_job **at = &client->live;
-
-	while (*at != job)
-		at = &(*at)->next_live;
-	*at = job->next_live;
-	client->live_count--;
-}
 
 /* The lock is free while a callback runs, which may close the client. */
 static void on_ended(uv_async_t *async)
@@ -27,7 +19,8 @@ static void on_ended(uv_async_t *async)
 		uv_mutex_unlock(&client->lock);
 		if (job == NULL)
 			return;
-		leave_live(client, job);
+		LIST_REMOVE(job, live);
+		client->live_count--;
 		if (!atomic_load(&job->cancelled))
 			job->on_done(job->ctx, &job->answer);
 		outward_job_free(job);
@@ -46,17 +39,17 @@ static void on_closed(uv_handle_t *handle)
 
 int outward_open(uv_loop_t *loop, unsigned at_once, struct outward **ret_client)
 {
-	struct outward *client = calloc(1, sizeof *client);
+	struct outward *client = mem_calloc(1, sizeof *client);
 	int rc;
 
 	assert(loop != NULL && at_once > 0 && ret_client != NULL);
-	if (client == NULL || uv_mutex_init(&client->lock) != 0)
+	if (uv_mutex_init(&client->lock) != 0)
 		abort();
 	curl_global_init(CURL_GLOBAL_DEFAULT); /* counted: each owner may */
 	client->at_once = at_once;
-	client->multi = curl_multi_init();
-	if (client->multi == NULL)
-		abort();
+	client->multi = mem_check(curl_multi_init());
+	TAILQ_INIT(&client->fresh);
+	TAILQ_INIT(&client->ended);
 	atomic_init(&client->stop, false);
 	client->done.data = client;
 	rc = uv_async_init(loop, &client->done, on_ended);
@@ -80,16 +73,15 @@ uint64_t outward_send(struct outward *client, const struct outward_request *requ
 
 	assert(!client->closed);
 	job->number = ++client->last_number;
-	job->next_live = client->live;
-	client->live = job;
+	LIST_INSERT_HEAD(&client->live, job, live);
 	if (++client->live_count > OUTWARD_WAITING_MAX && job->answer.error == NULL) {
 		snprintf(job->error, sizeof job->error,
-			"not asked: %u requests to other servers wait already",
-			OUTWARD_WAITING_MAX);
+			"not sent: %u outgoing requests are already queued", OUTWARD_WAITING_MAX);
 		job->answer.error = job->error;
 	}
 	uv_mutex_lock(&client->lock);
-	outward_list_add(job->answer.error != NULL ? &client->ended : &client->fresh, job);
+	struct outward_list *queue = job->answer.error != NULL ? &client->ended : &client->fresh;
+	TAILQ_INSERT_TAIL(queue, job, link);
 	uv_mutex_unlock(&client->lock);
 	if (job->answer.error != NULL)
 		uv_async_send(&client->done);
@@ -100,7 +92,8 @@ uint64_t outward_send(struct outward *client, const struct outward_request *requ
 
 void outward_cancel(struct outward *client, uint64_t number)
 {
-	for (struct outward_job *job = client->live; job != NULL; job = job->next_live) {
+	for (struct outward_job *job = LIST_FIRST(&client->live); job != NULL;
+		job = LIST_NEXT(job, live)) {
 		if (job->number == number) {
 			atomic_store(&job->cancelled, true);
 			curl_multi_wakeup(client->multi);
@@ -118,9 +111,9 @@ void outward_close(struct outward *client)
 	atomic_store(&client->stop, true);
 	curl_multi_wakeup(client->multi);
 	uv_thread_join(&client->thread);
-	while (client->live != NULL) {
-		struct outward_job *job = client->live;
-		client->live = job->next_live;
+	while (!LIST_EMPTY(&client->live)) {
+		struct outward_job *job = LIST_FIRST(&client->live);
+		LIST_REMOVE(job, live);
 		outward_job_free(job);
 	}
 	uv_close((uv_handle_t *)&client->done, on_closed);

@@ -10,10 +10,11 @@
 #include "node/http_client/outward.h"
 #include <curl/curl.h>
 #include <stdatomic.h>
+#include <sys/queue.h>
 
 struct outward_job {
-	struct outward_job *next;      /* in the list of whoever has it */
-	struct outward_job *next_live; /* loop only: all that are not over */
+	TAILQ_ENTRY(outward_job) link; /* in the queue of its current owner */
+	LIST_ENTRY(outward_job) live;  /* loop only */
 	uint64_t number;
 	outward_done_cb *on_done;
 	void *ctx;
@@ -23,7 +24,7 @@ struct outward_job {
 	bool is_look; /* for the server's key only */
 	bool only_status, own_connection;
 	unsigned time_ms, redirects;
-	size_t answer_max, answer_capacity;
+	size_t answer_max;
 	char *body;
 	char trouble[CURL_ERROR_SIZE]; /* in libcurl's words */
 	char error[CURL_ERROR_SIZE + 80];
@@ -31,26 +32,14 @@ struct outward_job {
 	struct outward_answer answer;
 };
 
-/* First in, first out. */
-struct outward_list {
-	struct outward_job *first, **end;
-};
-
-static inline void outward_list_add(struct outward_list *list, struct outward_job *job)
-{
-	if (list->first == NULL)
-		list->end = &list->first;
-	job->next = NULL;
-	*list->end = job;
-	list->end = &job->next;
-}
+TAILQ_HEAD(outward_list, outward_job);
 
 static inline struct outward_job *outward_list_take(struct outward_list *list)
 {
-	struct outward_job *job = list->first;
+	struct outward_job *job = TAILQ_FIRST(list);
 
 	if (job != NULL)
-		list->first = job->next;
+		TAILQ_REMOVE(list, job, link);
 	return job;
 }
 
@@ -69,7 +58,7 @@ struct outward {
 	uv_mutex_t lock; /* of the next two */
 	struct outward_list fresh, ended;
 	/* ---- loop only */
-	struct outward_job *live;
+	LIST_HEAD(, outward_job) live;
 	size_t live_count;
 	uint64_t last_number;
 	bool closed;

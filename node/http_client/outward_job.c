@@ -1,9 +1,12 @@
 #include "node/http_client/outward_impl.h"
 
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+#include "proto/base/sha256.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <gnutls/abstract.h>
-#include <gnutls/crypto.h>
 #include <gnutls/x509.h>
 #include <sodium.h>
 #include <stdarg.h>
@@ -35,18 +38,10 @@ static size_t on_data(char *data, size_t size, size_t count, void *ctx)
 
 	if (need > job->answer_max) {
 		if (!job->only_status)
-			fail(job, "its answer is longer than %zu bytes", job->answer_max);
+			fail(job, "the response is longer than %zu bytes", job->answer_max);
 		return 0;
 	}
-	if (need + 1 > job->answer_capacity) {
-		size_t capacity =
-			need + 1 > 2 * job->answer_capacity ? need + 1 : 2 * job->answer_capacity;
-		char *body = realloc(job->body, capacity);
-		if (body == NULL)
-			return 0;
-		job->body = body;
-		job->answer_capacity = capacity;
-	}
+	job->body = array_reserve(job->body, need + 1, 1);
 	memcpy(job->body + job->answer.body_bytes, data, bytes);
 	job->answer.body_bytes = need;
 	job->body[need] = '\0';
@@ -70,10 +65,10 @@ static bool check_url(struct outward_job *job, const struct outward_request *req
 	if (code == CURLUE_OK)
 		code = curl_url_get(url, CURLUPART_SCHEME, &scheme, 0);
 	if (code != CURLUE_OK)
-		fail(job, "the URL makes no sense: %s", curl_url_strerror(code));
+		fail(job, "the URL is malformed: %s", curl_url_strerror(code));
 	else if (strcmp(scheme, "https") != 0 &&
 		 !(request->may_http && strcmp(scheme, "http") == 0))
-		fail(job, "the URL has to begin with https://%s",
+		fail(job, "the URL must begin with https://%s",
 			request->may_http ? " or http://" : "");
 	curl_free(scheme);
 	curl_url_cleanup(url);
@@ -181,11 +176,9 @@ static void set_options(struct outward_job *job, const struct outward_request *r
 
 struct outward_job *outward_job_new(const struct outward_request *request)
 {
-	struct outward_job *job = calloc(1, sizeof *job);
+	struct outward_job *job = mem_calloc(1, sizeof *job);
 
 	assert(request->url != NULL && request->on_done != NULL);
-	if (job == NULL)
-		abort();
 	atomic_init(&job->cancelled, false);
 	job->on_done = request->on_done;
 	job->ctx = request->ctx;
@@ -199,9 +192,7 @@ struct outward_job *outward_job_new(const struct outward_request *request)
 	job->answer.impl = job;
 	if (!check_url(job, request))
 		return job;
-	job->easy = curl_easy_init();
-	if (job->easy == NULL)
-		abort();
+	job->easy = mem_check(curl_easy_init());
 	if (add_headers(job, request))
 		set_options(job, request);
 	return job;
@@ -222,9 +213,9 @@ static bool pin_of(const char *pem, char ret_pin[OUTWARD_PIN_BYTES])
 		abort();
 	ok = gnutls_x509_crt_import(cert, &text, GNUTLS_X509_FMT_PEM) == 0 &&
 	     gnutls_pubkey_import_x509(key, cert, 0) == 0 &&
-	     gnutls_pubkey_export2(key, GNUTLS_X509_FMT_DER, &der) == 0 &&
-	     gnutls_hash_fast(GNUTLS_DIG_SHA256, der.data, der.size, hash) == 0;
+	     gnutls_pubkey_export2(key, GNUTLS_X509_FMT_DER, &der) == 0;
 	if (ok) {
+		sha256_of(der.data, der.size, hash);
 		memcpy(ret_pin, "sha256//", 8);
 		sodium_bin2base64(ret_pin + 8, OUTWARD_PIN_BYTES - 8, hash, sizeof hash,
 			sodium_base64_VARIANT_ORIGINAL);
@@ -250,24 +241,24 @@ static void look_at_key(struct outward_job *job)
 			}
 		}
 	}
-	fail(job, "it shows no certificate");
+	fail(job, "the server sent no certificate");
 }
 
 static void say_late(struct outward_job *job)
 {
 	curl_off_t resolved_us = 0, connected_us = 0;
 	long sent_bytes = 0;
-	const char *what = "no answer";
+	const char *what = "no response";
 
 	curl_easy_getinfo(job->easy, CURLINFO_REQUEST_SIZE, &sent_bytes);
 	curl_easy_getinfo(job->easy, CURLINFO_NAMELOOKUP_TIME_T, &resolved_us);
 	curl_easy_getinfo(job->easy, CURLINFO_CONNECT_TIME_T, &connected_us);
 	if (resolved_us == 0)
-		what = "the name servers do not say its address";
+		what = "no DNS response";
 	else if (connected_us == 0)
 		what = "no connection";
 	if (sent_bytes > 0) /* perhaps by a connection that was there */
-		what = "no answer";
+		what = "no response";
 	if (job->time_ms % 1000 == 0)
 		fail(job, "%s within %u s", what, job->time_ms / 1000);
 	else
@@ -284,7 +275,7 @@ static void say_why(struct outward_job *job, CURLcode code)
 		(code == CURLE_COULDNT_RESOLVE_HOST || code == CURLE_COULDNT_CONNECT ||
 			code == CURLE_SSL_CONNECT_ERROR || code == CURLE_SSL_PINNEDPUBKEYNOTMATCH);
 	if (code == CURLE_COULDNT_RESOLVE_HOST) {
-		fail(job, "the name servers know no address for it");
+		fail(job, "cannot resolve the host name");
 	} else if (code == CURLE_COULDNT_CONNECT) {
 		curl_easy_getinfo(job->easy, CURLINFO_OS_ERRNO, &error);
 		fail(job, "no connection: %s", error != 0 ? strerror((int)error) : trouble);
@@ -292,14 +283,14 @@ static void say_why(struct outward_job *job, CURLcode code)
 		say_late(job);
 	} else if (code == CURLE_SSL_PINNEDPUBKEYNOTMATCH) {
 		job->answer.is_other_key = true;
-		fail(job, "its certificate is not the one that was pinned");
+		fail(job, "the server's certificate does not match the pinned one");
 	} else if (code == CURLE_PEER_FAILED_VERIFICATION) {
-		fail(job, "its certificate is not trusted: %s", trouble);
+		fail(job, "the server's certificate is not trusted: %s", trouble);
 	} else if (code == CURLE_GOT_NOTHING || code == CURLE_PARTIAL_FILE ||
 		   code == CURLE_RECV_ERROR || code == CURLE_SEND_ERROR) {
-		fail(job, "it closed the connection before its answer was whole");
+		fail(job, "the server closed the connection before the response was complete");
 	} else if (code == CURLE_TOO_MANY_REDIRECTS) {
-		fail(job, "it redirects more than %u times", job->redirects);
+		fail(job, "the server redirects more than %u times", job->redirects);
 	} else {
 		fail(job, "%s", trouble);
 	}

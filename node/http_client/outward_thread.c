@@ -5,36 +5,21 @@
 /* The thread's own. */
 struct work {
 	struct outward *client;
-	struct outward_list waiting;
-	struct outward_job *active; /* in no order */
+	struct outward_list waiting, active;
 	unsigned active_count;
 };
 
 static void give_back(struct work *work, struct outward_job *job)
 {
 	uv_mutex_lock(&work->client->lock);
-	outward_list_add(&work->client->ended, job);
+	TAILQ_INSERT_TAIL(&work->client->ended, job, link);
 	uv_mutex_unlock(&work->client->lock);
 	uv_async_send(&work->client->done);
 }
 
-static void take_fresh(struct work *work)
-{
-	struct outward_job *job;
-
-	uv_mutex_lock(&work->client->lock);
-	while ((job = outward_list_take(&work->client->fresh)) != NULL)
-		outward_list_add(&work->waiting, job);
-	uv_mutex_unlock(&work->client->lock);
-}
-
 static void leave(struct work *work, struct outward_job *job)
 {
-	struct outward_job **at = &work->active;
-
-	while (*at != job)
-		at = &(*at)->next;
-	*at = job->next;
+	TAILQ_REMOVE(&work->active, job, link);
 	work->active_count--;
 	curl_multi_remove_handle(work->client->multi, job->easy);
 }
@@ -50,8 +35,7 @@ static void start_next(struct work *work)
 			continue;
 		}
 		curl_multi_add_handle(work->client->multi, job->easy);
-		job->next = work->active;
-		work->active = job;
+		TAILQ_INSERT_TAIL(&work->active, job, link);
 		work->active_count++;
 	}
 }
@@ -60,8 +44,8 @@ static void drop_cancelled(struct work *work)
 {
 	struct outward_job *next;
 
-	for (struct outward_job *job = work->active; job != NULL; job = next) {
-		next = job->next;
+	for (struct outward_job *job = TAILQ_FIRST(&work->active); job != NULL; job = next) {
+		next = TAILQ_NEXT(job, link);
 		if (atomic_load(&job->cancelled)) {
 			leave(work, job);
 			give_back(work, job);
@@ -90,15 +74,19 @@ void outward_thread(void *ctx)
 	CURLM *multi = work.client->multi;
 	int running;
 
+	TAILQ_INIT(&work.waiting);
+	TAILQ_INIT(&work.active);
 	while (!atomic_load(&work.client->stop)) {
-		take_fresh(&work);
+		uv_mutex_lock(&work.client->lock);
+		TAILQ_CONCAT(&work.waiting, &work.client->fresh, link);
+		uv_mutex_unlock(&work.client->lock);
 		drop_cancelled(&work);
 		start_next(&work);
 		curl_multi_perform(multi, &running);
 		end_done(&work);
-		if (work.waiting.first == NULL || work.active_count == work.client->at_once)
+		if (TAILQ_EMPTY(&work.waiting) || work.active_count == work.client->at_once)
 			curl_multi_poll(multi, NULL, 0, SLEEP_MS, NULL);
 	}
-	while (work.active != NULL)
-		leave(&work, work.active);
+	while (!TAILQ_EMPTY(&work.active))
+		leave(&work, TAILQ_FIRST(&work.active));
 }

@@ -9,6 +9,8 @@
 
 #include "node/key_proxy/gate_hello.h"
 #include "node/key_proxy/gate_seats.h"
+#include "proto/base/clock.h"
+#include "proto/base/net.h"
 #include "proto/base/text.h"
 
 #include <arpa/inet.h>
@@ -23,6 +25,7 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
+#include <sys/queue.h>
 #include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
@@ -48,13 +51,11 @@ struct end {
 };
 
 /* In the order in which they came. */
-struct list {
-	struct connection *first, *last;
-};
+TAILQ_HEAD(list, connection);
 
 struct connection {
 	struct end client, inner;
-	struct connection *next, *before;
+	TAILQ_ENTRY(connection) link;
 	struct list *list;
 	unsigned door;
 	uint32_t seat;
@@ -81,31 +82,14 @@ struct gate {
 	uint8_t chunk[GATE_CHUNK];
 };
 
-static uint64_t now_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
-
 /* ---- connections */
 
-static void append(struct list *list, struct connection *connection)
+static void move_to(struct list *list, struct connection *connection)
 {
+	if (connection->list != NULL)
+		TAILQ_REMOVE(connection->list, connection, link);
 	connection->list = list;
-	connection->next = NULL;
-	connection->before = list->last;
-	*(list->last != NULL ? &list->last->next : &list->first) = connection;
-	list->last = connection;
-}
-
-static void take_out(struct connection *connection)
-{
-	struct list *list = connection->list;
-
-	*(connection->before != NULL ? &connection->before->next : &list->first) = connection->next;
-	*(connection->next != NULL ? &connection->next->before : &list->last) = connection->before;
+	TAILQ_INSERT_TAIL(list, connection, link);
 }
 
 static void close_end(struct end *end)
@@ -130,16 +114,15 @@ static void drop(struct gate *gate, struct connection *connection)
 		pthread_mutex_unlock(&gate->lock);
 	}
 	connection->closed = true;
-	take_out(connection);
-	append(&gate->closed, connection);
+	move_to(&gate->closed, connection);
 	gate->count--;
 }
 
 static void free_closed(struct gate *gate)
 {
-	while (gate->closed.first != NULL) {
-		struct connection *connection = gate->closed.first;
-		take_out(connection);
+	while (!TAILQ_EMPTY(&gate->closed)) {
+		struct connection *connection = TAILQ_FIRST(&gate->closed);
+		TAILQ_REMOVE(connection->list, connection, link);
 		free(connection);
 	}
 }
@@ -280,7 +263,6 @@ static void set_options(int fd)
 
 static bool connect_inner(struct gate *gate, struct connection *connection, uint16_t port)
 {
-	struct sockaddr_in from = {.sin_family = AF_INET}, to = from;
 	int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
 	connection->inner.fd = fd;
@@ -288,15 +270,13 @@ static bool connect_inner(struct gate *gate, struct connection *connection, uint
 	if (fd < 0 || connection->seat == 0)
 		return false;
 	set_options(fd);
-	from.sin_addr.s_addr = htonl(connection->seat);
-	to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-	to.sin_port = htons(port);
+	struct sockaddr_in from = net_address(connection->seat, 0);
+	struct sockaddr_in to = net_address(INADDR_LOOPBACK, port);
 	if (bind(fd, (struct sockaddr *)&from, sizeof from) != 0 ||
 		(connect(fd, (struct sockaddr *)&to, sizeof to) != 0 && errno != EINPROGRESS))
 		return false;
 	connection->copies = true;
-	take_out(connection);
-	append(&gate->settled, connection);
+	move_to(&gate->settled, connection);
 	return hold(&connection->inner, connection->hello, GATE_HELLO_BYTES);
 }
 
@@ -321,10 +301,10 @@ static bool read_hello(struct gate *gate, struct connection *connection)
 /* Who has said nothing yet makes room for the next one. False: there is none. */
 static bool make_room(struct gate *gate)
 {
-	bool any = gate->fresh.first != NULL;
+	bool any = !TAILQ_EMPTY(&gate->fresh);
 
 	if (any)
-		drop(gate, gate->fresh.first);
+		drop(gate, TAILQ_FIRST(&gate->fresh));
 	return any;
 }
 
@@ -340,10 +320,10 @@ static void welcome(struct gate *gate, unsigned door, int fd)
 	}
 	set_options(fd);
 	connection->door = door;
-	connection->since_ms = now_ms();
+	connection->since_ms = clock_now_ms();
 	connection->client = (struct end){.connection = connection, .fd = fd};
 	connection->inner = (struct end){.connection = connection, .fd = -1};
-	append(&gate->fresh, connection);
+	move_to(&gate->fresh, connection);
 	gate->count++;
 	gate_greeting(greeting);
 	if (give(&connection->client, greeting, sizeof greeting))
@@ -392,10 +372,11 @@ static void on_end(struct gate *gate, struct end *end, uint32_t events)
 
 static void drop_silent(struct gate *gate)
 {
-	uint64_t now = now_ms();
+	uint64_t now = clock_now_ms();
 
-	while (gate->fresh.first != NULL && now - gate->fresh.first->since_ms >= GATE_HELLO_MS)
-		drop(gate, gate->fresh.first);
+	while (!TAILQ_EMPTY(&gate->fresh) &&
+		now - TAILQ_FIRST(&gate->fresh)->since_ms >= GATE_HELLO_MS)
+		drop(gate, TAILQ_FIRST(&gate->fresh));
 }
 
 /* Replies may still be on their way: until when they have time. */
@@ -404,12 +385,12 @@ static uint64_t stop(struct gate *gate)
 	epoll_ctl(gate->epoll, EPOLL_CTL_DEL, gate->stop, NULL);
 	for (unsigned i = 0; i < GATE_DOORS_MAX; i++)
 		close_end(&gate->listener[i]);
-	return now_ms() + GATE_STOP_MS;
+	return clock_now_ms() + GATE_STOP_MS;
 }
 
 static int wait_ms(const struct gate *gate, uint64_t end_ms)
 {
-	return end_ms != 0 ? GATE_QUIET_MS : gate->fresh.first != NULL ? GATE_LOOK_MS : -1;
+	return end_ms != 0 ? GATE_QUIET_MS : !TAILQ_EMPTY(&gate->fresh) ? GATE_LOOK_MS : -1;
 }
 
 static void *run(void *ctx)
@@ -418,7 +399,7 @@ static void *run(void *ctx)
 	struct epoll_event events[GATE_EVENTS];
 	uint64_t end_ms = 0; /* not 0: asked to stop */
 
-	while (end_ms == 0 || now_ms() < end_ms) {
+	while (end_ms == 0 || clock_now_ms() < end_ms) {
 		int count = epoll_wait(gate->epoll, events, GATE_EVENTS, wait_ms(gate, end_ms));
 		if (count == 0 && end_ms != 0)
 			break;
@@ -447,6 +428,9 @@ struct gate *gate_new(void)
 	if (gate == NULL)
 		return NULL;
 	pthread_mutex_init(&gate->lock, NULL);
+	TAILQ_INIT(&gate->fresh);
+	TAILQ_INIT(&gate->settled);
+	TAILQ_INIT(&gate->closed);
 	gate->epoll = epoll_create1(EPOLL_CLOEXEC);
 	gate->stop = eventfd(0, EFD_CLOEXEC);
 	for (unsigned i = 0; i < GATE_DOORS_MAX; i++)
@@ -473,18 +457,12 @@ static int parse(const char *address, struct sockaddr_in *ret_at)
 	return inet_pton(AF_INET, ip, &ret_at->sin_addr) == 1 ? 0 : -EINVAL;
 }
 
-/* 0 or negative errno; the socket is *ret_fd in any case. */
-static int listen_at(const struct sockaddr_in *at, int *ret_fd)
+int gate_direct(const struct gate *gate, unsigned door)
 {
-	const int on = 1;
+	uint16_t port = ntohs(gate->address[door].sin_port);
 
-	*ret_fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	return *ret_fd < 0 || setsockopt(*ret_fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
-			       setsockopt(*ret_fd, SOL_SOCKET, SO_REUSEPORT, &on, sizeof on) != 0 ||
-			       bind(*ret_fd, (const struct sockaddr *)at, sizeof *at) != 0 ||
-			       listen(*ret_fd, GATE_BACKLOG) != 0
-		       ? -errno
-		       : 0;
+	return net_listen_tcp(ntohl(gate->address[door].sin_addr.s_addr), &port,
+		NET_REUSE_ADDRESS | NET_REUSE_PORT, GATE_BACKLOG);
 }
 
 int gate_listen(struct gate *gate, unsigned door, const char *address)
@@ -493,20 +471,12 @@ int gate_listen(struct gate *gate, unsigned door, const char *address)
 	struct epoll_event event = {.events = EPOLLIN, .data.ptr = listener};
 	int result = parse(address, &gate->address[door]);
 
-	if (result == 0)
-		result = listen_at(&gate->address[door], &listener->fd);
-	if (result == 0 && epoll_ctl(gate->epoll, EPOLL_CTL_ADD, listener->fd, &event) != 0)
-		result = -errno;
-	return result;
-}
-
-int gate_direct(const struct gate *gate, unsigned door)
-{
-	int fd, result = listen_at(&gate->address[door], &fd);
-
-	if (result != 0 && fd >= 0)
-		close(fd);
-	return result != 0 ? result : fd;
+	if (result != 0)
+		return result;
+	listener->fd = gate_direct(gate, door);
+	if (listener->fd < 0)
+		return listener->fd;
+	return epoll_ctl(gate->epoll, EPOLL_CTL_ADD, listener->fd, &event) == 0 ? 0 : -errno;
 }
 
 /* Sockets of a port are numbered in the order in which they began to listen: the gate's is 0. */
@@ -543,10 +513,10 @@ void gate_close(struct gate *gate)
 		return;
 	if (gate->running && write(gate->stop, &one, sizeof one) == sizeof one)
 		pthread_join(gate->thread, NULL);
-	while (gate->fresh.first != NULL)
-		drop(gate, gate->fresh.first);
-	while (gate->settled.first != NULL)
-		drop(gate, gate->settled.first);
+	while (!TAILQ_EMPTY(&gate->fresh))
+		drop(gate, TAILQ_FIRST(&gate->fresh));
+	while (!TAILQ_EMPTY(&gate->settled))
+		drop(gate, TAILQ_FIRST(&gate->settled));
 	free_closed(gate);
 	for (unsigned i = 0; i < GATE_DOORS_MAX; i++)
 		close_end(&gate->listener[i]);

@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 
 #define SETTLE_MS      4      /* between two looks at the durable state */
 #define ENDS_MAX       4096   /* that wait for a quorum */
@@ -31,7 +32,8 @@ enum task_state {
 /* A proposal. Those that are PROPOSED are freed by their outcome, if need be after the service. */
 struct task {
 	struct machines *machines; /* NULL: the service is closed */
-	struct task *next;
+	STAILQ_ENTRY(task) queue;
+	LIST_ENTRY(task) link;
 	enum task_kind kind;
 	enum task_state state;
 	char host[64], text[256];
@@ -57,9 +59,9 @@ struct machines {
 	Pxe__Machine *messages[MACHINES_BATCH];
 	uint8_t ip[MACHINES_BATCH][4];
 	uv_mutex_t lock; /* incoming, claims */
-	struct task *incoming;
-	size_t claims;      /* under way */
-	struct task *tasks; /* the loop's */
+	STAILQ_HEAD(, task) incoming;
+	size_t claims;           /* under way */
+	LIST_HEAD(, task) tasks; /* the loop's */
 	size_t ends;
 	size_t batch_count;             /* of the last proposal */
 	bool seen_proposed, seen_waits; /* there is urgent news besides */
@@ -71,16 +73,6 @@ struct machines {
 };
 
 /* ---- tasks */
-
-static void unlink_task(struct machines *machines, struct task *task)
-{
-	for (struct task **link = &machines->tasks; *link != NULL; link = &(*link)->next) {
-		if (*link == task) {
-			*link = task->next;
-			return;
-		}
-	}
-}
 
 static struct task *new_task(struct machines *machines, enum task_kind kind)
 {
@@ -103,7 +95,7 @@ static void end_claim(struct task *task)
 {
 	struct machines *machines = task->machines;
 
-	unlink_task(machines, task);
+	LIST_REMOVE(task, link);
 	uv_mutex_lock(&machines->lock);
 	machines->claims--;
 	uv_mutex_unlock(&machines->lock);
@@ -174,8 +166,8 @@ static void on_settle(uv_timer_t *timer)
 	struct task *next;
 	bool more = false;
 
-	for (struct task *task = machines->tasks; task != NULL; task = next) {
-		next = task->next;
+	for (struct task *task = LIST_FIRST(&machines->tasks); task != NULL; task = next) {
+		next = LIST_NEXT(task, link);
 		if (task->kind != TASK_CLAIM || task->state != TASK_SETTLING)
 			continue;
 		if (is_durable(machines, task->host) ||
@@ -191,7 +183,8 @@ static void on_settle(uv_timer_t *timer)
 /* A client that repeats itself has its boot claimed twice; that is one piece of news. */
 static bool is_told(const struct task *task)
 {
-	for (const struct task *other = task->machines->tasks; other != NULL; other = other->next)
+	for (const struct task *other = LIST_FIRST(&task->machines->tasks); other != NULL;
+		other = LIST_NEXT(other, link))
 		if (other != task && other->kind == TASK_CLAIM && other->state == TASK_SETTLING &&
 			strcmp(other->host, task->host) == 0 &&
 			strcmp(other->claim.boot, task->claim.boot) == 0)
@@ -218,7 +211,8 @@ static void on_claimed(void *ctx, enum replica_outcome outcome, const struct mod
 
 static bool is_ending(const struct machines *machines, const char *host, Pxe__BootEndKind kind)
 {
-	for (const struct task *task = machines->tasks; task != NULL; task = task->next)
+	for (const struct task *task = LIST_FIRST(&machines->tasks); task != NULL;
+		task = LIST_NEXT(task, link))
 		if (task->kind == TASK_END && task->end == kind && strcmp(task->host, host) == 0)
 			return true;
 	return false;
@@ -259,8 +253,7 @@ static void propose_claim(struct task *task)
 	command.op_case = PXE__COMMAND__OP_BOOT_CLAIM;
 	command.boot_claim = &claim;
 	note_before(task);
-	task->next = machines->tasks;
-	machines->tasks = task;
+	LIST_INSERT_HEAD(&machines->tasks, task, link);
 	task->state = TASK_PROPOSED;
 	task->deadline_ms = uv_now(machines->config.loop) + MACHINES_CLAIM_MS;
 	if (may_overtake_result(machines, task->host) ||
@@ -272,19 +265,15 @@ static void propose_claim(struct task *task)
 static void on_wake(uv_async_t *handle)
 {
 	struct machines *machines = handle->data;
-	struct task *task, *next, *first = NULL;
+	STAILQ_HEAD(, task) claims = STAILQ_HEAD_INITIALIZER(claims);
 
 	uv_mutex_lock(&machines->lock);
-	task = machines->incoming;
-	machines->incoming = NULL;
+	STAILQ_CONCAT(&claims, &machines->incoming);
 	uv_mutex_unlock(&machines->lock);
-	for (; task != NULL; task = next) { /* newest first: turn them round */
-		next = task->next;
-		task->next = first;
-		first = task;
-	}
-	for (task = first; task != NULL; task = next) {
-		next = task->next;
+	while (!STAILQ_EMPTY(&claims)) {
+		struct task *task = STAILQ_FIRST(&claims);
+
+		STAILQ_REMOVE_HEAD(&claims, queue);
 		propose_claim(task);
 	}
 }
@@ -305,8 +294,7 @@ void machines_claim(
 		task->done = done;
 		task->ctx = done_ctx;
 		machines->claims++;
-		task->next = machines->incoming;
-		machines->incoming = task;
+		STAILQ_INSERT_TAIL(&machines->incoming, task, queue);
 	}
 	uv_mutex_unlock(&machines->lock);
 	if (task == NULL)
@@ -346,7 +334,7 @@ static void on_ended(void *ctx, enum replica_outcome outcome, const struct model
 		(result->verdict == PXE__VERDICT__VERDICT_OK || !follow_rename(task))) {
 		if (result->verdict == PXE__VERDICT__VERDICT_OK)
 			tell(task);
-		unlink_task(machines, task);
+		LIST_REMOVE(task, link);
 		machines->ends--;
 		free(task);
 	} else {
@@ -407,8 +395,7 @@ static void queue_end(
 	task->end = kind;
 	task->arrived_ms = replica_now_ms(machines->config.replica);
 	task->deadline_ms = uv_now(machines->config.loop) + keep_ms_of(once, kind);
-	task->next = machines->tasks;
-	machines->tasks = task;
+	LIST_INSERT_HEAD(&machines->tasks, task, link);
 	machines->ends++;
 	propose_end(task);
 }
@@ -438,8 +425,8 @@ static void retry_ends(struct machines *machines)
 {
 	struct task *next;
 
-	for (struct task *task = machines->tasks; task != NULL; task = next) {
-		next = task->next;
+	for (struct task *task = LIST_FIRST(&machines->tasks); task != NULL; task = next) {
+		next = LIST_NEXT(task, link);
 		if (task->kind != TASK_END || task->state != TASK_QUEUED)
 			continue;
 		if (uv_now(machines->config.loop) < task->deadline_ms) {
@@ -447,9 +434,8 @@ static void retry_ends(struct machines *machines)
 			continue;
 		}
 		if (task->end != PXE__BOOT_END_KIND__BOOT_END_PROGRESS)
-			log_warn("the end of the boot of %s was not told to the cluster: no quorum",
-				task->host);
-		unlink_task(machines, task);
+			log_warn("cannot record the boot result of %s: no quorum", task->host);
+		LIST_REMOVE(task, link);
 		machines->ends--;
 		free(task);
 	}
@@ -468,7 +454,7 @@ static void on_seen(void *ctx, enum replica_outcome outcome, const struct model_
 
 	if (machines != NULL) {
 		machines->seen_proposed = false;
-		unlink_task(machines, task);
+		LIST_REMOVE(task, link);
 		if (machines->seen_waits) {
 			uv_timer_start(
 				&machines->pace, on_pace, MACHINES_HURRY_MS, MACHINES_PACE_MS);
@@ -527,8 +513,7 @@ static void propose_seen(struct machines *machines)
 	command.op_case = PXE__COMMAND__OP_SEEN;
 	command.seen = &seen;
 	task->state = TASK_PROPOSED;
-	task->next = machines->tasks;
-	machines->tasks = task;
+	LIST_INSERT_HEAD(&machines->tasks, task, link);
 	machines->seen_proposed = true;
 	machines->seen_waits = false;
 	machines->seen_ms = uv_now(machines->config.loop);
@@ -647,6 +632,7 @@ int machines_open(const struct machines_config *config, struct machines **ret_ma
 	if (machines == NULL)
 		return -ENOMEM;
 	machines->config = *config;
+	STAILQ_INIT(&machines->incoming);
 	machines->no_quorum_ms = uv_now(config->loop);
 	rc = uv_mutex_init(&machines->lock);
 	if (rc == 0) {
@@ -684,8 +670,8 @@ void machines_close(struct machines *machines)
 	if (machines == NULL)
 		return;
 	on_wake(&machines->wake); /* what no turn has seen yet */
-	for (struct task *task = machines->tasks; task != NULL; task = next) {
-		next = task->next;
+	for (struct task *task = LIST_FIRST(&machines->tasks); task != NULL; task = next) {
+		next = LIST_NEXT(task, link);
 		if (task->kind == TASK_CLAIM)
 			task->done(task->ctx);
 		if (task->state == TASK_PROPOSED)
@@ -693,7 +679,7 @@ void machines_close(struct machines *machines)
 		else
 			free(task);
 	}
-	machines->tasks = NULL;
+	LIST_INIT(&machines->tasks);
 	uv_close((uv_handle_t *)&machines->wake, on_closed);
 	uv_close((uv_handle_t *)&machines->pace, on_closed);
 	uv_close((uv_handle_t *)&machines->settle, on_closed);

@@ -74,12 +74,12 @@ Pxe__BootEndKind machines_end_of(const Pxe__Once *once, const struct event *even
 	if (once->installation)
 		return end_of_installation(once, event, now_ms, ret_text, text_bytes);
 	if (is_back(once, event, now_ms)) {
-		snprintf(ret_text, text_bytes, "it came back %u times without a report",
-			once->tries);
+		snprintf(ret_text, text_bytes,
+			"the machine restarted %u times without reporting a result", once->tries);
 		return PXE__BOOT_END_KIND__BOOT_END_FAILED;
 	}
 	if (event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP) {
-		snprintf(ret_text, text_bytes, "the system asked for an address");
+		snprintf(ret_text, text_bytes, "the system requested an address");
 		return PXE__BOOT_END_KIND__BOOT_END_OK;
 	}
 	if (event->kind != PXE__EVENT_KIND__EVENT_PHONE_HOME)

@@ -1,5 +1,6 @@
 #include "node/machines/machines_inventory.h"
 
+#include "proto/base/hash.h"
 #include "proto/msg/msg_ip4.h"
 
 #include <assert.h>
@@ -10,10 +11,8 @@
 
 static size_t hash_of(const uint8_t *mac, size_t bytes)
 {
-	uint32_t hash = 2166136261u;
+	uint32_t hash = hash_fnv32(HASH_FNV32_START, mac, bytes);
 
-	for (size_t i = 0; i < bytes; i++)
-		hash = (hash ^ mac[i]) * 16777619u;
 	return hash ^ hash >> 15;
 }
 

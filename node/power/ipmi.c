@@ -80,7 +80,7 @@ static const char *error_line(const char *text, char ret_line[LINE_BYTES])
 		"Set Chassis Power", "Error setting Chassis", "Error Getting Chassis",
 		"Unable to set Chassis", "Unable to get Chassis", "Set Session Privilege",
 		"RAKP 2 message", "RAKP 4 message", "Error in open session"};
-	const char *line = "it does not say why";
+	const char *line = "no reason was given";
 
 	for (const char *at = text; *at != '\0'; at += strspn(at, "\r\n")) {
 		if (strcspn(at, "\r\n") > 0)
@@ -108,16 +108,17 @@ static void fail(struct ipmi *ipmi, int exit_code, const char *text)
 
 	error_line(text, line);
 	if (exit_code == PROGRAM_MISSING) {
-		power_outcome_fail(outcome, "this node has no ipmitool: apt install ipmitool");
+		power_outcome_fail(
+			outcome, "ipmitool is not installed on this node: apt install ipmitool");
 	} else if (is_level_refused(line)) {
-		power_outcome_fail(outcome,
-			"the user's privilege level on the controller is too low: %s", line);
+		power_outcome_fail(
+			outcome, "the user's privilege level on the BMC is too low: %s", line);
 	} else if (has(text, "RAKP 2 HMAC is invalid") || has(line, "unauthorized name") ||
 		   has(line, "illegal parameter")) {
-		power_outcome_fail(outcome, "it refuses the user or the password");
+		power_outcome_fail(outcome, "the BMC rejected the user name or password");
 		outcome->is_login_old = true;
 	} else if (has(text, "Get Auth Capabilities error")) {
-		power_outcome_fail(outcome, "no answer by IPMI 2.0 (UDP port %s)", ipmi->port);
+		power_outcome_fail(outcome, "no response to IPMI 2.0 (UDP port %s)", ipmi->port);
 	} else {
 		power_outcome_fail(outcome, "%s%s",
 			ipmi->step == IPMI_BOOT ? "next boot from the network: " : "", line);
@@ -176,8 +177,8 @@ static void on_boot_check(struct ipmi *ipmi, const char *text)
 		snprintf(digits, sizeof digits, "%.4s", label + strlen(FLAGS_LABEL));
 	flags = strtoul(digits, NULL, 16);
 	if (strspn(digits, "0123456789abcdef") < 4) {
-		power_outcome_note(&ipmi->outcome,
-			"its controller accepted the boot device, but does not report it");
+		power_outcome_note(
+			&ipmi->outcome, "the BMC accepted the boot device, but does not report it");
 	} else if ((flags & DEVICE_MASK) != DEVICE_PXE ||
 		   (flags > UINT8_MAX && (flags & FLAG_VALID) == 0)) {
 		power_outcome_fail(&ipmi->outcome,
@@ -187,14 +188,14 @@ static void on_boot_check(struct ipmi *ipmi, const char *text)
 		return;
 	} else if ((flags & FLAG_VALID) == 0) {
 		power_outcome_note(&ipmi->outcome,
-			"its controller accepted the boot device, but does not report it as valid");
+			"the BMC accepted the boot device, but does not report it as valid");
 	} else if (((flags & FLAG_EFI) != 0) != is_uefi(ipmi)) {
-		power_outcome_note(&ipmi->outcome, "its controller ignored the boot mode");
+		power_outcome_note(&ipmi->outcome, "the BMC ignored the boot mode");
 	}
 	if (ipmi->goal.mode == POWER_BOOT_UNKNOWN)
 		power_outcome_note(&ipmi->outcome,
-			"UEFI was assumed, because it has not booted from the cluster before; for "
-			"legacy BIOS, add --boot-mode bios");
+			"UEFI was assumed, because the machine has not booted from the cluster "
+			"before; for legacy BIOS, add --boot-mode bios");
 	ipmi->is_boot_set = true;
 	ipmi->step = IPMI_SWITCH;
 }
@@ -224,12 +225,12 @@ static void give_up(struct ipmi *ipmi)
 	Pxe__PowerState state = ipmi->outcome.state;
 
 	if (ipmi->step != IPMI_CHECK)
-		power_outcome_fail(&ipmi->outcome, "it answers too slowly");
+		power_outcome_fail(&ipmi->outcome, "the BMC responds too slowly");
 	else if (ipmi->is_unanswered)
-		power_outcome_fail(&ipmi->outcome, "no answer in time");
+		power_outcome_fail(&ipmi->outcome, "no response in time");
 	else
 		power_outcome_fail(&ipmi->outcome,
-			"it accepted the request, but its power state is %s",
+			"the BMC accepted the request, but the power state is %s",
 			state == ON    ? "on"
 			: state == OFF ? "off"
 				       : "unknown");
@@ -270,11 +271,11 @@ static void conclude(struct ipmi *ipmi)
 	if (outcome->error[0] == '\0')
 		return;
 	if (outcome->changed && !outcome->is_unsure)
-		power_outcome_add(outcome, "the machine was switched off, and not on again");
+		power_outcome_add(outcome, "the machine was switched off, but not on again");
 	if (ipmi->is_boot_set && !outcome->is_unsure)
-		power_outcome_add(outcome, "its next boot remains set to the network");
+		power_outcome_add(outcome, "the next boot remains set to the network");
 	else if (ipmi->is_boot_set)
-		power_outcome_add(outcome, "its next boot may be set to the network");
+		power_outcome_add(outcome, "the next boot may be set to the network");
 }
 
 bool ipmi_next(struct ipmi *ipmi, int exit_code, const char *text)

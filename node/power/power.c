@@ -291,7 +291,7 @@ void power_close(struct power *power)
 			program_stop(job->program);
 		if (job->request != 0)
 			outward_cancel(power->outward, job->request);
-		fail(job, "this node stops");
+		fail(job, "this node is shutting down");
 	}
 	outward_close(power->outward);
 	free(power);

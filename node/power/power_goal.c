@@ -1,5 +1,6 @@
 #include "node/power/power_goal.h"
 
+#include "proto/base/strbuf.h"
 #include "proto/msg/event_text.h"
 
 #include <assert.h>
@@ -22,11 +23,10 @@ void power_outcome_fail(struct power_outcome *outcome, const char *format, ...)
 
 static void append(char *text, size_t text_bytes, const char *clause)
 {
-	size_t used;
-
 	assert(strlen(clause) + 3 < text_bytes);
-	used = strlen(event_text_clean(text, text, text_bytes - strlen(clause) - 2));
-	snprintf(text + used, text_bytes - used, "%s%s", used > 0 ? "; " : "", clause);
+	event_text_clean(text, text, text_bytes - strlen(clause) - 2);
+	struct strbuf buf = strbuf_resume(text, text_bytes);
+	strbuf_item(&buf, "; ", "%s", clause);
 }
 
 void power_outcome_add(struct power_outcome *outcome, const char *clause)

@@ -52,9 +52,9 @@ static void on_exit_status(uv_process_t *process, int64_t status, int signal_num
 	program->is_running = false;
 	program->exit_code = signal_number == 0 ? (int)status : -1;
 	if (program->is_late)
-		snprintf(program->text, sizeof program->text, "no answer in time");
+		snprintf(program->text, sizeof program->text, "no response in time");
 	else if (signal_number != 0)
-		snprintf(program->text, sizeof program->text, "it was ended by signal %d",
+		snprintf(program->text, sizeof program->text, "the program was killed by signal %d",
 			signal_number);
 	end(program);
 }

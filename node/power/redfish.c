@@ -96,12 +96,12 @@ static bool follows_redirect(struct redfish *redfish, struct redfish_reply *repl
 		return false;
 	if (!redfish_reply_path(location, redfish->bmc, path)) {
 		snprintf(reply->problem, sizeof reply->problem,
-			"it redirects to %.120s, which gets no credentials: if that is the "
-			"controller, set bmc to its address",
+			"the BMC redirects to %.120s, and credentials are not sent there: if that"
+			" is the BMC, set bmc to its address",
 			location);
 	} else if (redfish->redirects == REDIRECTS_MAX) {
-		snprintf(reply->problem, sizeof reply->problem, "it redirects more than %d times",
-			REDIRECTS_MAX);
+		snprintf(reply->problem, sizeof reply->problem,
+			"the BMC redirects more than %d times", REDIRECTS_MAX);
 	} else if (redfish->step != REDFISH_RESET || reply->verdict == REDFISH_REFUSED ||
 		   (status == 302 && differs_by_slash(path, path_of(redfish)))) {
 		memcpy(redfish->redirect, path, strlen(path) + 1);
@@ -142,7 +142,7 @@ static bool is_resource(struct redfish *redfish, const struct redfish_reply *rep
 			&redfish->outcome, "reading %.100s: %s", path_of(redfish), reply->problem);
 	else if (!json_is_object(reply->body))
 		power_outcome_fail(&redfish->outcome,
-			"its answer is no Redfish: is this a management controller?");
+			"the response is not Redfish; check that this address is a BMC");
 	return redfish->outcome.error[0] == '\0';
 }
 
@@ -185,7 +185,7 @@ static void conclude(struct redfish *redfish)
 	outcome->is_unsure = outcome->error[0] != '\0' && redfish->reset.is_open;
 	if (outcome->error[0] != '\0' && redfish->reset.was_cut && !outcome->is_unsure &&
 		redfish->reset.power == REDFISH_OFF)
-		power_outcome_add(outcome, "the machine was switched off, and not on again");
+		power_outcome_add(outcome, "the machine was switched off, but not on again");
 	redfish_boot_report(redfish);
 }
 
@@ -243,7 +243,7 @@ bool redfish_stop(struct redfish *redfish, struct redfish_request *ret_request)
 		redfish_reset_give_up(redfish);
 	else
 		power_outcome_fail(&redfish->outcome, "%s",
-			redfish->step == REDFISH_TASK ? "its task has not ended in time"
-						      : "it answers too slowly");
+			redfish->step == REDFISH_TASK ? "the BMC's task did not finish in time"
+						      : "the BMC responds too slowly");
 	return advance(redfish, ret_request);
 }

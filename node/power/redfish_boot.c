@@ -147,7 +147,7 @@ static void fail(struct redfish *redfish)
 	bool has_two = boot->uses_settings && strcmp(boot->problem[0], boot->problem[1]) != 0;
 
 	power_outcome_fail(&redfish->outcome, "next boot from the network: %s%s%s",
-		boot->problem[0], has_two ? "; at its settings object: " : "",
+		boot->problem[0], has_two ? "; at the settings object: " : "",
 		has_two ? boot->problem[1] : "");
 }
 
@@ -240,16 +240,15 @@ void redfish_boot_report(struct redfish *redfish)
 	bool has_failed = outcome->error[0] != '\0';
 
 	if (has_failed && boot->was_shown && !outcome->is_unsure)
-		power_outcome_add(outcome, "its next boot remains set to the network");
+		power_outcome_add(outcome, "the next boot remains set to the network");
 	else if (has_failed && (boot->was_shown || boot->is_open || boot->is_queued))
-		power_outcome_add(outcome, "its next boot may be set to the network");
+		power_outcome_add(outcome, "the next boot may be set to the network");
 	if (boot->is_queued)
-		power_outcome_note(outcome, "its task for the boot device had not started yet");
+		power_outcome_note(
+			outcome, "the BMC's task for the boot device had not started yet");
 	if (boot->is_legacy && redfish->goal.mode != POWER_BOOT_BIOS)
 		power_outcome_note(outcome,
-			"its controller is set to a legacy BIOS boot; for UEFI, "
-			"add --boot-mode uefi");
+			"the BMC is set to a legacy BIOS boot; for UEFI, add --boot-mode uefi");
 	if (boot->is_continuous)
-		power_outcome_note(
-			outcome, "its controller keeps the network boot for later boots, too");
+		power_outcome_note(outcome, "the BMC keeps the network boot for later boots, too");
 }

@@ -1,6 +1,8 @@
 /* From the service root to the computer system: authentication and the collection of systems. */
 #include "node/power/redfish_impl.h"
 
+#include "proto/base/strbuf.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -16,8 +18,8 @@ void redfish_login_on_root(struct redfish *redfish, const struct redfish_reply *
 			"/redfish/v1/SessionService/Sessions");
 	if (!redfish_reply_link(
 		    json_object_get(reply->body, "Systems"), redfish->bmc, redfish->systems.page))
-		power_outcome_fail(
-			&redfish->outcome, "it speaks Redfish, but has no computer systems");
+		power_outcome_fail(&redfish->outcome,
+			"the BMC supports Redfish, but lists no computer systems");
 	redfish->step = redfish->is_basic ? REDFISH_SYSTEMS : REDFISH_LOGIN;
 }
 
@@ -60,8 +62,8 @@ void redfish_login_on_unauthorized(struct redfish *redfish, const struct redfish
 	}
 	redfish->outcome.is_login_old = redfish->is_basic;
 	power_outcome_fail(&redfish->outcome, "%s%s%s",
-		redfish->is_basic ? "it refuses the user or the password"
-				  : "it has ended the session",
+		redfish->is_basic ? "the BMC rejected the user name or password"
+				  : "the BMC ended the session",
 		message[0] != '\0' ? ": " : "", message);
 }
 
@@ -85,7 +87,7 @@ static void add_member(struct redfish *redfish, const json_t *member)
 	struct redfish_systems *systems = &redfish->systems;
 	const char *wanted = redfish->bmc->system, *id;
 	char path[REDFISH_PATH_BYTES], buffer[REDFISH_PATH_BYTES];
-	size_t used = strlen(systems->ids);
+	struct strbuf ids = strbuf_resume(systems->ids, sizeof systems->ids);
 
 	systems->count++;
 	if (!redfish_reply_link(member, redfish->bmc, path))
@@ -93,7 +95,7 @@ static void add_member(struct redfish *redfish, const json_t *member)
 	id = id_of(path, buffer);
 	if (wanted[0] == '\0' || strcmp(id, wanted) == 0)
 		memcpy(redfish->system, path, strlen(path) + 1);
-	snprintf(systems->ids + used, sizeof systems->ids - used, "%s%s", used > 0 ? ", " : "", id);
+	strbuf_item(&ids, ", ", "%s", id);
 }
 
 /* True: there is a further page to read, or an error. */
@@ -108,7 +110,7 @@ static bool turn_page(struct redfish *redfish, const json_t *body)
 	if (++redfish->systems.pages == PAGES_MAX ||
 		!redfish_reply_path(link, redfish->bmc, redfish->systems.page))
 		power_outcome_fail(
-			&redfish->outcome, "its list of systems cannot be read to the end");
+			&redfish->outcome, "cannot read the BMC's whole list of systems");
 	return true;
 }
 
@@ -123,11 +125,11 @@ void redfish_login_on_systems(struct redfish *redfish, const struct redfish_repl
 	if (!(is_named && redfish->system[0] != '\0') && turn_page(redfish, reply->body))
 		return;
 	if (systems->ids[0] == '\0')
-		power_outcome_fail(&redfish->outcome, "it has no computer system");
+		power_outcome_fail(&redfish->outcome, "the BMC lists no computer system");
 	else if (is_named ? redfish->system[0] == '\0' : systems->count > 1)
 		power_outcome_fail(&redfish->outcome,
 			"%s: set bmc to redfish://ADDRESS/ID with one of %s",
-			is_named ? "it has no such system" : "it has several systems",
+			is_named ? "the BMC has no such system" : "the BMC has several systems",
 			systems->ids);
 	redfish->step = REDFISH_SYSTEM;
 }

@@ -1,6 +1,8 @@
 #include "node/power/redfish_reply.h"
 
 #include "proto/base/array.h"
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 
 #include <stdio.h>
@@ -42,13 +44,9 @@ static void repair(char *text, size_t bytes)
 
 static json_t *parse(const char *body, size_t bytes)
 {
-	char *text = calloc(bytes + 1, 1);
+	char *text = mem_dup(body, bytes);
 	json_t *json;
 
-	if (text == NULL)
-		abort();
-	if (bytes > 0)
-		memcpy(text, body, bytes);
 	repair(text, bytes);
 	json = json_loadb(text, bytes, JSON_DECODE_INT_AS_REAL, NULL);
 	free(text);
@@ -72,9 +70,9 @@ struct reader {
 
 static void append(char *text, size_t text_bytes, const char *separator, const char *more)
 {
-	size_t used = strlen(text);
+	struct strbuf buf = strbuf_resume(text, text_bytes);
 
-	snprintf(text + used, text_bytes - used, "%s%s", used > 0 ? separator : "", more);
+	strbuf_item(&buf, separator, "%s", more);
 }
 
 /* Some controllers repeat a value that they refuse. */
@@ -83,7 +81,7 @@ static void add_text(const struct reader *reader, const char *separator, const c
 	struct redfish_reply *reply = reader->reply;
 
 	if (reader->password[0] != '\0' && strstr(text, reader->password) != NULL)
-		text = "what it says is not shown here";
+		text = "message withheld: it contains the password";
 	if (text[0] != '\0' && strstr(reply->message, text) == NULL)
 		append(reply->message, sizeof reply->message, separator, text);
 }
@@ -203,7 +201,7 @@ void redfish_reply_init(
 	reply->verdict = verdict_of(reply);
 	snprintf(reply->problem, sizeof reply->problem, "%s (%u): %s",
 		reply->verdict == REDFISH_REFUSED ? "refused" : "error", reply->status,
-		reply->message[0] != '\0' ? reply->message : "it does not say why");
+		reply->message[0] != '\0' ? reply->message : "no reason was given");
 }
 
 void redfish_reply_fini(struct redfish_reply *reply)

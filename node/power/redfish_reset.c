@@ -140,14 +140,15 @@ void redfish_reset_plan(struct redfish *redfish)
 
 	if (is_as_wanted(redfish)) {
 		if (reset->power == REDFISH_POWERING_OFF)
-			power_outcome_note(&redfish->outcome, "it is shutting down");
+			power_outcome_note(&redfish->outcome, "the machine is shutting down");
 		redfish->step = REDFISH_LOGOUT;
 		return;
 	}
 	reset->type = next_type(redfish);
 	defers_boot = redfish->boot.needs_off && reset->type == FORCE_OFF;
 	if (reset->target[0] == '\0' || reset->type == NO_TYPE) {
-		power_outcome_fail(&redfish->outcome, "it has no way to do this with the system");
+		power_outcome_fail(
+			&redfish->outcome, "the BMC does not support this action for the system");
 	} else if (reset->was_cut && reset->power != REDFISH_OFF) {
 		power_outcome_fail(&redfish->outcome,
 			"the machine was switched off, but started before it was switched on");
@@ -216,7 +217,7 @@ void redfish_reset_on_post(struct redfish *redfish, const struct redfish_reply *
 	} else {
 		if (reply->status == 202 && is_restart(reset))
 			power_outcome_note(&redfish->outcome,
-				"its controller has queued the restart, and names no task to follow");
+				"the BMC queued the restart, but returned no task to follow");
 		redfish->delay_ms = is_restart(reset) ? POWER_POLL_MS : 0;
 		redfish->step = REDFISH_RESET_CHECK;
 	}
@@ -261,6 +262,7 @@ void redfish_reset_give_up(struct redfish *redfish)
 	if (reset->doubt[0] != '\0')
 		power_outcome_fail(&redfish->outcome, "switching: %s", reset->doubt);
 	else
-		power_outcome_fail(&redfish->outcome, "it accepted %s, but its power state is %s",
-			type_names[reset->type], power_names[reset->power]);
+		power_outcome_fail(&redfish->outcome,
+			"the BMC accepted %s, but the power state is %s", type_names[reset->type],
+			power_names[reset->power]);
 }

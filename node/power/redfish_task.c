@@ -48,8 +48,8 @@ static void set_failed(struct redfish_reply *reply)
 {
 	const char *reason = reply->message[0] != '\0' ? reply->message : state_of(reply);
 
-	snprintf(reply->problem, sizeof reply->problem, "its task failed: %.*s",
-		(int)sizeof reply->message, reason[0] != '\0' ? reason : "it does not say why");
+	snprintf(reply->problem, sizeof reply->problem, "the BMC's task failed: %.*s",
+		(int)sizeof reply->message, reason[0] != '\0' ? reason : "no reason was given");
 	reply->verdict = REDFISH_REFUSED;
 	reply->status = 0;
 }
@@ -123,7 +123,7 @@ bool redfish_task_on_poll(struct redfish *redfish, struct redfish_reply *reply)
 		reply->verdict = task->has_ended ? REDFISH_ACCEPTED : REDFISH_DOUBTFUL;
 		reply->status = 0;
 		snprintf(reply->problem, sizeof reply->problem,
-			"the result of its task cannot be read");
+			"cannot read the result of the BMC's task");
 	} else {
 		reply->status = 200; /* a monitor may return a completed task with 202 */
 	}

@@ -1,5 +1,7 @@
 #include "node/power/wake.h"
 
+#include "proto/base/net.h"
+
 #include <errno.h>
 #include <netinet/in.h>
 #include <string.h>
@@ -17,9 +19,7 @@ void wake_packet(const uint8_t mac[6], uint8_t ret_packet[WAKE_BYTES])
 
 int wake_send(const char *interface, const uint8_t mac[6])
 {
-	const struct sockaddr_in everybody = {.sin_family = AF_INET,
-		.sin_port = htons(WAKE_PORT),
-		.sin_addr.s_addr = htonl(INADDR_BROADCAST)};
+	const struct sockaddr_in everybody = net_address(INADDR_BROADCAST, WAKE_PORT);
 	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0), on = 1, result = 0;
 	uint8_t packet[WAKE_BYTES];
 

@@ -3,6 +3,7 @@
 #include "node/log/log.h"
 #include "node/machines/machines_who.h"
 #include "node/syslog/syslog_line.h"
+#include "proto/base/net.h"
 #include "proto/host/port_holder.h"
 
 #include <arpa/inet.h>
@@ -146,19 +147,11 @@ static void shut_port(struct syslog_server *server)
 
 static int bind_port(uint16_t port, int *ret_fd)
 {
-	struct sockaddr_in address = {
-		.sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = INADDR_ANY};
-	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	int room = 1 << 20;
+	int fd = net_bind_udp(INADDR_ANY, &port, 0), room = 1 << 20;
 
 	if (fd < 0)
-		return -errno;
+		return fd;
 	(void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &room, sizeof room);
-	if (bind(fd, (struct sockaddr *)&address, sizeof address) != 0) {
-		int rc = -errno;
-		close(fd);
-		return rc;
-	}
 	*ret_fd = fd;
 	return 0;
 }
@@ -169,9 +162,10 @@ static void complain(struct syslog_server *server, int rc)
 
 	if (rc == -EADDRINUSE)
 		(void)port_holder(IPPROTO_UDP, server->config.port, holder, sizeof holder);
-	log_warn("cannot take log lines of machines at UDP port %u: %s%s%s; stop that program, or "
-		 "leave it to it: pxectl cluster set syslog=no",
-		server->config.port, strerror(-rc), holder[0] != '\0' ? ", held by " : "", holder);
+	log_warn("cannot receive syslog messages on UDP port %u: %s%s%s; stop that program, or "
+		 "turn syslog off: pxectl cluster set syslog=no",
+		server->config.port, strerror(-rc), holder[0] != '\0' ? ", in use by " : "",
+		holder);
 }
 
 static void open_port(struct syslog_server *server)
@@ -197,7 +191,7 @@ static void open_port(struct syslog_server *server)
 	server->poll_open = true;
 	server->open_handles++;
 	uv_poll_start(&server->poll, UV_READABLE, on_readable);
-	log_info("takes log lines of machines at UDP port %u", server->config.port);
+	log_info("receiving syslog messages on UDP port %u", server->config.port);
 }
 
 static void tell_left_out(struct syslog_server *server)
@@ -208,7 +202,7 @@ static void tell_left_out(struct syslog_server *server)
 
 	while ((left_out = syslog_rate_left_out(&server->rate, uv_now(server->config.loop), &ip)) >
 		0) {
-		snprintf(text, sizeof text, "%u lines of this machine were left out", left_out);
+		snprintf(text, sizeof text, "%u lines from this machine were dropped", left_out);
 		post(server, ip, "", text);
 	}
 }

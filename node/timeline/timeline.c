@@ -1,5 +1,7 @@
 #include "node/timeline/timeline.h"
 
+#include "proto/base/hash.h"
+#include "proto/base/strbuf.h"
 #include "proto/msg/event_text.h"
 #include "proto/msg/msg_ip4.h"
 
@@ -84,10 +86,8 @@ static void tell(struct timeline *timeline, struct timeline_boot *boot, enum tim
 
 static size_t hash_mac(const uint8_t *mac, size_t bytes)
 {
-	uint32_t hash = 2166136261u;
+	uint32_t hash = hash_fnv32(HASH_FNV32_START, mac, bytes);
 
-	for (size_t i = 0; i < bytes; i++)
-		hash = (hash ^ mac[i]) * 16777619u;
 	return (hash ^ hash >> 15) % HASHES;
 }
 
@@ -596,29 +596,30 @@ static const char *expected_after(const struct timeline_boot *boot)
 	if (boot->by_proxy && boot->rank == RANK_LOADER && strstr(boot->text, "grub") != NULL)
 		return "GRUB ignores proxy offers: name the cluster as next-server on the DHCP server";
 	switch ((enum rank)boot->rank) {
-	case RANK_ADDRESS: return "no boot file was asked for";
-	case RANK_LOADER: return "script or configuration not asked for";
-	case RANK_SCRIPT: return "kernel not asked for";
-	case RANK_KERNEL: return "no initrd and no address asked for, as memtest does";
-	case RANK_INITRD: return "the system has not asked for an address";
+	case RANK_ADDRESS: return "no boot file was requested";
+	case RANK_LOADER: return "no script or configuration was requested";
+	case RANK_SCRIPT: return "no kernel was requested";
+	case RANK_KERNEL: return "no initrd or address was requested (normal for memtest)";
+	case RANK_INITRD: return "the system has not requested an address";
 	case RANK_SYSTEM:
 	case RANK_REPORT: break;
 	}
-	return "nothing followed";
+	return "no further request";
 }
 
 static void stall(struct timeline *timeline, struct timeline_boot *boot,
 	void (*told)(void *ctx, const struct timeline_boot *boot, const char *node), void *ctx)
 {
 	const struct timeline_step *last = boot->last == 0 ? NULL : &timeline->step[boot->last - 1];
-	size_t used = strlen(boot->text);
+	struct strbuf text = strbuf_resume(boot->text, sizeof boot->text);
 
 	if (last != NULL && is_failure(last->kind)) {
 		boot->state = PXE__BOOT_STATE__BOOT_FAILED;
 	} else {
 		boot->state = PXE__BOOT_STATE__BOOT_STALLED;
-		snprintf(boot->text + used, sizeof boot->text - used, ": %s",
-			boot->transfers > 0 ? "the transfer has not ended" : expected_after(boot));
+		strbuf_printf(&text, ": %s",
+			boot->transfers > 0 ? "the transfer has not finished"
+					    : expected_after(boot));
 	}
 	tell(timeline, boot, TIMELINE_FAILED);
 	told(ctx, boot, last != NULL ? timeline_node_name(timeline, last->node) : "");

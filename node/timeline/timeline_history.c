@@ -1,5 +1,9 @@
 #include "node/timeline/timeline_history.h"
 
+#include "proto/base/array.h"
+#include "proto/base/file.h"
+#include "proto/base/mem.h"
+
 #include <assert.h>
 #include <dirent.h>
 #include <errno.h>
@@ -7,7 +11,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #define PATH_BYTES 512
@@ -47,17 +50,10 @@ static size_t get_varint(const uint8_t *data, size_t bytes, size_t *ret_value)
 bool timeline_bytes_add(struct timeline_bytes *bytes, const Pxe__Event *event)
 {
 	size_t size = pxe__event__get_packed_size(event);
-	uint8_t *data;
 
 	if (size == 0 || size > HISTORY_EVENT_MAX)
 		return false;
-	if (bytes->bytes + size + 4 > bytes->capacity) {
-		data = realloc(bytes->data, bytes->capacity * 2 + HISTORY_EVENT_MAX + 4);
-		if (data == NULL)
-			return false;
-		bytes->capacity = bytes->capacity * 2 + HISTORY_EVENT_MAX + 4;
-		bytes->data = data;
-	}
+	bytes->data = array_reserve(bytes->data, bytes->bytes + size + 4, 1);
 	bytes->bytes += put_varint(bytes->data + bytes->bytes, size);
 	bytes->bytes += pxe__event__pack(event, bytes->data + bytes->bytes);
 	return true;
@@ -102,27 +98,12 @@ static int read_segment(const struct timeline_history *history, unsigned number,
 	size_t *ret_bytes)
 {
 	char path[PATH_BYTES];
-	struct stat stat;
-	size_t used = 0;
-	ssize_t got = 1;
-	int fd;
+	char *data = NULL;
 
 	path_of(history, number, path);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0 || fstat(fd, &stat) != 0) {
-		int rc = -errno;
-		if (fd >= 0)
-			close(fd);
-		return rc;
-	}
-	*ret_data = malloc((size_t)stat.st_size + 1);
-	while (*ret_data != NULL && got > 0 && used < (size_t)stat.st_size) {
-		got = read(fd, *ret_data + used, (size_t)stat.st_size - used);
-		used += got > 0 ? (size_t)got : 0;
-	}
-	close(fd);
-	*ret_bytes = used;
-	return *ret_data == NULL ? -ENOMEM : 0;
+	int result = file_read(path, SIZE_MAX, &data, ret_bytes);
+	*ret_data = (uint8_t *)data;
+	return result;
 }
 
 static bool nothing(void *ctx, const Pxe__Event *event)
@@ -174,22 +155,17 @@ static int find_segments(struct timeline_history *history)
 int timeline_history_open(const char *directory, struct timeline_history **ret_history,
 	char *ret_error, size_t error_bytes)
 {
-	struct timeline_history *history = calloc(1, sizeof *history);
+	struct timeline_history *history = mem_calloc(1, sizeof *history);
 	int rc = 0;
 
 	assert(directory != NULL && ret_history != NULL && ret_error != NULL);
-	if (history == NULL) {
-		snprintf(ret_error, error_bytes, "out of memory");
-		return -ENOMEM;
-	}
 	history->fd = -1;
 	snprintf(history->directory, sizeof history->directory, "%s", directory);
-	if (mkdir(directory, 0750) != 0 && errno != EEXIST)
-		rc = -errno;
+	rc = file_make_directories(directory, 0750, 0750);
 	rc = rc == 0 ? find_segments(history) : rc;
 	rc = rc == 0 ? open_last(history) : rc;
 	if (rc < 0) {
-		snprintf(ret_error, error_bytes, "cannot keep the history of boots in %s: %s",
+		snprintf(ret_error, error_bytes, "cannot store the boot history in %s: %s",
 			directory, strerror(-rc));
 		timeline_history_close(history);
 		return rc;
@@ -243,19 +219,14 @@ static int rotate(struct timeline_history *history)
 
 int timeline_history_write(struct timeline_history *history, const uint8_t *data, size_t bytes)
 {
-	size_t done = 0;
 	int rc = 0;
 
 	if (history->bytes > 0 && history->bytes + bytes > HISTORY_SEGMENT_BYTES)
 		rc = rotate(history);
 	else if (history->fd < 0)
 		rc = open_last(history);
-	while (rc == 0 && done < bytes) {
-		ssize_t put = write(history->fd, data + done, bytes - done);
-		if (put < 0 && errno != EINTR)
-			rc = -errno;
-		done += put > 0 ? (size_t)put : 0;
-	}
+	if (rc == 0)
+		rc = file_write_all(history->fd, data, bytes);
 	if (rc < 0 && history->fd >= 0 && ftruncate(history->fd, (off_t)history->bytes) != 0) {
 		close(history->fd); /* opened anew, without the torn tail, by the next write */
 		history->fd = -1;

@@ -22,10 +22,10 @@ struct timeline_history;
 /* Bytes on their way to the files. */
 struct timeline_bytes {
 	uint8_t *data;
-	size_t bytes, capacity;
+	size_t bytes;
 };
 
-/* Add an event. false: no memory, or it is longer than HISTORY_EVENT_MAX; nothing was added. Pure
+/* Add an event. false: it is longer than HISTORY_EVENT_MAX; nothing was added. Pure
  * but for the heap. */
 bool timeline_bytes_add(struct timeline_bytes *bytes, const Pxe__Event *event);
 void timeline_bytes_fini(struct timeline_bytes *bytes);

@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 
 #define TICK_MS      1000
 #define UNSAVED_MAX  (1024u * 1024)
@@ -24,7 +25,7 @@
 static_assert(TIMELINE_LATE_FAILURE_MS == MODEL_ONCE_SAME_MS, "history and boot show agree");
 
 struct search {
-	struct search *next;
+	STAILQ_ENTRY(search) link;
 	struct timeline_filter filter;
 	size_t limit;
 	timeline_log_cb *done;
@@ -45,7 +46,8 @@ struct timeline_service {
 	struct timeline_bytes unsaved, writing;
 	int write_result;
 	bool write_failed; /* and it was told */
-	struct search *searches, *running;
+	STAILQ_HEAD(, search) searches;
+	struct search *running;
 	size_t search_count;
 	uint64_t lost;
 	struct timeline_counts counts;
@@ -272,7 +274,7 @@ static void end_search(struct timeline_service *service, struct search *search)
 static void note_write(struct timeline_service *service)
 {
 	if (service->write_result < 0 && !service->write_failed) {
-		log_warn("cannot write the history of boots: %s; it goes on without",
+		log_warn("cannot write the boot history: %s; machines still boot",
 			strerror(-service->write_result));
 	}
 	service->write_failed = service->write_result < 0;
@@ -333,14 +335,14 @@ static void begin_write(struct timeline_service *service)
 /* Searches find what was written, so that goes first. */
 static void kick(struct timeline_service *service)
 {
-	if (service->busy || service->searches == NULL)
+	if (service->busy || STAILQ_EMPTY(&service->searches))
 		return;
 	if (service->history != NULL && service->unsaved.bytes > 0) {
 		begin_write(service);
 		return;
 	}
-	service->running = service->searches;
-	service->searches = service->running->next;
+	service->running = STAILQ_FIRST(&service->searches);
+	STAILQ_REMOVE_HEAD(&service->searches, link);
 	if (service->history == NULL) {
 		struct search *search = service->running;
 		service->running = NULL;
@@ -364,7 +366,7 @@ static void on_tick(uv_timer_t *timer)
 int timeline_service_log(struct timeline_service *service, const struct timeline_filter *filter,
 	size_t limit, timeline_log_cb *done, void *ctx)
 {
-	struct search *search, **link = &service->searches;
+	struct search *search;
 
 	assert(filter != NULL && done != NULL && limit > 0 && limit <= TIMELINE_LOG_MAX);
 	if (service->search_count >= SEARCHES_MAX)
@@ -378,9 +380,7 @@ int timeline_service_log(struct timeline_service *service, const struct timeline
 	search->limit = limit;
 	search->done = done;
 	search->ctx = ctx;
-	while (*link != NULL)
-		link = &(*link)->next;
-	*link = search;
+	STAILQ_INSERT_TAIL(&service->searches, search, link);
 	service->search_count++;
 	uv_timer_start(&service->tick, on_tick, 0, TICK_MS); /* at once, but not from in here */
 	return 0;
@@ -408,12 +408,13 @@ int timeline_service_open(
 		return -ENOMEM;
 	}
 	service->config = *config;
+	STAILQ_INIT(&service->searches);
 	snprintf(service->node, sizeof service->node, "%s", config->node);
 	if (timeline_history_open(config->directory, &service->history, text, sizeof text) == 0) {
 		(void)timeline_history_each(service->history, on_kept, service);
 		timeline_tick(service->timeline, replica_now_ms(config->replica), nobody, NULL);
 	} else {
-		log_warn("%s; boots of before this start are not known", text);
+		log_warn("%s; boots from before this start are not shown", text);
 	}
 	timeline_watch(service->timeline, on_news, service);
 	uv_timer_init(config->loop, &service->tick);
@@ -457,8 +458,9 @@ void timeline_service_close(struct timeline_service *service)
 		return;
 	service->closing = true;
 	events_unwatch(service->config.events, service->watch);
-	for (struct search *search = service->searches; search != NULL; search = next) {
-		next = search->next;
+	for (struct search *search = STAILQ_FIRST(&service->searches); search != NULL;
+		search = next) {
+		next = STAILQ_NEXT(search, link);
 		free_search(search);
 	}
 	if (!service->busy)

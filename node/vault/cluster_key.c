@@ -147,8 +147,8 @@ Pxe__Command *cluster_key_next(struct vault *vault, const struct model *model, u
 		if (cluster_key_change(vault, &current, now_ms + CLUSTER_KEY_REMOVAL_MS, true,
 			    &command) == 0) {
 			snprintf(ret_text, text_bytes,
-				"a node was removed that knew the cluster's API key: it is a new "
-				"one; pxectl learns it when it is used within 24 h");
+				"the cluster's API key was replaced because a removed node knew "
+				"it; pxectl learns the new key if it is used within 24 h");
 		}
 		sodium_memzero(&current, sizeof current);
 		return command;

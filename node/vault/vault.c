@@ -137,13 +137,15 @@ const char *vault_error(int error)
 	switch (error) {
 	case -ENOENT: return "there is no such secret";
 	case -EAGAIN:
-		return "this node has not got the key of the cluster's secrets yet: try again in a "
-		       "moment";
-	case -ENOKEY: return "the secret came from a backup, which has no key for it: set it again";
+		return "this node has not received the key for the cluster's secrets yet: try "
+		       "again in a moment";
+	case -ENOKEY:
+		return "the secret was restored from a backup, which does not contain its key: set it "
+		       "again";
 	case -EOPNOTSUPP:
-		return "the cluster cannot keep secrets yet: run pxectl cluster upgrade when all "
-		       "nodes have this version";
-	case -EMSGSIZE: return "a secret has at most 4096 bytes";
+		return "the cluster cannot store secrets yet: run pxectl cluster upgrade when "
+		       "all nodes have this version";
+	case -EMSGSIZE: return "a secret may have at most 4096 bytes";
 	default: return strerror(-error);
 	}
 }
@@ -299,7 +301,7 @@ Pxe__Command *vault_next(struct vault *vault, uint64_t leader, char *ret_text, s
 		return NULL;
 	if (!model_vault_is_tight(model)) {
 		snprintf(ret_text, text_bytes,
-			"a node was removed: the others' secrets get a new key");
+			"a node was removed, so the cluster's secrets get a new key");
 		return renew(model, keys);
 	}
 	other = member_without(model);

@@ -2,6 +2,7 @@
 
 #include "node/webhook/hook_kind.h"
 #include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 
 #include <stdio.h>
@@ -253,15 +254,12 @@ void hook_box_defer(struct hook *hook, uint64_t pause_ms, uint64_t now_ms)
 		hook->next_ms = until_ms;
 }
 
-static void describe_failing(
-	const struct hook_box *box, uint64_t now_ms, char *ret_text, size_t bytes)
+static void describe_failing(const struct hook_box *box, uint64_t now_ms, struct strbuf *text)
 {
 	const struct hook *worst = NULL, *slowest = NULL;
 	char since[TEXT_DURATION_BYTES];
 	unsigned more = 0;
-	size_t used;
 
-	ret_text[0] = '\0';
 	for (size_t i = 0; i < HOOK_BOX_HOOKS; i++) {
 		const struct hook *hook = &box->hook[i];
 		if (hook->is_gone)
@@ -278,35 +276,34 @@ static void describe_failing(
 	}
 	if (worst != NULL) {
 		text_duration_short((now_ms - worst->failing_ms) / 1000 * 1000, since);
-		used = (size_t)snprintf(ret_text, bytes,
-			"webhook %s has failed for %s: %s; %u event%s for it", worst->name, since,
-			worst->problem, worst->waiting, worst->waiting == 1 ? " waits" : "s wait");
+		strbuf_printf(text, "webhook %s has been failing for %s: %s; %u event%s queued",
+			worst->name, since, worst->problem, worst->waiting,
+			worst->waiting == 1 ? " is" : "s are");
 	} else if (slowest != NULL) {
 		worst = slowest;
-		used = (size_t)snprintf(ret_text, bytes,
-			"webhook %s answers too slowly: %u events wait for it", worst->name,
-			worst->waiting);
+		strbuf_printf(text, "webhook %s responds too slowly: %u events are queued",
+			worst->name, worst->waiting);
 	} else {
 		return;
 	}
-	if (worst->dropped > 0 && used < bytes)
-		used += (size_t)snprintf(ret_text + used, bytes - used, ", %llu %s dropped",
-			(unsigned long long)worst->dropped, worst->dropped == 1 ? "was" : "were");
-	if (more > 0 && used < bytes)
-		snprintf(
-			ret_text + used, bytes - used, "; %u more fail: pxectl webhook list", more);
+	if (worst->dropped > 0)
+		strbuf_printf(text, ", %llu %s dropped", (unsigned long long)worst->dropped,
+			worst->dropped == 1 ? "was" : "were");
+	if (more > 0)
+		strbuf_printf(text, "; %u more failing: pxectl webhook list", more);
 }
 
 void hook_box_trouble(const struct hook_box *box, uint64_t now_ms, char *ret_text, size_t bytes)
 {
-	describe_failing(box, now_ms, ret_text, bytes);
+	struct strbuf text = strbuf_over(ret_text, bytes);
+
+	describe_failing(box, now_ms, &text);
 	for (size_t i = 0; i < HOOK_BOX_HOOKS; i++) {
-		size_t used = strlen(ret_text);
 		if (box->hook[i].is_gone) {
-			snprintf(ret_text + used, bytes - used,
-				"%swebhook %s is disabled: " HOOK_GONE_TEXT
+			strbuf_item(&text, "; ",
+				"webhook %s is disabled: " HOOK_GONE_TEXT
 				"; remove it, or set it again with pxectl webhook add --replace",
-				used > 0 ? "; " : "", box->hook[i].name);
+				box->hook[i].name);
 			return;
 		}
 	}

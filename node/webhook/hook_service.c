@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 #include <time.h>
 
 #define TICK_MS    200
@@ -31,7 +32,7 @@ struct test {
 	char name[RULE_NAME_MAX + 1];
 	hook_tested_cb *on_tested;
 	void *ctx;
-	struct test *next;
+	LIST_ENTRY(test) link;
 };
 
 struct hook_service {
@@ -41,7 +42,7 @@ struct hook_service {
 	struct hook_box *box;
 	struct outward *outward;
 	struct sending sending[HOOK_BOX_HOOKS];
-	struct test *tests;
+	LIST_HEAD(, test) tests;
 	uint64_t watch, vault_serial, test_number;
 	bool has_hooks; /* as of vault_serial */
 	uint64_t self, leader, term;
@@ -158,7 +159,7 @@ static void judge(const struct outward_answer *answer, char *ret_problem, size_t
 	if (answer->error != NULL)
 		snprintf(ret_problem, bytes, "%s", answer->error);
 	else if (answer->status < 200 || answer->status > 299)
-		snprintf(ret_problem, bytes, "it answers HTTP %u", answer->status);
+		snprintf(ret_problem, bytes, "the receiver returned HTTP %u", answer->status);
 }
 
 static void send_more(struct hook_service *service);
@@ -249,9 +250,7 @@ static void send_next(struct hook_service *service, struct sending *sending)
 
 	if (next == NULL)
 		return;
-	event = pxe__event__unpack(NULL, next->bytes, next->data);
-	if (event == NULL)
-		abort();
+	event = mem_check(pxe__event__unpack(NULL, next->bytes, next->data));
 	sending->target = sending->hook->target;
 	sending->number = post(service, sending->hook->name, event, on_answer, sending, &problem);
 	pxe__event__free_unpacked(event, NULL);
@@ -278,9 +277,8 @@ static void tell_waiting(struct hook_service *service)
 	for (size_t i = 0; i < count; i++) {
 		pxe__hook_event__init(&told[i]);
 		list[i] = &told[i];
-		told[i].event = pxe__event__unpack(NULL, untold[i]->bytes, untold[i]->data);
-		if (told[i].event == NULL)
-			abort();
+		told[i].event =
+			mem_check(pxe__event__unpack(NULL, untold[i]->bytes, untold[i]->data));
 		told[i].done = done[i];
 		for (size_t j = 0; j < HOOK_BOX_HOOKS; j++)
 			if ((untold[i]->done >> j & 1) != 0)
@@ -351,7 +349,7 @@ static void tell_trouble(struct hook_service *service)
 		hooks.trouble = service->trouble;
 		replica_send_hooks(service->config.replica, 0, &hooks);
 	} else if (was) {
-		log_info("no webhook has trouble any more");
+		log_info("all webhooks work again");
 	}
 }
 
@@ -405,14 +403,12 @@ static void on_tick(uv_timer_t *timer)
 
 static void on_test_answer(void *ctx, const struct outward_answer *answer)
 {
-	struct test *test = ctx, **at = &test->service->tests;
+	struct test *test = ctx;
 	struct hook_service *service = test->service;
 	struct hook *hook = hook_box_find(service->box, test->name);
 	char problem[300];
 
-	while (*at != test)
-		at = &(*at)->next;
-	*at = test->next;
+	LIST_REMOVE(test, link);
 	judge(answer, problem, sizeof problem);
 	if (problem[0] == '\0' && hook != NULL) {
 		hook_box_reached(hook);
@@ -429,7 +425,7 @@ int hook_service_test(
 	Pxe__Event event = PXE__EVENT__INIT;
 	const char *problem = NULL;
 
-	*test = (struct test){service, "", on_tested, ctx, service->tests};
+	*test = (struct test){.service = service, .on_tested = on_tested, .ctx = ctx};
 	snprintf(test->name, sizeof test->name, "%s", name);
 	event.node = service->node;
 	event.at_ms = replica_now_ms(service->config.replica);
@@ -439,7 +435,7 @@ int hook_service_test(
 		free(test);
 		return -ENOENT;
 	}
-	service->tests = test;
+	LIST_INSERT_HEAD(&service->tests, test, link);
 	return 0;
 }
 
@@ -500,9 +496,9 @@ void hook_service_close(struct hook_service *service)
 		return;
 	outward_close(service->outward);
 	events_unwatch(service->config.events, service->watch);
-	while (service->tests != NULL) {
-		struct test *test = service->tests;
-		service->tests = test->next;
+	while (!LIST_EMPTY(&service->tests)) {
+		struct test *test = LIST_FIRST(&service->tests);
+		LIST_REMOVE(test, link);
 		free(test);
 	}
 	hook_box_free(service->box);

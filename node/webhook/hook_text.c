@@ -1,5 +1,6 @@
 #include "node/webhook/hook_text.h"
 
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_json.h"
 #include "proto/rule/rule.h"
@@ -97,11 +98,9 @@ void hook_text_post(const Pxe__Event *event, const uint8_t secret[HOOK_SECRET_BY
 {
 	char id[120], mac[64], *text;
 
-	ret_post->body = msg_json(&event->base, false);
+	ret_post->body = mem_check(msg_json(&event->base, false));
 	write_id(event, id, sizeof id);
-	if (ret_post->body == NULL ||
-		asprintf(&text, "%s.%" PRIu64 ".%s", id, now_s, ret_post->body) < 0)
-		abort();
+	text = mem_printf("%s.%" PRIu64 ".%s", id, now_s, ret_post->body);
 	sign(text, secret, mac);
 	free(text);
 	snprintf(ret_post->header[0], HOOK_HEADER_BYTES, "Content-Type: application/json");

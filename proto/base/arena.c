@@ -1,5 +1,7 @@
 #include "proto/base/arena.h"
 
+#include "proto/base/mem.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,9 +24,7 @@ void *arena_alloc(struct arena *arena, size_t bytes)
 	if (chunk == NULL || chunk->bytes - chunk->used < need) {
 		size_t size = need > ARENA_CHUNK_BYTES ? need : ARENA_CHUNK_BYTES;
 
-		chunk = calloc(1, sizeof *chunk + size);
-		if (chunk == NULL)
-			abort();
+		chunk = mem_calloc(1, sizeof *chunk + size);
 		chunk->bytes = size;
 		chunk->next = arena->chunks;
 		arena->chunks = chunk;

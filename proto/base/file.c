@@ -69,6 +69,7 @@ int file_read_stream(FILE *file, size_t max_bytes, char **ret_data, size_t *ret_
 	errno = 0;
 	while (all.bytes <= max_bytes && (got = fread(block, 1, sizeof block, file)) > 0)
 		strbuf_add_bytes(&all, block, got);
+	explicit_bzero(block, sizeof block); /* the file may be a key */
 	if (ferror(file) || all.bytes > max_bytes) {
 		int result = !ferror(file) ? -EFBIG : errno != 0 ? -errno : -EIO;
 

@@ -1,5 +1,7 @@
 #include "proto/base/hash_table.h"
 
+#include "proto/base/mem.h"
+
 #include <assert.h>
 #include <stdlib.h>
 
@@ -27,10 +29,8 @@ static void table_grow(struct hash_table *table)
 {
 	size_t capacity = table->capacity == 0 ? 64 : 2 * table->capacity;
 	assert(capacity < UINT32_MAX);
-	table->nodes = realloc(table->nodes, capacity * sizeof(*table->nodes));
-	table->buckets = realloc(table->buckets, capacity * sizeof(*table->buckets));
-	if (table->nodes == NULL || table->buckets == NULL)
-		abort();
+	table->nodes = mem_realloc(table->nodes, capacity, sizeof *table->nodes);
+	table->buckets = mem_realloc(table->buckets, capacity, sizeof *table->buckets);
 	table->capacity = capacity;
 }
 

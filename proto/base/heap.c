@@ -1,5 +1,7 @@
 #include "proto/base/heap.h"
 
+#include "proto/base/array.h"
+
 #include <assert.h>
 #include <stdbool.h>
 #include <stdlib.h>
@@ -43,15 +45,7 @@ static void heap_settle(struct heap *heap, struct heap_node *node, size_t at)
 void heap_put(struct heap *heap, struct heap_node *node)
 {
 	assert(node != NULL);
-	if (heap->count == heap->capacity) {
-		size_t capacity = heap->capacity == 0 ? 64 : 2 * heap->capacity;
-		struct heap_node **nodes = realloc(heap->nodes, capacity * sizeof(*nodes));
-		if (nodes == NULL)
-			abort();
-		heap->nodes = nodes;
-		heap->capacity = capacity;
-	}
-	heap->count++;
+	ARRAY_PUSH(heap->nodes, heap->count, node);
 	heap_settle(heap, node, heap->count - 1);
 }
 

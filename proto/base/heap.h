@@ -15,7 +15,7 @@ struct heap_node {
 /* All zero is an empty heap. */
 struct heap {
 	struct heap_node **nodes;
-	size_t count, capacity;
+	size_t count;
 };
 
 void heap_fini(struct heap *heap);

@@ -1,6 +1,7 @@
 #include "proto/cred/keyfile.h"
 
 #include "proto/base/file.h"
+#include "proto/base/strbuf.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -89,8 +90,8 @@ int keyfile_format(const struct keyfile *key, bool with_secret, char *ret_text, 
 	}
 	length = snprintf(ret_text, text_bytes,
 		"#   %s\n\nmetadata\n    name = \"%s\"\ncurve\n    public-key = \"%s\"\n%s",
-		with_secret ? "ZeroMQ CURVE **Secret** Certificate. Do not show it to anybody."
-			    : "ZeroMQ CURVE Public Certificate. Give this one to others.",
+		with_secret ? "ZeroMQ CURVE **Secret** Certificate. Keep it private."
+			    : "ZeroMQ CURVE Public Certificate. It may be shared.",
 		key->name, keyfile_z85_encode(key->public_key, public_text), line);
 	sodium_memzero(line, sizeof line);
 	sodium_memzero(secret_text, sizeof secret_text);
@@ -145,12 +146,12 @@ static const char *check_pair(const struct key_parse *parse)
 	uint8_t expected[KEYFILE_KEY_BYTES];
 
 	if (!parse->has_public)
-		return "no public-key in it: is this a key file?";
+		return "not a key file: it has no public-key";
 	if (!parse->key.has_secret)
 		return NULL;
 	if (crypto_scalarmult_base(expected, parse->key.secret_key) != 0 ||
 		memcmp(expected, parse->key.public_key, sizeof expected) != 0)
-		return "its secret key does not belong to its public key";
+		return "the secret key does not match the public key";
 	return NULL;
 }
 
@@ -187,10 +188,9 @@ int keyfile_parse(const char *text, const char *source, struct keyfile *ret_key,
 static int secret_path(
 	const char *path, char ret_path[KEYFILE_PATH_MAX], char *ret_error, size_t error_bytes)
 {
-	if (snprintf(ret_path, KEYFILE_PATH_MAX, "%s_secret", path) >= KEYFILE_PATH_MAX) {
-		snprintf(ret_error, error_bytes, "%s: the path is too long", path);
-		return -ENAMETOOLONG;
-	}
+	if (snprintf(ret_path, KEYFILE_PATH_MAX, "%s_secret", path) >= KEYFILE_PATH_MAX)
+		return error_set(
+			-ENAMETOOLONG, ret_error, error_bytes, "%s: the path is too long", path);
 	return 0;
 }
 
@@ -200,10 +200,9 @@ static int save_one(const char *path, const struct keyfile *key, bool with_secre
 	char text[KEYFILE_TEXT_MAX];
 	int result = keyfile_format(key, with_secret, text, sizeof text);
 
-	if (result < 0) {
-		snprintf(ret_error, error_bytes, "%s: the key's name is too long", path);
-		return result;
-	}
+	if (result < 0)
+		return error_set(
+			result, ret_error, error_bytes, "%s: the key's name is too long", path);
 	result = file_replace_text(path, with_secret ? 0600 : 0644, text, ret_error, error_bytes);
 	sodium_memzero(text, sizeof text);
 	return result;
@@ -247,7 +246,7 @@ int keyfile_load_secret(
 	if (result == 0)
 		result = keyfile_load(secret, ret_key, ret_error, error_bytes);
 	if (result == 0 && !ret_key->has_secret) {
-		snprintf(ret_error, error_bytes, "%s: no secret-key in it", secret);
+		snprintf(ret_error, error_bytes, "%s: the file has no secret-key", secret);
 		result = -EINVAL;
 	}
 	return result;

@@ -2,9 +2,10 @@
 
 #include "proto/base/array.h"
 #include "proto/base/file.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/suggest.h"
 #include "proto/base/text.h"
-#include "proto/yaml/yaml.h"
+#include "proto/yaml/yaml_file.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -58,7 +59,7 @@ static const struct conf_key conf_keys[] = {
 	CONF_KEY("log_level", CONF_LEVEL, log_level, false),
 };
 
-#define CONF_KEY_COUNT (ARRAY_COUNT(conf_keys))
+#define CONF_KEY_COUNT ARRAY_COUNT(conf_keys)
 
 static const struct {
 	const char *name;
@@ -152,7 +153,8 @@ static const char *set_value(const struct conf_key *key, const char *text, struc
 		return set_text(field, sizeof conf->name, text, is_name(text))
 			       ? NULL
 			       : "a name of letters, digits, '-', '_' and '.'";
-	case CONF_NUMBER: return set_number(field, text, UINT64_MAX) ? NULL : "a number from 1";
+	case CONF_NUMBER:
+		return set_number(field, text, UINT64_MAX) ? NULL : "a number of 1 or more";
 	case CONF_CLUSTER_ID:
 		return text_hex_parse(text, field, sizeof conf->cluster_id, &size) == 0 &&
 				       size == sizeof conf->cluster_id
@@ -193,41 +195,33 @@ static const struct conf_key *find_key(const char *name)
 	return NULL;
 }
 
-static void complain_unknown(struct yaml *yaml, const struct yaml_pair *pair)
+static void report_unknown(struct yaml_file *file, const struct yaml_node *key)
 {
 	const char *names[CONF_KEY_COUNT], *nearest;
 
 	for (size_t i = 0; i < CONF_KEY_COUNT; i++)
 		names[i] = conf_keys[i].name;
-	nearest = suggest_nearest(pair->key, names, CONF_KEY_COUNT);
-	if (nearest != NULL) {
-		yaml_complain(yaml, pair->key_node, "unknown key '%s'; did you mean '%s'?",
-			pair->key, nearest);
-	} else {
-		yaml_complain(yaml, pair->key_node, "unknown key '%s'", pair->key);
-	}
+	nearest = suggest_nearest(key->text, names, CONF_KEY_COUNT);
+	if (nearest != NULL)
+		yaml_file_error(
+			file, key, "unknown key '%s'; did you mean '%s'?", key->text, nearest);
+	else
+		yaml_file_error(file, key, "unknown key '%.80s'", key->text);
 }
 
-static void read_pair(struct yaml *yaml, const struct yaml_pair *pair, struct node_conf *conf,
-	bool seen[CONF_KEY_COUNT])
+static void read_value(
+	struct yaml_file *file, const struct yaml_node *value, struct node_conf *conf)
 {
-	const struct conf_key *key = find_key(pair->key);
-	char value[NODE_CONF_PATH_BYTES];
+	const struct conf_key *key = find_key(value->key->text);
 	const char *wanted;
 
 	if (key == NULL) {
-		complain_unknown(yaml, pair);
-		return;
-	}
-	seen[key - conf_keys] = true;
-	if (!yaml_scalar(pair->value, value, sizeof value)) {
-		yaml_complain(yaml, pair->key_node, "'%s' needs one short value", pair->key);
-		return;
-	}
-	wanted = set_value(key, value, conf);
-	if (wanted != NULL) {
-		yaml_complain(yaml, pair->value, "'%s' is not a value for '%s': write %s", value,
-			pair->key, wanted);
+		report_unknown(file, value->key);
+	} else if (value->kind != YAML_TEXT || strlen(value->text) >= NODE_CONF_PATH_BYTES) {
+		yaml_file_error(file, value->key, "'%s' requires one short value", key->name);
+	} else if ((wanted = set_value(key, value->text, conf)) != NULL) {
+		yaml_file_error(file, value, "'%s' is not a valid value for '%s': use %s",
+			value->text, key->name, wanted);
 	}
 }
 
@@ -253,28 +247,20 @@ int node_conf_parse(const char *text, const char *filename, struct node_conf *re
 	char *ret_error, size_t error_bytes)
 {
 	char directory[NODE_CONF_PATH_BYTES - 8];
-	bool seen[CONF_KEY_COUNT] = {false};
 	struct node_conf conf;
-	struct yaml_pair pair;
-	struct yaml *yaml;
-	void *iterator = NULL;
-	unsigned errors;
-	int result;
+	struct yaml_file file;
 
 	assert(text != NULL && filename != NULL && ret_conf != NULL);
-	result = yaml_open(text, filename, ret_error, error_bytes, &yaml);
-	if (result != 0)
-		return result;
+	if (yaml_file_open(&file, text, filename, ret_error, error_bytes) != 0)
+		return -EINVAL;
 	directory_of(filename, directory, sizeof directory);
 	node_conf_init(directory, &conf);
-	while (yaml_next_pair(yaml, &iterator, &pair))
-		read_pair(yaml, &pair, &conf, seen);
+	for (const struct yaml_node *value = file.root->first; value != NULL; value = value->next)
+		read_value(&file, value, &conf);
 	for (size_t i = 0; i < CONF_KEY_COUNT; i++)
-		if (conf_keys[i].needed && !seen[i])
-			yaml_complain(yaml, NULL, "'%s' is missing", conf_keys[i].name);
-	errors = yaml_errors(yaml);
-	yaml_close(yaml);
-	if (errors > 0)
+		if (conf_keys[i].needed && yaml_tree_get(file.root, conf_keys[i].name) == NULL)
+			yaml_file_error(&file, NULL, "'%s' is missing", conf_keys[i].name);
+	if (yaml_file_close(&file) != 0)
 		return -EINVAL;
 	default_address(conf.peer_address, conf.serve_ip, NODE_CONF_PEER_PORT);
 	default_address(conf.api_address, conf.serve_ip, NODE_CONF_API_PORT);
@@ -325,35 +311,28 @@ static void format_value(
 
 int node_conf_format(const struct node_conf *conf, char *ret_text, size_t text_bytes)
 {
-	static const char head[] =
-		"# What is particular to this node; all else is kept by the cluster: pxectl help.\n"
-		"# pxed reads it when it starts.\n";
+	struct strbuf text = strbuf_over(ret_text, text_bytes);
 	char value[NODE_CONF_PATH_BYTES];
-	int used = snprintf(ret_text, text_bytes, "%s", head);
 
-	assert(conf != NULL && ret_text != NULL);
+	strbuf_add(&text,
+		"# Settings of this node, read when pxed starts. The cluster stores all others.\n");
 	for (size_t i = 0; i < CONF_KEY_COUNT; i++) {
-		bool quote;
-		if (used < 0 || (size_t)used >= text_bytes)
-			return -ENOSPC;
 		format_value(&conf_keys[i], conf, value, sizeof value);
-		if (value[0] == '\0')
-			continue;
-		quote = strpbrk(value, " \t#:'\"{}[],&*?|<>=!%@`") != NULL;
-		used += snprintf(ret_text + used, text_bytes - (size_t)used,
-			quote ? "%s: \"%s\"\n" : "%s: %s\n", conf_keys[i].name, value);
+		bool quote = strpbrk(value, " \t#:'\"{}[],&*?|<>=!%@`") != NULL;
+		if (value[0] != '\0')
+			strbuf_printf(&text, quote ? "%s: \"%s\"\n" : "%s: %s\n", conf_keys[i].name,
+				value);
 	}
-	return used < 0 || (size_t)used >= text_bytes ? -ENOSPC : used;
+	return text.overflowed ? -ENOSPC : (int)text.bytes;
 }
 
 static int path_in(const char *directory, const char *file, char ret_path[NODE_CONF_PATH_BYTES],
 	char *ret_error, size_t error_bytes)
 {
 	if (snprintf(ret_path, NODE_CONF_PATH_BYTES, "%s/%s", directory, file) >=
-		NODE_CONF_PATH_BYTES) {
-		snprintf(ret_error, error_bytes, "%s: the path is too long", directory);
-		return -ENAMETOOLONG;
-	}
+		NODE_CONF_PATH_BYTES)
+		return error_set(-ENAMETOOLONG, ret_error, error_bytes, "%s: the path is too long",
+			directory);
 	return 0;
 }
 
@@ -379,9 +358,8 @@ int node_conf_save(
 	char path[NODE_CONF_PATH_BYTES], text[NODE_CONF_TEXT_MAX];
 	int result = path_in(directory, NODE_CONF_FILE, path, ret_error, error_bytes);
 
-	if (result == 0 && node_conf_format(conf, text, sizeof text) < 0) {
-		snprintf(ret_error, error_bytes, "%s: the values are too long", path);
-		result = -ENOSPC;
-	}
+	if (result == 0 && node_conf_format(conf, text, sizeof text) < 0)
+		result = error_set(
+			-ENOSPC, ret_error, error_bytes, "%s: the values are too long", path);
 	return result != 0 ? result : file_replace_text(path, 0640, text, ret_error, error_bytes);
 }

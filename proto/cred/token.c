@@ -188,20 +188,21 @@ enum token_problem token_parse(const char *text, uint64_t now_s, struct token *r
 const char *token_problem_text(enum token_problem problem)
 {
 	switch (problem) {
-	case TOKEN_OK: return "the token is fine";
+	case TOKEN_OK: return "the token is valid";
 	case TOKEN_NOT_A_TOKEN:
-		return "this is not a join token (it begins with 'pxe1.'); make one on a member: "
-		       "pxectl cluster token create";
+		return "this is not a join token (tokens begin with 'pxe1.'); create one on a "
+		       "node: pxectl cluster token create";
 	case TOKEN_OTHER_VERSION:
-		return "the token was made by another version of pxecluster; install the members' "
-		       "version on this machine first";
+		return "the token was created by another version of pxecluster; install the "
+		       "cluster's version on this host first";
 	case TOKEN_MISTYPED:
-		return "the token is mistyped: its check digits disagree; copy all of it again";
+		return "the token is mistyped: its checksum does not match; copy the whole token"
+		       " again";
 	case TOKEN_TRUNCATED:
-		return "the token is truncated: its end is missing; copy all of it again";
+		return "the token is truncated: its end is missing; copy the whole token again";
 	case TOKEN_EXPIRED:
-		return "the token has expired; make a new one on a member: "
-		       "pxectl cluster token create";
+		return "the token has expired; create a new one on a node: pxectl cluster token "
+		       "create";
 	}
 	return "the token is not valid";
 }

@@ -1,5 +1,6 @@
 #include "proto/msg/backup.h"
 
+#include "proto/base/array.h"
 #include "proto/msg/budget.h"
 
 #include <assert.h>
@@ -91,10 +92,8 @@ void backup_write_trailer(struct backup_writer *writer)
 
 /* ---- reading */
 
-static int refuse(struct backup_reader *reader, const char *format, ...)
-	__attribute__((format(printf, 2, 3)));
-
-static int refuse(struct backup_reader *reader, const char *format, ...)
+__attribute__((format(printf, 2, 3))) static int refuse(
+	struct backup_reader *reader, const char *format, ...)
 {
 	va_list args;
 
@@ -116,12 +115,12 @@ void backup_read_begin(struct backup_reader *reader)
 static int read_header(struct backup_reader *reader, const Pxe__BackupHeader *header)
 {
 	if (reader->has_header)
-		return refuse(reader, "it has two heads: it is not one backup");
+		return refuse(reader, "the file has two headers, so it is not a single backup");
 	if (header->version < BACKUP_VERSION_1 || header->version > BACKUP_VERSION) {
 		return refuse(reader,
-			"it is of format %" PRIu32
-			", this program knows formats up to %u: use the version that wrote it "
-			"(%.40s)",
+			"the file has format %" PRIu32
+			", but this version reads formats up to %u: use the version that wrote it"
+			" (%.40s)",
 			header->version, BACKUP_VERSION, header->program);
 	}
 	reader->has_header = true;
@@ -135,7 +134,7 @@ static int read_header(struct backup_reader *reader, const Pxe__BackupHeader *he
 static int read_record(struct backup_reader *reader, const Pxe__BackupRecord *record)
 {
 	if (!reader->has_header)
-		return refuse(reader, "its head is missing");
+		return refuse(reader, "the header is missing");
 	if (record->key.len == 0)
 		return refuse(reader, "record %" PRIu64 " has no key", reader->records + 1);
 	reader->records++;
@@ -155,15 +154,15 @@ static int read_trailer(struct backup_reader *reader, const Pxe__BackupTrailer *
 	uint8_t sha256[crypto_hash_sha256_BYTES];
 
 	if (!reader->has_header)
-		return refuse(reader, "its head is missing");
+		return refuse(reader, "the header is missing");
 	if (trailer->records != reader->records) {
-		return refuse(reader, "it holds %" PRIu64 " records, written were %" PRIu64,
+		return refuse(reader, "the file has %" PRIu64 " records instead of %" PRIu64,
 			reader->records, trailer->records);
 	}
 	crypto_hash_sha256_final(&before, sha256);
 	if (trailer->sha256.len != sizeof sha256 ||
 		memcmp(trailer->sha256.data, sha256, sizeof sha256) != 0)
-		return refuse(reader, "it was altered: its bytes are not those that were written");
+		return refuse(reader, "the file was altered: its checksum does not match");
 	reader->has_trailer = true;
 	return 0;
 }
@@ -177,14 +176,14 @@ static int read_frame(struct backup_reader *reader, const uint8_t *data, size_t 
 	msg_budget_init(&budget, BACKUP_BLOCKS, 2 * (size_t)BACKUP_FRAME_MAX);
 	frame = pxe__backup_frame__unpack(&budget.allocator, bytes, data);
 	if (frame == NULL)
-		return refuse(reader, "at byte %" PRIu64 " it is damaged", reader->taken);
+		return refuse(reader, "the file is corrupt at byte %" PRIu64, reader->taken);
 	switch (frame->body_case) {
 	case PXE__BACKUP_FRAME__BODY_HEADER: result = read_header(reader, frame->header); break;
 	case PXE__BACKUP_FRAME__BODY_RECORD: result = read_record(reader, frame->record); break;
 	case PXE__BACKUP_FRAME__BODY_TRAILER: result = read_trailer(reader, frame->trailer); break;
 	case PXE__BACKUP_FRAME__BODY__NOT_SET:
 	case _PXE__BACKUP_FRAME__BODY__CASE_IS_INT_SIZE:
-	default: result = refuse(reader, "at byte %" PRIu64 " it is damaged", reader->taken);
+	default: result = refuse(reader, "the file is corrupt at byte %" PRIu64, reader->taken);
 	}
 	pxe__backup_frame__free_unpacked(frame, NULL);
 	return result;
@@ -201,19 +200,20 @@ static int read_one(
 	if (!reader->has_magic) {
 		size_t known = bytes < BACKUP_MAGIC_BYTES ? bytes : BACKUP_MAGIC_BYTES;
 		if (memcmp(data, backup_magic, known) != 0)
-			return refuse(reader, "it is not a backup of pxecluster");
+			return refuse(reader, "the file is not a pxecluster backup");
 		reader->has_magic = known == BACKUP_MAGIC_BYTES;
 		*ret_taken = reader->has_magic ? known : 0;
 		return reader->has_magic;
 	}
 	if (reader->has_trailer)
-		return bytes == 0 ? 0 : refuse(reader, "something follows its end");
+		return bytes == 0 ? 0
+				  : refuse(reader, "the file has data after the end of the backup");
 	if (bytes < BACKUP_LENGTH_BYTES)
 		return 0;
 	for (size_t i = 0; i < BACKUP_LENGTH_BYTES; i++)
 		length = length << 8 | data[i];
 	if (length == 0 || length > BACKUP_FRAME_MAX)
-		return refuse(reader, "at byte %" PRIu64 " it is damaged", reader->taken);
+		return refuse(reader, "the file is corrupt at byte %" PRIu64, reader->taken);
 	if (bytes < BACKUP_LENGTH_BYTES + length)
 		return 0;
 	result = read_frame(reader, data + BACKUP_LENGTH_BYTES, length);
@@ -221,28 +221,17 @@ static int read_one(
 	return result < 0 ? result : 1;
 }
 
-static int keep(struct backup_reader *reader, const uint8_t *data, size_t bytes)
-{
-	if (reader->used + bytes > reader->capacity) {
-		size_t capacity = (reader->used + bytes) * 2;
-		uint8_t *buffer = realloc(reader->buffer, capacity);
-		if (buffer == NULL)
-			return refuse(reader, "there is no memory to read it");
-		reader->buffer = buffer;
-		reader->capacity = capacity;
-	}
-	if (bytes > 0)
-		memcpy(reader->buffer + reader->used, data, bytes);
-	reader->used += bytes;
-	return 0;
-}
-
 int backup_read(struct backup_reader *reader, const uint8_t *data, size_t bytes)
 {
 	size_t taken = 0, step;
-	int result = reader->stopped ? -EBADMSG : keep(reader, data, bytes);
+	int result = reader->stopped ? -EBADMSG : 0;
 
 	assert(data != NULL || bytes == 0);
+	if (result == 0 && bytes > 0) {
+		reader->buffer = array_reserve(reader->buffer, reader->used + bytes, 1);
+		memcpy(reader->buffer + reader->used, data, bytes);
+		reader->used += bytes;
+	}
 	while (result == 0 && reader->used > taken) {
 		int more = read_one(reader, reader->buffer + taken, reader->used - taken, &step);
 		if (more <= 0) {
@@ -267,14 +256,15 @@ int backup_read_end(struct backup_reader *reader)
 	if (reader->error[0] != '\0') {
 		result = -EBADMSG;
 	} else if (!reader->has_magic) {
-		result = refuse(reader, "it is not a backup of pxecluster");
+		result = refuse(reader, "the file is not a pxecluster backup");
 	} else if (!reader->has_trailer) {
 		result = refuse(reader,
-			"it was cut off: it ends after %" PRIu64 " bytes and %" PRIu64 " records",
+			"the file is truncated: it ends after %" PRIu64 " bytes and %" PRIu64
+			" records",
 			reader->taken + reader->used, reader->records);
 	}
 	free(reader->buffer);
 	reader->buffer = NULL;
-	reader->used = reader->capacity = 0;
+	reader->used = 0;
 	return result;
 }

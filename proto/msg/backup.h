@@ -29,7 +29,7 @@
 struct backup_writer {
 	void *ctx;
 	void (*put)(void *ctx, const uint8_t *data, size_t bytes);
-	crypto_hash_sha256_state hash;
+	crypto_hash_sha256_state hash; /* not on the heap, so a writer can be abandoned */
 	uint64_t records;
 	bool failed;
 };
@@ -53,7 +53,7 @@ struct backup_reader {
 	/* ---- of the reader */
 	crypto_hash_sha256_state hash;
 	uint8_t *buffer;
-	size_t used, capacity;
+	size_t used;
 	uint64_t taken, records; /* bytes of the file that were understood; records */
 	bool has_magic, has_header, has_trailer, stopped;
 	char error[BACKUP_ERROR_BYTES]; /* "" while all is well */

@@ -1,6 +1,7 @@
 #include "proto/msg/event_text.h"
 
 #include "proto/base/array.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 
 #include <assert.h>
@@ -28,13 +29,13 @@ static const struct {
 	{PXE__EVENT_KIND__EVENT_HTTP_DONE, "HTTP done"},
 	{PXE__EVENT_KIND__EVENT_HTTP_FAILED, "HTTP failed"},
 	{PXE__EVENT_KIND__EVENT_SCRIPT, "boot script"},
-	{PXE__EVENT_KIND__EVENT_PHONE_HOME, "reports"},
+	{PXE__EVENT_KIND__EVENT_PHONE_HOME, "phone home"},
 	{PXE__EVENT_KIND__EVENT_DHCP_PROXY, "PXE offer"},
 	{PXE__EVENT_KIND__EVENT_DHCP_OBSERVED, "address"},
 	{PXE__EVENT_KIND__EVENT_DHCP_FOREIGN, "other server"},
 	{PXE__EVENT_KIND__EVENT_ADDRESS_TAKEN, "address in use"},
 	{PXE__EVENT_KIND__EVENT_SYSLOG, "log"},
-	{PXE__EVENT_KIND__EVENT_BOOT_ONCE, "boot once"},
+	{PXE__EVENT_KIND__EVENT_BOOT_ONCE, "one-time boot"},
 	{PXE__EVENT_KIND__EVENT_MACHINE_NEW, "new machine"},
 	{PXE__EVENT_KIND__EVENT_BOOT_STALLED, "boot STALLED"},
 	{PXE__EVENT_KIND__EVENT_SYSTEM_UP, "system is up"},
@@ -45,15 +46,15 @@ static const struct {
 	{PXE__EVENT_KIND__EVENT_NODE_JOINED, "node joined"},
 	{PXE__EVENT_KIND__EVENT_NODE_REMOVED, "node removed"},
 	{PXE__EVENT_KIND__EVENT_QUORUM_LOST, "quorum lost"},
-	{PXE__EVENT_KIND__EVENT_QUORUM_BACK, "quorum back"},
+	{PXE__EVENT_KIND__EVENT_QUORUM_BACK, "quorum restored"},
 	{PXE__EVENT_KIND__EVENT_ISOLATED, "isolated"},
 	{PXE__EVENT_KIND__EVENT_MERGED, "merged"},
 	{PXE__EVENT_KIND__EVENT_IMAGE_STAGED, "image staged"},
-	{PXE__EVENT_KIND__EVENT_IMAGE_HELD, "image held"},
+	{PXE__EVENT_KIND__EVENT_IMAGE_HELD, "image stored"},
 	{PXE__EVENT_KIND__EVENT_IMAGE_PUBLISHED, "image published"},
 	{PXE__EVENT_KIND__EVENT_CONFIG_CHANGED, "changed"},
-	{PXE__EVENT_KIND__EVENT_SERVICE_HELD, "address held"},
-	{PXE__EVENT_KIND__EVENT_SERVICE_LEFT, "address left"},
+	{PXE__EVENT_KIND__EVENT_SERVICE_HELD, "address acquired"},
+	{PXE__EVENT_KIND__EVENT_SERVICE_LEFT, "address released"},
 	{PXE__EVENT_KIND__EVENT_ALARM, "ALARM"},
 	{PXE__EVENT_KIND__EVENT_POWER, "power"},
 };
@@ -109,9 +110,9 @@ char *event_text_clean(const char *text, char *ret_text, size_t text_bytes)
 
 static void add(char *line, const char *before, const char *text)
 {
-	size_t used = strlen(line);
+	struct strbuf buf = strbuf_resume(line, EVENT_TEXT_BYTES);
 
-	snprintf(line + used, EVENT_TEXT_BYTES - used, "%s%s", used == 0 ? "" : before, text);
+	strbuf_item(&buf, before, "%s", text);
 }
 
 /* "[kernel of debian12]": which part of the boot it was. */

@@ -2,6 +2,8 @@
 
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
+#include "proto/base/text.h"
 #include "proto/msg/manifest_list.h"
 
 #include <assert.h>
@@ -26,26 +28,6 @@ static Pxe__ImageFile **sorted_files(const Pxe__ImageVersion *version)
 		files[i] = version->files[i];
 	qsort(files, version->n_files, sizeof(Pxe__ImageFile *), compare_files);
 	return files;
-}
-
-bool manifest_path_is_plain(const char *path)
-{
-	size_t bytes = strlen(path);
-
-	if (bytes == 0 || bytes > MANIFEST_PATH_MAX || path[0] == '/' || path[bytes - 1] == '/')
-		return false;
-	for (const char *part = path; *part != '\0';) {
-		size_t part_bytes = strcspn(part, "/");
-		if (part_bytes == 0 || (part_bytes == 1 && part[0] == '.') ||
-			(part_bytes == 2 && memcmp(part, "..", 2) == 0))
-			return false;
-		part += part_bytes;
-		part += *part == '/';
-	}
-	for (; *path != '\0'; path++)
-		if ((unsigned char)*path < ' ' || *path == 0x7f || *path == '\\')
-			return false;
-	return true;
 }
 
 bool manifest_name_is_taken(const char *image)
@@ -79,27 +61,22 @@ static int check_sorted(Pxe__ImageFile *const *files, size_t count, uint64_t *re
 
 	for (size_t i = 0; i < count; i++) {
 		const Pxe__ImageFile *file = files[i];
-		if (!manifest_path_is_plain(file->path)) {
-			snprintf(ret_error, error_bytes,
-				"'%s' is not a path for an image: relative, at most %d bytes, no "
-				"'..', no backslash or control bytes",
+		if (!manifest_path_is_plain(file->path))
+			return error_set(-EINVAL, ret_error, error_bytes,
+				"'%s' is not a valid path in an image: use a relative path of at "
+				"most %d bytes without '..', backslashes or control characters",
 				printable(file->path, name), MANIFEST_PATH_MAX);
-			return -EINVAL;
-		}
-		if (file->sha256.len != 32) {
-			snprintf(ret_error, error_bytes, "file %s has no SHA-256", file->path);
-			return -EINVAL;
-		}
-		if (file->bytes > UINT64_MAX - sum || file->bytes > INT64_MAX) {
-			snprintf(ret_error, error_bytes, "file %s is too large", file->path);
-			return -EINVAL;
-		}
+		if (file->sha256.len != 32)
+			return error_set(-EINVAL, ret_error, error_bytes, "file %s has no SHA-256",
+				file->path);
+		if (file->bytes > UINT64_MAX - sum || file->bytes > INT64_MAX)
+			return error_set(-EINVAL, ret_error, error_bytes, "file %s is too large",
+				file->path);
 		sum += file->bytes;
-		if (!manifest_order_next(&order, file->path, strlen(file->path))) {
-			snprintf(ret_error, error_bytes,
-				"path %s is there twice, or as file and as folder", file->path);
-			return -EINVAL;
-		}
+		if (!manifest_order_next(&order, file->path, strlen(file->path)))
+			return error_set(-EINVAL, ret_error, error_bytes,
+				"path %s occurs twice, or as both a file and a directory",
+				file->path);
 	}
 	*ret_sum = sum;
 	return 0;
@@ -113,43 +90,32 @@ static int check_version(
 	int err;
 
 	assert(version != NULL && ret_error != NULL && error_bytes > 0);
-	if (manifest_name_is_taken(version->image)) {
-		snprintf(ret_error, error_bytes,
-			"image name %s has a meaning of its own in URLs: choose another",
-			version->image);
-		return -EINVAL;
-	}
-	if (version->n_files == 0) {
-		snprintf(ret_error, error_bytes, "the image has no files");
-		return -EINVAL;
-	}
-	if (version->n_files > files_max) {
-		snprintf(ret_error, error_bytes,
+	if (manifest_name_is_taken(version->image))
+		return error_set(-EINVAL, ret_error, error_bytes,
+			"image name %s is reserved for URLs: choose another", version->image);
+	if (version->n_files == 0)
+		return error_set(-EINVAL, ret_error, error_bytes, "the image has no files");
+	if (version->n_files > files_max)
+		return error_set(-E2BIG, ret_error, error_bytes,
 			"the image has %zu files, more than %zu: pack some of them into an archive",
 			version->n_files, files_max);
-		return -E2BIG;
-	}
 	files = sorted_files(version);
 	err = check_sorted(files, version->n_files, &sum, ret_error, error_bytes);
 	free(files);
-	if (err == 0 && version->bytes != 0 && version->bytes != sum) {
-		snprintf(ret_error, error_bytes,
-			"the image is said to have %" PRIu64 " bytes, its files have %" PRIu64,
+	if (err == 0 && version->bytes != 0 && version->bytes != sum)
+		return error_set(-EINVAL, ret_error, error_bytes,
+			"the image should have %" PRIu64 " bytes, but its files have %" PRIu64,
 			version->bytes, sum);
-		return -EINVAL;
-	}
 	return err;
 }
 
 int manifest_check(const Pxe__ImageVersion *version, char *ret_error, size_t error_bytes)
 {
-	if (version->n_files <= MANIFEST_FILES_MAX && manifest_is_many(version)) {
-		snprintf(ret_error, error_bytes,
-			"the names of the image's %zu files are too long together: pack some of "
+	if (version->n_files <= MANIFEST_FILES_MAX && manifest_is_many(version))
+		return error_set(-E2BIG, ret_error, error_bytes,
+			"the names of the image's %zu files are too long in total: pack some of "
 			"the files into an archive, or shorten their paths",
 			version->n_files);
-		return -E2BIG;
-	}
 	return check_version(version, MANIFEST_FILES_MAX, ret_error, error_bytes);
 }
 
@@ -166,28 +132,21 @@ bool manifest_is_many(const Pxe__ImageVersion *version)
 
 int manifest_text(const Pxe__ImageVersion *version, char **ret_text, size_t *ret_bytes)
 {
-	char error[256], *text = NULL;
-	Pxe__ImageFile **files;
-	size_t bytes = 0;
-	FILE *out;
+	char error[256], hex[65];
+	struct strbuf out = {0};
 	int err = manifest_check_many(version, error, sizeof error);
 
 	if (err != 0)
 		return err;
-	out = open_memstream(&text, &bytes);
-	if (out == NULL)
-		abort();
-	files = sorted_files(version);
+	Pxe__ImageFile **files = sorted_files(version);
 	for (size_t i = 0; i < version->n_files; i++) {
-		for (size_t k = 0; k < 32; k++)
-			fprintf(out, "%02x", files[i]->sha256.data[k]);
-		fprintf(out, "  %" PRIu64 "  %s\n", files[i]->bytes, files[i]->path);
+		strbuf_printf(&out, "%s  %" PRIu64 "  %s\n",
+			text_hex_format(files[i]->sha256.data, 32, hex, sizeof hex),
+			files[i]->bytes, files[i]->path);
 	}
 	free(files);
-	if (fclose(out) != 0)
-		abort();
-	*ret_text = text;
-	*ret_bytes = bytes;
+	*ret_bytes = out.bytes;
+	*ret_text = strbuf_take(&out);
 	return 0;
 }
 
@@ -200,7 +159,5 @@ Pxe__ImageVersion *manifest_copy(const Pxe__ImageVersion *version)
 	pxe__image_version__pack(version, packed);
 	copy = pxe__image_version__unpack(NULL, bytes, packed);
 	free(packed);
-	if (copy == NULL)
-		abort();
-	return copy;
+	return mem_check(copy);
 }

@@ -1,5 +1,6 @@
 #include "proto/msg/manifest_list.h"
 
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 
 #include <assert.h>
@@ -7,7 +8,27 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* ---- order */
+/* ---- paths */
+
+bool manifest_path_is_plain(const char *path)
+{
+	size_t bytes = strlen(path);
+
+	if (bytes == 0 || bytes > MANIFEST_PATH_MAX || path[0] == '/' || path[bytes - 1] == '/')
+		return false;
+	for (const char *part = path; *part != '\0';) {
+		size_t part_bytes = strcspn(part, "/");
+		if (part_bytes == 0 || (part_bytes == 1 && part[0] == '.') ||
+			(part_bytes == 2 && memcmp(part, "..", 2) == 0))
+			return false;
+		part += part_bytes;
+		part += *part == '/';
+	}
+	for (; *path != '\0'; path++)
+		if ((unsigned char)*path < ' ' || *path == 0x7f || *path == '\\')
+			return false;
+	return true;
+}
 
 bool manifest_order_next(struct manifest_order *order, const char *path, size_t path_bytes)
 {
@@ -102,23 +123,14 @@ static void drop_files(Pxe__ImageVersion *version)
 	version->n_files = 0;
 }
 
-static void *must(void *memory)
-{
-	if (memory == NULL)
-		abort();
-	return memory;
-}
-
 static Pxe__ImageFile *new_file(const struct manifest_file *from)
 {
-	Pxe__ImageFile *file = must(malloc(sizeof *file));
+	Pxe__ImageFile *file = mem_alloc(sizeof *file);
 
 	pxe__image_file__init(file);
-	file->path = must(strdup(from->path));
+	file->path = mem_strdup(from->path);
 	file->bytes = from->bytes;
-	file->sha256.data = must(malloc(32));
-	file->sha256.len = 32;
-	memcpy(file->sha256.data, from->sha256, 32);
+	file->sha256 = (ProtobufCBinaryData){32, mem_dup(from->sha256, 32)};
 	return file;
 }
 
@@ -133,7 +145,7 @@ int manifest_list_fill(Pxe__ImageVersion *version, const char *text, size_t byte
 	assert(version->n_files == 0 && version->files == NULL);
 	if (count > MANIFEST_MANY_MAX || bytes != version->list_bytes)
 		return -EINVAL;
-	version->files = must(calloc(count + 1, sizeof(Pxe__ImageFile *)));
+	version->files = mem_calloc(count, sizeof(Pxe__ImageFile *));
 	while (version->n_files < count && manifest_list_next(&list, &file) == 1 &&
 		manifest_order_next(&order, file.path, file.path_bytes) &&
 		file.bytes <= version->bytes - sum) {

@@ -1,6 +1,7 @@
 #include "proto/msg/msg_json_read.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_field.h"
 
@@ -22,37 +23,23 @@ struct reader {
 	size_t error_bytes;
 };
 
-static bool refuse(struct reader *reader, const char *format, ...)
-	__attribute__((format(printf, 2, 3)));
-
-static bool refuse(struct reader *reader, const char *format, ...)
+__attribute__((format(printf, 2, 3))) static bool refuse(
+	struct reader *reader, const char *format, ...)
 {
-	size_t used = 0;
+	struct strbuf error = strbuf_over(reader->error, reader->error_bytes);
 	va_list args;
 
 	if (reader->path[0] != '\0')
-		used = (size_t)snprintf(reader->error, reader->error_bytes, "%s: ", reader->path);
+		strbuf_printf(&error, "%s: ", reader->path);
 	va_start(args, format);
-	if (used < reader->error_bytes)
-		vsnprintf(reader->error + used, reader->error_bytes - used, format, args);
+	strbuf_vprintf(&error, format, args);
 	va_end(args);
 	return false;
 }
 
 ProtobufCMessage *msg_json_empty(const ProtobufCMessageDescriptor *type)
 {
-	ProtobufCMessage *message = protobuf_c_message_unpack(type, NULL, 0, (const uint8_t *)"");
-
-	if (message == NULL)
-		abort();
-	return message;
-}
-
-static void *allocate(size_t count, size_t bytes)
-{
-	void *memory = mem_calloc(count > 0 ? count : 1, bytes);
-
-	return memory;
+	return mem_check(protobuf_c_message_unpack(type, NULL, 0, (const uint8_t *)""));
 }
 
 /* ---- one value: `at` is empty and gets it */
@@ -62,7 +49,7 @@ static bool read_number(struct reader *reader, const json_t *json, uint64_t max,
 	json_int_t value = json_integer_value(json);
 
 	if (!json_is_integer(json) || value < 0 || (uint64_t)value > max)
-		return refuse(reader, "write a whole number from 0 to %" PRIu64, max);
+		return refuse(reader, "expected an integer from 0 to %" PRIu64, max);
 	*ret = (uint64_t)value;
 	return true;
 }
@@ -74,18 +61,16 @@ static bool read_enum(
 						  ? protobuf_c_enum_descriptor_get_value_by_name(
 							    type, json_string_value(json))
 						  : NULL;
-	char names[400] = "";
-	size_t used = 0;
+	char names[400];
+	struct strbuf list = strbuf_over(names, sizeof names);
 
 	if (value != NULL) {
 		*ret = value->value;
 		return true;
 	}
-	for (unsigned i = 0; i < type->n_values && used < sizeof names; i++) {
-		used += (size_t)snprintf(names + used, sizeof names - used, "%s%s",
-			i > 0 ? ", " : "", type->values[i].name);
-	}
-	return refuse(reader, "write one of %s", names);
+	for (unsigned i = 0; i < type->n_values; i++)
+		strbuf_item(&list, ", ", "%s", type->values[i].name);
+	return refuse(reader, "expected one of %s", names);
 }
 
 static bool is_uuid(const char *name)
@@ -104,10 +89,10 @@ static bool read_bytes(
 	bool good;
 
 	if (text == NULL)
-		return refuse(reader, "write a text");
+		return refuse(reader, "expected a string");
 	if (text[0] == '\0')
 		return true;
-	data = allocate(capacity, 1);
+	data = mem_calloc(capacity, 1);
 	if (msg_field_text(name) == MSG_BYTES_IP) {
 		bytes = strchr(text, ':') != NULL ? 16 : 4;
 		good = inet_pton(bytes == 16 ? AF_INET6 : AF_INET, text, data) == 1;
@@ -126,19 +111,17 @@ static bool read_bytes(
 	}
 	free(data);
 	return refuse(reader, "%s",
-		msg_field_text(name) == MSG_BYTES_IP    ? "write an address such as 10.20.0.102"
-		: msg_field_text(name) == MSG_BYTES_MAC ? "write a hardware address such as "
-							  "52:54:00:aa:00:02"
-							: "write hexadecimal digits, two a byte");
+		msg_field_text(name) == MSG_BYTES_IP ? "expected an address such as 10.20.0.102"
+		: msg_field_text(name) == MSG_BYTES_MAC
+			? "expected a MAC address such as 52:54:00:aa:00:02"
+			: "expected hexadecimal digits, two per byte");
 }
 
 static bool read_text(struct reader *reader, const json_t *json, char **ret_text)
 {
 	if (!json_is_string(json))
-		return refuse(reader, "write a text");
-	*ret_text = strdup(json_string_value(json));
-	if (*ret_text == NULL)
-		abort();
+		return refuse(reader, "expected a string");
+	*ret_text = mem_strdup(json_string_value(json));
 	return true;
 }
 
@@ -171,7 +154,7 @@ static bool read_value(
 		return good;
 	case PROTOBUF_C_TYPE_BOOL:
 		*(protobuf_c_boolean *)at = json_is_true(json);
-		return json_is_boolean(json) || refuse(reader, "write true or false");
+		return json_is_boolean(json) || refuse(reader, "expected true or false");
 	case PROTOBUF_C_TYPE_ENUM: return read_enum(reader, json, field->descriptor, at);
 	case PROTOBUF_C_TYPE_STRING: return read_text(reader, json, at);
 	case PROTOBUF_C_TYPE_BYTES: return read_bytes(reader, json, field->name, at);
@@ -220,10 +203,10 @@ static bool read_list(struct reader *reader, const json_t *json, ProtobufCMessag
 	char *values;
 
 	if (!json_is_array(json))
-		return refuse(reader, "write a list");
+		return refuse(reader, "expected a list");
 	if (json_array_size(json) == 0)
 		return true;
-	values = allocate(json_array_size(json), bytes);
+	values = mem_calloc(json_array_size(json), bytes);
 	*(char **)msg_field_at(message, field->offset) = values;
 	for (size_t i = 0; i < json_array_size(json); i++) {
 		void *value = values + i * bytes;
@@ -246,7 +229,7 @@ static bool choose(
 	uint32_t *chosen = msg_field_at(message, field->quantifier_offset);
 
 	if (*chosen != 0 && *chosen != field->id)
-		return refuse(reader, "another one is given already, and only one can be");
+		return refuse(reader, "conflicts with another field; set only one of them");
 	*chosen = field->id;
 	return true;
 }
@@ -279,7 +262,7 @@ static bool read_members(struct reader *reader, const json_t *json, ProtobufCMes
 	json_t *value;
 
 	if (!json_is_object(json))
-		return refuse(reader, "write an object: {...}");
+		return refuse(reader, "expected an object: {...}");
 	json_object_foreach((json_t *)(uintptr_t)json, name, value)
 	{
 		const ProtobufCFieldDescriptor *field =

@@ -1,23 +1,22 @@
 #include "proto/msg/service_mac.h"
 
+#include "proto/base/sha256.h"
 #include "proto/msg/msg_ip4.h"
 
 #include <assert.h>
-#include <sodium.h>
 #include <string.h>
 
 void service_mac(const uint8_t *cluster_id, size_t cluster_id_bytes, uint32_t ip,
 	uint8_t ret_mac[SERVICE_MAC_BYTES])
 {
-	crypto_hash_sha256_state state;
-	uint8_t address[4], hash[crypto_hash_sha256_BYTES];
+	struct sha256 *state = sha256_new();
+	uint8_t address[4], hash[SHA256_BYTES];
 
 	assert(cluster_id != NULL || cluster_id_bytes == 0);
 	msg_ip4_put(ip, address);
-	crypto_hash_sha256_init(&state);
-	crypto_hash_sha256_update(&state, cluster_id, cluster_id_bytes);
-	crypto_hash_sha256_update(&state, address, sizeof address);
-	crypto_hash_sha256_final(&state, hash);
+	sha256_update(state, cluster_id, cluster_id_bytes);
+	sha256_update(state, address, sizeof address);
+	sha256_finish(state, hash);
 	ret_mac[0] = 0x02; /* one machine's, locally administered */
 	memcpy(ret_mac + 1, hash, SERVICE_MAC_BYTES - 1);
 }

@@ -1,5 +1,7 @@
 #include "proto/template/template.h"
 
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "proto/template/template_filter.h"
 
 #include <assert.h>
@@ -366,33 +368,25 @@ static bool is_set(const struct template_values *values, const char *name)
 	       strcmp(value, "no") != 0;
 }
 
-struct output {
-	FILE *file;
-	size_t bytes;
-};
-
-static int put(struct scanner *scanner, struct output *output, const char *text, size_t bytes)
+static int put(struct scanner *scanner, struct strbuf *output, const char *text, size_t bytes)
 {
 	if (bytes > TEMPLATE_OUTPUT_MAX - output->bytes) {
 		snprintf(scanner->error, scanner->error_bytes, "the result has more than %u bytes",
 			TEMPLATE_OUTPUT_MAX);
 		return -E2BIG;
 	}
-	output->bytes += bytes;
-	fwrite(text, 1, bytes, output->file);
+	strbuf_add_bytes(output, text, bytes);
 	return 0;
 }
 
-static int put_filtered(struct scanner *scanner, struct output *output, template_filter_cb *filter,
+static int put_filtered(struct scanner *scanner, struct strbuf *output, template_filter_cb *filter,
 	const char *value)
 {
 	char *text = NULL;
 	size_t bytes = 0;
-	FILE *file = open_memstream(&text, &bytes);
+	FILE *file = mem_check(open_memstream(&text, &bytes));
 	int err;
 
-	if (file == NULL)
-		abort();
 	filter(value, file);
 	if (fclose(file) != 0)
 		abort();
@@ -401,7 +395,7 @@ static int put_filtered(struct scanner *scanner, struct output *output, template
 	return err;
 }
 
-static int put_value(struct scanner *scanner, struct output *output,
+static int put_value(struct scanner *scanner, struct strbuf *output,
 	const struct template_values *values, const struct token *token)
 {
 	const char *name = token->name, *value = values->value(values->ctx, name);
@@ -415,7 +409,7 @@ static int put_value(struct scanner *scanner, struct output *output,
 }
 
 /* One token after the other; *ret_place: of the last one. */
-static int fill_in(struct scanner *scanner, struct output *output,
+static int fill_in(struct scanner *scanner, struct strbuf *output,
 	const struct template_values *values, struct template_place *ret_place)
 {
 	struct sections sections = {.count = 0};
@@ -444,24 +438,19 @@ int template_render(const char *text, const struct template_values *values, char
 	size_t *ret_bytes, struct template_place *ret_place, char *ret_error, size_t error_bytes)
 {
 	struct scanner scanner;
-	struct output output = {.bytes = 0};
+	struct strbuf output = {0};
 	int err;
 
 	assert(text != NULL && values != NULL && values->value != NULL && ret_text != NULL);
 	assert(ret_bytes != NULL && ret_place != NULL && ret_error != NULL && error_bytes > 0);
 	*ret_text = NULL;
 	*ret_bytes = 0;
-	output.file = open_memstream(ret_text, ret_bytes);
-	if (output.file == NULL)
-		abort();
 	scanner_init(&scanner, text, ret_error, error_bytes);
 	err = fill_in(&scanner, &output, values, ret_place);
-	if (fclose(output.file) != 0)
-		abort();
-	if (err != 0) {
-		free(*ret_text);
-		*ret_text = NULL;
-		*ret_bytes = 0;
+	if (err == 0) {
+		*ret_bytes = output.bytes;
+		*ret_text = strbuf_take(&output);
 	}
+	free(output.text);
 	return err;
 }

@@ -225,24 +225,6 @@ enum dhcp4_reason dhcp4_decode(const void *packet, size_t size, struct dhcp4_mes
 	return decode_options(message);
 }
 
-const char *dhcp4_reason_name(enum dhcp4_reason reason)
-{
-	static const char *const names[DHCP4_REASON_COUNT] = {
-		[DHCP4_OK] = "ok",
-		[DHCP4_SHORT] = "too short",
-		[DHCP4_LONG] = "too long",
-		[DHCP4_BAD_OP] = "bad op",
-		[DHCP4_BAD_HLEN] = "bad hardware address length",
-		[DHCP4_NO_COOKIE] = "no magic cookie",
-		[DHCP4_OPTION_TRUNCATED] = "option truncated",
-		[DHCP4_BAD_OVERLOAD] = "bad option overload",
-		[DHCP4_BAD_TYPE] = "bad message type",
-		[DHCP4_JOINED_LONG] = "joined options too long",
-	};
-	assert((unsigned)reason < DHCP4_REASON_COUNT);
-	return names[reason];
-}
-
 bool dhcp4_has(const struct dhcp4_message *message, uint8_t code)
 {
 	return message->slot[code].at != 0;
@@ -304,21 +286,6 @@ bool dhcp4_u32(const struct dhcp4_message *message, uint8_t code, uint32_t *ret)
 bool dhcp4_ip4(const struct dhcp4_message *message, uint8_t code, uint32_t *ret)
 {
 	return option_number(message, code, 4, ret);
-}
-
-size_t dhcp4_ip4_list(
-	const struct dhcp4_message *message, uint8_t code, uint32_t *ret, size_t capacity)
-{
-	const uint8_t *data;
-	size_t size;
-	if (!dhcp4_option(message, code, &data, &size) || size % 4 != 0)
-		return 0;
-	struct cursor_reader reader;
-	cursor_reader_init(&reader, data, size);
-	size_t count = 0;
-	while (count < capacity && cursor_left(&reader) > 0)
-		ret[count++] = cursor_u32(&reader);
-	return count;
 }
 
 size_t dhcp4_u16_list(

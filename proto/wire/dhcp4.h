@@ -158,9 +158,6 @@ struct dhcp4_bytes {
 __attribute__((warn_unused_result)) enum dhcp4_reason dhcp4_decode(
 	const void *packet, size_t size, struct dhcp4_message *ret_message);
 
-/* A constant text, "option truncated" and the like. */
-const char *dhcp4_reason_name(enum dhcp4_reason reason);
-
 /* Is the option there, with any length? */
 bool dhcp4_has(const struct dhcp4_message *message, uint8_t code);
 
@@ -177,8 +174,6 @@ bool dhcp4_ip4(const struct dhcp4_message *message, uint8_t code, uint32_t *ret)
 
 /* The first `capacity` entries of a list; returns how many were stored: 0 if absent, empty, or not
  * a multiple of the entry's size. */
-size_t dhcp4_ip4_list(
-	const struct dhcp4_message *message, uint8_t code, uint32_t *ret, size_t capacity);
 size_t dhcp4_u16_list(
 	const struct dhcp4_message *message, uint8_t code, uint16_t *ret, size_t capacity);
 

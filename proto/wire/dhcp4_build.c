@@ -146,20 +146,6 @@ void dhcp4_build_ip4(struct dhcp4_builder *builder, uint8_t code, uint32_t addre
 	build_number(builder, code, address, 4);
 }
 
-void dhcp4_build_ip4_list(
-	struct dhcp4_builder *builder, uint8_t code, const uint32_t *addresses, size_t count)
-{
-	uint8_t bytes[1024];
-	struct cursor_writer writer;
-	cursor_writer_init(&writer, bytes, sizeof bytes);
-	for (size_t i = 0; i < count; i++)
-		cursor_put_u32(&writer, addresses[i]);
-	if (writer.failed)
-		builder->failed = true;
-	else
-		dhcp4_build_option(builder, code, bytes, writer.size);
-}
-
 void dhcp4_build_text(struct dhcp4_builder *builder, uint8_t code, const char *text)
 {
 	dhcp4_build_option(builder, code, text, strlen(text));

@@ -53,8 +53,6 @@ void dhcp4_build_u8(struct dhcp4_builder *builder, uint8_t code, uint8_t value);
 void dhcp4_build_u16(struct dhcp4_builder *builder, uint8_t code, uint16_t value);
 void dhcp4_build_u32(struct dhcp4_builder *builder, uint8_t code, uint32_t value);
 void dhcp4_build_ip4(struct dhcp4_builder *builder, uint8_t code, uint32_t address);
-void dhcp4_build_ip4_list(
-	struct dhcp4_builder *builder, uint8_t code, const uint32_t *addresses, size_t count);
 
 /* A string without its NUL (most options), and with it (66, 67 and 60 towards PXE ROMs, FIELD 3).
  */

@@ -127,24 +127,3 @@ const char *dhcp4_arch_at(size_t index, uint16_t *ret_arch)
 	*ret_arch = arch_table[index].arch;
 	return arch_table[index].name;
 }
-
-const char *dhcp4_type_name(unsigned type)
-{
-	static const char *const names[] = {
-		[DHCP4_BOOTP] = "BOOTP",
-		[DHCP4_DISCOVER] = "DISCOVER",
-		[DHCP4_OFFER] = "OFFER",
-		[DHCP4_REQUEST] = "REQUEST",
-		[DHCP4_DECLINE] = "DECLINE",
-		[DHCP4_ACK] = "ACK",
-		[DHCP4_NAK] = "NAK",
-		[DHCP4_RELEASE] = "RELEASE",
-		[DHCP4_INFORM] = "INFORM",
-		[DHCP4_FORCERENEW] = "FORCERENEW",
-		[DHCP4_LEASEQUERY] = "LEASEQUERY",
-		[DHCP4_LEASEUNASSIGNED] = "LEASEUNASSIGNED",
-		[DHCP4_LEASEUNKNOWN] = "LEASEUNKNOWN",
-		[DHCP4_LEASEACTIVE] = "LEASEACTIVE",
-	};
-	return type < ARRAY_COUNT(names) ? names[type] : NULL;
-}

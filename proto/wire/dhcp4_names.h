@@ -93,7 +93,4 @@ const struct dhcp4_option_info *dhcp4_option_at(size_t index);
 /* The other names of an option, one by one: NULL past the last one. */
 const char *dhcp4_option_synonym_at(uint8_t code, size_t index);
 
-/* "DISCOVER"; "BOOTP" for 0; NULL for a number without a name. */
-const char *dhcp4_type_name(unsigned type);
-
 #endif

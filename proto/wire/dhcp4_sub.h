@@ -52,9 +52,6 @@ enum dhcp4_relay_code {
 	DHCP4_RELAY_VSS_CONTROL = 152,
 };
 
-/* "circuit-id"; NULL for a number that the registry does not name. */
-const char *dhcp4_relay_name(uint8_t code);
-
 /* Sub-options of 175 (ipxe.org/howto/dhcpd). */
 enum dhcp4_ipxe_code {
 	DHCP4_IPXE_PRIORITY = 1,
@@ -141,10 +138,6 @@ void dhcp4_enterprise_init(struct dhcp4_enterprise *walk, const void *data, size
 /* The next one, borrowed. false: the end, or a malformed rest (then walk->failed); output
  * untouched. */
 bool dhcp4_enterprise_next(struct dhcp4_enterprise *walk, struct dhcp4_enterprise_value *ret_value);
-
-/* Option 124 or 82.9: the first value of this enterprise before any malformed rest. */
-bool dhcp4_enterprise_find(const void *data, size_t size, uint32_t enterprise,
-	const uint8_t **ret_data, size_t *ret_size);
 
 /* Option 125: the first sub-option with this code in any block of this enterprise, before any
  * malformed rest. */

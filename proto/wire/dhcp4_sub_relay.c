@@ -4,33 +4,6 @@
 
 #include "proto/wire/dhcp4_sub.h"
 
-const char *dhcp4_relay_name(uint8_t code)
-{
-	static const char *const names[256] = {
-		[DHCP4_RELAY_CIRCUIT_ID] = "circuit-id",
-		[DHCP4_RELAY_REMOTE_ID] = "remote-id",
-		[DHCP4_RELAY_DOCSIS_CLASS] = "docsis-device-class",
-		[DHCP4_RELAY_LINK_SELECTION] = "link-selection",
-		[DHCP4_RELAY_SUBSCRIBER_ID] = "subscriber-id",
-		[DHCP4_RELAY_RADIUS] = "radius-attributes",
-		[DHCP4_RELAY_AUTHENTICATION] = "authentication",
-		[DHCP4_RELAY_VENDOR] = "vendor-specific",
-		[DHCP4_RELAY_FLAGS] = "relay-flags",
-		[DHCP4_RELAY_SERVER_ID_OVERRIDE] = "server-id-override",
-		[DHCP4_RELAY_RELAY_ID] = "relay-id",
-		[DHCP4_RELAY_ACCESS_TECHNOLOGY] = "access-technology-type",
-		[DHCP4_RELAY_ACCESS_NETWORK] = "access-network-name",
-		[DHCP4_RELAY_ACCESS_POINT] = "access-point-name",
-		[DHCP4_RELAY_ACCESS_POINT_BSSID] = "access-point-bssid",
-		[DHCP4_RELAY_OPERATOR_ID] = "operator-id",
-		[DHCP4_RELAY_OPERATOR_REALM] = "operator-realm",
-		[DHCP4_RELAY_SOURCE_PORT] = "relay-source-port",
-		[DHCP4_RELAY_VSS] = "virtual-subnet-selection",
-		[DHCP4_RELAY_VSS_CONTROL] = "virtual-subnet-selection-control",
-	};
-	return names[code];
-}
-
 static void note_address(
 	const struct dhcp4_sub_value *value, uint32_t *ret, struct dhcp4_relay_info *info)
 {
@@ -125,22 +98,6 @@ bool dhcp4_enterprise_next(struct dhcp4_enterprise *walk, struct dhcp4_enterpris
 	};
 	walk->at += 5u + at[4];
 	return true;
-}
-
-bool dhcp4_enterprise_find(const void *data, size_t size, uint32_t enterprise,
-	const uint8_t **ret_data, size_t *ret_size)
-{
-	struct dhcp4_enterprise walk;
-	struct dhcp4_enterprise_value value;
-	dhcp4_enterprise_init(&walk, data, size);
-	while (dhcp4_enterprise_next(&walk, &value)) {
-		if (value.enterprise != enterprise)
-			continue;
-		*ret_data = value.data;
-		*ret_size = value.size;
-		return true;
-	}
-	return false;
 }
 
 bool dhcp4_enterprise_find_sub(const void *data, size_t size, uint32_t enterprise, uint8_t code,

@@ -98,14 +98,14 @@ static int read_name(struct dhcp4_value_parse *parse, struct dhcp4_value_option 
 	name += option->always ? 1 : 0;
 	size_t length = strcspn(name, ".");
 	if (length >= sizeof word)
-		return dhcp4_value_fail(parse, "no option has such a long name");
+		return dhcp4_value_fail(parse, "the option name is too long");
 	memcpy(word, name, length);
 	word[length] = '\0';
 	option->code = code_of(word);
 	if (option->code == 0)
 		return dhcp4_value_fail(parse,
-			"not an option; write a number from 1 to 254 or a name such "
-			"as routers or root-path");
+			"unknown option; use a number from 1 to 254 or a name such as routers or "
+			"root-path");
 	if (name[length] == '\0')
 		return 0;
 	const char *rest = name + length + 1;
@@ -172,10 +172,10 @@ int dhcp4_value_parse_option(
 		.name = text, .error = ret_error, .error_bytes = error_bytes};
 	if (equals == NULL)
 		return dhcp4_value_fail(
-			&parse, "write NAME=VALUE, such as routers=10.0.0.1, or NAME=none");
+			&parse, "use NAME=VALUE, such as routers=10.0.0.1, or NAME=none");
 	size_t length = (size_t)(equals - text);
 	if (length >= sizeof name)
-		return dhcp4_value_fail(&parse, "no option has such a long name");
+		return dhcp4_value_fail(&parse, "the option name is too long");
 	memcpy(name, text, length);
 	name[length] = '\0';
 	return dhcp4_value_parse_pair(name, equals + 1, ret, ret_error, error_bytes);

@@ -88,7 +88,7 @@ static int read_list(struct dhcp4_value_parse *parse, const char *text, bool by_
 	}
 	if (status < 0)
 		return dhcp4_value_fail(
-			parse, "'%.80s': a comma with nothing beside it, or an endless item", text);
+			parse, "'%.80s': an item of the list is empty or too long", text);
 	if (count == 0)
 		return dhcp4_value_fail(parse, "the value is empty");
 	return 0;
@@ -184,7 +184,7 @@ static int read_seconds(struct dhcp4_value_parse *parse, const char *text)
 			text);
 	if (status != 0 || ms / 1000 >= UINT32_MAX)
 		return dhcp4_value_fail(
-			parse, "%.40s is above %u seconds; write infinite", text, UINT32_MAX - 1);
+			parse, "%.40s is above %u seconds; use infinite", text, UINT32_MAX - 1);
 	cursor_put_u32(&parse->out, (uint32_t)(ms / 1000));
 	return 0;
 }
@@ -208,7 +208,7 @@ static int read_empty(struct dhcp4_value_parse *parse, const char *text)
 {
 	if (text[0] != '\0')
 		return dhcp4_value_fail(
-			parse, "'%.40s': the option has no value; write nothing", text);
+			parse, "'%.40s': this option has no value; leave it empty", text);
 	return 0;
 }
 
@@ -257,7 +257,8 @@ static int read_ip4_pairs(struct dhcp4_value_parse *parse, const char *text)
 	size_t before = parse->out.size;
 	int status = read_list(parse, text, false, read_ip4);
 	if (status == 0 && !parse->out.failed && (parse->out.size - before) % 8 != 0)
-		return dhcp4_value_fail(parse, "'%.80s': addresses stand in pairs here", text);
+		return dhcp4_value_fail(
+			parse, "'%.80s': this option requires pairs of addresses", text);
 	return status;
 }
 
@@ -273,11 +274,11 @@ static int read_destination(struct dhcp4_value_parse *parse, const char *text)
 	} else if (text_ip4_parse(text, &address) == 0) {
 		prefix = 32;
 	} else if (text_cidr4_parse(text, &address, &prefix) != 0) {
-		return dhcp4_value_fail(
-			parse, "'%.60s' is not a network such as 10.0.0.0/8, nor default", text);
+		return dhcp4_value_fail(parse,
+			"'%.60s' is neither a network such as 10.0.0.0/8 nor 'default'", text);
 	}
 	if ((address & ~text_ip4_mask(prefix)) != 0)
-		return dhcp4_value_fail(parse, "%.40s is an address in a network; is it %s?", text,
+		return dhcp4_value_fail(parse, "%.40s has host bits set; did you mean %s?", text,
 			text_cidr4_format(address & text_ip4_mask(prefix), prefix, suggestion));
 	cursor_put_u8(&parse->out, (uint8_t)prefix);
 	for (unsigned i = 0; i < (prefix + 7) / 8; i++)
@@ -319,7 +320,7 @@ static int read_text(struct dhcp4_value_parse *parse, const char *text)
 	for (const char *at = text; *at != '\0'; at++) {
 		if ((unsigned char)*at < ' ' || *at == 0x7f)
 			return dhcp4_value_fail(parse,
-				"byte %zu is a control character; if it must be, write hex:",
+				"byte %zu is a control character; to send it, use the prefix hex:",
 				(size_t)(at - text) + 1);
 	}
 	if (text[0] == '\0')
@@ -429,7 +430,8 @@ static int read_bytes(struct dhcp4_value_parse *parse, const char *text)
 		return dhcp4_value_fail(parse, "the value is empty");
 	if (!take_hex(parse, text))
 		return dhcp4_value_fail(parse,
-			"'%.60s' is not hexadecimal such as 0a:0b:0c; before a text write text:",
+			"'%.60s' is not hexadecimal such as 0a:0b:0c; for a string, use the "
+			"prefix text:",
 			text);
 	return 0;
 }
@@ -481,8 +483,8 @@ static int read_prefixed(struct dhcp4_value_parse *parse, const char *text)
 	const struct prefix *prefix = find_prefix(text);
 	if (prefix == NULL)
 		return dhcp4_value_fail(parse,
-			"'%.60s': say what it is by hex:, text:, ip:, u8:, u16:, u32: "
-			"or flag: before it",
+			"'%.60s': give its type with a prefix: hex:, text:, ip:, u8:, u16:, u32: "
+			"or flag:",
 			text);
 	parse->info = NULL; /* the prefix says all; the option's own limits do not count */
 	return prefix->read(parse, text + strlen(prefix->word));
@@ -528,7 +530,7 @@ static int take_vivco(struct dhcp4_value_parse *parse, const char *item)
 	const char *text = item;
 	if (!take_number(&text, '=', UINT32_MAX, &enterprise))
 		return dhcp4_value_fail(
-			parse, "'%.60s': write ENTERPRISE=VALUE, such as 4491=text:a", item);
+			parse, "'%.60s': use ENTERPRISE=VALUE, such as 4491=text:a", item);
 	cursor_put_u32(&parse->out, enterprise);
 	return take_sized(parse, text);
 }
@@ -555,8 +557,7 @@ static int read_vivso(struct dhcp4_value_parse *parse, const char *text)
 		if (!take_number(&at, '.', UINT32_MAX, &enterprise) ||
 			!take_number(&at, '=', UINT8_MAX, &code))
 			return dhcp4_value_fail(parse,
-				"'%.60s': write ENTERPRISE.CODE=VALUE, such as 4491.1=text:a",
-				item);
+				"'%.60s': use ENTERPRISE.CODE=VALUE, such as 4491.1=text:a", item);
 		if (!has_block || enterprise != last) {
 			cursor_put_u32(out, enterprise);
 			cursor_put_u8(out, 0);
@@ -574,7 +575,7 @@ static int read_vivso(struct dhcp4_value_parse *parse, const char *text)
 		out->data[block - 1] = (uint8_t)(out->size - block);
 	}
 	if (status < 0 || !has_block)
-		return dhcp4_value_fail(parse, "'%.80s': write ENTERPRISE.CODE=VALUE, ...", text);
+		return dhcp4_value_fail(parse, "'%.80s': use ENTERPRISE.CODE=VALUE, ...", text);
 	return 0;
 }
 

@@ -147,21 +147,6 @@ enum tftp_reason tftp_decode(const void *packet, size_t size, struct tftp_packet
 	return reason;
 }
 
-const char *tftp_reason_name(enum tftp_reason reason)
-{
-	static const char *const names[TFTP_REASON_COUNT] = {
-		[TFTP_OK] = "ok",
-		[TFTP_SHORT] = "too short",
-		[TFTP_BAD_OPCODE] = "bad opcode",
-		[TFTP_NO_NUL] = "string without end",
-		[TFTP_EMPTY_NAME] = "no file name",
-		[TFTP_BAD_MODE] = "bad mode",
-		[TFTP_NO_VALUE] = "option without value",
-	};
-	assert((unsigned)reason < TFTP_REASON_COUNT);
-	return names[reason];
-}
-
 const char *tftp_error_text(uint16_t code)
 {
 	static const char *const texts[] = {

@@ -97,8 +97,6 @@ struct tftp_packet {
 __attribute__((warn_unused_result)) enum tftp_reason tftp_decode(
 	const void *packet, size_t size, struct tftp_packet *ret_packet);
 
-const char *tftp_reason_name(enum tftp_reason reason);
-
 /* "File not found" and the like: the texts of RFC 1350; "Error" for other numbers. */
 const char *tftp_error_text(uint16_t code);
 

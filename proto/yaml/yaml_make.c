@@ -1,17 +1,18 @@
 #include "proto/yaml/yaml_make.h"
 
+#include "proto/base/strbuf.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 char *yaml_vformat(struct yaml_tree *tree, const char *format, va_list args)
 {
-	char *made = NULL;
-	int size = vasprintf(&made, format, args);
+	struct strbuf text = {0};
 
-	assert(size >= 0 && made != NULL);
-	char *copy = yaml_tree_copy(tree, made, (size_t)size);
-	free(made);
+	strbuf_vprintf(&text, format, args);
+	char *copy = yaml_tree_copy(tree, text.text, text.bytes);
+	free(text.text);
 	return copy;
 }
 

@@ -1,9 +1,9 @@
 #include "proto/yaml/yaml_tree.h"
 
-#include "proto/base/text.h"
-
 #include "proto/base/arena.h"
+#include "proto/base/hash.h"
 #include "proto/base/mem.h"
+#include "proto/base/text.h"
 
 #include <assert.h>
 #include <libfyaml.h>
@@ -33,9 +33,7 @@ struct builder {
 
 struct yaml_tree *yaml_tree_new(void)
 {
-	struct yaml_tree *tree = mem_calloc(1, sizeof *tree);
-
-	return tree;
+	return mem_calloc(1, sizeof(struct yaml_tree));
 }
 
 void yaml_tree_free(struct yaml_tree *tree)
@@ -82,11 +80,8 @@ struct yaml_node *yaml_tree_add(
 const struct yaml_node *yaml_tree_key(
 	struct yaml_tree *tree, struct yaml_node *map, const char *text)
 {
-	unsigned hash = 0;
+	const struct yaml_node **known = &tree->key[hash_string(text) % KEY_SLOTS];
 
-	for (const char *at = text; *at != '\0'; at++)
-		hash = hash * 31 + (unsigned char)*at;
-	const struct yaml_node **known = &tree->key[hash % KEY_SLOTS];
 	if (*known == NULL || strcmp((*known)->text, text) != 0 || (*known)->file != map->file ||
 		(*known)->line != map->line) {
 		struct yaml_node *key = yaml_tree_add(tree, NULL, YAML_TEXT);
@@ -156,7 +151,7 @@ static void set_text(struct builder *builder, struct yaml_node *node, struct fy_
 		bytes = 0;
 	}
 	if (memchr(text, '\0', bytes) != NULL)
-		fail(builder, node, "a text with the character NUL");
+		fail(builder, node, "the text contains a NUL character");
 	node->text = yaml_tree_copy(builder->tree, text, bytes);
 	node->quoted = style != FYSS_PLAIN;
 	node->width = bytes > 0 && bytes < 1000 ? (unsigned)bytes : 1;
@@ -171,7 +166,7 @@ static void on_key(struct builder *builder, struct fy_event *event)
 	key->file = builder->file;
 	set_place(key, event);
 	if (event->type != FYET_SCALAR) {
-		fail(builder, key, "a key is a word, not a list or a map");
+		fail(builder, key, "a key must be a word, not a list or a map");
 		return;
 	}
 	set_text(builder, key, event);
@@ -181,9 +176,9 @@ static void on_key(struct builder *builder, struct fy_event *event)
 	}
 	other = yaml_tree_get(builder->open, key->text);
 	if (strcmp(key->text, "<<") == 0) {
-		fail(builder, key, "merge keys (<<) are not followed: write the values out");
+		fail(builder, key, "merge keys (<<) are not supported: write the values out");
 	} else if (other != NULL) {
-		fail(builder, key, "'%.80s' stands here twice, also in line %u: keep one",
+		fail(builder, key, "'%.80s' is a duplicate of the key in line %u: keep one",
 			key->text, other->key->line);
 	}
 	builder->key = key;
@@ -219,7 +214,7 @@ static void on_begin(struct builder *builder, struct fy_event *event, enum yaml_
 	struct yaml_node *node = new_value(builder, event, kind);
 
 	if (++builder->depth > YAML_TREE_DEPTH_MAX) {
-		fail(builder, node, "lists and maps stand more than %d deep in each other",
+		fail(builder, node, "lists and maps are nested more than %d levels deep",
 			YAML_TREE_DEPTH_MAX);
 	}
 	builder->open = node;
@@ -230,7 +225,7 @@ static void on_alias(struct builder *builder, struct fy_event *event)
 	struct yaml_node *node = new_value(builder, event, YAML_TEXT);
 
 	node->text = "";
-	fail(builder, node, "aliases (*name) are not followed: write the value out");
+	fail(builder, node, "aliases (*name) are not supported: write the value out");
 }
 
 static void on_event(struct builder *builder, struct fy_event *event)
@@ -241,7 +236,8 @@ static void on_event(struct builder *builder, struct fy_event *event)
 	if (event->type == FYET_DOCUMENT_START && builder->documents++ > 0) {
 		struct yaml_node place = {.line = 1, .column = 1};
 		set_place(&place, event);
-		fail(builder, &place, "a second document begins: one file holds one");
+		fail(builder, &place,
+			"a second YAML document begins here: use one document per file");
 	}
 	if (is_value && wants_key(builder)) {
 		on_key(builder, event);
@@ -269,7 +265,7 @@ static void on_syntax_error(struct builder *builder, struct fy_diag *diag)
 	error = fy_diag_errors_iterate(diag, &iterator);
 	if (builder->failed)
 		return;
-	fail(builder, NULL, "%s", error != NULL ? error->msg : "this is not YAML");
+	fail(builder, NULL, "%s", error != NULL ? error->msg : "this is not valid YAML");
 	if (error != NULL && error->line > 0 && error->column > 0) {
 		builder->error->line = (unsigned)error->line;
 		builder->error->column = (unsigned)error->column;
@@ -312,11 +308,9 @@ struct yaml_node *yaml_tree_read(struct yaml_tree *tree, const char *file, const
 	diag_config.fp = NULL;
 	memset(&config, 0, sizeof config);
 	config.flags = FYPCF_COLLECT_DIAG | FYPCF_QUIET;
-	config.diag = fy_diag_create(&diag_config);
-	assert(config.diag != NULL);
+	config.diag = mem_check(fy_diag_create(&diag_config));
 	fy_diag_set_collect_errors(config.diag, true);
-	parser = fy_parser_create(&config);
-	assert(parser != NULL);
+	parser = mem_check(fy_parser_create(&config));
 	if (fy_parser_set_string(parser, text, strlen(text)) != 0)
 		on_syntax_error(&builder, config.diag);
 	else

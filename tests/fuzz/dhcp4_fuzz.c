@@ -68,7 +68,7 @@ static void use_accessors(const struct dhcp4_message *message)
 {
 	uint8_t u8, uuid[16];
 	uint16_t u16, u16s[8];
-	uint32_t u32, ip[8];
+	uint32_t u32;
 	char text[64];
 	struct dhcp4_bytes classes[8];
 	for (unsigned code = 0; code < 256; code++) {
@@ -76,7 +76,6 @@ static void use_accessors(const struct dhcp4_message *message)
 		dhcp4_u8(message, c, &u8);
 		dhcp4_u16(message, c, &u16);
 		dhcp4_u32(message, c, &u32);
-		dhcp4_ip4_list(message, c, ip, 8);
 		dhcp4_u16_list(message, c, u16s, 8);
 		if (dhcp4_string(message, c, text, sizeof text))
 			check(strlen(text) < sizeof text);
@@ -92,7 +91,6 @@ static void use_accessors(const struct dhcp4_message *message)
 	dhcp4_has_user_class(message, "iPXE");
 	dhcp4_vendor_class_begins(message, "PXEClient");
 	check(dhcp4_reply_limit(message, 1472) >= 548 && dhcp4_reply_limit(message, 1472) <= 1472);
-	dhcp4_type_name(message->type);
 }
 
 static void check_same(const struct dhcp4_message *a, const struct dhcp4_message *b)
@@ -140,7 +138,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct dhcp4_message message;
 	enum dhcp4_reason reason = dhcp4_decode(data, size, &message);
-	check(dhcp4_reason_name(reason) != NULL);
+	check(reason < DHCP4_REASON_COUNT);
 	if (reason != DHCP4_OK)
 		return 0;
 	use_accessors(&message);

@@ -50,7 +50,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	static uint8_t buffer[1 << 20];
 	struct tftp_packet packet, again;
 	enum tftp_reason reason = tftp_decode(data, size, &packet);
-	check(tftp_reason_name(reason) != NULL);
+	check(reason < TFTP_REASON_COUNT);
 	if (reason != TFTP_OK || size > sizeof buffer / 2)
 		return 0;
 	size_t encoded = encode(&packet, buffer, sizeof buffer);

@@ -165,7 +165,7 @@ def test_an_outage_and_a_failover_lose_no_name(lab, server):
     server.stop()
     node.pxectl("host", "remove", *[f"m{i}" for i in range(10, 20)], "--yes")
     node.pxectl("host", "set", "m20", "--ip", f"{PREFIX}.60")
-    wait_for("the trouble to be told", lambda: "does not answer" in status(lab)[1].get("problem", ""))
+    wait_for("the trouble to be told", lambda: "did not respond" in status(lab)[1].get("problem", ""))
     assert status(lab)[0] == 1
     leader = lab.leader()
     leader.kill()

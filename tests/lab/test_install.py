@@ -151,7 +151,7 @@ def test_boots_that_never_report_end_by_themselves(healthy, diskful):
     boots_its_disk(machine)
     state = once(healthy, name)
     assert state["state"] == "ONCE_FAILED", state
-    assert "without a report" in state["text"], state
+    assert "without reporting a result" in state["text"], state
     assert any("once" in line.lower() and "fail" in line.lower() for line in events(healthy, name)), events(healthy, name)[-5:]
 
 

@@ -223,7 +223,7 @@ def test_other_profiles_still_end_with_the_first_address(make_host):
     host.arm_and_wait()
     assert host.boot()
     code, out = host.result()
-    assert code == 0 and "done: the system asked for an address" in out, out
+    assert code == 0 and "done: the system requested an address" in out, out
     assert host.history()[0]["state"] == "BOOT_UP"
 
 

@@ -276,7 +276,7 @@ def test_a_routed_node_serves_without_service_addresses_and_never_holds_one(lab)
         for node in home:
             node.start()
         wait_held(lab, addresses, home)
-        assert "address held" not in routed.logged() and not faults(routed)
+        assert "address acquired" not in routed.logged() and not faults(routed)
     lab.wait_serving()
     first.pxectl("node", "remove", routed.name, "--yes")
     lab.nodes.pop().kill()

@@ -336,8 +336,8 @@ def test_a_backup_becomes_a_cluster_again(lab, client, tmp_path):
                             "create", "-"], capture_output=True, check=True, timeout=60).stdout
     assert piped.startswith(b"pxecluster backup 1\n") and b"SECRET" not in piped
     data = file.read_bytes()
-    for name, changed, said in (("cut", data[:-40], "cut off"), ("bad", data[:200] + bytes([data[200] ^ 1]) + data[201:], "no use"),
-                                ("more", data + b"x", "follows"), ("none", b"hello", "not a backup")):
+    for name, changed, said in (("cut", data[:-40], "is truncated"), ("bad", data[:200] + bytes([data[200] ^ 1]) + data[201:], "no use"),
+                                ("more", data + b"x", "after the end"), ("none", b"hello", "not a pxecluster backup")):
         (tmp_path / name).write_bytes(changed)
         done = first.pxectl("backup", "inspect", tmp_path / name, check=False)
         assert done.returncode == 2 and said in done.stderr, done

@@ -127,7 +127,7 @@ def test_redfish_boots_from_the_network_once_despite_quirks(lab, quirky, quirks)
     ("hangs-up", 8, "perhaps switched off and on", ["Pxe"]),
     ("failing-task", 9, "The power supply did not respond.", []),
     ("ignores-boot", 9, "The boot override is locked.", []),
-    ("foreign-redirect", 9, "gets no credentials", [])])
+    ("foreign-redirect", 9, "credentials are not sent", [])])
 def test_redfish_reports_no_success_that_it_has_not_seen(lab, quirky, quirk, code, message, booted):
     controller = quirky(quirk)
     assert refused(power(lab.nodes[0], "cycle", "n01", "--pxe", check=False), message).returncode == code
@@ -173,7 +173,7 @@ def test_ipmi_with_an_operator_and_a_given_boot_mode(lab):
     refused(power(node, "on", "n02", "--boot-mode", "bios", check=False), "needs --pxe")
     refused(power(node, "on", "n02", "--pxe", "--boot-mode", "efi", check=False), "uefi or bios")
     notes = power(node, "on", "n02", "--pxe", "--boot-mode", "bios").stderr
-    assert notes == "n02: its controller accepted the boot device, but does not report it as valid\n"  # ipmi_sim keeps only the device
+    assert notes == "n02: the BMC accepted the boot device, but does not report it as valid\n"  # ipmi_sim keeps only the device
     assert (controller.has("power"), controller.has("boot")) == ("1", "pxe")
     assert "not restarted" in power(node, "on", "n02", "--pxe").stderr
     login(node, "n02")
@@ -289,7 +289,7 @@ def test_by_the_http_api_a_retry_gets_the_first_result(lab, quirky):
 def test_what_goes_wrong_is_told_clearly(lab):
     node, controller = lab.nodes[0], lab.redfish
     for host in ("n01", "n02"):
-        refused(login(node, host, password="wrong", check=False), host, "refuses the user or the password", "not kept")
+        refused(login(node, host, password="wrong", check=False), host, "rejected the user name or password", "not kept")
     assert [line.split()[0] for line in power(node, "status", "n02", "n01").stdout.splitlines()] == ["n02", "n01"], "by the login of before"
     controller.stop()
     refused(power(node, "status", "n01", check=False), "n01", controller.url, "no connection")
@@ -303,7 +303,7 @@ def test_what_goes_wrong_is_told_clearly(lab):
     refused(power(node, "status", "n01", check=False), "n01", "within 20 s")
     controller.moods(slow_s=0)
     lab.ipmi.stop()
-    refused(power(node, "status", "n02", check=False), "n02", "no answer by IPMI")
+    refused(power(node, "status", "n02", check=False), "n02", "no response to IPMI")
     lab.ipmi.start()
 
 

@@ -132,7 +132,7 @@ def test_an_orderly_stop_hands_it_over_at_once(service, capsys):
         wait_for("its answers", lambda: watch.owners(FIRST) == [mac_of(old)])
         assert old.kill(signal.SIGTERM) == 0
         moved(watch, FIRST, old, capsys, "SIGTERM")
-    old.wait_logged("address left")
+    old.wait_logged("address released")
 
 
 def test_a_holder_that_is_cut_off_loses_it_before_another_has_it(service, capsys):

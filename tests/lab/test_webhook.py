@@ -82,7 +82,7 @@ def test_a_test_tells_what_the_receiver_answers(lab):
     ops.be("refuse", True)
     for asked in lab.nodes:
         done = asked.pxectl("--node", asked.name, "webhook", "test", "ops", check=False)
-        assert done.returncode == 1 and "it answers HTTP 503" in done.stderr, done
+        assert done.returncode == 1 and "the receiver returned HTTP 503" in done.stderr, done
     ops.be("refuse", False)
     assert node.pxectl("webhook", "test", "moon", check=False).returncode == 6
     for words in (["bad name", "http://a/"], ["x", "ftp://a/"], ["x", "https://"], ["x", "http://a/", "--events", "moon"]):
@@ -107,7 +107,7 @@ def test_every_event_arrives_though_the_leader_dies_and_the_receiver_is_down(lab
 
     def warned(node):
         warnings = node.json("status", check=False)["warnings"]
-        return any("webhook ops has failed for" in text and "Connection refused" in text and "wait for it" in text for text in warnings)
+        return any("webhook ops has been failing for" in text and "Connection refused" in text and "are queued" in text for text in warnings)
     for node in lab.living():
         wait_for(f"{node.name} to warn", lambda node=node: warned(node))
     row = lab.living()[0].json("webhook", "show", "ops")

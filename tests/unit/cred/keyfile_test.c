@@ -60,7 +60,7 @@ static void test_text_is_read_back_and_pairs_are_checked(void **state)
 	key.secret_key[3] ^= 4;
 	assert_true(keyfile_format(&key, true, text, sizeof text) > 0);
 	assert_int_equal(keyfile_parse(text, "k", &read, error, sizeof error), -EINVAL);
-	assert_non_null(strstr(error, "does not belong"));
+	assert_non_null(strstr(error, "does not match"));
 }
 
 static void test_public_text_holds_no_secret(void **state)

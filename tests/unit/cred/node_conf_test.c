@@ -80,13 +80,13 @@ static void test_errors_name_line_column_and_what_to_write(void **state)
 	fails_with(HEAD "interfase: eth2\n",
 		"n.yaml:6:1: error: unknown key 'interfase'; did you mean 'interface'?");
 	fails_with(HEAD "tftp_single_port: maybe\n",
-		"n.yaml:6:19: error: 'maybe' is not a value for "
-		"'tftp_single_port': write yes or no");
+		"n.yaml:6:19: error: 'maybe' is not a valid value for "
+		"'tftp_single_port': use yes or no");
 	fails_with(HEAD "http_port: 99999\n",
-		"n.yaml:6:12: error: '99999' is not a value for 'http_port'");
+		"n.yaml:6:12: error: '99999' is not a valid value for 'http_port'");
 	fails_with(HEAD "http_port: 99999\n", "    http_port: 99999\n               ^~~~~");
 	fails_with(HEAD "peer: 10.0.0.1\n", "n.yaml:6:7: error");
-	fails_with(HEAD "log_level: loud\n", "write error, warn, info or debug");
+	fails_with(HEAD "log_level: loud\n", "use error, warn, info or debug");
 	fails_with(HEAD "data: relative\n", "absolute path");
 	fails_with("name: pxe1\n", "'interface' is missing");
 	fails_with("- a\n- b\n", "key: value");

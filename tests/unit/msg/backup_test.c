@@ -129,7 +129,8 @@ static void test_a_file_cut_anywhere_is_refused(void **state)
 	for (size_t bytes = 0; bytes < file->bytes; bytes++) {
 		struct seen seen = {0};
 		assert_int_equal(read_file(file->data, bytes, 512, &seen, error), -EBADMSG);
-		assert_non_null(strstr(error, bytes < 20 ? "not a backup" : "cut off"));
+		assert_non_null(
+			strstr(error, bytes < 20 ? "not a pxecluster backup" : "truncated"));
 	}
 	free(file);
 }

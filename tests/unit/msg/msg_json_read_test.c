@@ -98,7 +98,7 @@ static void test_of_several_one_can_be_chosen(void **state)
 		read_text("{\"host\": {\"name\": \"n07\"}, \"pool\": null}", put, error), 0);
 	assert_int_equal(((Pxe__Put *)(void *)put)->object_case, PXE__PUT__OBJECT_HOST);
 	assert_int_not_equal(read_text("{\"pool\": {\"name\": \"p\"}}", put, error), 0);
-	assert_non_null(strstr(error, "pool: another one is given already"));
+	assert_non_null(strstr(error, "pool: conflicts with another field"));
 	protobuf_c_message_free_unpacked(put, NULL);
 }
 
@@ -107,19 +107,19 @@ static void test_each_refusal_says_where_and_what_to_write(void **state)
 	static const struct {
 		const char *json, *error;
 	} cases[] = {
-		{"[]", "write an object"},
+		{"[]", "expected an object"},
 		{"{\"nmae\": \"x\"}", "there is no field 'nmae' in a Host"},
-		{"{\"name\": 5}", "name: write a text"},
-		{"{\"mac\": \"52:54:00:aa:00:07\"}", "mac: write a list"},
-		{"{\"mac\": [\"52:54:00:aa:00:07\", \"xx\"]}", "mac[1]: write a hardware address"},
-		{"{\"ip\": \"10.0.0.300\"}", "ip: write an address such as"},
-		{"{\"uuid\": \"abc\"}", "uuid: write hexadecimal digits"},
-		{"{\"lease_s\": -1}", "lease_s: write a whole number from 0 to 4294967295"},
-		{"{\"lease_s\": 4294967296}", "lease_s: write a whole number"},
-		{"{\"lease_s\": 1.5}", "lease_s: write a whole number"},
-		{"{\"ignore\": 1}", "ignore: write true or false"},
+		{"{\"name\": 5}", "name: expected a string"},
+		{"{\"mac\": \"52:54:00:aa:00:07\"}", "mac: expected a list"},
+		{"{\"mac\": [\"52:54:00:aa:00:07\", \"xx\"]}", "mac[1]: expected a MAC address"},
+		{"{\"ip\": \"10.0.0.300\"}", "ip: expected an address such as"},
+		{"{\"uuid\": \"abc\"}", "uuid: expected hexadecimal digits"},
+		{"{\"lease_s\": -1}", "lease_s: expected an integer from 0 to 4294967295"},
+		{"{\"lease_s\": 4294967296}", "lease_s: expected an integer"},
+		{"{\"lease_s\": 1.5}", "lease_s: expected an integer"},
+		{"{\"ignore\": 1}", "ignore: expected true or false"},
 		{"{\"options\": [{\"code\": 1}, {\"space\": \"X\"}]}",
-			"options[1].space: write one of OPTION_DHCP, OPTION_VENDOR"},
+			"options[1].space: expected one of OPTION_DHCP, OPTION_VENDOR"},
 		{"{\"quirks\": {\"reply_delay_ms\": \"5\"}}", "quirks.reply_delay_ms: write a"},
 	};
 

@@ -41,8 +41,8 @@ static void an_offer_has_these_bytes(void **state)
 	dhcp4_build_u32(&builder, DHCP4_LEASE_SECONDS, 3600);
 	dhcp4_build_cstring(&builder, DHCP4_BOOT_FILE, "a.efi");
 	dhcp4_build_text(&builder, DHCP4_DOMAIN_NAME, "lab");
-	dhcp4_build_ip4_list(
-		&builder, DHCP4_DNS_SERVERS, (const uint32_t[]){0x0a000001, 0x0a000002}, 2);
+	dhcp4_build_option(
+		&builder, DHCP4_DNS_SERVERS, (const uint8_t[]){10, 0, 0, 1, 10, 0, 0, 2}, 8);
 	assert_int_equal(dhcp4_build_finish(&builder), 300);
 	static const uint8_t start[] = {2, 1, 6, 0, 1, 2, 3, 4, 0, 0, 0x80, 0, 0, 0, 0, 0, 10, 0, 0,
 		100, 10, 0, 0, 1, 0, 0, 0, 0, 0x52, 0x54, 0, 0xaa, 0, 1, 0};
@@ -317,9 +317,6 @@ static void option_table_is_sorted_and_found_both_ways(void **state)
 	assert_int_equal(dhcp4_option_info(252)->code, 252);
 	assert_null(dhcp4_option_info_by_name("nothing"));
 	assert_null(dhcp4_option_info(255));
-	assert_string_equal(dhcp4_type_name(DHCP4_NAK), "NAK");
-	assert_string_equal(dhcp4_type_name(0), "BOOTP");
-	assert_null(dhcp4_type_name(14));
 }
 
 int main(void)

@@ -20,17 +20,14 @@ static void a_relay_says_all_of_this(void **state)
 		1, 's', 9, 6, 0, 0, 0, 9, 1, 'v', 10, 1, 0x80, 11, 4, 10, 0, 0, 1, 12, 2, 0, 1, 19,
 		0, 151, 3, 0, 'a', 'b', 152, 0, 200, 0};
 	struct dhcp4_relay_info info;
-	const uint8_t *value;
-	size_t size;
 	dhcp4_relay_read(data, sizeof data, &info);
 	assert_int_equal(info.circuit_id.size, 3);
 	assert_memory_equal(info.circuit_id.data, "e/1", 3);
 	assert_int_equal(info.remote_id.size, 2);
 	assert_int_equal(info.link_selection, 0x0a010000);
 	assert_int_equal(info.subscriber_id.size, 1);
-	assert_true(dhcp4_enterprise_find(info.vendor.data, info.vendor.size, 9, &value, &size));
-	assert_int_equal(size, 1);
-	assert_int_equal(value[0], 'v');
+	assert_int_equal(info.vendor.size, 6);
+	assert_memory_equal(info.vendor.data, "\0\0\0\11\1v", 6);
 	assert_true(info.has_flags && info.is_unicast && info.has_source_port);
 	assert_int_equal(info.server_id_override, 0x0a000001);
 	assert_int_equal(info.relay_id.size, 2);
@@ -109,10 +106,7 @@ static void values_by_enterprise_are_found(void **state)
 	assert_true(dhcp4_enterprise_find_sub(vivso, sizeof vivso, 3561, 1, &value, &size));
 	assert_int_equal(size, 2);
 	assert_memory_equal(value, "hi", 2);
-	assert_true(dhcp4_enterprise_find(vivso, sizeof vivso, 9, &value, &size));
-	assert_int_equal(size, 0);
 	size = 77;
-	assert_false(dhcp4_enterprise_find(vivso, sizeof vivso, 1, &value, &size));
 	assert_false(dhcp4_enterprise_find_sub(vivso, sizeof vivso, 3561, 3, &value, &size));
 	assert_false(dhcp4_enterprise_find_sub(NULL, 0, 3561, 3, &value, &size));
 	assert_int_equal(size, 77);
@@ -138,22 +132,6 @@ static void a_sub_option_stays_in_its_block(void **state)
 	assert_false(dhcp4_enterprise_find_sub(vivso, sizeof vivso, 1, 1, &value, &size));
 	assert_true(dhcp4_enterprise_find_sub(vivso, sizeof vivso, 2, 1, &value, &size));
 	assert_int_equal(value[0], 'x');
-}
-
-static void numbers_have_names(void **state)
-{
-	(void)state;
-	assert_string_equal(dhcp4_relay_name(1), "circuit-id");
-	assert_string_equal(dhcp4_relay_name(151), "virtual-subnet-selection");
-	assert_null(dhcp4_relay_name(3));
-	assert_null(dhcp4_relay_name(255));
-	for (unsigned a = 0; a < 256; a++) {
-		for (unsigned b = 0; b < a; b++) {
-			const char *one = dhcp4_relay_name((uint8_t)a);
-			const char *two = dhcp4_relay_name((uint8_t)b);
-			assert_true(one == NULL || two == NULL || strcmp(one, two) != 0);
-		}
-	}
 }
 
 /* One name, one option: also among the names of other servers. */
@@ -245,7 +223,6 @@ int main(void)
 		cmocka_unit_test(padding_is_no_padding_for_relays),
 		cmocka_unit_test(values_by_enterprise_are_found),
 		cmocka_unit_test(a_sub_option_stays_in_its_block),
-		cmocka_unit_test(numbers_have_names),
 		cmocka_unit_test(synonyms_are_names_of_one_option),
 		cmocka_unit_test(architectures_are_what_their_names_say),
 		cmocka_unit_test(hostile_user_classes_stay_inside),

@@ -140,13 +140,10 @@ static void lists_must_be_whole(void **state)
 	ADD(&raw, 3, 8, 10, 0, 0, 1, 10, 0, 0, 2, 6, 5, 1, 1, 1, 1, 1, 93, 4, 0, 7, 0, 16, 42, 0,
 		255);
 	assert_int_equal(decode(&raw, &m, &copy), DHCP4_OK);
-	uint32_t ip[4];
 	uint16_t arch[4];
-	assert_int_equal(dhcp4_ip4_list(&m, DHCP4_ROUTERS, ip, 4), 2);
-	assert_int_equal(ip[1], IP(10, 0, 0, 2));
-	assert_int_equal(dhcp4_ip4_list(&m, DHCP4_ROUTERS, ip, 1), 1);
-	assert_int_equal(dhcp4_ip4_list(&m, DHCP4_DNS_SERVERS, ip, 4), 0);
-	assert_int_equal(dhcp4_ip4_list(&m, DHCP4_NTP_SERVERS, ip, 4), 0);
+	assert_int_equal(dhcp4_u16_list(&m, DHCP4_ROUTERS, arch, 1), 1);
+	assert_int_equal(dhcp4_u16_list(&m, DHCP4_DNS_SERVERS, arch, 4), 0);
+	assert_int_equal(dhcp4_u16_list(&m, DHCP4_NTP_SERVERS, arch, 4), 0);
 	assert_int_equal(dhcp4_archs(&m, arch, 4), 2);
 	assert_int_equal(arch[0], 7);
 	assert_int_equal(arch[1], 16);
@@ -250,8 +247,7 @@ static void expect_reason(const uint8_t *tail, size_t size, enum dhcp4_reason ex
 	void *copy;
 	raw_begin(&raw);
 	raw_add(&raw, tail, size);
-	assert_string_equal(
-		dhcp4_reason_name(decode(&raw, &m, &copy)), dhcp4_reason_name(expected));
+	assert_int_equal(decode(&raw, &m, &copy), expected);
 	free(copy);
 }
 #define EXPECT(reason, ...)                                                                        \

@@ -189,19 +189,19 @@ static void errors_say_what_is_wrong(void **state)
 	expect_error(2, "--1", "not a number");
 	expect_error(51, "1 hour", "not a time");
 	expect_error(51, "500ms", "whole seconds");
-	expect_error(51, "4294967295", "write infinite");
+	expect_error(51, "4294967295", "use infinite");
 	expect_error(19, "maybe", "neither yes nor no");
 	expect_error(80, "x", "has no value");
 	expect_error(3, "10.0.0.256", "'10.0.0.256' is not an address");
-	expect_error(3, "10.0.0.1,,10.0.0.2", "a comma");
-	expect_error(3, "10.0.0.1,", "a comma");
-	expect_error(3, ",10.0.0.1", "a comma");
+	expect_error(3, "10.0.0.1,,10.0.0.2", "is empty");
+	expect_error(3, "10.0.0.1,", "is empty");
+	expect_error(3, ",10.0.0.1", "is empty");
 	expect_error(3, "  ", "is empty");
 	expect_error(28, "10.0.0.1,10.0.0.2", "is not an address");
 	expect_error(1, "255.0.255.0", "is not a mask");
 	expect_error(33, "10.1.0.0 10.0.0.1, 10.2.0.0", "pairs");
-	expect_error(121, "10.0.0.1/8 via 10.0.0.1", "is it 10.0.0.0/8?");
-	expect_error(121, "10.0.0.0/33 via 10.0.0.1", "not a network");
+	expect_error(121, "10.0.0.1/8 via 10.0.0.1", "did you mean 10.0.0.0/8?");
+	expect_error(121, "10.0.0.0/33 via 10.0.0.1", "neither a network");
 	expect_error(121, "10.0.0.0/8", "via");
 	expect_error(121, "10.0.0.0/8 via", "via");
 	expect_error(121, "", "routes are written");
@@ -220,7 +220,7 @@ static void errors_say_what_is_wrong(void **state)
 	expect_error(124, "9=a", "hex:");
 	expect_error(125, "9=text:a", "ENTERPRISE.CODE=VALUE");
 	expect_error(125, "9.256=text:a", "ENTERPRISE.CODE=VALUE");
-	expect_error(0, "10.0.0.1", "say what it is by hex:");
+	expect_error(0, "10.0.0.1", "give its type with a prefix: hex:");
 	expect_error(0, "u8:256", "above 255");
 	expect_error(12, "\x1b[2J\n", "control character");
 	expect_error(3, "\x1b[2J", "'?[2J'"); /* no terminal sees it */
@@ -397,12 +397,12 @@ static void wrong_names_are_refused(void **state)
 		const char *text;
 		const char *error;
 	} samples[] = {
-		{"router", "router: write NAME=VALUE"},
-		{"=10.0.0.1", "not an option"},
-		{"0=hex:01", "not an option"},
-		{"255=hex:01", "not an option"},
-		{"!!3=10.0.0.1", "not an option"},
-		{"routre=10.0.0.1", "routre: not an option"},
+		{"router", "router: use NAME=VALUE"},
+		{"=10.0.0.1", "unknown option"},
+		{"0=hex:01", "unknown option"},
+		{"255=hex:01", "unknown option"},
+		{"!!3=10.0.0.1", "unknown option"},
+		{"routre=10.0.0.1", "routre: unknown option"},
 		{"vendor.=hex:01", "vendor.6"},
 		{"vendor.0=hex:01", "vendor.6"},
 		{"vendor.255=hex:01", "vendor.6"},
@@ -412,7 +412,7 @@ static void wrong_names_are_refused(void **state)
 		{"125.99999999999999999999.1=hex:01", "125.ENTERPRISE.CODE"},
 		{"82.1=hex:01", "only 43 and 125"},
 		{"mtu=70000", "mtu: 70000 is above 65535"}, /* the name as it was written */
-		{"vendor.6=8", "vendor.6: '8': say what it is by hex:"},
+		{"vendor.6=8", "vendor.6: '8': give its type with a prefix: hex:"},
 	};
 	for (size_t i = 0; i < sizeof samples / sizeof samples[0]; i++) {
 		struct dhcp4_value_option option = {.code = 99};

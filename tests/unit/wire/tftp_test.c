@@ -205,8 +205,6 @@ static void error_texts_exist_for_every_code(void **state)
 	(void)state;
 	assert_string_equal(tftp_error_text(TFTP_EBADID), "Unknown transfer ID");
 	assert_string_equal(tftp_error_text(9), "Error");
-	for (int reason = 0; reason < TFTP_REASON_COUNT; reason++)
-		assert_non_null(tftp_reason_name((enum tftp_reason)reason));
 }
 
 int main(void)

@@ -168,7 +168,7 @@ static void test_wrong_subnet_values_are_told(void **state)
 		{"pxectl subnet set lab --lease soon", "--lease 'soon'"},
 		{"pxectl subnet set lab --lease 10ms", "--lease"},
 		{"pxectl subnet set lab --lease=", "--lease ''"},
-		{"pxectl subnet set lab --quirk=", "write NAME=VALUE"},
+		{"pxectl subnet set lab --quirk=", "use NAME=VALUE"},
 		{"pxectl subnet set lab --mtu 9", "--mtu '9'"},
 		{"pxectl subnet set lab --option 0=hex:00", "--option '0=hex:00'"},
 		{"pxectl subnet set lab --option 255=hex:00", "--option"},

@@ -21,15 +21,15 @@ static void syntax_is_told_with_its_place(void **state)
 				    "    hosts: [a\n"
 				    "             ^\n");
 	check_report("hosts: &a [*a]\n",
-		"x.yaml:1:13: error: aliases (*name) are not followed: write the value out\n"
+		"x.yaml:1:13: error: aliases (*name) are not supported: write the value out\n"
 		"    hosts: &a [*a]\n"
 		"                ^\n");
 	check_report("x: {<<: {}}\n",
-		"x.yaml:1:5: error: merge keys (<<) are not followed: write the values out\n"
+		"x.yaml:1:5: error: merge keys (<<) are not supported: write the values out\n"
 		"    x: {<<: {}}\n"
 		"        ^\n");
 	check_report("hosts: []\nhosts: []\n",
-		"x.yaml:2:1: error: 'hosts' stands here twice, also in line 1: keep one\n"
+		"x.yaml:2:1: error: 'hosts' is a duplicate of the key in line 1: keep one\n"
 		"    hosts: []\n"
 		"    ^\n");
 	check_report("version: 1\n%name\xff: x\n",
@@ -37,7 +37,7 @@ static void syntax_is_told_with_its_place(void **state)
 		"    %name\xff: x\n"
 		"         ^\n");
 	check_report("a: 1\n---\nb: 1\n",
-		"x.yaml:2:1: error: a second document begins: one file holds one\n"
+		"x.yaml:2:1: error: a second YAML document begins here: use one document per file\n"
 		"    ---\n"
 		"    ^\n");
 }

@@ -129,7 +129,7 @@ static void test_errors_name_file_and_line(void **state)
 		{VALID "unattended: {time_limit: soon}\n",
 			":4: time_limit 'soon' is not a duration"},
 		{VALID "refuse: no\n", ":2: a recipe with 'refuse' boots nothing: remove 'kernel'"},
-		{VALID "title: again\n", ":4: 'title' stands here twice"},
+		{VALID "title: again\n", ":4: 'title' is a duplicate"},
 		{BOOTS, "at least one file"},
 		{"title: T\nmatch: {has: k}\n", "needs 'kernel', 'loaders' or 'refuse'"},
 		{"- a list\n", ":1: a recipe must be a map"},

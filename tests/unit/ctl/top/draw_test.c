@@ -273,9 +273,9 @@ static void a_boot_that_stands_still_says_why(void **state)
 	Pxe__Boot *boot = new_boot(4, "db1", 60000, "pxe1", "pxe1", PXE__BOOT_STATE__BOOT_STALLED);
 
 	free(boot->text);
-	boot->text = copy("kernel not asked for");
+	boot->text = copy("no kernel was requested");
 	take(&s->known, boot);
-	expect(look(s, 24, 120, false, false), "kernel not asked for");
+	expect(look(s, 24, 120, false, false), "no kernel was requested");
 	expect(s->text, "stands still\n");
 	expect(s->text, "! 1 machine did not boot in the last 15 minutes: db1\n");
 }

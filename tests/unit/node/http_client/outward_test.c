@@ -321,7 +321,7 @@ static void test_a_server_is_believed_by_authority_or_by_its_pinned_key(void **s
 
 	request.method = "GET";
 	asked = ask(*state, server.https_port, "/hello", request); /* the system's authorities */
-	assert_non_null(strstr(asked.error, "its certificate is not trusted: "));
+	assert_non_null(strstr(asked.error, "the server's certificate is not trusted: "));
 	assert_int_equal(asked.status, 0);
 	assert_string_equal(asked.body, "");
 
@@ -338,11 +338,11 @@ static void test_a_server_is_believed_by_authority_or_by_its_pinned_key(void **s
 		}
 	}
 	asked = ask(*state, server.https_port, "/hello", request);
-	assert_string_equal(asked.error, "its certificate is not the one that was pinned");
+	assert_string_equal(asked.error, "the server's certificate does not match the pinned one");
 	assert_true(asked.is_other_key);
 	request.pin = NULL;
 	asked = ask(*state, server.https_port, "/hello", request);
-	assert_non_null(strstr(asked.error, "its certificate is not trusted: "));
+	assert_non_null(strstr(asked.error, "the server's certificate is not trusted: "));
 }
 
 static void test_plain_http_has_to_be_allowed(void **state)
@@ -359,7 +359,7 @@ static void test_plain_http_has_to_be_allowed(void **state)
 	assert_string_equal(asked.error, "the URL has to begin with https:// or http://");
 	request.url = "https://";
 	asked = ask(*state, 0, "", request);
-	assert_non_null(strstr(asked.error, "the URL makes no sense: "));
+	assert_non_null(strstr(asked.error, "the URL is malformed: "));
 }
 
 static void test_errors_are_in_words(void **state)
@@ -370,15 +370,17 @@ static void test_errors_are_in_words(void **state)
 
 	assert_string_equal(asked.error, "no connection: Connection refused");
 	asked = ask(*state, server.https_port, "/hang-up", request);
-	assert_string_equal(asked.error, "it closed the connection before its answer was whole");
+	assert_string_equal(
+		asked.error, "the server closed the connection before the response was complete");
 	asked = ask(*state, server.https_port, "/long", request);
-	assert_string_equal(asked.error, "its answer is longer than 65536 bytes");
+	assert_string_equal(asked.error, "the response is longer than 65536 bytes");
 	request.only_status = true;
 	asked = ask(*state, server.https_port, "/long", request);
 	assert_string_equal(asked.error, "");
 	assert_int_equal(asked.status, 200);
 	asked = ask(*state, server.https_port, "/hang-up", request);
-	assert_string_equal(asked.error, "it closed the connection before its answer was whole");
+	assert_string_equal(
+		asked.error, "the server closed the connection before the response was complete");
 	request.only_status = false;
 	request.answer_max = LONG_BYTES;
 	asked = ask(*state, server.https_port, "/long", request);
@@ -386,11 +388,11 @@ static void test_errors_are_in_words(void **state)
 	set_shut(true);
 	request.time_ms = 250;
 	asked = ask(*state, server.https_port, "/hold", request);
-	assert_string_equal(asked.error, "no answer within 250 ms");
+	assert_string_equal(asked.error, "no response within 250 ms");
 	set_shut(false);
 	request.url = "https://unknown.test/";
 	asked = ask(*state, 0, "", request);
-	assert_string_equal(asked.error, "the name servers know no address for it");
+	assert_string_equal(asked.error, "cannot resolve the host name");
 	request.headers = headers;
 	request.header_count = 1;
 	asked = ask(*state, 0, "", request);
@@ -447,7 +449,7 @@ static void test_too_many_are_refused(void **state)
 	for (unsigned i = 0; i < OUTWARD_WAITING_MAX; i++)
 		send_to(&held, server.https_port, "/hold", get());
 	asked = ask(*state, server.https_port, "/hello", get());
-	assert_string_equal(asked.error, "not asked: 4096 requests to other servers wait already");
+	assert_string_equal(asked.error, "not sent: 4096 outgoing requests are already queued");
 	assert_int_equal(held.calls, 0);
 	set_shut(false);
 }
@@ -462,8 +464,7 @@ static void test_closing_does_not_wait_for_a_name_server(void **state)
 	sem_init(&name_told, 0, 0);
 	request.url = "https://slow.test/";
 	request.time_ms = 100;
-	assert_string_equal(ask(*state, 0, "", request).error,
-		"the name servers do not say its address within 100 ms");
+	assert_string_equal(ask(*state, 0, "", request).error, "no DNS response within 100 ms");
 	request.time_ms = 0;
 	send_to(&slow, 0, "", request);
 	for (unsigned i = 0; i < 2; i++)

@@ -118,7 +118,7 @@ static void the_systems_first_request_ends_the_boot(void **state)
 		turn(node);
 	once = model_once(replica_model(node->replica), "n07");
 	assert_int_equal(once->state, PXE__ONCE_STATE__ONCE_DONE);
-	assert_string_equal(once->text, "the system asked for an address");
+	assert_string_equal(once->text, "the system requested an address");
 	machines_close(machines);
 	zmq_close(socket);
 }

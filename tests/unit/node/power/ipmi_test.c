@@ -110,7 +110,7 @@ static void power_that_does_not_follow_is_no_success(void **state)
 		assert_true(ipmi_next(&ipmi, 0, "Chassis Power is on\n"));
 	ipmi_stop(&ipmi);
 	assert_true(ipmi.outcome.is_unsure && !ipmi.outcome.changed);
-	assert_non_null(strstr(ipmi.outcome.error, "its power state is on"));
+	assert_non_null(strstr(ipmi.outcome.error, "the power state is on"));
 	ipmi = begin_boot(POWER_BOOT_UEFI);
 	assert_true(ipmi_next(&ipmi, 0, SET));
 	assert_true(ipmi_next(&ipmi, 0, "Boot parameter data: a004000000"));
@@ -132,7 +132,7 @@ static void the_suite_and_the_level_are_changed_on_demand(void **state)
 	expect_args(&ipmi, USER "ADMINISTRATOR -N 1 -R 3 -C 3 chassis bootdev pxe");
 	assert_false(ipmi_next(&ipmi, 1,
 		"RAKP 2 message indicates an error : unauthorized role requested\n" ALONE));
-	assert_non_null(strstr(ipmi.outcome.error, "privilege level on the controller is too low"));
+	assert_non_null(strstr(ipmi.outcome.error, "privilege level on the BMC is too low"));
 }
 
 static void what_is_wrong_is_told(void **state)
@@ -140,13 +140,14 @@ static void what_is_wrong_is_told(void **state)
 	static const struct {
 		int exit_code;
 		const char *text, *error;
-	} cases[] = {{1, "> RAKP 2 HMAC is invalid\nError: no session\n", "user or the password"},
+	} cases[] = {{1, "> RAKP 2 HMAC is invalid\nError: no session\n", "user name or password"},
 		{1, "RAKP 2 message indicates an error : unauthorized name\n",
-			"user or the password"},
-		{1, "Get Auth Capabilities error\nError: no session\n", "no answer by IPMI 2.0"},
+			"user name or password"},
+		{1, "Get Auth Capabilities error\nError: no session\n", "no response to IPMI 2.0"},
 		{127, "this node cannot run ipmitool", "apt install ipmitool"},
-		{-1, "no answer in time", "no answer in time"},
-		{1, "one\nlast \x1b[31mline\n\n", "last ?[31mline"}, {1, "", "does not say why"}};
+		{-1, "no response in time", "no response in time"},
+		{1, "one\nlast \x1b[31mline\n\n", "last ?[31mline"},
+		{1, "", "no reason was given"}};
 
 	(void)state;
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -175,7 +176,7 @@ static void whether_it_was_switched_may_not_be_known(void **state)
 		int exit_code;
 		const char *text;
 		bool is_unsure;
-	} cases[] = {{-1, "no answer in time", true},
+	} cases[] = {{-1, "no response in time", true},
 		{1, "Set Chassis Power Control to Cycle failed: Node busy\n", false},
 		{1, "> RAKP 2 HMAC is invalid\n" ALONE, false}};
 
@@ -213,7 +214,7 @@ static void a_cycle_without_an_answer_is_not_sent_again(void **state)
 		assert_true(ipmi_next(&ipmi, 1, LOST));
 		assert_false(ipmi_next(&ipmi, still_unsure[i].exit_code, still_unsure[i].text));
 		assert_true(ipmi.outcome.is_unsure && !ipmi.outcome.changed);
-		assert_non_null(strstr(ipmi.outcome.error, "no answer in time"));
+		assert_non_null(strstr(ipmi.outcome.error, "no response in time"));
 	}
 }
 

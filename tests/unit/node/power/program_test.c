@@ -78,7 +78,7 @@ static void who_does_not_end_is_ended(void **state)
 
 	(void)state;
 	assert_int_equal(seen.exit_code, -1);
-	assert_string_equal(seen.text, "no answer in time");
+	assert_string_equal(seen.text, "no response in time");
 }
 
 static void find_process(uv_handle_t *handle, void *ret_is_running)

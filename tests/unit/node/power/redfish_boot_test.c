@@ -156,7 +156,7 @@ static void only_a_task_that_waits_for_the_restart_is_left(void **state)
 	end(&s, FAILED, "is not Pxe; its next boot may be set to the network");
 	poll_task(&s, 40, "{'TaskState':'Running'}");
 	s.goes_on = redfish_stop(&s.redfish, &s.request);
-	end(&s, FAILED, "not ended in time; its next boot may be set to the network");
+	end(&s, FAILED, "did not finish in time; the next boot may be set to the network");
 }
 
 static void what_remains_set_is_reported(void **state)

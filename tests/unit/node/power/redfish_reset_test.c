@@ -36,7 +36,7 @@ static void the_type_follows_from_the_state_and_the_allowed_values(void **state)
 		end(&s, CHANGED, "");
 	}
 	start(&s, on, SYSTEM_WITH("Paused", "'PushPowerButton'", ""));
-	end(&s, FAILED, "no way to do this");
+	end(&s, FAILED, "does not support this action");
 	start(&s, on, SYSTEM("PoweringOn"));
 	end(&s, UNCHANGED, "");
 }
@@ -62,7 +62,7 @@ static void a_state_that_does_not_follow_is_no_success(void **state)
 	step(&s, RESET("ForceOff"), 204, "");
 	reads(&s, 20, SYSTEM("PoweringOff"));
 	s.goes_on = redfish_stop(&s.redfish, &s.request);
-	end(&s, UNSURE, "accepted ForceOff, but its power state is PoweringOff");
+	end(&s, UNSURE, "accepted ForceOff, but the power state is PoweringOff");
 	start(&s, off, SYSTEM("On"));
 	step(&s, RESET("ForceOff"), 200, ERROR("Base.1.8.InternalError", "No power control"));
 	reads(&s, 5, SYSTEM("On"));
@@ -141,7 +141,7 @@ static void a_missing_or_refused_restart_becomes_off_and_on(void **state)
 	step(&s, RESET("ForceOff"), 204, "");
 	reads(&s, 1, SYSTEM("Off"));
 	step(&s, RESET("On"), 400, ERROR("X", "Power budget exceeded"));
-	end(&s, FAILED, "Power budget exceeded; the machine was switched off, and not on again");
+	end(&s, FAILED, "Power budget exceeded; the machine was switched off, but not on again");
 }
 
 static void begin_task(struct script *s)
@@ -163,11 +163,11 @@ static void a_task_is_followed_to_its_end(void **state)
 	end(&s, CHANGED, "");
 	begin_task(&s);
 	step(&s, "GET /monitor", 500, ERROR("Base.1.8.InternalError", "The reset failed"));
-	end(&s, FAILED, "its task failed: The reset failed");
+	end(&s, FAILED, "the BMC's task failed: The reset failed");
 	begin_task(&s);
 	step(&s, "GET /monitor", 204, "");
 	step(&s, "GET /task", 200, "{'TaskState':'Exception','Messages':[{'Message':'Aborted'}]}");
-	end(&s, FAILED, "its task failed: Aborted");
+	end(&s, FAILED, "the BMC's task failed: Aborted");
 }
 
 static void a_task_that_only_its_monitor_names_is_read(void **state)
@@ -180,7 +180,7 @@ static void a_task_that_only_its_monitor_names_is_read(void **state)
 	step(&s, "GET /monitor", 202, RUNNING);
 	step(&s, "GET /monitor", 204, "");
 	step(&s, "GET /task", 200, "{'TaskState':'Killed'}");
-	end(&s, FAILED, "its task failed: Killed");
+	end(&s, FAILED, "the BMC's task failed: Killed");
 }
 
 static void a_task_without_a_result_is_unsure(void **state)
@@ -191,10 +191,10 @@ static void a_task_without_a_result_is_unsure(void **state)
 	begin_task(&s);
 	step(&s, "GET /monitor", 404, "");
 	step(&s, "GET /task", 404, "");
-	end(&s, UNSURE, "the result of its task cannot be read");
+	end(&s, UNSURE, "cannot read the result of the BMC's task");
 	begin_task(&s);
 	s.goes_on = redfish_stop(&s.redfish, &s.request);
-	end(&s, UNSURE, "its task has not ended");
+	end(&s, UNSURE, "the BMC's task did not finish");
 }
 
 int main(void)

@@ -23,17 +23,17 @@ static void without_a_session_basic_authentication_is_used(void **state)
 	step(&s, "GET /redfish/v1/", 401, "");
 	assert_true(s.request.is_basic);
 	step(&s, "GET /redfish/v1/", 401, "");
-	end(&s, FAILED, "it refuses the user or the password");
+	end(&s, FAILED, "the BMC rejected the user name or password");
 }
 
 static void a_refused_login_shows_the_reason_but_not_the_password(void **state)
 {
 	static const char *const cases[][2] = {
 		{ERROR("Base.1.8.AccessDenied", "The account is locked"),
-			"it refuses the user or the password: The account is locked"},
-		{"{'error':{'message':'The value s3\\'cret is wrong'}}", "is not shown here"},
+			"the BMC rejected the user name or password: The account is locked"},
+		{"{'error':{'message':'The value s3\\'cret is wrong'}}", "message withheld"},
 		{"{'error':{'@Message.ExtendedInfo':[{'MessageId':'Bad','MessageArgs':['s3\\'cret']}]}}",
-			"Bad: what it says is not shown here"}};
+			"Bad: message withheld: it contains the password"}};
 	struct script s;
 
 	(void)state;
@@ -66,7 +66,7 @@ static void redirects_stay_within_the_controller(void **state)
 		begin(&s, status);
 		step(&s, "GET /redfish/v1/", 200, ROOT);
 		step_to(&s, LOGIN, 307, "", foreign[i]);
-		end(&s, FAILED, "gets no credentials");
+		end(&s, FAILED, "credentials are not sent");
 	}
 }
 
@@ -142,7 +142,7 @@ static void the_controllers_message_is_shown_in_each_form(void **state)
 		{"{'@Message.ExtendedInfo':[{'Message':'Top'}]}", "(403): Top"},
 		{"{'Boot':{'X@Message.ExtendedInfo':[{'Message':'Inner'}]}}", "(403): Inner"},
 		{"{'error':{'code':'Base.1.0.Odd'}}", "(403): Base.1.0.Odd"},
-		{"<html>", "(403): it does not say why"}};
+		{"<html>", "(403): no reason was given"}};
 	struct script s;
 
 	(void)state;

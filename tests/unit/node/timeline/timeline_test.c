@@ -244,7 +244,7 @@ static void a_boot_that_stands_still_is_told_once_with_where_it_stands(void **st
 	timeline_tick(timeline, 9002 + TIMELINE_EARLY_MS, on_told, &told);
 	assert_int_equal(told.count, 1);
 	assert_int_equal(told.state, PXE__BOOT_STATE__BOOT_STALLED);
-	assert_string_equal(told.text, "after boot script: kernel not asked for");
+	assert_string_equal(told.text, "after boot script: no kernel was requested");
 	assert_string_equal(told.node, "pxe1");
 	/* It goes on after all. */
 	assert_int_equal(tell(timeline, 90000, K(HTTP_DONE), S(KERNEL), "debian12/vmlinuz")->state,
@@ -253,8 +253,9 @@ static void a_boot_that_stands_still_is_told_once_with_where_it_stands(void **st
 	assert_int_equal(told.count, 1); /* a kernel takes longer */
 	timeline_tick(timeline, 90001 + TIMELINE_LATE_MS, on_told, &told);
 	assert_int_equal(told.count, 2);
-	assert_string_equal(told.text, "after kernel debian12/vmlinuz: no initrd and no address "
-				       "asked for, as memtest does");
+	assert_string_equal(told.text,
+		"after kernel debian12/vmlinuz: no initrd or address was requested (normal for "
+		"memtest)");
 	timeline_free(timeline);
 }
 

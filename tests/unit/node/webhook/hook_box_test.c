@@ -100,7 +100,7 @@ static void test_who_fails_is_asked_later_and_later_and_others_are_not(void **st
 	add_down(*state, 1, 0);
 	for (unsigned i = 1; i <= 20; i++) {
 		uint64_t pause_ms = hook_box_pause_ms(i);
-		assert_int_equal(send(*state, "ops", "it answers HTTP 500", now_ms), 1);
+		assert_int_equal(send(*state, "ops", "the receiver returned HTTP 500", now_ms), 1);
 		assert_int_equal(send(*state, "ops", NULL, now_ms + pause_ms - 1), 0);
 		now_ms += pause_ms;
 	}
@@ -111,8 +111,8 @@ static void test_who_fails_is_asked_later_and_later_and_others_are_not(void **st
 	hook_box_trouble(*state, HOOK_LONG_MS - 1, text, sizeof text);
 	assert_string_equal(text, "");
 	hook_box_trouble(*state, 60000, text, sizeof text);
-	assert_string_equal(
-		text, "webhook ops has failed for 1m: it answers HTTP 500; 1 event waits for it");
+	assert_string_equal(text,
+		"webhook ops has been failing for 1m: the receiver returned HTTP 500; 1 event is queued");
 	assert_int_equal(send(*state, "ops", NULL, now_ms), 1);
 	hook_box_trouble(*state, now_ms + 60000, text, sizeof text);
 	assert_string_equal(text, "");
@@ -128,7 +128,7 @@ static void test_what_is_refused_holds_up_nothing_else(void **state)
 	for (unsigned i = 0; i < 20; i++) {
 		assert_int_equal(hook_box_next(*state, ops, now_ms)->number, 1);
 		hook_box_refused(*state, ops);
-		hook_box_answered(*state, ops, "it answers HTTP 400", now_ms);
+		hook_box_answered(*state, ops, "the receiver returned HTTP 400", now_ms);
 		assert_true(ops->next_ms > now_ms && ops->next_ms <= now_ms + HOOK_REFUSED_MS);
 		now_ms = ops->next_ms;
 		if (i == 0) {
@@ -160,7 +160,7 @@ static void test_nobody_is_warned_when_nothing_waits(void **state)
 	struct hook_event *event = add_down(*state, 1, 0);
 	char text[400];
 
-	assert_int_equal(send(*state, "ops", "it answers HTTP 500", 0), 1);
+	assert_int_equal(send(*state, "ops", "the receiver returned HTTP 500", 0), 1);
 	hook_box_trouble(*state, HOOK_LONG_MS, text, sizeof text);
 	assert_string_not_equal(text, "");
 	hook_box_done(*state, event, "ops"); /* the leader of before had sent it */
@@ -211,7 +211,7 @@ static void test_a_full_box_drops_what_was_taken_then_the_oldest_and_counts_it(v
 	assert_int_equal(ops->waiting, HOOK_BOX_EVENTS);
 	hook_box_trouble(*state, 0, text, sizeof text);
 	assert_string_equal(
-		text, "webhook ops answers too slowly: 4096 events wait for it, 1 was dropped");
+		text, "webhook ops responds too slowly: 4096 events are queued, 1 was dropped");
 	assert_null(add_down(*state, 1, 0)); /* told by a node that has it still */
 	assert_int_equal(ops->dropped, 1);
 	assert_null(hook_box_answered(*state, ops, NULL, 0));
