@@ -293,7 +293,7 @@ void admin_propose(struct admin *admin, const struct admin_client *client,
 }
 
 /* What an operator may not do by hand: NULL, or why. */
-static const char *refuse_put(const struct admin *admin, const Pxe__Put *put)
+static const char *refuse_put(const struct admin *admin, const Pxe__Put *put, uint64_t if_revision)
 {
 	const Pxe__Settings *now = model_settings(admin_model(admin));
 	const Pxe__Settings *next;
@@ -306,6 +306,10 @@ static const char *refuse_put(const struct admin *admin, const Pxe__Put *put)
 		return "tokens are made with: pxectl cluster token create";
 	if (put->object_case != PXE__PUT__OBJECT_SETTINGS)
 		return NULL;
+	/* The cluster may have replaced its key since these settings were read. The revision check
+	 * reports that as a conflict, after which the client reads them again. */
+	if (if_revision != 0 && if_revision != model_revision(admin_model(admin)))
+		return NULL;
 	next = put->settings;
 	if (now == NULL || next->cluster_id.len != now->cluster_id.len ||
 		memcmp(next->cluster_id.data, now->cluster_id.data, now->cluster_id.len) != 0 ||
@@ -317,12 +321,14 @@ static const char *refuse_put(const struct admin *admin, const Pxe__Put *put)
 	return NULL;
 }
 
-const char *admin_refuse_change(const struct admin *admin, const Pxe__Command *command)
+const char *admin_refuse_change(
+	const struct admin *admin, const Pxe__Command *command, uint64_t if_revision)
 {
 	if (command == NULL)
 		return "an empty change";
 	if (command->op_case == PXE__COMMAND__OP_PUT)
-		return refuse_put(admin, command->put);
+		return refuse_put(admin, command->put,
+			if_revision != 0 ? if_revision : command->put->if_revision);
 	switch (admin_right_of_op(command->op_case)) {
 	case ADMIN_RIGHT_NONE:
 		return "this node does not know that change; is pxectl newer than the node?";
@@ -382,7 +388,7 @@ void admin_on_change(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
 	Pxe__Command *command = request->change->command;
-	const char *refusal = admin_refuse_change(admin, command);
+	const char *refusal = admin_refuse_change(admin, command, 0);
 	struct admin_pending *pending;
 	char text[ADMIN_TEXT_BYTES];
 

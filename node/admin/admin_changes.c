@@ -290,7 +290,7 @@ static Pxe__AdminStatus refuse(const struct admin *admin, const Pxe__Changes *ch
 	}
 	for (size_t i = 0; i < changes->n_commands; i++) {
 		const Pxe__Command *command = changes->commands[i];
-		const char *refusal = admin_refuse_change(admin, command);
+		const char *refusal = admin_refuse_change(admin, command, changes->if_revision);
 		*ret_index = i;
 		if (refusal == NULL && command->op_case == PXE__COMMAND__OP_LEASE_IMPORT &&
 			command->lease_import->n_leases > 0)

@@ -302,8 +302,10 @@ const char *admin_verdict_words(Pxe__Verdict verdict);
 /* "from pxe1" (the unix socket), "from pxe2" (its pxectl came here), "by alice". */
 const char *admin_asker(const struct admin *admin, const struct admin_client *client,
 	char *ret_text, size_t text_bytes);
-/* What an operator may not do: NULL, or why. command may be NULL. */
-const char *admin_refuse_change(const struct admin *admin, const Pxe__Command *command);
+/* What an operator may not do: NULL, or why. command may be NULL. if_revision guards the
+ * set that it belongs to; 0: none. */
+const char *admin_refuse_change(
+	const struct admin *admin, const Pxe__Command *command, uint64_t if_revision);
 /* admin_import.c: several leases of another server in a request. */
 void admin_on_import(
 	struct admin *admin, const struct admin_client *client, const Pxe__LeaseImport *request);

@@ -395,6 +395,11 @@ static void test_operators_cannot_change_the_epoch_or_recover_by_hand(void **sta
 	assert_int_equal(reply->status, PXE__ADMIN_STATUS__ADMIN_INVALID);
 	assert_non_null(strstr(reply->message, "identity"));
 	pxe__admin_reply__free_unpacked(reply, NULL);
+	/* Settings of another revision may differ, for example in a key that was replaced. */
+	put.if_revision = model_revision(replica_model(node->replica)) + 1;
+	reply = change(node, socket, &command);
+	assert_int_equal(reply->status, PXE__ADMIN_STATUS__ADMIN_CONFLICT);
+	pxe__admin_reply__free_unpacked(reply, NULL);
 	recover.survivor = 1;
 	command.op_case = PXE__COMMAND__OP_RECOVER;
 	command.recover = &recover;
