@@ -48,10 +48,9 @@ if(PXE_TESTS)
     pxe_unit_tests(ctl pxe_ctl)
   endif()
   add_subdirectory(golden)
-  # Files of these folders have an order: none calls one above it.
+  # Sources and directories have an order: none calls or includes one above it.
   if(NOT PXE_SANITIZE)
-    add_test(NAME circles COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/circles.py ${PROJECT_BINARY_DIR} store/leader store/kv store/transport
-      store/replica store/blob node/service_ip node/dhcp4 node/reserve node/tftp)
+    add_test(NAME circles COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/circles.py ${PROJECT_BINARY_DIR})
     add_test(NAME rooms COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/rooms.py)
     set_tests_properties(circles rooms PROPERTIES LABELS order)
   endif()

@@ -1,28 +1,30 @@
 #!/usr/bin/python3
-"""Lists circles between the .c files of a folder: A calls a function of B, B one of C, and C one of A.
+"""Lists cycles of calls between the .c files of the product, and fails if there is one.
 
-usage: tests/circles.py BUILD FOLDER...     e.g. tests/circles.py build/dev store/replica node/dhcp4
+usage: tests/circles.py BUILD [DIRECTORY...]     e.g. tests/circles.py build/dev store/replica; by default all files together
 
-Who calls whom is read from the objects of the build, which must be up to date. Fails if there are any.
+The calls are read from the objects of the build, which must be up to date.
 """
 import subprocess
 import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
+PRODUCT = ("proto", "store", "node", "ctl")
 
 
 def calls_in(build: Path, folder: str) -> dict[str, dict[str, list[str]]]:
-    """By file: the files that it calls, and which of their functions."""
-    top, _, rest = folder.partition("/")
-    objects = [path for path in sorted(build.glob(f"{top}/CMakeFiles/*.dir/{rest}/*.c.o"))
-               if (ROOT / folder / path.stem).exists()]  # a build keeps those of files that are gone
-    if not objects:
-        sys.exit(f"circles.py: {build} has no objects of {folder}: build it first")
+    """For each source file in the directory or below it ("": the product): the files that it calls, and which of their functions."""
+    sources = [path.relative_to(ROOT) for top in PRODUCT for path in sorted((ROOT / top).rglob("*.c")) if path.is_relative_to(ROOT / folder)]
+    if not sources:
+        sys.exit(f"circles.py: {folder} has no sources of the product")
     home: dict[str, str] = {}
     needs: dict[str, list[str]] = {}
-    for path in objects:
-        file = path.stem
+    for source in sources:
+        file = str(source)
+        path = next(build.glob(f"{source.parts[0]}/CMakeFiles/*.dir/{Path(*source.parts[1:])}.o"), None)
+        if path is None:
+            sys.exit(f"circles.py: {build} has no object of {source}: build it first")
         needs[file] = []
         for line in subprocess.run(["nm", path], stdout=subprocess.PIPE, check=True, text=True).stdout.splitlines():
             kind, name = line.split()[-2:]
@@ -52,10 +54,10 @@ def reach(calls: dict[str, dict[str, list[str]]], start: str) -> set[str]:
 
 
 def main() -> int:
-    if len(sys.argv) < 3:
+    if len(sys.argv) < 2:
         sys.exit((__doc__ or "").strip())
     circles = 0
-    for folder in sys.argv[2:]:
+    for folder in sys.argv[2:] or [""]:
         calls = calls_in(Path(sys.argv[1]), folder)
         reached = {file: reach(calls, file) for file in calls}
         left = [file for file in calls if file in reached[file]]
@@ -63,7 +65,7 @@ def main() -> int:
             circle = [file for file in left if file in reached[left[0]] and left[0] in reached[file]]
             left = [file for file in left if file not in circle]
             circles += 1
-            print(f"{folder}: {len(circle)} files call each other in a circle:")
+            print(f"{len(circle)} files call each other in a cycle:")
             for file in circle:
                 for other in calls[file]:
                     if other in circle:
