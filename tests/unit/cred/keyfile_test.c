@@ -101,7 +101,7 @@ static void test_errors_name_file_and_line(void **state)
 	assert_string_equal(error, "a/node.key:2: public-key is not 40 characters of Z85");
 	assert_int_equal(
 		keyfile_parse("nothing here\n", "b.key", &read, error, sizeof error), -EINVAL);
-	assert_non_null(strstr(error, "b.key: no public-key"));
+	assert_non_null(strstr(error, "b.key: not a key file"));
 }
 
 static void test_files_have_their_modes_and_are_replaced(void **state)

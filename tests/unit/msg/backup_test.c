@@ -163,7 +163,7 @@ static void test_nothing_may_follow_the_end(void **state)
 	(void)state;
 	file->data[file->bytes] = 'x';
 	assert_int_equal(read_file(file->data, file->bytes + 1, 100, &seen, error), -EBADMSG);
-	assert_non_null(strstr(error, "follows"));
+	assert_non_null(strstr(error, "after the end"));
 	free(file);
 }
 
@@ -200,7 +200,7 @@ static void test_a_length_of_gigabytes_takes_no_memory(void **state)
 	(void)state;
 	memset(data + 20, 0xff, 4);
 	assert_int_equal(read_file(data, sizeof data, 32, &seen, error), -EBADMSG);
-	assert_non_null(strstr(error, "damaged"));
+	assert_non_null(strstr(error, "corrupt"));
 }
 
 static void test_a_visitor_may_stop(void **state)

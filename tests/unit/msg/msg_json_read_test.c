@@ -120,7 +120,7 @@ static void test_each_refusal_says_where_and_what_to_write(void **state)
 		{"{\"ignore\": 1}", "ignore: expected true or false"},
 		{"{\"options\": [{\"code\": 1}, {\"space\": \"X\"}]}",
 			"options[1].space: expected one of OPTION_DHCP, OPTION_VENDOR"},
-		{"{\"quirks\": {\"reply_delay_ms\": \"5\"}}", "quirks.reply_delay_ms: write a"},
+		{"{\"quirks\": {\"reply_delay_ms\": \"5\"}}", "quirks.reply_delay_ms: expected an"},
 	};
 
 	(void)state;
