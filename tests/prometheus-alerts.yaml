@@ -40,8 +40,8 @@ tests:
             exp_annotations:
               summary: "lab: node pxe1 is down"
               description: >-
-                The other nodes do its work. Start it again; it catches up by itself. `pxectl status` tells whether another loss would stop the
-                cluster. If it is gone for good: `pxectl node remove pxe1 --force`, then join another.
+                The other nodes have taken over. Start the node; it catches up automatically. `pxectl status` shows whether the quorum survives
+                another failure. If the node is permanently lost, run `pxectl node remove pxe1 --force` and join a replacement.
 
   # All voters are apart; the nodes still answer.
   - interval: 1m

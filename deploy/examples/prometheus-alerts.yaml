@@ -1,5 +1,5 @@
-# Alerts for pxecluster. critical: machines get no address, do not boot, or soon will not: wake somebody. warning: look today. info: some day.
-# Each node tells what it knows of the whole cluster; `max by` takes one answer of them, so that a node that dies or restarts alarms nobody.
+# Alerts for pxecluster. critical: machines cannot get an address or boot, or soon will not. warning: act today. info: not urgent.
+# Every node exports the cluster-wide metrics. `max by` picks one value, so the failure or restart of one node raises no false alert.
 groups:
   - name: pxecluster-cluster
     rules:
@@ -8,20 +8,20 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.cluster }}: no node answers Prometheus"
+          summary: "{{ $labels.cluster }}: no node responds to Prometheus"
           description: >-
-            Either all nodes are down, and no machine gets an address or boots, or Prometheus does not reach them.
-            Run `pxectl status` on a node. If it does not answer: `systemctl status pxecluster` there.
+            Either all nodes are down, so no machine can get an address or boot, or Prometheus cannot reach them. Run `pxectl status` on a node. If
+            that fails, check `systemctl status pxecluster`.
 
       - alert: PxeNoQuorum
         expr: max by (cluster) (pxecluster_quorum) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.cluster }}: fewer than half of the voters are in touch"
+          summary: "{{ $labels.cluster }}: the cluster has no quorum"
           description: >-
-            Leases go on, and each node gives new machines addresses of its own until they run out; nothing can be changed.
-            Start the nodes that are down: `pxectl status` names them. Only if they are lost for good: `pxectl cluster recover`.
+            Nodes still extend leases, and serve new machines until their fallback pools are exhausted. The configuration cannot be changed. Start the
+            nodes that `pxectl status` lists as down. Use `pxectl cluster recover` only if they are permanently lost.
 
       - alert: PxeNodeDown
         expr: max by (cluster, node) (pxecluster_node_up) == 0
@@ -30,36 +30,37 @@ groups:
         annotations:
           summary: "{{ $labels.cluster }}: node {{ $labels.node }} is down"
           description: >-
-            The other nodes do its work. Start it again; it catches up by itself. `pxectl status` tells whether another loss would stop the cluster.
-            If it is gone for good: `pxectl node remove {{ $labels.node }} --force`, then join another.
+            The other nodes have taken over. Start the node; it catches up automatically. `pxectl status` shows whether the quorum survives another
+            failure. If the node is permanently lost, run `pxectl node remove {{ $labels.node }} --force` and join a replacement.
 
       - alert: PxeNodeIsolated
         expr: pxecluster_isolated == 1 and on (cluster) max by (cluster) (pxecluster_quorum) == 1
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.cluster }}: {{ $labels.instance }} does not hear the other nodes"
+          summary: "{{ $labels.cluster }}: {{ $labels.instance }} is isolated from the other nodes"
           description: >-
-            It serves by itself, with a few addresses of its own. Look at its cable, switch port and firewall (TCP 7440 between nodes).
-            `pxectl status` on {{ $labels.instance }} tells since when, and how many addresses are left.
+            The node serves new machines from its fallback pool. Check its cable, switch port and firewall (TCP 7440 between nodes). `pxectl status`
+            on {{ $labels.instance }} shows since when it is isolated, and how many addresses are left.
 
       - alert: PxeNodeBehind
         expr: max by (cluster, node) (pxecluster_node_behind) > 1000
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.cluster }}: node {{ $labels.node }} does not keep up"
+          summary: "{{ $labels.cluster }}: node {{ $labels.node }} lags behind"
           description: >-
-            It lacks more than 1000 changes for ten minutes: mostly a slow disk or network. See whether that grows: `pxectl node list`.
+            The node has been more than 1000 changes behind for ten minutes, usually because of a slow disk or network. Check whether the lag grows:
+            `pxectl node list`.
 
       - alert: PxeNodeSlow
         expr: pxecluster_loop_longest_turn_seconds > 1
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.cluster }}: {{ $labels.instance }} answers nobody for {{ $value | humanizeDuration }} at a time"
+          summary: "{{ $labels.cluster }}: {{ $labels.instance }} is unresponsive for {{ $value | humanizeDuration }} at a time"
           description: >-
-            The machine is short of processor or memory. See what else runs there (`top`). To have the others do its work meanwhile:
+            The host is short of CPU or memory. Check its other processes with `top`. To move its work to the other nodes, run
             `pxectl node drain {{ $labels.instance }}`.
 
       - alert: PxeServiceAddressLost
@@ -67,19 +68,19 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.cluster }}: no node has the service address {{ $labels.ip }}"
+          summary: "{{ $labels.cluster }}: service address {{ $labels.ip }} has no owner"
           description: >-
-            Machines that load from it do not boot. A node takes it within seconds otherwise; `pxectl status` tells why none does.
+            Machines that load from this address cannot boot. Failover normally takes seconds; `pxectl status` shows what prevents it.
 
       - alert: PxeForeignDhcpServer
         expr: max by (cluster) (pxecluster_foreign_dhcp_servers) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.cluster }}: another DHCP server answers machines"
+          summary: "{{ $labels.cluster }}: another DHCP server is active"
           description: >-
-            Machines may get a wrong address from it, or do not boot. `pxectl status` has its address and hardware address: stop it.
-            If it is to give the addresses: `pxectl cluster set dhcp=proxy`.
+            Machines may get a wrong address or fail to boot. `pxectl status` shows the server's IP and MAC address. Stop that server, or run
+            `pxectl cluster set dhcp=proxy` if it should assign the addresses.
 
       - alert: PxeLeasedTwice
         expr: max by (cluster) (pxecluster_merge_conflicts) > 0
@@ -87,7 +88,7 @@ groups:
         annotations:
           summary: "{{ $labels.cluster }}: {{ $value }} addresses were leased to two machines"
           description: >-
-            This must not happen. Keep the logs of all nodes (`journalctl -u pxecluster`) and report it. `pxectl status` says more.
+            This is a bug. Save the logs of all nodes (`journalctl -u pxecluster`) and report it. `pxectl status` has details.
 
       - alert: PxeLookAfter
         expr: min by (cluster) (pxecluster_warnings) > 0
@@ -96,11 +97,11 @@ groups:
         annotations:
           summary: "{{ $labels.cluster }}: `pxectl status` has had {{ $value }} warnings for an hour"
           description: >-
-            Each says what to do: `pxectl status`.
+            Run `pxectl status` to see the warnings and their remedies.
 
   - name: pxecluster-boots
     rules:
-      # Boots of the last half hour. A system that never asks for an address counts as failed, as memtest does: leave such profiles out here.
+      # Boots of the last half hour. A system that never requests an address, such as memtest, counts as failed: exclude its profile here.
       - record: pxecluster:boots_failed:increase30m
         expr: max by (cluster, profile) (sum by (cluster, instance, profile) (increase(pxecluster_boots_failed_total{profile!~"memtest.*"}[30m])))
       - record: pxecluster:boots_begun:increase30m
@@ -113,11 +114,10 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.cluster }}: machines do not boot {{ $labels.profile }}"
+          summary: "{{ $labels.cluster }}: most boots of {{ $labels.profile }} fail"
           description: >-
-            {{ $value | printf "%.0f" }} boots failed, stalled or began anew in half an hour, more than half of all.
-            `pxectl boot history` shows which machines and where they stopped; then `pxectl boot log MAC` shows each step of one.
-            Was the image changed lately? `pxectl image list`, `pxectl audit`.
+            {{ $value | printf "%.0f" }} boots failed, stalled or restarted in 30 minutes, more than half of all boots. `pxectl boot history` shows
+            the machines and stages, and `pxectl boot log MAC` each step. Check for recent changes with `pxectl image list` and `pxectl audit list`.
 
       - alert: PxeSomeBootsFail
         expr: >-
@@ -126,10 +126,10 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.cluster }}: some machines do not boot {{ $labels.profile }}"
+          summary: "{{ $labels.cluster }}: some boots of {{ $labels.profile }} fail"
           description: >-
-            {{ $value | printf "%.0f" }} boots failed, stalled or began anew in half an hour; perhaps one machine that tries again and again.
-            `pxectl boot history` shows which machines and where they stopped; then `pxectl boot log MAC` shows each step of one.
+            {{ $value | printf "%.0f" }} boots failed, stalled or restarted in 30 minutes, possibly one machine in a loop. `pxectl boot history` shows
+            the machines and stages, and `pxectl boot log MAC` each step.
 
   - name: pxecluster-room
     rules:
@@ -140,8 +140,8 @@ groups:
         annotations:
           summary: "{{ $labels.cluster }}: pool {{ $labels.pool }} of {{ $labels.subnet }} is {{ $value | humanizePercentage }} full"
           description: >-
-            New machines there get no address soon. Add a range:
-            `pxectl pool add NAME --subnet {{ $labels.subnet }} --range FIRST-LAST`. Who has the addresses: `pxectl lease list`.
+            New machines will soon get no address. Add a range with `pxectl pool add NAME --subnet {{ $labels.subnet }} --range FIRST-LAST`.
+            `pxectl lease list` shows the current leases.
 
       - alert: PxePoolFillsUp
         expr: >-
@@ -153,18 +153,18 @@ groups:
         annotations:
           summary: "{{ $labels.cluster }}: pool {{ $labels.pool }} of {{ $labels.subnet }} will be full within a day"
           description: >-
-            It is used for over 70 % and grows. Add a range: `pxectl pool add NAME --subnet {{ $labels.subnet }} --range FIRST-LAST`,
-            or give shorter leases: `pxectl subnet set {{ $labels.subnet }} --lease 1h`.
+            Usage is above 70 % and rising. Add a range with `pxectl pool add NAME --subnet {{ $labels.subnet }} --range FIRST-LAST`, or shorten the
+            leases with `pxectl subnet set {{ $labels.subnet }} --lease 1h`.
 
       - alert: PxeDiskFull
         expr: pxecluster_disk_free_bytes < 1e9
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.cluster }}: {{ $labels.instance }} has {{ $value | humanize1024 }}B of disk left"
+          summary: "{{ $labels.cluster }}: {{ $labels.instance }} has {{ $value | humanize1024 }}B of disk space left"
           description: >-
-            A node with a full disk cannot lease addresses with the others. Remove versions of images that nothing uses: `pxectl image gc`;
-            see what else is on the disk of /var/lib/pxecluster.
+            A node with a full disk cannot commit leases. Remove unused image versions with `pxectl image gc`, and check what else uses the file
+            system of /var/lib/pxecluster.
 
       - alert: PxeDiskFillsUp
         expr: predict_linear(pxecluster_disk_free_bytes[12h], 2 * 86400) < 0 and pxecluster_disk_free_bytes < 50e9
@@ -173,22 +173,23 @@ groups:
         annotations:
           summary: "{{ $labels.cluster }}: the disk of {{ $labels.instance }} will be full within two days"
           description: >-
-            Since twelve hours it fills at this pace. Remove versions of images that nothing uses: `pxectl image gc`.
+            The forecast is based on the last twelve hours. Remove unused image versions with `pxectl image gc`.
 
       - alert: PxeImagesMissing
         expr: max by (cluster, node) (pxecluster_node_images_missing) > 0
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.cluster }}: {{ $value }} images are not on node {{ $labels.node }}"
+          summary: "{{ $labels.cluster }}: node {{ $labels.node }} lacks {{ $value }} images"
           description: >-
-            Machines get them from the other nodes, as long as these live. `pxectl status` tells why: mostly there is no room on its disk.
+            Machines can load them only while another node is up. `pxectl status` shows the cause, usually a lack of disk space.
 
       - alert: PxeHttpShort
         expr: pxecluster_http_short_active == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.cluster }}: {{ $labels.instance }} runs short of places for HTTP connections"
+          summary: "{{ $labels.cluster }}: {{ $labels.instance }} is at its HTTP connection limit"
           description: >-
-            The longest idle ones are closed, and downloads may break off. The log of the node names who has most: `journalctl -u pxecluster`.
+            The node closes the connections that have been idle longest, so downloads may be interrupted. Its log names the client with the most
+            connections: `journalctl -u pxecluster`.

@@ -1,11 +1,11 @@
-# Everything that a small cluster should do.
-#   pxectl validate -f site.yaml     is it in order? (asks no cluster)
-#   pxectl diff -f site.yaml         what would change
-#   pxectl apply -f site.yaml        make it so; again: 0 changes
+# The complete configuration of a small cluster.
+#   pxectl validate -f site.yaml     check the file (needs no cluster)
+#   pxectl diff -f site.yaml         show what would change
+#   pxectl apply -f site.yaml        apply it; a second run changes nothing
 version: 1
-name: lab                               # what this file makes is marked with it, for apply --prune
+name: lab                               # marks the objects that this file creates, for apply --prune
 cluster:
-  service_ip: [10.20.0.5, 10.20.0.6]    # nobody's: the nodes hold them; the first is the server identifier
+  service_ip: [10.20.0.5, 10.20.0.6]    # unused addresses; the first is the server identifier
   domain: lab.example.org
   dns: [10.20.0.2, 10.20.0.3]
   boot: local
@@ -20,7 +20,7 @@ subnets:
       - range: 10.20.3.200-10.20.3.254
         only: [unknown]
 images:
-  - name: debian12                      # pxectl image push debian12 DIR; or `from: DIR`: apply pushes it
+  - name: debian12                      # pxectl image push debian12 DIR; or add `from: DIR`, and apply pushes it
 profiles:
   - name: debian12-install
     image: debian12
@@ -42,7 +42,7 @@ groups:                                 # later ones override earlier ones, host
   - name: nvme
     match: {mac: ["d4:be:d9:*", "18:66:da:*"]}
     vars: {disk: /dev/nvme0n1}
-    args+: ["console=ttyS1"]           # besides the kernel arguments of whatever profile they boot
+    args+: ["console=ttyS1"]           # appended to the profile's kernel arguments
   - name: compute                       # no match: hosts name it
     boot: {bios: shell, default: local}
 hosts:
@@ -51,6 +51,6 @@ hosts:
     mac: ["d4:be:d9:00:10:01", "d4:be:d9:00:10:02"]   # two ports, one machine
     ip: 10.20.0.50
     boot: local
-    once: {profile: debian12-install, serial: 1}      # the next boot only; again when serial grows
+    once: {profile: debian12-install, serial: 1}      # the next boot only; increase serial to repeat it
   - {name: printer, mac: "00:11:22:33:44:55", ip: auto, boot: none}
 include: [rack7.csv]

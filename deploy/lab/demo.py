@@ -62,10 +62,10 @@ def boot_both(lab, summary, label):
             machine.start()
         for machine, (marker, took) in zip(machines, wait_machines(machines)):
             if marker.get("payload") != "ok":
-                raise LabError(f"{machine.name}: the booted system found its payload damaged: {marker}")
+                raise LabError(f"{machine.name}: the booted system reports a corrupt payload: {marker}")
             if marker.get("phone") != "ok":
                 raise LabError(f"{machine.name}: the booted system could not phone home: {marker}")
-            summary.add(f"{label}: {machine.firmware.upper()} machine, power on to Linux's own report", took,
+            summary.add(f"{label}: {machine.firmware.upper()} machine, power-on until Linux reports", took,
                         f"{marker['ip']}, payload {marker['payload']}, phoned home")
     finally:
         for machine in machines:
@@ -91,16 +91,16 @@ def boot_through_a_kill(lab, summary):
     seen = len(victim.log.read_text(errors="replace"))
     try:
         machine.start()
-        wait_for(f"{victim.name} to send the boot program", lambda: "TFTP done" in victim.log.read_text(errors="replace")[seen:], every=0.02)
+        wait_for(f"{victim.name} to send the boot loader", lambda: "TFTP done" in victim.log.read_text(errors="replace")[seen:], every=0.02)
         began = time.monotonic()
         victim.kill(signal.SIGKILL)
-        summary.add(f"kill -9 of {victim.name}, which has {SERVICE}, while it serves", None, "the boot's first files are sent")
+        summary.add(f"kill -9 of {victim.name}, the owner of {SERVICE}, during a boot", None, "the boot loader has been sent")
         new = holder(lab)
-        summary.add(f"{new.name} has {SERVICE}", time.monotonic() - began, "as the nodes say")
+        summary.add(f"{new.name} owns {SERVICE}", time.monotonic() - began, "as reported by the nodes")
         marker, took = machine.wait()
         if marker.get("payload") != "ok" or marker.get("phone") != "ok":
-            raise LabError(f"tough: the booted system says: {marker}")
-        summary.add("and the machine has booted: power on to Linux's own report", took, f"payload {marker['payload']}, phoned home")
+            raise LabError(f"tough: the booted system reports: {marker}")
+        summary.add("the boot completes: power-on until Linux reports", took, f"payload {marker['payload']}, phoned home")
     finally:
         machine.stop()
     return victim
@@ -117,13 +117,13 @@ def boot_once(lab, summary, disk):
         marker, took = machine.wait()
         if marker.get("phone") != "ok":
             raise LabError(f"db1: the booted system could not phone home: {marker}")
-        summary.add("armed for one boot: power on to its system's report", took)
+        summary.add("one-time boot: power-on until Linux reports", took)
         wait_for("that boot to be over", lambda: other.json("boot", "show", "db1")["state"] == "ONCE_DONE")
         machine.start()
         wait_for("db1 to boot its disk", lambda: DISK_MARKER in machine.console(), timeout=120)
         if machine.marker():
             raise LabError("db1 booted from the network a second time")
-        summary.add("and then its disk again: power on to the disk's own words", time.monotonic() - machine.started, "no loop")
+        summary.add("next boot: power-on until the disk boots", time.monotonic() - machine.started, "no loop")
     finally:
         machine.stop()
     print("$ pxectl boot history db1\n" + other.pxectl("boot", "history", "db1").stdout)
@@ -144,19 +144,19 @@ def play(lab, guest, summary):
     say("three nodes form a cluster")
     began = time.monotonic()
     lab.form()
-    summary.add("three nodes, started and joined, all voting", time.monotonic() - began)
+    summary.add("three nodes started, joined and voting", time.monotonic() - began)
     began = time.monotonic()
     configure(lab, guest)
-    summary.add("subnet, pool, profile, two images on all nodes", time.monotonic() - began)
+    summary.add("subnet, pool, profile and two images replicated", time.monotonic() - began)
     print(lab.nodes[0].pxectl("status").stdout)
 
-    say("real machines boot: BIOS (PXE ROM, TFTP, iPXE, HTTP) and UEFI x64 (OVMF, the same chain)")
+    say("virtual machines boot: BIOS (PXE ROM, TFTP, iPXE, HTTP) and UEFI x64 (OVMF, the same chain)")
     boot_both(lab, summary, "first boot")
 
-    say("a machine whose system is installed is booted from the network once, then from its disk")
+    say("a machine with an installed system boots from the network once, then from its disk")
     boot_once(lab, summary, lab.dir / "db1.disk")
 
-    say("clients take leases")
+    say("clients obtain leases")
     for number in range(1, 6):
         must_lease(new_client(lab, number), f"client {number}")
     staying = new_client(lab, 6)
@@ -171,17 +171,17 @@ def play(lab, guest, summary):
     began = time.monotonic()
     leader.kill(signal.SIGKILL)
     bound = must_lease(newcomer, "a new client right after the kill")
-    summary.add("kill -9 of the leader: a new client has its lease after", time.monotonic() - began, bound["ip"])
+    summary.add("kill -9 of the leader: time until a new client has a lease", time.monotonic() - began, bound["ip"])
     new_leader = lab.leader()
     if new_leader is leader:
-        raise LabError("the dead node still leads")
-    summary.add(f"{new_leader.name} leads now", time.monotonic() - began, "as its own pxectl sees it")
+        raise LabError("the killed node is still the leader")
+    summary.add(f"{new_leader.name} is the new leader", time.monotonic() - began, "as reported by that node")
 
     after = others[0].dump_state()
     lost = [key for key in before if key not in after]
     if lost:
         raise LabError(f"leases lost: {lost}")
-    summary.add(f"every lease is there: {len(before)} of {len(before)}", None, f"now {len(after)}")
+    summary.add(f"leases preserved: {len(before)} of {len(before)}", None, f"now {len(after)}")
 
     began = time.monotonic()
     told = len([line for line in notes.read_text().splitlines() if line.startswith(("bound", "renew"))])
@@ -191,7 +191,7 @@ def play(lab, guest, summary):
     same = read_bound(notes)["ip"] == before_ip(before, staying.mac)
     if not same:
         raise LabError("the renewing client was given another address")
-    summary.add("a client of before renews", time.monotonic() - began, f"keeps {read_bound(notes)['ip']}")
+    summary.add("an existing client renews", time.monotonic() - began, f"keeps {read_bound(notes)['ip']}")
     process.kill()
     process.wait()
 
@@ -199,13 +199,13 @@ def play(lab, guest, summary):
     began = time.monotonic()
     leader.start()
     lab.wait_equal()
-    summary.add(f"{leader.name} is back and has caught up", time.monotonic() - began, "equal digests of the state on all nodes")
+    summary.add(f"{leader.name} is back and has caught up", time.monotonic() - began, "all nodes have the same state digest")
     again = leader.dump_state()
     if any(key not in again for key in after):
-        raise LabError(f"{leader.name} does not know every lease")
+        raise LabError(f"{leader.name} is missing leases")
     print(lab.nodes[0].pxectl("status").stdout)
 
-    say("a machine boots, and the node that has the service address is killed in the middle of it")
+    say("the owner of the service address is killed during a boot")
     lab.wait_serving()
     victim = boot_through_a_kill(lab, summary)
     victim.start()
@@ -232,7 +232,7 @@ def open_door(lab):
                             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, start_new_session=True)
     port = door.stdout.readline().strip() if door.stdout else ""
     if not port:
-        raise LabError("no port of this host leads to the web page: see above")
+        raise LabError("cannot forward a local port to the web page: see the error above")
     return port, f"https://localhost:{port}/#token={token}"
 
 
@@ -241,14 +241,14 @@ def keep_lines(lab):
     port, page = open_door(lab)
     ctl = f"sudo ip netns exec {node.ns} {lab.bin.resolve()}/ctl/pxectl --dir {node.conf}"
     print(f"""
-The cluster is still running. Its web page (the browser does not know the cluster's certificate: let it go on):
+The cluster is still running. Its web page (accept the browser's certificate warning):
   {page}
-  (from another machine, first: ssh -L {port}:localhost:{port} THIS-HOST)
+  (from another host, first run: ssh -L {port}:localhost:{port} THIS-HOST)
 Try:
   alias pxectl='{ctl}'
   pxectl status
-  pxectl top                            (q ends it)
-  pxectl watch                          (then, elsewhere, the next line)
+  pxectl top                            (q quits)
+  pxectl watch                          (then run the next line in another terminal)
     sudo ip netns exec {lab.name}-c1 udhcpc -i eth0 -n -q -f -s {Path(__file__).parent}/udhcpc-script
   pxectl lease list
   pxectl host add n01 --mac 52:54:00:78:00:01 --ip {PREFIX}.60
@@ -272,7 +272,7 @@ def main():
     if options.stop:
         there = bool(namespaces(NAME))
         remove(NAME)
-        print("the demo is removed" if there else "no demo is running")
+        print("the demo was removed" if there else "no demo is running")
         return 0
     signal.signal(signal.SIGTERM, interrupted)
     signal.signal(signal.SIGHUP, interrupted)
@@ -289,7 +289,7 @@ def main():
         if options.keep:
             keep_lines(lab)
             kept = True
-        print("\nPASSED: three nodes act as one boot server; the leader was killed, and the node that a machine was loading from: nothing was lost.")
+        print("\nPASSED: no lease or boot was lost when the leader was killed, or when the node serving a boot was killed.")
         return 0
     except LabError as error:
         print(f"\ndeploy/demo: FAILED: {error}", file=sys.stderr)

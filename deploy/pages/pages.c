@@ -108,13 +108,15 @@ static const char page_begin[] =
 	".SH NAME\npxectl \\- operate a cluster of PXE boot servers\n"
 	".SH SYNOPSIS\n.B pxectl\n.I COMMAND\n.RI [ options ]\n"
 	".SH DESCRIPTION\n"
-	"pxectl asks a node of a pxecluster, on the node itself by its unix socket, which root and\n"
-	"the group pxecluster may use.\n"
-	".SH OPTIONS\nAll commands know these:\n";
+	"pxectl manages a pxecluster through any of its nodes. On a node it uses a unix socket,\n"
+	"which is accessible to root and the group pxecluster. On other hosts it needs a key.\n"
+	".SH OPTIONS\nAll commands accept these options:\n";
 
 static const char page_end[] = ".SH FILES\n"
-			       ".TP\n.I /etc/pxecluster/node.yaml\nwhat is particular to a node\n"
-			       ".SH SEE ALSO\n.BR pxed (8)\n";
+			       ".TP\n.I /etc/pxecluster/node.yaml\nlocal settings of a node\n"
+			       ".SH SEE ALSO\n.BR pxed (8)\n"
+			       ".PP\nThe manual:\n.I /usr/share/doc/pxectl/manual/index.md\n"
+			       "(in doc/pxecluster if installed from source)\n";
 
 static void print_man(void)
 {

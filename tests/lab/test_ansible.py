@@ -148,11 +148,11 @@ def test_a_numeric_name_and_a_large_variable_are_stored(lab, ansible):
 
 def test_a_certificate_that_cannot_be_checked_is_told_at_once(ansible):
     lacking = ansible.task("host", name="a2", ca_path="/none.pem")
-    assert lacking["failed"] and "there is no file /none.pem" in lacking["msg"], lacking
+    assert lacking["failed"] and "/none.pem does not exist" in lacking["msg"], lacking
     ca = ansible.env.pop("PXE_API_CA")  # the system's authorities know nothing of the cluster
     unknown = ansible.task("host", name="a2")
     ansible.env["PXE_API_CA"] = ca
-    assert unknown["failed"] and "is ca_path what `pxectl cluster ca` prints?" in unknown["msg"], unknown
+    assert unknown["failed"] and "set ca_path to the output of `pxectl cluster ca`" in unknown["msg"], unknown
 
 
 @pytest.mark.full

@@ -16,7 +16,7 @@ sys.path.insert(0, str(ROOT / "tests"))
 import metrics  # noqa: E402
 
 # Nothing to tell on this site: no pool grows, and no request went unanswered.
-SILENT = {"Full in", "Why a node left DHCP unanswered"}
+SILENT = {"Full in", "Unanswered DHCP requests"}
 
 
 class Prometheus:

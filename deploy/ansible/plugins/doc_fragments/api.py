@@ -1,4 +1,4 @@
-"""What the documentation of each module says of its connection."""
+"""Documentation of the connection options, shared by all modules."""
 
 
 class ModuleDocFragment:
@@ -6,29 +6,29 @@ class ModuleDocFragment:
 options:
   api_url:
     description:
-      - Where the API is, such as C(https://pxe1:7443). Of several nodes each is tried in turn until one answers.
-      - Default is the environment variable C(PXE_API_URL), with commas between several.
+      - URL of the API, such as C(https://pxe1:7443). Several URLs are tried in turn until one responds.
+      - Defaults to the environment variable C(PXE_API_URL), a comma-separated list.
     type: list
     elements: str
     required: true
   token:
-    description: What C(pxectl key add) printed for this tool. Default is the environment variable C(PXE_API_TOKEN).
+    description: Token from C(pxectl key add). Defaults to the environment variable C(PXE_API_TOKEN).
     type: str
     required: true
   ca_path:
     description:
-      - File with what C(pxectl cluster ca) printed, by which the nodes' certificates are checked.
-      - Default is the environment variable C(PXE_API_CA); without it the system's authorities count.
+      - File with the CA certificate from C(pxectl cluster ca), used to verify the nodes.
+      - Defaults to the environment variable C(PXE_API_CA), or else the system's trust store.
     type: path
   timeout:
-    description: Seconds until the module gives up when no node answers, or none has the quorum.
+    description: Seconds to keep retrying while no node responds or there is no quorum.
     type: int
     default: 30
 attributes:
   check_mode:
-    description: Says what would change, and changes nothing. Whether the cluster would take the values is not asked.
+    description: Reports what would change. The cluster does not validate the values.
     support: full
   diff_mode:
-    description: Shows what changes. Values may be secret; C(no_log=true) or C(diff=false) at the task hides them.
+    description: Shows what changes. Values may be secret; set C(no_log=true) or C(diff=false) on the task to hide them.
     support: full
 """

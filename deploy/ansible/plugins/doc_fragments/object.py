@@ -1,19 +1,19 @@
-"""What the documentation of each module for a declared object says of it."""
+"""Documentation of the options that the host, group and profile modules share."""
 
 
 class ModuleDocFragment:
     DOCUMENTATION = r"""
 options:
   name:
-    description: Its name.
+    description: Name of the object.
     type: str
     required: true
   state:
-    description: With C(absent) it is removed, if nothing uses it.
+    description: C(absent) removes the object, unless it is in use.
     type: str
     choices: [present, absent]
     default: present
   vars:
-    description: Variables for scripts and templates; they replace all that it has.
+    description: Variables for scripts and templates. They replace all existing variables of the object.
     type: dict
 """

@@ -85,7 +85,7 @@ class Cluster:
         except (OSError, HTTPException, ValueError) as error:
             why = error.reason if isinstance(error, URLError) else error
             if isinstance(why, ssl.SSLCertVerificationError):
-                raise Refused(0, {"error": f"{url}: {why.verify_message}: is ca_path what `pxectl cluster ca` prints?"}) from error
+                raise Refused(0, {"error": f"{url}: {why.verify_message}; set ca_path to the output of `pxectl cluster ca`"}) from error
             raise Unreached(str(why)) from error
 
     def find(self, path: str, key: str, name: str) -> Object | None:
@@ -112,13 +112,13 @@ def run(module: AnsibleModule, work: Any) -> None:
     """End the module with what work(cluster) returns, or with why it was refused."""
     values = module.params
     if values["ca_path"] and not os.path.isfile(values["ca_path"]):
-        module.fail_json(msg=f"ca_path: there is no file {values['ca_path']}: write into it what `pxectl cluster ca` prints")
+        module.fail_json(msg=f"ca_path: {values['ca_path']} does not exist; save the output of `pxectl cluster ca` there")
     try:
         module.exit_json(**work(Cluster(values["api_url"], values["token"], values["ca_path"], values["timeout"])))
     except Refused as error:
         module.fail_json(msg=str(error), **error.details)
     except Unreached as error:
-        module.fail_json(msg=f"no node did it within {values['timeout']} s: {error}")
+        module.fail_json(msg=f"no node completed the request within {values['timeout']} s: {error}")
 
 
 def result(before: Object | None, after: Object | None) -> Object:
@@ -191,7 +191,7 @@ class Kind:
                 continue
             if found == newest:
                 return found, etag
-        raise Unreached(f"others keep changing {name}")
+        raise Unreached(f"{name} keeps being changed concurrently")
 
     def change(self, name: str, wanted: Object | None, check: bool) -> Object:
         """Make it as wanted, None: remove it."""

@@ -9,9 +9,9 @@ from ansible_collections.pxecluster.pxe.plugins.module_utils.values import load 
 
 DOCUMENTATION = r"""
 module: boot_once
-short_description: The next boot of a host is another one, once
+short_description: Manage one-time boots
 description:
-  - Sets what a host of a pxecluster boots next, or cancels that, by the HTTP API.
+  - Arms or cancels a one-time boot of a pxecluster host through the HTTP API.
   - The machine is not restarted.
 author: pxecluster
 extends_documentation_fragment: pxecluster.pxe.api
@@ -21,20 +21,20 @@ options:
     type: str
     required: true
   profile:
-    description: What it boots once. Needed unless I(state=absent).
+    description: Profile to boot once. Required unless I(state=absent).
     type: str
   serial:
     description:
-      - With a number the host boots it once for this number, however often the task runs. A higher one is a new boot.
-      - Without one the task changes nothing until the boot has begun, and then sets the next one.
+      - The host boots once per serial number, however often the task runs. A higher number arms a new boot.
+      - Without a serial number, the task changes nothing while the boot is armed, and arms another once it has begun.
     type: int
     default: 0
   tries:
-    description: How many boots may begin with it until one succeeds. With 0 the cluster chooses.
+    description: Maximum number of tries. 0 selects the cluster's default.
     type: int
     default: 0
   state:
-    description: With C(absent) a boot that is not over is cancelled.
+    description: C(absent) cancels a boot that has not finished.
     type: str
     choices: [present, absent]
     default: present
@@ -50,7 +50,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 object:
-  description: The one-time boot as it is now, or would be in check mode, without fields that are empty.
+  description: The one-time boot after the change (predicted in check mode), without empty fields.
   type: dict
   returned: success
   sample: {host: n07, profile: install, state: ONCE_ARMED, serial: 1, tries_max: 3}

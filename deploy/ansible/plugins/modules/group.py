@@ -4,27 +4,27 @@ from ansible_collections.pxecluster.pxe.plugins.module_utils.cluster import run_
 
 DOCUMENTATION = r"""
 module: group
-short_description: Settings that machines have in common
+short_description: Manage groups of machines
 description:
-  - Makes, changes or removes a group of a pxecluster by its HTTP API.
-  - What is not given stays as it is.
+  - Creates, changes or removes a pxecluster group through the HTTP API.
+  - Omitted options are left unchanged.
 author: pxecluster
 extends_documentation_fragment: [pxecluster.pxe.api, pxecluster.pxe.object]
 options:
   profile:
-    description: What it boots.
+    description: Profile to boot.
     type: str
   order:
-    description: Groups of higher numbers override those of lower ones.
+    description: Precedence. A group with a higher number overrides one with a lower number.
     type: int
   match:
-    description: Which machines belong to it, besides hosts that name it; written as the API tells it.
+    description: Conditions for membership, in the format of the API. Hosts can also name the group.
     type: dict
   ignore:
-    description: DHCP never answers its machines.
+    description: Do not answer DHCP requests from members.
     type: bool
   more:
-    description: Other fields, named and written as C(GET /groups/NAME) of the API tells them.
+    description: Other fields, in the format that C(GET /groups/NAME) returns.
     type: dict
     default: {}
 """
@@ -40,7 +40,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 object:
-  description: The group as it is now, or would be in check mode, without fields that are empty.
+  description: The group after the change (predicted in check mode), without empty fields.
   type: dict
   returned: success
   sample: {name: rack7, profile: local}

@@ -4,35 +4,35 @@ from ansible_collections.pxecluster.pxe.plugins.module_utils.cluster import run_
 
 DOCUMENTATION = r"""
 module: host
-short_description: A machine that is known by name
+short_description: Manage declared machines
 description:
-  - Makes, changes or removes a host of a pxecluster by its HTTP API.
-  - What is not given stays as it is.
+  - Creates, changes or removes a pxecluster host through the HTTP API.
+  - Omitted options are left unchanged.
 author: pxecluster
 extends_documentation_fragment: [pxecluster.pxe.api, pxecluster.pxe.object]
 options:
   mac:
-    description: Its hardware addresses. Put them in quotes, because YAML reads one that has only digits as a number, which is refused.
+    description: MAC addresses. Quote them, because YAML reads one that has only digits as a number, which is refused.
     type: list
     elements: str
   ip:
-    description: Its reserved address. With C(auto) the cluster chooses a free one, and it stays; an empty text gives it back.
+    description: Reserved address. C(auto) chooses a free address once. An empty string removes the reservation.
     type: str
   profile:
-    description: What it boots.
+    description: Profile to boot.
     type: str
   hostname:
-    description: What the machine is told as its name, if not C(name).
+    description: Host name sent by DHCP, if different from C(name).
     type: str
   groups:
-    description: Groups that it belongs to, besides those that match it.
+    description: Groups of the host, in addition to those that match it.
     type: list
     elements: str
   ignore:
-    description: DHCP never answers it.
+    description: Do not answer DHCP requests from this host.
     type: bool
   more:
-    description: Other fields, named and written as C(GET /hosts/NAME) of the API tells them.
+    description: Other fields, in the format that C(GET /hosts/NAME) returns.
     type: dict
     default: {}
 """
@@ -45,7 +45,7 @@ EXAMPLES = r"""
     ip: auto
     groups: rack7
 
-- name: It is gone
+- name: Remove the host
   pxecluster.pxe.host:
     name: n07
     state: absent
@@ -53,7 +53,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 object:
-  description: The host as it is now, or would be in check mode, without fields that are empty.
+  description: The host after the change (predicted in check mode), without empty fields.
   type: dict
   returned: success
   sample: {name: n07, mac: ["52:54:00:aa:00:07"], ip: 10.20.0.107, groups: [rack7]}

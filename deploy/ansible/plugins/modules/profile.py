@@ -4,15 +4,15 @@ from ansible_collections.pxecluster.pxe.plugins.module_utils.cluster import run_
 
 DOCUMENTATION = r"""
 module: profile
-short_description: What machines boot
+short_description: Manage boot profiles
 description:
-  - Makes, changes or removes a profile of a pxecluster by its HTTP API.
-  - What is not given stays as it is.
+  - Creates, changes or removes a pxecluster profile through the HTTP API.
+  - Omitted options are left unchanged.
 author: pxecluster
 extends_documentation_fragment: [pxecluster.pxe.api, pxecluster.pxe.object]
 options:
   image:
-    description: NAME or NAME@DIGEST of the image with its files.
+    description: NAME or NAME@DIGEST of the image that contains the files.
     type: str
   kernel:
     description: Path in the image.
@@ -25,16 +25,16 @@ options:
     description: The kernel's command line.
     type: str
   script:
-    description: A whole iPXE script instead of a kernel.
+    description: A complete iPXE script instead of a kernel.
     type: str
   more:
-    description: Other fields, named and written as C(GET /profiles/NAME) of the API tells them.
+    description: Other fields, in the format that C(GET /profiles/NAME) returns.
     type: dict
     default: {}
 """
 
 EXAMPLES = r"""
-- name: The installer of Debian
+- name: Debian installer
   pxecluster.pxe.profile:
     name: install
     image: debian12
@@ -45,7 +45,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 object:
-  description: The profile as it is now, or would be in check mode, without fields that are empty.
+  description: The profile after the change (predicted in check mode), without empty fields.
   type: dict
   returned: success
   sample: {name: install, image: debian12, kernel: linux, initrd: [initrd.gz]}
