@@ -1,5 +1,5 @@
 # What is installed beside the programs: the unit of a node, the user that it runs as, the directories of that user; manual pages,
-# completion, examples.
+# completion, examples, the manual.
 set(unit_dir lib/systemd/system)
 set(sysusers_dir lib/sysusers.d)
 set(tmpfiles_dir lib/tmpfiles.d)
@@ -8,6 +8,7 @@ install(FILES systemd/pxecluster.service systemd/pxecluster-backup.service syste
 install(FILES systemd/pxecluster.sysusers DESTINATION ${sysusers_dir} RENAME pxecluster.conf)
 install(FILES systemd/pxecluster.tmpfiles DESTINATION ${tmpfiles_dir} RENAME pxecluster.conf)
 install(DIRECTORY examples/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/pxecluster/examples USE_SOURCE_PERMISSIONS)
+install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/pxecluster/manual)
 
 # pxectl looks for recipes in ../share/pxecluster/systems, as seen from the program. The link makes that work in a build tree too.
 install(DIRECTORY systems DESTINATION share/pxecluster)

@@ -118,6 +118,15 @@ def test_the_tools_are_there(system):
     assert system.run("pxectl", "-o", "name", "profile", "add-os", "--list", "debian-12").stdout == "debian\n"
 
 
+def test_the_manual_is_installed_and_its_links_work(system):
+    manual = "/usr/share/doc/pxectl/manual"
+    installed = set(system.run("ls", manual).stdout.split())
+    assert installed == {path.name for path in (ROOT / "deploy" / "docs").iterdir()}
+    text = system.run("sh", "-c", f"cat {manual}/*.md").stdout
+    linked = {target for target in re.findall(r"\]\(([^)#\s]+)", text) if "://" not in target}
+    assert "concepts.md" in linked and linked <= installed, linked - installed
+
+
 def test_fish_and_zsh_complete_as_bash_does(system):
     system.run("apt-get", "install", "--yes", "--no-install-recommends", *SHELLS, timeout=300)
     for words, wanted in ((["pxectl", "cluster", "j"], "join"), (["pxectl", "subnet", "add", "lab", "--gate"], "--gateway"),
@@ -172,7 +181,7 @@ def test_the_timer_of_backups_runs_as_the_manual_says(member):
 
 def test_a_purged_node_keeps_its_leases_and_goes_on_when_it_is_installed_again(lab, member):
     said = member.run("apt-get", "purge", "--yes", "pxecluster-node", "pxectl").stdout
-    assert "/var/lib/pxecluster stays" in said and "rm -r /etc/pxecluster" in said, said
+    assert "/var/lib/pxecluster was kept" in said and "rm -r /etc/pxecluster" in said, said
     assert not ports(member) & {67, 69, 4011}, ports(member)
     wait_for("the others to miss it", lambda: "pxe3" not in roles(lab))
     install(member, "packages")
