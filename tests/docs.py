@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Holds the README and the pages of deploy/docs against the product: every `pxectl` command in them is one that exists, with options that it
-takes; every link leads somewhere; and the reference and the tables of systems are what the program prints.
+"""Checks the README and the manual against the product: every `pxectl` command and option exists, every link resolves, the generated pages are
+current, and neither the pages nor the product's messages use the phrases in DIALECT.
 
-    tests/docs.py build/dev              exit code 1 and a line for each thing that is wrong
+    tests/docs.py build/dev              prints a line for each problem, and exits with 1 if there is any
     tests/docs.py build/dev --write      first regenerates deploy/docs/reference.md and the tables of deploy/docs/systems.md
 """
 
@@ -15,8 +15,30 @@ from collections.abc import Iterator
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
-REFERENCE = ROOT / "deploy" / "docs" / "reference.md"
-SYSTEMS = ROOT / "deploy" / "docs" / "systems.md"
+MANUAL = ROOT / "deploy" / "docs"
+REFERENCE = MANUAL / "reference.md"
+SYSTEMS = MANUAL / "systems.md"
+PRODUCT = ("proto", "store", "node", "ctl", "deploy/pages")
+FROZEN = ROOT / "store" / "model" / "legacy_text.c"  # texts that older releases stored, which must not change
+
+# Phrases that are not standard technical English, and what to write instead.
+DIALECT = {
+    r"(?i)\banew\b": '"again"',
+    r"(?i)\bfor\s+good\b": '"permanently"',
+    r"(?i)\ball\s+the\s+same\b": '"anyway"',
+    r"(?i)\bmend(?:s|ed|ing)?\b": '"fix" or "repair"',
+    r"(?i)\bone-shot\b": '"one-time"',
+    r"(?i)\b(?:stands?|stood|standing)\s+still\b": '"stalled"',
+    r"\bWho\s+\w[^.?|]*(?:[.|]|\Z)": "a sentence that names its subject",  # a question, or the column title "Who", is fine
+}
+
+COMMENT = r"/\*.*?\*/|//[^\n]*"
+DOUBLE_QUOTED = r'"(?:[^"\\\n]|\\.)*"'
+SINGLE_QUOTED = r"'(?:[^'\\\n]|\\.)*'"
+TOKENS = {
+    "c": re.compile(rf"{COMMENT}|{SINGLE_QUOTED}|(?P<text>{DOUBLE_QUOTED}(?:\s*{DOUBLE_QUOTED})*)", re.DOTALL),
+    "js": re.compile(rf"{COMMENT}|(?P<text>{DOUBLE_QUOTED}|{SINGLE_QUOTED}|`(?:[^`\\]|\\.)*`)", re.DOTALL),
+}
 
 
 def pages() -> list[Path]:
@@ -60,6 +82,41 @@ def wrong_links(page: Path) -> Iterator[str]:
         file = (page.parent / path).resolve() if path else page
         if not file.exists() or anchor and anchor not in anchors(file.read_text()):
             yield f"{page.relative_to(ROOT)}: nothing is at {target}"
+        elif page.parent == MANUAL and file.parent != MANUAL:
+            yield f"{page.relative_to(ROOT)}: {target} is not part of the installed manual"
+
+
+def literals(source: str, language: str) -> Iterator[tuple[int, str]]:
+    """The line and text of each string literal. Adjacent C literals are joined, and escaped white space becomes a blank."""
+    for token in TOKENS[language].finditer(source):
+        if token["text"]:
+            text = re.sub(r'(?<!\\)"\s*"', "", token["text"][1:-1])
+            yield source.count("\n", 0, token.start()) + 1, re.sub(r"\\[nt]", " ", text)
+
+
+def dialect(text: str, first_line: int = 1) -> Iterator[tuple[int, str]]:
+    """The line of each phrase of DIALECT in the text, and what to write instead."""
+    for pattern, better in DIALECT.items():
+        for found in re.finditer(pattern, text):
+            yield first_line + text.count("\n", 0, found.start()), f'"{" ".join(found[0].split())}": write {better}'
+
+
+def wrong_wording() -> Iterator[str]:
+    for page in [ROOT / "README.md", *sorted(MANUAL.glob("*.md"))]:
+        for line, problem in dialect(page.read_text()):
+            yield f"{page.relative_to(ROOT)}:{line}: {problem}"
+    sources = {path for top in PRODUCT for path in (ROOT / top).rglob("*") if path.suffix in (".c", ".h", ".js")}
+    for path in sorted(sources - {FROZEN}):
+        for start, text in literals(path.read_text(), "js" if path.suffix == ".js" else "c"):
+            for line, problem in dialect(text, start):
+                yield f"{path.relative_to(ROOT)}:{line}: {problem}"
+
+
+def unlisted_pages() -> Iterator[str]:
+    index = MANUAL / "index.md"
+    for page in sorted(MANUAL.glob("*.md")):
+        if page != index and f"]({page.name})" not in index.read_text():
+            yield f"{index.relative_to(ROOT)} does not list {page.name}"
 
 
 def table(titles: list[str], rows: list[list[str]]) -> str:
@@ -90,6 +147,7 @@ def main() -> int:
             page.write_text(text)
         if page.read_text() != text:
             wrong.append(f"{page.relative_to(ROOT)} is not what the program prints: tests/docs.py {sys.argv[1]} --write")
+    wrong += [*wrong_wording(), *unlisted_pages()]
     for page in pages():
         wrong += wrong_links(page)
         wrong += wrong_commands(page, build / "ctl" / "pxectl")

@@ -1,0 +1,35 @@
+"""The wording check of tests/docs.py: which phrases it refuses, and where it looks for them."""
+
+import runpy
+
+import pytest
+from job import ROOT
+
+DOCS = runpy.run_path(str(ROOT / "tests" / "docs.py"))
+
+
+def lines_refused(source: str, language: str) -> list[int]:
+    return [line for start, text in DOCS["literals"](source, language) for line, _ in DOCS["dialect"](text, start)]
+
+
+@pytest.mark.parametrize("text", ["It starts anew.", "gone for\ngood", "All the same, it runs.", "it was mended", "a one-shot boot",
+                                  "the boot stands still", "It waits. Who asks twice is refused.", "Who leads decides"])
+def test_dialect_is_refused(text: str) -> None:
+    assert len(list(DOCS["dialect"](text))) == 1
+
+
+@pytest.mark.parametrize("text", ["We recommend an amendment.", "Who changed this?", "| Who | When |", "Who", "users who have a key", "Whole files."])
+def test_standard_english_passes(text: str) -> None:
+    assert not list(DOCS["dialect"](text))
+
+
+def test_only_string_literals_of_c_are_checked() -> None:
+    source = r"""/* "anew" */ int anew = '"'; // for good
+        puts("http://x is lost for "
+             "good");
+        puts("a \"quote\"\nanew");"""
+    assert lines_refused(source, "c") == [2, 4]
+
+
+def test_all_three_quotes_of_javascript_are_checked() -> None:
+    assert lines_refused("""// it's anew\na("anew");\nb('anew');\nc(`${x}\nanew`);""", "js") == [2, 3, 5]
