@@ -10,6 +10,7 @@
 #include "proto/msg/msg_ip4.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/msg/service_mac.h"
+#include "proto/rule/defaults.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -67,7 +68,7 @@ static void show_service_macs(const struct ctl *ctl, const Pxe__Settings *settin
 	char line[TEXT_IP4_BYTES + TEXT_MAC_BYTES + 8], ip[TEXT_IP4_BYTES], text[TEXT_MAC_BYTES];
 	uint8_t mac[SERVICE_MAC_BYTES];
 
-	if (settings->service_mac != PXE__TOGGLE__TOGGLE_YES)
+	if (!toggle_is_on(settings->service_mac, DEFAULT_SERVICE_MAC))
 		return;
 	for (size_t i = 0; i < settings->n_service_ip; i++) {
 		uint32_t address = msg_ip4_get(settings->service_ip[i]);

@@ -11,16 +11,12 @@
 #include "proto/base/text.h"
 #include "proto/host/port_holder.h"
 #include "proto/msg/msg_ip4.h"
+#include "proto/rule/defaults.h"
 #include "proto/wire/dhcp4.h"
 
 #include <netinet/in.h>
 #include <sodium.h>
 #include <string.h>
-
-#define INIT_LEASE_S   3600u
-#define INIT_MCLT_S    600u
-#define INIT_OFFER_S   60u
-#define INIT_DECLINE_S 3600u
 
 /* --node names a node to ask everywhere else; here there is none yet, so it is the new one's name.
  */
@@ -205,10 +201,10 @@ static int write_files(struct ctl *ctl, const struct invocation *in, struct node
 			server_ip[i] = (uint8_t)(address >> (24 - 8 * i));
 		settings->server_ip = (ProtobufCBinaryData){sizeof server_ip, server_ip};
 	}
-	settings->lease_s = INIT_LEASE_S;
-	settings->mclt_s = INIT_MCLT_S;
-	settings->offer_s = INIT_OFFER_S;
-	settings->decline_s = INIT_DECLINE_S;
+	settings->lease_s = DEFAULT_LEASE_S;
+	settings->mclt_s = DEFAULT_MCLT_S;
+	settings->offer_s = DEFAULT_OFFER_S;
+	settings->decline_s = DEFAULT_DECLINE_S;
 	settings->api_public_key = (ProtobufCBinaryData){32, api_key->public_key};
 	settings->next_member_id = 2;
 	settings->service_mac = PXE__TOGGLE__TOGGLE_YES;

@@ -9,6 +9,7 @@
 #include "proto/host/port_holder.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/msg/service_mac.h"
+#include "proto/rule/defaults.h"
 #include "proto/wire/dhcp4.h"
 
 #include <arpa/inet.h>
@@ -259,7 +260,7 @@ static void check_nfs(struct doctor *doctor)
 	if (doctor->status == NULL || is_witness(doctor) ||
 		client_list(doctor->ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &list) != CTL_OK)
 		return;
-	wanted = list->settings != NULL && list->settings->nfs != PXE__TOGGLE__TOGGLE_NO;
+	wanted = list->settings != NULL && toggle_is_on(list->settings->nfs, DEFAULT_NFS);
 	pxe__object_list__free_unpacked(list, NULL);
 	if (wanted) {
 		check_nfs_port(doctor, IPPROTO_TCP, LOCAL_NFS_PORT, "NFS");

@@ -7,6 +7,7 @@
 #include "ctl/image/root_initrd.h"
 #include "ctl/object/edit.h"
 #include "proto/base/array.h"
+#include "proto/rule/defaults.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -275,7 +276,7 @@ static int check_nfs(struct ctl *ctl)
 			"machines read their root from a service address, and the cluster has "
 			"none: pxectl cluster set service=IP, "
 			"an address that nobody has (or --by http)");
-	} else if (list->settings->nfs == PXE__TOGGLE__TOGGLE_NO) {
+	} else if (!toggle_is_on(list->settings->nfs, DEFAULT_NFS)) {
 		result = ctl_fail(ctl, CTL_REFUSED,
 			"images cannot be mounted: pxectl cluster set nfs=yes (or --by http)");
 	}

@@ -91,7 +91,7 @@ static int cmd_group_show(struct ctl *ctl, const struct invocation *in)
 
 	if (result != CTL_OK || ctl->format == CTL_JSON)
 		return result;
-	result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_HOST, "", &members.hosts);
+	result = client_list(ctl, KIND(HOST), "", &members.hosts);
 	if (result == CTL_OK)
 		result = print_members(&members);
 	pxe__object_list__free_unpacked(members.hosts, NULL);

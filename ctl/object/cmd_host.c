@@ -22,8 +22,7 @@ static int check_word(struct ctl *ctl, const char *word)
 		return CTL_OK;
 	result = is_group ? edit_check_name(ctl, "group", word + 1) : CTL_OK;
 	if (result == CTL_OK) {
-		result = client_list(ctl,
-			is_group ? PXE__OBJECT_KIND__OBJECT_GROUP : PXE__OBJECT_KIND__OBJECT_HOST,
+		result = client_list(ctl, is_group ? KIND(GROUP) : KIND(HOST),
 			is_group ? word + 1 : word, &list);
 	}
 	pxe__object_list__free_unpacked(list, NULL);
@@ -62,7 +61,7 @@ static int cmd_host_list(struct ctl *ctl, const struct invocation *in)
 	/* The node filters by one name or pattern itself. */
 	if (in->arg_count == 0 || (in->arg_count == 1 && strpbrk(in->args[0], "@[") == NULL))
 		return objects_list(ctl, in);
-	result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_HOST, "", &all);
+	result = client_list(ctl, KIND(HOST), "", &all);
 	if (result != CTL_OK)
 		return result;
 	result = print_selected(ctl, in, all);
@@ -79,8 +78,8 @@ static void note_old_name(struct ctl *ctl, const Pxe__HostRename *rename)
 	Pxe__ObjectList *list;
 	char error[256];
 
-	if (ctl->quiet || client_try_list(ctl, PXE__OBJECT_KIND__OBJECT_HOST, rename->name, &list,
-				  error, sizeof error) != CTL_OK)
+	if (ctl->quiet || client_try_list(ctl, KIND(HOST), rename->name, &list, error,
+				  sizeof error) != CTL_OK)
 		return;
 	host = list->n_hosts == 1 ? list->hosts[0] : NULL;
 	if (host != NULL && host->hostname[0] != '\0' && strcmp(host->hostname, host->name) != 0) {

@@ -182,7 +182,7 @@ static int print_outcome(const struct set *set, int result)
 static int set_once(struct ctl *ctl, const struct invocation *in, bool is_last, bool *ret_retry)
 {
 	struct set set = {.ctl = ctl, .in = in};
-	int result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_HOST, "", &set.hosts);
+	int result = client_list(ctl, KIND(HOST), "", &set.hosts);
 
 	*ret_retry = false;
 	if (result == CTL_OK)

@@ -16,6 +16,7 @@
 #include "proto/cred/node_conf.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/msg/msg_settings.h"
+#include "proto/rule/defaults.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -88,7 +89,8 @@ static const char *setting_text(struct yaml_tree *tree, const struct field *fiel
 
 	if (text[0] != '\0')
 		return text;
-	return field->usual != NULL          ? field->usual
+	text = show_field_unset(tree, field);
+	return text != NULL                  ? text
 	       : field->type == FIELD_BOOL   ? "no"
 	       : field->type == FIELD_RECORD ? "default"
 					     : "none";
@@ -157,7 +159,7 @@ static void note_server(struct ctl *ctl, const Pxe__Settings *settings)
 	char ip[SHOW_BYTES];
 	bool is_node = false;
 
-	if (client_list(ctl, PXE__OBJECT_KIND__OBJECT_MEMBER, "", &list) != CTL_OK)
+	if (client_list(ctl, KIND(MEMBER), "", &list) != CTL_OK)
 		return;
 	for (size_t i = 0; i < list->n_members; i++) {
 		const ProtobufCBinaryData *node = &list->members[i]->serve_ip;
@@ -202,7 +204,7 @@ static void note_subnets(struct ctl *ctl, const uint32_t *ips, size_t count)
 	Pxe__ObjectList *list;
 	char ip[TEXT_IP4_BYTES];
 
-	if (client_list(ctl, PXE__OBJECT_KIND__OBJECT_SUBNET, "", &list) != CTL_OK)
+	if (client_list(ctl, KIND(SUBNET), "", &list) != CTL_OK)
 		return;
 	for (size_t i = 0; list->n_subnets > 0 && i < count; i++) {
 		if (!is_in_subnet(list, ips[i])) {
@@ -268,7 +270,7 @@ static int change_and_put(struct ctl *ctl, const struct invocation *in, Pxe__Obj
 		note_server(ctl, list->settings);
 	else if (result == CTL_OK)
 		note_identifier(ctl, was_id, msg_ip4_get(msg_server_ip(list->settings)));
-	if (result == CTL_OK && list->settings->api == PXE__TOGGLE__TOGGLE_YES)
+	if (result == CTL_OK && toggle_is_on(list->settings->api, DEFAULT_API))
 		authority_note(ctl);
 	return result;
 }
@@ -279,7 +281,7 @@ static int try_once(struct ctl *ctl, const struct invocation *in, FILE *changes,
 	struct client_done *ret_done, char ret_text[SET_TEXT_BYTES])
 {
 	Pxe__ObjectList *list;
-	int result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &list);
+	int result = client_list(ctl, KIND(SETTINGS), "", &list);
 
 	if (result == CTL_OK && list->revision == *tried) {
 		pxe__object_list__free_unpacked(list, NULL);

@@ -127,7 +127,7 @@ static struct yaml_node *node_of(
 	struct value_in *in, const struct field *field, const char *const *texts, size_t count)
 {
 	unsigned of = field->type == FIELD_RECORD
-			      ? field_of_inner(field_of_type(in->message->descriptor), field)
+			      ? field_of_type(field_inner_type(in->message, field))
 			      : 0;
 	struct yaml_node *node;
 

@@ -2,6 +2,7 @@
 
 #include "ctl/client/client.h"
 #include "proto/base/text.h"
+#include "proto/rule/kind.h"
 
 #include <assert.h>
 #include <ctype.h>
@@ -49,13 +50,11 @@ int image_lists_load(struct ctl *ctl, struct image_lists *ret_lists)
 	int result;
 
 	memset(ret_lists, 0, sizeof *ret_lists);
-	result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_IMAGE, "", &ret_lists->images);
-	if (result == CTL_OK) {
-		result = client_list(
-			ctl, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, "", &ret_lists->versions);
-	}
+	result = client_list(ctl, KIND(IMAGE), "", &ret_lists->images);
 	if (result == CTL_OK)
-		result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_MEMBER, "", &ret_lists->members);
+		result = client_list(ctl, KIND(IMAGE_VERSION), "", &ret_lists->versions);
+	if (result == CTL_OK)
+		result = client_list(ctl, KIND(MEMBER), "", &ret_lists->members);
 	return result;
 }
 
@@ -66,11 +65,9 @@ int image_lists_load_one(struct ctl *ctl, const char *name, struct image_lists *
 
 	memset(ret_lists, 0, sizeof *ret_lists);
 	snprintf(pattern, sizeof pattern, "%s*", name);
-	result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_IMAGE, pattern, &ret_lists->images);
-	if (result == CTL_OK) {
-		result = client_list(
-			ctl, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, pattern, &ret_lists->versions);
-	}
+	result = client_list(ctl, KIND(IMAGE), pattern, &ret_lists->images);
+	if (result == CTL_OK)
+		result = client_list(ctl, KIND(IMAGE_VERSION), pattern, &ret_lists->versions);
 	return result;
 }
 

@@ -34,8 +34,7 @@ static void note_gateways(struct ctl *ctl, const Pxe__Host *host)
 	char text[DOUBT_BYTES];
 	Pxe__ObjectList *list;
 
-	if (client_try_list(ctl, PXE__OBJECT_KIND__OBJECT_SUBNET, "", &list, text, sizeof text) !=
-		CTL_OK)
+	if (client_try_list(ctl, KIND(SUBNET), "", &list, text, sizeof text) != CTL_OK)
 		return;
 	for (size_t i = 0; i <= host->n_more_ip; i++) {
 		uint32_t ip = msg_ip4_get(i == 0 ? host->ip : host->more_ip[i - 1]);
@@ -56,7 +55,7 @@ static void note_lease(struct ctl *ctl, const Pxe__Host *host)
 	const Pxe__ObjectList *list;
 	Pxe__AdminReply *reply;
 
-	query.kind = PXE__OBJECT_KIND__OBJECT_LEASE;
+	query.kind = KIND(LEASE);
 	query.name = (char *)show_ip(&host->ip, ip);
 	request.body_case = PXE__ADMIN_REQUEST__BODY_LIST;
 	request.list = &query;
@@ -211,9 +210,8 @@ static void mark_list(struct variables *variables, const Pxe__ObjectList *list)
 /* Variables may come later, from any level; a mistyped name looks the same. */
 static void note_variables(struct ctl *ctl, const Pxe__Profile *profile)
 {
-	static const Pxe__ObjectKind kinds[] = {PXE__OBJECT_KIND__OBJECT_SETTINGS,
-		PXE__OBJECT_KIND__OBJECT_SUBNET, PXE__OBJECT_KIND__OBJECT_GROUP,
-		PXE__OBJECT_KIND__OBJECT_HOST};
+	static const Pxe__ObjectKind kinds[] = {
+		KIND(SETTINGS), KIND(SUBNET), KIND(GROUP), KIND(HOST)};
 	struct variables variables = {.profile = profile};
 	const struct variable *missing;
 	char what[96];
@@ -270,8 +268,7 @@ void object_notes_of_usual_profile(struct ctl *ctl, const struct invocation *in)
 	char error[256];
 
 	if (ctl->quiet || name == NULL || !rule_is_name(name) || rule_is_builtin_profile(name) ||
-		client_try_list(ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, name, &list, error,
-			sizeof error) != CTL_OK)
+		client_try_list(ctl, KIND(PROFILE), name, &list, error, sizeof error) != CTL_OK)
 		return;
 	if (list->n_profiles == 1 && list->profiles[0]->ends == PXE__ENDS__ENDS_REPORT) {
 		ctl_note(ctl,

@@ -3,9 +3,8 @@
 #include "ctl/object/object_notes.h"
 
 #include "ctl/client/client.h"
-#include "ctl/object/object_kinds.h"
-#include "ctl/object/objects.h"
 #include "proto/base/array.h"
+#include "proto/rule/kind.h"
 
 #include <string.h>
 #include <strings.h>
@@ -17,9 +16,8 @@ static bool is_twin(const char *a, const char *b)
 
 static const char *name_of(const ProtobufCMessage *object)
 {
-	char **name = field_at(object, "name", NULL);
-
-	return name != NULL ? *name : "cluster";
+	return object->descriptor == &pxe__settings__descriptor ? "cluster"
+								: kind_object_name(object);
 }
 
 /* Returns true after a note. */
@@ -47,9 +45,8 @@ static bool note_variable(
 /* Hosts are not searched: there may be very many. */
 static void note_variables(struct ctl *ctl, const ProtobufCMessage *object)
 {
-	static const Pxe__ObjectKind kinds[] = {PXE__OBJECT_KIND__OBJECT_SETTINGS,
-		PXE__OBJECT_KIND__OBJECT_SUBNET, PXE__OBJECT_KIND__OBJECT_GROUP,
-		PXE__OBJECT_KIND__OBJECT_PROFILE};
+	static const Pxe__ObjectKind kinds[] = {
+		KIND(SETTINGS), KIND(SUBNET), KIND(GROUP), KIND(PROFILE)};
 	bool is_over = false;
 
 	for (size_t i = 0; i < ARRAY_COUNT(kinds) && !is_over; i++) {
@@ -59,25 +56,23 @@ static void note_variables(struct ctl *ctl, const ProtobufCMessage *object)
 
 		if (client_try_list(ctl, kinds[i], "", &list, error, sizeof error) != CTL_OK)
 			return;
-		ProtobufCMessage **others = i > 0 ? objects_of(list, kinds[i], &count) : NULL;
-		is_over = i == 0 && list->settings != NULL &&
-			  note_variable(ctl, object, &list->settings->base);
+		ProtobufCMessage *const *others = kind_objects(list, kinds[i], &count);
 		for (size_t j = 0; j < count && !is_over; j++)
 			is_over = note_variable(ctl, object, others[j]);
 		pxe__object_list__free_unpacked(list, NULL);
 	}
 }
 
-static void note_name(struct ctl *ctl, const struct object_kind *kind, const char *name)
+static void note_name(struct ctl *ctl, const struct kind *kind, const char *name)
 {
 	Pxe__ObjectList *list;
-	ProtobufCMessage **others;
+	ProtobufCMessage *const *others;
 	char error[256];
 	size_t count;
 
-	if (client_try_list(ctl, kind->kind, "", &list, error, sizeof error) != CTL_OK)
+	if (client_try_list(ctl, kind->id, "", &list, error, sizeof error) != CTL_OK)
 		return;
-	others = objects_of(list, kind->kind, &count);
+	others = kind_objects(list, kind->id, &count);
 	for (size_t i = 0; i < count; i++)
 		if (is_twin(name, name_of(others[i])))
 			ctl_note(ctl,
@@ -89,12 +84,12 @@ static void note_name(struct ctl *ctl, const struct object_kind *kind, const cha
 void object_notes_of_case(
 	struct ctl *ctl, const struct invocation *in, const ProtobufCMessage *object)
 {
-	const struct object_kind *kind = object_kind_of(in);
+	const struct kind *kind = kind_of_noun(in->command->noun);
 
 	if (ctl->quiet)
 		return;
 	if (command_text(in, "var") != NULL)
 		note_variables(ctl, object);
-	if (kind->kind != PXE__OBJECT_KIND__OBJECT_HOST && strcmp(in->command->verb, "add") == 0)
+	if (kind->id != KIND(HOST) && strcmp(in->command->verb, "add") == 0)
 		note_name(ctl, kind, name_of(object));
 }

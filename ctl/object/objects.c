@@ -6,8 +6,8 @@
 #include "ctl/object/edit.h"
 #include "ctl/object/edit_field.h"
 #include "ctl/object/free_ip.h"
-#include "ctl/object/object_kinds.h"
 #include "ctl/object/object_notes.h"
+#include "ctl/object/object_show.h"
 #include "proto/base/array.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/msg/msg_json.h"
@@ -19,53 +19,12 @@
 
 #define SET_TRIES 5
 
-/* ---- lists, by reflection */
-
-static const ProtobufCFieldDescriptor *field_of(Pxe__ObjectKind kind)
-{
-	static const struct {
-		Pxe__ObjectKind kind;
-		const char *field;
-	} fields[] = {{PXE__OBJECT_KIND__OBJECT_SUBNET, "subnets"},
-		{PXE__OBJECT_KIND__OBJECT_POOL, "pools"}, {PXE__OBJECT_KIND__OBJECT_HOST, "hosts"},
-		{PXE__OBJECT_KIND__OBJECT_PROFILE, "profiles"},
-		{PXE__OBJECT_KIND__OBJECT_GROUP, "groups"},
-		{PXE__OBJECT_KIND__OBJECT_IMAGE, "images"},
-		{PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, "image_versions"},
-		{PXE__OBJECT_KIND__OBJECT_MEMBER, "members"},
-		{PXE__OBJECT_KIND__OBJECT_MACHINE, "machines"},
-		{PXE__OBJECT_KIND__OBJECT_ONCE, "once"},
-		{PXE__OBJECT_KIND__OBJECT_LEASE, "leases"}};
-
-	for (size_t i = 0; i < ARRAY_COUNT(fields); i++) {
-		if (fields[i].kind == kind) {
-			return protobuf_c_message_descriptor_get_field_by_name(
-				&pxe__object_list__descriptor, fields[i].field);
-		}
-	}
-	return NULL;
-}
-
-/* A member of a message by its offset; protobuf-c lays messages out as structs, so it is aligned.
- */
-static const void *member_at(const void *message, unsigned offset)
-{
-	return (const char *)message + offset;
-}
-
-ProtobufCMessage **objects_of(const Pxe__ObjectList *list, Pxe__ObjectKind kind, size_t *ret_count)
-{
-	const ProtobufCFieldDescriptor *field = field_of(kind);
-
-	assert(field != NULL && field->label == PROTOBUF_C_LABEL_REPEATED);
-	*ret_count = *(const size_t *)member_at(list, field->quantifier_offset);
-	return *(ProtobufCMessage * *const *)member_at(list, field->offset);
-}
+/* ---- lists */
 
 int objects_print_json(const struct ctl *ctl, const Pxe__ObjectList *list, Pxe__ObjectKind kind)
 {
 	size_t count;
-	ProtobufCMessage **objects = objects_of(list, kind, &count);
+	ProtobufCMessage *const *objects = kind_objects(list, kind, &count);
 	char *text = msg_json_list((const ProtobufCMessage *const *)objects, count, true);
 
 	if (text == NULL)
@@ -73,31 +32,26 @@ int objects_print_json(const struct ctl *ctl, const Pxe__ObjectList *list, Pxe__
 	fprintf(ctl->out,
 		"{\"%s\": %s,\n\"revision\": %" PRIu64 ", \"stale\": %s, \"as_of_ms\": %" PRIu64
 		"}\n",
-		field_of(kind)->name, text, list->revision, list->stale ? "true" : "false",
+		kind_plural(kind_of(kind)), text, list->revision, list->stale ? "true" : "false",
 		list->as_of_ms);
 	free(text);
 	return CTL_OK;
 }
 
-static const char *name_of(const ProtobufCMessage *object)
-{
-	return *(char **)field_at(object, "name", NULL);
-}
-
 int objects_print_list(struct ctl *ctl, const struct invocation *in, const Pxe__ObjectList *list)
 {
-	const struct object_kind *kind = object_kind_of(in);
+	const struct kind *kind = kind_of_noun(in->command->noun);
 	size_t count;
-	ProtobufCMessage **objects = objects_of(list, kind->kind, &count);
+	ProtobufCMessage *const *objects = kind_objects(list, kind->id, &count);
 
 	if (ctl->format == CTL_JSON)
-		return objects_print_json(ctl, list, kind->kind);
+		return objects_print_json(ctl, list, kind->id);
 	if (ctl->format == CTL_NAME) {
 		for (size_t i = 0; i < count; i++)
-			fprintf(ctl->out, "%s\n", name_of(objects[i]));
+			fprintf(ctl->out, "%s\n", kind_object_name(objects[i]));
 		return CTL_OK;
 	}
-	show_table(ctl, object_kinds_table(kind, objects, count));
+	object_show_table(ctl, kind, objects, count);
 	if (count == 0 && in->arg_count > 0) {
 		ctl_note(ctl, "no %s matches", kind->noun);
 	} else if (count == 0) {
@@ -109,11 +63,11 @@ int objects_print_list(struct ctl *ctl, const struct invocation *in, const Pxe__
 
 int objects_list(struct ctl *ctl, const struct invocation *in)
 {
-	const struct object_kind *kind = object_kind_of(in);
+	const struct kind *kind = kind_of_noun(in->command->noun);
 	Pxe__ObjectList *list;
 	const char *pattern = in->arg_count > 0 ? in->args[0] : "";
-	int result = ctl->format == CTL_JSON ? client_list(ctl, kind->kind, pattern, &list)
-					     : client_list_brief(ctl, kind->kind, pattern, &list);
+	int result = ctl->format == CTL_JSON ? client_list(ctl, kind->id, pattern, &list)
+					     : client_list_brief(ctl, kind->id, pattern, &list);
 
 	if (result != CTL_OK)
 		return result;
@@ -125,18 +79,18 @@ int objects_list(struct ctl *ctl, const struct invocation *in)
 /* ---- one object */
 
 /* Exactly this name: patterns are for lists. */
-static int fetch(struct ctl *ctl, const struct object_kind *kind, const char *name,
+static int fetch(struct ctl *ctl, const struct kind *kind, const char *name,
 	Pxe__ObjectList **ret_list, ProtobufCMessage **ret_object)
 {
 	size_t count = 0;
-	ProtobufCMessage **objects = NULL;
+	ProtobufCMessage *const *objects = NULL;
 	int result = edit_check_name(ctl, kind->noun, name);
 
 	if (result == CTL_OK)
-		result = client_list(ctl, kind->kind, name, ret_list);
+		result = client_list(ctl, kind->id, name, ret_list);
 	if (result != CTL_OK)
 		return result;
-	objects = objects_of(*ret_list, kind->kind, &count);
+	objects = kind_objects(*ret_list, kind->id, &count);
 	if (count != 1) {
 		pxe__object_list__free_unpacked(*ret_list, NULL);
 		return ctl_fail(ctl, CTL_NOT_FOUND, "there is no %s '%s'", kind->noun, name);
@@ -147,7 +101,7 @@ static int fetch(struct ctl *ctl, const struct object_kind *kind, const char *na
 
 int objects_show(struct ctl *ctl, const struct invocation *in)
 {
-	const struct object_kind *kind = object_kind_of(in);
+	const struct kind *kind = kind_of_noun(in->command->noun);
 	Pxe__ObjectList *list;
 	ProtobufCMessage *object;
 	int result = fetch(ctl, kind, in->args[0], &list, &object);
@@ -155,12 +109,12 @@ int objects_show(struct ctl *ctl, const struct invocation *in)
 	if (result != CTL_OK)
 		return result;
 	if (command_text(in, "template") != NULL) {
-		result = object_kinds_show_template(
+		result = object_show_template(
 			ctl, (const Pxe__Profile *)object, command_text(in, "template"));
 	} else if (ctl->format == CTL_JSON) {
 		result = ctl_print_json(ctl, object);
 	} else {
-		object_kinds_show(ctl, kind, object);
+		object_show(ctl, kind, object);
 	}
 	pxe__object_list__free_unpacked(list, NULL);
 	return result;
@@ -209,10 +163,8 @@ bool objects_is_excluded(const Pxe__Pool *pool, uint32_t ip)
 /* From what the cluster has now, which another may take meanwhile. */
 static int choose_here(struct ctl *ctl, Pxe__Host *host)
 {
-	static const Pxe__ObjectKind kinds[] = {PXE__OBJECT_KIND__OBJECT_SETTINGS,
-		PXE__OBJECT_KIND__OBJECT_SUBNET, PXE__OBJECT_KIND__OBJECT_POOL,
-		PXE__OBJECT_KIND__OBJECT_HOST, PXE__OBJECT_KIND__OBJECT_MEMBER,
-		PXE__OBJECT_KIND__OBJECT_LEASE};
+	static const Pxe__ObjectKind kinds[] = {
+		KIND(SETTINGS), KIND(SUBNET), KIND(POOL), KIND(HOST), KIND(MEMBER), KIND(LEASE)};
 	Pxe__ObjectList *list[6] = {NULL};
 	struct free_ip *free_ip;
 	uint32_t ip = 0;
@@ -247,7 +199,7 @@ static int choose_here(struct ctl *ctl, Pxe__Host *host)
 static int choose_ip(struct ctl *ctl, Pxe__Host *host)
 {
 	Pxe__ObjectList *settings = NULL;
-	int result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &settings);
+	int result = client_list(ctl, KIND(SETTINGS), "", &settings);
 	bool is_here = result == CTL_OK && settings->level < CHOOSES_LEVEL;
 
 	pxe__object_list__free_unpacked(settings, NULL);
@@ -256,18 +208,18 @@ static int choose_ip(struct ctl *ctl, Pxe__Host *host)
 	return is_here ? choose_here(ctl, host) : result;
 }
 
-static bool wants_auto_ip(const struct object_kind *kind, const struct invocation *in)
+static bool wants_auto_ip(const struct kind *kind, const struct invocation *in)
 {
 	const char *ip = command_text(in, "ip");
 
-	return kind->kind == PXE__OBJECT_KIND__OBJECT_HOST && ip != NULL && strcmp(ip, "auto") == 0;
+	return kind->id == KIND(HOST) && ip != NULL && strcmp(ip, "auto") == 0;
 }
 
 /* ---- changes */
 
-static int put(struct ctl *ctl, const struct object_kind *kind, ProtobufCMessage *object,
-	bool choose_ip, Pxe__Precondition condition, uint64_t if_revision,
-	struct client_done *ret_done, char *ret_text, size_t text_bytes)
+static int put(struct ctl *ctl, ProtobufCMessage *object, bool choose_ip,
+	Pxe__Precondition condition, uint64_t if_revision, struct client_done *ret_done,
+	char *ret_text, size_t text_bytes)
 {
 	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__Put message = PXE__PUT__INIT;
@@ -275,23 +227,21 @@ static int put(struct ctl *ctl, const struct object_kind *kind, ProtobufCMessage
 	message.precondition = condition;
 	message.choose_ip = choose_ip && ((Pxe__Host *)(void *)object)->ip.len == 0;
 	message.if_revision = if_revision;
-	message.object_case = kind->put_case;
-	message.subnet =
-		(Pxe__Subnet *)(void *)object; /* the members of the oneof are all pointers */
+	kind_put_set(&message, object);
 	command.op_case = PXE__COMMAND__OP_PUT;
 	command.put = &message;
 	return client_try_change(ctl, &command, ret_done, ret_text, text_bytes);
 }
 
 /* What an operator would like to read back of a new or changed object. */
-static void summary(const struct object_kind *kind, const ProtobufCMessage *object,
-	const char *detail, char *ret_text, size_t text_bytes)
+static void summary(const struct kind *kind, const ProtobufCMessage *object, const char *detail,
+	char *ret_text, size_t text_bytes)
 {
 	const Pxe__Host *host = (const Pxe__Host *)(const void *)object;
 	char ip[SHOW_BYTES];
 
 	snprintf(ret_text, text_bytes, "%s", detail);
-	if (kind->kind == PXE__OBJECT_KIND__OBJECT_HOST && detail[0] == '\0') {
+	if (kind->id == KIND(HOST) && detail[0] == '\0') {
 		snprintf(ret_text, text_bytes, "%s%s%s", show_ip(&host->ip, ip),
 			host->profile[0] == '\0' ? ""
 			: host->ip.len > 0       ? ", boots "
@@ -305,8 +255,7 @@ static void fetch_ip(struct ctl *ctl, Pxe__Host *host)
 {
 	Pxe__ObjectList *list = NULL;
 
-	if (client_list(ctl, PXE__OBJECT_KIND__OBJECT_HOST, host->name, &list) == CTL_OK &&
-		list->n_hosts == 1)
+	if (client_list(ctl, KIND(HOST), host->name, &list) == CTL_OK && list->n_hosts == 1)
 		edit_set_bytes(&host->ip, list->hosts[0]->ip.data, list->hosts[0]->ip.len);
 	pxe__object_list__free_unpacked(list, NULL);
 }
@@ -314,30 +263,30 @@ static void fetch_ip(struct ctl *ctl, Pxe__Host *host)
 static int print_put(struct ctl *ctl, const struct invocation *in, bool chose_ip,
 	ProtobufCMessage *object, const char *done, const struct client_done *outcome)
 {
-	const struct object_kind *kind = object_kind_of(in);
+	const struct kind *kind = kind_of_noun(in->command->noun);
 	char text[600];
 	int result;
 
 	if (chose_ip)
 		fetch_ip(ctl, (Pxe__Host *)(void *)object);
 	summary(kind, object, outcome->detail, text, sizeof text);
-	result =
-		objects_print_done(ctl, kind->noun, name_of(object), done, outcome->revision, text);
+	result = objects_print_done(
+		ctl, kind->noun, kind_object_name(object), done, outcome->revision, text);
 	if (result == CTL_OK) {
 		object_notes_of_any(ctl, object);
 		object_notes_of_case(ctl, in, object);
 		object_notes_of_usual_profile(ctl, in);
 	}
-	if (result == CTL_OK && kind->kind == PXE__OBJECT_KIND__OBJECT_HOST)
+	if (result == CTL_OK && kind->id == KIND(HOST))
 		object_notes_of_host(ctl, (const Pxe__Host *)(const void *)object);
-	else if (result == CTL_OK && kind->kind == PXE__OBJECT_KIND__OBJECT_PROFILE)
+	else if (result == CTL_OK && kind->id == KIND(PROFILE))
 		object_notes_of_profile(ctl, in, (const Pxe__Profile *)(const void *)object);
 	return result;
 }
 
 int objects_add(struct ctl *ctl, const struct invocation *in)
 {
-	const struct object_kind *kind = object_kind_of(in);
+	const struct kind *kind = kind_of_noun(in->command->noun);
 	ProtobufCMessage *object =
 		protobuf_c_message_unpack(kind->type, NULL, 0, (const uint8_t *)"");
 	struct client_done done;
@@ -356,8 +305,8 @@ int objects_add(struct ctl *ctl, const struct invocation *in)
 		if (wants_auto_ip(kind, in) &&
 			(result = choose_ip(ctl, (Pxe__Host *)(void *)object)) != CTL_OK)
 			break;
-		result = put(ctl, kind, object, wants_auto_ip(kind, in),
-			PXE__PRECONDITION__PUT_CREATE, 0, &done, text, sizeof text);
+		result = put(ctl, object, wants_auto_ip(kind, in), PXE__PRECONDITION__PUT_CREATE, 0,
+			&done, text, sizeof text);
 		if (result == CTL_OK || !wants_auto_ip(kind, in) || result != CTL_CONFLICT ||
 			tries + 1 == SET_TRIES) {
 			result = result == CTL_OK ? print_put(ctl, in, wants_auto_ip(kind, in),
@@ -374,7 +323,7 @@ int objects_add(struct ctl *ctl, const struct invocation *in)
 }
 
 /* One round of read, modify, write. *ret_moved: the revision moved meanwhile, try again. */
-static int set_once(struct ctl *ctl, const struct object_kind *kind, const struct invocation *in,
+static int set_once(struct ctl *ctl, const struct kind *kind, const struct invocation *in,
 	bool last_try, bool *ret_moved)
 {
 	Pxe__ObjectList *list, *now;
@@ -390,10 +339,10 @@ static int set_once(struct ctl *ctl, const struct object_kind *kind, const struc
 	if (result == CTL_OK && wants_auto_ip(kind, in))
 		result = choose_ip(ctl, (Pxe__Host *)(void *)object);
 	if (result == CTL_OK) {
-		result = put(ctl, kind, object, wants_auto_ip(kind, in),
-			PXE__PRECONDITION__PUT_UPDATE, list->revision, &done, text, sizeof text);
+		result = put(ctl, object, wants_auto_ip(kind, in), PXE__PRECONDITION__PUT_UPDATE,
+			list->revision, &done, text, sizeof text);
 		if (result == CTL_CONFLICT && !last_try &&
-			client_list(ctl, kind->kind, in->args[0], &now) == CTL_OK) {
+			client_list(ctl, kind->id, in->args[0], &now) == CTL_OK) {
 			*ret_moved = now->revision != list->revision;
 			pxe__object_list__free_unpacked(now, NULL);
 		}
@@ -409,7 +358,7 @@ static int set_once(struct ctl *ctl, const struct object_kind *kind, const struc
 
 int objects_set(struct ctl *ctl, const struct invocation *in)
 {
-	const struct object_kind *kind = object_kind_of(in);
+	const struct kind *kind = kind_of_noun(in->command->noun);
 	bool moved = true;
 	int result = CTL_OK;
 
@@ -471,8 +420,8 @@ static int remove_selected(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK)
 		result = select_confirm(ctl, &names, "removed");
 	for (size_t i = 0; i < names.count && result == CTL_OK; i++) {
-		result = objects_delete(ctl, PXE__OBJECT_KIND__OBJECT_HOST, "host", names.name[i],
-			command_flag(in, "force"));
+		result = objects_delete(
+			ctl, KIND(HOST), "host", names.name[i], command_flag(in, "force"));
 	}
 	select_names_fini(&names);
 	return result;
@@ -480,14 +429,14 @@ static int remove_selected(struct ctl *ctl, const struct invocation *in)
 
 int objects_remove(struct ctl *ctl, const struct invocation *in)
 {
-	const struct object_kind *kind = object_kind_of(in);
+	const struct kind *kind = kind_of_noun(in->command->noun);
 	int result = CTL_OK;
 
-	if (kind->kind == PXE__OBJECT_KIND__OBJECT_HOST && is_selection(in))
+	if (kind->id == KIND(HOST) && is_selection(in))
 		return remove_selected(ctl, in);
 	for (size_t i = 0; i < in->arg_count && result == CTL_OK; i++) {
 		result = objects_delete(
-			ctl, kind->kind, kind->noun, in->args[i], command_flag(in, "force"));
+			ctl, kind->id, kind->noun, in->args[i], command_flag(in, "force"));
 	}
 	return result;
 }

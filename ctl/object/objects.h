@@ -7,6 +7,7 @@
 #define CTL_OBJECT_OBJECTS_H
 
 #include "ctl/cli/command.h"
+#include "proto/rule/kind.h"
 
 int objects_list(struct ctl *ctl, const struct invocation *in);
 int objects_show(struct ctl *ctl, const struct invocation *in);
@@ -14,8 +15,6 @@ int objects_add(struct ctl *ctl, const struct invocation *in);
 int objects_set(struct ctl *ctl, const struct invocation *in);
 int objects_remove(struct ctl *ctl, const struct invocation *in);
 
-/* The objects of one kind in a list. */
-ProtobufCMessage **objects_of(const Pxe__ObjectList *list, Pxe__ObjectKind kind, size_t *ret_count);
 /* Prints a list as `list` does; `in` names the kind of object. */
 int objects_print_list(struct ctl *ctl, const struct invocation *in, const Pxe__ObjectList *list);
 /* {"hosts": [...], "revision": 18343, "stale": false, "as_of_ms": ...} on out. */

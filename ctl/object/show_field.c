@@ -65,6 +65,17 @@ const char *show_field(struct yaml_tree *tree, const struct field *field,
 	return text;
 }
 
+const char *show_field_unset(struct yaml_tree *tree, const struct field *field)
+{
+	char buffer[FIELD_DEFAULT_BYTES];
+	const char *value = field_default(field, buffer);
+
+	if (field->usual != NULL || value == NULL || field->of != OF_CLUSTER || field->needed)
+		return field->usual;
+	return field->type == FIELD_TOGGLE ? yaml_format(tree, "default (%s)", value)
+					   : yaml_format(tree, "%s", value);
+}
+
 /* A text of several lines continues below its first one. */
 static void show_lines(
 	const struct ctl *ctl, struct yaml_tree *tree, const char *key, const char *text)
@@ -109,8 +120,9 @@ void show_fields(const struct ctl *ctl, const ProtobufCMessage *message)
 			field->type == FIELD_ELSEWHERE || field->type == FIELD_SCRIPT
 				? NULL
 				: shown(tree, field, message);
-		if (node == NULL && field->usual != NULL)
-			show_pair(ctl, field->option, field->usual);
+		const char *unset = node == NULL ? show_field_unset(tree, field) : NULL;
+		if (unset != NULL)
+			show_pair(ctl, field->option, unset);
 		for (; node != NULL; node = node->next)
 			show_node(ctl, tree, field, node);
 	}

@@ -11,6 +11,8 @@
  * is. `part`: of a map only this entry, by any of its names. The text belongs to tree. */
 const char *show_field(struct yaml_tree *tree, const struct field *field,
 	const ProtobufCMessage *message, const char *part);
+/* What is shown for a field that is not set; NULL: nothing. */
+const char *show_field_unset(struct yaml_tree *tree, const struct field *field);
 /* A line for each field that says something, or what holds when it does not; several for what may
  * be given several times. */
 void show_fields(const struct ctl *ctl, const ProtobufCMessage *message);

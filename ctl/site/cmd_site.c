@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "proto/base/text.h"
+#include "proto/rule/defaults.h"
 
 #define APPLY_TRIES 5
 #define SHOWN_STEPS 100 /* of a large site only removals and the sum are told */
@@ -58,11 +59,14 @@ static int report(struct run *run)
 
 static void print_counts(const struct site *site, const char *file, FILE *out)
 {
+	const char *separator = "";
+
 	fprintf(out, "%s is in order:", strcmp(file, "-") == 0 ? "standard input" : file);
-	for (int kind = SITE_PROFILE; kind < SITE_KINDS; kind++) {
-		size_t count = site_count_of(site, (enum site_kind)kind);
-		fprintf(out, "%s %zu %s%s", kind == SITE_PROFILE ? "" : ",", count,
-			site_kind_noun((enum site_kind)kind), count == 1 ? "" : "s");
+	for (const struct kind *kind = NULL; (kind = site_next_kind(kind)) != NULL;
+		separator = ",") {
+		size_t count = site_count_of(site, kind->id);
+		fprintf(out, "%s %zu %s", separator, count,
+			count == 1 ? kind->noun : kind_plural(kind));
 	}
 	fputs(site_warnings(site) > 0 ? "; see the warnings\n" : "\n", out);
 }
@@ -93,15 +97,6 @@ static int cmd_validate(struct ctl *ctl, const struct invocation *in)
 
 /* ---- export */
 
-static int write_all(const struct site_have *have, FILE *out)
-{
-	const struct site_lists lists = {have->list[SITE_CLUSTER], have->list[SITE_PROFILE],
-		have->list[SITE_GROUP], have->list[SITE_SUBNET], have->list[SITE_POOL],
-		have->list[SITE_HOST], have->list[SITE_IMAGE]};
-
-	return site_write(&lists, have->list[SITE_CLUSTER]->settings->cluster, out);
-}
-
 static int cmd_export(struct ctl *ctl, const struct invocation *in)
 {
 	struct site_have have;
@@ -110,7 +105,7 @@ static int cmd_export(struct ctl *ctl, const struct invocation *in)
 	(void)in;
 	if (result != CTL_OK)
 		return result;
-	if (write_all(&have, ctl->out) != 0)
+	if (site_write(have.list, ctl->out) != 0)
 		result = ctl_fail(ctl, CTL_REFUSED, "cannot write the site file");
 	site_plan_have_fini(&have);
 	return result;
@@ -164,7 +159,7 @@ static void excuse(struct run *run, const struct site_rest *rest)
 	FILE *out = open_memstream(&text, &bytes);
 
 	assert(out != NULL);
-	(void)write_all(&run->have, out);
+	(void)site_write(run->have.list, out);
 	if (fclose(out) != 0)
 		abort();
 	clusters[0] = site_open("cluster", text, true);
@@ -316,9 +311,9 @@ static int tell_refusal(const struct run *run, int result, const struct site_out
 
 	if (node != NULL) {
 		fprintf(run->ctl->err, "%s:%u:%u: error: %s %s: %s\n", node->file, node->line,
-			node->column, site_kind_noun(step->kind), step->name, outcome->text);
+			node->column, kind_noun(step->kind), step->name, outcome->text);
 	} else if (step != NULL) {
-		fprintf(run->ctl->err, "%s %s: %s\n", site_kind_noun(step->kind), step->name,
+		fprintf(run->ctl->err, "%s %s: %s\n", kind_noun(step->kind), step->name,
 			outcome->text);
 	} else {
 		fprintf(run->ctl->err, "%s\n", outcome->text);
@@ -359,8 +354,8 @@ static void note_settings(const struct run *run)
 	for (size_t i = 0; i < run->plan.count; i++) {
 		const struct site_step *step = &run->plan.steps[i];
 		const Pxe__Settings *settings = (const void *)step->after;
-		if (step->kind == SITE_CLUSTER && settings != NULL &&
-			settings->api == PXE__TOGGLE__TOGGLE_YES)
+		if (step->kind == KIND(SETTINGS) && settings != NULL &&
+			toggle_is_on(settings->api, DEFAULT_API))
 			authority_note(run->ctl);
 	}
 }

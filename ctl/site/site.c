@@ -145,33 +145,16 @@ size_t site_warnings(const struct site *site)
 
 /* ---- objects */
 
-static const struct {
-	const char *noun;
-	const ProtobufCMessageDescriptor *type;
-} kinds[SITE_KINDS] = {
-	[SITE_CLUSTER] = {"settings", &pxe__settings__descriptor},
-	[SITE_PROFILE] = {"profile", &pxe__profile__descriptor},
-	[SITE_GROUP] = {"group", &pxe__group__descriptor},
-	[SITE_SUBNET] = {"subnet", &pxe__subnet__descriptor},
-	[SITE_POOL] = {"pool", &pxe__pool__descriptor},
-	[SITE_HOST] = {"host", &pxe__host__descriptor},
-	[SITE_IMAGE] = {"image", &pxe__image__descriptor},
-};
-
-const char *site_kind_noun(enum site_kind kind)
+const struct kind *site_next_kind(const struct kind *before)
 {
-	assert(kind < SITE_KINDS);
-	return kinds[kind].noun;
-}
-
-const ProtobufCMessageDescriptor *site_type(enum site_kind kind)
-{
-	assert(kind < SITE_KINDS);
-	return kinds[kind].type;
+	do
+		before = kind_next(before);
+	while (before != NULL && (before->section == NULL || before->id == KIND(SETTINGS)));
+	return before;
 }
 
 /* FNV-1a. */
-static size_t slot_of(enum site_kind kind, const char *name)
+static size_t slot_of(Pxe__ObjectKind kind, const char *name)
 {
 	uint32_t hash = 2166136261u ^ (uint32_t)kind;
 
@@ -180,7 +163,7 @@ static size_t slot_of(enum site_kind kind, const char *name)
 	return hash % SITE_INDEX_SLOTS;
 }
 
-const struct site_object *site_find(const struct site *site, enum site_kind kind, const char *name)
+const struct site_object *site_find(const struct site *site, Pxe__ObjectKind kind, const char *name)
 {
 	const struct site_slot *slot = site->index[slot_of(kind, name)];
 
@@ -198,24 +181,23 @@ static void set_name(struct site_object *object)
 		edit_set_text(name, object->name);
 }
 
-struct site_object *site_add(struct site *site, enum site_kind kind, const struct yaml_node *node,
+struct site_object *site_add(struct site *site, Pxe__ObjectKind kind, const struct yaml_node *node,
 	const char *name, const struct yaml_node *name_node)
 {
 	const struct site_object *other = site_find(site, kind, name);
 	struct site_object *object;
 	struct site_slot *slot;
 
-	if (kind != SITE_CLUSTER && !rule_is_name(name)) {
+	if (kind != KIND(SETTINGS) && !rule_is_name(name)) {
 		site_error(site, name_node,
 			"'%.80s' cannot be the name of %s %s: write up to 63 letters, digits, '-', "
 			"'_' or '.', a letter or digit first",
-			name, kind == SITE_IMAGE ? "an" : "a", kinds[kind].noun);
+			name, kind == KIND(IMAGE) ? "an" : "a", kind_noun(kind));
 		return NULL;
 	}
 	if (other != NULL) {
-		site_error(site, name_node, "%s%s%s is there twice, also at %s:%u",
-			kinds[kind].noun, name[0] != '\0' ? " " : "", name, other->node->file,
-			other->node->line);
+		site_error(site, name_node, "%s%s%s is there twice, also at %s:%u", kind_noun(kind),
+			name[0] != '\0' ? " " : "", name, other->node->file, other->node->line);
 		return NULL;
 	}
 	if (site->object_count == site->object_capacity) {
@@ -229,7 +211,7 @@ struct site_object *site_add(struct site *site, enum site_kind kind, const struc
 	object->kind = kind;
 	object->name = yaml_tree_copy(site->tree, name, strlen(name));
 	object->node = node;
-	object->message = edit_new(site_type(kind));
+	object->message = edit_new(kind_of(kind)->type);
 	set_name(object);
 	site->objects[site->object_count++] = object;
 	slot = yaml_tree_alloc(site->tree, sizeof *slot);
@@ -260,7 +242,7 @@ size_t site_count(const struct site *site)
 	return site->object_count;
 }
 
-size_t site_count_of(const struct site *site, enum site_kind kind)
+size_t site_count_of(const struct site *site, Pxe__ObjectKind kind)
 {
 	size_t count = 0;
 

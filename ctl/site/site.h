@@ -14,6 +14,7 @@
 #define CTL_SITE_SITE_H
 
 #include "ctl/cli/ctl.h"
+#include "proto/rule/kind.h"
 #include "proto/yaml/yaml_tree.h"
 
 #define SITE_ERRORS_MAX     20 /* told in one run */
@@ -22,21 +23,10 @@
 #define SITE_TEXT_MAX       65536 /* of a script or template */
 #define SITE_REF_BYTES      64
 
-enum site_kind {
-	SITE_CLUSTER, /* the settings; never more than one */
-	SITE_PROFILE,
-	SITE_GROUP,
-	SITE_SUBNET,
-	SITE_POOL,
-	SITE_HOST,
-	SITE_IMAGE,
-	SITE_KINDS,
-};
-
 struct site_table;
 
 struct site_object {
-	enum site_kind kind;
+	Pxe__ObjectKind kind;
 	const char *name;
 	const struct yaml_node *node; /* the map that it was read from */
 	ProtobufCMessage *message;    /* Pxe__Subnet, Pxe__Pool ...; as protobuf-c unpacks it */
@@ -72,17 +62,15 @@ const char *site_owner(const struct site *site);
 /* It came from standard input without a key `name`, so its owner is that of any such input. */
 bool site_is_anonymous(const struct site *site);
 size_t site_count(const struct site *site);
-size_t site_count_of(const struct site *site, enum site_kind kind);
+size_t site_count_of(const struct site *site, Pxe__ObjectKind kind);
 const struct site_object *site_at(const struct site *site, size_t index);
 /* NULL: it is not in the file. */
-const struct site_object *site_find(const struct site *site, enum site_kind kind, const char *name);
-/* "subnet". */
-const char *site_kind_noun(enum site_kind kind);
-/* What its objects are records of. */
-const ProtobufCMessageDescriptor *site_type(enum site_kind kind);
+const struct site_object *site_find(
+	const struct site *site, Pxe__ObjectKind kind, const char *name);
+/* As kind_next(), for the kinds of named objects that a site file has: not the settings. */
+const struct kind *site_next_kind(const struct kind *before);
 /* Put the settings that the file names into `settings`. */
 void site_put_settings(const struct site *site, Pxe__Settings *settings);
-bool site_has_settings(const struct site *site);
 
 /* What the cluster has besides the file. */
 struct site_rest {

@@ -139,7 +139,7 @@ int site_apply(struct ctl *ctl, const struct site_plan *plan, uint64_t guard,
 
 static const Pxe__Image *find_image(const struct site_have *have, const char *name)
 {
-	const Pxe__ObjectList *list = have->list[SITE_IMAGE];
+	const Pxe__ObjectList *list = have->list[KIND(IMAGE)];
 
 	for (size_t i = 0; i < list->n_images; i++)
 		if (strcmp(list->images[i]->name, name) == 0)
@@ -200,7 +200,7 @@ int site_apply_images(struct ctl *ctl, struct site *site, const struct site_have
 	for (size_t i = 0; i < site_count(site) && result == CTL_OK; i++) {
 		const struct site_object *object = site_at(site, i);
 		bool differs;
-		if (object->kind == SITE_IMAGE && object->from != NULL) {
+		if (object->kind == KIND(IMAGE) && object->from != NULL) {
 			result = do_image(ctl, site, object, find_image(have, object->name), push,
 				out, &differs);
 			*ret_count += differs ? 1 : 0;
@@ -213,7 +213,7 @@ void site_apply_check_images(struct ctl *ctl, struct site *site)
 {
 	for (size_t i = 0; i < site_count(site); i++) {
 		const struct site_object *object = site_at(site, i);
-		if (object->kind == SITE_IMAGE && object->from != NULL)
+		if (object->kind == KIND(IMAGE) && object->from != NULL)
 			image_needs_warn(ctl, object->name);
 	}
 }

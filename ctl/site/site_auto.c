@@ -19,17 +19,17 @@ void site_auto_keep(const Pxe__Host *before, Pxe__Host *after)
 
 static Pxe__Host *host_of(const struct site_step *step)
 {
-	return step->kind == SITE_HOST && (step->step == SITE_ADD || step->step == SITE_CHANGE)
+	return step->kind == KIND(HOST) && (step->step == SITE_ADD || step->step == SITE_CHANGE)
 		       ? (Pxe__Host *)(void *)step->after
 		       : NULL;
 }
 
 static struct free_ip *open_for(struct site *site, const struct site_have *have)
 {
-	struct free_ip_from from = {.settings = have->list[SITE_CLUSTER],
-		.subnets = have->list[SITE_SUBNET],
-		.pools = have->list[SITE_POOL],
-		.hosts = have->list[SITE_HOST],
+	struct free_ip_from from = {.settings = have->list[KIND(SETTINGS)],
+		.subnets = have->list[KIND(SUBNET)],
+		.pools = have->list[KIND(POOL)],
+		.hosts = have->list[KIND(HOST)],
 		.members = have->members,
 		.leases = have->leases};
 	struct free_ip *free_ip;

@@ -21,12 +21,12 @@ static int by_kind_and_name(const void *a, const void *b)
 {
 	const struct site_object *one = a, *other = b;
 
-	return one->kind != other->kind ? (one->kind > other->kind) - (one->kind < other->kind)
+	return one->kind != other->kind ? (kind_of(one->kind) < kind_of(other->kind) ? -1 : 1)
 					: strcmp(one->name, other->name);
 }
 
 const struct site_object *site_view_find(
-	const struct site_view *view, enum site_kind kind, const char *name)
+	const struct site_view *view, Pxe__ObjectKind kind, const char *name)
 {
 	const struct site_object *found = site_find(view->site, kind, name);
 	const struct site_object wanted = {.kind = kind, .name = name};
@@ -134,15 +134,15 @@ void site_see(struct site_view *view, const struct site_object *object,
 		*slot = seen;
 	} else if (node != NULL && other->object != object) {
 		site_error(view->site, node, "%s is there twice: %s %s has it, too%s", what,
-			site_kind_noun(other->object->kind), other->object->name,
+			kind_noun(other->object->kind), other->object->name,
 			site_place(other->node, place));
 	}
 }
 
 /* ---- names */
 
-static void need(
-	struct site_view *view, const struct yaml_node *node, enum site_kind kind, const char *name)
+static void need(struct site_view *view, const struct yaml_node *node, Pxe__ObjectKind kind,
+	const char *name)
 {
 	const char *names[NAMES_MAX], *nearest;
 	size_t count = 0;
@@ -155,20 +155,20 @@ static void need(
 	nearest = suggest_nearest(name, names, count);
 	if (nearest != NULL && view->rest != NULL) {
 		site_error(view->site, node, "there is no %s '%.80s'; did you mean '%s'?",
-			site_kind_noun(kind), name, nearest);
+			kind_noun(kind), name, nearest);
 	} else if (nearest != NULL) {
 		site_warn(view->site, node,
-			"there is no %s '%.80s' in this file; did you mean '%s'?",
-			site_kind_noun(kind), name, nearest);
+			"there is no %s '%.80s' in this file; did you mean '%s'?", kind_noun(kind),
+			name, nearest);
 	} else {
-		site_miss(view, node, "there is no %s '%.80s'", site_kind_noun(kind), name);
+		site_miss(view, node, "there is no %s '%.80s'", kind_noun(kind), name);
 	}
 }
 
 static void need_profile(struct site_view *view, const struct yaml_node *node, const char *name)
 {
 	if (!rule_is_builtin_profile(name))
-		need(view, node, SITE_PROFILE, name);
+		need(view, node, KIND(PROFILE), name);
 }
 
 static void need_boot(struct site_view *view, const struct site_object *object)
@@ -188,7 +188,7 @@ static void need_groups(struct site_view *view, const struct site_object *object
 {
 	for (size_t i = 0; i < count; i++)
 		if (!rule_is_builtin_group(names[i]))
-			need(view, site_item_node(object, key, i), SITE_GROUP, names[i]);
+			need(view, site_item_node(object, key, i), KIND(GROUP), names[i]);
 }
 
 /* Names, not patterns. */
@@ -199,7 +199,7 @@ static void need_subnets(struct site_view *view, const struct site_object *objec
 
 	match.node = yaml_tree_get(object->node, "match");
 	for (size_t i = 0; group->match != NULL && i < group->match->n_subnet; i++) {
-		need(view, site_item_node(&match, "subnet", i), SITE_SUBNET,
+		need(view, site_item_node(&match, "subnet", i), KIND(SUBNET),
 			group->match->subnet[i]);
 	}
 }
@@ -210,7 +210,7 @@ static void need_of_profile(struct site_view *view, const struct site_object *ob
 	const struct yaml_node *items = yaml_tree_get(site_key_node(object, "menu"), "items");
 	const struct yaml_node *item = items != NULL ? items->first : NULL;
 
-	need(view, site_key_node(object, "image"), SITE_IMAGE,
+	need(view, site_key_node(object, "image"), KIND(IMAGE),
 		yaml_tree_copy(view->site->tree, profile->image, strcspn(profile->image, "@")));
 	for (size_t i = 0; profile->menu != NULL && i < profile->menu->n_items; i++) {
 		const struct yaml_node *node = yaml_tree_get(item, "profile");
@@ -235,25 +235,22 @@ static void check_names(struct site_view *view, const struct site_object *object
 {
 	const Pxe__Pool *pool = (const Pxe__Pool *)(const void *)object->message;
 
-	switch (object->kind) {
-	case SITE_POOL:
+	switch ((int)object->kind) {
+	case KIND(POOL):
 		need_groups(view, object, "only", pool->only, pool->n_only);
 		need_groups(view, object, "except", pool->except, pool->n_except);
 		break;
-	case SITE_HOST: need_of_host(view, object); break;
-	case SITE_GROUP: need_subnets(view, object); break;
-	case SITE_PROFILE: need_of_profile(view, object); break;
-	case SITE_SUBNET:
-	case SITE_CLUSTER:
-	case SITE_IMAGE:
-	case SITE_KINDS: break;
+	case KIND(HOST): need_of_host(view, object); break;
+	case KIND(GROUP): need_subnets(view, object); break;
+	case KIND(PROFILE): need_of_profile(view, object); break;
+	default: break;
 	}
 	need_boot(view, object);
 }
 
 /* ---- what stays in the cluster, and uses what the file removes */
 
-static void keep(struct site_view *view, const struct site_object *user, enum site_kind kind,
+static void keep(struct site_view *view, const struct site_object *user, Pxe__ObjectKind kind,
 	const char *name)
 {
 	if (name[0] != '\0' && site_view_find(view, kind, name) == NULL) {
@@ -261,9 +258,9 @@ static void keep(struct site_view *view, const struct site_object *user, enum si
 			"%s %s is not in the file any more and would be removed, but %s%s%s uses "
 			"it, which is not of this file: change that first, "
 			"or apply without --prune",
-			site_kind_noun(kind), name,
-			user->kind == SITE_CLUSTER ? "the cluster" : site_kind_noun(user->kind),
-			user->kind == SITE_CLUSTER ? "" : " ", user->name);
+			kind_noun(kind), name,
+			user->kind == KIND(SETTINGS) ? "the cluster" : kind_noun(user->kind),
+			user->kind == KIND(SETTINGS) ? "" : " ", user->name);
 	}
 }
 
@@ -272,14 +269,14 @@ static void keep_groups(
 {
 	for (size_t i = 0; i < count; i++)
 		if (!rule_is_builtin_group(names[i]))
-			keep(view, user, SITE_GROUP, names[i]);
+			keep(view, user, KIND(GROUP), names[i]);
 }
 
 static void keep_profile(
 	struct site_view *view, const struct site_object *user, const char *profile)
 {
 	if (!rule_is_builtin_profile(profile))
-		keep(view, user, SITE_PROFILE, profile);
+		keep(view, user, KIND(PROFILE), profile);
 }
 
 static void keep_boot(struct site_view *view, const struct site_object *user, const char *profile,
@@ -300,24 +297,23 @@ static void keep_names(struct site_view *view, const struct site_object *user)
 	const Pxe__Host *host = message;
 	const Pxe__Profile *profile = message;
 
-	switch (user->kind) {
-	case SITE_POOL:
+	switch ((int)user->kind) {
+	case KIND(POOL):
 		keep_groups(view, user, pool->only, pool->n_only);
 		keep_groups(view, user, pool->except, pool->n_except);
 		break;
-	case SITE_HOST:
+	case KIND(HOST):
 		keep_groups(view, user, host->groups, host->n_groups);
 		KEEP_BOOT(view, user, host);
 		break;
-	case SITE_GROUP: KEEP_BOOT(view, user, (const Pxe__Group *)message); break;
-	case SITE_SUBNET: KEEP_BOOT(view, user, (const Pxe__Subnet *)message); break;
-	case SITE_CLUSTER: KEEP_BOOT(view, user, (const Pxe__Settings *)message); break;
-	case SITE_PROFILE:
+	case KIND(GROUP): KEEP_BOOT(view, user, (const Pxe__Group *)message); break;
+	case KIND(SUBNET): KEEP_BOOT(view, user, (const Pxe__Subnet *)message); break;
+	case KIND(SETTINGS): KEEP_BOOT(view, user, (const Pxe__Settings *)message); break;
+	case KIND(PROFILE):
 		for (size_t i = 0; profile->menu != NULL && i < profile->menu->n_items; i++)
 			keep_profile(view, user, profile->menu->items[i]->profile);
 		break;
-	case SITE_IMAGE:
-	case SITE_KINDS: break;
+	default: break;
 	}
 }
 
@@ -368,12 +364,12 @@ static struct site_view *view_new(struct site *site, const struct site_rest *res
 		view->objects[view->count++] = site->objects[i];
 	view->non_hosts = mem_calloc(view->count + 1, sizeof *view->non_hosts);
 	for (size_t i = 0; i < view->count; i++)
-		if (view->objects[i]->kind != SITE_HOST)
+		if (view->objects[i]->kind != KIND(HOST))
 			view->non_hosts[view->non_host_count++] = view->objects[i];
-	view->cluster = site_find(site, SITE_CLUSTER, "");
+	view->cluster = site_find(site, KIND(SETTINGS), "");
 	if (rest != NULL) {
 		struct site_object *cluster = yaml_tree_alloc(site->tree, sizeof *cluster);
-		cluster->kind = SITE_CLUSTER;
+		cluster->kind = KIND(SETTINGS);
 		cluster->name = "";
 		cluster->node = view->cluster == NULL ? NULL : view->cluster->node;
 		cluster->message = (ProtobufCMessage *)(uintptr_t)&rest->settings->base;
@@ -391,7 +387,7 @@ void site_check(struct site *site, const struct site_rest *rest)
 	site_check_rules(view);
 	site_check_case(view);
 	for (size_t i = 0; i < view->count; i++) {
-		if (view->objects[i]->kind == SITE_HOST)
+		if (view->objects[i]->kind == KIND(HOST))
 			see_identities(view, view->objects[i]);
 		if (view->objects[i]->node != NULL)
 			check_names(view, view->objects[i]);

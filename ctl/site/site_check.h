@@ -40,7 +40,7 @@ struct site_view {
 };
 
 const struct site_object *site_view_find(
-	const struct site_view *view, enum site_kind kind, const char *name);
+	const struct site_view *view, Pxe__ObjectKind kind, const char *name);
 /* The one that the address is in, or NULL. */
 const struct site_object *site_span_find(const struct site_spans *spans, uint32_t ip);
 

@@ -42,7 +42,7 @@ static void report(struct site_view *view, const struct yaml_node *node, const c
 
 static void check_name(struct site_view *view, const struct site_object *object)
 {
-	const char *noun = site_kind_noun(object->kind);
+	const char *noun = kind_noun(object->kind);
 	char what[WHAT_BYTES];
 	const struct site_seen *other = site_seen(view, folded(noun, object->name, what));
 
@@ -51,7 +51,7 @@ static void check_name(struct site_view *view, const struct site_object *object)
 	else if (object->node != NULL)
 		report(view, site_key_node(object, "name"),
 			(const char *const[]){noun, other->object->name, object->name},
-			object->kind == SITE_HOST &&
+			object->kind == KIND(HOST) &&
 				(object->table != NULL || other->object->table != NULL ||
 					other->object->node == NULL));
 }
@@ -105,7 +105,7 @@ void site_check_case(struct site_view *view)
 	if (view->cluster != NULL)
 		check_variables(view, view->cluster);
 	for (size_t i = 0; i < view->count; i++) {
-		if (view->objects[i]->kind != SITE_CLUSTER) {
+		if (view->objects[i]->kind != KIND(SETTINGS)) {
 			check_name(view, view->objects[i]);
 			check_variables(view, view->objects[i]);
 		}

@@ -97,7 +97,7 @@ static void check_profile(struct files *files)
 	if ((profile->kernel[0] == '\0' && profile->n_initrd == 0 && profile->iso[0] == '\0') ||
 		image_ref_parse(profile->image, &ref, error, sizeof error) != 0)
 		return;
-	image = site_find(files->site, SITE_IMAGE, ref.name);
+	image = site_find(files->site, KIND(IMAGE), ref.name);
 	if (image != NULL && image->from != NULL) {
 		if (strchr(profile->image, '@') == NULL)
 			check_directory(files, image->from);
@@ -121,7 +121,7 @@ void site_check_files(struct ctl *ctl, struct site *site)
 
 	for (size_t i = 0; i < site_count(site); i++) {
 		files.profile = site_at(site, i);
-		if (files.profile->kind == SITE_PROFILE && !files.profile->broken)
+		if (files.profile->kind == KIND(PROFILE) && !files.profile->broken)
 			check_profile(&files);
 	}
 	image_lists_fini(&files.lists);

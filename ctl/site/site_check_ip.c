@@ -43,8 +43,8 @@ static void tell_overlap(struct site_view *view, const char *key, const struct s
 
 	if (at->node != NULL) {
 		site_error(view->site, site_key_node(at, key), "%s %s overlaps %s %s%s",
-			site_kind_noun(at->kind), at->name, site_kind_noun(other->kind),
-			other->name, site_place(other->node, place));
+			kind_noun(at->kind), at->name, kind_noun(other->kind), other->name,
+			site_place(other->node, place));
 	}
 }
 
@@ -69,11 +69,11 @@ void site_check_spans(struct site_view *view)
 	for (size_t i = 0; i < view->count; i++) {
 		const struct site_object *object = view->objects[i];
 		uint32_t ip;
-		if (object->kind == SITE_SUBNET &&
+		if (object->kind == KIND(SUBNET) &&
 			(ip = msg_ip4_get(subnet_in(object)->network_ip)) != 0) {
 			view->subnets.list[view->subnets.count++] = (struct site_span){
 				ip, ip | ~text_ip4_mask(subnet_in(object)->prefix_len), object};
-		} else if (object->kind == SITE_POOL &&
+		} else if (object->kind == KIND(POOL) &&
 			   (ip = msg_ip4_get(pool_in(object)->first_ip)) != 0) {
 			view->pools.list[view->pools.count++] = (struct site_span){
 				ip, msg_ip4_get(pool_in(object)->last_ip), object};
@@ -124,7 +124,7 @@ static void check_pools(struct site_view *view)
 	for (size_t i = 0; i < view->pools.count; i++) {
 		const struct site_span *span = &view->pools.list[i];
 		const struct site_object *subnet =
-			site_view_find(view, SITE_SUBNET, pool_in(span->object)->subnet);
+			site_view_find(view, KIND(SUBNET), pool_in(span->object)->subnet);
 		const struct yaml_node *node =
 			span->object->node != NULL ? site_key_node(span->object, "range")
 			: subnet != NULL && subnet->node != NULL ? site_key_node(subnet, "cidr")
@@ -155,7 +155,7 @@ static void check_pools(struct site_view *view)
 static bool knows_subnets(const struct site_view *view)
 {
 	for (size_t i = 0; i < view->count; i++)
-		if (view->objects[i]->kind == SITE_SUBNET && view->objects[i]->broken)
+		if (view->objects[i]->kind == KIND(SUBNET) && view->objects[i]->broken)
 			return false;
 	return view->subnets.count > 0 || view->rest != NULL;
 }
@@ -221,7 +221,7 @@ static void check_hosts(struct site_view *view)
 	for (size_t i = 0; i < view->count; i++) {
 		const struct site_object *object = view->objects[i];
 		const Pxe__Host *host = (const Pxe__Host *)(const void *)object->message;
-		if (object->kind != SITE_HOST)
+		if (object->kind != KIND(HOST))
 			continue;
 		if (host->ip.len > 0)
 			check_reservation(view, object, msg_ip4_get(host->ip), 0, knows);
@@ -249,7 +249,7 @@ static void check_own(
 	node = seen->node != NULL ? seen->node : node;
 	if (node != NULL) {
 		site_error(view->site, node, "address %s of %s %s is %s: choose another", text,
-			site_kind_noun(seen->object->kind), seen->object->name, whose);
+			kind_noun(seen->object->kind), seen->object->name, whose);
 	}
 }
 
@@ -334,7 +334,7 @@ static void check_service(struct site_view *view, uint32_t ip, const struct yaml
 
 static void check_cluster(struct site_view *view)
 {
-	const struct site_object *given = site_find(view->site, SITE_CLUSTER, "");
+	const struct site_object *given = site_find(view->site, KIND(SETTINGS), "");
 	const struct site_rest *rest = view->rest;
 	const Pxe__Settings *settings =
 		view->cluster == NULL ? NULL

@@ -14,9 +14,9 @@ struct place {
 };
 
 /* The key that sets a field of the record, and how many of its values stand before this field's. */
-static const char *key_of(enum site_kind kind, const char *json, size_t *ret_skip)
+static const char *key_of(Pxe__ObjectKind kind, const char *json, size_t *ret_skip)
 {
-	const struct field *field = field_by_json(field_of_type(site_type(kind)), json);
+	const struct field *field = field_by_json(field_of_type(kind_of(kind)->type), json);
 
 	*ret_skip = strcmp(json, "more_ip") == 0;
 	if (*ret_skip != 0)
@@ -56,7 +56,7 @@ static void on_flaw(const struct rule *rule, const char *text)
 		rule->field == NULL ? NULL : node_of(place->object, rule->field, rule->index);
 
 	/* What the file does not say of the settings is the cluster's. */
-	if (node != NULL || place->object->kind != SITE_CLUSTER)
+	if (node != NULL || place->object->kind != KIND(SETTINGS))
 		site_error(place->site, node != NULL ? node : place->object->node, "%s", text);
 }
 
@@ -74,38 +74,20 @@ static void check_object(
 {
 	struct place place = {site, object};
 	struct rule rule = {.on_flaw = on_flaw, .ctx = &place};
-	const void *record = message;
 
-	switch (object->kind) {
-	case SITE_CLUSTER: (void)rule_settings(&rule, record); break;
-	case SITE_PROFILE:
-		if (rule_profile(&rule, record))
-			(void)rule_profile_args(&rule, record);
-		break;
-	case SITE_GROUP: (void)rule_group(&rule, record); break;
-	case SITE_SUBNET: (void)rule_subnet(&rule, record); break;
-	case SITE_POOL: (void)rule_pool(&rule, record); break;
-	case SITE_HOST: (void)rule_host(&rule, record); break;
-	case SITE_IMAGE:
-	case SITE_KINDS: break;
-	}
+	if (kind_check(&rule, message) && object->kind == KIND(PROFILE))
+		(void)rule_profile_args(&rule, (const void *)message);
 }
 
 static void check_counts(struct site_view *view)
 {
-	static const size_t max[SITE_KINDS] = {[SITE_PROFILE] = RULE_PROFILES_MAX,
-		[SITE_GROUP] = RULE_GROUPS_MAX,
-		[SITE_SUBNET] = RULE_SUBNETS_MAX,
-		[SITE_POOL] = RULE_POOLS_MAX,
-		[SITE_HOST] = RULE_HOSTS_MAX};
-	size_t count[SITE_KINDS] = {0};
+	size_t count[KIND_MAX] = {0};
 
 	for (size_t i = 0; i < view->count; i++) {
-		const struct site_object *object = view->objects[i];
-		if (++count[object->kind] == max[object->kind] + 1 && max[object->kind] > 0) {
-			site_error(view->site, object->node, "there are more than %zu %ss",
-				max[object->kind], site_kind_noun(object->kind));
-		}
+		const struct kind *kind = kind_of(view->objects[i]->kind);
+		if (++count[kind->id] == kind->max + 1 && kind->max > 0)
+			site_error(view->site, view->objects[i]->node, "there are more than %u %s",
+				kind->max, kind_plural(kind));
 	}
 }
 
@@ -114,7 +96,7 @@ void site_check_rules(struct site_view *view)
 	for (size_t i = 0; i < view->site->object_count; i++) {
 		struct site_object *object = view->site->objects[i];
 		size_t before = view->site->error_count;
-		bool is_cluster = object->kind == SITE_CLUSTER && view->cluster != NULL;
+		bool is_cluster = object->kind == KIND(SETTINGS) && view->cluster != NULL;
 		if (!object->broken) {
 			check_object(view->site, object,
 				is_cluster ? view->cluster->message : object->message);

@@ -72,7 +72,7 @@ void site_check_texts(struct site *site)
 	for (size_t i = 0; i < site->object_count; i++) {
 		struct site_object *object = site->objects[i];
 		const Pxe__Profile *profile = (const Pxe__Profile *)(const void *)object->message;
-		if (object->kind == SITE_PROFILE && profile->args[0] != '\0') {
+		if (object->kind == KIND(PROFILE) && profile->args[0] != '\0') {
 			check_text(site, &(struct site_text){.profile = object,
 						 .what = "args",
 						 .text = profile->args,
@@ -215,7 +215,7 @@ static bool can_match(const struct site_object *group)
 static bool is_said(const struct check *check, const struct site_object *profile,
 	const struct site_object *who, const char *name)
 {
-	const struct site_object *host = who->kind == SITE_HOST ? who : NULL, *subnet = NULL;
+	const struct site_object *host = who->kind == KIND(HOST) ? who : NULL, *subnet = NULL;
 
 	if (says(check->view->cluster, name) || says(profile, name) || says(who, name))
 		return true;
@@ -226,7 +226,7 @@ static bool is_said(const struct check *check, const struct site_object *profile
 	for (size_t i = 0; i < check->level_count; i++) {
 		const struct site_object *level = check->levels[i];
 		bool counts =
-			level->kind == SITE_SUBNET
+			level->kind == KIND(SUBNET)
 				? subnet == NULL || level == subnet
 				: can_match(level) || (host != NULL && in_group(host, level->name));
 		if (counts && says(level, name))
@@ -238,7 +238,7 @@ static bool is_said(const struct check *check, const struct site_object *profile
 static bool some_host_says(const struct check *check, struct variable *variable)
 {
 	for (size_t i = 0; i < check->view->count && variable->hosts == HOSTS_UNKNOWN; i++)
-		if (check->view->objects[i]->kind == SITE_HOST &&
+		if (check->view->objects[i]->kind == KIND(HOST) &&
 			says(check->view->objects[i], variable->name))
 			variable->hosts = HOSTS_SAY;
 	variable->hosts = variable->hosts == HOSTS_SAY ? HOSTS_SAY : HOSTS_SILENT;
@@ -251,23 +251,23 @@ static void tell(const struct check *check, const struct profile *profile, const
 {
 	const char *name = variable->name;
 	const struct yaml_node *boot = yaml_tree_get(who->node, "boot");
-	const struct yaml_node *node = boot != NULL             ? boot
-				       : who->kind != SITE_HOST ? NULL
-								: who->node;
+	const struct yaml_node *node = boot != NULL              ? boot
+				       : who->kind != KIND(HOST) ? NULL
+								 : who->node;
 	char message[TEXT_BYTES * 2];
-	bool is_any = who->kind == SITE_CLUSTER;
+	bool is_any = who->kind == KIND(SETTINGS);
 
 	if (node == NULL && profile->object->node == NULL)
 		return;
 	snprintf(message, sizeof message,
 		"%s%s%s can get profile %s, and {{vars.%s}} stands in its %s: no level says "
 		"vars.%s",
-		is_any ? "any machine" : site_kind_noun(who->kind), is_any ? "" : " ", who->name,
+		is_any ? "any machine" : kind_noun(who->kind), is_any ? "" : " ", who->name,
 		profile->object->name, name, text->what, name);
 	if (node == NULL) {
 		site_warn(check->view->site, site_key_node(profile->object, text->key), "%s",
 			message);
-	} else if (who->kind != SITE_HOST && some_host_says(check, variable)) {
+	} else if (who->kind != KIND(HOST) && some_host_says(check, variable)) {
 		site_warn(check->view->site, node, "%s, only some hosts do", message);
 	} else {
 		site_miss(check->view, node, "%s", message);
@@ -305,7 +305,7 @@ static bool check_more_name(void *ctx, const char *name, struct template_place p
 	if (!is_said) {
 		site_miss(view, site_key_node(more->object, "args+"),
 			"{{vars.%s}} stands in args+ of %s %s: no level says vars.%s", variable,
-			site_kind_noun(more->object->kind), more->object->name, variable);
+			kind_noun(more->object->kind), more->object->name, variable);
 	}
 	return is_said;
 }
@@ -405,7 +405,7 @@ static const struct site_object *group_below(
 
 	for (size_t i = 0; i < message->n_groups; i++) {
 		const struct site_object *group =
-			site_view_find(check->view, SITE_GROUP, message->groups[i]);
+			site_view_find(check->view, KIND(GROUP), message->groups[i]);
 		if (group != NULL && (level == host || is_before(group, level)) &&
 			(last == NULL || is_before(last, group)))
 			last = group;
@@ -433,7 +433,7 @@ static bool is_taken(const struct taken *taken, const char *arch)
 static bool check_level(const struct check *check, const struct site_object *who,
 	const struct site_object *level, struct taken *taken)
 {
-	bool inherited = level->kind == SITE_SUBNET || level->kind == SITE_CLUSTER;
+	bool inherited = level->kind == KIND(SUBNET) || level->kind == KIND(SETTINGS);
 	const struct boot boot = boot_of(level);
 
 	for (size_t i = 0; i < boot.count; i++) {
@@ -486,23 +486,23 @@ void site_check_vars(struct site_view *view)
 	assert(check.profiles != NULL && check.levels != NULL);
 	for (size_t i = 0; i < view->count; i++) {
 		const struct site_object *object = view->objects[i];
-		if (object->kind == SITE_PROFILE && !object->broken)
+		if (object->kind == KIND(PROFILE) && !object->broken)
 			add_profile(&check, object);
-		else if ((object->kind == SITE_GROUP || object->kind == SITE_SUBNET) &&
+		else if ((object->kind == KIND(GROUP) || object->kind == KIND(SUBNET)) &&
 			 says(object, NULL))
 			check.levels[check.level_count++] = object;
 		check.has_matching_boot =
 			check.has_matching_boot ||
-			(object->kind == SITE_GROUP && can_match(object) && says_boot(object));
+			(object->kind == KIND(GROUP) && can_match(object) && says_boot(object));
 	}
 	if (check.profile_count > 1)
 		qsort(check.profiles, check.profile_count, sizeof *check.profiles, by_name);
 	for (size_t i = 0; i < view->count; i++) {
 		const struct site_object *object = view->objects[i];
-		if (object->kind == SITE_HOST)
+		if (object->kind == KIND(HOST))
 			check_host(&check, object);
-		else if (object->kind == SITE_SUBNET ||
-			 (object->kind == SITE_GROUP && can_match(object)))
+		else if (object->kind == KIND(SUBNET) ||
+			 (object->kind == KIND(GROUP) && can_match(object)))
 			check_strangers(&check, object);
 		check_more_args(&check, object);
 	}

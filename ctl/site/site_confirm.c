@@ -26,7 +26,7 @@ static char *removals_of(const struct site_plan *plan)
 	fputc('\n', out);
 	for (size_t i = 0; i < plan->count; i++) {
 		if (plan->steps[i].step == SITE_REMOVE) {
-			fprintf(out, "%s %s\n", site_kind_noun(plan->steps[i].kind),
+			fprintf(out, "%s %s\n", kind_noun(plan->steps[i].kind),
 				plan->steps[i].name);
 		}
 	}
@@ -41,7 +41,7 @@ static bool is_agreed(const struct site_plan *plan, const char *removals)
 
 	for (size_t i = 0; i < plan->count; i++) {
 		const struct site_step *step = &plan->steps[i];
-		snprintf(line, sizeof line, "\n%s %s\n", site_kind_noun(step->kind), step->name);
+		snprintf(line, sizeof line, "\n%s %s\n", kind_noun(step->kind), step->name);
 		if (step->step == SITE_REMOVE &&
 			(removals == NULL || strstr(removals, line) == NULL))
 			return false;

@@ -310,7 +310,7 @@ void site_read_csv(struct site *site, const char *file, const char *text)
 	site->tables = table;
 	for (const struct yaml_node *row = reader.list->first; row != NULL; row = row->next) {
 		struct site_object *host =
-			row->mark ? NULL : site_read_object(site, SITE_HOST, row);
+			row->mark ? NULL : site_read_object(site, KIND(HOST), row);
 		if (host != NULL)
 			host->table = table;
 	}

@@ -57,7 +57,7 @@ struct site {
 
 /* site.c */
 /* A new object, or NULL after telling that the name is bad or taken. */
-struct site_object *site_add(struct site *site, enum site_kind kind, const struct yaml_node *node,
+struct site_object *site_add(struct site *site, Pxe__ObjectKind kind, const struct yaml_node *node,
 	const char *name, const struct yaml_node *name_node);
 const struct yaml_node *site_key_node(const struct site_object *object, const char *key);
 
@@ -92,7 +92,7 @@ void site_read_values(struct site *site, struct site_object *object, const struc
 void site_read_root(struct site *site, const struct yaml_node *root, bool is_first);
 /* One object of its map; NULL after telling that its name is missing, bad or taken. */
 struct site_object *site_read_object(
-	struct site *site, enum site_kind kind, const struct yaml_node *map);
+	struct site *site, Pxe__ObjectKind kind, const struct yaml_node *map);
 
 /* site_csv.c: the hosts of a table. The text is UTF-8 without a byte-order mark. */
 void site_read_csv(struct site *site, const char *file, const char *text);

@@ -1,7 +1,6 @@
 #include "ctl/site/site_merge.h"
 
 #include "ctl/object/edit_field.h"
-#include "ctl/object/objects.h"
 #include "ctl/object/value.h"
 #include "ctl/site/site_impl.h"
 #include "ctl/site/site_table.h"
@@ -65,27 +64,21 @@ static void see_object(struct spelling *spelling, const ProtobufCMessage *object
 static const char *find_spelling(
 	struct site *site, const struct site_have *have, const char *written)
 {
-	static const struct {
-		enum site_kind kind;
-		Pxe__ObjectKind listed;
-	} kinds[] = {{SITE_PROFILE, PXE__OBJECT_KIND__OBJECT_PROFILE},
-		{SITE_GROUP, PXE__OBJECT_KIND__OBJECT_GROUP},
-		{SITE_SUBNET, PXE__OBJECT_KIND__OBJECT_SUBNET},
-		{SITE_HOST, PXE__OBJECT_KIND__OBJECT_HOST}};
 	struct spelling spelling = {site, written, NULL};
 
 	for (size_t i = 0; i < site->object_count; i++)
 		if (site->objects[i]->table == NULL)
 			see_object(&spelling, site->objects[i]->message);
-	for (size_t i = 0; have != NULL && i < ARRAY_COUNT(kinds); i++) {
+	for (const struct kind *kind = NULL;
+		have != NULL && (kind = site_next_kind(kind)) != NULL;) {
 		size_t count;
-		ProtobufCMessage **objects =
-			objects_of(have->list[kinds[i].kind], kinds[i].listed, &count);
+		ProtobufCMessage *const *objects =
+			kind_objects(have->list[kind->id], kind->id, &count);
 		for (size_t j = 0; j < count; j++)
 			see_object(&spelling, objects[j]);
 	}
 	if (have != NULL)
-		see_object(&spelling, &have->list[SITE_CLUSTER]->settings->base);
+		see_object(&spelling, &have->list[KIND(SETTINGS)]->settings->base);
 	return spelling.found;
 }
 
@@ -238,7 +231,7 @@ void site_merge(struct site *site, const struct site_have *have)
 		struct site_object *object = site->objects[i];
 		if (object->table != NULL)
 			merge_host(object->table, object->message,
-				site_plan_find(have, SITE_HOST, object->name));
+				site_plan_find(have, KIND(HOST), object->name));
 	}
 }
 

@@ -3,10 +3,10 @@
 
 #include "ctl/client/client.h"
 #include "ctl/object/edit_field.h"
-#include "ctl/object/objects.h"
 #include "ctl/site/site_auto.h"
 #include "ctl/site/site_impl.h"
 #include "ctl/site/site_way.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/field.h"
@@ -24,21 +24,11 @@
 #define TOGETHER_PART_BYTES 24 /* what each costs besides */
 #define TOGETHER_WIDE_MAX   64 /* changes of subnets, removals of groups and profiles */
 
-static const Pxe__ObjectKind object_kinds[SITE_KINDS] = {
-	[SITE_CLUSTER] = PXE__OBJECT_KIND__OBJECT_SETTINGS,
-	[SITE_PROFILE] = PXE__OBJECT_KIND__OBJECT_PROFILE,
-	[SITE_GROUP] = PXE__OBJECT_KIND__OBJECT_GROUP,
-	[SITE_SUBNET] = PXE__OBJECT_KIND__OBJECT_SUBNET,
-	[SITE_POOL] = PXE__OBJECT_KIND__OBJECT_POOL,
-	[SITE_HOST] = PXE__OBJECT_KIND__OBJECT_HOST,
-	[SITE_IMAGE] = PXE__OBJECT_KIND__OBJECT_IMAGE,
-};
-
 /* ---- what the cluster has */
 
 void site_plan_have_fini(struct site_have *have)
 {
-	for (size_t i = 0; i < SITE_KINDS; i++)
+	for (size_t i = 0; i < KIND_MAX; i++)
 		pxe__object_list__free_unpacked(have->list[i], NULL);
 	pxe__object_list__free_unpacked(have->once, NULL);
 	pxe__object_list__free_unpacked(have->leases, NULL);
@@ -59,9 +49,9 @@ static bool wants(const struct site *site, bool once)
 /* Does a subnet get other addresses? */
 static bool moves_subnet(const struct site *site, const struct site_have *have)
 {
-	for (size_t i = 0; i < have->list[SITE_SUBNET]->n_subnets; i++) {
-		const Pxe__Subnet *before = have->list[SITE_SUBNET]->subnets[i];
-		const struct site_object *object = site_find(site, SITE_SUBNET, before->name);
+	for (size_t i = 0; i < have->list[KIND(SUBNET)]->n_subnets; i++) {
+		const Pxe__Subnet *before = have->list[KIND(SUBNET)]->subnets[i];
+		const struct site_object *object = site_find(site, KIND(SUBNET), before->name);
 		const Pxe__Subnet *after =
 			object == NULL ? before
 				       : (const Pxe__Subnet *)(const void *)object->message;
@@ -76,25 +66,26 @@ static bool moves_subnet(const struct site *site, const struct site_have *have)
 static int fetch_once(
 	struct ctl *ctl, const struct site *site, struct site_have *have, bool *ret_moved)
 {
-	int result = CTL_OK;
+	int result = client_list(ctl, KIND(SETTINGS), "", &have->list[KIND(SETTINGS)]);
 
 	*ret_moved = false;
-	for (size_t i = 0; i < SITE_KINDS && result == CTL_OK; i++) {
-		result = client_list(ctl, object_kinds[i], "", &have->list[i]);
-		if (result == CTL_OK && i == 0) {
-			have->revision = have->list[0]->revision;
-			have->level = have->list[0]->level;
-		}
-		*ret_moved = *ret_moved ||
-			     (result == CTL_OK && have->list[i]->revision != have->revision);
+	if (result != CTL_OK)
+		return result;
+	have->revision = have->list[KIND(SETTINGS)]->revision;
+	have->level = have->list[KIND(SETTINGS)]->level;
+	for (const struct kind *kind = NULL;
+		result == CTL_OK && (kind = site_next_kind(kind)) != NULL;) {
+		result = client_list(ctl, kind->id, "", &have->list[kind->id]);
+		if (result == CTL_OK && have->list[kind->id]->revision != have->revision)
+			*ret_moved = true;
 	}
 	if (result == CTL_OK && site != NULL && wants(site, true))
-		result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_ONCE, "", &have->once);
+		result = client_list(ctl, KIND(ONCE), "", &have->once);
 	if (result == CTL_OK && site != NULL && (wants(site, false) || moves_subnet(site, have)))
-		result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_LEASE, "", &have->leases);
+		result = client_list(ctl, KIND(LEASE), "", &have->leases);
 	if (result == CTL_OK && site != NULL)
-		result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_MEMBER, "", &have->members);
-	if (result == CTL_OK && have->list[SITE_CLUSTER]->settings == NULL)
+		result = client_list(ctl, KIND(MEMBER), "", &have->members);
+	if (result == CTL_OK && have->list[KIND(SETTINGS)]->settings == NULL)
 		result = ctl_fail(ctl, CTL_REFUSED, "the node does not hold the settings yet");
 	return result;
 }
@@ -118,11 +109,6 @@ int site_plan_fetch(struct ctl *ctl, const struct site *site, struct site_have *
 	return result;
 }
 
-static const char *name_of(const ProtobufCMessage *object)
-{
-	return *(char **)field_at(object, "name", NULL);
-}
-
 static const char *owner_of(const ProtobufCMessage *object)
 {
 	char **owner = field_at(object, "owner", NULL);
@@ -140,17 +126,14 @@ static void set_owner(ProtobufCMessage *object, const char *owner)
 
 /* Lists come in the order of names. */
 const ProtobufCMessage *site_plan_find(
-	const struct site_have *have, enum site_kind kind, const char *name)
+	const struct site_have *have, Pxe__ObjectKind kind, const char *name)
 {
 	size_t count, low = 0;
-	ProtobufCMessage **objects;
+	ProtobufCMessage *const *objects = kind_objects(have->list[kind], kind, &count);
 
-	if (kind == SITE_CLUSTER)
-		return &have->list[kind]->settings->base;
-	objects = objects_of(have->list[kind], object_kinds[kind], &count);
 	while (low < count) {
 		size_t middle = low + (count - low) / 2;
-		int order = strcmp(name_of(objects[middle]), name);
+		int order = strcmp(kind_object_name(objects[middle]), name);
 		if (order == 0)
 			return objects[middle];
 		if (order < 0)
@@ -164,7 +147,7 @@ const ProtobufCMessage *site_plan_find(
 /* ---- steps */
 
 static struct site_step *add_step(
-	struct site_plan *plan, enum site_step_kind step, enum site_kind kind, const char *name)
+	struct site_plan *plan, enum site_step_kind step, Pxe__ObjectKind kind, const char *name)
 {
 	if (plan->count == plan->capacity) {
 		plan->capacity = plan->capacity == 0 ? 256 : plan->capacity * 2;
@@ -219,14 +202,15 @@ static bool is_packed_same(const ProtobufCMessage *a, const ProtobufCMessage *b)
 
 bool site_plan_is_same(const struct site_have *before, const struct site_have *now)
 {
-	bool same = is_packed_same(&before->list[SITE_CLUSTER]->settings->base,
-		&now->list[SITE_CLUSTER]->settings->base);
+	bool same = true;
 
-	for (int kind = SITE_PROFILE; kind < SITE_IMAGE && same; kind++) {
+	for (const struct kind *kind = NULL; same && (kind = kind_next(kind)) != NULL;) {
+		if (kind->section == NULL || kind->id == KIND(IMAGE))
+			continue;
 		size_t was_count, count;
-		ProtobufCMessage **was =
-			objects_of(before->list[kind], object_kinds[kind], &was_count);
-		ProtobufCMessage **is = objects_of(now->list[kind], object_kinds[kind], &count);
+		ProtobufCMessage *const *was =
+			kind_objects(before->list[kind->id], kind->id, &was_count);
+		ProtobufCMessage *const *is = kind_objects(now->list[kind->id], kind->id, &count);
 		same = was_count == count;
 		for (size_t i = 0; i < count && same; i++)
 			same = is_packed_same(was[i], is[i]);
@@ -263,7 +247,7 @@ static void plan_object(struct site *site, const struct site_have *have,
 /* Menus name profiles, so those without one come first. */
 static bool has_menu(const struct site_object *object)
 {
-	return object->kind == SITE_PROFILE &&
+	return object->kind == KIND(PROFILE) &&
 	       ((const Pxe__Profile *)(const void *)object->message)->menu != NULL;
 }
 
@@ -275,10 +259,10 @@ static bool waits_for_menu(const struct site *site, const struct site_have *have
 
 	for (size_t i = 0; i < menu->n_items; i++) {
 		const char *name = menu->items[i]->profile;
-		const struct site_object *other = site_find(site, SITE_PROFILE, name);
+		const struct site_object *other = site_find(site, KIND(PROFILE), name);
 		size_t at = 0;
 		if (other == NULL || other == object || !has_menu(other) ||
-			site_plan_find(have, SITE_PROFILE, name) != NULL)
+			site_plan_find(have, KIND(PROFILE), name) != NULL)
 			continue;
 		while (site_at(site, at) != other)
 			at++;
@@ -309,7 +293,7 @@ static void plan_menus(struct site *site, const struct site_have *have, struct s
 	free(planned);
 }
 
-static void plan_kind(struct site *site, const struct site_have *have, enum site_kind kind,
+static void plan_kind(struct site *site, const struct site_have *have, Pxe__ObjectKind kind,
 	struct site_plan *plan)
 {
 	for (size_t i = 0; i < site_count(site); i++) {
@@ -321,8 +305,8 @@ static void plan_kind(struct site *site, const struct site_have *have, enum site
 
 static void plan_settings(struct site *site, const struct site_have *have, struct site_plan *plan)
 {
-	const struct site_object *object = site_find(site, SITE_CLUSTER, "");
-	const Pxe__Settings *before = have->list[SITE_CLUSTER]->settings;
+	const struct site_object *object = site_find(site, KIND(SETTINGS), "");
+	const Pxe__Settings *before = have->list[KIND(SETTINGS)]->settings;
 	Pxe__Settings *after;
 	struct site_step *step;
 
@@ -339,7 +323,7 @@ static void plan_settings(struct site *site, const struct site_have *have, struc
 		pxe__settings__free_unpacked(after, NULL);
 		return;
 	}
-	step = add_step(plan, SITE_CHANGE, SITE_CLUSTER, "of the cluster");
+	step = add_step(plan, SITE_CHANGE, KIND(SETTINGS), "of the cluster");
 	step->object = object;
 	step->before = &before->base;
 	step->after = &after->base;
@@ -350,7 +334,7 @@ static void check_image(
 	struct site *site, const struct site_have *have, const struct site_object *object)
 {
 	const Pxe__Image *image =
-		(const Pxe__Image *)(const void *)site_plan_find(have, SITE_IMAGE, object->name);
+		(const Pxe__Image *)(const void *)site_plan_find(have, KIND(IMAGE), object->name);
 	char digits[2 * 32 + 1] = "";
 
 	if (object->from != NULL)
@@ -372,65 +356,61 @@ static void check_image(
 /* ---- removals */
 
 /* It was made by this file, and is not in it any more. */
-static bool is_left(const struct site *site, enum site_kind kind, const ProtobufCMessage *object)
+static bool is_left(const struct site *site, Pxe__ObjectKind kind, const ProtobufCMessage *object)
 {
 	return strcmp(owner_of(object), site_owner(site)) == 0 &&
-	       site_find(site, kind, name_of(object)) == NULL;
+	       site_find(site, kind, kind_object_name(object)) == NULL;
 }
 
-static void plan_removals(struct site *site, const struct site_have *have, enum site_kind kind,
+static void plan_removals(struct site *site, const struct site_have *have, Pxe__ObjectKind kind,
 	struct site_plan *plan)
 {
 	size_t count;
-	ProtobufCMessage **objects = objects_of(have->list[kind], object_kinds[kind], &count);
+	ProtobufCMessage *const *objects = kind_objects(have->list[kind], kind, &count);
 
 	for (size_t i = 0; i < count; i++)
 		if (is_left(site, kind, objects[i]))
-			add_step(plan, SITE_REMOVE, kind, name_of(objects[i]))->before = objects[i];
+			add_step(plan, SITE_REMOVE, kind, kind_object_name(objects[i]))->before =
+				objects[i];
 }
 
 /* ---- what stays besides the file */
 
 /* Subnets are removed last: until then their addresses are theirs. */
 static bool stays(
-	const struct site *site, enum site_kind kind, const ProtobufCMessage *object, bool prune)
+	const struct site *site, Pxe__ObjectKind kind, const ProtobufCMessage *object, bool prune)
 {
-	bool goes = prune && kind != SITE_SUBNET && kind != SITE_IMAGE;
+	bool goes = prune && kind != KIND(SUBNET) && kind != KIND(IMAGE);
 
-	return site_find(site, kind, name_of(object)) == NULL &&
+	return site_find(site, kind, kind_object_name(object)) == NULL &&
 	       !(goes && is_left(site, kind, object));
 }
 
 void site_plan_rest(const struct site *site, const struct site_have *have, bool prune,
 	struct site_rest *ret_rest)
 {
-	const Pxe__Settings *now = have->list[SITE_CLUSTER]->settings;
+	const Pxe__Settings *now = have->list[KIND(SETTINGS)]->settings;
 	Pxe__Settings *settings = (Pxe__Settings *)(void *)site_plan_copy(&now->base);
-	struct site_object *rest;
-	size_t count, all = 0;
+	struct site_object *rest = NULL;
+	size_t rest_count = 0, count;
 
-	for (int kind = SITE_PROFILE; kind < SITE_KINDS; kind++) {
-		(void)objects_of(have->list[kind], object_kinds[kind], &count);
-		all += count;
-	}
-	rest = mem_calloc(all + 1, sizeof *rest);
 	site_put_settings(site, settings);
+	for (const struct kind *kind = NULL; (kind = site_next_kind(kind)) != NULL;) {
+		ProtobufCMessage *const *list =
+			kind_objects(have->list[kind->id], kind->id, &count);
+		for (size_t i = 0; i < count; i++)
+			if (stays(site, kind->id, list[i], prune))
+				ARRAY_PUSH(rest, rest_count,
+					(struct site_object){.kind = kind->id,
+						.name = kind_object_name(list[i]),
+						.message = list[i]});
+	}
 	*ret_rest = (struct site_rest){.objects = rest,
+		.count = rest_count,
 		.now = now,
 		.settings = settings,
 		.members = have->members->members,
 		.member_count = have->members->n_members};
-	for (int kind = SITE_PROFILE; kind < SITE_KINDS; kind++) {
-		ProtobufCMessage **list = objects_of(have->list[kind], object_kinds[kind], &count);
-		for (size_t i = 0; i < count; i++) {
-			if (stays(site, (enum site_kind)kind, list[i], prune)) {
-				rest[ret_rest->count++] =
-					(struct site_object){.kind = (enum site_kind)kind,
-						.name = name_of(list[i]),
-						.message = list[i]};
-			}
-		}
-	}
 }
 
 void site_plan_rest_fini(struct site_rest *rest)
@@ -464,7 +444,7 @@ static void plan_once(struct site *site, const struct site_have *have, struct si
 		const struct site_object *object = site_at(site, i);
 		if (object->once_profile != NULL &&
 			serial_of(have, object->name) < object->once_serial)
-			add_step(plan, SITE_ARM, SITE_HOST, object->name)->object = object;
+			add_step(plan, SITE_ARM, KIND(HOST), object->name)->object = object;
 	}
 }
 
@@ -477,10 +457,10 @@ static bool fits_together(const struct site_have *have, const struct site_plan *
 	size_t bytes = 0, wide = 0;
 
 	for (size_t i = 0; i < plan->count; i++)
-		wide += plan->steps[i].kind == SITE_SUBNET ||
+		wide += plan->steps[i].kind == KIND(SUBNET) ||
 			(plan->steps[i].step == SITE_REMOVE &&
-				(plan->steps[i].kind == SITE_GROUP ||
-					plan->steps[i].kind == SITE_PROFILE));
+				(plan->steps[i].kind == KIND(GROUP) ||
+					plan->steps[i].kind == KIND(PROFILE)));
 	if (have->level < TOGETHER_LEVEL || plan->count > TOGETHER_MAX || wide > TOGETHER_WIDE_MAX)
 		return false;
 	for (size_t i = 0; i < plan->count && bytes <= TOGETHER_BYTES; i++) {
@@ -494,28 +474,31 @@ static bool fits_together(const struct site_have *have, const struct site_plan *
 void site_plan_make(
 	struct site *site, const struct site_have *have, bool prune, struct site_plan *ret_plan)
 {
+	const struct kind *kinds[KIND_MAX]; /* that are put, in the order of the table */
+	size_t count = 0;
+
 	memset(ret_plan, 0, sizeof *ret_plan);
 	for (size_t i = 0; i < site_count(site); i++)
-		if (site_at(site, i)->kind == SITE_IMAGE)
+		if (site_at(site, i)->kind == KIND(IMAGE))
 			check_image(site, have, site_at(site, i));
 	/* Nothing names hosts and pools, and others may take what they had. */
 	if (prune) {
-		plan_removals(site, have, SITE_HOST, ret_plan);
-		plan_removals(site, have, SITE_POOL, ret_plan);
+		plan_removals(site, have, KIND(HOST), ret_plan);
+		plan_removals(site, have, KIND(POOL), ret_plan);
 	}
-	plan_kind(site, have, SITE_PROFILE, ret_plan);
-	plan_menus(site, have, ret_plan);
-	plan_kind(site, have, SITE_GROUP, ret_plan);
-	plan_kind(site, have, SITE_SUBNET, ret_plan);
-	plan_kind(site, have, SITE_POOL, ret_plan);
-	plan_kind(site, have, SITE_HOST, ret_plan);
+	for (const struct kind *kind = NULL; (kind = site_next_kind(kind)) != NULL;) {
+		if (kind->id == KIND(IMAGE))
+			continue;
+		kinds[count++] = kind;
+		plan_kind(site, have, kind->id, ret_plan);
+		if (kind->id == KIND(PROFILE))
+			plan_menus(site, have, ret_plan);
+	}
 	plan_settings(site, have, ret_plan);
 	plan_once(site, have, ret_plan);
-	if (prune) {
-		plan_removals(site, have, SITE_SUBNET, ret_plan);
-		plan_removals(site, have, SITE_GROUP, ret_plan);
-		plan_removals(site, have, SITE_PROFILE, ret_plan);
-	}
+	while (prune && count-- > 0)
+		if (kinds[count]->id != KIND(HOST) && kinds[count]->id != KIND(POOL))
+			plan_removals(site, have, kinds[count]->id, ret_plan);
 	ret_plan->together = fits_together(have, ret_plan);
 	if (!ret_plan->together) {
 		site_auto_choose(site, have, ret_plan);
@@ -534,15 +517,6 @@ void site_plan_fini(struct site_plan *plan)
 
 void site_plan_command(const struct site_step *step, struct site_command *ret_command)
 {
-	static const Pxe__Put__ObjectCase cases[SITE_KINDS] = {
-		[SITE_CLUSTER] = PXE__PUT__OBJECT_SETTINGS,
-		[SITE_PROFILE] = PXE__PUT__OBJECT_PROFILE,
-		[SITE_GROUP] = PXE__PUT__OBJECT_GROUP,
-		[SITE_SUBNET] = PXE__PUT__OBJECT_SUBNET,
-		[SITE_POOL] = PXE__PUT__OBJECT_POOL,
-		[SITE_HOST] = PXE__PUT__OBJECT_HOST,
-	};
-
 	pxe__command__init(&ret_command->command);
 	pxe__put__init(&ret_command->put);
 	pxe__delete__init(&ret_command->remove);
@@ -554,17 +528,15 @@ void site_plan_command(const struct site_step *step, struct site_command *ret_co
 		ret_command->command.op_case = PXE__COMMAND__OP_BOOT_ONCE;
 		ret_command->command.boot_once = &ret_command->once;
 	} else if (step->after == NULL) {
-		ret_command->remove.kind = object_kinds[step->kind];
+		ret_command->remove.kind = step->kind;
 		ret_command->remove.name = (char *)(uintptr_t)step->name;
 		ret_command->command.op_case = PXE__COMMAND__OP_REMOVE;
 		ret_command->command.remove = &ret_command->remove;
 	} else {
-		ret_command->put.object_case = cases[step->kind];
+		kind_put_set(&ret_command->put, step->after);
 		ret_command->put.choose_ip =
-			step->kind == SITE_HOST && step->object != NULL && step->object->ip_auto &&
+			step->kind == KIND(HOST) && step->object != NULL && step->object->ip_auto &&
 			((const Pxe__Host *)(const void *)step->after)->ip.len == 0;
-		/* The members of the oneof are all pointers. */
-		ret_command->put.subnet = (Pxe__Subnet *)(void *)step->after;
 		ret_command->command.op_case = PXE__COMMAND__OP_PUT;
 		ret_command->command.put = &ret_command->put;
 	}

@@ -12,7 +12,7 @@
 
 /* What the cluster has, as of one revision. */
 struct site_have {
-	Pxe__ObjectList *list[SITE_KINDS];
+	Pxe__ObjectList *list[KIND_MAX];
 	Pxe__ObjectList *once; /* NULL unless the file has any */
 	Pxe__ObjectList *members;
 	Pxe__ObjectList
@@ -25,7 +25,7 @@ enum site_step_kind { SITE_ADD, SITE_CHANGE, SITE_REMOVE, SITE_ARM, SITE_MAKE_WA
 
 struct site_step {
 	enum site_step_kind step;
-	enum site_kind kind;
+	Pxe__ObjectKind kind;
 	const char *name;
 	const struct site_object *object; /* in the file; NULL: removed */
 	const ProtobufCMessage *before;   /* of the cluster; NULL: added */
@@ -44,7 +44,7 @@ int site_plan_fetch(struct ctl *ctl, const struct site *site, struct site_have *
 void site_plan_have_fini(struct site_have *have);
 /* NULL: the cluster has no such object. */
 const ProtobufCMessage *site_plan_find(
-	const struct site_have *have, enum site_kind kind, const char *name);
+	const struct site_have *have, Pxe__ObjectKind kind, const char *name);
 /* On the heap, as protobuf-c unpacks it. */
 ProtobufCMessage *site_plan_copy(const ProtobufCMessage *message);
 /* Did nobody change an object or the settings between the two? Images do not count. */

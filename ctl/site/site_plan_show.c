@@ -41,7 +41,7 @@ static void print_name(const struct shown *shown, char sign)
 {
 	char name[96];
 
-	snprintf(name, sizeof name, "%s %s", site_kind_noun(shown->step->kind), shown->step->name);
+	snprintf(name, sizeof name, "%s %s", kind_noun(shown->step->kind), shown->step->name);
 	fprintf(shown->out, "%c %-19s ", sign, name);
 }
 

@@ -4,7 +4,6 @@
 #include "ctl/object/edit_field.h"
 #include "ctl/object/edit_iso.h"
 #include "ctl/object/value.h"
-#include "proto/base/array.h"
 #include "proto/rule/rule.h"
 
 #include <stdio.h>
@@ -14,25 +13,24 @@
 #define READ_NAME_BYTES 96
 
 static const struct yaml_node *name_of(
-	struct site *site, const struct yaml_node *map, enum site_kind kind)
+	struct site *site, const struct yaml_node *map, Pxe__ObjectKind kind)
 {
 	const struct yaml_node *name = yaml_tree_get(map, "name");
 
 	if (map->kind != YAML_MAP) {
-		site_error(site, map, "a %s is a map of keys, such as {name: ...}",
-			site_kind_noun(kind));
+		site_error(
+			site, map, "a %s is a map of keys, such as {name: ...}", kind_noun(kind));
 		return NULL;
 	}
 	if (name == NULL || name->kind != YAML_TEXT || yaml_tree_is_empty(name)) {
-		site_error(site, name != NULL ? name : map, "the %s has no name",
-			site_kind_noun(kind));
+		site_error(site, name != NULL ? name : map, "the %s has no name", kind_noun(kind));
 		return NULL;
 	}
 	return name;
 }
 
 struct site_object *site_read_object(
-	struct site *site, enum site_kind kind, const struct yaml_node *map)
+	struct site *site, Pxe__ObjectKind kind, const struct yaml_node *map)
 {
 	const struct yaml_node *name = name_of(site, map, kind);
 	struct site_object *object =
@@ -60,9 +58,9 @@ static void read_pool(struct site *site, const struct site_object *subnet,
 	/* The subnet's name, then NAME-2, NAME-3 ... */
 	snprintf(made, sizeof made, index == 0 ? "%s" : "%s-%zu", subnet->name, index + 1);
 	if (name != NULL && name->kind == YAML_TEXT && !yaml_tree_is_empty(name))
-		pool = site_add(site, SITE_POOL, map, name->text, name);
+		pool = site_add(site, KIND(POOL), map, name->text, name);
 	else
-		pool = site_add(site, SITE_POOL, map, made, map);
+		pool = site_add(site, KIND(POOL), map, made, map);
 	if (pool != NULL) {
 		edit_set_text(&((Pxe__Pool *)(void *)pool->message)->subnet, subnet->name);
 		site_read_values(site, pool, map);
@@ -71,7 +69,7 @@ static void read_pool(struct site *site, const struct site_object *subnet,
 
 static void read_subnet(struct site *site, const struct yaml_node *map)
 {
-	struct site_object *subnet = site_read_object(site, SITE_SUBNET, map);
+	struct site_object *subnet = site_read_object(site, KIND(SUBNET), map);
 	const struct yaml_node *pools = yaml_tree_get(map, "pools");
 	size_t index = 0;
 
@@ -90,7 +88,7 @@ static void read_subnet(struct site *site, const struct yaml_node *map)
 
 static void read_group(struct site *site, const struct yaml_node *map)
 {
-	struct site_object *object = site_read_object(site, SITE_GROUP, map);
+	struct site_object *object = site_read_object(site, KIND(GROUP), map);
 
 	if (object == NULL)
 		return;
@@ -122,14 +120,9 @@ static void read_cluster(struct site *site, const struct yaml_node *map)
 		site_error(site, map, "cluster: write a map of keys, such as {lease: 1h}");
 		return;
 	}
-	object = site_add(site, SITE_CLUSTER, map, "", map);
+	object = site_add(site, KIND(SETTINGS), map, "", map);
 	if (object != NULL)
 		site_read_values(site, object, map);
-}
-
-bool site_has_settings(const struct site *site)
-{
-	return site_find(site, SITE_CLUSTER, "") != NULL;
 }
 
 static void read_version(struct site *site, const struct yaml_node *node)
@@ -152,7 +145,7 @@ static void read_owner(struct site *site, const struct yaml_node *node)
 /* Without `image`, `iso` is IMAGE/FILE. */
 static void read_profile(struct site *site, const struct yaml_node *map)
 {
-	struct site_object *object = site_read_object(site, SITE_PROFILE, map);
+	struct site_object *object = site_read_object(site, KIND(PROFILE), map);
 	Pxe__Profile *profile = object != NULL ? (Pxe__Profile *)(void *)object->message : NULL;
 
 	if (profile != NULL && profile->image[0] == '\0' && profile->iso[0] != '\0' &&
@@ -163,36 +156,48 @@ static void read_profile(struct site *site, const struct yaml_node *map)
 	}
 }
 
-static void read_section(struct site *site, const struct yaml_node *list, enum site_kind kind)
+static void read_section(struct site *site, const struct yaml_node *list, Pxe__ObjectKind kind)
 {
 	if (yaml_tree_is_empty(list) || (list->kind == YAML_MAP && list->count == 0))
 		return;
 	if (list->kind != YAML_LIST) {
 		site_error(site, list, "%s: write a list: each %s begins with '- name: ...'",
-			list->key->text, site_kind_noun(kind));
+			list->key->text, kind_noun(kind));
 		return;
 	}
 	for (const struct yaml_node *item = list->first; item != NULL; item = item->next)
-		if (kind == SITE_SUBNET)
+		if (kind == KIND(SUBNET))
 			read_subnet(site, item);
-		else if (kind == SITE_GROUP)
+		else if (kind == KIND(GROUP))
 			read_group(site, item);
-		else if (kind == SITE_PROFILE)
+		else if (kind == KIND(PROFILE))
 			read_profile(site, item);
 		else
 			(void)site_read_object(site, kind, item);
 }
 
+/* Pools stand inside their subnets. */
+static const struct kind *next_section(const struct kind *before)
+{
+	const struct kind *kind = site_next_kind(before);
+
+	return kind != NULL && kind->id == KIND(POOL) ? site_next_kind(kind) : kind;
+}
+
+static void unknown_key(struct site *site, const struct yaml_node *key)
+{
+	const char *names[KIND_MAX + 4] = {"version", "name", "cluster"};
+	char text[VALUE_TOLD_BYTES];
+	size_t count = 3;
+
+	for (const struct kind *kind = NULL; (kind = next_section(kind)) != NULL;)
+		names[count++] = kind->section;
+	names[count++] = "include";
+	site_error(site, key, "%s", value_unknown_key(key->text, names, count, text));
+}
+
 void site_read_root(struct site *site, const struct yaml_node *root, bool is_first)
 {
-	static const char *const names[] = {"version", "name", "cluster", "subnets", "images",
-		"profiles", "groups", "hosts", "include"};
-	static const struct {
-		const char *key;
-		enum site_kind kind;
-	} sections[] = {{"subnets", SITE_SUBNET}, {"images", SITE_IMAGE},
-		{"profiles", SITE_PROFILE}, {"groups", SITE_GROUP}, {"hosts", SITE_HOST}};
-
 	if (root->kind != YAML_MAP) {
 		site_error(site, root,
 			"a site file is a map: lines of the form 'hosts:' with lists under them");
@@ -200,12 +205,12 @@ void site_read_root(struct site *site, const struct yaml_node *root, bool is_fir
 	}
 	for (const struct yaml_node *value = root->first; value != NULL; value = value->next) {
 		const char *key = value->key->text;
-		size_t at = 0;
+		const struct kind *kind = next_section(NULL);
 
-		while (at < ARRAY_COUNT(sections) && strcmp(sections[at].key, key) != 0)
-			at++;
-		if (at < ARRAY_COUNT(sections)) {
-			read_section(site, value, sections[at].kind);
+		while (kind != NULL && strcmp(kind->section, key) != 0)
+			kind = next_section(kind);
+		if (kind != NULL) {
+			read_section(site, value, kind->id);
 		} else if (strcmp(key, "cluster") == 0) {
 			read_cluster(site, value);
 		} else if (strcmp(key, "version") == 0) {
@@ -216,9 +221,7 @@ void site_read_root(struct site *site, const struct yaml_node *root, bool is_fir
 			site_error(site, value->key,
 				"%s: only the first file has that, not one that it includes", key);
 		} else if (strcmp(key, "include") != 0) {
-			char text[VALUE_TOLD_BYTES];
-			site_error(site, value->key, "%s",
-				value_unknown_key(key, names, ARRAY_COUNT(names), text));
+			unknown_key(site, value->key);
 		}
 	}
 }

@@ -153,9 +153,8 @@ void site_report_json(struct site *site, FILE *out)
 	put_remarks(site, false, out);
 	put_remarks(site, true, out);
 	fputs("  \"counts\": {", out);
-	for (int kind = SITE_PROFILE; kind < SITE_KINDS; kind++)
-		fprintf(out, "%s\"%ss\": %zu", kind > SITE_PROFILE ? ", " : "",
-			site_kind_noun((enum site_kind)kind),
-			site_count_of(site, (enum site_kind)kind));
+	for (const struct kind *kind = NULL; (kind = site_next_kind(kind)) != NULL;)
+		fprintf(out, "%s\"%s\": %zu", kind == site_next_kind(NULL) ? "" : ", ",
+			kind_plural(kind), site_count_of(site, kind->id));
 	fputs("}\n}\n", out);
 }

@@ -159,7 +159,7 @@ static void tell_nothing(
 
 void site_put_settings(const struct site *site, Pxe__Settings *settings)
 {
-	const struct site_object *given = site_find(site, SITE_CLUSTER, "");
+	const struct site_object *given = site_find(site, KIND(SETTINGS), "");
 	struct value_in in = {.message = &settings->base, .tree = site->tree, .tell = tell_nothing};
 
 	if (given != NULL)

@@ -13,7 +13,7 @@
 
 static Pxe__Host *host_in(const struct site_step *step)
 {
-	return step->kind == SITE_HOST && (step->step == SITE_ADD || step->step == SITE_CHANGE)
+	return step->kind == KIND(HOST) && (step->step == SITE_ADD || step->step == SITE_CHANGE)
 		       ? (Pxe__Host *)(void *)step->after
 		       : NULL;
 }
@@ -148,7 +148,7 @@ static const struct moved *moved_by(const struct site_step *step, struct moved *
 {
 	room->before = (const Pxe__Subnet *)(const void *)step->before;
 	room->after = (const Pxe__Subnet *)(const void *)step->after;
-	return step->kind == SITE_SUBNET && step->step == SITE_CHANGE &&
+	return step->kind == KIND(SUBNET) && step->step == SITE_CHANGE &&
 			       (room->before->prefix_len != room->after->prefix_len ||
 				       msg_ip4_get(room->before->network_ip) !=
 					       msg_ip4_get(room->after->network_ip))
@@ -167,11 +167,11 @@ static void mark_left_behind(
 		const Pxe__Host *host = (const Pxe__Host *)(const void *)step->before;
 		if (step->step != SITE_CHANGE)
 			continue;
-		if (step->kind == SITE_POOL) {
+		if (step->kind == KIND(POOL)) {
 			in_the_way[i] = in_the_way[i] || is_left_behind(moved, &pool->first_ip) ||
 					is_left_behind(moved, &pool->last_ip);
 		}
-		if (step->kind == SITE_HOST) {
+		if (step->kind == KIND(HOST)) {
 			in_the_way[i] = in_the_way[i] || is_left_behind(moved, &host->ip);
 			for (size_t j = 0; j < host->n_more_ip; j++) {
 				in_the_way[i] =
@@ -208,12 +208,12 @@ static void mark_pools(const struct site_plan *plan, bool *in_the_way)
 	for (size_t i = 0; i < plan->count; i++) {
 		const struct site_step *step = &plan->steps[i];
 		const Pxe__Pool *before = (const Pxe__Pool *)(const void *)step->before;
-		if (step->kind != SITE_POOL || step->step != SITE_CHANGE)
+		if (step->kind != KIND(POOL) || step->step != SITE_CHANGE)
 			continue;
 		for (size_t j = 0; j < plan->count; j++) {
 			const Pxe__Pool *after =
 				(const Pxe__Pool *)(const void *)plan->steps[j].after;
-			if (j != i && plan->steps[j].kind == SITE_POOL && after != NULL &&
+			if (j != i && plan->steps[j].kind == KIND(POOL) && after != NULL &&
 				msg_ip4_get(after->first_ip) <= msg_ip4_get(before->last_ip) &&
 				msg_ip4_get(before->first_ip) <= msg_ip4_get(after->last_ip))
 				in_the_way[i] = true;
@@ -238,7 +238,7 @@ void site_way_make(struct site_plan *plan)
 		if (in_the_way[i]) {
 			steps[count] = plan->steps[i];
 			steps[count].step = SITE_MAKE_WAY;
-			steps[count].after = plan->steps[i].kind == SITE_HOST
+			steps[count].after = plan->steps[i].kind == KIND(HOST)
 						     ? way_of_host(&plan->steps[i])
 						     : NULL; /* the pool goes, and comes again */
 			count++;
@@ -281,8 +281,8 @@ static void check_leases(struct site *site, const struct site_have *have,
 static void check_others(struct site *site, const struct site_have *have,
 	const struct site_step *step, const Pxe__Subnet *after)
 {
-	for (size_t i = 0; i < have->list[SITE_SUBNET]->n_subnets; i++) {
-		const Pxe__Subnet *other = have->list[SITE_SUBNET]->subnets[i];
+	for (size_t i = 0; i < have->list[KIND(SUBNET)]->n_subnets; i++) {
+		const Pxe__Subnet *other = have->list[KIND(SUBNET)]->subnets[i];
 		if (strcmp(other->name, after->name) != 0 &&
 			(is_in(other, msg_ip4_get(after->network_ip)) ||
 				is_in(after, msg_ip4_get(other->network_ip)))) {
@@ -301,7 +301,7 @@ void site_way_check(struct site *site, const struct site_have *have, const struc
 
 	for (size_t i = 0; i < plan->count; i++) {
 		const struct site_step *step = &plan->steps[i];
-		if (step->kind != SITE_SUBNET || step->after == NULL)
+		if (step->kind != KIND(SUBNET) || step->after == NULL)
 			continue;
 		if (step->step == SITE_ADD || moved_by(step, &moved) != NULL) {
 			check_others(

@@ -4,10 +4,7 @@
 
 #include "ctl/site/site.h"
 
-/* All that the lists hold, as a site file. NULL: the kind is not written. 0 or -EIO. */
-struct site_lists {
-	const Pxe__ObjectList *settings, *profiles, *groups, *subnets, *pools, *hosts, *images;
-};
-int site_write(const struct site_lists *lists, const char *cluster, FILE *out);
+/* Writes the objects of the lists, which are indexed by kind, as a site file. 0 or -EIO. */
+int site_write(Pxe__ObjectList *const lists[KIND_MAX], FILE *out);
 
 #endif

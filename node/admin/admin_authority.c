@@ -34,7 +34,7 @@ static bool get_certificate(const struct admin *admin, char ret_pem[CERT_PEM_BYT
 static void tell_no_authority(struct admin *admin, const struct admin_client *client)
 {
 	const Pxe__Settings *settings = model_settings(admin_model(admin));
-	bool is_due = (settings != NULL && settings->api == PXE__TOGGLE__TOGGLE_YES) ||
+	bool is_due = (settings != NULL && toggle_is_on(settings->api, DEFAULT_API)) ||
 		      model_secret(admin_model(admin), CERT_SECRET) != NULL;
 	struct replica_view view;
 

@@ -495,7 +495,7 @@ static void make_token(
 	memcpy(ret_token->cluster_id, settings->cluster_id.data, 16);
 	memcpy(ret_token->api_public_key, admin->keys[0].public_key, 32);
 	derive(admin, request->request_id.data, ret_token);
-	model_each(admin_model(admin), PXE__OBJECT_KIND__OBJECT_TOKEN, find_token, &search);
+	model_each(admin_model(admin), KIND(TOKEN), find_token, &search);
 	ret_token->expires_s = search.expires_ms != 0
 				       ? search.expires_ms / 1000
 				       : replica_now_ms(admin->config.replica) / 1000 + valid_s;

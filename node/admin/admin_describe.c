@@ -1,60 +1,15 @@
 /* Changes in words, as they read in a log. */
 #include "node/admin/admin_impl.h"
 
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_ip4.h"
+#include "proto/rule/kind.h"
 #include "store/model/levels.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-
-const char *admin_object_of_put(const Pxe__Put *put, const char **ret_name)
-{
-	*ret_name = "";
-	if (put->object_case == PXE__PUT__OBJECT_SUBNET) {
-		*ret_name = put->subnet->name;
-		return "subnet";
-	}
-	if (put->object_case == PXE__PUT__OBJECT_POOL) {
-		*ret_name = put->pool->name;
-		return "pool";
-	}
-	if (put->object_case == PXE__PUT__OBJECT_HOST) {
-		*ret_name = put->host->name;
-		return "host";
-	}
-	if (put->object_case == PXE__PUT__OBJECT_PROFILE) {
-		*ret_name = put->profile->name;
-		return "profile";
-	}
-	if (put->object_case == PXE__PUT__OBJECT_GROUP) {
-		*ret_name = put->group->name;
-		return "group";
-	}
-	if (put->object_case == PXE__PUT__OBJECT_OPERATOR_KEY) {
-		*ret_name = put->operator_key->name;
-		return "key";
-	}
-	return "settings";
-}
-
-const char *admin_object_of_kind(Pxe__ObjectKind kind)
-{
-	const ProtobufCEnumValue *value =
-		protobuf_c_enum_descriptor_get_value(&pxe__object_kind__descriptor, (int)kind);
-
-	switch ((int)kind) {
-	case PXE__OBJECT_KIND__OBJECT_SUBNET: return "subnet";
-	case PXE__OBJECT_KIND__OBJECT_POOL: return "pool";
-	case PXE__OBJECT_KIND__OBJECT_HOST: return "host";
-	case PXE__OBJECT_KIND__OBJECT_PROFILE: return "profile";
-	case PXE__OBJECT_KIND__OBJECT_GROUP: return "group";
-	case PXE__OBJECT_KIND__OBJECT_IMAGE: return "image";
-	case PXE__OBJECT_KIND__OBJECT_OPERATOR: return "key";
-	case PXE__OBJECT_KIND__OBJECT_MACHINE: return "machine";
-	default: return value != NULL ? value->name : "object";
-	}
-}
 
 static const char *done_by_mode(Pxe__MemberMode mode)
 {
@@ -73,27 +28,24 @@ const ProtobufCMessage *admin_object_named(
 	const struct model *model, Pxe__ObjectKind kind, const char *name)
 {
 	switch ((int)kind) {
-	case PXE__OBJECT_KIND__OBJECT_SUBNET: return (const void *)model_subnet(model, name);
-	case PXE__OBJECT_KIND__OBJECT_POOL: return (const void *)model_pool(model, name);
-	case PXE__OBJECT_KIND__OBJECT_HOST: return (const void *)model_host(model, name);
-	case PXE__OBJECT_KIND__OBJECT_PROFILE: return (const void *)model_profile(model, name);
-	case PXE__OBJECT_KIND__OBJECT_GROUP: return (const void *)model_group(model, name);
+	case KIND(SUBNET): return (const void *)model_subnet(model, name);
+	case KIND(POOL): return (const void *)model_pool(model, name);
+	case KIND(HOST): return (const void *)model_host(model, name);
+	case KIND(PROFILE): return (const void *)model_profile(model, name);
+	case KIND(GROUP): return (const void *)model_group(model, name);
 	default: return NULL;
 	}
 }
 
 const ProtobufCMessage *admin_object_before(const struct model *model, const Pxe__Put *put)
 {
-	switch ((int)put->object_case) {
-	case PXE__PUT__OBJECT_SUBNET: return (const void *)model_subnet(model, put->subnet->name);
-	case PXE__PUT__OBJECT_POOL: return (const void *)model_pool(model, put->pool->name);
-	case PXE__PUT__OBJECT_HOST: return (const void *)model_host(model, put->host->name);
-	case PXE__PUT__OBJECT_PROFILE:
-		return (const void *)model_profile(model, put->profile->name);
-	case PXE__PUT__OBJECT_GROUP: return (const void *)model_group(model, put->group->name);
-	case PXE__PUT__OBJECT_SETTINGS: return (const void *)model_settings(model);
-	default: return NULL;
-	}
+	const struct kind *kind = kind_of_put(put);
+
+	if (kind != NULL && kind->id == KIND(SETTINGS))
+		return (const void *)model_settings(model);
+	return kind == NULL ? NULL
+			    : admin_object_named(
+				      model, kind->id, kind_object_name(kind_put_object(put)));
 }
 
 /* "subnet lab added", "subnet lab changed: lease, dns". A site file says how an object is to be,
@@ -106,11 +58,12 @@ static void describe_put(
 		      (put->precondition == PXE__PRECONDITION__PUT_ANY && before == NULL &&
 			      put->object_case != PXE__PUT__OBJECT_OPERATOR_KEY);
 	char what[72] = "";
-	const char *name, *kind = admin_object_of_put(put, &name);
+	const ProtobufCMessage *after = kind_put_object(put);
+	const char *name = after != NULL ? kind_object_name(after) : "";
+	const char *kind = after != NULL ? kind_of_put(put)->noun : "object";
 
 	if (!is_new && before != NULL)
-		admin_differ(before, (const ProtobufCMessage *)put->subnet,
-			put->level > 1 ? put->level : 1, what, sizeof what);
+		admin_differ(before, after, put->level > 1 ? put->level : 1, what, sizeof what);
 	snprintf(ret_text, text_bytes, "%s%s%.63s %s%s%s", kind, name[0] == '\0' ? "" : " ", name,
 		is_new ? "added" : "changed", what[0] == '\0' ? "" : ": ", what);
 }
@@ -125,7 +78,7 @@ void admin_describe(
 		describe_put(model, command->put, ret_text, text_bytes);
 		return;
 	} else if (command->op_case == PXE__COMMAND__OP_REMOVE) {
-		what = admin_object_of_kind(command->remove->kind);
+		what = kind_noun(command->remove->kind);
 		name = command->remove->name;
 		done = "removed";
 	} else if (command->op_case == PXE__COMMAND__OP_HOST_RENAME) {
@@ -164,10 +117,8 @@ void admin_describe(
 			       : command->member_update->member->name;
 		done = "moved";
 	} else if (command->op_case == PXE__COMMAND__OP_RELEASE && command->release->ip.len == 4) {
-		const uint8_t *b = command->release->ip.data;
-		snprintf(ip, sizeof ip, "%u.%u.%u.%u", b[0], b[1], b[2], b[3]);
 		what = "lease";
-		name = ip;
+		name = text_ip4_format(msg_ip4_get(command->release->ip), ip);
 		done = "released";
 	}
 	snprintf(ret_text, text_bytes, "%s%s%.63s%s%s", what, name[0] == '\0' ? "" : " ", name,
@@ -177,17 +128,16 @@ void admin_describe(
 void admin_describe_all(const struct model *model, Pxe__Command *const *commands, size_t count,
 	char *ret_text, size_t text_bytes)
 {
+	struct strbuf text = strbuf_over(ret_text, text_bytes);
 	char one[160];
-	size_t used = (size_t)snprintf(
-		ret_text, text_bytes, "%zu change%s", count, count == 1 ? "" : "s");
 
-	for (size_t i = 0; i < count && used < text_bytes; i++) {
+	strbuf_printf(&text, "%zu change%s", count, count == 1 ? "" : "s");
+	for (size_t i = 0; i < count; i++) {
 		admin_describe(model, commands[i], one, sizeof one);
-		if (used + strlen(one) + sizeof ", ..." > text_bytes) {
-			snprintf(ret_text + used, text_bytes - used, ", ...");
+		if (text.bytes + strlen(one) + sizeof ", ..." > text_bytes) {
+			strbuf_add(&text, ", ...");
 			return;
 		}
-		used += (size_t)snprintf(
-			ret_text + used, text_bytes - used, "%s%s", i == 0 ? ": " : ", ", one);
+		strbuf_printf(&text, "%s%s", i == 0 ? ": " : ", ", one);
 	}
 }

@@ -262,9 +262,6 @@ void admin_differ(const ProtobufCMessage *before, const ProtobufCMessage *after,
 	char *ret_text, size_t text_bytes);
 
 /* admin_describe.c */
-/* The noun of an object: "host". *ret_name is "" for the settings. */
-const char *admin_object_of_put(const Pxe__Put *put, const char **ret_name);
-const char *admin_object_of_kind(Pxe__ObjectKind kind);
 /* An object as it is now. NULL: there is none, or its kind has no rows in the field table. */
 const ProtobufCMessage *admin_object_named(
 	const struct model *model, Pxe__ObjectKind kind, const char *name);

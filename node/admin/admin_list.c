@@ -5,14 +5,13 @@
  * is packed. */
 #include "node/admin/admin_impl.h"
 
-#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
+#include "proto/rule/kind.h"
 #include "store/model/levels.h"
 #include "store/model/still.h"
 
 #include <fnmatch.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -25,6 +24,7 @@ struct list {
 	struct admin *admin;
 	const struct admin_client *client;
 	Pxe__ObjectKind kind;
+	unsigned field;       /* of ObjectList, for that kind */
 	const char *pattern;  /* "" everything */
 	Pxe__ObjectList tail; /* the fields that stand once, behind the objects */
 	struct still *leases; /* those that are yet to be looked at; NULL: not a long list */
@@ -36,36 +36,6 @@ struct list {
 	bool readers;              /* versions of images with who reads from them */
 	bool failed;
 };
-
-/* Where each kind stands in ObjectList, and how it is called. */
-static const struct {
-	Pxe__ObjectKind kind;
-	unsigned field;
-	const char *noun;
-} list_kinds[] = {
-	{PXE__OBJECT_KIND__OBJECT_SUBNET, 1, "subnet"},
-	{PXE__OBJECT_KIND__OBJECT_POOL, 2, "pool"},
-	{PXE__OBJECT_KIND__OBJECT_HOST, 3, "host"},
-	{PXE__OBJECT_KIND__OBJECT_PROFILE, 4, "profile"},
-	{PXE__OBJECT_KIND__OBJECT_IMAGE, 5, "image"},
-	{PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, 6, "image"},
-	{PXE__OBJECT_KIND__OBJECT_MEMBER, 7, "node"},
-	{PXE__OBJECT_KIND__OBJECT_LEASE, 8, "lease"},
-	{PXE__OBJECT_KIND__OBJECT_OPERATOR, 9, "key"},
-	{PXE__OBJECT_KIND__OBJECT_TOKEN, 10, "token"},
-	{PXE__OBJECT_KIND__OBJECT_SETTINGS, 11, "settings"},
-	{PXE__OBJECT_KIND__OBJECT_GROUP, 17, "group"},
-	{PXE__OBJECT_KIND__OBJECT_MACHINE, 18, "machine seen"},
-	{PXE__OBJECT_KIND__OBJECT_ONCE, 19, "one-shot boot of host"},
-};
-
-static int find_kind(Pxe__ObjectKind kind)
-{
-	for (size_t i = 0; i < ARRAY_COUNT(list_kinds); i++)
-		if (list_kinds[i].kind == kind)
-			return (int)i;
-	return -1;
-}
 
 static bool reserve(struct list *list, size_t more)
 {
@@ -110,7 +80,7 @@ static void append_field(struct list *list, unsigned field, const ProtobufCMessa
 
 static void append_object(struct list *list, const ProtobufCMessage *object)
 {
-	append_field(list, list_kinds[find_kind(list->kind)].field, object);
+	append_field(list, list->field, object);
 }
 
 /* Send what was gathered; concatenated messages of one type merge (protobuf's encoding). */
@@ -179,10 +149,8 @@ static bool lease_matches(const struct list *list, const Pxe__Lease *lease)
 
 	if (list->pattern[0] == '\0')
 		return true;
-	if (lease->ip.len == 4) {
-		snprintf(ip, sizeof ip, "%u.%u.%u.%u", lease->ip.data[0], lease->ip.data[1],
-			lease->ip.data[2], lease->ip.data[3]);
-	}
+	if (lease->ip.len == 4)
+		text_ip4_format(msg_ip4_get(lease->ip), ip);
 	if (lease->mac.len > 0 && lease->mac.len <= 16) {
 		text_hwaddr_format(lease->mac.data, lease->mac.len, mac);
 		if (text_hwaddr_parse(list->pattern, wanted, &wanted_bytes) == 0 &&
@@ -242,47 +210,28 @@ static void append_brief(struct list *list, const Pxe__Profile *profile)
 static bool on_object(void *ctx, const void *object)
 {
 	struct list *list = ctx;
-	const char *name;
 
-	if (list->kind == PXE__OBJECT_KIND__OBJECT_LEASE) {
+	if (list->kind == KIND(LEASE)) {
 		append_lease(list, object);
-	} else if (list->kind == PXE__OBJECT_KIND__OBJECT_TOKEN) {
+	} else if (list->kind == KIND(TOKEN)) {
 		Pxe__Token token = *(const Pxe__Token *)object;
 		token.secret_hash.len = 0;
 		if (matches(list, token.for_name))
 			append_object(list, &token.base);
-	} else if (list->kind == PXE__OBJECT_KIND__OBJECT_MACHINE) {
+	} else if (list->kind == KIND(MACHINE)) {
 		if (machine_matches(list, object))
 			append_object(list, object);
-	} else {
-		name = list->kind == PXE__OBJECT_KIND__OBJECT_MEMBER
-			       ? ((const Pxe__Member *)object)->name
-		       : list->kind == PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION
-			       ? ((const Pxe__ImageVersion *)object)->image
-		       : list->kind == PXE__OBJECT_KIND__OBJECT_SETTINGS
-			       ? ""
-			       : ((const Pxe__Subnet *)object)
-					 ->name; /* the first field of all others, too */
-		if (list->kind == PXE__OBJECT_KIND__OBJECT_SETTINGS || matches(list, name)) {
-			if (list->brief && list->kind == PXE__OBJECT_KIND__OBJECT_PROFILE)
-				append_brief(list, object);
-			else
-				append_object(list, object);
-		}
+	} else if (list->pattern[0] == '\0' || list->kind == KIND(SETTINGS) ||
+		   matches(list, kind_object_name(object))) {
+		if (list->brief && list->kind == KIND(PROFILE))
+			append_brief(list, object);
+		else
+			append_object(list, object);
 	}
 	if (list->bytes >= PART_BYTES)
 		send_part(list, true);
 	return !list->failed;
 }
-
-_Static_assert(offsetof(Pxe__Subnet, name) == offsetof(Pxe__Pool, name) &&
-		       offsetof(Pxe__Subnet, name) == offsetof(Pxe__Host, name) &&
-		       offsetof(Pxe__Subnet, name) == offsetof(Pxe__Profile, name) &&
-		       offsetof(Pxe__Subnet, name) == offsetof(Pxe__Image, name) &&
-		       offsetof(Pxe__Subnet, name) == offsetof(Pxe__Group, name) &&
-		       offsetof(Pxe__Subnet, name) == offsetof(Pxe__Once, host) &&
-		       offsetof(Pxe__Subnet, name) == offsetof(Pxe__Operator, name),
-	"objects begin with their name");
 
 /* The next ones that this node gave alone. False: none is left. */
 static bool append_alone(struct list *list)
@@ -318,7 +267,7 @@ static void visit(struct list *list)
 {
 	const Pxe__Settings *settings = model_settings(admin_model(list->admin));
 
-	if (list->kind != PXE__OBJECT_KIND__OBJECT_SETTINGS)
+	if (list->kind != KIND(SETTINGS))
 		model_each(admin_model(list->admin), list->kind, on_object, list);
 	else if (settings != NULL)
 		on_object(list, settings);
@@ -336,17 +285,18 @@ static void list_init(struct list *list, struct admin *admin, const struct admin
 	*list = (struct list){.admin = admin,
 		.client = client,
 		.kind = query->kind,
+		.field = kind_list_field(kind_of(query->kind))->id,
 		.pattern = query->name,
 		.tail = PXE__OBJECT_LIST__INIT,
 		.brief = query->brief,
-		.readers = query->readers && query->kind == PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION};
+		.readers = query->readers && query->kind == KIND(IMAGE_VERSION)};
 	replica_get_view(admin->config.replica, &view);
 	tail->revision = model_revision(admin_model(admin));
 	tail->level = model_state_level(admin_model(admin));
 	tail->stale = !view.has_quorum || view.left_behind;
 	tail->now_ms = replica_now_ms(admin->config.replica);
 	tail->as_of_ms = tail->stale ? model_stamp_ms(admin_model(admin)) : tail->now_ms;
-	if (list->kind == PXE__OBJECT_KIND__OBJECT_LEASE)
+	if (list->kind == KIND(LEASE))
 		list->alone = admin_alone_new(admin, tail->now_ms);
 }
 
@@ -363,8 +313,9 @@ static void finish(struct list *list)
 	if (!list->failed && list->count == 0 && list->pattern[0] != '\0' &&
 		strpbrk(list->pattern, "*?[") == NULL) {
 		admin_reply_text(list->admin, list->client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
-			"there is no %s '%s'", list_kinds[find_kind(list->kind)].noun,
-			list->pattern);
+			"there is no %s%s '%s'",
+			kind_noun(list->kind == KIND(IMAGE_VERSION) ? KIND(IMAGE) : list->kind),
+			list->kind == KIND(ONCE) ? " of host" : "", list->pattern);
 		return;
 	}
 	if (reserve(list, pxe__object_list__get_packed_size(&list->tail)))
@@ -418,11 +369,11 @@ void admin_give_list(
 {
 	static const struct admin_maker all_leases = {leases_begin, leases_next, leases_free};
 	const struct model *model = admin_model(admin);
-	bool of_leases = query->kind == PXE__OBJECT_KIND__OBJECT_LEASE;
+	bool of_leases = query->kind == KIND(LEASE);
 	struct list list;
 	uint32_t ip = 0;
 
-	if (find_kind(query->kind) < 0) {
+	if (kind_of(query->kind) == NULL) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"this node does not know that kind of object; "
 			"is pxectl newer than the node?");
@@ -464,10 +415,11 @@ void admin_on_info(
 	struct list list;
 
 	(void)request;
-	query.kind = PXE__OBJECT_KIND__OBJECT_SETTINGS;
+	query.kind = KIND(SETTINGS);
 	list_init(&list, admin, client, &query);
 	visit(&list);
-	list.kind = PXE__OBJECT_KIND__OBJECT_MEMBER;
+	list.kind = KIND(MEMBER);
+	list.field = kind_list_field(kind_of(list.kind))->id;
 	visit(&list);
 	for (size_t i = 0; keys != NULL && i < keys->n_old; i++)
 		append_field(&list, OLD_API_KEYS_FIELD, &keys->old[i]->base);

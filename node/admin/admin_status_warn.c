@@ -353,7 +353,7 @@ void admin_status_warn_of_settings(struct status *status, const Pxe__Settings *s
 	warn_of_api_key(status);
 	warn_of_dns(status);
 	warn_of_hooks(status);
-	if (settings->api == PXE__TOGGLE__TOGGLE_YES &&
+	if (toggle_is_on(settings->api, DEFAULT_API) &&
 		admin_authority_check_addresses(status->admin, text))
 		admin_status_warn(status, "%.390s", text);
 	if (settings->dhcp == PXE__DHCP_MODE__DHCP_OFF) {

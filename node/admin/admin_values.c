@@ -4,6 +4,7 @@
 
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
+#include "proto/rule/kind.h"
 #include "proto/value/value_diff.h"
 #include "proto/yaml/yaml_make.h"
 #include "store/model/levels.h"
@@ -82,7 +83,7 @@ static void on_difference(void *ctx, const char *key, const char *before, const 
 static void add_object(struct admin_values *values, const Pxe__Put *put)
 {
 	const ProtobufCMessage *before = admin_object_before(values->model, put);
-	const ProtobufCMessage *after = &put->subnet->base; /* whichever it is */
+	const ProtobufCMessage *after = kind_put_object(put);
 	ProtobufCMessage *whole = NULL;
 
 	/* Fields that an older writer does not know stay as they are. */
@@ -141,7 +142,7 @@ static void add_key(struct admin_values *values, const char *name, const Pxe__Op
 {
 	struct key_search search = {name, NULL};
 
-	model_each(values->model, PXE__OBJECT_KIND__OBJECT_OPERATOR, find_key, &search);
+	model_each(values->model, KIND(OPERATOR), find_key, &search);
 	compare(values, "role", role_of(search.found), role_of(after));
 	compare(values, "expires", expiry_of(values, search.found), expiry_of(values, after));
 }
@@ -205,13 +206,14 @@ static void add_member(struct admin_values *values, const Pxe__Member *after)
 
 static void add_put(struct admin_values *values, const Pxe__Put *put)
 {
-	const char *name, *kind = admin_object_of_put(put, &name);
+	const struct kind *kind = kind_of_put(put);
 
-	begin(values, kind, name);
-	if (put->object_case == PXE__PUT__OBJECT_OPERATOR_KEY)
-		add_key(values, name, put->operator_key);
-	else if (put->object_case != PXE__PUT__OBJECT_TOKEN &&
-		 put->object_case != PXE__PUT__OBJECT__NOT_SET)
+	if (kind == NULL || kind->id == KIND(TOKEN))
+		return;
+	begin(values, kind->noun, kind_object_name(kind_put_object(put)));
+	if (kind->id == KIND(OPERATOR))
+		add_key(values, put->operator_key->name, put->operator_key);
+	else
 		add_object(values, put);
 }
 
@@ -220,12 +222,12 @@ static void add_removal(struct admin_values *values, const Pxe__Delete *remove)
 	const ProtobufCMessage *before =
 		admin_object_named(values->model, remove->kind, remove->name);
 
-	begin(values, admin_object_of_kind(remove->kind), remove->name);
+	begin(values, kind_noun(remove->kind), remove->name);
 	if (before != NULL)
 		(void)value_diff(before, NULL, on_difference, values);
-	else if (remove->kind == PXE__OBJECT_KIND__OBJECT_OPERATOR)
+	else if (remove->kind == KIND(OPERATOR))
 		add_key(values, remove->name, NULL);
-	else if (remove->kind == PXE__OBJECT_KIND__OBJECT_IMAGE)
+	else if (remove->kind == KIND(IMAGE))
 		add_image(values, remove->name, (ProtobufCBinaryData){0});
 }
 

@@ -205,9 +205,9 @@ static uint16_t wanted_port(const struct api *api)
 {
 	const Pxe__Settings *settings = model_settings(replica_model(api->config.replica));
 
-	if (settings == NULL || settings->api != PXE__TOGGLE__TOGGLE_YES)
+	if (settings == NULL || !toggle_is_on(settings->api, DEFAULT_API))
 		return 0;
-	return settings->api_port != 0 ? (uint16_t)settings->api_port : API_PORT;
+	return settings->api_port != 0 ? (uint16_t)settings->api_port : DEFAULT_API_PORT;
 }
 
 static void tell_keys(struct api *api)

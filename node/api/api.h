@@ -24,8 +24,6 @@
 #include "store/replica/replica.h"
 #include <uv.h>
 
-#define API_PORT 7443 /* unless the settings name another */
-
 struct api;
 
 struct api_config {

@@ -104,22 +104,6 @@ bool api_etag_fits(const char *header, const char *etag)
 
 /* ---- answers */
 
-size_t api_objects_of(const Pxe__ObjectList *list, const struct api_kind *kind,
-	ProtobufCMessage *const **ret_objects)
-{
-	const ProtobufCFieldDescriptor *field = protobuf_c_message_descriptor_get_field_by_name(
-		&pxe__object_list__descriptor, kind->list);
-
-	assert(field != NULL);
-	if (field->label == PROTOBUF_C_LABEL_REPEATED) {
-		*ret_objects =
-			*(ProtobufCMessage *const **)msg_field_at(&list->base, field->offset);
-		return *(size_t *)msg_field_at(&list->base, field->quantifier_offset);
-	}
-	*ret_objects = msg_field_at(&list->base, field->offset);
-	return **ret_objects != NULL;
-}
-
 void api_answer_object(struct api_answer *answer, const ProtobufCMessage *object)
 {
 	api_answer_fini(answer);
@@ -141,8 +125,7 @@ static char *named_list(const char *name, ProtobufCMessage *const *messages, siz
 }
 
 /* The objects of one part, and of the last one what stands behind them. False: it is malformed. */
-static bool put_part(
-	FILE *out, const struct api_part *part, const struct api_kind *kind, size_t *put)
+static bool put_part(FILE *out, const struct api_part *part, const struct kind *kind, size_t *put)
 {
 	Pxe__ObjectList *list = pxe__object_list__unpack(NULL, part->body_bytes, part->body);
 	ProtobufCMessage *const *objects;
@@ -150,7 +133,7 @@ static bool put_part(
 
 	if (list == NULL)
 		return false;
-	count = api_objects_of(list, kind, &objects);
+	objects = kind_objects(list, kind->id, &count);
 	for (size_t i = 0; i < count; i++) {
 		fputs((*put)++ > 0 ? ", " : "", out);
 		msg_json_put(out, objects[i]);
@@ -168,7 +151,7 @@ static bool put_part(
 
 /* As `pxectl ... list -o json`. Part by part: unpacked all at once, a hundred thousand leases would
  * take more memory than the node has otherwise. */
-static char *list_json(const struct api_replies *replies, const struct api_kind *kind)
+static char *list_json(const struct api_replies *replies, const struct kind *kind)
 {
 	char *body = NULL;
 	size_t bytes, at = 0, put = 0;
@@ -178,7 +161,7 @@ static char *list_json(const struct api_replies *replies, const struct api_kind 
 
 	if (out == NULL)
 		return NULL;
-	fprintf(out, "{\"%s\": [", kind->list);
+	fprintf(out, "{\"%s\": [", kind_plural(kind));
 	while (is_whole && api_replies_next(replies, &at, &part))
 		is_whole = put_part(out, &part, kind, &put) && ferror(out) == 0;
 	if (fclose(out) == 0 && is_whole)
@@ -237,7 +220,7 @@ static char *message_json(const struct api_route *route, const struct api_part *
 	if (field == NULL || field->type != PROTOBUF_C_TYPE_MESSAGE)
 		return NULL;
 	if (route->what == API_LIST && last->body_case == PXE__ADMIN_REPLY__BODY_OBJECTS)
-		return list_json(replies, api_kind_of(route->kind));
+		return list_json(replies, kind_of(route->kind));
 	message = api_replies_join(replies, field->descriptor);
 	if (message == NULL)
 		return NULL;

@@ -42,8 +42,4 @@ void api_etag(const ProtobufCMessage *object, char ret_etag[API_ETAG_BYTES]);
 /* Is it among those of an If-Match or If-None-Match? "*" means any. */
 bool api_etag_fits(const char *header, const char *etag);
 
-/* The objects of a kind in a list: their number; *ret_objects is borrowed. */
-size_t api_objects_of(const Pxe__ObjectList *list, const struct api_kind *kind,
-	ProtobufCMessage *const **ret_objects);
-
 #endif

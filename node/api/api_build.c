@@ -141,13 +141,6 @@ Pxe__AdminRequest *api_build_request(const struct api_route *route, ProtobufCMes
 	return request;
 }
 
-static char *copied(const char *text)
-{
-	char *copy = mem_strdup(text);
-
-	return copy;
-}
-
 Pxe__AdminRequest *api_build_list(Pxe__ObjectKind kind, const char *name)
 {
 	ProtobufCMessage *inner;
@@ -156,12 +149,12 @@ Pxe__AdminRequest *api_build_list(Pxe__ObjectKind kind, const char *name)
 
 	request->list->kind = kind;
 	if (name[0] != '\0')
-		request->list->name = copied(name);
+		request->list->name = mem_strdup(name);
 	return request;
 }
 
-Pxe__AdminRequest *api_build_put(const struct api_kind *kind, ProtobufCMessage *object,
-	Pxe__Precondition precondition, uint64_t if_revision, bool choose_ip)
+Pxe__AdminRequest *api_build_put(ProtobufCMessage *object, Pxe__Precondition precondition,
+	uint64_t if_revision, bool choose_ip)
 {
 	ProtobufCMessage *inner;
 	Pxe__AdminRequest *request =
@@ -172,8 +165,7 @@ Pxe__AdminRequest *api_build_put(const struct api_kind *kind, ProtobufCMessage *
 	put->if_revision = if_revision;
 	put->level = rule_level_max();
 	put->choose_ip = choose_ip;
-	put->object_case = kind->put;
-	put->subnet = (Pxe__Subnet *)(void *)object; /* the members of the oneof are all pointers */
+	kind_put_set(put, object);
 	return request;
 }
 
@@ -193,23 +185,11 @@ static void on_flaw(const struct rule *rule, const char *text)
 	json_array_append_new(flaws, flaw);
 }
 
-static bool judge(struct rule *rule, Pxe__ObjectKind kind, const void *object)
-{
-	return kind == PXE__OBJECT_KIND__OBJECT_SUBNET     ? rule_subnet(rule, object)
-	       : kind == PXE__OBJECT_KIND__OBJECT_POOL     ? rule_pool(rule, object)
-	       : kind == PXE__OBJECT_KIND__OBJECT_GROUP    ? rule_group(rule, object)
-	       : kind == PXE__OBJECT_KIND__OBJECT_HOST     ? rule_host(rule, object)
-	       : kind == PXE__OBJECT_KIND__OBJECT_PROFILE  ? rule_profile(rule, object)
-	       : kind == PXE__OBJECT_KIND__OBJECT_SETTINGS ? rule_settings(rule, object)
-							   : true;
-}
-
-bool api_build_judge(
-	Pxe__ObjectKind kind, const ProtobufCMessage *object, struct api_answer *answer)
+bool api_build_judge(const ProtobufCMessage *object, struct api_answer *answer)
 {
 	json_t *flaws = json_array(), *first;
 	struct rule rule = {.on_flaw = on_flaw, .ctx = flaws};
-	bool good = judge(&rule, kind, object) && json_array_size(flaws) == 0;
+	bool good = kind_check(&rule, object) && json_array_size(flaws) == 0;
 	char *text = NULL, *body;
 
 	if (!good) {

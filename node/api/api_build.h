@@ -21,10 +21,9 @@ bool api_build_param(ProtobufCMessage *message, const char *name, const char *te
 	struct api_answer *answer);
 
 /* Put the object, which becomes the request's. */
-Pxe__AdminRequest *api_build_put(const struct api_kind *kind, ProtobufCMessage *object,
-	Pxe__Precondition precondition, uint64_t if_revision, bool choose_ip);
+Pxe__AdminRequest *api_build_put(ProtobufCMessage *object, Pxe__Precondition precondition,
+	uint64_t if_revision, bool choose_ip);
 /* Judge an object by itself, as the nodes will: what is wrong is told all at once, by field. */
-bool api_build_judge(
-	Pxe__ObjectKind kind, const ProtobufCMessage *object, struct api_answer *answer);
+bool api_build_judge(const ProtobufCMessage *object, struct api_answer *answer);
 
 #endif

@@ -24,7 +24,7 @@ enum call_stage {
 
 struct api_call {
 	const struct api_route *route;
-	const struct api_kind *kind;
+	const struct kind *kind;
 	char name[API_NAME_BYTES];
 	json_t *params, *body; /* body NULL: there is none */
 	bool choose_ip;        /* the body said "ip": "auto" */
@@ -136,8 +136,7 @@ static bool take_body(struct api_call *call, ProtobufCMessage *object)
 	const char *name = json_string_value(json_object_get(call->body, "name"));
 	char error[600];
 
-	if (call->route->kind == PXE__OBJECT_KIND__OBJECT_HOST && ip != NULL &&
-		strcmp(ip, "auto") == 0) {
+	if (call->route->kind == KIND(HOST) && ip != NULL && strcmp(ip, "auto") == 0) {
 		call->choose_ip = true;
 		json_object_set_new(call->body, "ip", json_null());
 		json_object_set_new(call->body, "more_ip", json_null());
@@ -159,19 +158,17 @@ static bool take_body(struct api_call *call, ProtobufCMessage *object)
 static enum api_next put(struct api_call *call, ProtobufCMessage *object,
 	Pxe__Precondition precondition, uint64_t if_revision)
 {
-	if (!take_body(call, object) ||
-		!api_build_judge(call->route->kind, object, &call->answer)) {
+	if (!take_body(call, object) || !api_build_judge(object, &call->answer)) {
 		protobuf_c_message_free_unpacked(object, NULL);
 		return API_NEXT_ANSWER;
 	}
-	return ask(call,
-		api_build_put(call->kind, object, precondition, if_revision, call->choose_ip),
+	return ask(call, api_build_put(object, precondition, if_revision, call->choose_ip),
 		CALL_CHANGE);
 }
 
 static enum api_next put_anew(struct api_call *call, uint64_t if_revision)
 {
-	ProtobufCMessage *object = msg_json_empty(api_kind_type(call->kind));
+	ProtobufCMessage *object = msg_json_empty(call->kind->type);
 	bool is_new = call->route->what == API_CREATE || strcmp(call->if_none_match, "*") == 0;
 	json_t *name;
 
@@ -334,7 +331,7 @@ static enum api_next on_read(struct api_call *call, const struct api_replies *re
 	if (list == NULL)
 		return refuse(
 			call, PXE__ADMIN_STATUS__ADMIN_REFUSED, "the node's answer is malformed");
-	count = api_objects_of(list, call->kind, &objects);
+	objects = kind_objects(list, call->kind->id, &count);
 	if (call->tried_revision != 0 && list->revision == call->tried_revision)
 		next = API_NEXT_ANSWER; /* nobody wrote meanwhile: the refusal was meant */
 	else
@@ -488,7 +485,7 @@ enum api_next api_call_begin(const struct api_http *http, struct api_call **ret_
 	next = find_route(call, http->method, http->uri);
 	if (next != API_NEXT_ASK)
 		return next;
-	call->kind = api_kind_of(call->route->kind);
+	call->kind = kind_of(call->route->kind);
 	call->params = api_input_params(call->route, query != NULL ? query + 1 : "", &call->answer);
 	if (call->params == NULL)
 		return API_NEXT_ANSWER;

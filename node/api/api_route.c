@@ -1,20 +1,20 @@
 #include "node/api/api_route.h"
 
 #include "proto/base/array.h"
+#include "proto/base/strbuf.h"
 
-#include <assert.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <string.h>
 
 #define LIST    .asks = PXE__ADMIN_REQUEST__BODY_LIST
 #define CHANGE  .asks = PXE__ADMIN_REQUEST__BODY_CHANGE
-#define OF(x)   .kind = PXE__OBJECT_KIND__OBJECT_##x
 #define OP(x)   CHANGE, .op = PXE__COMMAND__OP_##x
 #define POWER   .asks = PXE__ADMIN_REQUEST__BODY_POWER, .field = "host"
 #define MODE(x) .fixed = "{\"mode\": \"MEMBER_MODE_" x "\"}", .field = "name"
 
 /* clang-format off */
-static const struct api_route routes[] = {
+static const struct api_route single_routes[] = {
 	{"GET", "/status", API_READ, .asks = PXE__ADMIN_REQUEST__BODY_STATUS,
 		.help = "the cluster as the node that answers sees it"},
 	{"GET", "/events", API_EVENTS, .asks = PXE__ADMIN_REQUEST__BODY_WATCH,
@@ -35,13 +35,7 @@ static const struct api_route routes[] = {
 	{"POST", "/nodes/{name}/undrain", API_COMMAND, OP(MEMBER_SET), MODE("UNDRAIN"),
 		.help = "the node takes clients again"},
 
-	{"GET", "/hosts", API_LIST, LIST, OF(HOST), .help = "all hosts"},
-	{"POST", "/hosts", API_CREATE, OP(PUT), OF(HOST), .help = "declare a machine as a host"},
-	{"GET", "/hosts/{name}", API_SHOW, LIST, OF(HOST), .help = "one host"},
-	{"PUT", "/hosts/{name}", API_REPLACE, OP(PUT), OF(HOST), .help = "make or replace a host"},
-	{"PATCH", "/hosts/{name}", API_MODIFY, OP(PUT), OF(HOST), .help = "change some fields of a host"},
-	{"DELETE", "/hosts/{name}", API_REMOVE, OP(REMOVE), OF(HOST), .help = "remove a host"},
-	{"GET", "/hosts/{name}/explain", API_EXPLAIN, .asks = PXE__ADMIN_REQUEST__BODY_BOOT_EXPLAIN, OF(HOST),
+	{"GET", "/hosts/{name}/explain", API_EXPLAIN, .asks = PXE__ADMIN_REQUEST__BODY_BOOT_EXPLAIN, .kind = KIND(HOST),
 		.help = "what the host gets and boots, and which setting says so"},
 	{"GET", "/hosts/{name}/power", API_READ, POWER, .help = "whether the machine is on, as its controller says"},
 	{"POST", "/hosts/{name}/power/on", API_COMMAND, POWER, .fixed = "{\"action\": \"POWER_ON\"}",
@@ -51,99 +45,74 @@ static const struct api_route routes[] = {
 	{"POST", "/hosts/{name}/power/cycle", API_COMMAND, POWER, .fixed = "{\"action\": \"POWER_CYCLE\"}",
 		.help = "switch the machine off and on, or on"},
 
-	{"GET", "/subnets", API_LIST, LIST, OF(SUBNET), .help = "all subnets"},
-	{"POST", "/subnets", API_CREATE, OP(PUT), OF(SUBNET), .help = "add a subnet"},
-	{"GET", "/subnets/{name}", API_SHOW, LIST, OF(SUBNET), .help = "one subnet"},
-	{"PUT", "/subnets/{name}", API_REPLACE, OP(PUT), OF(SUBNET), .help = "make or replace a subnet"},
-	{"PATCH", "/subnets/{name}", API_MODIFY, OP(PUT), OF(SUBNET), .help = "change some fields of a subnet"},
-	{"DELETE", "/subnets/{name}", API_REMOVE, OP(REMOVE), OF(SUBNET), .help = "remove a subnet"},
+	{"GET", "/images", API_LIST, LIST, .kind = KIND(IMAGE), .help = "all images, by name"},
+	{"GET", "/images/{name}", API_SHOW, LIST, .kind = KIND(IMAGE), .help = "one image: which versions its name means"},
+	{"DELETE", "/images/{name}", API_REMOVE, OP(REMOVE), .kind = KIND(IMAGE), .help = "remove an image"},
+	{"GET", "/image-versions", API_LIST, LIST, .kind = KIND(IMAGE_VERSION), .help = "versions of images, with their files"},
 
-	{"GET", "/pools", API_LIST, LIST, OF(POOL), .help = "all pools of addresses"},
-	{"POST", "/pools", API_CREATE, OP(PUT), OF(POOL), .help = "add a pool"},
-	{"GET", "/pools/{name}", API_SHOW, LIST, OF(POOL), .help = "one pool"},
-	{"PUT", "/pools/{name}", API_REPLACE, OP(PUT), OF(POOL), .help = "make or replace a pool"},
-	{"PATCH", "/pools/{name}", API_MODIFY, OP(PUT), OF(POOL), .help = "change some fields of a pool"},
-	{"DELETE", "/pools/{name}", API_REMOVE, OP(REMOVE), OF(POOL), .help = "remove a pool"},
-
-	{"GET", "/groups", API_LIST, LIST, OF(GROUP), .help = "all groups of machines"},
-	{"POST", "/groups", API_CREATE, OP(PUT), OF(GROUP), .help = "add a group"},
-	{"GET", "/groups/{name}", API_SHOW, LIST, OF(GROUP), .help = "one group"},
-	{"PUT", "/groups/{name}", API_REPLACE, OP(PUT), OF(GROUP), .help = "make or replace a group"},
-	{"PATCH", "/groups/{name}", API_MODIFY, OP(PUT), OF(GROUP), .help = "change some fields of a group"},
-	{"DELETE", "/groups/{name}", API_REMOVE, OP(REMOVE), OF(GROUP), .help = "remove a group"},
-
-	{"GET", "/profiles", API_LIST, LIST, OF(PROFILE), .help = "all profiles: what machines boot"},
-	{"POST", "/profiles", API_CREATE, OP(PUT), OF(PROFILE), .help = "add a profile"},
-	{"GET", "/profiles/{name}", API_SHOW, LIST, OF(PROFILE), .help = "one profile"},
-	{"PUT", "/profiles/{name}", API_REPLACE, OP(PUT), OF(PROFILE), .help = "make or replace a profile"},
-	{"PATCH", "/profiles/{name}", API_MODIFY, OP(PUT), OF(PROFILE), .help = "change some fields of a profile"},
-	{"DELETE", "/profiles/{name}", API_REMOVE, OP(REMOVE), OF(PROFILE), .help = "remove a profile"},
-
-	{"GET", "/images", API_LIST, LIST, OF(IMAGE), .help = "all images, by name"},
-	{"GET", "/images/{name}", API_SHOW, LIST, OF(IMAGE), .help = "one image: which versions its name means"},
-	{"DELETE", "/images/{name}", API_REMOVE, OP(REMOVE), OF(IMAGE), .help = "remove an image"},
-	{"GET", "/image-versions", API_LIST, LIST, OF(IMAGE_VERSION), .help = "versions of images, with their files"},
-
-	{"GET", "/leases", API_LIST, LIST, OF(LEASE), .help = "all leases; name=: of an address, host or machine"},
-	{"GET", "/leases/{ip}", API_SHOW, LIST, OF(LEASE), .help = "the lease of an address"},
-	{"POST", "/leases/{ip}/release", API_RELEASE, OP(RELEASE), OF(LEASE),
+	{"GET", "/leases", API_LIST, LIST, .kind = KIND(LEASE), .help = "all leases; name=: of an address, host or machine"},
+	{"GET", "/leases/{ip}", API_SHOW, LIST, .kind = KIND(LEASE), .help = "the lease of an address"},
+	{"POST", "/leases/{ip}/release", API_RELEASE, OP(RELEASE), .kind = KIND(LEASE),
 		.help = "the address is free for others; its machine is not told"},
 
-	{"GET", "/machines", API_LIST, LIST, OF(MACHINE), .help = "machines that were seen, declared as hosts or not"},
-	{"GET", "/machines/{mac}", API_SHOW, LIST, OF(MACHINE), .help = "one machine"},
-	{"DELETE", "/machines/{mac}", API_REMOVE, OP(REMOVE), OF(MACHINE), .help = "forget a machine"},
+	{"GET", "/machines", API_LIST, LIST, .kind = KIND(MACHINE), .help = "machines that were seen, declared as hosts or not"},
+	{"GET", "/machines/{mac}", API_SHOW, LIST, .kind = KIND(MACHINE), .help = "one machine"},
+	{"DELETE", "/machines/{mac}", API_REMOVE, OP(REMOVE), .kind = KIND(MACHINE), .help = "forget a machine"},
 	{"GET", "/machines/{mac}/explain", API_READ, .asks = PXE__ADMIN_REQUEST__BODY_BOOT_EXPLAIN, .field = "mac",
 		.help = "what the machine gets and boots, and which setting says so"},
 
-	{"GET", "/boot-once", API_LIST, LIST, OF(ONCE), .help = "one-time boots of hosts, and what became of them"},
+	{"GET", "/boot-once", API_LIST, LIST, .kind = KIND(ONCE), .help = "one-time boots of hosts, and what became of them"},
 	{"POST", "/boot-once", API_COMMAND, OP(BOOT_ONCE), .help = "the host's next boot is another one, once"},
 	{"POST", "/boot-cancel", API_COMMAND, OP(BOOT_CANCEL), .help = "... is not to be another one any more"},
 
-	{"GET", "/settings", API_SHOW, LIST, OF(SETTINGS), .help = "the settings of the cluster"},
-	{"PATCH", "/settings", API_MODIFY, OP(PUT), OF(SETTINGS), .help = "change some settings of the cluster"},
+	{"GET", "/settings", API_SHOW, LIST, .kind = KIND(SETTINGS), .help = "the settings of the cluster"},
+	{"PATCH", "/settings", API_MODIFY, OP(PUT), .kind = KIND(SETTINGS), .help = "change some settings of the cluster"},
 	{"GET", "/me", API_SELF, .help = "whose token this is, and its role"},
 	{"GET", "/openapi.json", API_SPEC, .help = "this description"},
-	{.path = NULL},
+	};
+
+/* For each kind with columns (kind.h). `path` follows its plural, and `help` precedes its noun. */
+static const struct api_route kind_routes[] = {
+	{"GET", "", API_LIST, LIST, .help = "list every"},
+	{"POST", "", API_CREATE, OP(PUT), .help = "add one"},
+	{"GET", "/{name}", API_SHOW, LIST, .help = "show one"},
+	{"PUT", "/{name}", API_REPLACE, OP(PUT), .help = "create or replace one"},
+	{"PATCH", "/{name}", API_MODIFY, OP(PUT), .help = "change some fields of one"},
+	{"DELETE", "/{name}", API_REMOVE, OP(REMOVE), .help = "remove one"},
 };
 /* clang-format on */
 
+#define KIND_ROUTES_MAX (KIND_MAX * ARRAY_COUNT(kind_routes))
+
+/* Both tables joined; written once. */
+static struct api_route routes[ARRAY_COUNT(single_routes) + KIND_ROUTES_MAX + 1];
+
+static void join_routes(void)
+{
+	static char paths[KIND_ROUTES_MAX][48], helps[KIND_ROUTES_MAX][64];
+	size_t count = 0;
+
+	for (const struct kind *kind = NULL; (kind = kind_next(kind)) != NULL;) {
+		for (size_t i = 0; kind->columns != NULL && i < ARRAY_COUNT(kind_routes); i++) {
+			struct api_route route = kind_routes[i];
+			snprintf(paths[count], sizeof paths[0], "/%s%s", kind_plural(kind),
+				route.path);
+			snprintf(helps[count], sizeof helps[0], "%s %s", route.help, kind->noun);
+			route.kind = kind->id;
+			route.path = paths[count];
+			route.help = helps[count];
+			routes[count++] = route;
+		}
+	}
+	memcpy(routes + count, single_routes, sizeof single_routes);
+}
+
 const struct api_route *api_routes(void)
 {
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+	pthread_once(&once, join_routes);
 	return routes;
-}
-
-/* ---- kinds of objects */
-
-static const struct api_kind kinds[] = {
-	{PXE__OBJECT_KIND__OBJECT_SUBNET, "subnets", "subnet", PXE__PUT__OBJECT_SUBNET},
-	{PXE__OBJECT_KIND__OBJECT_POOL, "pools", "pool", PXE__PUT__OBJECT_POOL},
-	{PXE__OBJECT_KIND__OBJECT_GROUP, "groups", "group", PXE__PUT__OBJECT_GROUP},
-	{PXE__OBJECT_KIND__OBJECT_HOST, "hosts", "host", PXE__PUT__OBJECT_HOST},
-	{PXE__OBJECT_KIND__OBJECT_PROFILE, "profiles", "profile", PXE__PUT__OBJECT_PROFILE},
-	{PXE__OBJECT_KIND__OBJECT_SETTINGS, "settings", "settings", PXE__PUT__OBJECT_SETTINGS},
-	{PXE__OBJECT_KIND__OBJECT_IMAGE, "images", "image", PXE__PUT__OBJECT__NOT_SET},
-	{PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, "image_versions", "version of an image",
-		PXE__PUT__OBJECT__NOT_SET},
-	{PXE__OBJECT_KIND__OBJECT_LEASE, "leases", "lease", PXE__PUT__OBJECT__NOT_SET},
-	{PXE__OBJECT_KIND__OBJECT_MACHINE, "machines", "machine", PXE__PUT__OBJECT__NOT_SET},
-	{PXE__OBJECT_KIND__OBJECT_ONCE, "once", "one-time boot", PXE__PUT__OBJECT__NOT_SET},
-};
-
-const struct api_kind *api_kind_of(Pxe__ObjectKind kind)
-{
-	for (size_t i = 0; i < ARRAY_COUNT(kinds); i++)
-		if (kinds[i].kind == kind)
-			return &kinds[i];
-	return NULL;
-}
-
-const ProtobufCMessageDescriptor *api_kind_type(const struct api_kind *kind)
-{
-	const ProtobufCFieldDescriptor *field = protobuf_c_message_descriptor_get_field_by_name(
-		&pxe__object_list__descriptor, kind->list);
-
-	assert(field != NULL);
-	return field->descriptor;
 }
 
 /* ---- what a route takes */
@@ -163,9 +132,7 @@ enum admin_right api_route_right(const struct api_route *route)
 {
 	if (!api_route_is_change(route))
 		return ADMIN_RIGHT_VIEWER;
-	if (route->op == PXE__COMMAND__OP_PUT)
-		return admin_right_of_object(api_kind_of(route->kind)->put);
-	if (route->op == PXE__COMMAND__OP_REMOVE)
+	if (route->op == PXE__COMMAND__OP_PUT || route->op == PXE__COMMAND__OP_REMOVE)
 		return admin_right_of_kind(route->kind);
 	return route->op != PXE__COMMAND__OP__NOT_SET ? admin_right_of_op(route->op)
 						      : admin_right_of_body(route->asks);
@@ -244,7 +211,7 @@ enum api_match api_route_find(const char *method, const char *path,
 	if (strcmp(method, "HEAD") == 0)
 		method = "GET";
 	ret_name[0] = '\0';
-	for (const struct api_route *route = routes; path != NULL && route->method != NULL;
+	for (const struct api_route *route = api_routes(); path != NULL && route->method != NULL;
 		route++) {
 		if (!fits(route->path, path, ret_name))
 			continue;
@@ -260,15 +227,11 @@ enum api_match api_route_find(const char *method, const char *path,
 void api_route_methods(const char *path, char *ret_text, size_t text_bytes)
 {
 	char name[API_NAME_BYTES];
-	size_t used = 0;
+	struct strbuf methods = strbuf_over(ret_text, text_bytes);
 
-	ret_text[0] = '\0';
 	path = below_root(path);
-	for (const struct api_route *route = routes; path != NULL && route->method != NULL;
-		route++) {
-		if (fits(route->path, path, name) && used < text_bytes) {
-			used += (size_t)snprintf(ret_text + used, text_bytes - used, "%s%s",
-				used > 0 ? ", " : "", route->method);
-		}
-	}
+	for (const struct api_route *route = api_routes(); path != NULL && route->method != NULL;
+		route++)
+		if (fits(route->path, path, name))
+			strbuf_item(&methods, ", ", "%s", route->method);
 }

@@ -8,7 +8,7 @@
 #define NODE_API_API_ROUTE_H
 
 #include "node/admin/admin_right.h"
-#include "proto/msg/admin.pb-c.h"
+#include "proto/rule/kind.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -44,7 +44,7 @@ struct api_route {
 	const char *help;
 };
 
-/* All rows; ends with one whose method is NULL. */
+/* All routes, including those that follow from the kind table; ends with one whose method is NULL. */
 const struct api_route *api_routes(void);
 
 enum api_match { API_MATCH_OK, API_MATCH_NO_PATH, API_MATCH_NO_METHOD };
@@ -62,16 +62,5 @@ enum admin_right api_route_right(const struct api_route *route);
 
 /* %20 as a blank, and `blank` as well ('+' in parameters); in place. False: malformed. */
 bool api_unescape(char *text, char blank);
-
-/* What is known of a kind of objects. */
-struct api_kind {
-	Pxe__ObjectKind kind;
-	const char *list;         /* field of ObjectList */
-	const char *noun;         /* "host" */
-	Pxe__Put__ObjectCase put; /* 0: nobody puts it */
-};
-/* NULL: none of the API's. */
-const struct api_kind *api_kind_of(Pxe__ObjectKind kind);
-const ProtobufCMessageDescriptor *api_kind_type(const struct api_kind *kind);
 
 #endif

@@ -111,9 +111,9 @@ static json_t *named_list_schema(const char *name, json_t *items)
 		name, list_schema(items));
 }
 
-static json_t *objects_schema(const struct api_kind *kind, json_t *schemas)
+static json_t *objects_schema(const struct kind *kind, json_t *schemas)
 {
-	json_t *schema = named_list_schema(kind->list, schema_of(api_kind_type(kind), schemas));
+	json_t *schema = named_list_schema(kind_plural(kind), schema_of(kind->type, schemas));
 	json_t *fields = json_object_get(schema, "properties");
 
 	json_object_set_new(fields, "revision",
@@ -155,8 +155,8 @@ static json_t *answer_schema(const struct api_route *route, json_t *schemas)
 	switch (route->what) {
 	case API_READ:
 	case API_EXPLAIN: return read_schema(route, schemas);
-	case API_LIST: return objects_schema(api_kind_of(route->kind), schemas);
-	case API_SHOW: return schema_of(api_kind_type(api_kind_of(route->kind)), schemas);
+	case API_LIST: return objects_schema(kind_of(route->kind), schemas);
+	case API_SHOW: return schema_of(kind_of(route->kind)->type, schemas);
 	case API_CREATE:
 	case API_REPLACE:
 	case API_MODIFY:
@@ -256,7 +256,7 @@ static json_t *body_schema(const struct api_route *route, json_t *schemas)
 	if (!api_route_takes_body(route))
 		return NULL;
 	if (route->what != API_COMMAND)
-		return schema_of(api_kind_type(api_kind_of(route->kind)), schemas);
+		return schema_of(kind_of(route->kind)->type, schemas);
 	request = api_build_request(route, &inner);
 	schema = schema_of(inner->descriptor, schemas);
 	pxe__admin_request__free_unpacked(request, NULL);

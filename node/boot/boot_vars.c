@@ -232,7 +232,7 @@ static void fill_nodes(struct boot_vars *vars, const struct boot_source *source,
 		snprintf(vars->base_url, sizeof vars->base_url, "%s", base_urls[0]);
 		server_of_url(base_urls[0], vars->server, sizeof vars->server);
 	}
-	if (settings != NULL && settings->syslog == PXE__TOGGLE__TOGGLE_YES)
+	if (settings != NULL && toggle_is_on(settings->syslog, DEFAULT_SYSLOG))
 		snprintf(vars->syslog, sizeof vars->syslog, "%s", vars->server);
 	fill_root_server(vars, settings);
 }

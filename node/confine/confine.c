@@ -74,8 +74,8 @@ void confine_follow(struct confine *confine, const struct model *model)
 	confine->member_ip_count = 3 * count;
 	pthread_mutex_unlock(&confine->lock);
 	if (settings != NULL)
-		atomic_store(
-			&confine->is_on, settings->boot_interface_only == PXE__TOGGLE__TOGGLE_YES);
+		atomic_store(&confine->is_on,
+			toggle_is_on(settings->boot_interface_only, DEFAULT_BOOT_INTERFACE_ONLY));
 }
 
 static bool is_member(struct confine *confine, uint32_t ip)

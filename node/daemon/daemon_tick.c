@@ -185,7 +185,7 @@ static void follow_nfs(struct daemon *daemon, const struct replica_view *view)
 	const Pxe__Settings *settings = model_settings(model);
 	/* Below that level nobody could turn it off, nor keep the versions that are read. */
 	bool wanted = state_level_is(model, STATE_LEVEL_READ) && settings != NULL &&
-		      settings->nfs != PXE__TOGGLE__TOGGLE_NO;
+		      toggle_is_on(settings->nfs, DEFAULT_NFS);
 
 	nfs_server_tick(daemon->nfs, wanted);
 	daemon_reads_tell(daemon, view);

@@ -56,7 +56,7 @@ static bool is_to_be_asked_for(const struct dhcp4_step *step, const struct lease
 {
 	const Pxe__Settings *settings = model_settings(step->view->model);
 	Pxe__ClientInfo who;
-	if (settings->probe == PXE__TOGGLE__TOGGLE_NO || !step->view->has_quorum ||
+	if (!toggle_is_on(settings->probe, DEFAULT_PROBE) || !step->view->has_quorum ||
 		dhcp4_request_is_relayed(step->request) || lease->since_ms != 0 ||
 		is_probed(step, lease->ip))
 		return false;
@@ -184,6 +184,6 @@ bool dhcp4_ask_before_extending(struct dhcp4_step *step, uint32_t ip)
 	uint64_t age_ms = step->view->boot_ms - probed_slot(step->engine, ip)->at_ms;
 	bool is_free = is_probed(step, ip) && age_ms < step->view->no_quorum_ms;
 	return (stage == DHCP4_STAGE_SELECTING || stage == DHCP4_STAGE_INIT_REBOOT) &&
-	       model_settings(step->view->model)->probe != PXE__TOGGLE__TOGGLE_NO &&
+	       toggle_is_on(model_settings(step->view->model)->probe, DEFAULT_PROBE) &&
 	       is_in_reach(step, ip) && !is_free && ask(step, ip);
 }

@@ -58,7 +58,6 @@
 #define DHCP4_RETRY_MS      40   /* what the log did not take is tried again after this */
 #define DHCP4_EVENTS_MAX    4
 #define DHCP4_DELAYED_MAX   1024 /* clients whose DISCOVER is answered later */
-#define DHCP4_UNKNOWN_PER_S 2500 /* Settings.unknown_per_s, if it is not set */
 /* Clients whose OFFER waits for a probe; more are offered without. */
 #define DHCP4_PROBING_MAX  2048
 #define DHCP4_PROBE_MS     1000  /* without a verdict for so long an address counts as free */

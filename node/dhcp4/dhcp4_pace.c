@@ -33,7 +33,7 @@ bool dhcp4_pace_delay(struct dhcp4_step *step)
 static uint64_t rate_per_s(const struct dhcp4_view *view)
 {
 	uint32_t per_s = model_settings(view->model)->unknown_per_s;
-	return per_s != 0 ? per_s : DHCP4_UNKNOWN_PER_S;
+	return per_s != 0 ? per_s : DEFAULT_UNKNOWN_PER_S;
 }
 
 static void fill(struct dhcp4_strangers *strangers, uint64_t per_s, uint64_t boot_ms)

@@ -51,7 +51,7 @@ bool dhcp4_engine_preprobe(struct dhcp4_engine *engine, const struct dhcp4_view 
 	const struct model *model = view->model;
 	dhcp4_step_clear_effects(ret_effects);
 	if (dhcp4_step_gate(view) != DHCP4_COUNT_NONE ||
-		model_settings(model)->probe == PXE__TOGGLE__TOGGLE_NO || !view->has_quorum ||
+		!toggle_is_on(model_settings(model)->probe, DEFAULT_PROBE) || !view->has_quorum ||
 		view->last || view->now_ms < model_unknown_until_ms(model) ||
 		model_dhcp_mode(model, model_subnet_of(model, view->serve_ip)) !=
 			PXE__DHCP_MODE__DHCP_ON)

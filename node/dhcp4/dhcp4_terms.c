@@ -10,7 +10,11 @@ static void apply(Pxe__Toggle toggle, bool *value)
 
 void dhcp4_terms_of(const struct model_levels *levels, struct dhcp4_terms *ret_terms)
 {
-	struct dhcp4_terms terms = {.echo_client_id = true, .tell_name = true};
+	struct dhcp4_terms terms = {.overload = DEFAULT_OVERLOAD,
+		.broadcast = DEFAULT_BROADCAST,
+		.echo_client_id = DEFAULT_ECHO_CLIENT_ID,
+		.rapid_commit = DEFAULT_RAPID_COMMIT,
+		.tell_name = DEFAULT_TELL_NAME};
 	for (size_t i = 0; i < levels->count; i++) {
 		const Pxe__Quirks *quirks = levels->level[i].quirks;
 		if (quirks == NULL)

@@ -343,7 +343,7 @@ bool address_macs_step(struct address_macs *macs, const struct address_macs_inpu
 	const Pxe__Settings *settings = model_settings(replica_model(macs->replica));
 	enum mac_use before = macs->use;
 	macs->is_wanted = settings != NULL && input->count > 0 &&
-			  settings->service_mac == PXE__TOGGLE__TOGGLE_YES;
+			  toggle_is_on(settings->service_mac, DEFAULT_SERVICE_MAC);
 	if (input->interface_index != macs->interface_index)
 		follow_interface(macs, input->interface_index);
 	if (macs->is_wanted)

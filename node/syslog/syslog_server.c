@@ -211,7 +211,7 @@ static void on_tick(uv_timer_t *timer)
 {
 	struct syslog_server *server = timer->data;
 	const Pxe__Settings *settings = model_settings(replica_model(server->config.replica));
-	bool wanted = settings != NULL && settings->syslog == PXE__TOGGLE__TOGGLE_YES;
+	bool wanted = settings != NULL && toggle_is_on(settings->syslog, DEFAULT_SYSLOG);
 
 	tell_left_out(server);
 	if (!wanted) {

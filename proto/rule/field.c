@@ -1,6 +1,7 @@
 #include "proto/rule/field.h"
 
 #include "proto/base/array.h"
+#include "proto/base/text.h"
 #include "proto/rule/rule.h"
 
 #include <assert.h>
@@ -11,15 +12,19 @@
 #define YEAR_S RULE_LEASE_MAX_S
 
 #define OF_OBJECTS (OF_SUBNET | OF_POOL | OF_GROUP | OF_HOST)
+#define OF_NAMED   ((OF_QUIRKS - 1) & ~OF_CLUSTER)               /* every kind but the settings */
 #define OF_LEVELS  (OF_CLUSTER | OF_SUBNET | OF_GROUP | OF_HOST) /* that say what is booted */
 
-#define YES_NO         .min = PXE__TOGGLE__TOGGLE_NO, .max = PXE__TOGGLE__TOGGLE_YES
-#define LEASE_MIN_HELP "shortest lease, for machines that ask for less; or default"
-#define LEASE_MAX_HELP "longest lease, for machines that ask for more; or default"
+#define YES_NO           .min = PXE__TOGGLE__TOGGLE_NO, .max = PXE__TOGGLE__TOGGLE_YES
+#define YES_NO_OR(on)    YES_NO, .preset = (on) ? PXE__TOGGLE__TOGGLE_YES : PXE__TOGGLE__TOGGLE_NO
+#define QUOTE(number)    #number
+#define DIGITS(constant) QUOTE(constant)
+#define LEASE_MIN_HELP   "shortest lease, for machines that ask for less; or default"
+#define LEASE_MAX_HELP   "longest lease, for machines that ask for more; or default"
 
 /* In the order in which site files are written. */
 static const struct field fields[] = {
-	{OF_OBJECTS | OF_PROFILE | OF_IMAGE, "name", "name", NULL, .type = FIELD_ELSEWHERE},
+	{OF_NAMED, "name", "name", NULL, .type = FIELD_ELSEWHERE},
 
 	/* ---- the cluster */
 	{OF_CLUSTER, "cluster", "name", NULL, .type = FIELD_NAME},
@@ -117,7 +122,9 @@ static const struct field fields[] = {
 			"the report of an installer"},
 	{OF_PROFILE, "time_limit_s", "time_limit", "time-limit", FIELD_SECONDS,
 		RULE_TIME_LIMIT_MIN_S, RULE_TIME_LIMIT_MAX_S, .level = 3,
-		.help = "with --ends report: an installation fails if a try takes longer; default 2h"},
+		.preset = DEFAULT_TIME_LIMIT_H * 3600,
+		.help = "with --ends report: an installation fails if a try takes longer; default " DIGITS(
+			DEFAULT_TIME_LIMIT_H) "h"},
 	{OF_PROFILE, "script", "script", "script", FIELD_SCRIPT,
 		.help = "a complete iPXE script instead of kernel and initrd; or none"},
 	{OF_PROFILE, "grub_script", "grub_script", "grub-script", FIELD_SCRIPT,
@@ -165,9 +172,10 @@ static const struct field fields[] = {
 	{OF_HOST, NULL, "once", NULL, .type = FIELD_ELSEWHERE},
 	/* Below 10 s there is a warning (ctl/object/doubt.h); for all of the cluster it is refused. */
 	{OF_CLUSTER, "lease_s", "lease", "lease", FIELD_SECONDS, 10, YEAR_S, .needed = true,
+		.preset = DEFAULT_LEASE_S,
 		.help = "lease time for subnets without one of their own"},
 	{OF_CLUSTER, "lease_min_s", "lease_min", "lease-min", FIELD_SECONDS, 10, YEAR_S,
-		.usual = "default", .help = LEASE_MIN_HELP},
+		.preset = DEFAULT_LEASE_MIN_S, .usual = "default", .help = LEASE_MIN_HELP},
 	{OF_CLUSTER, "lease_max_s", "lease_max", "lease-max", FIELD_SECONDS, 10, YEAR_S,
 		.usual = "default", .help = LEASE_MAX_HELP},
 	{OF_SUBNET, "lease_s", "lease", "lease", FIELD_SECONDS, 1, YEAR_S,
@@ -196,41 +204,46 @@ static const struct field fields[] = {
 
 	/* ---- the rest of the cluster's settings */
 	{OF_CLUSTER, "mclt_s", "mclt", "mclt", FIELD_SECONDS, 10, DAY_S, .needed = true,
+		.preset = DEFAULT_MCLT_S,
 		.help = "longest lease that a node gives without the quorum"},
 	{OF_CLUSTER, "offer_s", "offer", "offer", FIELD_SECONDS, 5, 3600, .needed = true,
-		.help = "how long an offered address is held"},
+		.preset = DEFAULT_OFFER_S, .help = "how long an offered address is held"},
 	{OF_CLUSTER, "decline_s", "decline", "decline", FIELD_SECONDS, 1, 7 * DAY_S, .needed = true,
+		.preset = DEFAULT_DECLINE_S,
 		.help = "how long an address is not offered after a machine found it in use"},
 	{OF_CLUSTER, "reserve_percent", "reserve", "reserve", FIELD_PERCENT, 1, RULE_PERCENT_MAX,
-		.usual = "at most 50 %",
-		.help = "share of the free addresses that nodes keep for times without the quorum; default 50 %, and with 3 or more voters at most 10 % per node"},
-	{OF_CLUSTER, "probe", "probe", "probe", FIELD_TOGGLE, YES_NO, .usual = "default (yes)",
+		.preset = DEFAULT_RESERVE_PERCENT,
+		.usual = "at most " DIGITS(DEFAULT_RESERVE_PERCENT) " %",
+		.help = "share of the free addresses that nodes keep for times without the quorum; default " DIGITS(
+			DEFAULT_RESERVE_PERCENT) " %, and with 3 or more voters at most " DIGITS(DEFAULT_RESERVE_MEMBER_PERCENT) " % per node"},
+	{OF_CLUSTER, "probe", "probe", "probe", FIELD_TOGGLE, YES_NO_OR(DEFAULT_PROBE),
 		.help = "ask by ARP whether an address is in use before it is first offered"},
 	{OF_CLUSTER, "known_percent", "known_percent", "known-percent", FIELD_PERCENT, 1,
-		RULE_PERCENT_MAX, .usual = "10 %",
+		RULE_PERCENT_MAX, .preset = DEFAULT_KNOWN_PERCENT,
 		.help = "share of a subnet's pool addresses that is kept for hosts without a reserved "
 			"address"},
 	{OF_CLUSTER, "unknown_per_s", "unknown_per_s", "unknown-per-s", FIELD_NUMBER, 1, 1000000,
-		.usual = "2500",
-		.help = "first offers per second that a node makes to machines that no host declares; default 2500"},
-	{OF_CLUSTER, "syslog", "syslog", "syslog", FIELD_TOGGLE, YES_NO, .usual = "default (no)",
+		.preset = DEFAULT_UNKNOWN_PER_S,
+		.help = "first offers per second that a node makes to machines that no host declares; default " DIGITS(
+			DEFAULT_UNKNOWN_PER_S)},
+	{OF_CLUSTER, "syslog", "syslog", "syslog", FIELD_TOGGLE, YES_NO_OR(DEFAULT_SYSLOG),
 		.help = "receive log lines from machines at UDP port 514"},
-	{OF_CLUSTER, "nfs", "nfs", "nfs", FIELD_TOGGLE, YES_NO, .usual = "default (yes)",
-		.level = 2, .help = "images can be mounted from the nodes by NFS"},
+	{OF_CLUSTER, "nfs", "nfs", "nfs", FIELD_TOGGLE, YES_NO_OR(DEFAULT_NFS), .level = 2,
+		.help = "images can be mounted from the nodes by NFS"},
 	{OF_CLUSTER, "boot_interface_only", "boot_interface_only", "boot-interface-only",
-		FIELD_TOGGLE, YES_NO, .usual = "default (no)", .level = 3,
+		FIELD_TOGGLE, YES_NO_OR(DEFAULT_BOOT_INTERFACE_ONLY), .level = 3,
 		.help = "HTTP, TFTP and NFS serve boot content only on each node's boot interface; "
 			"new clusters start with yes"},
-	{OF_CLUSTER, "api", "api", "api", FIELD_TOGGLE, YES_NO, .usual = "default (no)", .level = 2,
+	{OF_CLUSTER, "api", "api", "api", FIELD_TOGGLE, YES_NO_OR(DEFAULT_API), .level = 2,
 		.help = "the nodes answer the HTTP API, for other tools"},
 	{OF_CLUSTER, "api_port", "api_port", "api-port", FIELD_NUMBER, 1, 65535, "PORT",
-		.usual = "7443", .level = 2, .help = "port of the HTTP API; or default"},
+		.preset = DEFAULT_API_PORT, .level = 2, .help = "port of the HTTP API; or default"},
 	{OF_CLUSTER, "loaders", "loaders", NULL, .type = FIELD_LOADERS},
 	{OF_CLUSTER, "service_ip", "service_ip", "service", FIELD_SERVICE, .max = RULE_SERVICE_MAX,
 		.help = "unused addresses for machines to load from: the nodes share them, and take "
 			"over those of a dead one; the first is the DHCP server identifier; or none"},
-	{OF_CLUSTER, "service_mac", "service_mac", "service-mac", FIELD_TOGGLE, YES_NO,
-		.usual = "default (no)", .level = 2,
+	{OF_CLUSTER, "service_mac", "service_mac", "service-mac", FIELD_TOGGLE,
+		YES_NO_OR(DEFAULT_SERVICE_MAC), .level = 2,
 		.help = "each service address has a hardware address that moves with it, for "
 			"machines that ask for it only once; switches must allow several on a port"},
 	{OF_CLUSTER, "hold_level", "hold_upgrade", "hold-upgrade", FIELD_BOOL, .level = 2,
@@ -239,16 +252,20 @@ static const struct field fields[] = {
 			"to the previous version"},
 
 	/* ---- messages inside */
-	{OF_QUIRKS, "overload", "overload", "overload", FIELD_TOGGLE, YES_NO,
+	{OF_QUIRKS, "overload", "overload", "overload", FIELD_TOGGLE, YES_NO_OR(DEFAULT_OVERLOAD),
 		.help = "options that do not fit go to the fields file and sname (option 52); "
 			"default no"},
-	{OF_QUIRKS, "broadcast", "broadcast", "broadcast", FIELD_TOGGLE, YES_NO,
+	{OF_QUIRKS, "broadcast", "broadcast", "broadcast", FIELD_TOGGLE,
+		YES_NO_OR(DEFAULT_BROADCAST),
 		.help = "answers are broadcast, whatever the client asks for; default no"},
-	{OF_QUIRKS, "echo_client_id", "echo_client_id", "echo-client-id", FIELD_TOGGLE, YES_NO,
+	{OF_QUIRKS, "echo_client_id", "echo_client_id", "echo-client-id", FIELD_TOGGLE,
+		YES_NO_OR(DEFAULT_ECHO_CLIENT_ID),
 		.help = "answers repeat the client identifier (RFC 6842); default yes"},
-	{OF_QUIRKS, "rapid_commit", "rapid_commit", "rapid-commit", FIELD_TOGGLE, YES_NO,
+	{OF_QUIRKS, "rapid_commit", "rapid_commit", "rapid-commit", FIELD_TOGGLE,
+		YES_NO_OR(DEFAULT_RAPID_COMMIT),
 		.help = "a client that asks for it gets its lease at once (RFC 4039); default no"},
-	{OF_QUIRKS, "tell_name", "tell_name", "tell-name", FIELD_TOGGLE, YES_NO, .level = 2,
+	{OF_QUIRKS, "tell_name", "tell_name", "tell-name", FIELD_TOGGLE,
+		YES_NO_OR(DEFAULT_TELL_NAME), .level = 2,
 		.help = "a host without a hostname is given its name as host name; default yes"},
 	{OF_QUIRKS, "reply_delay_ms", "reply_delay", "reply-delay", FIELD_MS, .min = 1,
 		.max = RULE_DELAY_MAX_MS,
@@ -348,35 +365,11 @@ const struct field *field_by_dhcp(unsigned of, unsigned code)
 
 /* ---- messages */
 
-static const struct {
-	const ProtobufCMessageDescriptor *type;
-	unsigned of;
-} kinds[] = {{&pxe__host__descriptor, OF_HOST}, {&pxe__settings__descriptor, OF_CLUSTER},
-	{&pxe__subnet__descriptor, OF_SUBNET}, {&pxe__pool__descriptor, OF_POOL},
-	{&pxe__group__descriptor, OF_GROUP}, {&pxe__profile__descriptor, OF_PROFILE},
-	{&pxe__image__descriptor, OF_IMAGE}, {&pxe__quirks__descriptor, OF_QUIRKS},
-	{&pxe__match__descriptor, OF_MATCH}, {&pxe__pxe_menu__descriptor, OF_MENU},
-	{&pxe__pxe_item__descriptor, OF_ITEM}};
-#define KINDS (ARRAY_COUNT(kinds))
-
-unsigned field_of_type(const ProtobufCMessageDescriptor *type)
+const ProtobufCMessageDescriptor *field_inner_type(
+	const ProtobufCMessage *message, const struct field *field)
 {
-	for (size_t i = 0; i < KINDS; i++)
-		if (kinds[i].type == type)
-			return kinds[i].of;
-	return 0;
-}
-
-unsigned field_of_inner(unsigned of, const struct field *field)
-{
-	for (size_t i = 0; i < KINDS; i++) {
-		if (kinds[i].of == of) {
-			return field_of_type(protobuf_c_message_descriptor_get_field_by_name(
-				kinds[i].type, field->json)
-						     ->descriptor);
-		}
-	}
-	return 0;
+	return protobuf_c_message_descriptor_get_field_by_name(message->descriptor, field->json)
+		->descriptor;
 }
 
 void *field_at(const ProtobufCMessage *message, const char *json, size_t **ret_count)
@@ -393,7 +386,20 @@ void *field_at(const ProtobufCMessage *message, const char *json, size_t **ret_c
 	return field == NULL ? NULL : base + field->offset;
 }
 
-/* ---- words */
+/* ---- values */
+
+const char *field_default(const struct field *field, char buffer[FIELD_DEFAULT_BYTES])
+{
+	if (field->preset == 0)
+		return NULL;
+	if (field->type == FIELD_TOGGLE)
+		return field->preset == field->max ? "yes" : "no";
+	if (field->type == FIELD_SECONDS)
+		return text_duration_format((uint64_t)field->preset * 1000, buffer);
+	snprintf(buffer, FIELD_DEFAULT_BYTES, "%u%s", field->preset,
+		field->type == FIELD_PERCENT ? " %" : "");
+	return buffer;
+}
 
 char *field_word(const struct field *field, int number, char ret_word[FIELD_WORD_BYTES])
 {

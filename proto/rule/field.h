@@ -9,27 +9,31 @@
 #ifndef PROTO_RULE_FIELD_H
 #define PROTO_RULE_FIELD_H
 
-#include "proto/msg/records.pb-c.h"
+#include "proto/msg/command.pb-c.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-/* What has the field: one bit each, for several may have the same. */
-enum field_of {
-	OF_CLUSTER = 1 << 0, /* Settings */
-	OF_SUBNET = 1 << 1,
-	OF_POOL = 1 << 2,
-	OF_GROUP = 1 << 3,
-	OF_HOST = 1 << 4,
-	OF_PROFILE = 1 << 5,
-	OF_IMAGE = 1 << 6,
-	/* Messages that stand in a field of the others. */
-	OF_QUIRKS = 1 << 7,
-	OF_MATCH = 1 << 8,
-	OF_MENU = 1 << 9,
-	OF_ITEM = 1 << 10,
-};
+/* Short for a value of enum ObjectKind: KIND(HOST). All are below KIND_MAX. */
+#define KIND(name) PXE__OBJECT_KIND__OBJECT_##name
+#define KIND_MAX   28
+
+/* What has a field, as a set of bits: one for each kind of object (kind.h) ... */
+#define OF(name) (1u << PXE__OBJECT_KIND__OBJECT_##name)
+/* ... and one for each message that is part of an object. */
+#define OF_QUIRKS (1u << KIND_MAX)
+#define OF_MATCH  (2u << KIND_MAX)
+#define OF_MENU   (4u << KIND_MAX)
+#define OF_ITEM   (8u << KIND_MAX)
+
+#define OF_CLUSTER OF(SETTINGS)
+#define OF_SUBNET  OF(SUBNET)
+#define OF_POOL    OF(POOL)
+#define OF_GROUP   OF(GROUP)
+#define OF_HOST    OF(HOST)
+#define OF_PROFILE OF(PROFILE)
+#define OF_IMAGE   OF(IMAGE)
 
 enum field_type {
 	FIELD_TEXT,    /* one line */
@@ -75,7 +79,7 @@ enum field_type {
 };
 
 struct field {
-	unsigned of;        /* enum field_of */
+	unsigned of;        /* OF() bits */
 	const char *json;   /* in the record; of several fields the first; NULL: it is in none */
 	const char *key;    /* in a site file; NULL: another row's */
 	const char *option; /* --NAME of add and set, NAME= of cluster set; NULL: none */
@@ -83,7 +87,8 @@ struct field {
 	uint32_t min, max;
 	const char *value; /* what the help shows behind the name; NULL: as the type has it */
 	const char *help;
-	const char *usual; /* what holds when nothing is said; NULL: nothing does */
+	uint32_t preset;   /* its default (defaults.h), as the record would hold it; 0: none */
+	const char *usual; /* what applies if it is not set, where no single value says it */
 	uint8_t dhcp;      /* option that says the same; 0: none does */
 	uint8_t level;     /* of the state that brought it (rule_level.h); 0: the first */
 	bool early;        /* level 1 takes it, too (store/model/state_level_fields.h) */
@@ -100,10 +105,11 @@ const struct field *field_by_option(unsigned of, const char *option);
 /* The row that says the same as a DHCP option. */
 const struct field *field_by_dhcp(unsigned of, unsigned code);
 
-/* Whose record it is; 0: of nothing with rows. */
+/* The OF() bit of a message type; 0 if it has no rows. In kind.c. */
 unsigned field_of_type(const ProtobufCMessageDescriptor *type);
-/* What the messages in a field of something are. */
-unsigned field_of_inner(unsigned of, const struct field *field);
+/* The type of the messages in a field. */
+const ProtobufCMessageDescriptor *field_inner_type(
+	const ProtobufCMessage *message, const struct field *field);
 /* The field in a message; NULL: it has none of this name. *ret_count, if given, becomes that of a
  * list, else NULL. */
 void *field_at(const ProtobufCMessage *message, const char *json, size_t **ret_count);
@@ -123,6 +129,10 @@ static inline bool field_is_map(const struct field *field)
 {
 	return field->type >= FIELD_OPTIONS && field->type <= FIELD_RECORD;
 }
+
+#define FIELD_DEFAULT_BYTES 32
+/* The default value as an operator would write it: "2500", "2h", "yes". NULL: it has none. */
+const char *field_default(const struct field *field, char buffer[FIELD_DEFAULT_BYTES]);
 
 #define FIELD_WORD_BYTES 24
 /* The word of a number of a FIELD_WORD; "" for one that is none. */

@@ -11,6 +11,7 @@
 #ifndef PROTO_RULE_RULE_H
 #define PROTO_RULE_RULE_H
 
+#include "proto/rule/defaults.h"
 #include "proto/rule/field.h"
 
 #include <stdbool.h>
@@ -67,13 +68,15 @@ struct rule {
 /* Does the state have this level? If not, records that `what` needs it. */
 bool rule_has_level(struct rule *rule, uint32_t level, const char *what);
 
-/* Objects. All that is wrong is told, one flaw for each value. */
-bool rule_subnet(struct rule *rule, const Pxe__Subnet *subnet);
-bool rule_pool(struct rule *rule, const Pxe__Pool *pool);
-bool rule_group(struct rule *rule, const Pxe__Group *group);
-bool rule_host(struct rule *rule, const Pxe__Host *host);
-bool rule_profile(struct rule *rule, const Pxe__Profile *profile);
-bool rule_settings(struct rule *rule, const Pxe__Settings *settings);
+/* The checks of the kind table, each for the message of its name. They report one error per value. */
+bool rule_subnet(struct rule *rule, const void *object);
+bool rule_pool(struct rule *rule, const void *object);
+bool rule_group(struct rule *rule, const void *object);
+bool rule_host(struct rule *rule, const void *object);
+bool rule_profile(struct rule *rule, const void *object);
+bool rule_settings(struct rule *rule, const void *object);
+/* For a kind without a function of its own: its name, its rows (rule_field()) and its owner. */
+bool rule_by_rows(struct rule *rule, const char *noun, unsigned of, const ProtobufCMessage *object);
 
 /* Letters, digits, '-', '_' and '.', beginning with a letter or digit; 1 to RULE_NAME_MAX bytes. */
 bool rule_name(struct rule *rule, const char *what, const char *name);

@@ -107,6 +107,23 @@ bool rule_field(struct rule *rule, const char *what, const ProtobufCMessage *mes
 	}
 }
 
+bool rule_by_rows(struct rule *rule, const char *noun, unsigned of, const ProtobufCMessage *object)
+{
+	char **name = field_at(object, "name", NULL), **owner = field_at(object, "owner", NULL);
+	const struct field *field = NULL;
+	size_t before = rule->flaws;
+	char what[2 * RULE_NAME_MAX];
+
+	if (!rule_name(rule_at(rule, "name", 0), "name", *name))
+		return false;
+	snprintf(what, sizeof what, "%s %s", noun, *name);
+	while ((field = field_next(of, field)) != NULL)
+		if (field->type != FIELD_ELSEWHERE)
+			rule_field(rule, what, object, field);
+	rule_owner(rule_at(rule, "owner", 0), *owner);
+	return rule->flaws == before;
+}
+
 /* At the first level nodes of 0.1.0 carry fields along that they do not know, whatever they say. */
 static bool rule_reads_later_fields(const struct rule *rule)
 {
@@ -115,11 +132,11 @@ static bool rule_reads_later_fields(const struct rule *rule)
 
 /* What came after the first level, whose refusals are stored with words of their own. Fields above
  * the state's level are not checked: older nodes do not read them, and all must reach one verdict. */
-static void rule_later_fields(struct rule *rule, const char *what, const ProtobufCMessage *message)
+static void rule_later_fields(
+	struct rule *rule, const char *what, unsigned of, const ProtobufCMessage *message)
 {
 	const struct field *field = NULL;
-	while (rule_reads_later_fields(rule) &&
-		(field = field_next(field_of_type(message->descriptor), field)) != NULL)
+	while (rule_reads_later_fields(rule) && (field = field_next(of, field)) != NULL)
 		if (field->level > 1 && (rule->level == 0 || field->level <= rule->level))
 			rule_field(rule, what, message, field);
 }
@@ -231,8 +248,9 @@ static bool rule_no_own_options(struct rule *rule, const Pxe__Subnet *subnet)
 	return true;
 }
 
-bool rule_subnet(struct rule *rule, const Pxe__Subnet *subnet)
+bool rule_subnet(struct rule *rule, const void *object)
 {
+	const Pxe__Subnet *subnet = object;
 	size_t before = rule->flaws;
 	char what[RULE_WHAT_BYTES];
 	if (!rule_name(rule_at(rule, "name", 0), "subnet name", subnet->name))
@@ -247,7 +265,7 @@ bool rule_subnet(struct rule *rule, const Pxe__Subnet *subnet)
 		RULE_SERVERS_MAX);
 	rule_domain(rule_at(rule, "domain", 0), what, subnet->domain);
 	rule_subnet_link(rule, what, subnet);
-	rule_later_fields(rule, what, &subnet->base);
+	rule_later_fields(rule, what, OF_SUBNET, &subnet->base);
 	rule_renewal(rule, subnet);
 	rule_args(rule_at(rule, "more_args", 0), subnet->more_args);
 	rule_no_own_options(rule, subnet);
@@ -292,8 +310,9 @@ static bool rule_excludes(struct rule *rule, const Pxe__Pool *pool)
 	return true;
 }
 
-bool rule_pool(struct rule *rule, const Pxe__Pool *pool)
+bool rule_pool(struct rule *rule, const void *object)
 {
+	const Pxe__Pool *pool = object;
 	size_t before = rule->flaws;
 	char what[RULE_WHAT_BYTES];
 	if (!rule_name(rule_at(rule, "name", 0), "pool name", pool->name) ||
@@ -409,8 +428,9 @@ static void rule_match(struct rule *rule, const Pxe__Group *group)
 		match->n_remote_id);
 }
 
-bool rule_group(struct rule *rule, const Pxe__Group *group)
+bool rule_group(struct rule *rule, const void *object)
 {
+	const Pxe__Group *group = object;
 	size_t before = rule->flaws;
 	char what[RULE_WHAT_BYTES];
 	if (!rule_name(rule_at(rule, "name", 0), "group name", group->name))
@@ -520,8 +540,9 @@ static void rule_bmc(struct rule *rule, const Pxe__Host *host)
 		rule_refuse(rule_at(rule, "bmc", 0), "bmc of host %s %s", host->name, flaw);
 }
 
-bool rule_host(struct rule *rule, const Pxe__Host *host)
+bool rule_host(struct rule *rule, const void *object)
 {
+	const Pxe__Host *host = object;
 	size_t before = rule->flaws;
 	char what[RULE_WHAT_BYTES];
 	if (!rule_name(rule_at(rule, "name", 0), "host name", host->name))
@@ -592,8 +613,9 @@ static void rule_dhcp(struct rule *rule, const Pxe__Settings *settings)
 	rule_setting_time(rule, settings, "decline_s", "decline time");
 }
 
-bool rule_settings(struct rule *rule, const Pxe__Settings *settings)
+bool rule_settings(struct rule *rule, const void *object)
 {
+	const Pxe__Settings *settings = object;
 	static const char what[] = "the cluster";
 	const struct rule_level level = RULE_LEVEL(settings, what);
 	size_t before = rule->flaws;
@@ -605,7 +627,7 @@ bool rule_settings(struct rule *rule, const Pxe__Settings *settings)
 	if (settings->syslog < PXE__TOGGLE__TOGGLE_UNSET ||
 		settings->syslog > PXE__TOGGLE__TOGGLE_YES)
 		rule_refuse(rule_at(rule, "syslog", 0), "syslog is neither yes, no nor default");
-	rule_later_fields(rule, what, &settings->base);
+	rule_later_fields(rule, what, OF_CLUSTER, &settings->base);
 	rule_ips(rule_at(rule, "dns_ip", 0), "DNS server", settings->dns_ip, settings->n_dns_ip,
 		RULE_SERVERS_MAX);
 	rule_domain(rule_at(rule, "domain", 0), what, settings->domain);

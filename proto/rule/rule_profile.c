@@ -230,8 +230,9 @@ static void rule_profile_end(struct rule *rule, const Pxe__Profile *profile, con
 		RULE_TIME_LIMIT_MIN_S, RULE_TIME_LIMIT_MAX_S);
 }
 
-bool rule_profile(struct rule *rule, const Pxe__Profile *profile)
+bool rule_profile(struct rule *rule, const void *object)
 {
+	const Pxe__Profile *profile = object;
 	size_t before = rule->flaws;
 	const char *flaw = rule_profile_flaw(rule, profile);
 	char what[RULE_NAME_MAX + 16];

@@ -20,7 +20,6 @@
 #define BOOT_TRIES      3 /* unless it is said otherwise */
 #define BOOT_TRIES_MAX  20
 #define BOOT_TEXT_MAX   255
-#define BOOT_LIMIT_S    7200 /* of an installation whose profile names none */
 
 /* ---- arming ---- */
 
@@ -283,7 +282,7 @@ static void boot_claim(struct apply *a, const Pxe__Once *once, const Pxe__BootCl
 			: internal_after(a->now_ms,
 				  UINT64_C(1000) * (profile->time_limit_s != 0
 								   ? profile->time_limit_s
-								   : BOOT_LIMIT_S));
+								   : DEFAULT_TIME_LIMIT_H * 3600));
 	keep_set_string(&copy->progress, "");
 	copy->state = PXE__ONCE_STATE__ONCE_CLAIMED;
 	copy->tries++;

@@ -11,7 +11,6 @@
 #define BOUND   PXE__LEASE_STATE__LEASE_BOUND
 
 #define CHOOSE_HTYPE_ETHERNET 1
-#define CHOOSE_KNOWN_PERCENT  10 /* what settings of 0 mean */
 
 /* Remove what is free for others anyway, first come first, until an address of the asker's pools is
  * free. */
@@ -88,7 +87,7 @@ static bool choose_for_known_only(const struct apply *a, const struct lease_aske
 		size += (uint64_t)(span->last - span->first) + 1;
 		free += span->count[POOL_FREE];
 	}
-	uint64_t most = size * (percent != 0 ? percent : CHOOSE_KNOWN_PERCENT) / 100;
+	uint64_t most = size * (percent != 0 ? percent : DEFAULT_KNOWN_PERCENT) / 100;
 	uint64_t in_pools, held;
 	if (free > most || free == 0) /* none is left to keep; what has run out may be taken anew */
 		return false;

@@ -147,7 +147,7 @@ static struct lease_record *lease_hold(
 		return record;
 	const Pxe__Settings *settings = model_settings(a->model);
 	uint64_t hold_ms =
-		lease_setting_ms(settings != NULL ? settings->offer_s : 0, INTERNAL_OFFER_S);
+		lease_setting_ms(settings != NULL ? settings->offer_s : 0, DEFAULT_OFFER_S);
 	uint8_t ip_bytes[4];
 	Pxe__Lease lease = lease_draft(a, asker, record, ip, ip_bytes);
 	uint64_t old_ms = is_mine && record->state == OFFERED ? record->expires_ms : 0;

@@ -17,12 +17,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define INTERNAL_KINDS       128  /* kinds are ASCII letters */
-#define INTERNAL_LEASE_S     3600 /* what settings of 0 mean */
-#define INTERNAL_LEASE_MIN_S 60
-#define INTERNAL_MCLT_S      600
-#define INTERNAL_OFFER_S     60
-#define INTERNAL_DECLINE_S   600
+#define INTERNAL_KINDS     128 /* kinds are ASCII letters */
+#define INTERNAL_DECLINE_S 600 /* what a setting of 0 means */
 
 /* Pools are derived. Records of leases are in `leases`, all others on the shelf of their kind.
  * Nothing may point into the struct itself: model_swap() moves it. */

@@ -426,7 +426,7 @@ uint32_t model_lease_of_levels(
 			return levels->level[i - 1].lease_s;
 		}
 	}
-	return INTERNAL_LEASE_S;
+	return DEFAULT_LEASE_S;
 }
 
 uint32_t model_lease_time_s(const struct model *model, const Pxe__Subnet *subnet,
@@ -434,7 +434,7 @@ uint32_t model_lease_time_s(const struct model *model, const Pxe__Subnet *subnet
 {
 	struct model_levels levels;
 	const struct model_level *level;
-	uint32_t min = INTERNAL_LEASE_MIN_S, max = 0;
+	uint32_t min = DEFAULT_LEASE_MIN_S, max = 0;
 	model_levels_of(model, subnet, who, ip, &levels);
 	uint32_t usual = model_lease_of_levels(&levels, &level);
 	for (size_t i = 0; i < levels.count; i++) {

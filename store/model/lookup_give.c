@@ -3,10 +3,8 @@
 #include "store/model/keep.h"
 #include "store/model/levels.h"
 
-#define LOOKUP_RESERVE_PERCENT 50 /* what settings of 0 mean */
 /* With that default, the most that one of three or more voters holds: the others keep the quorum
  * when it is down, and can lease all the rest. */
-#define LOOKUP_MEMBER_PERCENT 10
 
 /* Addresses that members hold in the subnet; owner 0: all of them. */
 static uint64_t lookup_held(const struct model *model, const Pxe__Subnet *subnet, uint64_t owner)
@@ -50,14 +48,14 @@ uint64_t model_reserve_target(const struct model *model, const Pxe__Subnet *subn
 	}
 	const Pxe__Settings *settings = model_settings(model);
 	bool is_default = settings == NULL || settings->reserve_percent == 0;
-	uint32_t percent = is_default ? LOOKUP_RESERVE_PERCENT : settings->reserve_percent;
+	uint32_t percent = is_default ? DEFAULT_RESERVE_PERCENT : settings->reserve_percent;
 	model_reserve_usage(model, subnet, 0, &free, &held);
 	uint64_t target = (free + held) * percent / 100 / sharers;
 	if (!state_level_is(model, STATE_LEVEL_USABLE_POOLS))
 		return target;
 	if (is_default && voters >= 3)
-		target = internal_min(
-			target, internal_max((free + held) * LOOKUP_MEMBER_PERCENT / 100, 1));
+		target = internal_min(target,
+			internal_max((free + held) * DEFAULT_RESERVE_MEMBER_PERCENT / 100, 1));
 	/* A dead member's addresses count in `held`, and it cannot return them. This bound is above
 	 * the share while all members follow their targets. */
 	return internal_min(target, (free + lookup_held(model, subnet, member)) * percent / 100);

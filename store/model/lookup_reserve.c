@@ -118,7 +118,7 @@ uint64_t model_mclt_ms(const struct model *model)
 {
 	const Pxe__Settings *settings = model_settings(model);
 	uint32_t mclt_s = settings != NULL ? settings->mclt_s : 0;
-	return (uint64_t)(mclt_s != 0 ? mclt_s : INTERNAL_MCLT_S) * 1000;
+	return (uint64_t)(mclt_s != 0 ? mclt_s : DEFAULT_MCLT_S) * 1000;
 }
 
 uint64_t model_mclt_bound_ms(const struct model *model)

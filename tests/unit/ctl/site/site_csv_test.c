@@ -9,7 +9,7 @@ static void a_table_of_hosts_is_read_with_its_places(void **state)
 		"# none\n"
 		"n2,52:54:00:00:00:0z,,,,\n",
 		true);
-	const struct site_object *object = site_find(site, SITE_HOST, "n1");
+	const struct site_object *object = site_find(site, KIND(HOST), "n1");
 	const Pxe__Host *host;
 	char *report = site_kit_report(site);
 
@@ -43,7 +43,7 @@ static void tables_of_hosts_are_read_as_people_save_them(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
 		struct site *site = site_open(i % 2 == 0 ? "rack.csv" : "RACK.CSV", texts[i], true);
-		const struct site_object *object = site_find(site, SITE_HOST, "n1");
+		const struct site_object *object = site_find(site, KIND(HOST), "n1");
 		char *report = site_kit_report(site);
 
 		assert_string_equal(report, "");
@@ -129,7 +129,7 @@ static void hostname_beside_name_is_the_setting_and_booleans_have_any_case(void 
 {
 	struct site *site = site_kit_open("rack.csv",
 		"Hostname,Name,MAC,Ignore,IP,Quirks.Broadcast\nwww,n1," MAC1 ",TRUE,Auto,Yes\n");
-	const struct site_object *object = site_find(site, SITE_HOST, "n1");
+	const struct site_object *object = site_find(site, KIND(HOST), "n1");
 	const Pxe__Host *host = (const void *)object->message;
 
 	(void)state;

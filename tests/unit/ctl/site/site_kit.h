@@ -65,7 +65,7 @@ static inline void site_kit_check_remarks(
 }
 
 static inline void site_kit_collect(
-	const struct site *site, enum site_kind kind, void *list, size_t *count)
+	const struct site *site, Pxe__ObjectKind kind, void *list, size_t *count)
 {
 	const ProtobufCMessage **found = calloc(site_count(site) + 1, sizeof *found);
 
@@ -79,12 +79,12 @@ static inline void site_kit_collect(
 /* The objects stay the site's; the settings are not among them. */
 static inline void site_kit_list(const struct site *site, Pxe__ObjectList *list)
 {
-	site_kit_collect(site, SITE_PROFILE, &list->profiles, &list->n_profiles);
-	site_kit_collect(site, SITE_GROUP, &list->groups, &list->n_groups);
-	site_kit_collect(site, SITE_SUBNET, &list->subnets, &list->n_subnets);
-	site_kit_collect(site, SITE_POOL, &list->pools, &list->n_pools);
-	site_kit_collect(site, SITE_HOST, &list->hosts, &list->n_hosts);
-	site_kit_collect(site, SITE_IMAGE, &list->images, &list->n_images);
+	site_kit_collect(site, KIND(PROFILE), &list->profiles, &list->n_profiles);
+	site_kit_collect(site, KIND(GROUP), &list->groups, &list->n_groups);
+	site_kit_collect(site, KIND(SUBNET), &list->subnets, &list->n_subnets);
+	site_kit_collect(site, KIND(POOL), &list->pools, &list->n_pools);
+	site_kit_collect(site, KIND(HOST), &list->hosts, &list->n_hosts);
+	site_kit_collect(site, KIND(IMAGE), &list->images, &list->n_images);
 }
 
 static inline void site_kit_list_fini(Pxe__ObjectList *list)

@@ -39,7 +39,7 @@ static void cluster_open(struct cluster *cluster, const char *text)
 	edit_set_text(&cluster->settings->cluster, "lab");
 	list->settings = cluster->settings;
 	site_kit_list(site, list);
-	for (int kind = 0; kind < SITE_KINDS; kind++)
+	for (int kind = 0; kind < KIND_MAX; kind++)
 		cluster->have.list[kind] = list;
 	cluster->have.members = &cluster->members;
 }
@@ -286,10 +286,10 @@ static void a_chosen_address_is_the_lease_unless_somebody_else_has_it(void **sta
 
 static uint32_t choose(const struct cluster *cluster, const Pxe__Host *host)
 {
-	struct free_ip_from from = {.settings = cluster->have.list[SITE_CLUSTER],
-		.subnets = cluster->have.list[SITE_SUBNET],
-		.pools = cluster->have.list[SITE_POOL],
-		.hosts = cluster->have.list[SITE_HOST],
+	struct free_ip_from from = {.settings = cluster->have.list[KIND(SETTINGS)],
+		.subnets = cluster->have.list[KIND(SUBNET)],
+		.pools = cluster->have.list[KIND(POOL)],
+		.hosts = cluster->have.list[KIND(HOST)],
 		.members = cluster->have.members,
 		.leases = cluster->have.leases,
 		.except = host->name};

@@ -11,8 +11,8 @@
 static char *written(const struct site *site)
 {
 	Pxe__ObjectList list = PXE__OBJECT_LIST__INIT;
-	const struct site_lists lists = {&list, &list, &list, &list, &list, &list, &list};
-	const struct site_object *cluster = site_find(site, SITE_CLUSTER, "");
+	Pxe__ObjectList *lists[KIND_MAX];
+	const struct site_object *cluster = site_find(site, KIND(SETTINGS), "");
 	Pxe__Settings none = PXE__SETTINGS__INIT;
 	char *text = NULL;
 	size_t bytes;
@@ -20,7 +20,9 @@ static char *written(const struct site *site)
 
 	list.settings = cluster == NULL ? &none : (Pxe__Settings *)(void *)cluster->message;
 	site_kit_list(site, &list);
-	assert_int_equal(site_write(&lists, "lab", out), 0);
+	for (size_t i = 0; i < KIND_MAX; i++)
+		lists[i] = &list;
+	assert_int_equal(site_write(lists, out), 0);
 	fclose(out);
 	site_kit_list_fini(&list);
 	return text;
@@ -39,7 +41,7 @@ static void check_same(const struct site_object *one, const struct site_object *
 
 	assert_int_equal(value_diff(one->message, other->message, never, NULL), 0);
 	if (bytes != protobuf_c_message_get_packed_size(other->message))
-		fail_msg("%s %s is not the same", site_kind_noun(one->kind), one->name);
+		fail_msg("%s %s is not the same", kind_noun(one->kind), one->name);
 	assert_non_null(data);
 	protobuf_c_message_pack(one->message, data);
 	protobuf_c_message_pack(other->message, data + bytes);
@@ -59,14 +61,15 @@ static void check_round_trip(const struct site *site)
 		check_same(object, other);
 	}
 	assert_int_equal(site_count(again),
-		site_count(site) + (site_has_settings(again) && !site_has_settings(site)));
+		site_count(site) + (site_find(again, KIND(SETTINGS), "") != NULL &&
+					   site_find(site, KIND(SETTINGS), "") == NULL));
 	site_close(again);
 	free(text);
 }
 
 /* Is it other than as by default, in some object of the kind? */
 static bool is_set(
-	const struct site *site, enum site_kind kind, const ProtobufCFieldDescriptor *field)
+	const struct site *site, Pxe__ObjectKind kind, const ProtobufCFieldDescriptor *field)
 {
 	for (size_t i = 0; i < site_count(site); i++) {
 		const ProtobufCMessage *message = site_at(site, i)->message;
@@ -102,15 +105,17 @@ static void every_field_of_the_records_can_be_said_and_is_written_again(void **s
 	struct site *site = site_kit_open(path, NULL);
 
 	(void)state;
-	for (int kind = SITE_CLUSTER; kind < SITE_IMAGE; kind++) {
-		const ProtobufCMessageDescriptor *type = site_type((enum site_kind)kind);
+	for (const struct kind *kind = NULL; (kind = kind_next(kind)) != NULL;) {
+		const ProtobufCMessageDescriptor *type = kind->type;
+		if (kind->section == NULL || kind->id == KIND(IMAGE))
+			continue;
 		for (unsigned i = 0; i < type->n_fields; i++) {
 			bool is_state = false;
 			for (size_t j = 0; j < sizeof state_fields / sizeof state_fields[0]; j++) {
 				is_state = is_state ||
 					   strcmp(type->fields[i].name, state_fields[j]) == 0;
 			}
-			if (!is_state && !is_set(site, (enum site_kind)kind, &type->fields[i])) {
+			if (!is_state && !is_set(site, kind->id, &type->fields[i])) {
 				fail_msg("full.yaml sets no %s.%s", type->short_name,
 					type->fields[i].name);
 			}
@@ -193,8 +198,8 @@ static void the_example_is_in_order(void **state)
 
 	(void)state;
 	assert_int_equal(site_warnings(site), 0);
-	assert_non_null(site_find(site, SITE_HOST, "n01"));
-	assert_non_null(site_find(site, SITE_HOST, "r7-01")); /* of the included table */
+	assert_non_null(site_find(site, KIND(HOST), "n01"));
+	assert_non_null(site_find(site, KIND(HOST), "r7-01")); /* of the included table */
 	check_round_trip(site);
 	site_close(site);
 	free(path);

@@ -1,0 +1,168 @@
+#include "ctl/object/object_show.h"
+
+#include "ctl/object/show_field.h"
+#include "proto/msg/msg_ip4.h"
+#include "proto/rule/initrd.h"
+
+#include <assert.h>
+#include <ctype.h>
+#include <inttypes.h>
+#include <string.h>
+
+#define COLUMN_BYTES 24  /* of the name of what stands in a column */
+#define ROWS_AT_ONCE 256 /* that share the memory of their texts */
+
+struct columns {
+	struct table_column heads[TABLE_COLUMNS_MAX];
+	char names[TABLE_COLUMNS_MAX][COLUMN_BYTES], titles[TABLE_COLUMNS_MAX][COLUMN_BYTES];
+	size_t count;
+};
+
+/* ---- what is made of several fields */
+
+/* Of its addresses, those that may be leased: excluded ranges may overlap. */
+static uint32_t pool_size(const Pxe__Pool *pool)
+{
+	uint32_t first = msg_ip4_get(pool->first_ip), last = msg_ip4_get(pool->last_ip);
+	uint64_t size = 0, at = first;
+
+	while (at <= last) {
+		uint64_t next = (uint64_t)last + 1, skip = at;
+		for (size_t i = 0; i < pool->n_exclude; i++) {
+			uint32_t from = msg_ip4_get(pool->exclude[i]->first_ip);
+			uint32_t to = msg_ip4_get(pool->exclude[i]->last_ip);
+			if (from <= at && at <= to && to >= skip)
+				skip = (uint64_t)to + 1;
+			else if (from > at && from < next)
+				next = from;
+		}
+		size += skip > at ? 0 : next - at;
+		at = skip > at ? skip : next;
+	}
+	return (uint32_t)size;
+}
+
+static const char *profile_boots(struct yaml_tree *tree, const Pxe__Profile *profile)
+{
+	return profile->local               ? "local disk"
+	       : profile->script[0] != '\0' ? "script"
+	       : profile->kernel[0] != '\0' ? profile->kernel
+	       : profile->iso[0] != '\0'    ? profile->iso
+	       : profile->menu != NULL ? yaml_format(tree, "menu of %zu", profile->menu->n_items)
+				       : yaml_format(tree, "%zu loaders", profile->n_loaders);
+}
+
+/* A column that no field has for itself. */
+static const char *own_text(
+	struct yaml_tree *tree, const ProtobufCMessage *object, const char *column)
+{
+	const Pxe__Pool *pool = (const Pxe__Pool *)(const void *)object;
+	char text[SHOW_BYTES];
+
+	if (strcmp(column, "first") == 0)
+		return yaml_format(tree, "%s", show_ip(&pool->first_ip, text));
+	if (strcmp(column, "last") == 0)
+		return yaml_format(tree, "%s", show_ip(&pool->last_ip, text));
+	if (strcmp(column, "size") == 0)
+		return yaml_format(tree, "%" PRIu32, pool_size(pool));
+	if (strcmp(column, "options") == 0)
+		return yaml_format(
+			tree, "%zu", ((const Pxe__Group *)(const void *)object)->n_options);
+	assert(strcmp(column, "boots") == 0);
+	return profile_boots(tree, (const Pxe__Profile *)(const void *)object);
+}
+
+/* ---- rows and details */
+
+static const char *cell_text(
+	struct yaml_tree *tree, const ProtobufCMessage *object, const char *column)
+{
+	const struct field *field = field_by_option(field_of_type(object->descriptor), column);
+	const protobuf_c_boolean *ignore = field_at(object, "ignore", NULL);
+	char word[FIELD_WORD_BYTES];
+	const char *text;
+
+	if (strcmp(column, "profile") == 0 && ignore != NULL && *ignore)
+		return "(ignored)";
+	if (field == NULL)
+		return own_text(tree, object, column);
+	text = show_field(tree, field, object, NULL);
+	return text[0] == '\0' && field->type == FIELD_WORD
+		       ? yaml_format(tree, "%s", field_word(field, 0, word))
+		       : text;
+}
+
+/* The name, then kind->columns. */
+static void parse_columns(const struct kind *kind, struct columns *ret_columns)
+{
+	bool is_wide = false;
+
+	*ret_columns = (struct columns){.heads = {{.title = "NAME"}}, .count = 1};
+	for (const char *at = kind->columns; *at != '\0'; at += strspn(at, " ")) {
+		size_t i = ret_columns->count++;
+		char *name = ret_columns->names[i], *title = ret_columns->titles[i];
+
+		assert(i < TABLE_COLUMNS_MAX);
+		is_wide = is_wide || *at == '|';
+		at += strspn(at, "| ");
+		snprintf(name, COLUMN_BYTES, "%.*s", (int)strcspn(at, ": "), at);
+		if (at[strlen(name)] == ':')
+			at += strlen(name) + 1;
+		for (size_t j = 0; *at != ' ' && *at != '\0' && j + 1 < COLUMN_BYTES; j++)
+			title[j] = (char)toupper((unsigned char)*at++);
+		const struct field *field = field_by_option(field_of_type(kind->type), name);
+		bool is_number =
+			field != NULL ? field->type == FIELD_NUMBER
+				      : strcmp(name, "size") == 0 || strcmp(name, "options") == 0;
+		ret_columns->heads[i] = (struct table_column){title, is_number, is_wide};
+	}
+}
+
+void object_show_table(
+	struct ctl *ctl, const struct kind *kind, ProtobufCMessage *const *objects, size_t count)
+{
+	struct yaml_tree *tree = NULL;
+	struct columns columns;
+	struct table *table;
+
+	parse_columns(kind, &columns);
+	table = table_new(columns.heads, columns.count);
+	for (size_t i = 0; i < count; i++) {
+		if (i % ROWS_AT_ONCE == 0) {
+			yaml_tree_free(tree);
+			tree = yaml_tree_new();
+		}
+		table_cell(table, kind_object_name(objects[i]));
+		for (size_t j = 1; j < columns.count; j++)
+			table_cell(table, cell_text(tree, objects[i], columns.names[j]));
+	}
+	yaml_tree_free(tree);
+	show_table(ctl, table);
+}
+
+void object_show(struct ctl *ctl, const struct kind *kind, const ProtobufCMessage *object)
+{
+	const char *owner = *(char **)field_at(object, "owner", NULL);
+	char line[SHOW_BYTES];
+
+	show_pair(ctl, kind->noun, kind_object_name(object));
+	if (kind->id == KIND(POOL)) {
+		snprintf(line, sizeof line, "%" PRIu32 " addresses",
+			pool_size((const Pxe__Pool *)(const void *)object));
+		show_pair(ctl, "size", line);
+	}
+	snprintf(line, sizeof line, "%.200s (pxectl apply)", owner);
+	show_pair(ctl, "site file", owner[0] == '\0' ? "" : line);
+	show_fields(ctl, object);
+}
+
+int object_show_template(struct ctl *ctl, const Pxe__Profile *profile, const char *name)
+{
+	const Pxe__Template *template = initrd_template(profile, name);
+
+	if (template == NULL)
+		return ctl_fail(
+			ctl, CTL_NOT_FOUND, "profile %s has no template '%s'", profile->name, name);
+	fputs(template->text, ctl->out);
+	return CTL_OK;
+}
