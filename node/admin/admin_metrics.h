@@ -18,5 +18,7 @@ char *admin_metrics_format(const Pxe__Status *status, const struct timeline_coun
 	const struct admin_installations *installations);
 /* What a counter means, by its name in the status. NULL: nobody has said. */
 const char *admin_metrics_help(const char *counter);
+/* The name of each counter in turn; NULL after the last. */
+const char *admin_metrics_counter_at(size_t index);
 
 #endif

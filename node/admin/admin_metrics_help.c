@@ -138,3 +138,8 @@ const char *admin_metrics_help(const char *counter)
 			return rows[i].help;
 	return NULL;
 }
+
+const char *admin_metrics_counter_at(size_t index)
+{
+	return index < ARRAY_COUNT(rows) ? rows[index].name : NULL;
+}
