@@ -32,6 +32,7 @@ static int pour(struct seal_reader *reader, uint8_t *chunk, gnutls_hash_hd_t has
 	return result;
 }
 
+/* The caller closes *ret_reader, also on failure. */
 static int open_reader(int fd, const struct seal_key *key, struct seal_reader **ret_reader)
 {
 	struct seal_salt salt;
@@ -41,10 +42,7 @@ static int open_reader(int fd, const struct seal_key *key, struct seal_reader **
 
 	if (result != 0 || key == NULL)
 		return result;
-	result = is_sealed ? seal_reader_unlock(*ret_reader, key) : -EBADMSG;
-	if (result != 0)
-		seal_reader_close(*ret_reader);
-	return result;
+	return is_sealed ? seal_reader_unlock(*ret_reader, key) : -EBADMSG;
 }
 
 int backup_blob_read(const char *folder, const struct seal_key *key, const struct backup_blob *blob,

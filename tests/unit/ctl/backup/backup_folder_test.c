@@ -1,7 +1,10 @@
 /* Which files of a directory are backups, of whom, and in which order. */
 #include "ctl/backup/backup_folder.h"
+#include "ctl/backup/backup_images.h"
+#include "proto/base/file.h"
 #include "proto/msg/backup.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -112,12 +115,36 @@ static void test_the_newest_state_is_the_last_one(void **state)
 	assert_int_equal(rmdir(folder), 0);
 }
 
+static void test_an_encrypted_image_file_with_a_corrupt_header_is_reported(void **state)
+{
+	char folder[] = "/tmp/backup_folder_test-XXXXXX", path[PATH_MAX];
+	const struct backup_blob blob = {.bytes = 4};
+	const struct seal_key key = {.names = {1}};
+	bool is_right = true;
+
+	(void)state;
+	assert_true(sodium_init() >= 0);
+	assert_non_null(mkdtemp(folder));
+	*strrchr(backup_folder_file(folder, &key, blob.sha256, path), '/') = '\0';
+	assert_int_equal(file_make_directories(path, 0700, 0700), 0);
+	backup_folder_file(folder, &key, blob.sha256, path);
+	assert_int_equal(
+		file_replace_text(path, 0600, "not the header of a sealed file", NULL, 0), 0);
+	assert_int_equal(backup_blob_read(folder, &key, &blob, NULL, NULL, &is_right), -EBADMSG);
+	assert_false(is_right);
+	for (unsigned depth = 0; depth < 4; depth++) {
+		assert_int_equal(remove(path), 0);
+		*strrchr(path, '/') = '\0';
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_a_state_is_known_by_its_name),
 		cmocka_unit_test(test_a_backup_says_itself_when_it_was_taken),
 		cmocka_unit_test(test_the_newest_state_is_the_last_one),
+		cmocka_unit_test(test_an_encrypted_image_file_with_a_corrupt_header_is_reported),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
