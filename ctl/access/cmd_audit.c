@@ -4,10 +4,10 @@
 #include "ctl/client/client.h"
 
 #include "proto/base/array.h"
+#include "proto/base/clock.h"
 #include "proto/base/text.h"
 
 #include <inttypes.h>
-#include <time.h>
 
 static const struct table_column columns[] = {{"WHEN", false, false}, {"WHO", false, false},
 	{"FROM", false, false}, {"REVISION", true, true}, {"WHAT", false, false}};
@@ -57,7 +57,7 @@ static int print_list(struct ctl *ctl, const Pxe__AuditList *list)
 static int read_since(const struct ctl *ctl, const struct invocation *in, uint64_t *ret_ms)
 {
 	const char *since = command_text(in, "since");
-	uint64_t ms = 0, now_ms = (uint64_t)time(NULL) * 1000;
+	uint64_t ms = 0, now_ms = clock_wall_ms() / 1000 * 1000;
 
 	*ret_ms = 0;
 	if (since == NULL)
@@ -72,25 +72,16 @@ static int read_since(const struct ctl *ctl, const struct invocation *in, uint64
 static int cmd_audit_list(struct ctl *ctl, const struct invocation *in)
 {
 	const char *who = command_text(in, "who");
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__AuditQuery query = PXE__AUDIT_QUERY__INIT;
-	Pxe__AdminReply *reply;
+	const Pxe__AdminReply *reply;
 	int result = read_since(ctl, in, &query.since_ms);
 
 	if (result != CTL_OK)
 		return result;
 	if (who != NULL)
 		query.who = (char *)(uintptr_t)who; /* only read */
-	request.body_case = PXE__ADMIN_REQUEST__BODY_AUDIT;
-	request.audit = &query;
-	result = client_get(ctl, &request, &reply);
-	if (result != CTL_OK)
-		return result;
-	result = reply->body_case == PXE__ADMIN_REPLY__BODY_AUDIT_LIST
-			 ? print_list(ctl, reply->audit_list)
-			 : ctl_fail(ctl, CTL_REFUSED, "the node's answer is malformed");
-	pxe__admin_reply__free_unpacked(reply, NULL);
-	return result;
+	result = client_request(ctl, &query.base, PXE__ADMIN_REPLY__BODY_AUDIT_LIST, &reply);
+	return result == CTL_OK ? print_list(ctl, reply->audit_list) : result;
 }
 
 static const struct command_option audit_options[] = {

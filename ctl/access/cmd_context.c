@@ -6,6 +6,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/file.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/cred/token.h"
 
@@ -21,21 +22,18 @@ static const struct table_column columns[] = {
 /* "pxe1 10.20.0.11:7441, pxe2 ...", as its file has them. */
 static void show_nodes(const char *name, char ret_text[SHOW_BYTES])
 {
-	char path[CONTEXT_PATH_BYTES], file[CONTEXT_PATH_BYTES + 16], error[400], *text, *save;
-	size_t used = 0;
+	char path[CONTEXT_PATH_BYTES], file[CONTEXT_PATH_BYTES + 16], *text, *save;
+	struct strbuf nodes = strbuf_over(ret_text, SHOW_BYTES);
 
-	ret_text[0] = '\0';
 	if (!context_path(name, path))
 		return;
 	snprintf(file, sizeof file, "%s/" CONTEXT_ENDPOINTS, path);
-	if (file_read_text(file, 8192, &text, error, sizeof error) != 0)
+	if (file_read_text(file, 8192, &text, NULL, 0) != 0)
 		return;
-	for (char *line = strtok_r(text, "\n", &save); line != NULL && used < SHOW_BYTES;
-		line = strtok_r(NULL, "\n", &save)) {
+	for (char *line = strtok_r(text, "\n", &save); line != NULL;
+		line = strtok_r(NULL, "\n", &save))
 		if (line[0] != '#')
-			used += (size_t)snprintf(ret_text + used, SHOW_BYTES - used, "%s%s",
-				used > 0 ? ", " : "", line);
-	}
+			strbuf_item(&nodes, ", ", "%s", line);
 	free(text);
 }
 
@@ -98,7 +96,7 @@ static int read_token(const struct ctl *ctl, const char *text, struct token *ret
 
 	if (strcmp(text, "-") == 0) {
 		if (fgets(line, sizeof line, stdin) == NULL)
-			return ctl_fail(ctl, CTL_USAGE, "there is no token on the standard input");
+			return ctl_fail(ctl, CTL_USAGE, "there is no token on standard input");
 		line[strcspn(line, "\r\n")] = '\0';
 		text = line;
 	}
@@ -107,40 +105,29 @@ static int read_token(const struct ctl *ctl, const char *text, struct token *ret
 	if (problem == TOKEN_NOT_A_TOKEN ||
 		(problem == TOKEN_OK && ret_token->kind != TOKEN_OF_KEY))
 		return ctl_fail(ctl, CTL_USAGE,
-			"this is not a token for pxectl: an admin makes one with pxectl key add");
+			"this is not a token for pxectl; an admin creates one with pxectl key add");
 	return problem == TOKEN_OK ? CTL_OK
 				   : ctl_fail(ctl, CTL_USAGE, "%s", token_problem_text(problem));
 }
 
 static void format_endpoints(const struct token *token, char *ret_text, size_t text_bytes)
 {
+	struct strbuf text = strbuf_over(ret_text, text_bytes);
 	char ip[TEXT_IP4_BYTES];
-	size_t used = 0;
 
-	ret_text[0] = '\0';
-	for (size_t i = 0; i < token->address_count; i++) {
-		text_ip4_format(token->address[i].ip, ip);
-		used += (size_t)snprintf(ret_text + used, text_bytes - used, "? %s:%u\n", ip,
+	for (size_t i = 0; i < token->address_count; i++)
+		strbuf_printf(&text, "? %s:%u\n", text_ip4_format(token->address[i].ip, ip),
 			(unsigned)token->address[i].port);
-	}
 }
 
-/* The cluster is asked once: who knows the way now, knows it tomorrow. */
+/* The first request tests the context and saves the current list of nodes in it. */
 static void greet(struct ctl *ctl, const char *name)
 {
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__InfoQuery query = PXE__INFO_QUERY__INIT;
-	Pxe__AdminReply *reply;
-	char text[1600];
 
-	request.body_case = PXE__ADMIN_REQUEST__BODY_INFO;
-	request.info = &query;
 	ctl->context = name;
-	if (client_try(ctl, &request, &reply, text, sizeof text) != CTL_OK) {
-		ctl_note(ctl, "note: %s", text);
-		return;
-	}
-	pxe__admin_reply__free_unpacked(reply, NULL);
+	if (client_try_request(ctl, &query.base, CLIENT_ANY_REPLY, NULL) != CTL_OK)
+		ctl_note(ctl, "note: %s", client_error(ctl));
 }
 
 static int cmd_context_add(struct ctl *ctl, const struct invocation *in)
@@ -152,7 +139,7 @@ static int cmd_context_add(struct ctl *ctl, const struct invocation *in)
 	int result;
 
 	if (sodium_init() < 0)
-		return ctl_fail(ctl, CTL_REFUSED, "this machine gives no random numbers");
+		return ctl_fail(ctl, CTL_REFUSED, CTL_NO_RANDOM);
 	result = read_token(ctl, in->args[1], &token);
 	if (result == CTL_OK && !token_key(&token, &own))
 		result = context_own_key(ctl, &own);
@@ -167,7 +154,7 @@ static int cmd_context_add(struct ctl *ctl, const struct invocation *in)
 		return result;
 	context_current(current);
 	fprintf(ctl->out, "context %s added%s\n", name,
-		strcmp(current, name) == 0 ? ", and in use" : "");
+		strcmp(current, name) == 0 ? " and set as the default" : "");
 	greet(ctl, name);
 	return CTL_OK;
 }

@@ -2,6 +2,7 @@
 #include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
+#include "ctl/client/endpoints.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/objects.h"
 
@@ -44,8 +45,8 @@ static const char *expires(const Pxe__Operator *key, uint64_t now_ms, char text[
 static int cmd_key_list(struct ctl *ctl, const struct invocation *in)
 {
 	char text[SHOW_BYTES], hex[SHOW_BYTES];
-	Pxe__ObjectList *list;
-	int result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_OPERATOR,
+	const Pxe__ObjectList *list;
+	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_OPERATOR,
 		in->arg_count > 0 ? in->args[0] : NULL, &list);
 
 	if (result != CTL_OK)
@@ -67,15 +68,14 @@ static int cmd_key_list(struct ctl *ctl, const struct invocation *in)
 		}
 		result = show_table(ctl, table);
 	}
-	pxe__object_list__free_unpacked(list, NULL);
 	return result;
 }
 
 static int cmd_key_show(struct ctl *ctl, const struct invocation *in)
 {
 	char text[SHOW_BYTES];
-	Pxe__ObjectList *list;
-	int result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_OPERATOR, in->args[0], &list);
+	const Pxe__ObjectList *list;
+	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_OPERATOR, in->args[0], &list);
 
 	if (result != CTL_OK)
 		return result;
@@ -92,7 +92,6 @@ static int cmd_key_show(struct ctl *ctl, const struct invocation *in)
 			text_hex_format(
 				key->public_key.data, key->public_key.len, text, sizeof text));
 	}
-	pxe__object_list__free_unpacked(list, NULL);
 	return result;
 }
 
@@ -109,8 +108,8 @@ static int read_role(const struct ctl *ctl, const struct invocation *in, Pxe__Ke
 		}
 	}
 	return ctl_fail(ctl, CTL_USAGE,
-		"%s%s%s: write --role viewer (looks), operator (changes what machines get) "
-		"or admin (everything)",
+		"%s%s%s: write --role viewer (read-only), operator (also configures machines) or "
+		"admin (everything)",
 		text == NULL ? "a key needs a role" : "--role '", text == NULL ? "" : text,
 		text == NULL ? "" : "'");
 }
@@ -151,48 +150,23 @@ static int read_public(const struct ctl *ctl, const struct invocation *in, struc
 		keyfile_load(text, ret_key, error, sizeof error) == 0)
 		return CTL_OK;
 	return ctl_fail(ctl, CTL_USAGE,
-		"--public-key: write what 'pxectl context key' says on the person's machine, "
-		"or a file that holds it");
+		"--public-key: write what 'pxectl context key' prints on the user's computer, or "
+		"a file that contains it");
 }
 
-static void add_address(struct token *token, const char *endpoint)
+static int get_info(struct ctl *ctl, const Pxe__AdminReply **ret_reply)
 {
-	const char *colon = strrchr(endpoint, ':');
-	struct token_address address;
-	char ip[TEXT_IP4_BYTES];
-	uint64_t port;
-
-	if (colon == NULL || token->address_count == TOKEN_ADDRESSES_MAX ||
-		(size_t)(colon - endpoint) >= sizeof ip)
-		return;
-	snprintf(ip, sizeof ip, "%.*s", (int)(colon - endpoint), endpoint);
-	if (text_ip4_parse(ip, &address.ip) == 0 &&
-		text_u64_parse(colon + 1, UINT16_MAX, &port) == 0) {
-		address.port = (uint16_t)port;
-		token->address[token->address_count++] = address;
-	}
-}
-
-static int get_info(struct ctl *ctl, Pxe__AdminReply **ret_reply)
-{
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__InfoQuery query = PXE__INFO_QUERY__INIT;
 	const Pxe__Settings *settings;
-	int result;
+	int result = client_request(ctl, &query.base, PXE__ADMIN_REPLY__BODY_OBJECTS, ret_reply);
 
-	request.body_case = PXE__ADMIN_REQUEST__BODY_INFO;
-	request.info = &query;
-	result = client_get(ctl, &request, ret_reply);
 	if (result != CTL_OK)
 		return result;
-	settings = (*ret_reply)->body_case == PXE__ADMIN_REPLY__BODY_OBJECTS
-			   ? (*ret_reply)->objects->settings
-			   : NULL;
-	if (settings != NULL && settings->api_public_key.len == 32 &&
-		settings->cluster_id.len == 16)
-		return CTL_OK;
-	pxe__admin_reply__free_unpacked(*ret_reply, NULL);
-	return ctl_fail(ctl, CTL_REFUSED, "the node's answer is malformed");
+	settings = (*ret_reply)->objects->settings;
+	if (settings == NULL || settings->api_public_key.len != 32 ||
+		settings->cluster_id.len != 16)
+		return client_malformed(ctl);
+	return CTL_OK;
 }
 
 static void fill_token(const Pxe__ObjectList *info, uint64_t expires_ms, struct token *token)
@@ -203,8 +177,11 @@ static void fill_token(const Pxe__ObjectList *info, uint64_t expires_ms, struct 
 	memcpy(token->cluster_id, info->settings->cluster_id.data, 16);
 	memcpy(token->api_public_key, info->settings->api_public_key.data, 32);
 	token->expires_s = expires_ms == 0 || expires_s > UINT32_MAX ? UINT32_MAX : expires_s;
-	for (size_t i = 0; i < info->n_members; i++)
-		add_address(token, info->members[i]->api_address);
+	for (size_t i = 0; i < info->n_members && token->address_count < TOKEN_ADDRESSES_MAX; i++) {
+		struct token_address address;
+		if (endpoints_parse(info->members[i]->api_address, &address.ip, &address.port))
+			token->address[token->address_count++] = address;
+	}
 }
 
 static int put_key(struct ctl *ctl, Pxe__Operator *key, Pxe__Precondition precondition,
@@ -253,8 +230,9 @@ static int check_level(
 	if (info->level >= ROLES_LEVEL || (role == PXE__KEY_ROLE__KEY_ADMIN && expires_ms == 0))
 		return CTL_OK;
 	return ctl_fail(ctl, CTL_CONFLICT,
-		"until the upgrade is finished each key may do everything: wait for it (see: "
-		"pxectl status),\n  or add one with --role admin and without --expires");
+		"roles and expiry are not available until the upgrade is finished. Wait for it "
+		"(see: pxectl status),\n"
+		"  or add a key with --role admin and without --expires");
 }
 
 static int cmd_key_add(struct ctl *ctl, const struct invocation *in)
@@ -263,14 +241,14 @@ static int cmd_key_add(struct ctl *ctl, const struct invocation *in)
 	struct token token = {.kind = TOKEN_OF_KEY};
 	struct keyfile key = {.has_secret = false};
 	Pxe__KeyRole role = PXE__KEY_ROLE__KEY_VIEWER;
-	Pxe__AdminReply *reply;
+	const Pxe__AdminReply *reply;
 	uint64_t expires_ms;
 	int result = edit_check_name(ctl, "key", in->args[0]);
 
 	if (result == CTL_OK)
 		result = read_role(ctl, in, &role);
 	if (result == CTL_OK && sodium_init() < 0)
-		result = ctl_fail(ctl, CTL_REFUSED, "this machine gives no random numbers");
+		result = ctl_fail(ctl, CTL_REFUSED, CTL_NO_RANDOM);
 	if (result == CTL_OK)
 		result = read_public(ctl, in, &token, &key);
 	if (result == CTL_OK)
@@ -287,7 +265,6 @@ static int cmd_key_add(struct ctl *ctl, const struct invocation *in)
 		fill_token(reply->objects, expires_ms, &token);
 		tell_token(ctl, &token, name, reply->objects->settings->cluster, key.has_secret);
 	}
-	pxe__admin_reply__free_unpacked(reply, NULL);
 	keyfile_wipe(&key);
 	sodium_memzero(&token, sizeof token);
 	return result;
@@ -322,21 +299,19 @@ static int set_key(struct ctl *ctl, const struct invocation *in, const Pxe__Obje
 
 static int cmd_key_set(struct ctl *ctl, const struct invocation *in)
 {
-	Pxe__ObjectList *list;
+	const Pxe__ObjectList *list;
 	int result = edit_check_name(ctl, "key", in->args[0]);
 
 	if (result == CTL_OK && in->given_count == 0)
 		return ctl_fail(ctl, CTL_USAGE, "nothing to change: give --role or --expires");
 	ctl->reads_newest = true;
 	if (result == CTL_OK)
-		result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_OPERATOR, in->args[0], &list);
+		result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_OPERATOR, in->args[0], &list);
 	if (result != CTL_OK)
 		return result;
-	result = list->n_operators == 1
-			 ? set_key(ctl, in, list)
-			 : ctl_fail(ctl, CTL_NOT_FOUND, "there is no key '%s'", in->args[0]);
-	pxe__object_list__free_unpacked(list, NULL);
-	return result;
+	return list->n_operators == 1
+		       ? set_key(ctl, in, list)
+		       : ctl_fail(ctl, CTL_NOT_FOUND, "there is no key '%s'", in->args[0]);
 }
 
 /* ---- revoke */

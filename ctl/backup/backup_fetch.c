@@ -4,12 +4,11 @@
 #include "ctl/client/client.h"
 #include "ctl/image/image_fetch.h"
 #include "proto/base/mem.h"
+#include "proto/base/sha256.h"
 #include "proto/base/text.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <gnutls/crypto.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -30,39 +29,35 @@ struct coming {
 	int fd, error;   /* error: errno of writing: it will be the same with the next file */
 	int write_error; /* what was hashed is not in the file: no other node can mend that */
 	struct seal_writer *writer;
-	gnutls_hash_hd_t hash;
+	struct sha256 *hash;
 };
 
-static int begin_anew(struct coming *coming)
+static int restart_file(struct coming *coming)
 {
-	uint8_t sha256[32];
-	int result;
-
-	gnutls_hash_output(coming->hash, sha256); /* forgets what it took */
+	sha256_finish(coming->hash, NULL);
+	coming->hash = sha256_new();
 	seal_writer_drop(coming->writer);
 	coming->writer = NULL;
 	coming->into.put_bytes = 0;
 	if (ftruncate(coming->fd, 0) != 0 || lseek(coming->fd, 0, SEEK_SET) != 0)
 		return errno;
-	result = seal_writer_open(coming->fd, coming->folder->key, &coming->writer);
-	return -result;
+	return -seal_writer_open(coming->fd, coming->folder->key, &coming->writer);
 }
 
 /* What is there of a file that is not sealed, into the hash. */
 static int take_part(struct coming *coming)
 {
-	uint8_t *chunk = malloc(FETCH_CHUNK_BYTES);
+	uint8_t *chunk = mem_alloc(FETCH_CHUNK_BYTES);
 	ssize_t got;
 
-	assert(chunk != NULL);
 	while ((got = read(coming->fd, chunk, FETCH_CHUNK_BYTES)) > 0 &&
 		(uint64_t)got <= coming->blob->bytes - coming->into.put_bytes) {
-		gnutls_hash(coming->hash, chunk, (size_t)got);
+		sha256_update(coming->hash, chunk, (size_t)got);
 		coming->into.put_bytes += (uint64_t)got;
 	}
 	free(chunk);
 	if (got != 0) /* it cannot be read, or is too long */
-		return begin_anew(coming);
+		return restart_file(coming);
 	progress_add(coming->progress, coming->into.put_bytes);
 	return 0;
 }
@@ -75,7 +70,7 @@ static int on_begin(void *ctx, uint64_t bytes, uint64_t had_bytes, const char *v
 	(void)validator;
 	coming->error = coming->write_error;
 	if (coming->error == 0 && had_bytes != coming->into.put_bytes)
-		coming->error = begin_anew(coming);
+		coming->error = restart_file(coming);
 	return coming->error == 0 ? CTL_OK : CTL_REFUSED;
 }
 
@@ -85,7 +80,7 @@ static int put(void *ctx, const void *data, size_t bytes)
 
 	if (bytes > coming->blob->bytes - coming->into.put_bytes)
 		return EFBIG;
-	gnutls_hash(coming->hash, data, bytes);
+	sha256_update(coming->hash, data, bytes);
 	coming->error = coming->write_error = -seal_write(coming->writer, data, bytes);
 	coming->into.put_bytes += bytes;
 	progress_add(coming->progress, bytes);
@@ -99,11 +94,12 @@ static bool is_right(void *ctx)
 
 	if (coming->write_error != 0)
 		return false;
-	gnutls_hash_output(coming->hash, sha256);
+	sha256_finish(coming->hash, sha256);
+	coming->hash = sha256_new();
 	if (coming->into.put_bytes == coming->blob->bytes &&
 		memcmp(sha256, coming->blob->sha256, sizeof sha256) == 0)
 		return true;
-	coming->error = begin_anew(coming);
+	coming->error = restart_file(coming);
 	return false;
 }
 
@@ -142,7 +138,7 @@ static int begin_file(struct coming *coming)
 	if (error != 0)
 		return error;
 	if (coming->folder->key != NULL)
-		return begin_anew(coming);
+		return restart_file(coming);
 	/* The ETag of a file is its hash, at every node. */
 	snprintf(coming->into.validator, sizeof coming->into.validator, "\"%s\"",
 		text_hex_format(coming->blob->sha256, 32, digits, sizeof digits));
@@ -194,10 +190,9 @@ static int bring_one(struct fetching *fetching, const struct backup_need *need)
 	int result;
 
 	coming.into.ctx = &coming;
-	if (gnutls_hash_init(&coming.hash, GNUTLS_DIG_SHA256) != 0)
-		return ctl_fail(fetching->ctl, CTL_REFUSED, "this machine computes no SHA-256");
+	coming.hash = sha256_new();
 	result = bring(&coming, &fetching->fetch, error, sizeof error);
-	gnutls_hash_deinit(coming.hash, NULL);
+	sha256_finish(coming.hash, NULL);
 	if (coming.error != 0) {
 		return ctl_fail(fetching->ctl, CTL_REFUSED, "cannot write %s: %s", coming.path,
 			strerror(coming.error));
@@ -208,7 +203,7 @@ static int bring_one(struct fetching *fetching, const struct backup_need *need)
 		return CTL_OK;
 	}
 	if (fetching->fetched.missed++ < FETCH_TOLD_MAX) {
-		ctl_note(fetching->ctl, "a file of image %s comes from no node:%s",
+		ctl_note(fetching->ctl, "cannot fetch a file of image %s from any node:%s",
 			need->version->image, error);
 	}
 	return CTL_OK;
@@ -230,9 +225,9 @@ static int check_room(const struct fetching *fetching, uint64_t bytes)
 	return bytes <= room
 		       ? CTL_OK
 		       : ctl_fail(fetching->ctl, CTL_REFUSED,
-				 "%s has no room for the files of images: %s are new, and there "
-				 "are %s, less what is to stay free. Use another disk, or remove "
-				 "older backups",
+				 "not enough disk space in %s: the new image files need %s, but "
+				 "only %s is available (5 %% of the disk stays free). Use "
+				 "another disk, or remove older backups",
 				 fetching->folder->path, show_size(bytes, needed),
 				 show_size(room, there));
 }

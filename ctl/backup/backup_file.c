@@ -1,6 +1,8 @@
 #include "ctl/backup/backup_file.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/msg/msg_copy.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -32,15 +34,9 @@ static uint64_t *count_of(struct backup_content *content, uint8_t kind)
 static bool on_header(void *ctx, const Pxe__BackupHeader *header)
 {
 	struct backup_content *content = ctx;
-	size_t bytes = pxe__backup_header__get_packed_size(header);
-	uint8_t *data = malloc(bytes + 1);
 
-	if (data != NULL) {
-		pxe__backup_header__pack(header, data);
-		content->header = pxe__backup_header__unpack(NULL, bytes, data);
-	}
-	free(data);
-	return content->header != NULL;
+	content->header = msg_copy(&header->base);
+	return true;
 }
 
 static void keep_member(struct backup_content *content, const uint8_t *value, size_t value_bytes)
@@ -57,11 +53,8 @@ static void keep_version(struct backup_content *content, const uint8_t *value, s
 {
 	Pxe__ImageVersion *version = pxe__image_version__unpack(NULL, value_bytes, value);
 
-	if (version == NULL)
-		return;
-	content->version =
-		mem_realloc(content->version, content->version_count + 1, sizeof *content->version);
-	content->version[content->version_count++] = version;
+	if (version != NULL)
+		ARRAY_PUSH(content->version, content->version_count, version);
 }
 
 static bool is_proxied(const uint8_t *value, size_t value_bytes)
@@ -69,8 +62,7 @@ static bool is_proxied(const uint8_t *value, size_t value_bytes)
 	Pxe__Subnet *subnet = pxe__subnet__unpack(NULL, value_bytes, value);
 	bool is = subnet != NULL && subnet->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_PROXY;
 
-	if (subnet != NULL)
-		pxe__subnet__free_unpacked(subnet, NULL);
+	pxe__subnet__free_unpacked(subnet, NULL);
 	return is;
 }
 
@@ -111,10 +103,8 @@ void backup_content_begin(struct backup_reader *reader, struct backup_content *c
 
 void backup_content_fini(struct backup_content *content)
 {
-	if (content->header != NULL)
-		pxe__backup_header__free_unpacked(content->header, NULL);
-	if (content->settings != NULL)
-		pxe__settings__free_unpacked(content->settings, NULL);
+	pxe__backup_header__free_unpacked(content->header, NULL);
+	pxe__settings__free_unpacked(content->settings, NULL);
 	for (size_t i = 0; i < content->member_count; i++)
 		pxe__member__free_unpacked(content->member[i], NULL);
 	for (size_t i = 0; i < content->version_count; i++)
@@ -125,8 +115,8 @@ void backup_content_fini(struct backup_content *content)
 
 static int read_fd(int fd, struct backup_reader *reader, struct backup_content *content)
 {
-	uint8_t *chunk = malloc(BACKUP_FILE_CHUNK);
-	ssize_t got = chunk == NULL ? -1 : 1;
+	uint8_t *chunk = mem_alloc(BACKUP_FILE_CHUNK);
+	ssize_t got = 1;
 	int result = 0, saved;
 
 	while (result == 0 && got > 0) {
@@ -146,10 +136,10 @@ static int read_fd(int fd, struct backup_reader *reader, struct backup_content *
 /* What comes from the reader, into memory. */
 static int copy_to_memory(struct seal_reader *reader, int *ret_fd)
 {
-	uint8_t *chunk = malloc(BACKUP_FILE_CHUNK);
+	uint8_t *chunk = mem_alloc(BACKUP_FILE_CHUNK);
 	struct seal_writer *writer = NULL;
 	int fd = memfd_create("pxectl-backup", MFD_CLOEXEC);
-	ssize_t got = chunk == NULL ? -ENOMEM : fd < 0 ? -errno : 1;
+	ssize_t got = fd < 0 ? -errno : 1;
 	int result = got < 0 ? (int)got : seal_writer_open(fd, NULL, &writer);
 
 	while (result == 0 && got > 0) {
@@ -157,8 +147,7 @@ static int copy_to_memory(struct seal_reader *reader, int *ret_fd)
 		result = got > 0 ? seal_write(writer, chunk, (size_t)got) : (int)got;
 	}
 	seal_writer_drop(writer);
-	if (chunk != NULL)
-		sodium_memzero(chunk, BACKUP_FILE_CHUNK);
+	sodium_memzero(chunk, BACKUP_FILE_CHUNK);
 	free(chunk);
 	if (result != 0 && fd >= 0)
 		close(fd);
@@ -183,7 +172,7 @@ static int open_clear(struct passphrase *passphrase, int fd, const char *path, i
 	seal_reader_close(reader);
 	if (error == -EBADMSG) {
 		return ctl_fail(passphrase->ctl, CTL_USAGE,
-			"%s is no use as a backup: it was cut off or altered", path);
+			"%s is not a usable backup: it is truncated or was altered", path);
 	}
 	return error == 0 ? CTL_OK
 			  : ctl_fail(passphrase->ctl, CTL_REFUSED, "cannot read %s: %s", path,
@@ -197,13 +186,8 @@ int backup_file_open(struct passphrase *passphrase, const char *path, int *ret_f
 	int fd = is_stdin ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC), result;
 
 	*ret_fd = -1;
-	if (fd < 0) {
-		return ctl_fail(passphrase->ctl,
-			errno == ENOENT   ? CTL_NOT_FOUND
-			: errno == EACCES ? CTL_NOT_ALLOWED
-					  : CTL_REFUSED,
-			"cannot read %s: %s", path, strerror(errno));
-	}
+	if (fd < 0)
+		return ctl_fail_read(passphrase->ctl, path, errno);
 	result = open_clear(passphrase, fd, path, ret_fd, ret_key);
 	if (*ret_fd != fd)
 		close(fd);
@@ -222,10 +206,24 @@ int backup_file_read(
 	if (result != 0 && result != -EBADMSG)
 		return ctl_fail(ctl, CTL_REFUSED, "cannot read %s: %s", path, strerror(-result));
 	if (end != 0)
-		return ctl_fail(ctl, CTL_USAGE, "%s is no use as a backup: %s", path, reader.error);
+		return ctl_fail(
+			ctl, CTL_USAGE, "%s is not a usable backup: %s", path, reader.error);
 	if (ret_content->settings == NULL || ret_content->settings->cluster_id.len != 16) {
 		return ctl_fail(
-			ctl, CTL_USAGE, "%s is no use as a backup: it holds no settings", path);
+			ctl, CTL_USAGE, "%s is not a usable backup: it contains no settings", path);
 	}
 	return CTL_OK;
+}
+
+int backup_file_load(struct passphrase *passphrase, const char *path,
+	struct backup_content *ret_content, const struct seal_key **ret_key)
+{
+	int fd, result = backup_file_open(passphrase, path, &fd, ret_key);
+
+	*ret_content = (struct backup_content){.header = NULL};
+	if (result != CTL_OK)
+		return result;
+	result = backup_file_read(passphrase->ctl, fd, path, ret_content);
+	close(fd);
+	return result;
 }

@@ -34,5 +34,8 @@ int backup_file_open(struct passphrase *passphrase, const char *path, int *ret_f
  * content is to be freed in any case. */
 int backup_file_read(
 	const struct ctl *ctl, int fd, const char *path, struct backup_content *ret_content);
+/* Open, read and close. Call backup_content_fini() in any case. */
+int backup_file_load(struct passphrase *passphrase, const char *path,
+	struct backup_content *ret_content, const struct seal_key **ret_key);
 
 #endif

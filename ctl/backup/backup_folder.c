@@ -2,6 +2,7 @@
 
 #include "ctl/cli/directory.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/backup.h"
@@ -129,24 +130,13 @@ int backup_folder_states(const struct ctl *ctl, const char *path, struct backup_
 	const struct dirent *entry;
 
 	*ret_states = (struct backup_states){.count = 0};
-	if (directory == NULL) {
-		return ctl_fail(ctl,
-			errno == ENOENT   ? CTL_NOT_FOUND
-			: errno == EACCES ? CTL_NOT_ALLOWED
-					  : CTL_REFUSED,
-			"cannot read %s: %s", path, strerror(errno));
-	}
-	while ((entry = readdir(directory)) != NULL) {
-		if (!is_state(entry->d_name))
-			continue;
-		ret_states->name = mem_realloc(
-			ret_states->name, ret_states->count + 1, sizeof *ret_states->name);
-		ret_states->name[ret_states->count] = mem_strdup(entry->d_name);
-		ret_states->count++;
-	}
+	if (directory == NULL)
+		return ctl_fail_read(ctl, path, errno);
+	while ((entry = readdir(directory)) != NULL)
+		if (is_state(entry->d_name))
+			ARRAY_PUSH(ret_states->name, ret_states->count, mem_strdup(entry->d_name));
 	closedir(directory);
-	if (ret_states->count > 0)
-		qsort(ret_states->name, ret_states->count, sizeof *ret_states->name, compare_names);
+	ARRAY_SORT(ret_states->name, ret_states->count, compare_names);
 	return CTL_OK;
 }
 
@@ -234,7 +224,7 @@ static int known_key(struct backup_folder *folder, int fd, bool seal, struct pas
 
 	if (!seal) {
 		return ctl_fail(folder->ctl, CTL_USAGE,
-			"the backups in %s are sealed: add --encrypt, or use another directory",
+			"the backups in %s are encrypted: add --encrypt, or use another directory",
 			folder->path);
 	}
 	snprintf(name, sizeof name, "%s/" FOLDER_SEALED, folder->path);
@@ -242,7 +232,7 @@ static int known_key(struct backup_folder *folder, int fd, bool seal, struct pas
 	if (result == CTL_OK)
 		seal_reader_close(reader);
 	if (result == CTL_OK && folder->key == NULL)
-		result = ctl_fail(folder->ctl, CTL_CONFLICT, "%s is damaged", name);
+		result = ctl_fail(folder->ctl, CTL_CONFLICT, "%s is corrupt", name);
 	return result;
 }
 
@@ -290,7 +280,7 @@ static int lock(struct backup_folder *folder, int directory)
 	if (folder->lock_fd < 0)
 		return fail_write(folder, FOLDER_LOCK, errno);
 	if (flock(folder->lock_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
-		ctl_note(folder->ctl, "waiting for another backup that is written into %s",
+		ctl_note(folder->ctl, "waiting for another backup that is being written to %s",
 			folder->path);
 		while (flock(folder->lock_fd, LOCK_EX) != 0 && errno == EINTR) {
 		}
@@ -306,7 +296,7 @@ int backup_folder_begin(const struct ctl *ctl, const char *path, bool seal,
 	*ret_folder = (struct backup_folder){.ctl = ctl, .lock_fd = -1};
 	if (snprintf(ret_folder->path, sizeof ret_folder->path, "%s", path) >=
 		(int)sizeof ret_folder->path)
-		return ctl_fail(ctl, CTL_USAGE, "the path of the directory is too long");
+		return ctl_fail(ctl, CTL_USAGE, "the directory's path is too long");
 	result = directory_make(ctl, path, 0755, 0700);
 	if (result != CTL_OK)
 		return result;

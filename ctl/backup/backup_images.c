@@ -1,12 +1,12 @@
 #include "ctl/backup/backup_images.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/sha256.h"
 #include "proto/msg/manifest_list.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <gnutls/crypto.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -15,7 +15,7 @@
 
 /* ---- one file */
 
-static int pour(struct seal_reader *reader, uint8_t *chunk, gnutls_hash_hd_t hash,
+static int pour(struct seal_reader *reader, uint8_t *chunk, struct sha256 *hash,
 	int (*put)(void *ctx, const void *data, size_t bytes), void *ctx, uint64_t *ret_bytes)
 {
 	ssize_t got;
@@ -26,7 +26,7 @@ static int pour(struct seal_reader *reader, uint8_t *chunk, gnutls_hash_hd_t has
 		if (got < 0)
 			return got == -EBADMSG ? 0 : (int)got; /* the hash will be wrong */
 		*ret_bytes += (uint64_t)got;
-		gnutls_hash(hash, chunk, (size_t)got);
+		sha256_update(hash, chunk, (size_t)got);
 		result = put == NULL ? 0 : put(ctx, chunk, (size_t)got);
 	}
 	return result;
@@ -48,28 +48,24 @@ static int open_reader(int fd, const struct seal_key *key, struct seal_reader **
 int backup_blob_read(const char *folder, const struct seal_key *key, const struct backup_blob *blob,
 	int (*put)(void *ctx, const void *data, size_t bytes), void *ctx, bool *ret_right)
 {
-	uint8_t *chunk = malloc(IMAGES_CHUNK_BYTES), sha256[32];
+	uint8_t *chunk = mem_alloc(IMAGES_CHUNK_BYTES), sha256[32];
 	struct seal_reader *reader = NULL;
-	gnutls_hash_hd_t hash;
 	char path[PATH_MAX];
 	uint64_t bytes = 0;
 	int fd = open(backup_folder_file(folder, key, blob->sha256, path), O_RDONLY | O_CLOEXEC);
 	int result = fd < 0 ? -errno : open_reader(fd, key, &reader);
 
-	assert(chunk != NULL);
 	*ret_right = false;
-	if (result == 0 && gnutls_hash_init(&hash, GNUTLS_DIG_SHA256) != 0)
-		result = -ENOSYS;
 	if (result == 0) {
+		struct sha256 *hash = sha256_new();
 		result = pour(reader, chunk, hash, put, ctx, &bytes);
-		gnutls_hash_deinit(hash, sha256);
+		sha256_finish(hash, sha256);
 		*ret_right = result == 0 && bytes == blob->bytes &&
 			     memcmp(sha256, blob->sha256, sizeof sha256) == 0;
 	}
 	if (fd >= 0)
 		close(fd);
-	if (reader != NULL)
-		seal_reader_close(reader);
+	seal_reader_close(reader);
 	free(chunk);
 	return result;
 }
@@ -79,13 +75,8 @@ int backup_blob_read(const char *folder, const struct seal_key *key, const struc
 static void add(struct backup_needs *needs, const uint8_t sha256[32], uint64_t bytes,
 	const Pxe__ImageVersion *version)
 {
-	struct backup_need *need;
+	struct backup_need *need = ARRAY_APPEND(needs->at, needs->count);
 
-	if (needs->count == needs->capacity) {
-		needs->capacity = needs->capacity == 0 ? 256 : 2 * needs->capacity;
-		needs->at = mem_realloc(needs->at, needs->capacity, sizeof *needs->at);
-	}
-	need = &needs->at[needs->count++];
 	memcpy(need->blob.sha256, sha256, 32);
 	need->blob.bytes = bytes;
 	need->version = version;
@@ -101,8 +92,7 @@ static void put_in_order(struct backup_needs *needs)
 {
 	size_t used = 0;
 
-	if (needs->count > 0)
-		qsort(needs->at, needs->count, sizeof *needs->at, compare);
+	ARRAY_SORT(needs->at, needs->count, compare);
 	needs->bytes = 0;
 	for (size_t i = 0; i < needs->count; i++) {
 		if (used > 0 && compare(&needs->at[used - 1], &needs->at[i]) == 0)

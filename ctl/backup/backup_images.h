@@ -14,7 +14,7 @@ struct backup_need {
 /* In order of the hashes, each once. */
 struct backup_needs {
 	struct backup_need *at;
-	size_t count, capacity;
+	size_t count;
 	uint64_t bytes;
 	size_t lists, lists_damaged; /* that were looked at last */
 };

@@ -57,21 +57,17 @@ static int add_state(const struct backup_folder *folder, struct passphrase *pass
 	struct backup_content content = {.header = NULL};
 	struct backup_needs needs;
 	const struct seal_key *key;
-	int fd, result;
+	int result;
 
 	snprintf(path, sizeof path, "%s/%s", folder->path, state);
-	result = backup_file_open(passphrase, path, &fd, &key);
-	if (result != CTL_OK)
-		return result;
-	result = backup_file_read(folder->ctl, fd, path, &content);
-	close(fd);
+	result = backup_file_load(passphrase, path, &content, &key);
 	if (result == CTL_OK) {
 		backup_needs_begin(&content, &needs);
 		backup_needs_lists(folder->path, key, &content, false, &needs);
 		result = needs.lists_damaged == 0
 				 ? CTL_OK
 				 : ctl_fail(folder->ctl, CTL_CONFLICT,
-					   "a list of files that %s needs is damaged", path);
+					   "a file list that %s needs is corrupt", path);
 		add_needs(names, &needs, key);
 		backup_needs_fini(&needs);
 	}
@@ -179,7 +175,8 @@ int backup_prune(const struct backup_folder *folder, struct passphrase *passphra
 		result = add_state(folder, passphrase, states.name[i], &names);
 		if (result != CTL_OK) {
 			ctl_note(folder->ctl,
-				"  so nobody knows which files of images it needs: none is removed");
+				"  the image files that it needs are therefore unknown, so none "
+				"are removed");
 		}
 	}
 	if (result == CTL_OK)

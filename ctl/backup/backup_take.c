@@ -50,18 +50,15 @@ static void on_restart(void *ctx)
 int backup_take(
 	struct ctl *ctl, int fd, const struct seal_key *key, struct backup_content *ret_content)
 {
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__BackupQuery query = PXE__BACKUP_QUERY__INIT;
 	struct taking taking = {.key = key, .fd = fd, .content = ret_content};
 	struct client_call call = {.on_reply = on_part, .on_restart = on_restart, .ctx = &taking};
 	int result = CTL_OK, end;
 
 	backup_content_begin(&taking.reader, ret_content);
-	request.body_case = PXE__ADMIN_REQUEST__BODY_BACKUP;
-	request.backup = &query;
 	taking.error = -seal_writer_open(fd, key, &taking.writer);
 	if (taking.error == 0)
-		result = client_ask(ctl, &request, &call);
+		result = client_stream(ctl, &query.base, &call);
 	end = backup_read_end(&taking.reader);
 	if (taking.error == 0 && result == CTL_OK && end == 0) {
 		taking.error = -seal_writer_end(taking.writer);
@@ -73,7 +70,7 @@ int backup_take(
 			ctl, CTL_REFUSED, "cannot write the backup: %s", strerror(taking.error));
 	}
 	return result == CTL_OK && end != 0
-		       ? ctl_fail(ctl, CTL_REFUSED, "the backup did not come whole: %s",
+		       ? ctl_fail(ctl, CTL_REFUSED, "the backup arrived incomplete: %s",
 				 taking.reader.error)
 		       : result;
 }

@@ -8,9 +8,9 @@
 #include "ctl/cli/directory.h"
 #include "ctl/cli/show.h"
 
+#include "proto/base/clock.h"
 #include "proto/base/text.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -90,8 +90,9 @@ static void tell_taken(const struct creating *creating, const char *path)
 		content->header->revision, content->header->node);
 	if (content->is_stale) {
 		fprintf(creating->ctl->err,
-			"  %s has no quorum or is catching up: the newest leases and changes may be "
-			"missing%s.\n  If another node runs: pxectl --node NAME backup create ...\n",
+			"  %s has no quorum or is catching up: the newest leases and changes may "
+			"be missing%s.\n"
+			"  If another node is running: pxectl --node NAME backup create ...\n",
 			content->header->node,
 			creating->keep > 0 ? ", so nothing older was removed" : "");
 	}
@@ -99,11 +100,13 @@ static void tell_taken(const struct creating *creating, const char *path)
 
 static void tell_lacking(const struct creating *creating)
 {
-	ctl_note(creating->ctl, "  Not in it: %skeys, node.yaml.%s",
-		creating->has_images ? "" : "the bytes of images, ",
+	ctl_note(creating->ctl, "  Not included: %skeys, node.yaml.%s",
+		creating->has_images ? "" : "image files, ",
 		creating->is_sealed
-			? " Without the passphrase nobody can read it: keep that elsewhere."
-			: " Passwords in profiles and variables are: keep it safe.");
+			? " The backup cannot be read without the passphrase: store that "
+			  "separately."
+			: " Passwords in profiles and variables are included: keep the "
+			  "backup safe.");
 }
 
 /* ---- one file, or stdout */
@@ -111,13 +114,10 @@ static void tell_lacking(const struct creating *creating)
 /* "lab-2026-11-22.pxb": where no name was given; found out when the cluster's name is known. */
 static void default_name(const struct creating *creating, char *ret_path, size_t bytes)
 {
-	char day[16] = "";
-	time_t now = time(NULL);
-	struct tm tm;
+	char now[SHOW_BYTES];
 
-	if (localtime_r(&now, &tm) != NULL)
-		strftime(day, sizeof day, "%Y-%m-%d", &tm);
-	snprintf(ret_path, bytes, "%.63s-%s" BACKUP_SUFFIX, creating->content.header->cluster, day);
+	snprintf(ret_path, bytes, "%.63s-%.10s" BACKUP_SUFFIX, creating->content.header->cluster,
+		show_clock(clock_wall_ms(), now));
 }
 
 static int open_file(struct creating *creating, const char *path)
@@ -140,7 +140,7 @@ static int open_output(struct creating *creating, const char *path)
 	creating->fd = STDOUT_FILENO;
 	if (isatty(creating->fd)) {
 		return ctl_fail(creating->ctl, CTL_USAGE,
-			"a backup is not for a terminal: write it to a file or a pipe");
+			"cannot write a backup to a terminal; write it to a file or a pipe");
 	}
 	return CTL_OK;
 }
@@ -205,7 +205,8 @@ static int take_whole(struct creating *creating, const struct backup_folder *fol
 		if (fetched->missed == 0)
 			break;
 		if (tries + 1 < CREATE_TRIES)
-			ctl_note(creating->ctl, "its image may be gone by now: looking again");
+			ctl_note(creating->ctl,
+				"the image may have been removed in the meantime; retrying");
 	}
 	fetched->came = came;
 	fetched->came_bytes = came_bytes;
@@ -229,7 +230,7 @@ static int prune(struct creating *creating, const struct backup_folder *folder, 
 		newest, creating->keep, &pruned);
 
 	if (pruned.states + pruned.files > 0) {
-		ctl_note(creating->ctl, "  removed: %zu older backup%s, %zu file%s of images, %s",
+		ctl_note(creating->ctl, "  removed: %zu older backup%s, %zu image file%s, %s",
 			pruned.states, plural(pruned.states), pruned.files, plural(pruned.files),
 			text_size_format(pruned.bytes, size));
 	}
@@ -261,8 +262,8 @@ static int finish_folder(struct creating *creating, const struct backup_folder *
 	tell_lacking(creating);
 	if (fetched->missed > 0) {
 		return ctl_fail(creating->ctl, CTL_REFUSED,
-			"%zu file%s of images came from no node: all else is in the backup, and "
-			"nothing older was removed",
+			"%zu image file%s could not be fetched from any node; everything else is "
+			"in the backup, and nothing older was removed",
 			fetched->missed, plural(fetched->missed));
 	}
 	if (creating->keep == 0 || creating->content.is_stale)
@@ -294,17 +295,10 @@ static int create_in_folder(struct creating *creating, const char *path)
 
 static int read_options(struct creating *creating, const struct invocation *in)
 {
-	const char *keep = command_text(in, "keep");
-
 	creating->has_images = command_flag(in, "images");
 	creating->is_sealed =
 		command_flag(in, "encrypt") || command_text(in, "passphrase-file") != NULL;
-	if (keep != NULL && (text_u64_parse(keep, CREATE_KEEP_MAX, &creating->keep) != 0 ||
-				    creating->keep == 0)) {
-		return ctl_fail(creating->ctl, CTL_USAGE,
-			"--keep '%s': write a number from 1 to %d", keep, CREATE_KEEP_MAX);
-	}
-	return CTL_OK;
+	return command_number(creating->ctl, in, "keep", CREATE_KEEP_MAX, &creating->keep);
 }
 
 static bool has_extension(const char *path)

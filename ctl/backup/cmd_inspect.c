@@ -8,18 +8,9 @@
 #include "proto/base/text.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
-
-static void show_count(const struct ctl *ctl, const char *what, uint64_t count)
-{
-	char text[24];
-
-	snprintf(text, sizeof text, "%" PRIu64, count);
-	show_pair(ctl, what, text);
-}
 
 static void show_time(const struct ctl *ctl, const char *what, uint64_t at_ms)
 {
@@ -57,11 +48,11 @@ static void show_content(const struct ctl *ctl, const struct backup_content *con
 	show_count(ctl, "profiles", content->profiles);
 	show_count(ctl, "images", content->images);
 	show_count(ctl, "leases", content->leases);
-	show_count(ctl, "one-shot boots", content->boots);
+	show_count(ctl, "one-time boots", content->boots);
 	show_count(ctl, "machines seen", content->machines);
 	show_pair(ctl, "size", text_size_format(content->bytes, size));
 	show_pair(ctl, "encrypted", is_sealed ? "with this passphrase" : "");
-	show_pair(ctl, "checksum", "is right: the file is whole and unaltered");
+	show_pair(ctl, "checksum", "valid: the file is complete and unaltered");
 }
 
 /* ---- the files of images */
@@ -87,7 +78,7 @@ static int look_at_images(const struct ctl *ctl, const char *folder, const struc
 		if (!is_right && wrong++ < INSPECT_TOLD_MAX) {
 			ctl_note(ctl, "%s, of image %s, is %s",
 				backup_folder_file(folder, key, need->blob.sha256, path),
-				need->version->image, result == -ENOENT ? "missing" : "damaged");
+				need->version->image, result == -ENOENT ? "missing" : "corrupt");
 		}
 	}
 	progress_end(&progress);
@@ -97,9 +88,9 @@ static int look_at_images(const struct ctl *ctl, const char *folder, const struc
 	backup_needs_fini(&needs);
 	return wrong == 0 ? CTL_OK
 			  : ctl_fail(ctl, CTL_NO,
-				    "%zu of the image files are missing or damaged. Remove those "
-				    "that are damaged: the next backup create --images fetches "
-				    "them again",
+				    "%zu of the image files are missing or corrupt. Remove the "
+				    "corrupt ones: the next backup create --images fetches them "
+				    "again",
 				    wrong);
 }
 
@@ -108,12 +99,8 @@ static int inspect(struct ctl *ctl, const struct backup_source *source, bool is_
 {
 	struct backup_content content = {.header = NULL};
 	const struct seal_key *key;
-	int fd, result = backup_file_open(passphrase, source->path, &fd, &key);
+	int result = backup_file_load(passphrase, source->path, &content, &key);
 
-	if (result != CTL_OK)
-		return result;
-	result = backup_file_read(ctl, fd, source->path, &content);
-	close(fd);
 	if (result == CTL_OK && ctl->format == CTL_JSON)
 		result = ctl_print_json(ctl, &content.header->base);
 	else if (result == CTL_OK)

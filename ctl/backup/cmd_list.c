@@ -56,9 +56,7 @@ static bool is_complete(struct listing *listing, const char *folder, const struc
 	for (size_t i = 0; i < listing->known_count; i++)
 		if (memcmp(listing->known[i].digest, version->digest.data, 32) == 0)
 			return listing->known[i].is_complete;
-	listing->known =
-		mem_realloc(listing->known, listing->known_count + 1, sizeof *listing->known);
-	known = &listing->known[listing->known_count++];
+	known = ARRAY_APPEND(listing->known, listing->known_count);
 	memcpy(known->digest, version->digest.data, 32);
 	known->is_complete = look_for_files(folder, key, version);
 	return known->is_complete;
@@ -94,12 +92,8 @@ static int look_inside(struct listing *listing, const char *path, Pxe__BackupIte
 	struct backup_content content = {.header = NULL};
 	struct backup_source source;
 	const struct seal_key *key;
-	int fd, result = backup_file_open(&listing->passphrase, path, &fd, &key);
+	int result = backup_file_load(&listing->passphrase, path, &content, &key);
 
-	if (result != CTL_OK)
-		return result;
-	result = backup_file_read(listing->ctl, fd, path, &content);
-	close(fd);
 	if (result == CTL_OK)
 		result = backup_source_find(listing->ctl, path, &source);
 	if (result == CTL_OK) {
@@ -136,8 +130,7 @@ static Pxe__BackupItem *new_item(struct listing *listing, const char *name)
 	struct stat st;
 
 	pxe__backup_item__init(item);
-	if (asprintf(&item->file, "%s/%s", listing->folder, name) < 0)
-		abort();
+	item->file = mem_printf("%s/%s", listing->folder, name);
 	item->taken_ms = backup_taken_ms(item->file);
 	if (stat(item->file, &st) == 0)
 		item->bytes = (uint64_t)st.st_size;
@@ -167,10 +160,9 @@ static int read_all(struct listing *listing, Pxe__BackupList *list)
 
 	if (result != CTL_OK)
 		return result;
-	list->backups = mem_calloc(states.count + 1, sizeof(Pxe__BackupItem *));
 	for (size_t i = 0; i < states.count; i++)
-		list->backups[list->n_backups++] = new_item(listing, states.name[i]);
-	qsort(list->backups, list->n_backups, sizeof list->backups[0], compare_items);
+		ARRAY_PUSH(list->backups, list->n_backups, new_item(listing, states.name[i]));
+	ARRAY_SORT(list->backups, list->n_backups, compare_items);
 	backup_states_fini(&states);
 	return CTL_OK;
 }
@@ -221,7 +213,7 @@ static int tell_unknown(const struct listing *listing)
 {
 	if (listing->locked > 0) {
 		ctl_note(listing->ctl,
-			"what is in encrypted backups is shown with --passphrase-file FILE");
+			"to show the contents of encrypted backups, use --passphrase-file FILE");
 	}
 	return listing->unread == 0
 		       ? CTL_OK
@@ -240,8 +232,8 @@ static int cmd_backup_list(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK)
 		result = read_all(&listing, list);
 	if (result == CTL_NOT_FOUND && in->arg_count == 0)
-		ctl_note(
-			ctl, "  Backups are elsewhere? Name the directory: pxectl backup list DIR");
+		ctl_note(ctl, "  If the backups are elsewhere, name the directory: pxectl "
+			      "backup list DIR");
 	if (result == CTL_OK)
 		result = show(ctl, list);
 	if (result == CTL_OK)

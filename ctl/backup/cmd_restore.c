@@ -63,9 +63,9 @@ static int refuse_second(const struct ctl *ctl, const Pxe__Settings *settings, c
 		"%s: cluster %s is running. A second one would give the same addresses to "
 		"different machines; nothing was changed.\n"
 		"  To replace a lost node, join a new one: pxectl cluster token create\n"
-		"  To replace the whole cluster, stop its nodes for good first: systemctl disable "
-		"--now pxecluster\n"
-		"  To try out the backup beside it: --silent",
+		"  To replace the whole cluster, first stop its nodes permanently: systemctl "
+		"disable --now pxecluster\n"
+		"  To test the backup alongside it: --silent",
 		who, settings->cluster);
 }
 
@@ -122,7 +122,7 @@ static int write_files(
 	int result = node_setup_key(ctl, conf, &node_key);
 
 	if (result == CTL_OK && keyfile_generate("api", &api_key) != 0)
-		result = ctl_fail(ctl, CTL_REFUSED, "this machine gives no random numbers");
+		result = ctl_fail(ctl, CTL_REFUSED, CTL_NO_RANDOM);
 	if (result != CTL_OK)
 		return result;
 	node_setup_member(conf, &node_key, ip, &self);
@@ -171,7 +171,7 @@ static void clear_unfinished(const struct ctl *ctl)
 		node_start_load(ctl->directory, &start, error, sizeof error) != 0)
 		return;
 	if (start.kind == NODE_START_RESTORE) {
-		ctl_note(ctl, "an earlier restore was broken off here: it begins anew");
+		ctl_note(ctl, "an earlier restore was interrupted; starting again");
 		take_back(ctl, &conf);
 	}
 	node_start_fini(&start);
@@ -183,15 +183,15 @@ static void tell_silent(struct ctl *ctl, const struct backup_content *content, c
 	bool has = services[0] != '\0';
 
 	ctl_note(ctl,
-		"  It is silent: it answers no DHCP%s%s%s. When no node of the old cluster is running "
+		"  The cluster answers no DHCP%s%s%s. When no node of the old cluster is running "
 		"any more:\n"
 		"      pxectl cluster set %s%s%sdhcp=on",
-		has ? " and leaves the service addresses (" : "", services, has ? ") alone" : "",
+		has ? " and does not claim the service addresses (" : "", services, has ? ")" : "",
 		has ? "service=" : "", services, has ? " " : "");
 	if (content->proxied > 0) {
 		ctl_note(ctl,
-			"  So are subnets where another server gives the addresses; then also: "
-			"pxectl subnet set NAME --dhcp proxy");
+			"  Proxy DHCP is off, too; for subnets where another server assigns the "
+			"addresses, also run: pxectl subnet set NAME --dhcp proxy");
 	}
 }
 
@@ -215,16 +215,16 @@ static void tell(struct ctl *ctl, const struct node_conf *conf,
 	}
 	fflush(ctl->out);
 	ctl_note(ctl,
-		"  Leases given since the backup are not known. So for %s, machines that are not in it "
-		"get no new address.\n"
-		"  They keep one that they ask for if it is free; known machines keep theirs if nobody "
-		"else answers for it.\n"
-		"  Behind a relay nobody can be asked: there, only machines that renew an address get "
-		"one.\n"
-		"  The old nodes do not belong to this cluster: empty them, then join them with a "
+		"  Leases granted since the backup are unknown. So for %s, machines that are not "
+		"in the backup get no new address.\n"
+		"  They keep an address that they request if it is free; known machines keep "
+		"theirs if no other device answers ARP for it.\n"
+		"  ARP probes do not cross relays: behind a relay, only machines that renew an "
+		"address get one.\n"
+		"  The old nodes do not belong to this cluster: wipe them, then join them with a "
 		"token. %s\n"
-		"  Whoever uses pxectl from another machine needs a new token: pxectl key revoke "
-		"NAME, then pxectl key add NAME",
+		"  Every remote user of pxectl needs a new token: pxectl key revoke NAME, then "
+		"pxectl key add NAME",
 		text_duration_short(info->unknown_s * 1000, wait), images);
 	if (content->has_cert) {
 		ctl_note(ctl, "  Tools and browsers that use the HTTP API need its new "
@@ -253,8 +253,8 @@ static char *images_text(const struct restore_files *files, char *ret_text, size
 	if (files->folder[0] == '\0')
 		snprintf(ret_text, bytes, "Images have to be pushed again.");
 	else
-		snprintf(ret_text, bytes, "Files of images that are back: %zu, %s.%s",
-			files->needs.count, show_size(files->needs.bytes, size),
+		snprintf(ret_text, bytes, "Image files restored: %zu, %s.%s", files->needs.count,
+			show_size(files->needs.bytes, size),
 			files->missed == 0 ? "" : " Some have to be pushed again: pxectl status");
 	return ret_text;
 }
@@ -326,13 +326,13 @@ static int restore(struct ctl *ctl, const struct invocation *in, const struct ba
 	if (files.key == NULL && passphrase->file != NULL) {
 		close(fd);
 		return ctl_fail(ctl, CTL_NOT_ALLOWED,
-			"%s is not encrypted, so it was made without your passphrase. If you trust it "
-			"all the same, leave out --passphrase-file",
+			"%s is not encrypted, so it was not created with your passphrase. If you "
+			"trust it anyway, leave out --passphrase-file",
 			source->path);
 	}
 	result = backup_file_read(ctl, fd, source->path, &content);
 	if (result == CTL_OK && content.settings->next_member_id == 0)
-		result = ctl_fail(ctl, CTL_USAGE, "%s holds no cluster", source->path);
+		result = ctl_fail(ctl, CTL_USAGE, "%s contains no cluster", source->path);
 	if (result == CTL_OK)
 		result = restore_files_begin(&files, &content);
 	if (result == CTL_OK) {
@@ -353,7 +353,8 @@ static int cmd_backup_restore(struct ctl *ctl, const struct invocation *in)
 
 	if (strcmp(in->args[0], "-") == 0) {
 		return ctl_fail(ctl, CTL_USAGE,
-			"a backup is read twice, first to see that it is whole: give a file");
+			"cannot restore from standard input, because the backup is verified "
+			"first; give a file");
 	}
 	if (command_text(in, "interface") == NULL) {
 		return ctl_fail(ctl, CTL_USAGE,
@@ -366,7 +367,7 @@ static int cmd_backup_restore(struct ctl *ctl, const struct invocation *in)
 	if (result != CTL_OK)
 		return result;
 	if (strcmp(source.path, in->args[0]) != 0)
-		ctl_note(ctl, "the newest backup there: %s", source.path);
+		ctl_note(ctl, "restoring the newest backup: %s", source.path);
 	result = restore(ctl, in, &source, &passphrase);
 	passphrase_end(&passphrase);
 	return result;

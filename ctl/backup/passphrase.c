@@ -14,9 +14,7 @@ int passphrase_begin(
 {
 	*ret_passphrase =
 		(struct passphrase){.ctl = ctl, .file = command_text(in, "passphrase-file")};
-	return sodium_init() >= 0
-		       ? CTL_OK
-		       : ctl_fail(ctl, CTL_REFUSED, "this machine gives no random numbers");
+	return sodium_init() >= 0 ? CTL_OK : ctl_fail(ctl, CTL_REFUSED, CTL_NO_RANDOM);
 }
 
 void passphrase_end(struct passphrase *passphrase)
@@ -35,7 +33,7 @@ static int take_line(struct passphrase *passphrase, const char *text, const char
 		return ctl_fail(passphrase->ctl, CTL_USAGE, "%s: the passphrase is empty", whence);
 	if (bytes >= sizeof passphrase->text) {
 		return ctl_fail(passphrase->ctl, CTL_USAGE,
-			"%s: a passphrase has at most %zu bytes", whence,
+			"%s: the passphrase is longer than %zu bytes", whence,
 			sizeof passphrase->text - 1);
 	}
 	memcpy(passphrase->text, text, bytes);
@@ -65,9 +63,9 @@ static int ask(struct passphrase *passphrase, FILE *terminal, bool is_new)
 	hidden_line(terminal, is_new ? "New passphrase of the backup" : "Passphrase of the backup",
 		line, sizeof line);
 	if (is_new)
-		hidden_line(terminal, "Once more", again, sizeof again);
+		hidden_line(terminal, "Repeat the passphrase", again, sizeof again);
 	result = is_new && strcmp(line, again) != 0
-			 ? ctl_fail(passphrase->ctl, CTL_USAGE, "these two are not the same")
+			 ? ctl_fail(passphrase->ctl, CTL_USAGE, "the passphrases do not match")
 			 : take_line(passphrase, line, "terminal");
 	sodium_memzero(line, sizeof line);
 	sodium_memzero(again, sizeof again);
@@ -81,8 +79,8 @@ static int ask_terminal(struct passphrase *passphrase, bool is_new)
 
 	if (terminal == NULL) {
 		return ctl_fail(passphrase->ctl, CTL_USAGE,
-			"the backup needs a passphrase, and there is no terminal to ask: give "
-			"--passphrase-file FILE, or set " PASSPHRASE_VARIABLE);
+			"the backup needs a passphrase, but there is no terminal to prompt on: "
+			"give --passphrase-file FILE, or set " PASSPHRASE_VARIABLE);
 	}
 	result = ask(passphrase, terminal, is_new);
 	fclose(terminal);
@@ -127,9 +125,11 @@ static int make_key(struct passphrase *passphrase, const struct seal_salt *salt,
 	result = seal_key_make(passphrase->text, salt, key);
 	if (result != 0) {
 		return ctl_fail(passphrase->ctl, result == -ENOMEM ? CTL_REFUSED : CTL_USAGE,
-			result == -ENOMEM ? "there is no memory to make a key of the passphrase: "
-					    "it takes %u MiB"
-					  : "the backup is no use: its head is damaged",
+			result == -ENOMEM
+				? "not enough memory to derive a key from the passphrase: that "
+				  "requires %u MiB"
+				: "the backup is not usable: its header is "
+				  "corrupt",
 			(unsigned)(salt->memory_kib / 1024));
 	}
 	passphrase->key_count++;
@@ -173,11 +173,11 @@ static int unlock(struct passphrase *passphrase, const char *name, const struct 
 	result = seal_reader_unlock(reader, *ret_key);
 	if (result == -EKEYREJECTED) {
 		return ctl_fail(passphrase->ctl, CTL_NOT_ALLOWED,
-			"%s is encrypted with another passphrase", name);
+			"%s is encrypted with a different passphrase", name);
 	}
 	return result == 0 ? CTL_OK
 			   : ctl_fail(passphrase->ctl, CTL_USAGE,
-				     "%s is no use as a backup: it is damaged", name);
+				     "%s is not a usable backup: it is corrupt", name);
 }
 
 int passphrase_open(struct passphrase *passphrase, int fd, const char *name,
@@ -192,7 +192,7 @@ int passphrase_open(struct passphrase *passphrase, int fd, const char *name,
 	if (result != 0) {
 		return ctl_fail(passphrase->ctl, result == -EBADMSG ? CTL_USAGE : CTL_REFUSED,
 			"cannot read %s: %s", name,
-			result == -EBADMSG ? "it was cut off" : strerror(-result));
+			result == -EBADMSG ? "it is truncated" : strerror(-result));
 	}
 	result = is_sealed ? unlock(passphrase, name, &salt, reader, &key) : CTL_OK;
 	if (result != CTL_OK) {

@@ -4,6 +4,7 @@
 #include "ctl/cli/show.h"
 #include "ctl/cluster/offline.h"
 #include "ctl/image/temp_tree.h"
+#include "proto/base/file.h"
 #include "proto/msg/restore_files.h"
 
 #include <errno.h>
@@ -29,7 +30,7 @@ static int judge_missed(const struct restore_files *files, enum ctl_exit code)
 	if (files->missed == 0 || files->is_partial)
 		return CTL_OK;
 	return ctl_fail(files->ctl, code,
-		"the backup lacks files of images; nothing was changed. To restore all else: "
+		"the backup lacks image files; nothing was changed. To restore everything else: "
 		"--partial");
 }
 
@@ -62,18 +63,6 @@ struct feeding {
 	struct progress progress;
 };
 
-static int write_all(int fd, const uint8_t *data, size_t bytes)
-{
-	while (bytes > 0) {
-		ssize_t done = write(fd, data, bytes);
-		if (done < 0 && errno != EINTR)
-			return -errno;
-		data += done > 0 ? done : 0;
-		bytes -= done > 0 ? (size_t)done : 0;
-	}
-	return 0;
-}
-
 static int feed(void *ctx, const void *data, size_t bytes)
 {
 	struct feeding *feeding = ctx;
@@ -83,7 +72,7 @@ static int feed(void *ctx, const void *data, size_t bytes)
 		return -EINTR;
 	feeding->left -= step;
 	progress_add(&feeding->progress, step);
-	return write_all(feeding->fd, data, step);
+	return file_write_all(feeding->fd, data, step);
 }
 
 /* What was announced is sent, whatever came: pxed sees that it is not right. */
@@ -105,7 +94,7 @@ static int feed_one(
 	int result;
 
 	restore_files_put(need->blob.sha256, need->blob.bytes, head);
-	result = write_all(feeding->fd, head, sizeof head);
+	result = file_write_all(feeding->fd, head, sizeof head);
 	if (result != 0)
 		return result;
 	feeding->left = need->blob.bytes;
@@ -114,7 +103,7 @@ static int feed_one(
 		return result;
 	if (is_right)
 		return 0;
-	tell_missed(files, need, "damaged");
+	tell_missed(files, need, "corrupt");
 	return files->is_partial ? fill_up(feeding) : -EBADMSG;
 }
 
@@ -129,7 +118,7 @@ static int feed_all(struct restore_files *files, struct feeding *feeding)
 	if (result != 0)
 		return result;
 	progress_end(&feeding->progress);
-	return write_all(feeding->fd, end, sizeof end);
+	return file_write_all(feeding->fd, end, sizeof end);
 }
 
 static int check_room(const struct restore_files *files, const char *data)
@@ -140,8 +129,8 @@ static int check_room(const struct restore_files *files, const char *data)
 	return files->needs.bytes <= room
 		       ? CTL_OK
 		       : ctl_fail(files->ctl, CTL_REFUSED,
-				 "the files of images need %s, and there are %s in %s; nothing was "
-				 "changed",
+				 "the image files need %s, but only %s is available in %s; "
+				 "nothing was changed",
 				 show_size(files->needs.bytes, needed), show_size(room, there),
 				 data);
 }
@@ -165,7 +154,7 @@ int restore_files_run(struct restore_files *files, const char *data)
 		offline_feed_stop(&process);
 		return error == -EBADMSG ? judge_missed(files, CTL_USAGE)
 		       : error == -EINTR
-			       ? ctl_fail(files->ctl, CTL_NO, "broken off; nothing was changed")
+			       ? ctl_fail(files->ctl, CTL_NO, "interrupted; nothing was changed")
 			       : ctl_fail(files->ctl, CTL_REFUSED, "cannot read %s: %s",
 					 files->folder, strerror(-error));
 	}

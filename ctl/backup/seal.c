@@ -1,5 +1,9 @@
 #include "ctl/backup/seal.h"
 
+#include "proto/base/file.h"
+#include "proto/base/mem.h"
+
+#include <arpa/inet.h>
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -64,17 +68,6 @@ uint64_t seal_file_bytes(uint64_t bytes)
 	       (bytes / SEAL_CHUNK_BYTES + 1) * STREAM_EXTRA_BYTES;
 }
 
-static void put_u32(uint8_t *to, uint32_t value)
-{
-	for (unsigned i = 0; i < 4; i++)
-		to[i] = (uint8_t)(value >> (24 - 8 * i));
-}
-
-static uint32_t get_u32(const uint8_t *from)
-{
-	return (uint32_t)from[0] << 24 | (uint32_t)from[1] << 16 | (uint32_t)from[2] << 8 | from[3];
-}
-
 /* ---- writing */
 
 struct seal_writer {
@@ -85,20 +78,6 @@ struct seal_writer {
 	uint8_t clear[SEAL_CHUNK_BYTES], sealed[SEALED_CHUNK_BYTES];
 };
 
-static int write_all(int fd, const uint8_t *data, size_t bytes)
-{
-	while (bytes > 0) {
-		ssize_t done = write(fd, data, bytes);
-		if (done < 0 && errno != EINTR)
-			return -errno;
-		if (done > 0) {
-			data += done;
-			bytes -= (size_t)done;
-		}
-	}
-	return 0;
-}
-
 static int write_message(struct seal_writer *writer, uint8_t tag)
 {
 	unsigned long long bytes;
@@ -106,31 +85,29 @@ static int write_message(struct seal_writer *writer, uint8_t tag)
 	crypto_secretstream_xchacha20poly1305_push(
 		&writer->state, writer->sealed, &bytes, writer->clear, writer->used, NULL, 0, tag);
 	writer->used = 0;
-	return write_all(writer->fd, writer->sealed, (size_t)bytes);
+	return file_write_all(writer->fd, writer->sealed, (size_t)bytes);
 }
 
 static int write_head(struct seal_writer *writer, const struct seal_key *key)
 {
+	const uint32_t costs[2] = {htonl(key->of.passes), htonl(key->of.memory_kib)};
 	uint8_t head[HEAD_BYTES + STREAM_EXTRA_BYTES];
 
 	memcpy(head, seal_magic, MAGIC_BYTES);
-	put_u32(head + MAGIC_BYTES, key->of.passes);
-	put_u32(head + MAGIC_BYTES + 4, key->of.memory_kib);
+	memcpy(head + MAGIC_BYTES, costs, sizeof costs);
 	memcpy(head + SALT_AT, key->of.salt, sizeof key->of.salt);
 	crypto_secretstream_xchacha20poly1305_init_push(
 		&writer->state, head + STREAM_AT, key->stream);
 	crypto_secretstream_xchacha20poly1305_push(
 		&writer->state, head + HEAD_BYTES, NULL, NULL, 0, head, HEAD_BYTES, STREAM_MESSAGE);
-	return write_all(writer->fd, head, sizeof head);
+	return file_write_all(writer->fd, head, sizeof head);
 }
 
 int seal_writer_open(int fd, const struct seal_key *key, struct seal_writer **ret_writer)
 {
-	struct seal_writer *writer = malloc(sizeof *writer);
+	struct seal_writer *writer = mem_alloc(sizeof *writer);
 	int result;
 
-	if (writer == NULL)
-		return -ENOMEM;
 	writer->fd = fd;
 	writer->is_sealed = key != NULL;
 	writer->used = 0;
@@ -149,7 +126,7 @@ int seal_write(struct seal_writer *writer, const void *data, size_t bytes)
 	int result = 0;
 
 	if (!writer->is_sealed)
-		return write_all(writer->fd, data, bytes);
+		return file_write_all(writer->fd, data, bytes);
 	while (bytes > 0 && result == 0) {
 		size_t room = SEAL_CHUNK_BYTES - writer->used;
 		size_t step = bytes < room ? bytes : room;
@@ -211,6 +188,7 @@ static ssize_t read_up_to(int fd, uint8_t *data, size_t bytes)
 static int read_head(struct seal_reader *reader, struct seal_salt *ret_salt)
 {
 	ssize_t got = read_up_to(reader->fd, reader->head, MAGIC_BYTES);
+	uint32_t costs[2];
 
 	if (got < 0)
 		return (int)got;
@@ -224,18 +202,17 @@ static int read_head(struct seal_reader *reader, struct seal_salt *ret_salt)
 	got = read_up_to(reader->fd, reader->head + MAGIC_BYTES, HEAD_BYTES - MAGIC_BYTES);
 	if (got != HEAD_BYTES - MAGIC_BYTES)
 		return got < 0 ? (int)got : -EBADMSG;
-	ret_salt->passes = get_u32(reader->head + MAGIC_BYTES);
-	ret_salt->memory_kib = get_u32(reader->head + MAGIC_BYTES + 4);
+	memcpy(costs, reader->head + MAGIC_BYTES, sizeof costs);
+	ret_salt->passes = ntohl(costs[0]);
+	ret_salt->memory_kib = ntohl(costs[1]);
 	memcpy(ret_salt->salt, reader->head + SALT_AT, sizeof ret_salt->salt);
 	return 0;
 }
 
 int seal_reader_open_plain(int fd, struct seal_reader **ret_reader)
 {
-	struct seal_reader *reader = malloc(sizeof *reader);
+	struct seal_reader *reader = mem_alloc(sizeof *reader);
 
-	if (reader == NULL)
-		return -ENOMEM;
 	reader->fd = fd;
 	reader->is_sealed = reader->is_unlocked = reader->has_ended = false;
 	reader->at = reader->used = 0;

@@ -1,6 +1,7 @@
 #include "ctl/boot/boot_merge.h"
 
-#include <assert.h>
+#include "proto/base/array.h"
+
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
@@ -45,14 +46,6 @@ static bool has_node(const Pxe__Boot *boot, const char *node)
 	return false;
 }
 
-static void *grown(void *array, size_t count, size_t size)
-{
-	void *more = realloc(array, count * size);
-
-	assert(more != NULL);
-	return more;
-}
-
 static int compare_steps(const void *a, const void *b)
 {
 	const Pxe__BootStep *x = *(Pxe__BootStep *const *)a, *y = *(Pxe__BootStep *const *)b;
@@ -74,22 +67,20 @@ static void join(Pxe__Boot *into, Pxe__Boot *from)
 {
 	size_t kept = 0;
 
-	into->steps = grown(into->steps, into->n_steps + from->n_steps + 1, sizeof *into->steps);
 	for (size_t i = 0; i < from->n_steps; i++)
 		if (has_step(into, from->steps[i]))
 			from->steps[kept++] = from->steps[i];
 		else
-			into->steps[into->n_steps++] = from->steps[i];
+			ARRAY_PUSH(into->steps, into->n_steps, from->steps[i]);
 	from->n_steps = kept;
 	kept = 0;
-	into->nodes = grown(into->nodes, into->n_nodes + from->n_nodes + 1, sizeof *into->nodes);
 	for (size_t i = 0; i < from->n_nodes; i++)
 		if (has_node(into, from->nodes[i]))
 			from->nodes[kept++] = from->nodes[i];
 		else
-			into->nodes[into->n_nodes++] = from->nodes[i];
+			ARRAY_PUSH(into->nodes, into->n_nodes, from->nodes[i]);
 	from->n_nodes = kept;
-	qsort(into->steps, into->n_steps, sizeof *into->steps, compare_steps);
+	ARRAY_SORT(into->steps, into->n_steps, compare_steps);
 	into->started_ms =
 		from->started_ms < into->started_ms ? from->started_ms : into->started_ms;
 }
@@ -108,14 +99,13 @@ static void swap_if_newer(Pxe__Boot **into, Pxe__Boot **from)
 
 void boot_merge(Pxe__BootHistory *into, Pxe__BootHistory *from)
 {
-	into->boots = grown(into->boots, into->n_boots + from->n_boots + 1, sizeof *into->boots);
 	for (size_t i = 0; i < from->n_boots; i++) {
 		Pxe__Boot *boot = from->boots[i];
 		size_t at = 0;
 		while (at < into->n_boots && !is_same_boot(into->boots[at], boot))
 			at++;
 		if (at == into->n_boots) {
-			into->boots[into->n_boots++] = boot;
+			ARRAY_PUSH(into->boots, into->n_boots, boot);
 			continue;
 		}
 		swap_if_newer(&into->boots[at], &boot);
@@ -123,13 +113,12 @@ void boot_merge(Pxe__BootHistory *into, Pxe__BootHistory *from)
 		pxe__boot__free_unpacked(boot, NULL);
 	}
 	from->n_boots = 0;
-	qsort(into->boots, into->n_boots, sizeof *into->boots, compare_boots);
+	ARRAY_SORT(into->boots, into->n_boots, compare_boots);
 }
 
 void boot_merge_add(struct boot_merge_events *events, Pxe__Event *event)
 {
-	events->event = grown(events->event, events->count + 1, sizeof *events->event);
-	events->event[events->count++] = event;
+	ARRAY_PUSH(events->event, events->count, event);
 }
 
 static int compare_events(const void *a, const void *b)
@@ -149,7 +138,7 @@ void boot_merge_sort(struct boot_merge_events *events)
 
 	if (events->count == 0)
 		return;
-	qsort(events->event, events->count, sizeof *events->event, compare_events);
+	ARRAY_SORT(events->event, events->count, compare_events);
 	for (size_t i = 1; i < events->count; i++)
 		if (compare_events(&events->event[kept], &events->event[i]) == 0)
 			pxe__event__free_unpacked(events->event[i], NULL);

@@ -6,16 +6,16 @@
 #include "ctl/client/client.h"
 
 #include "proto/base/array.h"
-#include "proto/base/text.h"
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "proto/msg/event_text.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_json.h"
 #include "proto/wire/dhcp4_names.h"
 
 #include <inttypes.h>
 #include <limits.h>
 #include <stdlib.h>
-#include <string.h>
-#include <time.h>
 
 #define ASK_NODE_MS   3000
 #define LOG_IDLE_MS   7000 /* nodes send a sign of life every 2 s */
@@ -25,13 +25,14 @@
 
 /* ---- asking all nodes */
 
-/* Ask each node that serves machines; at least one has to answer. `ask` returns an exit code. */
-static int ask_all(struct ctl *ctl, Pxe__AdminRequest *request, const struct client_call *call)
+/* Query each node that serves machines; at least one must respond. */
+static int query_all(struct ctl *ctl, const ProtobufCMessage *query, const struct client_call *call)
 {
-	Pxe__ObjectList *members;
-	char text[512] = "", missing[256] = "";
+	const Pxe__ObjectList *members;
+	char text[256];
+	struct strbuf missing = strbuf_over(text, sizeof text);
 	size_t answered = 0;
-	int result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_MEMBER, "", &members);
+	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_MEMBER, "", &members);
 
 	if (result != CTL_OK)
 		return result;
@@ -42,24 +43,17 @@ static int ask_all(struct ctl *ctl, Pxe__AdminRequest *request, const struct cli
 		one.node = members->members[i]->name;
 		one.client = NULL;
 		one.timeout_ms = ctl->timeout_ms != 0 ? ctl->timeout_ms : ASK_NODE_MS;
-		request->request_id = (ProtobufCBinaryData){0, NULL};
-		if (client_try_ask(&one, request, call, text, sizeof text) == CTL_OK) {
+		if (client_try_stream(&one, query, call) == CTL_OK)
 			answered++;
-		} else {
-			size_t used = strlen(missing);
-			snprintf(missing + used, sizeof missing - used, "%s%.40s",
-				used > 0 ? ", " : "", one.node);
-		}
-		if (one.client != NULL)
-			client_close(one.client);
+		else
+			strbuf_item(&missing, ", ", "%.40s", one.node);
+		client_close(one.client);
 	}
-	pxe__object_list__free_unpacked(members, NULL);
-	if (answered == 0) { /* only one can be asked */
-		request->request_id = (ProtobufCBinaryData){0, NULL};
-		return client_ask(ctl, request, call);
-	}
-	if (missing[0] != '\0')
-		ctl_note(ctl, "%s did not answer: what only they heard is not in this", missing);
+	if (answered == 0) /* --node is given, or only the current connection works */
+		return client_stream(ctl, query, call);
+	if (missing.bytes > 0)
+		ctl_note(
+			ctl, "%s did not respond; events that no other node saw are missing", text);
 	return CTL_OK;
 }
 
@@ -94,13 +88,10 @@ static const char *boot_state(Pxe__BootState state)
 
 static char *nodes_of(const Pxe__Boot *boot, char ret_text[SHOW_BYTES])
 {
-	size_t used = 0;
+	struct strbuf text = strbuf_over(ret_text, SHOW_BYTES);
 
-	ret_text[0] = '\0';
-	for (size_t i = 0; i < boot->n_nodes && used < SHOW_BYTES; i++) {
-		used += (size_t)snprintf(ret_text + used, SHOW_BYTES - used, "%s%s",
-			i > 0 ? "," : "", boot->nodes[i]);
-	}
+	for (size_t i = 0; i < boot->n_nodes; i++)
+		strbuf_item(&text, ",", "%s", boot->nodes[i]);
 	return ret_text;
 }
 
@@ -125,40 +116,24 @@ static void history_row(struct table *table, const Pxe__Boot *boot)
 	table_cell(table, boot->text);
 }
 
-static int limit_of(const struct ctl *ctl, const struct invocation *in, uint64_t usual,
-	uint64_t most, uint32_t *ret_limit)
-{
-	uint64_t limit = usual;
-
-	if (command_text(in, "limit") != NULL &&
-		(text_u64_parse(command_text(in, "limit"), most, &limit) != 0 || limit == 0)) {
-		return ctl_fail(ctl, CTL_USAGE, "--limit %s: write a number from 1 to %" PRIu64,
-			command_text(in, "limit"), most);
-	}
-	*ret_limit = (uint32_t)limit;
-	return CTL_OK;
-}
-
 static int cmd_boot_history(struct ctl *ctl, const struct invocation *in)
 {
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__BootHistoryQuery query = PXE__BOOT_HISTORY_QUERY__INIT;
-	Pxe__BootHistory *all = calloc(1, sizeof *all);
-	struct client_call call = {.on_reply = take_boots, .ctx = all};
+	struct client_call call = {.on_reply = take_boots};
+	uint64_t limit = HISTORY_LIMIT;
+	Pxe__BootHistory *all;
 	struct table *table;
 	char filter[64];
-	int result = limit_of(ctl, in, HISTORY_LIMIT, 4096, &query.limit);
+	int result = command_number(ctl, in, "limit", 4096, &limit);
 
-	if (all == NULL || result != CTL_OK) {
-		free(all);
-		return all == NULL ? ctl_fail(ctl, CTL_REFUSED, "no memory") : result;
-	}
+	if (result != CTL_OK)
+		return result;
+	call.ctx = all = mem_alloc(sizeof *all);
 	pxe__boot_history__init(all);
+	query.limit = (uint32_t)limit;
 	snprintf(filter, sizeof filter, "%s", in->arg_count > 0 ? in->args[0] : "");
 	query.filter = filter;
-	request.body_case = PXE__ADMIN_REQUEST__BODY_BOOT_HISTORY;
-	request.boot_history = &query;
-	result = ask_all(ctl, &request, &call);
+	result = query_all(ctl, &query.base, &call);
 	if (result == CTL_OK && ctl->format == CTL_JSON) {
 		result = ctl_print_json(ctl, &all->base);
 	} else if (result == CTL_OK) {
@@ -192,23 +167,9 @@ static void print_line(const struct ctl *ctl, const Pxe__Event *event)
 
 static bool take_event(void *ctx, const Pxe__AdminReply *reply)
 {
-	struct boot_merge_events *all = ctx;
-	size_t size;
-	uint8_t *data;
-	Pxe__Event *copy;
-
-	if (reply->body_case != PXE__ADMIN_REPLY__BODY_EVENT)
-		return true;
-	size = pxe__event__get_packed_size(reply->event);
-	data = malloc(size + 1);
-	if (data == NULL)
-		return false;
-	pxe__event__pack(reply->event, data);
-	copy = pxe__event__unpack(NULL, size, data);
-	free(data);
-	if (copy != NULL)
-		boot_merge_add(all, copy);
-	return copy != NULL;
+	if (reply->body_case == PXE__ADMIN_REPLY__BODY_EVENT)
+		boot_merge_add(ctx, msg_copy(&reply->event->base));
+	return true;
 }
 
 static bool follow_event(void *ctx, const Pxe__AdminReply *reply)
@@ -226,20 +187,19 @@ static bool follow_event(void *ctx, const Pxe__AdminReply *reply)
 
 static int cmd_boot_log(struct ctl *ctl, const struct invocation *in)
 {
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__BootLogQuery query = PXE__BOOT_LOG_QUERY__INIT;
 	struct boot_merge_events all = {0};
 	struct client_call call = {.on_reply = take_event, .ctx = &all};
 	char filter[MACHINE_WORD_BYTES];
 	size_t first;
-	int result = limit_of(ctl, in, LOG_LIMIT, LOG_LIMIT_MAX, &query.limit);
+	uint64_t limit = LOG_LIMIT;
+	int result = command_number(ctl, in, "limit", LOG_LIMIT_MAX, &limit);
 
 	if (result != CTL_OK)
 		return result;
+	query.limit = (uint32_t)limit;
 	machine_word_filter(in->args[0], filter);
 	query.filter = filter;
-	request.body_case = PXE__ADMIN_REQUEST__BODY_BOOT_LOG;
-	request.boot_log = &query;
 	if (command_flag(in, "follow")) {
 		result = machine_word_check(ctl, in->args[0]);
 		if (result != CTL_OK)
@@ -250,9 +210,9 @@ static int cmd_boot_log(struct ctl *ctl, const struct invocation *in)
 			.ends_in_time = true,
 			.on_reply = follow_event,
 			.ctx = ctl};
-		return client_ask(ctl, &request, &call);
+		return client_stream(ctl, &query.base, &call);
 	}
-	result = ask_all(ctl, &request, &call);
+	result = query_all(ctl, &query.base, &call);
 	boot_merge_sort(&all);
 	first = all.count > query.limit ? all.count - query.limit : 0;
 	for (size_t i = first; i < all.count && result == CTL_OK; i++)
@@ -261,7 +221,7 @@ static int cmd_boot_log(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK && all.count == 0)
 		result = machine_word_check(ctl, in->args[0]);
 	if (result == CTL_OK && all.count == 0)
-		ctl_note(ctl, "nothing was heard of %s", filter);
+		ctl_note(ctl, "no events were recorded for %s", filter);
 	boot_merge_events_fini(&all);
 	return result;
 }

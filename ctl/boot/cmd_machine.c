@@ -16,13 +16,9 @@
 
 static const Pxe__Host *host_of(const Pxe__ObjectList *hosts, const ProtobufCBinaryData *mac)
 {
-	for (size_t i = 0; i < hosts->n_hosts; i++) {
-		for (size_t j = 0; j < hosts->hosts[i]->n_mac; j++) {
-			const ProtobufCBinaryData *own = &hosts->hosts[i]->mac[j];
-			if (own->len == mac->len && memcmp(own->data, mac->data, mac->len) == 0)
-				return hosts->hosts[i];
-		}
-	}
+	for (size_t i = 0; i < hosts->n_hosts; i++)
+		if (objects_has_mac(hosts->hosts[i], mac))
+			return hosts->hosts[i];
 	return NULL;
 }
 
@@ -54,28 +50,26 @@ static void machine_row(
 	table_cell(table, show_ip(&machine->ip, text));
 	table_cell(table, machine->subnet);
 	table_cell(table, show_when(machine->last_ms, now_ms, text));
-	table_cell(table, machine->boot_ms == 0 ? "" : show_when(machine->boot_ms, now_ms, text));
+	table_cell(table, show_when(machine->boot_ms, now_ms, text));
 	table_cell(table, machine->profile);
 	table_cell(table, machine->hostname);
 	table_cell(table, machine->vendor_class);
 	table_cell(table, show_uuid(&machine->uuid, text));
 }
 
-/* Leaves only machines that no host declares. */
-static void keep_unknown(Pxe__ObjectList *machines, const Pxe__ObjectList *hosts)
+/* Moves the machines that are not declared as hosts to the front; returns their number. */
+static size_t select_unknown(const Pxe__ObjectList *machines, const Pxe__ObjectList *hosts)
 {
-	size_t kept = 0;
+	size_t count = 0;
 
 	for (size_t i = 0; i < machines->n_machines; i++) {
 		if (host_of(hosts, &machines->machines[i]->mac) == NULL) {
-			Pxe__Machine *machine = machines->machines[kept];
-			machines->machines[kept++] = machines->machines[i];
+			Pxe__Machine *machine = machines->machines[count];
+			machines->machines[count++] = machines->machines[i];
 			machines->machines[i] = machine;
 		}
 	}
-	for (size_t i = kept; i < machines->n_machines; i++)
-		pxe__machine__free_unpacked(machines->machines[i], NULL);
-	machines->n_machines = kept;
+	return count;
 }
 
 static int print_machines(
@@ -105,22 +99,18 @@ static int print_machines(
 
 static int cmd_machine_list(struct ctl *ctl, const struct invocation *in)
 {
-	Pxe__ObjectList *machines = NULL, *hosts = NULL;
-	int result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_MACHINE,
+	const Pxe__ObjectList *machines = NULL, *hosts = NULL;
+	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_MACHINE,
 		in->arg_count > 0 ? in->args[0] : "", &machines);
 
 	if (result == CTL_OK)
-		result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_HOST, "", &hosts);
-	if (result == CTL_OK) {
-		if (command_flag(in, "unknown"))
-			keep_unknown(machines, hosts);
-		result = print_machines(ctl, machines, hosts);
-	}
-	if (machines != NULL)
-		pxe__object_list__free_unpacked(machines, NULL);
-	if (hosts != NULL)
-		pxe__object_list__free_unpacked(hosts, NULL);
-	return result;
+		result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_HOST, "", &hosts);
+	if (result != CTL_OK)
+		return result;
+	Pxe__ObjectList shown = *machines;
+	if (command_flag(in, "unknown"))
+		shown.n_machines = select_unknown(machines, hosts);
+	return print_machines(ctl, &shown, hosts);
 }
 
 static void show_machine(const struct ctl *ctl, const Pxe__Machine *machine, uint64_t now_ms)
@@ -131,7 +121,7 @@ static void show_machine(const struct ctl *ctl, const Pxe__Machine *machine, uin
 	show_pair(ctl, "uuid", show_uuid(&machine->uuid, text));
 	show_pair(ctl, "arch", arch_of(machine, text));
 	show_pair(ctl, "vendor class", machine->vendor_class);
-	show_pair(ctl, "calls itself", machine->hostname);
+	show_pair(ctl, "client name", machine->hostname);
 	show_pair(ctl, "ip", show_ip(&machine->ip, text));
 	show_pair(ctl, "subnet", machine->subnet);
 	show_pair(ctl, "first seen", show_when(machine->first_ms, now_ms, text));
@@ -145,8 +135,8 @@ static void show_machine(const struct ctl *ctl, const Pxe__Machine *machine, uin
 
 static int cmd_machine_show(struct ctl *ctl, const struct invocation *in)
 {
-	Pxe__ObjectList *list;
-	int result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_MACHINE, in->args[0], &list);
+	const Pxe__ObjectList *list;
+	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_MACHINE, in->args[0], &list);
 
 	if (result != CTL_OK)
 		return result;
@@ -157,7 +147,6 @@ static int cmd_machine_show(struct ctl *ctl, const struct invocation *in)
 			result = ctl_print_json(ctl, &list->machines[i]->base);
 		else
 			show_machine(ctl, list->machines[i], client_list_now_ms(list));
-	pxe__object_list__free_unpacked(list, NULL);
 	return result;
 }
 
@@ -206,7 +195,6 @@ static bool take_next(void *ctx, const Pxe__AdminReply *reply)
 
 static int wait_for_next(struct ctl *ctl, struct adoption *adoption)
 {
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__WatchQuery query = PXE__WATCH_QUERY__INIT;
 	struct client_call call = {.idle_ms = ADOPT_IDLE_MS,
 		.total_ms = ctl->timeout_ms != 0 ? ctl->timeout_ms : UINT_MAX,
@@ -215,12 +203,11 @@ static int wait_for_next(struct ctl *ctl, struct adoption *adoption)
 		.ctx = adoption};
 	int result;
 
-	ctl_note(ctl, "waiting for an unknown machine to ask ...");
-	request.body_case = PXE__ADMIN_REQUEST__BODY_WATCH;
-	request.watch = &query;
-	result = client_ask(ctl, &request, &call);
+	ctl_note(ctl, "waiting for a request from an unknown machine ...");
+	result = client_stream(ctl, &query.base, &call);
 	if (result == CTL_OK && adoption->mac[0] == '\0')
-		return ctl_fail(ctl, CTL_NO, "no unknown machine has asked in this time");
+		return ctl_fail(
+			ctl, CTL_NO, "no unknown machine sent a request before the timeout");
 	ctl_note(ctl, "%s", adoption->mac);
 	return result;
 }
@@ -253,16 +240,16 @@ static int cmd_host_adopt(struct ctl *ctl, const struct invocation *in)
 {
 	struct adoption adoption = {.ctl = ctl};
 	const char *mac = command_text(in, "mac");
-	Pxe__ObjectList *hosts;
+	const Pxe__ObjectList *hosts;
 	int result = edit_check_name(ctl, "host", in->args[0]);
 
 	if (result == CTL_OK && (mac != NULL) == command_flag(in, "next")) {
 		return ctl_fail(ctl, CTL_USAGE,
-			"write either --next, for the next unknown machine that asks, or --mac "
-			"MAC; seen were: pxectl machine list --unknown");
+			"write either --next, for the next unknown machine that sends a request, "
+			"or --mac MAC; to list the candidates: pxectl machine list --unknown");
 	}
 	if (result == CTL_OK)
-		result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_HOST, "", &hosts);
+		result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_HOST, "", &hosts);
 	if (result != CTL_OK)
 		return result;
 	adoption.hosts = hosts;
@@ -272,7 +259,6 @@ static int cmd_host_adopt(struct ctl *ctl, const struct invocation *in)
 		snprintf(adoption.mac, sizeof adoption.mac, "%s", mac);
 	if (result == CTL_OK)
 		result = declare(ctl, in, hosts, adoption.mac);
-	pxe__object_list__free_unpacked(hosts, NULL);
 	return result;
 }
 

@@ -7,7 +7,6 @@
 #include "ctl/client/select.h"
 #include "ctl/object/objects.h"
 
-#include "proto/base/text.h"
 #include "proto/msg/once_text.h"
 
 #include <inttypes.h>
@@ -63,7 +62,7 @@ static int cancel(struct ctl *ctl, char *host)
 	command.boot_cancel = &message;
 	result = client_change(ctl, &command, &done);
 	return result != CTL_OK ? result
-				: objects_print_done(ctl, "host", host, "boots as it always does",
+				: objects_print_done(ctl, "host", host, "boots normally again",
 					  done.revision, done.detail);
 }
 
@@ -79,7 +78,7 @@ static int check_power(
 		ctl_note(ctl, "nothing was changed");
 		return result;
 	}
-	snprintf(question, sizeof question, "switched off and on, and boot %.63s", power->once);
+	snprintf(question, sizeof question, "power-cycled to boot %.63s", power->once);
 	return power->action == PXE__POWER_ACTION__POWER_CYCLE
 		       ? select_confirm(ctl, names, question)
 		       : CTL_OK;
@@ -100,17 +99,14 @@ static int cmd_boot_once(struct ctl *ctl, const struct invocation *in)
 		return result;
 	if (cycles && wakes)
 		return ctl_fail(ctl, CTL_USAGE,
-			"--power-cycle restarts machines that run, --wake lets them run: choose one");
+			"--power-cycle restarts running machines and --wake does not; choose one");
 	if (command_text(in, "batch") != NULL && !cycles && !wakes)
 		return ctl_fail(ctl, CTL_USAGE, "--batch needs --power-cycle or --wake");
 	if (power.boot_mode != NULL && !cycles && !wakes)
 		return ctl_fail(ctl, CTL_USAGE, "--boot-mode needs --power-cycle or --wake");
 	snprintf(profile, sizeof profile, "%s", in->args[in->arg_count - 1]);
-	if (command_text(in, "tries") != NULL &&
-		(text_u64_parse(command_text(in, "tries"), 20, &tries) != 0 || tries == 0)) {
-		return ctl_fail(ctl, CTL_USAGE, "--tries %s: write a number from 1 to 20",
-			command_text(in, "tries"));
-	}
+	if (command_number(ctl, in, "tries", 20, &tries) != CTL_OK)
+		return CTL_USAGE;
 	ctl->reads_newest = true;
 	result = select_ask(ctl, in->args, in->arg_count - 1, &names);
 	if (result != CTL_OK)
@@ -156,33 +152,29 @@ static void show_once(const struct ctl *ctl, const Pxe__Once *once, uint64_t now
 	snprintf(text, sizeof text, "%" PRIu32 " of %" PRIu32, once->tries, once->tries_max);
 	show_pair(ctl, "tries", text);
 	show_pair(ctl, "image", once->image);
-	show_pair(ctl, "armed", once->armed_ms == 0 ? "" : show_when(once->armed_ms, now_ms, text));
-	show_pair(ctl, "begun",
-		once->claimed_ms == 0 ? "" : show_when(once->claimed_ms, now_ms, text));
+	show_pair(ctl, "armed", show_when(once->armed_ms, now_ms, text));
+	show_pair(ctl, "started", show_when(once->claimed_ms, now_ms, text));
 	if (once->installation && once->state == PXE__ONCE_STATE__ONCE_CLAIMED)
 		show_pair(ctl, "time limit", show_when(once->deadline_ms, now_ms, text));
-	show_pair(ctl, "ended", once->ended_ms == 0 ? "" : show_when(once->ended_ms, now_ms, text));
+	show_pair(ctl, "ended", show_when(once->ended_ms, now_ms, text));
 }
 
 int cmd_boot_show(struct ctl *ctl, const struct invocation *in)
 {
-	Pxe__ObjectList *list;
-	int result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_ONCE, in->args[0], &list);
+	const Pxe__ObjectList *list;
+	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_ONCE, in->args[0], &list);
 
 	if (result != CTL_OK)
 		return result;
 	if (command_flag(in, "wait") && list->n_once > 0) {
 		const struct select_names names = {&list->once[0]->host, 1};
-		result = once_wait(ctl, &names);
-		pxe__object_list__free_unpacked(list, NULL);
-		return result;
+		return once_wait(ctl, &names);
 	}
 	for (size_t i = 0; i < list->n_once && result == CTL_OK; i++)
 		if (ctl->format == CTL_JSON)
 			result = ctl_print_json(ctl, &list->once[i]->base);
 		else
 			show_once(ctl, list->once[i], client_list_now_ms(list));
-	pxe__object_list__free_unpacked(list, NULL);
 	return result;
 }
 

@@ -48,14 +48,14 @@ static int cmd_power_on(struct ctl *ctl, const struct invocation *in)
 
 static int cmd_power_cycle(struct ctl *ctl, const struct invocation *in)
 {
-	return start(ctl, in, PXE__POWER_ACTION__POWER_CYCLE, "switched off and on");
+	return start(ctl, in, PXE__POWER_ACTION__POWER_CYCLE, "power-cycled");
 }
 
 static int cmd_power_off(struct ctl *ctl, const struct invocation *in)
 {
 	struct power_order order = {.action = PXE__POWER_ACTION__POWER_OFF};
 
-	return run(ctl, in, &order, "switched off");
+	return run(ctl, in, &order, "powered off");
 }
 
 /* ---- login */
@@ -67,7 +67,7 @@ static int ask_password(const struct ctl *ctl, char ret_line[PASSWORD_BYTES])
 	if (terminal == NULL)
 		return ctl_fail(ctl, CTL_USAGE,
 			"there is no terminal to ask for the password: give --password-file FILE");
-	(void)hidden_line(terminal, "Password of the controllers", ret_line, PASSWORD_BYTES);
+	(void)hidden_line(terminal, "BMC password", ret_line, PASSWORD_BYTES);
 	fclose(terminal);
 	return CTL_OK;
 }
@@ -110,7 +110,7 @@ static int cmd_power_login(struct ctl *ctl, const struct invocation *in)
 
 	if ((user == NULL || user[0] == '\0') != command_flag(in, "remove"))
 		return ctl_fail(ctl, CTL_USAGE,
-			"say as whom: --user NAME; or --remove, to forget the login");
+			"give either --user NAME to store a login, or --remove to remove it");
 	ctl->reads_newest = true; /* the controller may just have been set */
 	if (user != NULL) {
 		login.user = (char *)(uintptr_t)user; /* only read */

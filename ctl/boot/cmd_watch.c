@@ -1,4 +1,4 @@
-/* watch, boot explain, version, help. */
+/* watch, boot explain. */
 #include "ctl/boot/machine_word.h"
 #include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
@@ -13,7 +13,6 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #define WATCH_IDLE_MS 7000 /* nodes send a sign of life every 2 s */
 
@@ -21,9 +20,7 @@ static bool print_event(void *ctx, const Pxe__AdminReply *reply)
 {
 	const struct ctl *ctl = ctx;
 	const Pxe__Event *event = reply->event;
-	char line[EVENT_TEXT_BYTES], when[32] = "", node[64], *json;
-	time_t seconds;
-	struct tm tm;
+	char line[EVENT_TEXT_BYTES], when[SHOW_BYTES], node[64], *json;
 
 	if (reply->message[0] != '\0')
 		ctl_note(ctl, "%s", reply->message);
@@ -34,10 +31,7 @@ static bool print_event(void *ctx, const Pxe__AdminReply *reply)
 		fprintf(ctl->out, "%s\n", json != NULL ? json : "{}");
 		free(json);
 	} else {
-		seconds = (time_t)(event->at_ms / 1000);
-		if (localtime_r(&seconds, &tm) != NULL)
-			strftime(when, sizeof when, "%H:%M:%S", &tm);
-		fprintf(ctl->out, "%s %-8s %s\n", when,
+		fprintf(ctl->out, "%s %-8s %s\n", show_time_of_day(event->at_ms, when),
 			event_text_clean(event->node, node, sizeof node),
 			event_text_line(event, line));
 	}
@@ -50,14 +44,13 @@ static void say_restart(void *ctx)
 	const struct ctl *ctl = ctx;
 
 	ctl_note(ctl, "%s no longer answers; reconnecting, some events may be missing",
-		client_answered(ctl)[0] != '\0' ? client_answered(ctl) : "the node");
+		client_answered(ctl));
 }
 
 /* A node that dies is replaced by another; Ctrl-C ends it. --timeout ends it, too, with success:
  * that is how scripts look for a while. */
 static int cmd_watch(struct ctl *ctl, const struct invocation *in)
 {
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__WatchQuery query = PXE__WATCH_QUERY__INIT;
 	struct client_call call = {.idle_ms = WATCH_IDLE_MS,
 		.total_ms = ctl->timeout_ms != 0 ? ctl->timeout_ms : UINT_MAX,
@@ -77,9 +70,7 @@ static int cmd_watch(struct ctl *ctl, const struct invocation *in)
 		machine_word_filter(in->args[0], filter);
 		query.filter = filter;
 	}
-	request.body_case = PXE__ADMIN_REQUEST__BODY_WATCH;
-	request.watch = &query;
-	return client_ask(ctl, &request, &call);
+	return client_stream(ctl, &query.base, &call);
 }
 
 static const struct table_column explain_columns[] = {
@@ -120,9 +111,8 @@ static void explain_text(
 
 static int cmd_boot_explain(struct ctl *ctl, const struct invocation *in)
 {
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__BootExplainQuery query = PXE__BOOT_EXPLAIN_QUERY__INIT;
-	Pxe__AdminReply *reply;
+	const Pxe__AdminReply *reply;
 	uint8_t mac[16], uuid[16];
 	char arch[64], text[3][256], told[VALUE_TOLD_BYTES];
 	int result;
@@ -130,8 +120,8 @@ static int cmd_boot_explain(struct ctl *ctl, const struct invocation *in)
 	query.mac.data = mac;
 	if (command_text(in, "uuid") != NULL) {
 		if (text_uuid_parse(command_text(in, "uuid"), uuid) != 0) {
-			return ctl_fail(
-				ctl, CTL_USAGE, "--uuid '%s' is no UUID", command_text(in, "uuid"));
+			return ctl_fail(ctl, CTL_USAGE, "--uuid '%s' is not a UUID",
+				command_text(in, "uuid"));
 		}
 		query.uuid = (ProtobufCBinaryData){sizeof uuid, uuid};
 	}
@@ -148,16 +138,8 @@ static int cmd_boot_explain(struct ctl *ctl, const struct invocation *in)
 	result = machine_word_mac(ctl, in->args[0], mac, &query.mac.len);
 	if (result != CTL_OK)
 		return result;
-	request.body_case = PXE__ADMIN_REQUEST__BODY_BOOT_EXPLAIN;
-	request.boot_explain = &query;
-	result = client_get(ctl, &request, &reply);
-	if (result != CTL_OK)
-		return result;
-	result = reply->body_case == PXE__ADMIN_REPLY__BODY_EXPLANATION
-			 ? print_explanation(ctl, in, reply->explanation)
-			 : ctl_fail(ctl, CTL_REFUSED, "the node's answer is malformed");
-	pxe__admin_reply__free_unpacked(reply, NULL);
-	return result;
+	result = client_request(ctl, &query.base, PXE__ADMIN_REPLY__BODY_EXPLANATION, &reply);
+	return result == CTL_OK ? print_explanation(ctl, in, reply->explanation) : result;
 }
 
 static const struct command_option explain_options[] = {

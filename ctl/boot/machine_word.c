@@ -9,20 +9,21 @@
 #include <assert.h>
 #include <string.h>
 
-/* Hosts of that name or pattern; *ret_hosts is to be freed if CTL_OK. */
-static int find(struct ctl *ctl, const char *word, Pxe__ObjectList **ret_hosts)
+/* Hosts of that name or pattern. */
+static int find(struct ctl *ctl, const char *word, const Pxe__ObjectList **ret_hosts)
 {
 	int result;
 
 	if (strpbrk(word, "*?[") == NULL && !rule_is_name(word)) {
 		return ctl_fail(ctl, CTL_USAGE,
-			"'%s' is neither a whole hardware address, such as 52:54:00:aa:00:01, nor "
-			"a host's name",
+			"'%s' is neither a complete MAC address, such as 52:54:00:aa:00:01, nor "
+			"a host name",
 			word);
 	}
-	result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_HOST, word, ret_hosts);
+	result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_HOST, word, ret_hosts);
 	if (result == CTL_NOT_FOUND)
-		ctl_note(ctl, "  declared are: pxectl host list; seen were: pxectl machine list");
+		ctl_note(ctl, "  declared hosts: pxectl host list; machines that were seen: pxectl "
+			      "machine list");
 	return result;
 }
 
@@ -40,7 +41,7 @@ void machine_word_filter(const char *word, char ret_filter[MACHINE_WORD_BYTES])
 
 int machine_word_check(struct ctl *ctl, const char *word)
 {
-	Pxe__ObjectList *hosts;
+	const Pxe__ObjectList *hosts;
 	uint8_t mac[16];
 	size_t mac_bytes;
 	int result;
@@ -49,18 +50,15 @@ int machine_word_check(struct ctl *ctl, const char *word)
 	if (edit_mac(word, mac, &mac_bytes) == 0)
 		return CTL_OK;
 	result = find(ctl, word, &hosts);
-	if (result == CTL_OK) {
-		if (hosts->n_hosts == 0)
-			ctl_note(ctl, "note: no host fits '%s' yet; see: pxectl host list", word);
-		pxe__object_list__free_unpacked(hosts, NULL);
-	}
+	if (result == CTL_OK && hosts->n_hosts == 0)
+		ctl_note(ctl, "note: no host matches '%s' yet; see: pxectl host list", word);
 	return result;
 }
 
 int machine_word_mac(struct ctl *ctl, const char *word, uint8_t ret_mac[16], size_t *ret_mac_bytes)
 {
 	char text[TEXT_HWADDR_BYTES];
-	Pxe__ObjectList *hosts;
+	const Pxe__ObjectList *hosts;
 	const Pxe__Host *host;
 	int result;
 
@@ -72,22 +70,20 @@ int machine_word_mac(struct ctl *ctl, const char *word, uint8_t ret_mac[16], siz
 		return result;
 	host = hosts->n_hosts == 1 ? hosts->hosts[0] : NULL;
 	if (host == NULL) {
-		result = ctl_fail(
-			ctl, CTL_USAGE, "'%s' means %zu hosts: write one", word, hosts->n_hosts);
+		result = ctl_fail(ctl, CTL_USAGE, "'%s' matches %zu hosts; name exactly one", word,
+			hosts->n_hosts);
 	} else if (host->n_mac == 0 || host->mac[0].len == 0 || host->mac[0].len > 16) {
 		result = ctl_fail(ctl, CTL_USAGE,
-			"host %s is declared without a hardware address: write that of its card "
-			"instead; seen were: pxectl machine list",
+			"host %s is declared without a MAC address; give the machine's MAC "
+			"address instead, see: pxectl machine list",
 			host->name);
 	} else {
 		memcpy(ret_mac, host->mac[0].data, host->mac[0].len);
 		*ret_mac_bytes = host->mac[0].len;
 		if (host->n_mac > 1) {
-			ctl_note(ctl, "note: host %s has %zu hardware addresses; this is for %s",
-				host->name, host->n_mac,
-				text_hwaddr_format(ret_mac, *ret_mac_bytes, text));
+			ctl_note(ctl, "note: host %s has %zu MAC addresses; using %s", host->name,
+				host->n_mac, text_hwaddr_format(ret_mac, *ret_mac_bytes, text));
 		}
 	}
-	pxe__object_list__free_unpacked(hosts, NULL);
 	return result;
 }

@@ -3,6 +3,7 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "proto/base/clock.h"
+#include "proto/base/mem.h"
 #include "proto/msg/event_text.h"
 #include "proto/msg/once_text.h"
 
@@ -132,24 +133,23 @@ static void follow_all(struct wait *wait, Pxe__Once *const *boots, size_t count)
 /* Returns an exit code only for errors that waiting does not cure. */
 static int poll_cluster(struct wait *wait)
 {
-	Pxe__ObjectList *list;
-	char text[512];
-	int result = client_try_list(wait->ctl, PXE__OBJECT_KIND__OBJECT_ONCE,
-		wait->count == 1 ? wait->hosts[0].host : "", &list, text, sizeof text);
+	const Pxe__ObjectList *list;
+	size_t mark = client_mark(wait->ctl);
+	int result = client_try_objects(wait->ctl, PXE__OBJECT_KIND__OBJECT_ONCE,
+		wait->count == 1 ? wait->hosts[0].host : "", &list);
 
 	if (result == CTL_NOT_ALLOWED || result == CTL_USAGE)
-		return ctl_fail(wait->ctl, (enum ctl_exit)result, "%s", text);
+		return client_report(wait->ctl, result);
 	if (result != CTL_OK && result != CTL_NOT_FOUND) {
 		if (!wait->is_cut_off)
 			ctl_note(wait->ctl, "still waiting, but the cluster does not answer: %s",
-				text);
+				client_error(wait->ctl));
 		wait->is_cut_off = true;
 		return CTL_OK;
 	}
 	wait->is_cut_off = false;
 	follow_all(wait, list != NULL ? list->once : NULL, list != NULL ? list->n_once : 0);
-	if (list != NULL)
-		pxe__object_list__free_unpacked(list, NULL);
+	client_release(wait->ctl, mark);
 	return CTL_OK;
 }
 
@@ -158,8 +158,9 @@ static int conclude(const struct wait *wait)
 	for (size_t i = 0; i < wait->count; i++) {
 		if (!wait->hosts[i].is_over) {
 			return ctl_fail(wait->ctl, CTL_NO,
-				"--timeout is over, but %zu of %zu one-time boots have not ended; "
-				"they stay in effect. To keep waiting: pxectl boot show %s --wait",
+				"--timeout has expired, but %zu of %zu one-time boots have not "
+				"ended; they stay in effect. To keep waiting: pxectl boot show "
+				"%s --wait",
 				wait->count - wait->over, wait->count, wait->hosts[i].host);
 		}
 	}
@@ -178,9 +179,7 @@ int once_wait(struct ctl *ctl, const struct select_names *names)
 	const uint64_t start_ms = clock_now_ms();
 	int result;
 
-	wait.hosts = calloc(names->count + 1, sizeof *wait.hosts);
-	if (wait.hosts == NULL)
-		return ctl_fail(ctl, CTL_REFUSED, "this machine has no memory left");
+	wait.hosts = mem_calloc(names->count, sizeof *wait.hosts);
 	for (size_t i = 0; i < names->count; i++)
 		wait.hosts[i].host = names->name[i];
 	qsort(wait.hosts, wait.count, sizeof *wait.hosts, compare_hosts);

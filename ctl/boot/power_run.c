@@ -6,11 +6,11 @@
 
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/event_text.h"
+#include "proto/msg/msg_copy.h"
 
-#include <assert.h>
-#include <inttypes.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -33,12 +33,11 @@ struct power_run {
 
 int power_run_options(const struct ctl *ctl, const struct invocation *in, struct power_order *order)
 {
-	const char *text = command_text(in, "batch"), *mode = command_text(in, "boot-mode");
+	const char *mode = command_text(in, "boot-mode");
 	uint64_t number = BATCH_USUAL;
 
-	if (text != NULL && (text_u64_parse(text, SELECT_MAX, &number) != 0 || number == 0))
-		return ctl_fail(ctl, CTL_USAGE, "--batch %s: write a number from 1 to %d", text,
-			SELECT_MAX);
+	if (command_number(ctl, in, "batch", SELECT_MAX, &number) != CTL_OK)
+		return CTL_USAGE;
 	if (mode != NULL && strcmp(mode, "uefi") != 0 && strcmp(mode, "bios") != 0)
 		return ctl_fail(ctl, CTL_USAGE, "--boot-mode %s: write uefi or bios", mode);
 	if (mode != NULL && !order->pxe)
@@ -75,8 +74,8 @@ static void tell(const struct power_run *run, const Pxe__PowerReport *report)
 		fprintf(ctl->out, ": boots %s when it next starts", run->order->once);
 	fputc('\n', ctl->out);
 	if (report->server_key[0] != '\0')
-		ctl_note(ctl, "%s: from now on its controller has to have this key: %s",
-			report->host, event_text_clean(report->server_key, key, sizeof key));
+		ctl_note(ctl, "%s: its BMC's public key is now pinned: %s", report->host,
+			event_text_clean(report->server_key, key, sizeof key));
 	fflush(ctl->out);
 }
 
@@ -104,17 +103,6 @@ static void print_states(const struct power_run *run)
 				state_word(run->reports[i]->state));
 }
 
-static void keep(struct power_run *run, size_t index, const Pxe__PowerReport *report)
-{
-	size_t bytes = pxe__power_report__get_packed_size(report);
-	uint8_t *data = mem_alloc(bytes + 1);
-
-	pxe__power_report__pack(report, data);
-	run->reports[index] = pxe__power_report__unpack(NULL, bytes, data);
-	assert(run->reports[index] != NULL);
-	free(data);
-}
-
 /* One that was perhaps switched starts, perhaps: it takes its place in the batch. */
 static void fail(struct power_run *run, size_t index, enum ctl_exit code, const char *why)
 {
@@ -126,7 +114,7 @@ static void fail(struct power_run *run, size_t index, enum ctl_exit code, const 
 	run->batch.machine[index].is_unsure = code == CTL_UNKNOWN;
 	report.host = (char *)(uintptr_t)run->batch.machine[index].name; /* only read */
 	report.error = text;
-	keep(run, index, &report);
+	run->reports[index] = msg_copy(&report.base);
 	if (run->exit_code == CTL_OK)
 		run->exit_code = (int)code;
 	ctl_fail(run->ctl, code, "%s: %s", report.host, text);
@@ -138,7 +126,6 @@ static void fail(struct power_run *run, size_t index, enum ctl_exit code, const 
 static int post(struct power_run *run, size_t index)
 {
 	struct power_machine *machine = &run->batch.machine[index];
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__PowerQuery query = PXE__POWER_QUERY__INIT;
 	Pxe__PowerLogin login = PXE__POWER_LOGIN__INIT;
 	int result;
@@ -146,8 +133,6 @@ static int post(struct power_run *run, size_t index)
 	if (run->order->login != NULL) {
 		login = *run->order->login;
 		login.host = (char *)(uintptr_t)machine->name; /* only read, as below */
-		request.body_case = PXE__ADMIN_REQUEST__BODY_POWER_LOGIN;
-		request.power_login = &login;
 	} else {
 		query.host = (char *)(uintptr_t)machine->name;
 		query.action = run->order->action;
@@ -155,11 +140,9 @@ static int post(struct power_run *run, size_t index)
 		if (run->order->boot_mode != NULL)
 			query.boot_mode = (char *)(uintptr_t)run->order->boot_mode;
 		query.only_check = run->order->only_check;
-		request.body_case = PXE__ADMIN_REQUEST__BODY_POWER;
-		request.power = &query;
 	}
-	result = client_post(run->ctl, &request);
-	machine->sequence = request.sequence;
+	result = client_send(run->ctl, run->order->login != NULL ? &login.base : &query.base,
+		&machine->sequence);
 	if (result == CTL_OK && machine->stage == POWER_WAITS)
 		power_batch_move(&run->batch, index, POWER_ASKED, clock_now_ms());
 	return result;
@@ -168,21 +151,15 @@ static int post(struct power_run *run, size_t index)
 /* Who starts is heard of in the events. Only if somebody has to wait for that. */
 static int watch(struct power_run *run)
 {
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__WatchQuery query = PXE__WATCH_QUERY__INIT;
-	int result;
 
 	if (run->order->batch == 0 || run->batch.count <= run->order->batch)
 		return CTL_OK;
 	ctl_note(run->ctl,
-		"at most %zu start at a time (--batch): the next one is switched on when one is heard "
-		"of",
+		"at most %zu start at a time (--batch); the next is powered on when one of them "
+		"sends a request",
 		run->order->batch);
-	request.body_case = PXE__ADMIN_REQUEST__BODY_WATCH;
-	request.watch = &query;
-	result = client_post(run->ctl, &request);
-	run->watch = request.sequence;
-	return result;
+	return client_send(run->ctl, &query.base, &run->watch);
 }
 
 /* ---- what comes back */
@@ -205,7 +182,7 @@ static void on_event(struct power_run *run, const Pxe__Event *event)
 	machine = &run->batch.machine[index];
 	if (machine->stage != POWER_STARTS || event->at_ms <= machine->switched_ms)
 		return;
-	ctl_note(run->ctl, "%s  starts: heard of after %s", machine->name,
+	ctl_note(run->ctl, "%s  booting: first request after %s", machine->name,
 		text_duration_short(event->at_ms - machine->switched_ms, took));
 	power_batch_move(&run->batch, index, POWER_DONE, clock_now_ms());
 }
@@ -214,7 +191,7 @@ static void on_report(struct power_run *run, size_t index, const Pxe__PowerRepor
 {
 	bool starts = run->order->batch > 0 && report->changed;
 
-	keep(run, index, report);
+	run->reports[index] = msg_copy(&report->base);
 	tell(run, report);
 	tell_notes(run, report);
 	run->batch.machine[index].switched_ms = report->at_ms;
@@ -230,14 +207,15 @@ static int on_reply(struct power_run *run, const Pxe__AdminReply *reply)
 		if (reply->body_case == PXE__ADMIN_REPLY__BODY_EVENT)
 			on_event(run, reply->event);
 		else if (reply->status != PXE__ADMIN_STATUS__ADMIN_OK)
-			ctl_note(run->ctl, "who starts is not heard of (%s): each takes 5m",
+			ctl_note(run->ctl,
+				"cannot watch the machines start (%s); waiting 5m for each",
 				reply->message);
 		return CTL_OK;
 	}
 	if (index == POWER_BATCH_NONE || run->batch.machine[index].stage != POWER_ASKED)
 		return CTL_OK;
 	if (reply->again && clock_now_ms() < run->ready_ms) {
-		usleep(100 * 1000);
+		clock_sleep_ms(100);
 		return post(run, index);
 	}
 	if (reply->status != PXE__ADMIN_STATUS__ADMIN_OK) {
@@ -247,7 +225,7 @@ static int on_reply(struct power_run *run, const Pxe__AdminReply *reply)
 	} else { /* of a login that was removed */
 		Pxe__PowerReport report = PXE__POWER_REPORT__INIT;
 		report.host = (char *)(uintptr_t)run->batch.machine[index].name; /* only read */
-		report.text = (char *)(uintptr_t) "its login is removed";
+		report.text = (char *)(uintptr_t) "login removed";
 		on_report(run, index, &report);
 	}
 	return CTL_OK;
@@ -262,12 +240,11 @@ static void look_at_time(struct power_run *run)
 		const char *name = run->batch.machine[index].name;
 		if (run->batch.machine[index].stage == POWER_ASKED) {
 			fail(run, index, CTL_UNKNOWN,
-				"the node does not say what became of it; see: pxectl host power "
+				"the node did not report the result; see: pxectl host power "
 				"status");
 			continue;
 		}
-		ctl_note(run->ctl, "no sign of life from %s for 5m; going on with the next one",
-			name);
+		ctl_note(run->ctl, "no request from %s for 5m; continuing with the next one", name);
 		power_batch_move(&run->batch, index, POWER_DONE, now_ms);
 	}
 }
@@ -298,8 +275,8 @@ static void give_up(struct power_run *run)
 	for (size_t i = 0; i < run->batch.count; i++)
 		if (run->batch.machine[i].stage == POWER_ASKED)
 			fail(run, i, CTL_UNKNOWN,
-				"a node was told to do it, and has not answered yet; see: pxectl host "
-				"power status");
+				"the request was sent, but the node has not answered yet; see: "
+				"pxectl host power status");
 		else if (run->batch.machine[i].stage == POWER_WAITS)
 			fail(run, i, CTL_UNREACHABLE, "nothing was done");
 }
@@ -308,18 +285,17 @@ static void give_up(struct power_run *run)
 static size_t list_failed(
 	const struct power_run *run, bool with_unsure, char ret_text[FAILED_BYTES])
 {
-	size_t count = 0, used = 0;
+	struct strbuf text = strbuf_over(ret_text, FAILED_BYTES);
+	size_t count = 0;
 
-	ret_text[0] = '\0';
 	for (size_t i = 0; i < run->batch.count; i++) {
 		if (run->reports[i] == NULL || run->reports[i]->error[0] == '\0' ||
 			(run->batch.machine[i].is_unsure && !with_unsure))
 			continue;
-		if (used < FAILED_BYTES - 80)
-			used += (size_t)snprintf(ret_text + used, FAILED_BYTES - used, "%s%.63s",
-				count > 0 ? " " : "", run->batch.machine[i].name);
-		else if (ret_text[used - 1] != '.')
-			used += (size_t)snprintf(ret_text + used, FAILED_BYTES - used, " ...");
+		if (text.bytes < FAILED_BYTES - 80)
+			strbuf_item(&text, " ", "%.63s", run->batch.machine[i].name);
+		else if (ret_text[text.bytes - 1] != '.')
+			strbuf_add(&text, " ...");
 		count++;
 	}
 	return count;
@@ -335,14 +311,13 @@ static void tell_failed(const struct power_run *run)
 
 	if (list_failed(run, true, names) > 0 && run->order->once != NULL)
 		ctl_note(run->ctl,
-			"still to boot %s when they next start, whenever that is: %s\n"
+			"these hosts are still set to boot %s at their next start: %s\n"
 			"  To undo that: pxectl boot cancel HOST ...",
 			run->order->once, names);
 	count = list_failed(run, false, names);
 	if (count > 0 && count < run->batch.count && again)
 		ctl_note(run->ctl,
-			"run it again only for %s: the others would be switched off once more",
-			names);
+			"run it again only for %s: the others would be power-cycled again", names);
 }
 
 static void print_json(const struct power_run *run)
@@ -379,9 +354,8 @@ int power_run(struct ctl *ctl, const struct select_names *names, const struct po
 	sigset_t before;
 	int result;
 
-	run.batch.machine = calloc(names->count + 1, sizeof *run.batch.machine);
-	run.reports = calloc(names->count + 1, sizeof(Pxe__PowerReport *));
-	assert(run.batch.machine != NULL && run.reports != NULL);
+	run.batch.machine = mem_calloc(names->count, sizeof *run.batch.machine);
+	run.reports = mem_calloc(names->count, sizeof(Pxe__PowerReport *));
 	for (size_t i = 0; i < names->count; i++)
 		run.batch.machine[i].name = names->name[i];
 	ctl_hold_signals(&before);
@@ -392,8 +366,7 @@ int power_run(struct ctl *ctl, const struct select_names *names, const struct po
 	print(&run);
 	sigprocmask(SIG_SETMASK, &before, NULL);
 	for (size_t i = 0; i < names->count; i++)
-		if (run.reports[i] != NULL)
-			pxe__power_report__free_unpacked(run.reports[i], NULL);
+		pxe__power_report__free_unpacked(run.reports[i], NULL);
 	free(run.reports);
 	free(run.batch.machine);
 	return run.exit_code != CTL_OK ? run.exit_code : result;

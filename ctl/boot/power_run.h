@@ -34,7 +34,7 @@ struct power_order {
 /* Reads --batch (default 10) and --boot-mode into `order`, whose `pxe` is set. CTL_USAGE is reported. */
 int power_run_options(
 	const struct ctl *ctl, const struct invocation *in, struct power_order *order);
-/* The connection has to be there (client_list()). Ctrl-C ends it in order. CTL_OK, or the exit code of
+/* The connection has to be there (client_objects()). Ctrl-C ends it in order. CTL_OK, or the exit code of
  * the first that failed; each was told. */
 int power_run(struct ctl *ctl, const struct select_names *names, const struct power_order *order);
 

@@ -4,7 +4,7 @@
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 
-#include <stdio.h>
+#include <inttypes.h>
 #include <string.h>
 
 #define WORDS_MAX 64
@@ -122,7 +122,8 @@ static int set_color(struct ctl *ctl, const char *value)
 static int add_endpoints(struct ctl *ctl, const char *value)
 {
 	if (ctl->endpoint_count == CTL_ENDPOINTS_MAX)
-		return ctl_fail(ctl, CTL_USAGE, "more than %d times --endpoint", CTL_ENDPOINTS_MAX);
+		return ctl_fail(ctl, CTL_USAGE, "--endpoint is given more than %d times",
+			CTL_ENDPOINTS_MAX);
 	ctl->endpoints[ctl->endpoint_count++] = value;
 	return CTL_OK;
 }
@@ -247,7 +248,7 @@ static int take_word(struct parse *parse, bool *only_words)
 		return take_option(parse, name, strlen(name), word[2] != '\0' ? word + 2 : NULL);
 	}
 	if (parse->word_count == WORDS_MAX)
-		return ctl_fail(parse->ctl, CTL_USAGE, "too many words");
+		return ctl_fail(parse->ctl, CTL_USAGE, "too many arguments");
 	parse->words[parse->word_count++] = word;
 	return CTL_OK;
 }
@@ -313,8 +314,8 @@ static int check_args(const struct ctl *ctl, const struct invocation *in)
 		command->verb == NULL ? "" : " ", command->verb == NULL ? "" : command->verb,
 		command->args[0] == '\0' ? "" : " ", command->args);
 	if (in->arg_count < command->args_min)
-		return ctl_fail(ctl, CTL_USAGE, "something is missing; usage: %s", usage);
-	return ctl_fail(ctl, CTL_USAGE, "'%s' is one word too many; usage: %s; its options: --help",
+		return ctl_fail(ctl, CTL_USAGE, "missing argument; usage: %s", usage);
+	return ctl_fail(ctl, CTL_USAGE, "unexpected argument '%s'; usage: %s; for options: --help",
 		in->args[command->args_max], usage);
 }
 
@@ -338,7 +339,7 @@ int command_parse(struct ctl *ctl, const struct command_table *table, int argc, 
 		return CTL_OK;
 	}
 	if (parse.word_count - used > COMMAND_ARGS_MAX)
-		return ctl_fail(ctl, CTL_USAGE, "more than %d words", COMMAND_ARGS_MAX);
+		return ctl_fail(ctl, CTL_USAGE, "more than %d arguments", COMMAND_ARGS_MAX);
 	for (size_t i = used; i < parse.word_count; i++)
 		ret_in->args[ret_in->arg_count++] = parse.words[i];
 	return check_args(ctl, ret_in);
@@ -362,6 +363,17 @@ bool command_flag(const struct invocation *in, const char *option)
 		if (strcmp(in->given[i].option, option) == 0)
 			return true;
 	return false;
+}
+
+int command_number(const struct ctl *ctl, const struct invocation *in, const char *option,
+	uint64_t max, uint64_t *value)
+{
+	const char *text = command_text(in, option);
+
+	if (text == NULL || (text_u64_parse(text, max, value) == 0 && *value > 0))
+		return CTL_OK;
+	return ctl_fail(
+		ctl, CTL_USAGE, "--%s '%s': write a number from 1 to %" PRIu64, option, text, max);
 }
 
 const char *command_next(const struct invocation *in, const char *option, size_t *iterator)

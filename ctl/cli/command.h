@@ -105,6 +105,10 @@ int command_parse(struct ctl *ctl, const struct command_table *table, int argc, 
 /* Value of an option, NULL when not given (the last one counts). */
 const char *command_text(const struct invocation *in, const char *option);
 bool command_flag(const struct invocation *in, const char *option);
+/* An option whose value is a number from 1 to `max`; *value is unchanged if it is not given. Returns
+ * CTL_OK, or CTL_USAGE after printing the error. */
+int command_number(const struct ctl *ctl, const struct invocation *in, const char *option,
+	uint64_t max, uint64_t *value);
 /* The values of an option that may be given several times; *iterator starts as 0. NULL: no more. */
 const char *command_next(const struct invocation *in, const char *option, size_t *iterator);
 

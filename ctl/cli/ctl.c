@@ -1,8 +1,10 @@
 #include "ctl/cli/ctl.h"
 
 #include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/msg/msg_json.h"
 
+#include <errno.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,6 +25,15 @@ int ctl_fail(const struct ctl *ctl, enum ctl_exit code, const char *format, ...)
 	fprintf(ctl->err, "%spxectl:%s %s\n", ctl->color ? "\033[31m" : "",
 		ctl->color ? "\033[0m" : "", text);
 	return (int)code;
+}
+
+int ctl_fail_read(const struct ctl *ctl, const char *path, int error)
+{
+	return ctl_fail(ctl,
+		error == ENOENT   ? CTL_NOT_FOUND
+		: error == EACCES ? CTL_NOT_ALLOWED
+				  : CTL_REFUSED,
+		"cannot read %s: %s", path, strerror(error));
 }
 
 void ctl_note(const struct ctl *ctl, const char *format, ...)
@@ -62,10 +73,11 @@ enum ctl_exit ctl_confirm(const struct ctl *ctl, const char *question)
 		return CTL_OK;
 	if (!isatty(STDIN_FILENO)) {
 		ctl_fail(ctl, CTL_USAGE,
-			"%s\n  This needs a yes: run it in a terminal, or with --yes", question);
+			"%s\n  This requires confirmation: run it in a terminal, or with --yes",
+			question);
 		return CTL_USAGE;
 	}
-	fprintf(ctl->err, "%s\nGo on? [y/N] ", question);
+	fprintf(ctl->err, "%s\nContinue? [y/N] ", question);
 	fflush(ctl->err);
 	if (fgets(answer, sizeof answer, stdin) != NULL &&
 		(strcasecmp(answer, "y\n") == 0 || strcasecmp(answer, "yes\n") == 0))
@@ -77,10 +89,8 @@ enum ctl_exit ctl_confirm(const struct ctl *ctl, const char *question)
 int ctl_print_json_with(const struct ctl *ctl, const ProtobufCMessage *message, const char *key,
 	const char *value_json)
 {
-	char *text = msg_json(message, true);
+	char *text = mem_check(msg_json(message, true));
 
-	if (text == NULL)
-		return ctl_fail(ctl, CTL_REFUSED, "no memory");
 	if (value_json != NULL) {
 		fprintf(ctl->out, "%.*s,\n  \"%s\": %s\n}\n", (int)(strlen(text) - strlen("\n}")),
 			text, key, value_json);

@@ -15,6 +15,7 @@
 #include <stdio.h>
 
 #define CTL_ENDPOINTS_MAX 16
+#define CTL_NO_RANDOM     "the random number generator of this host is not available"
 
 /* Documented in the manual page; scripts rely on them. */
 enum ctl_exit {
@@ -60,7 +61,9 @@ struct ctl {
 /* "pxectl: ..." on err; returns code. */
 int ctl_fail(const struct ctl *ctl, enum ctl_exit code, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
-/* Told unless -q. */
+/* "cannot read PATH: ..." for an errno; returns CTL_NOT_FOUND, CTL_NOT_ALLOWED or CTL_REFUSED. */
+int ctl_fail_read(const struct ctl *ctl, const char *path, int error);
+/* Printed on err unless -q is given. */
 void ctl_note(const struct ctl *ctl, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* The exit code of a node's answer. */
 enum ctl_exit ctl_exit_of(Pxe__AdminStatus status);

@@ -40,8 +40,8 @@ int hidden_file(const struct ctl *ctl, const char *path, char **ret_text)
 	int result;
 
 	if (stat(path, &st) == 0 && S_ISREG(st.st_mode) && (st.st_mode & 077) != 0)
-		return ctl_fail(ctl, CTL_USAGE,
-			"%s may be read by others on this machine: chmod 600 %s", path, path);
+		return ctl_fail(ctl, CTL_USAGE, "%s is readable by other users; run: chmod 600 %s",
+			path, path);
 	result = file_read_text(path, HIDDEN_FILE_MAX, ret_text, error, sizeof error);
 	return result == 0 ? CTL_OK
 			   : ctl_fail(ctl,

@@ -1,6 +1,7 @@
 #include "ctl/cli/progress.h"
 
 #include "proto/base/clock.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 
 #include <string.h>
@@ -22,28 +23,23 @@ static char *amount(const struct progress *progress, uint64_t count, char ret_te
 char *progress_line(
 	const struct progress *progress, uint64_t elapsed_ms, char *ret_text, size_t text_bytes)
 {
-	char total[TEXT_SIZE_BYTES], rate[TEXT_SIZE_BYTES], left[TEXT_DURATION_BYTES],
-		bar[3 * PROGRESS_BAR + 1];
+	char size[TEXT_SIZE_BYTES], left[TEXT_DURATION_BYTES];
+	struct strbuf line = strbuf_over(ret_text, text_bytes);
 	uint64_t per_s = elapsed_ms == 0 ? 0 : progress->done * 1000 / elapsed_ms;
 	unsigned filled = progress->total == 0
 				  ? PROGRESS_BAR
 				  : (unsigned)(progress->done * PROGRESS_BAR / progress->total);
 
-	bar[0] = '\0';
+	strbuf_printf(
+		&line, "%-8s %8s  ", progress->phase, amount(progress, progress->total, size));
 	for (unsigned i = 0; i < PROGRESS_BAR; i++)
-		strcat(bar, i < filled ? "█" : "░");
-	snprintf(ret_text, text_bytes, "%-8s %8s  %s", progress->phase,
-		amount(progress, progress->total, total), bar);
+		strbuf_add(&line, i < filled ? "█" : "░");
 	if (progress->done >= progress->total) {
-		size_t used = strlen(ret_text);
-		snprintf(ret_text + used, text_bytes - used, " %llu.%llu s",
-			(unsigned long long)(elapsed_ms / 1000),
+		strbuf_printf(&line, " %llu.%llu s", (unsigned long long)(elapsed_ms / 1000),
 			(unsigned long long)(elapsed_ms % 1000 / 100));
 	} else if (per_s > 0) {
 		uint64_t left_ms = (progress->total - progress->done) * 1000 / per_s;
-		size_t used = strlen(ret_text);
-		snprintf(ret_text + used, text_bytes - used, " %s/s, %s left",
-			amount(progress, per_s, rate),
+		strbuf_printf(&line, " %s/s, %s left", amount(progress, per_s, size),
 			text_duration_short(left_ms < 1000 ? 1000 : left_ms, left));
 	}
 	return ret_text;

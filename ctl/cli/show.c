@@ -1,5 +1,6 @@
 #include "ctl/cli/show.h"
 
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/event_text.h"
 
@@ -26,20 +27,13 @@ char *show_mac(const ProtobufCBinaryData *mac, char ret_text[SHOW_BYTES])
 	return ret_text;
 }
 
-static void join(char *ret_text, const char *text)
-{
-	size_t used = strlen(ret_text);
-
-	snprintf(ret_text + used, SHOW_BYTES - used, "%s%s", used == 0 ? "" : ",", text);
-}
-
 char *show_ips(const ProtobufCBinaryData *ips, size_t count, char ret_text[SHOW_BYTES])
 {
+	struct strbuf text = strbuf_over(ret_text, SHOW_BYTES);
 	char one[SHOW_BYTES];
 
-	ret_text[0] = '\0';
 	for (size_t i = 0; i < count; i++)
-		join(ret_text, show_ip(&ips[i], one));
+		strbuf_item(&text, ",", "%s", show_ip(&ips[i], one));
 	return ret_text;
 }
 
@@ -85,6 +79,13 @@ char *show_clock(uint64_t at_ms, char ret_text[SHOW_BYTES])
 	return ret_text;
 }
 
+char *show_time_of_day(uint64_t at_ms, char ret_text[SHOW_BYTES])
+{
+	char *blank = strchr(show_clock(at_ms, ret_text), ' ');
+
+	return blank != NULL ? blank + 1 : ret_text;
+}
+
 char *show_duration_s(uint64_t seconds, char ret_text[SHOW_BYTES])
 {
 	ret_text[0] = '\0';
@@ -123,4 +124,9 @@ void show_pair(const struct ctl *ctl, const char *key, const char *value)
 
 	if (value != NULL && value[0] != '\0')
 		fprintf(ctl->out, "%-12s %s\n", key, event_text_clean(value, clean, sizeof clean));
+}
+
+void show_count(const struct ctl *ctl, const char *key, uint64_t count)
+{
+	fprintf(ctl->out, "%-12s %llu\n", key, (unsigned long long)count);
 }

@@ -18,6 +18,8 @@ char *show_digest(const ProtobufCBinaryData *digest, char ret_text[SHOW_BYTES]);
 char *show_when(uint64_t at_ms, uint64_t now_ms, char ret_text[SHOW_BYTES]);
 /* "2026-12-21 01:06:13", by this machine's clock. */
 char *show_clock(uint64_t at_ms, char ret_text[SHOW_BYTES]);
+/* "01:06:13": the end of show_clock(). */
+char *show_time_of_day(uint64_t at_ms, char ret_text[SHOW_BYTES]);
 char *show_duration_s(uint64_t seconds, char ret_text[SHOW_BYTES]);
 char *show_size(uint64_t bytes, char ret_text[SHOW_BYTES]);
 
@@ -27,5 +29,6 @@ unsigned show_width(const struct ctl *ctl);
 int show_table(const struct ctl *ctl, struct table *table);
 /* A pair of "KEY  value" lines; value "" is left out. */
 void show_pair(const struct ctl *ctl, const char *key, const char *value);
+void show_count(const struct ctl *ctl, const char *key, uint64_t count);
 
 #endif

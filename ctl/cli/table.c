@@ -1,11 +1,11 @@
 #include "ctl/cli/table.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/msg/event_text.h"
 
 #include <assert.h>
 #include <stdarg.h>
-#include <string.h>
 
 #define TABLE_CELL_BYTES 512
 
@@ -13,14 +13,14 @@ struct table {
 	const struct table_column *columns;
 	size_t column_count;
 	char **cells;
-	size_t cell_count, capacity;
+	size_t cell_count;
 };
 
 struct table *table_new(const struct table_column *columns, size_t count)
 {
-	struct table *table = calloc(1, sizeof *table);
+	struct table *table = mem_calloc(1, sizeof *table);
 
-	assert(table != NULL && columns != NULL && count > 0 && count <= TABLE_COLUMNS_MAX);
+	assert(columns != NULL && count > 0 && count <= TABLE_COLUMNS_MAX);
 	table->columns = columns;
 	table->column_count = count;
 	return table;
@@ -41,14 +41,8 @@ void table_cell(struct table *table, const char *text)
 	char clean[TABLE_CELL_BYTES];
 
 	assert(table != NULL);
-	if (table->cell_count == table->capacity) {
-		table->capacity = table->capacity == 0 ? 64 : 2 * table->capacity;
-		table->cells = realloc(table->cells, table->capacity * sizeof *table->cells);
-		assert(table->cells != NULL);
-	}
 	event_text_clean(text == NULL || text[0] == '\0' ? "-" : text, clean, sizeof clean);
-	table->cells[table->cell_count] = mem_strdup(clean);
-	table->cell_count++;
+	ARRAY_PUSH(table->cells, table->cell_count, mem_strdup(clean));
 }
 
 void table_cellf(struct table *table, const char *format, ...)

@@ -4,15 +4,12 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <iconv.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-
-#define TEXT_FILE_READ_BYTES ((size_t)64 << 10)
 
 /* ---- what it is written in */
 
@@ -43,10 +40,9 @@ static char *to_utf8(const char *encoding, const char *source, size_t bytes, siz
 {
 	char *data = (char *)(uintptr_t)source; /* iconv() only reads it */
 	size_t room = bytes * 3, left = room;
-	char *text = malloc(room + 1), *end = text;
+	char *text = mem_alloc(room + 1), *end = text;
 	iconv_t converter = iconv_open("UTF-8", encoding);
 
-	assert(text != NULL);
 	if (converter == (iconv_t)-1) { /* this system does not know the encoding */
 		free(text);
 		return NULL;
@@ -113,8 +109,7 @@ int text_file_decode(char *data, size_t bytes, char **ret_text, size_t *ret_byte
 		memmove(text, text + mark_bytes, bytes);
 	}
 	if (text == NULL) {
-		snprintf(ret_why, why_bytes,
-			"it is neither text nor whole UTF-16: save it as UTF-8");
+		snprintf(ret_why, why_bytes, "it is not valid UTF-16 text: save it as UTF-8");
 		return -EILSEQ;
 	}
 	zero = memchr(text, '\0', bytes);
@@ -133,44 +128,17 @@ int text_file_decode(char *data, size_t bytes, char **ret_text, size_t *ret_byte
 
 /* ---- the file */
 
-/* 0 or an errno. */
-static int read_all(FILE *file, size_t max_bytes, char **ret_data, size_t *ret_bytes)
-{
-	size_t size = 0, capacity = TEXT_FILE_READ_BYTES, got;
-	char *data = mem_alloc(capacity + 1);
-
-	errno = 0;
-	while (size <= max_bytes && (got = fread(data + size, 1, capacity - size, file)) > 0) {
-		size += got;
-		if (size == capacity) {
-			capacity *= 2;
-			data = realloc(data, capacity + 1);
-			assert(data != NULL);
-		}
-	}
-	int error = ferror(file) ? (errno != 0 ? errno : EIO) : size > max_bytes ? EFBIG : 0;
-	if (error != 0) {
-		free(data);
-		return error;
-	}
-	*ret_data = data;
-	*ret_bytes = size;
-	return 0;
-}
-
 int text_file_read(const char *path, size_t max_bytes, char **ret_text, size_t *ret_bytes,
 	char *ret_why, size_t why_bytes)
 {
-	FILE *file = file_open_input(path);
 	char *data = NULL;
 	size_t bytes = 0;
-	int error = file == NULL ? errno : read_all(file, max_bytes, &data, &bytes);
+	int error = -file_read(path, max_bytes, &data, &bytes);
 
-	file_close_input(file);
 	if (error == 0)
 		return text_file_decode(data, bytes, ret_text, ret_bytes, ret_why, why_bytes);
 	if (error == EFBIG)
-		snprintf(ret_why, why_bytes, "it has more than %zu MiB", max_bytes >> 20);
+		snprintf(ret_why, why_bytes, "it is larger than %zu MiB", max_bytes >> 20);
 	else
 		snprintf(ret_why, why_bytes, "%s", strerror(error));
 	return -error;

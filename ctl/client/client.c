@@ -4,6 +4,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/rule/rule_level.h"
 
 #include <assert.h>
@@ -13,13 +14,15 @@
 #include <unistd.h>
 #include <zmq.h>
 
+#define LEADER_TRIES 4
+
 int client_open(struct ctl *ctl, struct client **ret_client)
 {
 	struct client *client;
 	int result;
 
 	if (sodium_init() < 0)
-		return ctl_fail(ctl, CTL_REFUSED, "cannot initialize the random number generator");
+		return ctl_fail(ctl, CTL_REFUSED, CTL_NO_RANDOM);
 	client = mem_calloc(1, sizeof *client);
 	client->current = -1;
 	result = endpoints_find(ctl, &client->endpoints);
@@ -64,9 +67,11 @@ void client_release(struct ctl *ctl, size_t mark)
 const char *client_answered(const struct ctl *ctl)
 {
 	const struct client *client = ctl->client;
+	const char *name = client == NULL || client->current < 0
+				   ? ""
+				   : client->endpoints.list[client->current].name;
 
-	return client == NULL || client->current < 0 ? ""
-						     : client->endpoints.list[client->current].name;
+	return name[0] != '\0' ? name : "the node";
 }
 
 const char *client_error(const struct ctl *ctl)
@@ -192,12 +197,9 @@ static int exchange(struct ctl *ctl, const ProtobufCMessage *body, const struct 
 static bool copy_reply(void *ctx, const Pxe__AdminReply *reply)
 {
 	Pxe__AdminReply **copy = ctx;
-	uint8_t *data = mem_alloc(pxe__admin_reply__get_packed_size(reply));
 
 	pxe__admin_reply__free_unpacked(*copy, NULL);
-	*copy = mem_check(
-		pxe__admin_reply__unpack(NULL, pxe__admin_reply__pack(reply, data), data));
-	free(data);
+	*copy = msg_copy(&reply->base);
 	return true;
 }
 
@@ -225,8 +227,8 @@ static int find_pinned(struct ctl *ctl)
 	if (knows_node(ctl->client, wanted))
 		return CTL_OK;
 	return error_set(CTL_NOT_FOUND, ctl->client->text, sizeof ctl->client->text,
-		"there is no node '%s', or no node that could tell where it is; see: "
-		"pxectl node list",
+		"there is no node '%s', or no reachable node knows its address; see: pxectl node "
+		"list",
 		wanted);
 }
 
@@ -276,6 +278,32 @@ int client_request(struct ctl *ctl, const ProtobufCMessage *body,
 	Pxe__AdminReply__BodyCase expected, const Pxe__AdminReply **ret_reply)
 {
 	return client_report(ctl, client_try_request(ctl, body, expected, ret_reply));
+}
+
+/* The leader that a follower refers to; "" if this is the leader's own reply. */
+static const char *redirection(const Pxe__AdminReply *reply)
+{
+	if (reply->body_case == PXE__ADMIN_REPLY__BODY_DNS_STATUS)
+		return reply->dns_status->leader;
+	return reply->body_case == PXE__ADMIN_REPLY__BODY_WEBHOOK_LIST ? reply->webhook_list->leader
+								       : "";
+}
+
+int client_leader_request(struct ctl *ctl, const ProtobufCMessage *body, unsigned wait_ms,
+	Pxe__AdminReply__BodyCase expected, const Pxe__AdminReply **ret_reply)
+{
+	const char *pinned = ctl->node;
+
+	for (unsigned tries = 0; tries < LEADER_TRIES; tries++) {
+		int result = client_try_slow_request(ctl, body, wait_ms, expected, ret_reply);
+
+		ctl->node = pinned;
+		if (result != CTL_OK || redirection(*ret_reply)[0] == '\0')
+			return client_report(ctl, result);
+		if (tries + 1 < LEADER_TRIES)
+			ctl->node = redirection(*ret_reply);
+	}
+	return ctl_fail(ctl, CTL_NO_QUORUM, "the leader is changing; run it again in a moment");
 }
 
 /* ---- common requests */
@@ -350,8 +378,8 @@ static struct link *current_link(const struct ctl *ctl)
 
 static int fail_gone(const struct ctl *ctl)
 {
-	return ctl_fail(ctl, CTL_UNREACHABLE, "the connection to %s was lost",
-		client_answered(ctl)[0] != '\0' ? client_answered(ctl) : "the node");
+	return ctl_fail(
+		ctl, CTL_UNREACHABLE, "the connection to %s was lost", client_answered(ctl));
 }
 
 int client_send(struct ctl *ctl, const ProtobufCMessage *body, uint64_t *ret_sequence)

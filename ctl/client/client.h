@@ -37,6 +37,11 @@ int client_try_request(struct ctl *ctl, const ProtobufCMessage *body,
 int client_try_slow_request(struct ctl *ctl, const ProtobufCMessage *body, unsigned wait_ms,
 	Pxe__AdminReply__BodyCase expected, const Pxe__AdminReply **ret_reply);
 
+/* For a request that only the leader can answer: follows the reference in a follower's reply.
+ * wait_ms as above, or 0. */
+int client_leader_request(struct ctl *ctl, const ProtobufCMessage *body, unsigned wait_ms,
+	Pxe__AdminReply__BodyCase expected, const Pxe__AdminReply **ret_reply);
+
 /* client_release() frees the replies and lists received since client_mark(). A loop calls it in each
  * iteration, so that its memory does not grow. */
 size_t client_mark(const struct ctl *ctl);
@@ -48,7 +53,7 @@ const char *client_error(const struct ctl *ctl);
 int client_report(const struct ctl *ctl, int result);
 /* Prints CLIENT_MALFORMED, for a reply with unusable content. Returns CTL_REFUSED. */
 int client_malformed(const struct ctl *ctl);
-/* The name of the node that replied last; "" if unknown. */
+/* The name of the node that replied last, or "the node". */
 const char *client_answered(const struct ctl *ctl);
 
 /* ---- common requests */

@@ -154,7 +154,8 @@ static int fail_unreachable(struct request *request)
 
 	if (key_refused)
 		strbuf_printf(&text,
-			"no node accepts this key: an admin makes a new one with pxectl key add");
+			"no node accepts this key; an admin can create a new one with pxectl key "
+			"add");
 	else if (request->ctl->node != NULL)
 		strbuf_printf(&text, "node %s does not answer", request->ctl->node);
 	else
@@ -171,22 +172,23 @@ static int fail_unreachable(struct request *request)
 			endpoint->local && access(address, F_OK) != 0
 				? "no such socket: pxed is not running"
 			: endpoint->local && access(address, W_OK) != 0
-				? "this user may not open it: use sudo"
+				? "permission denied: use sudo"
 			: client->links[i].state == LINK_UP
 				? "connected, but does not answer"
 				: link_cause_text(client->links[i].cause));
 	}
 	if (tried > 0 && other_key == tried) {
 		strbuf_printf(&text,
-			"\n  If the cluster's API key was changed while this machine was away: ask "
-			"an admin for it (pxectl cluster info),\n"
-			"  then once: pxectl --server-key 'KEY' status");
+			"\n"
+			"  If the cluster's API key was changed since this host last connected, "
+			"ask an admin for it (pxectl cluster info),\n"
+			"  then run once: pxectl --server-key 'KEY' status");
 	}
 	if (tried == 0 && request->ctl->node != NULL && client->endpoints.have_keys)
-		strbuf_printf(&text, ": there is no member of that name");
+		strbuf_printf(&text, ": there is no node of that name");
 	else if (!client->endpoints.have_keys && client->endpoints.no_keys_why[0] != '\0')
 		strbuf_printf(
-			&text, "\n  other nodes were not asked: %s", client->endpoints.no_keys_why);
+			&text, "\n  other nodes were not tried: %s", client->endpoints.no_keys_why);
 	return key_refused ? CTL_NOT_ALLOWED : CTL_UNREACHABLE;
 }
 
@@ -200,12 +202,12 @@ static int fail_unanswered(struct request *request)
 	if (!request->any_sent || !request->change)
 		return fail_unreachable(request);
 	uint64_t waited_s = (clock_now_ms() - request->start_ms) / 1000;
-	char what[64] = "the node went away before it answered";
+	char what[64] = "the connection was lost before the node answered";
 	if (waited_s > 0)
 		snprintf(what, sizeof what, "no answer in %llu s", (unsigned long long)waited_s);
 	snprintf(request->client->text, sizeof request->client->text,
-		"%s: whether the change was made is not known.\n"
-		"  Run it again, it is safe: a change that was made is not made twice",
+		"%s: it is unknown whether the change was applied.\n"
+		"  Run it again, it is safe: a change is never applied twice",
 		what);
 	return CTL_UNKNOWN;
 }
@@ -286,7 +288,8 @@ static bool on_reply(struct request *request, int i, const Pxe__AdminReply *repl
 	if (reply->status != PXE__ADMIN_STATUS__ADMIN_OK) {
 		snprintf(client->text, sizeof client->text, "%s",
 			reply->message[0] != '\0' ? reply->message
-						  : "the node refuses, and does not say why");
+						  : "the node refused the request without a "
+						    "reason");
 		request->exit_code = (int)ctl_exit_of(reply->status);
 		if (request->call->on_refused != NULL)
 			request->call->on_refused(request->call->ctx, reply);
@@ -420,7 +423,7 @@ static void run(struct request *request)
 		if (request->ctl->on_wait != NULL &&
 			!request->ctl->on_wait(request->ctl->wait_ctx)) {
 			snprintf(request->client->text, sizeof request->client->text,
-				"given up before an answer came");
+				"cancelled before the node answered");
 			request->exit_code = CTL_NO;
 			return;
 		}

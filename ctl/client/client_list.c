@@ -1,10 +1,9 @@
 /* Lists arrive in parts. Concatenating the packed parts merges them. */
 #include "ctl/client/client_impl.h"
 
+#include "ctl/cli/show.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
-
-#include <time.h>
 
 struct gathered {
 	uint8_t *data;
@@ -30,15 +29,12 @@ static void restart(void *ctx)
 
 static void warn_stale(struct ctl *ctl, const Pxe__ObjectList *list)
 {
-	time_t seconds = (time_t)(list->as_of_ms / 1000);
-	struct tm tm;
-	char when[32] = "";
+	char when[SHOW_BYTES];
 
-	if (list->stale && !ctl->told_stale && localtime_r(&seconds, &tm) != NULL) {
+	if (list->stale && !ctl->told_stale) {
 		ctl->told_stale = true;
-		strftime(when, sizeof when, "%H:%M:%S", &tm);
-		fprintf(ctl->err, "no quorum: %s's copy of %s\n",
-			client_answered(ctl)[0] != '\0' ? client_answered(ctl) : "the node", when);
+		fprintf(ctl->err, "no quorum: %s's copy as of %s\n", client_answered(ctl),
+			show_time_of_day(list->as_of_ms, when));
 	}
 }
 

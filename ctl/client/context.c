@@ -3,8 +3,9 @@
 #include "ctl/cli/directory.h"
 #include "proto/base/array.h"
 #include "proto/base/file.h"
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 
-#include <assert.h>
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
@@ -44,12 +45,10 @@ static bool is_name(const char *name)
 /* DIRECTORY/NAME */
 static bool path_of(const char *name, char ret_path[CONTEXT_PATH_BYTES])
 {
-	size_t used;
-
 	if (!context_directory(ret_path))
 		return false;
-	used = strlen(ret_path);
-	snprintf(ret_path + used, CONTEXT_PATH_BYTES - used, "/%s", name);
+	struct strbuf path = strbuf_resume(ret_path, CONTEXT_PATH_BYTES);
+	strbuf_printf(&path, "/%s", name);
 	return true;
 }
 
@@ -111,19 +110,12 @@ size_t context_list(char ***ret_names)
 	size_t count = 0;
 
 	*ret_names = NULL;
-	for (struct dirent *entry; directory != NULL && (entry = readdir(directory)) != NULL;) {
-		if (!context_exists(entry->d_name))
-			continue;
-		*ret_names = realloc(*ret_names, (count + 1) * sizeof **ret_names);
-		assert(*ret_names != NULL);
-		(*ret_names)[count] = strdup(entry->d_name);
-		assert((*ret_names)[count] != NULL);
-		count++;
-	}
+	for (struct dirent *entry; directory != NULL && (entry = readdir(directory)) != NULL;)
+		if (context_exists(entry->d_name))
+			ARRAY_PUSH(*ret_names, count, mem_strdup(entry->d_name));
 	if (directory != NULL)
 		closedir(directory);
-	if (count > 1)
-		qsort(*ret_names, count, sizeof **ret_names, compare);
+	ARRAY_SORT(*ret_names, count, compare);
 	return count;
 }
 
@@ -156,14 +148,14 @@ int context_add(const struct ctl *ctl, const char *name, const struct keyfile *o
 
 	if (!context_path(name, path)) {
 		return ctl_fail(ctl, CTL_USAGE,
-			"'%s' cannot name a context: letters, digits, '-', '_' and '.' can, at "
-			"most %d; and $HOME must be known",
+			"'%s' is not a valid context name, or $HOME is not set; use up to %d "
+			"letters, digits, '-', '_' and '.'",
 			name, CONTEXT_NAME_MAX);
 	}
 	if (context_exists(name)) {
 		return ctl_fail(ctl, CTL_CONFLICT,
-			"there is a context '%s' already: choose another name, or first: "
-			"pxectl context remove %s",
+			"context '%s' already exists; choose another name, or first run: pxectl "
+			"context remove %s",
 			name, name);
 	}
 	result = directory_make(ctl, path, 0700, 0700);
@@ -195,13 +187,14 @@ int context_own_key(const struct ctl *ctl, struct keyfile *ret_key)
 	int result;
 
 	if (!context_directory(directory) || !path_of(CONTEXT_OWN, path))
-		return ctl_fail(ctl, CTL_REFUSED, "$HOME does not say where to keep a key");
+		return ctl_fail(ctl, CTL_REFUSED,
+			"cannot store the key: $HOME is not set to a usable path");
 	result = keyfile_load_secret(path, ret_key, error, sizeof error);
 	if (result == -ENOENT) {
 		if (directory_make(ctl, directory, 0700, 0700) != CTL_OK)
 			return CTL_REFUSED;
 		result = keyfile_generate("own", ret_key);
-		snprintf(error, sizeof error, "this machine gives no random numbers");
+		snprintf(error, sizeof error, CTL_NO_RANDOM);
 		if (result == 0)
 			result = keyfile_save(path, ret_key, error, sizeof error);
 	}

@@ -2,6 +2,7 @@
 
 #include "ctl/client/context.h"
 #include "proto/base/file.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/cred/keyfile.h"
 #include "proto/cred/node_conf.h"
@@ -62,8 +63,8 @@ static int load_server_key(const struct ctl *ctl, struct endpoints *endpoints)
 		return CTL_OK;
 	if (keyfile_load(ctl->server_key, &key, error, sizeof error) != 0) {
 		return ctl_fail(ctl, CTL_USAGE,
-			"--server-key: write the cluster's API key (40 characters, see: "
-			"pxectl cluster info) or a file that holds it\n"
+			"--server-key: write the cluster's API key (40 characters, see: pxectl "
+			"cluster info) or a file that contains it\n"
 			"  %s",
 			error);
 	}
@@ -80,7 +81,7 @@ static int load_own_key(const struct ctl *ctl, struct endpoints *endpoints)
 	if (keyfile_load(ctl->key, &key, error, sizeof error) != 0)
 		return ctl_fail(ctl, CTL_USAGE, "--key: %s", error);
 	if (!key.has_secret && keyfile_load_secret(ctl->key, &key, ignored, sizeof ignored) != 0) {
-		return ctl_fail(ctl, CTL_USAGE, "--key: %s holds only the public key, and %s",
+		return ctl_fail(ctl, CTL_USAGE, "--key: %s contains only the public key, and %s",
 			ctl->key, ignored);
 	}
 	memcpy(endpoints->keys.public_key, key.public_key, 32);
@@ -156,10 +157,10 @@ static int no_node(const struct ctl *ctl, int error, const char *text)
 {
 	if (error == -ENOENT) {
 		return ctl_fail(ctl, CTL_UNREACHABLE,
-			"there is no node here: no %s/%s.\n"
-			"  To make this machine a node: pxectl cluster init, or pxectl cluster join TOKEN\n"
-			"  To use a cluster from here: pxectl context add NAME -, with a token that an "
-			"admin makes by pxectl key add",
+			"this host is not a node: %s/%s does not exist.\n"
+			"  To make it a node: pxectl cluster init, or pxectl cluster join TOKEN\n"
+			"  To use a cluster from here: pxectl context add NAME -, with a token "
+			"that an admin creates with pxectl key add",
 			ctl->directory, NODE_CONF_FILE);
 	}
 	return ctl_fail(ctl, error == -EACCES ? CTL_NOT_ALLOWED : CTL_USAGE, "%s", text);
@@ -254,8 +255,8 @@ static int add_remote(const struct ctl *ctl, struct endpoints *endpoints, const 
 	}
 	error = find_host(address);
 	if (error != 0) {
-		return ctl_fail(ctl, CTL_UNREACHABLE, "--endpoint '%s': no address is known: %s",
-			text, gai_strerror(error));
+		return ctl_fail(ctl, CTL_UNREACHABLE,
+			"--endpoint '%s': cannot resolve the name: %s", text, gai_strerror(error));
 	}
 	add(endpoints, "tcp", address, "", false);
 	return CTL_OK;
@@ -333,24 +334,33 @@ void endpoints_trust(struct endpoints *endpoints, const uint8_t *key, size_t byt
 
 void endpoints_keep(const struct endpoints *endpoints, Pxe__Member *const *members, size_t count)
 {
-	char text[CACHE_BYTES] = "# Where the other nodes answer; kept by pxectl.\n", *old = NULL;
-	char error[400];
-	size_t used = strlen(text);
+	char text[CACHE_BYTES] = "# Addresses of the cluster's nodes; maintained by pxectl.\n",
+	     *old = NULL;
+	struct strbuf lines = strbuf_resume(text, sizeof text);
 
 	if (endpoints->cache_path[0] == '\0' || count == 0)
 		return;
-	for (size_t i = 0; i < count && used < sizeof text - 200; i++) {
-		if (is_endpoint(members[i]->api_address)) {
-			used += (size_t)snprintf(text + used, sizeof text - used, "%.63s %.63s\n",
-				members[i]->name, members[i]->api_address);
-		}
-	}
-	if (file_read_text(endpoints->cache_path, CACHE_BYTES, &old, error, sizeof error) == 0) {
-		bool same = strcmp(old, text) == 0;
-		free(old);
-		if (same)
-			return;
-	}
-	if (file_replace_text(endpoints->cache_path, 0644, text, error, sizeof error) != 0)
-		return; /* an operator who may not write there learns the members again next time */
+	for (size_t i = 0; i < count && lines.bytes < sizeof text - 200; i++)
+		if (is_endpoint(members[i]->api_address))
+			strbuf_printf(
+				&lines, "%.63s %.63s\n", members[i]->name, members[i]->api_address);
+	/* A user who may not write the file learns the members again next time. */
+	if (file_read_text(endpoints->cache_path, CACHE_BYTES, &old, NULL, 0) != 0 ||
+		strcmp(old, text) != 0)
+		(void)file_replace_text(endpoints->cache_path, 0644, text, NULL, 0);
+	free(old);
+}
+
+bool endpoints_parse(const char *text, uint32_t *ret_ip, uint16_t *ret_port)
+{
+	const char *colon = strrchr(text, ':');
+	char ip[TEXT_IP4_BYTES];
+	uint64_t port;
+
+	if (colon == NULL || (size_t)(colon - text) >= sizeof ip ||
+		text_u64_parse(colon + 1, UINT16_MAX, &port) != 0)
+		return false;
+	snprintf(ip, sizeof ip, "%.*s", (int)(colon - text), text);
+	*ret_port = (uint16_t)port;
+	return text_ip4_parse(ip, ret_ip) == 0;
 }

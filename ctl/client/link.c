@@ -1,5 +1,7 @@
 #include "ctl/client/link.h"
 
+#include "proto/base/mem.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <sodium.h>
@@ -171,9 +173,7 @@ uint8_t *link_receive(struct link *link, size_t *ret_bytes)
 	zmq_msg_init(&message);
 	if (zmq_msg_recv(&message, link->socket, ZMQ_DONTWAIT) >= 0) {
 		*ret_bytes = zmq_msg_size(&message);
-		data = malloc(*ret_bytes + 1);
-		if (data != NULL)
-			memcpy(data, zmq_msg_data(&message), *ret_bytes);
+		data = mem_dup(zmq_msg_data(&message), *ret_bytes);
 	}
 	zmq_msg_close(&message);
 	return data;
@@ -185,9 +185,9 @@ const char *link_cause_text(enum link_cause cause)
 	case LINK_NO_CAUSE: return "does not answer";
 	case LINK_NOBODY: return "connection refused: pxed is not running there";
 	case LINK_KEY_REFUSED: return "refuses this key";
-	case LINK_OTHER_KEY: return "is not a node of this cluster: its API key is another one";
+	case LINK_OTHER_KEY: return "is not a node of this cluster: it has a different API key";
 	case LINK_PROTOCOL:
-		return "does not speak this protocol: another version, or another service";
+		return "does not speak this protocol: it is a different version or service";
 	}
 	return "does not answer";
 }

@@ -1,6 +1,7 @@
 #include "ctl/client/matching.h"
 
 #include "ctl/client/client.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
@@ -109,22 +110,21 @@ void matching_note_limits(const struct ctl *ctl, const struct matching *matching
 	if (match->n_user_class + match->n_client_id + match->n_circuit_id + match->n_remote_id >
 		0) {
 		ctl_note(ctl,
-			"note: more machines may match. The cluster does not remember the user classes, "
-			"client identifiers and relay information that machines send");
+			"note: more machines may match. The cluster does not store the user "
+			"classes, client identifiers and relay information that machines send");
 	}
 }
 
 static int load_machines(struct ctl *ctl, struct matching *matching)
 {
-	int result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_MACHINE, "", &matching->machines);
+	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_MACHINE, "", &matching->machines);
 	const Pxe__ObjectList *seen = matching->machines;
 
 	if (result != CTL_OK)
 		return result;
 	matching->is_declared = mem_calloc(seen->n_machines + 1, sizeof *matching->is_declared);
-	if (seen->n_machines > 0)
-		qsort(seen->machines, seen->n_machines, sizeof(Pxe__Machine *), order_machines);
-	return client_list(ctl, PXE__OBJECT_KIND__OBJECT_SUBNET, "", &matching->subnets);
+	ARRAY_SORT(seen->machines, seen->n_machines, order_machines);
+	return client_objects(ctl, PXE__OBJECT_KIND__OBJECT_SUBNET, "", &matching->subnets);
 }
 
 int matching_init(struct ctl *ctl, const char *group, struct matching *ret_matching)
@@ -133,7 +133,7 @@ int matching_init(struct ctl *ctl, const char *group, struct matching *ret_match
 	int result;
 
 	*ret_matching = (struct matching){0};
-	result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_GROUP, "", &ret_matching->groups);
+	result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_GROUP, "", &ret_matching->groups);
 	for (size_t i = 0; result == CTL_OK && i < ret_matching->groups->n_groups; i++)
 		if (strcmp(ret_matching->groups->groups[i]->name, group) == 0)
 			match = ret_matching->groups->groups[i]->match;
@@ -146,8 +146,5 @@ int matching_init(struct ctl *ctl, const char *group, struct matching *ret_match
 
 void matching_fini(struct matching *matching)
 {
-	pxe__object_list__free_unpacked(matching->groups, NULL);
-	pxe__object_list__free_unpacked(matching->machines, NULL);
-	pxe__object_list__free_unpacked(matching->subnets, NULL);
 	free(matching->is_declared);
 }

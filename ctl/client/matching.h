@@ -8,7 +8,7 @@
 struct matching {
 	const Pxe__Match
 		*match; /* NULL: no such group, or it has no rules; nothing else is valid */
-	Pxe__ObjectList *groups, *machines, *subnets;
+	const Pxe__ObjectList *groups, *machines, *subnets;
 	bool *is_declared; /* for each machine; set by matching_has_host() */
 };
 

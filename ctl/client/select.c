@@ -3,10 +3,11 @@
 #include "ctl/client/client.h"
 #include "ctl/client/matching.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 
-#include <assert.h>
 #include <fnmatch.h>
 #include <inttypes.h>
 #include <string.h>
@@ -34,11 +35,8 @@ static int add(const struct ctl *ctl, struct select_names *names, const char *na
 	if (has_name(names, name))
 		return CTL_OK;
 	if (names->count == SELECT_MAX)
-		return ctl_fail(ctl, CTL_USAGE, "more than %d hosts at once", SELECT_MAX);
-	names->name = realloc(names->name, (names->count + 1) * sizeof *names->name);
-	assert(names->name != NULL);
-	names->name[names->count] = mem_strdup(name);
-	names->count++;
+		return ctl_fail(ctl, CTL_USAGE, "more than %d hosts are selected", SELECT_MAX);
+	ARRAY_PUSH(names->name, names->count, mem_strdup(name));
 	return CTL_OK;
 }
 
@@ -78,7 +76,7 @@ static int add_matching(const struct ctl *ctl, const Pxe__ObjectList *hosts, con
 	if (result == CTL_OK && !any) {
 		return ctl_fail(ctl, CTL_NOT_FOUND,
 			word[0] == '@' ? "no host names the group '%s'; see: pxectl host list"
-				       : "no host fits '%s'; see: pxectl host list",
+				       : "no host matches '%s'; see: pxectl host list",
 			word[0] == '@' ? word + 1 : word);
 	}
 	return result;
@@ -266,18 +264,16 @@ int select_hosts(const struct ctl *ctl, const Pxe__ObjectList *hosts, const char
 static void warn_left_out(struct ctl *ctl, const Pxe__ObjectList *hosts, const char *group,
 	const struct select_names *selected)
 {
-	struct select_names left = {
-		.name = calloc(hosts->n_hosts + 1, sizeof(char *))}; /* borrowed */
+	struct select_names left = {0}; /* the names are borrowed */
 	char text[SELECT_TEXT_BYTES];
 	struct matching matching;
 
-	assert(left.name != NULL);
 	(void)matching_init(ctl, group, &matching);
 	for (size_t i = 0; matching.match != NULL && i < hosts->n_hosts; i++) {
 		const Pxe__Host *host = hosts->hosts[i];
 		if (matching_has_host(&matching, host) && !select_names_group(host, group) &&
 			!has_name(selected, host->name))
-			left.name[left.count++] = host->name;
+			ARRAY_PUSH(left.name, left.count, host->name);
 	}
 	if (left.count > 0) {
 		fprintf(ctl->err,
@@ -292,8 +288,8 @@ static void warn_left_out(struct ctl *ctl, const Pxe__ObjectList *hosts, const c
 int select_ask(struct ctl *ctl, const char *const *words, size_t word_count,
 	struct select_names *ret_names)
 {
-	Pxe__ObjectList *hosts;
-	int result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_HOST, "", &hosts);
+	const Pxe__ObjectList *hosts;
+	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_HOST, "", &hosts);
 
 	if (result != CTL_OK)
 		return result;
@@ -301,24 +297,18 @@ int select_ask(struct ctl *ctl, const char *const *words, size_t word_count,
 	for (size_t i = 0; i < word_count; i++)
 		if (words[i][0] == '@')
 			warn_left_out(ctl, hosts, words[i] + 1, ret_names);
-	pxe__object_list__free_unpacked(hosts, NULL);
 	return result;
 }
 
 char *select_names_text(const struct select_names *names, char ret_text[SELECT_TEXT_BYTES])
 {
-	size_t used = 0;
+	struct strbuf text = strbuf_over(ret_text, SELECT_TEXT_BYTES);
+	size_t i = 0;
 
-	ret_text[0] = '\0';
-	for (size_t i = 0; i < names->count; i++) {
-		if (used > SELECT_TEXT_BYTES - 100) {
-			snprintf(ret_text + used, SELECT_TEXT_BYTES - used, " and %zu more",
-				names->count - i);
-			break;
-		}
-		used += (size_t)snprintf(ret_text + used, SELECT_TEXT_BYTES - used, "%s%.63s",
-			i == 0 ? "" : ", ", names->name[i]);
-	}
+	while (i < names->count && text.bytes <= SELECT_TEXT_BYTES - 100)
+		strbuf_item(&text, ", ", "%.63s", names->name[i++]);
+	if (i < names->count)
+		strbuf_printf(&text, " and %zu more", names->count - i);
 	return ret_text;
 }
 

@@ -7,40 +7,23 @@
 #define MADE_WITHIN_MS 10000u /* after the API was turned on, or the cluster has begun */
 #define LOOK_AGAIN_MS  200u
 #define UNCONSTRAINED                                                                              \
-	"the node runs an older version, so the new authority has no name constraints and can "    \
-	"certify any site; replace it again after the upgrade"
-
-static int ask(struct ctl *ctl, Pxe__AuthorityQuery *query, Pxe__AdminReply **ret_reply,
-	char *ret_text, size_t bytes)
-{
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
-
-	request.body_case = PXE__ADMIN_REQUEST__BODY_AUTHORITY;
-	request.authority = query;
-	return client_try(ctl, &request, ret_reply, ret_text, bytes);
-}
-
-static int tell(const struct ctl *ctl, int result, const char *text)
-{
-	return text[0] == '\0' ? result : ctl_fail(ctl, (enum ctl_exit)result, "%s", text);
-}
+	"the node runs an older version, so the new CA has no name constraints and can certify "   \
+	"any site; replace it again after the upgrade"
 
 /* Who knows the nodes by the present certificate will not any more. Is there one? */
 static int confirm(struct ctl *ctl)
 {
 	Pxe__AuthorityQuery query = PXE__AUTHORITY_QUERY__INIT;
-	Pxe__AdminReply *reply = NULL;
-	char text[1024];
-	int result = ctl->yes ? CTL_NOT_FOUND : ask(ctl, &query, &reply, text, sizeof text);
+	int result = ctl->yes ? CTL_NOT_FOUND
+			      : client_try_request(ctl, &query.base, CLIENT_ANY_REPLY, NULL);
 
 	if (result == CTL_NOT_FOUND || result == CTL_NO)
 		return CTL_OK;
 	if (result != CTL_OK)
-		return tell(ctl, result, text);
-	pxe__admin_reply__free_unpacked(reply, NULL);
+		return client_report(ctl, result);
 	return (int)ctl_confirm(ctl,
-		"Tools and browsers that check the nodes by the present certificate will refuse "
-		"them until they have the new one, which this command prints.");
+		"Tools and browsers that trust the current CA certificate will reject the nodes "
+		"until they have the new one, which this command prints.");
 }
 
 /* `query->allow` has room for ALLOW_MAX. */
@@ -55,7 +38,7 @@ static int read_options(
 		query->allow[query->n_allow++] = (char *)(uintptr_t)name;
 	if (query->n_allow > 0 && !query->renew)
 		return ctl_fail(
-			ctl, CTL_USAGE, "--allow requires --new: an authority cannot be changed");
+			ctl, CTL_USAGE, "--allow requires --new: an existing CA cannot be changed");
 	return CTL_OK;
 }
 
@@ -78,8 +61,8 @@ static int print(struct ctl *ctl, const Pxe__AuthorityQuery *query, const Pxe__A
 static int cmd_cluster_ca(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__AuthorityQuery query = PXE__AUTHORITY_QUERY__INIT;
-	Pxe__AdminReply *reply = NULL;
-	char text[1024], *allow[ALLOW_MAX];
+	const Pxe__AdminReply *reply = NULL;
+	char *allow[ALLOW_MAX];
 	uint64_t start_ms;
 	int result;
 
@@ -91,18 +74,12 @@ static int cmd_cluster_ca(struct ctl *ctl, const struct invocation *in)
 		return result;
 	start_ms = clock_now_ms();
 	do {
-		result = ask(ctl, &query, &reply, text, sizeof text);
+		result = client_try_request(
+			ctl, &query.base, PXE__ADMIN_REPLY__BODY_AUTHORITY, &reply);
 		if (result == CTL_NO)
 			clock_sleep_ms(LOOK_AGAIN_MS);
 	} while (result == CTL_NO && clock_now_ms() - start_ms < MADE_WITHIN_MS);
-	if (result != CTL_OK)
-		return tell(ctl, result, text);
-	if (reply->body_case != PXE__ADMIN_REPLY__BODY_AUTHORITY)
-		result = ctl_fail(ctl, CTL_REFUSED, "the node's answer is malformed");
-	else
-		result = print(ctl, &query, reply->authority);
-	pxe__admin_reply__free_unpacked(reply, NULL);
-	return result;
+	return result == CTL_OK ? print(ctl, &query, reply->authority) : client_report(ctl, result);
 }
 
 static const struct command_option ca_options[] = {

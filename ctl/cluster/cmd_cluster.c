@@ -1,5 +1,6 @@
 /* cluster token create, cluster info. */
 #include "ctl/cli/command.h"
+#include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/show_field.h"
@@ -17,13 +18,12 @@
 
 static int cmd_cluster_token_create(struct ctl *ctl, const struct invocation *in)
 {
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__TokenCreate create = PXE__TOKEN_CREATE__INIT;
 	const char *valid = command_text(in, "valid"), *for_name = command_text(in, "for"),
 		   *same = command_text(in, "name");
 	char name[64], text[SHOW_BYTES];
 	uint64_t ms = 3600000;
-	Pxe__AdminReply *reply;
+	const Pxe__AdminReply *reply;
 	int result;
 
 	if (valid != NULL &&
@@ -41,14 +41,10 @@ static int cmd_cluster_token_create(struct ctl *ctl, const struct invocation *in
 						  : PXE__TOKEN_KIND__TOKEN_NODE;
 	create.for_name = name;
 	create.valid_s = (uint32_t)(ms / 1000);
-	request.body_case = PXE__ADMIN_REQUEST__BODY_TOKEN_CREATE;
-	request.token_create = &create;
-	result = client_get(ctl, &request, &reply);
+	result = client_request(ctl, &create.base, PXE__ADMIN_REPLY__BODY_TOKEN, &reply);
 	if (result != CTL_OK)
 		return result;
-	if (reply->body_case != PXE__ADMIN_REPLY__BODY_TOKEN) {
-		result = ctl_fail(ctl, CTL_REFUSED, "the node's answer is malformed");
-	} else if (ctl->format == CTL_JSON) {
+	if (ctl->format == CTL_JSON) {
 		result = ctl_print_json(ctl, &reply->token->base);
 	} else {
 		fprintf(ctl->out, "%s\n", reply->token->token);
@@ -58,7 +54,6 @@ static int cmd_cluster_token_create(struct ctl *ctl, const struct invocation *in
 			text_duration_short(ms, text), name[0] == '\0' ? "" : ", for ", name,
 			command_flag(in, "witness") ? ", a witness" : "");
 	}
-	pxe__admin_reply__free_unpacked(reply, NULL);
 	return result;
 }
 
@@ -91,8 +86,7 @@ static void print_settings(struct ctl *ctl, const Pxe__Settings *settings)
 	if (settings->api_public_key.len == 32)
 		show_pair(ctl, "API key", keyfile_z85_encode(settings->api_public_key.data, key));
 	show_pair(ctl, "server", show_ip(&server_ip, text));
-	snprintf(text, sizeof text, "%" PRIu64, settings->epoch);
-	show_pair(ctl, "epoch", text);
+	show_count(ctl, "epoch", settings->epoch);
 	show_service_macs(ctl, settings);
 	show_fields(ctl, &settings->base);
 }
@@ -108,7 +102,7 @@ static void show_old_keys(struct ctl *ctl, const Pxe__ObjectList *list)
 		const Pxe__ApiKey *old = list->old_api_keys[i];
 		if (old->public_key.len != 32 || old->until_ms <= now_ms)
 			continue;
-		snprintf(text, sizeof text, "%s, good for %s",
+		snprintf(text, sizeof text, "%s, valid for %s",
 			keyfile_z85_encode(old->public_key.data, key),
 			text_duration_short(old->until_ms - now_ms, left));
 		show_pair(ctl, "old API key", text);
@@ -145,22 +139,12 @@ static int print_info(struct ctl *ctl, const Pxe__ObjectList *list)
 
 static int cmd_cluster_info(struct ctl *ctl, const struct invocation *in)
 {
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__InfoQuery query = PXE__INFO_QUERY__INIT;
-	Pxe__AdminReply *reply;
-	int result;
+	const Pxe__AdminReply *reply;
+	int result = client_request(ctl, &query.base, PXE__ADMIN_REPLY__BODY_OBJECTS, &reply);
 
 	(void)in;
-	request.body_case = PXE__ADMIN_REQUEST__BODY_INFO;
-	request.info = &query;
-	result = client_get(ctl, &request, &reply);
-	if (result != CTL_OK)
-		return result;
-	result = reply->body_case == PXE__ADMIN_REPLY__BODY_OBJECTS
-			 ? print_info(ctl, reply->objects)
-			 : ctl_fail(ctl, CTL_REFUSED, "the node's answer is malformed");
-	pxe__admin_reply__free_unpacked(reply, NULL);
-	return result;
+	return result == CTL_OK ? print_info(ctl, reply->objects) : result;
 }
 
 static const struct command_option token_options[] = {

@@ -3,9 +3,9 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/cluster/cmd_node.h"
-#include "ctl/cluster/cmd_status.h"
 #include "ctl/cluster/drain.h"
 #include "proto/base/clock.h"
+#include "proto/base/strbuf.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -37,26 +37,24 @@ struct drain {
 static bool note_quorum(struct ctl *ctl, const Pxe__Status *status, const char *name)
 {
 	unsigned voters = 0, up = 0;
-	char down[256] = "";
+	char down[256];
+	struct strbuf names = strbuf_over(down, sizeof down);
 
 	for (size_t i = 0; i < status->n_nodes; i++) {
 		const Pxe__NodeStatus *node = status->nodes[i];
-		size_t used = strlen(down);
 		bool other = strcmp(node->name, name) != 0, is_down = !strcmp(node->state, "down");
 		bool votes = strcmp(node->raft_role, "learner") != 0;
 		voters += votes;
 		up += votes && other && !is_down;
-		if (other && is_down) {
-			snprintf(down + used, sizeof down - used, "%s%s", used == 0 ? "" : ", ",
-				node->name);
-		}
+		if (other && is_down)
+			strbuf_item(&names, ", ", "%s", node->name);
 	}
 	const char *are = strchr(down, ',') != NULL ? " are down already" : " is down already";
 	if (up < voters / 2 + 1) {
 		ctl_note(ctl,
-			"note: %s%s%sonce %s stops, %u of %u voters are left, "
-			"and that is no quorum: until it is back,\n"
-			"  nothing can be changed and each node leases from its own addresses",
+			"note: %s%s%sonce %s stops, %u of %u voters are left, which is not a "
+			"quorum. Until it is back,\n"
+			"  nothing can be changed and each node leases from its fallback pool",
 			down, down[0] == '\0' ? "" : are, down[0] == '\0' ? "" : "; ", name, up,
 			voters);
 		return false;
@@ -80,30 +78,30 @@ static void remember(struct drain *drain, const Pxe__Status *status)
 static int begin(struct drain *drain, bool *ret_breaks)
 {
 	struct ctl *ctl = drain->ctl;
-	Pxe__AdminReply *reply;
+	const Pxe__Status *status;
 	char why[DRAIN_TEXT_BYTES];
-	int result = cmd_status_get(ctl, &reply);
+	struct client_done done;
+	int result = cmd_node_status(ctl, drain->name, &status);
 
-	if (result != CTL_OK)
-		return result;
-	result = cmd_node_check(ctl, reply->state, drain->name);
-	if (result == CTL_OK && !drain->forced && !drain_has_heir(reply->state, drain->name, why)) {
+	if (result == CTL_OK && !drain->forced && !drain_has_heir(status, drain->name, why)) {
 		result = ctl_fail(ctl, CTL_REFUSED,
-			"no other node can take over from %s: %s. Bring one back, or, if machines "
-			"may go without an answer once it stops: pxectl node drain %s --force",
+			"no other node can take over from %s: %s. Bring one back or, if it is "
+			"acceptable that machines get no answer once it stops: pxectl node drain "
+			"%s --force",
 			drain->name, why, drain->name);
 	}
 	if (result == CTL_OK) {
-		*ret_breaks = !note_quorum(ctl, reply->state, drain->name);
-		remember(drain, reply->state);
-		if (drain_breaks_with(reply->state, drain->name, drain->with)) {
-			ctl_note(ctl, "note: %s %s already: do not stop %s at once", drain->with,
-				strchr(drain->with, ',') != NULL ? "drain" : "drains",
+		*ret_breaks = !note_quorum(ctl, status, drain->name);
+		remember(drain, status);
+		if (drain_breaks_with(status, drain->name, drain->with)) {
+			ctl_note(ctl,
+				"note: %s %s already draining: do not stop %s at the same time",
+				drain->with, strchr(drain->with, ',') != NULL ? "are" : "is",
 				strchr(drain->with, ',') != NULL ? "all of them" : "both");
 		}
-		result = cmd_node_set_mode(ctl, drain->name, PXE__MEMBER_MODE__MEMBER_MODE_DRAIN);
+		result = cmd_node_set_mode(
+			ctl, drain->name, PXE__MEMBER_MODE__MEMBER_MODE_DRAIN, &done);
 	}
-	pxe__admin_reply__free_unpacked(reply, NULL);
 	return result;
 }
 
@@ -150,30 +148,29 @@ static int wait_safe(struct drain *drain)
 	struct ctl *ctl = drain->ctl;
 	unsigned limit_ms = ctl->timeout_ms != 0 ? ctl->timeout_ms : DRAIN_LIMIT_MS;
 	uint64_t start_ms = clock_now_ms(), safe_since_ms = 0;
-	char text[DRAIN_TEXT_BYTES] = "it was not asked";
+	size_t mark = client_mark(ctl);
+	char text[DRAIN_TEXT_BYTES] = "it has not been queried yet";
 
 	while (clock_now_ms() - start_ms < limit_ms) {
-		Pxe__AdminReply *reply = cmd_status_try(ctl, drain->name, DRAIN_QUERY_MS);
-		if (reply == NULL) {
+		const Pxe__Status *status;
+		if (client_try_status(ctl, drain->name, DRAIN_QUERY_MS, &status) != CTL_OK) {
 			return ctl_fail(ctl, CTL_UNREACHABLE,
-				"%s does not answer any more; it is marked as draining",
-				drain->name);
+				"%s no longer answers; it is marked as draining", drain->name);
 		}
-		tell(drain, reply->state);
-		if (!drain_is_safe(reply->state, drain->name, drain->forced, text))
+		tell(drain, status);
+		if (!drain_is_safe(status, drain->name, drain->forced, text))
 			safe_since_ms = 0;
 		else if (safe_since_ms == 0)
 			safe_since_ms = clock_now_ms();
-		pxe__admin_reply__free_unpacked(reply, NULL);
+		client_release(ctl, mark);
 		if (safe_since_ms != 0 && clock_now_ms() - safe_since_ms >= DRAIN_REST_MS)
 			return CTL_OK;
 		clock_sleep_ms(DRAIN_STEP_MS);
 	}
 	return ctl_fail(ctl, CTL_NO,
-		"%s is not safe to stop yet: %s; it stays draining. Wait on with the same command, "
-		"or end it: pxectl node undrain %s",
-		drain->name, text[0] == '\0' ? "it is idle since a moment only" : text,
-		drain->name);
+		"%s is not safe to stop yet: %s; it keeps draining. Run the same command to keep "
+		"waiting, or cancel: pxectl node undrain %s",
+		drain->name, text[0] == '\0' ? "it has only just become idle" : text, drain->name);
 }
 
 /* `breaks`: there is no quorum without it. */
@@ -182,14 +179,14 @@ static void print_safe(const struct drain *drain, bool breaks)
 	char text[2 * DRAIN_TEXT_BYTES] = "it is safe to stop it";
 
 	if (drain->alone) {
-		snprintf(
-			text, sizeof text, "it may be stopped, machines go without an answer then");
+		snprintf(text, sizeof text, "it may be stopped, but machines then get no answer");
 	} else if (breaks) {
-		snprintf(text, sizeof text, "it may be stopped, the cluster has no quorum then");
+		snprintf(
+			text, sizeof text, "it may be stopped, but the cluster then has no quorum");
 	} else if (drain->with[0] != '\0') {
 		snprintf(text, sizeof text,
-			"it is safe to stop it while %s %s: stopping %s leaves no majority, and "
-			"nothing can be changed then",
+			"it is safe to stop it while %s %s: stopping %s leaves no quorum, so "
+			"nothing could be changed",
 			drain->with, strchr(drain->with, ',') != NULL ? "run" : "runs",
 			strchr(drain->with, ',') != NULL ? "all of them" : "both");
 	}
@@ -207,7 +204,8 @@ static int cmd_node_drain(struct ctl *ctl, const struct invocation *in)
 		return result;
 	if (command_flag(in, "no-wait")) {
 		fprintf(ctl->out,
-			"%s drains. To wait until it is safe to stop it:  pxectl node drain %s\n",
+			"%s is draining. To wait until it is safe to stop it:  pxectl node drain "
+			"%s\n",
 			drain.name, drain.name);
 		return CTL_OK;
 	}

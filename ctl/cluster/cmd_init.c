@@ -29,8 +29,8 @@ static int read_name(const struct ctl *ctl, const struct invocation *in, const c
 	for (size_t i = 0; i < ARRAY_COUNT(given); i++) {
 		if (name != NULL && given[i] != NULL && strcmp(name, given[i]) != 0) {
 			return ctl_fail(ctl, CTL_USAGE,
-				"the node is called '%s' and '%s': write --node-name once", name,
-				given[i]);
+				"the node is named both '%s' and '%s': write --node-name once",
+				name, given[i]);
 		}
 		name = name == NULL ? given[i] : name;
 	}
@@ -66,7 +66,7 @@ static int prepare(struct ctl *ctl, const struct invocation *in, struct node_con
 static void tell_silent(const struct ctl *ctl, const char *whom)
 {
 	ctl_note(ctl,
-		"  This node stays silent until you run\n"
+		"  This node does not answer DHCP until you run\n"
 		"      pxectl cluster set dhcp=on          (or dhcp=proxy to leave addresses to "
 		"%s)",
 		whom);
@@ -80,7 +80,7 @@ static bool others_answer(const struct ctl *ctl, const struct node_conf *conf)
 	int count;
 
 	if (port_holder(IPPROTO_UDP, DHCP4_SERVER_PORT, holder, sizeof holder) == 0) {
-		ctl_note(ctl, "  a DHCP server runs on this machine already: %s.", holder);
+		ctl_note(ctl, "  a DHCP server is already running on this host: %s.", holder);
 		tell_silent(ctl, "it");
 		return true;
 	}
@@ -148,15 +148,15 @@ static int read_service(const struct ctl *ctl, const struct invocation *in,
 		}
 		if (ip == conf->serve_ip) {
 			return ctl_fail(ctl, CTL_USAGE,
-				"--service %s is this node's own address: "
-				"choose one that no machine has",
+				"--service %s is this node's own address: choose an unused "
+				"address",
 				word);
 		}
 		ret_ips[count++] = ip;
 	}
 	if (more < 0) {
 		return ctl_fail(ctl, CTL_USAGE,
-			"--service '%.*s': write up to %d IPv4 addresses with commas",
+			"--service '%.*s': write up to %d IPv4 addresses, separated by commas",
 			(int)strcspn(text, ","), text, SERVICE_NOTE_MAX);
 	}
 	*ret_count = count;
@@ -197,8 +197,7 @@ static int write_files(struct ctl *ctl, const struct invocation *in, struct node
 			return ctl_fail(ctl, CTL_USAGE, "--server-id '%s' is not an IPv4 address",
 				server_id);
 		}
-		for (size_t i = 0; i < sizeof server_ip; i++)
-			server_ip[i] = (uint8_t)(address >> (24 - 8 * i));
+		msg_ip4_put(address, server_ip);
 		settings->server_ip = (ProtobufCBinaryData){sizeof server_ip, server_ip};
 	}
 	settings->lease_s = DEFAULT_LEASE_S;
@@ -248,7 +247,7 @@ static int cmd_cluster_init(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK)
 		result = node_setup_key(ctl, &conf, &node_key);
 	if (result == CTL_OK && keyfile_generate("api", &api_key) != 0)
-		result = ctl_fail(ctl, CTL_REFUSED, "this machine gives no random numbers");
+		result = ctl_fail(ctl, CTL_REFUSED, CTL_NO_RANDOM);
 	if (result != CTL_OK)
 		return result;
 	randombytes_buf(conf.cluster_id, sizeof conf.cluster_id);

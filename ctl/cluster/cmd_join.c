@@ -14,6 +14,7 @@
 
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/cred/token.h"
 #include "proto/rule/rule_level.h"
@@ -42,19 +43,19 @@ static int read_token(struct ctl *ctl, const char *text, struct token *ret_token
 	enum token_problem problem = token_parse(text, (uint64_t)time(NULL), ret_token);
 
 	if (problem == TOKEN_EXPIRED) {
-		ctl_note(ctl, "by this machine's clock the token has expired; "
-			      "asking the cluster all the same");
+		ctl_note(
+			ctl, "the token has expired according to this host's clock; trying anyway");
 	} else if (problem != TOKEN_OK) {
 		return ctl_fail(ctl, CTL_USAGE, "%s", token_problem_text(problem));
 	}
 	if (ret_token->kind == TOKEN_OF_KEY) {
 		return ctl_fail(ctl, CTL_USAGE,
-			"this is a person's key, not a token to join with: "
-			"pxectl context add NAME TOKEN");
+			"this is an access key, not a join token; use it with: pxectl context "
+			"add NAME TOKEN");
 	}
 	if (ret_token->address_count == 0) {
 		return ctl_fail(
-			ctl, CTL_USAGE, "the token names no address of a node; make a new one");
+			ctl, CTL_USAGE, "the token contains no node address; create a new one");
 	}
 	return CTL_OK;
 }
@@ -66,13 +67,13 @@ static int read_name(const struct ctl *ctl, const struct invocation *in, const c
 
 	if (name != NULL && same != NULL && strcmp(name, same) != 0) {
 		return ctl_fail(ctl, CTL_USAGE,
-			"the node is called '%s' and '%s': write --name once", name, same);
+			"the node is named both '%s' and '%s': write --name once", name, same);
 	}
 	*ret_name = name != NULL ? name : same;
 	if (*ret_name == NULL && ctl->node != NULL) {
 		ctl_note(ctl,
-			"note: --node %s says which node to ask, "
-			"not how this one is called; that is --name",
+			"note: --node %s selects the node to send requests to; to name this "
+			"node, use --name",
 			ctl->node);
 	}
 	return *ret_name == NULL ? CTL_OK : edit_check_name(ctl, "node", *ret_name);
@@ -187,17 +188,16 @@ static bool all_dead(const struct join *join)
 
 static int fail_join(const struct join *join)
 {
-	char text[1024] = "";
+	char text[1024];
+	struct strbuf causes = strbuf_over(text, sizeof text);
 
 	for (size_t i = 0; i < join->token.address_count; i++) {
-		size_t used = strlen(text);
-		snprintf(text + used, sizeof text - used, "\n  %s: %s",
-			join->links[i].endpoint + strlen("tcp://"),
+		strbuf_printf(&causes, "\n  %s: %s", join->links[i].endpoint + strlen("tcp://"),
 			join->sent[i] ? "connected, but does not answer"
 				      : link_cause_text(join->links[i].cause));
 	}
 	return ctl_fail(
-		join->ctl, CTL_UNREACHABLE, "no node of the cluster takes the join%s", text);
+		join->ctl, CTL_UNREACHABLE, "cannot join: no node of the cluster answers%s", text);
 }
 
 static int ask_cluster(struct join *join, Pxe__JoinReply **ret_reply)
@@ -260,13 +260,13 @@ static int request_join(struct join *join, const struct invocation *in, Pxe__Joi
 static int check_reply(const struct join *join, const Pxe__JoinReply *reply)
 {
 	if (reply->status != PXE__ADMIN_STATUS__ADMIN_OK) {
-		return ctl_fail(join->ctl, ctl_exit_of(reply->status), "the cluster refuses: %s",
-			reply->message);
+		return ctl_fail(join->ctl, ctl_exit_of(reply->status),
+			"the cluster refused the join: %s", reply->message);
 	}
 	if (reply->self == NULL || reply->settings == NULL || reply->api_secret_key.len != 32 ||
 		reply->n_members == 0 || reply->self->id == 0) {
 		return ctl_fail(join->ctl, CTL_REFUSED,
-			"the cluster's answer is incomplete; is it of another version?");
+			"the cluster's reply is incomplete; does it run a different version?");
 	}
 	return CTL_OK;
 }
@@ -284,7 +284,7 @@ static int write_files(struct join *join, const Pxe__JoinReply *reply)
 	memcpy(api.secret_key, reply->api_secret_key.data, 32);
 	/* Not the token's: it may have been changed since. */
 	if (crypto_scalarmult_base(api.public_key, api.secret_key) != 0)
-		return ctl_fail(join->ctl, CTL_REFUSED, "the cluster's answer holds no API key");
+		return ctl_fail(join->ctl, CTL_REFUSED, "the cluster's reply contains no API key");
 	snprintf(join->conf.name, sizeof join->conf.name, "%s", reply->self->name);
 	join->conf.id = reply->self->id;
 	result = node_setup_write(join->ctl, &join->conf, &api, &start);
@@ -323,7 +323,7 @@ static int cmd_cluster_join(struct ctl *ctl, const struct invocation *in)
 	int result;
 
 	if (sodium_init() < 0)
-		return ctl_fail(ctl, CTL_REFUSED, "this machine gives no random numbers");
+		return ctl_fail(ctl, CTL_REFUSED, CTL_NO_RANDOM);
 	result = prepare(&join, in);
 	if (result == CTL_OK)
 		result = request_join(&join, in, &reply);

@@ -1,6 +1,5 @@
 /* cluster known: an operator ends the time, after a recovery, in which new machines wait. */
 #include "ctl/client/client.h"
-#include "ctl/cluster/cmd_status.h"
 #include "ctl/object/objects.h"
 
 #include "proto/base/text.h"
@@ -32,11 +31,12 @@ static int ask(struct ctl *ctl, const Pxe__Status *status)
 			status->revision, "nothing to do");
 	}
 	snprintf(question, sizeof question,
-		"For %s more leases may run that cluster %s does not know: those given by nodes "
-		"that are lost.\n"
-		"Go on only if you know that none does: every machine is off, or has its address "
-		"in: pxectl lease list\n"
-		"One that runs all the same will share its address with another machine.",
+		"For another %s, leases that cluster %s does not know may still be active: those "
+		"granted by the lost nodes.\n"
+		"Continue only if none is: every machine is off, or its address is shown by: "
+		"pxectl lease list\n"
+		"A running machine that is not listed may end up sharing its address with "
+		"another.",
 		text_duration_short(
 			(status->unknown_until_ms - status->cluster_ms + 999) / 1000 * 1000, left),
 		status->cluster);
@@ -46,15 +46,11 @@ static int ask(struct ctl *ctl, const Pxe__Status *status)
 
 static int cmd_cluster_known(struct ctl *ctl, const struct invocation *in)
 {
-	Pxe__AdminReply *reply;
-	int result = cmd_status_get(ctl, &reply);
+	const Pxe__Status *status;
+	int result = client_status(ctl, &status);
 
 	(void)in;
-	if (result != CTL_OK)
-		return result;
-	result = ask(ctl, reply->state);
-	pxe__admin_reply__free_unpacked(reply, NULL);
-	return result;
+	return result == CTL_OK ? ask(ctl, status) : result;
 }
 
 const struct command known_commands[] = {

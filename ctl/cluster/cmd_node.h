@@ -3,9 +3,11 @@
 #define CTL_CLUSTER_CMD_NODE_H
 
 #include "ctl/cli/command.h"
+#include "ctl/client/client.h"
 
-/* Prints an error and returns CTL_NOT_FOUND unless the cluster has this node. */
-int cmd_node_check(const struct ctl *ctl, const Pxe__Status *status, const char *name);
-int cmd_node_set_mode(struct ctl *ctl, const char *name, Pxe__MemberMode mode);
+/* As client_status(); fails with CTL_NOT_FOUND unless the cluster has this node. */
+int cmd_node_status(struct ctl *ctl, const char *name, const Pxe__Status **ret_status);
+int cmd_node_set_mode(
+	struct ctl *ctl, const char *name, Pxe__MemberMode mode, struct client_done *ret_done);
 
 #endif

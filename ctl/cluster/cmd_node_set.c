@@ -2,9 +2,9 @@
  * there. */
 #include "ctl/client/client.h"
 #include "ctl/cluster/cmd_node.h"
-#include "ctl/cluster/cmd_status.h"
 #include "ctl/object/objects.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_ip4.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -55,15 +55,12 @@ static int move(struct ctl *ctl, const Pxe__Member *known, const char *ip, const
 	struct client_done done;
 	uint32_t address;
 
-	if (known->serve_ip.len == 4) {
-		const uint8_t *b = known->serve_ip.data;
-		snprintf(serve, sizeof serve, "%u.%u.%u.%u", b[0], b[1], b[2], b[3]);
-	}
+	if (known->serve_ip.len == 4)
+		text_ip4_format(msg_ip4_get(known->serve_ip), serve);
 	/* Machines are served from the same interface, unless another one was named for that. */
 	if (strncmp(known->peer_address, serve, strlen(serve)) == 0 &&
 		text_ip4_parse(ip, &address) == 0) {
-		for (unsigned i = 0; i < 4; i++)
-			serve_ip[i] = (uint8_t)(address >> (24 - 8 * i));
+		msg_ip4_put(address, serve_ip);
 		member.serve_ip = (ProtobufCBinaryData){sizeof serve_ip, serve_ip};
 	}
 	member.peer_address = moved(known->peer_address, ip, peer);
@@ -75,7 +72,7 @@ static int move(struct ctl *ctl, const Pxe__Member *known, const char *ip, const
 	command.op_case = PXE__COMMAND__OP_MEMBER_UPDATE;
 	command.member_update = &update;
 	int result = client_change(ctl, &command, &done);
-	snprintf(words, sizeof words, "is sought at %s from now on", member.peer_address);
+	snprintf(words, sizeof words, "now has the address %s", member.peer_address);
 	return result != CTL_OK ? result
 				: objects_print_done(ctl, "node", known->name, words, done.revision,
 					  done.detail);
@@ -85,38 +82,31 @@ static int cmd_node_set(struct ctl *ctl, const struct invocation *in)
 {
 	const char *name = in->args[0], *text = command_text(in, "address");
 	char ip[TEXT_IP4_BYTES], port[8] = "";
-	Pxe__ObjectList *list;
-	Pxe__AdminReply *reply;
+	const Pxe__ObjectList *list;
+	const Pxe__Status *status;
 
 	if (text == NULL)
-		return ctl_fail(ctl, CTL_USAGE, "nothing to change: name the node's --address");
+		return ctl_fail(ctl, CTL_USAGE, "nothing to change: give --address");
 	if (!read_address(text, ip, port)) {
 		return ctl_fail(ctl, CTL_USAGE,
-			"--address %s: the node's IPv4 address, as 10.20.0.12, or with the port "
-			"for nodes, as 10.20.0.12:7440",
+			"--address %s: write an IPv4 address, such as 10.20.0.12, or one with "
+			"the peer port, such as 10.20.0.12:7440",
 			text);
 	}
-	int result = cmd_status_get(ctl, &reply);
-	if (result != CTL_OK)
-		return result;
-	result = cmd_node_check(ctl, reply->state, name);
-	if (result == CTL_OK && client_status_node(reply->state, name)->silent_ms == 0) {
+	int result = cmd_node_status(ctl, name, &status);
+	if (result == CTL_OK && client_status_node(status, name)->silent_ms == 0) {
 		result = ctl_fail(ctl, CTL_CONFLICT,
-			"%s answers where it is sought. Give it its new address first (peer, api, "
-			"join and serve_ip in its node.yaml, then systemctl restart pxecluster), "
-			"then say so here",
+			"%s still answers at its current address. First change the address on "
+			"that node (peer, api, join and serve_ip in its node.yaml, then "
+			"systemctl restart pxecluster), then run this command again",
 			name);
 	}
-	pxe__admin_reply__free_unpacked(reply, NULL);
+	if (result == CTL_OK)
+		result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_MEMBER, name, &list);
 	if (result != CTL_OK)
 		return result;
-	result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_MEMBER, name, &list);
-	if (result != CTL_OK)
-		return result;
-	result = list->n_members == 1 ? move(ctl, list->members[0], ip, port)
-				      : ctl_fail(ctl, CTL_NOT_FOUND, "there is no node '%s'", name);
-	pxe__object_list__free_unpacked(list, NULL);
-	return result;
+	return list->n_members == 1 ? move(ctl, list->members[0], ip, port)
+				    : ctl_fail(ctl, CTL_NOT_FOUND, "there is no node '%s'", name);
 }
 
 static const struct command_option node_set_options[] = {

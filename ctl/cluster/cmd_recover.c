@@ -3,10 +3,14 @@
  *   look (pxed --offline-info) -> does another node run? -> show -> the cluster's name is typed
  *        -> copy of the database -> pxed --recover -> next steps
  */
+#include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
-#include "ctl/cluster/cmd_status.h"
+#include "ctl/client/client.h"
 #include "ctl/cluster/offline.h"
 
+#include "proto/base/file.h"
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/cred/node_conf.h"
 
@@ -30,60 +34,52 @@ static void show(const struct ctl *ctl, const struct offline_info *info)
 
 	show_clock(info->stamp_ms, when);
 	fprintf(ctl->err,
-		"cluster %s, as node %s holds it: entry %" PRIu64 " of %s, %" PRIu64
+		"cluster %s, as stored on node %s: entry %" PRIu64 " of %s, %" PRIu64
 		" leases, epoch %" PRIu64 "\n",
 		info->cluster, info->node, info->applied, when, info->leases, info->epoch);
 	for (size_t i = 0; i < info->member_count; i++) {
 		const struct offline_member *member = &info->member[i];
 		fprintf(ctl->err, "  %-12s %-8s %-18s %s\n", member->name, member->role,
 			member->address,
-			member->id == info->self ? "goes on alone"
-						 : "is given up, and never comes back as it is");
+			member->id == info->self ? "continues as the only node"
+						 : "is removed, and cannot return with its "
+						   "current data");
 	}
 	fprintf(ctl->err,
-		"All other nodes must be off for good, and recover must run on one survivor only: "
-		"two that go on alone\n"
-		"give the same addresses to different machines. "
-		"If another one can be started instead, do that.\n"
-		"What the others agreed on after that entry is lost. "
-		"For %s machines that this copy does not know\n"
-		"wait, or get an address of this node's own.\n",
+		"All other nodes must be permanently off, and recover must run on one surviving "
+		"node only: two recovered nodes\n"
+		"would give the same addresses to different machines. If another node can be "
+		"started instead, do that.\n"
+		"Changes that the others committed after that entry are lost. For %s, machines "
+		"that this copy does not know\n"
+		"must wait, or get an address from this node's fallback pool.\n",
 		text_duration_short(info->unknown_s * 1000, wait));
 }
 
-/* Another one that runs knows more, or would give the same addresses. */
+/* Another running node has newer state, or would lease the same addresses. */
 static int look_for_others(struct ctl *ctl)
 {
-	Pxe__AdminReply *reply = cmd_status_try(ctl, NULL, RECOVER_LOOK_MS);
-	char names[RECOVER_PATH_BYTES] = "";
-	size_t at = 0, count = 0;
-	int result = CTL_OK;
+	char text[RECOVER_PATH_BYTES];
+	struct strbuf names = strbuf_over(text, sizeof text);
+	const Pxe__Status *status;
 
-	if (reply == NULL)
+	/* A fenced node serves nothing. */
+	if (client_try_status(ctl, NULL, RECOVER_LOOK_MS, &status) != CTL_OK || status->left_behind)
 		return CTL_OK;
-	for (size_t i = 0; i < reply->state->n_nodes; i++) {
-		const Pxe__NodeStatus *node = reply->state->nodes[i];
-		if (node->silent_ms == 0 && at < sizeof names) {
-			at += (size_t)snprintf(names + at, sizeof names - at, "%s%s",
-				count++ == 0 ? "" : ", ", node->name);
-		}
-	}
-	if (reply->state->left_behind) {
-		result = CTL_OK; /* it serves nothing */
-	} else if (strcmp(reply->state->health, "no quorum") != 0) {
-		result = ctl_fail(ctl, CTL_REFUSED,
-			"the cluster lives: %s answer%s, with the majority. Start this node:  "
+	for (size_t i = 0; i < status->n_nodes; i++)
+		if (status->nodes[i]->silent_ms == 0)
+			strbuf_item(&names, ", ", "%s", status->nodes[i]->name);
+	if (strcmp(status->health, "no quorum") != 0) {
+		return ctl_fail(ctl, CTL_REFUSED,
+			"the cluster is running and has a quorum (%s). Start this node:  "
 			"systemctl start pxecluster\n"
-			"  If it was left behind by a recovery it says so, and what to do",
-			names, count == 1 ? "s" : "");
-	} else {
-		result = ctl_fail(ctl, CTL_REFUSED,
-			"%s run%s, too. Start this node: together they may be a majority. If they "
-			"are not, stop pxecluster on all but one, and recover there",
-			names, count == 1 ? "s" : "");
+			"  If a recovery has fenced it, it reports that and what to do",
+			text);
 	}
-	pxe__admin_reply__free_unpacked(reply, NULL);
-	return result;
+	return ctl_fail(ctl, CTL_REFUSED,
+		"%s %s still running. Start this node: together they may have a quorum. If "
+		"not, stop pxecluster on all nodes but one, and recover there",
+		text, strchr(text, ',') != NULL ? "are" : "is");
 }
 
 /* The cluster's name, typed. */
@@ -95,9 +91,10 @@ static int ask(const struct ctl *ctl, const struct offline_info *info)
 		return CTL_OK;
 	if (!isatty(STDIN_FILENO)) {
 		return ctl_fail(ctl, CTL_USAGE,
-			"this needs the cluster's name typed: run it in a terminal, or with --yes");
+			"this requires typing the cluster's name: run it in a terminal, or with "
+			"--yes");
 	}
-	fprintf(ctl->err, "Type the cluster's name to go on: ");
+	fprintf(ctl->err, "Type the cluster's name to continue: ");
 	fflush(ctl->err);
 	if (fgets(answer, sizeof answer, stdin) == NULL)
 		answer[0] = '\0';
@@ -112,23 +109,14 @@ static int ask(const struct ctl *ctl, const struct offline_info *info)
 
 static int copy_bytes(int from, int to)
 {
-	uint8_t *chunk = malloc(RECOVER_CHUNK_BYTES);
-	ssize_t got = chunk == NULL ? -1 : 1;
+	uint8_t *chunk = mem_alloc(RECOVER_CHUNK_BYTES);
+	ssize_t got;
+	int result = 0;
 
-	while (got > 0) {
-		got = read(from, chunk, RECOVER_CHUNK_BYTES);
-		for (ssize_t done = 0, step; got > 0 && done < got; done += step) {
-			step = write(to, chunk + done, (size_t)(got - done));
-			if (step <= 0) {
-				got = -1;
-				break;
-			}
-		}
-	}
-	if (got == 0 && fsync(to) != 0)
-		got = -1;
+	while (result == 0 && (got = read(from, chunk, RECOVER_CHUNK_BYTES)) != 0)
+		result = got < 0 ? -errno : file_write_all(to, chunk, (size_t)got);
 	free(chunk);
-	return got < 0 ? -(errno != 0 ? errno : EIO) : 0;
+	return result == 0 && fsync(to) != 0 ? -errno : result;
 }
 
 static int copy_file(int from_dir, int to_dir, const char *name)
@@ -186,7 +174,7 @@ static int keep_copy(const struct ctl *ctl, const char *data)
 			"cannot copy %s to %s: %s%s; nothing was changed", from, to,
 			strerror(-result), result == -EACCES ? " (use sudo)" : "");
 	}
-	ctl_note(ctl, "  what was there is kept in %s", to);
+	ctl_note(ctl, "  the previous database is kept in %s", to);
 	return CTL_OK;
 }
 
@@ -202,13 +190,13 @@ static void tell_next(struct ctl *ctl, const struct offline_info *info)
 			", \"leases\": %" PRIu64 "}\n",
 			info->cluster, info->node, info->epoch, info->leases);
 	} else {
-		fprintf(ctl->out, "cluster %s goes on with node %s alone (epoch %" PRIu64 ")\n",
+		fprintf(ctl->out, "cluster %s continues with only node %s (epoch %" PRIu64 ")\n",
 			info->cluster, info->node, info->epoch);
 	}
 	fflush(ctl->out);
 	ctl_note(ctl,
 		"Next:  systemctl start pxecluster\n"
-		"  On each other machine, before it comes back: stop pxed, move its configuration "
+		"  On each other node, before it comes back: stop pxed, move its configuration "
 		"and data away, and\n"
 		"  join it again:  pxectl cluster token create  (here),  pxectl cluster join "
 		"TOKEN  (there).\n"

@@ -11,6 +11,7 @@
 #include "ctl/object/objects.h"
 
 #include "proto/base/clock.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 
 #include <inttypes.h>
@@ -31,15 +32,12 @@ static bool is_down(const Pxe__NodeStatus *node)
 /* MCLT of the cluster in ms, 0 when it cannot be asked. */
 static uint64_t ask_mclt_ms(struct ctl *ctl)
 {
-	Pxe__ObjectList *list;
-	uint64_t ms = 0;
+	const Pxe__ObjectList *list;
 
-	if (client_list(ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &list) != CTL_OK)
+	if (client_objects(ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &list) != CTL_OK ||
+		list->settings == NULL)
 		return 0;
-	if (list->settings != NULL)
-		ms = (uint64_t)list->settings->mclt_s * 1000;
-	pxe__object_list__free_unpacked(list, NULL);
-	return ms;
+	return (uint64_t)list->settings->mclt_s * 1000;
 }
 
 static void count_voters(
@@ -60,29 +58,28 @@ static void describe(const Pxe__Status *status, const Pxe__NodeStatus *node, boo
 {
 	char state[SHOW_BYTES], wait[TEXT_DURATION_BYTES];
 	unsigned voters, up;
-	size_t used;
+	struct strbuf text = strbuf_over(ret_text, bytes);
 
 	count_voters(status, node->name, &voters, &up);
-	snprintf(ret_text, bytes,
+	strbuf_printf(&text,
 		"node %s (%s, %.80s) leaves the cluster; %u voters remain, %u of them answer%s.\n",
 		node->name, node->raft_role, cmd_status_state(node, state, sizeof state), voters,
-		up, voters == 2 ? "; 2 voters cannot lose one" : "");
-	used = strlen(ret_text);
+		up, voters == 2 ? "; 2 voters cannot tolerate a failure" : "");
 	if (force) {
-		snprintf(ret_text + used, bytes - used,
-			"%s  --force asserts that %s is off, and never comes back with its data: "
-			"its %" PRIu32 " own addresses are free for others in %s.\n"
-			"  If it still runs somewhere, two machines may get one address.",
+		strbuf_printf(&text,
+			"%s  --force asserts that %s is off and never returns with its data: its "
+			"%" PRIu32 " fallback addresses become free in %s.\n"
+			"  If it is still running, two machines may get the same address.",
 			is_down(node) || node->differs
 				? ""
-				: "  It answers, so it is not off: without --force it leaves in "
-				  "order.\n",
+				: "  It answers, so it is not off: without --force it is "
+				  "removed gracefully.\n",
 			node->name, node->reserve_held,
 			text_duration_short(mclt_ms + REMOVE_MARGIN_MS, wait));
 	} else {
-		snprintf(ret_text + used, bytes - used,
-			"  It hands back its %" PRIu32
-			" own addresses first. Afterwards stop its pxed; to come back it joins "
+		strbuf_printf(&text,
+			"  It first releases its %" PRIu32
+			" fallback addresses. Afterwards stop its pxed; to return, it must join "
 			"again with a token.",
 			node->reserve_held);
 	}
@@ -92,10 +89,9 @@ static void describe(const Pxe__Status *status, const Pxe__NodeStatus *node, boo
 static int refuse_odd(const struct ctl *ctl, const Pxe__NodeStatus *node)
 {
 	return ctl_fail(ctl, CTL_REFUSED,
-		"the state of %s differs from the others': it serves nothing, and hands nothing "
-		"back.\n"
-		"  If it does not take theirs by itself within a minute:  pxectl node remove %s "
-		"--force",
+		"the state of %s differs from that of the other nodes: it serves nothing and "
+		"cannot release its addresses.\n"
+		"  If it does not resynchronize within a minute:  pxectl node remove %s --force",
 		node->name, node->name);
 }
 
@@ -104,9 +100,10 @@ static int refuse_down(const struct ctl *ctl, const Pxe__NodeStatus *node)
 	char state[SHOW_BYTES];
 
 	return ctl_fail(ctl, CTL_REFUSED,
-		"%s does not answer (%s): it cannot hand back its %" PRIu32
-		" own addresses and the leases that it may have given alone.\n"
-		"  Start it and run this again. If it is off for good:  pxectl node remove %s "
+		"%s does not answer (%s): it cannot release its %" PRIu32
+		" fallback addresses or report the leases that it may have granted while "
+		"isolated.\n"
+		"  Start it and run this again. If it is permanently off:  pxectl node remove %s "
 		"--force",
 		node->name, cmd_status_state(node, state, sizeof state), node->reserve_held,
 		node->name);
@@ -117,24 +114,25 @@ static int refuse_down(const struct ctl *ctl, const Pxe__NodeStatus *node)
 /* One look: true when it is gone. */
 static bool look(struct ctl *ctl, const char *name, char ret_line[REMOVE_LINE_BYTES])
 {
-	Pxe__AdminReply *reply = cmd_status_try(ctl, NULL, REMOVE_QUERY_MS);
+	const Pxe__Status *status;
+	size_t mark = client_mark(ctl);
 	const Pxe__NodeStatus *node;
 	bool gone;
 
 	snprintf(ret_line, REMOVE_LINE_BYTES, "no node answers at the moment");
-	if (reply == NULL)
+	if (client_try_status(ctl, NULL, REMOVE_QUERY_MS, &status) != CTL_OK)
 		return false;
-	node = client_status_node(reply->state, name);
-	gone = node == NULL || strcmp(reply->state->health, "removed") == 0;
+	node = client_status_node(status, name);
+	gone = node == NULL || strcmp(status->health, "removed") == 0;
 	if (node != NULL && node->forced) {
-		snprintf(ret_line, REMOVE_LINE_BYTES, "%.40s is being taken out of the voters",
+		snprintf(ret_line, REMOVE_LINE_BYTES, "%.40s is being removed from the voters",
 			name);
 	} else if (node != NULL) {
 		snprintf(ret_line, REMOVE_LINE_BYTES,
-			"%.40s hands back: %" PRIu32 " addresses, %" PRIu32 " leases to go", name,
-			node->reserve_held, node->journal);
+			"%.40s is handing over: %" PRIu32 " addresses, %" PRIu32 " leases left",
+			name, node->reserve_held, node->journal);
 	}
-	pxe__admin_reply__free_unpacked(reply, NULL);
+	client_release(ctl, mark);
 	return gone;
 }
 
@@ -159,8 +157,9 @@ static int wait_gone(struct ctl *ctl, const char *name)
 		fprintf(ctl->err, "\r%-78s\r", "");
 	return gone ? CTL_OK
 		    : ctl_fail(ctl, CTL_NO,
-			      "%s has not left yet (%s); it goes on by itself, see: pxectl status\n"
-			      "  If it is off for good:  pxectl node remove %s --force",
+			      "%s has not left yet (%s); the removal continues in the "
+			      "background, see: pxectl status\n"
+			      "  If it is permanently off:  pxectl node remove %s --force",
 			      name, line, name);
 }
 
@@ -181,26 +180,20 @@ static int propose(struct ctl *ctl, char *name, bool force, struct client_done *
 static int ask(struct ctl *ctl, const char *name, bool force)
 {
 	uint64_t mclt_ms = force ? ask_mclt_ms(ctl) : 0;
+	const Pxe__NodeStatus *node;
+	const Pxe__Status *status;
 	char question[1024];
-	Pxe__AdminReply *reply;
-	int result = cmd_status_get(ctl, &reply);
+	int result = cmd_node_status(ctl, name, &status);
 
 	if (result != CTL_OK)
 		return result;
-	result = cmd_node_check(ctl, reply->state, name);
-	if (result == CTL_OK) {
-		const Pxe__NodeStatus *node = client_status_node(reply->state, name);
-		if (!force && is_down(node)) {
-			result = refuse_down(ctl, node);
-		} else if (!force && node->differs) {
-			result = refuse_odd(ctl, node);
-		} else {
-			describe(reply->state, node, force, mclt_ms, question, sizeof question);
-			result = (int)ctl_confirm(ctl, question);
-		}
-	}
-	pxe__admin_reply__free_unpacked(reply, NULL);
-	return result;
+	node = client_status_node(status, name);
+	if (!force && is_down(node))
+		return refuse_down(ctl, node);
+	if (!force && node->differs)
+		return refuse_odd(ctl, node);
+	describe(status, node, force, mclt_ms, question, sizeof question);
+	return (int)ctl_confirm(ctl, question);
 }
 
 static int cmd_node_remove(struct ctl *ctl, const struct invocation *in)

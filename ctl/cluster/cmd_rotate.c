@@ -17,7 +17,7 @@ static int read_options(
 	ret_rotate->end_old = command_flag(in, "end-old");
 	ret_rotate->keep_ms = KEEP_DEFAULT_MS;
 	if (keep != NULL && ret_rotate->end_old)
-		return ctl_fail(ctl, CTL_USAGE, "--keep-old and --end-old do not go together");
+		return ctl_fail(ctl, CTL_USAGE, "--keep-old and --end-old cannot be combined");
 	if (keep != NULL &&
 		(text_duration_parse(keep, &ret_rotate->keep_ms) != 0 ||
 			ret_rotate->keep_ms < KEEP_MIN_MS || ret_rotate->keep_ms > KEEP_MAX_MS))
@@ -28,26 +28,22 @@ static int read_options(
 
 static int cmd_cluster_rotate_key(struct ctl *ctl, const struct invocation *in)
 {
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__RotateKey rotate = PXE__ROTATE_KEY__INIT;
-	Pxe__AdminReply *reply;
+	const Pxe__AdminReply *reply;
 	char keep[TEXT_DURATION_BYTES];
 	int result = read_options(ctl, in, &rotate);
 
-	request.body_case = PXE__ADMIN_REQUEST__BODY_ROTATE_KEY;
-	request.rotate_key = &rotate;
 	if (result == CTL_OK)
-		result = client_get(ctl, &request, &reply);
+		result = client_request(ctl, &rotate.base, CLIENT_ANY_REPLY, &reply);
 	if (result != CTL_OK)
 		return result;
 	result = objects_print_done(ctl, rotate.end_old ? "older" : "the",
 		rotate.end_old ? "API keys" : "API key", rotate.end_old ? "ended" : "changed",
 		reply->body_case == PXE__ADMIN_REPLY__BODY_DONE ? reply->done->revision : 0, "");
-	pxe__admin_reply__free_unpacked(reply, NULL);
 	if (result == CTL_OK && !rotate.end_old) {
 		ctl_note(ctl,
-			"the old one is good for %s more: every pxectl that is used until then "
-			"learns the new one by itself",
+			"the old key stays valid for %s; every pxectl that connects until then "
+			"learns the new key automatically",
 			text_duration_short(rotate.keep_ms, keep));
 	}
 	return result;

@@ -1,9 +1,9 @@
 /* cluster upgrade: the level of the state, which says what all nodes do, whatever their version. */
 #include "ctl/cluster/cmd_upgrade.h"
 #include "ctl/client/client.h"
-#include "ctl/cluster/cmd_status.h"
 #include "ctl/object/objects.h"
 
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/rule/rule_level.h"
 
@@ -26,28 +26,18 @@ static uint32_t next_level(const Pxe__Status *status)
 	return status->level == 0 ? 0 : next;
 }
 
-static void append(char *text, size_t bytes, const char *what)
-{
-	size_t used = strlen(text);
-
-	snprintf(text + used, bytes - used, "%s%s", used == 0 ? "" : ", ", what);
-}
-
 /* "pxe2 has 0.1.0, pxe3 is down": nodes that do not let it be raised. "": none. */
 static char *nodes_that_hold(const Pxe__Status *status, char *ret_text, size_t bytes)
 {
-	char one[112];
+	struct strbuf text = strbuf_over(ret_text, bytes);
 
-	ret_text[0] = '\0';
 	for (size_t i = 0; i < status->n_level_held_by; i++)
 		if (strcmp(status->level_held_by[i], UPGRADE_SETTING) != 0)
-			append(ret_text, bytes, status->level_held_by[i]);
+			strbuf_item(&text, ", ", "%s", status->level_held_by[i]);
 	for (size_t i = 0; i < status->n_nodes && status->level_next == 0; i++) {
 		const Pxe__NodeStatus *node = status->nodes[i];
-		if (node->level_max != 0 && node->level_max <= status->level) {
-			snprintf(one, sizeof one, "%.63s has %.30s", node->name, node->version);
-			append(ret_text, bytes, one);
-		}
+		if (node->level_max != 0 && node->level_max <= status->level)
+			strbuf_item(&text, ", ", "%.63s has %.30s", node->name, node->version);
 	}
 	return ret_text;
 }
@@ -82,18 +72,19 @@ char *cmd_upgrade_text(const Pxe__Status *status, char *ret_text, size_t bytes)
 		return ret_text;
 	if (nodes_that_hold(status, held, sizeof held)[0] != '\0') {
 		snprintf(ret_text, bytes,
-			"to level %" PRIu32 " waits: %s; the way back to %s is open", next, held,
-			before);
+			"to feature level %" PRIu32
+			" is blocked: %s; a downgrade to %s is possible",
+			next, held, before);
 	} else if (status->n_level_held_by > 0) {
 		snprintf(ret_text, bytes,
-			"to level %" PRIu32 " waits: " UPGRADE_SETTING
-			"; the way back to %s is open; now: pxectl cluster upgrade",
+			"to feature level %" PRIu32 " is blocked: " UPGRADE_SETTING
+			"; a downgrade to %s is possible; to finish now: pxectl cluster upgrade",
 			next, before);
 	} else {
 		snprintf(ret_text, bytes,
-			"to level %" PRIu32
-			" by itself %s; until then the way back to %s is open; now: "
-			"pxectl cluster upgrade",
+			"to feature level %" PRIu32
+			" automatically %s; until then a downgrade to %s is possible; to finish "
+			"now: pxectl cluster upgrade",
 			next, when(status, text), before);
 	}
 	return ret_text;
@@ -115,7 +106,7 @@ static int raise_level(struct ctl *ctl, const Pxe__Status *status, uint32_t leve
 	result = client_change(ctl, &command, &done);
 	if (result != CTL_OK)
 		return result;
-	snprintf(text, sizeof text, "is at level %" PRIu32 " now", level);
+	snprintf(text, sizeof text, "is at feature level %" PRIu32 " now", level);
 	return objects_print_done(
 		ctl, "cluster", status->cluster, text, done.revision, done.detail);
 }
@@ -126,10 +117,11 @@ static int ask_and_raise(struct ctl *ctl, const Pxe__Status *status, uint32_t ne
 	enum ctl_exit answer;
 
 	snprintf(question, sizeof question,
-		"The cluster goes from level %" PRIu32 " to level %" PRIu32
-		": it begins to use what the new version brings.\n"
-		"There is no way back: %s cannot run on any node any more. A backup of the state\n"
-		"as it is now stays in each node's data directory: before-level-%" PRIu32 ".pxb",
+		"The cluster moves from feature level %" PRIu32 " to level %" PRIu32
+		" and starts using the new version's features.\n"
+		"This cannot be undone: %s can no longer run on any node. A backup of the "
+		"current state\n"
+		"is kept in each node's data directory: before-level-%" PRIu32 ".pxb",
 		status->level, next, rule_level_release(status->level), next);
 	answer = ctl_confirm(ctl, question);
 	return answer == CTL_OK ? raise_level(ctl, status, next) : (int)answer;
@@ -142,27 +134,26 @@ static int upgrade(struct ctl *ctl, const Pxe__Status *status)
 
 	if (status->level == 0) {
 		return ctl_fail(ctl, CTL_REFUSED,
-			"%s has %s: install the new version on all nodes first, "
-			"one after the other",
+			"%s runs %s; first install the new version on all nodes, one at a time",
 			status->node, rule_level_release(1));
 	}
 	if (next == 0) {
 		char text[96];
-		snprintf(text, sizeof text, "is at level %" PRIu32 ", the highest that there is",
-			status->level);
+		snprintf(text, sizeof text,
+			"is at feature level %" PRIu32 ", the highest available", status->level);
 		return objects_print_done(
 			ctl, "cluster", status->cluster, text, status->revision, "nothing to do");
 	}
 	/* The nodes refuse it, too; nobody is to be asked in vain. */
 	if (strcmp(status->health, "no quorum") == 0) {
-		return ctl_fail(ctl, CTL_NO_QUORUM,
-			"no quorum: nothing was changed; what to do: pxectl status");
+		return ctl_fail(
+			ctl, CTL_NO_QUORUM, "no quorum: nothing was changed; see: pxectl status");
 	}
 	if (nodes_that_hold(status, held, sizeof held)[0] != '\0') {
 		return ctl_fail(ctl, CTL_REFUSED,
-			"not all nodes know level %" PRIu32
-			": %s. Install %s there and start them; who is gone for good: pxectl node "
-			"remove NAME --force",
+			"not all nodes support feature level %" PRIu32
+			": %s. Install %s on these nodes and start them. To remove a node that "
+			"is permanently down: pxectl node remove NAME --force",
 			next, held, rule_level_needs(next));
 	}
 	return ask_and_raise(ctl, status, next);
@@ -170,15 +161,11 @@ static int upgrade(struct ctl *ctl, const Pxe__Status *status)
 
 static int cmd_cluster_upgrade(struct ctl *ctl, const struct invocation *in)
 {
-	Pxe__AdminReply *reply;
-	int result = cmd_status_get(ctl, &reply);
+	const Pxe__Status *status;
+	int result = client_status(ctl, &status);
 
 	(void)in;
-	if (result != CTL_OK)
-		return result;
-	result = upgrade(ctl, reply->state);
-	pxe__admin_reply__free_unpacked(reply, NULL);
-	return result;
+	return result == CTL_OK ? upgrade(ctl, status) : result;
 }
 
 const struct command upgrade_commands[] = {

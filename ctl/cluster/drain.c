@@ -2,29 +2,10 @@
 
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
+#include "proto/base/strbuf.h"
 
-#include <assert.h>
 #include <inttypes.h>
-#include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
-
-static void append(char text[DRAIN_TEXT_BYTES], const char *separator, const char *format, ...)
-	__attribute__((format(printf, 3, 4)));
-
-static void append(char text[DRAIN_TEXT_BYTES], const char *separator, const char *format, ...)
-{
-	size_t used = strlen(text);
-	va_list args;
-
-	if (used > 0) {
-		snprintf(text + used, DRAIN_TEXT_BYTES - used, "%s", separator);
-		used = strlen(text);
-	}
-	va_start(args, format);
-	vsnprintf(text + used, DRAIN_TEXT_BYTES - used, format, args);
-	va_end(args);
-}
 
 /* NULL: it can. */
 static const char *why_not(const Pxe__NodeStatus *node, bool needs_address)
@@ -34,19 +15,18 @@ static const char *why_not(const Pxe__NodeStatus *node, bool needs_address)
 	if (node->witness)
 		return "is a witness";
 	if (node->draining || strcmp(node->state, "removing") == 0)
-		return node->draining ? "drains" : "leaves";
+		return node->draining ? "is draining" : "is being removed";
 	if (strcmp(node->state, "stopping") == 0)
-		return "stops";
-	return needs_address && !node->can_hold ? "cannot hold service addresses" : NULL;
+		return "is stopping";
+	return needs_address && !node->can_hold ? "cannot own service addresses" : NULL;
 }
 
 bool drain_has_heir(const Pxe__Status *status, const char *name, char ret_why[DRAIN_TEXT_BYTES])
 {
 	const Pxe__NodeStatus *self = client_status_node(status, name);
 	bool needs_address = self != NULL && self->n_held_ip > 0;
+	struct strbuf text = strbuf_over(ret_why, DRAIN_TEXT_BYTES);
 
-	assert(ret_why != NULL);
-	ret_why[0] = '\0';
 	for (size_t i = 0; i < status->n_nodes; i++) {
 		const Pxe__NodeStatus *node = status->nodes[i];
 		const char *why = why_not(node, needs_address);
@@ -54,10 +34,10 @@ bool drain_has_heir(const Pxe__Status *status, const char *name, char ret_why[DR
 			continue;
 		if (why == NULL)
 			return true;
-		append(ret_why, ", ", "%.60s %s", node->name, why);
+		strbuf_item(&text, ", ", "%.60s %s", node->name, why);
 	}
 	if (ret_why[0] == '\0')
-		append(ret_why, "", "there is no other node");
+		strbuf_printf(&text, "there is no other node");
 	return false;
 }
 
@@ -65,9 +45,8 @@ bool drain_breaks_with(
 	const Pxe__Status *status, const char *name, char ret_names[DRAIN_TEXT_BYTES])
 {
 	unsigned voters = 0, up = 0, stay = 0;
+	struct strbuf text = strbuf_over(ret_names, DRAIN_TEXT_BYTES);
 
-	assert(ret_names != NULL);
-	ret_names[0] = '\0';
 	for (size_t i = 0; i < status->n_nodes; i++) {
 		const Pxe__NodeStatus *node = status->nodes[i];
 		if (strcmp(node->raft_role, "learner") == 0)
@@ -78,7 +57,7 @@ bool drain_breaks_with(
 		up++;
 		stay += !node->draining;
 		if (node->draining)
-			append(ret_names, ", ", "%.60s", node->name);
+			strbuf_item(&text, ", ", "%.60s", node->name);
 	}
 	if (up < voters / 2 + 1 || stay >= voters / 2 + 1)
 		ret_names[0] = '\0';
@@ -110,18 +89,18 @@ bool drain_is_safe(
 	uint64_t transfers = drain_transfers(status, name);
 	char ips[SHOW_BYTES], why[DRAIN_TEXT_BYTES];
 	bool has_heir = drain_has_heir(status, name, why), moves = has_heir || !forced;
+	struct strbuf text = strbuf_over(ret_text, DRAIN_TEXT_BYTES);
 
-	assert(ret_text != NULL);
-	ret_text[0] = '\0';
 	if (moves && strcmp(status->leader, name) == 0)
-		append(ret_text, "", "it leads");
+		strbuf_printf(&text, "it is the leader");
 	if (moves && self != NULL && self->n_held_ip > 0)
-		append(ret_text, "; ", "it has %s", show_ips(self->held_ip, self->n_held_ip, ips));
+		strbuf_item(
+			&text, "; ", "it owns %s", show_ips(self->held_ip, self->n_held_ip, ips));
 	if (!has_heir && !forced && ret_text[0] != '\0')
-		append(ret_text, "", ", and no other node can take over: %s", why);
+		strbuf_printf(&text, ", and no other node can take over: %s", why);
 	if (transfers > 0) {
-		append(ret_text, "; ", "%" PRIu64 " transfer%s", transfers,
-			transfers == 1 ? " runs" : "s run");
+		strbuf_item(&text, "; ", "%" PRIu64 " transfer%s", transfers,
+			transfers == 1 ? " is running" : "s are running");
 	}
 	return ret_text[0] == '\0';
 }

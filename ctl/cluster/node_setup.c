@@ -2,7 +2,7 @@
 
 #include "ctl/cli/directory.h"
 #include "ctl/client/client.h"
-#include "ctl/cluster/cmd_status.h"
+#include "ctl/cluster/node_interface.h"
 #include "ctl/cluster/offline.h"
 #include "ctl/cluster/unit_paths.h"
 
@@ -11,20 +11,14 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 
-#include <arpa/inet.h>
 #include <dirent.h>
 #include <errno.h>
-#include <ifaddrs.h>
 #include <inttypes.h>
-#include <net/if.h>
-#include <netinet/in.h>
 #include <pwd.h>
 #include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #define DAEMON_USER   "pxecluster"
@@ -35,121 +29,16 @@
 
 extern char **environ;
 
-/* ---- the interface */
-
-struct choice {
-	char name[IF_NAMESIZE];
-	uint32_t ip;
-	unsigned count; /* addresses that fit */
-	bool exists;
-	char known[512]; /* "eth0 (10.20.0.11), lo (127.0.0.1)" */
-};
-
-static void look_at(
-	struct choice *choice, const struct ifaddrs *entry, const char *name, uint32_t wanted)
-{
-	struct sockaddr_in address;
-	char text[TEXT_IP4_BYTES];
-	size_t used = strlen(choice->known);
-	uint32_t ip;
-
-	choice->exists = choice->exists || (name != NULL && strcmp(entry->ifa_name, name) == 0);
-	if (entry->ifa_addr == NULL || entry->ifa_addr->sa_family != AF_INET)
-		return;
-	memcpy(&address, entry->ifa_addr, sizeof address);
-	ip = ntohl(address.sin_addr.s_addr);
-	snprintf(choice->known + used, sizeof choice->known - used, "%s%s (%s)",
-		used == 0 ? "" : ", ", entry->ifa_name, text_ip4_format(ip, text));
-	if ((name == NULL || strcmp(entry->ifa_name, name) == 0) && (wanted == 0 || wanted == ip)) {
-		choice->count++;
-		choice->ip = ip;
-		snprintf(choice->name, sizeof choice->name, "%s", entry->ifa_name);
-	}
-}
-
-/* Our address on the way to another: a connected datagram socket tells, nothing is sent. */
-static uint32_t address_towards(uint32_t ip)
-{
-	struct sockaddr_in to = {
-		.sin_family = AF_INET, .sin_port = htons(9), .sin_addr.s_addr = htonl(ip)};
-	struct sockaddr_in own;
-	socklen_t bytes = sizeof own;
-	uint32_t result = 0;
-	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-
-	if (fd >= 0 && connect(fd, (struct sockaddr *)&to, sizeof to) == 0 &&
-		getsockname(fd, (struct sockaddr *)&own, &bytes) == 0)
-		result = ntohl(own.sin_addr.s_addr);
-	if (fd >= 0)
-		close(fd);
-	return result;
-}
-
-static int explain_choice(
-	const struct ctl *ctl, const struct choice *choice, const char *name, const char *address)
-{
-	if (name != NULL && !choice->exists) {
-		return ctl_fail(ctl, CTL_USAGE, "there is no interface '%s'; this machine has: %s",
-			name, choice->known);
-	}
-	if (choice->count == 0 && address != NULL) {
-		return ctl_fail(ctl, CTL_USAGE,
-			"no interface%s%s has the address %s; this machine has: %s",
-			name != NULL ? " " : "", name != NULL ? name : "", address, choice->known);
-	}
-	if (choice->count == 0) {
-		return ctl_fail(ctl, CTL_USAGE,
-			"interface %s has no IPv4 address; give it one first (ip address add)",
-			name != NULL ? name : "towards the cluster");
-	}
-	return ctl_fail(ctl, CTL_USAGE,
-		"interface %s has %u addresses; choose one with --address (%s)", name,
-		choice->count, choice->known);
-}
-
-static int find_interface(const struct ctl *ctl, const char *name, const char *address,
-	uint32_t towards, struct node_conf *conf)
-{
-	struct ifaddrs *all;
-	struct choice choice = {.count = 0};
-	uint32_t wanted = 0;
-
-	if (address != NULL && text_ip4_parse(address, &wanted) != 0) {
-		return ctl_fail(ctl, CTL_USAGE,
-			"--address '%s': write an IPv4 address, such as 10.20.0.11", address);
-	}
-	if (name == NULL && address == NULL)
-		wanted = address_towards(towards);
-	if (getifaddrs(&all) != 0) {
-		return ctl_fail(ctl, CTL_REFUSED, "cannot list the network interfaces: %s",
-			strerror(errno));
-	}
-	for (const struct ifaddrs *entry = all; entry != NULL; entry = entry->ifa_next)
-		look_at(&choice, entry, name, wanted);
-	freeifaddrs(all);
-	if (choice.count != 1)
-		return explain_choice(ctl, &choice, name, address);
-	snprintf(conf->interface, sizeof conf->interface, "%s", choice.name);
-	conf->serve_ip = choice.ip;
-	return CTL_OK;
-}
-
 /* ---- options */
 
 static int set_port(
 	const struct ctl *ctl, const struct invocation *in, const char *option, uint16_t *field)
 {
-	const char *text = command_text(in, option);
-	uint64_t port;
+	uint64_t port = *field;
+	int result = command_number(ctl, in, option, UINT16_MAX, &port);
 
-	if (text == NULL)
-		return CTL_OK;
-	if (text_u64_parse(text, UINT16_MAX, &port) != 0 || port == 0) {
-		return ctl_fail(
-			ctl, CTL_USAGE, "--%s '%s': write a number from 1 to 65535", option, text);
-	}
 	*field = (uint16_t)port;
-	return CTL_OK;
+	return result;
 }
 
 /* Relative paths are made absolute: the daemon starts elsewhere. */
@@ -162,35 +51,22 @@ static int set_path(
 	if (text == NULL)
 		return CTL_OK;
 	if (text[0] != '/' && getcwd(here, sizeof here) == NULL) {
-		return ctl_fail(
-			ctl, CTL_REFUSED, "cannot tell the current directory: %s", strerror(errno));
+		return ctl_fail(ctl, CTL_REFUSED, "cannot determine the current directory: %s",
+			strerror(errno));
 	}
 	length = snprintf(field, bytes, "%s%s%s", here, here[0] == '\0' ? "" : "/", text);
 	if (length < 0 || (size_t)length >= bytes) {
-		return ctl_fail(ctl, CTL_USAGE, "%s '%s': a path of at most %zu bytes is needed",
+		return ctl_fail(ctl, CTL_USAGE, "%s '%s': the path is longer than %zu bytes",
 			option, text, bytes - 1);
 	}
 	return CTL_OK;
 }
 
-static bool has_unit(void)
-{
-	static const char *const places[] = {"/etc/systemd/system/", "/lib/systemd/system/",
-		"/usr/lib/systemd/system/", "/usr/local/lib/systemd/system/"};
-	char path[128];
-
-	for (size_t i = 0; i < ARRAY_COUNT(places); i++) {
-		snprintf(path, sizeof path, "%s%s", places[i], DAEMON_UNIT);
-		if (access(path, F_OK) == 0)
-			return access("/run/systemd/system", F_OK) == 0;
-	}
-	return false;
-}
-
 /* Whether init and join end by starting the unit. */
 static bool will_start(const struct ctl *ctl, const struct invocation *in)
 {
-	return !command_flag(in, "no-start") && has_unit() &&
+	return !command_flag(in, "no-start") && unit_paths_has_unit("") &&
+	       access("/run/systemd/system", F_OK) == 0 &&
 	       strcmp(ctl->directory, NODE_CONF_DIRECTORY) == 0;
 }
 
@@ -199,7 +75,7 @@ static int check_user(const struct ctl *ctl, const struct invocation *in)
 {
 	if (geteuid() == 0 && will_start(ctl, in) && getpwnam(DAEMON_USER) == NULL) {
 		return ctl_fail(ctl, CTL_REFUSED,
-			"there is no user '%s' to run pxed as; make it with: systemd-sysusers",
+			"there is no user '%s' to run pxed as; create it with: systemd-sysusers",
 			DAEMON_USER);
 	}
 	return CTL_OK;
@@ -258,8 +134,8 @@ static int check_free(const struct ctl *ctl, const struct node_conf *conf)
 
 	if (result == 0) {
 		return ctl_fail(ctl, CTL_CONFLICT,
-			"this machine is a node already: %s of cluster %s (%s/%s).\n"
-			"  To make it another: pxectl node remove %s, stop pxed, remove %s and %s",
+			"this host is already a node: %s of cluster %s (%s/%s).\n"
+			"  To set it up again: pxectl node remove %s, stop pxed, remove %s and %s",
 			old.name, text_hex_format(old.cluster_id, 16, id, sizeof id),
 			ctl->directory, NODE_CONF_FILE, old.name, ctl->directory, old.data_dir);
 	}
@@ -269,8 +145,8 @@ static int check_free(const struct ctl *ctl, const struct node_conf *conf)
 	}
 	if (!is_empty_or_missing(conf->data_dir)) {
 		return ctl_fail(ctl, CTL_CONFLICT,
-			"%s is not empty: it may hold the state of an earlier membership; "
-			"move it away first",
+			"%s is not empty: it may contain the state of an earlier node; move it "
+			"away first",
 			conf->data_dir);
 	}
 	return CTL_OK;
@@ -280,7 +156,7 @@ static int check_free(const struct ctl *ctl, const struct node_conf *conf)
 static int check_installed(const struct ctl *ctl, const struct invocation *in)
 {
 	static const char text[] =
-		"pxed is not installed on this machine: install the package pxecluster-node";
+		"pxed is not installed on this host: install the package pxecluster-node";
 	char path[OFFLINE_PATH_BYTES];
 
 	if (offline_find_program(path))
@@ -298,7 +174,7 @@ int node_setup_prepare(const struct ctl *ctl, const struct invocation *in, uint3
 
 	node_conf_init(ctl->directory, ret_conf);
 	if (result == CTL_OK) {
-		result = find_interface(ctl, command_text(in, "interface"),
+		result = node_interface_find(ctl, command_text(in, "interface"),
 			command_text(in, "address"), towards, ret_conf);
 	}
 	if (result == CTL_OK)
@@ -339,7 +215,7 @@ int node_setup_key(const struct ctl *ctl, const struct node_conf *conf, struct k
 	if (result != -ENOENT)
 		return fail_file(ctl, result, error);
 	if (keyfile_generate("node", ret_key) != 0)
-		return ctl_fail(ctl, CTL_REFUSED, "this machine gives no random numbers");
+		return ctl_fail(ctl, CTL_REFUSED, CTL_NO_RANDOM);
 	result = keyfile_save(path, ret_key, error, sizeof error);
 	return result == 0 ? CTL_OK : fail_file(ctl, result, error);
 }
@@ -444,23 +320,22 @@ int node_setup_start(struct ctl *ctl, const struct invocation *in, bool *ret_sta
 /* One look; true: it votes. */
 static bool votes(struct ctl *ctl, const char *name, char *ret_line, size_t bytes)
 {
-	Pxe__AdminReply *reply = cmd_status_try(ctl, NULL, WAIT_QUERY_MS);
+	const Pxe__Status *status;
 	const Pxe__NodeStatus *node;
 	bool done = false;
 
 	snprintf(ret_line, bytes, "waiting for pxed");
-	if (reply == NULL)
+	if (client_try_status(ctl, NULL, WAIT_QUERY_MS, &status) != CTL_OK)
 		return false;
-	node = client_status_node(reply->state, name);
+	node = client_status_node(status, name);
 	if (node != NULL) {
 		snprintf(ret_line, bytes,
 			"state %" PRIu64 " entries, %" PRIu64 " to go, images %" PRIu32 "/%" PRIu32
 			", %s",
 			node->applied, node->behind, node->images_held, node->images,
 			node->raft_role);
-		done = strcmp(node->raft_role, "learner") != 0 && reply->state->leader[0] != '\0';
+		done = strcmp(node->raft_role, "learner") != 0 && status->leader[0] != '\0';
 	}
-	pxe__admin_reply__free_unpacked(reply, NULL);
 	return done;
 }
 
@@ -488,6 +363,7 @@ int node_setup_wait(struct ctl *ctl, const char *name)
 		ctl_note(ctl, "  %s", line);
 	return done ? CTL_OK
 		    : ctl_fail(ctl, CTL_NO,
-			      "%s does not vote yet (%s); it goes on by itself, see: pxectl status",
+			      "%s is not a voter yet (%s); it continues to catch up, see: pxectl "
+			      "status",
 			      name, line);
 }

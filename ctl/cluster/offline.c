@@ -1,11 +1,11 @@
 #include "ctl/cluster/offline.h"
 
 #include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdlib.h>
@@ -78,11 +78,11 @@ static int read_words(char *const *words, size_t count, struct offline_info *inf
 int offline_parse(const char *text, struct offline_info *ret_info)
 {
 	struct offline_info info = {.self = 0};
-	char *copy = strdup(text), *save = NULL, *words[OFFLINE_WORDS_MAX];
-	int result = copy == NULL ? -ENOMEM : 0;
+	char *copy = mem_strdup(text), *save = NULL, *words[OFFLINE_WORDS_MAX];
+	int result = 0;
 
-	for (char *line = result == 0 ? strtok_r(copy, "\n", &save) : NULL;
-		line != NULL && result == 0; line = strtok_r(NULL, "\n", &save)) {
+	for (char *line = strtok_r(copy, "\n", &save); line != NULL && result == 0;
+		line = strtok_r(NULL, "\n", &save)) {
 		size_t count = split(line, words);
 		if (count > 0 && read_words(words, count, &info) != 0)
 			result = -EINVAL;
@@ -133,11 +133,11 @@ bool offline_find_program(char ret_path[OFFLINE_PATH_BYTES])
 
 static char *read_all(int fd)
 {
-	char *text = calloc(1, OFFLINE_OUTPUT_MAX + 1);
+	char *text = mem_calloc(1, OFFLINE_OUTPUT_MAX + 1);
 	size_t used = 0;
 	ssize_t got;
 
-	while (text != NULL && used < OFFLINE_OUTPUT_MAX &&
+	while (used < OFFLINE_OUTPUT_MAX &&
 		((got = read(fd, text + used, OFFLINE_OUTPUT_MAX - used)) > 0 ||
 			(got < 0 && errno == EINTR)))
 		used += got > 0 ? (size_t)got : 0;
@@ -170,16 +170,16 @@ static int finish(const struct ctl *ctl, const struct offline_process *process)
 		return CTL_OK;
 	if (WIFEXITED(status) && WEXITSTATUS(status) == OFFLINE_NOT_DONE) {
 		return ctl_fail(ctl, CTL_CONFLICT,
-			"the daemon of this node still runs; stop it first: "
-			"systemctl stop pxecluster");
+			"pxed is still running on this node; stop it first: systemctl stop "
+			"pxecluster");
 	}
 	if (WIFEXITED(status) && WEXITSTATUS(status) == 127) {
 		return ctl_fail(ctl, CTL_REFUSED,
-			"cannot run %s: pxed is needed for this; it is in the package of the node",
+			"cannot run %s: this command requires pxed; install the package "
+			"pxecluster-node",
 			process->program);
 	}
-	return ctl_fail(
-		ctl, CTL_REFUSED, "pxed %s did not succeed; nothing else was done", process->mode);
+	return ctl_fail(ctl, CTL_REFUSED, "pxed %s failed; nothing else was done", process->mode);
 }
 
 /* `input` and `output` stay the caller's. */
@@ -199,11 +199,11 @@ static int start(const struct ctl *ctl, const char *mode, const char *argument, 
 	result = spawn(ret_process->program, argv, input, output, &ret_process->pid);
 	return result == 0
 		       ? CTL_OK
-		       : ctl_fail(ctl, CTL_REFUSED, "cannot run %s: %s; pxed is needed for this",
+		       : ctl_fail(ctl, CTL_REFUSED, "cannot run %s: %s; this command requires pxed",
 				 ret_process->program, strerror(result));
 }
 
-/* Its stdout as heap text. */
+/* Its stdout, which the caller frees in any case. */
 static int run(
 	const struct ctl *ctl, const char *mode, const char *argument, int input, char **ret_output)
 {
@@ -212,7 +212,7 @@ static int run(
 
 	*ret_output = NULL;
 	if (pipe2(ends, O_CLOEXEC) != 0)
-		return ctl_fail(ctl, CTL_REFUSED, "cannot make a pipe: %s", strerror(errno));
+		return ctl_fail(ctl, CTL_REFUSED, "cannot create a pipe: %s", strerror(errno));
 	result = start(ctl, mode, argument, input, ends[1], &process);
 	close(ends[1]);
 	if (result != CTL_OK) {
@@ -221,14 +221,7 @@ static int run(
 	}
 	*ret_output = read_all(ends[0]);
 	close(ends[0]);
-	result = finish(ctl, &process);
-	if (result == CTL_OK && *ret_output == NULL)
-		result = ctl_fail(ctl, CTL_REFUSED, "no memory");
-	if (result != CTL_OK) {
-		free(*ret_output);
-		*ret_output = NULL;
-	}
-	return result;
+	return finish(ctl, &process);
 }
 
 int offline_feed(const struct ctl *ctl, const char *mode, struct offline_process *ret_process)
@@ -236,7 +229,7 @@ int offline_feed(const struct ctl *ctl, const char *mode, struct offline_process
 	int ends[2], result;
 
 	if (pipe2(ends, O_CLOEXEC) != 0)
-		return ctl_fail(ctl, CTL_REFUSED, "cannot make a pipe: %s", strerror(errno));
+		return ctl_fail(ctl, CTL_REFUSED, "cannot create a pipe: %s", strerror(errno));
 	result = start(ctl, mode, NULL, ends[0], STDERR_FILENO, ret_process);
 	close(ends[0]);
 	ret_process->input = ends[1];
@@ -267,7 +260,7 @@ int offline_ask(const struct ctl *ctl, const char *mode, const char *argument, i
 
 	if (result == CTL_OK && offline_parse(text, ret_info) != 0) {
 		result = ctl_fail(ctl, CTL_REFUSED,
-			"pxed's answer is not understood; is it of another version?");
+			"cannot parse the output of pxed; is it a different version?");
 	}
 	free(text);
 	return result;

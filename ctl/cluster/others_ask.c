@@ -1,14 +1,12 @@
 #include "ctl/cluster/others_ask.h"
 
 #include "ctl/cli/ctl.h"
+#include "ctl/client/endpoints.h"
 #include "proto/base/clock.h"
-#include "proto/base/text.h"
+#include "proto/base/net.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
-#include <netinet/in.h>
 #include <poll.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -20,36 +18,18 @@ struct doors {
 	size_t count;
 };
 
-/* "10.20.0.11:7440" */
-static bool parse(const char *text, struct sockaddr_in *ret_to)
-{
-	const char *colon = strrchr(text, ':');
-	char ip[TEXT_IP4_BYTES];
-	uint32_t address;
-	uint64_t port;
-
-	if (colon == NULL || (size_t)(colon - text) >= sizeof ip ||
-		text_u64_parse(colon + 1, UINT16_MAX, &port) != 0)
-		return false;
-	memcpy(ip, text, (size_t)(colon - text));
-	ip[colon - text] = '\0';
-	if (text_ip4_parse(ip, &address) != 0)
-		return false;
-	*ret_to = (struct sockaddr_in){.sin_family = AF_INET,
-		.sin_port = htons((uint16_t)port),
-		.sin_addr.s_addr = htonl(address)};
-	return true;
-}
-
 static void knock(
 	struct doors *doors, const Pxe__Member *member, const char *address, uint32_t own_ip)
 {
 	struct sockaddr_in to;
+	uint32_t ip;
+	uint16_t port;
 	int fd;
 
-	if (doors->count == OTHERS_DOORS_MAX || !parse(address, &to) ||
-		ntohl(to.sin_addr.s_addr) == own_ip)
+	if (doors->count == OTHERS_DOORS_MAX || !endpoints_parse(address, &ip, &port) ||
+		ip == own_ip)
 		return;
+	to = net_address(ip, port);
 	fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (fd < 0)
 		return;

@@ -50,7 +50,7 @@ char *unit_paths_text(const char *data_dir, char ret_text[UNIT_PATHS_BYTES])
 	return ret_text;
 }
 
-static bool has_unit(const char *root)
+bool unit_paths_has_unit(const char *root)
 {
 	static const char *const places[] = {"/etc", "/lib", "/usr/lib", "/usr/local/lib"};
 	char path[PATH_BYTES];
@@ -90,8 +90,8 @@ static const char *hidden_of(const char *data_dir)
 }
 
 #define HIDDEN                                                                                     \
-	"--data %s: the unit pxecluster sees nothing below %s; choose another place, such as "     \
-	"/srv/pxecluster"
+	"--data %s: the systemd unit pxecluster cannot access %s; choose another directory, "      \
+	"such as /srv/pxecluster"
 
 int unit_paths_check(const struct ctl *ctl, const char *data_dir)
 {
@@ -105,7 +105,7 @@ void unit_paths_write(const struct ctl *ctl, const char *root, const char *data_
 	char directory[PATH_BYTES], path[PATH_BYTES + sizeof DROP_IN_FILE], text[UNIT_PATHS_BYTES];
 	int result;
 
-	if (!has_unit(root) || unit_paths_text(data_dir, text)[0] == '\0')
+	if (!unit_paths_has_unit(root) || unit_paths_text(data_dir, text)[0] == '\0')
 		return;
 	if (hidden_of(data_dir) != NULL) {
 		ctl_note(ctl, "note: " HIDDEN, data_dir, hidden_of(data_dir));
@@ -118,8 +118,8 @@ void unit_paths_write(const struct ctl *ctl, const char *root, const char *data_
 		ctl_note(ctl, "  %s lets the unit write to %s", path, data_dir);
 	} else {
 		ctl_note(ctl,
-			"note: cannot write %s (%s). The unit needs it to write to %s; "
-			"make it with these lines, then run: systemctl daemon-reload\n"
+			"note: cannot write %s (%s). The unit needs it to write to %s; create it "
+			"with these lines, then run: systemctl daemon-reload\n"
 			"%s",
 			path, strerror(-result), data_dir, text);
 	}

@@ -14,5 +14,7 @@ int unit_paths_check(const struct ctl *ctl, const char *data_dir);
 /* Write it below `root` ("": this machine's), where the unit is installed, and tell. Who may not
  * write it is told what to write where. */
 void unit_paths_write(const struct ctl *ctl, const char *root, const char *data_dir);
+/* Is pxecluster.service installed below `root`? */
+bool unit_paths_has_unit(const char *root);
 
 #endif

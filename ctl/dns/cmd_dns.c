@@ -6,11 +6,11 @@
 #include "ctl/dns/dns_key.h"
 #include "proto/base/array.h"
 #include "proto/base/clock.h"
+#include "proto/base/strbuf.h"
 
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define KEY_FILE_MAX 4096
 #define CHECK_MS     12000 /* longer than a node waits for the name server */
@@ -33,13 +33,12 @@ static void print_counts(const struct ctl *ctl, const Pxe__DnsStatus *status)
 {
 	const uint32_t counts[] = {status->right, status->waiting, status->removing, status->taken,
 		status->foreign, status->refused};
-	char text[SHOW_BYTES] = "";
-	size_t used = 0;
+	char text[SHOW_BYTES];
+	struct strbuf list = strbuf_over(text, sizeof text);
 
 	for (size_t i = 0; i < ARRAY_COUNT(counts); i++)
 		if (counts[i] > 0 || i == 0)
-			used += (size_t)snprintf(text + used, sizeof text - used,
-				"%s%" PRIu32 " %s", i == 0 ? "" : ", ", counts[i], states[i]);
+			strbuf_item(&list, ", ", "%" PRIu32 " %s", counts[i], states[i]);
 	show_pair(ctl, "names", text);
 }
 
@@ -54,16 +53,15 @@ static void print_names(const struct ctl *ctl, const Pxe__DnsStatus *status)
 		table_cell(table, name->name);
 		table_cell(table, show_ip(&name->ip, text));
 		table_cell(table, state < ARRAY_COUNT(states) ? states[state] : "?");
-		table_cell(table,
-			name->since_ms == 0 ? "" : show_when(name->since_ms, status->now_ms, text));
+		table_cell(table, show_when(name->since_ms, status->now_ms, text));
 		table_cell(table, name->text);
 	}
-	if (status->n_names > 0)
+	if (status->n_names > 0) {
 		fprintf(ctl->out, "\n");
-	if (status->n_names > 0)
 		(void)show_table(ctl, table);
-	else
+	} else {
 		table_free(table);
+	}
 	if (status->left_out > 0)
 		ctl_note(ctl, "(%" PRIu32 " more)", status->left_out);
 }
@@ -73,20 +71,21 @@ static void print_status(const struct ctl *ctl, const Pxe__DnsStatus *status)
 	char text[SHOW_BYTES];
 
 	if (status->server_ip.len == 0) {
-		fprintf(ctl->out, "names go to no name server; to change that: pxectl cluster set "
-				  "dns-update=IP domain=NAME\n");
+		fprintf(ctl->out,
+			"DNS updates are off; to enable them: pxectl cluster set dns-update=IP "
+			"domain=NAME\n");
 		return;
 	}
-	show_pair(ctl, "name server", show_ip(&status->server_ip, text));
+	show_pair(ctl, "DNS server", show_ip(&status->server_ip, text));
 	show_pair(ctl, "key", status->key);
 	print_counts(ctl, status);
 	if (status->problem[0] != '\0') {
-		fprintf(ctl->out, "nothing reaches it since %s: %s\n",
+		fprintf(ctl->out, "updates have been failing since %s: %s\n",
 			show_clock(status->problem_ms, text), status->problem);
 	}
 	if (status->problem[0] == '\0' && status->checking > 0) {
 		fprintf(ctl->out,
-			"%" PRIu32 " names and addresses are still being compared with the name "
+			"%" PRIu32 " names and addresses are still being compared with the DNS "
 			"server\n",
 			status->checking);
 	}
@@ -95,51 +94,26 @@ static void print_status(const struct ctl *ctl, const Pxe__DnsStatus *status)
 	print_names(ctl, status);
 }
 
-/* Only the leader knows: of another node, who that is. */
-static int ask_status(struct ctl *ctl, bool all, bool check, Pxe__AdminReply **ret_reply)
+/* The leader compares all names with the DNS server; on a large site that outlasts the wait. */
+static int check_status(struct ctl *ctl, bool all, const Pxe__DnsStatus **ret_status)
 {
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__DnsQuery query = PXE__DNS_QUERY__INIT;
-	const char *saved = ctl->node;
-	char leader[SHOW_BYTES];
+	uint64_t end_ms = clock_now_ms() + CHECK_MS;
+	size_t mark = client_mark(ctl);
+	const Pxe__AdminReply *reply;
 	int result;
 
 	query.all = all;
-	query.check = check;
-	request.body_case = PXE__ADMIN_REQUEST__BODY_DNS;
-	request.dns = &query;
-	for (int tries = 0;; tries++) {
-		result = client_get(ctl, &request, ret_reply);
-		ctl->node = saved;
-		if (result != CTL_OK)
-			return result;
-		if ((*ret_reply)->body_case != PXE__ADMIN_REPLY__BODY_DNS_STATUS) {
-			pxe__admin_reply__free_unpacked(*ret_reply, NULL);
-			return ctl_fail(ctl, CTL_REFUSED, "the node's answer is malformed");
-		}
-		if ((*ret_reply)->dns_status->leader[0] == '\0')
-			return CTL_OK;
-		snprintf(leader, sizeof leader, "%s", (*ret_reply)->dns_status->leader);
-		pxe__admin_reply__free_unpacked(*ret_reply, NULL);
-		if (tries == 3)
-			return ctl_fail(ctl, CTL_NO_QUORUM,
-				"the leader changes just now: run it again in a moment");
-		ctl->node = leader;
-		request.request_id.len = 0;
-	}
-}
-
-/* The leader compares all names with the name server; on a large site that outlasts the wait. */
-static int check_status(struct ctl *ctl, bool all, Pxe__AdminReply **ret_reply)
-{
-	uint64_t end_ms = clock_now_ms() + CHECK_MS;
-	int result = ask_status(ctl, all, true, ret_reply);
-
-	while (result == CTL_OK && (*ret_reply)->dns_status->checking > 0 &&
-		(*ret_reply)->dns_status->problem[0] == '\0' && clock_now_ms() < end_ms) {
-		pxe__admin_reply__free_unpacked(*ret_reply, NULL);
+	query.check = true;
+	while ((result = client_leader_request(ctl, &query.base, 0,
+			PXE__ADMIN_REPLY__BODY_DNS_STATUS, &reply)) == CTL_OK) {
+		*ret_status = reply->dns_status;
+		if (reply->dns_status->checking == 0 || reply->dns_status->problem[0] != '\0' ||
+			clock_now_ms() >= end_ms)
+			break;
+		client_release(ctl, mark);
 		clock_sleep_ms(POLL_MS);
-		result = ask_status(ctl, all, false, ret_reply);
+		query.check = false;
 	}
 	return result;
 }
@@ -158,39 +132,29 @@ static bool is_in_order(const Pxe__DnsStatus *status)
 
 static int cmd_dns_status(struct ctl *ctl, const struct invocation *in)
 {
-	const Pxe__DnsStatus *status;
-	Pxe__AdminReply *reply;
-	int result = check_status(ctl, command_flag(in, "all"), &reply);
+	const Pxe__DnsStatus *status = NULL;
+	int result = check_status(ctl, command_flag(in, "all"), &status);
 
 	if (result != CTL_OK)
 		return result;
-	status = reply->dns_status;
 	if (ctl->format == CTL_JSON)
 		result = ctl_print_json(ctl, &status->base);
 	else
 		print_status(ctl, status);
 	if (result == CTL_OK && !is_in_order(status))
 		result = CTL_NO;
-	pxe__admin_reply__free_unpacked(reply, NULL);
 	return result;
 }
 
 /* ---- key */
 
-static int send_key(struct ctl *ctl, Pxe__DnsKey *key, const char *what)
+static int send_key(struct ctl *ctl, const Pxe__DnsKey *key, const char *what)
 {
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
-	Pxe__AdminReply *reply;
-	int result;
+	int result = client_request(ctl, &key->base, CLIENT_ANY_REPLY, NULL);
 
-	request.body_case = PXE__ADMIN_REQUEST__BODY_DNS_KEY;
-	request.dns_key = key;
-	result = client_get(ctl, &request, &reply);
-	if (result != CTL_OK)
-		return result;
-	pxe__admin_reply__free_unpacked(reply, NULL);
-	fprintf(ctl->out, "%s\n", what);
-	return CTL_OK;
+	if (result == CTL_OK)
+		fprintf(ctl->out, "%s\n", what);
+	return result;
 }
 
 static int cmd_dns_key_set(struct ctl *ctl, const struct invocation *in)
@@ -212,7 +176,7 @@ static int cmd_dns_key_set(struct ctl *ctl, const struct invocation *in)
 	key.name = found.name;
 	key.algorithm = found.algorithm;
 	key.secret = (ProtobufCBinaryData){found.secret_bytes, found.secret};
-	snprintf(what, sizeof what, "names are signed with the key %s", found.name);
+	snprintf(what, sizeof what, "DNS updates are signed with the key %s", found.name);
 	result = send_key(ctl, &key, what);
 	sodium_memzero(&found, sizeof found);
 	return result;
@@ -223,7 +187,7 @@ static int cmd_dns_key_remove(struct ctl *ctl, const struct invocation *in)
 	Pxe__DnsKey key = PXE__DNS_KEY__INIT;
 	(void)in;
 
-	return send_key(ctl, &key, "names are not signed any more");
+	return send_key(ctl, &key, "DNS updates are no longer signed");
 }
 
 static const struct command_option dns_status_options[] = {

@@ -57,13 +57,13 @@ bool dns_key_parse(
 		    &key.secret_bytes, NULL, sodium_base64_VARIANT_ORIGINAL) != 0)
 		key.secret_bytes = 0;
 	sodium_memzero(secret, sizeof secret);
-	lack = key.name[0] == '\0'        ? "name of a key"
+	lack = key.name[0] == '\0'        ? "key name"
 	       : key.algorithm[0] == '\0' ? "algorithm"
-	       : key.secret_bytes == 0    ? "secret in base64"
+	       : key.secret_bytes == 0    ? "base64 secret"
 					  : NULL;
 	if (lack != NULL)
 		snprintf(ret_error, error_bytes,
-			"there is no %s in it; make the file by: tsig-keygen pxecluster", lack);
+			"the file contains no %s; create it with: tsig-keygen pxecluster", lack);
 	else
 		*ret_key = key;
 	sodium_memzero(&key, sizeof key);

@@ -8,11 +8,10 @@
 #include "proto/base/text.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 static const struct table_column lease_columns[] = {{"IP", false, false}, {"STATE", false, false},
 	{"MAC", false, false}, {"EXPIRES", false, false}, {"HOST", false, false},
-	{"SUBNET", false, false}, {"CALLS ITSELF", false, false}, {"SINCE", false, true},
+	{"SUBNET", false, false}, {"CLIENT NAME", false, false}, {"SINCE", false, true},
 	{"UUID", false, true}};
 
 static const char *state_name(Pxe__LeaseState state)
@@ -45,10 +44,10 @@ static void lease_row(struct table *table, const Pxe__Lease *lease, uint64_t now
 
 static int cmd_lease_list(struct ctl *ctl, const struct invocation *in)
 {
-	Pxe__ObjectList *list;
+	const Pxe__ObjectList *list;
 	struct table *table;
 	char text[SHOW_BYTES];
-	int result = client_list(
+	int result = client_objects(
 		ctl, PXE__OBJECT_KIND__OBJECT_LEASE, in->arg_count > 0 ? in->args[0] : "", &list);
 
 	if (result != CTL_OK)
@@ -67,12 +66,10 @@ static int cmd_lease_list(struct ctl *ctl, const struct invocation *in)
 	if (list->unmerged > 0) {
 		ctl_note(ctl,
 			"%" PRIu32
-			" of them given by %s alone; the cluster learns of them when it has the "
-			"quorum again",
-			list->unmerged,
-			client_answered(ctl)[0] != '\0' ? client_answered(ctl) : "the node");
+			" of these leases granted by %s while isolated; the cluster records "
+			"them when it has a quorum again",
+			list->unmerged, client_answered(ctl));
 	}
-	pxe__object_list__free_unpacked(list, NULL);
 	return result;
 }
 
@@ -85,7 +82,7 @@ static void show_lease(struct ctl *ctl, const Pxe__Lease *lease, uint64_t now_ms
 	show_pair(ctl, "mac", show_mac(&lease->mac, text));
 	show_pair(ctl, "uuid", show_uuid(&lease->uuid, text));
 	show_pair(ctl, "host", lease->host);
-	show_pair(ctl, "calls itself", lease->hostname);
+	show_pair(ctl, "client name", lease->hostname);
 	show_pair(ctl, "subnet", lease->subnet);
 	show_pair(ctl, "expires", show_when(lease->expires_ms, now_ms, text));
 	show_pair(ctl, "kept until", show_when(lease->promised_ms, now_ms, text));
@@ -95,19 +92,18 @@ static void show_lease(struct ctl *ctl, const Pxe__Lease *lease, uint64_t now_ms
 
 static int cmd_lease_show(struct ctl *ctl, const struct invocation *in)
 {
-	Pxe__ObjectList *list;
-	int result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_LEASE, in->args[0], &list);
+	const Pxe__ObjectList *list;
+	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_LEASE, in->args[0], &list);
 
 	if (result != CTL_OK)
 		return result;
 	if (list->n_leases == 0)
-		result = ctl_fail(ctl, CTL_NOT_FOUND, "there is no lease of '%s'", in->args[0]);
+		result = ctl_fail(ctl, CTL_NOT_FOUND, "there is no lease for '%s'", in->args[0]);
 	for (size_t i = 0; i < list->n_leases && result == CTL_OK; i++)
 		if (ctl->format == CTL_JSON)
 			result = ctl_print_json(ctl, &list->leases[i]->base);
 		else
 			show_lease(ctl, list->leases[i], client_list_now_ms(list));
-	pxe__object_list__free_unpacked(list, NULL);
 	return result;
 }
 
@@ -119,8 +115,8 @@ static int confirm_release(struct ctl *ctl, const Pxe__Lease *lease, uint64_t no
 	if (lease->state != PXE__LEASE_STATE__LEASE_BOUND)
 		return CTL_OK;
 	snprintf(question, sizeof question,
-		"%.40s is leased to %.48s%s%.63s and runs out %.40s. The machine is not told: "
-		"another one may get the address while it still uses it.",
+		"%.40s is leased to %.48s%s%.63s and expires %.40s. The machine is not notified, "
+		"so another machine may get the address while it is still in use.",
 		show_ip(&lease->ip, ip), show_mac(&lease->mac, mac),
 		lease->host[0] == '\0' ? "" : " ", lease->host,
 		show_when(lease->expires_ms, now_ms, when));
@@ -132,7 +128,7 @@ static int cmd_lease_release(struct ctl *ctl, const struct invocation *in)
 	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__Release release = PXE__RELEASE__INIT;
 	struct client_done done;
-	Pxe__ObjectList *list;
+	const Pxe__ObjectList *list;
 	uint32_t ip;
 	int result;
 
@@ -140,11 +136,11 @@ static int cmd_lease_release(struct ctl *ctl, const struct invocation *in)
 		return ctl_fail(ctl, CTL_USAGE, "'%s': write the address, such as 10.20.0.102",
 			in->args[0]);
 	}
-	result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_LEASE, in->args[0], &list);
+	result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_LEASE, in->args[0], &list);
 	if (result != CTL_OK)
 		return result;
 	if (list->n_leases != 1)
-		result = ctl_fail(ctl, CTL_NOT_FOUND, "there is no lease of '%s'", in->args[0]);
+		result = ctl_fail(ctl, CTL_NOT_FOUND, "there is no lease for '%s'", in->args[0]);
 	else
 		result = confirm_release(ctl, list->leases[0], client_list_now_ms(list));
 	if (result == CTL_OK) {
@@ -157,7 +153,6 @@ static int cmd_lease_release(struct ctl *ctl, const struct invocation *in)
 		command.release = &release;
 		result = client_change(ctl, &command, &done);
 	}
-	pxe__object_list__free_unpacked(list, NULL);
 	return result != CTL_OK ? result
 				: objects_print_done(ctl, "lease", in->args[0], "released",
 					  done.revision, done.detail);

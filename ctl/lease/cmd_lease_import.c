@@ -29,11 +29,11 @@ static int refuse_size(const struct ctl *ctl, const char *path, size_t running, 
 {
 	if (is_cut)
 		return ctl_fail(ctl, CTL_USAGE,
-			"%s has more than %u entries, nothing was taken over: let the old server "
-			"write it anew (dhcpd and Kea leave out what is over), or split it",
+			"%s has more than %u entries; nothing was imported. Let the old server "
+			"rewrite it (dhcpd and Kea then drop expired leases), or split it",
 			path, LEASE_IMPORT_MAX);
 	return ctl_fail(ctl, CTL_USAGE,
-		"%s has %zu leases that run, nothing was taken over: a cluster keeps %d at most",
+		"%s has %zu active leases, but a cluster stores at most %d; nothing was imported",
 		path, running, RULE_LEASES_MAX);
 }
 
@@ -50,7 +50,7 @@ static void report_refused(const struct ctl *ctl, const struct lease_sent *sent)
 		before = ", ";
 	}
 	if (sent->in_use > 0) {
-		fprintf(ctl->out, "%s%zu another machine's", before, sent->in_use);
+		fprintf(ctl->out, "%s%zu in use by another machine", before, sent->in_use);
 		before = ", ";
 	}
 	if (others > 0)
@@ -68,14 +68,14 @@ static void report(const struct ctl *ctl, const struct lease_list *list, uint64_
 		expired += !entry->superseded && entry->active && entry->expires_s <= now_s;
 	}
 	fprintf(ctl->out, "%zu %s %s, %zu refused, %zu had expired, %zu not in use", taken,
-		taken == 1 ? "lease" : "leases", dry_run ? "would be taken over" : "taken over",
+		taken == 1 ? "lease" : "leases", dry_run ? "would be imported" : "imported",
 		sent->refused, expired, inactive);
 	if (bad > 0)
 		fprintf(ctl->out, ", %zu not understood", bad);
 	if (sent->older > 0)
-		fprintf(ctl->out, ", %zu older of a machine", sent->older);
+		fprintf(ctl->out, ", %zu superseded by a newer lease", sent->older);
 	if (sent->known > 0)
-		fprintf(ctl->out, "; %zu %s here before", sent->known,
+		fprintf(ctl->out, "; %zu %s already present", sent->known,
 			sent->known == 1 ? "was" : "were");
 	report_refused(ctl, sent);
 	fputc('\n', ctl->out);
@@ -85,8 +85,7 @@ static void report(const struct ctl *ctl, const struct lease_list *list, uint64_
 			"a lease needs its subnet first: pxectl apply -f site.yaml, or pxectl "
 			"subnet add; then run this again");
 	if (sent->left > 0)
-		fprintf(ctl->err,
-			"stopped there, with %zu %s left: run it again, it goes on from there\n",
+		fprintf(ctl->err, "stopped with %zu %s left; run it again to continue\n",
 			sent->left, sent->left == 1 ? "lease" : "leases");
 }
 
@@ -99,26 +98,13 @@ static void note_alone(
 
 	if (older > 0)
 		ctl_note(ctl,
-			"%zu of them %s of machines that have a newer one: left out where both are "
-			"in one subnet",
+			"%zu of them %s for machines that have a newer lease, and will be "
+			"skipped if both are in the same subnet",
 			older, older == 1 ? "is" : "are");
 	ctl_note(ctl,
-		"counted by the file alone: which of them the cluster has or refuses is not known%s%s",
+		"counted from the file only; it is unknown which leases the cluster already has "
+		"or would refuse%s%s",
 		why[0] != '\0' ? ": " : "", why);
-}
-
-static bool answers(struct ctl *ctl, char *ret_why, size_t why_bytes)
-{
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
-	Pxe__InfoQuery query = PXE__INFO_QUERY__INIT;
-	Pxe__AdminReply *reply;
-
-	request.body_case = PXE__ADMIN_REQUEST__BODY_INFO;
-	request.info = &query;
-	if (client_try(ctl, &request, &reply, ret_why, why_bytes) != CTL_OK)
-		return false;
-	pxe__admin_reply__free_unpacked(reply, NULL);
-	return true;
 }
 
 static int take(
@@ -127,7 +113,7 @@ static int take(
 	uint64_t now_s = (uint64_t)time(NULL);
 	struct lease_sent sent = {0};
 	size_t running = 0, bad = import_remark_count(im);
-	char why[1024] = "";
+	Pxe__InfoQuery info = PXE__INFO_QUERY__INIT;
 	sigset_t before;
 	int result = CTL_OK;
 
@@ -135,7 +121,8 @@ static int take(
 		running += lease_entry_runs(&list->entry[i], now_s);
 	if (list->is_cut || running > RULE_LEASES_MAX)
 		return refuse_size(ctl, path, running, list->is_cut);
-	bool is_alone = dry_run && running > 0 && !answers(ctl, why, sizeof why);
+	bool is_alone = dry_run && running > 0 &&
+			client_try_request(ctl, &info.base, CLIENT_ANY_REPLY, NULL) != CTL_OK;
 	/* Who breaks it off is told how far it came. */
 	ctl_hold_signals(&before);
 	if (is_alone)
@@ -145,7 +132,7 @@ static int take(
 	report(ctl, list, now_s, &sent, bad, dry_run);
 	sigprocmask(SIG_SETMASK, &before, NULL);
 	if (is_alone)
-		note_alone(ctl, list, now_s, why);
+		note_alone(ctl, list, now_s, client_error(ctl));
 	/* A trial that says what would be refused has done its work. */
 	return result == CTL_OK && (dry_run ? 0 : sent.refused) + bad > 0 ? CTL_NO : result;
 }
@@ -191,7 +178,7 @@ static void note_left_out(const struct ctl *ctl, struct import *im, size_t serve
 		ctl_note(ctl, "note: %zu DHCPv6 %s left out: the cluster serves IPv4 only",
 			list->ipv6_count, list->ipv6_count == 1 ? "entry is" : "entries are");
 	if (list->count == 0 && import_remark_count(im) > 0)
-		ctl_note(ctl, "nothing in %s is a lease of %s: is it another server's?", path,
+		ctl_note(ctl, "%s contains no %s leases; is it from a different server?", path,
 			servers[server].name);
 	else if (list->count == 0)
 		ctl_note(ctl, "there are no leases in %s", path);

@@ -2,6 +2,7 @@
 
 #include "ctl/import/common/import_option.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/rule/rule.h"
@@ -103,16 +104,11 @@ void lease_import_append(struct import *im, struct lease_list *list, const struc
 /* A copy of the line or statement that is being read, in the place of the last one. */
 struct piece {
 	char *text;
-	size_t capacity;
 };
 
 static char *piece_set(struct piece *piece, const char *text, size_t length)
 {
-	if (length >= piece->capacity) {
-		piece->capacity = 2 * length + 256;
-		free(piece->text);
-		piece->text = mem_alloc(piece->capacity);
-	}
+	piece->text = array_reserve(piece->text, length + 1, 1);
 	memcpy(piece->text, text, length);
 	piece->text[length] = '\0';
 	return piece->text;
@@ -160,7 +156,7 @@ void lease_import_dnsmasq(
 	struct import *im, const char *path, const char *text, struct lease_list *ret_list)
 {
 	struct import_at at = {path, 0};
-	struct piece piece = {NULL, 0};
+	struct piece piece = {NULL};
 	bool v6 = false;
 	char *line;
 
@@ -176,7 +172,7 @@ void lease_import_dnsmasq(
 		if (entry == NULL)
 			break;
 		if (!dnsmasq_line(im, line, entry)) {
-			import_remark(im, IMPORT_LEFT_OUT, at, NULL, "no lease of dnsmasq");
+			import_remark(im, IMPORT_LEFT_OUT, at, NULL, "not a dnsmasq lease");
 			ret_list->count--;
 		}
 	}
@@ -257,7 +253,7 @@ void lease_import_kea(
 	struct import *im, const char *path, const char *text, struct lease_list *ret_list)
 {
 	struct import_at at = {path, 1};
-	struct piece piece = {NULL, 0};
+	struct piece piece = {NULL};
 	size_t column[KEA_USED] = {0};
 	char *line = next_line(&piece, &text);
 
@@ -277,7 +273,7 @@ void lease_import_kea(
 		if (entry == NULL)
 			break;
 		if (!kea_line(im, line, column, entry)) {
-			import_remark(im, IMPORT_LEFT_OUT, at, NULL, "no lease of Kea");
+			import_remark(im, IMPORT_LEFT_OUT, at, NULL, "not a Kea lease");
 			ret_list->count--;
 		}
 	}
@@ -439,7 +435,7 @@ static struct lease_entry *dhcpd_block(
 	if (begins_with_any(statement, ipv6))
 		list->ipv6_count++;
 	else if (strncmp(statement, "failover ", 9) != 0)
-		import_remark(im, IMPORT_LEFT_OUT, at, NULL, "no lease of dhcpd");
+		import_remark(im, IMPORT_LEFT_OUT, at, NULL, "not a dhcpd lease");
 	return NULL;
 }
 
@@ -449,7 +445,7 @@ void lease_import_dhcpd(
 	static const char *const quiet[] = {"authoring-byte-order ", "server-duid ", NULL};
 	struct import_at at = {path, 0};
 	struct lease_entry *entry = NULL;
-	struct piece piece = {NULL, 0};
+	struct piece piece = {NULL};
 	unsigned depth = 0, end = 1;
 	char *statement;
 
@@ -465,7 +461,7 @@ void lease_import_dhcpd(
 		else if (depth == 1 && entry != NULL)
 			dhcpd_statement(im, statement, entry);
 		else if (depth == 0 && !begins_with_any(statement, quiet))
-			import_remark(im, IMPORT_LEFT_OUT, at, NULL, "no lease of dhcpd");
+			import_remark(im, IMPORT_LEFT_OUT, at, NULL, "not a dhcpd lease");
 	}
 	free(piece.text);
 	if (entry != NULL) { /* the server was stopped while it wrote: dhcpd, too, forgets it */

@@ -4,11 +4,11 @@
 #include "ctl/client/client.h"
 
 #include "proto/base/clock.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/rule.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -89,25 +89,16 @@ static Pxe__Lease *fill(
 
 static int post(struct sender *sender, struct flight *flight, Pxe__LeaseImport *import)
 {
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__Change change = PXE__CHANGE__INIT;
 	Pxe__Command command = PXE__COMMAND__INIT;
 
 	command.op_case = PXE__COMMAND__OP_LEASE_IMPORT;
 	command.lease_import = import;
 	change.command = &command;
-	if (sender->is_trial) {
-		request.body_case = PXE__ADMIN_REQUEST__BODY_LEASE_JUDGE;
-		request.lease_judge = import;
-	} else {
-		request.body_case = PXE__ADMIN_REQUEST__BODY_CHANGE;
-		request.change = &change;
-	}
-	int result = client_post(sender->ctl, &request);
-	if (result == CTL_OK) {
-		flight->sequence = request.sequence;
+	int result = client_send(
+		sender->ctl, sender->is_trial ? &import->base : &change.base, &flight->sequence);
+	if (result == CTL_OK)
 		sender->flights[sender->flight_count++] = *flight;
-	}
 	return result;
 }
 
@@ -249,9 +240,8 @@ static struct lease_subnet subnet_of(const Pxe__Subnet *subnet)
 static void choose_parcels(
 	struct sender *sender, struct lease_list *list, const Pxe__ObjectList *cluster)
 {
-	sender->subnets = calloc(cluster->n_subnets + 1, sizeof *sender->subnets);
-	sender->parcels = calloc(list->count + 1, sizeof *sender->parcels);
-	assert(sender->subnets != NULL && sender->parcels != NULL);
+	sender->subnets = mem_calloc(cluster->n_subnets + 1, sizeof *sender->subnets);
+	sender->parcels = mem_calloc(list->count + 1, sizeof *sender->parcels);
 	sender->subnet_count = cluster->n_subnets;
 	for (size_t i = 0; i < cluster->n_subnets; i++)
 		sender->subnets[i] = subnet_of(cluster->subnets[i]);
@@ -267,9 +257,10 @@ static void choose_parcels(
 
 static int send_once(struct sender *sender, struct lease_list *list)
 {
-	Pxe__ObjectList *cluster;
+	size_t mark = client_mark(sender->ctl);
+	const Pxe__ObjectList *cluster;
 	/* Also finds a node that answers. */
-	int result = client_list(sender->ctl, PXE__OBJECT_KIND__OBJECT_SUBNET, NULL, &cluster);
+	int result = client_objects(sender->ctl, PXE__OBJECT_KIND__OBJECT_SUBNET, NULL, &cluster);
 
 	if (result != CTL_OK)
 		return result;
@@ -278,7 +269,7 @@ static int send_once(struct sender *sender, struct lease_list *list)
 	sender->window = takes_many ? SEND_WINDOW : SEND_WINDOW_SINGLE;
 	if (sender->parcels == NULL)
 		choose_parcels(sender, list, cluster);
-	pxe__object_list__free_unpacked(cluster, NULL);
+	client_release(sender->ctl, mark);
 	sender->next = sender->flight_count = 0;
 	sender->hindrance = HINDRANCE_NONE;
 	while (result == CTL_OK && !ctl_is_ending()) {
@@ -301,16 +292,16 @@ static void judge_by_subnets(struct sender *sender)
 
 		if (lease_subnet_of(sender->subnets, sender->subnet_count, parcel->entry->ip) ==
 			sender->subnet_count)
-			refuse(sender, parcel, "the address is in no subnet: pxectl subnet add",
+			refuse(sender, parcel,
+				"the address is in no subnet; add one with: pxectl subnet add",
 				PXE__VERDICT__VERDICT_NO_SUBNET);
 		parcel->answered = true;
 	}
 	sender->sent->taken = sender->count - sender->sent->refused - sender->sent->known;
 	ctl_note(sender->ctl,
-		"%s has an older version, which does not say which leases are there already, or "
-		"another machine's",
-		client_answered(sender->ctl)[0] != '\0' ? client_answered(sender->ctl)
-							: "the node");
+		"%s runs an older version, which cannot report which leases are already present "
+		"or in use by another machine",
+		client_answered(sender->ctl));
 }
 
 /* Is it worth while to go on after a try that ended so? Waits a moment, then. */
@@ -330,7 +321,7 @@ static bool may_go_on(struct sender *sender, int *result, unsigned tries, uint64
 	if (tries == SEND_TRIES ||
 		(*result != CTL_UNREACHABLE && *result != CTL_UNKNOWN && *result != CTL_NO_QUORUM))
 		return false;
-	ctl_note(sender->ctl, "going on in a moment, with whichever node answers");
+	ctl_note(sender->ctl, "retrying in a moment with any node that answers");
 	clock_sleep_ms(SEND_PAUSE_MS);
 	return true;
 }
@@ -354,7 +345,8 @@ static void tell(const struct sender *sender, const struct lease_list *list)
 		if (entry->newer != NULL && told <= LEASE_TOLD_MAX) {
 			bool is_same_file = entry->newer->at.file == entry->at.file;
 			fprintf(sender->ctl->err,
-				"%s:%u: %s: left out: its machine has %s since (line %u%s%s)\n",
+				"%s:%u: %s: left out: the machine has a newer lease, %s (line "
+				"%u%s%s)\n",
 				entry->at.file, entry->at.line, text_ip4_format(entry->ip, ip),
 				text_ip4_format(entry->newer->ip, newer), entry->newer->at.line,
 				is_same_file ? "" : " of ",

@@ -10,54 +10,20 @@
 
 #define SECRET_BYTES  32
 #define SECRET_PREFIX "whsec_"
-#define LEADER_TRIES  3
 #define TEST_MS       15000 /* the receiver has 10 s */
 
 /* ---- questions for the leader */
 
-/* Of another node, who that is: a list without anything but its name. wait_ms 0: the usual time. */
-static int ask_leader(
-	struct ctl *ctl, Pxe__AdminRequest *request, unsigned wait_ms, Pxe__AdminReply **ret_reply)
+static int get_list(struct ctl *ctl, const char *name, const Pxe__WebhookList **ret_list)
 {
-	const char *saved = ctl->node;
-	char leader[SHOW_BYTES];
-	int result;
-
-	for (int tries = 0;; tries++) {
-		const Pxe__WebhookList *list;
-		result = client_get_late(ctl, request, wait_ms, ret_reply);
-		ctl->node = saved;
-		if (result != CTL_OK)
-			return result;
-		list = (*ret_reply)->body_case == PXE__ADMIN_REPLY__BODY_WEBHOOK_LIST
-			       ? (*ret_reply)->webhook_list
-			       : NULL;
-		if (list == NULL || list->leader[0] == '\0')
-			return CTL_OK;
-		snprintf(leader, sizeof leader, "%s", list->leader);
-		pxe__admin_reply__free_unpacked(*ret_reply, NULL);
-		if (tries == LEADER_TRIES)
-			return ctl_fail(ctl, CTL_NO_QUORUM,
-				"the leader changes just now: run it again in a moment");
-		ctl->node = leader;
-		request->request_id.len = 0;
-	}
-}
-
-static int ask_list(struct ctl *ctl, const char *name, Pxe__AdminReply **ret_reply)
-{
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__WebhookQuery query = PXE__WEBHOOK_QUERY__INIT;
+	const Pxe__AdminReply *reply;
 	int result;
 
 	query.name = (char *)(uintptr_t)name;
-	request.body_case = PXE__ADMIN_REQUEST__BODY_WEBHOOKS;
-	request.webhooks = &query;
-	result = ask_leader(ctl, &request, 0, ret_reply);
-	if (result == CTL_OK && (*ret_reply)->body_case != PXE__ADMIN_REPLY__BODY_WEBHOOK_LIST) {
-		pxe__admin_reply__free_unpacked(*ret_reply, NULL);
-		return ctl_fail(ctl, CTL_REFUSED, "the node's answer is malformed");
-	}
+	result = client_leader_request(
+		ctl, &query.base, 0, PXE__ADMIN_REPLY__BODY_WEBHOOK_LIST, &reply);
+	*ret_list = result == CTL_OK ? reply->webhook_list : NULL;
 	return result;
 }
 
@@ -68,31 +34,23 @@ static int cmd_webhook_list(struct ctl *ctl, const struct invocation *in)
 {
 	const Pxe__WebhookList *list;
 	struct table *table;
-	Pxe__AdminReply *reply;
-	char text[SHOW_BYTES];
-	int result = ask_list(ctl, "", &reply);
-	(void)in;
+	int result = get_list(ctl, "", &list);
 
+	(void)in;
 	if (result != CTL_OK)
 		return result;
-	list = reply->webhook_list;
-	if (ctl->format == CTL_JSON) {
-		result = ctl_print_json(ctl, &list->base);
-	} else {
-		table = table_new(columns, ARRAY_COUNT(columns));
-		for (size_t i = 0; i < list->n_webhooks; i++) {
-			const Pxe__Webhook *webhook = list->webhooks[i];
-			table_cell(table, webhook->name);
-			table_cell(table, webhook->events);
-			snprintf(text, sizeof text, "%" PRIu32, webhook->waiting);
-			table_cell(table, text);
-			table_cell(table, webhook->url);
-			table_cell(table, webhook->problem);
-		}
-		result = show_table(ctl, table);
+	if (ctl->format == CTL_JSON)
+		return ctl_print_json(ctl, &list->base);
+	table = table_new(columns, ARRAY_COUNT(columns));
+	for (size_t i = 0; i < list->n_webhooks; i++) {
+		const Pxe__Webhook *webhook = list->webhooks[i];
+		table_cell(table, webhook->name);
+		table_cell(table, webhook->events);
+		table_cellf(table, "%" PRIu32, webhook->waiting);
+		table_cell(table, webhook->url);
+		table_cell(table, webhook->problem);
 	}
-	pxe__admin_reply__free_unpacked(reply, NULL);
-	return result;
+	return show_table(ctl, table);
 }
 
 static void print_webhook(const struct ctl *ctl, const Pxe__Webhook *webhook, uint64_t now_ms)
@@ -102,55 +60,42 @@ static void print_webhook(const struct ctl *ctl, const Pxe__Webhook *webhook, ui
 	show_pair(ctl, "name", webhook->name);
 	show_pair(ctl, "url", webhook->url);
 	show_pair(ctl, "events", webhook->events);
-	snprintf(text, sizeof text, "%" PRIu32, webhook->waiting);
-	show_pair(ctl, "waiting", text);
-	snprintf(text, sizeof text, "%" PRIu64, webhook->delivered);
-	show_pair(ctl, "delivered", text);
-	if (webhook->dropped > 0) {
-		snprintf(text, sizeof text, "%" PRIu64, webhook->dropped);
-		show_pair(ctl, "dropped", text);
-	}
+	show_count(ctl, "waiting", webhook->waiting);
+	show_count(ctl, "delivered", webhook->delivered);
+	if (webhook->dropped > 0)
+		show_count(ctl, "dropped", webhook->dropped);
 	if (webhook->problem[0] == '\0')
 		return;
 	show_pair(ctl, "problem", webhook->problem);
-	if (webhook->problem_ms != 0)
-		show_pair(ctl, "since", show_when(webhook->problem_ms, now_ms, text));
-	if (webhook->next_ms != 0)
-		show_pair(ctl, "next try", show_when(webhook->next_ms, now_ms, text));
+	show_pair(ctl, "since", show_when(webhook->problem_ms, now_ms, text));
+	show_pair(ctl, "next try", show_when(webhook->next_ms, now_ms, text));
 }
 
 static int cmd_webhook_show(struct ctl *ctl, const struct invocation *in)
 {
 	const Pxe__WebhookList *list;
-	Pxe__AdminReply *reply;
-	int result = ask_list(ctl, in->args[0], &reply);
+	int result = get_list(ctl, in->args[0], &list);
 
 	if (result != CTL_OK)
 		return result;
-	list = reply->webhook_list;
 	if (ctl->format == CTL_JSON)
 		result = ctl_print_json(ctl, &list->webhooks[0]->base);
 	else
 		print_webhook(ctl, list->webhooks[0], list->now_ms);
-	pxe__admin_reply__free_unpacked(reply, NULL);
 	return result;
 }
 
 static int cmd_webhook_test(struct ctl *ctl, const struct invocation *in)
 {
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__WebhookTest test = PXE__WEBHOOK_TEST__INIT;
-	Pxe__AdminReply *reply;
+	const Pxe__AdminReply *reply;
 	int result;
 
 	test.name = (char *)(uintptr_t)in->args[0];
-	request.body_case = PXE__ADMIN_REQUEST__BODY_WEBHOOK_TEST;
-	request.webhook_test = &test;
-	result = ask_leader(ctl, &request, TEST_MS, &reply);
+	result = client_leader_request(ctl, &test.base, TEST_MS, CLIENT_ANY_REPLY, &reply);
 	if (result != CTL_OK)
 		return result;
 	fprintf(ctl->out, "%s: %s\n", in->args[0], reply->message);
-	pxe__admin_reply__free_unpacked(reply, NULL);
 	return CTL_OK;
 }
 
@@ -161,11 +106,9 @@ static int cmd_webhook_add(struct ctl *ctl, const struct invocation *in)
 	char text[sizeof SECRET_PREFIX +
 		  sodium_base64_ENCODED_LEN(SECRET_BYTES, sodium_base64_VARIANT_ORIGINAL)];
 	const char *events = command_text(in, "events");
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__WebhookAdd add = PXE__WEBHOOK_ADD__INIT;
 	Pxe__Webhook webhook = PXE__WEBHOOK__INIT;
 	uint8_t secret[SECRET_BYTES];
-	Pxe__AdminReply *reply;
 	int result;
 
 	randombytes_buf(secret, sizeof secret);
@@ -178,14 +121,11 @@ static int cmd_webhook_add(struct ctl *ctl, const struct invocation *in)
 	webhook.secret = (ProtobufCBinaryData){sizeof secret, secret};
 	add.webhook = &webhook;
 	add.replace = command_flag(in, "replace");
-	request.body_case = PXE__ADMIN_REQUEST__BODY_WEBHOOK_ADD;
-	request.webhook_add = &add;
-	result = client_get(ctl, &request, &reply);
+	result = client_request(ctl, &add.base, CLIENT_ANY_REPLY, NULL);
 	if (result == CTL_OK) {
-		pxe__admin_reply__free_unpacked(reply, NULL);
 		fprintf(ctl->out, ctl->format == CTL_JSON ? "{\"secret\": \"%s\"}\n" : "%s\n",
 			text);
-		ctl_note(ctl, "the receiver checks by this secret who sends; it is not shown "
+		ctl_note(ctl, "the receiver uses this secret to verify the sender; it is not shown "
 			      "again");
 	}
 	sodium_memzero(secret, sizeof secret);
@@ -195,20 +135,14 @@ static int cmd_webhook_add(struct ctl *ctl, const struct invocation *in)
 
 static int cmd_webhook_remove(struct ctl *ctl, const struct invocation *in)
 {
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__WebhookRemove removal = PXE__WEBHOOK_REMOVE__INIT;
-	Pxe__AdminReply *reply;
 	int result;
 
 	removal.name = (char *)(uintptr_t)in->args[0];
-	request.body_case = PXE__ADMIN_REQUEST__BODY_WEBHOOK_REMOVE;
-	request.webhook_remove = &removal;
-	result = client_get(ctl, &request, &reply);
-	if (result != CTL_OK)
-		return result;
-	pxe__admin_reply__free_unpacked(reply, NULL);
-	fprintf(ctl->out, "webhook %s removed\n", in->args[0]);
-	return CTL_OK;
+	result = client_request(ctl, &removal.base, CLIENT_ANY_REPLY, NULL);
+	if (result == CTL_OK)
+		fprintf(ctl->out, "webhook %s removed\n", in->args[0]);
+	return result;
 }
 
 static const struct command_option webhook_options[] = {

@@ -51,7 +51,7 @@ def test_who_makes_the_first_certificate_is_asked_nothing(healthy):
     assert "BEGIN CERTIFICATE" in made
     healthy.wait_equal()
     done = second.pxectl("cluster", "ca", "--new", check=False)
-    assert done.returncode == 2 and "This needs a yes" in done.stderr, done
+    assert done.returncode == 2 and "This requires confirmation" in done.stderr, done
     assert second.pxectl("cluster", "ca").stdout == made
 
 

@@ -98,7 +98,7 @@ def test_a_directory_lists_its_backups_newest_first(lab, tmp_path):
     done = node.pxectl("backup", "list", folder, check=False)
     rows = {line.split()[0]: line.split()[-4:] for line in done.stdout.splitlines()}
     count = first[0]["images"]
-    assert done.returncode == 1 and "cut.pxb is no use" in done.stderr and "--passphrase-file" in done.stderr, done
+    assert done.returncode == 1 and "cut.pxb is not a usable backup" in done.stderr and "--passphrase-file" in done.stderr, done
     assert rows["sealed.pxb"][1:] == ["-", "-", "yes"] and rows["cut.pxb"][1:] == ["-", "-", "no"], rows
     assert rows[os.path.basename(first[0]["file"])] == [str(count - 1), "of", str(count), "no"], rows
     sealed = node.pxectl("backup", "list", "-o", "json", "--passphrase-file", secret, folder, check=False).stdout
@@ -148,8 +148,8 @@ def test_wrong_words_are_refused_with_a_reason(lab, tmp_path):
     for words, told in ((["--images"], "needs a directory"), (["--images", "-"], "needs a directory"),
                         (["--keep", "3", tmp_path / "file"], "needs a directory"), (["--keep", "0", tmp_path], "from 1 to"),
                         (["--encrypt", "--passphrase-file", tmp_path / "empty", tmp_path / "x"], "the passphrase is empty"),
-                        (["--encrypt", "--passphrase-file", tmp_path / "file", tmp_path / "x"], "may be read by others"),
-                        (["--encrypt", tmp_path / "x"], "no terminal to ask")):
+                        (["--encrypt", "--passphrase-file", tmp_path / "file", tmp_path / "x"], "is readable by other users"),
+                        (["--encrypt", tmp_path / "x"], "no terminal to prompt on")):
         done = node.pxectl("backup", "create", *words, check=False, stdin=subprocess.DEVNULL)
         assert done.returncode == 2 and told in done.stderr, (words, done)
     (tmp_path / "none").mkdir()
@@ -197,13 +197,13 @@ def answer(node, words, lines):
 def test_a_passphrase_is_asked_for_and_not_shown(lab, tmp_path):
     node, file = lab.nodes[0], tmp_path / "lab.pxb"
     shown, code = answer(node, ["backup", "create", "--encrypt", file], [PASSPHRASE, "another"])
-    assert code == 2 and "not the same" in shown and not file.exists(), shown
+    assert code == 2 and "do not match" in shown and not file.exists(), shown
     shown, code = answer(node, ["backup", "create", "--encrypt", file], [PASSPHRASE, PASSPHRASE])
     assert code == 0 and PASSPHRASE not in shown, shown
     shown, code = answer(node, ["backup", "inspect", file], [PASSPHRASE])
-    assert code == 0 and "is right" in shown and PASSPHRASE not in shown, shown
+    assert code == 0 and "complete and unaltered" in shown and PASSPHRASE not in shown, shown
     environment = dict(os.environ, PXECTL_PASSPHRASE=PASSPHRASE)
-    assert "is right" in node.pxectl("backup", "inspect", file, env=environment).stdout
+    assert "complete and unaltered" in node.pxectl("backup", "inspect", file, env=environment).stdout
     done = node.pxectl("backup", "inspect", file, check=False, env=dict(environment, PXECTL_PASSPHRASE="x"))
     assert done.returncode == 5, done
 
@@ -280,20 +280,20 @@ def test_a_sealed_backup_brings_back_a_cluster_that_boots(lab, many, tmp_path):
     node.kill(signal.SIGKILL)
     restore = ["backup", "restore", folder, "--node-name", "anew", *restore_options(fresh)]
     done = fresh.pxectl(*restore, "--passphrase-file", tmp_path / "wrong", check=False)
-    assert done.returncode == 5 and "another passphrase" in done.stderr, done
+    assert done.returncode == 5 and "different passphrase" in done.stderr, done
     done = fresh.pxectl("backup", "restore", tmp_path / "clear.pxb", *restore_options(fresh), *sealed, check=False)
     assert done.returncode == 5 and "is not encrypted" in done.stderr, done
     victim = min(folder.glob("files/*/*"), key=lambda path: path.stat().st_size)
     data = victim.read_bytes()
     victim.write_bytes(data[:-1] + bytes([data[-1] ^ 1]))
     done = fresh.pxectl(*restore, *sealed, check=False, timeout=120)
-    assert done.returncode == 2 and "is damaged" in done.stderr and "--partial" in done.stderr, done
+    assert done.returncode == 2 and "is corrupt" in done.stderr and "--partial" in done.stderr, done
     assert not (fresh.conf / "node.yaml").exists() and not list((fresh.dir / "data").iterdir())
     done = fresh.pxectl("backup", "inspect", folder, *sealed, check=False)
     assert done.returncode == 1 and victim.name in done.stderr, done
     victim.write_bytes(data)
     done = fresh.pxectl(*restore, *sealed, timeout=120)
-    assert "images that are back" in done.stderr, done
+    assert "Image files restored" in done.stderr, done
     lab.nodes[:] = [fresh]
     fresh.start()
     wait_for("it to lead", lambda: fresh.json("status")["leader"] == "anew")

@@ -162,10 +162,10 @@ def test_the_last_node_that_can_take_over_is_not_drained_unless_forced(spread, m
     wait_for("the election, if it led", lambda: first.json("status").get("leader") in (first.name, second.name) and state_of(first) == "ok")
     done = first.pxectl("node", "drain", first.name, check=False)
     assert done.returncode == 9, done
-    assert f"{second.name} drains, {third.name} is down" in done.stderr and "--force" in done.stderr
+    assert f"{second.name} is draining, {third.name} is down" in done.stderr and "--force" in done.stderr
     assert state_of(first) == "ok"
     done = first.pxectl("node", "drain", first.name, "--force")
-    assert f"{first.name} is drained: it may be stopped, machines go without an answer then" in done.stdout
+    assert f"{first.name} is drained: it may be stopped, but machines then get no answer" in done.stdout
     assert all(holder(lab, ip) in (first, second) for ip in ALL), "they are served until it stops"
     assert machine.udhcpc()
 
@@ -174,9 +174,9 @@ def test_nodes_that_drain_serve_when_the_last_other_one_is_stopped(spread, machi
     lab = spread
     first, *rest = lab.nodes
     said = [first.pxectl("node", "drain", node.name) for node in rest]
-    assert "it is safe to stop it. " in said[0].stdout and "at once" not in said[0].stderr
-    assert f"it is safe to stop it while {rest[0].name} runs: stopping both leaves no majority" in said[1].stdout
-    assert f"{rest[0].name} drains already: do not stop both at once" in said[1].stderr
+    assert "it is safe to stop it. " in said[0].stdout and "at the same time" not in said[0].stderr
+    assert f"it is safe to stop it while {rest[0].name} runs: stopping both leaves no quorum" in said[1].stdout
+    assert f"{rest[0].name} is already draining: do not stop both at the same time" in said[1].stderr
     assert all(holder(lab, ip) is first for ip in ALL)
     assert first.kill(signal.SIGTERM) == 0
     assert all(holder(lab, ip) in rest for ip in ALL)

@@ -50,7 +50,7 @@ def test_leases_of_dnsmasq_dhcpd_and_kea_are_taken_over(healthy, client, tmp_pat
     for server, write in files.items():
         write(tmp_path / server, now)
     done = node.pxectl("lease", "import", "--from", "dnsmasq", "--dry-run", tmp_path / "dnsmasq")
-    assert done.stdout == "3 leases would be taken over, 0 refused, 1 had expired, 0 not in use\n", done
+    assert done.stdout == "3 leases would be imported, 0 refused, 1 had expired, 0 not in use\n", done
     assert not known(node), done.stdout
     for server in ("dnsmasq", "dhcpd"):
         done = node.pxectl("lease", "import", "--from", server, tmp_path / server)
@@ -58,8 +58,8 @@ def test_leases_of_dnsmasq_dhcpd_and_kea_are_taken_over(healthy, client, tmp_pat
     with open(tmp_path / "dnsmasq", "a") as leases:
         leases.write(f"{now + 3600} {mac(5)} 10.99.0.1 * *\n{now + 3600} {mac(6)} {PREFIX}11 * *\n")
     done = node.pxectl("lease", "import", "--from", "dnsmasq", "--dry-run", tmp_path / "dnsmasq")
-    assert done.stdout == ("3 leases would be taken over, 2 refused, 1 had expired, 0 not in use; 3 were here before; "
-                           "refused: 1 in no subnet, 1 another machine's\n"), done
+    assert done.stdout == ("3 leases would be imported, 2 refused, 1 had expired, 0 not in use; 3 were already present; "
+                           "refused: 1 in no subnet, 1 in use by another machine\n"), done
     dnsmasq_file(tmp_path / "dnsmasq", now)
     # a refusal names the line and the reason, and the rest is taken over
     done = node.pxectl("lease", "import", "--from", "kea", tmp_path / "kea", check=False)
@@ -93,8 +93,8 @@ def test_of_two_leases_of_one_machine_the_newer_counts(healthy, tmp_path):
     node, now, leases = healthy.nodes[0], int(time.time()), tmp_path / "dhcpd.leases"
     leases.write_text(lease(31, -3600, 3600) + lease(32, -3000, 9000))
     done = node.pxectl("lease", "import", "--from", "dhcpd", leases)
-    assert f"dhcpd.leases:1: {PREFIX}31: left out: its machine has {PREFIX}32 since (line 2)" in done.stderr, done
-    assert done.stdout.startswith("1 lease taken over, 0 refused"), done
+    assert f"dhcpd.leases:1: {PREFIX}31: left out: the machine has a newer lease, {PREFIX}32 (line 2)" in done.stderr, done
+    assert done.stdout.startswith("1 lease imported, 0 refused"), done
     assert f"{PREFIX}31" not in known(node) and known(node)[f"{PREFIX}32"] == mac(31)
 
 
@@ -116,10 +116,10 @@ def test_thousands_are_taken_over_though_it_is_broken_off(healthy, tmp_path):
         first.send_signal(signal.SIGINT)
         told, remarks = first.communicate()
     done = node.pxectl("lease", "import", "--from", "dnsmasq", leases)
-    assert done.stdout.startswith(f"{count} leases taken over, 0 refused"), done
+    assert done.stdout.startswith(f"{count} leases imported, 0 refused"), done
     # who breaks it off is told how far it came, and from there it went on
     begun = int(told.split()[0])
-    assert begun == count or (first.returncode == -signal.SIGINT and "run it again, it goes on from there" in remarks), (told, remarks)
+    assert begun == count or (first.returncode == -signal.SIGINT and "run it again to continue" in remarks), (told, remarks)
     assert begun <= int(done.stdout.split("; ")[1].split()[0]), (told, done.stdout)
     healthy.wait_equal()
     for each in healthy.nodes:

@@ -34,7 +34,7 @@ def test_a_dnsmasq_that_pings_before_its_offer_is_found(fresh, tmp_path):
     try:
         wait_for("dnsmasq to run", lambda: "DHCP, IP range" in log.read_text())
         said = init(fresh.nodes[0])
-        assert f"another DHCP server answers on this segment: {PREFIX}.3" in said and "stays silent" in said, said
+        assert f"another DHCP server answers on this segment: {PREFIX}.3" in said and "does not answer DHCP until" in said, said
     finally:
         process.kill()
         process.wait()

@@ -35,7 +35,7 @@ def test_a_key_opens_what_its_role_says_until_it_is_revoked(healthy, client):
     vera, otto = Person(healthy, client, "vera"), Person(healthy, client, "otto")
     done = vera.pxectl("status", check=False)
     assert done.returncode == 3 and "pxectl context add" in done.stderr, done
-    assert "and in use" in vera.pxectl("context", "add", "lab", new_token(node, "vera", "--role", "viewer", "--expires", "1h")).stdout
+    assert "and set as the default" in vera.pxectl("context", "add", "lab", new_token(node, "vera", "--role", "viewer", "--expires", "1h")).stdout
     assert "pxe3" in vera.pxectl("status").stdout
     done = vera.pxectl("host", "add", "v1", "--mac", "52:54:00:58:00:01", check=False)
     assert done.returncode == 5 and "vera is a viewer here, and this needs an operator" in done.stderr, done
@@ -131,7 +131,7 @@ def test_the_api_key_changes_and_who_uses_pxectl_notices_nothing(healthy, client
         second.pxectl("cluster", "rotate-key", "--keep-old", "1h")
         new = api_key(first)
         assert new != old and not knows(away, new)
-        assert f"{old}, good for" in first.pxectl("cluster", "info").stdout
+        assert f"{old}, valid for" in first.pxectl("cluster", "info").stdout
         assert "the API key was changed; the old one is good for" in second.pxectl("status").stdout
         wait_for("rita's pxectl to learn the new key", lambda: knows(rita, new))
         assert went_between(first) or went_between(second)

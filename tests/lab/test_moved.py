@@ -42,7 +42,7 @@ def move(node, ip):
 def test_a_node_that_was_moved_serves_when_the_others_know_where_it_is(lab, healthy):
     first, node = lab.nodes[0], lab.nodes[2]
     refused = first.pxectl("node", "set", node.name, "--address", f"{PREFIX}.33", check=False)
-    assert refused.returncode == 7 and "answers where it is sought" in refused.stderr
+    assert refused.returncode == 7 and "still answers at its current address" in refused.stderr
     old = node.ip
     for ip in (f"{PREFIX}.33", old):
         node.kill(signal.SIGTERM)

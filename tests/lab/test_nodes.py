@@ -107,7 +107,7 @@ def test_a_demoted_node_serves_without_a_vote_until_it_is_promoted(lab, client):
     leader = lab.leader()
     other = next(n for n in lab.nodes if n is not leader)
     done = other.pxectl("node", "demote", leader.name)
-    assert "votes no more" in done.stdout
+    assert "no longer votes" in done.stdout
     wait_for("the node to be a learner", lambda: nodes_of(other)[leader.name]["raft_role"] == "learner")
     wait_for("it to serve as standby", lambda: nodes_of(other)[leader.name]["state"] == "standby")
     assert lab.leader() is not leader
@@ -193,7 +193,7 @@ def test_a_dead_node_is_removed_by_force_only_and_its_addresses_come_back(lab, c
     dead.kill(signal.SIGKILL)
     wait_for("it to be down", lambda: nodes_of(first)[dead.name]["state"] == "down")
     done = first.pxectl("node", "remove", dead.name, "--yes", check=False)
-    assert done.returncode == 9 and f"node remove {dead.name} --force" in done.stderr and f"{held} own addresses" in done.stderr
+    assert done.returncode == 9 and f"node remove {dead.name} --force" in done.stderr and f"{held} fallback addresses" in done.stderr
     done = first.pxectl("node", "remove", dead.name, "--force", check=False)
     assert done.returncode == 2 and "33s" in done.stderr and "asserts" in done.stderr
     first.pxectl("node", "remove", dead.name, "--force", "--yes")
@@ -246,7 +246,7 @@ def test_an_isolated_node_says_what_it_may_do(lab, client):
         wait_for("the lease to wait to be merged", lambda: int(nodes_of(alone)[alone.name]["journal"]) == 1)
         assert "1 lease waits to be merged" in alone.pxectl("--node", alone.name, "status").stdout
         done = alone.pxectl("--node", alone.name, "lease", "list")
-        assert ack["ip"] in done.stdout and "1 of them given by pxe3 alone" in done.stderr
+        assert ack["ip"] in done.stdout and "1 of these leases granted by pxe3 while isolated" in done.stderr
         done = alone.pxectl("--node", alone.name, "host", "add", "none", "--mac", "52:54:00:57:00:03", check=False)
         assert done.returncode == 4 and "bring back 1 of pxe1, pxe2" in done.stderr and "goes on alone meanwhile" in done.stderr
         lab.heal()
@@ -278,13 +278,13 @@ def test_the_last_survivor_goes_on_and_the_old_nodes_are_strangers(lab, client):
     assert done.returncode == 7 and "stop it first" in done.stderr
     survivor.kill(signal.SIGKILL)
     done = survivor.pxectl("cluster", "recover", "--yes", check=False)
-    assert done.returncode == 9 and "the cluster lives" in done.stderr, done
+    assert done.returncode == 9 and "the cluster is running" in done.stderr, done
     for node in lab.nodes:
         node.kill(signal.SIGKILL)
     done = survivor.pxectl("cluster", "recover", check=False)
-    assert done.returncode == 2 and "name typed" in done.stderr and "is given up" in done.stderr
+    assert done.returncode == 2 and "requires typing" in done.stderr and "cannot return" in done.stderr
     done = survivor.pxectl("cluster", "recover", "--yes", timeout=120)
-    assert "goes on with node pxe3 alone (epoch 2)" in done.stdout
+    assert "continues with only node pxe3 (epoch 2)" in done.stdout
     assert list((survivor.dir / "data").glob("state.mdb.before-recover-*/data.mdb"))
     lab.nodes[:] = [survivor]
     survivor.start()
@@ -328,15 +328,15 @@ def test_a_backup_becomes_a_cluster_again(lab, client, tmp_path):
     lab.wait_equal()
     file = tmp_path / "lab.pxb"
     done = lab.nodes[1].pxectl("backup", "create", file)
-    assert "Not in it" in done.stderr and not list(tmp_path.glob("*.part"))
+    assert "Not included" in done.stderr and not list(tmp_path.glob("*.part"))
     assert file.stat().st_mode & 0o077 == 0
     shown = first.pxectl("backup", "inspect", file).stdout
-    assert "is whole" in shown and "lab" in shown
+    assert "is complete" in shown and "lab" in shown
     piped = subprocess.run(["ip", "netns", "exec", first.ns, str(lab.bin / "ctl" / "pxectl"), "--dir", str(first.conf), "backup",
                             "create", "-"], capture_output=True, check=True, timeout=60).stdout
     assert piped.startswith(b"pxecluster backup 1\n") and b"SECRET" not in piped
     data = file.read_bytes()
-    for name, changed, said in (("cut", data[:-40], "is truncated"), ("bad", data[:200] + bytes([data[200] ^ 1]) + data[201:], "no use"),
+    for name, changed, said in (("cut", data[:-40], "is truncated"), ("bad", data[:200] + bytes([data[200] ^ 1]) + data[201:], "not a usable backup"),
                                 ("more", data + b"x", "after the end"), ("none", b"hello", "not a pxecluster backup")):
         (tmp_path / name).write_bytes(changed)
         done = first.pxectl("backup", "inspect", tmp_path / name, check=False)
@@ -345,11 +345,11 @@ def test_a_backup_becomes_a_cluster_again(lab, client, tmp_path):
         assert done.returncode == 2 and not (fresh.conf / "node.yaml").exists()
     first.pxectl("host", "add", "later", "--mac", "52:54:00:6c:00:02")
     done = first.pxectl("backup", "restore", file, *join_options(first), check=False)
-    assert done.returncode == 7 and "is a node already" in done.stderr
+    assert done.returncode == 7 and "is already a node" in done.stderr
     for node in lab.nodes:
         node.kill(signal.SIGKILL)
     done = fresh.pxectl("backup", "restore", file, "--node-name", "anew", *join_options(fresh), timeout=120)
-    assert "restored on node anew" in done.stdout and "epoch 2" in done.stdout and "not known" in done.stderr
+    assert "restored on node anew" in done.stdout and "epoch 2" in done.stdout and "are unknown" in done.stderr
     fresh.name = "anew"
     lab.nodes[:] = [fresh]
     fresh.start()

@@ -240,7 +240,7 @@ def test_one_that_was_perhaps_switched_is_told_as_that(lab):
     power(node, "on", "n01")
     controller.moods(slow_reset_s=25)
     done = refused(node.pxectl("boot", "once", "n01", "install", "--power-cycle", "--yes", check=False, timeout=120),
-                   "within 20 s", "perhaps switched off and on", "power status n01", "still to boot install", "boot cancel")
+                   "within 20 s", "perhaps switched off and on", "power status n01", "still set to boot install", "boot cancel")
     assert done.returncode == 8
     assert "was perhaps switched off and on" in node.pxectl("boot", "log", "n01").stdout
     controller.moods(slow_reset_s=0)
@@ -322,7 +322,7 @@ def test_a_rack_does_not_start_as_one(lab):
             clients[name].udhcpc()
             seen += [started.stdout.readline(), started.stdout.readline()]
         assert started.wait(timeout=PATIENCE) == 0
-    assert [line.split()[:2] for line in seen] == [["r11", "called"], ["r11", "starts:"], ["r12", "called"], ["r12", "starts:"], ["r13", "called"]]
+    assert [line.split()[:2] for line in seen] == [["r11", "called"], ["r11", "booting:"], ["r12", "called"], ["r12", "booting:"], ["r13", "called"]]
 
 
 def test_ctrl_c_leaves_the_rest_as_it_is(lab):
@@ -340,5 +340,5 @@ def test_ctrl_c_leaves_the_rest_as_it_is(lab):
         told = started.stdout.read()
         assert started.wait(timeout=PATIENCE) == -signal.SIGINT
     assert "r22: nothing was done" in told and "r23: nothing was done" in told, told
-    assert "still to boot install when they next start, whenever that is: r22 r23" in told, told
+    assert "still set to boot install at their next start: r22 r23" in told, told
     assert "power" not in node.pxectl("boot", "log", "r22", check=False).stdout

@@ -52,7 +52,7 @@ def machine(lab):
 def test_a_server_on_this_machine_is_found_and_lived_with(lab):
     """pxed starts beside it, silent; doctor says by whom the port is held."""
     node = lab.nodes[0]
-    assert "a DHCP server runs on this machine already: dnsmasq (pid" in lab.said_at_init
+    assert "a DHCP server is already running on this host: dnsmasq (pid" in lab.said_at_init
     assert node.json("status")["dhcp"] == "off"
     assert "is in use by dnsmasq" in node.log.read_text()
     assert "which this node works beside" in node.pxectl("doctor", check=False).stdout

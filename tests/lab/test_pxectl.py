@@ -145,7 +145,7 @@ def test_a_machine_is_meant_by_its_address_or_its_hosts_name(healthy, bootable):
     healthy.wait_equal()
     by_name = node.pxectl("boot", "explain", "cafe", "--arch", "bios")
     assert by_name.stdout == node.pxectl("boot", "explain", "5254.0055.0041", "--arch", "bios").stdout
-    assert "10.77.0.81" in by_name.stdout and "2 hardware addresses; this is for 52:54:00:55:00:41" in by_name.stderr
+    assert "10.77.0.81" in by_name.stdout and "2 MAC addresses; using 52:54:00:55:00:41" in by_name.stderr
     node.pxectl("profile", "add", "cafe", "--image", "tiny", "--kernel", "vmlinuz")
     node.pxectl("boot", "once", "cafe", "cafe")
     for word in ("cafe", "52:54:00:55:00:41", "5254.0055.0041"):
@@ -159,9 +159,9 @@ def test_a_machine_that_is_not_there_is_told_so(healthy):
         done = node.pxectl("--timeout", "3s", *words, "nobody", check=False)
         assert done.returncode == 6 and "there is no host 'nobody'" in done.stderr and "pxectl host list" in done.stderr, (words, done)
         done = node.pxectl("--timeout", "3s", *words, "52:54:00", check=False)
-        assert done.returncode == 2 and "whole hardware address" in done.stderr, (words, done)
+        assert done.returncode == 2 and "complete MAC address" in done.stderr, (words, done)
     done = node.pxectl("--timeout", "1s", "watch", "later*")
-    assert "no host fits 'later*' yet" in done.stderr
+    assert "no host matches 'later*' yet" in done.stderr
 
 
 def test_what_hardly_anybody_means_is_taken_and_told_at_once(healthy, bootable, tmp_path):

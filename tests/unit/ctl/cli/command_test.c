@@ -114,7 +114,7 @@ static void test_what_is_wrong_is_told_with_a_suggestion(void **state)
 		{"pxectl host add n07 --maac x", "unknown option '--maac'; did you mean '--mac'?"},
 		{"pxectl host add n07 -x", "unknown option '-x'"},
 		{"pxectl host add", "usage: pxectl host add NAME"},
-		{"pxectl host show a b", "'b' is one word too many; usage: pxectl host show NAME"},
+		{"pxectl host show a b", "unexpected argument 'b'; usage: pxectl host show NAME"},
 		{"pxectl host add n07 --mac", "--mac needs a value: --mac MAC"},
 		{"pxectl status --quiet=yes", "--quiet takes no value"},
 		{"pxectl host add n07 --hostname a --hostname b", "--hostname is given twice"},

@@ -97,7 +97,7 @@ static void what_is_no_text_is_refused_with_the_reason(void **state)
 	REFUSES("\xff\xfe\x3d\xd8"
 		"a\0",
 		1000, EILSEQ, "UTF-16");
-	REFUSES("abcd", 3, EFBIG, "more than");
+	REFUSES("abcd", 3, EFBIG, "larger than");
 	char *text = NULL, why[128];
 	size_t bytes;
 	assert_int_equal(

@@ -89,18 +89,18 @@ static void each_thing_that_it_has_is_waited_for_and_named(void **state)
 {
 	struct site *s = *state;
 	assert_false(drain_is_safe(&s->status, "pxe1", false, s->text));
-	assert_string_equal(s->text, "it has 10.0.0.5");
+	assert_string_equal(s->text, "it owns 10.0.0.5");
 	s->status.leader = names[0];
 	s->counter[0].value = 1;
 	s->counter[1].value = 2;
 	assert_false(drain_is_safe(&s->status, "pxe1", false, s->text));
-	assert_string_equal(s->text, "it leads; it has 10.0.0.5; 3 transfers run");
+	assert_string_equal(s->text, "it is the leader; it owns 10.0.0.5; 3 transfers are running");
 	s->status.leader = names[1];
 	s->node[0].n_held_ip = 0;
 	s->counter[0].value = 0;
 	s->counter[1].value = 1;
 	assert_false(drain_is_safe(&s->status, "pxe1", false, s->text));
-	assert_string_equal(s->text, "1 transfer runs");
+	assert_string_equal(s->text, "1 transfer is running");
 }
 
 /* It serves until it stops; so what it has is no reason to wait, if that was accepted. */
@@ -111,16 +111,17 @@ static void who_cannot_be_relieved_is_waited_for_unless_forced(void **state)
 	s->node[1].draining = true;
 	s->node[2].state = down;
 	assert_false(drain_is_safe(&s->status, "pxe1", false, s->text));
-	assert_string_equal(s->text, "it leads; it has 10.0.0.5, and no other node can take over: "
-				     "pxe2 drains, pxe3 is down");
+	assert_string_equal(s->text,
+		"it is the leader; it owns 10.0.0.5, and no other node can take over: pxe2 is "
+		"draining, pxe3 is down");
 	assert_true(drain_is_safe(&s->status, "pxe1", true, s->text));
 	assert_string_equal(s->text, "");
 	s->counter[1].value = 1;
 	assert_false(drain_is_safe(&s->status, "pxe1", true, s->text));
-	assert_string_equal(s->text, "1 transfer runs");
+	assert_string_equal(s->text, "1 transfer is running");
 	s->node[2].state = ok; /* it is back, and takes over */
 	assert_false(drain_is_safe(&s->status, "pxe1", true, s->text));
-	assert_string_equal(s->text, "it leads; it has 10.0.0.5; 1 transfer runs");
+	assert_string_equal(s->text, "it is the leader; it owns 10.0.0.5; 1 transfer is running");
 }
 
 static void answers_that_the_kernel_still_sends_are_waited_for(void **state)
@@ -150,14 +151,14 @@ static void an_heir_takes_machines_and_can_hold_what_the_node_has(void **state)
 	s->node[1].can_hold = false;
 	s->node[2].state = down;
 	assert_false(drain_has_heir(&s->status, "pxe1", s->text));
-	assert_string_equal(s->text, "pxe2 cannot hold service addresses, pxe3 is down");
+	assert_string_equal(s->text, "pxe2 cannot own service addresses, pxe3 is down");
 	s->node[0].n_held_ip = 0; /* nothing to hold */
 	assert_true(drain_has_heir(&s->status, "pxe1", s->text));
 	s->node[1].draining = true;
 	s->node[2].state = ok;
 	s->node[2].witness = true;
 	assert_false(drain_has_heir(&s->status, "pxe1", s->text));
-	assert_string_equal(s->text, "pxe2 drains, pxe3 is a witness");
+	assert_string_equal(s->text, "pxe2 is draining, pxe3 is a witness");
 	s->status.n_nodes = 1;
 	assert_false(drain_has_heir(&s->status, "pxe1", s->text));
 	assert_string_equal(s->text, "there is no other node");

@@ -115,7 +115,7 @@ static void what_the_unit_cannot_see_is_refused(void **state)
 	assert_int_equal(unit_paths_check(&m->ctl, "/homes/pxe"), CTL_OK);
 	assert_int_equal(unit_paths_check(&m->ctl, "/home/pxe"), CTL_USAGE);
 	fflush(m->ctl.err);
-	assert_non_null(strstr(m->told, "sees nothing below /home; choose another place"));
+	assert_non_null(strstr(m->told, "cannot access /home; choose another directory"));
 }
 
 static void who_may_not_write_it_is_told_its_lines(void **state)

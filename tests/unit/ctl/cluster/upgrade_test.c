@@ -49,11 +49,11 @@ static void it_says_until_when_one_can_go_back(void **state)
 	struct site s;
 	(void)state;
 	assert_string_equal(text_of(&s, 2, 0),
-		"to level 2 by itself in 21h; until then the way back to 0.1.0 is open; now: "
-		"pxectl cluster upgrade");
+		"to feature level 2 automatically in 21h; until then a downgrade to 0.1.0 is "
+		"possible; to finish now: pxectl cluster upgrade");
 	s.status.cluster_ms = 27 * HOUR_MS;
 	assert_non_null(strstr(
-		cmd_upgrade_text(&s.status, s.text, sizeof s.text), "level 2 by itself soon"));
+		cmd_upgrade_text(&s.status, s.text, sizeof s.text), "level 2 automatically soon"));
 }
 
 static void it_names_who_holds_it_back(void **state)
@@ -62,11 +62,11 @@ static void it_names_who_holds_it_back(void **state)
 	struct site s = {.held = {old, setting}};
 	(void)state;
 	assert_string_equal(text_of(&s, 2, 2),
-		"to level 2 waits: pxe2 has 0.1.0; the way back to 0.1.0 is open");
+		"to feature level 2 is blocked: pxe2 has 0.1.0; a downgrade to 0.1.0 is possible");
 	s.held[0] = setting;
 	assert_string_equal(text_of(&s, 2, 1),
-		"to level 2 waits: hold-upgrade=yes; the way back to 0.1.0 is open; now: pxectl "
-		"cluster upgrade");
+		"to feature level 2 is blocked: hold-upgrade=yes; a downgrade to 0.1.0 is "
+		"possible; to finish now: pxectl cluster upgrade");
 }
 
 static void an_old_node_tells_what_the_others_know(void **state)
@@ -77,7 +77,7 @@ static void an_old_node_tells_what_the_others_know(void **state)
 	s.node[1].version = older;
 	s.node[1].level_max = 1;
 	assert_string_equal(cmd_upgrade_text(&s.status, s.text, sizeof s.text),
-		"to level 2 waits: pxe2 has 0.1.0; the way back to 0.1.0 is open");
+		"to feature level 2 is blocked: pxe2 has 0.1.0; a downgrade to 0.1.0 is possible");
 }
 
 static void there_is_nothing_to_say_at_the_highest_level_or_by_the_first_release(void **state)

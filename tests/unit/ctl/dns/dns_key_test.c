@@ -36,10 +36,11 @@ static void files_of_bind_and_knot_are_read(void **state)
 
 static void what_is_missing_is_told(void **state)
 {
-	static const char *const cases[][2] = {{"", "no name of a key"},
+	static const char *const cases[][2] = {{"", "no key name"},
 		{"key \"a\" { secret \"YQ==\"; };", "no algorithm"},
-		{"key \"a\" { algorithm hmac-sha256; };", "no secret"},
-		{"key \"a\" { algorithm hmac-sha256; secret \"not base64!\"; };", "no secret"}};
+		{"key \"a\" { algorithm hmac-sha256; };", "no base64 secret"},
+		{"key \"a\" { algorithm hmac-sha256; secret \"not base64!\"; };",
+			"no base64 secret"}};
 	struct dns_key_text key;
 	char error[200];
 	(void)state;

@@ -1,0 +1,10 @@
+/* proto/msg/msg_copy.h: a deep copy of a message. Pure. */
+#ifndef PROTO_MSG_MSG_COPY_H
+#define PROTO_MSG_MSG_COPY_H
+
+#include <protobuf-c/protobuf-c.h>
+
+/* Never NULL. Free it as an unpacked message of its type. */
+__attribute__((warn_unused_result)) void *msg_copy(const ProtobufCMessage *message);
+
+#endif
