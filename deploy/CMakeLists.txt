@@ -48,5 +48,5 @@ install(CODE "
 # deploy/docs/reference.md, for tests/docs.py.
 if(PXE_TESTS)
   add_executable(reference pages/reference.c)
-  target_link_libraries(reference PRIVATE pxe_flags pxe_ctl)
+  target_link_libraries(reference PRIVATE pxe_flags pxe_ctl pxe_node)
 endif()

@@ -1,9 +1,14 @@
-/* deploy/pages/reference.c: prints deploy/docs/reference.md, made of the tables that pxectl and the nodes
- * go by: commands, fields, template variables. tests/docs.py holds the page against it. */
+/* deploy/pages/reference.c: prints deploy/docs/reference.md from the product's own tables: settings,
+ * node.yaml, commands, template variables and metrics. tests/docs.py checks that the page is current. */
 #include "ctl/commands.h"
+#include "node/admin/admin_metrics.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+#include "proto/cred/node_conf.h"
 #include "proto/template/template_names.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* Text of a table's cell: '|' would end it, "<" begin HTML. */
@@ -42,19 +47,24 @@ static const struct {
 	{OF_HOST, "Hosts", "`hosts:`", "option", "--"},
 	{OF_PROFILE, "Profiles", "`profiles:`", "option", "--"},
 	{OF_MENU, "Menus of profiles", "`menu:` of a profile", "option", "--"},
-	{OF_QUIRKS, "Quirks", "`quirks:` of all but pools and profiles", "`--quirk`, `quirk.`",
-		""}};
+	{OF_QUIRKS, "Quirks", "`quirks:` of the cluster, a subnet, a group or a host",
+		"`--quirk`, `quirk.`", ""}};
 #define OBJECTS (sizeof objects / sizeof objects[0])
 
 static void put_field(const struct field *field, const char *before)
 {
 	const char *between = before[0] != '\0' ? " " : field_is_map(field) ? "." : "=";
+	char buffer[FIELD_DEFAULT_BYTES];
+	const char *value = field_default(field, buffer);
 
 	printf("| `%s%s%s", before, field->option, between);
 	put_cell(command_value(field));
 	fputs("` | ", stdout);
 	if (field->key != NULL)
 		printf("`%s`", field->key);
+	fputs(" | ", stdout);
+	if (value != NULL || field->usual != NULL)
+		put_cell(value != NULL ? value : field->usual);
 	fputs(" | ", stdout);
 	put_cell(field->help);
 	puts(" |");
@@ -63,16 +73,146 @@ static void put_field(const struct field *field, const char *before)
 static void put_settings(void)
 {
 	puts("## Settings\n\n"
-	     "What `add` and `set` take, and `cluster set`; the second column is the key in a "
+	     "The settings that `add`, `set` and `cluster set` accept, with their keys in a "
 	     "[site file](site-file.md).");
 	for (size_t i = 0; i < OBJECTS; i++) {
 		const struct field *field = NULL;
-		printf("\n### %s\n\nIn a site file: %s.\n\n| %s | site file | what |\n|---|---|---|\n",
+		printf("\n### %s\n\nIn a site file: %s.\n\n| %s | site file | default | description |\n"
+		       "|---|---|---|---|\n",
 			objects[i].title, objects[i].place, objects[i].given);
 		while ((field = field_next(objects[i].of, field)) != NULL)
 			if (field->option != NULL)
 				put_field(field, objects[i].before);
 	}
+}
+
+/* ---- node.yaml */
+
+#define TEXT_OF(number)   #number
+#define ON_SERVE_IP(port) "`serve_ip`:" TEXT_OF(port)
+
+static const struct {
+	const char *key;
+	const char *fallback; /* NULL: the value that node_conf_init() sets */
+	const char *help;
+} node_keys[] = {
+	{"name", "required", "the node's name; do not change"},
+	{"id", "required", "the node's number, assigned by the cluster; do not change"},
+	{"cluster_id", "required", "the cluster's identifier; do not change"},
+	{"interface", "required", "the boot interface, on which the node answers DHCP"},
+	{"serve_ip", "required", "the node's address on the boot interface"},
+	{"peer", ON_SERVE_IP(NODE_CONF_PEER_PORT), "ADDRESS:PORT for replication between nodes"},
+	{"api", ON_SERVE_IP(NODE_CONF_API_PORT), "ADDRESS:PORT for remote pxectl"},
+	{"join", ON_SERVE_IP(NODE_CONF_JOIN_PORT), "ADDRESS:PORT for nodes that join"},
+	{"http_port", NULL, "HTTP port for boot files and metrics"},
+	{"tftp_port", NULL, "TFTP port; PXE ROMs support only the default"},
+	{"tftp_single_port", NULL, "yes: also send data from that port, for clients behind NAT"},
+	{"data", NULL, "directory for the Raft log, the state and images"},
+	{"keys", NULL, "directory for the node's keys"},
+	{"socket", NULL, "unix socket for local pxectl"},
+	{"log_level", NULL, "error, warn, info, or debug, which also logs each DISCOVER and OFFER"},
+};
+
+static void put_node_key(const char *key, const char *value)
+{
+	for (size_t i = 0; i < ARRAY_COUNT(node_keys); i++) {
+		if (strcmp(node_keys[i].key, key) != 0)
+			continue;
+		printf("| `%s` | %s | %s |\n", key,
+			node_keys[i].fallback != NULL ? node_keys[i].fallback : value,
+			node_keys[i].help);
+		return;
+	}
+	fprintf(stderr, "reference: the key '%s' of node.yaml is missing from node_keys\n", key);
+	exit(1);
+}
+
+/* The keys and defaults come from a formatted node.yaml, so a new key cannot be overlooked. */
+static void put_node_conf(void)
+{
+	char text[NODE_CONF_TEXT_MAX], key[32], value[256], *rest;
+	struct node_conf conf;
+
+	node_conf_init(NODE_CONF_DIRECTORY, &conf);
+	/* Empty values would be omitted. */
+	conf.name[0] = conf.interface[0] = 'x';
+	conf.peer_address[0] = conf.api_address[0] = conf.join_address[0] = 'x';
+	if (node_conf_format(&conf, text, sizeof text) < 0)
+		abort();
+	puts("\n## node.yaml\n\n"
+	     "`" NODE_CONF_DIRECTORY "/" NODE_CONF_FILE "` has the local settings of one node. "
+	     "`cluster init` and `cluster join` write it.\n"
+	     "After editing it, run `pxed --check` and restart the node. After changing an address, "
+	     "also run `pxectl node set NAME --address IP` on another node.\n\n"
+	     "| key | default | description |\n|---|---|---|");
+	for (char *line = strtok_r(text, "\n", &rest); line != NULL;
+		line = strtok_r(NULL, "\n", &rest))
+		if (sscanf(line, "%31[a-z0-9_]: %255s", key, value) == 2)
+			put_node_key(key, value);
+}
+
+/* ---- metrics */
+
+/* The metrics of a cluster that has one of everything. The caller frees the text. */
+static char *sample_metrics(void)
+{
+	static const struct timeline_counts boots = {.count = 1};
+	static const struct admin_installations installations;
+	Pxe__Status status = PXE__STATUS__INIT;
+	Pxe__NodeStatus node = PXE__NODE_STATUS__INIT;
+	Pxe__PoolStatus pool = PXE__POOL_STATUS__INIT;
+	Pxe__ServiceAddress service = PXE__SERVICE_ADDRESS__INIT;
+
+	status.n_nodes = status.n_pools = status.n_service = 1;
+	status.nodes = (Pxe__NodeStatus *[]){&node};
+	status.pools = (Pxe__PoolStatus *[]){&pool};
+	status.service = (Pxe__ServiceAddress *[]){&service};
+	while (admin_metrics_counter_at(status.n_counters) != NULL)
+		status.n_counters++;
+	Pxe__Counter *counters = mem_calloc(status.n_counters, sizeof *counters);
+	status.counters = mem_calloc(status.n_counters, sizeof(Pxe__Counter *));
+	for (size_t i = 0; i < status.n_counters; i++) {
+		pxe__counter__init(&counters[i]);
+		counters[i].name = mem_strdup(admin_metrics_counter_at(i));
+		status.counters[i] = &counters[i];
+	}
+	char *text = admin_metrics_format(&status, &boots, &installations);
+	if (text == NULL)
+		abort();
+	for (size_t i = 0; i < status.n_counters; i++)
+		free(counters[i].name);
+	free(status.counters);
+	free(counters);
+	return text;
+}
+
+/* The label names of one sample: NAME{a="",b=""} 0 */
+static void put_labels(const char *sample)
+{
+	for (const char *at = strchr(sample, '{'); at != NULL; at = strchr(at + 1, ','))
+		printf("%s`%.*s`", *at == ',' ? ", " : "", (int)strcspn(at + 1, "="), at + 1);
+}
+
+static void put_metrics(void)
+{
+	char *text = sample_metrics();
+	char name[128], help[512], type[16], sample[512];
+
+	puts("\n## Metrics\n\n"
+	     "Each node exports these at `http://NODE/metrics`; see "
+	     "[Monitoring](monitoring.md#metrics).\n\n"
+	     "| metric | type | labels | description |\n|---|---|---|---|");
+	for (const char *at = text; (at = strstr(at, "# HELP ")) != NULL; at++) {
+		if (sscanf(at, "# HELP %127s %511[^\n] # TYPE %*s %15s %511[^\n]", name, help, type,
+			    sample) != 4)
+			abort();
+		printf("| `%s` | %s | ", name, type);
+		put_labels(sample);
+		fputs(" | ", stdout);
+		put_cell(help);
+		puts(" |");
+	}
+	free(text);
 }
 
 /* ---- commands */
@@ -116,7 +256,7 @@ static void put_command(const struct command *command)
 	put_fields_of(command);
 	for (size_t i = 0; i < command->option_count; i++) {
 		if (i == 0)
-			puts("\n| option | what |\n|---|---|");
+			puts("\n| option | description |\n|---|---|");
 		put_option(&command->options[i]);
 	}
 	if (command->example != NULL) {
@@ -134,7 +274,7 @@ static void put_commands(void)
 	puts("\n## Commands");
 	for (size_t i = 0; i < commands_table()->count; i++)
 		put_command(&commands_table()->commands[i]);
-	puts("\n## Options of all commands\n\n| option | what |\n|---|---|");
+	puts("\n## Global options\n\n| option | description |\n|---|---|");
 	for (size_t i = 0; i < command_global_count; i++)
 		put_option(&command_globals[i]);
 }
@@ -144,15 +284,20 @@ static void put_commands(void)
 static const struct {
 	enum ctl_exit code;
 	const char *means;
-} exits[] = {{CTL_OK, "done"},
-	{CTL_NO, "the answer is no: not healthy, files differ, nothing came"},
-	{CTL_USAGE, "wrong usage or value, or a dangerous command that was not confirmed"},
-	{CTL_UNREACHABLE, "no node answers"}, {CTL_NO_QUORUM, "no majority of the nodes"},
-	{CTL_NOT_ALLOWED, "not allowed"}, {CTL_NOT_FOUND, "there is no such thing"},
-	{CTL_CONFLICT, "it exists already, is in use, or was changed meanwhile"},
+} exits[] = {
+	{CTL_OK, "success"},
+	{CTL_NO, "negative result: the cluster is unhealthy, files differ, or no event occurred"},
+	{CTL_USAGE, "invalid usage or value, or a dangerous command was not confirmed"},
+	{CTL_UNREACHABLE, "no node is reachable"},
+	{CTL_NO_QUORUM, "the cluster has no quorum"},
+	{CTL_NOT_ALLOWED, "permission denied"},
+	{CTL_NOT_FOUND, "the object does not exist"},
+	{CTL_CONFLICT, "the object already exists, is in use, or was changed concurrently"},
 	{CTL_UNKNOWN,
-		"timed out, perhaps done: run it again, it is safe; only if it switches power, look first"},
-	{CTL_REFUSED, "refused, or an error of this machine"}};
+		"timed out with an unknown outcome; a retry is safe, but check the power state "
+		"before you repeat a power command"},
+	{CTL_REFUSED, "the request was refused, or an error occurred on this host"},
+};
 
 static void put_rest(void)
 {
@@ -161,9 +306,9 @@ static void put_rest(void)
 	puts("\n## Exit codes\n\n| code | meaning |\n|---|---|");
 	for (size_t i = 0; i < sizeof exits / sizeof exits[0]; i++)
 		printf("| %d | %s |\n", exits[i].code, exits[i].means);
-	puts("\n## Variables of templates\n\n"
-	     "In kernel arguments, scripts and files, with `{{vars.NAME}}` for variables of your "
-	     "own:\n\n| name | value |\n|---|---|");
+	puts("\n## Template variables\n\n"
+	     "These are available in kernel arguments, scripts and templates. Your own variables are "
+	     "`{{vars.NAME}}`.\n\n| name | value |\n|---|---|");
 	for (size_t i = 0; (name = template_name_at(i)) != NULL; i++) {
 		printf("| `{{%s}}` | ", name->name);
 		put_cell(name->help);
@@ -174,10 +319,15 @@ static void put_rest(void)
 int main(void)
 {
 	puts("# Reference\n\n"
-	     "Printed by `deploy/pages/reference.c` from the program's own tables; "
-	     "`pxectl help COMMAND` shows the same. DHCP options: `pxectl option list`.\n");
+	     "This page is generated from the program's tables by `deploy/pages/reference.c`. "
+	     "`pxectl option list` shows the DHCP options.\n\n"
+	     "[Settings](#settings), [node.yaml](#nodeyaml), [Commands](#commands), "
+	     "[Global options](#global-options), [Exit codes](#exit-codes),\n"
+	     "[Template variables](#template-variables), [Metrics](#metrics)\n");
 	put_settings();
+	put_node_conf();
 	put_commands();
 	put_rest();
+	put_metrics();
 	return fflush(stdout) == 0 ? 0 : 1;
 }
