@@ -4,6 +4,8 @@
 #include "node/daemon/daemon_offline.h"
 #include "node/daemon/start_pause.h"
 #include "node/log/log.h"
+#include "proto/base/file.h"
+#include "proto/base/strbuf.h"
 #include "proto/cred/node_conf.h"
 
 #include <errno.h>
@@ -33,16 +35,14 @@ enum mode { MODE_RUN, MODE_CHECK, MODE_INFO, MODE_RECOVER, MODE_RESTORE, MODE_FI
 
 static int restore(const char *directory, const char *path, char *ret_error, size_t error_bytes)
 {
-	FILE *input = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
+	FILE *input = file_open_input(path);
 	int result;
 
-	if (input == NULL) {
-		snprintf(ret_error, error_bytes, "cannot read %s: %s", path, strerror(errno));
-		return -EINVAL;
-	}
+	if (input == NULL)
+		return error_set(-EINVAL, ret_error, error_bytes, "cannot read %s: %s", path,
+			strerror(errno));
 	result = daemon_offline_restore(directory, input, stdout, ret_error, error_bytes);
-	if (input != stdin)
-		fclose(input);
+	file_close_input(input);
 	return result;
 }
 

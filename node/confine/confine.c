@@ -1,6 +1,7 @@
 #include "node/confine/confine.h"
 
 #include "node/log/log.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 
@@ -31,10 +32,8 @@ struct confine {
 
 struct confine *confine_new(const char *interface)
 {
-	struct confine *confine = calloc(1, sizeof *confine);
+	struct confine *confine = mem_calloc(1, sizeof *confine);
 
-	if (confine == NULL)
-		return NULL;
 	snprintf(confine->interface, sizeof confine->interface, "%s", interface);
 	atomic_store(&confine->is_on, true);
 	pthread_mutex_init(&confine->lock, NULL);

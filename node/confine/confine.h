@@ -20,7 +20,7 @@ enum confine_protocol { CONFINE_HTTP, CONFINE_TFTP, CONFINE_NFS, CONFINE_PROTOCO
 
 struct confine;
 
-/* Confines until confine_follow() finds settings that say otherwise. NULL without memory. */
+/* Confines until confine_follow() finds settings that say otherwise. */
 struct confine *confine_new(const char *interface);
 /* After the servers that use it are closed. NULL is allowed. */
 void confine_free(struct confine *confine);

@@ -45,16 +45,13 @@ static int get_key(void *ctx, struct dns_key *ret_key, char *ret_error, size_t e
 	return rc;
 }
 
-int daemon_dns_open(struct daemon *daemon, char *ret_error, size_t error_bytes)
+int daemon_dns_open(struct daemon *daemon)
 {
 	struct dns_service_config config = {.loop = &daemon->loop,
 		.replica = daemon->replica,
 		.directory = daemon->conf.data_dir,
 		.ctx = daemon,
 		.key = get_key};
-	int rc = dns_service_open(&config, &daemon->dns);
 
-	if (rc < 0)
-		snprintf(ret_error, error_bytes, "cannot set up updates of DNS: %s", strerror(-rc));
-	return rc;
+	return dns_service_open(&config, &daemon->dns);
 }

@@ -1,6 +1,6 @@
 #include "node/daemon/daemon_gather.h"
 
-#include <time.h>
+#include "proto/base/clock.h"
 
 #define APART_MAX_US 100000 /* after a pause the average is not as far away as the pause was long */
 
@@ -21,7 +21,7 @@ static void on_waits(uv_prepare_t *waits)
 
 	if (uv_backend_timeout(waits->loop) == 0) /* answers are to be sent, say */
 		return;
-	if (daemon_gather_is_busy(waits->data, uv_hrtime() / 1000))
+	if (daemon_gather_is_busy(waits->data, clock_now_us()))
 		nanosleep(&moment, NULL);
 }
 

@@ -1,16 +1,18 @@
 /* node/daemon/daemon_impl.h: what the files of this folder share.
  *
- *   daemon.c            open, run, close: the order of the parts
+ *   daemon.c            configuration, event loop, start and cleanup
+ *   daemon_parts.c      the table of parts, and their order
  *   daemon_state.c      disk, replica and peers: everything that the cluster's state needs
- *   daemon_tick.c       once a second: status, service manager, first start done
+ *   daemon_tick.c       the work of each second
+ *   daemon_status.c     this node's status, for its peers
+ *   daemon_counters.c   the counters of all parts
  *   daemon_transfers.h  the TFTP server's word with those of the others
  *   daemon_news.c       changes of the cluster's view become events
  *   daemon_turns.h      how long the loop's turns take
  *   daemon_gather.h     under load each turn does more at once
  *   daemon_vault.c      the key of the nodes' secrets follows the members
  *   daemon_dns.c        the name server that names go to, and the key that it knows
- *   daemon_network.c    the boot interface: its segment, and boot content confined to it
- *   daemon_hooks.c      events for other programs
+ *   daemon_network.c    the boot interface: service addresses, segment, confinement
  *   daemon_stop.c       an orderly end
  *   daemon_end.c        an end at once, and why
  *   daemon_offline.h    recover, restore: no daemon runs
@@ -95,6 +97,7 @@ struct daemon {
 	pthread_t loop_thread;
 	atomic_bool ending;
 	char end_text[1024];
+	char error[NODE_CONF_ERROR_BYTES];  /* why daemon_parts_open() failed */
 	char remedy[NODE_CONF_ERROR_BYTES]; /* of a lost or damaged state */
 	void *zmq_context;
 
@@ -149,23 +152,23 @@ struct daemon {
 int daemon_state_open(struct daemon *daemon, char *ret_error, size_t error_bytes);
 void daemon_state_close(struct daemon *daemon);
 
+/* 0, or a negative errno and a message in daemon->error. Closing is safe after a failure. */
+int daemon_parts_open(struct daemon *daemon);
+void daemon_parts_close(struct daemon *daemon);
+/* admin_config.counters */
+void daemon_counters(void *ctx, admin_count_cb *count, void *into);
+
 bool daemon_is_witness(const struct daemon *daemon);
 
 void daemon_vault_open(struct daemon *daemon);
 void daemon_vault_tick(struct daemon *daemon);
 
-/* After the service addresses, before the servers. 0 or negative errno and a line in ret_error. */
-int daemon_network_open(struct daemon *daemon, char *ret_error, size_t error_bytes);
+/* Rows of the table in daemon_parts.c. */
+int daemon_network_open_addresses(struct daemon *daemon);
+int daemon_network_open_segment(struct daemon *daemon);
+int daemon_dns_open(struct daemon *daemon);
 /* replica_config.on_record */
 void daemon_network_on_record(struct daemon *daemon, const uint8_t *key, size_t key_bytes);
-void daemon_network_count(struct daemon *daemon, admin_count_cb *count, void *into);
-
-int daemon_dns_open(struct daemon *daemon, char *ret_error, size_t error_bytes);
-
-int daemon_hooks_open(struct daemon *daemon, char *ret_error, size_t error_bytes);
-/* replica_config.on_hooks */
-void daemon_hooks_on_told(void *ctx, uint64_t from, const Pxe__Hooks *hooks);
-void daemon_hooks_count(struct daemon *daemon, admin_count_cb *count, void *into);
 
 /* Signals that end the daemon. */
 void daemon_stop_init(struct daemon *daemon);
@@ -174,15 +177,16 @@ void daemon_stop_fini(struct daemon *daemon);
  * becomes of this node. */
 void daemon_end_init(struct daemon *daemon);
 _Noreturn void daemon_end(struct daemon *daemon, const char *text, const char *and_now);
-/* What we may do without the quorum. */
-void daemon_tick_get_isolation(struct daemon *daemon, struct dhcp4_isolation *ret_isolation);
 void daemon_tick_on_timer(uv_timer_t *timer);
+
+/* What this node may do without quorum. Here and below, `ctx` is the daemon. */
+void daemon_status_get_isolation(void *ctx, struct dhcp4_isolation *ret_isolation);
 /* Whether we serve, and how much. At once when that changes: until they know, the others answer in
  * our place. */
-void daemon_tick_tell_peers(struct daemon *daemon, const struct replica_view *view);
-void daemon_tick_tell_now(struct daemon *daemon);
+void daemon_status_send(struct daemon *daemon, const struct replica_view *view);
+void daemon_status_send_now(void *ctx);
 /* Which nodes scripts name: once a second, and when the view changes. */
-void daemon_tick_tell_content(struct daemon *daemon, const struct replica_view *view);
+void daemon_status_update_content(struct daemon *daemon, const struct replica_view *view);
 /* Once a second, as the next. */
 void daemon_reads_tell(struct daemon *daemon, const struct replica_view *view);
 void daemon_readers_tick(struct daemon *daemon, const struct replica_view *view);

@@ -3,6 +3,7 @@
 #include "node/admin/admin_backup.h"
 #include "node/log/log.h"
 #include "proto/base/file.h"
+#include "proto/base/mem.h"
 #include "proto/cred/node_conf.h"
 
 #include <stdio.h>
@@ -28,6 +29,7 @@ static void free_state(struct kept_state *kept)
 	free(kept);
 }
 
+/* Not a strbuf: the backup is optional, so a shortage of memory must not end the process. */
 static void on_bytes(void *ctx, const uint8_t *data, size_t bytes)
 {
 	struct kept_state *kept = ctx;
@@ -70,8 +72,7 @@ static void on_written(uv_work_t *work, int status)
 static void give_up(struct kept_state *kept)
 {
 	log_warn("no backup of the state before its level was raised: no memory");
-	if (kept != NULL)
-		free_state(kept);
+	free_state(kept);
 }
 
 /* On a worker. The way there and back lets the loop turn; unlike a timer it holds up the end of a
@@ -96,13 +97,11 @@ static void on_passed(uv_work_t *work, int status)
 void daemon_level_keep(
 	uv_loop_t *loop, const struct replica *replica, const char *directory, uint32_t level)
 {
-	struct kept_state *kept = calloc(1, sizeof *kept);
+	struct kept_state *kept = mem_calloc(1, sizeof *kept);
 
-	if (kept != NULL) {
-		kept->work.data = kept;
-		snprintf(kept->path, sizeof kept->path, "%s/before-level-%u.pxb", directory, level);
-		kept->records = admin_backup_begin(replica, false, &kept->writer, kept, on_bytes);
-	}
-	if (kept == NULL || uv_queue_work(loop, &kept->work, pass, on_passed) != 0)
+	kept->work.data = kept;
+	snprintf(kept->path, sizeof kept->path, "%s/before-level-%u.pxb", directory, level);
+	kept->records = admin_backup_begin(replica, false, &kept->writer, kept, on_bytes);
+	if (uv_queue_work(loop, &kept->work, pass, on_passed) != 0)
 		give_up(kept);
 }

@@ -1,11 +1,82 @@
-/* The boot interface: whether it is on the right segment, and whether boot content is confined to
- * it. */
+/* The boot interface: its service addresses, whether it is on the right segment, and whether boot
+ * content is confined to it. */
 #include "node/daemon/daemon_impl.h"
+#include "proto/base/strbuf.h"
 #include "store/model/record.h"
 
-#include <errno.h>
-#include <stdio.h>
 #include <string.h>
+
+/* A service address is ours now. */
+static void on_held(void *ctx, uint32_t ip)
+{
+	struct daemon *daemon = ctx;
+
+	/* What is left of an earlier time would swallow a client that comes back from the same
+	 * port. */
+	if (daemon->nfs != NULL)
+		nfs_server_leave(daemon->nfs, ip);
+	tftp_server_on_held(daemon->tftp, ip);
+	if (daemon->tickle != NULL)
+		address_tickle_on_held(daemon->tickle, ip);
+}
+
+static void on_left(void *ctx, uint32_t ip, bool moved)
+{
+	const struct daemon *daemon = ctx;
+
+	tftp_server_on_left(daemon->tftp, ip);
+	if (moved && daemon->tickle != NULL)
+		address_tickle_on_left(daemon->tickle, ip);
+	if (moved && daemon->http != NULL)
+		http_server_leave(daemon->http, ip);
+	if (moved && daemon->nfs != NULL)
+		nfs_server_leave(daemon->nfs, ip);
+}
+
+static uint64_t connection_changes(void *ctx)
+{
+	const struct daemon *daemon = ctx;
+
+	return (daemon->http == NULL ? 0 : http_server_connection_changes(daemon->http)) +
+	       (daemon->nfs == NULL ? 0 : nfs_server_connection_changes(daemon->nfs));
+}
+
+static size_t connections(void *ctx, struct tcp4_connection *ret_list, size_t max)
+{
+	const struct daemon *daemon = ctx;
+	size_t count = 0;
+
+	/* Those of HTTP first: a download waits for ever, while who mounted an image asks again by
+	 * itself, if late. */
+	if (daemon->http != NULL)
+		count = http_server_get_connections(daemon->http, ret_list, max);
+	if (daemon->nfs != NULL)
+		count += nfs_server_get_connections(daemon->nfs, ret_list + count, max - count);
+	return count;
+}
+
+int daemon_network_open_addresses(struct daemon *daemon)
+{
+	struct address_tickle_config tickle = {.loop = &daemon->loop,
+		.replica = daemon->replica,
+		.ctx = daemon,
+		.changes = connection_changes,
+		.connections = connections};
+	struct address_config config = {.loop = &daemon->loop,
+		.replica = daemon->replica,
+		.events = daemon->events,
+		.interface = daemon->conf.interface,
+		.data_dir = daemon->conf.data_dir,
+		.http_port = daemon->conf.http_port,
+		.ctx = daemon,
+		.on_held = on_held,
+		.on_left = on_left,
+		.on_change = daemon_status_send_now};
+
+	daemon->tickle = address_tickle_new(&tickle);
+	daemon->addresses = address_open(&config);
+	return 0;
+}
 
 static void bar_addresses(struct daemon *daemon)
 {
@@ -18,10 +89,10 @@ static void bar_addresses(struct daemon *daemon)
 static void on_segment(void *ctx)
 {
 	bar_addresses(ctx);
-	daemon_tick_tell_now(ctx);
+	daemon_status_send_now(ctx);
 }
 
-int daemon_network_open(struct daemon *daemon, char *ret_error, size_t error_bytes)
+int daemon_network_open_segment(struct daemon *daemon)
 {
 	const struct segment_watch_config config = {.loop = &daemon->loop,
 		.replica = daemon->replica,
@@ -31,13 +102,11 @@ int daemon_network_open(struct daemon *daemon, char *ret_error, size_t error_byt
 		.on_change = on_segment};
 
 	daemon->confine = confine_new(daemon->conf.interface);
-	int rc = daemon->confine == NULL ? -ENOMEM : segment_watch_open(&config, &daemon->segment);
+	int rc = segment_watch_open(&config, &daemon->segment);
 
-	if (rc < 0) {
-		snprintf(ret_error, error_bytes, "cannot watch the interface %s: %s",
-			daemon->conf.interface, strerror(-rc));
-		return rc;
-	}
+	if (rc < 0)
+		return error_set(rc, daemon->error, sizeof daemon->error,
+			"cannot monitor interface %s: %s", daemon->conf.interface, strerror(-rc));
 	confine_follow(daemon->confine, replica_model(daemon->replica));
 	bar_addresses(daemon);
 	return 0;
@@ -53,13 +122,4 @@ void daemon_network_on_record(struct daemon *daemon, const uint8_t *key, size_t 
 		confine_follow(daemon->confine, replica_model(daemon->replica));
 	if (is_all || key[0] == RECORD_PLACE)
 		segment_watch_refresh(daemon->segment);
-}
-
-void daemon_network_count(struct daemon *daemon, admin_count_cb *count, void *into)
-{
-	if (daemon->confine == NULL)
-		return;
-	count(into, "http_wrong_interface", confine_refused(daemon->confine, CONFINE_HTTP));
-	count(into, "tftp_wrong_interface", confine_refused(daemon->confine, CONFINE_TFTP));
-	count(into, "nfs_wrong_interface", confine_refused(daemon->confine, CONFINE_NFS));
 }

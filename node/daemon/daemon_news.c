@@ -1,28 +1,12 @@
 #include "node/daemon/daemon_impl.h"
 #include "node/daemon/daemon_removal.h"
+#include "node/events/events_printf.h"
 #include "node/log/log.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 
-#include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 #include <time.h>
-
-static void post(struct daemon *daemon, Pxe__EventKind kind, const char *format, ...)
-	__attribute__((format(printf, 3, 4)));
-
-static void post(struct daemon *daemon, Pxe__EventKind kind, const char *format, ...)
-{
-	struct event event = {.kind = kind};
-	va_list args;
-
-	if (daemon->events == NULL)
-		return;
-	va_start(args, format);
-	vsnprintf(event.text, sizeof event.text, format, args);
-	va_end(args);
-	events_post(daemon->events, &event);
-}
 
 /* A member's name; before the state has arrived, the one that the join reply gave. */
 static const char *name_of(const struct daemon *daemon, uint64_t id)
@@ -61,10 +45,11 @@ static void tell_members(struct daemon *daemon, const struct replica_view *now)
 		if (member->id == now->self || is_leaving(daemon, member->id))
 			continue;
 		if (member->live && (before == NULL || !before->live)) {
-			post(daemon, PXE__EVENT_KIND__EVENT_NODE_UP, "%s is up, as seen by %s",
-				name_of(daemon, member->id), daemon->conf.name);
+			events_printf(daemon->events, PXE__EVENT_KIND__EVENT_NODE_UP, 0,
+				"%s is up, as seen by %s", name_of(daemon, member->id),
+				daemon->conf.name);
 		} else if (!member->live && before != NULL && before->live) {
-			post(daemon, PXE__EVENT_KIND__EVENT_NODE_DOWN,
+			events_printf(daemon->events, PXE__EVENT_KIND__EVENT_NODE_DOWN, 0,
 				"%s is down: %s hears nothing from it", name_of(daemon, member->id),
 				daemon->conf.name);
 		}
@@ -80,8 +65,8 @@ void daemon_news_on_view(void *ctx)
 		return;
 	replica_get_view(daemon->replica, &now);
 	if (now.is_leader && (!daemon->seen_valid || !daemon->seen.is_leader)) {
-		post(daemon, PXE__EVENT_KIND__EVENT_NODE_LEADER, "%s leads (term %llu)",
-			daemon->conf.name, (unsigned long long)now.term);
+		events_printf(daemon->events, PXE__EVENT_KIND__EVENT_NODE_LEADER, 0,
+			"%s leads (term %llu)", daemon->conf.name, (unsigned long long)now.term);
 	}
 	if (now.leader != 0 && !now.is_leader && now.has_quorum &&
 		(!daemon->seen_valid || daemon->seen.leader != now.leader ||
@@ -91,15 +76,15 @@ void daemon_news_on_view(void *ctx)
 	}
 	if (now.has_quorum && daemon->seen_valid && !daemon->seen.has_quorum &&
 		(daemon->quorum_lost_told || !daemon->had_quorum)) {
-		post(daemon, PXE__EVENT_KIND__EVENT_QUORUM_BACK, "%s is with the majority",
-			daemon->conf.name);
+		events_printf(daemon->events, PXE__EVENT_KIND__EVENT_QUORUM_BACK, 0,
+			"%s is with the majority", daemon->conf.name);
 		daemon->quorum_lost_told = false;
 	}
 	daemon->had_quorum = daemon->had_quorum || now.has_quorum;
 	if (!daemon->seen_valid || daemon->seen.has_quorum != now.has_quorum ||
 		daemon->seen.diverged != now.diverged)
-		daemon_tick_tell_peers(daemon, &now);
-	daemon_tick_tell_content(daemon, &now);
+		daemon_status_send(daemon, &now);
+	daemon_status_update_content(daemon, &now);
 	tell_members(daemon, &now);
 	/* Also when the quorum is back: what is to be merged is still there. */
 	daemon_news_on_isolation(daemon, &now);
@@ -129,7 +114,7 @@ void daemon_news_on_tick(struct daemon *daemon, const struct replica_view *now)
 	if (daemon->addresses != NULL)
 		address_set_removed(daemon->addresses, removed);
 	if (removed && !daemon->removed) {
-		post(daemon, PXE__EVENT_KIND__EVENT_ALARM,
+		events_printf(daemon->events, PXE__EVENT_KIND__EVENT_ALARM, 0,
 			"%.63s was removed from the cluster and answers no DHCP. Stop its pxed. To "
 			"take it back, remove %.48s and %.48s and join it again with a token",
 			daemon->conf.name, daemon->directory, daemon->conf.data_dir);
@@ -138,7 +123,7 @@ void daemon_news_on_tick(struct daemon *daemon, const struct replica_view *now)
 	if (removed || now->left_behind || now->has_quorum ||
 		now->no_quorum_ms < DAEMON_NO_QUORUM_MS || daemon->quorum_lost_told)
 		return;
-	post(daemon, PXE__EVENT_KIND__EVENT_QUORUM_LOST,
+	events_printf(daemon->events, PXE__EVENT_KIND__EVENT_QUORUM_LOST, 0,
 		"%s has no contact with a majority: changes wait until one is back. Look at the "
 		"other nodes: pxectl status",
 		daemon->conf.name);
@@ -149,14 +134,11 @@ void daemon_news_on_tick(struct daemon *daemon, const struct replica_view *now)
 static void missing_voters(
 	const struct daemon *daemon, const struct replica_view *now, char *ret_text, size_t bytes)
 {
-	ret_text[0] = '\0';
-	for (unsigned i = 0; i < now->member_count; i++) {
-		size_t used = strlen(ret_text);
-		if (now->member[i].voter && !now->member[i].live) {
-			snprintf(ret_text + used, bytes - used, "%s%.40s", used == 0 ? "" : " or ",
-				name_of(daemon, now->member[i].id));
-		}
-	}
+	struct strbuf names = strbuf_over(ret_text, bytes);
+
+	for (unsigned i = 0; i < now->member_count; i++)
+		if (now->member[i].voter && !now->member[i].live)
+			strbuf_item(&names, " or ", "%.40s", name_of(daemon, now->member[i].id));
 	if (ret_text[0] == '\0')
 		snprintf(ret_text, bytes, "the network between the nodes");
 }
@@ -171,7 +153,7 @@ static void tell_alone(struct daemon *daemon, const struct replica_view *now,
 	if (localtime_r(&since, &tm) != NULL)
 		strftime(when, sizeof when, "%H:%M:%S", &tm);
 	missing_voters(daemon, now, missing, sizeof missing);
-	post(daemon, PXE__EVENT_KIND__EVENT_ISOLATED,
+	events_printf(daemon->events, PXE__EVENT_KIND__EVENT_ISOLATED, 0,
 		"%.40s has no quorum since %s: it goes on alone: %s, new machines get one of %u "
 		"own addresses for at most %s; bring back %s",
 		daemon->conf.name, when,
@@ -185,7 +167,7 @@ void daemon_news_on_isolation(struct daemon *daemon, const struct replica_view *
 {
 	struct dhcp4_isolation isolation;
 
-	daemon_tick_get_isolation(daemon, &isolation);
+	daemon_status_get_isolation(daemon, &isolation);
 	/* One whose state is not the right one serves nothing, alone or not. */
 	if (isolation.isolated && !daemon->alone.isolated && !daemon->removed && !now->diverged &&
 		!is_leaving(daemon, now->self)) {
@@ -194,17 +176,16 @@ void daemon_news_on_isolation(struct daemon *daemon, const struct replica_view *
 	}
 	if (isolation.journal > daemon->to_merge)
 		daemon->to_merge = isolation.journal;
-	if (!now->has_quorum || isolation.journal > 0) {
-		daemon->alone = isolation;
+	daemon->alone = isolation;
+	if (!now->has_quorum || isolation.journal > 0)
 		return;
-	}
 	if (daemon->was_alone && daemon->to_merge > 0) {
-		post(daemon, PXE__EVENT_KIND__EVENT_MERGED, "%s is back: %u lease%s merged",
-			daemon->conf.name, daemon->to_merge, daemon->to_merge == 1 ? "" : "s");
+		events_printf(daemon->events, PXE__EVENT_KIND__EVENT_MERGED, 0,
+			"%s is back: %u lease%s merged", daemon->conf.name, daemon->to_merge,
+			daemon->to_merge == 1 ? "" : "s");
 	}
 	daemon->to_merge = 0;
 	daemon->was_alone = false;
-	daemon->alone = isolation;
 }
 
 void daemon_news_on_alarm(void *ctx, const char *text)
@@ -212,7 +193,7 @@ void daemon_news_on_alarm(void *ctx, const char *text)
 	struct daemon *daemon = ctx;
 
 	if (daemon->events != NULL)
-		post(daemon, PXE__EVENT_KIND__EVENT_ALARM, "%s", text);
+		events_printf(daemon->events, PXE__EVENT_KIND__EVENT_ALARM, 0, "%s", text);
 	else
 		log_error("%s", text);
 }

@@ -1,5 +1,9 @@
 #include "node/daemon/daemon_offline.h"
 
+#include "proto/base/array.h"
+#include "proto/base/clock.h"
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "proto/cred/node_conf.h"
 #include "proto/msg/backup.h"
 #include "store/kv/kv.h"
@@ -12,7 +16,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -28,14 +31,6 @@ uint32_t daemon_offline_unknown_s(
 
 	left_s = left_s < mclt_s ? mclt_s : left_s;
 	return left_s > UINT32_MAX ? UINT32_MAX : (uint32_t)left_s;
-}
-
-static uint64_t wall_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_REALTIME, &now);
-	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
 /* ---- the longest lease that the settings and subnets allow */
@@ -99,11 +94,9 @@ int daemon_offline_owner(const char *directory, char *ret_error, size_t error_by
 
 	if (geteuid() != 0 || stat(directory, &info) != 0 || info.st_uid == 0)
 		return 0;
-	if (setgroups(0, NULL) != 0 || setgid(info.st_gid) != 0 || setuid(info.st_uid) != 0) {
-		snprintf(ret_error, error_bytes, "cannot become the owner of %s: %s", directory,
-			strerror(errno));
-		return -errno;
-	}
+	if (setgroups(0, NULL) != 0 || setgid(info.st_gid) != 0 || setuid(info.st_uid) != 0)
+		return error_set(-errno, ret_error, error_bytes,
+			"cannot become the owner of %s: %s", directory, strerror(errno));
 	return 0;
 }
 
@@ -148,7 +141,7 @@ static bool look_at_stored(
 	member = pxe__member__unpack(NULL, value_bytes, value);
 	for (unsigned i = 0; member != NULL && i < offline->info.member_count; i++)
 		if (offline->info.member[i].id == member->id && offline->address[i] == NULL)
-			offline->address[i] = strdup(member->peer_address);
+			offline->address[i] = mem_strdup(member->peer_address);
 	if (member != NULL)
 		pxe__member__free_unpacked(member, NULL);
 	return true;
@@ -174,7 +167,7 @@ static int read_info(struct offline *offline, char *ret_error, size_t error_byte
 static uint32_t unknown_s(const struct offline *offline, uint64_t known_ms)
 {
 	return daemon_offline_unknown_s(
-		offline->longest.lease_s, offline->longest.mclt_s, known_ms, wall_ms());
+		offline->longest.lease_s, offline->longest.mclt_s, known_ms, clock_wall_ms());
 }
 
 static void print_info(const struct offline *offline, uint32_t unknown, FILE *out)
@@ -236,7 +229,7 @@ int daemon_offline_recover(const char *directory, FILE *out, char *ret_error, si
 	if (result == 0) {
 		unknown = unknown_s(&offline, offline.info.stamp_ms);
 		result = replica_offline_recover(
-			offline.kv, wall_ms(), unknown, ret_error, error_bytes);
+			offline.kv, clock_wall_ms(), unknown, ret_error, error_bytes);
 	}
 	if (result == 0)
 		result = replica_offline_info(offline.kv, &offline.info, ret_error, error_bytes);
@@ -252,20 +245,11 @@ struct restoring {
 	struct longest longest;
 	const Pxe__Settings *settings; /* take the place of the backup's */
 	struct replica_offline_record *record;
-	size_t count, capacity;
+	size_t count;
 	uint64_t created_ms;
 	bool silent; /* see struct node_start */
-	bool failed; /* no memory */
+	bool failed; /* a record could not be unpacked */
 };
-
-static uint8_t *copy_of(const uint8_t *data, size_t bytes)
-{
-	uint8_t *copy = malloc(bytes + 1);
-
-	if (copy != NULL && bytes > 0)
-		memcpy(copy, data, bytes);
-	return copy;
-}
 
 static bool on_header(void *ctx, const Pxe__BackupHeader *header)
 {
@@ -273,48 +257,23 @@ static bool on_header(void *ctx, const Pxe__BackupHeader *header)
 	return true;
 }
 
-static bool grow(struct restoring *restoring)
-{
-	size_t capacity = restoring->capacity == 0 ? 1024 : restoring->capacity * 2;
-	void *record;
-
-	if (restoring->count < restoring->capacity)
-		return true;
-	record = realloc(restoring->record, capacity * sizeof *restoring->record);
-	if (record == NULL)
-		return false;
-	restoring->record = record;
-	restoring->capacity = capacity;
-	return true;
-}
-
-static bool keep_record(struct restoring *restoring, const uint8_t *key, size_t key_bytes,
+static void keep_record(struct restoring *restoring, const uint8_t *key, size_t key_bytes,
 	const uint8_t *value, size_t value_bytes)
 {
-	struct replica_offline_record record = {.key_bytes = key_bytes, .value_bytes = value_bytes};
-
-	record.key = copy_of(key, key_bytes);
-	record.value = copy_of(value, value_bytes);
-	if (record.key == NULL || record.value == NULL || !grow(restoring)) {
-		free((void *)(uintptr_t)record.key);
-		free((void *)(uintptr_t)record.value);
-		restoring->failed = true;
-		return false;
-	}
-	restoring->record[restoring->count++] = record;
-	return true;
+	ARRAY_PUSH(restoring->record, restoring->count,
+		(struct replica_offline_record){.key = mem_dup(key, key_bytes),
+			.key_bytes = key_bytes,
+			.value = mem_dup(value, value_bytes),
+			.value_bytes = value_bytes});
 }
 
-static bool keep_message(struct restoring *restoring, const uint8_t *key, size_t key_bytes,
+static void keep_message(struct restoring *restoring, const uint8_t *key, size_t key_bytes,
 	const ProtobufCMessage *message)
 {
-	uint8_t *packed = malloc(protobuf_c_message_get_packed_size(message) + 1);
-	bool kept = packed != NULL && keep_record(restoring, key, key_bytes, packed,
-					      protobuf_c_message_pack(message, packed));
+	uint8_t *packed = mem_alloc(protobuf_c_message_get_packed_size(message));
 
-	restoring->failed = restoring->failed || packed == NULL;
+	keep_record(restoring, key, key_bytes, packed, protobuf_c_message_pack(message, packed));
 	free(packed);
-	return kept;
 }
 
 /* A subnet that answers whatever the cluster's settings say waits for them; one that another server
@@ -323,7 +282,6 @@ static bool keep_silent(struct restoring *restoring, const uint8_t *key, size_t 
 	const uint8_t *value, size_t value_bytes)
 {
 	Pxe__Subnet *subnet = pxe__subnet__unpack(NULL, value_bytes, value);
-	bool kept;
 
 	if (subnet == NULL) {
 		restoring->failed = true;
@@ -333,9 +291,9 @@ static bool keep_silent(struct restoring *restoring, const uint8_t *key, size_t 
 		subnet->dhcp = PXE__SUBNET_DHCP__SUBNET_DHCP_AS_CLUSTER;
 	else if (subnet->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_PROXY)
 		subnet->dhcp = PXE__SUBNET_DHCP__SUBNET_DHCP_OFF;
-	kept = keep_message(restoring, key, key_bytes, &subnet->base);
+	keep_message(restoring, key, key_bytes, &subnet->base);
 	pxe__subnet__free_unpacked(subnet, NULL);
-	return kept;
+	return true;
 }
 
 static bool on_record(
@@ -345,10 +303,12 @@ static bool on_record(
 
 	look_at_record(&restoring->longest, key, key_bytes, value, value_bytes);
 	if (key_bytes == 1 && key[0] == RECORD_SETTINGS)
-		return keep_message(restoring, key, key_bytes, &restoring->settings->base);
-	if (restoring->silent && key_bytes > 1 && key[0] == RECORD_SUBNET)
+		keep_message(restoring, key, key_bytes, &restoring->settings->base);
+	else if (restoring->silent && key_bytes > 1 && key[0] == RECORD_SUBNET)
 		return keep_silent(restoring, key, key_bytes, value, value_bytes);
-	return keep_record(restoring, key, key_bytes, value, value_bytes);
+	else
+		keep_record(restoring, key, key_bytes, value, value_bytes);
+	return true;
 }
 
 static int read_backup(
@@ -356,9 +316,9 @@ static int read_backup(
 {
 	struct backup_reader reader = {
 		.ctx = restoring, .on_header = on_header, .on_record = on_record};
-	uint8_t *chunk = malloc(OFFLINE_CHUNK_BYTES);
+	uint8_t *chunk = mem_alloc(OFFLINE_CHUNK_BYTES);
 	size_t got = 1;
-	int result = chunk == NULL ? -ENOMEM : 0;
+	int result = 0;
 
 	backup_read_begin(&reader);
 	while (result == 0 && got > 0) {
@@ -366,15 +326,12 @@ static int read_backup(
 		result = backup_read(&reader, chunk, got);
 	}
 	free(chunk);
-	if (backup_read_end(&reader) != 0) {
-		snprintf(ret_error, error_bytes, "the backup is no use: %s", reader.error);
-		return -EBADMSG;
-	}
-	if (result != 0 || restoring->failed || ferror(input)) {
-		snprintf(ret_error, error_bytes, "the backup cannot be read: %s",
+	if (backup_read_end(&reader) != 0)
+		return error_set(
+			-EBADMSG, ret_error, error_bytes, "the backup is no use: %s", reader.error);
+	if (result != 0 || restoring->failed || ferror(input))
+		return error_set(-EIO, ret_error, error_bytes, "the backup cannot be read: %s",
 			ferror(input) ? strerror(EIO) : strerror(ENOMEM));
-		return -EIO;
-	}
 	return 0;
 }
 
@@ -399,7 +356,7 @@ static int restore_into(struct offline *offline, struct restoring *restoring,
 		offline->longest.mclt_s = OFFLINE_MCLT_S;
 	unknown = unknown_s(offline, restoring->created_ms);
 	result = replica_offline_restore(offline->kv, restoring->record, restoring->count, self,
-		wall_ms(), unknown, &id, ret_error, error_bytes);
+		clock_wall_ms(), unknown, &id, ret_error, error_bytes);
 	if (result == 0 && id != self->id) {
 		snprintf(ret_error, error_bytes,
 			"the backup's next member is %" PRIu64 ", not %" PRIu64, id, self->id);

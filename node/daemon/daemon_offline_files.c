@@ -2,6 +2,7 @@
  * a time, for each alone costs a sync of the disk. */
 #include "node/daemon/daemon_offline.h"
 
+#include "proto/base/mem.h"
 #include "proto/cred/node_conf.h"
 #include "proto/msg/restore_files.h"
 #include "store/blob/blob.h"
@@ -108,8 +109,8 @@ static int take_into(const struct node_conf *conf, FILE *input, char *ret_error,
 	result = blob_store_open(path, &taking.store, ret_error, error_bytes);
 	if (result != 0)
 		return result;
-	taking.room = malloc(FILES_ROOM_BYTES);
-	result = taking.room == NULL ? -ENOMEM : take_all(&taking);
+	taking.room = mem_alloc(FILES_ROOM_BYTES);
+	result = take_all(&taking);
 	if (result != 0) {
 		snprintf(ret_error, error_bytes, "the files of images cannot be written to %s: %s",
 			path,

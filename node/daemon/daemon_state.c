@@ -1,13 +1,10 @@
 #include "node/daemon/daemon_impl.h"
 #include "node/daemon/daemon_level.h"
-#include "node/log/log.h"
 #include "store/model/record.h"
 
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 static void on_durable(void *ctx, uint64_t ticket)
 {
@@ -55,7 +52,7 @@ static void on_record(void *ctx, const uint8_t *key, size_t key_bytes)
 	/* One that drains says at once whether answers from its service addresses are on their way.
 	 */
 	if (daemon->dhcp4 != NULL && (key_bytes == 0 || key[0] == RECORD_MEMBER))
-		daemon_tick_tell_now(daemon);
+		daemon_status_send_now(daemon);
 }
 
 static void on_transfers(void *ctx, uint64_t from, const Pxe__Transfers *transfers)
@@ -63,6 +60,14 @@ static void on_transfers(void *ctx, uint64_t from, const Pxe__Transfers *transfe
 	struct daemon *daemon = ctx;
 
 	daemon_transfers_on_transfers(daemon->transfers, from, transfers);
+}
+
+static void on_hooks(void *ctx, uint64_t from, const Pxe__Hooks *hooks)
+{
+	struct daemon *daemon = ctx;
+
+	if (daemon->hooks != NULL)
+		hook_service_on_told(daemon->hooks, from, hooks);
 }
 
 static void on_word(void *ctx)
@@ -159,7 +164,7 @@ static int open_replica(struct daemon *daemon, char *ret_error, size_t error_byt
 		.on_event = on_event,
 		.on_connections = on_connections,
 		.on_readers = daemon_readers_on_told,
-		.on_hooks = daemon_hooks_on_told,
+		.on_hooks = on_hooks,
 		.on_transfers = on_transfers,
 		.on_journal = on_journal,
 		.on_word = on_word,
@@ -250,8 +255,7 @@ void daemon_state_close(struct daemon *daemon)
 		zap_close(daemon->zap);
 	if (daemon->kv != NULL)
 		kv_close(daemon->kv);
-	if (daemon->blobs != NULL)
-		blob_store_close(daemon->blobs);
+	blob_store_close(daemon->blobs);
 	vault_free(daemon->vault);
 	daemon->vault = NULL;
 	keyfile_wipe(&daemon->node_key);

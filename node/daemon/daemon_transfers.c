@@ -2,11 +2,13 @@
 
 #include "node/daemon/daemon_heard.h"
 #include "node/tftp/tftp_peers.h" /* for its limits */
+#include "proto/base/mem.h"
 
 #include <assert.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 
 #define LOOK_MS         50u
 #define AWAY_MS         1000u /* whoever was not heard for so long may have told what we missed */
@@ -17,11 +19,13 @@ _Static_assert(TFTP_PEERS_BATCH_MAX <= REPLICA_TRANSFERS_MAX &&
 	"members drop messages with more or longer transfers");
 
 struct message {
-	struct message *next;
+	STAILQ_ENTRY(message) link;
 	uint64_t number;
 	size_t size;
 	uint8_t packed[];
 };
+
+STAILQ_HEAD(message_queue, message);
 
 struct peer {
 	uint64_t id;
@@ -35,8 +39,8 @@ struct daemon_transfers {
 	uv_async_t wake;
 	uv_timer_t look;
 	unsigned open_handles;
-	pthread_mutex_t lock; /* of the next three */
-	struct message *first, **end;
+	pthread_mutex_t lock; /* of the next two */
+	struct message_queue queue;
 	size_t queue_bytes;
 	struct peer peer[MODEL_MEMBERS_MAX];
 	struct daemon_heard heard;
@@ -48,15 +52,13 @@ void daemon_transfers_tell(void *ctx, uint64_t number, const uint8_t *packed, si
 	struct message *message = malloc(sizeof *message + size);
 	if (message == NULL)
 		return; /* the next one says where they are, too */
-	message->next = NULL;
 	message->number = number;
 	message->size = size;
 	memcpy(message->packed, packed, size);
 	pthread_mutex_lock(&transfers->lock);
 	bool room = transfers->queue_bytes + size <= QUEUE_MAX_BYTES;
 	if (room) {
-		*transfers->end = message;
-		transfers->end = &message->next;
+		STAILQ_INSERT_TAIL(&transfers->queue, message, link);
 		transfers->queue_bytes += size;
 	}
 	pthread_mutex_unlock(&transfers->lock);
@@ -68,9 +70,8 @@ void daemon_transfers_tell(void *ctx, uint64_t number, const uint8_t *packed, si
 static struct message *take_all(struct daemon_transfers *transfers)
 {
 	pthread_mutex_lock(&transfers->lock);
-	struct message *first = transfers->first;
-	transfers->first = NULL;
-	transfers->end = &transfers->first;
+	struct message *first = STAILQ_FIRST(&transfers->queue);
+	STAILQ_INIT(&transfers->queue);
 	transfers->queue_bytes = 0;
 	pthread_mutex_unlock(&transfers->lock);
 	return first;
@@ -161,7 +162,7 @@ static void send_all(struct daemon_transfers *transfers)
 	for (struct message *message = take_all(transfers); message != NULL; message = next) {
 		Pxe__Transfers *unpacked =
 			pxe__transfers__unpack(NULL, message->size, message->packed);
-		next = message->next;
+		next = STAILQ_NEXT(message, link);
 		if (unpacked != NULL) {
 			unpacked->number = message->number;
 			replica_broadcast_transfers(transfers->replica, unpacked);
@@ -217,11 +218,9 @@ void daemon_transfers_on_transfers(
 
 struct daemon_transfers *daemon_transfers_open(uv_loop_t *loop, struct replica *replica)
 {
-	struct daemon_transfers *transfers = calloc(1, sizeof *transfers);
-	if (transfers == NULL)
-		return NULL;
+	struct daemon_transfers *transfers = mem_calloc(1, sizeof *transfers);
 	transfers->replica = replica;
-	transfers->end = &transfers->first;
+	STAILQ_INIT(&transfers->queue);
 	pthread_mutex_init(&transfers->lock, NULL);
 	uv_async_init(loop, &transfers->wake, on_wake);
 	uv_timer_init(loop, &transfers->look);

@@ -19,7 +19,7 @@
 
 struct daemon_transfers;
 
-/* Borrows loop and replica. NULL: no memory. */
+/* Borrows loop and replica. */
 struct daemon_transfers *daemon_transfers_open(uv_loop_t *loop, struct replica *replica);
 /* The server whose config.tell is daemon_transfers_tell(); it must be closed first. */
 void daemon_transfers_serve(struct daemon_transfers *transfers, struct tftp_server *server);

@@ -1,5 +1,7 @@
 #include "node/daemon/daemon_turns.h"
 
+#include "proto/base/clock.h"
+
 void daemon_turns_note(struct daemon_turns *turns, uint64_t woken_ms, uint64_t waits_ms)
 {
 	uint64_t ms = waits_ms > woken_ms ? waits_ms - woken_ms : 0, second = waits_ms / 1000;
@@ -37,7 +39,7 @@ static void on_waits(uv_prepare_t *prepare)
 	struct daemon_turns *turns = prepare->data;
 
 	if (turns->woken_ms != 0)
-		daemon_turns_note(turns, turns->woken_ms, uv_hrtime() / 1000000);
+		daemon_turns_note(turns, turns->woken_ms, clock_now_ms());
 }
 
 void daemon_turns_init(struct daemon_turns *turns, uv_loop_t *loop)

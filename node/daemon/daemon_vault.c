@@ -1,7 +1,8 @@
 /* The vault's commands go to the log: once a second, and as soon as the last one is done. */
 #include "node/daemon/daemon_impl.h"
 
-#include <stdio.h>
+#include "node/events/events_printf.h"
+
 #include <string.h>
 
 static const struct model *model_of(void *ctx)
@@ -26,14 +27,12 @@ static void on_done(void *ctx, enum replica_outcome outcome, const struct model_
 {
 	struct daemon *daemon = ctx;
 
-	struct event event = {.kind = PXE__EVENT_KIND__EVENT_CONFIG_CHANGED};
-
 	daemon->vault_busy = false;
 	if (outcome != REPLICA_APPLIED || result->verdict != PXE__VERDICT__VERDICT_OK)
 		return; /* the next second sees why */
-	snprintf(event.text, sizeof event.text, "%s", daemon->vault_news);
-	if (event.text[0] != '\0' && daemon->events != NULL)
-		events_post(daemon->events, &event);
+	if (daemon->vault_news[0] != '\0')
+		events_printf(daemon->events, PXE__EVENT_KIND__EVENT_CONFIG_CHANGED, 0, "%s",
+			daemon->vault_news);
 	daemon_vault_tick(daemon);
 }
 

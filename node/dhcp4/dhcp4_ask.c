@@ -55,13 +55,11 @@ void dhcp4_engine_on_arp(struct dhcp4_engine *engine, uint32_t ip)
 static bool is_to_be_asked_for(const struct dhcp4_step *step, const struct lease *lease)
 {
 	const Pxe__Settings *settings = model_settings(step->view->model);
-	Pxe__ClientInfo who;
 	if (!toggle_is_on(settings->probe, DEFAULT_PROBE) || !step->view->has_quorum ||
 		dhcp4_request_is_relayed(step->request) || lease->since_ms != 0 ||
 		is_probed(step, lease->ip))
 		return false;
-	dhcp4_step_who(step, &who);
-	return model_reserved_ip(step->view->model, step->subnet, &who) != lease->ip;
+	return model_reserved_ip(step->view->model, step->subnet, &step->who) != lease->ip;
 }
 
 /* true: a probe for the client is under way, and this request was seen to. */

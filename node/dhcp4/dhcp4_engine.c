@@ -3,22 +3,18 @@
 #include "node/dhcp4/dhcp4_engine.h"
 
 #include "node/dhcp4/dhcp4_step.h"
+#include "proto/base/mem.h"
 #include <assert.h>
 #include <stdlib.h>
 
 struct dhcp4_engine *dhcp4_engine_new(void)
 {
-	struct dhcp4_engine *engine = calloc(1, sizeof *engine);
-	if (engine == NULL)
-		return NULL;
-	if (dhcp4_hold_init(&engine->pending, DHCP4_PENDING_MAX) < 0 ||
-		dhcp4_hold_init(&engine->deferred, DHCP4_DEFERRED_MAX) < 0 ||
-		dhcp4_hold_init(&engine->waiting, DHCP4_WAITING_MAX) < 0 ||
-		dhcp4_hold_init(&engine->delayed, DHCP4_DELAYED_MAX) < 0 ||
-		dhcp4_hold_init(&engine->probing, DHCP4_PROBING_MAX) < 0) {
-		dhcp4_engine_free(engine);
-		return NULL;
-	}
+	struct dhcp4_engine *engine = mem_calloc(1, sizeof *engine);
+	dhcp4_hold_init(&engine->pending, DHCP4_PENDING_MAX);
+	dhcp4_hold_init(&engine->deferred, DHCP4_DEFERRED_MAX);
+	dhcp4_hold_init(&engine->waiting, DHCP4_WAITING_MAX);
+	dhcp4_hold_init(&engine->delayed, DHCP4_DELAYED_MAX);
+	dhcp4_hold_init(&engine->probing, DHCP4_PROBING_MAX);
 	return engine;
 }
 
@@ -43,26 +39,6 @@ uint64_t dhcp4_engine_counter(const struct dhcp4_engine *engine, enum dhcp4_coun
 uint64_t dhcp4_engine_oldest_state_ms(const struct dhcp4_engine *engine)
 {
 	return dhcp4_acked_oldest_ms(&engine->acked);
-}
-
-size_t dhcp4_engine_pending(const struct dhcp4_engine *engine)
-{
-	return engine->pending.count;
-}
-
-size_t dhcp4_engine_deferred(const struct dhcp4_engine *engine)
-{
-	return engine->deferred.count;
-}
-
-size_t dhcp4_engine_waiting(const struct dhcp4_engine *engine)
-{
-	return engine->waiting.count;
-}
-
-size_t dhcp4_engine_probing(const struct dhcp4_engine *engine)
-{
-	return engine->probing.count;
 }
 
 static bool is_malformed(enum dhcp4_count count)

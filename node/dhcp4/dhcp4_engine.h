@@ -122,7 +122,6 @@ enum dhcp4_outcome {
 	DHCP4_OUTCOME_UNKNOWN,
 };
 
-/* NULL: no memory. */
 struct dhcp4_engine *dhcp4_engine_new(void);
 void dhcp4_engine_free(struct dhcp4_engine *engine);
 
@@ -164,9 +163,5 @@ bool dhcp4_engine_tick(struct dhcp4_engine *engine, const struct dhcp4_view *vie
 uint64_t dhcp4_engine_oldest_state_ms(const struct dhcp4_engine *engine);
 
 uint64_t dhcp4_engine_counter(const struct dhcp4_engine *engine, enum dhcp4_count count);
-size_t dhcp4_engine_pending(const struct dhcp4_engine *engine);
-size_t dhcp4_engine_deferred(const struct dhcp4_engine *engine);
-size_t dhcp4_engine_waiting(const struct dhcp4_engine *engine);
-size_t dhcp4_engine_probing(const struct dhcp4_engine *engine);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "node/dhcp4/dhcp4_options.h"
 #include "node/dhcp4/dhcp4_terms.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/wire/dhcp4_value.h"
 #include <assert.h>
@@ -67,17 +68,13 @@ void dhcp4_explain(const struct model *model, const struct boot_client *client, 
 {
 	uint32_t ip = client->subnet_ip != 0 ? client->subnet_ip : client->ip;
 	const Pxe__Subnet *subnet = ip != 0 ? model_subnet_of(model, ip) : NULL;
-	struct model_levels *levels;
-	struct dhcp4_options *options;
 	struct dhcp4_terms terms;
 	assert(explanation != NULL);
 	Pxe__DhcpMode mode = as_if_on ? PXE__DHCP_MODE__DHCP_ON : model_dhcp_mode(model, subnet);
 	if (explain_none(subnet, mode, explanation))
 		return;
-	levels = malloc(sizeof *levels);
-	options = malloc(sizeof *options);
-	if (levels == NULL || options == NULL)
-		abort();
+	struct model_levels *levels = mem_alloc(sizeof *levels);
+	struct dhcp4_options *options = mem_alloc(sizeof *options);
 	boot_levels_of_model(model, client, levels);
 	explain_lease(levels, explanation);
 	dhcp4_terms_of(levels, &terms);

@@ -8,11 +8,9 @@
 static bool is_of_client(const struct dhcp4_step *step, const uint8_t mac[6])
 {
 	const struct dhcp4_request *request = step->request;
-	Pxe__ClientInfo who;
 	if (request->mac_bytes == 6 && memcmp(request->mac, mac, 6) == 0)
 		return true;
-	dhcp4_step_who(step, &who);
-	const Pxe__Host *machine = model_machine_of(step->view->model, &who);
+	const Pxe__Host *machine = model_machine_of(step->view->model, &step->who);
 	for (size_t i = 0; machine != NULL && i < machine->n_mac; i++)
 		if (machine->mac[i].len == 6 && memcmp(machine->mac[i].data, mac, 6) == 0)
 			return true;

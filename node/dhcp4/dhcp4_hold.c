@@ -1,32 +1,27 @@
 #include "node/dhcp4/dhcp4_hold.h"
+#include "proto/base/mem.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-int dhcp4_hold_init(struct dhcp4_hold *hold, size_t capacity)
+void dhcp4_hold_init(struct dhcp4_hold *hold, size_t capacity)
 {
 	assert(capacity > 0 && capacity <= DHCP4_HOLD_MAX && (capacity & (capacity - 1)) == 0);
 	*hold = (struct dhcp4_hold){
-		.entry = calloc(capacity, sizeof *hold->entry),
-		.packets = malloc(capacity * DHCP4_INPUT_MAX),
-		.bucket = malloc(capacity * sizeof *hold->bucket),
+		.entry = mem_calloc(capacity, sizeof *hold->entry),
+		.packets = mem_alloc(capacity * DHCP4_INPUT_MAX),
+		.bucket = mem_alloc(capacity * sizeof *hold->bucket),
 		.capacity = capacity,
 		.first_free = 0,
 		.oldest = DHCP4_HOLD_NONE,
 		.newest = DHCP4_HOLD_NONE,
 	};
-	if (hold->entry == NULL || hold->packets == NULL || hold->bucket == NULL) {
-		dhcp4_hold_fini(hold);
-		return -ENOMEM;
-	}
 	for (size_t i = 0; i < capacity; i++) {
 		hold->bucket[i] = DHCP4_HOLD_NONE;
 		hold->entry[i].older =
 			i + 1 < capacity ? (uint16_t)(i + 1) : (uint16_t)DHCP4_HOLD_NONE;
 	}
-	return 0;
 }
 
 void dhcp4_hold_fini(struct dhcp4_hold *hold)

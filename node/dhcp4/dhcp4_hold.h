@@ -65,8 +65,8 @@ struct dhcp4_hold {
 	uint16_t oldest, newest;
 };
 
-/* capacity: a power of two, at most DHCP4_HOLD_MAX (asserted). 0 or -ENOMEM. */
-__attribute__((warn_unused_result)) int dhcp4_hold_init(struct dhcp4_hold *hold, size_t capacity);
+/* capacity: a power of two, at most DHCP4_HOLD_MAX (asserted). */
+void dhcp4_hold_init(struct dhcp4_hold *hold, size_t capacity);
 void dhcp4_hold_fini(struct dhcp4_hold *hold);
 
 /* The client's entry for this purpose; NULL: none. */

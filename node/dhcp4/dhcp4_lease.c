@@ -12,15 +12,13 @@
 bool dhcp4_lease_is_still_given(const struct dhcp4_step *step, uint32_t ip)
 {
 	const struct model *model = step->view->model;
-	Pxe__ClientInfo who;
-	dhcp4_step_who(step, &who);
-	uint32_t reserved = model_reserved_ip(model, step->subnet, &who);
+	uint32_t reserved = model_reserved_ip(model, step->subnet, &step->who);
 	if (reserved != 0)
 		return reserved == ip;
 	if (model_host_of_ip(model, ip) != NULL)
 		return false;
 	const Pxe__Subnet *subnet = dhcp4_step_subnet_of(step, ip);
-	return subnet != NULL && model_pool_for(model, subnet, &who, ip) != NULL;
+	return subnet != NULL && model_pool_for(model, subnet, &step->who, ip) != NULL;
 }
 
 /* The binding that may be offered without the log [R9]. Since a recovery another may have been given
@@ -75,14 +73,13 @@ static bool is_known_lease(const struct dhcp4_step *step, uint32_t ip, struct le
 static uint32_t requested_address(const struct dhcp4_step *step)
 {
 	struct lease lease;
-	Pxe__ClientInfo who;
 	if (step->request->wanted_ip != 0)
 		return step->request->wanted_ip;
 	uint32_t from_reserve = dhcp4_reserve_offered(step);
 	if (from_reserve != 0 && (step->view->isolated || dhcp4_reserve_leases(step)))
 		return from_reserve;
-	dhcp4_step_who(step, &who);
-	uint32_t ip = model_offered_ip(step->view->model, step->subnet, &who, step->view->now_ms);
+	uint32_t ip =
+		model_offered_ip(step->view->model, step->subnet, &step->who, step->view->now_ms);
 	if (ip != 0 || from_reserve != 0)
 		return ip != 0 ? ip : from_reserve;
 	return dhcp4_step_lease(step, &lease) ? lease.ip : 0;
@@ -94,10 +91,8 @@ bool dhcp4_lease_is_unknown(const struct dhcp4_step *step, uint32_t ip)
 {
 	const struct model *model = step->view->model;
 	struct lease lease;
-	Pxe__ClientInfo who;
-	dhcp4_step_who(step, &who);
 	return !model_lease_of_ip(model, ip, &lease) && model_host_of_ip(model, ip) == NULL &&
-	       model_reserved_ip(model, step->subnet, &who) == 0;
+	       model_reserved_ip(model, step->subnet, &step->who) == 0;
 }
 
 /* Is the client wrong about its address: it starts anew with one that it remembers, and the cluster
@@ -109,13 +104,11 @@ bool dhcp4_lease_is_mistaken(const struct dhcp4_step *step, uint32_t ip)
 	const struct model *model = step->view->model;
 	uint64_t now_ms = step->view->now_ms;
 	struct lease own, asked;
-	Pxe__ClientInfo who;
 	if (step->request->stage != DHCP4_STAGE_INIT_REBOOT || !step->view->has_quorum ||
 		dhcp4_step_is_unknown_time(step) || !dhcp4_step_lease(step, &own) || own.ip == ip ||
 		own.since_ms == 0 || lease_state_at(&own, now_ms) == PXE__LEASE_STATE__LEASE_FREE)
 		return false;
-	dhcp4_step_who(step, &who);
-	return model_reserved_ip(model, step->subnet, &who) != ip &&
+	return model_reserved_ip(model, step->subnet, &step->who) != ip &&
 	       (!model_lease_of_ip(model, ip, &asked) ||
 		       (!dhcp4_step_is_clients(step, &asked) &&
 			       lease_state_at(&asked, now_ms) == PXE__LEASE_STATE__LEASE_FREE)) &&
@@ -157,12 +150,10 @@ static bool defer_extension(struct dhcp4_step *step, uint32_t ip)
 {
 	const struct dhcp4_view *view = step->view;
 	struct lease lease;
-	Pxe__ClientInfo who;
-	dhcp4_step_who(step, &who);
 	if (!view->isolated || !view->others_suffice ||
 		!model_lease_of_ip(view->model, ip, &lease) ||
 		!dhcp4_step_is_clients(step, &lease) ||
-		model_reserved_ip(view->model, step->subnet, &who) == ip)
+		model_reserved_ip(view->model, step->subnet, &step->who) == ip)
 		return false;
 	if (view->no_quorum_ms >= DHCP4_WAKE_MS)
 		return dhcp4_ask_before_extending(step, ip);
@@ -219,10 +210,8 @@ void dhcp4_lease_offer(struct dhcp4_step *step, uint32_t ip)
 		return;
 	}
 	const Pxe__Subnet *subnet = dhcp4_step_subnet_of(step, ip);
-	Pxe__ClientInfo who;
-	dhcp4_step_who(step, &who);
 	uint32_t lease_s = model_lease_time_s(step->view->model,
-		subnet != NULL ? subnet : step->subnet, &who, ip, step->request->asked_s);
+		subnet != NULL ? subnet : step->subnet, &step->who, ip, step->request->asked_s);
 	dhcp4_send_reply(step, DHCP4_OFFER, ip, lease_s);
 }
 
@@ -316,9 +305,7 @@ static void answer_inform(struct dhcp4_step *step)
  * and never says so. */
 static void answer_bootp(struct dhcp4_step *step)
 {
-	Pxe__ClientInfo who;
-	dhcp4_step_who(step, &who);
-	uint32_t ip = model_reserved_ip(step->view->model, step->subnet, &who);
+	uint32_t ip = model_reserved_ip(step->view->model, step->subnet, &step->who);
 	if (ip == 0)
 		dhcp4_step_drop(step, DHCP4_COUNT_DROP_BOOTP);
 	else

@@ -25,21 +25,9 @@ struct work {
 	Pxe__DhcpPreview *preview;
 };
 
-static void *allocate(size_t bytes)
-{
-	void *memory = mem_calloc(1, bytes);
-
-	return memory;
-}
-
 static ProtobufCBinaryData copy_bytes(const void *data, size_t size)
 {
-	return (ProtobufCBinaryData){size, memcpy(allocate(size), data, size)};
-}
-
-static char *copy_text(const char *text)
-{
-	return (char *)copy_bytes(text, strlen(text) + 1).data;
+	return (ProtobufCBinaryData){size, mem_dup(data, size)};
 }
 
 /* ---- the address */
@@ -62,8 +50,9 @@ static bool visit_pool(void *ctx, const void *object)
 	else if (work->ip == 0)
 		work->ip = first;
 	if (preview->ranges == NULL)
-		preview->ranges = allocate(RANGES_MAX * sizeof(Pxe__AddressRange *));
-	Pxe__AddressRange *range = preview->ranges[preview->n_ranges++] = allocate(sizeof *range);
+		preview->ranges = mem_calloc(1, RANGES_MAX * sizeof(Pxe__AddressRange *));
+	Pxe__AddressRange *range = preview->ranges[preview->n_ranges++] =
+		mem_calloc(1, sizeof *range);
 	pxe__address_range__init(range);
 	range->first_ip = copy_bytes(pool->first_ip.data, pool->first_ip.len);
 	range->last_ip = copy_bytes(pool->last_ip.data, pool->last_ip.len);
@@ -113,7 +102,7 @@ static void describe_boot(struct work *work)
 	const char *profile = model_profile_of_levels(&work->levels, work->request.arch, &level);
 	char image[MODEL_NAME_MAX + 1], digest[65];
 
-	preview->profile = copy_text(profile != NULL ? profile : "");
+	preview->profile = mem_strdup(profile != NULL ? profile : "");
 	if (!dhcp4_pxe_has_file(boot) || boot->remote)
 		return;
 	if (boot->kind == BOOT_SCRIPT || boot->kind == BOOT_LOCAL) {
@@ -123,7 +112,7 @@ static void describe_boot(struct work *work)
 		const char *path = scheme != NULL ? strchr(scheme + 3, '/') : boot->file;
 
 		preview->builtin_ipxe = strcmp(image, "ipxe") == 0;
-		preview->path = copy_text(strchr(path + strspn(path, "/"), '/') + 1);
+		preview->path = mem_strdup(strchr(path + strspn(path, "/"), '/') + 1);
 	}
 }
 
@@ -190,11 +179,12 @@ static const char *preview_of(struct work *work, ProtobufCBinaryData discover, u
 Pxe__BootExplanation *dhcp4_previews(
 	const struct model *model, const Pxe__Member *self, const Pxe__BootExplainQuery *query)
 {
-	Pxe__BootExplanation *explanation = allocate(sizeof *explanation);
-	struct work *work = allocate(sizeof *work);
+	Pxe__BootExplanation *explanation = mem_calloc(1, sizeof *explanation);
+	struct work *work = mem_calloc(1, sizeof *work);
 
 	pxe__boot_explanation__init(explanation);
-	explanation->previews = allocate((query->n_discovers + 1) * sizeof(Pxe__DhcpPreview *));
+	explanation->previews =
+		mem_calloc(1, (query->n_discovers + 1) * sizeof(Pxe__DhcpPreview *));
 	work->view = (struct dhcp4_view){.model = model,
 		.now_ms = model_stamp_ms(model),
 		.self = self->id,
@@ -203,10 +193,10 @@ Pxe__BootExplanation *dhcp4_previews(
 	for (size_t i = 0; i < query->n_discovers; i++) {
 		work->ip = 0;
 		work->preview = explanation->previews[explanation->n_previews++] =
-			allocate(sizeof *work->preview);
+			mem_calloc(1, sizeof *work->preview);
 		pxe__dhcp_preview__init(work->preview);
 		work->preview->problem =
-			copy_text(preview_of(work, query->discovers[i], msg_ip4_get(query->ip)));
+			mem_strdup(preview_of(work, query->discovers[i], msg_ip4_get(query->ip)));
 	}
 	free(work);
 	return explanation;

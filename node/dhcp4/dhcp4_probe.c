@@ -1,25 +1,17 @@
 #include "node/dhcp4/dhcp4_probe.h"
 
-#include "node/packet/packet.h"
+#include "node/packet/packet_arp.h"
+#include "proto/base/clock.h"
+#include "proto/base/mem.h"
 #include <assert.h>
-#include <errno.h>
-#include <net/if.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#define PROBE_BODY_MAX   128
 #define PROBE_TURN_MAX   256 /* frames read in one turn of the loop, and sent again */
 #define PROBE_PUT_OFF_MS 40  /* at most, for that: a second probe needs time for its answer */
 
-static const uint8_t everybody[ARP_MAC_BYTES] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
-
 /* ---- the table */
-
-void dhcp4_probe_table_init(struct dhcp4_probe_table *table)
-{
-	memset(table, 0, sizeof *table);
-}
 
 /* `place` 0: the oldest. */
 static struct dhcp4_probe_slot *slot_at(struct dhcp4_probe_table *table, size_t place)
@@ -90,8 +82,7 @@ enum dhcp4_probe_due dhcp4_probe_table_step(struct dhcp4_probe_table *table, uin
 
 struct dhcp4_probe {
 	struct dhcp4_probe_config config;
-	int fd, interface_index;
-	uint8_t mac[ARP_MAC_BYTES];
+	struct packet_arp arp;
 	unsigned handles_open;
 	uv_poll_t poll;
 	uv_timer_t timer;
@@ -101,37 +92,22 @@ struct dhcp4_probe {
 
 static bool send_probe(struct dhcp4_probe *probe, uint32_t ip)
 {
-	uint8_t body[ARP_BYTES];
-	struct arp_packet packet = arp_probe(probe->mac, ip);
-	arp_encode(&packet, body);
-	if (packet_send(probe->fd, probe->interface_index, ARP_ETHERTYPE, everybody, body,
-		    sizeof body) == 0)
+	struct arp_packet packet = arp_probe(probe->arp.mac, ip);
+	if (packet_arp_send(&probe->arp, packet_arp_broadcast, &packet) == 0)
 		return true;
 	probe->stats.failed++;
 	return false;
 }
 
-static void on_arp(struct dhcp4_probe *probe, const struct arp_packet *packet)
+static void on_arp(void *ctx, const struct arp_packet *packet)
 {
+	struct dhcp4_probe *probe = ctx;
 	struct dhcp4_probe_verdict verdict;
 	probe->config.on_sender(probe->config.ctx, packet->sender_ip);
-	while (dhcp4_probe_table_on_arp(&probe->table, packet, probe->mac, &verdict)) {
+	while (dhcp4_probe_table_on_arp(&probe->table, packet, probe->arp.mac, &verdict)) {
 		probe->stats.in_use++;
 		probe->config.on_verdict(
 			probe->config.ctx, verdict.ticket, verdict.ip, packet->sender_mac);
-	}
-}
-
-static void read_answers(struct dhcp4_probe *probe)
-{
-	uint8_t body[PROBE_BODY_MAX];
-	struct packet_frame frame;
-	struct arp_packet packet;
-	bool more = true;
-	for (unsigned i = 0; i < PROBE_TURN_MAX && more; i++) {
-		int result = packet_receive(probe->fd, body, sizeof body, &frame, &more);
-		if (result > 0 && arp_decode(body, frame.bytes, &packet) == ARP_OK)
-			on_arp(probe, &packet);
 	}
 }
 
@@ -144,7 +120,7 @@ static void on_tick(uv_timer_t *timer)
 	uint32_t ip;
 	unsigned sent = 0;
 	enum dhcp4_probe_due due;
-	read_answers(probe);
+	packet_arp_receive(&probe->arp, PROBE_TURN_MAX, on_arp, probe);
 	while ((due = dhcp4_probe_table_step(&probe->table, now_ms, &ip, &verdict)) !=
 		DHCP4_PROBE_REST) {
 		if (due != DHCP4_PROBE_SEND) {
@@ -169,7 +145,7 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 	if (status < 0)
 		packet_watch_on(poll, on_readable);
 	else
-		read_answers(probe);
+		packet_arp_receive(&probe->arp, PROBE_TURN_MAX, on_arp, probe);
 }
 
 bool dhcp4_probe_ask(struct dhcp4_probe *probe, uint32_t ip, uint64_t ticket)
@@ -181,7 +157,7 @@ bool dhcp4_probe_ask(struct dhcp4_probe *probe, uint32_t ip, uint64_t ticket)
 	if (!send_probe(probe, ip))
 		return false;
 	/* Not from the turn's beginning, which may be long ago. */
-	(void)dhcp4_probe_table_add(&probe->table, ip, ticket, uv_hrtime() / 1000000);
+	(void)dhcp4_probe_table_add(&probe->table, ip, ticket, clock_now_ms());
 	probe->stats.asked++;
 	if (!uv_is_active((uv_handle_t *)&probe->timer))
 		uv_timer_start(&probe->timer, on_tick, DHCP4_PROBE_TICK_MS, DHCP4_PROBE_TICK_MS);
@@ -191,10 +167,10 @@ bool dhcp4_probe_ask(struct dhcp4_probe *probe, uint32_t ip, uint64_t ticket)
 void dhcp4_probe_follow(
 	struct dhcp4_probe *probe, int interface_index, const uint8_t mac[ARP_MAC_BYTES])
 {
-	if (packet_bind(probe->fd, interface_index, ARP_ETHERTYPE) < 0)
+	if (packet_bind(probe->arp.fd, interface_index, ARP_ETHERTYPE) < 0)
 		return;
-	probe->interface_index = interface_index;
-	memcpy(probe->mac, mac, sizeof probe->mac);
+	probe->arp.interface_index = interface_index;
+	memcpy(probe->arp.mac, mac, sizeof probe->arp.mac);
 }
 
 void dhcp4_probe_get_stats(const struct dhcp4_probe *probe, struct dhcp4_probe_stats *ret_stats)
@@ -202,36 +178,16 @@ void dhcp4_probe_get_stats(const struct dhcp4_probe *probe, struct dhcp4_probe_s
 	*ret_stats = probe->stats;
 }
 
-static int open_socket(struct dhcp4_probe *probe)
-{
-	struct packet_filter filter;
-	unsigned index = if_nametoindex(probe->config.interface);
-	if (index == 0)
-		return -ENODEV;
-	int result = packet_mac(probe->config.interface, probe->mac);
-	if (result < 0)
-		return result;
-	probe->interface_index = (int)index;
-	packet_filter_arp_holders(&filter);
-	probe->fd = packet_open(probe->interface_index, ARP_ETHERTYPE, &filter);
-	return probe->fd < 0 ? probe->fd : 0;
-}
-
 int dhcp4_probe_open(const struct dhcp4_probe_config *config, struct dhcp4_probe **ret_probe)
 {
 	assert(config->loop != NULL && config->interface != NULL);
 	assert(config->on_sender != NULL && config->on_verdict != NULL);
-	struct dhcp4_probe *probe = calloc(1, sizeof *probe);
-	if (probe == NULL)
-		return -ENOMEM;
+	struct packet_filter filter;
+	struct dhcp4_probe *probe = mem_calloc(1, sizeof *probe);
 	probe->config = *config;
-	dhcp4_probe_table_init(&probe->table);
-	int result = open_socket(probe);
-	if (result == 0) {
-		result = uv_poll_init(config->loop, &probe->poll, probe->fd);
-		if (result < 0)
-			close(probe->fd);
-	}
+	packet_filter_arp_holders(&filter);
+	int result = packet_arp_open(
+		&probe->arp, config->interface, &filter, config->loop, &probe->poll);
 	if (result < 0) {
 		free(probe);
 		return result;
@@ -259,5 +215,5 @@ void dhcp4_probe_close(struct dhcp4_probe *probe)
 	uv_poll_stop(&probe->poll);
 	uv_close((uv_handle_t *)&probe->poll, on_handle_closed);
 	uv_close((uv_handle_t *)&probe->timer, on_handle_closed);
-	close(probe->fd);
+	close(probe->arp.fd);
 }

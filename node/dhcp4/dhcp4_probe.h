@@ -28,7 +28,7 @@ struct dhcp4_probe_slot {
 	uint64_t since_ms;
 };
 
-/* A ring: each waits as long as any other, so the oldest is always the next one that is due. */
+/* A ring: each waits as long as any other, so the oldest is always the next one that is due. All zero: empty. */
 struct dhcp4_probe_table {
 	size_t first, count;
 	size_t probed_twice; /* so many of the oldest */
@@ -41,7 +41,6 @@ struct dhcp4_probe_verdict {
 	bool in_use;
 };
 
-void dhcp4_probe_table_init(struct dhcp4_probe_table *table);
 /* false: the table is full. */
 bool dhcp4_probe_table_add(
 	struct dhcp4_probe_table *table, uint32_t ip, uint64_t ticket, uint64_t now_ms);

@@ -12,9 +12,34 @@ static struct dhcp4_proposal *begin(struct dhcp4_step *step, uint64_t ticket, ui
 	assert(!step->effects->has_proposal);
 	step->effects->has_proposal = true;
 	proposal->ticket = ticket;
+	proposal->who = step->who;
 	pxe__command__init(&proposal->command);
 	msg_ip4_put(ip, proposal->ip);
 	dhcp4_step_count(step->engine, DHCP4_COUNT_PROPOSED);
+	return proposal;
+}
+
+static struct dhcp4_proposal *begin_bind(
+	struct dhcp4_step *step, uint64_t ticket, uint32_t ip, char *subnet)
+{
+	struct dhcp4_proposal *proposal = begin(step, ticket, ip);
+	pxe__bind__init(&proposal->bind);
+	proposal->bind.who = &proposal->who;
+	proposal->bind.subnet = subnet;
+	proposal->bind.ip = (ProtobufCBinaryData){4, proposal->ip};
+	proposal->command.op_case = PXE__COMMAND__OP_BIND;
+	proposal->command.bind = &proposal->bind;
+	return proposal;
+}
+
+static struct dhcp4_proposal *begin_decline(struct dhcp4_step *step, uint64_t ticket, uint32_t ip)
+{
+	struct dhcp4_proposal *proposal = begin(step, ticket, ip);
+	pxe__decline__init(&proposal->decline);
+	proposal->decline.client = proposal->who.client;
+	proposal->decline.ip = (ProtobufCBinaryData){4, proposal->ip};
+	proposal->command.op_case = PXE__COMMAND__OP_DECLINE;
+	proposal->command.decline = &proposal->decline;
 	return proposal;
 }
 
@@ -94,7 +119,6 @@ void dhcp4_propose_offer(struct dhcp4_step *step)
 		return;
 	uint32_t ip = dhcp4_suggest_address(step);
 	struct dhcp4_proposal *proposal = begin(step, ticket, ip);
-	dhcp4_step_who(step, &proposal->who);
 	pxe__offer__init(&proposal->offer);
 	proposal->offer.who = &proposal->who;
 	proposal->offer.subnet = step->subnet->name;
@@ -112,17 +136,10 @@ void dhcp4_propose_bind(struct dhcp4_step *step, uint32_t ip, bool create)
 	uint64_t ticket = enter(step, DHCP4_PURPOSE_BIND, ip);
 	if (ticket == 0)
 		return;
-	struct dhcp4_proposal *proposal = begin(step, ticket, ip);
-	dhcp4_step_who(step, &proposal->who);
-	pxe__bind__init(&proposal->bind);
-	proposal->bind.who = &proposal->who;
-	proposal->bind.subnet = step->subnet->name;
-	proposal->bind.ip = (ProtobufCBinaryData){4, proposal->ip};
+	struct dhcp4_proposal *proposal = begin_bind(step, ticket, ip, step->subnet->name);
 	proposal->bind.lease_s = step->request->asked_s;
 	proposal->bind.create = create;
 	proposal->bind.bootp = step->request->stage == DHCP4_STAGE_BOOTP;
-	proposal->command.op_case = PXE__COMMAND__OP_BIND;
-	proposal->command.bind = &proposal->bind;
 	dhcp4_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_REQUEST, ip, "");
 }
 
@@ -174,7 +191,6 @@ void dhcp4_propose_release(struct dhcp4_step *step)
 		return;
 	}
 	struct dhcp4_proposal *proposal = begin(step, 0, step->request->wanted_ip);
-	dhcp4_step_who(step, &proposal->who);
 	pxe__release__init(&proposal->release);
 	proposal->release.client = proposal->who.client;
 	proposal->release.ip = (ProtobufCBinaryData){4, proposal->ip};
@@ -200,17 +216,11 @@ void dhcp4_propose_decline(struct dhcp4_step *step)
 		return;
 	}
 	dhcp4_acked_forget(&step->engine->acked, step->view, step->request->wanted_ip);
-	struct dhcp4_proposal *proposal = begin(step, 0, step->request->wanted_ip);
-	dhcp4_step_who(step, &proposal->who);
-	pxe__decline__init(&proposal->decline);
-	proposal->decline.client = proposal->who.client;
-	proposal->decline.ip = (ProtobufCBinaryData){4, proposal->ip};
+	struct dhcp4_proposal *proposal = begin_decline(step, 0, step->request->wanted_ip);
 	if (state_level_is(step->view->model, STATE_LEVEL_DATED_DECLINE)) {
 		proposal->decline.as_of_ms = started_ms(step);
 		proposal->decline.arrived_ms = arrived_ms(step);
 	}
-	proposal->command.op_case = PXE__COMMAND__OP_DECLINE;
-	proposal->command.decline = &proposal->decline;
 	dhcp4_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_DECLINE, step->request->wanted_ip,
 		"the client found the address in use");
 }
@@ -234,20 +244,14 @@ void dhcp4_propose_taken(struct dhcp4_step *step, uint32_t ip)
 	uint64_t ticket = enter(step, DHCP4_PURPOSE_DECLINE, ip);
 	if (ticket == 0)
 		return;
-	struct dhcp4_proposal *proposal = begin(step, ticket, ip);
-	dhcp4_step_who(step, &proposal->who);
-	pxe__decline__init(&proposal->decline);
-	proposal->decline.client = proposal->who.client;
-	proposal->decline.ip = (ProtobufCBinaryData){4, proposal->ip};
+	struct dhcp4_proposal *proposal = begin_decline(step, ticket, ip);
 	decline_for(step, proposal, ip);
-	proposal->command.op_case = PXE__COMMAND__OP_DECLINE;
-	proposal->command.decline = &proposal->decline;
 }
 
 static void propose_lost(
 	struct dhcp4_step *step, const struct dhcp4_acked_lease *lease, char *subnet)
 {
-	struct dhcp4_proposal *proposal = begin(step, 0, lease->ip);
+	struct dhcp4_proposal *proposal = begin_bind(step, 0, lease->ip, subnet);
 	memcpy(proposal->client, lease->client, lease->client_bytes);
 	pxe__client_info__init(&proposal->who);
 	proposal->who.client = (ProtobufCBinaryData){lease->client_bytes, proposal->client};
@@ -258,12 +262,6 @@ static void propose_lost(
 		proposal->who.client_id = id;
 	else
 		proposal->who.mac = id;
-	pxe__bind__init(&proposal->bind);
-	proposal->bind.who = &proposal->who;
-	proposal->bind.subnet = subnet;
-	proposal->bind.ip = (ProtobufCBinaryData){4, proposal->ip};
-	proposal->command.op_case = PXE__COMMAND__OP_BIND;
-	proposal->command.bind = &proposal->bind;
 }
 
 bool dhcp4_propose_again(struct dhcp4_engine *engine, const struct dhcp4_view *view,

@@ -13,7 +13,8 @@
 
 /* ---- what the client is */
 
-bool dhcp4_pxe_is_rom(const struct dhcp4_request *request)
+/* A PXE ROM, which shows the menu of option 43; not iPXE or HTTP boot. */
+static bool is_rom(const struct dhcp4_request *request)
 {
 	return request->is_pxe && !request->is_ipxe && !request->is_http;
 }
@@ -57,8 +58,7 @@ bool dhcp4_pxe_is_for_boot_server(const struct dhcp4_request *request)
 
 static bool is_uefi_rom(const struct dhcp4_request *request)
 {
-	return dhcp4_pxe_is_rom(request) && request->arch != UINT16_MAX &&
-	       dhcp4_arch_is_uefi(request->arch);
+	return is_rom(request) && request->arch != UINT16_MAX && dhcp4_arch_is_uefi(request->arch);
 }
 
 static bool is_raspberry(const struct dhcp4_request *request)

@@ -31,7 +31,4 @@ bool dhcp4_pxe_is_for_boot_server(const struct dhcp4_request *request);
  * of the layer is left out (FIELD 36). */
 bool dhcp4_pxe_item(const struct dhcp4_request *request, uint16_t *ret_type, uint16_t *ret_layer);
 
-/* Does the machine show menus that its ROM is told of (option 60 PXEClient, not iPXE's own)? */
-bool dhcp4_pxe_is_rom(const struct dhcp4_request *request);
-
 #endif

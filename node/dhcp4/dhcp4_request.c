@@ -1,6 +1,7 @@
 #include "node/dhcp4/dhcp4_request.h"
 
 #include "proto/base/array.h"
+#include "proto/base/hash.h"
 #include "proto/base/text.h"
 #include "proto/wire/dhcp4_build.h"
 #include "proto/wire/dhcp4_domain.h"
@@ -436,9 +437,8 @@ bool dhcp4_request_is_odd(const struct dhcp4_request *request)
 
 uint64_t dhcp4_request_hash(const uint8_t *client, size_t client_bytes, uint64_t salt)
 {
-	uint64_t hash = 0xcbf29ce484222325u ^ salt * 0x9e3779b97f4a7c15u; /* FNV-1a */
-	for (size_t i = 0; i < client_bytes; i++)
-		hash = (hash ^ client[i]) * 0x100000001b3u;
+	uint64_t hash =
+		hash_fnv64(HASH_FNV64_START ^ salt * 0x9e3779b97f4a7c15u, client, client_bytes);
 	hash = (hash ^ hash >> 30) * 0xbf58476d1ce4e5b9u; /* splitmix64's finish */
 	hash = (hash ^ hash >> 27) * 0x94d049bb133111ebu;
 	return hash ^ hash >> 31;

@@ -11,29 +11,24 @@ static bool has_reserve(const struct dhcp4_step *step)
 
 bool dhcp4_reserve_knows(const struct dhcp4_step *step, uint32_t ip)
 {
-	Pxe__ClientInfo who;
 	if (!has_reserve(step) || ip == 0)
 		return false;
-	dhcp4_step_who(step, &who);
-	return reserve_knows(step->view->reserve, &step->view->reserve_view, &who, ip);
+	return reserve_knows(step->view->reserve, &step->view->reserve_view, &step->who, ip);
 }
 
 uint32_t dhcp4_reserve_offered(const struct dhcp4_step *step)
 {
-	Pxe__ClientInfo who;
 	if (!has_reserve(step))
 		return 0;
-	dhcp4_step_who(step, &who);
-	return reserve_offered_ip(step->view->reserve, &step->view->reserve_view, &who);
+	return reserve_offered_ip(step->view->reserve, &step->view->reserve_view, &step->who);
 }
 
 bool dhcp4_reserve_leases(const struct dhcp4_step *step)
 {
-	Pxe__ClientInfo who;
 	if (!has_reserve(step))
 		return false;
-	dhcp4_step_who(step, &who);
-	return reserve_leases(step->view->reserve, &step->view->reserve_view, &who, step->subnet);
+	return reserve_leases(
+		step->view->reserve, &step->view->reserve_view, &step->who, step->subnet);
 }
 
 static void count_reply(struct dhcp4_step *step, enum dhcp4_count isolated)
@@ -51,12 +46,10 @@ bool dhcp4_reserve_offer(struct dhcp4_step *step)
 {
 	const struct dhcp4_request *request = step->request;
 	const struct dhcp4_view *view = step->view;
-	Pxe__ClientInfo who;
 	struct reserve_grant grant;
 	if (!has_reserve(step))
 		return false;
-	dhcp4_step_who(step, &who);
-	if (!reserve_offer(view->reserve, &view->reserve_view, &who, step->subnet,
+	if (!reserve_offer(view->reserve, &view->reserve_view, &step->who, step->subnet,
 		    request->wanted_ip, request->asked_s, &grant) ||
 		dhcp4_declined_is(step, grant.ip))
 		return false;
@@ -74,13 +67,11 @@ bool dhcp4_reserve_offer(struct dhcp4_step *step)
 void dhcp4_reserve_note(struct dhcp4_step *step)
 {
 	const struct dhcp4_request *request = step->request;
-	Pxe__ClientInfo who;
 	if (!has_reserve(step) || !step->view->has_quorum ||
 		request->stage != DHCP4_STAGE_SELECTING || request->wanted_ip == 0)
 		return;
-	dhcp4_step_who(step, &who);
 	reserve_on_selected(
-		step->view->reserve, &step->view->reserve_view, &who, request->wanted_ip);
+		step->view->reserve, &step->view->reserve_view, &step->who, request->wanted_ip);
 }
 
 /* true: a write for the client is under way, and this request was seen to. */
@@ -114,7 +105,6 @@ bool dhcp4_reserve_request(struct dhcp4_step *step, uint32_t ip)
 	const struct dhcp4_view *view = step->view;
 	struct dhcp4_hold *pending = &step->engine->pending;
 	struct dhcp4_journal *journal = &step->effects->journal;
-	Pxe__ClientInfo who;
 	struct reserve_grant grant;
 	assert(!step->effects->has_journal);
 	if (!has_reserve(step) || is_too_short(step, ip) || dhcp4_declined_is(step, ip))
@@ -125,8 +115,7 @@ bool dhcp4_reserve_request(struct dhcp4_step *step, uint32_t ip)
 		dhcp4_step_drop(step, DHCP4_COUNT_DROP_PENDING_FULL);
 		return true;
 	}
-	dhcp4_step_who(step, &who);
-	if (!reserve_grant(view->reserve, &view->reserve_view, &who, step->subnet, ip,
+	if (!reserve_grant(view->reserve, &view->reserve_view, &step->who, step->subnet, ip,
 		    step->request->asked_s, &grant, &journal->write))
 		return false;
 	struct dhcp4_held *held =
@@ -165,13 +154,11 @@ bool dhcp4_reserve_decline(struct dhcp4_step *step)
 {
 	const struct dhcp4_view *view = step->view;
 	uint32_t ip = step->request->wanted_ip;
-	Pxe__ClientInfo who;
 	assert(!step->effects->has_journal);
 	if (view->reserve == NULL)
 		return false;
-	dhcp4_step_who(step, &who);
-	if (!reserve_decline(
-		    view->reserve, &view->reserve_view, &who, ip, &step->effects->journal.write))
+	if (!reserve_decline(view->reserve, &view->reserve_view, &step->who, ip,
+		    &step->effects->journal.write))
 		return false;
 	step->effects->has_journal = true;
 	step->effects->journal.ticket = 0;
@@ -183,12 +170,10 @@ bool dhcp4_reserve_decline(struct dhcp4_step *step)
 bool dhcp4_reserve_taken(struct dhcp4_step *step, uint32_t ip)
 {
 	const struct dhcp4_view *view = step->view;
-	Pxe__ClientInfo who;
 	assert(!step->effects->has_journal);
 	if (!has_reserve(step))
 		return false;
-	dhcp4_step_who(step, &who);
-	if (!reserve_taken(view->reserve, &view->reserve_view, &who, step->subnet, ip,
+	if (!reserve_taken(view->reserve, &view->reserve_view, &step->who, step->subnet, ip,
 		    &step->effects->journal.write))
 		return false;
 	step->effects->has_journal = true;

@@ -35,11 +35,9 @@ static struct dhcp4_plan plan_of(
 		return plan;
 	const Pxe__Subnet *own = dhcp4_step_subnet_of(step, at_ip);
 	struct model_levels *levels = &step->engine->levels;
-	Pxe__ClientInfo who;
 	if (own != NULL)
 		plan.subnet = own;
-	dhcp4_step_who(step, &who);
-	model_levels_of(step->view->model, plan.subnet, &who, at_ip, levels);
+	model_levels_of(step->view->model, plan.subnet, &step->who, at_ip, levels);
 	plan.levels = levels;
 	dhcp4_terms_of(levels, &plan.terms);
 	return plan;

@@ -4,11 +4,12 @@
 #include "node/dhcp4/dhcp4_socket.h"
 #include "node/log/log.h"
 #include "node/packet/packet.h"
+#include "proto/base/clock.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "store/model/levels.h"
 #include <assert.h>
-#include <errno.h>
 #include <inttypes.h>
 #include <net/if.h>
 #include <stdio.h>
@@ -58,8 +59,7 @@ struct dhcp4_server {
 
 static uint64_t boot_ms(void)
 {
-	const struct replica_env *env = replica_env_system();
-	return env->now_boot_ms(env->ctx);
+	return clock_read_us(CLOCK_BOOTTIME) / 1000;
 }
 
 static void on_turn_end(uv_idle_t *handle)
@@ -115,7 +115,7 @@ static void on_readable(uv_poll_t *handle, int status, int events)
 	want_turn_end(server);
 }
 
-/* ---- who uses an address, and who else answers */
+/* ---- ARP probes */
 
 static bool on_probe_wanted(void *ctx, uint32_t ip, uint64_t ticket)
 {
@@ -140,81 +140,7 @@ static void on_verdict(void *ctx, uint64_t ticket, uint32_t ip, const uint8_t *m
 	want_turn_end(server);
 }
 
-static uint64_t on_now(void *ctx)
-{
-	(void)ctx;
-	return boot_ms();
-}
-
-static bool is_ours(void *ctx, uint32_t ip)
-{
-	const struct dhcp4_server *server = ctx;
-	return ip == server->serve_ip || dhcp4_watch_is_ours(replica_model(server->replica), ip);
-}
-
-static bool is_stranger(void *ctx, const uint8_t mac[6])
-{
-	const struct dhcp4_server *server = ctx;
-	struct replica_view view;
-	replica_get_view(server->replica, &view);
-	return dhcp4_watch_is_stranger(replica_model(server->replica), &view, mac);
-}
-
-/* Of our own segment. */
-static Pxe__DhcpMode link_mode(const struct replica *replica, uint32_t serve_ip)
-{
-	const struct model *model = replica_model(replica);
-	return model_settings(model) == NULL
-		       ? PXE__DHCP_MODE__DHCP_OFF
-		       : model_dhcp_mode(model, model_subnet_of(model, serve_ip));
-}
-
-static void post_foreign(struct dhcp4_server *server, const struct dhcp4_foreign *foreign,
-	const char *offered, const char *mac)
-{
-	struct event event = {.kind = PXE__EVENT_KIND__EVENT_DHCP_FOREIGN, .ip = foreign->ip};
-	if (foreign->has_mac) {
-		memcpy(event.mac, foreign->mac, sizeof foreign->mac);
-		event.mac_bytes = sizeof foreign->mac;
-	}
-	snprintf(event.text, sizeof event.text,
-		"another DHCP server answers%s%s%s%s: stop it, or leave the addresses to it: "
-		"pxectl cluster set dhcp=proxy",
-		mac[0] == '\0' ? "" : " from ", mac, offered[0] == '\0' ? "" : ", it gives ",
-		offered);
-	events_post(server->events, &event);
-}
-
-static void on_foreign(void *ctx, const struct dhcp4_foreign *foreign)
-{
-	struct dhcp4_server *server = ctx;
-	char ip[TEXT_IP4_BYTES], offered[TEXT_IP4_BYTES] = "", mac[TEXT_MAC_BYTES] = "";
-	text_ip4_format(foreign->ip, ip);
-	if (foreign->offered_ip != 0)
-		text_ip4_format(foreign->offered_ip, offered);
-	if (foreign->has_mac)
-		text_mac_format(foreign->mac, mac);
-	if (foreign->in_our_name) {
-		struct event event = {.kind = PXE__EVENT_KIND__EVENT_ALARM, .ip = foreign->ip};
-		snprintf(event.text, sizeof event.text,
-			"a machine at %s gives addresses in this cluster's name and is none of its "
-			"nodes: one that was left behind, or a copy of one; stop it",
-			mac);
-		events_post(server->events, &event);
-		return;
-	}
-	if (link_mode(server->replica, server->serve_ip) == PXE__DHCP_MODE__DHCP_PROXY) {
-		log_info("DHCP server %s%s%s gives the addresses on %s", ip,
-			mac[0] == '\0' ? "" : " at ", mac, server->interface);
-		return;
-	}
-	log_warn(
-		"another DHCP server answers on %s: %s%s%s%s%s. Stop it, or leave the addresses to "
-		"it: pxectl cluster set dhcp=proxy",
-		server->interface, ip, mac[0] == '\0' ? "" : " at ", mac,
-		offered[0] == '\0' ? "" : ", it gives ", offered);
-	post_foreign(server, foreign, offered, mac);
-}
+/* ---- periodic reports */
 
 /* true: the counter moved, and it is time for another line about it. */
 static bool complain(struct dhcp4_complaint *complaint, uint64_t value, uint64_t now_ms,
@@ -269,6 +195,8 @@ static void measure_rate(struct dhcp4_server *server, uint64_t now_ms)
 	server->rate_base = sent;
 	server->rate_since_ms = now_ms;
 }
+
+/* ---- ports and handles */
 
 static void on_handle_closed(uv_handle_t *handle)
 {
@@ -336,7 +264,8 @@ static void take_port(struct dhcp4_server *server, struct dhcp4_server_door *doo
 static void keep_port(struct dhcp4_server *server, uint64_t now_ms)
 {
 	struct dhcp4_server_door *door = &server->door[DHCP4_DOOR_SERVER];
-	bool wanted = link_mode(server->replica, server->serve_ip) == PXE__DHCP_MODE__DHCP_ON;
+	bool wanted =
+		dhcp4_watch_link_mode(server->replica, server->serve_ip) == PXE__DHCP_MODE__DHCP_ON;
 	bool due = wanted != server->port_wanted || now_ms - server->tried_ms >= TAKE_EVERY_MS;
 	int old_fd;
 	if (wanted != dhcp4_socket_is_beside(server->socket) || !due ||
@@ -431,7 +360,8 @@ static int open_sockets(struct dhcp4_server *server, const struct dhcp4_server_c
 {
 	struct dhcp4_socket_config sock = {.interface = config->interface,
 		.own_ip = config->serve_ip,
-		.beside = link_mode(config->replica, config->serve_ip) != PXE__DHCP_MODE__DHCP_ON};
+		.beside = dhcp4_watch_link_mode(config->replica, config->serve_ip) !=
+			  PXE__DHCP_MODE__DHCP_ON};
 	int result = dhcp4_socket_open(&sock, &server->socket, ret_error, error_bytes);
 	server->port_wanted = !sock.beside;
 	if (result < 0)
@@ -458,11 +388,9 @@ static void open_ears(struct dhcp4_server *server)
 		.on_verdict = on_verdict};
 	struct dhcp4_watch_config watch = {.loop = server->loop,
 		.interface = server->interface,
-		.ctx = server,
-		.now_boot_ms = on_now,
-		.is_ours = is_ours,
-		.is_stranger = is_stranger,
-		.on_foreign = on_foreign};
+		.replica = server->replica,
+		.events = server->events,
+		.serve_ip = server->serve_ip};
 	int result = dhcp4_probe_open(&probe, &server->probe);
 	if (result < 0)
 		log_warn("addresses are leased on %s without asking whether they are in use: %s",
@@ -498,11 +426,7 @@ int dhcp4_server_open(const struct dhcp4_server_config *config, struct dhcp4_ser
 {
 	assert(config->loop != NULL && config->replica != NULL && config->events != NULL);
 	assert(config->interface != NULL && error_bytes > 0);
-	struct dhcp4_server *server = calloc(1, sizeof *server);
-	if (server == NULL) {
-		snprintf(ret_error, error_bytes, "out of memory");
-		return -ENOMEM;
-	}
+	struct dhcp4_server *server = mem_calloc(1, sizeof *server);
 	server->loop = config->loop;
 	server->events = config->events;
 	server->replica = config->replica;
@@ -546,11 +470,6 @@ void dhcp4_server_set_removed(struct dhcp4_server *server, bool removed)
 		dhcp4_service_set_removed(server->service, removed);
 }
 
-bool dhcp4_server_serving(const struct dhcp4_server *server)
-{
-	return !server->closing && dhcp4_service_serving(server->service);
-}
-
 void dhcp4_server_get_isolation(
 	const struct dhcp4_server *server, struct dhcp4_isolation *ret_isolation)
 {
@@ -566,16 +485,11 @@ uint32_t dhcp4_server_rate(const struct dhcp4_server *server)
 size_t dhcp4_server_foreign(const struct dhcp4_server *server,
 	struct dhcp4_foreign ret_servers[DHCP4_WATCH_SERVERS], bool *ret_expected)
 {
-	*ret_expected = link_mode(server->replica, server->serve_ip) == PXE__DHCP_MODE__DHCP_PROXY;
+	*ret_expected = dhcp4_watch_link_mode(server->replica, server->serve_ip) ==
+			PXE__DHCP_MODE__DHCP_PROXY;
 	return server->watch == NULL
 		       ? 0
 		       : dhcp4_watch_list(server->watch, ret_servers, DHCP4_WATCH_SERVERS);
-}
-
-const char *dhcp4_server_port_holder(const struct dhcp4_server *server, uint16_t port)
-{
-	return dhcp4_socket_holder(
-		server->socket, port == DHCP4_PXE_PORT ? DHCP4_DOOR_PXE : DHCP4_DOOR_SERVER);
 }
 
 static void count_probes(const struct dhcp4_server *server,

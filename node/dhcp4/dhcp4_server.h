@@ -48,10 +48,6 @@ void dhcp4_server_on_word(struct dhcp4_server *server);
 /* As dhcp4_service_set_removed(). */
 void dhcp4_server_set_removed(struct dhcp4_server *server, bool removed);
 
-/* Could a client be answered by this node now? Our peers are to know (PeerStatus.serving): whose
- * turn it is depends on it. */
-bool dhcp4_server_serving(const struct dhcp4_server *server);
-
 /* What this node is and may do without the quorum. Not free: once a second or so. */
 void dhcp4_server_get_isolation(
 	const struct dhcp4_server *server, struct dhcp4_isolation *ret_isolation);
@@ -68,10 +64,6 @@ void dhcp4_server_each_counter(const struct dhcp4_server *server,
  * how many. *ret_expected: the segment's addresses are another server's on purpose (proxy mode). */
 size_t dhcp4_server_foreign(const struct dhcp4_server *server,
 	struct dhcp4_foreign ret_servers[DHCP4_WATCH_SERVERS], bool *ret_expected);
-
-/* Who held port 67 or 4011 so that requests to it may not reach us: "dnsmasq (pid 812)"; NULL:
- * nobody. */
-const char *dhcp4_server_port_holder(const struct dhcp4_server *server, uint16_t port);
 
 /* Stop answering; the port is free on return. Memory goes when the loop has run once more and the
  * replica has told the outcome of every proposal (replica_close() tells those that wait). NULL is

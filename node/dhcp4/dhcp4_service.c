@@ -2,11 +2,12 @@
 
 #include "node/dhcp4/dhcp4_engine.h"
 #include "node/reserve/reserve.h"
+#include "proto/base/mem.h"
 #include <assert.h>
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 
 #define PROPOSALS_MAX   4096 /* told to the replica and not yet decided */
 #define SERVICE_ASK_MAX 128  /* addresses pre-probed in one turn of the loop */
@@ -18,7 +19,7 @@
 struct dhcp4_errand {
 	struct dhcp4_service *service;
 	uint64_t ticket;
-	struct dhcp4_errand *next_free;
+	SLIST_ENTRY(dhcp4_errand) link;
 };
 
 /* An entry on its way into the journal, for which a client waits. */
@@ -37,7 +38,7 @@ struct dhcp4_service {
 	bool view_is_current;
 	bool task_out; /* a merge or a return is proposed */
 	size_t errands_out;
-	struct dhcp4_errand *free_errand;
+	SLIST_HEAD(, dhcp4_errand) free_errands;
 	unsigned journal_count; /* as last told to the replica */
 	uint64_t journal_oldest_ms;
 	size_t writing_first, writing_count;
@@ -233,8 +234,7 @@ static void return_errand(struct dhcp4_errand *errand)
 {
 	struct dhcp4_service *service = errand->service;
 	assert(service->errands_out > 0);
-	errand->next_free = service->free_errand;
-	service->free_errand = errand;
+	SLIST_INSERT_HEAD(&service->free_errands, errand, link);
 	service->errands_out--;
 }
 
@@ -264,9 +264,9 @@ static void propose(struct dhcp4_service *service)
 	struct dhcp4_proposal *proposal = &service->effects.proposal;
 	uint64_t ticket = proposal->ticket;
 	enum replica_outcome outcome = REPLICA_BUSY;
-	struct dhcp4_errand *errand = service->free_errand;
+	struct dhcp4_errand *errand = SLIST_FIRST(&service->free_errands);
 	if (errand != NULL) {
-		service->free_errand = errand->next_free;
+		SLIST_REMOVE_HEAD(&service->free_errands, link);
 		service->errands_out++;
 		errand->ticket = ticket;
 		outcome = replica_propose(service->config.replica, &proposal->command,
@@ -511,8 +511,7 @@ static void link_errands(struct dhcp4_service *service)
 	for (size_t i = PROPOSALS_MAX; i > 0; i--) {
 		struct dhcp4_errand *errand = &service->errand[i - 1];
 		errand->service = service;
-		errand->next_free = service->free_errand;
-		service->free_errand = errand;
+		SLIST_INSERT_HEAD(&service->free_errands, errand, link);
 	}
 }
 
@@ -521,25 +520,15 @@ int dhcp4_service_open(const struct dhcp4_service_config *config,
 {
 	assert(config->replica != NULL && config->send != NULL && config->event != NULL);
 	assert(error_bytes > 0);
-	int result = -ENOMEM;
-	struct dhcp4_service *service = calloc(1, sizeof *service);
-	if (service != NULL) {
-		service->config = *config;
-		if (service->config.env == NULL)
-			service->config.env = replica_env_system();
-		service->engine = dhcp4_engine_new();
-		service->reserve = reserve_new(boot_ms(service));
-	}
-	if (service == NULL || service->engine == NULL || service->reserve == NULL)
-		snprintf(ret_error, error_bytes, "out of memory");
-	else
-		result = load_journal(service, ret_error, error_bytes);
+	struct dhcp4_service *service = mem_calloc(1, sizeof *service);
+	service->config = *config;
+	if (service->config.env == NULL)
+		service->config.env = replica_env_system();
+	service->engine = dhcp4_engine_new();
+	service->reserve = reserve_new(boot_ms(service));
+	int result = load_journal(service, ret_error, error_bytes);
 	if (result < 0) {
-		if (service != NULL) {
-			dhcp4_engine_free(service->engine);
-			reserve_free(service->reserve);
-		}
-		free(service);
+		dhcp4_service_close(service);
 		return result;
 	}
 	link_errands(service);

@@ -56,7 +56,7 @@ struct dhcp4_isolation {
 	uint32_t leased;        /* of those, leases that still run */
 };
 
-/* Reads the journal. 0, -ENOMEM, or the journal cannot be read, with a line in ret_error. */
+/* Reads the journal. 0, or a negative errno and a message in ret_error. */
 __attribute__((warn_unused_result)) int dhcp4_service_open(
 	const struct dhcp4_service_config *config, struct dhcp4_service **ret_service,
 	char *ret_error, size_t error_bytes);

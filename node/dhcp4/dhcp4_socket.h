@@ -33,7 +33,7 @@ struct dhcp4_socket_config {
 
 /* Bind both ports to the interface; 4011 is not vital: see dhcp4_socket_holder(). 0, or a negative
  * errno and one line in ret_error that says what to do: -ENODEV no such interface, -EADDRINUSE
- * (names the process), -EPERM or -EACCES, -ENOMEM. */
+ * (names the process), -EPERM or -EACCES. */
 __attribute__((warn_unused_result)) int dhcp4_socket_open(const struct dhcp4_socket_config *config,
 	struct dhcp4_socket **ret_socket, char *ret_error, size_t error_bytes);
 void dhcp4_socket_close(struct dhcp4_socket *socket);
@@ -72,7 +72,6 @@ void dhcp4_socket_queue(struct dhcp4_socket *socket, const struct dhcp4_reply *r
 
 /* Send the queue. What the kernel does not take is lost and counted: clients ask again. */
 void dhcp4_socket_flush(struct dhcp4_socket *socket);
-size_t dhcp4_socket_queued(const struct dhcp4_socket *socket);
 
 /* Answers lost since the start, and the errno of the last one. */
 uint64_t dhcp4_socket_failed(const struct dhcp4_socket *socket, int *ret_errno);

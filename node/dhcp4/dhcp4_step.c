@@ -33,13 +33,6 @@ void dhcp4_step_drop(struct dhcp4_step *step, enum dhcp4_count count)
 
 /* ---- who asks */
 
-void dhcp4_step_who(const struct dhcp4_step *step, Pxe__ClientInfo *ret_who)
-{
-	dhcp4_request_client_info(step->request, ret_who);
-	if (model_has_matches(step->view->model))
-		dhcp4_request_attributes(step->request, ret_who);
-}
-
 bool dhcp4_step_is_beside(const struct dhcp4_step *step)
 {
 	return step->mode == PXE__DHCP_MODE__DHCP_PROXY ||
@@ -109,10 +102,11 @@ enum dhcp4_count dhcp4_step_resolve(struct dhcp4_step *step)
 	step->mode = model_dhcp_mode(model, step->subnet);
 	if (step->mode == PXE__DHCP_MODE__DHCP_OFF)
 		return DHCP4_COUNT_DROP_OFF;
-	Pxe__ClientInfo who;
 	struct model_levels *levels = &step->engine->levels;
-	dhcp4_step_who(step, &who);
-	model_levels_of(model, step->subnet, &who, 0, levels);
+	dhcp4_request_client_info(request, &step->who);
+	if (model_has_matches(model))
+		dhcp4_request_attributes(request, &step->who);
+	model_levels_of(model, step->subnet, &step->who, 0, levels);
 	step->host = levels->host;
 	if (levels->ignore)
 		return DHCP4_COUNT_DROP_IGNORED;

@@ -94,6 +94,7 @@ struct dhcp4_step {
 	const struct dhcp4_view *view;
 	const struct dhcp4_input *input;
 	const struct dhcp4_request *request;
+	Pxe__ClientInfo who;       /* the client, for the model; borrows from the request */
 	const Pxe__Subnet *subnet; /* of the link, as the relay or interface says; NULL: none */
 	const Pxe__Host *host;     /* NULL: unknown machine */
 	uint32_t server_id;
@@ -127,8 +128,6 @@ enum dhcp4_count dhcp4_step_resolve(struct dhcp4_step *step);
  * cluster thinks of it may have changed since. false: nothing is to be done any more. `held` may be
  * removed afterwards. */
 bool dhcp4_step_resume(struct dhcp4_step *step, const struct dhcp4_held *held);
-/* The client as the log is to know it. Borrows from the request. */
-void dhcp4_step_who(const struct dhcp4_step *step, Pxe__ClientInfo *ret_who);
 /* Is it not about an address: in proxy mode, or for the boot server? */
 bool dhcp4_step_is_beside(const struct dhcp4_step *step);
 bool dhcp4_step_is_clients(const struct dhcp4_step *step, const struct lease *lease);

@@ -17,10 +17,8 @@ static bool is_available(const struct dhcp4_step *step, uint32_t ip)
 static bool has_address(const struct dhcp4_step *step)
 {
 	struct lease lease;
-	Pxe__ClientInfo who;
-	dhcp4_step_who(step, &who);
 	return dhcp4_step_lease(step, &lease) ||
-	       model_reserved_ip(step->view->model, step->subnet, &who) != 0;
+	       model_reserved_ip(step->view->model, step->subnet, &step->who) != 0;
 }
 
 uint32_t dhcp4_suggest_address(struct dhcp4_step *step)

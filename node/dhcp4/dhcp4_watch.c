@@ -1,12 +1,21 @@
 #include "node/dhcp4/dhcp4_watch.h"
 
+#include "node/boot/boot_service.h"
+#include "node/events/events_printf.h"
+#include "node/log/log.h"
 #include "node/packet/packet.h"
+#include "proto/base/clock.h"
+#include "proto/base/mem.h"
+#include "proto/base/text.h"
+#include "proto/msg/msg_ip4.h"
 #include "proto/msg/service_mac.h"
 #include "proto/wire/dhcp4.h"
+#include "store/model/levels.h"
 #include <assert.h>
 #include <errno.h>
 #include <net/ethernet.h>
 #include <net/if.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -17,25 +26,18 @@
 
 /* ---- the table */
 
-static bool is_ip(const ProtobufCBinaryData *field, uint32_t ip)
-{
-	const uint8_t *b = field->data;
-	return field->len == 4 && ip == ((uint32_t)b[0] << 24 | (uint32_t)b[1] << 16 |
-						(uint32_t)b[2] << 8 | (uint32_t)b[3]);
-}
-
 bool dhcp4_watch_is_ours(const struct model *model, uint32_t ip)
 {
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
 	const Pxe__Settings *settings = model_settings(model);
 	size_t count = model_members(model, members, MODEL_MEMBERS_MAX);
-	if (settings != NULL && is_ip(&settings->server_ip, ip))
+	if (ip == 0)
+		return false;
+	if (settings != NULL &&
+		(msg_ip4_get(settings->server_ip) == ip || boot_service_is(settings, ip)))
 		return true;
-	for (size_t i = 0; settings != NULL && i < settings->n_service_ip; i++)
-		if (is_ip(&settings->service_ip[i], ip))
-			return true;
 	for (size_t i = 0; i < count && i < MODEL_MEMBERS_MAX; i++)
-		if (is_ip(&members[i]->serve_ip, ip))
+		if (msg_ip4_get(members[i]->serve_ip) == ip)
 			return true;
 	return false;
 }
@@ -138,18 +140,70 @@ struct dhcp4_watch {
 	struct dhcp4_watch_table table;
 };
 
+Pxe__DhcpMode dhcp4_watch_link_mode(const struct replica *replica, uint32_t serve_ip)
+{
+	const struct model *model = replica_model(replica);
+	return model_settings(model) == NULL
+		       ? PXE__DHCP_MODE__DHCP_OFF
+		       : model_dhcp_mode(model, model_subnet_of(model, serve_ip));
+}
+
+static void report(const struct dhcp4_watch_config *config, const struct dhcp4_foreign *server)
+{
+	struct event event = {.kind = PXE__EVENT_KIND__EVENT_DHCP_FOREIGN, .ip = server->ip};
+	char ip[TEXT_IP4_BYTES], offered[TEXT_IP4_BYTES] = "", mac[TEXT_MAC_BYTES] = "";
+	const char *at = server->has_mac ? " at " : "";
+	const char *offering = server->offered_ip != 0 ? ", it gives " : "";
+	text_ip4_format(server->ip, ip);
+	if (server->offered_ip != 0)
+		text_ip4_format(server->offered_ip, offered);
+	if (server->has_mac) {
+		text_mac_format(server->mac, mac);
+		memcpy(event.mac, server->mac, sizeof server->mac);
+		event.mac_bytes = sizeof server->mac;
+	}
+	if (server->in_our_name) {
+		events_printf(config->events, PXE__EVENT_KIND__EVENT_ALARM, server->ip,
+			"a machine at %s gives addresses in this cluster's name and is none of its "
+			"nodes: one that was left behind, or a copy of one; stop it",
+			mac);
+	} else if (dhcp4_watch_link_mode(config->replica, config->serve_ip) ==
+		   PXE__DHCP_MODE__DHCP_PROXY) {
+		log_info("DHCP server %s%s%s gives the addresses on %s", ip, at, mac,
+			config->interface);
+	} else {
+		log_warn(
+			"another DHCP server answers on %s: %s%s%s%s%s. Stop it, or leave the addresses to "
+			"it: pxectl cluster set dhcp=proxy",
+			config->interface, ip, at, mac, offering, offered);
+		snprintf(event.text, sizeof event.text,
+			"another DHCP server answers%s%s%s%s: stop it, or leave the addresses to it: "
+			"pxectl cluster set dhcp=proxy",
+			server->has_mac ? " from " : "", mac, offering, offered);
+		events_post(config->events, &event);
+	}
+}
+
+static bool is_foreign_host(const struct replica *replica, const uint8_t mac[6])
+{
+	struct replica_view view;
+	replica_get_view(replica, &view);
+	return dhcp4_watch_is_stranger(replica_model(replica), &view, mac);
+}
+
 static void note(struct dhcp4_watch *watch, struct dhcp4_foreign *heard)
 {
 	const struct dhcp4_watch_config *config = &watch->config;
-	heard->in_our_name = config->is_ours(config->ctx, heard->ip);
+	heard->in_our_name = heard->ip == config->serve_ip ||
+			     dhcp4_watch_is_ours(replica_model(config->replica), heard->ip);
 	if (heard->in_our_name && (!heard->has_mac || heard->is_relayed ||
-					  !config->is_stranger(config->ctx, heard->mac)))
+					  !is_foreign_host(config->replica, heard->mac)))
 		return;
-	uint64_t boot_ms = config->now_boot_ms(config->ctx);
+	uint64_t boot_ms = clock_read_us(CLOCK_BOOTTIME) / 1000;
 	dhcp4_watch_table_age(&watch->table, boot_ms);
 	const struct dhcp4_foreign *server = dhcp4_watch_table_heard(&watch->table, heard, boot_ms);
 	if (server != NULL)
-		config->on_foreign(config->ctx, server);
+		report(config, server);
 }
 
 static void on_look(uv_timer_t *timer)
@@ -184,7 +238,7 @@ void dhcp4_watch_on_request(struct dhcp4_watch *watch, const struct dhcp4_input 
 size_t dhcp4_watch_list(
 	struct dhcp4_watch *watch, struct dhcp4_foreign *ret_servers, size_t capacity)
 {
-	dhcp4_watch_table_age(&watch->table, watch->config.now_boot_ms(watch->config.ctx));
+	dhcp4_watch_table_age(&watch->table, clock_read_us(CLOCK_BOOTTIME) / 1000);
 	size_t count = watch->table.count < capacity ? watch->table.count : capacity;
 	memcpy(ret_servers, watch->table.server, count * sizeof *ret_servers);
 	return count;
@@ -194,15 +248,12 @@ int dhcp4_watch_open(const struct dhcp4_watch_config *config, struct dhcp4_watch
 {
 	static const uint16_t client_port = DHCP4_CLIENT_PORT;
 	struct packet_filter filter;
-	assert(config->loop != NULL && config->interface != NULL && config->is_ours != NULL);
+	assert(config->loop != NULL && config->interface != NULL && config->replica != NULL);
 	unsigned index = if_nametoindex(config->interface);
 	if (index == 0)
 		return -ENODEV;
-	struct dhcp4_watch *watch = calloc(1, sizeof *watch);
-	if (watch == NULL)
-		return -ENOMEM;
+	struct dhcp4_watch *watch = mem_calloc(1, sizeof *watch);
 	watch->config = *config;
-	watch->config.interface = NULL; /* not ours, and not needed any more */
 	packet_filter_udp(DHCP4_SERVER_PORT, &client_port, 1, &filter);
 	watch->fd = packet_open((int)index, ETHERTYPE_IP, &filter);
 	if (watch->fd < 0) {

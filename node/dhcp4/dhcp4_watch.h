@@ -11,6 +11,7 @@
 #define NODE_DHCP4_DHCP4_WATCH_H
 
 #include "node/dhcp4/dhcp4_view.h"
+#include "node/events/events.h"
 #include "proto/wire/udp4.h"
 #include "store/replica/replica.h"
 #include <uv.h>
@@ -62,16 +63,18 @@ void dhcp4_watch_table_age(struct dhcp4_watch_table *table, uint64_t boot_ms);
 
 struct dhcp4_watch;
 
+/* All pointers are borrowed until the watch is closed. Another server is logged and posted as an event
+ * when it is first seen, then at most every DHCP4_WATCH_TELL_MS. */
 struct dhcp4_watch_config {
-	uv_loop_t *loop; /* borrowed until closed */
+	uv_loop_t *loop;
 	const char *interface;
-	void *ctx;
-	uint64_t (*now_boot_ms)(void *ctx);
-	bool (*is_ours)(void *ctx, uint32_t ip);
-	bool (*is_stranger)(void *ctx, const uint8_t mac[6]);
-	/* Another server, at first sight and later at most every DHCP4_WATCH_TELL_MS. */
-	void (*on_foreign)(void *ctx, const struct dhcp4_foreign *server);
+	const struct replica *replica;
+	struct events *events;
+	uint32_t serve_ip;
 };
+
+/* The DHCP mode of the segment that contains this node's address. */
+Pxe__DhcpMode dhcp4_watch_link_mode(const struct replica *replica, uint32_t serve_ip);
 
 /* 0 or negative errno. */
 __attribute__((warn_unused_result)) int dhcp4_watch_open(

@@ -1,5 +1,6 @@
 #include "node/observed/observed.h"
 
+#include "proto/base/mem.h"
 #include "proto/msg/msg_ip4.h"
 #include "store/model/levels.h"
 
@@ -34,12 +35,9 @@ struct observed {
 
 struct observed *observed_new(void)
 {
-	struct observed *observed = calloc(1, sizeof *observed);
+	struct observed *observed = mem_calloc(1, sizeof *observed);
 
-	if (observed != NULL && pthread_mutex_init(&observed->lock, NULL) != 0) {
-		free(observed);
-		return NULL;
-	}
+	pthread_mutex_init(&observed->lock, NULL);
 	return observed;
 }
 

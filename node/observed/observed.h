@@ -39,7 +39,6 @@ struct observed_address {
 	enum observed_claim claim;
 };
 
-/* NULL: no memory. */
 struct observed *observed_new(void);
 void observed_free(struct observed *observed);
 

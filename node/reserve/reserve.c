@@ -1,5 +1,6 @@
 #include "node/reserve/reserve_impl.h"
 
+#include "proto/base/mem.h"
 #include "proto/msg/msg_ip4.h"
 #include "store/model/levels.h"
 #include <assert.h>
@@ -12,9 +13,7 @@
 
 struct reserve *reserve_new(uint64_t boot_ms)
 {
-	struct reserve *reserve = malloc(sizeof *reserve);
-	if (reserve == NULL)
-		return NULL;
+	struct reserve *reserve = mem_alloc(sizeof *reserve);
 	memset(reserve, 0, offsetof(struct reserve, table.entry));
 	reserve_table_init(&reserve->table);
 	reserve->start_boot_ms = boot_ms;

@@ -63,7 +63,6 @@ struct reserve_write {
 	size_t value_bytes;
 };
 
-/* NULL: no memory. */
 struct reserve *reserve_new(uint64_t boot_ms);
 void reserve_free(struct reserve *reserve);
 /* An entry of the journal, at start. 0, -EBADMSG, -ENOSPC. */

@@ -54,7 +54,7 @@ struct reserve_offered {
 	struct reserve_client client;
 };
 
-/* Chains of slots by a hash. */
+/* Chains of slots by a hash. Unlike base/hash_table.h, it never allocates while a packet is handled. */
 struct reserve_index {
 	uint16_t bucket[RESERVE_SLOTS];
 	uint16_t next[RESERVE_SLOTS];

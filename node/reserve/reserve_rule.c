@@ -4,7 +4,6 @@
 
 #include "proto/msg/msg_ip4.h"
 #include "store/model/levels.h"
-#include <assert.h>
 #include <string.h>
 
 bool reserve_rule_serves(const struct reserve_view *view)

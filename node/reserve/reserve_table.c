@@ -1,5 +1,6 @@
 #include "node/reserve/reserve_impl.h"
 
+#include "proto/base/hash.h"
 #include "proto/msg/msg_ip4.h"
 #include <assert.h>
 #include <string.h>
@@ -13,9 +14,7 @@ _Static_assert((RESERVE_SLOTS & (RESERVE_SLOTS - 1)) == 0 && RESERVE_SLOTS < RES
 
 uint64_t reserve_hash(const uint8_t *bytes, size_t count)
 {
-	uint64_t hash = 0xcbf29ce484222325u; /* FNV-1a */
-	for (size_t i = 0; i < count; i++)
-		hash = (hash ^ bytes[i]) * 0x100000001b3u;
+	uint64_t hash = hash_fnv64(HASH_FNV64_START, bytes, count);
 	hash = (hash ^ hash >> 30) * 0xbf58476d1ce4e5b9u; /* splitmix64's finish */
 	return hash ^ hash >> 31;
 }

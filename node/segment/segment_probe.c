@@ -1,7 +1,5 @@
 #include "node/segment/segment_probe.h"
 
-#include "node/packet/packet.h"
-
 #include <assert.h>
 #include <string.h>
 #include <unistd.h>
@@ -15,14 +13,14 @@
 
 void segment_probe_init(struct segment_probe *probe)
 {
-	*probe = (struct segment_probe){.fd = -1};
+	*probe = (struct segment_probe){.arp.fd = -1};
 }
 
 void segment_probe_fini(struct segment_probe *probe)
 {
-	if (probe->fd >= 0)
-		close(probe->fd);
-	probe->fd = -1;
+	if (probe->arp.fd >= 0)
+		close(probe->arp.fd);
+	probe->arp.fd = -1;
 }
 
 static const struct segment_target *target_of(const struct segment_probe *probe, uint32_t ip)
@@ -58,19 +56,22 @@ static void follow_link(struct segment_probe *probe, const struct address_link *
 
 	if (!link->has_mac)
 		return;
-	if (link->index != probe->link.index && probe->fd >= 0)
-		(void)packet_bind(probe->fd, link->index, ARP_ETHERTYPE);
-	else if (link->index != probe->link.index)
-		probe->fd = packet_open(link->index, ARP_ETHERTYPE, &replies);
-	probe->link = *link;
+	if (link->index != probe->arp.interface_index && probe->arp.fd >= 0)
+		(void)packet_bind(probe->arp.fd, link->index, ARP_ETHERTYPE);
+	else if (link->index != probe->arp.interface_index)
+		probe->arp.fd = packet_open(link->index, ARP_ETHERTYPE, &replies);
+	probe->arp.interface_index = link->index;
+	memcpy(probe->arp.mac, link->mac, ARP_MAC_BYTES);
 }
 
 /* Replies to the kernel's own requests arrive too, and may come from a proxy: they count only if
  * the sender is the expected one. A reply to a probe (RFC 5227) may come from any hardware address,
  * as it does from a bond in the mode balance-alb. */
-static void on_reply(struct segment_probe *probe, const struct arp_packet *reply)
+static void on_reply(void *ctx, const struct arp_packet *reply)
 {
-	if (memcmp(reply->target_mac, probe->link.mac, ARP_MAC_BYTES) != 0)
+	struct segment_probe *probe = ctx;
+
+	if (memcmp(reply->target_mac, probe->arp.mac, ARP_MAC_BYTES) != 0)
 		return;
 	for (size_t i = 0; i < probe->count; i++) {
 		struct segment_target *target = &probe->target[i];
@@ -84,38 +85,22 @@ static void on_reply(struct segment_probe *probe, const struct arp_packet *reply
 	}
 }
 
-static void read_replies(struct segment_probe *probe)
-{
-	uint8_t body[ARP_BYTES];
-	struct packet_frame frame;
-	struct arp_packet reply;
-	bool more = true;
-
-	for (unsigned i = 0; i < PROBE_FRAMES_MAX && more; i++)
-		if (packet_receive(probe->fd, body, sizeof body, &frame, &more) > 0 &&
-			arp_decode(body, frame.bytes, &reply) == ARP_OK)
-			on_reply(probe, &reply);
-}
-
 static void send_request(
 	const struct segment_probe *probe, const struct segment_host *host, uint32_t sender_ip)
 {
-	struct arp_packet request = arp_probe(probe->link.mac, host->ip);
-	uint8_t body[ARP_BYTES];
+	struct arp_packet request = arp_probe(probe->arp.mac, host->ip);
 
 	request.sender_ip = sender_ip;
-	arp_encode(&request, body);
-	(void)packet_send(
-		probe->fd, probe->link.index, ARP_ETHERTYPE, host->mac, body, sizeof body);
+	(void)packet_arp_send(&probe->arp, host->mac, &request);
 }
 
 void segment_probe_step(struct segment_probe *probe, const struct address_link *link,
 	uint32_t own_ip, uint64_t now_ms)
 {
 	follow_link(probe, link);
-	if (probe->fd < 0)
+	if (probe->arp.fd < 0)
 		return;
-	read_replies(probe);
+	packet_arp_receive(&probe->arp, PROBE_FRAMES_MAX, on_reply, probe);
 	for (size_t i = 0; i < probe->count; i++) {
 		struct segment_target *target = &probe->target[i];
 		if (now_ms < target->due_ms)

@@ -10,9 +10,9 @@
 #ifndef NODE_SEGMENT_SEGMENT_PROBE_H
 #define NODE_SEGMENT_SEGMENT_PROBE_H
 
+#include "node/packet/packet_arp.h"
 #include "node/segment/segment_verdict.h"
 #include "node/service_ip/address_netlink.h"
-#include "proto/wire/arp.h"
 
 #define SEGMENT_PROBE_HOSTS_MAX (MODEL_MEMBERS_MAX + MODEL_SERVICE_MAX)
 
@@ -29,8 +29,7 @@ struct segment_target {
 };
 
 struct segment_probe {
-	int fd; /* -1: not open */
-	struct address_link link;
+	struct packet_arp arp; /* fd -1: not open */
 	struct segment_target target[SEGMENT_PROBE_HOSTS_MAX];
 	size_t count;
 };

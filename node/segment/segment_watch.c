@@ -3,12 +3,12 @@
 #include "node/log/log.h"
 #include "node/segment/segment_file.h"
 #include "node/segment/segment_probe.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "store/model/state_level.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -177,14 +177,13 @@ static void add_members(const struct segment_watch *watch, struct segment_round 
 /* Routers are probed only while their answer can decide something. */
 static void add_gateways(const struct segment_watch *watch, struct segment_round *round)
 {
-	static const uint8_t broadcast[ARP_MAC_BYTES] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
 	bool is_wanted = watch->report.unheard != 0;
 
 	for (size_t i = 0; i < round->input.peer_count; i++)
 		is_wanted |= segment_probe_is_missing(&watch->probe, round->peer_ip[i]);
 	for (unsigned slot = 0; slot < MODEL_SERVICE_MAX; slot++)
 		if (is_wanted && round->input.has_link && round->gateway_ip[slot] != 0)
-			add_host(round, round->gateway_ip[slot], broadcast);
+			add_host(round, round->gateway_ip[slot], packet_arp_broadcast);
 }
 
 static void probe(struct segment_watch *watch, struct segment_round *round)
@@ -312,9 +311,8 @@ bool segment_watch_is_off(const struct segment_watch *watch)
 int segment_watch_open(const struct segment_watch_config *config, struct segment_watch **ret_watch)
 {
 	assert(config->loop != NULL && config->replica != NULL && config->on_change != NULL);
-	struct segment_watch *watch = calloc(1, sizeof *watch);
-	int result =
-		watch == NULL ? -ENOMEM : address_netlink_open(config->interface, &watch->netlink);
+	struct segment_watch *watch = mem_calloc(1, sizeof *watch);
+	int result = address_netlink_open(config->interface, &watch->netlink);
 
 	if (result < 0) {
 		free(watch);

@@ -35,32 +35,24 @@ struct address_config {
 	void (*on_change)(void *ctx);
 };
 
-/* 0, or negative errno and a line in ret_error. Service addresses that an earlier life of this node
- * left on the interface are gone when it returns; so open it before what serves from them. No
- * callback comes before the loop runs. A machine on which addresses cannot be changed is no error:
- * it can hold none, which is an alarm as soon as there are any. */
-int address_open(const struct address_config *config, struct address_service **ret_service,
-	char *ret_error, size_t error_bytes);
+/* Removes service addresses that an earlier process left on the interface, so call it before the
+ * servers open. No callback comes before the loop runs. A host whose addresses cannot be changed is
+ * not an error: it owns none, and raises an alarm as soon as any are configured. */
+struct address_service *address_open(const struct address_config *config);
 /* replica_config.on_record: looks at once when placements have changed. */
 void address_on_record(struct address_service *service, const uint8_t *key, size_t key_bytes);
-/* For PeerStatus. All slots that are in use while placements wait to be looked at. */
+/* The addresses on the interface (bit: Place.slot); all slots in use while new placements are
+ * unprocessed. Here and in the next function, `service` may be NULL. */
 uint32_t address_held_slots(const struct address_service *service);
-bool address_can_hold(const struct address_service *service);
+/* Fills held_slots, can_hold, behind, unfiltered, service_mac_lack and link_mac (borrowed). */
+void address_fill_status(struct address_service *service, Pxe__PeerStatus *status);
 /* A node that was removed from the cluster holds no address, from its next look on. */
 void address_set_removed(struct address_service *service, bool removed);
 /* The addresses that this node must not hold (bit: Place.slot), from its next look on, and whether
  * that is all of them. */
 void address_set_barred(struct address_service *service, uint32_t slots, bool is_all);
-/* There are addresses, and the state has not been fresh for a while: see hold_is_behind(). */
-bool address_is_behind(const struct address_service *service);
-/* There are addresses, and no table of address_filter.h, for nftables refuses it. */
-bool address_is_unfiltered(const struct address_service *service);
-/* Why they have the interface's own hardware address, though they are to have theirs. */
-Pxe__ServiceMacLack address_mac_lack(const struct address_service *service);
 /* How often this node has had one added to its interface since it started. */
 uint64_t address_taken(const struct address_service *service);
-/* 6 bytes, or NULL: the interface has none. */
-const uint8_t *address_link_mac(const struct address_service *service);
 
 /* All addresses are gone from the interface when it returns; on_left() and on_change() are called.
  * The table of address_filter.h stays. Memory goes when the loop has run once more. NULL is

@@ -1,8 +1,8 @@
 #include "node/service_ip/address_arp.h"
+#include "proto/base/mem.h"
 
 #include <assert.h>
 #include <errno.h>
-#include <net/if.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -10,16 +10,13 @@
 
 #define ARP_SENDER_IP_AT 14 /* in the body */
 #define ARP_TARGET_IP_AT 24
-#define ARP_BODY_MAX     128
 #define ARP_TURN_MAX     64 /* frames read in one turn of the loop */
 
-static const uint8_t everybody[ARP_MAC_BYTES] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
 static const uint8_t claim_magic[2] = {0x52, 0x50};
 
 struct address_arp {
 	struct address_arp_config config;
-	int fd, interface_index;
-	uint8_t mac[ARP_MAC_BYTES];
+	struct packet_arp socket;
 	uint32_t watched[ADDRESS_ARP_WATCHED_MAX];
 	size_t watched_count;
 	uv_poll_t poll;
@@ -53,9 +50,10 @@ static void on_probe(struct address_arp *arp, const struct arp_packet *packet)
 		arp->config.ctx, packet->target_ip, packet->sender_mac, has_claim ? &claim : NULL);
 }
 
-static void on_frame(struct address_arp *arp, const struct arp_packet *packet)
+static void on_frame(void *ctx, const struct arp_packet *packet)
 {
-	if (memcmp(packet->sender_mac, arp->mac, sizeof arp->mac) == 0)
+	struct address_arp *arp = ctx;
+	if (memcmp(packet->sender_mac, arp->socket.mac, sizeof arp->socket.mac) == 0)
 		return; /* our own, from a bridge that gives it back */
 	for (size_t i = 0; i < arp->watched_count; i++) {
 		if (arp->watched[i] == packet->sender_ip) {
@@ -74,18 +72,11 @@ static void on_frame(struct address_arp *arp, const struct arp_packet *packet)
 static void on_readable(uv_poll_t *poll, int status, int events)
 {
 	struct address_arp *arp = poll->data;
-	uint8_t body[ARP_BODY_MAX];
-	struct packet_frame frame;
-	struct arp_packet packet;
-	bool more = status >= 0;
 	(void)events;
 	if (status < 0)
 		packet_watch_on(poll, on_readable);
-	for (unsigned i = 0; i < ARP_TURN_MAX && more; i++) {
-		int result = packet_receive(arp->fd, body, sizeof body, &frame, &more);
-		if (result > 0 && arp_decode(body, frame.bytes, &packet) == ARP_OK)
-			on_frame(arp, &packet);
-	}
+	else
+		packet_arp_receive(&arp->socket, ARP_TURN_MAX, on_frame, arp);
 }
 
 int address_arp_watch(struct address_arp *arp, const uint32_t *ips, size_t count)
@@ -94,7 +85,7 @@ int address_arp_watch(struct address_arp *arp, const uint32_t *ips, size_t count
 	struct packet_filter filter;
 	address_arp_filter(ips, count, &filter);
 	struct sock_fprog program = {filter.count, filter.code};
-	if (setsockopt(arp->fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) < 0)
+	if (setsockopt(arp->socket.fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) < 0)
 		return -errno;
 	for (size_t i = 0; i < count; i++)
 		arp->watched[i] = ips[i];
@@ -108,69 +99,42 @@ int address_arp_watch(struct address_arp *arp, const uint32_t *ips, size_t count
 void address_arp_set_interface(
 	struct address_arp *arp, int interface_index, const uint8_t mac[ARP_MAC_BYTES])
 {
-	memcpy(arp->mac, mac, sizeof arp->mac);
-	if (interface_index != arp->interface_index &&
-		packet_bind(arp->fd, interface_index, ARP_ETHERTYPE) == 0)
-		arp->interface_index = interface_index;
-}
-
-static void send_packet(struct address_arp *arp, const struct arp_packet *packet)
-{
-	uint8_t body[ARP_BYTES];
-	arp_encode(packet, body);
-	(void)packet_send(
-		arp->fd, arp->interface_index, ARP_ETHERTYPE, everybody, body, sizeof body);
+	memcpy(arp->socket.mac, mac, sizeof arp->socket.mac);
+	if (interface_index != arp->socket.interface_index &&
+		packet_bind(arp->socket.fd, interface_index, ARP_ETHERTYPE) == 0)
+		arp->socket.interface_index = interface_index;
 }
 
 void address_arp_probe(struct address_arp *arp, uint32_t ip, struct hold_claim claim)
 {
-	struct arp_packet packet = arp_probe(arp->mac, ip);
+	struct arp_packet packet = arp_probe(arp->socket.mac, ip);
 	const uint8_t field[ARP_MAC_BYTES] = {claim_magic[0], claim_magic[1], claim.holding,
 		(uint8_t)(claim.rank >> 16), (uint8_t)(claim.rank >> 8), (uint8_t)claim.rank};
 	memcpy(packet.target_mac, field, sizeof field);
-	send_packet(arp, &packet);
+	(void)packet_arp_send(&arp->socket, packet_arp_broadcast, &packet);
 }
 
 void address_arp_announce(struct address_arp *arp, uint32_t ip)
 {
-	struct arp_packet packet = arp_announcement(arp->mac, ip);
-	send_packet(arp, &packet);
+	struct arp_packet packet = arp_announcement(arp->socket.mac, ip);
+	(void)packet_arp_send(&arp->socket, packet_arp_broadcast, &packet);
 	packet.op = ARP_REPLY;
-	memcpy(packet.target_mac, everybody, sizeof packet.target_mac);
-	send_packet(arp, &packet);
+	memcpy(packet.target_mac, packet_arp_broadcast, sizeof packet.target_mac);
+	(void)packet_arp_send(&arp->socket, packet_arp_broadcast, &packet);
 }
 
 /* ---- */
-
-static int open_socket(struct address_arp *arp)
-{
-	struct packet_filter nothing;
-	unsigned index = if_nametoindex(arp->config.interface);
-	if (index == 0)
-		return -ENODEV;
-	int result = packet_mac(arp->config.interface, arp->mac);
-	if (result < 0)
-		return result;
-	address_arp_filter(NULL, 0, &nothing);
-	arp->interface_index = (int)index;
-	arp->fd = packet_open(arp->interface_index, ARP_ETHERTYPE, &nothing);
-	return arp->fd < 0 ? arp->fd : 0;
-}
 
 int address_arp_open(const struct address_arp_config *config, struct address_arp **ret_arp)
 {
 	assert(config->loop != NULL && config->interface != NULL && config->on_claim != NULL &&
 		config->on_probe != NULL);
-	struct address_arp *arp = calloc(1, sizeof *arp);
-	if (arp == NULL)
-		return -ENOMEM;
+	struct packet_filter nothing;
+	struct address_arp *arp = mem_calloc(1, sizeof *arp);
 	arp->config = *config;
-	int result = open_socket(arp);
-	if (result == 0) {
-		result = uv_poll_init(config->loop, &arp->poll, arp->fd);
-		if (result < 0)
-			close(arp->fd);
-	}
+	address_arp_filter(NULL, 0, &nothing);
+	int result = packet_arp_open(
+		&arp->socket, config->interface, &nothing, config->loop, &arp->poll);
 	if (result < 0) {
 		free(arp);
 		return result;
@@ -192,5 +156,5 @@ void address_arp_close(struct address_arp *arp)
 		return;
 	uv_poll_stop(&arp->poll);
 	uv_close((uv_handle_t *)&arp->poll, on_closed);
-	close(arp->fd);
+	close(arp->socket.fd);
 }

@@ -10,9 +10,8 @@
 #ifndef NODE_SERVICE_IP_ADDRESS_ARP_H
 #define NODE_SERVICE_IP_ADDRESS_ARP_H
 
-#include "node/packet/packet.h"
+#include "node/packet/packet_arp.h"
 #include "node/service_ip/hold.h"
-#include "proto/wire/arp.h"
 #include <stddef.h>
 #include <stdint.h>
 #include <uv.h>

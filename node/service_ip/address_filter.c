@@ -9,10 +9,9 @@
 #include <linux/netfilter.h>
 #include <netinet/in.h>
 
-#define FILTER_TABLE     "pxecluster"
-#define FILTER_SET       "service"
-#define FILTER_CHAIN     "silent"
-#define FILTER_TYPE_IPV4 7 /* what nft calls ipv4_addr, for who lists the table */
+#define FILTER_TABLE "pxecluster"
+#define FILTER_SET   "service"
+#define FILTER_CHAIN "silent"
 
 #define TCP_SEQUENCE_AT 4
 #define TCP_FLAGS_AT    13
@@ -20,13 +19,9 @@
 
 static void add_set(struct nft_batch *batch, const uint32_t *ips, size_t count)
 {
-	struct nlmsghdr *message = nft_add(batch, NFT_MSG_NEWSET, NLM_F_CREATE, NFTA_SET_TABLE);
-	mnl_attr_put_strz(message, NFTA_SET_NAME, FILTER_SET);
-	nft_put_u32(message, NFTA_SET_FLAGS, 0);
-	nft_put_u32(message, NFTA_SET_KEY_TYPE, FILTER_TYPE_IPV4);
-	nft_put_u32(message, NFTA_SET_KEY_LEN, sizeof ips[0]);
-	nft_put_u32(message, NFTA_SET_ID, 1);
-	message = nft_add(batch, NFT_MSG_NEWSETELEM, NLM_F_CREATE, NFTA_SET_ELEM_LIST_TABLE);
+	(void)nft_add_set(batch, FILTER_SET, 0, NFT_KEY_IPV4, sizeof ips[0]);
+	struct nlmsghdr *message =
+		nft_add(batch, NFT_MSG_NEWSETELEM, NLM_F_CREATE, NFTA_SET_ELEM_LIST_TABLE);
 	mnl_attr_put_strz(message, NFTA_SET_ELEM_LIST_SET, FILTER_SET);
 	struct nlattr *elements = mnl_attr_nest_start(message, NFTA_SET_ELEM_LIST_ELEMENTS);
 	for (size_t i = 0; i < count; i++) {
@@ -36,18 +31,6 @@ static void add_set(struct nft_batch *batch, const uint32_t *ips, size_t count)
 		mnl_attr_nest_end(message, element);
 	}
 	mnl_attr_nest_end(message, elements);
-}
-
-static void add_chain(struct nft_batch *batch)
-{
-	struct nlmsghdr *message = nft_add(batch, NFT_MSG_NEWCHAIN, NLM_F_CREATE, NFTA_CHAIN_TABLE);
-	mnl_attr_put_strz(message, NFTA_CHAIN_NAME, FILTER_CHAIN);
-	mnl_attr_put_strz(message, NFTA_CHAIN_TYPE, "filter");
-	nft_put_u32(message, NFTA_CHAIN_POLICY, NF_ACCEPT);
-	struct nlattr *hook = mnl_attr_nest_start(message, NFTA_CHAIN_HOOK);
-	nft_put_u32(message, NFTA_HOOK_HOOKNUM, NF_INET_LOCAL_OUT);
-	nft_put_u32(message, NFTA_HOOK_PRIORITY, 0);
-	mnl_attr_nest_end(message, hook);
 }
 
 /* A rule about what leaves from a service address by this protocol; *ret_steps is to be ended. */
@@ -103,7 +86,7 @@ int address_filter_set(const uint32_t *ips, size_t count, uint16_t http_port)
 	nft_begin(&batch, NFPROTO_INET, FILTER_TABLE, count == 0);
 	if (count > 0) {
 		add_set(&batch, ips, count);
-		add_chain(&batch);
+		nft_add_chain(&batch, FILTER_CHAIN, NF_INET_LOCAL_OUT, NULL);
 		add_icmp_rule(&batch);
 		add_reset_rule(&batch, http_port);
 		add_reset_rule(&batch, NFS_PORT);

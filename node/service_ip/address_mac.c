@@ -6,6 +6,7 @@
 #include "node/service_ip/address_trial.h"
 #include "node/service_ip/hold.h"
 #include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/wire/arp.h"
 
@@ -56,9 +57,7 @@ struct frame {
 struct address_macs *address_macs_new(
 	const char *interface, const char *data_dir, const struct replica *replica)
 {
-	struct address_macs *macs = calloc(1, sizeof *macs);
-	if (macs == NULL)
-		return NULL;
+	struct address_macs *macs = mem_calloc(1, sizeof *macs);
 	/* It would give service addresses hardware addresses that nothing takes in. */
 	if (address_mac_table_is_set())
 		(void)address_mac_table_set(interface, NULL, 0, false);

@@ -31,7 +31,7 @@ struct address_macs_input {
 };
 
 /* What an earlier life of this node left in the kernel is gone when it returns. data_dir and
- * replica are borrowed. NULL: no memory. */
+ * replica are borrowed. */
 struct address_macs *address_macs_new(
 	const char *interface, const char *data_dir, const struct replica *replica);
 /* Call every 50 ms. true: service addresses have other hardware addresses than before: those that

@@ -10,13 +10,11 @@
 #include <linux/rtnetlink.h>
 #include <net/ethernet.h>
 
-#define MAC_TABLE      "pxecluster"
-#define MAC_OF_IP      "mac_of" /* map: service address to hardware address */
-#define MAC_SET        "macs"   /* the same hardware addresses */
-#define MAC_IN         "heard"  /* chain */
-#define MAC_OUT        "shown"  /* chain */
-#define MAC_TYPE_IPV4  7        /* what nft calls ipv4_addr, for who lists the table */
-#define MAC_TYPE_ETHER 9        /* ether_addr */
+#define MAC_TABLE "pxecluster"
+#define MAC_OF_IP "mac_of" /* map: service address to hardware address */
+#define MAC_SET   "macs"   /* the same hardware addresses */
+#define MAC_IN    "heard"  /* chain */
+#define MAC_OUT   "shown"  /* chain */
 
 #define ETHER_SOURCE_AT   6
 #define IP_SOURCE_AT      12
@@ -80,21 +78,6 @@ static void write_mac(struct nlmsghdr *message, uint32_t base, uint32_t offset)
 
 /* ---- the table */
 
-static void add_set(struct nft_batch *batch, const char *name, uint32_t number, uint32_t key_type,
-	uint32_t key_bytes, bool is_map)
-{
-	struct nlmsghdr *message = nft_add(batch, NFT_MSG_NEWSET, NLM_F_CREATE, NFTA_SET_TABLE);
-	mnl_attr_put_strz(message, NFTA_SET_NAME, name);
-	nft_put_u32(message, NFTA_SET_FLAGS, is_map ? NFT_SET_MAP : 0);
-	nft_put_u32(message, NFTA_SET_KEY_TYPE, key_type);
-	nft_put_u32(message, NFTA_SET_KEY_LEN, key_bytes);
-	nft_put_u32(message, NFTA_SET_ID, number);
-	if (is_map) {
-		nft_put_u32(message, NFTA_SET_DATA_TYPE, MAC_TYPE_ETHER);
-		nft_put_u32(message, NFTA_SET_DATA_LEN, SERVICE_MAC_BYTES);
-	}
-}
-
 static void add_elements(
 	struct nft_batch *batch, const struct address_mac *list, size_t count, bool is_map)
 {
@@ -114,20 +97,6 @@ static void add_elements(
 		mnl_attr_nest_end(message, element);
 	}
 	mnl_attr_nest_end(message, elements);
-}
-
-static void add_chain(
-	struct nft_batch *batch, const char *name, uint32_t hook_number, const char *interface)
-{
-	struct nlmsghdr *message = nft_add(batch, NFT_MSG_NEWCHAIN, NLM_F_CREATE, NFTA_CHAIN_TABLE);
-	mnl_attr_put_strz(message, NFTA_CHAIN_NAME, name);
-	mnl_attr_put_strz(message, NFTA_CHAIN_TYPE, "filter");
-	nft_put_u32(message, NFTA_CHAIN_POLICY, NF_ACCEPT);
-	struct nlattr *hook = mnl_attr_nest_start(message, NFTA_CHAIN_HOOK);
-	nft_put_u32(message, NFTA_HOOK_HOOKNUM, hook_number);
-	nft_put_u32(message, NFTA_HOOK_PRIORITY, 0);
-	mnl_attr_put_strz(message, NFTA_HOOK_DEV, interface);
-	mnl_attr_nest_end(message, hook);
 }
 
 static void add_heard(struct nft_batch *batch, bool is_arp)
@@ -167,16 +136,19 @@ int address_mac_table_set(
 	struct nft_batch batch;
 	nft_begin(&batch, NFPROTO_NETDEV, MAC_TABLE, count == 0);
 	if (count > 0) {
-		add_set(&batch, MAC_SET, 1, MAC_TYPE_ETHER, SERVICE_MAC_BYTES, false);
+		(void)nft_add_set(&batch, MAC_SET, 0, NFT_KEY_ETHER, SERVICE_MAC_BYTES);
 		add_elements(&batch, list, count, false);
-		add_chain(&batch, MAC_IN, NF_NETDEV_INGRESS, interface);
+		nft_add_chain(&batch, MAC_IN, NF_NETDEV_INGRESS, interface);
 		add_heard(&batch, true);
 		add_heard(&batch, false);
 	}
 	if (count > 0 && is_shown) {
-		add_set(&batch, MAC_OF_IP, 2, MAC_TYPE_IPV4, sizeof list[0].ip, true);
+		struct nlmsghdr *map = nft_add_set(
+			&batch, MAC_OF_IP, NFT_SET_MAP, NFT_KEY_IPV4, sizeof list[0].ip);
+		nft_put_u32(map, NFTA_SET_DATA_TYPE, NFT_KEY_ETHER);
+		nft_put_u32(map, NFTA_SET_DATA_LEN, SERVICE_MAC_BYTES);
 		add_elements(&batch, list, count, true);
-		add_chain(&batch, MAC_OUT, NF_NETDEV_EGRESS, interface);
+		nft_add_chain(&batch, MAC_OUT, NF_NETDEV_EGRESS, interface);
 		add_shown(&batch, true);
 		add_shown(&batch, false);
 	}

@@ -1,4 +1,5 @@
 #include "node/service_ip/address_netlink.h"
+#include "proto/base/mem.h"
 
 #include <arpa/inet.h>
 #include <assert.h>
@@ -26,37 +27,45 @@ struct address_netlink {
 	_Alignas(struct nlmsghdr) uint8_t buffer[NETLINK_BUFFER_BYTES];
 };
 
+int address_netlink_socket(int bus, struct mnl_socket **ret_socket)
+{
+	const struct timeval answer = {.tv_sec = NETLINK_ANSWER_S};
+	struct mnl_socket *socket = mnl_socket_open2(bus, SOCK_CLOEXEC);
+	if (socket == NULL)
+		return -errno;
+	if (mnl_socket_bind(socket, 0, MNL_SOCKET_AUTOPID) == 0 &&
+		setsockopt(mnl_socket_get_fd(socket), SOL_SOCKET, SO_RCVTIMEO, &answer,
+			sizeof answer) == 0) {
+		*ret_socket = socket;
+		return 0;
+	}
+	int error = errno;
+	mnl_socket_close(socket);
+	return -error;
+}
+
 int address_netlink_open(const char *interface, struct address_netlink **ret_netlink)
 {
 	assert(interface != NULL && ret_netlink != NULL);
-	struct timeval answer = {.tv_sec = NETLINK_ANSWER_S};
+	struct mnl_socket *socket = NULL;
 	unsigned index = if_nametoindex(interface);
-	struct address_netlink *netlink = calloc(1, sizeof *netlink);
-	if (netlink == NULL)
-		return -ENOMEM;
+	int result = index == 0 ? -ENODEV : address_netlink_socket(NETLINK_ROUTE, &socket);
+	if (result < 0)
+		return result;
+	struct address_netlink *netlink = mem_calloc(1, sizeof *netlink);
 	snprintf(netlink->interface, sizeof netlink->interface, "%s", interface);
 	netlink->interface_index = index;
-	netlink->socket = index == 0 ? NULL : mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC);
-	int error = index == 0 ? ENODEV : errno;
-	if (netlink->socket != NULL &&
-		mnl_socket_bind(netlink->socket, 0, MNL_SOCKET_AUTOPID) == 0 &&
-		setsockopt(mnl_socket_get_fd(netlink->socket), SOL_SOCKET, SO_RCVTIMEO, &answer,
-			sizeof answer) == 0) {
-		netlink->port = mnl_socket_get_portid(netlink->socket);
-		*ret_netlink = netlink;
-		return 0;
-	}
-	error = netlink->socket != NULL ? errno : error;
-	address_netlink_close(netlink);
-	return -error;
+	netlink->socket = socket;
+	netlink->port = mnl_socket_get_portid(socket);
+	*ret_netlink = netlink;
+	return 0;
 }
 
 void address_netlink_close(struct address_netlink *netlink)
 {
 	if (netlink == NULL)
 		return;
-	if (netlink->socket != NULL)
-		mnl_socket_close(netlink->socket);
+	mnl_socket_close(netlink->socket);
 	free(netlink);
 }
 

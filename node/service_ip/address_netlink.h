@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 struct address_netlink;
+struct mnl_socket;
 
 struct address_link {
 	int index;  /* of the interface */
@@ -25,6 +26,9 @@ struct address_found {
 	unsigned prefix_bits;
 	bool is_here; /* on the interface; else on another one of this machine */
 };
+
+/* A bound netlink socket with a receive timeout. 0 or negative errno. */
+int address_netlink_socket(int bus, struct mnl_socket **ret_socket);
 
 /* 0 or negative errno; -ENODEV: there is no such interface. */
 __attribute__((warn_unused_result)) int address_netlink_open(

@@ -2,12 +2,11 @@
 
 #include "node/log/log.h"
 #include "node/service_ip/address_told.h"
+#include "proto/base/mem.h"
+#include "proto/base/net.h"
 #include "proto/base/text.h"
 
-#include <arpa/inet.h>
-#include <assert.h>
 #include <errno.h>
-#include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -112,8 +111,7 @@ static size_t speak(
 	size_t sent = 0;
 	for (size_t i = 0; i < told->count; i++) {
 		uint8_t packet[TCP4_ACK_BYTES];
-		struct sockaddr_in client = {
-			.sin_family = AF_INET, .sin_addr.s_addr = htonl(told->list[i].client_ip)};
+		struct sockaddr_in client = net_address(told->list[i].client_ip, 0);
 		if (told->list[i].local_ip != ip)
 			continue;
 		tcp4_ack_encode(&told->list[i], packet);
@@ -214,9 +212,7 @@ static void on_timer(uv_timer_t *timer)
 
 struct address_tickle *address_tickle_new(const struct address_tickle_config *config)
 {
-	struct address_tickle *tickle = calloc(1, sizeof *tickle);
-	if (tickle == NULL)
-		return NULL;
+	struct address_tickle *tickle = mem_calloc(1, sizeof *tickle);
 	tickle->config = *config;
 	tickle->fd = socket(AF_INET, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_RAW);
 	if (tickle->fd < 0)

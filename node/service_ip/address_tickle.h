@@ -34,7 +34,7 @@ struct address_tickle_config {
 	size_t (*connections)(void *ctx, struct tcp4_connection *ret_list, size_t max);
 };
 
-/* NULL: no memory. Without the right to raw sockets it tells its own connections, and resets none.
+/* Without the right to raw sockets it tells its own connections, and resets none.
  */
 struct address_tickle *address_tickle_new(const struct address_tickle_config *config);
 /* replica_config.on_connections */

@@ -1,14 +1,13 @@
 #include "node/service_ip/nft.h"
 
+#include "node/service_ip/address_netlink.h"
+
 #include <arpa/inet.h>
 #include <assert.h>
 #include <errno.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <sys/socket.h>
-#include <sys/time.h>
-
-#define NFT_ANSWER_S 1 /* the kernel answers at once, or never */
 
 /* ---- messages */
 
@@ -48,6 +47,33 @@ void nft_put_value(struct nlmsghdr *message, uint16_t type, const void *value, s
 	struct nlattr *nest = mnl_attr_nest_start(message, type);
 	mnl_attr_put(message, NFTA_DATA_VALUE, bytes, value);
 	mnl_attr_nest_end(message, nest);
+}
+
+struct nlmsghdr *nft_add_set(struct nft_batch *batch, const char *name, uint32_t flags,
+	uint32_t key_type, uint32_t key_bytes)
+{
+	struct nlmsghdr *message = nft_add(batch, NFT_MSG_NEWSET, NLM_F_CREATE, NFTA_SET_TABLE);
+	mnl_attr_put_strz(message, NFTA_SET_NAME, name);
+	nft_put_u32(message, NFTA_SET_FLAGS, flags);
+	nft_put_u32(message, NFTA_SET_KEY_TYPE, key_type);
+	nft_put_u32(message, NFTA_SET_KEY_LEN, key_bytes);
+	nft_put_u32(message, NFTA_SET_ID, ++batch->sets);
+	return message;
+}
+
+void nft_add_chain(
+	struct nft_batch *batch, const char *name, uint32_t hook_number, const char *interface)
+{
+	struct nlmsghdr *message = nft_add(batch, NFT_MSG_NEWCHAIN, NLM_F_CREATE, NFTA_CHAIN_TABLE);
+	mnl_attr_put_strz(message, NFTA_CHAIN_NAME, name);
+	mnl_attr_put_strz(message, NFTA_CHAIN_TYPE, "filter");
+	nft_put_u32(message, NFTA_CHAIN_POLICY, NF_ACCEPT);
+	struct nlattr *hook = mnl_attr_nest_start(message, NFTA_CHAIN_HOOK);
+	nft_put_u32(message, NFTA_HOOK_HOOKNUM, hook_number);
+	nft_put_u32(message, NFTA_HOOK_PRIORITY, 0);
+	if (interface != NULL)
+		mnl_attr_put_strz(message, NFTA_HOOK_DEV, interface);
+	mnl_attr_nest_end(message, hook);
 }
 
 /* ---- what a rule does, one step after the other */
@@ -153,23 +179,6 @@ void nft_drop(struct nlmsghdr *message)
 
 /* ---- to the kernel and back */
 
-static int open_socket(struct mnl_socket **ret_socket)
-{
-	const struct timeval answer = {.tv_sec = NFT_ANSWER_S};
-	struct mnl_socket *socket = mnl_socket_open2(NETLINK_NETFILTER, SOCK_CLOEXEC);
-	if (socket == NULL)
-		return -errno;
-	if (mnl_socket_bind(socket, 0, MNL_SOCKET_AUTOPID) == 0 &&
-		setsockopt(mnl_socket_get_fd(socket), SOL_SOCKET, SO_RCVTIMEO, &answer,
-			sizeof answer) == 0) {
-		*ret_socket = socket;
-		return 0;
-	}
-	int error = errno;
-	mnl_socket_close(socket);
-	return -error;
-}
-
 /* The first fault, or what the message with this number got. 0, or negative errno. */
 static int read_answer(struct mnl_socket *socket, uint32_t sequence)
 {
@@ -194,7 +203,7 @@ static int read_answer(struct mnl_socket *socket, uint32_t sequence)
 static int ask(const struct nft_batch *batch, uint32_t sequence)
 {
 	struct mnl_socket *socket = NULL;
-	int result = open_socket(&socket);
+	int result = address_netlink_socket(NETLINK_NETFILTER, &socket);
 	if (result < 0)
 		return result;
 	size_t bytes = batch->bytes + batch->last->nlmsg_len;

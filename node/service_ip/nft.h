@@ -19,13 +19,15 @@
 #include <stdint.h>
 
 #define NFT_BUFFER_BYTES 8192
+#define NFT_KEY_IPV4     7 /* key types, for nft(8) to list a set: ipv4_addr */
+#define NFT_KEY_ETHER    9 /* ether_addr */
 
 /* Messages that the kernel carries out together, or not at all. */
 struct nft_batch {
 	_Alignas(struct nlmsghdr) uint8_t data[NFT_BUFFER_BYTES];
 	size_t bytes;
 	struct nlmsghdr *last;
-	uint32_t sequence;
+	uint32_t sequence, sets;
 	uint8_t family;    /* NFPROTO_*, of the table */
 	const char *table; /* its name; borrowed */
 };
@@ -44,6 +46,12 @@ struct nlmsghdr *nft_add(
 void nft_put_u32(struct nlmsghdr *message, uint16_t type, uint32_t value);
 /* Data in an attribute of its own, as elements and comparisons have it. */
 void nft_put_value(struct nlmsghdr *message, uint16_t type, const void *value, size_t bytes);
+/* `flags`: NFT_SET_*. The caller adds a map's data type to the returned message. */
+struct nlmsghdr *nft_add_set(struct nft_batch *batch, const char *name, uint32_t flags,
+	uint32_t key_type, uint32_t key_bytes);
+/* A filter chain that accepts by default. `interface` is NULL, except in the netdev family. */
+void nft_add_chain(
+	struct nft_batch *batch, const char *name, uint32_t hook_number, const char *interface);
 
 /* ---- rules */
 

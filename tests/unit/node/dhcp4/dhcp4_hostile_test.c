@@ -305,7 +305,7 @@ static void hold_keeps_order_keys_and_tickets(void **state)
 	uint64_t ticket[CLIENTS] = {0}, age[CLIENTS] = {0}, clock = 0, seed = 42;
 	size_t held_count = 0;
 	(void)state;
-	assert_int_equal(dhcp4_hold_init(&hold, CAPACITY), 0);
+	dhcp4_hold_init(&hold, CAPACITY);
 	for (unsigned round = 0; round < 20000; round++) {
 		unsigned client = (unsigned)(next_random(&seed) % CLIENTS);
 		uint8_t byte = (uint8_t)client;

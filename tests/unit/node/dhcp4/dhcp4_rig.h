@@ -6,7 +6,7 @@
 #ifndef TESTS_UNIT_NODE_DHCP4_DHCP4_RIG_H
 #define TESTS_UNIT_NODE_DHCP4_DHCP4_RIG_H
 
-#include "node/dhcp4/dhcp4_engine.h"
+#include "node/dhcp4/dhcp4_step.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/wire/dhcp4_build.h"
 #include "proto/wire/dhcp4_sub.h"
@@ -30,6 +30,26 @@
 #define RIG_LEASE_S   3600u
 #define RIG_OFFER_S   60u
 #define RIG_OPTIONS   600
+
+static inline size_t dhcp4_engine_pending(const struct dhcp4_engine *engine)
+{
+	return engine->pending.count;
+}
+
+static inline size_t dhcp4_engine_deferred(const struct dhcp4_engine *engine)
+{
+	return engine->deferred.count;
+}
+
+static inline size_t dhcp4_engine_waiting(const struct dhcp4_engine *engine)
+{
+	return engine->waiting.count;
+}
+
+static inline size_t dhcp4_engine_probing(const struct dhcp4_engine *engine)
+{
+	return engine->probing.count;
+}
 
 struct rig {
 	struct model *model;

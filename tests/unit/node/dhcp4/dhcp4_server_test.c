@@ -388,7 +388,6 @@ static void a_client_without_an_address_gets_a_lease(void **state)
 	assert_int_equal(site->discovers, 1);
 	assert_int_equal(site->offers, 1);
 	assert_int_equal(site->acks, 1);
-	assert_true(dhcp4_server_serving(site->server));
 }
 
 static void broadcast_flag_is_honoured(void **state)

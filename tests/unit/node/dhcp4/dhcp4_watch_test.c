@@ -21,9 +21,8 @@ static const uint8_t own_mac[6] = {2, 0, 0, 0, 0, 1}, other_mac[6] = {2, 0, 0, 0
 
 static struct dhcp4_probe_table *new_table(void)
 {
-	struct dhcp4_probe_table *table = malloc(sizeof *table);
+	struct dhcp4_probe_table *table = calloc(1, sizeof *table);
 	assert_non_null(table);
-	dhcp4_probe_table_init(table);
 	return table;
 }
 

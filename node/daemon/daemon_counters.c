@@ -1,0 +1,110 @@
+/* The counters of all parts, for `pxectl status` and the metrics. */
+#include "node/daemon/daemon_impl.h"
+
+#include "proto/base/clock.h"
+
+static void count_transfers(struct daemon *daemon, admin_count_cb *count, void *into)
+{
+	struct tftp_server_stats tftp = {0};
+	struct http_stats http = {0};
+	uint64_t malformed = 0;
+
+	tftp_server_get_stats(daemon->tftp, &tftp);
+	count(into, "tftp_started", tftp.started);
+	count(into, "tftp_done", tftp.done);
+	count(into, "tftp_failed", tftp.failed);
+	for (size_t i = 0; i < TFTP_REASON_COUNT; i++)
+		malformed += tftp.malformed[i];
+	count(into, "tftp_malformed", malformed);
+	count(into, "tftp_not_found", tftp.not_found);
+	count(into, "tftp_active", tftp.active);
+	count(into, "tftp_adopted", tftp.adopted);
+	count(into, "tftp_left", tftp.left);
+	count(into, "tftp_bytes", tftp.sent_bytes);
+	http_server_get_stats(daemon->http, &http);
+	count(into, "http_requests", http.requests);
+	count(into, "http_files", http.files);
+	count(into, "http_malformed", http.malformed);
+	count(into, "http_not_found", http.not_found);
+	count(into, "http_failed", http.failed);
+	count(into, "http_active", http.active);
+	count(into, "http_bytes", http.body_bytes);
+	count(into, "http_connections_active", http.connections);
+	count(into, "http_connections_gave_way", http.gave_way);
+	count(into, "http_connections_overdue", http.overdue);
+	count(into, "http_short_active", http_server_is_short(daemon->http));
+}
+
+static void count_nfs(struct daemon *daemon, admin_count_cb *count, void *into)
+{
+	struct nfs_server_stats stats;
+
+	nfs_server_get_stats(daemon->nfs, &stats);
+	count(into, "nfs_connections_active", stats.connections);
+	count(into, "nfs_requests", stats.requests);
+	count(into, "nfs_bytes", stats.bytes);
+	count(into, "nfs_errors", stats.errors);
+}
+
+static void count_syslog(struct daemon *daemon, admin_count_cb *count, void *into)
+{
+	struct syslog_server_stats stats = {0};
+
+	syslog_server_get_stats(daemon->syslog, &stats);
+	count(into, "syslog_lines", stats.lines);
+	count(into, "syslog_unknown", stats.unknown);
+	count(into, "syslog_left_out", stats.left_out);
+	count(into, "syslog_empty", stats.empty);
+}
+
+static void count_confined(struct daemon *daemon, admin_count_cb *count, void *into)
+{
+	count(into, "http_wrong_interface", confine_refused(daemon->confine, CONFINE_HTTP));
+	count(into, "tftp_wrong_interface", confine_refused(daemon->confine, CONFINE_TFTP));
+	count(into, "nfs_wrong_interface", confine_refused(daemon->confine, CONFINE_NFS));
+}
+
+static void count_webhooks(struct daemon *daemon, admin_count_cb *count, void *into)
+{
+	struct hook_stats stats;
+
+	hook_service_get_stats(daemon->hooks, &stats);
+	count(into, "webhook_taken", stats.taken);
+	count(into, "webhook_failed", stats.failed);
+	count(into, "webhook_dropped", stats.dropped);
+	count(into, "webhook_waiting_active", stats.waiting);
+}
+
+void daemon_counters(void *ctx, admin_count_cb *count, void *into)
+{
+	struct daemon *daemon = ctx;
+	struct transport_stats peers = {0};
+
+	if (daemon->dhcp4 != NULL)
+		dhcp4_server_each_counter(daemon->dhcp4, count, into);
+	if (daemon->tftp != NULL)
+		count_transfers(daemon, count, into);
+	if (daemon->nfs != NULL)
+		count_nfs(daemon, count, into);
+	if (daemon->addresses != NULL)
+		count(into, "service_addresses_taken", address_taken(daemon->addresses));
+	if (daemon->confine != NULL)
+		count_confined(daemon, count, into);
+	transport_get_stats(daemon->transport, &peers);
+	count(into, "peer_sent", peers.sent);
+	count(into, "peer_received", peers.received);
+	count(into, "peer_dropped_full", peers.dropped_full);
+	count(into, "peer_dropped_invalid", peers.dropped_invalid);
+	count(into, "keys_refused", zap_refused(daemon->zap));
+	if (daemon->machines != NULL)
+		count(into, "machines_left_out", machines_left_out(daemon->machines));
+	if (daemon->syslog != NULL)
+		count_syslog(daemon, count, into);
+	if (daemon->timelines != NULL)
+		count(into, "history_lost", timeline_service_lost(daemon->timelines));
+	if (daemon->hooks != NULL)
+		count_webhooks(daemon, count, into);
+	count(into, "events_dropped", events_dropped(daemon->events));
+	count(into, "loop_late_turns", daemon->turns.late);
+	count(into, "loop_longest_turn_ms", daemon_turns_longest(&daemon->turns, clock_now_ms()));
+}

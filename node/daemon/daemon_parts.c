@@ -1,0 +1,367 @@
+/* The parts that run on top of the replicated state (daemon_state.c): how each is opened and closed,
+ * and in which order. A part borrows only from the parts above it in the table. */
+#include "node/daemon/daemon_impl.h"
+
+#include "node/images/version_list.h"
+#include "proto/base/array.h"
+#include "proto/base/strbuf.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static uint64_t events_now(void *ctx)
+{
+	struct daemon *daemon = ctx;
+
+	return daemon->replica != NULL ? replica_now_ms(daemon->replica) : 0;
+}
+
+static void events_broadcast(void *ctx, const Pxe__Event *event)
+{
+	struct daemon *daemon = ctx;
+
+	if (daemon->replica != NULL)
+		replica_broadcast_event(daemon->replica, event);
+}
+
+static void on_own_event(void *ctx, const struct event *posted, const Pxe__Event *event)
+{
+	struct daemon *daemon = ctx;
+	(void)event;
+
+	if (daemon->machines != NULL)
+		machines_on_event(daemon->machines, posted);
+}
+
+/* From the threads of HTTP and TFTP, too. */
+static void post_event(void *ctx, const struct event *event)
+{
+	struct daemon *daemon = ctx;
+
+	if (event_is_script(event))
+		atomic_fetch_add(&daemon->scripts, 1);
+	events_post(daemon->events, event);
+}
+
+/* ---- opening */
+
+static int open_events(struct daemon *daemon)
+{
+	struct events_config config = {.loop = &daemon->loop,
+		.node = daemon->conf.name,
+		.ctx = daemon,
+		.now_ms = events_now,
+		.broadcast = events_broadcast,
+		.on_own = on_own_event};
+
+	return events_open(&config, &daemon->events);
+}
+
+static int open_observed(struct daemon *daemon)
+{
+	daemon->observed = observed_new();
+	observed_refresh(daemon->observed, replica_model(daemon->replica));
+	return 0;
+}
+
+static int open_images(struct daemon *daemon)
+{
+	struct image_intake_config intake = {.loop = &daemon->loop, .blobs = daemon->blobs};
+	struct image_puller_config puller = {.loop = &daemon->loop, .blobs = daemon->blobs};
+	struct content_source_config content = {.kv = daemon->kv,
+		.blobs = daemon->blobs,
+		.observed = daemon->observed,
+		.self = daemon->conf.id};
+	const struct relays_config relays = {.blobs = daemon->blobs};
+
+	daemon->guard = image_guard_new();
+	daemon->relays = puller.relays = content.relays = relays_new(&relays);
+	daemon->binding = (struct image_cluster_binding){
+		.replica = daemon->replica, .events = daemon->events};
+	image_cluster_of_replica(&daemon->binding, daemon->conf.id, &intake.cluster);
+	puller.cluster = intake.cluster;
+	intake.guard = daemon->guard;
+	puller.guard = daemon->guard;
+	int rc = image_intake_open(&intake, &daemon->intake);
+
+	if (rc == 0)
+		rc = image_puller_open(&puller, &daemon->puller);
+	return rc == 0 ? content_source_open(&content, &daemon->content) : rc;
+}
+
+static int open_machines(struct daemon *daemon)
+{
+	struct machines_config config = {.loop = &daemon->loop,
+		.replica = daemon->replica,
+		.kv = daemon->kv,
+		.events = daemon->events,
+		.observed = daemon->observed,
+		.self = daemon->conf.id};
+
+	return machines_open(&config, &daemon->machines);
+}
+
+static int open_timelines(struct daemon *daemon)
+{
+	char directory[NODE_CONF_PATH_BYTES + 32];
+	struct timeline_service_config config = {.loop = &daemon->loop,
+		.replica = daemon->replica,
+		.events = daemon->events,
+		.observed = daemon->observed,
+		.node = daemon->conf.name,
+		.directory = directory};
+
+	snprintf(directory, sizeof directory, "%s/history", daemon->conf.data_dir);
+	return timeline_service_open(&config, &daemon->timelines);
+}
+
+static int open_syslog(struct daemon *daemon)
+{
+	struct syslog_server_config config = {.loop = &daemon->loop,
+		.replica = daemon->replica,
+		.events = daemon->events,
+		.observed = daemon->observed,
+		.timelines = daemon->timelines};
+
+	return syslog_server_open(&config, &daemon->syslog);
+}
+
+static int open_transfers(struct daemon *daemon)
+{
+	daemon->transfers = daemon_transfers_open(&daemon->loop, daemon->replica);
+	return 0;
+}
+
+static int open_http(struct daemon *daemon)
+{
+	struct http_config http = {.content = daemon->content,
+		.port = daemon->conf.http_port,
+		.confine = daemon->confine,
+		.ctx = daemon,
+		.on_event = post_event,
+		.claim_ctx = daemon->machines,
+		.claim = machines_claim};
+
+	return http_server_open(&http, &daemon->http, daemon->error, sizeof daemon->error);
+}
+
+static int open_nfs(struct daemon *daemon)
+{
+	const struct nfs_server_config nfs = {
+		.content = daemon->content, .readers = daemon->readers, .confine = daemon->confine};
+
+	return nfs_server_open(&nfs, &daemon->nfs);
+}
+
+static int open_tftp(struct daemon *daemon)
+{
+	struct tftp_server_config tftp = {.content = tftp_content_of(daemon->content),
+		.port = daemon->conf.tftp_port,
+		.confine = daemon->confine,
+		.single_port = daemon->conf.tftp_single_port,
+		.ctx = daemon,
+		.on_event = post_event,
+		.claim_ctx = daemon->machines,
+		.claim = machines_claim,
+		.tell_ctx = daemon->transfers,
+		.tell = daemon_transfers_tell};
+	int rc = tftp_server_open(&tftp, &daemon->tftp, daemon->error, sizeof daemon->error);
+
+	if (rc == 0)
+		daemon_transfers_serve(daemon->transfers, daemon->tftp);
+	return rc;
+}
+
+static int open_dhcp4(struct daemon *daemon)
+{
+	struct dhcp4_server_config dhcp4 = {.loop = &daemon->loop,
+		.replica = daemon->replica,
+		.events = daemon->events,
+		.observed = daemon->observed,
+		.interface = daemon->conf.interface,
+		.self = daemon->conf.id,
+		.serve_ip = daemon->conf.serve_ip,
+		.http_port = daemon->conf.http_port};
+
+	return dhcp4_server_open(&dhcp4, &daemon->dhcp4, daemon->error, sizeof daemon->error);
+}
+
+static int open_hooks(struct daemon *daemon)
+{
+	const struct hook_service_config config = {.loop = &daemon->loop,
+		.replica = daemon->replica,
+		.events = daemon->events,
+		.vault = daemon->vault,
+		.node = daemon->conf.name};
+
+	return hook_service_open(&config, &daemon->hooks);
+}
+
+static size_t foreign(
+	void *ctx, struct dhcp4_foreign ret_servers[DHCP4_WATCH_SERVERS], bool *ret_expected)
+{
+	const struct daemon *daemon = ctx;
+
+	*ret_expected = false;
+	return daemon->dhcp4 == NULL
+		       ? 0
+		       : dhcp4_server_foreign(daemon->dhcp4, ret_servers, ret_expected);
+}
+
+static bool is_removed(void *ctx)
+{
+	const struct daemon *daemon = ctx;
+
+	return daemon->removed;
+}
+
+static int open_admin(struct daemon *daemon)
+{
+	struct admin_config config = {.loop = &daemon->loop,
+		.zmq_context = daemon->zmq_context,
+		.zap = daemon->zap,
+		.replica = daemon->replica,
+		.events = daemon->events,
+		.intake = daemon->intake,
+		.puller = daemon->puller,
+		.lists = {version_list_has, daemon->blobs},
+		.timelines = daemon->timelines,
+		.vault = daemon->vault,
+		.dns = daemon->dns,
+		.interface = daemon->conf.interface,
+		.hooks = daemon->hooks,
+		.self = daemon->conf.id,
+		.socket_path = daemon->conf.socket_path,
+		.api_address = daemon->conf.api_address,
+		.join_address = daemon->conf.join_address,
+		.ctx = daemon,
+		.counters = daemon_counters,
+		.isolation = daemon_status_get_isolation,
+		.foreign = foreign,
+		.readers = daemon_readers_get,
+		.removed = is_removed};
+	int rc;
+
+	config.power = daemon->power = power_open(&daemon->loop);
+	memcpy(config.api_key.public_key, daemon->api_key.public_key, 32);
+	memcpy(config.api_key.secret_key, daemon->api_key.secret_key, 32);
+	rc = admin_open(&config, &daemon->admin, daemon->error, sizeof daemon->error);
+	explicit_bzero(&config.api_key, sizeof config.api_key);
+	return rc;
+}
+
+static int open_api(struct daemon *daemon)
+{
+	const struct api_config config = {.loop = &daemon->loop,
+		.replica = daemon->replica,
+		.events = daemon->events,
+		.admin = daemon->admin,
+		.vault = daemon->vault,
+		.self = daemon->conf.id};
+
+	daemon->api = api_new(&config);
+	return 0;
+}
+
+/* ---- closing */
+
+/* Defines close_FIELD(). The field is cleared, because callbacks run while later parts close. */
+#define DEFINE_CLOSE(field, function)                                                              \
+	static void close_##field(struct daemon *daemon)                                           \
+	{                                                                                          \
+		if (daemon->field != NULL)                                                         \
+			function(daemon->field);                                                   \
+		daemon->field = NULL;                                                              \
+	}
+
+DEFINE_CLOSE(addresses, address_close)
+DEFINE_CLOSE(tickle, address_tickle_close)
+DEFINE_CLOSE(api, api_close)
+DEFINE_CLOSE(hooks, hook_service_close)
+DEFINE_CLOSE(admin, admin_close)
+DEFINE_CLOSE(power, power_close)
+DEFINE_CLOSE(dhcp4, dhcp4_server_close)
+DEFINE_CLOSE(dns, dns_service_close)
+DEFINE_CLOSE(tftp, tftp_server_close)
+DEFINE_CLOSE(transfers, daemon_transfers_close)
+DEFINE_CLOSE(nfs, nfs_server_close)
+DEFINE_CLOSE(http, http_server_close)
+DEFINE_CLOSE(segment, segment_watch_close)
+DEFINE_CLOSE(confine, confine_free)
+DEFINE_CLOSE(syslog, syslog_server_close)
+DEFINE_CLOSE(timelines, timeline_service_close)
+DEFINE_CLOSE(machines, machines_close)
+DEFINE_CLOSE(puller, image_puller_close)
+DEFINE_CLOSE(intake, image_intake_close)
+DEFINE_CLOSE(content, content_source_close)
+
+static void stop_relays(struct daemon *daemon)
+{
+	if (daemon->relays != NULL)
+		relays_stop(daemon->relays);
+}
+
+/* ---- the table */
+
+enum part_nodes { FULL_NODES, ALL_NODES }; /* a witness serves no machines, but it may lead */
+
+/* Opened from top to bottom, and closed by ascending `close_rank`. Service addresses open before the
+ * servers, so that nothing is served from an address that an earlier process left behind, and they
+ * close first, while the other nodes can still be notified. Webhooks close before the admin server,
+ * which waits for their tests. Parts without `close` are freed with the daemon. */
+static const struct part {
+	const char *name; /* for the error message; NULL: `open` writes daemon->error itself */
+	enum part_nodes nodes;
+	int (*open)(struct daemon *daemon);
+	unsigned close_rank;
+	void (*close[3])(struct daemon *daemon);
+} parts[] = {
+	{"the event queue", ALL_NODES, open_events, 0, {NULL}},
+	{NULL, FULL_NODES, open_observed, 0, {NULL}},
+	{"the image store", FULL_NODES, open_images, 15,
+		{close_puller, close_intake, close_content}},
+	{"the machine inventory", FULL_NODES, open_machines, 14, {close_machines}},
+	{"the boot timelines", FULL_NODES, open_timelines, 13, {close_timelines}},
+	{"the syslog server", FULL_NODES, open_syslog, 12, {close_syslog}},
+	{NULL, FULL_NODES, open_transfers, 8, {close_transfers}},
+	{NULL, FULL_NODES, daemon_network_open_addresses, 1, {close_addresses, close_tickle}},
+	{NULL, FULL_NODES, daemon_network_open_segment, 11, {close_segment, close_confine}},
+	{NULL, FULL_NODES, open_http, 10, {close_http}},
+	{"the NFS server", FULL_NODES, open_nfs, 9, {close_nfs}},
+	{NULL, FULL_NODES, open_tftp, 7, {stop_relays, close_tftp}},
+	{NULL, FULL_NODES, open_dhcp4, 5, {close_dhcp4}},
+	{"DNS updates", ALL_NODES, daemon_dns_open, 6, {close_dns}},
+	{"webhooks", ALL_NODES, open_hooks, 3, {close_hooks}},
+	{NULL, ALL_NODES, open_admin, 4, {close_admin, close_power}},
+	{NULL, ALL_NODES, open_api, 2, {close_api}},
+};
+
+int daemon_parts_open(struct daemon *daemon)
+{
+	for (const struct part *part = parts; part < parts + ARRAY_COUNT(parts); part++) {
+		if (part->nodes == FULL_NODES && daemon_is_witness(daemon))
+			continue;
+		int rc = part->open(daemon);
+
+		if (rc < 0 && part->name != NULL)
+			return error_set(rc, daemon->error, sizeof daemon->error,
+				"cannot set up %s: %s", part->name, strerror(-rc));
+		if (rc < 0)
+			return rc;
+	}
+	return 0;
+}
+
+static void close_part(struct daemon *daemon, const struct part *part)
+{
+	for (size_t i = 0; i < ARRAY_COUNT(part->close) && part->close[i] != NULL; i++)
+		part->close[i](daemon);
+}
+
+void daemon_parts_close(struct daemon *daemon)
+{
+	for (unsigned rank = 1; rank <= ARRAY_COUNT(parts); rank++)
+		for (size_t i = 0; i < ARRAY_COUNT(parts); i++)
+			if (parts[i].close_rank == rank)
+				close_part(daemon, &parts[i]);
+}

@@ -1,0 +1,126 @@
+/* This node's status, as the other nodes and the boot scripts need it. */
+#include "node/daemon/daemon_impl.h"
+
+#include "proto/msg/msg_ip4.h"
+
+#include <sys/statvfs.h>
+
+#define DISK_FULL_BYTES (4u << 20) /* a disk with less free space counts as full */
+
+/* By the state, or (none yet) by what the join reply said. */
+bool daemon_is_witness(const struct daemon *daemon)
+{
+	const Pxe__Member *self = model_member(replica_model(daemon->replica), daemon->conf.id);
+
+	self = self != NULL ? self : daemon->start.self;
+	return self != NULL && self->role == PXE__MEMBER_ROLE__MEMBER_WITNESS;
+}
+
+static void fill_disk(const char *directory, Pxe__PeerStatus *status)
+{
+	struct statvfs fs;
+
+	if (statvfs(directory, &fs) != 0)
+		return;
+	status->free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
+	/* Some file systems, such as ramfs, report no size at all. */
+	status->disk_full = fs.f_blocks > 0 && status->free_bytes < DISK_FULL_BYTES;
+}
+
+void daemon_status_get_isolation(void *ctx, struct dhcp4_isolation *ret_isolation)
+{
+	const struct daemon *daemon = ctx;
+
+	*ret_isolation = (struct dhcp4_isolation){.isolated = false};
+	if (daemon->dhcp4 != NULL)
+		dhcp4_server_get_isolation(daemon->dhcp4, ret_isolation);
+}
+
+/* Others take the clients of a node that drains. */
+static bool is_draining(const struct daemon *daemon)
+{
+	const Pxe__Member *self = model_member(replica_model(daemon->replica), daemon->conf.id);
+
+	return self != NULL && self->draining;
+}
+
+/* Answers and transfers from service addresses that are under way. */
+static uint32_t busy_with(struct daemon *daemon)
+{
+	const Pxe__Place *places[MODEL_SERVICE_MAX];
+	size_t count = model_places(replica_model(daemon->replica), places), unsent = 0;
+	struct tftp_server_stats tftp;
+	struct http_stats http;
+
+	http_server_get_stats(daemon->http, &http);
+	for (size_t i = 0; i < count; i++)
+		if (places[i]->ip.len == 4)
+			unsent += http_server_unsent(daemon->http, msg_ip4_get(places[i]->ip));
+	tftp_server_get_stats(daemon->tftp, &tftp);
+	return (uint32_t)((http.active_service > unsent ? http.active_service : unsent) +
+			  tftp.active_service);
+}
+
+void daemon_status_send(struct daemon *daemon, const struct replica_view *view)
+{
+	static char version[] = PXE_VERSION;
+	Pxe__PeerStatus status = PXE__PEER_STATUS__INIT;
+	struct dhcp4_isolation isolation;
+
+	status.version = version;
+	if (daemon->dns != NULL)
+		dns_service_tell(daemon->dns, &status);
+	if (daemon->dhcp4 != NULL) {
+		daemon_status_get_isolation(daemon, &isolation);
+		status.serving = view->has_quorum && !view->diverged && !daemon->stopping &&
+				 !is_draining(daemon) && !segment_watch_is_off(daemon->segment);
+		status.dhcp_per_s = dhcp4_server_rate(daemon->dhcp4);
+		status.isolated = isolation.isolated;
+		status.reserve_free = isolation.reserve_free;
+		address_fill_status(daemon->addresses, &status);
+		if (daemon->http != NULL)
+			status.busy = busy_with(daemon);
+		segment_watch_fill_status(daemon->segment, &status);
+	} else if (!daemon_is_witness(daemon)) {
+		return; /* not all open yet: we serve nothing */
+	}
+	status.boots =
+		atomic_load(&daemon->scripts) - daemon->scripts_at[daemon->ticks % DAEMON_BOOTS_S];
+	fill_disk(daemon->conf.data_dir, &status);
+	status.stopping = daemon->stopping;
+	if (daemon->puller != NULL) {
+		struct image_puller_stats images;
+		image_puller_get_stats(daemon->puller, &images);
+		status.images_need = images.need_bytes;
+		status.images_room = images.room_bytes;
+		status.images_inodes = images.lacks_inodes;
+	}
+	replica_set_status(daemon->replica, &status);
+}
+
+void daemon_status_send_now(void *ctx)
+{
+	struct daemon *daemon = ctx;
+	struct replica_view view;
+
+	replica_get_view(daemon->replica, &view);
+	daemon_status_send(daemon, &view);
+}
+
+void daemon_status_update_content(struct daemon *daemon, const struct replica_view *view)
+{
+	struct content_nodes nodes = {.live_count = 0};
+	struct dhcp4_isolation isolation;
+
+	if (daemon->content == NULL)
+		return;
+	daemon_status_get_isolation(daemon, &isolation);
+	nodes.isolated = isolation.isolated;
+	for (unsigned i = 0; i < view->member_count; i++) {
+		const struct replica_member_view *member = &view->member[i];
+		if (member->live && (member->status.serving || member->status.isolated) &&
+			!member->status.stopping)
+			nodes.live[nodes.live_count++] = member->id;
+	}
+	content_source_set_nodes(daemon->content, &nodes);
+}

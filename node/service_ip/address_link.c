@@ -1,0 +1,178 @@
+/* Keeps track of the interface and its addresses, and keeps the nftables tables and the ARP socket in
+ * step with the list of service addresses. */
+#include "node/service_ip/address_impl.h"
+
+#include "node/events/events_printf.h"
+#include "node/log/log.h"
+#include "node/service_ip/address_filter.h"
+#include "proto/base/text.h"
+
+#include <string.h>
+
+#define ADDRESS_SEARCH_MS  10000u /* somebody may have put one on the machine by hand */
+#define ADDRESS_MISSING_MS 1000u  /* between two looks for an interface that is not there */
+
+void address_link_refresh(struct address_service *service)
+{
+	struct address_link link = {0};
+	if (service->netlink == NULL ||
+		(service->missed_ms != 0 &&
+			address_now_ms() - service->missed_ms < ADDRESS_MISSING_MS))
+		return;
+	int result = address_netlink_link(service->netlink, &link);
+	service->missed_ms = result < 0 ? address_now_ms() : 0;
+	if (link.has_mac && service->arp != NULL)
+		address_arp_set_interface(service->arp, link.index, link.mac);
+	/* Another interface by the same name has none of our addresses, and its hardware address is
+	 * to be announced: as if there had been no link for a moment. */
+	if (service->link.index != 0 && link.index != service->link.index)
+		link.is_up = false;
+	if (link.is_up == service->link.is_up) {
+		service->link = link;
+		return;
+	}
+	if (link.is_up)
+		log_info("%s has a link", service->interface);
+	else
+		log_warn("%s has no link%s%s: it can hold no service address", service->interface,
+			result < 0 ? ": " : "", result < 0 ? strerror(-result) : "");
+	service->link = link;
+}
+
+/* Once, and only where it matters. */
+static void tell_lack(struct address_service *service)
+{
+	if (service->lack[0] == '\0' || service->lack_told)
+		return;
+	service->lack_told = true;
+	events_printf(service->config.events, PXE__EVENT_KIND__EVENT_ALARM, 0, "%s", service->lack);
+}
+
+/* ---- the list of addresses */
+
+const struct hold_place *address_link_place_of(
+	const struct address_service *service, uint32_t ip, unsigned *ret_slot)
+{
+	for (unsigned i = 0; i < HOLD_SLOTS_MAX; i++) {
+		const struct hold_place *place = &service->input.place[i];
+		if (place->ip_bytes == 4 && address_ip_of(place->ip) == ip) {
+			*ret_slot = i;
+			return place;
+		}
+	}
+	return NULL;
+}
+
+/* Only a /32 on our interface can be ours. Anything else was put there by somebody, and would be
+ * answered for whoever is to have the address. */
+static void on_found(void *ctx, const struct address_found *found)
+{
+	struct address_service *service = ctx;
+	char text[TEXT_IP4_BYTES];
+	unsigned slot;
+	const struct hold_place *place = address_link_place_of(service, found->ip, &slot);
+	if (place == NULL)
+		return;
+	if (found->is_here && found->prefix_bits == 32) {
+		if (service->hold.slot[slot].state == HOLD_ABSENT &&
+			(hold_slots(&service->hold) & (1u << slot)) == 0) {
+			log_info("%s is on %s, and not by this process",
+				text_ip4_format(found->ip, text), service->interface);
+			hold_on_found(&service->hold, slot, place->ip, place->ip_bytes);
+		}
+		return;
+	}
+	if (!service->slot[slot].by_hand)
+		events_printf(service->config.events, PXE__EVENT_KIND__EVENT_ALARM, found->ip,
+			"%s/%u was put on this node by hand, and is a service address, which moves "
+			"from node to node: remove it here (ip addr del; and where it is "
+			"configured), pxed adds it",
+			text_ip4_format(found->ip, text), found->prefix_bits);
+	service->slot[slot].by_hand = true;
+}
+
+void address_link_search(struct address_service *service)
+{
+	service->searched_ms = address_now_ms();
+	if (service->netlink == NULL)
+		return;
+	int result = address_netlink_each(service->netlink, on_found, service);
+	if (result < 0)
+		log_warn("cannot read the addresses of this machine: %s", strerror(-result));
+}
+
+void address_link_set_filter(struct address_service *service)
+{
+	if (service->lack[0] != '\0')
+		return;
+	int result = address_filter_set(
+		service->listed, service->listed_count, service->config.http_port);
+	if (result < 0 && !service->unfiltered)
+		log_warn("nftables refused the table pxecluster (%s): when this pxed dies, its "
+			 "kernel refuses clients for a second, and some give up; see that the "
+			 "kernel has nf_tables",
+			strerror(-result));
+	if (result == 0 && service->unfiltered)
+		log_info("nftables has the table pxecluster now");
+	service->unfiltered = result < 0;
+}
+
+static void see_to_filter(struct address_service *service)
+{
+	if (service->lack[0] != '\0' || address_filter_is_set())
+		return;
+	if (!service->unfiltered)
+		log_warn("the table pxecluster is gone from nftables, as when a firewall loads its "
+			 "rules anew: it is made again");
+	address_link_set_filter(service);
+}
+
+/* Filter and ARP socket follow the list. */
+void address_link_follow_list(struct address_service *service)
+{
+	uint32_t ips[HOLD_SLOTS_MAX];
+	size_t count = 0;
+	for (unsigned i = 0; i < HOLD_SLOTS_MAX; i++) {
+		const struct hold_place *place = &service->input.place[i];
+		uint32_t ip = place->ip_bytes == 4 ? address_ip_of(place->ip) : 0;
+		if (ip != 0)
+			ips[count++] = ip;
+		if (ip != service->slot[i].ip && !service->slot[i].held)
+			service->slot[i] = (struct address_slot){.ip = ip};
+	}
+	bool is_same = count == service->listed_count &&
+		       memcmp(ips, service->listed, count * sizeof *ips) == 0;
+	if (is_same && (count == 0 || address_now_ms() - service->searched_ms < ADDRESS_SEARCH_MS))
+		return;
+	address_link_search(service);
+	if (is_same) {
+		see_to_filter(service);
+		return;
+	}
+	memcpy(service->listed, ips, count * sizeof *ips);
+	service->listed_count = count;
+	address_link_set_filter(service);
+	if (service->arp != NULL && address_arp_watch(service->arp, ips, count) < 0)
+		log_warn("cannot listen to ARP on %s", service->interface);
+	if (count > 0)
+		tell_lack(service);
+}
+
+/* Hardware addresses that move with them. */
+void address_link_step_macs(struct address_service *service)
+{
+	const struct address_macs_input input = {.now_ms = address_now_ms(),
+		.interface_index = service->link.index,
+		.has_link = service->link.is_up,
+		.ips = service->listed,
+		.count = service->listed_count};
+	if (service->macs == NULL || service->link.index == 0 ||
+		!address_macs_step(service->macs, &input))
+		return;
+	for (unsigned i = 0; i < HOLD_SLOTS_MAX; i++) {
+		if (!service->slot[i].held)
+			continue;
+		address_macs_take(service->macs, service->slot[i].ip);
+		address_arp_announce(service->arp, service->slot[i].ip);
+	}
+}
