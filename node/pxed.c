@@ -23,13 +23,14 @@ static const char usage[] =
 	"usage: pxed [--dir DIR] [--check | --offline-info | --recover | --restore FILE | "
 	"--restore-files]\n"
 	"            [--version]\n"
-	"  --dir DIR   where node.yaml and keys/ are (default " NODE_CONF_DIRECTORY ")\n"
+	"  --dir DIR   the directory of node.yaml and keys/ (default " NODE_CONF_DIRECTORY ")\n"
 	"  --check     check the configuration and exit\n"
-	"Offline, while no daemon runs; what pxectl cluster recover and backup restore call:\n"
-	"  --offline-info   what this node's copy of the state holds\n"
-	"  --recover        this node goes on alone: all others must be off for good\n"
-	"  --restore FILE   make the state of a backup (-: stdin), as start.yaml says\n"
-	"  --restore-files  before that: take the files of its images from stdin\n";
+	"Offline modes, used by 'pxectl cluster recover' and 'pxectl backup restore' while pxed "
+	"is stopped:\n"
+	"  --offline-info   summarize this node's copy of the cluster state\n"
+	"  --recover        make this node the only member; all others must be off permanently\n"
+	"  --restore FILE   create the state from a backup (-: stdin), as start.yaml specifies\n"
+	"  --restore-files  before --restore: read the backup's image files from stdin\n";
 
 enum mode { MODE_RUN, MODE_CHECK, MODE_INFO, MODE_RECOVER, MODE_RESTORE, MODE_FILES };
 

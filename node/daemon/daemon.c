@@ -43,21 +43,18 @@ static int load_conf(
 
 	if (rc == -ENOENT)
 		return error_set(rc, ret_error, error_bytes,
-			"%s/%s is not there: this machine is no node yet. Run 'pxectl cluster "
-			"init' for a new cluster, or 'pxectl cluster join TOKEN'",
+			"%s/%s does not exist: this host is not a node yet. Run 'pxectl cluster init' for a new cluster, or 'pxectl cluster join TOKEN'",
 			directory, NODE_CONF_FILE);
 	if (rc == 0)
 		rc = node_start_load(directory, &daemon->start, ret_error, error_bytes);
 	if (rc == 0 && daemon->start.kind == NODE_START_RESTORE)
 		return error_set(-EINVAL, ret_error, error_bytes,
-			"%s/%s: a restore was begun and did not end: remove %s/%s and %s, and run "
-			"'pxectl backup restore' again",
+			"%s/%s: a restore did not complete. Remove %s/%s and %s, and run 'pxectl backup restore' again",
 			directory, NODE_START_FILE, directory, NODE_CONF_FILE,
 			daemon->conf.data_dir);
 	if (rc == 0 && if_nametoindex(daemon->conf.interface) == 0)
 		return error_set(-ENODEV, ret_error, error_bytes,
-			"%s/%s: there is no interface '%s' on this machine "
-			"('ip -br link' lists them)",
+			"%s/%s: there is no interface '%s' on this host ('ip -br link' lists them)",
 			directory, NODE_CONF_FILE, daemon->conf.interface);
 	return rc;
 }
@@ -170,7 +167,7 @@ int daemon_run(struct daemon *daemon)
 {
 	if (daemon_is_witness(daemon)) {
 		log_info(
-			"pxed %s votes as a witness (%s) and serves nothing, cluster traffic on %s",
+			"pxed %s is running as a witness (%s) and serves no clients; cluster traffic on %s",
 			PXE_VERSION, daemon->conf.name, daemon->conf.peer_address);
 	} else {
 		log_info("pxed %s serves on %s (%s), cluster traffic on %s", PXE_VERSION,

@@ -39,7 +39,7 @@ static int get_key(void *ctx, struct dns_key *ret_key, char *ret_error, size_t e
 	sodium_memzero(data, sizeof data);
 	if (rc != 0 && rc != -ENOENT) {
 		snprintf(ret_error, error_bytes,
-			"the key for it cannot be read here: %s (pxectl dns key set FILE)",
+			"this node cannot read the TSIG key: %s (pxectl dns key set FILE)",
 			vault_error(rc));
 	}
 	return rc;

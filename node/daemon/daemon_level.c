@@ -61,17 +61,19 @@ static void on_written(uv_work_t *work, int status)
 	struct kept_state *kept = work->data;
 
 	if (status != 0 || kept->result != 0) {
-		log_warn("no backup of the state before its level was raised: %s",
-			status != 0 ? "the node stops" : kept->error);
+		log_warn("cannot back up the state from before the feature level was raised: %s",
+			status != 0 ? "the node is stopping" : kept->error);
 	} else {
-		log_info("the state as it was before its level was raised is in %s", kept->path);
+		log_info("the state from before the feature level was raised is saved in %s",
+			kept->path);
 	}
 	free_state(kept);
 }
 
 static void give_up(struct kept_state *kept)
 {
-	log_warn("no backup of the state before its level was raised: no memory");
+	log_warn(
+		"cannot back up the state from before the feature level was raised: out of memory");
 	free_state(kept);
 }
 

@@ -50,7 +50,7 @@ static void tell_members(struct daemon *daemon, const struct replica_view *now)
 				daemon->conf.name);
 		} else if (!member->live && before != NULL && before->live) {
 			events_printf(daemon->events, PXE__EVENT_KIND__EVENT_NODE_DOWN, 0,
-				"%s is down: %s hears nothing from it", name_of(daemon, member->id),
+				"%s is down: unreachable from %s", name_of(daemon, member->id),
 				daemon->conf.name);
 		}
 	}
@@ -66,18 +66,19 @@ void daemon_news_on_view(void *ctx)
 	replica_get_view(daemon->replica, &now);
 	if (now.is_leader && (!daemon->seen_valid || !daemon->seen.is_leader)) {
 		events_printf(daemon->events, PXE__EVENT_KIND__EVENT_NODE_LEADER, 0,
-			"%s leads (term %llu)", daemon->conf.name, (unsigned long long)now.term);
+			"%s is the leader (term %llu)", daemon->conf.name,
+			(unsigned long long)now.term);
 	}
 	if (now.leader != 0 && !now.is_leader && now.has_quorum &&
 		(!daemon->seen_valid || daemon->seen.leader != now.leader ||
 			!daemon->seen.has_quorum)) {
-		log_info("follows %s (term %llu)", name_of(daemon, now.leader),
+		log_info("following leader %s (term %llu)", name_of(daemon, now.leader),
 			(unsigned long long)now.term);
 	}
 	if (now.has_quorum && daemon->seen_valid && !daemon->seen.has_quorum &&
 		(daemon->quorum_lost_told || !daemon->had_quorum)) {
 		events_printf(daemon->events, PXE__EVENT_KIND__EVENT_QUORUM_BACK, 0,
-			"%s is with the majority", daemon->conf.name);
+			"%s has quorum", daemon->conf.name);
 		daemon->quorum_lost_told = false;
 	}
 	daemon->had_quorum = daemon->had_quorum || now.has_quorum;
@@ -115,8 +116,7 @@ void daemon_news_on_tick(struct daemon *daemon, const struct replica_view *now)
 		address_set_removed(daemon->addresses, removed);
 	if (removed && !daemon->removed) {
 		events_printf(daemon->events, PXE__EVENT_KIND__EVENT_ALARM, 0,
-			"%.63s was removed from the cluster and answers no DHCP. Stop its pxed. To "
-			"take it back, remove %.48s and %.48s and join it again with a token",
+			"%.63s was removed from the cluster and no longer serves DHCP. Stop its pxed. To add it again, remove %.48s and %.48s and join with a token",
 			daemon->conf.name, daemon->directory, daemon->conf.data_dir);
 	}
 	daemon->removed = removed;
@@ -124,8 +124,7 @@ void daemon_news_on_tick(struct daemon *daemon, const struct replica_view *now)
 		now->no_quorum_ms < DAEMON_NO_QUORUM_MS || daemon->quorum_lost_told)
 		return;
 	events_printf(daemon->events, PXE__EVENT_KIND__EVENT_QUORUM_LOST, 0,
-		"%s has no contact with a majority: changes wait until one is back. Look at the "
-		"other nodes: pxectl status",
+		"%s has no quorum: changes are blocked until a majority of the voters is reachable. Check the other nodes: pxectl status",
 		daemon->conf.name);
 	daemon->quorum_lost_told = true;
 }
@@ -154,11 +153,10 @@ static void tell_alone(struct daemon *daemon, const struct replica_view *now,
 		strftime(when, sizeof when, "%H:%M:%S", &tm);
 	missing_voters(daemon, now, missing, sizeof missing);
 	events_printf(daemon->events, PXE__EVENT_KIND__EVENT_ISOLATED, 0,
-		"%.40s has no quorum since %s: it goes on alone: %s, new machines get one of %u "
-		"own addresses for at most %s; bring back %s",
+		"%.40s lost quorum at %s and is isolated: it %s; new machines get one of %u fallback addresses for at most %s. Restore %s",
 		daemon->conf.name, when,
 		isolation->extends_bindings ? "extends known leases"
-					    : "does not know the time, extends no lease",
+					    : "extends no leases (cluster time unknown)",
 		isolation->reserve_free,
 		text_duration_short(model_mclt_ms(replica_model(daemon->replica)), most), missing);
 }
@@ -181,8 +179,8 @@ void daemon_news_on_isolation(struct daemon *daemon, const struct replica_view *
 		return;
 	if (daemon->was_alone && daemon->to_merge > 0) {
 		events_printf(daemon->events, PXE__EVENT_KIND__EVENT_MERGED, 0,
-			"%s is back: %u lease%s merged", daemon->conf.name, daemon->to_merge,
-			daemon->to_merge == 1 ? "" : "s");
+			"%s is no longer isolated: %u lease%s merged", daemon->conf.name,
+			daemon->to_merge, daemon->to_merge == 1 ? "" : "s");
 	}
 	daemon->to_merge = 0;
 	daemon->was_alone = false;

@@ -96,7 +96,7 @@ int daemon_offline_owner(const char *directory, char *ret_error, size_t error_by
 		return 0;
 	if (setgroups(0, NULL) != 0 || setgid(info.st_gid) != 0 || setuid(info.st_uid) != 0)
 		return error_set(-errno, ret_error, error_bytes,
-			"cannot become the owner of %s: %s", directory, strerror(errno));
+			"cannot switch to the user that owns %s: %s", directory, strerror(errno));
 	return 0;
 }
 
@@ -155,7 +155,7 @@ static int read_info(struct offline *offline, char *ret_error, size_t error_byte
 	if (result == 0) {
 		result = kv_state_each(offline->kv, look_at_stored, offline);
 		if (result != 0) {
-			snprintf(ret_error, error_bytes, "the state cannot be read: %s",
+			snprintf(ret_error, error_bytes, "cannot read the state: %s",
 				strerror(-result));
 		}
 	}
@@ -327,10 +327,10 @@ static int read_backup(
 	}
 	free(chunk);
 	if (backup_read_end(&reader) != 0)
-		return error_set(
-			-EBADMSG, ret_error, error_bytes, "the backup is no use: %s", reader.error);
+		return error_set(-EBADMSG, ret_error, error_bytes, "the backup is invalid: %s",
+			reader.error);
 	if (result != 0 || restoring->failed || ferror(input))
-		return error_set(-EIO, ret_error, error_bytes, "the backup cannot be read: %s",
+		return error_set(-EIO, ret_error, error_bytes, "cannot read the backup: %s",
 			ferror(input) ? strerror(EIO) : strerror(ENOMEM));
 	return 0;
 }
@@ -359,7 +359,8 @@ static int restore_into(struct offline *offline, struct restoring *restoring,
 		clock_wall_ms(), unknown, &id, ret_error, error_bytes);
 	if (result == 0 && id != self->id) {
 		snprintf(ret_error, error_bytes,
-			"the backup's next member is %" PRIu64 ", not %" PRIu64, id, self->id);
+			"the next member ID in the backup is %" PRIu64 ", not %" PRIu64, id,
+			self->id);
 		result = -EINVAL;
 	}
 	if (result == 0)

@@ -112,10 +112,9 @@ static int take_into(const struct node_conf *conf, FILE *input, char *ret_error,
 	taking.room = mem_alloc(FILES_ROOM_BYTES);
 	result = take_all(&taking);
 	if (result != 0) {
-		snprintf(ret_error, error_bytes, "the files of images cannot be written to %s: %s",
-			path,
-			result == -EPIPE    ? "they broke off"
-			: result == -ENOSPC ? "there is no room for them"
+		snprintf(ret_error, error_bytes, "cannot write the image files to %s: %s", path,
+			result == -EPIPE    ? "the input ended early"
+			: result == -ENOSPC ? "not enough disk space"
 					    : strerror(-result));
 	}
 	free(taking.room);

@@ -18,14 +18,14 @@ static void on_durable(void *ctx, uint64_t ticket)
  * ends at once and the service manager starts it again from what is durable. */
 static void on_fatal(void *ctx, const char *text)
 {
-	daemon_end(
-		ctx, text, "stopping at once: what was acknowledged is on the disks of a majority");
+	daemon_end(ctx, text,
+		"stopping immediately; all acknowledged changes are stored on a majority of the nodes");
 }
 
 /* As above: what was applied is on its way to the disk, and comes again when it was not. */
 static void on_unfit(void *ctx, const char *text)
 {
-	daemon_end(ctx, text, "stopping: with that version this node goes on where it stopped");
+	daemon_end(ctx, text, "stopping; after the upgrade this node resumes where it stopped");
 }
 
 static void on_level(void *ctx, uint32_t level)
@@ -126,9 +126,7 @@ static void make_remedy(struct daemon *daemon)
 	const char *name = daemon->conf.name;
 
 	snprintf(daemon->remedy, sizeof daemon->remedy,
-		"make %s a new node: on another one run 'pxectl node remove %s --force' and "
-		"'pxectl cluster token create'; on %s run 'systemctl stop pxecluster', move %s and "
-		"%s away, and run 'pxectl cluster join TOKEN'",
+		"add %s as a new node: on another node run 'pxectl node remove %s --force' and 'pxectl cluster token create'; on %s run 'systemctl stop pxecluster', move %s and %s away, and run 'pxectl cluster join TOKEN'",
 		name, name, name, daemon->directory, daemon->conf.data_dir);
 }
 
@@ -191,9 +189,7 @@ static int open_replica(struct daemon *daemon, char *ret_error, size_t error_byt
 	}
 	if (rc == -ENOENT) {
 		snprintf(ret_error, error_bytes,
-			"%s holds no state of cluster node '%s'. If its disk is only not mounted, "
-			"mount it and start pxecluster. If it was lost or emptied, %s (a new "
-			"cluster is never made by itself)",
+			"%s contains no state of cluster node '%s'. If its disk is not mounted, mount it and start pxecluster. If the disk was lost or wiped, %s (pxed never creates a new cluster automatically)",
 			daemon->conf.data_dir, daemon->conf.name, daemon->remedy);
 	}
 	return rc;
@@ -234,8 +230,8 @@ int daemon_state_open(struct daemon *daemon, char *ret_error, size_t error_bytes
 		daemon_vault_open(daemon);
 		rc = zap_open(&daemon->loop, daemon->zmq_context, &daemon->zap);
 		if (rc < 0) {
-			snprintf(ret_error, error_bytes,
-				"cannot set up the key check of ZeroMQ: %s", strerror(-rc));
+			snprintf(ret_error, error_bytes, "cannot set up ZeroMQ authentication: %s",
+				strerror(-rc));
 		}
 	}
 	if (rc == 0)

@@ -66,9 +66,9 @@ static void waits_for(struct daemon *daemon, char *ret_text, size_t text_bytes)
 		snprintf(ret_text, text_bytes, "another leader");
 	else if (view.member[0].status.held_slots != 0 && has_heir(daemon, &view) &&
 		 ms < STOP_MOVE_MS)
-		snprintf(ret_text, text_bytes, "another node to take the service addresses");
+		snprintf(ret_text, text_bytes, "another node to take over the service addresses");
 	else if (transfers > 0 && ms < STOP_FINISH_MS)
-		snprintf(ret_text, text_bytes, "running transfers to end");
+		snprintf(ret_text, text_bytes, "running transfers to finish");
 }
 
 static void on_look(uv_timer_t *timer)
@@ -91,7 +91,7 @@ static void on_signal(uv_signal_t *signal, int number)
 	(void)number;
 
 	if (daemon->stopping) {
-		log_warn("stopping at once: asked to a second time");
+		log_warn("stopping immediately: received a second signal");
 		uv_stop(&daemon->loop);
 		return;
 	}

@@ -20,7 +20,7 @@ static void finish_start(struct daemon *daemon)
 		return;
 	free(value);
 	if (node_start_done(daemon->directory) < 0) {
-		log_warn("cannot rename %s/%s: remove it by hand, it has been followed",
+		log_warn("cannot rename %s/%s. It has already been applied; remove it by hand",
 			daemon->directory, NODE_START_FILE);
 	}
 	node_start_fini(&daemon->start);
@@ -32,12 +32,12 @@ static void tell_service_manager(const struct replica_view *view)
 	char text[160];
 
 	snprintf(text, sizeof text, "WATCHDOG=1\nSTATUS=%s, applied %llu%s",
-		view->is_leader    ? "leads"
-		: view->has_quorum ? "follows"
+		view->is_leader    ? "leader"
+		: view->has_quorum ? "follower"
 				   : "no quorum",
 		(unsigned long long)view->applied,
-		view->left_behind ? ", LEFT BEHIND by a recovery: serves nothing"
-		: view->diverged  ? ", STATE DIFFERS: serves nothing"
+		view->left_behind ? ", LEFT BEHIND by a recovery: fenced, not serving"
+		: view->diverged  ? ", STATE DIFFERS: not serving"
 				  : "");
 	sd_notify(0, text);
 }

@@ -56,11 +56,10 @@ void start_pause_wait(void)
 	if (pause_s == 0)
 		return;
 	signal(SIGTERM, SIG_DFL);
-	sd_notifyf(0, "STATUS=cannot start, see the log; start %u failed, the next is in %u s",
+	sd_notifyf(0, "STATUS=cannot start, see the log; attempt %u failed, retrying in %u s",
 		before + 1, pause_s);
 	fprintf(stderr,
-		"pxed: start %u failed; the next is in %u s, or at once: systemctl restart "
-		"pxecluster\n",
+		"pxed: start attempt %u failed; retrying in %u s. To retry now: systemctl restart pxecluster\n",
 		before + 1, pause_s);
 	sleep(pause_s);
 }

@@ -155,10 +155,10 @@ bool dhcp4_ask_is_withheld(struct dhcp4_step *step, uint32_t ip)
 	if (!dhcp4_step_is_unknown_time(step) || is_certain(step, ip))
 		return false;
 	snprintf(text, sizeof text,
-		"since a backup was restored %s may be another machine's, and %s: for another %s",
+		"%s may have been leased to another machine after the restored backup was taken, and %s; withheld for another %s",
 		text_ip4_format(ip, address),
-		dhcp4_request_is_relayed(step->request) ? "behind a relay nobody can be asked"
-							: "nobody could be asked",
+		dhcp4_request_is_relayed(step->request) ? "it cannot be probed behind a relay"
+							: "it could not be probed",
 		text_duration_short(model_unknown_until_ms(view->model) - view->now_ms, left));
 	dhcp4_step_drop(step, DHCP4_COUNT_DROP_UNASKED);
 	dhcp4_step_refused(step, PXE__VERDICT__VERDICT_RESERVE, text);

@@ -55,9 +55,9 @@ static bool explain_none(
 		boot_explain_line(explanation, "lease", "", "none, its subnet is not declared");
 	else if (mode == PXE__DHCP_MODE__DHCP_PROXY)
 		boot_explain_line(explanation, "lease", "dhcp=proxy",
-			"none, another server gives the address");
+			"none, another server assigns the address");
 	else if (mode == PXE__DHCP_MODE__DHCP_OFF)
-		boot_explain_line(explanation, "lease", "dhcp=off", "none, nobody is answered");
+		boot_explain_line(explanation, "lease", "dhcp=off", "none, DHCP is off");
 	else
 		return false;
 	return true;

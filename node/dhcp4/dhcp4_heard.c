@@ -21,7 +21,7 @@ static void tell_taken(struct dhcp4_step *step, uint32_t ip)
 {
 	dhcp4_step_drop(step, DHCP4_COUNT_PROBE_TAKEN);
 	dhcp4_step_event(step, PXE__EVENT_KIND__EVENT_ADDRESS_TAKEN, ip,
-		"a machine that has no lease of it uses the address: not leased for a while");
+		"address conflict: a device without a lease uses this address; quarantined");
 }
 
 static bool is_holder(const struct dhcp4_step *step, uint32_t ip, const uint8_t mac[6])

@@ -173,7 +173,7 @@ static const char *preview_of(struct work *work, ProtobufCBinaryData discover, u
 		return request->is_pxe || request->is_http ? build_offer(work, true)
 							   : "its subnet is in proxy mode";
 	choose_address(work);
-	return work->ip != 0 ? build_offer(work, false) : "no pool admits it";
+	return work->ip != 0 ? build_offer(work, false) : "no pool accepts this client";
 }
 
 Pxe__BootExplanation *dhcp4_previews(

@@ -134,8 +134,8 @@ static void on_verdict(void *ctx, uint64_t ticket, uint32_t ip, const uint8_t *m
 	struct dhcp4_server *server = ctx;
 	char address[TEXT_IP4_BYTES], who[TEXT_MAC_BYTES];
 	if (dhcp4_service_on_probe(server->service, ticket, mac))
-		log_warn("%s is used on %s by %s without a lease: the address rests for a while; "
-			 "give that machine a reservation, or take the address out of the pool",
+		log_warn(
+			"address conflict: %s is used on %s by %s, which has no lease; the address is quarantined. Give that device a reservation, or remove the address from the pool",
 			text_ip4_format(ip, address), server->interface, text_mac_format(mac, who));
 	want_turn_end(server);
 }
@@ -162,19 +162,18 @@ static void log_complaints(struct dhcp4_server *server, uint64_t now_ms)
 	if (complain(&server->no_quorum, refused, now_ms, &count))
 		log_warn(
 			"no quorum: %" PRIu64
-			" DHCP requests on %s were not answered; bring back nodes until a majority "
-			"is up, see `pxectl status`",
+			" DHCP requests on %s were not answered. Restore a majority of the voters; see `pxectl status`",
 			count, server->interface);
 	uint64_t empty = dhcp4_service_counter(server->service, DHCP4_COUNT_DROP_ISOLATED);
 	if (complain(&server->no_address, empty, now_ms, &count))
-		log_warn("no quorum: for %" PRIu64
-			 " DHCP requests on %s there was nothing in this node's own reserve; bring "
-			 "back nodes until a majority is up, see `pxectl status`",
+		log_warn(
+			"no quorum: %" PRIu64
+			" DHCP requests on %s could not be served from this node's fallback pool. Restore a majority of the voters; see `pxectl status`",
 			count, server->interface);
 	int error;
 	uint64_t failed = dhcp4_socket_failed(server->socket, &error);
 	if (complain(&server->no_send, failed, now_ms, &count))
-		log_warn("%" PRIu64 " DHCP answers could not be sent on %s: %s", count,
+		log_warn("%" PRIu64 " DHCP replies could not be sent on %s: %s", count,
 			server->interface, strerror(error));
 }
 
@@ -234,7 +233,7 @@ static void on_door_closed(uv_handle_t *handle)
 	if (server->closing && server->handles_open == 0)
 		free(server);
 	else if (!server->closing && watch_door(server, door_of(door)) < 0)
-		log_error("port 67 on %s cannot be watched: restart pxed", server->interface);
+		log_error("cannot poll port 67 on %s: restart pxed", server->interface);
 }
 
 /* Its descriptor was replaced. */
@@ -249,13 +248,13 @@ static void take_port(struct dhcp4_server *server, struct dhcp4_server_door *doo
 {
 	int old_fd;
 	if (dhcp4_socket_take_port(server->socket, &old_fd)) {
-		log_info("port 67 on %s is ours now", server->interface);
+		log_info("now listening on port 67 on %s", server->interface);
 		change_door(door, old_fd);
 		return;
 	}
 	const char *holder = dhcp4_socket_holder(server->socket, DHCP4_DOOR_SERVER);
-	log_warn("port 67 on %s is in use by %s, and this node is to answer there, too: stop that "
-		 "server, or: pxectl cluster set dhcp=proxy",
+	log_warn(
+		"port 67 on %s is in use by %s, but this node needs it to serve DHCP. Stop that server, or run: pxectl cluster set dhcp=proxy",
 		server->interface, holder != NULL ? holder : "another process");
 }
 
@@ -290,7 +289,7 @@ static void follow_interface(struct dhcp4_server *server, uint64_t now_ms)
 	if (index == 0 || packet_mac(server->interface, mac) < 0 ||
 		!dhcp4_socket_follow(server->socket, index))
 		return;
-	log_info("interface %s was made anew: DHCP is answered there again", server->interface);
+	log_info("interface %s was recreated; serving DHCP on it again", server->interface);
 	if (server->probe != NULL)
 		dhcp4_probe_follow(server->probe, index, mac);
 	if (server->watch != NULL)
@@ -335,7 +334,7 @@ static int start_handles(struct dhcp4_server *server, char *ret_error, size_t er
 	if (result == 0)
 		result = watch_door(server, DHCP4_DOOR_PXE);
 	if (result < 0)
-		snprintf(ret_error, error_bytes, "cannot watch ports 67 and 4011 on %s: %s",
+		snprintf(ret_error, error_bytes, "cannot poll ports 67 and 4011 on %s: %s",
 			server->interface, uv_strerror(result));
 	return result;
 }
@@ -368,12 +367,13 @@ static int open_sockets(struct dhcp4_server *server, const struct dhcp4_server_c
 		return result;
 	const char *holder = dhcp4_socket_holder(server->socket, DHCP4_DOOR_SERVER);
 	if (holder != NULL)
-		log_info("port 67 on %s is in use by %s: this node reads and answers beside it",
+		log_info(
+			"port 67 on %s is in use by %s: this node runs alongside it, using raw sockets",
 			config->interface, holder);
 	holder = dhcp4_socket_holder(server->socket, DHCP4_DOOR_PXE);
 	if (holder != NULL)
-		log_warn("port 4011 on %s is in use by %s: stop it, or machines that ask there for "
-			 "their boot program are answered by it, or not at all",
+		log_warn(
+			"port 4011 on %s is in use by %s: PXE boot server requests will not reach this node. Stop that process",
 			config->interface, holder);
 	return 0;
 }
@@ -393,11 +393,12 @@ static void open_ears(struct dhcp4_server *server)
 		.serve_ip = server->serve_ip};
 	int result = dhcp4_probe_open(&probe, &server->probe);
 	if (result < 0)
-		log_warn("addresses are leased on %s without asking whether they are in use: %s",
+		log_warn(
+			"cannot send ARP probes on %s: %s; addresses are leased without conflict detection",
 			server->interface, strerror(-result));
 	result = dhcp4_watch_open(&watch, &server->watch);
 	if (result < 0)
-		log_warn("other DHCP servers on %s will not be noticed: %s", server->interface,
+		log_warn("cannot detect other DHCP servers on %s: %s", server->interface,
 			strerror(-result));
 }
 

@@ -34,13 +34,13 @@ static int open_senders(struct dhcp4_socket *sock, char *ret_error, size_t error
 	sock->raw = socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (sock->raw < 0)
 		return error_set(-errno, ret_error, error_bytes,
-			"cannot open a packet socket: %s (it needs CAP_NET_RAW, or root)",
+			"cannot open a packet socket: %s (pxed requires CAP_NET_RAW or root)",
 			strerror(errno));
 	sock->ip = socket(AF_INET, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_RAW);
 	if (sock->ip < 0 || bind_to_interface(sock, sock->ip) < 0 ||
 		set_flag(sock->ip, SOL_SOCKET, SO_BROADCAST) < 0)
 		return error_set(-errno, ret_error, error_bytes,
-			"cannot open a raw socket: %s (it needs CAP_NET_RAW, or root)",
+			"cannot open a raw socket: %s (pxed requires CAP_NET_RAW or root)",
 			strerror(errno));
 	return 0;
 }
@@ -58,12 +58,12 @@ static int bind_udp(struct dhcp4_socket *sock, int fd, enum dhcp4_door door, cha
 		if (port_holder(IPPROTO_UDP, port, holder, DHCP4_SOCKET_HOLDER) < 0)
 			snprintf(holder, DHCP4_SOCKET_HOLDER, "another process");
 		return error_set(-error, ret_error, error_bytes,
-			"port %u on %s is in use by %s: stop it, or give it another interface",
+			"port %u on %s is in use by %s: stop it, or move it to another interface",
 			(unsigned)port, sock->interface, holder);
 	}
 	if (error == EACCES || error == EPERM)
 		return error_set(-error, ret_error, error_bytes,
-			"no permission for port %u on %s: it needs CAP_NET_BIND_SERVICE, or root",
+			"no permission for port %u on %s: pxed requires CAP_NET_BIND_SERVICE or root",
 			(unsigned)port, sock->interface);
 	return error_set(-error, ret_error, error_bytes, "cannot bind port %u on %s: %s",
 		(unsigned)port, sock->interface, strerror(error));
@@ -126,8 +126,8 @@ static int open_doors(struct dhcp4_socket *sock, bool beside, char *ret_error, s
 	}
 	if (open_udp(sock, DHCP4_DOOR_PXE, ignored, sizeof ignored) < 0 &&
 		sock->holder[DHCP4_DOOR_PXE][0] == '\0')
-		snprintf(sock->holder[DHCP4_DOOR_PXE], DHCP4_SOCKET_HOLDER, "nobody: %.100s",
-			ignored);
+		snprintf(sock->holder[DHCP4_DOOR_PXE], DHCP4_SOCKET_HOLDER,
+			"no known process (%.100s)", ignored);
 	if (!beside)
 		return 0;
 	char *holder = sock->holder[DHCP4_DOOR_SERVER];

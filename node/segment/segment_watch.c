@@ -224,7 +224,7 @@ static void log_changes(const struct segment_watch *watch, const struct segment_
 			 "would not reach them on %s; see: pxectl status",
 			interface);
 	if (next->barred_slots == 0 && last->barred_slots != 0)
-		log_info("this node may hold service addresses on %s again", interface);
+		log_info("this node can own service addresses on %s again", interface);
 }
 
 static bool is_same(const struct segment_report *a, const struct segment_report *b)

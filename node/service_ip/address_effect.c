@@ -35,15 +35,14 @@ static void on_refused(struct address_service *service, unsigned slot, uint32_t 
 {
 	char text[TEXT_IP4_BYTES];
 	if (++service->slot[slot].refused < ADDRESS_REFUSED_MAX) {
-		log_warn("the kernel refused %s on %s: %s; it is asked again",
-			text_ip4_format(ip, text), service->interface, strerror(-status));
+		log_warn("cannot add %s to %s: %s; retrying", text_ip4_format(ip, text),
+			service->interface, strerror(-status));
 		return;
 	}
 	service->slot[slot].refused = 0;
 	if (address_now_ms() >= service->broken_until_ms)
 		events_printf(service->config.events, PXE__EVENT_KIND__EVENT_ALARM, ip,
-			"the kernel refused %s on %s: %s. Other nodes get the service addresses; "
-			"this one tries again in a minute",
+			"cannot add %s to %s: %s. Other nodes take over the service addresses; this node retries in a minute",
 			text_ip4_format(ip, text), service->interface, strerror(-status));
 	service->broken_until_ms = address_now_ms() + ADDRESS_BROKEN_MS;
 }
@@ -78,8 +77,8 @@ bool address_effect_remove(struct address_service *service, const struct hold_ef
 	if (status < 0 && is_gone(service, ip))
 		status = 0;
 	if (status < 0 && !slot->stuck)
-		log_warn("cannot remove %s from %s: %s; it is tried until it is gone",
-			text_ip4_format(ip, text), service->interface, strerror(-status));
+		log_warn("cannot remove %s from %s: %s; retrying", text_ip4_format(ip, text),
+			service->interface, strerror(-status));
 	slot->stuck = status < 0;
 	if (status == 0)
 		address_macs_leave(service->macs, ip);
@@ -130,9 +129,9 @@ static const char *why_left(
 	const Pxe__Place *place = model_place(model, bytes, sizeof bytes);
 	const Pxe__Member *holder = place == NULL ? NULL : model_member(model, place->holder);
 	if (service->closing)
-		return "this node stops";
+		return "this node is stopping";
 	if (place == NULL)
-		return "it is no service address any more";
+		return "it is no longer a service address";
 	if (service->lack[0] == '\0' && !service->link.is_up)
 		return "the interface has no link";
 	if ((service->barred_slots & 1u << number) != 0)
@@ -140,9 +139,10 @@ static const char *why_left(
 	if (service->hold.slot[number].outranked)
 		return "another node has priority for it";
 	if (service->input.place[number].mine)
-		return service->input.fresh_age_ms > HOLD_FRESH_MS ? "no contact with a majority"
-								   : "this node may hold none now";
-	snprintf(ret_text, ADDRESS_WHY_BYTES, "it is placed on %s",
+		return service->input.fresh_age_ms > HOLD_FRESH_MS
+			       ? "this node has no quorum"
+			       : "this node cannot own service addresses now";
+	snprintf(ret_text, ADDRESS_WHY_BYTES, "it is assigned to %s",
 		holder == NULL ? "no node" : holder->name);
 	return ret_text;
 }
@@ -171,7 +171,7 @@ static void on_held(struct address_service *service, unsigned number)
 			"again");
 	else
 		events_printf(service->config.events, PXE__EVENT_KIND__EVENT_SERVICE_HELD, slot->ip,
-			"%llu ms after it was placed here", (unsigned long long)took_ms);
+			"%llu ms after it was assigned to this node", (unsigned long long)took_ms);
 }
 
 static void on_left(struct address_service *service, unsigned number)

@@ -34,8 +34,9 @@ void address_link_refresh(struct address_service *service)
 	if (link.is_up)
 		log_info("%s has a link", service->interface);
 	else
-		log_warn("%s has no link%s%s: it can hold no service address", service->interface,
-			result < 0 ? ": " : "", result < 0 ? strerror(-result) : "");
+		log_warn("%s has no link%s%s: this node cannot own service addresses",
+			service->interface, result < 0 ? ": " : "",
+			result < 0 ? strerror(-result) : "");
 	service->link = link;
 }
 
@@ -76,7 +77,7 @@ static void on_found(void *ctx, const struct address_found *found)
 	if (found->is_here && found->prefix_bits == 32) {
 		if (service->hold.slot[slot].state == HOLD_ABSENT &&
 			(hold_slots(&service->hold) & (1u << slot)) == 0) {
-			log_info("%s is on %s, and not by this process",
+			log_info("%s is configured on %s, but pxed did not add it",
 				text_ip4_format(found->ip, text), service->interface);
 			hold_on_found(&service->hold, slot, place->ip, place->ip_bytes);
 		}
@@ -84,9 +85,7 @@ static void on_found(void *ctx, const struct address_found *found)
 	}
 	if (!service->slot[slot].by_hand)
 		events_printf(service->config.events, PXE__EVENT_KIND__EVENT_ALARM, found->ip,
-			"%s/%u was put on this node by hand, and is a service address, which moves "
-			"from node to node: remove it here (ip addr del; and where it is "
-			"configured), pxed adds it",
+			"%s/%u is configured manually on this node, but it is a service address, which moves between nodes. Remove it with 'ip addr del' and from the network configuration; pxed adds it when needed",
 			text_ip4_format(found->ip, text), found->prefix_bits);
 	service->slot[slot].by_hand = true;
 }
@@ -98,7 +97,7 @@ void address_link_search(struct address_service *service)
 		return;
 	int result = address_netlink_each(service->netlink, on_found, service);
 	if (result < 0)
-		log_warn("cannot read the addresses of this machine: %s", strerror(-result));
+		log_warn("cannot list this host's addresses: %s", strerror(-result));
 }
 
 void address_link_set_filter(struct address_service *service)
@@ -108,12 +107,11 @@ void address_link_set_filter(struct address_service *service)
 	int result = address_filter_set(
 		service->listed, service->listed_count, service->config.http_port);
 	if (result < 0 && !service->unfiltered)
-		log_warn("nftables refused the table pxecluster (%s): when this pxed dies, its "
-			 "kernel refuses clients for a second, and some give up; see that the "
-			 "kernel has nf_tables",
+		log_warn(
+			"cannot create the nftables table pxecluster (%s): if pxed crashes, the kernel rejects clients for a second, and some of them give up. Check that the kernel has nf_tables",
 			strerror(-result));
 	if (result == 0 && service->unfiltered)
-		log_info("nftables has the table pxecluster now");
+		log_info("created the nftables table pxecluster");
 	service->unfiltered = result < 0;
 }
 
@@ -122,8 +120,8 @@ static void see_to_filter(struct address_service *service)
 	if (service->lack[0] != '\0' || address_filter_is_set())
 		return;
 	if (!service->unfiltered)
-		log_warn("the table pxecluster is gone from nftables, as when a firewall loads its "
-			 "rules anew: it is made again");
+		log_warn(
+			"the nftables table pxecluster was removed, probably by a firewall reload; creating it again");
 	address_link_set_filter(service);
 }
 
@@ -153,7 +151,7 @@ void address_link_follow_list(struct address_service *service)
 	service->listed_count = count;
 	address_link_set_filter(service);
 	if (service->arp != NULL && address_arp_watch(service->arp, ips, count) < 0)
-		log_warn("cannot listen to ARP on %s", service->interface);
+		log_warn("cannot listen for ARP on %s", service->interface);
 	if (count > 0)
 		tell_lack(service);
 }

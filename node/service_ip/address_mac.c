@@ -230,22 +230,18 @@ static void tell_trial(const struct address_macs *macs)
 {
 	const char *name = macs->interface;
 	if (macs->trial.passed)
-		log_info("service addresses have hardware addresses of their own on %s", name);
+		log_info("service addresses use dedicated MAC addresses on %s", name);
 	else if (macs->trial.losses == ADDRESS_TRIAL_LOSSES)
 		log_error(
-			"%s lost its link again when another hardware address than its own was "
-			"tried there, which is not tried any more: if the switch closes the port, "
-			"let it have several, or: pxectl cluster set service-mac=no",
+			"%s lost its link again during a test with a second MAC address; the test will not be repeated. If the switch shuts down the port, allow several MAC addresses on it, or run: pxectl cluster set service-mac=no",
 			name);
 	else if (macs->trial.losses > 0)
-		log_warn("%s lost its link while another hardware address than its own was tried "
-			 "there, which is tried once more in %u minutes; if the switch closed the "
-			 "port, let it have several, or: pxectl cluster set service-mac=no",
+		log_warn(
+			"%s lost its link during a test with a second MAC address; the test is repeated once in %u minutes. If the switch shut down the port, allow several MAC addresses on it, or run: pxectl cluster set service-mac=no",
 			name, ADDRESS_TRIAL_LOSS_MS / 60000);
 	else
-		log_warn("nobody answers %s at another hardware address than its own, as behind a "
-			 "switch or hypervisor that allows one only: "
-			 "service addresses have its own here",
+		log_warn(
+			"the network drops frames from a second MAC address on %s (a switch or hypervisor may allow only one): service addresses use the interface's MAC address on this node",
 			name);
 }
 
@@ -313,9 +309,7 @@ static bool set_table(
 		macs->interface, list, use == MAC_UNUSED ? 0 : input->count, use == MAC_SHOWN);
 	if (result < 0 && macs->refused_ms == 0)
 		log_warn(
-			"nftables refused the table for hardware addresses that move (%s): service "
-			"addresses have the one of %s here; it takes Linux 5.16 with "
-			"nft_fib_netdev",
+			"cannot create the nftables table for service MAC addresses (%s): service addresses use the MAC address of %s on this node. The table requires Linux 5.16 with nft_fib_netdev",
 			strerror(-result), macs->interface);
 	macs->refused_ms = result < 0 ? input->now_ms : 0;
 	if (result < 0)
