@@ -254,15 +254,15 @@ def test_a_stop_waits_for_what_runs_and_a_second_signal_ends_it(spread, machine)
     seen = node.log.stat().st_size
     assert node.kill(signal.SIGTERM) == 0
     is_whole(lab, transfer, into, "large")
-    assert "waiting for running transfers to end" in log_of(node)[seen:]
+    assert "waiting for running transfers to finish" in log_of(node)[seen:]
     node.start()
     lab.wait_serving()
     transfer, _ = fetch(machine, f"http://{node.ip}/slow/large", "cut")
     running(node, "http_active")
     seen = len(log_of(node))
     node.process.send_signal(signal.SIGTERM)
-    wait_for("it to wait", lambda: "waiting for running transfers to end" in log_of(node)[seen:])
+    wait_for("it to wait", lambda: "waiting for running transfers to finish" in log_of(node)[seen:])
     assert node.alive()
     assert node.kill(signal.SIGTERM) == 0
-    assert "stopping at once: asked to a second time" in log_of(node)
+    assert "stopping immediately: received a second signal" in log_of(node)
     assert transfer.wait(timeout=PATIENCE) != 0, "the file was cut"

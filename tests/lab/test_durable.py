@@ -675,7 +675,7 @@ def test_a_damaged_state_is_never_served(healthy, count):
                 with_others(lab, node)
                 node.kill()
             else:
-                expect_end(node, "damaged|do not fit|holds no state|corrupt")
+                expect_end(node, "damaged|do not fit|contains no state|corrupt")
                 ended += 1
             run("cp", "-a", kept, state_file(node))
             node.start()

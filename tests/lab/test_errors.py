@@ -151,13 +151,13 @@ def test_state_that_is_gone_is_not_made_anew(lab, stopped, monkeypatch):
     data.rename(kept)
     data.mkdir()
     try:
-        one_line(pxed(stopped), "only not mounted", f"pxectl node remove {stopped.name} --force", "cluster token create",
+        one_line(pxed(stopped), "is not mounted", f"pxectl node remove {stopped.name} --force", "cluster token create",
                  f"move {stopped.conf} and {data} away", "pxectl cluster join TOKEN")
         counted = stopped.dir / "counted"
         counted.mkdir()
         said = [stopped.exec("env", f"RUNTIME_DIRECTORY={counted}", lab.bin / "node" / "pxed", "--dir", stopped.conf, check=False).stderr
                 for _ in range(2)]
-        assert "the next is in" not in said[0] and "start 2 failed; the next is in 1 s" in said[1], said
+        assert "retrying in" not in said[0] and "start attempt 2 failed; retrying in 1 s" in said[1], said
     finally:
         shutil.rmtree(data)
         kept.rename(data)

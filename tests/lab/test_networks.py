@@ -132,7 +132,7 @@ def test_boot_content_is_refused_on_the_management_interface(lab, server):
     wait_for("the refusals to be counted", lambda: [first.counters()[name] - before[name] for name in (
         "http_wrong_interface", "tftp_wrong_interface", "nfs_wrong_interface")] == [2, 1, 3])
     for protocol in ("HTTP", "TFTP", "NFS"):
-        assert f"{protocol}: refused a request of {MANAGEMENT}.60 (1 so far): it arrived on mgmt0" in first.log.read_text()
+        assert f"{protocol}: refused a request from {MANAGEMENT}.60 (1 so far): it arrived on mgmt0" in first.log.read_text()
     assert "boot server" in fetch(lab.office, f"http://{server}/")
     wait_for("the metrics", lambda: "pxecluster_http_wrong_interface_total" in fetch(lab.office, f"http://{server}/metrics"))
 

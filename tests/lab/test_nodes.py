@@ -252,8 +252,8 @@ def test_an_isolated_node_says_what_it_may_do(lab, client):
         lab.heal()
         wait_for("the merge", lambda: (ack["ip"], "52:54:00:6d:00:01") in leases(first))
         wait_for("the journal to be empty", lambda: int(nodes_of(first)[alone.name]["journal"]) == 0)
-        watch.wait_for("isolated", "goes on alone", f"bring back {lab.nodes[0].name} or {lab.nodes[1].name}")
-    alone.wait_logged("is back: 1 lease merged")
+        watch.wait_for("isolated", "lost quorum at", f"Restore {lab.nodes[0].name} or {lab.nodes[1].name}")
+    alone.wait_logged("is no longer isolated: 1 lease merged")
     assert int(first.json("status")["merge_conflicts"]) == 0
     assert (bound["ip"], client.mac) in leases(alone)
 

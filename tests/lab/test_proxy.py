@@ -103,6 +103,6 @@ def test_the_port_is_taken_over_when_the_other_server_ends(lab, machine):
     node.pxectl("cluster", "set", "dhcp=on")
     node.pxectl("subnet", "add", "lab", "10.77.0.0/24", "--lease", "10m")
     node.pxectl("pool", "add", "lab", "--subnet", "lab", "--range", "10.77.0.100-10.77.0.150")
-    node.wait_logged("port 67 on eth0 is ours now")
+    node.wait_logged("now listening on port 67 on eth0")
     assert "pxed" in node.exec("ss", "-lunp", "sport", "=", ":67").stdout
     assert machine.lease()["server"] == node.ip

@@ -168,13 +168,13 @@ def test_what_an_earlier_life_left_on_the_interface_is_removed(service):
     old.kill(signal.SIGKILL)
     old.exec("ip", "addr", "replace", f"{FIRST}/32", "dev", "eth0", "valid_lft", "forever", "preferred_lft", "forever")
     wait_for("the next holder to ask who has it", lambda: alarms(
-        lab, f"{FIRST} is still answered by the node with hardware address {mac_of(old)}"))
+        lab, f"{FIRST} is still used by the node with MAC address {mac_of(old)}"))
     assert lab.holders(FIRST) == [old]
     old.start()
     wait_for("it to be gone", lambda: "forever" not in old.exec(
         "ip", "-4", "addr", "show", "dev", "eth0", "to", f"{FIRST}/32").stdout, REBALANCE_S)
     holder(lab, FIRST)
-    assert not any("which is no node" in log_of(node) for node in lab.nodes), "a false alarm in this test or an earlier one"
+    assert not any("which is not a node" in log_of(node) for node in lab.nodes), "a false alarm in this test or an earlier one"
 
 
 def test_a_stranger_that_has_it_is_an_alarm_and_is_not_fought(service):
@@ -186,13 +186,13 @@ def test_a_stranger_that_has_it_is_an_alarm_and_is_not_fought(service):
     with Watch(watcher, [FIRST]) as watch:
         wait_for("the stranger's answers", lambda: watch.owners(FIRST) == [stranger.mac])
         set_service(lab, ALL)
-        wait_for("the alarm", lambda: alarms(lab, f"{FIRST} is answered by {stranger.mac}, which is no node"))
+        wait_for("the alarm", lambda: alarms(lab, f"{FIRST} is used by {stranger.mac}, which is not a node"))
         time.sleep(3)
         assert watch.owners(FIRST) == [stranger.mac] and not lab.holders(FIRST)
         run("ip", "-n", stranger.ns, "addr", "del", f"{FIRST}/24", "dev", "eth0")
         new = holder(lab, FIRST)
         wait_for("its answers", lambda: watch.owners(FIRST) == [stranger.mac, mac_of(new)])
-    assert len(alarms(lab, f"{stranger.mac}, which is no node")) == 1
+    assert len(alarms(lab, f"{stranger.mac}, which is not a node")) == 1
 
 
 def restart_interface(node):
@@ -224,7 +224,7 @@ def test_a_node_whose_interface_comes_back_hears_its_segment(service, again, mac
     def told():
         """Who looks for a machine says who he is."""
         stranger.run("curl", "-s", "--interface", FIRST, "--max-time", "1", f"http://{PREFIX}.9/", check=False)
-        return alarms(lab, f"{FIRST} is answered by {mac}, which is no node")
+        return alarms(lab, f"{FIRST} is used by {mac}, which is not a node")
     wait_for("the alarm", told)
     run("ip", "-n", stranger.ns, "addr", "del", f"{FIRST}/24", "dev", "eth0")
 
@@ -242,7 +242,7 @@ def test_one_that_was_configured_by_hand_is_an_alarm_on_that_node(service):
     other = others(lab, held)[0]
     other.exec("ip", "addr", "add", f"{FIRST}/32", "dev", "lo")
     try:
-        other.wait_logged("was put on this node by hand")
+        other.wait_logged("is configured manually on this node")
     finally:
         other.exec("ip", "addr", "del", f"{FIRST}/32", "dev", "lo")
 
@@ -415,7 +415,7 @@ def test_transfers_that_begin_while_their_holder_starts_again_come_to_their_end(
 def test_events_tell_who_has_it_and_how_long_it_took(service):
     lab, _ = service
     node = holder(lab, FIRST)
-    assert re.search(rf"address held {FIRST}  (\d+ ms after it was placed here|again)", log_of(node))
+    assert re.search(rf"address held {FIRST}  (\d+ ms after it was assigned to this node|again)", log_of(node))
 
 
 def start_by(node, *privileges):
@@ -469,7 +469,7 @@ def test_a_firewall_that_loads_its_rules_anew_does_not_keep_our_table_away(servi
     node = holder(lab, FIRST)
     node.exec("nft", "flush", "ruleset")
     wait_for("the table to be back", lambda: "pxecluster" in node.exec("nft", "list", "tables").stdout)
-    node.wait_logged("the table pxecluster is gone")
+    node.wait_logged("table pxecluster was removed")
 
 
 TABLE = """table inet pxecluster {

@@ -60,7 +60,7 @@ def test_after_a_split_segment_the_holder_with_quorum_stays(site, machine, capsy
         said = reader.reads_on("from the node with quorum")
         assert said["connections"] > 1
         tell(capsys, f"partition repaired: the longest NFS pause was {said['pause']:.1f} s")
-    assert not alarms(site, "which is no node")
+    assert not alarms(site, "which is not a node")
 
 
 def test_two_nodes_without_quorum_settle_it_by_arp(site, machine):  # noqa: F811

@@ -124,7 +124,7 @@ def test_nodes_and_machines_use_it_as_any_other_address(moving, healthy):
     assert lease["serverid"] == SERVICE
     for one in lab.nodes:
         log = one.log.read_text(errors="replace")
-        assert "which is no node" not in log and "another DHCP server" not in log.lower()
+        assert "which is not a node" not in log and "another DHCP server" not in log.lower()
     assert "which is no node" not in node.pxectl("doctor", check=False).stdout
 
 

@@ -177,7 +177,7 @@ def test_what_a_node_noticed_while_it_was_cut_off_arrives_later(lab):
     ops, leader = lab.receivers[0], lab.leader()
     cut = next(node for node in lab.nodes if node is not leader)
     lab.partition([cut], [node for node in lab.nodes if node is not cut])
-    news = f"{cut.name} has no contact with a majority"
+    news = f"{cut.name} has no quorum: changes are blocked"
     cut.wait_logged(news)
     assert not ops.has(news)
     lab.heal()

@@ -241,7 +241,7 @@ static void behind_a_relay_who_has_an_address_keeps_it_and_others_wait(void **st
 	struct ask ask = relayed(discover(1));
 	assert_false(ask_while(rig, &ask, ip, NOBODY));
 	assert_true(rig_event(rig, PXE__EVENT_KIND__EVENT_DHCP_REFUSED, &why));
-	assert_non_null(strstr(why, "behind a relay nobody can be asked"));
+	assert_non_null(strstr(why, "it cannot be probed behind a relay"));
 	ask = relayed(reboot(1, ip));
 	assert_false(ask_while(rig, &ask, ip, NOBODY));
 	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_UNASKED), 2);

@@ -227,7 +227,7 @@ static void an_explanation_names_the_level_of_lease_time_and_options(void **stat
 	explanation = boot_explain(&source, &client, 0, 80, NULL, 0);
 	dhcp4_explain(rig->model, &client, false, explanation);
 	expect_explained(
-		explanation, "lease", "none, another server gives the address", "dhcp=proxy");
+		explanation, "lease", "none, another server assigns the address", "dhcp=proxy");
 	pxe__boot_explanation__free_unpacked(explanation, NULL);
 	explanation = boot_explain(&source, &client, 0, 80, NULL, 0);
 	dhcp4_explain(rig->model, &client, true, explanation);
