@@ -113,8 +113,9 @@ static void refuse(
 	if (now_ns < due_ns || !atomic_compare_exchange_strong(&confine->log_due_ns[protocol],
 				       &due_ns, now_ns + CONFINE_LOG_NS))
 		return;
-	log_warn(
-		"%s: refused a request from %s (%llu so far): it arrived on %s, and boot content is served on %s only. To serve every interface: pxectl cluster set boot-interface-only=no",
+	log_warn("%s: refused a request from %s (%llu so far): it arrived on %s, and boot content "
+		 "is served on %s only. To serve every interface: pxectl cluster set "
+		 "boot-interface-only=no",
 		names[protocol], text_ip4_format(client_ip, ip), (unsigned long long)count,
 		if_indextoname((unsigned)index, name) != NULL ? name : "an unknown interface",
 		confine->interface);

@@ -43,13 +43,15 @@ static int load_conf(
 
 	if (rc == -ENOENT)
 		return error_set(rc, ret_error, error_bytes,
-			"%s/%s does not exist: this host is not a node yet. Run 'pxectl cluster init' for a new cluster, or 'pxectl cluster join TOKEN'",
+			"%s/%s does not exist: this host is not a node yet. Run 'pxectl cluster "
+			"init' for a new cluster, or 'pxectl cluster join TOKEN'",
 			directory, NODE_CONF_FILE);
 	if (rc == 0)
 		rc = node_start_load(directory, &daemon->start, ret_error, error_bytes);
 	if (rc == 0 && daemon->start.kind == NODE_START_RESTORE)
 		return error_set(-EINVAL, ret_error, error_bytes,
-			"%s/%s: a restore did not complete. Remove %s/%s and %s, and run 'pxectl backup restore' again",
+			"%s/%s: a restore did not complete. Remove %s/%s and %s, and run 'pxectl "
+			"backup restore' again",
 			directory, NODE_START_FILE, directory, NODE_CONF_FILE,
 			daemon->conf.data_dir);
 	if (rc == 0 && if_nametoindex(daemon->conf.interface) == 0)
@@ -166,11 +168,11 @@ int daemon_open(
 int daemon_run(struct daemon *daemon)
 {
 	if (daemon_is_witness(daemon)) {
-		log_info(
-			"pxed %s is running as a witness (%s) and serves no clients; cluster traffic on %s",
+		log_info("pxed %s is running as a witness (%s) and serves no clients; cluster "
+			 "traffic on %s",
 			PXE_VERSION, daemon->conf.name, daemon->conf.peer_address);
 	} else {
-		log_info("pxed %s serves on %s (%s), cluster traffic on %s", PXE_VERSION,
+		log_info("pxed %s is serving on %s (%s), cluster traffic on %s", PXE_VERSION,
 			daemon->conf.interface, daemon->conf.name, daemon->conf.peer_address);
 	}
 	sd_notify(0, "READY=1");
@@ -183,9 +185,8 @@ int daemon_run(struct daemon *daemon)
 int daemon_check(const char *directory, char *ret_error, size_t error_bytes)
 {
 	struct daemon *daemon = mem_calloc(1, sizeof *daemon);
-	int rc;
+	int rc = load_conf(daemon, directory, ret_error, error_bytes);
 
-	rc = load_conf(daemon, directory, ret_error, error_bytes);
 	node_start_fini(&daemon->start);
 	free(daemon);
 	return rc;

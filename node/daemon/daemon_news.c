@@ -116,7 +116,8 @@ void daemon_news_on_tick(struct daemon *daemon, const struct replica_view *now)
 		address_set_removed(daemon->addresses, removed);
 	if (removed && !daemon->removed) {
 		events_printf(daemon->events, PXE__EVENT_KIND__EVENT_ALARM, 0,
-			"%.63s was removed from the cluster and no longer serves DHCP. Stop its pxed. To add it again, remove %.48s and %.48s and join with a token",
+			"%.63s was removed from the cluster and no longer serves DHCP. Stop its "
+			"pxed. To add it again, remove %.48s and %.48s and join with a token",
 			daemon->conf.name, daemon->directory, daemon->conf.data_dir);
 	}
 	daemon->removed = removed;
@@ -124,7 +125,8 @@ void daemon_news_on_tick(struct daemon *daemon, const struct replica_view *now)
 		now->no_quorum_ms < DAEMON_NO_QUORUM_MS || daemon->quorum_lost_told)
 		return;
 	events_printf(daemon->events, PXE__EVENT_KIND__EVENT_QUORUM_LOST, 0,
-		"%s has no quorum: changes are blocked until a majority of the voters is reachable. Check the other nodes: pxectl status",
+		"%s has no quorum: changes are blocked until a majority of the voters is "
+		"reachable. Check the other nodes: pxectl status",
 		daemon->conf.name);
 	daemon->quorum_lost_told = true;
 }
@@ -153,7 +155,8 @@ static void tell_alone(struct daemon *daemon, const struct replica_view *now,
 		strftime(when, sizeof when, "%H:%M:%S", &tm);
 	missing_voters(daemon, now, missing, sizeof missing);
 	events_printf(daemon->events, PXE__EVENT_KIND__EVENT_ISOLATED, 0,
-		"%.40s lost quorum at %s and is isolated: it %s; new machines get one of %u fallback addresses for at most %s. Restore %s",
+		"%.40s lost quorum at %s and is isolated: it %s; new machines get one of %u "
+		"fallback addresses for at most %s. Restore %s",
 		daemon->conf.name, when,
 		isolation->extends_bindings ? "extends known leases"
 					    : "extends no leases (cluster time unknown)",

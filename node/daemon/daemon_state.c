@@ -19,7 +19,8 @@ static void on_durable(void *ctx, uint64_t ticket)
 static void on_fatal(void *ctx, const char *text)
 {
 	daemon_end(ctx, text,
-		"stopping immediately; all acknowledged changes are stored on a majority of the nodes");
+		"stopping immediately; all acknowledged changes are stored on a majority of the "
+		"nodes");
 }
 
 /* As above: what was applied is on its way to the disk, and comes again when it was not. */
@@ -126,7 +127,9 @@ static void make_remedy(struct daemon *daemon)
 	const char *name = daemon->conf.name;
 
 	snprintf(daemon->remedy, sizeof daemon->remedy,
-		"add %s as a new node: on another node run 'pxectl node remove %s --force' and 'pxectl cluster token create'; on %s run 'systemctl stop pxecluster', move %s and %s away, and run 'pxectl cluster join TOKEN'",
+		"add %s as a new node: on another node run 'pxectl node remove %s --force' and "
+		"'pxectl cluster token create'; on %s run 'systemctl stop pxecluster', move %s "
+		"and %s away, and run 'pxectl cluster join TOKEN'",
 		name, name, name, daemon->directory, daemon->conf.data_dir);
 }
 
@@ -189,7 +192,9 @@ static int open_replica(struct daemon *daemon, char *ret_error, size_t error_byt
 	}
 	if (rc == -ENOENT) {
 		snprintf(ret_error, error_bytes,
-			"%s contains no state of cluster node '%s'. If its disk is not mounted, mount it and start pxecluster. If the disk was lost or wiped, %s (pxed never creates a new cluster automatically)",
+			"%s contains no state of cluster node '%s'. If its disk is not mounted, "
+			"mount it and start pxecluster. If the disk was lost or wiped, %s (pxed "
+			"never creates a new cluster automatically)",
 			daemon->conf.data_dir, daemon->conf.name, daemon->remedy);
 	}
 	return rc;

@@ -59,7 +59,8 @@ void start_pause_wait(void)
 	sd_notifyf(0, "STATUS=cannot start, see the log; attempt %u failed, retrying in %u s",
 		before + 1, pause_s);
 	fprintf(stderr,
-		"pxed: start attempt %u failed; retrying in %u s. To retry now: systemctl restart pxecluster\n",
+		"pxed: start attempt %u failed; retrying in %u s. To retry now: systemctl restart "
+		"pxecluster\n",
 		before + 1, pause_s);
 	sleep(pause_s);
 }

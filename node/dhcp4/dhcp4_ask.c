@@ -155,7 +155,8 @@ bool dhcp4_ask_is_withheld(struct dhcp4_step *step, uint32_t ip)
 	if (!dhcp4_step_is_unknown_time(step) || is_certain(step, ip))
 		return false;
 	snprintf(text, sizeof text,
-		"%s may have been leased to another machine after the restored backup was taken, and %s; withheld for another %s",
+		"%s may have been leased to another machine after the restored backup was taken, "
+		"and %s; withheld for another %s",
 		text_ip4_format(ip, address),
 		dhcp4_request_is_relayed(step->request) ? "it cannot be probed behind a relay"
 							: "it could not be probed",

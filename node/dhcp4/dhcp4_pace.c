@@ -56,7 +56,8 @@ static void tell(struct dhcp4_step *step, uint64_t per_s)
 	if (strangers->told_ms != 0 && step->view->boot_ms - strangers->told_ms < DHCP4_REFUSED_MS)
 		return;
 	snprintf(text, sizeof text,
-		"more than %llu new unknown clients per second; %llu not answered. Declare them as hosts, or run: pxectl cluster set unknown_per_s=N",
+		"more than %llu new unknown clients per second; %llu not answered. Declare them "
+		"as hosts, or run: pxectl cluster set unknown_per_s=N",
 		(unsigned long long)per_s, (unsigned long long)strangers->refused);
 	strangers->told_ms = step->view->boot_ms;
 	strangers->refused = 0;

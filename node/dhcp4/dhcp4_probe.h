@@ -28,7 +28,8 @@ struct dhcp4_probe_slot {
 	uint64_t since_ms;
 };
 
-/* A ring: each waits as long as any other, so the oldest is always the next one that is due. All zero: empty. */
+/* A ring: each waits as long as any other, so the oldest is always the next one that is due.
+ * All zero: empty. */
 struct dhcp4_probe_table {
 	size_t first, count;
 	size_t probed_twice; /* so many of the oldest */

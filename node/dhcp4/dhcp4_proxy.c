@@ -86,7 +86,10 @@ static void tell_if_ignored(struct dhcp4_step *step)
 {
 	if (step->is_repeat && step->request->message.header.secs >= IGNORED_AFTER_S)
 		dhcp4_step_refused(step, PXE__VERDICT__VERDICT_NOT_AVAILABLE,
-			"the client keeps retransmitting after the proxy offer. Check that another DHCP server assigns addresses. Some firmware accepts only one server: set the cluster as next-server there, or run: pxectl cluster set dhcp=on");
+			"the client keeps retransmitting after the proxy offer. Check that "
+			"another DHCP server assigns addresses. Some firmware accepts only one "
+			"server: set the cluster as next-server there, or run: pxectl cluster set "
+			"dhcp=on");
 }
 
 static void answer(struct dhcp4_step *step, enum dhcp4_type type, enum dhcp4_manner manner)

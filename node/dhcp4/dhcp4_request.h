@@ -88,7 +88,8 @@ bool dhcp4_request_is_system(const struct dhcp4_request *request);
  * past its end (82, 43, 125)? Such options are ignored; the request is not. */
 bool dhcp4_request_is_odd(const struct dhcp4_request *request);
 
-/* A hash of the client and of `salt`, not secret. It ranks responders and assigns stripes, so nodes of different versions must compute the same value. */
+/* A hash of the client and of `salt`; not secret. It ranks responders and assigns stripes, so nodes
+ * of different versions must compute the same value. */
 uint64_t dhcp4_request_hash(const uint8_t *client, size_t client_bytes, uint64_t salt);
 
 #endif

@@ -134,8 +134,9 @@ static void on_verdict(void *ctx, uint64_t ticket, uint32_t ip, const uint8_t *m
 	struct dhcp4_server *server = ctx;
 	char address[TEXT_IP4_BYTES], who[TEXT_MAC_BYTES];
 	if (dhcp4_service_on_probe(server->service, ticket, mac))
-		log_warn(
-			"address conflict: %s is used on %s by %s, which has no lease; the address is quarantined. Give that device a reservation, or remove the address from the pool",
+		log_warn("address conflict: %s is used on %s by %s, which has no lease; the "
+			 "address is quarantined. Give that device a reservation, or remove the "
+			 "address from the pool",
 			text_ip4_format(ip, address), server->interface, text_mac_format(mac, who));
 	want_turn_end(server);
 }
@@ -160,15 +161,15 @@ static void log_complaints(struct dhcp4_server *server, uint64_t now_ms)
 	uint64_t count;
 	uint64_t refused = dhcp4_service_counter(server->service, DHCP4_COUNT_DROP_NO_QUORUM);
 	if (complain(&server->no_quorum, refused, now_ms, &count))
-		log_warn(
-			"no quorum: %" PRIu64
-			" DHCP requests on %s were not answered. Restore a majority of the voters; see `pxectl status`",
+		log_warn("no quorum: %" PRIu64
+			 " DHCP requests on %s were not answered. Restore a majority of the "
+			 "voters; see `pxectl status`",
 			count, server->interface);
 	uint64_t empty = dhcp4_service_counter(server->service, DHCP4_COUNT_DROP_ISOLATED);
 	if (complain(&server->no_address, empty, now_ms, &count))
-		log_warn(
-			"no quorum: %" PRIu64
-			" DHCP requests on %s could not be served from this node's fallback pool. Restore a majority of the voters; see `pxectl status`",
+		log_warn("no quorum: %" PRIu64
+			 " DHCP requests on %s could not be served from this node's fallback pool. "
+			 "Restore a majority of the voters; see `pxectl status`",
 			count, server->interface);
 	int error;
 	uint64_t failed = dhcp4_socket_failed(server->socket, &error);
@@ -253,8 +254,8 @@ static void take_port(struct dhcp4_server *server, struct dhcp4_server_door *doo
 		return;
 	}
 	const char *holder = dhcp4_socket_holder(server->socket, DHCP4_DOOR_SERVER);
-	log_warn(
-		"port 67 on %s is in use by %s, but this node needs it to serve DHCP. Stop that server, or run: pxectl cluster set dhcp=proxy",
+	log_warn("port 67 on %s is in use by %s, but this node needs it to serve DHCP. Stop that "
+		 "server, or run: pxectl cluster set dhcp=proxy",
 		server->interface, holder != NULL ? holder : "another process");
 }
 
@@ -367,13 +368,13 @@ static int open_sockets(struct dhcp4_server *server, const struct dhcp4_server_c
 		return result;
 	const char *holder = dhcp4_socket_holder(server->socket, DHCP4_DOOR_SERVER);
 	if (holder != NULL)
-		log_info(
-			"port 67 on %s is in use by %s: this node runs alongside it, using raw sockets",
+		log_info("port 67 on %s is in use by %s: this node runs alongside it, using raw "
+			 "sockets",
 			config->interface, holder);
 	holder = dhcp4_socket_holder(server->socket, DHCP4_DOOR_PXE);
 	if (holder != NULL)
-		log_warn(
-			"port 4011 on %s is in use by %s: PXE boot server requests will not reach this node. Stop that process",
+		log_warn("port 4011 on %s is in use by %s: PXE boot server requests will not reach "
+			 "this node. Stop that process",
 			config->interface, holder);
 	return 0;
 }
@@ -393,8 +394,8 @@ static void open_ears(struct dhcp4_server *server)
 		.serve_ip = server->serve_ip};
 	int result = dhcp4_probe_open(&probe, &server->probe);
 	if (result < 0)
-		log_warn(
-			"cannot send ARP probes on %s: %s; addresses are leased without conflict detection",
+		log_warn("cannot send ARP probes on %s: %s; addresses are leased without conflict "
+			 "detection",
 			server->interface, strerror(-result));
 	result = dhcp4_watch_open(&watch, &server->watch);
 	if (result < 0)

@@ -500,7 +500,8 @@ static int load_journal(struct dhcp4_service *service, char *ret_error, size_t e
 		result = loading.result;
 	if (result < 0)
 		snprintf(ret_error, error_bytes,
-			"cannot read the journal of leases granted without quorum: %s. Remove this node from the cluster and join it again",
+			"cannot read the journal of leases granted without quorum: %s. Remove "
+			"this node from the cluster and join it again",
 			strerror(-result));
 	return result;
 }

@@ -63,7 +63,8 @@ static int bind_udp(struct dhcp4_socket *sock, int fd, enum dhcp4_door door, cha
 	}
 	if (error == EACCES || error == EPERM)
 		return error_set(-error, ret_error, error_bytes,
-			"no permission for port %u on %s: pxed requires CAP_NET_BIND_SERVICE or root",
+			"no permission for port %u on %s: pxed requires CAP_NET_BIND_SERVICE or "
+			"root",
 			(unsigned)port, sock->interface);
 	return error_set(-error, ret_error, error_bytes, "cannot bind port %u on %s: %s",
 		(unsigned)port, sock->interface, strerror(error));

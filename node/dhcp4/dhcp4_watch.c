@@ -164,18 +164,21 @@ static void report(const struct dhcp4_watch_config *config, const struct dhcp4_f
 	}
 	if (server->in_our_name) {
 		events_printf(config->events, PXE__EVENT_KIND__EVENT_ALARM, server->ip,
-			"a host at %s assigns addresses with this cluster's server identifier, but is not one of its nodes. It may be a former node or a clone of a node; stop it",
+			"a host at %s assigns addresses with this cluster's server identifier, "
+			"but is not one of its nodes. It may be a former node or a clone of a "
+			"node; stop it",
 			mac);
 	} else if (dhcp4_watch_link_mode(config->replica, config->serve_ip) ==
 		   PXE__DHCP_MODE__DHCP_PROXY) {
 		log_info("DHCP server %s%s%s assigns the addresses on %s", ip, at, mac,
 			config->interface);
 	} else {
-		log_warn(
-			"another DHCP server answers on %s: %s%s%s%s%s. Stop it, or let it assign the addresses: pxectl cluster set dhcp=proxy",
+		log_warn("another DHCP server answers on %s: %s%s%s%s%s. Stop it, or let it assign "
+			 "the addresses: pxectl cluster set dhcp=proxy",
 			config->interface, ip, at, mac, offering, offered);
 		snprintf(event.text, sizeof event.text,
-			"another DHCP server answers%s%s%s%s. Stop it, or let it assign the addresses: pxectl cluster set dhcp=proxy",
+			"another DHCP server answers%s%s%s%s. Stop it, or let it assign the "
+			"addresses: pxectl cluster set dhcp=proxy",
 			server->has_mac ? " from " : "", mac, offering, offered);
 		events_post(config->events, &event);
 	}

@@ -168,7 +168,9 @@ static void open_edge(struct address_service *service)
 		result = address_netlink_check(service->netlink);
 	if (result == -EPERM || result == -EACCES) {
 		snprintf(service->lack, sizeof service->lack,
-			"this node cannot own service addresses: pxed lacks CAP_NET_ADMIN. Add it to AmbientCapabilities of the pxecluster unit (the packaged unit has it), then run systemctl daemon-reload and restart pxecluster");
+			"this node cannot own service addresses: pxed lacks CAP_NET_ADMIN. Add it "
+			"to AmbientCapabilities of the pxecluster unit (the packaged unit has "
+			"it), then run systemctl daemon-reload and restart pxecluster");
 		return;
 	}
 	if (result == 0)
@@ -178,7 +180,8 @@ static void open_edge(struct address_service *service)
 			service->interface, service->config.data_dir, service->config.replica);
 	if (result < 0)
 		snprintf(service->lack, sizeof service->lack,
-			"this node cannot own service addresses on %s: %s. They require an Ethernet interface and CAP_NET_RAW",
+			"this node cannot own service addresses on %s: %s. They require an "
+			"Ethernet interface and CAP_NET_RAW",
 			service->interface, strerror(-result));
 }
 

@@ -65,7 +65,9 @@ void address_conflict_report(struct address_service *service, unsigned slot, uin
 {
 	char text[TEXT_IP4_BYTES], mac[TEXT_MAC_BYTES];
 	events_printf(service->config.events, PXE__EVENT_KIND__EVENT_ALARM, ip,
-		"address conflict: %s is used by %s, which is not a node; %s. Give that device another address, or remove this one from the service addresses (pxectl cluster set service=...)",
+		"address conflict: %s is used by %s, which is not a node; %s. Give that device "
+		"another address, or remove this one from the service addresses (pxectl cluster "
+		"set service=...)",
 		text_ip4_format(ip, text), text_mac_format(service->slot[slot].claimed_by, mac),
 		service->slot[slot].held ? "machines may reach it instead of this node"
 					 : "this node waits until it is free");
@@ -90,6 +92,7 @@ void address_conflict_watch(struct address_service *service, unsigned number)
 		return;
 	slot->denied = true;
 	events_printf(service->config.events, PXE__EVENT_KIND__EVENT_ALARM, slot->ip,
-		"%s is still used by the node with MAC address %s, which should have released it. Check that node for a manually configured address (ip addr)",
+		"%s is still used by the node with MAC address %s, which should have released it. "
+		"Check that node for a manually configured address (ip addr)",
 		text_ip4_format(slot->ip, text), text_mac_format(slot->claimed_by, mac));
 }

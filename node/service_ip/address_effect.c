@@ -42,7 +42,8 @@ static void on_refused(struct address_service *service, unsigned slot, uint32_t 
 	service->slot[slot].refused = 0;
 	if (address_now_ms() >= service->broken_until_ms)
 		events_printf(service->config.events, PXE__EVENT_KIND__EVENT_ALARM, ip,
-			"cannot add %s to %s: %s. Other nodes take over the service addresses; this node retries in a minute",
+			"cannot add %s to %s: %s. Other nodes take over the service addresses; "
+			"this node retries in a minute",
 			text_ip4_format(ip, text), service->interface, strerror(-status));
 	service->broken_until_ms = address_now_ms() + ADDRESS_BROKEN_MS;
 }

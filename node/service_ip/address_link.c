@@ -85,7 +85,9 @@ static void on_found(void *ctx, const struct address_found *found)
 	}
 	if (!service->slot[slot].by_hand)
 		events_printf(service->config.events, PXE__EVENT_KIND__EVENT_ALARM, found->ip,
-			"%s/%u is configured manually on this node, but it is a service address, which moves between nodes. Remove it with 'ip addr del' and from the network configuration; pxed adds it when needed",
+			"%s/%u is configured manually on this node, but it is a service address, "
+			"which moves between nodes. Remove it with 'ip addr del' and from the "
+			"network configuration; pxed adds it when needed",
 			text_ip4_format(found->ip, text), found->prefix_bits);
 	service->slot[slot].by_hand = true;
 }
@@ -107,8 +109,9 @@ void address_link_set_filter(struct address_service *service)
 	int result = address_filter_set(
 		service->listed, service->listed_count, service->config.http_port);
 	if (result < 0 && !service->unfiltered)
-		log_warn(
-			"cannot create the nftables table pxecluster (%s): if pxed crashes, the kernel rejects clients for a second, and some of them give up. Check that the kernel has nf_tables",
+		log_warn("cannot create the nftables table pxecluster (%s): if pxed crashes, the "
+			 "kernel rejects clients for a second, and some of them give up. Check "
+			 "that the kernel has nf_tables",
 			strerror(-result));
 	if (result == 0 && service->unfiltered)
 		log_info("created the nftables table pxecluster");
@@ -120,8 +123,8 @@ static void see_to_filter(struct address_service *service)
 	if (service->lack[0] != '\0' || address_filter_is_set())
 		return;
 	if (!service->unfiltered)
-		log_warn(
-			"the nftables table pxecluster was removed, probably by a firewall reload; creating it again");
+		log_warn("the nftables table pxecluster was removed, probably by a firewall "
+			 "reload; creating it again");
 	address_link_set_filter(service);
 }
 

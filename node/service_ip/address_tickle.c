@@ -137,8 +137,8 @@ static void speak_all(struct address_tickle *tickle, const struct taken *taken)
 		sent += own > relayed ? own : relayed;
 	}
 	if (sent > 0 && taken->times == 0)
-		log_info(
-			"%s: resetting %zu connections to the previous owner, so that their clients reconnect",
+		log_info("%s: resetting %zu connections to the previous owner, so that their "
+			 "clients reconnect",
 			text_ip4_format(taken->ip, text), sent);
 }
 
@@ -217,8 +217,8 @@ struct address_tickle *address_tickle_new(const struct address_tickle_config *co
 	tickle->config = *config;
 	tickle->fd = socket(AF_INET, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_RAW);
 	if (tickle->fd < 0)
-		log_warn(
-			"cannot open a raw socket (%s): connections will not be reset immediately when this node takes over a service address",
+		log_warn("cannot open a raw socket (%s): connections will not be reset immediately "
+			 "when this node takes over a service address",
 			strerror(errno));
 	uv_timer_init(config->loop, &tickle->timer);
 	tickle->timer.data = tickle;

@@ -1,6 +1,7 @@
 #include "node/service_ip/address_told.h"
 
 #include "proto/msg/msg_ip4.h"
+#include "proto/wire/cursor.h"
 
 #include <stdlib.h>
 
@@ -84,41 +85,30 @@ size_t address_told_choose(const struct model *model, struct tcp4_connection *li
 
 /* ---- messages */
 
-static uint8_t *put(uint8_t *at, uint32_t value, unsigned bytes)
-{
-	for (unsigned i = 0; i < bytes; i++)
-		at[i] = (uint8_t)(value >> (8 * (bytes - 1 - i)));
-	return at + bytes;
-}
-
-static uint32_t get(const uint8_t *at, unsigned bytes)
-{
-	uint32_t value = 0;
-	for (unsigned i = 0; i < bytes; i++)
-		value = value << 8 | at[i];
-	return value;
-}
-
 size_t address_told_pack(const struct tcp4_connection *list, size_t count, uint8_t *ret_packed)
 {
-	uint8_t *at = ret_packed;
+	struct cursor_writer writer;
+	cursor_writer_init(&writer, ret_packed, count * ADDRESS_TOLD_BYTES);
 	for (size_t i = 0; i < count; i++) {
-		at = put(at, list[i].local_ip, 4);
-		at = put(at, list[i].client_ip, 4);
-		at = put(at, list[i].local_port, 2);
-		at = put(at, list[i].client_port, 2);
+		cursor_put_u32(&writer, list[i].local_ip);
+		cursor_put_u32(&writer, list[i].client_ip);
+		cursor_put_u16(&writer, list[i].local_port);
+		cursor_put_u16(&writer, list[i].client_port);
 	}
-	return (size_t)(at - ret_packed);
+	return count * ADDRESS_TOLD_BYTES;
 }
 
 size_t address_told_unpack(
 	const uint8_t *packed, size_t bytes, struct tcp4_connection *ret_list, size_t max)
 {
 	size_t count = bytes / ADDRESS_TOLD_BYTES < max ? bytes / ADDRESS_TOLD_BYTES : max;
-	for (size_t i = 0; i < count; i++, packed += ADDRESS_TOLD_BYTES)
-		ret_list[i] = (struct tcp4_connection){.local_ip = get(packed, 4),
-			.client_ip = get(packed + 4, 4),
-			.local_port = (uint16_t)get(packed + 8, 2),
-			.client_port = (uint16_t)get(packed + 10, 2)};
+	struct cursor_reader reader;
+	cursor_reader_init(&reader, packed, bytes);
+	for (size_t i = 0; i < count; i++) {
+		ret_list[i].local_ip = cursor_u32(&reader);
+		ret_list[i].client_ip = cursor_u32(&reader);
+		ret_list[i].local_port = cursor_u16(&reader);
+		ret_list[i].client_port = cursor_u16(&reader);
+	}
 	return count;
 }
