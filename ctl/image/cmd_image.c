@@ -80,7 +80,7 @@ static void image_row(struct table *table, const Pxe__Image *image, const Pxe__O
 		shown == NULL ? 0 : shown->n_holders, names, sizeof names);
 	table_cell(table, names);
 	table_cellf(table, "%s%s",
-		staged != NULL && current != NULL ? "published, next one is copied"
+		staged != NULL && current != NULL ? "published, next version being copied"
 		: current != NULL                 ? "published"
 						  : "being copied",
 		older);
@@ -128,8 +128,8 @@ static int cmd_image_list(struct ctl *ctl, const struct invocation *in)
 			image_row(table, images->images[i], versions, members);
 		result = show_table(ctl, table);
 		if (images->n_images == 0) {
-			ctl_note(
-				ctl, "there is no image yet; push one: pxectl image push NAME DIR");
+			ctl_note(ctl, "there are no images yet; push one: pxectl image push "
+				      "NAME DIR");
 		}
 	}
 	free_all(images, versions, members);
@@ -146,7 +146,7 @@ static void show_reader(const struct ctl *ctl, const Pxe__ImageReader *reader, u
 		reader->host[0] != '\0' ? reader->host : show_mac(&reader->mac, name),
 		reader->host[0] != '\0' || reader->mac.len > 0 ? "  " : "",
 		show_ip(&reader->ip, ip), reader->mounted_ms == 0 ? "" : "  mounted ",
-		show_when(reader->mounted_ms, now_ms, mounted), rests ? "  read last " : "",
+		show_when(reader->mounted_ms, now_ms, mounted), rests ? "  last read " : "",
 		rests ? show_when(reader->read_ms, now_ms, read) : "");
 }
 
@@ -169,7 +169,7 @@ static void show_readers(
 		}
 	}
 	if (shown < count)
-		fprintf(ctl->out, "    and %zu more: -o wide tells all\n", count - shown);
+		fprintf(ctl->out, "    and %zu more: -o wide lists all\n", count - shown);
 }
 
 /* Those who read from one of the first `count` versions come first: how many they are. */
@@ -215,7 +215,7 @@ static void show_version(struct ctl *ctl, const Pxe__Image *image, const Pxe__Im
 	char replaced[2 * SHOW_BYTES], full[SHOW_BYTES];
 
 	if (version->until_ms != 0) {
-		snprintf(replaced, sizeof replaced, "replaced, goes %s (machines %s)",
+		snprintf(replaced, sizeof replaced, "replaced, expires %s (machines %s)",
 			show_when(version->until_ms, now_ms, when),
 			version->read_ms != 0 ? "read from it" : "may still boot it");
 		role = replaced;
@@ -226,7 +226,7 @@ static void show_version(struct ctl *ctl, const Pxe__Image *image, const Pxe__Im
 		show_digest(&version->digest, text), role,
 		show_when(version->created_ms, now_ms, when), show_size(version->bytes, size),
 		version->n_files, names[0] == '\0' ? "no node" : names,
-		full[0] == '\0' ? "" : "  no room on ", full);
+		full[0] == '\0' ? "" : "  no disk space on ", full);
 	show_readers(ctl, version, versions);
 	for (size_t i = 0; i < version->n_files; i++) {
 		char digest[SHOW_BYTES];

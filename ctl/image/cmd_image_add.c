@@ -52,8 +52,8 @@ static int read_url(const struct ctl *ctl, const char *url, char **ret_scheme, c
 		(strcmp(scheme, "http") != 0 && strcmp(scheme, "https") != 0 &&
 			strcmp(scheme, "file") != 0)) {
 		result = ctl_fail(ctl, CTL_USAGE,
-			"'%s' is not a URL of http, https or file; for files of this machine: "
-			"pxectl image push",
+			"'%s' is not an http, https or file URL; for local files, use: pxectl "
+			"image push",
 			url);
 	} else {
 		*ret_scheme = strdup(scheme);
@@ -88,7 +88,7 @@ static int make_directory(const struct ctl *ctl, const char *path)
 {
 	if (mkdir(path, 0700) == 0 || errno == EEXIST)
 		return CTL_OK;
-	return ctl_fail(ctl, CTL_REFUSED, "cannot make %s: %s", path, strerror(errno));
+	return ctl_fail(ctl, CTL_REFUSED, "cannot create %s: %s", path, strerror(errno));
 }
 
 static int open_cache(struct download *download)
@@ -125,7 +125,7 @@ static int open_cache(struct download *download)
 	return flock(download->fd, LOCK_EX | LOCK_NB) == 0
 		       ? CTL_OK
 		       : ctl_fail(download->ctl, CTL_CONFLICT,
-				 "another pxectl downloads %s at this moment", download->url);
+				 "another pxectl is already downloading %s", download->url);
 }
 
 static void forget(const struct download *download)
@@ -158,13 +158,13 @@ static int on_begin(void *ctx, uint64_t bytes, uint64_t had_bytes, const char *v
 
 	if (bytes > had_bytes && bytes - had_bytes > room) {
 		return ctl_fail(download->ctl, CTL_REFUSED,
-			"not enough space: %s needs %s more, %s has room for %s. Name another "
-			"place with XDG_CACHE_HOME=DIR",
+			"not enough disk space: %s needs %s more, but %s has only %s free. Choose "
+			"another directory with XDG_CACHE_HOME=DIR",
 			download->url, show_size(bytes - had_bytes, need), download->directory,
 			show_size(room, there));
 	}
 	if (had_bytes > 0) {
-		ctl_note(download->ctl, "going on with the %s that came before",
+		ctl_note(download->ctl, "resuming after the %s already downloaded",
 			show_size(had_bytes, need));
 	}
 	file = fopen(download->validator, "we");
@@ -219,10 +219,8 @@ static int check_digest(const struct download *download, const char *path)
 	if (strcasecmp(digits, wanted) == 0)
 		return CTL_OK;
 	return ctl_fail(ctl, CTL_REFUSED,
-		"the file is not the one that was meant: %s\n"
-		"  SHA-256 wanted %s\n"
-		"  SHA-256 found  %s\n"
-		"  nothing was pushed",
+		"checksum mismatch: %s\n  SHA-256 expected %s\n  SHA-256 found    %s\n  nothing "
+		"was pushed",
 		download->url, wanted, digits);
 }
 
@@ -234,7 +232,7 @@ static int check_wanted(const struct ctl *ctl, const char *wanted)
 	if (wanted == NULL ||
 		(text_hex_parse(wanted, bytes, sizeof bytes, &count) == 0 && count == 32))
 		return CTL_OK;
-	return ctl_fail(ctl, CTL_USAGE, "--sha256 '%s': write the 64 hexadecimal digits", wanted);
+	return ctl_fail(ctl, CTL_USAGE, "--sha256 '%s': expected 64 hexadecimal digits", wanted);
 }
 
 /* ---- the command */
@@ -299,7 +297,7 @@ static void finish(struct download *download, int result)
 			forget(download);
 		} else if (result == CTL_REFUSED) {
 			ctl_note(download->ctl,
-				"the download stays in %s; the same command goes on from it",
+				"the download is kept in %s; run the same command to resume",
 				download->directory);
 		}
 		close(download->fd);

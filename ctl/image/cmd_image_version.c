@@ -244,8 +244,8 @@ static void tell_used(const struct ctl *ctl, const struct gc *gc)
 
 	if (gc->used > 0) {
 		ctl_note(ctl,
-			"machines may still boot older versions or read from them: %zu, up to %s, "
-			"stay for them, the last one can go %s; to remove one now: pxectl image "
+			"older versions kept because machines may still boot or read them: %zu "
+			"(up to %s); the last one expires %s. To remove one now: pxectl image "
 			"remove NAME@DIGEST",
 			gc->used, show_size(gc->used_bytes, size),
 			show_when(gc->until_ms, client_list_now_ms(gc->lists.members), when));
@@ -268,8 +268,8 @@ static int collect(struct ctl *ctl, const struct gc *gc, bool dry_run)
 	show_size(gc->bytes, size);
 	if (gc->count == 0) {
 		ctl_note(ctl,
-			"nothing to remove: every version is current, previous, staged, pinned, or "
-			"replaced or read from of late");
+			"nothing to remove: every version is current, previous, staged, pinned, "
+			"recently replaced or recently read");
 		return CTL_OK;
 	}
 	if (dry_run) {
@@ -320,8 +320,8 @@ static int confirm_readers(const struct ctl *ctl, const struct image_lists *list
 	if (version->read_ms == 0 || version->read_ms + READ_OF_LATE_MS < now_ms)
 		return CTL_OK;
 	snprintf(question, sizeof question,
-		"machines read from %.160s, last %s: those that have their root there "
-		"fail when it is removed",
+		"machines read from %.160s, most recently %s; those that use it as their root "
+		"file system will fail when it is removed",
 		name, show_when(version->read_ms, now_ms, when));
 	return (int)ctl_confirm(ctl, question);
 }
@@ -401,7 +401,7 @@ static bool keep_verified(void *ctx, const Pxe__AdminReply *reply)
 	table_cellf(verify->table, "%" PRIu32, found->files);
 	table_cell(verify->table, show_size(found->bytes, text));
 	if (found->n_damaged > 0) {
-		table_cellf(verify->table, "%zu damaged%s", found->n_damaged,
+		table_cellf(verify->table, "%zu corrupt%s", found->n_damaged,
 			found->n_missing > 0 ? ", some missing" : "");
 	} else if (found->n_missing > 0) {
 		table_cellf(verify->table, "%zu missing", found->n_missing);
@@ -409,7 +409,7 @@ static bool keep_verified(void *ctx, const Pxe__AdminReply *reply)
 		table_cell(verify->table, "ok");
 	}
 	verify->bad = verify->bad || found->n_damaged > 0 || found->n_missing > 0;
-	tell_paths(verify, found, "damaged", found->damaged, found->n_damaged);
+	tell_paths(verify, found, "corrupt", found->damaged, found->n_damaged);
 	tell_paths(verify, found, "missing", found->missing, found->n_missing);
 	return true;
 }

@@ -104,11 +104,12 @@ static int add_image(struct ctl *ctl, const struct loader_image *image, bool ask
 	gather(image, &gathering);
 	if (gathering.packages[0] != '\0' && asked) {
 		result = ctl_fail(ctl, CTL_NOT_FOUND,
-			"image %s needs files that are not on this machine: apt install%s",
+			"image %s needs files that are not installed on this host; run: apt "
+			"install%s",
 			image->name, gathering.packages);
 	} else if (gathering.packages[0] != '\0') {
-		ctl_note(ctl, "left out: %s (%s): apt install%s", image->name, image->help,
-			gathering.packages);
+		ctl_note(ctl, "left out: %s (%s); to add it, first run: apt install%s", image->name,
+			image->help, gathering.packages);
 	} else {
 		result = image_files_of(ctl, image->name, gathering.files, gathering.count, &files);
 		if (result == CTL_OK) {
@@ -132,7 +133,7 @@ static int cmd_image_add_loaders(struct ctl *ctl, const struct invocation *in)
 	for (size_t i = 0; i < in->arg_count; i++) {
 		if (loader_image_find(in->args[i]) == NULL) {
 			return ctl_fail(ctl, CTL_USAGE,
-				"there are no boot programs '%s': ipxe, grub, shim, "
+				"unknown boot loader '%s'; use one of: ipxe, grub, shim, "
 				"pxelinux, memtest",
 				in->args[i]);
 		}
@@ -144,7 +145,7 @@ static int cmd_image_add_loaders(struct ctl *ctl, const struct invocation *in)
 		result = add_image(ctl, image, false, &made);
 	if (result == CTL_OK && made == 0) {
 		result = ctl_fail(ctl, CTL_NOT_FOUND,
-			"none of these packages is installed on this machine: nothing was pushed");
+			"none of these packages is installed on this host; nothing was pushed");
 	}
 	return result;
 }

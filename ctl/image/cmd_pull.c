@@ -37,7 +37,7 @@ static int make_folders(const struct pull *pull, const char *path)
 		snprintf(folder, sizeof folder, "%s/%.*s", pull->directory, (int)(slash - path),
 			path);
 		if (mkdir(folder, 0777) != 0 && errno != EEXIST) {
-			return ctl_fail(pull->ctl, CTL_REFUSED, "cannot make %s: %s", folder,
+			return ctl_fail(pull->ctl, CTL_REFUSED, "cannot create %s: %s", folder,
 				strerror(errno));
 		}
 	}
@@ -153,7 +153,8 @@ static int cmd_image_pull(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK)
 		result = pull_all(&pull);
 	if (result == CTL_OK) {
-		fprintf(ctl->out, "image %s@%s: %s in %zu files in %s (%zu fetched, %zu there)\n",
+		fprintf(ctl->out,
+			"image %s@%s: %s in %zu files in %s (%zu fetched, %zu already present)\n",
 			pull.version->image, show_digest(&pull.version->digest, digest),
 			show_size(pull.version->bytes, size), pull.version->n_files, pull.directory,
 			atomic_load(&pull.fetched), atomic_load(&pull.kept));

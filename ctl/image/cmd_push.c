@@ -71,11 +71,12 @@ static int push_root(struct ctl *ctl, const struct invocation *in)
 
 	if (command_text(in, "only") != NULL || command_flag(in, "as-file")) {
 		return ctl_fail(ctl, CTL_USAGE,
-			"--root takes the whole tree: leave --only and --as-file away");
+			"--root pushes the whole tree: remove --only and --as-file");
 	}
 	if (in->arg_count > 2 || command_flag(in, "keep-iso")) {
 		return ctl_fail(ctl, CTL_USAGE,
-			"--root takes one directory, tar archive or squashfs file, and no --keep-iso");
+			"--root requires exactly one directory, tar archive or squashfs file, and "
+			"cannot be used with --keep-iso");
 	}
 	result = root_image_make(ctl, in->args[1], &wanted, &image);
 	if (result == CTL_OK)
@@ -92,7 +93,7 @@ static int cmd_image_push(struct ctl *ctl, const struct invocation *in)
 		return push_root(ctl, in);
 	if (result == CTL_OK &&
 		(command_text(in, "kernel") != NULL || command_text(in, "initrd") != NULL))
-		result = ctl_fail(ctl, CTL_USAGE, "--kernel and --initrd belong to --root");
+		result = ctl_fail(ctl, CTL_USAGE, "--kernel and --initrd require --root");
 	if (result == CTL_OK)
 		result = cmd_push_paths(ctl, in, in->args + 1, command_flag(in, "keep-iso"));
 	return result;

@@ -49,7 +49,7 @@ static uint32_t first_block(const uint8_t *record)
 static int refuse_directory(const struct reader *reader)
 {
 	return unpack_refuse_source(reader->unpack, reader->list->entries[reader->directory].path,
-		"an ISO 9660 directory is damaged");
+		"an ISO 9660 directory is corrupt");
 }
 
 /* Numbers are stored in both byte orders, which reveals most damage to them. */
@@ -115,14 +115,14 @@ static int add_extent(struct reader *reader, const uint8_t *record)
 	reader->wants_extent = record[RECORD_FLAGS] & FLAG_MORE_EXTENTS;
 	if (record[RECORD_UNIT] != 0)
 		return unpack_refuse_entry(
-			reader->unpack, entry->path, "is interleaved or damaged");
+			reader->unpack, entry->path, "is interleaved or corrupt");
 	if (reader->wants_extent && (extent.bytes == 0 || extent.bytes % DISC_BLOCK_BYTES != 0))
 		return refuse_directory(reader);
 	if (extent.bytes == 0)
 		return CTL_OK;
 	if (extent.offset + extent.bytes > reader->unpack->source_bytes)
 		return unpack_refuse_source(
-			reader->unpack, entry->path, "a file lies beyond its end");
+			reader->unpack, entry->path, "a file extends past the end of the image");
 	entry->extents = mem_realloc(entry->extents, entry->extent_count + 1, sizeof extent);
 	entry->extents[entry->extent_count++] = extent;
 	entry->block = (uint32_t)(entry->extents[0].offset / DISC_BLOCK_BYTES);
@@ -229,7 +229,7 @@ int disc_iso_list(
 
 	if (tree->root == 0)
 		return unpack_refuse_source(
-			unpack, NULL, "the ISO 9660 volume descriptor is damaged");
+			unpack, NULL, "the ISO 9660 volume descriptor is corrupt");
 	disc_list_append(list, "", DISC_DIRECTORY)->block = tree->root;
 	for (; result == CTL_OK && reader.directory < list->count; reader.directory++)
 		if (list->entries[reader.directory].kind == DISC_DIRECTORY)

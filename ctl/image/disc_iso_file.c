@@ -87,7 +87,7 @@ static int copy_zisofs(struct copy *copy)
 		memcmp(copy->in, ZISOFS_MAGIC, 8) != 0 || copy->in[13] < ZISOFS_SHIFT_MIN ||
 		copy->in[13] > ZISOFS_SHIFT_MAX) {
 		return unpack_refuse_entry(copy->unpack, entry->path,
-			"is damaged, or compressed in an unknown format");
+			"is corrupt, or compressed in an unknown format");
 	}
 	size = little_endian_32(copy->in + 8);
 	pointer = UINT64_C(4) * copy->in[12];
@@ -101,7 +101,7 @@ static int copy_zisofs(struct copy *copy)
 			inflate_block(copy, pointer, bytes)
 				? unpack_file_write(copy->unpack, &copy->file, at, copy->out, bytes)
 				: unpack_refuse_source(
-					  copy->unpack, entry->path, "the zisofs data is damaged");
+					  copy->unpack, entry->path, "the zisofs data is corrupt");
 	}
 	return unpack_file_close(copy->unpack, &copy->file, result);
 }

@@ -26,7 +26,7 @@ int disc_list_add(struct disc_list *list, const struct unpack *unpack, size_t pa
 	snprintf(joined, sizeof joined, "%s%s%s", above, above[0] != '\0' ? "/" : "", name);
 	if (result == CTL_OK &&
 		(name[0] == '\0' || strcmp(name, ".") == 0 || strchr(name, '/') != NULL))
-		result = unpack_refuse_source(unpack, joined, "a file name is damaged");
+		result = unpack_refuse_source(unpack, joined, "a file name is corrupt");
 	if (result == CTL_OK)
 		result = unpack_path(unpack, joined, path);
 	if (result == CTL_OK)

@@ -40,7 +40,7 @@ void disc_udf_free(struct disc_udf *udf)
 static int refuse(const struct disc_udf *udf, const char *path)
 {
 	return unpack_refuse_source(udf->unpack, path,
-		"its UDF file system is damaged, or uses features of writable media");
+		"its UDF file system is corrupt, or uses features of writable media");
 }
 
 /* ---- files */

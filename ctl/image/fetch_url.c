@@ -190,15 +190,15 @@ static int judge(struct fetching *fetching, CURLcode code, bool *ret_again, char
 	}
 	if (code == CURLE_HTTP_RETURNED_ERROR) {
 		snprintf(ret_error, error_bytes, "HTTP %ld%s", status,
-			status == 404   ? ": there is no such file"
-			: status == 403 ? ": not allowed"
-			: status == 401 ? ": it wants a password"
+			status == 404   ? ": file not found"
+			: status == 403 ? ": access denied"
+			: status == 401 ? ": authentication required"
 					: "");
 		*ret_again = status >= 500;
 		return status == 404 || status == 410 ? CTL_NOT_FOUND : CTL_REFUSED;
 	}
 	if (fetching->write_errno != 0) {
-		snprintf(ret_error, error_bytes, "cannot write what came: %s",
+		snprintf(ret_error, error_bytes, "cannot write the downloaded data: %s",
 			strerror(fetching->write_errno));
 		return CTL_REFUSED;
 	}

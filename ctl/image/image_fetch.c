@@ -165,7 +165,7 @@ static bool fetch_from(struct image_fetch *fetch, const Pxe__Member *node,
 	close(taking.fd);
 	if (result == CTL_OK &&
 		(taking.bytes != file->bytes || memcmp(sha256, file->sha256.data, 32) != 0)) {
-		snprintf(ret_error, error_bytes, "the bytes are not those that were pushed");
+		snprintf(ret_error, error_bytes, "the data does not match its checksum");
 		return false;
 	}
 	return result == CTL_OK;
@@ -190,7 +190,8 @@ int image_fetch_try(struct image_fetch *fetch, const Pxe__ImageFile *file, const
 			fetch->nodes[at]->name, error);
 	}
 	unlink(part);
-	snprintf(ret_error, error_bytes, "%.300s comes from no node:%s", file->path, reasons);
+	snprintf(ret_error, error_bytes, "cannot download %.300s from any node:%s", file->path,
+		reasons);
 	return CTL_UNREACHABLE;
 }
 
@@ -209,13 +210,13 @@ static int blob_from(struct image_fetch *fetch, size_t at, struct fetch_url *int
 	int result;
 
 	if (fetch->silent[at] >= FETCH_SILENT_MAX) {
-		snprintf(ret_error, error_bytes, "it did not answer");
+		snprintf(ret_error, error_bytes, "the node did not respond");
 		return CTL_UNREACHABLE;
 	}
 	result = ask_node(fetch->ctl, into, ret_error, error_bytes);
 	fetch->silent[at] = result == CTL_UNREACHABLE ? fetch->silent[at] + 1 : 0;
 	if (result == CTL_OK && !is_right(into->ctx)) {
-		snprintf(ret_error, error_bytes, "the bytes are not those that were pushed");
+		snprintf(ret_error, error_bytes, "the data does not match its checksum");
 		result = CTL_REFUSED;
 	}
 	return result;

@@ -51,8 +51,8 @@ static int check_inside(const struct search *search, const char *source)
 	} else if (search->root != NULL &&
 		   (strncmp(real, search->root, bytes) != 0 || (bytes > 1 && real[bytes] != '/'))) {
 		result = ctl_fail(search->ctl, CTL_USAGE,
-			"%s leads to %s, out of the directory: copy the file into it, or leave it "
-			"out with --only",
+			"%s links to %s, which is outside the directory; copy the file into the "
+			"directory, or exclude it with --only",
 			source, real);
 	}
 	free(real);
@@ -67,7 +67,7 @@ static int add_file(struct search *search, const char *path, const char *source,
 		return CTL_USAGE;
 	if (search->count == MANIFEST_MANY_MAX) {
 		return ctl_fail(search->ctl, CTL_USAGE,
-			"more than %d files; leave some out with --only, or pack them into an "
+			"more than %d files; select fewer with --only, or pack them into an "
 			"archive",
 			MANIFEST_MANY_MAX);
 	}
@@ -134,11 +134,11 @@ static int walk(struct search *search, const char *root)
 		} else if (S_ISREG(st.st_mode)) {
 			result = add_file(search, path, source, (uint64_t)st.st_size);
 		} else if (S_ISDIR(st.st_mode) && is_above(levels, depth, &st)) {
-			ctl_note(search->ctl, "left out: %s: it leads back to a directory above it",
-				path);
+			ctl_note(search->ctl,
+				"left out: %s: it links to one of its parent directories", path);
 		} else if (S_ISDIR(st.st_mode) && ++search->directory_count > MANIFEST_MANY_MAX) {
 			result = ctl_fail(search->ctl, CTL_USAGE,
-				"more than %d directories, counting those that links lead to",
+				"more than %d directories, including linked ones",
 				MANIFEST_MANY_MAX);
 		} else if (S_ISDIR(st.st_mode) && depth + 1 < DEPTH_MAX) {
 			DIR *directory = opendir(source);
@@ -151,7 +151,7 @@ static int walk(struct search *search, const char *root)
 			}
 		} else {
 			ctl_note(search->ctl, "left out: %s: %s", source,
-				S_ISDIR(st.st_mode) ? "too deep"
+				S_ISDIR(st.st_mode) ? "nested too deeply"
 						    : "neither a file nor a directory");
 		}
 	}
@@ -185,7 +185,7 @@ static int name_version(const struct ctl *ctl, Pxe__ImageVersion *version)
 	size_t bytes;
 
 	if (manifest_text(version, &text, &bytes) != 0)
-		return ctl_fail(ctl, CTL_REFUSED, "no memory");
+		return ctl_fail(ctl, CTL_REFUSED, "out of memory");
 	gnutls_hash_fast(GNUTLS_DIG_SHA256, text, bytes, digest);
 	free(text);
 	edit_set_bytes(&version->digest, digest, sizeof digest);
@@ -270,7 +270,7 @@ int image_files_find(const struct ctl *ctl, const char *path, const char *const 
 				     : add_file(&search, last == NULL ? path : last + 1, path,
 					       (uint64_t)st.st_size);
 	if (result == CTL_OK && search.count == 0) {
-		result = ctl_fail(ctl, CTL_USAGE, "%s holds no file%s", path,
+		result = ctl_fail(ctl, CTL_USAGE, "%s contains no files%s", path,
 			pattern_count > 0 ? " that --only selects" : "");
 	}
 	free(search.root);

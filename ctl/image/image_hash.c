@@ -99,7 +99,8 @@ static int refuse(const struct ctl *ctl, const char *source, int error)
 {
 	if (error == EAGAIN) {
 		return ctl_fail(ctl, CTL_CONFLICT,
-			"%s was changed while it was read; push it again when nobody writes it",
+			"%s changed while it was being read; push it again when it is no longer "
+			"being written",
 			source);
 	}
 	return ctl_fail(ctl, CTL_USAGE, "cannot read %s: %s", source, strerror(error));

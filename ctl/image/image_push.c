@@ -68,8 +68,7 @@ static void tell_old_node(void *ctx, const Pxe__AdminReply *reply)
 
 	if (push->list != NULL && strcmp(reply->message, "the image has no files") == 0) {
 		ctl_note(push->ctl,
-			"the node that answers is of version 0.1.0, which takes no more than %d "
-			"files: upgrade it",
+			"the node runs version 0.1.0, which accepts at most %d files; upgrade it",
 			MANIFEST_FILES_MAX);
 	}
 }
@@ -216,7 +215,7 @@ static int push_once(struct push *push)
 	int result = begin(push);
 
 	if (result == CTL_OK && push->missing == NULL)
-		return ctl_fail(push->ctl, CTL_REFUSED, "the node's answer is malformed");
+		return ctl_fail(push->ctl, CTL_REFUSED, "the node's reply is malformed");
 	if (result == CTL_OK && push->missing->n_sha256 > 0)
 		result = send_missing(push);
 	return result == CTL_OK ? commit(push) : result;
@@ -227,14 +226,16 @@ static int print_result(const struct push *push, const char *image, const char *
 	char digest[SHOW_BYTES];
 
 	if (push->state == NULL)
-		return ctl_fail(push->ctl, CTL_REFUSED, "the node's answer is malformed");
+		return ctl_fail(push->ctl, CTL_REFUSED, "the node's reply is malformed");
 	if (push->ctl->format == CTL_JSON)
 		return ctl_print_json_with(push->ctl, &push->state->base, "system", system_json);
 	fprintf(push->ctl->out, "image %s -> sha256:%s, on %zu node%s (revision %" PRIu64 ")\n",
 		image, show_digest(&push->files->version->digest, digest), push->state->n_holders,
 		push->state->n_holders == 1 ? "" : "s", push->state->revision);
 	for (size_t i = 0; i < push->state->n_no_room_names; i++) {
-		ctl_note(push->ctl, "%s has no room: it serves the files from the others",
+		ctl_note(push->ctl,
+			"%s does not have enough disk space for a copy; it reads the files from "
+			"the other nodes",
 			push->state->no_room_names[i]);
 	}
 	return CTL_OK;
@@ -287,8 +288,9 @@ static bool is_unpacked(const struct ctl *ctl, const char *path, enum image_unpa
 		return false;
 	if (unpack == IMAGE_UNPACK_BY_NAME) {
 		ctl_note(ctl,
-			"%s is an archive, but its name does not say so: it stays one file. To unpack "
-			"it, rename it or run: pxectl image add NAME file:///PATH",
+			"%s is an archive, but its name has no archive suffix, so it is stored as "
+			"one file. To unpack it, rename it or run: pxectl image add NAME "
+			"file:///PATH",
 			path);
 	}
 	return unpack == IMAGE_UNPACK_BY_CONTENT;

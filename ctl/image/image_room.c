@@ -81,10 +81,10 @@ static int judge(const struct ctl *ctl, const Pxe__Status *status, uint64_t need
 			other = node;
 	}
 	return ctl_fail(ctl, CTL_REFUSED,
-		"%s has no room for the image: %s at least would be sent, its disk has %s free; "
-		"make room there (pxectl image gc)%s%s",
+		"%s does not have enough disk space for the image: at least %s needed, %s free. "
+		"Free some space (pxectl image gc)%s%s",
 		self->name, show_size(needed, need), show_size(self->free_bytes, room),
-		other != NULL ? ", or push to one that has: --node " : "",
+		other != NULL ? ", or push to a node that has enough: --node " : "",
 		other != NULL ? other->name : "");
 }
 

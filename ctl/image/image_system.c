@@ -57,8 +57,9 @@ static void note_recognised(FILE *out, const struct recipe_match *match, const c
 		return;
 	}
 	if (recipe->value_count > 0 || recipe->files.count > 0) {
-		fputs("note: a profile for this system holds values from the medium. Renew one made "
-		      "for an earlier version of the image: pxectl profile add-os NAME --replace\n",
+		fputs("note: a profile for this system contains values from the medium. Update "
+		      "any profile created for an earlier version of the image: pxectl profile "
+		      "add-os NAME --replace\n",
 			out);
 	}
 	if (recipe->var_count > 0)

@@ -63,7 +63,8 @@ static const char *source_of(const struct upload *upload, const struct item *ite
 static int refuse_changed(const struct upload *upload, const struct item *item)
 {
 	return ctl_fail(upload->ctl, CTL_CONFLICT,
-		"%s was changed while it was pushed; push it again when nobody writes it",
+		"%s changed while it was being pushed; push it again when it is no longer being "
+		"written",
 		source_of(upload, item));
 }
 
@@ -247,7 +248,8 @@ static int wait_busy(struct upload *upload, struct item *item, const char *messa
 
 	if (item->busy_since_ms == 0) {
 		item->busy_since_ms = now_ms;
-		ctl_note(upload->ctl, "%s is being written there by another push or copy; waiting",
+		ctl_note(upload->ctl,
+			"%s is being written on the node by another push or copy; waiting",
 			file_of(upload, item)->path);
 	}
 	if (now_ms - item->busy_since_ms >= UPLOAD_BUSY_MS)
@@ -269,14 +271,14 @@ static int on_chunk(struct upload *upload, struct item *item, const Pxe__AdminRe
 		return wait_busy(upload, item, reply->message);
 	if (reply->status != PXE__ADMIN_STATUS__ADMIN_OK) {
 		if (reply->status == PXE__ADMIN_STATUS__ADMIN_INVALID) {
-			ctl_note(upload->ctl, "  the node does not take %s: was it changed?",
+			ctl_note(upload->ctl, "  the node rejected %s; the file may have changed",
 				source_of(upload, item));
 		}
 		return ctl_fail(upload->ctl, ctl_exit_of(reply->status), "%s", reply->message);
 	}
 	if (reply->body_case != PXE__ADMIN_REPLY__BODY_PROGRESS ||
 		reply->progress->received > file->bytes)
-		return ctl_fail(upload->ctl, CTL_REFUSED, "the node's answer is malformed");
+		return ctl_fail(upload->ctl, CTL_REFUSED, "the node's reply is malformed");
 	received = reply->progress->received;
 	item->heard = true;
 	item->busy_since_ms = 0;
@@ -294,8 +296,8 @@ static int on_chunk(struct upload *upload, struct item *item, const Pxe__AdminRe
 		return CTL_OK;
 	if (item->rewound) {
 		return ctl_fail(upload->ctl, CTL_CONFLICT,
-			"the node does not take %s: is another push of it in "
-			"progress? Try again in a moment",
+			"the node does not accept %s; another push of it may be in progress. Try "
+			"again in a moment",
 			file->path);
 	}
 	item->rewound = true; /* what lies beyond was not taken: from there again */
@@ -361,7 +363,7 @@ static int run(struct upload *upload)
 		} else if (result == CTL_OK && upload->flight_count > 0 &&
 			   clock_now_ms() - upload->heard_ms >= UPLOAD_IDLE_MS) {
 			result = ctl_fail(upload->ctl, CTL_UNREACHABLE,
-				"the node has not answered for %u s", UPLOAD_IDLE_MS / 1000);
+				"the node has not responded for %u s", UPLOAD_IDLE_MS / 1000);
 		}
 		if (reply != NULL)
 			pxe__admin_reply__free_unpacked(reply, NULL);

@@ -56,8 +56,7 @@ static const struct loader_file memtest_files[] = {
 };
 
 static const struct loader_image images[] = {
-	{"ipxe", "iPXE, which profiles are booted by unless they say otherwise", ipxe_files,
-		ARRAY_COUNT(ipxe_files)},
+	{"ipxe", "iPXE, the default boot loader of profiles", ipxe_files, ARRAY_COUNT(ipxe_files)},
 	{"grub", "GRUB for UEFI, signed by Debian", grub_files, ARRAY_COUNT(grub_files)},
 	{"shim", "shim and GRUB, for UEFI with Secure Boot", shim_files, ARRAY_COUNT(shim_files)},
 	{"pxelinux", "PXELINUX for BIOS, with its modules", pxelinux_files,

@@ -15,7 +15,7 @@ static bool read_path(
 
 	if (!is_read) {
 		snprintf(ret_error, error_bytes, "cannot read %.500s: %s", path,
-			file != NULL && feof(file) ? "it has become shorter" : strerror(errno));
+			file != NULL && feof(file) ? "the file was truncated" : strerror(errno));
 	}
 	if (file != NULL)
 		fclose(file);

@@ -129,8 +129,8 @@ static int find_facts(struct ctl *ctl, const char *image, struct root_facts *ret
 		result = image_list_fill(ctl, &lists, version);
 	if (result == CTL_OK && version != NULL && root_facts_file(version) == NULL) {
 		result = ctl_fail(ctl, CTL_USAGE,
-			"image %s holds no root file system: push it with --root: pxectl image "
-			"push %s DIR --root",
+			"image %s is not a root file system image; push it with --root: pxectl "
+			"image push %s DIR --root",
 			ref.name, ref.name);
 	}
 	if (result == CTL_OK)
@@ -169,8 +169,8 @@ static int keep_root(const struct ctl *ctl, const struct invocation *in, const c
 	} else if (strstr(args_before, "{{root_server}}") != NULL ||
 		   strstr(args_before, ROOT_IMAGE_TREE) != NULL) {
 		return ctl_fail(ctl, CTL_USAGE,
-			"--args would take the machines' root away: write --root %s with it, or "
-			"all of the arguments, which are now: %s",
+			"--args would remove the arguments that mount the root file system. Add "
+			"--root %s, or give the complete arguments, which are currently: %s",
 			profile->image, args_before);
 	}
 	return CTL_OK;
@@ -194,18 +194,18 @@ static int check_options(const struct ctl *ctl, const struct invocation *in)
 	if (command_text(in, "root") == NULL) {
 		return by == NULL && !command_flag(in, "in-memory")
 			       ? CTL_OK
-			       : ctl_fail(ctl, CTL_USAGE, "--by and --in-memory belong to --root");
+			       : ctl_fail(ctl, CTL_USAGE, "--by and --in-memory require --root");
 	}
 	for (size_t i = 0; i < ARRAY_COUNT(others); i++) {
 		const char *value = command_text(in, others[i]);
 		if (command_flag(in, others[i]) && (value == NULL || !edit_is_none(value))) {
-			return ctl_fail(ctl, CTL_USAGE, "--root says what boots: leave --%s away",
+			return ctl_fail(ctl, CTL_USAGE, "--root determines what boots: remove --%s",
 				others[i]);
 		}
 	}
 	return by == NULL || strcmp(by, "nfs") == 0 || strcmp(by, "http") == 0
 		       ? CTL_OK
-		       : ctl_fail(ctl, CTL_USAGE, "--by %s: write nfs or http", by);
+		       : ctl_fail(ctl, CTL_USAGE, "--by %s: expected nfs or http", by);
 }
 
 static bool is_loader_named(const struct invocation *in, const char *arch)
@@ -243,7 +243,7 @@ static int check_others(
 		const char *arch = profile->loaders[i]->arch;
 		if (!is_loader_named(in, arch)) {
 			return ctl_fail(ctl, CTL_USAGE,
-				"the profile has a boot program that would start instead of the "
+				"the profile has a boot loader that would start instead of the "
 				"root; to remove it, add: --loader %s=none",
 				arch);
 		}
@@ -258,8 +258,8 @@ static int check_args(const struct ctl *ctl, const struct invocation *in, const 
 			       read_written(args_before).line >= 0
 		       ? CTL_OK
 		       : ctl_fail(ctl, CTL_USAGE,
-				 "say which of the profile's arguments stay, with --args TEXT or "
-				 "--args none; they are: %s",
+				 "the profile already has kernel arguments; choose which to keep "
+				 "with --args TEXT or --args none. They are: %s",
 				 args_before);
 }
 
@@ -273,12 +273,12 @@ static int check_nfs(struct ctl *ctl)
 		return result;
 	if (list->settings == NULL || list->settings->n_service_ip == 0) {
 		result = ctl_fail(ctl, CTL_REFUSED,
-			"machines read their root from a service address, and the cluster has "
-			"none: pxectl cluster set service=IP, "
-			"an address that nobody has (or --by http)");
+			"an NFS root requires a service address, and the cluster has none. Set an "
+			"unused address: pxectl cluster set service=IP (or use --by http)");
 	} else if (!toggle_is_on(list->settings->nfs, DEFAULT_NFS)) {
 		result = ctl_fail(ctl, CTL_REFUSED,
-			"images cannot be mounted: pxectl cluster set nfs=yes (or --by http)");
+			"images cannot be mounted because NFS is off. Enable it: pxectl cluster "
+			"set nfs=yes (or use --by http)");
 	}
 	pxe__object_list__free_unpacked(list, NULL);
 	return result;
@@ -295,14 +295,13 @@ int profile_root_write(const struct ctl *ctl, const struct invocation *in, enum 
 
 	if (line < 0) {
 		return ctl_fail(ctl, CTL_USAGE,
-			"the system in image %s (%s) cannot take its root by %s",
+			"the system in image %s (%s) cannot load its root file system by %s",
 			command_text(in, "root"), root_system_name(system),
 			way == ROOT_BY_HTTP ? "HTTP" : "NFS");
 	}
 	if (!lines[line].tried) {
 		ctl_note(ctl,
-			"note: %s was never started this way by a test; "
-			"try it on one machine first",
+			"note: %s has not been tested in this mode; try it on one machine first",
 			root_system_name(system));
 	}
 	more = more == NULL ? before.more : edit_is_none(more) ? "" : more;

@@ -45,11 +45,11 @@ static int spool(struct making *making)
 	}
 	if (fd < 0 || got != 0) {
 		result = ctl_fail(making->ctl, CTL_REFUSED,
-			"cannot keep what comes from the pipe in %s: %s; name another place with "
+			"cannot store the piped input in %s: %s; choose another directory with "
 			"TMPDIR=DIR",
 			making->directory, strerror(wrote > 0 && wrote < got ? ENOSPC : errno));
 	} else if (lseek(fd, 0, SEEK_CUR) == 0) {
-		result = ctl_fail(making->ctl, CTL_USAGE, "nothing came from the pipe");
+		result = ctl_fail(making->ctl, CTL_USAGE, "the piped input is empty");
 	}
 	if (fd >= 0)
 		close(fd);
@@ -63,10 +63,10 @@ static int open_source(struct making *making)
 		return CTL_OK;
 	if (isatty(STDIN_FILENO)) {
 		return ctl_fail(making->ctl, CTL_USAGE,
-			"- is a tar from a pipe, such as: podman export CONTAINER | pxectl image "
-			"push NAME - --root");
+			"- reads a tar archive from a pipe, for example: podman export CONTAINER "
+			"| pxectl image push NAME - --root");
 	}
-	making->name = "the pipe";
+	making->name = "the piped input";
 	making->source = making->spool;
 	return spool(making);
 }
@@ -79,15 +79,14 @@ static int check_tree(const struct making *making)
 
 	if (!survey->has_etc || (!survey->has_init && survey->file_count == 0)) {
 		return ctl_fail(making->ctl, CTL_USAGE,
-			"%s is not the top of a root file system: "
-			"there is no etc/ or no init in it",
+			"%s is not the top of a root file system: it lacks etc/ or an init program",
 			making->name);
 	}
 	return survey->has_init
 		       ? CTL_OK
 		       : ctl_fail(making->ctl, CTL_USAGE,
-				 "%s has no init, so that nothing would start in it. In the tree: "
-				 "%s install systemd%s",
+				 "%s has no init program, so it cannot boot. In the tree, run: %s "
+				 "install systemd%s",
 				 making->name, survey->has_apt ? "apt" : "dnf",
 				 survey->has_apt ? "-sysv" : "");
 }
@@ -100,8 +99,7 @@ static int find_named(const struct making *making, const char *option, const cha
 
 	if (file == NULL && access(name, R_OK) != 0) {
 		return ctl_fail(making->ctl, CTL_USAGE,
-			"--%s %s: there is no such file, neither in the tree nor here", option,
-			name);
+			"--%s %s: no such file in the tree or on this host", option, name);
 	}
 	*ret_path = file != NULL ? file->copy : name;
 	if (ret_version != NULL)
@@ -115,12 +113,12 @@ static int refuse_no_kernel(const struct making *making)
 
 	if (making->is_packed) {
 		return ctl_fail(making->ctl, CTL_USAGE,
-			"%s holds no kernel with its initrd in boot/: name both with --kernel FILE "
-			"--initrd FILE",
+			"%s has no kernel with a matching initrd in boot/; specify both with "
+			"--kernel FILE --initrd FILE",
 			making->name);
 	}
 	return ctl_fail(making->ctl, CTL_USAGE,
-		"%s holds no kernel with its initrd. In the tree: %s", making->name,
+		"%s has no kernel with a matching initrd. In the tree, run: %s", making->name,
 		survey->has_apt ? "apt install linux-image-amd64 live-boot"
 				: "dnf install kernel dracut-live dracut-network nfs-utils");
 }
@@ -148,8 +146,8 @@ static int choose_kernel(struct making *making)
 	initrd = root_survey_part(&making->survey, ROOT_INITRD, making->version);
 	if (initrd == NULL) {
 		return ctl_fail(making->ctl, CTL_USAGE,
-			"--kernel %s: the tree has no initrd of this version; "
-			"name one with --initrd",
+			"--kernel %s: the tree has no initrd for this version; specify one with "
+			"--initrd",
 			wanted->kernel);
 	}
 	making->initrd = initrd->copy;
@@ -163,16 +161,16 @@ static int check_secrets(const struct making *making)
 
 	if (making->survey.has_machine_id) {
 		ctl_note(making->ctl,
-			"note: %s has a machine ID, so that all machines would have the same; "
-			"before it is packed: truncate -s 0 etc/machine-id",
+			"note: %s contains a machine ID, which all machines would share. Before "
+			"packing it, run: truncate -s 0 etc/machine-id",
 			making->name);
 	}
 	if (!making->survey.has_host_keys)
 		return CTL_OK;
 	snprintf(question, sizeof question,
-		"%.400s holds private host keys of the SSH server, which everybody on the network "
-		"could read. Unpacked and pushed as a directory it loses them, and each machine "
-		"makes its own: unsquashfs -d DIR FILE",
+		"%.400s contains private SSH host keys, which anyone on the network could read. "
+		"To have each machine generate its own, unpack the file and push the directory: "
+		"unsquashfs -d DIR FILE",
 		making->name);
 	return (int)ctl_confirm(making->ctl, question);
 }
@@ -195,13 +193,13 @@ static int refuse_initrd(const struct making *making)
 
 	if (survey->has_apt && !survey->has_dracut) {
 		return ctl_fail(making->ctl, CTL_USAGE,
-			"the initrd of kernel %s cannot mount a root by NFS. In the tree: apt "
-			"install live-boot",
+			"the initrd of kernel %s cannot mount a root by NFS. In the tree, run: "
+			"apt install live-boot",
 			kernel);
 	}
 	return ctl_fail(making->ctl, CTL_USAGE,
-		"the initrd of kernel %s cannot mount a root by NFS. In the tree: %s && dracut -f "
-		"-N --add \"%slivenet dmsquash-live nfs\" --kver %s",
+		"the initrd of kernel %s cannot mount a root by NFS. In the tree, run: %s && "
+		"dracut -f -N --add \"%slivenet dmsquash-live nfs\" --kver %s",
 		kernel,
 		survey->has_apt ? "apt install dracut-live dracut-network isc-dhcp-client procps "
 				  "nfs-common netbase curl"
@@ -216,7 +214,7 @@ static int check_initrd(struct making *making)
 	char error[200];
 
 	if (root_initrd_read(making->initrd, &making->system, error, sizeof error) != 0) {
-		return ctl_fail(making->ctl, CTL_USAGE, "the initrd of %s is damaged: %s",
+		return ctl_fail(making->ctl, CTL_USAGE, "the initrd of %s is corrupt: %s",
 			making->name, error);
 	}
 	return making->system != ROOT_SYSTEM_NONE ? CTL_OK : refuse_initrd(making);

@@ -64,8 +64,8 @@ int root_pack_check(const struct ctl *ctl)
 		folder += bytes + (folder[bytes] == ':');
 	}
 	return ctl_fail(ctl, CTL_REFUSED,
-		"mksquashfs is not installed, which packs root file systems: apt install "
-		"squashfs-tools");
+		"mksquashfs is not installed; it is needed to pack a root file system. Run: apt "
+		"install squashfs-tools");
 }
 
 /* `/` must be root's: to who is not, mksquashfs gives it to the caller, but for a user namespace.
@@ -122,8 +122,8 @@ static int end_program(const struct packing *packing, pid_t pid)
 	if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
 		return CTL_OK;
 	said = last_said(packing, text);
-	return ctl_fail(packing->ctl, CTL_REFUSED, "mksquashfs gave up: %s%s", said,
-		strstr(text, "No space left") != NULL ? "; name another place with TMPDIR=DIR"
+	return ctl_fail(packing->ctl, CTL_REFUSED, "mksquashfs failed: %s%s", said,
+		strstr(text, "No space left") != NULL ? "; choose another directory with TMPDIR=DIR"
 						      : "");
 }
 
@@ -138,7 +138,7 @@ static la_ssize_t to_program(struct archive *writer, void *ctx, const void *data
 		errno == EINTR) {
 	}
 	if (sent < 0)
-		archive_set_error(writer, errno, "mksquashfs has ended");
+		archive_set_error(writer, errno, "mksquashfs has exited");
 	return sent;
 }
 
@@ -178,8 +178,8 @@ static bool is_kept(struct packing *packing, struct archive_entry *entry)
 
 	if (fate == ROOT_SECRET && !packing->told_keys) {
 		packing->told_keys = true;
-		ctl_note(packing->ctl, "left out: host keys of the SSH server%s",
-			packing->pack->makes_keys ? ": each machine makes its own at every start"
+		ctl_note(packing->ctl, "left out: SSH host keys%s",
+			packing->pack->makes_keys ? "; each machine generates its own at every boot"
 						  : "");
 	} else if (fate == ROOT_KEPT && hard != NULL && root_path_fate(hard, false) != ROOT_KEPT) {
 		ctl_note(packing->ctl, "left out: %s: a link to %s, which is left out", path, hard);

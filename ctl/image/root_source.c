@@ -43,7 +43,7 @@ static int refuse(const struct root_source *source, const char *why)
 static int refuse_entry(const struct root_source *source, const char *path, int error)
 {
 	return ctl_fail(source->ctl, CTL_USAGE, "cannot read %s: %s%s", path, strerror(error),
-		error == EACCES || error == EPERM ? "; run it as root, such as with sudo" : "");
+		error == EACCES || error == EPERM ? "; run the command as root (sudo)" : "");
 }
 
 /* ---- a directory */
@@ -134,8 +134,8 @@ static ssize_t read_of_directory(struct root_source *source, void *data, size_t 
 	}
 	if (got == 0) {
 		ctl_fail(source->ctl, CTL_USAGE,
-			"%s became shorter while it was read: "
-			"nothing may write to the tree meanwhile",
+			"%s was truncated while it was being read; do not modify the tree during "
+			"a push",
 			path);
 		return -1;
 	}
@@ -151,7 +151,7 @@ static int refuse_tar(const struct root_source *source)
 
 	if (why == NULL)
 		why = archive_error_string(source->archive);
-	return ctl_fail(source->ctl, CTL_USAGE, "%s is not a whole tar archive: %s%s%s%s",
+	return ctl_fail(source->ctl, CTL_USAGE, "%s is not a complete tar archive: %s%s%s%s",
 		source->name, why != NULL ? why : "it cannot be read",
 		source->path[0] != '\0' ? " (at '" : "", source->path,
 		source->path[0] != '\0' ? "')" : "");
@@ -185,8 +185,8 @@ static int plain_names(struct root_source *source, struct archive_entry *entry)
 	if (name == NULL || !root_path_plain(name, source->path, sizeof source->path) ||
 		(hard != NULL && !root_path_plain(hard, target, sizeof target))) {
 		return ctl_fail(source->ctl, CTL_USAGE,
-			"%s: entry '%.200s' leads out of the tree, or has a name that cannot be "
-			"read; nothing was pushed",
+			"%s: entry '%.200s' points outside the tree, or has an unreadable name; "
+			"nothing was pushed",
 			source->name, name != NULL ? name : "?");
 	}
 	archive_entry_copy_pathname(entry, source->path);
@@ -222,8 +222,9 @@ static int check_new(struct root_source *source, struct archive_entry *entry)
 	free(seen);
 	return is_same ? CTL_OK
 		       : ctl_fail(source->ctl, CTL_USAGE,
-				 "%s holds '%s' twice; nothing was pushed. Unpack it and push the "
-				 "directory, or make it anew in one go: tar -C DIR -cf FILE .",
+				 "%s contains '%s' twice; nothing was pushed. Unpack it and push "
+				 "the directory, or create the archive again with a single "
+				 "command: tar -C DIR -cf FILE .",
 				 source->name, source->path);
 }
 

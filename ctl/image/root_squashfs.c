@@ -51,7 +51,7 @@ static int check_whole(const struct ctl *ctl, const char *path)
 		used |= (uint64_t)block[USED_BYTES_AT + i] << (8 * i);
 	return used <= (uint64_t)size
 		       ? CTL_OK
-		       : ctl_fail(ctl, CTL_USAGE, "%s is cut short; nothing was pushed", path);
+		       : ctl_fail(ctl, CTL_USAGE, "%s is truncated; nothing was pushed", path);
 }
 
 int root_squashfs_parts(const struct ctl *ctl, const char *path, const char *folder)

@@ -53,8 +53,8 @@ static int write_copy(const struct ctl *ctl, struct root_source *source, const c
 	return fd >= 0 && got == 0
 		       ? CTL_OK
 		       : ctl_fail(ctl, CTL_REFUSED,
-				 "cannot write %s: %s; name another place with TMPDIR=DIR", copy,
-				 strerror(error));
+				 "cannot write %s: %s; choose another directory with TMPDIR=DIR",
+				 copy, strerror(error));
 }
 
 static int keep_file(const struct ctl *ctl, struct root_source *source, const char *directory,

@@ -54,8 +54,8 @@ static int make_with_keeper(const struct ctl *ctl, struct temp_tree *ret_tree)
 	if (mkdtemp(ret_tree->path) == NULL) {
 		ret_tree->path[0] = '\0';
 		return ctl_fail(ctl, CTL_REFUSED,
-			"cannot make a directory in %s: %s; name another with TMPDIR=DIR", parent,
-			strerror(errno));
+			"cannot create a directory in %s: %s; choose another with TMPDIR=DIR",
+			parent, strerror(errno));
 	}
 	fflush(NULL); /* the child must not write what is buffered here */
 	if (pipe2(ends, O_CLOEXEC) == 0) {

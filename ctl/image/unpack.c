@@ -38,8 +38,8 @@ int unpack_refuse_source(const struct unpack *unpack, const char *path, const ch
 	bool has_path = path != NULL && path[0] != '\0';
 
 	return ctl_fail(unpack->ctl, CTL_USAGE,
-		"%s is not a whole archive: %s%s%s%s; nothing was pushed. "
-		"Download it again, or push it as one file with --as-file",
+		"%s is not a complete archive: %s%s%s%s; nothing was pushed. Download it again, "
+		"or push it as one file with --as-file",
 		unpack->source, why != NULL ? why : "it cannot be read",
 		has_path ? " (entry '" : "", has_path ? printable(path, name) : "",
 		has_path ? "')" : "");
@@ -52,11 +52,11 @@ int unpack_refuse_write(const struct unpack *unpack, const char *path)
 
 	if (error == EEXIST || error == ENOTDIR || error == EISDIR || error == ELOOP) {
 		return unpack_refuse_entry(
-			unpack, path, "is there twice, or as a file and as a directory");
+			unpack, path, "appears twice, or as both a file and a directory");
 	}
 	return ctl_fail(unpack->ctl, CTL_REFUSED,
-		"cannot write '%s' below %s: %s; nothing was pushed. Name another place with "
-		"TMPDIR=DIR",
+		"cannot write '%s' below %s: %s; nothing was pushed. Choose another directory "
+		"with TMPDIR=DIR",
 		printable(path, name), unpack->directory, strerror(error));
 }
 
@@ -79,7 +79,7 @@ void unpack_end(struct unpack *unpack)
 	unpack->progress.done = unpack->progress.total;
 	progress_end(&unpack->progress);
 	if (unpack->left_out > UNPACK_NOTES_MAX) {
-		ctl_note(unpack->ctl, "left out: %zu more of these",
+		ctl_note(unpack->ctl, "left out: %zu more entries",
 			unpack->left_out - UNPACK_NOTES_MAX);
 	}
 }
@@ -151,7 +151,8 @@ int unpack_hard_link(struct unpack *unpack, const char *path, const char *target
 	int result;
 
 	if (!plain_path(target, plain))
-		return unpack_refuse_entry(unpack, path, "is a link that leads out of the archive");
+		return unpack_refuse_entry(
+			unpack, path, "is a link that points outside the archive");
 	result = unpack_directories(unpack, path, false);
 	if (result != CTL_OK || linkat(unpack->root_fd, plain, unpack->root_fd, path, 0) == 0)
 		return result;
@@ -160,7 +161,7 @@ int unpack_hard_link(struct unpack *unpack, const char *path, const char *target
 	for (size_t i = 0; i < unpack->link_count; i++)
 		if (strcmp(unpack->links[i].path, plain) == 0)
 			return unpack_link_add(unpack, path, unpack->links[i].target);
-	return unpack_refuse_entry(unpack, path, "is a link to a file that is not there");
+	return unpack_refuse_entry(unpack, path, "is a link to a missing file");
 }
 
 /* ---- files */
@@ -174,8 +175,8 @@ static int reserve_room(struct unpack *unpack, const char *path, uint64_t bytes)
 		return CTL_OK;
 	}
 	return ctl_fail(unpack->ctl, CTL_REFUSED,
-		"%s does not fit: unpacked it needs at least %s up to entry '%s', %s has room for "
-		"%s. Name another place with TMPDIR=DIR",
+		"%s does not fit: unpacking needs at least %s (up to entry '%s'), but %s has only "
+		"%s free. Choose another directory with TMPDIR=DIR",
 		unpack->source,
 		show_size(bytes > UINT64_MAX - unpack->written_bytes
 				  ? bytes
@@ -190,7 +191,7 @@ int unpack_file_open(
 	int result = unpack_directories(unpack, path, false);
 
 	if (result == CTL_OK && bytes > INT64_MAX)
-		result = unpack_refuse_entry(unpack, path, "has an impossible size");
+		result = unpack_refuse_entry(unpack, path, "has an invalid size");
 	if (result == CTL_OK)
 		result = reserve_room(unpack, path, bytes);
 	if (result != CTL_OK)
@@ -208,7 +209,7 @@ int unpack_file_write(struct unpack *unpack, struct unpack_file *file, uint64_t 
 	const char *from = data;
 
 	if (offset > (uint64_t)INT64_MAX - bytes)
-		return unpack_refuse_entry(unpack, file->path, "has an impossible size");
+		return unpack_refuse_entry(unpack, file->path, "has an invalid size");
 	if (offset + bytes > file->bytes) {
 		int result = reserve_room(unpack, file->path, offset + bytes - file->bytes);
 		if (result != CTL_OK)

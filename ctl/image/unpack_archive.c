@@ -76,7 +76,7 @@ static int take_entry(const struct reader *reader, struct archive_entry *entry)
 	if (name == NULL)
 		name = archive_entry_pathname_utf8(entry);
 	if (name == NULL)
-		return refuse(reader, "a name that cannot be read");
+		return refuse(reader, "(unreadable name)");
 	result = unpack_path(unpack, name, path);
 	if (result != CTL_OK || path[0] == '\0')
 		return result;
@@ -236,7 +236,7 @@ int unpack_archive_zip(struct unpack *unpack)
 			 : refuse(&reader, NULL);
 	if (result == CTL_OK && end.entry_count != UINT16_MAX &&
 		end.entry_count != (uint16_t)reader.entry_count)
-		result = unpack_refuse_source(unpack, NULL, "the zip directory is damaged");
+		result = unpack_refuse_source(unpack, NULL, "the zip directory is corrupt");
 	close_reader(&reader);
 	return result;
 }

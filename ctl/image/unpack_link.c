@@ -113,13 +113,13 @@ static int resolve(struct unpack *unpack, struct unpack_link *link, bool is_stri
 		end = LINK_OUTSIDE;
 	if (end == LINK_OUTSIDE && is_strict) {
 		return unpack_refuse_entry(
-			unpack, link->path, "is a link that leads out of the archive");
+			unpack, link->path, "is a link that points outside the archive");
 	}
 	free(link->target);
 	link->target = end == LINK_FOUND ? direct_target(link->path, walk.at) : NULL;
 	if (end != LINK_FOUND) {
 		unpack_leave_out(unpack, link->path,
-			end == LINK_LOOP ? "it is a link in a loop"
+			end == LINK_LOOP ? "it is part of a link loop"
 					 : "it is a link to a file that is not in the archive");
 	}
 	return CTL_OK;

@@ -27,7 +27,7 @@ struct unpack_stream {
 static ssize_t fail(struct unpack_stream *stream, const char *why)
 {
 	if (stream->state.error == NULL)
-		stream->state.error = why != NULL ? why : "the compressed data is damaged";
+		stream->state.error = why != NULL ? why : "the compressed data is corrupt";
 	return -1;
 }
 
@@ -70,7 +70,7 @@ static ssize_t read_gzip(struct unpack_stream *stream)
 		stream->is_in_member = status != Z_STREAM_END;
 		if (status != Z_OK && status != Z_STREAM_END) {
 			/* Return what came before the damage: it shows what kind of file this is. */
-			fail(stream, "the gzip data is damaged");
+			fail(stream, "the gzip data is corrupt");
 			break;
 		}
 	}
@@ -166,7 +166,7 @@ const char *unpack_stream_end_tar(struct unpack_stream *stream, struct archive *
 	if (stream->state.error != NULL)
 		return stream->state.error;
 	if (stream->bytes < end + TAR_BLOCK_BYTES)
-		return "it is cut short: the tar end marker is missing";
+		return "it is truncated: the tar end marker is missing";
 	return stream->data_bytes > end ? "data follows the tar end marker" : NULL;
 }
 

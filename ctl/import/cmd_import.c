@@ -36,11 +36,11 @@ static void judge(struct import *im)
 			node != NULL ? node->line : 0};
 
 		import_remark(im, IMPORT_TODO, at, node != NULL ? value_of(node) : NULL,
-			"the cluster refuses it: %s", text);
+			"the cluster would reject this: %s", text);
 	}
 	if (site_errors(site) > SITE_ERRORS_MAX)
 		import_remark(im, IMPORT_TODO, (struct import_at){"site", 0}, NULL,
-			"and %zu more that it refuses: pxectl validate -f tells them",
+			"and %zu more errors; pxectl validate -f lists them",
 			site_errors(site) - SITE_ERRORS_MAX);
 	site_close(site);
 }
@@ -78,7 +78,7 @@ static int run_import(struct ctl *ctl, const struct invocation *in,
 	if (source_count == 0) {
 		import_free(im);
 		return ctl_fail(ctl, CTL_USAGE,
-			"there is no file '%s': name the old server's configuration file",
+			"file '%s' not found; specify the old server's configuration file",
 			machines[0]);
 	}
 	if (command_text(in, "tftp-server") != NULL)
@@ -94,16 +94,16 @@ static int run_import(struct ctl *ctl, const struct invocation *in,
 		result = import_compare(ctl, old_of(im), machines, machine_count);
 		if (lost > 0)
 			ctl_note(ctl,
-				"not taken over, and so not compared: %zu %s of the files; the "
-				"import without --compare says which",
+				"not imported, and therefore not compared: %zu %s of the "
+				"configuration; run the import without --compare for details",
 				lost, lost == 1 ? "line" : "lines");
 		import_free(im);
 		return result;
 	}
 	if (old_of(im)->first[OLD_SUBNET] == NULL)
 		import_remark(im, IMPORT_TODO, (struct import_at){sources[0].path, 0}, NULL,
-			"nothing here says which addresses machines get: is that in another file, such "
-			"as one of /etc/dnsmasq.d? Give all of them at once");
+			"the configuration defines no subnet or address range. If these are in "
+			"other files, such as in /etc/dnsmasq.d, import all files in one command");
 	judge(im);
 	if (import_write(im, in->command->verb, ctl->out) != 0) {
 		result = ctl_fail(ctl, CTL_REFUSED, "cannot write the site file");

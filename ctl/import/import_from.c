@@ -52,6 +52,6 @@ bool import_is_of(struct import *im, const char *path, const char *text, const c
 	if (found == NULL || strcmp(found, server) == 0)
 		return true;
 	import_remark(im, IMPORT_LEFT_OUT, (struct import_at){import_text(im, "%s", path), 0}, NULL,
-		"this is a configuration of %s: use pxectl import %s %s", found, found, path);
+		"this is a %s configuration; use pxectl import %s %s", found, found, path);
 	return false;
 }

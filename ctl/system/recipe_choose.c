@@ -53,8 +53,8 @@ static int refuse_word(const struct ctl *ctl, const struct recipe_set *set, cons
 	for (size_t i = 0; i < count; i++)
 		append(text, "%s%s", i == 0 ? "\n  Known systems: " : ", ", names[i]);
 	return ctl_fail(ctl, CTL_USAGE,
-		"%s\n  Their releases and variables: pxectl profile add-os --list\n"
-		"  Leave the system out to have the image recognised, or use pxectl profile add",
+		"%s\n  Their releases and variables: pxectl profile add-os --list\n  Omit the "
+		"system to detect it from the image, or use pxectl profile add",
 		text);
 }
 
@@ -123,7 +123,7 @@ static int refuse_no_match(const struct recipe_job *job, const struct recipe_set
 	if (other.recipe == NULL)
 		append(text, "no recipe recognises image %s", image);
 	else
-		append(text, "image %s is not %s: it holds %s", image, word,
+		append(text, "image %s is not %s: it contains %s", image, word,
 			recipe_match_text(&other, system));
 	if (other.recipe != NULL && other.recipe->refuse != NULL)
 		return ctl_fail(job->ctl, CTL_NOT_FOUND, "%s\n  %s", text, other.recipe->refuse);
@@ -135,7 +135,8 @@ static int refuse_no_match(const struct recipe_job *job, const struct recipe_set
 			append_conditions(text, set->recipes[i]);
 	}
 	if (other.recipe != NULL) {
-		append(text, "\n  To use it as that: pxectl profile add-os %s NAME --image %s",
+		append(text,
+			"\n  To use it as that system: pxectl profile add-os %s NAME --image %s",
 			other.recipe->name, image);
 	} else {
 		append(text,
@@ -160,8 +161,8 @@ static int check_release(struct recipe_job *job, const char *word, const char *i
 	if (recipe_release_of(match->recipe, match->release) == named)
 		return CTL_OK;
 	return ctl_fail(job->ctl, CTL_NOT_FOUND,
-		"image %s is not %s: it holds %s\n"
-		"  Push release %s, or use the image as it is: pxectl profile add-os NAME --image %s",
+		"image %s is not %s: it contains %s\n  Push release %s, or use the image as it "
+		"is: pxectl profile add-os NAME --image %s",
 		image, word, recipe_match_text(match, system), named->name, image);
 }
 
@@ -189,7 +190,7 @@ int recipe_choose(
 	if (match->recipe->overridden_by_error != NULL)
 		return ctl_fail(job->ctl, CTL_USAGE, "%s", match->recipe->overridden_by_error);
 	if (match->recipe->refuse != NULL) {
-		return ctl_fail(job->ctl, CTL_NOT_FOUND, "image %s holds %s\n  %s", image,
+		return ctl_fail(job->ctl, CTL_NOT_FOUND, "image %s contains %s\n  %s", image,
 			recipe_match_text(match, system), match->recipe->refuse);
 	}
 	return check_release(job, word, image);

@@ -23,8 +23,8 @@ static void note_system(const struct recipe_job *job)
 	ctl_note(job->ctl, "system: %s", recipe_match_text(match, system));
 	if (match->other_folder != NULL) {
 		ctl_note(job->ctl,
-			"note: the image holds this system in %s and in %s; the profile uses %s. To use "
-			"another folder, push only that one",
+			"note: the image contains this system in %s and in %s; the profile uses "
+			"%s. To use another directory, push only that one",
 			match->folder, match->other_folder, match->folder);
 	}
 	if (match->recipe->memory != NULL)
@@ -178,8 +178,8 @@ static void note_erasing(const struct recipe_job *job, const Pxe__Profile *profi
 			profile->name);
 	} else {
 		ctl_note(job->ctl,
-			"warning: profile %s installs unattended and ERASES A DISK of each machine that "
-			"boots it. For an installer that asks its questions, use --ask",
+			"warning: profile %s installs unattended and ERASES A DISK of each "
+			"machine that boots it. For an interactive installer, use --ask",
 			profile->name);
 	}
 }

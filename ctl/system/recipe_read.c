@@ -204,7 +204,7 @@ static void read_template(struct reader *reader, const struct yaml_node *list, c
 		result = read_file(yaml->tree, reader->commons->text[i], name, ret_template, why);
 	if (result == -ENOENT) {
 		recipe_yaml_fail(yaml, list,
-			"template %s is neither in the recipe's folder nor in common/", name);
+			"template %s is neither in the recipe's directory nor in common/", name);
 	} else if (result != 0) {
 		recipe_yaml_fail(yaml, list, "cannot read %s: %s", ret_template->path, why);
 	} else {

@@ -153,7 +153,7 @@ static int check_own(const struct ctl *ctl, const char *folder, const struct rec
 			return CTL_OK;
 	}
 	return ctl_fail(ctl, CTL_USAGE,
-		"--recipe: %s holds neither a recipe.yaml nor a folder with a valid recipe",
+		"--recipe: %s contains neither a recipe.yaml nor a directory with a valid recipe",
 		folder);
 }
 

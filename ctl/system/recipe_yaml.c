@@ -69,7 +69,7 @@ const char *recipe_yaml_scalar(struct recipe_yaml *yaml, const struct yaml_node 
 {
 	if (node->kind == YAML_TEXT)
 		return node->text;
-	recipe_yaml_fail(yaml, node, "%s needs a text here; quote a text that begins with { or [",
+	recipe_yaml_fail(yaml, node, "%s must be a string; quote a string that begins with { or [",
 		key_of(node));
 	return "";
 }

@@ -120,7 +120,7 @@ def test_a_file_that_changes_meanwhile_is_refused(healthy, tmp_path):
     finally:
         stop.set()
         writer.join()
-    assert done.returncode == 7 and "was changed while it was" in done.stderr and "disk.img" in done.stderr, done
+    assert done.returncode == 7 and "changed while it was being" in done.stderr and "disk.img" in done.stderr, done
 
 
 # ---- URLs
@@ -230,7 +230,7 @@ def test_a_download_is_continued_by_the_next_run(healthy, tree, archive, cache, 
     asked = web.asked()
     web = Web(node, archive)
     done = node.pxectl("image", "add", "later", "http://127.0.0.1:8099/image.tar.gz", timeout=120, env=cache)
-    assert "going on with" in done.stderr, done
+    assert "resuming after" in done.stderr, done
     assert web.asked()[0] > asked[-1] > 0
     assert files_of(node, "later") == tree_of(tree)
 
@@ -312,7 +312,7 @@ def test_pull_gives_back_what_was_pushed_whichever_node_is_dead(healthy, version
     assert tree_of(tmp_path / "back") == tree_of(versions[2]), done
     (tmp_path / "back" / "vmlinuz").write_bytes(b"damaged")
     done = node.pxectl("image", "pull", "os", tmp_path / "back", timeout=120)
-    assert "1 fetched, 2 there" in done.stdout, done
+    assert "1 fetched, 2 already present" in done.stdout, done
     assert tree_of(tmp_path / "back") == tree_of(versions[2])
     node.pxectl("image", "pull", "os@prev", tmp_path / "older", timeout=120)
     assert tree_of(tmp_path / "older") == tree_of(versions[1])
@@ -337,7 +337,7 @@ def test_a_boot_goes_on_with_its_version_whatever_is_pushed(healthy, versions, c
         assert out.read_bytes() == kernel
         assert client_get(client, f"http://{other.ip}/{reference}/only2") == b"mine\n"
     shown = node.pxectl("image", "show", "os").stdout
-    assert "replaced, goes in 3h" in shown, shown
+    assert "replaced, expires in 3h" in shown, shown
     assert "replaced" in node.pxectl("image", "list", "os").stdout
     node.pxectl("host", "remove", "runner", "--yes")
     node.pxectl("profile", "remove", "run", "--yes")

@@ -120,13 +120,13 @@ def test_damage_that_leaves_a_readable_archive_is_refused(node, tree, tmp_path):
     outer = make('zip -q0 "$1" inner.zip boot/vmlinuz', tree, tmp_path / "outer.zip").read_bytes()
     record = iso.index(b"VMLINUZ.;1") - 33
     for name, data, reason in [
-            ("crc.tar.gz", changed(stored, stored.index(noise), bytes(16)), "gzip data is damaged"),
+            ("crc.tar.gz", changed(stored, stored.index(noise), bytes(16)), "gzip data is corrupt"),
             ("boundary.tar", tar[:header], "end marker is missing"),
             ("zeroed.tar", changed(tar, header, bytes(1024)), "data follows"),
             ("crc.zip", changed(zipped, zipped.index(noise), bytes(16)), "CRC"),
             ("nested.zip", outer[:inner + 1000], "zip directory"),
-            ("zeroed.iso", changed(iso, record // 2048 * 2048, bytes(2048)), "directory is damaged"),
-            ("size.iso", changed(iso, record + 12, b"\0"), "directory is damaged")]:
+            ("zeroed.iso", changed(iso, record // 2048 * 2048, bytes(2048)), "directory is corrupt"),
+            ("size.iso", changed(iso, record + 12, b"\0"), "directory is corrupt")]:
         (tmp_path / name).write_bytes(data)
         done = node.pxectl("image", "push", "damaged", tmp_path / name, check=False)
         assert done.returncode == 2 and reason in done.stderr, done
@@ -136,7 +136,7 @@ def test_damage_that_leaves_a_readable_archive_is_refused(node, tree, tmp_path):
 def test_a_root_archive_is_checked_to_its_end(node, tree, tmp_path):
     tar = make(MEDIA["a.tar"], tree, tmp_path / "a.tar").read_bytes()
     header = tarfile.open(fileobj=io.BytesIO(tar)).getmembers()[9].offset
-    for data, reason in [(gzip.compress(tar)[:-8] + bytes(8), "gzip data is damaged"), (gzip.compress(tar[:header]), "cut short")]:
+    for data, reason in [(gzip.compress(tar)[:-8] + bytes(8), "gzip data is corrupt"), (gzip.compress(tar[:header]), "end marker is missing")]:
         (tmp_path / "root.tgz").write_bytes(data)
         done = node.pxectl("image", "push", "root", tmp_path / "root.tgz", "--root", check=False)
         assert done.returncode == 2 and reason in done.stderr, done
@@ -280,7 +280,7 @@ def test_a_download_is_recognised_by_its_content(node, add, tree, tmp_path, name
     assert files_of(node, "content") == tree_of(tree)
     os.truncate(medium, 40_000)
     done = add("content", f"/latest?file={name}")
-    assert done.returncode == 2 and "not a whole archive" in done.stderr, done
+    assert done.returncode == 2 and "not a complete archive" in done.stderr, done
 
 
 def test_push_keeps_an_archive_with_another_name_as_a_file(node, tree, tmp_path):

@@ -68,7 +68,7 @@ def test_machines_notice_nothing_of_a_move(lab, tmp_path):
         assert "the cluster lacks 1 subnet of the files: 10.77.0.0/24" in compared.stderr, compared
         node.pxectl("apply", "-f", site)
         compared = node.pxectl("import", "dnsmasq", conf, "--compare", check=False)
-        assert compared.returncode == 0 and " 0 would be told something else" in compared.stderr, compared
+        assert compared.returncode == 0 and " 0 would get a different reply" in compared.stderr, compared
         one = node.pxectl("import", "dnsmasq", conf, "--compare", clients[2].mac).stdout
         assert "10.77.0.254" in one and "the cluster's iPXE" in one and "http://10.77.0.250/menu.ipxe" in one, one
         one = node.pxectl("import", "dnsmasq", conf, "--compare", "id:marjorie").stdout  # known by that alone

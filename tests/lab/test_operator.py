@@ -84,7 +84,7 @@ def test_a_push_goes_round_no_circles(healthy):
     (top / "self").symlink_to(top)
     (top / "nothing").symlink_to("/nonexistent")
     done = node.pxectl("image", "push", "circle", top)
-    assert "leads back" in done.stderr and "nothing" in done.stderr
+    assert "links to one of its parent" in done.stderr and "nothing" in done.stderr
     assert node.json("image", "list")["images"]
     assert "self/" not in node.pxectl("image", "show", "circle").stdout
     assert node.pxectl("image", "push", "null", "/dev/null", check=False).returncode == 2

@@ -85,7 +85,7 @@ def listing(squashfs):
 def test_the_tree_keeps_what_it_is_and_loses_what_each_machine_makes(healthy, tree, push, tmp_path):
     said = push(tree).stderr
     got = pull(healthy, tmp_path / "got")
-    assert "left out: host keys" in said
+    assert "left out: SSH host keys" in said
     assert (got / "vmlinuz").read_text() == f"kernel {NEW}"
     assert (got / "initrd.img").read_bytes() == (tree / f"boot/initrd.img-{NEW}").read_bytes()
     assert (got / "root.yaml").read_text() == f'format: 2\nsystem: live-boot\nkernel: "{NEW}"\n'
@@ -119,18 +119,18 @@ def test_a_finished_squashfs_is_pushed_as_it_is(healthy, tree, push, tmp_path):
     run("mksquashfs", tree, whole, "-quiet", "-no-progress")
     run("mksquashfs", tree, bare, "-quiet", "-no-progress", "-e", "boot")
     done = push(whole, check=False)
-    assert done.returncode == 2 and "private host keys" in done.stderr and "--yes" in done.stderr, done
+    assert done.returncode == 2 and "private SSH host keys" in done.stderr and "--yes" in done.stderr, done
     push(whole, "--yes")
     got = pull(healthy, tmp_path / "got")
     assert (got / "live/filesystem.squashfs").read_bytes() == whole.read_bytes()
     assert (got / "vmlinuz").read_text() == f"kernel {NEW}"
     done = push(bare, "--yes", check=False)
-    assert done.returncode == 2 and "holds no kernel" in done.stderr and "--kernel FILE" in done.stderr, done
+    assert done.returncode == 2 and "has no kernel" in done.stderr and "--kernel FILE" in done.stderr, done
     push(bare, "--yes", "--kernel", tree / f"boot/vmlinuz-{OLD}", "--initrd", tree / f"boot/initrd.img-{OLD}")
     assert (pull(healthy, tmp_path / "got") / "vmlinuz").read_text() == f"kernel {OLD}"
     whole.write_bytes(whole.read_bytes()[:1000])
     done = push(whole, check=False)
-    assert done.returncode == 2 and "cut short" in done.stderr, done
+    assert done.returncode == 2 and "is truncated" in done.stderr, done
 
 
 def test_an_unpacked_image_is_packed_with_the_current_additions(healthy, tree, push, tmp_path):
@@ -165,7 +165,7 @@ def test_another_kernel_of_the_tree_is_named(healthy, tree, push, tmp_path):
         push(tree, "--kernel", name)
         assert (pull(healthy, tmp_path / "got") / "vmlinuz").read_text() == f"kernel {OLD}"
     done = push(tree, "--kernel", "vmlinuz-7", check=False)
-    assert done.returncode == 2 and "neither in the tree nor here" in done.stderr, done
+    assert done.returncode == 2 and "no such file in the tree or on this host" in done.stderr, done
 
 
 def spoil(tree, how):
@@ -183,7 +183,7 @@ def spoil(tree, how):
 
 @pytest.mark.parametrize("how, told", [
     ("no init", "apt install systemd-sysv"), ("no kernel", "apt install linux-image-amd64 live-boot"),
-    ("not live", "apt install live-boot"), ("damaged initrd", "is damaged")])
+    ("not live", "apt install live-boot"), ("damaged initrd", "is corrupt")])
 def test_a_tree_that_would_not_boot_is_refused_with_what_to_do(lab, tree, push, how, told):
     done = push(spoil(tree, how), check=False)
     assert done.returncode == 2 and told in done.stderr, done
@@ -209,12 +209,12 @@ def test_bad_archives_are_refused(lab, tree, push, tmp_path):
     for bytes_left in (len(data) // 2, end):
         archive.write_bytes(data[:bytes_left])
         done = push(archive, check=False)
-        assert done.returncode == 2 and re.search("cut short|not a whole tar", done.stderr), done
+        assert done.returncode == 2 and re.search("is truncated|not a complete tar", done.stderr), done
     run("tar", "-C", tree, "-cPf", archive, "--transform=s,etc/passwd,../../etc/passwd,", "etc/passwd")
     done = push(archive, check=False)
-    assert done.returncode == 2 and "leads out of the tree" in done.stderr, done
+    assert done.returncode == 2 and "points outside the tree" in done.stderr, done
     with open("/dev/null", "rb") as nothing:
-        assert "nothing came" in push("-", stdin=nothing, check=False).stderr
+        assert "piped input is empty" in push("-", stdin=nothing, check=False).stderr
 
 
 def test_without_room_it_says_where_to_find_some(lab, tree, tmp_path):
@@ -243,8 +243,8 @@ def test_a_machine_is_told_to_fetch_its_root(healthy, tree, push, client, tmp_pa
     path = re.search(r"fetch=\S*?(/root@\w+/live/filesystem.squashfs)", script)[1]
     client.run("curl", "-sS", "-f", "-o", client.dir / "root", f"http://{healthy.nodes[2].ip}{path}")
     assert (client.dir / "root").read_bytes() == (pull(healthy, tmp_path / "got") / "live/filesystem.squashfs").read_bytes()
-    for wrong, told in ((["--root", "nothing", "--by", "http"], "there is no image"), (["--root", "root", "--kernel", "x"], "leave --kernel away"),
-                        (["--root", "root"], "pxectl cluster set service=IP"), (["--image", "root", "--in-memory"], "belong to --root")):
+    for wrong, told in ((["--root", "nothing", "--by", "http"], "there is no image"), (["--root", "root", "--kernel", "x"], "remove --kernel"),
+                        (["--root", "root"], "pxectl cluster set service=IP"), (["--image", "root", "--in-memory"], "require --root")):
         done = node.pxectl("profile", "add", "wrong", *wrong, check=False)
         assert done.returncode != 0 and told in done.stderr, done
 

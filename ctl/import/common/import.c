@@ -164,11 +164,11 @@ const char *import_path(struct import *im, const char *path, struct import_at at
 	const char *beside = path_beside(im, path, at.file);
 	if (is_here && beside == NULL && path[0] == '/')
 		import_remark(im, IMPORT_TODO, at, NULL,
-			"%s of this machine is read: if it is not the old server's, copy that one beside "
-			"this file and import again",
+			"%s was read from this host. If it is not the old server's file, copy the "
+			"right one next to this file and import again",
 			path);
 	else if (is_here && beside != NULL && !is_same_file(beside, path))
-		import_remark(im, IMPORT_NOTE, at, NULL, "%s is read, not %s of this machine",
+		import_remark(im, IMPORT_NOTE, at, NULL, "%s was read instead of this host's %s",
 			beside, path);
 	return beside != NULL ? beside : path;
 }
@@ -176,7 +176,7 @@ const char *import_path(struct import *im, const char *path, struct import_at at
 char *import_open(struct import *im, const char *path, struct import_at at, size_t *ret_bytes)
 {
 	const struct import_at whole = {import_text(im, "%s", path), 0};
-	char why[200] = "no files are read here", *read, *text = NULL;
+	char why[200] = "file access is disabled", *read, *text = NULL;
 
 	if (!im->no_files && ++im->files > IMPORT_FILES_MAX) {
 		snprintf(why, sizeof why, "more than %u files", IMPORT_FILES_MAX);
@@ -429,7 +429,7 @@ void import_report(struct import *im, FILE *err)
 	report_size(im, "groups", err);
 	report_size(im, "hosts", err);
 	report_size(im, "profiles", err);
-	fprintf(err, "%zu left out, %zu to look at (marked # TODO)\n",
+	fprintf(err, "%zu left out, %zu to review (marked # TODO)\n",
 		import_count(im, IMPORT_LEFT_OUT), import_count(im, IMPORT_TODO));
 }
 
@@ -452,11 +452,12 @@ void import_set_lease(struct import *im, struct yaml_node *map, const char *key,
 	yaml_set(im->tree, map, key,
 		text_duration_format((endless ? UINT64_C(365) * 86400 : seconds) * 1000, text));
 	if (endless)
-		import_ignore(im, "lease times without end became a year, which machines renew");
+		import_ignore(
+			im, "infinite lease times converted to one year (clients renew them)");
 }
 
 int import_write(const struct import *im, const char *from, FILE *out)
 {
-	fprintf(out, "# site.yaml, imported from %s. Lines marked TODO need a look.\n", from);
+	fprintf(out, "# site.yaml, imported from %s. Review the lines marked TODO.\n", from);
 	return yaml_write(im->root, out);
 }

@@ -49,8 +49,8 @@ void import_boot_need_image(struct import *im, struct import_at at, const char *
 	yaml_set(import_tree(im), image, "from", root != NULL ? root : "/srv/tftp");
 	if (root == NULL) {
 		import_remark(im, IMPORT_TODO, at, image,
-			"copy the files of the old TFTP server to this machine and write their "
-			"directory at from: they become the image '%s'",
+			"copy the old TFTP server's files to this host and set from: to their "
+			"directory; they become the image '%s'",
 			IMPORT_BOOT_IMAGE);
 	}
 }

@@ -205,7 +205,7 @@ int import_encode(struct import *im, enum import_type type, const char *const *w
 	bytes->size = before;
 	*ret_why = result == -E2BIG
 			   ? "the value is too long"
-			   : import_text(im, "'%s' is not a number of %zu bits", text, 8 * size);
+			   : import_text(im, "'%s' is not a %zu-bit number", text, 8 * size);
 	return result;
 }
 

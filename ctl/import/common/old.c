@@ -286,9 +286,9 @@ void old_look_twin(struct old *old, struct old_scope *host, struct import_at at,
 				old->im, "%s%s%s", all, all[0] != '\0' ? ", " : "", words[i]);
 	if (all[0] != '\0')
 		old_look(old, host, at,
-			"%s:%u declares the same machine with other settings (%s). Here both hold in all "
-			"subnets, and where they differ those of line %u: for other ones in each "
-			"subnet, take them out and write groups with match: mac: and subnet:",
+			"%s:%u declares the same machine with other settings (%s). Here both sets "
+			"apply in all subnets, and line %u wins where they differ. For per-subnet "
+			"settings, move them to groups with match: mac: and subnet:",
 			other.file, other.line, all, at.line);
 }
 
@@ -303,7 +303,8 @@ void old_hostname(struct old *old, struct old_scope *host, struct import_at at, 
 		host->hostname = name;
 	} else if (bytes > 0) {
 		old_look(old, host, at,
-			"'%s' is no host name here: use letters, digits, '-', '_' and '.'", name);
+			"'%s' is not a valid host name: use letters, digits, '-', '_' and '.'",
+			name);
 	}
 }
 

@@ -338,8 +338,8 @@ struct old_timers old_timers_of(const struct old_answer *answer, uint32_t lease_
 
 /* What to do about relays that ask as 127.0.0.1, from the old server's own machine. */
 #define OLD_LOOPBACK                                                                               \
-	"no other machine can answer there. Let the relay ask as an address that it has in the "   \
-	"subnet that it serves"
+	"the cluster cannot reply to a loopback address. Configure the relay to use its address "  \
+	"in the subnet that it serves"
 
 /* Put all of it into the import's tree. */
 void old_site(struct old *old);

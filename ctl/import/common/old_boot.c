@@ -194,7 +194,7 @@ static bool check_client(void *ctx, const struct old_client *client)
 						     : client->subnet->at;
 	if (import_is_first(site->im, at, "boots something else"))
 		import_remark(site->im, IMPORT_TODO, at, old->global->node,
-			"%s (%s) got %s to boot, and gets another file or server here. Add a group "
+			"%s (%s) booted %s, but gets a different file or server here. Add a group "
 			"or a host for it with boot:",
 			old_client_name(old, client), old_kind_name(old, old->arch[index], false),
 			words_of(stages));
@@ -226,8 +226,9 @@ static void check_value(struct old_site *site, const struct old_value *value)
 	if ((!site->old->heard[value->order] || is_opaque(site->old, whole)) &&
 		import_is_first(site->im, value->at, "boots on a condition"))
 		import_remark(site->im, IMPORT_TODO, value->at, site->old->global->node,
-			"%.150s was for clients that are: %.200s. The importer cannot tell which "
-			"clients these are; add a group or hosts for them with boot:",
+			"%.150s applied to clients matching: %.200s. The importer cannot "
+			"determine which clients these are; add a group or hosts for them with "
+			"boot:",
 			value->text, old_cond_text(site->old, whole));
 }
 

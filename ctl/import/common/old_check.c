@@ -75,12 +75,12 @@ static void compare(
 			"the clients that need it");
 	else if (after == NULL)
 		report(check, before,
-			"got this, but does not here. Set it in a group or at the host");
+			"got this, but does not here. Set it in a group or on the host");
 	else
 		report(check, before,
 			import_text(check->site->im,
-				"got this, but here the value of line %u overrides it. Set it in a "
-				"later group or at the host",
+				"got this, but here the value of line %u overrides it. Set it in "
+				"a later group or on the host",
 				after->at.line));
 }
 
@@ -105,13 +105,13 @@ static void compare_lease(const struct check *check, uint32_t lease_s)
 		return;
 	else if (lease_s < lease->number)
 		report(check, check->before.said[OLD_LEASE_MAX],
-			"got no longer lease than this, but here lease: overrides lease_max:. Set "
-			"lease: in a group or at the host");
+			"had its lease time limited by this, but here lease: overrides "
+			"lease_max:. Set lease: in a group or on the host");
 	else
 		report(check, least != NULL ? least : lease,
 			import_text(check->site->im,
-				"got a lease of %u s because of min-lease-time, and gets %u s here. Set "
-				"lease: in a group or at the host",
+				"got a lease of %u s because of min-lease-time, and gets %u s "
+				"here. Set lease: in a group or on the host",
 				lease_s, after->number));
 }
 
@@ -129,7 +129,8 @@ static void compare_derived(const struct check *check)
 		report(check, netmask, "got a netmask that is not the subnet's. Check cidr:");
 	if (!is_address(broadcast, subnet->network | ~mask))
 		report(check, broadcast,
-			"got a broadcast address that is not the subnet's last. Check cidr:");
+			"got a broadcast address that is not the subnet's last address. Check "
+			"cidr:");
 	compare_lease(check, lease_s);
 	for (size_t i = 0; i < 2; i++)
 		if (before.seconds[i] != after.seconds[i])
@@ -199,11 +200,11 @@ static void compare_answers(const struct check *check)
 	bool was_silent = before != NULL && before->number != 0;
 
 	if (was_silent && after == NULL)
-		report(check, before, "got no reply, but gets one here. Set ignore: at its host");
+		report(check, before, "got no reply, but gets one here. Set ignore: on its host");
 	else if (!was_silent && after != NULL)
 		report(check, after,
-			"got a reply in spite of this, but gets none here: no setting overrides "
-			"ignore: or dhcp: off. Narrow it to the clients that it is meant for");
+			"got a reply despite this, but gets none here: no setting overrides "
+			"ignore: or dhcp: off. Restrict it to the intended clients");
 	if (was_silent || after != NULL || check->client->subnet->is_proxy)
 		return;
 	compare_derived(check);

@@ -269,8 +269,8 @@ static bool put_but_some(
 	old_put(site, object, value);
 	old_put_is_unreported(site, value);
 	import_remark(site->im, IMPORT_TODO, value->at, object,
-		"option %u was for machines that are %s; here all are told: if that does harm, "
-		"give it to a group of those that need it",
+		"option %u applied only to clients matching: %s. Here all clients get it; if that "
+		"matters, move it to a group of the clients that need it",
 		value->option.code, old_cond_text(site->old, value->when));
 	return true;
 }
@@ -317,7 +317,8 @@ static void collect_value(struct old_site *site, const struct old_value *value)
 	if (scope->level == OLD_HOST) {
 		old_put_is_unreported(site, value);
 		import_remark(site->im, IMPORT_LEFT_OUT, value->at, NULL,
-			"a condition for one host: %s", old_cond_text(site->old, value->when));
+			"a condition inside a host is not supported: %s",
+			old_cond_text(site->old, value->when));
 		return;
 	}
 	struct old_ways ways = old_ways_of(site->old, when);
@@ -372,7 +373,7 @@ static void yield(struct old_site *site, struct old_group *group)
 				old_also(site->old, &others, old_inside(site->old, at));
 		if (count > 0 && others == NULL)
 			import_remark(site->im, IMPORT_NOTE, value->at, NULL,
-				"all subnets say it themselves, and that counts more");
+				"not needed: every subnet overrides this value");
 		else if (count > RAISED_MAX)
 			add_said(site,
 				old_group_of(site, group->scope, old_all(site->old, when, others),
@@ -401,8 +402,8 @@ static void raise_scope(struct old_site *site, struct old_scope *scope)
 				value);
 		} else if (scope->node != NULL && old_put_is_unreported(site, value)) {
 			import_remark(site->im, IMPORT_TODO, value->at, scope->node,
-				"machines of group %s are told what that says, not what stands here: if "
-				"they need this, take the same option out of the group",
+				"members of group %s get the group's value instead of this one. "
+				"If they need this one, remove the option from the group",
 				group->name[0]);
 		}
 	}
@@ -459,9 +460,9 @@ static void write_group(struct old_site *site, struct old_group *group)
 			yaml_inherit(site->tree, node, group->boot);
 		if (i == 0 && group->doubt != NULL) {
 			import_remark(site->im, IMPORT_TODO, group->at, node,
-				"the old server meant machines that are: %.200s. No group matches all "
-				"of that: write what comes near at match:, or groups: [%s] at the "
-				"hosts that are meant",
+				"the old server applied this to clients matching: %.200s. A group "
+				"cannot match that exactly; set the closest match:, or add "
+				"groups: [%s] to the intended hosts",
 				group->doubt, group->name[i]);
 		}
 		if (i == 0 && group->scope->level == OLD_CLASS)

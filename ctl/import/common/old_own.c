@@ -67,7 +67,7 @@ void old_look_parts(struct old *old, struct import_at at, unsigned code, struct 
 void old_remark_identity(struct old *old, enum import_remark_kind kind, struct import_at at)
 {
 	import_remark(old->im, kind, at, import_cluster(old->im),
-		"%s told clients apart by client identifier; the cluster goes by hardware address. "
-		"If several clients share one, set identify: client-id at their subnet",
+		"%s identified clients by client identifier; the cluster uses the MAC address. If "
+		"several clients share a MAC address, set identify: client-id on their subnet",
 		old->server);
 }

@@ -99,8 +99,8 @@ static void remark_stages(struct old_site *site, const struct old_stages *stages
 		 !import_boot_is_url(ipxe->file))
 		remark(site, IMPORT_TODO, ipxe->value,
 			import_text(site->im,
-				"iPXE loaded %s from another server than the firmware did; here both "
-				"use %s. Write a URL at ipxe: under nbp:",
+				"iPXE loaded %s from a different server than the firmware did; "
+				"here both use %s. Set ipxe: under nbp: to a URL",
 				ipxe->file, first->server));
 }
 

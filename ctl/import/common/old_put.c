@@ -109,7 +109,7 @@ static void put_quirk(
 
 	if (import_is_in(object, "pools"))
 		import_remark(site->im, IMPORT_LEFT_OUT, value->at, NULL,
-			"%s for one of several ranges of a subnet", names[value->key]);
+			"%s cannot be set for a single range of a subnet", names[value->key]);
 	else
 		yaml_set_plain(site->tree, yaml_map(site->tree, object, "quirks"),
 			names[value->key], text);

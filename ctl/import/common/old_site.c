@@ -23,7 +23,7 @@ static void write_subnet(struct old_site *site, struct old_scope *scope)
 
 	if (scope->network >> 24 == 127) {
 		import_remark(site->im, IMPORT_LEFT_OUT, scope->at, NULL,
-			"a subnet for a relay that asks as %s: " OLD_LOOPBACK,
+			"subnet for a relay with the address %s: " OLD_LOOPBACK,
 			text_ip4_format(scope->network, network));
 		return;
 	}
@@ -67,7 +67,7 @@ static void write_range(
 		subnet = old_subnet_of(site->old, range->first);
 	if (subnet == NULL || subnet->node == NULL || !old_is_in(subnet, range->last)) {
 		import_remark(site->im, IMPORT_LEFT_OUT, scope->at, NULL,
-			"range %s-%s is not of one subnet", first, last);
+			"range %s-%s is not within one subnet", first, last);
 		return;
 	}
 	pools = yaml_list(site->tree, subnet->node, "pools");
@@ -96,8 +96,8 @@ static void put_identity(struct old_site *site, struct yaml_node *host, const ch
 		import_remember(site->im, key, text, host);
 	else if (other != host)
 		import_remark(site->im, IMPORT_TODO, at, host,
-			"%s is of host %s, too: if they are one machine, make them one host with "
-			"both hardware addresses; else correct one of them",
+			"%s also belongs to host %s. If they are the same machine, merge them "
+			"into one host with both MAC addresses; otherwise correct one of them",
 			text, yaml_get(other, "name"));
 	yaml_add(site->tree, host, key, text);
 }
@@ -161,8 +161,9 @@ static struct yaml_node *host_node(struct old_site *site, const struct old_scope
 
 		if (node != NULL) {
 			import_remark(site->im, IMPORT_TODO, host->at, node,
-				"%s has the same address, %s: taken for another card of the same "
-				"machine. If it is not, give it a host of its own",
+				"%s has the same address, %s, so it was imported as another "
+				"interface of this machine. If it is a different machine, declare "
+				"a separate host",
 				host->name[0] != '\0' ? host->name : name, ip);
 			return node;
 		}
@@ -228,7 +229,7 @@ static void write_host(struct old_site *site, struct old_scope *host)
 
 	if (host->when == NULL) {
 		import_remark(site->im, IMPORT_LEFT_OUT, host->at, NULL,
-			"host %s: nothing says which machine it is", host->name);
+			"host %s has no MAC address or other identifier", host->name);
 		return;
 	}
 	host->node = host_node(site, host);
@@ -270,7 +271,7 @@ static void check_client_id(
 
 	if (other != NULL && other->node != host->node) {
 		import_remark(site->im, IMPORT_TODO, host->at, host->node,
-			"this client identifier contains the hardware address of host %s. %s preferred "
+			"this client identifier contains the MAC address of host %s. %s preferred "
 			"this host; the cluster prefers that one. Merge the two, or remove one",
 			yaml_get(other->node, "name"), old->server);
 		return;
@@ -284,8 +285,8 @@ static void check_client_id(
 		return;
 	import_remember(site->im, "old note", "client id", host->node);
 	import_remark(site->im, IMPORT_NOTE, host->at, NULL,
-		"if a client matches one host by client identifier and another by hardware "
-		"address, %s preferred the first; the cluster prefers the second",
+		"if a client matches one host by client identifier and another by MAC address, %s "
+		"preferred the first; the cluster prefers the second",
 		old->server);
 }
 

@@ -145,12 +145,14 @@ static void compare_one(struct compare *compare, const char *text)
 		old_client_each_of_host(compare->old, host, compare_client, compare);
 	} else if (text_hwaddr_parse(text, mac, &size) != 0 || size != 6) {
 		compare->result = ctl_fail(compare->ctl, CTL_USAGE,
-			"'%s' is no file, and no host of the files has it as its hardware address, "
-			"client identifier or name",
+			"'%s' is neither a file nor the MAC address, client identifier or name of "
+			"a host in the configuration",
 			text);
 	} else {
 		ctl_note(compare->ctl,
-			"%s is no host of the files: as any machine of the first subnet", text);
+			"%s is not a host in the configuration; comparing it as an unknown client "
+			"in the first subnet",
+			text);
 		compare_client(
 			compare, &(struct old_client){
 					 .subnet = compare->old->first[OLD_SUBNET], .mac = mac});
@@ -197,7 +199,7 @@ static void show(const struct compare *compare, bool shows_all)
 			compare->rows.count, ctl->out, show_width(ctl));
 	fflush(ctl->out); /* before what is told of it */
 	if (unnamed > 0)
-		ctl_note(ctl, "with -o wide, every machine has its own rows");
+		ctl_note(ctl, "use -o wide to list every machine");
 }
 
 static bool has_subnet(const Pxe__ObjectList *cluster, const struct old_scope *subnet)
@@ -223,9 +225,9 @@ static void advise(const struct compare *compare, const Pxe__ObjectList *cluster
 			first = text_cidr4_format(at->network, at->prefix, cidr);
 	if (missing > 0)
 		ctl_note(compare->ctl,
-			"the cluster lacks %zu %s of the files: %s%s. First do this:\n"
-			"  pxectl import %s FILE ... > site.yaml    # then look at its TODOs\n"
-			"  pxectl apply -f site.yaml",
+			"the cluster lacks %zu %s of the configuration: %s%s. Import it first:\n  "
+			"pxectl import %s FILE ... > site.yaml    # then review its TODOs\n  "
+			"pxectl apply -f site.yaml",
 			missing, missing == 1 ? "subnet" : "subnets", first,
 			missing == 1 ? "" : " ...", compare->old->server);
 }
@@ -240,7 +242,7 @@ static void conclude(const struct compare *compare)
 			"assumed that the cluster replaces the TFTP server %s; if not, add "
 			"--tftp-server none",
 			old->replaced->name);
-	ctl_note(compare->ctl, "%zu %s compared, %zu would be told something else", machines,
+	ctl_note(compare->ctl, "%zu %s compared, %zu would get a different reply", machines,
 		machines == 1 ? "machine" : "machines", compare->differing);
 }
 
@@ -253,7 +255,8 @@ int import_compare(struct ctl *ctl, struct old *old, const char *const *machines
 	compare->old = compare->rows.old = old;
 	compare->rows.keeps_all = count > 0;
 	if (old->first[OLD_SUBNET] == NULL)
-		return ctl_fail(ctl, CTL_USAGE, "the files name no subnet: nothing to compare");
+		return ctl_fail(
+			ctl, CTL_USAGE, "the configuration defines no subnet; nothing to compare");
 	compare->result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_SUBNET, NULL, &cluster);
 	if (compare->result != CTL_OK)
 		return compare->result;

@@ -64,9 +64,9 @@ static void put_both(FILE *out, const char *name, const char *old, const char *n
 {
 	put_name(out, name);
 	fputs("old: ", out);
-	put_text(out, old != NULL ? old : "not told", NAME_COLUMNS + 9, width);
+	put_text(out, old != NULL ? old : "not sent", NAME_COLUMNS + 9, width);
 	fprintf(out, "%*snew: ", (int)NAME_COLUMNS + 4, "");
-	put_text(out, new != NULL ? new : "not told", NAME_COLUMNS + 9, width);
+	put_text(out, new != NULL ? new : "not sent", NAME_COLUMNS + 9, width);
 }
 
 /* ---- equal differences */
@@ -173,7 +173,7 @@ static void put_crowd(struct import *im, const struct crowd *crowd, FILE *out, u
 
 static const char *each_own(struct import *im, const char *text, bool is_several)
 {
-	return text != NULL && is_several ? import_text(im, "each its own, such as %s", text)
+	return text != NULL && is_several ? import_text(im, "varies by machine, such as %s", text)
 					  : text;
 }
 
@@ -211,7 +211,7 @@ void import_show_each(const struct import_told *told, size_t count, FILE *out, u
 			continue;
 		}
 		put_name(out, told[i].value);
-		put_text(out, told[i].new != NULL ? told[i].new : "not told", NAME_COLUMNS + 4,
+		put_text(out, told[i].new != NULL ? told[i].new : "not sent", NAME_COLUMNS + 4,
 			width);
 	}
 }

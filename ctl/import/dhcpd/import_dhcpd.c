@@ -65,8 +65,8 @@ static void open_subnet(struct dhcpd *dd)
 
 	if (!dhcpd_is(dd, 2, "netmask") || text_ip4_parse(dhcpd_word(dd, 1), &network) != 0 ||
 		text_ip4_parse(dhcpd_word(dd, 3), &mask) != 0 || !import_netmask(mask, &prefix)) {
-		skip_block(
-			dd, "write NETWORK netmask MASK, such as 10.0.0.0 netmask 255.255.255.0");
+		skip_block(dd, "expected NETWORK netmask MASK, such as 10.0.0.0 netmask "
+			       "255.255.255.0");
 		return;
 	}
 	struct old_scope *subnet = new_scope(dd, OLD_SUBNET, DHCPD_NETWORK);
@@ -137,8 +137,8 @@ static void on_subclass(struct dhcpd *dd)
 	bool has_block = dd->statement.end == '{';
 
 	if (class == NULL || class->match == NULL || dd->statement.count < 3) {
-		dhcpd_left_out(
-			dd, "subclass: no class '%s' says what it is known by", dhcpd_word(dd, 1));
+		dhcpd_left_out(dd, "subclass: there is no class '%s' with a match statement",
+			dhcpd_word(dd, 1));
 		if (has_block)
 			open_block(dd, DHCPD_SKIP, NULL);
 		return;
@@ -160,7 +160,7 @@ static void match_by(struct dhcpd *dd, struct dhcpd_class *class, const char *wh
 {
 	class->match = what;
 	if (strcasestr(what, "pick-first-value") != NULL && strcasestr(what, "hardware") != NULL)
-		dhcpd_note(dd, "machines are known by their hardware address here whatever client "
+		dhcpd_note(dd, "the cluster matches these clients by MAC address, whatever client "
 			       "identifier they send");
 }
 
@@ -190,8 +190,7 @@ static void close_classes(struct dhcpd *dd)
 			at->scope->when = old_all(dd->old, at->when, at->members);
 		if (at->scope->first == NULL && !at->is_used)
 			import_remark(dd->im, IMPORT_NOTE, at->scope->at, NULL,
-				"class %s: its machines are told nothing of their own",
-				at->scope->name);
+				"class %s sets no options or parameters", at->scope->name);
 	}
 }
 
@@ -219,7 +218,7 @@ static bool on_if(struct dhcpd *dd, struct old_cond *rest)
 	if (!is_else && !dhcpd_is(dd, 0, "if"))
 		return false;
 	if (is_else && rest == NULL)
-		skip_block(dd, "no 'if' stands before it");
+		skip_block(dd, "no preceding 'if'");
 	else
 		open_if(dd, is_else ? rest : NULL,
 			dhcpd_is(dd, 0, "else") && from == 1 ? NULL : dhcpd_text(dd, from));
@@ -247,7 +246,7 @@ static void on_open(struct dhcpd *dd, struct old_cond *rest)
 	static const char *const servers[] = {"failover", "key"};
 
 	if (dd->depth == DHCPD_BLOCKS_MAX) {
-		skip_block(dd, "too many blocks inside each other");
+		skip_block(dd, "blocks are nested too deeply");
 		return;
 	}
 	if (dd->block->kind == DHCPD_SKIP) {
@@ -265,17 +264,17 @@ static void on_open(struct dhcpd *dd, struct old_cond *rest)
 	}
 	for (size_t i = 0; i < ARRAY_COUNT(servers); i++) {
 		if (dhcpd_is(dd, 0, servers[i])) {
-			import_ignore(dd->im, "blocks about failover and keys of dhcpd ignored");
+			import_ignore(dd->im, "failover and key blocks ignored");
 			open_block(dd, DHCPD_SKIP, NULL);
 			return;
 		}
 	}
-	skip_block(dd, dhcpd_is(dd, 0, "subnet6")  ? "DHCPv6 is not served"
-		       : dhcpd_is(dd, 0, "switch") ? "write it with 'if' and import it again"
-		       : dhcpd_is(dd, 0, "zone")
-			       ? "DNS updates are not taken over: see pxectl help dns"
-		       : dhcpd_is(dd, 0, "on") ? "nothing is run for a lease"
-					       : "has no counterpart here");
+	skip_block(dd,
+		dhcpd_is(dd, 0, "subnet6")  ? "DHCPv6 is not served"
+		: dhcpd_is(dd, 0, "switch") ? "not supported; rewrite it with 'if' and import again"
+		: dhcpd_is(dd, 0, "zone")   ? "DNS updates are not imported; see pxectl help dns"
+		: dhcpd_is(dd, 0, "on")     ? "lease event handlers are not supported"
+					    : "has no equivalent here");
 }
 
 /* ---- hosts */
@@ -329,8 +328,9 @@ static void check_place(struct dhcpd *dd)
 		range = range->next;
 	if (range != NULL)
 		old_look(dd->old, host, host->at,
-			"%s is not in the subnet around this host (line %u). dhcpd sent that "
-			"subnet's settings, its router too; here the host gets those of its own subnet",
+			"%s is not in the subnet that encloses this host (line %u). dhcpd sent "
+			"that subnet's settings, including its router; here the host gets those "
+			"of its own subnet",
 			text_ip4_format(range->first, ip), around->scope->at.line);
 }
 
@@ -347,7 +347,7 @@ static void drop_strange_addresses(struct dhcpd *dd, struct old_scope *host)
 			continue;
 		}
 		import_remark(dd->im, IMPORT_LEFT_OUT, host->at, NULL,
-			"host %s: %s is of no subnet: dhcpd did not use it", host->name,
+			"host %s: %s is not in any subnet, so dhcpd did not use it", host->name,
 			text_ip4_format((*at)->first, ip));
 		*at = (*at)->next;
 		if (host->range == NULL)

@@ -16,7 +16,7 @@
 #define DHCPD_WORDS_MAX  1024u
 #define DHCPD_BLOCKS_MAX 64u /* inside each other */
 
-#define DHCPD_DEFINITIONS "definitions of options, written where these are used"
+#define DHCPD_DEFINITIONS "option definitions (applied where the options are used)"
 
 struct dhcpd_word {
 	const char *text, *from; /* from: in the file */

@@ -72,7 +72,7 @@ static void define(struct dhcpd *dd)
 
 	if (text_u64_parse(dhcpd_word(dd, 3), UINT32_MAX, &code) != 0 || code == 0 ||
 		!dhcpd_is(dd, 4, "=") || !read_type(dd, 5, &made->type)) {
-		dhcpd_left_out(dd, "option %s: values of this form", name);
+		dhcpd_left_out(dd, "option %s: this definition is not supported", name);
 		return;
 	}
 	if (code > 254 && strncmp(name, "vendor.", 7) != 0) {
@@ -113,7 +113,7 @@ static const char *encode(
 		if (!word->quoted && strcmp(word->text, ",") == 0)
 			continue;
 		if (!word->quoted && strcmp(word->text, "(") == 0)
-			return "dhcpd computed it";
+			return "computed values are not supported";
 		if (word->quoted && is_text) {
 			if (word->size > sizeof bytes->data - bytes->size)
 				return "it is too long";
@@ -167,7 +167,7 @@ static void on_value(struct dhcpd *dd)
 	struct import_option option = {.code = 0};
 
 	if (!find(dd, name, &defined)) {
-		dhcpd_left_out(dd, "no option is known as '%s'", name);
+		dhcpd_left_out(dd, "unknown option '%s'", name);
 		return;
 	}
 	why = encode(dd, defined.type, 2, bytes);
@@ -177,7 +177,7 @@ static void on_value(struct dhcpd *dd)
 	}
 	option.code = defined.code;
 	if (defined.space != NULL && defined.space->whole == 82) {
-		dhcpd_left_out(dd, "option %s belongs to the relay", name);
+		dhcpd_left_out(dd, "option %s is set by the relay agent", name);
 		return;
 	}
 	if (defined.space != NULL && defined.space->whole != 0) {
@@ -218,12 +218,12 @@ void dhcpd_on_identity(struct dhcpd *dd, const char *option, size_t from)
 	if (dd->block->kind != DHCPD_HOST)
 		why = "it is outside of a host";
 	else if (strcmp(option, "hardware") != 0 && !dhcpd_find_field(dd, option, &field))
-		why = "no option is called that";
+		why = "unknown option";
 	else
 		why = encode(dd, IMPORT_HEX, from, bytes);
 	if (why == NULL && (bytes->size == 0 || bytes->size > UINT8_MAX ||
 				   (field.code == 0 && bytes->size != 6)))
-		why = "nobody has that";
+		why = "the identifier has an invalid length";
 	if (why != NULL)
 		dhcpd_left_out(dd, "%s: %s", dhcpd_text(dd, 0), why);
 	else if (field.code == 0 || field.code == 61 || field.code == 97 ||
@@ -231,6 +231,6 @@ void dhcpd_on_identity(struct dhcpd *dd, const char *option, size_t from)
 		old_know(dd->old, dd->block->scope, field, bytes->data, bytes->size);
 	else
 		old_look(dd->old, dd->block->scope, dd->statement.at,
-			"dhcpd knew it by %s: write its hardware address here, as mac:",
+			"dhcpd identified this host by %s; set mac: to its MAC address",
 			dhcpd_text(dd, from));
 }

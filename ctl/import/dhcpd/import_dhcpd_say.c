@@ -29,7 +29,7 @@ static void on_range(struct dhcpd *dd)
 		text_ip4_parse(dhcpd_word(dd, at), &first) != 0 ||
 		text_ip4_parse(dhcpd_word(dd, at + 1 < dd->statement.count ? at + 1 : at), &last) !=
 			0) {
-		dhcpd_left_out(dd, "range: not understood");
+		dhcpd_left_out(dd, "range: expected FIRST [LAST] inside a subnet or pool");
 		return;
 	}
 	if (block->kind == DHCPD_SUBNET && block->pool == NULL)
@@ -52,7 +52,7 @@ static void on_fixed_address(struct dhcpd *dd)
 			old_add_range(dd->old, dd->block->scope, ip, ip);
 		else if (!dhcpd_is(dd, i, ","))
 			old_look(dd->old, dd->block->scope, dd->statement.at,
-				"write the address of %s here, as ip:", dhcpd_word(dd, i));
+				"set ip: to the address of %s", dhcpd_word(dd, i));
 	}
 }
 
@@ -63,7 +63,7 @@ static void on_hardware(struct dhcpd *dd)
 	if (dhcpd_is(dd, 1, "ethernet"))
 		dhcpd_on_identity(dd, "hardware", 2);
 	else
-		dhcpd_left_out(dd, "hardware %s", dhcpd_word(dd, 1));
+		dhcpd_left_out(dd, "hardware type %s is not supported", dhcpd_word(dd, 1));
 }
 
 static void on_uid(struct dhcpd *dd)
@@ -83,7 +83,7 @@ static void on_group(struct dhcpd *dd)
 	struct old_scope *group = import_recall(dd->im, "dhcpd group", dhcpd_word(dd, 1));
 
 	if (group == NULL || dd->block->kind != DHCPD_HOST)
-		dhcpd_left_out(dd, "no group is called '%s'", dhcpd_word(dd, 1));
+		dhcpd_left_out(dd, "unknown group '%s'", dhcpd_word(dd, 1));
 	else
 		dd->block->scope->inside = group;
 }
@@ -134,9 +134,9 @@ static void on_permit(struct dhcpd *dd)
 			old_all(dd->old, block->when, old_not(dd->old, old_known(dd->old))),
 			OLD_SILENT, allows ? 0 : 1);
 	else if (!is_in_pool && is_among(dhcpd_word(dd, 1), allows ? allowed : denied))
-		dhcpd_note(dd, "%s: it is so anyway", dhcpd_text(dd, 0));
+		dhcpd_note(dd, "%s: the cluster does this by default", dhcpd_text(dd, 0));
 	else
-		dhcpd_left_out(dd, "%s has no counterpart", dhcpd_text(dd, 0));
+		dhcpd_left_out(dd, "%s has no equivalent", dhcpd_text(dd, 0));
 }
 
 /* ---- what machines are told */
@@ -152,7 +152,7 @@ static void on_boot(struct dhcpd *dd)
 			dhcpd_word(dd, 1));
 	else
 		old_look(dd->old, dd->block->scope, dd->statement.at,
-			"dhcpd computed what to boot: %.300s. Write boot: here with a profile",
+			"dhcpd computed what to boot: %.300s. Set boot: to a profile",
 			dhcpd_text(dd, 0));
 }
 
@@ -188,15 +188,15 @@ static void on_names(struct dhcpd *dd)
 			import_text(dd->im, "%p", (void *)dd->block->scope), dd->block);
 	else if (dd->block->kind == DHCPD_ROOT || is_yes(dd))
 		dd->tells_names = is_yes(dd);
-	dhcpd_note(dd, "machines are told the names of their hosts");
+	dhcpd_note(dd, "declared hosts are sent their host names");
 }
 
 static void on_ping_check(struct dhcpd *dd)
 {
 	if (dd->block->kind != DHCPD_ROOT && is_yes(dd))
-		dhcpd_note(dd, "ping-check: it is so anyway");
+		dhcpd_note(dd, "ping-check: the cluster does this by default");
 	else if (dd->block->kind != DHCPD_ROOT)
-		dhcpd_left_out(dd, "ping-check here: it holds for the cluster");
+		dhcpd_left_out(dd, "ping-check: can only be set for the whole cluster");
 	else
 		yaml_set_plain(import_tree(dd->im), import_cluster(dd->im), "probe",
 			is_yes(dd) ? "true" : "false");
@@ -211,20 +211,20 @@ static void on_include(struct dhcpd *dd)
 
 static void on_process(struct dhcpd *dd)
 {
-	import_ignore(dd->im, "statements that change no reply, ignored");
+	import_ignore(dd->im, "statements ignored because they do not affect replies");
 }
 
 static void on_own_address(struct dhcpd *dd)
 {
 	old_add_name(dd->old, &dd->old->own, dhcpd_word(dd, 1));
-	dhcpd_note(dd, "%s: the cluster has addresses of its own", dhcpd_text(dd, 0));
+	dhcpd_note(dd, "%s: the cluster uses its own addresses", dhcpd_text(dd, 0));
 }
 
 static void on_client_uids(struct dhcpd *dd)
 {
 	dd->ignores_client_id |= is_yes(dd) && dd->block->kind == DHCPD_ROOT;
 	if (is_yes(dd))
-		dhcpd_note(dd, "%s: it is so anyway", dhcpd_text(dd, 0));
+		dhcpd_note(dd, "%s: the cluster does this by default", dhcpd_text(dd, 0));
 	else
 		old_remark_identity(dd->old, IMPORT_TODO, dd->statement.at);
 }
@@ -235,14 +235,14 @@ static void on_update_style(struct dhcpd *dd)
 	if (dhcpd_is(dd, 1, "none"))
 		on_process(dd);
 	else
-		dhcpd_left_out(dd, "%s: DNS updates are not taken over: see pxectl help dns",
+		dhcpd_left_out(dd, "%s: DNS updates are not imported; see pxectl help dns",
 			dhcpd_text(dd, 0));
 }
 
 static void on_harmless_if_off(struct dhcpd *dd)
 {
 	if (is_yes(dd))
-		dhcpd_left_out(dd, "%s has no counterpart", dhcpd_text(dd, 0));
+		dhcpd_left_out(dd, "%s has no equivalent", dhcpd_text(dd, 0));
 	else
 		on_process(dd);
 }
@@ -255,7 +255,7 @@ static void on_not(struct dhcpd *dd)
 
 static void on_anyway(struct dhcpd *dd)
 {
-	dhcpd_note(dd, "%s: the cluster sees to it", dhcpd_text(dd, 0));
+	dhcpd_note(dd, "%s: the cluster handles this automatically", dhcpd_text(dd, 0));
 }
 
 static const struct {
@@ -303,5 +303,5 @@ void dhcpd_on_statement(struct dhcpd *dd)
 	if (is_among(dhcpd_word(dd, 0), harmless))
 		on_process(dd);
 	else
-		dhcpd_left_out(dd, "%.80s has no counterpart", dhcpd_word(dd, 0));
+		dhcpd_left_out(dd, "%.80s has no equivalent", dhcpd_word(dd, 0));
 }

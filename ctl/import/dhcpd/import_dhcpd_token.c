@@ -10,7 +10,7 @@ void dhcpd_push(struct dhcpd *dd, const char *path, const char *text, struct imp
 
 	if (dd->files >= IMPORT_DEPTH_MAX) {
 		import_remark(dd->im, IMPORT_LEFT_OUT, at, NULL,
-			"%s: too many files inside each other", path);
+			"%s: includes are nested too deeply", path);
 		return;
 	}
 	path = import_path(dd->im, path, at);
@@ -81,8 +81,8 @@ static void read_word(struct dhcpd *dd)
 	if (statement->count < DHCPD_WORDS_MAX)
 		statement->word[statement->count++] = word;
 	else if (import_is_first(dd->im, statement->at, "too long"))
-		dhcpd_left_out(
-			dd, "all after the first %u words of this statement", DHCPD_WORDS_MAX);
+		dhcpd_left_out(dd, "the statement is too long; only its first %u words were read",
+			DHCPD_WORDS_MAX);
 }
 
 bool dhcpd_next(struct dhcpd *dd)

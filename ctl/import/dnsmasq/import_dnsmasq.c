@@ -17,8 +17,7 @@ void dnsmasq_once(struct dnsmasq *dn, const struct dnsmasq_line *line, const cha
 	const struct dnsmasq_line *before = import_recall(dn->im, "dnsmasq said", key);
 
 	if (before != NULL)
-		dnsmasq_note(dn, before, "%s is given again in line %u: that counts", what,
-			line->at.line);
+		dnsmasq_note(dn, before, "%s is overridden by line %u", what, line->at.line);
 	import_remember(dn->im, "dnsmasq said", key, (struct dnsmasq_line *)(uintptr_t)line);
 }
 
@@ -51,7 +50,8 @@ static void on_tags(struct dnsmasq *dn, const struct dnsmasq_line *line)
 		dnsmasq_add_tag(dn, line->words[i], &tags);
 	dnsmasq_once(dn, line, line->key, &tags);
 	if (tags.is_of_range)
-		dnsmasq_left_out(dn, line, "%s: dnsmasq does not know the tag of a dhcp-range here",
+		dnsmasq_left_out(dn, line,
+			"%s: dnsmasq does not apply the tag of a dhcp-range to this directive",
 			line->key);
 	else
 		old_say_number(dn->old, dn->old->global, line->at, tags.when, line->directive->said,
@@ -65,7 +65,7 @@ static void on_reply_delay(struct dnsmasq *dn, const struct dnsmasq_line *line)
 
 	if (line->count != tags.count + 1 ||
 		text_u64_parse(line->words[tags.count], 3600, &seconds) != 0)
-		dnsmasq_left_out(dn, line, "dhcp-reply-delay: write a number of seconds");
+		dnsmasq_left_out(dn, line, "dhcp-reply-delay: expected a number of seconds");
 	else
 		old_say_number(dn->old, dn->old->global, line->at, tags.when, OLD_REPLY_DELAY,
 			(uint32_t)seconds * 1000);
@@ -103,13 +103,13 @@ static void on_port(struct dnsmasq *dn, const struct dnsmasq_line *line)
 static void on_enable_tftp(struct dnsmasq *dn, const struct dnsmasq_line *line)
 {
 	dn->old->has_no_tftp = false;
-	dnsmasq_note(dn, line, "enable-tftp: it is always so");
+	dnsmasq_note(dn, line, "enable-tftp: the cluster does this by default");
 }
 
 static void on_ignore_clid(struct dnsmasq *dn, const struct dnsmasq_line *line)
 {
 	dn->ignores_client_id = true;
-	dnsmasq_note(dn, line, "dhcp-ignore-clid: it is always so");
+	dnsmasq_note(dn, line, "dhcp-ignore-clid: the cluster does this by default");
 }
 
 static void on_dns(struct dnsmasq *dn, const struct dnsmasq_line *line)
@@ -128,7 +128,7 @@ static void on_no_ping(struct dnsmasq *dn, const struct dnsmasq_line *line)
 static void on_tftp_root(struct dnsmasq *dn, const struct dnsmasq_line *line)
 {
 	if (line->count != 1 || line->words[0][0] == '\0') {
-		dnsmasq_left_out(dn, line, "tftp-root of one interface");
+		dnsmasq_left_out(dn, line, "tftp-root for a single interface is not supported");
 		return;
 	}
 	dn->old->tftp_root = line->words[0];
@@ -149,9 +149,9 @@ static void on_domain(struct dnsmasq *dn, const struct dnsmasq_line *line)
 				       text_ip4_parse(line->words[1], &ip) == 0))
 		subnet = old_subnet_of(dn->old, ip);
 	if (line->count == 0 || line->words[0][0] == '\0' || line->words[0][0] == '#') {
-		dnsmasq_left_out(dn, line, "domain: write its name");
+		dnsmasq_left_out(dn, line, "domain: expected a domain name");
 	} else if (line->count > 1 && subnet == NULL) {
-		dnsmasq_left_out(dn, line, "domain of addresses that no dhcp-range has");
+		dnsmasq_left_out(dn, line, "domain: no dhcp-range covers these addresses");
 	} else {
 		if (subnet != NULL &&
 			(strchr(line->words[1], '/') == NULL || prefix > subnet->prefix))
@@ -169,7 +169,7 @@ static void on_domain(struct dnsmasq *dn, const struct dnsmasq_line *line)
 
 static void on_leases(struct dnsmasq *dn, const struct dnsmasq_line *line)
 {
-	dnsmasq_note(dn, line, "take its leases over with: pxectl lease import --from dnsmasq %s",
+	dnsmasq_note(dn, line, "import its leases with: pxectl lease import --from dnsmasq %s",
 		line->count > 0 ? line->words[0] : "FILE");
 }
 
@@ -206,7 +206,7 @@ static const struct dnsmasq_directive directives[] = {
 	{"dhcp-name-match", dnsmasq_on_class, .pass = PASS_TAGS},
 	{"dhcp-host", dnsmasq_on_host, .pass = PASS_TAGS},
 	{"shared-network", on_left_out, .pass = PASS_REST,
-		.text = ": write shared_network: NAME at the subnets of the link"},
+		.text = ": set shared_network: NAME on the subnets of the link"},
 	{"domain", on_domain, .pass = PASS_TAGS},
 	{"tag-if", dnsmasq_on_tag_if, .pass = PASS_TAG_IF},
 	{"dhcp-option", dnsmasq_on_option, .pass = PASS_OPTIONS},
@@ -222,16 +222,14 @@ static const struct dnsmasq_directive directives[] = {
 	{"dhcp-reply-delay", on_reply_delay, .pass = PASS_REST},
 	{"no-ping", on_no_ping, .pass = PASS_REST},
 	{"dhcp-leasefile", on_leases, .pass = PASS_REST},
-	{"dhcp-authoritative", on_note, .pass = PASS_REST, .text = ": it is always so"},
+	{"dhcp-authoritative", on_note, .pass = PASS_REST,
+		.text = ": the cluster does this by default"},
 	{"dhcp-ignore-clid", on_ignore_clid, .pass = PASS_RANGES},
 	{"enable-tftp", on_enable_tftp, .pass = PASS_REST},
-	{"tftp-no-fail", on_note, .pass = PASS_REST, .text = ": it is always so"},
-	{"enable-ra", on_left_out, .pass = PASS_REST,
-		.text = ": only what is for IPv4 is taken over"},
-	{"ra-param", on_left_out, .pass = PASS_REST,
-		.text = ": only what is for IPv4 is taken over"},
-	{"dhcp-duid", on_left_out, .pass = PASS_REST,
-		.text = ": only what is for IPv4 is taken over"},
+	{"tftp-no-fail", on_note, .pass = PASS_REST, .text = ": the cluster does this by default"},
+	{"enable-ra", on_left_out, .pass = PASS_REST, .text = ": only IPv4 settings are imported"},
+	{"ra-param", on_left_out, .pass = PASS_REST, .text = ": only IPv4 settings are imported"},
+	{"dhcp-duid", on_left_out, .pass = PASS_REST, .text = ": only IPv4 settings are imported"},
 };
 
 /* With a blank around each. */
@@ -270,7 +268,7 @@ static const struct dnsmasq_directive *directive_of(struct import *im, const cha
 {
 	static const struct dnsmasq_directive others[] = {{"", on_dns, .pass = PASS_REST},
 		{"", on_ignored, .pass = PASS_REST, .text = OF_PROCESS},
-		{"", on_left_out, .pass = PASS_REST, .text = " has no counterpart"}};
+		{"", on_left_out, .pass = PASS_REST, .text = " has no equivalent"}};
 
 	for (size_t i = 0; i < ARRAY_COUNT(directives); i++)
 		if (strcmp(directives[i].key, key) == 0)
@@ -297,8 +295,8 @@ static void end_all(struct dnsmasq *dn, struct import_at start)
 	dnsmasq_check_ranges(dn);
 	if (dn->first_dns != NULL && !dn->no_dns)
 		dnsmasq_left_out(dn, dn->first_dns,
-			"%s and other DNS options: the cluster is not a name server. If clients use "
-			"dnsmasq for DNS, keep it running without its dhcp-range lines",
+			"%s and other DNS options: the cluster is not a DNS server. If clients "
+			"use dnsmasq for DNS, keep it running without its dhcp-range lines",
 			dn->first_dns->key);
 	if (!dn->ignores_client_id && dn->old->first[OLD_POOL] != NULL)
 		old_remark_identity(dn->old, IMPORT_NOTE, start);

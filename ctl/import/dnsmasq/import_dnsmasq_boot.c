@@ -39,7 +39,7 @@ void dnsmasq_on_boot(struct dnsmasq *dn, const struct dnsmasq_line *line)
 	const char *words[3] = {"", "", ""};
 
 	if (rest == 0 || rest > 3) {
-		dnsmasq_left_out(dn, line, "dhcp-boot: write FILE[,NAME[,ADDRESS]]");
+		dnsmasq_left_out(dn, line, "dhcp-boot: expected FILE[,NAME[,ADDRESS]]");
 		return;
 	}
 	memcpy(words, line->words + tags.count, rest * sizeof words[0]);
@@ -58,7 +58,7 @@ void dnsmasq_on_pxe_service(struct dnsmasq *dn, const struct dnsmasq_line *line)
 	int32_t arch = count < 2 ? -1 : dhcp4_arch_parse(words[0]);
 
 	if (count > 4 || arch < 0) {
-		dnsmasq_left_out(dn, line, "pxe-service: write ARCHITECTURE,TEXT,FILE");
+		dnsmasq_left_out(dn, line, "pxe-service: expected ARCHITECTURE,TEXT,FILE");
 		return;
 	}
 	if (strncmp(words[1], "Raspberry Pi Boot", 17) == 0) {
@@ -92,7 +92,7 @@ void dnsmasq_on_pxe_prompt(struct dnsmasq *dn, const struct dnsmasq_line *line)
 
 	if (tags.count > 0 || line->count < 1 || line->count > 2 ||
 		(line->count == 2 && text_u64_parse(line->words[1], 255, &timeout_s) != 0)) {
-		dnsmasq_left_out(dn, line, "pxe-prompt: write TEXT[,SECONDS], without tags");
+		dnsmasq_left_out(dn, line, "pxe-prompt: expected TEXT[,SECONDS], without tags");
 		return;
 	}
 	dnsmasq_once(dn, line, "pxe-prompt", &tags);
@@ -148,8 +148,8 @@ static void put_item(
 		yaml_add(tree, item, "server_ip", service->server);
 	else if (service->server != NULL)
 		import_remark(dn->im, IMPORT_TODO, service->line->at, item,
-			"this item was on the server %s. To keep it there, set next_server: in the "
-			"item's profile, or server_ip: at an item with a type",
+			"this item was on the server %s. To keep it there, set next_server: in "
+			"the item's profile, or server_ip: on an item with a type",
 			service->server);
 }
 

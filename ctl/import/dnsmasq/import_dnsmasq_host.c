@@ -94,13 +94,13 @@ static bool read_word(
 	} else if (strncmp(word, "tag:", 4) == 0) {
 		dnsmasq_add_tag(dn, word, &host->only);
 	} else if (strncasecmp(word, "id:*", 4) == 0) {
-		dnsmasq_note(dn, line, "id:*: the hardware address counts anyway");
+		dnsmasq_note(dn, line, "id:*: the cluster uses the MAC address by default");
 	} else if (strncasecmp(word, "id:", 3) == 0 && dn->ignores_client_id) {
-		dnsmasq_note(dn, line, "%s did not count: dhcp-ignore-clid is set", word);
+		dnsmasq_note(dn, line, "%s had no effect: dhcp-ignore-clid is set", word);
 	} else if (strncasecmp(word, "id:", 3) == 0) {
 		return read_client_id(word + 3, host);
 	} else if (word[0] == '[') {
-		dnsmasq_left_out(dn, line, "dhcp-host: only what is for IPv4 is taken over");
+		dnsmasq_left_out(dn, line, "dhcp-host: only IPv4 settings are imported");
 	} else if (strchr(word, ':') != NULL) {
 		return read_mac(dn, word, host);
 	} else if (strcmp(word, "ignore") == 0) {
@@ -129,8 +129,8 @@ static void put_pattern(
 	struct old_scope *class = old_scope(dn->old, OLD_CLASS, name, line->at, NULL);
 
 	if (host->ip != 0 || host->name != NULL || host->id_count > 0) {
-		dnsmasq_left_out(
-			dn, line, "dhcp-host: an address or a name for machines of a pattern");
+		dnsmasq_left_out(dn, line,
+			"dhcp-host: a MAC address pattern cannot have an address or a name");
 		return;
 	}
 	dnsmasq_set(dn, line->at, name, when);
@@ -143,7 +143,8 @@ static void put_pattern(
 	if (host->lease_s != 0)
 		old_say_number(dn->old, class, line->at, NULL, OLD_LEASE, host->lease_s);
 	if (class->first == NULL && host->tag_count == 0)
-		dnsmasq_note(dn, line, "machines of the pattern are known");
+		dnsmasq_note(
+			dn, line, "this line only marks clients that match the pattern as known");
 }
 
 /* --- hosts --- */
@@ -216,7 +217,7 @@ static struct old_scope *scope_of(
 	if (scope == NULL || take_identities(dn, host, scope))
 		return old_scope(dn->old, OLD_HOST, "", line->at, NULL);
 	import_remark(dn->im, IMPORT_NOTE, scope->at, NULL,
-		"dnsmasq does not use it: line %u is about the same machine", line->at.line);
+		"dnsmasq ignores this line: line %u declares the same machine", line->at.line);
 	scope->at = line->at;
 	scope->name = "";
 	scope->hostname = NULL;
@@ -258,7 +259,8 @@ static void put_host(struct dnsmasq *dn, const struct dnsmasq_line *line, const 
 		old_add_range(dn->old, scope, host->ip, host->ip);
 	else if (host->name != NULL && !dn->no_dns && !dn->has_names++)
 		old_look(dn->old, dn->old->global, line->at,
-			"hosts without an address had that of their name in /etc/hosts: write ip:");
+			"dnsmasq looked up hosts without an address by name in /etc/hosts; set "
+			"ip: for them");
 	for (size_t i = 0; i < host->tag_count; i++)
 		old_give(dn->old, scope, host->tag[i]);
 	if (host->lease_s != 0)
@@ -280,16 +282,17 @@ void dnsmasq_on_host(struct dnsmasq *dn, const struct dnsmasq_line *line)
 		}
 	}
 	if (host.only.when != NULL) {
-		dnsmasq_left_out(dn, line, "dhcp-host only with the tag '%s'", host.only.text);
+		dnsmasq_left_out(dn, line,
+			"dhcp-host: a condition on the tag '%s' is not supported", host.only.text);
 	} else if (host.pattern != NULL) {
 		put_pattern(dn, line, &host);
 	} else if (host.id_count == 0) {
 		dnsmasq_left_out(dn, line,
-			"dhcp-host: machines are not known by the name that they send: write the "
-			"hardware address");
+			"dhcp-host: the cluster does not identify clients by the host name they "
+			"send; specify the MAC address");
 	} else if (host.ip != 0 && dn->old->first[OLD_SUBNET] != NULL &&
 		   old_subnet_of(dn->old, host.ip) == NULL) {
-		dnsmasq_left_out(dn, line, "dhcp-host: %s is in the subnet of no dhcp-range",
+		dnsmasq_left_out(dn, line, "dhcp-host: %s is not in the subnet of any dhcp-range",
 			text_ip4_format(host.ip, ip));
 	} else {
 		put_host(dn, line, &host);

@@ -85,8 +85,8 @@ static bool read_range(struct dnsmasq *dn, const struct dnsmasq_line *line, stru
 	if (!read_ip(line, &at, &range->first)) {
 		dnsmasq_left_out(dn, line,
 			strchr(first, ':') != NULL
-				? "dhcp-range: only what is for IPv4 is taken over, not '%s'"
-				: "dhcp-range: '%s' is no address",
+				? "dhcp-range: only IPv4 settings are imported, not '%s'"
+				: "dhcp-range: '%s' is not an address",
 			first);
 		return false;
 	}
@@ -111,7 +111,7 @@ static bool read_range(struct dnsmasq *dn, const struct dnsmasq_line *line, stru
 			at < line->count ? line->words[at] : "no end");
 	} else if (range->mask != 0 && (!import_netmask(range->mask, &range->prefix) ||
 					       ((range->first ^ range->last) & range->mask) != 0)) {
-		dnsmasq_left_out(dn, line, "dhcp-range: its addresses are not of one subnet");
+		dnsmasq_left_out(dn, line, "dhcp-range: its addresses are not within one subnet");
 	} else {
 		return true;
 	}
@@ -135,7 +135,8 @@ static struct old_scope *make_subnet(
 	scope->is_proxy = range->is_proxy;
 	if (range->mask == 0) {
 		old_look(dn->old, scope, line->at,
-			"the netmask was that of the interface: correct cidr: if it was not %s",
+			"dnsmasq took the netmask from the interface; correct cidr: if the subnet "
+			"is not %s",
 			text_cidr4_format(scope->network, scope->prefix, cidr));
 	}
 	if (range->lease_s != DNSMASQ_LEASE_S)
@@ -171,10 +172,11 @@ void dnsmasq_on_range(struct dnsmasq *dn, const struct dnsmasq_line *line)
 		old_subnet_of(dn->old, range.last) != subnet)
 		subnet = make_subnet(dn, line, &range);
 	else if (range.is_static)
-		dnsmasq_note(dn, line, "static: reserved addresses need no range");
+		dnsmasq_note(dn, line, "static: reservations need no range");
 	if (range.broadcast != 0 &&
 		range.broadcast != (subnet->network | ~text_ip4_mask(subnet->prefix)))
-		dnsmasq_left_out(dn, line, "a broadcast address that is not the subnet's last one");
+		dnsmasq_left_out(
+			dn, line, "the broadcast address must be the subnet's last address");
 	if (range.only.when != NULL && (range.is_static || range.is_proxy))
 		old_look(dn->old, subnet, line->at,
 			"this range was only for clients with the tag '%s'; here all of its subnet is "
@@ -266,11 +268,10 @@ void dnsmasq_tell_itself(struct dnsmasq *dn)
 				old_say_own_ip(dn->old, at, at->at, 3);
 			if (dns)
 				old_say_own_ip(dn->old, at, at->at, 6);
-			old_look(dn->old, at, at->at,
-				"dnsmasq told its own address as %s: write %s",
+			old_look(dn->old, at, at->at, "dnsmasq sent its own address as %s; set %s",
 				!dns      ? "gateway"
-				: !router ? "name server"
-					  : "gateway and name server",
+				: !router ? "DNS server"
+					  : "gateway and DNS server",
 				!dns      ? "gateway:"
 				: !router ? "dns:"
 					  : "gateway: and dns:");
@@ -283,7 +284,7 @@ void dnsmasq_tell_itself(struct dnsmasq *dn)
 			continue;
 		old_say_u32(dn->old, dn->old->global, at->at, inside, 6, ip);
 		old_look(dn->old, at, at->at,
-			"dnsmasq was this subnet's name server, and dns: still names it. Keep it "
-			"running for DNS, or write another server");
+			"dnsmasq was this subnet's DNS server, and dns: still points to it. Keep "
+			"it running for DNS, or set another server");
 	}
 }

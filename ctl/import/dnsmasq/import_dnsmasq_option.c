@@ -80,7 +80,7 @@ static bool read_option(
 	else if (text_u64_parse(name, 255, &code) == 0)
 		ret->option.code = (unsigned)code;
 	else
-		dnsmasq_left_out(dn, line, "%s: '%s' is no option", line->key, name);
+		dnsmasq_left_out(dn, line, "%s: '%s' is not an option", line->key, name);
 	return ret->option.code != 0;
 }
 
@@ -162,10 +162,11 @@ static void say_value(struct dnsmasq *dn, const struct dnsmasq_option *option)
 		/* That it is router and name server is told for the subnet. */
 		if (bytes.size == 0 && (option->option.code == 3 || option->option.code == 6) &&
 			(option->tags.count == 0 || option->tags.is_of_range))
-			dnsmasq_note(dn, line, "dnsmasq's own address, as without this line");
+			dnsmasq_note(dn, line,
+				"this line has no effect: dnsmasq sends its own address by default");
 		else
 			old_look(dn->old, dn->old->global, line->at,
-				"option %u was dnsmasq's own address: write the one that is meant",
+				"option %u was dnsmasq's own address; set the intended address",
 				option->option.code);
 		if (bytes.size == 0)
 			return;
@@ -209,8 +210,8 @@ static void say_unsent(struct dnsmasq *dn, const struct dnsmasq_option *option)
 			"an empty option 12 also withheld the names of dhcp-host; the cluster sends "
 			"them. To withhold one, set the quirk tell_name: false and remove hostname:");
 	else
-		dnsmasq_note(
-			dn, line, "option %u is not sent unless it is given", option->option.code);
+		dnsmasq_note(dn, line, "option %u is not sent unless it is configured",
+			option->option.code);
 	import_remember(dn->im, "dnsmasq untold",
 		import_text(dn->im, "%u %s", option->option.code, option->tags.text), dn);
 }
@@ -222,7 +223,7 @@ static void say_timer(struct dnsmasq *dn, const struct dnsmasq_option *option)
 
 	if (option->values + 1 != line->count ||
 		!dnsmasq_time(line->words[option->values], 1, &seconds))
-		dnsmasq_left_out(dn, line, "option %u: write a time", option->option.code);
+		dnsmasq_left_out(dn, line, "option %u: expected a time", option->option.code);
 	else
 		old_say_u32(dn->old, dn->old->global, line->at, option->tags.when,
 			option->option.code, seconds);

@@ -213,7 +213,7 @@ static void push_directory(struct reader *reader, const char *path, const char *
 			names[count++] = import_text(im, "%s/%s", path, entry->d_name);
 	closedir(directory);
 	if (count == 0 && at.file != NULL)
-		import_remark(im, IMPORT_NOTE, at, NULL, "%s has no such files", path);
+		import_remark(im, IMPORT_NOTE, at, NULL, "%s contains no matching files", path);
 	qsort(names, count, sizeof names[0], by_name_down);
 	for (size_t i = 0; i < count; i++) {
 		struct stat status;

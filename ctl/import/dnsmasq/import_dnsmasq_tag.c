@@ -170,7 +170,7 @@ void dnsmasq_on_match(struct dnsmasq *dn, const struct dnsmasq_line *line)
 	struct old_cond *when;
 
 	if (tag[0] == '\0') {
-		dnsmasq_left_out(dn, line, "dhcp-match: write set:TAG,OPTION[,VALUE]");
+		dnsmasq_left_out(dn, line, "dhcp-match: expected set:TAG,OPTION[,VALUE]");
 		return;
 	}
 	when = match_cond(dn, line);
@@ -198,13 +198,13 @@ void dnsmasq_on_class(struct dnsmasq *dn, const struct dnsmasq_line *line)
 	while (strcmp(kinds[kind].key, line->key) != 0)
 		kind++;
 	if (tag[0] == '\0' || size == 0 || size > 255) {
-		dnsmasq_left_out(dn, line, "%s: write set:TAG,VALUE", line->key);
+		dnsmasq_left_out(dn, line, "%s: expected set:TAG,VALUE", line->key);
 		return;
 	}
 	if (kinds[kind].is_hex && strchr(value, ':') != NULL)
 		count = dnsmasq_hex(value, data, any, kind == 0 ? 16 : sizeof data);
 	if (kind == 0 && count == 0) {
-		dnsmasq_left_out(dn, line, "'%s' is no hardware address", value);
+		dnsmasq_left_out(dn, line, "'%s' is not a MAC address", value);
 	} else if (count > 0) {
 		dnsmasq_set(dn, line->at, tag,
 			dnsmasq_pattern(dn, kinds[kind].field, data, any, count, false));
@@ -247,8 +247,9 @@ void dnsmasq_on_tag_if(struct dnsmasq *dn, const struct dnsmasq_line *line)
 			continue;
 		if (tag->is_asked || tag->cost + cost >= COST_MAX) {
 			dnsmasq_left_out(dn, line, "tag-if sets '%s', which %s", name,
-				tag->is_asked ? "is asked for already: put this line first"
-					      : "is made of too many others");
+				tag->is_asked
+					? "an earlier tag-if already tests; move this line before it"
+					: "depends on too many other tags");
 			continue;
 		}
 		tag->cost += cost;
@@ -270,7 +271,6 @@ void dnsmasq_note_unused(struct dnsmasq *dn, const struct dnsmasq_line *line)
 									   : "";
 
 		if (name[0] != '\0' && !tag_of(dn, name)->is_used)
-			dnsmasq_note(
-				dn, line, "nothing that is taken over is for the tag '%s'", name);
+			dnsmasq_note(dn, line, "no imported setting uses the tag '%s'", name);
 	}
 }

@@ -31,7 +31,7 @@ unsigned dnsmasq_option(struct dnsmasq *dn, const struct dnsmasq_line *line, con
 
 	*ret_type = IMPORT_GUESS;
 	if (strncmp(word, "option6:", 8) == 0) {
-		dnsmasq_left_out(dn, line, "%s: only what is for IPv4 is taken over", line->key);
+		dnsmasq_left_out(dn, line, "%s: only IPv4 settings are imported", line->key);
 		return 0;
 	}
 	if (strncmp(word, "option:", 7) == 0)
@@ -39,7 +39,7 @@ unsigned dnsmasq_option(struct dnsmasq *dn, const struct dnsmasq_line *line, con
 	else if (text_u64_parse(word, 254, &code) != 0)
 		code = 0;
 	if (code == 0)
-		dnsmasq_left_out(dn, line, "%s: no option is known as '%s'", line->key, word);
+		dnsmasq_left_out(dn, line, "%s: unknown option '%s'", line->key, word);
 	*ret_type = type_of((unsigned)code);
 	return (unsigned)code;
 }

@@ -26,7 +26,7 @@ struct json_reader {
 static void fail(struct json_reader *reader, struct import_at at, const char *why)
 {
 	if (!reader->failed)
-		import_remark(reader->im, IMPORT_LEFT_OUT, at, NULL, "no JSON: %s", why);
+		import_remark(reader->im, IMPORT_LEFT_OUT, at, NULL, "invalid JSON: %s", why);
 	reader->failed = true;
 }
 
@@ -64,7 +64,7 @@ static void include(struct json_reader *reader)
 
 	if (strncmp(file->at, "<?include", 9) != 0 || end == NULL || close == NULL || close > end ||
 		reader->files > IMPORT_DEPTH_MAX) {
-		fail(reader, at, "'<' stands for <?include \"file\"?>");
+		fail(reader, at, "'<' must begin <?include \"file\"?>");
 		return;
 	}
 	const char *path = import_path(
@@ -90,7 +90,7 @@ static bool skip_comment(struct json_reader *reader)
 		return false;
 	const char *end = strstr(file->at + 2, "*/");
 	if (end == NULL)
-		fail(reader, place(reader), "a comment without end");
+		fail(reader, place(reader), "unterminated comment");
 	for (; end != NULL && file->at < end + 2; file->at++)
 		file->line += *file->at == '\n' ? 1 : 0;
 	begin_line(reader);
@@ -123,7 +123,7 @@ static void copy_string(struct json_reader *reader)
 		at += bytes;
 	} while (*at != '"' && *at != '\0' && *at != '\n');
 	if (*at != '"')
-		fail(reader, place(reader), "a text without its second '\"'");
+		fail(reader, place(reader), "unterminated string");
 	else
 		fputc(*at++, reader->text);
 	reader->top->at = at;

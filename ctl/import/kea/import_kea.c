@@ -30,7 +30,7 @@ static void say_number(
 	uint64_t seconds;
 
 	if (text_u64_parse(value->text, UINT32_MAX, &seconds) != 0 || seconds == 0)
-		kea_left_out(kea, value, "%s: '%s' is no time", value->key->text, value->text);
+		kea_left_out(kea, value, "%s: '%s' is not a time", value->key->text, value->text);
 	else
 		old_say_number(
 			kea->old, scope, import_json_at(value), NULL, key, (uint32_t)seconds);
@@ -111,7 +111,7 @@ static void read_lookup(struct kea *kea, struct yaml_node *map)
 		if (at != kea->identifiers && at->text != NULL &&
 			strcmp(at->text, "hw-address") == 0)
 			old_look(kea->old, kea->old->global, import_json_at(at),
-				"host-reservation-identifiers: the cluster looks a host up by hardware "
+				"host-reservation-identifiers: the cluster looks up hosts by MAC "
 				"address first. Check clients that match two reservations");
 	}
 }
@@ -129,7 +129,7 @@ static int read_text(struct kea *kea, const char *path, const char *text)
 	kea->relays = NULL;
 	struct yaml_node *dhcp4 = import_json_take(root, "Dhcp4");
 	if (dhcp4 == NULL || dhcp4->kind != YAML_MAP) {
-		kea_left_out(kea, root, "there is no \"Dhcp4\" in it");
+		kea_left_out(kea, root, "the file has no \"Dhcp4\" section");
 		return -EINVAL;
 	}
 	kea_say(kea, dhcp4, kea->old->global);

@@ -185,7 +185,7 @@ void kea_end_classes(struct kea *kea)
 		struct old_scope *scope = old_class(kea->old, class->name);
 
 		if (scope->first == NULL)
-			import_ignore(kea->im, "client classes that tell their members nothing");
+			import_ignore(kea->im, "client classes that set no options or parameters");
 		if (class->turn == ON_DEMAND && class->asked != NULL &&
 			(class->has_test || class->is_of_all))
 			scope->when = old_all(kea->old, class->test, class->asked);

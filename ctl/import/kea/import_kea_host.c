@@ -40,21 +40,21 @@ static void reserve(struct kea *kea, struct yaml_node *map, struct old_scope *ho
 	if (text == NULL || text[0] == '\0' || strcmp(text, "0.0.0.0") == 0)
 		return;
 	if (text_ip4_parse(text, &ip) != 0) {
-		kea_left_out(kea, map, "'%s' is no IPv4 address", text);
+		kea_left_out(kea, map, "'%s' is not an IPv4 address", text);
 		return;
 	}
 	subnet = host->inside != NULL ? host->inside : old_subnet_of(kea->old, ip);
 	const struct old_scope *pool = pool_of(kea->old, subnet, ip);
 	if (pool != NULL && pool->first != NULL && outer->in_pool)
 		old_look(kea->old, host, import_json_at(map),
-			"%s is in a pool, whose options Kea also sent to this host; here they are not "
-			"for reservations. Copy those that the host needs",
+			"%s is in a pool, whose options Kea also sent to this host; here they do "
+			"not apply to reservations. Copy those that the host needs",
 			text);
 	if (subnet == NULL || (ip & text_ip4_mask(subnet->prefix)) != subnet->network)
-		kea_left_out(kea, map, "%s is in no subnet that has the reservation", text);
+		kea_left_out(kea, map, "%s is not in the reservation's subnet", text);
 	else if (!outer->in_pool && pool != NULL)
 		import_remark(kea->im, IMPORT_NOTE, import_json_at(map), NULL,
-			"%s is not reserved: it is of a pool, and reservations-out-of-pool is true",
+			"%s is not reserved: it is in a pool, and reservations-out-of-pool is true",
 			text);
 	else
 		old_add_range(kea->old, host, ip, ip);
@@ -107,11 +107,11 @@ static struct old_scope *make_host(struct kea *kea, struct yaml_node *map, struc
 		struct old_scope *host =
 			old_scope(kea->old, OLD_HOST, name, import_json_at(map), subnet);
 		if (!know(kea, host, identities[i].field, text))
-			kea_left_out(kea, map, "%s: '%s' is none", key, text);
+			kea_left_out(kea, map, "%s: '%s' is not valid", key, text);
 		return host;
 	}
 	kea_left_out(
-		kea, map, "a reservation without hw-address, client-id or circuit-id: write one");
+		kea, map, "a reservation without hw-address, client-id or circuit-id; add one");
 	return NULL;
 }
 

@@ -189,9 +189,9 @@ static void look_at_relays(struct kea *kea)
 			continue;
 		old_look(kea->old, subnet, import_json_at(relay->value),
 			relay->ip >> 24 == 127
-				? "its relay asks as %s: " OLD_LOOPBACK
-				: "its relay asks as %s, an address of another subnet: add a subnet "
-				  "for that one, and write the same shared_network: NAME at both",
+				? "the relay's address is %s: " OLD_LOOPBACK
+				: "the relay's address %s is in another subnet. Add that "
+				  "subnet, and set the same shared_network: NAME on both",
 			relay->value->text);
 	}
 }
@@ -270,8 +270,9 @@ static void check_known(struct kea *kea)
 		if (host == NULL)
 			continue;
 		old_look(old, old->global, pool->at,
-			"a host with a reservation in another subnet (line %u) was UNKNOWN in this pool; "
-			"here it is known everywhere. If that matters, name a group of hosts at the pool",
+			"a host with a reservation in another subnet (line %u) was UNKNOWN in "
+			"this pool; here it is known everywhere. If that matters, restrict the "
+			"pool to a group of hosts",
 			host->at.line);
 		return;
 	}

@@ -78,7 +78,9 @@ static void define(struct kea *kea, struct yaml_node *map)
 	made->types = strcmp(type, "record") == 0 && records != NULL ? records : type;
 	remember(kea, made);
 	import_remark(kea->im, IMPORT_NOTE, import_json_at(map), NULL,
-		"option %s is number %u; written where it is used", made->name, made->code);
+		"option %s is defined as number %u; the definition is applied where the option is "
+		"used",
+		made->name, made->code);
 }
 
 void kea_definitions(struct kea *kea, struct yaml_node *map)
@@ -157,7 +159,8 @@ static int encode_words(struct kea *kea, const char *const *types, size_t type_c
 		int result;
 
 		if (!import_type_by_name(name, &type)) {
-			*ret_why = import_text(kea->im, "values of type %s", name);
+			*ret_why =
+				import_text(kea->im, "values of type %s are not supported", name);
 			return -1;
 		}
 		if (type == IMPORT_STRING && i >= type_count)
@@ -257,7 +260,7 @@ static int encode_inner(struct kea *kea, const struct kea_definition *holder, st
 		if (encode(kea, defined, code, at, &inner, ret_why) != 0)
 			return -1;
 		if (!import_put_part(bytes, code, &inner)) {
-			*ret_why = "what it holds is too long";
+			*ret_why = "its sub-options are too long";
 			return -1;
 		}
 	}
@@ -292,9 +295,9 @@ static void say_option(struct kea *kea, struct yaml_node *map, struct old_scope 
 	map->mark = true;
 	option.code = code_of(kea, map, space, &defined);
 	if (option.code == 0)
-		why = import_text(kea->im, "no option is known as '%s'", name != NULL ? name : "");
+		why = import_text(kea->im, "unknown option '%s'", name != NULL ? name : "");
 	else if (import_json_flag(map, "never-send", false))
-		why = import_text(kea->im, "option %u is never sent here", option.code);
+		why = import_text(kea->im, "option %u: never-send is not supported", option.code);
 	else if (encode(kea, defined, option.code, map, bytes, &why) == 0 &&
 		 (option.code == 43 || encode_inner(kea, defined, map, bytes, &why) == 0))
 		why = NULL;
@@ -303,7 +306,8 @@ static void say_option(struct kea *kea, struct yaml_node *map, struct old_scope 
 		kea_done(map);
 	} else if (option.space == IMPORT_DHCP && bytes->size <= (option.code == 125 ? 4 : 0) &&
 		   (option.code == 43 || option.code == 125)) {
-		import_ignore(kea->im, "options that only hold others: these are written alone");
+		import_ignore(
+			kea->im, "container options (their sub-options are imported individually)");
 	} else if (option.space == IMPORT_DHCP && option.code == 12 &&
 		   !check_name_option(kea, map, scope)) {
 		kea_done(map);
@@ -322,7 +326,7 @@ void kea_options(struct kea *kea, struct yaml_node *map, struct old_scope *scope
 	for (struct yaml_node *at = first; at != NULL; at = at->next) {
 		if (at->mark || at->kind != YAML_MAP)
 			continue;
-		kea_left_out(kea, at, "an option of the space '%s', which no option here holds",
+		kea_left_out(kea, at, "no option in this list encapsulates the option space '%s'",
 			space_name(at));
 		kea_done(at);
 	}

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #define SCOPES " Dhcp4 shared-networks subnet4 "
-#define DNS    "Kea's DNS updates are not taken over: see pxectl help dns"
+#define DNS    "Kea's DNS updates are not imported; see pxectl help dns"
 
 /* Lists of words have a blank around each. */
 static const struct parameter {
@@ -98,11 +98,11 @@ static void report(struct kea *kea, const struct yaml_node *node)
 		(parameter != NULL &&
 			(parameter->value == NULL ||
 				(node->text != NULL && strcmp(node->text, parameter->value) == 0))))
-		import_ignore(kea->im, "parameters that change no reply, ignored");
+		import_ignore(kea->im, "parameters ignored because they do not affect replies");
 	else if (parameter != NULL)
 		kea_left_out(kea, node, "%s: %s", key_of(node), parameter->why);
 	else
-		kea_left_out(kea, node, "%.80s has no counterpart", key_of(node));
+		kea_left_out(kea, node, "%.80s has no equivalent", key_of(node));
 }
 
 void kea_report_rest(struct kea *kea, struct yaml_node *root, struct yaml_node *dhcp4)
@@ -131,9 +131,9 @@ void kea_hooks(struct kea *kea, struct yaml_node *map)
 		if (is_among(kea->im,
 			    import_copy(kea->im, name + begin, strcspn(name + begin, ".")),
 			    harmless))
-			import_ignore(kea->im, "hooks that change no reply, ignored");
+			import_ignore(kea->im, "hooks ignored because they do not affect replies");
 		else
-			kea_left_out(kea, at, "the hook %s has no counterpart", name);
+			kea_left_out(kea, at, "the hook %s has no equivalent", name);
 		kea_done(at);
 	}
 }

@@ -16,7 +16,7 @@ unattended:
   needs_one_of: [ssh_key, root_password_hash]
 vars:
   product: {default: openSUSE_Leap, help: "Agama's product ID: openSUSE_Leap, SLES, Tumbleweed"}
-  registration_code: {help: "SUSE registration code; anybody on the segment can read it"}
+  registration_code: {help: "SUSE registration code; anyone on the segment can read it"}
   disk: {help: "the disk to erase; needed if the machine has several"}
   ssh_key: {help: "public SSH keys of root, one per line"}
   root_password_hash: {help: "password hash of root (mkpasswd -m sha-512)"}
@@ -26,8 +26,8 @@ vars:
   repo_url: {help: "URL of the package repository; default: SUSE's servers"}
 note: >-
   This medium has no packages: machines download them from SUSE or from repo_url. For SLES, set
-  product=SLES and registration_code. Agama cannot report an error: the installation then fails by
-  its time limit or its number of tries.
+  product=SLES and registration_code. Agama cannot report an error: the installation then fails when
+  it reaches its time limit or runs out of tries.
 memory: 3G
 tried: answers
 tried_text: "Agama's schema accepts the profile, and its scripts ran in a chroot. The installer did not run."

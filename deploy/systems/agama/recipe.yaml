@@ -20,7 +20,7 @@ unattended:
   needs_one_of: [ssh_key, root_password_hash]
 vars:
   product: {default: openSUSE_Leap, help: "Agama's product ID: openSUSE_Leap, SLES, Tumbleweed"}
-  registration_code: {help: "SUSE registration code; anybody on the segment can read it"}
+  registration_code: {help: "SUSE registration code; anyone on the segment can read it"}
   disk: {help: "the disk to erase; needed if the machine has several"}
   ssh_key: {help: "public SSH keys of root, one per line"}
   root_password_hash: {help: "password hash of root (mkpasswd -m sha-512)"}
@@ -28,8 +28,8 @@ vars:
   keyboard: {default: us, help: "keyboard layout"}
   timezone: {default: UTC, help: "time zone"}
 note: >-
-  For SLES, set product=SLES. Agama cannot report an error: the installation then fails by its
-  time limit or its number of tries.
+  For SLES, set product=SLES. Agama cannot report an error: the installation then fails when it
+  reaches its time limit or runs out of tries.
 memory: 3G
 tried: answers
 tried_text: "Agama's schema accepts the profile, and its scripts ran in a chroot. The installer did not run."

@@ -8,7 +8,7 @@ args: >-
   boot=live union=overlay username=user config components noswap net.ifnames=0 nosplash noprompt
   ocs_live_run=ocs-live-general ocs_live_batch=no
   BOOTIF=01-{{mac_dash}} fetch=@{url}/live/filesystem.squashfs
-note: Clonezilla asks what to do. To automate it, add its ocs_* arguments with --args.
+note: Clonezilla is interactive. To automate it, add its ocs_* arguments with --args.
 memory: 2G
 tried: not
 tried_text: "Only recognition and URLs were tested, with placeholder files."

@@ -30,19 +30,19 @@ vars:
   timezone: {default: UTC, help: "time zone"}
   mirror: {default: deb.debian.org, help: "HOST or HOST:PORT of the package mirror"}
   mirror_directory: {default: /debian, help: "path of the archive on the mirror"}
-  security_mirror: {default: security.debian.org, help: "host of security updates, or no"}
+  security_mirror: {default: security.debian.org, help: "host that serves security updates, or 'no' to disable them"}
   proxy: {help: "URL of an HTTP proxy for the mirrors"}
   suite: {help: "release to install; by default that of the installer"}
   tasks: {default: standard, help: "tasksel's tasks, separated by commas"}
-  packages: {help: "further packages, separated by spaces"}
+  packages: {help: "additional packages, separated by spaces"}
 obtain: >-
   Debian: apt install debian-installer-@{release}-netboot-amd64, then
   pxectl image push debian-@{release} /usr/lib/debian-installer/images/@{release}/amd64/text
 memory: 1G
 tried: start
 tried_text: >-
-  Debian 12's installer ran in QEMU, with stand-ins for four parts of its partitioner. Under UEFI it
-  partitioned the named disk and began the base system; under BIOS it stopped at two disks, as it
-  should. No run reached the boot loader. Debian 11, 13 and arm64 were not started.
+  Debian 12's installer ran in QEMU, with stubs for four parts of its partitioner. Under UEFI it
+  partitioned the named disk and began the base system; under BIOS it correctly refused to choose
+  between two disks. No run reached the boot loader. Debian 11, 13 and arm64 were not started.
 sources:
   - "Sources of Debian's installer: preseed, partman-base, partman-auto, partman-efi, partman-lvm, partman-md, user-setup, apt-setup, grub-installer, finish-install"

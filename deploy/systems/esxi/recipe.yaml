@@ -18,7 +18,7 @@ vars:
   root_password_hash: {required: true, help: "password hash of root (mkpasswd -m sha-512)"}
   ssh_key: {help: "public SSH keys of root, one per line; enables SSH, but not with Secure Boot"}
 note: >-
-  Only UEFI machines can boot this profile. Its answers accept VMware's license agreement.
+  Only UEFI machines can boot this profile. Its answer file accepts VMware's license agreement.
   The installer cannot report an error: it waits until the time limit.
   The module list belongs to this ISO. After you push another ISO, run add-os again.
 memory: 8G

@@ -25,7 +25,7 @@ vars:
 note: >-
   The URL in the ISO, or else DHCP option 250, must be http://ADDRESS/t/answer.toml, where ADDRESS
   is a service address or a node's address. Proxmox keeps its DHCP address as a static one, so give
-  the host a fixed address. The installer cannot report an error: it waits until the time limit.
+  the host a reservation. The installer cannot report an error: it waits until the time limit.
   It renames a volume group called pve on any other disk to pve-OLD-ID.
 memory: 6G
 tried: answers

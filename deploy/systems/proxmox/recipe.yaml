@@ -1,4 +1,4 @@
-title: Proxmox VE (ISO as released; asks its questions)
+title: Proxmox VE (ISO as released; interactive installer)
 match:
   has: [boot/linux26, boot/initrd.img, .cd-info|.disk/info]
 kernel: boot/linux26
@@ -7,7 +7,7 @@ initrd: [image.iso=proxmox.iso, boot/initrd.img]
 iso: whole
 args: "ramdisk_size=16777216 rw quiet BOOTIF=01-{{mac_dash}}"
 note: >-
-  This ISO cannot install unattended. For that, push the ISO made by:
+  This ISO cannot install unattended. For that, push the ISO created by:
   proxmox-auto-install-assistant prepare-iso FILE.iso --fetch-from http --url http://ADDRESS/t/answer.toml
   where ADDRESS is a service address or a node's address.
 memory: 6G

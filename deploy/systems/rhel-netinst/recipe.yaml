@@ -1,4 +1,4 @@
-title: RHEL and its relatives, Fedora (boot.iso or netinst, without packages)
+title: RHEL and its derivatives, Fedora (boot.iso or netinst, without packages)
 names: [rhel, fedora, rocky, almalinux, centos]
 match:
   has: [images/pxeboot/vmlinuz, images/pxeboot/initrd.img, images/install.img]

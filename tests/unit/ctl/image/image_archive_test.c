@@ -236,7 +236,7 @@ static void test_links_that_lead_out_are_refused(void **state)
 	check_link("a/b/l", "../../../x", NULL);
 	check_link("l", NULL, "../../etc/passwd");
 	check_link("l", NULL, "/etc/passwd");
-	check_link("l", NULL, "not there");
+	check_link("l", NULL, "missing file");
 	/* By way of another link, which stays inside. */
 	begin(&rig, "a.tar", archive_write_set_format_pax_restricted,
 		archive_write_add_filter_none);
@@ -272,7 +272,7 @@ static void test_a_name_that_is_there_twice_is_refused(void **state)
 	put_file(&rig, "a", "x");
 	put_file(&rig, "a", "y");
 	assert_int_equal(unpack(&rig, UINT64_MAX), CTL_USAGE);
-	assert_non_null(strstr(rig.text, "entry 'a' is there twice"));
+	assert_non_null(strstr(rig.text, "entry 'a' appears twice"));
 	end(&rig);
 }
 
@@ -324,7 +324,7 @@ static void test_an_iso_that_is_none_is_refused_with_what_to_do(void **state)
 		fputs("<html>404 not found</html>\n", file);
 	fclose(file);
 	assert_int_equal(unpack(&rig, UINT64_MAX), CTL_USAGE);
-	assert_non_null(strstr(rig.text, "a.iso is not a whole archive"));
+	assert_non_null(strstr(rig.text, "a.iso is not a complete archive"));
 	assert_non_null(strstr(rig.text, "--as-file"));
 	end(&rig);
 }
@@ -352,7 +352,7 @@ static void test_a_bomb_is_refused_before_it_is_written(void **state)
 	assert_int_equal(unpack(&rig, UINT64_C(1) << 30), CTL_REFUSED);
 	assert_non_null(strstr(rig.text, "does not fit"));
 	assert_non_null(strstr(rig.text, "1 TB"));
-	assert_non_null(strstr(rig.text, "room for 1 GB"));
+	assert_non_null(strstr(rig.text, "only 1 GB free"));
 	assert_non_null(strstr(rig.text, "entry 'bomb'"));
 	assert_non_null(strstr(rig.text, "TMPDIR"));
 	end(&rig);

@@ -317,7 +317,7 @@ static void test_a_file_that_changes_while_it_is_pushed_is_refused(void **state)
 	read_files(&rig);
 	rig.write_when_asked = "large"; /* as many bytes, other ones */
 	assert_int_equal(upload(&rig), CTL_CONFLICT);
-	assert_non_null(strstr(rig.text, "was changed while it was pushed"));
+	assert_non_null(strstr(rig.text, "changed while it was being pushed"));
 	close_rig(&rig);
 }
 

@@ -268,7 +268,7 @@ static void dnsmasq_tells_its_own_address_unless_a_line_says_otherwise(void **st
 	static const char range[] = "dhcp-range=10.77.0.100,10.77.0.150,255.255.255.0\n";
 	static const struct {
 		const char *lines, *expected; /* NULL: nothing about it */
-	} cases[] = {{"", "as gateway and name server: write gateway: and dns:"},
+	} cases[] = {{"", "as gateway and DNS server; set gateway: and dns:"},
 		{"port=0\n", "as gateway: write gateway:"},
 		{"dhcp-option=3\n", "as name server: write dns:"},
 		{"listen-address=127.0.0.1,10.77.0.2\n",
@@ -296,7 +296,7 @@ static void addresses_of_names_in_other_files_are_asked_for_once(void **state)
 	static const char hosts[] = "dhcp-host=52:54:00:00:00:02,one\n"
 				    "dhcp-host=52:54:00:00:00:03,two\n";
 	char *site = site_of(hosts), *conf = NULL;
-	const char *asked = strstr(site, "dnsmasq.conf:1: hosts without an address had");
+	const char *asked = strstr(site, "dnsmasq.conf:1: dnsmasq looked up hosts without an address");
 
 	(void)state;
 	assert_non_null(asked);
@@ -324,7 +324,7 @@ static void a_tag_may_lead_to_another_in_several_ways(void **state)
 	(void)state;
 	assert_non_null(one);
 	assert_non_null(strstr(one + 1, "groups: [c]"));
-	assert_non_null(strstr(site, "sets 'a', which is asked for already"));
+	assert_non_null(strstr(site, "sets 'a', which an earlier tag-if already tests"));
 	free(site);
 }
 

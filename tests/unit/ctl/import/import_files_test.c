@@ -111,7 +111,7 @@ static void a_file_of_this_machine_is_told(void **state)
 
 	assert_int_equal(import_dnsmasq(im, &source, 1), 0);
 	assert_int_equal(import_count(im, IMPORT_TODO), 1);
-	assert_non_null(strstr(import_remark_at(im, 0)->text, "more of this machine is read"));
+	assert_non_null(strstr(import_remark_at(im, 0)->text, "more was read from this host"));
 	assert_string_equal(yaml_get(import_cluster(im), "probe"), "false");
 	free(file);
 	free(text);

@@ -100,7 +100,7 @@ static void dhcpd_loses_nothing_silently(void **state)
 		{import_dhcpd, DHCPD ACME "option dhcp-renewal-time 60; }",
 			.report = "timer of 60 s"},
 		{import_dhcpd, SUBNET "max-lease-time 600; }", .site = "    lease: 10m\n"},
-		{import_dhcpd, DHCPD ACME "max-lease-time 600; }", .report = "no longer lease"},
+		{import_dhcpd, DHCPD ACME "max-lease-time 600; }", .report = "lease time limited"},
 		{import_dhcpd, DHCPD ACME "min-lease-time 50000; }",
 			.report = "50000 s because of min-lease-time"},
 		{import_dhcpd, DHCPD ACME "default-lease-time 60; }",
@@ -114,9 +114,9 @@ static void dhcpd_loses_nothing_silently(void **state)
 		{import_dhcpd,
 			SUBNET "option routers 10.0.0.1;" HOST "fixed-address 10.0.1.5; } }"
 			       "subnet 10.0.1.0 netmask 255.255.255.0 { }",
-			.report = "10.0.1.5 is not in the subnet around"},
+			.report = "10.0.1.5 is not in the subnet that encloses"},
 		{import_dhcpd, DHCPD HOST "allow booting; } deny booting;",
-			.report = "got a reply in spite of this"},
+			.report = "got a reply despite this"},
 		{import_dhcpd,
 			"deny unknown-clients;" SUBNET "allow unknown-clients; }"
 			"subnet 10.0.1.0 netmask 255.255.255.0 { range 10.0.1.10; }",
@@ -151,7 +151,7 @@ static void dnsmasq_loses_nothing_silently(void **state)
 	static const struct example examples[] = {
 		{import_dnsmasq, DNSMASQ "log-dhcp\nbind-interfaces\nno-resolv\n", .report = NULL},
 		{import_dnsmasq, DNSMASQ "port=53\ndhcp-option=6\naddress=/a/10.0.0.2\n",
-			.report = "not a name server"},
+			.report = "not a DNS server"},
 		{import_dnsmasq, DNSMASQ "bridge-interface=br0,tap0\n",
 			.report = "bridge-interface"},
 		{import_dnsmasq, DNSMASQ "dhcp-option=226,-2s\n", .site = "hex:ff:fe"},
@@ -231,7 +231,7 @@ static void a_client_identifier_that_won_over_a_mac_is_reported(void **state)
 	static const struct example examples[] = {
 		{import_dhcpd,
 			DHCPD HOST "} host b { option dhcp-client-identifier 1:2:0:0:0:0:1; }",
-			.report = "hardware address of host a"},
+			.report = "MAC address of host a"},
 		{import_dhcpd, DHCPD HOST "} host b { option dhcp-client-identifier \"b\"; }",
 			.has_order_note = true},
 		{import_dhcpd, DHCPD HOST "option dhcp-client-identifier 1:2:0:0:0:0:1; }",
@@ -239,7 +239,7 @@ static void a_client_identifier_that_won_over_a_mac_is_reported(void **state)
 		{import_dnsmasq,
 			DNSMASQ
 			"dhcp-host=02:00:00:00:00:01,a\ndhcp-host=id:01:02:00:00:00:00:01,b\n",
-			.report = "hardware address of host a"},
+			.report = "MAC address of host a"},
 		{import_dnsmasq, DNSMASQ "dhcp-host=02:00:00:00:00:01,a\ndhcp-host=id:b,b\n",
 			.has_order_note = true},
 		{import_dnsmasq, DNSMASQ "dhcp-host=id:a,a\ndhcp-host=id:b,b\n", .report = NULL},

@@ -54,11 +54,11 @@ static void test_equal_differences_of_many_machines_are_told_once(void **state)
 	assert_string_equal(text, "for 812 machines: n001, n002, n003 and 809 more\n"
 				  "  lease             old: 12h\n"
 				  "                    new: 1h\n"
-				  "  address           old: each its own, such as 10.1.0.1\n"
-				  "                    new: not told\n"
+				  "  address           old: varies by machine, such as 10.1.0.1\n"
+				  "                    new: not sent\n"
 				  "\n"
 				  "for n812\n"
-				  "  mtu               old: not told\n"
+				  "  mtu               old: not sent\n"
 				  "                    new: 9000\n");
 	assert_int_equal(unnamed, 809);
 	free(text);

@@ -243,7 +243,7 @@ static void the_kea_examples_are_imported(void **state)
 		yaml = imported(import_kea, names[i], text, true);
 		check_yaml(yaml);
 		all = imported(import_kea, names[i], text, false);
-		assert_null(strstr(all, "no JSON"));
+		assert_null(strstr(all, "invalid JSON"));
 		free(all);
 		free(yaml);
 		free(text);
@@ -289,7 +289,7 @@ static void a_class_of_known_machines_is_one_of_identifiers_and_addresses(void *
 			"client_id: [\"6c:70\", \"01:02:00:00:00:00:00\", ",
 			"\"01:02:00:00:00:00:c7\"]",
 			"mac: [\"02:00:00:00:00:00\", \"02:00:00:00:00:01\"",
-			"\"02:00:00:00:00:c7\"]", " 0 left out, 0 to look at", NULL});
+			"\"02:00:00:00:00:c7\"]", " 0 left out, 0 to review", NULL});
 	free(text);
 }
 
@@ -312,13 +312,13 @@ static void who_declares_a_machine_twice_is_told_what_will_differ(void **state)
 		"dhcp-host=2:0:0:0:0:2,10.0.1.3,c,45m\ndhcp-host=2:0:0:0:0:2,10.0.2.3,c,45m\n",
 		(const char *const[]){"ip: [10.0.1.2, 10.0.2.2]\n",
 			"x:4: x:3 declares the same machine with other settings (lease, groups)",
-			"2 hosts, 0 profiles, 0 left out, 3 to look at", NULL});
+			"2 hosts, 0 profiles, 0 left out, 3 to review", NULL});
 }
 
 static void relays_at_a_loopback_have_to_move(void **state)
 {
 	static const char *const parts[] = {"10.0.1.0/24", "x:2: ",
-		"127.0.0.1: no other machine can answer there. Let the relay ask as an address",
+		"127.0.0.1: the cluster cannot reply to a loopback address. Configure the relay",
 		"1 subnet,", NULL};
 
 	(void)state;
@@ -337,7 +337,7 @@ static void a_netmask_with_gaps_is_none(void **state)
 	(void)state;
 	check_parts(import_dhcpd, "subnet 10.0.0.0 netmask 255.0.255.0 { }",
 		(const char *const[]){
-			"x:1: subnet: write NETWORK netmask MASK", "0 subnets", NULL});
+			"x:1: subnet: expected NETWORK netmask MASK", "0 subnets", NULL});
 }
 
 /* --- hostile texts --- */
@@ -371,7 +371,7 @@ static void what_is_no_json_is_told_with_its_line(void **state)
 		assert_true(import_kea(im, &source, 1) < 0);
 		assert_int_equal(import_remark_count(im), 1);
 		assert_int_equal(import_remark_at(im, 0)->at.line, 3);
-		assert_non_null(strstr(import_remark_at(im, 0)->text, "no JSON"));
+		assert_non_null(strstr(import_remark_at(im, 0)->text, "invalid JSON"));
 		import_free(im);
 	}
 }
@@ -401,9 +401,9 @@ static void texts_that_are_not_english_stay(void **state)
 
 	(void)state;
 	assert_non_null(strstr(all, "x:1: gr\xc3\xb6\xc3\x9f"
-				    "e has no counterpart"));
-	assert_non_null(strstr(all, "x:2: gr??e has no counterpart"));
-	assert_non_null(strstr(all, "x:3: ?[1m?? has no counterpart"));
+				    "e has no equivalent"));
+	assert_non_null(strstr(all, "x:2: gr??e has no equivalent"));
+	assert_non_null(strstr(all, "x:3: ?[1m?? has no equivalent"));
 	free(all);
 }
 

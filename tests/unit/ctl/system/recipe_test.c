@@ -117,7 +117,7 @@ static void test_errors_name_file_and_line(void **state)
 			"recipe.yaml:4: unknown key 'initrds'; did you mean 'initrd'?"},
 		{VALID "unattended:\n  end: report\n", "recipe.yaml:5: unknown key 'end'"},
 		{VALID "tried: maybe\n", ":4: unknown value 'maybe'; use one of: not, answers"},
-		{VALID "tried: [not]\n", ":4: tried needs a text"},
+		{VALID "tried: [not]\n", ":4: tried must be a string"},
 		{VALID "vars: [disk]\n", ":4: vars must be a map"},
 		{VALID "vars: {a-b: {}}\n", ":4: 'a-b' is not a variable name"},
 		{VALID "args: \"@{nothing}\"\n", ":4: @{nothing} is not defined"},
