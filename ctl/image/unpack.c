@@ -1,6 +1,8 @@
 #include "ctl/image/unpack.h"
 
 #include "ctl/cli/show.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/msg/manifest.h"
 
 #include <errno.h>
@@ -143,6 +145,15 @@ int unpack_directories(const struct unpack *unpack, const char *path, bool self)
 		if (*slash == '\0')
 			return CTL_OK;
 	}
+}
+
+int unpack_link_add(struct unpack *unpack, const char *path, const char *target)
+{
+	if (target == NULL || target[0] == '\0' || strlen(target) >= PATH_MAX)
+		return unpack_refuse_entry(unpack, path, "is a link without a valid target");
+	ARRAY_PUSH(unpack->links, unpack->link_count,
+		(struct unpack_link){mem_strdup(path), mem_strdup(target)});
+	return CTL_OK;
 }
 
 int unpack_hard_link(struct unpack *unpack, const char *path, const char *target)

@@ -4,7 +4,6 @@
 
 #include "proto/base/mem.h"
 
-#include <assert.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -20,19 +19,6 @@ struct walk {
 	unsigned hops;
 	bool was_absolute;
 };
-
-int unpack_link_add(struct unpack *unpack, const char *path, const char *target)
-{
-	struct unpack_link link;
-
-	if (target == NULL || target[0] == '\0' || strlen(target) >= PATH_MAX)
-		return unpack_refuse_entry(unpack, path, "is a link without a valid target");
-	link = (struct unpack_link){strdup(path), strdup(target)};
-	unpack->links = reallocarray(unpack->links, unpack->link_count + 1, sizeof link);
-	assert(unpack->links != NULL && link.path != NULL && link.target != NULL);
-	unpack->links[unpack->link_count++] = link;
-	return CTL_OK;
-}
 
 static void go_up(struct walk *walk)
 {

@@ -3,10 +3,10 @@
 #include "ctl/cli/command.h"
 #include "ctl/import/common/old_load.h"
 #include "ctl/import/compare/import_compare.h"
-#include "ctl/import/import_from.h"
+#include "ctl/import/dhcpd/import_dhcpd.h"
+#include "ctl/import/dnsmasq/import_dnsmasq.h"
+#include "ctl/import/kea/import_kea.h"
 #include "ctl/site/site.h"
-
-#include "proto/base/text.h"
 
 #include <string.h>
 #include <unistd.h>

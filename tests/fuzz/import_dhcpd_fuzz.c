@@ -1,6 +1,6 @@
 /* Any text as a configuration of ISC dhcpd, and as its leases: never a crash; what is written is
  * text. */
-#include "ctl/import/import_from.h"
+#include "ctl/import/dhcpd/import_dhcpd.h"
 #include "ctl/lease/lease_import.h"
 
 #include <assert.h>

@@ -1,6 +1,6 @@
 /* Any text as a configuration of dnsmasq, and as its leases: never a crash; what is written is
  * text. */
-#include "ctl/import/import_from.h"
+#include "ctl/import/dnsmasq/import_dnsmasq.h"
 #include "ctl/lease/lease_import.h"
 
 #include <assert.h>

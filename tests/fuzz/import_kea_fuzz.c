@@ -1,5 +1,5 @@
 /* Any text as a configuration of Kea, and as its leases: never a crash; what is written is text. */
-#include "ctl/import/import_from.h"
+#include "ctl/import/kea/import_kea.h"
 #include "ctl/lease/lease_import.h"
 
 #include <assert.h>

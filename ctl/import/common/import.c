@@ -2,15 +2,14 @@
 
 #include "ctl/cli/text_file.h"
 #include "proto/base/array.h"
+#include "proto/base/hash_table.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 
 #include <assert.h>
 #include <ctype.h>
-#include <errno.h>
 #include <limits.h>
 #include <stdarg.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -18,10 +17,7 @@
 #define NAME_BYTES_MAX 63u
 #define REMARK_BYTES   500u /* longer ones are cut */
 
-/* Each is the root of eight others, by three bits of their hashes. */
 struct named {
-	struct named *below[8];
-	uint64_t hash;
 	const char *kind, *name;
 	void *what;
 };
@@ -29,16 +25,15 @@ struct named {
 struct ignored {
 	const char *what;
 	size_t count;
-	struct ignored *next;
 };
 
 struct import {
 	struct yaml_tree *tree;
 	struct yaml_node *root;
-	struct named *named;
+	struct hash_table named;
 	struct import_remark *remarks;
-	size_t remark_count, remark_capacity;
 	struct ignored *ignored;
+	size_t remark_count, ignored_count;
 	unsigned files;
 	bool no_files;
 };
@@ -62,7 +57,9 @@ void import_free(struct import *im)
 	if (im == NULL)
 		return;
 	yaml_tree_free(im->tree);
+	hash_table_fini(&im->named);
 	free(im->remarks);
+	free(im->ignored);
 	free(im);
 }
 
@@ -194,31 +191,21 @@ char *import_open(struct import *im, const char *path, struct import_at at, size
 
 /* --- named objects --- */
 
-static uint64_t hash_text(uint64_t hash, const char *text)
+static uint32_t hash_of(const char *kind, const char *name)
 {
-	for (; *text != '\0'; text++)
-		hash = (hash ^ (uint8_t)*text) * UINT64_C(1099511628211);
-	return hash;
+	return hash_fnv32(hash_string(kind), name, strlen(name));
 }
 
-static uint64_t hash_of(const char *kind, const char *name)
+/* NULL if there is none. */
+static struct named *find_named(const struct import *im, const char *kind, const char *name)
 {
-	uint64_t hash = hash_text(hash_text(UINT64_C(14695981039346656037), kind), name);
+	uint32_t hash = hash_of(kind, name);
+	struct named *at;
+	size_t cursor = 0;
 
-	return hash ^ hash >> 32;
-}
-
-/* Where it is, or is to be. */
-static struct named **find_named(struct import *im, const char *kind, const char *name)
-{
-	const uint64_t whole = hash_of(kind, name);
-	struct named **at = &im->named;
-
-	for (uint64_t hash = whole;
-		*at != NULL && ((*at)->hash != whole || strcmp((*at)->name, name) != 0 ||
-				       strcmp((*at)->kind, kind) != 0);
-		hash >>= 3)
-		at = &(*at)->below[hash & 7];
+	while ((at = hash_table_next(&im->named, hash, &cursor)) != NULL)
+		if (strcmp(at->name, name) == 0 && strcmp(at->kind, kind) == 0)
+			break;
 	return at;
 }
 
@@ -235,22 +222,22 @@ const char *import_clean_name(struct import *im, const char *name)
 
 void *import_recall(const struct import *im, const char *kind, const char *name)
 {
-	struct named *const *found = find_named((struct import *)(uintptr_t)im, kind, name);
+	const struct named *found = find_named(im, kind, name);
 
-	return *found == NULL ? NULL : (*found)->what;
+	return found == NULL ? NULL : found->what;
 }
 
 void import_remember(struct import *im, const char *kind, const char *name, void *what)
 {
-	struct named **at = find_named(im, kind, name);
+	struct named *at = find_named(im, kind, name);
 
-	if (*at == NULL) {
-		*at = import_alloc(im, sizeof **at);
-		(*at)->hash = hash_of(kind, name);
-		(*at)->kind = import_text(im, "%s", kind);
-		(*at)->name = import_text(im, "%s", name);
+	if (at == NULL) {
+		at = import_alloc(im, sizeof *at);
+		at->kind = import_text(im, "%s", kind);
+		at->name = import_text(im, "%s", name);
+		hash_table_put(&im->named, hash_of(kind, name), at);
 	}
-	(*at)->what = what;
+	at->what = what;
 }
 
 void *import_get(struct import *im, const char *kind, const char *name, size_t bytes)
@@ -320,12 +307,7 @@ void import_remark(struct import *im, enum import_remark_kind kind, struct impor
 			break;
 		}
 	}
-	if (im->remark_count == im->remark_capacity) {
-		im->remark_capacity = im->remark_capacity == 0 ? 64 : im->remark_capacity * 2;
-		im->remarks = realloc(im->remarks, im->remark_capacity * sizeof *im->remarks);
-		assert(im->remarks != NULL);
-	}
-	im->remarks[im->remark_count++] = (struct import_remark){kind, at, text};
+	ARRAY_PUSH(im->remarks, im->remark_count, (struct import_remark){kind, at, text});
 	if (kind == IMPORT_TODO && node != NULL) {
 		node->todo = node->todo == NULL
 				     ? import_text(im, "%s:%u: %s", at.file, at.line, text)
@@ -348,15 +330,13 @@ bool import_is_first(struct import *im, struct import_at at, const char *what)
 
 void import_ignore(struct import *im, const char *what)
 {
-	struct ignored **at = &im->ignored;
+	size_t i = 0;
 
-	while (*at != NULL && strcmp((*at)->what, what) != 0)
-		at = &(*at)->next;
-	if (*at == NULL) {
-		*at = import_alloc(im, sizeof **at);
-		(*at)->what = import_text(im, "%s", what);
-	}
-	(*at)->count++;
+	while (i < im->ignored_count && strcmp(im->ignored[i].what, what) != 0)
+		i++;
+	if (i == im->ignored_count)
+		ARRAY_APPEND(im->ignored, im->ignored_count)->what = import_text(im, "%s", what);
+	im->ignored[i].count++;
 }
 
 size_t import_remark_count(const struct import *im)
@@ -379,17 +359,6 @@ size_t import_count(const struct import *im, enum import_remark_kind kind)
 	return count;
 }
 
-static size_t list_size(const struct import *im, const char *kind)
-{
-	const struct yaml_node *list = yaml_child(im->root, kind);
-	size_t count = 0;
-
-	for (const struct yaml_node *node = list == NULL ? NULL : list->first; node != NULL;
-		node = node->next)
-		count++;
-	return count;
-}
-
 static int by_place(const void *a, const void *b)
 {
 	const struct import_remark *one = a, *other = b;
@@ -402,7 +371,8 @@ static int by_place(const void *a, const void *b)
 
 static void report_size(const struct import *im, const char *kind, FILE *err)
 {
-	size_t size = list_size(im, kind);
+	const struct yaml_node *list = yaml_child(im->root, kind);
+	size_t size = list != NULL ? list->count : 0;
 
 	/* Without the last letter when there is one. */
 	fprintf(err, "%zu %.*s, ", size, (int)strlen(kind) - (size == 1 ? 1 : 0), kind);
@@ -413,8 +383,7 @@ void import_report(struct import *im, FILE *err)
 	static const char *const words[] = {
 		[IMPORT_NOTE] = "note", [IMPORT_TODO] = "TODO", [IMPORT_LEFT_OUT] = "left out"};
 
-	if (im->remark_count > 0)
-		qsort(im->remarks, im->remark_count, sizeof *im->remarks, by_place);
+	ARRAY_SORT(im->remarks, im->remark_count, by_place);
 	for (size_t i = 0; i < im->remark_count; i++) {
 		const struct import_remark *remark = &im->remarks[i];
 
@@ -423,14 +392,28 @@ void import_report(struct import *im, FILE *err)
 			fprintf(err, "%u:", remark->at.line);
 		fprintf(err, " %s (%s)\n", remark->text, words[remark->kind]);
 	}
-	for (const struct ignored *at = im->ignored; at != NULL; at = at->next)
-		fprintf(err, "%s: %zu\n", at->what, at->count);
+	for (size_t i = 0; i < im->ignored_count; i++)
+		fprintf(err, "%s: %zu\n", im->ignored[i].what, im->ignored[i].count);
 	report_size(im, "subnets", err);
 	report_size(im, "groups", err);
 	report_size(im, "hosts", err);
 	report_size(im, "profiles", err);
 	fprintf(err, "%zu left out, %zu to review (marked # TODO)\n",
 		import_count(im, IMPORT_LEFT_OUT), import_count(im, IMPORT_TODO));
+}
+
+bool import_is_among(struct import *im, const char *word, const char *list)
+{
+	return strchr(word, ' ') == NULL && strstr(list, import_text(im, " %s ", word)) != NULL;
+}
+
+const char *import_lower(struct import *im, const char *text)
+{
+	char *lower = import_copy(im, text, strlen(text));
+
+	for (char *at = lower; *at != '\0'; at++)
+		*at = (char)tolower((unsigned char)*at);
+	return lower;
 }
 
 bool import_netmask(uint32_t mask, unsigned *ret_prefix)

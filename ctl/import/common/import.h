@@ -28,6 +28,15 @@ struct import_at {
 	unsigned line; /* from 1; 0: the file as a whole */
 };
 
+/* A file named on the command line. The importers (import_dnsmasq(), import_dhcpd(), import_kea())
+ * read their sources in order. Each returns 0, -ENOENT if a source cannot be read, or -EINVAL if it
+ * is not in that server's format; a remark gives the reason. */
+struct import_source {
+	const char *path;
+	const char *text; /* the content, NUL-terminated; NULL: read it from `path` */
+	size_t bytes;
+};
+
 enum import_remark_kind {
 	IMPORT_NOTE,     /* understood, but says nothing here; does not count as left out */
 	IMPORT_TODO,     /* in the site file, but a person must look */
@@ -62,6 +71,9 @@ const char *import_path(struct import *im, const char *path, struct import_at at
 /* The whole file with a NUL behind it; NULL when it cannot be read, is too large or one too many:
  * then a remark says so, with `at` (at.file NULL: on the command line). */
 char *import_open(struct import *im, const char *path, struct import_at at, size_t *ret_bytes);
+/* False, with a remark that names the right command, if the text is evidently the configuration of
+ * another server than `server` ("dnsmasq"). */
+bool import_is_of(struct import *im, const char *path, const char *text, const char *server);
 /* From now on no file is opened: for texts of which nobody knows what they name. */
 void import_no_files(struct import *im);
 
@@ -102,6 +114,10 @@ int import_write(const struct import *im, const char *from, FILE *out);
 /* All remarks, sorted by their places, then the summary. */
 void import_report(struct import *im, FILE *err);
 
+/* Is `word` in the list, which has a space before and after each of its words? */
+bool import_is_among(struct import *im, const char *word, const char *list);
+/* A copy in lower case. */
+const char *import_lower(struct import *im, const char *text);
 /* How long the network part of "255.255.255.0" is; false: its ones do not come first. */
 bool import_netmask(uint32_t mask, unsigned *ret_prefix);
 

@@ -1,5 +1,6 @@
 #include "ctl/import/common/old.h"
 
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/rule/rule.h"
 
@@ -24,13 +25,20 @@ const struct old_cond *old_next(const struct old_cond *any, const struct old_con
 	return before == NULL ? any->first : before->next;
 }
 
+struct old_cond *old_copy(struct old *old, const struct old_cond *cond)
+{
+	struct old_cond *copy = import_alloc(old->im, sizeof *copy);
+
+	*copy = *cond;
+	copy->next = NULL;
+	return copy;
+}
+
 /* As the last below `whole`; a copy, since `part` may stand elsewhere, too. */
 static void add_below(struct old *old, struct old_cond *whole, const struct old_cond *part)
 {
-	struct old_cond *copy = new_cond(old, part->test);
+	struct old_cond *copy = old_copy(old, part);
 
-	*copy = *part;
-	copy->next = NULL;
 	if (whole->last != NULL)
 		whole->last->next = copy;
 	else
@@ -278,12 +286,12 @@ void old_look(
 void old_look_twin(struct old *old, struct old_scope *host, struct import_at at,
 	struct import_at other, const char *const *words, size_t count)
 {
-	const char *all = "";
+	char all[512]; /* a remark is cut before that */
+	struct strbuf list = strbuf_over(all, sizeof all);
 
 	for (size_t i = 0; i < count; i++)
 		if (words[i][0] != '\0')
-			all = import_text(
-				old->im, "%s%s%s", all, all[0] != '\0' ? ", " : "", words[i]);
+			strbuf_item(&list, ", ", "%s", words[i]);
 	if (all[0] != '\0')
 		old_look(old, host, at,
 			"%s:%u declares the same machine with other settings (%s). Here both sets "

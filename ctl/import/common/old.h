@@ -59,6 +59,8 @@ struct old;
  * NULL: there are no more. */
 const struct old_cond *old_next(const struct old_cond *any, const struct old_cond *before);
 
+/* A copy without the link to its siblings. */
+struct old_cond *old_copy(struct old *old, const struct old_cond *cond);
 /* Both, one of both, the contrary. old_any() may make `one` itself longer, so that a class can have
  * very many members: nothing else may use that. */
 struct old_cond *old_all(struct old *old, struct old_cond *one, struct old_cond *other);
@@ -256,6 +258,8 @@ void old_look_twin(struct old *old, struct old_scope *host, struct import_at at,
 /* Say something; what the key needs besides is filled in by the caller. */
 struct old_value *old_say(struct old *old, struct old_scope *scope, struct import_at at,
 	const struct old_cond *when, enum old_key key);
+/* All values, by level and then in the order of the files: the first after NULL; NULL at the end. */
+const struct old_value *old_next_value(const struct old *old, const struct old_value *before);
 /* Is it about the same; and do both say the same about it? */
 bool old_is_about_same(const struct old_value *one, const struct old_value *other);
 bool old_says_same(const struct old_value *one, const struct old_value *other);

@@ -240,11 +240,8 @@ void old_boot_check(struct old_site *site)
 		return;
 	const struct old_traits traits = old_traits_of_all(old);
 	old_client_each(old, &traits, check_client, site);
-	for (size_t level = 0; level < OLD_LEVELS; level++)
-		for (const struct old_scope *scope = old->first[level]; scope != NULL;
-			scope = scope->next)
-			for (const struct old_value *at = scope->first; at != NULL; at = at->next)
-				check_value(site, at);
+	for (const struct old_value *at = NULL; (at = old_next_value(old, at)) != NULL;)
+		check_value(site, at);
 	old->heard = NULL;
 }
 
@@ -267,16 +264,11 @@ static bool survey(struct placer *placer)
 {
 	bool has_boot = false;
 
-	for (size_t level = 0; level < OLD_LEVELS; level++) {
-		for (const struct old_scope *scope = placer->old->first[level]; scope != NULL;
-			scope = scope->next) {
-			for (const struct old_value *at = scope->first; at != NULL; at = at->next) {
-				has_boot |= old_decides_boot(at);
-				placer->is_by_subnet =
-					placer->is_by_subnet ||
-					(old_decides_boot(at) && names_subnet(placer->old, at));
-			}
-		}
+	for (const struct old_value *at = NULL; (at = old_next_value(placer->old, at)) != NULL;) {
+		if (!old_decides_boot(at))
+			continue;
+		has_boot = true;
+		placer->is_by_subnet = placer->is_by_subnet || names_subnet(placer->old, at);
 	}
 	return has_boot;
 }

@@ -3,7 +3,6 @@
 #include "proto/base/array.h"
 
 #include <limits.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define LATER_MAX 256 /* groups that are looked through for the same option */
@@ -413,12 +412,8 @@ void old_group_collect(struct old_site *site)
 {
 	static const enum old_level raised[] = {OLD_NETWORK, OLD_SUBNET, OLD_POOL};
 
-	for (size_t level = 0; level < OLD_LEVELS; level++)
-		for (struct old_scope *scope = site->old->first[level]; scope != NULL;
-			scope = scope->next)
-			for (const struct old_value *value = scope->first; value != NULL;
-				value = value->next)
-				collect_value(site, value);
+	for (const struct old_value *at = NULL; (at = old_next_value(site->old, at)) != NULL;)
+		collect_value(site, at);
 	const struct old_group *last = site->last;
 	for (struct old_group *group = site->first; group != NULL;
 		group = group == last ? NULL : group->next) {

@@ -27,10 +27,8 @@ static bool guard_by_terms(struct old_site *site, struct yaml_node *pool,
 
 	for (size_t i = 0; ways.count == 1 && i < ways.way->count; i++) {
 		const struct old_term *term = &ways.way->term[i];
-		struct old_cond *copy = import_alloc(site->im, sizeof *copy);
+		struct old_cond *copy = old_copy(site->old, term->cond);
 
-		*copy = *term->cond;
-		copy->next = NULL;
 		if (term->is_not && copy->test != OLD_KNOWN) {
 			name_group(site, pool, "except", copy, at);
 			count++;
@@ -50,16 +48,11 @@ static void guard_all(struct old_site *site, struct yaml_node *pool, const struc
 {
 	struct old_cond *all = NULL;
 
-	for (const struct old_cond *part = cond->first; part != NULL; part = part->next) {
-		struct old_cond *copy = import_alloc(site->im, sizeof *copy);
-
-		*copy = *part;
-		copy->next = NULL;
+	for (const struct old_cond *part = cond->first; part != NULL; part = part->next)
 		if (part->test == OLD_NOT && part->first != NULL && part->first->test != OLD_KNOWN)
 			guard(site, pool, part, false, at);
 		else
-			all = old_all(site->old, all, copy);
-	}
+			all = old_all(site->old, all, old_copy(site->old, part));
 	if (all != NULL && all->test != OLD_ALL)
 		guard(site, pool, all, false, at);
 	else if (all != NULL && !guard_by_terms(site, pool, all, at))

@@ -215,14 +215,11 @@ static bool guess_from(void *ctx, const struct old_client *client)
 
 static bool has_movable_file(const struct old *old)
 {
-	for (size_t level = 0; level < OLD_LEVELS; level++)
-		for (const struct old_scope *scope = old->first[level]; scope != NULL;
-			scope = scope->next)
-			for (const struct old_value *at = scope->first; at != NULL; at = at->next)
-				if ((at->key == OLD_BOOT_FILE ||
-					    (at->key == OLD_OPTION && at->option.code == 67)) &&
-					is_movable(text_of(at)))
-					return true;
+	for (const struct old_value *at = NULL; (at = old_next_value(old, at)) != NULL;)
+		if ((at->key == OLD_BOOT_FILE ||
+			    (at->key == OLD_OPTION && at->option.code == 67)) &&
+			is_movable(text_of(at)))
+			return true;
 	return false;
 }
 
@@ -239,12 +236,9 @@ static void guess_server(struct old *old)
 
 static bool is_named(const struct old *old, const char *server)
 {
-	for (size_t level = 0; level < OLD_LEVELS; level++)
-		for (const struct old_scope *scope = old->first[level]; scope != NULL;
-			scope = scope->next)
-			for (const struct old_value *at = scope->first; at != NULL; at = at->next)
-				if (old_decides_boot(at) && old_is_same_text(text_of(at), server))
-					return true;
+	for (const struct old_value *at = NULL; (at = old_next_value(old, at)) != NULL;)
+		if (old_decides_boot(at) && old_is_same_text(text_of(at), server))
+			return true;
 	return false;
 }
 

@@ -334,12 +334,8 @@ static void keep_nameless(struct old_site *site)
 void old_site(struct old *old)
 {
 	struct old_site site = {.old = old, .im = old->im, .tree = import_tree(old->im)};
-	struct yaml_node *root = import_root(old->im);
 
-	old->global->node = yaml_map(site.tree, root, "cluster");
-	yaml_list(site.tree, root, "subnets");
-	yaml_list(site.tree, root, "groups");
-	yaml_list(site.tree, root, "hosts");
+	old->global->node = import_cluster(old->im);
 	put_all(&site, old->global, old->global->node);
 	old_put_todos(&site, old->global, old->global->node);
 	old_kind_find(old);

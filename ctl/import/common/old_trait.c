@@ -23,13 +23,8 @@ static const struct old_cond *cond_of(struct old *old, const struct old_way *way
 {
 	struct old_cond *cond = NULL;
 
-	for (size_t i = 0; i < way->count; i++) {
-		struct old_cond *term = import_alloc(old->im, sizeof *term);
-
-		*term = *way->term[i].cond;
-		term->next = NULL;
-		cond = old_all(old, cond, term);
-	}
+	for (size_t i = 0; i < way->count; i++)
+		cond = old_all(old, cond, old_copy(old, way->term[i].cond));
 	return cond;
 }
 

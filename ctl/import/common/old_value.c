@@ -51,6 +51,18 @@ struct old_value *old_say(struct old *old, struct old_scope *scope, struct impor
 	return value;
 }
 
+const struct old_value *old_next_value(const struct old *old, const struct old_value *before)
+{
+	if (before != NULL && before->next != NULL)
+		return before->next;
+	size_t level = before != NULL ? before->scope->level : 0;
+	const struct old_scope *scope = before != NULL ? before->scope->next : old->first[0];
+
+	while (scope != NULL ? scope->first == NULL : ++level < OLD_LEVELS)
+		scope = scope != NULL ? scope->next : old->first[level];
+	return scope != NULL ? scope->first : NULL;
+}
+
 bool old_is_about_same(const struct old_value *one, const struct old_value *other)
 {
 	return one->key == other->key && one->option.code == other->option.code &&

@@ -1,5 +1,7 @@
 #include "ctl/import/common/old_ways.h"
 
+#include "proto/base/hash.h"
+
 #include <inttypes.h>
 #include <string.h>
 
@@ -253,32 +255,22 @@ bool old_way_fit(const struct old *old, const struct old_way *way, struct old_as
 
 /* ---- keys */
 
-static uint64_t hash_bytes(uint64_t hash, const void *data, size_t size)
-{
-	const uint8_t *bytes = data;
-
-	for (size_t i = 0; i < size; i++)
-		hash = (hash ^ bytes[i]) * UINT64_C(1099511628211);
-	return hash;
-}
-
 static uint64_t hash_cond(uint64_t hash, const struct old_cond *cond)
 {
 	const uint64_t numbers[] = {(uint64_t)cond->test, cond->field.code, cond->field.part,
 		cond->offset, cond->size, cond->is_begin, (uintptr_t)cond->scope};
 
-	hash = hash_bytes(hash, numbers, sizeof numbers);
-	if (cond->size > 0)
-		hash = hash_bytes(hash, cond->data, cond->size);
+	hash = hash_fnv64(hash, numbers, sizeof numbers);
+	hash = hash_fnv64(hash, cond->data, cond->size);
 	if (cond->text != NULL)
-		hash = hash_bytes(hash, cond->text, strlen(cond->text) + 1);
+		hash = hash_fnv64(hash, cond->text, strlen(cond->text) + 1);
 	for (const struct old_cond *at = cond->first; at != NULL; at = at->next)
 		hash = hash_cond(hash, at);
-	return hash_bytes(hash, "", 1); /* its end */
+	return hash_fnv64(hash, "", 1); /* its end */
 }
 
 const char *old_cond_key(struct old *old, const struct old_cond *cond)
 {
-	return import_text(old->im, "%016" PRIx64,
-		cond == NULL ? 0 : hash_cond(UINT64_C(14695981039346656037), cond));
+	return import_text(
+		old->im, "%016" PRIx64, cond == NULL ? 0 : hash_cond(HASH_FNV64_START, cond));
 }

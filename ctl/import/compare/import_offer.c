@@ -1,5 +1,6 @@
 #include "ctl/import/compare/import_offer.h"
 
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/wire/dhcp4_build.h"
@@ -60,50 +61,6 @@ bool import_offer_question(const struct old *old, const struct old_client *clien
 	return question->size > 0;
 }
 
-/* ---- rows */
-
-static const char *copy(struct import *im, const char *text)
-{
-	return text != NULL ? import_copy(im, text, strlen(text)) : NULL;
-}
-
-void import_offer_add(const struct import_pair *pair, struct import_told told, bool names_kind)
-{
-	struct import_rows *rows = pair->rows;
-	struct import *im = rows->old->im;
-
-	if (!rows->keeps_all && !import_told_differs(&told))
-		return;
-	told.machine = rows->machines;
-	told.of = rows->of;
-	told.is_own = strcmp(told.value, "address") == 0 || strcmp(told.value, "host-name") == 0;
-	told.value = names_kind ? import_text(im, "%s, %s", told.value,
-					  old_kind_name(rows->old, pair->question->arch,
-						  pair->question->is_ipxe))
-				: copy(im, told.value);
-	told.old = copy(im, told.old);
-	told.new = copy(im, told.new);
-	rows->told = import_grow(im, rows->told, rows->count, sizeof told, &rows->capacity);
-	rows->told[rows->count++] = told;
-}
-
-/* Further kinds get a row only where they are not like the first. */
-void import_offer_row(
-	const struct import_pair *pair, const char *name, const char *old, const char *new)
-{
-	const struct import_rows *rows = pair->rows;
-
-	if (old == NULL && new == NULL)
-		return;
-	for (size_t i = rows->first; rows->kinds > 0 && i < rows->first_kind_end; i++)
-		if (strcmp(rows->told[i].value, name) == 0 &&
-			old_is_same_text(rows->told[i].old, old) &&
-			old_is_same_text(rows->told[i].new, new))
-			return;
-	import_offer_add(
-		pair, (struct import_told){.value = name, .old = old, .new = new}, rows->kinds > 0);
-}
-
 /* ---- addresses */
 
 struct ranges {
@@ -127,12 +84,11 @@ static int by_address(const void *a, const void *b)
 static const char *ranges_text(struct ranges *ranges, char ret_text[TEXT_BYTES])
 {
 	char first[TEXT_IP4_BYTES], last[TEXT_IP4_BYTES];
-	size_t used = 0;
+	struct strbuf text = strbuf_over(ret_text, TEXT_BYTES);
 
 	qsort(ranges->range, ranges->count, sizeof ranges->range[0], by_address);
-	for (size_t i = 0; i < ranges->count && used < TEXT_BYTES; i++)
-		used += (size_t)snprintf(ret_text + used, TEXT_BYTES - used, "%s%s-%s",
-			i > 0 ? ", " : "",
+	for (size_t i = 0; i < ranges->count; i++)
+		strbuf_item(&text, ", ", "%s-%s",
 			text_ip4_format((uint32_t)(ranges->range[i] >> 32), first),
 			text_ip4_format((uint32_t)ranges->range[i], last));
 	return ranges->count > 0 ? ret_text : NULL;

@@ -1,5 +1,6 @@
 #include "ctl/import/compare/import_show.h"
 
+#include "proto/base/hash.h"
 #include "proto/base/mem.h"
 #include "proto/msg/event_text.h"
 
@@ -96,8 +97,7 @@ static void join(struct crowd *crowd, const struct import_told *told)
 		crowd->name[crowd->count] = told->of;
 	crowd->count++;
 	crowd->last = told->machine;
-	crowd->hash = (crowd->hash ^ (told->machine + 1)) * UINT64_C(0x100000001b3);
-	crowd->hash ^= crowd->hash >> 29;
+	crowd->hash = hash_mixed(&told->machine, sizeof told->machine, crowd->hash);
 }
 
 static const char *text_or(const char *text, bool is_own)

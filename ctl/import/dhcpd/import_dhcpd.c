@@ -156,33 +156,6 @@ static void on_subclass(struct dhcpd *dd)
 	}
 }
 
-static void match_by(struct dhcpd *dd, struct dhcpd_class *class, const char *what)
-{
-	class->match = what;
-	if (strcasestr(what, "pick-first-value") != NULL && strcasestr(what, "hardware") != NULL)
-		dhcpd_note(dd, "the cluster matches these clients by MAC address, whatever client "
-			       "identifier they send");
-}
-
-void dhcpd_on_match(struct dhcpd *dd)
-{
-	struct dhcpd_class *class =
-		dd->block->kind != DHCPD_CLASS
-			? NULL
-			: import_recall(dd->im, "dhcpd class", dd->block->scope->name);
-
-	if (class == NULL)
-		dhcpd_left_out(dd, "%s outside of a class", dhcpd_word(dd, 0));
-	else if (dhcpd_is(dd, 0, "match") && dhcpd_is(dd, 1, "if"))
-		class->when = import_expression(&dd->language, dhcpd_text(dd, 2));
-	else if (dhcpd_is(dd, 0, "match"))
-		match_by(dd, class, dhcpd_text(dd, 1));
-	else /* spawn with: a class for each value, for all that have one */
-		class->members = import_expression(
-			&dd->language, import_text(dd->im, "exists %s",
-					       dhcpd_text(dd, dhcpd_is(dd, 2, "option") ? 3 : 2)));
-}
-
 static void close_classes(struct dhcpd *dd)
 {
 	for (struct dhcpd_class *at = dd->classes; at != NULL; at = at->next) {

@@ -11,7 +11,6 @@
 #define CTL_IMPORT_DHCPD_IMPORT_DHCPD_H
 
 #include "ctl/import/common/import_expression.h"
-#include "ctl/import/import_from.h"
 
 #define DHCPD_WORDS_MAX  1024u
 #define DHCPD_BLOCKS_MAX 64u /* inside each other */
@@ -100,6 +99,9 @@ struct dhcpd {
 	bool tells_names; /* use-host-decl-names for all, or for some subnet */
 };
 
+/* The importer; see struct import_source. */
+int import_dhcpd(struct import *im, const struct import_source *sources, size_t count);
+
 /* Opens a file above the one that is being read; text NULL: it is read from there. */
 void dhcpd_push(struct dhcpd *dd, const char *path, const char *text, struct import_at at);
 /* Reads the next statement of all files into dd->statement; false: the end. */
@@ -113,9 +115,6 @@ const char *dhcpd_text(const struct dhcpd *dd, size_t from);
 	import_remark((dd)->im, IMPORT_LEFT_OUT, (dd)->statement.at, NULL, __VA_ARGS__)
 #define dhcpd_note(dd, ...)                                                                        \
 	import_remark((dd)->im, IMPORT_NOTE, (dd)->statement.at, NULL, __VA_ARGS__)
-
-/* import_dhcpd.c: "match", "match if", "spawn with" of a class */
-void dhcpd_on_match(struct dhcpd *dd);
 
 void dhcpd_on_statement(struct dhcpd *dd);
 

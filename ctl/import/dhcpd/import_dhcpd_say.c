@@ -77,6 +77,33 @@ static void on_host_identifier(struct dhcpd *dd)
 	dhcpd_on_identity(dd, dhcpd_word(dd, 2), 3);
 }
 
+static void match_by(struct dhcpd *dd, struct dhcpd_class *class, const char *what)
+{
+	class->match = what;
+	if (strcasestr(what, "pick-first-value") != NULL && strcasestr(what, "hardware") != NULL)
+		dhcpd_note(dd, "the cluster matches these clients by MAC address, whatever client "
+			       "identifier they send");
+}
+
+static void on_match(struct dhcpd *dd)
+{
+	struct dhcpd_class *class =
+		dd->block->kind != DHCPD_CLASS
+			? NULL
+			: import_recall(dd->im, "dhcpd class", dd->block->scope->name);
+
+	if (class == NULL)
+		dhcpd_left_out(dd, "%s outside of a class", dhcpd_word(dd, 0));
+	else if (dhcpd_is(dd, 0, "match") && dhcpd_is(dd, 1, "if"))
+		class->when = import_expression(&dd->language, dhcpd_text(dd, 2));
+	else if (dhcpd_is(dd, 0, "match"))
+		match_by(dd, class, dhcpd_text(dd, 1));
+	else /* spawn with: a class for each value, for all that have one */
+		class->members = import_expression(
+			&dd->language, import_text(dd->im, "exists %s",
+					       dhcpd_text(dd, dhcpd_is(dd, 2, "option") ? 3 : 2)));
+}
+
 /* group NAME; of a host */
 static void on_group(struct dhcpd *dd)
 {
@@ -264,14 +291,14 @@ static const struct {
 } statements[] = {{"option", dhcpd_on_option}, {"supersede", dhcpd_on_option}, {"range", on_range},
 	{"filename", on_boot}, {"next-server", on_boot}, {"hardware", on_hardware}, {"uid", on_uid},
 	{"fixed-address", on_fixed_address}, {"host-identifier", on_host_identifier},
-	{"group", on_group}, {"match", dhcpd_on_match}, {"spawn", dhcpd_on_match},
-	{"allow", on_permit}, {"deny", on_permit}, {"ignore", on_permit},
-	{"default-lease-time", on_seconds}, {"max-lease-time", on_seconds},
-	{"min-lease-time", on_seconds}, {"abandon-lease-time", on_seconds},
-	{"always-broadcast", on_quirk}, {"echo-client-id", on_quirk},
-	{"use-host-decl-names", on_names}, {"ping-check", on_ping_check}, {"include", on_include},
-	{"server-name", on_boot}, {"failover", on_anyway}, {"authoritative", on_anyway},
-	{"not", on_not}, {"one-lease-per-client", on_anyway}, {"interface", on_anyway},
+	{"group", on_group}, {"match", on_match}, {"spawn", on_match}, {"allow", on_permit},
+	{"deny", on_permit}, {"ignore", on_permit}, {"default-lease-time", on_seconds},
+	{"max-lease-time", on_seconds}, {"min-lease-time", on_seconds},
+	{"abandon-lease-time", on_seconds}, {"always-broadcast", on_quirk},
+	{"echo-client-id", on_quirk}, {"use-host-decl-names", on_names},
+	{"ping-check", on_ping_check}, {"include", on_include}, {"server-name", on_boot},
+	{"failover", on_anyway}, {"authoritative", on_anyway}, {"not", on_not},
+	{"one-lease-per-client", on_anyway}, {"interface", on_anyway},
 	{"server-identifier", on_own_address}, {"local-address", on_own_address},
 	{"ignore-client-uids", on_client_uids}, {"site-option-space", dhcpd_on_space},
 	{"vendor-option-space", dhcpd_on_space}, {"ddns-update-style", on_update_style},

@@ -10,17 +10,6 @@
 
 typedef void on_line(struct dnsmasq *dn, const struct dnsmasq_line *line);
 
-void dnsmasq_once(struct dnsmasq *dn, const struct dnsmasq_line *line, const char *what,
-	const struct dnsmasq_tags *tags)
-{
-	const char *key = import_text(dn->im, "%s for %s", what, tags->text);
-	const struct dnsmasq_line *before = import_recall(dn->im, "dnsmasq said", key);
-
-	if (before != NULL)
-		dnsmasq_note(dn, before, "%s is overridden by line %u", what, line->at.line);
-	import_remember(dn->im, "dnsmasq said", key, (struct dnsmasq_line *)(uintptr_t)line);
-}
-
 /* Lines may name tags that lines below them set: so their order alone does not do. */
 enum pass {
 	PASS_RANGES,  /* and dnsmasq itself */
@@ -259,11 +248,6 @@ static const char server_keys[] =
 	" quiet-dhcp6 quiet-ra quiet-tftp script-arp script-on-renewal tftp-max"
 	" tftp-secure user ";
 
-static bool is_among(struct import *im, const char *key, const char *keys)
-{
-	return strchr(key, ' ') == NULL && strstr(keys, import_text(im, " %s ", key)) != NULL;
-}
-
 static const struct dnsmasq_directive *directive_of(struct import *im, const char *key)
 {
 	static const struct dnsmasq_directive others[] = {{"", on_dns, .pass = PASS_REST},
@@ -273,7 +257,9 @@ static const struct dnsmasq_directive *directive_of(struct import *im, const cha
 	for (size_t i = 0; i < ARRAY_COUNT(directives); i++)
 		if (strcmp(directives[i].key, key) == 0)
 			return &directives[i];
-	return &others[is_among(im, key, dns_keys) ? 0 : is_among(im, key, server_keys) ? 1 : 2];
+	return &others[import_is_among(im, key, dns_keys)      ? 0
+		       : import_is_among(im, key, server_keys) ? 1
+							       : 2];
 }
 
 static void run_pass(struct dnsmasq *dn, enum pass pass)

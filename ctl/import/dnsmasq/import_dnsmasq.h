@@ -17,7 +17,6 @@
 #define CTL_IMPORT_DNSMASQ_IMPORT_DNSMASQ_H
 
 #include "ctl/import/common/old.h"
-#include "ctl/import/import_from.h"
 
 #define DNSMASQ_LINES_MAX    1000000u
 #define DNSMASQ_WORDS_MAX    1024u
@@ -65,6 +64,8 @@ struct dnsmasq {
 	unsigned prompt_s;
 };
 
+/* The importer; see struct import_source. A source may be a directory. */
+int import_dnsmasq(struct import *im, const struct import_source *sources, size_t count);
 /* All that the sources say; *ret_result as import_dnsmasq()'s. */
 struct old *dnsmasq_old(
 	struct import *im, const struct import_source *sources, size_t count, int *ret_result);

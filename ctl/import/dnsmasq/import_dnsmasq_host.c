@@ -3,7 +3,6 @@
 
 #include "proto/base/text.h"
 
-#include <ctype.h>
 #include <string.h>
 
 #define IDENTITIES_MAX 24
@@ -170,11 +169,10 @@ static bool is_among(const struct host *host, const struct old_cond *is)
 /* Take the line's identities from the scope; false: it has no others. */
 static bool take_identities(struct dnsmasq *dn, const struct host *host, struct old_scope *scope)
 {
-	const struct old_cond *at = scope->when;
+	const struct old_cond *at = NULL;
 	struct old_cond *rest = NULL;
 
-	for (at = at->test == OLD_ANY ? at->first : at; at != NULL;
-		at = at == scope->when ? NULL : at->next) {
+	while ((at = old_next(scope->when, at)) != NULL) {
 		if (!is_among(host, at))
 			old_also(dn->old, &rest,
 				old_is(dn->old, at->field, 0, at->data, at->size, false));
@@ -235,12 +233,8 @@ static void put_name(struct dnsmasq *dn, const struct dnsmasq_line *line, struct
 {
 	old_hostname(dn->old, scope, line->at, import_copy(dn->im, name, strcspn(name, ".")));
 	scope->name = scope->hostname != NULL ? scope->hostname : "";
-	if (scope->hostname == NULL)
-		return;
-	char *lower = import_text(dn->im, "%s", scope->hostname);
-	for (char *at = lower; *at != '\0'; at++)
-		*at = (char)tolower((unsigned char)*at);
-	scope->hostname = lower;
+	if (scope->hostname != NULL)
+		scope->hostname = import_lower(dn->im, scope->hostname);
 }
 
 static void put_host(struct dnsmasq *dn, const struct dnsmasq_line *line, const struct host *host)

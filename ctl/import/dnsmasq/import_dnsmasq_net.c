@@ -3,8 +3,6 @@
 
 #include "proto/base/text.h"
 
-#include <ctype.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* A range and the tag that it sets, until all are known; the first one's is the subnet's name. */
@@ -24,28 +22,6 @@ struct range {
 	unsigned prefix;                                /* of the mask */
 	bool is_static, is_proxy;
 };
-
-bool dnsmasq_time(const char *word, uint32_t least_s, uint32_t *ret_seconds)
-{
-	static const char units[] = "smhdw";
-	static const uint64_t factors[] = {1, 60, 3600, 86400, 604800};
-	size_t digits = strspn(word, "0123456789");
-	const char *unit =
-		word[digits] == '\0' ? units : strchr(units, tolower((unsigned char)word[digits]));
-
-	if (strcmp(word, "infinite") == 0) {
-		*ret_seconds = UINT32_MAX;
-		return true;
-	}
-	if (digits == 0 || digits > 10 || unit == NULL ||
-		(word[digits] != '\0' && word[digits + 1] != '\0'))
-		return false;
-	uint64_t seconds = strtoull(word, NULL, 10) * factors[unit - units];
-	*ret_seconds = seconds > UINT32_MAX ? UINT32_MAX
-		       : seconds < least_s  ? least_s
-					    : (uint32_t)seconds;
-	return true;
-}
 
 /* --- what a line says --- */
 
@@ -241,11 +217,8 @@ void dnsmasq_check_ranges(struct dnsmasq *dn)
 static bool is_told(const struct dnsmasq *dn, const struct old_scope *subnet,
 	const struct old_answer *answer, unsigned code)
 {
-	for (size_t i = 0; i < answer->option_count; i++)
-		if (answer->option[i]->option.code == code &&
-			answer->option[i]->option.space == IMPORT_DHCP)
-			return true;
-	return dnsmasq_is_untold(dn, code, "") || dnsmasq_is_untold(dn, code, subnet->name);
+	return old_option_of(answer, code) != NULL || dnsmasq_is_untold(dn, code, "") ||
+	       dnsmasq_is_untold(dn, code, subnet->name);
 }
 
 void dnsmasq_tell_itself(struct dnsmasq *dn)

@@ -49,6 +49,17 @@ void dnsmasq_add_tag(struct dnsmasq *dn, const char *word, struct dnsmasq_tags *
 	tags->text = tags->count++ == 0 ? text : import_text(dn->im, "%s %s", tags->text, text);
 }
 
+void dnsmasq_once(struct dnsmasq *dn, const struct dnsmasq_line *line, const char *what,
+	const struct dnsmasq_tags *tags)
+{
+	const char *key = import_text(dn->im, "%s for %s", what, tags->text);
+	const struct dnsmasq_line *before = import_recall(dn->im, "dnsmasq said", key);
+
+	if (before != NULL)
+		dnsmasq_note(dn, before, "%s is overridden by line %u", what, line->at.line);
+	import_remember(dn->im, "dnsmasq said", key, (struct dnsmasq_line *)(uintptr_t)line);
+}
+
 struct dnsmasq_tags dnsmasq_tags(struct dnsmasq *dn, const struct dnsmasq_line *line)
 {
 	struct dnsmasq_tags tags = {

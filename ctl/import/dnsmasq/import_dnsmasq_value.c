@@ -4,6 +4,8 @@
 
 #include "proto/base/text.h"
 
+#include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 
 static enum import_type type_of(unsigned code)
@@ -83,4 +85,26 @@ bool dnsmasq_value(struct dnsmasq *dn, const struct dnsmasq_line *line, size_t f
 		return true;
 	dnsmasq_left_out(dn, line, "%s: %s", line->key, why);
 	return false;
+}
+
+bool dnsmasq_time(const char *word, uint32_t least_s, uint32_t *ret_seconds)
+{
+	static const char units[] = "smhdw";
+	static const uint64_t factors[] = {1, 60, 3600, 86400, 604800};
+	size_t digits = strspn(word, "0123456789");
+	const char *unit =
+		word[digits] == '\0' ? units : strchr(units, tolower((unsigned char)word[digits]));
+
+	if (strcmp(word, "infinite") == 0) {
+		*ret_seconds = UINT32_MAX;
+		return true;
+	}
+	if (digits == 0 || digits > 10 || unit == NULL ||
+		(word[digits] != '\0' && word[digits + 1] != '\0'))
+		return false;
+	uint64_t seconds = strtoull(word, NULL, 10) * factors[unit - units];
+	*ret_seconds = seconds > UINT32_MAX ? UINT32_MAX
+		       : seconds < least_s  ? least_s
+					    : (uint32_t)seconds;
+	return true;
 }

@@ -2,10 +2,10 @@
  * own, so that each line of the whole has one place. */
 #include "ctl/import/kea/import_json.h"
 
+#include "proto/base/array.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 
-#include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 struct json_file {
@@ -18,8 +18,10 @@ struct json_reader {
 	struct import *im;
 	struct json_file *top;
 	size_t files;
-	FILE *text, *places; /* YAML; a struct import_at for each line of it */
-	char last;           /* that is no blank */
+	struct strbuf yaml;
+	struct import_at *places; /* one for each line of `yaml` */
+	size_t place_count;
+	char last; /* that is no blank */
 	bool failed;
 };
 
@@ -37,10 +39,8 @@ static struct import_at place(const struct json_reader *reader)
 
 static void begin_line(struct json_reader *reader)
 {
-	const struct import_at at = place(reader);
-
-	fputc('\n', reader->text);
-	fwrite(&at, sizeof at, 1, reader->places);
+	strbuf_add_char(&reader->yaml, '\n');
+	ARRAY_PUSH(reader->places, reader->place_count, place(reader));
 }
 
 static void open_file(struct json_reader *reader, const char *path, const char *text)
@@ -74,7 +74,7 @@ static void include(struct json_reader *reader)
 	if (text != NULL)
 		open_file(reader, path, text);
 	else if (strchr("{[,:", reader->last) != NULL) /* where something has to stand */
-		fputs(" null ", reader->text);
+		strbuf_add(&reader->yaml, " null ");
 }
 
 /* Three kinds: #, // and C's. False: it is none. */
@@ -112,20 +112,20 @@ static void copy_string(struct json_reader *reader)
 	do {
 		bytes = *at == '\\' && at[1] != '\0' ? 2 : text_utf8_bytes(at);
 		if (bytes == 2 && *at == '\\' && is_no_char(at) && strlen(at) > 6) {
-			fputc('?', reader->text);
+			strbuf_add_char(&reader->yaml, '?');
 			bytes = 6;
 		} else if (bytes == 0 || (text_is_control(at) && *at != '\t')) {
-			fputc('?', reader->text);
+			strbuf_add_char(&reader->yaml, '?');
 			bytes = bytes == 0 ? 1 : bytes;
 		} else {
-			fwrite(at, bytes, 1, reader->text);
+			strbuf_add_bytes(&reader->yaml, at, bytes);
 		}
 		at += bytes;
 	} while (*at != '"' && *at != '\0' && *at != '\n');
 	if (*at != '"')
 		fail(reader, place(reader), "unterminated string");
 	else
-		fputc(*at++, reader->text);
+		strbuf_add_char(&reader->yaml, *at++);
 	reader->top->at = at;
 }
 
@@ -151,7 +151,7 @@ static void copy_all(struct json_reader *reader)
 			if (c == '\n')
 				begin_line(reader);
 			else
-				fputc(c > ' ' && c < 0x7f ? c : ' ', reader->text);
+				strbuf_add_char(&reader->yaml, c > ' ' && c < 0x7f ? c : ' ');
 			reader->last = c > ' ' ? c : reader->last;
 		}
 	}
@@ -168,24 +168,17 @@ struct yaml_node *import_json_next(struct yaml_node *at, bool is_inside)
 
 struct yaml_node *import_json_parse(struct import *im, const char *path, const char *text)
 {
-	char *yaml = NULL, *bytes = NULL;
-	size_t yaml_size, size;
 	struct yaml_tree_error error;
 	struct yaml_node *root = NULL;
-	struct json_reader reader = {.im = im,
-		.text = open_memstream(&yaml, &yaml_size),
-		.places = open_memstream(&bytes, &size)};
+	struct json_reader reader = {.im = im};
 
-	assert(reader.text != NULL && reader.places != NULL);
 	open_file(&reader, path, text);
 	copy_all(&reader);
-	fclose(reader.text);
-	fclose(reader.places);
 	/* The first line is empty, and none of the file's. */
-	const struct import_at *places = (const struct import_at *)(void *)bytes;
-	size_t last = size / sizeof *places - 1;
+	const struct import_at *places = reader.places;
+	size_t last = reader.place_count - 1;
 	if (!reader.failed)
-		root = yaml_tree_read(import_tree(im), path, yaml, &error);
+		root = yaml_tree_read(import_tree(im), path, reader.yaml.text, &error);
 	if (!reader.failed && root == NULL)
 		fail(&reader,
 			places[error.line < 2           ? 0
@@ -198,8 +191,8 @@ struct yaml_node *import_json_parse(struct import *im, const char *path, const c
 		at->file = found->file;
 		at->line = found->line;
 	}
-	free(bytes);
-	free(yaml);
+	free(reader.places);
+	free(reader.yaml.text);
 	return root;
 }
 
@@ -240,4 +233,10 @@ bool import_json_flag(struct yaml_node *map, const char *key, bool usual)
 struct import_at import_json_at(const struct yaml_node *node)
 {
 	return (struct import_at){node->file, node->line};
+}
+
+void import_json_done(struct yaml_node *node)
+{
+	node->mark = true;
+	node->first = node->last = NULL;
 }

@@ -13,6 +13,8 @@ struct yaml_node *import_json_parse(struct import *im, const char *path, const c
 struct yaml_node *import_json_next(struct yaml_node *at, bool is_inside);
 /* The one by that key, which gets its `mark`: somebody took it. NULL: none, or null. */
 struct yaml_node *import_json_take(struct yaml_node *map, const char *key);
+/* Marks the node as handled, so that nothing in it is reported. */
+void import_json_done(struct yaml_node *node);
 /* Of a list by that key the first member; NULL: none. */
 struct yaml_node *import_json_first(struct yaml_node *map, const char *key);
 /* A text, number or flag by that key; NULL: none, or another kind. */

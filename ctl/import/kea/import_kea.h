@@ -1,7 +1,9 @@
 /* ctl/import/kea/import_kea.h: the parts of the reader of Kea's configurations.
  *
  *   import_json.c        JSON with its places
- *   import_kea.c         settings, what all scopes can say
+ *   import_kea.c         global settings
+ *   import_kea_scope.c   parameters that every scope can have
+ *   import_kea_guard.c   built-in classes, and restrictions to classes
  *   import_kea_net.c     shared networks, subnets, pools
  *   import_kea_class.c   client classes and who belongs to them
  *   import_kea_host.c    reservations
@@ -12,7 +14,6 @@
 #define CTL_IMPORT_KEA_IMPORT_KEA_H
 
 #include "ctl/import/common/old.h"
-#include "ctl/import/import_from.h"
 #include "ctl/import/kea/import_json.h"
 
 #define KEA_LEASE_S 7200u /* where no file says another time */
@@ -43,6 +44,8 @@ struct kea_outer {
 	const struct yaml_node *timer[2], *share[2];
 };
 
+/* The importer; see struct import_source. */
+int import_kea(struct import *im, const struct import_source *sources, size_t count);
 /* What the files say, as they say it; *ret_error: 0, -ENOENT or -EINVAL, as import_kea() returns
  * it. */
 struct old *kea_read(
@@ -50,8 +53,6 @@ struct old *kea_read(
 
 #define kea_left_out(kea, at, ...)                                                                 \
 	import_remark((kea)->im, IMPORT_LEFT_OUT, import_json_at(at), NULL, __VA_ARGS__)
-/* Nothing below it is told any more. */
-void kea_done(struct yaml_node *node);
 /* What all scopes can say: options, lease times, what to boot. */
 void kea_say(struct kea *kea, struct yaml_node *map, struct old_scope *scope);
 
@@ -68,6 +69,10 @@ unsigned kea_option_code(const struct kea *kea, const char *name);
 
 /* All of client-classes. */
 void kea_classes(struct kea *kea, struct yaml_node *map);
+/* Is it "VENDOR_CLASS_" followed by a value of option 60? */
+bool kea_is_vendor_class(const char *name);
+/* Creates the class if it is a built-in one, which needs no declaration. */
+void kea_need_class(struct kea *kea, const char *name);
 /* Whom client-class or client-classes of a map let in. NULL: everybody. */
 struct old_cond *kea_guard(struct kea *kea, struct yaml_node *map);
 /* Classes that machines of this scope are looked through for besides; at the end: whom that makes.

@@ -7,8 +7,6 @@
 
 #include <string.h>
 
-#define VENDOR_CLASS "VENDOR_CLASS_" /* and what the machine says in option 60 */
-
 enum turn {
 	BY_HOST,      /* without a test: hosts give it, or a hook does */
 	BY_TEST,      /* by what the machine sends */
@@ -27,31 +25,10 @@ struct kea_class {
 	struct kea_class *next;
 };
 
-static bool is_vendor_class(const char *name)
-{
-	return strncmp(name, VENDOR_CLASS, strlen(VENDOR_CLASS)) == 0;
-}
-
 static bool find_name(const void *names, const char *name, struct old_field *ret_field)
 {
 	ret_field->code = (uint8_t)kea_option_code(names, name);
 	return ret_field->code != 0;
-}
-
-/* Some classes are there without being declared: what a machine says in option 60, and the servers
- * that share the machines, of which each answers all when it is alone. */
-static void need_class(struct kea *kea, const char *name)
-{
-	const struct import_at nowhere = {.line = 0};
-	const char *vendor = name + strlen(VENDOR_CLASS);
-	bool is_vendor = is_vendor_class(name);
-
-	if ((!is_vendor && strncmp(name, "HA_", 3) != 0) || old_class(kea->old, name) != NULL)
-		return;
-	old_scope(kea->old, OLD_CLASS, name, nowhere, NULL)->when =
-		is_vendor ? old_is(kea->old, (struct old_field){60, 0}, 0, vendor, strlen(vendor),
-				    false)
-			  : old_everybody(kea->old);
 }
 
 static enum turn turn_of(struct kea *kea, const struct old_cond *cond)
@@ -64,9 +41,9 @@ static enum turn turn_of(struct kea *kea, const struct old_cond *cond)
 	if (cond->test == OLD_KNOWN)
 		return BY_KNOWN;
 	if (cond->test == OLD_IN_CLASS) {
-		need_class(kea, cond->text);
+		kea_need_class(kea, cond->text);
 		class = import_recall(kea->im, "kea class", cond->text);
-		return class == NULL || class->turn == BY_TEST || is_vendor_class(class->name)
+		return class == NULL || class->turn == BY_TEST || kea_is_vendor_class(class->name)
 			       ? BY_TEST
 			       : BY_KNOWN;
 	}
@@ -94,9 +71,9 @@ static void read_class(struct kea *kea, struct yaml_node *map, enum turn by_host
 	if (class->has_test)
 		class->test = import_expression(&language, test);
 	class->turn = import_json_flag(map, "only-if-required", class->is_of_all) ? ON_DEMAND
-		      : class->has_test       ? turn_of(kea, class->test)
-		      : is_vendor_class(name) ? BY_HOST
-					      : by_host;
+		      : class->has_test           ? turn_of(kea, class->test)
+		      : kea_is_vendor_class(name) ? BY_HOST
+						  : by_host;
 	if (kea->last != NULL)
 		kea->last->next = class;
 	else
@@ -110,7 +87,7 @@ static void say_class(struct kea *kea, struct kea_class *class)
 	struct import_at at = import_json_at(class->map);
 	struct old_scope *scope;
 
-	need_class(kea, class->name);
+	kea_need_class(kea, class->name);
 	scope = old_scope(kea->old, OLD_CLASS, class->name, at, NULL);
 	scope->at = at;
 	if (class->has_test && class->turn != ON_DEMAND)
@@ -134,32 +111,6 @@ void kea_classes(struct kea *kea, struct yaml_node *map)
 		for (struct kea_class *class = kea->first; class != NULL; class = class->next)
 			if (class->turn == turn)
 				say_class(kea, class);
-}
-
-static struct old_cond *member_of(struct kea *kea, const char *name)
-{
-	need_class(kea, name);
-	return import_member(kea->old, name);
-}
-
-struct old_cond *kea_guard(struct kea *kea, struct yaml_node *map)
-{
-	const char *name = import_json_text(map, "client-class");
-	struct old_cond *guard = NULL;
-
-	if (name != NULL && name[0] != '\0')
-		return member_of(kea, name);
-	for (struct yaml_node *at = import_json_first(map, "client-classes"); at != NULL;
-		at = at->next) {
-		at->mark = true;
-		if (!at->quoted)
-			continue;
-		struct old_cond *member = member_of(kea, at->text);
-		if (member == NULL)
-			return NULL;
-		old_also(kea->old, &guard, member);
-	}
-	return guard;
 }
 
 void kea_ask_classes(struct kea *kea, struct yaml_node *map, struct old_scope *scope)

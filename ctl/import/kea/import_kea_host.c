@@ -4,7 +4,6 @@
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 
-#include <ctype.h>
 #include <string.h>
 
 static bool know(struct kea *kea, struct old_scope *host, struct old_field field, const char *text)
@@ -50,7 +49,7 @@ static void reserve(struct kea *kea, struct yaml_node *map, struct old_scope *ho
 			"%s is in a pool, whose options Kea also sent to this host; here they do "
 			"not apply to reservations. Copy those that the host needs",
 			text);
-	if (subnet == NULL || (ip & text_ip4_mask(subnet->prefix)) != subnet->network)
+	if (subnet == NULL || !old_is_in(subnet, ip))
 		kea_left_out(kea, map, "%s is not in the reservation's subnet", text);
 	else if (!outer->in_pool && pool != NULL)
 		import_remark(kea->im, IMPORT_NOTE, import_json_at(map), NULL,
@@ -58,16 +57,6 @@ static void reserve(struct kea *kea, struct yaml_node *map, struct old_scope *ho
 			text);
 	else
 		old_add_range(kea->old, host, ip, ip);
-}
-
-/* Kea tells names in small letters. */
-static void tell_name(struct kea *kea, struct old_scope *host, const char *hostname)
-{
-	char *name = import_copy(kea->im, hostname, strlen(hostname));
-
-	for (char *at = name; *at != '\0'; at++)
-		*at = (char)tolower((unsigned char)*at);
-	old_hostname(kea->old, host, host->at, name);
 }
 
 static bool is_looked_up(const struct kea *kea, const struct kea_outer *outer, const char *key)
@@ -138,12 +127,12 @@ static void read_host(struct kea *kea, struct yaml_node *map, struct old_scope *
 		give_classes(kea, map, host);
 	/* An early lookup takes only the classes. */
 	if (host == NULL || (subnet == NULL && !outer->is_global)) {
-		kea_done(map);
+		import_json_done(map);
 		return;
 	}
 	reserve(kea, map, host, outer);
-	if (hostname != NULL)
-		tell_name(kea, host, hostname);
+	if (hostname != NULL) /* Kea sends host names in lower case */
+		old_hostname(kea->old, host, host->at, import_lower(kea->im, hostname));
 	kea_say(kea, map, host);
 }
 
@@ -160,6 +149,6 @@ void kea_hosts(struct kea *kea, struct yaml_node *map, struct old_scope *subnet,
 		}
 		import_ignore(kea->im, "reservations ignored as by Kea (reservations-global, "
 				       "reservations-in-subnet)");
-		kea_done(at);
+		import_json_done(at);
 	}
 }

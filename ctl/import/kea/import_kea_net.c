@@ -208,7 +208,7 @@ static void read_subnet(struct kea *kea, struct yaml_node *map, struct old_scope
 	if (cidr == NULL || text_cidr4_parse(cidr, &ip, &prefix) != 0 || prefix < 8 ||
 		prefix > 30) {
 		kea_left_out(kea, map, "a subnet needs an IPv4 network of /8 to /30");
-		kea_done(map);
+		import_json_done(map);
 		return;
 	}
 	subnet = old_scope(kea->old, OLD_SUBNET, "", import_json_at(map), network);

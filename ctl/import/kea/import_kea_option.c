@@ -303,14 +303,14 @@ static void say_option(struct kea *kea, struct yaml_node *map, struct old_scope 
 		why = NULL;
 	if (why != NULL) {
 		kea_left_out(kea, map, "%s", why);
-		kea_done(map);
+		import_json_done(map);
 	} else if (option.space == IMPORT_DHCP && bytes->size <= (option.code == 125 ? 4 : 0) &&
 		   (option.code == 43 || option.code == 125)) {
 		import_ignore(
 			kea->im, "container options (their sub-options are imported individually)");
 	} else if (option.space == IMPORT_DHCP && option.code == 12 &&
 		   !check_name_option(kea, map, scope)) {
-		kea_done(map);
+		import_json_done(map);
 	} else if (!old_say_own(kea->old, scope, import_json_at(map), when, &option, bytes)) {
 		old_say_option(kea->old, scope, import_json_at(map), when, &option, bytes);
 	}
@@ -328,6 +328,6 @@ void kea_options(struct kea *kea, struct yaml_node *map, struct old_scope *scope
 			continue;
 		kea_left_out(kea, at, "no option in this list encapsulates the option space '%s'",
 			space_name(at));
-		kea_done(at);
+		import_json_done(at);
 	}
 }

@@ -60,11 +60,6 @@ static const struct parameter {
 	{" pool-id ", " pools ", NULL, NULL},
 };
 
-static bool is_among(struct import *im, const char *key, const char *keys)
-{
-	return strchr(key, ' ') == NULL && strstr(keys, import_text(im, " %s ", key)) != NULL;
-}
-
 /* Its own key, or that of the list that it stands in; "file" for the whole. */
 static const char *key_of(const struct yaml_node *node)
 {
@@ -77,9 +72,9 @@ static const char *key_of(const struct yaml_node *node)
 static const struct parameter *parameter_of(struct import *im, const struct yaml_node *node)
 {
 	for (size_t i = 0; i < ARRAY_COUNT(parameters); i++)
-		if (node->key != NULL && is_among(im, node->key->text, parameters[i].keys) &&
+		if (node->key != NULL && import_is_among(im, node->key->text, parameters[i].keys) &&
 			(parameters[i].inside == NULL ||
-				is_among(im, key_of(node->parent), parameters[i].inside)))
+				import_is_among(im, key_of(node->parent), parameters[i].inside)))
 			return &parameters[i];
 	return NULL;
 }
@@ -128,12 +123,12 @@ void kea_hooks(struct kea *kea, struct yaml_node *map)
 		const char *name = slash != NULL ? slash + 1 : path != NULL ? path : "";
 		size_t begin = strncmp(name, "libdhcp_", 8) == 0 ? 8 : 0;
 
-		if (is_among(kea->im,
+		if (import_is_among(kea->im,
 			    import_copy(kea->im, name + begin, strcspn(name + begin, ".")),
 			    harmless))
 			import_ignore(kea->im, "hooks ignored because they do not affect replies");
 		else
 			kea_left_out(kea, at, "the hook %s has no equivalent", name);
-		kea_done(at);
+		import_json_done(at);
 	}
 }

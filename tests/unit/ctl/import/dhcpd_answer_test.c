@@ -1,5 +1,5 @@
 /* Small configurations of ISC dhcpd and what they tell machines: each answer is that of dhcpd 4.4.3. */
-#include "ctl/import/import_from.h"
+#include "ctl/import/dhcpd/import_dhcpd.h"
 #include "tests/unit/ctl/import/asker.h"
 
 #define SUBNET "subnet 10.77.0.0 netmask 255.255.255.0 { range 10.77.0.100 10.77.0.120; "

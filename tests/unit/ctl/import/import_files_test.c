@@ -1,5 +1,6 @@
 /* Which files are read: those that stand beside a copied configuration, and what a directory holds. */
-#include "ctl/import/import_from.h"
+#include "ctl/import/dnsmasq/import_dnsmasq.h"
+#include "ctl/import/kea/import_kea.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

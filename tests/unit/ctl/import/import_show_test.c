@@ -2,7 +2,7 @@
 #include "ctl/import/compare/import_compare.h"
 #include "ctl/import/compare/import_offer.h"
 #include "ctl/import/compare/import_show.h"
-#include "ctl/import/import_from.h"
+#include "ctl/import/dnsmasq/import_dnsmasq.h"
 #include "proto/wire/dhcp4.h"
 #include "proto/wire/dhcp4_build.h"
 

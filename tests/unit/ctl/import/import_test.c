@@ -1,6 +1,8 @@
 /* The importers: small configurations to the exact site file and remarks; the examples that the
  * servers' packages ship, of which no line may vanish. */
-#include "ctl/import/import_from.h"
+#include "ctl/import/dhcpd/import_dhcpd.h"
+#include "ctl/import/dnsmasq/import_dnsmasq.h"
+#include "ctl/import/kea/import_kea.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,8 @@
 /* What a site file says arrives in the objects and is written again: every field, what importers
  * write, and the example. */
-#include "ctl/import/import_from.h"
+#include "ctl/import/dhcpd/import_dhcpd.h"
+#include "ctl/import/dnsmasq/import_dnsmasq.h"
+#include "ctl/import/kea/import_kea.h"
 #include "ctl/site/site_plan.h"
 #include "ctl/site/site_write.h"
 #include "proto/value/value_diff.h"

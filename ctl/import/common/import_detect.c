@@ -1,5 +1,5 @@
-/* Whose configuration a file is: people give the right file to the wrong command. */
-#include "ctl/import/import_from.h"
+/* Detects which server a configuration file belongs to, in case it is given to the wrong command. */
+#include "ctl/import/common/import.h"
 
 #include <string.h>
 
