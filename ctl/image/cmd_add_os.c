@@ -18,7 +18,7 @@ struct add_os {
 	const char *name; /* of the profile */
 	struct recipe_set recipes;
 	struct image_lists lists;
-	Pxe__ObjectList *profiles; /* with --replace */
+	const Pxe__ObjectList *profiles; /* with --replace */
 	struct medium_image image;
 	struct recipe_job job;
 	char *answers;
@@ -32,7 +32,7 @@ static int find_replaced(struct add_os *add)
 	if (!command_flag(add->in, "replace"))
 		return CTL_OK;
 	add->ctl->reads_newest = true;
-	result = client_list(add->ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", &add->profiles);
+	result = client_objects(add->ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", &add->profiles);
 	for (size_t i = 0; result == CTL_OK && i < add->profiles->n_profiles; i++)
 		if (strcmp(add->profiles->profiles[i]->name, add->name) == 0)
 			add->job.replaced = add->profiles->profiles[i];
@@ -208,7 +208,6 @@ static int cmd_profile_add_os(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK)
 		result = lists ? recipe_list(ctl, &add.recipes, add.word) : add_profile(&add);
 	pxe__profile__free_unpacked(add.profile, NULL);
-	pxe__object_list__free_unpacked(add.profiles, NULL);
 	free(add.answers);
 	medium_fini(&add.image.medium);
 	image_lists_fini(&add.lists);

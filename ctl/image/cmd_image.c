@@ -5,6 +5,7 @@
 #include "ctl/image/image_list.h"
 #include "ctl/object/objects.h"
 #include "proto/base/array.h"
+#include "proto/base/strbuf.h"
 #include "proto/msg/manifest.h"
 
 #include <inttypes.h>
@@ -47,16 +48,12 @@ static size_t count_replaced(const Pxe__ObjectList *versions, const char *image)
 static void names_of(const Pxe__ObjectList *members, const uint64_t *ids, size_t count,
 	char *ret_text, size_t bytes)
 {
-	ret_text[0] = '\0';
-	for (size_t i = 0; i < count; i++) {
-		for (size_t m = 0; m < members->n_members; m++) {
-			size_t used = strlen(ret_text);
-			if (members->members[m]->id == ids[i]) {
-				snprintf(ret_text + used, bytes - used, "%s%s",
-					used == 0 ? "" : ",", members->members[m]->name);
-			}
-		}
-	}
+	struct strbuf names = strbuf_over(ret_text, bytes);
+
+	for (size_t i = 0; i < count; i++)
+		for (size_t m = 0; m < members->n_members; m++)
+			if (members->members[m]->id == ids[i])
+				strbuf_item(&names, ",", "%s", members->members[m]->name);
 }
 
 static void image_row(struct table *table, const Pxe__Image *image, const Pxe__ObjectList *versions,
@@ -87,35 +84,26 @@ static void image_row(struct table *table, const Pxe__Image *image, const Pxe__O
 	table_cell(table, show_digest(&image->previous_digest, text));
 }
 
-static int list_all(struct ctl *ctl, const char *pattern, bool readers,
-	Pxe__ObjectList **ret_images, Pxe__ObjectList **ret_versions, Pxe__ObjectList **ret_members)
+static int list_all(struct ctl *ctl, const char *pattern, enum client_detail detail,
+	const Pxe__ObjectList **ret_images, const Pxe__ObjectList **ret_versions,
+	const Pxe__ObjectList **ret_members)
 {
-	int result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_IMAGE, pattern, ret_images);
+	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_IMAGE, pattern, ret_images);
 
-	*ret_versions = *ret_members = NULL;
-	if (result == CTL_OK) {
-		result = readers ? client_list_read(ctl, "", ret_versions)
-				 : client_list(ctl, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, "",
-					   ret_versions);
-	}
 	if (result == CTL_OK)
-		result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_MEMBER, "", ret_members);
+		result = client_objects_with(
+			ctl, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, "", detail, ret_versions);
+	if (result == CTL_OK)
+		result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_MEMBER, "", ret_members);
 	return result;
-}
-
-static void free_all(Pxe__ObjectList *images, Pxe__ObjectList *versions, Pxe__ObjectList *members)
-{
-	pxe__object_list__free_unpacked(images, NULL);
-	pxe__object_list__free_unpacked(versions, NULL);
-	pxe__object_list__free_unpacked(members, NULL);
 }
 
 static int cmd_image_list(struct ctl *ctl, const struct invocation *in)
 {
-	Pxe__ObjectList *images = NULL, *versions = NULL, *members = NULL;
+	const Pxe__ObjectList *images, *versions, *members;
 	struct table *table;
-	int result = list_all(
-		ctl, in->arg_count > 0 ? in->args[0] : "", false, &images, &versions, &members);
+	int result = list_all(ctl, in->arg_count > 0 ? in->args[0] : "", CLIENT_FULL, &images,
+		&versions, &members);
 
 	if (result == CTL_OK && ctl->format == CTL_JSON) {
 		result = objects_print_json(ctl, images, PXE__OBJECT_KIND__OBJECT_IMAGE);
@@ -132,7 +120,6 @@ static int cmd_image_list(struct ctl *ctl, const struct invocation *in)
 				      "NAME DIR");
 		}
 	}
-	free_all(images, versions, members);
 	return result;
 }
 
@@ -172,8 +159,23 @@ static void show_readers(
 		fprintf(ctl->out, "    and %zu more: -o wide lists all\n", count - shown);
 }
 
+/* Moves the image's versions to the front, in their order, and returns their number. */
+static size_t keep_versions(const Pxe__ObjectList *versions, const char *image)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < versions->n_image_versions; i++) {
+		Pxe__ImageVersion *version = versions->image_versions[i];
+		if (strcmp(version->image, image) == 0) {
+			versions->image_versions[i] = versions->image_versions[kept];
+			versions->image_versions[kept++] = version;
+		}
+	}
+	return kept;
+}
+
 /* Those who read from one of the first `count` versions come first: how many they are. */
-static size_t keep_readers(Pxe__ObjectList *versions, size_t count)
+static size_t keep_readers(const Pxe__ObjectList *versions, size_t count)
 {
 	size_t kept = 0;
 
@@ -188,19 +190,6 @@ static size_t keep_readers(Pxe__ObjectList *versions, size_t count)
 		}
 	}
 	return kept;
-}
-
-/* Of each version of the image, also of those that have too many for their record. */
-static int fill_files(const struct ctl *ctl, Pxe__ObjectList *images, Pxe__ObjectList *versions,
-	Pxe__ObjectList *members)
-{
-	struct image_lists lists = {images, versions, members};
-	int result = CTL_OK;
-
-	for (size_t i = 0; i < versions->n_image_versions && result == CTL_OK; i++)
-		if (strcmp(versions->image_versions[i]->image, images->images[0]->name) == 0)
-			result = image_list_fill(ctl, &lists, versions->image_versions[i]);
-	return result;
 }
 
 static void show_version(struct ctl *ctl, const Pxe__Image *image, const Pxe__ImageVersion *version,
@@ -237,44 +226,32 @@ static void show_version(struct ctl *ctl, const Pxe__Image *image, const Pxe__Im
 
 static int cmd_image_show(struct ctl *ctl, const struct invocation *in)
 {
-	Pxe__ObjectList *images = NULL, *versions = NULL, *members = NULL;
-	int result = list_all(ctl, in->args[0], true, &images, &versions, &members);
+	const Pxe__ObjectList *images, *versions, *members;
+	int result = list_all(ctl, in->args[0], CLIENT_READERS, &images, &versions, &members);
 
-	if (result == CTL_OK && images->n_images != 1)
-		result = ctl_fail(ctl, CTL_NOT_FOUND, "there is no image '%s'", in->args[0]);
-	if (result == CTL_OK)
-		result = fill_files(ctl, images, versions, members);
+	if (result != CTL_OK)
+		return result;
+	if (images->n_images != 1)
+		return ctl_fail(ctl, CTL_NOT_FOUND, "there is no image '%s'", in->args[0]);
+	size_t count = keep_versions(versions, images->images[0]->name);
+	for (size_t i = 0; i < count && result == CTL_OK; i++)
+		result = image_list_fill(ctl, members, versions->image_versions[i]);
 	if (result == CTL_OK && ctl->format == CTL_JSON) {
 		Pxe__ObjectList both = PXE__OBJECT_LIST__INIT;
-		Pxe__ImageVersion **own = versions->image_versions;
-		size_t kept = 0;
-		for (size_t i = 0; i < versions->n_image_versions; i++) {
-			if (strcmp(own[i]->image, images->images[0]->name) == 0) {
-				Pxe__ImageVersion *swap = own[kept];
-				own[kept++] = own[i];
-				own[i] = swap;
-			}
-		}
 		both.n_images = images->n_images;
 		both.images = images->images;
-		both.n_image_versions = kept;
-		both.image_versions = own;
-		both.n_readers = keep_readers(versions, kept);
+		both.n_image_versions = count;
+		both.image_versions = versions->image_versions;
+		both.n_readers = keep_readers(versions, count);
 		both.readers = versions->readers;
 		both.revision = images->revision;
 		both.stale = images->stale;
 		both.as_of_ms = images->as_of_ms;
-		result = ctl_print_json(ctl, &both.base);
-	} else if (result == CTL_OK) {
-		for (size_t i = 0; i < versions->n_image_versions; i++) {
-			if (strcmp(versions->image_versions[i]->image, images->images[0]->name) ==
-				0) {
-				show_version(ctl, images->images[0], versions->image_versions[i],
-					versions, members);
-			}
-		}
+		return ctl_print_json(ctl, &both.base);
 	}
-	free_all(images, versions, members);
+	for (size_t i = 0; i < count && result == CTL_OK; i++)
+		show_version(
+			ctl, images->images[0], versions->image_versions[i], versions, members);
 	return result;
 }
 

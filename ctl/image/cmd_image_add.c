@@ -8,15 +8,14 @@
 #include "ctl/image/image_hash.h"
 #include "ctl/image/temp_tree.h"
 #include "ctl/object/edit.h"
+#include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "proto/base/sha256.h"
 #include "proto/base/text.h"
 
-#include <assert.h>
 #include <curl/curl.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <gnutls/crypto.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/file.h>
@@ -41,11 +40,10 @@ struct download {
 /* Path of the URL, decoded; its scheme. Both heap (free()). CTL_USAGE for what is no URL. */
 static int read_url(const struct ctl *ctl, const char *url, char **ret_scheme, char **ret_path)
 {
-	CURLU *parsed = curl_url();
+	CURLU *parsed = mem_check(curl_url());
 	char *scheme = NULL, *path = NULL;
 	int result = CTL_OK;
 
-	assert(parsed != NULL);
 	if (curl_url_set(parsed, CURLUPART_URL, url, 0) != CURLUE_OK ||
 		curl_url_get(parsed, CURLUPART_SCHEME, &scheme, 0) != CURLUE_OK ||
 		curl_url_get(parsed, CURLUPART_PATH, &path, CURLU_URLDECODE) != CURLUE_OK ||
@@ -56,9 +54,8 @@ static int read_url(const struct ctl *ctl, const char *url, char **ret_scheme, c
 			"image push",
 			url);
 	} else {
-		*ret_scheme = strdup(scheme);
-		*ret_path = strdup(path);
-		assert(*ret_scheme != NULL && *ret_path != NULL);
+		*ret_scheme = mem_strdup(scheme);
+		*ret_path = mem_strdup(path);
 	}
 	curl_free(scheme);
 	curl_free(path);
@@ -84,19 +81,11 @@ static void name_of(const char *path, char *ret_name, size_t bytes)
 
 /* ---- the cache */
 
-static int make_directory(const struct ctl *ctl, const char *path)
-{
-	if (mkdir(path, 0700) == 0 || errno == EEXIST)
-		return CTL_OK;
-	return ctl_fail(ctl, CTL_REFUSED, "cannot create %s: %s", path, strerror(errno));
-}
-
 static int open_cache(struct download *download)
 {
 	const char *cache = getenv("XDG_CACHE_HOME"), *home = getenv("HOME");
 	char base[ADD_PATH_BYTES / 3], name[200], digits[33];
 	uint8_t hash[32];
-	int result = CTL_OK;
 
 	if (cache != NULL && cache[0] == '/')
 		snprintf(base, sizeof base, "%.900s", cache);
@@ -104,19 +93,18 @@ static int open_cache(struct download *download)
 		snprintf(base, sizeof base, "%.900s/.cache", home);
 	else
 		snprintf(base, sizeof base, "/var/tmp/pxectl-%u", (unsigned)getuid());
-	result = make_directory(download->ctl, base);
-	gnutls_hash_fast(GNUTLS_DIG_SHA256, download->url, strlen(download->url), hash);
+	sha256_of(download->url, strlen(download->url), hash);
 	text_hex_format(hash, 16, digits, sizeof digits);
-	strcat(base, "/pxectl");
-	result = result == CTL_OK ? make_directory(download->ctl, base) : result;
-	snprintf(download->directory, sizeof download->directory, "%s/%s", base, digits);
-	result = result == CTL_OK ? make_directory(download->ctl, download->directory) : result;
+	snprintf(download->directory, sizeof download->directory, "%s/pxectl/%s", base, digits);
 	name_of(download->url_path, name, sizeof name);
 	snprintf(download->path, sizeof download->path, "%s/%s", download->directory, name);
 	snprintf(download->validator, sizeof download->validator, "%s.validator",
 		download->directory);
-	if (result != CTL_OK)
-		return result;
+	int error = file_make_directories(download->directory, 0700, 0700);
+	if (error != 0) {
+		return ctl_fail(download->ctl, CTL_REFUSED, "cannot create %s: %s",
+			download->directory, strerror(-error));
+	}
 	download->fd = open(download->path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (download->fd < 0) {
 		return ctl_fail(download->ctl, CTL_REFUSED, "cannot write %s: %s", download->path,
@@ -177,7 +165,7 @@ static int on_begin(void *ctx, uint64_t bytes, uint64_t had_bytes, const char *v
 
 static int fetch(struct download *download)
 {
-	struct progress progress;
+	struct progress progress = {0};
 	struct fetch_url fetch = {.url = download->url,
 		.fd = download->fd,
 		.tries = ADD_TRIES,
@@ -188,7 +176,6 @@ static int fetch(struct download *download)
 	char error[400];
 	int result;
 
-	memset(&progress, 0, sizeof progress);
 	read_validator(download, fetch.validator, sizeof fetch.validator);
 	result = fetch_url(download->ctl, &fetch, error, sizeof error);
 	if (result != CTL_OK && error[0] != '\0') {

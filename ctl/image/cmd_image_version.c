@@ -5,12 +5,11 @@
 #include "ctl/image/image_diff.h"
 #include "ctl/image/image_list.h"
 #include "ctl/image/image_needs.h"
-#include "ctl/image/image_push.h"
+#include "ctl/image/image_source.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/image_ref.h"
 #include "ctl/object/objects.h"
 #include "proto/base/array.h"
-#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/manifest.h"
 
@@ -92,7 +91,7 @@ static int read_side(
 	if (strchr(text, '/') == NULL && stat(text, &st) != 0) {
 		result = lists->images == NULL ? image_lists_load(ctl, lists) : CTL_OK;
 		result = result == CTL_OK ? find_version(ctl, lists, text, &version) : result;
-		result = result == CTL_OK ? image_list_fill(ctl, lists, version) : result;
+		result = result == CTL_OK ? image_list_fill(ctl, lists->members, version) : result;
 		side->version = result == CTL_OK ? (Pxe__ImageVersion *)(uintptr_t)version : NULL;
 		return result;
 	}
@@ -110,21 +109,14 @@ static void print_diff(const struct ctl *ctl, const struct image_diff_line *line
 	char before[SHOW_BYTES], after[SHOW_BYTES];
 
 	for (size_t i = 0; i < count; i++) {
-		switch (lines[i].kind) {
-		case IMAGE_DIFF_ADDED:
-			fprintf(ctl->out, "+ %s  %s\n", lines[i].after->path,
-				show_size(lines[i].after->bytes, after));
-			break;
-		case IMAGE_DIFF_REMOVED:
-			fprintf(ctl->out, "- %s  %s\n", lines[i].before->path,
-				show_size(lines[i].before->bytes, before));
-			break;
-		case IMAGE_DIFF_CHANGED:
-			fprintf(ctl->out, "~ %s  %s -> %s\n", lines[i].after->path,
-				show_size(lines[i].before->bytes, before),
-				show_size(lines[i].after->bytes, after));
-			break;
-		}
+		const Pxe__ImageFile *old = lines[i].before, *new = lines[i].after;
+		if (old == NULL)
+			fprintf(ctl->out, "+ %s  %s\n", new->path, show_size(new->bytes, after));
+		else if (new == NULL)
+			fprintf(ctl->out, "- %s  %s\n", old->path, show_size(old->bytes, before));
+		else
+			fprintf(ctl->out, "~ %s  %s -> %s\n", new->path,
+				show_size(old->bytes, before), show_size(new->bytes, after));
 	}
 }
 
@@ -154,43 +146,21 @@ static int cmd_image_diff(struct ctl *ctl, const struct invocation *in)
 
 /* ---- gc */
 
-static bool is_pinned_by_profile(
-	const Pxe__ObjectList *profiles, const char *image, const char *digits)
+/* Does the reference name this version? One without digits does only if `any_version`. */
+static bool refers_to(const char *text, const Pxe__ImageVersion *version, bool any_version)
 {
+	char digits[65], error[200];
 	struct image_ref ref;
-	char error[200];
 
-	for (size_t i = 0; i < profiles->n_profiles; i++) {
-		const char *text = profiles->profiles[i]->image;
-		if (text[0] != '\0' && image_ref_parse(text, &ref, error, sizeof error) == 0 &&
-			ref.digits[0] != '\0' && strcmp(ref.name, image) == 0 &&
-			strncmp(digits, ref.digits, strlen(ref.digits)) == 0)
-			return true;
-	}
-	return false;
-}
-
-static bool is_pinned_by_boot(const Pxe__ObjectList *once, const char *image, const char *digits)
-{
-	struct image_ref ref;
-	char error[200];
-
-	for (size_t i = 0; i < once->n_once; i++) {
-		const Pxe__Once *boot = once->once[i];
-		bool open = boot->state == PXE__ONCE_STATE__ONCE_ARMED ||
-			    boot->state == PXE__ONCE_STATE__ONCE_CLAIMED;
-		if (open && boot->image[0] != '\0' &&
-			image_ref_parse(boot->image, &ref, error, sizeof error) == 0 &&
-			strcmp(ref.name, image) == 0 &&
-			strncmp(digits, ref.digits, strlen(ref.digits)) == 0)
-			return true;
-	}
-	return false;
+	text_hex_format(version->digest.data, version->digest.len, digits, sizeof digits);
+	return text[0] != '\0' && image_ref_parse(text, &ref, error, sizeof error) == 0 &&
+	       (any_version || ref.digits[0] != '\0') && strcmp(ref.name, version->image) == 0 &&
+	       strncmp(digits, ref.digits, strlen(ref.digits)) == 0;
 }
 
 struct gc {
 	struct image_lists lists;
-	Pxe__ObjectList *profiles, *once;
+	const Pxe__ObjectList *profiles, *once;
 	const Pxe__ImageVersion **versions; /* that nothing keeps */
 	size_t count;
 	uint64_t bytes;
@@ -200,11 +170,17 @@ struct gc {
 
 static bool is_pinned(const struct gc *gc, const Pxe__ImageVersion *version)
 {
-	char digits[65];
-
-	text_hex_format(version->digest.data, version->digest.len, digits, sizeof digits);
-	return is_pinned_by_profile(gc->profiles, version->image, digits) ||
-	       is_pinned_by_boot(gc->once, version->image, digits);
+	for (size_t i = 0; i < gc->profiles->n_profiles; i++)
+		if (refers_to(gc->profiles->profiles[i]->image, version, false))
+			return true;
+	for (size_t i = 0; i < gc->once->n_once; i++) {
+		const Pxe__Once *boot = gc->once->once[i];
+		bool open = boot->state == PXE__ONCE_STATE__ONCE_ARMED ||
+			    boot->state == PXE__ONCE_STATE__ONCE_CLAIMED;
+		if (open && refers_to(boot->image, version, true))
+			return true;
+	}
+	return false;
 }
 
 /* Bytes that go with it: of files that no other version holds are not told apart here, so this is
@@ -213,7 +189,6 @@ static void choose_garbage(struct gc *gc)
 {
 	const Pxe__ObjectList *all = gc->lists.versions;
 
-	gc->versions = mem_calloc(all->n_image_versions + 1, sizeof *gc->versions);
 	for (size_t i = 0; i < all->n_image_versions; i++) {
 		const Pxe__ImageVersion *version = all->image_versions[i];
 		uint64_t until_ms = image_lists_until_ms(&gc->lists, version);
@@ -224,7 +199,7 @@ static void choose_garbage(struct gc *gc)
 			gc->used_bytes += version->bytes;
 			gc->until_ms = until_ms > gc->until_ms ? until_ms : gc->until_ms;
 		} else if (image_lists_role(&gc->lists, version)[0] == '\0') {
-			gc->versions[gc->count++] = version;
+			ARRAY_PUSH(gc->versions, gc->count, version);
 			gc->bytes += version->bytes;
 		}
 	}
@@ -290,22 +265,18 @@ static int collect(struct ctl *ctl, const struct gc *gc, bool dry_run)
 
 static int cmd_image_gc(struct ctl *ctl, const struct invocation *in)
 {
-	struct gc gc;
-	int result;
+	struct gc gc = {0};
+	int result = image_lists_load(ctl, &gc.lists);
 
-	memset(&gc, 0, sizeof gc);
-	result = image_lists_load(ctl, &gc.lists);
 	if (result == CTL_OK)
-		result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", &gc.profiles);
+		result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", &gc.profiles);
 	if (result == CTL_OK)
-		result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_ONCE, "", &gc.once);
+		result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_ONCE, "", &gc.once);
 	if (result == CTL_OK) {
 		choose_garbage(&gc);
 		result = collect(ctl, &gc, command_flag(in, "dry-run"));
 	}
 	free(gc.versions);
-	pxe__object_list__free_unpacked(gc.profiles, NULL);
-	pxe__object_list__free_unpacked(gc.once, NULL);
 	image_lists_fini(&gc.lists);
 	return result;
 }
@@ -416,7 +387,6 @@ static bool keep_verified(void *ctx, const Pxe__AdminReply *reply)
 
 static int verify_node(struct ctl *ctl, struct verify *verify, const char *node, const char *image)
 {
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__ImageVerifyQuery query = PXE__IMAGE_VERIFY_QUERY__INIT;
 	struct client_call call = {.idle_ms = VERIFY_IDLE_MS,
 		.total_ms = ctl->timeout_ms != 0 ? ctl->timeout_ms : UINT_MAX,
@@ -424,29 +394,19 @@ static int verify_node(struct ctl *ctl, struct verify *verify, const char *node,
 		.on_reply = keep_verified,
 		.ctx = verify};
 	const char *pinned = ctl->node;
-	char copy[80], text[600];
+	char copy[80];
 	int result;
 
 	snprintf(copy, sizeof copy, "%s", image);
 	query.image = copy;
-	request.body_case = PXE__ADMIN_REQUEST__BODY_IMAGE_VERIFY;
-	request.image_verify = &query;
 	ctl->node = node;
-	result = client_try_ask(ctl, &request, &call, text, sizeof text);
+	result = client_try_stream(ctl, &query.base, &call);
 	ctl->node = pinned;
 	if (result != CTL_OK) {
-		ctl_note(ctl, "%s was not checked: %s", node, text);
+		ctl_note(ctl, "%s was not checked: %s", node, client_error(ctl));
 		verify->bad = true;
 	}
 	return result;
-}
-
-/* Images that are there to be asked for: "" all of them. */
-static int check_image(struct ctl *ctl, const struct image_lists *lists, const char *image)
-{
-	if (image[0] == '\0' || image_lists_image(lists, image) != NULL)
-		return CTL_OK;
-	return ctl_fail(ctl, CTL_NOT_FOUND, "there is no image '%s'", image);
 }
 
 static int cmd_image_verify(struct ctl *ctl, const struct invocation *in)
@@ -456,8 +416,8 @@ static int cmd_image_verify(struct ctl *ctl, const struct invocation *in)
 	struct image_lists lists;
 	int result = image_lists_load(ctl, &lists);
 
-	if (result == CTL_OK)
-		result = check_image(ctl, &lists, image);
+	if (result == CTL_OK && image[0] != '\0' && image_lists_image(&lists, image) == NULL)
+		result = ctl_fail(ctl, CTL_NOT_FOUND, "there is no image '%s'", image);
 	if (result != CTL_OK) {
 		image_lists_fini(&lists);
 		return result;

@@ -3,10 +3,9 @@
 #include "ctl/image/image_needs.h"
 #include "ctl/image/image_push.h"
 #include "ctl/image/loaders.h"
+#include "proto/base/strbuf.h"
 
-#include <assert.h>
 #include <glob.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -32,13 +31,9 @@ static bool add(struct gathering *gathering, const char *path, const char *sourc
 
 	if (stat(source, &st) != 0 || !S_ISREG(st.st_mode))
 		return false;
-	if (!has_path(gathering, path)) {
-		gathering->files = realloc(
-			gathering->files, (gathering->count + 1) * sizeof *gathering->files);
-		assert(gathering->files != NULL);
-		gathering->files[gathering->count++] =
-			(struct image_file_at){strdup(path), strdup(source), (uint64_t)st.st_size};
-	}
+	if (!has_path(gathering, path))
+		image_files_add(
+			&gathering->files, &gathering->count, path, source, (uint64_t)st.st_size);
 	return true;
 }
 
@@ -53,45 +48,19 @@ static void add_pattern(struct gathering *gathering, const char *pattern)
 	}
 }
 
-static void name_package(struct gathering *gathering, const char *package)
-{
-	size_t used = strlen(gathering->packages);
-
-	if (strstr(gathering->packages, package) == NULL) {
-		snprintf(gathering->packages + used, sizeof gathering->packages - used, " %s",
-			package);
-	}
-}
-
-/* From another place, which comes first. */
-static bool is_there(const struct gathering *gathering, const char *path)
-{
-	for (size_t i = 0; i < gathering->count; i++)
-		if (strcmp(gathering->files[i].path, path) == 0)
-			return true;
-	return false;
-}
-
 static void gather(const struct loader_image *image, struct gathering *ret_gathering)
 {
 	memset(ret_gathering, 0, sizeof *ret_gathering);
+	struct strbuf packages = strbuf_over(ret_gathering->packages, LOADERS_PACKAGES_MAX);
 	for (size_t i = 0; i < image->file_count; i++) {
 		const struct loader_file *file = &image->files[i];
 		if (strchr(file->source, '*') != NULL)
 			add_pattern(ret_gathering, file->source);
-		else if (!is_there(ret_gathering, file->path) &&
-			 !add(ret_gathering, file->path, file->source) && !file->optional)
-			name_package(ret_gathering, file->package);
+		else if (!has_path(ret_gathering, file->path) &&
+			 !add(ret_gathering, file->path, file->source) && !file->optional &&
+			 strstr(packages.text, file->package) == NULL)
+			strbuf_printf(&packages, " %s", file->package);
 	}
-}
-
-static void forget(struct gathering *gathering)
-{
-	for (size_t i = 0; i < gathering->count; i++) {
-		free(gathering->files[i].path);
-		free(gathering->files[i].source);
-	}
-	free(gathering->files);
 }
 
 /* asked: by its name, so that it must be possible. */
@@ -120,7 +89,7 @@ static int add_image(struct ctl *ctl, const struct loader_image *image, bool ask
 		if (result == CTL_OK)
 			image_needs_warn(ctl, image->name);
 	}
-	forget(&gathering);
+	image_files_free_list(gathering.files, gathering.count);
 	return result;
 }
 

@@ -7,14 +7,10 @@
 #include "ctl/image/image_list.h"
 #include "proto/msg/manifest.h"
 
-#include <assert.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 /* While one waits for a node or its disk, others have the processors. */
 #define PULL_WORKERS_MIN 4
@@ -77,10 +73,10 @@ static int fetch_one(
 	struct image_fetch *fetch, const Pxe__ImageFile *file, const char *path, char *ret_error)
 {
 	fetch->by_hash = true;
-	if (image_fetch_try(fetch, file, path, ret_error, IMAGE_FETCH_ERROR_BYTES) == CTL_OK)
+	if (image_fetch_file(fetch, file, path, ret_error) == CTL_OK)
 		return CTL_OK;
 	fetch->by_hash = false;
-	return image_fetch_try(fetch, file, path, ret_error, IMAGE_FETCH_ERROR_BYTES);
+	return image_fetch_file(fetch, file, path, ret_error);
 }
 
 /* The worker's number, from 1 on, if it failed: its reason is in pull->error. */
@@ -145,7 +141,7 @@ static int cmd_image_pull(struct ctl *ctl, const struct invocation *in)
 		(pull.version = image_lists_find(&lists, &ref, error, sizeof error)) == NULL)
 		result = ctl_fail(ctl, CTL_NOT_FOUND, "%s", error);
 	if (result == CTL_OK)
-		result = image_list_fill(ctl, &lists, pull.version);
+		result = image_list_fill(ctl, lists.members, pull.version);
 	if (result == CTL_OK)
 		result = open_fetches(&pull, &lists);
 	if (result == CTL_OK)

@@ -2,10 +2,10 @@
 
 #include "ctl/image/disc_iso.h"
 #include "ctl/image/disc_udf.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
 
-#include <assert.h>
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 struct disc {
@@ -15,8 +15,6 @@ struct disc {
 };
 
 /* ---- lookups */
-
-typedef int disc_compare(const void *a, const void *b);
 
 static int by_block(const void *a, const void *b)
 {
@@ -29,11 +27,6 @@ static int by_block(const void *a, const void *b)
 static int by_path(const void *a, const void *b)
 {
 	return strcmp(((const struct disc_entry *)a)->path, ((const struct disc_entry *)b)->path);
-}
-
-static void sort(struct disc_list *list, disc_compare *order)
-{
-	qsort(list->entries, list->count, sizeof *list->entries, order);
 }
 
 /* The entry of `list`, which is sorted by block, that is the same file as `entry`; else NULL. */
@@ -53,15 +46,10 @@ static const struct disc_entry *find_twin(
 
 static void take_content(struct disc_entry *entry, const struct disc_entry *from)
 {
-	size_t extent_bytes = from->extent_count * sizeof *from->extents;
-
 	free(entry->udf_path);
 	free(entry->extents);
-	entry->udf_path = from->udf_path != NULL ? strdup(from->udf_path) : NULL;
-	entry->extents = malloc(extent_bytes + 1);
-	assert(entry->extents != NULL && (entry->udf_path != NULL || from->udf_path == NULL));
-	if (extent_bytes > 0)
-		memcpy(entry->extents, from->extents, extent_bytes);
+	entry->udf_path = from->udf_path != NULL ? mem_strdup(from->udf_path) : NULL;
+	entry->extents = mem_dup(from->extents, from->extent_count * sizeof *from->extents);
 	entry->extent_count = from->extent_count;
 	entry->block = from->block;
 	entry->bytes = from->bytes;
@@ -73,11 +61,11 @@ static void add_missing(struct disc_list *files, struct disc_list *other)
 {
 	size_t count = files->count;
 
-	sort(files, by_block);
+	ARRAY_SORT(files->entries, files->count, by_block);
 	for (size_t i = 0; i < other->count; i++)
 		if (find_twin(files, &other->entries[i]) != NULL)
 			other->entries[i].kind = DISC_OTHER;
-	sort(files, by_path);
+	ARRAY_SORT(files->entries, files->count, by_path);
 	for (size_t i = 0; i < other->count; i++) {
 		const struct disc_entry *file = &other->entries[i];
 		struct disc_entry *entry;
@@ -95,7 +83,7 @@ static void add_missing(struct disc_list *files, struct disc_list *other)
 /* genisoimage -allow-limited-size records only 32 bits of a file's size outside UDF. */
 static void restore_sizes(struct disc_list *files, struct disc_list *other)
 {
-	sort(other, by_block);
+	ARRAY_SORT(other->entries, other->count, by_block);
 	for (size_t i = 0; i < files->count; i++) {
 		const struct disc_entry *twin = find_twin(other, &files->entries[i]);
 		if (twin != NULL && twin->udf_path != NULL && twin->bytes > files->entries[i].bytes)
@@ -168,7 +156,7 @@ static int write_entries(struct disc *disc)
 	struct disc_list *list = &disc->files;
 	int result = CTL_OK;
 
-	sort(list, by_block); /* read the image from front to back */
+	ARRAY_SORT(list->entries, list->count, by_block); /* read the image from front to back */
 	for (size_t i = 0; result == CTL_OK && i < list->count; i++) {
 		const struct disc_entry *entry = &list->entries[i];
 		result = i > 0 && has_same_content(entry - 1, entry)

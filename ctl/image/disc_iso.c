@@ -2,6 +2,7 @@
 
 #include "ctl/image/disc_rock.h"
 #include "ctl/image/little_endian.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 
 #include <string.h>
@@ -123,8 +124,7 @@ static int add_extent(struct reader *reader, const uint8_t *record)
 	if (extent.offset + extent.bytes > reader->unpack->source_bytes)
 		return unpack_refuse_source(
 			reader->unpack, entry->path, "a file extends past the end of the image");
-	entry->extents = mem_realloc(entry->extents, entry->extent_count + 1, sizeof extent);
-	entry->extents[entry->extent_count++] = extent;
+	ARRAY_PUSH(entry->extents, entry->extent_count, extent);
 	entry->block = (uint32_t)(entry->extents[0].offset / DISC_BLOCK_BYTES);
 	entry->bytes += extent.bytes;
 	return CTL_OK;
@@ -164,7 +164,7 @@ static int take_record(struct reader *reader, const uint8_t *record)
 	if (entry->kind == DISC_DIRECTORY)
 		entry->block = rock.child_block != 0 ? rock.child_block : first_block(record);
 	if (entry->kind == DISC_LINK)
-		entry->target = strdup(rock.target);
+		entry->target = mem_strdup(rock.target);
 	return entry->kind == DISC_FILE ? add_extent(reader, record) : CTL_OK;
 }
 

@@ -1,19 +1,15 @@
 #include "ctl/image/disc_list.h"
 
-#include <assert.h>
-#include <stdlib.h>
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+
 #include <string.h>
 
 struct disc_entry *disc_list_append(struct disc_list *list, const char *path, enum disc_kind kind)
 {
-	struct disc_entry entry = {.path = strdup(path), .kind = kind};
-
-	/* The capacity doubles whenever the count is a power of two. */
-	if ((list->count & (list->count - 1)) == 0)
-		list->entries = reallocarray(list->entries, 2 * list->count + 1, sizeof entry);
-	assert(list->entries != NULL && entry.path != NULL);
-	list->entries[list->count] = entry;
-	return &list->entries[list->count++];
+	ARRAY_PUSH(list->entries, list->count,
+		(struct disc_entry){.path = mem_strdup(path), .kind = kind});
+	return &list->entries[list->count - 1];
 }
 
 int disc_list_add(struct disc_list *list, const struct unpack *unpack, size_t parent,

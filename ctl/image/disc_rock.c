@@ -1,6 +1,7 @@
 #include "ctl/image/disc_rock.h"
 
 #include "ctl/image/little_endian.h"
+#include "proto/base/strbuf.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -12,13 +13,10 @@ enum { COMPONENT_CONTINUES = 1, COMPONENT_CURRENT = 2, COMPONENT_PARENT = 4, COM
 
 static bool append(char text[PATH_MAX], const void *more, size_t bytes)
 {
-	size_t used = strlen(text);
+	struct strbuf buf = strbuf_resume(text, PATH_MAX);
 
-	if (used + bytes >= PATH_MAX || memchr(more, '\0', bytes) != NULL)
-		return false;
-	memcpy(text + used, more, bytes);
-	text[used + bytes] = '\0';
-	return true;
+	strbuf_add_bytes(&buf, more, bytes);
+	return !buf.overflowed && memchr(more, '\0', bytes) == NULL;
 }
 
 /* The component records of an SL entry (P1282 §4.1.3.1). */

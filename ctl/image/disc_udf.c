@@ -3,7 +3,6 @@
 #include "ctl/image/disc_udf_input.h"
 #include "proto/base/mem.h"
 
-#include <assert.h>
 #include <string.h>
 #include <udfread/udfread.h>
 
@@ -22,8 +21,7 @@ struct disc_udf *disc_udf_new(struct unpack *unpack)
 	struct disc_udf *udf = mem_calloc(1, sizeof *udf);
 
 	udf->unpack = unpack;
-	udf->volume = udfread_init();
-	assert(udf->volume != NULL);
+	udf->volume = mem_check(udfread_init());
 	disc_udf_input_init(&udf->input, unpack);
 	return udf;
 }
@@ -94,7 +92,7 @@ static bool read_target(struct disc_udf *udf, UDFFILE *file, struct disc_entry *
 		if (bytes - at < 4 || udf->buffer[at + 1] > bytes - at - 4 ||
 			!append_part(target, udf->buffer + at))
 			return false;
-	entry->target = strdup(target);
+	entry->target = mem_strdup(target);
 	return true;
 }
 

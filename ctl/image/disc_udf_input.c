@@ -1,9 +1,8 @@
 #include "ctl/image/disc_udf_input.h"
 
 #include "ctl/image/little_endian.h"
+#include "proto/base/array.h"
 
-#include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -73,11 +72,8 @@ static bool take_metadata(struct disc_udf_input *input, uint32_t block, const ui
 		input->entry_block = block;
 		input->after_bytes = 0;
 	} else {
-		if (input->after_bytes == input->after_room_bytes) {
-			input->after_room_bytes = 2 * input->after_room_bytes + DISC_BLOCK_BYTES;
-			input->after = realloc(input->after, input->after_room_bytes);
-			assert(input->after != NULL);
-		}
+		input->after =
+			array_reserve(input->after, input->after_bytes + DISC_BLOCK_BYTES, 1);
 		memcpy(input->after + input->after_bytes, data, DISC_BLOCK_BYTES);
 		input->after_bytes += DISC_BLOCK_BYTES;
 	}

@@ -21,7 +21,7 @@ struct disc_udf_input {
 	uint32_t entry_block;    /* 0: no file entry was read */
 	uint8_t entry[DISC_BLOCK_BYTES];
 	uint8_t *after; /* the blocks that were read after the entry: its directory */
-	size_t after_bytes, after_room_bytes;
+	size_t after_bytes;
 };
 
 /* What the last file entry says. */

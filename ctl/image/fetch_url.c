@@ -1,11 +1,13 @@
 #include "ctl/image/fetch_url.h"
 
 #include "proto/base/clock.h"
+#include "proto/base/file.h"
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 
 #include <assert.h>
 #include <curl/curl.h>
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
@@ -21,8 +23,8 @@ struct fetching {
 	struct fetch_url *fetch;
 	CURL *curl;
 	char validator[256], error[CURL_ERROR_SIZE];
-	uint64_t from, at, total; /* where this try begins; where it is; of the whole, 0 unknown */
-	uint64_t range_total;     /* as Content-Range says */
+	uint64_t from, total; /* where this try begins; of the whole, 0 unknown */
+	uint64_t range_total; /* as Content-Range says */
 	bool begun, is_etag;
 	int result, write_errno;
 };
@@ -86,10 +88,10 @@ static bool begin(struct fetching *fetching)
 	fetching->begun = true;
 	if (fetching->from > 0 && status != 206)
 		fetching->from = 0;
-	fetching->at = fetching->from;
 	fetching->total = length < 0 ? 0 : (uint64_t)length + fetching->from;
 	snprintf(fetch->validator, sizeof fetch->validator, "%s", fetching->validator);
-	if (fetch->put == NULL && ftruncate(fetch->fd, (off_t)fetching->from) != 0) {
+	if (fetch->put == NULL && (ftruncate(fetch->fd, (off_t)fetching->from) != 0 ||
+					  lseek(fetch->fd, 0, SEEK_END) < 0)) {
 		fetching->write_errno = errno;
 		return false;
 	}
@@ -107,27 +109,17 @@ static bool begin(struct fetching *fetching)
 static size_t on_data(char *data, size_t size, size_t count, void *ctx)
 {
 	struct fetching *fetching = ctx;
+	const struct fetch_url *fetch = fetching->fetch;
 	size_t bytes = size * count;
 
 	if (!fetching->begun && !begin(fetching))
 		return 0;
-	if (fetching->fetch->put != NULL) {
-		fetching->write_errno = fetching->fetch->put(fetching->fetch->ctx, data, bytes);
-		if (fetching->write_errno != 0)
-			return 0;
-	}
-	for (size_t done = fetching->fetch->put != NULL ? bytes : 0; done < bytes;) {
-		ssize_t wrote = pwrite(fetching->fetch->fd, data + done, bytes - done,
-			(off_t)(fetching->at + done));
-		if (wrote <= 0) {
-			fetching->write_errno = errno;
-			return 0;
-		}
-		done += (size_t)wrote;
-	}
-	fetching->at += bytes;
-	if (fetching->fetch->progress != NULL)
-		progress_add(fetching->fetch->progress, bytes);
+	fetching->write_errno = fetch->put != NULL ? fetch->put(fetch->ctx, data, bytes)
+						   : -file_write_all(fetch->fd, data, bytes);
+	if (fetching->write_errno != 0)
+		return 0;
+	if (fetch->progress != NULL)
+		progress_add(fetch->progress, bytes);
 	return bytes;
 }
 
@@ -198,9 +190,8 @@ static int judge(struct fetching *fetching, CURLcode code, bool *ret_again, char
 		return status == 404 || status == 410 ? CTL_NOT_FOUND : CTL_REFUSED;
 	}
 	if (fetching->write_errno != 0) {
-		snprintf(ret_error, error_bytes, "cannot write the downloaded data: %s",
-			strerror(fetching->write_errno));
-		return CTL_REFUSED;
+		return error_set(CTL_REFUSED, ret_error, error_bytes,
+			"cannot write the downloaded data: %s", strerror(fetching->write_errno));
 	}
 	snprintf(ret_error, error_bytes, "%s",
 		fetching->error[0] != '\0' ? fetching->error : curl_easy_strerror(code));
@@ -215,12 +206,11 @@ static int try_once(const struct ctl *ctl, struct fetch_url *fetch, bool *ret_ag
 {
 	struct fetching fetching = {.ctl = ctl,
 		.fetch = fetch,
-		.curl = fetch->curl != NULL ? fetch->curl : curl_easy_init()};
+		.curl = fetch->curl != NULL ? fetch->curl : mem_check(curl_easy_init())};
 	struct curl_slist *headers = NULL;
 	off_t have = fetch->put != NULL ? (off_t)fetch->put_bytes : lseek(fetch->fd, 0, SEEK_END);
 	int result;
 
-	assert(fetching.curl != NULL);
 	fetching.from = have > 0 && fetch->validator[0] != '\0' ? (uint64_t)have : 0;
 	set_options(&fetching, &headers);
 	result = judge(

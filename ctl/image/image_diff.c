@@ -2,7 +2,6 @@
 
 #include "proto/base/mem.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 static int compare_paths(const void *a, const void *b)
@@ -29,12 +28,9 @@ struct image_diff_line *image_diff(
 		const Pxe__ImageFile *old = b < before->n_files ? before->files[b] : NULL;
 		const Pxe__ImageFile *new = a < after->n_files ? after->files[a] : NULL;
 		int order = old == NULL ? 1 : new == NULL ? -1 : strcmp(old->path, new->path);
-		if (order < 0)
-			lines[count++] = (struct image_diff_line){IMAGE_DIFF_REMOVED, old, NULL};
-		else if (order > 0)
-			lines[count++] = (struct image_diff_line){IMAGE_DIFF_ADDED, NULL, new};
-		else if (!same(old, new))
-			lines[count++] = (struct image_diff_line){IMAGE_DIFF_CHANGED, old, new};
+		if (order != 0 || !same(old, new))
+			lines[count++] = (struct image_diff_line){
+				order <= 0 ? old : NULL, order >= 0 ? new : NULL};
 		b += order <= 0;
 		a += order >= 0;
 	}

@@ -4,11 +4,8 @@
 
 #include "ctl/cli/ctl.h"
 
-enum image_diff_kind { IMAGE_DIFF_ADDED, IMAGE_DIFF_REMOVED, IMAGE_DIFF_CHANGED };
-
 struct image_diff_line {
-	enum image_diff_kind kind;
-	const Pxe__ImageFile *before, *after; /* NULL for what is not there */
+	const Pxe__ImageFile *before, *after; /* NULL: the file was added, or removed */
 };
 
 /* The differences from `before` to `after` in byte order of the paths, for which the lists are

@@ -1,6 +1,9 @@
 #include "ctl/image/image_fetch.h"
 
 #include "ctl/image/image_hash.h"
+#include "proto/base/file.h"
+#include "proto/base/sha256.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/confine_text.h"
 #include "proto/msg/msg_ip4.h"
@@ -8,10 +11,9 @@
 #include <curl/curl.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <gnutls/crypto.h>
 #include <limits.h>
-#include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -20,19 +22,22 @@
 #define FETCH_PART        ".pxectl-part"
 #define FETCH_SMALL_BYTES 65536
 #define FETCH_SILENT_MAX  3
+#define FETCH_NO_NODE     "no node serves HTTP"
 
 /* ---- where */
 
-static void choose_nodes(struct image_fetch *fetch, const struct image_lists *lists)
+/* False if no node serves HTTP. */
+static bool choose_nodes(struct image_fetch *fetch, const Pxe__ObjectList *members)
 {
-	for (size_t i = 0; i < lists->members->n_members; i++) {
-		const Pxe__Member *member = lists->members->members[i];
+	for (size_t i = 0; i < members->n_members; i++) {
+		const Pxe__Member *member = members->members[i];
 		if (fetch->node_count < IMAGE_FETCH_NODES && member->serve_ip.len == 4 &&
 			member->http_port > 0 && member->http_port <= 65535 &&
 			member->role == PXE__MEMBER_ROLE__MEMBER_FULL &&
 			(fetch->ctl->node == NULL || strcmp(fetch->ctl->node, member->name) == 0))
 			fetch->nodes[fetch->node_count++] = member;
 	}
+	return fetch->node_count > 0;
 }
 
 static void make_blob_url(
@@ -50,7 +55,7 @@ static void make_url(const struct image_fetch *fetch, const Pxe__Member *node,
 	const Pxe__ImageFile *file, char ret_url[FETCH_URL_BYTES])
 {
 	char ip[TEXT_IP4_BYTES], digits[65];
-	size_t used;
+	struct strbuf url = strbuf_over(ret_url, FETCH_URL_BYTES);
 
 	if (fetch->by_hash) {
 		make_blob_url(node, file->sha256.data, ret_url);
@@ -58,13 +63,12 @@ static void make_url(const struct image_fetch *fetch, const Pxe__Member *node,
 	}
 	text_hex_format(fetch->version->digest.data, 32, digits, sizeof digits);
 	text_ip4_format(msg_ip4_get(node->serve_ip), ip);
-	used = (size_t)snprintf(ret_url, FETCH_URL_BYTES, "http://%s:%u/%.63s@%s/", ip,
-		(unsigned)node->http_port, fetch->version->image, digits);
-	for (const char *c = file->path; *c != '\0' && used + 4 < FETCH_URL_BYTES; c++) {
+	strbuf_printf(&url, "http://%s:%u/%.63s@%s/", ip, (unsigned)node->http_port,
+		fetch->version->image, digits);
+	for (const char *c = file->path; *c != '\0'; c++) {
 		bool plain = (*c >= 'a' && *c <= 'z') || (*c >= 'A' && *c <= 'Z') ||
 			     (*c >= '0' && *c <= '9') || strchr("-._~/", *c) != NULL;
-		used += (size_t)snprintf(ret_url + used, FETCH_URL_BYTES - used,
-			plain ? "%c" : "%%%02X", (unsigned char)*c);
+		strbuf_printf(&url, plain ? "%c" : "%%%02X", (unsigned char)*c);
 	}
 }
 
@@ -79,9 +83,10 @@ static bool is_small_right(const char *path, const Pxe__ImageFile *file)
 
 	if (fd >= 0)
 		close(fd);
-	return bytes >= 0 && (uint64_t)bytes == file->bytes &&
-	       gnutls_hash_fast(GNUTLS_DIG_SHA256, data, (size_t)bytes, sha256) == 0 &&
-	       memcmp(sha256, file->sha256.data, 32) == 0;
+	if (bytes < 0 || (uint64_t)bytes != file->bytes)
+		return false;
+	sha256_of(data, (size_t)bytes, sha256);
+	return memcmp(sha256, file->sha256.data, 32) == 0;
 }
 
 static bool is_large_right(const char *path, const Pxe__ImageFile *file)
@@ -102,25 +107,17 @@ bool image_fetch_is_right(const char *path, const Pxe__ImageFile *file)
 /* What comes, hashed as it is written. */
 struct taking {
 	int fd;
-	gnutls_hash_hd_t hash;
+	struct sha256 *hash;
 	uint64_t bytes;
 };
 
 static int put(void *ctx, const void *data, size_t bytes)
 {
 	struct taking *taking = ctx;
-	const char *at = data;
 
-	gnutls_hash(taking->hash, data, bytes);
+	sha256_update(taking->hash, data, bytes);
 	taking->bytes += bytes;
-	while (bytes > 0) {
-		ssize_t wrote = write(taking->fd, at, bytes);
-		if (wrote <= 0)
-			return wrote < 0 ? errno : EIO;
-		at += wrote;
-		bytes -= (size_t)wrote;
-	}
-	return 0;
+	return -file_write_all(taking->fd, data, bytes);
 }
 
 /* As fetch_url(). A node refuses a file of an image only because of the interface. */
@@ -137,12 +134,11 @@ static int ask_node(
 	return result;
 }
 
-/* From one node. False: the reason is in ret_error. */
+/* Replace the content of `fd` with the file from one node. False: the reason is in ret_error. */
 static bool fetch_from(struct image_fetch *fetch, const Pxe__Member *node,
-	const Pxe__ImageFile *file, const char *part, char *ret_error, size_t error_bytes)
+	const Pxe__ImageFile *file, int fd, char *ret_error, size_t error_bytes)
 {
-	struct taking taking = {
-		.fd = open(part, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0666)};
+	struct taking taking = {.fd = fd};
 	char url[FETCH_URL_BYTES];
 	struct fetch_url from = {.url = url,
 		.tries = 1,
@@ -153,54 +149,80 @@ static bool fetch_from(struct image_fetch *fetch, const Pxe__Member *node,
 	uint8_t sha256[32];
 	int result;
 
-	if (taking.fd < 0) {
-		snprintf(ret_error, error_bytes, "cannot write %.300s: %s", part, strerror(errno));
-		return false;
-	}
-	if (gnutls_hash_init(&taking.hash, GNUTLS_DIG_SHA256) != 0)
-		abort();
+	if (lseek(fd, 0, SEEK_CUR) > 0 && (ftruncate(fd, 0) != 0 || lseek(fd, 0, SEEK_SET) != 0))
+		return error_set(
+			false, ret_error, error_bytes, "cannot write: %s", strerror(errno));
+	taking.hash = sha256_new();
 	make_url(fetch, node, file, url);
 	result = ask_node(fetch->ctl, &from, ret_error, error_bytes);
-	gnutls_hash_deinit(taking.hash, sha256);
-	close(taking.fd);
+	sha256_finish(taking.hash, sha256);
 	if (result == CTL_OK &&
-		(taking.bytes != file->bytes || memcmp(sha256, file->sha256.data, 32) != 0)) {
-		snprintf(ret_error, error_bytes, "the data does not match its checksum");
-		return false;
-	}
+		(taking.bytes != file->bytes || memcmp(sha256, file->sha256.data, 32) != 0))
+		return error_set(
+			false, ret_error, error_bytes, "the data does not match its checksum");
 	return result == CTL_OK;
 }
 
-int image_fetch_try(struct image_fetch *fetch, const Pxe__ImageFile *file, const char *path,
-	char *ret_error, size_t error_bytes)
+/* Try each node, starting with the one that served the last file. */
+static int fetch_into(
+	struct image_fetch *fetch, const Pxe__ImageFile *file, int fd, char *ret_error)
 {
-	char part[2 * PATH_MAX + 32], error[400], reasons[1200] = "";
+	struct strbuf reasons = strbuf_over(ret_error, IMAGE_FETCH_ERROR_BYTES);
+	char error[400];
 
-	snprintf(part, sizeof part, "%s" FETCH_PART, path);
+	strbuf_printf(&reasons, "cannot download %.300s from any node:", file->path);
 	for (size_t i = 0; i < fetch->node_count; i++) {
-		size_t at = (fetch->node + i) % fetch->node_count, used = strlen(reasons);
-		if (fetch_from(fetch, fetch->nodes[at], file, part, error, sizeof error)) {
+		size_t at = (fetch->node + i) % fetch->node_count;
+		if (fetch_from(fetch, fetch->nodes[at], file, fd, error, sizeof error)) {
 			fetch->node = at;
-			if (rename(part, path) == 0)
-				return CTL_OK;
-			snprintf(error, sizeof error, "cannot write %.300s: %s", path,
-				strerror(errno));
+			return CTL_OK;
 		}
-		snprintf(reasons + used, sizeof reasons - used, "\n  %s: %s",
-			fetch->nodes[at]->name, error);
+		strbuf_printf(&reasons, "\n  %s: %s", fetch->nodes[at]->name, error);
 	}
-	unlink(part);
-	snprintf(ret_error, error_bytes, "cannot download %.300s from any node:%s", file->path,
-		reasons);
 	return CTL_UNREACHABLE;
 }
 
-int image_fetch_file(struct image_fetch *fetch, const Pxe__ImageFile *file, const char *path)
+static int refuse_write(const char *path, char *ret_error)
 {
-	char error[IMAGE_FETCH_ERROR_BYTES];
-	int result = image_fetch_try(fetch, file, path, error, sizeof error);
+	return error_set(CTL_UNREACHABLE, ret_error, IMAGE_FETCH_ERROR_BYTES,
+		"cannot write %.300s: %s", path, strerror(errno));
+}
 
-	return result == CTL_OK ? CTL_OK : ctl_fail(fetch->ctl, (enum ctl_exit)result, "%s", error);
+int image_fetch_file(
+	struct image_fetch *fetch, const Pxe__ImageFile *file, const char *path, char *ret_error)
+{
+	char part[2 * PATH_MAX + 32];
+
+	snprintf(part, sizeof part, "%s" FETCH_PART, path);
+	int fd = open(part, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0666);
+	int result =
+		fd < 0 ? refuse_write(part, ret_error) : fetch_into(fetch, file, fd, ret_error);
+	if (fd >= 0)
+		close(fd);
+	if (result == CTL_OK && rename(part, path) != 0)
+		result = refuse_write(path, ret_error);
+	if (result != CTL_OK)
+		unlink(part);
+	return result;
+}
+
+int image_fetch_read(const struct ctl *ctl, const Pxe__ObjectList *members,
+	const Pxe__ImageVersion *version, const Pxe__ImageFile *file, char *ret_data,
+	char *ret_error)
+{
+	struct image_fetch fetch = {.ctl = ctl, .version = version, .by_hash = version == NULL};
+
+	if (!choose_nodes(&fetch, members))
+		return error_set(
+			CTL_UNREACHABLE, ret_error, IMAGE_FETCH_ERROR_BYTES, FETCH_NO_NODE);
+	int fd = memfd_create("pxectl-file", MFD_CLOEXEC);
+	if (fd < 0)
+		return refuse_write(file->path, ret_error);
+	int result = fetch_into(&fetch, file, fd, ret_error);
+	if (result == CTL_OK && file_read_at(fd, 0, ret_data, file->bytes) != 0)
+		result = refuse_write(file->path, ret_error);
+	close(fd);
+	return result;
 }
 
 /* CTL_OK, or the reason in ret_error. */
@@ -209,10 +231,9 @@ static int blob_from(struct image_fetch *fetch, size_t at, struct fetch_url *int
 {
 	int result;
 
-	if (fetch->silent[at] >= FETCH_SILENT_MAX) {
-		snprintf(ret_error, error_bytes, "the node did not respond");
-		return CTL_UNREACHABLE;
-	}
+	if (fetch->silent[at] >= FETCH_SILENT_MAX)
+		return error_set(
+			CTL_UNREACHABLE, ret_error, error_bytes, "the node did not respond");
 	result = ask_node(fetch->ctl, into, ret_error, error_bytes);
 	fetch->silent[at] = result == CTL_UNREACHABLE ? fetch->silent[at] + 1 : 0;
 	if (result == CTL_OK && !is_right(into->ctx)) {
@@ -225,22 +246,21 @@ static int blob_from(struct image_fetch *fetch, size_t at, struct fetch_url *int
 int image_fetch_blob(struct image_fetch *fetch, const uint8_t sha256[32], struct fetch_url *into,
 	bool (*is_right)(void *ctx), char *ret_error, size_t error_bytes)
 {
+	struct strbuf reasons = strbuf_over(ret_error, error_bytes);
 	char url[FETCH_URL_BYTES], error[400];
 
 	into->url = url;
 	into->tries = 1;
 	into->stall_s = FETCH_STALL_S;
 	into->curl = fetch->curl;
-	ret_error[0] = '\0';
 	for (size_t i = 0; i < fetch->node_count; i++) {
-		size_t at = (fetch->node + i) % fetch->node_count, used = strlen(ret_error);
+		size_t at = (fetch->node + i) % fetch->node_count;
 		make_blob_url(fetch->nodes[at], sha256, url);
 		if (blob_from(fetch, at, into, is_right, error, sizeof error) == CTL_OK) {
 			fetch->node = at;
 			return CTL_OK;
 		}
-		snprintf(ret_error + used, error_bytes - used, "\n  %s: %s", fetch->nodes[at]->name,
-			error);
+		strbuf_printf(&reasons, "\n  %s: %s", fetch->nodes[at]->name, error);
 	}
 	return CTL_UNREACHABLE;
 }
@@ -249,9 +269,8 @@ int image_fetch_open(const struct ctl *ctl, const struct image_lists *lists,
 	const Pxe__ImageVersion *version, struct image_fetch *ret_fetch)
 {
 	*ret_fetch = (struct image_fetch){.ctl = ctl, .version = version};
-	choose_nodes(ret_fetch, lists);
-	if (ret_fetch->node_count == 0)
-		return ctl_fail(ctl, CTL_UNREACHABLE, "no node serves HTTP");
+	if (!choose_nodes(ret_fetch, lists->members))
+		return ctl_fail(ctl, CTL_UNREACHABLE, FETCH_NO_NODE);
 	ret_fetch->curl = curl_easy_init();
 	return CTL_OK;
 }

@@ -25,11 +25,14 @@ int image_fetch_open(const struct ctl *ctl, const struct image_lists *lists,
 	const Pxe__ImageVersion *version, struct image_fetch *ret_fetch);
 /* Also of one that was not opened, if it is zeroed. */
 void image_fetch_close(struct image_fetch *fetch);
-/* An exit code, told unless CTL_OK. */
-int image_fetch_file(struct image_fetch *fetch, const Pxe__ImageFile *file, const char *path);
-/* The same, with the reason in ret_error. Several threads may do it, each with its own `fetch`. */
-int image_fetch_try(struct image_fetch *fetch, const Pxe__ImageFile *file, const char *path,
-	char *ret_error, size_t error_bytes);
+/* Download a file to `path`. CTL_OK, or CTL_UNREACHABLE with the reason in ret_error, which has
+ * IMAGE_FETCH_ERROR_BYTES. Several threads may call it, each with its own `fetch`. */
+int image_fetch_file(
+	struct image_fetch *fetch, const Pxe__ImageFile *file, const char *path, char *ret_error);
+/* The same for one small file, into file->bytes at ret_data. `version` NULL: request it by hash. */
+int image_fetch_read(const struct ctl *ctl, const Pxe__ObjectList *members,
+	const Pxe__ImageVersion *version, const Pxe__ImageFile *file, char *ret_data,
+	char *ret_error);
 /* A file by its hash, to who takes it: on_begin, put, put_bytes, validator and ctx of `into` are the
  * caller's, who keeps put_bytes right: the next node goes on where one broke off. Ends when one
  * gave the last byte and is_right(ctx). Who was silent three times is asked no more. CTL_OK, or CTL_UNREACHABLE with all reasons in ret_error.

@@ -1,15 +1,14 @@
 #include "ctl/image/image_files.h"
 
 #include "ctl/object/edit.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/sha256.h"
 #include "proto/msg/manifest.h"
 
-#include <assert.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fnmatch.h>
-#include <gnutls/crypto.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -41,15 +40,16 @@ static bool wanted(const struct search *search, const char *path)
  * shall not give away what it points to. */
 static int check_inside(const struct search *search, const char *source)
 {
-	size_t bytes = search->root != NULL ? strlen(search->root) : 0;
-	char *real = search->root != NULL ? realpath(source, NULL) : NULL;
+	if (search->root == NULL)
+		return CTL_OK;
+	size_t bytes = strlen(search->root);
+	char *real = realpath(source, NULL);
 	int result = CTL_OK;
 
-	if (search->root != NULL && real == NULL) {
+	if (real == NULL) {
 		result = ctl_fail(
 			search->ctl, CTL_USAGE, "cannot read %s: %s", source, strerror(errno));
-	} else if (search->root != NULL &&
-		   (strncmp(real, search->root, bytes) != 0 || (bytes > 1 && real[bytes] != '/'))) {
+	} else if (strncmp(real, search->root, bytes) != 0 || (bytes > 1 && real[bytes] != '/')) {
 		result = ctl_fail(search->ctl, CTL_USAGE,
 			"%s links to %s, which is outside the directory; copy the file into the "
 			"directory, or exclude it with --only",
@@ -57,6 +57,13 @@ static int check_inside(const struct search *search, const char *source)
 	}
 	free(real);
 	return result;
+}
+
+void image_files_add(struct image_file_at **list, size_t *count, const char *path,
+	const char *source, uint64_t bytes)
+{
+	ARRAY_PUSH(
+		*list, *count, (struct image_file_at){mem_strdup(path), mem_strdup(source), bytes});
 }
 
 static int add_file(struct search *search, const char *path, const char *source, uint64_t bytes)
@@ -71,12 +78,7 @@ static int add_file(struct search *search, const char *path, const char *source,
 			"archive",
 			MANIFEST_MANY_MAX);
 	}
-	search->files = realloc(search->files, (search->count + 1) * sizeof *search->files);
-	assert(search->files != NULL);
-	search->files[search->count] = (struct image_file_at){strdup(path), strdup(source), bytes};
-	assert(search->files[search->count].path != NULL &&
-		search->files[search->count].source != NULL);
-	search->count++;
+	image_files_add(&search->files, &search->count, path, source, bytes);
 	return CTL_OK;
 }
 
@@ -166,6 +168,11 @@ static int compare_found(const void *a, const void *b)
 		((const struct image_file_at *)a)->path, ((const struct image_file_at *)b)->path);
 }
 
+void image_files_sort(struct image_file_at *list, size_t count)
+{
+	ARRAY_SORT(list, count, compare_found);
+}
+
 /* ---- hashing */
 
 /* Before hours go by with hashing: only the hashes are not known yet. */
@@ -186,7 +193,7 @@ static int name_version(const struct ctl *ctl, Pxe__ImageVersion *version)
 
 	if (manifest_text(version, &text, &bytes) != 0)
 		return ctl_fail(ctl, CTL_REFUSED, "out of memory");
-	gnutls_hash_fast(GNUTLS_DIG_SHA256, text, bytes, digest);
+	sha256_of(text, bytes, digest);
 	free(text);
 	edit_set_bytes(&version->digest, digest, sizeof digest);
 	return CTL_OK;
@@ -221,18 +228,16 @@ static void take_hashes(const struct image_hash *hashes, struct image_files *fil
 int image_files_of(const struct ctl *ctl, const char *image, struct image_file_at *list,
 	size_t count, struct image_files *ret_files)
 {
-	struct image_hash *hashes = calloc(count + 1, sizeof *hashes);
+	struct image_hash *hashes = mem_calloc(count, sizeof *hashes);
 	int result;
 
 	memset(ret_files, 0, sizeof *ret_files);
 	ret_files->version = edit_new(&pxe__image_version__descriptor);
 	edit_set_text(&ret_files->version->image, image);
-	ret_files->version->files = calloc(count + 1, sizeof(Pxe__ImageFile *));
-	ret_files->sources = calloc(count + 1, sizeof(char *));
-	ret_files->stamps = calloc(count + 1, sizeof *ret_files->stamps);
-	assert(hashes != NULL && ret_files->version->files != NULL && ret_files->sources != NULL &&
-		ret_files->stamps != NULL);
-	qsort(list, count, sizeof *list, compare_found);
+	ret_files->version->files = mem_calloc(count, sizeof(Pxe__ImageFile *));
+	ret_files->sources = mem_calloc(count, sizeof(char *));
+	ret_files->stamps = mem_calloc(count, sizeof *ret_files->stamps);
+	image_files_sort(list, count);
 	for (size_t i = 0; i < count; i++) {
 		hashes[i] =
 			(struct image_hash){.source = list[i].source, .expected = list[i].bytes};

@@ -21,6 +21,11 @@ struct image_file_at {
  * of it refuses the whole. CTL_OK, or an exit code after telling. */
 int image_files_find(const struct ctl *ctl, const char *path, const char *const *patterns,
 	size_t pattern_count, struct image_file_at **ret_list, size_t *ret_count);
+/* Appends copies of the strings to a heap array. */
+void image_files_add(struct image_file_at **list, size_t *count, const char *path,
+	const char *source, uint64_t bytes);
+/* By path. */
+void image_files_sort(struct image_file_at *list, size_t count);
 /* In every case. */
 void image_files_free_list(struct image_file_at *list, size_t count);
 /* What an image may not hold is refused before anything is hashed. */

@@ -1,12 +1,12 @@
 #include "ctl/image/image_hash.h"
 
 #include "ctl/image/image_crew.h"
+#include "proto/base/mem.h"
+#include "proto/base/sha256.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <gnutls/crypto.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -38,19 +38,18 @@ bool image_stamp_same(const struct image_stamp *a, const struct image_stamp *b)
 
 /* *done grows with what was read. */
 static int hash_open(
-	struct image_hash *file, int fd, gnutls_hash_hd_t hash, atomic_uint_fast64_t *done)
+	struct image_hash *file, int fd, struct sha256 *hash, atomic_uint_fast64_t *done)
 {
-	uint8_t *buffer = malloc(HASH_READ_BYTES);
+	uint8_t *buffer = mem_alloc(HASH_READ_BYTES);
 	struct stat before, after;
 	struct image_stamp stamp;
 	uint64_t bytes = 0;
 	ssize_t got = 0;
 	int error;
 
-	assert(buffer != NULL);
 	error = fstat(fd, &before) == 0 ? 0 : errno;
 	while (error == 0 && (got = read(fd, buffer, HASH_READ_BYTES)) > 0) {
-		gnutls_hash(hash, buffer, (size_t)got);
+		sha256_update(hash, buffer, (size_t)got);
 		bytes += (uint64_t)got;
 		atomic_fetch_add(done, (uint64_t)got);
 	}
@@ -65,17 +64,13 @@ static int hash_open(
 
 static int hash_one(struct image_hash *file, atomic_uint_fast64_t *done)
 {
-	gnutls_hash_hd_t hash;
-	int fd = open(file->source, O_RDONLY | O_CLOEXEC), error;
+	int fd = open(file->source, O_RDONLY | O_CLOEXEC);
 
 	if (fd < 0)
 		return errno;
-	if (gnutls_hash_init(&hash, GNUTLS_DIG_SHA256) != 0) {
-		close(fd);
-		return ENOSYS;
-	}
-	error = hash_open(file, fd, hash, done);
-	gnutls_hash_deinit(hash, file->sha256);
+	struct sha256 *hash = sha256_new();
+	int error = hash_open(file, fd, hash, done);
+	sha256_finish(hash, file->sha256);
 	close(fd);
 	return error;
 }

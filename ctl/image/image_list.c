@@ -2,31 +2,19 @@
 
 #include "ctl/client/client.h"
 #include "ctl/image/image_fetch.h"
-#include "ctl/image/temp_tree.h"
 #include "ctl/object/edit.h"
+#include "proto/base/array.h"
+#include "proto/base/file.h"
+#include "proto/base/mem.h"
 #include "proto/msg/manifest_list.h"
 
-#include <assert.h>
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 /* ---- to be pushed */
-
-static int write_all(int fd, const char *text, size_t bytes)
-{
-	while (bytes > 0) {
-		ssize_t written = write(fd, text, bytes);
-		if (written < 0)
-			return -errno;
-		text += written;
-		bytes -= (size_t)written;
-	}
-	return 0;
-}
 
 /* An image of one file, which is the text. */
 static void take_text(struct image_list *list, const struct stat *st)
@@ -38,14 +26,10 @@ static void take_text(struct image_list *list, const struct stat *st)
 	edit_set_bytes(&file->sha256, list->record.digest.data, 32);
 	file->bytes = list->record.list_bytes;
 	files->version = edit_new(&pxe__image_version__descriptor);
-	files->version->files = calloc(1, sizeof(Pxe__ImageFile *));
-	files->sources = calloc(1, sizeof(char *));
-	files->stamps = calloc(1, sizeof *files->stamps);
-	assert(files->version->files != NULL && files->sources != NULL && files->stamps != NULL);
-	files->version->files[0] = file;
-	files->version->n_files = 1;
-	if (asprintf(&files->sources[0], "/proc/self/fd/%d", list->fd) < 0)
-		abort();
+	ARRAY_PUSH(files->version->files, files->version->n_files, file);
+	files->sources = mem_alloc(sizeof *files->sources);
+	files->stamps = mem_alloc(sizeof *files->stamps);
+	files->sources[0] = mem_printf("/proc/self/fd/%d", list->fd);
 	files->stamps[0] = image_stamp_of(st);
 }
 
@@ -67,7 +51,7 @@ int image_list_make(
 	list.record.list_files = (uint32_t)version->n_files;
 	list.record.list_bytes = bytes;
 	list.fd = memfd_create("pxectl-list", MFD_CLOEXEC);
-	err = list.fd < 0 ? -errno : write_all(list.fd, text, bytes);
+	err = list.fd < 0 ? -errno : file_write_all(list.fd, text, bytes);
 	free(text);
 	if (err != 0 || fstat(list.fd, &st) != 0) {
 		if (list.fd >= 0)
@@ -88,78 +72,37 @@ void image_list_fini(struct image_list *list)
 
 /* ---- of the cluster */
 
-static Pxe__ImageVersion *own_version(
-	const struct image_lists *lists, const Pxe__ImageVersion *version)
+int image_list_fill(
+	const struct ctl *ctl, const Pxe__ObjectList *members, const Pxe__ImageVersion *version)
 {
-	for (size_t i = 0; i < lists->versions->n_image_versions; i++)
-		if (lists->versions->image_versions[i] == version)
-			return lists->versions->image_versions[i];
-	return NULL;
-}
+	Pxe__ImageVersion *filled = (Pxe__ImageVersion *)(uintptr_t)version;
+	char name[] = "the list of files", error[IMAGE_FETCH_ERROR_BYTES];
+	const Pxe__ImageFile file = {
+		.path = name, .sha256 = version->digest, .bytes = version->list_bytes};
 
-static bool read_list(const char *path, Pxe__ImageVersion *version)
-{
-	char *text = malloc(version->list_bytes + 1);
-	FILE *file = fopen(path, "re");
-	bool right;
-
-	assert(text != NULL);
-	right = file != NULL && fread(text, 1, version->list_bytes, file) == version->list_bytes &&
-		manifest_list_fill(version, text, version->list_bytes) == 0;
-	if (file != NULL)
-		fclose(file);
-	free(text);
-	return right;
-}
-
-static int fetch_list(const struct ctl *ctl, struct image_fetch *fetch, Pxe__ImageVersion *version)
-{
-	Pxe__ImageFile file = PXE__IMAGE_FILE__INIT;
-	char name[] = "the list of files";
-	struct temp_tree tree;
-	char path[sizeof tree.path + 8];
-	int result = temp_tree_open(ctl, &tree);
-
-	if (result != CTL_OK)
-		return result;
-	file.path = name;
-	file.sha256 = version->digest;
-	file.bytes = version->list_bytes;
-	snprintf(path, sizeof path, "%s/list", tree.path);
-	result = image_fetch_file(fetch, &file, path);
-	if (result == CTL_OK && !read_list(path, version))
+	if (version->list_files == 0)
+		return CTL_OK;
+	if (file.sha256.len != 32 || file.bytes > (uint64_t)MANIFEST_MANY_MAX * MANIFEST_LINE_MAX)
+		return ctl_fail(ctl, CTL_REFUSED, "the node's list of versions is malformed");
+	char *text = mem_calloc(file.bytes + 1, 1);
+	int result = image_fetch_read(ctl, members, NULL, &file, text, error);
+	if (result != CTL_OK) {
+		ctl_fail(ctl, (enum ctl_exit)result, "%s", error);
+	} else if (manifest_list_fill(filled, text, file.bytes) != 0) {
 		result = ctl_fail(ctl, CTL_REFUSED, "the list of files of image %s is malformed",
 			version->image);
-	temp_tree_close(&tree);
-	return result;
-}
-
-int image_list_fill(
-	const struct ctl *ctl, struct image_lists *lists, const Pxe__ImageVersion *version)
-{
-	Pxe__ImageVersion *own = own_version(lists, version);
-	struct image_fetch fetch;
-	int result;
-
-	if (own == NULL || own->list_files == 0)
-		return CTL_OK;
-	if (own->digest.len != 32 ||
-		own->list_bytes > (uint64_t)MANIFEST_MANY_MAX * MANIFEST_LINE_MAX)
-		return ctl_fail(ctl, CTL_REFUSED, "the node's list of versions is malformed");
-	result = image_fetch_open(ctl, lists, version, &fetch);
-	fetch.by_hash = true;
-	if (result == CTL_OK)
-		result = fetch_list(ctl, &fetch, own);
-	image_fetch_close(&fetch);
-	if (result == CTL_OK)
-		own->list_files = 0;
-	own->list_bytes = result == CTL_OK ? 0 : own->list_bytes;
+	} else {
+		filled->list_files = 0;
+		filled->list_bytes = 0;
+	}
+	free(text);
 	return result;
 }
 
 void image_list_try(
 	const struct ctl *ctl, struct image_lists *lists, const Pxe__ImageVersion *version)
 {
+	const Pxe__ObjectList *members = lists->members;
 	struct ctl silent = *ctl;
 
 	silent.quiet = true;
@@ -167,8 +110,8 @@ void image_list_try(
 	if (silent.err == NULL)
 		return;
 	if (version->list_files != 0 &&
-		(lists->members != NULL || client_list(&silent, PXE__OBJECT_KIND__OBJECT_MEMBER,
-						   NULL, &lists->members) == CTL_OK))
-		(void)image_list_fill(&silent, lists, version);
+		(members != NULL || client_objects(&silent, PXE__OBJECT_KIND__OBJECT_MEMBER, NULL,
+					    &members) == CTL_OK))
+		(void)image_list_fill(&silent, members, version);
 	fclose(silent.err);
 }

@@ -18,10 +18,10 @@ int image_list_make(
 	const struct ctl *ctl, const struct image_files *files, struct image_list *ret_list);
 void image_list_fini(struct image_list *list);
 
-/* The files of a version of `lists`, which has members, unless they are there: from a node that
- * holds the list. Then it is a version as any. An exit code, told unless CTL_OK. */
+/* Add the files to a listed version whose record lacks them, by downloading its list from one of
+ * `members`. This modifies `version`. CTL_OK, or an exit code after printing the error. */
 int image_list_fill(
-	const struct ctl *ctl, struct image_lists *lists, const Pxe__ImageVersion *version);
+	const struct ctl *ctl, const Pxe__ObjectList *members, const Pxe__ImageVersion *version);
 /* The same for who does without them when they cannot be had: tells nothing. */
 void image_list_try(
 	const struct ctl *ctl, struct image_lists *lists, const Pxe__ImageVersion *version);

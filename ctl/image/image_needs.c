@@ -16,7 +16,7 @@ struct needs {
 	struct ctl *ctl;
 	image_needs_report *report;
 	void *ctx;
-	Pxe__ObjectList *profiles, *settings;
+	const Pxe__ObjectList *profiles, *settings;
 	struct image_lists lists;
 	/* The image that is being checked. Either version may be NULL. */
 	const char *image;
@@ -146,21 +146,14 @@ static void check_image(struct needs *needs, const char *image)
 	check_cluster(needs);
 }
 
-/* Of the images whose names begin with `prefix`. Call needs_fini() in any case. */
+/* Of the images whose names begin with `prefix`. Call image_lists_fini() in any case. */
 static bool needs_load(struct needs *needs, const char *prefix)
 {
-	return client_list(needs->ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", &needs->profiles) ==
+	return client_objects(needs->ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", &needs->profiles) ==
 		       CTL_OK &&
-	       client_list(needs->ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &needs->settings) ==
-		       CTL_OK &&
+	       client_objects(needs->ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "",
+		       &needs->settings) == CTL_OK &&
 	       image_lists_load_one(needs->ctl, prefix, &needs->lists) == CTL_OK;
-}
-
-static void needs_fini(struct needs *needs)
-{
-	pxe__object_list__free_unpacked(needs->profiles, NULL);
-	pxe__object_list__free_unpacked(needs->settings, NULL);
-	image_lists_fini(&needs->lists);
 }
 
 void image_needs_check(struct ctl *ctl, image_needs_report *report, void *ctx)
@@ -170,7 +163,7 @@ void image_needs_check(struct ctl *ctl, image_needs_report *report, void *ctx)
 	if (needs_load(&needs, ""))
 		for (size_t i = 0; i < needs.lists.images->n_images; i++)
 			check_image(&needs, needs.lists.images->images[i]->name);
-	needs_fini(&needs);
+	image_lists_fini(&needs.lists);
 }
 
 static void print_warning(void *ctx, const char *user, const char *text)
@@ -196,5 +189,5 @@ void image_needs_warn(struct ctl *ctl, const char *image)
 			"version: pxectl image tag %s@prev\n",
 			image);
 	}
-	needs_fini(&needs);
+	image_lists_fini(&needs.lists);
 }

@@ -7,21 +7,18 @@
 
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
-#include "ctl/image/image_archive.h"
 #include "ctl/image/image_list.h"
 #include "ctl/image/image_needs.h"
 #include "ctl/image/image_room.h"
 #include "ctl/image/image_upload.h"
-#include "ctl/image/temp_tree.h"
 #include "ctl/object/edit.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/msg/manifest.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #define PUSH_TRIES    3
@@ -50,12 +47,9 @@ static bool keep_missing(void *ctx, const Pxe__AdminReply *reply)
 		return true;
 	if (all == NULL)
 		all = push->missing = edit_new(&pxe__push_missing__descriptor);
-	all->sha256 =
-		mem_realloc(all->sha256, all->n_sha256 + more->n_sha256 + 1, sizeof *all->sha256);
 	for (size_t i = 0; i < more->n_sha256; i++) {
-		all->sha256[all->n_sha256] = (ProtobufCBinaryData){0, NULL};
-		edit_set_bytes(
-			&all->sha256[all->n_sha256++], more->sha256[i].data, more->sha256[i].len);
+		edit_set_bytes(ARRAY_APPEND(all->sha256, all->n_sha256), more->sha256[i].data,
+			more->sha256[i].len);
 	}
 	push->next = more->list_next;
 	return true;
@@ -75,7 +69,6 @@ static void tell_old_node(void *ctx, const Pxe__AdminReply *reply)
 
 static int ask_missing(struct push *push, uint64_t list_at)
 {
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__PushBegin body = PXE__PUSH_BEGIN__INIT;
 	struct client_call call = {.idle_ms = PUSH_IDLE_MS,
 		.total_ms = PUSH_TOTAL_MS,
@@ -87,9 +80,7 @@ static int ask_missing(struct push *push, uint64_t list_at)
 	body.version = push->record;
 	body.list_at = list_at;
 	push->next = 0;
-	request.body_case = PXE__ADMIN_REQUEST__BODY_PUSH_BEGIN;
-	request.push_begin = &body;
-	return client_ask(push->ctl, &request, &call);
+	return client_stream(push->ctl, &body.base, &call);
 }
 
 static void forget_missing(struct push *push)
@@ -100,9 +91,9 @@ static void forget_missing(struct push *push)
 
 /* ---- sending */
 
-static int post(void *ctx, Pxe__AdminRequest *request)
+static int post(void *ctx, const ProtobufCMessage *body, uint64_t *ret_sequence)
 {
-	return client_post(ctx, request);
+	return client_send(ctx, body, ret_sequence);
 }
 
 static int take(void *ctx, unsigned timeout_ms, Pxe__AdminReply **ret_reply)
@@ -192,7 +183,6 @@ static bool keep_state(void *ctx, const Pxe__AdminReply *reply)
 
 static int commit(struct push *push)
 {
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__PushCommit body = PXE__PUSH_COMMIT__INIT;
 	struct client_call call = {.idle_ms = PUSH_IDLE_MS,
 		.total_ms = push->ctl->timeout_ms != 0 ? push->ctl->timeout_ms : UINT_MAX,
@@ -202,9 +192,7 @@ static int commit(struct push *push)
 	int result;
 
 	body.version = push->record;
-	request.body_case = PXE__ADMIN_REQUEST__BODY_PUSH_COMMIT;
-	request.push_commit = &body;
-	result = client_ask(push->ctl, &request, &call);
+	result = client_stream(push->ctl, &body.base, &call);
 	if (!push->ctl->quiet && isatty(fileno(push->ctl->err)) && push->state != NULL)
 		fputc('\n', push->ctl->err);
 	return result;
@@ -215,7 +203,7 @@ static int push_once(struct push *push)
 	int result = begin(push);
 
 	if (result == CTL_OK && push->missing == NULL)
-		return ctl_fail(push->ctl, CTL_REFUSED, "the node's reply is malformed");
+		return client_malformed(push->ctl);
 	if (result == CTL_OK && push->missing->n_sha256 > 0)
 		result = send_missing(push);
 	return result == CTL_OK ? commit(push) : result;
@@ -226,7 +214,7 @@ static int print_result(const struct push *push, const char *image, const char *
 	char digest[SHOW_BYTES];
 
 	if (push->state == NULL)
-		return ctl_fail(push->ctl, CTL_REFUSED, "the node's reply is malformed");
+		return client_malformed(push->ctl);
 	if (push->ctl->format == CTL_JSON)
 		return ctl_print_json_with(push->ctl, &push->state->base, "system", system_json);
 	fprintf(push->ctl->out, "image %s -> sha256:%s, on %zu node%s (revision %" PRIu64 ")\n",
@@ -274,63 +262,6 @@ static int push_files(struct ctl *ctl, struct image_files *files, const char *sy
 int image_push(struct ctl *ctl, struct image_files *files)
 {
 	return push_files(ctl, files, NULL);
-}
-
-/* ---- sources */
-
-static bool is_unpacked(const struct ctl *ctl, const char *path, enum image_unpack unpack)
-{
-	if (unpack == IMAGE_UNPACK_NEVER)
-		return false;
-	if (image_archive_is(path))
-		return true;
-	if (image_archive_kind(path) == IMAGE_ARCHIVE_NONE)
-		return false;
-	if (unpack == IMAGE_UNPACK_BY_NAME) {
-		ctl_note(ctl,
-			"%s is an archive, but its name has no archive suffix, so it is stored as "
-			"one file. To unpack it, rename it or run: pxectl image add NAME "
-			"file:///PATH",
-			path);
-	}
-	return unpack == IMAGE_UNPACK_BY_CONTENT;
-}
-
-int image_source_open(const struct ctl *ctl, const char *path, enum image_unpack unpack,
-	struct image_source *ret_source)
-{
-	struct temp_tree *tree;
-	struct stat st;
-	int result;
-
-	memset(ret_source, 0, sizeof *ret_source);
-	if (stat(path, &st) != 0)
-		return ctl_fail(ctl, CTL_USAGE, "cannot read %s: %s", path, strerror(errno));
-	if (snprintf(ret_source->path, sizeof ret_source->path, "%s", path) >=
-		(int)sizeof ret_source->path)
-		return ctl_fail(ctl, CTL_USAGE, "the path is too long");
-	if (!S_ISREG(st.st_mode) || !is_unpacked(ctl, path, unpack))
-		return CTL_OK;
-	if (image_archive_kind(path) == IMAGE_ARCHIVE_DISC)
-		snprintf(ret_source->iso, sizeof ret_source->iso, "%s", path);
-	tree = mem_calloc(1, sizeof *tree);
-	result = temp_tree_open(ctl, tree);
-	if (result == CTL_OK)
-		result = image_archive_unpack(ctl, path, tree->path, temp_tree_room(tree->path));
-	ret_source->tree = tree;
-	snprintf(ret_source->path, sizeof ret_source->path, "%s", tree->path);
-	if (result != CTL_OK)
-		image_source_close(ret_source);
-	return result;
-}
-
-void image_source_close(struct image_source *source)
-{
-	if (source->tree != NULL) {
-		temp_tree_close(source->tree);
-		free(source->tree);
-		source->tree = NULL;
-	}
 }
 
 int image_push_list(struct ctl *ctl, const char *image, struct image_file_at *list, size_t count,

@@ -2,9 +2,9 @@
 
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define ROOM_ASKED_BYTES (UINT64_C(1) << 30) /* less is hashed in seconds */
@@ -19,19 +19,16 @@ static int compare_sizes(const void *a, const void *b)
 /* Sorted; heap. */
 static uint64_t *sizes_held(const Pxe__ObjectList *versions, size_t *ret_count)
 {
-	size_t count = 0, used = 0;
-	uint64_t *sizes;
+	uint64_t *sizes = mem_alloc(0); /* bsearch() does not accept NULL */
+	size_t count = 0;
 
-	for (size_t i = 0; i < versions->n_image_versions; i++)
-		count += versions->image_versions[i]->n_files;
-	sizes = mem_calloc(count + 1, sizeof *sizes);
 	for (size_t i = 0; i < versions->n_image_versions; i++) {
 		const Pxe__ImageVersion *version = versions->image_versions[i];
 		for (size_t k = 0; k < version->n_files; k++)
-			sizes[used++] = version->files[k]->bytes;
+			ARRAY_PUSH(sizes, count, version->files[k]->bytes);
 	}
-	qsort(sizes, used, sizeof *sizes, compare_sizes);
-	*ret_count = used;
+	ARRAY_SORT(sizes, count, compare_sizes);
+	*ret_count = count;
 	return sizes;
 }
 
@@ -90,7 +87,7 @@ static int judge(const struct ctl *ctl, const Pxe__Status *status, uint64_t need
 
 int image_room_check(struct ctl *ctl, const struct image_file_at *list, size_t count)
 {
-	Pxe__ObjectList *versions = NULL;
+	const Pxe__ObjectList *versions;
 	const Pxe__Status *status;
 	uint64_t total = 0;
 	int result;
@@ -99,11 +96,9 @@ int image_room_check(struct ctl *ctl, const struct image_file_at *list, size_t c
 		total += list[i].bytes;
 	if (total < ROOM_ASKED_BYTES)
 		return CTL_OK;
-	result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, "", &versions);
+	result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, "", &versions);
 	if (result == CTL_OK)
 		result = client_status(ctl, &status);
-	if (result == CTL_OK)
-		result = judge(ctl, status, image_room_needed(versions, list, count));
-	pxe__object_list__free_unpacked(versions, NULL);
-	return result;
+	return result != CTL_OK ? result
+				: judge(ctl, status, image_room_needed(versions, list, count));
 }

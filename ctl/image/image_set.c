@@ -1,34 +1,15 @@
 #include "ctl/image/image_set.h"
 
-#include "proto/base/mem.h"
+#include "proto/base/array.h"
 
-#include <assert.h>
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-
-static int compare_paths(const void *a, const void *b)
-{
-	return strcmp(
-		((const struct image_file_at *)a)->path, ((const struct image_file_at *)b)->path);
-}
-
-/* The set takes over the strings of `files`, and stays sorted by path. */
-static void append(struct image_set *set, const struct image_file_at *files, size_t count)
-{
-	if (count == 0)
-		return;
-	set->files = mem_realloc(set->files, set->file_count + count, sizeof *set->files);
-	memcpy(set->files + set->file_count, files, count * sizeof *files);
-	set->file_count += count;
-	qsort(set->files, set->file_count, sizeof *set->files, compare_paths);
-}
 
 static int check_unique(const struct ctl *ctl, const struct image_set *set, const char *added)
 {
 	for (size_t i = 1; i < set->file_count; i++) {
-		if (compare_paths(&set->files[i - 1], &set->files[i]) == 0) {
+		if (strcmp(set->files[i - 1].path, set->files[i].path) == 0) {
 			return ctl_fail(ctl, CTL_USAGE,
 				"%s and an earlier source both provide '%s'; nothing was pushed. "
 				"Put the files in one directory under different names, and push that",
@@ -41,20 +22,18 @@ static int check_unique(const struct ctl *ctl, const struct image_set *set, cons
 int image_set_add(const struct ctl *ctl, struct image_set *set, const char *path,
 	enum image_unpack unpack, const char *const *patterns, size_t pattern_count)
 {
-	struct image_source *source;
+	struct image_source *source = ARRAY_APPEND(set->sources, set->source_count);
 	struct image_file_at *files;
 	size_t count;
-	int result;
+	int result = image_source_open(ctl, path, unpack, source);
 
-	set->sources = mem_realloc(set->sources, set->source_count + 1, sizeof *set->sources);
-	source = &set->sources[set->source_count];
-	result = image_source_open(ctl, path, unpack, source);
 	if (result != CTL_OK)
 		return result;
-	set->source_count++;
 	result = image_files_find(ctl, source->path, patterns, pattern_count, &files, &count);
-	append(set, files, count);
+	for (size_t i = 0; i < count; i++)
+		ARRAY_PUSH(set->files, set->file_count, files[i]);
 	free(files);
+	image_files_sort(set->files, set->file_count);
 	return result == CTL_OK ? check_unique(ctl, set, path) : result;
 }
 
@@ -75,7 +54,6 @@ const char *image_set_iso(const struct image_set *set)
 int image_set_keep_iso(const struct ctl *ctl, struct image_set *set)
 {
 	const char *iso = image_set_iso(set);
-	struct image_file_at file;
 	struct stat st;
 
 	if (iso == NULL) {
@@ -96,9 +74,8 @@ int image_set_keep_iso(const struct ctl *ctl, struct image_set *set)
 	}
 	if (stat(iso, &st) != 0)
 		return ctl_fail(ctl, CTL_USAGE, "cannot read %s: %s", iso, strerror(errno));
-	file = (struct image_file_at){strdup(IMAGE_SET_ISO), strdup(iso), (uint64_t)st.st_size};
-	assert(file.path != NULL && file.source != NULL);
-	append(set, &file, 1);
+	image_files_add(&set->files, &set->file_count, IMAGE_SET_ISO, iso, (uint64_t)st.st_size);
+	image_files_sort(set->files, set->file_count);
 	return CTL_OK;
 }
 

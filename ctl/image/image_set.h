@@ -7,6 +7,7 @@
 #define CTL_IMAGE_IMAGE_SET_H
 
 #include "ctl/image/image_push.h"
+#include "ctl/image/image_source.h"
 
 /* The path under which an image holds the ISO that it was unpacked from. */
 #define IMAGE_SET_ISO "image.iso"

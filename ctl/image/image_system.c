@@ -2,9 +2,9 @@
 
 #include "ctl/image/medium_image.h"
 #include "ctl/system/recipe_match.h"
+#include "proto/base/strbuf.h"
 #include "proto/rule/rule.h"
 
-#include <assert.h>
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
@@ -41,33 +41,33 @@ static char *system_json(const struct recipe_match *match, const char *next)
 	return text;
 }
 
-static void note_recognised(FILE *out, const struct recipe_match *match, const char *next)
+static void note_recognised(struct strbuf *out, const struct recipe_match *match, const char *next)
 {
 	const struct recipe *recipe = match->recipe;
 	char system[RECIPE_MATCH_TEXT_BYTES];
 
-	fprintf(out, "recognised: %s\n", recipe_match_text(match, system));
+	strbuf_printf(out, "recognised: %s\n", recipe_match_text(match, system));
 	if (match->tied != NULL) {
-		fprintf(out,
+		strbuf_printf(out,
 			"warning: the recipes %s and %s match equally well; name the right one\n",
 			recipe->name, match->tied->name);
 	}
 	if (recipe->refuse != NULL) {
-		fprintf(out, "warning: %s\n", recipe->refuse);
+		strbuf_printf(out, "warning: %s\n", recipe->refuse);
 		return;
 	}
 	if (recipe->value_count > 0 || recipe->files.count > 0) {
-		fputs("note: a profile for this system contains values from the medium. Update "
-		      "any profile created for an earlier version of the image: pxectl profile "
-		      "add-os NAME --replace\n",
-			out);
+		strbuf_add(out,
+			"note: a profile for this system contains values from the medium. Update "
+			"any profile created for an earlier version of the image: pxectl profile "
+			"add-os NAME --replace\n");
 	}
 	if (recipe->var_count > 0)
-		fprintf(out, "variables: pxectl profile add-os --list %s\n", recipe->name);
-	fprintf(out, "next: %s\n", next);
+		strbuf_printf(out, "variables: pxectl profile add-os --list %s\n", recipe->name);
+	strbuf_printf(out, "next: %s\n", next);
 }
 
-static void note_unrecognised(FILE *out, const char *image, const struct image_set *set,
+static void note_unrecognised(struct strbuf *out, const char *image, const struct image_set *set,
 	struct medium *medium, bool keeps_iso)
 {
 	const struct medium_file *file =
@@ -75,14 +75,14 @@ static void note_unrecognised(FILE *out, const char *image, const struct image_s
 	const char *iso = image_set_iso(set);
 
 	if (iso != NULL) {
-		fputs("no recipe recognises this ISO. A small, self-contained ISO can boot as it is\n",
-			out);
+		strbuf_add(out,
+			"no recipe recognises this ISO. A small, self-contained ISO can boot as it is\n");
 		if (!keeps_iso)
-			fputs("next: repeat this command with --keep-iso, then\n", out);
-		fprintf(out, "%s pxectl profile add %s --image %s --iso " IMAGE_SET_ISO "\n",
+			strbuf_add(out, "next: repeat this command with --keep-iso, then\n");
+		strbuf_printf(out, "%s pxectl profile add %s --image %s --iso " IMAGE_SET_ISO "\n",
 			keeps_iso ? "next:" : "     ", image, image);
 	} else if (file != NULL) {
-		fprintf(out,
+		strbuf_printf(out,
 			"note: the ISO was not unpacked, so its system was not recognised. To boot it "
 			"as it is: pxectl profile add %s --image %s --iso '%s'\n",
 			image, image, file->path);
@@ -97,26 +97,23 @@ struct image_system image_system_of(
 	struct recipe_set recipes;
 	struct recipe_match match;
 	struct medium medium;
-	size_t bytes;
-	FILE *notes = open_memstream(&system.notes, &bytes);
+	struct strbuf notes = {0};
 
-	assert(notes != NULL);
 	(void)recipe_set_load(ctl, NULL, &recipes);
 	medium_image_local(set->files, set->file_count, &medium);
 	match = recipe_match(&recipes, &medium, NULL);
 	if (medium.error[0] != '\0') {
-		fprintf(notes, "warning: the system was not recognised: %s\n", medium.error);
+		strbuf_printf(&notes, "warning: the system was not recognised: %s\n", medium.error);
 	} else if (match.recipe != NULL) {
 		next_command(&match, image, next);
-		note_recognised(notes, &match, next);
+		note_recognised(&notes, &match, next);
 		system.json = system_json(&match, next);
 		system.needs_iso =
 			match.recipe->needs_iso || (match.tied != NULL && match.tied->needs_iso);
 	} else {
-		note_unrecognised(notes, image, set, &medium, keeps_iso);
+		note_unrecognised(&notes, image, set, &medium, keeps_iso);
 	}
-	if (fclose(notes) != 0)
-		abort();
+	system.notes = strbuf_take(&notes);
 	medium_fini(&medium);
 	recipe_set_fini(&recipes);
 	return system;

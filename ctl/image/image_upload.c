@@ -2,12 +2,12 @@
 
 #include "ctl/cli/progress.h"
 #include "proto/base/clock.h"
+#include "proto/base/file.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -60,14 +60,6 @@ static const char *source_of(const struct upload *upload, const struct item *ite
 
 /* ---- reading */
 
-static int refuse_changed(const struct upload *upload, const struct item *item)
-{
-	return ctl_fail(upload->ctl, CTL_CONFLICT,
-		"%s changed while it was being pushed; push it again when it is no longer being "
-		"written",
-		source_of(upload, item));
-}
-
 /* As it was when it was hashed? */
 static int check_stamp(const struct upload *upload, const struct item *item)
 {
@@ -79,9 +71,12 @@ static int check_stamp(const struct upload *upload, const struct item *item)
 			source_of(upload, item), strerror(errno));
 	}
 	now = image_stamp_of(&st);
-	return image_stamp_same(&now, &upload->files->stamps[item->file])
-		       ? CTL_OK
-		       : refuse_changed(upload, item);
+	if (image_stamp_same(&now, &upload->files->stamps[item->file]))
+		return CTL_OK;
+	return ctl_fail(upload->ctl, CTL_CONFLICT,
+		"%s changed while it was being pushed; push it again when it is no longer being "
+		"written",
+		source_of(upload, item));
 }
 
 static void close_item(struct item *item)
@@ -94,21 +89,15 @@ static void close_item(struct item *item)
 static int read_part(
 	const struct upload *upload, struct item *item, uint64_t offset, uint8_t *to, size_t bytes)
 {
-	size_t done = 0;
-
 	if (item->fd < 0)
 		item->fd = open(source_of(upload, item), O_RDONLY | O_CLOEXEC);
-	while (item->fd >= 0 && done < bytes) {
-		ssize_t got = pread(item->fd, to + done, bytes - done, (off_t)(offset + done));
-		if (got == 0)
-			return refuse_changed(upload, item);
-		if (got < 0)
-			break;
-		done += (size_t)got;
-	}
-	if (item->fd < 0 || done < bytes) {
+	int error = item->fd < 0 ? -errno : file_read_at(item->fd, offset, to, bytes);
+	int result = error == -EIO ? check_stamp(upload, item) : CTL_OK; /* it may be truncated */
+	if (result != CTL_OK)
+		return result;
+	if (error != 0) {
 		return ctl_fail(upload->ctl, CTL_USAGE, "cannot read %s: %s",
-			source_of(upload, item), strerror(errno));
+			source_of(upload, item), strerror(-error));
 	}
 	return offset + bytes == file_of(upload, item)->bytes || offset == 0
 		       ? check_stamp(upload, item)
@@ -132,13 +121,12 @@ static bool may_send(const struct upload *upload, const struct item *item, uint6
 	return !item->begun || item->next < file_of(upload, item)->bytes;
 }
 
-static int post(struct upload *upload, Pxe__AdminRequest *request, const struct flight *flight)
+static int post(struct upload *upload, const ProtobufCMessage *body, struct flight *flight)
 {
-	int result = upload->io->post(upload->io->ctx, request);
+	int result = upload->io->post(upload->io->ctx, body, &flight->sequence);
 
 	if (result == CTL_OK) {
-		upload->flights[upload->flight_count] = *flight;
-		upload->flights[upload->flight_count++].sequence = request->sequence;
+		upload->flights[upload->flight_count++] = *flight;
 		for (size_t i = 0; i < flight->item_count; i++) {
 			upload->items[flight->items[i]].flying++;
 			upload->items[flight->items[i]].begun = true;
@@ -149,7 +137,6 @@ static int post(struct upload *upload, Pxe__AdminRequest *request, const struct 
 
 static int send_chunk(struct upload *upload, size_t index)
 {
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__PushData body = PXE__PUSH_DATA__INIT;
 	struct item *item = &upload->items[index];
 	const Pxe__ImageFile *file = file_of(upload, item);
@@ -164,15 +151,12 @@ static int send_chunk(struct upload *upload, size_t index)
 	body.offset = item->next;
 	body.data = (ProtobufCBinaryData){bytes, upload->buffer};
 	body.last = item->next + bytes == file->bytes;
-	request.body_case = PXE__ADMIN_REQUEST__BODY_PUSH_DATA;
-	request.push_data = &body;
 	item->next += bytes;
-	return post(upload, &request, &flight);
+	return post(upload, &body.base, &flight);
 }
 
 static int send_batch(struct upload *upload, size_t from, uint64_t now_ms)
 {
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__PushFiles body = PXE__PUSH_FILES__INIT;
 	Pxe__PushData files[UPLOAD_BATCH_FILES], *list[UPLOAD_BATCH_FILES];
 	struct flight flight = {.batch = true};
@@ -201,9 +185,7 @@ static int send_batch(struct upload *upload, size_t from, uint64_t now_ms)
 		flight.items[flight.item_count++] = i;
 	}
 	body.files = list;
-	request.body_case = PXE__ADMIN_REQUEST__BODY_PUSH_FILES;
-	request.push_files = &body;
-	return post(upload, &request, &flight);
+	return post(upload, &body.base, &flight);
 }
 
 /* Fill the window. */
@@ -365,8 +347,7 @@ static int run(struct upload *upload)
 			result = ctl_fail(upload->ctl, CTL_UNREACHABLE,
 				"the node has not responded for %u s", UPLOAD_IDLE_MS / 1000);
 		}
-		if (reply != NULL)
-			pxe__admin_reply__free_unpacked(reply, NULL);
+		pxe__admin_reply__free_unpacked(reply, NULL);
 	}
 	return result;
 }
@@ -448,9 +429,8 @@ int image_upload(struct ctl *ctl, const struct image_files *files, const Pxe__Pu
 	int result;
 
 	assert(files != NULL && files->version != NULL && missing != NULL && io != NULL);
-	upload.items = calloc(files->version->n_files + 1, sizeof *upload.items);
-	upload.buffer = malloc(IMAGE_UPLOAD_CHUNK_BYTES);
-	assert(upload.items != NULL && upload.buffer != NULL);
+	upload.items = mem_calloc(files->version->n_files, sizeof *upload.items);
+	upload.buffer = mem_alloc(IMAGE_UPLOAD_CHUNK_BYTES);
 	total = choose_items(&upload, missing);
 	progress_start(&upload.progress, ctl, "upload", total);
 	result = run(&upload);

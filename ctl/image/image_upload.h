@@ -18,9 +18,9 @@
 
 struct image_upload_io {
 	void *ctx;
-	/* Send; fills request->sequence. An exit code, told unless CTL_OK. */
-	int (*post)(void *ctx, Pxe__AdminRequest *request);
-	/* The next reply, NULL when none came in time; freed by the caller. As above. */
+	/* As client_send(). */
+	int (*post)(void *ctx, const ProtobufCMessage *body, uint64_t *ret_sequence);
+	/* The next reply, as client_take() returns it. */
 	int (*take)(void *ctx, unsigned timeout_ms, Pxe__AdminReply **ret_reply);
 };
 

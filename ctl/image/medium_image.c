@@ -2,31 +2,27 @@
 
 #include "ctl/image/image_fetch.h"
 #include "ctl/image/image_list.h"
-#include "ctl/image/temp_tree.h"
+#include "proto/base/strbuf.h"
 
 #include <errno.h>
 #include <string.h>
 
-static bool read_path(
-	const char *path, uint64_t bytes, char *ret_data, char *ret_error, size_t error_bytes)
-{
-	FILE *file = fopen(path, "re");
-	bool is_read = file != NULL && fread(ret_data, 1, bytes, file) == bytes;
-
-	if (!is_read) {
-		snprintf(ret_error, error_bytes, "cannot read %.500s: %s", path,
-			file != NULL && feof(file) ? "the file was truncated" : strerror(errno));
-	}
-	if (file != NULL)
-		fclose(file);
-	return is_read;
-}
-
 static bool read_local(void *ctx, const struct medium_file *file, char *ret_data, char *ret_error,
 	size_t error_bytes)
 {
+	FILE *stream = fopen(file->origin, "re");
+	bool is_read = stream != NULL && fread(ret_data, 1, file->bytes, stream) == file->bytes;
+
 	(void)ctx;
-	return read_path(file->origin, file->bytes, ret_data, ret_error, error_bytes);
+	if (!is_read) {
+		snprintf(ret_error, error_bytes, "cannot read %.500s: %s",
+			(const char *)file->origin,
+			stream != NULL && feof(stream) ? "the file was truncated"
+						       : strerror(errno));
+	}
+	if (stream != NULL)
+		fclose(stream);
+	return is_read;
 }
 
 void medium_image_local(const struct image_file_at *list, size_t count, struct medium *ret_medium)
@@ -40,34 +36,20 @@ static bool read_remote(void *ctx, const struct medium_file *file, char *ret_dat
 	size_t error_bytes)
 {
 	const struct medium_image *image = ctx;
-	char error[IMAGE_FETCH_ERROR_BYTES] = "";
-	struct image_fetch fetch;
-	struct temp_tree tree;
-	char path[sizeof tree.path + 8];
-	bool is_read = false;
+	char error[IMAGE_FETCH_ERROR_BYTES];
 
-	if (image_fetch_open(image->ctl, image->lists, image->version, &fetch) == CTL_OK &&
-		temp_tree_open(image->ctl, &tree) == CTL_OK) {
-		fetch.by_hash = true;
-		snprintf(path, sizeof path, "%s/file", tree.path);
-		is_read = image_fetch_try(&fetch, file->origin, path, error, sizeof error) ==
-				  CTL_OK &&
-			  read_path(path, file->bytes, ret_data, error, sizeof error);
-		temp_tree_close(&tree);
-	}
-	image_fetch_close(&fetch);
-	if (!is_read) {
-		snprintf(ret_error, error_bytes,
-			"cannot fetch %s of image %s from a node by HTTP. %.600s", file->path,
-			image->version->image, error);
-	}
-	return is_read;
+	if (image_fetch_read(image->ctl, image->lists->members, NULL, file->origin, ret_data,
+		    error) == CTL_OK)
+		return true;
+	return error_set(false, ret_error, error_bytes,
+		"cannot fetch %s of image %s from a node by HTTP: %.600s", file->path,
+		image->version->image, error);
 }
 
 int medium_image_open(const struct ctl *ctl, struct image_lists *lists,
 	const Pxe__ImageVersion *version, struct medium_image *ret_image)
 {
-	int result = image_list_fill(ctl, lists, version);
+	int result = image_list_fill(ctl, lists->members, version);
 
 	if (result != CTL_OK)
 		return result;

@@ -7,9 +7,9 @@
 #include "ctl/image/root_initrd.h"
 #include "ctl/object/edit.h"
 #include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/rule/defaults.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define TREE_URL   "{{image_url}}/" ROOT_IMAGE_TREE
@@ -126,8 +126,8 @@ static int find_facts(struct ctl *ctl, const char *image, struct root_facts *ret
 			error, ref.name);
 	}
 	if (result == CTL_OK)
-		result = image_list_fill(ctl, &lists, version);
-	if (result == CTL_OK && version != NULL && root_facts_file(version) == NULL) {
+		result = image_list_fill(ctl, lists.members, version);
+	if (result == CTL_OK && root_facts_file(version) == NULL) {
 		result = ctl_fail(ctl, CTL_USAGE,
 			"image %s is not a root file system image; push it with --root: pxectl "
 			"image push %s DIR --root",
@@ -145,13 +145,11 @@ static void set_args(int line, bool in_memory, const char *more, Pxe__Profile *p
 {
 	const char *memory =
 		in_memory && lines[line].in_memory != NULL ? lines[line].in_memory : "";
-	char *all = NULL;
+	char *all =
+		mem_printf("%s%s%s%s", lines[line].args, memory, more[0] != '\0' ? " " : "", more);
 
-	if (asprintf(&all, "%s%s%s%s", lines[line].args, memory, more[0] != '\0' ? " " : "",
-		    more) >= 0) {
-		edit_set_text(&profile->args, all);
-		free(all);
-	}
+	edit_set_text(&profile->args, all);
+	free(all);
 }
 
 /* --args without --root: the machine keeps its root. */
@@ -266,8 +264,8 @@ static int check_args(const struct ctl *ctl, const struct invocation *in, const 
 /* Roots are mounted from service addresses: they stay when a node is lost. */
 static int check_nfs(struct ctl *ctl)
 {
-	Pxe__ObjectList *list;
-	int result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &list);
+	const Pxe__ObjectList *list;
+	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &list);
 
 	if (result != CTL_OK)
 		return result;
@@ -280,7 +278,6 @@ static int check_nfs(struct ctl *ctl)
 			"images cannot be mounted because NFS is off. Enable it: pxectl cluster "
 			"set nfs=yes (or use --by http)");
 	}
-	pxe__object_list__free_unpacked(list, NULL);
 	return result;
 }
 

@@ -2,11 +2,8 @@
 
 #include "ctl/image/image_fetch.h"
 #include "ctl/image/root_image.h"
-#include "ctl/image/temp_tree.h"
-#include "proto/base/file.h"
 #include "proto/yaml/yaml_tree.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define FACTS_BYTES_MAX 4096
@@ -21,46 +18,29 @@ const Pxe__ImageFile *root_facts_file(const Pxe__ImageVersion *version)
 	return NULL;
 }
 
-static struct root_facts read_facts(const char *path)
+static struct root_facts read_facts(const char *text)
 {
-	struct root_facts facts = {.system = ROOT_SYSTEM_NONE, .is_outdated = true};
+	struct root_facts facts = {.system = ROOT_SYSTEM_NONE};
 	struct yaml_tree_error error;
-	size_t bytes;
-	char *text;
-
-	if (file_read(path, FACTS_BYTES_MAX, &text, &bytes) != 0)
-		return facts;
 	struct yaml_tree *tree = yaml_tree_new();
-	const struct yaml_node *root = yaml_tree_read(tree, path, text, &error);
+	const struct yaml_node *root = yaml_tree_read(tree, ROOT_IMAGE_FACTS, text, &error);
 	const struct yaml_node *system = yaml_tree_get(root, "system");
 
 	if (system != NULL && system->kind == YAML_TEXT)
 		facts.system = root_system_of_name(system->text);
 	facts.is_outdated = yaml_tree_get(root, "format") == NULL;
 	yaml_tree_free(tree);
-	free(text);
 	return facts;
 }
 
 int root_facts_fetch(struct ctl *ctl, const struct image_lists *lists,
 	const Pxe__ImageVersion *version, struct root_facts *ret_facts)
 {
-	struct image_fetch fetch;
-	struct temp_tree tree;
-	char path[sizeof tree.path + 32];
-	int result = image_fetch_open(ctl, lists, version, &fetch);
+	char text[FACTS_BYTES_MAX] = "", error[IMAGE_FETCH_ERROR_BYTES];
 
-	if (result == CTL_OK)
-		result = temp_tree_open(ctl, &tree);
-	if (result != CTL_OK) {
-		image_fetch_close(&fetch);
-		return result;
-	}
-	snprintf(path, sizeof path, "%s/" ROOT_IMAGE_FACTS, tree.path);
-	result = image_fetch_file(&fetch, root_facts_file(version), path);
-	if (result == CTL_OK)
-		*ret_facts = read_facts(path);
-	temp_tree_close(&tree);
-	image_fetch_close(&fetch);
-	return result;
+	if (image_fetch_read(ctl, lists->members, version, root_facts_file(version), text, error) !=
+		CTL_OK)
+		return ctl_fail(ctl, CTL_UNREACHABLE, "%s", error);
+	*ret_facts = read_facts(text);
+	return CTL_OK;
 }

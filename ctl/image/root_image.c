@@ -3,6 +3,7 @@
 #include "ctl/image/root_initrd.h"
 #include "ctl/image/root_pack.h"
 #include "ctl/image/root_squashfs.h"
+#include "proto/base/file.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -34,20 +35,19 @@ struct making {
 
 static int spool(struct making *making)
 {
-	char *buffer = malloc(IMAGE_BUFFER_BYTES);
+	char *buffer = mem_alloc(IMAGE_BUFFER_BYTES);
 	int fd = open(making->spool, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600),
 	    result = CTL_OK;
-	ssize_t got = 0, wrote = 0;
+	ssize_t got = 0;
 
-	assert(buffer != NULL);
 	while (fd >= 0 && (got = read(STDIN_FILENO, buffer, IMAGE_BUFFER_BYTES)) > 0 &&
-		(wrote = write(fd, buffer, (size_t)got)) == got) {
+		file_write_all(fd, buffer, (size_t)got) == 0) {
 	}
 	if (fd < 0 || got != 0) {
 		result = ctl_fail(making->ctl, CTL_REFUSED,
 			"cannot store the piped input in %s: %s; choose another directory with "
 			"TMPDIR=DIR",
-			making->directory, strerror(wrote > 0 && wrote < got ? ENOSPC : errno));
+			making->directory, strerror(errno));
 	} else if (lseek(fd, 0, SEEK_CUR) == 0) {
 		result = ctl_fail(making->ctl, CTL_USAGE, "the piped input is empty");
 	}
@@ -284,16 +284,14 @@ static int list_files(const struct making *making, struct root_image *image)
 		{ROOT_IMAGE_KERNEL, making->kernel},
 	};
 
-	image->files = mem_calloc(ROOT_IMAGE_FILES, sizeof *image->files);
 	for (size_t i = 0; i < ROOT_IMAGE_FILES; i++) {
 		struct stat st;
 		if (stat(files[i].source, &st) != 0 || !S_ISREG(st.st_mode)) {
 			return ctl_fail(making->ctl, CTL_USAGE, "cannot read %s as a file",
 				files[i].source);
 		}
-		image->files[i] = (struct image_file_at){
-			strdup(files[i].path), strdup(files[i].source), (uint64_t)st.st_size};
-		image->file_count++;
+		image_files_add(&image->files, &image->file_count, files[i].path, files[i].source,
+			(uint64_t)st.st_size);
 	}
 	return CTL_OK;
 }
@@ -379,8 +377,7 @@ int root_image_make(const struct ctl *ctl, const char *source, const struct root
 
 void root_image_fini(struct root_image *image)
 {
-	if (image->files != NULL)
-		image_files_free_list(image->files, image->file_count);
+	image_files_free_list(image->files, image->file_count);
 	temp_tree_close(&image->tree);
 	memset(image, 0, sizeof *image);
 }

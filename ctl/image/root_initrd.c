@@ -1,6 +1,8 @@
 #include "ctl/image/root_initrd.h"
 
 #include "proto/base/array.h"
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 
 #include <archive.h>
 #include <archive_entry.h>
@@ -9,7 +11,6 @@
 #include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define NEWC_HEADER_BYTES 110
@@ -138,11 +139,10 @@ static void skip_zeros(FILE *file)
 
 static int read_packed(FILE *file, unsigned *parts, char *ret_error, size_t error_bytes)
 {
-	struct archive *archive = archive_read_new();
+	struct archive *archive = mem_check(archive_read_new());
 	struct archive_entry *entry;
 	int status;
 
-	assert(archive != NULL);
 	archive_read_support_filter_gzip(archive);
 	archive_read_support_filter_xz(archive);
 	archive_read_support_filter_lzma(archive);
@@ -174,10 +174,8 @@ int root_initrd_read(
 	int err = 0, byte;
 
 	assert(ret_system != NULL && ret_error != NULL && error_bytes > 0);
-	if (file == NULL) {
-		snprintf(ret_error, error_bytes, "%s", strerror(errno));
-		return -EINVAL;
-	}
+	if (file == NULL)
+		return error_set(-EINVAL, ret_error, error_bytes, "%s", strerror(errno));
 	do {
 		skip_zeros(file);
 	} while (skip_entry(file, &parts));

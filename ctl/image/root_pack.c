@@ -3,14 +3,13 @@
 #include "ctl/cli/progress.h"
 #include "ctl/image/root_network.h"
 #include "ctl/image/root_path.h"
+#include "proto/base/mem.h"
 
 #include <archive.h>
-#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <spawn.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
@@ -21,8 +20,6 @@
 #define PACK_SAID_BYTES   600
 #define UNIT_FOLDER       "usr/lib/systemd/system"
 #define UNIT_NAME         "pxecluster-ssh-keys.service"
-
-extern char **environ;
 
 static const char unit[] = "# Many machines run from this tree: each makes its own keys.\n"
 			   "[Unit]\n"
@@ -213,11 +210,10 @@ static int put_tree(struct packing *packing)
 static bool add(struct packing *packing, const char *path, unsigned mode, const char *text,
 	const char *target)
 {
-	struct archive_entry *entry = archive_entry_new();
+	struct archive_entry *entry = mem_check(archive_entry_new());
 	size_t bytes = text != NULL ? strlen(text) : 0;
 	bool done;
 
-	assert(entry != NULL);
 	archive_entry_set_pathname(entry, path);
 	archive_entry_set_mode(entry, mode);
 	archive_entry_set_mtime(entry, (time_t)packing->pack->newest_s, 0);
@@ -254,10 +250,9 @@ static int put_all(struct packing *packing)
 {
 	int result;
 
-	packing->writer = archive_write_new();
-	packing->links = archive_entry_linkresolver_new();
-	packing->buffer = malloc(PACK_BUFFER_BYTES);
-	assert(packing->writer != NULL && packing->links != NULL && packing->buffer != NULL);
+	packing->writer = mem_check(archive_write_new());
+	packing->links = mem_check(archive_entry_linkresolver_new());
+	packing->buffer = mem_alloc(PACK_BUFFER_BYTES);
 	archive_write_set_format_pax_restricted(packing->writer);
 	archive_entry_linkresolver_set_strategy(packing->links, archive_format(packing->writer));
 	progress_start(&packing->progress, packing->ctl, "pack", packing->pack->bytes);

@@ -58,10 +58,8 @@ static int open_directory(struct root_source *source, const char *path)
 	char *const paths[] = {(char *)(uintptr_t)path, NULL};
 
 	source->walk = fts_open(paths, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, by_name);
-	source->archive = archive_read_disk_new();
-	assert(source->archive != NULL);
-	source->entry = archive_entry_new();
-	assert(source->entry != NULL);
+	source->archive = mem_check(archive_read_disk_new());
+	source->entry = mem_check(archive_entry_new());
 	source->top_bytes = strlen(path);
 	archive_read_disk_set_symlink_physical(source->archive);
 	archive_read_disk_set_behavior(
@@ -163,8 +161,7 @@ static int open_tar(struct root_source *source, const char *path)
 	if (source->fd < 0)
 		return refuse_entry(source, source->name, errno);
 	source->stream = unpack_stream_new(source->fd);
-	source->archive = archive_read_new();
-	assert(source->archive != NULL);
+	source->archive = mem_check(archive_read_new());
 	return unpack_stream_open_tar(source->stream, source->archive) ? CTL_OK
 								       : refuse_tar(source);
 }
@@ -213,8 +210,7 @@ static int check_new(struct root_source *source, struct archive_entry *entry)
 		.uid = archive_entry_uid(entry),
 		.gid = archive_entry_gid(entry)};
 	memcpy(seen->path, source->path, bytes);
-	found = tsearch(seen, &source->seen, by_path);
-	assert(found != NULL);
+	found = mem_check(tsearch(seen, &source->seen, by_path));
 	if (*found == seen)
 		return CTL_OK;
 	is_same = S_ISDIR(seen->mode) && seen->mode == (*found)->mode &&
@@ -250,11 +246,11 @@ static int next_of_tar(struct root_source *source, struct archive_entry **ret_en
 int root_source_open(
 	const struct ctl *ctl, const char *path, const char *name, struct root_source **ret_source)
 {
-	struct root_source *source = calloc(1, sizeof *source);
+	struct root_source *source = mem_calloc(1, sizeof *source);
 	struct stat st;
 	int result;
 
-	assert(source != NULL && path != NULL && name != NULL);
+	assert(path != NULL && name != NULL);
 	source->ctl = ctl;
 	source->name = name;
 	source->fd = -1;

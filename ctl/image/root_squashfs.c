@@ -1,5 +1,6 @@
 #include "ctl/image/root_squashfs.h"
 
+#include "ctl/image/little_endian.h"
 #include "ctl/image/root_network.h"
 
 #include <assert.h>
@@ -13,8 +14,6 @@
 
 #define SUPERBLOCK_BYTES 96
 #define USED_BYTES_AT    40 /* 64 bits, little end first */
-
-extern char **environ;
 
 static bool read_superblock(const char *path, uint8_t ret_block[SUPERBLOCK_BYTES], off_t *ret_size)
 {
@@ -42,14 +41,11 @@ bool root_squashfs_is(const char *path)
 static int check_whole(const struct ctl *ctl, const char *path)
 {
 	uint8_t block[SUPERBLOCK_BYTES];
-	uint64_t used = 0;
 	off_t size;
 
 	if (!read_superblock(path, block, &size))
 		return ctl_fail(ctl, CTL_USAGE, "cannot read %s", path);
-	for (size_t i = 0; i < 8; i++)
-		used |= (uint64_t)block[USED_BYTES_AT + i] << (8 * i);
-	return used <= (uint64_t)size
+	return little_endian_64(block + USED_BYTES_AT) <= (uint64_t)size
 		       ? CTL_OK
 		       : ctl_fail(ctl, CTL_USAGE, "%s is truncated; nothing was pushed", path);
 }

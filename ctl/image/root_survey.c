@@ -2,12 +2,13 @@
 
 #include "ctl/image/root_network.h"
 #include "proto/base/array.h"
+#include "proto/base/file.h"
+#include "proto/base/mem.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -34,44 +35,31 @@ static bool is_named(const char *path, const char *name)
 
 static int write_copy(const struct ctl *ctl, struct root_source *source, const char *copy)
 {
-	char *buffer = malloc(SURVEY_BUFFER_BYTES);
+	char *buffer = mem_alloc(SURVEY_BUFFER_BYTES);
 	int fd = open(copy, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	ssize_t got = 0, wrote = 0;
-	int error = errno;
+	int error = fd < 0 ? -errno : 0;
+	ssize_t got = 0;
 
-	assert(buffer != NULL);
-	while (fd >= 0 && (got = root_source_read(source, buffer, SURVEY_BUFFER_BYTES)) > 0 &&
-		(wrote = write(fd, buffer, (size_t)got)) == got) {
-	}
-	if (fd >= 0) {
-		error = wrote < 0 ? errno : ENOSPC; /* a short write: the disk is full */
+	while (error == 0 && (got = root_source_read(source, buffer, SURVEY_BUFFER_BYTES)) > 0)
+		error = file_write_all(fd, buffer, (size_t)got);
+	if (fd >= 0)
 		close(fd);
-	}
 	free(buffer);
-	if (got < 0)
-		return CTL_USAGE;
-	return fd >= 0 && got == 0
-		       ? CTL_OK
-		       : ctl_fail(ctl, CTL_REFUSED,
-				 "cannot write %s: %s; choose another directory with TMPDIR=DIR",
-				 copy, strerror(error));
+	if (error == 0)
+		return got < 0 ? CTL_USAGE : CTL_OK;
+	return ctl_fail(ctl, CTL_REFUSED,
+		"cannot write %s: %s; choose another directory with TMPDIR=DIR", copy,
+		strerror(-error));
 }
 
 static int keep_file(const struct ctl *ctl, struct root_source *source, const char *directory,
 	const char *path, struct root_survey *survey)
 {
-	struct root_file *file;
-	size_t bytes = strlen(directory) + 32;
+	struct root_file *file = ARRAY_APPEND(survey->files, survey->file_count);
 
-	survey->files = realloc(survey->files, (survey->file_count + 1) * sizeof *survey->files);
-	assert(survey->files != NULL);
-	file = &survey->files[survey->file_count];
-	memset(file, 0, sizeof *file);
 	root_path_part(path, &file->part, file->version);
-	file->path = strdup(path);
-	file->copy = malloc(bytes);
-	assert(file->path != NULL && file->copy != NULL);
-	snprintf(file->copy, bytes, "%s/part-%zu", directory, survey->file_count++);
+	file->path = mem_strdup(path);
+	file->copy = mem_printf("%s/part-%zu", directory, survey->file_count - 1);
 	return write_copy(ctl, source, file->copy);
 }
 

@@ -2,6 +2,7 @@
 
 #include "ctl/cli/show.h"
 #include "proto/base/array.h"
+#include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/msg/manifest.h"
 
@@ -229,12 +230,9 @@ int unpack_file_write(struct unpack *unpack, struct unpack_file *file, uint64_t 
 	}
 	if (bytes > 0 && from[0] == '\0' && memcmp(from, from + 1, bytes - 1) == 0)
 		return CTL_OK; /* zeros become a hole */
-	for (size_t done = 0; done < bytes;) {
-		ssize_t wrote = pwrite(file->fd, from + done, bytes - done, (off_t)(offset + done));
-		if (wrote <= 0)
-			return unpack_refuse_write(unpack, file->path);
-		done += (size_t)wrote;
-	}
+	if (lseek(file->fd, (off_t)offset, SEEK_SET) < 0 ||
+		file_write_all(file->fd, data, bytes) != 0)
+		return unpack_refuse_write(unpack, file->path);
 	return CTL_OK;
 }
 

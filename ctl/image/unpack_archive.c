@@ -3,10 +3,10 @@
 #include "ctl/image/little_endian.h"
 #include "ctl/image/unpack_stream.h"
 #include "proto/base/array.h"
+#include "proto/base/mem.h"
 
 #include <archive.h>
 #include <archive_entry.h>
-#include <assert.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -134,8 +134,7 @@ static int take_entries(struct reader *reader)
 static bool open_tar(struct reader *reader, int fd)
 {
 	reader->stream = unpack_stream_new(fd);
-	reader->archive = archive_read_new();
-	assert(reader->archive != NULL);
+	reader->archive = mem_check(archive_read_new());
 	return unpack_stream_open_tar(reader->stream, reader->archive);
 }
 
@@ -227,8 +226,7 @@ int unpack_archive_zip(struct unpack *unpack)
 		(!end.follows_directory && unpack_archive_is_zip(unpack->source_fd)))
 		return unpack_refuse_source(
 			unpack, NULL, "the zip directory at its end is missing");
-	reader.archive = archive_read_new();
-	assert(reader.archive != NULL);
+	reader.archive = mem_check(archive_read_new());
 	archive_read_support_format_zip_seekable(reader.archive);
 	result = archive_read_open_fd(reader.archive, unpack->source_fd, UNPACK_READ_BYTES) ==
 				 ARCHIVE_OK

@@ -1,10 +1,10 @@
 /* The symbolic links of an archive. They are resolved here, one path component at a time, because the
  * kernel would follow an absolute link or ".." to the files of this host. */
 #include "ctl/image/unpack.h"
-
-#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 
 #include <fcntl.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -78,12 +78,12 @@ static enum link_end step(int root_fd, struct walk *walk)
 /* The target that leads from the link `path` directly to `at`. Heap. */
 static char *direct_target(const char *path, const char *at)
 {
-	char *target = mem_alloc(3 * strlen(path) + strlen(at) + 2), *end = target;
+	struct strbuf target = {0};
 
 	for (const char *slash = strchr(path, '/'); slash != NULL; slash = strchr(slash + 1, '/'))
-		end = stpcpy(end, "../");
-	stpcpy(end, at[0] != '\0' ? at : ".");
-	return target;
+		strbuf_add(&target, "../");
+	strbuf_add(&target, at[0] != '\0' ? at : ".");
+	return strbuf_take(&target);
 }
 
 /* Replace link->target with the direct one, or with NULL if the link is left out. */

@@ -6,7 +6,6 @@
 #include "proto/base/mem.h"
 
 #include <archive.h>
-#include <assert.h>
 #include <unistd.h>
 #include <zlib.h>
 
@@ -97,8 +96,7 @@ struct unpack_stream *unpack_stream_new(int fd)
 
 	stream->fd = fd;
 	stream->is_gzip = pread(fd, magic, 2, 0) == 2 && magic[0] == 0x1f && magic[1] == 0x8b;
-	stream->filters = archive_read_new();
-	assert(stream->filters != NULL);
+	stream->filters = mem_check(archive_read_new());
 	archive_read_support_filter_gzip(stream->filters); /* some servers compress a second time */
 	archive_read_support_filter_xz(stream->filters);
 	archive_read_support_filter_zstd(stream->filters);

@@ -4,6 +4,7 @@
 #include "ctl/client/client.h"
 #include "ctl/image/image_needs.h"
 #include "ctl/image/image_push.h"
+#include "ctl/image/image_source.h"
 #include "ctl/site/site_impl.h"
 
 #include <assert.h>

@@ -1,25 +1,12 @@
 #include "ctl/system/recipe_choose.h"
 
+#include "proto/base/strbuf.h"
 #include "proto/base/suggest.h"
 
-#include <stdarg.h>
 #include <string.h>
 
 #define CHOOSE_TEXT_BYTES 3000
 #define CHOOSE_NAMES_MAX  256
-
-static void append(char text[CHOOSE_TEXT_BYTES], const char *format, ...)
-	__attribute__((format(printf, 2, 3)));
-
-static void append(char text[CHOOSE_TEXT_BYTES], const char *format, ...)
-{
-	size_t used = strlen(text);
-	va_list args;
-
-	va_start(args, format);
-	vsnprintf(text + used, CHOOSE_TEXT_BYTES - used, format, args);
-	va_end(args);
-}
 
 /* The distinct names of the recipes that boot something. Returns their number. */
 static size_t list_names(const struct recipe_set *set, const char *ret_names[CHOOSE_NAMES_MAX])
@@ -45,13 +32,14 @@ static int refuse_word(const struct ctl *ctl, const struct recipe_set *set, cons
 	const char *names[CHOOSE_NAMES_MAX] = {NULL};
 	size_t count = list_names(set, names);
 	const char *nearest = suggest_nearest(word, names, count);
-	char text[CHOOSE_TEXT_BYTES] = "";
+	char text[CHOOSE_TEXT_BYTES];
+	struct strbuf out = strbuf_over(text, sizeof text);
 
-	append(text, "there is no recipe for '%s'", word);
+	strbuf_printf(&out, "there is no recipe for '%s'", word);
 	if (nearest != NULL)
-		append(text, "; did you mean '%s'?", nearest);
+		strbuf_printf(&out, "; did you mean '%s'?", nearest);
 	for (size_t i = 0; i < count; i++)
-		append(text, "%s%s", i == 0 ? "\n  Known systems: " : ", ", names[i]);
+		strbuf_printf(&out, "%s%s", i == 0 ? "\n  Known systems: " : ", ", names[i]);
 	return ctl_fail(ctl, CTL_USAGE,
 		"%s\n  Their releases and variables: pxectl profile add-os --list\n  Omit the "
 		"system to detect it from the image, or use pxectl profile add",
@@ -74,56 +62,59 @@ int recipe_choose_check_word(const struct ctl *ctl, const struct recipe_set *set
 }
 
 /* There is no medium yet, so the only placeholder is @{release}. */
-static void append_obtain(char text[CHOOSE_TEXT_BYTES], const char *obtain, const char *release)
+static void append_obtain(struct strbuf *out, const char *obtain, const char *release)
 {
 	const char *at;
 	size_t bytes;
 
-	append(text, "\n  ");
+	strbuf_printf(out, "\n  ");
 	while ((at = recipe_next_placeholder(obtain, &bytes)) != NULL) {
-		append(text, "%.*s%s", (int)(at - obtain), obtain, release);
+		strbuf_printf(out, "%.*s%s", (int)(at - obtain), obtain, release);
 		obtain = at + bytes + strlen("@{}");
 	}
-	append(text, "%s", obtain);
+	strbuf_printf(out, "%s", obtain);
 }
 
 int recipe_choose_refuse_no_image(
 	const struct ctl *ctl, const struct recipe_set *set, const char *word, const char *error)
 {
-	char text[CHOOSE_TEXT_BYTES] = "";
+	char text[CHOOSE_TEXT_BYTES];
+	struct strbuf out = strbuf_over(text, sizeof text);
 
 	for (size_t i = 0; word != NULL && i < set->count; i++) {
 		const struct recipe *recipe = set->recipes[i];
 		const struct recipe_release *release;
 		if (recipe->obtain != NULL && recipe_is_named(recipe, word, &release))
 			append_obtain(
-				text, recipe->obtain, release != NULL ? release->name : "RELEASE");
+				&out, recipe->obtain, release != NULL ? release->name : "RELEASE");
 	}
 	return ctl_fail(ctl, CTL_NOT_FOUND,
 		"%s\n  Push the installer first, or name its image with --image%s", error, text);
 }
 
-static void append_conditions(char text[CHOOSE_TEXT_BYTES], const struct recipe *recipe)
+static void append_conditions(struct strbuf *out, const struct recipe *recipe)
 {
-	append(text, "\n  Recipe %s looks for ", recipe->name);
+	strbuf_printf(out, "\n  Recipe %s looks for ", recipe->name);
 	for (size_t i = 0; i < recipe->has.count; i++)
-		append(text, "%s%s", i > 0 ? ", " : "", recipe->has.text[i]);
+		strbuf_printf(out, "%s%s", i > 0 ? ", " : "", recipe->has.text[i]);
 	for (size_t i = 0; i < recipe->lacks.count; i++)
-		append(text, ", no %s", recipe->lacks.text[i]);
+		strbuf_printf(out, ", no %s", recipe->lacks.text[i]);
 	if (recipe->contains_file != NULL)
-		append(text, ", '%s' in %s", recipe->contains_text, recipe->contains_file);
+		strbuf_printf(out, ", '%s' in %s", recipe->contains_text, recipe->contains_file);
 }
 
 static int refuse_no_match(const struct recipe_job *job, const struct recipe_set *set,
 	const char *word, const char *image)
 {
 	const struct recipe_match other = recipe_match(set, job->medium, NULL);
-	char text[CHOOSE_TEXT_BYTES] = "", system[RECIPE_MATCH_TEXT_BYTES];
+	char text[CHOOSE_TEXT_BYTES];
+	struct strbuf out = strbuf_over(text, sizeof text);
+	char system[RECIPE_MATCH_TEXT_BYTES];
 
 	if (other.recipe == NULL)
-		append(text, "no recipe recognises image %s", image);
+		strbuf_printf(&out, "no recipe recognises image %s", image);
 	else
-		append(text, "image %s is not %s: it contains %s", image, word,
+		strbuf_printf(&out, "image %s is not %s: it contains %s", image, word,
 			recipe_match_text(&other, system));
 	if (other.recipe != NULL && other.recipe->refuse != NULL)
 		return ctl_fail(job->ctl, CTL_NOT_FOUND, "%s\n  %s", text, other.recipe->refuse);
@@ -132,14 +123,14 @@ static int refuse_no_match(const struct recipe_job *job, const struct recipe_set
 		if (set->recipes[i]->refuse == NULL &&
 			(word != NULL ? recipe_is_named(set->recipes[i], word, &release)
 				      : set->count == 1))
-			append_conditions(text, set->recipes[i]);
+			append_conditions(&out, set->recipes[i]);
 	}
 	if (other.recipe != NULL) {
-		append(text,
+		strbuf_printf(&out,
 			"\n  To use it as that system: pxectl profile add-os %s NAME --image %s",
 			other.recipe->name, image);
 	} else {
-		append(text,
+		strbuf_printf(&out,
 			"\n  See its files: pxectl image show %s"
 			"\n  See the recipes: pxectl profile add-os --list",
 			image);

@@ -1,29 +1,29 @@
 /* The texts of a recipe: placeholders, kernel arguments, variables in use. */
 #include "ctl/system/recipe_profile.h"
 #include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
 
 #include <assert.h>
 #include <ctype.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* ---- placeholders */
 
 /* Paths go into URLs among kernel arguments, so blanks and the like are percent-encoded. */
-static void put_path(FILE *out, const char *path, size_t bytes)
+static void put_path(struct strbuf *out, const char *path, size_t bytes)
 {
 	for (size_t i = 0; i < bytes; i++) {
 		unsigned char c = (unsigned char)path[i];
 		if (isalnum(c) || strchr("-._~/+", c) != NULL)
-			fputc(c, out);
+			strbuf_add_char(out, (char)c);
 		else
-			fprintf(out, "%%%02X", c);
+			strbuf_printf(out, "%%%02X", c);
 	}
 }
 
-static bool put_file(const struct recipe_job *job, const char *pattern, FILE *out)
+static bool put_file(const struct recipe_job *job, const char *pattern, struct strbuf *out)
 {
 	const struct medium_file *file = medium_find(job->medium, job->match.folder, pattern);
 	size_t folder_bytes = strlen(job->match.folder);
@@ -37,7 +37,8 @@ static bool put_file(const struct recipe_job *job, const char *pattern, FILE *ou
 	return true;
 }
 
-static bool put_value(const struct recipe_job *job, const struct recipe_value *value, FILE *out)
+static bool put_value(
+	const struct recipe_job *job, const struct recipe_value *value, struct strbuf *out)
 {
 	const char *text = medium_value(job->medium, job->match.folder, value);
 
@@ -51,11 +52,11 @@ static bool put_value(const struct recipe_job *job, const struct recipe_value *v
 			job->match.recipe->name, value->after, job->match.folder, value->file);
 		return false;
 	}
-	fputs(text, out);
+	strbuf_add(out, text);
 	return true;
 }
 
-static bool put_placeholder(const struct recipe_job *job, const char *name, FILE *out)
+static bool put_placeholder(const struct recipe_job *job, const char *name, struct strbuf *out)
 {
 	const struct recipe *recipe = job->match.recipe;
 	const char *folder = job->match.folder;
@@ -67,13 +68,13 @@ static bool put_placeholder(const struct recipe_job *job, const char *name, FILE
 		if (strcmp(recipe->values[i].name, name) == 0)
 			return put_value(job, &recipe->values[i], out);
 	if (strcmp(name, "release") == 0) {
-		fputs(job->match.release, out);
+		strbuf_add(out, job->match.release);
 		return true;
 	}
 	assert(strcmp(name, "url") == 0); /* recipe_read() refuses other names */
-	fputs("{{image_url}}", out);
+	strbuf_add(out, "{{image_url}}");
 	if (folder[0] != '\0') {
-		fputc('/', out);
+		strbuf_add_char(out, '/');
 		put_path(out, folder, strlen(folder) - 1);
 	}
 	return true;
@@ -81,24 +82,21 @@ static bool put_placeholder(const struct recipe_job *job, const char *name, FILE
 
 char *recipe_profile_expand(const struct recipe_job *job, const char *text)
 {
-	char *expanded = NULL;
-	size_t expanded_bytes, bytes;
-	FILE *out = open_memstream(&expanded, &expanded_bytes);
+	struct strbuf expanded = {0};
+	size_t bytes;
 	bool is_good = true;
 	const char *at;
 
-	assert(out != NULL);
 	while (is_good && (at = recipe_next_placeholder(text, &bytes)) != NULL) {
-		fwrite(text, 1, (size_t)(at - text), out);
-		is_good = put_placeholder(job, arena_copy(&job->medium->arena, at + 2, bytes), out);
+		strbuf_add_bytes(&expanded, text, (size_t)(at - text));
+		is_good = put_placeholder(
+			job, arena_copy(&job->medium->arena, at + 2, bytes), &expanded);
 		text = at + bytes + strlen("@{}");
 	}
-	fputs(text, out);
-	if (fclose(out) != 0)
-		abort();
+	strbuf_add(&expanded, text);
 	if (is_good)
-		return expanded;
-	free(expanded);
+		return expanded.text;
+	free(expanded.text);
 	return NULL;
 }
 
@@ -127,39 +125,34 @@ static const char *find_dashes(const char *args)
 
 /* Appends the text from `at` to `end`, with one blank before it. YAML's block texts have line ends,
  * which become blanks. */
-static void put_words(FILE *out, const char *at, const char *end)
+static void put_words(struct strbuf *out, const char *at, const char *end)
 {
 	while (at < end && isspace((unsigned char)*at))
 		at++;
 	while (at < end && isspace((unsigned char)end[-1]))
 		end--;
-	if (at < end && ftell(out) > 0)
-		fputc(' ', out);
+	if (at < end && out->bytes > 0)
+		strbuf_add_char(out, ' ');
 	for (; at < end; at++)
-		fputc(*at == '\n' ? ' ' : *at, out);
+		strbuf_add_char(out, *at == '\n' ? ' ' : *at);
 }
 
 char *recipe_profile_join_args(const char *const *parts, size_t count)
 {
-	char *args = NULL;
-	size_t bytes;
-	FILE *out = open_memstream(&args, &bytes);
+	struct strbuf args = {0};
 	bool has_dashes = false;
 
-	assert(out != NULL);
 	for (size_t i = 0; i < count; i++)
 		if (parts[i] != NULL)
-			put_words(out, parts[i], find_dashes(parts[i]));
+			put_words(&args, parts[i], find_dashes(parts[i]));
 	for (size_t i = 0; i < count; i++) {
 		const char *dashes = parts[i] != NULL ? find_dashes(parts[i]) : "";
 		if (*dashes == '\0')
 			continue;
-		put_words(out, dashes + (has_dashes ? 3 : 0), dashes + strlen(dashes));
+		put_words(&args, dashes + (has_dashes ? 3 : 0), dashes + strlen(dashes));
 		has_dashes = true;
 	}
-	if (fclose(out) != 0)
-		abort();
-	return args;
+	return strbuf_take(&args);
 }
 
 /* ---- variables */

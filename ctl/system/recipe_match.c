@@ -1,8 +1,7 @@
 #include "ctl/system/recipe_match.h"
 
-#include "proto/base/mem.h"
+#include "proto/base/array.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* A recipe whose conditions hold in a folder. */
@@ -17,7 +16,7 @@ struct search {
 	const struct recipe *recipe; /* that is being tried */
 	const char *last_folder;     /* that it was tried in */
 	struct hit *hits;
-	size_t count, capacity;
+	size_t count;
 };
 
 static bool holds(const struct recipe *recipe, struct medium *medium, const char *folder)
@@ -53,11 +52,7 @@ static void try_folder(void *ctx, const char *folder)
 	hit.conditions = recipe->has.count + recipe->lacks.count + (recipe->contains_file != NULL);
 	for (const char *c = folder; *c != '\0'; c++)
 		hit.depth += *c == '/';
-	if (search->count == search->capacity) {
-		search->capacity = 2 * search->capacity + 8;
-		search->hits = mem_realloc(search->hits, search->capacity, sizeof *search->hits);
-	}
-	search->hits[search->count++] = hit;
+	ARRAY_PUSH(search->hits, search->count, hit);
 }
 
 /* By folder, and within a folder the best first. */
@@ -79,8 +74,7 @@ static void keep_winners(struct search *search, const char *word)
 	struct hit best = {.folder = NULL};
 	size_t kept = 0;
 
-	if (search->count > 1)
-		qsort(search->hits, search->count, sizeof *search->hits, by_folder);
+	ARRAY_SORT(search->hits, search->count, by_folder);
 	for (size_t i = 0; i < search->count; i++) {
 		const struct hit hit = search->hits[i];
 		const struct recipe_release *release;

@@ -1,5 +1,6 @@
 /* What profile add-os prints after it has stored a profile. */
 #include "ctl/system/recipe_profile.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/suggest.h"
 
 #include <stdlib.h>
@@ -70,15 +71,14 @@ static void note_needs_one(const struct recipe_job *job, const Pxe__Profile *pro
 {
 	const struct recipe_texts *names = &job->match.recipe->needs_one_of;
 	bool is_used = false;
-	char list[400] = "";
+	char list[400];
+	struct strbuf out = strbuf_over(list, sizeof list);
 
 	for (size_t i = 0; i < names->count; i++) {
-		size_t used = strlen(list);
 		if (is_set(profile, names->text[i]))
 			return;
 		is_used = is_used || recipe_profile_uses(profile, names->text[i]);
-		snprintf(list + used, sizeof list - used, "%s%s", i > 0 ? " or " : "",
-			names->text[i]);
+		strbuf_item(&out, " or ", "%s", names->text[i]);
 	}
 	if (job->is_unattended && is_used) {
 		ctl_note(job->ctl,

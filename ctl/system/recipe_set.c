@@ -1,12 +1,10 @@
 #include "ctl/system/recipe_set.h"
 
 #include "proto/base/array.h"
-#include "proto/base/mem.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <limits.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -35,12 +33,9 @@ static struct recipe_texts commons_of(
 
 static void add_invalid(struct recipe_set *set, const char *name, const char *error)
 {
-	struct recipe_pairs *invalid = &set->invalid;
-
-	invalid->pair = mem_realloc(invalid->pair, invalid->count + 1, sizeof *invalid->pair);
-	invalid->pair[invalid->count++] =
+	ARRAY_PUSH(set->invalid.pair, set->invalid.count,
 		(struct recipe_pair){yaml_tree_copy(set->tree, name, strlen(name)),
-			yaml_tree_copy(set->tree, error, strlen(error))};
+			yaml_tree_copy(set->tree, error, strlen(error))});
 }
 
 static void add_recipe(struct recipe_set *set, const char *name, const char *folder,
@@ -60,8 +55,7 @@ static void add_recipe(struct recipe_set *set, const char *name, const char *fol
 	for (size_t i = 0; i < set->invalid.count; i++)
 		if (strcmp(set->invalid.pair[i].name, name) == 0)
 			recipe->overridden_by_error = set->invalid.pair[i].value;
-	set->recipes = mem_realloc(set->recipes, set->count + 1, sizeof(struct recipe *));
-	set->recipes[set->count++] = recipe;
+	ARRAY_PUSH(set->recipes, set->count, recipe);
 }
 
 /* A folder without recipe.yaml counts, so that a misnamed file is reported. */
@@ -110,8 +104,7 @@ void recipe_set_read(const struct recipe_texts *directories, struct recipe_set *
 	commons = commons_of(ret_set->tree, directories);
 	for (size_t i = 0; i < directories->count; i++)
 		add_directory(ret_set, directories->text[i], &commons);
-	if (ret_set->count > 1)
-		qsort(ret_set->recipes, ret_set->count, sizeof(struct recipe *), by_name);
+	ARRAY_SORT(ret_set->recipes, ret_set->count, by_name);
 }
 
 /* ---- the usual directories */

@@ -1,5 +1,6 @@
 #include "ctl/system/recipe_yaml.h"
 
+#include "proto/base/strbuf.h"
 #include "proto/base/suggest.h"
 
 #include <stdarg.h>
@@ -10,14 +11,13 @@ void recipe_yaml_fail(
 	struct recipe_yaml *yaml, const struct yaml_node *node, const char *format, ...)
 {
 	va_list args;
-	size_t used;
 
 	if (yaml->error[0] != '\0')
 		return;
-	snprintf(yaml->error, sizeof yaml->error, "%.500s:%u: ", node->file, node->line);
-	used = strlen(yaml->error);
+	struct strbuf error = strbuf_over(yaml->error, sizeof yaml->error);
+	strbuf_printf(&error, "%.500s:%u: ", node->file, node->line);
 	va_start(args, format);
-	vsnprintf(yaml->error + used, sizeof yaml->error - used, format, args);
+	strbuf_vprintf(&error, format, args);
 	va_end(args);
 }
 
@@ -26,14 +26,14 @@ static size_t find_word(struct recipe_yaml *yaml, const struct yaml_node *node, 
 	const char *const *words)
 {
 	const char *text = recipe_yaml_scalar(yaml, node), *nearest;
-	char all[400] = "";
+	char all[400];
+	struct strbuf list = strbuf_over(all, sizeof all);
 	size_t count = 0;
 
 	for (; words[count] != NULL; count++) {
-		size_t used = strlen(all);
 		if (strcmp(words[count], text) == 0)
 			return count;
-		snprintf(all + used, sizeof all - used, "%s%s", used > 0 ? ", " : "", words[count]);
+		strbuf_item(&list, ", ", "%s", words[count]);
 	}
 	nearest = suggest_nearest(text, words, count);
 	if (nearest != NULL)

@@ -47,9 +47,8 @@ static size_t make_questions(struct compare *compare, const struct old_client *c
 }
 
 static int ask_cluster(struct compare *compare, const struct old_client *client, size_t count,
-	Pxe__AdminReply **ret_reply)
+	const Pxe__AdminReply **ret_reply)
 {
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__BootExplainQuery query = PXE__BOOT_EXPLAIN_QUERY__INIT;
 	struct old_asker *asker = &compare->question[0].asker;
 	uint8_t ip[4];
@@ -59,13 +58,10 @@ static int ask_cluster(struct compare *compare, const struct old_client *client,
 	query.mac = (ProtobufCBinaryData){asker->mac_bytes, asker->mac};
 	query.discovers = compare->discover;
 	query.n_discovers = count;
-	request.body_case = PXE__ADMIN_REQUEST__BODY_BOOT_EXPLAIN;
-	request.boot_explain = &query;
-	int result = client_get(compare->ctl, &request, ret_reply);
+	int result = client_request(compare->ctl, &query.base, CLIENT_ANY_REPLY, ret_reply);
 	if (result != CTL_OK || ((*ret_reply)->body_case == PXE__ADMIN_REPLY__BODY_EXPLANATION &&
 					(*ret_reply)->explanation->n_previews == count))
 		return result;
-	pxe__admin_reply__free_unpacked(*ret_reply, NULL);
 	return ctl_fail(compare->ctl, CTL_REFUSED,
 		"the node is too old to show its DHCP replies. Upgrade it, or choose an upgraded "
 		"one with --node");
@@ -76,7 +72,8 @@ static bool compare_client(void *ctx, const struct old_client *client)
 	struct compare *compare = ctx;
 	struct import_rows *rows = &compare->rows;
 	size_t count = client->subnet != NULL ? make_questions(compare, client) : 0;
-	Pxe__AdminReply *reply;
+	size_t mark = client_mark(compare->ctl);
+	const Pxe__AdminReply *reply;
 	struct old_loads loads;
 	bool differs = false;
 
@@ -94,7 +91,7 @@ static bool compare_client(void *ctx, const struct old_client *client)
 	for (size_t i = 0; i < count; i++)
 		import_offer_compare(
 			rows, &compare->question[i], &loads, reply->explanation->previews[i]);
-	pxe__admin_reply__free_unpacked(reply, NULL);
+	client_release(compare->ctl, mark);
 	for (size_t i = rows->first; i < rows->count; i++)
 		differs = differs || import_told_differs(&rows->told[i]);
 	rows->machines++;
@@ -249,7 +246,7 @@ static void conclude(const struct compare *compare)
 int import_compare(struct ctl *ctl, struct old *old, const char *const *machines, size_t count)
 {
 	struct compare *compare = import_alloc(old->im, sizeof *compare);
-	Pxe__ObjectList *cluster;
+	const Pxe__ObjectList *cluster;
 
 	compare->ctl = ctl;
 	compare->old = compare->rows.old = old;
@@ -257,7 +254,7 @@ int import_compare(struct ctl *ctl, struct old *old, const char *const *machines
 	if (old->first[OLD_SUBNET] == NULL)
 		return ctl_fail(
 			ctl, CTL_USAGE, "the configuration defines no subnet; nothing to compare");
-	compare->result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_SUBNET, NULL, &cluster);
+	compare->result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_SUBNET, NULL, &cluster);
 	if (compare->result != CTL_OK)
 		return compare->result;
 	if (count == 0)
@@ -269,7 +266,6 @@ int import_compare(struct ctl *ctl, struct old *old, const char *const *machines
 		conclude(compare);
 		advise(compare, cluster);
 	}
-	pxe__object_list__free_unpacked(cluster, NULL);
 	return compare->result != CTL_OK ? compare->result
 	       : compare->differing > 0  ? CTL_NO
 					 : CTL_OK;

@@ -155,11 +155,12 @@ static void store(struct rig *rig, const Pxe__PushData *data)
 	}
 }
 
-static int post(void *ctx, Pxe__AdminRequest *request)
+static int post(void *ctx, const ProtobufCMessage *body, uint64_t *ret_sequence)
 {
 	struct rig *rig = ctx;
+	bool is_batch = body->descriptor == &pxe__push_files__descriptor;
 
-	request->sequence = ++rig->sequence;
+	*ret_sequence = ++rig->sequence;
 	rig->requests++;
 	if (++rig->under_way > rig->under_way_max)
 		rig->under_way_max = rig->under_way;
@@ -169,22 +170,24 @@ static int post(void *ctx, Pxe__AdminRequest *request)
 	}
 	if (rig->busy > 0) {
 		rig->busy--;
-		reply(rig, request->sequence, PXE__ADMIN_STATUS__ADMIN_CONFLICT, 0);
-	} else if (request->body_case == PXE__ADMIN_REQUEST__BODY_PUSH_FILES && rig->old) {
-		reply(rig, request->sequence, PXE__ADMIN_STATUS__ADMIN_INVALID, 0);
-	} else if (request->body_case == PXE__ADMIN_REQUEST__BODY_PUSH_FILES) {
+		reply(rig, rig->sequence, PXE__ADMIN_STATUS__ADMIN_CONFLICT, 0);
+	} else if (is_batch && rig->old) {
+		reply(rig, rig->sequence, PXE__ADMIN_STATUS__ADMIN_INVALID, 0);
+	} else if (is_batch) {
+		const Pxe__PushFiles *batch = (const void *)body;
 		size_t bytes = 0;
 		rig->batches++;
-		for (size_t i = 0; i < request->push_files->n_files; i++) {
-			store(rig, request->push_files->files[i]);
-			bytes += request->push_files->files[i]->data.len;
+		for (size_t i = 0; i < batch->n_files; i++) {
+			store(rig, batch->files[i]);
+			bytes += batch->files[i]->data.len;
 		}
 		assert_true(bytes <= IMAGE_UPLOAD_CHUNK_BYTES);
-		reply(rig, request->sequence, PXE__ADMIN_STATUS__ADMIN_OK, 0);
+		reply(rig, rig->sequence, PXE__ADMIN_STATUS__ADMIN_OK, 0);
 	} else {
-		store(rig, request->push_data);
-		reply(rig, request->sequence, PXE__ADMIN_STATUS__ADMIN_OK,
-			rig->received[index_of(rig, &request->push_data->sha256)]);
+		const Pxe__PushData *data = (const void *)body;
+		store(rig, data);
+		reply(rig, rig->sequence, PXE__ADMIN_STATUS__ADMIN_OK,
+			rig->received[index_of(rig, &data->sha256)]);
 	}
 	return CTL_OK;
 }

@@ -170,11 +170,11 @@ static void test_differences_are_told_in_order_of_path(void **state)
 	add_file(after, "same", 6, 2);
 	lines = image_diff(before, after, &count);
 	assert_int_equal(count, 3);
-	assert_int_equal(lines[0].kind, IMAGE_DIFF_CHANGED);
+	assert_non_null(lines[0].before);
 	assert_string_equal(lines[0].after->path, "changed");
-	assert_int_equal(lines[1].kind, IMAGE_DIFF_ADDED);
+	assert_null(lines[1].before);
 	assert_string_equal(lines[1].after->path, "new");
-	assert_int_equal(lines[2].kind, IMAGE_DIFF_REMOVED);
+	assert_null(lines[2].after);
 	assert_string_equal(lines[2].before->path, "z/gone");
 	free(lines);
 	lines = image_diff(before, before, &count);
