@@ -100,7 +100,7 @@ static int list_all(struct ctl *ctl, const char *pattern, enum client_detail det
 
 static int cmd_image_list(struct ctl *ctl, const struct invocation *in)
 {
-	const Pxe__ObjectList *images, *versions, *members;
+	const Pxe__ObjectList *images = NULL, *versions = NULL, *members = NULL;
 	struct table *table;
 	int result = list_all(ctl, in->arg_count > 0 ? in->args[0] : "", CLIENT_FULL, &images,
 		&versions, &members);
@@ -226,7 +226,7 @@ static void show_version(struct ctl *ctl, const Pxe__Image *image, const Pxe__Im
 
 static int cmd_image_show(struct ctl *ctl, const struct invocation *in)
 {
-	const Pxe__ObjectList *images, *versions, *members;
+	const Pxe__ObjectList *images = NULL, *versions = NULL, *members = NULL;
 	int result = list_all(ctl, in->args[0], CLIENT_READERS, &images, &versions, &members);
 
 	if (result != CTL_OK)

@@ -88,7 +88,7 @@ static int judge(const struct ctl *ctl, const Pxe__Status *status, uint64_t need
 int image_room_check(struct ctl *ctl, const struct image_file_at *list, size_t count)
 {
 	const Pxe__ObjectList *versions;
-	const Pxe__Status *status;
+	const Pxe__Status *status = NULL;
 	uint64_t total = 0;
 	int result;
 

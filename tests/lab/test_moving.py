@@ -65,7 +65,7 @@ def test_machines_notice_nothing_of_a_move(lab, tmp_path):
         node.pxectl("image", "add-loaders", "ipxe", timeout=120)
         compared = node.pxectl("import", "dnsmasq", conf, "--compare", check=False)
         assert compared.returncode == 1 and "for 3 machines: any in 10.77.0.0, fixed and marge\n" in compared.stdout, compared
-        assert "the cluster lacks 1 subnet of the files: 10.77.0.0/24" in compared.stderr, compared
+        assert "the cluster lacks 1 subnet of the configuration: 10.77.0.0/24" in compared.stderr, compared
         node.pxectl("apply", "-f", site)
         compared = node.pxectl("import", "dnsmasq", conf, "--compare", check=False)
         assert compared.returncode == 0 and " 0 would get a different reply" in compared.stderr, compared

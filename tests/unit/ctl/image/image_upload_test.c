@@ -108,7 +108,7 @@ static void test_links_may_not_lead_out_of_the_directory(void **state)
 	assert_int_equal(
 		image_files_read(&rig.ctl, "tiny", rig.directory, NULL, 0, &rig.files), CTL_USAGE);
 	fflush(rig.ctl.err);
-	assert_non_null(strstr(rig.text, "/secret leads to /etc/hostname, out of the directory"));
+	assert_non_null(strstr(rig.text, "/secret links to /etc/hostname, which is outside"));
 	unlink(target);
 	rig.missing = calloc(1, sizeof *rig.missing);
 	close_rig(&rig);

@@ -72,9 +72,9 @@ static void test_a_path_that_comes_twice_is_refused(void **state)
 	(void)state;
 	assert_int_equal(survey(files, 3, "", &found), CTL_OK); /* the same folder again */
 	root_survey_fini(&found);
-	assert_int_equal(survey(files, 4, "a.tar holds 'etc/passwd' twice", &found), CTL_USAGE);
+	assert_int_equal(survey(files, 4, "a.tar contains 'etc/passwd' twice", &found), CTL_USAGE);
 	root_survey_fini(&found);
-	assert_int_equal(survey(folders, 2, "a.tar holds 'etc' twice", &found), CTL_USAGE);
+	assert_int_equal(survey(folders, 2, "a.tar contains 'etc' twice", &found), CTL_USAGE);
 	root_survey_fini(&found);
 }
 

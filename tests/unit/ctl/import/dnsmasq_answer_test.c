@@ -269,8 +269,8 @@ static void dnsmasq_tells_its_own_address_unless_a_line_says_otherwise(void **st
 	static const struct {
 		const char *lines, *expected; /* NULL: nothing about it */
 	} cases[] = {{"", "as gateway and DNS server; set gateway: and dns:"},
-		{"port=0\n", "as gateway: write gateway:"},
-		{"dhcp-option=3\n", "as name server: write dns:"},
+		{"port=0\n", "as gateway; set gateway:"},
+		{"dhcp-option=3\n", "as DNS server; set dns:"},
 		{"listen-address=127.0.0.1,10.77.0.2\n",
 			"gateway: 10.77.0.2\n    dns: [10.77.0.2]\n"},
 		{"port=0\ndhcp-option=3,10.77.0.3\n", NULL},
