@@ -74,8 +74,8 @@ int blob_store_open(
 	if (err == 0) /* on a full disk the node starts without it, and keeps checksums in memory */
 		(void)make_directory(fd, "sums");
 	if (err != 0) {
-		snprintf(ret_error, error_bytes, "image directory %s: %s", directory,
-			strerror(-err));
+		snprintf(ret_error, error_bytes, "cannot open the image directory %s: %s",
+			directory, strerror(-err));
 		if (fd >= 0)
 			close(fd);
 		return err;

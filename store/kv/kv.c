@@ -46,8 +46,7 @@ static int check_format(struct kv *kv, MDB_txn *txn, char *ret_error, size_t err
 	if (found >= KV_FORMAT_1 && found <= KV_FORMAT_2)
 		return 0;
 	snprintf(ret_error, error_bytes,
-		"%s has format %u, this program knows formats up to %u: install the version that "
-		"wrote it, or a newer one",
+		"%s has format %u, but this program supports formats up to %u: install the version that wrote it, or a newer one",
 		kv->file, found, KV_FORMAT_2);
 	return -EPROTONOSUPPORT;
 }

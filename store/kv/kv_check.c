@@ -118,7 +118,7 @@ static bool take(struct check *check, uint64_t page)
 static bool read_at(struct check *check, uint64_t offset, void *to, size_t bytes)
 {
 	if (offset > check->file_bytes || bytes > check->file_bytes - offset)
-		return wrong(check, "the file is cut off");
+		return wrong(check, "the file is truncated");
 	if (pread(check->fd, to, bytes, (off_t)offset) != (ssize_t)bytes)
 		return wrong(check, "a page cannot be read");
 	return true;
@@ -140,11 +140,11 @@ static bool check_overflow(struct check *check, uint64_t page, size_t bytes, uin
 		return false;
 	if (u64_at(head) != page || !(u16_at(head + 10) & PAGE_OVERFLOW) ||
 		u32_at(head + 12) < count)
-		return wrong(check, "a page is not what it should be");
+		return wrong(check, "a page is invalid");
 	if (ret_value)
 		return read_at(check, offset + PAGE_HEAD, ret_value, bytes);
 	return offset + PAGE_HEAD + bytes <= check->file_bytes ||
-	       wrong(check, "the file is cut off");
+	       wrong(check, "the file is truncated");
 }
 
 /* A list of free pages: their count, then their numbers, falling. */
@@ -153,12 +153,12 @@ static bool check_free(struct check *check, const uint8_t *value, size_t bytes)
 	uint64_t count, above = NO_PAGE;
 
 	if (bytes < 8 || (count = u64_at(value)) > bytes / 8 - 1)
-		return wrong(check, "the list of free pages is damaged");
+		return wrong(check, "the list of free pages is invalid");
 	for (uint64_t i = 1; i <= count; i++) {
 		uint64_t page = u64_at(value + 8 * i);
 
 		if (page >= above)
-			return wrong(check, "the list of free pages is damaged");
+			return wrong(check, "the list of free pages is invalid");
 		if (!take(check, page))
 			return false;
 		above = page;
@@ -175,25 +175,25 @@ static bool check_value(struct check *check, enum purpose purpose, const uint8_t
 	bool sound;
 
 	if ((flags & ~(unsigned)(NODE_BIG | NODE_SUB)) != 0)
-		return wrong(check, "a record is not what it should be");
+		return wrong(check, "a record is invalid");
 	if (flags & NODE_SUB) {
 		if (purpose != PURPOSE_MAIN || bytes != DB_BYTES || bytes > room_bytes ||
 			check->sub_count == ARRAY_COUNT(check->sub))
-			return wrong(check, "the list of databases is damaged");
+			return wrong(check, "the list of databases is invalid");
 		check->sub[check->sub_count++] = tree_at(value);
 		return true;
 	}
 	if (!(flags & NODE_BIG)) {
 		if (bytes > room_bytes)
-			return wrong(check, "a record reaches out of its page");
+			return wrong(check, "a record extends beyond its page");
 		return purpose != PURPOSE_FREE || check_free(check, value, bytes);
 	}
 	if (room_bytes < 8)
-		return wrong(check, "a record reaches out of its page");
+		return wrong(check, "a record extends beyond its page");
 	if (bytes > check->file_bytes)
 		return wrong(check, "a record is larger than the file");
 	if (purpose == PURPOSE_FREE && !(copy = malloc(bytes)))
-		return wrong(check, "there is no memory to check it");
+		return wrong(check, "there is not enough memory to check it");
 	sound = check_overflow(check, u64_at(value), bytes, copy) &&
 		(!copy || check_free(check, copy, bytes));
 	free(copy);
@@ -222,7 +222,7 @@ static bool check_key(struct check *check, const struct tree *tree, struct key *
 	int order;
 
 	if (bytes == 0 || bytes > KV_KEY_MAX_BYTES || (tree->flags & MDB_INTEGERKEY && bytes != 8))
-		return wrong(check, "a key is not what it should be");
+		return wrong(check, "a key is invalid");
 	order = last->known ? compare(tree, last->byte, last->bytes, key, bytes) : -1;
 	if (order > 0 || (order == 0 && !at_least))
 		return wrong(check, "keys are out of order");
@@ -271,7 +271,7 @@ static bool enter(struct check *check, const struct tree *tree, unsigned depth, 
 	unsigned kind = depth + 1 == tree->depth ? PAGE_LEAF : PAGE_BRANCH, lower, upper;
 
 	if (!level->page && !(level->page = malloc(PAGE_MAX_BYTES)))
-		return wrong(check, "there is no memory to check it");
+		return wrong(check, "there is not enough memory to check it");
 	if (!take(check, page) ||
 		!read_at(check, page * check->page_bytes, level->page, check->page_bytes))
 		return false;
@@ -279,11 +279,11 @@ static bool enter(struct check *check, const struct tree *tree, unsigned depth, 
 	upper = u16_at(level->page + 14);
 	if (u64_at(level->page) != page || (u16_at(level->page + 10) & PAGE_KINDS) != kind ||
 		lower <= PAGE_HEAD || lower % 2 || upper < lower || upper > check->page_bytes)
-		return wrong(check, "a page is not what it should be");
+		return wrong(check, "a page is invalid");
 	level->next = 0;
 	level->count = (lower - PAGE_HEAD) / 2;
 	return tiles(check, level, upper, kind == PAGE_LEAF) ||
-	       wrong(check, "the records of a page do not fit together");
+	       wrong(check, "the records of a page are inconsistent");
 }
 
 static bool check_leaf(struct check *check, const struct tree *tree, enum purpose purpose,
@@ -315,7 +315,7 @@ static bool check_tree(struct check *check, const struct tree *tree, enum purpos
 	if (tree->root == NO_PAGE)
 		return tree->entries == 0 || wrong(check, "a tree is missing");
 	if (tree->depth == 0 || tree->depth > DEPTH_MAX)
-		return wrong(check, "a tree is not what it should be");
+		return wrong(check, "a tree is invalid");
 	if (!enter(check, tree, 0, tree->root))
 		return false;
 	for (;;) {
@@ -360,17 +360,17 @@ static bool read_heads(struct check *check, uint8_t ret_head[META_BYTES])
 	page_bytes = u32_at(first + 40);
 	if (page_bytes < PAGE_MIN_BYTES || page_bytes > PAGE_MAX_BYTES / 2 ||
 		(page_bytes & (page_bytes - 1)))
-		return wrong(check, "its page size is impossible");
+		return wrong(check, "its page size is invalid");
 	if (pread(check->fd, second, sizeof second, (off_t)page_bytes) != (ssize_t)sizeof second ||
 		u32_at(second + 16) != MAGIC || u32_at(second + 20) != DATA_VERSION)
 		return false;
 	check->page_bytes = page_bytes;
 	if (u32_at(second + 40) != page_bytes)
-		return wrong(check, "its head pages differ in page size");
+		return wrong(check, "its meta pages differ in page size");
 	memcpy(ret_head, u64_at(first + 144) < u64_at(second + 144) ? second : first, META_BYTES);
 	check->last_page = u64_at(ret_head + 136);
 	if (check->last_page < META_PAGES - 1 || check->last_page > PAGES_MAX)
-		return wrong(check, "its number of pages is impossible");
+		return wrong(check, "its number of pages is invalid");
 	return true;
 }
 
@@ -383,7 +383,7 @@ static void check_all(struct check *check)
 		return;
 	check->seen = calloc(1, check->last_page / 8 + 1);
 	if (!check->seen) {
-		wrong(check, "there is no memory to check it");
+		wrong(check, "there is not enough memory to check it");
 		return;
 	}
 	free_pages = tree_at(head + 40);

@@ -125,8 +125,8 @@ int kv_disk_prepare(struct kv *kv, char *ret_error, size_t error_bytes)
 	int error = make_directories(kv->directory);
 
 	if (error) {
-		snprintf(ret_error, error_bytes, "cannot make the directory %s: %s", kv->directory,
-			strerror(-error));
+		snprintf(ret_error, error_bytes, "cannot create the directory %s: %s",
+			kv->directory, strerror(-error));
 		return error;
 	}
 	return lock_directory(kv, ret_error, error_bytes);
@@ -234,8 +234,7 @@ int kv_disk_check_room(const struct kv *kv, char *ret_error, size_t error_bytes)
 	if (room >= least)
 		return 0;
 	snprintf(ret_error, error_bytes,
-		"%s has room for only %.1f MiB, at least %.1f MiB are needed: "
-		"free some space on its disk",
+		"%s has only %.1f MiB free, but at least %.1f MiB are needed: free some space on its disk",
 		kv->directory, (double)room / 1048576, (double)least / 1048576);
 	return -ENOSPC;
 }

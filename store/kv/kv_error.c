@@ -40,12 +40,11 @@ void kv_damage_text(
 	const struct kv *kv, const char *what, const char *why, char *ret_text, size_t text_bytes)
 {
 	if (kv->config.remedy != NULL) {
-		snprintf(ret_text, text_bytes, "%s %s: the file is damaged (%s): %s", what,
+		snprintf(ret_text, text_bytes, "%s %s: the file is corrupt (%s): %s", what,
 			kv->file, why, kv->config.remedy);
 	} else {
 		snprintf(ret_text, text_bytes,
-			"%s %s: the file is damaged (%s): move %s away and let the node join the "
-			"cluster anew",
+			"%s %s: the file is corrupt (%s): move %s away and join the node to the cluster again",
 			what, kv->file, why, kv->directory);
 	}
 }

@@ -63,7 +63,7 @@ static Pxe__Verdict api_key_check(struct apply *a, const Pxe__ApiKeyChange *chan
 	if (settings == NULL ||
 		!internal_same_bytes(settings->api_public_key, change->from_public_key))
 		return internal_refuse(a, CONFLICT,
-			"somebody has just changed the API key: see pxectl cluster info");
+			"the API key was just changed by another request: see pxectl cluster info");
 	if (internal_same_bytes(change->public_key, change->from_public_key) ||
 		change->n_secrets > 2 || !api_key_has_secret(a, change, change->public_key) ||
 		!api_key_has_secret(a, change, change->from_public_key))
@@ -72,12 +72,10 @@ static Pxe__Verdict api_key_check(struct apply *a, const Pxe__ApiKeyChange *chan
 		if (vault == NULL || change->secrets[i]->generation != vault->generation ||
 			!model_vault_is_tight(a->model))
 			return internal_refuse(a, CONFLICT,
-				"the nodes are just changing the key of their secrets: run it "
-				"again");
+				"the nodes are rotating the key that encrypts secrets: run the command again");
 	if (!change->removal && keys != NULL && keys->n_old + 1 >= MODEL_API_KEYS_MAX)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
-			"%zu older API keys are still good: end them first by pxectl cluster "
-			"rotate-key --end-old",
+			"%zu older API keys are still valid: revoke them first with pxectl cluster rotate-key --end-old",
 			keys->n_old);
 	return OK;
 }
@@ -146,7 +144,7 @@ Pxe__Verdict apply_api_key_end(struct apply *a, const Pxe__ApiKeyEnd *end)
 	}
 	protobuf_c_message_free_unpacked(&keys->base, NULL);
 	return is_same ? internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND,
-				 "there is no older API key that is still good")
+				 "there is no older API key that is still valid")
 		       : OK;
 }
 

@@ -9,7 +9,7 @@
 #include "proto/msg/once_text.h"
 #include "proto/rule/nbp.h"
 #include "store/model/check.h"
-#include "store/model/state_level.h"
+#include "store/model/legacy_text.h"
 #include <stdio.h>
 #include <string.h>
 
@@ -93,7 +93,7 @@ Pxe__Verdict apply_boot_once(struct apply *a, const Pxe__BootOnce *once)
 		return verdict;
 	if (once->profile[0] == '\0')
 		return internal_refuse(a, INVALID,
-			"name the profile that host %s boots once: pxectl profile list",
+			"the one-time boot of host %s requires a profile: see pxectl profile list",
 			once->host);
 	verdict = boot_check_profile(a, once->profile);
 	if (verdict != OK)
@@ -127,6 +127,13 @@ static void boot_end(struct apply *a, const Pxe__Once *once, Pxe__OnceState stat
 	keep_message(a->model, a->sink, RECORD_ONCE, &copy->base);
 }
 
+/* Once.text is stored. */
+__attribute__((format_arg(2))) static const char *boot_wording(
+	const struct apply *a, const char *text)
+{
+	return state_level_is(a->model, STATE_LEVEL_PLAIN_TEXTS) ? text : legacy_text(text);
+}
+
 /* A serial is remembered, else the file that gave it would arm it again. */
 Pxe__Verdict apply_boot_cancel(struct apply *a, const Pxe__BootCancel *cancel)
 {
@@ -137,7 +144,7 @@ Pxe__Verdict apply_boot_cancel(struct apply *a, const Pxe__BootCancel *cancel)
 	if (once == NULL || (once->state != PXE__ONCE_STATE__ONCE_ARMED &&
 				    once->state != PXE__ONCE_STATE__ONCE_CLAIMED))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND,
-			"host %s has no boot that is armed: pxectl boot show %s", cancel->host,
+			"host %s has no armed one-time boot: see pxectl boot show %s", cancel->host,
 			cancel->host);
 	Pxe__Once cancelled = *once;
 	cancelled.installation = false; /* else DONE would mean "installed" */
@@ -171,7 +178,10 @@ static void boot_end_silent(struct apply *a, const Pxe__Once *once)
 		snprintf(text, sizeof(text), "the machine restarted during the last try (%u of %u)",
 			once->tries, once->tries_max);
 	else
-		snprintf(text, sizeof(text), "it came back %u times without a report", once->tries);
+		snprintf(text, sizeof(text),
+			boot_wording(
+				a, "the machine restarted %u times without reporting a result"),
+			once->tries);
 	boot_end(a, once, PXE__ONCE_STATE__ONCE_FAILED, text);
 }
 
@@ -220,14 +230,16 @@ Pxe__Verdict apply_boot_end(struct apply *a, const Pxe__BootEnd *end)
 	if (!boot_is_result(end) &&
 		!(state_level_is(a->model, STATE_LEVEL_INSTALLATIONS) &&
 			(is_silent || end->kind == PXE__BOOT_END_KIND__BOOT_END_PROGRESS)))
-		return internal_refuse(a, INVALID, "a boot ends well or with a failure");
+		return internal_refuse(
+			a, INVALID, "the result of a boot must be success or failure");
 	const Pxe__Once *once = model_once(a->model, end->host);
 	if (once == NULL || !boot_takes(once, end))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND,
-			"host %s has no boot that is under way", end->host);
+			"host %s has no one-time boot in progress", end->host);
 	if (end->arrived_ms != 0 && end->arrived_ms < once->claimed_ms)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_STALE,
-			"this is of the system that ran before the boot of host %s", end->host);
+			"the report is from the system that ran before the one-time boot of host %s",
+			end->host);
 	if (is_silent && once->tries < once->tries_max && !model_once_is_overdue(once, a->now_ms))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_STALE,
 			"the installation of host %s has time and tries left", end->host);
@@ -310,12 +322,12 @@ Pxe__Verdict apply_boot_claim(struct apply *a, const Pxe__BootClaim *claim)
 		return INVALID;
 	if (!boot_is_number(claim->boot))
 		return internal_refuse(
-			a, INVALID, "the number of a boot has letters, digits and '-'");
+			a, INVALID, "a boot id may contain only letters, digits and '-'");
 	const Pxe__Once *once = model_once(a->model, claim->host);
 	if (once == NULL || (once->state != PXE__ONCE_STATE__ONCE_ARMED &&
 				    once->state != PXE__ONCE_STATE__ONCE_CLAIMED))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_CONFLICT,
-			"host %s has no boot that is armed (any more)", claim->host);
+			"host %s has no armed one-time boot", claim->host);
 	if (model_once_is_of(once, claim->boot, a->now_ms)) {
 		if (once->boot[0] == '\0' && claim->boot[0] != '\0')
 			boot_name(a, once, claim->boot);
@@ -327,8 +339,7 @@ Pxe__Verdict apply_boot_claim(struct apply *a, const Pxe__BootClaim *claim)
 	}
 	boot_end_silent(a, once);
 	return internal_refuse(a, PXE__VERDICT__VERDICT_CONFLICT,
-		"host %s came back and no tries are left: it boots what else applies; arm it "
-		"again: pxectl boot once %s",
+		"host %s restarted with no tries left, so it boots its usual profile: to retry, run pxectl boot once %s",
 		claim->host, claim->host);
 }
 
@@ -354,7 +365,7 @@ void apply_boot_on_recover(struct apply *a)
 		if (once->state == PXE__ONCE_STATE__ONCE_ARMED ||
 			once->state == PXE__ONCE_STATE__ONCE_CLAIMED)
 			boot_end(a, once, PXE__ONCE_STATE__ONCE_FAILED,
-				"the cluster goes on from an older state, and it may have booted "
-				"since: arm it again");
+				boot_wording(a,
+					"the cluster was recovered from an older state, and the host may have booted since: arm it again"));
 	}
 }

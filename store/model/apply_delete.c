@@ -72,8 +72,7 @@ Pxe__Verdict delete_check_subnet(struct apply *a, const Pxe__Subnet *subnet)
 	size_t leases = delete_count_leases(a, subnet->name);
 	if (leases > 0)
 		return internal_refuse(a, CONFLICT,
-			"subnet %s has %zu leases: wait until they ran out, "
-			"or remove it with --force",
+			"subnet %s has %zu leases: wait until they expire, or remove it with --force",
 			subnet->name, leases);
 	if (pool != NULL)
 		return internal_refuse(a, CONFLICT,
@@ -180,8 +179,7 @@ static Pxe__Verdict delete_profile(struct apply *a, const Pxe__Delete *remove)
 	const char *user = delete_profile_user(a->model, remove->name, &user_name);
 	if (user != NULL && !remove->even_if_used)
 		return internal_refuse(a, CONFLICT,
-			"profile %s is used by %s %s: give that another one first, "
-			"or remove with --force",
+			"profile %s is used by %s %s: change that first, or remove with --force",
 			remove->name, user, user_name);
 	delete_record(a, RECORD_PROFILE, remove->name);
 	return OK;
@@ -316,16 +314,16 @@ static Pxe__Verdict delete_image_version(struct apply *a, const Pxe__Delete *rem
 	size_t bytes = at == NULL ? 0 : (size_t)(at - remove->name);
 	if (bytes == 0 || bytes > MODEL_NAME_MAX || strlen(at + 1) < 12)
 		return internal_refuse(a, INVALID,
-			"name a version as IMAGE@DIGEST, at least 12 hexadecimal digits");
+			"specify a version as IMAGE@DIGEST, with at least 12 hexadecimal digits");
 	memcpy(image_name, remove->name, bytes);
 	const Pxe__Image *image = model_image(a->model, image_name);
 	const Pxe__ImageVersion *version = delete_find_version(a->model, image_name, at + 1);
 	if (image == NULL || version == NULL)
 		return internal_refuse(a, NOT_FOUND,
-			"no version, or more than one, is meant: see pxectl image show");
+			"the digest matches no version, or more than one: see pxectl image show");
 	if (internal_same_bytes(version->digest, image->current_digest))
 		return internal_refuse(a, CONFLICT,
-			"this is what machines get of image %s: push another version first",
+			"this is the current version of image %s: push another version first",
 			image_name);
 	const char *user_name;
 	const char *user = internal_image_user(a->model, image, version->digest, &user_name);
@@ -374,8 +372,7 @@ static Pxe__Verdict delete_token(struct apply *a, const char *name)
 	if (text_hex_parse(name, id, sizeof(id), &bytes) != 0 || bytes != sizeof(id) ||
 		keep_find(a->model, RECORD_TOKEN, id, sizeof(id)) == NULL)
 		return internal_refuse(a, NOT_FOUND,
-			"there is no such token: it was used, ran out, "
-			"or see pxectl cluster token list");
+			"there is no such token; it may have been used or have expired: see pxectl cluster token list");
 	keep_remove(a->model, a->sink, RECORD_TOKEN, id, sizeof(id));
 	return OK;
 }
@@ -388,7 +385,7 @@ static Pxe__Verdict delete_machine(struct apply *a, const char *name)
 	if (text_hwaddr_parse(name, mac, &bytes) != 0 || bytes == 0 ||
 		model_machine_seen(a->model, mac, bytes) == NULL)
 		return internal_refuse(a, NOT_FOUND,
-			"no machine with this hardware address was seen: pxectl machine list");
+			"no machine with this MAC address was seen: see pxectl machine list");
 	keep_remove(a->model, a->sink, RECORD_MACHINE, mac, bytes);
 	return OK;
 }
@@ -407,20 +404,21 @@ Pxe__Verdict delete_object(struct apply *a, const Pxe__Delete *remove)
 		return delete_plain(a, RECORD_OPERATOR, "key", remove->name);
 	case PXE__OBJECT_KIND__OBJECT_TOKEN: return delete_token(a, remove->name);
 	case PXE__OBJECT_KIND__OBJECT_MEMBER:
-		return internal_refuse(a, INVALID, "nodes leave by pxectl node remove");
+		return internal_refuse(a, INVALID, "to remove a node, use pxectl node remove");
 	case PXE__OBJECT_KIND__OBJECT_LEASE:
-		return internal_refuse(a, INVALID, "leases end by pxectl lease release");
+		return internal_refuse(a, INVALID, "to end a lease, use pxectl lease release");
 	case PXE__OBJECT_KIND__OBJECT_SETTINGS:
 		return internal_refuse(a, INVALID, "settings can be changed, not removed");
 	case PXE__OBJECT_KIND__OBJECT_GROUP: return delete_group(a, remove);
 	case PXE__OBJECT_KIND__OBJECT_ONCE:
-		return internal_refuse(a, INVALID, "a boot is taken back by pxectl boot cancel");
+		return internal_refuse(
+			a, INVALID, "to cancel a one-time boot, use pxectl boot cancel");
 	case PXE__OBJECT_KIND__OBJECT_MACHINE: return delete_machine(a, remove->name);
 	case PXE__OBJECT_KIND__OBJECT_NONE:
 	case _PXE__OBJECT_KIND_IS_INT_SIZE:
 	default: break;
 	}
-	return internal_refuse(a, INVALID, "kind %d of object is not known", (int)remove->kind);
+	return internal_refuse(a, INVALID, "object kind %d is not known", (int)remove->kind);
 }
 
 Pxe__Verdict apply_delete(struct apply *a, const Pxe__Delete *remove)

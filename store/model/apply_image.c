@@ -106,7 +106,7 @@ static bool image_check_name(struct apply *a, const char *name)
 	if (!image_is_reserved_name(name))
 		return true;
 	internal_refuse(
-		a, INVALID, "image name %s has a meaning of its own in URLs: choose another", name);
+		a, INVALID, "image name %s is reserved for built-in URLs: choose another", name);
 	return false;
 }
 
@@ -133,8 +133,8 @@ static Pxe__Verdict image_check_list(struct apply *a, const Pxe__ImageVersion *v
 			version->image, version->list_files, MANIFEST_MANY_MAX);
 	if (version->n_files != 0 || version->list_bytes == 0 ||
 		version->bytes > IMAGE_FILE_BYTES_MAX)
-		return internal_refuse(a, INVALID, "the list of the files of image %s is not sound",
-			version->image);
+		return internal_refuse(
+			a, INVALID, "the file list of image %s is invalid", version->image);
 	return OK;
 }
 
@@ -360,8 +360,8 @@ static Pxe__Verdict image_find(struct apply *a, const char *name, ProtobufCBinar
 		*ret_version = model_image_version(a->model, name, digest.data);
 	if (*ret_version != NULL)
 		return OK;
-	return internal_refuse(a, NOT_FOUND,
-		"there is no such version of the image (any more): see pxectl image list");
+	return internal_refuse(
+		a, NOT_FOUND, "there is no such version of the image: see pxectl image list");
 }
 
 static size_t image_unlist(uint64_t *members, size_t count, uint64_t member)
@@ -410,7 +410,7 @@ Pxe__Verdict apply_image_held(struct apply *a, const Pxe__ImageHeld *held)
 		return verdict;
 	const Pxe__Member *member = model_member(a->model, held->member);
 	if (member == NULL || member->role != PXE__MEMBER_ROLE__MEMBER_FULL)
-		return internal_refuse(a, INVALID, "member %llu is not one that holds images",
+		return internal_refuse(a, INVALID, "node %llu does not store images",
 			(unsigned long long)held->member);
 	bool holds = !held->lost && !held->no_room;
 	if (image_set_member(a, version, held->member, holds, held->no_room) &&
@@ -434,7 +434,7 @@ Pxe__Verdict apply_image_publish(struct apply *a, const Pxe__ImagePublish *publi
 	struct image_count count = image_count_holders(a->model, version);
 	if (2 * count.holders <= count.full)
 		return internal_refuse(a, CONFLICT,
-			"image %s is held by %zu of %zu nodes: a majority must hold it",
+			"image %s is stored on %zu of %zu nodes: a majority must store it",
 			image->name, count.holders, count.full);
 	image_publish(a, image);
 	keep_changed(a);
@@ -463,8 +463,7 @@ Pxe__Verdict apply_image_tag(struct apply *a, const Pxe__ImageTag *tag)
 		return verdict;
 	if (!version->published)
 		return internal_refuse(a, CONFLICT,
-			"this version of image %s is not published yet: "
-			"wait until the nodes hold it",
+			"this version of image %s is not published yet: wait until the nodes have stored it",
 			tag->image);
 	memcpy(digest, version->digest.data, sizeof(digest));
 	Pxe__Image *draft = image_draft(a, tag->name);

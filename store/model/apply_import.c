@@ -26,11 +26,11 @@ static Pxe__Verdict import_check(struct apply *a, const Pxe__Lease *lease)
 		return internal_refuse(
 			a, INVALID, "its client identifier has %zu bytes", lease->client_id.len);
 	if (lease->hostname[0] != '\0' && !rule_is_name(lease->hostname))
-		return internal_refuse(a, INVALID, "its host name is none");
+		return internal_refuse(a, INVALID, "its host name is invalid");
 	if (lease->expires_ms <= a->now_ms)
-		return internal_refuse(a, INVALID, "it has run out");
+		return internal_refuse(a, INVALID, "the lease has expired");
 	if (lease->expires_ms - a->now_ms > IMPORT_LONGEST_MS)
-		return internal_refuse(a, INVALID, "it would run for more than 100 years");
+		return internal_refuse(a, INVALID, "the lease would last more than 100 years");
 	return OK;
 }
 
@@ -49,15 +49,14 @@ static Pxe__Verdict import_check_place(
 	const Pxe__Member *owner = block != NULL ? model_member(a->model, block->owner) : NULL;
 	if (block != NULL)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_RESERVE,
-			"address %s is in the reserve of %s: "
-			"import leases before their pool is added",
+			"address %s is in the fallback pool of %s: import leases before their pool is added",
 			text, owner != NULL ? owner->name : "a node that was removed");
 	if (host != NULL && model_machine_of(a->model, who) != host)
 		return internal_refuse(
 			a, CONFLICT, "address %s is reserved for host %s", text, host->name);
 	if (!internal_hold_admits(a->model, ip, who))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_RESERVE,
-			"address %s is kept until every node knows that its reservation changed",
+			"address %s is blocked until all nodes know that its reservation changed",
 			text);
 	return OK;
 }
@@ -83,13 +82,14 @@ static Pxe__Verdict import_check_others(struct apply *a, const Pxe__ClientInfo *
 		!internal_lease_is_of(a->model, record, who) &&
 		!import_replaces(a, subnet, record, lease))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_IN_USE,
-			"address %s is another client's here", text_ip4_format(ip, text));
+			"address %s is leased to another client in this cluster",
+			text_ip4_format(ip, text));
 	const struct lease_record *own =
 		internal_lease_of_client(a->model, subnet->name, who->client.data, who->client.len);
 	if (own != NULL && own->ip != ip && a->now_ms < own->expires_ms &&
 		!import_replaces(a, subnet, own, lease))
-		return internal_refuse(
-			a, CONFLICT, "the client has %s here", text_ip4_format(own->ip, text));
+		return internal_refuse(a, CONFLICT, "the client already has %s in this cluster",
+			text_ip4_format(own->ip, text));
 	return OK;
 }
 
@@ -143,7 +143,7 @@ static Pxe__Verdict import_judge(
 static Pxe__Verdict import_refuse_full(struct apply *a)
 {
 	return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
-		"the cluster keeps %d leases, its limit", MODEL_LEASES_MAX);
+		"the cluster has reached its limit of %d leases", MODEL_LEASES_MAX);
 }
 
 /* What the lease replaces: another client's of the address, and the client's own elsewhere. */

@@ -14,7 +14,7 @@ Pxe__Verdict apply_known(struct apply *a, const Pxe__LeasesKnown *known)
 			"there is nothing to wait for: all leases are known");
 	if (known->until_ms != model->unknown_until_ms)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_CONFLICT,
-			"there was another recovery since: see pxectl status");
+			"the cluster has been recovered again in the meantime: see pxectl status");
 	apply_settle_known(a);
 	apply_reserve_known(a);
 	model->unknown_until_ms = a->now_ms;

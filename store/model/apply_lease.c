@@ -126,7 +126,8 @@ static Pxe__Verdict lease_make_room(struct apply *a)
 	if (apply_lease_make_room(a))
 		return OK;
 	return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
-		"the cluster keeps %d leases, its limit: shorten lease times", MODEL_LEASES_MAX);
+		"the cluster has reached its limit of %d leases: shorten lease times",
+		MODEL_LEASES_MAX);
 }
 
 /* ---- Offer ---- */
@@ -203,7 +204,8 @@ static Pxe__Verdict lease_judge(struct apply *a, const struct lease_asker *asker
 	Pxe__Verdict verdict = PXE__VERDICT__VERDICT_NOT_AVAILABLE;
 	if (own != NULL && lease_is_live(a, own, BOUND))
 		verdict = OK;
-	const char *not_renewed = verdict == OK ? " (not renewed, it runs out)" : "";
+	const char *not_renewed =
+		verdict == OK ? internal_wording(a, " (not renewed; the lease will expire)") : "";
 	if (right == LEASE_RIGHT_OTHERS)
 		return internal_refuse(a, verdict, "address %s is reserved for host %s%s", text,
 			model_host_of_ip(a->model, ip)->name, not_renewed);
@@ -230,12 +232,12 @@ static Pxe__Verdict lease_taken_by_other(
 	text_duration_short(record->free_at_ms - a->now_ms, left);
 	if (record->state == PXE__LEASE_STATE__LEASE_DECLINED)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_AVAILABLE,
-			"address %s is in quarantine for another %s: a stranger was seen to use it",
+			"address %s is in quarantine for another %s: a device without a lease was using it",
 			text, left);
 	text_hwaddr_format(lease_record_mac(record), record->mac_bytes, mac);
 	return internal_refuse(a, PXE__VERDICT__VERDICT_IN_USE,
 		"address %s is kept for client %s for another %s", text,
-		record->mac_bytes > 0 ? mac : "without hardware address", left);
+		record->mac_bytes > 0 ? mac : internal_wording(a, "without a MAC address"), left);
 }
 
 static uint64_t lease_time_ms(
@@ -319,19 +321,18 @@ static Pxe__Verdict lease_kept_for_now(struct apply *a, uint32_t ip)
 	const Pxe__Block *block = model_block_of(a->model, ip);
 	if (block == NULL && lease_is_unknown_time(a))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_RESERVE,
-			"since a recovery leases that are not known may still run: address %s may "
-			"be this client's",
+			"leases granted before the recovery may still be active: address %s may belong to this client",
 			text);
 	if (block == NULL)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_RESERVE,
-			"address %s is kept until every node knows that its reservation changed",
+			"address %s is blocked until all nodes know that its reservation changed",
 			text);
 	const Pxe__Member *owner = model_member(a->model, block->owner);
 	if (owner == NULL)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_RESERVE,
-			"address %s is in the reserve of a node that was removed", text);
+			"address %s is in the fallback pool of a node that was removed", text);
 	return internal_refuse(a, PXE__VERDICT__VERDICT_RESERVE,
-		"address %s is in the reserve of node %s", text, owner->name);
+		"address %s is in the fallback pool of node %s", text, owner->name);
 }
 
 /* In quarantine, but its client may have been told by a node that was alone, or did not know yet,
@@ -373,7 +374,7 @@ Pxe__Verdict apply_lease_bind(struct apply *a, const Pxe__Bind *bind)
 		lease_asker_look_at(&asker, subnet);
 	if (bind->bootp && model_reserved_ip(a->model, asker.subnet, asker.who) != ip)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND,
-			"BOOTP clients keep their address for ever: they get reserved ones only");
+			"BOOTP clients keep their address permanently, so they get only reserved addresses");
 	struct lease_record *record = lease_table_find(&a->model->leases, ip);
 	/* After a recovery an old offer says nothing: those who are gone may have passed it on. */
 	if (lease_asker_is_taken(a, &asker, record) && lease_is_passed_on(a, record))
@@ -429,8 +430,8 @@ static Pxe__Verdict lease_is_meant(struct apply *a, const struct lease_record *r
 	text_ip4_format(record->ip, text);
 	if (arrived_ms != 0 && a->now_ms > internal_after(arrived_ms, MODEL_RELEASE_MS))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_CONFLICT,
-			"the %s of %s was held up: the client may have asked again since", message,
-			text);
+			"the %s of %s was delayed: the client may have requested the address again since",
+			message, text);
 	if ((as_of_ms != 0 && record->started_ms > as_of_ms) ||
 		(arrived_ms != 0 && record->started_ms >= arrived_ms))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_CONFLICT,
@@ -453,7 +454,7 @@ Pxe__Verdict apply_lease_release(struct apply *a, const Pxe__Release *release)
 	bool is_declined = record->state == PXE__LEASE_STATE__LEASE_DECLINED;
 	if (!release->by_operator && (is_declined || !lease_is_client(record, release->client)))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_IN_USE,
-			"address %s is not this client's", text_ip4_format(ip, text));
+			"address %s is not leased to this client", text_ip4_format(ip, text));
 	Pxe__Verdict verdict = lease_is_meant(a, record, release->as_of_ms,
 		release->by_operator ? 0 : release->arrived_ms, "release");
 	if (verdict != OK)
@@ -493,8 +494,8 @@ static Pxe__Verdict lease_may_decline(struct apply *a, const Pxe__Decline *decli
 		return internal_refuse(
 			a, PXE__VERDICT__VERDICT_NOT_FOUND, "address %s has no lease", text);
 	if (!lease_is_client(record, decline->client))
-		return internal_refuse(
-			a, PXE__VERDICT__VERDICT_IN_USE, "address %s is not this client's", text);
+		return internal_refuse(a, PXE__VERDICT__VERDICT_IN_USE,
+			"address %s is not leased to this client", text);
 	if (state_level_is(a->model, STATE_LEVEL_DATED_DECLINE))
 		return lease_is_meant(a, record, decline->as_of_ms, decline->arrived_ms, "decline");
 	return OK;

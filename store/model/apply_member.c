@@ -46,11 +46,10 @@ static Pxe__Verdict member_check_token(struct apply *a, const Pxe__MemberJoin *j
 			a->model, RECORD_TOKEN, join->token_id.data, 8);
 	if (token == NULL || !member_secret_matches(token, join->token_secret))
 		return internal_refuse(a, DENIED,
-			"the token is not known or was used before: make another with pxectl "
-			"cluster token create");
+			"the token is not known or was already used: create another with pxectl cluster token create");
 	if (a->now_ms >= token->expires_ms)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_EXPIRED,
-			"the token has run out: make another with pxectl cluster token create");
+			"the token has expired: create another with pxectl cluster token create");
 	if (join->member == NULL)
 		return internal_refuse(a, INVALID, "the join names no node");
 	if (!check_name(a, "node name", join->member->name))
@@ -83,15 +82,14 @@ static Pxe__Verdict member_check_serve_ip(struct apply *a, const Pxe__Member *me
 			host->name);
 	if (model_place(a->model, member->serve_ip.data, member->serve_ip.len) != NULL)
 		return internal_refuse(a, CONFLICT,
-			"address %s is a service address, which the nodes share: "
-			"give the node one of its own",
+			"address %s is a service address, which the nodes share: give the node a different address",
 			text);
 	const struct shelf *members = &a->model->shelf[RECORD_MEMBER];
 	for (size_t i = 0; i < members->count; i++) {
 		const Pxe__Member *other = (const Pxe__Member *)members->records[i]->message;
 		if (other->id != id && msg_ip4_get(other->serve_ip) == ip)
 			return internal_refuse(
-				a, CONFLICT, "address %s is that of node %s", text, other->name);
+				a, CONFLICT, "address %s belongs to node %s", text, other->name);
 	}
 	return OK;
 }
@@ -124,12 +122,12 @@ static Pxe__Verdict member_check_unique(struct apply *a, const Pxe__Member *memb
 				other->name, other->name);
 		if (internal_same_bytes(other->public_key, member->public_key))
 			return internal_refuse(a, PXE__VERDICT__VERDICT_EXISTS,
-				"the key of this node is that of node %s: make a new one",
+				"this node has the same key as node %s: create a new key",
 				other->name);
 	}
 	if (members->count >= MODEL_MEMBERS_MAX)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
-			"the cluster has %d members, its limit: remove one first",
+			"the cluster has reached its limit of %d nodes: remove one first",
 			MODEL_MEMBERS_MAX);
 	return OK;
 }
@@ -170,8 +168,7 @@ Pxe__Verdict apply_member_update(struct apply *a, const Pxe__MemberUpdate *updat
 	const Pxe__Member *given = update->member;
 	const Pxe__Member *old = given == NULL ? NULL : model_member(a->model, given->id);
 	if (old == NULL)
-		return internal_refuse(
-			a, PXE__VERDICT__VERDICT_NOT_FOUND, "there is no such member (any more)");
+		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND, "there is no such node");
 	Pxe__Member *member = (Pxe__Member *)keep_copy(&old->base);
 	keep_set_string(&member->peer_address, given->peer_address);
 	keep_set_string(&member->api_address, given->api_address);
@@ -262,16 +259,14 @@ Pxe__Verdict apply_member_gone(struct apply *a, const Pxe__MemberGone *gone)
 {
 	const Pxe__Member *member = model_member(a->model, gone->id);
 	if (member == NULL)
-		return internal_refuse(
-			a, PXE__VERDICT__VERDICT_NOT_FOUND, "there is no such member (any more)");
+		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND, "there is no such node");
 	if (member_is_last_serving(a->model, member))
 		return internal_refuse(a, CONFLICT,
 			"%s is the last node that serves: add another before it leaves",
 			member->name);
 	if (model_reserve_held(a->model, gone->id) > 0)
 		return internal_refuse(a, CONFLICT,
-			"%s still has a reserve: it gives that back first, "
-			"or is removed with --force",
+			"%s still has fallback addresses: wait until it returns them, or remove it with --force",
 			member->name);
 	member_drop(a, gone->id);
 	keep_changed(a);
@@ -315,16 +310,16 @@ static Pxe__Verdict member_may_set(struct apply *a, const Pxe__Member *member, P
 	if (is_witness && (mode == PXE__MEMBER_MODE__MEMBER_MODE_DEMOTE ||
 				  mode == PXE__MEMBER_MODE__MEMBER_MODE_DRAIN))
 		return internal_refuse(a, INVALID,
-			"%s is a witness, its vote is all that it has: remove it instead",
+			"%s is a witness, and voting is its only function: remove it instead",
 			member->name);
 	if (mode == PXE__MEMBER_MODE__MEMBER_MODE_DEMOTE &&
 		member_voters_but(a->model, member) == 0)
 		return internal_refuse(a, CONFLICT,
-			"%s has the last vote: promote another node first", member->name);
+			"%s is the last voter: promote another node first", member->name);
 	if (mode == PXE__MEMBER_MODE__MEMBER_MODE_DRAIN && !member->draining &&
 		!member_others_take_clients(a->model, member))
 		return internal_refuse(a, CONFLICT,
-			"%s is the last node that takes clients: undrain or add another first",
+			"%s is the last node that accepts clients: undrain or add another first",
 			member->name);
 	return OK;
 }
@@ -363,19 +358,18 @@ static Pxe__Verdict member_may_recover(struct apply *a, const Pxe__Recover *reco
 	const Pxe__Settings *settings = model_settings(a->model);
 	if (survivor == NULL || settings == NULL)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND,
-			"the node that is to go on is no member of the cluster");
+			"the surviving node is not a member of the cluster");
 	if (survivor->role != PXE__MEMBER_ROLE__MEMBER_FULL)
 		return internal_refuse(a, INVALID,
-			"%s is a witness and holds no clients' files: "
-			"recover on a node that serves",
+			"%s is a witness and stores no images: recover on a node that serves",
 			survivor->name);
 	if (recover->epoch <= settings->epoch)
 		return internal_refuse(a, CONFLICT, "the cluster is in epoch %llu already",
 			(unsigned long long)settings->epoch);
 	if (recover->unknown_s > 2 * RULE_LEASE_MAX_S)
 		return internal_refuse(a, INVALID,
-			"leases that are not known may run for %u s: use at most %u",
-			recover->unknown_s, 2 * RULE_LEASE_MAX_S);
+			"the wait for unknown leases is %u s: use at most %u", recover->unknown_s,
+			2 * RULE_LEASE_MAX_S);
 	return OK;
 }
 

@@ -64,7 +64,7 @@ static const Pxe__Place *place_find(const struct apply *a, ProtobufCBinaryData i
 static Pxe__Verdict place_not_found(struct apply *a)
 {
 	return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND,
-		"this is no service address (any more): pxectl cluster show");
+		"this is not a service address: see pxectl cluster show");
 }
 
 /* ---- commands ---- */
@@ -76,12 +76,12 @@ Pxe__Verdict apply_place_move(struct apply *a, const Pxe__PlaceMove *move)
 		return place_not_found(a);
 	if (place->serial != move->serial)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_CONFLICT,
-			"the address has been placed anew since: look again");
+			"the owner of the service address has changed in the meantime: retry");
 	const Pxe__Member *member = model_member(a->model, move->holder);
 	if (move->holder != 0 && (member == NULL || member->removing ||
 					 member->role != PXE__MEMBER_ROLE__MEMBER_FULL))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_INVALID,
-			"the node cannot hold a service address: it serves nothing");
+			"the node cannot own a service address: it serves no clients");
 	if (place->holder != move->holder)
 		place_move(a, place, move->holder);
 	return OK;
@@ -95,7 +95,7 @@ Pxe__Verdict apply_place_taken(struct apply *a, const Pxe__PlaceTaken *taken)
 	if (place->serial != taken->serial || place->holder == 0 ||
 		place->holder != a->command->origin)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_STALE,
-			"the address has been placed elsewhere since");
+			"the service address has been assigned to another node in the meantime");
 	if (place->taken)
 		return OK;
 	Pxe__Place draft = place_draft(place);

@@ -39,7 +39,7 @@ static Pxe__Verdict apply_result(struct apply *a, const Pxe__HostPower *power)
 
 	if (known == NULL || known->verdict != OK || known->id != a->command->origin)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND,
-			"this node was given no such power request");
+			"no such power request was assigned to this node");
 	if (known->power != NULL)
 		return OK;
 	result = mem_alloc(sizeof *result);
@@ -65,7 +65,7 @@ Pxe__Verdict apply_host_power(struct apply *a, const Pxe__HostPower *power)
 	if (power->action != PXE__POWER_ACTION__POWER_ON &&
 		power->action != PXE__POWER_ACTION__POWER_OFF &&
 		power->action != PXE__POWER_ACTION__POWER_CYCLE)
-		return internal_refuse(a, INVALID, "a machine is switched on, off, or off and on");
+		return internal_refuse(a, INVALID, "the power action must be on, off or cycle");
 	if (model_host(a->model, power->host) == NULL)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND,
 			"there is no host %s: pxectl host list", power->host);

@@ -76,7 +76,7 @@ static Pxe__Verdict put_check_own_ip(struct apply *a, const char *what, uint32_t
 			host->name, host->name);
 	if (model_block_of(a->model, ip) != NULL)
 		return internal_refuse(a, CONFLICT,
-			"%s %s is in the reserve of a node: take it out of its pool, then retry",
+			"%s %s is in the fallback pool of a node: exclude it from its pool, then retry",
 			what, text);
 	if (model_lease_of_ip(a->model, ip, &lease) &&
 		lease_state_at(&lease, a->now_ms) != PXE__LEASE_STATE__LEASE_FREE)
@@ -107,8 +107,7 @@ static Pxe__Verdict put_check_service_ip(struct apply *a, ProtobufCBinaryData by
 		const Pxe__Member *member = (const Pxe__Member *)members->records[i]->message;
 		if (internal_same_bytes(member->serve_ip, bytes))
 			return internal_refuse(a, CONFLICT,
-				"service address %s is node %s's own: "
-				"choose one that no machine has",
+				"service address %s is the address of node %s: choose an unused address",
 				text, member->name);
 	}
 	const Pxe__Subnet *subnet = model_subnet_of(a->model, ip);
@@ -157,7 +156,8 @@ static Pxe__Verdict put_settings(
 		return internal_refuse(
 			a, PXE__VERDICT__VERDICT_NOT_FOUND, "there is no cluster yet");
 	if (put->precondition == PXE__PRECONDITION__PUT_CREATE)
-		return internal_refuse(a, PXE__VERDICT__VERDICT_EXISTS, "the cluster has settings");
+		return internal_refuse(
+			a, PXE__VERDICT__VERDICT_EXISTS, "the cluster's settings already exist");
 	Pxe__Settings checked = *settings;
 	/* A malformed domain that an earlier level accepted does not block other changes. */
 	if (strcmp(old->domain, settings->domain) == 0)
@@ -211,8 +211,7 @@ static Pxe__Verdict put_operator(
 	if (state_level_is(a->model, STATE_LEVEL_ROLES) && operator_->expires_ms != 0 &&
 		operator_->expires_ms <= a->now_ms)
 		return internal_refuse(a, INVALID,
-			"key %s would have expired already: give it "
-			"a later end",
+			"the expiry time of key %s is in the past: choose a later one",
 			operator_->name);
 	keep_message(a->model, a->sink, RECORD_OPERATOR, keep_copy(&operator_->base));
 	return OK;

@@ -113,17 +113,17 @@ static Pxe__Verdict reserve_may_own(struct apply *a, uint64_t owner)
 {
 	const Pxe__Member *member = model_member(a->model, owner);
 	if (member == NULL)
-		return internal_refuse(
-			a, PXE__VERDICT__VERDICT_NOT_FOUND, "there is no such member (any more)");
+		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND, "there is no such node");
 	if (member->role != PXE__MEMBER_ROLE__MEMBER_FULL || member->removing)
-		return internal_refuse(a, CONFLICT, "%s %s: it needs no reserve", member->name,
-			member->removing ? "is leaving" : "serves nothing");
+		return internal_refuse(a, CONFLICT, "%s %s: it needs no fallback pool",
+			member->name,
+			member->removing ? "is leaving" : internal_wording(a, "serves no clients"));
 	if (a->model->shelf[RECORD_MEMBER].count < 2)
-		return internal_refuse(
-			a, CONFLICT, "%s is the only member: it needs no reserve", member->name);
+		return internal_refuse(a, CONFLICT,
+			"%s is the only node: it needs no fallback pool", member->name);
 	if (a->now_ms < a->model->unknown_until_ms)
 		return internal_refuse(a, CONFLICT,
-			"leases that are not known may still run: no reserves are given");
+			"leases granted before the recovery may still be active: no fallback addresses are assigned");
 	return OK;
 }
 
@@ -140,7 +140,8 @@ Pxe__Verdict apply_reserve_give(struct apply *a, const Pxe__ReserveGive *give)
 			"the subnet is not configured: see pxectl subnet list");
 	if (a->model->shelf[RECORD_BLOCK].count + RESERVE_GIVE_MAX > RESERVE_BLOCKS_MAX)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
-			"the reserves are in %d pieces, the limit", RESERVE_BLOCKS_MAX);
+			"the fallback pools have reached the limit of %d blocks",
+			RESERVE_BLOCKS_MAX);
 	uint32_t count = give->count < RESERVE_GIVE_MAX ? give->count : RESERVE_GIVE_MAX;
 	struct reserve_gift gift = {.owner = give->owner, .subnet = subnet->name, .left = count};
 	reserve_give_subnet(a, &gift, subnet);
@@ -172,7 +173,7 @@ Pxe__Verdict apply_reserve_return(struct apply *a, const Pxe__ReserveReturn *giv
 	}
 	if (returned == 0)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_STALE,
-			"none of the addresses is in a block of this member");
+			"none of the addresses is in the fallback pool of this node");
 	return OK;
 }
 

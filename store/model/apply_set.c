@@ -225,31 +225,28 @@ static Pxe__Verdict set_check(struct apply *a, struct set *set)
 		if (part->turn == SET_NO_TURN)
 			return set_refuse(a, part,
 				internal_refuse(a, INVALID,
-					"change %zu is none that others can be judged with",
+					"change %zu cannot be applied together with others",
 					part->index + 1));
 		/* It becomes a key before the rules of its kind are asked. */
 		if (part->turn != SET_PUT_SETTINGS && !rule_is_name(part->name))
 			return set_refuse(a, part,
-				internal_refuse(a, INVALID,
-					"change %zu names nothing that can be there",
+				internal_refuse(a, INVALID, "change %zu has an invalid object name",
 					part->index + 1));
 		if (part->turn == SET_REMOVE_SUBNET && change->remove->even_if_used)
 			return set_refuse(a, part,
-				internal_refuse(
-					a, INVALID, "a subnet that is used is removed by itself"));
+				internal_refuse(a, INVALID,
+					"a subnet that is in use must be removed in a separate command"));
 		const struct set_part *twin = set_twin(set, part);
 		if (twin != NULL)
 			return set_refuse(a, part,
 				internal_refuse(a, INVALID,
-					"change %zu is of the same object as change %zu: make one "
-					"of them",
+					"change %zu affects the same object as change %zu: combine them",
 					part->index + 1, twin->index + 1));
 		wide += set_is_wide(part);
 		if (wide > MODEL_SET_WIDE_MAX)
 			return set_refuse(a, part,
 				internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
-					"more than %d changes of subnets and removals of groups "
-					"and profiles: make them one after the other",
+					"more than %d changes of subnets and removals of groups and profiles: apply them in several steps",
 					MODEL_SET_WIDE_MAX));
 		Pxe__Verdict verdict = set_admit(a, part);
 		if (verdict != OK)

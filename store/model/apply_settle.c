@@ -168,14 +168,14 @@ Pxe__Verdict apply_settle(struct apply *a, const Pxe__Settle *settle)
 	struct model *model = a->model;
 	if (settle->settled_ms == 0 || settle->settled_ms > a->now_ms)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_INVALID,
-			"settled up to %llu: nobody can know that yet",
+			"cannot settle up to %llu: that time is in the future",
 			(unsigned long long)settle->settled_ms);
 	if (settle->settled_ms < model->settled_ms)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_STALE, "settled up to %llu already",
 			(unsigned long long)model->settled_ms);
 	if (a->now_ms < model->settle_after_ms)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_CONFLICT,
-			"a member that was removed by force may still have leases running");
+			"a node that was removed by force may still have active leases");
 	model->settled_ms = settle->settled_ms;
 	if (model->mclt_was_ms != 0 && model->mclt_was_ms < model->settled_ms) {
 		model->mclt_was_ms = 0;

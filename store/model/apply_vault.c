@@ -86,7 +86,7 @@ bool model_vault_hangs_on(const struct model *model, const Pxe__Member *leaving)
 
 static Pxe__Verdict vault_refuse_members(struct apply *a)
 {
-	return internal_refuse(a, CONFLICT, "the cluster has other members by now");
+	return internal_refuse(a, CONFLICT, "the cluster's membership has changed");
 }
 
 Pxe__Verdict apply_vault_key(struct apply *a, const Pxe__VaultKey *key)
@@ -94,7 +94,7 @@ Pxe__Verdict apply_vault_key(struct apply *a, const Pxe__VaultKey *key)
 	const Pxe__Vault *old = model_vault(a->model), *vault = key->vault;
 	if (vault == NULL || vault->n_copies == 0 || vault->n_copies > MODEL_MEMBERS_MAX ||
 		vault->older.len > VAULT_OLDER_BYTES)
-		return internal_refuse(a, INVALID, "the data key is for nobody, or too long");
+		return internal_refuse(a, INVALID, "the data key has no recipients or is too long");
 	for (size_t i = 0; i < vault->n_copies; i++)
 		if (vault->copies[i]->box.len != VAULT_COPY_BYTES)
 			return internal_refuse(a, INVALID, "a copy of the data key is malformed");
@@ -167,12 +167,12 @@ static Pxe__Verdict vault_admit(struct apply *a, const Pxe__SecretPut *put, bool
 			kind_bytes, name);
 	if (!exists && a->model->shelf[RECORD_SECRET].count >= MODEL_SECRETS_MAX)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
-			"the cluster keeps %d secrets, its limit: remove some first",
+			"the cluster has reached its limit of %d secrets: remove some first",
 			MODEL_SECRETS_MAX);
 	if (!exists && put->kind_max != 0 &&
 		vault_count_kind(a->model, name, (size_t)kind_bytes) >= put->kind_max)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
-			"there are %u %.*ss, which is the most: remove one first", put->kind_max,
+			"there are %u %.*ss, the limit: remove one first", put->kind_max,
 			kind_bytes, name);
 	return OK;
 }
@@ -194,7 +194,7 @@ Pxe__Verdict apply_secret_put(struct apply *a, const Pxe__SecretPut *put)
 		(put->only_generation != 0 &&
 			(old == NULL || old->generation != put->only_generation)))
 		return internal_refuse(a, CONFLICT,
-			"the nodes have just changed the key of their secrets: run it again");
+			"the nodes have just rotated the key that encrypts secrets: run the command again");
 	Pxe__Verdict verdict = vault_admit(a, put, old != NULL);
 	if (verdict == OK)
 		keep_message(a->model, a->sink, RECORD_SECRET, keep_copy(&secret->base));

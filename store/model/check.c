@@ -129,7 +129,7 @@ bool check_revision(struct apply *a, uint64_t if_revision)
 	if (if_revision == 0 || if_revision == a->model->revision)
 		return true;
 	internal_refuse(a, PXE__VERDICT__VERDICT_CONFLICT,
-		"the configuration is at revision %llu, not %llu: look at it again, then retry",
+		"the configuration is at revision %llu, not %llu: review the changes, then retry",
 		(unsigned long long)a->model->revision, (unsigned long long)if_revision);
 	return false;
 }

@@ -91,7 +91,7 @@ bool dedup_answer(struct apply *a)
 	/* The node that judged it has begun anew since. */
 	if (*words == '\0' && known->verdict != PXE__VERDICT__VERDICT_OK)
 		snprintf(a->result->detail, sizeof(a->result->detail),
-			"it was refused, and why is not known any more: run the command again");
+			"the request was refused, and the reason is no longer known: run the command again");
 	return true;
 }
 

@@ -26,7 +26,7 @@ static bool lease_check_matches(struct apply *a, const Pxe__ClientInfo *who)
 		is_good = lease_check_text(who->user_class[i]);
 	if (!is_good)
 		internal_refuse(a, PXE__VERDICT__VERDICT_INVALID,
-			"what the client says of itself is longer than its option can be");
+			"a value that the client sent is longer than its DHCP option allows");
 	return is_good;
 }
 
@@ -49,8 +49,7 @@ Pxe__Verdict lease_asker_init(struct apply *a, const Pxe__ClientInfo *who, const
 	if (found->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_PROXY ||
 		found->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_OFF)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_NO_SUBNET,
-			"subnet %s gives no addresses: another server does "
-			"(pxectl subnet set %s --dhcp on)",
+			"addresses in subnet %s are assigned by another server (to change that: pxectl subnet set %s --dhcp on)",
 			found->name, found->name);
 	const Pxe__Host *host = model_host_of(a->model, who, NULL);
 	const char *name, *kind = internal_ignored_by(a->model, found, who, host, &name);

@@ -139,7 +139,7 @@ static bool model_admits(struct apply *a)
 			&state_level_table, model_state_level(a->model), &a->command->base, &flaw))
 		return true;
 	internal_refuse(a, PXE__VERDICT__VERDICT_UNSUPPORTED,
-		"the cluster is at level %u, which does not have %s: upgrade all nodes first",
+		"the cluster is at feature level %u, which does not support %s: upgrade all nodes first",
 		model_state_level(a->model), flaw.what);
 	return false;
 }
@@ -168,7 +168,7 @@ static Pxe__Verdict model_apply_op(struct apply *a)
 			a, PXE__VERDICT__VERDICT_INVALID, "the command has no content");
 	if (!model_command_is_sound(command))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_INVALID,
-			"the command is malformed: a field of it has no number");
+			"the command is malformed: one of its fields has no number");
 	if (!model_admits(a))
 		return PXE__VERDICT__VERDICT_UNSUPPORTED;
 	switch (command->op_case) {

@@ -97,6 +97,8 @@ enum state_level {
 	STATE_LEVEL_AUDIT_VALUES = 3,
 	/* New hosts, and new variables of one object, must differ by more than letter case. */
 	STATE_LEVEL_ONE_SPELLING = 3,
+	/* Once.text has the current wording (legacy_text.h). */
+	STATE_LEVEL_PLAIN_TEXTS = 3,
 };
 
 /* The highest level that this program knows. */

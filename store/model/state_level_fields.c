@@ -21,8 +21,8 @@ static const struct state_level_item items[] = {
 	{&pxe__command__descriptor, "api_key_end", 2, false, "cluster rotate-key"},
 	{&pxe__command__descriptor, "host_power", 2, false, "host power"},
 	{&pxe__request_outcome__descriptor, "asker", 2, false, NULL},
-	{&pxe__command__descriptor, "change_set", 2, false, "several changes as one"},
-	{&pxe__lease_import__descriptor, "leases", 2, false, "several leases as one"},
+	{&pxe__command__descriptor, "change_set", 2, false, "applying several changes together"},
+	{&pxe__lease_import__descriptor, "leases", 2, false, "importing several leases together"},
 	{&pxe__put__descriptor, "choose_ip", 2, false, "an address chosen by the cluster"},
 	{&pxe__put__descriptor, "level", 2, true, NULL},
 	{&pxe__clock__descriptor, "restored_ms", 2, false, NULL},
@@ -30,12 +30,12 @@ static const struct state_level_item items[] = {
 	{&pxe__decline__descriptor, "arrived_ms", 2, false, NULL},
 	{&pxe__lease__descriptor, "host", 2, true, NULL},
 	{&pxe__operator__descriptor, "role", 2, false, "a key's role"},
-	{&pxe__operator__descriptor, "expires_ms", 2, false, "a key's end"},
+	{&pxe__operator__descriptor, "expires_ms", 2, false, "a key's expiry time"},
 	{&pxe__seen__descriptor, "read", 2, false, NULL},
 	{&pxe__quirks__descriptor, "tell_name", 2, false, "the quirk tell-name"},
 	{&pxe__image_version__descriptor, "read_ms", 2, false, NULL},
-	{&pxe__image_version__descriptor, "list_files", 2, false, "an image of so many files"},
-	{&pxe__image_version__descriptor, "list_bytes", 2, false, "an image of so many files"},
+	{&pxe__image_version__descriptor, "list_files", 2, false, "an image with this many files"},
+	{&pxe__image_version__descriptor, "list_bytes", 2, false, "an image with this many files"},
 	{&pxe__host_power__descriptor, "ended_request_id", 3, false, NULL},
 	{&pxe__host_power__descriptor, "result", 3, false, NULL},
 	{&pxe__request_outcome__descriptor, "power", 3, false, NULL},
@@ -161,7 +161,7 @@ bool state_level_admits(const struct state_level_table *table, uint32_t level,
 	const ProtobufCMessageDescriptor *type = message->descriptor;
 
 	if (message->n_unknown_fields > 0)
-		return is_unknown("a new part", type->short_name, ret_flaw);
+		return is_unknown("an unknown field", type->short_name, ret_flaw);
 	for (unsigned i = 0; i < type->n_fields; i++) {
 		const ProtobufCFieldDescriptor *field = &type->fields[i];
 		size_t count = value_count(message, field);

@@ -176,16 +176,14 @@ void replica_on_other_epoch(void *replica, uint64_t from, uint64_t epoch)
 	if (member != NULL)
 		snprintf(name, sizeof name, "%s", member->name);
 	else
-		snprintf(name, sizeof name, "of id %llu", (unsigned long long)from);
+		snprintf(name, sizeof name, "with id %llu", (unsigned long long)from);
 	if (epoch < own)
 		replica_alarm(r,
-			"node %s still is in epoch %llu, the cluster is in %llu: it was left "
-			"behind by cluster recover; wipe it and join it anew",
+			"node %s is still in epoch %llu, but the cluster is in epoch %llu: the node was fenced by cluster recover; wipe it and join it again",
 			name, (unsigned long long)epoch, (unsigned long long)own);
 	else
 		replica_alarm(r,
-			"node %s is in epoch %llu, this node in %llu: this node was left behind by "
-			"cluster recover, and serves nothing more; wipe it and join it anew",
+			"node %s is in epoch %llu, this node in %llu: this node was fenced by cluster recover and has stopped serving; wipe it and join it again",
 			name, (unsigned long long)epoch, (unsigned long long)own);
 }
 

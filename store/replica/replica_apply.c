@@ -60,9 +60,7 @@ static void apply_tell_conflicts(
 {
 	const Pxe__Member *member = model_member(r->model, command->origin);
 	replica_alarm(r,
-		"node %s leased %u address%s without the quorum that another client holds: two "
-		"machines may use one address; find them in its log, restart them, and report this "
-		"as a bug",
+		"while isolated, node %s leased %u address%s already leased to another client: two machines may use one address; find them in its log, restart them, and report this as a bug",
 		member == NULL ? "?" : member->name, result->conflicts,
 		result->conflicts == 1 ? "" : "es");
 }
@@ -82,7 +80,7 @@ static bool apply_batch(struct replica *r, const struct kv_entry *entry, struct 
 	Pxe__Batch *batch = pxe__batch__unpack(&allocator, entry->payload_bytes, entry->payload);
 	if (batch == NULL) {
 		/* The same bytes are in every log, so every node leaves them out. */
-		replica_alarm(r, "log entry %llu cannot be read and is left out",
+		replica_alarm(r, "Raft log entry %llu cannot be read and is skipped",
 			(unsigned long long)entry->index);
 		return true;
 	}
@@ -153,7 +151,8 @@ bool replica_apply_next(struct replica *r)
 	if (!replica_disk_entry(r, index, &entry, &copied)) {
 		/* Durable, committed, and not there: the disk lost it. The core would wait for
 		 * ever; say so. */
-		replica_alarm(r, "log entry %llu is missing on disk: this node cannot go on",
+		replica_alarm(r,
+			"Raft log entry %llu is missing on disk: this node cannot continue",
 			(unsigned long long)index);
 		return false;
 	}

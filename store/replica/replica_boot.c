@@ -77,17 +77,17 @@ static int boot_first(struct replica *r, const struct replica_bootstrap *bootstr
 {
 	if (bootstrap == NULL)
 		return boot_error(ret_error, error_bytes, -ENOENT,
-			"the data directory holds no state: make a cluster or join one first");
+			"the data directory contains no state: create a cluster or join one first");
 	if (bootstrap->settings != NULL) {
 		boot_new_cluster(r, bootstrap);
 	} else if (bootstrap->seed_count == 0) {
 		return boot_error(ret_error, error_bytes, -EINVAL,
-			"joining needs at least one member's address");
+			"joining requires the address of at least one node");
 	}
 	for (size_t i = 0; bootstrap->settings == NULL && i < bootstrap->seed_count; i++) {
 		if (boot_keep_seed(r, bootstrap->seed[i]) != 0)
 			return boot_error(ret_error, error_bytes, -EINVAL,
-				"the join reply names an unfit member");
+				"the join reply contains an invalid node record");
 	}
 	if (bootstrap->settings == NULL) {
 		r->seed_epoch = bootstrap->epoch;
@@ -172,7 +172,7 @@ static int boot_load_state(struct replica *r, char *ret_error, size_t error_byte
 		return 0; /* it joined and has got no state yet */
 	if (status != 0)
 		return boot_error(ret_error, error_bytes, -EBADMSG,
-			"the index of the stored state is damaged");
+			"the index of the stored state is corrupt");
 	status = kv_state_each(r->kv, boot_load_record, &load);
 	if (status == 0 && model_state_level(r->model) > r->config.level_max) {
 		replica_level_refusal(r, model_state_level(r->model), ret_error, error_bytes);
@@ -180,11 +180,11 @@ static int boot_load_state(struct replica *r, char *ret_error, size_t error_byte
 	}
 	if (status != 0 || load.unread > 0)
 		return boot_error(ret_error, error_bytes, -EBADMSG,
-			"%u stored records cannot be read: damaged, or written by a newer version",
+			"%u stored records cannot be read: they are corrupt, or were written by a newer version",
 			load.unread);
 	if (!boot_digest_fits(r))
 		return boot_error(ret_error, error_bytes, -EBADMSG,
-			"the stored state is damaged: its records are not those that were written");
+			"the stored state is corrupt: its records do not match the stored digest");
 	r->applied.stamp_ms = model_stamp_ms(r->model);
 	return 0;
 }
@@ -227,10 +227,11 @@ static int boot_restore_log(struct replica *r, char *ret_error, size_t error_byt
 	uint64_t base = 0, base_term = 0, first, last;
 	struct replica_conf_at conf = {0};
 	if (kv_meta_get(r->kv, "vote", vote, sizeof vote, &count) == 0 && count != sizeof vote)
-		return boot_error(ret_error, error_bytes, -EBADMSG, "the stored vote is damaged");
+		return boot_error(ret_error, error_bytes, -EBADMSG, "the stored vote is corrupt");
 	int status = boot_read_fact(r, "base", &base, &base_term, &conf);
 	if (status != 0 && status != -ENOENT)
-		return boot_error(ret_error, error_bytes, -EBADMSG, "the log's base is damaged");
+		return boot_error(
+			ret_error, error_bytes, -EBADMSG, "the base of the Raft log is corrupt");
 	uint64_t term = boot_read_u64(vote) > base_term ? boot_read_u64(vote) : base_term;
 	bool known = status == 0;
 	raft_restore(&r->raft, term, term == boot_read_u64(vote) ? boot_read_u64(vote + 8) : 0,
@@ -240,16 +241,16 @@ static int boot_restore_log(struct replica *r, char *ret_error, size_t error_byt
 	kv_log_range(r->kv, &first, &last);
 	if (last > base && first > base + 1)
 		return boot_error(ret_error, error_bytes, -EBADMSG,
-			"the log begins at %llu, after a gap: the state ends at %llu",
+			"the Raft log begins at %llu, after a gap: the state ends at %llu",
 			(unsigned long long)first, (unsigned long long)base);
 	for (uint64_t index = base + 1; index <= last; index++) {
 		if (boot_restore_entry(r, index) != 0)
 			return boot_error(ret_error, error_bytes, -EBADMSG,
-				"log entry %llu is damaged", (unsigned long long)index);
+				"Raft log entry %llu is corrupt", (unsigned long long)index);
 	}
 	if (r->applied.index < base || r->applied.index > r->raft.last)
 		return boot_error(ret_error, error_bytes, -EBADMSG,
-			"state (%llu) and log (%llu to %llu) do not fit together",
+			"the state (index %llu) does not match the Raft log (%llu to %llu)",
 			(unsigned long long)r->applied.index, (unsigned long long)base,
 			(unsigned long long)r->raft.last);
 	r->tickets.applied = r->tickets.state_index = r->applied.index;
@@ -299,7 +300,7 @@ int replica_boot(struct replica *r, const struct replica_bootstrap *bootstrap, c
 	int status;
 	if (self != 0 && self != r->config.self)
 		return boot_error(ret_error, error_bytes, -EINVAL,
-			"the data directory belongs to member %llu, this node is member %llu",
+			"the data directory belongs to node id %llu, but this node has id %llu",
 			(unsigned long long)self, (unsigned long long)r->config.self);
 	if (self == 0) {
 		status = boot_first(r, bootstrap, ret_error, error_bytes);

@@ -189,7 +189,7 @@ static void install_load(struct replica *r)
 {
 	struct replica_install *install = &r->install;
 	if (!install_load_some(install, r->config.load_records)) {
-		replica_alarm(r, "member %llu sent a state that cannot be read",
+		replica_alarm(r, "node %llu sent a snapshot that cannot be read",
 			(unsigned long long)install->from);
 		r->dropped++;
 		install_refuse(r);

@@ -40,7 +40,7 @@ static void member_connect_one(struct replica *r, const Pxe__Member *member)
 		/* No room: a removed member is still connected; tried again. */
 		if (!slot->unreachable && status == -EINVAL)
 			replica_alarm(r,
-				"member %llu cannot be connected to: its address or key is unfit",
+				"cannot connect to node %llu: its address or key is invalid",
 				(unsigned long long)member->id);
 		slot->unreachable = true;
 		return;

@@ -69,12 +69,12 @@ static int offline_load(
 		.env = &offline_env, .kv = kv, .self = replica_disk_get_u64(kv, "self")};
 	if (config.self == 0)
 		return offline_error(ret_error, error_bytes, -ENOENT,
-			"the data directory holds no state: make a cluster or join one first");
+			"the data directory contains no state: create a cluster or join one first");
 	struct replica *r = replica_make(&config);
 	int status = replica_boot_load(r, ret_error, error_bytes);
 	if (status == 0 && r->applied.index == 0)
 		status = offline_error(ret_error, error_bytes, -ENOENT,
-			"this node has joined, and has got no state yet: join it anew");
+			"this node has joined but has not received the cluster state yet: join it again");
 	if (status != 0) {
 		replica_unmake(r);
 		return status;
@@ -166,8 +166,9 @@ static int offline_apply(struct model *model, struct offline_recovery *recovery,
 	model_apply(model, &recovery->command, &offline_sink, result);
 	int status = 0;
 	if (result->verdict != PXE__VERDICT__VERDICT_OK)
-		status = offline_error(ret_error, error_bytes, -EINVAL, "refused (verdict %d): %s",
-			(int)result->verdict, result->detail);
+		status = offline_error(ret_error, error_bytes, -EINVAL,
+			"the recovery was refused (verdict %d): %s", (int)result->verdict,
+			result->detail);
 	free(result);
 	return status;
 }
@@ -260,7 +261,7 @@ static int offline_apply_log(struct replica *r, char *ret_error, size_t error_by
 			continue;
 		if (r->unfit_level == 0)
 			return offline_error(ret_error, error_bytes, -EBADMSG,
-				"log entry %llu is missing",
+				"Raft log entry %llu is missing",
 				(unsigned long long)r->applied.index + 1);
 		replica_level_refusal(r, r->unfit_level, ret_error, error_bytes);
 		return -EPROTONOSUPPORT;
@@ -279,8 +280,7 @@ int replica_offline_recover(
 		return status;
 	if (offline_is_alone(r))
 		status = offline_error(ret_error, error_bytes, -EALREADY,
-			"this node needs no other to lead: it is the only one that votes; start "
-			"it");
+			"no recovery is needed: this node is the only voter; start it");
 	/* The stored state is of committed entries alone; of those after it nobody can tell. */
 	struct model *known = offline_copy(r->model);
 	if (status == 0)
@@ -403,11 +403,11 @@ int replica_offline_restore(struct kv *kv, const struct replica_offline_record *
 		ret_self != NULL && ret_error != NULL);
 	if (!offline_is_empty(kv))
 		return offline_error(ret_error, error_bytes, -EEXIST,
-			"the data directory already holds a state: restore into an empty one");
+			"the data directory already contains a state: restore into an empty one");
 	Pxe__Settings *settings = offline_find_settings(record, record_count);
 	if (settings == NULL)
 		return offline_error(ret_error, error_bytes, -EBADMSG,
-			"the backup holds no settings that can be read: it is damaged");
+			"the backup is corrupt: it contains no readable settings");
 	struct model *model = model_new();
 	if (model == NULL)
 		abort();
@@ -417,23 +417,21 @@ int replica_offline_restore(struct kv *kv, const struct replica_offline_record *
 	int status = 0;
 	if (own.id < next_id)
 		status = offline_error(ret_error, error_bytes, -EINVAL,
-			"member id %llu was used before: the next one is %llu",
+			"node id %llu was used before: the next one is %llu",
 			(unsigned long long)own.id, (unsigned long long)next_id);
 	if (status == 0)
 		status = offline_load_backup(model, record, record_count, settings, &own);
 	if (status == 0 && model_state_level(model) > state_level_max())
 		status = offline_error(ret_error, error_bytes, -EPROTONOSUPPORT,
-			"the backup is of level %u, this program (%s) knows levels up to %u: "
-			"install %s",
+			"the backup is at feature level %u, but this program (%s) supports levels up to %u: install %s",
 			model_state_level(model), PXE_VERSION, state_level_max(),
 			state_level_release(model_state_level(model)));
 	if (status == -EBADMSG)
 		(void)offline_error(ret_error, error_bytes, status,
-			"a record of the backup cannot be read: damaged, or written by a newer "
-			"version");
+			"a record of the backup cannot be read: it is corrupt, or was written by a newer version");
 	else if (status == -EINVAL && own.id >= next_id)
 		(void)offline_error(
-			ret_error, error_bytes, status, "this node's own record is unfit");
+			ret_error, error_bytes, status, "this node's record is invalid");
 	if (status == 0)
 		status = offline_apply(
 			model, &recovery, own.id, wall_ms, unknown_s, true, ret_error, error_bytes);

@@ -19,11 +19,10 @@ static void propose_refuse(struct replica *r, replica_done_cb *done, void *ctx, 
 	result->verdict = is_large ? PXE__VERDICT__VERDICT_LIMIT : PXE__VERDICT__VERDICT_INVALID;
 	result->revision = model_revision(r->model);
 	snprintf(result->detail, sizeof result->detail,
-		"the command is malformed: a field of it has no number");
+		"the command is malformed: one of its fields has no number");
 	if (is_large)
 		snprintf(result->detail, sizeof result->detail,
-			"the command has %zu bytes, the limit is %u; split it (an image: fewer "
-			"files with shorter paths)",
+			"the command has %zu bytes, but the limit is %u: split it (for an image, use fewer files or shorter paths)",
 			byte_count, REPLICA_COMMAND_BYTES);
 	if (done != NULL)
 		replica_tell_outcome(r, done, ctx, REPLICA_APPLIED, result);

@@ -121,14 +121,11 @@ static void repair_on_odd(struct replica *r)
 	bool again = repair_was_lately(r, cluster_time_now(&r->time, r->now_ms));
 	if (again)
 		replica_alarm(r,
-			"this node's state differs from the others' again at index %llu, within an "
-			"hour after it took theirs: it serves nothing more. Its memory or disk may "
-			"be faulty: remove it, check them, and let it join anew",
+			"this node's state differs from the others' again at index %llu, within an hour of a repair, so it has stopped serving. Its memory or disk may be faulty: remove the node, check them, and join it again",
 			index);
 	else
 		replica_alarm(r,
-			"this node's state differs from the others' at index %llu: it takes "
-			"theirs, and serves nothing until it has it",
+			"this node's state differs from the others' at index %llu: it is fetching their state, and serves no clients until that is installed",
 			index);
 	repair_enter(r, again ? REPLICA_REPAIR_OFF : REPLICA_REPAIR_ODD);
 }
@@ -179,7 +176,7 @@ static void repair_tell_difference(
 	replica_alarm(r, "state differs from %s's at index %llu%s",
 		known == NULL ? "a removed node" : known->name, (unsigned long long)index,
 		r->repair.state == REPLICA_REPAIR_OFF
-			? ": this node serves nothing until it was removed and has joined anew"
+			? ": this node serves no clients until it is removed and joined again"
 			: "");
 }
 
@@ -204,7 +201,8 @@ void replica_repair_compare(struct replica *r, struct replica_member *member)
 void replica_repair_done(struct replica *r)
 {
 	if (r->repair.state == REPLICA_REPAIR_ODD)
-		replica_alarm(r, "this node has taken the others' state, and goes on");
+		replica_alarm(
+			r, "this node has installed the other nodes' state and is serving again");
 	repair_enter(r, REPLICA_REPAIR_SOUND);
 	r->repair.trust_until_ms = 0;
 	for (unsigned i = 0; i < REPLICA_MEMBERS; i++) {
@@ -269,8 +267,7 @@ static void repair_lead_on(struct replica *r)
 	if (r->now_ms - r->repair.lead_ms < REPAIR_LEAD_MS)
 		return;
 	replica_alarm(r,
-		"no node is left whose state the others agree on: this node's counts from now on, "
-		"and it serves again");
+		"no remaining node has a state that the others agree on: this node's state is now authoritative, and it is serving again");
 	repair_enter(r, REPLICA_REPAIR_SOUND);
 }
 

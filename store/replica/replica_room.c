@@ -28,12 +28,11 @@ static void room_lead(struct replica *r)
 	duty_room(&view, r->refusing, &room);
 	if (room.refuses && !r->refusing)
 		replica_alarm(r,
-			"no space: %u of %u disks have room; new leases and changes are refused "
-			"until a majority has: free space there",
+			"no space: only %u of %u disks have enough free space; new leases and changes are refused until a majority does: free space on the full disks",
 			room.roomy, room.voters);
 	else if (!room.refuses && r->refusing)
 		replica_alarm(r,
-			"space again: %u of %u disks have room; new leases and changes are taken",
+			"space available again: %u of %u disks have enough free space; new leases and changes are accepted",
 			room.roomy, room.voters);
 	if (room.refuses != r->refusing)
 		r->status_due = true;
@@ -50,12 +49,11 @@ void replica_room_tick(struct replica *r)
 		r->status_due = true;
 		if (is_short)
 			replica_alarm(r,
-				"no space: this node's disk has room for only %.1f MiB more of "
-				"state; the node ends when it is full: free space there",
+				"no space: this node's disk has only %.1f MiB left for the state; pxed exits when it is full: free some space",
 				(double)kv_room_bytes(r->kv) / 1048576);
 		else
 			replica_alarm(r,
-				"space again: this node's disk has room for %.1f MiB more of state",
+				"space available again: this node's disk has %.1f MiB left for the state",
 				(double)kv_room_bytes(r->kv) / 1048576);
 	}
 	if (r->raft.role == RAFT_LEADER)

@@ -78,9 +78,9 @@ static void snapshot_begin(
 			       ? pxe__snapshot_chunk__unpack(NULL, job->fact_bytes, job->fact)
 			       : NULL;
 	if (stream->head == NULL) {
-		replica_alarm(r, "the state cannot be read for member %llu: %s",
+		replica_alarm(r, "cannot read a snapshot for node %llu: %s",
 			(unsigned long long)stream->to,
-			job->status != 0 ? strerror(-job->status) : "its index is damaged");
+			job->status != 0 ? strerror(-job->status) : "its index is corrupt");
 		replica_snapshot_fail(r, stream);
 		return;
 	}

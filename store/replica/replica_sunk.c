@@ -69,9 +69,7 @@ void replica_sunk_on_had(struct replica *r, uint64_t index)
 	r->sunk.told_ms = r->now_ms;
 	if (!r->sunk.is_owing)
 		replica_alarm(r,
-			"this node's disk has gone back in time: it held all changes up to %llu, "
-			"and has those up to %llu. It answers nobody and has no vote until the "
-			"others have given it the rest",
+			"this node's disk was rolled back: it had all changes up to %llu, and now has only those up to %llu. The node serves no clients and does not vote until it has received the rest",
 			(unsigned long long)index, (unsigned long long)r->raft.stored);
 	r->sunk.is_owing = true;
 	raft_owe(&r->raft, index);
@@ -89,9 +87,7 @@ static void sunk_on_torn(struct replica *r)
 	replica_disk_put_u64(r->kv, "torn", r->raft.torn);
 	r->tickets.queued = r->tickets.urgent = r->status_due = true;
 	replica_alarm(r,
-		"the others have lost change %llu, which this node knows to be agreed on: one of "
-		"their disks went back in time. This node serves nothing more; wipe it and join it "
-		"anew",
+		"the other nodes have lost change %llu, which this node knows was committed: one of their disks was rolled back. This node has stopped serving; wipe it and join it again",
 		(unsigned long long)r->raft.torn);
 }
 
@@ -132,8 +128,7 @@ static void sunk_on_newer(struct replica *r, uint64_t incarnation)
 	r->sunk.is_replaced = true;
 	sunk_hush(r);
 	replica_alarm(r,
-		"another machine runs as this node, with a copy of its disk: this one serves "
-		"nothing more. Stop one of them, wipe it and join it anew");
+		"another server runs as this node, with a copy of its disk, so this one has stopped serving. Stop one of them, wipe it and join it again");
 }
 
 /* Is it said of our address, and is there anybody who could call? */
@@ -158,9 +153,7 @@ static void sunk_look_astray(struct replica *r)
 		sunk_hush(r);
 	if (r->sunk.is_astray && !was_astray)
 		replica_alarm(r,
-			"this node is at %s, the others seek it at %s, so it serves nothing. If it "
-			"was moved, on another node: pxectl node set %s --address %s. If its disk "
-			"is a copy: wipe it, join it anew",
+			"this node is at %s but is registered at %s, so it does not serve. If it moved, run on another node: pxectl node set %s --address %s. If it is a clone, wipe and rejoin it",
 			r->sunk.address, model_member(r->model, r->config.self)->peer_address,
 			model_member(r->model, r->config.self)->name, r->sunk.address);
 }
@@ -221,7 +214,7 @@ void replica_sunk_tick(struct replica *r)
 	if (r->sunk.is_owing && replica_sunk_owed(r) == 0) {
 		replica_disk_put_u64(r->kv, "owed", 0);
 		r->tickets.queued = r->status_due = true;
-		replica_alarm(r, "this node has all changes again, and goes on");
+		replica_alarm(r, "this node has all changes again and is serving");
 	}
 	r->sunk.is_owing = replica_sunk_owed(r) != 0;
 }

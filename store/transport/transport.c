@@ -142,8 +142,7 @@ static int open_router(struct transport *t, char *ret_error, size_t error_bytes)
 			address);
 	else if (error == ENODEV || error == EADDRNOTAVAIL)
 		snprintf(ret_error, error_bytes,
-			"cannot listen for other nodes on %s: "
-			"this machine does not have this address",
+			"cannot listen for other nodes on %s: this host does not have this address",
 			address);
 	else if (error == EINVAL)
 		snprintf(ret_error, error_bytes,

@@ -215,7 +215,7 @@ def test_a_restore_without_room_for_the_state_leaves_the_machine_as_it_was(lab, 
     subprocess.run(["mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", data], check=True)
     try:
         done = fresh.pxectl("backup", "restore", tmp_path / "lab.pxb", "--silent", *restore_options(fresh), check=False)
-        assert done.returncode == 9 and "has room for only" in done.stderr, done
+        assert done.returncode == 9 and "MiB free, but at least" in done.stderr, done
         assert not list(data.iterdir()) and not (fresh.conf / "node.yaml").exists()
     finally:
         subprocess.run(["umount", data], check=True)

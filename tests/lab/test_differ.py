@@ -62,7 +62,7 @@ def test_a_state_that_differs_is_replaced_and_then_the_node_stays_off(site):
     assert lab.raw.lease()["ip"]
     make_odd(odd)
     wait_for(f"{odd.name} to stay off", lambda: "differs again" in warnings(asked))
-    assert "takes theirs" in odd.log.read_text() and "serves nothing more" in odd.log.read_text()
+    assert "fetching their state" in odd.log.read_text() and "has stopped serving" in odd.log.read_text()
     assert "differs again" in warnings(odd)         # asked itself it says so, too
     for number in range(2, 6):                      # the others serve
         assert lab.raw.lease(mac=f"52:54:00:aa:00:{number:02x}")["ip"]

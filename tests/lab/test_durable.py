@@ -373,7 +373,7 @@ def expect_end(node, *words):
     assert lines, node.tail(30)
     for word in words:
         assert re.search(word, lines[-1], re.I), f"no {word!r} in {lines[-1]!r}"
-    assert "Assertion" not in node.tail(5) or "damaged" in lines[-1]
+    assert "Assertion" not in node.tail(5) or "corrupt" in lines[-1]
     return lines[-1]
 
 
@@ -498,7 +498,7 @@ def test_a_full_disk_at_start_is_said(healthy):
     with SmallDisk(victim) as disk:
         disk.fill(1)
         victim.start(wait=False)
-        expect_end(victim, "room for only", "free some space")
+        expect_end(victim, "MiB free, but at least", "free some space")
         disk.empty()
         victim.start()
         healthy.wait_serving()
@@ -675,7 +675,7 @@ def test_a_damaged_state_is_never_served(healthy, count):
                 with_others(lab, node)
                 node.kill()
             else:
-                expect_end(node, "damaged|do not fit|contains no state|corrupt")
+                expect_end(node, "does not match|contains no state|corrupt")
                 ended += 1
             run("cp", "-a", kept, state_file(node))
             node.start()

@@ -190,7 +190,7 @@ def test_changes_come_from_where_people_are(healthy, client):
 
     def is_changed():
         done = first.pxectl("cluster", "rotate-key", "--keep-old", "1h", check=False)
-        assert done.returncode == 0 or done.returncode == 7 and "somebody has just changed the API key" in done.stderr, done
+        assert done.returncode == 0 or done.returncode == 7 and "the API key was just changed" in done.stderr, done
         return done.returncode == 0
     wait_for("the first node to know of the change before", is_changed)
     assert re.search("the old one is good for (1h|59m)", first.pxectl("status").stdout)

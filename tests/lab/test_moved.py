@@ -23,7 +23,7 @@ def test_a_node_with_an_older_disk_gets_the_rest_from_the_others(lab, healthy, t
     shutil.rmtree(node.dir / "data")
     shutil.copytree(tmp_path / "data", node.dir / "data")
     node.start()
-    node.wait_logged("disk has gone back in time")
+    node.wait_logged("disk was rolled back")
     node.wait_logged("has all changes again")
     lab.wait_serving()
     lab.wait_equal()

@@ -99,7 +99,7 @@ def test_a_token_works_once_for_its_name_and_runs_out(healthy):
     made_ms = int(node.json("status")["cluster_ms"])
     wait_for("the token to expire", lambda: int(node.json("status")["cluster_ms"]) > made_ms + 2000)
     done = try_join(node, short)
-    assert done.returncode == 5 and "run out" in done.stderr
+    assert done.returncode == 5 and "has expired" in done.stderr
     assert try_join(node, token[:-4] + "AAAA").returncode == 2
 
 

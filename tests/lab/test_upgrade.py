@@ -301,7 +301,7 @@ def test_the_old_pxectl_backs_up_a_raised_cluster_and_only_the_new_version_resto
     try:
         fresh.bin = lab.old
         done = fresh.pxectl(*restore, check=False)
-        reason = {"0.1.0": "newer version", "0.2.0": "record is unfit"}.get(lab.old.name, f"the backup is of level {lab.new_level}")
+        reason = {"0.1.0": "newer version", "0.2.0": "record is unfit"}.get(lab.old.name, f"the backup is at feature level {lab.new_level}")
         assert done.returncode == REFUSED and reason in done.stderr, done
         fresh.wipe()
         fresh.bin = lab.new

@@ -64,7 +64,7 @@ static void use(struct fixture *f)
 	config.on_fatal = on_fatal;
 	f->durable = 0;
 	if (kv_open(&config, &f->kv, error, sizeof error))
-		_exit(strstr(error, "damaged") || strstr(error, "format") ? FATAL_EXIT : 1);
+		_exit(strstr(error, "corrupt") || strstr(error, "format") ? FATAL_EXIT : 1);
 	if (kv_state_each(f->kv, touch, &sum) || kv_journal_each(f->kv, touch, &sum))
 		_exit(2);
 	kv_log_range(f->kv, &first, &last);

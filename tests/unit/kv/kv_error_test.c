@@ -157,7 +157,7 @@ static void a_file_that_is_no_database_is_said_to_be_damaged(void **state)
 	assert_int_equal(write(fd, noise, sizeof noise), sizeof noise);
 	close(fd);
 	assert_int_equal(try_open(f, &config, error), -EBADMSG);
-	assert_non_null(strstr(error, "damaged"));
+	assert_non_null(strstr(error, "corrupt"));
 	assert_non_null(strstr(error, path));
 }
 

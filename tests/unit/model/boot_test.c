@@ -117,10 +117,10 @@ static void test_a_claim_is_one_boots_alone(void **state)
 	assert_false(model_once_applies(model_once(kit->model, "n1"), "b2", kit->now_ms));
 	assert_true(model_once_wants_claim(model_once(kit->model, "n1"), "b2", kit->now_ms));
 	assert_false(model_once_wants_claim(model_once(kit->model, "n1"), "b1", kit->now_ms));
-	kit_expect(kit, claim(kit, "n1", "b2"), V(CONFLICT), "no tries are left");
+	kit_expect(kit, claim(kit, "n1", "b2"), V(CONFLICT), "no tries left");
 	expect_state(kit, ONCE(FAILED), "b1", 1);
-	assert_non_null(strstr(model_once(kit->model, "n1")->text, "came back 1 times"));
-	kit_expect(kit, claim(kit, "n1", "b3"), V(CONFLICT), "no boot that is armed");
+	assert_non_null(strstr(model_once(kit->model, "n1")->text, "restarted 1 times"));
+	kit_expect(kit, claim(kit, "n1", "b3"), V(CONFLICT), "no armed one-time boot");
 }
 
 static void test_a_boot_that_does_not_report_is_tried_again(void **state)
@@ -134,7 +134,7 @@ static void test_a_boot_that_does_not_report_is_tried_again(void **state)
 	kit_expect(kit, claim(kit, "n1", "b3"), V(OK), "");
 	expect_state(kit, ONCE(CLAIMED), "b3", 3);
 	/* The second boot's late request is no boot of its own any more: nothing is left for it. */
-	kit_expect(kit, claim(kit, "n1", "b2"), V(CONFLICT), "no tries are left");
+	kit_expect(kit, claim(kit, "n1", "b2"), V(CONFLICT), "no tries left");
 	expect_state(kit, ONCE(FAILED), "b3", 3);
 }
 
@@ -175,7 +175,7 @@ static void test_without_a_number_the_time_tells(void **state)
 	kit_expect(kit, claim(kit, "n1", ""), V(OK), "");
 	expect_state(kit, ONCE(CLAIMED), "", 1);
 	kit_at(kit, 1000 + MODEL_ONCE_SAME_MS);
-	kit_expect(kit, claim(kit, "n1", ""), V(CONFLICT), "no tries are left");
+	kit_expect(kit, claim(kit, "n1", ""), V(CONFLICT), "no tries left");
 	expect_state(kit, ONCE(FAILED), "", 1);
 }
 
@@ -189,7 +189,7 @@ static void test_a_boot_that_tells_its_number_later_is_the_only_one(void **state
 	/* Its next file comes without the number again, in time. */
 	kit_expect(kit, claim(kit, "n1", ""), V(OK), "");
 	expect_state(kit, ONCE(CLAIMED), "b1", 1);
-	kit_expect(kit, claim(kit, "n1", "b2"), V(CONFLICT), "no tries are left");
+	kit_expect(kit, claim(kit, "n1", "b2"), V(CONFLICT), "no tries left");
 }
 
 static void test_what_a_machine_reports_is_kept_clean(void **state)
@@ -220,7 +220,7 @@ static void test_a_report_ends_it(void **state)
 	kit_at(kit, 1000);
 	kit_expect(kit, arm(kit, "n1", "install", 0, 0), V(OK), "");
 	kit_expect(kit, end(kit, "n1", PXE__BOOT_END_KIND__BOOT_END_OK, 0), V(NOT_FOUND),
-		"no boot that is under way");
+		"no one-time boot in progress");
 	kit_expect(kit, claim(kit, "n1", "b1"), V(OK), "");
 	/* Of the system that ran before. */
 	kit_expect(kit, end(kit, "n1", PXE__BOOT_END_KIND__BOOT_END_OK, kit->now_ms - 1), V(STALE),
@@ -259,11 +259,11 @@ static void test_a_serial_arms_once(void **state)
 static void test_cancel_takes_it_back(void **state)
 {
 	struct kit *kit = *state;
-	kit_expect(kit, cancel(kit, "n1"), V(NOT_FOUND), "no boot that is armed");
+	kit_expect(kit, cancel(kit, "n1"), V(NOT_FOUND), "no armed one-time boot");
 	kit_expect(kit, arm(kit, "n1", "install", 0, 0), V(OK), "");
 	kit_expect(kit, cancel(kit, "n1"), V(OK), "");
 	assert_null(model_once(kit->model, "n1"));
-	kit_expect(kit, cancel(kit, "n1"), V(NOT_FOUND), "no boot that is armed");
+	kit_expect(kit, cancel(kit, "n1"), V(NOT_FOUND), "no armed one-time boot");
 }
 
 static void test_what_is_armed_is_judged(void **state)
@@ -273,11 +273,11 @@ static void test_what_is_armed_is_judged(void **state)
 	kit_expect(kit, arm(kit, "n2", "install", 0, 0), V(NOT_FOUND), "there is no host n2");
 	kit_expect(kit, arm(kit, "n 2", "install", 0, 0), V(INVALID), "host");
 	kit_expect(kit, arm(kit, "n1", "nope", 0, 0), V(INVALID), "'nope'");
-	kit_expect(kit, arm(kit, "n1", "", 0, 0), V(INVALID), "name the profile");
+	kit_expect(kit, arm(kit, "n1", "", 0, 0), V(INVALID), "requires a profile");
 	kit_expect(kit, arm(kit, "n1", "install", 21, 0), V(INVALID), "at most 20");
 	kit_expect(kit, arm(kit, "n1", "install", 20, 0), V(OK), "");
 	kit_expect(kit, claim_of(kit, "n1", "b1", "../x"), V(INVALID), "image of the boot");
-	kit_expect(kit, claim(kit, "n1", "B1"), V(INVALID), "number of a boot");
+	kit_expect(kit, claim(kit, "n1", "B1"), V(INVALID), "a boot id");
 	kit_expect(kit, claim(kit, "n1", "0123456789012345678901234"), V(INVALID), "number");
 	/* It is no change of the configuration. */
 	assert_int_equal(model_revision(kit->model), revision);

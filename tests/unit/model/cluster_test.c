@@ -87,7 +87,8 @@ static void test_a_join_uses_its_token_up(void **state)
 	assert_int_equal(model_revision(kit.model), revision);
 	/* Another request with the used token is refused. */
 	joiner.request[1] = 9;
-	kit_expect(&kit, kit_apply(&kit, &joiner.command), V(DENIED), "not known or was used");
+	kit_expect(
+		&kit, kit_apply(&kit, &joiner.command), V(DENIED), "not known or was already used");
 	assert_null(model_member(kit.model, 3));
 	kit_fini(&kit);
 }
@@ -111,7 +112,7 @@ static void test_joins_are_judged(void **state)
 		case 2: joiner.token_id[3] = 1, expected = V(DENIED), detail = "not known"; break;
 		case 3: joiner.join.token_secret.len = 0, expected = V(DENIED); break;
 		case 4: joiner.join.token_id.len = 7, expected = V(DENIED); break;
-		case 5: kit_at(&kit, 3600000), expected = V(EXPIRED), detail = "has run out"; break;
+		case 5: kit_at(&kit, 3600000), expected = V(EXPIRED), detail = "has expired"; break;
 		case 6: kit_at(&kit, 3599999), expected = V(OK); break;
 		case 7:
 			joiner.member.name = text("other"), expected = V(DENIED);
@@ -224,7 +225,7 @@ static void test_a_member_changes_its_addresses_only(void **state)
 	update.member = &member;
 	command.op_case = PXE__COMMAND__OP_MEMBER_UPDATE;
 	command.member_update = &update;
-	kit_expect(&kit, kit_apply(&kit, &command), V(NOT_FOUND), "no such member");
+	kit_expect(&kit, kit_apply(&kit, &command), V(NOT_FOUND), "no such node");
 	member.id = 2;
 	member.name = text("evil");
 	member.role = PXE__MEMBER_ROLE__MEMBER_WITNESS;
@@ -387,7 +388,7 @@ static void test_a_version_is_published_when_all_hold_it(void **state)
 	kit_expect(&kit, held(&kit, 10, 1), V(OK), "");
 	assert_int_equal(model_revision(kit.model), revision);
 	expect_image(&kit, 0, 0, 10);
-	kit_expect(&kit, held(&kit, 10, 9), V(INVALID), "member 9 is not one");
+	kit_expect(&kit, held(&kit, 10, 9), V(INVALID), "node 9 does not store");
 	kit_expect(&kit, held(&kit, 11, 1), V(NOT_FOUND), "no such version");
 	kit_at(&kit, 5);
 	kit_expect(&kit, held(&kit, 10, 2), V(OK), "");
@@ -449,9 +450,9 @@ static void test_the_leader_publishes_with_a_majority(void **state)
 	assert_int_equal(join(&kit, 5), 2);
 	kit_expect(&kit, stage_n(&kit, 10), V(OK), "");
 	kit_expect(&kit, held(&kit, 10, 1), V(OK), "");
-	kit_expect(&kit, publish(&kit, 10), V(CONFLICT), "held by 1 of 2 nodes");
+	kit_expect(&kit, publish(&kit, 10), V(CONFLICT), "stored on 1 of 2 nodes");
 	assert_int_equal(join(&kit, 6), 3);
-	kit_expect(&kit, publish(&kit, 10), V(CONFLICT), "held by 1 of 3 nodes");
+	kit_expect(&kit, publish(&kit, 10), V(CONFLICT), "stored on 1 of 3 nodes");
 	kit_expect(&kit, held(&kit, 10, 3), V(OK), "");
 	kit_expect(&kit, publish(&kit, 10), V(OK), "");
 	expect_image(&kit, 10, 0, 0);
@@ -552,7 +553,8 @@ static void test_manifests_are_judged(void **state)
 		case 11: manifest.version.digest.len = 31, detail = "has 31 bytes"; break;
 		case 12: manifest.version.n_files = 0, detail = "has no files"; break;
 		case 13:
-			manifest.version.image = text("boot"), detail = "meaning of its own";
+			manifest.version.image = text("boot"),
+			detail = "reserved for built-in URLs";
 			break;
 		case 14: manifest.version.image = text("a/b"), detail = "image name"; break;
 		case 15:
@@ -589,7 +591,7 @@ static void test_images_that_are_used_stay(void **state)
 	kit_expect(
 		&kit, kit_delete(&kit, kind, "debian12", false), V(CONFLICT), "used by profile p");
 	kit_expect(&kit, kit_delete(&kit, version, "debian12@110000000000", true), V(CONFLICT),
-		"what machines get");
+		"the current version");
 	kit_expect(&kit, kit_delete(&kit, version, "debian12@10", true), V(INVALID), "at least 12");
 	kit_expect(&kit, kit_delete(&kit, version, "debian12@100000000000", false), V(OK), "");
 	expect_image(&kit, 0x11, 0, 0);

@@ -592,7 +592,7 @@ static void test_bootp_gets_reserved_addresses_for_ever(void **state)
 	bind.ip = kit_bytes(ip, 4);
 	command.op_case = PXE__COMMAND__OP_BIND;
 	command.bind = &bind;
-	kit_expect(&kit, kit_apply(&kit, &command), V(NOT_FOUND), "reserved ones only");
+	kit_expect(&kit, kit_apply(&kit, &command), V(NOT_FOUND), "only reserved addresses");
 	assert_int_equal(kit_host(&kit, "old", 1, 0, "10.0.0.12"), V(OK));
 	assert_int_equal(kit_apply(&kit, &command), V(OK));
 	/* Its reservation moves, and a later stage of its boot binds the new one by DHCP. */
@@ -629,9 +629,9 @@ static void test_leases_of_another_server_are_taken_over(void **state)
 	kit_init_three(&kit);
 	kit_expect(&kit, import(&kit, 1, IP(12), 500000), V(OK), "");
 	assert_int_equal(kit.result.lease.promised_ms, KIT_START_MS + 520000);
-	kit_expect(&kit, import(&kit, 2, IP(12), 500000), V(IN_USE), "another client's here");
+	kit_expect(&kit, import(&kit, 2, IP(12), 500000), V(IN_USE), "leased to another client");
 	kit_expect(&kit, import(&kit, 1, IP(13), 500000), V(CONFLICT), "has 10.0.0.12 here");
-	kit_expect(&kit, import(&kit, 3, IP(14), 0), V(INVALID), "run out");
+	kit_expect(&kit, import(&kit, 3, IP(14), 0), V(INVALID), "has expired");
 	kit_expect(&kit, import(&kit, 3, IP(1), 500000), V(CONFLICT), "gateway");
 	kit_expect(&kit, import(&kit, 3, 0x0b000001, 500000), V(NO_SUBNET), "no subnet");
 	/* Outside of the pools: it runs out and is not renewed. */
@@ -644,7 +644,7 @@ static void test_leases_of_another_server_are_taken_over(void **state)
 	kit_expect(&kit, import(&kit, 7, IP(77), 500000), V(OK), "");
 	/* [R1] What a node may lease alone. */
 	assert_int_equal(kit_give(&kit, 2, 2), V(OK));
-	kit_expect(&kit, import(&kit, 8, IP(19), 500000), V(RESERVE), "in the reserve of");
+	kit_expect(&kit, import(&kit, 8, IP(19), 500000), V(RESERVE), "in the fallback pool of");
 	/* The client goes on with it. */
 	assert_int_equal(kit_offer(&kit, 1, 0), V(OK));
 	assert_int_equal(kit.result.lease.ip, IP(12));

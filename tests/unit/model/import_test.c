@@ -65,7 +65,7 @@ static void test_each_is_judged_on_its_own(void **state)
 	}
 	assert_int_equal(model_lease_count(kit.model), 21);
 	model_import_judge(kit.model, bundle->list[21], &judged);
-	assert_non_null(strstr(judged.detail, "10.0.0.12 is another client's here"));
+	assert_non_null(strstr(judged.detail, "10.0.0.12 is leased to another client"));
 	/* One that would run longer is news. */
 	bundle->list[0]->expires_ms++;
 	assert_false(model_import_is_known(kit.model, bundle->list[0]));

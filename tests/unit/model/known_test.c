@@ -38,7 +38,7 @@ static void it_is_said_of_one_recovery(void **state)
 	recover(&kit, true);
 	uint64_t seen_ms = model_unknown_until_ms(kit.model);
 	assert_int_equal(kit_recover(&kit, 1, 2, true, UNKNOWN_S), V(OK));
-	kit_expect(&kit, kit_known(&kit, seen_ms), V(CONFLICT), "another recovery");
+	kit_expect(&kit, kit_known(&kit, seen_ms), V(CONFLICT), "recovered again");
 	assert_int_equal(kit_offer(&kit, 5, IP(12)), V(POOL_FULL));
 	assert_int_equal(kit_known(&kit, model_unknown_until_ms(kit.model)), V(OK));
 	kit_expect(&kit, kit_known(&kit, model_unknown_until_ms(kit.model)), V(CONFLICT),

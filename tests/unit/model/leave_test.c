@@ -77,7 +77,7 @@ static void test_r7_an_orderly_leave_gives_the_reserve_back_first(void **state)
 	assert_int_equal(kit_leave(&kit, "pxe3", false), V(OK));
 	assert_int_equal(model_member(kit.model, 3)->removing_ms, KIT_START_MS + 500);
 	assert_int_equal(model_block(kit.model, 1)->free_at_ms, 0);
-	kit_expect(&kit, kit_gone(&kit, 3), V(CONFLICT), "still has a reserve");
+	kit_expect(&kit, kit_gone(&kit, 3), V(CONFLICT), "still has fallback addresses");
 	assert_int_equal(kit_return(&kit, 3, 1, UINT64_MAX), V(OK));
 	assert_int_equal(kit_gone(&kit, 3), V(OK));
 	/* One that does not come back is forced out after all. */
@@ -114,7 +114,7 @@ static void test_modes_of_members(void **state)
 	assert_true(model_member(kit.model, 1)->draining);
 	assert_int_equal(kit_mode(&kit, "pxe2", PXE__MEMBER_MODE__MEMBER_MODE_DRAIN), V(OK));
 	kit_expect(&kit, kit_mode(&kit, "pxe3", PXE__MEMBER_MODE__MEMBER_MODE_DRAIN), V(CONFLICT),
-		"the last node that takes clients");
+		"the last node that accepts clients");
 	assert_int_equal(kit_mode(&kit, "pxe1", PXE__MEMBER_MODE__MEMBER_MODE_UNDRAIN), V(OK));
 	assert_false(model_member(kit.model, 1)->draining);
 	assert_int_equal(kit_mode(&kit, "pxe2", PXE__MEMBER_MODE__MEMBER_MODE_PROMOTE), V(OK));
@@ -148,7 +148,7 @@ static void test_recovery_goes_on_with_one(void **state)
 	assert_int_equal(kit_host(&kit, "n07", 7, 0, "10.0.0.11"), V(OK));
 	assert_int_equal(kit_leave(&kit, "pxe2", false), V(OK));
 	kit_at(&kit, 1000);
-	kit_expect(&kit, kit_recover(&kit, 9, 1, false, 60), V(NOT_FOUND), "no member");
+	kit_expect(&kit, kit_recover(&kit, 9, 1, false, 60), V(NOT_FOUND), "not a member");
 	kit_expect(&kit, kit_recover(&kit, 2, 0, false, 60), V(CONFLICT), "epoch 0");
 	assert_int_equal(kit_recover(&kit, 2, 5, false, 60), V(OK));
 	assert_int_equal(model_epoch(kit.model), 5);
@@ -168,8 +168,10 @@ static void test_recovery_goes_on_with_one(void **state)
 	assert_int_equal(kit_bind(&kit, 5, IP(13), 0, true), V(IN_USE));
 	/* What it was offered before may have been given to another since. */
 	kit_expect(&kit, kit_offer(&kit, 8, 0), V(POOL_FULL), "for another 1m");
-	kit_expect(&kit, kit_bind(&kit, 5, IP(14), 0, true), V(RESERVE), "may be this client's");
-	kit_expect(&kit, kit_bind(&kit, 5, IP(200), 0, true), V(RESERVE), "may be this client's");
+	kit_expect(
+		&kit, kit_bind(&kit, 5, IP(14), 0, true), V(RESERVE), "may belong to this client");
+	kit_expect(
+		&kit, kit_bind(&kit, 5, IP(200), 0, true), V(RESERVE), "may belong to this client");
 	assert_int_equal(kit_bind(&kit, 5, IP(16), 0, true), V(RESERVE));
 	kit_expect(&kit, kit_offer(&kit, 5, IP(12)), V(POOL_FULL), "for another 1m");
 	/* A reservation made now does not give what may be leased to somebody. */
@@ -216,7 +218,7 @@ static void test_a_restored_backup_owns_no_blocks(void **state)
 	for (uint32_t ip = 10; ip <= 19; ip++)
 		assert_null(model_block_of(kit.model, IP(ip)));
 	kit_join(&kit, 6, FULL);
-	kit_expect(&kit, kit_give(&kit, 1, 2), V(CONFLICT), "not known");
+	kit_expect(&kit, kit_give(&kit, 1, 2), V(CONFLICT), "before the recovery");
 	kit_at(&kit, 3600000);
 	assert_int_equal(kit_give(&kit, 1, 2), V(OK));
 	assert_null(model_block(kit.model, 1)); /* an old journal names no new block */

@@ -124,10 +124,10 @@ static void test_a_move_needs_the_serial_and_a_node_that_serves(void **state)
 	struct kit *kit = *state;
 	kit_expect(kit, configure(kit, 1, 1), V(OK), "");
 	uint64_t serial = place(kit, 1)->serial;
-	kit_expect(kit, move(kit, 1, 1, serial + 1), V(CONFLICT), "placed anew");
-	kit_expect(kit, move(kit, 1, 77, serial), V(INVALID), "cannot hold");
-	kit_expect(kit, move(kit, 1, 4, serial), V(INVALID), "cannot hold");
-	kit_expect(kit, move(kit, 9, 1, serial), V(NOT_FOUND), "no service address");
+	kit_expect(kit, move(kit, 1, 1, serial + 1), V(CONFLICT), "has changed in the meantime");
+	kit_expect(kit, move(kit, 1, 77, serial), V(INVALID), "cannot own");
+	kit_expect(kit, move(kit, 1, 4, serial), V(INVALID), "cannot own");
+	kit_expect(kit, move(kit, 9, 1, serial), V(NOT_FOUND), "not a service address");
 	kit_expect(kit, move(kit, 1, 1, serial), V(OK), "");
 	assert_int_equal(place(kit, 1)->holder, 1);
 	assert_int_equal(place(kit, 1)->n_maybe, 0);
@@ -146,8 +146,9 @@ static void test_who_may_have_it_is_kept_until_it_is_taken(void **state)
 	kit_expect(kit, move(kit, 1, 1, place(kit, 1)->serial), V(OK), "");
 	uint64_t first = place(kit, 1)->serial;
 	kit_expect(kit, move(kit, 1, 2, first), V(OK), "");
-	kit_expect(kit, taken(kit, 1, 1, first), V(STALE), "placed elsewhere");
-	kit_expect(kit, taken(kit, 1, 1, place(kit, 1)->serial), V(STALE), "placed elsewhere");
+	kit_expect(kit, taken(kit, 1, 1, first), V(STALE), "assigned to another node");
+	kit_expect(
+		kit, taken(kit, 1, 1, place(kit, 1)->serial), V(STALE), "assigned to another node");
 	kit_expect(kit, move(kit, 1, 3, place(kit, 1)->serial), V(OK), "");
 	assert_int_equal(place(kit, 1)->n_maybe, 2);
 	assert_int_equal(place(kit, 1)->maybe[0], 1);
@@ -190,7 +191,7 @@ static void test_a_removed_member_leaves_its_addresses(void **state)
 	uint64_t serial = place(kit, 1)->serial, other = place(kit, 2)->serial;
 	kit_expect(kit, kit_leave(kit, "pxe2", true), V(OK), "");
 	assert_int_equal(place(kit, 1)->holder, 2); /* until the leader moves it */
-	kit_expect(kit, move(kit, 2, 2, other), V(INVALID), "cannot hold");
+	kit_expect(kit, move(kit, 2, 2, other), V(INVALID), "cannot own");
 	kit_expect(kit, kit_gone(kit, 2), V(OK), "");
 	assert_int_equal(place(kit, 1)->holder, 0);
 	assert_false(place(kit, 1)->taken);
@@ -198,7 +199,8 @@ static void test_a_removed_member_leaves_its_addresses(void **state)
 	assert_int_equal(place(kit, 1)->n_maybe, 1);
 	assert_int_equal(place(kit, 1)->maybe[0], 2);
 	assert_int_equal(place(kit, 2)->serial, other); /* not its */
-	kit_expect(kit, taken(kit, 1, 0, place(kit, 1)->serial), V(STALE), "placed elsewhere");
+	kit_expect(
+		kit, taken(kit, 1, 0, place(kit, 1)->serial), V(STALE), "assigned to another node");
 	kit_expect(kit, move(kit, 1, 3, place(kit, 1)->serial), V(OK), "");
 	assert_int_equal(place(kit, 1)->n_maybe, 1); /* nobody speaks for it: the wait is full */
 }

@@ -553,7 +553,7 @@ static void test_a_field_without_a_number_is_refused(void **state)
 	Pxe__Host *host = pxe__host__unpack(NULL, sizeof(bytes), bytes);
 	if (host == NULL)
 		return; /* a library that refuses it right away */
-	kit_expect(kit, kit_put_host(kit, host), V(INVALID), "a field of it has no number");
+	kit_expect(kit, kit_put_host(kit, host), V(INVALID), "one of its fields has no number");
 	pxe__host__free_unpacked(host, NULL);
 }
 

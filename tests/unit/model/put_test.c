@@ -537,7 +537,7 @@ static void test_operators(void **state)
 	alice.name = text("alice");
 	alice.expires_ms = 1;
 	put.level = state_level_max();
-	kit_expect(&kit, kit_put(&kit, &put), V(INVALID), "would have expired already");
+	kit_expect(&kit, kit_put(&kit, &put), V(INVALID), "is in the past");
 	assert_int_equal(
 		kit_delete(&kit, PXE__OBJECT_KIND__OBJECT_OPERATOR, "alice", false), V(OK));
 	assert_null(model_operator_of_key(kit.model, key));

@@ -77,7 +77,7 @@ static void test_r1_whole_windows_go_first(void **state)
 	assert_int_equal(held, 224);
 	assert_null(model_block_of(kit.model, IP(202)));
 	kit_expect(&kit, kit_give(&kit, 1, 1), V(POOL_FULL), "no address of subnet lab");
-	kit_expect(&kit, kit_offer(&kit, 9, 0), V(POOL_FULL), "but 224 in the nodes' reserves");
+	kit_expect(&kit, kit_offer(&kit, 9, 0), V(POOL_FULL), "except 224 in fallback pools");
 	kit_fini(&kit);
 }
 
@@ -86,11 +86,11 @@ static void test_r1_gifts_are_judged(void **state)
 	(void)state;
 	struct kit kit;
 	kit_init(&kit);
-	kit_expect(&kit, kit_give(&kit, 1, 4), V(CONFLICT), "the only member");
+	kit_expect(&kit, kit_give(&kit, 1, 4), V(CONFLICT), "the only node");
 	assert_int_equal(kit_join(&kit, 2, WITNESS), 2);
-	kit_expect(&kit, kit_give(&kit, 2, 4), V(CONFLICT), "serves nothing");
+	kit_expect(&kit, kit_give(&kit, 2, 4), V(CONFLICT), "serves no clients");
 	kit_expect(&kit, kit_give(&kit, 1, 0), V(INVALID), "give 1 to");
-	kit_expect(&kit, kit_give(&kit, 9, 4), V(NOT_FOUND), "no such member");
+	kit_expect(&kit, kit_give(&kit, 9, 4), V(NOT_FOUND), "no such node");
 	kit_expect(&kit, kit_give_in(&kit, 1, "nowhere", 4), V(NO_SUBNET), "not configured");
 	assert_int_equal(kit_give(&kit, 1, 4), V(OK));
 	assert_int_equal(kit_join(&kit, 3, FULL), 3);
@@ -112,7 +112,7 @@ static void test_r1_an_address_of_a_reserve_is_its_owners_alone(void **state)
 	kit_expect(&kit, kit_decline(&kit, 1, IP(19), true), V(RESERVE), "reserve of node pxe2");
 	for (unsigned n = 1; n <= 5; n++)
 		assert_int_equal(kit_offer(&kit, n, 0), V(OK));
-	kit_expect(&kit, kit_offer(&kit, 6, IP(15)), V(POOL_FULL), "5 in the nodes' reserves");
+	kit_expect(&kit, kit_offer(&kit, 6, IP(15)), V(POOL_FULL), "5 in fallback pools");
 	/* A reservation of it waits until the owner gave it back. */
 	assert_int_equal(kit_host(&kit, "n07", 7, 0, "10.0.0.19"), V(OK));
 	assert_false(is_fixed(&kit, 7, IP(19)));
@@ -149,7 +149,7 @@ static void test_r1_the_cluster_takes_no_address_out_of_a_reserve(void **state)
 	settings.epoch = 7;
 	put.object_case = PXE__PUT__OBJECT_SETTINGS;
 	put.settings = &settings;
-	kit_expect(&kit, kit_put(&kit, &put), V(CONFLICT), "in the reserve of a node");
+	kit_expect(&kit, kit_put(&kit, &put), V(CONFLICT), "in the fallback pool of a node");
 	assert_int_equal(kit_return(&kit, 2, 1, BIT(19)), V(OK));
 	settings.reserve_percent = 91;
 	kit_expect(&kit, kit_put(&kit, &put), V(INVALID), "reserves of 91 %");
@@ -470,9 +470,9 @@ static void test_r5_a_moved_reservation_waits_for_every_member(void **state)
 	assert_false(is_fixed(&kit, 7, IP(12)));
 	assert_false(is_fixed(&kit, 8, IP(12)));
 	/* The new machine gets a pool address until then, and its own by force never. */
-	kit_expect(&kit, kit_offer(&kit, 8, 0), V(OK), "until every node knows");
+	kit_expect(&kit, kit_offer(&kit, 8, 0), V(OK), "until all nodes know");
 	assert_int_not_equal(kit.result.lease.ip, IP(12));
-	kit_expect(&kit, kit_bind(&kit, 8, IP(12), 0, true), V(RESERVE), "until every node knows");
+	kit_expect(&kit, kit_bind(&kit, 8, IP(12), 0, true), V(RESERVE), "until all nodes know");
 	assert_int_equal(model_unsettled_ms(kit.model), KIT_START_MS + 1000);
 	kit_at(&kit, 5000);
 	assert_int_equal(kit_settle(&kit, 1000), V(OK)); /* not strictly above */
@@ -493,9 +493,9 @@ static void test_p4_the_old_machine_is_not_refused_before_every_member_knows(voi
 	assert_int_equal(kit_host(&kit, "n07", 7, 0, "10.0.0.12"), V(OK));
 	kit_at(&kit, 1000);
 	assert_int_equal(kit_host(&kit, "n07", 7, 0, "10.0.0.13"), V(OK));
-	kit_expect(&kit, kit_bind(&kit, 7, IP(12), 0, true), V(RESERVE), "until every node knows");
+	kit_expect(&kit, kit_bind(&kit, 7, IP(12), 0, true), V(RESERVE), "until all nodes know");
 	assert_int_equal(kit_host(&kit, "n08", 8, 0, "10.0.0.12"), V(OK));
-	kit_expect(&kit, kit_bind(&kit, 7, IP(12), 0, true), V(RESERVE), "until every node knows");
+	kit_expect(&kit, kit_bind(&kit, 7, IP(12), 0, true), V(RESERVE), "until all nodes know");
 	kit_at(&kit, 5000);
 	assert_int_equal(kit_settle(&kit, 1001), V(OK));
 	kit_expect(&kit, kit_bind(&kit, 7, IP(12), 0, true), V(NOT_AVAILABLE), "reserved for host");

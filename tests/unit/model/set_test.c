@@ -290,14 +290,14 @@ static void test_what_is_no_set_is_refused(void **state)
 	kit_expect(&kit, apply(&kit, &set), V(INVALID), "1 to 2048 changes, not 0");
 	host(&set, "a", 1, NULL);
 	host(&set, "a", 2, NULL);
-	refused(&kit, &set, 2, V(INVALID), "change 2 is of the same object as change 1");
+	refused(&kit, &set, 2, V(INVALID), "change 2 affects the same object as change 1");
 	init(&set);
 	host(&set, "a", 1, NULL);
 	removal(&set, PXE__OBJECT_KIND__OBJECT_HOST, "a");
-	refused(&kit, &set, 2, V(INVALID), "change 2 is of the same object as change 1");
+	refused(&kit, &set, 2, V(INVALID), "change 2 affects the same object as change 1");
 	init(&set);
 	removal(&set, PXE__OBJECT_KIND__OBJECT_IMAGE, "x");
-	refused(&kit, &set, 1, V(INVALID), "none that others can be judged with");
+	refused(&kit, &set, 1, V(INVALID), "cannot be applied together");
 	init(&set);
 	set.put[host(&set, "a", 1, NULL)].precondition = PXE__PRECONDITION__PUT_UPDATE;
 	refused(&kit, &set, 1, V(NOT_FOUND), "host a does not exist");

@@ -82,7 +82,7 @@ static void what_no_version_here_knows_is_refused_at_every_level(void **state)
 	subnet.dhcp = PXE__SUBNET_DHCP__SUBNET_DHCP_ON;
 	subnet.base.unknown_fields = &unknown;
 	subnet.base.n_unknown_fields = 1;
-	assert_int_equal(needed(&subnet, 1000, "a new part of a Subnet"), 0);
+	assert_int_equal(needed(&subnet, 1000, "an unknown field of a Subnet"), 0);
 }
 
 /* A version that does not know a field must come to the same as one that does. */

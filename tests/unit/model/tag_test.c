@@ -183,7 +183,7 @@ static void test_only_a_published_version_is_tagged(void **state)
 	kit_expect(kit, tag(kit, "img", "img", 9), V(NOT_FOUND), "no such version");
 	kit_expect(kit, tag(kit, "img", "nope", 1), V(NOT_FOUND), "no such version");
 	kit_expect(kit, tag(kit, "a/b", "img", 1), V(INVALID), "image name");
-	kit_expect(kit, tag(kit, "blob", "img", 1), V(INVALID), "meaning of its own");
+	kit_expect(kit, tag(kit, "blob", "img", 1), V(INVALID), "reserved for built-in URLs");
 	kit_expect(kit, tag(kit, "img", "a\033", 1), V(INVALID), "image name");
 	assert_int_equal(model_revision(kit->model), revision);
 	/* What is staged is published when it is held, whatever was tagged meanwhile. */
@@ -405,7 +405,7 @@ static void test_files_may_stand_in_a_list(void **state)
 	kit_fini(&kit);
 	kit_init(&kit);
 	kit_expect(&kit, stage_list(&kit, 1, MANIFEST_MANY_MAX + 1, 700000), V(LIMIT), "at most");
-	kit_expect(&kit, stage_list(&kit, 1, 9000, 0), V(INVALID), "not sound");
+	kit_expect(&kit, stage_list(&kit, 1, 9000, 0), V(INVALID), "is invalid");
 	kit_expect(&kit, stage_list(&kit, 1, 9000, 700000), V(OK), "");
 	kit_expect(&kit, stage_list(&kit, 1, 9001, 700000), V(INVALID), "another file list");
 	kit_expect(&kit, held(&kit, "large", 1), V(OK), "");

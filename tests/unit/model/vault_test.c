@@ -98,8 +98,9 @@ static void who_is_removed_gets_no_key(void **state)
 	assert_int_equal(kit_leave(&kit, "pxe2", false), V(OK));
 	assert_int_equal(kit_leave(&kit, "pxe3", true), V(OK));
 	assert_false(model_vault_is_tight(kit.model));
-	kit_expect(&kit, put_key(&kit, 2, (uint64_t[]){1, 2, 0}), V(CONFLICT), "other members");
-	kit_expect(&kit, share(&kit, 1, 3), V(CONFLICT), "other members");
+	kit_expect(&kit, put_key(&kit, 2, (uint64_t[]){1, 2, 0}), V(CONFLICT),
+		"membership has changed");
+	kit_expect(&kit, share(&kit, 1, 3), V(CONFLICT), "membership has changed");
 	assert_int_equal(put_key(&kit, 2, (uint64_t[]){1, 0}), V(OK));
 	assert_true(model_vault_is_tight(kit.model));
 	kit_fini(&kit);
@@ -110,14 +111,14 @@ static void nothing_new_is_sealed_with_an_old_key(void **state)
 	(void)state;
 	struct kit kit;
 	kit_init(&kit);
-	kit_expect(&kit, put_secret(&kit, "a/b", 1, 5, 0), V(CONFLICT), "run it again");
+	kit_expect(&kit, put_secret(&kit, "a/b", 1, 5, 0), V(CONFLICT), "run the command again");
 	assert_int_equal(put_key(&kit, 1, (uint64_t[]){1, 0}), V(OK));
 	assert_int_equal(put_secret(&kit, "a/b", 1, 5, 0), V(OK));
 	assert_int_equal(put_key(&kit, 2, (uint64_t[]){1, 0}), V(OK));
-	kit_expect(&kit, put_secret(&kit, "a/b", 1, 5, 0), V(CONFLICT), "run it again");
+	kit_expect(&kit, put_secret(&kit, "a/b", 1, 5, 0), V(CONFLICT), "run the command again");
 	/* Sealed anew, unless an operator has just set it. */
 	assert_int_equal(put_secret(&kit, "a/b", 2, 6, 1), V(OK));
-	kit_expect(&kit, put_secret(&kit, "a/b", 2, 7, 1), V(CONFLICT), "run it again");
+	kit_expect(&kit, put_secret(&kit, "a/b", 2, 7, 1), V(CONFLICT), "run the command again");
 	assert_int_equal(model_secret(kit.model, "a/b")->box.len, MODEL_SECRET_SEAL_BYTES + 6);
 	assert_int_equal(remove_secret(&kit, "a/b"), V(OK));
 	kit_expect(&kit, remove_secret(&kit, "a/b"), V(NOT_FOUND), "no such secret");

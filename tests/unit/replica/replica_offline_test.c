@@ -130,7 +130,7 @@ static void test_the_survivor_of_three_goes_on_alone(void **state)
 	cluster_restart(&cluster, 0);
 	cluster_restart(&cluster, 1);
 	cluster_wait(&cluster, has_epoch_alarm, survivor, "the old epoch is noticed");
-	assert_non_null(strstr(survivor->alarm, "join it anew"));
+	assert_non_null(strstr(survivor->alarm, "join it again"));
 	cluster_wait(&cluster, is_left, &cluster.node[0], "the first one to know");
 	cluster_wait(&cluster, is_left, &cluster.node[1], "the second one to know");
 	assert_true(leads(&cluster, survivor));

@@ -53,13 +53,14 @@ static bool has_said_so(struct cluster *cluster, void *ctx)
 {
 	(void)cluster;
 	return strcmp(((struct cluster_node *)ctx)->alarm,
-		       "this node has all changes again, and goes on") == 0;
+		       "this node has all changes again and is serving") == 0;
 }
 
 static bool has_told_of_loss(struct cluster *cluster, void *ctx)
 {
 	(void)cluster;
-	return strstr(((struct cluster_node *)ctx)->alarm, "the others have lost change") != NULL;
+	return strstr(((struct cluster_node *)ctx)->alarm, "the other nodes have lost change") !=
+	       NULL;
 }
 
 static void a_disk_that_went_back_gets_what_it_lost(void **state)
@@ -170,12 +171,12 @@ static void of_two_machines_with_one_address_the_newer_counts(void **state)
 	struct replica_member *known = replica_find_member(leader, node->id);
 	/* As the leader hears the copy: its own process is a later one. */
 	uint64_t later = node->replica->proposals.incarnation + 1000;
-	for (unsigned i = 0; i < 100 && strstr(node->alarm, "another machine") == NULL; i++) {
+	for (unsigned i = 0; i < 100 && strstr(node->alarm, "another server") == NULL; i++) {
 		assert_false(replica_sunk_is_twin(leader, known, later));
 		cluster_turn_for(&cluster, 50);
 	}
 	assert_true(is_silent(&cluster, node));
-	assert_non_null(strstr(node->alarm, "another machine runs as this node"));
+	assert_non_null(strstr(node->alarm, "another server runs as this node"));
 	cluster_close(&cluster);
 }
 

@@ -216,7 +216,7 @@ static void test_an_image_of_very_many_files_waits_for_the_upgrade(void **state)
 	request.push_begin = &push;
 	Pxe__AdminReply *reply = ask(node, socket, &request);
 	assert_int_equal(reply->status, PXE__ADMIN_STATUS__ADMIN_INVALID);
-	assert_non_null(strstr(reply->message, "so many files: pxectl cluster upgrade first"));
+	assert_non_null(strstr(reply->message, "this many files: pxectl cluster upgrade first"));
 	pxe__admin_reply__free_unpacked(reply, NULL);
 	zmq_close(socket);
 }
