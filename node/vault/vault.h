@@ -16,7 +16,7 @@
  * - opens it where it is used, on the loop thread: never early, never to keep. Threads get a copy;
  * - looks again when vault_serial() has changed, if it holds something made of a secret;
  * - removes it by Command.secret_remove, or with its object: in store/model, who drops the object
- *   drops the record RECORD_SECRET of that name by keep_remove().
+ *   drops the record RECORD_SECRET of that name by mutate_remove().
  *
  * A secret has at most VAULT_SECRET_MAX bytes; there are 1100 at most (model.h).
  *

@@ -6,17 +6,13 @@
  * was a node knows the key: when one is removed, the leader changes it.
  */
 #include "store/model/check.h"
-#include "store/model/keep.h"
+#include "store/model/mutate.h"
 #include <sodium.h>
 #include <string.h>
 
-#define OK       PXE__VERDICT__VERDICT_OK
-#define INVALID  PXE__VERDICT__VERDICT_INVALID
-#define CONFLICT PXE__VERDICT__VERDICT_CONFLICT
-
 const Pxe__ApiKeys *model_api_keys(const struct model *model)
 {
-	return (const Pxe__ApiKeys *)keep_find(model, RECORD_API_KEYS, NULL, 0);
+	return internal_find(model, RECORD_API_KEYS, NULL, 0);
 }
 
 void model_api_secret_name(const uint8_t public_key[32], char ret_name[MODEL_API_SECRET_BYTES])
@@ -29,14 +25,14 @@ static Pxe__ApiKeys *api_key_copy(const struct model *model)
 {
 	const Pxe__ApiKeys *old = model_api_keys(model);
 	const Pxe__ApiKeys none = PXE__API_KEYS__INIT;
-	return (Pxe__ApiKeys *)keep_copy(old == NULL ? &none.base : &old->base);
+	return message_copy(old == NULL ? &none.base : &old->base);
 }
 
 static void api_key_drop_secret(struct apply *a, const Pxe__ApiKey *key)
 {
 	char name[MODEL_API_SECRET_BYTES];
 	model_api_secret_name(key->public_key.data, name);
-	keep_remove(a->model, a->sink, RECORD_SECRET, name, strlen(name));
+	mutate_remove(a, RECORD_SECRET, name, strlen(name));
 }
 
 /* ---- change ---- */
@@ -102,7 +98,7 @@ static void api_key_age(struct apply *a, Pxe__ApiKeys *keys, const Pxe__ApiKeyCh
 	all.changed_ms = a->now_ms;
 	all.known_outside = false;
 	all.by_removal = change->removal;
-	keep_message(a->model, a->sink, RECORD_API_KEYS, keep_copy(&all.base));
+	mutate_put(a, RECORD_API_KEYS, message_copy(&all.base));
 }
 
 Pxe__Verdict apply_api_key_change(struct apply *a, const Pxe__ApiKeyChange *change)
@@ -114,12 +110,12 @@ Pxe__Verdict apply_api_key_change(struct apply *a, const Pxe__ApiKeyChange *chan
 	api_key_age(a, keys, change);
 	protobuf_c_message_free_unpacked(&keys->base, NULL);
 	for (size_t i = 0; i < change->n_secrets; i++)
-		keep_message(
-			a->model, a->sink, RECORD_SECRET, keep_copy(&change->secrets[i]->base));
-	Pxe__Settings *settings = (Pxe__Settings *)keep_copy(&model_settings(a->model)->base);
-	keep_set_data(&settings->api_public_key, change->public_key.data, change->public_key.len);
-	keep_message(a->model, a->sink, RECORD_SETTINGS, &settings->base);
-	keep_changed(a);
+		mutate_put(a, RECORD_SECRET, message_copy(&change->secrets[i]->base));
+	Pxe__Settings *settings = message_copy(&model_settings(a->model)->base);
+	message_set_data(
+		&settings->api_public_key, change->public_key.data, change->public_key.len);
+	mutate_put(a, RECORD_SETTINGS, &settings->base);
+	mutate_next_revision(a);
 	return OK;
 }
 
@@ -139,12 +135,12 @@ Pxe__Verdict apply_api_key_end(struct apply *a, const Pxe__ApiKeyEnd *end)
 			left[now.n_old++] = keys->old[i];
 	bool is_same = now.n_old == keys->n_old;
 	if (!is_same) {
-		keep_message(a->model, a->sink, RECORD_API_KEYS, keep_copy(&now.base));
-		keep_changed(a);
+		mutate_put(a, RECORD_API_KEYS, message_copy(&now.base));
+		mutate_next_revision(a);
 	}
 	protobuf_c_message_free_unpacked(&keys->base, NULL);
-	return is_same ? internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND,
-				 "there is no older API key that is still valid")
+	return is_same ? internal_refuse(
+				 a, NOT_FOUND, "there is no older API key that is still valid")
 		       : OK;
 }
 
@@ -154,7 +150,7 @@ void apply_api_key_on_removal(struct apply *a)
 		return;
 	Pxe__ApiKeys *keys = api_key_copy(a->model);
 	keys->known_outside = true;
-	keep_message(a->model, a->sink, RECORD_API_KEYS, &keys->base);
+	mutate_put(a, RECORD_API_KEYS, &keys->base);
 }
 
 void apply_api_key_on_restore(struct apply *a)
@@ -166,14 +162,12 @@ void apply_api_key_on_restore(struct apply *a)
 	const struct shelf *secrets = &a->model->shelf[RECORD_SECRET];
 	for (size_t i = 0; i < secrets->count;) {
 		const struct shelf_record *record = secrets->records[i];
-		char name[MODEL_SECRET_NAME_MAX];
 		size_t bytes = record->key_bytes - 1;
 		if (bytes < sizeof(prefix) || memcmp(record->key + 1, prefix, 4) != 0) {
 			i++;
 			continue;
 		}
-		memcpy(name, record->key + 1, bytes);
-		keep_remove(a->model, a->sink, RECORD_SECRET, name, bytes);
+		mutate_remove(a, RECORD_SECRET, record->key + 1, bytes);
 	}
-	keep_remove(a->model, a->sink, RECORD_API_KEYS, NULL, 0);
+	mutate_remove(a, RECORD_API_KEYS, NULL, 0);
 }

@@ -3,7 +3,7 @@
  * The record's states are drawn at message Once (records.proto). A claim is what makes it "once":
  * it goes through the log, so of two boots, or two nodes that answer one boot, only one can have
  * it. */
-#include "store/model/keep.h"
+#include "store/model/mutate.h"
 
 #include "proto/base/text.h"
 #include "proto/msg/once_text.h"
@@ -12,9 +12,6 @@
 #include "store/model/legacy_text.h"
 #include <stdio.h>
 #include <string.h>
-
-#define OK      PXE__VERDICT__VERDICT_OK
-#define INVALID PXE__VERDICT__VERDICT_INVALID
 
 #define BOOT_NUMBER_MAX 23
 #define BOOT_TRIES      3 /* unless it is said otherwise */
@@ -53,8 +50,8 @@ static Pxe__Verdict boot_check_host(struct apply *a, const char *name)
 		return INVALID;
 	if (model_host(a->model, name) != NULL)
 		return OK;
-	return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND,
-		"there is no host %s: pxectl host add, or pxectl host list", name);
+	return internal_refuse(
+		a, NOT_FOUND, "there is no host %s: pxectl host add, or pxectl host list", name);
 }
 
 /* The profile itself or one in its menu, if that cannot be booted once; else NULL. */
@@ -112,7 +109,7 @@ Pxe__Verdict apply_boot_once(struct apply *a, const Pxe__BootOnce *once)
 	draft.tries_max = boot_tries(a->model, once);
 	draft.armed_ms = a->now_ms;
 	draft.installation = boot_installs(a->model, model_profile(a->model, once->profile));
-	keep_message(a->model, a->sink, RECORD_ONCE, keep_copy(&draft.base));
+	mutate_put(a, RECORD_ONCE, message_copy(&draft.base));
 	return OK;
 }
 
@@ -120,11 +117,11 @@ Pxe__Verdict apply_boot_once(struct apply *a, const Pxe__BootOnce *once)
 
 static void boot_end(struct apply *a, const Pxe__Once *once, Pxe__OnceState state, const char *text)
 {
-	Pxe__Once *copy = (Pxe__Once *)keep_copy(&once->base);
+	Pxe__Once *copy = message_copy(&once->base);
 	copy->state = state;
 	copy->ended_ms = a->now_ms;
-	keep_set_string(&copy->text, text);
-	keep_message(a->model, a->sink, RECORD_ONCE, &copy->base);
+	message_set_string(&copy->text, text);
+	mutate_put(a, RECORD_ONCE, &copy->base);
 }
 
 /* Once.text is stored. */
@@ -143,7 +140,7 @@ Pxe__Verdict apply_boot_cancel(struct apply *a, const Pxe__BootCancel *cancel)
 	once = model_once(a->model, cancel->host);
 	if (once == NULL || (once->state != PXE__ONCE_STATE__ONCE_ARMED &&
 				    once->state != PXE__ONCE_STATE__ONCE_CLAIMED))
-		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND,
+		return internal_refuse(a, NOT_FOUND,
 			"host %s has no armed one-time boot: see pxectl boot show %s", cancel->host,
 			cancel->host);
 	Pxe__Once cancelled = *once;
@@ -151,7 +148,7 @@ Pxe__Verdict apply_boot_cancel(struct apply *a, const Pxe__BootCancel *cancel)
 	if (once->serial != 0)
 		boot_end(a, &cancelled, PXE__ONCE_STATE__ONCE_DONE, ONCE_TEXT_CANCELLED);
 	else
-		keep_remove(a->model, a->sink, RECORD_ONCE, cancel->host, strlen(cancel->host));
+		mutate_remove(a, RECORD_ONCE, cancel->host, strlen(cancel->host));
 	return OK;
 }
 
@@ -212,7 +209,7 @@ static void boot_report(struct apply *a, const Pxe__Once *once, const Pxe__BootE
 	check_clean(end->text, text, sizeof(text));
 	if (end->kind == PXE__BOOT_END_KIND__BOOT_END_PROGRESS) {
 		draft.progress = text;
-		keep_message(a->model, a->sink, RECORD_ONCE, keep_copy(&draft.base));
+		mutate_put(a, RECORD_ONCE, message_copy(&draft.base));
 		return;
 	}
 	draft.reported = once->installation;
@@ -234,8 +231,8 @@ Pxe__Verdict apply_boot_end(struct apply *a, const Pxe__BootEnd *end)
 			a, INVALID, "the result of a boot must be success or failure");
 	const Pxe__Once *once = model_once(a->model, end->host);
 	if (once == NULL || !boot_takes(once, end))
-		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND,
-			"host %s has no one-time boot in progress", end->host);
+		return internal_refuse(
+			a, NOT_FOUND, "host %s has no one-time boot in progress", end->host);
 	if (end->arrived_ms != 0 && end->arrived_ms < once->claimed_ms)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_STALE,
 			"the report is from the system that ran before the one-time boot of host %s",
@@ -285,7 +282,7 @@ bool model_once_applies(const Pxe__Once *once, const char *boot, uint64_t now_ms
 
 static void boot_claim(struct apply *a, const Pxe__Once *once, const Pxe__BootClaim *claim)
 {
-	Pxe__Once *copy = (Pxe__Once *)keep_copy(&once->base);
+	Pxe__Once *copy = message_copy(&once->base);
 	const Pxe__Profile *profile = model_profile(a->model, once->profile);
 	copy->installation = boot_installs(a->model, profile);
 	copy->deadline_ms =
@@ -295,22 +292,22 @@ static void boot_claim(struct apply *a, const Pxe__Once *once, const Pxe__BootCl
 				  UINT64_C(1000) * (profile->time_limit_s != 0
 								   ? profile->time_limit_s
 								   : DEFAULT_TIME_LIMIT_H * 3600));
-	keep_set_string(&copy->progress, "");
+	message_set_string(&copy->progress, "");
 	copy->state = PXE__ONCE_STATE__ONCE_CLAIMED;
 	copy->tries++;
 	copy->claimed_ms = a->now_ms;
 	copy->node = a->command->origin;
-	keep_set_string(&copy->boot, claim->boot);
-	keep_set_string(&copy->image, claim->image);
-	keep_message(a->model, a->sink, RECORD_ONCE, &copy->base);
+	message_set_string(&copy->boot, claim->boot);
+	message_set_string(&copy->image, claim->image);
+	mutate_put(a, RECORD_ONCE, &copy->base);
 }
 
 /* The boot that has it tells its number at last: from then on no other is taken for it. */
 static void boot_name(struct apply *a, const Pxe__Once *once, const char *boot)
 {
-	Pxe__Once *copy = (Pxe__Once *)keep_copy(&once->base);
-	keep_set_string(&copy->boot, boot);
-	keep_message(a->model, a->sink, RECORD_ONCE, &copy->base);
+	Pxe__Once *copy = message_copy(&once->base);
+	message_set_string(&copy->boot, boot);
+	mutate_put(a, RECORD_ONCE, &copy->base);
 }
 
 Pxe__Verdict apply_boot_claim(struct apply *a, const Pxe__BootClaim *claim)
@@ -326,8 +323,8 @@ Pxe__Verdict apply_boot_claim(struct apply *a, const Pxe__BootClaim *claim)
 	const Pxe__Once *once = model_once(a->model, claim->host);
 	if (once == NULL || (once->state != PXE__ONCE_STATE__ONCE_ARMED &&
 				    once->state != PXE__ONCE_STATE__ONCE_CLAIMED))
-		return internal_refuse(a, PXE__VERDICT__VERDICT_CONFLICT,
-			"host %s has no armed one-time boot", claim->host);
+		return internal_refuse(
+			a, CONFLICT, "host %s has no armed one-time boot", claim->host);
 	if (model_once_is_of(once, claim->boot, a->now_ms)) {
 		if (once->boot[0] == '\0' && claim->boot[0] != '\0')
 			boot_name(a, once, claim->boot);
@@ -338,16 +335,15 @@ Pxe__Verdict apply_boot_claim(struct apply *a, const Pxe__BootClaim *claim)
 		return OK;
 	}
 	boot_end_silent(a, once);
-	return internal_refuse(a, PXE__VERDICT__VERDICT_CONFLICT,
+	return internal_refuse(a, CONFLICT,
 		"host %s restarted with no tries left, so it boots its usual profile: to retry, run pxectl boot once %s",
 		claim->host, claim->host);
 }
 
 bool apply_boot_uses(const struct model *model, const char *profile, const char **ret_host)
 {
-	const struct shelf *shelf = &model->shelf[RECORD_ONCE];
-	for (size_t i = 0; i < shelf->count; i++) {
-		const Pxe__Once *once = (const Pxe__Once *)shelf->records[i]->message;
+	const Pxe__Once *once;
+	for (size_t i = 0; (once = internal_at(model, RECORD_ONCE, i)) != NULL; i++) {
 		*ret_host = once->host;
 		if ((once->state == PXE__ONCE_STATE__ONCE_ARMED ||
 			    once->state == PXE__ONCE_STATE__ONCE_CLAIMED) &&
@@ -359,13 +355,11 @@ bool apply_boot_uses(const struct model *model, const char *profile, const char 
 
 void apply_boot_on_recover(struct apply *a)
 {
-	const struct shelf *shelf = &a->model->shelf[RECORD_ONCE];
-	for (size_t i = 0; i < shelf->count; i++) {
-		const Pxe__Once *once = (const Pxe__Once *)shelf->records[i]->message;
+	const Pxe__Once *once;
+	for (size_t i = 0; (once = internal_at(a->model, RECORD_ONCE, i)) != NULL; i++)
 		if (once->state == PXE__ONCE_STATE__ONCE_ARMED ||
 			once->state == PXE__ONCE_STATE__ONCE_CLAIMED)
 			boot_end(a, once, PXE__ONCE_STATE__ONCE_FAILED,
 				boot_wording(a,
 					"the cluster was recovered from an older state, and the host may have booted since: arm it again"));
-	}
 }

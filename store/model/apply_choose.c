@@ -1,13 +1,9 @@
 #include "store/model/apply_choose.h"
 
 #include "proto/base/text.h"
-#include "store/model/keep.h"
 #include "store/model/levels.h"
+#include "store/model/mutate.h"
 #include <string.h>
-
-#define OK      PXE__VERDICT__VERDICT_OK
-#define OFFERED PXE__LEASE_STATE__LEASE_OFFERED
-#define BOUND   PXE__LEASE_STATE__LEASE_BOUND
 
 #define CHOOSE_HTYPE_ETHERNET 1
 
@@ -19,7 +15,7 @@ static bool choose_reclaim(struct apply *a, const struct lease_asker *asker)
 	while ((record = lease_table_first(&a->model->leases)) != NULL &&
 		record->free_at_ms <= a->now_ms) {
 		uint32_t ip = record->ip;
-		keep_remove_lease(a->model, a->sink, record);
+		mutate_remove_lease(a, record);
 		if (ip >= asker->first && ip <= asker->last &&
 			pool_map_is_free(&a->model->pools, ip))
 			return true;
@@ -60,14 +56,13 @@ static bool choose_guard_admits(void *ctx, const Pxe__Pool *pool)
 static uint64_t choose_kept_for_known(
 	const struct apply *a, const struct lease_asker *asker, uint64_t enough)
 {
-	const struct shelf *hosts = &a->model->shelf[RECORD_HOST];
+	const Pxe__Host *host;
 	uint64_t kept = 0;
-	for (size_t i = 0; i < hosts->count && kept < enough; i++) {
-		const Pxe__Host *host = (const Pxe__Host *)hosts->records[i]->message;
+	for (size_t i = 0; kept < enough && (host = internal_at(a->model, RECORD_HOST, i)) != NULL;
+		i++)
 		if (internal_host_ip_in(host, asker->first, asker->last) == 0 && !host->ignore &&
 			!choose_host_has_one(a, asker->subnet, host))
 			kept++;
-	}
 	return kept;
 }
 

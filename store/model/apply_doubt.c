@@ -15,34 +15,29 @@
  * A lease that runs by what is certainly committed, and was renewed since, is its client's whatever
  * else was decided [R4].
  */
-#include "store/model/keep.h"
+#include "store/model/mutate.h"
 #include "store/model/put.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define BOUND PXE__LEASE_STATE__LEASE_BOUND
-
 static void doubt_blocks(struct apply *a, const struct model *known)
 {
-	const struct shelf *blocks = &a->model->shelf[RECORD_BLOCK];
-	for (size_t i = 0; i < blocks->count; i++) {
-		const Pxe__Block *block = (const Pxe__Block *)blocks->records[i]->message;
+	const Pxe__Block *block;
+	for (size_t i = 0; (block = internal_at(a->model, RECORD_BLOCK, i)) != NULL; i++) {
 		if (model_block(known, block->serial) != NULL)
 			continue;
-		Pxe__Block *copy = (Pxe__Block *)keep_copy(&block->base);
+		Pxe__Block *copy = message_copy(&block->base);
 		copy->free_at_ms = internal_max(copy->free_at_ms, a->model->unknown_until_ms);
-		keep_message(a->model, a->sink, RECORD_BLOCK, &copy->base);
+		mutate_put(a, RECORD_BLOCK, &copy->base);
 	}
 }
 
 static void doubt_reservations(struct apply *a, const struct model *known)
 {
-	const struct shelf *hosts = &a->model->shelf[RECORD_HOST];
-	for (size_t i = 0; i < hosts->count; i++) {
-		const Pxe__Host *host = (const Pxe__Host *)hosts->records[i]->message;
+	const Pxe__Host *host;
+	for (size_t i = 0; (host = internal_at(a->model, RECORD_HOST, i)) != NULL; i++)
 		put_host_doubt(a, model_host(known, host->name), host);
-	}
 }
 
 static bool doubt_is_same_client(const struct lease_record *a, const struct lease_record *b)
@@ -74,11 +69,11 @@ static void doubt_lease(struct apply *a, struct lease_record *old, struct lease_
 		lease.client = before.client;
 		lease.mac = before.mac;
 	}
-	lease.state = PXE__LEASE_STATE__LEASE_OFFERED;
+	lease.state = OFFERED;
 	lease.since_ms = lease.released_ms = 0;
 	lease.promised_ms = internal_max(lease.promised_ms, a->model->unknown_until_ms);
 	lease.expires_ms = lease.promised_ms;
-	keep_lease(a->model, a->sink, &lease);
+	mutate_put_lease(a, &lease);
 }
 
 static void doubt_leases(struct apply *a, const struct model *known)

@@ -9,17 +9,13 @@
  * points the image to a version that is published already: back to an older one, or under another
  * name. Which versions stay is said in image_keep.c.
  */
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/msg/manifest.h"
 #include "store/model/check.h"
-#include "store/model/keep.h"
+#include "store/model/mutate.h"
 #include <stdlib.h>
 #include <string.h>
-
-#define OK        PXE__VERDICT__VERDICT_OK
-#define INVALID   PXE__VERDICT__VERDICT_INVALID
-#define CONFLICT  PXE__VERDICT__VERDICT_CONFLICT
-#define NOT_FOUND PXE__VERDICT__VERDICT_NOT_FOUND
 
 #define IMAGE_FILE_BYTES_MAX (UINT64_C(1) << 48)
 
@@ -166,7 +162,7 @@ static Pxe__Verdict image_check(struct apply *a, const Pxe__ImageVersion *versio
 /* Keep the image as changed (taken over), and of its versions those that are to stay. */
 static void image_write(struct apply *a, Pxe__Image *image)
 {
-	keep_message(a->model, a->sink, RECORD_IMAGE, &image->base);
+	mutate_put(a, RECORD_IMAGE, &image->base);
 	internal_image_tidy(a, image);
 }
 
@@ -197,9 +193,8 @@ static struct image_count image_count_holders(
 	const struct model *model, const Pxe__ImageVersion *version)
 {
 	struct image_count count = {0, 0, 0};
-	const struct shelf *members = &model->shelf[RECORD_MEMBER];
-	for (size_t i = 0; i < members->count; i++) {
-		const Pxe__Member *member = (const Pxe__Member *)members->records[i]->message;
+	const Pxe__Member *member;
+	for (size_t i = 0; (member = internal_at(model, RECORD_MEMBER, i)) != NULL; i++) {
 		if (member->role != PXE__MEMBER_ROLE__MEMBER_FULL || member->removing)
 			continue;
 		count.full++;
@@ -215,23 +210,23 @@ static struct image_count image_count_holders(
 static void image_point(struct apply *a, Pxe__Image *image, const uint8_t digest[32])
 {
 	if (image->current_digest.len != 0)
-		keep_set_data(&image->previous_digest, image->current_digest.data,
+		message_set_data(&image->previous_digest, image->current_digest.data,
 			image->current_digest.len);
-	keep_set_data(&image->current_digest, digest, 32);
+	message_set_data(&image->current_digest, digest, 32);
 	if (internal_same_bytes(image->staged_digest, image->current_digest))
-		keep_set_data(&image->staged_digest, NULL, 0);
+		message_set_data(&image->staged_digest, NULL, 0);
 	image->published_ms = a->now_ms;
 }
 
 static void image_publish(struct apply *a, const Pxe__Image *image)
 {
-	Pxe__Image *copy = (Pxe__Image *)keep_copy(&image->base);
+	Pxe__Image *copy = message_copy(&image->base);
 	const Pxe__ImageVersion *staged =
 		model_image_version(a->model, image->name, image->staged_digest.data);
 	image_point(a, copy, staged->digest.data);
-	Pxe__ImageVersion *version = (Pxe__ImageVersion *)keep_copy(&staged->base);
+	Pxe__ImageVersion *version = message_copy(&staged->base);
 	version->published = true;
-	keep_message(a->model, a->sink, RECORD_IMAGE_VERSION, &version->base);
+	mutate_put(a, RECORD_IMAGE_VERSION, &version->base);
 	image_write(a, copy);
 }
 
@@ -299,10 +294,10 @@ static Pxe__Image *image_draft(struct apply *a, const char *name)
 {
 	const Pxe__Image *image = model_image(a->model, name);
 	if (image != NULL)
-		return (Pxe__Image *)keep_copy(&image->base);
+		return message_copy(&image->base);
 	Pxe__Image *draft = mem_alloc(sizeof(*draft));
 	pxe__image__init(draft);
-	draft->name = keep_string(name);
+	draft->name = mem_strdup(name);
 	return draft;
 }
 
@@ -324,19 +319,19 @@ static Pxe__Verdict image_stage_checked(struct apply *a, Pxe__ImageVersion *vers
 			version->image);
 	Pxe__Image *draft = image_draft(a, version->image);
 	bool is_current = internal_same_bytes(draft->current_digest, version->digest);
-	keep_set_data(&draft->staged_digest, version->digest.data, is_current ? 0 : 32);
+	message_set_data(&draft->staged_digest, version->digest.data, is_current ? 0 : 32);
 	if (image != NULL && internal_same_bytes(image->staged_digest, draft->staged_digest)) {
 		protobuf_c_message_free_unpacked(&draft->base, NULL);
 		return OK; /* this is how things are */
 	}
 	if (known == NULL) {
-		Pxe__ImageVersion *kept = (Pxe__ImageVersion *)keep_copy(&version->base);
+		Pxe__ImageVersion *kept = message_copy(&version->base);
 		image_reset(a, kept);
-		keep_message(a->model, a->sink, RECORD_IMAGE_VERSION, &kept->base);
+		mutate_put(a, RECORD_IMAGE_VERSION, &kept->base);
 	}
 	image_write(a, draft);
 	image_publish_if_held(a, draft);
-	keep_changed(a);
+	mutate_next_revision(a);
 	return OK;
 }
 
@@ -345,7 +340,7 @@ Pxe__Verdict apply_image_stage(struct apply *a, const Pxe__ImageStage *stage)
 	Pxe__Verdict verdict = image_check(a, stage->version);
 	if (verdict != OK)
 		return verdict;
-	Pxe__ImageVersion *version = (Pxe__ImageVersion *)keep_copy(&stage->version->base);
+	Pxe__ImageVersion *version = message_copy(&stage->version->base);
 	verdict = image_check_paths(a, version) ? image_stage_checked(a, version) : INVALID;
 	protobuf_c_message_free_unpacked(&version->base, NULL);
 	return verdict;
@@ -373,15 +368,6 @@ static size_t image_unlist(uint64_t *members, size_t count, uint64_t member)
 	return kept;
 }
 
-static void image_list(uint64_t **members, size_t *count, uint64_t member)
-{
-	uint64_t *longer = realloc(*members, (*count + 1) * sizeof(*longer));
-	if (longer == NULL)
-		abort();
-	longer[(*count)++] = member;
-	*members = longer;
-}
-
 /* What is known of a member and the version: it holds it, it has no room for it, or neither. False:
  * that is how things are. */
 static bool image_set_member(struct apply *a, const Pxe__ImageVersion *version, uint64_t member,
@@ -390,14 +376,14 @@ static bool image_set_member(struct apply *a, const Pxe__ImageVersion *version, 
 	if (image_has_holder(version, member) == holds &&
 		image_has_no_room(version, member) == no_room)
 		return false;
-	Pxe__ImageVersion *copy = (Pxe__ImageVersion *)keep_copy(&version->base);
+	Pxe__ImageVersion *copy = message_copy(&version->base);
 	copy->n_holders = image_unlist(copy->holders, copy->n_holders, member);
 	copy->n_no_room = image_unlist(copy->no_room, copy->n_no_room, member);
 	if (holds)
-		image_list(&copy->holders, &copy->n_holders, member);
+		ARRAY_PUSH(copy->holders, copy->n_holders, member);
 	if (no_room)
-		image_list(&copy->no_room, &copy->n_no_room, member);
-	keep_message(a->model, a->sink, RECORD_IMAGE_VERSION, &copy->base);
+		ARRAY_PUSH(copy->no_room, copy->n_no_room, member);
+	mutate_put(a, RECORD_IMAGE_VERSION, &copy->base);
 	return true;
 }
 
@@ -415,7 +401,7 @@ Pxe__Verdict apply_image_held(struct apply *a, const Pxe__ImageHeld *held)
 	bool holds = !held->lost && !held->no_room;
 	if (image_set_member(a, version, held->member, holds, held->no_room) &&
 		image_publish_if_held(a, image))
-		keep_changed(a);
+		mutate_next_revision(a);
 	return OK;
 }
 
@@ -437,16 +423,16 @@ Pxe__Verdict apply_image_publish(struct apply *a, const Pxe__ImagePublish *publi
 			"image %s is stored on %zu of %zu nodes: a majority must store it",
 			image->name, count.holders, count.full);
 	image_publish(a, image);
-	keep_changed(a);
+	mutate_next_revision(a);
 	return OK;
 }
 
 /* The same files under another image's name; whoever holds one holds the other. */
 static void image_copy_version(struct apply *a, const Pxe__ImageVersion *version, const char *name)
 {
-	Pxe__ImageVersion *copy = (Pxe__ImageVersion *)keep_copy(&version->base);
-	keep_set_string(&copy->image, name);
-	keep_message(a->model, a->sink, RECORD_IMAGE_VERSION, &copy->base);
+	Pxe__ImageVersion *copy = message_copy(&version->base);
+	message_set_string(&copy->image, name);
+	mutate_put(a, RECORD_IMAGE_VERSION, &copy->base);
 }
 
 Pxe__Verdict apply_image_tag(struct apply *a, const Pxe__ImageTag *tag)
@@ -475,18 +461,15 @@ Pxe__Verdict apply_image_tag(struct apply *a, const Pxe__ImageTag *tag)
 		image_copy_version(a, version, tag->name);
 	image_point(a, draft, digest);
 	image_write(a, draft);
-	keep_changed(a);
+	mutate_next_revision(a);
 	return OK;
 }
 
 void apply_image_on_members(struct apply *a, uint64_t gone)
 {
-	const struct shelf *versions = &a->model->shelf[RECORD_IMAGE_VERSION];
-	for (size_t i = 0; i < versions->count; i++) {
-		const Pxe__ImageVersion *version =
-			(const Pxe__ImageVersion *)versions->records[i]->message;
+	const Pxe__ImageVersion *version;
+	for (size_t i = 0; (version = internal_at(a->model, RECORD_IMAGE_VERSION, i)) != NULL; i++)
 		image_set_member(a, version, gone, false, false);
-	}
 	const struct shelf *images = &a->model->shelf[RECORD_IMAGE];
 	for (size_t i = 0; i < images->count; i++)
 		image_publish_if_held(a, (const Pxe__Image *)images->records[i]->message);

@@ -4,13 +4,9 @@
  * cluster gave. An address need not be in a pool: it runs out and is not renewed then. */
 #include "proto/base/text.h"
 #include "store/model/check.h"
-#include "store/model/keep.h"
 #include "store/model/levels.h"
+#include "store/model/mutate.h"
 #include <string.h>
-
-#define OK       PXE__VERDICT__VERDICT_OK
-#define INVALID  PXE__VERDICT__VERDICT_INVALID
-#define CONFLICT PXE__VERDICT__VERDICT_CONFLICT
 
 #define IMPORT_HTYPE_ETHERNET 1
 #define IMPORT_LONGEST_MS     UINT64_C(3155760000000) /* 100 years: "for ever" */
@@ -68,8 +64,7 @@ static bool import_replaces(const struct apply *a, const Pxe__Subnet *subnet,
 {
 	return state_level_is(a->model, STATE_LEVEL_IMPORTS) &&
 	       model_dhcp_mode(a->model, subnet) != PXE__DHCP_MODE__DHCP_ON &&
-	       record->state == PXE__LEASE_STATE__LEASE_BOUND &&
-	       record->expires_ms < lease->expires_ms;
+	       record->state == BOUND && record->expires_ms < lease->expires_ms;
 }
 
 static Pxe__Verdict import_check_others(struct apply *a, const Pxe__ClientInfo *who,
@@ -152,11 +147,11 @@ static void import_make_way(struct apply *a, const struct import_subject *subjec
 	struct lease_record *record = lease_table_find(&a->model->leases, ip);
 	if (record != NULL && a->now_ms < record->free_at_ms &&
 		!internal_lease_is_of(a->model, record, &subject->who))
-		keep_remove_lease(a->model, a->sink, record);
+		mutate_remove_lease(a, record);
 	const struct lease_record *own = internal_lease_of_client(
 		a->model, subject->subnet->name, subject->who.client.data, subject->who.client.len);
 	if (own != NULL && own->ip != ip && a->now_ms < own->expires_ms)
-		keep_remove_lease(a->model, a->sink, lease_table_find(&a->model->leases, own->ip));
+		mutate_remove_lease(a, lease_table_find(&a->model->leases, own->ip));
 }
 
 static void import_keep(struct apply *a, const struct import_subject *subject)
@@ -165,7 +160,7 @@ static void import_keep(struct apply *a, const struct import_subject *subject)
 	import_make_way(a, subject, ip);
 	const struct lease_record *old = lease_table_find(&a->model->leases, ip);
 	Pxe__Lease lease = *subject->lease;
-	lease.state = PXE__LEASE_STATE__LEASE_BOUND;
+	lease.state = BOUND;
 	lease.client = subject->who.client;
 	lease.subnet = subject->subnet->name;
 	lease.started_ms = a->now_ms;
@@ -178,7 +173,7 @@ static void import_keep(struct apply *a, const struct import_subject *subject)
 		lease.expires_ms = internal_max(lease.expires_ms, old->expires_ms);
 		lease.promised_ms = internal_max(lease.promised_ms, old->promised_ms);
 	}
-	internal_lease_copy(keep_lease(a->model, a->sink, &lease), &a->result->lease);
+	internal_lease_copy(mutate_put_lease(a, &lease), &a->result->lease);
 }
 
 static Pxe__Verdict import_one(struct apply *a, const Pxe__Lease *lease)
@@ -226,8 +221,8 @@ bool model_import_is_known(const struct model *model, const Pxe__Lease *lease)
 	uint32_t ip = msg_ip4_get(lease->ip);
 	const struct lease_record *record = lease_table_find(&model->leases, ip);
 	subject.subnet = record != NULL ? model_subnet_of(model, ip) : NULL;
-	if (subject.subnet == NULL || record->state != PXE__LEASE_STATE__LEASE_BOUND ||
-		record->released_ms != 0 || record->expires_ms < lease->expires_ms)
+	if (subject.subnet == NULL || record->state != BOUND || record->released_ms != 0 ||
+		record->expires_ms < lease->expires_ms)
 		return false;
 	import_identify(model, &subject);
 	const ProtobufCBinaryData own = {

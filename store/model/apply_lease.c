@@ -21,14 +21,10 @@
 #include "proto/base/text.h"
 #include "store/model/apply_choose.h"
 #include "store/model/check.h"
-#include "store/model/keep.h"
 #include "store/model/levels.h"
+#include "store/model/mutate.h"
 #include <stdio.h>
 #include <string.h>
-
-#define OK      PXE__VERDICT__VERDICT_OK
-#define OFFERED PXE__LEASE_STATE__LEASE_OFFERED
-#define BOUND   PXE__LEASE_STATE__LEASE_BOUND
 
 #define LEASE_SWEEP_DEFAULT 256
 #define LEASE_SWEEP_MAX     16384
@@ -40,7 +36,7 @@
 static struct lease_record *lease_write(struct apply *a, Pxe__Lease *lease)
 {
 	lease->node = (uint32_t)a->command->origin;
-	return keep_lease(a->model, a->sink, lease);
+	return mutate_put_lease(a, lease);
 }
 
 /* The lease of `ip` for the asker to build on: its machine's own as it is, else a fresh one. Of a
@@ -72,7 +68,7 @@ static Pxe__Lease lease_draft(struct apply *a, const struct lease_asker *asker,
 static void lease_withdraw(struct apply *a, struct lease_record *record)
 {
 	if (record->since_ms == 0) {
-		keep_remove_lease(a->model, a->sink, record);
+		mutate_remove_lease(a, record);
 		return;
 	}
 	uint8_t ip_bytes[4];
@@ -117,7 +113,7 @@ bool apply_lease_make_room(struct apply *a)
 		return true;
 	if (first->free_at_ms > a->now_ms)
 		return false;
-	keep_remove_lease(a->model, a->sink, first);
+	mutate_remove_lease(a, first);
 	return true;
 }
 
@@ -166,8 +162,8 @@ Pxe__Verdict apply_lease_offer(struct apply *a, const Pxe__Offer *offer)
 	if (verdict != OK)
 		return verdict;
 	if (offer->wanted_ip.len != 0 && offer->wanted_ip.len != 4)
-		return internal_refuse(a, PXE__VERDICT__VERDICT_INVALID,
-			"wanted address has %zu bytes: give 4 or none", offer->wanted_ip.len);
+		return internal_refuse(a, INVALID, "wanted address has %zu bytes: give 4 or none",
+			offer->wanted_ip.len);
 	uint32_t ip = apply_choose(a, &asker, msg_ip4_get(offer->wanted_ip));
 	if (ip == 0)
 		return apply_choose_none(a, &asker);
@@ -198,8 +194,8 @@ static Pxe__Verdict lease_judge(struct apply *a, const struct lease_asker *asker
 	if (right == LEASE_RIGHT_POOL && reserved == 0 && (own != NULL || create))
 		return OK;
 	if (right == LEASE_RIGHT_POOL && reserved == 0)
-		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND,
-			"no lease of %s is known for this client", text);
+		return internal_refuse(
+			a, NOT_FOUND, "no lease of %s is known for this client", text);
 	*ret_renew = false;
 	Pxe__Verdict verdict = PXE__VERDICT__VERDICT_NOT_AVAILABLE;
 	if (own != NULL && lease_is_live(a, own, BOUND))
@@ -366,14 +362,13 @@ Pxe__Verdict apply_lease_bind(struct apply *a, const Pxe__Bind *bind)
 	if (verdict != OK)
 		return verdict;
 	if (bind->ip.len != 4)
-		return internal_refuse(a, PXE__VERDICT__VERDICT_INVALID,
-			"address has %zu bytes: give 4", bind->ip.len);
+		return internal_refuse(a, INVALID, "address has %zu bytes: give 4", bind->ip.len);
 	uint32_t ip = msg_ip4_get(bind->ip);
 	const Pxe__Subnet *subnet = model_subnet_on_link(a->model, asker.link, ip);
 	if (subnet != NULL)
 		lease_asker_look_at(&asker, subnet);
 	if (bind->bootp && model_reserved_ip(a->model, asker.subnet, asker.who) != ip)
-		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND,
+		return internal_refuse(a, NOT_FOUND,
 			"BOOTP clients keep their address permanently, so they get only reserved addresses");
 	struct lease_record *record = lease_table_find(&a->model->leases, ip);
 	/* After a recovery an old offer says nothing: those who are gone may have passed it on. */
@@ -429,13 +424,12 @@ static Pxe__Verdict lease_is_meant(struct apply *a, const struct lease_record *r
 	char text[TEXT_IP4_BYTES];
 	text_ip4_format(record->ip, text);
 	if (arrived_ms != 0 && a->now_ms > internal_after(arrived_ms, MODEL_RELEASE_MS))
-		return internal_refuse(a, PXE__VERDICT__VERDICT_CONFLICT,
+		return internal_refuse(a, CONFLICT,
 			"the %s of %s was delayed: the client may have requested the address again since",
 			message, text);
 	if ((as_of_ms != 0 && record->started_ms > as_of_ms) ||
 		(arrived_ms != 0 && record->started_ms >= arrived_ms))
-		return internal_refuse(a, PXE__VERDICT__VERDICT_CONFLICT,
-			"address %s was leased again since", text);
+		return internal_refuse(a, CONFLICT, "address %s was leased again since", text);
 	return OK;
 }
 
@@ -445,10 +439,10 @@ Pxe__Verdict apply_lease_release(struct apply *a, const Pxe__Release *release)
 	uint32_t ip = msg_ip4_get(release->ip);
 	struct lease_record *record = lease_table_find(&a->model->leases, ip);
 	if (release->ip.len != 4)
-		return internal_refuse(a, PXE__VERDICT__VERDICT_INVALID,
-			"address has %zu bytes: give 4", release->ip.len);
+		return internal_refuse(
+			a, INVALID, "address has %zu bytes: give 4", release->ip.len);
 	if (record == NULL)
-		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND,
+		return internal_refuse(a, NOT_FOUND,
 			"address %s has no lease: see pxectl lease list",
 			text_ip4_format(ip, text));
 	bool is_declined = record->state == PXE__LEASE_STATE__LEASE_DECLINED;
@@ -461,7 +455,7 @@ Pxe__Verdict apply_lease_release(struct apply *a, const Pxe__Release *release)
 		return verdict;
 	internal_lease_copy(record, &a->result->lease);
 	if (lease_binds_nobody(record))
-		keep_remove_lease(a->model, a->sink, record);
+		mutate_remove_lease(a, record);
 	else
 		internal_lease_copy(lease_end(a, record), &a->result->lease);
 	return OK;
@@ -491,8 +485,7 @@ static Pxe__Verdict lease_may_decline(struct apply *a, const Pxe__Decline *decli
 		return OK;
 	}
 	if (record == NULL || is_declined)
-		return internal_refuse(
-			a, PXE__VERDICT__VERDICT_NOT_FOUND, "address %s has no lease", text);
+		return internal_refuse(a, NOT_FOUND, "address %s has no lease", text);
 	if (!lease_is_client(record, decline->client))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_IN_USE,
 			"address %s is not leased to this client", text);
@@ -533,8 +526,8 @@ struct lease_record *apply_lease_quarantine(
 Pxe__Verdict apply_lease_decline(struct apply *a, const Pxe__Decline *decline)
 {
 	if (decline->ip.len != 4)
-		return internal_refuse(a, PXE__VERDICT__VERDICT_INVALID,
-			"address has %zu bytes: give 4", decline->ip.len);
+		return internal_refuse(
+			a, INVALID, "address has %zu bytes: give 4", decline->ip.len);
 	uint32_t ip = msg_ip4_get(decline->ip);
 	Pxe__Verdict verdict = lease_may_decline(a, decline, ip);
 	if (verdict != OK)
@@ -550,12 +543,10 @@ Pxe__Verdict apply_lease_decline(struct apply *a, const Pxe__Decline *decline)
 /* The token that ran out first of all, if it is due; NULL: none. */
 static const Pxe__Token *lease_due_token(const struct model *model, uint64_t now_ms)
 {
-	const struct shelf *tokens = &model->shelf[RECORD_TOKEN];
-	for (size_t i = 0; i < tokens->count; i++) {
-		const Pxe__Token *token = (const Pxe__Token *)tokens->records[i]->message;
+	const Pxe__Token *token;
+	for (size_t i = 0; (token = internal_at(model, RECORD_TOKEN, i)) != NULL; i++)
 		if (internal_after(token->expires_ms, LEASE_TOKEN_KEPT_MS) <= now_ms)
 			return token;
-	}
 	return NULL;
 }
 
@@ -575,16 +566,14 @@ Pxe__Verdict apply_lease_sweep(struct apply *a, const Pxe__Sweep *sweep)
 	struct lease_record *record;
 	while (left > 0 && (record = lease_table_first(&a->model->leases)) != NULL &&
 		record->free_at_ms <= a->now_ms) {
-		keep_remove_lease(a->model, a->sink, record);
+		mutate_remove_lease(a, record);
 		left--;
 	}
 	left -= apply_reserve_sweep(a, left);
 	left -= apply_image_sweep(a, left);
 	const Pxe__Token *token;
 	while (left > 0 && (token = lease_due_token(a->model, a->now_ms)) != NULL) {
-		uint8_t id[8];
-		memcpy(id, token->id.data, sizeof(id));
-		keep_remove(a->model, a->sink, RECORD_TOKEN, id, sizeof(id));
+		mutate_remove_same(a, RECORD_TOKEN, &token->base);
 		left--;
 	}
 	return OK;

@@ -8,14 +8,9 @@
  */
 #include "proto/base/text.h"
 #include "store/model/check.h"
-#include "store/model/keep.h"
+#include "store/model/mutate.h"
 #include <sodium.h>
 #include <string.h>
-
-#define OK       PXE__VERDICT__VERDICT_OK
-#define INVALID  PXE__VERDICT__VERDICT_INVALID
-#define CONFLICT PXE__VERDICT__VERDICT_CONFLICT
-#define DENIED   PXE__VERDICT__VERDICT_DENIED
 
 /* By how much a recovery raises what is never used again. */
 #define MEMBER_IDS_SKIPPED     100
@@ -42,8 +37,7 @@ static Pxe__Verdict member_check_token(struct apply *a, const Pxe__MemberJoin *j
 {
 	const Pxe__Token *token = NULL;
 	if (join->token_id.len == 8)
-		token = (const Pxe__Token *)keep_find(
-			a->model, RECORD_TOKEN, join->token_id.data, 8);
+		token = internal_find(a->model, RECORD_TOKEN, join->token_id.data, 8);
 	if (token == NULL || !member_secret_matches(token, join->token_secret))
 		return internal_refuse(a, DENIED,
 			"the token is not known or was already used: create another with pxectl cluster token create");
@@ -84,13 +78,11 @@ static Pxe__Verdict member_check_serve_ip(struct apply *a, const Pxe__Member *me
 		return internal_refuse(a, CONFLICT,
 			"address %s is a service address, which the nodes share: give the node a different address",
 			text);
-	const struct shelf *members = &a->model->shelf[RECORD_MEMBER];
-	for (size_t i = 0; i < members->count; i++) {
-		const Pxe__Member *other = (const Pxe__Member *)members->records[i]->message;
+	const Pxe__Member *other;
+	for (size_t i = 0; (other = internal_at(a->model, RECORD_MEMBER, i)) != NULL; i++)
 		if (other->id != id && msg_ip4_get(other->serve_ip) == ip)
 			return internal_refuse(
 				a, CONFLICT, "address %s belongs to node %s", text, other->name);
-	}
 	return OK;
 }
 
@@ -143,21 +135,18 @@ Pxe__Verdict apply_member_join(struct apply *a, const Pxe__MemberJoin *join)
 		return verdict;
 	const Pxe__Settings *old = model_settings(a->model);
 	if (old == NULL)
-		return internal_refuse(
-			a, PXE__VERDICT__VERDICT_NOT_FOUND, "there is no cluster yet");
-	Pxe__Settings *settings = (Pxe__Settings *)keep_copy(&old->base);
-	Pxe__Member *member = (Pxe__Member *)keep_copy(&join->member->base);
+		return internal_refuse(a, NOT_FOUND, "there is no cluster yet");
+	Pxe__Settings *settings = message_copy(&old->base);
+	Pxe__Member *member = message_copy(&join->member->base);
 	member->id = settings->next_member_id++;
 	member->joined_ms = a->now_ms;
 	member->removing = member->forced = member->standby = member->draining = false;
 	member->removing_ms = 0;
 	a->result->id = member->id;
-	uint8_t token_id[8];
-	memcpy(token_id, join->token_id.data, sizeof(token_id));
-	keep_remove(a->model, a->sink, RECORD_TOKEN, token_id, sizeof(token_id));
-	keep_message(a->model, a->sink, RECORD_SETTINGS, &settings->base);
-	keep_message(a->model, a->sink, RECORD_MEMBER, &member->base);
-	keep_changed(a);
+	mutate_remove(a, RECORD_TOKEN, join->token_id.data, join->token_id.len);
+	mutate_put(a, RECORD_SETTINGS, &settings->base);
+	mutate_put(a, RECORD_MEMBER, &member->base);
+	mutate_next_revision(a);
 	return OK;
 }
 
@@ -168,38 +157,37 @@ Pxe__Verdict apply_member_update(struct apply *a, const Pxe__MemberUpdate *updat
 	const Pxe__Member *given = update->member;
 	const Pxe__Member *old = given == NULL ? NULL : model_member(a->model, given->id);
 	if (old == NULL)
-		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND, "there is no such node");
-	Pxe__Member *member = (Pxe__Member *)keep_copy(&old->base);
-	keep_set_string(&member->peer_address, given->peer_address);
-	keep_set_string(&member->api_address, given->api_address);
-	keep_set_string(&member->join_address, given->join_address);
-	keep_set_data(&member->serve_ip, given->serve_ip.data, given->serve_ip.len);
+		return internal_refuse(a, NOT_FOUND, "there is no such node");
+	Pxe__Member *member = message_copy(&old->base);
+	message_set_string(&member->peer_address, given->peer_address);
+	message_set_string(&member->api_address, given->api_address);
+	message_set_string(&member->join_address, given->join_address);
+	message_set_data(&member->serve_ip, given->serve_ip.data, given->serve_ip.len);
 	member->http_port = given->http_port;
 	Pxe__Verdict verdict = member_check_addresses(a, member, member->id);
 	bool is_same = false;
 	if (verdict == OK) {
 		size_t bytes = protobuf_c_message_get_packed_size(&old->base);
-		ProtobufCBinaryData before = keep_data(keep_pack(a->model, &old->base).data, bytes);
-		is_same = internal_same_bytes(before, keep_pack(a->model, &member->base));
-		keep_set_data(&before, NULL, 0);
+		ProtobufCBinaryData before =
+			message_data(mutate_pack(a->model, &old->base).data, bytes);
+		is_same = internal_same_bytes(before, mutate_pack(a->model, &member->base));
+		message_set_data(&before, NULL, 0);
 	}
 	if (verdict != OK || is_same) {
 		protobuf_c_message_free_unpacked(&member->base, NULL);
 		return verdict;
 	}
-	keep_message(a->model, a->sink, RECORD_MEMBER, &member->base);
-	keep_changed(a);
+	mutate_put(a, RECORD_MEMBER, &member->base);
+	mutate_next_revision(a);
 	return OK;
 }
 
 static bool member_is_last_serving(const struct model *model, const Pxe__Member *member)
 {
-	const struct shelf *members = &model->shelf[RECORD_MEMBER];
-	for (size_t i = 0; i < members->count; i++) {
-		const Pxe__Member *other = (const Pxe__Member *)members->records[i]->message;
+	const Pxe__Member *other;
+	for (size_t i = 0; (other = internal_at(model, RECORD_MEMBER, i)) != NULL; i++)
 		if (other != member && member_is_serving(other))
 			return false;
-	}
 	return member->role == PXE__MEMBER_ROLE__MEMBER_FULL;
 }
 
@@ -220,27 +208,26 @@ Pxe__Verdict apply_member_remove(struct apply *a, const Pxe__MemberRemove *remov
 {
 	const Pxe__Member *old = model_member_named(a->model, remove->name);
 	if (old == NULL)
-		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND,
-			"there is no such node: see pxectl node list");
+		return internal_refuse(a, NOT_FOUND, "there is no such node: see pxectl node list");
 	a->result->id = old->id;
 	if (old->removing && (old->forced || !remove->force))
 		return OK;
 	if (!old->removing && member_is_last_serving(a->model, old))
 		return internal_refuse(a, CONFLICT,
 			"%s is the last node that serves: add another before it leaves", old->name);
-	Pxe__Member *member = (Pxe__Member *)keep_copy(&old->base);
+	Pxe__Member *member = message_copy(&old->base);
 	bool is_new = !old->removing;
 	if (is_new)
 		member->removing_ms = a->now_ms;
 	member->removing = true;
 	member->forced = remove->force;
-	keep_message(a->model, a->sink, RECORD_MEMBER, &member->base);
+	mutate_put(a, RECORD_MEMBER, &member->base);
 	if (remove->force)
 		member_is_off(a, a->result->id);
 	apply_image_on_members(a, 0);
 	if (is_new)
 		apply_api_key_on_removal(a);
-	keep_changed(a);
+	mutate_next_revision(a);
 	return OK;
 }
 
@@ -249,8 +236,8 @@ static void member_drop(struct apply *a, uint64_t id)
 {
 	uint8_t key[RECORD_KEY_MAX];
 	size_t bytes = record_key_u64(RECORD_MEMBER, id, key);
-	keep_remove(a->model, a->sink, RECORD_MEMBER, key + 1, bytes - 1);
-	keep_remove(a->model, a->sink, RECORD_WINDOW, key + 1, bytes - 1);
+	mutate_remove(a, RECORD_MEMBER, key + 1, bytes - 1);
+	mutate_remove(a, RECORD_WINDOW, key + 1, bytes - 1);
 	apply_image_on_members(a, id);
 	internal_place_on_member_gone(a, id);
 }
@@ -259,7 +246,7 @@ Pxe__Verdict apply_member_gone(struct apply *a, const Pxe__MemberGone *gone)
 {
 	const Pxe__Member *member = model_member(a->model, gone->id);
 	if (member == NULL)
-		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND, "there is no such node");
+		return internal_refuse(a, NOT_FOUND, "there is no such node");
 	if (member_is_last_serving(a->model, member))
 		return internal_refuse(a, CONFLICT,
 			"%s is the last node that serves: add another before it leaves",
@@ -269,7 +256,7 @@ Pxe__Verdict apply_member_gone(struct apply *a, const Pxe__MemberGone *gone)
 			"%s still has fallback addresses: wait until it returns them, or remove it with --force",
 			member->name);
 	member_drop(a, gone->id);
-	keep_changed(a);
+	mutate_next_revision(a);
 	return OK;
 }
 
@@ -278,22 +265,18 @@ Pxe__Verdict apply_member_gone(struct apply *a, const Pxe__MemberGone *gone)
 static size_t member_voters_but(const struct model *model, const Pxe__Member *but)
 {
 	size_t count = 0;
-	const struct shelf *members = &model->shelf[RECORD_MEMBER];
-	for (size_t i = 0; i < members->count; i++) {
-		const Pxe__Member *member = (const Pxe__Member *)members->records[i]->message;
+	const Pxe__Member *member;
+	for (size_t i = 0; (member = internal_at(model, RECORD_MEMBER, i)) != NULL; i++)
 		count += member != but && !member->removing && !member->standby ? 1 : 0;
-	}
 	return count;
 }
 
 static bool member_others_take_clients(const struct model *model, const Pxe__Member *but)
 {
-	const struct shelf *members = &model->shelf[RECORD_MEMBER];
-	for (size_t i = 0; i < members->count; i++) {
-		const Pxe__Member *member = (const Pxe__Member *)members->records[i]->message;
+	const Pxe__Member *member;
+	for (size_t i = 0; (member = internal_at(model, RECORD_MEMBER, i)) != NULL; i++)
 		if (member != but && member_is_serving(member) && !member->draining)
 			return true;
-	}
 	return false;
 }
 
@@ -328,8 +311,7 @@ Pxe__Verdict apply_member_set(struct apply *a, const Pxe__MemberSet *set)
 {
 	const Pxe__Member *old = model_member_named(a->model, set->name);
 	if (old == NULL)
-		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND,
-			"there is no such node: see pxectl node list");
+		return internal_refuse(a, NOT_FOUND, "there is no such node: see pxectl node list");
 	Pxe__Verdict verdict = member_may_set(a, old, set->mode);
 	if (verdict != OK)
 		return verdict;
@@ -342,11 +324,11 @@ Pxe__Verdict apply_member_set(struct apply *a, const Pxe__MemberSet *set)
 		draining = set->mode == PXE__MEMBER_MODE__MEMBER_MODE_DRAIN;
 	if (standby == old->standby && draining == old->draining)
 		return OK;
-	Pxe__Member *member = (Pxe__Member *)keep_copy(&old->base);
+	Pxe__Member *member = message_copy(&old->base);
 	member->standby = standby;
 	member->draining = draining;
-	keep_message(a->model, a->sink, RECORD_MEMBER, &member->base);
-	keep_changed(a);
+	mutate_put(a, RECORD_MEMBER, &member->base);
+	mutate_next_revision(a);
 	return OK;
 }
 
@@ -357,8 +339,8 @@ static Pxe__Verdict member_may_recover(struct apply *a, const Pxe__Recover *reco
 	const Pxe__Member *survivor = model_member(a->model, recover->survivor);
 	const Pxe__Settings *settings = model_settings(a->model);
 	if (survivor == NULL || settings == NULL)
-		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND,
-			"the surviving node is not a member of the cluster");
+		return internal_refuse(
+			a, NOT_FOUND, "the surviving node is not a member of the cluster");
 	if (survivor->role != PXE__MEMBER_ROLE__MEMBER_FULL)
 		return internal_refuse(a, INVALID,
 			"%s is a witness and stores no images: recover on a node that serves",
@@ -391,10 +373,10 @@ static void member_drop_all_but(struct apply *a, uint64_t survivor)
 
 static void member_recover_survivor(struct apply *a, uint64_t id)
 {
-	Pxe__Member *member = (Pxe__Member *)keep_copy(&model_member(a->model, id)->base);
+	Pxe__Member *member = message_copy(&model_member(a->model, id)->base);
 	member->removing = member->forced = member->standby = member->draining = false;
 	member->removing_ms = 0;
-	keep_message(a->model, a->sink, RECORD_MEMBER, &member->base);
+	mutate_put(a, RECORD_MEMBER, &member->base);
 }
 
 Pxe__Verdict apply_recover(struct apply *a, const Pxe__Recover *recover)
@@ -410,13 +392,13 @@ Pxe__Verdict apply_recover(struct apply *a, const Pxe__Recover *recover)
 	apply_boot_on_recover(a);
 	if (recover->drop_blocks)
 		apply_api_key_on_restore(a);
-	Pxe__Settings *settings = (Pxe__Settings *)keep_copy(&model_settings(model)->base);
+	Pxe__Settings *settings = message_copy(&model_settings(model)->base);
 	settings->epoch = recover->epoch;
 	/* Members and blocks that were made after this state and are lost stay apart from new ones.
 	 */
 	settings->next_member_id = internal_after(settings->next_member_id, MEMBER_IDS_SKIPPED);
 	model->serial = internal_after(model->serial, MEMBER_SERIALS_SKIPPED);
-	keep_message(model, a->sink, RECORD_SETTINGS, &settings->base);
+	mutate_put(a, RECORD_SETTINGS, &settings->base);
 	if (state_level_is(model, STATE_LEVEL_RESTORED) && recover->drop_blocks)
 		model->restored_ms = a->now_ms;
 	else if (a->now_ms >= model->unknown_until_ms)
@@ -425,6 +407,6 @@ Pxe__Verdict apply_recover(struct apply *a, const Pxe__Recover *recover)
 	if (model->unknown_until_ms < unknown_ms && recover->unknown_s != 0)
 		model->unknown_until_ms = unknown_ms;
 	model->kept_ms = internal_after(a->now_ms, MODEL_LIFE_MS);
-	keep_changed(a);
+	mutate_next_revision(a);
 	return OK;
 }

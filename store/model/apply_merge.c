@@ -10,11 +10,8 @@
  */
 #include "proto/base/text.h"
 #include "store/model/check.h"
-#include "store/model/keep.h"
+#include "store/model/mutate.h"
 #include <string.h>
-
-#define OK    PXE__VERDICT__VERDICT_OK
-#define BOUND PXE__LEASE_STATE__LEASE_BOUND
 
 #define MERGE_MAX 1024 /* entries of one command */
 
@@ -76,7 +73,7 @@ static void merge_new_lease(struct apply *a, const struct merge_entry *entry)
 	lease.since_ms = lease.started_ms;
 	lease.node = (uint32_t)a->command->origin;
 	apply_lease_make_room(a);
-	keep_lease(a->model, a->sink, &lease);
+	mutate_put_lease(a, &lease);
 }
 
 /* When the client was told so, at the earliest: a RELEASE from before, which is not applied yet, is
@@ -114,7 +111,7 @@ static void merge_extended(struct apply *a, const struct merge_entry *entry)
 	if (state_level_is(a->model, STATE_LEVEL_MERGED_ANEW))
 		lease.started_ms = internal_max(lease.started_ms, merge_told_at(a, entry));
 	lease.node = (uint32_t)a->command->origin;
-	keep_lease(a->model, a->sink, &lease);
+	mutate_put_lease(a, &lease);
 }
 
 /* In quarantine, and the client that had the address goes on with it. */
@@ -124,7 +121,7 @@ static void merge_into_quarantine(struct apply *a, const struct merge_entry *ent
 	Pxe__Lease lease = lease_record_view(entry->record, ip_bytes);
 	lease.promised_ms = internal_max(lease.promised_ms, entry->promised_ms);
 	lease.released_ms = 0;
-	keep_lease(a->model, a->sink, &lease);
+	mutate_put_lease(a, &lease);
 }
 
 /* The client was told that it has the address: before it declined it, or since, and nobody can
@@ -184,14 +181,6 @@ static enum merge_outcome merge_reserve(struct apply *a, struct merge_entry *ent
 	return MERGE_DONE;
 }
 
-static bool merge_lists(const ProtobufCBinaryData *macs, size_t count, ProtobufCBinaryData mac)
-{
-	for (size_t i = 0; i < count; i++)
-		if (internal_same_bytes(macs[i], mac))
-			return true;
-	return false;
-}
-
 /* The cluster knows no lease of the address (any more). A binding that was extended is over then:
  * its promise was waited for. A reservation that the node knew is there still, or its hold is, for
  * what was decided on that state is not settled before it is merged. */
@@ -200,12 +189,12 @@ static bool merge_may_run(const struct apply *a, const struct merge_entry *entry
 	ProtobufCBinaryData mac = entry->told->who->mac;
 	const Pxe__Host *host = model_host_of_ip(a->model, entry->ip);
 	if (entry->told->expires_ms > a->now_ms ||
-		(host != NULL && merge_lists(host->mac, host->n_mac, mac)))
+		(host != NULL && internal_has_bytes(host->mac, host->n_mac, mac)))
 		return true;
 	size_t cursor = 0;
 	const Pxe__Hold *hold;
 	while ((hold = reserve_map_next_hold(&a->model->reserves, entry->ip, &cursor)) != NULL)
-		if (hold->n_mac == 0 || merge_lists(hold->mac, hold->n_mac, mac))
+		if (hold->n_mac == 0 || internal_has_bytes(hold->mac, hold->n_mac, mac))
 			return true;
 	return false;
 }
@@ -251,8 +240,8 @@ static enum merge_outcome merge_judge(struct apply *a, const Pxe__IsolatedLease 
 Pxe__Verdict apply_merge(struct apply *a, const Pxe__Merge *merge)
 {
 	if (merge->n_lease == 0 || merge->n_lease > MERGE_MAX)
-		return internal_refuse(a, PXE__VERDICT__VERDICT_INVALID,
-			"%zu leases to merge: give 1 to %d", merge->n_lease, MERGE_MAX);
+		return internal_refuse(
+			a, INVALID, "%zu leases to merge: give 1 to %d", merge->n_lease, MERGE_MAX);
 	unsigned done = 0;
 	for (size_t i = 0; i < merge->n_lease; i++) {
 		enum merge_outcome outcome = merge_judge(a, merge->lease[i]);
@@ -261,7 +250,7 @@ Pxe__Verdict apply_merge(struct apply *a, const Pxe__Merge *merge)
 	}
 	if (a->result->conflicts > 0) {
 		a->model->merge_conflicts += a->result->conflicts;
-		keep_clock(a->model, a->sink);
+		mutate_put_clock(a);
 		return OK;
 	}
 	if (done == 0)

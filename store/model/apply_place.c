@@ -4,13 +4,11 @@
  * where to), the holder says when it has the address alone. `maybe` names all that a next holder
  * has to reckon with: who was to have the address since it was last known to be at one place only.
  */
-#include "store/model/keep.h"
+#include "store/model/mutate.h"
 
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include <string.h>
-
-#define OK PXE__VERDICT__VERDICT_OK
 
 /* ---- the record ---- */
 
@@ -26,9 +24,9 @@ static Pxe__Place place_draft(const Pxe__Place *old)
 
 static void place_keep(struct apply *a, Pxe__Place *draft)
 {
-	keep_message(a->model, a->sink, RECORD_PLACE, keep_copy(&draft->base));
+	mutate_put(a, RECORD_PLACE, message_copy(&draft->base));
 	free(draft->maybe);
-	keep_clock(a->model, a->sink);
+	mutate_put_clock(a);
 }
 
 static void place_forget(Pxe__Place *draft, uint64_t id)
@@ -63,8 +61,8 @@ static const Pxe__Place *place_find(const struct apply *a, ProtobufCBinaryData i
 
 static Pxe__Verdict place_not_found(struct apply *a)
 {
-	return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND,
-		"this is not a service address: see pxectl cluster show");
+	return internal_refuse(
+		a, NOT_FOUND, "this is not a service address: see pxectl cluster show");
 }
 
 /* ---- commands ---- */
@@ -75,13 +73,13 @@ Pxe__Verdict apply_place_move(struct apply *a, const Pxe__PlaceMove *move)
 	if (place == NULL)
 		return place_not_found(a);
 	if (place->serial != move->serial)
-		return internal_refuse(a, PXE__VERDICT__VERDICT_CONFLICT,
+		return internal_refuse(a, CONFLICT,
 			"the owner of the service address has changed in the meantime: retry");
 	const Pxe__Member *member = model_member(a->model, move->holder);
 	if (move->holder != 0 && (member == NULL || member->removing ||
 					 member->role != PXE__MEMBER_ROLE__MEMBER_FULL))
-		return internal_refuse(a, PXE__VERDICT__VERDICT_INVALID,
-			"the node cannot own a service address: it serves no clients");
+		return internal_refuse(
+			a, INVALID, "the node cannot own a service address: it serves no clients");
 	if (place->holder != move->holder)
 		place_move(a, place, move->holder);
 	return OK;
@@ -117,27 +115,16 @@ static size_t place_all(const struct model *model, const Pxe__Place *ret_places[
 	return count;
 }
 
-static bool place_is_wanted(const Pxe__Settings *settings, ProtobufCBinaryData ip)
-{
-	for (size_t i = 0; i < settings->n_service_ip; i++)
-		if (internal_same_bytes(settings->service_ip[i], ip))
-			return true;
-	return false;
-}
-
 static void place_drop_unwanted(struct apply *a, const Pxe__Settings *settings)
 {
 	const Pxe__Place *places[MODEL_SERVICE_MAX];
-	uint8_t ip[MODEL_SERVICE_MAX][16];
-	size_t ip_bytes[MODEL_SERVICE_MAX], count = 0, all = place_all(a->model, places);
+	size_t count = 0, all = place_all(a->model, places);
 	for (size_t i = 0; i < all; i++) {
-		if (place_is_wanted(settings, places[i]->ip))
+		if (internal_has_bytes(settings->service_ip, settings->n_service_ip, places[i]->ip))
 			continue;
-		memcpy(ip[count], places[i]->ip.data, places[i]->ip.len);
-		ip_bytes[count++] = places[i]->ip.len;
+		mutate_remove_same(a, RECORD_PLACE, &places[i]->base);
+		count++;
 	}
-	for (size_t i = 0; i < count; i++)
-		keep_remove(a->model, a->sink, RECORD_PLACE, ip[i], ip_bytes[i]);
 	if (count > 0)
 		a->model->place_serial++; /* who has applied that has let go of them */
 }
@@ -166,9 +153,9 @@ void internal_place_on_settings(struct apply *a, const Pxe__Settings *settings)
 		place.slot = place_free_slot(a->model);
 		place.since_ms = a->now_ms;
 		place.serial = ++a->model->place_serial;
-		keep_message(a->model, a->sink, RECORD_PLACE, keep_copy(&place.base));
+		mutate_put(a, RECORD_PLACE, message_copy(&place.base));
 	}
-	keep_clock(a->model, a->sink);
+	mutate_put_clock(a);
 }
 
 void internal_place_on_member_gone(struct apply *a, uint64_t id)

@@ -6,13 +6,10 @@
  * that every node can answer a retry. */
 #include "proto/base/mem.h"
 #include "store/model/check.h"
-#include "store/model/keep.h"
+#include "store/model/mutate.h"
 #include <stdio.h>
 
 #define RESULT_TEXT_BYTES 640
-
-#define OK      PXE__VERDICT__VERDICT_OK
-#define INVALID PXE__VERDICT__VERDICT_INVALID
 
 void model_power_secret_name(const char *host, char ret_name[MODEL_POWER_SECRET_BYTES])
 {
@@ -24,7 +21,7 @@ static char *result_text(const char *text)
 	char clean[RESULT_TEXT_BYTES];
 
 	check_clean(text, clean, sizeof clean);
-	return keep_string(clean);
+	return mem_strdup(clean);
 }
 
 /* The first result stands. */
@@ -38,8 +35,8 @@ static Pxe__Verdict apply_result(struct apply *a, const Pxe__HostPower *power)
 	Pxe__PowerResult *result;
 
 	if (known == NULL || known->verdict != OK || known->id != a->command->origin)
-		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND,
-			"no such power request was assigned to this node");
+		return internal_refuse(
+			a, NOT_FOUND, "no such power request was assigned to this node");
 	if (known->power != NULL)
 		return OK;
 	result = mem_alloc(sizeof *result);
@@ -50,9 +47,9 @@ static Pxe__Verdict apply_result(struct apply *a, const Pxe__HostPower *power)
 	result->at_ms = power->result->at_ms;
 	result->text = result_text(power->result->text);
 	result->note = result_text(power->result->note);
-	outcome = (Pxe__RequestOutcome *)keep_copy(&known->base);
+	outcome = message_copy(&known->base);
 	outcome->power = result;
-	keep_message(a->model, a->sink, RECORD_REQUEST, &outcome->base);
+	mutate_put(a, RECORD_REQUEST, &outcome->base);
 	return OK;
 }
 
@@ -67,8 +64,8 @@ Pxe__Verdict apply_host_power(struct apply *a, const Pxe__HostPower *power)
 		power->action != PXE__POWER_ACTION__POWER_CYCLE)
 		return internal_refuse(a, INVALID, "the power action must be on, off or cycle");
 	if (model_host(a->model, power->host) == NULL)
-		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND,
-			"there is no host %s: pxectl host list", power->host);
+		return internal_refuse(
+			a, NOT_FOUND, "there is no host %s: pxectl host list", power->host);
 	a->result->id = a->command->origin;
 	return OK;
 }

@@ -7,10 +7,6 @@
 #include "store/model/put.h"
 #include <string.h>
 
-#define OK       PXE__VERDICT__VERDICT_OK
-#define INVALID  PXE__VERDICT__VERDICT_INVALID
-#define CONFLICT PXE__VERDICT__VERDICT_CONFLICT
-
 static const Pxe__Secret *rename_login_of(const struct model *model, const char *host)
 {
 	char name[MODEL_POWER_SECRET_BYTES];
@@ -46,9 +42,9 @@ static void rename_login(struct apply *a, const Pxe__HostRename *rename)
 	Pxe__Secret moved = rename->login != NULL ? *rename->login : *old;
 	model_power_secret_name(rename->name, name);
 	moved.name = name;
-	keep_message(a->model, a->sink, RECORD_SECRET, keep_copy(&moved.base));
+	mutate_put(a, RECORD_SECRET, message_copy(&moved.base));
 	model_power_secret_name(rename->host, name);
-	keep_remove(a->model, a->sink, RECORD_SECRET, name, strlen(name));
+	mutate_remove(a, RECORD_SECRET, name, strlen(name));
 }
 
 static void rename_once(struct apply *a, const Pxe__HostRename *rename)
@@ -58,8 +54,8 @@ static void rename_once(struct apply *a, const Pxe__HostRename *rename)
 		return;
 	Pxe__Once moved = *old;
 	moved.host = rename->name;
-	keep_message(a->model, a->sink, RECORD_ONCE, keep_copy(&moved.base));
-	keep_remove(a->model, a->sink, RECORD_ONCE, rename->host, strlen(rename->host));
+	mutate_put(a, RECORD_ONCE, message_copy(&moved.base));
+	mutate_remove(a, RECORD_ONCE, rename->host, strlen(rename->host));
 }
 
 Pxe__Verdict apply_rename(struct apply *a, const Pxe__HostRename *rename)
@@ -68,8 +64,8 @@ Pxe__Verdict apply_rename(struct apply *a, const Pxe__HostRename *rename)
 		return INVALID;
 	const Pxe__Host *old = model_host(a->model, rename->host);
 	if (old == NULL)
-		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND,
-			"there is no host %s: pxectl host list", rename->host);
+		return internal_refuse(
+			a, NOT_FOUND, "there is no host %s: pxectl host list", rename->host);
 	if (model_host(a->model, rename->name) != NULL)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_EXISTS,
 			"host %s exists: choose another name", rename->name);
@@ -80,11 +76,11 @@ Pxe__Verdict apply_rename(struct apply *a, const Pxe__HostRename *rename)
 		return verdict;
 	Pxe__Host moved = *old;
 	moved.name = rename->name;
-	keep_message(a->model, a->sink, RECORD_HOST, keep_copy(&moved.base));
+	mutate_put(a, RECORD_HOST, message_copy(&moved.base));
 	put_host_index(a, &moved, NULL);
-	keep_remove(a->model, a->sink, RECORD_HOST, rename->host, strlen(rename->host));
+	mutate_remove(a, RECORD_HOST, rename->host, strlen(rename->host));
 	rename_once(a, rename);
 	rename_login(a, rename);
-	keep_changed(a);
+	mutate_next_revision(a);
 	return OK;
 }

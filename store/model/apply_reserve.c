@@ -10,38 +10,22 @@
  * own old state is made good by its journal [R2].
  */
 #include "store/model/check.h"
-#include "store/model/keep.h"
+#include "store/model/mutate.h"
 #include <string.h>
-
-#define OK       PXE__VERDICT__VERDICT_OK
-#define INVALID  PXE__VERDICT__VERDICT_INVALID
-#define CONFLICT PXE__VERDICT__VERDICT_CONFLICT
 
 #define RESERVE_GIVE_MAX   1024  /* addresses of one command */
 #define RESERVE_PARTS_MAX  1024  /* of one return */
 #define RESERVE_BLOCKS_MAX 65536 /* in the state */
 
-static Pxe__Block *reserve_copy(const Pxe__Block *block)
-{
-	return (Pxe__Block *)keep_copy(&block->base);
-}
-
-static void reserve_remove(struct apply *a, uint64_t serial)
-{
-	uint8_t key[RECORD_KEY_MAX];
-	size_t bytes = record_key_u64(RECORD_BLOCK, serial, key);
-	keep_remove(a->model, a->sink, RECORD_BLOCK, key + 1, bytes - 1);
-}
-
 void apply_reserve_clear(struct apply *a, const Pxe__Block *block, uint64_t mask)
 {
 	if ((block->mask & ~mask) == 0) {
-		reserve_remove(a, block->serial);
+		mutate_remove_same(a, RECORD_BLOCK, &block->base);
 		return;
 	}
-	Pxe__Block *copy = reserve_copy(block);
+	Pxe__Block *copy = message_copy(&block->base);
 	copy->mask &= ~mask;
-	keep_message(a->model, a->sink, RECORD_BLOCK, &copy->base);
+	mutate_put(a, RECORD_BLOCK, &copy->base);
 }
 
 /* ---- give ---- */
@@ -76,7 +60,7 @@ static void reserve_give_window(
 	block.first_ip = (ProtobufCBinaryData){.len = sizeof(ip_bytes), .data = ip_bytes};
 	block.mask = mask;
 	block.subnet = (char *)(uintptr_t)gift->subnet;
-	keep_message(a->model, a->sink, RECORD_BLOCK, &reserve_copy(&block)->base);
+	mutate_put(a, RECORD_BLOCK, message_copy(&block.base));
 	gift->left -= reserve_count(mask);
 }
 
@@ -113,7 +97,7 @@ static Pxe__Verdict reserve_may_own(struct apply *a, uint64_t owner)
 {
 	const Pxe__Member *member = model_member(a->model, owner);
 	if (member == NULL)
-		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_FOUND, "there is no such node");
+		return internal_refuse(a, NOT_FOUND, "there is no such node");
 	if (member->role != PXE__MEMBER_ROLE__MEMBER_FULL || member->removing)
 		return internal_refuse(a, CONFLICT, "%s %s: it needs no fallback pool",
 			member->name,
@@ -148,7 +132,7 @@ Pxe__Verdict apply_reserve_give(struct apply *a, const Pxe__ReserveGive *give)
 	if (gift.left == count)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_POOL_FULL,
 			"no address of subnet %s is free", subnet->name);
-	keep_clock(a->model, a->sink);
+	mutate_put_clock(a);
 	return OK;
 }
 
@@ -199,10 +183,10 @@ void apply_reserve_orphan(struct apply *a, uint64_t owner, uint64_t free_at_ms)
 	const Pxe__Block *block;
 	uint64_t serial = 0;
 	while ((block = reserve_next_of(a->model, owner, false, serial)) != NULL) {
-		Pxe__Block *copy = reserve_copy(block);
+		Pxe__Block *copy = message_copy(&block->base);
 		serial = block->serial;
 		copy->free_at_ms = free_at_ms;
-		keep_message(a->model, a->sink, RECORD_BLOCK, &copy->base);
+		mutate_put(a, RECORD_BLOCK, &copy->base);
 	}
 }
 
@@ -215,19 +199,17 @@ void apply_reserve_known(struct apply *a)
 		/* What a member leased alone from its own may not be merged yet. */
 		if (block->free_at_ms <= a->now_ms || model_member(a->model, block->owner) != NULL)
 			continue;
-		Pxe__Block *copy = reserve_copy(block);
+		Pxe__Block *copy = message_copy(&block->base);
 		copy->free_at_ms = a->now_ms;
-		keep_message(a->model, a->sink, RECORD_BLOCK, &copy->base);
+		mutate_put(a, RECORD_BLOCK, &copy->base);
 	}
 }
 
 void apply_reserve_drop_all(struct apply *a)
 {
 	const struct shelf *blocks = &a->model->shelf[RECORD_BLOCK];
-	while (blocks->count > 0) {
-		const struct shelf_record *last = blocks->records[blocks->count - 1];
-		reserve_remove(a, ((const Pxe__Block *)last->message)->serial);
-	}
+	while (blocks->count > 0)
+		mutate_remove_same(a, RECORD_BLOCK, blocks->records[blocks->count - 1]->message);
 }
 
 bool apply_reserve_sweep_due(const struct model *model, uint64_t now_ms)
@@ -253,7 +235,7 @@ uint32_t apply_reserve_sweep(struct apply *a, uint32_t max)
 		serial = block->serial + 1;
 		if (block->free_at_ms > a->now_ms)
 			continue;
-		reserve_remove(a, block->serial);
+		mutate_remove_same(a, RECORD_BLOCK, &block->base);
 		removed++;
 	}
 	return removed;

@@ -2,14 +2,11 @@
  *
  * Nodes tell what they hear; anybody can make machines up, so their number is bounded: those that
  * were not seen for longest go first, declared ones last. */
-#include "store/model/keep.h"
+#include "store/model/mutate.h"
 
 #include "store/model/check.h"
 #include <stdlib.h>
 #include <string.h>
-
-#define OK      PXE__VERDICT__VERDICT_OK
-#define INVALID PXE__VERDICT__VERDICT_INVALID
 
 #define SEEN_MACHINES_MAX 256 /* in one command */
 #define SEEN_TEXT_MAX     63
@@ -25,14 +22,6 @@ static bool seen_is_plain(const char *text)
 
 /* ---- room ---- */
 
-static void seen_forget(struct apply *a, const Pxe__Machine *machine)
-{
-	uint8_t mac[16];
-	size_t bytes = machine->mac.len;
-	memcpy(mac, machine->mac.data, bytes);
-	keep_remove(a->model, a->sink, RECORD_MACHINE, mac, bytes);
-}
-
 /* Is there room for a machine that was not known? Where all others are declared, only for another
  * declared one. */
 static bool seen_make_room(struct apply *a, const Pxe__Machine *newcomer)
@@ -44,7 +33,7 @@ static bool seen_make_room(struct apply *a, const Pxe__Machine *newcomer)
 		oldest = machine_map_oldest_declared(a->model);
 	if (oldest == NULL)
 		return false;
-	seen_forget(a, oldest);
+	mutate_remove_same(a, RECORD_MACHINE, &oldest->base);
 	return true;
 }
 
@@ -53,13 +42,13 @@ static bool seen_make_room(struct apply *a, const Pxe__Machine *newcomer)
 static void seen_merge_text(char **field, const char *text, bool is_good)
 {
 	if (is_good)
-		keep_set_string(field, text);
+		message_set_string(field, text);
 }
 
 static void seen_merge_identity(Pxe__Machine *machine, const Pxe__Machine *news)
 {
 	if (news->uuid.len == 16)
-		keep_set_data(&machine->uuid, news->uuid.data, 16);
+		message_set_data(&machine->uuid, news->uuid.data, 16);
 	if (news->has_arch && news->arch <= UINT16_MAX) {
 		machine->has_arch = true;
 		machine->arch = news->arch;
@@ -74,7 +63,7 @@ static void seen_merge(struct apply *a, Pxe__Machine *machine, const Pxe__Machin
 	uint64_t last_ms = internal_min(news->last_ms, a->now_ms);
 	seen_merge_identity(machine, news);
 	if (news->ip.len == 4)
-		keep_set_data(&machine->ip, news->ip.data, 4);
+		message_set_data(&machine->ip, news->ip.data, 4);
 	seen_merge_text(&machine->subnet, news->subnet, rule_is_name(news->subnet));
 	machine->last_ms = internal_max(machine->last_ms, last_ms != 0 ? last_ms : a->now_ms);
 	if (machine->first_ms == 0)
@@ -95,12 +84,12 @@ static void seen_keep(struct apply *a, const Pxe__Machine *news)
 		if (!seen_make_room(a, news))
 			return;
 		fresh.mac = news->mac;
-		machine = (Pxe__Machine *)keep_copy(&fresh.base);
+		machine = message_copy(&fresh.base);
 	} else {
-		machine = (Pxe__Machine *)keep_copy(&old->base);
+		machine = message_copy(&old->base);
 	}
 	seen_merge(a, machine, news);
-	keep_message(a->model, a->sink, RECORD_MACHINE, &machine->base);
+	mutate_put(a, RECORD_MACHINE, &machine->base);
 }
 
 Pxe__Verdict apply_seen(struct apply *a, const Pxe__Seen *seen)

@@ -12,39 +12,30 @@
  * The first refusal takes all of it back (undo.h). Each object stands in a set once.
  */
 #include "proto/base/mem.h"
+#include "proto/msg/msg_field.h"
+#include "store/model/object.h"
 #include "store/model/put.h"
 #include "store/model/undo.h"
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define OK       PXE__VERDICT__VERDICT_OK
-#define INVALID  PXE__VERDICT__VERDICT_INVALID
-#define CONFLICT PXE__VERDICT__VERDICT_CONFLICT
-
 typedef Pxe__ChangeSet__Part set_change;
 
 /* In the order in which they are made. */
 enum set_turn {
-	SET_REMOVE_HOST,
-	SET_REMOVE_POOL,
-	SET_PUT_PROFILE, /* from here on all has made way */
-	SET_PUT_GROUP,
-	SET_PUT_SUBNET,
-	SET_PUT_POOL,
-	SET_PUT_HOST,
-	SET_PUT_SETTINGS,
+	SET_REMOVE_FIRST,
+	SET_PUT,         /* from here on all has made way */
 	SET_CHOOSE_HOST, /* gets what nobody has then */
 	SET_BOOT_ONCE,
-	SET_REMOVE_SUBNET,
-	SET_REMOVE_GROUP,
-	SET_REMOVE_PROFILE,
+	SET_REMOVE_LAST,
 	SET_NO_TURN, /* no part of a set */
 };
 
 struct set_part {
 	enum set_turn turn;
-	size_t index; /* in the command */
+	const struct object_kind *kind; /* NULL: a one-time boot, or no part of a set */
+	size_t index;                   /* in the command */
 	const char *name;
 	Pxe__Put put;             /* with `whole` in place of its object */
 	ProtobufCMessage *whole;  /* ours; NULL: the object is as its writer says */
@@ -53,74 +44,58 @@ struct set_part {
 
 struct set {
 	const Pxe__ChangeSet *command;
-	struct set_part *parts; /* by turn, then name */
+	struct set_part *parts; /* by turn, then kind, then name */
 	size_t count;
 };
 
 /* ---- who is in it */
 
-static enum set_turn set_turn_of_put(const Pxe__Put *put)
+static struct set_part set_part_of_put(const Pxe__Put *put)
 {
-	if (put == NULL || put->subnet == NULL)
-		return SET_NO_TURN;
-	switch ((int)put->object_case) {
-	case PXE__PUT__OBJECT_PROFILE: return SET_PUT_PROFILE;
-	case PXE__PUT__OBJECT_GROUP: return SET_PUT_GROUP;
-	case PXE__PUT__OBJECT_SUBNET: return SET_PUT_SUBNET;
-	case PXE__PUT__OBJECT_POOL: return SET_PUT_POOL;
-	case PXE__PUT__OBJECT_HOST:
-		return put->choose_ip && put->host->ip.len == 0 && put->host->n_more_ip == 0
-			       ? SET_CHOOSE_HOST
-			       : SET_PUT_HOST;
-	case PXE__PUT__OBJECT_SETTINGS: return SET_PUT_SETTINGS;
-	default: return SET_NO_TURN;
-	}
-}
-
-static enum set_turn set_turn_of_removal(const Pxe__Delete *remove)
-{
-	if (remove == NULL)
-		return SET_NO_TURN;
-	switch ((int)remove->kind) {
-	case PXE__OBJECT_KIND__OBJECT_HOST: return SET_REMOVE_HOST;
-	case PXE__OBJECT_KIND__OBJECT_POOL: return SET_REMOVE_POOL;
-	case PXE__OBJECT_KIND__OBJECT_SUBNET: return SET_REMOVE_SUBNET;
-	case PXE__OBJECT_KIND__OBJECT_GROUP: return SET_REMOVE_GROUP;
-	case PXE__OBJECT_KIND__OBJECT_PROFILE: return SET_REMOVE_PROFILE;
-	default: return SET_NO_TURN;
-	}
-}
-
-static const char *set_name_of_put(const Pxe__Put *put)
-{
-	switch ((int)put->object_case) {
-	case PXE__PUT__OBJECT_PROFILE: return put->profile->name;
-	case PXE__PUT__OBJECT_GROUP: return put->group->name;
-	case PXE__PUT__OBJECT_SUBNET: return put->subnet->name;
-	case PXE__PUT__OBJECT_POOL: return put->pool->name;
-	case PXE__PUT__OBJECT_HOST: return put->host->name;
-	default: return ""; /* there is one */
-	}
-}
-
-static struct set_part set_part_of(const set_change *change, size_t index)
-{
-	struct set_part part = {.turn = SET_NO_TURN, .index = index, .name = ""};
-	if (change->change_case == PXE__CHANGE_SET__PART__CHANGE_PUT) {
-		part.turn = set_turn_of_put(change->put);
-		if (part.turn != SET_NO_TURN) {
-			part.put = *change->put;
-			part.name = set_name_of_put(change->put);
-		}
-	} else if (change->change_case == PXE__CHANGE_SET__PART__CHANGE_REMOVE) {
-		part.turn = set_turn_of_removal(change->remove);
-		part.name = change->remove != NULL ? change->remove->name : "";
-	} else if (change->change_case == PXE__CHANGE_SET__PART__CHANGE_BOOT_ONCE &&
-		   change->boot_once != NULL) {
-		part.turn = SET_BOOT_ONCE;
-		part.name = change->boot_once->host;
-	}
+	const struct object_kind *kind = object_kind_of_put(put);
+	if (kind == NULL || kind->in_set == OBJECT_NOT_IN_SETS)
+		return (struct set_part){.turn = SET_NO_TURN, .name = ""};
+	struct set_part part = {.turn = SET_PUT, .kind = kind, .name = "", .put = *put};
+	if (record_types[kind->record].form == RECORD_KEY_NAME)
+		part.name =
+			*(char **)msg_field_at(put_message(put), record_types[kind->record].offset);
+	if (kind->record == RECORD_HOST && put->choose_ip && put->host->ip.len == 0 &&
+		put->host->n_more_ip == 0)
+		part.turn = SET_CHOOSE_HOST;
 	return part;
+}
+
+static struct set_part set_part_of_removal(const Pxe__Delete *remove)
+{
+	const struct object_kind *kind = object_kind_of_delete(remove);
+	if (kind == NULL || kind->in_set < OBJECT_REMOVED_FIRST)
+		return (struct set_part){
+			.turn = SET_NO_TURN, .name = remove != NULL ? remove->name : ""};
+	enum set_turn turn =
+		kind->in_set == OBJECT_REMOVED_FIRST ? SET_REMOVE_FIRST : SET_REMOVE_LAST;
+	return (struct set_part){.turn = turn, .kind = kind, .name = remove->name};
+}
+
+static struct set_part set_part_of(const set_change *change)
+{
+	if (change->change_case == PXE__CHANGE_SET__PART__CHANGE_PUT)
+		return set_part_of_put(change->put);
+	if (change->change_case == PXE__CHANGE_SET__PART__CHANGE_REMOVE)
+		return set_part_of_removal(change->remove);
+	if (change->change_case == PXE__CHANGE_SET__PART__CHANGE_BOOT_ONCE &&
+		change->boot_once != NULL)
+		return (struct set_part){.turn = SET_BOOT_ONCE, .name = change->boot_once->host};
+	return (struct set_part){.turn = SET_NO_TURN, .name = ""};
+}
+
+static bool set_is(const struct set_part *part, enum set_turn turn, enum record_kind record)
+{
+	return part->turn == turn && part->kind->record == record;
+}
+
+static bool set_is_removal(const struct set_part *part)
+{
+	return part->turn == SET_REMOVE_FIRST || part->turn == SET_REMOVE_LAST;
 }
 
 static int set_compare(const void *a, const void *b)
@@ -128,13 +103,16 @@ static int set_compare(const void *a, const void *b)
 	const struct set_part *one = a, *other = b;
 	if (one->turn != other->turn)
 		return one->turn < other->turn ? -1 : 1;
+	if (one->kind != other->kind)
+		return (one->kind < other->kind) != set_is_removal(one) ? -1 : 1;
 	int order = strcmp(one->name, other->name);
 	return order != 0 ? order : (one->index > other->index) - (one->index < other->index);
 }
 
-static struct set_part *set_find(const struct set *set, enum set_turn turn, const char *name)
+static struct set_part *set_find(
+	const struct set *set, enum set_turn turn, const struct object_kind *kind, const char *name)
 {
-	const struct set_part wanted = {.turn = turn, .name = name, .index = 0};
+	const struct set_part wanted = {.turn = turn, .kind = kind, .name = name, .index = 0};
 	size_t low = 0, high = set->count;
 	while (low < high) {
 		size_t middle = low + (high - low) / 2;
@@ -143,16 +121,18 @@ static struct set_part *set_find(const struct set *set, enum set_turn turn, cons
 		else
 			high = middle;
 	}
-	return low < set->count && set->parts[low].turn == turn &&
+	return low < set->count && set->parts[low].turn == turn && set->parts[low].kind == kind &&
 			       strcmp(set->parts[low].name, name) == 0
 		       ? &set->parts[low]
 		       : NULL;
 }
 
-static struct set_part *set_find_host(const struct set *set, const char *name)
+/* The part that puts this object; NULL: none. */
+static struct set_part *set_find_put(
+	const struct set *set, const struct object_kind *kind, const char *name)
 {
-	struct set_part *part = set_find(set, SET_PUT_HOST, name);
-	return part != NULL ? part : set_find(set, SET_CHOOSE_HOST, name);
+	struct set_part *part = set_find(set, SET_PUT, kind, name);
+	return part != NULL ? part : set_find(set, SET_CHOOSE_HOST, kind, name);
 }
 
 /* ---- is it one? */
@@ -160,25 +140,12 @@ static struct set_part *set_find_host(const struct set *set, const char *name)
 /* Another change of the same object; NULL: there is none before it, or of another kind. */
 static const struct set_part *set_twin(const struct set *set, const struct set_part *part)
 {
-	if (part > set->parts && part[-1].turn == part->turn &&
+	if (part > set->parts && part[-1].turn == part->turn && part[-1].kind == part->kind &&
 		strcmp(part[-1].name, part->name) == 0)
 		return part - 1;
-	switch ((int)part->turn) {
-	case SET_REMOVE_HOST: return set_find_host(set, part->name);
-	case SET_CHOOSE_HOST: return set_find(set, SET_PUT_HOST, part->name);
-	case SET_REMOVE_POOL: return set_find(set, SET_PUT_POOL, part->name);
-	case SET_REMOVE_SUBNET: return set_find(set, SET_PUT_SUBNET, part->name);
-	case SET_REMOVE_GROUP: return set_find(set, SET_PUT_GROUP, part->name);
-	case SET_REMOVE_PROFILE: return set_find(set, SET_PUT_PROFILE, part->name);
-	default: return NULL;
-	}
-}
-
-/* Is everything that there is looked at for it? */
-static bool set_is_wide(const struct set_part *part)
-{
-	return part->turn == SET_PUT_SUBNET || part->turn == SET_REMOVE_SUBNET ||
-	       part->turn == SET_REMOVE_GROUP || part->turn == SET_REMOVE_PROFILE;
+	if (part->turn == SET_CHOOSE_HOST)
+		return set_find(set, SET_PUT, part->kind, part->name);
+	return set_is_removal(part) ? set_find_put(set, part->kind, part->name) : NULL;
 }
 
 static Pxe__Verdict set_refuse(struct apply *a, const struct set_part *part, Pxe__Verdict verdict)
@@ -190,21 +157,13 @@ static Pxe__Verdict set_refuse(struct apply *a, const struct set_part *part, Pxe
 /* What is asked of an object as it was before the set. */
 static Pxe__Verdict set_admit(struct apply *a, struct set_part *part)
 {
-	static const char *const nouns[SET_NO_TURN] = {[SET_PUT_PROFILE] = "profile",
-		[SET_PUT_GROUP] = "group",
-		[SET_PUT_SUBNET] = "subnet",
-		[SET_PUT_POOL] = "pool",
-		[SET_PUT_HOST] = "host",
-		[SET_CHOOSE_HOST] = "host"};
 	if (part->put.object_case == PXE__PUT__OBJECT__NOT_SET)
 		return OK;
 	if (!check_revision(a, part->put.if_revision))
 		return CONFLICT;
-	if (part->turn != SET_PUT_SETTINGS) {
-		enum record_kind kind = put_kind(&part->put);
-		bool exists = keep_find(a->model, kind, part->name, strlen(part->name)) != NULL;
-		Pxe__Verdict verdict = put_admit(
-			a, &part->put, exists, kind, SIZE_MAX, nouns[part->turn], part->name);
+	if (!set_is(part, SET_PUT, RECORD_SETTINGS)) {
+		Pxe__Verdict verdict =
+			put_admit(a, &part->put, SIZE_MAX, part->kind->noun, part->name);
 		if (verdict != OK)
 			return verdict;
 	}
@@ -228,11 +187,11 @@ static Pxe__Verdict set_check(struct apply *a, struct set *set)
 					"change %zu cannot be applied together with others",
 					part->index + 1));
 		/* It becomes a key before the rules of its kind are asked. */
-		if (part->turn != SET_PUT_SETTINGS && !rule_is_name(part->name))
+		if (!set_is(part, SET_PUT, RECORD_SETTINGS) && !rule_is_name(part->name))
 			return set_refuse(a, part,
 				internal_refuse(a, INVALID, "change %zu has an invalid object name",
 					part->index + 1));
-		if (part->turn == SET_REMOVE_SUBNET && change->remove->even_if_used)
+		if (set_is(part, SET_REMOVE_LAST, RECORD_SUBNET) && change->remove->even_if_used)
 			return set_refuse(a, part,
 				internal_refuse(a, INVALID,
 					"a subnet that is in use must be removed in a separate command"));
@@ -242,7 +201,8 @@ static Pxe__Verdict set_check(struct apply *a, struct set *set)
 				internal_refuse(a, INVALID,
 					"change %zu affects the same object as change %zu: combine them",
 					part->index + 1, twin->index + 1));
-		wide += set_is_wide(part);
+		/* For these, all hosts and leases are examined. */
+		wide += set_is(part, SET_PUT, RECORD_SUBNET) || part->turn == SET_REMOVE_LAST;
 		if (wide > MODEL_SET_WIDE_MAX)
 			return set_refuse(a, part,
 				internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
@@ -263,7 +223,7 @@ static void set_yield(struct apply *a, const struct set *set, const Pxe__Host *o
 {
 	if (owner == NULL || strcmp(owner->name, name) == 0)
 		return;
-	const struct set_part *part = set_find_host(set, owner->name);
+	const struct set_part *part = set_find_put(set, object_kind_of(RECORD_HOST), owner->name);
 	if (part != NULL)
 		put_host_yield(a, owner, part->put.host, part->turn == SET_CHOOSE_HOST && !for_ip);
 }
@@ -300,19 +260,19 @@ static void set_take_subnet(struct apply *a, struct set_part *part)
 	if (old == NULL)
 		return;
 	internal_subnet_range(old, &first, &last);
-	if (part->turn == SET_PUT_SUBNET && part->put.subnet->prefix_len <= 32) {
+	if (set_is(part, SET_PUT, RECORD_SUBNET) && part->put.subnet->prefix_len <= 32) {
 		internal_subnet_range(part->put.subnet, &next_first, &next_last);
 		if (first == next_first && last == next_last)
 			return;
 	}
-	part->before = keep_copy(&old->base);
-	keep_remove(a->model, a->sink, RECORD_SUBNET, part->name, strlen(part->name));
+	part->before = message_copy(&old->base);
+	mutate_remove(a, RECORD_SUBNET, part->name, strlen(part->name));
 }
 
 /* Service addresses that go may be what a host gets. */
 static void set_drop_service(struct apply *a, const Pxe__Settings *next)
 {
-	Pxe__Settings *less = (Pxe__Settings *)keep_copy(&model_settings(a->model)->base);
+	Pxe__Settings *less = message_copy(&model_settings(a->model)->base);
 	size_t before = less->n_service_ip;
 	less->n_service_ip =
 		put_common(less->service_ip, before, next->service_ip, next->n_service_ip);
@@ -320,7 +280,7 @@ static void set_drop_service(struct apply *a, const Pxe__Settings *next)
 		pxe__settings__free_unpacked(less, NULL);
 		return;
 	}
-	keep_message(a->model, a->sink, RECORD_SETTINGS, &less->base);
+	mutate_put(a, RECORD_SETTINGS, &less->base);
 	internal_place_on_settings(a, less);
 }
 
@@ -328,18 +288,19 @@ static void set_make_way(struct apply *a, const struct set *set)
 {
 	for (size_t i = 0; i < set->count; i++) {
 		struct set_part *part = &set->parts[i];
-		if (part->turn == SET_PUT_POOL)
-			keep_remove(a->model, a->sink, RECORD_POOL, part->name, strlen(part->name));
-		if (part->turn == SET_PUT_SUBNET && part->put.subnet->gateway_ip.len == 4)
+		if (set_is(part, SET_PUT, RECORD_POOL))
+			mutate_remove(a, RECORD_POOL, part->name, strlen(part->name));
+		if (set_is(part, SET_PUT, RECORD_SUBNET) && part->put.subnet->gateway_ip.len == 4)
 			set_yield(a, set,
 				model_host_of_ip(
 					a->model, msg_ip4_get(part->put.subnet->gateway_ip)),
 				"", true);
-		if (part->turn == SET_PUT_SUBNET || part->turn == SET_REMOVE_SUBNET)
+		if (set_is(part, SET_PUT, RECORD_SUBNET) ||
+			set_is(part, SET_REMOVE_LAST, RECORD_SUBNET))
 			set_take_subnet(a, part);
-		if (part->turn == SET_PUT_HOST || part->turn == SET_CHOOSE_HOST)
+		if (set_is(part, SET_PUT, RECORD_HOST) || part->turn == SET_CHOOSE_HOST)
 			set_make_way_for_host(a, set, part->put.host);
-		if (part->turn == SET_PUT_SETTINGS && model_settings(a->model) != NULL)
+		if (set_is(part, SET_PUT, RECORD_SETTINGS) && model_settings(a->model) != NULL)
 			set_drop_service(a, part->put.settings);
 	}
 }
@@ -350,17 +311,17 @@ static Pxe__Verdict set_make(struct apply *a, const struct set *set, const struc
 {
 	const set_change *change = set->command->parts[part->index];
 	if (part->put.object_case != PXE__PUT__OBJECT__NOT_SET)
-		return put_object(a, &part->put);
+		return object_put(a, &part->put);
 	if (part->turn == SET_BOOT_ONCE)
 		return apply_boot_once(a, change->boot_once);
-	return part->before != NULL ? OK : delete_object(a, change->remove);
+	return part->before != NULL ? OK : object_delete(a, change->remove);
 }
 
 /* Of all that could not be looked at while the rest was missing. */
 static Pxe__Verdict set_check_after(struct apply *a, const struct set_part *part)
 {
-	if (part->turn == SET_PUT_PROFILE)
-		return put_profile_items(a, part->put.profile) ? OK : INVALID;
+	if (set_is(part, SET_PUT, RECORD_PROFILE))
+		return object_check_menu(a, part->put.profile) ? OK : INVALID;
 	if (part->before == NULL)
 		return OK;
 	const Pxe__Subnet *before = (const Pxe__Subnet *)part->before;
@@ -373,7 +334,7 @@ static Pxe__Verdict set_make_all(struct apply *a, const struct set *set)
 	bool has_made_way = false, has_looked = false;
 	for (size_t i = 0; i < set->count; i++) {
 		const struct set_part *part = &set->parts[i];
-		if (part->turn >= SET_PUT_PROFILE && !has_made_way) {
+		if (part->turn >= SET_PUT && !has_made_way) {
 			set_make_way(a, set);
 			has_made_way = true;
 		}
@@ -414,8 +375,10 @@ Pxe__Verdict apply_set(struct apply *a, const Pxe__ChangeSet *command)
 		return internal_refuse(
 			a, INVALID, "a set has 1 to %d changes, not %zu", MODEL_SET_MAX, set.count);
 	set.parts = mem_calloc(set.count, sizeof *set.parts);
-	for (size_t i = 0; i < set.count; i++)
-		set.parts[i] = set_part_of(command->parts[i], i);
+	for (size_t i = 0; i < set.count; i++) {
+		set.parts[i] = set_part_of(command->parts[i]);
+		set.parts[i].index = i;
+	}
 	qsort(set.parts, set.count, sizeof *set.parts, set_compare);
 	Pxe__Verdict verdict = set_check(a, &set);
 	if (verdict == OK) {
@@ -426,10 +389,11 @@ Pxe__Verdict apply_set(struct apply *a, const Pxe__ChangeSet *command)
 		verdict = set_make_all(a, &set);
 		a->sink = sink;
 		if (verdict == OK) {
-			keep_changed(a); /* the sink hears of the clock here, and once more */
+			mutate_next_revision(
+				a); /* the sink hears of the clock here, and once more */
 			undo_accept(&undo, a->model, sink);
 		} else {
-			undo_revert(&undo, a->model);
+			mutate_revert(a->model, &undo);
 		}
 	}
 	set_fini(&set);

@@ -8,47 +8,18 @@
  * had always been so.
  */
 #include "proto/base/mem.h"
-#include "store/model/keep.h"
-
-#define OK PXE__VERDICT__VERDICT_OK
+#include "store/model/mutate.h"
 
 #define SETTLE_MAX 4096 /* records of one command; the rest waits for the next */
 
 /* ---- holds ---- */
-
-static bool settle_has(const ProtobufCBinaryData *list, size_t count, ProtobufCBinaryData identity)
-{
-	for (size_t i = 0; i < count; i++)
-		if (internal_same_bytes(list[i], identity))
-			return true;
-	return false;
-}
-
-/* A circuit is a port: who is at it may be another machine by now. */
-static bool settle_lists(const Pxe__Hold *hold, const Pxe__ClientInfo *who)
-{
-	return settle_has(hold->mac, hold->n_mac, who->mac) ||
-	       (who->client_id.len > 0 &&
-		       settle_has(hold->client_id, hold->n_client_id, who->client_id)) ||
-	       (who->uuid.len == 16 && internal_same_bytes(hold->uuid, who->uuid));
-}
-
-bool internal_hold_admits(const struct model *model, uint32_t ip, const Pxe__ClientInfo *who)
-{
-	size_t cursor = 0;
-	const Pxe__Hold *hold;
-	while ((hold = reserve_map_next_hold(&model->reserves, ip, &cursor)) != NULL)
-		if (!settle_lists(hold, who))
-			return false;
-	return true;
-}
 
 static size_t settle_common(
 	ProtobufCBinaryData *list, size_t count, const ProtobufCBinaryData *with, size_t with_count)
 {
 	size_t kept = 0;
 	for (size_t i = 0; i < count; i++)
-		if (settle_has(with, with_count, list[i]))
+		if (internal_has_bytes(with, with_count, list[i]))
 			list[kept++] = list[i];
 	return kept;
 }
@@ -63,30 +34,19 @@ static void settle_intersect(Pxe__Hold *hold, const Pxe__Hold *with)
 		hold->uuid = (ProtobufCBinaryData){0, NULL};
 }
 
-/* Pointers to the host's own bytes; heap. */
-static ProtobufCBinaryData *settle_list(const ProtobufCBinaryData *from, size_t count)
-{
-	ProtobufCBinaryData *list = mem_calloc(count + 1, sizeof(*list));
-	for (size_t i = 0; i < count; i++)
-		list[i] = from[i];
-	return list;
-}
-
 /* Together with one of that address and time, if there is one. */
 static void settle_keep(struct apply *a, const Pxe__Hold *from)
 {
 	Pxe__Hold hold = *from;
-	uint8_t key[RECORD_KEY_MAX];
-	ProtobufCBinaryData *macs = settle_list(from->mac, from->n_mac);
-	ProtobufCBinaryData *client_ids = settle_list(from->client_id, from->n_client_id);
+	ProtobufCBinaryData *macs = mem_dup(from->mac, from->n_mac * sizeof(*macs));
+	ProtobufCBinaryData *client_ids =
+		mem_dup(from->client_id, from->n_client_id * sizeof(*client_ids));
 	hold.mac = macs;
 	hold.client_id = client_ids;
-	size_t bytes = record_key_hold(msg_ip4_get(hold.ip), hold.since_ms, key);
-	const Pxe__Hold *old =
-		(const Pxe__Hold *)keep_find(a->model, RECORD_HOLD, key + 1, bytes - 1);
+	const Pxe__Hold *old = internal_find_same(a->model, RECORD_HOLD, &hold.base);
 	if (old != NULL)
 		settle_intersect(&hold, old);
-	keep_message(a->model, a->sink, RECORD_HOLD, keep_copy(&hold.base));
+	mutate_put(a, RECORD_HOLD, message_copy(&hold.base));
 	free(macs);
 	free(client_ids);
 }
@@ -110,7 +70,6 @@ void apply_settle_hold(struct apply *a, ProtobufCBinaryData ip, const Pxe__Host 
 void apply_settle_known(struct apply *a)
 {
 	const struct shelf *holds = &a->model->shelf[RECORD_HOLD];
-	uint8_t key[RECORD_KEY_MAX];
 	for (size_t i = 0; i < holds->count;) {
 		const Pxe__Hold *old = (const Pxe__Hold *)holds->records[i]->message;
 		if (old->since_ms <= a->now_ms) {
@@ -118,9 +77,8 @@ void apply_settle_known(struct apply *a)
 			continue;
 		}
 		/* It moves to a place at or before this one, which is looked at again. */
-		Pxe__Hold *hold = (Pxe__Hold *)keep_copy(&old->base);
-		size_t bytes = record_key_hold(msg_ip4_get(hold->ip), hold->since_ms, key);
-		keep_remove(a->model, a->sink, RECORD_HOLD, key + 1, bytes - 1);
+		Pxe__Hold *hold = message_copy(&old->base);
+		mutate_remove_same(a, RECORD_HOLD, &old->base);
 		hold->since_ms = a->now_ms;
 		settle_keep(a, hold);
 		pxe__hold__free_unpacked(hold, NULL);
@@ -144,7 +102,7 @@ static void settle_lease(struct apply *a, struct lease_record *record, uint64_t 
 			lease.promised_ms = lease.expires_ms;
 	}
 	lease.released_ms = 0;
-	keep_lease(a->model, a->sink, &lease);
+	mutate_put_lease(a, &lease);
 }
 
 static bool settle_next(struct apply *a, uint64_t lives_ms)
@@ -157,9 +115,7 @@ static bool settle_next(struct apply *a, uint64_t lives_ms)
 	const Pxe__Hold *hold = reserve_map_oldest_hold(&a->model->reserves);
 	if (hold == NULL || hold->since_ms >= a->model->settled_ms)
 		return false;
-	uint8_t key[RECORD_KEY_MAX];
-	size_t bytes = record_key_hold(msg_ip4_get(hold->ip), hold->since_ms, key);
-	keep_remove(a->model, a->sink, RECORD_HOLD, key + 1, bytes - 1);
+	mutate_remove_same(a, RECORD_HOLD, &hold->base);
 	return true;
 }
 
@@ -167,14 +123,14 @@ Pxe__Verdict apply_settle(struct apply *a, const Pxe__Settle *settle)
 {
 	struct model *model = a->model;
 	if (settle->settled_ms == 0 || settle->settled_ms > a->now_ms)
-		return internal_refuse(a, PXE__VERDICT__VERDICT_INVALID,
+		return internal_refuse(a, INVALID,
 			"cannot settle up to %llu: that time is in the future",
 			(unsigned long long)settle->settled_ms);
 	if (settle->settled_ms < model->settled_ms)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_STALE, "settled up to %llu already",
 			(unsigned long long)model->settled_ms);
 	if (a->now_ms < model->settle_after_ms)
-		return internal_refuse(a, PXE__VERDICT__VERDICT_CONFLICT,
+		return internal_refuse(a, CONFLICT,
 			"a node that was removed by force may still have active leases");
 	model->settled_ms = settle->settled_ms;
 	if (model->mclt_was_ms != 0 && model->mclt_was_ms < model->settled_ms) {
@@ -183,7 +139,7 @@ Pxe__Verdict apply_settle(struct apply *a, const Pxe__Settle *settle)
 	}
 	for (unsigned i = 0; i < SETTLE_MAX && settle_next(a, settle->lives_ms); i++)
 		;
-	keep_clock(model, a->sink);
+	mutate_put_clock(a);
 	return OK;
 }
 

@@ -4,13 +4,9 @@
  * that a node that was removed gets no new key, and that nothing new is sealed with one that it has.
  */
 #include "store/model/check.h"
-#include "store/model/keep.h"
+#include "store/model/mutate.h"
 #include <sodium.h>
 #include <string.h>
-
-#define OK       PXE__VERDICT__VERDICT_OK
-#define INVALID  PXE__VERDICT__VERDICT_INVALID
-#define CONFLICT PXE__VERDICT__VERDICT_CONFLICT
 
 #define VAULT_COPY_BYTES  (32 + crypto_box_SEALBYTES)
 #define VAULT_OLDER_BYTES 65536 /* some thousand keys */
@@ -19,12 +15,12 @@
 
 const Pxe__Vault *model_vault(const struct model *model)
 {
-	return (const Pxe__Vault *)keep_find(model, RECORD_VAULT, NULL, 0);
+	return internal_find(model, RECORD_VAULT, NULL, 0);
 }
 
 const Pxe__Secret *model_secret(const struct model *model, const char *name)
 {
-	return (const Pxe__Secret *)keep_find(model, RECORD_SECRET, name, strlen(name));
+	return internal_find(model, RECORD_SECRET, name, strlen(name));
 }
 
 void model_each_secret(
@@ -39,12 +35,10 @@ void model_each_secret(
 /* A member that stays has this key. */
 static bool vault_is_for(const struct model *model, ProtobufCBinaryData public_key)
 {
-	const struct shelf *members = &model->shelf[RECORD_MEMBER];
-	for (size_t i = 0; i < members->count; i++) {
-		const Pxe__Member *member = (const Pxe__Member *)members->records[i]->message;
+	const Pxe__Member *member;
+	for (size_t i = 0; (member = internal_at(model, RECORD_MEMBER, i)) != NULL; i++)
 		if (!member->removing && internal_same_bytes(member->public_key, public_key))
 			return true;
-	}
 	return false;
 }
 
@@ -73,12 +67,10 @@ bool model_vault_has(const struct model *model, const Pxe__Member *member)
 
 bool model_vault_hangs_on(const struct model *model, const Pxe__Member *leaving)
 {
-	const struct shelf *members = &model->shelf[RECORD_MEMBER];
-	for (size_t i = 0; i < members->count; i++) {
-		const Pxe__Member *member = (const Pxe__Member *)members->records[i]->message;
+	const Pxe__Member *member;
+	for (size_t i = 0; (member = internal_at(model, RECORD_MEMBER, i)) != NULL; i++)
 		if (!member->removing && model_vault_has(model, member))
 			return false;
-	}
 	return model_vault_has(model, leaving);
 }
 
@@ -102,7 +94,7 @@ Pxe__Verdict apply_vault_key(struct apply *a, const Pxe__VaultKey *key)
 		return internal_refuse(a, CONFLICT, "there is a newer data key");
 	if (!vault_is_for_members(a->model, vault))
 		return vault_refuse_members(a);
-	keep_message(a->model, a->sink, RECORD_VAULT, keep_copy(&vault->base));
+	mutate_put(a, RECORD_VAULT, message_copy(&vault->base));
 	return OK;
 }
 
@@ -129,7 +121,7 @@ Pxe__Verdict apply_vault_share(struct apply *a, const Pxe__VaultShare *share)
 		memcpy(copies, old->copies, old->n_copies * sizeof(copies[0]));
 	copies[vault.n_copies++] = (Pxe__VaultCopy *)(uintptr_t)copy; /* only read */
 	vault.copies = copies;
-	keep_message(a->model, a->sink, RECORD_VAULT, keep_copy(&vault.base));
+	mutate_put(a, RECORD_VAULT, message_copy(&vault.base));
 	return OK;
 }
 
@@ -148,12 +140,10 @@ static bool vault_is_name(const char *name)
 /* "webhook/ops" is one of the kind "webhook". */
 static size_t vault_count_kind(const struct model *model, const char *name, size_t kind_bytes)
 {
-	const struct shelf *secrets = &model->shelf[RECORD_SECRET];
+	const Pxe__Secret *secret;
 	size_t count = 0;
-	for (size_t i = 0; i < secrets->count; i++) {
-		const Pxe__Secret *secret = (const Pxe__Secret *)secrets->records[i]->message;
+	for (size_t i = 0; (secret = internal_at(model, RECORD_SECRET, i)) != NULL; i++)
 		count += strncmp(secret->name, name, kind_bytes + 1) == 0;
-	}
 	return count;
 }
 
@@ -197,15 +187,14 @@ Pxe__Verdict apply_secret_put(struct apply *a, const Pxe__SecretPut *put)
 			"the nodes have just rotated the key that encrypts secrets: run the command again");
 	Pxe__Verdict verdict = vault_admit(a, put, old != NULL);
 	if (verdict == OK)
-		keep_message(a->model, a->sink, RECORD_SECRET, keep_copy(&secret->base));
+		mutate_put(a, RECORD_SECRET, message_copy(&secret->base));
 	return verdict;
 }
 
 Pxe__Verdict apply_secret_remove(struct apply *a, const Pxe__SecretRemove *remove)
 {
 	if (model_secret(a->model, remove->name) == NULL)
-		return internal_refuse(
-			a, PXE__VERDICT__VERDICT_NOT_FOUND, "there is no such secret");
-	keep_remove(a->model, a->sink, RECORD_SECRET, remove->name, strlen(remove->name));
+		return internal_refuse(a, NOT_FOUND, "there is no such secret");
+	mutate_remove(a, RECORD_SECRET, remove->name, strlen(remove->name));
 	return OK;
 }

@@ -6,8 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define INVALID PXE__VERDICT__VERDICT_INVALID
-
 /* The first flaw is the one that is told. */
 static void check_on_flaw(const struct rule *rule, const char *text)
 {
@@ -128,7 +126,7 @@ bool check_revision(struct apply *a, uint64_t if_revision)
 {
 	if (if_revision == 0 || if_revision == a->model->revision)
 		return true;
-	internal_refuse(a, PXE__VERDICT__VERDICT_CONFLICT,
+	internal_refuse(a, CONFLICT,
 		"the configuration is at revision %llu, not %llu: review the changes, then retry",
 		(unsigned long long)a->model->revision, (unsigned long long)if_revision);
 	return false;

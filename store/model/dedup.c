@@ -5,7 +5,7 @@
  */
 #include "proto/base/mem.h"
 #include "store/model/check.h"
-#include "store/model/keep.h"
+#include "store/model/mutate.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -38,8 +38,8 @@ static void dedup_write(struct apply *a, uint64_t highest, const uint8_t bits[DE
 	window->origin = a->command->origin;
 	window->incarnation = a->command->incarnation;
 	window->highest_seq = highest;
-	window->seen = keep_data(bits, DEDUP_BYTES);
-	keep_message(a->model, a->sink, RECORD_WINDOW, &window->base);
+	window->seen = message_data(bits, DEDUP_BYTES);
+	mutate_put(a, RECORD_WINDOW, &window->base);
 }
 
 bool dedup_is_repeat(struct apply *a)
@@ -49,8 +49,8 @@ bool dedup_is_repeat(struct apply *a)
 		return false;
 	uint8_t key[RECORD_KEY_MAX], bits[DEDUP_BYTES] = {0};
 	size_t key_bytes = record_key_u64(RECORD_WINDOW, a->command->origin, key);
-	const Pxe__ProposerWindow *window = (const Pxe__ProposerWindow *)keep_find(
-		a->model, RECORD_WINDOW, key + 1, key_bytes - 1);
+	const Pxe__ProposerWindow *window =
+		internal_find(a->model, RECORD_WINDOW, key + 1, key_bytes - 1);
 	if (window != NULL && a->command->incarnation < window->incarnation)
 		return true;
 	if (window == NULL || a->command->incarnation > window->incarnation) {
@@ -89,7 +89,7 @@ bool dedup_answer(struct apply *a)
 		words = known->detail;
 	snprintf(a->result->detail, sizeof(a->result->detail), "%s", words);
 	/* The node that judged it has begun anew since. */
-	if (*words == '\0' && known->verdict != PXE__VERDICT__VERDICT_OK)
+	if (*words == '\0' && known->verdict != OK)
 		snprintf(a->result->detail, sizeof(a->result->detail),
 			"the request was refused, and the reason is no longer known: run the command again");
 	return true;
@@ -100,14 +100,14 @@ static void dedup_keep_words(struct model *model, const char *words)
 {
 	char **place = &model->request_words[model->request_next % MODEL_REQUESTS_MAX];
 	free(*place);
-	*place = *words == '\0' ? NULL : keep_string(words);
+	*place = *words == '\0' ? NULL : mem_strdup(words);
 }
 
 static char *dedup_text(const char *text, size_t most)
 {
 	char clean[MODEL_CHANGED_VALUE_MAX + 1];
 	check_clean(text, clean, most + 1);
-	return keep_string(clean);
+	return mem_strdup(clean);
 }
 
 /* As many as fit. */
@@ -123,13 +123,9 @@ static void dedup_changes(const Pxe__Asker *asker, Pxe__Asker *kept)
 	}
 	kept->changes_omitted =
 		asker->changes_omitted + (uint32_t)(asker->n_changes - kept->n_changes);
-	if (kept->n_changes > 0 &&
-		(kept->changes = calloc(kept->n_changes, sizeof(*kept->changes))) == NULL)
-		abort();
+	kept->changes = mem_calloc(kept->n_changes, sizeof(*kept->changes));
 	for (size_t i = 0; i < kept->n_changes; i++) {
-		Pxe__ChangedValue *change = kept->changes[i] = malloc(sizeof(*change));
-		if (change == NULL)
-			abort();
+		Pxe__ChangedValue *change = kept->changes[i] = mem_alloc(sizeof(*change));
 		pxe__changed_value__init(change);
 		change->object = dedup_text(asker->changes[i]->object, MODEL_ASKED_MAX);
 		change->key = dedup_text(asker->changes[i]->key, MODEL_ASKED_MAX);
@@ -160,22 +156,19 @@ void dedup_remember(struct apply *a)
 		return;
 	const Pxe__RequestOutcome *oldest =
 		model->request_ring[model->request_next % MODEL_REQUESTS_MAX];
-	if (oldest != NULL) {
-		uint8_t id[16];
-		memcpy(id, oldest->request_id.data, sizeof(id));
-		keep_remove(model, a->sink, RECORD_REQUEST, id, sizeof(id));
-	}
+	if (oldest != NULL)
+		mutate_remove_same(a, RECORD_REQUEST, &oldest->base);
 	Pxe__RequestOutcome *outcome = mem_alloc(sizeof(*outcome));
 	pxe__request_outcome__init(outcome);
-	outcome->request_id = keep_data(a->command->request_id.data, 16);
+	outcome->request_id = message_data(a->command->request_id.data, 16);
 	outcome->verdict = (uint32_t)a->result->verdict;
 	bool quiet = !internal_stores_detail(a);
-	outcome->detail = keep_string(quiet ? "" : a->result->detail);
+	outcome->detail = mem_strdup(quiet ? "" : a->result->detail);
 	dedup_keep_words(model, quiet ? a->result->detail : "");
 	outcome->revision = a->result->revision;
 	outcome->at_ms = a->now_ms;
 	outcome->id = a->result->id;
 	outcome->number = model->request_next;
 	outcome->asker = dedup_asker(a);
-	keep_message(model, a->sink, RECORD_REQUEST, &outcome->base);
+	mutate_put(a, RECORD_REQUEST, &outcome->base);
 }

@@ -1,25 +1,17 @@
 #include "store/model/held_count.h"
 
+#include "proto/base/array.h"
 #include "store/model/internal.h"
 #include <assert.h>
 #include <stdlib.h>
-
-void held_count_fini(struct held_count *held)
-{
-	free(held->share);
-	*held = (struct held_count){0};
-}
 
 static struct held_share *held_share_of(struct held_count *held, uint64_t owner)
 {
 	for (size_t i = 0; i < held->count; i++)
 		if (held->share[i].owner == owner)
 			return &held->share[i];
-	held->share = realloc(held->share, (held->count + 1) * sizeof(*held->share));
-	if (held->share == NULL)
-		abort();
-	held->share[held->count] = (struct held_share){.owner = owner};
-	return &held->share[held->count++];
+	ARRAY_PUSH(held->share, held->count, (struct held_share){.owner = owner});
+	return &held->share[held->count - 1];
 }
 
 static uint64_t held_bits(const Pxe__Block *block, uint32_t first, uint32_t last)

@@ -14,15 +14,14 @@ struct model;
 struct pool_span;
 struct pool_subnet;
 
-/* By member; what one had that was removed by force is nobody's. All zero is an empty one. */
+/* By member; what one had that was removed by force is nobody's. All zero is an empty one; its
+ * owner frees `share`. */
 struct held_count {
 	struct held_share {
 		uint64_t owner, ips;
 	} * share; /* in no order, some of 0 */
 	size_t count;
 };
-
-void held_count_fini(struct held_count *held);
 
 /* Follow a change of a block that has been made: the message before and after, NULL for none. */
 void held_count_on_block(struct model *model, const Pxe__Block *old, const Pxe__Block *now);

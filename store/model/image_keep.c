@@ -9,7 +9,7 @@
  * did: it may be their root. There are at most MODEL_READ_MAX of those.
  */
 #include "proto/base/text.h"
-#include "store/model/keep.h"
+#include "store/model/mutate.h"
 #include <string.h>
 
 #define KEEP_PREVIOUS      "prev"
@@ -38,16 +38,14 @@ static bool keep_names(const char *ref, const Pxe__Image *image, ProtobufCBinary
 const char *internal_image_user(const struct model *model, const Pxe__Image *image,
 	ProtobufCBinaryData digest, const char **ret_name)
 {
-	const struct shelf *profiles = &model->shelf[RECORD_PROFILE];
-	for (size_t i = 0; i < profiles->count; i++) {
-		const Pxe__Profile *profile = (const Pxe__Profile *)profiles->records[i]->message;
+	const Pxe__Profile *profile;
+	for (size_t i = 0; (profile = internal_at(model, RECORD_PROFILE, i)) != NULL; i++) {
 		*ret_name = profile->name;
 		if (keep_names(profile->image, image, digest))
 			return "profile";
 	}
-	const struct shelf *onces = &model->shelf[RECORD_ONCE];
-	for (size_t i = 0; i < onces->count; i++) {
-		const Pxe__Once *once = (const Pxe__Once *)onces->records[i]->message;
+	const Pxe__Once *once;
+	for (size_t i = 0; (once = internal_at(model, RECORD_ONCE, i)) != NULL; i++) {
 		bool is_open = once->state == PXE__ONCE_STATE__ONCE_ARMED ||
 			       once->state == PXE__ONCE_STATE__ONCE_CLAIMED;
 		*ret_name = once->host;
@@ -87,20 +85,13 @@ static const Pxe__ImageVersion *keep_version_at(
 	return strcmp(version->image, image) == 0 ? version : NULL;
 }
 
-static void keep_drop_version(struct apply *a, const Pxe__ImageVersion *version)
-{
-	uint8_t key[RECORD_KEY_MAX];
-	size_t key_bytes = record_key_version(version->image, version->digest.data, key);
-	keep_remove(a->model, a->sink, RECORD_IMAGE_VERSION, key + 1, key_bytes - 1);
-}
-
 static void keep_set_until(struct apply *a, const Pxe__ImageVersion *version, uint64_t until_ms)
 {
 	if (version->until_ms == until_ms)
 		return;
-	Pxe__ImageVersion *copy = (Pxe__ImageVersion *)keep_copy(&version->base);
+	Pxe__ImageVersion *copy = message_copy(&version->base);
 	copy->until_ms = until_ms;
-	keep_message(a->model, a->sink, RECORD_IMAGE_VERSION, &copy->base);
+	mutate_put(a, RECORD_IMAGE_VERSION, &copy->base);
 }
 
 static bool keep_is_over(const Pxe__ImageVersion *version, uint64_t now_ms)
@@ -126,19 +117,18 @@ static uint64_t keep_until(const struct apply *a, const Pxe__ImageVersion *versi
 
 void internal_image_was_read(struct apply *a, ProtobufCBinaryData digest)
 {
-	const struct shelf *versions = &a->model->shelf[RECORD_IMAGE_VERSION];
-	for (size_t i = 0; i < versions->count; i++) {
-		const Pxe__ImageVersion *version =
-			(const Pxe__ImageVersion *)versions->records[i]->message;
+	const Pxe__ImageVersion *version;
+	for (size_t i = 0; (version = internal_at(a->model, RECORD_IMAGE_VERSION, i)) != NULL;
+		i++) {
 		if (!version->published || !internal_same_bytes(version->digest, digest) ||
 			(version->read_ms != 0 &&
 				a->now_ms < version->read_ms + KEEP_READ_AGAIN_MS))
 			continue;
-		Pxe__ImageVersion *copy = (Pxe__ImageVersion *)keep_copy(&version->base);
+		Pxe__ImageVersion *copy = message_copy(&version->base);
 		copy->read_ms = a->now_ms;
 		if (copy->until_ms != 0)
 			copy->until_ms = keep_until(a, copy);
-		keep_message(a->model, a->sink, RECORD_IMAGE_VERSION, &copy->base);
+		mutate_put(a, RECORD_IMAGE_VERSION, &copy->base);
 	}
 }
 
@@ -167,7 +157,7 @@ void internal_image_tidy(struct apply *a, const Pxe__Image *image)
 	while ((version = keep_version_at(a->model, image->name, at)) != NULL) {
 		bool is_named = keep_is_named(a->model, image, version->digest);
 		if (!is_named && (!version->published || keep_is_over(version, a->now_ms))) {
-			keep_drop_version(a, version);
+			mutate_remove_same(a, RECORD_IMAGE_VERSION, &version->base);
 			continue;
 		}
 		keep_set_until(a, version, is_named ? 0 : keep_until(a, version));
@@ -175,18 +165,15 @@ void internal_image_tidy(struct apply *a, const Pxe__Image *image)
 	}
 	while ((version = keep_surplus(a->model, image->name, false)) != NULL ||
 		(version = keep_surplus(a->model, image->name, true)) != NULL)
-		keep_drop_version(a, version);
+		mutate_remove_same(a, RECORD_IMAGE_VERSION, &version->base);
 }
 
 static const Pxe__ImageVersion *keep_over(const struct model *model, uint64_t now_ms)
 {
-	const struct shelf *versions = &model->shelf[RECORD_IMAGE_VERSION];
-	for (size_t i = 0; i < versions->count; i++) {
-		const Pxe__ImageVersion *version =
-			(const Pxe__ImageVersion *)versions->records[i]->message;
+	const Pxe__ImageVersion *version;
+	for (size_t i = 0; (version = internal_at(model, RECORD_IMAGE_VERSION, i)) != NULL; i++)
 		if (keep_is_over(version, now_ms))
 			return version;
-	}
 	return NULL;
 }
 
@@ -205,7 +192,7 @@ uint32_t apply_image_sweep(struct apply *a, uint32_t max)
 		if (image != NULL && keep_is_named(a->model, image, version->digest))
 			keep_set_until(a, version, 0);
 		else
-			keep_drop_version(a, version);
+			mutate_remove_same(a, RECORD_IMAGE_VERSION, &version->base);
 		count++;
 	}
 	return count;

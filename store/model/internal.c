@@ -28,24 +28,6 @@ Pxe__Verdict internal_refuse(struct apply *a, Pxe__Verdict verdict, const char *
 	return verdict;
 }
 
-uint64_t internal_after(uint64_t a, uint64_t b)
-{
-	return b > UINT64_MAX - a ? UINT64_MAX : a + b;
-}
-
-bool internal_same_bytes(ProtobufCBinaryData a, ProtobufCBinaryData b)
-{
-	return a.len == b.len && (a.len == 0 || memcmp(a.data, b.data, a.len) == 0);
-}
-
-void internal_subnet_range(const Pxe__Subnet *subnet, uint32_t *ret_first, uint32_t *ret_last)
-{
-	assert(subnet->prefix_len <= 32);
-	uint32_t mask = text_ip4_mask(subnet->prefix_len);
-	*ret_first = msg_ip4_get(subnet->network_ip) & mask;
-	*ret_last = *ret_first | ~mask;
-}
-
 bool internal_is_elsewhere(const struct model *model, uint32_t ip, const Pxe__Subnet *subnet)
 {
 	const Pxe__Subnet *at = model_subnet_of(model, ip);
@@ -78,18 +60,14 @@ static const char *internal_find_special_ip(const struct model *model, const Pxe
 	const Pxe__Settings *settings = model_settings(model);
 	if (settings != NULL && is_it(ctx, msg_ip4_get(settings->server_ip)))
 		return "the cluster's server address";
-	const struct shelf *places = &model->shelf[RECORD_PLACE];
-	for (size_t i = 0; i < places->count; i++) {
-		const Pxe__Place *place = (const Pxe__Place *)places->records[i]->message;
+	const Pxe__Place *place;
+	for (size_t i = 0; (place = internal_at(model, RECORD_PLACE, i)) != NULL; i++)
 		if (place->ip.len == 4 && is_it(ctx, msg_ip4_get(place->ip)))
 			return "a service address";
-	}
-	const struct shelf *members = &model->shelf[RECORD_MEMBER];
-	for (size_t i = 0; i < members->count; i++) {
-		const Pxe__Member *member = (const Pxe__Member *)members->records[i]->message;
+	const Pxe__Member *member;
+	for (size_t i = 0; (member = internal_at(model, RECORD_MEMBER, i)) != NULL; i++)
 		if (is_it(ctx, msg_ip4_get(member->serve_ip)))
 			return "the address of a node";
-	}
 	return NULL;
 }
 

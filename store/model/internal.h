@@ -16,20 +16,29 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
-#define INTERNAL_KINDS     128 /* kinds are ASCII letters */
 #define INTERNAL_DECLINE_S 600 /* what a setting of 0 means */
+
+/* Short names for what nearly every command uses. */
+#define OK        PXE__VERDICT__VERDICT_OK
+#define INVALID   PXE__VERDICT__VERDICT_INVALID
+#define CONFLICT  PXE__VERDICT__VERDICT_CONFLICT
+#define NOT_FOUND PXE__VERDICT__VERDICT_NOT_FOUND
+#define DENIED    PXE__VERDICT__VERDICT_DENIED
+#define OFFERED   PXE__LEASE_STATE__LEASE_OFFERED
+#define BOUND     PXE__LEASE_STATE__LEASE_BOUND
 
 /* Pools are derived. Records of leases are in `leases`, all others on the shelf of their kind.
  * Nothing may point into the struct itself: model_swap() moves it. */
 struct model {
-	struct shelf shelf[INTERNAL_KINDS];
+	struct shelf shelf[RECORD_KINDS];
 	struct lease_table leases;
 	struct pool_map pools;
 	struct reserve_map reserves;
 	struct machine_map machines;
 	struct hash_table hosts_by_folded_name; /* Pxe__Host, by its name in any letter case */
-	struct digest digest;                   /* not of all records: see keep_digest() */
+	struct digest digest;                   /* not of all records: see model_digest() */
 	/* What the Clock record holds. */
 	uint64_t stamp_ms, revision, serial, settled_ms, settle_after_ms, unknown_until_ms;
 	uint64_t merge_conflicts, kept_ms, mclt_was_ms, place_serial, restored_ms;
@@ -79,8 +88,38 @@ static inline uint64_t internal_max(uint64_t a, uint64_t b)
 }
 
 /* a + b, at most UINT64_MAX. */
-uint64_t internal_after(uint64_t a, uint64_t b);
-bool internal_same_bytes(ProtobufCBinaryData a, ProtobufCBinaryData b);
+static inline uint64_t internal_after(uint64_t a, uint64_t b)
+{
+	return b > UINT64_MAX - a ? UINT64_MAX : a + b;
+}
+
+static inline bool internal_same_bytes(ProtobufCBinaryData a, ProtobufCBinaryData b)
+{
+	return a.len == b.len && (a.len == 0 || memcmp(a.data, b.data, a.len) == 0);
+}
+
+static inline bool internal_has_bytes(
+	const ProtobufCBinaryData *list, size_t count, ProtobufCBinaryData bytes)
+{
+	for (size_t i = 0; i < count; i++)
+		if (internal_same_bytes(list[i], bytes))
+			return true;
+	return false;
+}
+
+/* The message of the record at this index of its kind, in key order; NULL after the last one. */
+static inline const void *internal_at(
+	const struct model *model, enum record_kind kind, size_t index)
+{
+	return index < model->shelf[kind].count ? model->shelf[kind].records[index]->message : NULL;
+}
+
+/* The message of a record, or NULL. `name` is its key without the byte of the kind. */
+const void *internal_find(
+	const struct model *model, enum record_kind kind, const void *name, size_t name_bytes);
+/* The stored message that has the same key as this one, or NULL. */
+const void *internal_find_same(
+	const struct model *model, enum record_kind kind, const ProtobufCMessage *message);
 void internal_subnet_range(const Pxe__Subnet *subnet, uint32_t *ret_first, uint32_t *ret_last);
 /* The address is in a subnet, and not in this one. */
 bool internal_is_elsewhere(const struct model *model, uint32_t ip, const Pxe__Subnet *subnet);
@@ -102,8 +141,8 @@ void internal_visit_lease(struct lease_record *record, const struct model_sink *
 /* The record of the reservation of this address, NULL: none. */
 const struct shelf_record *internal_reservation(const struct model *model, uint32_t ip);
 
-/* put_case.c: a host's record changed; NULL: it was not there, or is gone. */
-void internal_case_on_host(struct model *model, const Pxe__Host *old, const Pxe__Host *now);
+/* The hash of a name in hosts_by_folded_name. */
+uint32_t internal_folded_hash(const char *name);
 /* The host that an index record of this kind names; NULL: none. */
 const Pxe__Host *internal_host_by(
 	const struct model *model, enum record_kind kind, ProtobufCBinaryData identity);

@@ -4,9 +4,6 @@
 #include "store/model/levels.h"
 #include <string.h>
 
-#define OK      PXE__VERDICT__VERDICT_OK
-#define OFFERED PXE__LEASE_STATE__LEASE_OFFERED
-
 void lease_asker_look_at(struct lease_asker *asker, const Pxe__Subnet *subnet)
 {
 	asker->subnet = subnet;
@@ -25,7 +22,7 @@ static bool lease_check_matches(struct apply *a, const Pxe__ClientInfo *who)
 	for (size_t i = 0; is_good && i < who->n_user_class; i++)
 		is_good = lease_check_text(who->user_class[i]);
 	if (!is_good)
-		internal_refuse(a, PXE__VERDICT__VERDICT_INVALID,
+		internal_refuse(a, INVALID,
 			"a value that the client sent is longer than its DHCP option allows");
 	return is_good;
 }
@@ -34,14 +31,13 @@ Pxe__Verdict lease_asker_init(struct apply *a, const Pxe__ClientInfo *who, const
 	struct lease_asker *ret_asker)
 {
 	if (who == NULL || who->client.len == 0 || who->client.len > MODEL_CLIENT_MAX)
-		return internal_refuse(a, PXE__VERDICT__VERDICT_INVALID,
-			"client identity has %zu bytes: give 1 to %d",
+		return internal_refuse(a, INVALID, "client identity has %zu bytes: give 1 to %d",
 			who == NULL ? 0 : who->client.len, MODEL_CLIENT_MAX);
 	if (who->mac.len > 16)
-		return internal_refuse(a, PXE__VERDICT__VERDICT_INVALID,
+		return internal_refuse(a, INVALID,
 			"hardware address has %zu bytes: give at most 16", who->mac.len);
 	if (!lease_check_matches(a, who))
-		return PXE__VERDICT__VERDICT_INVALID;
+		return INVALID;
 	const Pxe__Subnet *found = model_subnet(a->model, subnet);
 	if (found == NULL)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_NO_SUBNET,

@@ -101,7 +101,7 @@ static uint8_t lease_length(size_t bytes)
  * that had it before, if there was one. */
 static uint64_t lease_free_at(const Pxe__Lease *lease)
 {
-	if (lease->state == PXE__LEASE_STATE__LEASE_OFFERED && lease->since_ms == 0)
+	if (lease->state == OFFERED && lease->since_ms == 0)
 		return lease->expires_ms;
 	uint64_t rested_ms = internal_after(lease->promised_ms, MODEL_REST_MS);
 	if (lease->state == PXE__LEASE_STATE__LEASE_DECLINED && lease->expires_ms > rested_ms)
@@ -256,10 +256,8 @@ static void lease_order_init(
 {
 	size_t count = leases->count;
 	*order = (struct lease_order){.count = count};
-	order->places = malloc(count * sizeof(*order->places) + 1);
-	order->spare = malloc(count * sizeof(*order->spare) + 1);
-	if (order->places == NULL || order->spare == NULL)
-		abort();
+	order->places = mem_alloc(count * sizeof(*order->places));
+	order->spare = mem_alloc(count * sizeof(*order->spare));
 	for (size_t i = 0; i < count; i++) {
 		struct lease_record *record = lease_table_at(leases, i);
 		if (i + LEASE_FETCH_AHEAD < count)

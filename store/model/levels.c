@@ -3,7 +3,7 @@
 #include "proto/base/array.h"
 #include "proto/rule/match.h"
 #include "proto/wire/dhcp4_names.h"
-#include "store/model/keep.h"
+#include "store/model/internal.h"
 #include <string.h>
 
 /* ---- groups ---- */
@@ -25,14 +25,6 @@ static bool levels_admits(const Pxe__Group *group, const Pxe__Subnet *subnet,
 			       host != NULL));
 }
 
-const Pxe__Group *model_group(const struct model *model, const char *name)
-{
-	size_t bytes = strlen(name);
-	if (bytes == 0 || bytes > MODEL_NAME_MAX)
-		return NULL;
-	return (const Pxe__Group *)keep_find(model, RECORD_GROUP, name, bytes);
-}
-
 bool model_in_group(const struct model *model, const Pxe__Subnet *subnet,
 	const Pxe__ClientInfo *who, const Pxe__Host *host, const char *name)
 {
@@ -45,23 +37,6 @@ bool model_in_group(const struct model *model, const Pxe__Subnet *subnet,
 }
 
 /* ---- who it is ---- */
-
-bool model_uuid_is_common(const uint8_t uuid[16])
-{
-	/* What firmware says whose maker set none, and the same with the other order of bytes. */
-	static const uint8_t common[][16] = {
-		{3, 0, 2, 0, 4, 0, 5, 0, 0, 6, 0, 7, 0, 8, 0, 9},
-		{0, 2, 0, 3, 0, 4, 0, 5, 0, 6, 0, 7, 0, 8, 0, 9},
-		{0x12, 0x34, 0x56, 0x78, 0x12, 0x34, 0x56, 0x78, 0x90, 0xab, 0xcd, 0xde, 0xef, 0xaa,
-			0xbb, 0xcc},
-		{0x78, 0x56, 0x34, 0x12, 0x34, 0x12, 0x78, 0x56, 0x90, 0xab, 0xcd, 0xde, 0xef, 0xaa,
-			0xbb, 0xcc},
-	};
-	for (size_t i = 0; i < ARRAY_COUNT(common); i++)
-		if (memcmp(uuid, common[i], sizeof common[i]) == 0)
-			return true;
-	return memcmp(uuid, uuid + 1, 15) == 0; /* all bytes are one */
-}
 
 /* Firmware makes its client identifier of the UUID: type 0, then its bytes. */
 static bool levels_is_uuid(ProtobufCBinaryData client_id)
@@ -137,6 +112,21 @@ const Pxe__Host *internal_machine_of_lease(
 	return model_machine_of(model, &who);
 }
 
+const Pxe__Host *model_host_of_lease(const struct model *model, uint32_t ip)
+{
+	const struct lease_record *record = lease_table_find(&model->leases, ip);
+	return record == NULL ? NULL : internal_machine_of_lease(model, record);
+}
+
+uint32_t model_reserved_ip(
+	const struct model *model, const Pxe__Subnet *subnet, const Pxe__ClientInfo *who)
+{
+	const Pxe__Host *host = model_host_of(model, who, NULL);
+	uint32_t first, last;
+	internal_subnet_range(subnet, &first, &last);
+	return host == NULL ? 0 : internal_host_ip_in(host, first, last);
+}
+
 const char *internal_ignored_by(const struct model *model, const Pxe__Subnet *subnet,
 	const Pxe__ClientInfo *who, const Pxe__Host *host, const char **ret_name)
 {
@@ -144,9 +134,8 @@ const char *internal_ignored_by(const struct model *model, const Pxe__Subnet *su
 		*ret_name = host->name;
 		return "host";
 	}
-	const struct shelf *groups = &model->shelf[RECORD_GROUP];
-	for (size_t i = 0; i < groups->count; i++) {
-		const Pxe__Group *group = (const Pxe__Group *)groups->records[i]->message;
+	const Pxe__Group *group;
+	for (size_t i = 0; (group = internal_at(model, RECORD_GROUP, i)) != NULL; i++) {
 		if (!group->ignore || !levels_admits(group, subnet, who, host))
 			continue;
 		*ret_name = group->name;
@@ -180,6 +169,15 @@ bool model_matches_dhcp_options(const struct model *model)
 
 /* ---- levels ---- */
 
+/* The fields that have the same names in the messages of several scopes. */
+#define LEVELS_DHCP(of)                                                                            \
+	.lease_s = (of)->lease_s, .lease_min_s = (of)->lease_min_s,                                \
+	.lease_max_s = (of)->lease_max_s, .options = (of)->options,                                \
+	.option_count = (of)->n_options
+#define LEVELS_BOOT(of)                                                                            \
+	.quirks = (of)->quirks, .profile = (of)->profile, .profiles = (of)->profiles,              \
+	.profile_count = (of)->n_profiles, .vars = (of)->vars, .var_count = (of)->n_vars
+
 static void levels_add(struct model_levels *levels, struct model_level level)
 {
 	if (levels->count < MODEL_LEVELS_MAX)
@@ -190,8 +188,7 @@ static void levels_add_settings(struct model_levels *levels, const Pxe__Settings
 {
 	if (settings == NULL)
 		return;
-	levels_add(levels, (struct model_level){
-				   .kind = "cluster",
+	levels_add(levels, (struct model_level){.kind = "cluster",
 				   .name = "",
 				   .lease_s = settings->lease_s,
 				   .lease_min_s = settings->lease_min_s,
@@ -203,16 +200,14 @@ static void levels_add_settings(struct model_levels *levels, const Pxe__Settings
 				   .profiles = settings->profiles,
 				   .profile_count = settings->n_profiles,
 				   .vars = settings->vars,
-				   .var_count = settings->n_vars,
-			   });
+				   .var_count = settings->n_vars});
 }
 
 static void levels_add_subnet(struct model_levels *levels, const Pxe__Subnet *subnet)
 {
 	if (subnet == NULL)
 		return;
-	levels_add(levels, (struct model_level){
-				   .kind = "subnet",
+	levels_add(levels, (struct model_level){.kind = "subnet",
 				   .name = subnet->name,
 				   .lease_s = subnet->lease_s,
 				   .lease_min_s = subnet->lease_min_s,
@@ -225,31 +220,27 @@ static void levels_add_subnet(struct model_levels *levels, const Pxe__Subnet *su
 				   .profile_count = subnet->n_profiles,
 				   .vars = subnet->vars,
 				   .var_count = subnet->n_vars,
-				   .more_args = subnet->more_args,
-			   });
+				   .more_args = subnet->more_args});
 }
 
 static void levels_add_pool(struct model_levels *levels, const Pxe__Pool *pool)
 {
 	if (pool == NULL)
 		return;
-	levels_add(levels, (struct model_level){
-				   .kind = "pool",
+	levels_add(levels, (struct model_level){.kind = "pool",
 				   .name = pool->name,
 				   .lease_s = pool->lease_s,
 				   .lease_min_s = pool->lease_min_s,
 				   .lease_max_s = pool->lease_max_s,
 				   .options = pool->options,
 				   .option_count = pool->n_options,
-				   .profile = "",
-			   });
+				   .profile = ""});
 }
 
 static void levels_add_group(struct model_levels *levels, const Pxe__Group *group)
 {
 	levels->ignore = levels->ignore || group->ignore;
-	levels_add(levels, (struct model_level){
-				   .kind = "group",
+	levels_add(levels, (struct model_level){.kind = "group",
 				   .name = group->name,
 				   .lease_s = group->lease_s,
 				   .lease_min_s = group->lease_min_s,
@@ -262,8 +253,7 @@ static void levels_add_group(struct model_levels *levels, const Pxe__Group *grou
 				   .profile_count = group->n_profiles,
 				   .vars = group->vars,
 				   .var_count = group->n_vars,
-				   .more_args = group->more_args,
-			   });
+				   .more_args = group->more_args});
 }
 
 static void levels_add_host(struct model_levels *levels, const Pxe__Host *host)
@@ -271,8 +261,7 @@ static void levels_add_host(struct model_levels *levels, const Pxe__Host *host)
 	if (host == NULL)
 		return;
 	levels->ignore = levels->ignore || host->ignore;
-	levels_add(levels, (struct model_level){
-				   .kind = "host",
+	levels_add(levels, (struct model_level){.kind = "host",
 				   .name = host->name,
 				   .lease_s = host->lease_s,
 				   .lease_min_s = host->lease_min_s,
@@ -285,19 +274,19 @@ static void levels_add_host(struct model_levels *levels, const Pxe__Host *host)
 				   .profile_count = host->n_profiles,
 				   .vars = host->vars,
 				   .var_count = host->n_vars,
-				   .more_args = host->more_args,
-			   });
+				   .more_args = host->more_args});
 }
 
 /* By `order`, then by name, which is how the shelf stands: few groups, a plain selection. */
 static void levels_add_groups(struct model_levels *levels, const struct model *model,
 	const Pxe__Subnet *subnet, const Pxe__ClientInfo *who)
 {
-	const struct shelf *groups = &model->shelf[RECORD_GROUP];
+	const Pxe__Group *group;
 	const Pxe__Group *mine[MODEL_GROUPS_MAX];
 	size_t count = 0;
-	for (size_t i = 0; i < groups->count && count < MODEL_GROUPS_MAX; i++) {
-		const Pxe__Group *group = (const Pxe__Group *)groups->records[i]->message;
+	for (size_t i = 0;
+		count < MODEL_GROUPS_MAX && (group = internal_at(model, RECORD_GROUP, i)) != NULL;
+		i++) {
 		if (!levels_admits(group, subnet, who, levels->host))
 			continue;
 		size_t at = count++;

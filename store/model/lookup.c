@@ -1,21 +1,54 @@
 /* store/model/lookup.c: reading the state. Pure. */
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_settings.h"
-#include "store/model/keep.h"
+#include "store/model/internal.h"
 #include "store/model/levels.h"
 #include <assert.h>
 #include <string.h>
 
-static const ProtobufCMessage *lookup_named(
-	const struct model *model, enum record_kind kind, const char *name)
+const void *internal_find(
+	const struct model *model, enum record_kind kind, const void *name, size_t name_bytes)
 {
-	size_t bytes = strlen(name);
-	return bytes == 0 || bytes > MODEL_NAME_MAX ? NULL : keep_find(model, kind, name, bytes);
+	uint8_t key[RECORD_KEY_MAX];
+	if (name_bytes + 1 > RECORD_KEY_MAX)
+		return NULL;
+	size_t key_bytes = record_key(kind, name, name_bytes, key);
+	const struct shelf_record *record = shelf_find(&model->shelf[kind], key, key_bytes);
+	return record == NULL ? NULL : record->message;
+}
+
+const void *internal_find_same(
+	const struct model *model, enum record_kind kind, const ProtobufCMessage *message)
+{
+	uint8_t key[RECORD_KEY_MAX];
+	size_t key_bytes = record_key_of(kind, message, key);
+	return key_bytes == 0 ? NULL : internal_find(model, kind, key + 1, key_bytes - 1);
+}
+
+static const void *lookup_named(const struct model *model, enum record_kind kind, const char *name)
+{
+	return internal_find(model, kind, name, strlen(name));
+}
+
+const ProtobufCMessage *model_object(
+	const struct model *model, Pxe__ObjectKind object, const char *name)
+{
+	enum record_kind kind = record_kind_of_object(object);
+	if (record_types[kind].form == RECORD_KEY_EMPTY)
+		return internal_find(model, kind, NULL, 0);
+	return record_types[kind].form == RECORD_KEY_NAME ? lookup_named(model, kind, name) : NULL;
+}
+
+uint32_t model_state_level(const struct model *model)
+{
+	return model->level == 0 ? STATE_LEVEL_FIRST : model->level;
 }
 
 const Pxe__Settings *model_settings(const struct model *model)
 {
-	return (const Pxe__Settings *)keep_find(model, RECORD_SETTINGS, NULL, 0);
+	return internal_find(model, RECORD_SETTINGS, NULL, 0);
 }
 
 uint32_t model_server_ip(const struct model *model)
@@ -28,7 +61,7 @@ uint32_t model_server_ip(const struct model *model)
 
 const Pxe__Place *model_place(const struct model *model, const uint8_t *ip, size_t ip_bytes)
 {
-	return (const Pxe__Place *)keep_find(model, RECORD_PLACE, ip, ip_bytes);
+	return internal_find(model, RECORD_PLACE, ip, ip_bytes);
 }
 
 size_t model_places(const struct model *model, const Pxe__Place *ret_places[MODEL_SERVICE_MAX])
@@ -53,17 +86,15 @@ const Pxe__Member *model_member(const struct model *model, uint64_t id)
 {
 	uint8_t key[RECORD_KEY_MAX];
 	size_t bytes = record_key_u64(RECORD_MEMBER, id, key);
-	return (const Pxe__Member *)keep_find(model, RECORD_MEMBER, key + 1, bytes - 1);
+	return internal_find(model, RECORD_MEMBER, key + 1, bytes - 1);
 }
 
 const Pxe__Member *model_member_named(const struct model *model, const char *name)
 {
-	const struct shelf *members = &model->shelf[RECORD_MEMBER];
-	for (size_t i = 0; i < members->count; i++) {
-		const Pxe__Member *member = (const Pxe__Member *)members->records[i]->message;
+	const Pxe__Member *member;
+	for (size_t i = 0; (member = internal_at(model, RECORD_MEMBER, i)) != NULL; i++)
 		if (strcmp(member->name, name) == 0)
 			return member;
-	}
 	return NULL;
 }
 
@@ -78,7 +109,15 @@ size_t model_members(const struct model *model, const Pxe__Member **ret_members,
 
 const Pxe__Subnet *model_subnet(const struct model *model, const char *name)
 {
-	return (const Pxe__Subnet *)lookup_named(model, RECORD_SUBNET, name);
+	return lookup_named(model, RECORD_SUBNET, name);
+}
+
+void internal_subnet_range(const Pxe__Subnet *subnet, uint32_t *ret_first, uint32_t *ret_last)
+{
+	assert(subnet->prefix_len <= 32);
+	uint32_t mask = text_ip4_mask(subnet->prefix_len);
+	*ret_first = msg_ip4_get(subnet->network_ip) & mask;
+	*ret_last = *ret_first | ~mask;
 }
 
 const Pxe__Subnet *model_subnet_of(const struct model *model, uint32_t ip)
@@ -89,12 +128,17 @@ const Pxe__Subnet *model_subnet_of(const struct model *model, uint32_t ip)
 
 const Pxe__Pool *model_pool(const struct model *model, const char *name)
 {
-	return (const Pxe__Pool *)lookup_named(model, RECORD_POOL, name);
+	return lookup_named(model, RECORD_POOL, name);
+}
+
+const Pxe__Group *model_group(const struct model *model, const char *name)
+{
+	return lookup_named(model, RECORD_GROUP, name);
 }
 
 const Pxe__Host *model_host(const struct model *model, const char *name)
 {
-	return (const Pxe__Host *)lookup_named(model, RECORD_HOST, name);
+	return lookup_named(model, RECORD_HOST, name);
 }
 
 /* The host that an index record names. */
@@ -108,12 +152,29 @@ static const Pxe__Host *lookup_host_by(
 	const struct shelf_record *record = shelf_find(&model->shelf[kind], key, key_bytes);
 	if (record == NULL)
 		return NULL;
-	return (const Pxe__Host *)keep_find(model, RECORD_HOST, record->value, record->value_bytes);
+	return internal_find(model, RECORD_HOST, record->value, record->value_bytes);
 }
 
 const Pxe__Host *model_host_of_mac(const struct model *model, const uint8_t *mac, size_t mac_bytes)
 {
 	return lookup_host_by(model, RECORD_HOST_MAC, mac, mac_bytes);
+}
+
+bool model_uuid_is_common(const uint8_t uuid[16])
+{
+	/* What firmware says whose maker set none, and the same with the other order of bytes. */
+	static const uint8_t common[][16] = {
+		{3, 0, 2, 0, 4, 0, 5, 0, 0, 6, 0, 7, 0, 8, 0, 9},
+		{0, 2, 0, 3, 0, 4, 0, 5, 0, 6, 0, 7, 0, 8, 0, 9},
+		{0x12, 0x34, 0x56, 0x78, 0x12, 0x34, 0x56, 0x78, 0x90, 0xab, 0xcd, 0xde, 0xef, 0xaa,
+			0xbb, 0xcc},
+		{0x78, 0x56, 0x34, 0x12, 0x34, 0x12, 0x78, 0x56, 0x90, 0xab, 0xcd, 0xde, 0xef, 0xaa,
+			0xbb, 0xcc},
+	};
+	for (size_t i = 0; i < ARRAY_COUNT(common); i++)
+		if (memcmp(uuid, common[i], sizeof common[i]) == 0)
+			return true;
+	return memcmp(uuid, uuid + 1, 15) == 0; /* all bytes are one */
 }
 
 const Pxe__Host *model_host_of_uuid(const struct model *model, const uint8_t uuid[16])
@@ -138,12 +199,12 @@ const Pxe__Host *model_host_of_ip(const struct model *model, uint32_t ip)
 
 const Pxe__Profile *model_profile(const struct model *model, const char *name)
 {
-	return (const Pxe__Profile *)lookup_named(model, RECORD_PROFILE, name);
+	return lookup_named(model, RECORD_PROFILE, name);
 }
 
 const Pxe__Image *model_image(const struct model *model, const char *name)
 {
-	return (const Pxe__Image *)lookup_named(model, RECORD_IMAGE, name);
+	return lookup_named(model, RECORD_IMAGE, name);
 }
 
 const Pxe__ImageVersion *model_image_version(
@@ -153,26 +214,22 @@ const Pxe__ImageVersion *model_image_version(
 	if (strlen(image) > MODEL_NAME_MAX)
 		return NULL;
 	size_t bytes = record_key_version(image, digest, key);
-	return (const Pxe__ImageVersion *)keep_find(
-		model, RECORD_IMAGE_VERSION, key + 1, bytes - 1);
+	return internal_find(model, RECORD_IMAGE_VERSION, key + 1, bytes - 1);
 }
 
 const Pxe__Operator *model_operator_of_key(const struct model *model, const uint8_t key[32])
 {
-	const struct shelf *operators = &model->shelf[RECORD_OPERATOR];
-	for (size_t i = 0; i < operators->count; i++) {
-		const Pxe__Operator *operator_ =
-			(const Pxe__Operator *)operators->records[i]->message;
+	const Pxe__Operator *operator_;
+	for (size_t i = 0; (operator_ = internal_at(model, RECORD_OPERATOR, i)) != NULL; i++)
 		if (operator_->public_key.len == 32 &&
 			memcmp(operator_->public_key.data, key, 32) == 0)
 			return operator_;
-	}
 	return NULL;
 }
 
 const Pxe__RequestOutcome *model_request(const struct model *model, const uint8_t request_id[16])
 {
-	return (const Pxe__RequestOutcome *)keep_find(model, RECORD_REQUEST, request_id, 16);
+	return internal_find(model, RECORD_REQUEST, request_id, 16);
 }
 
 const Pxe__RequestOutcome *model_request_newest(const struct model *model, size_t index)
@@ -219,7 +276,7 @@ Pxe__LeaseState lease_state_at(const struct lease *lease, uint64_t now_ms)
 		return lease->state;
 	if (lease->state == PXE__LEASE_STATE__LEASE_FREE || is_declined)
 		return PXE__LEASE_STATE__LEASE_FREE;
-	if (lease->state == PXE__LEASE_STATE__LEASE_OFFERED && lease->since_ms == 0)
+	if (lease->state == OFFERED && lease->since_ms == 0)
 		return PXE__LEASE_STATE__LEASE_FREE;
 	return now_ms < internal_after(lease->promised_ms, MODEL_MAX_SKEW_MS)
 		       ? PXE__LEASE_STATE__LEASE_GRACE
@@ -233,12 +290,6 @@ bool model_lease_of_ip(const struct model *model, uint32_t ip, struct lease *ret
 		return false;
 	internal_lease_copy(record, ret_lease);
 	return true;
-}
-
-const Pxe__Host *model_host_of_lease(const struct model *model, uint32_t ip)
-{
-	const struct lease_record *record = lease_table_find(&model->leases, ip);
-	return record == NULL ? NULL : internal_machine_of_lease(model, record);
 }
 
 struct lease_record *internal_lease_of_client(
@@ -275,8 +326,7 @@ bool model_binding_of_client(const struct model *model, const char *subnet, cons
 	size_t cursor = 0;
 	while ((next = lease_table_next_of_client(
 			&model->leases, subnet, client, client_bytes, &cursor)) != NULL)
-		if (next->state == PXE__LEASE_STATE__LEASE_BOUND && now_ms < next->expires_ms &&
-			next->released_ms == 0 &&
+		if (next->state == BOUND && now_ms < next->expires_ms && next->released_ms == 0 &&
 			(best == NULL || next->started_ms > best->started_ms))
 			best = next;
 	if (best != NULL)
@@ -292,15 +342,6 @@ uint32_t internal_host_ip_in(const Pxe__Host *host, uint32_t first, uint32_t las
 			return ip;
 	}
 	return 0;
-}
-
-uint32_t model_reserved_ip(
-	const struct model *model, const Pxe__Subnet *subnet, const Pxe__ClientInfo *who)
-{
-	const Pxe__Host *host = model_host_of(model, who, NULL);
-	uint32_t first, last;
-	internal_subnet_range(subnet, &first, &last);
-	return host == NULL ? 0 : internal_host_ip_in(host, first, last);
 }
 
 /* Leases that ran out and are not swept yet, by the span of their pool: heap memory. A lease is over
@@ -352,41 +393,16 @@ size_t model_pool_uses(
 
 const Pxe__Once *model_once(const struct model *model, const char *host)
 {
-	return (const Pxe__Once *)keep_find(model, RECORD_ONCE, host, strlen(host));
+	return internal_find(model, RECORD_ONCE, host, strlen(host));
 }
 
 const Pxe__Machine *model_machine_seen(
 	const struct model *model, const uint8_t *mac, size_t mac_bytes)
 {
-	return mac_bytes == 0
-		       ? NULL
-		       : (const Pxe__Machine *)keep_find(model, RECORD_MACHINE, mac, mac_bytes);
+	return internal_find(model, RECORD_MACHINE, mac, mac_bytes);
 }
 
 /* ---- visits ---- */
-
-static enum record_kind lookup_record_kind(Pxe__ObjectKind kind)
-{
-	switch (kind) {
-	case PXE__OBJECT_KIND__OBJECT_SUBNET: return RECORD_SUBNET;
-	case PXE__OBJECT_KIND__OBJECT_POOL: return RECORD_POOL;
-	case PXE__OBJECT_KIND__OBJECT_HOST: return RECORD_HOST;
-	case PXE__OBJECT_KIND__OBJECT_PROFILE: return RECORD_PROFILE;
-	case PXE__OBJECT_KIND__OBJECT_IMAGE: return RECORD_IMAGE;
-	case PXE__OBJECT_KIND__OBJECT_MEMBER: return RECORD_MEMBER;
-	case PXE__OBJECT_KIND__OBJECT_LEASE: return RECORD_LEASE;
-	case PXE__OBJECT_KIND__OBJECT_SETTINGS: return RECORD_SETTINGS;
-	case PXE__OBJECT_KIND__OBJECT_OPERATOR: return RECORD_OPERATOR;
-	case PXE__OBJECT_KIND__OBJECT_TOKEN: return RECORD_TOKEN;
-	case PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION: return RECORD_IMAGE_VERSION;
-	case PXE__OBJECT_KIND__OBJECT_GROUP: return RECORD_GROUP;
-	case PXE__OBJECT_KIND__OBJECT_MACHINE: return RECORD_MACHINE;
-	case PXE__OBJECT_KIND__OBJECT_ONCE: return RECORD_ONCE;
-	case PXE__OBJECT_KIND__OBJECT_NONE:
-	case _PXE__OBJECT_KIND_IS_INT_SIZE: break;
-	}
-	return RECORD_CLOCK;
-}
 
 static void lookup_each_lease(
 	const struct model *model, bool (*visit)(void *ctx, const void *object), void *ctx)
@@ -415,9 +431,7 @@ void model_each_of_ip(const struct model *model, uint32_t ip,
 void model_each(const struct model *model, Pxe__ObjectKind kind,
 	bool (*visit)(void *ctx, const void *object), void *ctx)
 {
-	enum record_kind record_kind = lookup_record_kind(kind);
-	if (record_kind == RECORD_CLOCK)
-		return;
+	enum record_kind record_kind = record_kind_of_object(kind); /* 0 has no records */
 	if (record_kind == RECORD_LEASE) {
 		lookup_each_lease(model, visit, ctx);
 		return;
@@ -448,7 +462,7 @@ static void lookup_visit_leases(const struct model *model, const struct model_si
 
 void model_each_record(const struct model *model, const struct model_sink *visitor)
 {
-	for (size_t kind = 0; kind < INTERNAL_KINDS; kind++) {
+	for (size_t kind = 0; kind < RECORD_KINDS; kind++) {
 		if (kind == RECORD_LEASE)
 			lookup_visit_leases(model, visitor);
 		const struct shelf *shelf = &model->shelf[kind];
@@ -458,4 +472,13 @@ void model_each_record(const struct model *model, const struct model_sink *visit
 				record->value_bytes);
 		}
 	}
+}
+
+uint32_t internal_folded_hash(const char *name)
+{
+	uint8_t folded[MODEL_NAME_MAX];
+	size_t bytes = strnlen(name, sizeof folded);
+	for (size_t i = 0; i < bytes; i++)
+		folded[i] = (uint8_t)name[i] | 0x20;
+	return (uint32_t)hash_mixed(folded, bytes, 0);
 }

@@ -3,7 +3,7 @@
  *
  * An OFFER of a running lease leaves no trace in the state. So the answer follows the order in which
  * apply_choose.c chooses. */
-#include "store/model/keep.h"
+#include "store/model/internal.h"
 #include "store/model/levels.h"
 #include <string.h>
 
@@ -33,7 +33,7 @@ static enum offer_rank offer_rank_of(const struct offer_search *search, const Px
 		return OFFER_NOT;
 	if (model_reserved_ip(model, subnet, search->who) == record->ip)
 		return OFFER_RESERVED;
-	if (record->state == PXE__LEASE_STATE__LEASE_OFFERED)
+	if (record->state == OFFERED)
 		return OFFER_HELD;
 	bool is_renewed = model_host_of_ip(model, record->ip) == NULL &&
 			  model_pool_for(model, subnet, search->who, record->ip) != NULL &&

@@ -1,23 +1,13 @@
 /* store/model/lookup_reserve.c: reading of reserves, and of what a node may do without the quorum.
  * Pure. */
-#include "store/model/keep.h"
+#include "store/model/internal.h"
 #include "store/model/levels.h"
 
 const Pxe__Block *model_block(const struct model *model, uint64_t serial)
 {
 	uint8_t key[RECORD_KEY_MAX];
 	size_t bytes = record_key_u64(RECORD_BLOCK, serial, key);
-	return (const Pxe__Block *)keep_find(model, RECORD_BLOCK, key + 1, bytes - 1);
-}
-
-uint64_t model_window_bits(uint32_t window_ip, uint32_t first, uint32_t last)
-{
-	if (last < window_ip || first > window_ip + (MODEL_BLOCK_IPS - 1))
-		return 0;
-	unsigned low = first > window_ip ? first - window_ip : 0;
-	unsigned high =
-		last - window_ip < MODEL_BLOCK_IPS - 1 ? last - window_ip : MODEL_BLOCK_IPS - 1;
-	return UINT64_MAX >> (MODEL_BLOCK_IPS - 1 - (high - low)) << low;
+	return internal_find(model, RECORD_BLOCK, key + 1, bytes - 1);
 }
 
 uint64_t model_block_usable(
@@ -42,12 +32,10 @@ uint64_t model_block_usable(
 void model_each_block(const struct model *model, uint64_t owner,
 	bool (*visit)(void *ctx, const Pxe__Block *block), void *ctx)
 {
-	const struct shelf *blocks = &model->shelf[RECORD_BLOCK];
-	for (size_t i = 0; i < blocks->count; i++) {
-		const Pxe__Block *block = (const Pxe__Block *)blocks->records[i]->message;
+	const Pxe__Block *block;
+	for (size_t i = 0; (block = internal_at(model, RECORD_BLOCK, i)) != NULL; i++)
 		if ((owner == 0 || block->owner == owner) && !visit(ctx, block))
 			return;
-	}
 }
 
 uint64_t model_reserve_held(const struct model *model, uint64_t owner)
@@ -64,6 +52,25 @@ bool internal_lease_is_of(
 		return true;
 	const Pxe__Host *host = model_machine_of(model, who);
 	return host != NULL && internal_machine_of_lease(model, record) == host;
+}
+
+/* A circuit is a port: who is at it may be another machine by now. */
+static bool lookup_hold_lists(const Pxe__Hold *hold, const Pxe__ClientInfo *who)
+{
+	return internal_has_bytes(hold->mac, hold->n_mac, who->mac) ||
+	       (who->client_id.len > 0 &&
+		       internal_has_bytes(hold->client_id, hold->n_client_id, who->client_id)) ||
+	       (who->uuid.len == 16 && internal_same_bytes(hold->uuid, who->uuid));
+}
+
+bool internal_hold_admits(const struct model *model, uint32_t ip, const Pxe__ClientInfo *who)
+{
+	size_t cursor = 0;
+	const Pxe__Hold *hold;
+	while ((hold = reserve_map_next_hold(&model->reserves, ip, &cursor)) != NULL)
+		if (!lookup_hold_lists(hold, who))
+			return false;
+	return true;
 }
 
 bool model_is_fixed_to(const struct model *model, const Pxe__Subnet *subnet,

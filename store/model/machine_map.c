@@ -1,6 +1,6 @@
 #include "store/model/machine_map.h"
 
-#include "store/model/keep.h"
+#include "store/model/internal.h"
 #include <assert.h>
 #include <string.h>
 

@@ -1,15 +1,14 @@
 /* store/model/model.c: life of the model, batches, and the way of each command to its file. Pure.
  */
 #include "proto/base/mem.h"
-#include "store/model/keep.h"
+#include "store/model/mutate.h"
 #include "store/model/state_level_fields.h"
 #include <assert.h>
 #include <string.h>
 
 struct model *model_new(void)
 {
-	struct model *model = mem_calloc(1, sizeof(*model));
-	return model;
+	return mem_calloc(1, sizeof(struct model));
 }
 
 void model_clear(struct model *model)
@@ -19,7 +18,7 @@ void model_clear(struct model *model)
 	reserve_map_fini(&model->reserves);
 	machine_map_fini(&model->machines);
 	hash_table_fini(&model->hosts_by_folded_name);
-	for (size_t i = 0; i < INTERNAL_KINDS; i++)
+	for (size_t i = 0; i < RECORD_KINDS; i++)
 		shelf_fini(&model->shelf[i]);
 	lease_table_fini(&model->leases);
 	for (size_t i = 0; i < MODEL_REQUESTS_MAX; i++)
@@ -55,20 +54,13 @@ void model_swap(struct model *a, struct model *b)
 	free(was);
 }
 
-int model_load(struct model *model, const uint8_t *key, size_t key_bytes, const uint8_t *value,
-	size_t value_bytes)
-{
-	assert(model != NULL && key != NULL && (value != NULL || value_bytes == 0));
-	return keep_load(model, key, key_bytes, value, value_bytes);
-}
-
 void model_bootstrap(struct model *model, const Pxe__Settings *settings, const Pxe__Member *first,
 	uint32_t level, uint64_t stamp_ms, const struct model_sink *sink)
 {
 	assert(model != NULL && settings != NULL && first != NULL && level > 0);
 	assert(model_settings(model) == NULL);
-	Pxe__Settings *own = (Pxe__Settings *)keep_copy(&settings->base);
-	Pxe__Member *member = (Pxe__Member *)keep_copy(&first->base);
+	Pxe__Settings *own = message_copy(&settings->base);
+	Pxe__Member *member = message_copy(&first->base);
 	member->id = 1;
 	member->joined_ms = stamp_ms;
 	member->removing = member->forced = member->standby = member->draining = false;
@@ -77,9 +69,9 @@ void model_bootstrap(struct model *model, const Pxe__Settings *settings, const P
 	model->stamp_ms = stamp_ms;
 	model->revision = 1;
 	model->level = level == STATE_LEVEL_FIRST ? 0 : level;
-	keep_message(model, sink, RECORD_SETTINGS, &own->base);
-	keep_message(model, sink, RECORD_MEMBER, &member->base);
 	struct apply a = {.model = model, .sink = sink, .now_ms = stamp_ms};
+	mutate_put(&a, RECORD_SETTINGS, &own->base);
+	mutate_put(&a, RECORD_MEMBER, &member->base);
 	internal_place_on_settings(&a, own); /* writes the clock */
 }
 
@@ -89,21 +81,7 @@ void model_begin(struct model *model, uint64_t stamp_ms, const struct model_sink
 	if (stamp_ms <= model->stamp_ms)
 		return;
 	model->stamp_ms = stamp_ms;
-	keep_clock(model, sink);
-}
-
-static Pxe__Verdict model_apply_lease(struct apply *a)
-{
-	const Pxe__Command *command = a->command;
-	if (command->op_case == PXE__COMMAND__OP_OFFER)
-		return apply_lease_offer(a, command->offer);
-	if (command->op_case == PXE__COMMAND__OP_BIND)
-		return apply_lease_bind(a, command->bind);
-	if (command->op_case == PXE__COMMAND__OP_RELEASE)
-		return apply_lease_release(a, command->release);
-	if (command->op_case == PXE__COMMAND__OP_DECLINE)
-		return apply_lease_decline(a, command->decline);
-	return apply_lease_sweep(a, command->sweep);
+	mutate_put_clock(&(struct apply){.model = model, .sink = sink});
 }
 
 static bool model_is_of_nodes(const Pxe__Command *command)
@@ -144,49 +122,45 @@ static bool model_admits(struct apply *a)
 	return false;
 }
 
-static Pxe__Verdict model_apply_vault(struct apply *a)
+/* Below its level a command is refused, exactly as by the versions that do not know it. */
+static bool model_has_op(const struct model *model, const Pxe__Command *command)
 {
-	const Pxe__Command *command = a->command;
-	if (command->op_case == PXE__COMMAND__OP_VAULT_KEY)
-		return apply_vault_key(a, command->vault_key);
-	if (command->op_case == PXE__COMMAND__OP_VAULT_SHARE)
-		return apply_vault_share(a, command->vault_share);
-	if (command->op_case == PXE__COMMAND__OP_SECRET_PUT)
-		return apply_secret_put(a, command->secret_put);
-	if (command->op_case == PXE__COMMAND__OP_API_KEY_CHANGE)
-		return apply_api_key_change(a, command->api_key_change);
-	if (command->op_case == PXE__COMMAND__OP_API_KEY_END)
-		return apply_api_key_end(a, command->api_key_end);
-	return apply_secret_remove(a, command->secret_remove);
+	switch ((int)command->op_case) {
+	case PXE__COMMAND__OP_CHANGE_SET: return state_level_is(model, STATE_LEVEL_SETS);
+	case PXE__COMMAND__OP_HOST_RENAME: return state_level_is(model, STATE_LEVEL_RENAMES);
+	case PXE__COMMAND__OP_LEASES_KNOWN: return state_level_is(model, STATE_LEVEL_KNOWN);
+	case PXE__COMMAND__OP_API_KEY_CHANGE:
+	case PXE__COMMAND__OP_API_KEY_END:
+	case PXE__COMMAND__OP_VAULT_KEY:
+	case PXE__COMMAND__OP_VAULT_SHARE:
+	case PXE__COMMAND__OP_SECRET_PUT:
+	case PXE__COMMAND__OP_SECRET_REMOVE: return state_level_is(model, STATE_LEVEL_VAULT);
+	default: return true;
+	}
 }
 
 static Pxe__Verdict model_apply_op(struct apply *a)
 {
 	const Pxe__Command *command = a->command;
 	if (command->op_case != PXE__COMMAND__OP__NOT_SET && command->offer == NULL)
-		return internal_refuse(
-			a, PXE__VERDICT__VERDICT_INVALID, "the command has no content");
+		return internal_refuse(a, INVALID, "the command has no content");
 	if (!model_command_is_sound(command))
-		return internal_refuse(a, PXE__VERDICT__VERDICT_INVALID,
-			"the command is malformed: one of its fields has no number");
+		return internal_refuse(
+			a, INVALID, "the command is malformed: one of its fields has no number");
 	if (!model_admits(a))
 		return PXE__VERDICT__VERDICT_UNSUPPORTED;
-	switch (command->op_case) {
-	case PXE__COMMAND__OP_OFFER:
-	case PXE__COMMAND__OP_BIND:
-	case PXE__COMMAND__OP_RELEASE:
-	case PXE__COMMAND__OP_DECLINE:
-	case PXE__COMMAND__OP_SWEEP: return model_apply_lease(a);
+	Pxe__Command__OpCase op =
+		model_has_op(a->model, command) ? command->op_case : PXE__COMMAND__OP__NOT_SET;
+	switch (op) {
+	case PXE__COMMAND__OP_OFFER: return apply_lease_offer(a, command->offer);
+	case PXE__COMMAND__OP_BIND: return apply_lease_bind(a, command->bind);
+	case PXE__COMMAND__OP_RELEASE: return apply_lease_release(a, command->release);
+	case PXE__COMMAND__OP_DECLINE: return apply_lease_decline(a, command->decline);
+	case PXE__COMMAND__OP_SWEEP: return apply_lease_sweep(a, command->sweep);
 	case PXE__COMMAND__OP_PUT: return apply_put(a, command->put);
 	case PXE__COMMAND__OP_REMOVE: return apply_delete(a, command->remove);
-	case PXE__COMMAND__OP_CHANGE_SET:
-		if (state_level_is(a->model, STATE_LEVEL_SETS))
-			return apply_set(a, command->change_set);
-		break;
-	case PXE__COMMAND__OP_HOST_RENAME:
-		if (state_level_is(a->model, STATE_LEVEL_RENAMES))
-			return apply_rename(a, command->host_rename);
-		break;
+	case PXE__COMMAND__OP_CHANGE_SET: return apply_set(a, command->change_set);
+	case PXE__COMMAND__OP_HOST_RENAME: return apply_rename(a, command->host_rename);
 	case PXE__COMMAND__OP_IMAGE_STAGE: return apply_image_stage(a, command->image_stage);
 	case PXE__COMMAND__OP_IMAGE_HELD: return apply_image_held(a, command->image_held);
 	case PXE__COMMAND__OP_IMAGE_PUBLISH: return apply_image_publish(a, command->image_publish);
@@ -197,10 +171,7 @@ static Pxe__Verdict model_apply_op(struct apply *a)
 	case PXE__COMMAND__OP_MEMBER_GONE: return apply_member_gone(a, command->member_gone);
 	case PXE__COMMAND__OP_MEMBER_SET: return apply_member_set(a, command->member_set);
 	case PXE__COMMAND__OP_RECOVER: return apply_recover(a, command->recover);
-	case PXE__COMMAND__OP_LEASES_KNOWN:
-		if (state_level_is(a->model, STATE_LEVEL_KNOWN))
-			return apply_known(a, command->leases_known);
-		break;
+	case PXE__COMMAND__OP_LEASES_KNOWN: return apply_known(a, command->leases_known);
 	case PXE__COMMAND__OP_RESERVE_GIVE: return apply_reserve_give(a, command->reserve_give);
 	case PXE__COMMAND__OP_RESERVE_RETURN:
 		return apply_reserve_return(a, command->reserve_return);
@@ -217,14 +188,12 @@ static Pxe__Verdict model_apply_op(struct apply *a)
 	case PXE__COMMAND__OP_PLACE_TAKEN: return apply_place_taken(a, command->place_taken);
 	case PXE__COMMAND__OP_LEVEL_RAISE: return apply_level_raise(a, command->level_raise);
 	case PXE__COMMAND__OP_API_KEY_CHANGE:
-	case PXE__COMMAND__OP_API_KEY_END:
-	case PXE__COMMAND__OP_VAULT_KEY:
-	case PXE__COMMAND__OP_VAULT_SHARE:
-	case PXE__COMMAND__OP_SECRET_PUT:
-	case PXE__COMMAND__OP_SECRET_REMOVE:
-		if (state_level_is(a->model, STATE_LEVEL_VAULT))
-			return model_apply_vault(a);
-		break;
+		return apply_api_key_change(a, command->api_key_change);
+	case PXE__COMMAND__OP_API_KEY_END: return apply_api_key_end(a, command->api_key_end);
+	case PXE__COMMAND__OP_VAULT_KEY: return apply_vault_key(a, command->vault_key);
+	case PXE__COMMAND__OP_VAULT_SHARE: return apply_vault_share(a, command->vault_share);
+	case PXE__COMMAND__OP_SECRET_PUT: return apply_secret_put(a, command->secret_put);
+	case PXE__COMMAND__OP_SECRET_REMOVE: return apply_secret_remove(a, command->secret_remove);
 	case PXE__COMMAND__OP__NOT_SET:
 	case _PXE__COMMAND__OP__CASE_IS_INT_SIZE:
 	default: break;
@@ -251,18 +220,13 @@ void model_apply(struct model *model, const Pxe__Command *command, const struct 
 		return;
 	}
 	if (command->request_id.len != 0 && command->request_id.len != 16)
-		ret_result->verdict = internal_refuse(&a, PXE__VERDICT__VERDICT_INVALID,
+		ret_result->verdict = internal_refuse(&a, INVALID,
 			"request id has %zu bytes: give 16 or none", command->request_id.len);
 	else
 		ret_result->verdict = model_apply_op(&a);
 	put_choice_free(a.choice);
 	ret_result->revision = model->revision;
 	dedup_remember(&a);
-}
-
-void model_digest(const struct model *model, uint8_t ret_digest[32])
-{
-	keep_digest(model, ret_digest);
 }
 
 uint64_t model_stamp_ms(const struct model *model)

@@ -184,6 +184,9 @@ size_t model_lease_count(const struct model *model);
 /* Lookups. Pointers are borrowed and valid until the next model_apply(), model_begin(),
  * model_load(), model_swap() or model_clear(). NULL or false: none. */
 const Pxe__Settings *model_settings(const struct model *model);
+/* An object of any kind whose key is a name; or the settings, for which `name` is ignored. */
+const ProtobufCMessage *model_object(
+	const struct model *model, Pxe__ObjectKind object, const char *name);
 const Pxe__Member *model_member(const struct model *model, uint64_t id);
 const Pxe__Member *model_member_named(const struct model *model, const char *name);
 size_t model_members(

@@ -1,6 +1,9 @@
 #include "store/model/pool_fill.h"
 
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "store/model/internal.h"
+#include <assert.h>
 
 /* Looking for the lease of an address takes as long as reading so many leases in a row. */
 #define POOL_FILL_LEASES_PER_LOOK 8
@@ -76,12 +79,48 @@ static void pool_fill_count(struct fill *fill)
 
 /* ---- one by one ---- */
 
+static void pool_bit_set(struct pool_span *span, size_t bit, enum pool_use now)
+{
+	for (enum pool_use use = 0; use < POOL_USES; use++) {
+		if (pool_map_is(span, span->first + (uint32_t)bit, use) == (use == now))
+			continue;
+		span->bits[use][bit / 64] ^= UINT64_C(1) << (bit % 64);
+		if (use == now)
+			span->count[use]++;
+		else
+			span->count[use]--;
+	}
+}
+
+static enum pool_use pool_use_of(const struct model *model, const struct pool_span *span,
+	const Pxe__Subnet *subnet, uint32_t ip)
+{
+	bool is_leased = lease_table_find(&model->leases, ip) != NULL;
+	if (!is_leased && (subnet == NULL || internal_pool_excludes(span->pool, ip) ||
+				  internal_never_leased(model, subnet, ip)))
+		return POOL_NEVER;
+	if (internal_reservation(model, ip) != NULL)
+		return POOL_RESERVED;
+	if (is_leased)
+		return POOL_LEASED;
+	if (model_block_of(model, ip) != NULL || reserve_map_has_hold(&model->reserves, ip))
+		return POOL_KEPT;
+	return POOL_FREE;
+}
+
+void pool_fill_one(
+	const struct model *model, struct pool_span *span, const Pxe__Subnet *subnet, uint32_t ip)
+{
+	assert(ip >= span->first && ip <= span->last);
+	pool_bit_set(span, ip - span->first, pool_use_of(model, span, subnet, ip));
+}
+
 /* Never stops a visit. */
 static bool pool_fill_judge(void *ctx, uint32_t ip)
 {
 	struct fill *fill = ctx;
 	if (ip >= fill->span->first && ip <= fill->span->last)
-		pool_map_judge(fill->model, fill->span, fill->subnet, ip);
+		pool_fill_one(fill->model, fill->span, fill->subnet, ip);
 	return false;
 }
 
@@ -117,7 +156,8 @@ static void pool_fill_judge_exceptions(struct fill *fill)
 
 /* ---- the whole ---- */
 
-void pool_fill_again(const struct model *model, struct pool_span *span)
+/* Leased addresses stay leased, whatever the configuration says. */
+static void pool_fill_again(const struct model *model, struct pool_span *span)
 {
 	const Pxe__Pool *pool = span->pool;
 	struct fill fill = {.model = model,
@@ -143,7 +183,8 @@ static void pool_fill_leased(struct pool_span *span, const struct lease_record *
 	span->bits[POOL_LEASED][bit / 64] |= UINT64_C(1) << (bit % 64);
 }
 
-void pool_fill_new(const struct model *model, struct pool_span *span)
+/* For a span whose bits are all 0. */
+static void pool_fill_new(const struct model *model, struct pool_span *span)
 {
 	const struct lease_table *leases = &model->leases;
 	if (span->last - span->first < leases->count / POOL_FILL_LEASES_PER_LOOK)
@@ -153,4 +194,110 @@ void pool_fill_new(const struct model *model, struct pool_span *span)
 		for (size_t i = 0; i < leases->count; i++)
 			pool_fill_leased(span, lease_table_at(leases, i));
 	pool_fill_again(model, span);
+}
+
+/* ---- changes of records ---- */
+
+void pool_fill_on_ip(struct model *model, uint32_t ip)
+{
+	const struct pool_span *found = pool_map_span_of(&model->pools, ip);
+	if (found == NULL)
+		return;
+	struct pool_span *span = &model->pools.spans[found - model->pools.spans];
+	pool_fill_one(model, span, model_subnet(model, span->pool->subnet), ip);
+}
+
+static void pool_subnet_drop(struct pool_map *map, const Pxe__Subnet *subnet)
+{
+	size_t at = 0;
+	while (at < map->subnet_count && map->subnets[at].subnet != subnet)
+		at++;
+	if (at == map->subnet_count)
+		return;
+	free(map->subnets[at].held.share);
+	ARRAY_REMOVE(map->subnets, map->subnet_count, at);
+}
+
+static void pool_subnet_insert(struct model *model, const Pxe__Subnet *subnet)
+{
+	struct pool_map *map = &model->pools;
+	struct pool_subnet entry = {.subnet = subnet};
+	internal_subnet_range(subnet, &entry.first, &entry.last);
+	held_count_fill_subnet(model, &entry);
+	size_t at = pool_map_subnet_from(map, entry.first);
+	ARRAY_INSERT(map->subnets, map->subnet_count, at);
+	map->subnets[at] = entry;
+}
+
+void pool_fill_on_subnet(struct model *model, const Pxe__Subnet *old, const Pxe__Subnet *now)
+{
+	struct pool_map *map = &model->pools;
+	if (old != NULL)
+		pool_subnet_drop(map, old);
+	if (now != NULL)
+		pool_subnet_insert(model, now);
+	const char *name = now != NULL ? now->name : old->name;
+	for (size_t i = 0; i < map->span_count; i++)
+		if (strcmp(map->spans[i].pool->subnet, name) == 0)
+			pool_fill_again(model, &map->spans[i]);
+}
+
+static void pool_span_drop(struct pool_map *map, const Pxe__Pool *pool)
+{
+	size_t at = 0;
+	while (at < map->span_count && map->spans[at].pool != pool)
+		at++;
+	if (at == map->span_count)
+		return;
+	map->address_count -= pool_span_size(&map->spans[at]);
+	free(map->spans[at].bits[0]);
+	ARRAY_REMOVE(map->spans, map->span_count, at);
+}
+
+static struct pool_span *pool_span_insert(struct model *model, const Pxe__Pool *pool)
+{
+	struct pool_map *map = &model->pools;
+	struct pool_span span = {.first = msg_ip4_get(pool->first_ip),
+		.last = msg_ip4_get(pool->last_ip),
+		.pool = pool};
+	assert(span.first <= span.last);
+	held_count_fill_span(model, &span);
+	size_t words = (pool_span_size(&span) + 63) / 64;
+	span.bits[0] = mem_calloc(POOL_USES * words, sizeof(uint64_t));
+	for (size_t use = 1; use < POOL_USES; use++)
+		span.bits[use] = span.bits[0] + use * words;
+	size_t at = pool_map_span_from(map, span.first);
+	ARRAY_INSERT(map->spans, map->span_count, at);
+	map->spans[at] = span;
+	map->address_count += pool_span_size(&span);
+	return &map->spans[at];
+}
+
+/* The span of a pool that stays where it is; NULL: it does not. */
+static struct pool_span *pool_span_keep(
+	struct pool_map *map, const Pxe__Pool *old, const Pxe__Pool *now)
+{
+	if (old == NULL || now == NULL || !internal_same_bytes(old->first_ip, now->first_ip) ||
+		!internal_same_bytes(old->last_ip, now->last_ip))
+		return NULL;
+	size_t at = 0;
+	while (at < map->span_count && map->spans[at].pool != old)
+		at++;
+	if (at == map->span_count)
+		return NULL;
+	map->spans[at].pool = now;
+	return &map->spans[at];
+}
+
+void pool_fill_on_pool(struct model *model, const Pxe__Pool *old, const Pxe__Pool *now)
+{
+	struct pool_span *span = pool_span_keep(&model->pools, old, now);
+	if (span != NULL) {
+		pool_fill_again(model, span);
+		return;
+	}
+	if (old != NULL)
+		pool_span_drop(&model->pools, old);
+	if (now != NULL)
+		pool_fill_new(model, pool_span_insert(model, now));
 }

@@ -1,18 +1,21 @@
-/* store/model/pool_fill.h: the uses of all addresses of a pool, found anew when it or its subnet
- * has changed.
+/* store/model/pool_fill.h: keeps the pool map consistent with the records. Pure.
  *
- * Pure. The result is that of pool_map_judge() for each address, but a pool may have a million of
- * them and nobody is answered meanwhile: most are taken 64 at a time, and only those that some
- * record names are judged one by one.
+ * When a pool or its subnet changes, the use of all its addresses is computed again. A pool may have
+ * a million addresses and no request is served meanwhile, so most are handled 64 at a time, and only
+ * those that some record names are handled one by one.
  */
 #ifndef STORE_MODEL_POOL_FILL_H
 #define STORE_MODEL_POOL_FILL_H
 
 #include "store/model/pool_map.h"
 
-/* Of a span whose bits are all 0. */
-void pool_fill_new(const struct model *model, struct pool_span *span);
-/* Of one that was filled before. What is leased stays so, whatever the configuration says. */
-void pool_fill_again(const struct model *model, struct pool_span *span);
+/* Follow a change of records that has been made: the message before and after, NULL for none. */
+void pool_fill_on_subnet(struct model *model, const Pxe__Subnet *old, const Pxe__Subnet *now);
+void pool_fill_on_pool(struct model *model, const Pxe__Pool *old, const Pxe__Pool *now);
+/* The address's lease, reservation, block, holds, or use by the cluster itself changed. */
+void pool_fill_on_ip(struct model *model, uint32_t ip);
+/* Set the use of an address of the span as the records have it. subnet: its pool's, NULL: none. */
+void pool_fill_one(
+	const struct model *model, struct pool_span *span, const Pxe__Subnet *subnet, uint32_t ip);
 
 #endif

@@ -1,23 +1,15 @@
 #include "store/model/pool_map.h"
 
-#include "proto/base/mem.h"
-#include "store/model/internal.h"
-#include "store/model/pool_fill.h"
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
-
-static size_t pool_span_size(const struct pool_span *span)
-{
-	return (size_t)(span->last - span->first) + 1;
-}
 
 void pool_map_fini(struct pool_map *map)
 {
 	for (size_t i = 0; i < map->span_count; i++)
 		free(map->spans[i].bits[0]);
 	for (size_t i = 0; i < map->subnet_count; i++)
-		held_count_fini(&map->subnets[i].held);
+		free(map->subnets[i].held.share);
 	free(map->spans);
 	free(map->subnets);
 	*map = (struct pool_map){0};
@@ -44,38 +36,6 @@ const struct pool_subnet *pool_map_subnet_of(const struct pool_map *map, uint32_
 	if (at == map->subnet_count || map->subnets[at].first > ip)
 		return NULL;
 	return &map->subnets[at];
-}
-
-static void pool_subnet_drop(struct pool_map *map, const Pxe__Subnet *subnet)
-{
-	size_t at = 0;
-	while (at < map->subnet_count && map->subnets[at].subnet != subnet)
-		at++;
-	if (at == map->subnet_count)
-		return;
-	held_count_fini(&map->subnets[at].held);
-	map->subnet_count--;
-	memmove(&map->subnets[at], &map->subnets[at + 1],
-		(map->subnet_count - at) * sizeof(*map->subnets));
-}
-
-static void pool_subnet_insert(struct model *model, const Pxe__Subnet *subnet)
-{
-	struct pool_map *map = &model->pools;
-	struct pool_subnet entry = {.subnet = subnet};
-	internal_subnet_range(subnet, &entry.first, &entry.last);
-	held_count_fill_subnet(model, &entry);
-	if (map->subnet_count == map->subnet_capacity) {
-		map->subnet_capacity = map->subnet_capacity == 0 ? 16 : 2 * map->subnet_capacity;
-		map->subnets = realloc(map->subnets, map->subnet_capacity * sizeof(*map->subnets));
-		if (map->subnets == NULL)
-			abort();
-	}
-	size_t at = pool_map_subnet_from(map, entry.first);
-	memmove(&map->subnets[at + 1], &map->subnets[at],
-		(map->subnet_count - at) * sizeof(*map->subnets));
-	map->subnets[at] = entry;
-	map->subnet_count++;
 }
 
 /* ---- spans ---- */
@@ -112,29 +72,6 @@ size_t pool_map_spans_in(
 	return end;
 }
 
-static bool pool_bit(const struct pool_span *span, enum pool_use use, size_t bit)
-{
-	return (span->bits[use][bit / 64] >> (bit % 64) & 1) != 0;
-}
-
-static void pool_bit_set(struct pool_span *span, size_t bit, enum pool_use now)
-{
-	for (enum pool_use use = 0; use < POOL_USES; use++) {
-		if (pool_bit(span, use, bit) == (use == now))
-			continue;
-		span->bits[use][bit / 64] ^= UINT64_C(1) << (bit % 64);
-		if (use == now)
-			span->count[use]++;
-		else
-			span->count[use]--;
-	}
-}
-
-bool pool_map_is(const struct pool_span *span, uint32_t ip, enum pool_use use)
-{
-	return pool_bit(span, use, ip - span->first);
-}
-
 bool pool_map_is_free(const struct pool_map *map, uint32_t ip)
 {
 	const struct pool_span *span = pool_map_span_of(map, ip);
@@ -151,119 +88,6 @@ uint32_t pool_map_last_free(const struct pool_span *span)
 			       (uint32_t)__builtin_clzll(bits);
 	}
 	return 0;
-}
-
-static enum pool_use pool_use_of(const struct model *model, const struct pool_span *span,
-	const Pxe__Subnet *subnet, uint32_t ip)
-{
-	bool is_leased = lease_table_find(&model->leases, ip) != NULL;
-	if (!is_leased && (subnet == NULL || internal_pool_excludes(span->pool, ip) ||
-				  internal_never_leased(model, subnet, ip)))
-		return POOL_NEVER;
-	if (internal_reservation(model, ip) != NULL)
-		return POOL_RESERVED;
-	if (is_leased)
-		return POOL_LEASED;
-	if (model_block_of(model, ip) != NULL || reserve_map_has_hold(&model->reserves, ip))
-		return POOL_KEPT;
-	return POOL_FREE;
-}
-
-void pool_map_judge(
-	const struct model *model, struct pool_span *span, const Pxe__Subnet *subnet, uint32_t ip)
-{
-	assert(ip >= span->first && ip <= span->last);
-	pool_bit_set(span, ip - span->first, pool_use_of(model, span, subnet, ip));
-}
-
-void pool_map_on_ip(struct model *model, uint32_t ip)
-{
-	const struct pool_span *found = pool_map_span_of(&model->pools, ip);
-	if (found == NULL)
-		return;
-	struct pool_span *span = &model->pools.spans[found - model->pools.spans];
-	pool_map_judge(model, span, model_subnet(model, span->pool->subnet), ip);
-}
-
-void pool_map_on_subnet(struct model *model, const Pxe__Subnet *old, const Pxe__Subnet *now)
-{
-	struct pool_map *map = &model->pools;
-	if (old != NULL)
-		pool_subnet_drop(map, old);
-	if (now != NULL)
-		pool_subnet_insert(model, now);
-	const char *name = now != NULL ? now->name : old->name;
-	for (size_t i = 0; i < map->span_count; i++)
-		if (strcmp(map->spans[i].pool->subnet, name) == 0)
-			pool_fill_again(model, &map->spans[i]);
-}
-
-static void pool_span_drop(struct pool_map *map, const Pxe__Pool *pool)
-{
-	size_t at = 0;
-	while (at < map->span_count && map->spans[at].pool != pool)
-		at++;
-	if (at == map->span_count)
-		return;
-	map->address_count -= pool_span_size(&map->spans[at]);
-	free(map->spans[at].bits[0]);
-	map->span_count--;
-	memmove(&map->spans[at], &map->spans[at + 1], (map->span_count - at) * sizeof(*map->spans));
-}
-
-static struct pool_span *pool_span_insert(struct model *model, const Pxe__Pool *pool)
-{
-	struct pool_map *map = &model->pools;
-	struct pool_span span = {.first = msg_ip4_get(pool->first_ip),
-		.last = msg_ip4_get(pool->last_ip),
-		.pool = pool};
-	assert(span.first <= span.last);
-	held_count_fill_span(model, &span);
-	if (map->span_count == map->span_capacity) {
-		map->span_capacity = map->span_capacity == 0 ? 16 : 2 * map->span_capacity;
-		map->spans = realloc(map->spans, map->span_capacity * sizeof(*map->spans));
-		if (map->spans == NULL)
-			abort();
-	}
-	size_t words = (pool_span_size(&span) + 63) / 64;
-	span.bits[0] = mem_calloc(POOL_USES * words, sizeof(uint64_t));
-	for (size_t use = 1; use < POOL_USES; use++)
-		span.bits[use] = span.bits[0] + use * words;
-	size_t at = pool_map_span_from(map, span.first);
-	memmove(&map->spans[at + 1], &map->spans[at], (map->span_count - at) * sizeof(*map->spans));
-	map->spans[at] = span;
-	map->span_count++;
-	map->address_count += pool_span_size(&span);
-	return &map->spans[at];
-}
-
-/* The span of a pool that stays where it is; NULL: it does not. */
-static struct pool_span *pool_span_keep(
-	struct pool_map *map, const Pxe__Pool *old, const Pxe__Pool *now)
-{
-	if (old == NULL || now == NULL || !internal_same_bytes(old->first_ip, now->first_ip) ||
-		!internal_same_bytes(old->last_ip, now->last_ip))
-		return NULL;
-	size_t at = 0;
-	while (at < map->span_count && map->spans[at].pool != old)
-		at++;
-	if (at == map->span_count)
-		return NULL;
-	map->spans[at].pool = now;
-	return &map->spans[at];
-}
-
-void pool_map_on_pool(struct model *model, const Pxe__Pool *old, const Pxe__Pool *now)
-{
-	struct pool_span *span = pool_span_keep(&model->pools, old, now);
-	if (span != NULL) {
-		pool_fill_again(model, span);
-		return;
-	}
-	if (old != NULL)
-		pool_span_drop(&model->pools, old);
-	if (now != NULL)
-		pool_fill_new(model, pool_span_insert(model, now));
 }
 
 /* ---- choice ---- */

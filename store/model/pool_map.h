@@ -1,7 +1,7 @@
 /* store/model/pool_map.h: what the addresses of pools are used for, and which may be given out now:
  * subnets and pools by address, and bits of each pool's addresses.
  *
- * Pure, but for the heap memory it owns. Derived from the records, and counted as these change.
+ * Pure, but for the heap memory it owns. Derived from the records; pool_fill.h updates it.
  */
 #ifndef STORE_MODEL_POOL_MAP_H
 #define STORE_MODEL_POOL_MAP_H
@@ -11,8 +11,6 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-
-struct model;
 
 /* Each address of a pool is one of these. */
 enum pool_use {
@@ -48,22 +46,24 @@ struct pool_guard {
 /* All zero is an empty map. */
 struct pool_map {
 	struct pool_span *spans;
-	size_t span_count, span_capacity;
+	size_t span_count;
 	struct pool_subnet *subnets;
-	size_t subnet_count, subnet_capacity;
+	size_t subnet_count;
 	uint64_t address_count; /* of all spans */
 };
 
 void pool_map_fini(struct pool_map *map);
 
-/* Follow a change of records that has been made: the message before and after, NULL for none. */
-void pool_map_on_subnet(struct model *model, const Pxe__Subnet *old, const Pxe__Subnet *now);
-void pool_map_on_pool(struct model *model, const Pxe__Pool *old, const Pxe__Pool *now);
-/* The address's lease, reservation, block, holds, or use by the cluster itself changed. */
-void pool_map_on_ip(struct model *model, uint32_t ip);
-/* Set the use of an address of the span as the records have it. subnet: its pool's, NULL: none. */
-void pool_map_judge(
-	const struct model *model, struct pool_span *span, const Pxe__Subnet *subnet, uint32_t ip);
+static inline size_t pool_span_size(const struct pool_span *span)
+{
+	return (size_t)(span->last - span->first) + 1;
+}
+
+static inline bool pool_map_is(const struct pool_span *span, uint32_t ip, enum pool_use use)
+{
+	uint32_t bit = ip - span->first;
+	return (span->bits[use][bit / 64] >> (bit % 64) & 1) != 0;
+}
 
 /* NULL: none. */
 const struct pool_subnet *pool_map_subnet_of(const struct pool_map *map, uint32_t ip);
@@ -81,7 +81,6 @@ uint64_t pool_map_window(const struct pool_span *span, uint32_t window_ip, enum 
 uint64_t pool_map_window_of(
 	const struct pool_map *map, const char *subnet, uint32_t window_ip, enum pool_use use);
 bool pool_map_is_free(const struct pool_map *map, uint32_t ip);
-bool pool_map_is(const struct pool_span *span, uint32_t ip, enum pool_use use);
 /* The lowest free address of a span at or after `from`; 0: none. */
 uint32_t pool_map_next_free(const struct pool_span *span, uint32_t from);
 /* The highest free address of a span; 0: none. */

@@ -6,13 +6,13 @@
 #define STORE_MODEL_PUT_H
 
 #include "store/model/check.h"
-#include "store/model/keep.h"
+#include "store/model/mutate.h"
 
-Pxe__Verdict put_subnet(struct apply *a, const Pxe__Put *put, const Pxe__Subnet *subnet);
-Pxe__Verdict put_pool(struct apply *a, const Pxe__Put *put, const Pxe__Pool *pool);
-Pxe__Verdict put_host(struct apply *a, const Pxe__Put *put, const Pxe__Host *host);
-/* With an address that the model chooses, unless it has one: the one that its machine has leased,
- * else the last free one of a pool. */
+Pxe__Verdict put_subnet(struct apply *a, const Pxe__Put *put);
+Pxe__Verdict put_pool(struct apply *a, const Pxe__Put *put);
+Pxe__Verdict put_host(struct apply *a, const Pxe__Put *put);
+/* The same, but honours Put.choose_ip: a host without an address gets the one that its machine has
+ * leased, else the last free one of a pool. */
 Pxe__Verdict put_host_choose(struct apply *a, const Pxe__Put *put);
 /* What the host has and `next` has no more is nobody's; its addresses may stay all the same. */
 void put_host_yield(struct apply *a, const Pxe__Host *host, const Pxe__Host *next, bool keeps_ips);
@@ -29,19 +29,31 @@ void put_host_remove(struct apply *a, const Pxe__Host *host);
  * same machine; NULL: nothing is. Nobody gets the rest before all that is not known is over. */
 void put_host_doubt(struct apply *a, const Pxe__Host *known, const Pxe__Host *host);
 
-Pxe__Verdict put_group(struct apply *a, const Pxe__Put *put, const Pxe__Group *group);
-/* Are the profiles there that the menu names? */
-bool put_profile_items(struct apply *a, const Pxe__Profile *profile);
+Pxe__Verdict put_settings(struct apply *a, const Pxe__Put *put);
+Pxe__Verdict put_operator(struct apply *a, const Pxe__Put *put);
+Pxe__Verdict put_token(struct apply *a, const Pxe__Put *put);
 /* The subnet had other addresses before: are its pools and leases still in it, and hosts that
  * reserve one in some subnet? */
 Pxe__Verdict put_subnet_stays(struct apply *a, const Pxe__Subnet *old, const Pxe__Subnet *subnet);
 
-/* One object of any kind; the revision stays. */
-Pxe__Verdict put_object(struct apply *a, const Pxe__Put *put);
-Pxe__Verdict delete_object(struct apply *a, const Pxe__Delete *remove);
+/* delete.c: struct object_kind.on_delete. */
+Pxe__Verdict delete_subnet(struct apply *a, const Pxe__Delete *remove);
+Pxe__Verdict delete_group(struct apply *a, const Pxe__Delete *remove);
+Pxe__Verdict delete_host(struct apply *a, const Pxe__Delete *remove);
+Pxe__Verdict delete_profile(struct apply *a, const Pxe__Delete *remove);
+Pxe__Verdict delete_image(struct apply *a, const Pxe__Delete *remove);
+/* The whole removal for kinds whose key is not a name, or that cannot be removed. */
+Pxe__Verdict delete_other(struct apply *a, const Pxe__Delete *remove);
 /* Does anything need the subnet? It may be off its shelf already. */
 Pxe__Verdict delete_check_subnet(struct apply *a, const Pxe__Subnet *subnet);
-enum record_kind put_kind(const Pxe__Put *put);
+
+/* The object of a Put, whichever member of the oneof it is; NULL: none. */
+static inline const ProtobufCMessage *put_message(const Pxe__Put *put)
+{
+	return put->object_case == PXE__PUT__OBJECT__NOT_SET ? NULL
+							     : (ProtobufCMessage *)put->subnet;
+}
+
 /* The object that the change replaces; NULL: none. */
 const ProtobufCMessage *put_old(const struct apply *a, const Pxe__Put *put);
 /* Refuse a new host name or variable that differs from another only in letter case. */
@@ -53,7 +65,7 @@ ProtobufCMessage *put_keep_old(const struct apply *a, const Pxe__Put *put);
 
 /* Precondition and the limit of the kind. `what` is the kind as pxectl calls it; the name was
  * checked. */
-Pxe__Verdict put_admit(struct apply *a, const Pxe__Put *put, bool exists, enum record_kind kind,
-	size_t max, const char *what, const char *name);
+Pxe__Verdict put_admit(
+	struct apply *a, const Pxe__Put *put, size_t max, const char *what, const char *name);
 
 #endif

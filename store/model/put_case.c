@@ -10,38 +10,18 @@
 #include <string.h>
 #include <strings.h>
 
-#define OK PXE__VERDICT__VERDICT_OK
-
-static uint32_t case_hash(const char *name)
-{
-	uint8_t folded[MODEL_NAME_MAX];
-	size_t bytes = strnlen(name, sizeof folded);
-	for (size_t i = 0; i < bytes; i++)
-		folded[i] = (uint8_t)name[i] | 0x20;
-	return (uint32_t)hash_mixed(folded, bytes, 0);
-}
-
-void internal_case_on_host(struct model *model, const Pxe__Host *old, const Pxe__Host *now)
-{
-	if (old != NULL)
-		hash_table_remove(&model->hosts_by_folded_name, case_hash(old->name), old);
-	if (now != NULL)
-		hash_table_put(
-			&model->hosts_by_folded_name, case_hash(now->name), (void *)(uintptr_t)now);
-}
-
 Pxe__Verdict put_check_host_case(struct apply *a, const char *name, const Pxe__Host *except)
 {
 	const Pxe__Host *host, *twin = NULL;
 	size_t cursor = 0;
-	while ((host = hash_table_next(
-			&a->model->hosts_by_folded_name, case_hash(name), &cursor)) != NULL)
+	while ((host = hash_table_next(&a->model->hosts_by_folded_name, internal_folded_hash(name),
+			&cursor)) != NULL)
 		if (host != except && strcasecmp(host->name, name) == 0 &&
 			(twin == NULL || strcmp(host->name, twin->name) < 0))
 			twin = host;
 	if (twin == NULL)
 		return OK;
-	return internal_refuse(a, PXE__VERDICT__VERDICT_CONFLICT,
+	return internal_refuse(a, CONFLICT,
 		"host %s exists, and %s differs from it only in letter case: use that spelling, or "
 		"choose another name",
 		twin->name, name);
@@ -69,7 +49,7 @@ static Pxe__Verdict case_check_variables(
 			if (strcasecmp(first, second) == 0 && strcmp(first, second) != 0 &&
 				rule_is_variable_name(first) &&
 				!(case_has_variable(old, first) && case_has_variable(old, second)))
-				return internal_refuse(a, PXE__VERDICT__VERDICT_INVALID,
+				return internal_refuse(a, INVALID,
 					"the variables %s and %s differ only in letter case: use "
 					"one spelling, or rename one",
 					first, second);
@@ -90,14 +70,13 @@ static bool case_is_from_site_file(const ProtobufCMessage *old, const ProtobufCM
 
 Pxe__Verdict put_check_case(struct apply *a, const Pxe__Put *put)
 {
-	if (!state_level_is(a->model, STATE_LEVEL_ONE_SPELLING) || put->subnet == NULL ||
-		put->object_case == PXE__PUT__OBJECT__NOT_SET)
+	if (!state_level_is(a->model, STATE_LEVEL_ONE_SPELLING) || put_message(put) == NULL)
 		return OK;
 	const ProtobufCMessage *old = put_old(a, put);
-	if (case_is_from_site_file(old, &put->subnet->base))
+	if (case_is_from_site_file(old, put_message(put)))
 		return OK;
 	Pxe__Verdict verdict = OK;
 	if (put->object_case == PXE__PUT__OBJECT_HOST && old == NULL)
 		verdict = put_check_host_case(a, put->host->name, NULL);
-	return verdict != OK ? verdict : case_check_variables(a, old, &put->subnet->base);
+	return verdict != OK ? verdict : case_check_variables(a, old, put_message(put));
 }

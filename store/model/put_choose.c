@@ -164,11 +164,11 @@ static bool choose_as_it_is(const struct apply *a, Pxe__Host *host)
 	if (old == NULL || old->ip.len == 0 ||
 		model_subnet_of(a->model, msg_ip4_get(old->ip)) == NULL)
 		return false;
-	keep_set_data(&host->ip, old->ip.data, old->ip.len);
+	message_set_data(&host->ip, old->ip.data, old->ip.len);
 	host->more_ip = mem_calloc(old->n_more_ip + 1, sizeof *host->more_ip);
 	for (size_t i = 0; i < old->n_more_ip; i++)
 		host->more_ip[host->n_more_ip++] =
-			keep_data(old->more_ip[i].data, old->more_ip[i].len);
+			message_data(old->more_ip[i].data, old->more_ip[i].len);
 	return true;
 }
 
@@ -176,26 +176,29 @@ Pxe__Verdict put_host_choose(struct apply *a, const Pxe__Put *put)
 {
 	struct rule rule = check_rule(a);
 	uint8_t bytes[4];
-	if (put->host->ip.len != 0 || put->host->n_more_ip != 0)
-		return put_host(a, put, put->host);
+	if (!put->choose_ip || !state_level_is(a->model, STATE_LEVEL_CHOOSES) ||
+		put->host->ip.len != 0 || put->host->n_more_ip != 0)
+		return put_host(a, put);
 	if (!rule_host(&rule, put->host)) /* before any of it is believed */
-		return PXE__VERDICT__VERDICT_INVALID;
-	Pxe__Host *host = (Pxe__Host *)keep_copy(&put->host->base);
-	Pxe__Verdict verdict = PXE__VERDICT__VERDICT_OK;
+		return INVALID;
+	Pxe__Host *host = message_copy(&put->host->base);
+	Pxe__Verdict verdict = OK;
 	if (!choose_as_it_is(a, host)) {
 		struct put_choice *choice = choose_begin(a);
 		uint32_t ip = choose_lease(a, choice, host);
 		ip = ip != 0 ? ip : choose_free(a->model);
 		ip = ip != 0 ? ip : choose_in_reserve(a->model, choice);
 		msg_ip4_put(ip, bytes);
-		keep_set_data(&host->ip, bytes, sizeof bytes);
+		message_set_data(&host->ip, bytes, sizeof bytes);
 		if (ip == 0)
 			verdict = internal_refuse(a, PXE__VERDICT__VERDICT_POOL_FULL,
 				"no pool has a free address for host %s: see pxectl status",
 				host->name);
 	}
-	if (verdict == PXE__VERDICT__VERDICT_OK)
-		verdict = put_host(a, put, host);
+	Pxe__Put chosen = *put;
+	chosen.host = host;
+	if (verdict == OK)
+		verdict = put_host(a, &chosen);
 	pxe__host__free_unpacked(host, NULL);
 	return verdict;
 }

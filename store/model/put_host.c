@@ -6,10 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define OK       PXE__VERDICT__VERDICT_OK
-#define INVALID  PXE__VERDICT__VERDICT_INVALID
-#define CONFLICT PXE__VERDICT__VERDICT_CONFLICT
-
 /* Has another host one of them? `what`: "client id". */
 static Pxe__Verdict put_check_ids(struct apply *a, const Pxe__Host *host, const char *what,
 	enum record_kind kind, const ProtobufCBinaryData *ids, size_t count)
@@ -104,20 +100,12 @@ static Pxe__Verdict put_check_reservation(struct apply *a, const Pxe__Host *host
 	return verdict;
 }
 
-static bool put_has(const ProtobufCBinaryData *list, size_t count, ProtobufCBinaryData data)
-{
-	for (size_t i = 0; i < count; i++)
-		if (internal_same_bytes(list[i], data))
-			return true;
-	return false;
-}
-
 static bool put_same(const ProtobufCBinaryData *list, size_t count,
 	const ProtobufCBinaryData *other, size_t other_count)
 {
 	bool is_same = count == other_count;
 	for (size_t i = 0; is_same && i < count; i++)
-		is_same = put_has(other, other_count, list[i]);
+		is_same = internal_has_bytes(other, other_count, list[i]);
 	return is_same;
 }
 
@@ -132,17 +120,17 @@ static bool put_has_ip(const Pxe__Host *host, ProtobufCBinaryData ip)
 void put_host_index(struct apply *a, const Pxe__Host *host, const Pxe__Host *old)
 {
 	for (size_t i = 0; i < host->n_mac; i++)
-		keep_text(a->model, a->sink, RECORD_HOST_MAC, host->mac[i], host->name);
+		mutate_put_text(a, RECORD_HOST_MAC, host->mac[i], host->name);
 	for (size_t i = 0; i < host->n_client_id; i++)
-		keep_text(a->model, a->sink, RECORD_HOST_CLIENT_ID, host->client_id[i], host->name);
+		mutate_put_text(a, RECORD_HOST_CLIENT_ID, host->client_id[i], host->name);
 	for (size_t i = 0; i < host->n_circuit_id; i++)
-		keep_text(a->model, a->sink, RECORD_HOST_CIRCUIT, host->circuit_id[i], host->name);
+		mutate_put_text(a, RECORD_HOST_CIRCUIT, host->circuit_id[i], host->name);
 	if (host->uuid.len != 0)
-		keep_text(a->model, a->sink, RECORD_HOST_UUID, host->uuid, host->name);
+		mutate_put_text(a, RECORD_HOST_UUID, host->uuid, host->name);
 	for (size_t i = 0; i < internal_host_ips(host); i++) {
 		ProtobufCBinaryData ip = internal_host_ip(host, i);
 		if (ip.len != 0 && !put_has_ip(old, ip))
-			keep_text(a->model, a->sink, RECORD_HOST_IP, ip, host->name);
+			mutate_put_text(a, RECORD_HOST_IP, ip, host->name);
 	}
 }
 
@@ -150,8 +138,8 @@ static void put_unindex_list(struct apply *a, enum record_kind kind, const Proto
 	size_t count, const ProtobufCBinaryData *now, size_t now_count)
 {
 	for (size_t i = 0; i < count; i++)
-		if (!put_has(now, now_count, old[i]))
-			keep_remove(a->model, a->sink, kind, old[i].data, old[i].len);
+		if (!internal_has_bytes(now, now_count, old[i]))
+			mutate_remove(a, kind, old[i].data, old[i].len);
 }
 
 /* Remove the index records that `now` has no more. */
@@ -163,11 +151,11 @@ static void put_unindex(struct apply *a, const Pxe__Host *old, const Pxe__Host *
 	put_unindex_list(a, RECORD_HOST_CIRCUIT, old->circuit_id, old->n_circuit_id,
 		now->circuit_id, now->n_circuit_id);
 	if (old->uuid.len != 0 && !internal_same_bytes(old->uuid, now->uuid))
-		keep_remove(a->model, a->sink, RECORD_HOST_UUID, old->uuid.data, old->uuid.len);
+		mutate_remove(a, RECORD_HOST_UUID, old->uuid.data, old->uuid.len);
 	for (size_t i = 0; i < internal_host_ips(old); i++) {
 		ProtobufCBinaryData ip = internal_host_ip(old, i);
 		if (ip.len != 0 && !put_has_ip(now, ip))
-			keep_remove(a->model, a->sink, RECORD_HOST_IP, ip.data, ip.len);
+			mutate_remove(a, RECORD_HOST_IP, ip.data, ip.len);
 	}
 }
 
@@ -213,7 +201,7 @@ size_t put_common(ProtobufCBinaryData *list, size_t count, const ProtobufCBinary
 {
 	size_t kept = 0;
 	for (size_t i = 0; i < count; i++)
-		if (put_has(other, other_count, list[i]))
+		if (internal_has_bytes(other, other_count, list[i]))
 			list[kept++] = list[i];
 		else
 			free(list[i].data);
@@ -222,11 +210,11 @@ size_t put_common(ProtobufCBinaryData *list, size_t count, const ProtobufCBinary
 
 void put_host_yield(struct apply *a, const Pxe__Host *host, const Pxe__Host *next, bool keeps_ips)
 {
-	Pxe__Host *less = (Pxe__Host *)keep_copy(&host->base);
+	Pxe__Host *less = message_copy(&host->base);
 	if (!keeps_ips && !put_has_ip(next, less->ip))
-		keep_set_data(&less->ip, NULL, 0);
+		message_set_data(&less->ip, NULL, 0);
 	if (!internal_same_bytes(less->uuid, next->uuid))
-		keep_set_data(&less->uuid, NULL, 0);
+		message_set_data(&less->uuid, NULL, 0);
 	size_t kept = 0;
 	for (size_t i = 0; i < less->n_more_ip; i++)
 		if (keeps_ips || put_has_ip(next, less->more_ip[i]))
@@ -241,7 +229,7 @@ void put_host_yield(struct apply *a, const Pxe__Host *host, const Pxe__Host *nex
 		less->circuit_id, less->n_circuit_id, next->circuit_id, next->n_circuit_id);
 	put_hold(a, host, less);
 	put_unindex(a, host, less);
-	keep_message(a->model, a->sink, RECORD_HOST, &less->base);
+	mutate_put(a, RECORD_HOST, &less->base);
 }
 
 Pxe__Verdict put_hosts_have_one(struct apply *a)
@@ -266,7 +254,7 @@ static void put_remove_login(struct apply *a, const char *host)
 	char name[MODEL_POWER_SECRET_BYTES];
 	model_power_secret_name(host, name);
 	if (model_secret(a->model, name) != NULL)
-		keep_remove(a->model, a->sink, RECORD_SECRET, name, strlen(name));
+		mutate_remove(a, RECORD_SECRET, name, strlen(name));
 }
 
 void put_host_remove(struct apply *a, const Pxe__Host *host)
@@ -276,19 +264,19 @@ void put_host_remove(struct apply *a, const Pxe__Host *host)
 	const Pxe__Host nothing = PXE__HOST__INIT;
 	put_hold(a, host, &nothing);
 	put_unindex(a, host, &nothing);
-	keep_remove(a->model, a->sink, RECORD_HOST, name, strlen(name));
+	mutate_remove(a, RECORD_HOST, name, strlen(name));
 	put_remove_login(a, name);
 }
 
-Pxe__Verdict put_host(struct apply *a, const Pxe__Put *put, const Pxe__Host *host)
+Pxe__Verdict put_host(struct apply *a, const Pxe__Put *put)
 {
+	const Pxe__Host *host = put->host;
 	struct rule rule = check_rule(a);
 	char what[MODEL_NAME_MAX + 8];
 	if (!rule_host(&rule, host))
 		return INVALID;
 	const Pxe__Host *old = model_host(a->model, host->name);
-	Pxe__Verdict verdict =
-		put_admit(a, put, old != NULL, RECORD_HOST, MODEL_HOSTS_MAX, "host", host->name);
+	Pxe__Verdict verdict = put_admit(a, put, MODEL_HOSTS_MAX, "host", host->name);
 	if (verdict == OK)
 		verdict = put_check_identity(a, host);
 	if (verdict == OK)
@@ -306,6 +294,6 @@ Pxe__Verdict put_host(struct apply *a, const Pxe__Put *put, const Pxe__Host *hos
 		put_unindex(a, old, host);
 	}
 	put_host_index(a, host, old);
-	keep_message(a->model, a->sink, RECORD_HOST, keep_copy(&host->base));
+	mutate_put(a, RECORD_HOST, message_copy(&host->base));
 	return OK;
 }

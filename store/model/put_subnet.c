@@ -4,17 +4,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#define OK       PXE__VERDICT__VERDICT_OK
-#define INVALID  PXE__VERDICT__VERDICT_INVALID
-#define CONFLICT PXE__VERDICT__VERDICT_CONFLICT
-
 static Pxe__Verdict put_check_overlap(
 	struct apply *a, const Pxe__Subnet *subnet, uint32_t first, uint32_t last)
 {
 	char text[TEXT_CIDR4_BYTES], other_text[TEXT_CIDR4_BYTES];
-	const struct shelf *subnets = &a->model->shelf[RECORD_SUBNET];
-	for (size_t i = 0; i < subnets->count; i++) {
-		const Pxe__Subnet *other = (const Pxe__Subnet *)subnets->records[i]->message;
+	const Pxe__Subnet *other;
+	for (size_t i = 0; (other = internal_at(a->model, RECORD_SUBNET, i)) != NULL; i++) {
 		uint32_t other_first, other_last;
 		internal_subnet_range(other, &other_first, &other_last);
 		if (strcmp(other->name, subnet->name) == 0 || other_last < first ||
@@ -30,9 +25,8 @@ static Pxe__Verdict put_check_overlap(
 static Pxe__Verdict put_check_pools_stay(
 	struct apply *a, const Pxe__Subnet *subnet, uint32_t first, uint32_t last)
 {
-	const struct shelf *pools = &a->model->shelf[RECORD_POOL];
-	for (size_t i = 0; i < pools->count; i++) {
-		const Pxe__Pool *pool = (const Pxe__Pool *)pools->records[i]->message;
+	const Pxe__Pool *pool;
+	for (size_t i = 0; (pool = internal_at(a->model, RECORD_POOL, i)) != NULL; i++) {
 		if (strcmp(pool->subnet, subnet->name) != 0 ||
 			(msg_ip4_get(pool->first_ip) >= first &&
 				msg_ip4_get(pool->last_ip) <= last))
@@ -50,9 +44,8 @@ static Pxe__Verdict put_check_hosts_stay(struct apply *a, const Pxe__Subnet *old
 	char text[TEXT_IP4_BYTES];
 	uint32_t old_first, old_last;
 	internal_subnet_range(old, &old_first, &old_last);
-	const struct shelf *hosts = &a->model->shelf[RECORD_HOST];
-	for (size_t i = 0; i < hosts->count; i++) {
-		const Pxe__Host *host = (const Pxe__Host *)hosts->records[i]->message;
+	const Pxe__Host *host;
+	for (size_t i = 0; (host = internal_at(a->model, RECORD_HOST, i)) != NULL; i++) {
 		uint32_t ip = internal_host_ip_in(host, old_first, old_last);
 		if (ip == 0 || (ip >= first && ip <= last) ||
 			internal_is_elsewhere(a->model, ip, subnet))
@@ -122,8 +115,9 @@ static Pxe__Verdict put_check_service(
 	return OK;
 }
 
-Pxe__Verdict put_subnet(struct apply *a, const Pxe__Put *put, const Pxe__Subnet *subnet)
+Pxe__Verdict put_subnet(struct apply *a, const Pxe__Put *put)
 {
+	const Pxe__Subnet *subnet = put->subnet;
 	struct rule rule = check_rule(a);
 	const Pxe__Subnet *old = model_subnet(a->model, subnet->name);
 	Pxe__Subnet checked = *subnet;
@@ -132,8 +126,7 @@ Pxe__Verdict put_subnet(struct apply *a, const Pxe__Put *put, const Pxe__Subnet 
 		checked.domain = (char *)(uintptr_t)protobuf_c_empty_string;
 	if (!rule_subnet(&rule, &checked))
 		return INVALID;
-	Pxe__Verdict verdict = put_admit(
-		a, put, old != NULL, RECORD_SUBNET, MODEL_SUBNETS_MAX, "subnet", subnet->name);
+	Pxe__Verdict verdict = put_admit(a, put, MODEL_SUBNETS_MAX, "subnet", subnet->name);
 	if (verdict != OK)
 		return verdict;
 	if (!check_boot_refs(a, "profile of the subnet", subnet->profile, subnet->profiles,
@@ -154,7 +147,7 @@ Pxe__Verdict put_subnet(struct apply *a, const Pxe__Put *put, const Pxe__Subnet 
 		return internal_refuse(a, CONFLICT,
 			"the gateway of subnet %s is reserved for host %s: pxectl host show %s",
 			subnet->name, host->name, host->name);
-	keep_message(a->model, a->sink, RECORD_SUBNET, keep_copy(&subnet->base));
+	mutate_put(a, RECORD_SUBNET, message_copy(&subnet->base));
 	return OK;
 }
 
@@ -206,15 +199,15 @@ static Pxe__Verdict put_check_pool_fits(
 	return OK;
 }
 
-Pxe__Verdict put_pool(struct apply *a, const Pxe__Put *put, const Pxe__Pool *pool)
+Pxe__Verdict put_pool(struct apply *a, const Pxe__Put *put)
 {
+	const Pxe__Pool *pool = put->pool;
 	struct rule rule = check_rule(a);
 	char what[MODEL_NAME_MAX + 8];
 	if (!rule_pool(&rule, pool))
 		return INVALID;
 	const Pxe__Pool *old = model_pool(a->model, pool->name);
-	Pxe__Verdict verdict =
-		put_admit(a, put, old != NULL, RECORD_POOL, MODEL_POOLS_MAX, "pool", pool->name);
+	Pxe__Verdict verdict = put_admit(a, put, MODEL_POOLS_MAX, "pool", pool->name);
 	if (verdict != OK)
 		return verdict;
 	if (model_subnet(a->model, pool->subnet) == NULL)
@@ -231,6 +224,6 @@ Pxe__Verdict put_pool(struct apply *a, const Pxe__Put *put, const Pxe__Pool *poo
 		verdict = INVALID;
 	if (verdict != OK)
 		return verdict;
-	keep_message(a->model, a->sink, RECORD_POOL, keep_copy(&pool->base));
+	mutate_put(a, RECORD_POOL, message_copy(&pool->base));
 	return OK;
 }

@@ -1,7 +1,69 @@
 #include "store/model/record.h"
 
+#include "proto/msg/msg_ip4.h"
+#include "store/model/model.h"
 #include <assert.h>
 #include <string.h>
+
+#define OBJECT(kind)           .object = PXE__OBJECT_KIND__OBJECT_##kind
+#define NAME(type, field, max) RECORD_KEY_NAME, offsetof(type, field), .max_bytes = (max)
+#define NAMED(type)            NAME(type, name, MODEL_NAME_MAX)
+#define BYTES(type, field, min, max)                                                               \
+	RECORD_KEY_BYTES, offsetof(type, field), (min), .max_bytes = (max)
+#define NUMBER(type, field) RECORD_KEY_NUMBER, .offset = offsetof(type, field)
+
+const struct record_type record_types[RECORD_KINDS] = {
+	[RECORD_CLOCK] = {&pxe__clock__descriptor, .form = RECORD_KEY_EMPTY},
+	[RECORD_SETTINGS] = {&pxe__settings__descriptor, RECORD_KEY_EMPTY, OBJECT(SETTINGS)},
+	[RECORD_MEMBER] = {&pxe__member__descriptor, NUMBER(Pxe__Member, id), OBJECT(MEMBER)},
+	[RECORD_SUBNET] = {&pxe__subnet__descriptor, NAMED(Pxe__Subnet), OBJECT(SUBNET)},
+	[RECORD_POOL] = {&pxe__pool__descriptor, NAMED(Pxe__Pool), OBJECT(POOL)},
+	[RECORD_GROUP] = {&pxe__group__descriptor, NAMED(Pxe__Group), OBJECT(GROUP)},
+	[RECORD_HOST] = {&pxe__host__descriptor, NAMED(Pxe__Host), OBJECT(HOST)},
+	[RECORD_HOST_MAC] = {.form = RECORD_KEY_INDEX},
+	[RECORD_HOST_UUID] = {.form = RECORD_KEY_INDEX},
+	[RECORD_HOST_IP] = {.form = RECORD_KEY_INDEX},
+	[RECORD_HOST_CLIENT_ID] = {.form = RECORD_KEY_INDEX},
+	[RECORD_HOST_CIRCUIT] = {.form = RECORD_KEY_INDEX},
+	[RECORD_PROFILE] = {&pxe__profile__descriptor, NAMED(Pxe__Profile), OBJECT(PROFILE)},
+	[RECORD_IMAGE] = {&pxe__image__descriptor, NAMED(Pxe__Image), OBJECT(IMAGE)},
+	[RECORD_IMAGE_VERSION] = {&pxe__image_version__descriptor, RECORD_KEY_VERSION,
+		OBJECT(IMAGE_VERSION)},
+	[RECORD_LEASE] = {&pxe__lease__descriptor, BYTES(Pxe__Lease, ip, 4, 4), OBJECT(LEASE)},
+	[RECORD_OPERATOR] = {&pxe__operator__descriptor, NAMED(Pxe__Operator), OBJECT(OPERATOR)},
+	[RECORD_TOKEN] = {&pxe__token__descriptor, BYTES(Pxe__Token, id, 8, 8), OBJECT(TOKEN)},
+	[RECORD_WINDOW] = {&pxe__proposer_window__descriptor, NUMBER(Pxe__ProposerWindow, origin)},
+	[RECORD_REQUEST] = {&pxe__request_outcome__descriptor,
+		BYTES(Pxe__RequestOutcome, request_id, 16, 16)},
+	[RECORD_BLOCK] = {&pxe__block__descriptor, NUMBER(Pxe__Block, serial)},
+	[RECORD_HOLD] = {&pxe__hold__descriptor, .form = RECORD_KEY_HOLD},
+	[RECORD_ONCE] = {&pxe__once__descriptor, NAME(Pxe__Once, host, MODEL_NAME_MAX),
+		OBJECT(ONCE)},
+	[RECORD_MACHINE] = {&pxe__machine__descriptor, BYTES(Pxe__Machine, mac, 1, 16),
+		OBJECT(MACHINE)},
+	[RECORD_PLACE] = {&pxe__place__descriptor, RECORD_KEY_IP,
+		.offset = offsetof(Pxe__Place, ip)},
+	[RECORD_VAULT] = {&pxe__vault__descriptor, .form = RECORD_KEY_EMPTY},
+	[RECORD_SECRET] = {&pxe__secret__descriptor,
+		NAME(Pxe__Secret, name, MODEL_SECRET_NAME_MAX)},
+	[RECORD_API_KEYS] = {&pxe__api_keys__descriptor, .form = RECORD_KEY_EMPTY},
+};
+
+enum record_kind record_kind_of_object(Pxe__ObjectKind object)
+{
+	for (unsigned kind = 0; kind < RECORD_KINDS; kind++)
+		if (record_types[kind].object == object)
+			return (enum record_kind)kind;
+	return 0;
+}
+
+enum record_kind record_kind_of_message(const ProtobufCMessage *message)
+{
+	for (unsigned kind = 0; kind < RECORD_KINDS; kind++)
+		if (record_types[kind].descriptor == message->descriptor)
+			return (enum record_kind)kind;
+	return 0;
+}
 
 size_t record_key(
 	enum record_kind kind, const void *name, size_t name_bytes, uint8_t ret_key[RECORD_KEY_MAX])
@@ -43,4 +105,45 @@ size_t record_key_version(
 	ret_key[1 + name_bytes] = 0;
 	memcpy(ret_key + 2 + name_bytes, digest, 32);
 	return name_bytes + 34;
+}
+
+static size_t record_key_within(
+	enum record_kind kind, const void *name, size_t bytes, uint8_t ret_key[RECORD_KEY_MAX])
+{
+	const struct record_type *type = &record_types[kind];
+	if (bytes == 0 || bytes < type->min_bytes || bytes > type->max_bytes)
+		return 0;
+	return record_key(kind, name, bytes, ret_key);
+}
+
+size_t record_key_of(
+	enum record_kind kind, const ProtobufCMessage *message, uint8_t ret_key[RECORD_KEY_MAX])
+{
+	const void *field = (const char *)message + record_types[kind].offset;
+	const char *const *name = field;
+	const ProtobufCBinaryData *bytes = field;
+	const Pxe__ImageVersion *version = field;
+	const Pxe__Hold *hold = field;
+	switch (record_types[kind].form) {
+	case RECORD_KEY_EMPTY: return record_key(kind, NULL, 0, ret_key);
+	case RECORD_KEY_NAME: return record_key_within(kind, *name, strlen(*name), ret_key);
+	case RECORD_KEY_BYTES: return record_key_within(kind, bytes->data, bytes->len, ret_key);
+	case RECORD_KEY_NUMBER: return record_key_u64(kind, *(const uint64_t *)field, ret_key);
+	case RECORD_KEY_IP:
+		if (bytes->len != 4 && bytes->len != 16)
+			return 0;
+		return record_key(kind, bytes->data, bytes->len, ret_key);
+	case RECORD_KEY_VERSION:
+		if (version->image[0] == '\0' || strlen(version->image) > MODEL_NAME_MAX ||
+			version->digest.len != 32)
+			return 0;
+		return record_key_version(version->image, version->digest.data, ret_key);
+	case RECORD_KEY_HOLD:
+		if (hold->ip.len != 4)
+			return 0;
+		return record_key_hold(msg_ip4_get(hold->ip), hold->since_ms, ret_key);
+	case RECORD_KEY_UNKNOWN:
+	case RECORD_KEY_INDEX: break;
+	}
+	return 0;
 }

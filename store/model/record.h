@@ -5,10 +5,12 @@
 #ifndef STORE_MODEL_RECORD_H
 #define STORE_MODEL_RECORD_H
 
+#include "proto/msg/command.pb-c.h"
 #include <stddef.h>
 #include <stdint.h>
 
 #define RECORD_KEY_MAX 160
+#define RECORD_KINDS   128 /* kinds are ASCII letters */
 
 enum record_kind {
 	RECORD_CLOCK = 'c',          /* "c" -> Clock */
@@ -40,6 +42,36 @@ enum record_kind {
 	RECORD_API_KEYS = 'a',       /* "a" -> ApiKeys */
 	RECORD_HOLD = 'h',           /* + ip, 4 bytes + since_ms, 8 bytes big endian -> Hold */
 };
+
+/* What follows the byte of the kind in a key. */
+enum record_key_form {
+	RECORD_KEY_UNKNOWN, /* the byte is not a kind */
+	RECORD_KEY_INDEX,   /* an identity of a host; the value is the host's name, not a message */
+	RECORD_KEY_EMPTY,   /* nothing: there is only one such record */
+	RECORD_KEY_NAME,    /* a string field of 1 to max_bytes */
+	RECORD_KEY_BYTES,   /* a bytes field of min_bytes to max_bytes */
+	RECORD_KEY_IP,      /* a bytes field of 4 or 16 bytes */
+	RECORD_KEY_NUMBER,  /* a uint64 field */
+	RECORD_KEY_VERSION, /* record_key_version() */
+	RECORD_KEY_HOLD,    /* record_key_hold() */
+};
+
+struct record_type {
+	const ProtobufCMessageDescriptor *descriptor; /* of the value; NULL for an index */
+	enum record_key_form form;
+	unsigned offset, min_bytes, max_bytes; /* of the field that is the key */
+	Pxe__ObjectKind object;                /* under which clients list it; 0: they do not */
+};
+
+/* By enum record_kind. */
+extern const struct record_type record_types[RECORD_KINDS];
+
+/* The kind whose records are these objects, or hold this message; 0: none. */
+enum record_kind record_kind_of_object(Pxe__ObjectKind object);
+enum record_kind record_kind_of_message(const ProtobufCMessage *message);
+/* The key of a message, from its fields. Returns its length; 0: the fields are not a valid key. */
+size_t record_key_of(
+	enum record_kind kind, const ProtobufCMessage *message, uint8_t ret_key[RECORD_KEY_MAX]);
 
 /* Build a key; ret_key has RECORD_KEY_MAX bytes. Returns its length. */
 size_t record_key(enum record_kind kind, const void *name, size_t name_bytes,

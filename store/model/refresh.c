@@ -1,11 +1,11 @@
 #include "store/model/refresh.h"
 
-#include "store/model/keep.h"
+#include "store/model/mutate.h"
 
 #include <assert.h>
 #include <string.h>
 
-_Static_assert(INTERNAL_KINDS == sizeof((struct model_refresh *)0)->seen, "a place for each kind");
+_Static_assert(RECORD_KINDS == sizeof((struct model_refresh *)0)->seen, "a place for each kind");
 
 void model_refresh_begin(struct model_refresh *refresh, struct model *model)
 {
@@ -20,11 +20,9 @@ static struct shelf *shelf_of(const struct model_refresh *refresh, unsigned kind
 
 static void drop(struct model_refresh *refresh, unsigned kind, size_t at)
 {
-	uint8_t key[RECORD_KEY_MAX];
 	const struct shelf_record *record = shelf_of(refresh, kind)->records[at];
-	size_t key_bytes = record->key_bytes;
-	memcpy(key, record->key, key_bytes); /* it goes with the record */
-	keep_remove(refresh->model, NULL, (enum record_kind)kind, key + 1, key_bytes - 1);
+	mutate_remove(&(struct apply){.model = refresh->model}, (enum record_kind)kind,
+		record->key + 1, record->key_bytes - 1);
 	refresh->changed++;
 }
 
@@ -35,18 +33,10 @@ static void drop_from(struct model_refresh *refresh, unsigned kind, size_t at)
 		drop(refresh, kind, shelf_of(refresh, kind)->count - 1);
 }
 
-static int compare(const struct shelf_record *record, const uint8_t *key, size_t key_bytes)
-{
-	size_t common = record->key_bytes < key_bytes ? record->key_bytes : key_bytes;
-	int order = memcmp(record->key, key, common);
-	return order != 0 ? order
-			  : (record->key_bytes > key_bytes) - (record->key_bytes < key_bytes);
-}
-
 void model_refresh_record(struct model_refresh *refresh, const uint8_t *key, size_t key_bytes,
 	const uint8_t *value, size_t value_bytes)
 {
-	assert(key_bytes > 0 && key[0] > 0 && key[0] < INTERNAL_KINDS && key[0] != RECORD_LEASE);
+	assert(key_bytes > 0 && key[0] > 0 && key[0] < RECORD_KINDS && key[0] != RECORD_LEASE);
 	if (key[0] != refresh->kind) {
 		assert(!refresh->seen[key[0]]);
 		if (refresh->kind != 0)
@@ -57,11 +47,11 @@ void model_refresh_record(struct model_refresh *refresh, const uint8_t *key, siz
 	}
 	const struct shelf *shelf = shelf_of(refresh, key[0]);
 	while (refresh->at < shelf->count &&
-		compare(shelf->records[refresh->at], key, key_bytes) < 0)
+		shelf_compare(shelf->records[refresh->at], key, key_bytes) < 0)
 		drop(refresh, key[0], refresh->at);
 	const struct shelf_record *record =
 		refresh->at < shelf->count ? shelf->records[refresh->at] : NULL;
-	bool is_there = record != NULL && compare(record, key, key_bytes) == 0;
+	bool is_there = record != NULL && shelf_compare(record, key, key_bytes) == 0;
 	if (!is_there || record->value_bytes != value_bytes ||
 		(value_bytes > 0 && memcmp(record->value, value, value_bytes) != 0)) {
 		refresh->changed++;
@@ -76,7 +66,7 @@ void model_refresh_record(struct model_refresh *refresh, const uint8_t *key, siz
 
 void model_refresh_end(struct model_refresh *refresh)
 {
-	for (unsigned kind = 1; kind < INTERNAL_KINDS; kind++)
+	for (unsigned kind = 1; kind < RECORD_KINDS; kind++)
 		if (kind == refresh->kind)
 			drop_from(refresh, kind, refresh->at);
 		else if (!refresh->seen[kind])

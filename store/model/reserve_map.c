@@ -12,32 +12,19 @@ static uint32_t reserve_hash(uint32_t number)
 
 /* ---- blocks ---- */
 
-/* The addresses of these bits may be free now, or are no more. */
-static void reserve_on_bits(struct model *model, uint32_t first_ip, uint64_t mask)
+void reserve_map_on_block(struct reserve_map *map, const Pxe__Block *old, const Pxe__Block *now)
 {
-	for (; mask != 0; mask &= mask - 1)
-		pool_map_on_ip(model, first_ip + (uint32_t)__builtin_ctzll(mask));
-}
-
-void reserve_map_on_block(struct model *model, const Pxe__Block *old, const Pxe__Block *now)
-{
-	struct reserve_map *map = &model->reserves;
 	uint32_t first_ip = msg_ip4_get(now != NULL ? now->first_ip : old->first_ip);
 	uint32_t hash = reserve_hash(first_ip / MODEL_BLOCK_IPS);
-	uint64_t changed = 0;
 	if (old != NULL) {
 		assert(msg_ip4_get(old->first_ip) == first_ip);
 		hash_table_remove(&map->blocks, hash, old);
 		map->orphans -= old->free_at_ms != 0 ? 1 : 0;
-		changed ^= old->mask;
 	}
 	if (now != NULL) {
 		hash_table_put(&map->blocks, hash, (void *)(uintptr_t)now);
 		map->orphans += now->free_at_ms != 0 ? 1 : 0;
-		changed ^= now->mask;
 	}
-	held_count_on_block(model, old, now);
-	reserve_on_bits(model, first_ip, changed);
 }
 
 const Pxe__Block *reserve_map_next_block(
@@ -48,6 +35,16 @@ const Pxe__Block *reserve_map_next_block(
 		if (msg_ip4_get(block->first_ip) / MODEL_BLOCK_IPS == window)
 			return block;
 	return NULL;
+}
+
+uint64_t model_window_bits(uint32_t window_ip, uint32_t first, uint32_t last)
+{
+	if (last < window_ip || first > window_ip + (MODEL_BLOCK_IPS - 1))
+		return 0;
+	unsigned low = first > window_ip ? first - window_ip : 0;
+	unsigned high =
+		last - window_ip < MODEL_BLOCK_IPS - 1 ? last - window_ip : MODEL_BLOCK_IPS - 1;
+	return UINT64_MAX >> (MODEL_BLOCK_IPS - 1 - (high - low)) << low;
 }
 
 const Pxe__Block *model_block_of(const struct model *model, uint32_t ip)
@@ -94,13 +91,12 @@ static void reserve_add_hold(struct reserve_map *map, const Pxe__Hold *hold)
 	heap_put(&map->oldest, &entry->node);
 }
 
-void reserve_map_on_hold(struct model *model, const Pxe__Hold *old, const Pxe__Hold *now)
+void reserve_map_on_hold(struct reserve_map *map, const Pxe__Hold *old, const Pxe__Hold *now)
 {
 	if (old != NULL)
-		reserve_drop_hold(&model->reserves, old);
+		reserve_drop_hold(map, old);
 	if (now != NULL)
-		reserve_add_hold(&model->reserves, now);
-	pool_map_on_ip(model, msg_ip4_get(now != NULL ? now->ip : old->ip));
+		reserve_add_hold(map, now);
 }
 
 bool reserve_map_has_hold(const struct reserve_map *map, uint32_t ip)
@@ -131,6 +127,6 @@ void reserve_map_fini(struct reserve_map *map)
 	heap_fini(&map->oldest);
 	hash_table_fini(&map->blocks);
 	hash_table_fini(&map->holds);
-	held_count_fini(&map->held);
+	free(map->held.share);
 	*map = (struct reserve_map){0};
 }

@@ -13,8 +13,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct model;
-
 /* All zero is an empty map. */
 struct reserve_map {
 	struct hash_table blocks; /* Pxe__Block, borrowed, by its window */
@@ -32,8 +30,8 @@ struct reserve_hold {
 void reserve_map_fini(struct reserve_map *map);
 
 /* Follow a change of records that has been made: the message before and after, NULL for none. */
-void reserve_map_on_block(struct model *model, const Pxe__Block *old, const Pxe__Block *now);
-void reserve_map_on_hold(struct model *model, const Pxe__Hold *old, const Pxe__Hold *now);
+void reserve_map_on_block(struct reserve_map *map, const Pxe__Block *old, const Pxe__Block *now);
+void reserve_map_on_hold(struct reserve_map *map, const Pxe__Hold *old, const Pxe__Hold *now);
 
 /* The next block of a window (its first address / MODEL_BLOCK_IPS), in no defined order; NULL at the
  * end. *cursor is 0 at first. */

@@ -1,5 +1,6 @@
 #include "store/model/shelf.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -24,13 +25,15 @@ void shelf_fini(struct shelf *shelf)
 	*shelf = (struct shelf){0};
 }
 
-static int shelf_compare(const struct shelf_record *record, const uint8_t *key, size_t key_bytes)
+int shelf_compare_keys(const uint8_t *a, size_t a_bytes, const uint8_t *b, size_t b_bytes)
 {
-	size_t common = record->key_bytes < key_bytes ? record->key_bytes : key_bytes;
-	int order = memcmp(record->key, key, common);
-	if (order != 0)
-		return order;
-	return (record->key_bytes > key_bytes) - (record->key_bytes < key_bytes);
+	int order = memcmp(a, b, a_bytes < b_bytes ? a_bytes : b_bytes);
+	return order != 0 ? order : (a_bytes > b_bytes) - (a_bytes < b_bytes);
+}
+
+int shelf_compare(const struct shelf_record *record, const uint8_t *key, size_t key_bytes)
+{
+	return shelf_compare_keys(record->key, record->key_bytes, key, key_bytes);
 }
 
 size_t shelf_lower_bound(const struct shelf *shelf, const uint8_t *key, size_t key_bytes)
@@ -57,31 +60,17 @@ struct shelf_record *shelf_find(const struct shelf *shelf, const uint8_t *key, s
 	return shelf->records[at];
 }
 
-static void shelf_grow(struct shelf *shelf)
-{
-	size_t capacity = shelf->capacity == 0 ? 16 : 2 * shelf->capacity;
-	struct shelf_record **records = realloc(shelf->records, capacity * sizeof(*records));
-	if (records == NULL)
-		abort();
-	shelf->records = records;
-	shelf->capacity = capacity;
-}
-
 struct shelf_record *shelf_make(struct shelf *shelf, const uint8_t *key, size_t key_bytes)
 {
 	assert(key != NULL && key_bytes > 0);
 	size_t at = shelf_lower_bound(shelf, key, key_bytes);
 	if (at < shelf->count && shelf_compare(shelf->records[at], key, key_bytes) == 0)
 		return shelf->records[at];
-	if (shelf->count == shelf->capacity)
-		shelf_grow(shelf);
 	struct shelf_record *record = mem_calloc(1, sizeof(*record) + key_bytes);
 	memcpy(record->key, key, key_bytes);
 	record->key_bytes = key_bytes;
-	memmove(&shelf->records[at + 1], &shelf->records[at],
-		(shelf->count - at) * sizeof(*shelf->records));
+	ARRAY_INSERT(shelf->records, shelf->count, at);
 	shelf->records[at] = record;
-	shelf->count++;
 	return record;
 }
 
@@ -91,8 +80,6 @@ struct shelf_record *shelf_take(struct shelf *shelf, const uint8_t *key, size_t 
 	if (at == shelf->count || shelf_compare(shelf->records[at], key, key_bytes) != 0)
 		return NULL;
 	struct shelf_record *record = shelf->records[at];
-	shelf->count--;
-	memmove(&shelf->records[at], &shelf->records[at + 1],
-		(shelf->count - at) * sizeof(*shelf->records));
+	ARRAY_REMOVE(shelf->records, shelf->count, at);
 	return record;
 }

@@ -21,10 +21,13 @@ struct shelf_record {
 /* All zero is an empty shelf. Records are sorted by key, bytewise, a prefix first. */
 struct shelf {
 	struct shelf_record **records;
-	size_t count, capacity;
+	size_t count;
 };
 
 void shelf_fini(struct shelf *shelf);
+/* The order of keys, as memcmp(). */
+int shelf_compare_keys(const uint8_t *a, size_t a_bytes, const uint8_t *b, size_t b_bytes);
+int shelf_compare(const struct shelf_record *record, const uint8_t *key, size_t key_bytes);
 /* The first record whose key is not below `key`; shelf->count if there is none. */
 size_t shelf_lower_bound(const struct shelf *shelf, const uint8_t *key, size_t key_bytes);
 struct shelf_record *shelf_find(const struct shelf *shelf, const uint8_t *key, size_t key_bytes);

@@ -3,7 +3,7 @@
 #include "proto/base/array.h"
 #include "proto/msg/msg_field.h"
 #include "proto/rule/field.h"
-#include "store/model/keep.h"
+#include "store/model/message.h"
 #include "store/model/state_level.h"
 #include <assert.h>
 #include <stdio.h>
@@ -216,8 +216,8 @@ ProtobufCMessage *state_level_keep(const struct state_level_table *table, uint32
 		if (value_count(old, field) == 0 && value_count(now, field) == 0)
 			continue;
 		if (kept == NULL) {
-			kept = keep_copy(now);
-			from = keep_copy(old);
+			kept = message_copy(now);
+			from = message_copy(old);
 		}
 		swap_field(kept, from, field);
 	}

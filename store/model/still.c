@@ -57,10 +57,10 @@ struct still *still_new(const struct model *model)
 {
 	struct still *still = still_of_leases_new(model);
 	size_t bytes = 0;
-	for (size_t kind = 0; kind < INTERNAL_KINDS; kind++)
+	for (size_t kind = 0; kind < RECORD_KINDS; kind++)
 		bytes += still_shelf_bytes(&model->shelf[kind]);
 	still->copied = mem_alloc(bytes + 1);
-	for (size_t kind = 0; kind < INTERNAL_KINDS; kind++) {
+	for (size_t kind = 0; kind < RECORD_KINDS; kind++) {
 		if (kind == RECORD_LEASE)
 			still->before_bytes = still->copied_bytes;
 		still_copy_shelf(still, &model->shelf[kind]);

@@ -1,26 +1,16 @@
 #include "store/model/undo.h"
 
-#include "store/model/keep.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+#include "store/model/internal.h"
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-struct undo_entry {
-	size_t number; /* in the journal */
-	size_t key_bytes, value_bytes;
-	bool was_there;
-	uint8_t bytes[]; /* key, value */
-};
-
 void undo_note(struct undo *undo, const struct shelf_record *record)
 {
-	struct undo_entry *entry = malloc(sizeof *entry + record->key_bytes + record->value_bytes);
-	if (undo->count == undo->capacity) {
-		undo->capacity = undo->capacity == 0 ? 64 : 2 * undo->capacity;
-		undo->entries = realloc(undo->entries, undo->capacity * sizeof *undo->entries);
-	}
-	if (entry == NULL || undo->entries == NULL)
-		abort();
+	struct undo_entry *entry =
+		mem_alloc(sizeof *entry + record->key_bytes + record->value_bytes);
 	entry->number = undo->count;
 	entry->key_bytes = record->key_bytes;
 	entry->was_there = record->value != NULL;
@@ -28,7 +18,7 @@ void undo_note(struct undo *undo, const struct shelf_record *record)
 	memcpy(entry->bytes, record->key, record->key_bytes);
 	if (entry->value_bytes > 0)
 		memcpy(entry->bytes + record->key_bytes, record->value, record->value_bytes);
-	undo->entries[undo->count++] = entry;
+	ARRAY_PUSH(undo->entries, undo->count, entry);
 }
 
 void undo_open(struct undo *undo, struct model *model)
@@ -44,7 +34,7 @@ void undo_open(struct undo *undo, struct model *model)
 	model->undo = undo;
 }
 
-static void undo_fini(struct undo *undo)
+void undo_fini(struct undo *undo)
 {
 	for (size_t i = 0; i < undo->count; i++)
 		free(undo->entries[i]);
@@ -52,33 +42,13 @@ static void undo_fini(struct undo *undo)
 	*undo = (struct undo){.count = 0};
 }
 
-void undo_revert(struct undo *undo, struct model *model)
-{
-	model->undo = NULL;
-	for (size_t i = undo->count; i > 0; i--) {
-		const struct undo_entry *entry = undo->entries[i - 1];
-		if (entry->was_there)
-			keep_put_back(model, entry->bytes, entry->key_bytes,
-				entry->bytes + entry->key_bytes, entry->value_bytes);
-		else
-			keep_remove(model, NULL, (enum record_kind)entry->bytes[0],
-				entry->bytes + 1, entry->key_bytes - 1);
-	}
-	undo_fini(undo);
-}
-
 /* By key, the oldest of each first. */
 static int undo_compare(const void *a, const void *b)
 {
 	const struct undo_entry *one = *(struct undo_entry *const *)a;
 	const struct undo_entry *other = *(struct undo_entry *const *)b;
-	size_t common = one->key_bytes < other->key_bytes ? one->key_bytes : other->key_bytes;
-	int order = memcmp(one->bytes, other->bytes, common);
-	if (order != 0)
-		return order;
-	if (one->key_bytes != other->key_bytes)
-		return one->key_bytes < other->key_bytes ? -1 : 1;
-	return (one->number > other->number) - (one->number < other->number);
+	int order = shelf_compare_keys(one->bytes, one->key_bytes, other->bytes, other->key_bytes);
+	return order != 0 ? order : (one->number > other->number) - (one->number < other->number);
 }
 
 static bool undo_is_same_key(const struct undo_entry *a, const struct undo_entry *b)

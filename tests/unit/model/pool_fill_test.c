@@ -1,7 +1,8 @@
 /* A pool that is filled 64 addresses at a time is as if each had been judged by itself. */
 #include "tests/unit/model/model_kit.h"
 
-#include "store/model/keep.h"
+#include "store/model/mutate.h"
+#include "store/model/pool_fill.h"
 
 #define NET   0x0a000000u /* 10.0.0.0/21 */
 #define SIZE  2048u
@@ -22,7 +23,7 @@ static void assert_as_judged(struct model *model, size_t seen[POOL_USES + 1])
 			enum pool_use filled = 0;
 			while (filled < POOL_USES && !pool_map_is(span, ip, filled))
 				filled++;
-			pool_map_judge(model, span, model_subnet(model, span->pool->subnet), ip);
+			pool_fill_one(model, span, model_subnet(model, span->pool->subnet), ip);
 			for (enum pool_use use = 0; use < POOL_USES; use++)
 				assert_int_equal(pool_map_is(span, ip, use), use == filled);
 			count[filled]++;
@@ -124,7 +125,7 @@ static void test_a_pool_without_its_subnet_has_its_leases_alone(void **state)
 	kit_init_bare(&kit);
 	populate(&kit, &seed);
 	struct model *model = kit_load(&kit.disk);
-	keep_remove(model, NULL, RECORD_SUBNET, "lab", 3);
+	mutate_remove(&(struct apply){.model = model}, RECORD_SUBNET, "lab", 3);
 	assert_as_judged(model, seen);
 	assert_int_equal(seen[POOL_LEASED] + seen[POOL_RESERVED], model_lease_count(model));
 	assert_int_equal(seen[POOL_NEVER], SIZE - model_lease_count(model));

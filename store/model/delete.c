@@ -1,41 +1,18 @@
-/* store/model/apply_delete.c: removal of configuration objects, unless something still uses them.
- * Pure. */
+/* store/model/delete.c: what prevents the removal of an object, and what is removed with it. Pure. */
 #include "proto/base/text.h"
 #include "store/model/levels.h"
 #include "store/model/put.h"
 #include <stdlib.h>
 #include <string.h>
 
-#define OK        PXE__VERDICT__VERDICT_OK
-#define INVALID   PXE__VERDICT__VERDICT_INVALID
-#define CONFLICT  PXE__VERDICT__VERDICT_CONFLICT
-#define NOT_FOUND PXE__VERDICT__VERDICT_NOT_FOUND
-
-/* Names are checked before they are printed; what no object can be called is not found. */
-static Pxe__Verdict delete_not_found(struct apply *a, const char *what, const char *name)
-{
-	if (!rule_is_name(name))
-		return internal_refuse(
-			a, NOT_FOUND, "no %s has such a name: pxectl %s list", what, what);
-	return internal_refuse(
-		a, NOT_FOUND, "%s %s does not exist: see pxectl %s list", what, name, what);
-}
-
-static void delete_record(struct apply *a, enum record_kind kind, const char *name)
-{
-	keep_remove(a->model, a->sink, kind, name, strlen(name));
-}
-
 /* ---- subnets ---- */
 
 static const Pxe__Pool *delete_pool_of(const struct model *model, const char *subnet)
 {
-	const struct shelf *pools = &model->shelf[RECORD_POOL];
-	for (size_t i = 0; i < pools->count; i++) {
-		const Pxe__Pool *pool = (const Pxe__Pool *)pools->records[i]->message;
+	const Pxe__Pool *pool;
+	for (size_t i = 0; (pool = internal_at(model, RECORD_POOL, i)) != NULL; i++)
 		if (strcmp(pool->subnet, subnet) == 0)
 			return pool;
-	}
 	return NULL;
 }
 
@@ -55,9 +32,8 @@ static const Pxe__Host *delete_host_in(const struct model *model, const Pxe__Sub
 {
 	uint32_t first, last;
 	internal_subnet_range(subnet, &first, &last);
-	const struct shelf *hosts = &model->shelf[RECORD_HOST];
-	for (size_t i = 0; i < hosts->count; i++) {
-		const Pxe__Host *host = (const Pxe__Host *)hosts->records[i]->message;
+	const Pxe__Host *host;
+	for (size_t i = 0; (host = internal_at(model, RECORD_HOST, i)) != NULL; i++) {
 		uint32_t ip = internal_host_ip_in(host, first, last);
 		if (ip != 0 && !internal_is_elsewhere(model, ip, subnet))
 			return host;
@@ -89,20 +65,14 @@ Pxe__Verdict delete_check_subnet(struct apply *a, const Pxe__Subnet *subnet)
 
 /* Its pools go with it; its leases stay until they ran out, so that nobody else gets their
  * addresses [P1]. */
-static Pxe__Verdict delete_subnet(struct apply *a, const Pxe__Delete *remove)
+Pxe__Verdict delete_subnet(struct apply *a, const Pxe__Delete *remove)
 {
 	const Pxe__Subnet *subnet = model_subnet(a->model, remove->name);
 	const Pxe__Pool *pool;
-	if (subnet == NULL)
-		return delete_not_found(a, "subnet", remove->name);
 	if (!remove->even_if_used && delete_check_subnet(a, subnet) != OK)
 		return CONFLICT;
-	while ((pool = delete_pool_of(a->model, remove->name)) != NULL) {
-		char name[MODEL_NAME_MAX + 1];
-		memcpy(name, pool->name, strlen(pool->name) + 1);
-		delete_record(a, RECORD_POOL, name);
-	}
-	delete_record(a, RECORD_SUBNET, remove->name);
+	while ((pool = delete_pool_of(a->model, remove->name)) != NULL)
+		mutate_remove_same(a, RECORD_POOL, &pool->base);
 	return OK;
 }
 
@@ -133,30 +103,26 @@ static bool delete_boots(
 static const char *delete_profile_user(
 	const struct model *model, const char *profile, const char **ret_name)
 {
-	const struct shelf *hosts = &model->shelf[RECORD_HOST];
-	for (size_t i = 0; i < hosts->count; i++) {
-		const Pxe__Host *host = (const Pxe__Host *)hosts->records[i]->message;
+	const Pxe__Host *host;
+	for (size_t i = 0; (host = internal_at(model, RECORD_HOST, i)) != NULL; i++) {
 		*ret_name = host->name;
 		if (delete_boots(host->profile, host->profiles, host->n_profiles, profile))
 			return "host";
 	}
-	const struct shelf *subnets = &model->shelf[RECORD_SUBNET];
-	for (size_t i = 0; i < subnets->count; i++) {
-		const Pxe__Subnet *subnet = (const Pxe__Subnet *)subnets->records[i]->message;
+	const Pxe__Subnet *subnet;
+	for (size_t i = 0; (subnet = internal_at(model, RECORD_SUBNET, i)) != NULL; i++) {
 		*ret_name = subnet->name;
 		if (delete_boots(subnet->profile, subnet->profiles, subnet->n_profiles, profile))
 			return "subnet";
 	}
-	const struct shelf *groups = &model->shelf[RECORD_GROUP];
-	for (size_t i = 0; i < groups->count; i++) {
-		const Pxe__Group *group = (const Pxe__Group *)groups->records[i]->message;
+	const Pxe__Group *group;
+	for (size_t i = 0; (group = internal_at(model, RECORD_GROUP, i)) != NULL; i++) {
 		*ret_name = group->name;
 		if (delete_boots(group->profile, group->profiles, group->n_profiles, profile))
 			return "group";
 	}
-	const struct shelf *profiles = &model->shelf[RECORD_PROFILE];
-	for (size_t i = 0; i < profiles->count; i++) {
-		const Pxe__Profile *other = (const Pxe__Profile *)profiles->records[i]->message;
+	const Pxe__Profile *other;
+	for (size_t i = 0; (other = internal_at(model, RECORD_PROFILE, i)) != NULL; i++) {
 		*ret_name = other->name;
 		if (delete_menu_names(other, profile))
 			return "the menu of profile";
@@ -171,17 +137,14 @@ static const char *delete_profile_user(
 		       : NULL;
 }
 
-static Pxe__Verdict delete_profile(struct apply *a, const Pxe__Delete *remove)
+Pxe__Verdict delete_profile(struct apply *a, const Pxe__Delete *remove)
 {
 	const char *user_name;
-	if (model_profile(a->model, remove->name) == NULL)
-		return delete_not_found(a, "profile", remove->name);
 	const char *user = delete_profile_user(a->model, remove->name, &user_name);
 	if (user != NULL && !remove->even_if_used)
 		return internal_refuse(a, CONFLICT,
 			"profile %s is used by %s %s: change that first, or remove with --force",
 			remove->name, user, user_name);
-	delete_record(a, RECORD_PROFILE, remove->name);
 	return OK;
 }
 
@@ -199,17 +162,15 @@ static bool delete_names(char *const *names, size_t count, const char *name)
 static const char *delete_group_user(
 	const struct model *model, const char *group, const char **ret_name)
 {
-	const struct shelf *pools = &model->shelf[RECORD_POOL];
-	for (size_t i = 0; i < pools->count; i++) {
-		const Pxe__Pool *pool = (const Pxe__Pool *)pools->records[i]->message;
+	const Pxe__Pool *pool;
+	for (size_t i = 0; (pool = internal_at(model, RECORD_POOL, i)) != NULL; i++) {
 		*ret_name = pool->name;
 		if (delete_names(pool->only, pool->n_only, group) ||
 			delete_names(pool->except, pool->n_except, group))
 			return "pool";
 	}
-	const struct shelf *hosts = &model->shelf[RECORD_HOST];
-	for (size_t i = 0; i < hosts->count; i++) {
-		const Pxe__Host *host = (const Pxe__Host *)hosts->records[i]->message;
+	const Pxe__Host *host;
+	for (size_t i = 0; (host = internal_at(model, RECORD_HOST, i)) != NULL; i++) {
 		*ret_name = host->name;
 		if (delete_names(host->groups, host->n_groups, group))
 			return "host";
@@ -218,30 +179,25 @@ static const char *delete_group_user(
 }
 
 /* A name that remains somewhere is nobody's group: such a pool admits nobody by it. */
-static Pxe__Verdict delete_group(struct apply *a, const Pxe__Delete *remove)
+Pxe__Verdict delete_group(struct apply *a, const Pxe__Delete *remove)
 {
 	const char *user_name;
-	if (model_group(a->model, remove->name) == NULL)
-		return delete_not_found(a, "group", remove->name);
 	const char *user = delete_group_user(a->model, remove->name, &user_name);
 	if (user != NULL && !remove->even_if_used)
 		return internal_refuse(a, CONFLICT,
 			"group %s is named by %s %s: change that first, or remove with --force",
 			remove->name, user, user_name);
-	delete_record(a, RECORD_GROUP, remove->name);
 	return OK;
 }
 
 static const Pxe__Profile *delete_image_user(const struct model *model, const char *image)
 {
 	size_t bytes = strlen(image);
-	const struct shelf *profiles = &model->shelf[RECORD_PROFILE];
-	for (size_t i = 0; i < profiles->count; i++) {
-		const Pxe__Profile *profile = (const Pxe__Profile *)profiles->records[i]->message;
+	const Pxe__Profile *profile;
+	for (size_t i = 0; (profile = internal_at(model, RECORD_PROFILE, i)) != NULL; i++)
 		if (strncmp(profile->image, image, bytes) == 0 &&
 			(profile->image[bytes] == '\0' || profile->image[bytes] == '@'))
 			return profile;
-	}
 	return NULL;
 }
 
@@ -258,17 +214,8 @@ static const Pxe__ImageVersion *delete_any_version(const struct model *model, co
 	return strcmp(version->image, image) == 0 ? version : NULL;
 }
 
-static void delete_version(struct apply *a, const char *image, const uint8_t digest[32])
+Pxe__Verdict delete_image(struct apply *a, const Pxe__Delete *remove)
 {
-	uint8_t key[RECORD_KEY_MAX];
-	size_t key_bytes = record_key_version(image, digest, key);
-	keep_remove(a->model, a->sink, RECORD_IMAGE_VERSION, key + 1, key_bytes - 1);
-}
-
-static Pxe__Verdict delete_image(struct apply *a, const Pxe__Delete *remove)
-{
-	if (model_image(a->model, remove->name) == NULL)
-		return delete_not_found(a, "image", remove->name);
 	const Pxe__Profile *user = delete_image_user(a->model, remove->name);
 	if (user != NULL && !remove->even_if_used)
 		return internal_refuse(a, CONFLICT,
@@ -276,12 +223,8 @@ static Pxe__Verdict delete_image(struct apply *a, const Pxe__Delete *remove)
 			"or remove with --force",
 			remove->name, user->name);
 	const Pxe__ImageVersion *version;
-	while ((version = delete_any_version(a->model, remove->name)) != NULL) {
-		uint8_t digest[32];
-		memcpy(digest, version->digest.data, sizeof(digest));
-		delete_version(a, remove->name, digest);
-	}
-	delete_record(a, RECORD_IMAGE, remove->name);
+	while ((version = delete_any_version(a->model, remove->name)) != NULL)
+		mutate_remove_same(a, RECORD_IMAGE_VERSION, &version->base);
 	return OK;
 }
 
@@ -331,37 +274,22 @@ static Pxe__Verdict delete_image_version(struct apply *a, const Pxe__Delete *rem
 		return internal_refuse(a, CONFLICT,
 			"this version of image %s is named by %s %s: change that first", image_name,
 			user, user_name);
-	uint8_t digest[32];
-	memcpy(digest, version->digest.data, sizeof(digest));
-	Pxe__Image *copy = (Pxe__Image *)keep_copy(&image->base);
+	Pxe__Image *copy = message_copy(&image->base);
 	if (internal_same_bytes(version->digest, copy->previous_digest))
-		keep_set_data(&copy->previous_digest, NULL, 0);
+		message_set_data(&copy->previous_digest, NULL, 0);
 	if (internal_same_bytes(version->digest, copy->staged_digest))
-		keep_set_data(&copy->staged_digest, NULL, 0);
-	keep_message(a->model, a->sink, RECORD_IMAGE, &copy->base);
-	delete_version(a, image_name, digest);
+		message_set_data(&copy->staged_digest, NULL, 0);
+	mutate_put(a, RECORD_IMAGE, &copy->base);
+	mutate_remove_same(a, RECORD_IMAGE_VERSION, &version->base);
 	return OK;
 }
 
-/* ---- all kinds ---- */
+/* ---- other kinds ---- */
 
-static Pxe__Verdict delete_plain(
-	struct apply *a, enum record_kind kind, const char *what, const char *name)
+Pxe__Verdict delete_host(struct apply *a, const Pxe__Delete *remove)
 {
-	size_t bytes = strlen(name);
-	if (bytes == 0 || bytes > MODEL_NAME_MAX || keep_find(a->model, kind, name, bytes) == NULL)
-		return delete_not_found(a, what, name);
-	delete_record(a, kind, name);
-	return OK;
-}
-
-static Pxe__Verdict delete_host(struct apply *a, const char *name)
-{
-	const Pxe__Host *host = model_host(a->model, name);
-	if (host == NULL)
-		return delete_not_found(a, "host", name);
-	put_host_remove(a, host);
-	keep_remove(a->model, a->sink, RECORD_ONCE, name, strlen(name));
+	put_host_remove(a, model_host(a->model, remove->name));
+	mutate_remove(a, RECORD_ONCE, remove->name, strlen(remove->name));
 	return OK;
 }
 
@@ -370,10 +298,10 @@ static Pxe__Verdict delete_token(struct apply *a, const char *name)
 	uint8_t id[8];
 	size_t bytes;
 	if (text_hex_parse(name, id, sizeof(id), &bytes) != 0 || bytes != sizeof(id) ||
-		keep_find(a->model, RECORD_TOKEN, id, sizeof(id)) == NULL)
+		internal_find(a->model, RECORD_TOKEN, id, sizeof(id)) == NULL)
 		return internal_refuse(a, NOT_FOUND,
 			"there is no such token; it may have been used or have expired: see pxectl cluster token list");
-	keep_remove(a->model, a->sink, RECORD_TOKEN, id, sizeof(id));
+	mutate_remove(a, RECORD_TOKEN, id, sizeof(id));
 	return OK;
 }
 
@@ -386,48 +314,27 @@ static Pxe__Verdict delete_machine(struct apply *a, const char *name)
 		model_machine_seen(a->model, mac, bytes) == NULL)
 		return internal_refuse(a, NOT_FOUND,
 			"no machine with this MAC address was seen: see pxectl machine list");
-	keep_remove(a->model, a->sink, RECORD_MACHINE, mac, bytes);
+	mutate_remove(a, RECORD_MACHINE, mac, bytes);
 	return OK;
 }
 
-Pxe__Verdict delete_object(struct apply *a, const Pxe__Delete *remove)
+Pxe__Verdict delete_other(struct apply *a, const Pxe__Delete *remove)
 {
-	switch (remove->kind) {
-	case PXE__OBJECT_KIND__OBJECT_SUBNET: return delete_subnet(a, remove);
-	case PXE__OBJECT_KIND__OBJECT_POOL:
-		return delete_plain(a, RECORD_POOL, "pool", remove->name);
-	case PXE__OBJECT_KIND__OBJECT_HOST: return delete_host(a, remove->name);
-	case PXE__OBJECT_KIND__OBJECT_PROFILE: return delete_profile(a, remove);
-	case PXE__OBJECT_KIND__OBJECT_IMAGE: return delete_image(a, remove);
+	switch ((int)remove->kind) {
 	case PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION: return delete_image_version(a, remove);
-	case PXE__OBJECT_KIND__OBJECT_OPERATOR:
-		return delete_plain(a, RECORD_OPERATOR, "key", remove->name);
 	case PXE__OBJECT_KIND__OBJECT_TOKEN: return delete_token(a, remove->name);
+	case PXE__OBJECT_KIND__OBJECT_MACHINE: return delete_machine(a, remove->name);
 	case PXE__OBJECT_KIND__OBJECT_MEMBER:
 		return internal_refuse(a, INVALID, "to remove a node, use pxectl node remove");
 	case PXE__OBJECT_KIND__OBJECT_LEASE:
 		return internal_refuse(a, INVALID, "to end a lease, use pxectl lease release");
 	case PXE__OBJECT_KIND__OBJECT_SETTINGS:
 		return internal_refuse(a, INVALID, "settings can be changed, not removed");
-	case PXE__OBJECT_KIND__OBJECT_GROUP: return delete_group(a, remove);
 	case PXE__OBJECT_KIND__OBJECT_ONCE:
 		return internal_refuse(
 			a, INVALID, "to cancel a one-time boot, use pxectl boot cancel");
-	case PXE__OBJECT_KIND__OBJECT_MACHINE: return delete_machine(a, remove->name);
-	case PXE__OBJECT_KIND__OBJECT_NONE:
-	case _PXE__OBJECT_KIND_IS_INT_SIZE:
-	default: break;
+	default:
+		return internal_refuse(
+			a, INVALID, "object kind %d is not known", (int)remove->kind);
 	}
-	return internal_refuse(a, INVALID, "object kind %d is not known", (int)remove->kind);
-}
-
-Pxe__Verdict apply_delete(struct apply *a, const Pxe__Delete *remove)
-{
-	if (!check_revision(a, remove->if_revision))
-		return CONFLICT;
-	Pxe__Verdict verdict = delete_object(a, remove);
-	/* What was seen is no configuration. */
-	if (verdict == OK && remove->kind != PXE__OBJECT_KIND__OBJECT_MACHINE)
-		keep_changed(a);
-	return verdict;
 }
