@@ -1,5 +1,6 @@
 #include "store/blob/blob.h"
 
+#include "proto/base/mem.h"
 #include "store/blob/blob_internal.h"
 
 #include <assert.h>
@@ -32,21 +33,17 @@ int blob_sync_directory(const struct blob_store *store, const char *name)
 /* Files below `name` that are older than keep_s go. */
 static void remove_old(const struct blob_store *store, const char *name, time_t keep_s)
 {
-	int fd = openat(store->fd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+	DIR *dir = blob_open_directory(store, name);
 	time_t now = time(NULL);
 	struct dirent *entry;
 	struct stat st;
 
-	if (dir == NULL) {
-		if (fd >= 0)
-			close(fd);
+	if (dir == NULL)
 		return;
-	}
 	while ((entry = readdir(dir)) != NULL)
-		if (fstatat(fd, entry->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+		if (fstatat(dirfd(dir), entry->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
 			S_ISREG(st.st_mode) && (st.st_mtime + keep_s < now || st.st_size == 0))
-			unlinkat(fd, entry->d_name, 0);
+			unlinkat(dirfd(dir), entry->d_name, 0);
 	closedir(dir);
 }
 
@@ -80,8 +77,8 @@ int blob_store_open(
 			close(fd);
 		return err;
 	}
-	store = calloc(1, sizeof *store);
-	if (store == NULL || pthread_mutex_init(&store->suspects_lock, NULL) != 0 ||
+	store = mem_calloc(1, sizeof *store);
+	if (pthread_mutex_init(&store->suspects_lock, NULL) != 0 ||
 		pthread_mutex_init(&store->chunks_lock, NULL) != 0 ||
 		pthread_mutex_init(&store->repair_lock, NULL) != 0)
 		abort();
@@ -162,22 +159,18 @@ int blob_remove(struct blob_store *store, const uint8_t sha256[32])
 static bool each_in(struct blob_store *store, const char *folder,
 	bool (*visit)(void *ctx, const uint8_t sha256[32], uint64_t bytes), void *ctx)
 {
-	int fd = openat(store->fd, folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+	DIR *dir = blob_open_directory(store, folder);
 	struct dirent *entry;
 	bool more = true;
 	struct stat st;
 
-	if (dir == NULL) {
-		if (fd >= 0)
-			close(fd);
+	if (dir == NULL)
 		return true;
-	}
 	while (more && (entry = readdir(dir)) != NULL) {
 		uint8_t sha256[32];
 		if (blob_name_parse(entry->d_name, sha256) &&
 			memcmp(entry->d_name, folder, 2) == 0 &&
-			fstatat(fd, entry->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+			fstatat(dirfd(dir), entry->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
 			S_ISREG(st.st_mode))
 			more = visit(ctx, sha256, (uint64_t)st.st_size);
 	}

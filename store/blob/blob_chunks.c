@@ -1,5 +1,6 @@
 #include "store/blob/blob_chunks.h"
 
+#include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "store/blob/blob_internal.h"
 #include "store/blob/blob_sums.h"
@@ -124,15 +125,9 @@ static bool is_known_intact(const struct blob_chunks *chunks, size_t chunk, uint
 static bool read_and_compare(const struct blob_chunks *chunks, int fd, size_t chunk)
 {
 	size_t bytes = blob_sums_chunk_bytes(&chunks->sums, chunk);
-	uint8_t *data = malloc(bytes);
-	ssize_t got;
-
-	if (data == NULL)
-		abort();
-	do {
-		got = pread(fd, data, bytes, (off_t)chunk * BLOB_CHUNK_BYTES);
-	} while (got < 0 && errno == EINTR);
-	bool is_intact = got == (ssize_t)bytes && blob_sums_match(&chunks->sums, chunk, data);
+	uint8_t *data = mem_alloc(bytes);
+	bool is_intact = file_read_at(fd, (uint64_t)chunk * BLOB_CHUNK_BYTES, data, bytes) == 0 &&
+			 blob_sums_match(&chunks->sums, chunk, data);
 	free(data);
 	return is_intact;
 }
@@ -140,7 +135,7 @@ static bool read_and_compare(const struct blob_chunks *chunks, int fd, size_t ch
 uint64_t blob_chunks_verify(struct blob_chunks *chunks, int fd, uint64_t offset, uint64_t bytes)
 {
 	size_t chunk = (size_t)(offset / BLOB_CHUNK_BYTES);
-	uint64_t now_ms = blob_clock_ms(), end = offset + bytes;
+	uint64_t now_ms = clock_now_ms(), end = offset + bytes;
 
 	assert(bytes > 0 && end <= chunks->sums.bytes);
 	if (!is_known_intact(chunks, chunk, now_ms)) {

@@ -2,8 +2,11 @@
 #ifndef STORE_BLOB_BLOB_INTERNAL_H
 #define STORE_BLOB_BLOB_INTERNAL_H
 
+#include "proto/base/clock.h"
+#include "proto/base/sha256.h"
 #include "store/blob/blob_sums.h"
 
+#include <dirent.h>
 #include <pthread.h>
 #include <stdatomic.h>
 
@@ -34,12 +37,13 @@ struct blob_store {
 /* The blob is damaged. true: it is repaired, or worth keeping until a node that is down returns. */
 bool blob_chunks_salvage(
 	struct blob_store *store, const uint8_t sha256[32], int fd, uint64_t bytes);
-uint64_t blob_clock_ms(void); /* CLOCK_MONOTONIC */
 
 void blob_name(const uint8_t sha256[32], char ret_name[BLOB_NAME_BYTES]);
 void blob_part_name(const uint8_t sha256[32], char ret_name[BLOB_PART_BYTES]);
 /* 64 lower-case digits exactly. */
 bool blob_name_parse(const char *digits, uint8_t ret_sha256[32]);
+/* Open a directory below the store for reading; NULL if that fails. */
+DIR *blob_open_directory(const struct blob_store *store, const char *name);
 /* Sync a directory below the store ("." for itself). */
 int blob_sync_directory(const struct blob_store *store, const char *name);
 /* The two halves of a commit, without any sync. Hash and size are right: 0, or -EBADMSG (what was
@@ -49,6 +53,6 @@ int blob_writer_prove(struct blob_writer *writer);
  * blob_writer_abort(writer, false) takes the blob away again. */
 int blob_writer_name(struct blob_writer *writer, bool *ret_made);
 /* Read fd from its start to the end into hash and sums; *ret_bytes is what was read. */
-int blob_hash_file(int fd, struct blob_hash *hash, struct blob_sums *sums, uint64_t *ret_bytes);
+int blob_hash_file(int fd, struct sha256 *hash, struct blob_sums *sums, uint64_t *ret_bytes);
 
 #endif

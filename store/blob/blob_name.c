@@ -1,26 +1,16 @@
 /* The names of blobs in the store's directory, and finding a blob by its hash. */
 #include "store/blob/blob_internal.h"
 
+#include "proto/base/text.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-static const char hex_digits[] = "0123456789abcdef";
-
-static void digits_of(const uint8_t sha256[32], char *at)
-{
-	for (size_t i = 0; i < 32; i++) {
-		*at++ = hex_digits[sha256[i] >> 4];
-		*at++ = hex_digits[sha256[i] & 15];
-	}
-	*at = '\0';
-}
-
 void blob_name(const uint8_t sha256[32], char ret_name[BLOB_NAME_BYTES])
 {
-	digits_of(sha256, ret_name + 3);
+	text_hex_format(sha256, 32, ret_name + 3, BLOB_NAME_BYTES - 3);
 	ret_name[0] = ret_name[3];
 	ret_name[1] = ret_name[4];
 	ret_name[2] = '/';
@@ -29,23 +19,16 @@ void blob_name(const uint8_t sha256[32], char ret_name[BLOB_NAME_BYTES])
 void blob_part_name(const uint8_t sha256[32], char ret_name[BLOB_PART_BYTES])
 {
 	memcpy(ret_name, "incoming/", 9);
-	digits_of(sha256, ret_name + 9);
+	text_hex_format(sha256, 32, ret_name + 9, BLOB_PART_BYTES - 9);
 	memcpy(ret_name + 9 + 64, ".part", 6);
 }
 
 bool blob_name_parse(const char *digits, uint8_t ret_sha256[32])
 {
-	uint8_t sha256[32];
+	size_t bytes;
 
-	if (strspn(digits, hex_digits) != 64 || digits[64] != '\0')
-		return false;
-	for (size_t i = 0; i < 32; i++) {
-		const char *high = strchr(hex_digits, digits[2 * i]),
-			   *low = strchr(hex_digits, digits[2 * i + 1]);
-		sha256[i] = (uint8_t)((high - hex_digits) << 4 | (low - hex_digits));
-	}
-	memcpy(ret_sha256, sha256, sizeof sha256);
-	return true;
+	return strspn(digits, "0123456789abcdef") == 64 && digits[64] == '\0' &&
+	       text_hex_parse(digits, ret_sha256, 32, &bytes) == 0;
 }
 
 bool blob_exists(const struct blob_store *store, const uint8_t sha256[32], uint64_t *ret_bytes)
@@ -78,4 +61,14 @@ int blob_open(const struct blob_store *store, const uint8_t sha256[32], uint64_t
 	if (ret_bytes != NULL)
 		*ret_bytes = (uint64_t)st.st_size;
 	return fd;
+}
+
+DIR *blob_open_directory(const struct blob_store *store, const char *name)
+{
+	int fd = openat(store->fd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+
+	if (dir == NULL && fd >= 0)
+		close(fd);
+	return dir;
 }

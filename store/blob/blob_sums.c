@@ -55,9 +55,7 @@ void blob_sums_update(struct blob_sums *sums, const uint8_t *data, size_t bytes)
 		size_t take = whole - have < bytes ? whole - have : bytes;
 		if (take < whole) {
 			if (sums->partial == NULL)
-				sums->partial = malloc(whole); /* no later chunk is larger */
-			if (sums->partial == NULL)
-				abort();
+				sums->partial = mem_alloc(whole); /* no later chunk is larger */
 			memcpy(sums->partial + have, data, take);
 		}
 		if (have + take == whole)
@@ -68,18 +66,16 @@ void blob_sums_update(struct blob_sums *sums, const uint8_t *data, size_t bytes)
 	}
 }
 
-int blob_hash_file(int fd, struct blob_hash *hash, struct blob_sums *sums, uint64_t *ret_bytes)
+int blob_hash_file(int fd, struct sha256 *hash, struct blob_sums *sums, uint64_t *ret_bytes)
 {
-	uint8_t *buffer = malloc(BLOB_READ_BYTES);
+	uint8_t *buffer = mem_alloc(BLOB_READ_BYTES);
 	uint64_t total = 0;
 	ssize_t got;
 
-	if (buffer == NULL)
-		abort();
 	do {
 		got = pread(fd, buffer, BLOB_READ_BYTES, (off_t)total);
 		if (got > 0) {
-			blob_hash_update(hash, buffer, (size_t)got);
+			sha256_update(hash, buffer, (size_t)got);
 			blob_sums_update(sums, buffer, (size_t)got);
 			total += (uint64_t)got;
 		}
@@ -92,12 +88,12 @@ int blob_hash_file(int fd, struct blob_hash *hash, struct blob_sums *sums, uint6
 
 int blob_sums_compute(struct blob_sums *sums, int fd)
 {
-	struct blob_hash *hash = blob_hash_new();
+	struct sha256 *hash = sha256_new();
 	uint8_t actual[32];
 	uint64_t bytes;
 	int err = blob_hash_file(fd, hash, sums, &bytes);
 
-	blob_hash_final(hash, actual);
+	sha256_finish(hash, actual);
 	free(sums->partial);
 	sums->partial = NULL;
 	if (err != 0)
@@ -165,15 +161,11 @@ void blob_sums_remove(const struct blob_store *store, const uint8_t sha256[32])
 
 void blob_sums_remove_orphans(const struct blob_store *store)
 {
-	int fd = openat(store->fd, "sums", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+	DIR *dir = blob_open_directory(store, "sums");
 	const struct dirent *entry;
 
-	if (dir == NULL) {
-		if (fd >= 0)
-			close(fd);
+	if (dir == NULL)
 		return;
-	}
 	while ((entry = readdir(dir)) != NULL) {
 		char digits[65];
 		uint8_t sha256[32];

@@ -5,17 +5,8 @@
 
 #include <assert.h>
 #include <string.h>
-#include <time.h>
 
 #define SUSPECT_REST_MS 60000
-
-uint64_t blob_clock_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
 
 /* Those that were taken a minute ago go. */
 static void forget_old(struct blob_store *store, uint64_t now_ms)
@@ -36,7 +27,7 @@ void blob_suspect(struct blob_store *store, const uint8_t sha256[32])
 
 	assert(store != NULL);
 	pthread_mutex_lock(&store->suspects_lock);
-	forget_old(store, blob_clock_ms());
+	forget_old(store, clock_now_ms());
 	for (size_t i = 0; i < store->suspect_count; i++)
 		known = known || memcmp(store->suspect[i].sha256, sha256, 32) == 0;
 	if (!known && store->suspect_count < BLOB_SUSPECTS_MAX) {
@@ -49,7 +40,7 @@ void blob_suspect(struct blob_store *store, const uint8_t sha256[32])
 
 size_t blob_take_suspects(struct blob_store *store, uint8_t ret_sha256[BLOB_SUSPECTS_MAX][32])
 {
-	uint64_t now_ms = blob_clock_ms();
+	uint64_t now_ms = clock_now_ms();
 	size_t count = 0;
 
 	assert(store != NULL && ret_sha256 != NULL);

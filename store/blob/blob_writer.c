@@ -25,7 +25,7 @@ struct blob_writer {
 	uint8_t sha256[32];
 	uint64_t expected_bytes, written_bytes;
 	uint64_t begun_bytes; /* that the disk was told to write */
-	struct blob_hash *hash;
+	struct sha256 *hash;
 	struct blob_sums sums;
 	int fd;
 	bool is_unkept; /* in memory, without a name */
@@ -100,14 +100,12 @@ static int part_open(const struct blob_store *store, const char *name, int *ret_
 static int part_resume(struct blob_writer *writer, bool resume)
 {
 	struct stat st;
-	int err;
 
 	if (fstat(writer->fd, &st) != 0)
 		return -errno;
 	if (!resume || (uint64_t)st.st_size > writer->expected_bytes)
 		return ftruncate(writer->fd, 0) == 0 ? 0 : -errno;
-	err = blob_hash_file(writer->fd, writer->hash, &writer->sums, &writer->written_bytes);
-	return err;
+	return blob_hash_file(writer->fd, writer->hash, &writer->sums, &writer->written_bytes);
 }
 
 /* Remove the file, under whichever name it has. After a sync that failed this is the only way: the
@@ -127,10 +125,7 @@ static void file_drop(struct blob_writer *writer)
 
 static void writer_free(struct blob_writer *writer)
 {
-	uint8_t unused[32];
-
-	if (writer->hash != NULL)
-		blob_hash_final(writer->hash, unused);
+	sha256_finish(writer->hash, NULL);
 	blob_sums_fini(&writer->sums);
 	if (writer->fd >= 0)
 		close(writer->fd); /* and with it the lock */
@@ -145,7 +140,7 @@ static struct blob_writer *writer_new(
 	writer->store = store;
 	memcpy(writer->sha256, sha256, 32);
 	writer->expected_bytes = expected_bytes;
-	writer->hash = blob_hash_new();
+	writer->hash = sha256_new();
 	writer->fd = -1;
 	return writer;
 }
@@ -249,7 +244,7 @@ int blob_writer_append(struct blob_writer *writer, const void *data, size_t byte
 			continue;
 		if (put <= 0)
 			return put < 0 ? -errno : -EIO;
-		blob_hash_update(writer->hash, at, (size_t)put);
+		sha256_update(writer->hash, at, (size_t)put);
 		blob_sums_update(&writer->sums, at, (size_t)put);
 		at += put;
 		left -= (size_t)put;
@@ -264,7 +259,7 @@ int blob_writer_prove(struct blob_writer *writer)
 	uint8_t actual[32];
 
 	assert(writer != NULL && writer->hash != NULL);
-	blob_hash_final(writer->hash, actual);
+	sha256_finish(writer->hash, actual);
 	writer->hash = NULL;
 	if (writer->written_bytes == writer->expected_bytes &&
 		memcmp(actual, writer->sha256, 32) == 0)

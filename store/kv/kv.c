@@ -5,6 +5,8 @@
  * none.
  */
 #include "store/kv/kv.h"
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "store/kv/kv_internal.h"
 #include <assert.h>
 #include <errno.h>
@@ -45,10 +47,10 @@ static int check_format(struct kv *kv, MDB_txn *txn, char *ret_error, size_t err
 	kv->format = found;
 	if (found >= KV_FORMAT_1 && found <= KV_FORMAT_2)
 		return 0;
-	snprintf(ret_error, error_bytes,
-		"%s has format %u, but this program supports formats up to %u: install the version that wrote it, or a newer one",
+	return error_set(-EPROTONOSUPPORT, ret_error, error_bytes,
+		"%s has format %u, but this program supports formats up to %u: "
+		"install the version that wrote it, or a newer one",
 		kv->file, found, KV_FORMAT_2);
-	return -EPROTONOSUPPORT;
 }
 
 static int open_databases(struct kv *kv, char *ret_error, size_t error_bytes)
@@ -150,11 +152,9 @@ static int start_writer(struct kv *kv, char *ret_error, size_t error_bytes)
 {
 	int error = uv_thread_create(&kv->writer, kv_writer_run, kv);
 
-	if (error) {
-		snprintf(ret_error, error_bytes, "cannot start the writer thread: %s",
-			uv_strerror(error));
-		return error;
-	}
+	if (error)
+		return error_set(error, ret_error, error_bytes,
+			"cannot start the writer thread: %s", uv_strerror(error));
 	error = uv_async_init(kv->config.loop, &kv->wake, on_wake);
 	if (error) {
 		snprintf(ret_error, error_bytes, "cannot use the event loop: %s",
@@ -168,28 +168,18 @@ static int start_writer(struct kv *kv, char *ret_error, size_t error_bytes)
 
 static struct kv *kv_new(const struct kv_config *config)
 {
-	struct kv *kv = calloc(1, sizeof *kv);
-	size_t file_bytes = strlen(config->directory) + sizeof "/data.mdb";
+	struct kv *kv = mem_calloc(1, sizeof *kv);
 
-	if (!kv)
-		return NULL;
 	kv->config = *config;
 	kv->lock_fd = -1;
 	kv->reserve_bytes = config->reserve_bytes ? config->reserve_bytes : RESERVE_BYTES;
 	if (!kv->config.linger_ms)
 		kv->config.linger_ms = LINGER_MS;
-	kv->directory = strdup(config->directory);
-	kv->file = malloc(file_bytes);
-	if (!kv->directory || !kv->file || uv_mutex_init(&kv->lock)) {
-		free(kv->directory);
-		free(kv->file);
-		free(kv);
-		return NULL;
-	}
-	if (uv_mutex_init(&kv->readers_lock) || uv_cond_init(&kv->wanted))
+	kv->config.directory = kv->directory = mem_strdup(config->directory);
+	kv->file = mem_printf("%s/data.mdb", kv->directory);
+	if (uv_mutex_init(&kv->lock) || uv_mutex_init(&kv->readers_lock) ||
+		uv_cond_init(&kv->wanted))
 		abort(); /* only without memory or by a bug; nothing is open yet */
-	kv->config.directory = kv->directory;
-	snprintf(kv->file, file_bytes, "%s/data.mdb", kv->directory);
 	return kv;
 }
 
@@ -200,10 +190,6 @@ int kv_open(const struct kv_config *config, struct kv **ret_kv, char *ret_error,
 
 	assert(config->loop && config->directory && *config->directory && config->on_fatal);
 	kv = kv_new(config);
-	if (!kv) {
-		snprintf(ret_error, error_bytes, "out of memory");
-		return -ENOMEM;
-	}
 	error = kv_disk_prepare(kv, ret_error, error_bytes);
 	if (!error)
 		error = kv_check_file(kv, ret_error, error_bytes);

@@ -5,6 +5,8 @@
  * this node at its next write: the host sees kv_is_short() and refuses work while there is still
  * room to finish. A node that ends in this state can start in it.
  */
+#include "proto/base/file.h"
+#include "proto/base/strbuf.h"
 #include "store/kv/kv_internal.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -17,53 +19,6 @@
 #include <unistd.h>
 
 #define LOCK_NAME "pxed.lock"
-
-static int sync_path(const char *path)
-{
-	int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	int error;
-
-	if (fd < 0)
-		return -errno;
-	error = fsync(fd) ? -errno : 0;
-	close(fd);
-	return error == -EINVAL ? 0 : error; /* a file system that cannot sync a directory */
-}
-
-/* Sync the directory that holds `path`, which may be changed and is put back. */
-static int sync_parent(char *path)
-{
-	char *slash = strrchr(path, '/');
-	int error;
-
-	if (!slash || slash == path)
-		return sync_path(slash ? "/" : ".");
-	*slash = '\0';
-	error = sync_path(path);
-	*slash = '/';
-	return error;
-}
-
-/* mkdir -p; each new name is made durable. */
-static int make_directories(const char *directory)
-{
-	char *path = strdup(directory), *slash = path;
-	int error = path ? 0 : -ENOMEM;
-
-	while (!error && slash) {
-		slash = strchr(slash + 1, '/');
-		if (slash)
-			*slash = '\0';
-		if (mkdir(path, 0750) == 0)
-			error = sync_parent(path);
-		else if (errno != EEXIST)
-			error = -errno;
-		if (slash)
-			*slash = '/';
-	}
-	free(path);
-	return error;
-}
 
 static int say_in_use(struct kv *kv, int fd, char *ret_error, size_t error_bytes)
 {
@@ -93,18 +48,13 @@ static int lock_directory(struct kv *kv, char *ret_error, size_t error_bytes)
 	char path[4096];
 	int fd;
 
-	if ((size_t)snprintf(path, sizeof path, "%s/" LOCK_NAME, kv->directory) >= sizeof path) {
-		snprintf(ret_error, error_bytes, "%s: the name is too long", kv->directory);
-		return -ENAMETOOLONG;
-	}
+	if ((size_t)snprintf(path, sizeof path, "%s/" LOCK_NAME, kv->directory) >= sizeof path)
+		return error_set(-ENAMETOOLONG, ret_error, error_bytes, "%s: the name is too long",
+			kv->directory);
 	fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0640);
-	if (fd < 0) {
-		int error = -errno;
-
-		snprintf(ret_error, error_bytes, "cannot write in %s: %s", kv->directory,
-			strerror(-error));
-		return error;
-	}
+	if (fd < 0)
+		return error_set(-errno, ret_error, error_bytes, "cannot write in %s: %s",
+			kv->directory, strerror(errno));
 	if (flock(fd, LOCK_EX | LOCK_NB)) {
 		int error =
 			errno == EWOULDBLOCK ? say_in_use(kv, fd, ret_error, error_bytes) : -errno;
@@ -122,13 +72,11 @@ static int lock_directory(struct kv *kv, char *ret_error, size_t error_bytes)
 
 int kv_disk_prepare(struct kv *kv, char *ret_error, size_t error_bytes)
 {
-	int error = make_directories(kv->directory);
+	int error = file_make_directories(kv->directory, 0750, 0750);
 
-	if (error) {
-		snprintf(ret_error, error_bytes, "cannot create the directory %s: %s",
-			kv->directory, strerror(-error));
-		return error;
-	}
+	if (error)
+		return error_set(error, ret_error, error_bytes,
+			"cannot create the directory %s: %s", kv->directory, strerror(-error));
 	return lock_directory(kv, ret_error, error_bytes);
 }
 
@@ -141,7 +89,7 @@ void kv_disk_release(struct kv *kv)
 
 int kv_disk_sync_directory(const struct kv *kv, char *ret_error, size_t error_bytes)
 {
-	int error = sync_path(kv->directory);
+	int error = file_sync_directory(kv->directory);
 
 	if (error)
 		snprintf(ret_error, error_bytes, "cannot sync %s: %s", kv->directory,
@@ -233,8 +181,8 @@ int kv_disk_check_room(const struct kv *kv, char *ret_error, size_t error_bytes)
 
 	if (room >= least)
 		return 0;
-	snprintf(ret_error, error_bytes,
-		"%s has only %.1f MiB free, but at least %.1f MiB are needed: free some space on its disk",
+	return error_set(-ENOSPC, ret_error, error_bytes,
+		"%s has only %.1f MiB free, but at least %.1f MiB are needed: "
+		"free some space on its disk",
 		kv->directory, (double)room / 1048576, (double)least / 1048576);
-	return -ENOSPC;
 }

@@ -44,7 +44,8 @@ void kv_damage_text(
 			kv->file, why, kv->config.remedy);
 	} else {
 		snprintf(ret_text, text_bytes,
-			"%s %s: the file is corrupt (%s): move %s away and join the node to the cluster again",
+			"%s %s: the file is corrupt (%s): move %s away and join the node to the "
+			"cluster again",
 			what, kv->file, why, kv->directory);
 	}
 }

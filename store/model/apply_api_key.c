@@ -68,10 +68,12 @@ static Pxe__Verdict api_key_check(struct apply *a, const Pxe__ApiKeyChange *chan
 		if (vault == NULL || change->secrets[i]->generation != vault->generation ||
 			!model_vault_is_tight(a->model))
 			return internal_refuse(a, CONFLICT,
-				"the nodes are rotating the key that encrypts secrets: run the command again");
+				"the nodes are rotating the key that encrypts secrets: "
+				"run the command again");
 	if (!change->removal && keys != NULL && keys->n_old + 1 >= MODEL_API_KEYS_MAX)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
-			"%zu older API keys are still valid: revoke them first with pxectl cluster rotate-key --end-old",
+			"%zu older API keys are still valid: revoke them first with pxectl cluster "
+			"rotate-key --end-old",
 			keys->n_old);
 	return OK;
 }

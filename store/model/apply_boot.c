@@ -235,7 +235,8 @@ Pxe__Verdict apply_boot_end(struct apply *a, const Pxe__BootEnd *end)
 			a, NOT_FOUND, "host %s has no one-time boot in progress", end->host);
 	if (end->arrived_ms != 0 && end->arrived_ms < once->claimed_ms)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_STALE,
-			"the report is from the system that ran before the one-time boot of host %s",
+			"the report is from the system that ran before the one-time boot of host "
+			"%s",
 			end->host);
 	if (is_silent && once->tries < once->tries_max && !model_once_is_overdue(once, a->now_ms))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_STALE,
@@ -336,7 +337,8 @@ Pxe__Verdict apply_boot_claim(struct apply *a, const Pxe__BootClaim *claim)
 	}
 	boot_end_silent(a, once);
 	return internal_refuse(a, CONFLICT,
-		"host %s restarted with no tries left, so it boots its usual profile: to retry, run pxectl boot once %s",
+		"host %s restarted with no tries left, so it boots its usual profile: to retry, "
+		"run pxectl boot once %s",
 		claim->host, claim->host);
 }
 
@@ -361,5 +363,6 @@ void apply_boot_on_recover(struct apply *a)
 			once->state == PXE__ONCE_STATE__ONCE_CLAIMED)
 			boot_end(a, once, PXE__ONCE_STATE__ONCE_FAILED,
 				boot_wording(a,
-					"the cluster was recovered from an older state, and the host may have booted since: arm it again"));
+					"the cluster was recovered from an older state, "
+					"and the host may have booted since: arm it again"));
 }

@@ -117,19 +117,22 @@ static uint32_t choose_reserved(struct apply *a, const struct lease_asker *asker
 	char text[TEXT_IP4_BYTES], left[TEXT_DURATION_BYTES];
 	if (ip != 0 && lease_asker_is_kept(a, asker, ip)) {
 		internal_refuse(a, OK,
-			"reserved address %s of host %s is %s: the host gets a pool address until then",
+			"reserved address %s of host %s is %s: "
+			"the host gets a pool address until then",
 			text_ip4_format(ip, text), asker->host->name,
 			model_block_of(a->model, ip) != NULL
 				? internal_wording(
 					  a, "in a node's fallback pool until the node returns it")
 				: internal_wording(a,
-					  "blocked until all nodes know that its reservation changed"));
+					  "blocked until all nodes know that its reservation "
+					  "changed"));
 		return 0;
 	}
 	if (!lease_asker_is_taken(a, asker, record))
 		return ip;
 	internal_refuse(a, OK,
-		"reserved address %s of host %s is %s for another %s: the host gets a pool address until then",
+		"reserved address %s of host %s is %s for another %s: "
+		"the host gets a pool address until then",
 		text_ip4_format(ip, text), asker->host->name,
 		record->state == PXE__LEASE_STATE__LEASE_DECLINED
 			? "in quarantine"
@@ -235,20 +238,24 @@ Pxe__Verdict apply_choose_none(struct apply *a, const struct lease_asker *asker)
 	char left[TEXT_DURATION_BYTES];
 	if (size == 0)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_POOL_FULL,
-			"subnet %s has no pool, and the machine has no reservation: run pxectl pool add",
+			"subnet %s has no pool, and the machine has no reservation: "
+			"run pxectl pool add",
 			name);
 	if (lease_is_unknown_time(a))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_POOL_FULL,
-			"leases granted before the recovery may be active for another %s: until then, new clients get addresses only from this node's fallback pool",
+			"leases granted before the recovery may be active for another %s: "
+			"until then, new clients get addresses only from this node's fallback pool",
 			text_duration_short(a->model->unknown_until_ms - a->now_ms, left));
 	if (choose_for_known_only(a, asker))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_POOL_FULL,
-			"the remaining pool addresses of subnet %s are kept for declared hosts: run pxectl host add, or add a pool",
+			"the remaining pool addresses of subnet %s are kept for declared hosts: "
+			"run pxectl host add, or add a pool",
 			name);
 	model_reserve_usage(a->model, asker->subnet, 0, &in_pools, &held);
 	if (held > 0)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_POOL_FULL,
-			"none of the %zu pool addresses of subnet %s is free, except %llu in fallback pools: add a pool or shorten its lease time",
+			"none of the %zu pool addresses of subnet %s is free, "
+			"except %llu in fallback pools: add a pool or shorten its lease time",
 			size, name, (unsigned long long)held);
 	return internal_refuse(a, PXE__VERDICT__VERDICT_POOL_FULL,
 		"none of the %zu pool addresses of subnet %s is free: "

@@ -449,7 +449,8 @@ Pxe__Verdict apply_image_tag(struct apply *a, const Pxe__ImageTag *tag)
 		return verdict;
 	if (!version->published)
 		return internal_refuse(a, CONFLICT,
-			"this version of image %s is not published yet: wait until the nodes have stored it",
+			"this version of image %s is not published yet: "
+			"wait until the nodes have stored it",
 			tag->image);
 	memcpy(digest, version->digest.data, sizeof(digest));
 	Pxe__Image *draft = image_draft(a, tag->name);

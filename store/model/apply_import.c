@@ -45,7 +45,8 @@ static Pxe__Verdict import_check_place(
 	const Pxe__Member *owner = block != NULL ? model_member(a->model, block->owner) : NULL;
 	if (block != NULL)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_RESERVE,
-			"address %s is in the fallback pool of %s: import leases before their pool is added",
+			"address %s is in the fallback pool of %s: "
+			"import leases before their pool is added",
 			text, owner != NULL ? owner->name : "a node that was removed");
 	if (host != NULL && model_machine_of(a->model, who) != host)
 		return internal_refuse(

@@ -228,7 +228,8 @@ static Pxe__Verdict lease_taken_by_other(
 	text_duration_short(record->free_at_ms - a->now_ms, left);
 	if (record->state == PXE__LEASE_STATE__LEASE_DECLINED)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_AVAILABLE,
-			"address %s is in quarantine for another %s: a device without a lease was using it",
+			"address %s is in quarantine for another %s: "
+			"a device without a lease was using it",
 			text, left);
 	text_hwaddr_format(lease_record_mac(record), record->mac_bytes, mac);
 	return internal_refuse(a, PXE__VERDICT__VERDICT_IN_USE,
@@ -317,7 +318,8 @@ static Pxe__Verdict lease_kept_for_now(struct apply *a, uint32_t ip)
 	const Pxe__Block *block = model_block_of(a->model, ip);
 	if (block == NULL && lease_is_unknown_time(a))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_RESERVE,
-			"leases granted before the recovery may still be active: address %s may belong to this client",
+			"leases granted before the recovery may still be active: "
+			"address %s may belong to this client",
 			text);
 	if (block == NULL)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_RESERVE,
@@ -369,7 +371,8 @@ Pxe__Verdict apply_lease_bind(struct apply *a, const Pxe__Bind *bind)
 		lease_asker_look_at(&asker, subnet);
 	if (bind->bootp && model_reserved_ip(a->model, asker.subnet, asker.who) != ip)
 		return internal_refuse(a, NOT_FOUND,
-			"BOOTP clients keep their address permanently, so they get only reserved addresses");
+			"BOOTP clients keep their address permanently, "
+			"so they get only reserved addresses");
 	struct lease_record *record = lease_table_find(&a->model->leases, ip);
 	/* After a recovery an old offer says nothing: those who are gone may have passed it on. */
 	if (lease_asker_is_taken(a, &asker, record) && lease_is_passed_on(a, record))
@@ -425,7 +428,8 @@ static Pxe__Verdict lease_is_meant(struct apply *a, const struct lease_record *r
 	text_ip4_format(record->ip, text);
 	if (arrived_ms != 0 && a->now_ms > internal_after(arrived_ms, MODEL_RELEASE_MS))
 		return internal_refuse(a, CONFLICT,
-			"the %s of %s was delayed: the client may have requested the address again since",
+			"the %s of %s was delayed: the client may have requested the address again "
+			"since",
 			message, text);
 	if ((as_of_ms != 0 && record->started_ms > as_of_ms) ||
 		(arrived_ms != 0 && record->started_ms >= arrived_ms))

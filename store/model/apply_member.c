@@ -40,7 +40,8 @@ static Pxe__Verdict member_check_token(struct apply *a, const Pxe__MemberJoin *j
 		token = internal_find(a->model, RECORD_TOKEN, join->token_id.data, 8);
 	if (token == NULL || !member_secret_matches(token, join->token_secret))
 		return internal_refuse(a, DENIED,
-			"the token is not known or was already used: create another with pxectl cluster token create");
+			"the token is not known or was already used: "
+			"create another with pxectl cluster token create");
 	if (a->now_ms >= token->expires_ms)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_EXPIRED,
 			"the token has expired: create another with pxectl cluster token create");
@@ -76,7 +77,8 @@ static Pxe__Verdict member_check_serve_ip(struct apply *a, const Pxe__Member *me
 			host->name);
 	if (model_place(a->model, member->serve_ip.data, member->serve_ip.len) != NULL)
 		return internal_refuse(a, CONFLICT,
-			"address %s is a service address, which the nodes share: give the node a different address",
+			"address %s is a service address, which the nodes share: "
+			"give the node a different address",
 			text);
 	const Pxe__Member *other;
 	for (size_t i = 0; (other = internal_at(a->model, RECORD_MEMBER, i)) != NULL; i++)
@@ -253,7 +255,8 @@ Pxe__Verdict apply_member_gone(struct apply *a, const Pxe__MemberGone *gone)
 			member->name);
 	if (model_reserve_held(a->model, gone->id) > 0)
 		return internal_refuse(a, CONFLICT,
-			"%s still has fallback addresses: wait until it returns them, or remove it with --force",
+			"%s still has fallback addresses: wait until it returns them, "
+			"or remove it with --force",
 			member->name);
 	member_drop(a, gone->id);
 	mutate_next_revision(a);

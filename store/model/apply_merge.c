@@ -162,7 +162,8 @@ static enum merge_outcome merge_conflict(struct apply *a, const struct merge_ent
 	if (entry->told->declined || entry->told->expires_ms <= a->now_ms)
 		return MERGE_STALE;
 	internal_refuse(a, OK,
-		"address %s is leased to another client: two clients may have used it at the same time",
+		"address %s is leased to another client: two clients may have used it at the same "
+		"time",
 		text_ip4_format(entry->ip, text));
 	return MERGE_CONFLICT;
 }
@@ -255,6 +256,7 @@ Pxe__Verdict apply_merge(struct apply *a, const Pxe__Merge *merge)
 	}
 	if (done == 0)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_STALE,
-			"nothing to merge: the addresses were already merged, returned or reassigned");
+			"nothing to merge: the addresses were already merged, "
+			"returned or reassigned");
 	return OK;
 }

@@ -107,7 +107,8 @@ static Pxe__Verdict reserve_may_own(struct apply *a, uint64_t owner)
 			"%s is the only node: it needs no fallback pool", member->name);
 	if (a->now_ms < a->model->unknown_until_ms)
 		return internal_refuse(a, CONFLICT,
-			"leases granted before the recovery may still be active: no fallback addresses are assigned");
+			"leases granted before the recovery may still be active: "
+			"no fallback addresses are assigned");
 	return OK;
 }
 

@@ -194,19 +194,22 @@ static Pxe__Verdict set_check(struct apply *a, struct set *set)
 		if (set_is(part, SET_REMOVE_LAST, RECORD_SUBNET) && change->remove->even_if_used)
 			return set_refuse(a, part,
 				internal_refuse(a, INVALID,
-					"a subnet that is in use must be removed in a separate command"));
+					"a subnet that is in use must be removed in a separate "
+					"command"));
 		const struct set_part *twin = set_twin(set, part);
 		if (twin != NULL)
 			return set_refuse(a, part,
 				internal_refuse(a, INVALID,
-					"change %zu affects the same object as change %zu: combine them",
+					"change %zu affects the same object as change %zu: "
+					"combine them",
 					part->index + 1, twin->index + 1));
 		/* For these, all hosts and leases are examined. */
 		wide += set_is(part, SET_PUT, RECORD_SUBNET) || part->turn == SET_REMOVE_LAST;
 		if (wide > MODEL_SET_WIDE_MAX)
 			return set_refuse(a, part,
 				internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
-					"more than %d changes of subnets and removals of groups and profiles: apply them in several steps",
+					"more than %d changes of subnets and removals of groups "
+					"and profiles: apply them in several steps",
 					MODEL_SET_WIDE_MAX));
 		Pxe__Verdict verdict = set_admit(a, part);
 		if (verdict != OK)

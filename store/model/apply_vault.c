@@ -184,7 +184,8 @@ Pxe__Verdict apply_secret_put(struct apply *a, const Pxe__SecretPut *put)
 		(put->only_generation != 0 &&
 			(old == NULL || old->generation != put->only_generation)))
 		return internal_refuse(a, CONFLICT,
-			"the nodes have just rotated the key that encrypts secrets: run the command again");
+			"the nodes have just rotated the key that encrypts secrets: "
+			"run the command again");
 	Pxe__Verdict verdict = vault_admit(a, put, old != NULL);
 	if (verdict == OK)
 		mutate_put(a, RECORD_SECRET, message_copy(&secret->base));

@@ -91,7 +91,8 @@ bool dedup_answer(struct apply *a)
 	/* The node that judged it has begun anew since. */
 	if (*words == '\0' && known->verdict != OK)
 		snprintf(a->result->detail, sizeof(a->result->detail),
-			"the request was refused, and the reason is no longer known: run the command again");
+			"the request was refused, and the reason is no longer known: "
+			"run the command again");
 	return true;
 }
 

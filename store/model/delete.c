@@ -48,7 +48,8 @@ Pxe__Verdict delete_check_subnet(struct apply *a, const Pxe__Subnet *subnet)
 	size_t leases = delete_count_leases(a, subnet->name);
 	if (leases > 0)
 		return internal_refuse(a, CONFLICT,
-			"subnet %s has %zu leases: wait until they expire, or remove it with --force",
+			"subnet %s has %zu leases: wait until they expire, "
+			"or remove it with --force",
 			subnet->name, leases);
 	if (pool != NULL)
 		return internal_refuse(a, CONFLICT,
@@ -300,7 +301,8 @@ static Pxe__Verdict delete_token(struct apply *a, const char *name)
 	if (text_hex_parse(name, id, sizeof(id), &bytes) != 0 || bytes != sizeof(id) ||
 		internal_find(a->model, RECORD_TOKEN, id, sizeof(id)) == NULL)
 		return internal_refuse(a, NOT_FOUND,
-			"there is no such token; it may have been used or have expired: see pxectl cluster token list");
+			"there is no such token; it may have been used or have expired: "
+			"see pxectl cluster token list");
 	mutate_remove(a, RECORD_TOKEN, id, sizeof(id));
 	return OK;
 }

@@ -45,7 +45,8 @@ Pxe__Verdict lease_asker_init(struct apply *a, const Pxe__ClientInfo *who, const
 	if (found->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_PROXY ||
 		found->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_OFF)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_NO_SUBNET,
-			"addresses in subnet %s are assigned by another server (to change that: pxectl subnet set %s --dhcp on)",
+			"addresses in subnet %s are assigned by another server (to change that: "
+			"pxectl subnet set %s --dhcp on)",
 			found->name, found->name);
 	const Pxe__Host *host = model_host_of(a->model, who, NULL);
 	const char *name, *kind = internal_ignored_by(a->model, found, who, host, &name);

@@ -117,7 +117,8 @@ static bool model_admits(struct apply *a)
 			&state_level_table, model_state_level(a->model), &a->command->base, &flaw))
 		return true;
 	internal_refuse(a, PXE__VERDICT__VERDICT_UNSUPPORTED,
-		"the cluster is at feature level %u, which does not support %s: upgrade all nodes first",
+		"the cluster is at feature level %u, which does not support %s: "
+		"upgrade all nodes first",
 		model_state_level(a->model), flaw.what);
 	return false;
 }

@@ -22,7 +22,8 @@ static Pxe__Verdict put_check_own_ip(struct apply *a, const char *what, uint32_t
 			host->name, host->name);
 	if (model_block_of(a->model, ip) != NULL)
 		return internal_refuse(a, CONFLICT,
-			"%s %s is in the fallback pool of a node: exclude it from its pool, then retry",
+			"%s %s is in the fallback pool of a node: exclude it from its pool, "
+			"then retry",
 			what, text);
 	if (model_lease_of_ip(a->model, ip, &lease) &&
 		lease_state_at(&lease, a->now_ms) != PXE__LEASE_STATE__LEASE_FREE)
@@ -52,7 +53,8 @@ static Pxe__Verdict put_check_service_ip(struct apply *a, ProtobufCBinaryData by
 	for (size_t i = 0; (member = internal_at(a->model, RECORD_MEMBER, i)) != NULL; i++)
 		if (internal_same_bytes(member->serve_ip, bytes))
 			return internal_refuse(a, CONFLICT,
-				"service address %s is the address of node %s: choose an unused address",
+				"service address %s is the address of node %s: "
+				"choose an unused address",
 				text, member->name);
 	const Pxe__Subnet *subnet = model_subnet_of(a->model, ip);
 	if (subnet != NULL) {

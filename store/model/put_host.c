@@ -59,7 +59,8 @@ static Pxe__Verdict put_check_only_one(
 		if (other == 0 || model_subnet_of(a->model, other) != subnet)
 			continue;
 		return internal_refuse(a, INVALID,
-			"host %s reserves %s and %s, both in subnet %s: a host can have only one address per subnet",
+			"host %s reserves %s and %s, both in subnet %s: "
+			"a host can have only one address per subnet",
 			host->name, text_ip4_format(other, other_text), text_ip4_format(ip, text),
 			subnet->name);
 	}

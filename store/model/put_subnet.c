@@ -76,7 +76,8 @@ static Pxe__Verdict put_check_leases_stay(
 	if (count == 0)
 		return OK;
 	return internal_refuse(a, CONFLICT,
-		"%zu leases of subnet %s would lie outside of it (%s is one): remove the addresses from its pools and wait until the leases expire, or release them",
+		"%zu leases of subnet %s would lie outside of it (%s is one): remove the addresses "
+		"from its pools and wait until the leases expire, or release them",
 		count, subnet->name, text_ip4_format(lowest, text));
 }
 
@@ -105,7 +106,8 @@ static Pxe__Verdict put_check_service(
 		if (ip != first && ip != last && !internal_is_gateway(a->model, subnet, ip))
 			continue;
 		return internal_refuse(a, CONFLICT,
-			"%s is a service address, and would be the %s address of subnet %s: remove it from the service addresses first (pxectl cluster set service=...)",
+			"%s is a service address, and would be the %s address of subnet %s: remove "
+			"it from the service addresses first (pxectl cluster set service=...)",
 			text_ip4_format(ip, text),
 			ip == first  ? "network"
 			: ip == last ? "broadcast"

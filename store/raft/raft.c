@@ -1,56 +1,7 @@
-/* store/raft/raft.c: the Raft core's entry points and its queue of effects. Pure. */
+/* store/raft/raft.c: the Raft core's entry points. Pure. */
 #include "store/raft/raft_internal.h"
 
 #include <string.h>
-
-/* ---- effects and chance */
-
-struct raft_effect *raft_emit(struct raft *raft, enum raft_effect_kind kind)
-{
-	struct raft_effect *effect;
-
-	if (raft->effect_count == 0)
-		raft->effect_first = 0;
-	assert(raft->effect_first + raft->effect_count < RAFT_EFFECTS_MAX);
-	effect = &raft->effect[raft->effect_first + raft->effect_count++];
-	*effect = (struct raft_effect){.kind = kind, .term = raft->term, .vote = raft->vote};
-	return effect;
-}
-
-/* A message in our present term; the caller fills in the rest. */
-struct raft_message *raft_emit_message(struct raft *raft, enum raft_message_kind kind, uint64_t to)
-{
-	struct raft_effect *effect = raft_emit(raft, RAFT_SEND);
-
-	assert(to != 0 && to != raft->config.id);
-	effect->to = to;
-	effect->message.kind = kind;
-	effect->message.from = raft->config.id;
-	effect->message.to = to;
-	effect->message.term = raft->term;
-	return &effect->message;
-}
-
-bool raft_next_effect(struct raft *raft, struct raft_effect *ret_effect)
-{
-	assert(raft != NULL && ret_effect != NULL);
-	if (raft->effect_count == 0)
-		return false;
-	*ret_effect = raft->effect[raft->effect_first++];
-	raft->effect_count--;
-	return true;
-}
-
-/* splitmix64 (Steele, Lea, Flood 2014): one word of state, fit for timeouts. */
-uint64_t raft_random(struct raft *raft, uint64_t bound)
-{
-	uint64_t z = raft->random_state += UINT64_C(0x9e3779b97f4a7c15);
-
-	assert(bound > 0);
-	z = (z ^ z >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-	z = (z ^ z >> 27) * UINT64_C(0x94d049bb133111eb);
-	return (z ^ z >> 31) % bound;
-}
 
 /* ---- start */
 
@@ -99,7 +50,7 @@ void raft_start(struct raft *raft, uint64_t commit)
 	raft->commit = commit;
 	/* Just before the restart this node may have helped a leader to a lease. */
 	raft->heard_leader_ms = raft->now_ms;
-	raft_elect_arm(raft);
+	raft_role_arm(raft);
 	if (!raft_member_pending(raft) && raft_member_voters(conf) == 1 &&
 		raft_conf_is_voter(conf, raft->config.id))
 		raft->deadline_ms = raft->now_ms; /* alone: nobody to wait for */

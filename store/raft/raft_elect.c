@@ -1,4 +1,4 @@
-/* store/raft/raft_elect.c: roles, terms and votes. Pure.
+/* store/raft/raft_elect.c: elections. Pure.
  *
  *              deadline            majority of pre-votes        majority of votes
  *   FOLLOWER ------------> PRECANDIDATE -------------> CANDIDATE -----------------> LEADER
@@ -11,45 +11,6 @@
  * the candidate's may be newer.
  */
 #include "store/raft/raft_internal.h"
-
-void raft_elect_arm(struct raft *raft)
-{
-	raft->deadline_ms = raft->now_ms + raft->config.election_ms +
-			    raft_random(raft, raft->config.election_ms);
-}
-
-void raft_elect_set_role(struct raft *raft, enum raft_role role, uint64_t leader)
-{
-	bool changed = raft->role != role || raft->leader != leader;
-
-	raft->role = role;
-	raft->leader = leader;
-	if (changed)
-		raft_emit(raft, RAFT_ROLE_CHANGED);
-}
-
-static void set_term(struct raft *raft, uint64_t term, uint64_t vote)
-{
-	assert(term > raft->term || (term == raft->term && raft->vote == 0));
-	if (term > raft->term) {
-		raft->verified = 0;
-		raft->leader_stamp_ms = 0;
-	}
-	raft->term = term;
-	raft->vote = vote;
-	raft_emit(raft, RAFT_SAVE_VOTE);
-}
-
-void raft_elect_step_down(struct raft *raft, uint64_t term, uint64_t leader)
-{
-	assert(term >= raft->term);
-	if (term > raft->term)
-		set_term(raft, term, 0);
-	if (raft->role != RAFT_FOLLOWER)
-		raft_elect_arm(raft);
-	raft->transfer_to = 0;
-	raft_elect_set_role(raft, RAFT_FOLLOWER, leader);
-}
 
 /* One that loses its vote by a change that is not known to be committed may be the only one that
  * can still get the change committed (thesis 4.2.2). */
@@ -110,9 +71,9 @@ static void start_election(struct raft *raft, bool force)
 {
 	assert(!has_writes_in_flight(raft) && raft->role != RAFT_LEADER);
 	raft->transfer_vote = force;
-	set_term(raft, raft->term + 1, raft->config.id);
-	raft_elect_set_role(raft, RAFT_CANDIDATE, 0);
-	raft_elect_arm(raft);
+	raft_role_set_term(raft, raft->term + 1, raft->config.id);
+	raft_role_set(raft, RAFT_CANDIDATE, 0);
+	raft_role_arm(raft);
 	count_own_vote(raft);
 	if (has_majority(raft))
 		raft_lead_begin(raft);
@@ -123,8 +84,8 @@ static void start_election(struct raft *raft, bool force)
 static void start_pre_vote(struct raft *raft)
 {
 	raft->transfer_vote = false;
-	raft_elect_set_role(raft, RAFT_PRECANDIDATE, 0);
-	raft_elect_arm(raft);
+	raft_role_set(raft, RAFT_PRECANDIDATE, 0);
+	raft_role_arm(raft);
 	count_own_vote(raft);
 	if (has_majority(raft))
 		start_election(raft, false);
@@ -145,7 +106,7 @@ void raft_owe(struct raft *raft, uint64_t index)
 		return;
 	raft->owed = index;
 	if (raft_is_owing(raft) && raft->role != RAFT_FOLLOWER)
-		raft_elect_step_down(raft, raft->term, 0);
+		raft_role_step_down(raft, raft->term, 0);
 }
 
 void raft_elect_tick(struct raft *raft)
@@ -159,7 +120,7 @@ void raft_elect_tick(struct raft *raft)
 	if (may_campaign(raft))
 		start_pre_vote(raft);
 	else
-		raft_elect_arm(raft);
+		raft_role_arm(raft);
 }
 
 static bool is_up_to_date(const struct raft *raft, const struct raft_message *message)
@@ -183,14 +144,14 @@ static bool grant_vote(struct raft *raft, const struct raft_message *message)
 	if (message->pre_vote)
 		return is_up_to_date(raft, message);
 	if (message->term > raft->term)
-		raft_elect_step_down(raft, message->term, 0);
+		raft_role_step_down(raft, message->term, 0);
 	if (!is_up_to_date(raft, message))
 		return false;
 	if (raft->vote != 0)
 		return raft->vote == message->from;
 	if (raft->role != RAFT_FOLLOWER)
-		raft_elect_step_down(raft, raft->term, 0);
-	set_term(raft, raft->term, message->from);
+		raft_role_step_down(raft, raft->term, 0);
+	raft_role_set_term(raft, raft->term, message->from);
 	return true;
 }
 
@@ -200,7 +161,7 @@ void raft_elect_on_vote(struct raft *raft, const struct raft_message *message)
 	struct raft_message *reply = raft_emit_message(raft, RAFT_VOTE_REPLY, message->from);
 
 	if (ok && !message->pre_vote)
-		raft_elect_arm(raft);
+		raft_role_arm(raft);
 	/* One that is refused has to learn a higher term from the refusal, else the longest log
 	 * with the lowest term is refused for ever. */
 	reply->term = ok ? message->term : raft->term;
@@ -215,7 +176,7 @@ void raft_elect_on_vote_reply(struct raft *raft, const struct raft_message *mess
 
 	if (!message->ok) {
 		if (message->term > raft->term)
-			raft_elect_step_down(raft, message->term, 0);
+			raft_role_step_down(raft, message->term, 0);
 		return;
 	}
 	if (raft->role != (message->pre_vote ? RAFT_PRECANDIDATE : RAFT_CANDIDATE) ||

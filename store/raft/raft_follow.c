@@ -38,9 +38,9 @@ bool raft_follow_adopt(struct raft *raft, uint64_t from, uint64_t term)
 		return false;
 	}
 	if (term > raft->term || raft->role != RAFT_FOLLOWER || raft->leader != from)
-		raft_elect_step_down(raft, term, from);
+		raft_role_step_down(raft, term, from);
 	raft->heard_leader_ms = raft->now_ms;
-	raft_elect_arm(raft);
+	raft_role_arm(raft);
 	return true;
 }
 
@@ -249,7 +249,7 @@ void raft_installed(struct raft *raft, uint64_t base, uint64_t base_term, uint64
 	raft->conf[0].index = conf_index;
 	raft->conf[0].conf = *conf;
 	raft->verified = base; /* committed, so every leader has it */
-	raft_elect_arm(raft);
+	raft_role_arm(raft);
 	if (raft->role == RAFT_FOLLOWER && raft->leader != 0)
 		raft_follow_acknowledge(raft, raft->leader, raft->leader_stamp_ms);
 }

@@ -1,12 +1,16 @@
 /* store/raft/raft_internal.h: what the files of the Raft core share. Not for hosts.
  *
- *   raft.c            entry points: start, tick, receive, stored; the effects queue
+ * Each file calls only those above it:
+ *
+ *   raft_effect.c     the queue of effects
  *   raft_log.c        the log as (index, term): runs of equal terms, compaction
  *   raft_member.c     configurations: who votes, which change is allowed, rollback
- *   raft_elect.c      roles, terms, votes, pre-vote, leadership transfer
+ *   raft_role.c       changes of role and term, the election timer
  *   raft_replicate.c  leader: appends, replies, commitment, snapshots to send
  *   raft_lead.c       leader: proposals, heartbeats, the lease
+ *   raft_elect.c      votes, pre-vote, leadership transfer
  *   raft_follow.c     follower: appends and snapshots that arrive
+ *   raft.c            entry points: start, tick, receive, stored
  *
  * Invariants (asserted, in release builds too):
  *   base <= commit <= last, stored <= last, verified <= last;
@@ -22,10 +26,9 @@
 #include <assert.h>
 #include <stddef.h>
 
-/* raft.c */
+/* raft_effect.c */
 struct raft_effect *raft_emit(struct raft *raft, enum raft_effect_kind kind);
 struct raft_message *raft_emit_message(struct raft *raft, enum raft_message_kind kind, uint64_t to);
-uint64_t raft_random(struct raft *raft, uint64_t bound);
 
 /* raft_log.c */
 void raft_log_push(struct raft *raft, uint64_t term);
@@ -48,10 +51,13 @@ void raft_member_roll_back(struct raft *raft, uint64_t from);
  */
 uint64_t raft_member_quorum(const struct raft_conf *conf, const uint64_t *value);
 
+/* raft_role.c */
+void raft_role_arm(struct raft *raft);
+void raft_role_set(struct raft *raft, enum raft_role role, uint64_t leader);
+void raft_role_step_down(struct raft *raft, uint64_t term, uint64_t leader);
+void raft_role_set_term(struct raft *raft, uint64_t term, uint64_t vote);
+
 /* raft_elect.c */
-void raft_elect_arm(struct raft *raft);
-void raft_elect_set_role(struct raft *raft, enum raft_role role, uint64_t leader);
-void raft_elect_step_down(struct raft *raft, uint64_t term, uint64_t leader);
 void raft_elect_tick(struct raft *raft);
 void raft_elect_on_vote(struct raft *raft, const struct raft_message *message);
 void raft_elect_on_vote_reply(struct raft *raft, const struct raft_message *message);
@@ -64,12 +70,12 @@ void raft_replicate_heartbeat(struct raft *raft, struct raft_peer *peer);
 void raft_replicate_more(struct raft *raft, struct raft_peer *peer);
 void raft_replicate_retry(struct raft *raft, struct raft_peer *peer);
 void raft_replicate_advance_commit(struct raft *raft);
+void raft_replicate_try_transfer(struct raft *raft);
 void raft_replicate_on_reply(struct raft *raft, const struct raft_message *message);
 
 /* raft_lead.c */
 void raft_lead_begin(struct raft *raft);
 void raft_lead_tick(struct raft *raft);
-void raft_lead_try_transfer(struct raft *raft);
 
 /* raft_follow.c */
 bool raft_follow_adopt(struct raft *raft, uint64_t from, uint64_t term);

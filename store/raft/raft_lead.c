@@ -13,7 +13,7 @@ void raft_lead_begin(struct raft *raft)
 	/* Before the no-op, which is the first entry that peers get. */
 	raft_replicate_sync_peers(raft);
 	raft_log_push(raft, raft->term);
-	raft_elect_set_role(raft, RAFT_LEADER, raft->config.id);
+	raft_role_set(raft, RAFT_LEADER, raft->config.id);
 	effect = raft_emit(raft, RAFT_STORE_NOOP);
 	effect->index = raft->last;
 	for (unsigned i = 0; i < raft->peer_count; i++)
@@ -72,24 +72,6 @@ void raft_announce_commit(struct raft *raft)
 	}
 }
 
-/* The target must have everything durably; asked again on every tick, since the message may get
- * lost. */
-void raft_lead_try_transfer(struct raft *raft)
-{
-	const struct raft_peer *peer = raft_replicate_peer(raft, raft->transfer_to);
-	struct raft_message *message;
-
-	if (peer == NULL) {
-		raft->transfer_to = 0;
-		return;
-	}
-	if (peer->match != raft->last)
-		return;
-	message = raft_emit_message(raft, RAFT_TIMEOUT_NOW, peer->id);
-	message->index = raft->last;
-	message->log_term = raft_term_at(raft, raft->last);
-}
-
 static bool is_heard(const struct raft *raft, const struct raft_peer *peer)
 {
 	return raft->now_ms - peer->heard_at_ms < raft->config.election_ms;
@@ -127,7 +109,7 @@ enum raft_status raft_transfer(struct raft *raft, uint64_t to)
 	raft->transfer_until_ms = raft->now_ms + raft->config.election_ms;
 	/* A late TIMEOUT_NOW may still depose us while others hear from us. */
 	raft->lease_void = true;
-	raft_lead_try_transfer(raft);
+	raft_replicate_try_transfer(raft);
 	return RAFT_OK;
 }
 
@@ -160,7 +142,7 @@ void raft_lead_tick(struct raft *raft)
 {
 	if (!hears_majority(raft) &&
 		raft->now_ms - raft->lead_since_ms >= raft->config.election_ms) {
-		raft_elect_step_down(raft, raft->term, 0);
+		raft_role_step_down(raft, raft->term, 0);
 		return;
 	}
 	for (unsigned i = 0; i < raft->peer_count; i++)
@@ -170,7 +152,7 @@ void raft_lead_tick(struct raft *raft)
 	if (raft->now_ms >= raft->transfer_until_ms)
 		raft->transfer_to = 0;
 	else
-		raft_lead_try_transfer(raft);
+		raft_replicate_try_transfer(raft);
 }
 
 void raft_prompt(struct raft *raft, uint64_t now_ms, uint64_t id)

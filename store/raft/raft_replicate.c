@@ -162,7 +162,25 @@ void raft_replicate_advance_commit(struct raft *raft)
 		return;
 	raft->commit = index;
 	if (!raft_conf_is_voter(conf, raft->config.id) && !raft_member_pending(raft))
-		raft_elect_step_down(raft, raft->term, 0); /* this node has been removed */
+		raft_role_step_down(raft, raft->term, 0); /* this node has been removed */
+}
+
+/* The target must have everything durably; asked again on every tick, since the message may get
+ * lost. */
+void raft_replicate_try_transfer(struct raft *raft)
+{
+	const struct raft_peer *peer = raft_replicate_peer(raft, raft->transfer_to);
+	struct raft_message *message;
+
+	if (peer == NULL) {
+		raft->transfer_to = 0;
+		return;
+	}
+	if (peer->match != raft->last)
+		return;
+	message = raft_emit_message(raft, RAFT_TIMEOUT_NOW, peer->id);
+	message->index = raft->last;
+	message->log_term = raft_term_at(raft, raft->last);
 }
 
 static void release_flights(struct raft_peer *peer)
@@ -201,7 +219,7 @@ static void on_accepted(
 	if (raft->role != RAFT_LEADER)
 		return;
 	if (raft->transfer_to == peer->id)
-		raft_lead_try_transfer(raft);
+		raft_replicate_try_transfer(raft);
 	if (!peer->probing) /* a probe is repeated by the heartbeat only */
 		raft_replicate_more(raft, peer);
 }
@@ -234,7 +252,7 @@ void raft_replicate_on_reply(struct raft *raft, const struct raft_message *messa
 	struct raft_peer *peer;
 
 	if (message->term > raft->term) {
-		raft_elect_step_down(raft, message->term, 0);
+		raft_role_step_down(raft, message->term, 0);
 		return;
 	}
 	if (raft->role != RAFT_LEADER || message->term < raft->term)

@@ -15,20 +15,19 @@ void replica_unmake(struct replica *r)
 	replica_install_fini(r);
 	replica_pending_fini(r);
 	replica_apply_fini(r);
-	replica_behind_fini(r);
+	replica_write_behind_fini(r);
 	replica_member_fini(r);
 	replica_former_fini(r);
 	replica_log_fini(&r->log);
 	free(r->tickets.slot);
 	free(r->held);
-	if (r->model != NULL)
-		model_free(r->model);
+	model_free(r->model);
 	free(r);
 }
 
 struct replica *replica_make(const struct replica_config *config)
 {
-	struct replica *r = replica_alloc(sizeof *r);
+	struct replica *r = mem_calloc(1, sizeof *r);
 	r->config = *config;
 	r->kv = config->kv;
 	if (r->config.env == NULL)
@@ -48,8 +47,6 @@ struct replica *replica_make(const struct replica_config *config)
 		.random_seed = r->config.env->random(r->config.env->ctx),
 	};
 	r->model = model_new();
-	if (r->model == NULL)
-		abort();
 	replica_see_time(r);
 	raft_init(&r->raft, &raft, r->now_ms);
 	replica_log_init(&r->log);
@@ -94,7 +91,7 @@ void replica_connect(struct replica *r, struct transport *transport)
 	assert(r != NULL && r->transport == NULL);
 	r->transport = transport;
 	replica_see_time(r);
-	replica_sunk_connect(r);
+	replica_rollback_connect(r);
 	replica_roster_changed(r);
 	replica_member_connect(r);
 	replica_loop_start(r->loop);
@@ -104,7 +101,7 @@ void replica_close(struct replica *r)
 {
 	assert(r != NULL);
 	r->closing = true;
-	replica_behind_write(r);
+	replica_write_behind_flush(r);
 	replica_disk_flush(r);
 	replica_pending_abandon(r, true);
 	replica_tell(r);
@@ -144,7 +141,7 @@ void replica_on_message(void *replica, uint64_t from, const Pxe__Envelope *envel
 	case PXE__ENVELOPE__BODY_STATUS:
 		replica_former_on_status(r, member, envelope->status);
 		if (replica_member_on_status(r, member, envelope->status))
-			replica_word_on_status(r, member);
+			replica_read_index_on_status(r, member);
 		break;
 	case PXE__ENVELOPE__BODY_ROSTER: replica_roster_on_message(r, envelope->roster); break;
 	case PXE__ENVELOPE__BODY_EVENT:
@@ -179,11 +176,13 @@ void replica_on_other_epoch(void *replica, uint64_t from, uint64_t epoch)
 		snprintf(name, sizeof name, "with id %llu", (unsigned long long)from);
 	if (epoch < own)
 		replica_alarm(r,
-			"node %s is still in epoch %llu, but the cluster is in epoch %llu: the node was fenced by cluster recover; wipe it and join it again",
+			"node %s is still in epoch %llu, but the cluster is in epoch %llu: "
+			"the node was fenced by cluster recover; wipe it and join it again",
 			name, (unsigned long long)epoch, (unsigned long long)own);
 	else
 		replica_alarm(r,
-			"node %s is in epoch %llu, this node in %llu: this node was fenced by cluster recover and has stopped serving; wipe it and join it again",
+			"node %s is in epoch %llu, this node in %llu: this node was fenced by "
+			"cluster recover and has stopped serving; wipe it and join it again",
 			name, (unsigned long long)epoch, (unsigned long long)own);
 }
 
@@ -216,7 +215,7 @@ void replica_tick(struct replica *r)
 	replica_room_tick(r);
 	replica_member_tick(r);
 	replica_repair_tick(r);
-	replica_sunk_tick(r);
+	replica_rollback_tick(r);
 	replica_former_tick(r);
 	replica_view_tick(r);
 	replica_clock_tick(r);
@@ -250,7 +249,7 @@ void replica_turn_end(struct replica *r)
 	replica_disk_flush(r);
 	bool more = replica_apply(r);
 	more = replica_install_turn_end(r) || more;
-	replica_behind_turn_end(r);
+	replica_write_behind_turn_end(r);
 	replica_disk_compact(r);
 	replica_disk_flush(r);
 	bool changed = replica_view_changed(r);
@@ -259,7 +258,7 @@ void replica_turn_end(struct replica *r)
 		replica_roster_changed(r);
 		replica_member_connect(r);
 	}
-	replica_word_turn_end(r);
+	replica_read_index_turn_end(r);
 	replica_tell_alarms(r);
 	if (changed && r->config.on_view != NULL)
 		r->config.on_view(r->config.ctx);

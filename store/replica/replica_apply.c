@@ -1,7 +1,7 @@
 /* store/replica/replica_apply.c: committed entries become state, in log order.
  *
  * The model decides in memory, on the loop; what it changes goes to the disk behind the log, together
- * with the index up to which the state is now valid (replica_behind.c).
+ * with the index up to which the state is now valid (replica_write_behind.c).
  */
 #include "store/replica/replica_impl.h"
 
@@ -15,14 +15,14 @@ static void apply_on_put(
 	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes)
 {
 	struct replica *r = ctx;
-	replica_behind_put(r, key, key_bytes, value, value_bytes);
+	replica_write_behind_put(r, key, key_bytes, value, value_bytes);
 	replica_tell_record(r, key, key_bytes);
 }
 
 static void apply_on_remove(void *ctx, const uint8_t *key, size_t key_bytes)
 {
 	struct replica *r = ctx;
-	replica_behind_remove(r, key, key_bytes);
+	replica_write_behind_remove(r, key, key_bytes);
 	replica_tell_record(r, key, key_bytes);
 }
 
@@ -60,7 +60,9 @@ static void apply_tell_conflicts(
 {
 	const Pxe__Member *member = model_member(r->model, command->origin);
 	replica_alarm(r,
-		"while isolated, node %s leased %u address%s already leased to another client: two machines may use one address; find them in its log, restart them, and report this as a bug",
+		"while isolated, node %s leased %u address%s already leased to another client: "
+		"two machines may use one address; find them in its log, restart them, "
+		"and report this as a bug",
 		member == NULL ? "?" : member->name, result->conflicts,
 		result->conflicts == 1 ? "" : "es");
 }
@@ -103,14 +105,11 @@ static bool apply_batch(struct replica *r, const struct kv_entry *entry, struct 
 static void apply_take_conf(struct replica *r, const struct kv_entry *entry)
 {
 	struct raft_conf conf;
-	Pxe__Configuration *message =
-		pxe__configuration__unpack(NULL, entry->payload_bytes, entry->payload);
-	if (replica_conf_unpack(message, &conf))
+	if (replica_conf_read(entry->payload, entry->payload_bytes, &conf))
 		replica_apply_conf(r, entry->index, &conf);
 	else
 		replica_alarm(r, "configuration entry %llu cannot be read",
 			(unsigned long long)entry->index);
-	pxe__configuration__free_unpacked(message, NULL);
 }
 
 void replica_apply_skip(struct replica *r, uint64_t to)
@@ -203,7 +202,7 @@ bool replica_apply(struct replica *r)
 		;
 	if (r->applied.index == before)
 		return false;
-	replica_behind_applied(r);
+	replica_write_behind_applied(r);
 	replica_fresh_applied(r);
 	return r->applied.index < end;
 }

@@ -8,34 +8,16 @@
  */
 #include "store/replica/replica_impl.h"
 
+#include "proto/base/strbuf.h"
 #include <assert.h>
 #include <errno.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-__attribute__((format(printf, 4, 5))) static int boot_error(
-	char *ret_error, size_t error_bytes, int status, const char *format, ...)
-{
-	va_list args;
-	va_start(args, format);
-	vsnprintf(ret_error, error_bytes, format, args);
-	va_end(args);
-	return status;
-}
 
 static void boot_put_u64(struct replica *r, const char *name, uint64_t value)
 {
 	replica_disk_put_u64(r->kv, name, value);
 	r->tickets.queued = true;
-}
-
-static uint64_t boot_read_u64(const uint8_t *bytes)
-{
-	uint64_t value = 0;
-	for (unsigned i = 0; i < 8; i++)
-		value |= (uint64_t)bytes[i] << (8 * i);
-	return value;
 }
 
 /* ---- first start */
@@ -50,8 +32,8 @@ static void boot_new_cluster(struct replica *r, const struct replica_bootstrap *
 	r->applied.stamp_ms = model_stamp_ms(r->model);
 	r->applied.record_bytes = 0;
 	replica_apply_conf(r, 1, &conf);
-	replica_behind_applied(r);
-	replica_behind_write(r);
+	replica_write_behind_applied(r);
+	replica_write_behind_flush(r);
 	replica_disk_base(r, 1, 1, &r->applied.conf[0]);
 }
 
@@ -76,17 +58,17 @@ static int boot_first(struct replica *r, const struct replica_bootstrap *bootstr
 	size_t error_bytes)
 {
 	if (bootstrap == NULL)
-		return boot_error(ret_error, error_bytes, -ENOENT,
+		return error_set(-ENOENT, ret_error, error_bytes,
 			"the data directory contains no state: create a cluster or join one first");
 	if (bootstrap->settings != NULL) {
 		boot_new_cluster(r, bootstrap);
 	} else if (bootstrap->seed_count == 0) {
-		return boot_error(ret_error, error_bytes, -EINVAL,
+		return error_set(-EINVAL, ret_error, error_bytes,
 			"joining requires the address of at least one node");
 	}
 	for (size_t i = 0; bootstrap->settings == NULL && i < bootstrap->seed_count; i++) {
 		if (boot_keep_seed(r, bootstrap->seed[i]) != 0)
-			return boot_error(ret_error, error_bytes, -EINVAL,
+			return error_set(-EINVAL, ret_error, error_bytes,
 				"the join reply contains an invalid node record");
 	}
 	if (bootstrap->settings == NULL) {
@@ -159,7 +141,8 @@ static bool boot_digest_fits(struct replica *r)
 	if (status == -ENOENT)
 		return true;
 	model_digest(r->model, digest);
-	return status == 0 && count == sizeof stored && boot_read_u64(stored) == r->applied.index &&
+	return status == 0 && count == sizeof stored &&
+	       replica_u64_get(stored) == r->applied.index &&
 	       memcmp(stored + 8, digest, sizeof digest) == 0;
 }
 
@@ -171,7 +154,7 @@ static int boot_load_state(struct replica *r, char *ret_error, size_t error_byte
 	if (status == -ENOENT)
 		return 0; /* it joined and has got no state yet */
 	if (status != 0)
-		return boot_error(ret_error, error_bytes, -EBADMSG,
+		return error_set(-EBADMSG, ret_error, error_bytes,
 			"the index of the stored state is corrupt");
 	status = kv_state_each(r->kv, boot_load_record, &load);
 	if (status == 0 && model_state_level(r->model) > r->config.level_max) {
@@ -179,11 +162,12 @@ static int boot_load_state(struct replica *r, char *ret_error, size_t error_byte
 		return -EPROTONOSUPPORT;
 	}
 	if (status != 0 || load.unread > 0)
-		return boot_error(ret_error, error_bytes, -EBADMSG,
-			"%u stored records cannot be read: they are corrupt, or were written by a newer version",
+		return error_set(-EBADMSG, ret_error, error_bytes,
+			"%u stored records cannot be read: they are corrupt, "
+			"or were written by a newer version",
 			load.unread);
 	if (!boot_digest_fits(r))
-		return boot_error(ret_error, error_bytes, -EBADMSG,
+		return error_set(-EBADMSG, ret_error, error_bytes,
 			"the stored state is corrupt: its records do not match the stored digest");
 	r->applied.stamp_ms = model_stamp_ms(r->model);
 	return 0;
@@ -202,11 +186,8 @@ static int boot_restore_entry(struct replica *r, uint64_t index)
 			? -EBADMSG
 			: 0;
 	if (entry.type == RAFT_CONF) {
-		Pxe__Configuration *message =
-			pxe__configuration__unpack(NULL, entry.payload_bytes, entry.payload);
-		if (!replica_conf_unpack(message, &conf))
+		if (!replica_conf_read(entry.payload, entry.payload_bytes, &conf))
 			status = -EBADMSG;
-		pxe__configuration__free_unpacked(message, NULL);
 		known.conf = &conf;
 		if (status == 0 && index <= r->applied.index)
 			replica_apply_conf(r, index, &conf);
@@ -227,29 +208,29 @@ static int boot_restore_log(struct replica *r, char *ret_error, size_t error_byt
 	uint64_t base = 0, base_term = 0, first, last;
 	struct replica_conf_at conf = {0};
 	if (kv_meta_get(r->kv, "vote", vote, sizeof vote, &count) == 0 && count != sizeof vote)
-		return boot_error(ret_error, error_bytes, -EBADMSG, "the stored vote is corrupt");
+		return error_set(-EBADMSG, ret_error, error_bytes, "the stored vote is corrupt");
 	int status = boot_read_fact(r, "base", &base, &base_term, &conf);
 	if (status != 0 && status != -ENOENT)
-		return boot_error(
-			ret_error, error_bytes, -EBADMSG, "the base of the Raft log is corrupt");
-	uint64_t term = boot_read_u64(vote) > base_term ? boot_read_u64(vote) : base_term;
+		return error_set(
+			-EBADMSG, ret_error, error_bytes, "the base of the Raft log is corrupt");
+	uint64_t term = replica_u64_get(vote) > base_term ? replica_u64_get(vote) : base_term;
 	bool known = status == 0;
-	raft_restore(&r->raft, term, term == boot_read_u64(vote) ? boot_read_u64(vote + 8) : 0,
+	raft_restore(&r->raft, term, term == replica_u64_get(vote) ? replica_u64_get(vote + 8) : 0,
 		base, base_term, conf.index, known ? &conf.conf : NULL);
 	if (known)
 		replica_apply_conf(r, conf.index, &conf.conf);
 	kv_log_range(r->kv, &first, &last);
 	if (last > base && first > base + 1)
-		return boot_error(ret_error, error_bytes, -EBADMSG,
+		return error_set(-EBADMSG, ret_error, error_bytes,
 			"the Raft log begins at %llu, after a gap: the state ends at %llu",
 			(unsigned long long)first, (unsigned long long)base);
 	for (uint64_t index = base + 1; index <= last; index++) {
 		if (boot_restore_entry(r, index) != 0)
-			return boot_error(ret_error, error_bytes, -EBADMSG,
+			return error_set(-EBADMSG, ret_error, error_bytes,
 				"Raft log entry %llu is corrupt", (unsigned long long)index);
 	}
 	if (r->applied.index < base || r->applied.index > r->raft.last)
-		return boot_error(ret_error, error_bytes, -EBADMSG,
+		return error_set(-EBADMSG, ret_error, error_bytes,
 			"the state (index %llu) does not match the Raft log (%llu to %llu)",
 			(unsigned long long)r->applied.index, (unsigned long long)base,
 			(unsigned long long)r->raft.last);
@@ -299,7 +280,7 @@ int replica_boot(struct replica *r, const struct replica_bootstrap *bootstrap, c
 	uint64_t self = replica_disk_get_u64(r->kv, "self");
 	int status;
 	if (self != 0 && self != r->config.self)
-		return boot_error(ret_error, error_bytes, -EINVAL,
+		return error_set(-EINVAL, ret_error, error_bytes,
 			"the data directory belongs to node id %llu, but this node has id %llu",
 			(unsigned long long)self, (unsigned long long)r->config.self);
 	if (self == 0) {
@@ -317,7 +298,7 @@ int replica_boot(struct replica *r, const struct replica_bootstrap *bootstrap, c
 	replica_clock_boot(r);
 	replica_repair_boot(r);
 	replica_former_boot(r);
-	replica_sunk_boot(r);
+	replica_rollback_boot(r);
 	boot_incarnation(r);
 	return 0;
 }

@@ -1,27 +1,23 @@
 /* store/replica/replica_bytes.c: memory, and what is packed by more than one part. Pure. */
 #include "store/replica/replica_impl.h"
 
-#include "proto/base/mem.h"
-
-#include <stdlib.h>
-#include <string.h>
-
-void *replica_alloc(size_t bytes)
-{
-	void *memory = calloc(1, bytes == 0 ? 1 : bytes);
-	if (memory == NULL)
-		abort(); /* a node without memory is a dead node: the others go on, the service
-			    manager restarts it */
-	return memory;
-}
-
 uint8_t *replica_copy(const uint8_t *bytes, size_t count)
 {
-	if (count == 0)
-		return NULL;
-	uint8_t *copy = mem_alloc(count);
-	memcpy(copy, bytes, count);
-	return copy;
+	return count == 0 ? NULL : mem_dup(bytes, count);
+}
+
+uint64_t replica_u64_get(const uint8_t *bytes)
+{
+	uint64_t value = 0;
+	for (unsigned i = 0; i < 8; i++)
+		value |= (uint64_t)bytes[i] << (8 * i);
+	return value;
+}
+
+void replica_u64_put(uint8_t *ret_bytes, uint64_t value)
+{
+	for (unsigned i = 0; i < 8; i++)
+		ret_bytes[i] = (uint8_t)(value >> (8 * i));
 }
 
 bool replica_conf_unpack(const Pxe__Configuration *message, struct raft_conf *ret_conf)
@@ -47,22 +43,40 @@ bool replica_conf_unpack(const Pxe__Configuration *message, struct raft_conf *re
 	return true;
 }
 
+Pxe__Configuration *replica_conf_view(
+	const struct raft_conf *conf, struct replica_conf_view *ret_view)
+{
+	pxe__configuration__init(&ret_view->message);
+	for (unsigned i = 0; i < conf->count; i++) {
+		pxe__configuration__entry__init(&ret_view->entry[i]);
+		ret_view->entry[i].id = conf->member[i].id;
+		ret_view->entry[i].voter = conf->member[i].voter;
+		ret_view->pointer[i] = &ret_view->entry[i];
+	}
+	ret_view->message.members = ret_view->pointer;
+	ret_view->message.n_members = conf->count;
+	return &ret_view->message;
+}
+
+uint8_t *replica_pack(const ProtobufCMessage *message, size_t *ret_count)
+{
+	uint8_t *bytes = mem_alloc(protobuf_c_message_get_packed_size(message));
+	*ret_count = protobuf_c_message_pack(message, bytes);
+	return bytes;
+}
+
 void replica_conf_pack(const struct raft_conf *conf, uint8_t **ret_bytes, size_t *ret_count)
 {
-	Pxe__Configuration message = PXE__CONFIGURATION__INIT;
-	Pxe__Configuration__Entry entry[RAFT_MEMBERS_MAX];
-	Pxe__Configuration__Entry *pointer[RAFT_MEMBERS_MAX];
-	for (unsigned i = 0; i < conf->count; i++) {
-		pxe__configuration__entry__init(&entry[i]);
-		entry[i].id = conf->member[i].id;
-		entry[i].voter = conf->member[i].voter;
-		pointer[i] = &entry[i];
-	}
-	message.members = pointer;
-	message.n_members = conf->count;
-	*ret_count = pxe__configuration__get_packed_size(&message);
-	*ret_bytes = replica_alloc(*ret_count);
-	pxe__configuration__pack(&message, *ret_bytes);
+	struct replica_conf_view view;
+	*ret_bytes = replica_pack(&replica_conf_view(conf, &view)->base, ret_count);
+}
+
+bool replica_conf_read(const uint8_t *bytes, size_t count, struct raft_conf *ret_conf)
+{
+	Pxe__Configuration *message = pxe__configuration__unpack(NULL, count, bytes);
+	bool is_valid = replica_conf_unpack(message, ret_conf);
+	pxe__configuration__free_unpacked(message, NULL);
+	return is_valid;
 }
 
 uint64_t replica_batch_stamp_ms(const uint8_t *bytes, size_t count)

@@ -28,14 +28,6 @@
 #define CLOCK_DRIFT_PART 1000 /* the error grows by one part in so many */
 #define CLOCK_STEP_MS    500  /* more than it drifts in REPLICA_CLOCK_MS */
 
-static uint64_t clock_read(const uint8_t *bytes)
-{
-	uint64_t value = 0;
-	for (unsigned i = 0; i < 8; i++)
-		value |= (uint64_t)bytes[i] << (8 * i);
-	return value;
-}
-
 static struct replica_clock_fact clock_get_fact(struct kv *kv, const char *name)
 {
 	uint8_t bytes[REPLICA_CLOCK_FACT_BYTES];
@@ -43,8 +35,8 @@ static struct replica_clock_fact clock_get_fact(struct kv *kv, const char *name)
 	if (kv_meta_get(kv, name, bytes, sizeof bytes, &count) != 0 || count != sizeof bytes)
 		return (struct replica_clock_fact){0};
 	struct replica_clock_fact fact = {
-		.cluster_ms = clock_read(bytes),
-		.wall_ms = clock_read(bytes + 8),
+		.cluster_ms = replica_u64_get(bytes),
+		.wall_ms = replica_u64_get(bytes + 8),
 		.synchronised = bytes[16] == 1,
 	};
 	/* What no clock of ours wrote is no fact. */
@@ -88,10 +80,9 @@ static void clock_lead(struct replica *r)
 
 static void clock_put_fact(struct kv *kv, const char *name, const struct replica_clock_fact *fact)
 {
-	uint64_t pair[2] = {fact->cluster_ms, fact->wall_ms};
 	uint8_t bytes[REPLICA_CLOCK_FACT_BYTES];
-	for (unsigned i = 0; i < 16; i++)
-		bytes[i] = (uint8_t)(pair[i / 8] >> (8 * (i % 8)));
+	replica_u64_put(bytes, fact->cluster_ms);
+	replica_u64_put(bytes + 8, fact->wall_ms);
 	bytes[16] = fact->synchronised ? 1 : 0;
 	kv_meta_put(kv, name, bytes, sizeof bytes);
 }

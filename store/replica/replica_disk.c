@@ -20,17 +20,6 @@
 
 /* ---- tickets */
 
-static void disk_ticket_push(struct replica_tickets *tickets, const struct replica_ticket *ticket)
-{
-	if (tickets->count == tickets->capacity) {
-		tickets->capacity = tickets->capacity == 0 ? 64 : tickets->capacity * 2;
-		tickets->slot = realloc(tickets->slot, tickets->capacity * sizeof *tickets->slot);
-		if (tickets->slot == NULL)
-			abort();
-	}
-	tickets->slot[tickets->count++] = *ticket;
-}
-
 uint64_t replica_disk_submit(struct replica *r, bool urgent)
 {
 	struct replica_tickets *tickets = &r->tickets;
@@ -43,7 +32,7 @@ uint64_t replica_disk_submit(struct replica *r, bool urgent)
 	};
 	tickets->log_queued = 0;
 	tickets->queued = tickets->urgent = false;
-	disk_ticket_push(tickets, &ticket);
+	ARRAY_PUSH(tickets->slot, tickets->count, ticket);
 	return ticket.ticket;
 }
 
@@ -132,10 +121,8 @@ bool replica_disk_entry(
 void replica_disk_put_vote(struct kv *kv, uint64_t term, uint64_t vote)
 {
 	uint8_t bytes[16];
-	for (unsigned i = 0; i < 8; i++) {
-		bytes[i] = (uint8_t)(term >> (8 * i));
-		bytes[8 + i] = (uint8_t)(vote >> (8 * i));
-	}
+	replica_u64_put(bytes, term);
+	replica_u64_put(bytes + 8, vote);
 	kv_meta_put(kv, "vote", bytes, sizeof bytes);
 }
 
@@ -149,22 +136,12 @@ static void disk_put_fact(struct kv *kv, const char *name, uint64_t index, uint6
 	const struct replica_conf_at *conf)
 {
 	Pxe__SnapshotChunk fact = PXE__SNAPSHOT_CHUNK__INIT;
-	Pxe__Configuration members = PXE__CONFIGURATION__INIT;
-	Pxe__Configuration__Entry entry[RAFT_MEMBERS_MAX];
-	Pxe__Configuration__Entry *pointer[RAFT_MEMBERS_MAX];
+	struct replica_conf_view view;
 	uint8_t bytes[REPLICA_APPLIED_BYTES_MAX];
-	for (unsigned i = 0; i < conf->conf.count; i++) {
-		pxe__configuration__entry__init(&entry[i]);
-		entry[i].id = conf->conf.member[i].id;
-		entry[i].voter = conf->conf.member[i].voter;
-		pointer[i] = &entry[i];
-	}
-	members.members = pointer;
-	members.n_members = conf->conf.count;
 	fact.index = index;
 	fact.index_term = term;
 	fact.conf_index = conf->index;
-	fact.conf = &members;
+	fact.conf = replica_conf_view(&conf->conf, &view);
 	assert(pxe__snapshot_chunk__get_packed_size(&fact) <= sizeof bytes);
 	kv_meta_put(kv, name, bytes, pxe__snapshot_chunk__pack(&fact, bytes));
 }
@@ -172,21 +149,17 @@ static void disk_put_fact(struct kv *kv, const char *name, uint64_t index, uint6
 void replica_disk_put_u64(struct kv *kv, const char *name, uint64_t value)
 {
 	uint8_t bytes[8];
-	for (unsigned i = 0; i < 8; i++)
-		bytes[i] = (uint8_t)(value >> (8 * i));
+	replica_u64_put(bytes, value);
 	kv_meta_put(kv, name, bytes, sizeof bytes);
 }
 
 uint64_t replica_disk_get_u64(struct kv *kv, const char *name)
 {
 	uint8_t bytes[8];
-	uint64_t value = 0;
 	size_t count;
 	if (kv_meta_get(kv, name, bytes, sizeof bytes, &count) != 0 || count != sizeof bytes)
 		return 0;
-	for (unsigned i = 0; i < 8; i++)
-		value |= (uint64_t)bytes[i] << (8 * i);
-	return value;
+	return replica_u64_get(bytes);
 }
 
 void replica_disk_put_facts(struct kv *kv, uint64_t index, uint64_t term,
@@ -195,8 +168,7 @@ void replica_disk_put_facts(struct kv *kv, uint64_t index, uint64_t term,
 	uint8_t bytes[REPLICA_DIGEST_FACT_BYTES];
 	kv_set_format(kv, level == STATE_LEVEL_FIRST ? KV_FORMAT_1 : KV_FORMAT_2);
 	disk_put_fact(kv, "applied", index, term, conf);
-	for (unsigned i = 0; i < 8; i++)
-		bytes[i] = (uint8_t)(index >> (8 * i));
+	replica_u64_put(bytes, index);
 	memcpy(bytes + 8, digest, DIGEST_BYTES);
 	kv_meta_put(kv, "digest", bytes, sizeof bytes);
 }

@@ -1,29 +1,21 @@
 /* store/replica/replica_env.c: the machine's own clocks and chance. Edge file. */
 #include "store/replica/replica.h"
 
+#include "proto/base/clock.h"
 #include <stdlib.h>
 #include <sys/random.h>
 #include <sys/timex.h>
-#include <time.h>
-
-static uint64_t env_read_ms(clockid_t clock)
-{
-	struct timespec at;
-	if (clock_gettime(clock, &at) != 0)
-		abort(); /* both clocks exist since Linux 2.6.39 */
-	return (uint64_t)at.tv_sec * 1000 + (uint64_t)at.tv_nsec / 1000000;
-}
 
 static uint64_t env_now_boot_ms(void *ctx)
 {
 	(void)ctx;
-	return env_read_ms(CLOCK_BOOTTIME);
+	return clock_read_us(CLOCK_BOOTTIME) / 1000;
 }
 
 static uint64_t env_now_wall_ms(void *ctx)
 {
 	(void)ctx;
-	return env_read_ms(CLOCK_REALTIME);
+	return clock_wall_ms();
 }
 
 static bool env_wall_synchronised(void *ctx)

@@ -149,7 +149,9 @@ void replica_former_on_status(
 	replica_former_on_epoch(r, status->left_epoch);
 	if (!was_left && replica_former_is_left(r))
 		replica_alarm(r,
-			"node %s reports that the cluster is in epoch %llu, this node is in %llu: both were fenced by cluster recover and have stopped serving; wipe them and join them again",
+			"node %s reports that the cluster is in epoch %llu, this node is in %llu: "
+			"both were fenced by cluster recover and have stopped serving; "
+			"wipe them and join them again",
 			teller == NULL ? "(unknown)" : teller->name,
 			(unsigned long long)status->left_epoch,
 			(unsigned long long)replica_epoch(r));

@@ -8,47 +8,49 @@
  *
  * Each file calls only those that stand above it:
  *
- *   replica_bytes.c     memory, copies, what more than one part packs
- *   replica_log.c       recent entries in memory
- *   replica_disk.c      tickets, what they made durable, compaction, the "applied" fact
- *   replica_loop.c      the only use of libuv
- *   replica_base.c      what all parts use: time, alarms, the others, sending
+ *   replica_bytes.c        memory, copies, what more than one part packs
+ *   replica_log.c          recent entries in memory
+ *   replica_disk.c         tickets, what they made durable, compaction, the "applied" fact
+ *   replica_loop.c         the only use of libuv
+ *   replica_base.c         what all parts use: time, alarms, the others, sending
  *
- *   replica_tell.c      changed records and outcomes, for our user
- *   replica_behind.c    what was applied, to the disk behind the log
- *   replica_journal.c   this node's own journal
- *   replica_roster.c    members, told to one that cannot know them yet
- *   replica_former.c    members that a recovery took for lost
- *   replica_transfers.c word of TFTP transfers and HTTP connections, from member to member
- *   replica_snapshot.c  leader: the state, read for a node that the log no longer reaches
- *   replica_fresh.c     how new our state is, who follows whom
- *   replica_clock.c     cluster time without a leader: how far it may be trusted
- *   replica_time.c      leader: cluster time by the members' clocks
- *   replica_pending.c   own proposals until their outcome is known
- *   replica_repair.c    a state that differs from the others'
- *   replica_sight.c     the cluster as the leader's duties (store/leader) look at it
- *   replica_level.c     a level of the state that this program does not know
+ *   replica_tell.c         changed records and outcomes, for our user
+ *   replica_write_behind.c what was applied, to the disk behind the log
+ *   replica_journal.c      this node's own journal
+ *   replica_roster.c       members, told to one that cannot know them yet
+ *   replica_former.c       members that a recovery took for lost
+ *   replica_transfers.c    word of TFTP transfers and HTTP connections, from member to member
+ *   replica_snapshot.c     leader: the state, read for a node that the log no longer reaches
+ *   replica_fresh.c        how new our state is, who follows whom
+ *   replica_clock.c        cluster time without a leader: how far it may be trusted
+ *   replica_time.c         leader: cluster time by the members' clocks
+ *   replica_pending.c      own proposals until their outcome is known
+ *   replica_repair.c       a state that differs from the others'
+ *   replica_sight.c        the cluster as the leader's duties (store/leader) look at it
+ *   replica_level.c        a level of the state that this program does not know
  *
- *   replica_raft.c      core's effects -> disk and peers
- *   replica_sunk.c      disks that go back in time, and clones
- *   replica_room.c      disks that are nearly full: refusing, handing over
- *   replica_apply.c     committed entries -> model -> records, outcomes, digests
- *   replica_propose.c   commands -> batches, or the leader
- *   replica_stream.c    leader: a state, in chunks, to another node
- *   replica_install.c   follower: such a state
- *   replica_receive.c   peers' messages -> core
- *   replica_duty.c      leader: carries out its duties
- *   replica_member.c    members known, peers connected, liveness, statuses
- *   replica_word.c      was our state the newest after a request came?
- *   replica_view.c      what the user may see
+ *   replica_raft.c         core's effects -> disk and peers
+ *   replica_rollback.c     disks that go back in time, and clones
+ *   replica_room.c         disks that are nearly full: refusing, handing over
+ *   replica_apply.c        committed entries -> model -> records, outcomes, digests
+ *   replica_propose.c      commands -> batches, or the leader
+ *   replica_stream.c       leader: a state, in chunks, to another node
+ *   replica_install.c      follower: such a state
+ *   replica_receive.c      peers' messages -> core
+ *   replica_duty.c         leader: carries out its duties
+ *   replica_member.c       members known, peers connected, liveness, statuses
+ *   replica_read_index.c   was our state the newest after a request came?
+ *   replica_view.c         what the user may see
  *
- *   replica_boot.c      first start, restart: durable state -> core and model
- *   replica.c           in: open, close, messages, ticks, end of turn
- *   replica_offline.c   on the disk of a stopped node: recover, restore
+ *   replica_boot.c         first start, restart: durable state -> core and model
+ *   replica.c              in: open, close, messages, ticks, end of turn
+ *   replica_offline.c      on the disk of a stopped node: recover, restore
  */
 #ifndef STORE_REPLICA_REPLICA_IMPL_H
 #define STORE_REPLICA_REPLICA_IMPL_H
 
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "store/leader/duty_conf.h"
 #include "store/leader/duty_place.h"
 #include "store/model/digest.h"
@@ -125,7 +127,7 @@ struct replica_ticket {
 
 struct replica_tickets {
 	struct replica_ticket *slot; /* oldest first */
-	size_t count, capacity;
+	size_t count;
 	uint64_t durable;  /* newest durable ticket */
 	uint64_t applied;  /* applied index of the durable state */
 	uint64_t stamp_ms; /* and its stamp: this node never acts on an older state again */
@@ -136,9 +138,9 @@ struct replica_tickets {
 };
 
 /* Records of the state that are not queued for the disk yet. */
-struct replica_behind {
+struct replica_write_behind {
 	uint8_t *records; /* head, key, value */
-	size_t used, capacity;
+	size_t used;
 	bool waits; /* something was applied, since then: */
 	uint64_t since_ms;
 };
@@ -244,12 +246,12 @@ struct replica_applied {
 	uint64_t status_index; /* applied when the last status left */
 	struct model_sink sink;
 	uint8_t *records; /* changed keys of this turn: length byte, key */
-	size_t record_bytes, record_capacity;
+	size_t record_bytes;
 	bool everything; /* a snapshot was installed in this turn */
 	bool members_changed;
 	size_t turn_commands; /* applied in this turn */
 	struct replica_done *done;
-	size_t done_count, done_capacity;
+	size_t done_count;
 };
 
 /* What the leader had committed when it sent a message, and a time on our clock before which it did
@@ -345,13 +347,13 @@ struct replica_former {
 	uint64_t left_epoch; /* the highest that was heard; above ours: we were left behind */
 };
 
-struct replica_word {
+struct replica_read_index {
 	bool is_awaited;
 	uint64_t awaited_ms, wanted_ms; /* host clock: the first and the last that asked */
 	uint64_t sent_ms;               /* when we asked last */
 };
 
-struct replica_sunk {
+struct replica_rollback {
 	bool is_owing;    /* was, at the last tick */
 	uint64_t told_ms; /* of more than before */
 	bool torn;        /* the others have lost what is committed here */
@@ -373,9 +375,9 @@ struct replica {
 
 	struct replica_log log;
 	struct replica_tickets tickets;
-	struct replica_behind behind;
+	struct replica_write_behind behind;
 	struct replica_held *held;
-	size_t held_count, held_capacity;
+	size_t held_count;
 	uint64_t hold_ticket;              /* messages of the core wait for it */
 	const Pxe__RaftMessage *receiving; /* the message that the core works on */
 
@@ -388,8 +390,8 @@ struct replica {
 	struct model *spent;
 	struct replica_repair repair;
 	struct replica_former former;
-	struct replica_sunk sunk;
-	struct replica_word word;
+	struct replica_rollback sunk;
+	struct replica_read_index word;
 	struct replica_journal journal;
 	struct replica_clock clock;
 
@@ -438,9 +440,19 @@ struct replica {
 /* ---- the bottom: what all parts use */
 
 /* replica_bytes.c */
-void *replica_alloc(size_t bytes); /* zeroed; ends the process when there is none */
+struct replica_conf_view {
+	Pxe__Configuration message;
+	Pxe__Configuration__Entry entry[RAFT_MEMBERS_MAX], *pointer[RAFT_MEMBERS_MAX];
+};
+uint64_t replica_u64_get(const uint8_t *bytes); /* 8 bytes, little endian */
+void replica_u64_put(uint8_t *ret_bytes, uint64_t value);
+uint8_t *replica_pack(const ProtobufCMessage *message, size_t *ret_count); /* on the heap */
 uint8_t *replica_copy(const uint8_t *bytes, size_t count);
 bool replica_conf_unpack(const Pxe__Configuration *message, struct raft_conf *ret_conf);
+bool replica_conf_read(const uint8_t *bytes, size_t count, struct raft_conf *ret_conf);
+/* The configuration as a message, which lives in *ret_view. */
+Pxe__Configuration *replica_conf_view(
+	const struct raft_conf *conf, struct replica_conf_view *ret_view);
 /* The caller frees *ret_bytes. */
 void replica_conf_pack(const struct raft_conf *conf, uint8_t **ret_bytes, size_t *ret_count);
 /* The stamp of a packed Batch, 0 without. */
@@ -533,15 +545,15 @@ void replica_disk_compact(struct replica *r);
 bool replica_disk_entry(
 	struct replica *r, uint64_t index, struct kv_entry *ret_entry, bool *ret_copied);
 
-/* replica_behind.c */
-void replica_behind_put(struct replica *r, const uint8_t *key, size_t key_bytes,
+/* replica_write_behind.c */
+void replica_write_behind_put(struct replica *r, const uint8_t *key, size_t key_bytes,
 	const uint8_t *value, size_t value_bytes);
-void replica_behind_remove(struct replica *r, const uint8_t *key, size_t key_bytes);
-void replica_behind_applied(struct replica *r); /* all entries up to r->applied.index */
-void replica_behind_write(struct replica *r);   /* queue it now: the next ticket covers it */
-void replica_behind_drop(struct replica *r);    /* the state on disk is to be replaced */
-void replica_behind_turn_end(struct replica *r);
-void replica_behind_fini(struct replica *r);
+void replica_write_behind_remove(struct replica *r, const uint8_t *key, size_t key_bytes);
+void replica_write_behind_applied(struct replica *r); /* all entries up to r->applied.index */
+void replica_write_behind_flush(struct replica *r);   /* queue it now: the next ticket covers it */
+void replica_write_behind_drop(struct replica *r);    /* the state on disk is to be replaced */
+void replica_write_behind_turn_end(struct replica *r);
+void replica_write_behind_fini(struct replica *r);
 
 /* replica_pending.c */
 void replica_pending_init(struct replica *r);
@@ -661,28 +673,30 @@ bool replica_repair_waits(const struct replica *r);     /* for the leader's: not
 void replica_repair_note(struct replica *r, bool is_repair);
 void replica_repair_done(struct replica *r); /* and when it has replaced ours */
 
-/* replica_word.c */
-uint64_t replica_word_ms(const struct replica *r);
-void replica_word_turn_end(struct replica *r);
-void replica_word_on_status(struct replica *r, const struct replica_member *member);
+/* replica_read_index.c */
+uint64_t replica_read_index_ms(const struct replica *r);
+void replica_read_index_turn_end(struct replica *r);
+void replica_read_index_on_status(struct replica *r, const struct replica_member *member);
 
-/* replica_sunk.c */
-void replica_sunk_boot(struct replica *r);
-void replica_sunk_connect(struct replica *r); /* before any peer is known to the transport */
-void replica_sunk_forget(struct kv *kv); /* offline: a recovery makes this state the right one */
-void replica_sunk_recall(struct replica *r, struct replica_member *member);
-void replica_sunk_on_had(struct replica *r, uint64_t index); /* somebody says that we had it */
+/* replica_rollback.c */
+void replica_rollback_boot(struct replica *r);
+void replica_rollback_connect(struct replica *r); /* before any peer is known to the transport */
+void replica_rollback_forget(
+	struct kv *kv); /* offline: a recovery makes this state the right one */
+void replica_rollback_recall(struct replica *r, struct replica_member *member);
+void replica_rollback_on_had(struct replica *r, uint64_t index); /* somebody says that we had it */
 /* Is this the word of a machine whose disk was copied to a newer one? Then it does not count. */
-bool replica_sunk_is_twin(struct replica *r, struct replica_member *member, uint64_t incarnation);
-void replica_sunk_on_status(struct replica *r, struct replica_member *member);
+bool replica_rollback_is_twin(
+	struct replica *r, struct replica_member *member, uint64_t incarnation);
+void replica_rollback_on_status(struct replica *r, struct replica_member *member);
 /* What only this member is told. */
-void replica_sunk_fill(
+void replica_rollback_fill(
 	const struct replica *r, const struct replica_member *member, Pxe__PeerStatus *status);
 /* Entries that were here once, and are not applied (again) yet; 0: none; UINT64_MAX: they will
  * never be. */
-uint64_t replica_sunk_owed(const struct replica *r);
-bool replica_sunk_is_silent(const struct replica *r); /* no client is answered */
-void replica_sunk_tick(struct replica *r);
+uint64_t replica_rollback_owed(const struct replica *r);
+bool replica_rollback_is_silent(const struct replica *r); /* no client is answered */
+void replica_rollback_tick(struct replica *r);
 
 /* replica_transfers.c: what makes no sense is counted and dropped */
 void replica_transfers_on_transfers(

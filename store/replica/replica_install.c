@@ -68,7 +68,7 @@ static void install_take_facts(struct replica *r)
 static void install_write(struct replica *r)
 {
 	struct replica_install *install = &r->install;
-	replica_behind_drop(r);
+	replica_write_behind_drop(r);
 	replica_disk_flush(r); /* what was queued before is a unit of its own */
 	kv_state_replace(r->kv, &install->records);
 	if (!install->repair)

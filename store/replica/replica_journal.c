@@ -14,7 +14,7 @@ uint64_t replica_journal_put(struct replica *r, const uint8_t *key, size_t key_b
 	assert(r != NULL && key != NULL && key_bytes > 0 && (value != NULL || value_bytes == 0));
 	assert(!r->closing);
 	if (value_bytes == 0)
-		replica_behind_write(r); /* why it can go may be told by the state alone */
+		replica_write_behind_flush(r); /* why it can go may be told by the state alone */
 	kv_journal_put(r->kv, key, key_bytes, value, value_bytes);
 	r->tickets.queued = r->tickets.urgent = true;
 	replica_wake(r);

@@ -15,7 +15,8 @@ void replica_level_refusal(
 {
 	const char *release = state_level_release(level);
 	snprintf(ret_text, text_bytes,
-		"the cluster is at feature level %u, but this program (%s) supports levels up to %u: install %s%s",
+		"the cluster is at feature level %u, but this program (%s) supports levels up to "
+		"%u: install %s%s",
 		level, PXE_VERSION, r->config.level_max, release,
 		level <= state_level_max() ? " or newer" : "");
 }

@@ -45,7 +45,7 @@ static void loop_on_idle(uv_idle_t *idle)
 
 struct replica_loop *replica_loop_open(uv_loop_t *uv, const struct replica_turn *turn, void *ctx)
 {
-	struct replica_loop *loop = replica_alloc(sizeof *loop);
+	struct replica_loop *loop = mem_calloc(1, sizeof *loop);
 	loop->turn = turn;
 	loop->ctx = ctx;
 	loop->loop = uv;
@@ -125,7 +125,7 @@ int replica_loop_work(
 		after(ctx);
 		return 0;
 	}
-	struct loop_work *item = replica_alloc(sizeof *item);
+	struct loop_work *item = mem_calloc(1, sizeof *item);
 	*item = (struct loop_work){.work = work, .after = after, .ctx = ctx};
 	item->request.data = item;
 	int status = uv_queue_work(loop->loop, &item->request, loop_on_work, loop_on_worked);

@@ -27,7 +27,7 @@ static void member_connect_one(struct replica *r, const Pxe__Member *member)
 		return; /* the next sweep of removed members makes room */
 	if (slot->id == 0) {
 		*slot = (struct replica_member){.id = member->id};
-		replica_sunk_recall(r, slot);
+		replica_rollback_recall(r, slot);
 	}
 	slot->gone_ms = 0;
 	if (r->transport == NULL)
@@ -88,7 +88,7 @@ bool replica_member_on_status(
 	struct replica *r, struct replica_member *member, const Pxe__PeerStatus *status)
 {
 	bool digest = status->digest_sha256.len == sizeof member->digest;
-	if (replica_sunk_is_twin(r, member, status->incarnation))
+	if (replica_rollback_is_twin(r, member, status->incarnation))
 		return false;
 	member->status = *status;
 	member->status.base =
@@ -115,7 +115,7 @@ bool replica_member_on_status(
 	member->status_ms = r->now_ms;
 	member->stamp_ms = status->stamp_ms;
 	replica_repair_compare(r, member);
-	replica_sunk_on_status(r, member);
+	replica_rollback_on_status(r, member);
 	return true;
 }
 
@@ -146,7 +146,7 @@ static void member_fill_status(struct replica *r, Pxe__PeerStatus *status)
 	status->differs = replica_repair_is_odd(r);
 	status->wants_state = replica_repair_waits(r);
 	status->repaired_ms = r->repair.last_ms;
-	status->owed = replica_sunk_owed(r);
+	status->owed = replica_rollback_owed(r);
 	if (digest != NULL) {
 		status->digest_index = digest->index;
 		status->digest_sha256.data = (uint8_t *)digest->digest;
@@ -159,7 +159,7 @@ static void member_tell(
 	struct replica *r, const struct replica_member *member, Pxe__PeerStatus *status)
 {
 	Pxe__Envelope envelope = PXE__ENVELOPE__INIT;
-	replica_sunk_fill(r, member, status);
+	replica_rollback_fill(r, member, status);
 	envelope.body_case = PXE__ENVELOPE__BODY_STATUS;
 	envelope.status = status;
 	replica_send(r, member->id, &envelope);

@@ -9,26 +9,16 @@
  *   restore: the state at index 1, which is in no log: as a new cluster begins
  */
 #include "store/replica/replica_offline.h"
+#include "proto/base/clock.h"
+#include "proto/base/strbuf.h"
 #include "store/model/record.h"
 #include "store/replica/replica_impl.h"
 
 #include <assert.h>
 #include <errno.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
-
-__attribute__((format(printf, 4, 5))) static int offline_error(
-	char *ret_error, size_t error_bytes, int status, const char *format, ...)
-{
-	va_list args;
-	va_start(args, format);
-	vsnprintf(ret_error, error_bytes, format, args);
-	va_end(args);
-	return status;
-}
 
 /* ---- a replica that never runs */
 
@@ -49,18 +39,7 @@ static const struct replica_env offline_env = {.now_boot_ms = offline_zero,
 	.wall_synchronised = offline_false,
 	.random = offline_zero};
 
-static void offline_on_put(
-	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes)
-{
-	(void)ctx, (void)key, (void)key_bytes, (void)value, (void)value_bytes;
-}
-
-static void offline_on_remove(void *ctx, const uint8_t *key, size_t key_bytes)
-{
-	(void)ctx, (void)key, (void)key_bytes;
-}
-
-static const struct model_sink offline_sink = {.put = offline_on_put, .remove = offline_on_remove};
+static const struct model_sink offline_sink = {.ctx = NULL}; /* discards all changes */
 
 static int offline_load(
 	struct kv *kv, struct replica **ret_replica, char *ret_error, size_t error_bytes)
@@ -68,13 +47,14 @@ static int offline_load(
 	struct replica_config config = {
 		.env = &offline_env, .kv = kv, .self = replica_disk_get_u64(kv, "self")};
 	if (config.self == 0)
-		return offline_error(ret_error, error_bytes, -ENOENT,
+		return error_set(-ENOENT, ret_error, error_bytes,
 			"the data directory contains no state: create a cluster or join one first");
 	struct replica *r = replica_make(&config);
 	int status = replica_boot_load(r, ret_error, error_bytes);
 	if (status == 0 && r->applied.index == 0)
-		status = offline_error(ret_error, error_bytes, -ENOENT,
-			"this node has joined but has not received the cluster state yet: join it again");
+		status = error_set(-ENOENT, ret_error, error_bytes,
+			"this node has joined but has not received the cluster state yet: "
+			"join it again");
 	if (status != 0) {
 		replica_unmake(r);
 		return status;
@@ -161,12 +141,12 @@ static int offline_apply(struct model *model, struct offline_recovery *recovery,
 	recovery->batch.stamp_ms = wall_ms > stamp_ms ? wall_ms : stamp_ms;
 	recovery->batch.commands = recovery->commands;
 	recovery->batch.n_commands = 1;
-	struct model_result *result = replica_alloc(sizeof *result);
+	struct model_result *result = mem_calloc(1, sizeof *result);
 	model_begin(model, recovery->batch.stamp_ms, &offline_sink);
 	model_apply(model, &recovery->command, &offline_sink, result);
 	int status = 0;
 	if (result->verdict != PXE__VERDICT__VERDICT_OK)
-		status = offline_error(ret_error, error_bytes, -EINVAL,
+		status = error_set(-EINVAL, ret_error, error_bytes,
 			"the recovery was refused (verdict %d): %s", (int)result->verdict,
 			result->detail);
 	free(result);
@@ -183,8 +163,7 @@ static void offline_write_record(
 
 static void offline_write_state(struct kv *kv, const struct model *model)
 {
-	const struct model_sink visitor = {
-		.ctx = kv, .put = offline_write_record, .remove = offline_on_remove};
+	const struct model_sink visitor = {.ctx = kv, .put = offline_write_record};
 	kv_state_clear(kv);
 	model_each_record(model, &visitor);
 }
@@ -192,10 +171,9 @@ static void offline_write_state(struct kv *kv, const struct model *model)
 /* Seal it, and wait until it is on stable storage; the disk's writer needs no loop for that. */
 static void offline_sync(struct kv *kv)
 {
-	const struct timespec nap = {.tv_nsec = 1000000};
 	(void)kv_submit(kv, true);
 	while (kv_backlog_bytes(kv) > 0)
-		nanosleep(&nap, NULL);
+		clock_sleep_ms(1);
 }
 
 /* Cluster time may have lagged the clocks, or the clock have been set since: the lower of the two,
@@ -217,9 +195,7 @@ static void offline_write_recovery(
 	replica_conf_pack(&conf.conf, &bytes, &count);
 	kv_log_append(kv, conf.index, term, RAFT_CONF, bytes, count);
 	free(bytes);
-	count = pxe__batch__get_packed_size(&recovery->batch);
-	bytes = replica_alloc(count);
-	pxe__batch__pack(&recovery->batch, bytes);
+	bytes = replica_pack(&recovery->batch.base, &count);
 	kv_log_append(kv, index, term, RAFT_DATA, bytes, count);
 	free(bytes);
 	offline_write_state(kv, r->model);
@@ -228,7 +204,7 @@ static void offline_write_recovery(
 	replica_disk_put_vote(kv, term, r->config.self);
 	replica_disk_put_u64(kv, "incarnation", recovery->command.incarnation);
 	replica_disk_put_u64(kv, "odd", 0); /* its state is the only one now */
-	replica_sunk_forget(kv);
+	replica_rollback_forget(kv);
 	replica_former_put(kv, r->config.self);
 	replica_disk_put_facts(kv, index, term, &conf, model_state_level(r->model), digest);
 	replica_clock_begin(kv, recovery->batch.stamp_ms, wall_ms);
@@ -245,10 +221,7 @@ static void offline_copy_record(
 static struct model *offline_copy(const struct model *model)
 {
 	struct model *copy = model_new();
-	const struct model_sink visitor = {
-		.ctx = copy, .put = offline_copy_record, .remove = offline_on_remove};
-	if (copy == NULL)
-		abort();
+	const struct model_sink visitor = {.ctx = copy, .put = offline_copy_record};
 	model_each_record(model, &visitor);
 	return copy;
 }
@@ -260,7 +233,7 @@ static int offline_apply_log(struct replica *r, char *ret_error, size_t error_by
 		if (replica_apply_next(r))
 			continue;
 		if (r->unfit_level == 0)
-			return offline_error(ret_error, error_bytes, -EBADMSG,
+			return error_set(-EBADMSG, ret_error, error_bytes,
 				"Raft log entry %llu is missing",
 				(unsigned long long)r->applied.index + 1);
 		replica_level_refusal(r, r->unfit_level, ret_error, error_bytes);
@@ -279,14 +252,14 @@ int replica_offline_recover(
 	if (status != 0)
 		return status;
 	if (offline_is_alone(r))
-		status = offline_error(ret_error, error_bytes, -EALREADY,
+		status = error_set(-EALREADY, ret_error, error_bytes,
 			"no recovery is needed: this node is the only voter; start it");
 	/* The stored state is of committed entries alone; of those after it nobody can tell. */
 	struct model *known = offline_copy(r->model);
 	if (status == 0)
 		status = offline_apply_log(r, ret_error, error_bytes);
 	if (status == 0 && model_member(r->model, r->config.self) == NULL)
-		status = offline_error(ret_error, error_bytes, -EINVAL,
+		status = error_set(-EINVAL, ret_error, error_bytes,
 			"this node was removed from the cluster: recover another one, or restore a "
 			"backup");
 	recovery.command.incarnation = replica_disk_get_u64(kv, "incarnation") + 1;
@@ -328,9 +301,8 @@ static int offline_load_one(
 {
 	uint8_t key[RECORD_KEY_MAX];
 	size_t key_bytes = id == 0 ? record_key(kind, NULL, 0, key) : record_key_u64(kind, id, key);
-	size_t count = protobuf_c_message_get_packed_size(message);
-	uint8_t *bytes = replica_alloc(count);
-	protobuf_c_message_pack(message, bytes);
+	size_t count;
+	uint8_t *bytes = replica_pack(message, &count);
 	int status = model_load(model, key, key_bytes, bytes, count);
 	free(bytes);
 	return status;
@@ -345,9 +317,8 @@ static int offline_load_version(struct model *model, const struct replica_offlin
 		return -EBADMSG;
 	version->n_holders = 0;
 	version->n_no_room = 0;
-	size_t count = pxe__image_version__get_packed_size(version);
-	uint8_t *bytes = replica_alloc(count);
-	pxe__image_version__pack(version, bytes);
+	size_t count;
+	uint8_t *bytes = replica_pack(&version->base, &count);
 	int status = model_load(model, record->key, record->key_bytes, bytes, count);
 	free(bytes);
 	pxe__image_version__free_unpacked(version, NULL);
@@ -402,36 +373,35 @@ int replica_offline_restore(struct kv *kv, const struct replica_offline_record *
 	assert(kv != NULL && (record != NULL || record_count == 0) && self != NULL &&
 		ret_self != NULL && ret_error != NULL);
 	if (!offline_is_empty(kv))
-		return offline_error(ret_error, error_bytes, -EEXIST,
+		return error_set(-EEXIST, ret_error, error_bytes,
 			"the data directory already contains a state: restore into an empty one");
 	Pxe__Settings *settings = offline_find_settings(record, record_count);
 	if (settings == NULL)
-		return offline_error(ret_error, error_bytes, -EBADMSG,
+		return error_set(-EBADMSG, ret_error, error_bytes,
 			"the backup is corrupt: it contains no readable settings");
 	struct model *model = model_new();
-	if (model == NULL)
-		abort();
 	Pxe__Member own = *self;
 	uint64_t next_id = settings->next_member_id == 0 ? 1 : settings->next_member_id;
 	own.id = self->id == 0 ? next_id : self->id;
 	int status = 0;
 	if (own.id < next_id)
-		status = offline_error(ret_error, error_bytes, -EINVAL,
+		status = error_set(-EINVAL, ret_error, error_bytes,
 			"node id %llu was used before: the next one is %llu",
 			(unsigned long long)own.id, (unsigned long long)next_id);
 	if (status == 0)
 		status = offline_load_backup(model, record, record_count, settings, &own);
 	if (status == 0 && model_state_level(model) > state_level_max())
-		status = offline_error(ret_error, error_bytes, -EPROTONOSUPPORT,
-			"the backup is at feature level %u, but this program (%s) supports levels up to %u: install %s",
+		status = error_set(-EPROTONOSUPPORT, ret_error, error_bytes,
+			"the backup is at feature level %u, but this program (%s) supports levels "
+			"up to %u: install %s",
 			model_state_level(model), PXE_VERSION, state_level_max(),
 			state_level_release(model_state_level(model)));
 	if (status == -EBADMSG)
-		(void)offline_error(ret_error, error_bytes, status,
-			"a record of the backup cannot be read: it is corrupt, or was written by a newer version");
+		(void)error_set(status, ret_error, error_bytes,
+			"a record of the backup cannot be read: it is corrupt, "
+			"or was written by a newer version");
 	else if (status == -EINVAL && own.id >= next_id)
-		(void)offline_error(
-			ret_error, error_bytes, status, "this node's record is invalid");
+		(void)error_set(status, ret_error, error_bytes, "this node's record is invalid");
 	if (status == 0)
 		status = offline_apply(
 			model, &recovery, own.id, wall_ms, unknown_s, true, ret_error, error_bytes);

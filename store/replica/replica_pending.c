@@ -18,7 +18,7 @@
 void replica_pending_init(struct replica *r)
 {
 	r->proposals.next_seq = r->proposals.oldest_seq = 1;
-	r->proposals.scratch = replica_alloc(REPLICA_BATCH_BYTES + REPLICA_COMMAND_BYTES);
+	r->proposals.scratch = mem_calloc(1, REPLICA_BATCH_BYTES + REPLICA_COMMAND_BYTES);
 }
 
 struct replica_pending *replica_pending_slot(struct replica *r, uint64_t seq)

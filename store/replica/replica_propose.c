@@ -14,7 +14,7 @@
 /* Refused here, with the same outcome anywhere: told like any other. */
 static void propose_refuse(struct replica *r, replica_done_cb *done, void *ctx, size_t byte_count)
 {
-	struct model_result *result = replica_alloc(sizeof *result);
+	struct model_result *result = mem_calloc(1, sizeof *result);
 	bool is_large = byte_count > REPLICA_COMMAND_BYTES;
 	result->verdict = is_large ? PXE__VERDICT__VERDICT_LIMIT : PXE__VERDICT__VERDICT_INVALID;
 	result->revision = model_revision(r->model);
@@ -22,7 +22,8 @@ static void propose_refuse(struct replica *r, replica_done_cb *done, void *ctx, 
 		"the command is malformed: one of its fields has no number");
 	if (is_large)
 		snprintf(result->detail, sizeof result->detail,
-			"the command has %zu bytes, but the limit is %u: split it (for an image, use fewer files or shorter paths)",
+			"the command has %zu bytes, but the limit is %u: split it (for an image, "
+			"use fewer files or shorter paths)",
 			byte_count, REPLICA_COMMAND_BYTES);
 	if (done != NULL)
 		replica_tell_outcome(r, done, ctx, REPLICA_APPLIED, result);
@@ -56,7 +57,7 @@ enum replica_outcome replica_propose(struct replica *r, Pxe__Command *command, u
 	assert(pending->state == REPLICA_PENDING_FREE);
 	*pending = (struct replica_pending){
 		.seq = proposals->next_seq++,
-		.bytes = replica_alloc(byte_count),
+		.bytes = mem_alloc(byte_count),
 		.byte_count = byte_count,
 		.done = done,
 		.ctx = ctx,
@@ -98,7 +99,7 @@ static bool propose_wait(struct replica *r, const Pxe__Command *command)
 	struct replica_waiting *waiting =
 		&proposals->waiting[(proposals->waiting_first + proposals->waiting_count++) %
 				    REPLICA_WAITING_MAX];
-	waiting->bytes = replica_alloc(byte_count);
+	waiting->bytes = mem_alloc(byte_count);
 	waiting->byte_count = pxe__command__pack(command, waiting->bytes);
 	proposals->waiting_bytes += byte_count;
 	return true;

@@ -75,14 +75,8 @@ static void raft_hold(struct replica *r, const struct raft_message *message)
 {
 	if (r->held_count == REPLICA_HELD_MAX)
 		return; /* lost; the core repeats */
-	if (r->held_count == r->held_capacity) {
-		r->held_capacity = r->held_capacity == 0 ? 16 : r->held_capacity * 2;
-		r->held = realloc(r->held, r->held_capacity * sizeof *r->held);
-		if (r->held == NULL)
-			abort();
-	}
-	r->held[r->held_count++] =
-		(struct replica_held){.ticket = r->hold_ticket, .message = *message};
+	ARRAY_PUSH(r->held, r->held_count,
+		(struct replica_held){.ticket = r->hold_ticket, .message = *message});
 }
 
 void replica_raft_release(struct replica *r)

@@ -12,11 +12,8 @@ static bool receive_entries(
 		ret_entry[i] = (struct raft_entry){
 			.term = entry->term, .type = (enum raft_entry_type)entry->type};
 		if (entry->type == RAFT_CONF) {
-			Pxe__Configuration *conf = pxe__configuration__unpack(
-				NULL, entry->payload.len, entry->payload.data);
-			bool sound = replica_conf_unpack(conf, &ret_conf[i]);
-			pxe__configuration__free_unpacked(conf, NULL);
-			if (!sound)
+			if (!replica_conf_read(
+				    entry->payload.data, entry->payload.len, &ret_conf[i]))
 				return false;
 			ret_entry[i].conf = &ret_conf[i];
 		} else if (entry->type != RAFT_DATA && entry->type != RAFT_NOOP) {
@@ -52,7 +49,7 @@ void replica_receive(struct replica *r, uint64_t from, const Pxe__RaftMessage *i
 		.ok = in->ok,
 	};
 	if (in->kind == RAFT_VOTE) {
-		replica_sunk_on_had(r, in->had);
+		replica_rollback_on_had(r, in->had);
 		if (in->index < replica_find_member(r, from)->had)
 			return; /* it asks with less than it had: it does not know that yet */
 	}

@@ -121,11 +121,14 @@ static void repair_on_odd(struct replica *r)
 	bool again = repair_was_lately(r, cluster_time_now(&r->time, r->now_ms));
 	if (again)
 		replica_alarm(r,
-			"this node's state differs from the others' again at index %llu, within an hour of a repair, so it has stopped serving. Its memory or disk may be faulty: remove the node, check them, and join it again",
+			"this node's state differs from the others' again at index %llu, "
+			"within an hour of a repair, so it has stopped serving. Its memory or disk "
+			"may be faulty: remove the node, check them, and join it again",
 			index);
 	else
 		replica_alarm(r,
-			"this node's state differs from the others' at index %llu: it is fetching their state, and serves no clients until that is installed",
+			"this node's state differs from the others' at index %llu: "
+			"it is fetching their state, and serves no clients until that is installed",
 			index);
 	repair_enter(r, again ? REPLICA_REPAIR_OFF : REPLICA_REPAIR_ODD);
 }
@@ -266,8 +269,8 @@ static void repair_lead_on(struct replica *r)
 		r->repair.lead_ms = r->now_ms;
 	if (r->now_ms - r->repair.lead_ms < REPAIR_LEAD_MS)
 		return;
-	replica_alarm(r,
-		"no remaining node has a state that the others agree on: this node's state is now authoritative, and it is serving again");
+	replica_alarm(r, "no remaining node has a state that the others agree on: "
+			 "this node's state is now authoritative, and it is serving again");
 	repair_enter(r, REPLICA_REPAIR_SOUND);
 }
 

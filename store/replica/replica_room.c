@@ -28,11 +28,13 @@ static void room_lead(struct replica *r)
 	duty_room(&view, r->refusing, &room);
 	if (room.refuses && !r->refusing)
 		replica_alarm(r,
-			"no space: only %u of %u disks have enough free space; new leases and changes are refused until a majority does: free space on the full disks",
+			"no space: only %u of %u disks have enough free space; new leases and "
+			"changes are refused until a majority does: free space on the full disks",
 			room.roomy, room.voters);
 	else if (!room.refuses && r->refusing)
 		replica_alarm(r,
-			"space available again: %u of %u disks have enough free space; new leases and changes are accepted",
+			"space available again: %u of %u disks have enough free space; "
+			"new leases and changes are accepted",
 			room.roomy, room.voters);
 	if (room.refuses != r->refusing)
 		r->status_due = true;
@@ -49,11 +51,13 @@ void replica_room_tick(struct replica *r)
 		r->status_due = true;
 		if (is_short)
 			replica_alarm(r,
-				"no space: this node's disk has only %.1f MiB left for the state; pxed exits when it is full: free some space",
+				"no space: this node's disk has only %.1f MiB left for the state; "
+				"pxed exits when it is full: free some space",
 				(double)kv_room_bytes(r->kv) / 1048576);
 		else
 			replica_alarm(r,
-				"space available again: this node's disk has %.1f MiB left for the state",
+				"space available again: this node's disk has %.1f MiB left for the "
+				"state",
 				(double)kv_room_bytes(r->kv) / 1048576);
 	}
 	if (r->raft.role == RAFT_LEADER)

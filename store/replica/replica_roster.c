@@ -8,8 +8,7 @@
  */
 #include "store/replica/replica_impl.h"
 
-#include <assert.h>
-#include <stdlib.h>
+#include "store/model/message.h"
 
 #define ROSTER_MS 1000
 
@@ -38,13 +37,7 @@ void replica_roster_on_message(struct replica *r, const Pxe__Roster *roster)
 		if (member->id == 0 || member->id == r->config.self ||
 			model_member(r->model, member->id) != NULL)
 			continue;
-		size_t count = pxe__member__get_packed_size(member);
-		uint8_t *bytes = replica_alloc(count);
-		pxe__member__pack(member, bytes);
-		Pxe__Member *copy = pxe__member__unpack(NULL, count, bytes);
-		free(bytes);
-		assert(copy != NULL); /* it was packed here */
-		r->roster.member[r->roster.count++] = copy;
+		r->roster.member[r->roster.count++] = message_copy(&member->base);
 	}
 	if (r->roster.count > 0)
 		r->members_due = true;

@@ -144,7 +144,7 @@ static struct replica_stream *snapshot_open(struct replica *r, uint64_t to)
 		if (r->stream[i].state == REPLICA_STREAM_FREE)
 			stream = &r->stream[i];
 	assert(stream != NULL); /* as many as members */
-	struct replica_stream_job *job = replica_alloc(sizeof *job);
+	struct replica_stream_job *job = mem_calloc(1, sizeof *job);
 	job->replica = r;
 	job->kv = r->kv;
 	if (uv_mutex_init(&job->mutex) != 0 || uv_cond_init(&job->cond) != 0)

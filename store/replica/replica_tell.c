@@ -13,12 +13,8 @@ void replica_tell_record(struct replica *r, const uint8_t *key, size_t key_bytes
 		applied->members_changed = true;
 	if (r->config.on_record == NULL || applied->everything || key_bytes > UINT8_MAX)
 		return;
-	if (applied->record_bytes + 1 + key_bytes > applied->record_capacity) {
-		applied->record_capacity = applied->record_capacity * 2 + 4096;
-		applied->records = realloc(applied->records, applied->record_capacity);
-		if (applied->records == NULL)
-			abort();
-	}
+	applied->records =
+		array_reserve(applied->records, applied->record_bytes + 1 + UINT8_MAX, 1);
 	applied->records[applied->record_bytes++] = (uint8_t)key_bytes;
 	memcpy(applied->records + applied->record_bytes, key, key_bytes);
 	applied->record_bytes += key_bytes;
@@ -28,14 +24,7 @@ void replica_tell_outcome(struct replica *r, replica_done_cb *done, void *ctx,
 	enum replica_outcome outcome, const struct model_result *result)
 {
 	struct replica_applied *applied = &r->applied;
-	if (applied->done_count == applied->done_capacity) {
-		applied->done_capacity = applied->done_capacity * 2 + 64;
-		applied->done =
-			realloc(applied->done, applied->done_capacity * sizeof *applied->done);
-		if (applied->done == NULL)
-			abort();
-	}
-	struct replica_done *item = &applied->done[applied->done_count++];
+	struct replica_done *item = ARRAY_APPEND(applied->done, applied->done_count);
 	*item = (struct replica_done){.done = done, .ctx = ctx, .outcome = outcome};
 	if (result != NULL)
 		item->result = *result;
@@ -51,7 +40,7 @@ static void tell_records(struct replica *r)
 		return;
 	/* The callback may propose, never apply: but what it causes belongs to the next turn. */
 	r->applied.records = NULL;
-	r->applied.record_bytes = r->applied.record_capacity = 0;
+	r->applied.record_bytes = 0;
 	r->applied.everything = false;
 	if (r->config.on_record != NULL && everything)
 		r->config.on_record(r->config.ctx, (const uint8_t *)"", 0);
@@ -67,7 +56,7 @@ void replica_tell(struct replica *r)
 	struct replica_done *done = r->applied.done;
 	size_t count = r->applied.done_count;
 	r->applied.done = NULL;
-	r->applied.done_count = r->applied.done_capacity = 0;
+	r->applied.done_count = 0;
 	for (size_t i = 0; i < count; i++)
 		done[i].done(done[i].ctx, done[i].outcome,
 			done[i].outcome == REPLICA_APPLIED ? &done[i].result : NULL);

@@ -55,7 +55,8 @@ void replica_time_lead(struct replica *r)
 	case CLUSTER_TIME_RESUMED: break;
 	case CLUSTER_TIME_DISAGREED:
 		replica_alarm(r,
-			"the nodes' clocks differ by more than %u ms, so cluster time resumes from the earliest: synchronise the clocks",
+			"the nodes' clocks differ by more than %u ms, "
+			"so cluster time resumes from the earliest: synchronise the clocks",
 			CLUSTER_TIME_SKEW_MS);
 		break;
 	}

@@ -34,7 +34,7 @@ static void view_fill_self(const struct replica *r, struct replica_member_view *
 	view->status.differs = replica_repair_is_odd(r);
 	view->status.wants_state = replica_repair_waits(r);
 	view->status.repaired_ms = r->repair.last_ms;
-	view->status.owed = replica_sunk_owed(r);
+	view->status.owed = replica_rollback_owed(r);
 	view_fill_conf(r, view);
 	if (digest != NULL) {
 		view->digest_index = digest->index;
@@ -62,7 +62,7 @@ static void view_fill_member(const struct replica *r, const struct replica_membe
 static bool view_is_silent(const struct replica *r)
 {
 	return replica_repair_is_silent(r) || replica_former_is_left(r) ||
-	       replica_sunk_is_silent(r);
+	       replica_rollback_is_silent(r);
 }
 
 void replica_get_view(const struct replica *r, struct replica_view *ret_view)
@@ -81,7 +81,7 @@ void replica_get_view(const struct replica *r, struct replica_view *ret_view)
 		.has_quorum = replica_fresh_has_quorum(r),
 		.fresh = replica_is_fresh(r),
 		.fresh_age_ms = replica_fresh_age_ms(r),
-		.word_ms = replica_word_ms(r),
+		.word_ms = replica_read_index_ms(r),
 		.diverged = view_is_silent(r),
 		.left_behind = replica_former_is_left(r),
 		.refusing = replica_room_is_refused(r),

@@ -6,6 +6,8 @@
  * when a survivor went on alone.
  */
 #include "store/transport/transport.h"
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "store/transport/transport_internal.h"
 #include <assert.h>
 #include <errno.h>
@@ -163,15 +165,10 @@ int transport_open(const struct transport_config *config, struct transport **ret
 
 	assert(config->loop && config->zmq_context && config->zap && config->self &&
 		config->on_message);
-	if (strlen(config->bind_address) >= TRANSPORT_ADDRESS_BYTES) {
-		snprintf(ret_error, error_bytes, "'%s' is not ADDRESS:PORT", config->bind_address);
-		return -EINVAL;
-	}
-	t = calloc(1, sizeof *t);
-	if (!t) {
-		snprintf(ret_error, error_bytes, "out of memory");
-		return -ENOMEM;
-	}
+	if (strlen(config->bind_address) >= TRANSPORT_ADDRESS_BYTES)
+		return error_set(-EINVAL, ret_error, error_bytes, "'%s' is not ADDRESS:PORT",
+			config->bind_address);
+	t = mem_calloc(1, sizeof *t);
 	t->config = *config;
 	error = zap_set_domain(config->zap, DOMAIN, allow, t);
 	if (error)

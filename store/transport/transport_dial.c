@@ -5,6 +5,8 @@
  * just joined dials before its key has reached the peer. The monitor tells, we take the connection
  * down and dial again after a rest.
  */
+#include "proto/base/mem.h"
+#include "proto/base/text.h"
 #include "store/transport/transport_internal.h"
 #include <assert.h>
 #include <errno.h>
@@ -195,20 +197,17 @@ static void name_user(struct transport_peer *peer)
 
 	/* A part of the key is in it, so that a connection made with an earlier key of the same
 	 * node does not pass. */
-	for (unsigned i = 0; i < 16; i++)
-		at += snprintf(peer->user_id + at, sizeof peer->user_id - (size_t)at, "%02x",
-			peer->public_key[i]);
+	text_hex_format(
+		peer->public_key, 16, peer->user_id + at, sizeof peer->user_id - (size_t)at);
 }
 
 struct transport_peer *transport_peer_new(
 	struct transport *t, uint64_t id, const char *address, const uint8_t public_key[32])
 {
-	struct transport_peer *peer = calloc(1, sizeof *peer);
+	struct transport_peer *peer = mem_calloc(1, sizeof *peer);
 	int error;
 
 	assert(strlen(address) < TRANSPORT_ADDRESS_BYTES);
-	if (!peer)
-		return NULL;
 	peer->transport = t;
 	peer->id = id;
 	strcpy(peer->address, address);

@@ -1,6 +1,7 @@
 /* store/transport/zap.c: RFC 27/ZAP on the loop: libzmq asks over inproc, a REP socket answers at
  * once. */
 #include "store/transport/zap.h"
+#include "proto/base/mem.h"
 #include "store/transport/zmq_uv.h"
 #include <errno.h>
 #include <stdlib.h>
@@ -81,12 +82,10 @@ static void on_request(void *ctx, const zmq_msg_t *frame, size_t count, const ch
 
 int zap_open(uv_loop_t *loop, void *zmq_context, struct zap **ret_zap)
 {
-	struct zap *zap = calloc(1, sizeof *zap);
+	struct zap *zap = mem_calloc(1, sizeof *zap);
 	int error, linger = 0;
 	void *socket;
 
-	if (!zap)
-		return -ENOMEM;
 	socket = zmq_socket(zmq_context, ZMQ_REP);
 	if (!socket) {
 		error = -errno;

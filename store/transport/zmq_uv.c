@@ -15,6 +15,7 @@
  * each question costs two system calls.
  */
 #include "store/transport/zmq_uv.h"
+#include "proto/base/mem.h"
 #include <assert.h>
 #include <errno.h>
 #include <stdbool.h>
@@ -143,9 +144,7 @@ int zmq_uv_open(uv_loop_t *loop, void *socket, zmq_uv_message_cb *on_message, vo
 	assert(loop && socket && on_message);
 	if (zmq_getsockopt(socket, ZMQ_FD, &fd, &bytes))
 		return -errno;
-	z = calloc(1, sizeof *z);
-	if (!z)
-		return -ENOMEM;
+	z = mem_calloc(1, sizeof *z);
 	error = uv_poll_init(loop, &z->poll, fd);
 	if (error) {
 		free(z);
@@ -189,21 +188,6 @@ int zmq_uv_send_message(struct zmq_uv *z, const void *id, size_t id_bytes, zmq_m
 	 * of. */
 	(void)may_be_readable(z->socket);
 	return send_frames(z->socket, id, id_bytes, body);
-}
-
-int zmq_uv_send(
-	struct zmq_uv *z, const void *id, size_t id_bytes, const void *body, size_t body_bytes)
-{
-	zmq_msg_t message;
-	int error;
-
-	if (zmq_msg_init_size(&message, body_bytes) != 0)
-		return -ENOMEM;
-	memcpy(zmq_msg_data(&message), body, body_bytes);
-	error = zmq_uv_send_message(z, id, id_bytes, &message);
-	if (error != 0)
-		zmq_msg_close(&message);
-	return error;
 }
 
 static void on_closed(uv_handle_t *handle)

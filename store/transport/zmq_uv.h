@@ -24,10 +24,7 @@ int zmq_uv_open(uv_loop_t *loop, void *socket, zmq_uv_message_cb *on_message, vo
 	struct zmq_uv **ret);
 void *zmq_uv_socket(struct zmq_uv *z);
 /* Send without blocking: 0, -EAGAIN (queue full: dropped), -EHOSTUNREACH. Empty id: no identity
- * frame. */
-int zmq_uv_send(
-	struct zmq_uv *z, const void *id, size_t id_bytes, const void *body, size_t body_bytes);
-/* The same with a body that was made before: at 0 libzmq has it, else it stays the caller's. */
+ * frame. On success libzmq owns the body; else the caller still does. */
 int zmq_uv_send_message(struct zmq_uv *z, const void *id, size_t id_bytes, zmq_msg_t *body);
 
 /* What a frame holds; libzmq's own function wants it writable. */

@@ -56,8 +56,8 @@ static void change(struct replica *r)
 	model_apply(r->model, &command, &r->applied.sink, &result);
 	if (newest.started_ms == 0 || result.verdict != PXE__VERDICT__VERDICT_OK)
 		on_fatal(NULL, "there is no lease to give up");
-	replica_behind_applied(r);
-	replica_behind_write(r);
+	replica_write_behind_applied(r);
+	replica_write_behind_flush(r);
 	(void)kv_submit(r->kv, true);
 }
 

@@ -76,8 +76,8 @@ static void apply_alone(struct sim_node *node, const Pxe__Command *command)
 	static struct model_result result;
 
 	model_apply(r->model, command, &r->applied.sink, &result);
-	replica_behind_applied(r);
-	replica_behind_write(r);
+	replica_write_behind_applied(r);
+	replica_write_behind_flush(r);
 	r->applied.digest_count = 0; /* as if the newest entry had made it so */
 }
 

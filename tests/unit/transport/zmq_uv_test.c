@@ -28,6 +28,21 @@ struct bench {
 	size_t id_bytes;
 };
 
+static int send_bytes(
+	struct zmq_uv *z, const void *id, size_t id_bytes, const void *body, size_t body_bytes)
+{
+	zmq_msg_t message;
+	int error;
+
+	if (zmq_msg_init_size(&message, body_bytes) != 0)
+		return -ENOMEM;
+	memcpy(zmq_msg_data(&message), body, body_bytes);
+	error = zmq_uv_send_message(z, id, id_bytes, &message);
+	if (error != 0)
+		zmq_msg_close(&message);
+	return error;
+}
+
 static struct bench bench;
 
 static void on_message(void *ctx, const zmq_msg_t *frame, size_t count, const char *user_id)
@@ -110,7 +125,7 @@ static void a_reply_reaches_the_sender(void **state)
 	assert_int_equal(b->frames, 2);
 	assert_string_equal(b->body, "hello");
 	assert_string_equal(b->user_id, "");
-	assert_int_equal(zmq_uv_send(b->z, b->id, b->id_bytes, "answer", 6), 0);
+	assert_int_equal(send_bytes(b->z, b->id, b->id_bytes, "answer", 6), 0);
 	assert_int_equal(zmq_recv(b->peer, text, sizeof text, 0), 6);
 	assert_string_equal(text, "answer");
 }
@@ -123,7 +138,7 @@ static void an_unknown_receiver_is_an_error_where_the_owner_asked_for_it(void **
 
 	assert_int_equal(zmq_setsockopt(router, ZMQ_ROUTER_MANDATORY, &one, sizeof one), 0);
 	bind_on_loop(b, router);
-	assert_int_equal(zmq_uv_send(b->z, "nobody", 6, "answer", 6), -EHOSTUNREACH);
+	assert_int_equal(send_bytes(b->z, "nobody", 6, "answer", 6), -EHOSTUNREACH);
 }
 
 static void a_full_queue_is_eagain_and_never_waits(void **state)
@@ -137,10 +152,10 @@ static void a_full_queue_is_eagain_and_never_waits(void **state)
 	assert_int_equal(zmq_setsockopt(dealer, ZMQ_SNDHWM, &limit, sizeof limit), 0);
 	assert_int_equal(zmq_connect(dealer, "tcp://127.0.0.1:1"), 0);
 	assert_int_equal(zmq_uv_open(&b->loop, dealer, on_message, b, &b->z), 0);
-	while (sent < 100 && zmq_uv_send(b->z, NULL, 0, "x", 1) == 0)
+	while (sent < 100 && send_bytes(b->z, NULL, 0, "x", 1) == 0)
 		sent++;
 	assert_int_equal(sent, 10);
-	assert_int_equal(zmq_uv_send(b->z, NULL, 0, "x", 1), -EAGAIN);
+	assert_int_equal(send_bytes(b->z, NULL, 0, "x", 1), -EAGAIN);
 }
 
 static void messages_of_too_many_frames_are_dropped_whole(void **state)
@@ -213,7 +228,7 @@ static void a_send_after_a_message_came_does_not_eat_the_edge(void **state)
 	for (uint64_t i = 1; i <= 20; i++) {
 		assert_int_equal(zmq_send(b->peer, "m", 1, 0), 1);
 		usleep(i > 1 ? 10000 : 100000); /* it is in our pipe before we send */
-		assert_int_equal(zmq_uv_send(b->z, NULL, 0, "t", 1), 0);
+		assert_int_equal(send_bytes(b->z, NULL, 0, "t", 1), 0);
 		wait_for(b, i);
 		assert_int_equal(zmq_recv(b->peer, text, sizeof text, 0), 1);
 	}

@@ -1,4 +1,4 @@
-/* replica_word.c by itself: when a node asks its peers to confirm its state, and which answer counts.
+/* replica_read_index.c by itself: when a node asks its peers to confirm its state, and which answer counts.
  * The functions that it calls are replaced by stubs, so the test sets every time exactly. */
 #include "store/replica/replica_impl.h"
 
@@ -121,7 +121,7 @@ static void lead(struct replica *r)
 static void turn_at(struct replica *r, uint64_t now_ms)
 {
 	r->now_ms = now_ms;
-	replica_word_turn_end(r);
+	replica_read_index_turn_end(r);
 }
 
 static void a_leader_is_confirmed_only_by_a_majority(void **state)
@@ -129,13 +129,13 @@ static void a_leader_is_confirmed_only_by_a_majority(void **state)
 	struct replica *r = *state;
 	r->fresh_ms = 800;
 	stub.confirmed_ms = 900;
-	assert_int_equal(replica_word_ms(r), 800);
+	assert_int_equal(replica_read_index_ms(r), 800);
 	lead(r);
-	assert_int_equal(replica_word_ms(r), 900);
+	assert_int_equal(replica_read_index_ms(r), 900);
 	stub.majority = 3;
-	assert_int_equal(replica_word_ms(r), 900);
+	assert_int_equal(replica_read_index_ms(r), 900);
 	stub.majority = 1;
-	assert_int_equal(replica_word_ms(r), UINT64_MAX);
+	assert_int_equal(replica_read_index_ms(r), UINT64_MAX);
 }
 
 static void a_leader_that_lags_behind_its_log_is_not_confirmed(void **state)
@@ -144,10 +144,10 @@ static void a_leader_that_lags_behind_its_log_is_not_confirmed(void **state)
 	lead(r);
 	stub.confirmed_ms = 900;
 	r->raft.commit++;
-	assert_int_equal(replica_word_ms(r), 0);
+	assert_int_equal(replica_read_index_ms(r), 0);
 	r->applied.index++;
 	stub.leads = false; /* no entry of its term is committed yet */
-	assert_int_equal(replica_word_ms(r), 0);
+	assert_int_equal(replica_read_index_ms(r), 0);
 }
 
 static void nothing_is_sent_unless_a_request_waits(void **state)
@@ -240,10 +240,10 @@ static void a_leader_answers_the_follower_that_asks(void **state)
 	struct replica *r = *state;
 	struct replica_member member = {.id = PEER};
 	lead(r);
-	replica_word_on_status(r, &member);
+	replica_read_index_on_status(r, &member);
 	assert_int_equal(stub.prompts, 0);
 	member.status.asks = true;
-	replica_word_on_status(r, &member);
+	replica_read_index_on_status(r, &member);
 	assert_int_equal(stub.prompts, 1);
 	assert_int_equal(stub.peer, PEER);
 	assert_int_equal(stub.drains, 1);

@@ -1,4 +1,4 @@
-/* store/replica/replica_sunk.c: disks that go back in time: a virtual machine restored from a
+/* store/replica/replica_rollback.c: disks that go back in time: a virtual machine restored from a
  * snapshot, an image written back, a disk that said "written" and had not.
  *
  * Such a node has acknowledged entries that it no longer has, and given votes that it does not
@@ -24,19 +24,19 @@
 #include <stdio.h>
 #include <string.h>
 
-#define SUNK_KEEP_MS 10000 /* what is remembered is written so often, or when a member dies */
-#define SUNK_ALL_MS  1000  /* within that all have told: some know less than others */
-#define SUNK_TWIN_MS 1000  /* statuses of an earlier process are late for so long at most */
+#define ROLLBACK_KEEP_MS 10000 /* what is remembered is written so often, or when a member dies */
+#define ROLLBACK_ALL_MS  1000  /* within that all have told: some know less than others */
+#define ROLLBACK_TWIN_MS 1000  /* statuses of an earlier process are late for so long at most */
 
 /* ---- what the others had */
 
-static const char *sunk_name(uint64_t id, char name[24])
+static const char *rollback_name(uint64_t id, char name[24])
 {
 	snprintf(name, 24, "had%llu", (unsigned long long)id);
 	return name;
 }
 
-static void sunk_remember(struct replica_member *member, uint64_t index)
+static void rollback_remember(struct replica_member *member, uint64_t index)
 {
 	if (index <= member->had || index > RAFT_NUMBER_MAX)
 		return;
@@ -44,24 +44,24 @@ static void sunk_remember(struct replica_member *member, uint64_t index)
 	member->had_is_new = true;
 }
 
-static void sunk_keep(struct replica *r, struct replica_member *member)
+static void rollback_keep(struct replica *r, struct replica_member *member)
 {
 	char name[24];
-	replica_disk_put_u64(r->kv, sunk_name(member->id, name), member->had);
+	replica_disk_put_u64(r->kv, rollback_name(member->id, name), member->had);
 	r->tickets.queued = true;
 	member->had_is_new = false;
-	member->had_due_ms = r->now_ms + SUNK_KEEP_MS;
+	member->had_due_ms = r->now_ms + ROLLBACK_KEEP_MS;
 }
 
-void replica_sunk_recall(struct replica *r, struct replica_member *member)
+void replica_rollback_recall(struct replica *r, struct replica_member *member)
 {
 	char name[24];
-	member->had = replica_disk_get_u64(r->kv, sunk_name(member->id, name));
+	member->had = replica_disk_get_u64(r->kv, rollback_name(member->id, name));
 }
 
 /* ---- what we had */
 
-void replica_sunk_on_had(struct replica *r, uint64_t index)
+void replica_rollback_on_had(struct replica *r, uint64_t index)
 {
 	if (index <= r->raft.stored || index <= r->raft.owed || index > RAFT_NUMBER_MAX ||
 		r->raft.installing)
@@ -69,7 +69,9 @@ void replica_sunk_on_had(struct replica *r, uint64_t index)
 	r->sunk.told_ms = r->now_ms;
 	if (!r->sunk.is_owing)
 		replica_alarm(r,
-			"this node's disk was rolled back: it had all changes up to %llu, and now has only those up to %llu. The node serves no clients and does not vote until it has received the rest",
+			"this node's disk was rolled back: it had all changes up to %llu, "
+			"and now has only those up to %llu. The node serves no clients and does "
+			"not vote until it has received the rest",
 			(unsigned long long)index, (unsigned long long)r->raft.stored);
 	r->sunk.is_owing = true;
 	raft_owe(&r->raft, index);
@@ -79,7 +81,7 @@ void replica_sunk_on_had(struct replica *r, uint64_t index)
 	replica_wake(r);
 }
 
-static void sunk_on_torn(struct replica *r)
+static void rollback_on_torn(struct replica *r)
 {
 	if (r->raft.torn == 0 || r->sunk.torn)
 		return;
@@ -87,17 +89,20 @@ static void sunk_on_torn(struct replica *r)
 	replica_disk_put_u64(r->kv, "torn", r->raft.torn);
 	r->tickets.queued = r->tickets.urgent = r->status_due = true;
 	replica_alarm(r,
-		"the other nodes have lost change %llu, which this node knows was committed: one of their disks was rolled back. This node has stopped serving; wipe it and join it again",
+		"the other nodes have lost change %llu, which this node knows was committed: "
+		"one of their disks was rolled back. This node has stopped serving; "
+		"wipe it and join it again",
 		(unsigned long long)r->raft.torn);
 }
 
 /* ---- clones */
 
-bool replica_sunk_is_twin(struct replica *r, struct replica_member *member, uint64_t incarnation)
+bool replica_rollback_is_twin(
+	struct replica *r, struct replica_member *member, uint64_t incarnation)
 {
 	if (incarnation >= member->incarnation) {
-		bool is_beside = r->now_ms - member->other_ms < SUNK_TWIN_MS &&
-				 member->other_ms - member->other_since_ms >= SUNK_TWIN_MS;
+		bool is_beside = r->now_ms - member->other_ms < ROLLBACK_TWIN_MS &&
+				 member->other_ms - member->other_since_ms >= ROLLBACK_TWIN_MS;
 		if (is_beside && incarnation == member->incarnation)
 			member->twin_ms = r->now_ms;
 		member->incarnation = incarnation;
@@ -105,34 +110,35 @@ bool replica_sunk_is_twin(struct replica *r, struct replica_member *member, uint
 		return false;
 	}
 	/* The last words of the process before. Or the only one there is: its clock went back. */
-	if (r->now_ms - member->other_ms >= SUNK_TWIN_MS)
+	if (r->now_ms - member->other_ms >= ROLLBACK_TWIN_MS)
 		member->other_since_ms = r->now_ms;
 	member->other_ms = r->now_ms;
-	if (r->now_ms - member->newest_ms < SUNK_TWIN_MS)
+	if (r->now_ms - member->newest_ms < ROLLBACK_TWIN_MS)
 		return true;
 	member->incarnation = incarnation;
 	member->newest_ms = r->now_ms;
 	return false;
 }
 
-static void sunk_hush(const struct replica *r)
+static void rollback_hush(const struct replica *r)
 {
 	if (r->transport != NULL)
 		transport_set_silent(r->transport, replica_is_mute(r));
 }
 
-static void sunk_on_newer(struct replica *r, uint64_t incarnation)
+static void rollback_on_newer(struct replica *r, uint64_t incarnation)
 {
 	if (incarnation <= r->proposals.incarnation || r->sunk.is_replaced)
 		return;
 	r->sunk.is_replaced = true;
-	sunk_hush(r);
+	rollback_hush(r);
 	replica_alarm(r,
-		"another server runs as this node, with a copy of its disk, so this one has stopped serving. Stop one of them, wipe it and join it again");
+		"another server runs as this node, with a copy of its disk, "
+		"so this one has stopped serving. Stop one of them, wipe it and join it again");
 }
 
 /* Is it said of our address, and is there anybody who could call? */
-static bool sunk_is_sought_elsewhere(const struct replica *r)
+static bool rollback_is_sought_elsewhere(const struct replica *r)
 {
 	const Pxe__Member *self = model_member(r->model, r->config.self);
 	const Pxe__Member *member[MODEL_MEMBERS_MAX];
@@ -143,94 +149,97 @@ static bool sunk_is_sought_elsewhere(const struct replica *r)
 	       strcmp(self->peer_address, r->sunk.address) != 0;
 }
 
-static void sunk_look_astray(struct replica *r)
+static void rollback_look_astray(struct replica *r)
 {
 	bool was_astray = r->sunk.is_astray;
 	for (unsigned i = 0; i < REPLICA_MEMBERS; i++)
 		r->sunk.is_heard = r->sunk.is_heard || r->member[i].heard;
-	r->sunk.is_astray = !r->sunk.is_heard && sunk_is_sought_elsewhere(r);
+	r->sunk.is_astray = !r->sunk.is_heard && rollback_is_sought_elsewhere(r);
 	if (r->sunk.is_astray != was_astray)
-		sunk_hush(r);
+		rollback_hush(r);
 	if (r->sunk.is_astray && !was_astray)
 		replica_alarm(r,
-			"this node is at %s but is registered at %s, so it does not serve. If it moved, run on another node: pxectl node set %s --address %s. If it is a clone, wipe and rejoin it",
+			"this node is at %s but is registered at %s, so it does not serve. "
+			"If it moved, run on another node: pxectl node set %s --address %s. "
+			"If it is a clone, wipe and rejoin it",
 			r->sunk.address, model_member(r->model, r->config.self)->peer_address,
 			model_member(r->model, r->config.self)->name, r->sunk.address);
 }
 
 /* ---- in, out */
 
-void replica_sunk_on_status(struct replica *r, struct replica_member *member)
+void replica_rollback_on_status(struct replica *r, struct replica_member *member)
 {
 	const Pxe__PeerStatus *status = &member->status;
 	const struct raft_peer *peer = raft_peer(&r->raft, member->id);
 	/* As leader we know it before it does. */
 	if (peer != NULL)
-		sunk_remember(member, peer->match < r->raft.commit ? peer->match : r->raft.commit);
-	sunk_remember(member, status->applied);
-	replica_sunk_on_had(r, status->had);
-	sunk_on_newer(r, status->newer);
+		rollback_remember(
+			member, peer->match < r->raft.commit ? peer->match : r->raft.commit);
+	rollback_remember(member, status->applied);
+	replica_rollback_on_had(r, status->had);
+	rollback_on_newer(r, status->newer);
 	if (status->owed != 0) {
 		raft_peer_sank(&r->raft, member->id, status->stored);
 		replica_raft_drain(r);
 	}
 }
 
-void replica_sunk_fill(
+void replica_rollback_fill(
 	const struct replica *r, const struct replica_member *member, Pxe__PeerStatus *status)
 {
-	bool has_twin = member->twin_ms != 0 && r->now_ms - member->twin_ms < SUNK_TWIN_MS;
+	bool has_twin = member->twin_ms != 0 && r->now_ms - member->twin_ms < ROLLBACK_TWIN_MS;
 	status->had = member->had;
 	status->newer = has_twin ? member->incarnation : 0;
 }
 
-uint64_t replica_sunk_owed(const struct replica *r)
+uint64_t replica_rollback_owed(const struct replica *r)
 {
-	bool is_waiting = r->sunk.is_owing && r->now_ms - r->sunk.told_ms < SUNK_ALL_MS;
+	bool is_waiting = r->sunk.is_owing && r->now_ms - r->sunk.told_ms < ROLLBACK_ALL_MS;
 	if (r->sunk.torn)
 		return UINT64_MAX;
 	return r->applied.index < r->raft.owed || is_waiting ? r->raft.owed : 0;
 }
 
-bool replica_sunk_is_silent(const struct replica *r)
+bool replica_rollback_is_silent(const struct replica *r)
 {
-	return replica_sunk_owed(r) != 0 || replica_is_mute(r);
+	return replica_rollback_owed(r) != 0 || replica_is_mute(r);
 }
 
-void replica_sunk_connect(struct replica *r)
+void replica_rollback_connect(struct replica *r)
 {
-	sunk_hush(r);
+	rollback_hush(r);
 }
 
-void replica_sunk_tick(struct replica *r)
+void replica_rollback_tick(struct replica *r)
 {
 	for (unsigned i = 0; i < REPLICA_MEMBERS; i++) {
 		struct replica_member *member = &r->member[i];
 		if (member->had_is_new && (!member->live || r->now_ms >= member->had_due_ms))
-			sunk_keep(r, member);
+			rollback_keep(r, member);
 	}
-	sunk_on_torn(r);
-	sunk_look_astray(r);
-	if (r->sunk.is_owing && replica_sunk_owed(r) == 0) {
+	rollback_on_torn(r);
+	rollback_look_astray(r);
+	if (r->sunk.is_owing && replica_rollback_owed(r) == 0) {
 		replica_disk_put_u64(r->kv, "owed", 0);
 		r->tickets.queued = r->status_due = true;
 		replica_alarm(r, "this node has all changes again and is serving");
 	}
-	r->sunk.is_owing = replica_sunk_owed(r) != 0;
+	r->sunk.is_owing = replica_rollback_owed(r) != 0;
 }
 
 /* ---- kept for the next life of this node */
 
-void replica_sunk_boot(struct replica *r)
+void replica_rollback_boot(struct replica *r)
 {
 	if (r->config.address != NULL)
 		snprintf(r->sunk.address, sizeof r->sunk.address, "%s", r->config.address);
 	raft_owe(&r->raft, replica_disk_get_u64(r->kv, "owed"));
-	sunk_look_astray(r);
+	rollback_look_astray(r);
 	r->sunk.torn = replica_disk_get_u64(r->kv, "torn") != 0;
 }
 
-void replica_sunk_forget(struct kv *kv)
+void replica_rollback_forget(struct kv *kv)
 {
 	replica_disk_put_u64(kv, "owed", 0);
 	replica_disk_put_u64(kv, "torn", 0);

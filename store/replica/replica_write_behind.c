@@ -1,4 +1,4 @@
-/* store/replica/replica_behind.c: the state goes to the disk behind the log.
+/* store/replica/replica_write_behind.c: the state goes to the disk behind the log.
  *
  * Only the log is synced with each commit. What the model changed is kept here and follows within
  * REPLICA_BEHIND_MS, the records of many entries in one unit with the index that they cover: leases
@@ -6,7 +6,7 @@
  * since are applied again.
  *
  * What is to be durable no earlier than the state (the end of an entry of the journal [R2], the
- * last write before we close) calls replica_behind_write() first.
+ * last write before we close) calls replica_write_behind_flush() first.
  */
 #include "store/replica/replica_impl.h"
 
@@ -24,14 +24,9 @@ struct behind_head {
 static void behind_push(
 	struct replica *r, const struct behind_head *head, const uint8_t *key, const uint8_t *value)
 {
-	struct replica_behind *behind = &r->behind;
+	struct replica_write_behind *behind = &r->behind;
 	size_t bytes = sizeof *head + head->key_bytes + head->value_bytes;
-	if (behind->capacity - behind->used < bytes) {
-		behind->capacity = 2 * (behind->capacity + bytes);
-		behind->records = realloc(behind->records, behind->capacity);
-		if (behind->records == NULL)
-			abort();
-	}
+	behind->records = array_reserve(behind->records, behind->used + bytes, 1);
 	uint8_t *at = behind->records + behind->used;
 	memcpy(at, head, sizeof *head);
 	memcpy(at + sizeof *head, key, head->key_bytes);
@@ -40,7 +35,7 @@ static void behind_push(
 	behind->used += bytes;
 }
 
-void replica_behind_put(struct replica *r, const uint8_t *key, size_t key_bytes,
+void replica_write_behind_put(struct replica *r, const uint8_t *key, size_t key_bytes,
 	const uint8_t *value, size_t value_bytes)
 {
 	assert(key_bytes <= UINT16_MAX && value_bytes <= UINT32_MAX);
@@ -49,13 +44,13 @@ void replica_behind_put(struct replica *r, const uint8_t *key, size_t key_bytes,
 		key, value);
 }
 
-void replica_behind_remove(struct replica *r, const uint8_t *key, size_t key_bytes)
+void replica_write_behind_remove(struct replica *r, const uint8_t *key, size_t key_bytes)
 {
 	assert(key_bytes <= UINT16_MAX);
 	behind_push(r, &(struct behind_head){0, (uint16_t)key_bytes, .remove = true}, key, NULL);
 }
 
-void replica_behind_applied(struct replica *r)
+void replica_write_behind_applied(struct replica *r)
 {
 	if (!r->behind.waits)
 		r->behind.since_ms = r->now_ms;
@@ -64,7 +59,7 @@ void replica_behind_applied(struct replica *r)
 
 static void behind_give(struct replica *r)
 {
-	struct replica_behind *behind = &r->behind;
+	struct replica_write_behind *behind = &r->behind;
 	struct behind_head head;
 	for (size_t at = 0; at < behind->used; at += head.key_bytes + head.value_bytes) {
 		memcpy(&head, behind->records + at, sizeof head);
@@ -76,12 +71,12 @@ static void behind_give(struct replica *r)
 			kv_state_put(
 				r->kv, key, head.key_bytes, key + head.key_bytes, head.value_bytes);
 	}
+	if (behind->used > REPLICA_BEHIND_BYTES / 2) /* its capacity may be twice that */
+		replica_write_behind_fini(r);
 	behind->used = 0;
-	if (behind->capacity > REPLICA_BEHIND_BYTES)
-		replica_behind_fini(r);
 }
 
-void replica_behind_write(struct replica *r)
+void replica_write_behind_flush(struct replica *r)
 {
 	uint8_t digest[DIGEST_BYTES];
 	if (!r->behind.waits)
@@ -93,22 +88,22 @@ void replica_behind_write(struct replica *r)
 	r->tickets.urgent = true; /* threads that read the state have waited long enough */
 }
 
-void replica_behind_turn_end(struct replica *r)
+void replica_write_behind_turn_end(struct replica *r)
 {
 	if (r->behind.waits && (r->now_ms - r->behind.since_ms >= REPLICA_BEHIND_MS ||
 				       r->behind.used > REPLICA_BEHIND_BYTES))
-		replica_behind_write(r);
+		replica_write_behind_flush(r);
 }
 
-void replica_behind_drop(struct replica *r)
+void replica_write_behind_drop(struct replica *r)
 {
 	r->behind.waits = false;
 	r->behind.used = 0;
 }
 
-void replica_behind_fini(struct replica *r)
+void replica_write_behind_fini(struct replica *r)
 {
 	free(r->behind.records);
 	r->behind.records = NULL;
-	r->behind.used = r->behind.capacity = 0;
+	r->behind.used = 0;
 }

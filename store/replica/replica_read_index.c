@@ -1,4 +1,4 @@
-/* store/replica/replica_word.c: was our state the newest one after a request had come?
+/* store/replica/replica_read_index.c: was our state the newest one after a request had come?
  *
  * "Fresh" is less: by our own clock, and a virtual machine that was paused does not see on any
  * clock of its own that it slept. What it knew last may be a lease that has been another client's
@@ -17,7 +17,7 @@
 
 /* Host clock: all that was committed then is applied here; UINT64_MAX: nobody else could know
  * better. */
-uint64_t replica_word_ms(const struct replica *r)
+uint64_t replica_read_index_ms(const struct replica *r)
 {
 	const struct raft_conf *conf = raft_conf_in_force(&r->raft, NULL);
 	if (r->raft.role != RAFT_LEADER)
@@ -38,11 +38,11 @@ uint64_t replica_ask_word(struct replica *r)
 	return r->word.wanted_ms;
 }
 
-void replica_word_turn_end(struct replica *r)
+void replica_read_index_turn_end(struct replica *r)
 {
 	if (!r->word.is_awaited)
 		return;
-	uint64_t word_ms = replica_word_ms(r);
+	uint64_t word_ms = replica_read_index_ms(r);
 	if (word_ms > r->word.awaited_ms) {
 		r->word.awaited_ms = r->word.wanted_ms;
 		r->word.is_awaited = word_ms <= r->word.wanted_ms;
@@ -64,7 +64,7 @@ void replica_word_turn_end(struct replica *r)
 	}
 }
 
-void replica_word_on_status(struct replica *r, const struct replica_member *member)
+void replica_read_index_on_status(struct replica *r, const struct replica_member *member)
 {
 	if (!member->status.asks)
 		return;

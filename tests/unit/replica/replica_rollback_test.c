@@ -1,4 +1,4 @@
-/* tests/unit/replica/replica_sunk_test.c: disks that go back in time, and machines with a copy of
+/* tests/unit/replica/replica_rollback_test.c: disks that go back in time, and machines with a copy of
  * another one's. */
 #include "support/cluster.h"
 
@@ -172,7 +172,7 @@ static void of_two_machines_with_one_address_the_newer_counts(void **state)
 	/* As the leader hears the copy: its own process is a later one. */
 	uint64_t later = node->replica->proposals.incarnation + 1000;
 	for (unsigned i = 0; i < 100 && strstr(node->alarm, "another server") == NULL; i++) {
-		assert_false(replica_sunk_is_twin(leader, known, later));
+		assert_false(replica_rollback_is_twin(leader, known, later));
 		cluster_turn_for(&cluster, 50);
 	}
 	assert_true(is_silent(&cluster, node));

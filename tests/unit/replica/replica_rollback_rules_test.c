@@ -1,6 +1,6 @@
-/* replica_sunk.c by itself: what a node records, persists and reports about reverted disks and
+/* replica_rollback.c by itself: what a node records, persists and reports about reverted disks and
  * clones. The functions that it calls are replaced by stubs, so the test sets every time exactly.
- * replica_sunk_test.c has the same subject in a real cluster. */
+ * replica_rollback_test.c has the same subject in a real cluster. */
 #include "store/replica/replica_impl.h"
 
 #include <setjmp.h>
@@ -126,10 +126,10 @@ static void start(struct replica *r, const char *address)
 	r->member[0].live = true;
 	r->config.address = address;
 	stub.is_silent = false;
-	replica_sunk_boot(r);
-	replica_sunk_recall(r, &r->member[0]);
+	replica_rollback_boot(r);
+	replica_rollback_recall(r, &r->member[0]);
 	r->transport = (struct transport *)&stub;
-	replica_sunk_connect(r);
+	replica_rollback_connect(r);
 }
 
 static int setup(void **state)
@@ -156,20 +156,20 @@ static void tick_after(struct replica *r, uint64_t ms)
 {
 	r->now_ms += ms;
 	r->tickets.queued = r->tickets.urgent = r->status_due = false;
-	replica_sunk_tick(r);
+	replica_rollback_tick(r);
 }
 
 static Pxe__PeerStatus status_for_peer(const struct replica *r)
 {
 	Pxe__PeerStatus status = {.had = 99, .newer = 99};
-	replica_sunk_fill(r, &r->member[0], &status);
+	replica_rollback_fill(r, &r->member[0], &status);
 	return status;
 }
 
 static void hear_applied(struct replica *r, uint64_t applied)
 {
 	r->member[0].status.applied = applied;
-	replica_sunk_on_status(r, &r->member[0]);
+	replica_rollback_on_status(r, &r->member[0]);
 }
 
 /* ---- what the others had */
@@ -235,16 +235,16 @@ static void a_peer_that_lost_entries_is_sent_them_again(void **state)
 static void an_index_that_is_stored_or_absurd_or_being_installed_is_no_loss(void **state)
 {
 	struct replica *r = *state;
-	replica_sunk_on_had(r, STORED);
-	replica_sunk_on_had(r, RAFT_NUMBER_MAX + 1);
+	replica_rollback_on_had(r, STORED);
+	replica_rollback_on_had(r, RAFT_NUMBER_MAX + 1);
 	r->raft.installing = true;
-	replica_sunk_on_had(r, STORED + 1);
+	replica_rollback_on_had(r, STORED + 1);
 	tick_after(r, 10);
-	assert_false(replica_sunk_is_silent(r));
+	assert_false(replica_rollback_is_silent(r));
 	assert_int_equal(stub.writes + stub.alarms, 0);
 	r->raft.installing = false;
-	replica_sunk_on_had(r, RAFT_NUMBER_MAX);
-	assert_true(replica_sunk_is_silent(r));
+	replica_rollback_on_had(r, RAFT_NUMBER_MAX);
+	assert_true(replica_rollback_is_silent(r));
 }
 
 static void a_loss_is_written_at_once_and_reported_once(void **state)
@@ -252,11 +252,11 @@ static void a_loss_is_written_at_once_and_reported_once(void **state)
 	struct replica *r = *state;
 	r->member[0].status.had = STORED + 1;
 	hear_applied(r, 0);
-	assert_int_equal(replica_sunk_owed(r), STORED + 1);
+	assert_int_equal(replica_rollback_owed(r), STORED + 1);
 	assert_true(r->tickets.queued && r->tickets.urgent && r->status_due);
 	assert_true(stub.wakes == 1 && stub.drains == 1);
-	replica_sunk_on_had(r, STORED + 2);
-	replica_sunk_on_had(r, STORED + 2);
+	replica_rollback_on_had(r, STORED + 2);
+	replica_rollback_on_had(r, STORED + 2);
 	assert_int_equal(stub.fact[OWED], STORED + 2);
 	assert_int_equal(stub.writes, 2);
 	assert_int_equal(stub.alarms, 1);
@@ -266,14 +266,14 @@ static void a_loss_is_written_at_once_and_reported_once(void **state)
 static void a_loss_is_remembered_across_a_restart(void **state)
 {
 	struct replica *r = *state;
-	replica_sunk_on_had(r, STORED + 1);
+	replica_rollback_on_had(r, STORED + 1);
 	tick_after(r, 5000);
 	start(r, HOME);
-	assert_int_equal(replica_sunk_owed(r), STORED + 1);
+	assert_int_equal(replica_rollback_owed(r), STORED + 1);
 	tick_after(r, 10);
 	r->applied.index++;
 	tick_after(r, 10);
-	assert_false(replica_sunk_is_silent(r));
+	assert_false(replica_rollback_is_silent(r));
 	assert_int_equal(stub.fact[OWED], 0);
 }
 
@@ -281,12 +281,12 @@ static void a_loss_is_remembered_across_a_restart(void **state)
 static void a_node_that_caught_up_stays_silent_for_a_second_after_the_report(void **state)
 {
 	struct replica *r = *state;
-	replica_sunk_on_had(r, STORED + 1);
+	replica_rollback_on_had(r, STORED + 1);
 	r->applied.index++;
 	tick_after(r, 999);
-	assert_true(replica_sunk_is_silent(r));
+	assert_true(replica_rollback_is_silent(r));
 	tick_after(r, 1);
-	assert_false(replica_sunk_is_silent(r));
+	assert_false(replica_rollback_is_silent(r));
 	assert_true(r->tickets.queued && r->status_due);
 	tick_after(r, 10);
 	assert_int_equal(stub.alarms, 2);
@@ -297,16 +297,16 @@ static void a_torn_node_is_silent_until_it_is_recovered(void **state)
 	struct replica *r = *state;
 	r->raft.torn = 7;
 	tick_after(r, 10);
-	assert_int_equal(replica_sunk_owed(r), UINT64_MAX);
+	assert_int_equal(replica_rollback_owed(r), UINT64_MAX);
 	assert_true(r->tickets.queued && r->tickets.urgent && r->status_due);
 	tick_after(r, 10);
 	assert_int_equal(stub.alarms, 1);
 	stub.fact[OWED] = STORED + 1;
 	start(r, HOME);
-	assert_int_equal(replica_sunk_owed(r), UINT64_MAX);
-	replica_sunk_forget(NULL);
+	assert_int_equal(replica_rollback_owed(r), UINT64_MAX);
+	replica_rollback_forget(NULL);
 	start(r, HOME);
-	assert_false(replica_sunk_is_silent(r));
+	assert_false(replica_rollback_is_silent(r));
 }
 
 /* ---- clones */
@@ -315,7 +315,7 @@ static void a_torn_node_is_silent_until_it_is_recovered(void **state)
 static bool hear_after(struct replica *r, uint64_t ms, uint64_t incarnation)
 {
 	r->now_ms += ms;
-	return replica_sunk_is_twin(r, &r->member[0], incarnation);
+	return replica_rollback_is_twin(r, &r->member[0], incarnation);
 }
 
 static void an_older_process_counts_only_after_a_second_without_the_newer(void **state)
@@ -375,11 +375,11 @@ static void only_the_older_of_two_processes_falls_silent(void **state)
 	struct replica *r = *state;
 	r->member[0].status.newer = r->proposals.incarnation;
 	hear_applied(r, 0);
-	assert_false(replica_sunk_is_silent(r));
+	assert_false(replica_rollback_is_silent(r));
 	r->member[0].status.newer++;
 	hear_applied(r, 0);
 	hear_applied(r, 0);
-	assert_true(replica_sunk_is_silent(r) && stub.is_silent);
+	assert_true(replica_rollback_is_silent(r) && stub.is_silent);
 	assert_int_equal(stub.alarms, 1);
 }
 
@@ -387,7 +387,7 @@ static void a_node_at_another_address_is_silent_until_a_peer_reaches_it(void **s
 {
 	struct replica *r = *state;
 	start(r, "10.0.0.9:7440");
-	assert_true(replica_sunk_is_silent(r) && stub.is_silent);
+	assert_true(replica_rollback_is_silent(r) && stub.is_silent);
 	assert_int_equal(stub.alarms, 1);
 	tick_after(r, 10);
 	r->member[0].heard = true;
@@ -395,7 +395,7 @@ static void a_node_at_another_address_is_silent_until_a_peer_reaches_it(void **s
 	assert_false(stub.is_silent);
 	r->member[0].heard = false;
 	tick_after(r, 10);
-	assert_false(replica_sunk_is_silent(r) || stub.is_silent);
+	assert_false(replica_rollback_is_silent(r) || stub.is_silent);
 	assert_int_equal(stub.alarms, 1);
 }
 
@@ -405,15 +405,15 @@ static void an_address_that_cannot_be_compared_silences_nobody(void **state)
 	struct replica *r = *state;
 	for (size_t i = 0; i < sizeof addresses / sizeof addresses[0]; i++) {
 		start(r, addresses[i]);
-		assert_false(replica_sunk_is_silent(r));
+		assert_false(replica_rollback_is_silent(r));
 	}
 	stub.member_count = 1;
 	start(r, "10.0.0.9:7440");
-	assert_false(replica_sunk_is_silent(r));
+	assert_false(replica_rollback_is_silent(r));
 	stub.member_count = 2;
 	stub.is_member = false;
 	start(r, "10.0.0.9:7440");
-	assert_false(replica_sunk_is_silent(r));
+	assert_false(replica_rollback_is_silent(r));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
