@@ -74,7 +74,8 @@ static void old_keys_end_in_their_time(void **state)
 	make_vault(&kit, 1);
 	assert_int_equal(change(&kit, 0, 1, kit.now_ms + 5000, false), V(OK));
 	assert_memory_equal(model_settings(kit.model)->api_public_key.data, keys[1], 32);
-	kit_expect(&kit, change(&kit, 0, 2, kit.now_ms + 9000, false), V(CONFLICT), "somebody");
+	kit_expect(
+		&kit, change(&kit, 0, 2, kit.now_ms + 9000, false), V(CONFLICT), "another request");
 	assert_int_equal(change(&kit, 1, 2, kit.now_ms + 9000, false), V(OK));
 	assert_int_equal(model_api_keys(kit.model)->n_old, 2);
 	kit_expect(&kit, end(&kit, false), V(NOT_FOUND), "no older API key");

@@ -225,7 +225,8 @@ static void test_a_report_ends_it(void **state)
 	/* Of the system that ran before. */
 	kit_expect(kit, end(kit, "n1", PXE__BOOT_END_KIND__BOOT_END_OK, kit->now_ms - 1), V(STALE),
 		"ran before");
-	kit_expect(kit, end(kit, "n1", PXE__BOOT_END_KIND__BOOT_END_NONE, 0), V(INVALID), "ends");
+	kit_expect(kit, end(kit, "n1", PXE__BOOT_END_KIND__BOOT_END_NONE, 0), V(INVALID),
+		"success or failure");
 	kit_expect(kit, end(kit, "n1", PXE__BOOT_END_KIND__BOOT_END_OK, kit->now_ms), V(OK), "");
 	expect_state(kit, ONCE(DONE), "b1", 1);
 	kit_expect(kit, claim(kit, "n1", "b1"), V(CONFLICT), "");
@@ -278,7 +279,7 @@ static void test_what_is_armed_is_judged(void **state)
 	kit_expect(kit, arm(kit, "n1", "install", 20, 0), V(OK), "");
 	kit_expect(kit, claim_of(kit, "n1", "b1", "../x"), V(INVALID), "image of the boot");
 	kit_expect(kit, claim(kit, "n1", "B1"), V(INVALID), "a boot id");
-	kit_expect(kit, claim(kit, "n1", "0123456789012345678901234"), V(INVALID), "number");
+	kit_expect(kit, claim(kit, "n1", "0123456789012345678901234"), V(INVALID), "boot id");
 	/* It is no change of the configuration. */
 	assert_int_equal(model_revision(kit->model), revision);
 }
@@ -492,8 +493,7 @@ static void test_older_levels_have_no_installations_or_filters(void **state)
 	begin_installation(kit, 0);
 	assert_false(model_once(kit->model, "n1")->installation);
 	assert_int_equal(model_once(kit->model, "n1")->deadline_ms, 0);
-	kit_expect(
-		kit, end(kit, "n1", END(PROGRESS), 0), V(INVALID), "ends well or with a failure");
+	kit_expect(kit, end(kit, "n1", END(PROGRESS), 0), V(INVALID), "must be success or failure");
 }
 
 int main(void)

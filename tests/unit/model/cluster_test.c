@@ -126,7 +126,7 @@ static void test_joins_are_judged(void **state)
 		case 10: joiner.member.name = text("a b"), detail = "node name"; break;
 		case 11:
 			memset(joiner.key, 0, 32), joiner.key[0] = 5, joiner.key[1] = 1;
-			expected = V(EXISTS), detail = "key of this node is that of node pxe5";
+			expected = V(EXISTS), detail = "same key as node pxe5";
 			break;
 		case 12: joiner.member.public_key.len = 31, detail = "not a public key"; break;
 		case 13: joiner.member.peer_address = text(""), detail = "address for nodes"; break;
@@ -163,7 +163,7 @@ static void test_the_cluster_has_a_limit(void **state)
 		join(&kit, n);
 	assert_int_equal(put_token(&kit, 99, PXE__TOKEN_KIND__TOKEN_NODE, ""), V(OK));
 	joiner_init(&joiner, 99);
-	kit_expect(&kit, kit_apply(&kit, &joiner.command), V(LIMIT), "has 15 members");
+	kit_expect(&kit, kit_apply(&kit, &joiner.command), V(LIMIT), "limit of 15 nodes");
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
 	assert_int_equal(model_members(kit.model, members, MODEL_MEMBERS_MAX), MODEL_MEMBERS_MAX);
 	for (size_t i = 0; i < MODEL_MEMBERS_MAX; i++)
@@ -245,7 +245,7 @@ static void test_a_member_changes_its_addresses_only(void **state)
 	kit_expect(&kit, kit_apply(&kit, &command), V(OK), "");
 	assert_int_equal(model_revision(kit.model), revision);
 	ip[3] = 2;
-	kit_expect(&kit, kit_apply(&kit, &command), V(CONFLICT), "that of node pxe1");
+	kit_expect(&kit, kit_apply(&kit, &command), V(CONFLICT), "belongs to node pxe1");
 	kit_fini(&kit);
 }
 

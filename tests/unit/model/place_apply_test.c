@@ -110,7 +110,7 @@ static void test_a_service_address_is_nobody_elses(void **state)
 {
 	struct kit *kit = *state;
 	/* Node 2 has 10.0.0.202; the kit's subnet is 10.0.0.0/24. */
-	kit_expect(kit, configure(kit, 182, 1), V(CONFLICT), "node pxe2's own");
+	kit_expect(kit, configure(kit, 182, 1), V(CONFLICT), "the address of node pxe2");
 	kit_expect(kit, configure(kit, 235, 1), V(CONFLICT), "broadcast");
 	kit_expect(kit, kit_host(kit, "n1", 1, 0, "10.0.0.60"), V(OK), "");
 	kit_expect(kit, configure(kit, 40, 1), V(CONFLICT), "reserved for host n1");

@@ -108,15 +108,18 @@ static void test_r1_an_address_of_a_reserve_is_its_owners_alone(void **state)
 	/* Whoever asks for it gets another, or silence. */
 	assert_int_equal(kit_offer(&kit, 1, IP(19)), V(OK));
 	assert_in_range(kit.result.lease.ip, IP(10), IP(14));
-	kit_expect(&kit, kit_bind(&kit, 1, IP(19), 0, true), V(RESERVE), "reserve of node pxe2");
-	kit_expect(&kit, kit_decline(&kit, 1, IP(19), true), V(RESERVE), "reserve of node pxe2");
+	kit_expect(
+		&kit, kit_bind(&kit, 1, IP(19), 0, true), V(RESERVE), "fallback pool of node pxe2");
+	kit_expect(
+		&kit, kit_decline(&kit, 1, IP(19), true), V(RESERVE), "fallback pool of node pxe2");
 	for (unsigned n = 1; n <= 5; n++)
 		assert_int_equal(kit_offer(&kit, n, 0), V(OK));
 	kit_expect(&kit, kit_offer(&kit, 6, IP(15)), V(POOL_FULL), "5 in fallback pools");
 	/* A reservation of it waits until the owner gave it back. */
 	assert_int_equal(kit_host(&kit, "n07", 7, 0, "10.0.0.19"), V(OK));
 	assert_false(is_fixed(&kit, 7, IP(19)));
-	kit_expect(&kit, kit_bind(&kit, 7, IP(19), 0, true), V(RESERVE), "reserve of node pxe2");
+	kit_expect(
+		&kit, kit_bind(&kit, 7, IP(19), 0, true), V(RESERVE), "fallback pool of node pxe2");
 	assert_int_equal(kit_return(&kit, 1, 1, BIT(19)), V(STALE)); /* not the owner */
 	assert_int_equal(kit_return(&kit, 2, 1, BIT(19)), V(OK));
 	assert_true(is_fixed(&kit, 7, IP(19)));

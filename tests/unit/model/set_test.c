@@ -331,7 +331,7 @@ static void test_a_subnet_that_grows_takes_no_second_address_in(void **state)
 	init(&set);
 	removal(&set, PXE__OBJECT_KIND__OBJECT_SUBNET, "two");
 	subnet(&set, "lab", "10.0.0.0", 23, "10.0.0.1");
-	refused(&kit, &set, 2, V(INVALID), "both in subnet lab: one machine has one address");
+	refused(&kit, &set, 2, V(INVALID), "both in subnet lab: a host can have only one address");
 	kit_fini(&kit);
 }
 

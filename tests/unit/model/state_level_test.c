@@ -76,6 +76,27 @@ static void words_of_a_refusal_are_stored_at_the_first_level_only(void **state)
 	kit_fini(&kit);
 }
 
+static void the_first_level_stores_the_frozen_wording(void **state)
+{
+	(void)state;
+	struct kit kit;
+	uint8_t id[16] = {1};
+	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__Delete remove = PXE__DELETE__INIT;
+	remove.kind = PXE__OBJECT_KIND__OBJECT_LEASE;
+	command.op_case = PXE__COMMAND__OP_REMOVE;
+	command.remove = &remove;
+	kit_init_at(&kit, STATE_LEVEL_FIRST);
+	kit_expect(&kit, kit_apply(&kit, &command), V(INVALID), "to end a lease"); /* not stored */
+	command.request_id = kit_bytes(id, sizeof id);
+	assert_int_equal(kit_apply(&kit, &command), V(INVALID));
+	assert_string_equal(stored_words(&kit, 1), "leases end by pxectl lease release");
+	assert_int_equal(raise_to(&kit, 2), V(OK));
+	id[0] = 2;
+	kit_expect(&kit, kit_apply(&kit, &command), V(INVALID), "to end a lease");
+	kit_fini(&kit);
+}
+
 static void a_retry_hears_why_it_was_refused(void **state)
 {
 	(void)state;
@@ -130,6 +151,7 @@ int main(void)
 		cmocka_unit_test(a_cluster_begins_at_the_level_it_is_given),
 		cmocka_unit_test(the_level_is_raised_once_and_stays),
 		cmocka_unit_test(words_of_a_refusal_are_stored_at_the_first_level_only),
+		cmocka_unit_test(the_first_level_stores_the_frozen_wording),
 		cmocka_unit_test(a_retry_hears_why_it_was_refused),
 		cmocka_unit_test(a_state_says_that_it_was_restored),
 	};
