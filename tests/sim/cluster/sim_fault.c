@@ -377,7 +377,7 @@ struct kind {
 	bool is_quiet; /* nodes go on as if nothing had happened */
 };
 
-#define KIND(name)                                                                                 \
+#define FAULT(name)                                                                                \
 	{                                                                                          \
 		offsetof(struct sim_chaos, name), fault_##name, false                              \
 	}
@@ -385,13 +385,13 @@ struct kind {
 	{                                                                                          \
 		offsetof(struct sim_chaos, name), fault_##name, true                               \
 	}
-static const struct kind kinds[] = {KIND(crash), KIND(power), KIND(blackout), KIND(pause),
-	KIND(stop), KIND(partition), KIND(oneway), QUIET(segment), KIND(heal), QUIET(clock_step),
-	QUIET(clock_back), KIND(disk_slow), KIND(disk_fail), KIND(disk_short), KIND(wipe),
-	KIND(remove), KIND(demote), KIND(drain), KIND(step_down), QUIET(client_move),
-	QUIET(client_off), QUIET(client_leave), QUIET(crowd), QUIET(release), KIND(settings),
-	KIND(flap), KIND(recover), KIND(differ), KIND(version), QUIET(raise), QUIET(save),
-	KIND(revert), KIND(sleep),
+static const struct kind kinds[] = {FAULT(crash), FAULT(power), FAULT(blackout), FAULT(pause),
+	FAULT(stop), FAULT(partition), FAULT(oneway), QUIET(segment), FAULT(heal),
+	QUIET(clock_step), QUIET(clock_back), FAULT(disk_slow), FAULT(disk_fail), FAULT(disk_short),
+	FAULT(wipe), FAULT(remove), FAULT(demote), FAULT(drain), FAULT(step_down),
+	QUIET(client_move), QUIET(client_off), QUIET(client_leave), QUIET(crowd), QUIET(release),
+	FAULT(settings), FAULT(flap), FAULT(recover), FAULT(differ), FAULT(version), QUIET(raise),
+	QUIET(save), FAULT(revert), FAULT(sleep),
 	{offsetof(struct sim_chaos, restore), sim_disaster_restore, false},
 	{offsetof(struct sim_chaos, left), sim_disaster_left, false},
 	{offsetof(struct sim_chaos, removed), sim_disaster_removed, false},
