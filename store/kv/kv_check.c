@@ -13,7 +13,6 @@
 #include "store/kv/kv_internal.h"
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>

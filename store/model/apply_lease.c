@@ -23,8 +23,6 @@
 #include "store/model/check.h"
 #include "store/model/levels.h"
 #include "store/model/mutate.h"
-#include <stdio.h>
-#include <string.h>
 
 #define LEASE_SWEEP_DEFAULT 256
 #define LEASE_SWEEP_MAX     16384

@@ -11,7 +11,6 @@
 #include "proto/base/text.h"
 #include "store/model/check.h"
 #include "store/model/mutate.h"
-#include <string.h>
 
 #define MERGE_MAX 1024 /* entries of one command */
 

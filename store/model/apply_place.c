@@ -7,8 +7,6 @@
 #include "store/model/mutate.h"
 
 #include "proto/base/mem.h"
-#include "proto/base/text.h"
-#include <string.h>
 
 /* ---- the record ---- */
 

@@ -9,9 +9,7 @@
  * more; so whatever old state another node acts on, it never leases the address, and the owner's
  * own old state is made good by its journal [R2].
  */
-#include "store/model/check.h"
 #include "store/model/mutate.h"
-#include <string.h>
 
 #define RESERVE_GIVE_MAX   1024  /* addresses of one command */
 #define RESERVE_PARTS_MAX  1024  /* of one return */

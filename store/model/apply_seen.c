@@ -5,7 +5,6 @@
 #include "store/model/mutate.h"
 
 #include "store/model/check.h"
-#include <stdlib.h>
 #include <string.h>
 
 #define SEEN_MACHINES_MAX 256 /* in one command */

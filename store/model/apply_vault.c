@@ -3,7 +3,6 @@
  * Here they are bytes that nobody reads: members seal and open them (node/vault). What counts is
  * that a node that was removed gets no new key, and that nothing new is sealed with one that it has.
  */
-#include "store/model/check.h"
 #include "store/model/mutate.h"
 #include <sodium.h>
 #include <string.h>

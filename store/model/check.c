@@ -3,7 +3,6 @@
 #include "proto/base/text.h"
 #include "store/model/legacy_text.h"
 #include "store/model/levels.h"
-#include <stdlib.h>
 #include <string.h>
 
 /* The first flaw is the one that is told. */

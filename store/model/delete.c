@@ -1,8 +1,7 @@
-/* store/model/delete.c: what prevents the removal of an object, and what is removed with it. Pure. */
+/* store/model/delete.c: what prevents a removal, and what is removed with an object. Pure. */
 #include "proto/base/text.h"
 #include "store/model/levels.h"
 #include "store/model/put.h"
-#include <stdlib.h>
 #include <string.h>
 
 /* ---- subnets ---- */

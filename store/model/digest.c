@@ -2,7 +2,6 @@
 
 #include <assert.h>
 #include <sodium.h>
-#include <string.h>
 
 static const uint8_t digest_key[] = "pxecluster state digest, 1";
 

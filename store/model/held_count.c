@@ -3,7 +3,6 @@
 #include "proto/base/array.h"
 #include "store/model/internal.h"
 #include <assert.h>
-#include <stdlib.h>
 
 static struct held_share *held_share_of(struct held_count *held, uint64_t owner)
 {

@@ -1,8 +1,6 @@
 #include "store/model/internal.h"
 
-#include "proto/base/text.h"
 #include "store/model/legacy_text.h"
-#include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>

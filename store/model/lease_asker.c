@@ -1,6 +1,5 @@
 #include "store/model/lease_asker.h"
 
-#include "store/model/check.h"
 #include "store/model/levels.h"
 #include <string.h>
 

@@ -1,6 +1,5 @@
 #include "store/model/levels.h"
 
-#include "proto/base/array.h"
 #include "proto/rule/match.h"
 #include "proto/wire/dhcp4_names.h"
 #include "store/model/internal.h"
@@ -190,17 +189,8 @@ static void levels_add_settings(struct model_levels *levels, const Pxe__Settings
 		return;
 	levels_add(levels, (struct model_level){.kind = "cluster",
 				   .name = "",
-				   .lease_s = settings->lease_s,
-				   .lease_min_s = settings->lease_min_s,
-				   .lease_max_s = settings->lease_max_s,
-				   .options = settings->options,
-				   .option_count = settings->n_options,
-				   .quirks = settings->quirks,
-				   .profile = settings->profile,
-				   .profiles = settings->profiles,
-				   .profile_count = settings->n_profiles,
-				   .vars = settings->vars,
-				   .var_count = settings->n_vars});
+				   LEVELS_DHCP(settings),
+				   LEVELS_BOOT(settings)});
 }
 
 static void levels_add_subnet(struct model_levels *levels, const Pxe__Subnet *subnet)
@@ -209,17 +199,8 @@ static void levels_add_subnet(struct model_levels *levels, const Pxe__Subnet *su
 		return;
 	levels_add(levels, (struct model_level){.kind = "subnet",
 				   .name = subnet->name,
-				   .lease_s = subnet->lease_s,
-				   .lease_min_s = subnet->lease_min_s,
-				   .lease_max_s = subnet->lease_max_s,
-				   .options = subnet->options,
-				   .option_count = subnet->n_options,
-				   .quirks = subnet->quirks,
-				   .profile = subnet->profile,
-				   .profiles = subnet->profiles,
-				   .profile_count = subnet->n_profiles,
-				   .vars = subnet->vars,
-				   .var_count = subnet->n_vars,
+				   LEVELS_DHCP(subnet),
+				   LEVELS_BOOT(subnet),
 				   .more_args = subnet->more_args});
 }
 
@@ -227,14 +208,9 @@ static void levels_add_pool(struct model_levels *levels, const Pxe__Pool *pool)
 {
 	if (pool == NULL)
 		return;
-	levels_add(levels, (struct model_level){.kind = "pool",
-				   .name = pool->name,
-				   .lease_s = pool->lease_s,
-				   .lease_min_s = pool->lease_min_s,
-				   .lease_max_s = pool->lease_max_s,
-				   .options = pool->options,
-				   .option_count = pool->n_options,
-				   .profile = ""});
+	levels_add(levels,
+		(struct model_level){
+			.kind = "pool", .name = pool->name, LEVELS_DHCP(pool), .profile = ""});
 }
 
 static void levels_add_group(struct model_levels *levels, const Pxe__Group *group)
@@ -242,17 +218,8 @@ static void levels_add_group(struct model_levels *levels, const Pxe__Group *grou
 	levels->ignore = levels->ignore || group->ignore;
 	levels_add(levels, (struct model_level){.kind = "group",
 				   .name = group->name,
-				   .lease_s = group->lease_s,
-				   .lease_min_s = group->lease_min_s,
-				   .lease_max_s = group->lease_max_s,
-				   .options = group->options,
-				   .option_count = group->n_options,
-				   .quirks = group->quirks,
-				   .profile = group->profile,
-				   .profiles = group->profiles,
-				   .profile_count = group->n_profiles,
-				   .vars = group->vars,
-				   .var_count = group->n_vars,
+				   LEVELS_DHCP(group),
+				   LEVELS_BOOT(group),
 				   .more_args = group->more_args});
 }
 
@@ -263,17 +230,8 @@ static void levels_add_host(struct model_levels *levels, const Pxe__Host *host)
 	levels->ignore = levels->ignore || host->ignore;
 	levels_add(levels, (struct model_level){.kind = "host",
 				   .name = host->name,
-				   .lease_s = host->lease_s,
-				   .lease_min_s = host->lease_min_s,
-				   .lease_max_s = host->lease_max_s,
-				   .options = host->options,
-				   .option_count = host->n_options,
-				   .quirks = host->quirks,
-				   .profile = host->profile,
-				   .profiles = host->profiles,
-				   .profile_count = host->n_profiles,
-				   .vars = host->vars,
-				   .var_count = host->n_vars,
+				   LEVELS_DHCP(host),
+				   LEVELS_BOOT(host),
 				   .more_args = host->more_args});
 }
 

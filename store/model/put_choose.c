@@ -2,7 +2,6 @@
 #include "store/model/put.h"
 
 #include "proto/base/mem.h"
-#include "proto/base/text.h"
 #include <stdlib.h>
 #include <string.h>
 

@@ -2,7 +2,6 @@
 #include "store/model/put.h"
 
 #include "proto/base/text.h"
-#include <stdio.h>
 #include <string.h>
 
 #define PUT_TOKEN_MAX_MS (UINT64_C(366) * 86400000)

@@ -15,7 +15,6 @@
 #include "store/replica/replica_impl.h"
 
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* ---- tickets */

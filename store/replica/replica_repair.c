@@ -16,7 +16,6 @@
  */
 #include "store/replica/replica_impl.h"
 
-#include <assert.h>
 #include <string.h>
 
 #define REPAIR_TELL_MS  2000 /* whoever has not told a digest by then is not waited for */

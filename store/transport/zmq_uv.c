@@ -20,7 +20,6 @@
 #include <errno.h>
 #include <stdbool.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define BATCH       64
 #define BATCH_BYTES (1u << 20)
