@@ -415,7 +415,7 @@ def test_transfers_that_begin_while_their_holder_starts_again_come_to_their_end(
 def test_events_tell_who_has_it_and_how_long_it_took(service):
     lab, _ = service
     node = holder(lab, FIRST)
-    assert re.search(rf"address held {FIRST}  (\d+ ms after it was assigned to this node|again)", log_of(node))
+    assert re.search(rf"address acquired {FIRST}  (\d+ ms after it was assigned to this node|again)", log_of(node))
 
 
 def start_by(node, *privileges):
