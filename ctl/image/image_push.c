@@ -13,8 +13,8 @@
 #include "ctl/image/image_upload.h"
 #include "ctl/object/edit.h"
 #include "proto/base/array.h"
-#include "proto/base/mem.h"
 #include "proto/msg/manifest.h"
+#include "proto/msg/msg_copy.h"
 
 #include <inttypes.h>
 #include <limits.h>
@@ -163,19 +163,13 @@ static bool keep_state(void *ctx, const Pxe__AdminReply *reply)
 	struct push *push = ctx;
 	const Pxe__PushState *state = reply->push;
 	bool changed;
-	size_t bytes;
-	uint8_t *data;
 
 	if (reply->body_case != PXE__ADMIN_REPLY__BODY_PUSH)
 		return true;
 	changed = push->state == NULL || push->state->n_holders != state->n_holders ||
 		  push->state->published != state->published;
-	bytes = pxe__push_state__get_packed_size(state);
-	data = mem_alloc(bytes + 1);
-	pxe__push_state__pack(state, data);
 	pxe__push_state__free_unpacked(push->state, NULL);
-	push->state = pxe__push_state__unpack(NULL, bytes, data);
-	free(data);
+	push->state = msg_copy(&state->base);
 	if (changed)
 		show_state(push, state);
 	return true;

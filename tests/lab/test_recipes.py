@@ -268,14 +268,16 @@ def test_unusable_answers_are_refused(node, tmp_path):
 
 
 def test_a_file_that_cannot_be_fetched_is_fatal_unless_it_only_holds_the_release(node, tmp_path):
-    def without_temporary_files():
-        return node.pxectl("profile", "add-os", "own-1", "unread", "--replace", check=False, env={**os.environ, "TMPDIR": str(tmp_path / "missing")})
+    unusable_proxy = {**os.environ, "http_proxy": "unsupported://proxy", "no_proxy": "", "NO_PROXY": ""}  # curl rejects it without connecting
+
+    def without_http():
+        return node.pxectl("profile", "add-os", "own-1", "unread", "--replace", check=False, env=unusable_proxy)
     site_recipe(node, "own")
     push_own(node, "unread", tmp_path)
-    done = without_temporary_files()
+    done = without_http()
     assert done.returncode == 0 and "release was not checked" in done.stderr and variables(node, "unread")["suite"] == "one", done
     site_recipe(node, "own", OWN.replace("match:\n", "match:\n  contains: {file: own/version, text: version}\n"))
-    done = without_temporary_files()
+    done = without_http()
     assert done.returncode == 3 and "cannot fetch a b/own/version" in done.stderr, done
 
 
