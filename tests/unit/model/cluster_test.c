@@ -138,7 +138,7 @@ static void test_joins_are_judged(void **state)
 			break;
 		case 16:
 			joiner.ip[3] = 5, expected = V(CONFLICT);
-			detail = "address 10.0.0.5 is that of node pxe5";
+			detail = "address 10.0.0.5 belongs to node pxe5";
 			break;
 		case 17:
 			joiner.ip[3] = 70, expected = V(CONFLICT);
