@@ -3,6 +3,7 @@
 #include "node/boot/boot_choice.h"
 #include "node/boot/boot_service.h"
 #include "node/boot/boot_url.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/nbp.h"
@@ -36,39 +37,23 @@ static bool is_told_by_url(const struct boot_choice *choice)
 			       strncmp(choice->host_from, "client", 6) == 0));
 }
 
-struct query {
-	char text[256];
-	size_t used;
-};
-
-static void query_add(struct query *query, const char *name, const char *value)
-{
-	int bytes = snprintf(query->text + query->used, sizeof query->text - query->used, "%s%s=%s",
-		query->used == 0 ? "" : "&", name, value);
-
-	assert(bytes > 0 && (size_t)bytes < sizeof query->text - query->used);
-	query->used += (size_t)bytes;
-}
-
 /* The script's URL names the machine by hardware address, and by UUID if only that tells who it is.
  */
 static void script_query(
-	const struct boot_choice *choice, const struct boot_client *client, struct query *query)
+	const struct boot_choice *choice, const struct boot_client *client, struct strbuf *query)
 {
-	char uuid[TEXT_UUID_BYTES], number[8];
+	char uuid[TEXT_UUID_BYTES];
 
 	if (client->has_uuid &&
 		(client->mac_bytes == 0 ||
 			(choice->host != NULL && strcmp(choice->host_from, "UUID") == 0)))
-		query_add(query, "uuid", text_uuid_format(client->uuid, uuid));
-	if (client->arch != UINT16_MAX) {
-		snprintf(number, sizeof number, "%u", client->arch);
-		query_add(query, "arch", number);
-	}
+		strbuf_item(query, "&", "uuid=%s", text_uuid_format(client->uuid, uuid));
+	if (client->arch != UINT16_MAX)
+		strbuf_item(query, "&", "arch=%u", client->arch);
 	if (boot_once_is_open(choice->once) && client->boot[0] != '\0')
-		query_add(query, "boot", client->boot);
+		strbuf_item(query, "&", "boot=%s", client->boot);
 	if (is_told_by_url(choice))
-		query_add(query, "profile", choice->profile_name);
+		strbuf_item(query, "&", "profile=%s", choice->profile_name);
 }
 
 /* The first script is the one fetch of iPXE that nothing stands behind: if it fails, the boot is
@@ -83,21 +68,20 @@ static void script_query(
 static void script_url(const struct boot_choice *choice, const struct boot_client *client,
 	const char *base, struct boot_decision *decision)
 {
-	char mac[TEXT_HWADDR_BYTES] = "", address[TEXT_IP4_BYTES];
-	struct query query = {"", 0};
+	char mac[TEXT_HWADDR_BYTES], address[TEXT_IP4_BYTES], text[256];
+	struct strbuf query = strbuf_over(text, sizeof text);
 
 	script_query(choice, client, &query);
-	text_hwaddr_format(client->mac, client->mac_bytes, mac);
-	for (char *c = mac; *c != '\0'; c++)
-		*c = *c == ':' ? '-' : *c;
+	assert(!query.overflowed);
+	boot_url_mac(client, mac);
 	if (boot_service_is(choice->settings, decision->server_ip)) {
 		snprintf(decision->file, sizeof decision->file, "tftp://%s/%s%s%s%s%s.ipxe",
 			text_ip4_format(decision->server_ip, address),
-			query.used > 0 || mac[0] != '\0' ? "boot/" : "", query.text,
-			query.used > 0 ? "/" : "", mac, mac[0] == '\0' ? "boot" : "");
+			query.bytes > 0 || mac[0] != '\0' ? "boot/" : "", text,
+			query.bytes > 0 ? "/" : "", mac, mac[0] == '\0' ? "boot" : "");
 	} else {
 		snprintf(decision->file, sizeof decision->file, "%s/boot%s%s.ipxe%s%s", base,
-			mac[0] != '\0' ? "/" : "", mac, query.used > 0 ? "?" : "", query.text);
+			mac[0] != '\0' ? "/" : "", mac, query.bytes > 0 ? "?" : "", text);
 	}
 }
 
@@ -176,8 +160,7 @@ static void decide_ipxe(const struct boot_source *source, const struct boot_choi
 static void decide_http(
 	const struct boot_loader *loader, const char *base, struct boot_decision *decision)
 {
-	char encoded[BOOT_URL_PATH_BYTES];
-	int bytes;
+	struct strbuf url;
 
 	if (loader->remote && !nbp_is_url(loader->path)) {
 		decide_none(decision,
@@ -189,9 +172,10 @@ static void decide_http(
 	decision->kind = BOOT_HTTP;
 	if (loader->remote)
 		return;
-	bytes = snprintf(decision->file, sizeof decision->file, "%s/%s", base,
-		boot_url_path(loader->path, encoded));
-	if (bytes < 0 || (size_t)bytes >= sizeof decision->file)
+	url = strbuf_over(decision->file, sizeof decision->file);
+	strbuf_printf(&url, "%s/", base);
+	boot_url_path(&url, loader->path);
+	if (url.overflowed)
 		decide_none(decision, "the path of the boot program is too long");
 }
 
@@ -274,10 +258,6 @@ void boot_decide(const struct boot_source *source, const struct boot_client *cli
 	if (!client->is_pxe && !client->is_http && !client->is_ipxe) {
 		decide_none(ret_decision,
 			ret_decision->ignore ? choice.problem : "not a network boot client");
-		return;
-	}
-	if (choice.problem[0] != '\0') {
-		decide_none(ret_decision, choice.problem);
 		return;
 	}
 	base_url(server_ip, http_port, base, sizeof base);

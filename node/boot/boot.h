@@ -38,6 +38,9 @@ struct boot_lists {
  * until it changes), or NULL. */
 struct boot_source {
 	void *ctx;
+	/* Passed instead of ctx to once, place, version and pinned, whose records change without the
+	 * configuration. */
+	void *records_ctx;
 	const Pxe__Settings *(*settings)(void *ctx);
 	const Pxe__Host *(*host_of_mac)(void *ctx, const uint8_t *mac, size_t mac_bytes);
 	const Pxe__Host *(*host_of_uuid)(void *ctx, const uint8_t uuid[16]);

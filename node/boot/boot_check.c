@@ -2,6 +2,7 @@
 
 #include "node/boot/boot_script.h"
 #include "proto/base/array.h"
+#include "proto/base/hash.h"
 #include "proto/base/hash_table.h"
 #include "proto/rule/nbp.h"
 #include "proto/wire/dhcp4_names.h"
@@ -13,7 +14,6 @@
 #include <string.h>
 
 #define CHECK_USES_MAX   ((size_t)2 * MODEL_PROFILES_MAX) /* further ones are not checked */
-#define CHECK_SLOTS      (2 * CHECK_USES_MAX)
 #define CHECK_ANY_ARCH   (-1)
 #define CHECK_TEXT_BYTES 256
 
@@ -29,25 +29,24 @@ struct check {
 	struct boot_source source;
 	struct use use[CHECK_USES_MAX]; /* each pair of profile and architecture once */
 	size_t use_count;
-	uint32_t slot[CHECK_SLOTS]; /* hash table: an index into `use` plus 1; 0 is empty */
+	struct hash_table known; /* `use`, by profile name */
 };
 
 /* ---- profiles in use */
 
 static void use_add(struct check *check, struct use use)
 {
-	size_t at;
+	uint32_t hash = hash_string(use.profile);
+	const struct use *known;
+	size_t cursor = 0;
 
 	if (use.profile[0] == '\0' || check->use_count == CHECK_USES_MAX)
 		return;
-	at = hash_mixed(use.profile, strlen(use.profile), (uint64_t)use.arch) % CHECK_SLOTS;
-	for (; check->slot[at] != 0; at = (at + 1) % CHECK_SLOTS) {
-		const struct use *known = &check->use[check->slot[at] - 1];
+	while ((known = hash_table_next(&check->known, hash, &cursor)) != NULL)
 		if (known->arch == use.arch && strcmp(known->profile, use.profile) == 0)
 			return;
-	}
-	check->use[check->use_count++] = use;
-	check->slot[at] = (uint32_t)check->use_count;
+	check->use[check->use_count] = use;
+	hash_table_put(&check->known, hash, &check->use[check->use_count++]);
 }
 
 static void use_level(struct check *check, const char *kind, const char *name, const char *profile,
@@ -367,6 +366,7 @@ int boot_check(const struct model *model, struct boot_lists lists, struct boot_r
 	memset(ret_report, 0, sizeof *ret_report);
 	for (size_t i = 0; i < check->use_count && !ret_report->has_more; i++)
 		report_use(check, &check->use[i], ret_report);
+	hash_table_fini(&check->known);
 	free(check);
 	return 0;
 }

@@ -1,7 +1,6 @@
 #include "node/boot/boot_choice.h"
 
 #include "proto/base/array.h"
-#include "proto/base/text.h"
 #include "proto/rule/menu.h"
 #include "proto/rule/nbp.h"
 #include "proto/wire/dhcp4_names.h"
@@ -9,12 +8,6 @@
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
-
-static bool is_set(const char *text)
-{
-	return text != NULL && text[0] != '\0';
-}
 
 static const Pxe__Host *choose_host(
 	const struct boot_source *source, const struct boot_client *client, const char **ret_from)
@@ -33,10 +26,10 @@ static const Pxe__Host *choose_host(
 	return host;
 }
 
-static void level_fill(struct model_level *level, const char *kind, const char *name,
+static void add_level(struct model_levels *levels, const char *kind, const char *name,
 	const char *profile, Pxe__ArchProfile *const *profiles, size_t profile_count)
 {
-	*level = (struct model_level){.kind = kind,
+	levels->level[levels->count++] = (struct model_level){.kind = kind,
 		.name = name,
 		.profile = profile,
 		.profiles = profiles,
@@ -50,18 +43,15 @@ static void levels_of_objects(const Pxe__Settings *settings, const Pxe__Subnet *
 	levels->count = 0;
 	levels->host = host;
 	levels->ignore = host != NULL && host->ignore;
-	if (settings != NULL) {
-		level_fill(&levels->level[levels->count++], "cluster", "", settings->profile,
-			settings->profiles, settings->n_profiles);
-	}
-	if (subnet != NULL) {
-		level_fill(&levels->level[levels->count++], "subnet", subnet->name, subnet->profile,
-			subnet->profiles, subnet->n_profiles);
-	}
-	if (host != NULL) {
-		level_fill(&levels->level[levels->count++], "host", host->name, host->profile,
-			host->profiles, host->n_profiles);
-	}
+	if (settings != NULL)
+		add_level(levels, "cluster", "", settings->profile, settings->profiles,
+			settings->n_profiles);
+	if (subnet != NULL)
+		add_level(levels, "subnet", subnet->name, subnet->profile, subnet->profiles,
+			subnet->n_profiles);
+	if (host != NULL)
+		add_level(levels, "host", host->name, host->profile, host->profiles,
+			host->n_profiles);
 }
 
 static const Pxe__Subnet *subnet_of(
@@ -130,7 +120,7 @@ static void choose_once(const struct boot_source *source, const struct boot_clie
 {
 	if (choice->host == NULL || source->once == NULL)
 		return;
-	choice->once = source->once(source->ctx, choice->host->name);
+	choice->once = source->once(source->records_ctx, choice->host->name);
 	if (choice->once == NULL || client->without_once)
 		return;
 	if ((client->goes_on && choice->once->state == PXE__ONCE_STATE__ONCE_CLAIMED) ||
@@ -150,8 +140,8 @@ static void choose_once(const struct boot_source *source, const struct boot_clie
 static bool profile_is_empty(const Pxe__Profile *profile)
 {
 	return !profile->local && !boot_profile_has_script(profile) && profile->n_loaders == 0 &&
-	       profile->menu == NULL && !is_set(profile->grub_script) &&
-	       !is_set(profile->pxelinux_script) && !nbp_names_server(profile);
+	       profile->menu == NULL && !boot_is_set(profile->grub_script) &&
+	       !boot_is_set(profile->pxelinux_script) && !nbp_names_server(profile);
 }
 
 static void choose_builtin(struct boot_choice *choice)
@@ -232,7 +222,7 @@ static void check_once_profile(struct boot_choice *choice)
 /* A boot that has claimed its profile goes on with the version that it began with. */
 static void choose_once_image(struct boot_choice *choice)
 {
-	if (choice->is_once && !choice->wants_claim && is_set(choice->once->image) &&
+	if (choice->is_once && !choice->wants_claim && boot_is_set(choice->once->image) &&
 		choice->once->state == PXE__ONCE_STATE__ONCE_CLAIMED)
 		choice->image = choice->once->image;
 }
@@ -240,7 +230,7 @@ static void choose_once_image(struct boot_choice *choice)
 static void choose_recalled(const struct boot_source *source, const struct boot_client *client,
 	struct boot_choice *choice)
 {
-	if (!client->recalls_menu || client->has_item || !is_set(client->last_profile) ||
+	if (!client->recalls_menu || client->has_item || !boot_is_set(client->last_profile) ||
 		(choice->builtin != BOOT_BUILTIN_MENU && !boot_profile_has_menu(choice->profile)))
 		return;
 	choice->profile_name = client->last_profile;
@@ -279,7 +269,7 @@ void boot_choose(const struct boot_source *source, const struct boot_client *cli
 		return;
 	}
 	choose_once(source, client, ret_choice);
-	if (!ret_choice->is_once && is_set(client->profile)) {
+	if (!ret_choice->is_once && boot_is_set(client->profile)) {
 		ret_choice->profile_name = client->profile;
 		snprintf(ret_choice->profile_from, sizeof ret_choice->profile_from, "%s",
 			client->profile_from);
@@ -299,7 +289,7 @@ void boot_choose(const struct boot_source *source, const struct boot_client *cli
 static void choose_item(
 	const struct boot_source *source, struct boot_choice *choice, const Pxe__PxeItem *item)
 {
-	if (!is_set(item->profile)) {
+	if (!boot_is_set(item->profile)) {
 		snprintf(choice->problem, sizeof choice->problem,
 			"menu item '%.64s' is booted by another boot server", item->text);
 		return;
@@ -323,7 +313,7 @@ void boot_choose_of_menu(const struct boot_source *source, const struct boot_cli
 	const Pxe__PxeMenu *menu = choice->profile != NULL ? choice->profile->menu : NULL;
 	const Pxe__PxeItem *item;
 
-	if (menu == NULL || menu->n_items == 0)
+	if (choice->problem[0] != '\0' || menu == NULL || menu->n_items == 0)
 		return;
 	if (!client->has_item) {
 		if (!boot_profile_has_menu(choice->profile))
@@ -342,127 +332,13 @@ void boot_choose_of_menu(const struct boot_source *source, const struct boot_cli
 
 bool boot_profile_boots_iso(const Pxe__Profile *profile)
 {
-	return profile != NULL && is_set(profile->iso) && !is_set(profile->kernel) &&
-	       !is_set(profile->script) && !is_set(profile->grub_script) &&
-	       !is_set(profile->pxelinux_script) && profile->menu == NULL && !profile->local;
+	return profile != NULL && boot_is_set(profile->iso) && !boot_is_set(profile->kernel) &&
+	       !boot_is_set(profile->script) && !boot_is_set(profile->grub_script) &&
+	       !boot_is_set(profile->pxelinux_script) && profile->menu == NULL && !profile->local;
 }
 
 bool boot_profile_has_script(const Pxe__Profile *profile)
 {
-	return is_set(profile->kernel) || is_set(profile->script) ||
+	return boot_is_set(profile->kernel) || boot_is_set(profile->script) ||
 	       boot_profile_has_menu(profile) || boot_profile_boots_iso(profile);
-}
-
-/* "NAME@DIGITS" -> NAME and DIGITS; false if it is not of that form. */
-static bool split_reference(const char *text, struct boot_image *image, const char **ret_pin)
-{
-	const char *at = strchr(text, '@');
-	size_t name_bytes = at != NULL ? (size_t)(at - text) : strlen(text);
-
-	if (name_bytes == 0 || name_bytes > MODEL_NAME_MAX || memchr(text, '/', name_bytes) != NULL)
-		return false;
-	memcpy(image->name, text, name_bytes);
-	image->name[name_bytes] = '\0';
-	*ret_pin = at != NULL ? at + 1 : NULL;
-	if (at != NULL && strncmp(at + 1, "sha256:", 7) == 0)
-		*ret_pin = at + 8;
-	if (*ret_pin != NULL && strcmp(*ret_pin, "prev") != 0) {
-		size_t digits = strspn(*ret_pin, "0123456789abcdef");
-		return digits >= 12 && digits <= 64 && (*ret_pin)[digits] == '\0';
-	}
-	return true;
-}
-
-/* The version that the reference means, unless it names one by digits. */
-static const ProtobufCBinaryData *digest_of(const Pxe__Image *image, const char *pin)
-{
-	const ProtobufCBinaryData *digest =
-		pin == NULL ? &image->current_digest : &image->previous_digest;
-
-	return digest->len == 32 ? digest : NULL;
-}
-
-/* Images that pxectl makes of the boot programs of installed packages. */
-static bool is_of_loaders(const char *image)
-{
-	static const char *const images[] = {"ipxe", "grub", "shim", "pxelinux", "memtest"};
-
-	for (size_t i = 0; i < ARRAY_COUNT(images); i++)
-		if (strcmp(images[i], image) == 0)
-			return true;
-	return false;
-}
-
-/* All but the version itself; *ret_digest is its digest, NULL if the text names it by digits. */
-static bool refer_to_image(const struct boot_source *source, const char *text,
-	struct boot_image *ret_image, const ProtobufCBinaryData **ret_digest, char *ret_problem,
-	size_t problem_bytes)
-{
-	const Pxe__Image *image;
-	const ProtobufCBinaryData *digest = NULL;
-	const char *pin;
-	char digits[65];
-	bool by_name;
-
-	memset(ret_image, 0, sizeof *ret_image);
-	if (!is_set(text)) {
-		snprintf(ret_problem, problem_bytes,
-			"the profile names no image: pxectl profile set --image NAME");
-		return false;
-	}
-	if (!split_reference(text, ret_image, &pin)) {
-		snprintf(ret_problem, problem_bytes,
-			"'%.80s' is not an image: NAME, NAME@prev or NAME@DIGEST (12 to 64 digits)",
-			text);
-		return false;
-	}
-	by_name = pin == NULL || strcmp(pin, "prev") == 0;
-	image = source->image != NULL ? source->image(source->ctx, ret_image->name) : NULL;
-	if (image != NULL && by_name)
-		digest = digest_of(image, pin);
-	if (image == NULL || (by_name && digest == NULL)) {
-		snprintf(ret_problem, problem_bytes, "image %s %s: pxectl image %s %s%s",
-			ret_image->name,
-			image == NULL ? "does not exist"
-			: pin == NULL ? "has no published version yet"
-				      : "has no previous version",
-			is_of_loaders(ret_image->name) ? "add-loaders" : "push", ret_image->name,
-			is_of_loaders(ret_image->name) ? "" : " DIRECTORY");
-		return false;
-	}
-	ret_image->pinned = pin != NULL;
-	if (by_name) {
-		text_hex_format(digest->data, 32, digits, sizeof digits);
-		digits[BOOT_PIN_DIGITS] = '\0';
-		pin = digits;
-	}
-	snprintf(ret_image->reference, sizeof ret_image->reference, "%s@%s", ret_image->name, pin);
-	*ret_digest = digest;
-	return true;
-}
-
-bool boot_image_find(const struct boot_source *source, const char *text,
-	struct boot_image *ret_image, char *ret_problem, size_t problem_bytes)
-{
-	const ProtobufCBinaryData *digest;
-
-	if (!refer_to_image(source, text, ret_image, &digest, ret_problem, problem_bytes))
-		return false;
-	if (digest != NULL && source->version != NULL)
-		ret_image->version = source->version(source->ctx, ret_image->name, digest->data);
-	ret_image->lists = source->lists;
-	return true;
-}
-
-void boot_image_refer(
-	const struct boot_source *source, const char *text, char *ret_reference, size_t bytes)
-{
-	const ProtobufCBinaryData *digest;
-	struct boot_image image;
-	char problem[256];
-
-	snprintf(ret_reference, bytes, "%s",
-		refer_to_image(source, text, &image, &digest, problem, sizeof problem)
-			? image.reference
-			: "");
 }

@@ -14,6 +14,11 @@
 #define BOOT_FILE_MAX        512
 #define BOOT_REFERENCE_BYTES (MODEL_NAME_MAX + 80) /* "NAME@DIGITS" */
 
+static inline bool boot_is_set(const char *text)
+{
+	return text != NULL && text[0] != '\0';
+}
+
 enum boot_builtin { BOOT_BUILTIN_NOT, BOOT_BUILTIN_LOCAL, BOOT_BUILTIN_MENU, BOOT_BUILTIN_WAIT };
 
 struct boot_choice {
@@ -37,8 +42,8 @@ struct boot_choice {
 void boot_choose(const struct boot_source *source, const struct boot_client *client,
 	struct boot_choice *ret_choice);
 
-/* If the chosen profile has a menu: go on with the profile of the item that the client names, or,
- * where there is nothing to choose, of the first. */
+/* If the chosen profile has a menu, continue with the profile of the item that the client names, or
+ * of the first item if there is nothing to choose. Does nothing if the choice has a problem. */
 void boot_choose_of_menu(const struct boot_source *source, const struct boot_client *client,
 	struct boot_choice *choice);
 

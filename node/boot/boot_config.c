@@ -1,29 +1,20 @@
 #include "node/boot/boot_config.h"
+
 #include "node/boot/boot_service.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 
 #include <assert.h>
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-static bool is_set(const char *text)
-{
-	return text != NULL && text[0] != '\0';
-}
-
-static struct boot_script_work *work_alloc(void)
-{
-	struct boot_script_work *work = mem_calloc(1, sizeof *work);
-
-	return work;
-}
 
 struct boot_script_work *boot_config_new(const struct boot_source *source,
 	const struct boot_client *client, const char *const *base_urls, size_t base_url_count)
 {
-	struct boot_script_work *work = work_alloc();
+	struct boot_script_work *work = mem_calloc(1, sizeof *work);
 
 	assert(source != NULL && client != NULL && (base_urls != NULL || base_url_count == 0));
 	work->source = source;
@@ -31,15 +22,14 @@ struct boot_script_work *boot_config_new(const struct boot_source *source,
 	work->base_urls = base_urls;
 	work->base_url_count = base_url_count;
 	boot_choose(source, client, &work->choice);
-	if (work->choice.problem[0] == '\0')
-		boot_choose_of_menu(source, client, &work->choice);
+	boot_choose_of_menu(source, client, &work->choice);
 	boot_vars_init(&work->vars, source, client, &work->choice, base_urls, base_url_count);
 	return work;
 }
 
 static bool can_start(const Pxe__Profile *profile, boot_config_own own)
 {
-	return profile->local || is_set(own(profile)) || is_set(profile->kernel);
+	return profile->local || boot_is_set(own(profile)) || boot_is_set(profile->kernel);
 }
 
 struct boot_script_work *boot_config_item(
@@ -51,8 +41,7 @@ struct boot_script_work *boot_config_item(
 
 	if (profile == NULL ? !local : !can_start(profile, own))
 		return NULL;
-	item = work_alloc();
-	*item = *work;
+	item = mem_dup(work, sizeof *work);
 	item->choice.profile = profile;
 	item->choice.profile_name = profile_name;
 	item->choice.local = local;
@@ -89,7 +78,7 @@ enum boot_config_kind boot_config_kind_of(struct boot_script_work *work, boot_co
 	if (boot_profile_has_menu(choice->profile))
 		return BOOT_CONFIG_ITEMS;
 	if (choice->profile != NULL && can_start(choice->profile, own))
-		return is_set(own(choice->profile)) ? BOOT_CONFIG_OWN : BOOT_CONFIG_KERNEL;
+		return boot_is_set(own(choice->profile)) ? BOOT_CONFIG_OWN : BOOT_CONFIG_KERNEL;
 	if (boot_profile_boots_iso(choice->profile))
 		return problem(work, "only iPXE and UEFI HTTP Boot can start a plain ISO");
 	snprintf(text, sizeof text,
@@ -97,6 +86,27 @@ enum boot_config_kind boot_config_kind_of(struct boot_script_work *work, boot_co
 		"%.63s --kernel PATH",
 		choice->profile_name, choice->profile_name);
 	return problem(work, text);
+}
+
+bool boot_script_files_check(const struct boot_script_work *work, const struct boot_image *image,
+	char *ret_error, size_t error_bytes)
+{
+	const Pxe__Profile *profile = work->choice.profile;
+	const char *first = boot_profile_boots_iso(profile)
+				    ? profile->iso
+				    : boot_choice_kernel(&work->choice, work->client->arch);
+	struct boot_initrd initrd;
+
+	if (!boot_image_has(image, first)) {
+		snprintf(ret_error, error_bytes,
+			"image %s has no file %.120s, which profile %.63s names", image->name,
+			first, profile->name);
+		return false;
+	}
+	for (size_t i = 0; i < profile->n_initrd; i++)
+		if (!boot_initrd_find(profile, i, image, &initrd, ret_error, error_bytes))
+			return false;
+	return true;
 }
 
 struct boot_initrds *boot_config_kernel(const struct boot_script_work *work,
@@ -113,13 +123,11 @@ int boot_config_args(const struct boot_script_work *work, size_t node, char **re
 	char *ret_error, size_t error_bytes)
 {
 	const char *urls[MODEL_MEMBERS_MAX + 2];
-	struct boot_vars *vars = malloc(sizeof *vars);
+	struct boot_vars *vars = mem_alloc(sizeof *vars);
 	size_t count = work->base_url_count;
 	int err;
 
 	assert(count <= ARRAY_COUNT(urls) && node < count);
-	if (vars == NULL)
-		abort();
 	/* A service address is for as long as the system runs, whichever node the kernel came from.
 	 */
 	if (boot_service_is_url(work->choice.settings, work->base_urls[0]))
@@ -133,33 +141,32 @@ int boot_config_args(const struct boot_script_work *work, size_t node, char **re
 	return err != 0 ? -EINVAL : 0;
 }
 
-void boot_config_plain(FILE *out, const char *text)
+void boot_config_plain(struct strbuf *out, const char *text)
 {
-	for (; *text != '\0'; text++) {
-		unsigned char c = (unsigned char)*text;
-		fputc(c < ' ' || c == 0x7f ? '?' : c, out);
-	}
+	for (; *text != '\0'; text++)
+		strbuf_add_char(out, (unsigned char)*text < ' ' || *text == 0x7f ? '?' : *text);
 }
 
-void boot_config_head(const struct boot_script_work *work, FILE *out)
+void boot_config_head(const struct boot_script_work *work,
+	void (*escape)(struct strbuf *out, const char *text), struct strbuf *out)
 {
 	const struct boot_choice *choice = &work->choice;
 
-	fputs("# ", out);
+	strbuf_add(out, "# ");
 	if (choice->host != NULL) {
-		fputs("host ", out);
-		boot_config_plain(out, choice->host->name);
+		strbuf_add(out, "host ");
+		escape(out, choice->host->name);
 	} else {
-		fputs("unknown machine ", out);
-		boot_config_plain(out, work->vars.mac);
+		strbuf_add(out, "unknown machine ");
+		escape(out, work->vars.mac);
 	}
 	if (choice->profile_name != NULL) {
-		fputs(", profile ", out);
-		boot_config_plain(out, choice->profile_name);
-		fputs(" from ", out);
-		boot_config_plain(out, choice->profile_from);
+		strbuf_add(out, ", profile ");
+		escape(out, choice->profile_name);
+		strbuf_add(out, " from ");
+		escape(out, choice->profile_from);
 	}
-	fputc('\n', out);
+	strbuf_add_char(out, '\n');
 }
 
 void boot_config_mac_name(const struct boot_script_work *work, char name[32])

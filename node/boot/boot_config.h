@@ -1,5 +1,5 @@
-/* node/boot/boot_config.h: what the writers of GRUB's and PXELINUX's configurations share. Private
- * to node/boot. Pure.
+/* node/boot/boot_config.h: what the writers of boot loader configurations share. Private to
+ * node/boot. Pure.
  *
  * A configuration is one text without a way back to us: it pins the version of its image by digest,
  * and all that it says of the machine is filled in when it is made.
@@ -11,7 +11,6 @@
 #include "node/boot/boot_script.h"
 
 #define BOOT_CONFIG_ERROR_BYTES 512
-#define BOOT_CONFIG_WAIT_S      10 /* between two questions of a machine that waits */
 
 /* What there is to write for a machine, from what it boots. */
 enum boot_config_kind {
@@ -46,10 +45,11 @@ struct boot_initrds *boot_config_kernel(const struct boot_script_work *work,
 int boot_config_args(const struct boot_script_work *work, size_t node, char **ret_args,
 	char *ret_error, size_t error_bytes);
 
-/* "host n01, profile debian12 from host n01": for a comment. */
-void boot_config_head(const struct boot_script_work *work, FILE *out);
+/* "host n01, profile debian12 from host n01": a comment line, whose names pass through `escape`. */
+void boot_config_head(const struct boot_script_work *work,
+	void (*escape)(struct strbuf *out, const char *text), struct strbuf *out);
 /* Text for a line of its own: control bytes as '?'. */
-void boot_config_plain(FILE *out, const char *text);
+void boot_config_plain(struct strbuf *out, const char *text);
 
 /* "01-aa-bb-cc-dd-ee-ff" of a machine with an Ethernet address, else "". */
 void boot_config_mac_name(const struct boot_script_work *work, char name[32]);

@@ -13,40 +13,11 @@
 #include "proto/wire/dhcp4_names.h"
 
 #include <assert.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define EXPLAIN_LINES_MAX  128
 #define EXPLAIN_INITRD_MAX 16
-
-static char *copy_text(const char *text)
-{
-	char *copy = mem_strdup(text);
-
-	return copy;
-}
-
-void boot_explain_line(Pxe__BootExplanation *explanation, const char *value, const char *from,
-	const char *format, ...)
-{
-	Pxe__Explained *line;
-	char result[1024];
-	va_list args;
-
-	if (explanation->n_lines == EXPLAIN_LINES_MAX)
-		return;
-	va_start(args, format);
-	vsnprintf(result, sizeof result, format, args);
-	va_end(args);
-	line = mem_alloc(sizeof *line);
-	pxe__explained__init(line);
-	line->value = copy_text(value);
-	line->result = copy_text(result);
-	line->from = copy_text(from);
-	explanation->lines[explanation->n_lines++] = line;
-}
 
 /* Of the host's reservations the one that its machine has, else the first; 0: none. */
 static uint32_t reserved_ip(const Pxe__Host *host, uint32_t ip)
@@ -72,7 +43,7 @@ static void explain_who(Pxe__BootExplanation *explanation, const struct boot_cli
 		boot_explain_line(explanation, "host", choice->host_from, "%s", choice->host->name);
 	else
 		boot_explain_line(explanation, "host", "", "unknown");
-	if (client->groups != NULL && client->groups[0] != '\0')
+	if (boot_is_set(client->groups))
 		boot_explain_line(explanation, "groups", "match or host", "%s", client->groups);
 	if (client->ignored && (choice->host == NULL || !choice->host->ignore)) {
 		boot_explain_line(explanation, "problem", "group",
@@ -141,14 +112,6 @@ struct vars_used {
 	Pxe__BootExplanation *explanation;
 	const struct boot_vars *vars;
 };
-
-bool boot_explain_has(const Pxe__BootExplanation *explanation, const char *value)
-{
-	for (size_t i = 0; i < explanation->n_lines; i++)
-		if (strcmp(explanation->lines[i]->value, value) == 0)
-			return true;
-	return false;
-}
 
 static bool explain_name(void *ctx, const char *name, struct template_place place, bool section)
 {
@@ -225,16 +188,14 @@ static void explain_texts(Pxe__BootExplanation *explanation, const struct boot_s
 	const char *const *base_urls, size_t base_url_count)
 {
 	const Pxe__Profile *profile = choice->profile;
-	struct boot_vars *vars = malloc(sizeof *vars);
+	struct boot_vars *vars = mem_alloc(sizeof *vars);
 	struct vars_used used = {explanation, vars};
 	const char *const texts[] = {
 		profile->args, profile->script, profile->grub_script, profile->pxelinux_script};
 	char from[96];
 
-	if (vars == NULL)
-		abort();
 	boot_vars_init(vars, source, client, choice, base_urls, base_url_count);
-	if (profile->kernel != NULL && profile->kernel[0] != '\0')
+	if (boot_is_set(profile->kernel))
 		explain_more_args(explanation, &vars->levels, &used);
 	snprintf(from, sizeof from, "profile %.63s", profile->name);
 	for (size_t i = 0; i < profile->n_templates; i++) {
@@ -247,7 +208,7 @@ static void explain_texts(Pxe__BootExplanation *explanation, const struct boot_s
 		template_each_name(texts[i], explain_name, &used);
 	for (size_t i = 0; i < profile->n_templates; i++)
 		template_each_name(profile->templates[i]->text, explain_name, &used);
-	if (profile->kernel != NULL && profile->kernel[0] != '\0')
+	if (boot_is_set(profile->kernel))
 		explain_args(explanation, vars, choice, client->arch);
 	free(vars);
 }
@@ -317,7 +278,7 @@ static void explain_kernel(const struct boot_source *source, Pxe__BootExplanatio
 	}
 	if (profile->iso[0] != '\0')
 		explain_file(explanation, "iso", from, found, profile->iso);
-	if (profile->script != NULL && profile->script[0] != '\0') {
+	if (boot_is_set(profile->script)) {
 		boot_explain_line(
 			explanation, "script", from, "its own, %zu bytes", strlen(profile->script));
 		return;
@@ -327,7 +288,7 @@ static void explain_kernel(const struct boot_source *source, Pxe__BootExplanatio
 	explain_file(explanation, "kernel", from, found, boot_choice_kernel(choice, arch));
 	for (size_t i = 0; i < profile->n_initrd && i < EXPLAIN_INITRD_MAX; i++)
 		explain_initrd(explanation, from, found, profile, i);
-	if (profile->args != NULL && profile->args[0] != '\0')
+	if (boot_is_set(profile->args))
 		boot_explain_line(explanation, "args", from, "%s", profile->args);
 }
 
@@ -335,14 +296,11 @@ Pxe__BootExplanation *boot_explain(const struct boot_source *source,
 	const struct boot_client *client, uint32_t server_ip, uint16_t http_port,
 	const char *const *base_urls, size_t base_url_count)
 {
-	Pxe__BootExplanation *explanation = malloc(sizeof *explanation);
+	Pxe__BootExplanation *explanation = mem_alloc(sizeof *explanation);
 	struct boot_choice choice;
 
 	assert(source != NULL && client != NULL);
-	if (explanation == NULL)
-		abort();
 	pxe__boot_explanation__init(explanation);
-	explanation->lines = mem_calloc(EXPLAIN_LINES_MAX, sizeof *explanation->lines);
 	boot_choose(source, client, &choice);
 	explain_who(explanation, client, &choice);
 	explain_once(explanation, &choice);
@@ -386,7 +344,7 @@ char *boot_explain_render(const struct boot_source *source, const struct boot_cl
 		const Pxe__Template *file = choice.profile->templates[i];
 		if (strcmp(file->name, name) == 0 && boot_vars_render(vars, name, file->text, &text,
 							     NULL, error, sizeof error) != 0)
-			text = copy_text(error);
+			text = mem_strdup(error);
 	}
 	free(vars);
 	return text;

@@ -5,6 +5,8 @@
 
 #include <assert.h>
 #include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -43,13 +45,6 @@ bool boot_initrd_find(const Pxe__Profile *profile, size_t index, const struct bo
 
 /* ---- parts */
 
-static const char *base_name(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-
-	return slash != NULL ? slash + 1 : path;
-}
-
 __attribute__((format(printf, 3, 4))) static struct boot_initrd_part *part_add(
 	struct boot_initrds *initrds, const char *label, const char *format, ...)
 {
@@ -61,7 +56,7 @@ __attribute__((format(printf, 3, 4))) static struct boot_initrd_part *part_add(
 	va_start(args, format);
 	vsnprintf(part->path, sizeof part->path, format, args);
 	va_end(args);
-	snprintf(part->label, sizeof part->label, "%.60s", base_name(label));
+	snprintf(part->label, sizeof part->label, "%.60s", basename(label));
 	for (char *c = part->label; *c != '\0'; c++)
 		if (strchr("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._",
 			    *c) == NULL)
@@ -77,7 +72,7 @@ static void labels_make_unique(struct boot_initrds *initrds, const char *kernel)
 
 	for (size_t i = 0; i < initrds->count; i++) {
 		const char *own = initrds->part[i].label;
-		twice[i] = strcasecmp(own, base_name(kernel)) == 0;
+		twice[i] = strcasecmp(own, basename(kernel)) == 0;
 		for (size_t k = 0; k < initrds->count; k++)
 			twice[i] = twice[i] ||
 				   (k != i && strcasecmp(own, initrds->part[k].label) == 0);
@@ -139,12 +134,9 @@ static void add_file(struct boot_initrds *initrds, const struct boot_image *imag
 static bool can_render(const struct boot_script_work *work, const Pxe__Template *template,
 	char *ret_error, size_t error_bytes)
 {
-	char what[96], *text = NULL;
-	int err;
+	char *text = NULL;
+	int err = boot_vars_render_template(&work->vars, template, &text, ret_error, error_bytes);
 
-	snprintf(what, sizeof what, "template %.80s", template->name);
-	err = boot_vars_render(
-		&work->vars, what, template->text, &text, NULL, ret_error, error_bytes);
 	if (err == 0)
 		free(text);
 	return err == 0;

@@ -67,8 +67,7 @@ const char *boot_arch_name(uint16_t arch, char buffer[32])
 
 bool boot_is_ipxe_file(const char *path)
 {
-	const char *slash = strrchr(path, '/');
-	const char *name = slash != NULL ? slash + 1 : path;
+	const char *name = basename(path);
 
 	return strcasestr(name, "ipxe") != NULL || strncasecmp(name, "undionly", 8) == 0 ||
 	       strncasecmp(name, "snponly", 7) == 0;
@@ -184,8 +183,7 @@ static bool loader_own(const struct boot_choice *choice, uint16_t arch, struct b
 /* Is it there to start kernels, by its name? */
 static bool starts_kernels(const char *path)
 {
-	const char *slash = strrchr(path, '/');
-	const char *name = slash != NULL ? slash + 1 : path;
+	const char *name = basename(path);
 
 	return boot_is_ipxe_file(path) || strcasestr(name, "grub") != NULL ||
 	       strncasecmp(name, "shim", 4) == 0 || strncasecmp(name, "boot", 4) == 0;

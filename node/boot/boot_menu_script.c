@@ -1,58 +1,54 @@
 /* iPXE scripts that ask for another script: menus, and those that wait. They name all nodes, and
  * replace themselves by the answer, so that waiting for days takes no memory. */
 #include "node/boot/boot_script.h"
+
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/rule/menu.h"
 
 #include <assert.h>
 #include <string.h>
 
-#define WAIT_S 10 /* between two questions of a machine that waits */
-
 /* "/boot/MAC.ipxe?arch=7": this machine's script, with `first` in front of what tells who it is. */
-static void put_self(const struct boot_script_work *script, const char *first, FILE *out)
+static void put_self(const struct boot_script_work *script, const char *first, struct strbuf *out)
 {
 	const struct boot_client *client = script->client;
 	char mac[TEXT_HWADDR_BYTES], uuid[TEXT_UUID_BYTES];
 	char next = '?';
 
-	fputs("/boot", out);
-	if (client->mac_bytes > 0) {
-		text_hwaddr_format(client->mac, client->mac_bytes, mac);
-		for (char *c = mac; *c != '\0'; c++)
-			*c = *c == ':' ? '-' : *c;
-		fprintf(out, "/%s", mac);
-	}
-	fputs(".ipxe", out);
+	strbuf_add(out, "/boot");
+	if (client->mac_bytes > 0)
+		strbuf_printf(out, "/%s", boot_url_mac(client, mac));
+	strbuf_add(out, ".ipxe");
 	if (first[0] != '\0') {
-		fprintf(out, "%c%s", next, first);
+		strbuf_printf(out, "%c%s", next, first);
 		next = '&';
 	}
 	if (client->has_uuid) {
-		fprintf(out, "%cuuid=%s", next, text_uuid_format(client->uuid, uuid));
+		strbuf_printf(out, "%cuuid=%s", next, text_uuid_format(client->uuid, uuid));
 		next = '&';
 	}
 	if (client->arch != UINT16_MAX) {
-		fprintf(out, "%carch=%u", next, client->arch);
+		strbuf_printf(out, "%carch=%u", next, client->arch);
 		next = '&';
 	}
 	if (client->boot[0] != '\0') {
-		fprintf(out, "%cboot=", next);
-		boot_script_path(out, client->boot);
+		strbuf_printf(out, "%cboot=", next);
+		boot_url_path(out, client->boot);
 	}
 }
 
 /* Ask each node in turn for the script of what was chosen. It replaces this one, so its exit status
  * goes to the firmware and is not mistaken for a failed download. */
-static void put_chosen(const struct boot_script_work *script, const char *first, FILE *out)
+static void put_chosen(const struct boot_script_work *script, const char *first, struct strbuf *out)
 {
 	boot_script_rounds_begin(script, out);
 	for (size_t i = 0; i < script->base_url_count; i++) {
 		boot_script_try(i, "chain --autofree --replace", out);
 		put_self(script, first, out);
 		if (script->client->profile[0] != '\0' && strncmp(first, "item", 4) == 0) {
-			fputs("&profile=", out);
-			boot_script_path(out, script->client->profile);
+			strbuf_add(out, "&profile=");
+			boot_url_path(out, script->client->profile);
 		}
 		boot_script_next(script, i, out);
 	}
@@ -61,99 +57,100 @@ static void put_chosen(const struct boot_script_work *script, const char *first,
 
 /* iPXE's own menu, where a PXE ROM would show that of option 43. Items of other boot servers are
  * not for it. */
-void boot_menu_script_items(const struct boot_script_work *script, FILE *out)
+void boot_menu_script_items(const struct boot_script_work *script, struct strbuf *out)
 {
 	const Pxe__PxeMenu *menu = script->choice.profile->menu;
 	const char *prompt = menu->prompt[0] != '\0' ? menu->prompt : script->choice.profile_name;
 
 	assert(script->base_url_count > 0);
 	/* An empty word ends the options, so that a '-' after it begins none. */
-	fputs(prompt[0] == '-' ? "menu ${nothing} " : "menu ", out);
+	strbuf_add(out, prompt[0] == '-' ? "menu ${nothing} " : "menu ");
 	boot_script_plain(out, prompt);
-	fputc('\n', out);
+	strbuf_add_char(out, '\n');
 	for (size_t i = 0; i < menu->n_items; i++) {
 		if (menu->items[i]->profile[0] != '\0') {
-			fprintf(out, "item %u ", menu_item_type(menu, i));
+			strbuf_printf(out, "item %u ", menu_item_type(menu, i));
 			boot_script_plain(out, menu->items[i]->text);
-			fputc('\n', out);
+			strbuf_add_char(out, '\n');
 		}
 	}
-	fputs("choose ", out);
+	strbuf_add(out, "choose ");
 	if (menu->timeout_s < DHCP4_MENU_FOR_EVER)
-		fprintf(out, "--timeout %u ", menu->timeout_s * 1000);
-	fputs("selected || " BOOT_SCRIPT_EXIT "\niseq ${selected} 0 && " BOOT_SCRIPT_EXIT " ||\n",
-		out);
+		strbuf_printf(out, "--timeout %u ", menu->timeout_s * 1000);
+	strbuf_add(out, "selected || " BOOT_SCRIPT_EXIT "\niseq ${selected} 0 && " BOOT_SCRIPT_EXIT
+			" ||\n");
 	put_chosen(script, "item=${selected}", out);
 }
 
 static bool put_profile_item(void *ctx, const void *object)
 {
 	const Pxe__Profile *profile = object;
-	FILE *out = ctx;
+	struct strbuf *out = ctx;
 
-	fprintf(out, "item %s ", profile->name);
+	strbuf_printf(out, "item %s ", profile->name);
 	boot_script_plain(out, profile->name);
 	if (profile->ends == PXE__ENDS__ENDS_REPORT)
-		fputs(" (unattended installation: ERASES A DISK)", out);
+		strbuf_add(out, " (unattended installation: ERASES A DISK)");
 	else if (profile->n_templates > 0)
-		fputs(" (has answer files: may erase a disk)", out);
-	fputc('\n', out);
+		strbuf_add(out, " (has answer files: may erase a disk)");
+	strbuf_add_char(out, '\n');
 	return true;
 }
 
 /* Names of profiles are letters, digits and "-_.", so they may stand in commands and URLs. */
-void boot_menu_script_all(const struct boot_script_work *script, FILE *out)
+void boot_menu_script_all(const struct boot_script_work *script, struct strbuf *out)
 {
 	assert(script->base_url_count > 0);
-	fputs("menu What shall this machine boot?\nitem local The local disk\n", out);
+	strbuf_add(out, "menu What shall this machine boot?\nitem local The local disk\n");
 	if (script->source->each_profile != NULL)
 		script->source->each_profile(script->source->ctx, put_profile_item, out);
-	fputs("choose selected || " BOOT_SCRIPT_EXIT "\niseq ${selected} local && " BOOT_SCRIPT_EXIT
-	      " ||\n",
-		out);
+	strbuf_add(out, "choose selected || " BOOT_SCRIPT_EXIT
+			"\niseq ${selected} local && " BOOT_SCRIPT_EXIT " ||\n");
 	put_chosen(script, "profile=${selected}", out);
 }
 
 /* Every node in turn. */
-static void put_ask_again(const struct boot_script_work *script, const char *first, FILE *out)
+static void put_ask_again(
+	const struct boot_script_work *script, const char *first, struct strbuf *out)
 {
 	for (size_t i = 0; i < script->base_url_count; i++) {
-		fprintf(out, "chain --timeout %d --autofree --replace ", BOOT_SCRIPT_STALL_MS);
+		strbuf_printf(
+			out, "chain --timeout %d --autofree --replace ", BOOT_SCRIPT_STALL_MS);
 		boot_script_plain(out, script->base_urls[i]);
 		put_self(script, first, out);
-		fputs(" ||\n", out);
+		strbuf_add(out, " ||\n");
 	}
 }
 
-void boot_menu_script_wait(const struct boot_script_work *script, FILE *out)
+void boot_menu_script_wait(const struct boot_script_work *script, struct strbuf *out)
 {
 	assert(script->base_url_count > 0);
-	fputs("echo This machine waits for approval.\necho Hardware address: ", out);
+	strbuf_add(out, "echo This machine waits for approval.\necho Hardware address: ");
 	boot_script_plain(out, script->vars.mac[0] == '$' ? "" : script->vars.mac);
 	if (script->vars.mac[0] == '$')
-		fputs("${mac}", out);
-	fputs("\necho Declare it: pxectl host add NAME --mac ", out);
-	fputs(script->vars.mac, out);
-	fputs(" --profile PROFILE\n", out);
-	fprintf(out, ":again\nsleep %d\n", WAIT_S);
+		strbuf_add(out, "${mac}");
+	strbuf_add(out, "\necho Declare it: pxectl host add NAME --mac ");
+	strbuf_add(out, script->vars.mac);
+	strbuf_add(out, " --profile PROFILE\n");
+	strbuf_printf(out, ":again\nsleep %d\n", BOOT_SCRIPT_WAIT_S);
 	put_ask_again(script, "", out);
-	fputs("goto again\n", out);
+	strbuf_add(out, "goto again\n");
 }
 
-void boot_menu_script_unclaimed(const struct boot_script_work *script, FILE *out)
+void boot_menu_script_unclaimed(const struct boot_script_work *script, struct strbuf *out)
 {
 	if (script->base_url_count == 0) {
 		boot_script_problem(out, "no node serves files");
 		return;
 	}
-	fprintf(out,
+	strbuf_printf(out,
 		"echo The next boot of this machine is armed, but the cluster cannot say now that "
 		"it is taken (no majority of the nodes). Trying again, %u of %u.\n",
 		script->retry + 1, BOOT_CLAIM_RETRIES);
 	/* Rounds that nobody answers count as well. */
-	fprintf(out, "set retry:int32 %u\n:again\ninc retry\nsleep %d\n", script->retry,
+	strbuf_printf(out, "set retry:int32 %u\n:again\ninc retry\nsleep %d\n", script->retry,
 		BOOT_CLAIM_PAUSE_S);
 	put_ask_again(script, "retry=${retry}", out);
-	fprintf(out, "iseq ${retry} %u && goto giveup ||\ngoto again\n", BOOT_CLAIM_RETRIES);
+	strbuf_printf(out, "iseq ${retry} %u && goto giveup ||\ngoto again\n", BOOT_CLAIM_RETRIES);
 	boot_script_giveup(out);
 }

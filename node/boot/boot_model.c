@@ -5,7 +5,6 @@
 #include "store/model/model.h"
 
 #include <assert.h>
-#include <stdio.h>
 #include <string.h>
 
 /* The loop's model as a boot_source: each lookup is the model's own. */
@@ -127,10 +126,12 @@ static void model_source_levels(
 
 void boot_source_of_model(const struct model *model, struct boot_source *ret_source)
 {
+	void *ctx = (void *)(uintptr_t)model; /* only passed to lookups that take it const */
+
 	assert(model != NULL && ret_source != NULL);
 	*ret_source = (struct boot_source){
-		.ctx = (void *)(uintptr_t)
-			model, /* only handed back to lookups that take it const */
+		.ctx = ctx,
+		.records_ctx = ctx,
 		.settings = model_source_settings,
 		.host_of_mac = model_source_host_of_mac,
 		.host_of_uuid = model_source_host_of_uuid,

@@ -5,10 +5,12 @@
  * initrd, knows no SAY and no CONFIG, and expands $, backslash and quotes in arguments
  * (cli_simple.c). */
 #include "node/boot/boot_config.h"
+
+#include "proto/base/strbuf.h"
 #include "proto/rule/args.h"
 
-#include <assert.h>
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,7 +20,7 @@
 
 struct writer {
 	const struct boot_script_work *work;
-	FILE *out;
+	struct strbuf *out;
 	bool uboot;
 };
 
@@ -30,31 +32,31 @@ static const char *own_text(const Pxe__Profile *profile)
 /* A line on the console, above what waits for an answer or for a while. */
 static void put_say(const struct writer *writer, const char *text)
 {
-	fputs(writer->uboot ? "MENU TITLE " : "SAY ", writer->out);
+	strbuf_add(writer->out, writer->uboot ? "MENU TITLE " : "SAY ");
 	boot_config_plain(writer->out, text);
-	fputc('\n', writer->out);
+	strbuf_add_char(writer->out, '\n');
 }
 
 /* What is being done, where there is nothing to choose. U-Boot takes any MENU command outside of a
  * label for a menu, and waits at it for ever if there is no TIMEOUT, whatever PROMPT says. */
 static void put_note(const struct writer *writer, const char *text)
 {
-	fputs(writer->uboot ? "# " : "SAY ", writer->out);
+	strbuf_add(writer->out, writer->uboot ? "# " : "SAY ");
 	boot_config_plain(writer->out, text);
-	fputc('\n', writer->out);
+	strbuf_add_char(writer->out, '\n');
 }
 
 static void put_local(const struct writer *writer)
 {
-	fprintf(writer->out, "LABEL local\n  MENU LABEL The local disk\n  LOCALBOOT %d\n",
+	strbuf_printf(writer->out, "LABEL local\n  MENU LABEL The local disk\n  LOCALBOOT %d\n",
 		writer->uboot ? 1 : 0);
 }
 
 static void put_default(const struct writer *writer, const char *label, unsigned seconds)
 {
-	fprintf(writer->out, "DEFAULT %s\nPROMPT %d\n", label, seconds > 0 ? 1 : 0);
+	strbuf_printf(writer->out, "DEFAULT %s\nPROMPT %d\n", label, seconds > 0 ? 1 : 0);
 	if (seconds > 0)
-		fprintf(writer->out, "TIMEOUT %u\n", seconds * 10);
+		strbuf_printf(writer->out, "TIMEOUT %u\n", seconds * 10);
 }
 
 static void put_problem(const struct writer *writer, const char *text)
@@ -72,11 +74,10 @@ static void put_problem(const struct writer *writer, const char *text)
 static int check_path(const char *path, char *ret_error, size_t error_bytes)
 {
 	if (strpbrk(path, " ,") != NULL) {
-		snprintf(ret_error, error_bytes,
+		return error_set(-EINVAL, ret_error, error_bytes,
 			"the path '%.120s' has a blank or a comma, "
 			"which this boot program cannot carry",
 			path);
-		return -EINVAL;
 	}
 	return 0;
 }
@@ -92,15 +93,14 @@ static int check_uboot(const Pxe__Profile *profile, const struct boot_initrds *i
 	char *ret_error, size_t error_bytes)
 {
 	if (initrds->has_named) {
-		snprintf(ret_error, error_bytes,
+		return error_set(-EINVAL, ret_error, error_bytes,
 			"U-Boot loads one initrd and cannot add the named files of profile %.63s",
 			profile->name);
-		return -EINVAL;
 	}
 	if (initrds->count > 1) {
-		snprintf(ret_error, error_bytes, "U-Boot loads one initrd, profile %.63s has %zu",
-			profile->name, initrds->count);
-		return -EINVAL;
+		return error_set(-EINVAL, ret_error, error_bytes,
+			"U-Boot loads one initrd, profile %.63s has %zu", profile->name,
+			initrds->count);
 	}
 	return 0;
 }
@@ -158,17 +158,18 @@ static void put_label(const struct writer *writer, const char *label, const char
 {
 	const struct boot_initrds *initrds = kernel->initrds;
 	const char *root = writer->uboot ? "/" : "::/";
-	FILE *out = writer->out;
+	struct strbuf *out = writer->out;
 
-	fprintf(out, "LABEL %s\n  MENU LABEL ", label);
+	strbuf_printf(out, "LABEL %s\n  MENU LABEL ", label);
 	boot_config_plain(out, title);
-	fprintf(out, "\n  LINUX %s%s/%s\n", root, kernel->image.reference, writer_kernel(writer));
+	strbuf_printf(
+		out, "\n  LINUX %s%s/%s\n", root, kernel->image.reference, writer_kernel(writer));
 	for (size_t i = 0; i < initrds->count; i++) {
-		fprintf(out, "%s%s%s%s", i == 0 ? "  INITRD " : ",", root, initrds->part[i].path,
-			i + 1 == initrds->count ? "\n" : "");
+		strbuf_printf(out, "%s%s%s%s", i == 0 ? "  INITRD " : ",", root,
+			initrds->part[i].path, i + 1 == initrds->count ? "\n" : "");
 	}
 	if (kernel->args[strspn(kernel->args, " ")] != '\0')
-		fprintf(out, "  APPEND %s\n", kernel->args);
+		strbuf_printf(out, "  APPEND %s\n", kernel->args);
 }
 
 static void put_kernel(const struct writer *writer)
@@ -215,8 +216,8 @@ static void put_own(const struct writer *writer)
 			PXELINUX_LINE_MAX);
 		put_problem(writer, error);
 	} else {
-		fputs(text, writer->out);
-		fputc('\n', writer->out);
+		strbuf_add(writer->out, text);
+		strbuf_add_char(writer->out, '\n');
 	}
 	free(text);
 }
@@ -269,9 +270,9 @@ static void put_menu_head(const struct writer *writer, const char *first, unsign
 {
 	put_say(writer, writer->uboot ? "What shall this machine boot?"
 				      : "What shall this machine boot? Type its name:");
-	fprintf(writer->out, "DEFAULT %s\nPROMPT 1\n", first);
+	strbuf_printf(writer->out, "DEFAULT %s\nPROMPT 1\n", first);
 	if (seconds > 0)
-		fprintf(writer->out, "TIMEOUT %u\n", seconds * 10);
+		strbuf_printf(writer->out, "TIMEOUT %u\n", seconds * 10);
 	put_choice(writer, "local", "The local disk");
 	put_local(writer);
 }
@@ -312,7 +313,7 @@ static void put_wait(const struct writer *writer, bool unclaimed)
 {
 	const struct boot_script_work *work = writer->work;
 	char name[32], line[160], folder[32] = "";
-	unsigned pause_s = unclaimed ? BOOT_CLAIM_PAUSE_S : BOOT_CONFIG_WAIT_S;
+	unsigned pause_s = unclaimed ? BOOT_CLAIM_PAUSE_S : BOOT_SCRIPT_WAIT_S;
 
 	if (unclaimed) {
 		snprintf(folder, sizeof folder, "boot/retry=%u/", work->retry);
@@ -333,7 +334,7 @@ static void put_wait(const struct writer *writer, bool unclaimed)
 	}
 	boot_config_mac_name(work, name);
 	put_default(writer, "again", pause_s);
-	fprintf(writer->out, "LABEL again\n  CONFIG ::/%spxelinux.cfg/%s\n", folder,
+	strbuf_printf(writer->out, "LABEL again\n  CONFIG ::/%spxelinux.cfg/%s\n", folder,
 		name[0] != '\0' ? name : "default");
 }
 
@@ -359,18 +360,12 @@ char *boot_pxelinux_config(const struct boot_source *source, const struct boot_c
 	const char *const *base_urls, size_t base_url_count, bool uboot, unsigned retry)
 {
 	struct boot_script_work *work = boot_config_new(source, client, base_urls, base_url_count);
-	struct writer writer = {work, NULL, uboot};
-	char *text = NULL;
-	size_t size = 0;
+	struct strbuf out = {0};
+	const struct writer writer = {work, &out, uboot};
 
-	writer.out = open_memstream(&text, &size);
-	if (writer.out == NULL)
-		abort();
-	boot_config_head(work, writer.out);
 	work->retry = retry;
+	boot_config_head(work, boot_config_plain, &out);
 	put_body(work, &writer);
-	if (fclose(writer.out) != 0)
-		abort();
 	free(work);
-	return text;
+	return strbuf_take(&out);
 }

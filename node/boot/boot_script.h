@@ -7,7 +7,7 @@
 #include "node/boot/boot_choice.h"
 #include "node/boot/boot_vars.h"
 
-#include <stdio.h>
+#define BOOT_SCRIPT_WAIT_S 10 /* between two requests of a machine that waits */
 
 /* A download without progress for so long has failed (iPXE's --timeout, since 2013). */
 #define BOOT_SCRIPT_STALL_MS 4000
@@ -29,23 +29,23 @@ struct boot_script_work {
 	struct boot_vars vars;
 };
 
+/* ---- boot_script_parts.c */
 /* Text for an echo or a comment, up to the end of its line: no control bytes, nothing that iPXE
  * would expand, end the command at, or go on with on the next line. */
-void boot_script_plain(FILE *out, const char *text);
-/* A path as part of a URL, as boot_url_path() encodes it. */
-void boot_script_path(FILE *out, const char *path);
+void boot_script_plain(struct strbuf *out, const char *text);
 /* Say what is wrong where the operator stands, and leave the way to the next boot device. */
-void boot_script_problem(FILE *out, const char *text);
+void boot_script_problem(struct strbuf *out, const char *text);
 /* ":start", and the nodes as ${node0}, ${node1}...; then ":tryN" of each; then ":failed" and what
  * follows it. */
-void boot_script_rounds_begin(const struct boot_script_work *script, FILE *out);
+void boot_script_rounds_begin(const struct boot_script_work *script, struct strbuf *out);
 /* ":tryN" of a node: `command` fetches from it what the caller adds, a path. */
-void boot_script_try(size_t index, const char *command, FILE *out);
-void boot_script_next(const struct boot_script_work *script, size_t index, FILE *out);
-void boot_script_rounds_end(const struct boot_script_work *script, FILE *out);
+void boot_script_try(size_t index, const char *command, struct strbuf *out);
+void boot_script_next(const struct boot_script_work *script, size_t index, struct strbuf *out);
+void boot_script_rounds_end(const struct boot_script_work *script, struct strbuf *out);
 /* ":giveup": the way to the next boot device. */
-void boot_script_giveup(FILE *out);
+void boot_script_giveup(struct strbuf *out);
 
+/* ---- boot_config.c */
 /* Has the image the kernel and initrds, or the ISO, that the work's profile boots? False, with a
  * line in ret_error, if not. */
 bool boot_script_files_check(const struct boot_script_work *work, const struct boot_image *image,
@@ -53,12 +53,12 @@ bool boot_script_files_check(const struct boot_script_work *work, const struct b
 
 /* ---- boot_menu_script.c: bodies of scripts that ask again; at least one node */
 /* The profile's own menu. */
-void boot_menu_script_items(const struct boot_script_work *script, FILE *out);
+void boot_menu_script_items(const struct boot_script_work *script, struct strbuf *out);
 /* The built-in menu of all profiles. */
-void boot_menu_script_all(const struct boot_script_work *script, FILE *out);
+void boot_menu_script_all(const struct boot_script_work *script, struct strbuf *out);
 /* The built-in "wait". */
-void boot_menu_script_wait(const struct boot_script_work *script, FILE *out);
+void boot_menu_script_wait(const struct boot_script_work *script, struct strbuf *out);
 /* The one-shot boot could not be claimed: ask again, but not for ever. */
-void boot_menu_script_unclaimed(const struct boot_script_work *script, FILE *out);
+void boot_menu_script_unclaimed(const struct boot_script_work *script, struct strbuf *out);
 
 #endif

@@ -1,10 +1,11 @@
 #include "node/boot/boot_service.h"
 
+#include "node/boot/boot_url.h"
+#include "proto/base/hash.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 
 #include <assert.h>
-#include <string.h>
 
 /* FNV-1a with splitmix64's finish; no secret depends on it. */
 static uint64_t score_of(const struct boot_client *client, uint32_t ip)
@@ -12,10 +13,8 @@ static uint64_t score_of(const struct boot_client *client, uint32_t ip)
 	bool by_mac = client->mac_bytes > 0;
 	const uint8_t *key = by_mac ? client->mac : client->uuid;
 	size_t bytes = by_mac ? client->mac_bytes : client->has_uuid ? sizeof client->uuid : 0;
-	uint64_t hash = 0xcbf29ce484222325u ^ ip * 0x9e3779b97f4a7c15u;
+	uint64_t hash = hash_fnv64(HASH_FNV64_START ^ ip * 0x9e3779b97f4a7c15u, key, bytes);
 
-	for (size_t i = 0; i < bytes; i++)
-		hash = (hash ^ key[i]) * 0x100000001b3u;
 	hash = (hash ^ hash >> 30) * 0xbf58476d1ce4e5b9u;
 	hash = (hash ^ hash >> 27) * 0x94d049bb133111ebu;
 	return hash ^ hash >> 31;
@@ -35,7 +34,7 @@ static const Pxe__Member *holder_of(
 	const struct boot_source *source, ProtobufCBinaryData ip, uint64_t now_ms)
 {
 	const Pxe__Place *place =
-		msg_ip4_get(ip) != 0 ? source->place(source->ctx, ip.data, ip.len) : NULL;
+		msg_ip4_get(ip) != 0 ? source->place(source->records_ctx, ip.data, ip.len) : NULL;
 	const Pxe__Member *member = place != NULL && is_taken_soon(place, now_ms)
 					    ? source->member(source->ctx, place->holder)
 					    : NULL;
@@ -77,16 +76,9 @@ bool boot_service_is(const Pxe__Settings *settings, uint32_t ip)
 
 bool boot_service_is_url(const Pxe__Settings *settings, const char *url)
 {
-	const char *host = strstr(url, "://");
-	char text[TEXT_IP4_BYTES];
-	size_t bytes;
+	char host[TEXT_IP4_BYTES + 1]; /* a truncated name is too long for an address */
 	uint32_t ip;
 
-	host = host != NULL ? host + 3 : url;
-	bytes = strcspn(host, ":/");
-	if (bytes >= sizeof text)
-		return false;
-	memcpy(text, host, bytes);
-	text[bytes] = '\0';
-	return text_ip4_parse(text, &ip) == 0 && boot_service_is(settings, ip);
+	boot_url_host(url, host, sizeof host);
+	return text_ip4_parse(host, &ip) == 0 && boot_service_is(settings, ip);
 }

@@ -1,20 +1,30 @@
 #include "node/boot/boot_url.h"
 
+#include "proto/base/text.h"
+#include "proto/base/url.h"
+
 #include <stdio.h>
 #include <string.h>
 
-char *boot_url_path(const char *path, char ret_path[BOOT_URL_PATH_BYTES])
+void boot_url_path(struct strbuf *out, const char *path)
 {
-	size_t used = 0;
+	url_add_encoded(out, path, "/@+");
+}
 
-	for (; *path != '\0' && used + sizeof "%00" <= BOOT_URL_PATH_BYTES; path++) {
-		unsigned char c = (unsigned char)*path;
-		if ((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-			strchr("-._~/@+", c) != NULL)
-			ret_path[used++] = *path;
-		else
-			used += (size_t)snprintf(ret_path + used, sizeof "%00", "%%%02X", c);
-	}
-	ret_path[used] = '\0';
-	return ret_path;
+char *boot_url_mac(const struct boot_client *client, char ret_text[TEXT_HWADDR_BYTES])
+{
+	text_hwaddr_format(client->mac, client->mac_bytes, ret_text);
+	for (char *c = ret_text; *c != '\0'; c++)
+		*c = *c == ':' ? '-' : *c;
+	return ret_text;
+}
+
+const char *boot_url_host(const char *url, char *ret_host, size_t host_bytes)
+{
+	const char *scheme_end = strstr(url, "://");
+	const char *host = scheme_end != NULL ? scheme_end + 3 : url;
+	size_t bytes = strcspn(host, ":/");
+
+	snprintf(ret_host, host_bytes, "%.*s", (int)bytes, host);
+	return host + bytes;
 }

@@ -1,11 +1,18 @@
-/* node/boot/boot_url.h: paths as parts of URLs. Pure. */
+/* node/boot/boot_url.h: parts of URLs. Pure. */
 #ifndef NODE_BOOT_BOOT_URL_H
 #define NODE_BOOT_BOOT_URL_H
 
+#include "node/boot/boot.h"
+#include "proto/base/strbuf.h"
+#include "proto/base/text.h"
+
 #define BOOT_URL_PATH_BYTES (3 * 512) /* enough for any path that a node serves */
 
-/* Percent-encodes everything but unreserved characters (RFC 3986 §2.3) and "/@+". Returns
- * ret_path; what does not fit is cut off. */
-char *boot_url_path(const char *path, char ret_path[BOOT_URL_PATH_BYTES]);
+/* Appends a path, percent-encoded. */
+void boot_url_path(struct strbuf *out, const char *path);
+/* "52-54-00-aa-00-01"; "" if the client's MAC address is not known. Returns ret_text. */
+char *boot_url_mac(const struct boot_client *client, char ret_text[TEXT_HWADDR_BYTES]);
+/* "10.0.0.1" of "http://10.0.0.1:8080". Returns what follows the host in `url`. */
+const char *boot_url_host(const char *url, char *ret_host, size_t host_bytes);
 
 #endif

@@ -1,6 +1,9 @@
 #include "node/boot/boot_vars.h"
 
 #include "proto/base/array.h"
+#include "proto/base/hash.h"
+#include "proto/base/strbuf.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/template/template_names.h"
 #include "proto/wire/dhcp4.h"
@@ -11,19 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static bool is_set(const char *text)
-{
-	return text != NULL && text[0] != '\0';
-}
-
 /* ---- the machine */
-
-static void with_dashes(const char *mac, char *dashed)
-{
-	for (; *mac != '\0'; mac++)
-		*dashed++ = *mac == ':' ? '-' : *mac;
-	*dashed = '\0';
-}
 
 /* "mac-525400aa0001" */
 static void name_of_mac(const struct boot_client *client, char name[64])
@@ -42,10 +33,8 @@ static void fill_machine(struct boot_vars *vars, const struct boot_client *clien
 	uint32_t ip = client->ip;
 	char number[32];
 
-	if (client->mac_bytes > 0) {
-		text_hwaddr_format(client->mac, client->mac_bytes, vars->mac);
-		with_dashes(vars->mac, vars->mac_dash);
-	}
+	text_hwaddr_format(client->mac, client->mac_bytes, vars->mac);
+	boot_url_mac(client, vars->mac_dash);
 	if (ip == 0 && host != NULL)
 		ip = msg_ip4_get(host->ip);
 	if (ip != 0)
@@ -55,7 +44,7 @@ static void fill_machine(struct boot_vars *vars, const struct boot_client *clien
 	else
 		name_of_mac(client, vars->name);
 	snprintf(vars->hostname, sizeof vars->hostname, "%s",
-		host != NULL && is_set(host->hostname) ? host->hostname : vars->name);
+		host != NULL && boot_is_set(host->hostname) ? host->hostname : vars->name);
 	if (client->has_uuid)
 		text_uuid_format(client->uuid, vars->uuid);
 	else if (host != NULL && host->uuid.len == 16)
@@ -138,7 +127,7 @@ static void fill_dns(
 static void fill_domain(
 	struct boot_vars *vars, const Pxe__Subnet *subnet, const Pxe__Settings *settings)
 {
-	bool subnet_says = subnet != NULL && is_set(subnet->domain);
+	bool subnet_says = subnet != NULL && boot_is_set(subnet->domain);
 	const Pxe__Option *option = option_of(&vars->levels, DHCP4_DOMAIN_NAME, subnet_says);
 
 	if (option != NULL) {
@@ -147,7 +136,7 @@ static void fill_domain(
 			(const char *)option->data.data);
 	} else if (subnet_says) {
 		snprintf(vars->domain, sizeof vars->domain, "%s", subnet->domain);
-	} else if (settings != NULL && is_set(settings->domain)) {
+	} else if (settings != NULL && boot_is_set(settings->domain)) {
 		snprintf(vars->domain, sizeof vars->domain, "%s", settings->domain);
 	}
 }
@@ -169,27 +158,18 @@ static void fill_network(struct boot_vars *vars)
 
 /* ---- the nodes */
 
-/* "10.0.0.1" of "http://10.0.0.1:8080" */
-static void server_of_url(const char *url, char *server, size_t server_bytes)
-{
-	const char *from = strstr(url, "://");
-
-	from = from != NULL ? from + 3 : url;
-	snprintf(server, server_bytes, "%.*s", (int)strcspn(from, ":/"), from);
-}
-
 static void fill_urls(struct boot_vars *vars)
 {
 	const Pxe__Profile *profile = vars->choice->profile;
-	char path[BOOT_URL_PATH_BYTES];
 
 	if (vars->base_url[0] != '\0' && vars->image[0] != '\0') {
 		snprintf(vars->image_url, sizeof vars->image_url, "%s/%s", vars->base_url,
 			vars->image);
 	}
-	if (vars->image_url[0] != '\0' && profile != NULL && is_set(profile->iso)) {
-		snprintf(vars->iso_url, sizeof vars->iso_url, "%s/%s", vars->image_url,
-			boot_url_path(profile->iso, path));
+	if (vars->image_url[0] != '\0' && profile != NULL && boot_is_set(profile->iso)) {
+		struct strbuf url = strbuf_over(vars->iso_url, sizeof vars->iso_url);
+		strbuf_printf(&url, "%s/", vars->image_url);
+		boot_url_path(&url, profile->iso);
 	}
 	if (vars->base_url[0] != '\0' && vars->mac[0] != '\0') {
 		snprintf(vars->phone_home, sizeof vars->phone_home, "%s/phone-home/%s",
@@ -201,10 +181,8 @@ static void fill_urls(struct boot_vars *vars)
  */
 static void fill_root_server(struct boot_vars *vars, const Pxe__Settings *settings)
 {
-	uint32_t hash = 2166136261u; /* FNV-1a */
+	uint32_t hash = hash_string(vars->mac);
 
-	for (const char *c = vars->mac; *c != '\0'; c++)
-		hash = (hash ^ (unsigned char)*c) * 16777619u;
 	if (settings != NULL && settings->n_service_ip > 0) {
 		text_ip4_format(msg_ip4_get(settings->service_ip[hash % settings->n_service_ip]),
 			vars->root_server);
@@ -218,19 +196,16 @@ static void fill_nodes(struct boot_vars *vars, const struct boot_source *source,
 	const Pxe__Member *self = source->member != NULL && source->self != 0
 					  ? source->member(source->ctx, source->self)
 					  : NULL;
-	size_t used = 0;
+	struct strbuf urls = strbuf_over(vars->base_urls, sizeof vars->base_urls);
 
 	if (self != NULL)
 		snprintf(vars->node, sizeof vars->node, "%s", self->name);
-	for (size_t i = 0; i < base_url_count; i++) {
-		if (strlen(base_urls[i]) + 2 > sizeof vars->base_urls - used)
-			break;
-		used += (size_t)snprintf(vars->base_urls + used, sizeof vars->base_urls - used,
-			"%s%s", i > 0 ? " " : "", base_urls[i]);
-	}
+	for (size_t i = 0;
+		i < base_url_count && urls.bytes + strlen(base_urls[i]) + 2 <= urls.capacity; i++)
+		strbuf_item(&urls, " ", "%s", base_urls[i]);
 	if (base_url_count > 0) {
 		snprintf(vars->base_url, sizeof vars->base_url, "%s", base_urls[0]);
-		server_of_url(base_urls[0], vars->server, sizeof vars->server);
+		boot_url_host(base_urls[0], vars->server, sizeof vars->server);
 	}
 	if (settings != NULL && toggle_is_on(settings->syslog, DEFAULT_SYSLOG))
 		snprintf(vars->syslog, sizeof vars->syslog, "%s", vars->server);
@@ -335,7 +310,7 @@ const char *boot_vars_value(
 			continue;
 		if (ret_from != NULL)
 			snprintf(ret_from, BOOT_VARS_FROM_BYTES, "built in");
-		return is_set(table[i].value) || table[i].may_be_empty ? table[i].value : NULL;
+		return boot_is_set(table[i].value) || table[i].may_be_empty ? table[i].value : NULL;
 	}
 	return NULL;
 }
@@ -393,10 +368,18 @@ int boot_vars_render(const struct boot_vars *vars, const char *what, const char 
 	return 0;
 }
 
+int boot_vars_render_template(const struct boot_vars *vars, const Pxe__Template *template,
+	char **ret_text, char *ret_error, size_t error_bytes)
+{
+	char what[96];
+
+	snprintf(what, sizeof what, "template %.80s", template->name);
+	return boot_vars_render(vars, what, template->text, ret_text, NULL, ret_error, error_bytes);
+}
+
 struct held {
 	const struct boot_vars *vars;
-	const char *name; /* of the variable; NULL: none */
-	char room[BOOT_VARS_FROM_BYTES];
+	char name[BOOT_VARS_FROM_BYTES]; /* of the variable; "": none */
 };
 
 static bool find_setting(void *ctx, const char *name, struct template_place place, bool section)
@@ -407,11 +390,9 @@ static bool find_setting(void *ctx, const char *name, struct template_place plac
 				    : boot_vars_value(held->vars, name, NULL);
 
 	(void)place;
-	if (value != NULL && strstr(value, "${") != NULL) {
-		snprintf(held->room, sizeof held->room, "%s", name);
-		held->name = held->room;
-	}
-	return held->name == NULL;
+	if (value != NULL && strstr(value, "${") != NULL)
+		snprintf(held->name, sizeof held->name, "%s", name);
+	return held->name[0] == '\0';
 }
 
 int boot_vars_check_args(const struct boot_vars *vars, char *ret_error, size_t error_bytes)
@@ -419,39 +400,28 @@ int boot_vars_check_args(const struct boot_vars *vars, char *ret_error, size_t e
 	struct held held = {.vars = vars};
 
 	template_each_name(vars->choice->profile->args, find_setting, &held);
-	for (size_t i = 0; held.name == NULL && i < vars->levels.count; i++) {
+	for (size_t i = 0; held.name[0] == '\0' && i < vars->levels.count; i++) {
 		const char *more = vars->levels.level[i].more_args;
 		template_each_name(more != NULL ? more : "", find_setting, &held);
 	}
-	if (held.name != NULL) {
-		snprintf(ret_error, error_bytes,
-			"kernel arguments hold {{%s}}, in whose value iPXE would fill in '${'",
-			held.name);
-	}
-	return held.name != NULL ? -EINVAL : 0;
-}
-
-static void add_words(FILE *out, const char *words)
-{
-	if (is_set(words))
-		fprintf(out, " %s", words);
+	if (held.name[0] == '\0')
+		return 0;
+	return error_set(-EINVAL, ret_error, error_bytes,
+		"kernel arguments hold {{%s}}, in whose value iPXE would fill in '${'", held.name);
 }
 
 int boot_vars_render_args(
 	const struct boot_vars *vars, char **ret_args, char *ret_error, size_t error_bytes)
 {
-	char *text = NULL;
-	size_t size;
-	FILE *out = open_memstream(&text, &size);
+	struct strbuf all = {0};
 	int err;
 
-	if (out == NULL)
-		abort();
-	add_words(out, vars->choice->profile->args);
+	if (boot_is_set(vars->choice->profile->args))
+		strbuf_add(&all, vars->choice->profile->args);
 	for (size_t i = 0; i < vars->levels.count; i++)
-		add_words(out, vars->levels.level[i].more_args);
-	if (fclose(out) != 0)
-		abort();
+		if (boot_is_set(vars->levels.level[i].more_args))
+			strbuf_item(&all, " ", "%s", vars->levels.level[i].more_args);
+	char *text = strbuf_take(&all);
 	err = boot_vars_render(
 		vars, "args", text + strspn(text, " "), ret_args, NULL, ret_error, error_bytes);
 	free(text);

@@ -67,6 +67,10 @@ const char *boot_vars_value(
 int boot_vars_render(const struct boot_vars *vars, const char *what, const char *text,
 	char **ret_text, size_t *ret_bytes, char *ret_error, size_t error_bytes);
 
+/* The same for a template of the profile. */
+int boot_vars_render_template(const struct boot_vars *vars, const Pxe__Template *template,
+	char **ret_text, char *ret_error, size_t error_bytes);
+
 /* What a variable holds is text, and iPXE has no way to write "${": 0, or -EINVAL with a line if a
  * variable of the kernel's arguments has it. In the arguments themselves it is iPXE's. */
 int boot_vars_check_args(const struct boot_vars *vars, char *ret_error, size_t error_bytes);

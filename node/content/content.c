@@ -4,13 +4,11 @@
 #include "node/content/content_cache.h"
 #include "node/content/content_impl.h"
 #include "node/content/content_path.h"
-#include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/base/mem.h"
 #include "proto/wire/dhcp4_names.h"
 #include "store/model/model.h"
 
 #include <assert.h>
-#include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,9 +22,8 @@ int content_source_open(
 	struct content_source *source;
 
 	assert(config != NULL && config->kv != NULL && config->blobs != NULL && ret_source != NULL);
-	source = calloc(1, sizeof *source);
-	if (source == NULL || pthread_mutex_init(&source->nodes_lock, NULL) != 0)
-		abort();
+	source = mem_calloc(1, sizeof *source);
+	pthread_mutex_init(&source->nodes_lock, NULL);
 	source->config = *config;
 	source->cache = content_cache_new();
 	source->hot = content_hot_new(CONTENT_HOT_ALL_BYTES);
@@ -65,43 +62,25 @@ void content_fini(struct content *content)
 	content->text = NULL;
 }
 
+struct event content_event(const struct content *content, Pxe__EventKind kind, uint32_t client_ip)
+{
+	struct event event = {.kind = kind,
+		.mac_bytes = content->mac_bytes,
+		.ip = client_ip,
+		.stage = content->stage};
+
+	memcpy(event.mac, content->mac, sizeof event.mac);
+	snprintf(event.host, sizeof event.host, "%s", content->host);
+	snprintf(event.profile, sizeof event.profile, "%s", content->profile);
+	if (content->kind == CONTENT_UNSOUND)
+		snprintf(event.text, sizeof event.text, "%.*s", (int)strcspn(content->text, "\n"),
+			content->text);
+	return event;
+}
+
 void content_source_set_time(struct content_source *source, uint64_t cluster_ms)
 {
 	content_config_set_time(source->settings, cluster_ms);
-}
-
-void content_source_set_nodes(struct content_source *source, const struct content_nodes *nodes)
-{
-	assert(source != NULL && nodes->live_count <= MODEL_MEMBERS_MAX);
-	pthread_mutex_lock(&source->nodes_lock);
-	source->nodes = *nodes;
-	source->nodes_told = true;
-	pthread_mutex_unlock(&source->nodes_lock);
-}
-
-bool content_source_get_nodes(struct content_source *source, struct content_nodes *ret_nodes)
-{
-	bool told;
-
-	pthread_mutex_lock(&source->nodes_lock);
-	told = source->nodes_told;
-	*ret_nodes = source->nodes;
-	pthread_mutex_unlock(&source->nodes_lock);
-	return told;
-}
-
-bool content_member_serves(const Pxe__Member *member)
-{
-	return member->role == PXE__MEMBER_ROLE__MEMBER_FULL &&
-	       msg_ip4_get(member->serve_ip) != 0 && member->http_port > 0 &&
-	       member->http_port <= UINT16_MAX;
-}
-
-void content_base_url(uint32_t ip, uint32_t port, char url[CONTENT_BASE_URL_BYTES])
-{
-	char address[TEXT_IP4_BYTES];
-
-	snprintf(url, CONTENT_BASE_URL_BYTES, "http://%s:%u", text_ip4_format(ip, address), port);
 }
 
 /* ---- files */
@@ -146,10 +125,9 @@ static int name_client(struct content_source *source, struct content_kv *state,
 	const struct content_request *request, const struct content_path *path,
 	struct content *content)
 {
-	const struct content_path nothing = {.kind = CONTENT_NAME_FILE};
 	struct content_boot boot;
 
-	content_boot_init(&boot, source, state, request, &nothing);
+	content_boot_init(&boot, source, state, request, NULL);
 	if (boot.client.mac_bytes == 0)
 		return 0;
 	boot.client.goes_on = true;
@@ -164,42 +142,6 @@ static int name_client(struct content_source *source, struct content_kv *state,
 	boot.client.goes_on = false;
 	content_boot_choose(&boot);
 	return content_boot_claim(&boot, content);
-}
-
-/* The files of the version into the cache. 0: look there again, unless `content` is no file any
- * more, but says what to do until their list is here. */
-static int know_files(struct content_source *source, struct content_kv *state,
-	const struct content_request *request, const struct content_path *path,
-	const uint8_t digest[32], struct content *content)
-{
-	const Pxe__ImageVersion *version = content_kv_version(state, path->image, digest);
-
-	if (version == NULL)
-		return -ENOENT;
-	if (version->list_files != 0)
-		return content_know_list(source, state, version, request, path, content);
-	content_cache_add(source->cache, digest, version);
-	return 0;
-}
-
-int content_find_file(struct content_source *source, struct content_kv *state,
-	const struct content_request *request, const struct content_path *path, uint8_t digest[32],
-	struct content *content)
-{
-	int found, err = content_version_digest(state, path->image, path->pin, digest);
-
-	if (err != 0)
-		return err;
-	found = content_cache_find(
-		source->cache, digest, path->file, content->sha256, &content->bytes);
-	if (found < 0) {
-		err = know_files(source, state, request, path, digest, content);
-		if (err != 0 || content->kind != CONTENT_FILE)
-			return err;
-		found = content_cache_find(
-			source->cache, digest, path->file, content->sha256, &content->bytes);
-	}
-	return found > 0 ? 0 : -ENOENT;
 }
 
 static int open_file(struct content_source *source, struct content_kv *state,
@@ -243,12 +185,9 @@ static int open_blob(struct content_source *source, struct content_kv *state,
 static void image_of_machine(struct content_source *source, struct content_kv *state,
 	const struct content_request *request, char *ret_image, size_t image_bytes)
 {
-	const struct content_path nothing = {.kind = CONTENT_NAME_FILE};
 	struct content_boot boot;
 
-	content_boot_init(&boot, source, state, request, &nothing);
-	boot.client.goes_on = true;
-	content_boot_choose(&boot);
+	content_boot_resume(&boot, source, state, request, NULL);
 	snprintf(ret_image, image_bytes, "%s",
 		boot.choice.problem[0] == '\0' && boot.choice.profile != NULL ? boot.choice.image
 									      : "");
@@ -337,9 +276,7 @@ static bool is_config_of_medium(struct content_source *source, struct content_kv
 
 	if (made->kind != CONTENT_NAME_GRUB)
 		return false;
-	content_boot_init(&boot, source, state, request, made);
-	boot.client.goes_on = true;
-	content_boot_choose(&boot);
+	content_boot_resume(&boot, source, state, request, made);
 	return boot_profile_has_own_shim(boot.choice.profile) &&
 	       (content_path_parse(request->path, &path) != 0 || path.pin[0] == '\0' ||
 		       is_beside_loader(boot.choice.profile, path.file));

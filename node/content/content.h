@@ -39,6 +39,7 @@
 #include "node/content/content_claim.h"
 #include "node/content/content_hot.h"
 #include "node/content/content_verify.h"
+#include "node/events/events.h"
 #include "node/images/relay.h"
 #include "node/observed/observed.h"
 #include "proto/msg/event.pb-c.h"
@@ -129,6 +130,8 @@ void content_source_close(struct content_source *source);
 int content_open(struct content_source *source, const struct content_request *request,
 	struct content *ret_content);
 void content_fini(struct content *content);
+/* An event about the machine that requested the content. For CONTENT_UNSOUND its text is the error. */
+struct event content_event(const struct content *content, Pxe__EventKind kind, uint32_t client_ip);
 /* A CONTENT_FILE could not be sent to its end: it is read soon, and fetched anew if it is damaged.
  * Any thread. */
 void content_suspect(struct content_source *source, const uint8_t sha256[32]);

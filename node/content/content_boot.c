@@ -1,11 +1,10 @@
 #include "node/content/content_impl.h"
+
 #include "node/images/version_list.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
 #include "proto/rule/initrd.h"
 #include "proto/wire/dhcp4_names.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -83,27 +82,19 @@ static void read_query(struct content_boot *boot)
 		boot->retry = (unsigned)number;
 }
 
-static const Pxe__ImageVersion *source_pinned(void *state, const char *image, const char *digits)
-{
-	uint8_t digest[32];
-
-	return content_version_digest(state, image, digits, digest) == 0
-		       ? content_kv_version(state, image, digest)
-		       : NULL;
-}
-
 void content_boot_init(struct content_boot *boot, struct content_source *source,
 	struct content_kv *state, const struct content_request *request,
 	const struct content_path *path)
 {
+	static const struct content_path no_path = {.kind = CONTENT_NAME_FILE};
 	struct boot_client *client = &boot->client;
 
+	path = path != NULL ? path : &no_path;
 	memset(boot, 0, sizeof *boot);
 	boot->state = state;
 	boot->request = request;
 	boot->query = path->query[0] != '\0' ? path->query : request->query;
 	content_kv_boot_source(state, source->config.self, &boot->source);
-	boot->source.pinned = source_pinned;
 	boot->source.lists = (struct boot_lists){version_list_has, source->config.blobs};
 	client->is_pxe = client->is_ipxe = true;
 	client->arch = UINT16_MAX;
@@ -120,8 +111,16 @@ void content_boot_init(struct content_boot *boot, struct content_source *source,
 void content_boot_choose(struct content_boot *boot)
 {
 	boot_choose(&boot->source, &boot->client, &boot->choice);
-	if (boot->choice.problem[0] == '\0')
-		boot_choose_of_menu(&boot->source, &boot->client, &boot->choice);
+	boot_choose_of_menu(&boot->source, &boot->client, &boot->choice);
+}
+
+void content_boot_resume(struct content_boot *boot, struct content_source *source,
+	struct content_kv *state, const struct content_request *request,
+	const struct content_path *path)
+{
+	content_boot_init(boot, source, state, request, path);
+	boot->client.goes_on = true;
+	content_boot_choose(boot);
 }
 
 /* ---- what of its boot */

@@ -36,11 +36,10 @@ struct content_cache {
 
 struct content_cache *content_cache_new(void)
 {
-	struct content_cache *cache = calloc(1, sizeof *cache);
+	struct content_cache *cache = mem_calloc(1, sizeof *cache);
 
-	if (cache == NULL || pthread_rwlock_init(&cache->lock, NULL) != 0 ||
-		pthread_mutex_init(&cache->reading, NULL) != 0)
-		abort();
+	pthread_rwlock_init(&cache->lock, NULL);
+	pthread_mutex_init(&cache->reading, NULL);
 	return cache;
 }
 

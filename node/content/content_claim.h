@@ -8,8 +8,6 @@
 #ifndef NODE_CONTENT_CONTENT_CLAIM_H
 #define NODE_CONTENT_CONTENT_CLAIM_H
 
-#define CONTENT_CLAIM_WAIT_MS 5000 /* the longest that an edge lets a machine wait for it */
-
 struct content_claim {
 	char host[64];
 	char boot[24];   /* number of the boot, as BootClaim.boot; "": not known */

@@ -1,5 +1,6 @@
 #include "node/content/content_config.h"
 
+#include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "store/model/record.h"
 #include "store/model/refresh.h"
@@ -44,13 +45,12 @@ static const uint8_t config_kinds[] = {RECORD_CLOCK, RECORD_SETTINGS, RECORD_MEM
 
 struct content_config *content_config_new(struct kv *kv)
 {
-	struct content_config *config = calloc(1, sizeof *config);
+	struct content_config *config = mem_calloc(1, sizeof *config);
 
 	assert(kv != NULL);
-	if (config == NULL || pthread_mutex_init(&config->load_lock, NULL) != 0 ||
-		pthread_mutex_init(&config->lock, NULL) != 0 ||
-		pthread_cond_init(&config->read, NULL) != 0)
-		abort();
+	pthread_mutex_init(&config->load_lock, NULL);
+	pthread_mutex_init(&config->lock, NULL);
+	pthread_cond_init(&config->read, NULL);
 	config->kv = kv;
 	return config;
 }
@@ -129,14 +129,11 @@ static bool load_record(
  * these are read. NULL: there is none, or somebody still looks at it. */
 static struct content_snapshot *take_last(struct content_config *config)
 {
+	uint64_t end_ms = clock_wall_ms() + CONFIG_READERS_MS;
+	const struct timespec end = {(time_t)(end_ms / 1000), (long)(end_ms % 1000) * 1000000};
 	struct content_snapshot *last;
-	struct timespec end;
 	int err = 0;
 
-	clock_gettime(CLOCK_REALTIME, &end);
-	end.tv_nsec += CONFIG_READERS_MS * 1000000L;
-	end.tv_sec += end.tv_nsec / 1000000000L;
-	end.tv_nsec %= 1000000000L;
 	pthread_mutex_lock(&config->lock);
 	last = config->current;
 	while (last != NULL && last->users > 1 && err == 0)
@@ -283,17 +280,9 @@ uint64_t content_config_loads(const struct content_config *config)
 
 /* ---- time */
 
-static uint64_t boottime_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_BOOTTIME, &now);
-	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
-
 void content_config_set_time(struct content_config *config, uint64_t cluster_ms)
 {
-	atomic_store(&config->ahead_ms, cluster_ms - boottime_ms());
+	atomic_store(&config->ahead_ms, cluster_ms - clock_read_us(CLOCK_BOOTTIME) / 1000);
 }
 
 uint64_t content_config_now_ms(struct content_config *config)
@@ -303,7 +292,7 @@ uint64_t content_config_now_ms(struct content_config *config)
 	int err;
 
 	if (ahead_ms != 0)
-		return boottime_ms() + ahead_ms;
+		return clock_read_us(CLOCK_BOOTTIME) / 1000 + ahead_ms;
 	clock = read_clock(config, &err);
 	if (clock != NULL) {
 		stamp_ms = clock->stamp_ms;

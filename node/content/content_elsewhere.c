@@ -1,11 +1,13 @@
 /* Files, and lists of files, that are published and not on this node. */
 #include "node/content/content_cache.h"
+
 #include "node/content/content_impl.h"
 #include "node/images/plan.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/base/url.h"
 #include "proto/msg/msg_ip4.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -17,14 +19,6 @@ struct holders {
 	/* One that lives, another one for each client, so that a rack spreads its load; "": none. */
 	char base_url[CONTENT_BASE_URL_BYTES];
 };
-
-static bool is_live(const struct content_nodes *nodes, uint64_t id)
-{
-	for (size_t i = 0; i < nodes->live_count; i++)
-		if (nodes->live[i] == id)
-			return true;
-	return false;
-}
 
 static size_t peers_of(struct content_source *source, struct content_kv *state,
 	const Pxe__ImageVersion *version, struct plan_peer peers[MODEL_MEMBERS_MAX])
@@ -40,7 +34,7 @@ static size_t peers_of(struct content_source *source, struct content_kv *state,
 			.id = member->id,
 			.ip = msg_ip4_get(member->serve_ip),
 			.port = (uint16_t)member->http_port,
-			.live = !told || is_live(&nodes, member->id),
+			.live = !told || content_node_is_live(&nodes, member->id),
 			.full = content_member_serves(member),
 		};
 		for (size_t k = 0; version != NULL && k < version->n_holders; k++)
@@ -94,8 +88,7 @@ size_t content_find_sources(struct content_source *source, struct relay_want *re
 
 static int redirect(const char *base, const struct content_path *path, struct content *content)
 {
-	const char *slash = strrchr(path->file, '/'),
-		   *name = slash != NULL ? slash + 1 : path->file;
+	const char *name = basename(path->file);
 	char digits[65];
 	int bytes;
 
@@ -184,22 +177,16 @@ static int send_elsewhere(struct content_source *source, struct content_kv *stat
 	struct relay_want want = {.bytes = 0};
 	struct holders holders;
 	char digits[65];
-	size_t used;
+	struct strbuf url = strbuf_over(content->redirect_url, sizeof content->redirect_url);
 
 	find_members(source, state, version, request->client_ip, &want, &holders);
 	if (holders.base_url[0] == '\0')
 		return -EIO;
-	used = (size_t)snprintf(content->redirect_url, sizeof content->redirect_url, "%s/%s@%s/",
-		holders.base_url, path->image,
+	strbuf_printf(&url, "%s/%s@%s/", holders.base_url, path->image,
 		text_hex_format(version->digest.data, 32, digits, sizeof digits));
-	for (const char *c = path->file; *c != '\0'; c++) {
-		if (used + 4 > sizeof content->redirect_url)
-			return -EIO;
-		used += (size_t)snprintf(content->redirect_url + used,
-			sizeof content->redirect_url - used,
-			isalnum((unsigned char)*c) || strchr("-._~/", *c) != NULL ? "%c" : "%%%02X",
-			(unsigned char)*c);
-	}
+	url_add_encoded(&url, path->file, "/");
+	if (url.overflowed)
+		return -EIO;
 	content->kind = CONTENT_ELSEWHERE;
 	return 0;
 }

@@ -1,15 +1,8 @@
 /* What this node's own disk has. */
 #include "node/content/content_impl.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <unistd.h>
-
-void content_suspect(struct content_source *source, const uint8_t sha256[32])
-{
-	assert(source != NULL);
-	blob_suspect(source->config.blobs, sha256);
-}
 
 /* Of the file that is open, if it is small: its bytes are right, and are in *ret_bytes. 0 or -EIO.
  */

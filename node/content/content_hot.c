@@ -69,10 +69,9 @@ int content_bytes_read(struct content_proof *proof, const uint8_t sha256[32], in
 
 struct content_hot *content_hot_new(size_t max_bytes)
 {
-	struct content_hot *hot = calloc(1, sizeof *hot);
+	struct content_hot *hot = mem_calloc(1, sizeof *hot);
 
-	if (hot == NULL || pthread_mutex_init(&hot->lock, NULL) != 0)
-		abort();
+	pthread_mutex_init(&hot->lock, NULL);
 	hot->max_bytes = max_bytes;
 	TAILQ_INIT(&hot->order);
 	return hot;

@@ -23,22 +23,19 @@ struct content_source {
 	bool nodes_told;
 };
 
+/* ---- content_nodes.c */
+bool content_node_is_live(const struct content_nodes *nodes, uint64_t id);
 bool content_member_serves(const Pxe__Member *member);
 /* false: never told. */
 bool content_source_get_nodes(struct content_source *source, struct content_nodes *ret_nodes);
 void content_base_url(uint32_t ip, uint32_t port, char url[CONTENT_BASE_URL_BYTES]);
 
+/* ---- content_find.c */
 /* Hash and size of the file that the path names into `content`, and its version into `digest`. As
  * content_open(); `content` is no CONTENT_FILE while the version's list is on its way. */
 int content_find_file(struct content_source *source, struct content_kv *state,
 	const struct content_request *request, const struct content_path *path, uint8_t digest[32],
 	struct content *content);
-
-/* ---- content_version.c */
-/* The digest of the published version [P7] that begins with the digits of `pin`; "": the current
- * one. 0 or -ENOENT. */
-int content_version_digest(
-	struct content_kv *state, const char *name, const char *pin, uint8_t ret_digest[32]);
 
 /* ---- content_initrd.c: CONTENT_NAME_INITRD. As content_open(). */
 int content_open_initrd(struct content_source *source, struct content_kv *state,
@@ -86,11 +83,16 @@ struct content_boot {
 	unsigned retry;            /* how often its claim was tried already */
 };
 
-/* By the path, the query, or the address that asks; and what was seen of the machine. */
+/* By the path, the query, or the address that asks; and what was seen of the machine. `path` may
+ * be NULL. */
 void content_boot_init(struct content_boot *boot, struct content_source *source,
 	struct content_kv *state, const struct content_request *request,
 	const struct content_path *path);
 void content_boot_choose(struct content_boot *boot);
+/* Both, for a request that continues a boot. */
+void content_boot_resume(struct content_boot *boot, struct content_source *source,
+	struct content_kv *state, const struct content_request *request,
+	const struct content_path *path);
 /* Machine, host and profile into the content. */
 void content_boot_name(const struct content_boot *boot, struct content *content);
 /* What a file of an image is to the boot. */

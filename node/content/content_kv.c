@@ -1,8 +1,10 @@
 #include "node/content/content_kv.h"
 
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -98,48 +100,81 @@ size_t content_kv_mac_of_ip(struct content_kv *state, uint32_t ip, uint8_t ret_m
 	return mac->len;
 }
 
+struct pin_visit {
+	const char *digits;
+	uint8_t digest[32];
+	unsigned matches;
+};
+
+static bool visit_version(
+	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes)
+{
+	struct pin_visit *visit = ctx;
+	char digits[65];
+	Pxe__ImageVersion *version;
+
+	if (key_bytes < 32)
+		return true;
+	text_hex_format(key + key_bytes - 32, 32, digits, sizeof digits);
+	if (strncmp(digits, visit->digits, strlen(visit->digits)) != 0)
+		return true;
+	version = pxe__image_version__unpack(NULL, value_bytes, value);
+	if (version != NULL && version->published) {
+		visit->matches++;
+		memcpy(visit->digest, key + key_bytes - 32, 32);
+	}
+	if (version != NULL)
+		pxe__image_version__free_unpacked(version, NULL);
+	return true;
+}
+
+static bool digest_begins(const ProtobufCBinaryData *digest, const char *digits)
+{
+	char text[65];
+
+	return digest->len == 32 && strncmp(text_hex_format(digest->data, 32, text, sizeof text),
+					    digits, strlen(digits)) == 0;
+}
+
+int content_kv_digest(
+	struct content_kv *state, const char *name, const char *pin, uint8_t ret_digest[32])
+{
+	struct pin_visit visit = {pin, {0}, 0};
+	uint8_t prefix[RECORD_KEY_MAX];
+	const Pxe__Image *image;
+
+	image = model_image(state->model, name);
+	if (image == NULL)
+		return -ENOENT;
+	if (pin[0] == '\0') {
+		if (image->current_digest.len != 32)
+			return -ENOENT;
+		memcpy(ret_digest, image->current_digest.data, 32);
+		return 0;
+	}
+	/* All digits of a version that the image points to need no search. */
+	if (strlen(pin) == 64 && digest_begins(&image->current_digest, pin)) {
+		memcpy(ret_digest, image->current_digest.data, 32);
+		return 0;
+	}
+	(void)kv_state_each_prefix(state->kv, prefix,
+		record_key(RECORD_IMAGE_VERSION, name, strlen(name) + 1, prefix), visit_version,
+		&visit);
+	if (visit.matches != 1)
+		return -ENOENT;
+	memcpy(ret_digest, visit.digest, 32);
+	return 0;
+}
+
 /* ---- boot_source */
 
-static const Pxe__Settings *source_settings(void *ctx)
+static const Pxe__ImageVersion *source_pinned(void *state, const char *image, const char *digits)
 {
-	return model_settings(((struct content_kv *)ctx)->model);
-}
+	uint8_t digest[32];
 
-static const Pxe__Host *source_host_of_mac(void *ctx, const uint8_t *mac, size_t mac_bytes)
-{
-	return model_host_of_mac(((struct content_kv *)ctx)->model, mac, mac_bytes);
-}
-
-static const Pxe__Host *source_host_of_uuid(void *ctx, const uint8_t uuid[16])
-{
-	return model_host_of_uuid(((struct content_kv *)ctx)->model, uuid);
-}
-
-static const Pxe__Subnet *source_subnet_of(void *ctx, uint32_t ip)
-{
-	return model_subnet_of(((struct content_kv *)ctx)->model, ip);
-}
-
-static const Pxe__Profile *source_profile(void *ctx, const char *name)
-{
-	return model_profile(((struct content_kv *)ctx)->model, name);
-}
-
-static void source_each_profile(
-	void *ctx, bool (*visit)(void *visit_ctx, const void *profile), void *visit_ctx)
-{
-	model_each(((struct content_kv *)ctx)->model, PXE__OBJECT_KIND__OBJECT_PROFILE, visit,
-		visit_ctx);
-}
-
-static const Pxe__Image *source_image(void *ctx, const char *name)
-{
-	return model_image(((struct content_kv *)ctx)->model, name);
-}
-
-static const Pxe__Member *source_member(void *ctx, uint64_t id)
-{
-	return model_member(((struct content_kv *)ctx)->model, id);
+	return content_kv_digest(state, image, digits, digest) == 0
+		       ? content_kv_version(state, image, digest)
+		       : NULL;
 }
 
 static const Pxe__ImageVersion *source_version(
@@ -159,28 +194,13 @@ static const Pxe__Once *source_once(void *ctx, const char *host)
 	return (const Pxe__Once *)get(ctx, &pxe__once__descriptor, RECORD_ONCE, host, strlen(host));
 }
 
-static void source_levels(
-	void *ctx, const struct boot_client *client, struct model_levels *ret_levels)
-{
-	boot_levels_of_model(((struct content_kv *)ctx)->model, client, ret_levels);
-}
-
 void content_kv_boot_source(struct content_kv *state, uint64_t self, struct boot_source *ret_source)
 {
-	*ret_source = (struct boot_source){
-		.ctx = state,
-		.settings = source_settings,
-		.host_of_mac = source_host_of_mac,
-		.host_of_uuid = source_host_of_uuid,
-		.subnet_of = source_subnet_of,
-		.profile = source_profile,
-		.each_profile = source_each_profile,
-		.image = source_image,
-		.member = source_member,
-		.version = source_version,
-		.once = source_once,
-		.place = source_place,
-		.levels = source_levels,
-		.self = self,
-	};
+	boot_source_of_model(state->model, ret_source);
+	ret_source->records_ctx = state;
+	ret_source->version = source_version;
+	ret_source->pinned = source_pinned;
+	ret_source->once = source_once;
+	ret_source->place = source_place;
+	ret_source->self = self;
 }

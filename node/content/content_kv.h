@@ -35,6 +35,10 @@ const Pxe__ImageVersion *content_kv_version(
 	struct content_kv *state, const char *image, const uint8_t digest[32]);
 const Pxe__Machine *content_kv_machine(
 	struct content_kv *state, const uint8_t *mac, size_t mac_bytes);
+/* The digest of the published version [P7] that begins with the digits of `pin`; "": the current
+ * one. 0 or -ENOENT. */
+int content_kv_digest(
+	struct content_kv *state, const char *name, const char *pin, uint8_t ret_digest[32]);
 /* The hardware address of whoever has this address by lease or reservation; 0 bytes: nobody. */
 size_t content_kv_mac_of_ip(struct content_kv *state, uint32_t ip, uint8_t ret_mac[16]);
 

@@ -1,6 +1,8 @@
 #include "node/content/content_list.h"
 
-#include <assert.h>
+#include "proto/base/hash.h"
+#include "proto/base/mem.h"
+
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -20,14 +22,15 @@ struct content_list {
 
 _Static_assert((uint64_t)MANIFEST_MANY_MAX *MANIFEST_LINE_MAX <= UINT32_MAX, "a place has 32 bits");
 
-/* FNV-1a. */
+/* Ignores case. */
 static uint32_t hash_of(const char *path)
 {
-	uint32_t hash = 2166136261u;
+	char lower[MANIFEST_PATH_MAX] = "";
+	size_t bytes = strnlen(path, sizeof lower);
 
-	for (; *path != '\0'; path++)
-		hash = (hash ^ (uint32_t)tolower((unsigned char)*path)) * 16777619u;
-	return hash;
+	for (size_t i = 0; i < bytes; i++)
+		lower[i] = (char)tolower((unsigned char)path[i]);
+	return hash_fnv32(HASH_FNV32_START, lower, bytes);
 }
 
 static int compare_lines(const void *a, const void *b)
@@ -41,12 +44,10 @@ static int compare_lines(const void *a, const void *b)
 static struct content_list *list_new(const Pxe__ImageVersion *version, int fd, char *text)
 {
 	struct content_list *list =
-		malloc(sizeof *list + version->list_files * sizeof list->lines[0]);
+		mem_alloc(sizeof *list + version->list_files * sizeof list->lines[0]);
 	struct manifest_list rest = {text, version->list_bytes};
 	struct manifest_file file;
 
-	if (list == NULL)
-		abort();
 	list->fd = fd;
 	list->relay = NULL;
 	list->count = 0;

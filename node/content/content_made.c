@@ -1,11 +1,14 @@
 /* What is made for the machine that asks: scripts, templates, configurations, and the answer to its
  * report. */
 #include "node/boot/boot_service.h"
+
 #include "node/boot/boot_vars.h"
 #include "node/content/content_impl.h"
 #include "proto/base/mem.h"
+#include "proto/base/sha256.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
+#include "proto/rule/initrd.h"
 #include "proto/wire/dhcp4_names.h"
 #include "store/model/levels.h"
 
@@ -31,15 +34,6 @@ static void base_add(struct base_list *list, uint32_t ip, uint32_t port)
 			return;
 	list->pointers[list->count] = list->url[list->count];
 	list->count++;
-}
-
-/* Is it among those that live? An empty list says nothing. */
-static bool is_live(const struct content_nodes *nodes, uint64_t member)
-{
-	for (size_t i = 0; i < nodes->live_count; i++)
-		if (nodes->live[i] == member)
-			return true;
-	return false;
 }
 
 /* This node as the client reached it, then by its own address. */
@@ -68,7 +62,7 @@ static void base_add_others(const struct content_source *source, struct content_
 	for (size_t i = 0; i < count; i++) {
 		const Pxe__Member *member = members[(own + i) % count];
 		if (member->id != source->config.self && content_member_serves(member) &&
-			!member->removing && is_live(nodes, member->id) == live)
+			!member->removing && content_node_is_live(nodes, member->id) == live)
 			base_add(list, msg_ip4_get(member->serve_ip), member->http_port);
 	}
 }
@@ -167,28 +161,10 @@ int content_open_script(struct content_source *source, struct content_kv *state,
 	return 0;
 }
 
-static const Pxe__Template *template_of(const Pxe__Profile *profile, const char *name)
-{
-	for (size_t i = 0; profile != NULL && i < profile->n_templates; i++)
-		if (strcmp(profile->templates[i]->name, name) == 0)
-			return profile->templates[i];
-	return NULL;
-}
-
 void content_hash_text(struct content *content)
 {
-	struct blob_hash *hash = blob_hash_new();
-
-	blob_hash_update(hash, content->text, (size_t)content->bytes);
-	blob_hash_final(hash, content->sha256);
+	sha256_of(content->text, (size_t)content->bytes, content->sha256);
 	content->has_sha256 = true;
-}
-
-static char *copy_text(const char *text)
-{
-	char *copy = mem_strdup(text);
-
-	return copy;
 }
 
 /* If the machine last booted the profile of a group that only DHCP can match, the request gets it
@@ -235,7 +211,7 @@ int content_open_template(struct content_source *source, struct content_kv *stat
 	struct boot_vars vars;
 	struct base_list bases;
 	const Pxe__Template *template;
-	char what[160], error[512], *text;
+	char error[512], *text;
 
 	content_boot_init(&boot, source, state, request, path);
 	choose_for_system(source, &boot);
@@ -243,18 +219,16 @@ int content_open_template(struct content_source *source, struct content_kv *stat
 	if (path->kind == CONTENT_NAME_INITRD && boot.choice.is_once &&
 		strcmp(boot.choice.profile_name, boot.client.profile) != 0)
 		content_boot_without_once(&boot);
-	template = template_of(boot.choice.profile, path->file);
+	template = boot.choice.profile != NULL ? initrd_template(boot.choice.profile, path->file)
+					       : NULL;
 	if (template == NULL)
 		return -ENOENT;
 	content_boot_name(&boot, content);
 	base_urls(source, &boot, &bases);
 	boot_vars_init(
 		&vars, &boot.source, &boot.client, &boot.choice, bases.pointers, bases.count);
-	snprintf(what, sizeof what, "template %.80s", template->name);
-	if (boot_vars_render(&vars, what, template->text, &text, NULL, error, sizeof error) != 0) {
-		size_t used = strlen(error);
-		snprintf(error + used, sizeof error - used, "\n");
-		set_text(content, copy_text(error), PXE__BOOT_STAGE__STAGE_TEMPLATE);
+	if (boot_vars_render_template(&vars, template, &text, error, sizeof error) != 0) {
+		set_text(content, mem_printf("%s\n", error), PXE__BOOT_STAGE__STAGE_TEMPLATE);
 		content->kind = CONTENT_UNSOUND;
 		return 0;
 	}
@@ -332,7 +306,7 @@ int content_open_phone_home(struct content_source *source, struct content_kv *st
 	content_boot_init(&boot, source, state, request, path);
 	choose_for_system(source, &boot);
 	content_boot_name(&boot, content);
-	set_text(content, copy_text("ok\n"), PXE__BOOT_STAGE__STAGE_NONE);
+	set_text(content, mem_strdup("ok\n"), PXE__BOOT_STAGE__STAGE_NONE);
 	content->phone_home = true;
 	content_report_read(request, content);
 	return 0;

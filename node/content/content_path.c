@@ -300,14 +300,6 @@ int content_path_parse_made(const char *path, struct content_path *ret_path)
 	return parse_grub(name, ret_path) ? 0 : -ENOENT;
 }
 
-static int hex_value(char c)
-{
-	return c >= '0' && c <= '9'   ? c - '0'
-	       : c >= 'a' && c <= 'f' ? c - 'a' + 10
-	       : c >= 'A' && c <= 'F' ? c - 'A' + 10
-				      : -1;
-}
-
 int content_decode(const char *text, size_t bytes, char *ret_text, size_t text_bytes)
 {
 	size_t used = 0;
@@ -315,11 +307,15 @@ int content_decode(const char *text, size_t bytes, char *ret_text, size_t text_b
 	for (size_t i = 0; i < bytes; i++) {
 		char c = text[i];
 		if (c == '%') {
-			int high = i + 1 < bytes ? hex_value(text[i + 1]) : -1;
-			int low = i + 2 < bytes ? hex_value(text[i + 2]) : -1;
-			if (high < 0 || low < 0)
+			char digits[3] = "";
+			uint8_t byte;
+			size_t size;
+			if (i + 2 >= bytes)
 				return -EINVAL;
-			c = (char)(high << 4 | low);
+			memcpy(digits, text + i + 1, 2);
+			if (text_hex_parse(digits, &byte, 1, &size) != 0 || size != 1)
+				return -EINVAL;
+			c = (char)byte;
 			i += 2;
 		}
 		if (c == '\0' || used + 1 >= text_bytes)

@@ -1,10 +1,12 @@
 #include "node/content/content_proof.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/sha256.h"
 #include "store/blob/blob.h"
 
 #include <assert.h>
 #include <stdatomic.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define PROOF_FILES (1u << 18) /* 2 MiB; of two that share a place the later one is known */
@@ -15,9 +17,7 @@ struct content_proof {
 
 struct content_proof *content_proof_new(void)
 {
-	struct content_proof *proof = mem_calloc(1, sizeof *proof);
-
-	return proof;
+	return mem_calloc(1, sizeof(struct content_proof));
 }
 
 void content_proof_free(struct content_proof *proof)
@@ -28,7 +28,6 @@ void content_proof_free(struct content_proof *proof)
 bool content_proof_holds(
 	struct content_proof *proof, const uint8_t sha256[32], const uint8_t *data, size_t bytes)
 {
-	struct blob_hash *hash;
 	uint64_t key, sum;
 	uint8_t actual[32];
 	_Atomic uint64_t *known;
@@ -39,9 +38,7 @@ bool content_proof_holds(
 	sum = blob_checksum(sha256, data, bytes);
 	if (atomic_load_explicit(known, memory_order_relaxed) == sum)
 		return true;
-	hash = blob_hash_new();
-	blob_hash_update(hash, data, bytes);
-	blob_hash_final(hash, actual);
+	sha256_of(data, bytes, actual);
 	if (memcmp(actual, sha256, sizeof actual) != 0)
 		return false;
 	atomic_store_explicit(known, sum, memory_order_relaxed);

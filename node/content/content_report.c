@@ -2,10 +2,10 @@
 #include "node/content/content_impl.h"
 
 #include "proto/base/array.h"
+#include "proto/base/strbuf.h"
 
 #include <jansson.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -53,11 +53,10 @@ static void add_status(struct report *report, enum status status)
 static void add_text(struct report *report, const char *text)
 {
 	char *all = report->content->report;
-	size_t used = strlen(all);
+	struct strbuf buf = strbuf_resume(all, sizeof report->content->report);
 
-	snprintf(all + used, sizeof report->content->report - used, "%s%.150s",
-		used > 0 ? ", " : "", text);
-	for (char *c = all + used; *c != '\0'; c++)
+	strbuf_item(&buf, ", ", "%.150s", text);
+	for (char *c = all; *c != '\0'; c++)
 		*c = *c < ' ' || *c >= 0x7f ? '?' : *c;
 }
 

@@ -2,11 +2,19 @@
 
 #include "node/content/content_impl.h"
 #include "node/log/log.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+
+void content_suspect(struct content_source *source, const uint8_t sha256[32])
+{
+	assert(source != NULL);
+	blob_suspect(source->config.blobs, sha256);
+}
 
 int content_verifier_open(struct content_source *source, const uint8_t sha256[32], int fd,
 	uint64_t bytes, struct content_verifier *ret_verifier)
@@ -33,12 +41,10 @@ static int fetch_chunk(
 	struct content_source *source, struct blob_chunks *chunks, int fd, uint64_t offset)
 {
 	size_t bytes = blob_chunks_bytes_at(chunks, offset);
-	uint8_t *data = malloc(bytes);
+	uint8_t *data = mem_alloc(bytes);
 	struct relay_want want = {.bytes = 0};
 	int err = -EBADMSG;
 
-	if (data == NULL)
-		abort();
 	memcpy(want.sha256, blob_chunks_sha256(chunks), sizeof want.sha256);
 	size_t live_count = content_find_sources(source, &want);
 	for (size_t i = 0; i < live_count && err == -EBADMSG; i++)

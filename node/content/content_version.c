@@ -10,74 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct pin_visit {
-	const char *digits;
-	uint8_t digest[32];
-	unsigned matches;
-};
-
-static bool visit_version(
-	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes)
-{
-	struct pin_visit *visit = ctx;
-	char digits[65];
-	Pxe__ImageVersion *version;
-
-	if (key_bytes < 32)
-		return true;
-	text_hex_format(key + key_bytes - 32, 32, digits, sizeof digits);
-	if (strncmp(digits, visit->digits, strlen(visit->digits)) != 0)
-		return true;
-	version = pxe__image_version__unpack(NULL, value_bytes, value);
-	if (version != NULL && version->published) {
-		visit->matches++;
-		memcpy(visit->digest, key + key_bytes - 32, 32);
-	}
-	if (version != NULL)
-		pxe__image_version__free_unpacked(version, NULL);
-	return true;
-}
-
-static bool digest_begins(const ProtobufCBinaryData *digest, const char *digits)
-{
-	char text[65];
-
-	return digest->len == 32 && strncmp(text_hex_format(digest->data, 32, text, sizeof text),
-					    digits, strlen(digits)) == 0;
-}
-
-int content_version_digest(
-	struct content_kv *state, const char *name, const char *pin, uint8_t ret_digest[32])
-{
-	struct pin_visit visit = {pin, {0}, 0};
-	uint8_t prefix[RECORD_KEY_MAX];
-	const Pxe__Image *image;
-
-	image = model_image(state->model, name);
-	if (image == NULL)
-		return -ENOENT;
-	if (pin[0] == '\0') {
-		if (image->current_digest.len != 32)
-			return -ENOENT;
-		memcpy(ret_digest, image->current_digest.data, 32);
-		return 0;
-	}
-	/* All digits of a version that the image points to need no search. */
-	if (strlen(pin) == 64 && digest_begins(&image->current_digest, pin)) {
-		memcpy(ret_digest, image->current_digest.data, 32);
-		return 0;
-	}
-	(void)kv_state_each_prefix(state->kv, prefix,
-		record_key(RECORD_IMAGE_VERSION, name, strlen(name) + 1, prefix), visit_version,
-		&visit);
-	if (visit.matches != 1)
-		return -ENOENT;
-	memcpy(ret_digest, visit.digest, 32);
-	return 0;
-}
-
-/* ---- whole versions */
-
 int content_version_find(struct content_source *source, const char *path,
 	struct content_version *ret_version, char ret_folder[CONTENT_PATH_MAX])
 {
@@ -89,7 +21,7 @@ int content_version_find(struct content_source *source, const char *path,
 		err = content_kv_init(&state, source->config.kv, source->settings);
 	if (err != 0)
 		return err;
-	err = content_version_digest(&state, parsed.image, parsed.pin, ret_version->digest);
+	err = content_kv_digest(&state, parsed.image, parsed.pin, ret_version->digest);
 	content_kv_fini(&state);
 	if (err == 0) {
 		strcpy(ret_version->image, parsed.image);

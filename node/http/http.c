@@ -1,19 +1,19 @@
 /* Opens and closes the server, and tells others about it. */
 #include "node/http/http_impl.h"
+
 #include "node/log/log.h"
+#include "proto/base/clock.h"
 #include "proto/base/mem.h"
+#include "proto/base/net.h"
 #include "proto/base/text.h"
 #include "proto/host/port_holder.h"
 
-#include <arpa/inet.h>
 #include <assert.h>
 #include <errno.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <time.h>
 #include <unistd.h>
 
 #define HTTP_PLACES 4096
@@ -40,33 +40,6 @@ static void name_error(
 	}
 }
 
-/* A listening socket, or negative errno. */
-static int listen_on(uint32_t ip, uint16_t port, uint16_t *ret_port)
-{
-	struct sockaddr_in address = {
-		.sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(ip)};
-	socklen_t bytes = sizeof address;
-	const int on = 1;
-	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0), err;
-
-	if (fd < 0)
-		return -errno;
-	(void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-	(void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-	/* A service address may come to us later. */
-	if (ip != INADDR_ANY)
-		(void)setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &on, sizeof on);
-	if (bind(fd, (struct sockaddr *)&address, sizeof address) != 0 ||
-		listen(fd, HTTP_BACKLOG) != 0 ||
-		getsockname(fd, (struct sockaddr *)&address, &bytes) != 0) {
-		err = -errno;
-		close(fd);
-		return err;
-	}
-	*ret_port = ntohs(address.sin_port);
-	return fd;
-}
-
 static unsigned threads_default(void)
 {
 	long cores = sysconf(_SC_NPROCESSORS_ONLN);
@@ -75,14 +48,17 @@ static unsigned threads_default(void)
 }
 
 static int listen_on_all(struct http_server *server, const uint32_t *addresses, size_t count,
-	uint16_t port, char *ret_error, size_t error_bytes)
+	char *ret_error, size_t error_bytes)
 {
 	char text[TEXT_IP4_BYTES];
 
 	for (size_t i = 0; i < count; i++) {
-		int fd = listen_on(addresses[i], port, &server->port);
+		/* A service address may be assigned to this node later. */
+		unsigned options = NET_REUSE_ADDRESS | NET_NO_DELAY |
+				   (addresses[i] != INADDR_ANY ? NET_FREE_BIND : 0);
+		int fd = net_listen_tcp(addresses[i], &server->port, options, HTTP_BACKLOG);
 		if (fd < 0) {
-			name_error(fd, text_ip4_format(addresses[i], text), port, ret_error,
+			name_error(fd, text_ip4_format(addresses[i], text), server->port, ret_error,
 				error_bytes);
 			return fd;
 		}
@@ -115,7 +91,8 @@ int http_server_open(const struct http_config *config, struct http_server **ret_
 	server->on_event = config->on_event;
 	server->claim_ctx = config->claim_ctx;
 	server->claim = config->claim;
-	err = listen_on_all(server, addresses, count, config->port, ret_error, error_bytes);
+	server->port = config->port;
+	err = listen_on_all(server, addresses, count, ret_error, error_bytes);
 	if (err == 0) {
 		err = http_workers_start(
 			server, config->threads > 0 ? config->threads : threads_default());
@@ -153,7 +130,7 @@ void http_server_get_stats(struct http_server *server, struct http_stats *ret_st
 		.unsatisfiable = atomic_load(&c->unsatisfiable),
 		.failed = atomic_load(&c->failed),
 		.body_bytes = atomic_load(&c->body_bytes),
-		.connections = http_connections_count(&server->connections),
+		.connections = tcp_list_count(&server->connections.list),
 		.active = atomic_load(&c->active),
 		.active_service = atomic_load(&c->active_service),
 		.gave_way = atomic_load(&server->connections.gave_way),
@@ -182,13 +159,13 @@ void http_server_tick(struct http_server *server, uint64_t now_ms)
 
 bool http_server_is_short(struct http_server *server)
 {
-	return http_connections_are_short(&server->connections, http_now_ms());
+	return http_connections_are_short(&server->connections, clock_now_ms());
 }
 
 size_t http_server_get_connections(
 	struct http_server *server, struct tcp4_connection *ret_list, size_t max)
 {
-	return http_connections_get(&server->connections, ret_list, max);
+	return tcp_list_get(&server->connections.list, ret_list, max);
 }
 
 void http_server_leave(struct http_server *server, uint32_t local_ip)
@@ -203,51 +180,7 @@ size_t http_server_unsent(struct http_server *server, uint32_t local_ip)
 
 uint64_t http_server_connection_changes(const struct http_server *server)
 {
-	return atomic_load(&server->connections.changes);
-}
-
-/* ---- metrics */
-
-#define HTTP_METRICS_WANTED_MS 120000
-
-uint64_t http_now_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
-
-void http_server_set_metrics(struct http_server *server, char *text)
-{
-	char *old;
-
-	pthread_mutex_lock(&server->metrics_lock);
-	old = server->metrics;
-	server->metrics = text;
-	pthread_mutex_unlock(&server->metrics_lock);
-	free(old);
-}
-
-bool http_server_metrics_wanted(struct http_server *server)
-{
-	uint64_t asked_ms;
-
-	pthread_mutex_lock(&server->metrics_lock);
-	asked_ms = server->metrics_asked_ms;
-	pthread_mutex_unlock(&server->metrics_lock);
-	return asked_ms > 0 && http_now_ms() - asked_ms < HTTP_METRICS_WANTED_MS;
-}
-
-char *http_metrics_copy(struct http_server *server)
-{
-	char *copy;
-
-	pthread_mutex_lock(&server->metrics_lock);
-	server->metrics_asked_ms = http_now_ms();
-	copy = server->metrics != NULL ? strdup(server->metrics) : NULL;
-	pthread_mutex_unlock(&server->metrics_lock);
-	return copy;
+	return atomic_load(&server->connections.list.changes);
 }
 
 void http_server_close(struct http_server *server)

@@ -3,6 +3,8 @@
  * whoever is to report the outcome, perhaps after the server is gone. */
 #include "node/http/http_impl.h"
 
+#include "proto/base/mem.h"
+
 #include <assert.h>
 #include <stdlib.h>
 
@@ -10,7 +12,7 @@ struct http_claim {
 	pthread_mutex_t lock;   /* of the next two */
 	struct http_conn *conn; /* sleeps; NULL: it goes on */
 	unsigned users;
-	struct http_claim *next, **back; /* in the server's list, under its lock */
+	LIST_ENTRY(http_claim) link; /* in the server's list, under its lock */
 };
 
 static void release(struct http_claim *claim)
@@ -49,9 +51,8 @@ struct http_claim *http_claim_begin(struct http_conn *conn, const struct content
 	struct http_claim *claim;
 
 	assert(server->claim != NULL);
-	claim = calloc(1, sizeof *claim);
-	if (claim == NULL || pthread_mutex_init(&claim->lock, NULL) != 0)
-		abort();
+	claim = mem_calloc(1, sizeof *claim);
+	pthread_mutex_init(&claim->lock, NULL);
 	claim->conn = conn;
 	claim->users = 2;
 	pthread_mutex_lock(&server->claims_lock);
@@ -63,11 +64,7 @@ struct http_claim *http_claim_begin(struct http_conn *conn, const struct content
 	}
 	/* Before the server can let it go on. */
 	conn->sleeps = true;
-	claim->next = server->claims;
-	claim->back = &server->claims;
-	if (claim->next != NULL)
-		claim->next->back = &claim->next;
-	server->claims = claim;
+	LIST_INSERT_HEAD(&server->claims, claim, link);
 	pthread_mutex_unlock(&server->claims_lock);
 	server->claim(server->claim_ctx, what, on_done, claim);
 	return claim;
@@ -76,9 +73,7 @@ struct http_claim *http_claim_begin(struct http_conn *conn, const struct content
 void http_claim_end(struct http_server *server, struct http_claim *claim)
 {
 	pthread_mutex_lock(&server->claims_lock);
-	*claim->back = claim->next;
-	if (claim->next != NULL)
-		claim->next->back = claim->back;
+	LIST_REMOVE(claim, link);
 	pthread_mutex_unlock(&server->claims_lock);
 	release(claim);
 }
@@ -87,7 +82,8 @@ void http_claim_close(struct http_server *server)
 {
 	pthread_mutex_lock(&server->claims_lock);
 	server->closing = true;
-	for (struct http_claim *claim = server->claims; claim != NULL; claim = claim->next)
+	for (struct http_claim *claim = LIST_FIRST(&server->claims); claim != NULL;
+		claim = LIST_NEXT(claim, link))
 		go_on(claim);
 	pthread_mutex_unlock(&server->claims_lock);
 }

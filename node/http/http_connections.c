@@ -1,6 +1,5 @@
 #include "node/http/http_connections.h"
 
-#include <assert.h>
 #include <linux/sockios.h>
 #include <linux/tcp.h>
 #include <netinet/in.h>
@@ -23,28 +22,17 @@ static const uint64_t time_limit_ms[] = {
 void http_connections_init(struct http_connections *connections, size_t places)
 {
 	*connections = (struct http_connections){.places = places};
-	pthread_mutex_init(&connections->lock, NULL);
+	tcp_list_init(&connections->list);
 }
 
 void http_connections_fini(struct http_connections *connections)
 {
-	pthread_mutex_destroy(&connections->lock);
-	free(connections->list);
+	tcp_list_fini(&connections->list);
 }
 
-static bool make_room(struct http_connections *connections)
+static struct http_connection *connection_at(const struct http_connections *connections, size_t i)
 {
-	size_t capacity = connections->capacity == 0 ? 64 : connections->capacity * 2;
-	struct http_connection **more;
-
-	if (connections->count < connections->capacity)
-		return true;
-	more = reallocarray(connections->list, capacity, sizeof *more);
-	if (more == NULL)
-		return false;
-	connections->list = more;
-	connections->capacity = capacity;
-	return true;
+	return (struct http_connection *)connections->list.entry[i];
 }
 
 /* State and time in one number, so that they change together. */
@@ -79,8 +67,8 @@ static struct http_connection *longest_idle(
 {
 	struct http_connection *longest = NULL;
 
-	for (size_t i = 0; i < connections->count; i++) {
-		struct http_connection *one = connections->list[i];
+	for (size_t i = 0; i < connections->list.count; i++) {
+		struct http_connection *one = connection_at(connections, i);
 		uint64_t phase = atomic_load(&one->phase);
 		if (time_limit_ms[state_of(phase)] == 0 ||
 			(longest != NULL && since_of(phase) >= since_of(*ret_phase)))
@@ -115,17 +103,12 @@ static uint16_t *clients_like(struct http_connections *connections, uint32_t cli
 	return &connections->clients[client_ip * 2654435761u >> 22];
 }
 
-/* Under the lock. Only who shares his slot with many is counted. */
+/* Under the lock. The list is searched only if the client's hash slot is crowded. */
 static bool has_too_many(struct http_connections *connections, uint32_t client_ip)
 {
-	size_t count = 0;
-
-	if (connections->per_client == 0 ||
-		*clients_like(connections, client_ip) < connections->per_client)
-		return false;
-	for (size_t i = 0; i < connections->count; i++)
-		count += connections->list[i]->ends.client_ip == client_ip;
-	return count >= connections->per_client;
+	return connections->per_client != 0 &&
+	       *clients_like(connections, client_ip) >= connections->per_client &&
+	       tcp_list_count_of_client(&connections->list, client_ip) >= connections->per_client;
 }
 
 bool http_connections_opened(
@@ -133,22 +116,20 @@ bool http_connections_opened(
 {
 	bool listed;
 
-	pthread_mutex_lock(&connections->lock);
-	listed = !has_too_many(connections, opened->ends.client_ip);
-	if (listed && connections->count >= connections->places) {
+	pthread_mutex_lock(&connections->list.lock);
+	listed = !has_too_many(connections, opened->entry.ends.client_ip);
+	if (listed && connections->list.count >= connections->places) {
 		connections->short_ms = now_ms;
 		give_way(connections);
 	}
-	listed = listed && (connections->most == 0 || connections->count < connections->most) &&
-		 make_room(connections);
+	listed = listed &&
+		 (connections->most == 0 || connections->list.count < connections->most) &&
+		 tcp_list_add(&connections->list, &opened->entry);
 	if (listed) {
-		++*clients_like(connections, opened->ends.client_ip);
+		++*clients_like(connections, opened->entry.ends.client_ip);
 		atomic_store(&opened->phase, phase_of(HTTP_NEW, now_ms));
-		opened->at = connections->count;
-		connections->list[connections->count++] = opened;
 	}
-	pthread_mutex_unlock(&connections->lock);
-	atomic_fetch_add(&connections->changes, 1);
+	pthread_mutex_unlock(&connections->list.lock);
 	return listed;
 }
 
@@ -156,34 +137,21 @@ bool http_connections_lack(struct http_connections *connections, uint64_t now_ms
 {
 	bool is_new;
 
-	pthread_mutex_lock(&connections->lock);
+	pthread_mutex_lock(&connections->list.lock);
 	is_new = !is_short(connections, now_ms);
 	connections->short_ms = now_ms;
 	give_way(connections);
-	pthread_mutex_unlock(&connections->lock);
+	pthread_mutex_unlock(&connections->list.lock);
 	return is_new;
 }
 
 void http_connections_closed(
 	struct http_connections *connections, const struct http_connection *closed)
 {
-	struct http_connection *last;
-
-	pthread_mutex_lock(&connections->lock);
-	assert(closed->at < connections->count && connections->list[closed->at] == closed);
-	last = connections->list[--connections->count];
-	connections->list[closed->at] = last;
-	last->at = closed->at;
-	--*clients_like(connections, closed->ends.client_ip);
-	pthread_mutex_unlock(&connections->lock);
-	atomic_fetch_add(&connections->changes, 1);
-}
-
-void http_connections_free(struct http_connections *connections, struct http_connection *closed)
-{
-	if (closed != NULL)
-		http_connections_closed(connections, closed);
-	free(closed);
+	pthread_mutex_lock(&connections->list.lock);
+	tcp_list_remove(&connections->list, &closed->entry);
+	--*clients_like(connections, closed->entry.ends.client_ip);
+	pthread_mutex_unlock(&connections->list.lock);
 }
 
 void http_connections_enter(
@@ -203,35 +171,25 @@ bool http_connections_is_leaving(const struct http_connection *connection)
 
 void http_connections_expire(struct http_connections *connections, uint64_t now_ms)
 {
-	pthread_mutex_lock(&connections->lock);
-	for (size_t i = 0; i < connections->count; i++) {
-		struct http_connection *one = connections->list[i];
+	pthread_mutex_lock(&connections->list.lock);
+	for (size_t i = 0; i < connections->list.count; i++) {
+		struct http_connection *one = connection_at(connections, i);
 		uint64_t phase = atomic_load(&one->phase),
 			 limit_ms = time_limit_ms[state_of(phase)];
 		if (limit_ms != 0 && now_ms > since_of(phase) + limit_ms && end(one, phase))
 			atomic_fetch_add(&connections->overdue, 1);
 	}
-	pthread_mutex_unlock(&connections->lock);
+	pthread_mutex_unlock(&connections->list.lock);
 }
 
 bool http_connections_are_short(struct http_connections *connections, uint64_t now_ms)
 {
 	bool are_short;
 
-	pthread_mutex_lock(&connections->lock);
+	pthread_mutex_lock(&connections->list.lock);
 	are_short = is_short(connections, now_ms);
-	pthread_mutex_unlock(&connections->lock);
+	pthread_mutex_unlock(&connections->list.lock);
 	return are_short;
-}
-
-size_t http_connections_count(struct http_connections *connections)
-{
-	size_t count;
-
-	pthread_mutex_lock(&connections->lock);
-	count = connections->count;
-	pthread_mutex_unlock(&connections->lock);
-	return count;
 }
 
 static int compare_ips(const void *a, const void *b)
@@ -247,12 +205,12 @@ uint32_t http_connections_most(struct http_connections *connections, size_t *ret
 	size_t count, run = 0;
 
 	*ret_count = 0;
-	pthread_mutex_lock(&connections->lock);
-	count = connections->count;
+	pthread_mutex_lock(&connections->list.lock);
+	count = connections->list.count;
 	ips = calloc(count + 1, sizeof *ips);
 	for (size_t i = 0; i < count && ips != NULL; i++)
-		ips[i] = connections->list[i]->ends.client_ip;
-	pthread_mutex_unlock(&connections->lock);
+		ips[i] = connections->list.entry[i]->ends.client_ip;
+	pthread_mutex_unlock(&connections->list.lock);
 	if (ips == NULL)
 		return 0;
 	qsort(ips, count, sizeof *ips, compare_ips);
@@ -265,19 +223,6 @@ uint32_t http_connections_most(struct http_connections *connections, size_t *ret
 	}
 	free(ips);
 	return most;
-}
-
-size_t http_connections_get(
-	struct http_connections *connections, struct tcp4_connection *ret_list, size_t max)
-{
-	size_t count;
-
-	pthread_mutex_lock(&connections->lock);
-	count = connections->count < max ? connections->count : max;
-	for (size_t i = 0; i < count; i++)
-		ret_list[i] = connections->list[i]->ends;
-	pthread_mutex_unlock(&connections->lock);
-	return count;
 }
 
 bool http_connections_has_unsent(int fd)
@@ -298,13 +243,13 @@ size_t http_connections_unsent(struct http_connections *connections, uint32_t lo
 {
 	size_t unsent = 0;
 
-	pthread_mutex_lock(&connections->lock);
-	for (size_t i = 0; i < connections->count; i++) {
-		const struct http_connection *connection = connections->list[i];
-		unsent += connection->ends.local_ip == local_ip &&
+	pthread_mutex_lock(&connections->list.lock);
+	for (size_t i = 0; i < connections->list.count; i++) {
+		const struct http_connection *connection = connection_at(connections, i);
+		unsent += connection->entry.ends.local_ip == local_ip &&
 			  http_connections_has_unsent(connection->fd);
 	}
-	pthread_mutex_unlock(&connections->lock);
+	pthread_mutex_unlock(&connections->list.lock);
 	return unsent;
 }
 
@@ -319,13 +264,13 @@ uint64_t http_connections_acked(int fd)
 
 void http_connections_leave(struct http_connections *connections, uint32_t local_ip)
 {
-	pthread_mutex_lock(&connections->lock);
-	for (size_t i = 0; i < connections->count; i++) {
-		struct http_connection *one = connections->list[i];
-		if (one->ends.local_ip != local_ip)
+	pthread_mutex_lock(&connections->list.lock);
+	for (size_t i = 0; i < connections->list.count; i++) {
+		struct http_connection *one = connection_at(connections, i);
+		if (one->entry.ends.local_ip != local_ip)
 			continue;
 		http_connections_enter(one, HTTP_LEAVING, 0);
 		(void)shutdown(one->fd, SHUT_RDWR);
 	}
-	pthread_mutex_unlock(&connections->lock);
+	pthread_mutex_unlock(&connections->list.lock);
 }

@@ -12,8 +12,7 @@
 #ifndef NODE_HTTP_HTTP_CONNECTIONS_H
 #define NODE_HTTP_HTTP_CONNECTIONS_H
 
-#include "proto/wire/tcp4.h"
-#include <pthread.h>
+#include "proto/host/tcp_list.h"
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -31,23 +30,19 @@ enum http_connection_state {
 
 /* Its socket is open while it is in the list. */
 struct http_connection {
-	struct tcp4_connection ends;
+	struct tcp_list_entry entry; /* first: the list holds pointers to it */
 	int fd;
 	_Atomic uint64_t phase; /* its state, and since when: see http_connections.c */
-	size_t at;              /* place in the list, under its lock */
 };
 
 struct http_connections {
-	pthread_mutex_t lock; /* of the next five */
-	struct http_connection **list;
-	size_t count, capacity;
+	struct tcp_list list;                /* its lock also protects the next two */
 	uint16_t clients[HTTP_CLIENT_SLOTS]; /* connections, by a hash of the client's address */
 	uint64_t short_ms;                   /* when places last ran short; 0: never */
 	size_t places;                       /* beyond so many, one gives way to each that comes */
 	size_t most;                         /* more are never taken; 0: no limit */
 	size_t per_client;                   /* the same for one client */
 	_Atomic uint64_t gave_way, overdue;
-	_Atomic uint64_t changes; /* grows with each that opens or closes */
 };
 
 void http_connections_init(struct http_connections *connections, size_t places);
@@ -62,8 +57,6 @@ bool http_connections_opened(
 bool http_connections_lack(struct http_connections *connections, uint64_t now_ms);
 void http_connections_closed(
 	struct http_connections *connections, const struct http_connection *closed);
-/* The same, and free it; NULL: it never came into the list. */
-void http_connections_free(struct http_connections *connections, struct http_connection *closed);
 /* From its own thread, without the list's lock: each request does it. */
 void http_connections_enter(
 	struct http_connection *connection, enum http_connection_state state, uint64_t now_ms);
@@ -73,12 +66,8 @@ bool http_connections_is_leaving(const struct http_connection *connection);
 void http_connections_expire(struct http_connections *connections, uint64_t now_ms);
 /* Did places run short in the last minute? */
 bool http_connections_are_short(struct http_connections *connections, uint64_t now_ms);
-size_t http_connections_count(struct http_connections *connections);
 /* The client that has most of them (host order; 0: there are none). */
 uint32_t http_connections_most(struct http_connections *connections, size_t *ret_count);
-/* A copy of at most `max`. Returns how many. */
-size_t http_connections_get(
-	struct http_connections *connections, struct tcp4_connection *ret_list, size_t max);
 /* How many of those at `local_ip` have bytes that their clients have not acknowledged: an answer is
  * on its way for as long as that, though it was handed to the kernel whole. */
 size_t http_connections_unsent(struct http_connections *connections, uint32_t local_ip);

@@ -6,6 +6,8 @@
  *   http_request.c      what is asked for, what is answered
  *   http_watch.c        what is told about it
  *   http_claim.c, http_relay.c   a request that sleeps for the cluster, or for another node
+ *   http_wake.c         connections that continue without a socket event
+ *   http_metrics.c      the text of /metrics
  *   http_reply.c        an answer on its way
  *   http_connections.c  who is connected, as other threads may know it
  */
@@ -19,6 +21,7 @@
 
 #include <pthread.h>
 #include <stdatomic.h>
+#include <sys/queue.h>
 
 #define HTTP_ADDRESSES_MAX 16
 #define HTTP_URI_MAX       2048
@@ -38,9 +41,9 @@ struct http_server {
 	void *ctx;
 	void (*on_event)(void *ctx, const struct event *event);
 	void *claim_ctx;
-	content_claim_cb *claim;     /* may be NULL */
-	pthread_mutex_t claims_lock; /* of the next two */
-	struct http_claim *claims;   /* those that requests have */
+	content_claim_cb *claim;        /* may be NULL */
+	pthread_mutex_t claims_lock;    /* of the next two */
+	LIST_HEAD(, http_claim) claims; /* those that requests have */
 	bool closing;
 	uint16_t port;
 	int listener[HTTP_ADDRESSES_MAX];
@@ -96,7 +99,7 @@ struct http_conn {
 	struct http_worker *worker;
 	int fd;
 	struct http_connection *listed;
-	struct http_conn *next, *previous; /* of the worker */
+	LIST_ENTRY(http_conn) all;
 	enum http_conn_state state;
 	bool sleeps;       /* until it is woken: nothing is done to it before */
 	bool gone;         /* its client, meanwhile */
@@ -108,9 +111,20 @@ struct http_conn {
 	struct http_request request;
 	struct http_reply reply;
 	struct http_relay *waiting; /* of the reply; NULL: it does not wait */
-	struct http_conn *next_due;
+	LIST_ENTRY(http_conn) due;  /* while is_due */
 	bool is_due;
-	struct http_conn *next_woken; /* under the worker's lock */
+	SLIST_ENTRY(http_conn) woken; /* under the worker's lock */
+};
+
+struct http_worker {
+	struct http_server *server;
+	pthread_t thread;
+	int epoll, bell;
+	LIST_HEAD(, http_conn) all;
+	LIST_HEAD(, http_conn) due; /* they have more to do in the next iteration */
+	pthread_mutex_t lock;       /* of the next two */
+	SLIST_HEAD(, http_conn) woken;
+	bool stop;
 };
 
 /* ---- http_worker.c */
@@ -118,6 +132,8 @@ struct http_conn {
 int http_workers_start(struct http_server *server, size_t count);
 /* Breaks off all connections; claims must be closed. */
 void http_workers_stop(struct http_server *server);
+
+/* ---- http_wake.c */
 /* The connection is served again, soon. Any thread; once for each sleep. */
 void http_conn_wake(struct http_conn *conn);
 /* The same from its own thread, for one that has more to do when others had their turn. */
@@ -169,8 +185,7 @@ void http_claim_end(struct http_server *server, struct http_claim *claim);
 /* All go on; none begins any more. */
 void http_claim_close(struct http_server *server);
 
-/* CLOCK_MONOTONIC. */
-uint64_t http_now_ms(void);
+/* ---- http_metrics.c */
 /* A copy of the metrics, to be freed; NULL: none yet. Any thread. */
 char *http_metrics_copy(struct http_server *server);
 

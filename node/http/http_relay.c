@@ -4,9 +4,10 @@
 
 #include "proto/base/mem.h"
 
+#include <stdlib.h>
+
 struct http_relay {
 	struct relay *relay;
-	struct http_conn *conn;
 	struct relay_waiter waiter;
 };
 
@@ -20,7 +21,6 @@ struct http_relay *http_relay_await(struct http_conn *conn, struct relay *relay,
 	struct http_relay *reader = mem_calloc(1, sizeof *reader);
 
 	reader->relay = relay_share(relay);
-	reader->conn = conn;
 	reader->waiter = (struct relay_waiter){.offset = at, .on_ready = on_ready, .ctx = conn};
 	conn->sleeps = true;
 	if (!relay_wait(relay, &reader->waiter))

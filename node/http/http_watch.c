@@ -1,8 +1,9 @@
 /* What is told of a request: of the files that a machine boots from, not of the copies between nodes. */
 #include "node/http/http_impl.h"
 
+#include "proto/base/clock.h"
+
 #include <stdio.h>
-#include <string.h>
 
 /* Of an answer that was broken off: what came of it, its few headers among that. A small one leaves
  * at once or not at all. */
@@ -18,19 +19,6 @@ static uint64_t sent_of(const struct http_conn *conn)
 	return sent < request->body_bytes ? sent : request->body_bytes;
 }
 
-/* Of which machine, and what of its boot. */
-static void fill(
-	struct event *event, const struct content *content, const struct content_request *asked)
-{
-	memset(event, 0, sizeof *event);
-	memcpy(event->mac, content->mac, sizeof event->mac);
-	event->mac_bytes = content->mac_bytes;
-	event->ip = asked->client_ip;
-	snprintf(event->host, sizeof event->host, "%s", content->host);
-	snprintf(event->profile, sizeof event->profile, "%s", content->profile);
-	event->stage = content->stage;
-}
-
 void http_watch_begin(struct http_conn *conn, const struct content *content,
 	const struct content_request *asked, uint64_t length)
 {
@@ -39,10 +27,9 @@ void http_watch_begin(struct http_conn *conn, const struct content *content,
 
 	if (conn->server->on_event == NULL || content->blob)
 		return;
-	fill(event, content, asked);
+	*event = content_event(content, PXE__EVENT_KIND__EVENT_HTTP_START, asked->client_ip);
 	snprintf(event->text, sizeof event->text, "%s", asked->path);
 	event->bytes = length;
-	event->kind = PXE__EVENT_KIND__EVENT_HTTP_START;
 	request->watch = HTTP_WATCH_BEGUN;
 }
 
@@ -70,7 +57,7 @@ void http_watch_end(struct http_conn *conn, enum http_sent how)
 	event->at_once = request->watch == HTTP_WATCH_BEGUN;
 	event->kind = how == HTTP_SENT_ALL ? PXE__EVENT_KIND__EVENT_HTTP_DONE
 					   : PXE__EVENT_KIND__EVENT_HTTP_FAILED;
-	event->took_ms = (uint32_t)(http_now_ms() - request->started_ms);
+	event->took_ms = (uint32_t)(clock_now_ms() - request->started_ms);
 	conn->server->on_event(conn->server->ctx, event);
 }
 
@@ -81,7 +68,7 @@ void http_watch_text(struct http_server *server, const struct content *content,
 
 	if (server->on_event == NULL)
 		return;
-	fill(&event, content, asked);
+	event = content_event(content, PXE__EVENT_KIND__EVENT_SCRIPT, asked->client_ip);
 	event.bytes = content->bytes;
 	if (content->phone_home) {
 		event.kind = PXE__EVENT_KIND__EVENT_PHONE_HOME;
@@ -91,10 +78,7 @@ void http_watch_text(struct http_server *server, const struct content *content,
 		snprintf(event.text, sizeof event.text, "%s", content->report);
 	} else if (content->kind == CONTENT_UNSOUND) {
 		event.kind = PXE__EVENT_KIND__EVENT_TEMPLATE_FAILED;
-		snprintf(event.text, sizeof event.text, "%.*s", (int)strcspn(content->text, "\n"),
-			content->text);
 	} else {
-		event.kind = PXE__EVENT_KIND__EVENT_SCRIPT;
 		snprintf(event.text, sizeof event.text, "%s", asked->path);
 	}
 	server->on_event(server->ctx, &event);

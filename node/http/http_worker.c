@@ -1,12 +1,15 @@
 /* The threads. Each waits for all listeners, and for the connections that it accepted itself: those
  * stay with it. A cold disk read blocks only its thread, which is why there are more than cores. */
 #include "node/http/http_impl.h"
+
 #include "node/log/log.h"
+#include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/host/tcp_ends.h"
 
 #include <errno.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
@@ -17,69 +20,17 @@
 #define ACCEPT_MAX 16 /* of one listener in one turn: others take the rest */
 #define SCAN_MS    1000
 
-struct http_worker {
-	struct http_server *server;
-	pthread_t thread;
-	int epoll, bell;
-	struct http_conn *first;
-	struct http_conn *due; /* they have more to do in the next turn */
-	pthread_mutex_t lock;  /* of the next two */
-	struct http_conn *woken;
-	bool stop;
-};
-
-/* ---- who goes on without an event */
-
-void http_conn_call_again(struct http_conn *conn)
-{
-	if (conn->is_due)
-		return;
-	conn->is_due = true;
-	conn->next_due = conn->worker->due;
-	conn->worker->due = conn;
-}
-
-static void forget_due(struct http_conn *conn)
-{
-	struct http_conn **at = &conn->worker->due;
-
-	while (*at != NULL && *at != conn)
-		at = &(*at)->next_due;
-	if (*at != NULL)
-		*at = conn->next_due;
-}
-
-/* Who wakes the first one rings. */
-void http_conn_wake(struct http_conn *conn)
-{
-	struct http_worker *worker = conn->worker;
-	const uint64_t one = 1;
-
-	pthread_mutex_lock(&worker->lock);
-	if (worker->woken == NULL)
-		(void)!write(worker->bell, &one, sizeof one);
-	conn->next_woken = worker->woken;
-	worker->woken = conn;
-	pthread_mutex_unlock(&worker->lock);
-}
-
 /* ---- connections come and go */
 
 static void close_conn(struct http_conn *conn)
 {
-	struct http_worker *worker = conn->worker;
-
 	http_conn_fini(conn);
 	if (conn->is_due)
-		forget_due(conn);
-	http_connections_free(&conn->server->connections, conn->listed);
+		LIST_REMOVE(conn, due);
+	http_connections_closed(&conn->server->connections, conn->listed);
+	free(conn->listed);
 	close(conn->fd);
-	if (conn->next != NULL)
-		conn->next->previous = conn->previous;
-	if (conn->previous != NULL)
-		conn->previous->next = conn->next;
-	else
-		worker->first = conn->next;
+	LIST_REMOVE(conn, all);
 	free(conn);
 }
 
@@ -97,7 +48,7 @@ static struct http_connection *enlist(struct http_server *server, int fd, uint64
 	if (listed == NULL)
 		return NULL;
 	listed->fd = fd;
-	if (!tcp_ends_get(fd, &listed->ends) ||
+	if (!tcp_ends_get(fd, &listed->entry.ends) ||
 		!http_connections_opened(&server->connections, listed, now_ms)) {
 		free(listed);
 		return NULL;
@@ -121,10 +72,7 @@ static void begin_conn(struct http_worker *worker, int fd, uint64_t now_ms)
 	conn->worker = worker;
 	conn->fd = fd;
 	conn->moved_ms = now_ms;
-	conn->next = worker->first;
-	if (conn->next != NULL)
-		conn->next->previous = conn;
-	worker->first = conn;
+	LIST_INSERT_HEAD(&worker->all, conn, all);
 	event.data.ptr = conn;
 	if (epoll_ctl(worker->epoll, EPOLL_CTL_ADD, fd, &event) != 0)
 		close_conn(conn);
@@ -202,11 +150,11 @@ static void wake_up(struct http_worker *worker, uint64_t now_ms)
 	struct http_conn *conn, *next;
 
 	pthread_mutex_lock(&worker->lock);
-	conn = worker->woken;
-	worker->woken = NULL;
+	conn = SLIST_FIRST(&worker->woken);
+	SLIST_INIT(&worker->woken);
 	pthread_mutex_unlock(&worker->lock);
 	for (; conn != NULL; conn = next) {
-		next = conn->next_woken; /* it may sleep again at once */
+		next = SLIST_NEXT(conn, woken); /* it may sleep again at once */
 		conn->sleeps = false;
 		go_on(conn, now_ms);
 	}
@@ -214,11 +162,11 @@ static void wake_up(struct http_worker *worker, uint64_t now_ms)
 
 static void serve_due(struct http_worker *worker, uint64_t now_ms)
 {
-	struct http_conn *conn = worker->due, *next;
+	struct http_conn *conn = LIST_FIRST(&worker->due), *next;
 
-	worker->due = NULL;
+	LIST_INIT(&worker->due);
 	for (; conn != NULL; conn = next) {
-		next = conn->next_due;
+		next = LIST_NEXT(conn, due);
 		conn->is_due = false;
 		if (!conn->sleeps)
 			go_on(conn, now_ms);
@@ -228,8 +176,8 @@ static void serve_due(struct http_worker *worker, uint64_t now_ms)
 /* Those of whom nothing is heard, for too long. */
 static void end_overdue(struct http_worker *worker, uint64_t now_ms)
 {
-	for (struct http_conn *conn = worker->first, *next; conn != NULL; conn = next) {
-		next = conn->next;
+	for (struct http_conn *conn = LIST_FIRST(&worker->all), *next; conn != NULL; conn = next) {
+		next = LIST_NEXT(conn, all);
 		if (http_conn_is_overdue(conn, now_ms))
 			close_conn(conn);
 		else if (conn->state == HTTP_CONN_BODY)
@@ -251,12 +199,12 @@ static void *run(void *ctx)
 {
 	struct http_worker *worker = ctx;
 	struct epoll_event events[EVENTS_MAX];
-	uint64_t scanned_ms = http_now_ms();
+	uint64_t scanned_ms = clock_now_ms();
 
 	while (!is_stopped(worker)) {
 		int count = epoll_wait(
-			worker->epoll, events, EVENTS_MAX, worker->due != NULL ? 0 : SCAN_MS);
-		uint64_t now_ms = http_now_ms();
+			worker->epoll, events, EVENTS_MAX, LIST_EMPTY(&worker->due) ? SCAN_MS : 0);
+		uint64_t now_ms = clock_now_ms();
 		for (int i = 0; i < count; i++)
 			on_event(worker, &events[i], now_ms);
 		wake_up(worker, now_ms);
@@ -266,8 +214,8 @@ static void *run(void *ctx)
 			end_overdue(worker, now_ms);
 		}
 	}
-	while (worker->first != NULL)
-		close_conn(worker->first);
+	while (!LIST_EMPTY(&worker->all))
+		close_conn(LIST_FIRST(&worker->all));
 	return NULL;
 }
 
@@ -320,14 +268,12 @@ int http_workers_start(struct http_server *server, size_t count)
 
 void http_workers_stop(struct http_server *server)
 {
-	const uint64_t one = 1;
-
 	for (size_t i = 0; i < server->worker_count; i++) {
 		struct http_worker *worker = &server->worker[i];
 		pthread_mutex_lock(&worker->lock);
 		worker->stop = true;
 		pthread_mutex_unlock(&worker->lock);
-		(void)!write(worker->bell, &one, sizeof one);
+		(void)eventfd_write(worker->bell, 1);
 	}
 	for (size_t i = 0; i < server->worker_count; i++) {
 		pthread_join(server->worker[i].thread, NULL);

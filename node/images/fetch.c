@@ -1,12 +1,12 @@
 #include "node/images/fetch_impl.h"
 
+#include "proto/base/clock.h"
+#include "proto/base/strbuf.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
-
-#define FETCH_BUFFER_BYTES (256l << 10)
 
 /* One request to one source. */
 struct transfer {
@@ -19,14 +19,6 @@ struct transfer {
 	int disk_error;    /* of an append */
 	bool is_last;      /* of the sources */
 };
-
-uint64_t fetch_now_us(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
-}
 
 static void tell_bytes(const struct transfer *transfer)
 {
@@ -69,30 +61,6 @@ static int on_progress(
 	(void)upload_total;
 	(void)upload_now;
 	return transfer->fetch->stop != NULL && atomic_load(transfer->fetch->stop);
-}
-
-void fetch_set_options(const struct fetch *fetch, CURL *curl, const char *base_url, bool is_borne)
-{
-	char url[FETCH_URL_BYTES + 96];
-	int used = snprintf(url, sizeof url, "%s/blob/", base_url);
-
-	for (size_t i = 0; i < 32; i++)
-		used += snprintf(url + used, sizeof url - (size_t)used, "%02x", fetch->sha256[i]);
-	if (fetch->query != NULL)
-		snprintf(url + used, sizeof url - (size_t)used, "?%s", fetch->query);
-	curl_easy_reset(curl);
-	curl_easy_setopt(curl, CURLOPT_URL, url);
-	curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http");
-	curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
-	curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-	curl_easy_setopt(curl, CURLOPT_FAILONERROR, 1L);
-	curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, FETCH_BUFFER_BYTES);
-	curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS,
-		(long)(fetch->connect_ms > 0 ? fetch->connect_ms : 3000));
-	curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT,
-		fetch->slow_bytes > 1024 && !is_borne ? (long)fetch->slow_bytes : 1024L);
-	curl_easy_setopt(
-		curl, CURLOPT_LOW_SPEED_TIME, (long)(fetch->silence_s > 0 ? fetch->silence_s : 10));
 }
 
 static void set_options(struct transfer *transfer, const char *base_url)
@@ -141,22 +109,13 @@ static int begin(struct transfer *transfer)
 static int judge(struct transfer *transfer, CURLcode code, const char *base_url, char *ret_error,
 	size_t error_bytes)
 {
-	long status = 0;
-
-	if (code == CURLE_ABORTED_BY_CALLBACK) {
-		snprintf(ret_error, error_bytes, "the node is stopping");
-		return -ECANCELED;
-	}
-	if (transfer->disk_error != 0 && transfer->disk_error != -EBADMSG) {
-		snprintf(ret_error, error_bytes, "%s", strerror(-transfer->disk_error));
-		return transfer->disk_error;
-	}
-	curl_easy_getinfo(transfer->curl, CURLINFO_RESPONSE_CODE, &status);
-	snprintf(ret_error, error_bytes, "%s: %s (HTTP %ld)", base_url,
-		code == CURLE_OK || transfer->disk_error == -EBADMSG
-			? "the bytes are not what was asked for"
-			: curl_easy_strerror(code),
-		status);
+	if (code == CURLE_ABORTED_BY_CALLBACK)
+		return error_set(-ECANCELED, ret_error, error_bytes, "the node is stopping");
+	if (transfer->disk_error != 0 && transfer->disk_error != -EBADMSG)
+		return error_set(transfer->disk_error, ret_error, error_bytes, "%s",
+			strerror(-transfer->disk_error));
+	fetch_explain(transfer->curl, base_url, transfer->disk_error == -EBADMSG ? CURLE_OK : code,
+		ret_error, error_bytes);
 	return 0;
 }
 
@@ -177,7 +136,7 @@ static int finish(struct transfer *transfer)
 static CURLcode perform(struct transfer *transfer, const char *base_url, uint64_t *received)
 {
 	const struct fetch *fetch = transfer->fetch;
-	uint64_t start_us = fetch_now_us();
+	uint64_t start_us = clock_now_us();
 	CURLcode code;
 
 	transfer->received = transfer->skip = 0;
@@ -189,7 +148,7 @@ static CURLcode perform(struct transfer *transfer, const char *base_url, uint64_
 	*received += transfer->received;
 	if (fetch->on_source != NULL) {
 		fetch->on_source(fetch->ctx, base_url, transfer->received,
-			(fetch_now_us() - start_us) / 1000,
+			(clock_now_us() - start_us) / 1000,
 			code != CURLE_OK && code != CURLE_ABORTED_BY_CALLBACK);
 	}
 	return code;
@@ -198,7 +157,7 @@ static CURLcode perform(struct transfer *transfer, const char *base_url, uint64_
 static void explain(int err, const char *who, char *ret_error, size_t error_bytes)
 {
 	snprintf(ret_error, error_bytes, "%s: %s", who,
-		err == -EBADMSG ? "the bytes are not what was asked for" : strerror(-err));
+		err == -EBADMSG ? FETCH_WRONG_DATA : strerror(-err));
 }
 
 /* 1: the blob is there; 0: try the next source; negative errno: give up. */

@@ -6,10 +6,19 @@
 #include "node/images/fetch.h"
 #include <curl/curl.h>
 
-uint64_t fetch_now_us(void);
+#define FETCH_WRONG_DATA "the bytes are not what was asked for"
+
+/* ---- fetch_curl.c */
+void fetch_set_common(CURL *curl);
+/* `query` may be NULL. */
+void fetch_set_url(CURL *curl, const char *base_url, const uint8_t sha256[32], const char *query);
 /* All but what becomes of the bytes, and which of them are asked for. is_borne: however slow. */
 void fetch_set_options(const struct fetch *fetch, CURL *curl, const char *base_url, bool is_borne);
+/* Describes a failed request. CURLE_OK: the response had the wrong data. */
+void fetch_explain(
+	CURL *curl, const char *base_url, CURLcode code, char *ret_error, size_t error_bytes);
 
+/* ---- fetch_wide.c */
 /* Several sources bring the blob from *have on, which goes up. 1: all of it is written, none is
  * proved; 0: no source is left; negative errno. ret_error: as fetch_run(), when it is not 1. */
 int fetch_wide(const struct fetch *fetch, struct blob_writer *writer, uint64_t *have,

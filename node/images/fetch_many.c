@@ -1,15 +1,10 @@
 #include "node/images/fetch_many.h"
 
-#include "proto/base/text.h"
+#include "node/images/fetch_impl.h"
+#include "proto/base/mem.h"
 
 #include <assert.h>
-#include <curl/curl.h>
 #include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#define MANY_BUFFER_BYTES (256l << 10)
 
 /* The one that comes now. */
 struct arriving {
@@ -32,26 +27,10 @@ static size_t on_data(char *data, size_t size, size_t count, void *ctx)
 
 static void set_options(CURL *curl, struct arriving *arriving)
 {
-	curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http");
-	curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
-	curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-	curl_easy_setopt(curl, CURLOPT_FAILONERROR, 1L);
-	curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, MANY_BUFFER_BYTES);
-	curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, 3000L);
+	fetch_set_common(curl);
 	curl_easy_setopt(curl, CURLOPT_TIMEOUT, 10L);
 	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_data);
 	curl_easy_setopt(curl, CURLOPT_WRITEDATA, arriving);
-}
-
-static bool get(
-	CURL *curl, const char *base_url, const uint8_t sha256[32], const struct arriving *arriving)
-{
-	char url[FETCH_URL_BYTES + 80], digits[65];
-
-	snprintf(url, sizeof url, "%s/blob/%s", base_url,
-		text_hex_format(sha256, 32, digits, sizeof digits));
-	curl_easy_setopt(curl, CURLOPT_URL, url);
-	return curl_easy_perform(curl) == CURLE_OK && arriving->left == 0;
 }
 
 /* Those that another one writes just now are left to fetch.h, which waits for it. */
@@ -59,12 +38,10 @@ static size_t get_all(struct blob_store *blobs, const char *base_url, struct blo
 	size_t count, const atomic_bool *stop, struct blob_writer **ret_writers, size_t *ret_from)
 {
 	struct arriving arriving = {0};
-	CURL *curl = curl_easy_init();
+	CURL *curl = mem_check(curl_easy_init());
 	bool goes_on = true;
 	size_t came = 0;
 
-	if (curl == NULL)
-		abort();
 	set_options(curl, &arriving);
 	for (size_t i = 0; i < count && goes_on && !atomic_load(stop); i++) {
 		uint64_t bytes;
@@ -77,7 +54,8 @@ static size_t get_all(struct blob_store *blobs, const char *base_url, struct blo
 		if (files[i].error != 0)
 			continue;
 		arriving.left = files[i].bytes;
-		goes_on = get(curl, base_url, files[i].sha256, &arriving);
+		fetch_set_url(curl, base_url, files[i].sha256, NULL);
+		goes_on = curl_easy_perform(curl) == CURLE_OK && arriving.left == 0;
 		if (goes_on) {
 			ret_from[came] = i;
 			ret_writers[came++] = arriving.writer;

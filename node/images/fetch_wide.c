@@ -2,7 +2,11 @@
  * an HTTP range, all on one curl multi handle. Whoever was overtaken may send to the end: who
  * breaks off makes the source doubt its disk (blob_suspect()). */
 #include "node/images/fetch_impl.h"
+
 #include "node/images/pieces.h"
+#include "proto/base/clock.h"
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -49,7 +53,7 @@ static int write_next(struct wide *wide, const void *data, size_t bytes)
 
 	if (err != 0)
 		return err;
-	pieces_wrote(&wide->pieces, bytes, fetch_now_us() / 1000);
+	pieces_wrote(&wide->pieces, bytes, clock_now_ms());
 	if (fetch->on_bytes != NULL)
 		fetch->on_bytes(fetch->ctx, wide->pieces.written);
 	return 0;
@@ -114,12 +118,10 @@ static void begin(struct wide *wide, struct request *request, const char *base_u
 	char range[48];
 
 	if (request->curl == NULL)
-		request->curl = curl_easy_init();
-	if (request->curl == NULL)
-		abort();
+		request->curl = mem_check(curl_easy_init());
 	request->wide = wide;
 	request->at = request->range.from;
-	request->start_us = fetch_now_us();
+	request->start_us = clock_now_us();
 	snprintf(request->base_url, sizeof request->base_url, "%s", base_url);
 	snprintf(range, sizeof range, "%" PRIu64 "-%" PRIu64, request->range.from,
 		request->range.to - 1);
@@ -137,7 +139,7 @@ static void begin(struct wide *wide, struct request *request, const char *base_u
 static void end(struct wide *wide, struct request *request, bool failed)
 {
 	const struct fetch *fetch = wide->fetch;
-	uint64_t took_ms = (fetch_now_us() - request->start_us) / 1000;
+	uint64_t took_ms = (clock_now_us() - request->start_us) / 1000;
 
 	curl_multi_remove_handle(wide->multi, request->curl);
 	pieces_end(&wide->pieces, &request->range, took_ms, request->at == request->range.to);
@@ -152,16 +154,11 @@ static void end(struct wide *wide, struct request *request, bool failed)
 static void on_done(struct wide *wide, struct request *request, CURLcode code)
 {
 	bool failed = code != CURLE_OK || request->at < request->range.to;
-	long status = 0;
 
-	if (failed) {
-		curl_easy_getinfo(request->curl, CURLINFO_RESPONSE_CODE, &status);
-		snprintf(wide->error, wide->error_bytes, "%s: %s (HTTP %ld)", request->base_url,
-			code == CURLE_OK || code == CURLE_WRITE_ERROR
-				? "the bytes are not what was asked for"
-				: curl_easy_strerror(code),
-			status);
-	}
+	if (failed)
+		fetch_explain(request->curl, request->base_url,
+			code == CURLE_WRITE_ERROR ? CURLE_OK : code, wide->error,
+			wide->error_bytes);
 	end(wide, request, failed && wide->disk_error == 0);
 }
 
@@ -188,7 +185,7 @@ static void begin_more(struct wide *wide)
 		const char *base_url;
 		if (request->base_url[0] != '\0')
 			continue;
-		if (!pieces_next(&wide->pieces, fetch_now_us() / 1000, &request->range))
+		if (!pieces_next(&wide->pieces, clock_now_ms(), &request->range))
 			return;
 		base_url = fetch->choose(fetch->ctx, wide->running == 0);
 		if (base_url == NULL)
@@ -209,14 +206,12 @@ static int run(struct wide *wide)
 		curl_multi_poll(wide->multi, NULL, 0, WIDE_POLL_MS, NULL);
 		curl_multi_perform(wide->multi, &unused);
 		end_those_done(wide);
-		if (wide->disk_error != 0) {
-			snprintf(wide->error, wide->error_bytes, "%s", strerror(-wide->disk_error));
-			return wide->disk_error;
-		}
-		if (fetch->stop != NULL && atomic_load(fetch->stop)) {
-			snprintf(wide->error, wide->error_bytes, "the node is stopping");
-			return -ECANCELED;
-		}
+		if (wide->disk_error != 0)
+			return error_set(wide->disk_error, wide->error, wide->error_bytes, "%s",
+				strerror(-wide->disk_error));
+		if (fetch->stop != NULL && atomic_load(fetch->stop))
+			return error_set(
+				-ECANCELED, wide->error, wide->error_bytes, "the node is stopping");
 	}
 	return 1;
 }
@@ -226,15 +221,13 @@ int fetch_wide(const struct fetch *fetch, struct blob_writer *writer, uint64_t *
 {
 	struct wide wide = {.fetch = fetch,
 		.writer = writer,
-		.multi = curl_multi_init(),
+		.multi = mem_check(curl_multi_init()),
 		.error = ret_error,
 		.error_bytes = error_bytes};
-	uint8_t *memory = malloc(PIECES_MEMORY);
+	uint8_t *memory = mem_alloc(PIECES_MEMORY);
 	int result;
 
 	assert(fetch->choose != NULL);
-	if (wide.multi == NULL || memory == NULL)
-		abort();
 	pieces_init(&wide.pieces, *have, fetch->bytes, memory);
 	result = run(&wide);
 	for (size_t i = 0; i < WIDE_REQUESTS_MAX; i++) {

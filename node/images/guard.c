@@ -1,5 +1,6 @@
 #include "node/images/guard.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -30,15 +31,14 @@ struct image_guard {
 	uint8_t (*referred)[32];
 	size_t referred_count;
 	struct guard_pin *pins;
-	size_t pin_count, pin_room;
+	size_t pin_count;
 };
 
 struct image_guard *image_guard_new(void)
 {
-	struct image_guard *guard = calloc(1, sizeof *guard);
+	struct image_guard *guard = mem_calloc(1, sizeof *guard);
 
-	if (guard == NULL || pthread_mutex_init(&guard->lock, NULL) != 0)
-		abort();
+	pthread_mutex_init(&guard->lock, NULL);
 	return guard;
 }
 
@@ -59,15 +59,6 @@ void image_guard_free(struct image_guard *guard)
 static int compare_hash(const void *a, const void *b)
 {
 	return memcmp(a, b, 32);
-}
-
-static void *copy_hashes(const uint8_t (*sha256)[32], size_t count)
-{
-	void *copy = mem_alloc((count + 1) * 32);
-
-	if (count > 0)
-		memcpy(copy, sha256, count * 32);
-	return copy;
 }
 
 /* ---- lists; under the lock */
@@ -125,7 +116,7 @@ static void drop_lists(struct image_guard *guard, uint64_t now_ms)
 void image_guard_refer_lists(
 	struct image_guard *guard, const uint8_t (*digest)[32], size_t count, uint64_t now_ms)
 {
-	void *copy = copy_hashes(digest, count);
+	void *copy = mem_dup(digest, count * 32);
 
 	pthread_mutex_lock(&guard->lock);
 	free(guard->list_digests);
@@ -145,9 +136,7 @@ void image_guard_add_list(struct image_guard *guard, const uint8_t digest[32],
 	pthread_mutex_lock(&guard->lock);
 	list = list_of(guard, digest);
 	if (list == NULL) {
-		guard->lists =
-			mem_realloc(guard->lists, guard->list_count + 1, sizeof *guard->lists);
-		list = &guard->lists[guard->list_count++];
+		list = ARRAY_APPEND(guard->lists, guard->list_count);
 		*list = (struct guard_list){.sha256 = sha256, .count = count};
 		memcpy(list->digest, digest, 32);
 		sha256 = NULL;
@@ -202,24 +191,16 @@ void image_guard_pin(struct image_guard *guard, const uint8_t sha256[32], uint64
 		if (guard->pins[place].until_ms < until_ms)
 			guard->pins[place].until_ms = until_ms;
 	} else {
-		if (guard->pin_count == guard->pin_room) {
-			guard->pin_room = guard->pin_room * 2 + 64;
-			guard->pins = realloc(guard->pins, guard->pin_room * sizeof *guard->pins);
-			if (guard->pins == NULL)
-				abort();
-		}
-		memmove(guard->pins + place + 1, guard->pins + place,
-			(guard->pin_count - place) * sizeof *guard->pins);
+		ARRAY_INSERT(guard->pins, guard->pin_count, place);
 		memcpy(guard->pins[place].sha256, sha256, 32);
 		guard->pins[place].until_ms = until_ms;
-		guard->pin_count++;
 	}
 	pthread_mutex_unlock(&guard->lock);
 }
 
 void image_guard_refer(struct image_guard *guard, const uint8_t (*sha256)[32], size_t count)
 {
-	uint8_t(*copy)[32] = copy_hashes(sha256, count), (*old)[32];
+	uint8_t(*copy)[32] = mem_dup(sha256, count * 32), (*old)[32];
 
 	assert(guard != NULL && (sha256 != NULL || count == 0));
 	qsort(copy, count, 32, compare_hash);
@@ -242,9 +223,7 @@ static bool holds(struct image_guard *guard, const uint8_t sha256[32], uint64_t 
 	if (pin_is_at(guard, place, sha256)) {
 		if (guard->pins[place].until_ms > now_ms)
 			return true;
-		guard->pin_count--;
-		memmove(guard->pins + place, guard->pins + place + 1,
-			(guard->pin_count - place) * sizeof *guard->pins);
+		ARRAY_REMOVE(guard->pins, guard->pin_count, place);
 	}
 	return guard->referred_count > 0 &&
 	       bsearch(sha256, guard->referred, guard->referred_count, 32, compare_hash) != NULL;

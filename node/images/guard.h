@@ -28,10 +28,10 @@ void image_guard_refer_lists(
 	struct image_guard *guard, const uint8_t (*digest)[32], size_t count, uint64_t now_ms);
 /* What the list of this digest names, and it: held for as long as the version is referred to, and
  * until until_ms. The array is taken over and put in order. */
-/* Is it known what the list names? */
-bool image_guard_has_list(struct image_guard *guard, const uint8_t digest[32]);
 void image_guard_add_list(struct image_guard *guard, const uint8_t digest[32],
 	uint8_t (*sha256)[32], size_t count, uint64_t until_ms);
+/* Is it known what the list names? */
+bool image_guard_has_list(struct image_guard *guard, const uint8_t digest[32]);
 bool image_guard_holds(struct image_guard *guard, const uint8_t sha256[32], uint64_t now_ms);
 /* Remove the blob unless it is held. 1 removed, 0 held, or negative errno of blob_remove(). */
 int image_guard_remove(struct image_guard *guard, struct blob_store *blobs,

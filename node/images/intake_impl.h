@@ -1,11 +1,14 @@
-/* node/images/intake_impl.h: the intake's parts: intake.c and intake_files.c on the loop,
- * intake_work.c and intake_list.c on workers; intake_blobs.c finds the blobs that are being pushed. */
+/* node/images/intake_impl.h: the intake's parts. intake.c and intake_op.c run on the loop;
+ * intake_work.c, intake_list.c and intake_store.c run on workers. */
 #ifndef NODE_IMAGES_INTAKE_IMPL_H
 #define NODE_IMAGES_INTAKE_IMPL_H
 
 #include "node/images/intake.h"
+#include "proto/base/hash_table.h"
+#include "proto/base/strbuf.h"
 
 #include <stdbool.h>
+#include <sys/queue.h>
 
 #define INTAKE_PIN_MS    (60 * 60 * 1000)
 #define INTAKE_QUEUE_MAX 64 /* chunks of one blob that wait */
@@ -16,7 +19,7 @@ struct intake_op {
 	uv_work_t work;
 	struct image_intake *intake;
 	enum intake_kind kind;
-	struct intake_op *next; /* in its blob's queue; of a batch */
+	STAILQ_ENTRY(intake_op) link; /* in its blob's queue; of a batch */
 	void *ctx;
 	union {
 		image_intake_begin_cb *begin;
@@ -56,10 +59,9 @@ struct intake_blob {
 	uint64_t bytes, have, heard_ms;
 	struct blob_writer *writer;
 	bool working, complete;
-	struct intake_op *head, *tail;
+	STAILQ_HEAD(, intake_op) queue;
 	unsigned queued;
-	size_t place;             /* in intake->blobs */
-	struct intake_blob *same; /* the next in its bucket */
+	LIST_ENTRY(intake_blob) link;
 };
 
 struct image_intake {
@@ -67,38 +69,31 @@ struct image_intake {
 	uv_timer_t sweep;
 	unsigned references; /* ops and the timer */
 	bool closing;
-	struct intake_blob **blobs, **buckets; /* as many of each */
-	size_t blob_count, blob_room;          /* a power of two */
-	struct intake_op *whole, **whole_end;  /* files that are whole wait for the next batch */
-	unsigned batches;                      /* at workers */
+	LIST_HEAD(, intake_blob) blobs;
+	struct hash_table by_hash;      /* the same blobs */
+	STAILQ_HEAD(, intake_op) whole; /* files that are whole wait for the next batch */
+	unsigned batches;               /* at workers */
 };
 
-uint64_t intake_now_ms(void);
-void intake_work_run(uv_work_t *request);
+/* Sets the op's error, and its message from a format and arguments. */
+#define INTAKE_FAIL(op, code, ...)                                                                 \
+	((op)->error = error_set((code), (op)->message, sizeof((op)->message), __VA_ARGS__))
 
-/* ---- intake.c */
+/* ---- intake_op.c */
+/* The op holds a reference to the intake until its callback has been called. */
 struct intake_op *intake_op_new(struct image_intake *intake, enum intake_kind kind, void *ctx);
-void intake_op_start(struct intake_op *op);  /* to a worker */
-void intake_op_finish(struct intake_op *op); /* call back; it is gone then */
-void intake_cancel_if_closing(struct intake_op *op);
-/* The blob's next op, or, once it is complete, its end. */
-void intake_blob_next(struct image_intake *intake, struct intake_blob *blob);
+/* Hands the op to a worker. */
+void intake_op_start(struct intake_op *op);
+/* The same for an op with `files`, which may have to wait for the next batch. */
+void intake_add_to_batch(struct intake_op *op);
+struct intake_blob *intake_blob_of(const struct image_intake *intake, const uint8_t sha256[32]);
+void intake_blob_forget(struct image_intake *intake, struct intake_blob *blob);
 void intake_unreference(struct image_intake *intake);
 
-/* ---- intake_files.c */
-/* A DATA op whose `data` is all of a file that nobody writes. */
-void intake_files_add(struct intake_op *op, const uint8_t *data);
-/* The worker is done with these. */
-void intake_files_after(struct intake_op *first);
+/* ---- intake_work.c */
+void intake_work_run(uv_work_t *request);
 
-/* ---- intake_blobs.c */
-struct intake_blob *intake_blob_of(const struct image_intake *intake, const uint8_t sha256[32]);
-/* It must not be there. */
-struct intake_blob *intake_blob_add(struct image_intake *intake, const uint8_t sha256[32]);
-void intake_blob_forget(struct image_intake *intake, struct intake_blob *blob);
-
-/* ---- intake_work.c, for intake_list.c */
-void intake_fail(struct intake_op *op, int error, const char *what);
+/* ---- intake_store.c */
 bool intake_is_here(const struct intake_op *op, const uint8_t sha256[32], uint64_t bytes);
 /* Is it here now, or was it made, as an empty file has no bytes to send? */
 bool intake_have(const struct intake_op *op, const uint8_t sha256[32], uint64_t bytes);

@@ -2,10 +2,12 @@
  * that it names are compared with the store part by part, so that no answer grows with the image.
  */
 #include "node/images/intake_impl.h"
+
 #include "node/images/version_list.h"
+#include "proto/base/clock.h"
+#include "proto/base/mem.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -21,17 +23,10 @@ static int compare_named(const void *a, const void *b)
 	return memcmp(((const struct named *)a)->sha256, ((const struct named *)b)->sha256, 32);
 }
 
-static void *must(void *memory)
-{
-	if (memory == NULL)
-		abort();
-	return memory;
-}
-
 /* What the text names, by hash; NULL: it is no sound list of this version. */
 static struct named *read_named(const Pxe__ImageVersion *version, const char *text)
 {
-	struct named *named = must(calloc(version->list_files, sizeof *named));
+	struct named *named = mem_calloc(version->list_files, sizeof *named);
 	struct manifest_list list = {text, version->list_bytes};
 	struct manifest_order order = {.count = 0};
 	struct manifest_file file;
@@ -56,12 +51,12 @@ static struct named *read_named(const Pxe__ImageVersion *version, const char *te
 static void hold(const struct intake_op *op, const struct named *named)
 {
 	size_t count = op->version->list_files;
-	uint8_t(*sha256)[32] = must(calloc(count, sizeof *sha256));
+	uint8_t(*sha256)[32] = mem_calloc(count, sizeof *sha256);
 
 	for (size_t i = 0; i < count; i++)
 		memcpy(sha256[i], named[i].sha256, 32);
 	image_guard_add_list(op->intake->config.guard, op->version->digest.data, sha256, count,
-		intake_now_ms() + INTAKE_PIN_MS);
+		clock_now_ms() + INTAKE_PIN_MS);
 }
 
 /* The whole list, judged, and held from now on. Heap; NULL: the op says why, or the list is what is
@@ -75,13 +70,13 @@ static struct named *open_list(struct intake_op *op)
 	if (err == -ENOENT)
 		return NULL;
 	if (err != 0) {
-		intake_fail(op, err, "the list of the image's files cannot be read: push again");
+		INTAKE_FAIL(op, err, "the list of the image's files cannot be read: push again");
 		return NULL;
 	}
 	named = read_named(op->version, text);
 	free(text);
 	if (named == NULL)
-		intake_fail(op, -EINVAL,
+		INTAKE_FAIL(op, -EINVAL,
 			"the list of the image's files is not valid: pxectl and node differ in "
 			"version?");
 	else
@@ -118,8 +113,8 @@ static void compare_part(struct intake_op *op, const char *text, size_t bytes)
 	struct manifest_file file;
 	int result;
 
-	op->missing = must(calloc(bytes / 64 + 1, sizeof *op->missing));
-	op->missing_bytes = must(calloc(bytes / 64 + 1, sizeof *op->missing_bytes));
+	op->missing = mem_calloc(bytes / 64 + 1, sizeof *op->missing);
+	op->missing_bytes = mem_calloc(bytes / 64 + 1, sizeof *op->missing_bytes);
 	while ((result = manifest_list_next(&list, &file)) == 1)
 		if (!intake_have(op, file.sha256, file.bytes))
 			add_missing(op, file.sha256, file.bytes);
@@ -127,13 +122,13 @@ static void compare_part(struct intake_op *op, const char *text, size_t bytes)
 	if (op->list_next == op->version->list_bytes)
 		op->list_next = 0;
 	if (result != 0 || bytes == 0)
-		intake_fail(op, -EINVAL, "the request names no line of the list: push again");
+		INTAKE_FAIL(op, -EINVAL, "the request names no line of the list: push again");
 }
 
 static void ask_for_list(struct intake_op *op)
 {
-	op->missing = must(calloc(1, sizeof *op->missing));
-	op->missing_bytes = must(calloc(1, sizeof *op->missing_bytes));
+	op->missing = mem_calloc(1, sizeof *op->missing);
+	op->missing_bytes = mem_calloc(1, sizeof *op->missing_bytes);
 	add_missing(op, op->version->digest.data, op->version->list_bytes);
 	intake_check_room(op, op->version->list_bytes);
 }
@@ -147,8 +142,7 @@ static bool is_sound(struct intake_op *op)
 		version->list_bytes <= (uint64_t)MANIFEST_MANY_MAX * MANIFEST_LINE_MAX &&
 		!manifest_name_is_taken(version->image))
 		return true;
-	op->error = -EINVAL;
-	snprintf(op->message, sizeof op->message,
+	INTAKE_FAIL(op, -EINVAL,
 		"an image has a name that means nothing else in URLs, and at most %d files",
 		MANIFEST_MANY_MAX);
 	return false;
@@ -164,8 +158,8 @@ void intake_list_run(struct intake_op *op)
 
 	if (!is_sound(op))
 		return;
-	image_guard_pin(op->intake->config.guard, op->version->digest.data,
-		intake_now_ms() + INTAKE_PIN_MS);
+	image_guard_pin(
+		op->intake->config.guard, op->version->digest.data, clock_now_ms() + INTAKE_PIN_MS);
 	if (op->list_at == 0) {
 		named = open_list(op);
 		if (named == NULL && op->error == 0)
@@ -181,7 +175,7 @@ void intake_list_run(struct intake_op *op)
 	err = version_list_read_part(
 		op->intake->config.blobs, op->version, op->list_at, LIST_PART_BYTES, &text, &bytes);
 	if (err != 0) {
-		intake_fail(op, err, "the list of the image's files is not here: push again");
+		INTAKE_FAIL(op, err, "the list of the image's files is not here: push again");
 		return;
 	}
 	compare_part(op, text, bytes);
@@ -200,9 +194,7 @@ void intake_list_commit(struct intake_op *op)
 		lacking = count_lacking(op, named, &bytes);
 	free(named);
 	if (lacking > 0) {
-		op->error = -ENOENT;
-		snprintf(op->message, sizeof op->message,
-			"%zu of %u files are not here: push again", lacking,
+		INTAKE_FAIL(op, -ENOENT, "%zu of %u files are not here: push again", lacking,
 			op->version->list_files);
 	}
 }

@@ -1,30 +1,20 @@
 /* What the intake does on workers: compare a file list with the store, write chunks, prove a
  * version. */
 #include "node/images/intake_impl.h"
-#include "proto/base/array.h"
+
+#include "proto/base/clock.h"
+#include "proto/base/mem.h"
+#include "proto/base/sha256.h"
 #include "proto/msg/manifest.h"
 
 #include <errno.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-uint64_t intake_now_ms(void)
-{
-	return uv_hrtime() / 1000000;
-}
-
-void intake_fail(struct intake_op *op, int error, const char *what)
-{
-	op->error = error;
-	snprintf(op->message, sizeof op->message, "%s", what);
-}
 
 /* The version's name must be the hash of its list. A missing name is accepted by begin. */
 static bool check_digest(struct intake_op *op, bool needed)
 {
-	struct blob_hash *hash;
 	uint8_t digest[32];
 	size_t bytes;
 	char *text;
@@ -32,41 +22,18 @@ static bool check_digest(struct intake_op *op, bool needed)
 	if (op->version->digest.len == 0 && !needed)
 		return true;
 	if (manifest_text(op->version, &text, &bytes) != 0) {
-		intake_fail(op, -EINVAL, "the file list is not valid");
+		INTAKE_FAIL(op, -EINVAL, "the file list is not valid");
 		return false;
 	}
-	hash = blob_hash_new();
-	blob_hash_update(hash, text, bytes);
-	blob_hash_final(hash, digest);
+	sha256_of(text, bytes, digest);
 	free(text);
 	if (op->version->digest.len != 32 || memcmp(digest, op->version->digest.data, 32) != 0) {
-		intake_fail(op, -EINVAL,
+		INTAKE_FAIL(op, -EINVAL,
 			"the digest is not that of the file list: "
 			"pxectl and node differ in version?");
 		return false;
 	}
 	return true;
-}
-
-bool intake_is_here(const struct intake_op *op, const uint8_t sha256[32], uint64_t bytes)
-{
-	uint64_t actual;
-
-	return blob_exists(op->intake->config.blobs, sha256, &actual) && actual == bytes;
-}
-
-/* An empty file has no bytes to send. */
-static bool make_empty(const struct intake_op *op, const uint8_t sha256[32])
-{
-	struct blob_writer *writer;
-
-	return blob_writer_open(op->intake->config.blobs, sha256, 0, false, &writer, NULL) == 0 &&
-	       blob_writer_commit(writer) == 0;
-}
-
-bool intake_have(const struct intake_op *op, const uint8_t sha256[32], uint64_t bytes)
-{
-	return intake_is_here(op, sha256, bytes) || (bytes == 0 && make_empty(op, sha256));
 }
 
 static int compare_files(const void *a, const void *b)
@@ -75,42 +42,19 @@ static int compare_files(const void *a, const void *b)
 		(*(Pxe__ImageFile *const *)b)->sha256.data, 32);
 }
 
-/* Before a byte travels: an image that would fill the disk is refused whole. What is here of
- * unfinished files is not counted, as it may be rubbish. */
-void intake_check_room(struct intake_op *op, uint64_t needed)
-{
-	uint64_t room;
-	int err = blob_room(op->intake->config.blobs, &room);
-
-	if (err != 0) {
-		op->error = err;
-		snprintf(op->message, sizeof op->message, "the node's disk: %s", strerror(-err));
-	} else if (needed > room) {
-		op->error = -ENOSPC;
-		snprintf(op->message, sizeof op->message,
-			"the node's disk has room for %" PRIu64
-			" more bytes of images (some is kept free for the state), "
-			"the image needs %" PRIu64
-			": remove images there, or give it a larger disk",
-			room, needed);
-	}
-}
-
 static void run_begin(struct intake_op *op)
 {
 	uint64_t needed = 0;
 	Pxe__ImageVersion *version = op->version;
-	uint64_t until_ms = intake_now_ms() + INTAKE_PIN_MS;
+	uint64_t until_ms = clock_now_ms() + INTAKE_PIN_MS;
 	int err = manifest_check(version, op->message, sizeof op->message);
 
 	if (err != 0 || !check_digest(op, false)) {
 		op->error = -EINVAL;
 		return;
 	}
-	op->missing = malloc(version->n_files * 32);
-	op->missing_bytes = malloc(version->n_files * sizeof *op->missing_bytes);
-	if (op->missing == NULL || op->missing_bytes == NULL)
-		abort();
+	op->missing = mem_alloc(version->n_files * 32);
+	op->missing_bytes = mem_alloc(version->n_files * sizeof *op->missing_bytes);
 	qsort(version->files, version->n_files, sizeof(Pxe__ImageFile *), compare_files);
 	for (size_t i = 0; i < version->n_files; i++) {
 		const Pxe__ImageFile *file = version->files[i];
@@ -130,7 +74,7 @@ static void run_begin(struct intake_op *op)
 static void run_commit(struct intake_op *op)
 {
 	Pxe__ImageVersion *version = op->version;
-	uint64_t until_ms = intake_now_ms() + INTAKE_PIN_MS;
+	uint64_t until_ms = clock_now_ms() + INTAKE_PIN_MS;
 	size_t lacking = 0;
 
 	if (version->list_files != 0) {
@@ -149,31 +93,22 @@ static void run_commit(struct intake_op *op)
 			op, version->files[i]->sha256.data, version->files[i]->bytes);
 	}
 	if (lacking > 0) {
-		op->error = -ENOENT;
-		snprintf(op->message, sizeof op->message,
-			"%zu of %zu files are not here: push again", lacking, version->n_files);
+		INTAKE_FAIL(op, -ENOENT, "%zu of %zu files are not here: push again", lacking,
+			version->n_files);
 	}
 }
 
 static void fail_disk(struct intake_op *op, int err)
 {
-	static const struct {
-		int error;
-		const char *what;
-	} table[] = {
-		{-ENOSPC, "the node's disk is full: remove images there, or give it room"},
-		{-EBUSY, "somebody else is writing this file now: try again"},
-		{-EBADMSG, "the bytes are not what their SHA-256 says: push again"},
-	};
-
-	for (size_t i = 0; i < ARRAY_COUNT(table); i++) {
-		if (table[i].error == err) {
-			intake_fail(op, err, table[i].what);
-			return;
-		}
-	}
-	op->error = -EIO;
-	snprintf(op->message, sizeof op->message, "the node's disk: %s", strerror(-err));
+	if (err == -ENOSPC)
+		INTAKE_FAIL(
+			op, err, "the node's disk is full: remove images there, or give it room");
+	else if (err == -EBUSY)
+		INTAKE_FAIL(op, err, "somebody else is writing this file now: try again");
+	else if (err == -EBADMSG)
+		INTAKE_FAIL(op, err, "the bytes are not what their SHA-256 says: push again");
+	else
+		INTAKE_FAIL(op, -EIO, "the node's disk: %s", strerror(-err));
 }
 
 /* Nobody declared it: then it is here, or the pusher must begin. */
@@ -182,7 +117,7 @@ static void run_undeclared(struct intake_op *op)
 	if (op->error != 0)
 		return;
 	if (!blob_exists(op->intake->config.blobs, op->sha256, &op->received))
-		intake_fail(op, -ENOENT, "this file was not declared here: begin the push again");
+		INTAKE_FAIL(op, -ENOENT, "this file was not declared here: begin the push again");
 }
 
 /* Append what of the chunk is new. A chunk from beyond what is here is not taken: `received` says
@@ -205,7 +140,7 @@ static void run_data(struct intake_op *op)
 	struct intake_blob *blob = op->blob;
 	int err = 0;
 
-	image_guard_pin(op->intake->config.guard, op->sha256, intake_now_ms() + INTAKE_PIN_MS);
+	image_guard_pin(op->intake->config.guard, op->sha256, clock_now_ms() + INTAKE_PIN_MS);
 	if (blob->complete ||
 		(blob->writer == NULL && intake_is_here(op, blob->sha256, blob->bytes))) {
 		blob->complete = true;
@@ -214,10 +149,9 @@ static void run_data(struct intake_op *op)
 	}
 	if (op->offset > blob->bytes || op->data_bytes > blob->bytes - op->offset ||
 		(op->last && op->offset + op->data_bytes != blob->bytes)) {
-		snprintf(op->message, sizeof op->message,
+		INTAKE_FAIL(op, -EINVAL,
 			"the file was declared with %" PRIu64 " bytes, not %" PRIu64, blob->bytes,
 			op->offset + op->data_bytes);
-		op->error = -EINVAL;
 		op->received = blob->have;
 		return;
 	}
@@ -252,9 +186,9 @@ static void files_settle(struct intake_op *op, struct blob_small *file)
 	if (file->error == 0 || op->error != 0)
 		return;
 	if (file->error == -ENOENT)
-		intake_fail(op, -ENOENT, "a file was not declared here: begin the push again");
+		INTAKE_FAIL(op, -ENOENT, "a file was not declared here: begin the push again");
 	else if (file->error == -EINVAL)
-		intake_fail(op, -EINVAL, "a file was declared with another size");
+		INTAKE_FAIL(op, -EINVAL, "a file was declared with another size");
 	else
 		fail_disk(op, file->error);
 }
@@ -265,12 +199,12 @@ static void run_files(struct intake_op *first)
 	struct blob_small wanted[INTAKE_FILES_MAX], *from[INTAKE_FILES_MAX];
 	size_t count = 0;
 
-	for (struct intake_op *op = first; op != NULL; op = op->next) {
+	for (struct intake_op *op = first; op != NULL; op = STAILQ_NEXT(op, link)) {
 		for (size_t i = 0; i < op->file_count; i++) {
 			if (op->file_blobs[i] == NULL)
 				continue;
 			image_guard_pin(op->intake->config.guard, op->files[i].sha256,
-				intake_now_ms() + INTAKE_PIN_MS);
+				clock_now_ms() + INTAKE_PIN_MS);
 			from[count] = &op->files[i];
 			wanted[count++] = op->files[i];
 		}
@@ -278,7 +212,7 @@ static void run_files(struct intake_op *first)
 	blob_write_many(first->intake->config.blobs, wanted, count);
 	for (size_t i = 0; i < count; i++)
 		from[i]->error = wanted[i].error;
-	for (struct intake_op *op = first; op != NULL; op = op->next) {
+	for (struct intake_op *op = first; op != NULL; op = STAILQ_NEXT(op, link)) {
 		for (size_t i = 0; i < op->file_count; i++)
 			files_settle(op, &op->files[i]);
 		op->received = op->kind == INTAKE_DATA && op->error == 0 ? op->data_bytes : 0;

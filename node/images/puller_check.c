@@ -1,20 +1,15 @@
 /* Reading versions because an operator asked: one after the other, each on a worker. */
 #include "node/images/puller_impl.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/msg/manifest.h"
-#include "store/model/record.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-static const struct model *model_of(const struct image_puller *puller)
-{
-	return puller->config.cluster.model(puller->config.cluster.ctx);
-}
 
 static void check_free(struct puller_check *check)
 {
@@ -30,7 +25,7 @@ static Pxe__ImageVersion *take_next(struct image_puller *puller, struct puller_c
 	while (check->next < check->count) {
 		const struct puller_version_name *name = &check->versions[check->next++];
 		const Pxe__ImageVersion *version =
-			model_image_version(model_of(puller), name->image, name->digest);
+			model_image_version(puller_model(puller), name->image, name->digest);
 		if (version != NULL)
 			return manifest_copy(version);
 	}
@@ -72,8 +67,10 @@ static void after_check(uv_work_t *request, int status)
 		check->done(check->ctx, NULL, false);
 	} else {
 		puller->stats.damaged += work->damaged_count;
-		if (work->damaged_count + work->missing_count > 0)
+		if (work->damaged_count + work->missing_count > 0) {
 			puller_look_again(puller);
+			puller_step(puller);
+		}
 		puller->check = check->version != NULL ? check : NULL;
 		check->done(check->ctx, &verified, check->version != NULL);
 	}
@@ -89,7 +86,6 @@ static void after_check(uv_work_t *request, int status)
 struct gather {
 	struct puller_check *check;
 	const char *image;
-	size_t room;
 };
 
 static bool gather_version(void *ctx, const void *object)
@@ -101,19 +97,13 @@ static bool gather_version(void *ctx, const void *object)
 	if (version->digest.len != 32 || strlen(version->image) > MODEL_NAME_MAX ||
 		(gather->image != NULL && strcmp(gather->image, version->image) != 0))
 		return true;
-	if (check->count == gather->room) {
-		gather->room = gather->room * 2 + 16;
-		check->versions = realloc(check->versions, gather->room * sizeof *check->versions);
-		if (check->versions == NULL)
-			abort();
-	}
-	snprintf(check->versions[check->count].image, sizeof check->versions->image, "%s",
-		version->image);
-	memcpy(check->versions[check->count++].digest, version->digest.data, 32);
+	struct puller_version_name *name = ARRAY_APPEND(check->versions, check->count);
+	snprintf(name->image, sizeof name->image, "%s", version->image);
+	memcpy(name->digest, version->digest.data, 32);
 	return true;
 }
 
-int image_puller_verify(
+int puller_check_begin(
 	struct image_puller *puller, const char *image, image_puller_verified_cb *done, void *ctx)
 {
 	struct gather gather = {.image = image};
@@ -121,15 +111,14 @@ int image_puller_verify(
 	assert(puller != NULL && !puller->closing && done != NULL);
 	if (puller->check != NULL)
 		return -EBUSY;
-	if (image != NULL && model_image(model_of(puller), image) == NULL)
+	if (image != NULL && model_image(puller_model(puller), image) == NULL)
 		return -ENOENT;
 	gather.check = mem_calloc(1, sizeof *gather.check);
 	gather.check->done = done;
 	gather.check->ctx = ctx;
-	model_each(
-		model_of(puller), PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, gather_version, &gather);
+	model_each(puller_model(puller), PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, gather_version,
+		&gather);
 	puller->check = gather.check;
-	puller_wake(puller);
 	return 0;
 }
 
@@ -141,13 +130,10 @@ void puller_check_step(struct image_puller *puller)
 	if (check == NULL || check->version != NULL)
 		return;
 	check->version = take_next(puller, check);
-	if (check->version != NULL) {
+	if (check->version != NULL)
 		start_one(puller, check);
-		return;
-	}
-	puller->check = NULL;
-	check->done(check->ctx, NULL, false);
-	check_free(check);
+	else
+		puller_check_end(puller);
 }
 
 void puller_check_end(struct image_puller *puller)

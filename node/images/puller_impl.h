@@ -1,5 +1,5 @@
-/* node/images/puller_impl.h: the puller's parts: puller.c decides what is to be done, puller_work.c
- * does it on workers.
+/* node/images/puller_impl.h: the puller's parts: puller_versions.c, puller_upkeep.c and
+ * puller_check.c decide what is to be done; puller_work.c does it on workers.
  *
  * Every struct puller_work is one uv_queue_work() request; the puller lives until the last of them
  * has come back.
@@ -26,7 +26,7 @@ struct puller_blob {
 
 struct puller_blobs {
 	struct puller_blob *at;
-	size_t count, room;
+	size_t count;
 };
 
 enum puller_state {
@@ -60,7 +60,7 @@ struct image_puller {
 	bool closing, woken, walked, collecting;
 	atomic_bool stop;
 	struct puller_version **versions;
-	size_t version_count, version_room;
+	size_t version_count;
 	uint64_t newest_number;
 	struct puller_check *check; /* what image_puller_verify() reads; NULL: nothing */
 	uint64_t verify_next_ms;    /* no part of a reading before that */
@@ -119,30 +119,35 @@ struct puller_work {
 	char error[160];
 };
 
-void puller_blobs_add(struct puller_blobs *blobs, const uint8_t sha256[32], uint64_t bytes);
-void puller_blobs_fini(struct puller_blobs *blobs);
-uint64_t puller_now_ms(void);
-/* puller_check.c: every tick, and at the end. */
+static inline const struct model *puller_model(const struct image_puller *puller)
+{
+	return puller->config.cluster.model(puller->config.cluster.ctx);
+}
+
+/* ---- puller_check.c: as image_puller_verify(); every tick; at the end */
+int puller_check_begin(
+	struct image_puller *puller, const char *image, image_puller_verified_cb *done, void *ctx);
 void puller_check_step(struct image_puller *puller);
 void puller_check_end(struct image_puller *puller);
-/* puller_many.c: of a version that lacks many files, the next one with small ones behind it; and on
- * a worker, as many of them as the first source gives at once. */
-void puller_many_take(struct puller_version *version, struct puller_work *work);
-void puller_many_fetch(struct puller_work *work);
-/* puller_list.c: LOOK, on a worker: the blobs that the version's list names are what to look for,
- * and are held from now on (guard.h). False: the list is what is missing, or `result` says why not.
- */
-bool puller_list_look(struct puller_work *work);
-/* puller_room.c: a file of the version had no room; and every tick. */
+
+/* ---- puller_upkeep.c: every tick */
+void puller_verify_step(struct image_puller *puller);
+void puller_collect_step(struct image_puller *puller);
+
+/* ---- puller_versions.c */
+/* Moves each version one step on. */
+void puller_step(struct image_puller *puller);
+/* Makes the next step look for the blobs of every version again. */
+void puller_look_again(struct image_puller *puller);
+
+/* ---- puller_room.c: a file of the version did not fit on the disk; every tick */
 void puller_room_on_full(struct image_puller *puller, const struct puller_version *version);
 void puller_room_step(struct image_puller *puller);
-/* puller.c */
-void puller_unreference(struct image_puller *puller);
-void puller_look_again(struct image_puller *puller);
-void puller_wake(struct image_puller *puller); /* a tick soon */
 
-/* Runs on a worker; touches nothing of the puller but its configuration and `stop`. */
-void puller_work_run(uv_work_t *request);
+/* ---- puller_work.c. A worker touches nothing of the puller but its configuration and `stop`. */
+void puller_blobs_add(struct puller_blobs *blobs, const uint8_t sha256[32], uint64_t bytes);
+void puller_blobs_fini(struct puller_blobs *blobs);
+void puller_unreference(struct image_puller *puller);
 /* Queue it; `after` runs on the loop and owns the work. */
 void puller_work_start(
 	struct image_puller *puller, struct puller_work *work, uv_after_work_cb after);

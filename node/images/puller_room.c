@@ -1,15 +1,15 @@
 /* An image that this node has no room for: told once, until it is here or gone. */
 #include "node/images/puller_impl.h"
+
 #include "proto/base/text.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
 static void tell(const struct image_puller *puller, const char *format_image, const char *rest)
 {
 	const struct image_cluster *cluster = &puller->config.cluster;
-	const Pxe__Member *self = model_member(cluster->model(cluster->ctx), cluster->self);
+	const Pxe__Member *self = model_member(puller_model(puller), cluster->self);
 	struct event event = {.kind = PXE__EVENT_KIND__EVENT_ALARM};
 
 	snprintf(event.text, sizeof event.text, "%s %.63s on %.40s%s", format_image,
@@ -21,9 +21,8 @@ static void tell(const struct image_puller *puller, const char *format_image, co
 /* Of a version whose list is not here yet, all of it. */
 static uint64_t need_of(const struct image_puller *puller, const struct puller_version *version)
 {
-	const struct image_cluster *cluster = &puller->config.cluster;
 	const Pxe__ImageVersion *record =
-		model_image_version(cluster->model(cluster->ctx), version->image, version->digest);
+		model_image_version(puller_model(puller), version->image, version->digest);
 	uint64_t need = 0;
 
 	for (size_t i = 0; i < version->missing.count; i++)

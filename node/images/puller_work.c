@@ -1,8 +1,13 @@
 /* What the puller does on workers: looking for blobs, fetching, reading and comparing, removing. */
 #include "node/images/puller_impl.h"
+
+#include "node/images/fetch_many.h"
 #include "node/images/version_list.h"
+#include "proto/base/array.h"
+#include "proto/base/clock.h"
 #include "proto/base/mem.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,14 +16,10 @@
 
 void puller_blobs_add(struct puller_blobs *blobs, const uint8_t sha256[32], uint64_t bytes)
 {
-	if (blobs->count == blobs->room) {
-		blobs->room = blobs->room * 2 + 32;
-		blobs->at = realloc(blobs->at, blobs->room * sizeof *blobs->at);
-		if (blobs->at == NULL)
-			abort();
-	}
-	memcpy(blobs->at[blobs->count].sha256, sha256, 32);
-	blobs->at[blobs->count++].bytes = bytes;
+	struct puller_blob *blob = ARRAY_APPEND(blobs->at, blobs->count);
+
+	memcpy(blob->sha256, sha256, 32);
+	blob->bytes = bytes;
 }
 
 void puller_blobs_fini(struct puller_blobs *blobs)
@@ -27,18 +28,13 @@ void puller_blobs_fini(struct puller_blobs *blobs)
 	memset(blobs, 0, sizeof *blobs);
 }
 
-uint64_t puller_now_ms(void)
-{
-	return uv_hrtime() / 1000000;
-}
-
 struct puller_work *puller_work_new(struct image_puller *puller, enum puller_work_kind kind)
 {
 	struct puller_work *work = mem_calloc(1, sizeof *work);
 
 	work->puller = puller;
 	work->kind = kind;
-	work->now_ms = puller_now_ms();
+	work->now_ms = clock_now_ms();
 	return work;
 }
 
@@ -53,10 +49,61 @@ void puller_work_free(struct puller_work *work)
 	free(work);
 }
 
+void puller_unreference(struct image_puller *puller)
+{
+	assert(puller->references > 0);
+	if (--puller->references > 0)
+		return;
+	for (size_t i = 0; i < puller->version_count; i++) {
+		puller_blobs_fini(&puller->versions[i]->missing);
+		free(puller->versions[i]);
+	}
+	free(puller->versions);
+	blob_store_close(puller->config.blobs);
+	puller_blobs_fini(&puller->verify);
+	puller_blobs_fini(&puller->candidates);
+	free(puller);
+}
+
 static int compare_blob(const void *a, const void *b)
 {
 	return memcmp(((const struct puller_blob *)a)->sha256,
 		((const struct puller_blob *)b)->sha256, 32);
+}
+
+static void hold(const struct puller_work *work)
+{
+	size_t count = work->blobs.count;
+	uint8_t(*sha256)[32] = mem_calloc(count, sizeof *sha256);
+
+	for (size_t i = 0; i < count; i++)
+		memcpy(sha256[i], work->blobs.at[i].sha256, 32);
+	image_guard_add_list(work->puller->config.guard, work->digest, sha256, count, 0);
+}
+
+/* Reads the version's list into work->blobs, and protects those blobs from removal (guard.h).
+ * False: the list itself is missing, or work->result has the error. */
+static bool read_list(struct puller_work *work)
+{
+	const Pxe__ImageVersion *version = work->version;
+	struct manifest_list list;
+	struct manifest_file file;
+	char *text;
+
+	work->result = version_list_read_sound(work->puller->config.blobs, version, &text);
+	if (work->result == -ENOENT) {
+		work->result = 0;
+		puller_blobs_add(&work->found, work->digest, version->list_bytes);
+	} else if (work->result == 0) {
+		list = (struct manifest_list){text, version->list_bytes};
+		while ((work->result = manifest_list_next(&list, &file)) == 1)
+			puller_blobs_add(&work->blobs, file.sha256, file.bytes);
+		free(text);
+		if (work->result == 0)
+			hold(work);
+		return work->result == 0;
+	}
+	return false;
 }
 
 /* Which blobs are not here, each once? One of another size cannot be what its name says: it is set
@@ -65,10 +112,9 @@ static void run_look(struct puller_work *work)
 {
 	struct blob_store *blobs = work->puller->config.blobs;
 
-	if (work->version != NULL && !puller_list_look(work))
+	if (work->version != NULL && !read_list(work))
 		return;
-	if (work->blobs.count > 0)
-		qsort(work->blobs.at, work->blobs.count, sizeof *work->blobs.at, compare_blob);
+	ARRAY_SORT(work->blobs.at, work->blobs.count, compare_blob);
 	for (size_t i = 0; i < work->blobs.count; i++) {
 		const struct puller_blob *blob = &work->blobs.at[i];
 		uint64_t bytes;
@@ -101,13 +147,32 @@ static void fetch_one(struct puller_work *work)
 	work->fetched += received > 0;
 }
 
+/* Fetches as many of the small blobs as the first source has, over one connection. */
+static void fetch_together(struct puller_work *work)
+{
+	struct blob_small files[FETCH_MANY_FILES] = {{.bytes = work->blob.bytes}};
+	size_t count = work->blobs.count + 1;
+
+	if (work->source_count == 0)
+		return;
+	memcpy(files[0].sha256, work->blob.sha256, 32);
+	for (size_t i = 1; i < count; i++) {
+		memcpy(files[i].sha256, work->blobs.at[i - 1].sha256, 32);
+		files[i].bytes = work->blobs.at[i - 1].bytes;
+	}
+	work->received += fetch_many(
+		work->puller->config.blobs, work->sources[0], files, count, &work->puller->stop);
+	for (size_t i = 0; i < count; i++)
+		work->fetched += files[i].error == 0;
+}
+
 /* What did not come together, one by one; the first failure is the one that is told. */
 static void run_fetch(struct puller_work *work)
 {
 	const struct blob_store *blobs = work->puller->config.blobs;
 
 	if (work->blobs.count > 0)
-		puller_many_fetch(work);
+		fetch_together(work);
 	fetch_one(work);
 	for (size_t i = 0; i < work->blobs.count && work->result == 0; i++) {
 		work->blob = work->blobs.at[i];
@@ -153,10 +218,8 @@ static void run_check(struct puller_work *work)
 	Pxe__ImageVersion *version = work->version;
 	int listed = version_list_fill(work->puller->config.blobs, version);
 
-	work->missing = calloc(version->n_files + 1, sizeof(char *));
-	work->damaged = calloc(version->n_files + 1, sizeof(char *));
-	if (work->missing == NULL || work->damaged == NULL)
-		abort();
+	work->missing = mem_calloc(version->n_files + 1, sizeof(char *));
+	work->damaged = mem_calloc(version->n_files + 1, sizeof(char *));
 	if (listed != 0)
 		work->missing[work->missing_count++] = list;
 	for (size_t i = 0; i < version->n_files && !atomic_load(&work->puller->stop); i++) {
@@ -195,12 +258,11 @@ static bool collect_one(void *ctx, const uint8_t sha256[32], uint64_t bytes)
 
 static void run_collect(struct puller_work *work)
 {
-	if (work->blobs.count > 0)
-		qsort(work->blobs.at, work->blobs.count, sizeof *work->blobs.at, compare_blob);
+	ARRAY_SORT(work->blobs.at, work->blobs.count, compare_blob);
 	(void)blob_each(work->puller->config.blobs, collect_one, work);
 }
 
-void puller_work_run(uv_work_t *request)
+static void run(uv_work_t *request)
 {
 	struct puller_work *work = request->data;
 
@@ -219,6 +281,6 @@ void puller_work_start(
 {
 	work->work.data = work;
 	puller->references++;
-	if (uv_queue_work(puller->config.loop, &work->work, puller_work_run, after) != 0)
+	if (uv_queue_work(puller->config.loop, &work->work, run, after) != 0)
 		abort(); /* only for arguments that make no sense */
 }

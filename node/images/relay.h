@@ -36,7 +36,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-#include <sys/types.h>
+#include <sys/queue.h>
 
 #define RELAY_THREADS_MAX 8
 #define RELAY_SOURCES_MAX 8
@@ -93,13 +93,10 @@ uint64_t relay_bytes(const struct relay *relay);
 int relay_ready(struct relay *relay, uint64_t *ret_ready);
 /* The file, for mapping (it may be shorter than the blob as yet); the relay's own. -1: none yet. */
 int relay_fd(struct relay *relay);
-/* What is there of [offset, offset + max): bytes read, 0 none yet, or negative errno. offset is
- * below relay_bytes(). */
-ssize_t relay_read(struct relay *relay, uint64_t offset, void *buffer, size_t max);
 
 /* A reader that waits; zeroed, it stays where it is until it is called or withdrawn. */
 struct relay_waiter {
-	struct relay_waiter *next;
+	LIST_ENTRY(relay_waiter) link;
 	bool waiting;
 	uint64_t offset;
 	/* Once, from any thread, when there is more than `offset` or never will be. It must not

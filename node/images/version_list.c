@@ -1,25 +1,15 @@
 #include "node/images/version_list.h"
 
+#include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "proto/base/sha256.h"
 
 #include <assert.h>
 #include <ctype.h>
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-static int read_all(int fd, uint64_t at, char *to, size_t bytes)
-{
-	size_t done = 0;
-
-	while (done < bytes) {
-		ssize_t got = pread(fd, to + done, bytes - done, (off_t)(at + done));
-		if (got == 0 || (got < 0 && errno != EINTR))
-			return -EIO;
-		done += got > 0 ? (size_t)got : 0;
-	}
-	return 0;
-}
 
 /* `bytes` from `at` on; heap. */
 static int read_range(struct blob_store *blobs, const Pxe__ImageVersion *version, uint64_t at,
@@ -32,7 +22,7 @@ static int read_range(struct blob_store *blobs, const Pxe__ImageVersion *version
 	if (fd < 0)
 		return fd == -ENOENT ? -ENOENT : -EIO;
 	text = mem_alloc(bytes + 1);
-	result = actual == version->list_bytes ? read_all(fd, at, text, bytes) : -EIO;
+	result = actual == version->list_bytes && file_read_at(fd, at, text, bytes) == 0 ? 0 : -EIO;
 	close(fd);
 	if (result == 0)
 		*ret_text = text;
@@ -43,21 +33,17 @@ static int read_range(struct blob_store *blobs, const Pxe__ImageVersion *version
 
 static bool is_right(const Pxe__ImageVersion *version, const char *text)
 {
-	struct blob_hash *hash = blob_hash_new();
 	uint8_t digest[32];
 
-	blob_hash_update(hash, text, version->list_bytes);
-	blob_hash_final(hash, digest);
+	sha256_of(text, version->list_bytes, digest);
 	return memcmp(digest, version->digest.data, 32) == 0;
 }
 
 int version_list_read_file(int fd, const Pxe__ImageVersion *version, char **ret_text)
 {
 	char *text = mem_alloc(version->list_bytes + 1);
-	int result;
 
-	result = read_all(fd, 0, text, version->list_bytes);
-	if (result == 0 && is_right(version, text)) {
+	if (file_read_at(fd, 0, text, version->list_bytes) == 0 && is_right(version, text)) {
 		*ret_text = text;
 		return 0;
 	}
@@ -120,7 +106,7 @@ static int read_line_at(int fd, uint64_t low, uint64_t at, uint64_t high,
 	size_t begin = (size_t)(at - from);
 	struct manifest_list rest;
 
-	if (read_all(fd, from, text, bytes) != 0)
+	if (file_read_at(fd, from, text, bytes) != 0)
 		return -EIO;
 	while (begin > 0 && text[begin - 1] != '\n')
 		begin--;

@@ -22,9 +22,5 @@ bool nfs_mount_answer(struct nfs_work *work);
 bool nfs_portmap_answer(struct nfs_work *work);
 
 void nfs_put_handle(struct cursor_writer *out, const struct nfs_tree *tree, uint32_t node);
-/* post_op_attr: that there are attributes, and they. */
-void nfs_put_attributes(struct cursor_writer *out, const struct nfs_tree *tree, uint32_t node);
-/* nfs_folder.c: READDIR, and with `plus` READDIRPLUS, of the folder that `work` has. */
-enum nfs_status nfs_folder_list(struct nfs_work *work, bool plus);
 
 #endif

@@ -1,7 +1,5 @@
 #include "node/nfs/nfs_connections.h"
 
-#include "proto/base/mem.h"
-
 #include <assert.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
@@ -11,14 +9,13 @@ void nfs_connections_init(
 {
 	*connections =
 		(struct nfs_connections){.places = places, .places_of_client = places_of_client};
-	pthread_mutex_init(&connections->lock, NULL);
+	tcp_list_init(&connections->list);
 }
 
 void nfs_connections_fini(struct nfs_connections *connections)
 {
-	assert(connections->count == 0);
-	pthread_mutex_destroy(&connections->lock);
-	free(connections->list);
+	assert(connections->list.count == 0);
+	tcp_list_fini(&connections->list);
 }
 
 /* The client gets a reset if it can be reached. Unlike shutdown() this leaves no state behind that
@@ -31,12 +28,9 @@ static void abort_one(struct nfs_peer *peer)
 }
 
 /* Under the lock, as the next. */
-static size_t count_of_client(const struct nfs_connections *connections, uint32_t client_ip)
+static struct nfs_peer *peer_at(const struct nfs_connections *connections, size_t i)
 {
-	size_t count = 0;
-	for (size_t i = 0; i < connections->count; i++)
-		count += connections->list[i]->ends.client_ip == client_ip;
-	return count;
+	return (void *)((char *)connections->list.entry[i] - offsetof(struct nfs_peer, entry));
 }
 
 /* If all places are taken by connections that stay. */
@@ -44,8 +38,8 @@ static void give_way(const struct nfs_connections *connections)
 {
 	struct nfs_peer *longest = NULL;
 	size_t staying = 0;
-	for (size_t i = 0; i < connections->count; i++) {
-		struct nfs_peer *peer = connections->list[i];
+	for (size_t i = 0; i < connections->list.count; i++) {
+		struct nfs_peer *peer = peer_at(connections, i);
 		if (peer->is_leaving)
 			continue;
 		staying++;
@@ -58,82 +52,48 @@ static void give_way(const struct nfs_connections *connections)
 
 bool nfs_connections_add(struct nfs_connections *connections, struct nfs_peer *peer)
 {
-	pthread_mutex_lock(&connections->lock);
-	bool may =
-		count_of_client(connections, peer->ends.client_ip) < connections->places_of_client;
-	if (may && connections->count >= connections->places)
+	pthread_mutex_lock(&connections->list.lock);
+	bool may = tcp_list_count_of_client(&connections->list, peer->entry.ends.client_ip) <
+		   connections->places_of_client;
+	if (may && connections->list.count >= connections->places)
 		give_way(connections);
-	if (may && connections->count == connections->capacity) {
-		size_t capacity = connections->capacity * 2 + 64;
-		struct nfs_peer **more =
-			mem_realloc(connections->list, capacity, sizeof(struct nfs_peer *));
-		connections->list = more;
-		connections->capacity = capacity;
-	}
-	if (may) {
-		peer->at = connections->count;
-		connections->list[connections->count++] = peer;
-	}
-	pthread_mutex_unlock(&connections->lock);
-	atomic_fetch_add(&connections->changes, may);
+	may = may && tcp_list_add(&connections->list, &peer->entry);
+	pthread_mutex_unlock(&connections->list.lock);
 	return may;
 }
 
 struct nfs_peer *nfs_connections_first(struct nfs_connections *connections)
 {
-	pthread_mutex_lock(&connections->lock);
-	struct nfs_peer *first = connections->count > 0 ? connections->list[0] : NULL;
-	pthread_mutex_unlock(&connections->lock);
+	pthread_mutex_lock(&connections->list.lock);
+	struct nfs_peer *first = connections->list.count > 0 ? peer_at(connections, 0) : NULL;
+	pthread_mutex_unlock(&connections->list.lock);
 	return first;
 }
 
 void nfs_connections_remove(struct nfs_connections *connections, const struct nfs_peer *peer)
 {
-	pthread_mutex_lock(&connections->lock);
-	assert(peer->at < connections->count && connections->list[peer->at] == peer);
-	struct nfs_peer *last = connections->list[--connections->count];
-	connections->list[peer->at] = last;
-	last->at = peer->at;
-	pthread_mutex_unlock(&connections->lock);
-	atomic_fetch_add(&connections->changes, 1);
+	pthread_mutex_lock(&connections->list.lock);
+	tcp_list_remove(&connections->list, &peer->entry);
+	pthread_mutex_unlock(&connections->list.lock);
 }
 
 void nfs_connections_abort(struct nfs_connections *connections, uint32_t local_ip)
 {
-	pthread_mutex_lock(&connections->lock);
-	for (size_t i = 0; i < connections->count; i++)
-		if (local_ip == 0 || connections->list[i]->ends.local_ip == local_ip)
-			abort_one(connections->list[i]);
-	pthread_mutex_unlock(&connections->lock);
+	pthread_mutex_lock(&connections->list.lock);
+	for (size_t i = 0; i < connections->list.count; i++)
+		if (local_ip == 0 || connections->list.entry[i]->ends.local_ip == local_ip)
+			abort_one(peer_at(connections, i));
+	pthread_mutex_unlock(&connections->list.lock);
 }
 
 void nfs_connections_wake(struct nfs_connections *connections, int epoll)
 {
-	pthread_mutex_lock(&connections->lock);
-	for (size_t i = 0; i < connections->count; i++) {
-		struct nfs_peer *peer = connections->list[i];
+	pthread_mutex_lock(&connections->list.lock);
+	for (size_t i = 0; i < connections->list.count; i++) {
+		struct nfs_peer *peer = peer_at(connections, i);
 		struct epoll_event event = {.events = EPOLLOUT | EPOLLONESHOT, .data.ptr = peer};
 		if (atomic_exchange(&peer->is_resting, false))
 			(void)epoll_ctl(epoll, EPOLL_CTL_MOD, peer->watch.fd, &event);
 	}
-	pthread_mutex_unlock(&connections->lock);
-}
-
-size_t nfs_connections_count(struct nfs_connections *connections)
-{
-	pthread_mutex_lock(&connections->lock);
-	size_t count = connections->count;
-	pthread_mutex_unlock(&connections->lock);
-	return count;
-}
-
-size_t nfs_connections_get(
-	struct nfs_connections *connections, struct tcp4_connection *ret_list, size_t max)
-{
-	pthread_mutex_lock(&connections->lock);
-	size_t count = connections->count < max ? connections->count : max;
-	for (size_t i = 0; i < count; i++)
-		ret_list[i] = connections->list[i]->ends;
-	pthread_mutex_unlock(&connections->lock);
-	return count;
+	pthread_mutex_unlock(&connections->list.lock);
 }

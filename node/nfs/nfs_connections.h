@@ -9,8 +9,7 @@
 #ifndef NODE_NFS_NFS_CONNECTIONS_H
 #define NODE_NFS_NFS_CONNECTIONS_H
 
-#include "proto/wire/tcp4.h"
-#include <pthread.h>
+#include "proto/host/tcp_list.h"
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -24,20 +23,16 @@ struct nfs_watch {
 
 struct nfs_peer {
 	struct nfs_watch watch;
-	struct tcp4_connection ends;
+	struct tcp_list_entry entry;
 	_Atomic uint64_t used_ms; /* when it last asked; CLOCK_MONOTONIC */
 	_Atomic bool is_resting;  /* epoll is not to tell of it before it is woken */
-	size_t at;                /* place in the list; under its lock, as the next */
-	bool is_leaving;          /* it was aborted, and will close */
+	bool is_leaving;          /* it was aborted, and will close; under the list's lock */
 };
 
 struct nfs_connections {
-	pthread_mutex_t lock; /* of the next three */
-	struct nfs_peer **list;
-	size_t count, capacity;
-	size_t places;            /* beyond so many, the one that rests longest gives way */
-	size_t places_of_client;  /* beyond so many of one address, none is let in */
-	_Atomic uint64_t changes; /* grows with each that opens or closes */
+	struct tcp_list list;
+	size_t places;           /* beyond so many, the one that rests longest gives way */
+	size_t places_of_client; /* beyond so many of one address, none is let in */
 };
 
 void nfs_connections_init(
@@ -53,9 +48,5 @@ void nfs_connections_remove(struct nfs_connections *connections, const struct nf
 void nfs_connections_abort(struct nfs_connections *connections, uint32_t local_ip);
 /* Let epoll tell of those that rest, as soon as one can write. */
 void nfs_connections_wake(struct nfs_connections *connections, int epoll);
-size_t nfs_connections_count(struct nfs_connections *connections);
-/* A copy of at most `max`. Returns how many. */
-size_t nfs_connections_get(
-	struct nfs_connections *connections, struct tcp4_connection *ret_list, size_t max);
 
 #endif

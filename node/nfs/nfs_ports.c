@@ -2,6 +2,7 @@
 
 #include "node/log/log.h"
 #include "node/nfs/nfs_rpcbind.h"
+#include "proto/base/net.h"
 #include "proto/host/port_holder.h"
 
 #include <arpa/inet.h>
@@ -34,27 +35,6 @@ void nfs_ports_init(
 
 /* ---- opening and closing */
 
-static int open_socket(const struct nfs_ports *ports, enum nfs_port port)
-{
-	const struct sockaddr_in address = {.sin_family = AF_INET,
-		.sin_port = htons(ports->number[port]),
-		.sin_addr.s_addr = htonl(ports->address)};
-	bool is_udp = port == NFS_PORT_MAP_UDP;
-	const int on = 1;
-	int fd = socket(
-		AF_INET, (is_udp ? SOCK_DGRAM : SOCK_STREAM) | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	if (fd < 0)
-		return -errno;
-	(void)(is_udp ? setsockopt(fd, IPPROTO_IP, IP_PKTINFO, &on, sizeof on)
-		      : setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on));
-	if (bind(fd, (const struct sockaddr *)&address, sizeof address) == 0 &&
-		(is_udp || listen(fd, BACKLOG) == 0))
-		return fd;
-	int error = -errno;
-	close(fd);
-	return error;
-}
-
 static void complain(struct nfs_ports *ports, enum nfs_port port, int error)
 {
 	char holder[128] = "";
@@ -75,7 +55,10 @@ static int open_port(struct nfs_ports *ports, enum nfs_port port)
 {
 	struct nfs_watch *watch = &ports->watch[port];
 	struct epoll_event event = {.events = EPOLLIN | EPOLLONESHOT, .data.ptr = watch};
-	int fd = open_socket(ports, port);
+	uint16_t number = ports->number[port];
+	int fd = port == NFS_PORT_MAP_UDP
+			 ? net_bind_udp(ports->address, &number, NET_PACKET_INFO)
+			 : net_listen_tcp(ports->address, &number, NET_REUSE_ADDRESS, BACKLOG);
 	if (fd < 0)
 		return fd;
 	pthread_mutex_lock(&ports->lock);

@@ -1,5 +1,7 @@
 #include "node/nfs/nfs_readers.h"
 
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/wire/cursor.h"
 
 #include <assert.h>
@@ -17,9 +19,8 @@ struct nfs_readers {
 
 struct nfs_readers *nfs_readers_new(void)
 {
-	struct nfs_readers *readers = calloc(1, sizeof *readers);
-	if (readers == NULL || pthread_mutex_init(&readers->lock, NULL) != 0)
-		abort();
+	struct nfs_readers *readers = mem_calloc(1, sizeof *readers);
+	pthread_mutex_init(&readers->lock, NULL);
 	return readers;
 }
 
@@ -68,9 +69,7 @@ static void drop_oldest(struct nfs_readers *readers)
 		}
 	}
 	readers->oldest_s = next_s;
-	readers->count--;
-	memmove(&readers->list[oldest], &readers->list[oldest + 1],
-		(readers->count - oldest) * sizeof readers->list[0]);
+	ARRAY_REMOVE(readers->list, readers->count, oldest);
 }
 
 static bool is_known(const struct nfs_readers *readers, uint32_t ip, const uint8_t id[NFS_ID_BYTES])

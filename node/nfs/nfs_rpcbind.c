@@ -2,6 +2,7 @@
 
 #include "node/nfs/nfs_answer.h"
 #include "proto/base/array.h"
+#include "proto/base/net.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -18,8 +19,7 @@ _Static_assert(NFS_RPCBIND_ALL == (1u << PROGRAMS) - 1, "a bit for each");
 
 static int open_socket(uint16_t portmap_port)
 {
-	struct sockaddr_in address = {
-		.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+	struct sockaddr_in address = net_address(INADDR_LOOPBACK, 0);
 	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (fd < 0)
 		return -1;

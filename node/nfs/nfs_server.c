@@ -7,10 +7,10 @@
 #include "node/nfs/nfs_talk.h"
 #include "node/nfs/nfs_trees.h"
 #include "proto/base/array.h"
+#include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/host/tcp_ends.h"
 
-#include <arpa/inet.h>
 #include <assert.h>
 #include <errno.h>
 #include <netinet/in.h>
@@ -19,7 +19,6 @@
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
-#include <time.h>
 #include <unistd.h>
 
 #define SERVER_THREADS    4
@@ -29,6 +28,12 @@
 #define SERVER_SILENCE_S 60
 #define SERVER_PROBE_S   10
 
+struct worker {
+	struct nfs_server *server;
+	pthread_t thread;
+	struct nfs_desk desk;
+};
+
 struct nfs_server {
 	int epoll, stop;
 	struct nfs_watch stop_watch;
@@ -36,23 +41,10 @@ struct nfs_server {
 	struct nfs_connections connections;
 	struct nfs_trees *trees;
 	struct nfs_counters counters;
-	struct nfs_desk desk[SERVER_THREADS];
-	pthread_t thread[SERVER_THREADS];
+	struct worker worker[SERVER_THREADS];
 	unsigned thread_count;
 	bool serves;
 };
-
-struct worker {
-	struct nfs_server *server;
-	struct nfs_desk *desk;
-};
-
-static uint64_t clock_ms(void)
-{
-	struct timespec now;
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
 
 /* ---- connections */
 
@@ -85,7 +77,7 @@ static void on_accepted(void *ctx, int fd)
 	set_options(fd);
 	struct nfs_talk *talk = nfs_talk_new(fd, &ends);
 	struct epoll_event event = {.events = EPOLLIN | EPOLLONESHOT, .data.ptr = talk};
-	atomic_store(&talk->peer.used_ms, clock_ms());
+	atomic_store(&talk->peer.used_ms, clock_now_ms());
 	if (!nfs_connections_add(&server->connections, &talk->peer)) {
 		nfs_talk_free(talk);
 		return;
@@ -108,7 +100,7 @@ static void serve(struct nfs_server *server, struct nfs_desk *desk, struct nfs_t
 		[NFS_TALK_GO_ON] = EPOLLIN | EPOLLOUT,
 		[NFS_TALK_REST] = 0};
 	pthread_mutex_lock(&talk->turn);
-	atomic_store(&talk->peer.used_ms, clock_ms());
+	atomic_store(&talk->peer.used_ms, clock_now_ms());
 	enum nfs_talk_next next = nfs_talk_serve(talk, desk);
 	if (next == NFS_TALK_END) {
 		pthread_mutex_unlock(&talk->turn);
@@ -128,9 +120,8 @@ static void serve(struct nfs_server *server, struct nfs_desk *desk, struct nfs_t
 
 static void *run(void *ctx)
 {
-	struct worker worker = *(struct worker *)ctx;
-	struct nfs_server *server = worker.server;
-	free(ctx);
+	struct worker *worker = ctx;
+	struct nfs_server *server = worker->server;
 	for (;;) {
 		struct epoll_event event;
 		if (epoll_wait(server->epoll, &event, 1, -1) != 1)
@@ -142,9 +133,9 @@ static void *run(void *ctx)
 			nfs_ports_accept(&server->ports, watch, on_accepted, server);
 			break;
 		case NFS_WATCH_DATAGRAM:
-			nfs_ports_answer(&server->ports, watch, &worker.desk->answer);
+			nfs_ports_answer(&server->ports, watch, &worker->desk.answer);
 			break;
-		case NFS_WATCH_TALK: serve(server, worker.desk, event.data.ptr); break;
+		case NFS_WATCH_TALK: serve(server, &worker->desk, event.data.ptr); break;
 		}
 	}
 }
@@ -152,17 +143,15 @@ static void *run(void *ctx)
 static int start_threads(struct nfs_server *server, const struct nfs_server_config *config)
 {
 	for (unsigned i = 0; i < SERVER_THREADS; i++) {
-		struct worker *worker = mem_calloc(1, sizeof *worker);
-		server->desk[i].content = config->content;
-		server->desk[i].readers = config->readers;
-		server->desk[i].counters = &server->counters;
-		nfs_trees_source(server->trees, &server->desk[i].source);
-		*worker = (struct worker){server, &server->desk[i]};
-		int error = pthread_create(&server->thread[i], NULL, run, worker);
-		if (error != 0) {
-			free(worker);
+		struct worker *worker = &server->worker[i];
+		worker->desk.content = config->content;
+		worker->desk.readers = config->readers;
+		worker->desk.counters = &server->counters;
+		nfs_trees_source(server->trees, &worker->desk.source);
+		worker->server = server;
+		int error = pthread_create(&worker->thread, NULL, run, worker);
+		if (error != 0)
 			return -error;
-		}
 		server->thread_count++;
 	}
 	return 0;
@@ -172,10 +161,8 @@ static int start_threads(struct nfs_server *server, const struct nfs_server_conf
 
 int nfs_server_open(const struct nfs_server_config *config, struct nfs_server **ret_server)
 {
-	struct nfs_server *server = calloc(1, sizeof *server);
+	struct nfs_server *server = mem_calloc(1, sizeof *server);
 	assert(config->content != NULL);
-	if (server == NULL)
-		abort();
 	server->epoll = epoll_create1(EPOLL_CLOEXEC);
 	server->stop = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	nfs_ports_init(&server->ports, server->epoll, config->address,
@@ -226,7 +213,7 @@ void nfs_server_read_told(
 void nfs_server_get_stats(struct nfs_server *server, struct nfs_server_stats *ret_stats)
 {
 	*ret_stats = (struct nfs_server_stats){
-		.connections = nfs_connections_count(&server->connections),
+		.connections = tcp_list_count(&server->connections.list),
 		.requests = atomic_load(&server->counters.requests),
 		.bytes = atomic_load(&server->counters.bytes),
 		.errors = atomic_load(&server->counters.errors),
@@ -236,12 +223,12 @@ void nfs_server_get_stats(struct nfs_server *server, struct nfs_server_stats *re
 size_t nfs_server_get_connections(
 	struct nfs_server *server, struct tcp4_connection *ret_list, size_t max)
 {
-	return nfs_connections_get(&server->connections, ret_list, max);
+	return tcp_list_get(&server->connections.list, ret_list, max);
 }
 
 uint64_t nfs_server_connection_changes(const struct nfs_server *server)
 {
-	return atomic_load(&server->connections.changes);
+	return atomic_load(&server->connections.list.changes);
 }
 
 void nfs_server_leave(struct nfs_server *server, uint32_t local_ip)
@@ -256,7 +243,7 @@ void nfs_server_close(struct nfs_server *server)
 		return;
 	(void)eventfd_write(server->stop, 1);
 	for (unsigned i = 0; i < server->thread_count; i++)
-		pthread_join(server->thread[i], NULL);
+		pthread_join(server->worker[i].thread, NULL);
 	nfs_ports_fini(&server->ports);
 	for (struct nfs_peer *peer; (peer = nfs_connections_first(&server->connections)) != NULL;)
 		end(server, (struct nfs_talk *)peer);

@@ -3,6 +3,7 @@
 #include "proto/base/mem.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/sendfile.h>
 #include <sys/socket.h>
@@ -14,7 +15,7 @@ struct nfs_talk *nfs_talk_new(int fd, const struct tcp4_connection *ends)
 {
 	struct nfs_talk *talk = mem_calloc(1, sizeof *talk);
 	talk->peer.watch = (struct nfs_watch){NFS_WATCH_TALK, fd};
-	talk->peer.ends = *ends;
+	talk->peer.entry.ends = *ends;
 	pthread_mutex_init(&talk->turn, NULL);
 	return talk;
 }
@@ -106,8 +107,7 @@ static int send_answer(
 		send_bytes(talk, answer->head, answer->head_bytes, answer->body_bytes > 0, &bytes);
 	if (result == 0) {
 		talk->head_bytes = answer->head_bytes - bytes;
-		talk->head = mem_alloc(talk->head_bytes);
-		memcpy(talk->head, answer->head + bytes, talk->head_bytes);
+		talk->head = mem_dup(answer->head + bytes, talk->head_bytes);
 	}
 	return result > 0 ? send_body(talk, desk) : result;
 }
@@ -116,8 +116,8 @@ static int send_answer(
 
 static bool has_body(struct nfs_talk *talk, struct nfs_desk *desk, const struct nfs_answer *answer)
 {
-	talk->body = nfs_held_get(&talk->held, desk->content, answer, talk->peer.ends.client_ip,
-		atomic_load(&talk->peer.used_ms));
+	talk->body = nfs_held_get(&talk->held, desk->content, answer,
+		talk->peer.entry.ends.client_ip, atomic_load(&talk->peer.used_ms));
 	memcpy(talk->body_sha256, answer->sha256, sizeof talk->body_sha256);
 	return talk->body >= 0;
 }
@@ -144,8 +144,8 @@ static int answer_call(struct nfs_talk *talk, struct nfs_desk *desk, size_t call
 	if (rests(talk, answer))
 		return -EAGAIN;
 	if (answer->use != NFS_USE_NONE && desk->readers != NULL)
-		nfs_readers_note(desk->readers, talk->peer.ends.client_ip, talk->peer.ends.local_ip,
-			answer->id, answer->use == NFS_USE_MOUNT);
+		nfs_readers_note(desk->readers, talk->peer.entry.ends.client_ip,
+			talk->peer.entry.ends.local_ip, answer->id, answer->use == NFS_USE_MOUNT);
 	if (answer->status == NFS_STALE)
 		nfs_held_close(&talk->held); /* the disk may want a removed image's room */
 	if (answer->body_bytes > 0 && !has_body(talk, desk, answer))

@@ -1,5 +1,8 @@
 #include "node/nfs/nfs_tree.h"
 
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,15 +18,8 @@ struct building {
 	const Pxe__ImageVersion *version; /* its files are sorted by path */
 	const char **paths;               /* in tree->names */
 	struct part *parts;               /* of each node */
-	size_t capacity;
+	size_t part_count;
 };
-
-static void *must(void *memory)
-{
-	if (memory == NULL)
-		abort();
-	return memory;
-}
 
 static int compare_names(const char *a, size_t a_bytes, const char *b, size_t b_bytes)
 {
@@ -33,18 +29,8 @@ static int compare_names(const char *a, size_t a_bytes, const char *b, size_t b_
 
 static struct nfs_node *add(struct building *building, struct part part)
 {
-	struct nfs_tree *tree = building->tree;
-	if (tree->count == building->capacity) {
-		building->capacity = building->capacity * 2 + 64;
-		tree->nodes =
-			must(reallocarray(tree->nodes, building->capacity, sizeof *tree->nodes));
-		building->parts = must(
-			reallocarray(building->parts, building->capacity, sizeof *building->parts));
-	}
-	building->parts[tree->count] = part;
-	struct nfs_node *node = &tree->nodes[tree->count++];
-	memset(node, 0, sizeof *node);
-	return node;
+	ARRAY_PUSH(building->parts, building->part_count, part);
+	return ARRAY_APPEND(building->tree->nodes, building->tree->count);
 }
 
 /* The child that begins with the file `first`; returns the first file behind it. */
@@ -97,7 +83,7 @@ static void sort_children(struct building *building, const struct nfs_node *fold
 				 nodes[i].name_bytes) < 0;
 	if (sorted)
 		return;
-	struct child *children = must(calloc(count, sizeof *children));
+	struct child *children = mem_calloc(count, sizeof *children);
 	for (size_t i = 0; i < count; i++)
 		children[i] = (struct child){nodes[i], parts[i]};
 	qsort(children, count, sizeof *children, compare_children);
@@ -130,8 +116,8 @@ static void copy_paths(struct building *building)
 	size_t bytes = 1;
 	for (size_t i = 0; i < version->n_files; i++)
 		bytes += strlen(version->files[i]->path) + 1;
-	char *at = building->tree->names = must(malloc(bytes));
-	building->paths = must(calloc(version->n_files + 1, sizeof *building->paths));
+	char *at = building->tree->names = mem_alloc(bytes);
+	building->paths = mem_calloc(version->n_files + 1, sizeof *building->paths);
 	for (size_t i = 0; i < version->n_files; i++) {
 		building->paths[i] = at;
 		at = stpcpy(at, version->files[i]->path) + 1;
@@ -140,7 +126,7 @@ static void copy_paths(struct building *building)
 
 struct nfs_tree *nfs_tree_new(const Pxe__ImageVersion *version)
 {
-	struct nfs_tree *tree = must(calloc(1, sizeof *tree));
+	struct nfs_tree *tree = mem_calloc(1, sizeof *tree);
 	struct building building = {.tree = tree, .version = version};
 	assert(version->digest.len >= NFS_ID_BYTES);
 	memcpy(tree->id, version->digest.data, NFS_ID_BYTES);

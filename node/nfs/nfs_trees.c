@@ -1,6 +1,7 @@
 #include "node/nfs/nfs_trees.h"
 
 #include "node/content/content_version.h"
+#include "proto/base/mem.h"
 
 #include <assert.h>
 #include <pthread.h>
@@ -29,10 +30,9 @@ struct nfs_trees {
 
 struct nfs_trees *nfs_trees_new(struct content_source *content)
 {
-	struct nfs_trees *trees = calloc(1, sizeof *trees);
+	struct nfs_trees *trees = mem_calloc(1, sizeof *trees);
 	assert(content != NULL);
-	if (trees == NULL || pthread_mutex_init(&trees->lock, NULL) != 0)
-		abort();
+	pthread_mutex_init(&trees->lock, NULL);
 	trees->content = content;
 	return trees;
 }

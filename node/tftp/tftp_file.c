@@ -1,5 +1,9 @@
 #include "node/tftp/tftp_file.h"
 
+#include "node/tftp/tftp_server.h"
+#include "proto/base/file.h"
+#include "proto/base/hash.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -9,19 +13,21 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static struct tftp_file **bucket_of(struct tftp_files *files, const uint8_t sha256[32])
+static uint32_t hash_of(const uint8_t sha256[32])
 {
-	return &files->bucket[sha256[0] % TFTP_FILE_BUCKETS];
+	return hash_fnv32(HASH_FNV32_START, sha256, 4);
 }
 
-int tftp_file_map(
-	struct tftp_files *files, const struct content *content, struct tftp_file **ret_file)
+/* Maps the file, unless one with its hash is mapped already. */
+static int map_file(
+	struct hash_table *files, const struct content *content, struct tftp_file **ret_file)
 {
 	const uint8_t *sha256 = content->sha256;
 	uint64_t bytes = content->bytes;
 	int fd = content->fd;
-	struct tftp_file **bucket = bucket_of(files, sha256);
-	for (struct tftp_file *file = *bucket; file != NULL; file = file->next) {
+	struct tftp_file *file;
+	size_t cursor = 0;
+	while ((file = hash_table_next(files, hash_of(sha256), &cursor)) != NULL) {
 		if (file->bytes == bytes && memcmp(file->sha256, sha256, 32) == 0) {
 			file->users++;
 			*ret_file = file;
@@ -33,7 +39,7 @@ int tftp_file_map(
 		return -errno;
 	if ((uint64_t)status.st_size != bytes || bytes > SIZE_MAX)
 		return -EIO; /* not the file that was promised */
-	struct tftp_file *file = calloc(1, sizeof *file);
+	file = calloc(1, sizeof *file);
 	if (file == NULL)
 		return -ENOMEM;
 	file->fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);
@@ -57,8 +63,7 @@ int tftp_file_map(
 	file->mapped = 1;
 	file->verifier = content_verifier_share(&content->verifier);
 	memcpy(file->sha256, sha256, 32);
-	file->next = *bucket;
-	*bucket = file;
+	hash_table_put(files, hash_of(sha256), file);
 	*ret_file = file;
 	return 0;
 }
@@ -86,14 +91,13 @@ struct tftp_file *tftp_file_of_text(const void *data, size_t bytes)
 	return file;
 }
 
-struct tftp_file *tftp_file_of_relay(struct relay *relay)
+static struct tftp_file *file_of_relay(struct relay *relay)
 {
-	struct tftp_file *file = calloc(1, sizeof *file);
+	struct tftp_file *file = heap_file(0);
 	if (file == NULL)
 		return NULL;
 	file->relay = relay_share(relay);
 	file->bytes = relay_bytes(relay);
-	file->users = 1;
 	return file;
 }
 
@@ -135,49 +139,44 @@ struct tftp_file *tftp_file_netascii(const void *data, size_t bytes)
 	return file;
 }
 
-int tftp_file_netascii_fd(int fd, uint64_t bytes, struct tftp_file **ret_file)
+static int read_netascii(const struct content *content, struct tftp_file **ret_file)
 {
-	if (bytes > SIZE_MAX / 2)
-		return -EFBIG;
-	uint8_t *data = malloc(bytes > 0 ? (size_t)bytes : 1);
-	if (data == NULL)
-		return -ENOMEM;
-	size_t have = 0;
-	while (have < bytes) {
-		ssize_t got = pread(fd, data + have, (size_t)bytes - have, (off_t)have);
-		if (got < 0 && errno == EINTR)
-			continue;
-		if (got <= 0) {
-			int status = got < 0 ? -errno : -EIO;
-			free(data);
-			return status;
-		}
-		have += (size_t)got;
-	}
-	struct tftp_file *file = tftp_file_netascii(data, have);
+	size_t bytes = (size_t)content->bytes;
+	if (!content_verify(&content->verifier, content->fd, 0, bytes))
+		return -EIO;
+	uint8_t *data = malloc(bytes + 1);
+	int status = data != NULL ? file_read_at(content->fd, 0, data, bytes) : -ENOMEM;
+	if (status == 0)
+		*ret_file = tftp_file_netascii(data, bytes);
 	free(data);
-	if (file == NULL)
-		return -ENOMEM;
-	*ret_file = file;
-	return 0;
+	return status == 0 && *ret_file == NULL ? -ENOMEM : status;
 }
 
-static void unlink_file(struct tftp_files *files, struct tftp_file *file)
+int tftp_file_open(struct hash_table *files, const struct content *content, bool netascii,
+	struct tftp_file **ret_file)
 {
-	struct tftp_file **at = bucket_of(files, file->sha256);
-	while (*at != file)
-		at = &(*at)->next;
-	*at = file->next;
+	size_t bytes = (size_t)content->bytes;
+	if (netascii && content->bytes > TFTP_SERVER_NETASCII_MAX_BYTES)
+		return -EFBIG;
+	if (content->kind == CONTENT_FILE)
+		return netascii ? read_netascii(content, ret_file)
+				: map_file(files, content, ret_file);
+	if (content->kind == CONTENT_RELAY)
+		*ret_file = file_of_relay(content->relay);
+	else
+		*ret_file = netascii ? tftp_file_netascii(content->text, bytes)
+				     : tftp_file_of_text(content->text, bytes);
+	return *ret_file != NULL ? 0 : -ENOMEM;
 }
 
-void tftp_file_release(struct tftp_files *files, struct tftp_file *file)
+void tftp_file_release(struct hash_table *files, struct tftp_file *file)
 {
 	assert(file->users > 0);
 	if (--file->users > 0)
 		return;
 	if (file->mapped || file->relay != NULL) {
 		if (file->mapped) {
-			unlink_file(files, file);
+			hash_table_remove(files, hash_of(file->sha256), file);
 			content_verifier_close(&file->verifier);
 			close(file->fd);
 		}

@@ -9,11 +9,10 @@
 #define NODE_TFTP_TFTP_FILE_H
 
 #include "node/content/content.h"
+#include "proto/base/hash_table.h"
 
 #include <stddef.h>
 #include <stdint.h>
-
-#define TFTP_FILE_BUCKETS 64
 
 struct tftp_file {
 	uint8_t *data; /* NULL if bytes is 0 */
@@ -24,33 +23,23 @@ struct tftp_file {
 	struct relay *relay; /* on its way from another node, mapped when there is something */
 	int fd;              /* of a mapped file, for its verifier */
 	struct content_verifier verifier;
-	struct tftp_file *next; /* in its bucket */
 };
 
-/* Zero-initialise. */
-struct tftp_files {
-	struct tftp_file *bucket[TFTP_FILE_BUCKETS];
-};
-
-/* A CONTENT_FILE, mapped unless a file with its hash is mapped already; the content may be closed
- * at once. 0 with one more user in *ret_file, or negative errno. Release with
- * tftp_file_release(). */
-int tftp_file_map(
-	struct tftp_files *files, const struct content *content, struct tftp_file **ret_file);
+/* The bytes of a CONTENT_FILE, CONTENT_RELAY or CONTENT_TEXT, which may be closed afterwards.
+ * `files` holds the mapped files, which transfers share. Returns 0, or a negative errno; -EFBIG: too
+ * large for netascii. Release the file with tftp_file_release(). */
+int tftp_file_open(struct hash_table *files, const struct content *content, bool netascii,
+	struct tftp_file **ret_file);
 
 /* A file of its own, from a copy of `bytes` at `data`. NULL: no memory. */
 struct tftp_file *tftp_file_of_text(const void *data, size_t bytes);
 
-/* A file of its own that is still arriving; takes a share of the relay. NULL: no memory. */
-struct tftp_file *tftp_file_of_relay(struct relay *relay);
 /* How much of the file can be sent now. 0, or negative errno: no more will come. */
 int tftp_file_ready(struct tftp_file *file, uint64_t *ret_bytes);
 
-/* The same in netascii (RFC 764): LF as CR LF, CR as CR NUL. Reads `bytes` from `fd`. 0 or negative
- * errno. */
-int tftp_file_netascii_fd(int fd, uint64_t bytes, struct tftp_file **ret_file);
+/* As tftp_file_of_text(), converted to netascii (RFC 764): LF as CR LF, CR as CR NUL. */
 struct tftp_file *tftp_file_netascii(const void *data, size_t bytes);
 
-void tftp_file_release(struct tftp_files *files, struct tftp_file *file);
+void tftp_file_release(struct hash_table *files, struct tftp_file *file);
 
 #endif

@@ -1,15 +1,17 @@
 #include "node/tftp/tftp_handover.h"
 
 #include "node/tftp/tftp_transfer.h"
+#include "proto/base/hash.h"
+#include "proto/base/hash_table.h"
+#include "proto/base/mem.h"
 #include "proto/msg/msg_ip4.h"
 
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 
-#define BUCKETS 4096u
-#define NOTHING UINT32_MAX
 /* So long the end of a transfer is remembered at least, if there is room. */
 #define ENDED_MS 60000u
 
@@ -136,37 +138,36 @@ struct entry {
 	struct tftp_handover handover;
 	uint8_t *text; /* what handover.text points to */
 	uint64_t told_ms, progress_ms;
-	uint32_t next;               /* in its bucket */
-	enum list list;              /* LISTS: in none */
-	struct entry *older, *newer; /* in its list; `newer` of unused ones: the next unused */
+	enum list list;          /* LISTS: in none */
+	TAILQ_ENTRY(entry) link; /* in its list, or among the unused ones */
 	bool used, open;
 };
 
-struct ages {
-	struct entry *oldest, *newest;
-};
+TAILQ_HEAD(ages, entry);
 
 struct tftp_handovers {
 	struct entry entry[TFTP_HANDOVERS_MAX];
-	uint32_t bucket[BUCKETS];
-	struct ages list[LISTS];
-	struct entry *unused;
+	struct hash_table by_ports; /* the entries in use */
+	struct ages list[LISTS];    /* oldest first */
+	struct ages unused;
 	size_t touched; /* entries behind these were never used */
-	size_t count, text_bytes;
+	size_t text_bytes;
 };
 
 struct tftp_handovers *tftp_handovers_new(void)
 {
-	struct tftp_handovers *table = calloc(1, sizeof *table);
-	for (size_t i = 0; table != NULL && i < BUCKETS; i++)
-		table->bucket[i] = NOTHING;
+	struct tftp_handovers *table = mem_calloc(1, sizeof *table);
+	for (size_t i = 0; i < LISTS; i++)
+		TAILQ_INIT(&table->list[i]);
+	TAILQ_INIT(&table->unused);
 	return table;
 }
 
 void tftp_handovers_free(struct tftp_handovers *table)
 {
-	for (size_t i = 0; table != NULL && i < table->touched; i++)
+	for (size_t i = 0; i < table->touched; i++)
 		free(table->entry[i].text);
+	hash_table_fini(&table->by_ports);
 	free(table);
 }
 
@@ -176,11 +177,11 @@ static uint64_t age_of(const struct entry *entry, uint64_t now_ms)
 	return now_ms > entry->told_ms ? now_ms - entry->told_ms : 0;
 }
 
-static uint32_t bucket_of(const struct tftp_handover *handover)
+static uint32_t hash_of(const struct tftp_handover *handover)
 {
-	uint32_t hash = handover->client_ip * 2654435761u + handover->client_port;
-	hash = (hash ^ handover->local_ip) * 2654435761u + handover->local_port;
-	return (hash * 2654435761u) >> 20;
+	const uint32_t key[] = {handover->client_ip, handover->local_ip,
+		(uint32_t)handover->client_port << 16 | handover->local_port};
+	return (uint32_t)hash_mixed(key, sizeof key, 0);
 }
 
 static bool is_between_same(const struct tftp_handover *a, const struct tftp_handover *b)
@@ -191,19 +192,19 @@ static bool is_between_same(const struct tftp_handover *a, const struct tftp_han
 
 static struct entry *find(struct tftp_handovers *table, const struct tftp_handover *handover)
 {
-	uint32_t i = table->bucket[bucket_of(handover)];
-	while (i != NOTHING && !is_between_same(&table->entry[i].handover, handover))
-		i = table->entry[i].next;
-	return i != NOTHING ? &table->entry[i] : NULL;
+	uint32_t hash = hash_of(handover);
+	struct entry *entry;
+	size_t cursor = 0;
+	while ((entry = hash_table_next(&table->by_ports, hash, &cursor)) != NULL)
+		if (is_between_same(&entry->handover, handover))
+			return entry;
+	return NULL;
 }
 
 static void list_remove(struct tftp_handovers *table, struct entry *entry)
 {
-	if (entry->list == LISTS)
-		return;
-	struct ages *list = &table->list[entry->list];
-	*(entry->older != NULL ? &entry->older->newer : &list->oldest) = entry->newer;
-	*(entry->newer != NULL ? &entry->newer->older : &list->newest) = entry->older;
+	if (entry->list != LISTS)
+		TAILQ_REMOVE(&table->list[entry->list], entry, link);
 	entry->list = LISTS;
 }
 
@@ -216,13 +217,13 @@ static void list_put(struct tftp_handovers *table, struct entry *entry)
 	else
 		entry->list = entry->text != NULL ? LIST_TEXTS : LIST_BLOBS;
 	struct ages *list = &table->list[entry->list];
-	struct entry *older = list->newest;
+	struct entry *older = TAILQ_LAST(list, ages);
 	while (older != NULL && older->progress_ms > entry->progress_ms)
-		older = older->older;
-	entry->older = older;
-	entry->newer = older != NULL ? older->newer : list->oldest;
-	*(entry->older != NULL ? &entry->older->newer : &list->oldest) = entry;
-	*(entry->newer != NULL ? &entry->newer->older : &list->newest) = entry;
+		older = TAILQ_PREV(older, ages, link);
+	if (older != NULL)
+		TAILQ_INSERT_AFTER(list, older, entry, link);
+	else
+		TAILQ_INSERT_HEAD(list, entry, link);
 }
 
 static void drop_text(struct tftp_handovers *table, struct entry *entry)
@@ -236,25 +237,20 @@ static void drop_text(struct tftp_handovers *table, struct entry *entry)
 
 static void forget(struct tftp_handovers *table, struct entry *entry)
 {
-	uint32_t index = (uint32_t)(entry - table->entry);
-	uint32_t *at = &table->bucket[bucket_of(&entry->handover)];
-	while (*at != index)
-		at = &table->entry[*at].next;
-	*at = entry->next;
+	hash_table_remove(&table->by_ports, hash_of(&entry->handover), entry);
 	list_remove(table, entry);
 	drop_text(table, entry);
 	entry->used = false;
-	entry->newer = table->unused;
-	table->unused = entry;
-	table->count--;
+	TAILQ_INSERT_HEAD(&table->unused, entry, link);
 }
 
 /* The one that is missed least. */
 static struct entry *least(const struct tftp_handovers *table)
 {
-	struct entry *blob = table->list[LIST_BLOBS].oldest, *text = table->list[LIST_TEXTS].oldest;
-	if (table->list[LIST_ENDED].oldest != NULL)
-		return table->list[LIST_ENDED].oldest;
+	struct entry *blob = TAILQ_FIRST(&table->list[LIST_BLOBS]),
+		     *text = TAILQ_FIRST(&table->list[LIST_TEXTS]);
+	if (TAILQ_FIRST(&table->list[LIST_ENDED]) != NULL)
+		return TAILQ_FIRST(&table->list[LIST_ENDED]);
 	if (blob == NULL || text == NULL)
 		return blob != NULL ? blob : text;
 	return text->progress_ms < blob->progress_ms ? text : blob;
@@ -263,19 +259,16 @@ static struct entry *least(const struct tftp_handovers *table)
 /* In no list yet. */
 static struct entry *make(struct tftp_handovers *table, const struct tftp_handover *handover)
 {
-	if (table->count == TFTP_HANDOVERS_MAX)
+	if (table->by_ports.count == TFTP_HANDOVERS_MAX)
 		forget(table, least(table));
-	struct entry *entry = table->unused;
+	struct entry *entry = TAILQ_FIRST(&table->unused);
 	if (entry != NULL)
-		table->unused = entry->newer;
+		TAILQ_REMOVE(&table->unused, entry, link);
 	else
 		entry = &table->entry[table->touched++];
-	uint32_t *bucket = &table->bucket[bucket_of(handover)];
-	*entry =
-		(struct entry){.used = true, .next = *bucket, .list = LISTS, .handover = *handover};
+	*entry = (struct entry){.used = true, .list = LISTS, .handover = *handover};
 	entry->handover.text = NULL;
-	*bucket = (uint32_t)(entry - table->entry);
-	table->count++;
+	hash_table_put(&table->by_ports, hash_of(handover), entry);
 	return entry;
 }
 
@@ -289,7 +282,7 @@ static bool keep_text(
 		return true;
 	assert(bytes <= TFTP_HANDOVER_TEXT_MAX_BYTES);
 	while (table->text_bytes + bytes > TFTP_HANDOVERS_TEXT_MAX_BYTES)
-		forget(table, table->list[LIST_TEXTS].oldest);
+		forget(table, TAILQ_FIRST(&table->list[LIST_TEXTS]));
 	entry->text = malloc(bytes);
 	if (entry->text == NULL) {
 		forget(table, entry);
@@ -397,10 +390,11 @@ const struct tftp_handover *tftp_handovers_next(
 	const struct tftp_handovers *table, size_t *iterator, uint64_t now_ms, uint64_t *ret_age_ms)
 {
 	const struct entry *last = *iterator > 0 ? &table->entry[*iterator - 1] : NULL;
-	const struct entry *entry = last != NULL ? last->newer : table->list[0].oldest;
+	const struct entry *entry =
+		last != NULL ? TAILQ_NEXT(last, link) : TAILQ_FIRST(&table->list[0]);
 	unsigned list = last != NULL ? last->list : 0;
 	while (entry == NULL && ++list < LISTS)
-		entry = table->list[list].oldest;
+		entry = TAILQ_FIRST(&table->list[list]);
 	if (entry == NULL)
 		return NULL;
 	*iterator = (size_t)(entry - table->entry) + 1;
@@ -420,5 +414,5 @@ void tftp_handovers_expire(struct tftp_handovers *table, uint64_t now_ms)
 
 size_t tftp_handovers_count(const struct tftp_handovers *table)
 {
-	return table->count;
+	return table->by_ports.count;
 }

@@ -71,7 +71,6 @@ bool tftp_handover_decode(const Pxe__Transfer *transfer, struct tftp_handover *r
 
 struct tftp_handovers;
 
-/* NULL: no memory. */
 struct tftp_handovers *tftp_handovers_new(void);
 void tftp_handovers_free(struct tftp_handovers *table);
 

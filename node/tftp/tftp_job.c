@@ -1,7 +1,8 @@
-#include "node/tftp/tftp_job.h"
+/* Runs a transfer: its packets, its timer, and what the other nodes know of it. */
+#include "node/tftp/tftp_job_impl.h"
 
-#include "node/tftp/tftp_name.h"
-#include "node/tftp/tftp_socket.h"
+#include "proto/base/clock.h"
+#include "proto/base/net.h"
 
 #include <arpa/inet.h>
 #include <assert.h>
@@ -11,7 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <time.h>
 #include <unistd.h>
 
 #define READS_PER_TURN 16
@@ -21,56 +21,9 @@
 #define TELL_TEXT_MS   5000u /* well within TFTP_HANDOVER_STALE_MS */
 /* No further beyond what the others know: a client can be followed so far, less a window. */
 #define AHEAD_BLOCKS (TFTP_TRANSFER_RESUME_BLOCKS - 4096u)
-#define WINDOW_BYTES (1u << 20) /* granted at most, whatever the blocks' size */
 
 _Static_assert(TFTP_HANDOVER_TEXT_MAX_BYTES / TFTP_BLKSIZE_MIN < AHEAD_BLOCKS,
 	"the client of a text is found from its start on");
-
-/* What the others know of a transfer. */
-struct told {
-	uint64_t number; /* of the message */
-	uint64_t acked;
-};
-
-struct tftp_job {
-	struct tftp_transfer transfer;
-	struct tftp_job_table *table;
-	struct tftp_job *next;          /* in its bucket */
-	struct tftp_job *older, *newer; /* while `queued` */
-	struct tftp_file *file;
-	struct tftp_handover handover; /* who, what; how far: as told last */
-	struct tftp_socket socket;
-	unsigned open_handles;
-	bool ended;
-	bool queued;    /* among the unanswered ones */
-	bool announced; /* EVENT_TFTP_START was posted */
-	bool adopted;
-	bool service; /* from a service address */
-	uv_poll_t poll;
-	uv_timer_t timer;
-	uint64_t timer_due_ms;
-	uint64_t started_ms;
-	/* service: */
-	bool is_told;
-	uint64_t told_ms;
-	bool is_first_held; /* `first` waits until the others know of the transfer */
-	struct tftp_transfer_effects first;
-	uint64_t first_until_ms;
-	struct told told, waited_for; /* the last, and the one whose answer is waited for */
-	uint64_t known_blocks;        /* all other nodes know of so many */
-};
-
-/* The clock of uv_now(), finer, and not that of the turn's begin: round trips on a LAN are shorter
- * than a turn. */
-static uint64_t now_us(void)
-{
-	return uv_hrtime() / 1000;
-}
-
-static struct tftp_job **bucket_of(struct tftp_job_table *table, uint32_t client_ip)
-{
-	return &table->bucket[(client_ip * 2654435761u) >> 22];
-}
 
 static void post(struct tftp_job *job, Pxe__EventKind kind, const char *what)
 {
@@ -108,14 +61,6 @@ static const char *remark_on(const struct tftp_job *job, char *buffer, size_t by
 		"larger block size",
 		(unsigned long long)transfer->block_count, transfer->blksize);
 	return buffer;
-}
-
-/* Has the client answered it? */
-static bool has_progress(const struct tftp_job *job)
-{
-	const struct tftp_transfer *transfer = &job->transfer;
-	return transfer->acked > 0 ||
-	       (transfer->state == TFTP_TRANSFER_SENDING && transfer->agreed.present != 0);
 }
 
 /* ---- what the other nodes know */
@@ -171,9 +116,18 @@ static uint64_t blocks_in_reach(struct tftp_job *job)
 	uint64_t heard = atomic_load_explicit(&job->table->peers->heard, memory_order_relaxed);
 	if (job->waited_for.number != 0 && heard >= job->waited_for.number) {
 		job->known_blocks = job->waited_for.acked;
-		job->waited_for = heard >= job->told.number ? (struct told){0} : job->told;
+		job->waited_for = heard >= job->told.number ? (struct tftp_job_told){0} : job->told;
 	}
 	return job->known_blocks + AHEAD_BLOCKS;
+}
+
+/* For other threads. */
+static void publish_active(const struct tftp_job_table *table)
+{
+	_Atomic uint64_t *value = table->counts->value;
+	atomic_store_explicit(&value[TFTP_COUNT_ACTIVE], table->active, memory_order_relaxed);
+	atomic_store_explicit(
+		&value[TFTP_COUNT_ACTIVE_SERVICE], table->active_service, memory_order_relaxed);
 }
 
 static void set_service(struct tftp_job *job)
@@ -184,8 +138,7 @@ static void set_service(struct tftp_job *job)
 	job->service = true;
 	job->known_blocks = job->transfer.acked;
 	table->active_service++;
-	atomic_store_explicit(&table->counts->value[TFTP_COUNT_ACTIVE_SERVICE],
-		table->active_service, memory_order_relaxed);
+	publish_active(table);
 }
 
 static void on_closed(uv_handle_t *handle)
@@ -198,32 +151,6 @@ static void on_closed(uv_handle_t *handle)
 	free(job);
 }
 
-static void queue_add(struct tftp_job_table *table, struct tftp_job *job)
-{
-	job->queued = true;
-	job->older = table->last_unanswered;
-	if (job->older != NULL)
-		job->older->newer = job;
-	else
-		table->first_unanswered = job;
-	table->last_unanswered = job;
-}
-
-static void queue_remove(struct tftp_job_table *table, struct tftp_job *job)
-{
-	assert(job->queued);
-	if (job->older != NULL)
-		job->older->newer = job->newer;
-	else
-		table->first_unanswered = job->newer;
-	if (job->newer != NULL)
-		job->newer->older = job->older;
-	else
-		table->last_unanswered = job->older;
-	job->queued = false;
-	job->older = job->newer = NULL;
-}
-
 /* Out of the table at once; the memory follows when the loop has let go of the handles. Nobody is
  * told. */
 static void job_drop(struct tftp_job *job)
@@ -231,18 +158,12 @@ static void job_drop(struct tftp_job *job)
 	struct tftp_job_table *table = job->table;
 	assert(!job->ended);
 	job->ended = true;
-	struct tftp_job **at = bucket_of(table, job->handover.client_ip);
-	while (*at != job)
-		at = &(*at)->next;
-	*at = job->next;
+	LIST_REMOVE(job, in_bucket);
 	if (job->queued)
-		queue_remove(table, job);
+		TAILQ_REMOVE(&table->unanswered, job, in_unanswered);
 	table->active--;
-	atomic_store_explicit(
-		&table->counts->value[TFTP_COUNT_ACTIVE], table->active, memory_order_relaxed);
 	table->active_service -= job->service;
-	atomic_store_explicit(&table->counts->value[TFTP_COUNT_ACTIVE_SERVICE],
-		table->active_service, memory_order_relaxed);
+	publish_active(table);
 	tftp_count_add(table->counts, TFTP_COUNT_RESENT_BLOCKS, job->transfer.resent_blocks);
 	tftp_file_release(&table->files, job->file);
 	uv_poll_stop(&job->poll);
@@ -250,8 +171,7 @@ static void job_drop(struct tftp_job *job)
 	uv_close((uv_handle_t *)&job->timer, on_closed);
 }
 
-/* It is over: there is nothing for another node to go on with. */
-static void job_close(struct tftp_job *job)
+void tftp_job_close(struct tftp_job *job)
 {
 	if (job->is_told) {
 		job->ended = true;
@@ -261,11 +181,11 @@ static void job_close(struct tftp_job *job)
 	job_drop(job);
 }
 
-static void job_fail(struct tftp_job *job, const char *why)
+void tftp_job_fail(struct tftp_job *job, const char *why)
 {
 	tftp_count_add(job->table->counts, TFTP_COUNT_FAILED, 1);
 	post(job, PXE__EVENT_KIND__EVENT_TFTP_FAILED, why);
-	job_close(job);
+	tftp_job_close(job);
 }
 
 static void job_finish(struct tftp_job *job, enum tftp_transfer_end end)
@@ -277,15 +197,15 @@ static void job_finish(struct tftp_job *job, enum tftp_transfer_end end)
 	case TFTP_TRANSFER_UNCONFIRMED:
 		tftp_count_add(counts, TFTP_COUNT_DONE, 1);
 		post(job, PXE__EVENT_KIND__EVENT_TFTP_DONE, remark_on(job, remark, sizeof remark));
-		job_close(job);
+		tftp_job_close(job);
 		break;
 	case TFTP_TRANSFER_PROBED:
 		tftp_count_add(counts, TFTP_COUNT_PROBED, 1);
-		job_close(job);
+		tftp_job_close(job);
 		break;
 	case TFTP_TRANSFER_CLIENT_ERROR:
 	case TFTP_TRANSFER_GONE:
-	case TFTP_TRANSFER_SILENT: job_fail(job, tftp_transfer_end_name(end)); break;
+	case TFTP_TRANSFER_SILENT: tftp_job_fail(job, tftp_transfer_end_name(end)); break;
 	case TFTP_TRANSFER_RUNNING:
 	default: assert(false);
 	}
@@ -364,8 +284,7 @@ static void announce(struct tftp_job *job)
 	}
 }
 
-/* Carry out what a step asked for. The job may be closed afterwards. */
-static void job_apply(struct tftp_job *job, struct tftp_transfer_effects effects)
+void tftp_job_apply(struct tftp_job *job, struct tftp_transfer_effects effects)
 {
 	if (effects.first_block > 0 && !job->announced && !job->transfer.resuming)
 		announce(job);
@@ -380,7 +299,7 @@ static void job_apply(struct tftp_job *job, struct tftp_transfer_effects effects
 		if (job->file->mapped && job->table->suspect != NULL)
 			job->table->suspect(job->table->source, job->file->sha256);
 		send_error(job, "the server cannot read the file");
-		job_fail(job, "cannot read the file");
+		tftp_job_fail(job, "cannot read the file");
 	} else {
 		job_arm(job); /* other errors are losses, and repaired as such */
 	}
@@ -409,13 +328,13 @@ static void job_refresh(struct tftp_job *job)
 	int status = job_ready(job, &ready);
 	if (status != 0) {
 		send_error(job, "another server was to send the file and cannot");
-		job_fail(job, "it did not come from another node");
+		tftp_job_fail(job, "it did not come from another node");
 		return;
 	}
 	struct tftp_transfer_effects effects =
-		tftp_transfer_on_ready(&job->transfer, ready, now_us());
+		tftp_transfer_on_ready(&job->transfer, ready, clock_now_us());
 	if (effects.first_block > 0)
-		job_apply(job, effects);
+		tftp_job_apply(job, effects);
 }
 
 /* A client that has our answer is bound to this port: if the node died before another one knew of
@@ -440,15 +359,15 @@ static void on_timer(uv_timer_t *timer)
 			return;
 		job->is_first_held = false;
 		job->timer_due_ms = 0;
-		job_apply(job, job->first);
+		tftp_job_apply(job, job->first);
 		return;
 	}
 	job_refresh(job);
 	if (job->ended)
 		return;
-	uint64_t now = now_us();
+	uint64_t now = clock_now_us();
 	if (now >= job->transfer.deadline_us) {
-		job_apply(job, tftp_transfer_on_timer(&job->transfer, now));
+		tftp_job_apply(job, tftp_transfer_on_timer(&job->transfer, now));
 	} else {
 		tell_if_due(job);
 		job_arm(job);
@@ -475,9 +394,10 @@ static void on_packet(struct tftp_job *job, const uint8_t *bytes, size_t size)
 	if (reason != TFTP_OK)
 		tftp_count_add(counts, TFTP_COUNT_MALFORMED + (unsigned)reason, 1);
 	else if (packet.opcode == TFTP_ACK)
-		job_apply(job, tftp_transfer_on_ack(&job->transfer, packet.block, now_us()));
+		tftp_job_apply(
+			job, tftp_transfer_on_ack(&job->transfer, packet.block, clock_now_us()));
 	else if (packet.opcode == TFTP_ERROR)
-		job_apply(job, tftp_transfer_on_error(&job->transfer));
+		tftp_job_apply(job, tftp_transfer_on_error(&job->transfer));
 	else if (packet.opcode == TFTP_RRQ && job->table->single_port != 0)
 		pass_request(job, bytes, size);
 	else
@@ -501,50 +421,27 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 		if (size >= 0)
 			on_packet(job, bytes, (size_t)size);
 		else if (errno == ECONNREFUSED)
-			job_apply(job, tftp_transfer_on_gone(&job->transfer));
+			tftp_job_apply(job, tftp_transfer_on_gone(&job->transfer));
 		else if (errno != EINTR)
 			return;
 	}
 }
 
-static struct tftp_transfer_limits limits_for(
-	const struct tftp_options *asked, uint32_t blksize_max)
-{
-	uint32_t blksize =
-		asked->present & TFTP_HAS_BLKSIZE ? asked->blksize : TFTP_BLKSIZE_DEFAULT;
-	if (blksize > blksize_max)
-		blksize = blksize_max;
-	uint32_t window = WINDOW_BYTES / blksize;
-	if (window > TFTP_SERVER_WINDOW_MAX)
-		window = TFTP_SERVER_WINDOW_MAX;
-	return (struct tftp_transfer_limits){.blksize_max = blksize_max, .windowsize_max = window};
-}
-
 static void job_insert(struct tftp_job_table *table, struct tftp_job *job)
 {
-	struct tftp_job **bucket = bucket_of(table, job->handover.client_ip);
-	job->next = *bucket;
-	*bucket = job;
-	queue_add(table, job);
+	LIST_INSERT_HEAD(tftp_job_bucket(table, job->handover.client_ip), job, in_bucket);
+	TAILQ_INSERT_TAIL(&table->unanswered, job, in_unanswered);
+	job->queued = true;
 	table->active++;
-	atomic_store_explicit(
-		&table->counts->value[TFTP_COUNT_ACTIVE], table->active, memory_order_relaxed);
+	publish_active(table);
 	tftp_count_add(table->counts, TFTP_COUNT_STARTED, 1);
 }
 
-static struct sockaddr_in socket_address(uint32_t ip, uint16_t port)
-{
-	return (struct sockaddr_in){
-		.sin_family = AF_INET, .sin_addr.s_addr = htonl(ip), .sin_port = htons(port)};
-}
-
-/* A job with its socket (handover->local_port 0: any), in the table. NULL: *ret_status says why,
- * and `file` was released. */
-static struct tftp_job *job_new(struct tftp_job_table *table, const struct tftp_handover *handover,
+struct tftp_job *tftp_job_new(struct tftp_job_table *table, const struct tftp_handover *handover,
 	struct tftp_file *file, int *ret_status)
 {
-	struct sockaddr_in local = socket_address(handover->local_ip, handover->local_port);
-	struct sockaddr_in client = socket_address(handover->client_ip, handover->client_port);
+	struct sockaddr_in local = net_address(handover->local_ip, handover->local_port);
+	struct sockaddr_in client = net_address(handover->client_ip, handover->client_port);
 	struct tftp_job *job = calloc(1, sizeof *job);
 	bool shared = handover->local_port != 0 && handover->local_port == table->single_port;
 	socklen_t local_bytes = sizeof local;
@@ -580,122 +477,19 @@ static struct tftp_job *job_new(struct tftp_job_table *table, const struct tftp_
 	return job;
 }
 
-static uint64_t real_us(void)
-{
-	struct timespec now;
-	clock_gettime(CLOCK_REALTIME, &now);
-	return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
-}
-
-static struct tftp_handover handover_of(
-	const struct tftp_job_table *table, const struct tftp_job_request *request)
-{
-	struct tftp_handover handover = {.client_ip = request->client_ip,
-		.local_ip = request->local_ip,
-		.client_port = request->client_port,
-		.local_port = table->single_port,
-		.started_us = real_us(),
-		.request = request->digest,
-		.is_blob = request->sha256 != NULL,
-		.netascii = request->netascii,
-		.file_bytes = request->file->bytes,
-		.mac_bytes = request->mac_bytes,
-		.stage = request->stage};
-	if (request->sha256 != NULL)
-		memcpy(handover.sha256, request->sha256, sizeof handover.sha256);
-	memcpy(handover.mac, request->mac, sizeof handover.mac);
-	tftp_name_printable(request->path, handover.path, sizeof handover.path);
-	snprintf(handover.host, sizeof handover.host, "%s",
-		request->host != NULL ? request->host : "");
-	snprintf(handover.profile, sizeof handover.profile, "%s",
-		request->profile != NULL ? request->profile : "");
-	return handover;
-}
-
-static void job_begin(struct tftp_job *job)
+void tftp_job_begin(struct tftp_job *job)
 {
 	uint64_t ready = 0;
 	(void)job_ready(job, &ready); /* what failed ends at the first timer */
 	tftp_transfer_set_ready(&job->transfer, ready);
-	job->first = tftp_transfer_start(&job->transfer, now_us());
+	job->first = tftp_transfer_start(&job->transfer, clock_now_us());
 	if (!job->adopted && job->first.end == TFTP_TRANSFER_RUNNING) {
 		tell_if_due(job);
-		job->first_until_ms = now_us() / 1000 + TFTP_JOB_FIRST_MS;
+		job->first_until_ms = clock_now_us() / 1000 + TFTP_JOB_FIRST_MS;
 		job->is_first_held = holds_first(job);
 	}
 	if (!job->is_first_held)
-		job_apply(job, job->first);
-}
-
-int tftp_job_start(struct tftp_job_table *table, const struct tftp_job_request *request)
-{
-	struct tftp_handover handover = handover_of(table, request);
-	int status = 0;
-	struct tftp_job *job = job_new(table, &handover, request->file, &status);
-	if (job == NULL)
-		return status;
-	struct tftp_transfer_limits limits = limits_for(&request->asked, job->socket.blksize_max);
-	tftp_transfer_init(&job->transfer, &request->asked, request->file->bytes, &limits);
-	job->handover.agreed = job->transfer.agreed;
-	job_begin(job);
-	return 0;
-}
-
-static bool is_of_same_client(const struct tftp_handover *a, const struct tftp_handover *b)
-{
-	return a->client_ip == b->client_ip && a->client_port == b->client_port &&
-	       a->local_ip == b->local_ip;
-}
-
-/* Is `told` what the client wants, rather than a transfer that runs here? Not if it began that one
- * here, or has answered it here. Else it is the newer one; but of two for the same request, a late
- * copy of that may have brought forth the newer, which nobody answers. */
-static bool is_preferred(const struct tftp_handover *told, const struct tftp_job *job)
-{
-	const struct tftp_handover *known = &job->handover;
-	bool answered = told->acked > 0 || (!told->offered && told->agreed.present != 0);
-	if (!job->adopted || !job->transfer.resuming)
-		return false;
-	if (told->request == known->request && answered != has_progress(job))
-		return answered;
-	return told->started_us > known->started_us;
-}
-
-/* false: the client has another transfer here, which it prefers. */
-static bool take_place(struct tftp_job_table *table, const struct tftp_handover *told)
-{
-	struct tftp_job *next;
-	for (struct tftp_job *job = *bucket_of(table, told->client_ip); job != NULL; job = next) {
-		next = job->next;
-		if (!is_of_same_client(&job->handover, told))
-			continue;
-		if (!is_preferred(told, job))
-			return false;
-		job_close(job);
-	}
-	return true;
-}
-
-int tftp_job_adopt(struct tftp_job_table *table, const struct tftp_handover *handover,
-	struct tftp_file *file, unsigned share)
-{
-	struct tftp_handover own = *handover;
-	int status = 0;
-	if (!take_place(table, handover)) {
-		tftp_file_release(&table->files, file);
-		return -EALREADY;
-	}
-	own.generation++;
-	struct tftp_job *job = job_new(table, &own, file, &status);
-	if (job == NULL)
-		return status;
-	struct tftp_transfer_place place = {handover->acked, handover->offered, share};
-	job->adopted = true;
-	tftp_transfer_resume(&job->transfer, &own.agreed, file->bytes, &place);
-	job->known_blocks = handover->acked;
-	tftp_count_add(table->counts, TFTP_COUNT_ADOPTED, 1);
-	job_begin(job);
-	return 0;
+		tftp_job_apply(job, job->first);
 }
 
 /* ---- service addresses */
@@ -703,7 +497,8 @@ int tftp_job_adopt(struct tftp_job_table *table, const struct tftp_handover *han
 void tftp_job_serve_address(struct tftp_job_table *table, uint32_t local_ip)
 {
 	for (unsigned i = 0; i < TFTP_JOB_BUCKETS; i++) {
-		for (struct tftp_job *job = table->bucket[i]; job != NULL; job = job->next) {
+		for (struct tftp_job *job = LIST_FIRST(&table->bucket[i]); job != NULL;
+			job = LIST_NEXT(job, in_bucket)) {
 			if (job->handover.local_ip != local_ip || job->service)
 				continue;
 			set_service(job);
@@ -716,8 +511,9 @@ void tftp_job_leave_address(struct tftp_job_table *table, uint32_t local_ip)
 {
 	for (unsigned i = 0; i < TFTP_JOB_BUCKETS; i++) {
 		struct tftp_job *next;
-		for (struct tftp_job *job = table->bucket[i]; job != NULL; job = next) {
-			next = job->next;
+		for (struct tftp_job *job = LIST_FIRST(&table->bucket[i]); job != NULL;
+			job = next) {
+			next = LIST_NEXT(job, in_bucket);
 			if (job->handover.local_ip != local_ip || !job->service)
 				continue;
 			if (can_be_told(job))
@@ -728,81 +524,10 @@ void tftp_job_leave_address(struct tftp_job_table *table, uint32_t local_ip)
 	}
 }
 
-static bool is_unanswered(const struct tftp_job *job)
-{
-	return !has_progress(job) &&
-	       uv_now(job->table->loop) - job->started_ms >= TFTP_JOB_UNANSWERED_MS;
-}
-
-/* End the transfer in favour of a new one. false: it is not there, or may yet be answered. */
-static bool make_way(struct tftp_job *job)
-{
-	if (job == NULL || !is_unanswered(job))
-		return false;
-	tftp_count_add(job->table->counts, TFTP_COUNT_LIMITED, 1);
-	job_close(job);
-	return true;
-}
-
-static struct tftp_job *oldest_unanswered(struct tftp_job_table *table)
-{
-	while (table->first_unanswered != NULL && has_progress(table->first_unanswered))
-		queue_remove(table, table->first_unanswered);
-	return table->first_unanswered;
-}
-
-/* A request from the port of a transfer that runs, where a port has one transfer only. true: it is
- * a late copy. */
-static bool single_meets_request(struct tftp_job *job, uint64_t digest)
-{
-	if (job->handover.request == digest &&
-		uv_now(job->table->loop) - job->started_ms < TFTP_JOB_LATE_COPY_MS)
-		return true;
-	job_fail(job, "the client began anew");
-	return false;
-}
-
-enum tftp_job_again tftp_job_meets_request(
-	struct tftp_job_table *table, uint32_t client_ip, uint16_t client_port, uint64_t digest)
-{
-	unsigned count = 0;
-	struct tftp_job *next, *oldest = NULL; /* of this client, without progress */
-	for (struct tftp_job *job = *bucket_of(table, client_ip); job != NULL; job = next) {
-		next = job->next;
-		if (job->handover.client_ip != client_ip)
-			continue;
-		count++;
-		if (has_progress(job)) {
-			if (table->single_port != 0 && job->handover.client_port == client_port) {
-				if (single_meets_request(job, digest))
-					return TFTP_JOB_ANSWERED;
-				count--;
-			}
-			continue;
-		}
-		if (job->handover.client_port != client_port) {
-			oldest = job;
-			continue;
-		}
-		if (job->handover.request == digest) {
-			job_apply(job, tftp_transfer_on_request(&job->transfer, now_us()));
-			return TFTP_JOB_ANSWERED;
-		}
-		tftp_count_add(table->counts, TFTP_COUNT_PROBED, 1);
-		job_close(job);
-		count--;
-	}
-	if (count >= TFTP_SERVER_CLIENT_MAX && !make_way(oldest))
-		return TFTP_JOB_LIMITED;
-	if (table->active >= TFTP_SERVER_TRANSFERS_MAX && !make_way(oldest_unanswered(table)))
-		return TFTP_JOB_LIMITED;
-	return TFTP_JOB_NEW;
-}
-
 void tftp_job_end_all(struct tftp_job_table *table)
 {
 	for (unsigned i = 0; i < TFTP_JOB_BUCKETS; i++)
-		while (table->bucket[i] != NULL)
-			job_drop(table->bucket[i]);
+		while (!LIST_EMPTY(&table->bucket[i]))
+			job_drop(LIST_FIRST(&table->bucket[i]));
 	assert(table->active == 0);
 }

@@ -14,6 +14,7 @@
 
 #include <stdatomic.h>
 #include <stdbool.h>
+#include <sys/queue.h>
 #include <uv.h>
 
 #define TFTP_JOB_BUCKETS 1024
@@ -68,10 +69,12 @@ struct tftp_job_request;
 typedef void tftp_job_on_request_cb(
 	void *ctx, const struct tftp_job_request *from, const uint8_t *bytes, size_t size);
 
+LIST_HEAD(tftp_job_list, tftp_job);
+
 struct tftp_job_table {
 	uv_loop_t *loop;
 	struct tftp_counts *counts;
-	struct tftp_files files;
+	struct hash_table files; /* for tftp_file_open() */
 	void *ctx;
 	void (*on_event)(void *ctx, const struct event *event);
 	struct tftp_peers *peers;
@@ -79,10 +82,10 @@ struct tftp_job_table {
 	void (*suspect)(void *source, const uint8_t sha256[32]); /* may be NULL */
 	uint16_t single_port; /* transfers run at this port, the server's own; 0: each at its own */
 	void *server;         /* for the next */
-	tftp_job_on_request_cb *on_request;        /* unless single_port is 0 */
-	struct tftp_job *bucket[TFTP_JOB_BUCKETS]; /* by client address, newest first */
+	tftp_job_on_request_cb *on_request;            /* unless single_port is 0 */
+	struct tftp_job_list bucket[TFTP_JOB_BUCKETS]; /* by client address, newest first */
 	/* By age; answered ones are taken out when they come to the front. */
-	struct tftp_job *first_unanswered, *last_unanswered;
+	TAILQ_HEAD(, tftp_job) unanswered;
 	unsigned active, active_service;
 };
 

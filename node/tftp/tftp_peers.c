@@ -1,19 +1,17 @@
 #include "node/tftp/tftp_peers.h"
 
-#include <assert.h>
-#include <errno.h>
-#include <stdlib.h>
-#include <string.h>
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
 
-int tftp_peers_init(struct tftp_peers *peers, void *ctx, tftp_tell_cb *tell)
+#include <assert.h>
+#include <stdlib.h>
+
+void tftp_peers_init(struct tftp_peers *peers, void *ctx, tftp_tell_cb *tell)
 {
 	*peers = (struct tftp_peers){
 		.ctx = ctx, .tell = tell, .number = 1, .text_room = TFTP_PEERS_TEXT_BURST};
 	peers->table = tftp_handovers_new();
-	if (peers->table == NULL)
-		return -ENOMEM;
 	pthread_mutex_init(&peers->lock, NULL);
-	return 0;
 }
 
 void tftp_peers_fini(struct tftp_peers *peers)
@@ -216,44 +214,26 @@ void tftp_peers_tell_all(struct tftp_peers *peers, uint64_t now_ms, void *ctx, t
 
 /* ---- going on with them */
 
-/* 0 or -ENOMEM. */
-static int keep(struct tftp_taken **taken, size_t count, const struct tftp_handover *handover)
+static struct tftp_taken copy_of(const struct tftp_handover *handover)
 {
-	/* In powers of two. */
-	if ((count & (count - 1)) == 0) {
-		size_t room = count > 0 ? 2 * count : 1;
-		struct tftp_taken *more = reallocarray(*taken, room, sizeof *more);
-		if (more == NULL)
-			return -ENOMEM;
-		*taken = more;
-	}
-	struct tftp_taken *last = &(*taken)[count];
-	*last = (struct tftp_taken){.handover = *handover};
-	if (handover->text == NULL)
-		return 0;
-	last->text = malloc((size_t)handover->file_bytes);
-	if (last->text == NULL)
-		return -ENOMEM;
-	memcpy(last->text, handover->text, (size_t)handover->file_bytes);
-	last->handover.text = last->text;
-	return 0;
+	struct tftp_taken taken = {.handover = *handover};
+	if (handover->text != NULL)
+		taken.handover.text = taken.text =
+			mem_dup(handover->text, (size_t)handover->file_bytes);
+	return taken;
 }
 
 size_t tftp_peers_take(struct tftp_peers *peers, uint64_t now_ms, struct tftp_taken **ret_taken)
 {
 	size_t count = 0;
-	int status = 0;
 	*ret_taken = NULL;
 	pthread_mutex_lock(&peers->lock);
-	for (unsigned i = 0; i < TFTP_PEERS_ADDRESSES_MAX && status == 0; i++) {
+	for (unsigned i = 0; i < TFTP_PEERS_ADDRESSES_MAX; i++) {
 		const struct tftp_handover *handover;
 		size_t iterator = 0;
-		while (status == 0 && peers->held[i] != 0 &&
-			(handover = tftp_handovers_take(
-				 peers->table, peers->held[i], &iterator, now_ms)) != NULL) {
-			status = keep(ret_taken, count, handover);
-			count += status == 0;
-		}
+		while (peers->held[i] != 0 && (handover = tftp_handovers_take(peers->table,
+						       peers->held[i], &iterator, now_ms)) != NULL)
+			ARRAY_PUSH(*ret_taken, count, copy_of(handover));
 	}
 	pthread_mutex_unlock(&peers->lock);
 	return count;

@@ -54,8 +54,7 @@ struct tftp_peers {
 	_Atomic uint64_t heard;
 };
 
-/* 0 or -ENOMEM, then there is nothing to fini. */
-int tftp_peers_init(struct tftp_peers *peers, void *ctx, tftp_tell_cb *tell);
+void tftp_peers_init(struct tftp_peers *peers, void *ctx, tftp_tell_cb *tell);
 void tftp_peers_fini(struct tftp_peers *peers);
 
 void tftp_peers_change(struct tftp_peers *peers, uint32_t ip, bool held);

@@ -66,6 +66,11 @@ void tftp_transfer_resume(struct tftp_transfer *transfer, const struct tftp_opti
 	transfer->resuming = true;
 }
 
+static struct tftp_transfer_effects nothing(void)
+{
+	return (struct tftp_transfer_effects){.end = TFTP_TRANSFER_RUNNING};
+}
+
 /* Wait for an answer to what leaves now. */
 static void arm(struct tftp_transfer *transfer, uint64_t now_us)
 {
@@ -90,7 +95,7 @@ static struct tftp_transfer_effects send_from(
 	if (first > last) {
 		transfer->deadline_us = now_us + (is_starved(transfer) ? TFTP_TRANSFER_STARVED_US
 								       : transfer->rto_us);
-		return (struct tftp_transfer_effects){.end = TFTP_TRANSFER_RUNNING};
+		return nothing();
 	}
 	transfer->window_resent = transfer->sent >= first;
 	if (transfer->window_resent) {
@@ -152,20 +157,20 @@ static struct tftp_transfer_effects sweep_step(struct tftp_transfer *transfer, u
 		end = min_u64(transfer->acked + transfer->windowsize, end);
 	if (sweep_may_be_misread(transfer)) {
 		transfer->deadline_us = transfer->progress_us + TFTP_TRANSFER_SILENCE_US;
-		return (struct tftp_transfer_effects){.end = TFTP_TRANSFER_RUNNING};
+		return nothing();
 	}
 	if (first > end) {
 		transfer->sweep = transfer->acked + 1;
 		transfer->sweeps++;
 		transfer->rto_us = double_rto(transfer);
 		transfer->deadline_us = now_us + transfer->rto_us;
-		return (struct tftp_transfer_effects){.end = TFTP_TRANSFER_RUNNING};
+		return nothing();
 	}
 	uint64_t last = min_u64(
 		min_u64(first + sweep_step_blocks(transfer) - 1, end), transfer->ready_blocks);
 	if (first > last) {
 		transfer->deadline_us = now_us + TFTP_TRANSFER_STARVED_US;
-		return (struct tftp_transfer_effects){.end = TFTP_TRANSFER_RUNNING};
+		return nothing();
 	}
 	transfer->sweep = last + 1;
 	if (last > transfer->sent)
@@ -188,11 +193,6 @@ static struct tftp_transfer_effects finish(
 {
 	move_to(transfer, TFTP_TRANSFER_ENDED);
 	return (struct tftp_transfer_effects){.end = end};
-}
-
-static struct tftp_transfer_effects nothing(void)
-{
-	return (struct tftp_transfer_effects){.end = TFTP_TRANSFER_RUNNING};
 }
 
 /* What the measurements make of the retransmission time (RFC 6298 §2). */

@@ -243,7 +243,7 @@ static struct lone *lone_open(struct site *s, const char *request, uint64_t now_
 
 	connect_pair(ends);
 	lone->client = ends[1];
-	lone->listed = (struct http_connection){.ends = {.local_ip = 7}, .fd = ends[0]};
+	lone->listed = (struct http_connection){.entry.ends = {.local_ip = 7}, .fd = ends[0]};
 	lone->conn =
 		(struct http_conn){.server = &lone->server, .listed = &lone->listed, .fd = ends[0]};
 	lone->server.content = s->f->content;
@@ -503,9 +503,9 @@ static void who_is_refused_makes_nobody_give_way(void **state)
 	(void)state;
 	http_connections_init(&list, 2);
 	list.per_client = 1;
-	one[0].ends.client_ip = 1;
-	one[1].ends.client_ip = one[2].ends.client_ip = 2;
-	one[3].ends.client_ip = 3;
+	one[0].entry.ends.client_ip = 1;
+	one[1].entry.ends.client_ip = one[2].entry.ends.client_ip = 2;
+	one[3].entry.ends.client_ip = 3;
 	assert_true(http_connections_opened(&list, &one[0], 1));
 	assert_true(http_connections_opened(&list, &one[1], 2));
 	assert_false(http_connections_opened(&list, &one[2], 3));
@@ -524,9 +524,9 @@ static void one_client_does_not_take_all_places(void **state)
 	http_connections_init(&list, 100);
 	list.per_client = 2;
 	list.most = 3;
-	one[0].ends.client_ip = one[1].ends.client_ip = one[2].ends.client_ip = 1;
-	one[3].ends.client_ip = 2;
-	one[4].ends.client_ip = 3;
+	one[0].entry.ends.client_ip = one[1].entry.ends.client_ip = one[2].entry.ends.client_ip = 1;
+	one[3].entry.ends.client_ip = 2;
+	one[4].entry.ends.client_ip = 3;
 	assert_true(http_connections_opened(&list, &one[0], 1));
 	assert_true(http_connections_opened(&list, &one[1], 1));
 	assert_false(http_connections_opened(&list, &one[2], 1));
@@ -534,7 +534,7 @@ static void one_client_does_not_take_all_places(void **state)
 	assert_false(http_connections_opened(&list, &one[4], 1)); /* there are three */
 	http_connections_closed(&list, &one[0]);
 	assert_true(http_connections_opened(&list, &one[2], 1));
-	assert_int_equal(http_connections_count(&list), 3);
+	assert_int_equal(tcp_list_count(&list.list), 3);
 	http_connections_fini(&list);
 }
 

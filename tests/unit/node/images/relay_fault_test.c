@@ -57,7 +57,6 @@ static void test_the_last_byte_waits_for_the_proof(void **state)
 	struct relay *relay;
 	struct client c;
 	uint64_t ready;
-	uint8_t byte;
 
 	n->hold = true;
 	n->source[0].lies = n->source[1].lies = true;
@@ -70,12 +69,11 @@ static void test_the_last_byte_waits_for_the_proof(void **state)
 	assert_non_null(relay);
 	assert_int_equal(relay_ready(relay, &ready), 0);
 	assert_int_equal(ready, BYTES - 1);
-	assert_int_equal(relay_read(relay, BYTES - 1, &byte, 1), 0);
 	let_prove(n);
 	client_end(&c);
 	assert_int_equal(c.code, CURLE_PARTIAL_FILE);
 	assert_int_equal(c.bytes, BYTES - 1);
-	assert_int_equal(relay_read(relay, BYTES - 1, &byte, 1), -EBADMSG);
+	assert_int_equal(relay_ready(relay, &ready), -EBADMSG);
 	relay_close(relay);
 	free(c.got);
 }

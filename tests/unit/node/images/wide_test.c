@@ -255,7 +255,10 @@ static void test_readers_get_it_in_order_while_it_arrives(void **state)
 
 	assert_non_null(relay);
 	while (at < BYTES) {
-		ssize_t got = relay_read(relay, at, piece, MIB);
+		uint64_t ready;
+		assert_int_equal(relay_ready(relay, &ready), 0);
+		size_t bytes = ready - at < MIB ? (size_t)(ready - at) : MIB;
+		ssize_t got = bytes > 0 ? pread(relay_fd(relay), piece, bytes, (off_t)at) : 0;
 		assert_true(got >= 0);
 		assert_memory_equal(piece, n->data + at, (size_t)got);
 		at += (uint64_t)got;

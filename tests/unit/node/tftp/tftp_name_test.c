@@ -73,7 +73,7 @@ static void events_show_printable_names(void **state)
 static void netascii_doubles_line_ends(void **state)
 {
 	(void)state;
-	struct tftp_files files = {{0}};
+	struct hash_table files = {0};
 	struct tftp_file *file = tftp_file_netascii("a\nb\rc\r\n", 7);
 	assert_non_null(file);
 	assert_int_equal(file->bytes, 11);

@@ -44,7 +44,7 @@ static void many_transfers_make_few_messages(void **state)
 	(void)state;
 	struct heard heard = {0};
 	struct tftp_peers peers;
-	assert_int_equal(tftp_peers_init(&peers, &heard, tell), 0);
+	tftp_peers_init(&peers, &heard, tell);
 	assert_int_equal(tftp_peers_flush(&peers, NOW_MS), 0);
 	for (uint32_t i = 0; i < 10000; i++) {
 		struct tftp_handover handover = blob(i + 1);
@@ -79,7 +79,7 @@ static void texts_have_a_rate(void **state)
 	static const uint8_t text[TFTP_HANDOVER_TEXT_MAX_BYTES] = {1};
 	size_t bytes = 0;
 	struct tftp_peers peers;
-	assert_int_equal(tftp_peers_init(&peers, &bytes, count_bytes), 0);
+	tftp_peers_init(&peers, &bytes, count_bytes);
 	for (uint32_t i = 0; i < 1000; i++) {
 		struct tftp_handover handover = blob(i + 1);
 		handover.is_blob = false;

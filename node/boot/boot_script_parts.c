@@ -1,0 +1,91 @@
+/* The parts that all iPXE scripts share: escaping, error messages, and the loop over the nodes. */
+#include "node/boot/boot_script.h"
+
+#include "proto/base/strbuf.h"
+
+#include <string.h>
+
+#define SCRIPT_ROUNDS  11
+#define SCRIPT_PAUSE_S 5
+
+/* Would iPXE end the command at the word that begins here, or fill something in? */
+static bool is_code(const char *text, bool begins_word)
+{
+	size_t bytes = strcspn(text, " ");
+
+	return strncmp(text, "${", 2) == 0 ||
+	       (begins_word && (text[0] == '#' || (bytes == 1 && text[0] == ';') ||
+				       (bytes == 2 && (strncmp(text, "&&", 2) == 0 ||
+							      strncmp(text, "||", 2) == 0))));
+}
+
+void boot_script_plain(struct strbuf *out, const char *text)
+{
+	bool begins_word = true;
+
+	for (; *text != '\0'; text++) {
+		unsigned char c = (unsigned char)*text;
+		strbuf_add_char(out, c < ' ' || c == 0x7f         ? '?'
+				     : is_code(text, begins_word) ? '_'
+								  : *text);
+		begins_word = c == ' ';
+		if (c == '\\' && text[1] == '\0')
+			strbuf_add_char(
+				out, ' '); /* else the next line would be a part of this one */
+	}
+}
+
+void boot_script_problem(struct strbuf *out, const char *text)
+{
+	strbuf_add(out, "# error: ");
+	boot_script_plain(out, text);
+	strbuf_add(out, "\necho Network boot: ");
+	boot_script_plain(out, text);
+	strbuf_add(out, "\nsleep 5\n" BOOT_SCRIPT_EXIT "\n");
+}
+
+void boot_script_rounds_begin(const struct boot_script_work *script, struct strbuf *out)
+{
+	strbuf_add(out, "set round:int32 0\n");
+	for (size_t i = 0; i < script->base_url_count; i++) {
+		strbuf_printf(out, "set node%zu ", i);
+		boot_script_plain(out, script->base_urls[i]);
+		strbuf_add_char(out, '\n');
+	}
+	strbuf_add(out, ":start\n");
+}
+
+void boot_script_rounds_end(const struct boot_script_work *script, struct strbuf *out)
+{
+	strbuf_add(out, ":failed\necho Could not boot from");
+	for (size_t i = 0; i < script->base_url_count; i++) {
+		strbuf_add_char(out, ' ');
+		boot_script_plain(out, script->base_urls[i]);
+	}
+	strbuf_printf(out,
+		"\ninc round\niseq ${round} %d && goto giveup ||\nsleep %d\ngoto start\n",
+		SCRIPT_ROUNDS, SCRIPT_PAUSE_S);
+	boot_script_giveup(out);
+}
+
+void boot_script_giveup(struct strbuf *out)
+{
+	strbuf_add(out,
+		":giveup\necho Giving up: the next boot device follows\nsleep 5\n" BOOT_SCRIPT_EXIT
+		"\n");
+}
+
+void boot_script_try(size_t index, const char *command, struct strbuf *out)
+{
+	strbuf_printf(out, ":try%zu\nset base ${node%zu}\nimgfree\n%s --timeout %d ${base}", index,
+		index, command, BOOT_SCRIPT_STALL_MS);
+}
+
+/* ":try1 ... || goto try2"; after the last node comes ":failed". */
+void boot_script_next(const struct boot_script_work *script, size_t index, struct strbuf *out)
+{
+	if (index + 1 < script->base_url_count)
+		strbuf_printf(out, " || goto try%zu\n", index + 1);
+	else
+		strbuf_add(out, " || goto failed\n");
+}

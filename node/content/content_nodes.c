@@ -1,0 +1,50 @@
+/* The nodes that can serve files, as the loop last reported them. */
+#include "node/content/content_impl.h"
+
+#include "proto/base/text.h"
+#include "proto/msg/msg_ip4.h"
+
+#include <assert.h>
+#include <stdio.h>
+
+void content_source_set_nodes(struct content_source *source, const struct content_nodes *nodes)
+{
+	assert(source != NULL && nodes->live_count <= MODEL_MEMBERS_MAX);
+	pthread_mutex_lock(&source->nodes_lock);
+	source->nodes = *nodes;
+	source->nodes_told = true;
+	pthread_mutex_unlock(&source->nodes_lock);
+}
+
+bool content_source_get_nodes(struct content_source *source, struct content_nodes *ret_nodes)
+{
+	bool told;
+
+	pthread_mutex_lock(&source->nodes_lock);
+	told = source->nodes_told;
+	*ret_nodes = source->nodes;
+	pthread_mutex_unlock(&source->nodes_lock);
+	return told;
+}
+
+bool content_member_serves(const Pxe__Member *member)
+{
+	return member->role == PXE__MEMBER_ROLE__MEMBER_FULL &&
+	       msg_ip4_get(member->serve_ip) != 0 && member->http_port > 0 &&
+	       member->http_port <= UINT16_MAX;
+}
+
+void content_base_url(uint32_t ip, uint32_t port, char url[CONTENT_BASE_URL_BYTES])
+{
+	char address[TEXT_IP4_BYTES];
+
+	snprintf(url, CONTENT_BASE_URL_BYTES, "http://%s:%u", text_ip4_format(ip, address), port);
+}
+
+bool content_node_is_live(const struct content_nodes *nodes, uint64_t id)
+{
+	for (size_t i = 0; i < nodes->live_count; i++)
+		if (nodes->live[i] == id)
+			return true;
+	return false;
+}

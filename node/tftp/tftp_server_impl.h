@@ -1,0 +1,51 @@
+/* node/tftp/tftp_server_impl.h: what tftp_server.c, which has the ports and the thread, shares with
+ * tftp_request.c, which answers the packets at those ports. */
+#ifndef NODE_TFTP_TFTP_SERVER_IMPL_H
+#define NODE_TFTP_TFTP_SERVER_IMPL_H
+
+#include "node/tftp/tftp_claim.h"
+#include "node/tftp/tftp_job.h"
+
+#define TFTP_LISTENERS_MAX 16u
+
+struct tftp_listener {
+	struct tftp_server *server;
+	uv_poll_t poll;
+	uint32_t address; /* host order; 0: all */
+	int fd;
+};
+
+struct tftp_server {
+	struct tftp_content content;
+	struct confine *confine;
+	struct tftp_counts counts;
+	struct tftp_job_table jobs;
+	struct tftp_claims claims;
+	struct tftp_listener listener[TFTP_LISTENERS_MAX];
+	unsigned listener_count;
+	uint16_t port;
+	uv_loop_t loop;
+	uv_async_t stop;
+	uv_async_t wake; /* addresses came or went, or transfers from there were told */
+	uv_prepare_t turn;
+	uv_timer_t retry;
+	uv_timer_t pause; /* until the next message to the other nodes */
+	struct tftp_peers peers;
+	uint64_t expired_ms;
+	pthread_t thread;
+};
+
+/* A packet at the server's port. Addresses in host order. */
+struct tftp_arrival {
+	const struct tftp_listener *listener;
+	const uint8_t *bytes;
+	size_t size;
+	uint32_t client_ip;
+	uint16_t client_port;
+	uint32_t local_ip;   /* where it was sent to; for a broadcast, our address on that link */
+	int interface_index; /* 0: it came by the socket of a transfer, which was admitted */
+};
+
+void tftp_request_on_packet(struct tftp_server *server, const struct tftp_arrival *arrival);
+
+#endif

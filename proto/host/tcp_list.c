@@ -1,0 +1,69 @@
+#include "proto/host/tcp_list.h"
+
+#include <assert.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+
+void tcp_list_init(struct tcp_list *list)
+{
+	*list = (struct tcp_list){.count = 0};
+	pthread_mutex_init(&list->lock, NULL);
+}
+
+void tcp_list_fini(struct tcp_list *list)
+{
+	pthread_mutex_destroy(&list->lock);
+	free(list->entry);
+}
+
+bool tcp_list_add(struct tcp_list *list, struct tcp_list_entry *entry)
+{
+	if (list->count == list->capacity) {
+		size_t capacity = 2 * list->capacity + 64;
+		void *more = reallocarray(list->entry, capacity, sizeof(struct tcp_list_entry *));
+		if (more == NULL)
+			return false;
+		list->entry = more;
+		list->capacity = capacity;
+	}
+	entry->at = list->count;
+	list->entry[list->count++] = entry;
+	atomic_fetch_add(&list->changes, 1);
+	return true;
+}
+
+void tcp_list_remove(struct tcp_list *list, const struct tcp_list_entry *entry)
+{
+	assert(entry->at < list->count && list->entry[entry->at] == entry);
+	struct tcp_list_entry *last = list->entry[--list->count];
+	list->entry[entry->at] = last;
+	last->at = entry->at;
+	atomic_fetch_add(&list->changes, 1);
+}
+
+size_t tcp_list_count_of_client(const struct tcp_list *list, uint32_t client_ip)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < list->count; i++)
+		count += list->entry[i]->ends.client_ip == client_ip;
+	return count;
+}
+
+size_t tcp_list_count(struct tcp_list *list)
+{
+	pthread_mutex_lock(&list->lock);
+	size_t count = list->count;
+	pthread_mutex_unlock(&list->lock);
+	return count;
+}
+
+size_t tcp_list_get(struct tcp_list *list, struct tcp4_connection *ret_ends, size_t max)
+{
+	pthread_mutex_lock(&list->lock);
+	size_t count = list->count < max ? list->count : max;
+	for (size_t i = 0; i < count; i++)
+		ret_ends[i] = list->entry[i]->ends;
+	pthread_mutex_unlock(&list->lock);
+	return count;
+}

@@ -1,0 +1,40 @@
+/* proto/host/tcp_list.h: the open connections of a TCP server, as other threads see them.
+ *
+ * The server decides which connections it accepts and evicts; it does so under `lock`.
+ */
+#ifndef PROTO_HOST_TCP_LIST_H
+#define PROTO_HOST_TCP_LIST_H
+
+#include "proto/wire/tcp4.h"
+
+#include <pthread.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* Embedded in the server's own structure. */
+struct tcp_list_entry {
+	struct tcp4_connection ends;
+	size_t at; /* index in the list */
+};
+
+struct tcp_list {
+	pthread_mutex_t lock; /* of the next three */
+	struct tcp_list_entry **entry;
+	size_t count, capacity;
+	_Atomic uint64_t changes; /* grows with each connection that opens or closes */
+};
+
+void tcp_list_init(struct tcp_list *list);
+void tcp_list_fini(struct tcp_list *list);
+
+/* The caller of these three holds the lock. tcp_list_add() returns false if memory is short. */
+bool tcp_list_add(struct tcp_list *list, struct tcp_list_entry *entry);
+void tcp_list_remove(struct tcp_list *list, const struct tcp_list_entry *entry);
+size_t tcp_list_count_of_client(const struct tcp_list *list, uint32_t client_ip);
+
+/* These two take the lock. tcp_list_get() copies at most `max` and returns how many. */
+size_t tcp_list_count(struct tcp_list *list);
+size_t tcp_list_get(struct tcp_list *list, struct tcp4_connection *ret_ends, size_t max);
+
+#endif
