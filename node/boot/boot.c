@@ -164,8 +164,8 @@ static void decide_http(
 
 	if (loader->remote && !nbp_is_url(loader->path)) {
 		decide_none(decision,
-			"UEFI HTTP Boot needs a URL, but the profile's loader is on a TFTP server: "
-			"pxectl profile set NAME --loader uefi-x64-http=URL");
+			"UEFI HTTP Boot requires a URL, but the profile's boot loader is on a "
+			"TFTP server: pxectl profile set NAME --loader uefi-x64-http=URL");
 		return;
 	}
 	decide_loader(decision, loader);
@@ -176,7 +176,7 @@ static void decide_http(
 	strbuf_printf(&url, "%s/", base);
 	boot_url_path(&url, loader->path);
 	if (url.overflowed)
-		decide_none(decision, "the path of the boot program is too long");
+		decide_none(decision, "the path of the boot loader is too long");
 }
 
 static void decide_rom(const struct boot_source *source, const struct boot_choice *choice,

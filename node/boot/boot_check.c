@@ -138,8 +138,8 @@ static bool check_image(const struct check *check, const char *reference,
 		return false;
 	if (ret_image->version == NULL) {
 		snprintf(ret_cause, BOOT_CHECK_CAUSE_BYTES,
-			"version %s does not exist: push it again, or name one that pxectl image "
-			"show %s lists",
+			"version %s does not exist: push it again, or choose a version from "
+			"pxectl image show %s",
 			ret_image->reference, ret_image->name);
 		return false;
 	}

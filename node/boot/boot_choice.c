@@ -17,7 +17,7 @@ static const Pxe__Host *choose_host(
 	*ret_from = "";
 	if (client->mac_bytes > 0 && source->host_of_mac != NULL) {
 		host = source->host_of_mac(source->ctx, client->mac, client->mac_bytes);
-		*ret_from = "hardware address";
+		*ret_from = "MAC address";
 	}
 	if (host == NULL && client->has_uuid && source->host_of_uuid != NULL) {
 		host = source->host_of_uuid(source->ctx, client->uuid);
@@ -163,12 +163,12 @@ static void choose_builtin(struct boot_choice *choice)
 		}
 	}
 	if (strcmp(choice->profile_name, "none") == 0) {
-		snprintf(choice->problem, sizeof choice->problem, "the %.90s says: boot nothing",
-			choice->profile_from);
+		snprintf(choice->problem, sizeof choice->problem,
+			"profile 'none' (from %.90s) disables network boot", choice->profile_from);
 	} else {
 		snprintf(choice->problem, sizeof choice->problem,
-			"profile %.63s, named by the %.90s, does not exist: "
-			"create it with pxectl profile add",
+			"profile %.63s (from %.90s) does not exist: create it with pxectl profile "
+			"add",
 			choice->profile_name, choice->profile_from);
 	}
 }
@@ -187,7 +187,7 @@ static void choose_profile(const struct boot_source *source, struct boot_choice 
 	choice->image = choice->profile->image;
 	if (profile_is_empty(choice->profile)) {
 		snprintf(choice->problem, sizeof choice->problem,
-			"profile %.63s has no kernel, script or loader: add one with pxectl "
+			"profile %.63s has no kernel, script or boot loader: add one with pxectl "
 			"profile set %.63s --kernel PATH",
 			choice->profile_name, choice->profile_name);
 	}
@@ -197,8 +197,8 @@ static void tell_no_profile(struct boot_choice *choice)
 {
 	if (choice->host != NULL) {
 		snprintf(choice->problem, sizeof choice->problem,
-			"host %.63s has no boot profile, nor have its subnet and the cluster: "
-			"pxectl host set %.63s --profile PROFILE",
+			"host %.63s has no boot profile, and neither has its subnet or the "
+			"cluster: pxectl host set %.63s --profile PROFILE",
 			choice->host->name, choice->host->name);
 	} else {
 		snprintf(choice->problem, sizeof choice->problem,
@@ -213,8 +213,8 @@ static void check_once_profile(struct boot_choice *choice)
 {
 	if (choice->is_once && choice->profile != NULL && !nbp_allows_once(choice->profile)) {
 		snprintf(choice->problem, sizeof choice->problem,
-			"profile %.63s uses another server or a loader for 'ipxe', so it cannot be "
-			"booted once: pxectl boot cancel %.63s",
+			"profile %.63s uses another server or a loader for 'ipxe', so a one-time "
+			"boot cannot use it: pxectl boot cancel %.63s",
 			choice->profile_name, choice->host->name);
 	}
 }
@@ -247,7 +247,7 @@ static void choose_who(const struct boot_source *source, const struct boot_clien
 	if (levels->host != NULL && levels->host != choice->host &&
 		(choice->host == NULL || strcmp(levels->host->name, choice->host->name) != 0)) {
 		choice->host = levels->host;
-		choice->host_from = "client identifier or circuit";
+		choice->host_from = "client identifier or circuit ID";
 	}
 }
 
@@ -291,7 +291,7 @@ static void choose_item(
 {
 	if (!boot_is_set(item->profile)) {
 		snprintf(choice->problem, sizeof choice->problem,
-			"menu item '%.64s' is booted by another boot server", item->text);
+			"menu item '%.64s' belongs to another boot server", item->text);
 		return;
 	}
 	choice->profile_name = item->profile;

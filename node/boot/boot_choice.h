@@ -24,7 +24,7 @@ enum boot_builtin { BOOT_BUILTIN_NOT, BOOT_BUILTIN_LOCAL, BOOT_BUILTIN_MENU, BOO
 struct boot_choice {
 	const Pxe__Settings *settings; /* may be NULL: no state yet */
 	const Pxe__Host *host;         /* NULL: unknown machine */
-	const char *host_from;         /* "hardware address" or "UUID" */
+	const char *host_from;         /* "MAC address" or "UUID" */
 	const Pxe__Subnet *subnet;     /* NULL: the link is not configured */
 	const char *profile_name;      /* NULL: none chosen */
 	char profile_from[96];       /* "once", "host n02", "group dell", "subnet lab", "cluster" */

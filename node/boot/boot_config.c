@@ -70,7 +70,7 @@ enum boot_config_kind boot_config_kind_of(struct boot_script_work *work, boot_co
 	if (choice->local)
 		return BOOT_CONFIG_LOCAL;
 	if (work->base_url_count == 0)
-		return problem(work, "no node serves files");
+		return problem(work, "no node is serving boot files");
 	if (choice->builtin == BOOT_BUILTIN_MENU)
 		return BOOT_CONFIG_ALL;
 	if (choice->builtin == BOOT_BUILTIN_WAIT)
@@ -82,8 +82,8 @@ enum boot_config_kind boot_config_kind_of(struct boot_script_work *work, boot_co
 	if (boot_profile_boots_iso(choice->profile))
 		return problem(work, "only iPXE and UEFI HTTP Boot can start a plain ISO");
 	snprintf(text, sizeof text,
-		"profile %.63s has nothing that this boot program can start: pxectl profile set "
-		"%.63s --kernel PATH",
+		"profile %.63s has nothing that this boot loader can start: pxectl "
+		"profile set %.63s --kernel PATH",
 		choice->profile_name, choice->profile_name);
 	return problem(work, text);
 }
@@ -99,7 +99,7 @@ bool boot_script_files_check(const struct boot_script_work *work, const struct b
 
 	if (!boot_image_has(image, first)) {
 		snprintf(ret_error, error_bytes,
-			"image %s has no file %.120s, which profile %.63s names", image->name,
+			"image %s has no file %.120s, which profile %.63s requires", image->name,
 			first, profile->name);
 		return false;
 	}

@@ -36,7 +36,7 @@ static void explain_who(Pxe__BootExplanation *explanation, const struct boot_cli
 	char text[TEXT_HWADDR_BYTES];
 
 	if (client->mac_bytes > 0) {
-		boot_explain_line(explanation, "machine", "asked", "%s",
+		boot_explain_line(explanation, "machine", "request", "%s",
 			text_hwaddr_format(client->mac, client->mac_bytes, text));
 	}
 	if (choice->host != NULL)
@@ -47,8 +47,8 @@ static void explain_who(Pxe__BootExplanation *explanation, const struct boot_cli
 		boot_explain_line(explanation, "groups", "match or host", "%s", client->groups);
 	if (client->ignored && (choice->host == NULL || !choice->host->ignore)) {
 		boot_explain_line(explanation, "problem", "group",
-			"one of its groups says that it is never answered: "
-			"pxectl group set NAME --ignore no");
+			"one of the machine's groups is set to be ignored: pxectl group set NAME "
+			"--ignore no");
 	}
 	uint32_t reserved = reserved_ip(choice->host, client->ip);
 	if (reserved != 0) {
@@ -201,7 +201,7 @@ static void explain_texts(Pxe__BootExplanation *explanation, const struct boot_s
 	for (size_t i = 0; i < profile->n_templates; i++) {
 		const Pxe__Template *file = profile->templates[i];
 		boot_explain_line(explanation, "template", from,
-			"/t/%s/%s, %zu bytes before it is filled in", vars->mac_dash, file->name,
+			"/t/%s/%s, %zu bytes before rendering", vars->mac_dash, file->name,
 			strlen(file->text));
 	}
 	for (size_t i = 0; i < ARRAY_COUNT(texts); i++)
@@ -280,7 +280,7 @@ static void explain_kernel(const struct boot_source *source, Pxe__BootExplanatio
 		explain_file(explanation, "iso", from, found, profile->iso);
 	if (boot_is_set(profile->script)) {
 		boot_explain_line(
-			explanation, "script", from, "its own, %zu bytes", strlen(profile->script));
+			explanation, "script", from, "custom, %zu bytes", strlen(profile->script));
 		return;
 	}
 	if (profile->kernel == NULL || profile->kernel[0] == '\0')

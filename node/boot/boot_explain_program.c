@@ -69,7 +69,7 @@ void boot_explain_programs(const struct boot_source *source, Pxe__BootExplanatio
 	boot_explain_line(explanation, "architecture",
 		client->arch == UINT16_MAX  ? "assumed"
 		: client->arch_from != NULL ? client->arch_from
-					    : "asked",
+					    : "request",
 		"%s", boot_arch_name(client->arch, buffer));
 	if (choice->local) {
 		boot_explain_line(explanation, "program", choice->profile_from, "the local disk");

@@ -192,10 +192,8 @@ static void put_rounds(const char *round, struct strbuf *out)
 	for (unsigned i = 1; i <= GRUB_ROUNDS; i++)
 		strbuf_printf(out, " %u", i);
 	strbuf_printf(out,
-		"; do\n"
-		"%secho 'No node gives kernel and initrd. Trying again.'\n"
-		"sleep %d\n"
-		"done\n",
+		"; do\n%secho 'Could not load the kernel and initrd from any node. Trying "
+		"again.'\nsleep %d\ndone\n",
 		round, GRUB_PAUSE_S);
 }
 
@@ -214,7 +212,8 @@ static int put_round(const struct boot_script_work *work, const struct boot_imag
 
 static void put_kernel(const struct boot_script_work *work, struct strbuf *out)
 {
-	char error[BOOT_CONFIG_ERROR_BYTES] = "no node gave kernel and initrd", line[256];
+	char error[BOOT_CONFIG_ERROR_BYTES] = "could not load the kernel and initrd from any node",
+	     line[256];
 	struct strbuf round = {0};
 	struct boot_image image;
 	struct boot_initrds *initrds = boot_config_kernel(work, &image, error, sizeof error);
@@ -273,7 +272,7 @@ static void put_profile(void *ctx, const struct boot_script_work *item)
 
 static void put_local_entry(struct strbuf *out)
 {
-	strbuf_add(out, "menuentry 'The local disk' {\n");
+	strbuf_add(out, "menuentry 'Local disk' {\n");
 	put_local(out);
 	strbuf_add(out, "}\n");
 }
@@ -334,8 +333,9 @@ static void put_wait(const struct boot_script_work *work, struct strbuf *out)
 	strbuf_add(out, "if [ \"$pxe_waits\" != yes ]; then\n"
 			"set pxe_waits=yes\n"
 			"while [ \"$pxe_waits\" = yes ]; do\n");
-	put_say(out, "This machine waits for approval.");
-	snprintf(line, sizeof line, "Declare it: pxectl host add NAME --mac %s --profile PROFILE",
+	put_say(out, "This machine is waiting for approval.");
+	snprintf(line, sizeof line,
+		"To approve it: pxectl host add NAME --mac %s --profile PROFILE",
 		work->vars.mac[0] != '\0' ? work->vars.mac : "MAC");
 	put_say(out, line);
 	strbuf_printf(out, "sleep %d\n", BOOT_SCRIPT_WAIT_S);
@@ -351,9 +351,8 @@ static void put_unclaimed(const struct boot_script_work *work, struct strbuf *ou
 	for (unsigned i = work->retry; i <= BOOT_CLAIM_RETRIES; i++)
 		strbuf_printf(out, " %u", i);
 	strbuf_add(out, "; do\n");
-	put_say(out,
-		"The next boot of this machine is armed, but the cluster cannot say now that it is "
-		"taken (no majority of the nodes). Trying again.");
+	put_say(out, "A one-time boot is pending, but the cluster has no quorum to start it. "
+		     "Trying again.");
 	strbuf_printf(out, "sleep %d\n", BOOT_CLAIM_PAUSE_S);
 	put_ask(work, "boot/retry=\"$pxe_retry\"/", out);
 	strbuf_add(out, "if [ \"$pxe_waits\" != claim ]; then\n"
@@ -361,7 +360,7 @@ static void put_unclaimed(const struct boot_script_work *work, struct strbuf *ou
 			"fi\n"
 			"done\n"
 			"if [ \"$pxe_waits\" = claim ]; then\n");
-	put_problem(out, "no node answers");
+	put_problem(out, "no node responded");
 	strbuf_add(out, "fi\nfi\n");
 }
 

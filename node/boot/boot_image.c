@@ -62,12 +62,13 @@ static bool refer_to_image(const struct boot_source *source, const char *text,
 	memset(ret_image, 0, sizeof *ret_image);
 	if (!boot_is_set(text)) {
 		snprintf(ret_problem, problem_bytes,
-			"the profile names no image: pxectl profile set --image NAME");
+			"the profile has no image: pxectl profile set --image NAME");
 		return false;
 	}
 	if (!split_reference(text, ret_image, &pin)) {
 		snprintf(ret_problem, problem_bytes,
-			"'%.80s' is not an image: NAME, NAME@prev or NAME@DIGEST (12 to 64 digits)",
+			"'%.80s' is not a valid image reference: use NAME, NAME@prev or "
+			"NAME@DIGEST (12 to 64 digits)",
 			text);
 		return false;
 	}

@@ -28,7 +28,7 @@ bool boot_initrd_find(const Pxe__Profile *profile, size_t index, const struct bo
 		ret_initrd->template = initrd_template(profile, entry->path);
 	if (found == 0 && ret_initrd->template == NULL) {
 		snprintf(ret_error, error_bytes,
-			"image %s has no file %.120s, which profile %.63s names", image->name,
+			"image %s has no file %.120s, which profile %.63s requires", image->name,
 			entry->path, profile->name);
 		return false;
 	}

@@ -101,7 +101,8 @@ static bool loader_check(
 	char reference[BOOT_FILE_MAX];
 
 	if (slash == NULL || slash[1] == '\0' || (size_t)(slash - path) >= sizeof reference) {
-		snprintf(ret_problem, problem_bytes, "loader '%.100s' is not IMAGE/PATH", path);
+		snprintf(ret_problem, problem_bytes,
+			"boot loader '%.100s' is not of the form IMAGE/PATH", path);
 		return false;
 	}
 	memcpy(reference, path, (size_t)(slash - path));
@@ -332,8 +333,8 @@ bool boot_loader_find(const struct boot_source *source, const struct boot_choice
 	}
 	if (by_ipxe && choice->profile->chain == PXE__CHAIN__CHAIN_SHIM) {
 		snprintf(ret_problem, problem_bytes,
-			"shim's GRUB cannot go on after UEFI HTTP Boot: let the machine boot by "
-			"PXE, or, without Secure Boot, pxectl profile set %.63s --chain ipxe",
+			"shim's GRUB has no network after UEFI HTTP Boot: boot the machine by "
+			"PXE, or disable Secure Boot and run pxectl profile set %.63s --chain ipxe",
 			choice->profile_name);
 		return false;
 	}
@@ -341,22 +342,22 @@ bool boot_loader_find(const struct boot_source *source, const struct boot_choice
 	if (choice->profile != NULL && !choice->local && !by_ipxe &&
 		!boot_choice_has_script(choice, known)) {
 		snprintf(ret_problem, problem_bytes,
-			"profile %.63s has no loader for %s: pxectl profile set %.63s --loader "
-			"%s=PATH",
+			"profile %.63s has no boot loader for %s: pxectl profile set %.63s "
+			"--loader %s=PATH",
 			choice->profile_name, name, choice->profile_name, name);
 		return false;
 	}
 	path = loader_of_cluster(choice, known, name, ret_loader);
 	if (path == NULL || strlen(path) >= sizeof ret_loader->path) {
 		snprintf(ret_problem, problem_bytes,
-			"no boot program for %s is built in: give the profile its own: pxectl "
-			"profile set NAME --loader %s=PATH",
+			"there is no built-in boot loader for %s: add one with pxectl profile set "
+			"NAME --loader %s=PATH",
 			name, name);
 		return false;
 	}
 	if (by_ipxe) { /* which asks by DHCP, and is told the chain's program */
 		snprintf(ret_loader->from, sizeof ret_loader->from,
-			"UEFI HTTP Boot, it loads GRUB by TFTP");
+			"UEFI HTTP Boot; iPXE then loads GRUB by TFTP");
 	}
 	snprintf(ret_loader->path, sizeof ret_loader->path, "%s", path);
 	return loader_check(source, ret_loader->path, ret_problem, problem_bytes);

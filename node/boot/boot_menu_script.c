@@ -101,7 +101,7 @@ static bool put_profile_item(void *ctx, const void *object)
 void boot_menu_script_all(const struct boot_script_work *script, struct strbuf *out)
 {
 	assert(script->base_url_count > 0);
-	strbuf_add(out, "menu What shall this machine boot?\nitem local The local disk\n");
+	strbuf_add(out, "menu Select what to boot\nitem local Local disk\n");
 	if (script->source->each_profile != NULL)
 		script->source->each_profile(script->source->ctx, put_profile_item, out);
 	strbuf_add(out, "choose selected || " BOOT_SCRIPT_EXIT
@@ -125,11 +125,11 @@ static void put_ask_again(
 void boot_menu_script_wait(const struct boot_script_work *script, struct strbuf *out)
 {
 	assert(script->base_url_count > 0);
-	strbuf_add(out, "echo This machine waits for approval.\necho Hardware address: ");
+	strbuf_add(out, "echo This machine is waiting for approval.\necho MAC address: ");
 	boot_script_plain(out, script->vars.mac[0] == '$' ? "" : script->vars.mac);
 	if (script->vars.mac[0] == '$')
 		strbuf_add(out, "${mac}");
-	strbuf_add(out, "\necho Declare it: pxectl host add NAME --mac ");
+	strbuf_add(out, "\necho To approve it: pxectl host add NAME --mac ");
 	strbuf_add(out, script->vars.mac);
 	strbuf_add(out, " --profile PROFILE\n");
 	strbuf_printf(out, ":again\nsleep %d\n", BOOT_SCRIPT_WAIT_S);
@@ -140,12 +140,12 @@ void boot_menu_script_wait(const struct boot_script_work *script, struct strbuf 
 void boot_menu_script_unclaimed(const struct boot_script_work *script, struct strbuf *out)
 {
 	if (script->base_url_count == 0) {
-		boot_script_problem(out, "no node serves files");
+		boot_script_problem(out, "no node is serving boot files");
 		return;
 	}
 	strbuf_printf(out,
-		"echo The next boot of this machine is armed, but the cluster cannot say now that "
-		"it is taken (no majority of the nodes). Trying again, %u of %u.\n",
+		"echo A one-time boot is pending, but the cluster has no quorum to start "
+		"it. Trying again, %u of %u.\n",
 		script->retry + 1, BOOT_CLAIM_RETRIES);
 	/* Rounds that nobody answers count as well. */
 	strbuf_printf(out, "set retry:int32 %u\n:again\ninc retry\nsleep %d\n", script->retry,

@@ -48,7 +48,7 @@ static void put_note(const struct writer *writer, const char *text)
 
 static void put_local(const struct writer *writer)
 {
-	strbuf_printf(writer->out, "LABEL local\n  MENU LABEL The local disk\n  LOCALBOOT %d\n",
+	strbuf_printf(writer->out, "LABEL local\n  MENU LABEL Local disk\n  LOCALBOOT %d\n",
 		writer->uboot ? 1 : 0);
 }
 
@@ -75,8 +75,8 @@ static int check_path(const char *path, char *ret_error, size_t error_bytes)
 {
 	if (strpbrk(path, " ,") != NULL) {
 		return error_set(-EINVAL, ret_error, error_bytes,
-			"the path '%.120s' has a blank or a comma, "
-			"which this boot program cannot carry",
+			"the path '%.120s' contains a space or a comma, which this boot loader "
+			"does not support",
 			path);
 	}
 	return 0;
@@ -94,12 +94,13 @@ static int check_uboot(const Pxe__Profile *profile, const struct boot_initrds *i
 {
 	if (initrds->has_named) {
 		return error_set(-EINVAL, ret_error, error_bytes,
-			"U-Boot loads one initrd and cannot add the named files of profile %.63s",
+			"U-Boot loads only one initrd and cannot add the named files of profile "
+			"%.63s",
 			profile->name);
 	}
 	if (initrds->count > 1) {
 		return error_set(-EINVAL, ret_error, error_bytes,
-			"U-Boot loads one initrd, profile %.63s has %zu", profile->name,
+			"U-Boot loads only one initrd, but profile %.63s has %zu", profile->name,
 			initrds->count);
 	}
 	return 0;
@@ -128,8 +129,9 @@ static int check_kernel(const struct writer *writer, const struct kernel *kernel
 		err = -EINVAL;
 	if (err == 0 && whole > PXELINUX_COMMAND_MAX) {
 		snprintf(ret_error, error_bytes,
-			"kernel arguments and initrds have %zu bytes, a kernel takes %d", whole,
-			PXELINUX_COMMAND_MAX);
+			"the kernel command line is too long: %zu bytes with the initrd paths, at "
+			"most %d",
+			whole, PXELINUX_COMMAND_MAX);
 		err = -EINVAL;
 	}
 	return err;
@@ -212,7 +214,7 @@ static void put_own(const struct writer *writer)
 		return;
 	}
 	if (has_long_line(text)) {
-		snprintf(error, sizeof error, "pxelinux_script has a line of more than %d bytes",
+		snprintf(error, sizeof error, "pxelinux_script has a line longer than %d bytes",
 			PXELINUX_LINE_MAX);
 		put_problem(writer, error);
 	} else {
@@ -268,12 +270,12 @@ static void put_profile(void *ctx, const struct boot_script_work *item)
 
 static void put_menu_head(const struct writer *writer, const char *first, unsigned seconds)
 {
-	put_say(writer, writer->uboot ? "What shall this machine boot?"
-				      : "What shall this machine boot? Type its name:");
+	put_say(writer,
+		writer->uboot ? "Select what to boot" : "Select what to boot by typing its name:");
 	strbuf_printf(writer->out, "DEFAULT %s\nPROMPT 1\n", first);
 	if (seconds > 0)
 		strbuf_printf(writer->out, "TIMEOUT %u\n", seconds * 10);
-	put_choice(writer, "local", "The local disk");
+	put_choice(writer, "local", "Local disk");
 	put_local(writer);
 }
 
@@ -318,12 +320,11 @@ static void put_wait(const struct writer *writer, bool unclaimed)
 	if (unclaimed) {
 		snprintf(folder, sizeof folder, "boot/retry=%u/", work->retry);
 		put_say(writer,
-			"The next boot of this machine is armed, but the cluster cannot say now "
-			"that it is taken (no majority of the nodes).");
+			"A one-time boot is pending, but the cluster has no quorum to start it.");
 	} else {
 		snprintf(line, sizeof line,
-			"This machine waits for approval: pxectl host add NAME --mac %s --profile "
-			"PROFILE",
+			"This machine is waiting for approval: pxectl host add NAME --mac %s "
+			"--profile PROFILE",
 			work->vars.mac[0] != '\0' ? work->vars.mac : "MAC");
 		put_say(writer, line);
 	}

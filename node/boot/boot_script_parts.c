@@ -71,7 +71,7 @@ void boot_script_rounds_end(const struct boot_script_work *script, struct strbuf
 void boot_script_giveup(struct strbuf *out)
 {
 	strbuf_add(out,
-		":giveup\necho Giving up: the next boot device follows\nsleep 5\n" BOOT_SCRIPT_EXIT
+		":giveup\necho Giving up: trying the next boot device\nsleep 5\n" BOOT_SCRIPT_EXIT
 		"\n");
 }
 

@@ -407,7 +407,9 @@ int boot_vars_check_args(const struct boot_vars *vars, char *ret_error, size_t e
 	if (held.name[0] == '\0')
 		return 0;
 	return error_set(-EINVAL, ret_error, error_bytes,
-		"kernel arguments hold {{%s}}, in whose value iPXE would fill in '${'", held.name);
+		"the kernel arguments use {{%s}}, whose value contains '${', which iPXE "
+		"would expand",
+		held.name);
 }
 
 int boot_vars_render_args(

@@ -61,14 +61,14 @@ int content_repair(void *source, struct blob_chunks *chunks, int fd, uint64_t of
 
 	text_hex_format(blob_chunks_sha256(chunks), 32, digits, sizeof digits);
 	if (err == 0)
-		log_warn("file %.12s was damaged at byte %llu and is repaired from another node; "
-			 "check this node's disk",
+		log_warn("file %.12s was corrupt at byte %llu and has been repaired from another "
+			 "node; check this node's disk",
 			digits, (unsigned long long)offset);
 	else
-		log_warn("file %.12s is damaged at byte %llu and cannot be repaired: %s", digits,
+		log_warn("file %.12s is corrupt at byte %llu and cannot be repaired: %s", digits,
 			(unsigned long long)offset,
-			err == -EBADMSG     ? "no other node has it intact; push its image again"
-			: err == -EHOSTDOWN ? "bring back the nodes that are down"
+			err == -EBADMSG ? "no other node has an intact copy; push its image again"
+			: err == -EHOSTDOWN ? "start the nodes that are down"
 					    : strerror(-err));
 	return err;
 }

@@ -33,7 +33,8 @@ static void name_error(
 			port, holder);
 	} else if (err == -EACCES) {
 		snprintf(ret_error, error_bytes,
-			"HTTP %s:%u: not allowed: ports below 1024 need CAP_NET_BIND_SERVICE",
+			"HTTP %s:%u: permission denied: ports below 1024 require "
+			"CAP_NET_BIND_SERVICE",
 			address, port);
 	} else {
 		snprintf(ret_error, error_bytes, "HTTP %s:%u: %s", address, port, strerror(-err));
@@ -97,7 +98,8 @@ int http_server_open(const struct http_config *config, struct http_server **ret_
 		err = http_workers_start(
 			server, config->threads > 0 ? config->threads : threads_default());
 		if (err != 0)
-			snprintf(ret_error, error_bytes, "HTTP: no threads: %s", strerror(-err));
+			snprintf(ret_error, error_bytes, "HTTP: cannot start threads: %s",
+				strerror(-err));
 	}
 	if (err != 0) {
 		http_server_close(server);
@@ -148,11 +150,11 @@ void http_server_tick(struct http_server *server, uint64_t now_ms)
 	http_connections_expire(&server->connections, now_ms);
 	if (are_short && !server->told_short) {
 		most = http_connections_most(&server->connections, &count);
-		log_warn("HTTP: places for connections run short: the longest idle give way to who "
-			 "comes; %zu are of %s",
+		log_warn("HTTP: connection limit reached: closing the connections that are idle "
+			 "longest; %zu connections are from %s",
 			count, text_ip4_format(most, ip));
 	} else if (!are_short && server->told_short) {
-		log_info("HTTP: there are places for connections again");
+		log_info("HTTP: below the connection limit again");
 	}
 	server->told_short = are_short;
 }

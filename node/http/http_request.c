@@ -70,7 +70,7 @@ static void answer_error(struct http_conn *conn, int err)
 	default:
 		/* No Retry-After: iPXE obeys it for ever, and would never ask the next node. */
 		atomic_fetch_add(&counters->failed, 1);
-		answer_text(conn, 503, "this node cannot give the file now\n", "");
+		answer_text(conn, 503, "this node cannot serve the file now\n", "");
 	}
 }
 
@@ -92,7 +92,7 @@ static void answer_unsatisfiable(struct http_conn *conn, uint64_t bytes)
 
 	atomic_fetch_add(&conn->server->counters.unsatisfiable, 1);
 	snprintf(line, sizeof line, "Content-Range: bytes */%llu\r\n", (unsigned long long)bytes);
-	answer_text(conn, 416, "no such range\n", line);
+	answer_text(conn, 416, "range not satisfiable\n", line);
 }
 
 /* RFC 9110 §13.2.2. Firmware that resumes a download with If-Match must not get the rest of another
@@ -225,7 +225,7 @@ static void answer_elsewhere(struct http_conn *conn, const struct content *conte
 
 	atomic_fetch_add(&conn->server->counters.redirects, 1);
 	snprintf(line, sizeof line, "Location: %s\r\n", content->redirect_url);
-	answer_text(conn, 302, "another node has it\n", line);
+	answer_text(conn, 302, "the file is on another node\n", line);
 }
 
 static int open_content(
@@ -284,7 +284,7 @@ static void answer_metrics(struct http_conn *conn)
 	char *text = http_metrics_copy(conn->server);
 
 	if (text == NULL) {
-		answer_text(conn, 503, "no metrics yet; ask again in a moment\n", "");
+		answer_text(conn, 503, "no metrics yet; retry in a moment\n", "");
 		return;
 	}
 	answer(conn, 200,
@@ -360,7 +360,7 @@ void http_request_answer(struct http_conn *conn)
 		answer_text(conn, 405, "GET and HEAD only\n", "Allow: GET, HEAD\r\n");
 	} else if (request->too_slow) {
 		atomic_fetch_add(&counters->malformed, 1);
-		answer_text(conn, 408, "the request did not arrive whole within 10 s\n", "");
+		answer_text(conn, 408, "the request was not received completely within 10 s\n", "");
 	} else {
 		answer_path(conn, uri_of(request));
 	}

@@ -82,7 +82,7 @@ static void begin_conn(struct http_worker *worker, int fd, uint64_t now_ms)
 static void on_lack(struct http_server *server, int err, uint64_t now_ms)
 {
 	if (http_connections_lack(&server->connections, now_ms))
-		log_warn("HTTP: cannot take a connection: %s", strerror(err));
+		log_warn("HTTP: cannot accept a connection: %s", strerror(err));
 	usleep(10000);
 }
 
@@ -99,7 +99,7 @@ static void queue_up(struct http_worker *worker, int *listener)
 {
 	(void)epoll_ctl(worker->epoll, EPOLL_CTL_DEL, *listener, NULL);
 	if (watch(worker, *listener, listener, EPOLLEXCLUSIVE) != 0)
-		log_warn("HTTP: a thread takes no more connections: %s", strerror(errno));
+		log_warn("HTTP: a thread has stopped accepting connections: %s", strerror(errno));
 }
 
 static void accept_some(struct http_worker *worker, int listener, uint64_t now_ms)

@@ -219,7 +219,7 @@ int fetch_run(
 
 	assert(fetch != NULL && ret_received != NULL && ret_error != NULL && error_bytes > 0);
 	*ret_received = 0;
-	snprintf(ret_error, error_bytes, "no other node is known to have it");
+	snprintf(ret_error, error_bytes, "no other node is known to have the file");
 	if (transfer.curl == NULL)
 		return -ENOMEM;
 	if (blob_exists(fetch->blobs, fetch->sha256, &size) && size == fetch->bytes)

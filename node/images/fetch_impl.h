@@ -6,7 +6,7 @@
 #include "node/images/fetch.h"
 #include <curl/curl.h>
 
-#define FETCH_WRONG_DATA "the bytes are not what was asked for"
+#define FETCH_WRONG_DATA "the data does not match the requested file"
 
 /* ---- fetch_curl.c */
 void fetch_set_common(CURL *curl);

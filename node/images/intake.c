@@ -90,7 +90,7 @@ void image_intake_data(struct image_intake *intake, const uint8_t sha256[32], ui
 	blob = intake_blob_of(intake, sha256);
 	if (blob != NULL && blob->queued >= INTAKE_QUEUE_MAX) {
 		blob = NULL;
-		INTAKE_FAIL(op, -EBUSY, "too many chunks at once: wait for the answers");
+		INTAKE_FAIL(op, -EBUSY, "too many outstanding chunks: wait for the replies");
 	}
 	if (blob == NULL) {
 		intake_op_start(op); /* is it here already, or was it never declared? */
@@ -129,7 +129,8 @@ void image_intake_files(struct image_intake *intake, const struct blob_small *fi
 	}
 	if (count > INTAKE_FILES_MAX || total > INTAKE_FILES_BYTES) {
 		INTAKE_FAIL(op, -EINVAL,
-			"at most %d files with %u bytes together: send larger ones in parts",
+			"a request may contain at most %d files and %u bytes: send larger files "
+			"in chunks",
 			INTAKE_FILES_MAX, INTAKE_FILES_BYTES);
 		intake_op_start(op);
 		return;

@@ -70,15 +70,15 @@ static struct named *open_list(struct intake_op *op)
 	if (err == -ENOENT)
 		return NULL;
 	if (err != 0) {
-		INTAKE_FAIL(op, err, "the list of the image's files cannot be read: push again");
+		INTAKE_FAIL(op, err, "cannot read the image's file list: push again");
 		return NULL;
 	}
 	named = read_named(op->version, text);
 	free(text);
 	if (named == NULL)
 		INTAKE_FAIL(op, -EINVAL,
-			"the list of the image's files is not valid: pxectl and node differ in "
-			"version?");
+			"the image's file list is not valid: check that pxectl and the node have "
+			"the same version");
 	else
 		hold(op, named);
 	return named;
@@ -122,7 +122,8 @@ static void compare_part(struct intake_op *op, const char *text, size_t bytes)
 	if (op->list_next == op->version->list_bytes)
 		op->list_next = 0;
 	if (result != 0 || bytes == 0)
-		INTAKE_FAIL(op, -EINVAL, "the request names no line of the list: push again");
+		INTAKE_FAIL(op, -EINVAL,
+			"the requested offset is not at a line of the file list: push again");
 }
 
 static void ask_for_list(struct intake_op *op)
@@ -143,7 +144,8 @@ static bool is_sound(struct intake_op *op)
 		!manifest_name_is_taken(version->image))
 		return true;
 	INTAKE_FAIL(op, -EINVAL,
-		"an image has a name that means nothing else in URLs, and at most %d files",
+		"the image is not valid: its name must not be reserved in URLs, and it "
+		"may have at most %d files",
 		MANIFEST_MANY_MAX);
 	return false;
 }
@@ -175,7 +177,7 @@ void intake_list_run(struct intake_op *op)
 	err = version_list_read_part(
 		op->intake->config.blobs, op->version, op->list_at, LIST_PART_BYTES, &text, &bytes);
 	if (err != 0) {
-		INTAKE_FAIL(op, err, "the list of the image's files is not here: push again");
+		INTAKE_FAIL(op, err, "the image's file list is not on this node: push again");
 		return;
 	}
 	compare_part(op, text, bytes);
@@ -194,7 +196,7 @@ void intake_list_commit(struct intake_op *op)
 		lacking = count_lacking(op, named, &bytes);
 	free(named);
 	if (lacking > 0) {
-		INTAKE_FAIL(op, -ENOENT, "%zu of %u files are not here: push again", lacking,
-			op->version->list_files);
+		INTAKE_FAIL(op, -ENOENT, "%zu of %u files are missing on this node: push again",
+			lacking, op->version->list_files);
 	}
 }

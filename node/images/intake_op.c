@@ -138,7 +138,7 @@ static void op_finish(struct intake_op *op)
 static void cancel_if_closing(struct intake_op *op)
 {
 	if (op->intake->closing && op->error == 0)
-		INTAKE_FAIL(op, -ECANCELED, "the node is stopping: push to another one");
+		INTAKE_FAIL(op, -ECANCELED, "the node is stopping: push to another node");
 }
 
 /* ---- what follows an op */
@@ -306,13 +306,15 @@ static void stage_done(void *ctx, enum replica_outcome outcome, const struct mod
 
 	if (outcome == REPLICA_NO_QUORUM || outcome == REPLICA_BUSY) {
 		INTAKE_FAIL(op, -EAGAIN,
-			"no quorum: the image is not staged; push again when the cluster is whole");
+			"no quorum: the image is not staged; push again when the cluster has a "
+			"quorum");
 	} else if (outcome == REPLICA_NO_SPACE) {
 		INTAKE_FAIL(op, -ENOSPC,
-			"no space: the disks of a majority are nearly full, the image is not "
+			"no space: the disks of a majority are nearly full, so the image is not "
 			"staged; free space there, then push again");
 	} else if (outcome == REPLICA_UNKNOWN) {
-		INTAKE_FAIL(op, -ETIMEDOUT, "no answer in time: push again, it is safe");
+		INTAKE_FAIL(op, -ETIMEDOUT,
+			"the cluster did not respond in time: it is safe to push again");
 	} else if (result->verdict != PXE__VERDICT__VERDICT_OK &&
 		   result->verdict != PXE__VERDICT__VERDICT_DUPLICATE) {
 		INTAKE_FAIL(op, -EPERM, "%s", result->detail);

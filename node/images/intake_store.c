@@ -34,13 +34,12 @@ void intake_check_room(struct intake_op *op, uint64_t needed)
 	int err = blob_room(op->intake->config.blobs, &room);
 
 	if (err != 0) {
-		INTAKE_FAIL(op, err, "the node's disk: %s", strerror(-err));
+		INTAKE_FAIL(op, err, "disk error on the node: %s", strerror(-err));
 	} else if (needed > room) {
 		INTAKE_FAIL(op, -ENOSPC,
-			"the node's disk has room for %" PRIu64
-			" more bytes of images (some is kept free for the state), "
-			"the image needs %" PRIu64
-			": remove images there, or give it a larger disk",
+			"not enough disk space on the node: %" PRIu64
+			" bytes are free for images (some space is reserved for the state), but "
+			"the image needs %" PRIu64 "; remove images or enlarge the disk",
 			room, needed);
 	}
 }

@@ -29,8 +29,8 @@ static bool check_digest(struct intake_op *op, bool needed)
 	free(text);
 	if (op->version->digest.len != 32 || memcmp(digest, op->version->digest.data, 32) != 0) {
 		INTAKE_FAIL(op, -EINVAL,
-			"the digest is not that of the file list: "
-			"pxectl and node differ in version?");
+			"the digest does not match the file list: check that pxectl and the node "
+			"have the same version");
 		return false;
 	}
 	return true;
@@ -93,22 +93,21 @@ static void run_commit(struct intake_op *op)
 			op, version->files[i]->sha256.data, version->files[i]->bytes);
 	}
 	if (lacking > 0) {
-		INTAKE_FAIL(op, -ENOENT, "%zu of %zu files are not here: push again", lacking,
-			version->n_files);
+		INTAKE_FAIL(op, -ENOENT, "%zu of %zu files are missing on this node: push again",
+			lacking, version->n_files);
 	}
 }
 
 static void fail_disk(struct intake_op *op, int err)
 {
 	if (err == -ENOSPC)
-		INTAKE_FAIL(
-			op, err, "the node's disk is full: remove images there, or give it room");
+		INTAKE_FAIL(op, err, "the node's disk is full: remove images or free disk space");
 	else if (err == -EBUSY)
-		INTAKE_FAIL(op, err, "somebody else is writing this file now: try again");
+		INTAKE_FAIL(op, err, "another transfer is writing this file: try again");
 	else if (err == -EBADMSG)
-		INTAKE_FAIL(op, err, "the bytes are not what their SHA-256 says: push again");
+		INTAKE_FAIL(op, err, "the data does not match its SHA-256 digest: push again");
 	else
-		INTAKE_FAIL(op, -EIO, "the node's disk: %s", strerror(-err));
+		INTAKE_FAIL(op, -EIO, "disk error on the node: %s", strerror(-err));
 }
 
 /* Nobody declared it: then it is here, or the pusher must begin. */
@@ -117,7 +116,7 @@ static void run_undeclared(struct intake_op *op)
 	if (op->error != 0)
 		return;
 	if (!blob_exists(op->intake->config.blobs, op->sha256, &op->received))
-		INTAKE_FAIL(op, -ENOENT, "this file was not declared here: begin the push again");
+		INTAKE_FAIL(op, -ENOENT, "this file was not declared on this node: push again");
 }
 
 /* Append what of the chunk is new. A chunk from beyond what is here is not taken: `received` says
@@ -186,9 +185,9 @@ static void files_settle(struct intake_op *op, struct blob_small *file)
 	if (file->error == 0 || op->error != 0)
 		return;
 	if (file->error == -ENOENT)
-		INTAKE_FAIL(op, -ENOENT, "a file was not declared here: begin the push again");
+		INTAKE_FAIL(op, -ENOENT, "a file was not declared on this node: push again");
 	else if (file->error == -EINVAL)
-		INTAKE_FAIL(op, -EINVAL, "a file was declared with another size");
+		INTAKE_FAIL(op, -EINVAL, "a file was declared with a different size");
 	else
 		fail_disk(op, file->error);
 }

@@ -9,6 +9,7 @@
 
 #define PULLER_TICK_MS 500
 #define PULLER_WAKE_MS 50
+
 static void on_tick(uv_timer_t *timer)
 {
 	struct image_puller *puller = timer->data;

@@ -52,8 +52,8 @@ void puller_room_on_full(struct image_puller *puller, const struct puller_versio
 	memcpy(puller->full_image, version->image, sizeof puller->full_image);
 	if (stats->lacks_inodes) {
 		snprintf(rest, sizeof rest,
-			": its disk can hold no more files (df -i); remove some there, "
-			"or versions: pxectl image gc");
+			": the disk has no free inodes (df -i); remove files there, or remove "
+			"versions: pxectl image gc");
 	} else {
 		snprintf(rest, sizeof rest,
 			": %s needed, %s free for images; free space there, "
@@ -61,7 +61,7 @@ void puller_room_on_full(struct image_puller *puller, const struct puller_versio
 			text_size_format(stats->need_bytes, need),
 			text_size_format(stats->room_bytes, room));
 	}
-	tell(puller, "no room for image", rest);
+	tell(puller, "not enough disk space for image", rest);
 }
 
 void puller_room_step(struct image_puller *puller)
@@ -79,6 +79,6 @@ void puller_room_step(struct image_puller *puller)
 	if (over) {
 		puller->stats.need_bytes = puller->stats.room_bytes = 0;
 		puller->stats.lacks_inodes = false;
-		tell(puller, "there is no lack of room any more for image", "");
+		tell(puller, "there is enough disk space again for image", "");
 	}
 }

@@ -24,7 +24,8 @@ static void after_verify(uv_work_t *request, int status)
 	puller->verifying = false;
 	for (size_t i = 0; i < work->found.count && !puller->closing; i++) {
 		text_hex_format(work->found.at[i].sha256, 32, digits, sizeof digits);
-		log_warn("blob %.12s was damaged on this disk: it is repaired or fetched again",
+		log_warn("file %.12s was corrupt on this node's disk; repairing it or fetching it "
+			 "again",
 			digits);
 		puller->stats.damaged++;
 	}
@@ -117,7 +118,7 @@ static void after_collect(uv_work_t *request, int status)
 	puller->collecting = false;
 	puller->stats.removed += work->removed;
 	if (work->removed > 0)
-		log_info("removed %u files that no image names any more", work->removed);
+		log_info("removed %u files that no image uses any more", work->removed);
 	puller_blobs_fini(&puller->candidates);
 	puller->candidates = work->found;
 	memset(&work->found, 0, sizeof work->found);

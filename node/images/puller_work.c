@@ -214,7 +214,7 @@ static void run_verify(struct puller_work *work)
 /* The files of one version; each path that is not right is listed, borrowed from the version. */
 static void run_check(struct puller_work *work)
 {
-	static char list[] = "(the list of its files)";
+	static char list[] = "(the file list)";
 	Pxe__ImageVersion *version = work->version;
 	int listed = version_list_fill(work->puller->config.blobs, version);
 

@@ -270,7 +270,8 @@ static int carry_out(struct relay_run *run, char *ret_error, size_t error_bytes)
 		err = fetch_once(run, ret_error, error_bytes);
 		if (err == -EBADMSG) {
 			text_hex_format(run->relay->want.sha256, 32, digits, sizeof digits);
-			log_warn("file %.12s came wrong from %s: thrown away", digits, ret_error);
+			log_warn("discarded a corrupt download of file %.12s from %s", digits,
+				ret_error);
 		}
 	} while (err == -EBADMSG && !is_stopped(run) && begin_anew(run, ret_error));
 	if (err == 0)
@@ -336,7 +337,8 @@ static void *on_thread(void *ctx)
 
 	if (err != 0 && err != -ECANCELED) {
 		text_hex_format(mine->relay->want.sha256, 32, digits, sizeof digits);
-		log_warn("cannot relay %.12s to clients: %s", digits, error);
+		log_warn(
+			"cannot fetch file %.12s from another node for clients: %s", digits, error);
 	}
 	relay_close(mine->relay);
 	free(mine);

@@ -44,11 +44,10 @@ static void complain(struct nfs_ports *ports, enum nfs_port port, int error)
 	ports->told[port] = true;
 	if (error == -EADDRINUSE)
 		(void)port_holder(protocol, ports->number[port], holder, sizeof holder);
-	log_warn(
-		"cannot serve images by NFS at %s port %u: %s%s%s; stop that program, or leave NFS "
-		"to it: pxectl cluster set nfs=no",
+	log_warn("cannot serve images by NFS on %s port %u: %s%s%s; stop that program, or "
+		 "disable NFS: pxectl cluster set nfs=no",
 		protocol == IPPROTO_UDP ? "UDP" : "TCP", ports->number[port], strerror(-error),
-		holder[0] != '\0' ? ", held by " : "", holder);
+		holder[0] != '\0' ? ", used by " : "", holder);
 }
 
 static int open_port(struct nfs_ports *ports, enum nfs_port port)
@@ -97,7 +96,7 @@ static void look_at_rpcbind(struct nfs_ports *ports)
 	ports->registered = nfs_rpcbind_end(ports->rpcbind);
 	ports->rpcbind = -1;
 	if (ports->registered == NFS_RPCBIND_ALL && !was_complete)
-		log_info("port %u is rpcbind's, which tells clients where images are served by NFS",
+		log_info("port %u is used by rpcbind; the NFS server is registered with it",
 			ports->number[NFS_PORT_MAP_UDP]);
 	if (ports->registered != NFS_RPCBIND_ALL && !was_complete)
 		complain(ports, NFS_PORT_MAP_UDP, -EADDRINUSE);

@@ -265,7 +265,7 @@ static int job_send(struct tftp_job *job, const struct tftp_transfer_effects *ef
 	if (effects->first_block > 0)
 		return send_blocks(job, effects);
 	if (effects->send_error)
-		return send_error(job, "no answer");
+		return send_error(job, "timed out");
 	return 0;
 }
 
@@ -327,8 +327,8 @@ static void job_refresh(struct tftp_job *job)
 		return;
 	int status = job_ready(job, &ready);
 	if (status != 0) {
-		send_error(job, "another server was to send the file and cannot");
-		tftp_job_fail(job, "it did not come from another node");
+		send_error(job, "the server cannot fetch the file from another node");
+		tftp_job_fail(job, "cannot fetch the file from another node");
 		return;
 	}
 	struct tftp_transfer_effects effects =

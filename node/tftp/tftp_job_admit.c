@@ -156,7 +156,7 @@ static bool single_meets_request(struct tftp_job *job, uint64_t digest)
 	if (job->handover.request == digest &&
 		uv_now(job->table->loop) - job->started_ms < TFTP_JOB_LATE_COPY_MS)
 		return true;
-	tftp_job_fail(job, "the client began anew");
+	tftp_job_fail(job, "the client sent a new request");
 	return false;
 }
 

@@ -119,7 +119,7 @@ static void serve_content(struct tftp_server *server, const struct tftp_arrival 
 	if (content->kind == CONTENT_ELSEWHERE ||
 		(content->kind == CONTENT_RELAY && packet->mode == TFTP_NETASCII)) {
 		count(server, TFTP_COUNT_ELSEWHERE);
-		reply_error(arrival, TFTP_EUNDEF, "this server does not hold the file yet");
+		reply_error(arrival, TFTP_EUNDEF, "this server does not have the file yet");
 		return;
 	}
 	if (content->kind == CONTENT_CLAIM || content->kind == CONTENT_AWAITED)

@@ -467,10 +467,10 @@ const char *tftp_transfer_end_name(enum tftp_transfer_end end)
 		[TFTP_TRANSFER_RUNNING] = "running",
 		[TFTP_TRANSFER_DONE] = "done",
 		[TFTP_TRANSFER_UNCONFIRMED] = "done, last acknowledgement missing",
-		[TFTP_TRANSFER_PROBED] = "size asked",
+		[TFTP_TRANSFER_PROBED] = "size query only",
 		[TFTP_TRANSFER_CLIENT_ERROR] = "stopped by the client",
-		[TFTP_TRANSFER_GONE] = "client gone",
-		[TFTP_TRANSFER_SILENT] = "client silent",
+		[TFTP_TRANSFER_GONE] = "the client closed its port",
+		[TFTP_TRANSFER_SILENT] = "the client did not respond",
 	};
 	assert((unsigned)end < ARRAY_COUNT(names));
 	return names[end];

@@ -61,7 +61,7 @@ def test_damage_after_a_download_is_noticed_too(healthy, machine):
     damage(node, file.digest, 1 << 20)
     time.sleep(TRUSTED_S)
     assert download(machine, node, file, "http", "--range", "1048570-1048600") == file.data[1048570:1048601]
-    node.wait_logged(f"file {file.digest[:12]} was damaged at byte 1048576")
+    node.wait_logged(f"file {file.digest[:12]} was corrupt at byte 1048576")
 
 
 def test_an_nfs_client_reads_the_right_bytes(healthy, machine):
@@ -76,7 +76,7 @@ def test_an_nfs_client_reads_the_right_bytes(healthy, machine):
             stop.touch()
         reader.communicate(timeout=PATIENCE)
     assert reader.returncode == 0
-    node.wait_logged(f"file {file.digest[:12]} was damaged at byte 1048576")
+    node.wait_logged(f"file {file.digest[:12]} was corrupt at byte 1048576")
 
 
 @pytest.mark.parametrize("scheme", ["http", "tftp"])
@@ -85,7 +85,7 @@ def test_a_chunk_that_is_damaged_everywhere_fails_the_transfer(healthy, machine,
     for node in healthy.nodes:
         damage(node, file.digest, 2 << 20)
     assert download(machine, healthy.nodes[1], file, scheme) is None
-    healthy.nodes[1].wait_logged(f"file {file.digest[:12]} is damaged at byte 2097152 and cannot be repaired")
+    healthy.nodes[1].wait_logged(f"file {file.digest[:12]} is corrupt at byte 2097152 and cannot be repaired")
     healthy.nodes[0].pxectl("image", "remove", file.image, "--yes")
 
 
@@ -106,7 +106,7 @@ def test_the_last_node_keeps_a_damaged_copy_until_the_others_are_back(healthy, m
     node.wait_logged("quorum lost")
     damage(node, file.digest, 2 << 20)
     assert download(machine, node, file, "http") is None
-    node.wait_logged(f"blob {file.digest[:12]} was damaged")
+    node.wait_logged(f"file {file.digest[:12]} was corrupt on this node")
     assert download(machine, node, file, "http", "--range", "0-99") == file.data[:100]
     healthy.nodes[0].start()
     wait_for("the repair", lambda: download(machine, node, file, "http") == file.data)

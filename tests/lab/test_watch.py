@@ -133,7 +133,7 @@ def test_doctor_tells_who_keeps_images_from_being_mounted(lab):
         node.start()
         lab.wait_serving()
         assert re.search(r"(?m)^warn +port 2049 .*python3 \(pid \d+\).*nfs=no", node.pxectl("doctor", check=False).stdout)
-        node.wait_logged("cannot serve images by NFS at TCP port 2049")
+        node.wait_logged("cannot serve images by NFS on TCP port 2049")
         node.pxectl("cluster", "set", "nfs=no")
         assert "port 2049" not in node.pxectl("doctor", check=False).stdout
     finally:

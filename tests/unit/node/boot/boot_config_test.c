@@ -196,10 +196,10 @@ static void test_grub_boots_the_pinned_version_from_every_node(void **state)
 		"    fi\n"
 		"  done\n"
 		"fi\n"
-		"echo 'No node gives kernel and initrd. Trying again.'\n"
+		"echo 'Could not load the kernel and initrd from any node. Trying again.'\n"
 		"sleep 5\n"
 		"done\n"
-		"echo 'Network boot: no node gave kernel and initrd'\n"
+		"echo 'Network boot: could not load the kernel and initrd from any node'\n"
 		"sleep 5\n" LOCAL);
 }
 
@@ -232,7 +232,8 @@ static void test_grub_passes_on_what_its_shell_would_change(void **state)
 		"\"$node\"/debian12@9f86d081884c7d65/'more firmware.cpio'; then\n");
 	profile.n_initrd = 0;
 	expect_no_part(GRUB, "if initrd ");
-	expect_part(GRUB, 1, "fi\nif [ \"$pxe_from\" != none ]; then\n  boot\nfi\necho 'No node");
+	expect_part(GRUB, 1,
+		"fi\nif [ \"$pxe_from\" != none ]; then\n  boot\nfi\necho 'Could not load");
 }
 
 static void test_grub_says_which_arguments_it_cannot_pass_on(void **state)
@@ -265,20 +266,13 @@ static void test_grub_waits_in_a_loop_that_what_comes_later_ends(void **state)
 	(void)state;
 	host.profile = text("wait");
 	expect(GRUB, "# host n01, profile wait from host n01\n" NODES
-		     "if [ \"$pxe_waits\" != yes ]; then\n"
-		     "set pxe_waits=yes\n"
+		     "if [ \"$pxe_waits\" != yes ]; then\nset pxe_waits=yes\n"
 		     "while [ \"$pxe_waits\" = yes ]; do\n"
-		     "echo 'This machine waits for approval.'\n"
-		     "echo 'Declare it: pxectl host add NAME --mac 52:54:00:aa:00:01 --profile "
-		     "PROFILE'\n"
-		     "sleep 10\n"
-		     "for node in \"$node0\" \"$node1\"; do\n"
-		     "  if source \"$node\"/grub.cfg-01-52-54-00-aa-00-01; then\n"
-		     "    break\n"
-		     "  fi\n"
-		     "done\n"
-		     "done\n"
-		     "fi\n");
+		     "echo 'This machine is waiting for approval.'\n"
+		     "echo 'To approve it: pxectl host add NAME --mac 52:54:00:aa:00:01 "
+		     "--profile PROFILE'\nsleep 10\nfor node in \"$node0\" \"$node1\"; do\n"
+		     "  if source \"$node\"/grub.cfg-01-52-54-00-aa-00-01; then\n    break\n"
+		     "  fi\ndone\ndone\nfi\n");
 }
 
 static void test_grub_shows_a_menu_of_all_profiles(void **state)
@@ -286,7 +280,7 @@ static void test_grub_shows_a_menu_of_all_profiles(void **state)
 	(void)state;
 	host.profile = text("menu");
 	expect_part(GRUB, 1,
-		"set timeout=-1\nset default=0\nmenuentry 'The local disk' {\n" LOCAL
+		"set timeout=-1\nset default=0\nmenuentry 'Local disk' {\n" LOCAL
 		"}\nmenuentry 'debian12' {\n");
 	expect_part(GRUB, 1, "}\nmenuentry 'rescue' {\necho 'Booting rescue (");
 	other.kernel = text(""); /* nothing that GRUB could start */
@@ -319,13 +313,12 @@ static void test_the_menu_of_a_profile_is_shown(void **state)
 	with_menu(&menu, item, items);
 	expect_part(GRUB, 1, "set timeout=7\nset default=0\nmenuentry 'Rescue it'\\''s' {\n");
 	expect_part(GRUB, 1, "}\nmenuentry 'Disk' {\n" LOCAL "}\n");
-	expect(PXELINUX, HEAD "SAY What shall this machine boot? Type its name:\n"
-			      "DEFAULT rescue\nPROMPT 1\nTIMEOUT 70\n"
-			      "SAY   local                The local disk\n"
-			      "LABEL local\n  MENU LABEL The local disk\n  LOCALBOOT 0\n"
-			      "SAY   rescue               Rescue it's\n"
-			      "LABEL rescue\n  MENU LABEL Rescue it's\n"
-			      "  LINUX ::/debian12@9f86d081884c7d65/rescue\n");
+	expect(PXELINUX,
+		HEAD "SAY Select what to boot by typing its name:\nDEFAULT rescue\nPROMPT 1\n"
+		     "TIMEOUT 70\nSAY   local                Local disk\nLABEL local\n"
+		     "  MENU LABEL Local disk\n  LOCALBOOT 0\n"
+		     "SAY   rescue               Rescue it's\nLABEL rescue\n"
+		     "  MENU LABEL Rescue it's\n  LINUX ::/debian12@9f86d081884c7d65/rescue\n");
 	menu.timeout_s = 255; /* for ever */
 	expect_no_part(PXELINUX, "TIMEOUT");
 	expect_part(GRUB, 1, "set timeout=-1\n");
@@ -350,13 +343,13 @@ static void test_a_boot_that_cannot_be_claimed_asks_again_but_not_for_ever(void 
 
 	(void)state;
 	config = config_of(GRUB, 1, 58);
-	assert_non_null(strstr(config, "echo 'The next boot of this machine is armed"));
+	assert_non_null(strstr(config, "echo 'A one-time boot is pending"));
 	assert_non_null(strstr(config, "set pxe_waits=claim\nfor pxe_retry in 58 59 60; do\n"));
 	assert_non_null(strstr(config,
 		"source \"$node\"/boot/retry=\"$pxe_retry\"/grub.cfg-01-52-54-00-aa-00-01; then"));
 	assert_non_null(strstr(config, "done\n"
 				       "if [ \"$pxe_waits\" = claim ]; then\n"
-				       "echo 'Network boot: no node answers'\n"
+				       "echo 'Network boot: no node responded'\n"
 				       "sleep 5\n" LOCAL "fi\n"));
 	assert_null(strstr(config, "while"));
 	assert_null(strstr(config, "linux"));
@@ -405,9 +398,9 @@ static void test_uboot_asks_nothing_where_there_is_nothing_to_choose(void **stat
 	host.profile = text("local");
 	expect(UBOOT, "# host n01, profile local from host n01\n"
 		      "# Booting from the local disk\nDEFAULT local\nPROMPT 0\n"
-		      "LABEL local\n  MENU LABEL The local disk\n  LOCALBOOT 1\n");
+		      "LABEL local\n  MENU LABEL Local disk\n  LOCALBOOT 1\n");
 	host.profile = text("menu");
-	expect_part(UBOOT, 1, "MENU TITLE What shall this machine boot?\n");
+	expect_part(UBOOT, 1, "MENU TITLE Select what to boot\n");
 }
 
 /* GRUB 2.06 knows no other port, and no way to write this one. */
@@ -440,11 +433,13 @@ static void test_what_pxelinux_cannot_carry_is_said(void **state)
 	memset(many, 'a', sizeof many - 1);
 	profile.args = many;
 	expect_part(PXELINUX, 1,
-		"SAY Network boot: kernel arguments and initrds have 2148 bytes, a kernel takes "
-		"2047\nDEFAULT local\nPROMPT 1\nTIMEOUT 50\nLABEL local\n");
+		"SAY Network boot: the kernel command line is too long: 2148 bytes with "
+		"the initrd paths, at most 2047\nDEFAULT local\nPROMPT 1\nTIMEOUT 50\n"
+		"LABEL local\n");
 	profile.args = text("");
 	profile.n_initrd = 2; /* one with a blank */
-	expect_part(PXELINUX, 1, "SAY Network boot: the path 'more firmware.cpio' has a blank");
+	expect_part(
+		PXELINUX, 1, "SAY Network boot: the path 'more firmware.cpio' contains a space");
 	profile.n_initrd = 1;
 	expect_no_part(PXELINUX, "APPEND");
 }
@@ -459,11 +454,11 @@ static void test_what_uboot_cannot_carry_is_said(void **state)
 		"DEFAULT local\n"
 		"PROMPT 1\n"
 		"TIMEOUT 50\n");
-	expect_part(UBOOT, 1, "LABEL local\n  MENU LABEL The local disk\n  LOCALBOOT 1\n");
+	expect_part(UBOOT, 1, "LABEL local\n  MENU LABEL Local disk\n  LOCALBOOT 1\n");
 	profile.args = text("");
 	profile.n_initrd = 2;
 	initrd_names[1][4] = '-';
-	expect_part(UBOOT, 1, "MENU TITLE Network boot: U-Boot loads one initrd, profile");
+	expect_part(UBOOT, 1, "MENU TITLE Network boot: U-Boot loads only one initrd, but profile");
 	initrd_names[1][4] = ' ';
 }
 
@@ -473,17 +468,13 @@ static void test_pxelinux_waits_and_reads_again(void **state)
 	host.profile = text("wait");
 	expect(PXELINUX,
 		"# host n01, profile wait from host n01\n"
-		"SAY This machine waits for approval: pxectl host add NAME --mac 52:54:00:aa:00:01 "
-		"--profile PROFILE\n"
-		"DEFAULT again\n"
-		"PROMPT 1\n"
-		"TIMEOUT 100\n"
-		"LABEL again\n"
-		"  CONFIG ::/pxelinux.cfg/01-52-54-00-aa-00-01\n");
+		"SAY This machine is waiting for approval: pxectl host add NAME --mac "
+		"52:54:00:aa:00:01 --profile PROFILE\nDEFAULT again\nPROMPT 1\n"
+		"TIMEOUT 100\nLABEL again\n  CONFIG ::/pxelinux.cfg/01-52-54-00-aa-00-01\n");
 	host.profile = text("local");
 	expect(PXELINUX, "# host n01, profile local from host n01\n"
 			 "SAY Booting from the local disk\nDEFAULT local\nPROMPT 0\n"
-			 "LABEL local\n  MENU LABEL The local disk\n  LOCALBOOT 0\n");
+			 "LABEL local\n  MENU LABEL Local disk\n  LOCALBOOT 0\n");
 }
 
 static void test_names_with_line_ends_stay_in_their_line(void **state)

@@ -252,8 +252,8 @@ static void test_decisions(void **state)
 		{"01 uefi-x64-http http", "http http://10.0.0.1:8080/ipxe/snponly.efi"},
 		{"01 uefi-arm32 rom", "loader shell/arm32.efi"},
 		{"01 uefi-arm64 rom", "none image ipxe has no file snponly-arm64.efi"},
-		{"01 uefi-x86 rom", "none no boot program for uefi-x86"},
-		{"01 4711 rom", "none no boot program for 4711"},
+		{"01 uefi-x86 rom", "none there is no built-in boot loader for uefi-x86"},
+		{"01 4711 rom", "none there is no built-in boot loader for 4711"},
 		/* the loop break */
 		{"01 bios ipxe", "script http://10.0.0.1:8080/boot/52-54-00-aa-00-01.ipxe?arch=0"},
 		{"01 - ipxe", "script http://10.0.0.1:8080/boot/52-54-00-aa-00-01.ipxe"},
@@ -270,7 +270,7 @@ static void test_decisions(void **state)
 		{"02 bios ipxe", "loader syslinux@9f86d081884c7d65/pxelinux.0"},
 		{"02 uefi-x64 rom", "loader syslinux@9f86d081884c7d65/grubx64.efi"},
 		{"02 uefi-x64-http http", "http http://10.0.0.1:8080/syslinux/shimx64.efi"},
-		{"02 uefi-arm64 rom", "none profile vendor has no loader for uefi-arm64"},
+		{"02 uefi-arm64 rom", "none profile vendor has no boot loader for uefi-arm64"},
 		{"0d bios rom", "loader syslinux@9f86d081884c7d65/my/ipxe.pxe"},
 		{"0d bios ipxe", "script http://10.0.0.1:8080/boot/52-54-00-aa-00-0d.ipxe?arch=0"},
 		/* where the profile comes from */
@@ -283,8 +283,8 @@ static void test_decisions(void **state)
 		{"04 bios rom", "local "},
 		{"04 bios ipxe", "local http://10.0.0.1:8080/boot/52-54-00-aa-00-04.ipxe?arch=0"},
 		{"0b uefi-x64 rom", "local "},
-		{"0c uefi-x64 rom", "none the host n12 says: boot nothing"},
-		{"06 bios rom", "none profile gone, named by the host n06, does not exist"},
+		{"0c uefi-x64 rom", "none profile 'none' (from host n12) disables network boot"},
+		{"06 bios rom", "none profile gone (from host n06) does not exist"},
 		{"07 bios rom", "none host n07 is set to be ignored"},
 		{"08 bios rom", "none profile empty has no kernel"},
 		{"01 bios os", "none not a network boot client"},
@@ -356,8 +356,9 @@ static void test_uefi_http_boot_does_not_end_at_grubs_prompt(void **state)
 	expect_decision("01 uefi-x64 ipxe", "loader grub/grubx64.efi");
 	p->chain = PXE__CHAIN__CHAIN_SHIM;
 	expect_decision("01 uefi-x64-http http",
-		"none shim's GRUB cannot go on after UEFI HTTP Boot: let the machine boot by PXE, "
-		"or, without Secure Boot, pxectl profile set chained --chain ipxe");
+		"none shim's GRUB has no network after UEFI HTTP Boot: boot the machine "
+		"by PXE, or disable Secure Boot and run pxectl profile set chained "
+		"--chain ipxe");
 	p->loaders = vendor_loaders; /* the operator knows better */
 	p->n_loaders = 3;
 	expect_decision("01 uefi-x64-http http", "http http://10.0.0.1/debian12/shimx64.efi");
@@ -495,7 +496,7 @@ static void test_script_tries_every_node(void **state)
 		"sleep 5\n"
 		"goto start\n"
 		":giveup\n"
-		"echo Giving up: the next boot device follows\n"
+		"echo Giving up: trying the next boot device\n"
 		"sleep 5\n"
 		"exit 1\n");
 }
@@ -570,7 +571,7 @@ static void test_script_carries_nothing_hostile(void **state)
 		"sleep 5\n"
 		"goto start\n"
 		":giveup\n"
-		"echo Giving up: the next boot device follows\n"
+		"echo Giving up: trying the next boot device\n"
 		"sleep 5\n"
 		"exit 1\n");
 }
@@ -635,7 +636,7 @@ static void test_scripts_that_cannot_be_made_say_why(void **state)
 	expect_problem(
 		"01 bios ipxe", "hash", "kernel arguments hold '#b', which iPXE cannot pass on");
 	expect_problem("01 bios ipxe", "unpublished", "image staged has no published version yet");
-	expect_problem("01 bios ipxe", "again", "has only iPXE as its program");
+	expect_problem("01 bios ipxe", "again", "has only iPXE as its boot loader");
 	expect_problem("01 bios ipxe", "gone", "does not exist");
 	expect_problem("ff bios ipxe", "gone", "unknown machine");
 	expect_problem("01 bios ipxe", "disk", "Booting from the local disk");
@@ -646,7 +647,7 @@ static void test_a_missing_kernel_is_named(void **state)
 	(void)state;
 	profiles[0].image = text("ipxe");
 	expect_problem("01 bios ipxe", "debian12",
-		"image ipxe has no file linux, which profile debian12 names");
+		"image ipxe has no file linux, which profile debian12 requires");
 }
 
 static void test_own_program_is_chained(void **state)
@@ -737,7 +738,7 @@ static void test_explanation_tells_groups_menus_and_missing_files(void **state)
 	profiles[0].image = text("ipxe"); /* whose files are known: it has no kernel */
 	e = boot_explain(&site, &client, 0x0a000001, 8080, nodes, 2);
 	assert_true(explained(e, "groups", "dell, phones"));
-	assert_true(explained(e, "problem", "never answered"));
+	assert_true(explained(e, "problem", "groups is set to be ignored"));
 	assert_true(explained(e, "problem", "image ipxe has no file linux"));
 	assert_true(explained(e, "problem", "image ipxe has no file boot/initrd.img"));
 	pxe__boot_explanation__free_unpacked(e, NULL);
@@ -752,7 +753,8 @@ static void test_explanation_tells_groups_menus_and_missing_files(void **state)
 	profiles[0].menu = &menu;
 	client_parse("01 bios rom", &client);
 	e = boot_explain(&site, &client, 0x0a000001, 8080, nodes, 2);
-	assert_false(explained(e, "groups", "") || explained(e, "problem", "never answered"));
+	assert_false(explained(e, "groups", "") ||
+		     explained(e, "problem", "groups is set to be ignored"));
 	assert_true(explained(e, "program", "the ROM shows a menu of 2 items"));
 	assert_true(explained(e, "menu item", "Install: debian12"));
 	assert_true(explained(e, "menu item", "Old server: another boot server"));

@@ -176,7 +176,8 @@ static void test_explanation_tells_arguments_that_a_program_would_change(void **
 	site->profile.args = text("a={{vars.note}} {{base_url}}");
 	put_profile(site);
 	e = boot_explain(&site->source, &site->client, 0x0a000002, 80, nodes, 2);
-	assert_true(explained(e, "problem", "kernel arguments hold {{vars.note}}, in whose value"));
+	assert_true(explained(
+		e, "problem", "the kernel arguments use {{vars.note}}, whose value contains"));
 	assert_null(strstr(e->script, "\nkernel "));
 	pxe__boot_explanation__free_unpacked(e, NULL);
 	note.value = text("it's");

@@ -372,12 +372,12 @@ static void test_an_undeclared_machine_waits_and_goes_on_when_it_is_declared(voi
 	settings.profile = fixture_text("wait");
 	fixture_put(f, RECORD_SETTINGS, NULL, 0, &settings.base);
 	put_revision(f, 2);
-	expect_text(f, "boot/52-54-00-aa-00-09.ipxe", NULL, false, "waits for approval");
+	expect_text(f, "boot/52-54-00-aa-00-09.ipxe", NULL, false, "is waiting for approval");
 	settings.profile = fixture_text("menu");
 	fixture_put(f, RECORD_SETTINGS, NULL, 0, &settings.base);
 	put_revision(f, 3);
 	expect_text(f, "boot/52-54-00-aa-00-09.ipxe", NULL, false,
-		"item local The local disk\nitem installer installer (has answer files: may erase a disk)\nitem usual usual ");
+		"item local Local disk\nitem installer installer (has answer files: may erase a disk)\nitem usual usual ");
 	expect_text(f, "boot/52-54-00-aa-00-09.ipxe", "profile=usual", false, "echo usual");
 }
 

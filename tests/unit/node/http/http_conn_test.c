@@ -297,7 +297,7 @@ static void a_long_answer_has_its_connection_to_the_end(void **state)
 }
 
 #define REPORT "POST /phone-home/52-54-00-aa-00-02 HTTP/1.1\r\nContent-Length: 99\r\n\r\n"
-#define LATE   "the request did not arrive whole within 10 s\n"
+#define LATE   "the request was not received completely within 10 s\n"
 
 static void a_report_that_drips_in_for_too_long_is_refused(void **state)
 {

@@ -121,7 +121,7 @@ static void test_a_download_never_gives_way(void **state)
 		close(one[i].fd);
 		close(other[i]);
 	}
-	assert_int_equal(list.count, 0);
+	assert_int_equal(list.list.count, 0);
 	http_connections_fini(&list);
 }
 

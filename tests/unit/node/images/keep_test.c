@@ -278,14 +278,14 @@ static void test_an_image_without_room_is_told_of_once_and_when_that_is_over(voi
 	image_puller_get_stats(c->node[1].puller, &stats);
 	assert_true(stats.need_bytes == UINT64_C(1) << 50);
 	assert_int_equal(c->node[1].alarms, 1);
-	assert_non_null(strstr(c->node[1].alarm, "no room for image huge on n2: "));
+	assert_non_null(strstr(c->node[1].alarm, "not enough disk space for image huge on n2: "));
 	assert_non_null(strstr(c->node[1].alarm, " needed, "));
 	assert_non_null(strstr(c->node[1].alarm, "pxectl image gc"));
 	delete_image(c, "huge");
 	run_until(c, second_has_room, c);
 	assert_int_equal(c->node[1].alarms, 2);
 	assert_string_equal(
-		c->node[1].alarm, "there is no lack of room any more for image huge on n2");
+		c->node[1].alarm, "there is enough disk space again for image huge on n2");
 }
 
 /* What no version names goes; what a version or a push names stays. Pins are an hour: the intake of

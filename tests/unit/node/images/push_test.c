@@ -113,7 +113,7 @@ static void test_a_push_is_broken_off_and_resumed(void **state)
 	assert_int_equal(push_begin(&p), 0);
 	assert_int_equal(p.missing_count, 2);
 	assert_int_equal(push_commit(&p), -ENOENT);
-	assert_non_null(strstr(p.message, "2 of 3 files are not here"));
+	assert_non_null(strstr(p.message, "2 of 3 files are missing on this node"));
 	push_file(&p, 0);
 	push_file(&p, 1);
 	assert_int_equal(push_chunk(&p, 1, 0, 10, false),
@@ -322,7 +322,7 @@ static void test_an_image_that_would_fill_the_disk_is_refused(void **state)
 	p.file[1].bytes = UINT64_C(1) << 41;
 	assert_int_equal(push_begin(&p), -ENOSPC);
 	assert_non_null(strstr(p.message, "2199023"));
-	assert_non_null(strstr(p.message, "room for"));
+	assert_non_null(strstr(p.message, "not enough disk space"));
 	assert_int_equal(push_chunk(&p, 0, 0, 1000, false), -ENOENT); /* nothing was declared */
 	push_fini(&p);
 }
