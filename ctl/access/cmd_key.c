@@ -187,15 +187,13 @@ static void fill_token(const Pxe__ObjectList *info, uint64_t expires_ms, struct 
 static int put_key(struct ctl *ctl, Pxe__Operator *key, Pxe__Precondition precondition,
 	uint64_t if_revision, struct client_done *ret_done)
 {
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__Put put = PXE__PUT__INIT;
+	Pxe__Command command = client_command(&put.base);
 
 	put.precondition = precondition;
 	put.if_revision = if_revision;
 	put.object_case = PXE__PUT__OBJECT_OPERATOR_KEY;
 	put.operator_key = key;
-	command.op_case = PXE__COMMAND__OP_PUT;
-	command.put = &put;
 	return client_change(ctl, &command, ret_done);
 }
 
@@ -321,13 +319,11 @@ static int cmd_key_revoke(struct ctl *ctl, const struct invocation *in)
 	int result = CTL_OK;
 
 	for (size_t i = 0; i < in->arg_count && result == CTL_OK; i++) {
-		Pxe__Command command = PXE__COMMAND__INIT;
 		Pxe__Delete removal = PXE__DELETE__INIT;
+		Pxe__Command command = client_command(&removal.base);
 		struct client_done done;
 		removal.kind = PXE__OBJECT_KIND__OBJECT_OPERATOR;
 		removal.name = (char *)(uintptr_t)in->args[i]; /* only read */
-		command.op_case = PXE__COMMAND__OP_REMOVE;
-		command.remove = &removal;
 		result = client_change(ctl, &command, &done);
 		if (result == CTL_OK) {
 			fprintf(ctl->out, "key %s revoked (revision %" PRIu64 ")\n", in->args[i],

@@ -1,4 +1,4 @@
-/* boot history, boot log. */
+/* boot history, boot log, watch. */
 #include "ctl/boot/boot_merge.h"
 #include "ctl/boot/machine_word.h"
 #include "ctl/cli/command.h"
@@ -16,6 +16,7 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define ASK_NODE_MS   3000
 #define LOG_IDLE_MS   7000 /* nodes send a sign of life every 2 s */
@@ -150,18 +151,23 @@ static int cmd_boot_history(struct ctl *ctl, const struct invocation *in)
 
 /* ---- log */
 
-static void print_line(const struct ctl *ctl, const Pxe__Event *event)
+/* is_brief: only the time of day, without the date and milliseconds. */
+static void print_event(const struct ctl *ctl, const Pxe__Event *event, bool is_brief)
 {
-	char line[EVENT_TEXT_BYTES], when[SHOW_BYTES], node[64], *json;
+	char line[EVENT_TEXT_BYTES], when[SHOW_BYTES], node[64];
 
 	if (ctl->format == CTL_JSON) {
-		json = msg_json(&event->base, false);
+		char *json = msg_json(&event->base, false);
 		fprintf(ctl->out, "%s\n", json != NULL ? json : "{}");
 		free(json);
 		return;
 	}
-	fprintf(ctl->out, "%s.%03u %-8s %s\n", show_clock(event->at_ms, when),
-		(unsigned)(event->at_ms % 1000), event_text_clean(event->node, node, sizeof node),
+	if (is_brief)
+		fputs(show_time_of_day(event->at_ms, when), ctl->out);
+	else
+		fprintf(ctl->out, "%s.%03u", show_clock(event->at_ms, when),
+			(unsigned)(event->at_ms % 1000));
+	fprintf(ctl->out, " %-8s %s\n", event_text_clean(event->node, node, sizeof node),
 		event_text_line(event, line));
 }
 
@@ -172,17 +178,19 @@ static bool take_event(void *ctx, const Pxe__AdminReply *reply)
 	return true;
 }
 
-static bool follow_event(void *ctx, const Pxe__AdminReply *reply)
+static bool print_reply(const struct ctl *ctl, const Pxe__AdminReply *reply, bool is_brief)
 {
-	const struct ctl *ctl = ctx;
-
 	if (reply->message[0] != '\0')
 		ctl_note(ctl, "%s", reply->message);
-	if (reply->body_case == PXE__ADMIN_REPLY__BODY_EVENT) {
-		print_line(ctl, reply->event);
-		fflush(ctl->out);
-	}
+	if (reply->body_case == PXE__ADMIN_REPLY__BODY_EVENT)
+		print_event(ctl, reply->event, is_brief);
+	fflush(ctl->out);
 	return !ferror(ctl->out);
+}
+
+static bool follow_event(void *ctx, const Pxe__AdminReply *reply)
+{
+	return print_reply(ctx, reply, false);
 }
 
 static int cmd_boot_log(struct ctl *ctl, const struct invocation *in)
@@ -216,7 +224,7 @@ static int cmd_boot_log(struct ctl *ctl, const struct invocation *in)
 	boot_merge_sort(&all);
 	first = all.count > query.limit ? all.count - query.limit : 0;
 	for (size_t i = first; i < all.count && result == CTL_OK; i++)
-		print_line(ctl, all.event[i]);
+		print_event(ctl, all.event[i], false);
 	/* Of a host that was removed there may be lines; without any its name may be a mistake. */
 	if (result == CTL_OK && all.count == 0)
 		result = machine_word_check(ctl, in->args[0]);
@@ -224,6 +232,47 @@ static int cmd_boot_log(struct ctl *ctl, const struct invocation *in)
 		ctl_note(ctl, "no events were recorded for %s", filter);
 	boot_merge_events_fini(&all);
 	return result;
+}
+
+/* ---- watch */
+
+static bool watch_event(void *ctx, const Pxe__AdminReply *reply)
+{
+	return print_reply(ctx, reply, true);
+}
+
+static void say_restart(void *ctx)
+{
+	const struct ctl *ctl = ctx;
+
+	ctl_note(ctl, "%s no longer answers; reconnecting, some events may be missing",
+		client_answered(ctl));
+}
+
+/* A node that dies is replaced by another; Ctrl-C ends it. --timeout ends it, too, with success:
+ * that is how scripts look for a while. */
+static int cmd_watch(struct ctl *ctl, const struct invocation *in)
+{
+	Pxe__WatchQuery query = PXE__WATCH_QUERY__INIT;
+	struct client_call call = {.idle_ms = LOG_IDLE_MS,
+		.total_ms = ctl->timeout_ms != 0 ? ctl->timeout_ms : UINT_MAX,
+		.ends_in_time = true,
+		.on_reply = watch_event,
+		.on_restart = say_restart,
+		.ctx = ctl};
+	char filter[MACHINE_WORD_BYTES];
+	int result;
+
+	if (in->arg_count > 0) {
+		if (strlen(in->args[0]) >= sizeof filter)
+			return ctl_fail(ctl, CTL_USAGE, "'%s' is too long for a name", in->args[0]);
+		result = machine_word_check(ctl, in->args[0]);
+		if (result != CTL_OK)
+			return result;
+		machine_word_filter(in->args[0], filter);
+		query.filter = filter;
+	}
+	return client_stream(ctl, &query.base, &call);
 }
 
 static const struct command_option boot_history_options[] = {
@@ -245,5 +294,8 @@ const struct command boot_commands[] = {
 		"Log lines are received only while syslog is enabled: pxectl cluster set "
 		"syslog=yes",
 		"  pxectl boot log n07 --follow", OPTIONS(boot_log_options), cmd_boot_log},
+	{"watch", NULL, "[HOST|MAC]", 0, 1, "show boots on all nodes as they happen",
+		"One line per event. A pattern such as 'n0*' selects hosts. Ends with Ctrl-C.",
+		"  pxectl watch 52:54:00:aa:00:02", NO_OPTIONS, cmd_watch},
 	{0},
 };

@@ -14,8 +14,8 @@
 /* is_quiet: the result of the boot is printed instead. */
 static int arm(struct ctl *ctl, char *host, char *profile, uint32_t tries, bool is_quiet)
 {
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__BootOnce once = PXE__BOOT_ONCE__INIT;
+	Pxe__Command command = client_command(&once.base);
 	struct client_done done;
 	char what[160];
 	int result;
@@ -23,8 +23,6 @@ static int arm(struct ctl *ctl, char *host, char *profile, uint32_t tries, bool 
 	once.host = host;
 	once.profile = profile;
 	once.tries = tries;
-	command.op_case = PXE__COMMAND__OP_BOOT_ONCE;
-	command.boot_once = &once;
 	result = client_change(ctl, &command, &done);
 	if (result != CTL_OK || is_quiet)
 		return result;
@@ -52,14 +50,12 @@ static int arm_all(struct ctl *ctl, const struct select_names *names, char *prof
 
 static int cancel(struct ctl *ctl, char *host)
 {
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__BootCancel message = PXE__BOOT_CANCEL__INIT;
+	Pxe__Command command = client_command(&message.base);
 	struct client_done done;
 	int result;
 
 	message.host = host;
-	command.op_case = PXE__COMMAND__OP_BOOT_CANCEL;
-	command.boot_cancel = &message;
 	result = client_change(ctl, &command, &done);
 	return result != CTL_OK ? result
 				: objects_print_done(ctl, "host", host, "boots normally again",

@@ -93,21 +93,38 @@ int client_malformed(const struct ctl *ctl)
 
 /* ---- encoding */
 
-/* Every member of the request's oneof has its own type, so the body's type selects the member. */
+/* Make `member` the value of the oneof in `message`. Each member of that oneof has its own type. */
+static void set_oneof(ProtobufCMessage *message, const ProtobufCMessage *member)
+{
+	const ProtobufCMessageDescriptor *type = message->descriptor;
+	size_t found = 0;
+
+	for (size_t i = 0; i < type->n_fields; i++) {
+		const ProtobufCFieldDescriptor *field = &type->fields[i];
+		if (field->descriptor != member->descriptor ||
+			(field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) == 0)
+			continue;
+		memcpy((char *)message + field->quantifier_offset, &field->id, sizeof field->id);
+		memcpy((char *)message + field->offset, &member, sizeof member);
+		found++;
+	}
+	assert(found == 1);
+}
+
 static Pxe__AdminRequest wrap(const ProtobufCMessage *body)
 {
 	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
-	const ProtobufCMessageDescriptor *type = request.base.descriptor;
 
-	for (size_t i = 0; i < type->n_fields; i++) {
-		if (type->fields[i].descriptor == body->descriptor) {
-			assert(request.body_case == PXE__ADMIN_REQUEST__BODY__NOT_SET);
-			request.body_case = (Pxe__AdminRequest__BodyCase)type->fields[i].id;
-			memcpy((char *)&request + type->fields[i].offset, &body, sizeof body);
-		}
-	}
-	assert(request.body_case != PXE__ADMIN_REQUEST__BODY__NOT_SET);
+	set_oneof(&request.base, body);
 	return request;
+}
+
+Pxe__Command client_command(const ProtobufCMessage *op)
+{
+	Pxe__Command command = PXE__COMMAND__INIT;
+
+	set_oneof(&command.base, op);
+	return command;
 }
 
 /* Without a reply, the outcome of a change is unknown. A body whose type is named ...Query changes

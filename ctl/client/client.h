@@ -86,6 +86,8 @@ struct client_done {
 	char detail[256]; /* truncated to fit */
 };
 
+/* A command that points to `op`, a member of Command's oneof. Pure. */
+Pxe__Command client_command(const ProtobufCMessage *op);
 /* Propose one change. */
 int client_change(struct ctl *ctl, Pxe__Command *command, struct client_done *ret_done);
 /* Also copies client_error() to `ret_text`, which may be NULL. */

@@ -6,14 +6,12 @@
 
 static int end_wait(struct ctl *ctl, const Pxe__Status *status)
 {
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__LeasesKnown known = PXE__LEASES_KNOWN__INIT;
+	Pxe__Command command = client_command(&known.base);
 	struct client_done done;
 	int result;
 
 	known.until_ms = status->unknown_until_ms;
-	command.op_case = PXE__COMMAND__OP_LEASES_KNOWN;
-	command.leases_known = &known;
 	result = client_change(ctl, &command, &done);
 	return result != CTL_OK ? result
 				: objects_print_done(ctl, "cluster", status->cluster,

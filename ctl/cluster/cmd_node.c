@@ -25,13 +25,11 @@ int cmd_node_status(struct ctl *ctl, const char *name, const Pxe__Status **ret_s
 int cmd_node_set_mode(
 	struct ctl *ctl, const char *name, Pxe__MemberMode mode, struct client_done *ret_done)
 {
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__MemberSet set = PXE__MEMBER_SET__INIT;
+	Pxe__Command command = client_command(&set.base);
 
 	set.name = (char *)(uintptr_t)name; /* only read */
 	set.mode = mode;
-	command.op_case = PXE__COMMAND__OP_MEMBER_SET;
-	command.member_set = &set;
 	return client_change(ctl, &command, ret_done);
 }
 

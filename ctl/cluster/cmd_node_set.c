@@ -45,8 +45,8 @@ static char *moved(char *old, const char *ip, char ret_address[ADDRESS_BYTES])
 
 static int move(struct ctl *ctl, const Pxe__Member *known, const char *ip, const char *port)
 {
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__MemberUpdate update = PXE__MEMBER_UPDATE__INIT;
+	Pxe__Command command = client_command(&update.base);
 	Pxe__Member member = *known;
 	char peer[ADDRESS_BYTES], api[ADDRESS_BYTES], join[ADDRESS_BYTES],
 		words[ADDRESS_BYTES + 64];
@@ -69,8 +69,6 @@ static int move(struct ctl *ctl, const Pxe__Member *known, const char *ip, const
 	member.api_address = moved(known->api_address, ip, api);
 	member.join_address = moved(known->join_address, ip, join);
 	update.member = &member;
-	command.op_case = PXE__COMMAND__OP_MEMBER_UPDATE;
-	command.member_update = &update;
 	int result = client_change(ctl, &command, &done);
 	snprintf(words, sizeof words, "now has the address %s", member.peer_address);
 	return result != CTL_OK ? result

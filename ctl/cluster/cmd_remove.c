@@ -167,13 +167,11 @@ static int wait_gone(struct ctl *ctl, const char *name)
 
 static int propose(struct ctl *ctl, char *name, bool force, struct client_done *ret_done)
 {
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__MemberRemove removal = PXE__MEMBER_REMOVE__INIT;
+	Pxe__Command command = client_command(&removal.base);
 
 	removal.name = name;
 	removal.force = force;
-	command.op_case = PXE__COMMAND__OP_MEMBER_REMOVE;
-	command.member_remove = &removal;
 	return client_change(ctl, &command, ret_done);
 }
 

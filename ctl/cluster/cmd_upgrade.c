@@ -94,15 +94,13 @@ char *cmd_upgrade_text(const Pxe__Status *status, char *ret_text, size_t bytes)
 
 static int raise_level(struct ctl *ctl, const Pxe__Status *status, uint32_t level)
 {
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__LevelRaise raise = PXE__LEVEL_RAISE__INIT;
+	Pxe__Command command = client_command(&raise.base);
 	struct client_done done;
 	char text[64];
 	int result;
 
 	raise.level = level;
-	command.op_case = PXE__COMMAND__OP_LEVEL_RAISE;
-	command.level_raise = &raise;
 	result = client_change(ctl, &command, &done);
 	if (result != CTL_OK)
 		return result;

@@ -125,8 +125,8 @@ static int confirm_release(struct ctl *ctl, const Pxe__Lease *lease, uint64_t no
 
 static int cmd_lease_release(struct ctl *ctl, const struct invocation *in)
 {
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__Release release = PXE__RELEASE__INIT;
+	Pxe__Command command = client_command(&release.base);
 	struct client_done done;
 	const Pxe__ObjectList *list;
 	uint32_t ip;
@@ -149,8 +149,6 @@ static int cmd_lease_release(struct ctl *ctl, const struct invocation *in)
 		release.by_operator = true;
 		/* The lease that was shown, and none that is granted meanwhile. */
 		release.as_of_ms = list->leases[0]->started_ms;
-		command.op_case = PXE__COMMAND__OP_RELEASE;
-		command.release = &release;
 		result = client_change(ctl, &command, &done);
 	}
 	return result != CTL_OK ? result

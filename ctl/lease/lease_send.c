@@ -90,10 +90,8 @@ static Pxe__Lease *fill(
 static int post(struct sender *sender, struct flight *flight, Pxe__LeaseImport *import)
 {
 	Pxe__Change change = PXE__CHANGE__INIT;
-	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__Command command = client_command(&import->base);
 
-	command.op_case = PXE__COMMAND__OP_LEASE_IMPORT;
-	command.lease_import = import;
 	change.command = &command;
 	int result = client_send(
 		sender->ctl, sender->is_trial ? &import->base : &change.base, &flight->sequence);

@@ -1,4 +1,4 @@
-/* watch, boot explain. */
+/* boot explain. */
 #include "ctl/boot/machine_word.h"
 #include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
@@ -7,71 +7,6 @@
 
 #include "proto/base/array.h"
 #include "proto/base/text.h"
-#include "proto/msg/event_text.h"
-#include "proto/msg/msg_json.h"
-
-#include <limits.h>
-#include <stdlib.h>
-#include <string.h>
-
-#define WATCH_IDLE_MS 7000 /* nodes send a sign of life every 2 s */
-
-static bool print_event(void *ctx, const Pxe__AdminReply *reply)
-{
-	const struct ctl *ctl = ctx;
-	const Pxe__Event *event = reply->event;
-	char line[EVENT_TEXT_BYTES], when[SHOW_BYTES], node[64], *json;
-
-	if (reply->message[0] != '\0')
-		ctl_note(ctl, "%s", reply->message);
-	if (reply->body_case != PXE__ADMIN_REPLY__BODY_EVENT)
-		return true;
-	if (ctl->format == CTL_JSON) {
-		json = msg_json(&event->base, false);
-		fprintf(ctl->out, "%s\n", json != NULL ? json : "{}");
-		free(json);
-	} else {
-		fprintf(ctl->out, "%s %-8s %s\n", show_time_of_day(event->at_ms, when),
-			event_text_clean(event->node, node, sizeof node),
-			event_text_line(event, line));
-	}
-	fflush(ctl->out);
-	return !ferror(ctl->out);
-}
-
-static void say_restart(void *ctx)
-{
-	const struct ctl *ctl = ctx;
-
-	ctl_note(ctl, "%s no longer answers; reconnecting, some events may be missing",
-		client_answered(ctl));
-}
-
-/* A node that dies is replaced by another; Ctrl-C ends it. --timeout ends it, too, with success:
- * that is how scripts look for a while. */
-static int cmd_watch(struct ctl *ctl, const struct invocation *in)
-{
-	Pxe__WatchQuery query = PXE__WATCH_QUERY__INIT;
-	struct client_call call = {.idle_ms = WATCH_IDLE_MS,
-		.total_ms = ctl->timeout_ms != 0 ? ctl->timeout_ms : UINT_MAX,
-		.ends_in_time = true,
-		.on_reply = print_event,
-		.on_restart = say_restart,
-		.ctx = ctl};
-	char filter[MACHINE_WORD_BYTES];
-	int result;
-
-	if (in->arg_count > 0) {
-		if (strlen(in->args[0]) >= sizeof filter)
-			return ctl_fail(ctl, CTL_USAGE, "'%s' is too long for a name", in->args[0]);
-		result = machine_word_check(ctl, in->args[0]);
-		if (result != CTL_OK)
-			return result;
-		machine_word_filter(in->args[0], filter);
-		query.filter = filter;
-	}
-	return client_stream(ctl, &query.base, &call);
-}
 
 static const struct table_column explain_columns[] = {
 	{"VALUE", false, false}, {"RESULT", false, false}, {"FROM", false, false}};
@@ -155,10 +90,7 @@ static const struct command_option explain_options[] = {
 	{"script", NULL, false, "also show the iPXE script"},
 };
 
-const struct command watch_commands[] = {
-	{"watch", NULL, "[HOST|MAC]", 0, 1, "show boots on all nodes as they happen",
-		"One line per event. A pattern such as 'n0*' selects hosts. Ends with Ctrl-C.",
-		"  pxectl watch 52:54:00:aa:00:02", NO_OPTIONS, cmd_watch},
+const struct command explain_commands[] = {
 	{"boot", "explain", "MAC|HOST", 1, 1, "show what a machine would boot, and why",
 		"Each value comes from the last scope that sets it: cluster, subnet, pool, "
 		"groups in their order, host.\n\n"
