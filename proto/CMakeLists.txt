@@ -39,6 +39,9 @@ pxe_library(pxe_rule DIRS rule LIBS pxe_pb pxe_wire pxe_template)
 # Fields as text, for site files and the audit.
 pxe_library(pxe_value DIRS value LIBS pxe_rule pxe_cred)
 
+# Diagnoses of a Status, shared by status, health and doctor.
+pxe_library(pxe_finding DIRS finding LIBS pxe_msg)
+
 # For tests of upgrades: a program that knows one level more than there is.
 set(PXE_LEVEL_MAX "" CACHE STRING "Highest level of the state, instead of the release's own")
 if(PXE_LEVEL_MAX)

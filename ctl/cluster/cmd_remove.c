@@ -7,12 +7,12 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/cluster/cmd_node.h"
-#include "ctl/cluster/cmd_status.h"
 #include "ctl/object/objects.h"
 
 #include "proto/base/clock.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/finding/finding.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -63,7 +63,7 @@ static void describe(const Pxe__Status *status, const Pxe__NodeStatus *node, boo
 	count_voters(status, node->name, &voters, &up);
 	strbuf_printf(&text,
 		"node %s (%s, %.80s) leaves the cluster; %u voters remain, %u of them answer%s.\n",
-		node->name, node->raft_role, cmd_status_state(node, state, sizeof state), voters,
+		node->name, node->raft_role, finding_node_state(node, state, sizeof state), voters,
 		up, voters == 2 ? "; 2 voters cannot tolerate a failure" : "");
 	if (force) {
 		strbuf_printf(&text,
@@ -105,7 +105,7 @@ static int refuse_down(const struct ctl *ctl, const Pxe__NodeStatus *node)
 		"isolated.\n"
 		"  Start it and run this again. If it is permanently off:  pxectl node remove %s "
 		"--force",
-		node->name, cmd_status_state(node, state, sizeof state), node->reserve_held,
+		node->name, finding_node_state(node, state, sizeof state), node->reserve_held,
 		node->name);
 }
 

@@ -1,86 +1,74 @@
 /* doctor: what is wrong here, and what to do about it. */
-#include "ctl/cluster/cmd_status.h"
+#include "ctl/cli/command.h"
+#include "ctl/client/client.h"
+#include "ctl/cluster/cmd_upgrade.h"
 #include "ctl/doctor/doctor.h"
-
-#include "proto/msg/event_text.h"
+#include "proto/base/mem.h"
 
 #include <errno.h>
 #include <jansson.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define DOCTOR_ASK_MS 3000
 
-void doctor_tell(
-	struct doctor *doctor, enum doctor_level level, const char *what, const char *format, ...)
-{
-	struct doctor_finding *finding;
-	char text[sizeof finding->text];
-	va_list args;
-
-	if (doctor->count == DOCTOR_FINDINGS_MAX)
-		return;
-	finding = &doctor->finding[doctor->count++];
-	finding->level = level;
-	snprintf(finding->what, sizeof finding->what, "%s", what);
-	va_start(args, format);
-	vsnprintf(text, sizeof text, format, args);
-	va_end(args);
-	event_text_clean(text, finding->text, sizeof finding->text);
-}
-
-static const char *level_word(enum doctor_level level)
-{
-	switch (level) {
-	case DOCTOR_OK: return "ok";
-	case DOCTOR_NOTE: return "note";
-	case DOCTOR_WARN: return "warn";
-	case DOCTOR_BAD: return "bad";
-	}
-	return "bad";
-}
+static const char *const level_words[] = {"ok", "note", "warn", "bad"};
 
 static void print_lines(const struct doctor *doctor)
 {
 	static const char *const colors[] = {"\033[32m", "\033[36m", "\033[33m", "\033[31m"};
 	const struct ctl *ctl = doctor->ctl;
 
-	for (size_t i = 0; i < doctor->count; i++) {
-		const struct doctor_finding *finding = &doctor->finding[i];
+	for (size_t i = 0; i < doctor->list.count; i++) {
+		const struct finding *finding = &doctor->list.item[i];
 		fprintf(ctl->out, "%s%-4s%s  %-16s  %s\n", ctl->color ? colors[finding->level] : "",
-			level_word(finding->level), ctl->color ? "\033[0m" : "", finding->what,
+			level_words[finding->level], ctl->color ? "\033[0m" : "", finding->what,
 			finding->text);
 	}
 }
 
-static int print_json(const struct doctor *doctor)
+static void print_json(const struct doctor *doctor)
 {
 	json_t *list = json_array(), *all = json_object();
 	char *text;
 
-	for (size_t i = 0; i < doctor->count; i++) {
-		const struct doctor_finding *finding = &doctor->finding[i];
+	for (size_t i = 0; i < doctor->list.count; i++) {
+		const struct finding *finding = &doctor->list.item[i];
 		json_array_append_new(
-			list, json_pack("{s:s, s:s, s:s}", "level", level_word(finding->level),
+			list, json_pack("{s:s, s:s, s:s}", "level", level_words[finding->level],
 				      "what", finding->what, "text", finding->text));
 	}
 	json_object_set_new(all, "findings", list);
-	text = json_dumps(all, JSON_INDENT(2));
+	text = mem_check(json_dumps(all, JSON_INDENT(2)));
 	json_decref(all);
-	if (text == NULL)
-		return ctl_fail(doctor->ctl, CTL_REFUSED, "this machine has no memory left");
 	fprintf(doctor->ctl->out, "%s\n", text);
 	free(text);
-	return CTL_OK;
 }
 
 static bool is_bad(const struct doctor *doctor)
 {
-	for (size_t i = 0; i < doctor->count; i++)
-		if (doctor->finding[i].level == DOCTOR_BAD)
+	for (size_t i = 0; i < doctor->list.count; i++)
+		if (doctor->list.item[i].level == FINDING_BAD)
 			return true;
 	return false;
+}
+
+static void check_cluster(struct doctor *doctor)
+{
+	char text[FINDING_TEXT_BYTES];
+
+	if (doctor->status == NULL) {
+		finding_add(&doctor->list, FINDING_BAD, "cluster",
+			doctor->conf != NULL
+				? "no node answers; check this one: systemctl status pxecluster"
+				: "no node answers, and this host is not a node; name a node with "
+				  "--endpoint, or run doctor on one");
+		return;
+	}
+	finding_list(doctor->status, FOR_DOCTOR, NULL, &doctor->list);
+	if (!finding_is_out(doctor->status) &&
+		cmd_upgrade_text(doctor->status, text, sizeof text)[0] != '\0')
+		finding_add(&doctor->list, FINDING_OK, "upgrade", "%s", text);
 }
 
 static void load_conf(struct doctor *doctor, struct node_conf *conf)
@@ -91,25 +79,20 @@ static void load_conf(struct doctor *doctor, struct node_conf *conf)
 	if (result == 0)
 		doctor->conf = conf;
 	else if (result != -ENOENT)
-		doctor_tell(doctor, DOCTOR_BAD, "node.yaml", "%s", error);
+		finding_add(&doctor->list, FINDING_BAD, "node.yaml", "%s", error);
 }
 
 static int cmd_doctor(struct ctl *ctl, const struct invocation *in)
 {
-	struct doctor *doctor = calloc(1, sizeof *doctor);
+	struct doctor *doctor = &(struct doctor){.ctl = ctl};
 	struct node_conf conf;
-	Pxe__AdminReply *reply;
-	int result = CTL_OK;
+	int result;
 
 	(void)in;
-	if (doctor == NULL)
-		return ctl_fail(ctl, CTL_REFUSED, "this machine has no memory left");
-	doctor->ctl = ctl;
 	load_conf(doctor, &conf);
-	reply = cmd_status_try(ctl, NULL, DOCTOR_ASK_MS);
-	doctor->status = reply != NULL ? reply->state : NULL;
+	(void)client_try_status(ctl, NULL, DOCTOR_ASK_MS, &doctor->status);
 	doctor_local(doctor);
-	doctor_cluster(doctor);
+	check_cluster(doctor);
 	if (doctor->status != NULL) {
 		doctor_network(doctor);
 		doctor_fetch(doctor);
@@ -119,14 +102,11 @@ static int cmd_doctor(struct ctl *ctl, const struct invocation *in)
 	if (doctor->status != NULL && strcmp(doctor->status->health, "no quorum") != 0)
 		doctor_root(doctor);
 	if (ctl->format == CTL_JSON)
-		result = print_json(doctor);
+		print_json(doctor);
 	else
 		print_lines(doctor);
-	if (result == CTL_OK && is_bad(doctor))
-		result = CTL_NO;
-	if (reply != NULL)
-		pxe__admin_reply__free_unpacked(reply, NULL);
-	free(doctor);
+	result = is_bad(doctor) ? CTL_NO : CTL_OK;
+	finding_clear(&doctor->list);
 	return result;
 }
 

@@ -6,15 +6,16 @@
 
 static void check_coverage(struct doctor *doctor, const Pxe__Authority *authority)
 {
-	enum doctor_level level = DOCTOR_OK; /* a node whose name is missing works by its address */
+	enum finding_level level =
+		FINDING_OK; /* a node whose name is missing works by its address */
 	char names[AUTHORITY_NAMES_BYTES];
 
 	for (size_t i = 0; i < authority->n_not_permitted; i++) {
 		uint32_t ip;
 		if (text_ip4_parse(authority->not_permitted[i], &ip) == 0)
-			level = DOCTOR_WARN;
+			level = FINDING_WARN;
 	}
-	doctor_tell(doctor, level, "API authority",
+	finding_add(&doctor->list, level, "API authority",
 		"its name constraints do not permit %s, so HTTPS clients cannot verify a node under "
 		"these names; to include them: pxectl cluster ca --new",
 		authority_not_permitted(authority, names));
@@ -27,7 +28,7 @@ void doctor_authority(struct doctor *doctor)
 	if (reply == NULL)
 		return; /* the API was never on */
 	if (reply->authority->unconstrained) {
-		doctor_tell(doctor, DOCTOR_WARN, "API authority",
+		finding_add(&doctor->list, FINDING_WARN, "API authority",
 			"it has no name constraints, so a browser that imported it trusts this "
 			"cluster's key for any site. Replace it with pxectl cluster ca --new, "
 			"and delete the old one from browsers");

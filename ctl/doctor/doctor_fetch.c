@@ -2,15 +2,17 @@
 
 #include "ctl/client/client.h"
 #include "proto/base/array.h"
+#include "proto/base/mem.h"
+#include "proto/base/net.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/confine_text.h"
 #include "proto/wire/dhcp4_names.h"
 #include "proto/wire/tftp.h"
 
-#include <arpa/inet.h>
+#include <curl/curl.h>
 #include <errno.h>
 #include <inttypes.h>
-#include <netinet/in.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,7 +22,7 @@
 #define FETCH_WAIT_MS   1000
 #define FETCH_TRIES     4
 #define FETCH_BLOCK     1428
-#define FETCH_HTTP_S    5
+#define FETCH_HTTP_S    5L
 #define FETCH_PATH      512
 #define FETCH_HTTP_PORT 80
 
@@ -36,12 +38,6 @@ struct tftp_fetch {
 	uint8_t out[TFTP_CONTROL_MAX_BYTES + FETCH_PATH], in[FETCH_BLOCK + 64];
 	size_t out_bytes;
 };
-
-static int fail(char *ret_error, size_t error_bytes, const char *text)
-{
-	snprintf(ret_error, error_bytes, "%s", text);
-	return -1;
-}
 
 /* The next packet of the server; false: none in time. What strangers send is passed over. */
 static bool tftp_receive(struct tftp_fetch *fetch, struct tftp_packet *packet)
@@ -78,7 +74,7 @@ static int tftp_take(struct tftp_fetch *fetch, const struct tftp_packet *packet,
 	bool last = false;
 
 	if (packet->opcode == TFTP_ERROR) {
-		return fail(ret_error, error_bytes,
+		return error_set(-1, ret_error, error_bytes, "%s",
 			packet->error_text[0] != '\0' ? packet->error_text
 						      : tftp_error_text(packet->error_code));
 	}
@@ -98,21 +94,20 @@ static int tftp_take(struct tftp_fetch *fetch, const struct tftp_packet *packet,
 	return last;
 }
 
-int64_t doctor_fetch_tftp(
+/* Reads the whole file (RFC 1350, 2348) and returns its size, or -1 with the reason in ret_error. */
+static int64_t fetch_tftp(
 	uint32_t ip, uint16_t port, const char *path, char *ret_error, size_t error_bytes)
 {
 	const struct tftp_options options = {.present = TFTP_HAS_BLKSIZE, .blksize = FETCH_BLOCK};
 	struct tftp_fetch fetch = {.fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0),
-		.server = {.sin_family = AF_INET,
-			.sin_port = htons(port),
-			.sin_addr.s_addr = htonl(ip)},
+		.server = net_address(ip, port),
 		.next = 1,
 		.block_bytes = TFTP_BLKSIZE_DEFAULT};
 	struct tftp_packet packet;
 	int result = 0;
 
 	if (fetch.fd < 0)
-		return fail(ret_error, error_bytes, strerror(errno));
+		return error_set(-1, ret_error, error_bytes, "%s", strerror(errno));
 	fetch.out_bytes = tftp_encode_request(
 		TFTP_RRQ, path, TFTP_OCTET, &options, fetch.out, sizeof fetch.out);
 	tftp_send(&fetch);
@@ -126,79 +121,49 @@ int64_t doctor_fetch_tftp(
 	}
 	close(fetch.fd);
 	if (result == 0)
-		return fail(ret_error, error_bytes, "no answer");
+		return error_set(-1, ret_error, error_bytes, "%s", "no response");
 	return result < 0 ? -1 : fetch.total;
 }
 
 /* ---- HTTP */
 
-static int http_connect(uint32_t ip, uint16_t port)
+static size_t count_bytes(char *data, size_t size, size_t count, void *total)
 {
-	struct sockaddr_in server = {
-		.sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(ip)};
-	struct timeval wait = {.tv_sec = FETCH_HTTP_S};
-	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-	if (fd < 0)
-		return -1;
-	(void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &wait, sizeof wait);
-	(void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &wait, sizeof wait);
-	if (connect(fd, (const struct sockaddr *)&server, sizeof server) != 0) {
-		int error = errno;
-		close(fd);
-		errno = error;
-		return -1;
-	}
-	return fd;
+	(void)data;
+	*(int64_t *)total += (int64_t)(size * count);
+	return size * count;
 }
 
-/* Read all of an answer to a HTTP/1.0 request: the head, then bytes until the end. */
-static int64_t http_read(int fd, char *ret_error, size_t error_bytes)
+/* As fetch_tftp(). Like a booting machine, it uses no proxy and does not retry. */
+static int64_t fetch_http(
+	const char *ip, uint16_t port, const char *path, char *ret_error, size_t error_bytes)
 {
-	char head[4096], *body;
-	size_t have = 0;
-	ssize_t bytes;
-	int64_t total;
-	int status = 0;
+	CURL *curl = mem_check(curl_easy_init());
+	char url[FETCH_PATH + 64];
+	int64_t total = 0;
+	long status = 0, error = 0;
+	CURLcode result;
 
-	do {
-		bytes = recv(fd, head + have, sizeof head - 1 - have, 0);
-		have += bytes > 0 ? (size_t)bytes : 0;
-		head[have] = '\0';
-		body = strstr(head, "\r\n\r\n");
-	} while (bytes > 0 && body == NULL && have < sizeof head - 1);
-	if (body == NULL || sscanf(head, "HTTP/1.%*d %d", &status) != 1)
-		return fail(ret_error, error_bytes, bytes < 0 ? strerror(errno) : "no HTTP answer");
-	if (status != 200) {
-		snprintf(ret_error, error_bytes, "HTTP status %d", status);
-		return -1;
-	}
-	total = (int64_t)(have - (size_t)(body + 4 - head));
-	while ((bytes = recv(fd, head, sizeof head, 0)) > 0)
-		total += bytes;
-	return bytes < 0 ? fail(ret_error, error_bytes, strerror(errno)) : total;
+	snprintf(url, sizeof url, "http://%s:%u/%s", ip, (unsigned)port, path + (path[0] == '/'));
+	curl_easy_setopt(curl, CURLOPT_URL, url);
+	curl_easy_setopt(curl, CURLOPT_PROXY, "");
+	curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, FETCH_HTTP_S);
+	curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
+	curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, FETCH_HTTP_S);
+	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, count_bytes);
+	curl_easy_setopt(curl, CURLOPT_WRITEDATA, &total);
+	result = curl_easy_perform(curl);
+	curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
+	curl_easy_getinfo(curl, CURLINFO_OS_ERRNO, &error);
+	curl_easy_cleanup(curl);
+	if (result != CURLE_OK)
+		return error_set(-1, ret_error, error_bytes, "%s",
+			error != 0 ? strerror((int)error) : curl_easy_strerror(result));
+	return status == 200 ? total
+			     : error_set(-1, ret_error, error_bytes, "HTTP status %ld", status);
 }
 
-int64_t doctor_fetch_http(
-	uint32_t ip, uint16_t port, const char *path, char *ret_error, size_t error_bytes)
-{
-	char request[FETCH_PATH + 64];
-	int64_t total;
-	int fd = http_connect(ip, port), bytes;
-
-	if (fd < 0)
-		return fail(ret_error, error_bytes, strerror(errno));
-	bytes = snprintf(request, sizeof request, "GET %s%.*s HTTP/1.0\r\n\r\n",
-		path[0] == '/' ? "" : "/", FETCH_PATH, path);
-	if (send(fd, request, (size_t)bytes, MSG_NOSIGNAL) != bytes)
-		total = fail(ret_error, error_bytes, strerror(errno));
-	else
-		total = http_read(fd, ret_error, error_bytes);
-	close(fd);
-	return total;
-}
-
-/* ---- boot programs */
+/* ---- boot loaders */
 
 /* What an unknown machine of one architecture would get. */
 struct answer {
@@ -210,21 +175,19 @@ struct answer {
 static void explain(struct doctor *doctor, char *arch, struct answer *ret_answer)
 {
 	static uint8_t nobody[6] = {0x02, 0, 0, 0, 0, 0x01};
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__BootExplainQuery query = PXE__BOOT_EXPLAIN_QUERY__INIT;
-	Pxe__AdminReply *reply = NULL;
+	const Pxe__AdminReply *reply;
 
 	*ret_answer = (struct answer){.has_profile = true};
 	query.mac = (ProtobufCBinaryData){sizeof nobody, nobody};
 	query.arch = arch;
-	request.body_case = PXE__ADMIN_REQUEST__BODY_BOOT_EXPLAIN;
-	request.boot_explain = &query;
-	if (client_try(doctor->ctl, &request, &reply, ret_answer->problem,
-		    sizeof ret_answer->problem) != CTL_OK)
+	if (client_try_request(doctor->ctl, &query.base, PXE__ADMIN_REPLY__BODY_EXPLANATION,
+		    &reply) != CTL_OK) {
+		snprintf(ret_answer->problem, sizeof ret_answer->problem, "%s",
+			client_error(doctor->ctl));
 		return;
-	for (size_t i = 0; reply->body_case == PXE__ADMIN_REPLY__BODY_EXPLANATION &&
-			   i < reply->explanation->n_lines;
-		i++) {
+	}
+	for (size_t i = 0; i < reply->explanation->n_lines; i++) {
 		const Pxe__Explained *line = reply->explanation->lines[i];
 		if (strcmp(line->value, "program") == 0)
 			snprintf(ret_answer->path, FETCH_PATH, "%s", line->result);
@@ -235,7 +198,6 @@ static void explain(struct doctor *doctor, char *arch, struct answer *ret_answer
 			 strstr(line->from, "(not used)") == NULL)
 			ret_answer->has_profile = false;
 	}
-	pxe__admin_reply__free_unpacked(reply, NULL);
 }
 
 /* "uefi-x64" includes "uefi-x64-http". */
@@ -258,17 +220,17 @@ static void judge(
 
 	snprintf(what, sizeof what, "boot %s", arch);
 	if (answer->path[0] != '\0') {
-		doctor_tell(doctor, DOCTOR_OK, what, "%s", answer->path);
+		finding_add(&doctor->list, FINDING_OK, what, "%s", answer->path);
 	} else if (!answer->has_profile) {
-		doctor_tell(doctor, DOCTOR_NOTE, what,
+		finding_add(&doctor->list, FINDING_NOTE, what,
 			"unknown machines boot nothing; to give them a profile: pxectl subnet set "
 			"NAME --profile PROFILE");
 	} else if (is_seen) {
-		doctor_tell(doctor, DOCTOR_WARN, what, "unknown machines boot nothing: %s",
+		finding_add(&doctor->list, FINDING_WARN, what, "unknown machines boot nothing: %s",
 			answer->problem);
 	} else {
-		doctor_tell(doctor, DOCTOR_NOTE, what,
-			"no such machine was seen, and an unknown one would boot nothing: %s",
+		finding_add(&doctor->list, FINDING_NOTE, what,
+			"no machine of this type was seen, and an unknown one would boot nothing: %s",
 			answer->problem);
 	}
 }
@@ -285,41 +247,41 @@ static void fetch_from(struct doctor *doctor, const Pxe__NodeStatus *node, const
 	if (text_ip4_parse(node->address, &ip) != 0)
 		return;
 	snprintf(what, sizeof what, "files of %.36s", node->name);
-	tftp = doctor_fetch_tftp(ip, tftp_port, path, error, sizeof error);
+	tftp = fetch_tftp(ip, tftp_port, path, error, sizeof error);
 	if (tftp < 0 && strcmp(error, CONFINE_REFUSAL) == 0) {
-		doctor_tell(doctor, DOCTOR_NOTE, what, "not checked from this machine: %s", error);
+		finding_add(
+			&doctor->list, FINDING_NOTE, what, "not checked from this host: %s", error);
 		return;
 	}
 	if (tftp < 0) {
-		doctor_tell(doctor, DOCTOR_BAD, what,
-			"TFTP %s: %s; does a firewall stop UDP port %u?", path, error,
+		finding_add(&doctor->list, FINDING_BAD, what,
+			"TFTP %s: %s; is a firewall blocking UDP port %u?", path, error,
 			(unsigned)tftp_port);
 		return;
 	}
-	http = doctor_fetch_http(ip, http_port, path, error, sizeof error);
+	http = fetch_http(node->address, http_port, path, error, sizeof error);
 	if (http < 0) {
-		doctor_tell(doctor, DOCTOR_BAD, what,
-			"HTTP %s: %s; does a firewall stop TCP port %u?", path, error,
+		finding_add(&doctor->list, FINDING_BAD, what,
+			"HTTP %s: %s; is a firewall blocking TCP port %u?", path, error,
 			(unsigned)http_port);
 	} else if (http != tftp) {
-		doctor_tell(doctor, DOCTOR_BAD, what,
+		finding_add(&doctor->list, FINDING_BAD, what,
 			"%s has %" PRId64 " bytes by TFTP and %" PRId64 " by HTTP", path, tftp,
 			http);
 	} else {
-		doctor_tell(doctor, DOCTOR_OK, what, "%s, %" PRId64 " bytes by TFTP and HTTP", path,
-			tftp);
+		finding_add(&doctor->list, FINDING_OK, what,
+			"%s, %" PRId64 " bytes by TFTP and HTTP", path, tftp);
 	}
 }
 
 void doctor_fetch(struct doctor *doctor)
 {
 	static const char *const archs[] = {"bios", "uefi-x64", "uefi-x86", "uefi-arm64"};
-	char program[FETCH_PATH] = "", arch[16], error[200];
-	Pxe__ObjectList *machines = NULL;
+	char program[FETCH_PATH] = "", arch[16];
+	const Pxe__ObjectList *machines = NULL;
 	struct answer answer;
 
-	(void)client_try_list(
-		doctor->ctl, PXE__OBJECT_KIND__OBJECT_MACHINE, "", &machines, error, sizeof error);
+	(void)client_try_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_MACHINE, "", &machines);
 	for (size_t i = 0; i < ARRAY_COUNT(archs); i++) {
 		snprintf(arch, sizeof arch, "%s", archs[i]);
 		explain(doctor, arch, &answer);
@@ -327,7 +289,6 @@ void doctor_fetch(struct doctor *doctor)
 		if (program[0] == '\0' && strchr(answer.path, ' ') == NULL)
 			memcpy(program, answer.path, sizeof program);
 	}
-	pxe__object_list__free_unpacked(machines, NULL);
 	for (size_t i = 0; program[0] != '\0' && i < doctor->status->n_nodes; i++) {
 		const Pxe__NodeStatus *node = doctor->status->nodes[i];
 		if (strcmp(node->state, "ok") == 0 && strcmp(node->raft_role, "witness") != 0)

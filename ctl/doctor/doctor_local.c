@@ -92,30 +92,30 @@ static void check_interface(struct doctor *doctor)
 
 	text_ip4_format(doctor->conf->serve_ip, ip);
 	if (if_nametoindex(name) == 0) {
-		doctor_tell(doctor, DOCTOR_BAD, "interface",
+		finding_add(&doctor->list, FINDING_BAD, "interface",
 			"%s does not exist: see `ip link`, and `interface` in node.yaml", name);
 		return;
 	}
 	flags = (unsigned short)query_interface(name, SIOCGIFFLAGS).ifr_flags;
 	if ((flags & IFF_UP) == 0) {
-		doctor_tell(doctor, DOCTOR_BAD, "interface", "%s is down: ip link set %s up", name,
-			name);
+		finding_add(&doctor->list, FINDING_BAD, "interface",
+			"%s is down: ip link set %s up", name, name);
 	} else if ((flags & IFF_RUNNING) == 0) {
-		doctor_tell(doctor, DOCTOR_BAD, "interface",
-			"%s has no carrier: look at its cable and the switch's port", name);
+		finding_add(&doctor->list, FINDING_BAD, "interface",
+			"%s has no carrier: check its cable and switch port", name);
 	} else if (!has_address(name, doctor->conf->serve_ip)) {
-		doctor_tell(doctor, DOCTOR_BAD, "interface",
-			"%s has not the address %s of node.yaml: ip addr add %s/... dev %s", name,
-			ip, ip, name);
+		finding_add(&doctor->list, FINDING_BAD, "interface",
+			"%s does not have the address %s from node.yaml: ip addr add %s/... dev %s",
+			name, ip, ip, name);
 	} else if (mtu > 0 && mtu < LOCAL_MTU_LEAST) {
-		doctor_tell(doctor, DOCTOR_WARN, "interface",
-			"MTU of %s is %ld: boot programs expect 1500; ip link set %s mtu 1500",
+		finding_add(&doctor->list, FINDING_WARN, "interface",
+			"MTU of %s is %ld: boot loaders expect 1500; run ip link set %s mtu 1500",
 			name, mtu, name);
 	} else {
 		if (megabits > 0)
 			snprintf(speed, sizeof speed, ", %ld Mb/s", megabits);
-		doctor_tell(doctor, DOCTOR_OK, "interface", "%s is up%s, %s, MTU %ld", name, speed,
-			ip, mtu);
+		finding_add(&doctor->list, FINDING_OK, "interface", "%s is up%s, %s, MTU %ld", name,
+			speed, ip, mtu);
 	}
 }
 
@@ -148,10 +148,10 @@ static void check_daemon(struct doctor *doctor)
 		return;
 	if (last_words_get(doctor->conf->socket_path, words, sizeof words, &when)) {
 		text_duration_short(now > when ? (uint64_t)(now - when) * 1000 : 0, age);
-		doctor_tell(doctor, DOCTOR_BAD, "pxed", "ended %s ago: %s", age, words);
+		finding_add(&doctor->list, FINDING_BAD, "pxed", "exited %s ago: %s", age, words);
 	} else {
-		doctor_tell(doctor, DOCTOR_BAD, "pxed",
-			"does not run here: systemctl start pxecluster; what it said last: "
+		finding_add(&doctor->list, FINDING_BAD, "pxed",
+			"is not running on this host; to start it: systemctl start pxecluster; for its last messages: "
 			"journalctl -u pxecluster");
 	}
 }
@@ -178,7 +178,7 @@ static bool is_pxed(const struct doctor *doctor, int protocol, uint16_t port, co
 static void tell_own_port(
 	struct doctor *doctor, const char *name, const char *what, const char *holder)
 {
-	doctor_tell(doctor, DOCTOR_OK, name, "%s: %s%s", what, holder,
+	finding_add(&doctor->list, FINDING_OK, name, "%s: %s%s", what, holder,
 		is_named(holder) ? "" : ", the user of pxed");
 }
 
@@ -191,22 +191,24 @@ static void check_port(
 	snprintf(name, sizeof name, "port %u", (unsigned)port);
 	if (port_holder(protocol, port, holder, sizeof holder) < 0) {
 		bool missing = !doctor->is_idle && !shared;
-		doctor_tell(doctor, missing ? DOCTOR_BAD : DOCTOR_OK, name,
-			missing           ? "%s: nobody listens, though pxed runs: see its log: "
-					    "journalctl -u pxecluster"
+		finding_add(&doctor->list, missing ? FINDING_BAD : FINDING_OK, name,
+			missing ? "%s: nothing is listening, although pxed is running; see its log: "
+				  "journalctl -u pxecluster"
 			: doctor->is_idle ? "%s: free"
 					  : "%s: left to another server",
 			what);
 	} else if (is_pxed(doctor, protocol, port, holder)) {
 		tell_own_port(doctor, name, what, holder);
 	} else if (shared) {
-		doctor_tell(doctor, DOCTOR_OK, name, "%s: %s, which this node works beside", what,
+		finding_add(&doctor->list, FINDING_OK, name, "%s: %s, alongside this node", what,
 			holder);
 	} else if (!is_named(holder)) {
-		doctor_tell(doctor, DOCTOR_WARN, name,
-			"%s: in use by %s; run doctor as root to learn which", what, holder);
+		finding_add(&doctor->list, FINDING_WARN, name,
+			"%s: in use by %s; run doctor as root to identify the process", what,
+			holder);
 	} else {
-		doctor_tell(doctor, DOCTOR_BAD, name, "%s: in use by %s: stop it", what, holder);
+		finding_add(&doctor->list, FINDING_BAD, name, "%s: in use by %s: stop it", what,
+			holder);
 	}
 }
 
@@ -222,8 +224,8 @@ static void check_ports(struct doctor *doctor)
 		check_port(doctor, IPPROTO_TCP, conf->http_port, "HTTP", false);
 	}
 	check_port(doctor, IPPROTO_TCP, NODE_CONF_PEER_PORT, "other nodes", false);
-	check_port(doctor, IPPROTO_TCP, NODE_CONF_API_PORT, "pxectl elsewhere", false);
-	check_port(doctor, IPPROTO_TCP, NODE_CONF_JOIN_PORT, "nodes that join", false);
+	check_port(doctor, IPPROTO_TCP, NODE_CONF_API_PORT, "remote pxectl", false);
+	check_port(doctor, IPPROTO_TCP, NODE_CONF_JOIN_PORT, "joining nodes", false);
 }
 
 /* Only what another program takes from us is worth a word: the node serves all else without. */
@@ -237,15 +239,15 @@ static void check_nfs_port(struct doctor *doctor, int protocol, uint16_t port, c
 	if (is_pxed(doctor, protocol, port, holder)) {
 		tell_own_port(doctor, name, what, holder);
 	} else if (port == LOCAL_MAP_PORT && !is_named(holder)) {
-		doctor_tell(doctor, DOCTOR_NOTE, name,
+		finding_add(&doctor->list, FINDING_NOTE, name,
 			"%s: in use by %s, which is fine if it is rpcbind; run doctor as root to check",
 			what, holder);
 	} else if (port == LOCAL_MAP_PORT &&
 		   (strncmp(holder, "rpcbind ", 8) == 0 || strncmp(holder, "systemd ", 8) == 0)) {
 		/* rpcbind tells clients our port; systemd has it open for rpcbind. */
-		doctor_tell(doctor, DOCTOR_OK, name, "%s: %s", what, holder);
+		finding_add(&doctor->list, FINDING_OK, name, "%s: %s", what, holder);
 	} else {
-		doctor_tell(doctor, DOCTOR_WARN, name,
+		finding_add(&doctor->list, FINDING_WARN, name,
 			"%s: in use by %s, so images cannot be mounted from this node: stop it, or "
 			"leave NFS to it: pxectl cluster set nfs=no",
 			what, holder);
@@ -254,15 +256,12 @@ static void check_nfs_port(struct doctor *doctor, int protocol, uint16_t port, c
 
 static void check_nfs(struct doctor *doctor)
 {
-	Pxe__ObjectList *list;
-	bool wanted;
+	const Pxe__ObjectList *list;
 
 	if (doctor->status == NULL || is_witness(doctor) ||
-		client_list(doctor->ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &list) != CTL_OK)
+		client_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &list) != CTL_OK)
 		return;
-	wanted = list->settings != NULL && toggle_is_on(list->settings->nfs, DEFAULT_NFS);
-	pxe__object_list__free_unpacked(list, NULL);
-	if (wanted) {
+	if (list->settings != NULL && toggle_is_on(list->settings->nfs, DEFAULT_NFS)) {
 		check_nfs_port(doctor, IPPROTO_TCP, LOCAL_NFS_PORT, "NFS");
 		check_nfs_port(doctor, IPPROTO_UDP, LOCAL_MAP_PORT, "port mapper");
 	}
@@ -278,21 +277,23 @@ static void check_disk(struct doctor *doctor)
 	uint64_t room;
 
 	if (statvfs(directory, &fs) != 0) {
-		doctor_tell(doctor, DOCTOR_BAD, "disk", "%s: %s", directory, strerror(errno));
+		finding_add(
+			&doctor->list, FINDING_BAD, "disk", "%s: %s", directory, strerror(errno));
 		return;
 	}
 	room = (uint64_t)fs.f_bavail * fs.f_frsize;
 	text_size_format(room, size);
 	if (fs.f_files > 0 && fs.f_favail == 0) {
-		doctor_tell(doctor, DOCTOR_BAD, "disk",
-			"%s free, but the file system of %s can hold no more files (df -i): remove "
-			"some there",
+		finding_add(&doctor->list, FINDING_BAD, "disk",
+			"%s free, but the file system of %s is out of inodes (df -i); remove some files there",
 			size, directory);
 	} else if (room < LOCAL_DISK_LOW) {
-		doctor_tell(doctor, room < LOCAL_DISK_BAD ? DOCTOR_BAD : DOCTOR_WARN, "disk",
-			"%s free in %s: make room, pxed ends when there is none", size, directory);
+		finding_add(&doctor->list, room < LOCAL_DISK_BAD ? FINDING_BAD : FINDING_WARN,
+			"disk",
+			"%s free in %s: free some space, because pxed exits when the disk is full",
+			size, directory);
 	} else {
-		doctor_tell(doctor, DOCTOR_OK, "disk", "%s free in %s", size, directory);
+		finding_add(&doctor->list, FINDING_OK, "disk", "%s free in %s", size, directory);
 	}
 }
 
@@ -310,16 +311,16 @@ static void check_clock(struct doctor *doctor)
 	int state = adjtimex(&clock);
 
 	if (state == TIME_ERROR || (clock.status & STA_UNSYNC) != 0) {
-		doctor_tell(doctor, DOCTOR_WARN, "clock",
-			"not synchronised: after a restart without the quorum this node extends no "
+		finding_add(&doctor->list, FINDING_WARN, "clock",
+			"not synchronised: after a restart without a quorum, this node extends no "
 			"leases; run chrony or systemd-timesyncd");
 	} else if (pxed_sees_no_clock(doctor)) {
-		doctor_tell(doctor, DOCTOR_WARN, "clock",
+		finding_add(&doctor->list, FINDING_WARN, "clock",
 			"synchronised, but pxed cannot see that: after a restart without the "
-			"quorum this node extends no leases; if this stays, let its unit call "
+			"quorum this node extends no leases; if this persists, allow its unit to call "
 			"clock_adjtime (systemctl cat pxecluster: ProtectClock, SystemCallFilter)");
 	} else {
-		doctor_tell(doctor, DOCTOR_OK, "clock", "synchronised, within %ld ms",
+		finding_add(&doctor->list, FINDING_OK, "clock", "synchronised, within %ld ms",
 			clock.maxerror / 1000);
 	}
 }
@@ -328,9 +329,10 @@ static void check_clock(struct doctor *doctor)
 static void tell_not_probed(struct doctor *doctor, const char *what, const char *probe, int error)
 {
 	if (error == -EPERM || error == -EACCES)
-		doctor_tell(doctor, DOCTOR_NOTE, what, "run doctor as root to %s", probe);
+		finding_add(&doctor->list, FINDING_NOTE, what, "run doctor as root to %s", probe);
 	else
-		doctor_tell(doctor, DOCTOR_WARN, what, "could not %s: %s", probe, strerror(-error));
+		finding_add(&doctor->list, FINDING_WARN, what, "could not %s: %s", probe,
+			strerror(-error));
 }
 
 /* Asked only while the cluster itself is silent: else its own nodes would answer, and hold an
@@ -348,20 +350,20 @@ static void check_segment(struct doctor *doctor)
 	if (count < 0) {
 		tell_not_probed(doctor, "DHCP servers", "look for other DHCP servers", count);
 	} else if (count == 0 && proxy) {
-		doctor_tell(doctor, DOCTOR_WARN, "DHCP servers",
-			"nobody gives addresses on %s: start the server that shall, or: pxectl "
+		finding_add(&doctor->list, FINDING_WARN, "DHCP servers",
+			"no DHCP server assigns addresses on %s; start the other server, or run: pxectl "
 			"cluster set dhcp=on",
 			doctor->conf->interface);
 	} else if (count == 0) {
-		doctor_tell(doctor, DOCTOR_OK, "DHCP servers", "nobody else answers on %s",
-			doctor->conf->interface);
+		finding_add(&doctor->list, FINDING_OK, "DHCP servers",
+			"no other DHCP server answers on %s", doctor->conf->interface);
 	}
 	for (int i = 0; i < count; i++) {
-		doctor_tell(doctor, proxy ? DOCTOR_OK : DOCTOR_WARN, "DHCP servers",
+		finding_add(&doctor->list, proxy ? FINDING_OK : FINDING_WARN, "DHCP servers",
 			"%s (%s) answers%s", text_ip4_format(answers[i].server_ip, ip),
 			text_mac_format(answers[i].mac, mac),
-			proxy ? ", as it should in proxy mode"
-			      : ": stop it before dhcp=on, or: pxectl cluster set dhcp=proxy");
+			proxy ? ", as expected in proxy mode"
+			      : "; stop it before you set dhcp=on, or run: pxectl cluster set dhcp=proxy");
 	}
 }
 
@@ -397,9 +399,8 @@ static void check_strangers(struct doctor *doctor, const uint32_t *ips, size_t c
 		if (!is_nodes(doctor, &answers[i])) {
 			snprintf(what, sizeof what, "service %s",
 				text_ip4_format(answers[i].ip, ip));
-			doctor_tell(doctor, DOCTOR_BAD, what,
-				"%s answers for it, which is no node: "
-				"give that machine another address",
+			finding_add(&doctor->list, FINDING_BAD, what,
+				"address conflict: %s uses it and is not a node; give that device another address",
 				text_mac_format(answers[i].mac, mac));
 		}
 	}
@@ -419,9 +420,8 @@ static void check_service(struct doctor *doctor)
 	for (size_t i = 0; i < count; i++) {
 		if (!service_is_near(doctor->conf->interface, ips[i])) {
 			snprintf(what, sizeof what, "service %s", text_ip4_format(ips[i], ip));
-			doctor_tell(doctor, DOCTOR_WARN, what,
-				"in no network of %s: machines there reach it only if their router "
-				"knows the way",
+			finding_add(&doctor->list, FINDING_WARN, what,
+				"not in any subnet of %s, so machines there reach it only if their router has a route to it",
 				doctor->conf->interface);
 		}
 	}

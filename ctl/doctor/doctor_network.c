@@ -6,7 +6,7 @@
 
 #define NETWORK_CONFINE_LEVEL 3u /* of the state, from which boot-interface-only can be set */
 
-/* The node has judged how serious each is. doctor_cluster() reports the problems. */
+/* The node has judged how serious each is. finding_list() reports the problems. */
 static void check_segments(struct doctor *doctor)
 {
 	const Pxe__Status *status = doctor->status;
@@ -19,23 +19,24 @@ static void check_segments(struct doctor *doctor)
 		for (size_t j = 0; j < status->n_warnings; j++)
 			is_warning = is_warning || strcmp(status->warnings[j], text) == 0;
 		if (text[0] != '\0' && !is_problem)
-			doctor_tell(doctor, is_warning ? DOCTOR_WARN : DOCTOR_NOTE, "segment", "%s",
-				text);
+			finding_add(&doctor->list, is_warning ? FINDING_WARN : FINDING_NOTE,
+				"segment", "%s", text);
 	}
 }
 
 static void check_interfaces(struct doctor *doctor, Pxe__Toggle boot_interface_only)
 {
 	if (boot_interface_only == PXE__TOGGLE__TOGGLE_YES) {
-		doctor_tell(doctor, DOCTOR_OK, "boot content", "served on the boot interface only");
+		finding_add(&doctor->list, FINDING_OK, "boot content",
+			"served on the boot interface only");
 	} else if (boot_interface_only == PXE__TOGGLE__TOGGLE_NO) {
-		doctor_tell(doctor, DOCTOR_OK, "boot content",
+		finding_add(&doctor->list, FINDING_OK, "boot content",
 			"served on every interface (boot-interface-only=no)");
 	} else {
-		doctor_tell(doctor, DOCTOR_NOTE, "boot content",
+		finding_add(&doctor->list, FINDING_NOTE, "boot content",
 			"HTTP, TFTP and NFS serve images and answer files on every interface of the "
 			"nodes. To confine them%s: pxectl cluster set boot-interface-only=yes (or "
-			"=no, which ends this note)",
+			"=no, which silences this note)",
 			doctor->status->level < NETWORK_CONFINE_LEVEL
 				? ", once the upgrade is finished"
 				: "");
@@ -44,12 +45,11 @@ static void check_interfaces(struct doctor *doctor, Pxe__Toggle boot_interface_o
 
 void doctor_network(struct doctor *doctor)
 {
-	Pxe__ObjectList *list;
+	const Pxe__ObjectList *list;
 
 	check_segments(doctor);
-	if (client_list(doctor->ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &list) != CTL_OK)
+	if (client_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &list) != CTL_OK)
 		return;
 	if (list->settings != NULL)
 		check_interfaces(doctor, list->settings->boot_interface_only);
-	pxe__object_list__free_unpacked(list, NULL);
 }

@@ -5,6 +5,7 @@
 #include "ctl/doctor/doctor.h"
 #include "ctl/image/image_needs.h"
 #include "proto/base/array.h"
+#include "proto/base/strbuf.h"
 
 #include <string.h>
 
@@ -26,18 +27,15 @@ static const struct {
 static void check_template(
 	struct doctor *doctor, const Pxe__Profile *profile, const Pxe__Template *template)
 {
-	char faults[300] = "";
+	char faults[300];
+	struct strbuf list = strbuf_over(faults, sizeof faults);
 
-	for (size_t i = 0; i < ARRAY_COUNT(old_answers); i++) {
-		size_t used = strlen(faults);
-		if (strstr(template->text, old_answers[i].lines) != NULL) {
-			snprintf(faults + used, sizeof faults - used, "%s%s",
-				used > 0 ? ", and " : "", old_answers[i].fault);
-		}
-	}
+	for (size_t i = 0; i < ARRAY_COUNT(old_answers); i++)
+		if (strstr(template->text, old_answers[i].lines) != NULL)
+			strbuf_item(&list, ", and ", "%s", old_answers[i].fault);
 	if (faults[0] == '\0')
 		return;
-	doctor_tell(doctor, DOCTOR_WARN, "profiles",
+	finding_add(&doctor->list, FINDING_WARN, "profiles",
 		"%s of profile %s comes from an earlier pxectl: it %s. Replace the profile%s; its "
 		"variables are kept, edits to its templates and arguments are not: pxectl profile "
 		"add-os %s --replace",
@@ -57,19 +55,19 @@ static void on_missing_file(void *ctx, const char *user, const char *text)
 			strstr(problem, "has no file") != NULL)
 			return;
 	}
-	doctor_tell(doctor, DOCTOR_WARN, "images", "%s: %s", user, text);
+	finding_add(&doctor->list, FINDING_WARN, "images", "%s: %s", user, text);
 }
 
 static bool uses_proxy_mode(struct doctor *doctor)
 {
 	bool uses = strcmp(doctor->status->dhcp, "proxy") == 0;
-	Pxe__ObjectList *list;
+	const Pxe__ObjectList *list;
 
-	if (uses || client_list(doctor->ctl, PXE__OBJECT_KIND__OBJECT_SUBNET, "", &list) != CTL_OK)
+	if (uses ||
+		client_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_SUBNET, "", &list) != CTL_OK)
 		return uses;
 	for (size_t i = 0; i < list->n_subnets; i++)
 		uses = uses || list->subnets[i]->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_PROXY;
-	pxe__object_list__free_unpacked(list, NULL);
 	return uses;
 }
 
@@ -87,16 +85,14 @@ static bool starts_grub(const Pxe__Profile *profile)
 /* FIELD 46. The other server's configuration cannot be checked from here. */
 static void check_grub(struct doctor *doctor, const Pxe__ObjectList *list)
 {
-	char names[200] = "", server[SHOW_BYTES];
+	char names[200], server[SHOW_BYTES];
+	struct strbuf text = strbuf_over(names, sizeof names);
 
-	for (size_t i = 0; i < list->n_profiles; i++) {
-		size_t used = strlen(names);
+	for (size_t i = 0; i < list->n_profiles; i++)
 		if (starts_grub(list->profiles[i]))
-			snprintf(names + used, sizeof names - used, "%s%s", used > 0 ? ", " : "",
-				list->profiles[i]->name);
-	}
+			strbuf_item(&text, ", ", "%s", list->profiles[i]->name);
 	if (names[0] != '\0' && uses_proxy_mode(doctor)) {
-		doctor_tell(doctor, DOCTOR_NOTE, "proxy mode",
+		finding_add(&doctor->list, FINDING_NOTE, "proxy mode",
 			"GRUB (profile %s) ignores proxy offers and stops at its prompt, unless the other DHCP server has %s as its next-server",
 			names, show_ip(&doctor->status->server_ip, server));
 	}
@@ -104,14 +100,13 @@ static void check_grub(struct doctor *doctor, const Pxe__ObjectList *list)
 
 void doctor_profiles(struct doctor *doctor)
 {
-	Pxe__ObjectList *list;
+	const Pxe__ObjectList *list;
 
-	if (client_list(doctor->ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", &list) != CTL_OK)
+	if (client_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", &list) != CTL_OK)
 		return;
 	for (size_t i = 0; i < list->n_profiles; i++)
 		for (size_t k = 0; k < list->profiles[i]->n_templates; k++)
 			check_template(doctor, list->profiles[i], list->profiles[i]->templates[k]);
 	check_grub(doctor, list);
-	pxe__object_list__free_unpacked(list, NULL);
 	image_needs_check(doctor->ctl, on_missing_file, doctor);
 }

@@ -20,15 +20,17 @@ static void check_profile(
 		!facts.is_outdated)
 		return;
 	snprintf(what, sizeof what, "profile %.39s", profile->name);
-	doctor_tell(doctor, DOCTOR_WARN, what, "image %s: " ROOT_FACTS_OUTDATED, profile->image);
+	finding_add(&doctor->list, FINDING_WARN, what, "image %s: " ROOT_FACTS_OUTDATED,
+		profile->image);
 }
 
 void doctor_root(struct doctor *doctor)
 {
 	struct image_lists lists = {0};
-	Pxe__ObjectList *list;
+	const Pxe__ObjectList *list;
 
-	if (client_list_brief(doctor->ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", &list) != CTL_OK)
+	if (client_objects_with(doctor->ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", CLIENT_BRIEF,
+		    &list) != CTL_OK)
 		return;
 	for (size_t i = 0; i < list->n_profiles; i++) {
 		if (!profile_root_needs_nfs(list->profiles[i]))
@@ -38,5 +40,4 @@ void doctor_root(struct doctor *doctor)
 		check_profile(doctor, &lists, list->profiles[i]);
 	}
 	image_lists_fini(&lists);
-	pxe__object_list__free_unpacked(list, NULL);
 }

@@ -5,13 +5,13 @@
  */
 #include "ctl/boot/cmd_once.h"
 #include "ctl/client/client.h"
-#include "ctl/cluster/cmd_status.h"
 #include "ctl/top/draw.h"
 #include "ctl/top/story.h"
 #include "ctl/top/terminal.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/msg/event_text.h"
+#include "proto/msg/msg_copy.h"
 
 #include <assert.h>
 #include <string.h>
@@ -96,21 +96,19 @@ static void lose(struct top *top)
 
 static int read_status(struct top *top)
 {
-	Pxe__AdminReply *reply;
-	int result = cmd_status_get(&top->ctl, &reply);
+	const Pxe__Status *status;
+	int result = client_status(&top->ctl, &status);
 	const char *before = top->known.status != NULL ? top->known.status->node : "";
 
 	if (result != CTL_OK) {
 		lose(top);
 	} else {
-		if (strcmp(before, reply->state->node) != 0) {
+		if (strcmp(before, status->node) != 0) {
 			known_forget_boots(&top->known);
 			top->boots_due = 0;
 		}
-		top->ahead_ms = reply->state->cluster_ms - clock_now_ms();
-		known_status(&top->known, reply->state);
-		reply->body_case = PXE__ADMIN_REPLY__BODY__NOT_SET;
-		pxe__admin_reply__free_unpacked(reply, NULL);
+		top->ahead_ms = status->cluster_ms - clock_now_ms();
+		known_status(&top->known, msg_copy(&status->base));
 	}
 	top->status_due = clock_now_ms() + STATUS_MS;
 	return result;
@@ -125,21 +123,17 @@ static bool take_boots(void *ctx, const Pxe__AdminReply *reply)
 
 static void read_boots(struct top *top)
 {
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__BootHistoryQuery query = PXE__BOOT_HISTORY_QUERY__INIT;
 	struct client_call call = {.on_reply = take_boots, .ctx = &top->known};
 	uint64_t began_ms = clock_now_ms(), at_ms = cluster_ms(top), took_ms;
 	bool silent = at_ms >= top->silent_ms + SILENT_MS;
-	char text[512];
 
 	query.limit = top->known.boots_told ? KNOWN_BOOTS : BOOTS_FIRST;
 	if (top->known.boots_told)
 		query.since_ms = top->boots_ms - 3 * BOOTS_MS;
 	if (top->known.boots_told && silent)
 		query.since_ms = known_open_since(&top->known, at_ms, query.since_ms);
-	request.body_case = PXE__ADMIN_REQUEST__BODY_BOOT_HISTORY;
-	request.boot_history = &query;
-	if (client_try_ask(&top->ctl, &request, &call, text, sizeof text) == CTL_OK) {
+	if (client_try_stream(&top->ctl, &query.base, &call) == CTL_OK) {
 		top->boots_ms = at_ms;
 		top->silent_ms = silent ? at_ms : top->silent_ms;
 	}
@@ -149,23 +143,15 @@ static void read_boots(struct top *top)
 									    : took_ms);
 }
 
-static void free_list(Pxe__ObjectList *list)
-{
-	if (list != NULL)
-		pxe__object_list__free_unpacked(list, NULL);
-}
-
 /* Two lists that `use` makes something of. */
 static void read_lists(struct top *top, Pxe__ObjectKind first, Pxe__ObjectKind second,
 	void (*use)(struct known *known, const Pxe__ObjectList *a, const Pxe__ObjectList *b))
 {
-	Pxe__ObjectList *a = NULL, *b = NULL;
+	const Pxe__ObjectList *a, *b;
 
-	if (client_list(&top->ctl, first, "", &a) == CTL_OK &&
-		client_list(&top->ctl, second, "", &b) == CTL_OK)
+	if (client_objects(&top->ctl, first, "", &a) == CTL_OK &&
+		client_objects(&top->ctl, second, "", &b) == CTL_OK)
 		use(&top->known, a, b);
-	free_list(a);
-	free_list(b);
 }
 
 static void read_machines(struct top *top)
@@ -196,36 +182,31 @@ static void tell_once(struct top *top, const char *host, FILE *out)
 	assert(said != NULL);
 	top->ctl.out = said;
 	if (cmd_boot_show(&top->ctl, &in) == CTL_OK && fflush(said) == 0 && bytes > 0)
-		fprintf(out, "\nIts one-time boot\n%s", text);
+		fprintf(out, "\nOne-time boot\n%s", text);
 	fclose(said);
 	free(text);
 }
 
 static void tell_why(struct top *top, const ProtobufCBinaryData *mac, FILE *out)
 {
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__BootExplainQuery query = PXE__BOOT_EXPLAIN_QUERY__INIT;
-	Pxe__AdminReply *reply;
-	char text[512], clean[3][512];
+	const Pxe__AdminReply *reply;
+	char clean[3][512];
 
 	query.mac = *mac;
-	request.body_case = PXE__ADMIN_REQUEST__BODY_BOOT_EXPLAIN;
-	request.boot_explain = &query;
-	fputs("\nWhat it gets and boots, and what says so\n", out);
-	if (client_try(&top->ctl, &request, &reply, text, sizeof text) != CTL_OK) {
-		fprintf(out, "%s\n", text); /* lines; the screen takes what is text in them */
+	fputs("\nBoot settings and their sources\n", out);
+	if (client_try_request(
+		    &top->ctl, &query.base, PXE__ADMIN_REPLY__BODY_EXPLANATION, &reply) != CTL_OK) {
+		fprintf(out, "%s\n", client_error(&top->ctl));
 		return;
 	}
-	for (size_t i = 0; reply->body_case == PXE__ADMIN_REPLY__BODY_EXPLANATION &&
-			   i < reply->explanation->n_lines;
-		i++) {
+	for (size_t i = 0; i < reply->explanation->n_lines; i++) {
 		const Pxe__Explained *line = reply->explanation->lines[i];
 		fprintf(out, "%-12s  %s (%s)\n",
 			event_text_clean(line->value, clean[0], sizeof clean[0]),
 			event_text_clean(line->result, clean[1], sizeof clean[1]),
 			event_text_clean(line->from, clean[2], sizeof clean[2]));
 	}
-	pxe__admin_reply__free_unpacked(reply, NULL);
 }
 
 static void read_story(struct top *top)
@@ -241,7 +222,7 @@ static void read_story(struct top *top)
 	if (chosen < top->known.boot_count) {
 		const Pxe__Boot *boot = top->known.boot[chosen];
 		snprintf(host, sizeof host, "%s", boot->host);
-		fputs("\nEach step\n", out);
+		fputs("\nSteps\n", out);
 		story_steps(boot, out);
 		if (host[0] != '\0')
 			tell_once(top, host, out);
@@ -264,6 +245,7 @@ static bool read_next(struct top *top)
 {
 	uint64_t now_ms = clock_now_ms();
 
+	client_release(&top->ctl, 0);
 	if (now_ms >= top->status_due) {
 		read_status(top);
 		return true;

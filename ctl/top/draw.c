@@ -11,9 +11,9 @@
 static void draw_keys(const struct view *view, struct canvas *canvas)
 {
 	static const char *const keys[] = {
-		[VIEW_ALL] = "q ends   ? help   arrows or j, k choose a machine   Enter its story",
-		[VIEW_STORY] = "q ends   ? help   arrows or j, k read on   Esc back to all",
-		[VIEW_HELP] = "q ends   Esc back"};
+		[VIEW_ALL] = "q quit   ? help   arrows or j, k select a machine   Enter details",
+		[VIEW_STORY] = "q quit   ? help   arrows or j, k scroll   Esc back",
+		[VIEW_HELP] = "q quit   Esc back"};
 
 	canvas_put(canvas, canvas->rows - 1, 2, canvas->cols - 2, LOOK_SOFT, keys[view->page]);
 }
@@ -23,20 +23,20 @@ static void draw_help(struct canvas *canvas)
 	static const char text[] =
 		"pxectl top: the cluster, live\n"
 		"\n"
-		"j, k, arrows, PageUp, PageDown   choose a machine, or read on in its story\n"
-		"g, G, Home, End                  to the newest, the oldest\n"
-		"Enter                            its story: each step, what it boots and why\n"
+		"j, k, arrows, PageUp, PageDown   select a machine, or scroll its details\n"
+		"g, G, Home, End                  go to the newest or the oldest boot\n"
+		"Enter                            details: each step, what it boots and why\n"
 		"Esc, Backspace                   back\n"
-		"q, Ctrl-C                        end\n"
-		"Ctrl-Z                           to the shell; there, fg comes back\n"
+		"q, Ctrl-C                        quit\n"
+		"Ctrl-Z                           suspend; resume with fg\n"
 		"\n"
 		"Behind     changes that a node does not have yet\n"
-		"Sends      transfers under way\n"
-		"Pools      taken; the pale part is kept by the nodes for when they are cut off\n"
-		"Served by  the node that sent the files; an arrow: another one went on\n"
-		"Unknown    machines that no host is declared for: pxectl host adopt\n"
+		"Transfers  HTTP and TFTP transfers in progress\n"
+		"Pools      used addresses; the pale part is the nodes' fallback pools\n"
+		"Served by  the node that sent the files; an arrow marks a failover\n"
+		"Unknown    machines that are not declared as hosts: pxectl host adopt\n"
 		"\n"
-		"All of it, to be read by programs: pxectl -o json status, boot history\n";
+		"For scripts: pxectl -o json status, boot history\n";
 	const char *line = text;
 
 	for (unsigned row = 0; *line != '\0' && row + 1 < canvas->rows; row++) {
@@ -69,7 +69,7 @@ static void draw_story(
 	const struct known *known, const struct view *view, uint64_t now_ms, struct canvas *canvas)
 {
 	size_t chosen = view_chosen(view, known), skip = view->scroll;
-	const char *line = view->story != NULL ? view->story : "\nAsking ...\n";
+	const char *line = view->story != NULL ? view->story : "\nLoading ...\n";
 	char name[64], text[1024], ip[SHOW_BYTES];
 	unsigned row = 0;
 
@@ -80,7 +80,7 @@ static void draw_story(
 		unsigned col = canvas_put(canvas, row, 2, 40, LOOK_BOLD, draw_name(boot, name));
 		canvas_putf(canvas, row++, col + 2, canvas->cols, LOOK_SOFT, "%s  %s",
 			boot->host[0] != '\0' ? show_mac(&boot->mac, text)
-					      : "no host is declared for it",
+					      : "not declared as a host",
 			show_ip(&boot->ip, ip));
 		if (boot->state == PXE__BOOT_STATE__BOOT_FAILED ||
 			boot->state == PXE__BOOT_STATE__BOOT_STALLED)

@@ -3,6 +3,7 @@
 #include "ctl/cli/show.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "proto/msg/event_text.h"
 
 #include <stdlib.h>
@@ -48,15 +49,10 @@ struct rows {
 
 static void join_nodes(const struct stages *stages, bool utf8, char *text, size_t bytes)
 {
-	text[0] = '\0';
-	for (size_t i = 0; i < stages->node_count; i++) {
-		size_t used = strlen(text);
-		snprintf(text + used, bytes - used, "%s%s",
-			i == 0 ? ""
-			: utf8 ? " → "
-			       : " > ",
-			stages->node[i]);
-	}
+	struct strbuf list = strbuf_over(text, bytes);
+
+	for (size_t i = 0; i < stages->node_count; i++)
+		strbuf_item(&list, utf8 ? " → " : " > ", "%s", stages->node[i]);
 }
 
 static unsigned at_most(unsigned value, unsigned most)
@@ -95,7 +91,7 @@ static void measure(struct rows *rows, const struct canvas *canvas)
 	unsigned used;
 
 	rows->name = 7; /* as wide as the titles */
-	rows->profile = 5;
+	rows->profile = 7;
 	rows->nodes = 9;
 	rows->words = 13; /* "up after 24 s" */
 	for (size_t i = 0; i < rows->count; i++) {
@@ -210,10 +206,10 @@ static void draw_titles(const struct rows *rows, unsigned row, struct canvas *ca
 	unsigned col = 2 + rows->when, steps = rows->bar >= 40 ? 5 : 2;
 	char text[32];
 
-	canvas_put(canvas, row, 2, 5, LOOK_SOFT, "Began");
+	canvas_put(canvas, row, 2, 5, LOOK_SOFT, "Start");
 	canvas_put(canvas, row, col, rows->name, LOOK_SOFT, "Machine");
 	col += rows->name + 2;
-	canvas_put(canvas, row, col, rows->profile, LOOK_SOFT, "Boots");
+	canvas_put(canvas, row, col, rows->profile, LOOK_SOFT, "Profile");
 	col += rows->profile + 2;
 	for (unsigned i = 0; i < steps; i++) {
 		uint64_t at_s = rows->scale_ms * i / steps / 1000;
@@ -225,7 +221,7 @@ static void draw_titles(const struct rows *rows, unsigned row, struct canvas *ca
 	canvas_put(canvas, row, col + rows->bar + 1, rows->nodes, LOOK_SOFT, "Served by");
 }
 
-/* "Boots  7, 2 under way" and what the colours or letters mean. */
+/* "Boots  2 in progress" and what the colours or letters mean. */
 static void draw_legend(const struct known *known, unsigned row, struct canvas *canvas)
 {
 	size_t running = 0;
@@ -235,7 +231,7 @@ static void draw_legend(const struct known *known, unsigned row, struct canvas *
 		running += known->boot[i]->state == PXE__BOOT_STATE__BOOT_RUNNING;
 	col = canvas_put(canvas, row, 2, 10, LOOK_BOLD, "Boots") + 1;
 	if (running > 0)
-		col = canvas_putf(canvas, row, col, 24, LOOK_PLAIN, "%zu under way", running);
+		col = canvas_putf(canvas, row, col, 24, LOOK_PLAIN, "%zu in progress", running);
 	col = canvas->cols > 60 ? canvas->cols - 42 : col + 2;
 	for (enum stage stage = STAGE_DHCP; stage < STAGE_COUNT; stage++) {
 		draw_mark(stage, row, col, canvas);
@@ -254,8 +250,8 @@ void draw_boots(const struct known *known, const struct view *view, uint64_t now
 	if (known->boot_count == 0) {
 		canvas_put(canvas, row, 2, canvas->cols, LOOK_SOFT,
 			known->boots_told
-				? "No machine has booted yet. Switch one on: it shows here at once."
-				: "Asking ...");
+				? "No machine has booted yet. Switch one on, and it appears here."
+				: "Loading ...");
 		return;
 	}
 	first = chosen == known->boot_count || chosen < count ? 0 : chosen - count + 1;

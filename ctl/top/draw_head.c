@@ -1,28 +1,16 @@
 #include "ctl/top/draw_impl.h"
 
 #include "ctl/cli/show.h"
-#include "ctl/cluster/cmd_status.h"
 #include "ctl/cluster/health.h"
+#include "proto/base/strbuf.h"
+#include "proto/finding/finding.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <string.h>
 
 #define HEAD_TEXT_BYTES 2048
 #define MOVED_MS        120000u /* so long it is told that another node answers */
 #define STUCK_MS        900000u /* boots that went wrong since */
-
-static void add(char *text, const char *format, ...) __attribute__((format(printf, 2, 3)));
-
-static void add(char *text, const char *format, ...)
-{
-	size_t used = strlen(text);
-	va_list args;
-
-	va_start(args, format);
-	vsnprintf(text + used, HEAD_TEXT_BYTES - used, format, args);
-	va_end(args);
-}
 
 static void count_serving(const Pxe__Status *status, size_t *ret_up, size_t *ret_all)
 {
@@ -37,46 +25,46 @@ static void count_serving(const Pxe__Status *status, size_t *ret_up, size_t *ret
 	}
 }
 
-static enum canvas_look judge_well(const Pxe__Status *status, char *text)
+static enum canvas_look judge_well(const Pxe__Status *status, struct strbuf *text)
 {
 	size_t up, all;
 
 	count_serving(status, &up, &all);
-	add(text, "%s is well. ", status->cluster);
+	strbuf_printf(text, "%s is healthy. ", status->cluster);
 	if (up < all)
-		add(text, "%zu of %zu nodes serve.", up, all);
+		strbuf_printf(text, "%zu of %zu nodes are serving.", up, all);
 	else if (all == 1)
-		add(text, "The node serves.");
+		strbuf_printf(text, "The node is serving.");
 	else
-		add(text, "All %zu nodes serve.", all);
+		strbuf_printf(text, "All %zu nodes are serving.", all);
 	return status->n_warnings > 0 ? LOOK_WARN : LOOK_GOOD;
 }
 
 /* In one sentence: how the cluster is. */
-static enum canvas_look judge(const Pxe__Status *status, char *text)
+static enum canvas_look judge(const Pxe__Status *status, struct strbuf *text)
 {
 	static const char lost[] = "no quorum: ";
 	bool is_degraded = strcmp(status->health, "degraded") == 0,
 	     is_bad = status->no_space || status->n_problems > 0;
-	struct health health;
+	struct findings health = {.count = 0};
 	size_t up, all;
 
 	health_of(status, &health);
 	if (health.count == 0)
 		return judge_well(status, text);
-	add(text, "%s %s %s", status->cluster,
+	strbuf_printf(text, "%s %s %s", status->cluster,
 		strcmp(status->health, "no quorum") == 0 ? "has" : "is", status->health);
 	for (size_t i = 0; i < health.count; i++) {
-		const char *reason = health.reason[i];
+		const char *reason = health.item[i].text;
 		reason += strncmp(reason, lost, strlen(lost)) == 0 ? strlen(lost) : 0;
-		add(text, "%s%s", i == 0 ? ": " : "; ", reason);
+		strbuf_printf(text, "%s%s", i == 0 ? ": " : "; ", reason);
 	}
+	finding_clear(&health);
 	count_serving(status, &up, &all);
 	if (strcmp(status->health, "no quorum") == 0)
-		add(text, ". Nothing can be changed now.");
+		strbuf_printf(text, ". Nothing can be changed now.");
 	else
-		add(text, ". %zu node%s still serve%s.", up, up == 1 ? "" : "s",
-			up == 1 ? "s" : "");
+		strbuf_printf(text, ". %zu node%s still serving.", up, up == 1 ? " is" : "s are");
 	for (size_t i = 0; i < status->n_service; i++)
 		is_bad = is_bad || status->service[i]->problem[0] != '\0';
 	return is_degraded && !is_bad ? LOOK_WARN : LOOK_BAD;
@@ -90,9 +78,9 @@ static void draw_facts(const Pxe__Status *status, unsigned row, struct canvas *c
 	unsigned col = 2;
 
 	if (status->leader[0] != '\0')
-		col = canvas_putf(canvas, row, col, 70, LOOK_PLAIN, "%s leads", status->leader);
+		col = canvas_putf(canvas, row, col, 70, LOOK_PLAIN, "leader %s", status->leader);
 	else
-		col = canvas_put(canvas, row, col, 70, LOOK_BAD, "nobody leads");
+		col = canvas_put(canvas, row, col, 70, LOOK_BAD, "no leader");
 	col = canvas_putf(canvas, row, col, 30, LOOK_SOFT, "%sDHCP %s", between,
 		status->dhcp[0] != '\0' ? status->dhcp : "off");
 	col = canvas_putf(canvas, row, col, 40, LOOK_SOFT, "%s%" PRIu64 " lease%s", between,
@@ -101,7 +89,7 @@ static void draw_facts(const Pxe__Status *status, unsigned row, struct canvas *c
 		const Pxe__ServiceAddress *address = status->service[i];
 		char piece[2 * SHOW_BYTES];
 		snprintf(piece, sizeof piece, "%s%s %s", between, show_ip(&address->ip, ip),
-			cmd_status_service(status, address, text, sizeof text));
+			finding_service_state(status, address, text, sizeof text));
 		if (col + canvas_width(piece) > canvas->cols)
 			break;
 		col = canvas_put(canvas, row, col, canvas->cols,
@@ -113,7 +101,7 @@ static void draw_facts(const Pxe__Status *status, unsigned row, struct canvas *c
 /* ---- what stands in the way */
 
 /* Machines whose newest boot went wrong lately. */
-static size_t stuck(const struct known *known, uint64_t now_ms, char *names)
+static size_t stuck(const struct known *known, uint64_t now_ms, struct strbuf *names)
 {
 	size_t count = 0;
 	char name[64];
@@ -130,10 +118,10 @@ static size_t stuck(const struct known *known, uint64_t now_ms, char *names)
 				 memcmp(known->boot[j]->mac.data, boot->mac.data, boot->mac.len) !=
 					 0;
 		if (newest && count++ < KNOWN_NAMES)
-			add(names, "%s%s", count == 1 ? "" : ", ", draw_name(boot, name));
+			strbuf_printf(names, "%s%s", count == 1 ? "" : ", ", draw_name(boot, name));
 	}
 	if (count > KNOWN_NAMES)
-		add(names, ", ...");
+		strbuf_printf(names, ", ...");
 	return count;
 }
 
@@ -152,26 +140,26 @@ static unsigned draw_notes(const struct known *known, uint64_t now_ms, unsigned 
 	struct canvas *canvas)
 {
 	const Pxe__Status *status = known->status;
-	char text[HEAD_TEXT_BYTES] = "", names[HEAD_TEXT_BYTES] = "", when[16];
-	size_t count = stuck(known, now_ms, names);
+	char text[HEAD_TEXT_BYTES], names[HEAD_TEXT_BYTES / 2], when[16];
+	struct strbuf list = strbuf_over(names, sizeof names);
+	size_t count = stuck(known, now_ms, &list);
 
 	if (known->moved_from[0] != '\0' && known->moved_ms + MOVED_MS > now_ms) {
-		add(text, "%s gave no answer any more at %s: going on with %s.", known->moved_from,
-			draw_clock(known->moved_ms, true, when), status->node);
+		snprintf(text, sizeof text, "%s stopped responding at %s; now connected to %s.",
+			known->moved_from, draw_clock(known->moved_ms, true, when), status->node);
 		row = note(canvas, row, end, LOOK_GOOD, text);
 	}
 	for (size_t i = 0; i < status->n_warnings; i++) {
 		if (row + 1 == end && (i + 1 < status->n_warnings || count > 0)) {
-			text[0] = '\0';
-			add(text, "%zu more: pxectl status", status->n_warnings - i + (count > 0));
+			snprintf(text, sizeof text, "%zu more: pxectl status",
+				status->n_warnings - i + (count > 0));
 			return note(canvas, row, end, LOOK_WARN, text);
 		}
 		row = note(canvas, row, end, LOOK_WARN, status->warnings[i]);
 	}
 	if (count > 0) {
-		text[0] = '\0';
-		add(text, "%zu machine%s did not boot in the last 15 minutes: %s", count,
-			count == 1 ? "" : "s", names);
+		snprintf(text, sizeof text, "%zu machine%s did not boot in the last 15 minutes: %s",
+			count, count == 1 ? "" : "s", names);
 		row = note(canvas, row, end, LOOK_WARN, text);
 	}
 	return row;
@@ -184,7 +172,7 @@ char *draw_lost(const struct known *known, char ret_text[DRAW_LOST_BYTES])
 	ret_text[0] = '\0';
 	if (known->lost_ms != 0)
 		snprintf(ret_text, DRAW_LOST_BYTES,
-			"No node answers since %s. What you see is from then.",
+			"No node has responded since %s. The data shown is from then.",
 			draw_clock(known->lost_ms, true, when));
 	return ret_text;
 }
@@ -193,7 +181,9 @@ unsigned draw_head(const struct known *known, uint64_t now_ms, struct canvas *ca
 {
 	const Pxe__Status *status = known->status;
 	char text[HEAD_TEXT_BYTES] = "", when[16], corner[128];
-	enum canvas_look look = draw_lost(known, text)[0] != '\0' ? LOOK_BAD : judge(status, text);
+	struct strbuf verdict = strbuf_over(text, sizeof text);
+	enum canvas_look look =
+		draw_lost(known, text)[0] != '\0' ? LOOK_BAD : judge(status, &verdict);
 	unsigned right, row;
 
 	snprintf(corner, sizeof corner, "%.40s  %s", status->node, draw_clock(now_ms, true, when));

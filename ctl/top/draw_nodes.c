@@ -1,7 +1,7 @@
 #include "ctl/top/draw_impl.h"
 
 #include "ctl/cli/show.h"
-#include "ctl/cluster/cmd_status.h"
+#include "proto/finding/finding.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -55,13 +55,11 @@ static void fill_node(const Pxe__NodeStatus *node, char cell[COL_COUNT][SHOW_BYT
 
 	snprintf(cell[COL_NODE], SHOW_BYTES, "%.60s%s%s", node->name,
 		is_down || strcmp(node->raft_role, "voter") == 0 ? "" : " ",
-		is_down || strcmp(node->raft_role, "voter") == 0 ? ""
-		: strcmp(node->raft_role, "leader") == 0         ? "leads"
-								 : node->raft_role);
+		is_down || strcmp(node->raft_role, "voter") == 0 ? "" : node->raft_role);
 	if (strcmp(node->state, "ok") == 0)
-		snprintf(cell[COL_STATE], SHOW_BYTES, "%s", node->witness ? "votes" : "serves");
+		snprintf(cell[COL_STATE], SHOW_BYTES, "%s", node->witness ? "voting" : "serving");
 	else
-		cmd_status_state(node, cell[COL_STATE], SHOW_BYTES);
+		finding_node_state(node, cell[COL_STATE], SHOW_BYTES);
 	for (unsigned c = COL_SERVICE; is_down && c < COL_COUNT; c++)
 		snprintf(cell[c], SHOW_BYTES, "-");
 	if (is_down)
@@ -102,7 +100,7 @@ static void measure(struct nodes *nodes, unsigned cols)
 unsigned draw_nodes(const struct known *known, unsigned row, struct canvas *canvas)
 {
 	static const char *const titles[COL_COUNT] = {"Node", "State", "Service addresses",
-		"Behind", "DHCP/s", "Sends", "Images", "Disk free"};
+		"Behind", "DHCP/s", "Transfers", "Images", "Disk free"};
 	const Pxe__Status *status = known->status;
 	struct nodes nodes = {.rows = 1};
 
@@ -206,8 +204,8 @@ static unsigned draw_pools(
 			canvas_width(used);
 		if (col > LABEL_COLS && col + width + more > canvas->cols) {
 			if (is_last) {
-				canvas_putf(canvas, row, col, MORE_COLS, LOOK_SOFT, "%zu less full",
-					left);
+				canvas_putf(
+					canvas, row, col, MORE_COLS, LOOK_SOFT, "%zu more", left);
 				break;
 			}
 			col = LABEL_COLS;

@@ -1,6 +1,7 @@
 #include "ctl/top/known.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 
 #include <assert.h>
@@ -199,14 +200,12 @@ void known_images(
 	memset(lacking, 0, sizeof *lacking);
 	for (size_t i = 0; known->status != NULL && i < images->n_images; i++) {
 		const Pxe__ImageVersion *version = shown_version(images->images[i], versions);
-		char nodes[KNOWN_NAME_BYTES] = "";
+		char nodes[KNOWN_NAME_BYTES];
+		struct strbuf list = strbuf_over(nodes, sizeof nodes);
 		for (size_t n = 0; version != NULL && n < known->status->n_nodes; n++) {
 			const Pxe__NodeStatus *node = known->status->nodes[n];
-			size_t used = strlen(nodes);
-			if (!node->witness && !holds(version, node->id)) {
-				snprintf(nodes + used, sizeof nodes - used, "%s%s",
-					used > 0 ? ", " : "", node->name);
-			}
+			if (!node->witness && !holds(version, node->id))
+				strbuf_item(&list, ", ", "%s", node->name);
 		}
 		if (nodes[0] != '\0' && lacking->count++ < KNOWN_NAMES) {
 			snprintf(lacking->name[lacking->count - 1], KNOWN_NAME_BYTES,

@@ -192,9 +192,9 @@ char *stages_words(const struct stages *stages, char *ret_text, size_t bytes)
 	static const char *const words[] = {[END_RUNNING] = "",
 		[END_UP] = "up after",
 		[END_FAILED] = "failed after",
-		[END_STALLED] = "stands still",
-		[END_REPLACED] = "began again",
-		[END_DISK] = "to its disk",
+		[END_STALLED] = "stalled",
+		[END_REPLACED] = "restarted",
+		[END_DISK] = "local disk",
 		[END_INSTALLING] = "installing",
 		[END_INSTALLED] = "installed"};
 	char took[32];

@@ -30,10 +30,10 @@ int terminal_check(const struct ctl *ctl)
 
 	if (!isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO))
 		return ctl_fail(ctl, CTL_USAGE,
-			"top needs a terminal; for the same once, or in a file: pxectl status");
+			"top requires a terminal; for a snapshot, use: pxectl status");
 	if (term == NULL || term[0] == '\0' || strcmp(term, "dumb") == 0)
 		return ctl_fail(ctl, CTL_USAGE,
-			"top cannot draw on this terminal (TERM=%s); line by line: pxectl status, "
+			"top cannot draw on this terminal (TERM=%s); use pxectl status or "
 			"pxectl watch",
 			term == NULL ? "" : term);
 	return CTL_OK;

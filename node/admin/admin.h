@@ -11,9 +11,8 @@
  * bounded queues, pushed bytes go to the image intake and are acknowledged from its callbacks.
  * Requests that do not parse are counted and dropped. Loop thread only.
  *
- *   request -> admin_server (doors, sessions)
- *           -> admin_change | admin_list | admin_status | admin_watch | admin_boot | admin_push
- *              | admin_backup | admin_node | admin_join
+ *   request -> admin_server, admin_web (listeners) -> admin_request (decode, authorize, route)
+ *           -> a handler from the table in admin_requests.h -> admin_reply
  *   loop    -> admin_metrics: the same as text for GET /metrics
  */
 #ifndef NODE_ADMIN_ADMIN_H
@@ -112,7 +111,6 @@ void admin_on_word(struct admin *admin);
 /* Replies to admin_ask_web() go there, some before it returns. NULL: to nobody. */
 void admin_set_web(struct admin *admin, admin_web_cb *on_reply, void *ctx);
 void admin_ask_web(struct admin *admin, const struct admin_web *request);
-void admin_get_stats(const struct admin *admin, struct admin_stats *ret_stats);
 /* The status in Prometheus' exposition format: sums, nodes and pools, nothing of any one machine.
  * To be freed; NULL: no memory. */
 char *admin_metrics(struct admin *admin);

@@ -2,6 +2,8 @@
  * of addresses. */
 #include "node/admin/admin_impl.h"
 
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/msg/journal.pb-c.h"
 #include "proto/msg/msg_ip4.h"
 
@@ -13,25 +15,10 @@ struct admin_alone {
 		Pxe__JournalEntry *entry;
 		Pxe__Lease lease; /* points into entry */
 	} * item;
-	size_t count, capacity;
+	size_t count;
 	const struct model *model;
 	uint64_t now_ms;
 };
-
-static bool reserve_item(struct admin_alone *alone)
-{
-	size_t capacity = alone->capacity == 0 ? 64 : alone->capacity * 2;
-	struct alone_item *item;
-
-	if (alone->count < alone->capacity)
-		return true;
-	item = realloc(alone->item, capacity * sizeof *item);
-	if (item == NULL)
-		return false;
-	alone->item = item;
-	alone->capacity = capacity;
-	return true;
-}
 
 /* Does it run, and longer than what the cluster knows of it? */
 static bool is_news(const struct admin_alone *alone, const Pxe__JournalEntry *entry, uint32_t ip)
@@ -69,13 +56,13 @@ static bool on_entry(
 
 	(void)key;
 	(void)key_bytes;
-	if (ip == 0 || !is_news(alone, entry, ip) || !reserve_item(alone)) {
+	if (ip == 0 || !is_news(alone, entry, ip)) {
 		if (entry != NULL)
 			pxe__journal_entry__free_unpacked(entry, NULL);
 		return true;
 	}
-	alone->item[alone->count] = (struct alone_item){.ip = ip, .entry = entry};
-	fill(&alone->item[alone->count++]);
+	ARRAY_PUSH(alone->item, alone->count, (struct alone_item){.ip = ip, .entry = entry});
+	fill(&alone->item[alone->count - 1]);
 	return true;
 }
 
@@ -88,10 +75,8 @@ static int compare(const void *a, const void *b)
 
 struct admin_alone *admin_alone_new(const struct admin *admin, uint64_t now_ms)
 {
-	struct admin_alone *alone = calloc(1, sizeof *alone);
+	struct admin_alone *alone = mem_calloc(1, sizeof *alone);
 
-	if (alone == NULL)
-		return NULL;
 	alone->model = admin_model(admin);
 	alone->now_ms = now_ms;
 	if (replica_journal_each(admin->config.replica, on_entry, alone) != 0 ||

@@ -2,7 +2,8 @@
  * the state remembers. What machines do has no outcome there. */
 #include "node/admin/admin_impl.h"
 
-#include <assert.h>
+#include "proto/base/mem.h"
+
 #include <fnmatch.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -88,13 +89,12 @@ void admin_on_audit(
 	const Pxe__AuditQuery *query = request->audit;
 	size_t most = query->limit == 0 || query->limit > MODEL_REQUESTS_MAX ? MODEL_REQUESTS_MAX
 									     : query->limit;
-	Pxe__AuditEntry *entries = calloc(most, sizeof *entries);
-	Pxe__AuditEntry **list = calloc(most, sizeof *list);
+	Pxe__AuditEntry *entries = mem_calloc(most, sizeof *entries);
+	Pxe__AuditEntry **list = mem_calloc(most, sizeof *list);
 	Pxe__AuditList body = PXE__AUDIT_LIST__INIT;
 	const Pxe__RequestOutcome *outcome;
 	size_t bytes = 0;
 
-	assert(entries != NULL && list != NULL);
 	for (size_t i = 0; body.n_entries < most &&
 			   (outcome = model_request_newest(admin_model(admin), i)) != NULL &&
 			   outcome->at_ms >= query->since_ms;

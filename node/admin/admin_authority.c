@@ -4,6 +4,7 @@
 #include "node/cert/cert_cluster.h"
 #include "node/log/log.h"
 #include "node/vault/vault.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 
 #include <errno.h>
@@ -41,13 +42,12 @@ static void tell_no_authority(struct admin *admin, const struct admin_client *cl
 	replica_get_view(admin->config.replica, &view);
 	if (!is_due) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
-			"the cluster has no certificate, as its HTTP API was never on: pxectl "
-			"cluster set api=on");
+			"the cluster has no certificate, because its HTTP API was never enabled; to enable it: pxectl cluster set api=on");
 	} else if (!view.has_quorum) {
 		admin_reply_no_quorum(admin, client);
 	} else {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NO,
-			"the cluster has no certificate yet: its leader makes one in a moment");
+			"the cluster has no certificate yet: the leader will create one in a moment");
 	}
 }
 
@@ -92,18 +92,17 @@ static bool find_missing(const struct model *model, const char *certificate,
 static bool check_members(const struct admin *admin, const Pxe__Member *const *members,
 	size_t count, bool addresses_only, char ret_text[ADMIN_TEXT_BYTES])
 {
-	char pem[CERT_PEM_BYTES], names[200] = "";
+	char pem[CERT_PEM_BYTES], names[200];
+	struct strbuf list = strbuf_over(names, sizeof names);
 	struct coverage coverage;
 
 	if (model_settings(admin_model(admin)) == NULL || !get_certificate(admin, pem) ||
 		!find_missing(admin_model(admin), pem, members, count, &coverage))
 		return false;
 	for (size_t i = 0; i < coverage.missing.count; i++) {
-		size_t used = strlen(names);
 		uint32_t ip;
 		if (!addresses_only || text_ip4_parse(coverage.missing.name[i], &ip) == 0)
-			snprintf(names + used, sizeof names - used, "%s%s", used > 0 ? ", " : "",
-				coverage.missing.name[i]);
+			strbuf_item(&list, ", ", "%s", coverage.missing.name[i]);
 	}
 	if (names[0] == '\0')
 		return false;
@@ -218,7 +217,7 @@ static Pxe__Command *new_authority(
 	/* Soon after the node's start: the client is to try again. */
 	admin_reply_text(admin, client,
 		result == -EAGAIN ? PXE__ADMIN_STATUS__ADMIN_NO : PXE__ADMIN_STATUS__ADMIN_REFUSED,
-		"no new certificate was made: %s", vault_error(result));
+		"cannot create a new certificate: %s", vault_error(result));
 	return NULL;
 }
 
@@ -237,7 +236,7 @@ static void renew_authority(struct admin *admin, const struct admin_client *clie
 	}
 	proposed = *command;
 	proposed.request_id = *id;
-	admin_audit(admin, client, "certificate authority made anew", &proposed, &pending->asked);
+	admin_audit(admin, client, "certificate authority replaced", &proposed, &pending->asked);
 	outcome = replica_propose(
 		admin->config.replica, &proposed, ADMIN_PROPOSE_MS, on_renewed, pending);
 	if (outcome != REPLICA_APPLIED) {

@@ -5,13 +5,13 @@
 
 #include "node/admin/admin_impl.h"
 #include "node/log/log.h"
+#include "proto/base/clock.h"
 #include "store/model/record.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #define BACKUP_PART_BYTES (256u * 1024)
 #define BACKUP_BEHIND_MS  10000u
@@ -67,14 +67,6 @@ static void on_record(
 	backup_write_record(ctx, key, key_bytes, value, value_bytes);
 }
 
-static uint64_t wall_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_REALTIME, &now);
-	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
-
 /* A pxed of 0.1.0 accepts format 1 and would restore a newer state without its level and key roles.
  * It refuses a record of a kind that it does not know; later versions drop this one on a restore. */
 static void bar_first_release(const struct model *model, struct backup_writer *writer)
@@ -106,7 +98,7 @@ struct still *admin_backup_begin(const struct replica *replica, bool as_format_1
 	header.index = view.applied;
 	header.stamp_ms = model_stamp_ms(model);
 	header.level = model_state_level(model) == STATE_LEVEL_FIRST ? 0 : model_state_level(model);
-	header.created_ms = wall_ms();
+	header.created_ms = clock_wall_ms();
 	header.program = program;
 	if (self != NULL)
 		header.node = self->name;
@@ -144,7 +136,7 @@ static void *backup_begin(struct admin_pending *pending)
 
 	if (model_settings(admin_model(admin)) == NULL || admin_is_removed(admin)) {
 		admin_reply_text(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			"this node does not hold the cluster's state; ask another: pxectl --node "
+			"this node does not have the cluster's state; use another node: pxectl --node "
 			"NAME backup create");
 		return NULL;
 	}
@@ -175,7 +167,7 @@ static bool backup_next(void *work)
 	}
 	send_part(backup, false);
 	if (!backup->failed) {
-		log_info("a backup was taken, %" PRIu64 " records, %" PRIu64 " bytes, for %s",
+		log_info("backup created: %" PRIu64 " records, %" PRIu64 " bytes, for %s",
 			backup->writer.records, backup->bytes, backup->client->user);
 	}
 	return false;

@@ -165,7 +165,7 @@ static bool has_timelines(struct admin *admin, const struct admin_client *client
 {
 	if (admin->config.timelines == NULL) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			"this node serves no machines and keeps no history of boots; ask another: "
+			"this node serves no machines and keeps no boot history; use another node: "
 			"pxectl --node NAME boot history");
 		return false;
 	}
@@ -182,8 +182,7 @@ void admin_on_boot_history(
 		return;
 	part = calloc(1, sizeof *part);
 	if (part == NULL) {
-		admin_reply_text(
-			admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, "this node has no memory");
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, ADMIN_NO_MEMORY);
 		return;
 	}
 	part->admin = admin;
@@ -203,14 +202,9 @@ void admin_on_boot_history(
 /* ---- log lines */
 
 /* A hardware address, or a pattern of host names: of all their hardware addresses, too. */
-struct filter_search {
-	struct timeline_filter *filter;
-};
-
 static bool add_host(void *ctx, const void *object)
 {
-	struct filter_search *search = ctx;
-	struct timeline_filter *filter = search->filter;
+	struct timeline_filter *filter = ctx;
 	const Pxe__Host *host = object;
 
 	if (fnmatch(filter->pattern, host->name, 0) != 0)
@@ -227,7 +221,6 @@ static bool add_host(void *ctx, const void *object)
 static void make_filter(
 	const struct admin *admin, const char *text, struct timeline_filter *ret_filter)
 {
-	struct filter_search search = {ret_filter};
 	const Pxe__Host *host;
 
 	memset(ret_filter, 0, sizeof *ret_filter);
@@ -241,9 +234,9 @@ static void make_filter(
 	}
 	snprintf(ret_filter->pattern, sizeof ret_filter->pattern, "%s", text);
 	if (host != NULL)
-		(void)add_host(&search, host);
+		(void)add_host(ret_filter, host);
 	else
-		model_each(admin_model(admin), PXE__OBJECT_KIND__OBJECT_HOST, add_host, &search);
+		model_each(admin_model(admin), PXE__OBJECT_KIND__OBJECT_HOST, add_host, ret_filter);
 }
 
 static void on_log(void *ctx, Pxe__Event *const *events, size_t count)
@@ -280,7 +273,7 @@ void admin_on_boot_log(
 		return;
 	if (limit > ADMIN_LOG_LINES_MAX) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
-			"at most %d lines are given", ADMIN_LOG_LINES_MAX);
+			"at most %d lines can be requested", ADMIN_LOG_LINES_MAX);
 		return;
 	}
 	pending = admin_pending_new(admin, client, ADMIN_PENDING_LOG);

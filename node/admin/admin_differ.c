@@ -1,10 +1,10 @@
 /* What a change of an object changes: the names of its settings, as people type them. Pure. */
 #include "node/admin/admin_impl.h"
 
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "proto/rule/field.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* A message as it is packed: its fields in the order of their numbers. */
@@ -15,10 +15,8 @@ struct packed {
 
 static struct packed pack(const ProtobufCMessage *message)
 {
-	struct packed packed = {.data = malloc(protobuf_c_message_get_packed_size(message) + 1)};
+	struct packed packed = {.data = mem_alloc(protobuf_c_message_get_packed_size(message) + 1)};
 
-	if (packed.data == NULL)
-		abort();
 	packed.bytes = protobuf_c_message_pack(message, packed.data);
 	return packed;
 }
@@ -79,21 +77,19 @@ void admin_differ(const ProtobufCMessage *before, const ProtobufCMessage *after,
 {
 	const ProtobufCMessageDescriptor *type = before->descriptor;
 	struct packed a = pack(before), b = pack(after);
-	size_t used = 0;
+	struct strbuf text = strbuf_over(ret_text, text_bytes);
 
-	ret_text[0] = '\0';
 	for (unsigned i = 0; i < type->n_fields; i++) {
 		const struct field *field =
 			field_by_json(field_of_type(type), type->fields[i].name);
 		if (field == NULL || field->level > level || is_same(&a, &b, type->fields[i].id))
 			continue;
 		const char *name = field->option != NULL ? field->option : field->json;
-		if (used + strlen(name) + sizeof ", , ..." > text_bytes) {
-			snprintf(ret_text + used, text_bytes - used, ", ...");
+		if (text.bytes + strlen(name) + sizeof ", , ..." > text_bytes) {
+			strbuf_add(&text, ", ...");
 			break;
 		}
-		used += (size_t)snprintf(
-			ret_text + used, text_bytes - used, "%s%s", used == 0 ? "" : ", ", name);
+		strbuf_item(&text, ", ", "%s", name);
 	}
 	free(a.data);
 	free(b.data);

@@ -127,7 +127,7 @@ static void add_holder(struct rows *rows, const struct dns_address *address)
 			address->ip);
 	} else if (!has_a_record(address)) {
 		add_row(rows, PXE__DNS_NAME_STATE__DNS_NAME_TAKEN, name, address->ip, 0,
-			"the name has as many addresses as the cluster registers for one name");
+			"the name already has the maximum number of addresses");
 	} else if (!dns_entry_is_confirmed(plan, forward)) {
 		add_row(rows, PXE__DNS_NAME_STATE__DNS_NAME_WAITING, name, address->ip,
 			forward->asked_s, "");
@@ -152,7 +152,7 @@ static void add_address(struct rows *rows, const struct dns_address *address)
 		add_holder(rows, address);
 		return;
 	} else if (address->name != NULL) {
-		snprintf(text, sizeof text, "%s calls itself so, too, and came first",
+		snprintf(text, sizeof text, "%s claimed the same name first",
 			text_ip4_format(holder, ip));
 		add_row(rows, PXE__DNS_NAME_STATE__DNS_NAME_TAKEN, address->name->text, address->ip,
 			0, text);
@@ -220,7 +220,7 @@ static void add_notes(struct rows *rows)
 
 	if (domain[0] == '\0') {
 		snprintf(new_note(rows), TEXT_MAX,
-			"machines of subnets without a domain have no name in DNS: pxectl cluster "
+			"machines in subnets without a domain get no DNS name; to set a default: pxectl cluster "
 			"set domain=NAME");
 	}
 	if (note_domain(rows, domain))
@@ -232,7 +232,7 @@ static void add_notes(struct rows *rows)
 	}
 	if (rows->report->key_is_doubtful && rows->report->problem[0] == '\0') {
 		snprintf(new_note(rows), TEXT_MAX,
-			"the name server answers BADKEY to queries signed with the key '%.100s', so "
+			"the DNS server answers BADKEY to queries signed with the key '%.100s', so "
 			"updates may fail too; compare the key with the server's configuration",
 			rows->report->key);
 	}

@@ -13,11 +13,11 @@ static const char *refuse_key(const Pxe__DnsKey *key)
 	if (key->name[0] == '\0')
 		return NULL;
 	if (!dhcp4_domain_is_valid(key->name))
-		return "the key's name is not one that a name server can have";
+		return "the key's name is not a valid DNS name";
 	if (!dns_tsig_knows(key->algorithm))
-		return "the key's algorithm is not known: use " DNS_ALGORITHMS;
+		return "the key's algorithm is not supported: use " DNS_ALGORITHMS;
 	if (key->secret.len == 0 || key->secret.len > DNS_SECRET_MAX)
-		return "the key's secret has to be of 1 to 128 bytes";
+		return "the key's secret must be 1 to 128 bytes long";
 	return NULL;
 }
 
@@ -60,7 +60,7 @@ void admin_on_dns_key(
 		admin_reply_unsealed(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, rc);
 		return;
 	}
-	snprintf(what, sizeof what, "key for DNS %.200s%s", key->name,
+	snprintf(what, sizeof what, "DNS key %.200s%s", key->name,
 		sealed != NULL ? " set" : "removed");
 	admin_propose(admin, client, sealed != NULL ? sealed : &remove, &request->request_id, what);
 	if (sealed != NULL)

@@ -5,6 +5,8 @@
 #include "node/boot/boot_service.h"
 #include "node/dhcp4/dhcp4_explain.h"
 #include "node/dhcp4/dhcp4_preview.h"
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/wire/dhcp4_names.h"
@@ -48,19 +50,19 @@ static const char *read_client(const Pxe__BootExplainQuery *query, struct boot_c
 
 	memset(ret_who, 0, sizeof *ret_who);
 	if (query->mac.len == 0 || query->mac.len > sizeof ret_who->mac)
-		return "a hardware address is needed";
+		return "a MAC address is required";
 	if (arch < 0) {
-		return "that architecture is not known; write bios, uefi-x64, uefi-arm64 ... or "
+		return "unknown architecture; use bios, uefi-x64, uefi-arm64 ... or "
 		       "the number of DHCP option 93";
 	}
 	if (query->uuid.len != 0 && query->uuid.len != 16)
-		return "a UUID has 16 bytes";
+		return "a UUID must have 16 bytes";
 	memcpy(ret_who->mac, query->mac.data, query->mac.len);
 	ret_who->client_id = query->client_id;
 	ret_who->circuit_id = query->circuit_id;
 	ret_who->mac_bytes = (uint8_t)query->mac.len;
 	ret_who->arch = (uint16_t)arch;
-	ret_who->arch_from = query->arch[0] == '\0' ? "assumed; another: --arch" : NULL;
+	ret_who->arch_from = query->arch[0] == '\0' ? "assumed; override with --arch" : NULL;
 	ret_who->is_http = dhcp4_arch_is_http((uint16_t)arch);
 	ret_who->is_pxe = !ret_who->is_http;
 	if (query->uuid.len == 16) {
@@ -116,7 +118,7 @@ static void explain_as_seen(
 	if (machine != NULL && query->arch[0] == '\0' && machine->has_arch &&
 		machine->arch < UINT16_MAX) {
 		who->arch = (uint16_t)machine->arch;
-		who->arch_from = "the machine, when it last asked";
+		who->arch_from = "the machine's last request";
 	}
 	if (machine != NULL && !who->has_uuid && machine->uuid.len == sizeof who->uuid) {
 		who->has_uuid = true;
@@ -132,17 +134,13 @@ static void explain_as_seen(
 static void explain_groups(
 	const struct admin *admin, struct boot_client *who, char ret_names[EXPLAIN_GROUPS_BYTES])
 {
-	struct model_levels *levels = malloc(sizeof *levels);
+	struct model_levels *levels = mem_alloc(sizeof *levels);
+	struct strbuf names = strbuf_over(ret_names, EXPLAIN_GROUPS_BYTES);
 
-	if (levels == NULL)
-		return;
 	boot_levels_of_model(admin_model(admin), who, levels);
-	for (size_t i = 0, used = 0; i < levels->count && used < EXPLAIN_GROUPS_BYTES; i++) {
-		if (strcmp(levels->level[i].kind, "group") == 0) {
-			used += (size_t)snprintf(ret_names + used, EXPLAIN_GROUPS_BYTES - used,
-				"%s%s", used > 0 ? ", " : "", levels->level[i].name);
-		}
-	}
+	for (size_t i = 0; i < levels->count; i++)
+		if (strcmp(levels->level[i].kind, "group") == 0)
+			strbuf_item(&names, ", ", "%s", levels->level[i].name);
 	who->groups = ret_names;
 	who->ignored = levels->ignore;
 	free(levels);
@@ -202,8 +200,7 @@ static void reply_explanation(
 		rendered = boot_explain_render(&source, &who, query->render, url_list, url_count);
 		if (rendered == NULL) {
 			admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
-				"the machine's profile has no template of this name; made for it "
-				"are also boot.ipxe, grub.cfg, pxelinux.cfg and extlinux.conf");
+				"the machine's profile has no template with this name; the generated files are boot.ipxe, grub.cfg, pxelinux.cfg and extlinux.conf");
 			return;
 		}
 	}

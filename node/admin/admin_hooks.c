@@ -144,19 +144,17 @@ static bool is_url(const char *url)
 static const char *refuse_webhook(const Pxe__Webhook *webhook)
 {
 	if (webhook == NULL || !rule_is_name(webhook->name)) {
-		return "a webhook's name has letters, digits, '-', '_' and '.', and begins with a "
-		       "letter or digit";
+		return "a webhook's name may contain letters, digits, '-', '_' and '.', and must begin with a letter or digit";
 	}
 	if (!is_url(webhook->url)) {
-		return "the URL has to begin with https:// or http://, and a host; other than "
-		       "ASCII characters are written as %XX";
+		return "the URL must begin with https:// or http:// and a host; write non-ASCII characters as %XX";
 	}
 	if (strlen(webhook->url) > HOOK_URL_MAX)
 		return "the URL is longer than 2000 characters";
 	if (hook_kind_parse(webhook->events) == 0 || strlen(webhook->events) > 99)
-		return "events are one or more of " HOOK_GROUPS_TEXT ", with commas between them";
+		return "events must be one or more of " HOOK_GROUPS_TEXT ", separated by commas";
 	if (webhook->secret.len != HOOK_SECRET_BYTES)
-		return "the secret has to be of 32 bytes";
+		return "the secret must be 32 bytes long";
 	return NULL;
 }
 
@@ -231,15 +229,14 @@ static void on_tested(void *ctx, const char *problem)
 
 	if (problem == NULL && hook != NULL && hook->is_gone) {
 		admin_reply_text(pending->admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_NO,
-			"it took the test, but gets no events since an earlier answer of HTTP 410 "
-			"(Gone); to enable it: pxectl webhook add %.63s URL --replace",
+			"the receiver accepted the test, but the webhook is disabled because of an earlier HTTP 410 (Gone); to enable it: pxectl webhook add %.63s URL --replace",
 			hook->name);
 	} else if (problem == NULL) {
 		admin_reply_text(pending->admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_OK,
-			"it took the test");
+			"the receiver accepted the test");
 	} else {
 		admin_reply_text(pending->admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_NO,
-			"it did not take the test: %s", problem);
+			"the test failed: %s", problem);
 	}
 	admin_pending_free(pending);
 }

@@ -14,6 +14,7 @@
 #include "node/boot/boot_check.h"
 #include "node/key_proxy/gate.h"
 #include "node/power/power_goal.h"
+#include "proto/finding/finding.h"
 #include "proto/msg/admin.pb-c.h"
 #include "store/model/state_level_fields.h"
 #include "store/transport/zmq_uv.h"
@@ -26,18 +27,12 @@
 #define ADMIN_PROPOSE_MS    8000 /* how long a change waits for its outcome */
 #define ADMIN_PIECE_RECORDS 2048 /* of a long answer in one turn of the loop */
 #define ADMIN_TEXT_BYTES    640
-#define ADMIN_REMOVED                                                                              \
-	"this node was removed from the cluster: stop its pxed. To take it back, remove its "      \
-	"configuration and data, and join it again with a token"
-#define ADMIN_LEFT_BEHIND                                                                          \
-	"this node was left behind by cluster recover, and serves nothing: the cluster goes on "   \
-	"elsewhere. Stop its pxed, remove its configuration and data, "                            \
-	"and join it again with a token"
-#define ADMIN_NO_MEMORY  "this node has no memory left"
-#define ADMIN_USER_BYTES 80
+#define ADMIN_REMOVED       "this node " FINDING_REMOVED
+#define ADMIN_LEFT_BEHIND   "this node " FINDING_FENCED
+#define ADMIN_NO_MEMORY     "this node is out of memory"
+#define ADMIN_USER_BYTES    80
 #define ADMIN_KEY_UNKNOWN                                                                          \
-	"this cluster does not know the key (any more): the node was removed, "                    \
-	"or the operator's key was"
+	"this cluster does not know the key: the node or the operator's key may have been removed"
 
 enum admin_door_kind { ADMIN_DOOR_IPC, ADMIN_DOOR_API, ADMIN_DOOR_JOIN, ADMIN_DOOR_WEB };
 
@@ -383,10 +378,6 @@ void admin_isolation(const struct admin *admin, struct dhcp4_isolation *ret_isol
 /* What a member may do alone, and how it stands to the others. */
 void admin_reserve_fill(const struct admin *admin, const struct replica_member_view *view,
 	const Pxe__Member *member, Pxe__NodeStatus *node);
-/* "pxe3 has no quorum for 4m 12s and goes on alone: ..." */
-char *admin_reserve_text(
-	const struct admin *admin, const Pxe__NodeStatus *node, char *ret_text, size_t text_bytes);
-
 /* admin_power_result.c */
 /* Sends pending->power_result, and stores it for retries if the request has an id. Takes the record
  * over. */

@@ -40,7 +40,7 @@ static void post(struct admin *admin)
 	struct event event = {.kind = PXE__EVENT_KIND__EVENT_CONFIG_CHANGED};
 
 	snprintf(event.text, sizeof event.text,
-		"%zu lease%s of another server taken over, %s (revision %" PRIu64 ")",
+		"%zu lease%s imported from another server, %s (revision %" PRIu64 ")",
 		imported->taken, imported->taken == 1 ? "" : "s", imported->who,
 		model_revision(admin_model(admin)));
 	events_post(admin->config.events, &event);
@@ -83,14 +83,6 @@ struct refusals {
 	char why[RULE_IMPORT_MAX][sizeof((struct model_result *)NULL)->detail];
 };
 
-static struct refusals *refusals_new(void)
-{
-	struct refusals *refusals = mem_alloc(sizeof *refusals);
-
-	refusals->count = 0;
-	return refusals;
-}
-
 /* index: of the lease in the request. */
 static void refuse(struct refusals *refusals, uint32_t index, const struct model_result *judged)
 {
@@ -99,7 +91,7 @@ static void refuse(struct refusals *refusals, uint32_t index, const struct model
 	snprintf(refusals->why[i], sizeof refusals->why[i], "%s",
 		judged->detail[0] != '\0'
 			? judged->detail
-			: "it was refused, but would not be by now: run the import again");
+			: "it was refused, but the cause no longer applies; run the import again");
 	pxe__lease_refused__init(&refusals->refused[i]);
 	refusals->refused[i].index = index;
 	refusals->refused[i].why = refusals->why[i];
@@ -130,7 +122,7 @@ static void reply_known(struct admin *admin, const struct admin_client *client, 
 static void answer(const struct admin_import *import, const struct model_result *result)
 {
 	struct admin *admin = import->pending->admin;
-	struct refusals *refusals = refusals_new();
+	struct refusals *refusals = mem_calloc(1, sizeof *refusals);
 
 	/* Why a lease was refused is asked of the state again: the outcome says only which. */
 	for (size_t i = 0; i < import->count; i++) {
@@ -142,8 +134,8 @@ static void answer(const struct admin_import *import, const struct model_result 
 	}
 	reply_done(admin, &import->pending->client, result->revision, import->known, refusals);
 	if (refusals->count > 0)
-		log_info("refused: %zu of %zu leases of another server; the first: %s",
-			refusals->count, import->count, refusals->why[0]);
+		log_info("refused to import %zu of %zu leases; the first: %s", refusals->count,
+			import->count, refusals->why[0]);
 	admin_import_count(admin, &import->pending->client, import->count - refusals->count);
 	free(refusals);
 }
@@ -219,14 +211,14 @@ void admin_on_import(
 
 	if (request->lease != NULL || request->n_leases > RULE_IMPORT_MAX) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
-			"a request imports one lease, or a list of 1 to %d", RULE_IMPORT_MAX);
+			"a request must contain one lease, or a list of 1 to %d", RULE_IMPORT_MAX);
 		return;
 	}
 	struct admin_import *import = import_new(admin, request);
 	if (import->leases == NULL || import->count == 0) {
 		if (import->leases == NULL)
 			admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
-				"a lease is malformed: a field of it has no number");
+				"a lease is malformed: one of its fields has no number");
 		else
 			reply_known(admin, client, import->known);
 		pxe__lease_import__free_unpacked(import->leases, NULL);
@@ -241,7 +233,7 @@ void admin_on_import(
 	}
 	command.op_case = PXE__COMMAND__OP_LEASE_IMPORT;
 	command.lease_import = import->leases;
-	snprintf(text, sizeof text, "%zu leases of another server imported", import->count);
+	snprintf(text, sizeof text, "%zu leases imported from another server", import->count);
 	admin_audit(admin, client, text, &command, &import->pending->asked);
 	enum replica_outcome outcome = replica_propose(
 		admin->config.replica, &command, ADMIN_PROPOSE_MS, on_applied, import);
@@ -261,10 +253,10 @@ void admin_on_lease_judge(
 
 	if (query->n_leases > RULE_IMPORT_MAX) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
-			"a request holds a list of 1 to %d leases", RULE_IMPORT_MAX);
+			"a request must contain a list of 1 to %d leases", RULE_IMPORT_MAX);
 		return;
 	}
-	refusals = refusals_new();
+	refusals = mem_calloc(1, sizeof *refusals);
 	for (size_t i = 0; i < query->n_leases; i++) {
 		struct model_result judged;
 		if (model_import_is_known(model, query->leases[i])) {

@@ -140,7 +140,7 @@ static void tell_joined(struct admin *admin, const Pxe__Member *self)
 {
 	struct event event = {.kind = PXE__EVENT_KIND__EVENT_NODE_JOINED};
 
-	snprintf(event.text, sizeof event.text, "%.63s is member %" PRIu64 " now (%.63s)",
+	snprintf(event.text, sizeof event.text, "%.63s is now member %" PRIu64 " (%.63s)",
 		self->name, self->id, self->peer_address);
 	events_post(admin->config.events, &event);
 }
@@ -158,7 +158,7 @@ static void on_joined(void *ctx, enum replica_outcome outcome, const struct mode
 	self = member_of_key(admin, pending->key);
 	if (outcome != REPLICA_APPLIED) {
 		refuse_join(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
-			"no answer from a majority of the members; run the join again, it is safe");
+			"a majority of the nodes did not respond; it is safe to run the join again");
 	} else if (self != NULL && (result->verdict == PXE__VERDICT__VERDICT_OK ||
 					   result->verdict == PXE__VERDICT__VERDICT_DUPLICATE)) {
 		welcome(admin, &pending->client, self);
@@ -170,7 +170,7 @@ static void on_joined(void *ctx, enum replica_outcome outcome, const struct mode
 				: admin_status_of_verdict(result->verdict),
 			"%s",
 			result->detail[0] != '\0' ? result->detail
-						  : "the cluster refuses this join");
+						  : "the cluster refused the join");
 	}
 	admin_pending_free(pending);
 }
@@ -181,11 +181,11 @@ static const char *refuse_request(
 	char key[KEYFILE_Z85_BYTES];
 
 	if (request->member == NULL || request->member->public_key.len != 32)
-		return "the request names no node key";
+		return "the request contains no node key";
 	if (strcmp(keyfile_z85_encode(request->member->public_key.data, key), client->key) != 0)
 		return "the node key of the request is not the key of this connection";
 	if (request->token_id.len != 8 || request->token_secret.len != 16)
-		return "the request holds no token";
+		return "the request contains no token";
 	if (request->request_id.len != 0 && request->request_id.len != 16)
 		return "the request's id is malformed";
 	return NULL;
@@ -255,15 +255,13 @@ static const char *refuse_token(struct admin *admin, const Pxe__JoinRequest *req
 	uint64_t second = uv_now(admin->config.loop) / 1000;
 
 	if (admin_is_left_behind(admin)) {
-		return "the node that the token names was left behind by cluster recover: make "
-		       "another with pxectl cluster token create, on a node that serves";
+		return "the node named in the token was fenced by cluster recover; create another token on an active node: pxectl cluster token create";
 	}
 	model_each(admin_model(admin), PXE__OBJECT_KIND__OBJECT_TOKEN, find_token, &search);
 	if (search.found) {
 		return search.matches
 			       ? NULL
-			       : "the token is not known or was used before: make another with "
-				 "pxectl cluster token create";
+			       : "the token is not known or was used before; create another with pxectl cluster token create";
 	}
 	if (admin->join_second != second) {
 		admin->join_second = second;
@@ -271,7 +269,7 @@ static const char *refuse_token(struct admin *admin, const Pxe__JoinRequest *req
 	}
 	return ++admin->joins_in_second <= JOIN_UNKNOWN_PER_S
 		       ? NULL
-		       : "too many joins with tokens that are not known; try again in a moment";
+		       : "too many joins with unknown tokens; try again in a moment";
 }
 
 static void propose_join(
@@ -300,7 +298,7 @@ static void propose_join(
 	command.request_id = request->request_id;
 	command.op_case = PXE__COMMAND__OP_MEMBER_JOIN;
 	command.member_join = &join;
-	snprintf(text, sizeof text, "node %s joined by a token", name);
+	snprintf(text, sizeof text, "node %s joined with a token", name);
 	admin_audit(admin, client, text, &command, &pending->asked);
 	outcome = replica_propose(
 		admin->config.replica, &command, ADMIN_PROPOSE_MS, on_joined, pending);
@@ -349,7 +347,7 @@ void admin_on_join(
 		refuse_join(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED, "%s", refusal);
 	} else if (level_of(request) < level) { /* before the log: the token stays good */
 		refuse_join(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			"the cluster is at level %u, the version on this machine knows %u: install "
+			"the cluster is at feature level %u, but the version on this host supports only level %u; install "
 			"%s, then join again with the same token",
 			level, level_of(request), rule_level_needs(level));
 	} else if (request->survey) {

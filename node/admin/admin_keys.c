@@ -5,12 +5,10 @@
 #include "node/admin/admin_impl.h"
 
 #include "node/log/log.h"
+#include "proto/base/net.h"
 #include "proto/base/text.h"
-#include "proto/cred/keyfile.h"
 
 #include <errno.h>
-#include <inttypes.h>
-#include <netinet/in.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
@@ -44,23 +42,12 @@ static int bind_listener(void *socket, const struct cluster_key *key, int fd)
 
 static int bind_inner(void *door, const struct cluster_key *key, uint16_t *ret_port)
 {
-	struct sockaddr_in address = {
-		.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-	socklen_t bytes = sizeof address;
-	int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	int result;
+	uint16_t port = 0;
+	int fd = net_listen_tcp(INADDR_LOOPBACK, &port, 0, SOMAXCONN);
+	int result = fd < 0 ? fd : bind_listener(door, key, fd);
 
-	if (fd < 0)
-		return -errno;
-	if (bind(fd, (struct sockaddr *)&address, bytes) != 0 || listen(fd, SOMAXCONN) != 0 ||
-		getsockname(fd, (struct sockaddr *)&address, &bytes) != 0) {
-		result = -errno;
-		close(fd);
-		return result;
-	}
-	result = bind_listener(door, key, fd);
 	if (result == 0)
-		*ret_port = ntohs(address.sin_port);
+		*ret_port = port;
 	return result;
 }
 
@@ -225,7 +212,7 @@ void admin_keys_tick(struct admin *admin)
 	if (result == 0 || admin->keys_told_error == result)
 		return;
 	admin->keys_told_error = result;
-	log_error("cannot answer to the new API key: %s", strerror(-result));
+	log_error("cannot accept connections with the new API key: %s", strerror(-result));
 }
 
 /* ---- a new one */
@@ -254,7 +241,7 @@ void admin_on_rotate_key(
 	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, refusal))
 		return;
 	if (rotate->end_old) {
-		admin_propose(admin, client, &end, &request->request_id, "older API keys ended");
+		admin_propose(admin, client, &end, &request->request_id, "older API keys revoked");
 		return;
 	}
 	if (keep_ms > CLUSTER_KEY_KEEP_MAX_MS) {
@@ -271,7 +258,7 @@ void admin_on_rotate_key(
 		admin_reply_unsealed(admin, client, status_of(result), result);
 		return;
 	}
-	snprintf(text, sizeof text, "API key changed, the old one is good for %s more",
+	snprintf(text, sizeof text, "API key changed, the old key is valid for %s more",
 		text_duration_short(keep_ms, keep));
 	admin_propose(admin, client, command, &request->request_id, text);
 	pxe__command__free_unpacked(command, NULL);

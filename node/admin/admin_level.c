@@ -3,6 +3,7 @@
  */
 #include "node/admin/admin_impl.h"
 
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/rule/rule.h"
 
@@ -69,12 +70,10 @@ void admin_level_get(const struct admin *admin, struct admin_level *ret_level)
 /* "pxe2 has 0.1.0, pxe3 is down" */
 static char *members_held(const struct admin_level *level, char *ret_text, size_t text_bytes)
 {
-	ret_text[0] = '\0';
-	for (size_t i = 0; i < level->members_held; i++) {
-		size_t used = strlen(ret_text);
-		snprintf(ret_text + used, text_bytes - used, "%s%s", i == 0 ? "" : ", ",
-			level->held_by[i]);
-	}
+	struct strbuf text = strbuf_over(ret_text, text_bytes);
+
+	for (size_t i = 0; i < level->members_held; i++)
+		strbuf_item(&text, ", ", "%s", level->held_by[i]);
 	return ret_text;
 }
 
@@ -93,15 +92,14 @@ static const char *refuse_raise(
 		return NULL;
 	if (level.members_held > 0) {
 		snprintf(ret_text, text_bytes,
-			"not all nodes know level %u: %s. Install %s there and start them; who is "
-			"gone for good: pxectl node remove NAME --force",
+			"not all nodes support feature level %u: %s. Install %s on them and start them; for a node that is permanently lost: pxectl node remove NAME --force",
 			raise->level, members_held(&level, held, sizeof held),
 			rule_level_needs(raise->level));
 		return ret_text;
 	}
 	if (raise->level > level.state.next) {
 		snprintf(ret_text, text_bytes,
-			"not all nodes know level %u: the highest that they know is %u",
+			"not all nodes support feature level %u: the highest that they all support is %u",
 			raise->level, level.state.next == 0 ? level.state.now : level.state.next);
 		return ret_text;
 	}
@@ -116,8 +114,7 @@ char *admin_level_flaw_text(const struct state_level_flaw *flaw, const struct ad
 
 	if (flaw->level == 0) {
 		snprintf(ret_text, text_bytes,
-			"this node (version %s) does not know %s: pxectl is newer; upgrade this "
-			"node, or ask one that is: pxectl --node NAME",
+			"this node (version %s) does not support %s, because pxectl is newer; upgrade this node, or use a newer one: pxectl --node NAME",
 			PXE_VERSION, flaw->what);
 	} else if (level->members_held > 0 || level->state.next < flaw->level) {
 		members_held(level, held, sizeof held);
@@ -125,10 +122,10 @@ char *admin_level_flaw_text(const struct state_level_flaw *flaw, const struct ad
 			rule_level_needs(flaw->level), held[0] == '\0' ? "" : " (", held,
 			held[0] == '\0' ? "" : ")");
 	} else if (at_ms == 0) {
-		snprintf(ret_text, text_bytes, "%s: pxectl cluster upgrade first", flaw->what);
+		snprintf(ret_text, text_bytes, "%s: run pxectl cluster upgrade first", flaw->what);
 	} else {
-		snprintf(ret_text, text_bytes, "%s: pxectl cluster upgrade first (by itself in %s)",
-			flaw->what,
+		snprintf(ret_text, text_bytes,
+			"%s: run pxectl cluster upgrade first (automatic in %s)", flaw->what,
 			text_duration_short(
 				admin_whole_seconds(at_ms > now_ms ? at_ms - now_ms : 0), wait));
 	}

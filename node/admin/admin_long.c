@@ -8,8 +8,7 @@
 #include <assert.h>
 
 #define LONG_WAITING_MAX 64 /* in a lane: half of ADMIN_PENDING_MAX stays for changes */
-#define LONG_BUSY                                                                                  \
-	"this node is busy with lists of leases or backups for others; run it again in a moment"
+#define LONG_BUSY        "this node is busy with other lease lists or backups; run it again in a moment"
 
 static uv_timer_t *lane_of(struct admin *admin, const struct admin_client *client)
 {

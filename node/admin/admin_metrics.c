@@ -12,19 +12,28 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A value between quotes: backslash, quote and newline are escaped. */
-static void put_quoted(FILE *out, const char *text)
+/* `labels` holds names and values in turn, and ends with NULL. */
+static void put_sample(FILE *out, const char *name, const char *const *labels, uint64_t value)
 {
-	fputc('"', out);
-	for (; *text != '\0'; text++)
-		if (*text == '\\' || *text == '"')
-			fprintf(out, "\\%c", *text);
-		else if (*text == '\n')
-			fputs("\\n", out);
-		else
-			fputc(*text, out);
-	fputc('"', out);
+	fprintf(out, "pxecluster_%s", name);
+	for (size_t i = 0; labels[i] != NULL; i += 2) {
+		fprintf(out, "%c%s=\"", i == 0 ? '{' : ',', labels[i]);
+		for (const char *at = labels[i + 1]; *at != '\0'; at++) {
+			if (*at == '\\' || *at == '"' || *at == '\n')
+				fputc('\\', out);
+			fputc(*at == '\n' ? 'n' : *at, out);
+		}
+		fputc('"', out);
+	}
+	fprintf(out, "} %" PRIu64 "\n", value);
 }
+
+#define LABELS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+/* One of several metrics with the same labels. */
+struct metric {
+	const char *name, *help;
+};
 
 static void put_head(FILE *out, const char *name, const char *type, const char *help)
 {
@@ -39,16 +48,11 @@ static void put_gauge(FILE *out, const char *name, const char *help, uint64_t va
 
 static void put_info(FILE *out, const Pxe__Status *status)
 {
-	put_head(out, "info", "gauge", "Always 1; what answers.");
-	fputs("pxecluster_info{cluster=", out);
-	put_quoted(out, status->cluster);
-	fputs(",node=", out);
-	put_quoted(out, status->node);
-	fputs(",leader=", out);
-	put_quoted(out, status->leader);
-	fputs(",dhcp=", out);
-	put_quoted(out, status->dhcp);
-	fputs(",version=\"" PXE_VERSION "\"} 1\n", out);
+	put_head(out, "info", "gauge", "Always 1; the labels describe the responding node.");
+	put_sample(out, "info",
+		LABELS("cluster", status->cluster, "node", status->node, "leader", status->leader,
+			"dhcp", status->dhcp, "version", PXE_VERSION),
+		1);
 }
 
 static const Pxe__NodeStatus *self_of(const Pxe__Status *status)
@@ -65,21 +69,21 @@ static void put_cluster(FILE *out, const Pxe__Status *status)
 
 	for (size_t i = 0; i < status->n_foreign; i++)
 		unexpected += !status->foreign[i]->expected;
-	put_gauge(out, "quorum", "1: a majority of the voters is in contact.",
+	put_gauge(out, "quorum", "1 if the cluster has a quorum.",
 		strcmp(status->health, "healthy") == 0 || strcmp(status->health, "degraded") == 0);
-	put_gauge(out, "voters", "Nodes that vote.", status->voters);
-	put_gauge(out, "voters_up", "Of those, the ones that are heard.", status->voters_up);
-	put_gauge(out, "raft_term", "Term of the log.", status->term);
-	put_gauge(
-		out, "raft_applied", "Last log entry that this node has applied.", status->applied);
+	put_gauge(out, "voters", "Voting nodes.", status->voters);
+	put_gauge(out, "voters_up", "Voting nodes that are reachable.", status->voters_up);
+	put_gauge(out, "raft_term", "Current Raft term.", status->term);
+	put_gauge(out, "raft_applied",
+		"Index of the last Raft log entry that this node has applied.", status->applied);
 	put_gauge(out, "revision", "Number of the last change.", status->revision);
-	put_gauge(out, "state_level", "What all nodes do, whatever their version.", status->level);
-	put_gauge(out, "warnings", "What 'pxectl status' says to look after.", status->n_warnings);
+	put_gauge(out, "state_level", "Feature level of the cluster.", status->level);
+	put_gauge(out, "warnings", "Warnings shown by 'pxectl status'.", status->n_warnings);
 	put_gauge(out, "leases", "Addresses that are not free.", status->leases);
-	put_gauge(out, "merge_conflicts", "Addresses that were leased twice; never other than 0.",
+	put_gauge(out, "merge_conflicts", "Addresses that were leased twice; should always be 0.",
 		status->merge_conflicts);
-	put_gauge(out, "foreign_dhcp_servers",
-		"Other DHCP servers on the segment that should not be there.", unexpected);
+	put_gauge(
+		out, "foreign_dhcp_servers", "Unexpected DHCP servers on the segment.", unexpected);
 	put_head(out, "as_of_seconds", "gauge", "Cluster time of these values, since 1970.");
 	fprintf(out, "pxecluster_as_of_seconds %" PRIu64 ".%03u\n", status->cluster_ms / 1000,
 		(unsigned)(status->cluster_ms % 1000));
@@ -97,71 +101,56 @@ static void put_self(FILE *out, const Pxe__Status *status)
 		fprintf(out, "pxecluster_raft_role{role=\"%s\"} %d\n", roles[i],
 			strcmp(roles[i], self->raft_role) == 0);
 	}
-	put_gauge(out, "isolated", "1: no quorum, the node serves by itself.",
+	put_gauge(out, "isolated", "1 if this node is serving without a quorum.",
 		self->isolated ? 1 : 0);
-	put_gauge(out, "reserve_addresses", "Addresses of its own for times without the quorum.",
+	put_gauge(out, "reserve_addresses", "Addresses in this node's fallback pool.",
 		self->reserve_held);
-	put_gauge(out, "reserve_free_addresses", "Of those, the ones that it could lease now.",
+	put_gauge(out, "reserve_free_addresses", "Fallback addresses that this node can lease now.",
 		self->reserve_free);
-	put_gauge(out, "journal_entries", "Leases given alone that are not merged yet.",
+	put_gauge(out, "journal_entries", "Leases granted while isolated that are not merged yet.",
 		self->journal);
-	put_gauge(out, "dhcp_answers_per_second", "In the last full second.", self->dhcp_per_s);
-	put_gauge(out, "disk_free_bytes", "Where the state is kept.", self->free_bytes);
+	put_gauge(out, "dhcp_answers_per_second", "DHCP replies sent in the last full second.",
+		self->dhcp_per_s);
+	put_gauge(out, "disk_free_bytes", "Free space in the data directory.", self->free_bytes);
 }
 
-/* One value of each node. */
-static void put_nodes(FILE *out, const Pxe__Status *status, const char *name, const char *help,
-	uint64_t (*value_of)(const Pxe__NodeStatus *node))
+static void put_nodes(FILE *out, const Pxe__Status *status)
 {
-	put_head(out, name, "gauge", help);
-	for (size_t i = 0; i < status->n_nodes; i++) {
-		fprintf(out, "pxecluster_%s{node=", name);
-		put_quoted(out, status->nodes[i]->name);
-		fprintf(out, "} %" PRIu64 "\n", value_of(status->nodes[i]));
+	static const struct metric metrics[] = {
+		{"node_up", "1 if the node is reachable."},
+		{"node_behind", "Raft log entries that the node has not applied."},
+		{"node_images_missing", "Images that the node does not have yet."},
+	};
+
+	for (size_t m = 0; m < ARRAY_COUNT(metrics); m++) {
+		put_head(out, metrics[m].name, "gauge", metrics[m].help);
+		for (size_t i = 0; i < status->n_nodes; i++) {
+			const Pxe__NodeStatus *node = status->nodes[i];
+			const uint64_t values[] = {strcmp(node->state, "down") != 0, node->behind,
+				node->images > node->images_held ? node->images - node->images_held
+								 : 0};
+			put_sample(out, metrics[m].name, LABELS("node", node->name), values[m]);
+		}
 	}
 }
 
-static uint64_t is_up(const Pxe__NodeStatus *node)
+static void put_pools(FILE *out, const Pxe__Status *status)
 {
-	return strcmp(node->state, "down") != 0;
-}
+	static const struct metric metrics[] = {
+		{"pool_addresses", "Size of the pool."},
+		{"pool_used_addresses", "Addresses that are leased, offered or in quarantine."},
+		{"pool_reserve_addresses", "Addresses in the nodes' fallback pools."},
+	};
 
-static uint64_t behind_of(const Pxe__NodeStatus *node)
-{
-	return node->behind;
-}
-
-static uint64_t missing_of(const Pxe__NodeStatus *node)
-{
-	return node->images > node->images_held ? node->images - node->images_held : 0;
-}
-
-static void put_pools(FILE *out, const Pxe__Status *status, const char *name, const char *help,
-	uint64_t (*value_of)(const Pxe__PoolStatus *pool))
-{
-	put_head(out, name, "gauge", help);
-	for (size_t i = 0; i < status->n_pools; i++) {
-		fprintf(out, "pxecluster_%s{pool=", name);
-		put_quoted(out, status->pools[i]->name);
-		fputs(",subnet=", out);
-		put_quoted(out, status->pools[i]->subnet);
-		fprintf(out, "} %" PRIu64 "\n", value_of(status->pools[i]));
+	for (size_t m = 0; m < ARRAY_COUNT(metrics); m++) {
+		put_head(out, metrics[m].name, "gauge", metrics[m].help);
+		for (size_t i = 0; i < status->n_pools; i++) {
+			const Pxe__PoolStatus *pool = status->pools[i];
+			const uint64_t values[] = {pool->size, pool->used, pool->reserve};
+			put_sample(out, metrics[m].name,
+				LABELS("pool", pool->name, "subnet", pool->subnet), values[m]);
+		}
 	}
-}
-
-static uint64_t size_of(const Pxe__PoolStatus *pool)
-{
-	return pool->size;
-}
-
-static uint64_t used_of(const Pxe__PoolStatus *pool)
-{
-	return pool->used;
-}
-
-static uint64_t reserve_of(const Pxe__PoolStatus *pool)
-{
-	return pool->reserve;
 }
 
 /* 1 for who says that it has the address: their sum is 1 unless it moves. */
@@ -171,71 +160,51 @@ static void put_service(FILE *out, const Pxe__Status *status)
 
 	if (status->n_service == 0)
 		return;
-	put_head(out, "service_address", "gauge", "1: the node says that it has the address.");
+	put_head(
+		out, "service_address", "gauge", "1 if the node reports that it owns the address.");
 	for (size_t i = 0; i < status->n_service; i++) {
 		const Pxe__ServiceAddress *address = status->service[i];
 		for (size_t j = 0; j < status->n_nodes; j++) {
 			bool held = false;
 			for (size_t k = 0; k < address->n_held_by && !held; k++)
 				held = strcmp(address->held_by[k], status->nodes[j]->name) == 0;
-			fputs("pxecluster_service_address{ip=", out);
-			put_quoted(out, text_ip4_format(msg_ip4_get(address->ip), ip));
-			fputs(",node=", out);
-			put_quoted(out, status->nodes[j]->name);
-			fprintf(out, "} %d\n", held);
+			put_sample(out, "service_address",
+				LABELS("ip", text_ip4_format(msg_ip4_get(address->ip), ip), "node",
+					status->nodes[j]->name),
+				held);
 		}
 	}
 }
 
 /* ---- boots */
 
-static uint64_t begun_of(const struct timeline_count *row)
-{
-	return row->begun;
-}
-
-static uint64_t finished_of(const struct timeline_count *row)
-{
-	return row->finished;
-}
-
-static void put_profiles(FILE *out, const struct timeline_counts *boots, const char *name,
-	const char *help, uint64_t (*value_of)(const struct timeline_count *row))
-{
-	put_head(out, name, "counter", help);
-	for (size_t i = 0; i < boots->count; i++) {
-		fprintf(out, "pxecluster_%s{profile=", name);
-		put_quoted(out, boots->row[i].profile);
-		fprintf(out, "} %" PRIu64 "\n", value_of(&boots->row[i]));
-	}
-}
-
 /* Every node hears of every boot. Zeros, too: a rate needs to see a value before the first failure. */
 static void put_boots(FILE *out, const struct timeline_counts *boots)
 {
-	put_profiles(out, boots, "boots_begun_total",
-		"Boots in the whole cluster, as this node heard of them; do not add up nodes.",
-		begun_of);
-	put_profiles(out, boots, "boots_finished_total",
-		"Of those, the ones whose system came up, or that went on from their own disk.",
-		finished_of);
+	put_head(out, "boots_begun_total", "counter",
+		"Boots started in the whole cluster, as seen by this node; do not sum over nodes.");
+	for (size_t i = 0; i < boots->count; i++)
+		put_sample(out, "boots_begun_total", LABELS("profile", boots->row[i].profile),
+			boots->row[i].begun);
+	put_head(out, "boots_finished_total", "counter",
+		"Boots whose system came up, or that continued from the local disk.");
+	for (size_t i = 0; i < boots->count; i++)
+		put_sample(out, "boots_finished_total", LABELS("profile", boots->row[i].profile),
+			boots->row[i].finished);
 	put_head(out, "boots_failed_total", "counter",
-		"Of those, the ones that failed, stalled or began anew, by how far they came.");
-	for (size_t i = 0; i < boots->count; i++) {
-		for (unsigned rank = 0; rank < TIMELINE_RANKS; rank++) {
-			fputs("pxecluster_boots_failed_total{profile=", out);
-			put_quoted(out, boots->row[i].profile);
-			fputs(",stage=", out);
-			put_quoted(out, timeline_rank_name(rank));
-			fprintf(out, "} %" PRIu64 "\n", boots->row[i].failed[rank]);
-		}
-	}
+		"Boots that failed, stalled or restarted, by the stage they reached.");
+	for (size_t i = 0; i < boots->count; i++)
+		for (unsigned rank = 0; rank < TIMELINE_RANKS; rank++)
+			put_sample(out, "boots_failed_total",
+				LABELS("profile", boots->row[i].profile, "stage",
+					timeline_rank_name(rank)),
+				boots->row[i].failed[rank]);
 }
 
 static void put_installations(FILE *out, const struct admin_installations *installations)
 {
 	put_head(out, "installations", "gauge",
-		"Hosts by the state of their newest one-time installation; do not add up nodes.");
+		"Hosts by the state of their newest one-time installation; do not sum over nodes.");
 	for (unsigned state = PXE__ONCE_STATE__ONCE_ARMED; state <= PXE__ONCE_STATE__ONCE_FAILED;
 		state++) {
 		fprintf(out, "pxecluster_installations{state=\"%s\"} %" PRIu64 "\n",
@@ -296,13 +265,8 @@ char *admin_metrics_format(const Pxe__Status *status, const struct timeline_coun
 	put_info(out, status);
 	put_cluster(out, status);
 	put_self(out, status);
-	put_nodes(out, status, "node_up", "1: the node is heard.", is_up);
-	put_nodes(out, status, "node_behind", "Log entries that it has not applied.", behind_of);
-	put_nodes(out, status, "node_images_missing", "Images that it does not hold yet.",
-		missing_of);
-	put_pools(out, status, "pool_addresses", "Size of the pool.", size_of);
-	put_pools(out, status, "pool_used_addresses", "Leased, offered or resting.", used_of);
-	put_pools(out, status, "pool_reserve_addresses", "In the nodes' reserves.", reserve_of);
+	put_nodes(out, status);
+	put_pools(out, status);
 	put_service(out, status);
 	if (boots != NULL)
 		put_boots(out, boots);

@@ -60,7 +60,7 @@ static void answer(struct admin_pending *pending, const struct replica_view *vie
 		admin_give_list(admin, &pending->client, &pending->list);
 	} else {
 		admin_reply_text(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			"this node lags behind the others; ask another one: pxectl --node NAME");
+			"this node lags behind the others; use another node: pxectl --node NAME");
 	}
 	admin_pending_free(pending);
 }

@@ -31,17 +31,17 @@ void admin_on_step_down(
 	replica_get_view(admin->config.replica, &view);
 	if (!view.is_leader) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NO,
-			"%s does not lead; %s does", name_of(admin, admin->config.self),
+			"%s is not the leader; %s is", name_of(admin, admin->config.self),
 			name_of(admin, view.leader));
 		return;
 	}
 	if (!has_heir(&view)) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NO,
-			"no other voter answers that could lead instead of %s",
+			"no other voter is reachable to take over as leader from %s",
 			name_of(admin, admin->config.self));
 		return;
 	}
-	log_info("hands over leadership, as asked (%s)", client->user);
+	log_info("transferring leadership at the request of %s", client->user);
 	replica_step_down(admin->config.replica);
 	reply.body_case = PXE__ADMIN_REPLY__BODY_DONE;
 	reply.done = &done;

@@ -50,11 +50,12 @@ static int open_login(const struct admin *admin, const Pxe__Host *host,
 	}
 	if (rc == -ENOENT)
 		snprintf(ret_text, ADMIN_TEXT_BYTES,
-			"the nodes have no login for %s: pxectl host power login %s", host->bmc,
-			host->name);
+			"no login is stored for %s; to set one: pxectl host power login %s",
+			host->bmc, host->name);
 	else if (rc != 0)
-		snprintf(ret_text, ADMIN_TEXT_BYTES, "the login for %s cannot be read here: %s",
-			host->bmc, vault_error(rc));
+		snprintf(ret_text, ADMIN_TEXT_BYTES,
+			"the login for %s cannot be read on this node: %s", host->bmc,
+			vault_error(rc));
 	return rc;
 }
 
@@ -103,7 +104,7 @@ static const char *refuse_twin(
 	if (twin.other == NULL)
 		return NULL;
 	snprintf(ret_text, ADMIN_TEXT_BYTES,
-		"%s is the bmc of host %s, too: which of the two machines is it? Set the other's: "
+		"%s is also the BMC of host %s, so the wrong machine might be switched. Correct one of them: "
 		"pxectl host set NAME --bmc redfish://ADDRESS",
 		host->bmc, twin.other->name);
 	return ret_text;
@@ -117,9 +118,9 @@ static const char *refuse(const struct admin *admin, const Pxe__Host *host, Pxe_
 	int rc;
 
 	if (action != STATUS && action != ON && action != OFF && action != CYCLE)
-		return "this node does not know that action; is pxectl newer than the node?";
+		return "this node does not support that action; is pxectl newer than the node?";
 	if (admin->config.power == NULL || admin->config.vault == NULL)
-		return "this node switches no machines";
+		return "power control is not available on this node";
 	if (host->bmc[0] != '\0') {
 		rc = open_login(admin, host, &login, ret_text);
 		sodium_memzero(&login, sizeof login);
@@ -130,9 +131,9 @@ static const char *refuse(const struct admin *admin, const Pxe__Host *host, Pxe_
 	if (action == ON && can_wake(host))
 		return NULL;
 	snprintf(ret_text, ADMIN_TEXT_BYTES,
-		"it has no management controller: pxectl host set %s --bmc redfish://ADDRESS%s",
+		"the host has no BMC; to set one: pxectl host set %s --bmc redfish://ADDRESS%s",
 		host->name,
-		can_wake(host) ? " (without one it can only be switched on, by wake on LAN)" : "");
+		can_wake(host) ? " (without one it can only be switched on, by Wake-on-LAN)" : "");
 	return ret_text;
 }
 
@@ -209,10 +210,10 @@ static void fail_unsure(struct admin_pending *pending, const char *why)
 	const char *done = done_words[pending->power.action];
 	char text[2 * ADMIN_TEXT_BYTES];
 
-	snprintf(text, sizeof text, "was perhaps %s: %.500s", done, why);
+	snprintf(text, sizeof text, "may have been %s: %.500s", done, why);
 	tell(pending, text);
 	snprintf(text, sizeof text,
-		"%.480s; it was perhaps %s all the same: see pxectl host power status %s", why,
+		"%.480s; the machine may have been %s anyway: see pxectl host power status %s", why,
 		done, pending->text);
 	conclude(pending, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME, text);
 }
@@ -229,7 +230,7 @@ static void succeed(struct admin_pending *pending, const struct power_outcome *o
 	if (outcome->changed)
 		tell(pending, text);
 	else if (action != STATUS)
-		text = action == OFF ? "is off already" : "is on already";
+		text = action == OFF ? "is already off" : "is already on";
 	conclude(pending, PXE__ADMIN_STATUS__ADMIN_OK, text);
 }
 
@@ -239,7 +240,7 @@ static void on_done(void *ctx, const struct power_outcome *outcome, const struct
 	char text[2 * ADMIN_TEXT_BYTES];
 
 	snprintf(text, sizeof text, "%s: %s%s%s", login->bmc, outcome->error,
-		outcome->is_login_old ? "; if that was changed: pxectl host power login " : "",
+		outcome->is_login_old ? "; if the login has changed: pxectl host power login " : "",
 		outcome->is_login_old ? pending->text : "");
 	if (pending->admin == NULL)
 		admin_pending_free(pending);
@@ -263,14 +264,13 @@ static void wake(struct admin_pending *pending, const Pxe__Host *host)
 		if (host->mac[i].len == 6)
 			rc = wake_send(pending->admin->config.interface, host->mac[i].data);
 	if (rc == 0) {
-		tell(pending, "called by wake on LAN");
+		tell(pending, "Wake-on-LAN sent");
 		pending->power_result.changed = true;
 		conclude(pending, PXE__ADMIN_STATUS__ADMIN_OK,
-			pending->power.pxe
-				? "called by wake on LAN; its firmware says what it boots"
-				: "called by wake on LAN");
+			pending->power.pxe ? "Wake-on-LAN sent; its firmware decides what it boots"
+					   : "Wake-on-LAN sent");
 	} else {
-		snprintf(text, sizeof text, "wake on LAN cannot be sent: %s", strerror(-rc));
+		snprintf(text, sizeof text, "cannot send Wake-on-LAN: %s", strerror(-rc));
 		fail(pending, text);
 	}
 }
@@ -310,9 +310,10 @@ static void start(struct admin_pending *pending)
 	if (rc == 0) {
 		rc = power_start(admin->config.power, &wish, on_done, pending);
 		snprintf(text, sizeof text,
-			rc == -EBUSY ? "this node switches %d machines already: run it again in a "
-				       "moment"
-				     : "this node can switch no machine now",
+			rc == -EBUSY
+				? "this node is already switching %d machines; run it again in a "
+				  "moment"
+				: "this node cannot switch machines at the moment",
 			POWER_JOBS_MAX);
 	}
 	sodium_memzero(&wish, sizeof wish);
@@ -329,7 +330,7 @@ static void on_decided(void *ctx, enum replica_outcome outcome, const struct mod
 		admin_pending_free(pending);
 	} else if (outcome != REPLICA_APPLIED) {
 		admin_reply_text(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
-			"no answer from a majority: nothing was switched; run it again");
+			"a majority of the nodes did not respond, so nothing was switched; run it again");
 		admin_pending_free(pending);
 	} else if (admin_status_of_verdict(result->verdict) != PXE__ADMIN_STATUS__ADMIN_OK) {
 		admin_reply_text(admin, &pending->client, admin_status_of_verdict(result->verdict),
@@ -393,7 +394,7 @@ static bool admit(
 
 	if (host == NULL)
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
-			"there is no such host: pxectl host list");
+			"there is no such host; see pxectl host list");
 	else if (refusal != NULL && lacks_data_key(admin, host))
 		admin_reply_unsealed(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, -EAGAIN);
 	else if (refusal != NULL)
@@ -414,7 +415,7 @@ void admin_on_power(
 
 	if (!read_goal(query, &goal)) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
-			"boot_mode is uefi or bios, and requires pxe");
+			"boot_mode must be uefi or bios, and requires pxe");
 		return;
 	}
 	if (!is_retry && !admit(admin, client, query))

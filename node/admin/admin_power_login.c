@@ -11,8 +11,7 @@
 #include <string.h>
 
 #define OTHER_KEY                                                                                  \
-	"the login is good, and kept; but the controller's key is not the one of before: if "      \
-	"nobody renewed its certificate, find out who answers there, and change the password"
+	"login verified and stored, but the BMC's key has changed. Unless its certificate was renewed, find out which device has that address, and change the password"
 
 static bool is_text(const char *text, size_t size)
 {
@@ -31,16 +30,16 @@ static const char *refuse(
 	const struct admin *admin, const Pxe__Host *host, const Pxe__PowerLogin *login)
 {
 	if (admin->config.power == NULL || admin->config.vault == NULL)
-		return "this node switches no machines";
+		return "power control is not available on this node";
 	if (!state_level_is(admin_model(admin), STATE_LEVEL_VAULT))
 		return vault_error(-EOPNOTSUPP);
 	if (login->user[0] != '\0' && host->bmc[0] == '\0')
-		return "it has no management controller: pxectl host set NAME --bmc "
+		return "the host has no BMC; to set one: pxectl host set NAME --bmc "
 		       "redfish://ADDRESS";
 	if (login->user[0] == '-' || !is_text(login->user, sizeof((struct power_login *)0)->user))
-		return "a user's name has at most 127 bytes, no control characters, and no '-' first";
+		return "the user name must have at most 127 bytes, no control characters and no leading '-'";
 	if (!is_text(login->password, sizeof((struct power_login *)0)->password))
-		return "a password has at most 255 bytes and no control characters";
+		return "the password must have at most 255 bytes and no control characters";
 	return NULL;
 }
 
@@ -54,7 +53,7 @@ static void on_kept(void *ctx, enum replica_outcome outcome, const struct model_
 
 	if (admin != NULL && outcome != REPLICA_APPLIED) {
 		admin_reply_text(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
-			"no answer from a majority: whether the login was kept is not known; run it "
+			"a majority of the nodes did not respond, so the login may or may not be stored; run it "
 			"again");
 	} else if (admin != NULL &&
 		   admin_status_of_verdict(result->verdict) != PXE__ADMIN_STATUS__ADMIN_OK) {
@@ -66,7 +65,7 @@ static void on_kept(void *ctx, enum replica_outcome outcome, const struct model_
 		report.state = (Pxe__PowerState)pending->number;
 		report.text = (char *)(uintptr_t)(pending->is_other_key /* only read */
 							  ? OTHER_KEY
-							  : "the login is good, and kept");
+							  : "login verified and stored");
 		report.server_key = pin;
 		report.at_ms = replica_now_ms(admin->config.replica);
 		admin_reply_body(admin, &pending->client, &report.base);
@@ -95,7 +94,7 @@ static void keep(struct admin_pending *pending, const struct power_login *login)
 		return;
 	}
 	proposed = *command;
-	snprintf(what, sizeof what, "login for the power of host %.63s set", pending->text);
+	snprintf(what, sizeof what, "BMC login of host %.63s set", pending->text);
 	admin_audit(admin, &pending->client, what, &proposed, &asked);
 	outcome = replica_propose(
 		admin->config.replica, &proposed, ADMIN_PROPOSE_MS, on_kept, pending);
@@ -139,7 +138,7 @@ static void on_tried(
 	}
 	if (pending->admin != NULL)
 		admin_reply_text(pending->admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			"%s: %s; the login was not kept", login->bmc, outcome->error);
+			"%s: %s; the login was not stored", login->bmc, outcome->error);
 	admin_pending_free(pending);
 }
 
@@ -168,7 +167,7 @@ static void try_login(struct admin *admin, const struct admin_client *client, co
 	snprintf(wish.login.password, sizeof wish.login.password, "%s", login->password);
 	if (power_start(admin->config.power, &wish, on_tried, pending) != 0) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			"this node asks %d management controllers already: run it again in a "
+			"this node is already querying %d BMCs; run it again in a "
 			"moment",
 			POWER_JOBS_MAX);
 		admin_pending_free(pending);
@@ -187,7 +186,7 @@ static void remove_login(struct admin *admin, const struct admin_client *client,
 	removal.name = name;
 	command.op_case = PXE__COMMAND__OP_SECRET_REMOVE;
 	command.secret_remove = &removal;
-	snprintf(what, sizeof what, "login for the power of host %.63s removed", host->name);
+	snprintf(what, sizeof what, "BMC login of host %.63s removed", host->name);
 	admin_propose(admin, client, &command, &request->request_id, what);
 }
 
@@ -200,7 +199,7 @@ void admin_on_power_login(
 
 	if (host == NULL)
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
-			"there is no such host: pxectl host list");
+			"there is no such host; see pxectl host list");
 	else if (refusal != NULL)
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s", refusal);
 	else if (login->user[0] == '\0')

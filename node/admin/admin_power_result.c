@@ -133,7 +133,7 @@ static bool answer_retry(struct admin_pending *pending)
 		return false;
 	else
 		admin_reply_text(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
-			"this request came before and is not repeated, but its result is unknown: "
+			"this request was received before and is not repeated, but its result is unknown: "
 			"see pxectl host power status %s; to switch again, send a new request",
 			pending->text);
 	return true;

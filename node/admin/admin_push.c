@@ -8,6 +8,8 @@
 #include "node/admin/admin_impl.h"
 
 #include "node/images/intake.h"
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -43,12 +45,10 @@ static bool refuse(struct admin *admin, const struct admin_client *client, const
 	if (why == NULL &&
 		(admin->config.intake == NULL ||
 			(self != NULL && self->role == PXE__MEMBER_ROLE__MEMBER_WITNESS))) {
-		why = "this node takes no images (it is a witness); ask another: pxectl --node "
+		why = "this node is a witness and does not accept images; use another node: pxectl --node "
 		      "NAME image push";
 	}
-	if (why != NULL)
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s", why);
-	return why != NULL;
+	return admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, why);
 }
 
 static void reply_error(
@@ -74,12 +74,12 @@ static void on_listed(void *ctx, int error, const char *message, const uint8_t (
 	if (admin != NULL && error != 0) {
 		reply_error(admin, &pending->client, error, message);
 	} else if (admin != NULL) {
-		list.sha256 = calloc(missing_count + 1, sizeof *list.sha256);
-		for (size_t i = 0; list.sha256 != NULL && i < missing_count; i++) {
+		list.sha256 = mem_calloc(missing_count + 1, sizeof *list.sha256);
+		for (size_t i = 0; i < missing_count; i++) {
 			list.sha256[i] =
 				(ProtobufCBinaryData){32, (uint8_t *)(uintptr_t)missing[i]};
 		}
-		list.n_sha256 = list.sha256 == NULL ? 0 : missing_count;
+		list.n_sha256 = missing_count;
 		list.list_next = next;
 		admin_reply_body(admin, &pending->client, &list.base);
 		free(list.sha256);
@@ -177,11 +177,11 @@ void admin_on_push_files(
 	const char *why = NULL;
 
 	if (push->n_files == 0 || push->n_files > INTAKE_FILES_MAX)
-		why = "the request names no files, or too many at once";
+		why = "the request names no files, or too many";
 	for (size_t i = 0; why == NULL && i < push->n_files; i++) {
 		const Pxe__PushData *file = push->files[i];
 		if (file->sha256.len != 32 || file->offset != 0 || !file->last) {
-			why = "a file of the request is not whole";
+			why = "a file in the request is incomplete";
 			break;
 		}
 		files[i] = (struct blob_small){.data = file->data.data, .bytes = file->data.len};
@@ -310,17 +310,14 @@ static bool is_in_vain(const struct admin_pending *pending, const Pxe__ImageVers
 static void refuse_for_room(
 	struct admin *admin, const struct admin_pending *pending, const Pxe__ImageVersion *version)
 {
-	char *no_room[MODEL_MEMBERS_MAX], text[400] = "";
+	char *no_room[MODEL_MEMBERS_MAX], text[400];
+	struct strbuf list = strbuf_over(text, sizeof text);
 	size_t count = names_of(admin, version->no_room, version->n_no_room, no_room);
 
-	for (size_t i = 0; i < count; i++) {
-		size_t used = strlen(text);
-		snprintf(text + used, sizeof text - used, "%s%s", i > 0 ? ", " : "", no_room[i]);
-	}
+	for (size_t i = 0; i < count; i++)
+		strbuf_item(&list, ", ", "%s", no_room[i]);
 	admin_reply_text(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-		"image %s is not published: more than half of the nodes must hold it, and there is "
-		"no room for it on %s. Free space there, or remove versions (pxectl image gc): it "
-		"is published by itself then",
+		"image %s is not published: more than half of the nodes must store it, and there is not enough disk space on %s. Free space there, or remove old versions (pxectl image gc); it is then published automatically",
 		pending->text, text);
 }
 
@@ -345,7 +342,7 @@ static bool follow(struct admin *admin, struct admin_pending *pending, uint64_t 
 
 	if (version == NULL) {
 		admin_reply_text(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_CONFLICT,
-			"this version of image %s was removed or replaced while it was copied",
+			"this version of image %s was removed or replaced while it was being copied",
 			pending->text);
 		return true;
 	}

@@ -1,5 +1,7 @@
 #include "node/admin/admin_impl.h"
 
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/msg/msg_ip4.h"
 #include "store/model/levels.h"
 
@@ -165,20 +167,13 @@ static int compare(const void *a, const void *b)
 
 struct admin_readers *admin_readers_new(const struct admin *admin)
 {
-	struct made *made = calloc(1, sizeof *made);
+	struct made *made = mem_calloc(1, sizeof *made);
 
-	if (made == NULL)
-		return NULL;
 	made->admin = admin;
 	made->now = readers_now(admin, &made->now_count);
-	if (made->now != NULL)
-		qsort(made->now, made->now_count, sizeof *made->now, compare_ids);
-	made->entries = calloc(made->now_count + 1, sizeof *made->entries);
-	made->readers.list = calloc(made->now_count + 1, sizeof *made->readers.list);
-	if (made->entries == NULL || made->readers.list == NULL) {
-		admin_readers_free(&made->readers);
-		return NULL;
-	}
+	ARRAY_SORT(made->now, made->now_count, compare_ids);
+	made->entries = mem_calloc(made->now_count + 1, sizeof *made->entries);
+	made->readers.list = mem_calloc(made->now_count + 1, sizeof *made->readers.list);
 	model_each(admin_model(admin), PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, add_version, made);
 	qsort(made->readers.list, made->readers.count, sizeof made->readers.list[0], compare);
 	return &made->readers;

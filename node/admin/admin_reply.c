@@ -172,8 +172,7 @@ bool admin_is_reading(struct admin *admin, const struct admin_client *client)
 		return false;
 	}
 	admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-		"%s of this node's answers to you are still on the way: run it again when your "
-		"other commands are done",
+		"%s of earlier replies to your key are still unread; retry when your other commands have finished",
 		text_size_format(unread, size));
 	return false;
 }
@@ -189,7 +188,7 @@ struct admin_pending *admin_pending_new(
 	if (pending == NULL) {
 		if (client->door->kind != ADMIN_DOOR_JOIN) {
 			admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-				"this node has %zu requests open already; run it again in a moment",
+				"this node already has %zu pending requests; run it again in a moment",
 				admin->pending_count);
 		}
 		return NULL;

@@ -80,7 +80,7 @@ void admin_on_request(
 			admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED, "%s", refusal);
 	} else if (is_pattern_too_long(request)) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
-			"a pattern of names has at most %d characters, and %d of them are *",
+			"the name pattern is too long: at most %d characters are allowed, including at most %d *",
 			ADMIN_PATTERN_MAX, ADMIN_PATTERN_STARS);
 	} else if (admin_is_reading(admin, client)) {
 		dispatch(admin, client, request);

@@ -174,7 +174,8 @@ const char *admin_right_text(enum admin_right needed)
 const char *admin_right_refusal(const char *name, Pxe__KeyRole role, enum admin_right needed,
 	char *ret_text, size_t text_bytes)
 {
-	snprintf(ret_text, text_bytes, "%s is %s here, and this needs %s: pxectl key show %s", name,
+	snprintf(ret_text, text_bytes,
+		"%s is %s, but this request requires %s; see pxectl key show %s", name,
 		role_text(role), admin_right_text(needed), name);
 	return ret_text;
 }

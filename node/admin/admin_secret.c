@@ -5,6 +5,7 @@
 #include "node/admin/admin_values.h"
 
 #include "proto/base/array.h"
+#include "proto/base/strbuf.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -84,17 +85,15 @@ static bool is_secret(const char *text, size_t bytes)
 /* Kernel arguments word by word. A secret in quotes, or in the next word, hides all that follows. */
 static void hide_arguments(const char *args, char ret_text[ADMIN_VALUE_BYTES])
 {
-	size_t used = 0;
+	struct strbuf text = strbuf_over(ret_text, ADMIN_VALUE_BYTES);
 
-	ret_text[0] = '\0';
-	for (const char *at = args; *at != '\0' && used < ADMIN_VALUE_BYTES;) {
+	for (const char *at = args; *at != '\0' && !text.overflowed;) {
 		size_t bytes = strcspn(at, " "), name = strcspn(at, "=: ");
 		bool hides = is_secret(at, bytes);
 		bool has_name = at[name] == '=' && !has_secret_form(at, name);
 		size_t shown = !hides ? bytes : has_name ? name + 1 : 0;
 
-		used += (size_t)snprintf(ret_text + used, ADMIN_VALUE_BYTES - used, "%s%.*s%s",
-			used > 0 ? " " : "", (int)shown, at, hides ? ADMIN_SECRET : "");
+		strbuf_item(&text, " ", "%.*s%s", (int)shown, at, hides ? ADMIN_SECRET : "");
 		if (hides && (shown == 0 || strcspn(at, "\"'") < bytes))
 			return;
 		at += bytes + strspn(at + bytes, " ");

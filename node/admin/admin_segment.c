@@ -69,15 +69,15 @@ static void describe_split(const struct model *model, const Pxe__Member *member,
 {
 	const char *effect = "Machines may not reach the service addresses";
 	const char *remedy = "Check cables, VLANs and `interface` in node.yaml, or remove the node "
-			     "that is in the wrong place; a witness may be anywhere";
+			     "that is on the wrong segment; a witness may be anywhere";
 
 	if (!has_service_addresses(model)) {
 		effect = "This works only if relays forward requests to both";
 		remedy = "The cluster cannot use service addresses";
 	} else if (admin_segment_is_off(model, status)) {
-		effect = "It holds no service address and takes no clients";
+		effect = "It owns no service address and serves no clients";
 	} else if (status->barred_slots != 0) {
-		effect = "It holds only the service addresses of its own segment";
+		effect = "It owns only the service addresses of its own segment";
 	}
 	snprintf(ret_text, ADMIN_SEGMENT_BYTES,
 		"%.63s is not on the segment of %.63s: ARP does not pass between their boot "

@@ -1,6 +1,8 @@
 /* The listeners: their sockets and who may connect; opening and closing the admin server. */
 #include "node/admin/admin_impl.h"
 
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "proto/cred/keyfile.h"
 
 #include <assert.h>
@@ -146,11 +148,10 @@ static int open_ipc(struct admin *admin, const char *path, char *ret_error, size
 	char endpoint[128];
 	int result;
 
-	if (strlen(path) >= sizeof admin->socket_path) {
-		snprintf(ret_error, error_bytes, "%s: a socket's path has at most %zu bytes", path,
+	if (strlen(path) >= sizeof admin->socket_path)
+		return error_set(-ENAMETOOLONG, ret_error, error_bytes,
+			"%s: the socket path is longer than %zu bytes", path,
 			sizeof admin->socket_path - 1);
-		return -ENAMETOOLONG;
-	}
 	snprintf(admin->socket_path, sizeof admin->socket_path, "%s", path);
 	/* Left by a daemon that was killed; a running one holds the data directory's lock. */
 	unlink(path);
@@ -234,9 +235,7 @@ int admin_open(const struct admin_config *config, struct admin **ret_admin, char
 		config->events != NULL);
 	assert(ret_admin != NULL && ret_error != NULL && error_bytes > 0);
 	ret_error[0] = '\0';
-	admin = calloc(1, sizeof *admin);
-	if (admin == NULL)
-		return -ENOMEM;
+	admin = mem_calloc(1, sizeof *admin);
 	admin->config = *config;
 	admin->doors[ADMIN_DOOR_WEB] = (struct admin_door){.admin = admin, .kind = ADMIN_DOOR_WEB};
 	uv_timer_init(config->loop, &admin->timer);
@@ -258,12 +257,6 @@ int admin_open(const struct admin_config *config, struct admin **ret_admin, char
 	}
 	admin_close(admin);
 	return result;
-}
-
-void admin_get_stats(const struct admin *admin, struct admin_stats *ret_stats)
-{
-	assert(admin != NULL && ret_stats != NULL);
-	*ret_stats = admin->stats;
 }
 
 static void on_timer_closed(uv_handle_t *handle)

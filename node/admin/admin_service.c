@@ -2,12 +2,11 @@
  * what is wrong. What the members say is 100 ms old; while an address moves nothing is wrong. */
 #include "node/admin/admin_impl.h"
 
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 
 #include <assert.h>
-#include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 
 #define SERVICE_LATE_MS 5000u /* longer than any take-over between nodes that live */
 
@@ -19,24 +18,6 @@ static const struct replica_member_view *view_of(const struct replica_view *view
 	return NULL;
 }
 
-static void append(char *text, size_t text_bytes, const char *format, ...)
-	__attribute__((format(printf, 3, 4)));
-
-/* Behind what is there, with a comma. */
-static void append(char *text, size_t text_bytes, const char *format, ...)
-{
-	size_t used = strlen(text);
-	va_list args;
-
-	if (used > 0 && used + 2 < text_bytes) {
-		memcpy(text + used, ", ", 3);
-		used += 2;
-	}
-	va_start(args, format);
-	vsnprintf(text + used, text_bytes - used, format, args);
-	va_end(args);
-}
-
 /* ---- what is wrong */
 
 static const char *why_not(const struct replica_member_view *member, const Pxe__Member *record,
@@ -45,12 +26,13 @@ static const char *why_not(const struct replica_member_view *member, const Pxe__
 	if (member == NULL || !member->live)
 		return "is down";
 	if (record->removing)
-		return "leaves";
+		return "is being removed";
 	if (member->status.stopping)
-		return "stops";
+		return "is stopping";
 	if ((member->status.barred_slots & 1u << place->slot) != 0)
 		return "is on another segment";
-	return member->status.can_hold ? "is about to take it" : "cannot hold any, see its log";
+	return member->status.can_hold ? "is about to take it over"
+				       : "cannot own one (see its log)";
 }
 
 static void tell_nobody(const struct model *model, const struct replica_view *view,
@@ -58,15 +40,17 @@ static void tell_nobody(const struct model *model, const struct replica_view *vi
 {
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
 	size_t count = model_members(model, members, MODEL_MEMBERS_MAX);
-	char why[240] = "";
+	char why[240];
+	struct strbuf list = strbuf_over(why, sizeof why);
 
 	for (size_t i = 0; i < count; i++) {
 		if (members[i]->role == PXE__MEMBER_ROLE__MEMBER_FULL) {
-			append(why, sizeof why, "%.40s %s", members[i]->name,
+			strbuf_item(&list, ", ", "%.40s %s", members[i]->name,
 				why_not(view_of(view, members[i]->id), members[i], place));
 		}
 	}
-	snprintf(text, text_bytes, "nobody has it: %s", why[0] == '\0' ? "no node serves" : why);
+	snprintf(text, text_bytes, "no node owns it: %s",
+		why[0] == '\0' ? "no node is serving" : why);
 }
 
 static bool holds(const struct replica_member_view *member, const Pxe__Place *place)
@@ -94,8 +78,7 @@ static void judge(const struct model *model, const struct replica_view *view,
 	} else if (holder != NULL && holder->live && !holds(holder, place) &&
 		   age_ms >= SERVICE_LATE_MS) {
 		snprintf(text, 300,
-			"%.60s was to take it %s ago and has not: does another machine answer for "
-			"it? See the log of %.60s",
+			"it was assigned to %.60s %s ago, but is not configured there; another device may be using it. See the log of %.60s",
 			address->holder, text_duration_short(admin_whole_seconds(age_ms), age),
 			address->holder);
 	}

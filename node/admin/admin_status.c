@@ -2,18 +2,16 @@
  * images, and what an operator should look after. */
 #include "node/admin/admin_status_impl.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/msg/msg_settings.h"
 
-#include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define STATUS_BEHIND         1000u /* log entries; a larger lag shows in the state */
-#define STATUS_LEVEL_PROBLEMS 3u    /* a pxectl of this level or above knows Status.problems */
+#define STATUS_LEVEL_PROBLEMS 3u /* a pxectl of this level or above knows Status.problems */
 
 /* ---- images */
 
@@ -56,14 +54,12 @@ static void warn_of_room(struct status *status, unsigned i, const char *name)
 
 	if (peer->images_inodes) {
 		admin_status_warn(status,
-			"image %s is not on %s: its disk can hold no more files (df -i); remove "
-			"some there, or versions: pxectl image gc",
+			"image %s is not on %s: its file system is out of inodes (df -i); remove files there, or old versions: pxectl image gc",
 			status->missing_image[i], name);
 		return;
 	}
 	admin_status_warn(status,
-		"image %s is not on %s: no room, %s needed, %s free for images; free space there, "
-		"or remove versions: pxectl image gc",
+		"image %s is not on %s: not enough disk space, %s needed, %s free for images; free space there, or remove old versions: pxectl image gc",
 		status->missing_image[i], name, text_size_format(peer->images_need, need),
 		text_size_format(peer->images_room, room));
 }
@@ -73,12 +69,11 @@ static void warn_of_lost_images(struct status *status)
 {
 	if (status->lost == 1) {
 		admin_status_warn(status,
-			"image %s is on no node: push it again: pxectl image push %s DIRECTORY",
+			"image %s is not on any node; push it again: pxectl image push %s DIRECTORY",
 			status->lost_image, status->lost_image);
 	} else if (status->lost > 1) {
 		admin_status_warn(status,
-			"%u images, %s among them, are on no node: push them again; pxectl image "
-			"list shows which",
+			"%u images, including %s, are not on any node; push them again. To see which: pxectl image list",
 			status->lost, status->lost_image);
 	}
 }
@@ -99,7 +94,7 @@ static void warn_of_images(struct status *status)
 			admin_status_warn(status, "image %s is not on %s yet%s",
 				status->missing_image[i], member->name, why);
 		} else if (member != NULL && status->missing[i] > 1) {
-			admin_status_warn(status, "%u images, %s among them, are not on %s yet%s",
+			admin_status_warn(status, "%u images, including %s, are not on %s yet%s",
 				status->missing[i], status->missing_image[i], member->name, why);
 		}
 	}
@@ -140,7 +135,7 @@ static char *state_of(const struct replica_member_view *view, const Pxe__Member 
 		return alone;
 	if (!view->voter && !member->standby)
 		return joining;
-	if (node->behind > STATUS_BEHIND)
+	if (node->behind > FINDING_BEHIND)
 		return late;
 	if (member->draining)
 		return draining;
@@ -185,11 +180,8 @@ static void add_node(struct status *status, unsigned i)
 	node->id = view->id;
 	node->name = member->name;
 	node->raft_role = role_of(status, view, member);
-	if (member->serve_ip.len == 4) {
-		const uint8_t *ip = member->serve_ip.data;
-		snprintf(status->addresses[n], TEXT_IP4_BYTES, "%u.%u.%u.%u", ip[0], ip[1], ip[2],
-			ip[3]);
-	}
+	if (member->serve_ip.len == 4)
+		text_ip4_format(msg_ip4_get(member->serve_ip), status->addresses[n]);
 	node->address = status->addresses[n];
 	node->applied = self ? status->view.applied : view->status.applied;
 	/* What others have applied is as old as their last status; nobody is behind the leader. */
@@ -273,20 +265,10 @@ static void add_counters(struct status *status)
 
 static void add_service(struct status *status)
 {
-	struct admin_service *service = &status->service;
-	char ip[TEXT_IP4_BYTES];
-
-	admin_service_fill(
-		admin_model(status->admin), &status->view, status->message.cluster_ms, service);
-	status->message.service = service->list;
-	status->message.n_service = service->count;
-	for (size_t i = 0; i < service->count && !admin_status_is_out(status); i++) {
-		if (service->problem[i][0] != '\0') {
-			admin_status_warn(status, "service address %s: %s",
-				text_ip4_format(msg_ip4_get(service->address[i].ip), ip),
-				service->problem[i]);
-		}
-	}
+	admin_service_fill(admin_model(status->admin), &status->view, status->message.cluster_ms,
+		&status->service);
+	status->message.service = status->service.list;
+	status->message.n_service = status->service.count;
 }
 
 /* ---- the level of the state */
@@ -297,7 +279,7 @@ static void add_level(struct status *status)
 
 	admin_level_get(status->admin, level);
 	status->message.level = level->state.now;
-	if (admin_status_is_out(status))
+	if (finding_is_out(&status->message))
 		return;
 	status->message.level_next = level->state.next;
 	status->message.level_at_ms = level->state.raise_at_ms;
@@ -309,39 +291,8 @@ static void add_level(struct status *status)
 
 static ProtobufCBinaryData address_bytes(uint32_t ip, uint8_t ret_bytes[4])
 {
-	for (unsigned i = 0; i < 4; i++)
-		ret_bytes[i] = (uint8_t)(ip >> (24 - 8 * i));
+	msg_ip4_put(ip, ret_bytes);
 	return (ProtobufCBinaryData){ip == 0 ? 0 : 4, ret_bytes};
-}
-
-static void warn_of_foreign(
-	struct status *status, const struct dhcp4_foreign *heard, uint64_t heard_ms_ago)
-{
-	const Pxe__Settings *settings = model_settings(admin_model(status->admin));
-	bool off = settings == NULL || settings->dhcp == PXE__DHCP_MODE__DHCP_OFF;
-	char ip[TEXT_IP4_BYTES], mac[TEXT_MAC_BYTES] = "", offered[TEXT_IP4_BYTES] = "",
-				 age[TEXT_DURATION_BYTES];
-
-	if (heard->has_mac)
-		text_mac_format(heard->mac, mac);
-	if (heard->offered_ip != 0)
-		text_ip4_format(heard->offered_ip, offered);
-	if (heard->in_our_name) {
-		admin_status_warn(status,
-			"a machine at %s gave %s in this cluster's name %s ago, and is none of its "
-			"nodes: one that was left behind, or a copy of one; stop it",
-			mac, offered[0] == '\0' ? "an answer" : offered,
-			text_duration_short(admin_whole_seconds(heard_ms_ago), age));
-		return;
-	}
-	admin_status_warn(status,
-		"another DHCP server answers on this segment: %s%s%s%s%s, %s ago; %s",
-		text_ip4_format(heard->ip, ip), mac[0] == '\0' ? "" : " at ", mac,
-		offered[0] == '\0' ? "" : ", it gave ", offered,
-		text_duration_short(admin_whole_seconds(heard_ms_ago), age),
-		off ? "leave the addresses to it: pxectl cluster set dhcp=proxy, or stop it and: "
-		      "pxectl cluster set dhcp=on"
-		    : "stop it, or leave the addresses to it: pxectl cluster set dhcp=proxy");
 }
 
 static void add_foreign(struct status *status)
@@ -365,8 +316,6 @@ static void add_foreign(struct status *status)
 		server->answers = heard->answers;
 		server->expected = expected;
 		status->foreign_list[i] = server;
-		if (!expected || heard->in_our_name)
-			warn_of_foreign(status, heard, server->heard_ms);
 	}
 	status->message.foreign = status->foreign_list;
 	status->message.n_foreign = count;
@@ -381,6 +330,9 @@ static void fill_head(struct status *status)
 	static char on[] = "on", off[] = "off", proxy[] = "proxy";
 
 	for (unsigned i = 0; i < status->view.member_count; i++) {
+		if (status->view.member[i].id == status->view.leader)
+			status->message.dns_trouble =
+				settings != NULL && status->view.member[i].status.dns_trouble;
 		status->message.voters += status->view.member[i].voter;
 		status->message.voters_up +=
 			status->view.member[i].voter && status->view.member[i].live;
@@ -449,10 +401,7 @@ static void fill(struct status *status)
 	const struct model *model = admin_model(status->admin);
 
 	replica_get_view(status->admin->config.replica, &status->view);
-	if (status->view.member_count > 0) {
-		qsort(status->view.member, status->view.member_count, sizeof status->view.member[0],
-			compare_members);
-	}
+	ARRAY_SORT(status->view.member, status->view.member_count, compare_members);
 	pxe__status__init(&status->message);
 	status->message.nodes = status->node_list;
 	status->message.pools = status->pool_list;
@@ -460,27 +409,23 @@ static void fill(struct status *status)
 	status->message.warnings = status->warning_list;
 	status->message.problems = status->problem_list;
 	fill_head(status);
-	admin_status_warn_of_settings(status, model_settings(model));
 	add_pools(status);
-	if (status->message.n_pools == 0 && model_settings(model) != NULL &&
-		model_settings(model)->dhcp == PXE__DHCP_MODE__DHCP_ON) {
-		admin_status_warn(status, "no pool: unknown machines get no address; add: "
-					  "pxectl subnet add, pxectl pool add");
-	}
 	model_each(model, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, count_version, status);
-	warn_of_lost_images(status);
-	warn_of_images(status);
 	for (unsigned i = 0; i < status->view.member_count; i++)
 		add_node(status, i);
-	admin_status_find_problems(status);
-	admin_status_warn_of_nodes(status);
 	add_service(status);
+	status->message.health = health_of(status);
 	add_level(status);
 	add_foreign(status);
 	admin_readers_fill(status->admin, &status->message);
 	add_counters(status);
-	admin_status_warn_of_http(status);
-	status->message.health = health_of(status);
+
+	admin_status_warn_of_settings(status, model_settings(model));
+	admin_status_find_problems(status);
+	admin_status_add_findings(status);
+	warn_of_lost_images(status);
+	warn_of_images(status);
+	admin_status_warn_of_nodes(status);
 	status->message.ready = status->message.health == healthy;
 	if (status->message.ready && status->message.n_problems > 0)
 		status->message.health = degraded;

@@ -46,10 +46,9 @@ void admin_status_problem(struct status *status, const char *kind, const char *f
 	__attribute__((format(printf, 3, 4)));
 /* Call it after the nodes and pools are filled in. */
 void admin_status_find_problems(struct status *status);
-/* What the node knows of the others is old, and nothing to look after. */
-bool admin_status_is_out(const struct status *status);
+/* Call it when the message is complete apart from its warnings and problems. */
+void admin_status_add_findings(struct status *status);
 void admin_status_warn_of_settings(struct status *status, const Pxe__Settings *settings);
 void admin_status_warn_of_nodes(struct status *status);
-void admin_status_warn_of_http(struct status *status);
 
 #endif

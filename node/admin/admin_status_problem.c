@@ -7,9 +7,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* Not every change that matters raises the revision: a one-shot boot does not, for example. */
+/* Not every change that matters raises the revision: a one-time boot does not, for example. */
 #define PROBLEM_BOOT_CACHE_MS 5000u
-#define PROBLEM_POOL_FULL     90u /* per cent */
 
 /* ---- profiles */
 
@@ -115,28 +114,6 @@ static bool is_link_full(const struct status *status, const Pxe__PoolStatus *poo
 	return true;
 }
 
-static void find_in_pools(struct status *status)
-{
-	for (size_t i = 0; i < status->message.n_pools; i++) {
-		const Pxe__PoolStatus *pool = &status->pools[i];
-		bool full = pool->used >= pool->size;
-
-		if (pool->size == 0 || pool->used * 100 < pool->size * PROBLEM_POOL_FULL)
-			continue;
-		if (full && is_link_full(status, pool)) {
-			admin_status_problem(status, "pool",
-				"pool %s is full: %" PRIu64 " of %" PRIu64
-				" used, so new machines get no address; add one: pxectl pool add",
-				pool->name, pool->used, pool->size);
-		} else {
-			admin_status_warn(status,
-				"pool %s is %s: %" PRIu64 " of %" PRIu64
-				" used; add one: pxectl pool add",
-				pool->name, full ? "full" : "nearly full", pool->used, pool->size);
-		}
-	}
-}
-
 /* After a recovery or a restore, new machines get addresses only from the nodes' fallback pools. */
 static void find_in_recovery(struct status *status)
 {
@@ -160,8 +137,7 @@ static void find_in_recovery(struct status *status)
 			left);
 	} else {
 		admin_status_warn(status,
-			"some leases may be unknown here: for %s more, new machines wait or "
-			"get one of a node's own addresses; if all machines are off: pxectl "
+			"leases from before the restore or recovery may be unknown: for %s more, new machines wait or get a fallback address; if all machines are off: pxectl "
 			"cluster known",
 			left);
 	}
@@ -169,11 +145,45 @@ static void find_in_recovery(struct status *status)
 
 void admin_status_find_problems(struct status *status)
 {
-	if (admin_status_is_out(status))
+	if (finding_is_out(&status->message))
 		return;
 	find_in_segments(status);
 	find_in_disks(status);
 	find_in_recovery(status);
 	find_in_profiles(status);
-	find_in_pools(status);
+}
+
+/* ---- proto/finding */
+
+static bool is_short_of_room(const struct replica_view *view, uint64_t id)
+{
+	for (unsigned i = 0; i < view->member_count; i++)
+		if (view->member[i].id == id)
+			return view->member[i].live && view->member[i].status.short_of_room;
+	return false;
+}
+
+void admin_status_add_findings(struct status *status)
+{
+	bool short_of_room[MODEL_MEMBERS_MAX], link_full[STATUS_POOLS_MAX],
+		impostor[DHCP4_WATCH_SERVERS];
+	const struct finding_facts facts = {
+		model_mclt_ms(admin_model(status->admin)), short_of_room, link_full, impostor};
+	struct findings list = {.count = 0};
+
+	for (size_t i = 0; i < status->message.n_nodes; i++)
+		short_of_room[i] = is_short_of_room(&status->view, status->nodes[i].id);
+	for (size_t i = 0; i < status->message.n_pools; i++)
+		link_full[i] = status->pools[i].used >= status->pools[i].size &&
+			       is_link_full(status, &status->pools[i]);
+	for (size_t i = 0; i < status->message.n_foreign; i++)
+		impostor[i] = status->heard[i].in_our_name;
+	finding_list(&status->message, FOR_STATUS, &facts, &list);
+	for (size_t i = 0; i < list.count; i++)
+		if (list.item[i].problem_kind != NULL)
+			admin_status_problem(
+				status, list.item[i].problem_kind, "%s", list.item[i].text);
+		else
+			admin_status_warn(status, "%s", list.item[i].text);
+	finding_clear(&list);
 }

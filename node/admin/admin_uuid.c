@@ -23,8 +23,7 @@ static bool look_at_host(void *ctx, const void *object)
 	if (host->n_mac > 0 || host->uuid.len != 16 || !model_uuid_is_common(host->uuid.data))
 		return true;
 	snprintf(text, sizeof text,
-		"host %s is declared by a UUID that many boards have, which is no identity; name "
-		"its hardware address: pxectl host set %s --mac MAC",
+		"host %s is declared by a UUID that many boards share, so it identifies no machine; set its MAC address: pxectl host set %s --mac MAC",
 		host->name, host->name);
 	search->tell(search->ctx, text);
 	return true;
@@ -37,8 +36,7 @@ static void tell_pair(const struct search *search, size_t at, const Pxe__Machine
 	char text[300], one[TEXT_HWADDR_BYTES], other[TEXT_HWADDR_BYTES];
 
 	snprintf(text, sizeof text,
-		"%s and %s both have the UUID of host %s, and get different addresses; name what "
-		"is this host's: pxectl host set %s --mac MAC",
+		"%s and %s both have the UUID of host %s, and get different addresses; set the host's MAC address: pxectl host set %s --mac MAC",
 		text_hwaddr_format(first->mac.data, first->mac.len, one),
 		text_hwaddr_format(second->mac.data, second->mac.len, other), name, name);
 	search->tell(search->ctx, text);

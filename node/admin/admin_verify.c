@@ -46,7 +46,7 @@ void admin_on_image_verify(
 
 	if (admin->config.puller == NULL) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
-			"this node holds no images");
+			"this node stores no images");
 		return;
 	}
 	pending = admin_pending_new(admin, client, ADMIN_PENDING_VERIFY);
@@ -59,7 +59,7 @@ void admin_on_image_verify(
 		return;
 	if (err == -EBUSY) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_CONFLICT,
-			"this node is reading its images already: ask again when that is done");
+			"this node is already verifying its images; retry when that has finished");
 	} else {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
 			"there is no image %s: see pxectl image list", query->image);

@@ -47,7 +47,7 @@ static void tell(struct admin *admin, struct admin_watcher *watcher, const Pxe__
 	}
 	if (watcher->dropped > 0) {
 		snprintf(text, sizeof text,
-			"%" PRIu64 " events were left out: this terminal reads too slowly",
+			"%" PRIu64 " events were dropped, because this client reads too slowly",
 			watcher->dropped);
 		reply.message = text;
 	}
@@ -69,7 +69,7 @@ void admin_watch_start(struct admin *admin, const struct admin_client *client, c
 
 	if (watcher == NULL) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			"%d others watch this node already; watch another: pxectl "
+			"this node already has %d watchers; use another node: pxectl "
 			"--node NAME watch",
 			ADMIN_WATCHERS_MAX);
 		return;

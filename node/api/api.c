@@ -8,6 +8,7 @@
 #include "node/cert/cert_cluster.h"
 #include "node/log/log.h"
 #include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 
@@ -50,27 +51,17 @@ struct api *api_new(const struct api_config *config)
 
 /* ---- events */
 
-static uint64_t member_named(const struct model *model, const char *name)
-{
-	const Pxe__Member *members[MODEL_MEMBERS_MAX];
-	size_t count = model_members(model, members, MODEL_MEMBERS_MAX);
-
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(members[i]->name, name) == 0)
-			return members[i]->id;
-	return 0;
-}
-
 static void on_event(void *ctx, const Pxe__Event *event)
 {
 	struct api *api = ctx;
 	const struct model *model = replica_model(api->config.replica);
+	const Pxe__Member *node = model_member_named(model, event->node);
 	const Pxe__Host *host = event->mac.len == 0 || event->mac.len > 16
 					? NULL
 					: model_host_of_mac(model, event->mac.data, event->mac.len);
 
-	if (api_feed_post(api->feed, event, member_named(model, event->node),
-		    host != NULL ? host->name : ""))
+	if (api_feed_post(
+		    api->feed, event, node != NULL ? node->id : 0, host != NULL ? host->name : ""))
 		api_server_wake(api->server);
 }
 
@@ -223,16 +214,13 @@ static void tell_nodes(struct api *api)
 	char nodes[API_BROWSER_NODES_BYTES] = "", ip[TEXT_IP4_BYTES];
 	size_t count =
 		model_members(replica_model(api->config.replica), members, MODEL_MEMBERS_MAX);
-	size_t used = 0;
+	struct strbuf list = strbuf_over(nodes, sizeof nodes);
 
-	for (size_t i = 0; i < count; i++) {
-		if (members[i]->serve_ip.len != 4)
-			continue;
-		used += (size_t)snprintf(nodes + used, sizeof nodes - used, "%shttps://%s:%u",
-			used > 0 ? " " : "", text_ip4_format(msg_ip4_get(members[i]->serve_ip), ip),
-			api->port);
-		assert(used < sizeof nodes);
-	}
+	for (size_t i = 0; i < count; i++)
+		if (members[i]->serve_ip.len == 4)
+			strbuf_item(&list, " ", "https://%s:%u",
+				text_ip4_format(msg_ip4_get(members[i]->serve_ip), ip), api->port);
+	assert(!list.overflowed);
 	api_server_set_nodes(api->server, nodes);
 }
 
@@ -240,8 +228,7 @@ static void open_it(struct api *api, uint16_t port)
 {
 	struct api_server_config server = {.port = port};
 
-	if (api_desk_open(api->config.loop, api->config.admin, &api->desk) != 0)
-		abort(); /* no memory */
+	api->desk = api_desk_open(api->config.loop, api->config.admin);
 	api->keys = api_keys_new();
 	api->feed = api_feed_new(api->keys, replica_now_ms(api->config.replica));
 	server.desk = api->desk;
@@ -281,7 +268,7 @@ void api_tick(struct api *api)
 			return; /* its threads are about to end */
 		end(api);
 		if (port == 0)
-			log_info("the HTTP API is closed");
+			log_info("the HTTP API has stopped");
 	}
 	if (api->server == NULL && port != 0)
 		open_it(api, port);

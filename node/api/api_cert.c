@@ -1,5 +1,7 @@
 #include "node/api/api_cert.h"
 
+#include "proto/base/mem.h"
+
 #include <assert.h>
 #include <sodium.h>
 #include <stdlib.h>
@@ -38,10 +40,10 @@ static struct api_cert *cert_of(char *pem, char *key_pem)
 {
 	const gnutls_datum_t public = {(unsigned char *)pem, (unsigned)strlen(pem)};
 	const gnutls_datum_t secret = {(unsigned char *)key_pem, (unsigned)strlen(key_pem)};
-	struct api_cert *cert = malloc(sizeof *cert);
+	struct api_cert *cert = mem_alloc(sizeof *cert);
 
 	/* A certificate that was just made is none only for lack of memory. */
-	if (cert == NULL || gnutls_certificate_allocate_credentials(&cert->credentials) != 0 ||
+	if (gnutls_certificate_allocate_credentials(&cert->credentials) != 0 ||
 		gnutls_certificate_set_x509_key_mem(
 			cert->credentials, &public, &secret, GNUTLS_X509_FMT_PEM) != 0)
 		abort();

@@ -1,7 +1,8 @@
 #include "node/api/api_desk.h"
 
+#include "proto/base/mem.h"
+
 #include <assert.h>
-#include <errno.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
@@ -162,31 +163,21 @@ static void on_tick(uv_timer_t *timer)
 			at = &(*at)->next;
 }
 
-int api_desk_open(uv_loop_t *loop, struct admin *admin, struct api_desk **ret_desk)
+struct api_desk *api_desk_open(uv_loop_t *loop, struct admin *admin)
 {
-	struct api_desk *desk = calloc(1, sizeof *desk);
-	int result = desk == NULL ? -ENOMEM : uv_mutex_init(&desk->lock);
+	struct api_desk *desk = mem_calloc(1, sizeof *desk);
 
-	if (result != 0) {
-		free(desk);
-		return result;
-	}
+	if (uv_mutex_init(&desk->lock) != 0 || uv_async_init(loop, &desk->wake, on_wake) != 0)
+		abort();
 	desk->loop = loop;
 	desk->admin = admin;
 	desk->last = &desk->first;
-	result = uv_async_init(loop, &desk->wake, on_wake);
-	if (result != 0) {
-		uv_mutex_destroy(&desk->lock);
-		free(desk);
-		return result;
-	}
 	uv_timer_init(loop, &desk->timer);
 	uv_timer_init(loop, &desk->again);
 	desk->wake.data = desk->timer.data = desk->again.data = desk;
 	uv_timer_start(&desk->timer, on_tick, DESK_TICK_MS, DESK_TICK_MS);
 	admin_set_web(admin, on_reply, desk);
-	*ret_desk = desk;
-	return 0;
+	return desk;
 }
 
 bool api_desk_ask(struct api_desk *desk, struct api_ask *ask)

@@ -56,8 +56,8 @@ struct api_ask {
 
 struct api_desk;
 
-/* Loop thread, as close. The admin is borrowed. 0 or negative errno. */
-int api_desk_open(uv_loop_t *loop, struct admin *admin, struct api_desk **ret_desk);
+/* Loop thread, as close. The admin is borrowed. */
+struct api_desk *api_desk_open(uv_loop_t *loop, struct admin *admin);
 /* Any thread. False: too many ask, or the desk is closed. */
 bool api_desk_ask(struct api_desk *desk, struct api_ask *ask);
 /* Give back what a question holds, once it is done or was not taken. Any thread. */

@@ -1,5 +1,6 @@
 #include "node/api/api_feed.h"
 
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_json.h"
 
@@ -10,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 
 #define FEED_RETRY_MS 1000 /* a client that lost its node waits so long before it asks another */
 
@@ -26,7 +28,7 @@ struct told_event {
 
 struct api_watcher {
 	struct api_feed *feed;
-	struct api_watcher *next, **back;
+	LIST_ENTRY(api_watcher) link;
 	void (*on_ready)(void *ctx);
 	bool (*has_left)(void *ctx);
 	void *ctx;
@@ -57,15 +59,15 @@ struct api_feed {
 	struct told_event ring[API_FEED_EVENTS];
 	uint64_t first, next;          /* numbers of events: those that are kept */
 	struct api_mark told, dropped; /* newest of each node: in the ring, and out of it */
-	struct api_watcher *watchers;
+	LIST_HEAD(, api_watcher) watchers;
 	size_t watcher_count;
 };
 
 struct api_feed *api_feed_new(struct api_keys *keys, uint64_t start_ms)
 {
-	struct api_feed *feed = calloc(1, sizeof *feed);
+	struct api_feed *feed = mem_calloc(1, sizeof *feed);
 
-	if (feed == NULL || pthread_mutex_init(&feed->lock, NULL) != 0)
+	if (pthread_mutex_init(&feed->lock, NULL) != 0)
 		abort();
 	feed->keys = keys;
 	feed->start_ms = start_ms;
@@ -82,7 +84,7 @@ void api_feed_free(struct api_feed *feed)
 {
 	if (feed == NULL)
 		return;
-	assert(feed->watchers == NULL);
+	assert(LIST_EMPTY(&feed->watchers));
 	for (size_t i = feed->taken; i != feed->put; i++)
 		event_fini(&feed->box[i % API_FEED_BOX]);
 	for (size_t i = 0; i < API_FEED_EVENTS; i++)
@@ -143,7 +145,8 @@ static void keep(struct api_feed *feed, const struct told_event *event)
 /* Who sleeps is woken for news, for a sign of life, and for its end. */
 static void look_after(struct api_feed *feed, uint64_t now_ms, bool lost)
 {
-	for (struct api_watcher *one = feed->watchers; one != NULL; one = one->next) {
+	for (struct api_watcher *one = LIST_FIRST(&feed->watchers); one != NULL;
+		one = LIST_NEXT(one, link)) {
 		if (one->told_ms == 0)
 			one->told_ms = now_ms;
 		if (atomic_load(&feed->closed) ||
@@ -231,7 +234,8 @@ static bool find_place(struct api_feed *feed)
 {
 	if (feed->watcher_count < API_WATCHERS_MAX)
 		return true;
-	for (struct api_watcher *one = feed->watchers; one != NULL; one = one->next)
+	for (struct api_watcher *one = LIST_FIRST(&feed->watchers); one != NULL;
+		one = LIST_NEXT(one, link))
 		if (one->has_place && one->has_left(one->ctx))
 			give_up_place(one);
 	return feed->watcher_count < API_WATCHERS_MAX;
@@ -256,11 +260,7 @@ struct api_watcher *api_watcher_new(struct api_feed *feed, const struct api_watc
 	if (!atomic_load(&feed->closed) && find_place(feed)) {
 		taken = watcher->has_place = true;
 		begin_at(feed, watcher, watch->last_id);
-		watcher->next = feed->watchers;
-		watcher->back = &feed->watchers;
-		if (watcher->next != NULL)
-			watcher->next->back = &watcher->next;
-		feed->watchers = watcher;
+		LIST_INSERT_HEAD(&feed->watchers, watcher, link);
 		feed->watcher_count++;
 	}
 	pthread_mutex_unlock(&feed->lock);
@@ -275,9 +275,7 @@ void api_watcher_free(struct api_watcher *watcher)
 	struct api_feed *feed = watcher->feed;
 
 	pthread_mutex_lock(&feed->lock);
-	*watcher->back = watcher->next;
-	if (watcher->next != NULL)
-		watcher->next->back = watcher->back;
+	LIST_REMOVE(watcher, link);
 	give_up_place(watcher);
 	pthread_mutex_unlock(&feed->lock);
 	free(watcher->rest);
@@ -366,8 +364,7 @@ static void begin_anew(
 	watcher->mark = feed->told;
 	watcher->at = feed->next;
 	(void)put(buffer, max, used, watcher, "reset",
-		"{\"error\": \"events were missed that this node does not know (any more): read "
-		"again what you show\"}");
+		"{\"error\": \"some events were missed and are no longer available on this node; reload the current state\"}");
 }
 
 /* False: it does not fit behind what is there; one that never fits is left out. */

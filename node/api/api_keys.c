@@ -1,5 +1,8 @@
 #include "node/api/api_keys.h"
 
+#include "proto/base/array.h"
+#include "proto/base/clock.h"
+#include "proto/base/mem.h"
 #include "proto/cred/token.h"
 
 #include <pthread.h>
@@ -8,20 +11,19 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <uv.h>
 
 struct api_keys {
 	pthread_mutex_t lock; /* of all */
 	struct known_key *list;
-	size_t count, capacity;
-	int64_t ahead_ms; /* of the cluster's time before uv_hrtime() */
+	size_t count;
+	int64_t ahead_ms; /* of the cluster's time before clock_now_ms() */
 };
 
 struct api_keys *api_keys_new(void)
 {
-	struct api_keys *keys = calloc(1, sizeof *keys);
+	struct api_keys *keys = mem_calloc(1, sizeof *keys);
 
-	if (keys == NULL || pthread_mutex_init(&keys->lock, NULL) != 0)
+	if (pthread_mutex_init(&keys->lock, NULL) != 0)
 		abort();
 	return keys;
 }
@@ -43,15 +45,7 @@ static bool add_key(void *ctx, const void *object)
 
 	if (operator_key->public_key.len != 32)
 		return true;
-	if (keys->count == keys->capacity) {
-		size_t capacity = 2 * keys->capacity + 16;
-		struct known_key *more = realloc(keys->list, capacity * sizeof *more);
-		if (more == NULL)
-			return false; /* who is left out is a stranger until the next time */
-		keys->list = more;
-		keys->capacity = capacity;
-	}
-	known = &keys->list[keys->count++];
+	known = ARRAY_APPEND(keys->list, keys->count);
 	memcpy(known->key, operator_key->public_key.data, 32);
 	snprintf(known->name, sizeof known->name, "%s", operator_key->name);
 	known->role = operator_key->role;
@@ -63,7 +57,7 @@ void api_keys_set(struct api_keys *keys, const struct model *model, uint64_t clu
 {
 	if (pthread_mutex_trylock(&keys->lock) != 0)
 		return; /* the loop waits for nobody; the next second will do */
-	keys->ahead_ms = (int64_t)cluster_ms - (int64_t)(uv_hrtime() / 1000000);
+	keys->ahead_ms = (int64_t)cluster_ms - (int64_t)clock_now_ms();
 	keys->count = 0;
 	model_each(model, PXE__OBJECT_KIND__OBJECT_OPERATOR, add_key, keys);
 	pthread_mutex_unlock(&keys->lock);
@@ -77,7 +71,7 @@ enum api_key_state api_keys_find(
 	pthread_mutex_lock(&keys->lock);
 	for (size_t i = 0; i < keys->count; i++) {
 		const struct known_key *known = &keys->list[i];
-		int64_t now_ms = (int64_t)(uv_hrtime() / 1000000) + keys->ahead_ms;
+		int64_t now_ms = (int64_t)clock_now_ms() + keys->ahead_ms;
 		if (sodium_memcmp(known->key, key, 32) == 0) {
 			*ret_key = *known;
 			state = known->expires_ms != 0 && (int64_t)known->expires_ms <= now_ms
@@ -104,19 +98,18 @@ const char *api_keys_read(const char *authorization, uint8_t ret_key[32])
 	bool has_key;
 
 	if (authorization == NULL)
-		return "this needs a token: send the header Authorization: Bearer TOKEN";
+		return "this request requires a token: send the header Authorization: Bearer TOKEN";
 	if (strncasecmp(authorization, "Bearer ", 7) != 0)
-		return "the header is to be: Authorization: Bearer TOKEN";
+		return "the header must have the form Authorization: Bearer TOKEN";
 	problem = token_parse(authorization + 7 + strspn(authorization + 7, " "), 0, &token);
 	if (problem == TOKEN_MISTYPED || problem == TOKEN_TRUNCATED)
-		return "the token is mistyped, or its end is missing: copy all of it again";
+		return "the token is mistyped or truncated: copy all of it again";
 	if (problem != TOKEN_OK || token.kind != TOKEN_OF_KEY)
-		return "this is no token for a person or tool; an admin makes one: pxectl key add";
+		return "this is not an access token; an admin can create one: pxectl key add";
 	has_key = token_key(&token, &key);
 	memcpy(ret_key, key.public_key, 32);
 	keyfile_wipe(&key);
 	sodium_memzero(&token, sizeof token);
 	return has_key ? NULL
-		       : "this token holds no key, as it was made with --public-key: an admin makes "
-			 "one that does: pxectl key add";
+		       : "this token contains no key, because it was created with --public-key; an admin can create one that does: pxectl key add";
 }

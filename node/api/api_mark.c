@@ -1,7 +1,8 @@
 #include "node/api/api_mark.h"
 
+#include "proto/base/strbuf.h"
+
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 static bool is_later(const struct api_point *a, const struct api_point *b)
@@ -54,14 +55,11 @@ uint64_t api_mark_newest_ms(const struct api_mark *mark)
 
 char *api_mark_format(const struct api_mark *mark, char ret_text[API_MARK_BYTES])
 {
-	size_t used = 0;
+	struct strbuf text = strbuf_over(ret_text, API_MARK_BYTES);
 
-	ret_text[0] = '\0';
-	for (size_t i = 0; i < mark->count; i++) {
-		used += (size_t)snprintf(ret_text + used, API_MARK_BYTES - used,
-			"%s%" PRIu64 "-%" PRIu64 "-%" PRIu64, i > 0 ? "." : "", mark->point[i].node,
+	for (size_t i = 0; i < mark->count; i++)
+		strbuf_item(&text, ".", "%" PRIu64 "-%" PRIu64 "-%" PRIu64, mark->point[i].node,
 			mark->point[i].at_ms, mark->point[i].number);
-	}
 	return ret_text;
 }
 

@@ -17,7 +17,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #define URI_MAX 2048
 #define BUSY_S  2 /* after that one may ask again */
@@ -35,7 +34,7 @@ static void enter(const struct api_request *request, enum http_connection_state 
 
 	if (info != NULL && info->socket_context != NULL) {
 		struct api_connection *connection = info->socket_context;
-		http_connections_enter(&connection->entry, state, api_server_now_ms());
+		http_connections_enter(&connection->entry, state, clock_now_ms());
 	}
 }
 
@@ -110,7 +109,7 @@ static enum MHD_Result send_answer(struct api_request *request, struct api_answe
 	if (text != NULL && strlen(text) > API_SMALL_BYTES &&
 		atomic_load(&server->answers_bytes) + strlen(text) > API_ANSWERS_MAX) {
 		api_answer_refuse(answer, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			"this node has no room for more answers now; ask again in a moment");
+			"this node has no memory for more responses now; retry in a moment");
 		answer->status = MHD_HTTP_SERVICE_UNAVAILABLE;
 		answer->retry_after_s = BUSY_S;
 		text = answer->body;
@@ -186,9 +185,10 @@ static enum MHD_Result let_in(struct api_request *request, bool *ret_in)
 	*ret_in = state == API_KEY_GOOD;
 	if (*ret_in)
 		return MHD_YES;
-	return refuse_token(request, state == API_KEY_EXPIRED
-					     ? "this token has expired: an admin can make a new one"
-					     : "this cluster does not know the token (any more)");
+	return refuse_token(request,
+		state == API_KEY_EXPIRED
+			? "this token has expired: an admin can create a new one"
+			: "this cluster does not know the token; it may have been revoked");
 }
 
 static void read_address(struct api_request *request)
@@ -267,7 +267,7 @@ static enum MHD_Result send_events(struct api_request *request)
 		free(reader);
 		return send_error(request, MHD_HTTP_SERVICE_UNAVAILABLE, 10,
 			PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			"too many watch this node already; watch another one");
+			"this node has too many watchers; use another node");
 	}
 	response = MHD_create_response_from_callback(
 		MHD_SIZE_UNKNOWN, API_FEED_READ_MIN, on_read, reader, on_reader_free);
@@ -359,23 +359,19 @@ static enum MHD_Result on_asked(struct api_request *request)
 	case API_END_LATE:
 		return send_error(request, MHD_HTTP_GATEWAY_TIMEOUT, BUSY_S,
 			PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
-			"the node gave no answer in time. Of a change it is not known whether it was "
-			"made: send it again with the same Idempotency-Key, it is not made twice");
+			"the node did not respond in time. A change may or may not have been applied: resend it with the same Idempotency-Key, and it is not applied twice");
 	case API_END_NO_ROOM:
 		return send_error(request, MHD_HTTP_SERVICE_UNAVAILABLE, BUSY_S,
 			PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
-			"this node has no room for the answer now. Of a change it is not known whether "
-			"it was made: send it again with the same Idempotency-Key, it is not made "
-			"twice");
+			"this node has no memory for the response now. A change may or may not have been applied: resend it with the same Idempotency-Key, and it is not applied twice");
 	case API_END_NOT_ASKED:
 		return send_error(request, MHD_HTTP_SERVICE_UNAVAILABLE, BUSY_S,
 			PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			"this node has too many requests open already, nothing was done; "
-			"ask again in a moment");
+			"this node has too many pending requests, so nothing was done; retry in a moment");
 	case API_END_CLOSED:
 		return send_error(request, MHD_HTTP_SERVICE_UNAVAILABLE, BUSY_S,
 			PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
-			"this node stops: ask another one, with the same Idempotency-Key if it is a "
+			"this node is stopping; use another node, with the same Idempotency-Key if it is a "
 			"change");
 	}
 	abort();
@@ -383,7 +379,6 @@ static enum MHD_Result on_asked(struct api_request *request)
 
 static enum MHD_Result begin(struct api_request *request, const char *method)
 {
-	struct timespec now;
 	struct api_http http = {.method = method,
 		.uri = request->uri,
 		.if_match = header_of(request->connection, "If-Match"),
@@ -391,10 +386,9 @@ static enum MHD_Result begin(struct api_request *request, const char *method)
 		.once = header_of(request->connection, "Idempotency-Key"),
 		.body = request->body.data,
 		.body_bytes = request->body.bytes,
-		.key = request->key};
+		.key = request->key,
+		.now_ms = clock_wall_ms() / 1000 * 1000};
 
-	clock_gettime(CLOCK_REALTIME, &now);
-	http.now_ms = (uint64_t)now.tv_sec * 1000;
 	return go_on(request, api_call_begin(&http, &request->call));
 }
 
@@ -412,7 +406,7 @@ static bool is_announced_too_long(const struct api_request *request)
 static enum MHD_Result refuse_length(struct api_request *request)
 {
 	return send_error(request, MHD_HTTP_CONTENT_TOO_LARGE, 0, PXE__ADMIN_STATUS__ADMIN_INVALID,
-		"a body has at most 1 MiB; images are pushed by pxectl");
+		"the request body is larger than 1 MiB; to push images, use pxectl");
 }
 
 /* NULL: there is none, and api_call_begin() will say why. */
@@ -443,7 +437,7 @@ static enum MHD_Result on_head(struct api_request *request, const char *method)
 	request->state = API_REQUEST_BODY;
 	if (request->uri == NULL)
 		return send_error(request, MHD_HTTP_URI_TOO_LONG, 0,
-			PXE__ADMIN_STATUS__ADMIN_INVALID, "the path has more than 2047 bytes");
+			PXE__ADMIN_STATUS__ADMIN_INVALID, "the path is longer than 2047 bytes");
 	if (route != NULL && api_route_is_change(route) && has_right(request))
 		api_body_init(&request->body, &request->server->bodies_bytes);
 	return is_announced_too_long(request) ? refuse_length(request) : MHD_YES;
@@ -460,7 +454,7 @@ static enum MHD_Result on_complete(struct api_request *request, const char *meth
 	if (request->body.state == API_BODY_NO_ROOM)
 		return send_error(request, MHD_HTTP_SERVICE_UNAVAILABLE, BUSY_S,
 			PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			"this node has no memory for more request bodies now, nothing was done; "
+			"this node has no memory for more request bodies now, so nothing was done; "
 			"retry in a moment");
 	return begin(request, method);
 }

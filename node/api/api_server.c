@@ -31,11 +31,6 @@
 #define SERVER_AGAIN_MS     10000              /* when its port was not to be had */
 #define SERVER_MEMORY_BYTES ((size_t)32 << 10) /* headers, and what is sent at once */
 
-uint64_t api_server_now_ms(void)
-{
-	return uv_hrtime() / 1000000;
-}
-
 /* ---- connections */
 
 static void *open_connection(struct api_server *server, struct MHD_Connection *connection)
@@ -55,7 +50,7 @@ static void *open_connection(struct api_server *server, struct MHD_Connection *c
 		opened->entry.fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &unsent_ms, sizeof unsent_ms);
 	opened->cert = api_certs_use(&server->certs, tls->tls_session);
 	opened->is_listed =
-		http_connections_opened(&server->connections, &opened->entry, api_server_now_ms());
+		http_connections_opened(&server->connections, &opened->entry, clock_now_ms());
 	return opened;
 }
 
@@ -75,65 +70,6 @@ static void on_connection(void *cls, struct MHD_Connection *connection, void **s
 	}
 }
 
-/* ---- tokens that are wrong */
-
-bool api_server_delay(struct api_server *server, struct api_request *request)
-{
-	bool is_delayed;
-
-	pthread_mutex_lock(&server->lock);
-	is_delayed = !atomic_load(&server->ending);
-	if (is_delayed) {
-		request->due_ms = api_server_now_ms() + 1000 * API_WRONG_TOKEN_S;
-		request->next = server->late;
-		server->late = request;
-		MHD_suspend_connection(request->connection);
-	}
-	pthread_mutex_unlock(&server->lock);
-	return is_delayed;
-}
-
-static void resume_late(struct api_server *server, bool all)
-{
-	uint64_t now_ms = api_server_now_ms();
-	struct api_request **at = &server->late;
-
-	pthread_mutex_lock(&server->lock);
-	while (*at != NULL) {
-		struct api_request *request = *at;
-		if (all || now_ms >= request->due_ms) {
-			*at = request->next;
-			MHD_resume_connection(request->connection);
-		} else {
-			at = &request->next;
-		}
-	}
-	pthread_mutex_unlock(&server->lock);
-}
-
-/* ---- requests that the node has answered */
-
-void api_server_resume(struct api_server *server, struct api_request *request)
-{
-	const uint64_t one = 1;
-
-	request->next = atomic_load(&server->done);
-	while (!atomic_compare_exchange_weak(&server->done, &request->next, request))
-		;
-	if (write(server->answered, &one, sizeof one) < 0)
-		return; /* it was woken often enough */
-}
-
-static void resume_done(struct api_server *server)
-{
-	struct api_request *request = atomic_exchange(&server->done, NULL), *next;
-
-	for (; request != NULL; request = next) {
-		next = request->next; /* it may be gone as soon as it goes on */
-		MHD_resume_connection(request->connection);
-	}
-}
-
 static void *run_resumer(void *ctx)
 {
 	struct api_server *server = ctx;
@@ -143,7 +79,7 @@ static void *run_resumer(void *ctx)
 	while (!atomic_load(&server->ending))
 		if (poll(&answered, 1, SERVER_TURN_MS) > 0 &&
 			read(server->answered, &count, sizeof count) > 0)
-			resume_done(server);
+			api_server_resume_done(server);
 	return NULL;
 }
 
@@ -165,8 +101,8 @@ static void renew_cert(struct api_server *server)
 
 	if (order != NULL &&
 		!api_certs_renew(&server->certs, order->authority, &order->names, order->now_s))
-		log_error("the HTTP API gets no new certificate, as the cluster's authority is "
-			  "malformed; make another one: pxectl cluster ca --new");
+		log_error(
+			"cannot renew the HTTP API's certificate, because the certificate authority is malformed; to replace it: pxectl cluster ca --new");
 	free_order(order);
 }
 
@@ -226,12 +162,12 @@ static void open_port(struct api_server *server, uint64_t now_ms, uint64_t *agai
 	server->daemon = start_daemon(server);
 	err = errno;
 	if (server->daemon != NULL) {
-		log_info("the HTTP API answers at port %u", server->config.port);
+		log_info("the HTTP API is listening on port %u", server->config.port);
 		return;
 	}
 	if (*again_ms == 0) {
 		(void)port_holder(IPPROTO_TCP, server->config.port, holder, sizeof holder);
-		log_warn("the HTTP API cannot have port %u: %s%s%s; choose another: "
+		log_warn("the HTTP API cannot listen on port %u: %s%s%s; choose another: "
 			 "pxectl cluster set api-port=PORT",
 			server->config.port, strerror(err),
 			holder[0] != '\0' ? ", it is used by " : "", holder);
@@ -261,19 +197,19 @@ static void *run(void *ctx)
 	/* Of this thread and those that it starts. */
 	(void)setpriority(PRIO_PROCESS, (id_t)gettid(), SERVER_NICE);
 	while (!atomic_load(&server->ending)) {
-		uint64_t now_ms = api_server_now_ms();
+		uint64_t now_ms = clock_now_ms();
 		renew_cert(server);
 		if (server->daemon == NULL && server->certs.newest != NULL)
 			open_port(server, now_ms, &again_ms);
 		api_feed_turn(server->config.feed, now_ms);
-		resume_late(server, false);
+		api_server_resume_late(server, false);
 		http_connections_expire(&server->connections, now_ms);
 		rest(server);
 	}
 	pthread_join(server->resumer, NULL);
-	resume_done(server);
-	resume_late(server, true);
-	api_feed_turn(server->config.feed, api_server_now_ms()); /* it is closed: watchers end */
+	api_server_resume_done(server);
+	api_server_resume_late(server, true);
+	api_feed_turn(server->config.feed, clock_now_ms()); /* it is closed: watchers end */
 	if (server->daemon != NULL)
 		MHD_stop_daemon(server->daemon);
 	atomic_store(&server->ended, true);
@@ -282,9 +218,9 @@ static void *run(void *ctx)
 
 struct api_server *api_server_new(const struct api_server_config *config)
 {
-	struct api_server *server = calloc(1, sizeof *server);
+	struct api_server *server = mem_calloc(1, sizeof *server);
 
-	if (server == NULL || pthread_mutex_init(&server->lock, NULL) != 0)
+	if (pthread_mutex_init(&server->lock, NULL) != 0)
 		abort();
 	server->config = *config;
 	http_connections_init(&server->connections, API_PLACES);

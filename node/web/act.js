@@ -36,7 +36,7 @@ async function answerQuestion(event) {
 	} catch (error) {
 		question.busy = false;
 		question.error = error instanceof Refusal ? [error.message, ...error.flaws.map((flaw) => flaw.text || flaw.error || "").filter((text) => text && !error.message.includes(text))].join("; ")
-			: "No node answers. Whether it was done is not known: look, then try again.";
+			: "No node responded. The change may or may not have been applied: check, then try again.";
 		drawQuestion();
 	}
 }
@@ -54,15 +54,15 @@ function drawQuestion() {
 	patch(document.getElementById("question"), [h("form.sheet", {key: title, onsubmit: answerQuestion},
 		h("h2", {id: "question-title"}, title), h("p", {}, text), fields.map(drawField),
 		error && h("p.bad", {role: "alert"}, error),
-		h("div.acts", {}, h(danger ? "button.danger" : "button.main", {type: "submit", disabled: busy}, busy ? "Asking the cluster…" : yes),
-			h("button", {type: "button", onclick: closeQuestion}, "Do nothing")))]);
+		h("div.acts", {}, h(danger ? "button.danger" : "button.main", {type: "submit", disabled: busy}, busy ? "Working…" : yes),
+			h("button", {type: "button", onclick: closeQuestion}, "Close")))]);
 }
 
 /* A button, or why there is none for this token. */
 const act = (role, text, next) => h("button", {key: text, disabled: lacks(role), onclick: () => openQuestion(next)}, text);
 function whyNot(...roles) {
 	const lacking = roles.filter(lacks);
-	return lacking.length > 0 && h("p.soft", {}, `Your token is a ${seen.me.role}'s. The rest needs an ${lacking[0]}'s: pxectl key add NAME --role ${lacking[0]}`);
+	return lacking.length > 0 && h("p.soft", {}, `Your token has the ${seen.me.role} role. The disabled actions require the ${lacking[0]} role: pxectl key add NAME --role ${lacking[0]}`);
 }
 
 const profileOptions = (first) => [...(first ? [["", first]] : []), ...[...new Set([...seen.profiles.map((profile) => profile.name), "local", "menu"])].map((name) => [name, name])];
@@ -72,10 +72,10 @@ const hostPath = (name) => `/hosts/${encodeURIComponent(name)}`;
 
 const adoptQuestion = (machine) => ({
 	title: "Declare it as a host", yes: "Declare it",
-	text: `The cluster then knows ${machine.mac} by a name, and you can say what it boots.`,
+	text: `This gives ${machine.mac} a name and lets you choose what it boots.`,
 	fields: [{name: "name", label: "Name", value: /^[a-z0-9-]{1,63}$/i.test(machine.name) ? machine.name : ""},
-		{name: "profile", label: "What it boots", value: "", options: profileOptions("as its subnet and groups say")},
-		{name: "fixed", label: "Keep an address for it", check: true, value: true}],
+		{name: "profile", label: "Profile", value: "", options: profileOptions("inherit from its subnet and groups")},
+		{name: "fixed", label: "Reserve an address for it", check: true, value: true}],
 	run: async ({name, profile, fixed}) => {
 		await ask("/hosts", {method: "POST", body: {name, mac: [machine.mac], ...(profile && {profile}), ...(fixed && {ip: "auto"})}});
 		return `${name} is declared.`;
@@ -83,8 +83,8 @@ const adoptQuestion = (machine) => ({
 });
 
 const onceQuestion = (machine) => ({
-	title: `Boot ${machine.name} differently, once`, yes: "Arm it",
-	text: "Its next boot from the network takes this profile; after that it boots what it does now. The machine is not restarted. An installer may erase its disk.",
+	title: `One-time boot of ${machine.name}`, yes: "Arm it",
+	text: "Its next network boot uses this profile; later boots use its usual profile. The machine is not restarted. An installer may erase its disk.",
 	fields: [{name: "profile", label: "Next boot", value: "", options: profileOptions()}],
 	run: async ({profile}) => {
 		await ask("/boot-once", {method: "POST", body: {host: machine.name, profile}});
@@ -94,7 +94,7 @@ const onceQuestion = (machine) => ({
 
 const cancelQuestion = (machine, once) => ({
 	title: `Cancel the one-time boot of ${machine.name}`, yes: "Cancel it",
-	text: `${machine.name} then boots what it always does, not ${once.profile}. A boot that has begun goes on.`,
+	text: `${machine.name} then boots its usual profile, not ${once.profile}. A boot in progress continues.`,
 	run: async () => {
 		await ask("/boot-cancel", {method: "POST", body: {host: machine.name}});
 		return "The one-time boot is cancelled.";
@@ -103,7 +103,7 @@ const cancelQuestion = (machine, once) => ({
 
 const releaseQuestion = (lease) => ({
 	title: `Release ${lease.ip}`, yes: "Release it", danger: true,
-	text: "Another machine may get the address then. The one that has it is not told: do this only if it is off or gone, or two machines will use one address.",
+	text: "The address may then be leased to another machine. Its current user is not notified: do this only if that machine is off or removed, or two machines will use one address.",
 	run: async () => {
 		await ask(`/leases/${encodeURIComponent(lease.ip)}/release`, {method: "POST"});
 		return `${lease.ip} is released.`;
@@ -116,19 +116,19 @@ function drainQuestion(node) {
 	const others = seen.status.nodes.filter((one) => one.name !== node.name && one.state === "ok" && !one.witness).length;
 	return {
 		title: `Drain ${node.name}`, yes: `Drain ${node.name}`, danger: true,
-		text: others > 0 ? `${count(others, "other node")} ${others === 1 ? "takes" : "take"} over its service addresses and new machines; transfers under way end here. ` +
-			"It keeps its vote. Do this before you stop it." : "No other node serves now: machines would get no answer.",
+		text: others > 0 ? `${count(others, "other node")} ${others === 1 ? "takes" : "take"} over its service addresses and new machines; transfers in progress finish first. ` +
+			"It keeps its vote. Do this before you stop it." : "No other node is serving, so machines would get no reply.",
 		run: async () => {
 			await ask(`/nodes/${encodeURIComponent(node.name)}/drain`, {method: "POST"});
-			return `${node.name} drains.`;
+			return `${node.name} is draining.`;
 		},
 	};
 }
 
 const undrainQuestion = (node) => ({
-	title: `Let ${node.name} serve again`, yes: "Let it serve", text: "It takes machines and service addresses again.",
+	title: `Undrain ${node.name}`, yes: "Undrain", text: "The node serves machines and owns service addresses again.",
 	run: async () => {
 		await ask(`/nodes/${encodeURIComponent(node.name)}/undrain`, {method: "POST"});
-		return `${node.name} serves again.`;
+		return `${node.name} is serving again.`;
 	},
 });

@@ -16,11 +16,11 @@ function enterToken(event) {
 
 function drawDoor() {
 	return [h("form.alone", {onsubmit: enterToken},
-		h("h1", {}, "A token, please"),
-		h("p.soft", {}, "On a node, an admin makes one: ", h("code", {}, "pxectl key add NAME --role viewer")),
+		h("h1", {}, "Sign in with a token"),
+		h("p.soft", {}, "An admin can create one on a node: ", h("code", {}, "pxectl key add NAME --role viewer")),
 		h("label", {}, h("span", {}, "Token"), h("input", {type: "password", name: "token", required: true, autocomplete: "off", autofocus: true})),
 		doorError && h("p.bad", {role: "alert"}, doorError),
-		h("div.acts", {}, h("button.main", {type: "submit"}, "Look")))];
+		h("div.acts", {}, h("button.main", {type: "submit"}, "Sign in")))];
 }
 
 /* A token that is good no more opens the door again; all else is told where it is seen. */

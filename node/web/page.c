@@ -1,6 +1,7 @@
 #include "node/web/page.h"
 
 #include "node/web/page_bytes.h"
+#include "proto/base/sha256.h"
 
 #include <assert.h>
 #include <sodium.h>
@@ -28,7 +29,7 @@ static void hash_of(const char *tag, char ret_text[HASH_TEXT_BYTES])
 	end = begin != NULL ? strstr(begin, end_mark) : NULL;
 	assert(end != NULL);
 	begin += strlen(begin_mark);
-	crypto_hash_sha256(hash, (const uint8_t *)begin, (size_t)(end - begin));
+	sha256_of(begin, (size_t)(end - begin), hash);
 	sodium_bin2base64(
 		ret_text, HASH_TEXT_BYTES, hash, sizeof hash, sodium_base64_VARIANT_ORIGINAL);
 }

@@ -52,16 +52,16 @@ function drawStoryBoot(boot, isNewest) {
 		h("p", {}, h("span.soft", {}, `${clock(boot.started_ms)}  `), h(`span.${END_LEVEL[read.end]}`, {key: read.end}, bootWords(boot, read)), boot.profile && ` · ${boot.profile}`),
 		(read.end === "failed" || read.end === "stalled") && h(`p.${END_LEVEL[read.end]}`, {}, boot.text),
 		drawTrack(read, seconds),
-		h("details", {open: isNewest}, h("summary", {}, "Each step"), drawSteps(boot)));
+		h("details", {open: isNewest}, h("summary", {}, "Steps"), drawSteps(boot)));
 }
 
-const WHY_WORDS = {args: "kernel arguments", program: "first program"};
+const WHY_WORDS = {args: "kernel arguments", program: "boot loader"};
 
 function drawWhy(why) {
-	return [h("h3", {}, "What it gets and boots, and why"),
-		h("table.steps", {}, h("thead.unseen", {}, h("tr", {}, ["what", "value", "said by"].map((text) => h("th", {}, text)))),
+	return [h("h3", {}, "Boot settings and their sources"),
+		h("table.steps", {}, h("thead.unseen", {}, h("tr", {}, ["setting", "value", "source"].map((text) => h("th", {}, text)))),
 			h("tbody", {}, why.lines.map((line, i) => h("tr", {key: i}, h("td.soft", {}, WHY_WORDS[line.value] || line.value), h("td", {}, line.result), h("td.soft", {}, line.from))))),
-		why.script && h("details", {}, h("summary", {}, "The boot script that it gets"), h("pre", {}, why.script))];
+		why.script && h("details", {}, h("summary", {}, "Boot script"), h("pre", {}, why.script))];
 }
 
 const INSTALLATION_STATES = {ONCE_ARMED: "armed", ONCE_CLAIMED: "installing", ONCE_DONE: "installed", ONCE_FAILED: "failed"};
@@ -80,36 +80,36 @@ function drawMachineStory(name) {
 	const isHost = machine.kind === "host", lease = data && data.lease;
 	return [
 		h("div.head", {}, h("h2", {id: "panel-title"}, machine.name || machine.mac), h("button", {onclick: closePanel}, "Close")),
-		pairs([["host", isHost ? "" : "none is declared"], ["hardware address", machine.mac], ["address", lease ? lease.ip : machine.ip],
-			["boots next", once && `${once.profile}, once`], ["installation", newest && newest.installation && installationWords(newest)],
-			["firmware", machine.arch], ["calls itself", machine.vendor], ["seen", lastMs > 0 && ago(nowMs() - lastMs)]]),
+		pairs([["host", isHost ? "" : "not declared"], ["MAC address", machine.mac], ["address", lease ? lease.ip : machine.ip],
+			["next boot", once && `${once.profile}, once`], ["installation", newest && newest.installation && installationWords(newest)],
+			["firmware", machine.arch], ["vendor class", machine.vendor], ["last seen", lastMs > 0 && ago(nowMs() - lastMs)]]),
 		h("div.acts", {}, !isHost && act("operator", "Declare as a host…", adoptQuestion(machine)), isHost && !once && act("operator", "Boot once…", onceQuestion(machine)),
 			isHost && once && act("operator", "Cancel the one-time boot…", cancelQuestion(machine, once)),
 			lease && lease.state === "LEASE_BOUND" && act("operator", `Release ${lease.ip}…`, releaseQuestion(lease))),
 		whyNot("operator"),
 		story.error && story.of === name && h("p.bad", {role: "alert"}, story.error),
 		!data && !story.error && h("p.soft", {}, ASKING),
-		data && [h("h3", {}, "Boots"), data.boots.length > 0 ? data.boots.map((boot, i) => drawStoryBoot(boot, i === 0)) : h("p.soft", {}, "None that the nodes remember."),
+		data && [h("h3", {}, "Boots"), data.boots.length > 0 ? data.boots.map((boot, i) => drawStoryBoot(boot, i === 0)) : h("p.soft", {}, "No boots are recorded."),
 			data.why && drawWhy(data.why), drawLog(data.log)]];
 }
 
 function drawLog(events) {
 	const lines = events.filter((event) => ["EVENT_SYSLOG", "EVENT_PHONE_HOME", "EVENT_BOOT_ONCE", "EVENT_DHCP_REFUSED", "EVENT_TEMPLATE_FAILED"].includes(event.kind));
-	return [h("h3", {}, "What it logged"), lines.length === 0 ? h("p.soft", {}, "Nothing. Installers log to the nodes when \"pxectl cluster set syslog=on\" is set.")
+	return [h("h3", {}, "Log"), lines.length === 0 ? h("p.soft", {}, "No entries. To collect installers' logs: pxectl cluster set syslog=on")
 		: h("pre", {tabindex: "0"}, lines.map((event) => `${clock(event.at_ms)}  ${event.kind === "EVENT_SYSLOG" ? "" : `${kindWords(event.kind)}: `}${event.text}`).join("\n"))];
 }
 
 function drawNodePanel(name) {
 	const node = seen.status && seen.status.nodes.find((one) => one.name === name);
 	if (!node)
-		return [h("div.head", {}, h("h2", {id: "panel-title"}, `${name} is no node of this cluster`), h("button", {onclick: closePanel}, "Close"))];
+		return [h("div.head", {}, h("h2", {id: "panel-title"}, `${name} is not a node of this cluster`), h("button", {onclick: closePanel}, "Close"))];
 	const known = talk.nodes.get(name) || {};
 	return [h("div.head", {}, h("h2", {id: "panel-title"}, node.name), h("button", {onclick: closePanel}, "Close")),
 		pairs([["state", h(`span.${nodeLevel(node)}`, {key: nodeLevel(node)}, nodeState(node))], ["role", node.raft_role], ["address", node.address], ["service addresses", node.held_ip.join(" ") || "none"],
-			["behind", node.behind], ["boots in 10 min", node.boots], ["transfers now", node.busy], ["images", `${node.images_held} of ${node.images}`],
-			["addresses held for times alone", `${node.reserve_free} free of ${node.reserve_held}`], ["disk free", size(node.free_bytes)], ["version", node.version],
-			["this browser", talk.name === name ? "talks to it" : known.state === "good" ? "could go on with it" : known.state === "refused" ? "does not get to it" : "has not tried it"]]),
-		h("div.acts", {}, node.draining ? act("admin", "Let it serve again…", undrainQuestion(node)) : act("admin", "Drain…", drainQuestion(node))), whyNot("admin")];
+			["behind", node.behind], ["boots in 10 min", node.boots], ["active transfers", node.busy], ["images", `${node.images_held} of ${node.images}`],
+			["fallback addresses", `${node.reserve_free} free of ${node.reserve_held}`], ["disk free", size(node.free_bytes)], ["version", node.version],
+			["this browser", talk.name === name ? "is connected to it" : known.state === "good" ? "can fail over to it" : known.state === "refused" ? "cannot reach it" : "has not tried it"]]),
+		h("div.acts", {}, node.draining ? act("admin", "Undrain…", undrainQuestion(node)) : act("admin", "Drain…", drainQuestion(node))), whyNot("admin")];
 }
 
 function drawPanel() {

@@ -14,7 +14,7 @@ const talk = {
 
 class Refusal extends Error {
 	constructor(status, answer) {
-		super(answer && answer.error ? answer.error : `the node answers with HTTP ${status} and no words`);
+		super(answer && answer.error ? answer.error : `the node returned HTTP ${status} without a message`);
 		this.status = status;
 		this.flaws = (answer && answer.flaws) || [];
 	}

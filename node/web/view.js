@@ -9,7 +9,7 @@ const seen = {
 	find: "", bootsOf: "all", machinesOf: "all", allBoots: false,
 };
 const BOOTS_FIRST = 12, RECENT_MS = 900000;
-const ASKING = "Asking the cluster…";
+const ASKING = "Loading…";
 const isNarrow = () => window.innerWidth <= 640;
 const nowMs = () => Date.now() + seen.ahead;
 
@@ -21,7 +21,7 @@ const matches = (...texts) => !seen.find || texts.some((text) => text && text.to
 
 function drawBar() {
 	const others = seen.status ? seen.status.nodes.length : 0;
-	const silent = talk.lostAt ? `no node answers since ${clock(talk.lostAt)}` : `as ${talk.name} sees it`;
+	const silent = talk.lostAt ? `no response since ${clock(talk.lostAt)}` : `as seen by ${talk.name}`;
 	return h("header.bar", {},
 		h("div.who.cut", {}, h("b", {}, seen.status ? seen.status.cluster : "pxecluster"), " ",
 			h(talk.lostAt ? "span.bad" : "span.soft", {}, others ? silent : "")),
@@ -34,8 +34,8 @@ function drawBar() {
 }
 
 function serviceWords(status) {
-	return status.service.map((address) => [" · ", h("b", {}, address.ip), address.holder_id === 0 ? " on nobody"
-		: address.taken ? ` on ${address.holder}` : ` goes to ${address.holder}`]);
+	return status.service.map((address) => [" · ", h("b", {}, address.ip), address.holder_id === 0 ? " without an owner"
+		: address.taken ? ` on ${address.holder}` : ` moving to ${address.holder}`]);
 }
 
 /* Machines whose newest boot went wrong lately. */
@@ -56,20 +56,20 @@ function notes(status) {
 		found.push({level: "warn", text: `${count(stuck.length, "machine")} did not boot in the last 15 minutes: `, links: stuck});
 	const refused = status.nodes.filter((node) => node.state !== "down" && (talk.nodes.get(node.name) || {}).state === "refused");
 	if (talk.moved && Date.now() - talk.moved.at < 120000)
-		found.unshift({level: "good", text: `${talk.moved.from} gave no answer any more at ${clock(talk.moved.at)}: this page goes on with ${talk.moved.to}.`});
+		found.unshift({level: "good", text: `${talk.moved.from} stopped responding at ${clock(talk.moved.at)}; now connected to ${talk.moved.to}.`});
 	if (refused.length > 0) {
 		const first = refused[0], base = talk.nodes.get(first.name).base;
-		found.push({level: "soft", text: `Your browser does not get to ${list(refused.map((node) => node.name))}, though the cluster does: most likely it does not trust ` +
-			`the certificate. If ${talk.name} dies, this page could not go on there. Import what "pxectl cluster ca" prints into the browser, or open ${base || location.origin} once and accept it.`});
+		found.push({level: "soft", text: `Your browser cannot reach ${list(refused.map((node) => node.name))}, although the cluster can. Most likely it does not trust ` +
+			`the certificate. If ${talk.name} fails, this page cannot fail over there. Import the output of "pxectl cluster ca" into the browser, or open ${base || location.origin} once and accept it.`});
 	}
 	return found;
 }
 
 function drawVerdict(status) {
-	const verdict = talk.lostAt ? {level: "bad", text: `No node answers this browser since ${clock(talk.lostAt)}. What you see is from then.`} : judge(status);
+	const verdict = talk.lostAt ? {level: "bad", text: `No node has responded since ${clock(talk.lostAt)}. The data shown is from then.`} : judge(status);
 	const found = notes(status);
 	return h(`div.verdict`, {}, h(`div.lamp.${verdict.level}`, {key: verdict.level, "aria-hidden": "true"}), h("h1", {}, verdict.text),
-		h("p.facts", {}, status.leader ? [h("b", {}, status.leader), " leads"] : h("b.bad", {}, "nobody leads"), serviceWords(status),
+		h("p.facts", {}, status.leader ? ["leader ", h("b", {}, status.leader)] : h("b.bad", {}, "no leader"), serviceWords(status),
 			` · DHCP ${status.dhcp || "off"} · ${count(status.leases, "lease")}`),
 		found.length > 0 && h("ul.notes", {}, found.map((note) => h(`li.${note.level}`, {key: note.level + note.text}, h("span", {}, note.text,
 			(note.links || []).slice(0, 8).map((boot, i) => [i > 0 && ", ", h("a.link", {key: boot.mac, href: linkTo(boot.mac)}, bootName(boot))]), note.links && note.links.length > 8 && " …")))));
@@ -82,7 +82,7 @@ const nodeLevel = (node) => (node.state === "ok" ? "good" : ["down", "not servin
 function nodeState(node) {
 	if (node.state === "down")
 		return `down for ${duration(node.silent_ms)}`;
-	return node.state === "ok" ? "serves" : node.state === "isolated" && node.isolated_ms ? `alone for ${duration(node.isolated_ms)}` : node.state;
+	return node.state === "ok" ? "serving" : node.state === "isolated" && node.isolated_ms ? `isolated for ${duration(node.isolated_ms)}` : node.state;
 }
 
 function drawNode(node) {
@@ -90,7 +90,7 @@ function drawNode(node) {
 	return h("tr", {key: node.name},
 		h("td", {}, h(`span.dot.${nodeLevel(node)}`, {key: nodeLevel(node), "aria-hidden": "true"}),
 			h("a.name", {href: `#node/${encodeURIComponent(node.name)}`}, node.name),
-			node.raft_role !== "voter" && !dead && h("span.tag", {}, node.raft_role === "leader" ? "leads" : node.raft_role)),
+			node.raft_role !== "voter" && !dead && h("span.tag", {}, node.raft_role)),
 		h(nodeLevel(node) === "good" ? "td" : `td.${nodeLevel(node)}`, {key: `state${nodeLevel(node)}`}, nodeState(node)),
 		h("td.mono.less", {}, dead ? "–" : node.held_ip.join(" ") || h("span.soft", {}, "none")),
 		h("td.n", {}, value(node.behind === 0 ? "0" : count(node.behind, "entry", "entries"))),
@@ -101,7 +101,7 @@ function drawNode(node) {
 }
 
 function drawNodes(status) {
-	const heads = [["Node"], ["State"], ["Service addresses", "less"], ["Behind", "n"], ["DHCP", "n"], ["Sends", "n.less"], ["Images", "n.less"], ["Disk free", "n.wide"]];
+	const heads = [["Node"], ["State"], ["Service addresses", "less"], ["Behind", "n"], ["DHCP", "n"], ["Transfers", "n.less"], ["Images", "n.less"], ["Disk free", "n.wide"]];
 	return h("section", {"aria-labelledby": "nodes-title"}, h("div.head", {}, h("h2", {id: "nodes-title"}, "Nodes")),
 		h("table", {}, h("thead", {}, h("tr", {}, heads.map(([text, more]) => h(more ? `th.${more}` : "th", {scope: "col"}, text)))),
 			h("tbody", {}, status.nodes.map(drawNode))));
@@ -111,9 +111,9 @@ function drawPool(pool) {
 	const percent = pool.size === 0 ? 100 : (100 * pool.used) / pool.size, free = Math.max(0, pool.size - pool.used - pool.reserve);
 	const level = percent >= 95 ? "bad" : percent >= 80 ? "warn" : "soft";
 	return h("div", {key: pool.name},
-		h("div.top", {}, h("span.name", {}, pool.name), h(`span.${level}`, {key: level}, `${pool.used} of ${pool.size} taken`)),
+		h("div.top", {}, h("span.name", {}, pool.name), h(`span.${level}`, {key: level}, `${pool.used} of ${pool.size} used`)),
 		h(`div.meter.${level}`, {key: `meter${level}`, role: "meter", "aria-label": `pool ${pool.name}`, "aria-valuemin": 0, "aria-valuemax": pool.size, "aria-valuenow": pool.used,
-			title: `${free} free, ${pool.reserve} held by the nodes for times when they are cut off`},
+			title: `${free} free, ${pool.reserve} in the nodes' fallback pools`},
 		h("i", {style: {width: `${percent}%`}}), h("i.held", {style: {width: `${pool.size ? (100 * pool.reserve) / pool.size : 0}%`}})));
 }
 
@@ -133,15 +133,15 @@ function drawImage(image, status) {
 function drawStores(status) {
 	return h("div", {},
 		h("section", {"aria-labelledby": "pools-title"}, h("div.head", {}, h("h2", {id: "pools-title"}, "Address pools")),
-			h("div.gauges", {}, status.pools.length > 0 ? status.pools.map(drawPool) : h("p.soft", {}, "There is none: pxectl pool add"))),
+			h("div.gauges", {}, status.pools.length > 0 ? status.pools.map(drawPool) : h("p.soft", {}, "None. To add one: pxectl pool add"))),
 		h("section", {"aria-labelledby": "images-title"}, h("div.head", {}, h("h2", {id: "images-title"}, "Images")),
 			h("div.gauges", {}, (seen.images || []).map((image) => drawImage(image, status)),
-				!seen.images ? h("p.soft", {}, ASKING) : seen.images.length === 0 && h("p.soft", {}, "There is none: pxectl image push"))));
+				!seen.images ? h("p.soft", {}, ASKING) : seen.images.length === 0 && h("p.soft", {}, "None. To add one: pxectl image push"))));
 }
 
 /* ---- boots */
 
-const END_WORDS = {running: "", up: "up after ", failed: "failed after ", stalled: "stands still after ", replaced: "began again after ", disk: "to its disk after ",
+const END_WORDS = {running: "", up: "up after ", failed: "failed after ", stalled: "stalled after ", replaced: "restarted after ", disk: "local disk after ",
 	installing: "installing for ", installed: "installed after "};
 const END_LEVEL = {running: "soft", up: "good", failed: "bad", stalled: "warn", replaced: "soft", disk: "good", installing: "soft", installed: "good"};
 
@@ -188,7 +188,7 @@ function drawBoot({boot, read}, seconds) {
 	h(`span.two.${END_LEVEL[read.end]}`, {key: `end${read.end}`}, h("span", {}, words), isWrong && !hasRoom && h("small.cut", {title: boot.text}, boot.text)));
 }
 
-const BOOT_KINDS = [["all", "all"], ["running", "booting"], ["up", "up"], ["wrong", "failed"]];
+const BOOT_KINDS = [["all", "all"], ["running", "booting"], ["up", "up"], ["wrong", "failed or stalled"]];
 const bootKind = (end) => (end === "failed" || end === "stalled" ? "wrong" : end === "disk" || end === "installed" ? "up" : isUnderWay(end) ? "running" : end);
 
 function chips(rows, kinds, chosen, choose) {
@@ -221,9 +221,9 @@ function drawBoots() {
 	return h("section", {"aria-labelledby": "boots-title"},
 		h("div.head", {}, h("h2", {id: "boots-title"}, "Boots"), chips(found, BOOT_KINDS, seen.bootsOf, (kind) => {
 			seen.bootsOf = kind;
-		}), h("div.key", {}, STAGES.map((stage, i) => h("span", {}, h(`i.s${i}`, {}), stage === "system" ? "system starts" : stage)))),
-		shown.length === 0 ? h("p.soft", {}, !seen.bootsRead ? ASKING : found.length > 0 || seen.find ? "None of them." : "No machine has booted yet. Switch one on: it shows here at once.") : [
-			h("div.boot.row.scale", {"aria-hidden": "true"}, h("span.when", {}, "began"), h("span.less", {}, "machine"), h("span.what", {}, "boots"),
+		}), h("div.key", {}, STAGES.map((stage, i) => h("span", {}, h(`i.s${i}`, {}), stage === "system" ? "system start" : stage)))),
+		shown.length === 0 ? h("p.soft", {}, !seen.bootsRead ? ASKING : found.length > 0 || seen.find ? "No matching boots." : "No machine has booted yet. Switch one on, and it appears here.") : [
+			h("div.boot.row.scale", {"aria-hidden": "true"}, h("span.when", {}, "start"), h("span.less", {}, "machine"), h("span.what", {}, "profile"),
 				h("div.ticks", {}, Array.from({length: steps + 1}, (_, i) => h("span", {style: {left: `${(100 * i) / steps}%`}}, duration((seconds * 1000 * i) / steps).replace(".0", "")))),
 				h("span.less", {}, "")),
 			rowsInView("boot-rows", shown, isNarrow() ? 62 : 38, (row) => drawBoot(row, seconds))],
@@ -256,8 +256,8 @@ function drawMachines() {
 		h("div.head", {}, h("h2", {id: "machines-title"}, "Machines"), chips(found, MACHINE_KINDS, seen.machinesOf, (kind) => {
 			seen.machinesOf = kind;
 		})),
-		shown.length === 0 ? h("p.soft", {}, !seen.machines ? ASKING : seen.find ? `Nothing matches "${seen.find}".` : "None was seen yet.") : [
-			h("div.row.machine.heads.less", {"aria-hidden": "true"}, ["machine", "hardware address", "address", "booted", "firmware", "seen"].map((text) => h("span", {}, text))),
+		shown.length === 0 ? h("p.soft", {}, !seen.machines ? ASKING : seen.find ? `Nothing matches "${seen.find}".` : "No machine has been seen yet.") : [
+			h("div.row.machine.heads.less", {"aria-hidden": "true"}, ["machine", "MAC address", "address", "profile", "firmware", "last seen"].map((text) => h("span", {}, text))),
 			rowsInView("machine-rows", shown, isNarrow() ? 44 : 32, drawMachine)]);
 }
 
@@ -266,7 +266,7 @@ function drawMachines() {
 function drawAll() {
 	const status = seen.status;
 	if (!status)
-		return [drawBar(), h("p.alone.soft", {role: "status"}, talk.lostAt ? "No node answers. Trying again…" : ASKING)];
+		return [drawBar(), h("p.alone.soft", {role: "status"}, talk.lostAt ? "No node responds. Retrying…" : ASKING)];
 	return [drawBar(), h("main", {}, drawVerdict(status), h("div.pair", {}, h("div", {}, drawNodes(status), drawBoots()), drawStores(status)), drawMachines())];
 }
 

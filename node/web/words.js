@@ -35,7 +35,7 @@ function list(words) {
 }
 
 /* "EVENT_TFTP_DONE" as "TFTP done". */
-const KIND_WORDS = {EVENT_SYSLOG: "log", EVENT_SYSTEM_UP: "system is up", EVENT_PHONE_HOME: "system reports", EVENT_SCRIPT: "boot script",
+const KIND_WORDS = {EVENT_SYSLOG: "log", EVENT_SYSTEM_UP: "system is up", EVENT_PHONE_HOME: "system report", EVENT_SCRIPT: "boot script",
 	EVENT_MACHINE_NEW: "first seen", EVENT_DHCP_PROXY: "PXE offer", EVENT_DHCP_OBSERVED: "address",
 	EVENT_TFTP_DONE: "TFTP", EVENT_HTTP_DONE: "HTTP"};
 function kindWords(kind) {
@@ -57,18 +57,18 @@ function judge(status) {
 	const serving = status.nodes.filter((node) => !node.witness);
 	const up = serving.filter((node) => node.state !== "down" && node.state !== "not serving");
 	if (status.health === "healthy") {
-		const all = up.length === serving.length ? `${serving.length === 1 ? "The node serves" : `All ${serving.length} nodes serve`}`
-			: `${up.length} of ${serving.length} nodes serve`;
-		return {level: status.warnings.length > 0 ? "warn" : "good", text: `${status.cluster} is well. ${all}.`};
+		const all = up.length === serving.length ? `${serving.length === 1 ? "The node is serving" : `All ${serving.length} nodes are serving`}`
+			: `${up.length} of ${serving.length} nodes are serving`;
+		return {level: status.warnings.length > 0 ? "warn" : "good", text: `${status.cluster} is healthy. ${all}.`};
 	}
 	const why = [], isAlone = status.health === "no quorum";
 	if (isAlone && down.length === 0)
-		why.push(`${status.voters_up} of ${status.voters} voters are in touch`);
+		why.push(`${status.voters_up} of ${status.voters} voters are up`);
 	if (down.length > 0)
 		why.push(`${list(down)} ${down.length === 1 ? "is" : "are"} down`);
 	const nobodys = lost.filter((address) => !address.problem).map((address) => address.ip);
 	if (nobodys.length > 0)
-		why.push(`nobody has ${list(nobodys)}`);
+		why.push(`no node owns ${list(nobodys)}`);
 	for (const address of lost.filter((one) => one.problem))
 		why.push(`${address.ip}: ${address.problem}`);
 	if (status.no_space)
@@ -76,7 +76,7 @@ function judge(status) {
 	const problems = status.problems || []; // nodes before 0.3.0 send none
 	why.push(...new Set(problems.map((problem) => PROBLEMS[problem.kind] || problem.text)));
 	const what = status.health === "degraded" ? "is degraded" : isAlone ? "has no quorum" : `is ${status.health}`;
-	const then = isAlone ? " Nothing can be changed now." : up.length > 0 ? ` ${count(up.length, "node")} still serve${up.length === 1 ? "s" : ""}.` : "";
+	const then = isAlone ? " Nothing can be changed now." : up.length > 0 ? ` ${count(up.length, "node is", "nodes are")} still serving.` : "";
 	return {level: status.health !== "degraded" || lost.length > 0 || status.no_space || problems.length > 0 ? "bad" : "warn",
 		text: `${status.cluster} ${what}${why.length > 0 ? `: ${why.join("; ")}` : ""}.${then}`};
 }

@@ -46,7 +46,7 @@ def test_who_makes_the_first_certificate_is_asked_nothing(healthy):
     """The API was never on: there is none that anybody could miss."""
     first, second, _ = healthy.nodes
     done = first.pxectl("cluster", "ca", check=False)
-    assert done.returncode == 6 and "never on" in done.stderr, done
+    assert done.returncode == 6 and "never enabled" in done.stderr, done
     made = first.pxectl("cluster", "ca", "--new").stdout
     assert "BEGIN CERTIFICATE" in made
     healthy.wait_equal()
@@ -122,7 +122,7 @@ def test_changes_are_those_of_pxectl_with_its_rights_and_audit(healthy, client, 
     first, second, _ = healthy.nodes
     operator = tools["operator"]
     status, _, answer = tools["viewer"].curl(first, "/hosts/h1", "-X", "PUT", data='{"mac": ["52:54:00:5a:00:01"]}')
-    assert status == 403 and "is a viewer here, and this needs an operator" in answer["error"], answer
+    assert status == 403 and "is a viewer, but this request requires an operator" in answer["error"], answer
     assert operator.curl(first, "/nodes/pxe2/drain", "-X", "POST")[0] == 403
     assert operator.curl(first, "/hosts", data='{"name": "h1", "mac": ["52:54:00:5a:00:01"], "ip": "auto"}')[0] == 201
     healthy.wait_equal()

@@ -232,7 +232,7 @@ def test_a_restored_cluster_makes_the_certificate_of_its_api_anew(lab, tmp_path)
     assert "need its new certificate, once this node runs: pxectl cluster ca" in done.stderr, done
     fresh.start()
     try:
-        assert "came from a backup" not in fresh.pxectl("status", check=False).stdout
+        assert "from a backup cannot be decrypted" not in fresh.pxectl("status", check=False).stdout
         wait_for("it to lead", lambda: fresh.json("status")["leader"])
         new = fresh.pxectl("cluster", "ca").stdout
         assert "BEGIN CERTIFICATE" in new and new != old

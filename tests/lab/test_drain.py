@@ -216,7 +216,7 @@ def test_without_the_quorum_the_status_tells_who_stands_in(spread):
 
     def told():
         shown = node.pxectl("status").stdout
-        return all(f"SERVICE {ip} on {node.name} " + ("for " if name == node.name else f"in place of {name}") in shown
+        return all(f"SERVICE {ip} on {node.name} " + ("for " if name == node.name else f"instead of {name}") in shown
                    for ip, name in names.items())
     wait_for("the status to tell it", told)
 

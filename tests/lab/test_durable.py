@@ -407,11 +407,11 @@ def test_a_disk_that_fails_ends_its_node_only(healthy, role, call, error, words)
         before = len(load.acked)
         wait_for("the others to go on", lambda: len(load.acked) > before + 20)
         for other in healthy.living():
-            wait_for(f"{other.name} to say why", lambda o=other: re.search(f"node {victim.name} ended .*{words}", warnings(o), re.I))
+            wait_for(f"{other.name} to say why", lambda o=other: re.search(f"node {victim.name} is down for [^:.]*: .*{words}", warnings(o), re.I))
         victim.start(wait=False)
         wait_for(f"{victim.name} to answer", victim.answers)
     healthy.wait_equal()
-    assert f"node {victim.name} ended" not in warnings(healthy.nodes[0])
+    assert f"node {victim.name} is down" not in warnings(healthy.nodes[0])
     check_promises(healthy, load.acked)
 
 
@@ -424,7 +424,7 @@ def test_the_last_node_says_why_the_others_ended(healthy, role):
             with Fault(node, "pwrite64", "ENOSPC"):
                 expect_end(node, "no space left")
         for node in others:
-            wait_for(f"why {node.name} ended", lambda n=node: re.search(f"node {n.name} ended .*no space left", warnings(last)))
+            wait_for(f"why {node.name} ended", lambda n=node: re.search(f"node {n.name} is down for [^:.]*: .*no space left", warnings(last)))
         # A node that ends says so at once; the quorum is missed when nobody was heard for the time of an election.
         wait_for(f"{last.name} to miss the quorum", lambda: "no quorum" in warnings(last))
         for node in others:
@@ -516,7 +516,7 @@ def test_a_disk_that_becomes_read_only_ends_its_node_only(healthy):
             expect_end(victim, "read-only")
         victim.start(wait=False)
         expect_end(victim, "cannot write", "read-only")
-        assert re.search("^bad +pxed +ended .* ago: .*read-only", victim.pxectl("doctor", check=False).stdout, re.I | re.M)
+        assert re.search("^bad +pxed +exited .* ago: .*read-only", victim.pxectl("doctor", check=False).stdout, re.I | re.M)
         run("umount", disk.data)
         disk.repair()
         victim.start()

@@ -99,7 +99,7 @@ def test_of_two_leases_of_one_machine_the_newer_counts(healthy, tmp_path):
 
 
 def events_of_imports(node):
-    return [line for line in node.log.read_text().splitlines() if "of another server taken over" in line]
+    return [line for line in node.log.read_text().splitlines() if "imported from another server," in line]
 
 
 def test_thousands_are_taken_over_though_it_is_broken_off(healthy, tmp_path):

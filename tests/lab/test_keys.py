@@ -38,7 +38,7 @@ def test_a_key_opens_what_its_role_says_until_it_is_revoked(healthy, client):
     assert "and set as the default" in vera.pxectl("context", "add", "lab", new_token(node, "vera", "--role", "viewer", "--expires", "1h")).stdout
     assert "pxe3" in vera.pxectl("status").stdout
     done = vera.pxectl("host", "add", "v1", "--mac", "52:54:00:58:00:01", check=False)
-    assert done.returncode == 5 and "vera is a viewer here, and this needs an operator" in done.stderr, done
+    assert done.returncode == 5 and "vera is a viewer, but this request requires an operator" in done.stderr, done
 
     # otto's secret never leaves his machine
     public = otto.pxectl("context", "key").stdout.strip()
@@ -132,7 +132,7 @@ def test_the_api_key_changes_and_who_uses_pxectl_notices_nothing(healthy, client
         new = api_key(first)
         assert new != old and not knows(away, new)
         assert f"{old}, valid for" in first.pxectl("cluster", "info").stdout
-        assert "the API key was changed; the old one is good for" in second.pxectl("status").stdout
+        assert "the API key was changed; the old key is valid for" in second.pxectl("status").stdout
         wait_for("rita's pxectl to learn the new key", lambda: knows(rita, new))
         assert went_between(first) or went_between(second)
         third.start()
@@ -162,7 +162,7 @@ def test_the_api_key_changes_and_who_uses_pxectl_notices_nothing(healthy, client
 
     # it was removed, and knows the key: the cluster makes another by itself, once
     newest = wait_for("another key", lambda: api_key(first) not in (old, new) and api_key(first))
-    assert "changed as a node was removed; the old one is good for" in first.pxectl("status").stdout
+    assert "changed because a node was removed; the old key is valid for" in first.pxectl("status").stdout
     wait_for("rita's pxectl to learn it, too", lambda: rita.pxectl("status") and knows(rita, newest), every=0.5)
     with asking(rita):
         rita.pxectl("cluster", "rotate-key", "--end-old")
@@ -193,4 +193,4 @@ def test_changes_come_from_where_people_are(healthy, client):
         assert done.returncode == 0 or done.returncode == 7 and "the API key was just changed" in done.stderr, done
         return done.returncode == 0
     wait_for("the first node to know of the change before", is_changed)
-    assert re.search("the old one is good for (1h|59m)", first.pxectl("status").stdout)
+    assert re.search("the old key is valid for (1h|59m)", first.pxectl("status").stdout)

@@ -126,7 +126,7 @@ def test_the_leader_steps_down_when_asked(lab):
     assert f"{leader.name} has stepped down" in done.stdout
     assert lab.leader() is not leader
     done = other.pxectl("node", "step-down", leader.name, check=False)
-    assert done.returncode == 1 and "does not lead" in done.stderr
+    assert done.returncode == 1 and "is not the leader" in done.stderr
 
 
 def test_a_drained_node_gives_up_lead_and_clients_and_waits_for_its_transfers(lab, client, tmp_path):
@@ -212,7 +212,7 @@ def test_a_dead_node_is_removed_by_force_only_and_its_addresses_come_back(lab, c
         assert lab.unanswered(lambda: raw.discover(mac="52:54:00:6d:00:77", tries=5), nodes=[dead]), "a removed node answers nobody"
     lab.heal()
     shown = dead.pxectl("status").stdout
-    assert "was removed from the cluster" in shown and "goes on alone" not in shown
+    assert "was removed from the cluster" in shown and "fallback addresses left" not in shown
     dead.kill(signal.SIGKILL)
     dead.wipe()
     lab.join(dead)
@@ -234,7 +234,7 @@ def test_an_isolated_node_says_what_it_may_do(lab, client):
         row = wait_for("pxe3 to go on alone", told)
         assert int(row["reserve_held"]) == held and 0 < int(row["reserve_free"]) <= held
         shown = alone.pxectl("--node", alone.name, "status").stdout
-        assert "goes on alone" in shown and "isolated for" in shown and "extended, at most" in shown
+        assert "fallback addresses left" in shown and "isolated for" in shown and "extended, at most" in shown
         assert "is to be answered" not in shown
         shown = first.pxectl("status").stdout
         assert f"{alone.name} is down and holds {held} addresses in its fallback pool" in shown
@@ -248,7 +248,7 @@ def test_an_isolated_node_says_what_it_may_do(lab, client):
         done = alone.pxectl("--node", alone.name, "lease", "list")
         assert ack["ip"] in done.stdout and "1 of these leases granted by pxe3 while isolated" in done.stderr
         done = alone.pxectl("--node", alone.name, "host", "add", "none", "--mac", "52:54:00:57:00:03", check=False)
-        assert done.returncode == 4 and "bring back 1 of pxe1, pxe2" in done.stderr and "goes on alone meanwhile" in done.stderr
+        assert done.returncode == 4 and "bring back 1 of pxe1, pxe2" in done.stderr and "serves in isolation" in done.stderr
         lab.heal()
         wait_for("the merge", lambda: (ack["ip"], "52:54:00:6d:00:01") in leases(first))
         wait_for("the journal to be empty", lambda: int(nodes_of(first)[alone.name]["journal"]) == 0)
@@ -308,9 +308,9 @@ def test_the_last_survivor_goes_on_and_the_old_nodes_are_strangers(lab, client):
         other.start()
         wait_for("them to agree", lambda: old.json("--node", old.name, "status", check=False).get("leader"))
         done = old.pxectl("--node", old.name, "host", "add", "lost", "--mac", "52:54:00:57:00:09", check=False)
-        assert done.returncode == 4 and "was left behind" in done.stderr, done
+        assert done.returncode == 4 and "was fenced" in done.stderr, done
         warnings = " ".join(old.json("--node", old.name, "status", check=False)["warnings"])
-        assert "was left behind" in warnings and "pxectl cluster recover" not in warnings, warnings
+        assert "was fenced" in warnings and "pxectl cluster recover" not in warnings, warnings
     finally:
         old.kill(signal.SIGKILL)
         other.kill(signal.SIGKILL)

@@ -54,7 +54,7 @@ def test_status_names_who_is_missing_and_changes_are_refused_without_the_quorum(
 
     def told():
         text = alone.pxectl("status").stdout
-        return text if "pxe1 silent" in text and "pxe2 silent" in text else None
+        return text if "pxe1 unreachable" in text and "pxe2 unreachable" in text else None
     assert "ms" not in wait_for("pxe3 to name both", told)
     assert alone.pxectl("host", "add", "none", "--mac", "52:54:00:57:00:03", check=False).returncode == 4
     done = alone.pxectl("host", "list")

@@ -78,10 +78,10 @@ def test_it_shows_nodes_and_a_boot_as_text_and_goes_on_when_its_node_dies(health
 
     node.kill(signal.SIGKILL)
     text = browser.wait("another node", "talk.moved && document.querySelector('.notes')?.innerText")
-    assert f"{node.name} gave no answer any more" in text, text
+    assert f"{node.name} stopped responding" in text, text
     browser.wait("the dead node in the list", f"{ROWS}.includes('down for')")
     told = browser.js("talk.name")
-    assert told != node.name and f"as {told} sees it" in browser.text()
+    assert told != node.name and f"as seen by {told}" in browser.text()
     later = boot(healthy, 2)
     browser.wait("a boot that the other node tells", f"document.querySelector('#boot-rows a[href*=\"{later.mac.replace(':', '%3A')}\"]') !== null")
 
@@ -96,7 +96,7 @@ def test_it_tells_that_a_boot_came_to_a_standstill(healthy, tokens, browser):
     browser.wait("the boot, live", f"{row} !== null")
     newest = f"[...seen.boots.values()].find((one) => one.mac === '{machine.mac}').newest_ms"
     browser.wait("a reading later, as for another machine", f"nowMs() - {newest} > 8000 && (soon.boots(), true)")
-    browser.wait("its standstill", f"{row}.innerText.includes('stands still after')")
+    browser.wait("its standstill", f"{row}.innerText.includes('stalled after')")
 
 
 def test_it_shows_an_installation_until_its_result(healthy, tokens, browser):
@@ -121,8 +121,8 @@ def test_it_tells_which_node_it_could_not_go_on_with(healthy, client, tokens, br
     client.run("nft", script)  # as a browser refuses a certificate: the page learns no more of that
     browser.open(f"https://{first.ip}:7443/#token={tokens['viewer']}")
     notes = "[...document.querySelectorAll('.notes li')].map((one) => one.innerText)"
-    note = browser.wait("the note", f"{notes}.find((text) => text.includes('does not get to'))")
-    assert f"does not get to {third.name}," in note and "pxectl cluster ca" in note, note
+    note = browser.wait("the note", f"{notes}.find((text) => text.includes('cannot reach'))")
+    assert f"cannot reach {third.name}," in note and "pxectl cluster ca" in note, note
     assert second.name not in note
 
 
@@ -134,7 +134,7 @@ def test_an_operator_adopts_a_machine_and_a_viewer_is_told_why_not(healthy, toke
     browser.wait("the machines", "document.querySelector('#machine-rows') !== null && seen.me !== null")
     browser.js(f"location.hash = 'machine/{machine.mac}'")
     assert browser.wait("the button", f"{button} !== undefined && [{button}.disabled]") == [True]
-    assert "Your token is a viewer's" in browser.js("document.querySelector('#panel').innerText")
+    assert "Your token has the viewer role" in browser.js("document.querySelector('#panel').innerText")
 
     browser.open("about:blank")
     browser.open(f"https://{node.ip}:7443/#token={tokens['operator']}")

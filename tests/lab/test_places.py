@@ -43,6 +43,6 @@ def test_the_longest_idle_gives_way_and_the_operator_is_told(healthy, crowded, c
     for _ in range(20):
         assert "boot server" in client.run("curl", "-sS", "-f", f"http://{crowded.ip}/").stdout
     crowded.wait_logged("HTTP: connection limit reached")
-    assert "places for connections run short" in crowded.pxectl("--node", crowded.name, "status").stdout
+    assert "connection limit reached" in crowded.pxectl("--node", crowded.name, "status").stdout
     done = crowded.pxectl("--node", crowded.name, "doctor", check=False)
-    assert done.returncode == 1 and "places for connections run short" in done.stdout, done.stdout
+    assert done.returncode == 1 and "connection limit reached" in done.stdout, done.stdout

@@ -65,7 +65,7 @@ def test_redfish_switches_a_machine_and_has_it_boot_from_the_network(lab):
     assert power(node, "on", "n01", "--pxe").stdout == "n01  switched on\n"
     system = controller.system()
     assert (system["power"], system["boot"], system["once"]) == ("On", "Pxe", "Once")
-    assert power(node, "on", "n01").stdout == "n01  is on already\n"
+    assert power(node, "on", "n01").stdout == "n01  is already on\n"
     controller.asked()
     assert power(node, "cycle", "n01").stdout == "n01  switched off and on\n"
     asked = controller.asked()
@@ -201,10 +201,10 @@ def test_boot_once_restarts_machines_and_wakes_others(lab):
     heard = subprocess.Popen(["ip", "netns", "exec", client.ns, "/usr/bin/python3", "-c", program], stdout=subprocess.PIPE, text=True)
     assert heard.stdout.readline() == "ready\n"
     done = node.pxectl("boot", "once", "n01", "n03", "install", "--wake")
-    assert "n01  switched on" in done.stdout and "n03  called by wake on LAN" in done.stdout
+    assert "n01  switched on" in done.stdout and "n03  Wake-on-LAN sent" in done.stdout
     assert heard.communicate(timeout=PATIENCE)[0].strip() == "ff" * 6 + (MAC + "03").replace(":", "") * 16
     assert lab.redfish.system()["boot"] == "Pxe"
-    refused(node.pxectl("boot", "once", "n03", "install", "--power-cycle", "--yes", check=False), "n03", "no management controller", "--bmc")
+    refused(node.pxectl("boot", "once", "n03", "install", "--power-cycle", "--yes", check=False), "n03", "has no BMC", "--bmc")
     done = node.pxectl("boot", "once", "n01", "install", "--power-cycle", "--yes")
     assert "n01  switched off and on" in done.stdout
 
@@ -216,7 +216,7 @@ def test_nobody_is_armed_unless_all_can_be_switched(lab):
     lab.redfish.asked()
     for how in ("--power-cycle", "--wake"):
         done = node.pxectl("boot", "once", "n01", "n05", "install", how, "--yes", check=False)
-        refused(done, "n05", "no management controller", "nothing was changed")
+        refused(done, "n05", "has no BMC", "nothing was changed")
     assert "armed" not in node.pxectl("boot", "show", "n01", check=False).stdout
     assert not lab.redfish.asked()
 
@@ -227,8 +227,8 @@ def test_one_controller_is_that_of_one_machine(lab):
     node.pxectl("host", "add", "n04", "--mac", MAC + "04", "--bmc", lab.redfish.url + ":443/")
     login(node, "n04")
     lab.redfish.asked()
-    refused(power(node, "cycle", "n04", check=False), "n04", "bmc of host n01, too")
-    refused(power(node, "off", "n01", check=False), "n01", "bmc of host n04, too")
+    refused(power(node, "cycle", "n04", check=False), "n04", "also the BMC of host n01")
+    refused(power(node, "off", "n01", check=False), "n01", "also the BMC of host n04")
     assert not lab.redfish.asked()
     node.pxectl("host", "remove", "n04", "--yes")
     power(node, "cycle", "n01")
@@ -242,7 +242,7 @@ def test_one_that_was_perhaps_switched_is_told_as_that(lab):
     done = refused(node.pxectl("boot", "once", "n01", "install", "--power-cycle", "--yes", check=False, timeout=120),
                    "within 20 s", "perhaps switched off and on", "power status n01", "still set to boot install", "boot cancel")
     assert done.returncode == 8
-    assert "was perhaps switched off and on" in node.pxectl("boot", "log", "n01").stdout
+    assert "may have been switched off and on" in node.pxectl("boot", "log", "n01").stdout
     controller.moods(slow_reset_s=0)
 
 
@@ -250,7 +250,7 @@ def test_each_is_told_and_nobody_learns_the_password(lab):
     node = lab.nodes[0]
     power(node, "cycle", "n01")
     audit = node.pxectl("audit", "list").stdout
-    assert "host n01 to be switched off and on" in audit and "login for the power of host n01 set" in audit
+    assert "host n01 to be switched off and on" in audit and "BMC login of host n01 set" in audit
     assert "switched off and on, from" in node.pxectl("boot", "log", "n01").stdout
     shown = [node.pxectl(*words).stdout for words in (("host", "show", "n01"), ("-o", "json", "host", "list"), ("export",), ("audit", "list"))]
     assert lab.redfish.url in shown[0] and lab.redfish.url in shown[2]
@@ -289,15 +289,15 @@ def test_by_the_http_api_a_retry_gets_the_first_result(lab, quirky):
 def test_what_goes_wrong_is_told_clearly(lab):
     node, controller = lab.nodes[0], lab.redfish
     for host in ("n01", "n02"):
-        refused(login(node, host, password="wrong", check=False), host, "rejected the user name or password", "not kept")
+        refused(login(node, host, password="wrong", check=False), host, "rejected the user name or password", "not stored")
     assert [line.split()[0] for line in power(node, "status", "n02", "n01").stdout.splitlines()] == ["n02", "n01"], "by the login of before"
     controller.stop()
     refused(power(node, "status", "n01", check=False), "n01", controller.url, "no connection")
     controller.make_certificate()
     controller.start()
     refused(power(node, "status", "n01", check=False), "n01", "certificate", "pxectl host power login n01")
-    assert "key is not the one of before" in login(node, "n01").stdout
-    assert "of before" not in login(node, "n01").stdout
+    assert "key has changed" in login(node, "n01").stdout
+    assert "has changed" not in login(node, "n01").stdout
     assert power(node, "status", "n01").returncode == 0
     controller.moods(slow_s=25)
     refused(power(node, "status", "n01", check=False), "n01", "within 20 s")

@@ -55,7 +55,7 @@ def test_a_server_on_this_machine_is_found_and_lived_with(lab):
     assert "a DHCP server is already running on this host: dnsmasq (pid" in lab.said_at_init
     assert node.json("status")["dhcp"] == "off"
     assert "is in use by dnsmasq" in node.log.read_text()
-    assert "which this node works beside" in node.pxectl("doctor", check=False).stdout
+    assert "alongside this node" in node.pxectl("doctor", check=False).stdout
 
 
 def replies(machine, seconds=3, **more):

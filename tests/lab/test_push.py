@@ -151,7 +151,7 @@ def test_a_disk_without_inodes_is_told_from_a_full_one(healthy, shrink, client, 
     full = healthy.nodes[2]
     disk = shrink(full, "nr_inodes=100")
     healthy.nodes[0].pxectl("image", "push", "crowd", tmp_path, timeout=120)
-    told = f"image crowd is not on {full.name}: its disk can hold no more files"
+    told = f"image crowd is not on {full.name}: its file system is out of inodes"
     wait_for("the warning", lambda: told in healthy.nodes[0].pxectl("status").stdout)
     assert client.run("curl", "-sSf", f"http://{full.ip}/crowd/f299").stdout == "299\n"
     subprocess.run(["mount", "-o", "remount,nr_inodes=10000", disk], check=True)

@@ -25,7 +25,7 @@ def test_the_last_node_of_three_takes_all_addresses(site, machine, capsys):  # n
         wait_for(f"{last.name} to hold all addresses", lambda: holds_all(site, last))
         said = reader.reads_on("from the last node")
         tell(capsys, f"two of three nodes killed: the longest NFS pause was {said['pause']:.1f} s")
-        assert f"on {last.name} in place of {old.name}" in last.pxectl("status", check=False).stdout
+        assert f"on {last.name} instead of {old.name}" in last.pxectl("status", check=False).stdout
         for scheme in ("http", "tftp"):
             assert machine.run("curl", "-fsS", f"{scheme}://{FIRST}/root/vmlinuz").stdout == "kernel" * 1000
         third.start()

@@ -98,7 +98,7 @@ def test_a_node_that_restarts_knows_that_its_network_takes_it(moving, healthy):
     old = holder(lab)
     dead, again = (node for node in lab.nodes if node is not old)
     never_asks_again(machine, mac)
-    wait_for("all nodes to have tried", lambda: "begins there some seconds after" not in old.pxectl("doctor", check=False).stdout)
+    wait_for("all nodes to have tried", lambda: "takes effect there a few seconds after" not in old.pxectl("doctor", check=False).stdout)
     dead.kill(signal.SIGKILL)
     again.kill(signal.SIGTERM)
     again.start()
@@ -125,7 +125,7 @@ def test_nodes_and_machines_use_it_as_any_other_address(moving, healthy):
     for one in lab.nodes:
         log = one.log.read_text(errors="replace")
         assert "which is not a node" not in log and "another DHCP server" not in log.lower()
-    assert "which is no node" not in node.pxectl("doctor", check=False).stdout
+    assert "address conflict" not in node.pxectl("doctor", check=False).stdout
 
 
 def test_it_is_heard_again_after_a_firewall_removed_all_tables(moving, healthy):

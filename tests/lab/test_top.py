@@ -124,13 +124,13 @@ def test_a_boot_and_the_death_of_the_node_that_answers_are_seen_as_they_happen(h
     top = Terminal(healthy.nodes[0], "top")
     machine = healthy.machine("t1", MAC, "bios")
     try:
-        answers = top.wait_for(r"^● lab is well\. All 3 nodes serve\. +(pxe\d)  \d\d:\d\d:\d\d$")[1]
-        top.wait_for(r"^● pxe\d +serves +10\.77\.0\.50 ")
+        answers = top.wait_for(r"^● lab is healthy\. All 3 nodes are serving\. +(pxe\d)  \d\d:\d\d:\d\d$")[1]
+        top.wait_for(r"^● pxe\d +serving +10\.77\.0\.50 ")
         machine.start()
         top.wait_for(r"^  \d\d:\d\d  web1 .*▄ .*pxe\d .*kernel, ", 120)
         victim = next(node for node in healthy.nodes if node.name == answers)
         victim.kill(signal.SIGKILL)
-        top.wait_for(rf"^! {answers} gave no answer any more at [\d:]+: going on with pxe\d\.$")
+        top.wait_for(rf"^! {answers} stopped responding at [\d:]+; now connected to pxe\d\.$")
         top.wait_for(rf"^! lab is degraded: node {answers} is down for ")
         top.wait_for(r"^  \d\d:\d\d  web1 .*▄ .*up after \d+ s$", 300)
         top.press("j\r")
@@ -153,7 +153,7 @@ def test_a_boot_and_the_death_of_the_node_that_answers_are_seen_as_they_happen(h
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT, signal.SIGABRT])
 def test_the_terminal_is_given_back_when_a_signal_ends_it(healthy, number):
     top = Terminal(healthy.nodes[1], "top", NO_COLOR="1")
-    top.wait_for(r"lab is well")
+    top.wait_for(r"lab is healthy")
     assert not re.search(r"\x1b\[[0-9;]*3\dm", top.said)
     if number == signal.SIGINT:
         top.press("\x03")
@@ -166,7 +166,7 @@ def test_the_terminal_is_given_back_when_a_signal_ends_it(healthy, number):
 def test_the_shell_has_its_terminal_while_top_is_stopped(healthy):
     shell = Terminal(healthy.nodes[1], "top", shell=True)
     shell.press(f"{shell.command}\n")
-    shell.wait_for(r"^● lab is well")
+    shell.wait_for(r"^● lab is healthy")
     for _ in range(2):
         shell.press("\x1a")
         shell.hear(r"\x1b\[\?1049l\s+\[1\]\+ +Stopped")
@@ -174,7 +174,7 @@ def test_the_shell_has_its_terminal_while_top_is_stopped(healthy):
         shell.hear(r" icanon .*echo ")
         shell.lines = {}
         shell.press("fg\n")
-        shell.wait_for(r"^● lab is well[^$]*^  q ends ")
+        shell.wait_for(r"^● lab is healthy[^$]*^  q quit ")
     shell.press("q")
     shell.hear(r"\x1b\[\?1049l[^\x1b]*[#$] $")
     shell.press("exit\n")
@@ -183,21 +183,21 @@ def test_the_shell_has_its_terminal_while_top_is_stopped(healthy):
 
 def test_where_nobody_could_let_it_go_on_it_is_not_stopped(healthy):
     top = Terminal(healthy.nodes[1], "top")
-    top.wait_for(r"^● lab is well")
+    top.wait_for(r"^● lab is healthy")
     top.lines = {}
     top.press("\x1a")
-    top.wait_for(r"^● lab is well[^$]*^  q ends ")
+    top.wait_for(r"^● lab is healthy[^$]*^  q quit ")
     top.press("q")
     assert top.end() == 0
 
 
 def test_it_goes_on_when_a_node_hangs_and_keeps_its_connection(healthy):
     top = Terminal(healthy.nodes[0], "top")
-    answers = top.wait_for(r"^● lab is well\. .* (pxe\d)  \d\d:\d\d:\d\d$")[1]
+    answers = top.wait_for(r"^● lab is healthy\. .* (pxe\d)  \d\d:\d\d:\d\d$")[1]
     victim = next(node for node in healthy.nodes if node.name == answers)
     victim.kill(signal.SIGSTOP)
     try:
-        top.wait_for(rf"^! {answers} gave no answer any more at [\d:]+: going on with pxe\d\.$")
+        top.wait_for(rf"^! {answers} stopped responding at [\d:]+; now connected to pxe\d\.$")
     finally:
         victim.kill(signal.SIGCONT)
     top.press("q")
@@ -209,4 +209,4 @@ def test_where_no_screen_can_be_drawn_a_line_says_what_to_do(healthy):
     assert top.end() == 2
     assert "TERM=dumb" in top.said and "pxectl status" in top.said and "\033[?" not in top.said
     ended = healthy.nodes[0].pxectl("top", check=False)
-    assert ended.returncode == 2 and "top needs a terminal" in ended.stderr
+    assert ended.returncode == 2 and "top requires a terminal" in ended.stderr

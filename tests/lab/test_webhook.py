@@ -72,11 +72,11 @@ def change(node, number):
 
 def test_a_test_tells_what_the_receiver_answers(lab):
     ops, node = lab.receivers[0], lab.nodes[0]
-    wait_for("the receiver to run", lambda: "took the test" in node.pxectl("webhook", "test", "ops", check=False).stdout)
+    wait_for("the receiver to run", lambda: "accepted the test" in node.pxectl("webhook", "test", "ops", check=False).stdout)
     assert ops.has("a test: pxectl webhook test")
     ops.be("slow", True)
     tests = sum(got["event"]["kind"] == "EVENT_NONE" for got in ops.got())
-    assert "took the test" in lab.leader().pxectl("webhook", "test", "ops").stdout
+    assert "accepted the test" in lab.leader().pxectl("webhook", "test", "ops").stdout
     assert sum(got["event"]["kind"] == "EVENT_NONE" for got in ops.got()) == tests + 1
     ops.be("slow", False)
     ops.be("refuse", True)

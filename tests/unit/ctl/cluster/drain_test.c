@@ -1,6 +1,6 @@
 /* When a node that drains may be stopped, and how the status tells where a service address is. */
-#include "ctl/cluster/cmd_status.h"
 #include "ctl/cluster/drain.h"
+#include "proto/finding/finding.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -188,24 +188,24 @@ static void the_status_tells_where_an_address_is(void **state)
 {
 	struct site *s = *state;
 	char text[128];
-	assert_string_equal(
-		cmd_status_service(&s->status, &s->address, text, sizeof text), "on pxe1 for 1m");
+	assert_string_equal(finding_service_state(&s->status, &s->address, text, sizeof text),
+		"on pxe1 for 1m");
 	s->address.taken = false;
 	s->address.n_held_by = 0;
 	s->from[0] = names[2];
 	s->address.n_from = 1;
-	assert_string_equal(cmd_status_service(&s->status, &s->address, text, sizeof text),
-		"pxe1 takes it over from pxe3");
+	assert_string_equal(finding_service_state(&s->status, &s->address, text, sizeof text),
+		"moving from pxe3 to pxe1");
 	s->address.n_from = 0;
-	assert_string_equal(cmd_status_service(&s->status, &s->address, text, sizeof text),
-		"pxe1 is to have it");
+	assert_string_equal(finding_service_state(&s->status, &s->address, text, sizeof text),
+		"assigned to pxe1");
 	s->status.health = no_quorum;
-	assert_string_equal(cmd_status_service(&s->status, &s->address, text, sizeof text),
+	assert_string_equal(finding_service_state(&s->status, &s->address, text, sizeof text),
 		"was on pxe1 when the quorum was lost");
 	s->status.health = healthy;
 	s->address.holder_id = 0;
-	assert_string_equal(
-		cmd_status_service(&s->status, &s->address, text, sizeof text), "on nobody for 1m");
+	assert_string_equal(finding_service_state(&s->status, &s->address, text, sizeof text),
+		"without an owner for 1m");
 }
 
 int main(void)

@@ -22,7 +22,8 @@ struct site {
 	Pxe__NodeStatus node[3], *nodes[3];
 	Pxe__ServiceAddress address, *service[1];
 	char *warnings[1];
-	struct health health;
+	struct findings reasons;
+	bool ready;
 };
 
 static int setup(void **state)
@@ -57,17 +58,26 @@ static int setup(void **state)
 
 static int teardown(void **state)
 {
-	free(*state);
+	struct site *s = *state;
+
+	finding_clear(&s->reasons);
+	free(s);
 	return 0;
+}
+
+static void judge(struct site *s)
+{
+	finding_clear(&s->reasons);
+	s->ready = health_of(&s->status, &s->reasons);
 }
 
 static void a_healthy_cluster_has_no_reason_whatever_it_is_advised(void **state)
 {
 	struct site *s = *state;
 
-	health_of(&s->status, &s->health);
-	assert_int_equal(s->health.count, 0);
-	assert_true(s->health.ready); /* although Status.ready is unset, as by an older node */
+	judge(s);
+	assert_int_equal(s->reasons.count, 0);
+	assert_true(s->ready); /* although Status.ready is unset, as by an older node */
 }
 
 static void each_thing_that_degrades_is_a_reason(void **state)
@@ -80,13 +90,15 @@ static void each_thing_that_degrades_is_a_reason(void **state)
 	s->node[2].differs = true;
 	s->address.problem = problem;
 	s->status.no_space = true;
-	health_of(&s->status, &s->health);
-	assert_int_equal(s->health.count, 4);
-	assert_string_equal(s->health.reason[0], "node pxe2 is down for 4m");
-	assert_string_equal(s->health.reason[1], "the state of node pxe3 differs from the others'");
-	assert_string_equal(s->health.reason[2], "service address 10.0.0.5: nobody answers for it");
-	assert_string_equal(s->health.reason[3], HEALTH_NO_SPACE);
-	assert_false(s->health.ready);
+	judge(s);
+	assert_int_equal(s->reasons.count, 4);
+	assert_string_equal(s->reasons.item[0].text, "node pxe2 is down for 4m");
+	assert_string_equal(
+		s->reasons.item[1].text, "the state of pxe3 differs from the other nodes'");
+	assert_string_equal(
+		s->reasons.item[2].text, "service address 10.0.0.5: nobody answers for it");
+	assert_non_null(strstr(s->reasons.item[3].text, "no space: the disks of a majority"));
+	assert_false(s->ready);
 }
 
 static void a_problem_is_a_reason_but_leaves_the_nodes_ready(void **state)
@@ -100,17 +112,17 @@ static void a_problem_is_a_reason_but_leaves_the_nodes_ready(void **state)
 	s->status.n_problems = 1;
 	s->status.health = degraded;
 	s->status.ready = true;
-	health_of(&s->status, &s->health);
-	assert_true(s->health.ready);
-	assert_int_equal(s->health.count, 1);
-	assert_string_equal(s->health.reason[0], text);
+	judge(s);
+	assert_true(s->ready);
+	assert_int_equal(s->reasons.count, 1);
+	assert_string_equal(s->reasons.item[0].text, text);
 
 	s->status.ready = false;
 	s->node[1].state = down;
-	health_of(&s->status, &s->health);
-	assert_false(s->health.ready);
-	assert_int_equal(s->health.count, 2);
-	assert_string_equal(s->health.reason[1], text);
+	judge(s);
+	assert_false(s->ready);
+	assert_int_equal(s->reasons.count, 2);
+	assert_string_equal(s->reasons.item[1].text, text);
 }
 
 static void a_lost_quorum_is_the_first_reason(void **state)
@@ -121,9 +133,9 @@ static void a_lost_quorum_is_the_first_reason(void **state)
 	s->status.voters_up = 1;
 	s->node[1].state = s->node[2].state = down;
 	s->node[1].silent_ms = s->node[2].silent_ms = 60000;
-	health_of(&s->status, &s->health);
-	assert_int_equal(s->health.count, 3);
-	assert_string_equal(s->health.reason[0], "no quorum: 1 of 3 voters are up");
+	judge(s);
+	assert_int_equal(s->reasons.count, 3);
+	assert_string_equal(s->reasons.item[0].text, "no quorum: 1 of 3 voters are up");
 }
 
 /* What a removed node knows of the others is old. */
@@ -133,13 +145,13 @@ static void what_has_no_words_here_is_told_by_the_warnings(void **state)
 
 	s->status.health = removed;
 	s->node[1].state = down;
-	health_of(&s->status, &s->health);
-	assert_int_equal(s->health.count, 1);
-	assert_string_equal(s->health.reason[0], advice);
+	judge(s);
+	assert_int_equal(s->reasons.count, 1);
+	assert_string_equal(s->reasons.item[0].text, advice);
 	s->status.n_warnings = 0;
-	health_of(&s->status, &s->health);
-	assert_int_equal(s->health.count, 1);
-	assert_string_equal(s->health.reason[0], "pxe1 calls the cluster removed");
+	judge(s);
+	assert_int_equal(s->reasons.count, 1);
+	assert_string_equal(s->reasons.item[0].text, "pxe1 reports the cluster as removed");
 }
 
 int main(void)

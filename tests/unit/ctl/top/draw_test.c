@@ -224,24 +224,24 @@ static void all_of_it_fits_the_smallest_terminal(void **state)
 	take(&s->known, new_boot(2, "gpu1", 30000, "pxe2", "pxe1", PXE__BOOT_STATE__BOOT_RUNNING));
 	take(&s->known, new_boot(3, "", 20000, "pxe3", "pxe3", PXE__BOOT_STATE__BOOT_RUNNING));
 	assert_string_equal(look(s, 24, 80, false, false),
-		"* lab is well. All 3 nodes serve.                                 pxe1  05:13:20\n"
-		"  pxe2 leads, DHCP on, 12 leases\n"
+		"* lab is healthy. All 3 nodes are serving.                        pxe1  05:13:20\n"
+		"  leader pxe2, DHCP on, 12 leases\n"
 		"\n"
-		"  Node        State   Service addresses            Behind  DHCP/s  Sends  Images\n"
-		"* pxe1        serves  10.77.0.50                        0       0      0  2 of 2\n"
-		"* pxe2 leads  serves  none                              0       0      0  2 of 2\n"
-		"* pxe3        serves  none                              0       0      0  2 of 2\n"
+		"  Node         State    Service addresses      Behind  DHCP/s  Transfers  Images\n"
+		"* pxe1         serving  10.77.0.50                  0       0          0  2 of 2\n"
+		"* pxe2 leader  serving  none                        0       0          0  2 of 2\n"
+		"* pxe3         serving  none                        0       0          0  2 of 2\n"
 		"\n"
 		"  Pools   lab ##........ 12 of 100\n"
 		"  Images  on all nodes\n"
 		"\n"
-		"  Boots 2 under way                   D DHCP l loader k kernel i initrd s system\n"
-		"  Began  Machine            Boots  0 s      15 s      Served by\n"
-		"  05:13  52:54:00:00:00:03  tiny   DDlkkkiiiiii       pxe3         system, 20 s\n"
-		"  05:12  gpu1               tiny   DDlkkkiiiiiissssss pxe2 > pxe1  system, 30 s\n"
-		"  05:12  web1               tiny   DDlkkkiiiiiisss    pxe2         up after 24 s\n"
+		"  Boots 2 in progress                 D DHCP l loader k kernel i initrd s system\n"
+		"  Start  Machine            Profile  0 s     15 s     Served by\n"
+		"  05:13  52:54:00:00:00:03  tiny     DDlkkkiiiii      pxe3         system, 20 s\n"
+		"  05:12  gpu1               tiny     DDlkkkiiiiisssss pxe2 > pxe1  system, 30 s\n"
+		"  05:12  web1               tiny     DDlkkkiiiiiss    pxe2         up after 24 s\n"
 		"\n\n\n\n\n\n\n"
-		"  q ends   ? help   arrows or j, k choose a machine   Enter its story\n");
+		"  q quit   ? help   arrows or j, k select a machine   Enter details\n");
 }
 
 static void a_node_that_is_down_is_seen_first(void **state)
@@ -259,12 +259,12 @@ static void a_node_that_is_down_is_seen_first(void **state)
 	known_status(&s->known, status);
 	text = look(s, 24, 80, false, false);
 	assert_int_equal(
-		strncmp(text, "! lab is degraded: node pxe1 is down for 4s. 2 nodes still", 58), 0);
-	expect(text, "\n! pxe1 gave no answer any more at 05:13:20: going on with pxe2.\n");
+		strncmp(text, "! lab is degraded: node pxe1 is down for 4s. 2 nodes are", 56), 0);
+	expect(text, "\n! pxe1 stopped responding at 05:13:20; now connected to pxe2.\n");
 	expect(text, "\n! pxe1 silent for 4s: is it on?\n");
-	expect(text, "\n! pxe1        down for 4s  -  ");
+	expect(text, "\n! pxe1         down for 4s  -  ");
 	s->known.lost_ms = NOW_MS;
-	expect(look(s, 24, 80, false, false), "! No node answers since 05:13:20.");
+	expect(look(s, 24, 80, false, false), "! No node has responded since 05:13:20.");
 }
 
 static void a_boot_that_stands_still_says_why(void **state)
@@ -276,7 +276,7 @@ static void a_boot_that_stands_still_says_why(void **state)
 	boot->text = copy("no kernel was requested");
 	take(&s->known, boot);
 	expect(look(s, 24, 120, false, false), "no kernel was requested");
-	expect(s->text, "stands still\n");
+	expect(s->text, "stalled\n");
 	expect(s->text, "! 1 machine did not boot in the last 15 minutes: db1\n");
 }
 
@@ -449,9 +449,9 @@ static void what_is_chosen_stays_chosen_when_others_boot(void **state)
 	expect(look(s, 24, 80, false, false), "\n> 04:51  52:54:00:00:00:15");
 	view_key(&s->view, &s->known, KEY_ENTER, 10);
 	assert_int_equal(s->view.page, VIEW_STORY);
-	expect(look(s, 24, 80, false, false), "  52:54:00:00:00:15  no host is declared for it");
+	expect(look(s, 24, 80, false, false), "  52:54:00:00:00:15  not declared as a host");
 	s->known.lost_ms = NOW_MS;
-	expect(look(s, 24, 80, false, false), "  No node answers since 05:13:20.");
+	expect(look(s, 24, 80, false, false), "  No node has responded since 05:13:20.");
 	assert_false(view_key(&s->view, &s->known, KEY_QUIT, 10));
 }
 

@@ -116,7 +116,7 @@ static void test_a_lease_is_found_by_its_address(void **state)
 
 static void on_event(void *ctx, const Pxe__Event *event)
 {
-	if (strstr(event->text, "leases of another server taken over") != NULL)
+	if (strstr(event->text, "leases imported from another server") != NULL)
 		snprintf(ctx, 256, "%s", event->text);
 }
 
@@ -134,7 +134,7 @@ static void test_what_was_taken_over_is_told_though_the_node_is_stopped(void **s
 	admin_close(node->admin); /* before it would have been told */
 	node->admin = NULL;
 	turn(node);
-	assert_memory_equal(told, "3 leases of another server taken over, from pxe1", 48);
+	assert_memory_equal(told, "3 leases imported from another server, from pxe1", 48);
 }
 
 int main(void)

@@ -99,7 +99,7 @@ static void test_an_operator_raises_the_level_at_once(void **state)
 	Pxe__AdminReply *reply = raise_to(node, socket, state_level_max() + 1);
 
 	assert_int_equal(reply->status, PXE__ADMIN_STATUS__ADMIN_REFUSED);
-	assert_non_null(strstr(reply->message, "the highest that they know is"));
+	assert_non_null(strstr(reply->message, "the highest that they all support is"));
 	pxe__admin_reply__free_unpacked(reply, NULL);
 	hold_level(node, socket, true); /* holds what happens by itself alone */
 	reply = raise_to(node, socket, state_level_max());
@@ -146,7 +146,7 @@ static void test_leases_are_not_declared_known_at_the_first_level(void **state)
 	command.leases_known = &known;
 	Pxe__AdminReply *reply = change(node, socket, &command);
 	assert_int_equal(reply->status, PXE__ADMIN_STATUS__ADMIN_REFUSED);
-	assert_non_null(strstr(reply->message, "cluster known: pxectl cluster upgrade first"));
+	assert_non_null(strstr(reply->message, "cluster known: run pxectl cluster upgrade first"));
 	pxe__admin_reply__free_unpacked(reply, NULL);
 	zmq_close(socket);
 }
@@ -170,7 +170,8 @@ static void test_a_name_that_older_nodes_do_not_know_waits_for_the_upgrade(void 
 	command.put = &put;
 	Pxe__AdminReply *reply = change(node, socket, &command);
 	assert_int_equal(reply->status, PXE__ADMIN_STATUS__ADMIN_REFUSED);
-	assert_non_null(strstr(reply->message, "{{root_server}}: pxectl cluster upgrade first"));
+	assert_non_null(
+		strstr(reply->message, "{{root_server}}: run pxectl cluster upgrade first"));
 	pxe__admin_reply__free_unpacked(reply, NULL);
 	pxe__admin_reply__free_unpacked(raise_to(node, socket, 2), NULL);
 	reply = change(node, socket, &command);
@@ -191,7 +192,8 @@ static void test_the_api_key_stays_until_the_upgrade(void **state)
 	request.rotate_key = &rotate;
 	Pxe__AdminReply *reply = ask(node, socket, &request);
 	assert_int_equal(reply->status, PXE__ADMIN_STATUS__ADMIN_REFUSED);
-	assert_non_null(strstr(reply->message, "cluster rotate-key: pxectl cluster upgrade first"));
+	assert_non_null(
+		strstr(reply->message, "cluster rotate-key: run pxectl cluster upgrade first"));
 	pxe__admin_reply__free_unpacked(reply, NULL);
 	zmq_close(socket);
 }
@@ -216,7 +218,8 @@ static void test_an_image_of_very_many_files_waits_for_the_upgrade(void **state)
 	request.push_begin = &push;
 	Pxe__AdminReply *reply = ask(node, socket, &request);
 	assert_int_equal(reply->status, PXE__ADMIN_STATUS__ADMIN_INVALID);
-	assert_non_null(strstr(reply->message, "this many files: pxectl cluster upgrade first"));
+	assert_non_null(
+		strstr(reply->message, "this many files: run pxectl cluster upgrade first"));
 	pxe__admin_reply__free_unpacked(reply, NULL);
 	zmq_close(socket);
 }
@@ -255,7 +258,7 @@ static void test_what_the_level_does_not_have_is_refused_with_what_to_do(void **
 
 	(void)state;
 	assert_string_equal(admin_level_flaw_text(&later, &level, 3600000, text, sizeof text),
-		"--label: pxectl cluster upgrade first (by itself in 21h)");
+		"--label: run pxectl cluster upgrade first (automatic in 21h)");
 	snprintf(level.held_by[0], sizeof level.held_by[0], "pxe2 has 0.1.0");
 	level.held_count = level.members_held = 1;
 	assert_string_equal(admin_level_flaw_text(&later, &level, 3600000, text, sizeof text),

@@ -57,7 +57,7 @@ static void counters_grow_and_gauges_do_not(void **state)
 	(void)state;
 	char *text = format_one_node(healthy, pool, NULL);
 	assert_non_null(strstr(text,
-		"\n# HELP pxecluster_dhcp_ack_sent_total ACKs sent: addresses given and renewed.\n"
+		"\n# HELP pxecluster_dhcp_ack_sent_total ACKs sent: leases granted and renewed.\n"
 		"# TYPE pxecluster_dhcp_ack_sent_total counter\n"
 		"pxecluster_dhcp_ack_sent_total 7\n"));
 	assert_non_null(

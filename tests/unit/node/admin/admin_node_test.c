@@ -215,23 +215,23 @@ static void test_the_status_says_which_image_has_no_room_where(void **state)
 	stage_image(node);
 	reply = get_status(node, socket);
 	assert_true(has_warning(reply->state, "image debian12 is not on pxe1 yet"));
-	assert_false(has_warning(reply->state, "no room"));
+	assert_false(has_warning(reply->state, "not enough disk space"));
 	pxe__admin_reply__free_unpacked(reply, NULL);
 	status.images_need = 5000000000;
 	status.images_room = 2000000000;
 	replica_set_status(node->replica, &status);
 	reply = get_status(node, socket);
 	assert_true(has_warning(reply->state,
-		"image debian12 is not on pxe1: no room, 5 GB needed, 2 GB free for images; free "
-		"space there, or remove versions: pxectl image gc"));
+		"image debian12 is not on pxe1: not enough disk space, 5 GB needed, 2 GB free for images; free "
+		"space there, or remove old versions: pxectl image gc"));
 	assert_false(has_warning(reply->state, "yet"));
 	pxe__admin_reply__free_unpacked(reply, NULL);
 	status.images_inodes = true;
 	replica_set_status(node->replica, &status);
 	reply = get_status(node, socket);
 	assert_true(has_warning(reply->state,
-		"image debian12 is not on pxe1: its disk can hold no more files (df -i)"));
-	assert_false(has_warning(reply->state, "no room"));
+		"image debian12 is not on pxe1: its file system is out of inodes (df -i)"));
+	assert_false(has_warning(reply->state, "not enough disk space"));
 	pxe__admin_reply__free_unpacked(reply, NULL);
 	zmq_close(socket);
 }
@@ -271,7 +271,7 @@ static void test_the_status_says_what_to_push_again(void **state)
 	tell_held(node, true);
 	reply = get_status(node, socket);
 	assert_true(has_warning(reply->state,
-		"image debian12 is on no node: push it again: pxectl image push debian12 "
+		"image debian12 is not on any node; push it again: pxectl image push debian12 "
 		"DIRECTORY"));
 	assert_false(has_warning(reply->state, "yet"));
 	pxe__admin_reply__free_unpacked(reply, NULL);
@@ -310,8 +310,8 @@ static void test_the_status_tells_who_has_a_service_address_and_why_nobody_has(v
 	assert_int_equal(reply->state->n_service, 1);
 	assert_int_equal(reply->state->service[0]->holder_id, 0);
 	assert_string_equal(reply->state->service[0]->problem,
-		"nobody has it: pxe1 cannot hold any, see its log");
-	assert_true(has_warning(reply->state, "service address 10.0.0.5: nobody has it"));
+		"no node owns it: pxe1 cannot own one (see its log)");
+	assert_true(has_warning(reply->state, "service address 10.0.0.5: no node owns it"));
 	assert_string_equal(reply->state->health, "degraded");
 	assert_int_equal(reply->state->server_ip.data[3], 5);
 	pxe__admin_reply__free_unpacked(reply, NULL);
@@ -363,7 +363,8 @@ static void test_an_address_that_two_have_or_none_takes_is_a_problem(void **stat
 	assert_string_equal(service.problem[0], "");
 	service = (struct admin_service){0};
 	admin_service_fill(model, &view, since_ms + 9000, &service);
-	assert_non_null(strstr(service.problem[0], "pxe1 was to take it 9s ago and has not"));
+	assert_non_null(
+		strstr(service.problem[0], "assigned to pxe1 9s ago, but is not configured"));
 	view.has_quorum = false; /* where the quorum is it may be elsewhere */
 	admin_service_fill(model, &view, since_ms + 9000, &service);
 	assert_string_equal(service.problem[0], "");
@@ -467,7 +468,7 @@ static void test_a_removed_node_does_not_claim_to_serve_alone(void **state)
 	assert_string_equal(reply->state->health, "removed");
 	assert_string_equal(reply->state->nodes[0]->state, "removed");
 	assert_true(has_warning(reply->state, "was removed from the cluster"));
-	assert_false(has_warning(reply->state, "goes on alone"));
+	assert_false(has_warning(reply->state, "fallback addresses left"));
 	pxe__admin_reply__free_unpacked(reply, NULL);
 	zmq_close(socket);
 }
@@ -530,10 +531,10 @@ static void test_the_status_of_an_isolated_node_says_what_it_may_do(void **state
 	assert_int_equal(self->isolated_ms, 252000);
 	assert_int_equal(self->reserve_free, 40);
 	assert_int_equal(self->journal, 3);
-	assert_true(has_warning(reply->state, "no quorum for 4m 12s and goes on alone"));
-	assert_true(has_warning(reply->state, "40 own addresses left"));
+	assert_true(has_warning(reply->state, "is isolated for 4m 12s"));
+	assert_true(has_warning(reply->state, "40 fallback addresses left"));
 	assert_true(has_warning(reply->state, "at most 10m each"));
-	assert_true(has_warning(reply->state, "3 leases wait to be merged"));
+	assert_true(has_warning(reply->state, "3 leases to be merged"));
 	pxe__admin_reply__free_unpacked(reply, NULL);
 	zmq_close(socket);
 }

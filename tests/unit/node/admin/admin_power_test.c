@@ -118,7 +118,7 @@ static void who_loses_its_controller_meanwhile_is_left_alone(void **state)
 	send_host(&rig, "n07", "");
 	send_off(&rig, false);
 	expect(&rig, PXE__ADMIN_STATUS__ADMIN_OK, "");
-	expect(&rig, PXE__ADMIN_STATUS__ADMIN_REFUSED, "it has no management controller");
+	expect(&rig, PXE__ADMIN_STATUS__ADMIN_REFUSED, "the host has no BMC");
 	close_power(&rig);
 }
 
@@ -132,7 +132,7 @@ static void a_controller_of_two_hosts_switches_neither(void **state)
 	send_host(&rig, "n08", rig.bmc_again);
 	expect(&rig, PXE__ADMIN_STATUS__ADMIN_OK, "");
 	send_off(&rig, false);
-	expect(&rig, PXE__ADMIN_STATUS__ADMIN_INVALID, "is the bmc of host n08, too");
+	expect(&rig, PXE__ADMIN_STATUS__ADMIN_INVALID, "is also the BMC of host n08");
 	close_power(&rig);
 }
 

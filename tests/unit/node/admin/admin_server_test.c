@@ -1,5 +1,6 @@
 /* The admin server over its three doors, with a real one-node cluster behind it: disk, consensus,
  * model. */
+#include "node/admin/admin_impl.h"
 #include "tests/unit/node/admin/admin_rig.h"
 
 /* ---- tests */
@@ -200,7 +201,7 @@ static void test_malformed_requests_are_counted_and_the_rest_goes_on(void **stat
 	void *socket = dial_ipc(node);
 	struct admin_stats before, after;
 	uint32_t random = 12345;
-	admin_get_stats(node->admin, &before);
+	before = node->admin->stats;
 	assert_true(zmq_send(socket, "\xff\xff\xff", 3, 0) >= 0);
 	assert_true(zmq_send(socket, "", 0, ZMQ_SNDMORE) >= 0);
 	assert_true(zmq_send(socket, "two frames", 10, 0) >= 0);
@@ -228,7 +229,7 @@ static void test_malformed_requests_are_counted_and_the_rest_goes_on(void **stat
 	}
 	assert_int_equal(reply->status, PXE__ADMIN_STATUS__ADMIN_INVALID);
 	pxe__admin_reply__free_unpacked(reply, NULL);
-	admin_get_stats(node->admin, &after);
+	after = node->admin->stats;
 	assert_true(after.malformed > before.malformed + 100);
 	reply = get_status(node, socket);
 	assert_int_equal(reply->status, PXE__ADMIN_STATUS__ADMIN_OK);
@@ -441,7 +442,7 @@ static void test_joins_with_wrong_secrets_do_not_reach_the_log(void **state)
 	}
 	replica_get_view(node->replica, &after);
 	assert_int_equal(after.last, before.last);
-	admin_get_stats(node->admin, &stats);
+	stats = node->admin->stats;
 	assert_int_equal(stats.join_refused, 100);
 	/* Unknown tokens: a few may be new, so some are asked for. */
 	unsigned limited = 0;

@@ -1,4 +1,5 @@
 /* Clients that ask and do not read: what that may cost the node, and that nobody else pays for it. */
+#include "node/admin/admin_impl.h"
 #include "tests/unit/node/admin/admin_rig.h"
 
 #define UNREAD_MAX   (1u << 20)
@@ -83,7 +84,7 @@ static uint64_t requests_seen(const struct node *node)
 {
 	struct admin_stats stats;
 
-	admin_get_stats(node->admin, &stats);
+	stats = node->admin->stats;
 	return stats.requests;
 }
 
@@ -121,7 +122,7 @@ static void test_who_reads_nothing_gets_no_more(void **state)
 			whole += reply->status == PXE__ADMIN_STATUS__ADMIN_OK;
 			refused += reply->status == PXE__ADMIN_STATUS__ADMIN_REFUSED;
 			assert_true(reply->status == PXE__ADMIN_STATUS__ADMIN_OK ||
-				    strstr(reply->message, "still on the way") != NULL);
+				    strstr(reply->message, "still unread") != NULL);
 			pxe__admin_reply__free_unpacked(reply, NULL);
 			free(data);
 		}

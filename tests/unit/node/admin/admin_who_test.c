@@ -42,9 +42,9 @@ static void test_a_viewer_looks_and_changes_nothing(void **state)
 	expect(get_status(node, socket), PXE__ADMIN_STATUS__ADMIN_OK, "");
 	expect(list_hosts(node, socket, all), PXE__ADMIN_STATUS__ADMIN_OK, "");
 	expect(put_host(node, socket, "n01", 1, id), PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED,
-		"vera is a viewer here, and this needs an operator");
+		"vera is a viewer, but this request requires an operator");
 	expect(make_token(node, socket, id, all), PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED,
-		"this needs an admin");
+		"requires an admin");
 	zmq_close(socket);
 }
 
@@ -61,7 +61,7 @@ static void test_an_operator_changes_hosts_but_neither_keys_nor_nodes(void **sta
 
 	expect(put_host(node, socket, "n02", 2, id), PXE__ADMIN_STATUS__ADMIN_OK, "");
 	expect(make_token(node, socket, id, all), PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED,
-		"otto is an operator here, and this needs an admin");
+		"otto is an operator, but this request requires an admin");
 	more.name = own; /* itself, as an admin */
 	more.public_key = (ProtobufCBinaryData){32, key.public_key};
 	put.object_case = PXE__PUT__OBJECT_OPERATOR_KEY;
@@ -69,7 +69,7 @@ static void test_an_operator_changes_hosts_but_neither_keys_nor_nodes(void **sta
 	command.op_case = PXE__COMMAND__OP_PUT;
 	command.put = &put;
 	expect(ask_change(node, socket, &command), PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED,
-		"this needs an admin");
+		"requires an admin");
 	zmq_close(socket);
 }
 

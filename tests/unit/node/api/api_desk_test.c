@@ -73,7 +73,7 @@ static void test_the_node_answers_by_the_key_s_rights(void **state)
 	struct api_desk *desk;
 
 	add_viewer(node, vera);
-	assert_int_equal(api_desk_open(&node->loop, node->admin, &desk), 0);
+	desk = api_desk_open(&node->loop, node->admin);
 	fill(&question, vera);
 	assert_true(api_desk_ask(desk, &question.ask));
 	assert_int_equal(outcome(node, &question), PXE__ADMIN_STATUS__ADMIN_OK);
@@ -90,7 +90,7 @@ static void test_so_many_may_wait_and_all_end_when_it_closes(void **state)
 	struct node *node = *state;
 	struct api_desk *desk;
 
-	assert_int_equal(api_desk_open(&node->loop, node->admin, &desk), 0);
+	desk = api_desk_open(&node->loop, node->admin);
 	for (size_t i = 0; i <= API_ASKS_MAX; i++) {
 		fill(&questions[i], key);
 		assert_int_equal(api_desk_ask(desk, &questions[i].ask), i < API_ASKS_MAX);
@@ -114,7 +114,7 @@ static void test_what_waited_too_long_is_not_asked(void **state)
 	struct question question;
 	struct api_desk *desk;
 
-	assert_int_equal(api_desk_open(&node->loop, node->admin, &desk), 0);
+	desk = api_desk_open(&node->loop, node->admin);
 	fill(&question, key);
 	assert_true(api_desk_ask(desk, &question.ask));
 	question.ask.since_ms -= API_QUEUE_MS + 1000;
@@ -135,7 +135,7 @@ static void test_a_small_answer_always_has_room(void **state)
 	struct api_desk *desk;
 
 	add_viewer(node, vera);
-	assert_int_equal(api_desk_open(&node->loop, node->admin, &desk), 0);
+	desk = api_desk_open(&node->loop, node->admin);
 	/* The desk counts down what a question gives back: so it counts as full. */
 	full.ask.desk = desk;
 	full.ask.replies.bytes = (size_t)0 - API_REPLIES_MAX;

@@ -284,10 +284,10 @@ static void test_a_token_is_its_key(void **state)
 	assert_non_null(strstr(api_keys_read(header, found), "mistyped"));
 	memset(token.secret, 0, sizeof token.secret);
 	(void)token_format(&token, header + 7);
-	assert_non_null(strstr(api_keys_read(header, found), "holds no key"));
+	assert_non_null(strstr(api_keys_read(header, found), "contains no key"));
 	token.kind = 0;
 	(void)token_format(&token, header + 7);
-	assert_non_null(strstr(api_keys_read(header, found), "no token for a person"));
+	assert_non_null(strstr(api_keys_read(header, found), "not an access token"));
 	assert_non_null(strstr(api_keys_read(NULL, found), "Authorization: Bearer TOKEN"));
 	assert_non_null(strstr(api_keys_read("Basic eDp5", found), "Authorization: Bearer"));
 }

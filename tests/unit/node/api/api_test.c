@@ -130,7 +130,7 @@ static char *get_lost(struct rig *rig)
 	char *lost = NULL;
 
 	for (size_t i = 0; lost == NULL && i < reply->state->n_warnings; i++)
-		if (strstr(reply->state->warnings[i], "came from a backup") != NULL)
+		if (strstr(reply->state->warnings[i], "from a backup cannot") != NULL)
 			lost = strdup(reply->state->warnings[i]);
 	pxe__admin_reply__free_unpacked(reply, NULL);
 	return lost;
@@ -153,8 +153,8 @@ static void test_after_a_restore_nobody_is_to_set_the_authority_again(void **sta
 	}
 	lose_key(&rig, true);
 	lost = get_lost(&rig);
-	assert_string_equal(lost, "4 secrets came from a backup, which has no key for them; set "
-				  "them again: power/n1, power/n2, power/n3, ...");
+	assert_string_equal(lost,
+		"4 secrets from a backup cannot be decrypted, because backups omit the key; set again: power/n1, power/n2, power/n3, ...");
 	free(lost);
 	close_rig(&rig);
 }

@@ -1,0 +1,111 @@
+/* The list of findings, and the phrases that tables share with them. */
+#include "proto/finding/finding_impl.h"
+
+#include "proto/base/array.h"
+#include "proto/msg/event_text.h"
+
+#include <stdarg.h>
+
+__attribute__((format(printf, 4, 0))) static void append(struct findings *list,
+	enum finding_level level, const char *what, const char *format, va_list args)
+{
+	struct finding *finding = ARRAY_APPEND(list->item, list->count);
+	char text[FINDING_TEXT_BYTES];
+
+	finding->level = level;
+	snprintf(finding->what, sizeof finding->what, "%s", what);
+	vsnprintf(text, sizeof text, format, args);
+	event_text_clean(text, finding->text, sizeof finding->text);
+}
+
+void finding_add(
+	struct findings *list, enum finding_level level, const char *what, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	append(list, level, what, format, args);
+	va_end(args);
+}
+
+void finding_clear(struct findings *list)
+{
+	free(list->item);
+	*list = (struct findings){.count = 0};
+}
+
+void check_about(struct check *check, const char *kind, const char *name)
+{
+	snprintf(check->what, sizeof check->what, "%s%s%.40s", kind, name[0] != '\0' ? " " : "",
+		name);
+}
+
+bool check_add(
+	struct check *check, unsigned reports, enum finding_level level, const char *format, ...)
+{
+	va_list args;
+
+	if ((reports & check->report) == 0)
+		return false;
+	va_start(args, format);
+	append(check->list, level, check->what, format, args);
+	va_end(args);
+	return true;
+}
+
+const char *check_remedy(const struct check *check, const char *remedy)
+{
+	return check->report == FOR_HEALTH ? "" : remedy;
+}
+
+char *check_age(uint64_t ms, char ret_text[TEXT_DURATION_BYTES])
+{
+	return text_duration_short(ms < 1000 ? 1000 : ms, ret_text);
+}
+
+bool finding_is_out(const Pxe__Status *status)
+{
+	return status->left_behind || strcmp(status->health, "removed") == 0;
+}
+
+char *finding_node_state(const Pxe__NodeStatus *node, char *ret_text, size_t bytes)
+{
+	char age[TEXT_DURATION_BYTES];
+
+	if (strcmp(node->state, "down") == 0 && node->silent_ms != UINT64_MAX)
+		snprintf(ret_text, bytes, "down for %s", check_age(node->silent_ms, age));
+	else if (strcmp(node->state, "isolated") == 0 && node->isolated_ms > 0)
+		snprintf(ret_text, bytes, "isolated for %s", check_age(node->isolated_ms, age));
+	else
+		snprintf(ret_text, bytes, "%s", node->state);
+	return ret_text;
+}
+
+char *finding_service_state(
+	const Pxe__Status *status, const Pxe__ServiceAddress *address, char *ret_text, size_t bytes)
+{
+	uint64_t age_ms =
+		status->cluster_ms > address->since_ms ? status->cluster_ms - address->since_ms : 0;
+	bool held = false;
+	char age[TEXT_DURATION_BYTES];
+
+	for (size_t i = 0; i < address->n_held_by; i++)
+		held = held || strcmp(address->held_by[i], address->holder) == 0;
+	check_age(age_ms, age);
+	if (address->holder_id == 0) {
+		snprintf(ret_text, bytes, "without an owner for %s", age);
+	} else if (!held && address->n_held_by > 0) {
+		snprintf(ret_text, bytes, "on %s instead of %s", address->held_by[0],
+			address->holder);
+	} else if (strcmp(status->health, "no quorum") == 0 && !held) {
+		snprintf(ret_text, bytes, "was on %s when the quorum was lost", address->holder);
+	} else if (held && address->taken) {
+		snprintf(ret_text, bytes, "on %s for %s", address->holder, age);
+	} else if (address->n_from > 0) {
+		snprintf(
+			ret_text, bytes, "moving from %s to %s", address->from[0], address->holder);
+	} else {
+		snprintf(ret_text, bytes, "assigned to %s", address->holder);
+	}
+	return ret_text;
+}

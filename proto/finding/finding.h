@@ -1,0 +1,75 @@
+/* proto/finding/finding.h: what a Status says about the cluster, as a list of findings. Pure.
+ *
+ * Each diagnosis is written once, in finding_status.c or finding_node.c, with its severity and the
+ * reports that include it:
+ *
+ *   status   the node evaluates its own Status and sends the texts as Status.warnings
+ *   health   pxectl lists why the cluster is not healthy, without the remedies
+ *   doctor   pxectl lists every check, including those that passed
+ *
+ * The Status may come from an older node, which leaves newer fields unset. Diagnoses that need the
+ * replicated state are made by the node alone, and arrive in Status.warnings and Status.problems.
+ */
+#ifndef PROTO_FINDING_FINDING_H
+#define PROTO_FINDING_FINDING_H
+
+#include "proto/msg/admin.pb-c.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#define FINDING_TEXT_BYTES 640
+#define FINDING_BEHIND     1000u /* Raft log entries; a larger lag is reported */
+
+/* These follow "this node" or a node's name. */
+#define FINDING_REMOVED                                                                            \
+	"was removed from the cluster; stop its pxed. To use it again, wipe it (remove its "       \
+	"configuration and data) and join it with a token"
+#define FINDING_FENCED                                                                             \
+	"was fenced by cluster recover and serves nothing; the cluster continues without it. "     \
+	"Stop its pxed, wipe it (remove its configuration and data) and join it with a token"
+
+/* A note is not a risk: something is not set up, or could not be checked. */
+enum finding_level { FINDING_OK, FINDING_NOTE, FINDING_WARN, FINDING_BAD };
+
+enum finding_report { FOR_STATUS = 1, FOR_HEALTH = 2, FOR_DOCTOR = 4 };
+
+struct finding {
+	enum finding_level level;
+	const char *problem_kind;      /* FOR_STATUS: it is also a Problem of this kind; or NULL */
+	char what[48];                 /* the subject: "pool lab" */
+	char text[FINDING_TEXT_BYTES]; /* the diagnosis, then the remedy; one printable line */
+};
+
+/* All zero is an empty list. */
+struct findings {
+	struct finding *item;
+	size_t count;
+};
+
+/* What the responding node knows beyond its Status. Each array runs parallel to one of the Status. */
+struct finding_facts {
+	uint64_t mclt_ms;
+	const bool
+		*short_of_room; /* nodes: the space reserved for the database is nearly used up */
+	const bool *link_full;  /* pools: it is in use, and all pools on its link are full */
+	const bool *impostor;   /* foreign: it uses this cluster's server identifier */
+};
+
+/* Appends the findings that belong in the report. `facts` is NULL unless that is FOR_STATUS. */
+void finding_list(const Pxe__Status *status, enum finding_report report,
+	const struct finding_facts *facts, struct findings *list);
+void finding_add(struct findings *list, enum finding_level level, const char *what,
+	const char *format, ...) __attribute__((format(printf, 4, 5)));
+/* Leaves an empty list. */
+void finding_clear(struct findings *list);
+
+/* Is the responding node removed or fenced? Then what it knows about the others is out of date. */
+bool finding_is_out(const Pxe__Status *status);
+/* "ok", "down for 4m". Both functions return ret_text. */
+char *finding_node_state(const Pxe__NodeStatus *node, char *ret_text, size_t bytes);
+/* "on pxe1 for 2h", "moving from pxe1 to pxe2". */
+char *finding_service_state(const Pxe__Status *status, const Pxe__ServiceAddress *address,
+	char *ret_text, size_t bytes);
+
+#endif

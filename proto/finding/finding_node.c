@@ -1,0 +1,191 @@
+/* Findings about one node. They are checked from the most to the least serious, and doctor shows
+ * only the first. */
+#include "proto/finding/finding_impl.h"
+
+#define NODE_DISK_LOW    (512ull * 1000 * 1000)
+#define NODE_REPAIRED_MS (24ull * 3600 * 1000) /* a repaired state is reported for this long */
+
+static bool is(const Pxe__NodeStatus *node, const char *state)
+{
+	return strcmp(node->state, state) == 0;
+}
+
+static void check_down(struct check *check, const Pxe__NodeStatus *node, const char *state)
+{
+	/* Without a quorum, another warning of the status names the voters that are down. */
+	bool is_named = !check->has_quorum && strcmp(node->raft_role, "learner") != 0;
+	char remedy[200];
+
+	snprintf(remedy, sizeof remedy,
+		". Start it; to find the cause, run on it: sudo pxectl doctor. If it is permanently "
+		"lost: pxectl node remove %.63s --force",
+		node->name);
+	if (node->ended[0] != '\0')
+		check_add(check, FOR_ALL, FINDING_BAD, "node %s is %s: %s", node->name, state,
+			node->ended);
+	else
+		check_add(check, is_named ? FOR_HEALTH | FOR_DOCTOR : FOR_ALL, FINDING_BAD,
+			"node %s is %s%s%s", node->name, state,
+			node->silent_ms == UINT64_MAX
+				? " (no contact since the reporting node started)"
+				: "",
+			check_remedy(check, remedy));
+	if (check->has_quorum && node->reserve_held > 0)
+		check_add(check, FOR_STATUS, FINDING_WARN,
+			"%s is down and holds %" PRIu32
+			" addresses in its fallback pool, which other nodes cannot lease. To free "
+			"them, start it, or if it is permanently off: pxectl node remove %s --force",
+			node->name, node->reserve_held, node->name);
+}
+
+static void check_isolated(struct check *check, const Pxe__NodeStatus *node, const char *state)
+{
+	char mclt[TEXT_DURATION_BYTES],
+		extends[100] = "it extends no leases, because its clock is not synchronized";
+
+	if (check->facts == NULL) {
+		check_add(check, FOR_DOCTOR, FINDING_BAD, "node %s is %s; check its network",
+			node->name, state);
+		return;
+	}
+	text_duration_short(check->facts->mclt_ms, mclt);
+	if (node->extends_leases || strcmp(node->name, check->status->node) != 0)
+		snprintf(extends, sizeof extends,
+			"known leases are extended, at most %s past their end", mclt);
+	check_add(check, FOR_STATUS, FINDING_BAD,
+		"node %s is %s: %s; %" PRIu32
+		" fallback addresses left for new machines, at most %s each; %" PRIu32
+		" lease%s to be merged",
+		node->name, state, extends, node->reserve_free, mclt, node->journal,
+		node->journal == 1 ? "" : "s");
+}
+
+/* A state that was repaired automatically is reported too: it may indicate faulty hardware. */
+static void check_divergence(struct check *check, const Pxe__NodeStatus *node)
+{
+	uint64_t now_ms = check->status->cluster_ms;
+	bool is_recent = node->repaired_ms != 0 && now_ms < node->repaired_ms + NODE_REPAIRED_MS;
+	/* The health report has one line for a node. */
+	unsigned reports = is(node, "down") || is(node, "not serving") ? FOR_PEOPLE : FOR_ALL;
+	char age[TEXT_DURATION_BYTES];
+
+	check_age(now_ms > node->repaired_ms ? now_ms - node->repaired_ms : 0, age);
+	if (node->differs && is_recent)
+		check_add(check, reports, FINDING_BAD,
+			"the state of %s differs again, %s after it was repaired, so the node serves "
+			"nothing. Its memory or disk may be faulty: run pxectl node remove %s --force, check "
+			"the hardware and join the node again",
+			node->name, age, node->name);
+	else if (node->differs)
+		check_add(check, reports, FINDING_BAD,
+			"the state of %s differs from the other nodes'%s", node->name,
+			check_remedy(check, "; it serves nothing until it has copied theirs"));
+	else if (is_recent)
+		check_add(check, FOR_STATUS, FINDING_WARN,
+			"the state of %s differed from the other nodes' %s ago and was repaired; if this "
+			"happens again, check its memory and disk",
+			node->name, age);
+}
+
+static void check_disk(struct check *check, const Pxe__NodeStatus *node, bool is_short_of_room)
+{
+	char size[TEXT_SIZE_BYTES];
+
+	if (is_short_of_room)
+		check_add(check, FOR_STATUS, FINDING_WARN,
+			"the disk of node %s is nearly full, and the node stops when it is full; free space there",
+			node->name);
+	else if (node->disk_full)
+		check_add(check, FOR_PEOPLE, FINDING_WARN,
+			"the disk of node %s is full; free space there", node->name);
+	else if (node->free_bytes > 0 && node->free_bytes < NODE_DISK_LOW)
+		check_add(check, FOR_PEOPLE, FINDING_WARN,
+			"node %s is low on disk space: %s left; free space there", node->name,
+			text_size_format(node->free_bytes, size));
+}
+
+static void check_serving(struct check *check, const Pxe__NodeStatus *node, const char *state)
+{
+	if (node->off_segment)
+		check_add(check, FOR_DOCTOR, FINDING_BAD,
+			"%s, but on another segment, where machines cannot reach it", state);
+	if (is(node, "not serving"))
+		check_add(check, FOR_HEALTH | FOR_DOCTOR, FINDING_BAD, "node %s is not serving%s",
+			node->name, check_remedy(check, "; see its log: journalctl -u pxecluster"));
+	if (node->behind > FINDING_BEHIND)
+		check_add(check, FOR_DOCTOR, FINDING_WARN,
+			"%" PRIu64 " Raft log entries behind; check its disk and network",
+			node->behind);
+}
+
+static void check_leaving(struct check *check, const Pxe__NodeStatus *node)
+{
+	if (node->journal > 0 && !is(node, "isolated"))
+		check_add(check, FOR_STATUS, FINDING_NOTE,
+			"%" PRIu32 " leases that %s granted while isolated are being merged",
+			node->journal, node->name);
+	if (is(node, "removing") && !node->forced)
+		check_add(check, FOR_PEOPLE, FINDING_WARN,
+			"%s is being removed; it must first hand back %" PRIu32
+			" fallback addresses and %" PRIu32 " leases",
+			node->name, node->reserve_held, node->journal);
+	else if (node->draining)
+		check_add(check, FOR_PEOPLE, FINDING_WARN,
+			"%s is draining; to undo that: pxectl node undrain %s", node->name,
+			node->name);
+}
+
+void check_node(struct check *check, size_t index)
+{
+	const Pxe__NodeStatus *node = check->status->nodes[index];
+	size_t first = check->list->count;
+	char state[64];
+
+	check_about(check, "node", node->name);
+	finding_node_state(node, state, sizeof state);
+	if (is(node, "down"))
+		check_down(check, node, state);
+	else if (is(node, "isolated") || is(node, "removed"))
+		check_isolated(check, node, state);
+	check_divergence(check, node);
+	check_serving(check, node, state);
+	check_disk(check, node, check->facts != NULL && check->facts->short_of_room[index]);
+	if (node->images_held < node->images)
+		check_add(check, FOR_DOCTOR, FINDING_WARN,
+			"has %" PRIu32 " of %" PRIu32 " images; other nodes serve the rest",
+			node->images_held, node->images);
+	check_leaving(check, node);
+	if (!is(node, "ok"))
+		check_add(check, FOR_DOCTOR, FINDING_WARN, "%s", state);
+	if (check_add(check, FOR_DOCTOR, FINDING_OK, "%s, %s", state, node->raft_role))
+		check->list->count = first + 1;
+}
+
+void check_node_service(struct check *check, const Pxe__NodeStatus *node)
+{
+	Pxe__ServiceMacLack lack = node->service_mac_lack;
+
+	if (node->witness || node->segment[0] != '\0' || !is(node, "ok"))
+		return;
+	check_about(check, "node", node->name);
+	if (!node->can_hold)
+		check_add(check, FOR_DOCTOR, FINDING_WARN,
+			"cannot own service addresses: pxed requires CAP_NET_ADMIN and a link; see its log: "
+			"journalctl -u pxecluster");
+	else if (node->unfiltered)
+		check_add(check, FOR_DOCTOR, FINDING_WARN,
+			"nftables rejects pxed's table, so if pxed dies, the kernel refuses clients of its "
+			"service addresses for a second. Run modprobe nf_tables there; pxed retries every 10 s");
+	else if (lack == PXE__SERVICE_MAC_LACK__SERVICE_MAC_LACK_KERNEL)
+		check_add(check, FOR_DOCTOR, FINDING_WARN,
+			"service-mac=yes does not work there: nftables rejects the table; it requires Linux "
+			"5.16 with nft_fib_netdev");
+	else if (lack == PXE__SERVICE_MAC_LACK__SERVICE_MAC_LACK_NETWORK)
+		check_add(check, FOR_DOCTOR, FINDING_WARN,
+			"service-mac=yes does not work there: the network drops frames from a second MAC "
+			"address. Allow several on its switch port or hypervisor, or run: pxectl cluster set "
+			"service-mac=no");
+	else if (lack == PXE__SERVICE_MAC_LACK__SERVICE_MAC_LACK_UNTRIED)
+		check_add(check, FOR_DOCTOR, FINDING_OK,
+			"service-mac=yes takes effect there a few seconds after all nodes are running");
+}

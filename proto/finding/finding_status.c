@@ -1,0 +1,229 @@
+/* Findings about the cluster as a whole, in the order in which they are shown. */
+#include "proto/finding/finding_impl.h"
+
+#include "proto/msg/msg_ip4.h"
+
+#define POOL_NEARLY_FULL 90u /* per cent */
+
+static const char *ip_text(ProtobufCBinaryData ip, char ret_text[TEXT_IP4_BYTES])
+{
+	return text_ip4_format(ip.len == 4 ? msg_ip4_get(ip) : 0, ret_text);
+}
+
+/* The node itself warns of being removed, fenced or without a quorum, ahead of all other warnings. */
+static void check_quorum(struct check *check)
+{
+	const Pxe__Status *status = check->status;
+	uint32_t voters = status->voters;
+
+	check_about(check, "quorum", "");
+	if (finding_is_out(status))
+		check_add(check, FOR_DOCTOR, FINDING_BAD, "%s %s", status->node,
+			status->left_behind ? FINDING_FENCED : FINDING_REMOVED);
+	if (!check->has_quorum)
+		check_add(check, status->left_behind ? FOR_HEALTH : FOR_HEALTH | FOR_DOCTOR,
+			FINDING_BAD, "no quorum: %" PRIu32 " of %" PRIu32 " voters are up%s",
+			status->voters_up, voters,
+			check_remedy(check,
+				". Restore the nodes or the links to them. Only if they are "
+				"permanently lost, run on one surviving node: pxectl cluster recover"));
+	if (finding_is_out(status) || !check->has_quorum)
+		return;
+	if (voters == 1)
+		check_add(check, FOR_DOCTOR, FINDING_WARN,
+			"one voter: losing it loses everything; to add nodes: pxectl cluster token create");
+	else if (voters == 2)
+		check_add(check, FOR_PEOPLE, FINDING_WARN,
+			"2 voters: losing one stops changes (leases already granted keep working); "
+			"add a third, a witness is enough: pxectl cluster token create --witness");
+	else if (voters % 2 == 0)
+		check_add(check, FOR_PEOPLE, FINDING_WARN,
+			"%" PRIu32 " voters survive as many failures as %" PRIu32
+			"; remove one, or add a "
+			"witness: pxectl cluster token create --witness",
+			voters, voters - 1);
+	else
+		check_add(check, FOR_DOCTOR, FINDING_OK, "%" PRIu32 " of %" PRIu32 " voters",
+			status->voters_up, voters);
+}
+
+/* Nodes are upgraded one at a time, and work together meanwhile. */
+static void check_versions(struct check *check)
+{
+	const char *first = NULL;
+
+	check_about(check, "versions", "");
+	for (size_t i = 0; i < check->status->n_nodes; i++) {
+		const Pxe__NodeStatus *node = check->status->nodes[i];
+		if (node->version[0] == '\0' || strcmp(node->state, "down") == 0)
+			continue;
+		if (first != NULL && strcmp(first, node->version) != 0) {
+			check_add(check, FOR_DOCTOR, FINDING_OK,
+				"nodes run %s and %s, which is normal during an upgrade", first,
+				node->version);
+			return;
+		}
+		first = node->version;
+	}
+}
+
+static void check_service(struct check *check)
+{
+	const Pxe__Status *status = check->status;
+	char ip[TEXT_IP4_BYTES], text[256];
+
+	for (size_t i = 0; i < status->n_service; i++) {
+		const Pxe__ServiceAddress *address = status->service[i];
+		check_about(check, "service", ip_text(address->ip, ip));
+		if (address->problem[0] != '\0')
+			check_add(check, FOR_ALL, FINDING_BAD, "service address %s: %s", ip,
+				address->problem);
+		else
+			check_add(check, FOR_DOCTOR, FINDING_OK, "%s",
+				finding_service_state(status, address, text, sizeof text));
+	}
+	for (size_t i = 0; i < status->n_nodes && status->n_service > 0; i++)
+		check_node_service(check, status->nodes[i]);
+}
+
+static void check_pool(struct check *check, size_t index)
+{
+	const Pxe__PoolStatus *pool = check->status->pools[index];
+	bool is_full = pool->used >= pool->size;
+	bool is_problem = check->facts != NULL && check->facts->link_full[index];
+
+	check_about(check, "pool", pool->name);
+	if (pool->used * 100 < pool->size * POOL_NEARLY_FULL)
+		check_add(check, FOR_DOCTOR, FINDING_OK, "%" PRIu64 " of %" PRIu64 " used",
+			pool->used, pool->size);
+	else if (check_add(check, pool->size > 0 ? FOR_PEOPLE : FOR_DOCTOR,
+			 is_full ? FINDING_BAD : FINDING_WARN,
+			 "pool %s is %s: %" PRIu64 " of %" PRIu64
+			 " used%s; shorten the lease time, or add a pool: pxectl pool add",
+			 pool->name, is_full ? "full" : "nearly full", pool->used, pool->size,
+			 is_problem ? ", so new machines get no address" : "") &&
+		 is_problem)
+		check->list->item[check->list->count - 1].problem_kind = "pool";
+}
+
+static void check_foreign(struct check *check, size_t index)
+{
+	const Pxe__ForeignServer *server = check->status->foreign[index];
+	bool is_on = strcmp(check->status->dhcp, "on") == 0,
+	     is_off = strcmp(check->status->dhcp, "off") == 0;
+	char ip[TEXT_IP4_BYTES], mac[TEXT_MAC_BYTES] = "", offered[TEXT_IP4_BYTES] = "",
+				 age[TEXT_DURATION_BYTES];
+
+	check_about(check, "DHCP servers", "");
+	ip_text(server->ip, ip);
+	check_age(server->heard_ms, age);
+	if (server->mac.len == 6)
+		text_mac_format(server->mac.data, mac);
+	if (server->offered_ip.len == 4)
+		ip_text(server->offered_ip, offered);
+	if (check->facts != NULL && check->facts->impostor[index])
+		check_add(check, FOR_STATUS, FINDING_BAD,
+			"a server at %s offered %s with this cluster's server identifier %s ago, but is not one "
+			"of its nodes. It may be a fenced node or a clone of a node; stop it",
+			mac, offered[0] == '\0' ? "a reply" : offered, age);
+	else if (server->expected)
+		check_add(check, FOR_DOCTOR, FINDING_OK,
+			"%s assigns the addresses, as expected in proxy mode", ip);
+	else
+		check_add(check, FOR_PEOPLE, is_on ? FINDING_BAD : FINDING_WARN,
+			"another DHCP server answers on this segment: %s%s%s%s%s, %s ago; stop it%s, or let "
+			"it assign the addresses: pxectl cluster set dhcp=proxy",
+			ip, mac[0] == '\0' ? "" : " at ", mac,
+			offered[0] == '\0' ? "" : ", which offered ", offered, age,
+			is_off ? " and run pxectl cluster set dhcp=on" : "");
+}
+
+static void check_dhcp(struct check *check)
+{
+	const Pxe__Status *status = check->status;
+
+	check_about(check, "DHCP", "");
+	if (strcmp(status->dhcp, "off") == 0)
+		check_add(check, FOR_PEOPLE, FINDING_WARN,
+			"DHCP is off, so machines get no reply; to turn it on: pxectl cluster set dhcp=on, "
+			"or dhcp=proxy alongside another DHCP server");
+	else
+		check_add(check, FOR_DOCTOR, FINDING_OK, "%s", status->dhcp);
+	for (size_t i = 0; i < status->n_foreign; i++)
+		check_foreign(check, i);
+	check_about(check, "pools", "");
+	if (status->n_pools == 0 && strcmp(status->dhcp, "on") == 0)
+		check_add(check, FOR_PEOPLE, FINDING_NOTE,
+			"no pool: unknown machines get no address; to add one: pxectl subnet add, pxectl pool add");
+	for (size_t i = 0; i < status->n_pools && !finding_is_out(status); i++)
+		check_pool(check, i);
+}
+
+static uint64_t counter_of(const Pxe__Status *status, const char *name)
+{
+	for (size_t i = 0; i < status->n_counters; i++)
+		if (strcmp(status->counters[i]->name, name) == 0)
+			return status->counters[i]->value;
+	return 0;
+}
+
+static void check_other_services(struct check *check)
+{
+	const Pxe__Status *status = check->status;
+
+	check_about(check, "HTTP", "");
+	if (counter_of(status, "http_short_active") > 0)
+		check_add(check, FOR_PEOPLE, FINDING_BAD,
+			"HTTP on %s: connection limit reached with %" PRIu64
+			" open, so idle connections are "
+			"being closed; its log names the client with the most: journalctl -u pxecluster",
+			status->node, counter_of(status, "http_connections_active"));
+	check_about(check, "DNS", "");
+	if (status->dns_trouble)
+		check_add(check, FOR_PEOPLE, FINDING_WARN,
+			"some machine names are missing from DNS; for details: pxectl dns status");
+}
+
+static void check_nodes(struct check *check)
+{
+	for (size_t i = 0; i < check->status->n_nodes; i++)
+		check_node(check, i);
+	check_versions(check);
+	check_service(check);
+}
+
+void finding_list(const Pxe__Status *status, enum finding_report report,
+	const struct finding_facts *facts, struct findings *list)
+{
+	struct check check = {.status = status,
+		.facts = facts,
+		.list = list,
+		.report = report,
+		.has_quorum = strcmp(status->health, "no quorum") != 0};
+	bool is_out = finding_is_out(status);
+
+	check_quorum(&check);
+	check_about(&check, "merge", "");
+	if (status->merge_conflicts > 0)
+		check_add(&check, FOR_PEOPLE, FINDING_BAD,
+			"%" PRIu64
+			" addresses were leased twice while the nodes were partitioned. This is a "
+			"bug: keep the logs of all nodes and report it",
+			status->merge_conflicts);
+	if (is_out && report == FOR_DOCTOR)
+		return; /* advice that is based on an old view could harm the cluster that continues */
+	if (!is_out)
+		check_nodes(&check);
+	check_about(&check, "disks", "");
+	if (status->no_space)
+		check_add(&check, is_out ? FOR_HEALTH : FOR_ALL, FINDING_BAD,
+			"no space: the disks of a majority are nearly full; new leases and changes are refused "
+			"until you free space there");
+	check_dhcp(&check);
+	check_other_services(&check);
+	for (size_t i = 0; i < status->n_problems; i++) {
+		check_about(&check, status->problems[i]->kind, "");
+		if (strcmp(status->problems[i]->kind, "pool") != 0) /* see check_pool() */
+			check_add(&check, FOR_DOCTOR, FINDING_BAD, "%s", status->problems[i]->text);
+	}
+}
