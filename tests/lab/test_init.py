@@ -67,4 +67,4 @@ def test_a_cluster_may_begin_with_service_addresses(fresh):
     done = node.pxectl("cluster", "set", f"service={PREFIX}.7")
     assert f"the DHCP server identifier is {PREFIX}.7 now, it was {PREFIX}.5" in done.stderr
     done = node.pxectl("cluster", "set", f"service={node.ip}", check=False)
-    assert done.returncode != 0 and "node pxe1's own" in done.stderr
+    assert done.returncode != 0 and "the address of node pxe1" in done.stderr

@@ -1,4 +1,5 @@
 /* Chunks of a blob are verified and repaired one by one [P7]. */
+#include "proto/base/sha256.h"
 #include "store/blob/blob_chunks.h"
 
 #include <errno.h>
@@ -80,13 +81,13 @@ static void put(struct fixture *f)
 static int setup(void **state)
 {
 	struct fixture *f = calloc(1, sizeof *f);
-	struct blob_hash *hash = blob_hash_new();
+	struct sha256 *hash = sha256_new();
 	char digits[65];
 	assert_non_null(f);
 	for (size_t i = 0; i < BYTES; i++)
 		f->data[i] = (uint8_t)(i * i >> 7);
-	blob_hash_update(hash, f->data, BYTES);
-	blob_hash_final(hash, f->sha256);
+	sha256_update(hash, f->data, BYTES);
+	sha256_finish(hash, f->sha256);
 	for (size_t i = 0; i < 32; i++)
 		snprintf(digits + 2 * i, 3, "%02x", f->sha256[i]);
 	snprintf(f->dir, sizeof f->dir, "/tmp/blob_chunks_test.XXXXXX");

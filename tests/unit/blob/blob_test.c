@@ -1,4 +1,5 @@
 /* The blob store: what is visible is complete and right, whatever happens to its writers [P7]. */
+#include "proto/base/sha256.h"
 #include "store/blob/blob.h"
 
 #include <dirent.h>
@@ -93,10 +94,10 @@ static int teardown(void **state)
 
 static void sha(const void *data, size_t bytes, uint8_t out[32])
 {
-	struct blob_hash *hash = blob_hash_new();
+	struct sha256 *hash = sha256_new();
 
-	blob_hash_update(hash, data, bytes);
-	blob_hash_final(hash, out);
+	sha256_update(hash, data, bytes);
+	sha256_finish(hash, out);
 }
 
 static uint8_t *pattern(size_t bytes)
@@ -317,11 +318,11 @@ static void test_many_small_blobs_are_each_judged(void **state)
 
 	for (size_t i = 0; i < 4; i++) {
 		static const char *const data[4] = {"good", "wrong", "busy", "here"};
-		struct blob_hash *hash = blob_hash_new();
+		struct sha256 *hash = sha256_new();
 		files[i] = (struct blob_small){
 			.data = (const uint8_t *)data[i], .bytes = strlen(data[i])};
-		blob_hash_update(hash, data[i], files[i].bytes);
-		blob_hash_final(hash, files[i].sha256);
+		sha256_update(hash, data[i], files[i].bytes);
+		sha256_finish(hash, files[i].sha256);
 	}
 	files[1].sha256[0] ^= 1;
 	assert_int_equal(blob_writer_open(f->store, files[2].sha256, 4, false, &writer, NULL), 0);

@@ -126,7 +126,7 @@ static void test_another_members_directory_is_refused(void **state)
 	disk_open(&disk);
 	assert_int_equal(try_new_cluster(&disk, 1, error), 0);
 	assert_int_equal(try_open(&disk, 2, NULL, error), -EINVAL);
-	assert_non_null(strstr(error, "member 1"));
+	assert_non_null(strstr(error, "node id 1"));
 	assert_int_equal(try_open(&disk, 1, NULL, error), 0);
 	disk_close(&disk);
 }
