@@ -133,7 +133,7 @@ def test_boot_explain_says_where_each_value_comes_from(healthy, bootable):
     node.pxectl("profile", "add", "expl", "--image", "tiny", "--kernel", "vmlinuz")
     node.pxectl("host", "add", "expl", "--mac", "52:54:00:55:00:40", "--profile", "expl", "--ip", "10.77.0.80")
     text = node.pxectl("boot", "explain", "52:54:00:55:00:40", "--arch", "bios").stdout
-    assert re.search(r"^architecture +bios +asked$", text, re.M), text
+    assert re.search(r"^architecture +bios +request$", text, re.M), text
     assert re.search(r"^architecture +uefi-x64 +assumed", node.pxectl("boot", "explain", "52:54:00:55:00:40").stdout, re.M)
     assert "10.77.0.80" in text and "host expl" in text and "undionly.kpxe" in text
 
