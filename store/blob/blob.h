@@ -93,11 +93,6 @@ struct blob_small {
 #define BLOB_MANY_MAX 128
 void blob_write_many(struct blob_store *store, struct blob_small *files, size_t count);
 
-/* SHA-256 by GnuTLS. */
-struct blob_hash;
-struct blob_hash *blob_hash_new(void);
-void blob_hash_update(struct blob_hash *hash, const void *data, size_t bytes);
-void blob_hash_final(struct blob_hash *hash, uint8_t ret_sha256[32]); /* frees it */
 /* A fast 64-bit checksum of bytes of that blob. It detects damage, not forgery. */
 uint64_t blob_checksum(const uint8_t sha256[32], const uint8_t *data, size_t bytes);
 

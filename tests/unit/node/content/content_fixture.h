@@ -4,6 +4,7 @@
 #define TESTS_UNIT_NODE_CONTENT_CONTENT_FIXTURE_H
 
 #include "node/content/content.h"
+#include "proto/base/sha256.h"
 #include "proto/msg/records.pb-c.h"
 #include "store/blob/blob.h"
 #include "store/kv/kv.h"
@@ -126,10 +127,10 @@ static inline void fixture_sync(struct fixture *f)
 
 static inline void fixture_sha(const void *data, size_t bytes, uint8_t sha256[32])
 {
-	struct blob_hash *hash = blob_hash_new();
+	struct sha256 *hash = sha256_new();
 
-	blob_hash_update(hash, data, bytes);
-	blob_hash_final(hash, sha256);
+	sha256_update(hash, data, bytes);
+	sha256_finish(hash, sha256);
 }
 
 static inline void fixture_blob(

@@ -1,4 +1,5 @@
 /* The HTTP server's files as clients get them, from this node or another; events and metrics. */
+#include "proto/base/sha256.h"
 #include "tests/unit/node/http/http_site.h"
 
 #include <errno.h>
@@ -122,7 +123,7 @@ static void test_a_file_that_nobody_has_is_refused_at_once(void **state)
 struct download {
 	char url[256];
 	pthread_t thread;
-	struct blob_hash *hash;
+	struct sha256 *hash;
 	uint64_t bytes;
 	int result;
 };
@@ -131,7 +132,7 @@ static size_t on_hash(char *data, size_t size, size_t count, void *ctx)
 {
 	struct download *d = ctx;
 
-	blob_hash_update(d->hash, data, size * count);
+	sha256_update(d->hash, data, size * count);
 	d->bytes += size * count;
 	return size * count;
 }
@@ -141,7 +142,7 @@ static void *download_run(void *ctx)
 	struct download *d = ctx;
 	CURL *curl = curl_easy_init();
 
-	d->hash = blob_hash_new();
+	d->hash = sha256_new();
 	curl_easy_setopt(curl, CURLOPT_URL, d->url);
 	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_hash);
 	curl_easy_setopt(curl, CURLOPT_WRITEDATA, d);
@@ -172,7 +173,7 @@ static void test_eight_large_downloads_at_once(void **state)
 	}
 	for (size_t i = 0; i < 8; i++) {
 		pthread_join(d[i].thread, NULL);
-		blob_hash_final(d[i].hash, got);
+		sha256_finish(d[i].hash, got);
 		assert_int_equal(d[i].result, CURLE_OK);
 		assert_int_equal(d[i].bytes, bytes);
 		assert_memory_equal(got, sha256, 32);

@@ -1,4 +1,5 @@
 #include "tests/unit/node/support/image_pair.h"
+#include "proto/base/sha256.h"
 
 #include "proto/msg/manifest.h"
 
@@ -283,7 +284,7 @@ void push_make(struct push *p, struct cluster *c, struct node *n, const char *im
 {
 	static const char *const paths[3] = {"boot/vmlinuz", "initrd.img", "empty"};
 	const uint64_t sizes[3] = {700001, 300000, 0};
-	struct blob_hash *hash = blob_hash_new();
+	struct sha256 *hash = sha256_new();
 	size_t bytes;
 	char *text;
 
@@ -307,8 +308,8 @@ void push_make(struct push *p, struct cluster *c, struct node *n, const char *im
 	p->version.files = p->files;
 	p->version.n_files = 3;
 	assert_int_equal(manifest_text(&p->version, &text, &bytes), 0);
-	blob_hash_update(hash, text, bytes);
-	blob_hash_final(hash, p->digest);
+	sha256_update(hash, text, bytes);
+	sha256_finish(hash, p->digest);
 	free(text);
 	p->version.digest.data = p->digest;
 	p->version.digest.len = 32;
