@@ -63,8 +63,9 @@ static void put_field(const struct field *field, const char *before)
 	if (field->key != NULL)
 		printf("`%s`", field->key);
 	fputs(" | ", stdout);
-	if (value != NULL || field->usual != NULL)
-		put_cell(value != NULL ? value : field->usual);
+	if (value == NULL && field->usual != NULL && strcmp(field->usual, "default") != 0)
+		value = field->usual;
+	put_cell(value != NULL ? value : "");
 	fputs(" | ", stdout);
 	put_cell(field->help);
 	puts(" |");
