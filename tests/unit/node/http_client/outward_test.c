@@ -350,13 +350,13 @@ static void test_plain_http_has_to_be_allowed(void **state)
 	struct outward_request request = get();
 	struct asked asked = ask(*state, server.http_port, "/hello", request);
 
-	assert_string_equal(asked.error, "the URL has to begin with https://");
+	assert_string_equal(asked.error, "the URL must begin with https://");
 	request.may_http = true;
 	asked = ask(*state, server.http_port, "/hello", request);
 	assert_string_equal(asked.body, "hello");
 	request.url = "file:///etc/hostname";
 	asked = ask(*state, 0, "", request);
-	assert_string_equal(asked.error, "the URL has to begin with https:// or http://");
+	assert_string_equal(asked.error, "the URL must begin with https:// or http://");
 	request.url = "https://";
 	asked = ask(*state, 0, "", request);
 	assert_non_null(strstr(asked.error, "the URL is malformed: "));

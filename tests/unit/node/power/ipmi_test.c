@@ -116,7 +116,7 @@ static void power_that_does_not_follow_is_no_success(void **state)
 	assert_true(ipmi_next(&ipmi, 0, "Boot parameter data: a004000000"));
 	assert_true(ipmi_next(&ipmi, 0, "Chassis Power Control: Up/On\n"));
 	ipmi_stop(&ipmi);
-	assert_non_null(strstr(ipmi.outcome.error, "its next boot may be set to the network"));
+	assert_non_null(strstr(ipmi.outcome.error, "the next boot may be set to the network"));
 }
 
 static void the_suite_and_the_level_are_changed_on_demand(void **state)

@@ -114,7 +114,7 @@ static void a_mode_that_the_operator_gave_must_read_back(void **state)
 	step(&s, PATCH, 204, "");
 	for (unsigned i = 0; i < 3; i++)
 		step(&s, "GET /s/1", 200, OVERRIDE "," MODE("UEFI") "}}");
-	end(&s, FAILED, "Mode is not the requested one; its next boot remains set to the network");
+	end(&s, FAILED, "Mode is not the requested one; the next boot remains set to the network");
 }
 
 static void an_override_that_may_remain_is_reported(void **state)
@@ -126,12 +126,12 @@ static void an_override_that_may_remain_is_reported(void **state)
 	step(&s, PATCH, 204, "");
 	for (unsigned i = 0; i < 3; i++)
 		step(&s, "GET /s/1", 403, "");
-	end(&s, FAILED, "its next boot may be set to the network");
+	end(&s, FAILED, "the next boot may be set to the network");
 	start(&s, cycle, SYSTEM("On"));
 	step(&s, PATCH, 204, "");
 	step(&s, "GET /s/1", 200, IS_SET);
 	step(&s, RESET("PowerCycle"), 500, "");
-	end(&s, UNSURE, "its next boot may be set to the network");
+	end(&s, UNSURE, "the next boot may be set to the network");
 }
 
 static void poll_task(struct script *s, unsigned count, const char *task)
@@ -153,7 +153,7 @@ static void only_a_task_that_waits_for_the_restart_is_left(void **state)
 	poll_task(&s, 11, "{'TaskState':'Pending'}");
 	for (unsigned i = 0; i < 3; i++)
 		step(&s, "GET /s/1", 200, SYSTEM("On"));
-	end(&s, FAILED, "is not Pxe; its next boot may be set to the network");
+	end(&s, FAILED, "is not Pxe; the next boot may be set to the network");
 	poll_task(&s, 40, "{'TaskState':'Running'}");
 	s.goes_on = redfish_stop(&s.redfish, &s.request);
 	end(&s, FAILED, "did not finish in time; the next boot may be set to the network");
@@ -178,7 +178,7 @@ static void what_remains_set_is_reported(void **state)
 	step(&s, PATCH, 204, "");
 	step(&s, "GET /s/1", 200, IS_SET);
 	step(&s, RESET("PowerCycle"), 403, "");
-	end(&s, FAILED, "its next boot remains set to the network");
+	end(&s, FAILED, "the next boot remains set to the network");
 }
 
 int main(void)
