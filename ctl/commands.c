@@ -1,5 +1,8 @@
 #include "ctl/commands.h"
 
+#include "ctl/object/objects.h"
+#include "proto/base/mem.h"
+
 #include <string.h>
 
 static int cmd_version(struct ctl *ctl, const struct invocation *in)
@@ -50,7 +53,9 @@ static const struct command *const groups[] = {add_os_commands, audit_commands, 
 	restore_commands, rotate_commands, site_commands, status_commands, top_commands,
 	upgrade_commands, webhook_commands};
 
-/* The order of the help and the reference. Every noun is listed; a verb that is not comes last. */
+#define OBJECT_VERBS "list, show, add, set, remove"
+
+/* The order of the help and the reference. A verb or a kind of object that is not listed comes last, and such a kind gets a topic of its own. */
 static const struct {
 	const char *noun, *verbs;
 } order[] = {
@@ -62,9 +67,9 @@ static const struct {
 	{"cluster", "init, token create, join, info, ca, set, upgrade, rotate-key, "
 		    "recover, known"},
 	{"node", "list, remove, drain, undrain, set, step-down, promote, demote"},
-	{"subnet", "list, show, add, set, remove"},
-	{"pool", "list, show, add, set, remove"},
-	{"group", "list, show, add, set, remove"},
+	{"subnet", OBJECT_VERBS},
+	{"pool", OBJECT_VERBS},
+	{"group", OBJECT_VERBS},
 	{"host", "list, show, add, adopt, set, rename, remove, power status, power on, "
 		 "power off, power cycle, power login"},
 	{"profile", "list, show, add, set, add-os, remove"},
@@ -108,15 +113,24 @@ static const struct command_topic topics[] = {
 	{"version, help", "version and help of pxectl"},
 };
 
+static size_t noun_rank(const char *noun)
+{
+	size_t at = 0;
+
+	while (at < ARRAY_COUNT(order) && strcmp(order[at].noun, noun) != 0)
+		at++;
+	return at;
+}
+
 static size_t rank(const struct command *command)
 {
-	size_t noun = 0, at = 0;
-	const char *verbs;
+	const struct kind *kind = kind_of_noun(command->noun);
+	size_t noun = noun_rank(command->noun), at = 0;
+	const char *verbs = noun < ARRAY_COUNT(order) ? order[noun].verbs : OBJECT_VERBS;
 
-	while (noun < ARRAY_COUNT(order) && strcmp(order[noun].noun, command->noun) != 0)
-		noun++;
-	verbs = noun < ARRAY_COUNT(order) && command->verb != NULL ? order[noun].verbs : "";
-	while (verbs[at] != '\0') {
+	if (noun == ARRAY_COUNT(order) && kind != NULL)
+		noun += kind->id;
+	while (command->verb != NULL && verbs[at] != '\0') {
 		size_t length = strcspn(verbs + at, ",");
 		if (length == strlen(command->verb) &&
 			strncmp(verbs + at, command->verb, length) == 0)
@@ -133,13 +147,21 @@ static int compare(const void *a, const void *b)
 
 const struct command_table *commands_table(void)
 {
-	static struct command_table table = {.topics = topics, .topic_count = ARRAY_COUNT(topics)};
+	static struct command_topic all_topics[ARRAY_COUNT(topics) + KIND_MAX];
+	static struct command_table table = {
+		.topics = all_topics, .topic_count = ARRAY_COUNT(topics)};
 
 	if (table.count > 0)
 		return &table;
 	for (size_t i = 0; i < ARRAY_COUNT(groups); i++)
 		for (const struct command *command = groups[i]; command->noun != NULL; command++)
 			ARRAY_PUSH(table.commands, table.count, *command);
+	objects_add_commands(&table);
 	ARRAY_SORT(table.commands, table.count, compare);
+	memcpy(all_topics, topics, sizeof topics);
+	for (const struct kind *kind = NULL; (kind = kind_next(kind)) != NULL;)
+		if (kind->columns != NULL && noun_rank(kind->noun) == ARRAY_COUNT(order))
+			all_topics[table.topic_count++] = (struct command_topic){
+				kind->noun, mem_printf("manage %s", kind_plural(kind))};
 	return &table;
 }

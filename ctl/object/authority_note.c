@@ -1,6 +1,7 @@
 #include "ctl/object/authority_note.h"
 
 #include "ctl/client/client.h"
+#include "proto/base/strbuf.h"
 
 #include <string.h>
 
@@ -23,12 +24,10 @@ Pxe__AdminReply *authority_ask(struct ctl *ctl)
 
 char *authority_not_permitted(const Pxe__Authority *authority, char ret_text[AUTHORITY_NAMES_BYTES])
 {
-	ret_text[0] = '\0';
-	for (size_t i = 0; i < authority->n_not_permitted; i++) {
-		size_t used = strlen(ret_text);
-		snprintf(ret_text + used, AUTHORITY_NAMES_BYTES - used, "%s%s", i > 0 ? ", " : "",
-			authority->not_permitted[i]);
-	}
+	struct strbuf names = strbuf_over(ret_text, AUTHORITY_NAMES_BYTES);
+
+	for (size_t i = 0; i < authority->n_not_permitted; i++)
+		strbuf_item(&names, ", ", "%s", authority->not_permitted[i]);
 	return ret_text;
 }
 

@@ -12,7 +12,7 @@
 
 struct members {
 	struct ctl *ctl;
-	Pxe__ObjectList *hosts;
+	const Pxe__ObjectList *hosts;
 	const char *group;
 	const char *key; /* of the line that is being filled */
 	char line[GROUP_LINE_BYTES + 80];
@@ -91,11 +91,8 @@ static int cmd_group_show(struct ctl *ctl, const struct invocation *in)
 
 	if (result != CTL_OK || ctl->format == CTL_JSON)
 		return result;
-	result = client_list(ctl, KIND(HOST), "", &members.hosts);
-	if (result == CTL_OK)
-		result = print_members(&members);
-	pxe__object_list__free_unpacked(members.hosts, NULL);
-	return result;
+	result = client_objects(ctl, KIND(HOST), "", &members.hosts);
+	return result != CTL_OK ? result : print_members(&members);
 }
 
 const struct command group_commands[] = {

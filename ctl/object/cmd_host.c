@@ -4,8 +4,8 @@
 #include "ctl/client/select.h"
 #include "ctl/object/edit_field.h"
 #include "ctl/object/objects.h"
+#include "proto/base/mem.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,30 +14,24 @@
 /* A mistyped name of a host or group is an error; a range or pattern without hosts is not. */
 static int check_word(struct ctl *ctl, const char *word)
 {
-	bool is_group = word[0] == '@';
-	Pxe__ObjectList *list = NULL;
+	const Pxe__ObjectList *list;
 	int result;
 
-	if (!is_group && !select_is_plain(word))
-		return CTL_OK;
-	result = is_group ? edit_check_name(ctl, "group", word + 1) : CTL_OK;
-	if (result == CTL_OK) {
-		result = client_list(ctl, is_group ? KIND(GROUP) : KIND(HOST),
-			is_group ? word + 1 : word, &list);
-	}
-	pxe__object_list__free_unpacked(list, NULL);
-	return result;
+	if (word[0] != '@')
+		return select_is_plain(word) ? client_objects(ctl, KIND(HOST), word, &list)
+					     : CTL_OK;
+	result = edit_check_name(ctl, "group", word + 1);
+	return result != CTL_OK ? result : client_objects(ctl, KIND(GROUP), word + 1, &list);
 }
 
 static int print_selected(struct ctl *ctl, const struct invocation *in, const Pxe__ObjectList *all)
 {
-	bool *is_selected = calloc(all->n_hosts + 1, sizeof *is_selected);
+	bool *is_selected = mem_calloc(all->n_hosts + 1, sizeof *is_selected);
 	Pxe__ObjectList selected = *all;
 	int result = CTL_OK;
 
-	selected.hosts = calloc(all->n_hosts + 1, sizeof(Pxe__Host *));
+	selected.hosts = mem_calloc(all->n_hosts + 1, sizeof(Pxe__Host *));
 	selected.n_hosts = 0;
-	assert(is_selected != NULL && selected.hosts != NULL);
 	for (size_t i = 0; i < in->arg_count && result == CTL_OK; i++) {
 		result = check_word(ctl, in->args[i]);
 		if (result == CTL_OK)
@@ -55,18 +49,14 @@ static int print_selected(struct ctl *ctl, const struct invocation *in, const Px
 
 static int cmd_host_list(struct ctl *ctl, const struct invocation *in)
 {
-	Pxe__ObjectList *all;
+	const Pxe__ObjectList *all;
 	int result;
 
 	/* The node filters by one name or pattern itself. */
 	if (in->arg_count == 0 || (in->arg_count == 1 && strpbrk(in->args[0], "@[") == NULL))
 		return objects_list(ctl, in);
-	result = client_list(ctl, KIND(HOST), "", &all);
-	if (result != CTL_OK)
-		return result;
-	result = print_selected(ctl, in, all);
-	pxe__object_list__free_unpacked(all, NULL);
-	return result;
+	result = client_objects(ctl, KIND(HOST), "", &all);
+	return result != CTL_OK ? result : print_selected(ctl, in, all);
 }
 
 /* ---- rename */
@@ -75,11 +65,9 @@ static int cmd_host_list(struct ctl *ctl, const struct invocation *in)
 static void note_old_name(struct ctl *ctl, const Pxe__HostRename *rename)
 {
 	const Pxe__Host *host;
-	Pxe__ObjectList *list;
-	char error[256];
+	const Pxe__ObjectList *list;
 
-	if (ctl->quiet || client_try_list(ctl, KIND(HOST), rename->name, &list, error,
-				  sizeof error) != CTL_OK)
+	if (ctl->quiet || client_try_objects(ctl, KIND(HOST), rename->name, &list) != CTL_OK)
 		return;
 	host = list->n_hosts == 1 ? list->hosts[0] : NULL;
 	if (host != NULL && host->hostname[0] != '\0' && strcmp(host->hostname, host->name) != 0) {
@@ -94,7 +82,6 @@ static void note_old_name(struct ctl *ctl, const Pxe__HostRename *rename)
 			"you apply it again",
 			rename->host, rename->name);
 	}
-	pxe__object_list__free_unpacked(list, NULL);
 }
 
 static int cmd_host_rename(struct ctl *ctl, const struct invocation *in)

@@ -7,8 +7,8 @@
 #include "ctl/object/object_notes.h"
 #include "ctl/object/objects.h"
 #include "proto/base/array.h"
+#include "proto/base/mem.h"
 
-#include <assert.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,13 +28,12 @@ struct part {
 struct set {
 	struct ctl *ctl;
 	const struct invocation *in;
-	Pxe__ObjectList *hosts;
+	const Pxe__ObjectList *hosts;
 	struct select_names names;
 	struct part *parts; /* one for each name */
 	Pxe__Command **commands;
 	uint64_t revision; /* after the change */
 	size_t refused;    /* 1 + index of the host that the cluster refused; 0: none */
-	char error[1024];
 };
 
 static bool has_auto_ip(const struct invocation *in)
@@ -103,9 +102,8 @@ static int edit_hosts(struct set *set)
 	size_t bytes = 0;
 	int result = check_options(set);
 
-	set->parts = calloc(set->names.count, sizeof *set->parts);
-	set->commands = calloc(set->names.count, sizeof(Pxe__Command *));
-	assert(set->parts != NULL && set->commands != NULL);
+	set->parts = mem_calloc(set->names.count, sizeof *set->parts);
+	set->commands = mem_calloc(set->names.count, sizeof(Pxe__Command *));
 	for (size_t i = 0; i < set->names.count && result == CTL_OK; i++) {
 		set->commands[i] = &set->parts[i].command;
 		result = edit_host(set, set->names.name[i], &set->parts[i]);
@@ -137,10 +135,9 @@ static bool on_reply(void *ctx, const Pxe__AdminReply *reply)
 	return true;
 }
 
-/* Prints nothing; the error is in set->error. */
+/* Prints nothing: see client_error(). */
 static int send_hosts(struct set *set)
 {
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__Changes changes = PXE__CHANGES__INIT;
 	const struct client_call call = {.idle_ms = SET_IDLE_MS,
 		.total_ms = set->ctl->timeout_ms != 0 ? set->ctl->timeout_ms : SET_TIMEOUT_MS,
@@ -152,9 +149,7 @@ static int send_hosts(struct set *set)
 	changes.n_commands = set->names.count;
 	changes.if_revision = set->hosts->revision;
 	changes.together = true;
-	request.body_case = PXE__ADMIN_REQUEST__BODY_CHANGES;
-	request.changes = &changes;
-	return client_try_ask(set->ctl, &request, &call, set->error, sizeof set->error);
+	return client_try_stream(set->ctl, &changes.base, &call);
 }
 
 static int print_outcome(const struct set *set, int result)
@@ -162,14 +157,14 @@ static int print_outcome(const struct set *set, int result)
 	char count[24], names[SELECT_TEXT_BYTES];
 
 	if (result == CTL_UNKNOWN)
-		return ctl_fail(set->ctl, CTL_UNKNOWN, "%s", set->error);
+		return client_report(set->ctl, result);
 	if (result != CTL_OK) {
 		return ctl_fail(set->ctl, (enum ctl_exit)result, "%s%s%s\n  No host was changed",
 			set->refused > 0 ? set->names.name[set->refused - 1] : "",
-			set->refused > 0 ? ": " : "", set->error);
+			set->refused > 0 ? ": " : "", client_error(set->ctl));
 	}
 	if (set->revision == 0)
-		return ctl_fail(set->ctl, CTL_REFUSED, "the node's answer is malformed");
+		return client_malformed(set->ctl);
 	snprintf(count, sizeof count, "%zu", set->names.count);
 	result = objects_print_done(set->ctl, count, set->names.count == 1 ? "host" : "hosts",
 		"changed", set->revision, select_names_text(&set->names, names));
@@ -182,7 +177,8 @@ static int print_outcome(const struct set *set, int result)
 static int set_once(struct ctl *ctl, const struct invocation *in, bool is_last, bool *ret_retry)
 {
 	struct set set = {.ctl = ctl, .in = in};
-	int result = client_list(ctl, KIND(HOST), "", &set.hosts);
+	size_t mark = client_mark(ctl);
+	int result = client_objects(ctl, KIND(HOST), "", &set.hosts);
 
 	*ret_retry = false;
 	if (result == CTL_OK)
@@ -198,7 +194,7 @@ static int set_once(struct ctl *ctl, const struct invocation *in, bool is_last, 
 	free(set.commands);
 	free(set.parts);
 	select_names_fini(&set.names);
-	pxe__object_list__free_unpacked(set.hosts, NULL);
+	client_release(ctl, mark);
 	return result;
 }
 

@@ -3,6 +3,7 @@
 #include "ctl/cli/show.h"
 
 #include "proto/base/array.h"
+#include "proto/base/strbuf.h"
 #include "proto/msg/msg_json.h"
 #include "proto/wire/dhcp4_names.h"
 
@@ -61,12 +62,11 @@ static void add_row(struct rows *rows, const char *const *fields)
 static bool synonyms(const struct rows *rows, uint8_t code, char *ret_text, size_t bytes)
 {
 	const char *name;
+	struct strbuf names = strbuf_over(ret_text, bytes);
 	bool any = false;
 
-	ret_text[0] = '\0';
 	for (size_t i = 0; (name = dhcp4_option_synonym_at(code, i)) != NULL; i++) {
-		size_t used = strlen(ret_text);
-		snprintf(ret_text + used, bytes - used, "%s%s", i == 0 ? "" : ",", name);
+		strbuf_item(&names, ",", "%s", name);
 		any = any || (rows->pattern != NULL && matches(rows, "", name));
 	}
 	return any;

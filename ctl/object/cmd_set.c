@@ -11,6 +11,7 @@
 #include "ctl/object/show_field.h"
 #include "ctl/object/value.h"
 
+#include "proto/base/mem.h"
 #include "proto/base/suggest.h"
 #include "proto/base/text.h"
 #include "proto/cred/node_conf.h"
@@ -22,9 +23,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SET_TRIES      5
-#define SET_TEXT_BYTES 1024
-#define SET_KEYS_MAX   64
+#define SET_TRIES    5
+#define SET_KEYS_MAX 64
 
 /* ---- words */
 
@@ -129,21 +129,6 @@ int cmd_set_apply(const struct ctl *ctl, const char *const *words, size_t count,
 
 /* ---- the cluster */
 
-static int put(struct ctl *ctl, Pxe__Settings *settings, uint64_t revision,
-	struct client_done *ret_done, char ret_text[SET_TEXT_BYTES])
-{
-	Pxe__Command command = PXE__COMMAND__INIT;
-	Pxe__Put change = PXE__PUT__INIT;
-
-	change.precondition = PXE__PRECONDITION__PUT_UPDATE;
-	change.if_revision = revision;
-	change.object_case = PXE__PUT__OBJECT_SETTINGS;
-	change.settings = settings;
-	command.op_case = PXE__COMMAND__OP_PUT;
-	command.put = &change;
-	return client_try_change(ctl, &command, ret_done, ret_text, SET_TEXT_BYTES);
-}
-
 static bool names_server(const struct invocation *in)
 {
 	for (size_t i = 0; i < in->arg_count; i++)
@@ -155,11 +140,11 @@ static bool names_server(const struct invocation *in)
 /* Does any node have the address? */
 static void note_server(struct ctl *ctl, const Pxe__Settings *settings)
 {
-	Pxe__ObjectList *list;
+	const Pxe__ObjectList *list;
 	char ip[SHOW_BYTES];
 	bool is_node = false;
 
-	if (client_list(ctl, KIND(MEMBER), "", &list) != CTL_OK)
+	if (client_objects(ctl, KIND(MEMBER), "", &list) != CTL_OK)
 		return;
 	for (size_t i = 0; i < list->n_members; i++) {
 		const ProtobufCBinaryData *node = &list->members[i]->serve_ip;
@@ -167,7 +152,6 @@ static void note_server(struct ctl *ctl, const Pxe__Settings *settings)
 			  (node->len == settings->server_ip.len && node->len > 0 &&
 				  memcmp(node->data, settings->server_ip.data, node->len) == 0);
 	}
-	pxe__object_list__free_unpacked(list, NULL);
 	if (!is_node) {
 		ctl_note(ctl,
 			"note: no node has the address %s: machines that renew by unicast find "
@@ -201,10 +185,10 @@ static bool is_in_subnet(const Pxe__ObjectList *subnets, uint32_t ip)
 /* From afar nothing is seen of the segment; the cluster's subnets tell. */
 static void note_subnets(struct ctl *ctl, const uint32_t *ips, size_t count)
 {
-	Pxe__ObjectList *list;
+	const Pxe__ObjectList *list;
 	char ip[TEXT_IP4_BYTES];
 
-	if (client_list(ctl, KIND(SUBNET), "", &list) != CTL_OK)
+	if (client_objects(ctl, KIND(SUBNET), "", &list) != CTL_OK)
 		return;
 	for (size_t i = 0; list->n_subnets > 0 && i < count; i++) {
 		if (!is_in_subnet(list, ips[i])) {
@@ -215,7 +199,6 @@ static void note_subnets(struct ctl *ctl, const uint32_t *ips, size_t count)
 				text_ip4_format(ips[i], ip));
 		}
 	}
-	pxe__object_list__free_unpacked(list, NULL);
 }
 
 /* Of addresses that become service addresses now: what this machine, if it is a node, sees of them.
@@ -255,8 +238,8 @@ static void note_identifier(struct ctl *ctl, uint32_t was, uint32_t now)
 }
 
 /* Change what was read, tell what this machine sees of it, write. */
-static int change_and_put(struct ctl *ctl, const struct invocation *in, Pxe__ObjectList *list,
-	FILE *changes, struct client_done *ret_done, char ret_text[SET_TEXT_BYTES])
+static int change_and_put(struct ctl *ctl, const struct invocation *in, const Pxe__ObjectList *list,
+	FILE *changes, struct client_done *ret_done, char ret_text[OBJECTS_ERROR_BYTES])
 {
 	uint32_t was[SERVICE_NOTE_MAX], was_id = msg_ip4_get(msg_server_ip(list->settings));
 	size_t was_count = service_ips(list->settings, was);
@@ -265,7 +248,7 @@ static int change_and_put(struct ctl *ctl, const struct invocation *in, Pxe__Obj
 	if (result != CTL_OK)
 		return result;
 	note_service(ctl, was, was_count, list->settings);
-	result = put(ctl, list->settings, list->revision, ret_done, ret_text);
+	result = objects_put(ctl, &list->settings->base, false, list->revision, ret_done, ret_text);
 	if (result == CTL_OK && names_server(in) && list->settings->n_service_ip == 0)
 		note_server(ctl, list->settings);
 	else if (result == CTL_OK)
@@ -278,43 +261,33 @@ static int change_and_put(struct ctl *ctl, const struct invocation *in, Pxe__Obj
 /* Read, change, write on the condition that nobody wrote meanwhile. CTL_CONFLICT: begin anew, if
  * the revision is another one than it was. */
 static int try_once(struct ctl *ctl, const struct invocation *in, FILE *changes, uint64_t *tried,
-	struct client_done *ret_done, char ret_text[SET_TEXT_BYTES])
+	struct client_done *ret_done, char ret_text[OBJECTS_ERROR_BYTES])
 {
-	Pxe__ObjectList *list;
-	int result = client_list(ctl, KIND(SETTINGS), "", &list);
+	const Pxe__ObjectList *list;
+	int result = client_objects(ctl, KIND(SETTINGS), "", &list);
 
-	if (result == CTL_OK && list->revision == *tried) {
-		pxe__object_list__free_unpacked(list, NULL);
-		return CTL_CONFLICT; /* nobody wrote meanwhile: what was refused are the values */
-	}
+	if (result == CTL_OK && list->revision == *tried)
+		return CTL_CONFLICT; /* no other change came between: the values were refused */
 	ret_text[0] = '\0';
 	if (result != CTL_OK)
 		return result;
-	if (list->settings == NULL) {
-		result = ctl_fail(ctl, CTL_REFUSED, "the node does not hold the settings yet");
-	} else {
-		*tried = list->revision;
-		result = change_and_put(ctl, in, list, changes, ret_done, ret_text);
-	}
-	pxe__object_list__free_unpacked(list, NULL);
-	return result;
+	if (list->settings == NULL)
+		return ctl_fail(ctl, CTL_REFUSED, "the node does not hold the settings yet");
+	*tried = list->revision;
+	return change_and_put(ctl, in, list, changes, ret_done, ret_text);
 }
 
 /* Before anybody is asked: are the words right? */
 static int check_words(const struct ctl *ctl, const struct invocation *in)
 {
-	Pxe__Settings *settings = pxe__settings__unpack(NULL, 0, (const uint8_t *)"");
+	Pxe__Settings *settings = edit_new(&pxe__settings__descriptor);
 	char *changes = NULL;
 	size_t bytes;
-	FILE *out = open_memstream(&changes, &bytes);
-	int result = CTL_REFUSED;
+	FILE *out = mem_check(open_memstream(&changes, &bytes));
+	int result = cmd_set_apply(ctl, in->args, in->arg_count, settings, out);
 
-	if (settings != NULL && out != NULL)
-		result = cmd_set_apply(ctl, in->args, in->arg_count, settings, out);
-	if (out != NULL)
-		fclose(out);
-	if (settings != NULL)
-		pxe__settings__free_unpacked(settings, NULL);
+	fclose(out);
+	pxe__settings__free_unpacked(settings, NULL);
 	free(changes);
 	return result;
 }
@@ -322,7 +295,7 @@ static int check_words(const struct ctl *ctl, const struct invocation *in)
 static int cmd_cluster_set(struct ctl *ctl, const struct invocation *in)
 {
 	struct client_done done;
-	char text[SET_TEXT_BYTES] = "", *changes = NULL;
+	char text[OBJECTS_ERROR_BYTES] = "", *changes = NULL;
 	uint64_t tried = 0; /* revision */
 	size_t bytes = 0;
 	int result = check_words(ctl, in);
@@ -334,9 +307,7 @@ static int cmd_cluster_set(struct ctl *ctl, const struct invocation *in)
 		FILE *out;
 		free(changes);
 		changes = NULL;
-		out = open_memstream(&changes, &bytes);
-		if (out == NULL)
-			return ctl_fail(ctl, CTL_REFUSED, "no memory");
+		out = mem_check(open_memstream(&changes, &bytes));
 		result = try_once(ctl, in, out, &tried, &done, text);
 		fclose(out);
 	}

@@ -2,8 +2,8 @@
 
 #include "ctl/object/edit_template.h"
 #include "ctl/object/value.h"
+#include "proto/base/mem.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -32,10 +32,9 @@ static void tell(struct value_in *in, const struct yaml_node *node, bool is_valu
 static const char *read_script(struct value_in *in, const struct yaml_node *node, const char *what)
 {
 	const struct editing *editing = in->ctx;
-	char *text = strdup(""), *copy = NULL;
+	char *text = mem_strdup(""), *copy = NULL;
 
 	(void)what;
-	assert(text != NULL);
 	if (edit_template_read(editing->ctl, editing->field->option, node->text, &text) == CTL_OK)
 		copy = yaml_tree_copy(in->tree, text, strlen(text));
 	else
@@ -205,29 +204,5 @@ int edit_fields(const struct ctl *ctl, const struct invocation *in, ProtobufCMes
 		(field = field_next(field_of_type(message->descriptor), field)) != NULL)
 		if (field->option != NULL)
 			result = edit_field(ctl, in, message, field);
-	return result;
-}
-
-int edit_object(struct ctl *ctl, const struct invocation *in, ProtobufCMessage *object)
-{
-	unsigned of = field_of_type(object->descriptor);
-	const Pxe__Pool *pool = (const Pxe__Pool *)(void *)object;
-	const Pxe__Host *host = (const Pxe__Host *)(void *)object;
-	int result;
-
-	if (of == OF_PROFILE)
-		return edit_profile(ctl, in, (Pxe__Profile *)(void *)object);
-	result = edit_fields(ctl, in, object);
-	if (result == CTL_OK && of == OF_POOL &&
-		(pool->subnet[0] == '\0' || pool->first_ip.len == 0)) {
-		return ctl_fail(
-			ctl, CTL_USAGE, "a pool needs --subnet NAME and --range FIRST-LAST");
-	}
-	if (result == CTL_OK && of == OF_HOST && host->n_mac == 0 && host->uuid.len == 0 &&
-		host->n_client_id == 0 && host->n_circuit_id == 0) {
-		return ctl_fail(ctl, CTL_USAGE,
-			"a host needs --mac or --uuid, so that it can be known "
-			"(or --client-id, or --circuit)");
-	}
 	return result;
 }

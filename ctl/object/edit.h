@@ -23,7 +23,4 @@ int edit_option(const struct ctl *ctl, const struct invocation *in, ProtobufCMes
 int edit_values(const struct ctl *ctl, ProtobufCMessage *message, const struct field *field,
 	const char *word, const char *const *texts, size_t count);
 
-/* edit_profile.c */
-int edit_profile(struct ctl *ctl, const struct invocation *in, Pxe__Profile *profile);
-
 #endif

@@ -1,11 +1,11 @@
 #include "ctl/object/edit_field.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/rule.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <string.h>
 
@@ -27,11 +27,8 @@ void edit_set_text(char **field, const char *value)
 
 void edit_set_bytes(ProtobufCBinaryData *field, const void *data, size_t bytes)
 {
-	uint8_t *copy = bytes == 0 ? NULL : malloc(bytes);
+	uint8_t *copy = bytes == 0 ? NULL : mem_dup(data, bytes);
 
-	assert(bytes == 0 || copy != NULL);
-	if (bytes > 0)
-		memcpy(copy, data, bytes);
 	free(field->data);
 	field->data = copy;
 	field->len = bytes;
@@ -56,10 +53,7 @@ void edit_clear_bytes(ProtobufCBinaryData **list, size_t *count)
 
 void edit_append_bytes(ProtobufCBinaryData **list, size_t *count, const void *data, size_t bytes)
 {
-	*list = realloc(*list, (*count + 1) * sizeof **list);
-	assert(*list != NULL);
-	(*list)[*count] = (ProtobufCBinaryData){0, NULL};
-	edit_set_bytes(&(*list)[(*count)++], data, bytes);
+	edit_set_bytes(ARRAY_APPEND(*list, *count), data, bytes);
 }
 
 void edit_append_ip(ProtobufCBinaryData **list, size_t *count, uint32_t ip)
@@ -81,11 +75,7 @@ void edit_clear_texts(char ***list, size_t *count)
 
 void edit_append_text(char ***list, size_t *count, const char *text, size_t bytes)
 {
-	*list = realloc(*list, (*count + 1) * sizeof **list);
-	assert(*list != NULL);
-	(*list)[*count] = strndup(text, bytes);
-	assert((*list)[*count] != NULL);
-	++*count;
+	ARRAY_PUSH(*list, *count, mem_strndup(text, bytes));
 }
 
 void edit_append_message(void *list, size_t *count, void *message)
@@ -94,18 +84,13 @@ void edit_append_message(void *list, size_t *count, void *message)
 
 	/* Every list of messages is an array of pointers, whatever they point to. */
 	memcpy(&messages, list, sizeof messages);
-	messages = realloc(messages, (*count + 1) * sizeof *messages);
-	assert(messages != NULL && message != NULL);
-	messages[(*count)++] = message;
+	ARRAY_PUSH(messages, *count, message);
 	memcpy(list, &messages, sizeof messages);
 }
 
 void *edit_new(const ProtobufCMessageDescriptor *type)
 {
-	void *message = protobuf_c_message_unpack(type, NULL, 0, (const uint8_t *)"");
-
-	assert(message != NULL);
-	return message;
+	return mem_check(protobuf_c_message_unpack(type, NULL, 0, (const uint8_t *)""));
 }
 
 /* ---- values */

@@ -1,27 +1,22 @@
 #include "ctl/object/free_ip.h"
 
 #include "ctl/object/objects.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip4.h"
 
-#include <assert.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
 struct taken {
 	uint32_t *ips;
-	size_t count, capacity;
+	size_t count;
 };
 
 static void take(struct taken *taken, uint32_t ip)
 {
-	if (taken->count == taken->capacity) {
-		taken->capacity = taken->capacity == 0 ? 1024 : taken->capacity * 2;
-		taken->ips = realloc(taken->ips, taken->capacity * sizeof *taken->ips);
-		assert(taken->ips != NULL);
-	}
-	taken->ips[taken->count++] = ip;
+	ARRAY_PUSH(taken->ips, taken->count, ip);
 }
 
 static void take_host(struct taken *taken, const Pxe__Host *host)
@@ -56,12 +51,6 @@ static bool is_taken(const struct taken *taken, uint32_t ip)
 	       bsearch(&ip, taken->ips, taken->count, sizeof ip, compare_ips) != NULL;
 }
 
-static void sort(struct taken *taken)
-{
-	if (taken->count > 0)
-		qsort(taken->ips, taken->count, sizeof *taken->ips, compare_ips);
-}
-
 static void take_cluster(struct taken *taken, const Pxe__Settings *settings)
 {
 	take(taken, msg_ip4_get(settings->server_ip));
@@ -94,7 +83,7 @@ static void collect(const struct free_ip_from *from, struct taken *taken)
 		else if (object->descriptor == &pxe__subnet__descriptor)
 			take_gateway(taken, (const Pxe__Subnet *)(const void *)object);
 	}
-	sort(taken);
+	ARRAY_SORT(taken->ips, taken->count, compare_ips);
 }
 
 /* Where the search for the next free address goes on: pools as they will be, from their ends. */
@@ -172,7 +161,7 @@ static void collect_leases(const struct free_ip_from *from, struct leased *lease
 		leased->leases[i] = from->leases->leases[i];
 	qsort(leased->leases, leased->count, sizeof(Pxe__Lease *), by_mac);
 	take_hosts(&leased->reserved, from);
-	sort(&leased->reserved);
+	ARRAY_SORT(leased->reserved.ips, leased->reserved.count, compare_ips);
 }
 
 /* What the machine has now, unless it is reserved for another one. */

@@ -4,7 +4,6 @@
 #include "proto/base/text.h"
 #include "proto/rule/kind.h"
 
-#include <assert.h>
 #include <ctype.h>
 #include <errno.h>
 #include <string.h>

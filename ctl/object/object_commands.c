@@ -1,30 +1,15 @@
 /* The commands that ctl/object/objects.h implements for every kind of object. */
 #include "ctl/client/select.h"
 #include "ctl/object/objects.h"
-
-#define LIST(noun)                                                                                 \
-	{                                                                                          \
-		noun, "list", "[PATTERN]", 0, 1, "list " noun "s", NULL, NULL, NO_OPTIONS,         \
-			objects_list                                                               \
-	}
-#define SHOW(noun)                                                                                 \
-	{                                                                                          \
-		noun, "show", "NAME", 1, 1, "show one " noun, NULL, NULL, NO_OPTIONS, objects_show \
-	}
-#define REMOVE(noun)                                                                               \
-	{                                                                                          \
-		noun, "remove", "NAME ...", 1, COMMAND_ARGS_MAX,                                   \
-			"remove " noun "s; asks if they are in use", NULL, NULL,                   \
-			OPTIONS(command_force_options), objects_remove                             \
-	}
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
 
 static const struct command_option profile_show_options[] = {
 	{"template", "NAME", false, "print this template as it is stored"},
 };
 
+/* Those that have more to say than the generic rows below. */
 const struct command object_commands[] = {
-	LIST("subnet"),
-	SHOW("subnet"),
 	{"subnet", "add", "NAME CIDR", 2, 2, "add a subnet", NULL,
 		"  pxectl subnet add lab 10.20.0.0/22 --gateway 10.20.0.1 "
 		"--dns 10.20.0.2 --lease 1h",
@@ -33,9 +18,6 @@ const struct command object_commands[] = {
 		"  pxectl subnet set lab --lease 2h --option root-path=/srv/nfs --quirk "
 		"broadcast=yes",
 		FIELDS(OF_SUBNET), objects_set},
-	REMOVE("subnet"),
-	LIST("pool"),
-	SHOW("pool"),
 	{"pool", "add", "NAME", 1, 1, "add a range of addresses for machines without a reservation",
 		NULL,
 		"  pxectl pool add lab --subnet lab --range 10.20.2.0-10.20.3.199 "
@@ -43,10 +25,6 @@ const struct command object_commands[] = {
 		"  pxectl pool add guests --subnet lab "
 		"--range 10.20.3.200-10.20.3.254 --only unknown",
 		FIELDS(OF_POOL), objects_add},
-	{"pool", "set", "NAME", 1, 1, "change the given settings, keep all others", NULL, NULL,
-		FIELDS(OF_POOL), objects_set},
-	REMOVE("pool"),
-	LIST("group"),
 	{"group", "add", "NAME", 1, 1, "add a group of machines that share settings",
 		"A machine belongs to the group if it matches every KEY of --match; if a KEY has "
 		"several values, one of them must match. Patterns may contain * and ?. Without "
@@ -64,8 +42,6 @@ const struct command object_commands[] = {
 		"New values of a KEY replace its old ones; other keys stay.",
 		"  pxectl group set dell --match arch=none --order 20", FIELDS(OF_GROUP),
 		objects_set},
-	REMOVE("group"),
-	SHOW("host"),
 	{"host", "add", "NAME", 1, 1, "declare a machine as a host", NULL,
 		"  pxectl host add n20 --mac 52:54:00:aa:00:20 --ip auto --profile debian12",
 		FIELDS(OF_HOST), objects_add},
@@ -73,9 +49,44 @@ const struct command object_commands[] = {
 		SELECT_HELP
 		" If several are selected, pxectl lists them and asks for confirmation.",
 		"  pxectl host remove 'n[01-16]'", OPTIONS(command_force_options), objects_remove},
-	LIST("profile"),
 	{"profile", "show", "NAME", 1, 1, "show one profile, or one of its templates", NULL, NULL,
 		OPTIONS(profile_show_options), objects_show},
-	REMOVE("profile"),
 	{0},
 };
+
+static bool has_command(const struct command_table *table, const struct command *wanted)
+{
+	for (size_t i = 0; i < table->count; i++)
+		if (strcmp(table->commands[i].noun, wanted->noun) == 0 &&
+			strcmp(table->commands[i].verb, wanted->verb) == 0)
+			return true;
+	return false;
+}
+
+void objects_add_commands(struct command_table *table)
+{
+	for (const struct kind *kind = NULL; (kind = kind_next(kind)) != NULL;) {
+		const char *noun = kind->noun, *plural = kind_plural(kind);
+		unsigned of = field_of_type(kind->type);
+		const struct command rows[] = {
+			{noun, "list", "[PATTERN]", 0, 1, mem_printf("list %s", plural), NULL, NULL,
+				NO_OPTIONS, objects_list},
+			{noun, "show", "NAME", 1, 1, mem_printf("show one %s", noun), NULL, NULL,
+				NO_OPTIONS, objects_show},
+			{noun, "add", "NAME", 1, 1, mem_printf("add one %s", noun), NULL, NULL,
+				FIELDS(of), objects_add},
+			{noun, "set", "NAME", 1, 1,
+				mem_strdup("change the given settings, keep all others"), NULL,
+				NULL, FIELDS(of), objects_set},
+			{noun, "remove", "NAME ...", 1, COMMAND_ARGS_MAX,
+				mem_printf("remove %s; asks if they are in use", plural), NULL,
+				NULL, OPTIONS(command_force_options), objects_remove},
+		};
+
+		for (size_t i = 0; i < ARRAY_COUNT(rows); i++)
+			if (kind->columns != NULL && !has_command(table, &rows[i]))
+				ARRAY_PUSH(table->commands, table->count, rows[i]);
+			else
+				free((void *)(uintptr_t)rows[i].help);
+	}
+}

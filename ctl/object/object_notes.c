@@ -32,9 +32,9 @@ void object_notes_of_any(struct ctl *ctl, const ProtobufCMessage *object)
 static void note_gateways(struct ctl *ctl, const Pxe__Host *host)
 {
 	char text[DOUBT_BYTES];
-	Pxe__ObjectList *list;
+	const Pxe__ObjectList *list;
 
-	if (client_try_list(ctl, KIND(SUBNET), "", &list, text, sizeof text) != CTL_OK)
+	if (client_try_objects(ctl, KIND(SUBNET), "", &list) != CTL_OK)
 		return;
 	for (size_t i = 0; i <= host->n_more_ip; i++) {
 		uint32_t ip = msg_ip4_get(i == 0 ? host->ip : host->more_ip[i - 1]);
@@ -42,29 +42,19 @@ static void note_gateways(struct ctl *ctl, const Pxe__Host *host)
 			if (doubt_is_gateway(list->subnets[j], ip, text))
 				ctl_note(ctl, "warning: %s", text);
 	}
-	pxe__object_list__free_unpacked(list, NULL);
 }
 
 /* A reservation of an address that another machine still holds is in order, but no surprise is
  * wanted. */
 static void note_lease(struct ctl *ctl, const Pxe__Host *host)
 {
-	char ip[SHOW_BYTES], mac[SHOW_BYTES], when[SHOW_BYTES], text[256];
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
-	Pxe__ListQuery query = PXE__LIST_QUERY__INIT;
+	char ip[SHOW_BYTES], mac[SHOW_BYTES], when[SHOW_BYTES];
 	const Pxe__ObjectList *list;
-	Pxe__AdminReply *reply;
 
-	query.kind = KIND(LEASE);
-	query.name = (char *)show_ip(&host->ip, ip);
-	request.body_case = PXE__ADMIN_REQUEST__BODY_LIST;
-	request.list = &query;
-	/* That nobody holds it is the usual answer, and no news. */
-	if (client_try(ctl, &request, &reply, text, sizeof text) != CTL_OK)
+	/* Usually there is no such lease, which is not an error. */
+	if (client_try_objects(ctl, KIND(LEASE), show_ip(&host->ip, ip), &list) != CTL_OK)
 		return;
-	list = reply->objects;
-	for (size_t i = 0; reply->body_case == PXE__ADMIN_REPLY__BODY_OBJECTS && i < list->n_leases;
-		i++) {
+	for (size_t i = 0; i < list->n_leases; i++) {
 		const Pxe__Lease *lease = list->leases[i];
 		if ((lease->state == PXE__LEASE_STATE__LEASE_BOUND ||
 			    lease->state == PXE__LEASE_STATE__LEASE_GRACE) &&
@@ -76,7 +66,6 @@ static void note_lease(struct ctl *ctl, const Pxe__Host *host)
 				show_when(lease->promised_ms, client_list_now_ms(list), when));
 		}
 	}
-	pxe__admin_reply__free_unpacked(reply, NULL);
 }
 
 void object_notes_of_host(struct ctl *ctl, const Pxe__Host *host)
@@ -226,11 +215,10 @@ static void note_variables(struct ctl *ctl, const Pxe__Profile *profile)
 	}
 	mark(&variables, profile->vars, profile->n_vars);
 	for (size_t i = 0; i < ARRAY_COUNT(kinds) && find_missing(&variables) != NULL; i++) {
-		Pxe__ObjectList *list;
-		if (client_list(ctl, kinds[i], "", &list) != CTL_OK)
+		const Pxe__ObjectList *list;
+		if (client_objects(ctl, kinds[i], "", &list) != CTL_OK)
 			return;
 		mark_list(&variables, list);
-		pxe__object_list__free_unpacked(list, NULL);
 	}
 	while ((missing = find_missing(&variables)) != NULL) {
 		ctl_note(ctl,
@@ -264,11 +252,10 @@ static void note_iso(
 void object_notes_of_usual_profile(struct ctl *ctl, const struct invocation *in)
 {
 	const char *name = command_text(in, "profile");
-	Pxe__ObjectList *list;
-	char error[256];
+	const Pxe__ObjectList *list;
 
 	if (ctl->quiet || name == NULL || !rule_is_name(name) || rule_is_builtin_profile(name) ||
-		client_try_list(ctl, KIND(PROFILE), name, &list, error, sizeof error) != CTL_OK)
+		client_try_objects(ctl, KIND(PROFILE), name, &list) != CTL_OK)
 		return;
 	if (list->n_profiles == 1 && list->profiles[0]->ends == PXE__ENDS__ENDS_REPORT) {
 		ctl_note(ctl,
@@ -276,7 +263,6 @@ void object_notes_of_usual_profile(struct ctl *ctl, const struct invocation *in)
 			"boot. To install once, use --profile local and: pxectl boot once HOST %s",
 			name, name);
 	}
-	pxe__object_list__free_unpacked(list, NULL);
 }
 
 void object_notes_of_profile(

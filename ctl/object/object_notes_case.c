@@ -50,27 +50,24 @@ static void note_variables(struct ctl *ctl, const ProtobufCMessage *object)
 	bool is_over = false;
 
 	for (size_t i = 0; i < ARRAY_COUNT(kinds) && !is_over; i++) {
-		Pxe__ObjectList *list;
-		char error[256];
+		const Pxe__ObjectList *list;
 		size_t count = 0;
 
-		if (client_try_list(ctl, kinds[i], "", &list, error, sizeof error) != CTL_OK)
+		if (client_try_objects(ctl, kinds[i], "", &list) != CTL_OK)
 			return;
 		ProtobufCMessage *const *others = kind_objects(list, kinds[i], &count);
 		for (size_t j = 0; j < count && !is_over; j++)
 			is_over = note_variable(ctl, object, others[j]);
-		pxe__object_list__free_unpacked(list, NULL);
 	}
 }
 
 static void note_name(struct ctl *ctl, const struct kind *kind, const char *name)
 {
-	Pxe__ObjectList *list;
+	const Pxe__ObjectList *list;
 	ProtobufCMessage *const *others;
-	char error[256];
 	size_t count;
 
-	if (client_try_list(ctl, kind->id, "", &list, error, sizeof error) != CTL_OK)
+	if (client_try_objects(ctl, kind->id, "", &list) != CTL_OK)
 		return;
 	others = kind_objects(list, kind->id, &count);
 	for (size_t i = 0; i < count; i++)
@@ -78,7 +75,6 @@ static void note_name(struct ctl *ctl, const struct kind *kind, const char *name
 			ctl_note(ctl,
 				"note: there is also %s %s, which differs only in letter case",
 				kind->noun, name_of(others[i]));
-	pxe__object_list__free_unpacked(list, NULL);
 }
 
 void object_notes_of_case(

@@ -12,7 +12,6 @@
 #include "proto/msg/msg_ip4.h"
 #include "proto/msg/msg_json.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -63,38 +62,32 @@ int objects_print_list(struct ctl *ctl, const struct invocation *in, const Pxe__
 
 int objects_list(struct ctl *ctl, const struct invocation *in)
 {
-	const struct kind *kind = kind_of_noun(in->command->noun);
-	Pxe__ObjectList *list;
-	const char *pattern = in->arg_count > 0 ? in->args[0] : "";
-	int result = ctl->format == CTL_JSON ? client_list(ctl, kind->id, pattern, &list)
-					     : client_list_brief(ctl, kind->id, pattern, &list);
+	const Pxe__ObjectList *list;
+	int result = client_objects_with(ctl, kind_of_noun(in->command->noun)->id,
+		in->arg_count > 0 ? in->args[0] : "",
+		ctl->format == CTL_JSON ? CLIENT_FULL : CLIENT_BRIEF, &list);
 
-	if (result != CTL_OK)
-		return result;
-	result = objects_print_list(ctl, in, list);
-	pxe__object_list__free_unpacked(list, NULL);
-	return result;
+	return result != CTL_OK ? result : objects_print_list(ctl, in, list);
 }
 
 /* ---- one object */
 
-/* Exactly this name: patterns are for lists. */
-static int fetch(struct ctl *ctl, const struct kind *kind, const char *name,
-	Pxe__ObjectList **ret_list, ProtobufCMessage **ret_object)
+/* By its exact name: patterns are for lists. */
+static int fetch(struct ctl *ctl, const struct kind *kind, const char *name, uint64_t *ret_revision,
+	ProtobufCMessage **ret_object)
 {
-	size_t count = 0;
-	ProtobufCMessage *const *objects = NULL;
+	const Pxe__ObjectList *list;
+	size_t count;
 	int result = edit_check_name(ctl, kind->noun, name);
 
 	if (result == CTL_OK)
-		result = client_list(ctl, kind->id, name, ret_list);
+		result = client_objects(ctl, kind->id, name, &list);
 	if (result != CTL_OK)
 		return result;
-	objects = kind_objects(*ret_list, kind->id, &count);
-	if (count != 1) {
-		pxe__object_list__free_unpacked(*ret_list, NULL);
+	ProtobufCMessage *const *objects = kind_objects(list, kind->id, &count);
+	if (count != 1)
 		return ctl_fail(ctl, CTL_NOT_FOUND, "there is no %s '%s'", kind->noun, name);
-	}
+	*ret_revision = list->revision;
 	*ret_object = objects[0];
 	return CTL_OK;
 }
@@ -102,22 +95,19 @@ static int fetch(struct ctl *ctl, const struct kind *kind, const char *name,
 int objects_show(struct ctl *ctl, const struct invocation *in)
 {
 	const struct kind *kind = kind_of_noun(in->command->noun);
-	Pxe__ObjectList *list;
-	ProtobufCMessage *object;
-	int result = fetch(ctl, kind, in->args[0], &list, &object);
+	const char *template = command_text(in, "template");
+	ProtobufCMessage *object = NULL;
+	uint64_t revision;
+	int result = fetch(ctl, kind, in->args[0], &revision, &object);
 
 	if (result != CTL_OK)
 		return result;
-	if (command_text(in, "template") != NULL) {
-		result = object_show_template(
-			ctl, (const Pxe__Profile *)object, command_text(in, "template"));
-	} else if (ctl->format == CTL_JSON) {
-		result = ctl_print_json(ctl, object);
-	} else {
-		object_show(ctl, kind, object);
-	}
-	pxe__object_list__free_unpacked(list, NULL);
-	return result;
+	if (template != NULL)
+		return object_show_template(ctl, (const Pxe__Profile *)object, template);
+	if (ctl->format == CTL_JSON)
+		return ctl_print_json(ctl, object);
+	object_show(ctl, kind, object);
+	return CTL_OK;
 }
 
 int objects_print_done(const struct ctl *ctl, const char *what, const char *name, const char *done,
@@ -138,74 +128,51 @@ int objects_print_done(const struct ctl *ctl, const char *what, const char *name
 	return CTL_OK;
 }
 
-bool objects_has_mac(const Pxe__Host *host, const ProtobufCBinaryData *mac)
-{
-	for (size_t i = 0; i < host->n_mac; i++)
-		if (host->mac[i].len == mac->len &&
-			memcmp(host->mac[i].data, mac->data, mac->len) == 0)
-			return true;
-	return false;
-}
-
-bool objects_is_excluded(const Pxe__Pool *pool, uint32_t ip)
-{
-	for (size_t i = 0; i < pool->n_exclude; i++)
-		if (msg_ip4_get(pool->exclude[i]->first_ip) <= ip &&
-			ip <= msg_ip4_get(pool->exclude[i]->last_ip))
-			return true;
-	return false;
-}
-
 /* ---- ip auto: the machine's lease if it has one, else a free address of a pool */
 
 #define CHOOSES_LEVEL 2 /* from it on the cluster does it */
 
-/* From what the cluster has now, which another may take meanwhile. */
-static int choose_here(struct ctl *ctl, Pxe__Host *host)
+/* Chooses from the cluster's current state; another client may take the address meanwhile. */
+static int choose_here(struct ctl *ctl, const Pxe__ObjectList *settings, Pxe__Host *host)
 {
 	static const Pxe__ObjectKind kinds[] = {
-		KIND(SETTINGS), KIND(SUBNET), KIND(POOL), KIND(HOST), KIND(MEMBER), KIND(LEASE)};
-	Pxe__ObjectList *list[6] = {NULL};
+		KIND(SUBNET), KIND(POOL), KIND(HOST), KIND(MEMBER), KIND(LEASE)};
+	struct free_ip_from from = {.settings = settings, .except = host->name};
+	const Pxe__ObjectList **lists[] = {
+		&from.subnets, &from.pools, &from.hosts, &from.members, &from.leases};
 	struct free_ip *free_ip;
-	uint32_t ip = 0;
-	int result = CTL_OK;
+	uint32_t ip;
 
-	for (size_t i = 0; i < 6 && result == CTL_OK; i++)
-		result = client_list(ctl, kinds[i], "", &list[i]);
-	if (result == CTL_OK && list[0]->settings == NULL)
-		result = ctl_fail(ctl, CTL_REFUSED, "the node does not hold the settings yet");
-	if (result == CTL_OK) {
-		free_ip = free_ip_open(&(struct free_ip_from){.settings = list[0],
-			.subnets = list[1],
-			.pools = list[2],
-			.hosts = list[3],
-			.members = list[4],
-			.leases = list[5],
-			.except = host->name});
-		ip = free_ip_next(free_ip, host);
-		free_ip_close(free_ip);
+	for (size_t i = 0; i < ARRAY_COUNT(kinds); i++) {
+		int result = client_objects(ctl, kinds[i], "", lists[i]);
+		if (result != CTL_OK)
+			return result;
 	}
-	for (size_t i = 0; i < 6; i++)
-		pxe__object_list__free_unpacked(list[i], NULL);
-	if (result == CTL_OK && ip == 0)
+	if (settings->settings == NULL)
+		return ctl_fail(ctl, CTL_REFUSED, "the node does not hold the settings yet");
+	free_ip = free_ip_open(&from);
+	ip = free_ip_next(free_ip, host);
+	free_ip_close(free_ip);
+	if (ip == 0)
 		return ctl_fail(ctl, CTL_CONFLICT,
 			"--ip auto: no pool has a free address; see: pxectl status");
-	if (result == CTL_OK)
-		edit_set_ip(&host->ip, ip);
-	return result;
+	edit_set_ip(&host->ip, ip);
+	return CTL_OK;
 }
 
-/* The host has an address then, or the cluster is to choose one when it makes the change. */
+/* Afterwards the host has an address, or the cluster will choose one when it applies the change. */
 static int choose_ip(struct ctl *ctl, Pxe__Host *host)
 {
-	Pxe__ObjectList *settings = NULL;
-	int result = client_list(ctl, KIND(SETTINGS), "", &settings);
-	bool is_here = result == CTL_OK && settings->level < CHOOSES_LEVEL;
+	const Pxe__ObjectList *settings;
+	size_t mark = client_mark(ctl);
+	int result = client_objects(ctl, KIND(SETTINGS), "", &settings);
 
-	pxe__object_list__free_unpacked(settings, NULL);
 	edit_set_bytes(&host->ip, NULL, 0);
 	edit_clear_bytes(&host->more_ip, &host->n_more_ip);
-	return is_here ? choose_here(ctl, host) : result;
+	if (result == CTL_OK && settings->level < CHOOSES_LEVEL)
+		result = choose_here(ctl, settings, host);
+	client_release(ctl, mark);
+	return result;
 }
 
 static bool wants_auto_ip(const struct kind *kind, const struct invocation *in)
@@ -217,20 +184,20 @@ static bool wants_auto_ip(const struct kind *kind, const struct invocation *in)
 
 /* ---- changes */
 
-static int put(struct ctl *ctl, ProtobufCMessage *object, bool choose_ip,
-	Pxe__Precondition condition, uint64_t if_revision, struct client_done *ret_done,
-	char *ret_text, size_t text_bytes)
+int objects_put(struct ctl *ctl, ProtobufCMessage *object, bool choose_ip, uint64_t if_revision,
+	struct client_done *ret_done, char ret_error[OBJECTS_ERROR_BYTES])
 {
 	Pxe__Command command = PXE__COMMAND__INIT;
-	Pxe__Put message = PXE__PUT__INIT;
+	Pxe__Put put = PXE__PUT__INIT;
 
-	message.precondition = condition;
-	message.choose_ip = choose_ip && ((Pxe__Host *)(void *)object)->ip.len == 0;
-	message.if_revision = if_revision;
-	kind_put_set(&message, object);
+	put.precondition = if_revision == OBJECTS_CREATE ? PXE__PRECONDITION__PUT_CREATE
+							 : PXE__PRECONDITION__PUT_UPDATE;
+	put.if_revision = if_revision == OBJECTS_CREATE ? 0 : if_revision;
+	put.choose_ip = choose_ip && ((Pxe__Host *)(void *)object)->ip.len == 0;
+	kind_put_set(&put, object);
 	command.op_case = PXE__COMMAND__OP_PUT;
-	command.put = &message;
-	return client_try_change(ctl, &command, ret_done, ret_text, text_bytes);
+	command.put = &put;
+	return client_try_change(ctl, &command, ret_done, ret_error, OBJECTS_ERROR_BYTES);
 }
 
 /* What an operator would like to read back of a new or changed object. */
@@ -253,11 +220,10 @@ static void summary(const struct kind *kind, const ProtobufCMessage *object, con
 /* What the cluster chose is in its own copy. */
 static void fetch_ip(struct ctl *ctl, Pxe__Host *host)
 {
-	Pxe__ObjectList *list = NULL;
+	const Pxe__ObjectList *list;
 
-	if (client_list(ctl, KIND(HOST), host->name, &list) == CTL_OK && list->n_hosts == 1)
+	if (client_objects(ctl, KIND(HOST), host->name, &list) == CTL_OK && list->n_hosts == 1)
 		edit_set_bytes(&host->ip, list->hosts[0]->ip.data, list->hosts[0]->ip.len);
-	pxe__object_list__free_unpacked(list, NULL);
 }
 
 static int print_put(struct ctl *ctl, const struct invocation *in, bool chose_ip,
@@ -284,16 +250,31 @@ static int print_put(struct ctl *ctl, const struct invocation *in, bool chose_ip
 	return result;
 }
 
+/* Retries if another client took the chosen address meanwhile. */
+static int create(struct ctl *ctl, const struct invocation *in, ProtobufCMessage *object)
+{
+	bool is_auto = wants_auto_ip(kind_of_type(object->descriptor), in);
+	char error[OBJECTS_ERROR_BYTES];
+	struct client_done done;
+
+	for (unsigned tries = 1;; tries++) {
+		int result = is_auto ? choose_ip(ctl, (Pxe__Host *)(void *)object) : CTL_OK;
+		if (result != CTL_OK)
+			return result;
+		result = objects_put(ctl, object, is_auto, OBJECTS_CREATE, &done, error);
+		if (result == CTL_OK)
+			return print_put(ctl, in, is_auto, object, "added", &done);
+		if (!is_auto || result != CTL_CONFLICT || tries == SET_TRIES)
+			return client_report(ctl, result);
+	}
+}
+
 int objects_add(struct ctl *ctl, const struct invocation *in)
 {
 	const struct kind *kind = kind_of_noun(in->command->noun);
-	ProtobufCMessage *object =
-		protobuf_c_message_unpack(kind->type, NULL, 0, (const uint8_t *)"");
-	struct client_done done;
-	char text[1024] = "";
+	ProtobufCMessage *object = edit_new(kind->type);
 	int result = edit_check_name(ctl, kind->noun, in->args[0]);
 
-	assert(object != NULL);
 	edit_set_text(field_at(object, "name", NULL), in->args[0]);
 	if (result == CTL_OK && in->arg_count > 1) {
 		result = edit_values(ctl, object, field_by_json(OF_SUBNET, "network_ip"),
@@ -301,59 +282,38 @@ int objects_add(struct ctl *ctl, const struct invocation *in)
 	}
 	if (result == CTL_OK)
 		result = edit_object(ctl, in, object);
-	for (unsigned tries = 0; result == CTL_OK && tries < SET_TRIES; tries++) {
-		if (wants_auto_ip(kind, in) &&
-			(result = choose_ip(ctl, (Pxe__Host *)(void *)object)) != CTL_OK)
-			break;
-		result = put(ctl, object, wants_auto_ip(kind, in), PXE__PRECONDITION__PUT_CREATE, 0,
-			&done, text, sizeof text);
-		if (result == CTL_OK || !wants_auto_ip(kind, in) || result != CTL_CONFLICT ||
-			tries + 1 == SET_TRIES) {
-			result = result == CTL_OK ? print_put(ctl, in, wants_auto_ip(kind, in),
-							    object, "added", &done)
-				 : ctl->client == NULL
-					 ? result
-					 : ctl_fail(ctl, (enum ctl_exit)result, "%s", text);
-			break;
-		}
-		result = CTL_OK; /* somebody took the address meanwhile */
-	}
+	if (result == CTL_OK)
+		result = create(ctl, in, object);
 	protobuf_c_message_free_unpacked(object, NULL);
 	return result;
 }
 
-/* One round of read, modify, write. *ret_moved: the revision moved meanwhile, try again. */
+/* One round of read, modify, write. *ret_moved: the revision changed meanwhile, so try again. */
 static int set_once(struct ctl *ctl, const struct kind *kind, const struct invocation *in,
 	bool last_try, bool *ret_moved)
 {
-	Pxe__ObjectList *list, *now;
-	ProtobufCMessage *object;
+	bool is_auto = wants_auto_ip(kind, in);
+	char error[OBJECTS_ERROR_BYTES] = "";
+	const Pxe__ObjectList *now;
+	ProtobufCMessage *object = NULL;
 	struct client_done done;
-	char text[1024] = "";
-	int result = fetch(ctl, kind, in->args[0], &list, &object);
+	uint64_t revision = 0;
+	int result = fetch(ctl, kind, in->args[0], &revision, &object);
 
 	*ret_moved = false;
+	if (result == CTL_OK)
+		result = edit_object(ctl, in, object);
+	if (result == CTL_OK && is_auto)
+		result = choose_ip(ctl, (Pxe__Host *)(void *)object);
 	if (result != CTL_OK)
 		return result;
-	result = edit_object(ctl, in, object);
-	if (result == CTL_OK && wants_auto_ip(kind, in))
-		result = choose_ip(ctl, (Pxe__Host *)(void *)object);
-	if (result == CTL_OK) {
-		result = put(ctl, object, wants_auto_ip(kind, in), PXE__PRECONDITION__PUT_UPDATE,
-			list->revision, &done, text, sizeof text);
-		if (result == CTL_CONFLICT && !last_try &&
-			client_list(ctl, kind->id, in->args[0], &now) == CTL_OK) {
-			*ret_moved = now->revision != list->revision;
-			pxe__object_list__free_unpacked(now, NULL);
-		}
-		if (result == CTL_OK)
-			result = print_put(
-				ctl, in, wants_auto_ip(kind, in), object, "changed", &done);
-		else if (!*ret_moved)
-			result = ctl_fail(ctl, (enum ctl_exit)result, "%s", text);
-	}
-	pxe__object_list__free_unpacked(list, NULL);
-	return result;
+	result = objects_put(ctl, object, is_auto, revision, &done, error);
+	if (result == CTL_OK)
+		return print_put(ctl, in, is_auto, object, "changed", &done);
+	*ret_moved = result == CTL_CONFLICT && !last_try &&
+		     client_objects(ctl, kind->id, in->args[0], &now) == CTL_OK &&
+		     now->revision != revision;
+	return *ret_moved ? result : ctl_fail(ctl, (enum ctl_exit)result, "%s", error);
 }
 
 int objects_set(struct ctl *ctl, const struct invocation *in)
@@ -378,26 +338,23 @@ int objects_delete(
 	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__Delete message = PXE__DELETE__INIT;
 	struct client_done done;
-	char text[1024], question[1200], copy[256];
 	int result;
 
-	snprintf(copy, sizeof copy, "%s", name);
 	message.kind = kind;
-	message.name = copy;
+	message.name = (char *)(uintptr_t)name; /* only read */
 	message.even_if_used = force;
 	command.op_case = PXE__COMMAND__OP_REMOVE;
 	command.remove = &message;
-	result = client_try_change(ctl, &command, &done, text, sizeof text);
+	result = client_try_change(ctl, &command, &done, NULL, 0);
 	if (result == CTL_CONFLICT && !force) {
-		snprintf(question, sizeof question, "%s", text);
-		result = (int)ctl_confirm(ctl, question);
+		result = (int)ctl_confirm(ctl, client_error(ctl));
 		if (result != CTL_OK)
 			return result;
 		message.even_if_used = true;
-		result = client_try_change(ctl, &command, &done, text, sizeof text);
+		result = client_try_change(ctl, &command, &done, NULL, 0);
 	}
 	if (result != CTL_OK)
-		return text[0] == '\0' ? result : ctl_fail(ctl, (enum ctl_exit)result, "%s", text);
+		return client_report(ctl, result);
 	return objects_print_done(ctl, noun, name, "removed", done.revision, done.detail);
 }
 

@@ -1,13 +1,20 @@
-/* ctl/object/objects.h: list, show, add, set and remove of subnets, pools, hosts and profiles: one way for
- * all four kinds.
+/* ctl/object/objects.h: list, show, add, set and remove, for every kind of object that has these
+ * commands (proto/rule/kind.h).
  *
- * `set` reads the object, changes what is named and writes it back on the condition that the
- * cluster's revision has not moved; if it has, it begins anew, a few times. */
+ * `set` reads the object, changes the given fields and writes it back on the condition that the
+ * cluster's revision is unchanged; otherwise it retries a few times. */
 #ifndef CTL_OBJECT_OBJECTS_H
 #define CTL_OBJECT_OBJECTS_H
 
 #include "ctl/cli/command.h"
+#include "ctl/client/client.h"
+#include "proto/msg/msg_ip4.h"
 #include "proto/rule/kind.h"
+
+#include <string.h>
+
+/* Appends the generic commands that `table` lacks, for each kind. In object_commands.c. */
+void objects_add_commands(struct command_table *table);
 
 int objects_list(struct ctl *ctl, const struct invocation *in);
 int objects_show(struct ctl *ctl, const struct invocation *in);
@@ -19,6 +26,12 @@ int objects_remove(struct ctl *ctl, const struct invocation *in);
 int objects_print_list(struct ctl *ctl, const struct invocation *in, const Pxe__ObjectList *list);
 /* {"hosts": [...], "revision": 18343, "stale": false, "as_of_ms": ...} on out. */
 int objects_print_json(const struct ctl *ctl, const Pxe__ObjectList *list, Pxe__ObjectKind kind);
+#define OBJECTS_CREATE      UINT64_MAX
+#define OBJECTS_ERROR_BYTES 1024
+/* Replaces an object if the cluster is still at `if_revision`; with OBJECTS_CREATE, creates it. With
+ * `choose_ip` the cluster gives a host without an address one. Prints nothing. */
+int objects_put(struct ctl *ctl, ProtobufCMessage *object, bool choose_ip, uint64_t if_revision,
+	struct client_done *ret_done, char ret_error[OBJECTS_ERROR_BYTES]);
 /* Delete one object; asks first when something uses it, unless forced. */
 int objects_delete(
 	struct ctl *ctl, Pxe__ObjectKind kind, const char *noun, const char *name, bool force);
@@ -26,8 +39,23 @@ int objects_delete(
 int objects_print_done(const struct ctl *ctl, const char *what, const char *name, const char *done,
 	uint64_t revision, const char *detail);
 
-bool objects_has_mac(const Pxe__Host *host, const ProtobufCBinaryData *mac);
-/* Did an operator keep the address out of the pool? */
-bool objects_is_excluded(const Pxe__Pool *pool, uint32_t ip);
+static inline bool objects_has_mac(const Pxe__Host *host, const ProtobufCBinaryData *mac)
+{
+	for (size_t i = 0; i < host->n_mac; i++)
+		if (host->mac[i].len == mac->len &&
+			memcmp(host->mac[i].data, mac->data, mac->len) == 0)
+			return true;
+	return false;
+}
+
+/* Did an operator exclude the address from the pool? */
+static inline bool objects_is_excluded(const Pxe__Pool *pool, uint32_t ip)
+{
+	for (size_t i = 0; i < pool->n_exclude; i++)
+		if (msg_ip4_get(pool->exclude[i]->first_ip) <= ip &&
+			ip <= msg_ip4_get(pool->exclude[i]->last_ip))
+			return true;
+	return false;
+}
 
 #endif

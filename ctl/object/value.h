@@ -68,10 +68,8 @@ bool value_check_arch(struct value_in *in, const struct yaml_node *node, const c
 /* "" and "none", in a command. */
 bool value_is_none(const struct value_in *in, const char *text);
 
-/* value_read_map.c */
-void value_read_map(struct value_in *in, const struct field *field, const struct yaml_node *value);
-void value_read_items(
+/* For value_read(): a single value, or a list of such values. */
+void value_read_plain(
 	struct value_in *in, const struct field *field, const struct yaml_node *value);
-void value_read_boot(struct value_in *in, const struct field *field, const struct yaml_node *value);
 
 #endif

@@ -1,573 +1,390 @@
-/* Values into fields: texts, numbers, addresses, and lists of them. */
+/* Reading any value into its field. Maps and nested messages are read here, other values in value_read_plain.c. */
 #include "ctl/object/value.h"
 
 #include "ctl/object/edit_field.h"
+#include "proto/base/array.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/suggest.h"
-#include "proto/base/text.h"
+#include "proto/rule/nbp.h"
 #include "proto/rule/rule.h"
-#include "proto/value/identity.h"
-#include "proto/wire/dhcp4.h"
-#include "proto/wire/dhcp4_names.h"
+#include "proto/template/template_names.h"
+#include "proto/wire/dhcp4_value.h"
 
-#include <errno.h>
-#include <stdarg.h>
+#include <assert.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
-#define IDENTITY_MAX_BYTES 128
-#define WORDS_BYTES        200
+#define OPTION_TEXT_BYTES 4096
+#define OPTION_NAMES_MAX  1024
+#define KEYS_MAX          40
 
-/* ---- what is wrong */
+_Static_assert((int)DHCP4_VALUE_VENDOR == (int)PXE__OPTION_SPACE__OPTION_VENDOR &&
+		       (int)DHCP4_VALUE_VIVSO == (int)PXE__OPTION_SPACE__OPTION_VIVSO,
+	"the spaces of values are those of the records");
 
-static void tell(struct value_in *in, const struct yaml_node *node, bool is_value,
-	const char *format, va_list args) __attribute__((format(printf, 4, 0)));
+/* ---- DHCP options */
 
-static void tell(struct value_in *in, const struct yaml_node *node, bool is_value,
-	const char *format, va_list args)
+/* What a subnet has a field of its own for; people write it as an option, too. */
+static bool put_own_field(struct value_in *in, const struct yaml_node *value, unsigned code)
 {
-	char text[VALUE_TOLD_BYTES];
+	const struct field *own = field_by_dhcp(field_of_type(in->message->descriptor), code);
+	const struct yaml_node *iterator = NULL, *only;
+	struct yaml_node single;
 
-	vsnprintf(text, sizeof text, format, args);
-	in->tell(in, node, is_value, text);
-	in->flaws++;
-}
-
-void value_wrong(struct value_in *in, const struct yaml_node *node, const char *format, ...)
-{
-	va_list args;
-
-	va_start(args, format);
-	tell(in, node, true, format, args);
-	va_end(args);
-}
-
-void value_bad(struct value_in *in, const struct yaml_node *node, const char *format, ...)
-{
-	va_list args;
-
-	va_start(args, format);
-	tell(in, node, false, format, args);
-	va_end(args);
-}
-
-/* ---- texts and numbers */
-
-const char *value_text(struct value_in *in, const struct yaml_node *node)
-{
-	if (node->kind != YAML_TEXT) {
-		value_bad(in, node, "%s: write one value, not a %s",
-			node->key != NULL ? node->key->text : "here",
-			node->kind == YAML_LIST ? "list" : "map");
-		return NULL;
-	}
-	return node->text;
-}
-
-bool value_is_none(const struct value_in *in, const char *text)
-{
-	return in->edits && edit_is_none(text);
-}
-
-static bool get_ip(struct value_in *in, const struct yaml_node *node, uint32_t *ret_ip)
-{
-	const char *text = value_text(in, node);
-
-	if (text == NULL)
+	if (own == NULL)
 		return false;
-	if (strchr(text, ':') != NULL)
-		value_wrong(in, node, "IPv6 is not there yet, this version has no DHCPv6");
-	else if (text_ip4_parse(text, ret_ip) != 0 || *ret_ip == 0)
-		value_wrong(in, node, "write an IPv4 address, such as 10.20.0.1");
-	else
+	if (in->edits) {
+		value_bad(in, value, "there is an option of its own for this: --%s", own->option);
 		return true;
-	return false;
-}
-
-/* 1, 0, or -1 after telling. */
-static int get_bool(struct value_in *in, const struct yaml_node *node, bool or_default)
-{
-	static const char *const words[] = {"no", "yes", "false", "true", "off", "on"};
-	const char *text = value_text(in, node);
-
-	for (int i = 0; text != NULL && i < 6; i++)
-		if (strcasecmp(text, words[i]) == 0)
-			return i % 2;
-	if (text != NULL)
-		value_wrong(in, node, "%s",
-			!in->edits   ? "write true or false"
-			: or_default ? "write yes, no or default"
-				     : "write yes or no");
-	return -1;
-}
-
-bool value_number(struct value_in *in, const struct yaml_node *node, uint32_t min, uint32_t max,
-	uint32_t *ret_value)
-{
-	const char *text = value_text(in, node);
-	uint64_t value;
-
-	if (text == NULL)
-		return false;
-	if (text_u64_parse(text, max, &value) != 0 || value < min) {
-		value_wrong(in, node, "write a number from %u to %u", min, max);
-		return false;
 	}
-	*ret_value = (uint32_t)value;
+	if (yaml_tree_get(value->parent->parent, own->key) != NULL) {
+		value_bad(in, value->key, "%s is said twice: the subnet has %s, too",
+			value->key->text, own->key);
+		return true;
+	}
+	only = value_next_item(in, value, &iterator);
+	if (value->count == 1 && only != NULL && !field_is_list(own)) {
+		single = *only;
+		single.key = value->key;
+		value = &single;
+	}
+	value_read(in, own, value);
 	return true;
 }
 
-/* "40", "40%", "40 %" */
-static void read_percent(
-	struct value_in *in, const struct field *field, const struct yaml_node *value)
-{
-	struct yaml_node number = *value;
-
-	if (value->kind == YAML_TEXT) {
-		size_t length = strcspn(value->text, " %");
-		const char *sign = value->text + length;
-		if (strcmp(sign, "%") == 0 || strcmp(sign, " %") == 0)
-			number.text = yaml_tree_copy(in->tree, value->text, length);
-	}
-	value_number(in, &number, field->min, field->max, field_at(in->message, field->json, NULL));
-}
-
-/* A time in units of so many milliseconds. */
-static void read_time(struct value_in *in, const struct field *field, const struct yaml_node *value,
-	uint32_t unit_ms)
-{
-	const char *text = value_text(in, value);
-	char least[TEXT_DURATION_BYTES], most[TEXT_DURATION_BYTES];
-	uint64_t ms;
-
-	if (text == NULL)
-		return;
-	if (text_duration_parse(text, &ms) != 0 || ms % unit_ms != 0 || ms / unit_ms < field->min ||
-		ms / unit_ms > field->max) {
-		value_wrong(in, value, "write a time from %s to %s, such as %s",
-			text_duration_format((uint64_t)field->min * unit_ms, least),
-			text_duration_format((uint64_t)field->max * unit_ms, most),
-			unit_ms == 1       ? "500ms"
-			: field->max > 600 ? "10m"
-					   : "10s");
-		return;
-	}
-	*(uint32_t *)field_at(in->message, field->json, NULL) = (uint32_t)(ms / unit_ms);
-}
-
-static void read_word(struct value_in *in, const struct field *field, const struct yaml_node *value)
-{
-	const char *text = value_text(in, value);
-	int number = text == NULL ? -1 : field_word_number(field, text);
-	char all[WORDS_BYTES] = "", word[FIELD_WORD_BYTES], next[FIELD_WORD_BYTES];
-
-	if (number >= 0)
-		*(int *)field_at(in->message, field->json, NULL) = number;
-	if (number >= 0 || text == NULL)
-		return;
-	for (int i = 0; field_word(field, i, word)[0] != '\0'; i++) {
-		size_t used = strlen(all);
-		bool is_last = field_word(field, i + 1, next)[0] == '\0';
-		snprintf(all + used, sizeof all - used, "%s%s",
-			i == 0    ? ""
-			: is_last ? " or "
-				  : ", ",
-			word);
-	}
-	value_wrong(in, value, "write %s", all);
-}
-
-static void read_toggle(
-	struct value_in *in, const struct field *field, const struct yaml_node *value)
-{
-	bool is_default = value->kind == YAML_TEXT && strcmp(value->text, "default") == 0;
-	int yes = is_default ? -1 : get_bool(in, value, true);
-
-	if (is_default || yes >= 0) {
-		*(int *)field_at(in->message, field->json, NULL) =
-			is_default ? 0 : (int)(yes > 0 ? field->max : field->min);
-	}
-}
-
-/* A command's names are checked at once; those of a site file are judged with their places. */
-static bool is_name(struct value_in *in, const struct yaml_node *node, const char *text)
-{
-	if (!in->edits || rule_is_name(text))
-		return true;
-	value_wrong(in, node,
-		"this cannot be a name: write up to %d letters, digits, '-', '_' or '.'",
-		RULE_NAME_MAX);
-	return false;
-}
-
-static void read_line(struct value_in *in, const struct field *field, const struct yaml_node *value)
-{
-	const char *text = value_text(in, value);
-
-	if (text == NULL || (field->type == FIELD_NAME && !is_name(in, value, text)))
-		return;
-	if (strpbrk(text, "\n\r\t") != NULL)
-		value_bad(in, value, "%s: one line", field->key);
-	else
-		edit_set_text(field_at(in->message, field->json, NULL), text);
-}
-
-static void read_args(struct value_in *in, const struct field *field, const struct yaml_node *value)
+/* A list stands with commas, as dhcp4_value_parse_pair() takes it. */
+static bool option_text(
+	struct value_in *in, const struct yaml_node *value, char ret_text[OPTION_TEXT_BYTES])
 {
 	const struct yaml_node *iterator = NULL, *item;
-	size_t size = 1, used = 0;
-	char *args;
+	struct strbuf joined = strbuf_over(ret_text, OPTION_TEXT_BYTES);
 
 	while ((item = value_next_item(in, value, &iterator)) != NULL) {
 		const char *text = value_text(in, item);
-		size += text == NULL ? 0 : strlen(text) + 1;
-	}
-	args = yaml_tree_alloc(in->tree, size);
-	iterator = NULL;
-	while ((item = value_next_item(in, value, &iterator)) != NULL) {
-		if (item->kind == YAML_TEXT) {
-			used += (size_t)snprintf(
-				args + used, size - used, "%s%s", used > 0 ? " " : "", item->text);
+		if (text == NULL)
+			return false;
+		strbuf_item(&joined, ", ", "%s", text);
+		if (joined.overflowed) {
+			value_bad(in, item, "the option's value is too long");
+			return false;
 		}
 	}
-	if (strchr(args, '\n') != NULL)
-		value_bad(in, value, "%s: one line, or a list of words", field->key);
-	edit_set_text(field_at(in->message, field->json, NULL), args);
+	return value->kind != YAML_MAP;
 }
 
-/* ---- addresses */
-
-static bool get_uuid(struct value_in *in, const struct yaml_node *node, uint8_t ret_uuid[16])
+/* The names of all options, with their synonyms. */
+static size_t option_names(const char *ret_names[OPTION_NAMES_MAX])
 {
-	const char *text = value_text(in, node);
-
-	if (text != NULL && text_uuid_parse(text, ret_uuid) == 0)
-		return true;
-	if (text != NULL) {
-		value_wrong(in, node,
-			"write it as dmidecode does, 4c4c4544-0051-3510-8052-b4c04f4d3132");
-	}
-	return false;
-}
-
-static void read_cidr(struct value_in *in, const struct field *field, const struct yaml_node *value)
-{
-	Pxe__Subnet *subnet = (Pxe__Subnet *)(void *)in->message;
-	const char *text = value_text(in, value);
-	char better[TEXT_CIDR4_BYTES];
-	unsigned prefix;
-	uint32_t ip;
-
-	if (text == NULL)
-		return;
-	if (strchr(text, ':') != NULL) {
-		value_bad(in, value,
-			"subnet %s is IPv6, which is not there yet: this version has no DHCPv6",
-			subnet->name);
-	} else if (text_cidr4_parse(text, &ip, &prefix) != 0 || prefix < field->min ||
-		   prefix > field->max) {
-		value_wrong(in, value, "write a network of %u to %u bits, such as 10.20.0.0/22",
-			field->min, field->max);
-	} else if ((ip & ~text_ip4_mask(prefix)) != 0) {
-		value_bad(in, value, "'%s' is an address in a network; did you mean %s?", text,
-			text_cidr4_format(ip & text_ip4_mask(prefix), prefix, better));
-	} else {
-		edit_set_ip(&subnet->network_ip, ip);
-		subnet->prefix_len = prefix;
-	}
-}
-
-static bool get_range(struct value_in *in, const struct yaml_node *node, bool may_be_one,
-	uint32_t *ret_first, uint32_t *ret_last)
-{
-	const char *text = value_text(in, node);
-	int result;
-
-	if (text == NULL)
-		return false;
-	if (strchr(text, ':') != NULL) {
-		value_wrong(in, node, "IPv6 is not there yet, this version has no DHCPv6");
-		return false;
-	}
-	result = may_be_one || strchr(text, '-') != NULL ? edit_range(text, ret_first, ret_last)
-							 : -EINVAL;
-	if (result != 0) {
-		value_wrong(in, node, "%s",
-			result == -ERANGE ? "the last address is below the first"
-					  : "write FIRST-LAST, such as 10.20.2.0-10.20.3.199");
-	}
-	return result == 0;
-}
-
-static void read_range(struct value_in *in, const struct yaml_node *value)
-{
-	Pxe__Pool *pool = (Pxe__Pool *)(void *)in->message;
-	uint32_t first, last;
-
-	if (get_range(in, value, !in->edits, &first, &last)) {
-		edit_set_ip(&pool->first_ip, first);
-		edit_set_ip(&pool->last_ip, last);
-	}
-}
-
-static void add_range(
-	struct value_in *in, const struct yaml_node *item, Pxe__AddressRange ***list, size_t *count)
-{
-	uint32_t first, last;
-
-	if (get_range(in, item, true, &first, &last)) {
-		Pxe__AddressRange *range = edit_new(&pxe__address_range__descriptor);
-		edit_set_ip(&range->first_ip, first);
-		edit_set_ip(&range->last_ip, last);
-		edit_append_message(list, count, range);
-	}
-}
-
-static void read_ip(struct value_in *in, const struct field *field, const struct yaml_node *value)
-{
-	ProtobufCBinaryData *at = field_at(in->message, field->json, NULL);
-	uint32_t ip;
-
-	/* 0.1.0 took 0.0.0.0 of a command for none, and an empty value in a site file. */
-	bool is_none = value->kind == YAML_TEXT &&
-		       (in->edits ? !field->needed && strcmp(value->text, "0.0.0.0") == 0
-				  : value->text[0] == '\0');
-	bool is_list =
-		value->kind == YAML_TEXT ? strchr(value->text, ',') != NULL : value->count > 1;
-
-	if (is_none)
-		edit_set_bytes(at, NULL, 0);
-	else if (is_list && field->dhcp == DHCP4_ROUTERS)
-		value_bad(in, value, "give one gateway here, and the other routers as %s",
-			in->edits ? "--more-gateways" : "more_gateways");
-	else if (get_ip(in, value, &ip))
-		edit_set_ip(at, ip);
-}
-
-/* ---- lists */
-
-const struct yaml_node *value_next_item(
-	struct value_in *in, const struct yaml_node *value, const struct yaml_node **iterator)
-{
-	const struct yaml_node *item;
-
-	if (value->kind == YAML_MAP) {
-		if (*iterator == NULL) {
-			value_bad(in, value, "%s: write a value or a list, not a map",
-				value->key != NULL ? value->key->text : "here");
-		}
-		return NULL;
-	}
-	if (value->kind == YAML_TEXT)
-		item = *iterator == NULL && !yaml_tree_is_empty(value) ? value : NULL;
-	else
-		item = *iterator == NULL ? value->first : (*iterator)->next;
-	*iterator = item != NULL ? item : value;
-	return item;
-}
-
-/* "10.20.0.5/22", as addresses stand on interfaces, is the address; whether the prefix is that of
- * the subnet is judged later. */
-static struct yaml_node without_prefix(struct value_in *in, const struct yaml_node *node)
-{
-	struct yaml_node plain = *node;
-	unsigned prefix;
-	uint32_t ip;
-
-	if (node->kind == YAML_TEXT && text_cidr4_parse(node->text, &ip, &prefix) == 0)
-		plain.text = yaml_tree_copy(in->tree, node->text, strcspn(node->text, "/"));
-	return plain;
-}
-
-/* The first goes to `ip`, further ones to `more_ip`. */
-static void add_reserved(struct value_in *in, const struct yaml_node *item)
-{
-	Pxe__Host *host = (Pxe__Host *)(void *)in->message;
-	bool is_auto = item->kind == YAML_TEXT && strcmp(item->text, "auto") == 0;
-	uint32_t ip;
-
-	if (in->ip_auto || (is_auto && host->ip.len > 0)) {
-		value_bad(in, item, "auto stands alone: the address is chosen");
-	} else if (is_auto) {
-		in->ip_auto = true;
-	} else if (get_ip(in, item, &ip)) {
-		if (host->ip.len == 0)
-			edit_set_ip(&host->ip, ip);
-		else
-			edit_append_ip(&host->more_ip, &host->n_more_ip, ip);
-	}
-}
-
-static void add_mac(struct value_in *in, const struct yaml_node *item, ProtobufCBinaryData **list,
-	size_t *count)
-{
-	const char *text = value_text(in, item);
-	uint8_t mac[16];
-	size_t bytes;
-
-	if (text == NULL)
-		return;
-	if (edit_mac(text, mac, &bytes) != 0)
-		value_wrong(in, item, "write a hardware address, such as 52:54:00:aa:00:01");
-	else
-		edit_append_bytes(list, count, mac, bytes);
-}
-
-/* Bytes as aa:bb, hex:aabb or 0xaabb, in a site file also aabb; all else is text. "text:" with
- * nothing behind it is none in a command. */
-static void add_identity(struct value_in *in, const struct yaml_node *item,
-	ProtobufCBinaryData **list, size_t *count)
-{
-	const char *text = value_text(in, item);
-	uint8_t data[IDENTITY_MAX_BYTES];
-	size_t bytes = 0;
-
-	if (text == NULL)
-		return;
-	if (text[0] == '\0' ||
-		((in->edits || text_hex_parse(text, data, sizeof data, &bytes) != 0) &&
-			identity_parse(text, data, sizeof data, &bytes) != 0) ||
-		(bytes == 0 && !in->edits)) {
-		value_wrong(in, item,
-			"write bytes (01:52:54:00:aa:00:01, hex:0aff) or text:... of at most %d "
-			"bytes",
-			IDENTITY_MAX_BYTES);
-	} else if (bytes > 0) {
-		edit_append_bytes(list, count, data, bytes);
-	}
-}
-
-const char *value_arch_flaw(const char *text, char ret_text[VALUE_TOLD_BYTES])
-{
-	const char *names[64], *nearest, *name;
+	const struct dhcp4_option_info *info;
+	const char *synonym;
 	size_t count = 0;
-	uint16_t arch;
 
-	if (dhcp4_arch_parse(text) >= 0)
-		return NULL;
-	for (size_t i = 0; (name = dhcp4_arch_at(i, &arch)) != NULL && count < 64; i++)
-		names[count++] = name;
-	nearest = suggest_nearest(text, names, count);
-	snprintf(ret_text, VALUE_TOLD_BYTES,
-		"'%.60s' is no architecture%s%s%s: write bios, uefi-x64, uefi-arm64 ... or the "
-		"number of DHCP option 93",
-		text, nearest != NULL ? ", did you mean '" : "", nearest != NULL ? nearest : "",
-		nearest != NULL ? "'?" : "");
-	return ret_text;
+	for (size_t i = 0; (info = dhcp4_option_at(i)) != NULL && count < OPTION_NAMES_MAX; i++) {
+		ret_names[count++] = info->name;
+		for (size_t j = 0; count < OPTION_NAMES_MAX &&
+				   (synonym = dhcp4_option_synonym_at(info->code, j)) != NULL;
+			j++)
+			ret_names[count++] = synonym;
+	}
+	return count;
 }
 
-bool value_check_arch(struct value_in *in, const struct yaml_node *node, const char *text)
+static void unknown_option(struct value_in *in, const struct yaml_node *key, const char *error)
 {
-	char told[VALUE_TOLD_BYTES];
-	const char *flaw = value_arch_flaw(text, told);
+	const char *names[OPTION_NAMES_MAX];
+	const char *bare = key->text + (key->text[0] == '!');
+	const char *nearest = suggest_nearest(bare, names, option_names(names));
 
-	if (flaw != NULL)
-		value_bad(in, node, "%s", flaw);
-	return flaw == NULL;
+	if (nearest != NULL)
+		value_bad(in, key, "there is no option '%.60s'; did you mean '%s'?", bare, nearest);
+	else
+		value_bad(in, key, "%s; see: pxectl option list", error);
 }
 
-/* Of a command; in a site file the rules judge them with their places. */
-static bool is_pattern(struct value_in *in, const struct field *field, const struct yaml_node *item,
-	const char *text)
+static size_t find_option(
+	Pxe__Option *const *options, size_t count, const struct dhcp4_value_option *value)
 {
+	for (size_t i = 0; i < count; i++)
+		if (options[i]->code == value->code &&
+			(int)options[i]->space == (int)value->space &&
+			options[i]->enterprise == value->enterprise)
+			return i;
+	return count;
+}
+
+/* One that is there already keeps its place. */
+static void put_option(
+	const struct dhcp4_value_option *value, Pxe__Option ***options, size_t *count)
+{
+	size_t at = find_option(*options, *count, value);
+	Pxe__Option *option;
+
+	if (value->none) {
+		if (at < *count) {
+			pxe__option__free_unpacked((*options)[at], NULL);
+			ARRAY_REMOVE(*options, *count, at);
+		}
+		return;
+	}
+	if (at == *count)
+		ARRAY_PUSH(*options, *count, edit_new(&pxe__option__descriptor));
+	option = (*options)[at];
+	option->code = value->code;
+	option->space = (Pxe__OptionSpace)value->space;
+	option->enterprise = value->enterprise;
+	option->always = value->always;
+	edit_set_bytes(&option->data, value->data, value->size);
+}
+
+static void read_option(
+	struct value_in *in, const struct field *field, const struct yaml_node *value)
+{
+	size_t *count;
+	Pxe__Option ***list = field_at(in->message, field->json, &count);
+	char text[OPTION_TEXT_BYTES], error[DHCP4_VALUE_ERROR_BYTES];
+	struct dhcp4_value_option parsed;
+
+	if (dhcp4_value_parse_name(value->key->text, &parsed, error, sizeof error) != 0) {
+		unknown_option(in, value->key, error);
+		return;
+	}
+	if (parsed.space == DHCP4_VALUE_DHCP && put_own_field(in, value, parsed.code))
+		return;
+	if (!option_text(in, value, text))
+		return;
+	if (dhcp4_value_parse_pair(value->key->text, text, &parsed, error, sizeof error) != 0) {
+		value_bad(in, value, "%s", error);
+	} else if (!in->edits && parsed.none) {
+		value_bad(in, value, "an option that is not to be sent is left out of the file");
+	} else if (!in->edits && find_option(*list, *count, &parsed) < *count) {
+		value_bad(in, value->key, "%s: another name of the same option stands here, too",
+			value->key->text);
+	} else {
+		put_option(&parsed, list, count);
+	}
+}
+
+/* ---- maps of texts: a list of messages that have a name and a text, and nothing else */
+
+static char **text_at(const ProtobufCMessage *pair, unsigned index)
+{
+	return field_at(pair, pair->descriptor->fields[index].name, NULL);
+}
+
+static void drop_pair(ProtobufCMessage **list, size_t *count, const char *name)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < *count; i++)
+		if (strcmp(*text_at(list[i], 0), name) == 0)
+			protobuf_c_message_free_unpacked(list[i], NULL);
+		else
+			list[kept++] = list[i];
+	*count = kept;
+}
+
+/* A command's names are judged at once; those of a site file by the rules, with their places. */
+static bool is_pair_name(
+	struct value_in *in, const struct field *field, const struct yaml_node *key)
+{
+	char full[RULE_NAME_MAX + 8];
+
+	if (field->type == FIELD_LOADERS && field->of == OF_PROFILE &&
+		nbp_is_client_kind(key->text))
+		return true;
+	if (field->type == FIELD_ARCHS || field->type == FIELD_LOADERS)
+		return value_check_arch(in, key, key->text);
 	if (!in->edits)
 		return true;
-	if (text[0] == '\0')
-		value_bad(in, item, "a pattern is empty: * is any");
-	else if (field->type == FIELD_HEX_GLOBS &&
-		 strspn(text, "0123456789abcdefABCDEF:*?") != strlen(text))
-		value_wrong(in, item,
-			"write it as 52:54:00:aa:00:01, with * and ? for what may differ");
+	snprintf(full, sizeof full, "vars.%s", key->text);
+	if (field->type == FIELD_VARS && template_name_variable(full) == NULL)
+		value_bad(in, key, "name a variable with letters, digits and '_'");
+	else if (field->type == FIELD_TEMPLATES && strchr(key->text, '/') != NULL)
+		value_bad(in, key, "write NAME=FILE, such as preseed.cfg=my-preseed.cfg");
 	else
 		return true;
 	return false;
 }
 
-/* Texts of all kinds. */
-static void add_text(struct value_in *in, const struct field *field, const struct yaml_node *item)
+static void read_pair(struct value_in *in, const struct field *field, const struct yaml_node *item)
 {
-	const char *text = value_text(in, item);
 	size_t *count;
-	char ***list = field_at(in->message, field->json, &count);
+	ProtobufCMessage ***list = field_at(in->message, field->json, &count), *pair;
+	bool is_script = field->type == FIELD_TEMPLATES;
+	const char *text = is_script && item->kind == YAML_MAP ? "{}" : value_text(in, item);
+	const char *name = item->key->text;
+	bool goes;
+	char what[100];
 
-	if (text == NULL || (field->type == FIELD_NAMES && !is_name(in, item, text)) ||
-		(field->type >= FIELD_HEX_GLOBS && field->type <= FIELD_GLOBS &&
-			!is_pattern(in, field, item, text)) ||
-		(field->type == FIELD_ARCH_GLOBS && strpbrk(text, "*?") == NULL &&
-			!value_check_arch(in, item, text)))
+	if (text == NULL || !is_pair_name(in, field, item->key))
 		return;
-	edit_append_text(list, count, text, strlen(text));
+	/* A variable may have any text. */
+	goes = field->type == FIELD_VARS ? in->edits && text[0] == '\0' : value_is_none(in, text);
+	snprintf(what, sizeof what, "template %.80s", name);
+	if (!goes && is_script && (text = in->script(in, item, what)) == NULL)
+		return;
+	if (!goes && in->edits && field->type == FIELD_ARCHS && !rule_is_name(text)) {
+		value_bad(in, item, "'%.60s' cannot be the name of a profile", text);
+		return;
+	}
+	if (in->edits)
+		drop_pair(*list, count, name);
+	if (goes)
+		return;
+	pair = edit_new(field_inner_type(in->message, field));
+	edit_set_text(text_at(pair, 0), name);
+	edit_set_text(text_at(pair, 1), text);
+	ARRAY_PUSH(*list, *count, pair);
 }
 
-static void add_item(struct value_in *in, const struct field *field, const struct yaml_node *item)
+static void read_boot(struct value_in *in, const struct field *field, const struct yaml_node *value)
 {
-	size_t *count;
-	ProtobufCBinaryData **list = field_at(in->message, field->json, &count);
-	struct yaml_node plain;
-	uint8_t uuid[16];
-	uint32_t ip;
+	const struct field *archs =
+		field_by_json(field_of_type(in->message->descriptor), "profiles");
+	char **profile = field_at(in->message, field->json, NULL);
 
-	switch ((int)field->type) {
-	case FIELD_SERVICE:
-	case FIELD_IPS:
-		plain = field->type == FIELD_SERVICE ? without_prefix(in, item) : *item;
-		if (get_ip(in, &plain, &ip))
-			edit_append_ip(list, count, ip);
+	if (!in->edits)
+		value_clear(in->message, archs);
+	if (value->kind == YAML_TEXT && in->edits && !rule_is_name(value->text)) {
+		value_wrong(in, value, "this cannot be the name of a profile");
 		return;
-	case FIELD_RESERVED: add_reserved(in, item); return;
-	case FIELD_MACS: add_mac(in, item, list, count); return;
-	case FIELD_IDENTITIES: add_identity(in, item, list, count); return;
-	case FIELD_UUIDS:
-		if (get_uuid(in, item, uuid))
-			edit_append_bytes(list, count, uuid, sizeof uuid);
+	}
+	edit_set_text(profile, value->kind == YAML_TEXT ? value->text : "");
+	if (value->kind == YAML_TEXT ||
+		!value_is_map(in, value, "{bios: vendor-menu, default: debian12}"))
 		return;
-	case FIELD_RANGES: add_range(in, item, (Pxe__AddressRange ***)(void *)list, count); return;
-	default: add_text(in, field, item); return;
+	for (const struct yaml_node *item = value->first; item != NULL; item = item->next) {
+		if (strcmp(item->key->text, "default") != 0) {
+			read_pair(in, archs, item);
+		} else {
+			const char *text = value_text(in, item);
+			edit_set_text(profile, text == NULL ? "" : text);
+		}
 	}
 }
 
-static bool is_full(struct value_in *in, const struct field *field, const struct yaml_node *item)
+/* ---- messages with fields of their own */
+
+static void unknown_key(struct value_in *in, unsigned of, const struct yaml_node *key)
 {
-	const Pxe__Host *host = (const Pxe__Host *)(void *)in->message;
-	size_t *count, has;
+	char text[VALUE_TOLD_BYTES];
+	const char *names[KEYS_MAX];
+	const struct field *field = NULL, *other;
+	const char *meant;
+	size_t count = 0;
 
-	(void)field_at(in->message, field->json, &count);
-	has = count != NULL ? *count : (host->ip.len > 0) + host->n_more_ip;
-	if (field->max == 0 || has < field->max)
-		return false;
-	value_bad(in, item, "%s: at most %u", field->key, field->max);
-	return true;
-}
-
-/* "a,b" in a command. "none" ends it; behind a name that is matched it is a name, too. */
-static void add_words(struct value_in *in, const struct field *field, const struct yaml_node *item)
-{
-	const char *at = item->text;
-	struct yaml_node word = *item;
-
-	while (*at != '\0' && !(edit_is_none(at) && (at == item->text || field->of != OF_MATCH)) &&
-		!is_full(in, field, item)) {
-		size_t length = field_has_commas(field) ? strcspn(at, ",") : strlen(at);
-		word.text = yaml_tree_copy(in->tree, at, length);
-		add_item(in, field, &word);
-		at += length + (at[length] == ',');
+	/* `--profile` is `boot` in a file. */
+	other = in->edits ? field_by_key(of, key->text) : field_by_option(of, key->text);
+	meant = other == NULL ? NULL : in->edits ? other->option : other->key;
+	if (meant != NULL) {
+		value_bad(in, key, "unknown key '%s'; did you mean '%s'?", key->text, meant);
+		return;
 	}
+	while ((field = field_next(of, field)) != NULL) {
+		const char *name = in->edits ? field->option : field->key;
+		assert(count < KEYS_MAX);
+		if (name != NULL)
+			names[count++] = name;
+	}
+	value_bad(in, key, "%s", value_unknown_key(key->text, names, count, text));
 }
 
-static void read_list(struct value_in *in, const struct field *field, const struct yaml_node *value)
+void value_read_keys(struct value_in *in, const struct yaml_node *map)
 {
-	const struct yaml_node *iterator = NULL, *item;
+	unsigned of = field_of_type(in->message->descriptor);
 
-	if (field->of != OF_ITEM) /* it is new, and may name servers in two ways */
-		value_clear(in->message, field);
-	while ((item = value_next_item(in, value, &iterator)) != NULL)
-		if (in->edits)
-			add_words(in, field, item);
-		else if (!is_full(in, field, item))
-			add_item(in, field, item);
+	for (const struct yaml_node *value = map->first; value != NULL; value = value->next) {
+		const struct field *field = in->edits ? field_by_option(of, value->key->text)
+						      : field_by_key(of, value->key->text);
+		if (field != NULL)
+			value_read(in, field, value);
 		else
-			return;
+			unknown_key(in, of, value->key);
+	}
+}
+
+/* Into a message inside of the one that is read. */
+static void read_inner(struct value_in *in, ProtobufCMessage *inner, const struct yaml_node *map)
+{
+	ProtobufCMessage *outer = in->message;
+
+	in->message = inner;
+	value_read_keys(in, map);
+	in->message = outer;
+}
+
+static void read_record(
+	struct value_in *in, const struct field *field, const struct yaml_node *value)
+{
+	ProtobufCMessage **inner = field_at(in->message, field->json, NULL);
+
+	if (!in->edits)
+		value_clear(in->message, field);
+	if (value->count == 0)
+		return;
+	if (*inner == NULL)
+		*inner = value_new(in->message, field);
+	read_inner(in, *inner, value);
+	/* Nothing left to match by is no match at all, not one of everybody. */
+	if (in->edits && protobuf_c_message_get_packed_size(*inner) == 0)
+		value_clear(in->message, field);
+}
+
+static void read_items(
+	struct value_in *in, const struct field *field, const struct yaml_node *value)
+{
+	size_t *count;
+	ProtobufCMessage ***list = field_at(in->message, field->json, &count);
+
+	value_clear(in->message, field);
+	if (value->kind != YAML_LIST || value->count == 0) {
+		value_bad(in, value,
+			"items: write a list, such as [{text: Local disk, profile: local}]");
+		return;
+	}
+	for (const struct yaml_node *node = value->first; node != NULL; node = node->next) {
+		ProtobufCMessage *item = value_new(in->message, field);
+		ARRAY_PUSH(*list, *count, item);
+		if (value_is_map(in, node, "{text: Local disk, profile: local}"))
+			read_inner(in, item, node);
+	}
+}
+
+/* ---- any map */
+
+static const char *example_of(const struct field *field)
+{
+	switch ((int)field->type) {
+	case FIELD_OPTIONS: return "{ntp-servers: [10.20.0.2], interface-mtu: 9000}";
+	case FIELD_VARS: return "{disk: /dev/sda}";
+	case FIELD_LOADERS: return "{bios: pxelinux.0, uefi-x64: grubx64.efi}";
+	case FIELD_TEMPLATES: return "{preseed.cfg: templates/preseed.cfg}";
+	default: break;
+	}
+	return strcmp(field->json, "match") == 0    ? "{mac: [\"d4:be:d9:*\"]}"
+	       : strcmp(field->json, "quirks") == 0 ? "{broadcast: true}"
+						    : "{items: [{text: Local disk, profile: "
+						      "local}]}";
+}
+
+static void read_map(struct value_in *in, const struct field *field, const struct yaml_node *value)
+{
+	bool is_none = value->kind == YAML_TEXT && strcmp(value->text, "none") == 0;
+
+	if (!in->edits || is_none)
+		value_clear(in->message, field);
+	/* match: none - hosts that name it, nobody else */
+	if ((is_none && field->type == FIELD_RECORD) || !value_is_map(in, value, example_of(field)))
+		return;
+	if (field->type == FIELD_RECORD) {
+		read_record(in, field, value);
+		return;
+	}
+	for (const struct yaml_node *item = value->first; item != NULL; item = item->next)
+		if (field->type == FIELD_OPTIONS)
+			read_option(in, field, item);
+		else
+			read_pair(in, field, item);
 }
 
 /* ---- any value */
@@ -598,67 +415,16 @@ static bool takes_back(
 
 void value_read(struct value_in *in, const struct field *field, const struct yaml_node *value)
 {
-	const char *text;
-	uint8_t uuid[16];
-	int yes;
-
-	if (takes_back(in, field, value)) {
+	if (takes_back(in, field, value))
 		value_clear(in->message, field);
-		return;
-	}
-	switch (field->type) {
-	case FIELD_TEXT:
-	case FIELD_NAME: read_line(in, field, value); return;
-	case FIELD_ARGS: read_args(in, field, value); return;
-	case FIELD_SCRIPT:
-		if ((text = in->script(in, value, field->key)) != NULL)
-			edit_set_text(field_at(in->message, field->json, NULL), text);
-		return;
-	case FIELD_NUMBER:
-		value_number(in, value, field->min, field->max,
-			field_at(in->message, field->json, NULL));
-		return;
-	case FIELD_PERCENT: read_percent(in, field, value); return;
-	case FIELD_SECONDS: read_time(in, field, value, 1000); return;
-	case FIELD_MS: read_time(in, field, value, 1); return;
-	case FIELD_WAIT:
-		value_clear(in->message, field);
-		if (value->kind != YAML_TEXT || strcmp(value->text, "none") != 0)
-			read_time(in, field, value, 1000);
-		return;
-	case FIELD_BOOL:
-		if ((yes = get_bool(in, value, false)) >= 0)
-			*(protobuf_c_boolean *)field_at(in->message, field->json, NULL) = yes;
-		return;
-	case FIELD_TOGGLE: read_toggle(in, field, value); return;
-	case FIELD_WORD: read_word(in, field, value); return;
-	case FIELD_IP: read_ip(in, field, value); return;
-	case FIELD_UUID:
-		if (get_uuid(in, value, uuid))
-			edit_set_bytes(field_at(in->message, field->json, NULL), uuid, sizeof uuid);
-		return;
-	case FIELD_CIDR: read_cidr(in, field, value); return;
-	case FIELD_RANGE: read_range(in, value); return;
-	case FIELD_BOOT: value_read_boot(in, field, value); return;
-	case FIELD_IPS:
-	case FIELD_SERVICE:
-	case FIELD_RESERVED:
-	case FIELD_NAMES:
-	case FIELD_RANGES:
-	case FIELD_UUIDS:
-	case FIELD_HEX_GLOBS:
-	case FIELD_ARCH_GLOBS:
-	case FIELD_GLOBS:
-	case FIELD_TEXTS:
-	case FIELD_MACS:
-	case FIELD_IDENTITIES: read_list(in, field, value); return;
-	case FIELD_ITEMS: value_read_items(in, field, value); return;
-	case FIELD_OPTIONS:
-	case FIELD_VARS:
-	case FIELD_ARCHS:
-	case FIELD_LOADERS:
-	case FIELD_TEMPLATES:
-	case FIELD_RECORD: value_read_map(in, field, value); return;
-	case FIELD_ELSEWHERE: in->elsewhere(in, field, value); return;
-	}
+	else if (field->type == FIELD_BOOT)
+		read_boot(in, field, value);
+	else if (field->type == FIELD_ITEMS)
+		read_items(in, field, value);
+	else if (field->type == FIELD_ELSEWHERE)
+		in->elsewhere(in, field, value);
+	else if (field_is_map(field))
+		read_map(in, field, value);
+	else
+		value_read_plain(in, field, value);
 }

@@ -8,11 +8,11 @@
 #include "ctl/site/site_merge.h"
 #include "ctl/site/site_write.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/rule/defaults.h"
 
@@ -107,7 +107,6 @@ static int cmd_export(struct ctl *ctl, const struct invocation *in)
 		return result;
 	if (site_write(have.list, ctl->out) != 0)
 		result = ctl_fail(ctl, CTL_REFUSED, "cannot write the site file");
-	site_plan_have_fini(&have);
 	return result;
 }
 
@@ -144,7 +143,6 @@ static int run_open(struct run *run, const struct invocation *in)
 static void run_close(struct run *run)
 {
 	site_plan_fini(&run->plan);
-	site_plan_have_fini(&run->have);
 	site_close(run->site);
 	site_agreed_fini(&run->agreed);
 }
@@ -156,9 +154,8 @@ static void excuse(struct run *run, const struct site_rest *rest)
 	struct site *clusters[2];
 	size_t bytes;
 	char *text = NULL;
-	FILE *out = open_memstream(&text, &bytes);
+	FILE *out = mem_check(open_memstream(&text, &bytes));
 
-	assert(out != NULL);
 	(void)site_write(run->have.list, out);
 	if (fclose(out) != 0)
 		abort();
@@ -183,7 +180,6 @@ static int run_plan(struct run *run, bool is_first)
 	int result;
 
 	site_plan_fini(&run->plan);
-	site_plan_have_fini(&run->have);
 	result = site_plan_fetch(run->ctl, run->site, &run->have);
 	if (result == CTL_OK && is_first && run->if_revision != 0 &&
 		run->if_revision != run->have.revision) {
@@ -274,8 +270,6 @@ static int plan_after_push(struct run *run)
 	struct site_have before = run->have;
 	int result;
 
-	site_plan_fini(&run->plan);
-	memset(&run->have, 0, sizeof run->have);
 	result = run_plan(run, false);
 	if (result == CTL_OK && run->if_revision != 0 && !site_plan_is_same(&before, &run->have)) {
 		result = ctl_fail(run->ctl, CTL_CONFLICT,
@@ -283,7 +277,6 @@ static int plan_after_push(struct run *run)
 			"the images are there, nothing else was changed; "
 			"look at the difference again: pxectl diff");
 	}
-	site_plan_have_fini(&before);
 	return result == CTL_OK ? confirm(run) : result;
 }
 

@@ -2,8 +2,11 @@
 #include "ctl/site/site_impl.h"
 
 #include "ctl/object/edit_field.h"
+#include "proto/base/array.h"
+#include "proto/base/strbuf.h"
 #include "proto/rule/field.h"
 #include "proto/rule/rule.h"
+#include "proto/yaml/yaml_make.h"
 
 #include <assert.h>
 #include <stdarg.h>
@@ -12,8 +15,22 @@
 
 /* ---- remarks */
 
-static void add_remark(struct site *site, struct site_remark remark, const char *format,
-	va_list args) __attribute__((format(printf, 3, 0)));
+int site_compare_texts(const void *a, const void *b)
+{
+	return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+/* The cluster, as a site, that has the same error (site_excuse.c); NULL: none has. */
+static const struct site *cluster_with_error(const struct site *site, const char *text)
+{
+	for (size_t i = 0; i < site->excused_count; i++) {
+		const struct site *cluster = site->excused[i];
+		if (bsearch(&text, cluster->told, cluster->told_count, sizeof *cluster->told,
+			    site_compare_texts) != NULL)
+			return cluster;
+	}
+	return NULL;
+}
 
 /* What is wrong with the name of a column is found again in each line of the table. */
 static bool is_told(const struct site *site, const struct site_remark *remark)
@@ -28,13 +45,14 @@ static bool is_told(const struct site *site, const struct site_remark *remark)
 	return false;
 }
 
-static void add_remark(
+__attribute__((format(printf, 3, 0))) static void add_remark(
 	struct site *site, struct site_remark remark, const char *format, va_list args)
 {
+	struct strbuf text = {0};
 	size_t *count;
 
-	if (vasprintf(&remark.text, format, args) < 0)
-		abort();
+	strbuf_vprintf(&text, format, args);
+	remark.text = strbuf_take(&text);
 	/* What was read goes to terminals: nothing that acts. */
 	for (char *at = remark.text; *at != '\0'; at++)
 		*at = (unsigned char)*at < 0x20 || *at == 0x7f ? '?' : *at;
@@ -43,13 +61,15 @@ static void add_remark(
 		return;
 	}
 	if (!remark.is_warning) {
-		enum site_excuse excuse = site_excuse_of(site, remark.text);
-		if (excuse == SITE_ELSEWHERE) {
+		const struct site *cluster = cluster_with_error(site, remark.text);
+		/* An error that even an empty file gets is not about this file. */
+		if (cluster != NULL && cluster->object_count == 0) {
 			free(remark.text);
 			return;
 		}
-		site_excuse_keep(site, remark.text);
-		remark.is_warning = excuse == SITE_REPEATED;
+		if (site->told != NULL && site->told_count < SITE_KNOWN_ERRORS_MAX)
+			site->told[site->told_count++] = yaml_format(site->tree, "%s", remark.text);
+		remark.is_warning = cluster != NULL;
 	}
 	count = remark.is_warning ? &site->warning_count : &site->error_count;
 	if (++*count > SITE_ERRORS_MAX) {
@@ -153,24 +173,16 @@ const struct kind *site_next_kind(const struct kind *before)
 	return before;
 }
 
-/* FNV-1a. */
-static size_t slot_of(Pxe__ObjectKind kind, const char *name)
-{
-	uint32_t hash = 2166136261u ^ (uint32_t)kind;
-
-	for (; *name != '\0'; name++)
-		hash = (hash ^ (unsigned char)*name) * 16777619u;
-	return hash % SITE_INDEX_SLOTS;
-}
-
 const struct site_object *site_find(const struct site *site, Pxe__ObjectKind kind, const char *name)
 {
-	const struct site_slot *slot = site->index[slot_of(kind, name)];
+	const uint32_t hash = hash_string(name);
+	const struct site_object *object;
+	size_t cursor = 0;
 
-	while (slot != NULL &&
-		(slot->object->kind != kind || strcmp(slot->object->name, name) != 0))
-		slot = slot->next;
-	return slot == NULL ? NULL : slot->object;
+	while ((object = hash_table_next(&site->index, hash, &cursor)) != NULL)
+		if (object->kind == kind && strcmp(object->name, name) == 0)
+			return object;
+	return NULL;
 }
 
 static void set_name(struct site_object *object)
@@ -186,8 +198,6 @@ struct site_object *site_add(struct site *site, Pxe__ObjectKind kind, const stru
 {
 	const struct site_object *other = site_find(site, kind, name);
 	struct site_object *object;
-	struct site_slot *slot;
-
 	if (kind != KIND(SETTINGS) && !rule_is_name(name)) {
 		site_error(site, name_node,
 			"'%.80s' cannot be the name of %s %s: write up to 63 letters, digits, '-', "
@@ -200,23 +210,14 @@ struct site_object *site_add(struct site *site, Pxe__ObjectKind kind, const stru
 			name[0] != '\0' ? " " : "", name, other->node->file, other->node->line);
 		return NULL;
 	}
-	if (site->object_count == site->object_capacity) {
-		site->object_capacity =
-			site->object_capacity == 0 ? 256 : site->object_capacity * 2;
-		site->objects = realloc(
-			site->objects, site->object_capacity * sizeof(struct site_object *));
-		assert(site->objects != NULL);
-	}
 	object = yaml_tree_alloc(site->tree, sizeof *object);
 	object->kind = kind;
 	object->name = yaml_tree_copy(site->tree, name, strlen(name));
 	object->node = node;
 	object->message = edit_new(kind_of(kind)->type);
 	set_name(object);
-	site->objects[site->object_count++] = object;
-	slot = yaml_tree_alloc(site->tree, sizeof *slot);
-	*slot = (struct site_slot){object, site->index[slot_of(kind, name)]};
-	site->index[slot_of(kind, name)] = slot;
+	ARRAY_PUSH(site->objects, site->object_count, object);
+	hash_table_put(&site->index, hash_string(name), object);
 	return object;
 }
 
@@ -268,6 +269,8 @@ void site_close(struct site *site)
 	for (size_t i = 0; i < site->remark_count; i++)
 		free(site->remarks[i].text);
 	yaml_tree_free(site->tree);
+	hash_table_fini(&site->index);
+	free(site->tables);
 	free(site->objects);
 	free(site->texts);
 	free(site);

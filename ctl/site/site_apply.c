@@ -6,11 +6,12 @@
 #include "ctl/image/image_push.h"
 #include "ctl/image/image_source.h"
 #include "ctl/site/site_impl.h"
+#include "proto/base/mem.h"
+#include "proto/base/text.h"
 
-#include <assert.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 
 #define REQUEST_CHANGES 512           /* of one request: the node takes no more */
 #define REQUEST_BYTES   (1024 * 1024) /* likewise 2 MB: what is larger goes alone */
@@ -71,17 +72,8 @@ static void fill(struct batch *batch)
 	}
 }
 
-static int make_ids(struct ctl *ctl, struct batch *batch)
-{
-	for (size_t i = 0; i < batch->most; i++)
-		if (getrandom(batch->ids[i], 16, 0) != 16)
-			return ctl_fail(ctl, CTL_REFUSED, "the system gives no random numbers");
-	return CTL_OK;
-}
-
 static int send_batch(struct ctl *ctl, struct batch *batch, uint64_t guard)
 {
-	Pxe__AdminRequest request = PXE__ADMIN_REQUEST__INIT;
 	Pxe__Changes changes = PXE__CHANGES__INIT;
 	struct client_call call = {.idle_ms = IDLE_MS,
 		.total_ms = ctl->timeout_ms != 0 ? ctl->timeout_ms : TOTAL_MS,
@@ -95,16 +87,11 @@ static int send_batch(struct ctl *ctl, struct batch *batch, uint64_t guard)
 	changes.n_commands = batch->count;
 	changes.if_revision = guard;
 	changes.together = batch->plan->together;
-	request.body_case = PXE__ADMIN_REQUEST__BODY_CHANGES;
-	request.changes = &changes;
-	result = client_try_ask(
-		ctl, &request, &call, batch->outcome->text, sizeof batch->outcome->text);
-	if (result == CTL_OK && batch->outcome->made - made != batch->count) {
-		snprintf(batch->outcome->text, sizeof batch->outcome->text,
-			"the node's answer is malformed");
-		result = CTL_REFUSED;
-	}
-	return result;
+	result = client_try_stream(ctl, &changes.base, &call);
+	bool is_malformed = result == CTL_OK && batch->outcome->made - made != batch->count;
+	snprintf(batch->outcome->text, sizeof batch->outcome->text, "%s",
+		is_malformed ? CLIENT_MALFORMED : client_error(ctl));
+	return is_malformed ? CTL_REFUSED : result;
 }
 
 int site_apply(struct ctl *ctl, const struct site_plan *plan, uint64_t guard,
@@ -116,16 +103,13 @@ int site_apply(struct ctl *ctl, const struct site_plan *plan, uint64_t guard,
 	int result = CTL_OK;
 
 	memset(ret_outcome, 0, sizeof *ret_outcome);
-	batch.commands = calloc(batch.most, sizeof *batch.commands);
-	batch.list = calloc(batch.most, sizeof *batch.list);
-	batch.ids = calloc(batch.most, sizeof *batch.ids);
-	assert(batch.commands != NULL && batch.list != NULL && batch.ids != NULL);
+	batch.commands = mem_calloc(batch.most, sizeof *batch.commands);
+	batch.list = mem_calloc(batch.most, sizeof *batch.list);
+	batch.ids = mem_calloc(batch.most, sizeof *batch.ids);
 	while (batch.first < plan->count && result == CTL_OK) {
-		result = make_ids(ctl, &batch);
-		if (result == CTL_OK) {
-			fill(&batch);
-			result = send_batch(ctl, &batch, guard);
-		}
+		randombytes_buf(batch.ids, batch.most * sizeof *batch.ids);
+		fill(&batch);
+		result = send_batch(ctl, &batch, guard);
 		/* What others change from now on, they change after us. */
 		guard = 0;
 		batch.first += batch.count;
@@ -138,22 +122,11 @@ int site_apply(struct ctl *ctl, const struct site_plan *plan, uint64_t guard,
 
 /* ---- images */
 
-static const Pxe__Image *find_image(const struct site_have *have, const char *name)
-{
-	const Pxe__ObjectList *list = have->list[KIND(IMAGE)];
-
-	for (size_t i = 0; i < list->n_images; i++)
-		if (strcmp(list->images[i]->name, name) == 0)
-			return list->images[i];
-	return NULL;
-}
-
 static bool begins_with(const ProtobufCBinaryData *digest, const char *digits)
 {
 	char text[2 * 32 + 1] = "";
 
-	for (size_t i = 0; i < digest->len && i < 32; i++)
-		snprintf(text + 2 * i, 3, "%02x", digest->data[i]);
+	text_hex_format(digest->data, digest->len, text, sizeof text);
 	return strncmp(text, digits, strlen(digits)) == 0;
 }
 
@@ -202,7 +175,8 @@ int site_apply_images(struct ctl *ctl, struct site *site, const struct site_have
 		const struct site_object *object = site_at(site, i);
 		bool differs;
 		if (object->kind == KIND(IMAGE) && object->from != NULL) {
-			result = do_image(ctl, site, object, find_image(have, object->name), push,
+			result = do_image(ctl, site, object,
+				(const void *)site_plan_find(have, KIND(IMAGE), object->name), push,
 				out, &differs);
 			*ret_count += differs ? 1 : 0;
 		}

@@ -17,13 +17,6 @@ void site_auto_keep(const Pxe__Host *before, Pxe__Host *after)
 	}
 }
 
-static Pxe__Host *host_of(const struct site_step *step)
-{
-	return step->kind == KIND(HOST) && (step->step == SITE_ADD || step->step == SITE_CHANGE)
-		       ? (Pxe__Host *)(void *)step->after
-		       : NULL;
-}
-
 static struct free_ip *open_for(struct site *site, const struct site_have *have)
 {
 	struct free_ip_from from = {.settings = have->list[KIND(SETTINGS)],
@@ -51,7 +44,7 @@ void site_auto_choose(struct site *site, const struct site_have *have, struct si
 		return; /* none is to be chosen */
 	free_ip = open_for(site, have);
 	for (size_t i = 0; i < plan->count; i++) {
-		Pxe__Host *host = host_of(&plan->steps[i]);
+		Pxe__Host *host = site_step_host(&plan->steps[i]);
 		uint32_t ip;
 		if (host == NULL || !plan->steps[i].object->ip_auto || host->ip.len > 0)
 			continue;

@@ -2,142 +2,17 @@
  * site_check_rule.c; addresses: site_check_ip.c; templates and variables: site_check_vars.c. */
 #include "ctl/site/site_check.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/suggest.h"
 #include "proto/base/text.h"
 #include "proto/rule/rule.h"
-#include "proto/wire/dhcp4_value.h"
 
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define WHAT_BYTES 320
 #define NAMES_MAX  4096
-
-/* ---- the file and the cluster */
-
-static int by_kind_and_name(const void *a, const void *b)
-{
-	const struct site_object *one = a, *other = b;
-
-	return one->kind != other->kind ? (kind_of(one->kind) < kind_of(other->kind) ? -1 : 1)
-					: strcmp(one->name, other->name);
-}
-
-const struct site_object *site_view_find(
-	const struct site_view *view, Pxe__ObjectKind kind, const char *name)
-{
-	const struct site_object *found = site_find(view->site, kind, name);
-	const struct site_object wanted = {.kind = kind, .name = name};
-
-	if (found == NULL && view->rest != NULL && view->rest->count > 0) {
-		found = bsearch(&wanted, view->rest->objects, view->rest->count, sizeof wanted,
-			by_kind_and_name);
-	}
-	return found;
-}
-
-const char *site_place(const struct yaml_node *node, char ret_text[SITE_PLACE_BYTES])
-{
-	if (node == NULL)
-		snprintf(ret_text, SITE_PLACE_BYTES, " (in the cluster)");
-	else
-		snprintf(ret_text, SITE_PLACE_BYTES, " (%s:%u)", node->file, node->line);
-	return ret_text;
-}
-
-/* By its number, as some of the map stand in other fields. */
-static const struct yaml_node *option_node(
-	const struct site_object *object, const struct yaml_node *map, size_t index)
-{
-	const char *message = (const char *)object->message;
-	const ProtobufCFieldDescriptor *field = protobuf_c_message_descriptor_get_field_by_name(
-		object->message->descriptor, "options");
-	size_t count = *(const size_t *)(const void *)(message + field->quantifier_offset);
-	Pxe__Option *const *options =
-		*(Pxe__Option *const *const *)(const void *)(message + field->offset);
-	struct dhcp4_value_option named;
-
-	for (const struct yaml_node *item = map->first; item != NULL && index < count;
-		item = item->next)
-		if (dhcp4_value_parse_name(item->key->text, &named, NULL, 0) == 0 &&
-			named.code == options[index]->code &&
-			(int)named.space == (int)options[index]->space &&
-			named.enterprise == options[index]->enterprise)
-			return item;
-	return map;
-}
-
-const struct yaml_node *site_item_node(
-	const struct site_object *object, const char *key, size_t index)
-{
-	const struct yaml_node *node = object->node == NULL ? NULL : site_key_node(object, key);
-	const struct yaml_node *item;
-
-	if (node == object->node || node->kind == YAML_TEXT ||
-		(node->kind == YAML_MAP && strcmp(key, "boot") == 0))
-		return node;
-	if (node->kind == YAML_MAP && strcmp(key, "options") == 0)
-		return option_node(object, node, index);
-	item = node->first;
-	for (size_t i = 0; i < index && item != NULL; i++)
-		item = item->next;
-	return item != NULL ? item : node;
-}
-
-void site_miss(struct site_view *view, const struct yaml_node *node, const char *format, ...)
-{
-	char text[WHAT_BYTES];
-	va_list args;
-
-	va_start(args, format);
-	vsnprintf(text, sizeof text, format, args);
-	va_end(args);
-	if (view->rest != NULL)
-		site_error(view->site, node, "%s", text);
-	else
-		site_warn(view->site, node, "%s in this file: left to the cluster", text);
-}
-
-/* ---- what may stand once only */
-
-static struct site_seen **slot_of(const struct site_view *view, const char *what)
-{
-	uint32_t hash = 2166136261u;
-
-	for (const char *at = what; *at != '\0'; at++)
-		hash = (hash ^ (unsigned char)*at) * 16777619u;
-	return (struct site_seen **)(uintptr_t)&view->seen[hash % SITE_SEEN_SLOTS];
-}
-
-const struct site_seen *site_seen(const struct site_view *view, const char *what)
-{
-	const struct site_seen *seen = *slot_of(view, what);
-
-	while (seen != NULL && strcmp(seen->what, what) != 0)
-		seen = seen->next;
-	return seen;
-}
-
-void site_see(struct site_view *view, const struct site_object *object,
-	const struct yaml_node *node, const char *what)
-{
-	const struct site_seen *other = site_seen(view, what);
-	struct site_seen *seen, **slot = slot_of(view, what);
-	char place[SITE_PLACE_BYTES];
-
-	if (other == NULL) {
-		seen = yaml_tree_alloc(view->site->tree, sizeof *seen);
-		*seen = (struct site_seen){
-			*slot, yaml_tree_copy(view->site->tree, what, strlen(what)), node, object};
-		*slot = seen;
-	} else if (node != NULL && other->object != object) {
-		site_error(view->site, node, "%s is there twice: %s %s has it, too%s", what,
-			kind_noun(other->object->kind), other->object->name,
-			site_place(other->node, place));
-	}
-}
 
 /* ---- names */
 
@@ -264,14 +139,6 @@ static void keep(struct site_view *view, const struct site_object *user, Pxe__Ob
 	}
 }
 
-static void keep_groups(
-	struct site_view *view, const struct site_object *user, char *const *names, size_t count)
-{
-	for (size_t i = 0; i < count; i++)
-		if (!rule_is_builtin_group(names[i]))
-			keep(view, user, KIND(GROUP), names[i]);
-}
-
 static void keep_profile(
 	struct site_view *view, const struct site_object *user, const char *profile)
 {
@@ -279,42 +146,26 @@ static void keep_profile(
 		keep(view, user, KIND(PROFILE), profile);
 }
 
-static void keep_boot(struct site_view *view, const struct site_object *user, const char *profile,
-	Pxe__ArchProfile *const *profiles, size_t count)
-{
-	keep_profile(view, user, profile);
-	for (size_t i = 0; i < count; i++)
-		keep_profile(view, user, profiles[i]->profile);
-}
-
-#define KEEP_BOOT(view, user, object)                                                              \
-	keep_boot(view, user, (object)->profile, (object)->profiles, (object)->n_profiles)
-
 static void keep_names(struct site_view *view, const struct site_object *user)
 {
-	const void *message = user->message;
-	const Pxe__Pool *pool = message;
-	const Pxe__Host *host = message;
-	const Pxe__Profile *profile = message;
+	static const char *const group_lists[] = {"only", "except", "groups"};
+	char **profile = field_at(user->message, "profile", NULL);
+	Pxe__PxeMenu **menu = field_at(user->message, "menu", NULL);
+	size_t *count;
 
-	switch ((int)user->kind) {
-	case KIND(POOL):
-		keep_groups(view, user, pool->only, pool->n_only);
-		keep_groups(view, user, pool->except, pool->n_except);
-		break;
-	case KIND(HOST):
-		keep_groups(view, user, host->groups, host->n_groups);
-		KEEP_BOOT(view, user, host);
-		break;
-	case KIND(GROUP): KEEP_BOOT(view, user, (const Pxe__Group *)message); break;
-	case KIND(SUBNET): KEEP_BOOT(view, user, (const Pxe__Subnet *)message); break;
-	case KIND(SETTINGS): KEEP_BOOT(view, user, (const Pxe__Settings *)message); break;
-	case KIND(PROFILE):
-		for (size_t i = 0; profile->menu != NULL && i < profile->menu->n_items; i++)
-			keep_profile(view, user, profile->menu->items[i]->profile);
-		break;
-	default: break;
+	for (size_t i = 0; i < ARRAY_COUNT(group_lists); i++) {
+		char ***groups = field_at(user->message, group_lists[i], &count);
+		for (size_t j = 0; groups != NULL && j < *count; j++)
+			if (!rule_is_builtin_group((*groups)[j]))
+				keep(view, user, KIND(GROUP), (*groups)[j]);
 	}
+	if (profile != NULL)
+		keep_profile(view, user, *profile);
+	Pxe__ArchProfile ***by_arch = field_at(user->message, "profiles", &count);
+	for (size_t i = 0; by_arch != NULL && i < *count; i++)
+		keep_profile(view, user, (*by_arch)[i]->profile);
+	for (size_t i = 0; menu != NULL && *menu != NULL && i < (*menu)->n_items; i++)
+		keep_profile(view, user, (*menu)->items[i]->profile);
 }
 
 /* ---- identities */
@@ -350,6 +201,16 @@ static void see_identities(struct site_view *view, const struct site_object *obj
 
 /* ---- the whole */
 
+/* Remembers the state before the check, so that site_excuse() can repeat it. */
+static void mark_start(struct site *site)
+{
+	site->before = (struct site_before){
+		site->remark_count, site->error_count, site->warning_count, NULL};
+	site->before.broken = yaml_tree_alloc(site->tree, site->object_count + 1);
+	for (size_t i = 0; i < site->object_count; i++)
+		site->before.broken[i] = site->objects[i]->broken;
+}
+
 static struct site_view *view_new(struct site *site, const struct site_rest *rest)
 {
 	struct site_view *view = mem_calloc(1, sizeof *view);
@@ -382,7 +243,7 @@ void site_check(struct site *site, const struct site_rest *rest)
 {
 	struct site_view *view = view_new(site, rest);
 
-	site_excuse_mark(site);
+	mark_start(site);
 	site_check_texts(site);
 	site_check_rules(view);
 	site_check_case(view);
@@ -399,6 +260,7 @@ void site_check(struct site *site, const struct site_rest *rest)
 	site_check_spans(view);
 	site_check_ips(view);
 	site_check_vars(view);
+	hash_table_fini(&view->seen);
 	free(view->subnets.list);
 	free(view->pools.list);
 	free(view->objects);

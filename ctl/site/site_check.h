@@ -4,11 +4,8 @@
 
 #include "ctl/site/site_impl.h"
 
-#define SITE_SEEN_SLOTS 65536u
-
 /* Something that one object only can have, and which one it is. */
 struct site_seen {
-	struct site_seen *next;
 	const char *what;             /* "mac 52:54:00:aa:00:01" */
 	const struct yaml_node *node; /* NULL: in the cluster */
 	const struct site_object *object;
@@ -36,9 +33,10 @@ struct site_view {
 	size_t non_host_count;
 	const struct site_object *cluster; /* its settings; NULL: nothing is known of them */
 	struct site_spans subnets, pools;
-	struct site_seen *seen[SITE_SEEN_SLOTS];
+	struct hash_table seen; /* of struct site_seen */
 };
 
+/* site_view.c */
 const struct site_object *site_view_find(
 	const struct site_view *view, Pxe__ObjectKind kind, const char *name);
 /* The one that the address is in, or NULL. */

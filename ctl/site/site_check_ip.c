@@ -4,11 +4,12 @@
 
 #include "ctl/object/doubt.h"
 #include "ctl/object/objects.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/rule.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -52,8 +53,7 @@ static void sort(struct site_view *view, struct site_spans *spans, const char *k
 {
 	size_t widest = 0;
 
-	if (spans->count > 1)
-		qsort(spans->list, spans->count, sizeof *spans->list, by_first);
+	ARRAY_SORT(spans->list, spans->count, by_first);
 	for (size_t i = 1; i < spans->count; i++) {
 		if (spans->list[i].first <= spans->list[widest].last)
 			tell_overlap(view, key, spans->list[widest].object, spans->list[i].object);
@@ -63,9 +63,8 @@ static void sort(struct site_view *view, struct site_spans *spans, const char *k
 
 void site_check_spans(struct site_view *view)
 {
-	view->subnets.list = calloc(view->count + 1, sizeof *view->subnets.list);
-	view->pools.list = calloc(view->count + 1, sizeof *view->pools.list);
-	assert(view->subnets.list != NULL && view->pools.list != NULL);
+	view->subnets.list = mem_calloc(view->count + 1, sizeof *view->subnets.list);
+	view->pools.list = mem_calloc(view->count + 1, sizeof *view->pools.list);
 	for (size_t i = 0; i < view->count; i++) {
 		const struct site_object *object = view->objects[i];
 		uint32_t ip;

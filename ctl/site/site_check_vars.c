@@ -9,14 +9,16 @@
 #include "ctl/site/site_check.h"
 
 #include "ctl/object/variable_need.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/field.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 
 #define TEXT_BYTES 256
 
@@ -25,7 +27,6 @@
 struct names {
 	struct site *site;
 	const struct site_text *text;
-	bool is_good;
 };
 
 static void tell_place(struct site *site, const struct site_text *text, struct template_place place,
@@ -89,7 +90,7 @@ struct variable {
 	const char *name;
 	bool is_asked; /* whether it is set, somewhere in the text */
 	enum { HOSTS_UNKNOWN, HOSTS_SAY, HOSTS_SILENT } hosts;
-	struct variable *next;
+	SLIST_ENTRY(variable) link;
 };
 
 /* A text of a profile that uses variables. */
@@ -97,13 +98,13 @@ struct text {
 	const char *what; /* "args", "template preseed.cfg" */
 	const char *key;  /* in the file */
 	const char *text;
-	struct variable *variables;
-	struct text *next;
+	SLIST_HEAD(, variable) variables;
+	SLIST_ENTRY(text) link;
 };
 
 struct profile {
 	const struct site_object *object;
-	struct text *texts;
+	SLIST_HEAD(, text) texts;
 };
 
 struct check {
@@ -121,18 +122,17 @@ static bool add_variable(void *ctx, const char *name, struct template_place plac
 	const struct check *check = ctx;
 	struct yaml_tree *tree = check->view->site->tree;
 	const char *variable = template_name_variable(name);
-	struct variable *known = check->text->variables;
+	struct variable *known = SLIST_FIRST(&check->text->variables);
 
 	(void)place;
 	if (variable == NULL)
 		return true;
 	while (known != NULL && strcmp(known->name, variable) != 0)
-		known = known->next;
+		known = SLIST_NEXT(known, link);
 	if (known == NULL) {
 		known = yaml_tree_alloc(tree, sizeof *known);
 		known->name = yaml_tree_copy(tree, variable, strlen(variable));
-		known->next = check->text->variables;
-		check->text->variables = known;
+		SLIST_INSERT_HEAD(&check->text->variables, known, link);
 	}
 	known->is_asked = known->is_asked || section;
 	return true;
@@ -151,10 +151,8 @@ static void add_text(struct check *check, struct profile *profile, const char *k
 	check->text->text = text;
 	check->text->what = yaml_tree_copy(check->view->site->tree, what, strlen(what));
 	template_each_name(text, add_variable, check);
-	if (check->text->variables != NULL) {
-		check->text->next = profile->texts;
-		profile->texts = check->text;
-	}
+	if (!SLIST_EMPTY(&check->text->variables))
+		SLIST_INSERT_HEAD(&profile->texts, check->text, link);
 }
 
 static void add_profile(struct check *check, const struct site_object *object)
@@ -298,7 +296,7 @@ static bool check_more_name(void *ctx, const char *name, struct template_place p
 	struct site_view *view = more->check->view;
 	const struct variable_scope scope = {.is_set = any_says, .ctx = view};
 	const char *variable = template_name_variable(name);
-	bool is_said = variable == NULL || section || says(view->cluster, variable) ||
+	bool is_said = variable == NULL || section ||
 		       !variable_need(more->text, variable, &scope) || any_says(view, variable);
 
 	(void)place;
@@ -352,12 +350,12 @@ static void check_profile(const struct check *check, const struct site_object *w
 	const struct profile *profile = bsearch(&(struct profile){.object = &wanted},
 		check->profiles, check->profile_count, sizeof *check->profiles, by_name);
 
-	for (const struct text *text = profile == NULL ? NULL : profile->texts; text != NULL;
-		text = text->next) {
-		struct variable *variable = text->variables;
+	for (const struct text *text = profile == NULL ? NULL : SLIST_FIRST(&profile->texts);
+		text != NULL; text = SLIST_NEXT(text, link)) {
+		struct variable *variable = SLIST_FIRST(&text->variables);
 		const struct booting booting = {check, profile->object, who};
 		while (variable != NULL && !is_missing(&booting, text, variable))
-			variable = variable->next;
+			variable = SLIST_NEXT(variable, link);
 		/* One for each text and machine is enough. */
 		if (variable != NULL && (!inherited || some_host_says(check, variable)))
 			tell(check, profile, text, who, variable);
@@ -480,10 +478,9 @@ static void check_strangers(const struct check *check, const struct site_object 
 void site_check_vars(struct site_view *view)
 {
 	struct check check = {.view = view,
-		.profiles = calloc(view->count + 1, sizeof *check.profiles),
-		.levels = calloc(view->count + 1, sizeof *check.levels)};
+		.profiles = mem_calloc(view->count + 1, sizeof *check.profiles),
+		.levels = mem_calloc(view->count + 1, sizeof *check.levels)};
 
-	assert(check.profiles != NULL && check.levels != NULL);
 	for (size_t i = 0; i < view->count; i++) {
 		const struct site_object *object = view->objects[i];
 		if (object->kind == KIND(PROFILE) && !object->broken)
@@ -495,8 +492,7 @@ void site_check_vars(struct site_view *view)
 			check.has_matching_boot ||
 			(object->kind == KIND(GROUP) && can_match(object) && says_boot(object));
 	}
-	if (check.profile_count > 1)
-		qsort(check.profiles, check.profile_count, sizeof *check.profiles, by_name);
+	ARRAY_SORT(check.profiles, check.profile_count, by_name);
 	for (size_t i = 0; i < view->count; i++) {
 		const struct site_object *object = view->objects[i];
 		if (object->kind == KIND(HOST))

@@ -1,8 +1,8 @@
 #include "ctl/site/site_confirm.h"
 
 #include "ctl/site/site_merge.h"
+#include "proto/base/strbuf.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -18,21 +18,14 @@ void site_agreed_fini(struct site_agreed *agreed)
 /* "\nhost a\npool b\n", on the heap. */
 static char *removals_of(const struct site_plan *plan)
 {
-	char *text = NULL;
-	size_t size;
-	FILE *out = open_memstream(&text, &size);
+	struct strbuf text = {0};
 
-	assert(out != NULL);
-	fputc('\n', out);
-	for (size_t i = 0; i < plan->count; i++) {
-		if (plan->steps[i].step == SITE_REMOVE) {
-			fprintf(out, "%s %s\n", kind_noun(plan->steps[i].kind),
+	strbuf_add_char(&text, '\n');
+	for (size_t i = 0; i < plan->count; i++)
+		if (plan->steps[i].step == SITE_REMOVE)
+			strbuf_printf(&text, "%s %s\n", kind_noun(plan->steps[i].kind),
 				plan->steps[i].name);
-		}
-	}
-	if (fclose(out) != 0)
-		abort();
-	return text;
+	return strbuf_take(&text);
 }
 
 static bool is_agreed(const struct site_plan *plan, const char *removals)

@@ -6,6 +6,7 @@
 #include "ctl/site/site_impl.h"
 #include "ctl/site/site_table.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/rule/rule.h"
 #include "proto/yaml/yaml_make.h"
@@ -306,8 +307,8 @@ void site_read_csv(struct site *site, const char *file, const char *text)
 	reader.list->file = file;
 	if (table == NULL || !read_rows(&reader))
 		return;
-	table->next = site->tables;
-	site->tables = table;
+	ARRAY_INSERT(site->tables, site->table_count, 0);
+	site->tables[0] = table;
 	for (const struct yaml_node *row = reader.list->first; row != NULL; row = row->next) {
 		struct site_object *host =
 			row->mark ? NULL : site_read_object(site, KIND(HOST), row);

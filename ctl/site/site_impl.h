@@ -3,8 +3,9 @@
 #define CTL_SITE_SITE_IMPL_H
 
 #include "ctl/site/site.h"
+#include "proto/base/hash_table.h"
 
-#define SITE_INDEX_SLOTS 65536u /* names are found by their hash */
+#define SITE_KNOWN_ERRORS_MAX 10000 /* in `told` */
 
 struct site_file {
 	const char *path; /* as it is shown and opened */
@@ -18,11 +19,6 @@ struct site_remark {
 	const char *file;
 	unsigned line, column, width;
 	char *text; /* heap */
-};
-
-struct site_slot {
-	struct site_object *object;
-	struct site_slot *next;
 };
 
 /* What site_check() found the site to be. */
@@ -39,9 +35,10 @@ struct site {
 	struct site_file files[SITE_FILES_MAX];
 	size_t file_count, file_bytes;
 	struct site_object **objects;
-	size_t object_count, object_capacity;
-	struct site_slot *index[SITE_INDEX_SLOTS];
-	struct site_table *tables; /* a list */
+	size_t object_count;
+	struct hash_table index;    /* of the objects, by name */
+	struct site_table **tables; /* the newest first */
+	size_t table_count;
 	struct site_text *texts;
 	size_t text_count;
 	struct site_remark remarks[2 * SITE_ERRORS_MAX];
@@ -56,6 +53,7 @@ struct site {
 };
 
 /* site.c */
+int site_compare_texts(const void *a, const void *b);
 /* A new object, or NULL after telling that the name is bad or taken. */
 struct site_object *site_add(struct site *site, Pxe__ObjectKind kind, const struct yaml_node *node,
 	const char *name, const struct yaml_node *name_node);
@@ -64,22 +62,12 @@ const struct yaml_node *site_key_node(const struct site_object *object, const ch
 /* site_file.c */
 /* The path of a file that `from` names, relative to the file that `from` stands in. */
 char *site_path(struct site *site, const struct yaml_node *from);
+/* Remembers a file and takes over `real`. False: there are too many. */
+bool site_keep_file(struct site *site, const char *path, const char *text, char *real);
 /* All of a file, kept for carets; NULL after telling why not. `is_script`: no byte of it is changed,
  * else it is read as ctl/cli/text_file.h does. */
 const char *site_read_file(struct site *site, const struct yaml_node *from, const char *path,
 	bool is_script, size_t max_bytes);
-
-/* site_excuse.c: whose is an error? */
-enum site_excuse {
-	SITE_OWN,
-	SITE_REPEATED,  /* the cluster's, and the file says it again: a warning */
-	SITE_ELSEWHERE, /* even a file that says nothing is told so: it is not about this one */
-};
-enum site_excuse site_excuse_of(const struct site *site, const char *text);
-/* Each error that is told. */
-void site_excuse_keep(struct site *site, const char *text);
-/* Before each judgement. */
-void site_excuse_mark(struct site *site);
 
 /* An error that marks the object as broken. */
 void site_bad(struct site *site, struct site_object *object, const struct yaml_node *node,

@@ -5,6 +5,9 @@
 #include "ctl/site/site_impl.h"
 #include "ctl/site/site_table.h"
 #include "proto/base/array.h"
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_field.h"
 #include "proto/value/value_diff.h"
 #include "proto/wire/dhcp4_value.h"
@@ -96,7 +99,8 @@ static void respell(struct site *site, const struct site_table *table, struct si
 
 void site_merge_spellings(struct site *site, const struct site_have *have)
 {
-	for (struct site_table *table = site->tables; table != NULL; table = table->next) {
+	for (size_t at = 0; at < site->table_count; at++) {
+		struct site_table *table = site->tables[at];
 		for (size_t i = 0; i < table->count; i++) {
 			struct site_column *column = &table->columns[i];
 			const char *name = column->recased == NULL
@@ -184,7 +188,7 @@ static void merge_entries(const struct site_table *table, const struct field *fi
 		if (has_column(table, field, old_list[i]))
 			old_list[kept++] = old_list[i];
 		else
-			edit_append_message(list, count, old_list[i]);
+			ARRAY_PUSH(*list, *count, old_list[i]);
 	*old_count = kept;
 }
 
@@ -206,7 +210,7 @@ static void merge_quirks(
 static void merge_host(
 	const struct site_table *table, ProtobufCMessage *row, const ProtobufCMessage *before)
 {
-	ProtobufCMessage *old = before != NULL ? site_plan_copy(before) : edit_new(row->descriptor);
+	ProtobufCMessage *old = before != NULL ? msg_copy(before) : edit_new(row->descriptor);
 	const struct field *field = NULL;
 
 	while ((field = field_next(OF_HOST, field)) != NULL) {
@@ -271,32 +275,26 @@ static void count_erased(void *ctx, const char *key, const char *kept, const cha
 
 static char *summary_of(const struct tally *tally)
 {
-	char *text = NULL;
-	size_t bytes;
-	FILE *out = open_memstream(&text, &bytes);
+	struct strbuf text = {0};
 
-	assert(out != NULL);
 	for (size_t i = 0; i < tally->key_count; i++)
-		fprintf(out, "%s%s of %zu host%s", i > 0 ? ", " : "", tally->keys[i].key,
+		strbuf_item(&text, ", ", "%s of %zu host%s", tally->keys[i].key,
 			tally->keys[i].hosts, tally->keys[i].hosts == 1 ? "" : "s");
 	if (tally->others > 0)
-		fprintf(out, ", and %zu more", tally->others);
-	if (fclose(out) != 0)
-		abort();
-	return text;
+		strbuf_printf(&text, ", and %zu more", tally->others);
+	return strbuf_take(&text);
 }
 
 void site_erasure_init(struct site_erasure *erasure, const struct site_plan *plan)
 {
 	size_t bytes;
-	struct tally tally = {.lines = open_memstream(&erasure->lines, &bytes)};
+	struct tally tally = {.lines = mem_check(open_memstream(&erasure->lines, &bytes))};
 
-	assert(tally.lines != NULL);
 	for (size_t i = 0; i < plan->count; i++) {
 		tally.step = &plan->steps[i];
 		if (tally.step->step != SITE_CHANGE || tally.step->object->table == NULL)
 			continue;
-		ProtobufCMessage *merged = site_plan_copy(tally.step->after);
+		ProtobufCMessage *merged = msg_copy(tally.step->after);
 		merge_host(tally.step->object->table, merged, tally.step->before);
 		(void)value_diff(merged, tally.step->after, count_erased, &tally);
 		protobuf_c_message_free_unpacked(merged, NULL);

@@ -8,11 +8,12 @@
 #include "ctl/site/site_way.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/text.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/field.h"
 #include "proto/value/value_diff.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -25,16 +26,6 @@
 #define TOGETHER_WIDE_MAX   64 /* changes of subnets, removals of groups and profiles */
 
 /* ---- what the cluster has */
-
-void site_plan_have_fini(struct site_have *have)
-{
-	for (size_t i = 0; i < KIND_MAX; i++)
-		pxe__object_list__free_unpacked(have->list[i], NULL);
-	pxe__object_list__free_unpacked(have->once, NULL);
-	pxe__object_list__free_unpacked(have->leases, NULL);
-	pxe__object_list__free_unpacked(have->members, NULL);
-	memset(have, 0, sizeof *have);
-}
 
 static bool wants(const struct site *site, bool once)
 {
@@ -66,7 +57,7 @@ static bool moves_subnet(const struct site *site, const struct site_have *have)
 static int fetch_once(
 	struct ctl *ctl, const struct site *site, struct site_have *have, bool *ret_moved)
 {
-	int result = client_list(ctl, KIND(SETTINGS), "", &have->list[KIND(SETTINGS)]);
+	int result = client_objects(ctl, KIND(SETTINGS), "", &have->list[KIND(SETTINGS)]);
 
 	*ret_moved = false;
 	if (result != CTL_OK)
@@ -75,16 +66,16 @@ static int fetch_once(
 	have->level = have->list[KIND(SETTINGS)]->level;
 	for (const struct kind *kind = NULL;
 		result == CTL_OK && (kind = site_next_kind(kind)) != NULL;) {
-		result = client_list(ctl, kind->id, "", &have->list[kind->id]);
+		result = client_objects(ctl, kind->id, "", &have->list[kind->id]);
 		if (result == CTL_OK && have->list[kind->id]->revision != have->revision)
 			*ret_moved = true;
 	}
 	if (result == CTL_OK && site != NULL && wants(site, true))
-		result = client_list(ctl, KIND(ONCE), "", &have->once);
+		result = client_objects(ctl, KIND(ONCE), "", &have->once);
 	if (result == CTL_OK && site != NULL && (wants(site, false) || moves_subnet(site, have)))
-		result = client_list(ctl, KIND(LEASE), "", &have->leases);
+		result = client_objects(ctl, KIND(LEASE), "", &have->leases);
 	if (result == CTL_OK && site != NULL)
-		result = client_list(ctl, KIND(MEMBER), "", &have->members);
+		result = client_objects(ctl, KIND(MEMBER), "", &have->members);
 	if (result == CTL_OK && have->list[KIND(SETTINGS)]->settings == NULL)
 		result = ctl_fail(ctl, CTL_REFUSED, "the node does not hold the settings yet");
 	return result;
@@ -92,20 +83,19 @@ static int fetch_once(
 
 int site_plan_fetch(struct ctl *ctl, const struct site *site, struct site_have *ret_have)
 {
+	size_t mark = client_mark(ctl);
 	bool moved = true;
 	int result = CTL_OK;
 
-	memset(ret_have, 0, sizeof *ret_have);
 	for (unsigned tries = 0; tries < FETCH_TRIES && moved && result == CTL_OK; tries++) {
-		site_plan_have_fini(ret_have);
+		client_release(ctl, mark);
+		memset(ret_have, 0, sizeof *ret_have);
 		result = fetch_once(ctl, site, ret_have, &moved);
 	}
 	if (result == CTL_OK && moved) {
 		result = ctl_fail(ctl, CTL_CONFLICT,
 			"the configuration is being changed all the time; try again in a moment");
 	}
-	if (result != CTL_OK)
-		site_plan_have_fini(ret_have);
 	return result;
 }
 
@@ -149,31 +139,13 @@ const ProtobufCMessage *site_plan_find(
 static struct site_step *add_step(
 	struct site_plan *plan, enum site_step_kind step, Pxe__ObjectKind kind, const char *name)
 {
-	if (plan->count == plan->capacity) {
-		plan->capacity = plan->capacity == 0 ? 256 : plan->capacity * 2;
-		plan->steps = realloc(plan->steps, plan->capacity * sizeof *plan->steps);
-		assert(plan->steps != NULL);
-	}
-	plan->steps[plan->count] = (struct site_step){.step = step, .kind = kind, .name = name};
+	ARRAY_PUSH(plan->steps, plan->count,
+		(struct site_step){.step = step, .kind = kind, .name = name});
 	plan->added += step == SITE_ADD;
 	plan->changed += step == SITE_CHANGE;
 	plan->removed += step == SITE_REMOVE;
 	plan->armed += step == SITE_ARM;
-	return &plan->steps[plan->count++];
-}
-
-ProtobufCMessage *site_plan_copy(const ProtobufCMessage *message)
-{
-	size_t bytes = protobuf_c_message_get_packed_size(message);
-	uint8_t *data = malloc(bytes + 1);
-	ProtobufCMessage *copy;
-
-	assert(data != NULL);
-	protobuf_c_message_pack(message, data);
-	copy = protobuf_c_message_unpack(message->descriptor, NULL, bytes, data);
-	free(data);
-	assert(copy != NULL);
-	return copy;
+	return &plan->steps[plan->count - 1];
 }
 
 static void ignore(void *ctx, const char *key, const char *before, const char *after)
@@ -186,17 +158,11 @@ static void ignore(void *ctx, const char *key, const char *before, const char *a
 
 static bool is_packed_same(const ProtobufCMessage *a, const ProtobufCMessage *b)
 {
-	size_t bytes = protobuf_c_message_get_packed_size(a);
-	uint8_t *data;
-	bool same = false;
+	ProtobufCBinaryData one = msg_pack(a), other = msg_pack(b);
+	bool same = one.len == other.len && memcmp(one.data, other.data, one.len) == 0;
 
-	if (bytes != protobuf_c_message_get_packed_size(b))
-		return false;
-	data = mem_alloc(2 * bytes + 1);
-	protobuf_c_message_pack(a, data);
-	protobuf_c_message_pack(b, data + bytes);
-	same = memcmp(data, data + bytes, bytes) == 0;
-	free(data);
+	free(one.data);
+	free(other.data);
 	return same;
 }
 
@@ -227,7 +193,7 @@ static void plan_object(struct site *site, const struct site_have *have,
 	const struct site_object *object, struct site_plan *plan)
 {
 	const ProtobufCMessage *before = site_plan_find(have, object->kind, object->name);
-	ProtobufCMessage *after = site_plan_copy(object->message);
+	ProtobufCMessage *after = msg_copy(object->message);
 	struct site_step *step;
 
 	set_owner(after, before != NULL ? owner_of(before) : site_owner(site));
@@ -312,7 +278,7 @@ static void plan_settings(struct site *site, const struct site_have *have, struc
 
 	if (object == NULL)
 		return;
-	after = (Pxe__Settings *)(void *)site_plan_copy(&before->base);
+	after = msg_copy(&before->base);
 	site_put_settings(site, after);
 	if (strcmp(after->cluster, before->cluster) != 0) {
 		site_error(site, site_key_node(object, "name"),
@@ -339,8 +305,8 @@ static void check_image(
 
 	if (object->from != NULL)
 		return;
-	for (size_t i = 0; image != NULL && i < image->current_digest.len && i < 32; i++)
-		snprintf(digits + 2 * i, 3, "%02x", image->current_digest.data[i]);
+	if (image != NULL && image->current_digest.len == 32)
+		text_hex_format(image->current_digest.data, 32, digits, sizeof digits);
 	if (image == NULL) {
 		site_error(site, object->node,
 			"the cluster has no image %s; push it, or say where its files are: from: "
@@ -390,7 +356,7 @@ void site_plan_rest(const struct site *site, const struct site_have *have, bool 
 	struct site_rest *ret_rest)
 {
 	const Pxe__Settings *now = have->list[KIND(SETTINGS)]->settings;
-	Pxe__Settings *settings = (Pxe__Settings *)(void *)site_plan_copy(&now->base);
+	Pxe__Settings *settings = msg_copy(&now->base);
 	struct site_object *rest = NULL;
 	size_t rest_count = 0, count;
 

@@ -12,11 +12,11 @@
 
 /* What the cluster has, as of one revision. */
 struct site_have {
-	Pxe__ObjectList *list[KIND_MAX];
-	Pxe__ObjectList *once; /* NULL unless the file has any */
-	Pxe__ObjectList *members;
-	Pxe__ObjectList
-		*leases; /* NULL unless an address is to be chosen, or a subnet changes its own */
+	const Pxe__ObjectList *list[KIND_MAX]; /* for the kinds of a site file */
+	const Pxe__ObjectList *once;           /* NULL unless the file has any */
+	const Pxe__ObjectList *members;
+	const Pxe__ObjectList
+		*leases; /* NULL unless an address is to be chosen or a subnet moves */
 	uint64_t revision;
 	uint32_t level; /* of the cluster's state */
 };
@@ -34,21 +34,27 @@ struct site_step {
 
 struct site_plan {
 	struct site_step *steps; /* in order; SITE_MAKE_WAY is not shown */
-	size_t count, capacity;
+	size_t count;
 	size_t added, changed, removed, armed;
 	bool together; /* one change of the cluster: all of it is made, or nothing */
 };
 
-/* CTL_OK, or an exit code after telling. */
+/* The client owns the lists. Returns CTL_OK, or an exit code after printing the error. */
 int site_plan_fetch(struct ctl *ctl, const struct site *site, struct site_have *ret_have);
-void site_plan_have_fini(struct site_have *have);
+
 /* NULL: the cluster has no such object. */
 const ProtobufCMessage *site_plan_find(
 	const struct site_have *have, Pxe__ObjectKind kind, const char *name);
-/* On the heap, as protobuf-c unpacks it. */
-ProtobufCMessage *site_plan_copy(const ProtobufCMessage *message);
+
 /* Did nobody change an object or the settings between the two? Images do not count. */
 bool site_plan_is_same(const struct site_have *before, const struct site_have *now);
+/* The host that a step adds or changes; NULL for other steps. */
+static inline Pxe__Host *site_step_host(const struct site_step *step)
+{
+	return step->kind == KIND(HOST) && (step->step == SITE_ADD || step->step == SITE_CHANGE)
+		       ? (Pxe__Host *)(void *)step->after
+		       : NULL;
+}
 /* For site_check(): what stays besides the file. It borrows from `have`; free its memory by
  * site_plan_rest_fini(). */
 void site_plan_rest(const struct site *site, const struct site_have *have, bool prune,

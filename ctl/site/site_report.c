@@ -1,9 +1,9 @@
 /* The errors and warnings of a site, for people and as JSON. */
 #include "ctl/site/site_impl.h"
 
+#include "proto/base/mem.h"
 #include "proto/msg/msg_json.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -117,9 +117,8 @@ void site_report(struct site *site, FILE *out)
 
 static void put_string(const char *key, const char *text, FILE *out)
 {
-	char *json = msg_json_string(text);
+	char *json = mem_check(msg_json_string(text));
 
-	assert(json != NULL);
 	fprintf(out, "\"%s\": %s", key, json);
 	free(json);
 }

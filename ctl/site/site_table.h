@@ -27,7 +27,6 @@ struct site_table {
 	const char *file;
 	struct site_column columns[SITE_COLUMNS_MAX];
 	size_t count;
-	struct site_table *next; /* of the same site */
 };
 
 /* How many settings the row at `row` names; 0 if none of its cells can be the hosts' name. */

@@ -3,8 +3,8 @@
 #include "ctl/site/site_impl.h"
 
 #include "ctl/object/value.h"
+#include "proto/base/array.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -31,16 +31,12 @@ static void remember_text(const struct reading *reading, const struct yaml_node 
 {
 	struct site *site = reading->site;
 
-	if (site->text_count % 64 == 0) {
-		site->texts =
-			realloc(site->texts, (site->text_count + 64) * sizeof(struct site_text));
-		assert(site->texts != NULL);
-	}
-	site->texts[site->text_count++] = (struct site_text){.profile = reading->object,
-		.what = yaml_tree_copy(site->tree, what, strlen(what)),
-		.text = text,
-		.node = node,
-		.file = file};
+	ARRAY_PUSH(site->texts, site->text_count,
+		(struct site_text){.profile = reading->object,
+			.what = yaml_tree_copy(site->tree, what, strlen(what)),
+			.text = text,
+			.node = node,
+			.file = file});
 }
 
 /* Does it hold the text itself? A name of a file is one line, and no iPXE script begins with it. */

@@ -3,20 +3,14 @@
 #include "ctl/client/client.h"
 #include "ctl/object/edit_field.h"
 #include "ctl/site/site_impl.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip4.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
-
-static Pxe__Host *host_in(const struct site_step *step)
-{
-	return step->kind == KIND(HOST) && (step->step == SITE_ADD || step->step == SITE_CHANGE)
-		       ? (Pxe__Host *)(void *)step->after
-		       : NULL;
-}
 
 /* Something that one host only has. */
 struct held {
@@ -27,7 +21,7 @@ struct held {
 
 struct helds {
 	struct held *list;
-	size_t count, capacity;
+	size_t count;
 };
 
 static int compare_held(const void *a, const void *b)
@@ -44,16 +38,9 @@ static int compare_held(const void *a, const void *b)
 static void hold(
 	struct helds *helds, char kind, const ProtobufCBinaryData *list, size_t count, size_t step)
 {
-	for (size_t i = 0; i < count; i++) {
-		if (list[i].len == 0)
-			continue;
-		if (helds->count == helds->capacity) {
-			helds->capacity = helds->capacity == 0 ? 256 : helds->capacity * 2;
-			helds->list = realloc(helds->list, helds->capacity * sizeof *helds->list);
-			assert(helds->list != NULL);
-		}
-		helds->list[helds->count++] = (struct held){kind, &list[i], step};
-	}
+	for (size_t i = 0; i < count; i++)
+		if (list[i].len > 0)
+			ARRAY_PUSH(helds->list, helds->count, (struct held){kind, &list[i], step});
 }
 
 static void hold_all(struct helds *helds, const Pxe__Host *host, size_t step)
@@ -109,15 +96,8 @@ static bool give_up(Pxe__Host *host, const Pxe__Host *after)
 
 static ProtobufCMessage *way_of_host(const struct site_step *step)
 {
-	const Pxe__Host *before = (const Pxe__Host *)(const void *)step->before;
-	size_t bytes = pxe__host__get_packed_size(before);
-	uint8_t *data = mem_alloc(bytes + 1);
-	Pxe__Host *host;
+	Pxe__Host *host = msg_copy(step->before);
 
-	pxe__host__pack(before, data);
-	host = pxe__host__unpack(NULL, bytes, data);
-	free(data);
-	assert(host != NULL);
 	if (!give_up(host, (const Pxe__Host *)(const void *)step->after)) {
 		pxe__host__free_unpacked(host, NULL);
 		return NULL;
@@ -183,16 +163,15 @@ static void mark_left_behind(
 
 static void mark_hosts(const struct site_plan *plan, bool *in_the_way)
 {
-	struct helds held = {NULL, 0, 0}, wanted = {NULL, 0, 0};
+	struct helds held = {0}, wanted = {0};
 
 	for (size_t i = 0; i < plan->count; i++) {
-		if (host_in(&plan->steps[i]) != NULL && plan->steps[i].before != NULL)
+		if (site_step_host(&plan->steps[i]) != NULL && plan->steps[i].before != NULL)
 			hold_all(&held, (const Pxe__Host *)(const void *)plan->steps[i].before, i);
-		if (host_in(&plan->steps[i]) != NULL)
-			hold_all(&wanted, host_in(&plan->steps[i]), i);
+		if (site_step_host(&plan->steps[i]) != NULL)
+			hold_all(&wanted, site_step_host(&plan->steps[i]), i);
 	}
-	if (held.count > 0)
-		qsort(held.list, held.count, sizeof *held.list, compare_held);
+	ARRAY_SORT(held.list, held.count, compare_held);
 	for (size_t i = 0; i < wanted.count && held.count > 0; i++) {
 		const struct held *found = bsearch(
 			&wanted.list[i], held.list, held.count, sizeof *held.list, compare_held);
@@ -223,12 +202,11 @@ static void mark_pools(const struct site_plan *plan, bool *in_the_way)
 
 void site_way_make(struct site_plan *plan)
 {
-	bool *in_the_way = calloc(plan->count + 1, sizeof *in_the_way);
-	struct site_step *steps = calloc(2 * plan->count + 1, sizeof *steps);
+	bool *in_the_way = mem_calloc(plan->count + 1, sizeof *in_the_way);
+	struct site_step *steps = mem_calloc(2 * plan->count + 1, sizeof *steps);
 	struct moved moved;
 	size_t count = 0;
 
-	assert(in_the_way != NULL && steps != NULL);
 	mark_hosts(plan, in_the_way);
 	mark_pools(plan, in_the_way);
 	for (size_t i = 0; i < plan->count; i++)
@@ -247,7 +225,6 @@ void site_way_make(struct site_plan *plan)
 	if (plan->count > 0)
 		memcpy(steps + count, plan->steps, plan->count * sizeof *steps);
 	plan->count += count;
-	plan->capacity = plan->count;
 	free(plan->steps);
 	plan->steps = steps;
 	free(in_the_way);

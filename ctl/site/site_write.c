@@ -52,7 +52,7 @@ static int by_order(const void *a, const void *b)
 
 /* Groups are written in the order in which they apply, other objects in that of their names. */
 static void write_section(struct yaml_tree *tree, struct yaml_node *root,
-	Pxe__ObjectList *const lists[KIND_MAX], Pxe__ObjectKind kind)
+	const Pxe__ObjectList *const lists[KIND_MAX], Pxe__ObjectKind kind)
 {
 	size_t count;
 	ProtobufCMessage *const *objects = kind_objects(lists[kind], kind, &count);
@@ -66,7 +66,7 @@ static void write_section(struct yaml_tree *tree, struct yaml_node *root,
 		write_object(tree, root, sorted[i]);
 }
 
-int site_write(Pxe__ObjectList *const lists[KIND_MAX], FILE *out)
+int site_write(const Pxe__ObjectList *const lists[KIND_MAX], FILE *out)
 {
 	const Pxe__Settings *settings = lists[KIND(SETTINGS)]->settings;
 	struct yaml_tree *tree = yaml_tree_new();

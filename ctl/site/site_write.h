@@ -5,6 +5,6 @@
 #include "ctl/site/site.h"
 
 /* Writes the objects of the lists, which are indexed by kind, as a site file. 0 or -EIO. */
-int site_write(Pxe__ObjectList *const lists[KIND_MAX], FILE *out);
+int site_write(const Pxe__ObjectList *const lists[KIND_MAX], FILE *out);
 
 #endif

@@ -15,7 +15,6 @@
 #include "node/log/log.h"
 #include "proto/base/mem.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -218,11 +217,10 @@ static void answer(struct admin_changes *all)
 	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 	Pxe__ChangesDone body = PXE__CHANGES_DONE__INIT;
 	size_t count = all->request->n_commands;
-	Pxe__ChangeDone *done = calloc(count, sizeof *done);
-	Pxe__ChangeDone **list = calloc(count, sizeof *list);
+	Pxe__ChangeDone *done = mem_calloc(count, sizeof *done);
+	Pxe__ChangeDone **list = mem_calloc(count, sizeof *list);
 	uint64_t revision = 0;
 
-	assert(done != NULL && list != NULL);
 	for (size_t i = 0; i < count; i++) {
 		struct change *change = &all->change[all->set != NULL ? 0 : i];
 		if (change->state != CHANGE_DONE)
@@ -327,9 +325,9 @@ static struct changes_set *set_of(const Pxe__Changes *request)
 	struct changes_set *set = mem_calloc(1, sizeof *set);
 	size_t count = request->n_commands;
 
-	set->list = calloc(count, sizeof *set->list);
-	set->parts = calloc(count, sizeof *set->parts);
-	assert(set->list != NULL && set->parts != NULL);
+	set->list = mem_calloc(count, sizeof *set->list);
+	set->parts = mem_calloc(count, sizeof *set->parts);
+
 	for (size_t i = 0; i < count; i++) {
 		part_of(request->commands[i], &set->parts[i]);
 		set->list[i] = &set->parts[i];

@@ -1,6 +1,8 @@
 #include "node/api/api_answer.h"
 
-#include "proto/base/mem.h"
+#include "proto/base/array.h"
+#include "proto/base/text.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_field.h"
 #include "proto/msg/msg_json.h"
 
@@ -83,16 +85,13 @@ void api_answer_refused(struct api_answer *answer, const struct api_part *part)
 
 void api_etag(const ProtobufCMessage *object, char ret_etag[API_ETAG_BYTES])
 {
-	size_t bytes = protobuf_c_message_get_packed_size(object);
-	uint8_t *data = mem_alloc(bytes + 1), hash[16];
+	ProtobufCBinaryData packed = msg_pack(object);
+	uint8_t hash[16];
+	char hex[17];
 
-	protobuf_c_message_pack(object, data);
-	crypto_generichash(hash, sizeof hash, data, bytes, NULL, 0);
-	free(data);
-	ret_etag[0] = '"';
-	for (size_t i = 0; i < 8; i++)
-		snprintf(ret_etag + 1 + 2 * i, 3, "%02x", hash[i]);
-	memcpy(ret_etag + 17, "\"", 2);
+	crypto_generichash(hash, sizeof hash, packed.data, packed.len, NULL, 0);
+	free(packed.data);
+	snprintf(ret_etag, API_ETAG_BYTES, "\"%s\"", text_hex_format(hash, 8, hex, sizeof hex));
 }
 
 bool api_etag_fits(const char *header, const char *etag)
@@ -174,7 +173,7 @@ static char *list_json(const struct api_replies *replies, const struct kind *kin
 static char *events_json(const struct api_replies *replies)
 {
 	struct api_part part;
-	size_t at = 0, count = 0, capacity = 0;
+	size_t at = 0, count = 0;
 	ProtobufCMessage **events = NULL;
 	char *body;
 
@@ -182,15 +181,8 @@ static char *events_json(const struct api_replies *replies)
 		Pxe__Event *event = part.body_case != PXE__ADMIN_REPLY__BODY_EVENT
 					    ? NULL
 					    : pxe__event__unpack(NULL, part.body_bytes, part.body);
-		if (event == NULL)
-			continue;
-		if (count == capacity) {
-			capacity = 2 * capacity + 64;
-			events = realloc(events, capacity * sizeof *events);
-			if (events == NULL)
-				abort();
-		}
-		events[count++] = &event->base;
+		if (event != NULL)
+			ARRAY_PUSH(events, count, &event->base);
 	}
 	body = named_list("events", events, count);
 	for (size_t i = 0; i < count; i++)

@@ -19,31 +19,15 @@ static json_t *typed(const ProtobufCFieldDescriptor *field, const char *text)
 {
 	uint64_t number;
 
-	switch (field->type) {
-	case PROTOBUF_C_TYPE_BOOL:
-		return strcmp(text, "true") == 0 || strcmp(text, "1") == 0    ? json_true()
-		       : strcmp(text, "false") == 0 || strcmp(text, "0") == 0 ? json_false()
-									      : json_string(text);
-	case PROTOBUF_C_TYPE_UINT32:
-	case PROTOBUF_C_TYPE_UINT64:
-		return text_u64_parse(text, INT64_MAX, &number) == 0
-			       ? json_integer((json_int_t)number)
-			       : json_string(text);
-	case PROTOBUF_C_TYPE_INT32:
-	case PROTOBUF_C_TYPE_SINT32:
-	case PROTOBUF_C_TYPE_SFIXED32:
-	case PROTOBUF_C_TYPE_INT64:
-	case PROTOBUF_C_TYPE_SINT64:
-	case PROTOBUF_C_TYPE_SFIXED64:
-	case PROTOBUF_C_TYPE_FIXED32:
-	case PROTOBUF_C_TYPE_FIXED64:
-	case PROTOBUF_C_TYPE_FLOAT:
-	case PROTOBUF_C_TYPE_DOUBLE:
-	case PROTOBUF_C_TYPE_ENUM:
-	case PROTOBUF_C_TYPE_STRING:
-	case PROTOBUF_C_TYPE_BYTES:
-	case PROTOBUF_C_TYPE_MESSAGE: break;
-	}
+	if (field->type == PROTOBUF_C_TYPE_BOOL &&
+		(strcmp(text, "true") == 0 || strcmp(text, "1") == 0))
+		return json_true();
+	if (field->type == PROTOBUF_C_TYPE_BOOL &&
+		(strcmp(text, "false") == 0 || strcmp(text, "0") == 0))
+		return json_false();
+	if ((field->type == PROTOBUF_C_TYPE_UINT32 || field->type == PROTOBUF_C_TYPE_UINT64) &&
+		text_u64_parse(text, INT64_MAX, &number) == 0)
+		return json_integer((json_int_t)number);
 	return json_string(text);
 }
 

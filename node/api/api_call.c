@@ -3,10 +3,10 @@
 #include "node/api/api_build.h"
 #include "node/api/api_input.h"
 #include "proto/base/mem.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_json_read.h"
 #include "proto/rule/rule.h"
 
-#include <assert.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -50,6 +50,11 @@ static enum api_next refuse(struct api_call *call, Pxe__AdminStatus status, cons
 	return API_NEXT_ANSWER;
 }
 
+static ProtobufCBinaryData copy_bytes(ProtobufCBinaryData bytes)
+{
+	return (ProtobufCBinaryData){bytes.len, mem_dup(bytes.data, bytes.len)};
+}
+
 static void set_id(struct api_call *call)
 {
 	uint8_t message[sizeof call->seed + 1];
@@ -67,11 +72,8 @@ static enum api_next ask(struct api_call *call, Pxe__AdminRequest *request, enum
 	call->stage = stage;
 	set_id(call);
 	if (request->body_case == PXE__ADMIN_REQUEST__BODY_CHANGE ||
-		request->body_case == PXE__ADMIN_REQUEST__BODY_POWER) {
-		request->request_id.data = mem_alloc(CALL_ID_BYTES);
-		memcpy(request->request_id.data, call->id, CALL_ID_BYTES);
-		request->request_id.len = CALL_ID_BYTES;
-	}
+		request->body_case == PXE__ADMIN_REQUEST__BODY_POWER)
+		request->request_id = copy_bytes((ProtobufCBinaryData){CALL_ID_BYTES, call->id});
 	return API_NEXT_ASK;
 }
 
@@ -196,7 +198,7 @@ static enum api_next remove_it(struct api_call *call, uint64_t if_revision)
 	Pxe__Delete *message = (Pxe__Delete *)(void *)inner;
 
 	message->kind = call->route->kind;
-	message->name = strdup(call->name);
+	message->name = mem_strdup(call->name);
 	message->even_if_used = api_input_is_forced(call->params);
 	message->if_revision = if_revision;
 	return ask(call, request, CALL_CHANGE);
@@ -209,12 +211,8 @@ static enum api_next release(struct api_call *call, const Pxe__Lease *lease)
 	Pxe__AdminRequest *request = api_build_request(call->route, &inner);
 	Pxe__Release *message = (Pxe__Release *)(void *)inner;
 
-	message->ip.data = malloc(lease->ip.len + 1);
-	message->client.data = malloc(lease->client.len + 1);
-	if (message->ip.data == NULL || message->client.data == NULL)
-		abort();
-	memcpy(message->ip.data, lease->ip.data, message->ip.len = lease->ip.len);
-	memcpy(message->client.data, lease->client.data, message->client.len = lease->client.len);
+	message->ip = copy_bytes(lease->ip);
+	message->client = copy_bytes(lease->client);
 	message->by_operator = true;
 	message->as_of_ms = lease->started_ms;
 	return ask(call, request, CALL_CHANGE);
@@ -233,8 +231,7 @@ static enum api_next explain(struct api_call *call, const Pxe__Host *host)
 						 "the host has no hardware address; ask for a "
 						 "machine: /machines/MAC/explain");
 	}
-	query->mac.data = mem_alloc(host->mac[0].len + 1);
-	memcpy(query->mac.data, host->mac[0].data, query->mac.len = host->mac[0].len);
+	query->mac = copy_bytes(host->mac[0]);
 	return ask(call, request, CALL_ASKED);
 }
 
@@ -263,21 +260,6 @@ static enum api_next show(struct api_call *call, const ProtobufCMessage *object)
 	return API_NEXT_ANSWER;
 }
 
-static ProtobufCMessage *copied(const ProtobufCMessage *object)
-{
-	size_t bytes = protobuf_c_message_get_packed_size(object);
-	uint8_t *data = malloc(bytes + 1);
-	ProtobufCMessage *copy;
-
-	if (data == NULL)
-		abort();
-	protobuf_c_message_pack(object, data);
-	copy = protobuf_c_message_unpack(object->descriptor, NULL, bytes, data);
-	free(data);
-	assert(copy != NULL);
-	return copy;
-}
-
 static enum api_next on_object(
 	struct api_call *call, const Pxe__ObjectList *list, ProtobufCMessage *object)
 {
@@ -291,7 +273,7 @@ static enum api_next on_object(
 	case API_SHOW: return show(call, object);
 	case API_REPLACE: return put_anew(call, list->revision);
 	case API_MODIFY:
-		return put(call, copied(object), PXE__PRECONDITION__PUT_UPDATE, list->revision);
+		return put(call, msg_copy(object), PXE__PRECONDITION__PUT_UPDATE, list->revision);
 	case API_REMOVE: return remove_it(call, list->revision);
 	case API_RELEASE: return release(call, (const Pxe__Lease *)(const void *)object);
 	case API_EXPLAIN: return explain(call, (const Pxe__Host *)(const void *)object);
@@ -474,12 +456,10 @@ static const char *check_preconditions(const struct api_route *route, const stru
 
 enum api_next api_call_begin(const struct api_http *http, struct api_call **ret_call)
 {
-	struct api_call *call = calloc(1, sizeof *call);
+	struct api_call *call = mem_calloc(1, sizeof *call);
 	const char *query = strchr(http->uri, '?'), *refusal;
 	enum api_next next;
 
-	if (call == NULL)
-		abort();
 	*ret_call = call;
 	call->now_ms = http->now_ms;
 	next = find_route(call, http->method, http->uri);

@@ -1,5 +1,7 @@
 #include "node/api/api_input.h"
 
+#include "proto/base/mem.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -68,12 +70,10 @@ static bool add_param(
 json_t *api_input_params(
 	const struct api_route *route, const char *query, struct api_answer *answer)
 {
-	json_t *params = json_object();
-	char *copy = strdup(query), *rest = copy, *pair;
+	json_t *params = mem_check(json_object());
+	char *copy = mem_strdup(query), *rest = copy, *pair;
 	bool good = true;
 
-	if (params == NULL || copy == NULL)
-		abort();
 	while (good && (pair = strsep(&rest, "&")) != NULL)
 		good = pair[0] == '\0' || add_param(route, params, pair, answer);
 	free(copy);

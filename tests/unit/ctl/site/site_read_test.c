@@ -13,7 +13,7 @@
 static char *written(const struct site *site)
 {
 	Pxe__ObjectList list = PXE__OBJECT_LIST__INIT;
-	Pxe__ObjectList *lists[KIND_MAX];
+	const Pxe__ObjectList *lists[KIND_MAX];
 	const struct site_object *cluster = site_find(site, KIND(SETTINGS), "");
 	Pxe__Settings none = PXE__SETTINGS__INIT;
 	char *text = NULL;

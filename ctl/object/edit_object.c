@@ -1,4 +1,4 @@
-/* Profiles: what to boot, and the menu that PXE firmware shows. */
+/* A whole object from the options of a command, with what profiles, pools and hosts need besides their fields. */
 #include "ctl/object/edit.h"
 
 #include "ctl/object/edit_iso.h"
@@ -53,7 +53,7 @@ static bool boots_anything(const Pxe__Profile *profile)
 	       nbp_names_server(profile);
 }
 
-int edit_profile(struct ctl *ctl, const struct invocation *in, Pxe__Profile *profile)
+static int edit_profile(struct ctl *ctl, const struct invocation *in, Pxe__Profile *profile)
 {
 	char *args_before = mem_strdup(profile->args);
 	int result = edit_fields(ctl, in, &profile->base);
@@ -74,6 +74,30 @@ int edit_profile(struct ctl *ctl, const struct invocation *in, Pxe__Profile *pro
 		return ctl_fail(ctl, CTL_USAGE,
 			"a profile needs something to boot: --image and --kernel, --root IMAGE, "
 			"--iso IMAGE/FILE, --loader ARCH=PATH, --script FILE, --menu-item TEXT=PROFILE, or --local");
+	}
+	return result;
+}
+
+int edit_object(struct ctl *ctl, const struct invocation *in, ProtobufCMessage *object)
+{
+	unsigned of = field_of_type(object->descriptor);
+	const Pxe__Pool *pool = (const Pxe__Pool *)(void *)object;
+	const Pxe__Host *host = (const Pxe__Host *)(void *)object;
+	int result;
+
+	if (of == OF_PROFILE)
+		return edit_profile(ctl, in, (Pxe__Profile *)(void *)object);
+	result = edit_fields(ctl, in, object);
+	if (result == CTL_OK && of == OF_POOL &&
+		(pool->subnet[0] == '\0' || pool->first_ip.len == 0)) {
+		return ctl_fail(
+			ctl, CTL_USAGE, "a pool needs --subnet NAME and --range FIRST-LAST");
+	}
+	if (result == CTL_OK && of == OF_HOST && host->n_mac == 0 && host->uuid.len == 0 &&
+		host->n_client_id == 0 && host->n_circuit_id == 0) {
+		return ctl_fail(ctl, CTL_USAGE,
+			"a host needs --mac or --uuid, so that it can be known "
+			"(or --client-id, or --circuit)");
 	}
 	return result;
 }
