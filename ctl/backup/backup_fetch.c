@@ -283,14 +283,13 @@ int backup_fetch(struct ctl *ctl, const struct backup_folder *folder,
 
 	backup_needs_begin(content, &needs);
 	if (needs.count > 0)
-		result = client_list(ctl, PXE__OBJECT_KIND__OBJECT_MEMBER, NULL, &lists.members);
+		result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_MEMBER, NULL, &lists.members);
 	if (needs.count > 0 && result == CTL_OK)
 		result = image_fetch_open(ctl, &lists, NULL, &fetching.fetch);
 	if (needs.count > 0 && result == CTL_OK)
 		result = bring_needs(&fetching, content, &needs);
 	backup_needs_fini(&needs);
 	image_fetch_close(&fetching.fetch);
-	image_lists_fini(&lists);
 	*ret_fetched = fetching.fetched;
 	return result;
 }

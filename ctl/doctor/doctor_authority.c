@@ -23,17 +23,16 @@ static void check_coverage(struct doctor *doctor, const Pxe__Authority *authorit
 
 void doctor_authority(struct doctor *doctor)
 {
-	Pxe__AdminReply *reply = authority_ask(doctor->ctl);
+	const Pxe__Authority *authority = authority_ask(doctor->ctl);
 
-	if (reply == NULL)
+	if (authority == NULL)
 		return; /* the API was never on */
-	if (reply->authority->unconstrained) {
+	if (authority->unconstrained) {
 		finding_add(&doctor->list, FINDING_WARN, "API authority",
 			"it has no name constraints, so a browser that imported it trusts this "
 			"cluster's key for any site. Replace it with pxectl cluster ca --new, "
 			"and delete the old one from browsers");
-	} else if (reply->authority->n_not_permitted > 0) {
-		check_coverage(doctor, reply->authority);
+	} else if (authority->n_not_permitted > 0) {
+		check_coverage(doctor, authority);
 	}
-	pxe__admin_reply__free_unpacked(reply, NULL);
 }

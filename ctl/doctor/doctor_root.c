@@ -39,5 +39,4 @@ void doctor_root(struct doctor *doctor)
 			break;
 		check_profile(doctor, &lists, list->profiles[i]);
 	}
-	image_lists_fini(&lists);
 }

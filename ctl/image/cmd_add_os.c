@@ -210,7 +210,6 @@ static int cmd_profile_add_os(struct ctl *ctl, const struct invocation *in)
 	pxe__profile__free_unpacked(add.profile, NULL);
 	free(add.answers);
 	medium_fini(&add.image.medium);
-	image_lists_fini(&add.lists);
 	recipe_set_fini(&add.recipes);
 	return result;
 }

@@ -67,7 +67,6 @@ static int cmd_image_tag(struct ctl *ctl, const struct invocation *in)
 		result = objects_print_done(ctl, "image", name, what, done.revision, done.detail);
 		image_needs_warn(ctl, name);
 	}
-	image_lists_fini(&lists);
 	return result;
 }
 
@@ -140,7 +139,6 @@ static int cmd_image_diff(struct ctl *ctl, const struct invocation *in)
 	}
 	image_files_fini(&before.files);
 	image_files_fini(&after.files);
-	image_lists_fini(&lists);
 	return result;
 }
 
@@ -277,7 +275,6 @@ static int cmd_image_gc(struct ctl *ctl, const struct invocation *in)
 		result = collect(ctl, &gc, command_flag(in, "dry-run"));
 	}
 	free(gc.versions);
-	image_lists_fini(&gc.lists);
 	return result;
 }
 
@@ -314,7 +311,6 @@ static int remove_version(struct ctl *ctl, const char *text, bool force)
 		result = objects_delete(
 			ctl, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, "image version", name, force);
 	}
-	image_lists_fini(&lists);
 	return result;
 }
 
@@ -418,10 +414,8 @@ static int cmd_image_verify(struct ctl *ctl, const struct invocation *in)
 
 	if (result == CTL_OK && image[0] != '\0' && image_lists_image(&lists, image) == NULL)
 		result = ctl_fail(ctl, CTL_NOT_FOUND, "there is no image '%s'", image);
-	if (result != CTL_OK) {
-		image_lists_fini(&lists);
+	if (result != CTL_OK)
 		return result;
-	}
 	verify.table = table_new(verify_columns, ARRAY_COUNT(verify_columns));
 	for (size_t i = 0; i < lists.members->n_members; i++) {
 		const Pxe__Member *member = lists.members->members[i];
@@ -430,7 +424,6 @@ static int cmd_image_verify(struct ctl *ctl, const struct invocation *in)
 			verify_node(ctl, &verify, member->name, image);
 	}
 	show_table(ctl, verify.table);
-	image_lists_fini(&lists);
 	return verify.bad ? CTL_NO : CTL_OK;
 }
 

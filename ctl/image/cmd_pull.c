@@ -157,7 +157,6 @@ static int cmd_image_pull(struct ctl *ctl, const struct invocation *in)
 	}
 	for (size_t i = 0; i < IMAGE_CREW_MAX; i++)
 		image_fetch_close(&pull.fetch[i]);
-	image_lists_fini(&lists);
 	return result;
 }
 

@@ -146,7 +146,7 @@ static void check_image(struct needs *needs, const char *image)
 	check_cluster(needs);
 }
 
-/* Of the images whose names begin with `prefix`. Call image_lists_fini() in any case. */
+/* Of the images whose names begin with `prefix`. */
 static bool needs_load(struct needs *needs, const char *prefix)
 {
 	return client_objects(needs->ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", &needs->profiles) ==
@@ -163,7 +163,6 @@ void image_needs_check(struct ctl *ctl, image_needs_report *report, void *ctx)
 	if (needs_load(&needs, ""))
 		for (size_t i = 0; i < needs.lists.images->n_images; i++)
 			check_image(&needs, needs.lists.images->images[i]->name);
-	image_lists_fini(&needs.lists);
 }
 
 static void print_warning(void *ctx, const char *user, const char *text)
@@ -189,5 +188,4 @@ void image_needs_warn(struct ctl *ctl, const char *image)
 			"version: pxectl image tag %s@prev\n",
 			image);
 	}
-	image_lists_fini(&needs.lists);
 }

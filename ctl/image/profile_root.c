@@ -135,7 +135,6 @@ static int find_facts(struct ctl *ctl, const char *image, struct root_facts *ret
 	}
 	if (result == CTL_OK)
 		result = root_facts_fetch(ctl, &lists, version, ret_facts);
-	image_lists_fini(&lists);
 	return result;
 }
 

@@ -6,9 +6,8 @@
 
 #define AUTHORITY_NAMES_BYTES 300
 
-/* A reply with the authority, to be freed with pxe__admin_reply__free_unpacked(). NULL, without a
- * message, if there is no authority or no answer. */
-Pxe__AdminReply *authority_ask(struct ctl *ctl);
+/* Owned by the client. NULL, without a message, if there is no authority or no reply. */
+const Pxe__Authority *authority_ask(struct ctl *ctl);
 /* The names that it cannot certify, separated by commas and cut to fit. Returns ret_text. */
 char *authority_not_permitted(
 	const Pxe__Authority *authority, char ret_text[AUTHORITY_NAMES_BYTES]);

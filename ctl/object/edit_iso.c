@@ -98,7 +98,6 @@ static int resolve(struct ctl *ctl, const struct invocation *in, Pxe__Profile *p
 	if (result == CTL_OK && begins_with_image(profile, &ref, &lists) &&
 		!edit_iso_split(profile))
 		result = choose_image(ctl, in, &ref, &lists, profile);
-	image_lists_fini(&lists);
 	return result;
 }
 

@@ -49,11 +49,11 @@ int image_lists_load(struct ctl *ctl, struct image_lists *ret_lists)
 	int result;
 
 	memset(ret_lists, 0, sizeof *ret_lists);
-	result = client_list(ctl, KIND(IMAGE), "", &ret_lists->images);
+	result = client_objects(ctl, KIND(IMAGE), "", &ret_lists->images);
 	if (result == CTL_OK)
-		result = client_list(ctl, KIND(IMAGE_VERSION), "", &ret_lists->versions);
+		result = client_objects(ctl, KIND(IMAGE_VERSION), "", &ret_lists->versions);
 	if (result == CTL_OK)
-		result = client_list(ctl, KIND(MEMBER), "", &ret_lists->members);
+		result = client_objects(ctl, KIND(MEMBER), "", &ret_lists->members);
 	return result;
 }
 
@@ -64,18 +64,10 @@ int image_lists_load_one(struct ctl *ctl, const char *name, struct image_lists *
 
 	memset(ret_lists, 0, sizeof *ret_lists);
 	snprintf(pattern, sizeof pattern, "%s*", name);
-	result = client_list(ctl, KIND(IMAGE), pattern, &ret_lists->images);
+	result = client_objects(ctl, KIND(IMAGE), pattern, &ret_lists->images);
 	if (result == CTL_OK)
-		result = client_list(ctl, KIND(IMAGE_VERSION), pattern, &ret_lists->versions);
+		result = client_objects(ctl, KIND(IMAGE_VERSION), pattern, &ret_lists->versions);
 	return result;
-}
-
-void image_lists_fini(struct image_lists *lists)
-{
-	pxe__object_list__free_unpacked(lists->images, NULL);
-	pxe__object_list__free_unpacked(lists->versions, NULL);
-	pxe__object_list__free_unpacked(lists->members, NULL);
-	memset(lists, 0, sizeof *lists);
 }
 
 const Pxe__Image *image_lists_image(const struct image_lists *lists, const char *name)

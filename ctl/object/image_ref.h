@@ -19,13 +19,13 @@ int image_ref_parse(
 
 /* The images and versions that the cluster holds, as listed. */
 struct image_lists {
-	Pxe__ObjectList *images, *versions, *members;
+	const Pxe__ObjectList *images, *versions, *members;
 };
-/* An exit code, told unless CTL_OK. Freed by image_lists_fini() in every case. */
+/* The client owns the lists. Returns an exit code, and prints the error. */
 int image_lists_load(struct ctl *ctl, struct image_lists *ret_lists);
 /* Without members, and of images whose names begin so; that there is none is no error. */
 int image_lists_load_one(struct ctl *ctl, const char *name, struct image_lists *ret_lists);
-void image_lists_fini(struct image_lists *lists);
+
 const Pxe__Image *image_lists_image(const struct image_lists *lists, const char *name);
 /* "current", "previous", "staged", "replaced" (it stays for a while, for machines that boot it) or
  * "" of a version. */

@@ -99,7 +99,6 @@ static void note_image(struct ctl *ctl, const struct invocation *in, const Pxe__
 				ref.name, ref.name);
 		}
 	}
-	image_lists_fini(&lists);
 }
 
 /* ---- variables */

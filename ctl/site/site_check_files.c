@@ -124,5 +124,4 @@ void site_check_files(struct ctl *ctl, struct site *site)
 		if (files.profile->kind == KIND(PROFILE) && !files.profile->broken)
 			check_profile(&files);
 	}
-	image_lists_fini(&files.lists);
 }

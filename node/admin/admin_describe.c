@@ -5,7 +5,6 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/kind.h"
-#include "store/model/levels.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -27,14 +26,9 @@ static const char *done_by_mode(Pxe__MemberMode mode)
 const ProtobufCMessage *admin_object_named(
 	const struct model *model, Pxe__ObjectKind kind, const char *name)
 {
-	switch ((int)kind) {
-	case KIND(SUBNET): return (const void *)model_subnet(model, name);
-	case KIND(POOL): return (const void *)model_pool(model, name);
-	case KIND(HOST): return (const void *)model_host(model, name);
-	case KIND(PROFILE): return (const void *)model_profile(model, name);
-	case KIND(GROUP): return (const void *)model_group(model, name);
-	default: return NULL;
-	}
+	const struct kind *row = kind_of(kind);
+
+	return row != NULL && row->columns != NULL ? model_object(model, kind, name) : NULL;
 }
 
 const ProtobufCMessage *admin_object_before(const struct model *model, const Pxe__Put *put)

@@ -278,14 +278,19 @@ void admin_audit(const struct admin *admin, const struct admin_client *client, c
 void admin_on_rename(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request);
 
-/* admin_change.c */
+/* admin_propose.c */
 /* Propose what a node makes for an operator; the answer is a ChangeDone. `what` is done by it. */
 void admin_propose(struct admin *admin, const struct admin_client *client,
 	const Pxe__Command *command, const ProtobufCBinaryData *request_id, const char *what);
-Pxe__AdminStatus admin_status_of_verdict(Pxe__Verdict verdict);
+/* The same for a pending request, which it takes over. The command is not modified. */
+void admin_propose_pending(struct admin *admin, struct admin_pending *pending,
+	const Pxe__Command *command, const ProtobufCBinaryData *request_id);
 /* Was it decided before? Then the client gets its outcome. */
 bool admin_answer_known(
 	struct admin *admin, const struct admin_client *client, const uint8_t request_id[16]);
+
+/* admin_outcome.c */
+Pxe__AdminStatus admin_status_of_verdict(Pxe__Verdict verdict);
 /* To who asked for a change that could not be proposed, or whose outcome is not known. */
 void admin_reply_unproposed(
 	struct admin *admin, const struct admin_client *client, enum replica_outcome outcome);
@@ -294,6 +299,8 @@ const char *admin_verdict_words(Pxe__Verdict verdict);
 /* "from pxe1" (the unix socket), "from pxe2" (its pxectl came here), "by alice". */
 const char *admin_asker(const struct admin *admin, const struct admin_client *client,
 	char *ret_text, size_t text_bytes);
+
+/* admin_change.c */
 /* What an operator may not do: NULL, or why. command may be NULL. if_revision guards the
  * set that it belongs to; 0: none. */
 const char *admin_refuse_change(
@@ -325,9 +332,6 @@ void admin_reply_no_quorum(struct admin *admin, const struct admin_client *clien
 /* admin_list.c */
 /* What admin_on_list() answers where the node's copy will do. */
 void admin_give_list(
-	struct admin *admin, const struct admin_client *client, const Pxe__ListQuery *query);
-/* admin_newest.c: the same, when this node's copy is the newest. */
-void admin_give_newest(
 	struct admin *admin, const struct admin_client *client, const Pxe__ListQuery *query);
 /* admin_long.c: answered by `maker` when it is its turn. query may be NULL. */
 void admin_long_ask(struct admin *admin, const struct admin_client *client,

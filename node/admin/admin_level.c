@@ -5,6 +5,7 @@
 
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/rule/kind.h"
 #include "proto/rule/rule.h"
 
 #include <stdio.h>
@@ -146,16 +147,8 @@ static bool uses_newer_text(
 	struct rule rule = {.on_flaw = ignore, .level = level};
 	const Pxe__Put *put = command->op_case == PXE__COMMAND__OP_PUT ? command->put : NULL;
 
-	if (put != NULL && put->object_case == PXE__PUT__OBJECT_PROFILE)
-		rule_profile(&rule, put->profile);
-	else if (put != NULL && put->object_case == PXE__PUT__OBJECT_SUBNET)
-		rule_subnet(&rule, put->subnet);
-	else if (put != NULL && put->object_case == PXE__PUT__OBJECT_GROUP)
-		rule_group(&rule, put->group);
-	else if (put != NULL && put->object_case == PXE__PUT__OBJECT_HOST)
-		rule_host(&rule, put->host);
-	else if (put != NULL && put->object_case == PXE__PUT__OBJECT_SETTINGS)
-		rule_settings(&rule, put->settings);
+	if (put != NULL && kind_of_put(put) != NULL)
+		kind_check(&rule, kind_put_object(put));
 	ret_flaw->level = rule.newer_level;
 	snprintf(ret_flaw->what, sizeof ret_flaw->what, "%s", rule.newer);
 	return rule.newer_level != 0;

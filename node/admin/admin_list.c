@@ -396,17 +396,6 @@ void admin_give_list(
 	list_fini(&list);
 }
 
-void admin_on_list(
-	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
-{
-	const Pxe__ListQuery *query = request->list;
-
-	if (query->consistent)
-		admin_give_newest(admin, client, query);
-	else
-		admin_give_list(admin, client, query);
-}
-
 void admin_on_info(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {

@@ -8,7 +8,7 @@ static bool has_quorum(const struct replica_view *view)
 	return view->has_quorum && !view->left_behind;
 }
 
-void admin_give_newest(
+static void give_newest(
 	struct admin *admin, const struct admin_client *client, const Pxe__ListQuery *query)
 {
 	struct admin_pending *pending;
@@ -103,4 +103,13 @@ void admin_on_word(struct admin *admin)
 {
 	if (!uv_is_active((const uv_handle_t *)&admin->newest))
 		answer_next(admin);
+}
+
+void admin_on_list(
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
+{
+	if (request->list->consistent)
+		give_newest(admin, client, request->list);
+	else
+		admin_give_list(admin, client, request->list);
 }

@@ -1,6 +1,7 @@
 #include "node/admin/admin_right.h"
 
 #include "node/admin/admin_requests.h"
+#include "proto/rule/kind.h"
 
 #include <stdio.h>
 
@@ -58,34 +59,6 @@ static const enum admin_right ops[] = {
 	[PXE__COMMAND__OP_API_KEY_END] = ADMIN,
 };
 
-static const enum admin_right objects[] = {
-	[PXE__PUT__OBJECT_SUBNET] = OPERATOR,
-	[PXE__PUT__OBJECT_POOL] = OPERATOR,
-	[PXE__PUT__OBJECT_HOST] = OPERATOR,
-	[PXE__PUT__OBJECT_PROFILE] = OPERATOR,
-	[PXE__PUT__OBJECT_GROUP] = OPERATOR,
-	[PXE__PUT__OBJECT_SETTINGS] = ADMIN,
-	[PXE__PUT__OBJECT_OPERATOR_KEY] = ADMIN,
-	[PXE__PUT__OBJECT_TOKEN] = ADMIN,
-};
-
-static const enum admin_right kinds[] = {
-	[PXE__OBJECT_KIND__OBJECT_SUBNET] = OPERATOR,
-	[PXE__OBJECT_KIND__OBJECT_POOL] = OPERATOR,
-	[PXE__OBJECT_KIND__OBJECT_HOST] = OPERATOR,
-	[PXE__OBJECT_KIND__OBJECT_PROFILE] = OPERATOR,
-	[PXE__OBJECT_KIND__OBJECT_IMAGE] = OPERATOR,
-	[PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION] = OPERATOR,
-	[PXE__OBJECT_KIND__OBJECT_GROUP] = OPERATOR,
-	[PXE__OBJECT_KIND__OBJECT_MACHINE] = OPERATOR,
-	[PXE__OBJECT_KIND__OBJECT_LEASE] = OPERATOR,
-	[PXE__OBJECT_KIND__OBJECT_ONCE] = OPERATOR,
-	[PXE__OBJECT_KIND__OBJECT_SETTINGS] = ADMIN,
-	[PXE__OBJECT_KIND__OBJECT_MEMBER] = ADMIN,
-	[PXE__OBJECT_KIND__OBJECT_OPERATOR] = ADMIN,
-	[PXE__OBJECT_KIND__OBJECT_TOKEN] = ADMIN,
-};
-
 #define LOOK_UP(table, index)                                                                      \
 	((size_t)(index) < sizeof(table) / sizeof(table)[0] ? (table)[index] : ADMIN_RIGHT_NONE)
 
@@ -99,14 +72,13 @@ enum admin_right admin_right_of_op(Pxe__Command__OpCase op)
 	return LOOK_UP(ops, op);
 }
 
-enum admin_right admin_right_of_object(Pxe__Put__ObjectCase object)
-{
-	return LOOK_UP(objects, object);
-}
-
 enum admin_right admin_right_of_kind(Pxe__ObjectKind kind)
 {
-	return LOOK_UP(kinds, kind);
+	const struct kind *row = kind_of(kind);
+
+	if (row == NULL)
+		return ADMIN_RIGHT_NONE;
+	return row->role == PXE__KEY_ROLE__KEY_OPERATOR ? OPERATOR : ADMIN;
 }
 
 /* ---- a request with all that it holds */
@@ -115,8 +87,10 @@ static enum admin_right of_command(const Pxe__Command *command)
 {
 	if (command == NULL)
 		return OPERATOR;
-	if (command->op_case == PXE__COMMAND__OP_PUT)
-		return admin_right_of_object(command->put->object_case);
+	if (command->op_case == PXE__COMMAND__OP_PUT) {
+		const struct kind *kind = kind_of_put(command->put);
+		return kind != NULL ? admin_right_of_kind(kind->id) : ADMIN_RIGHT_NONE;
+	}
 	if (command->op_case == PXE__COMMAND__OP_REMOVE)
 		return admin_right_of_kind(command->remove->kind);
 	return admin_right_of_op(command->op_case);

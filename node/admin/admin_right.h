@@ -21,8 +21,7 @@ enum admin_right {
  * that holds changes: at least. */
 enum admin_right admin_right_of_body(Pxe__AdminRequest__BodyCase body);
 enum admin_right admin_right_of_op(Pxe__Command__OpCase op);
-enum admin_right admin_right_of_object(Pxe__Put__ObjectCase object);
-/* What removing an object of this kind needs. */
+/* What changing or removing an object of this kind needs (proto/rule/kind.h). */
 enum admin_right admin_right_of_kind(Pxe__ObjectKind kind);
 
 /* What the request needs with all that it holds; never NONE or NODES. */

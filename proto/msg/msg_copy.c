@@ -2,12 +2,18 @@
 
 #include "proto/base/mem.h"
 
-void *msg_copy(const ProtobufCMessage *message)
+ProtobufCBinaryData msg_pack(const ProtobufCMessage *message)
 {
 	uint8_t *data = mem_alloc(protobuf_c_message_get_packed_size(message));
-	size_t bytes = protobuf_c_message_pack(message, data);
-	void *copy = mem_check(protobuf_c_message_unpack(message->descriptor, NULL, bytes, data));
 
-	free(data);
-	return copy;
+	return (ProtobufCBinaryData){protobuf_c_message_pack(message, data), data};
+}
+
+void *msg_copy(const ProtobufCMessage *message)
+{
+	ProtobufCBinaryData packed = msg_pack(message);
+	void *copy = protobuf_c_message_unpack(message->descriptor, NULL, packed.len, packed.data);
+
+	free(packed.data);
+	return mem_check(copy);
 }

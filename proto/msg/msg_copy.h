@@ -7,4 +7,7 @@
 /* Never NULL. Free it as an unpacked message of its type. */
 __attribute__((warn_unused_result)) void *msg_copy(const ProtobufCMessage *message);
 
+/* The encoded message; the caller frees `data`. */
+ProtobufCBinaryData msg_pack(const ProtobufCMessage *message);
+
 #endif

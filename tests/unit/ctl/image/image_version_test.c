@@ -79,21 +79,21 @@ static void set_digest(ProtobufCBinaryData *field, uint8_t digest)
 
 static struct image_lists lists_of(void)
 {
-	struct image_lists lists = {edit_new(&pxe__object_list__descriptor),
-		edit_new(&pxe__object_list__descriptor), edit_new(&pxe__object_list__descriptor)};
+	Pxe__ObjectList *images = edit_new(&pxe__object_list__descriptor);
+	Pxe__ObjectList *versions = edit_new(&pxe__object_list__descriptor);
 	Pxe__Image *image = edit_new(&pxe__image__descriptor);
 
 	edit_set_text(&image->name, "os");
 	set_digest(&image->current_digest, 0x33);
 	set_digest(&image->previous_digest, 0x22);
-	edit_append_message(&lists.images->images, &lists.images->n_images, image);
+	edit_append_message(&images->images, &images->n_images, image);
 	for (uint8_t digest = 0x11; digest <= 0x33; digest = (uint8_t)(digest + 0x11)) {
-		edit_append_message(&lists.versions->image_versions,
-			&lists.versions->n_image_versions, version_of("os", digest));
+		edit_append_message(&versions->image_versions, &versions->n_image_versions,
+			version_of("os", digest));
 	}
-	edit_append_message(&lists.versions->image_versions, &lists.versions->n_image_versions,
-		version_of("other", 0x11));
-	return lists;
+	edit_append_message(
+		&versions->image_versions, &versions->n_image_versions, version_of("other", 0x11));
+	return (struct image_lists){images, versions, edit_new(&pxe__object_list__descriptor)};
 }
 
 static uint8_t found(const struct image_lists *lists, const char *text, char error[400])
@@ -104,6 +104,13 @@ static uint8_t found(const struct image_lists *lists, const char *text, char err
 	assert_int_equal(image_ref_parse(text, &ref, error, 400), 0);
 	version = image_lists_find(lists, &ref, error, 400);
 	return version == NULL ? 0 : version->digest.data[0];
+}
+
+static void lists_free(const struct image_lists *lists)
+{
+	pxe__object_list__free_unpacked((void *)(uintptr_t)lists->images, NULL);
+	pxe__object_list__free_unpacked((void *)(uintptr_t)lists->versions, NULL);
+	pxe__object_list__free_unpacked((void *)(uintptr_t)lists->members, NULL);
 }
 
 static void test_a_reference_finds_its_version(void **state)
@@ -129,7 +136,7 @@ static void test_a_reference_finds_its_version(void **state)
 	lists.images->images[0]->previous_digest.len = 0;
 	assert_int_equal(found(&lists, "os@prev", error), 0);
 	assert_non_null(strstr(error, "no previous version"));
-	image_lists_fini(&lists);
+	lists_free(&lists);
 }
 
 /* It may be the root of a machine that runs, whether the image was changed since or not. */
@@ -141,7 +148,7 @@ static void test_a_version_stays_for_a_week_after_it_was_read(void **state)
 			  *current = lists.versions->image_versions[2];
 
 	(void)state;
-	lists.members->now_ms = 100 * day_ms;
+	((Pxe__ObjectList *)(uintptr_t)lists.members)->now_ms = 100 * day_ms;
 	assert_int_equal(image_lists_until_ms(&lists, old), 0);
 	old->read_ms = current->read_ms = 94 * day_ms;
 	assert_int_equal(image_lists_until_ms(&lists, old), 101 * day_ms);
@@ -150,7 +157,7 @@ static void test_a_version_stays_for_a_week_after_it_was_read(void **state)
 	assert_int_equal(image_lists_until_ms(&lists, old), 0);
 	old->until_ms = 102 * day_ms;
 	assert_int_equal(image_lists_until_ms(&lists, old), 102 * day_ms);
-	image_lists_fini(&lists);
+	lists_free(&lists);
 }
 
 /* ---- differences */

@@ -1,6 +1,8 @@
 /* Who may ask what. */
 #include "node/admin/admin_right.h"
 
+#include "proto/rule/kind.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -42,7 +44,10 @@ static enum admin_right of_op(int id)
 
 static enum admin_right of_object(int id)
 {
-	return admin_right_of_object((Pxe__Put__ObjectCase)id);
+	const Pxe__Put put = {.object_case = (Pxe__Put__ObjectCase)id};
+	const struct kind *kind = kind_of_put(&put);
+
+	return kind != NULL ? admin_right_of_kind(kind->id) : ADMIN_RIGHT_NONE;
 }
 
 static void test_every_request_command_and_object_has_a_right(void **state)
@@ -57,7 +62,7 @@ static void test_every_request_command_and_object_has_a_right(void **state)
 		Pxe__ObjectKind kind = (Pxe__ObjectKind)kinds->values[i].value;
 		if (kind != PXE__OBJECT_KIND__OBJECT_NONE &&
 			admin_right_of_kind(kind) == ADMIN_RIGHT_NONE)
-			fail_msg("%s has no row in admin_right.c", kinds->values[i].name);
+			fail_msg("%s has no row in kind.c", kinds->values[i].name);
 	}
 }
 

@@ -1,0 +1,77 @@
+/* The outcome of a proposal as a status and a message, and the name of its requester. */
+#include "node/admin/admin_impl.h"
+
+#include <stdio.h>
+#include <string.h>
+
+Pxe__AdminStatus admin_status_of_verdict(Pxe__Verdict verdict)
+{
+	switch (verdict) {
+	case PXE__VERDICT__VERDICT_OK:
+	case PXE__VERDICT__VERDICT_DUPLICATE: return PXE__ADMIN_STATUS__ADMIN_OK;
+	case PXE__VERDICT__VERDICT_NO_SUBNET:
+	case PXE__VERDICT__VERDICT_NOT_FOUND: return PXE__ADMIN_STATUS__ADMIN_NOT_FOUND;
+	case PXE__VERDICT__VERDICT_POOL_FULL:
+	case PXE__VERDICT__VERDICT_IN_USE:
+	case PXE__VERDICT__VERDICT_NOT_AVAILABLE:
+	case PXE__VERDICT__VERDICT_EXISTS:
+	case PXE__VERDICT__VERDICT_RESERVE:
+	case PXE__VERDICT__VERDICT_STALE:
+	case PXE__VERDICT__VERDICT_CONFLICT: return PXE__ADMIN_STATUS__ADMIN_CONFLICT;
+	case PXE__VERDICT__VERDICT_INVALID: return PXE__ADMIN_STATUS__ADMIN_INVALID;
+	case PXE__VERDICT__VERDICT_EXPIRED:
+	case PXE__VERDICT__VERDICT_DENIED: return PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED;
+	case PXE__VERDICT__VERDICT_IGNORED:
+	case PXE__VERDICT__VERDICT_UNSUPPORTED:
+	case PXE__VERDICT__VERDICT_LIMIT:
+	case _PXE__VERDICT_IS_INT_SIZE: break;
+	}
+	return PXE__ADMIN_STATUS__ADMIN_REFUSED;
+}
+
+const char *admin_verdict_words(Pxe__Verdict verdict)
+{
+	const ProtobufCEnumValue *value =
+		protobuf_c_enum_descriptor_get_value(&pxe__verdict__descriptor, (int)verdict);
+
+	return value == NULL ? "refused by the cluster" : value->name;
+}
+
+void admin_reply_unproposed(
+	struct admin *admin, const struct admin_client *client, enum replica_outcome outcome)
+{
+	if (outcome == REPLICA_NO_QUORUM) {
+		admin_reply_no_quorum(admin, client);
+	} else if (outcome == REPLICA_NO_SPACE) {
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+			"no space: the disks of a majority are nearly full, nothing was done; free "
+			"space there ('pxectl status' names them; removing is still possible), "
+			"then run it again");
+	} else if (outcome == REPLICA_BUSY) {
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+			"this node is busy with other changes, nothing was done; "
+			"run it again in a moment");
+	} else {
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
+			"a majority did not respond within %d s, so the change may or may not have been applied.\n"
+			"  It is safe to run it again: a change is never applied twice",
+			ADMIN_PROPOSE_MS / 1000);
+	}
+}
+
+const char *admin_asker(const struct admin *admin, const struct admin_client *client,
+	char *ret_text, size_t text_bytes)
+{
+	const Pxe__Member *self = model_member(admin_model(admin), admin->config.self);
+	const char *colon = strchr(client->user, ':');
+
+	if (strncmp(client->user, "operator:", 9) == 0) {
+		snprintf(ret_text, text_bytes, "by %s", colon + 1);
+	} else {
+		snprintf(ret_text, text_bytes, "from %s",
+			colon != NULL  ? colon + 1
+			: self != NULL ? self->name
+				       : "this node");
+	}
+	return ret_text;
+}
