@@ -127,23 +127,4 @@ int client_send(struct ctl *ctl, const ProtobufCMessage *body, uint64_t *ret_seq
 /* The next reply, which the caller frees; NULL after the timeout. */
 int client_take(struct ctl *ctl, unsigned timeout_ms, Pxe__AdminReply **ret_reply);
 
-/* ---- deprecated: the caller builds the whole request and frees the reply */
-
-int client_ask(struct ctl *ctl, Pxe__AdminRequest *request, const struct client_call *call);
-int client_try_ask(struct ctl *ctl, Pxe__AdminRequest *request, const struct client_call *call,
-	char *ret_text, size_t text_bytes);
-int client_get(struct ctl *ctl, Pxe__AdminRequest *request, Pxe__AdminReply **ret_reply);
-int client_get_late(
-	struct ctl *ctl, Pxe__AdminRequest *request, unsigned wait_ms, Pxe__AdminReply **ret_reply);
-int client_try(struct ctl *ctl, Pxe__AdminRequest *request, Pxe__AdminReply **ret_reply,
-	char *ret_text, size_t text_bytes);
-int client_list(
-	struct ctl *ctl, Pxe__ObjectKind kind, const char *name, Pxe__ObjectList **ret_list);
-int client_try_list(struct ctl *ctl, Pxe__ObjectKind kind, const char *name,
-	Pxe__ObjectList **ret_list, char *ret_text, size_t text_bytes);
-int client_list_brief(
-	struct ctl *ctl, Pxe__ObjectKind kind, const char *name, Pxe__ObjectList **ret_list);
-int client_list_read(struct ctl *ctl, const char *name, Pxe__ObjectList **ret_list);
-int client_post(struct ctl *ctl, Pxe__AdminRequest *request);
-
 #endif
