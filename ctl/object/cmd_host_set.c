@@ -54,8 +54,8 @@ static int check_options(const struct set *set)
 		if (value != NULL && !edit_is_none(value) &&
 			!(strcmp(own[i], "ip") == 0 && has_auto_ip(set->in))) {
 			return ctl_fail(set->ctl, CTL_USAGE,
-				"--%s belongs to one machine, but %zu hosts are selected: set it for "
-				"each host on its own",
+				"--%s belongs to one machine, but %zu hosts are selected: set it "
+				"for each host separately",
 				own[i], set->names.count);
 		}
 	}
@@ -110,7 +110,8 @@ static int edit_hosts(struct set *set)
 		bytes += result == CTL_OK ? pxe__command__get_packed_size(set->commands[i]) : 0;
 		if (i == SET_HOSTS_MAX || bytes > SET_BYTES_MAX) {
 			result = ctl_fail(set->ctl, CTL_USAGE,
-				"%zu hosts are too many for one change: select at most %zu at a time",
+				"%zu hosts are too many for one change: select at most %zu at a "
+				"time",
 				set->names.count, i);
 		}
 	}

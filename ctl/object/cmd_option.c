@@ -123,7 +123,7 @@ static int cmd_option_list(struct ctl *ctl, const struct invocation *in)
 	else
 		table_free(rows.table);
 	return rows.count > 0 ? CTL_OK
-			      : ctl_fail(ctl, CTL_NOT_FOUND, "no %s is called '%s'",
+			      : ctl_fail(ctl, CTL_NOT_FOUND, "there is no %s '%s'",
 					archs ? "architecture" : "option", rows.pattern);
 }
 

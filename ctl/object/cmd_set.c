@@ -154,8 +154,8 @@ static void note_server(struct ctl *ctl, const Pxe__Settings *settings)
 	}
 	if (!is_node) {
 		ctl_note(ctl,
-			"note: no node has the address %s: machines that renew by unicast find "
-			"nobody there, and renew later by broadcast",
+			"note: no node has the address %s: machines that renew by unicast get no "
+			"reply, and renew later by broadcast",
 			show_ip(&settings->server_ip, ip));
 	}
 }
@@ -194,8 +194,8 @@ static void note_subnets(struct ctl *ctl, const uint32_t *ips, size_t count)
 		if (!is_in_subnet(list, ips[i])) {
 			ctl_note(ctl,
 				"note: service address %s is in no subnet: machines reach it only "
-				"if their router knows the way; else choose one of the nodes' "
-				"segment",
+				"if their router has a route to it; otherwise choose an address "
+				"on the nodes' segment",
 				text_ip4_format(ips[i], ip));
 		}
 	}
@@ -231,9 +231,9 @@ static void note_identifier(struct ctl *ctl, uint32_t was, uint32_t now)
 	if (was == now || was == 0 || now == 0)
 		return;
 	ctl_note(ctl,
-		"note: the DHCP server identifier is %s now, it was %s. Machines keep their "
-		"addresses: one that finds nobody at %s any more renews by broadcast, before "
-		"its lease ends",
+		"note: the DHCP server identifier is now %s instead of %s. Machines keep their "
+		"addresses: if %s no longer responds, they renew by broadcast before their lease "
+		"ends",
 		text_ip4_format(now, after), text_ip4_format(was, before), before);
 }
 
@@ -272,7 +272,7 @@ static int try_once(struct ctl *ctl, const struct invocation *in, FILE *changes,
 	if (result != CTL_OK)
 		return result;
 	if (list->settings == NULL)
-		return ctl_fail(ctl, CTL_REFUSED, "the node does not hold the settings yet");
+		return ctl_fail(ctl, CTL_REFUSED, "the node has not received the settings yet");
 	*tried = list->revision;
 	return change_and_put(ctl, in, list, changes, ret_done, ret_text);
 }

@@ -26,7 +26,7 @@ static void doubt_lease(const ProtobufCMessage *object, doubt_tell *tell, void *
 		if (lease_s == NULL || *lease_s == 0 || *lease_s >= DOUBT_LEASE_S)
 			continue;
 		snprintf(text, sizeof text,
-			"a lease of %s ends before many machines have asked to renew it; write %us "
+			"a lease of %s expires before many machines try to renew it; write %us "
 			"or more, such as 1h",
 			text_duration_format((uint64_t)*lease_s * 1000, time), DOUBT_LEASE_S);
 		tell(ctx, fields[i], 0, text);
@@ -53,11 +53,11 @@ static void doubt_match(const Pxe__Match *match, doubt_tell *tell, void *ctx)
 			continue;
 		begin[0] = '\0';
 		if (letters < DOUBT_MAC_LETTERS || mac[DOUBT_MAC_LETTERS - 1] == ':') {
-			snprintf(begin, sizeof begin, ", or %.60s%s for those that begin so", mac,
+			snprintf(begin, sizeof begin, ", or %.60s%s to match a prefix", mac,
 				letters % DOUBT_MAC_LETTERS == 2 ? ":*" : "*");
 		}
 		snprintf(text, sizeof text,
-			"no machine has the hardware address '%.60s': write all of it, such as "
+			"'%.60s' cannot match any MAC address: write a complete one, such as "
 			"52:54:00:aa:00:01%s",
 			mac, begin);
 		tell(ctx, "match.mac", i, text);
@@ -74,7 +74,7 @@ bool doubt_is_iso(const char *path)
 bool doubt_kernel_is_iso(const Pxe__Profile *profile, char ret_text[DOUBT_BYTES])
 {
 	snprintf(ret_text, DOUBT_BYTES,
-		"%.80s is an ISO, not a kernel. To boot it as it is, write --iso %.64s/%.80s "
+		"%.80s is an ISO, not a kernel. To boot it directly, write --iso %.64s/%.80s "
 		"instead (in a site file: iso); to install a system from it, see pxectl profile "
 		"add-os",
 		profile->kernel, profile->image[0] != '\0' ? profile->image : "IMAGE",
@@ -102,7 +102,7 @@ static void doubt_gateways(const Pxe__Subnet *subnet, doubt_tell *tell, void *ct
 			continue;
 		snprintf(text, sizeof text,
 			"gateway %s is outside %s: it must be on the same link, and some clients "
-			"ignore it; correct it unless that is meant",
+			"ignore it; correct it unless this is intended",
 			text_ip4_format(ip, address),
 			text_cidr4_format(network, subnet->prefix_len, cidr));
 		tell(ctx, i == 0 ? "gateway_ip" : "more_gateway_ip", i == 0 ? 0 : i - 1, text);
@@ -192,7 +192,8 @@ static void doubt_initrd(const Pxe__Profile *profile, size_t index,
 		doubt_file(whole, version, "initrd", index, tell, ctx);
 		if (strchr(whole, '=') != NULL)
 			tell(ctx, "initrd", index,
-				"in PATH=NAME, the name may have only letters, digits and . _ + - /");
+				"in PATH=NAME, the name may have only letters, digits and . _ + "
+				"- /");
 		return;
 	}
 	file = doubt_find_file(version, entry.path);
@@ -200,7 +201,8 @@ static void doubt_initrd(const Pxe__Profile *profile, size_t index,
 		doubt_file(entry.path, version, "initrd", index, tell, ctx);
 	if (file != NULL && file->bytes > INITRD_FILE_MAX) {
 		snprintf(text, sizeof text,
-			"%.200s is too large for an initramfs, whose files must be smaller than 4 GiB: "
+			"%.200s is too large for an initramfs, whose files must be smaller than 4 "
+			"GiB: "
 			"machines cannot boot this profile",
 			entry.path);
 		tell(ctx, "initrd", index, text);

@@ -105,7 +105,7 @@ static void add_menu_item(struct value_in *in, struct yaml_node *list, const cha
 
 	if (equals == NULL || equals == typed || equals[1] == '\0') {
 		value_bad(in, add_text(in, NULL, NULL, typed, typed),
-			"write TEXT=PROFILE, perhaps with ,type=NUMBER and ,server=IP");
+			"write TEXT=PROFILE, optionally with ,type=NUMBER and ,server=IP");
 		return;
 	}
 	add_text(

@@ -26,7 +26,7 @@ static int set_menu(struct ctl *ctl, const struct invocation *in, Pxe__Profile *
 
 	if (text != NULL && strcmp(text, "none") != 0) {
 		return ctl_fail(ctl, CTL_USAGE,
-			"--menu '%s': write none to remove the menu; it is made of --menu-item "
+			"--menu '%s': write none to remove the menu; build one with --menu-item "
 			"TEXT=PROFILE ...",
 			text);
 	}
@@ -73,7 +73,8 @@ static int edit_profile(struct ctl *ctl, const struct invocation *in, Pxe__Profi
 	if (result == CTL_OK && !boots_anything(profile)) {
 		return ctl_fail(ctl, CTL_USAGE,
 			"a profile needs something to boot: --image and --kernel, --root IMAGE, "
-			"--iso IMAGE/FILE, --loader ARCH=PATH, --script FILE, --menu-item TEXT=PROFILE, or --local");
+			"--iso IMAGE/FILE, --loader ARCH=PATH, --script FILE, --menu-item "
+			"TEXT=PROFILE, or --local");
 	}
 	return result;
 }
@@ -96,8 +97,8 @@ int edit_object(struct ctl *ctl, const struct invocation *in, ProtobufCMessage *
 	if (result == CTL_OK && of == OF_HOST && host->n_mac == 0 && host->uuid.len == 0 &&
 		host->n_client_id == 0 && host->n_circuit_id == 0) {
 		return ctl_fail(ctl, CTL_USAGE,
-			"a host needs --mac or --uuid, so that it can be known "
-			"(or --client-id, or --circuit)");
+			"a host needs --mac or --uuid, so that its machine can be identified (or "
+			"--client-id, or --circuit)");
 	}
 	return result;
 }

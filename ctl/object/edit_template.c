@@ -10,8 +10,9 @@
 #include <string.h>
 
 static const char foreign_hint[] =
-	"  If the file uses {{ for another template language (Jinja, Go), make {{=<% %>=}} its first "
-	"line, and write our names as <%hostname%>\n";
+	"  If the file uses {{ for another template language (Jinja, Go), make {{=<% %>=}} its "
+	"first "
+	"line, and write pxecluster's variables as <%hostname%>\n";
 
 struct name_check {
 	char unknown[96];
@@ -58,7 +59,7 @@ int edit_template_check(const struct ctl *ctl, const char *source, const char *t
 		return CTL_OK;
 	nearest = nearest_name(check.unknown);
 	return ctl_fail(ctl, CTL_USAGE,
-		"%s:%u:%u: there is no {{%s}}%s%s%s; variables of your own are {{vars.NAME}}",
+		"%s:%u:%u: there is no {{%s}}%s%s%s; write your own variables as {{vars.NAME}}",
 		source, check.place.line, check.place.column, check.unknown,
 		nearest != NULL ? ", did you mean '" : "", nearest != NULL ? nearest : "",
 		nearest != NULL ? "'?" : "");

@@ -20,7 +20,8 @@ int image_ref_parse(
 
 	if (name_bytes == 0 || name_bytes >= sizeof ref.name) {
 		snprintf(ret_error, error_bytes,
-			"'%.80s' names no image: write NAME, NAME@prev or NAME@DIGEST", text);
+			"'%.80s' is not an image reference: write NAME, NAME@prev or NAME@DIGEST",
+			text);
 		return -EINVAL;
 	}
 	memcpy(ref.name, text, name_bytes);
@@ -32,8 +33,8 @@ int image_ref_parse(
 		if (strspn(digits, "0123456789abcdefABCDEF") != count ||
 			count < IMAGE_REF_DIGITS_MIN || count > 64) {
 			snprintf(ret_error, error_bytes,
-				"'%.80s': after '@' comes prev, or %d to 64 hexadecimal digits of "
-				"a version, as image show tells them",
+				"'%.80s': after '@', write prev or %d to 64 hexadecimal digits of "
+				"a version, as image show prints them",
 				text, IMAGE_REF_DIGITS_MIN);
 			return -EINVAL;
 		}

@@ -60,7 +60,7 @@ static void note_lease(struct ctl *ctl, const Pxe__Host *host)
 			    lease->state == PXE__LEASE_STATE__LEASE_GRACE) &&
 			!objects_has_mac(host, &lease->mac)) {
 			ctl_note(ctl,
-				"note: %s is still kept for %s; %s gets it when that ends, "
+				"note: %s is still leased to %s; %s gets it when that lease ends, "
 				"%s at the latest",
 				ip, show_mac(&lease->mac, mac), host->name,
 				show_when(lease->promised_ms, client_list_now_ms(list), when));
@@ -221,8 +221,8 @@ static void note_variables(struct ctl *ctl, const Pxe__Profile *profile)
 	}
 	while ((missing = find_missing(&variables)) != NULL) {
 		ctl_note(ctl,
-			"note: {{vars.%s}} stands in %s, and nothing says it yet: machines "
-			"get an error instead until something does, such as: pxectl "
+			"note: {{vars.%s}} is used in %s, but is not set yet: machines get an "
+			"error until you set it, for example: pxectl "
 			"profile set %s --var %s=VALUE",
 			missing->name, missing->what, profile->name, missing->name);
 		for (size_t i = 0; i < variables.count; i++)
@@ -242,7 +242,8 @@ static void note_iso(
 		return;
 	}
 	ctl_note(ctl,
-		"note: under iPXE the ISO disappears when its kernel starts, so this suits only ISOs "
+		"note: under iPXE the ISO disappears when its kernel starts, so this suits only "
+		"ISOs "
 		"that run from memory (firmware updaters, memory tests, network installers). UEFI "
 		"HTTP Boot loads the whole ISO into memory, where Linux may find it. For a "
 		"distribution's installer or live system, use pxectl profile add-os");
@@ -258,7 +259,8 @@ void object_notes_of_usual_profile(struct ctl *ctl, const struct invocation *in)
 		return;
 	if (list->n_profiles == 1 && list->profiles[0]->ends == PXE__ENDS__ENDS_REPORT) {
 		ctl_note(ctl,
-			"warning: profile %s installs unattended, so it ERASES A DISK at every network "
+			"warning: profile %s installs unattended, so it ERASES A DISK at every "
+			"network "
 			"boot. To install once, use --profile local and: pxectl boot once HOST %s",
 			name, name);
 	}

@@ -149,7 +149,7 @@ static int choose_here(struct ctl *ctl, const Pxe__ObjectList *settings, Pxe__Ho
 			return result;
 	}
 	if (settings->settings == NULL)
-		return ctl_fail(ctl, CTL_REFUSED, "the node does not hold the settings yet");
+		return ctl_fail(ctl, CTL_REFUSED, "the node has not received the settings yet");
 	free_ip = free_ip_open(&from);
 	ip = free_ip_next(free_ip, host);
 	free_ip_close(free_ip);
@@ -324,7 +324,7 @@ int objects_set(struct ctl *ctl, const struct invocation *in)
 
 	if (in->given_count == 0) {
 		return ctl_fail(ctl, CTL_USAGE,
-			"nothing to change is named; see: pxectl %s set --help", kind->noun);
+			"no setting to change was given; see: pxectl %s set --help", kind->noun);
 	}
 	ctl->reads_newest = true;
 	for (unsigned tries = 0; moved && tries < SET_TRIES; tries++)

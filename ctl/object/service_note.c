@@ -50,15 +50,16 @@ void service_note(const struct ctl *ctl, const char *interface, const uint32_t *
 		if (!service_is_near(interface, ips[i])) {
 			ctl_note(ctl,
 				"note: %s is in no network of %s: machines there reach it only if "
-				"their router knows the way; else choose one of that segment",
+				"their router has a route to it; otherwise choose an address on "
+				"that segment",
 				text_ip4_format(ips[i], ip), interface);
 		}
 	}
 	answered = arp_ask(interface, ips, count, ARP_ASK_WAIT_MS, answers);
 	for (int i = 0; i < answered; i++) {
 		ctl_note(ctl,
-			"note: %s is answered by %s now: no node takes it until that machine is "
-			"silent; give it another address, or choose another one",
+			"note: %s is in use by %s: no node takes it while that device responds; "
+			"change the device's address, or choose another service address",
 			text_ip4_format(answers[i].ip, ip), text_mac_format(answers[i].mac, mac));
 	}
 }

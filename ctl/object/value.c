@@ -130,7 +130,7 @@ const char *value_arch_flaw(const char *text, char ret_text[VALUE_TOLD_BYTES])
 		names[count++] = name;
 	nearest = suggest_nearest(text, names, count);
 	snprintf(ret_text, VALUE_TOLD_BYTES,
-		"'%.60s' is no architecture%s%s%s: write bios, uefi-x64, uefi-arm64 ... or the "
+		"'%.60s' is not an architecture%s%s%s: write bios, uefi-x64, uefi-arm64 ... or the "
 		"number of DHCP option 93",
 		text, nearest != NULL ? ", did you mean '" : "", nearest != NULL ? nearest : "",
 		nearest != NULL ? "'?" : "");

@@ -34,11 +34,11 @@ static bool put_own_field(struct value_in *in, const struct yaml_node *value, un
 	if (own == NULL)
 		return false;
 	if (in->edits) {
-		value_bad(in, value, "there is an option of its own for this: --%s", own->option);
+		value_bad(in, value, "this has its own option: --%s", own->option);
 		return true;
 	}
 	if (yaml_tree_get(value->parent->parent, own->key) != NULL) {
-		value_bad(in, value->key, "%s is said twice: the subnet has %s, too",
+		value_bad(in, value->key, "%s is set twice: the subnet also has %s",
 			value->key->text, own->key);
 		return true;
 	}
@@ -155,9 +155,9 @@ static void read_option(
 	if (dhcp4_value_parse_pair(value->key->text, text, &parsed, error, sizeof error) != 0) {
 		value_bad(in, value, "%s", error);
 	} else if (!in->edits && parsed.none) {
-		value_bad(in, value, "an option that is not to be sent is left out of the file");
+		value_bad(in, value, "to stop sending an option, remove it from the file");
 	} else if (!in->edits && find_option(*list, *count, &parsed) < *count) {
-		value_bad(in, value->key, "%s: another name of the same option stands here, too",
+		value_bad(in, value->key, "%s: the same option is also set here under another name",
 			value->key->text);
 	} else {
 		put_option(&parsed, list, count);

@@ -27,7 +27,7 @@ static bool get_ip(struct value_in *in, const struct yaml_node *node, uint32_t *
 	if (text == NULL)
 		return false;
 	if (strchr(text, ':') != NULL)
-		value_wrong(in, node, "IPv6 is not there yet, this version has no DHCPv6");
+		value_wrong(in, node, "IPv6 is not supported yet: this version has no DHCPv6");
 	else if (text_ip4_parse(text, ret_ip) != 0 || *ret_ip == 0)
 		value_wrong(in, node, "write an IPv4 address, such as 10.20.0.1");
 	else
@@ -137,7 +137,7 @@ static void read_line(struct value_in *in, const struct field *field, const stru
 	if (text == NULL || (field->type == FIELD_NAME && !is_name(in, value, text)))
 		return;
 	if (strpbrk(text, "\n\r\t") != NULL)
-		value_bad(in, value, "%s: one line", field->key);
+		value_bad(in, value, "%s: write one line", field->key);
 	else
 		edit_set_text(field_at(in->message, field->json, NULL), text);
 }
@@ -185,7 +185,7 @@ static void read_cidr(struct value_in *in, const struct field *field, const stru
 		return;
 	if (strchr(text, ':') != NULL) {
 		value_bad(in, value,
-			"subnet %s is IPv6, which is not there yet: this version has no DHCPv6",
+			"subnet %s is IPv6, which is not supported yet: this version has no DHCPv6",
 			subnet->name);
 	} else if (text_cidr4_parse(text, &ip, &prefix) != 0 || prefix < field->min ||
 		   prefix > field->max) {
@@ -209,7 +209,7 @@ static bool get_range(struct value_in *in, const struct yaml_node *node, bool ma
 	if (text == NULL)
 		return false;
 	if (strchr(text, ':') != NULL) {
-		value_wrong(in, node, "IPv6 is not there yet, this version has no DHCPv6");
+		value_wrong(in, node, "IPv6 is not supported yet: this version has no DHCPv6");
 		return false;
 	}
 	result = may_be_one || strchr(text, '-') != NULL ? edit_range(text, ret_first, ret_last)
@@ -290,7 +290,7 @@ static void add_reserved(struct value_in *in, const struct yaml_node *item)
 	uint32_t ip;
 
 	if (in->ip_auto || (is_auto && host->ip.len > 0)) {
-		value_bad(in, item, "auto stands alone: the address is chosen");
+		value_bad(in, item, "auto cannot be combined with addresses");
 	} else if (is_auto) {
 		in->ip_auto = true;
 	} else if (get_ip(in, item, &ip)) {
@@ -311,7 +311,7 @@ static void add_mac(struct value_in *in, const struct yaml_node *item, ProtobufC
 	if (text == NULL)
 		return;
 	if (edit_mac(text, mac, &bytes) != 0)
-		value_wrong(in, item, "write a hardware address, such as 52:54:00:aa:00:01");
+		value_wrong(in, item, "write a MAC address, such as 52:54:00:aa:00:01");
 	else
 		edit_append_bytes(list, count, mac, bytes);
 }
@@ -347,7 +347,7 @@ static bool is_pattern(struct value_in *in, const struct field *field, const str
 	if (!in->edits)
 		return true;
 	if (text[0] == '\0')
-		value_bad(in, item, "a pattern is empty: * is any");
+		value_bad(in, item, "a pattern is empty: * matches anything");
 	else if (field->type == FIELD_HEX_GLOBS &&
 		 strspn(text, "0123456789abcdefABCDEF:*?") != strlen(text))
 		value_wrong(in, item,

@@ -61,7 +61,7 @@ static void print_counts(const struct site *site, const char *file, FILE *out)
 {
 	const char *separator = "";
 
-	fprintf(out, "%s is in order:", strcmp(file, "-") == 0 ? "standard input" : file);
+	fprintf(out, "%s is valid:", strcmp(file, "-") == 0 ? "standard input" : file);
 	for (const struct kind *kind = NULL; (kind = site_next_kind(kind)) != NULL;
 		separator = ",") {
 		size_t count = site_count_of(site, kind->id);
@@ -121,7 +121,7 @@ static int run_open(struct run *run, const struct invocation *in)
 		(text_u64_parse(revision, UINT64_MAX, &run->if_revision) != 0 ||
 			run->if_revision == 0)) {
 		result = ctl_fail(run->ctl, CTL_USAGE,
-			"--if-revision '%s': write a number, as pxectl diff tells it", revision);
+			"--if-revision '%s': write a number, as pxectl diff prints it", revision);
 	}
 	if (result == CTL_OK) {
 		run->prune = command_flag(in, "prune");
@@ -136,7 +136,8 @@ static int run_open(struct run *run, const struct invocation *in)
 	if (result == CTL_OK && run->prune && site_is_anonymous(run->site))
 		result = ctl_fail(run->ctl, CTL_USAGE,
 			"--prune removes what the same file created, but standard input has no "
-			"file name: give the file's path, or put 'name: NAME' at the top of the YAML");
+			"file name: give the file's path, or put 'name: NAME' at the top of the "
+			"YAML");
 	return result;
 }
 
@@ -185,7 +186,7 @@ static int run_plan(struct run *run, bool is_first)
 		run->if_revision != run->have.revision) {
 		result = ctl_fail(run->ctl, CTL_CONFLICT,
 			"the configuration is at revision %" PRIu64 ", not %" PRIu64
-			": somebody changed it; look at the difference again: pxectl diff",
+			": it has changed; review the differences again: pxectl diff",
 			run->have.revision, run->if_revision);
 	}
 	if (result == CTL_OK && is_first)
@@ -273,9 +274,9 @@ static int plan_after_push(struct run *run)
 	result = run_plan(run, false);
 	if (result == CTL_OK && run->if_revision != 0 && !site_plan_is_same(&before, &run->have)) {
 		result = ctl_fail(run->ctl, CTL_CONFLICT,
-			"somebody changed the configuration while images were pushed: "
-			"the images are there, nothing else was changed; "
-			"look at the difference again: pxectl diff");
+			"the configuration changed while images were pushed: the images were "
+			"pushed, but nothing else was applied; review the differences again: "
+			"pxectl diff");
 	}
 	return result == CTL_OK ? confirm(run) : result;
 }
@@ -313,10 +314,11 @@ static int tell_refusal(const struct run *run, int result, const struct site_out
 	}
 	if (run->plan.together && result != CTL_UNKNOWN)
 		return ctl_fail(run->ctl, (enum ctl_exit)result,
-			"nothing was changed: all %zu changes are made, or none", run->plan.count);
+			"nothing was changed: the %zu changes are applied together or not at all",
+			run->plan.count);
 	return ctl_fail(run->ctl, (enum ctl_exit)result,
-		"not all was applied: %zu of %zu changes were made. Running it again is safe: what "
-		"was made is not made twice",
+		"only %zu of %zu changes were applied. It is safe to run it again: a change is "
+		"never applied twice",
 		outcome->made, run->plan.count);
 }
 
@@ -335,7 +337,7 @@ static int make_changes(struct run *run, struct site_outcome *ret_outcome)
 		planned = planned == CTL_OK ? confirm(run) : planned;
 		if (planned != CTL_OK) {
 			snprintf(ret_outcome->text, sizeof ret_outcome->text,
-				"the changes could not be planned anew");
+				"the changes could not be planned again");
 			return planned;
 		}
 	}
@@ -362,7 +364,7 @@ static int apply(struct run *run, bool dry_run)
 	if (result != CTL_OK)
 		return result;
 	if (changes_of(run) == 0) {
-		fprintf(out, "0 changes: the cluster is as the file says (revision %" PRIu64 ")\n",
+		fprintf(out, "0 changes: the cluster matches the file (revision %" PRIu64 ")\n",
 			run->have.revision);
 		return CTL_OK;
 	}

@@ -206,8 +206,9 @@ struct site_object *site_add(struct site *site, Pxe__ObjectKind kind, const stru
 		return NULL;
 	}
 	if (other != NULL) {
-		site_error(site, name_node, "%s%s%s is there twice, also at %s:%u", kind_noun(kind),
-			name[0] != '\0' ? " " : "", name, other->node->file, other->node->line);
+		site_error(site, name_node, "%s%s%s is defined twice, also at %s:%u",
+			kind_noun(kind), name[0] != '\0' ? " " : "", name, other->node->file,
+			other->node->line);
 		return NULL;
 	}
 	object = yaml_tree_alloc(site->tree, sizeof *object);

@@ -60,7 +60,7 @@ static void check_in_directory(const struct files *files, const char *directory,
 {
 	if (path[0] != '\0' && !is_there(directory, path)) {
 		site_warn(files->site, site_item_node(files->profile, key, index),
-			"there is no file '%s' in %s, which the profile's image is made of: "
+			"there is no file '%s' in %s, the source of the profile's image: "
 			"correct the name, or add the file",
 			path, directory);
 	}

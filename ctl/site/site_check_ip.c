@@ -186,7 +186,7 @@ static void check_reservation(struct site_view *view, const struct site_object *
 		site_warn(view->site, node, "%s", doubt);
 	} else if (pool != NULL && !objects_is_excluded(pool_in(pool), ip)) {
 		site_warn(view->site, node,
-			"address %s lies in pool %s: it works, but the pool has one address less",
+			"address %s lies in pool %s: it works, but the pool loses that address",
 			text, pool->name);
 	}
 }
@@ -207,7 +207,7 @@ static void check_one_each(struct site_view *view, const struct site_object *obj
 		}
 		if (again && object->node != NULL) {
 			site_error(view->site, site_item_node(object, "ip", i + 1),
-				"host %s has two addresses in subnet %s: one machine has one there",
+				"host %s has two addresses in subnet %s: keep one per subnet",
 				object->name, subnet->name);
 		}
 	}
@@ -281,7 +281,7 @@ static void check_prefix(
 		text_cidr4_parse(node->text, &ip, &prefix) != 0)
 		return;
 	if (subnet == NULL) {
-		site_miss(view, node, "no subnet has %s", node->text);
+		site_miss(view, node, "no subnet contains %s", node->text);
 	} else if (subnet_in(subnet)->prefix_len != prefix) {
 		site_error(view->site, node, "'%s' does not match subnet %s, which is %s",
 			node->text, subnet->name,
@@ -318,14 +318,14 @@ static void check_service(struct site_view *view, uint32_t ip, const struct yaml
 		strchr(node->text != NULL ? node->text : "", '/') == NULL) {
 		site_warn(view->site, node,
 			"service address %s is in no subnet: machines reach it only if their "
-			"router knows the way; choose one of the nodes' segment",
+			"router has a route to it; choose an address on the nodes' segment",
 			text);
 	}
 	for (size_t i = 0; rest != NULL && node != NULL && i < rest->member_count; i++) {
 		if (msg_ip4_get(rest->members[i]->serve_ip) == ip && !has_service(rest->now, ip)) {
 			site_error(view->site, node,
-				"service address %s is node %s's own: "
-				"choose one that no machine has",
+				"service address %s is the address of node %s: choose an unused "
+				"one",
 				text, rest->members[i]->name);
 		}
 	}

@@ -49,7 +49,8 @@ static bool check_name(void *ctx, const char *name, struct template_place place,
 	(void)section;
 	if (!template_name_is_known(name)) {
 		snprintf(message, sizeof message,
-			"{{%.60s}}: there is no such name; a variable of your own is {{vars.NAME}}",
+			"{{%.60s}}: there is no such name; write your own variables as "
+			"{{vars.NAME}}",
 			name);
 		tell_place(names->site, names->text, place, message);
 	}
@@ -258,7 +259,7 @@ static void tell(const struct check *check, const struct profile *profile, const
 	if (node == NULL && profile->object->node == NULL)
 		return;
 	snprintf(message, sizeof message,
-		"%s%s%s can get profile %s, and {{vars.%s}} stands in its %s: no level says "
+		"%s%s%s can get profile %s, and {{vars.%s}} is used in its %s: no scope sets "
 		"vars.%s",
 		is_any ? "any machine" : kind_noun(who->kind), is_any ? "" : " ", who->name,
 		profile->object->name, name, text->what, name);
@@ -302,7 +303,7 @@ static bool check_more_name(void *ctx, const char *name, struct template_place p
 	(void)place;
 	if (!is_said) {
 		site_miss(view, site_key_node(more->object, "args+"),
-			"{{vars.%s}} stands in args+ of %s %s: no level says vars.%s", variable,
+			"{{vars.%s}} is used in args+ of %s %s: no scope sets vars.%s", variable,
 			kind_noun(more->object->kind), more->object->name, variable);
 	}
 	return is_said;

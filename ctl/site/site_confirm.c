@@ -50,13 +50,13 @@ static int confirm_removals(const struct ctl *ctl, const struct site *site,
 	if (is_agreed(plan, agreed->removals))
 		return CTL_OK;
 	if (agreed->removals != NULL) {
-		fputs("Somebody changed the configuration meanwhile:\n", ctl->err);
+		fputs("The configuration has changed meanwhile:\n", ctl->err);
 		site_plan_show(plan, true, ctl->err);
 	}
 	free(agreed->removals);
 	agreed->removals = removals_of(plan);
 	snprintf(question, sizeof question,
-		"%zu object%s that the file '%s' made %s not in it any more and will be removed",
+		"%zu object%s that the file '%s' created %s no longer in it and will be removed",
 		plan->removed, plan->removed == 1 ? "" : "s", site_owner(site),
 		plan->removed == 1 ? "is" : "are");
 	return (int)ctl_confirm(ctl, question);

@@ -105,7 +105,8 @@ static void check_titles(struct site *site, const char *file, const char *text, 
 		if (cell.error == CSV_OK && site_table_check_cell(site, file, &cell) &&
 			word[strspn(word, "0123456789")] != '\0' && text_mac_parse(word, mac) == 0)
 			site_error(site, &at,
-				"this row looks like a host, but it is above the header in line %u: "
+				"this row looks like a host, but it is above the header in line "
+				"%u: "
 				"move the header up",
 				header.line);
 	}
@@ -144,8 +145,8 @@ static void check_line_breaks(struct reader *reader, const struct csv_cell *cell
 		if (separators >= 2 && separators + 1 >= reader->table->count) {
 			struct yaml_node place = site_table_place(reader->table->file, cell);
 			site_warn(reader->site, &place,
-				"this quoted cell has several lines, and one looks like a row of "
-				"its own: is a closing quote missing?");
+				"this quoted cell has several lines, and one looks like a "
+				"separate row: is a closing quote missing?");
 			return;
 		}
 	}
@@ -248,8 +249,8 @@ static bool read_cell(struct reader *reader, size_t index, const struct csv_cell
 		return true;
 	if (index >= table->count || table->columns[index].title[0] == '\0') {
 		site_error(reader->site, &at,
-			"this column has no name: name it in the header, or put the cell before "
-			"it in quotes if this is part of that");
+			"this column has no name: name it in the header, or, if this text belongs "
+			"to the previous cell, put that cell in quotes");
 		return false;
 	}
 	check_line_breaks(reader, cell);
@@ -298,8 +299,8 @@ void site_read_csv(struct site *site, const char *file, const char *text)
 
 	if (!find_header(text, &reader.csv)) {
 		site_error_at(site, file, 1, 1,
-			"no column is called name or hostname: a line above the hosts names the "
-			"columns, such as name,mac,ip,profile,groups");
+			"no column is called name or hostname: add a header line above the hosts, "
+			"such as name,mac,ip,profile,groups");
 		return;
 	}
 	check_titles(site, file, text, reader.csv);

@@ -63,8 +63,7 @@ const char *site_read_file(struct site *site, const struct yaml_node *from, cons
 	site->file_bytes += strlen(copy);
 	real = is_stdin ? NULL : realpath(path, NULL);
 	if (site->file_bytes > SITE_FILE_BYTES_MAX || !site_keep_file(site, path, copy, real)) {
-		site_error(site, from,
-			"%s is one file too many: %u, and %zu MB together, are the most", path,
+		site_error(site, from, "%s exceeds the limit of %u files and %zu MB in total", path,
 			SITE_FILES_MAX, SITE_FILE_BYTES_MAX >> 20);
 		return NULL;
 	}

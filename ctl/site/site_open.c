@@ -23,7 +23,7 @@ static bool is_again(struct site *site, const struct yaml_node *from)
 
 	for (size_t i = 0; i + 1 < site->file_count && last->real != NULL; i++) {
 		if (site->files[i].real != NULL && strcmp(site->files[i].real, last->real) == 0) {
-			site_error(site, from, "%s is read already%s: include each file once",
+			site_error(site, from, "%s was already read%s: include each file once",
 				last->path, i == 0 ? ", it is the site file itself" : "");
 			return true;
 		}
@@ -87,7 +87,7 @@ static void read_one(
 	else
 		text = site_read_file(site, from, path, false, SITE_FILE_BYTES_MAX);
 	if (text != NULL && site->file_count == before) {
-		site_error(site, from, "%s is read already: include each file once", path);
+		site_error(site, from, "%s was already read: include each file once", path);
 		return;
 	}
 	if (text != NULL && from == NULL && site->from_stdin && text[strspn(text, " \n")] == '\0')

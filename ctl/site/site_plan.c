@@ -77,7 +77,7 @@ static int fetch_once(
 	if (result == CTL_OK && site != NULL)
 		result = client_objects(ctl, KIND(MEMBER), "", &have->members);
 	if (result == CTL_OK && have->list[KIND(SETTINGS)]->settings == NULL)
-		result = ctl_fail(ctl, CTL_REFUSED, "the node does not hold the settings yet");
+		result = ctl_fail(ctl, CTL_REFUSED, "the node has not received the settings yet");
 	return result;
 }
 
@@ -94,7 +94,7 @@ int site_plan_fetch(struct ctl *ctl, const struct site *site, struct site_have *
 	}
 	if (result == CTL_OK && moved) {
 		result = ctl_fail(ctl, CTL_CONFLICT,
-			"the configuration is being changed all the time; try again in a moment");
+			"the configuration keeps changing; try again in a moment");
 	}
 	return result;
 }
@@ -309,8 +309,8 @@ static void check_image(
 		text_hex_format(image->current_digest.data, 32, digits, sizeof digits);
 	if (image == NULL) {
 		site_error(site, object->node,
-			"the cluster has no image %s; push it, or say where its files are: from: "
-			"DIR",
+			"the cluster has no image %s; push it, or give the location of its files "
+			"with 'from: DIR'",
 			object->name);
 	} else if (object->digest != NULL &&
 		   strncmp(digits, object->digest, strlen(object->digest)) != 0) {

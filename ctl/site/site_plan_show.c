@@ -52,7 +52,7 @@ static void print_change(void *ctx, const char *key, const char *before, const c
 	print_name(shown, '~');
 	fprintf(shown->out, "%s: ", key);
 	if (strchr(before, '\n') != NULL && strchr(after, '\n') != NULL) {
-		fprintf(shown->out, "another text from line %u on (%zu -> %zu bytes)",
+		fprintf(shown->out, "text differs from line %u (%zu -> %zu bytes)",
 			first_other_line(before, after), strlen(before), strlen(after));
 	} else {
 		print_value(shown->out, before);

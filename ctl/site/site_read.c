@@ -136,7 +136,7 @@ static void read_owner(struct site *site, const struct yaml_node *node)
 	if (node->kind != YAML_TEXT || !rule_is_name(node->text)) {
 		site_error(site, node,
 			"name: write up to 63 letters, digits, '-', '_' or '.': the objects that "
-			"this file makes are marked with it");
+			"this file creates are marked with it");
 		return;
 	}
 	site->owner = node->text;
@@ -219,7 +219,7 @@ void site_read_root(struct site *site, const struct yaml_node *root, bool is_fir
 			read_owner(site, value);
 		} else if (!is_first && (strcmp(key, "include") == 0 || strcmp(key, "name") == 0)) {
 			site_error(site, value->key,
-				"%s: only the first file has that, not one that it includes", key);
+				"%s: allowed only in the first file, not in included ones", key);
 		} else if (strcmp(key, "include") != 0) {
 			unknown_key(site, value->key);
 		}

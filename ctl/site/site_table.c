@@ -37,7 +37,8 @@ bool site_table_check_cell(struct site *site, const char *file, const struct csv
 				  "quote inside a cell as \"\"");
 	} else if (csv_is_error_value(cell)) {
 		site_error(site, &at,
-			"%s is a spreadsheet's error value: correct the cell and save the file again",
+			"%s is a spreadsheet's error value: correct the cell and save the file "
+			"again",
 			csv_text(cell, text, sizeof text));
 	} else {
 		return true;
@@ -199,7 +200,7 @@ static void check_pair(struct site *site, struct site_column *first, struct site
 		if (strcmp(first->entry.text, second->entry.text) != 0)
 			return;
 	}
-	site_error(site, &second->key, "column %.80s is there twice, also as '%.80s': keep one",
+	site_error(site, &second->key, "column %.80s appears twice, also as '%.80s': keep one",
 		second->title, first->title);
 }
 

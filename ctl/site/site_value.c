@@ -89,7 +89,8 @@ static void read_once(
 
 	if (value->kind != YAML_MAP || profile == NULL || serial == NULL || value->count != 2) {
 		value_bad(in, value,
-			"once: write {profile: NAME, serial: N}; it is armed again when N grows");
+			"once: write {profile: NAME, serial: N}; it is armed again when N "
+			"increases");
 	} else if (value_number(in, serial, 1, UINT32_MAX, &object->once_serial)) {
 		object->once_profile = value_text(in, profile);
 	}
@@ -124,7 +125,8 @@ static void read_elsewhere(
 	else if (strcmp(field->key, "from") == 0 && value_text(in, value) != NULL)
 		reading->object->from = site_path(reading->site, value);
 	else if (strcmp(field->key, "dhcpv6") == 0)
-		value_bad(in, value->key, "dhcpv6 is not there yet: this version has no DHCPv6");
+		value_bad(
+			in, value->key, "dhcpv6 is not supported yet: this version has no DHCPv6");
 	/* Names and pools were read before. */
 }
 

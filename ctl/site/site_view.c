@@ -86,7 +86,7 @@ void site_miss(struct site_view *view, const struct yaml_node *node, const char 
 	if (view->rest != NULL)
 		site_error(view->site, node, "%s", text);
 	else
-		site_warn(view->site, node, "%s in this file: left to the cluster", text);
+		site_warn(view->site, node, "%s in this file: the cluster must provide it", text);
 }
 
 /* ---- what may stand once only */
@@ -116,7 +116,7 @@ void site_see(struct site_view *view, const struct site_object *object,
 			yaml_tree_copy(view->site->tree, what, strlen(what)), node, object};
 		hash_table_put(&view->seen, hash_string(what), seen);
 	} else if (node != NULL && other->object != object) {
-		site_error(view->site, node, "%s is there twice: %s %s has it, too%s", what,
+		site_error(view->site, node, "%s is used twice: %s %s also has it%s", what,
 			kind_noun(other->object->kind), other->object->name,
 			site_place(other->node, place));
 	}

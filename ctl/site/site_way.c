@@ -247,9 +247,9 @@ static void check_leases(struct site *site, const struct site_have *have,
 	}
 	if (count > 0) {
 		site_error(site, site_key_node(step->object, "cidr"),
-			"%zu leases of subnet %s would lie outside of it (%s is one): "
-			"take their addresses out of its pools first and wait until they "
-			"ran out, or release them",
+			"%zu leases of subnet %s would lie outside it (such as %s): first remove "
+			"their addresses from its pools and wait until they expire, or release "
+			"them",
 			count, step->name, text_ip4_format(msg_ip4_get(first->ip), text));
 	}
 }

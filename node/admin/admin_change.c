@@ -19,7 +19,7 @@ static const char *refuse_put(const struct admin *admin, const Pxe__Put *put, ui
 		       "is pxectl newer than the node?";
 	}
 	if (put->object_case == PXE__PUT__OBJECT_TOKEN)
-		return "tokens are made with: pxectl cluster token create";
+		return "create tokens with: pxectl cluster token create";
 	if (put->object_case != PXE__PUT__OBJECT_SETTINGS)
 		return NULL;
 	/* The cluster may have replaced its key since these settings were read. The revision check
@@ -41,14 +41,14 @@ const char *admin_refuse_change(
 	const struct admin *admin, const Pxe__Command *command, uint64_t if_revision)
 {
 	if (command == NULL)
-		return "an empty change";
+		return "the request contains no change";
 	if (command->op_case == PXE__COMMAND__OP_PUT)
 		return refuse_put(admin, command->put,
 			if_revision != 0 ? if_revision : command->put->if_revision);
 	switch (admin_right_of_op(command->op_case)) {
 	case ADMIN_RIGHT_NONE:
 		return "this node does not know that change; is pxectl newer than the node?";
-	case ADMIN_RIGHT_NODES: return "this is not a change that an operator makes";
+	case ADMIN_RIGHT_NODES: return "only nodes may make this change";
 	case ADMIN_RIGHT_VIEWER:
 	case ADMIN_RIGHT_OPERATOR:
 	case ADMIN_RIGHT_ADMIN: break;

@@ -120,9 +120,9 @@ static void on_applied(void *ctx, enum replica_outcome outcome, const struct mod
 	} else {
 		change->state = CHANGE_REFUSED;
 		stop(all, index, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
-			"no answer from a majority in time: "
-			"whether the change was made is not known.\n"
-			"  Run it again, it is safe: a change that was made is not made twice");
+			"a majority did not respond in time, so the change may or may not have "
+			"been applied.\n  It is safe to run it again: a change is never applied "
+			"twice");
 	}
 	go_on(all);
 }
@@ -182,14 +182,14 @@ static bool propose(struct admin_changes *all, size_t index)
 			admin_quorum_text(&view, admin_model(admin), text, sizeof text));
 	} else if (outcome == REPLICA_NO_SPACE) {
 		stop(all, index, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			"no space: the disks of a majority are nearly full; free space there "
-			"('pxectl status' names them), then run it again");
+			"no space: the disks of a majority are nearly full; free space on them "
+			"('pxectl status' lists them), then run it again");
 	} else if (outcome == REPLICA_BUSY) {
 		stop(all, index, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			"this node is busy with other changes; run it again in a moment");
 	} else {
 		stop(all, index, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
-			"whether the change was made is not known. Run it again, it is safe");
+			"the change may or may not have been applied. It is safe to run it again");
 	}
 	return false;
 }
@@ -277,12 +277,13 @@ static Pxe__AdminStatus refuse(const struct admin *admin, const Pxe__Changes *ch
 	*ret_index = 0;
 	size_t most = changes->together ? MODEL_SET_MAX : ADMIN_CHANGES_MAX;
 	if (changes->n_commands == 0 || changes->n_commands > most) {
-		snprintf(ret_text, ADMIN_TEXT_BYTES, "a request makes 1 to %zu changes", most);
+		snprintf(ret_text, ADMIN_TEXT_BYTES, "a request must contain 1 to %zu changes",
+			most);
 		return PXE__ADMIN_STATUS__ADMIN_INVALID;
 	}
 	if (changes->together && !state_level_is(admin_model(admin), STATE_LEVEL_SETS)) {
 		snprintf(ret_text, ADMIN_TEXT_BYTES,
-			"the cluster cannot make several changes as one yet: "
+			"the cluster's feature level is too low for atomic sets of changes: "
 			"pxectl cluster upgrade");
 		return PXE__ADMIN_STATUS__ADMIN_REFUSED;
 	}
@@ -292,9 +293,9 @@ static Pxe__AdminStatus refuse(const struct admin *admin, const Pxe__Changes *ch
 		*ret_index = i;
 		if (refusal == NULL && command->op_case == PXE__COMMAND__OP_LEASE_IMPORT &&
 			command->lease_import->n_leases > 0)
-			refusal = "a list of leases is a request of its own";
+			refusal = "a list of leases must be sent as a separate request";
 		if (refusal == NULL && command->request_id.len != 16)
-			refusal = "a change without an id of 16 bytes";
+			refusal = "the change lacks a 16-byte request id";
 		if (refusal != NULL) {
 			snprintf(ret_text, ADMIN_TEXT_BYTES, "%s", refusal);
 			return PXE__ADMIN_STATUS__ADMIN_INVALID;
@@ -384,7 +385,7 @@ void admin_on_changes(
 		!is_retry(admin, changes)) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_CONFLICT,
 			"the configuration is at revision %" PRIu64 ", not %" PRIu64
-			": look at it again, then retry",
+			": read it again, then retry",
 			revision, changes->if_revision);
 		return;
 	}

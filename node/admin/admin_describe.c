@@ -14,9 +14,9 @@ static const char *done_by_mode(Pxe__MemberMode mode)
 {
 	switch (mode) {
 	case PXE__MEMBER_MODE__MEMBER_MODE_PROMOTE: return "promoted to voter";
-	case PXE__MEMBER_MODE__MEMBER_MODE_DEMOTE: return "demoted, it votes no more";
+	case PXE__MEMBER_MODE__MEMBER_MODE_DEMOTE: return "demoted to non-voter";
 	case PXE__MEMBER_MODE__MEMBER_MODE_DRAIN: return "draining";
-	case PXE__MEMBER_MODE__MEMBER_MODE_UNDRAIN: return "back from draining";
+	case PXE__MEMBER_MODE__MEMBER_MODE_UNDRAIN: return "no longer draining";
 	case PXE__MEMBER_MODE__MEMBER_MODE_NONE:
 	case _PXE__MEMBER_MODE_IS_INT_SIZE: break;
 	}
@@ -99,7 +99,7 @@ void admin_describe(
 	} else if (command->op_case == PXE__COMMAND__OP_MEMBER_REMOVE) {
 		what = "node";
 		name = command->member_remove->name;
-		done = command->member_remove->force ? "taken out by force" : "taken out";
+		done = command->member_remove->force ? "removed by force" : "removed";
 	} else if (command->op_case == PXE__COMMAND__OP_MEMBER_SET) {
 		what = "node";
 		name = command->member_set->name;

@@ -324,8 +324,8 @@ static void finish(struct list *list)
 		send_part(list, false);
 	if (list->failed) {
 		admin_reply_text(list->admin, list->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			"the list was broken off: this node has no memory, "
-			"or pxectl reads too slowly");
+			"the list was aborted: this node is out of memory, or the client reads "
+			"too slowly");
 	}
 }
 

@@ -44,16 +44,17 @@ void admin_reply_unproposed(
 		admin_reply_no_quorum(admin, client);
 	} else if (outcome == REPLICA_NO_SPACE) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			"no space: the disks of a majority are nearly full, nothing was done; free "
-			"space there ('pxectl status' names them; removing is still possible), "
-			"then run it again");
+			"no space: the disks of a majority are nearly full, so nothing was done; "
+			"free space on them ('pxectl status' lists them; objects can still be "
+			"removed), then run it again");
 	} else if (outcome == REPLICA_BUSY) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			"this node is busy with other changes, nothing was done; "
 			"run it again in a moment");
 	} else {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
-			"a majority did not respond within %d s, so the change may or may not have been applied.\n"
+			"a majority did not respond within %d s, so the change may or may not "
+			"have been applied.\n"
 			"  It is safe to run it again: a change is never applied twice",
 			ADMIN_PROPOSE_MS / 1000);
 	}

@@ -77,7 +77,8 @@ static void tell(struct admin *admin, const struct admin_pending *pending, Pxe__
 	const char *detail, uint64_t revision)
 {
 	struct event event = {.kind = PXE__EVENT_KIND__EVENT_CONFIG_CHANGED};
-	const char *what = pending->kind == ADMIN_PENDING_TOKEN ? "join token made" : pending->text;
+	const char *what =
+		pending->kind == ADMIN_PENDING_TOKEN ? "join token created" : pending->text;
 	char who[ADMIN_USER_BYTES + 8];
 
 	if (pending->imported && verdict == PXE__VERDICT__VERDICT_OK) {
@@ -143,7 +144,8 @@ static void on_applied(void *ctx, enum replica_outcome outcome, const struct mod
 void admin_propose_pending(struct admin *admin, struct admin_pending *pending,
 	const Pxe__Command *command, const ProtobufCBinaryData *request_id)
 {
-	const char *what = pending->kind == ADMIN_PENDING_TOKEN ? "join token made" : pending->text;
+	const char *what =
+		pending->kind == ADMIN_PENDING_TOKEN ? "join token created" : pending->text;
 	Pxe__Command proposed = *command;
 	const Pxe__RequestOutcome *known = NULL;
 	struct admin_asked asked;

@@ -110,7 +110,8 @@ static const char *refuse_token(const struct admin *admin, const Pxe__AdminReque
 	if (request->request_id.len != 16)
 		return "the request has no id";
 	if (settings == NULL || settings->cluster_id.len != 16)
-		return "this node does not hold the cluster's settings yet; try again in a moment";
+		return "this node has not received the cluster's settings yet; try again in a "
+		       "moment";
 	if (request->token_create->valid_s > TOKEN_VALID_MAX_S)
 		return "a token is valid for at most 30 days";
 	if (request->token_create->kind != PXE__TOKEN_KIND__TOKEN_NODE &&

@@ -228,7 +228,7 @@ void api_answer_read(
 
 	if (!api_replies_last(replies, &last)) {
 		api_answer_refuse(
-			answer, PXE__ADMIN_STATUS__ADMIN_REFUSED, "the node's answer is malformed");
+			answer, PXE__ADMIN_STATUS__ADMIN_REFUSED, "the node's reply is malformed");
 		return;
 	}
 	if (last.status != PXE__ADMIN_STATUS__ADMIN_OK) {
@@ -242,6 +242,6 @@ void api_answer_read(
 			       : message_json(route, &last, replies);
 	if (answer->body == NULL) {
 		api_answer_refuse(answer, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			"this node has no memory for the answer; ask for less of it");
+			"this node has too little memory for the response; request less data");
 	}
 }

@@ -103,7 +103,7 @@ static bool set_params(struct api_call *call, ProtobufCMessage *message)
 	{
 		if (call->name[0] != '\0' && strcmp(name, field_of_path(call->route)) == 0) {
 			api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID,
-				"the path says '%.63s' already: leave out the parameter '%.60s'",
+				"the path already names '%.63s': omit the parameter '%.60s'",
 				call->name, name);
 			return false;
 		}
@@ -145,8 +145,8 @@ static bool take_body(struct api_call *call, ProtobufCMessage *object)
 	}
 	if (name != NULL && call->name[0] != '\0' && strcmp(name, call->name) != 0) {
 		api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID,
-			"the path names %.63s and the body %.63s: objects keep their names; "
-			"make a new one and remove the old one",
+			"the path names %.63s and the body %.63s: objects cannot be renamed here; "
+			"create a new one and remove the old one",
 			call->name, name);
 		return false;
 	}
@@ -226,10 +226,11 @@ static enum api_next explain(struct api_call *call, const Pxe__Host *host)
 
 	if (host->n_mac == 0 || !set_params(call, inner)) {
 		pxe__admin_request__free_unpacked(request, NULL);
-		return host->n_mac > 0 ? API_NEXT_ANSWER
-				       : refuse(call, PXE__ADMIN_STATUS__ADMIN_INVALID,
-						 "the host has no hardware address; ask for a "
-						 "machine: /machines/MAC/explain");
+		return host->n_mac > 0
+			       ? API_NEXT_ANSWER
+			       : refuse(call, PXE__ADMIN_STATUS__ADMIN_INVALID,
+					 "the host has no MAC address; query a machine instead: "
+					 "/machines/MAC/explain");
 	}
 	query->mac = copy_bytes(host->mac[0]);
 	return ask(call, request, CALL_ASKED);
@@ -292,7 +293,7 @@ static enum api_next refuse_missing(struct api_call *call, size_t count)
 {
 	if (count > 1) {
 		api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_CONFLICT,
-			"there are %zu of '%.63s': name one of them", count, call->name);
+			"%zu objects match '%.63s': name exactly one", count, call->name);
 	} else {
 		api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
 			"there is no %s '%.63s'", call->kind->noun, call->name);
@@ -312,7 +313,7 @@ static enum api_next on_read(struct api_call *call, const struct api_replies *re
 
 	if (list == NULL)
 		return refuse(
-			call, PXE__ADMIN_STATUS__ADMIN_REFUSED, "the node's answer is malformed");
+			call, PXE__ADMIN_STATUS__ADMIN_REFUSED, "the node's reply is malformed");
 	objects = kind_objects(list, call->kind->id, &count);
 	if (call->tried_revision != 0 && list->revision == call->tried_revision)
 		next = API_NEXT_ANSWER; /* nobody wrote meanwhile: the refusal was meant */
@@ -329,7 +330,7 @@ enum api_next api_call_go_on(struct api_call *call, const struct api_replies *re
 
 	if (!api_replies_last(replies, &last))
 		return refuse(
-			call, PXE__ADMIN_STATUS__ADMIN_REFUSED, "the node's answer is malformed");
+			call, PXE__ADMIN_STATUS__ADMIN_REFUSED, "the node's reply is malformed");
 	if (call->stage == CALL_READ && last.status == PXE__ADMIN_STATUS__ADMIN_OK &&
 		last.body_case == PXE__ADMIN_REPLY__BODY_OBJECTS)
 		return on_read(call, replies);
@@ -431,11 +432,11 @@ static enum api_next find_route(struct api_call *call, const char *method, const
 		return API_NEXT_ASK;
 	if (match == API_MATCH_NO_PATH) {
 		api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
-			"there is no such path; all that there are: " API_ROOT "/openapi.json");
+			"there is no such path; see " API_ROOT "/openapi.json");
 		return API_NEXT_ANSWER;
 	}
 	api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID,
-		"this path does not take %.12s", method);
+		"this path does not accept %.12s", method);
 	call->answer.status = 405;
 	api_route_methods(uri, call->answer.allow, sizeof call->answer.allow);
 	return API_NEXT_ANSWER;
@@ -450,7 +451,7 @@ static const char *check_preconditions(const struct api_route *route, const stru
 		return "this path cannot check If-Match: send the request without it";
 	if (http->if_none_match != NULL && api_route_is_change(route) &&
 		!(can_create && strcmp(http->if_none_match, "*") == 0))
-		return "a change takes If-None-Match only as '*', and only to create an object";
+		return "a change accepts If-None-Match only as '*', and only to create an object";
 	return NULL;
 }
 

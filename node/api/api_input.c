@@ -63,7 +63,7 @@ static bool add_param(
 		return false;
 	if (is_decoded && json_object_set_new(params, pair, json_string(value)) == 0)
 		return true;
-	api_answer_refuse(answer, INVALID, "the parameters behind '?' are malformed");
+	api_answer_refuse(answer, INVALID, "the query parameters are malformed");
 	return false;
 }
 
@@ -124,8 +124,8 @@ static json_t *parse_object(const char *body, size_t body_bytes, struct api_answ
 	json = json_loadb(body_bytes > 0 ? body : "", body_bytes, JSON_REJECT_DUPLICATES, &error);
 	if (json_is_object(json))
 		return json;
-	api_answer_refuse(answer, INVALID, "the body is to be a JSON object: %s%s",
-		json != NULL ? "this is none" : error.text,
+	api_answer_refuse(answer, INVALID, "the body must be a JSON object: %s%s",
+		json != NULL ? "it is another JSON value" : error.text,
 		body_bytes == 0 ? " (it is empty)" : "");
 	json_decref(json);
 	return NULL;
@@ -139,7 +139,8 @@ static bool check_empty(const char *body, size_t body_bytes, struct api_answer *
 
 	if (json != NULL && !is_empty) {
 		api_answer_refuse(answer, INVALID,
-			"this path takes no body, but it has '%.60s'; for its query parameters "
+			"this path accepts no body, but the body has '%.60s'; for its query "
+			"parameters "
 			"see " API_ROOT "/openapi.json",
 			json_object_iter_key(json_object_iter(json)));
 	}

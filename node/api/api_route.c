@@ -16,58 +16,64 @@
 /* clang-format off */
 static const struct api_route single_routes[] = {
 	{"GET", "/status", API_READ, .asks = PXE__ADMIN_REQUEST__BODY_STATUS,
-		.help = "the cluster as the node that answers sees it"},
+		.help = "the status of the cluster, as seen by the responding node"},
 	{"GET", "/events", API_EVENTS, .asks = PXE__ADMIN_REQUEST__BODY_WATCH,
-		.help = "what happens, as server-sent events named machine, power, change, cluster and reset"},
+		.help = "a stream of server-sent events named machine, power, change, cluster and "
+		        "reset"},
 	{"GET", "/boots", API_READ, .asks = PXE__ADMIN_REQUEST__BODY_BOOT_HISTORY,
 		.help = "boots of machines, newest first, each with its steps"},
 	{"GET", "/boots/{mac}", API_READ, .asks = PXE__ADMIN_REQUEST__BODY_BOOT_HISTORY, .field = "filter",
-		.help = "boots of one machine, by hardware address or host name"},
+		.help = "boots of one machine, by MAC address or host name"},
 	{"GET", "/boots/{mac}/log", API_READ, .asks = PXE__ADMIN_REQUEST__BODY_BOOT_LOG, .field = "filter",
 		.help = "events and log lines of one machine, oldest first"},
 	{"GET", "/audit", API_READ, .asks = PXE__ADMIN_REQUEST__BODY_AUDIT,
-		.help = "who changed what"},
+		.help = "the audit log"},
 
 	{"GET", "/nodes", API_READ, .asks = PXE__ADMIN_REQUEST__BODY_STATUS, .part = "nodes",
-		.help = "the nodes, and how they are"},
+		.help = "the nodes and their state"},
 	{"POST", "/nodes/{name}/drain", API_COMMAND, OP(MEMBER_SET), MODE("DRAIN"),
-		.help = "others take over what the node does, before it is stopped"},
+		.help = "move the node's work to other nodes before it is stopped"},
 	{"POST", "/nodes/{name}/undrain", API_COMMAND, OP(MEMBER_SET), MODE("UNDRAIN"),
-		.help = "the node takes clients again"},
+		.help = "let the node serve clients again"},
 
 	{"GET", "/hosts/{name}/explain", API_EXPLAIN, .asks = PXE__ADMIN_REQUEST__BODY_BOOT_EXPLAIN, .kind = KIND(HOST),
-		.help = "what the host gets and boots, and which setting says so"},
-	{"GET", "/hosts/{name}/power", API_READ, POWER, .help = "whether the machine is on, as its controller says"},
+		.help = "what the host gets and boots, and which settings determine that"},
+	{"GET", "/hosts/{name}/power", API_READ, POWER, .help = "the machine's power state, as "
+	                                                        "its BMC reports it"},
 	{"POST", "/hosts/{name}/power/on", API_COMMAND, POWER, .fixed = "{\"action\": \"POWER_ON\"}",
-		.help = "switch the machine on"},
+		.help = "power the machine on"},
 	{"POST", "/hosts/{name}/power/off", API_COMMAND, POWER, .fixed = "{\"action\": \"POWER_OFF\"}",
-		.help = "switch the machine off at once"},
+		.help = "power the machine off immediately"},
 	{"POST", "/hosts/{name}/power/cycle", API_COMMAND, POWER, .fixed = "{\"action\": \"POWER_CYCLE\"}",
-		.help = "switch the machine off and on, or on"},
+		.help = "power-cycle the machine, or power it on if it is off"},
 
 	{"GET", "/images", API_LIST, LIST, .kind = KIND(IMAGE), .help = "all images, by name"},
-	{"GET", "/images/{name}", API_SHOW, LIST, .kind = KIND(IMAGE), .help = "one image: which versions its name means"},
+	{"GET", "/images/{name}", API_SHOW, LIST, .kind = KIND(IMAGE), .help = "one image: the "
+	                                                                       "versions that its name refers to"},
 	{"DELETE", "/images/{name}", API_REMOVE, OP(REMOVE), .kind = KIND(IMAGE), .help = "remove an image"},
 	{"GET", "/image-versions", API_LIST, LIST, .kind = KIND(IMAGE_VERSION), .help = "versions of images, with their files"},
 
-	{"GET", "/leases", API_LIST, LIST, .kind = KIND(LEASE), .help = "all leases; name=: of an address, host or machine"},
+	{"GET", "/leases", API_LIST, LIST, .kind = KIND(LEASE), .help = "all leases; name= "
+	                                                                "filters by address, host or machine"},
 	{"GET", "/leases/{ip}", API_SHOW, LIST, .kind = KIND(LEASE), .help = "the lease of an address"},
 	{"POST", "/leases/{ip}/release", API_RELEASE, OP(RELEASE), .kind = KIND(LEASE),
-		.help = "the address is free for others; its machine is not told"},
+		.help = "release the address; its machine is not notified"},
 
-	{"GET", "/machines", API_LIST, LIST, .kind = KIND(MACHINE), .help = "machines that were seen, declared as hosts or not"},
+	{"GET", "/machines", API_LIST, LIST, .kind = KIND(MACHINE), .help = "machines that were "
+	                                                                    "seen, declared as hosts or not"},
 	{"GET", "/machines/{mac}", API_SHOW, LIST, .kind = KIND(MACHINE), .help = "one machine"},
 	{"DELETE", "/machines/{mac}", API_REMOVE, OP(REMOVE), .kind = KIND(MACHINE), .help = "forget a machine"},
 	{"GET", "/machines/{mac}/explain", API_READ, .asks = PXE__ADMIN_REQUEST__BODY_BOOT_EXPLAIN, .field = "mac",
-		.help = "what the machine gets and boots, and which setting says so"},
+		.help = "what the machine gets and boots, and which settings determine that"},
 
-	{"GET", "/boot-once", API_LIST, LIST, .kind = KIND(ONCE), .help = "one-time boots of hosts, and what became of them"},
-	{"POST", "/boot-once", API_COMMAND, OP(BOOT_ONCE), .help = "the host's next boot is another one, once"},
-	{"POST", "/boot-cancel", API_COMMAND, OP(BOOT_CANCEL), .help = "... is not to be another one any more"},
+	{"GET", "/boot-once", API_LIST, LIST, .kind = KIND(ONCE), .help = "one-time boots of "
+	                                                                  "hosts, and their outcome"},
+	{"POST", "/boot-once", API_COMMAND, OP(BOOT_ONCE), .help = "arm a one-time boot of a host"},
+	{"POST", "/boot-cancel", API_COMMAND, OP(BOOT_CANCEL), .help = "cancel a host's one-time boot"},
 
 	{"GET", "/settings", API_SHOW, LIST, .kind = KIND(SETTINGS), .help = "the settings of the cluster"},
 	{"PATCH", "/settings", API_MODIFY, OP(PUT), .kind = KIND(SETTINGS), .help = "change some settings of the cluster"},
-	{"GET", "/me", API_SELF, .help = "whose token this is, and its role"},
+	{"GET", "/me", API_SELF, .help = "the name and role of the token's key"},
 	{"GET", "/openapi.json", API_SPEC, .help = "this description"},
 	};
 

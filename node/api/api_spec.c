@@ -46,7 +46,7 @@ static json_t *value_schema(const ProtobufCFieldDescriptor *field, json_t *schem
 	case PROTOBUF_C_TYPE_BYTES:
 		return text_schema(msg_field_text(field->name) == MSG_BYTES_IP ? "an address"
 				   : msg_field_text(field->name) == MSG_BYTES_MAC
-					   ? "a hardware address: 52:54:00:aa:00:02"
+					   ? "a MAC address: 52:54:00:aa:00:02"
 					   : "hexadecimal");
 	case PROTOBUF_C_TYPE_UINT32:
 	case PROTOBUF_C_TYPE_FIXED32:
@@ -118,7 +118,7 @@ static json_t *objects_schema(const struct kind *kind, json_t *schemas)
 
 	json_object_set_new(fields, "revision",
 		json_pack("{s:s, s:s}", "type", "integer", "description",
-			"of the configuration: grows with each change"));
+			"the configuration's revision; it increases with each change"));
 	json_object_set_new(fields, "stale",
 		json_pack("{s:s, s:s}", "type", "boolean", "description",
 			"the node has no quorum: this is its copy, as of as_of_ms"));
@@ -177,7 +177,7 @@ static json_t *responses(const struct api_route *route, json_t *schemas)
 	return json_pack("{s:{s:s, s:{s:{s:o}}}, s:{s:s, s:{s:{s:{s:s}}}}}",
 		route->what == API_CREATE ? "201" : "200", "description", route->help, "content",
 		type, "schema", answer_schema(route, schemas), "default", "description",
-		"a refusal, and what to do", "content", "application/json", "schema", "$ref",
+		"an error, with its remedy", "content", "application/json", "schema", "$ref",
 		"#/components/schemas/Error");
 }
 
@@ -236,14 +236,15 @@ static json_t *parameters(const struct api_route *route, json_t *schemas)
 		add_query(list, route, schemas);
 	if (route->what == API_REMOVE) {
 		add_parameter(list, "query", "force", json_pack("{s:s}", "type", "boolean"),
-			"also when others use it");
+			"even if it is in use");
 	}
 	if (route->what == API_REPLACE || route->what == API_MODIFY || route->what == API_REMOVE)
 		add_parameter(list, "header", "If-Match", text_type(),
-			"the ETag that you read: refused (412) when it was changed meanwhile");
+			"the ETag that you read: refused (412) if the object has changed since");
 	if (route->op != PXE__COMMAND__OP__NOT_SET || is_switch)
 		add_parameter(list, "header", "Idempotency-Key", text_type(),
-			"a new one for each change, the same for its retries: it is made once");
+			"unique for each change and repeated in its retries, so that it is "
+			"applied once");
 	return list;
 }
 

@@ -29,8 +29,8 @@ static const struct {
 
 static bool refuse(enum args_program program, const char *what, char *ret_error, size_t error_bytes)
 {
-	snprintf(ret_error, error_bytes, "kernel arguments hold %s, which %s cannot pass on", what,
-		program_names[program]);
+	snprintf(ret_error, error_bytes, "kernel arguments contain %s, which %s cannot pass on",
+		what, program_names[program]);
 	return false;
 }
 
@@ -73,7 +73,7 @@ bool args_check(enum args_program program, const char *args, char *ret_error, si
 	}
 	if (program == ARGS_GRUB && quotes % 2 != 0) {
 		snprintf(ret_error, error_bytes,
-			"a double quote in the kernel arguments has no end");
+			"a double quote in the kernel arguments is not closed");
 		return false;
 	}
 	return true;

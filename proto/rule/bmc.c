@@ -44,12 +44,12 @@ const char *bmc_parse(const char *text, struct bmc *ret_bmc)
 		}
 	}
 	if (bmc.kind == BMC_NONE && text[0] != '\0')
-		return "is not known: write redfish://ADDRESS or ipmi://ADDRESS";
+		return "has an unknown scheme: write redfish://ADDRESS or ipmi://ADDRESS";
 	if (strlen(text) >= BMC_URL_BYTES - sizeof "redfish://")
 		return "is too long";
 	if (strchr(text, '@') != NULL)
-		return "has a user in it: everybody could read that; leave it out, and give the "
-		       "login by: pxectl host power login";
+		return "contains a user name, which every viewer could read; remove it and set "
+		       "the login with: pxectl host power login";
 	bytes = strcspn(text, ":/");
 	if (bmc.kind != BMC_NONE &&
 		!take(text, bytes, LETTERS ".-_", bmc.address, sizeof bmc.address))
@@ -59,15 +59,15 @@ const char *bmc_parse(const char *text, struct bmc *ret_bmc)
 		bytes = strcspn(++text, "/");
 		if (!take(text, bytes, "0123456789", port, sizeof port) ||
 			text_u64_parse(port, UINT16_MAX, &number) != 0 || number == 0)
-			return "has no port behind the ':'; it is a number up to 65535";
+			return "has an invalid port after the ':'; write a number up to 65535";
 		bmc.port = (uint16_t)number;
 		text += bytes;
 	}
 	if (text[0] == '/' && text[1] != '\0') {
 		if (bmc.kind != BMC_REDFISH || !take(text + 1, strlen(text + 1), LETTERS ".-_",
 						       bmc.system, sizeof bmc.system))
-			return "has something behind the address: only redfish:// has, the Id of "
-			       "one of several systems";
+			return "has an invalid path: only redfish:// accepts one, the Id of one "
+			       "of several systems";
 	}
 	*ret_bmc = bmc;
 	return NULL;

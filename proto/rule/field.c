@@ -19,8 +19,8 @@
 #define YES_NO_OR(on)    YES_NO, .preset = (on) ? PXE__TOGGLE__TOGGLE_YES : PXE__TOGGLE__TOGGLE_NO
 #define QUOTE(number)    #number
 #define DIGITS(constant) QUOTE(constant)
-#define LEASE_MIN_HELP   "shortest lease, for machines that ask for less; or default"
-#define LEASE_MAX_HELP   "longest lease, for machines that ask for more; or default"
+#define LEASE_MIN_HELP   "shortest lease, for machines that request less; or default"
+#define LEASE_MAX_HELP   "longest lease, for machines that request more; or default"
 
 /* In the order in which site files are written. */
 static const struct field fields[] = {
@@ -29,15 +29,16 @@ static const struct field fields[] = {
 	/* ---- the cluster */
 	{OF_CLUSTER, "cluster", "name", NULL, .type = FIELD_NAME},
 	{OF_CLUSTER, "dhcp", "dhcp", "dhcp", FIELD_WORD, .value = "off|on|proxy", .needed = true,
-		.help = "proxy: another server gives the addresses, the cluster says what to boot"},
+		.help = "proxy: another server assigns the addresses, and the cluster supplies "
+			"boot information"},
 	{OF_CLUSTER, "server_ip", "server_id", "server-id", FIELD_IP, .needed = true,
 		.help = "DHCP server identifier while there is no service address"},
 	{OF_CLUSTER, "domain", "domain", "domain", FIELD_TEXT, .value = "NAME",
-		.help = "domain name for subnets without one of their own; or none"},
+		.help = "domain name for subnets that do not set one; or none"},
 	{OF_CLUSTER, "dns_ip", "dns", "dns", FIELD_IPS, .max = RULE_SERVERS_MAX,
-		.help = "name servers for subnets without any of their own; or none"},
+		.help = "DNS servers for subnets that do not set any; or none"},
 	{OF_CLUSTER, "dns_update_ip", "dns_update", "dns-update", FIELD_IP, .level = 2,
-		.help = "name server that the names of hosts and leases are sent to; or none"},
+		.help = "DNS server that receives updates for hosts and leases; or none"},
 
 	/* ---- subnets */
 	{OF_SUBNET, "network_ip", "cidr", "cidr", FIELD_CIDR, .min = 8, .max = 30, .needed = true,
@@ -48,33 +49,33 @@ static const struct field fields[] = {
 		.max = RULE_SERVERS_MAX, .level = 3,
 		.help = "further routers, listed after the gateway; or none"},
 	{OF_SUBNET, "dns_ip", "dns", "dns", FIELD_IPS, .max = RULE_SERVERS_MAX, .dhcp = 6,
-		.help = "name servers, in place of the present list; or none"},
+		.help = "DNS servers, replacing the current list; or none"},
 	{OF_SUBNET, "domain", "domain", "domain", FIELD_TEXT, .value = "NAME", .dhcp = 15,
 		.help = "domain name, or none"},
 	{OF_SUBNET, "ntp_ip", "ntp", "ntp", FIELD_IPS, .max = RULE_SERVERS_MAX, .dhcp = 42,
-		.help = "time servers, in place of the present list; or none"},
+		.help = "NTP servers, replacing the current list; or none"},
 	{OF_SUBNET, "mtu", "mtu", "mtu", FIELD_NUMBER, 576, 65535, "BYTES", .dhcp = 26,
 		.help = "interface MTU of machines, or none"},
 	{OF_SUBNET, "shared_network", "shared_network", "shared-network", FIELD_NAME,
 		.help = "subnets that name the same network share one link; or none"},
 	{OF_SUBNET, "dhcp", "dhcp", "dhcp", FIELD_WORD, .value = "default|on|proxy|off",
-		.help = "proxy: another server gives the addresses; default: as the cluster does"},
+		.help = "proxy: another server assigns the addresses; default: the cluster's mode"},
 	{OF_SUBNET, "renew_s", "renew", "renew", FIELD_SECONDS, 5, YEAR_S, .level = 2,
 		.help = "when machines renew their lease (T1, option 58); or default"},
 	{OF_SUBNET, "rebind_s", "rebind", "rebind", FIELD_SECONDS, 5, YEAR_S, .level = 2,
-		.help = "when they renew it from any server (T2, option 59); or default"},
+		.help = "when machines try to renew with any server (T2, option 59); or default"},
 	{OF_SUBNET, "identify", "identify", "identify", FIELD_WORD, .value = "mac|client-id",
 		.level = 2,
-		.help = "what tells clients apart; client-id: "
-			"for containers that share a hardware address"},
+		.help = "how clients are identified; client-id: for containers that share a MAC "
+			"address"},
 
 	/* ---- pools */
 	{OF_POOL, "subnet", NULL, "subnet", FIELD_NAME, .help = "subnet that the pool belongs to"},
 	{OF_POOL, "first_ip", "range", "range", FIELD_RANGE, .needed = true,
 		.help = "first and last address"},
 	{OF_POOL, "exclude", "exclude", "exclude", FIELD_RANGES,
-		.help = "addresses (FIRST-LAST, or one) that are never leased, in place of the "
-			"present list; or none"},
+		.help = "addresses (FIRST-LAST, or one) that are never leased, replacing the "
+			"current list; or none"},
 	{OF_POOL, "only", "only", "only", FIELD_NAMES, .max = RULE_GROUPS_OF_MAX,
 		.value = "GROUP,GROUP",
 		.help = "only for machines of these groups; known and unknown are groups, too; or "
@@ -84,13 +85,15 @@ static const struct field fields[] = {
 
 	/* ---- groups */
 	{OF_GROUP, "order", "order", "order", FIELD_NUMBER, 0, UINT32_MAX,
-		.help = "groups of higher numbers override those of lower ones (default 0)"},
+		.help = "groups with a higher number override those with a lower one (default 0)"},
 	{OF_GROUP, "match", "match", "match", FIELD_RECORD, .value = "KEY=VALUE",
-		.usual = "nobody but the hosts that name it",
-		.help = "machines that belong to it: known=yes|no, or a pattern for mac, arch, uuid, "
+		.usual = "only the hosts that name it",
+		.help = "machines that belong to it: known=yes|no, or a pattern for mac, arch, "
+			"uuid, "
 			"vendor-class, user-class, client-id, subnet, circuit, remote; KEY=none "
-			"removes one, none all"},
-	{OF_GROUP, "ignore", "ignore", "ignore", FIELD_BOOL, .help = "never answer its machines"},
+			"removes one key, none removes all"},
+	{OF_GROUP, "ignore", "ignore", "ignore", FIELD_BOOL,
+		.help = "never respond to its machines"},
 
 	/* ---- profiles */
 	{OF_PROFILE, "image", "image", "image", FIELD_TEXT, .value = "NAME",
@@ -102,29 +105,33 @@ static const struct field fields[] = {
 		.help = "initial RAM disk, in the image; PATH=NAME adds the image's file PATH, or "
 			"the template PATH, to the initramfs as /NAME"},
 	{OF_PROFILE, "iso", "iso", "iso", FIELD_TEXT, .value = "IMAGE/FILE", .level = 3,
-		.help = "ISO file: IMAGE/FILE, an IMAGE that has one, or FILE with --image; booted as "
-			"it is unless there is a kernel or script; {{iso_url}} is its URL; or none"},
+		.help = "ISO file: IMAGE/FILE, an IMAGE that contains one, or FILE with --image; "
+			"booted directly unless there is a kernel or script; {{iso_url}} is its "
+			"URL; or none"},
 	{OF_PROFILE, "args", "args", "args", FIELD_ARGS,
 		.help = "kernel command line; {{mac}}, {{ip}}, "
 			"{{name}}, {{base_url}} and others are filled in"},
 	{OF_PROFILE, "loaders", "nbp", "loader", FIELD_LOADERS,
-		.help = "boot file for an architecture, for ipxe (clients that run iPXE) or for any "
-			"(all others, PXE or not): a path in the image or on the next server, or a URL"},
+		.help = "boot file for an architecture, for ipxe (clients that run iPXE) or for "
+			"any "
+			"(all others, PXE or not): a path in the image or on the next server, or "
+			"a URL"},
 	{OF_PROFILE, "next_server_ip", "next_server", "next-server", FIELD_IP, .level = 3,
 		.help = "another TFTP server, which has the files of --loader; or none"},
 	{OF_PROFILE, "server_name", "server_name", "server-name", FIELD_TEXT, .value = "NAME",
 		.level = 3, .help = "server host name in DHCP replies (the sname field); or none"},
 	{OF_PROFILE, "chain", "chain", "chain", FIELD_WORD,
 		.value = "default|ipxe|grub|shim|pxelinux",
-		.help = "what starts the kernel: ipxe (default), grub, shim (Secure Boot), pxelinux"},
+		.help = "boot loader that starts the kernel: ipxe (default), grub, shim (Secure "
+			"Boot), pxelinux"},
 	{OF_PROFILE, "ends", "ends", "ends", FIELD_WORD, .value = "address|report", .level = 3,
 		.help = "what ends a one-time boot: the system's first DHCP request (default), or "
 			"the report of an installer"},
 	{OF_PROFILE, "time_limit_s", "time_limit", "time-limit", FIELD_SECONDS,
 		RULE_TIME_LIMIT_MIN_S, RULE_TIME_LIMIT_MAX_S, .level = 3,
 		.preset = DEFAULT_TIME_LIMIT_H * 3600,
-		.help = "with --ends report: an installation fails if a try takes longer; default " DIGITS(
-			DEFAULT_TIME_LIMIT_H) "h"},
+		.help = "with --ends report: an installation fails if a try takes longer; "
+			"default " DIGITS(DEFAULT_TIME_LIMIT_H) "h"},
 	{OF_PROFILE, "script", "script", "script", FIELD_SCRIPT,
 		.help = "a complete iPXE script instead of kernel and initrd; or none"},
 	{OF_PROFILE, "grub_script", "grub_script", "grub-script", FIELD_SCRIPT,
@@ -136,44 +143,43 @@ static const struct field fields[] = {
 		.help = "BIOS machines load undionly.kpxe first, even if their ROM has iPXE"},
 	{OF_PROFILE, "menu", "menu", NULL, .type = FIELD_RECORD},
 	{OF_PROFILE, "templates", "templates", "template", FIELD_TEMPLATES,
-		.help = "file made for each machine, at http://NODE/t/MAC/NAME; "
+		.help = "file generated for each machine, at http://NODE/t/MAC/NAME; "
 			"NAME=none removes it"},
 
 	/* ---- hosts */
 	{OF_HOST, "mac", "mac", "mac", FIELD_MACS, .max = RULE_MACS_MAX,
-		.help = "hardware address; may be given several times for one machine"},
+		.help = "MAC address; may be given several times for one machine"},
 	{OF_HOST, "uuid", "uuid", "uuid", FIELD_UUID, .help = "SMBIOS UUID, as dmidecode shows it"},
 	{OF_HOST, "client_id", "client_id", "client-id", FIELD_IDENTITIES, .max = RULE_MACS_MAX,
-		.help = "client identifier (option 61), for a machine that is not known by its "
-			"hardware address; or none"},
+		.help = "client identifier (option 61), for a machine that is not identified by "
+			"its MAC address; or none"},
 	{OF_HOST, "circuit_id", "circuit_id", "circuit", FIELD_IDENTITIES, .max = RULE_MACS_MAX,
-		.help = "the machine at this port of a relay (option 82), whichever it is; or none"},
+		.help = "match any machine on this relay port (option 82); or none"},
 	{OF_HOST, "ip", "ip", "ip", FIELD_RESERVED, .max = RULE_IPS_MAX, .usual = "from the pool",
-		.help = "reserved address, one in each subnet; auto: the one it has now, or a free "
+		.help = "reserved address, one in each subnet; auto: its current lease, or a free "
 			"one; or none"},
 	{OF_HOST, "hostname", "hostname", "hostname", FIELD_NAME,
-		.help = "host name that the machine is given (default: its name here)"},
+		.help = "host name sent to the machine (default: the host's name)"},
 	{OF_HOST, "groups", "groups", "group", FIELD_NAMES, .max = RULE_GROUPS_OF_MAX,
 		.value = "GROUP,GROUP",
 		.help = "groups that it belongs to besides those that match it; or none"},
 	{OF_HOST, "bmc", "bmc", "bmc", FIELD_TEXT, .value = "URL", .level = 2,
-		.help = "management controller that switches it on and off: redfish://ADDRESS or "
+		.help = "BMC that powers it on and off: redfish://ADDRESS or "
 			"ipmi://ADDRESS; or none"},
 
 	/* ---- what several levels say; later ones win: cluster, subnet, pool, groups, host */
 	{OF_HOST, "profile", "boot", "profile", FIELD_BOOT, .usual = "the subnet's",
-		.help = "what it boots; none: what its groups or the subnet say"},
+		.help = "profile that it boots; none: that of its groups or subnet"},
 	{OF_CLUSTER | OF_SUBNET | OF_GROUP, "profile", "boot", "profile", FIELD_BOOT,
-		.help = "what machines boot unless a later level says otherwise: a profile, or built "
-			"in: local (the disk), menu (of all profiles), wait (until somebody declares "
-			"the machine); or none"},
+		.help = "what machines boot unless a later scope overrides it: a profile, or built "
+			"in: local (the disk), menu (of all profiles), wait (until the machine is "
+			"declared as a host); or none"},
 	{OF_LEVELS, "profiles", NULL, "boot", FIELD_ARCHS,
 		.help = "what machines of this architecture boot instead; ARCH=none removes it"},
 	{OF_HOST, NULL, "once", NULL, .type = FIELD_ELSEWHERE},
 	/* Below 10 s there is a warning (ctl/object/doubt.h); for all of the cluster it is refused. */
 	{OF_CLUSTER, "lease_s", "lease", "lease", FIELD_SECONDS, 10, YEAR_S, .needed = true,
-		.preset = DEFAULT_LEASE_S,
-		.help = "lease time for subnets without one of their own"},
+		.preset = DEFAULT_LEASE_S, .help = "lease time for subnets that do not set one"},
 	{OF_CLUSTER, "lease_min_s", "lease_min", "lease-min", FIELD_SECONDS, 10, YEAR_S,
 		.preset = DEFAULT_LEASE_MIN_S, .usual = "default", .help = LEASE_MIN_HELP},
 	{OF_CLUSTER, "lease_max_s", "lease_max", "lease-max", FIELD_SECONDS, 10, YEAR_S,
@@ -188,15 +194,17 @@ static const struct field fields[] = {
 		.help = LEASE_MAX_HELP},
 	{OF_CLUSTER | OF_OBJECTS, "options", "options", "option", FIELD_OPTIONS,
 		.help = "DHCP option, by name or number (see: option list); NAME=none removes it; "
-			"!NAME=VALUE is sent even if not asked for"},
+			"!NAME=VALUE is sent even if not requested"},
 	{OF_LEVELS, "quirks", "quirks", "quirk", FIELD_RECORD, .usual = "default",
-		.help = "for odd clients: overload, broadcast, echo-client-id, rapid-commit, "
+		.help = "workarounds for non-standard clients: overload, broadcast, "
+			"echo-client-id, rapid-commit, "
 			"tell-name =yes, no or default; reply-delay=TIME"},
 	{OF_LEVELS | OF_PROFILE, "vars", "vars", "var", FIELD_VARS,
 		.help = "variable for scripts and templates: {{vars.NAME}}; NAME= removes it"},
 	{OF_SUBNET | OF_GROUP | OF_HOST, "more_args", "args+", "more-args", FIELD_ARGS,
-		.help = "kernel arguments besides the profile's; or none"},
-	{OF_HOST, "ignore", "ignore", "ignore", FIELD_BOOL, .help = "never answer this machine"},
+		.help = "kernel arguments added to the profile's; or none"},
+	{OF_HOST, "ignore", "ignore", "ignore", FIELD_BOOL,
+		.help = "never respond to this machine"},
 	{OF_SUBNET, NULL, "pools", NULL, .type = FIELD_ELSEWHERE},
 	{OF_SUBNET, NULL, "dhcpv6", NULL, .type = FIELD_ELSEWHERE},
 	{OF_IMAGE, NULL, "from", NULL, .type = FIELD_ELSEWHERE},
@@ -205,7 +213,8 @@ static const struct field fields[] = {
 	/* ---- the rest of the cluster's settings */
 	{OF_CLUSTER, "mclt_s", "mclt", "mclt", FIELD_SECONDS, 10, DAY_S, .needed = true,
 		.preset = DEFAULT_MCLT_S,
-		.help = "longest lease that a node gives without the quorum"},
+		.help = "maximum client lead time: longest lease that a node grants without "
+			"quorum"},
 	{OF_CLUSTER, "offer_s", "offer", "offer", FIELD_SECONDS, 5, 3600, .needed = true,
 		.preset = DEFAULT_OFFER_S, .help = "how long an offered address is held"},
 	{OF_CLUSTER, "decline_s", "decline", "decline", FIELD_SECONDS, 1, 7 * DAY_S, .needed = true,
@@ -214,20 +223,21 @@ static const struct field fields[] = {
 	{OF_CLUSTER, "reserve_percent", "reserve", "reserve", FIELD_PERCENT, 1, RULE_PERCENT_MAX,
 		.preset = DEFAULT_RESERVE_PERCENT,
 		.usual = "at most " DIGITS(DEFAULT_RESERVE_PERCENT) " %",
-		.help = "share of the free addresses that nodes keep for times without the quorum; default " DIGITS(
-			DEFAULT_RESERVE_PERCENT) " %, and with 3 or more voters at most " DIGITS(DEFAULT_RESERVE_MEMBER_PERCENT) " % per node"},
+		.help = "share of the free addresses that nodes keep as fallback pools for use "
+			"without quorum; default " DIGITS(DEFAULT_RESERVE_PERCENT) " %, and with 3 or more voters at most " DIGITS(
+				DEFAULT_RESERVE_MEMBER_PERCENT) " % per node"},
 	{OF_CLUSTER, "probe", "probe", "probe", FIELD_TOGGLE, YES_NO_OR(DEFAULT_PROBE),
-		.help = "ask by ARP whether an address is in use before it is first offered"},
+		.help = "send an ARP probe before an address is first offered"},
 	{OF_CLUSTER, "known_percent", "known_percent", "known-percent", FIELD_PERCENT, 1,
 		RULE_PERCENT_MAX, .preset = DEFAULT_KNOWN_PERCENT,
-		.help = "share of a subnet's pool addresses that is kept for hosts without a reserved "
-			"address"},
+		.help = "share of a subnet's pool addresses that is kept for hosts without a "
+			"reservation"},
 	{OF_CLUSTER, "unknown_per_s", "unknown_per_s", "unknown-per-s", FIELD_NUMBER, 1, 1000000,
 		.preset = DEFAULT_UNKNOWN_PER_S,
-		.help = "first offers per second that a node makes to machines that no host declares; default " DIGITS(
-			DEFAULT_UNKNOWN_PER_S)},
+		.help = "first offers per second that a node makes to unknown clients; "
+			"default " DIGITS(DEFAULT_UNKNOWN_PER_S)},
 	{OF_CLUSTER, "syslog", "syslog", "syslog", FIELD_TOGGLE, YES_NO_OR(DEFAULT_SYSLOG),
-		.help = "receive log lines from machines at UDP port 514"},
+		.help = "receive log lines from machines on UDP port 514"},
 	{OF_CLUSTER, "nfs", "nfs", "nfs", FIELD_TOGGLE, YES_NO_OR(DEFAULT_NFS), .level = 2,
 		.help = "images can be mounted from the nodes by NFS"},
 	{OF_CLUSTER, "boot_interface_only", "boot_interface_only", "boot-interface-only",
@@ -235,41 +245,46 @@ static const struct field fields[] = {
 		.help = "HTTP, TFTP and NFS serve boot content only on each node's boot interface; "
 			"new clusters start with yes"},
 	{OF_CLUSTER, "api", "api", "api", FIELD_TOGGLE, YES_NO_OR(DEFAULT_API), .level = 2,
-		.help = "the nodes answer the HTTP API, for other tools"},
+		.help = "the nodes serve the HTTP API, for other tools"},
 	{OF_CLUSTER, "api_port", "api_port", "api-port", FIELD_NUMBER, 1, 65535, "PORT",
 		.preset = DEFAULT_API_PORT, .level = 2, .help = "port of the HTTP API; or default"},
 	{OF_CLUSTER, "loaders", "loaders", NULL, .type = FIELD_LOADERS},
 	{OF_CLUSTER, "service_ip", "service_ip", "service", FIELD_SERVICE, .max = RULE_SERVICE_MAX,
-		.help = "unused addresses for machines to load from: the nodes share them, and take "
-			"over those of a dead one; the first is the DHCP server identifier; or none"},
+		.help = "unused addresses that machines load from: the nodes share them and take "
+			"over those of a failed node; the first is the DHCP server identifier; or "
+			"none"},
 	{OF_CLUSTER, "service_mac", "service_mac", "service-mac", FIELD_TOGGLE,
 		YES_NO_OR(DEFAULT_SERVICE_MAC), .level = 2,
-		.help = "each service address has a hardware address that moves with it, for "
-			"machines that ask for it only once; switches must allow several on a port"},
+		.help = "each service address has a MAC address that moves with it, for machines "
+			"that send only one ARP request; switches must allow several MAC "
+			"addresses per port"},
 	{OF_CLUSTER, "hold_level", "hold_upgrade", "hold-upgrade", FIELD_BOOL, .level = 2,
 		.early = true,
-		.help = "do not finish upgrades automatically, so that nodes can still go back "
-			"to the previous version"},
+		.help = "do not finish upgrades automatically, so that nodes can still be rolled "
+			"back to the previous version"},
 
 	/* ---- messages inside */
 	{OF_QUIRKS, "overload", "overload", "overload", FIELD_TOGGLE, YES_NO_OR(DEFAULT_OVERLOAD),
-		.help = "options that do not fit go to the fields file and sname (option 52); "
+		.help = "options that do not fit are put into the file and sname fields (option "
+			"52); "
 			"default no"},
 	{OF_QUIRKS, "broadcast", "broadcast", "broadcast", FIELD_TOGGLE,
 		YES_NO_OR(DEFAULT_BROADCAST),
-		.help = "answers are broadcast, whatever the client asks for; default no"},
+		.help = "replies are broadcast, regardless of the client's broadcast flag; "
+			"default no"},
 	{OF_QUIRKS, "echo_client_id", "echo_client_id", "echo-client-id", FIELD_TOGGLE,
 		YES_NO_OR(DEFAULT_ECHO_CLIENT_ID),
-		.help = "answers repeat the client identifier (RFC 6842); default yes"},
+		.help = "replies echo the client identifier (RFC 6842); default yes"},
 	{OF_QUIRKS, "rapid_commit", "rapid_commit", "rapid-commit", FIELD_TOGGLE,
 		YES_NO_OR(DEFAULT_RAPID_COMMIT),
-		.help = "a client that asks for it gets its lease at once (RFC 4039); default no"},
+		.help = "a client that requests it gets a lease in two messages (RFC 4039); "
+			"default no"},
 	{OF_QUIRKS, "tell_name", "tell_name", "tell-name", FIELD_TOGGLE,
 		YES_NO_OR(DEFAULT_TELL_NAME), .level = 2,
-		.help = "a host without a hostname is given its name as host name; default yes"},
+		.help = "a host without a hostname is sent its name as the host name; default yes"},
 	{OF_QUIRKS, "reply_delay_ms", "reply_delay", "reply-delay", FIELD_MS, .min = 1,
 		.max = RULE_DELAY_MAX_MS,
-		.help = "wait before the answer to a DISCOVER; default none"},
+		.help = "delay before the reply to a DISCOVER; default none"},
 	{OF_QUIRKS, "reply_delay_ms", "reply_delay_ms", NULL, FIELD_NUMBER, 1, RULE_DELAY_MAX_MS,
 		.other_way = true},
 
@@ -286,13 +301,14 @@ static const struct field fields[] = {
 	{OF_MATCH, "remote_id", "remote_id", "remote", .type = FIELD_GLOBS},
 
 	{OF_MENU, "prompt", "prompt", "menu-prompt", FIELD_TEXT, .value = "TEXT",
-		.help = "text shown before the menu, which F8 opens; none: the menu at once"},
+		.help = "text shown before the menu, which F8 opens; none: show the menu "
+			"immediately"},
 	{OF_MENU, "timeout_s", "timeout", "menu-timeout", FIELD_WAIT, 0, 255,
-		.help = "time until the first item starts; 0: at once; none: never"},
+		.help = "time until the first item starts; 0: immediately; none: never"},
 	{OF_MENU, "broadcast_discovery", "broadcast", "menu-broadcast", FIELD_BOOL,
 		.help = "machines may look for boot servers by broadcast"},
 	{OF_MENU, "multicast_ip", "multicast", "menu-multicast", FIELD_IP,
-		.help = "... and by multicast to this address; or none"},
+		.help = "machines may look for boot servers by multicast to this address; or none"},
 	{OF_MENU, "items", "items", "menu-item", FIELD_ITEMS,
 		.help = "a line of the menu that PXE firmware shows; local: the disk; "
 			"PROFILE,type=N,server=IP for other boot servers"},

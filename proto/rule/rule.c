@@ -144,7 +144,7 @@ bool rule_ip(struct rule *rule, const char *what, ProtobufCBinaryData bytes)
 	uint32_t top = ip >> 24;
 	if (top == 0 || top == 127 || top >= 224) {
 		char text[TEXT_IP4_BYTES];
-		return rule_refuse(rule, "%s %s is not an address that a machine can have", what,
+		return rule_refuse(rule, "%s %s is not a valid unicast address", what,
 			text_ip4_format(ip, text));
 	}
 	return true;

@@ -41,7 +41,7 @@ static bool rule_types(struct rule *rule, const Pxe__PxeMenu *menu)
 		if (menu_item_of_type(menu, type) == menu->items[i])
 			continue;
 		return rule_refuse(rule,
-			"two items of the menu have type %u: '%s' needs another one", type,
+			"two items of the menu have type %u: give '%s' a different type", type,
 			menu->items[i]->text);
 	}
 	return true;
@@ -52,8 +52,9 @@ static bool rule_discovery(struct rule *rule, const Pxe__PxeMenu *menu)
 	ProtobufCBinaryData ip = menu->multicast_ip;
 	if (ip.len == 0 || (ip.len == 4 && ip.data[0] >> 4 == MULTICAST_FIRST >> 4))
 		return true;
-	return rule_refuse(
-		rule, "the multicast address of a menu is one of 224.0.0.0 to 239.255.255.255");
+	return rule_refuse(rule,
+		"the multicast address of a menu must be in the range 224.0.0.0 to "
+		"239.255.255.255");
 }
 
 bool rule_menu(struct rule *rule, const Pxe__Profile *profile)

@@ -156,7 +156,7 @@ static bool rule_network(struct rule *rule, const Pxe__Subnet *subnet)
 	uint32_t mask = text_ip4_mask(subnet->prefix_len);
 	if ((network & ~mask) == 0)
 		return true;
-	return rule_refuse(rule, "network %s of subnet %s has host bits set: %s is meant",
+	return rule_refuse(rule, "network %s of subnet %s has host bits set: did you mean %s?",
 		text_cidr4_format(network, subnet->prefix_len, text), subnet->name,
 		text_cidr4_format(network & mask, subnet->prefix_len, better));
 }
@@ -226,8 +226,8 @@ static void rule_renewal(struct rule *rule, const Pxe__Subnet *subnet)
 			subnet->name, subnet->renew_s, subnet->rebind_s);
 	else if (subnet->lease_s != 0 && last >= subnet->lease_s)
 		rule_refuse(rule_at(rule, subnet->rebind_s != 0 ? "rebind_s" : "renew_s", 0),
-			"subnet %s: clients would %s after %u s, "
-			"when their lease of %u s is over: use less",
+			"subnet %s: clients would %s after %u s, when their lease of %u s has "
+			"expired: use a shorter time",
 			subnet->name, subnet->rebind_s != 0 ? "rebind" : "renew", last,
 			subnet->lease_s);
 }
@@ -304,7 +304,7 @@ static bool rule_excludes(struct rule *rule, const Pxe__Pool *pool)
 		uint32_t begin = msg_ip4_get(range->first_ip), end = msg_ip4_get(range->last_ip);
 		if (begin <= end && begin >= first && end <= last)
 			continue;
-		return rule_refuse(rule, "%s-%s is no range inside pool %s: it excludes nothing",
+		return rule_refuse(rule, "%s-%s is not a range inside pool %s: it excludes nothing",
 			text_ip4_format(begin, from), text_ip4_format(end, to), pool->name);
 	}
 	return true;
@@ -345,8 +345,8 @@ static bool rule_patterns(
 			return false;
 		if (patterns[i][0] == '\0')
 			return rule_refuse(rule,
-				"group %s has an empty pattern for the %s: \"*\" is any", group,
-				what);
+				"group %s has an empty pattern for the %s: \"*\" matches anything",
+				group, what);
 	}
 	return true;
 }
@@ -361,8 +361,8 @@ static bool rule_hex_patterns(
 		rule->index = i;
 		if (strspn(patterns[i], "0123456789abcdefABCDEF:*?") != strlen(patterns[i]))
 			return rule_refuse(rule,
-				"group %s: \"%s\" can match no %s: "
-				"write it as aa:bb:cc, with * and ?",
+				"group %s: \"%s\" cannot match any %s: write it as aa:bb:cc, with "
+				"* and ?",
 				group, patterns[i], what);
 	}
 	return true;
@@ -409,11 +409,11 @@ static void rule_match(struct rule *rule, const Pxe__Group *group)
 		return;
 	if (match->known < PXE__KNOWN__KNOWN_ANY || match->known > PXE__KNOWN__KNOWN_NO)
 		rule_refuse(rule_at(rule, "match.known", 0),
-			"group %s: known is yes, no, or not said", name);
+			"group %s: known must be yes, no or unset", name);
 	rule_match_uuids(rule, group);
 	rule_match_archs(rule, group);
-	rule_hex_patterns(
-		rule_at(rule, "match.mac", 0), "hardware address", name, match->mac, match->n_mac);
+	rule_hex_patterns(rule_at(rule, "match.mac", 0), rule_wording(rule, "MAC address"), name,
+		match->mac, match->n_mac);
 	rule_hex_patterns(rule_at(rule, "match.client_id", 0), "client identifier", name,
 		match->client_id, match->n_client_id);
 	rule_patterns(rule_at(rule, "match.vendor_class", 0), "vendor class", name,
@@ -463,7 +463,7 @@ static bool rule_mac(struct rule *rule, const Pxe__Host *host, size_t index)
 			rule, "a mac of host %s has %zu bytes: give 1 to 16", host->name, mac.len);
 	text_hwaddr_format(mac.data, mac.len, text);
 	if (rule_is_filled(mac, 0) || (mac.len == 6 && (mac.data[0] & 1) != 0))
-		return rule_refuse(rule, "mac %s of host %s is not one machine's: %s", text,
+		return rule_refuse(rule, "mac %s of host %s cannot identify a machine: %s", text,
 			host->name,
 			(mac.data[0] & 1) != 0 ? "it is a group address" : "it is zero");
 	for (size_t i = 0; i < index; i++) {
@@ -478,7 +478,7 @@ static bool rule_ids(struct rule *rule, const Pxe__Host *host, const char *what,
 	const ProtobufCBinaryData *ids, size_t count)
 {
 	if (count > RULE_MACS_MAX)
-		return rule_refuse(rule, "host %s has %zu of the kind %s: use at most %d",
+		return rule_refuse(rule, "host %s has %zu values for %s: use at most %d",
 			host->name, count, what, RULE_MACS_MAX);
 	for (size_t i = 0; i < count; i++) {
 		rule->index = i;
@@ -500,8 +500,8 @@ static void rule_identity(struct rule *rule, const Pxe__Host *host)
 	if (host->n_mac == 0 && host->uuid.len == 0 && host->n_client_id == 0 &&
 		host->n_circuit_id == 0)
 		rule_refuse(rule_at(rule, NULL, 0),
-			"host %s has neither mac, uuid, client id nor circuit: give one, so that "
-			"it can be recognised",
+			"host %s has no mac, uuid, client id or circuit: set one, so that its "
+			"machine can be identified",
 			host->name);
 	if (host->n_mac > RULE_MACS_MAX)
 		rule_refuse(rule_at(rule, "mac", 0), "host %s has %zu macs: use at most %d",
@@ -515,7 +515,9 @@ static void rule_identity(struct rule *rule, const Pxe__Host *host)
 	if (host->uuid.len != 0 && (host->uuid.len != 16 || rule_is_filled(host->uuid, 0) ||
 					   rule_is_filled(host->uuid, 0xff)))
 		rule_refuse(rule_at(rule, "uuid", 0),
-			"the uuid of host %s is not one machine's 16 bytes", host->name);
+			"the uuid of host %s cannot identify a machine: use 16 bytes that are not "
+			"all 00 or ff",
+			host->name);
 }
 
 static void rule_reservations(struct rule *rule, const Pxe__Host *host)
@@ -605,8 +607,7 @@ static void rule_dhcp(struct rule *rule, const Pxe__Settings *settings)
 			RULE_PERCENT_MAX);
 	if (settings->reserve_percent > RULE_PERCENT_MAX)
 		rule_refuse(rule_at(rule, "reserve_percent", 0),
-			"reserves of %u %% of the free addresses: use 1 to %d, "
-			"or 0 for the default",
+			"reserve is %u %% of the free addresses: use 1 to %d, or 0 for the default",
 			settings->reserve_percent, RULE_PERCENT_MAX);
 	rule_setting_time(rule, settings, "mclt_s", "mclt");
 	rule_setting_time(rule, settings, "offer_s", "offer time");

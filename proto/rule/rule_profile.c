@@ -41,7 +41,7 @@ static bool rule_template_name(
 		return true;
 	names->is_good = false;
 	rule_refuse(names->rule,
-		"%s, line %u: there is no {{%s}}; a variable of your own is {{vars.NAME}}",
+		"%s, line %u: there is no {{%s}}; write your own variables as {{vars.NAME}}",
 		names->what, place.line, rule_is_printable_name(name) ? name : "...");
 	return false;
 }
@@ -105,7 +105,7 @@ static bool rule_one_template(struct rule *rule, const Pxe__Profile *profile, si
 	rule_at(rule, "templates", index);
 	if (!rule_is_file_name(template->name))
 		return rule_refuse(rule,
-			"template %zu of profile %s: name it as a file, with letters, digits, "
+			"template %zu of profile %s has an invalid name: use letters, digits, "
 			"'-', '_' and '.'",
 			index + 1, profile->name);
 	for (size_t i = 0; i < index; i++) {
@@ -220,7 +220,7 @@ static void rule_profile_end(struct rule *rule, const Pxe__Profile *profile, con
 		return;
 	if (profile->ends != PXE__ENDS__ENDS_ADDRESS && profile->ends != PXE__ENDS__ENDS_REPORT)
 		rule_refuse(rule_at(rule, "ends", 0),
-			"%s has an unknown end: use address or report", what);
+			"%s has an unknown value for 'ends': use address or report", what);
 	if (profile->ends == PXE__ENDS__ENDS_REPORT && (profile->local || profile->menu != NULL))
 		rule_refuse(rule_at(rule, "ends", 0),
 			"%s is a menu or boots the local disk, so it cannot report: set 'ends' on "

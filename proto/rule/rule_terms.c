@@ -83,7 +83,8 @@ bool rule_lease_times(
 	if ((max == 0 || (min <= max && usual <= max)) && (usual == 0 || min <= usual))
 		return true;
 	return rule_refuse(rule,
-		"lease times of %s: shortest %u s, usual %u s, longest %u s are not in this order",
+		"lease times of %s: shortest %u s, default %u s, longest %u s are not in "
+		"ascending order",
 		what, min, usual, max);
 }
 
@@ -101,7 +102,7 @@ bool rule_quirks(struct rule *rule, const char *what, const Pxe__Quirks *quirks)
 	}
 	if (quirks->reply_delay_ms <= RULE_DELAY_MAX_MS)
 		return true;
-	return rule_refuse(rule, "answers to %s would wait %u ms: use at most %d", what,
+	return rule_refuse(rule, "the reply delay of %s is %u ms: use at most %d", what,
 		quirks->reply_delay_ms, RULE_DELAY_MAX_MS);
 }
 
@@ -130,7 +131,8 @@ static bool rule_labels(struct rule *rule, const char *what, const char *domain)
 		size_t bytes = strcspn(domain, ".");
 		if (bytes == 0)
 			return rule_refuse(rule,
-				"the domain of %s has an empty label: remove the leading or doubled dot",
+				"the domain of %s has an empty label: remove the leading or "
+				"doubled dot",
 				what);
 		if (bytes > RULE_LABEL_MAX)
 			return rule_refuse(rule,
@@ -138,7 +140,8 @@ static bool rule_labels(struct rule *rule, const char *what, const char *domain)
 				what, bytes, RULE_LABEL_MAX);
 		if (domain[0] == '-' || domain[bytes - 1] == '-')
 			return rule_refuse(rule,
-				"the domain of %s has the label '%.*s': do not begin or end it with '-'",
+				"the domain of %s has the label '%.*s': do not begin or end it "
+				"with '-'",
 				what, (int)bytes, domain);
 		domain += domain[bytes] == '.' ? bytes + 1 : bytes;
 	}
@@ -236,8 +239,9 @@ bool rule_vars(struct rule *rule, const char *what, Pxe__Variable *const *vars, 
 		rule->index = i;
 		if (!rule_is_variable_name(vars[i]->name))
 			return rule_refuse(rule,
-				"variable %zu of %s: name it with letters, digits and '_'", i + 1,
-				what);
+				"variable %zu of %s has an invalid name: use letters, digits and "
+				"'_'",
+				i + 1, what);
 		if (!rule_var_value(rule, vars[i]->value))
 			return false;
 		for (size_t j = 0; j < i; j++) {

@@ -249,7 +249,7 @@ static void write_scalar(const struct value_out *out, const struct field *field,
 		return;
 	case FIELD_WAIT:
 		if (out->shown && number == field->max)
-			put(out, "none: it waits for ever");
+			put(out, "none: waits forever");
 		else if (out->shown)
 			put_time(out, (uint64_t)number * 1000);
 		else if (number < field->max)

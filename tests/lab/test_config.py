@@ -186,7 +186,7 @@ def test_what_is_wrong_is_refused_with_a_reason(healthy):
              (("group", "add", "g", "--option", "lease-time=60"), "set by the server itself"),
              (("group", "add", "g", "--match", "arch=uefi-x6"), "did you mean"),
              (("group", "add", "g", "--profile", "nothing"), "does not exist"),
-             (("group", "add", "g", "--lease-min", "2h", "--lease-max", "1h"), "not in this order"),
+             (("group", "add", "g", "--lease-min", "2h", "--lease-max", "1h"), "not in ascending order"),
              (("pool", "set", "lab", "--only", "nobody"), "group nobody"),
              (("pool", "set", "lab", "--exclude", "10.99.0.1"), "10.99.0.1"),
              (("host", "add", "h", "--mac", "52:54:00:55:01:01", "--group", "nobody"), "group nobody"),

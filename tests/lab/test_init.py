@@ -57,7 +57,7 @@ def test_a_cluster_may_begin_with_service_addresses(fresh):
     machine = fresh.client("taken", "52:54:00:79:0f:02")
     fresh.sw("ip", "-n", machine.ns, "addr", "add", f"{PREFIX}.6/24", "dev", "eth0")
     said = init(node, "--service", f"{PREFIX}.5,{PREFIX}.6,10.99.0.1", "--dhcp", "on")
-    assert f"{PREFIX}.6 is answered by {machine.mac} now" in said and "10.99.0.1 is in no network of eth0" in said, said
+    assert f"{PREFIX}.6 is in use by {machine.mac}:" in said and "10.99.0.1 is in no network of eth0" in said, said
     assert f"{PREFIX}.5" not in said.replace("cluster ports", "")
     fresh.sw("ip", "-n", machine.ns, "addr", "del", f"{PREFIX}.6/24", "dev", "eth0")
     node.start()
@@ -65,6 +65,6 @@ def test_a_cluster_may_begin_with_service_addresses(fresh):
         node.pxectl("status").stdout))
     assert f"SERVICE {PREFIX}.5 on pxe1 for " in shown and f"server {PREFIX}.5 " in shown
     done = node.pxectl("cluster", "set", f"service={PREFIX}.7")
-    assert f"the DHCP server identifier is {PREFIX}.7 now, it was {PREFIX}.5" in done.stderr
+    assert f"the DHCP server identifier is now {PREFIX}.7 instead of {PREFIX}.5" in done.stderr
     done = node.pxectl("cluster", "set", f"service={node.ip}", check=False)
     assert done.returncode != 0 and "the address of node pxe1" in done.stderr

@@ -168,13 +168,13 @@ def test_what_hardly_anybody_means_is_taken_and_told_at_once(healthy, bootable, 
     """By the commands; by validate and diff, which take what export writes of it."""
     node = healthy.nodes[0]
     said = node.pxectl("subnet", "add", "odd", "10.78.0.0/24", "--lease", "1s").stderr
-    assert "a lease of 1s ends before" in said and "write 10s or more" in said
+    assert "a lease of 1s expires before" in said and "write 10s or more" in said
     said = node.pxectl("group", "add", "odd", "--match", "mac=d4:be").stderr
-    assert "no machine has the hardware address 'd4:be'" in said and "d4:be:* for those that begin so" in said
+    assert "'d4:be' cannot match any MAC address" in said and "d4:be:* to match a prefix" in said
     said = node.pxectl("profile", "add", "odd", "--image", "tiny", "--kernel", "vmlinux", "--initrd", "initrd.img").stderr
     assert "image tiny has no file 'vmlinux'; did you mean 'vmlinuz'?" in said and "initrd" not in said
     said = node.pxectl("cluster", "set", "service=10.99.0.5").stderr
-    assert "10.99.0.5 is in no network of eth0" in said and "choose one of that segment" in said
+    assert "10.99.0.5 is in no network of eth0" in said and "choose an address on that segment" in said
     afar = (healthy.bin / "ctl" / "pxectl", "--dir", tmp_path, "--socket", node.dir / "run" / "api.sock")
     said = node.exec(*afar, "cluster", "set", "service=10.77.0.5,10.99.0.5").stderr
     assert "in no subnet" not in said, "it was there before, and the other one is in a subnet"
@@ -182,7 +182,7 @@ def test_what_hardly_anybody_means_is_taken_and_told_at_once(healthy, bootable, 
     assert "service address 10.99.0.6 is in no subnet" in said and "10.99.0.5 is" not in said
     site = tmp_path / "site.yaml"
     site.write_text(node.pxectl("export").stdout)
-    told = ("a lease of 1s ends before", "no machine has the hardware address 'd4:be'", "service address 10.99.0.5 is in no subnet")
+    told = ("a lease of 1s expires before", "'d4:be' cannot match any MAC address", "service address 10.99.0.5 is in no subnet")
     assert all(text in node.pxectl("validate", "-f", site).stderr for text in told)
     said = node.pxectl("diff", "-f", site).stderr
     assert all(text in said for text in (*told, "image tiny has no file 'vmlinux'")), said

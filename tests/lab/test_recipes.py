@@ -141,7 +141,7 @@ def test_a_shipped_recipe_recognises_and_boots_its_medium(node, tmp_path, name):
     warnings = [line for line in done.stderr.splitlines() if line.startswith("warning")]
     assert ["ERASES A DISK" in line for line in warnings] == [True] * (recipe["kind"] == "unattended"), done
     assert (profile(node, command[0])["ends"] == "ENDS_REPORT") == recipe["reports"]
-    assert "nothing says it" not in node.pxectl("profile", "set", command[0], "--var", "unused=1").stderr
+    assert "is not set yet" not in node.pxectl("profile", "set", command[0], "--var", "unused=1").stderr
     asking = add_os(node, name, f"ask-{name}", "--image", name, "--ask", *given)
     assert asking.returncode == 0 and "ERASES" not in asking.stderr, asking
     assert profile(node, f"ask-{name}")["ends"] != "ENDS_REPORT"
@@ -323,7 +323,7 @@ def test_only_variables_that_rendering_needs_are_reported(node, tmp_path):
             "hosts: [{name: h, mac: '52:54:00:7c:00:02', boot: p, args+: '{{#vars.d}}{{vars.d}}{{/vars.d}}', vars: {%s}}]\n")
     for given, wanted in (("", []), ("a: x", ["b"])):
         done = node.pxectl("validate", write(tmp_path, {"site.yaml": site % (text, given)}) / "site.yaml", check=False)
-        assert re.findall(r"no level says vars\.(\w+)", done.stdout + done.stderr) == wanted, done
+        assert re.findall(r"no scope sets vars\.(\w+)", done.stdout + done.stderr) == wanted, done
 
 
 @pytest.mark.parametrize("name, file, fault", [("debian", "preseed.cfg", "root password"), ("rhel", "ks.cfg", "every disk"),

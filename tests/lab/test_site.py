@@ -104,11 +104,11 @@ hosts:
     guard = re.search(r"--if-revision (\d+)", shown).group(1)
     node.pxectl("host", "add", "between", "--mac", "52:54:00:97:00:01")
     late = node.pxectl("apply", "-f", path, "--if-revision", guard, check=False)
-    assert late.returncode == 7 and "somebody changed it" in late.stderr, late
+    assert late.returncode == 7 and "it has changed; review" in late.stderr, late
     assert node.pxectl("subnet", "show", "guarded", check=False).returncode == 6
     node.pxectl("host", "add", "holder", "--mac", "52:54:00:9a:00:02")
     broken = node.pxectl("apply", "-f", path, check=False)
-    assert broken.returncode == 2 and "guarded.yaml:6:22: error: mac 52:54:00:9a:00:02 is there twice" in broken.stderr, broken
+    assert broken.returncode == 2 and "guarded.yaml:6:22: error: mac 52:54:00:9a:00:02 is used twice" in broken.stderr, broken
     assert "host holder" in broken.stderr and node.pxectl("subnet", "show", "guarded", check=False).returncode == 6, broken
     node.pxectl("host", "remove", "holder", "--yes")
 
@@ -118,7 +118,7 @@ hosts:
     leased = write(healthy, path.read_text() + "cluster: {service_ip: 10.77.0.240/24}\n", "leased.yaml")
     broken = node.pxectl("apply", "-f", leased, check=False)
     assert broken.returncode == 7 and "leased.yaml:7:" in broken.stderr and "leased to a client" in broken.stderr, broken
-    assert "nothing was changed: all 4 changes are made, or none" in broken.stderr, broken
+    assert "nothing was changed: the 4 changes are applied together or not at all" in broken.stderr, broken
     assert node.pxectl("subnet", "show", "guarded", check=False).returncode == 6
     guard = str(revision(node.pxectl("apply", "-f", path).stdout))
     assert node.pxectl("apply", "-f", path, "--if-revision", guard).returncode == 0
@@ -157,7 +157,7 @@ def test_nothing_is_pruned_that_something_else_uses(healthy):
     node.pxectl("host", "add", "borrower", "--mac", "52:54:00:9e:00:01", "--profile", "lent")
     path = write(healthy, "version: 1\nhosts: [{name: new, mac: \"52:54:00:9e:00:02\"}]\n", "lent.yaml")
     refused = node.pxectl("apply", "-f", path, "--prune", "--yes", check=False)
-    assert refused.returncode == 2 and "profile lent is not in the file any more" in refused.stderr, refused
+    assert refused.returncode == 2 and "profile lent is no longer in the file" in refused.stderr, refused
     assert "host borrower uses it" in refused.stderr, refused
     assert node.pxectl("host", "show", "new", check=False).returncode == 6
     node.pxectl("host", "remove", "borrower", "--yes")
@@ -179,11 +179,11 @@ hosts:
 """
     path = write(healthy, part, "part.yaml")
     alone = node.pxectl("validate", "-f", path)
-    assert "warning: there is no group 'disks' in this file: left to the cluster" in alone.stderr, alone
+    assert "warning: there is no group 'disks' in this file: the cluster must provide it" in alone.stderr, alone
     assert "2 added" in node.pxectl("apply", "-f", path).stdout
     path = write(healthy, part.replace(", groups: [disks]", ""), "part.yaml")
     missing = node.pxectl("apply", "-f", path, check=False)
-    assert missing.returncode == 2 and "no level says vars.disk" in missing.stderr, missing
+    assert missing.returncode == 2 and "no scope sets vars.disk" in missing.stderr, missing
     node.pxectl("cluster", "set", "var.mirror=")
 
 

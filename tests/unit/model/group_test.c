@@ -74,7 +74,7 @@ static void test_groups_are_judged(void **state)
 	kit_init(&kit);
 	kit_expect(&kit, put_mac_group(&kit, "dell", "d4:be:d9:*"), V(OK), "");
 	kit_expect(&kit, put_mac_group(&kit, "odd", "d4-be-*"), V(INVALID),
-		"\"d4-be-*\" can match no hardware address");
+		"\"d4-be-*\" cannot match any MAC address");
 	kit_expect(&kit, put_mac_group(&kit, "no name", "*"), V(INVALID), "group name");
 	Pxe__Group group = PXE__GROUP__INIT;
 	Pxe__Match match = PXE__MATCH__INIT;
@@ -282,7 +282,7 @@ static void test_excluded_addresses_are_never_leased(void **state)
 	assert_int_equal(kit_bind(&kit, 4, IP(14), 0, true), V(NOT_AVAILABLE));
 	terms.exclude_last = "10.0.0.20";
 	kit_expect(&kit, put_pool(&kit, "lab-1", "lab", "10.0.0.10", "10.0.0.19", &terms),
-		V(INVALID), "10.0.0.12-10.0.0.20 is no range inside pool lab-1");
+		V(INVALID), "10.0.0.12-10.0.0.20 is not a range inside pool lab-1");
 	kit_fini(&kit);
 }
 

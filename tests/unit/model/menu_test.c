@@ -113,7 +113,7 @@ static void test_types_are_unique(void **state)
 {
 	struct fixture *f = *state;
 	f->item[2].type = 0x8001;
-	expect(f, V(INVALID), "two items of the menu have type 32769: 'Rescue'");
+	expect(f, V(INVALID), "two items of the menu have type 32769: give 'Rescue'");
 	f->item[2].type = 0x10000;
 	expect(f, V(INVALID), "menu item 'Rescue' has type 65536");
 }

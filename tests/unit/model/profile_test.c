@@ -191,11 +191,11 @@ static void test_arguments_that_the_loader_would_change_are_refused(void **state
 	} cases[] = {
 		{PXE__CHAIN__CHAIN_DEFAULT, "a=\\ 'b' ${mac} c#d", "", V(OK)},
 		{PXE__CHAIN__CHAIN_DEFAULT, "a #b",
-			"profile args: kernel arguments hold '#b', which iPXE", V(INVALID)},
-		{PXE__CHAIN__CHAIN_IPXE, "a && b", "hold '&&', which iPXE", V(INVALID)},
+			"profile args: kernel arguments contain '#b', which iPXE", V(INVALID)},
+		{PXE__CHAIN__CHAIN_IPXE, "a && b", "contain '&&', which iPXE", V(INVALID)},
 		{PXE__CHAIN__CHAIN_GRUB, "a #b ; \"c d\"", "", V(OK)},
-		{PXE__CHAIN__CHAIN_GRUB, "a\\b", "hold a backslash, which GRUB", V(INVALID)},
-		{PXE__CHAIN__CHAIN_SHIM, "a='b'", "hold a single quote, which GRUB", V(INVALID)},
+		{PXE__CHAIN__CHAIN_GRUB, "a\\b", "contain a backslash, which GRUB", V(INVALID)},
+		{PXE__CHAIN__CHAIN_SHIM, "a='b'", "contain a single quote, which GRUB", V(INVALID)},
 		{PXE__CHAIN__CHAIN_SHIM, "a=\"b", "double quote in the kernel arguments",
 			V(INVALID)},
 		{PXE__CHAIN__CHAIN_GRUB, "{{! it's }}{{#vars.x}}a{{/vars.x}}", "", V(OK)},
@@ -217,8 +217,7 @@ static void test_names_of_the_second_level_are_unknown_at_the_first(void **state
 	kit_expect(kit, put_args(kit, PXE__CHAIN__CHAIN_DEFAULT, "a={{image}}"), V(OK), "");
 	kit_init_at(&old, STATE_LEVEL_FIRST);
 	kit_expect(&old, put_args(&old, PXE__CHAIN__CHAIN_DEFAULT, "a={{image}}"), V(INVALID),
-		"kernel arguments, line 1: there is no {{image}}; a variable of your own is "
-		"{{vars.NAME}}");
+		"kernel arguments, line 1: there is no {{image}}; write your own variables as {{vars.NAME}}");
 	kit_fini(&old);
 }
 

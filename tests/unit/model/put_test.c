@@ -55,11 +55,11 @@ static void test_subnets_are_judged(void **state)
 		{"\xff", "10.1.0.0", NULL, 16, V(INVALID), "has the byte 0xff"},
 		{"x23456789012345678901234567890123456789012345678901234567890123x", "10.1.0.0",
 			NULL, 16, V(INVALID), "has 64 bytes: use at most 63"},
-		{"s", "10.1.0.5", NULL, 16, V(INVALID), "10.1.0.0/16 is meant"},
+		{"s", "10.1.0.5", NULL, 16, V(INVALID), "did you mean 10.1.0.0/16?"},
 		{"s", "10.1.0.0", NULL, 31, V(INVALID), "prefix length 31: use 8 to 30"},
 		{"s", "10.1.0.0", NULL, 4000000000u, V(INVALID), "prefix length"},
-		{"s", "0.0.0.0", NULL, 8, V(INVALID), "not an address that a machine can have"},
-		{"s", "224.0.0.0", NULL, 8, V(INVALID), "not an address that a machine can have"},
+		{"s", "0.0.0.0", NULL, 8, V(INVALID), "not a valid unicast address"},
+		{"s", "224.0.0.0", NULL, 8, V(INVALID), "not a valid unicast address"},
 		{"s", "10.1.0.0", "10.2.0.1", 16, V(OK), ""},
 		{"s", "10.1.0.0", "10.1.0.0", 16, V(INVALID),
 			"gateway 10.1.0.0 is not a host address"},
@@ -167,10 +167,11 @@ static void test_subnet_fields_are_judged(void **state)
 		case 10: subnet.profile = text("local"), expected = V(OK); break;
 		case 11:
 			subnet.lease_s = 700, subnet.lease_max_s = 600,
-			detail = "not in this order";
+			detail = "not in ascending order";
 			break;
 		case 12:
-			subnet.lease_s = 10, subnet.lease_min_s = 20, detail = "not in this order";
+			subnet.lease_s = 10, subnet.lease_min_s = 20,
+			detail = "not in ascending order";
 			break;
 		case 13: subnet.lease_s = 40000000, detail = "lease time is 40000000 s"; break;
 		case 14:
@@ -204,7 +205,7 @@ static void test_subnet_fields_are_judged(void **state)
 			break;
 		case 21:
 			subnet.lease_s = 600, subnet.renew_s = 600,
-			detail = "renew after 600 s, when their lease of 600 s is over";
+			detail = "renew after 600 s, when their lease of 600 s has expired";
 			break;
 		case 22: subnet.rebind_s = 1, detail = "rebind is 1 s: use 5 to"; break;
 		case 23:
@@ -333,7 +334,7 @@ static void test_hosts_are_judged(void **state)
 		case 4: macs[0].len = 0, detail = "a mac of host n08 has 0 bytes"; break;
 		case 5: macs[0] = kit_bytes(group, 6), detail = "is a group address"; break;
 		case 6: macs[0] = kit_bytes(zero, 6), detail = "it is zero"; break;
-		case 7: host.n_mac = 0, host.ip.len = 0, detail = "neither mac"; break;
+		case 7: host.n_mac = 0, host.ip.len = 0, detail = "no mac, uuid"; break;
 		case 8: host.n_mac = 0, host.uuid = kit_bytes(uuid2, 16), expected = V(OK); break;
 		case 9:
 			host.n_mac = 0, host.uuid = kit_bytes(uuid2, 16), host.ip.len = 0,

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#define CANNOT(program, what) "kernel arguments hold " what ", which " program " cannot pass on"
+#define CANNOT(program, what) "kernel arguments contain " what ", which " program " cannot pass on"
 #define X40                   "#234567890123456789012345678901234567890"
 
 static void test_arguments(void **state)
@@ -30,7 +30,7 @@ static void test_arguments(void **state)
 		{ARGS_GRUB, "a=\"b c\" ; # $", NULL},
 		{ARGS_GRUB, "a\\b", CANNOT("GRUB", "a backslash")},
 		{ARGS_GRUB, "a='b'", CANNOT("GRUB", "a single quote")},
-		{ARGS_GRUB, "a=\"b", "a double quote in the kernel arguments has no end"},
+		{ARGS_GRUB, "a=\"b", "a double quote in the kernel arguments is not closed"},
 		{ARGS_PXELINUX, "\\ ' \" $ ; #", NULL},
 		{ARGS_UBOOT, "a=\"b ; #", NULL},
 		{ARGS_UBOOT, "a=$b", CANNOT("U-Boot", "a dollar sign")},

@@ -34,14 +34,13 @@ static void addresses_ports_and_systems_are_read(void **state)
 
 static void what_is_wrong_is_told(void **state)
 {
-	static const char *const cases[][2] = {{"10.0.9.7", "is not known"},
-		{"https://10.0.9.7", "is not known"}, {"redfish://", "has no address"},
+	static const char *const cases[][2] = {{"10.0.9.7", "unknown scheme"},
+		{"https://10.0.9.7", "unknown scheme"}, {"redfish://", "has no address"},
 		{"ipmi://-oexec", "has no address"}, {"ipmi://a b", "has no address"},
 		{"ipmi://a;b", "has no address"}, {"redfish://admin:pw@10.0.9.7", "login"},
-		{"redfish://a:0", "no port"}, {"redfish://a:65536", "no port"},
-		{"redfish://a:", "no port"}, {"ipmi://a/1", "behind the address"},
-		{"redfish://a/b/c", "behind the address"},
-		{"redfish://a/../b", "behind the address"}};
+		{"redfish://a:0", "invalid port"}, {"redfish://a:65536", "invalid port"},
+		{"redfish://a:", "invalid port"}, {"ipmi://a/1", "invalid path"},
+		{"redfish://a/b/c", "invalid path"}, {"redfish://a/../b", "invalid path"}};
 	struct bmc bmc = {.port = 7};
 	char longer[BMC_URL_BYTES + 20] = "redfish://";
 

@@ -52,19 +52,20 @@ static void test_each_item_has_a_type_of_its_own(void **state)
 	static const struct rule_case cases[] = {
 		{"menu{ items*2{ text=A profile=a } items{ text=L profile=local } }", NULL},
 		{"menu{ items{ text=A profile=a type=7 } items{ text=B profile=b type=7 } }",
-			"menu: two items of the menu have type 7: 'B' needs another one"},
+			"menu: two items of the menu have type 7: give 'B' a different type"},
 		{"menu{ items*2{ text=L# profile=local } }",
-			"menu: two items of the menu have type 0: 'L2' needs another one"},
+			"menu: two items of the menu have type 0: give 'L2' a different type"},
 		/* The first item gets 0x8001 from us. */
 		{"menu{ " ITEM "items{ text=B profile=b type=32769 } }",
-			"menu: two items of the menu have type 32769: 'B' needs another one"},
+			"menu: two items of the menu have type 32769: give 'B' a different type"},
 	};
 
 	(void)state;
 	RULE_CASES(&profile, cases);
 }
 
-#define MULTICAST "menu: the multicast address of a menu is one of 224.0.0.0 to 239.255.255.255"
+#define MULTICAST                                                                                  \
+	"menu: the multicast address of a menu must be in the range 224.0.0.0 to 239.255.255.255"
 
 static void test_how_it_is_shown(void **state)
 {

@@ -34,7 +34,7 @@ static void test_the_network_of_a_subnet(void **state)
 		{"prefix_len=31", "network_ip: subnet lab has the prefix length 31: use 8 to 30"},
 		{"network_ip=10.0.0.1",
 			"network_ip: network 10.0.0.1/24 of subnet lab has host bits set: "
-			"10.0.0.0/24 is meant"},
+			"did you mean 10.0.0.0/24?"},
 		{"gateway_ip=10.0.0.0", "gateway_ip: gateway 10.0.0.0 is not a host address of "
 					"10.0.0.0/24: correct one of them"},
 		{"gateway_ip=10.0.0.1", NULL},
@@ -49,7 +49,7 @@ static void test_the_network_of_a_subnet(void **state)
 		{"gateway_ip=10.0.0.255", "gateway_ip: gateway 10.0.0.255 is not a host address of "
 					  "10.0.0.0/24: correct one of them"},
 		{"gateway_ip=127.0.0.1",
-			"gateway_ip: gateway 127.0.0.1 is not an address that a machine can have"},
+			"gateway_ip: gateway 127.0.0.1 is not a valid unicast address"},
 	};
 
 	(void)state;
@@ -77,7 +77,7 @@ static void test_what_machines_of_a_subnet_are_told(void **state)
 		{"dns_ip*9=10.0.0.#", "dns_ip: 9 addresses as DNS server: use at most 8"},
 		{"ntp_ip*9=10.0.0.#", "ntp_ip: 9 addresses as NTP server: use at most 8"},
 		{"dns_ip=10.0.0.2 dns_ip=127.0.0.1",
-			"dns_ip 1: DNS server 127.0.0.1 is not an address that a machine can have"},
+			"dns_ip 1: DNS server 127.0.0.1 is not a valid unicast address"},
 		{"domain=<63>", NULL},
 		{"domain=_ad.Lab-1.example.", NULL},
 		{"domain=<64>",
@@ -121,9 +121,9 @@ static const struct rule_case renewal[] = {
 		"the first must be less"},
 	{"renew_s=99 rebind_s=100 lease_s=100",
 		"rebind_s: subnet lab: clients would rebind after 100 s, "
-		"when their lease of 100 s is over: use less"},
+		"when their lease of 100 s has expired: use a shorter time"},
 	{"renew_s=100 lease_s=100", "renew_s: subnet lab: clients would renew after 100 s, "
-				    "when their lease of 100 s is over: use less"},
+				    "when their lease of 100 s has expired: use a shorter time"},
 	{"identify=2", "identify: identify 2 of subnet lab is not known: use mac|client-id"},
 };
 
@@ -176,7 +176,7 @@ static const struct rule_kind pool = {
 };
 
 #define FIRST          "exclude{ first_ip=10.0.0.10 last_ip=10.0.0.10 } "
-#define OUTSIDE(range) "exclude 1: " range " is no range inside pool p: it excludes nothing"
+#define OUTSIDE(range) "exclude 1: " range " is not a range inside pool p: it excludes nothing"
 
 static void test_pools(void **state)
 {
@@ -188,8 +188,8 @@ static void test_pools(void **state)
 		{"last_ip=10.0.0.9", "first_ip: pool p begins with 10.0.0.10, "
 				     "after its end 10.0.0.9: swap them"},
 		{"first_ip=", "first_ip: first address has 0 bytes: give an IPv4 address"},
-		{"last_ip=224.0.0.1", "first_ip: last address 224.0.0.1 is not an address that a "
-				      "machine can have"},
+		{"last_ip=224.0.0.1",
+			"first_ip: last address 224.0.0.1 is not a valid unicast address"},
 		{"exclude{ first_ip=10.0.0.10 last_ip=10.0.0.20 }", NULL},
 		{"exclude*256{ first_ip=10.0.0.15 last_ip=10.0.0.15 }", NULL},
 		{"exclude*257{ first_ip=10.0.0.15 last_ip=10.0.0.15 }",
@@ -204,8 +204,8 @@ static void test_pools(void **state)
 		{"only*33=g#", "only: pool p names 33 groups: use at most 32"},
 		{"except=known except=", "except 1: group is missing"},
 		{"lease_min_s=2 lease_s=1",
-			"lease_s: lease times of pool p: shortest 2 s, usual 1 s, "
-			"longest 0 s are not in this order"},
+			"lease_s: lease times of pool p: shortest 2 s, default 1 s, "
+			"longest 0 s are not in ascending order"},
 		{"options{ code=0 data=01 }",
 			"options: option 0 of pool p is padding: leave it out"},
 		{"owner='\t'", "owner: owner has the byte 0x09 at 0: "
@@ -231,7 +231,7 @@ static void test_what_groups_match_by(void **state)
 		{"name=/", "name: group name has the character '/': use letters, digits, "
 			   "'-', '_' and '.'"},
 		{"match{ known=2 }", NULL},
-		{"match{ known=3 }", "match.known: group g: known is yes, no, or not said"},
+		{"match{ known=3 }", "match.known: group g: known must be yes, no or unset"},
 		{"match{ uuid*64=<16> }", NULL},
 		{"match{ uuid*65=<16> }", "match.uuid: group g has 65 uuids: use at most 64"},
 		{"match{ uuid=<16> uuid=<15> }",
@@ -242,10 +242,10 @@ static void test_what_groups_match_by(void **state)
 			"uefi-x64, uefi-arm64, ... or its number"},
 		{"match{ mac=52:54:0?:* client_id=01:AB* }", NULL},
 		{"match{ mac=52-54* }",
-			"match.mac: group g: \"52-54*\" can match no hardware address: "
+			"match.mac: group g: \"52-54*\" cannot match any MAC address: "
 			"write it as aa:bb:cc, with * and ?"},
 		{"match{ client_id=01:ag }",
-			"match.client_id: group g: \"01:ag\" can match no client identifier: "
+			"match.client_id: group g: \"01:ag\" cannot match any client identifier: "
 			"write it as aa:bb:cc, with * and ?"},
 	};
 
@@ -259,7 +259,7 @@ static void test_patterns_of_groups(void **state)
 	static const struct {
 		const char *field, *what;
 	} lists[] = {
-		{"mac", "hardware address"},
+		{"mac", "MAC address"},
 		{"arch", "architecture"},
 		{"client_id", "client identifier"},
 		{"vendor_class", "vendor class"},
@@ -281,8 +281,8 @@ static void test_patterns_of_groups(void **state)
 			"match.%s: group g has 65 patterns for the %s: use at most 64", field,
 			what);
 		snprintf(flaw[1], sizeof flaw[1],
-			"match.%s 1: group g has an empty pattern for the %s: \"*\" is any", field,
-			what);
+			"match.%s 1: group g has an empty pattern for the %s: \"*\" matches anything",
+			field, what);
 		snprintf(flaw[2], sizeof flaw[2], "match.%s: %s has 256 bytes: use at most 255",
 			field, what);
 		const struct rule_case cases[] = {{change[0], NULL}, {change[1], flaw[0]},
@@ -302,8 +302,7 @@ static const struct rule_kind host = {
 static void test_what_tells_a_host(void **state)
 {
 	static const struct rule_case cases[] = {
-		{"", "-: host n1 has neither mac, uuid, client id nor circuit: give one, "
-		     "so that it can be recognised"},
+		{"", "-: host n1 has no mac, uuid, client id or circuit: set one, so that its machine can be identified"},
 		{"mac*16=52:54:00:00:00:##", NULL},
 		{"mac*17=52:54:00:00:00:##", "mac: host n1 has 17 macs: use at most 16"},
 		{"mac=<16>", NULL},
@@ -311,24 +310,25 @@ static void test_what_tells_a_host(void **state)
 			"mac 1: a mac of host n1 has 17 bytes: give 1 to 16"},
 		{"mac=", "mac: a mac of host n1 has 0 bytes: give 1 to 16"},
 		{"mac=00:00:00:00:00:00",
-			"mac: mac 00:00:00:00:00:00 of host n1 is not one machine's: it is zero"},
+			"mac: mac 00:00:00:00:00:00 of host n1 cannot identify a machine: it is zero"},
 		{"mac=01:00:5e:00:00:01",
-			"mac: mac 01:00:5e:00:00:01 of host n1 is not one machine's: "
+			"mac: mac 01:00:5e:00:00:01 of host n1 cannot identify a machine: "
 			"it is a group address"},
 		{"mac*2=52:54:00:00:00:01",
 			"mac 1: mac 52:54:00:00:00:01 is given twice for host n1: keep one"},
 		{"uuid=<16>", NULL},
-		{"uuid=<15>", "uuid: the uuid of host n1 is not one machine's 16 bytes"},
+		{"uuid=<15>",
+			"uuid: the uuid of host n1 cannot identify a machine: use 16 bytes that are not all 00 or ff"},
 		{"uuid=00000000000000000000000000000000",
-			"uuid: the uuid of host n1 is not one machine's 16 bytes"},
+			"uuid: the uuid of host n1 cannot identify a machine: use 16 bytes that are not all 00 or ff"},
 		{"uuid=ffffffffffffffffffffffffffffffff",
-			"uuid: the uuid of host n1 is not one machine's 16 bytes"},
+			"uuid: the uuid of host n1 cannot identify a machine: use 16 bytes that are not all 00 or ff"},
 		{"client_id=<128> circuit_id=<128>", NULL},
 		{"client_id=<129>",
 			"client_id: a client id of host n1 has 129 bytes: give 1 to 128"},
 		{"client_id*16=01##", NULL},
 		{"client_id*17=01##",
-			"client_id: host n1 has 17 of the kind client id: use at most 16"},
+			"client_id: host n1 has 17 values for client id: use at most 16"},
 		{"circuit_id=", "circuit_id: a circuit of host n1 has 0 bytes: give 1 to 128"},
 		{"circuit_id*2=0102",
 			"circuit_id 1: a circuit is given twice for host n1: keep one"},
@@ -347,11 +347,9 @@ static void test_what_a_host_is_given(void **state)
 		{"name=", "name: host name is missing"},
 		{"ip=10.0.0.1 more_ip*15=10.0.#.1", NULL},
 		{"more_ip*16=10.0.#.1", "more_ip: host n1 reserves 17 addresses: use at most 16"},
-		{"ip=127.0.0.1",
-			"ip: reserved address 127.0.0.1 is not an address that a machine can have"},
+		{"ip=127.0.0.1", "ip: reserved address 127.0.0.1 is not a valid unicast address"},
 		{"more_ip=10.0.1.1 more_ip=127.0.0.1",
-			"more_ip 1: reserved address 127.0.0.1 is not an address "
-			"that a machine can have"},
+			"more_ip 1: reserved address 127.0.0.1 is not a valid unicast address"},
 		{"hostname=n1.lab", NULL},
 		{"hostname=n1,lab",
 			"hostname: hostname has the character ',': use letters, digits, "

@@ -69,8 +69,7 @@ static void test_other_servers(void **state)
 		{"next_server_ip=10.0.0.9", NULL},
 		{"next_server_ip=10.0.0.9 loaders{ arch=any path=/a\\b }", NULL},
 		{"next_server_ip=224.0.0.1",
-			"next_server_ip: next server 224.0.0.1 is not an address "
-			"that a machine can have"},
+			"next_server_ip: next server 224.0.0.1 is not a valid unicast address"},
 		{"server_name=a234567890123456789012345678901234567890123456789012345678901234",
 			"server_name: server name has 64 bytes: use at most 63"},
 		{"loaders{ arch=ipxe path=http://a/b }", NULL},
@@ -124,10 +123,10 @@ static void test_templates(void **state)
 		{"templates{ name=preseed.cfg text='{{#domain}}\n{{vars.disk}}{{/domain}}' }",
 			NULL},
 		{"templates{ text=a }",
-			"templates: template 1 of profile deb: name it as a file, with letters, "
+			"templates: template 1 of profile deb has an invalid name: use letters, "
 			"digits, '-', '_' and '.'"},
 		{"templates{ name=a } templates{ name=a/b }",
-			"templates 1: template 2 of profile deb: name it as a file, with letters, "
+			"templates 1: template 2 of profile deb has an invalid name: use letters, "
 			"digits, '-', '_' and '.'"},
 		{"templates*2{ name=a }",
 			"templates 1: template a of profile deb is given twice: keep one"},
@@ -136,13 +135,13 @@ static void test_templates(void **state)
 			"templates: profile deb has 65 templates: use at most 64"},
 		{"templates{ name=a text='1\n2 {{disk}}' }",
 			"templates: template a, line 2: there is no {{disk}}; "
-			"a variable of your own is {{vars.NAME}}"},
+			"write your own variables as {{vars.NAME}}"},
 		{"templates{ name=a text='{{a\x01}}' }",
 			"templates: template a has the byte 0x01 at 3: "
 			"use UTF-8 text without control characters"},
 		{"templates{ name=a text='{{" LONG_NAME "}}' }",
 			"templates: template a, line 1: there is no {{...}}; "
-			"a variable of your own is {{vars.NAME}}"},
+			"write your own variables as {{vars.NAME}}"},
 	};
 
 	(void)state;
@@ -188,8 +187,8 @@ static void test_names_of_later_levels(void **state)
 	assert_false(profile.judge(&told.rule, object));
 	assert_string_equal(told.rule.newer, "{{image}}");
 	assert_int_equal(told.rule.newer_level, 2);
-	assert_string_equal(told.text, "args: kernel arguments, line 1: there is no {{image}}; a "
-				       "variable of your own is {{vars.NAME}}");
+	assert_string_equal(told.text,
+		"args: kernel arguments, line 1: there is no {{image}}; write your own variables as {{vars.NAME}}");
 	protobuf_c_message_free_unpacked(object, NULL);
 }
 
@@ -218,9 +217,10 @@ static void test_arguments_that_a_program_would_change(void **state)
 		&pxe__profile__descriptor, "name=deb kernel=vmlinuz", judge_args, 0};
 	static const struct rule_case cases[] = {
 		{"args='a\\b # c'",
-			"args: profile deb: kernel arguments hold '#', which iPXE cannot pass on"},
-		{"args='a\\b #c' chain=2", "args: profile deb: kernel arguments hold a backslash, "
-					   "which GRUB cannot pass on"},
+			"args: profile deb: kernel arguments contain '#', which iPXE cannot pass on"},
+		{"args='a\\b #c' chain=2",
+			"args: profile deb: kernel arguments contain a backslash, "
+			"which GRUB cannot pass on"},
 		{"args='a\\b #c' chain=4", NULL},
 		{"args='{{#mac}} {{mac}}{{/mac}}'", NULL},
 		{"args='{{vars.a}}# {{vars.b}}'", NULL},

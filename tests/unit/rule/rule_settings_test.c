@@ -18,8 +18,8 @@ static void test_addresses_of_the_cluster(void **state)
 		{"", NULL},
 		{"cluster=", "cluster: cluster name is missing"},
 		{"server_ip=10.0.0.1", NULL},
-		{"server_ip=0.0.0.1", "server_ip: server address 0.0.0.1 is not an address "
-				      "that a machine can have"},
+		{"server_ip=0.0.0.1",
+			"server_ip: server address 0.0.0.1 is not a valid unicast address"},
 		{"service_ip*16=10.0.0.#", NULL},
 		{"service_ip*17=10.0.0.#", "service_ip: 17 service addresses: use at most 16"},
 		{"service_ip=10.0.0.1 service_ip=10.0.0.2 service_ip=10.0.0.1",
@@ -43,7 +43,7 @@ static void test_how_the_cluster_leases(void **state)
 		{"known_percent=90 reserve_percent=90", NULL},
 		{"known_percent=91", "known_percent: 91 % kept for declared hosts: use at most 90"},
 		{"reserve_percent=91",
-			"reserve_percent: reserves of 91 % of the free addresses: use 1 to 90, "
+			"reserve_percent: reserve is 91 % of the free addresses: use 1 to 90, "
 			"or 0 for the default"},
 		{"mclt_s=1 offer_s=1 decline_s=1", NULL},
 		{"mclt_s=86400 offer_s=3600 decline_s=604800", NULL},

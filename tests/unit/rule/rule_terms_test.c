@@ -67,8 +67,8 @@ static void test_options_that_the_server_sets(void **state)
 }
 
 #define ORDER(min, usual, max)                                                                     \
-	"lease_s: lease times of group g: shortest " min " s, usual " usual " s, longest " max     \
-	" s are not in this order"
+	"lease_s: lease times of group g: shortest " min " s, default " usual " s, longest " max   \
+	" s are not in ascending order"
 
 static void test_lease_times(void **state)
 {
@@ -102,7 +102,7 @@ static void test_quirks(void **state)
 		{"quirks{ rapid_commit=3 }", TOGGLE},
 		{"quirks{ reply_delay_ms=10000 }", NULL},
 		{"quirks{ reply_delay_ms=10001 }",
-			"quirks: answers to group g would wait 10001 ms: use at most 10000"},
+			"quirks: the reply delay of group g is 10001 ms: use at most 10000"},
 	};
 
 	(void)state;
@@ -147,11 +147,11 @@ static void test_variables(void **state)
 		{"vars{ name=root_Disk1 value='/dev/sda b' }", NULL},
 		{"vars{ name=<63> value=<1024> }", NULL},
 		{"vars{ name=<64> }",
-			"vars: variable 1 of group g: name it with letters, digits and '_'"},
+			"vars: variable 1 of group g has an invalid name: use letters, digits and '_'"},
 		{"vars{ name=a } vars{ name=a-b }",
-			"vars 1: variable 2 of group g: name it with letters, digits and '_'"},
+			"vars 1: variable 2 of group g has an invalid name: use letters, digits and '_'"},
 		{"vars{ value=x }",
-			"vars: variable 1 of group g: name it with letters, digits and '_'"},
+			"vars: variable 1 of group g has an invalid name: use letters, digits and '_'"},
 		{"vars{ name=a value=<16384> }", NULL},
 		{"vars{ name=a value=<16385> }",
 			"vars: value of a variable has 16385 bytes: use at most 16384"},
@@ -172,7 +172,7 @@ static void test_arguments_and_owner(void **state)
 		{"more_args=<4097>",
 			"more_args: kernel arguments has 4097 bytes: use at most 4096"},
 		{"more_args={{disk}}", "more_args: kernel arguments, line 1: there is no {{disk}}; "
-				       "a variable of your own is {{vars.NAME}}"},
+				       "write your own variables as {{vars.NAME}}"},
 		{"owner=<63>", NULL},
 		{"owner=<64>", "owner: owner has 64 bytes: use at most 63"},
 	};

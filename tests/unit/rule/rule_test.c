@@ -139,7 +139,7 @@ static bool judge_ip(struct rule *rule, const char *value)
 	return is_good;
 }
 
-#define NOBODYS(ip) "router " ip " is not an address that a machine can have"
+#define NOBODYS(ip) "router " ip " is not a valid unicast address"
 
 static void test_addresses(void **state)
 {

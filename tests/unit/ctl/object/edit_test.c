@@ -236,7 +236,7 @@ static void test_profile_options(void **state)
 	assert_false(object->local);
 	open_line(&line, "pxectl profile set p --loader wat=x");
 	assert_int_equal(edit_object(&line.ctl, &line.in, &object->base), CTL_USAGE);
-	close_line(&line, "--loader 'wat=x': 'wat' is no architecture");
+	close_line(&line, "--loader 'wat=x': 'wat' is not an architecture");
 	pxe__profile__free_unpacked(object, NULL);
 	unlink(path);
 }

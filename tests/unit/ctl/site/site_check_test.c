@@ -60,7 +60,7 @@ static void unknown_keys_and_names_get_a_suggestion(void **state)
 		"    cluster: {boot: debian21}\n"
 		"                    ^~~~~~~~\n");
 	check_report("hosts: [{name: a, mac: \"52:54:00:00:00:01\", groups: [x]}]\n",
-		"x.yaml:1:54: warning: there is no group 'x' in this file: left to the cluster\n"
+		"x.yaml:1:54: warning: there is no group 'x' in this file: the cluster must provide it\n"
 		"    hosts: [{name: a, mac: \"52:54:00:00:00:01\", groups: [x]}]\n"
 		"                                                         ^\n");
 }
@@ -77,7 +77,7 @@ static void values_are_judged(void **state)
 		"10.20.0.0/22?\n"
 		"    - {name: a, cidr: 10.20.0.1/22}\n"
 		"                      ^~~~~~~~~~~~\n"
-		"x.yaml:3:20: error: subnet b is IPv6, which is not there yet: this version has no "
+		"x.yaml:3:20: error: subnet b is IPv6, which is not supported yet: this version has no "
 		"DHCPv6\n"
 		"    - {name: b, cidr: \"fd00::/64\"}\n"
 		"                       ^~~~~~~~~\n");
@@ -97,10 +97,10 @@ static void what_stands_twice_names_the_other_place(void **state)
 		     "- {name: a, mac: \"52:54:00:00:00:01\"}\n"
 		     "- {name: a, mac: \"52:54:00:00:00:02\"}\n"
 		     "- {name: b, mac: 52-54-00-00-00-01}\n",
-		"x.yaml:3:10: error: host a is there twice, also at x.yaml:2\n"
+		"x.yaml:3:10: error: host a is defined twice, also at x.yaml:2\n"
 		"    - {name: a, mac: \"52:54:00:00:00:02\"}\n"
 		"             ^\n"
-		"x.yaml:4:18: error: mac 52:54:00:00:00:01 is there twice: host a has it, too "
+		"x.yaml:4:18: error: mac 52:54:00:00:00:01 is used twice: host a also has it "
 		"(x.yaml:2)\n"
 		"    - {name: b, mac: 52-54-00-00-00-01}\n"
 		"                     ^~~~~~~~~~~~~~~~~\n");
@@ -119,8 +119,7 @@ static void addresses_are_judged_by_their_subnets_and_pools(void **state)
 		"x.yaml:2:49: error: pool s-2 overlaps pool s (x.yaml:2)\n"
 		"      pools: [{range: 10.0.0.10-10.0.0.20}, {range: 10.0.0.20-10.0.0.30}]}]\n"
 		"                                                    ^~~~~~~~~~~~~~~~~~~\n"
-		"x.yaml:4:43: warning: address 10.0.1.1 is in no subnet in this file: left to the "
-		"cluster\n"
+		"x.yaml:4:43: warning: address 10.0.1.1 is in no subnet in this file: the cluster must provide it\n"
 		"    - {name: a, mac: \"52:54:00:00:00:01\", ip: 10.0.1.1}\n"
 		"                                              ^~~~~~~~\n"
 		"x.yaml:5:43: warning: address 10.0.0.1 is a gateway of subnet s: reserve it only "
@@ -131,7 +130,7 @@ static void addresses_are_judged_by_their_subnets_and_pools(void **state)
 		"    - {name: c, mac: \"52:54:00:00:00:03\", ip: 10.0.0.255}\n"
 		"                                              ^~~~~~~~~~\n"
 		"x.yaml:7:43: warning: address 10.0.0.11 lies in pool s: it works, but the pool "
-		"has one address less\n"
+		"loses that address\n"
 		"    - {name: d, mac: \"52:54:00:00:00:04\", ip: 10.0.0.11}\n"
 		"                                              ^~~~~~~~~\n");
 }
@@ -147,8 +146,8 @@ static void a_variable_that_no_level_gives_is_told_for_the_machine(void **state)
 
 	(void)state;
 	check_report(text,
-		"x.yaml:6:45: warning: host b can get profile p, and {{vars.disk}} stands in its "
-		"script: no level says vars.disk in this file: left to the cluster\n"
+		"x.yaml:6:45: warning: host b can get profile p, and {{vars.disk}} is used in its "
+		"script: no scope sets vars.disk in this file: the cluster must provide it\n"
 		"    - {name: b, mac: \"52:54:00:00:00:02\", boot: p}\n"
 		"                                                ^\n");
 }
@@ -171,12 +170,11 @@ static void the_profile_that_a_host_really_gets_is_judged(void **state)
 		     "hosts:\n"
 		     "- {name: x, mac: \"52:54:00:00:00:01\", ip: 10.0.0.5, vars: {disk: sda}}\n"
 		     "- {name: y, mac: \"52:54:00:00:00:02\", ip: 10.0.0.6}\n",
-		"x.yaml:2:48: warning: subnet lab can get profile p, and {{vars.disk}} stands in "
-		"its script: no level says vars.disk, only some hosts do\n"
+		"x.yaml:2:48: warning: subnet lab can get profile p, and {{vars.disk}} is used in its script: no scope sets vars.disk, only some hosts do\n"
 		"    subnets: [{name: lab, cidr: 10.0.0.0/24, boot: p}]\n"
 		"                                                   ^\n"
-		"x.yaml:5:3: warning: host y can get profile p, and {{vars.disk}} stands in its "
-		"script: no level says vars.disk in this file: left to the cluster\n"
+		"x.yaml:5:3: warning: host y can get profile p, and {{vars.disk}} is used in its "
+		"script: no scope sets vars.disk in this file: the cluster must provide it\n"
 		"    - {name: y, mac: \"52:54:00:00:00:02\", ip: 10.0.0.6}\n"
 		"      ^\n");
 }
@@ -188,8 +186,7 @@ static void arguments_of_a_level_are_judged_where_they_stand(void **state)
 		     "hosts:\n"
 		     "- {name: a, mac: \"52:54:00:00:00:01\", args+: \"console=tty{{vars.tty}}\"}\n"
 		     "- {name: b, mac: \"52:54:00:00:00:02\", args+: \"{{nmae}}\"}\n",
-		"x.yaml:4:47: error: kernel arguments, line 1: there is no {{nmae}}; a variable of "
-		"your own is {{vars.NAME}}\n"
+		"x.yaml:4:47: error: kernel arguments, line 1: there is no {{nmae}}; write your own variables as {{vars.NAME}}\n"
 		"    - {name: b, mac: \"52:54:00:00:00:02\", args+: \"{{nmae}}\"}\n"
 		"                                                  ^~~~~~~~\n");
 }
@@ -204,13 +201,13 @@ static void what_nodes_would_refuse_is_told_with_its_place(void **state)
 		"x.yaml:6:37: error: kernel has a backslash",
 		"x.yaml:6:60: error: template 1 of profile q: name it as a file",
 		"x.yaml:7:28: error: item 1 of the menu of profile m has no text",
-		"x.yaml:8:46: error: group g: \"xx\" can match no hardware address",
-		"x.yaml:10:19: error: mac 00:00:00:00:00:00 of host a is not one machine's",
-		"x.yaml:11:41: error: mac 01:54:00:00:00:01 of host b is not one machine's",
+		"x.yaml:8:46: error: group g: \"xx\" cannot match any MAC address",
+		"x.yaml:10:19: error: mac 00:00:00:00:00:00 of host a cannot identify a machine",
+		"x.yaml:11:41: error: mac 01:54:00:00:00:01 of host b cannot identify a machine",
 		"x.yaml:11:73: error: hostname has the byte 0x20 at 3",
 		"x.yaml:12:38: error: reserved address 127.0.0.1 is not an address that",
-		"x.yaml:12:56: error: lease times of host d: shortest 0 s, usual 3600 s",
-		"x.yaml:13:3: error: host e has neither mac, uuid, client id nor circuit"};
+		"x.yaml:12:56: error: lease times of host d: shortest 0 s, default 3600 s",
+		"x.yaml:13:3: error: host e has no mac, uuid, uuid, client id nor circuit"};
 	struct site *site = site_open("x.yaml",
 		"images: [{name: i, from: x}]\n"
 		"subnets: [{name: lab, cidr: 10.20.0.0/22, vars: {\"a b\": \"1\"}}]\n"
@@ -238,7 +235,7 @@ static void addresses_of_the_cluster_are_no_hosts(void **state)
 {
 	static const char *const expected[] = {
 		"x.yaml:1:37: error: '10.0.0.6/22' does not match subnet s, which is 10.0.0.0/24",
-		"x.yaml:1:50: warning: no subnet has 10.9.0.1/24 in this file: left to the cluster",
+		"x.yaml:1:50: warning: no subnet contains 10.9.0.1/24 in this file: the cluster must provide it",
 		"x.yaml:1:63: error: service address 10.0.0.255 is the broadcast address",
 		"x.yaml:2:49: error: address 10.0.0.1 of subnet s is a service address",
 		"x.yaml:4:43: error: address 10.0.0.5 of host a is a service address",
@@ -263,12 +260,9 @@ static void what_hardly_anybody_means_is_a_warning(void **state)
 {
 	static const char *const expected[] = {
 		"x.yaml:1:23: warning: service address 10.9.0.5 is in no subnet",
-		"x.yaml:2:47: warning: a lease of 1s ends before many machines have asked to renew "
-		"it; write 10s or more",
-		"x.yaml:3:34: warning: no machine has the hardware address 'd4:be': write all of "
-		"it, such as 52:54:00:aa:00:01, or d4:be:* for",
-		"x.yaml:4:42: warning: no machine has the hardware address '525400aa0001': write "
-		"all of it, such as 52:54:00:aa:00:01\n"};
+		"x.yaml:2:47: warning: a lease of 1s expires before many machines try to renew it; write 10s or more",
+		"x.yaml:3:34: warning: 'd4:be' cannot match any MAC address: write a complete one, such as 52:54:00:aa:00:01, or d4:be:* for",
+		"x.yaml:4:42: warning: '525400aa0001' cannot match any MAC address: write a complete one, such as 52:54:00:aa:00:01\n"};
 	struct site *site = site_open("x.yaml",
 		"cluster: {service_ip: 10.9.0.5}\n"
 		"subnets: [{name: s, cidr: 10.0.0.0/24, lease: 1s}]\n"

@@ -21,7 +21,7 @@ static void a_table_of_hosts_is_read_with_its_places(void **state)
 	assert_string_equal(host->profile, "local");
 	assert_string_equal(host->vars[0]->value, "a, \"b\"");
 	assert_string_equal(report,
-		"rack.csv:4:4: error: '52:54:00:00:00:0z': write a hardware address, such as "
+		"rack.csv:4:4: error: '52:54:00:00:00:0z': write a MAC address, such as "
 		"52:54:00:aa:00:01\n"
 		"    n2,52:54:00:00:00:0z,,,,\n"
 		"       ^~~~~~~~~~~~~~~~~\n");
@@ -173,7 +173,7 @@ static void other_columns_are_left_out_but_near_misses_are_errors(void **state)
 			"t.csv:1:10: error: unknown column");
 	expect("name,mac,BMC MAC,bmc\nn1," MAC1 "," MAC2 ",\n",
 		"t.csv:1:10: warning: column 'BMC MAC'");
-	expect("name,mac,MAC Address\n", "t.csv:1:10: error: column MAC Address is there twice");
+	expect("name,mac,MAC Address\n", "t.csv:1:10: error: column MAC Address appears twice");
 	expect("name,mac,\nn1," MAC1 ",x\n", "t.csv:2:22: error: this column has no name");
 }
 

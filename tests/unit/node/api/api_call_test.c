@@ -174,7 +174,7 @@ static void test_a_machine_is_switched_by_the_path_alone(void **state)
 	expect_answer(call, 400, "no parameter 'action'");
 	assert_int_equal(begin("POST", "/api/v1/hosts/n07/power/off?host=n08", NULL, &call),
 		API_NEXT_ANSWER);
-	expect_answer(call, 400, "the path says 'n07' already");
+	expect_answer(call, 400, "the path already names 'n07'");
 }
 
 static void test_what_is_wrong_is_refused_before_the_node_is_asked(void **state)
@@ -190,15 +190,16 @@ static void test_what_is_wrong_is_refused_before_the_node_is_asked(void **state)
 		{"GET", "/api/v1/hosts/n%zz", NULL, 404, "no such path"},
 		{"GET", "/api/v1/hosts/n%00", NULL, 404, "no such path"},
 		{"GET", "/api/v1/hosts/n*", NULL, 400, "patterns are for lists"},
-		{"OPTIONS", "/api/v1/hosts", NULL, 405, "does not take OPTIONS"},
+		{"OPTIONS", "/api/v1/hosts", NULL, 405, "does not accept OPTIONS"},
 		{"GET", "/api/v1/hosts?nmae=x", NULL, 400, "no parameter 'nmae'"},
 		{"GET", "/api/v1/boots?limit=many", NULL, 400, "limit: write a whole number"},
 		{"GET", "/api/v1/boots?since=soon", NULL, 400, "since=soon: write how far"},
 		{"GET", "/api/v1/boots?x=%", NULL, 400, "malformed"},
 		{"POST", "/api/v1/hosts", "", 400, "(it is empty)"},
-		{"POST", "/api/v1/hosts", "[1]", 400, "a JSON object: this is none"},
+		{"POST", "/api/v1/hosts", "[1]", 400, "a JSON object: it is another JSON value"},
 		{"POST", "/api/v1/hosts", "{\"name\": \"a\", \"name\": \"b\"}", 400, "duplicate"},
-		{"PUT", "/api/v1/hosts/a", "{\"name\": \"b\"}", 400, "objects keep their names"},
+		{"PUT", "/api/v1/hosts/a", "{\"name\": \"b\"}", 400,
+			"objects cannot be renamed here"},
 		{"PUT", "/api/v1/hosts/a%20b", "{}", 400, "\"flaws\": [{\"field\": \"name\""},
 		{"PUT", "/api/v1/hosts/a%ff", "{}", 400, "not UTF-8"},
 		{"DELETE", "/api/v1/hosts/a?force=yes", NULL, 400, "force: write true or false"},

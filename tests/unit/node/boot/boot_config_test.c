@@ -241,13 +241,13 @@ static void test_grub_says_which_arguments_it_cannot_pass_on(void **state)
 	(void)state;
 	profile.args = text("a=b\\c");
 	expect(GRUB, HEAD "set pxe_waits=no\n" NODES
-			  "echo 'Network boot: kernel arguments hold a backslash, "
+			  "echo 'Network boot: kernel arguments contain a backslash, "
 			  "which GRUB cannot pass on'\n"
 			  "sleep 5\n" LOCAL);
 	profile.args = text("a='b'");
-	expect_part(GRUB, 1, "hold a single quote, which GRUB cannot pass on'\n");
+	expect_part(GRUB, 1, "contain a single quote, which GRUB cannot pass on'\n");
 	profile.args = text("a=\"b c");
-	expect_part(GRUB, 1, "a double quote in the kernel arguments has no end'\n");
+	expect_part(GRUB, 1, "a double quote in the kernel arguments is not closed'\n");
 	expect_no_part(GRUB, "linux \"$node");
 }
 
@@ -449,7 +449,7 @@ static void test_what_uboot_cannot_carry_is_said(void **state)
 	(void)state;
 	profile.args = text("a=$x");
 	expect_part(UBOOT, 1,
-		"MENU TITLE Network boot: kernel arguments hold a dollar sign, "
+		"MENU TITLE Network boot: kernel arguments contain a dollar sign, "
 		"which U-Boot cannot pass on\n"
 		"DEFAULT local\n"
 		"PROMPT 1\n"

@@ -634,7 +634,7 @@ static void test_scripts_that_cannot_be_made_say_why(void **state)
 	expect_problem(
 		"01 bios ipxe", "broken", "# error: script, line 2: {{nmae}} is not defined");
 	expect_problem(
-		"01 bios ipxe", "hash", "kernel arguments hold '#b', which iPXE cannot pass on");
+		"01 bios ipxe", "hash", "kernel arguments contain '#b', which iPXE cannot pass on");
 	expect_problem("01 bios ipxe", "unpublished", "image staged has no published version yet");
 	expect_problem("01 bios ipxe", "again", "has only iPXE as its boot loader");
 	expect_problem("01 bios ipxe", "gone", "does not exist");
