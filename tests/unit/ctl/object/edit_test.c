@@ -168,7 +168,7 @@ static void test_wrong_subnet_values_are_told(void **state)
 		{"pxectl subnet set lab --lease soon", "--lease 'soon'"},
 		{"pxectl subnet set lab --lease 10ms", "--lease"},
 		{"pxectl subnet set lab --lease=", "--lease ''"},
-		{"pxectl subnet set lab --quirk=", "use NAME=VALUE"},
+		{"pxectl subnet set lab --quirk=", "write NAME=VALUE"},
 		{"pxectl subnet set lab --mtu 9", "--mtu '9'"},
 		{"pxectl subnet set lab --option 0=hex:00", "--option '0=hex:00'"},
 		{"pxectl subnet set lab --option 255=hex:00", "--option"},
@@ -333,7 +333,7 @@ static void test_what_would_boot_instead_of_a_root_is_refused(void **state)
 	(void)state;
 	Pxe__Profile *object = pxe__profile__unpack(NULL, 0, (const uint8_t *)"");
 	assert_int_equal(
-		profile(object, "pxectl profile set d --root a --local", "leave --local away"),
+		profile(object, "pxectl profile set d --root a --local", "remove --local"),
 		CTL_USAGE);
 	object->local = false;
 	edit_set_text(&object->args, "quiet");

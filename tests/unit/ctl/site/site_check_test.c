@@ -194,12 +194,12 @@ static void arguments_of_a_level_are_judged_where_they_stand(void **state)
 static void what_nodes_would_refuse_is_told_with_its_place(void **state)
 {
 	static const char *const expected[] = {
-		"x.yaml:2:58: error: variable 1 of subnet lab: name it with",
+		"x.yaml:2:58: error: variable 1 of subnet lab has an invalid name: use",
 		"x.yaml:5:31: error: kernel '../vmlinuz' is not relative to the image",
 		"x.yaml:5:58: error: initrd '/abs/initrd' is not relative to the image",
 		"x.yaml:6:21: error: image i@...: give 12 to 64 hexadecimal digits",
 		"x.yaml:6:37: error: kernel has a backslash",
-		"x.yaml:6:60: error: template 1 of profile q: name it as a file",
+		"x.yaml:6:60: error: template 1 of profile q has an invalid name",
 		"x.yaml:7:28: error: item 1 of the menu of profile m has no text",
 		"x.yaml:8:46: error: group g: \"xx\" cannot match any MAC address",
 		"x.yaml:10:19: error: mac 00:00:00:00:00:00 of host a cannot identify a machine",
@@ -261,7 +261,7 @@ static void what_hardly_anybody_means_is_a_warning(void **state)
 	static const char *const expected[] = {
 		"x.yaml:1:23: warning: service address 10.9.0.5 is in no subnet",
 		"x.yaml:2:47: warning: a lease of 1s expires before many machines try to renew it; write 10s or more",
-		"x.yaml:3:34: warning: 'd4:be' cannot match any MAC address: write a complete one, such as 52:54:00:aa:00:01, or d4:be:* for",
+		"x.yaml:3:34: warning: 'd4:be' cannot match any MAC address: write a complete one, such as 52:54:00:aa:00:01, or d4:be:* to match",
 		"x.yaml:4:42: warning: '525400aa0001' cannot match any MAC address: write a complete one, such as 52:54:00:aa:00:01\n"};
 	struct site *site = site_open("x.yaml",
 		"cluster: {service_ip: 10.9.0.5}\n"

@@ -192,7 +192,7 @@ static void test_what_is_wrong_is_refused_before_the_node_is_asked(void **state)
 		{"GET", "/api/v1/hosts/n*", NULL, 400, "patterns are for lists"},
 		{"OPTIONS", "/api/v1/hosts", NULL, 405, "does not accept OPTIONS"},
 		{"GET", "/api/v1/hosts?nmae=x", NULL, 400, "no parameter 'nmae'"},
-		{"GET", "/api/v1/boots?limit=many", NULL, 400, "limit: write a whole number"},
+		{"GET", "/api/v1/boots?limit=many", NULL, 400, "limit: expected an integer"},
 		{"GET", "/api/v1/boots?since=soon", NULL, 400, "since=soon: write how far"},
 		{"GET", "/api/v1/boots?x=%", NULL, 400, "malformed"},
 		{"POST", "/api/v1/hosts", "", 400, "(it is empty)"},
