@@ -4,7 +4,6 @@
 #include "ctl/cluster/cmd_upgrade.h"
 
 #include "proto/base/array.h"
-#include "proto/base/text.h"
 #include "proto/finding/finding.h"
 
 #include <inttypes.h>

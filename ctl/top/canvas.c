@@ -168,23 +168,6 @@ unsigned canvas_wrap(struct canvas *canvas, unsigned row, unsigned col, unsigned
 	return used;
 }
 
-/* ---- reading */
-
-char *canvas_row_text(const struct canvas *canvas, unsigned row, char *ret_text)
-{
-	size_t used = 0, end = 0;
-
-	for (unsigned col = 0; col < canvas->cols; col++) {
-		const struct canvas_cell *cell = cell_at(canvas, row, col);
-		size_t bytes = strnlen(cell->text, sizeof cell->text);
-		memcpy(ret_text + used, cell->text, bytes);
-		used += bytes;
-		end = cell->text[0] != ' ' ? used : end;
-	}
-	ret_text[end] = '\0';
-	return ret_text;
-}
-
 /* ---- the terminal */
 
 /* SGR (ECMA-48): the eight colours that each person's terminal fits to its own ground. */

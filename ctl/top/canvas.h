@@ -64,8 +64,6 @@ void canvas_cell(
 /* Columns that the text takes. */
 unsigned canvas_width(const char *text);
 
-/* A row as text without looks and trailing blanks; needs 4 * cols + 1 bytes. */
-char *canvas_row_text(const struct canvas *canvas, unsigned row, char *ret_text);
 /* Escape sequences that make a terminal which shows `before` show `canvas`. before: NULL, or of
  * another size or kind: it shows anything. */
 void canvas_paint(const struct canvas *canvas, const struct canvas *before, FILE *out);

@@ -162,17 +162,10 @@ static void show_authority(struct admin *admin, const struct admin_client *clien
 static void on_renewed(void *ctx, enum replica_outcome outcome, const struct model_result *result)
 {
 	struct admin_pending *pending = ctx;
-	struct admin *admin = pending->admin;
 
-	if (admin != NULL && outcome != REPLICA_APPLIED) {
-		admin_reply_unproposed(admin, &pending->client, outcome);
-	} else if (admin != NULL &&
-		   admin_status_of_verdict(result->verdict) != PXE__ADMIN_STATUS__ADMIN_OK) {
-		admin_reply_text(admin, &pending->client, admin_status_of_verdict(result->verdict),
-			"%s", admin_verdict_words(result->verdict));
-	} else if (admin != NULL) {
+	if (admin_is_applied(pending, outcome, result, NULL)) {
 		log_info("the HTTP API has a new certificate authority");
-		show_authority(admin, &pending->client);
+		show_authority(pending->admin, &pending->client);
 	}
 	admin_pending_free(pending);
 }
@@ -226,7 +219,6 @@ static void renew_authority(struct admin *admin, const struct admin_client *clie
 {
 	struct admin_pending *pending = admin_pending_new(admin, client, ADMIN_PENDING_CHANGE);
 	Pxe__Command *command = pending != NULL ? new_authority(admin, client, scope) : NULL;
-	enum replica_outcome outcome;
 	Pxe__Command proposed;
 
 	if (command == NULL) {
@@ -236,13 +228,7 @@ static void renew_authority(struct admin *admin, const struct admin_client *clie
 	}
 	proposed = *command;
 	proposed.request_id = *id;
-	admin_audit(admin, client, "certificate authority replaced", &proposed, &pending->asked);
-	outcome = replica_propose(
-		admin->config.replica, &proposed, ADMIN_PROPOSE_MS, on_renewed, pending);
-	if (outcome != REPLICA_APPLIED) {
-		admin_reply_unproposed(admin, client, outcome);
-		admin_pending_free(pending);
-	}
+	admin_submit(pending, proposed, "certificate authority replaced", on_renewed);
 	pxe__command__free_unpacked(command, NULL);
 }
 

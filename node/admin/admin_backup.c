@@ -9,7 +9,6 @@
 #include "store/model/record.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -3,6 +3,7 @@
 
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
+#include "proto/msg/msg_wire.h"
 #include "proto/rule/field.h"
 
 #include <string.h>
@@ -21,46 +22,19 @@ static struct packed pack(const ProtobufCMessage *message)
 	return packed;
 }
 
-static uint64_t read_varint(const struct packed *packed, size_t *at)
-{
-	uint64_t value = 0;
-
-	for (unsigned shift = 0; *at < packed->bytes && shift < 64; shift += 7) {
-		uint8_t byte = packed->data[(*at)++];
-		value |= (uint64_t)(byte & 0x7f) << shift;
-		if (byte < 0x80)
-			break;
-	}
-	return value;
-}
-
-/* Over a field at `at`; its number. */
-static uint64_t skip_field(const struct packed *packed, size_t *at)
-{
-	uint64_t tag = read_varint(packed, at), bytes = 0;
-
-	switch (tag & 7) {
-	case 0: (void)read_varint(packed, at); break;
-	case 1: bytes = 8; break;
-	case 5: bytes = 4; break;
-	default: bytes = read_varint(packed, at); break;
-	}
-	*at = bytes > packed->bytes - *at ? packed->bytes : *at + (size_t)bytes;
-	return tag >> 3;
-}
-
 /* All that stands under this number; a list may stand there several times. */
 static struct packed find_field(const struct packed *packed, uint32_t number)
 {
 	struct packed found = {.data = packed->data};
+	struct msg_wire in = {packed->data, packed->data + packed->bytes};
+	struct msg_wire_field field;
 
-	for (size_t at = 0; at < packed->bytes;) {
-		size_t begin = at;
-		if (skip_field(packed, &at) != number)
+	for (const uint8_t *begin = in.at; msg_wire_next(&in, &field); begin = in.at) {
+		if (field.number != number)
 			continue;
 		if (found.bytes == 0)
-			found.data = packed->data + begin;
-		found.bytes += at - begin;
+			found.data += begin - packed->data;
+		found.bytes += (size_t)(in.at - begin);
 	}
 	return found;
 }

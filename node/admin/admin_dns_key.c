@@ -41,28 +41,23 @@ void admin_on_dns_key(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
 	const Pxe__DnsKey *key = request->dns_key;
-	const char *refusal = refuse_key(key);
-	Pxe__SecretRemove removal = PXE__SECRET_REMOVE__INIT;
-	Pxe__Command remove = PXE__COMMAND__INIT, *sealed = NULL;
+	Pxe__Command *sealed = NULL;
 	char what[256];
-	int rc = 0;
+	int rc;
 
-	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, refusal))
+	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, refuse_key(key)))
 		return;
-	removal.name = (char *)(uintptr_t)DNS_KEY_SECRET;
-	remove.op_case = PXE__COMMAND__OP_SECRET_REMOVE;
-	remove.secret_remove = &removal;
-	if (key->name[0] != '\0')
-		rc = make_command(admin, key, &sealed);
+	rc = key->name[0] != '\0' ? make_command(admin, key, &sealed) : 0;
 	if (key->secret.len > 0)
 		sodium_memzero(key->secret.data, key->secret.len);
 	if (rc != 0) {
 		admin_reply_unsealed(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, rc);
-		return;
-	}
-	snprintf(what, sizeof what, "DNS key %.200s%s", key->name,
-		sealed != NULL ? " set" : "removed");
-	admin_propose(admin, client, sealed != NULL ? sealed : &remove, &request->request_id, what);
-	if (sealed != NULL)
+	} else if (sealed == NULL) {
+		admin_remove_secret(
+			admin, client, DNS_KEY_SECRET, &request->request_id, "DNS key removed");
+	} else {
+		snprintf(what, sizeof what, "DNS key %.200s set", key->name);
+		admin_propose(admin, client, sealed, &request->request_id, what);
 		pxe__command__free_unpacked(sealed, NULL);
+	}
 }

@@ -5,7 +5,6 @@
 #include "node/webhook/hook_service.h"
 #include "store/model/state_level.h"
 
-#include <errno.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
@@ -201,8 +200,6 @@ void admin_on_webhook_remove(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
 	const char *name = request->webhook_remove->name;
-	Pxe__SecretRemove removal = PXE__SECRET_REMOVE__INIT;
-	Pxe__Command remove = PXE__COMMAND__INIT;
 	char secret_name[HOOK_NAME_BYTES], what[128];
 
 	if (request->request_id.len == 16 &&
@@ -213,11 +210,8 @@ void admin_on_webhook_remove(
 		return;
 	}
 	hook_text_secret_name(name, secret_name);
-	removal.name = secret_name;
-	remove.op_case = PXE__COMMAND__OP_SECRET_REMOVE;
-	remove.secret_remove = &removal;
 	snprintf(what, sizeof what, "webhook %s removed", name);
-	admin_propose(admin, client, &remove, &request->request_id, what);
+	admin_remove_secret(admin, client, secret_name, &request->request_id, what);
 }
 
 /* ---- a test */

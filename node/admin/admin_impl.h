@@ -194,6 +194,20 @@ typedef void admin_handler(
 #define ADMIN_DECLARE(body, handler, role, quorum) admin_handler handler;
 ADMIN_REQUESTS(ADMIN_DECLARE)
 
+/* admin_lookup.c; functions that find nothing return NULL. */
+const struct model *admin_model(const struct admin *admin);
+const Pxe__Member *admin_self(const struct admin *admin);
+void admin_members_of(
+	const struct admin *admin, const Pxe__Member **ret_members, size_t *ret_count);
+/* with_leaving: also a member that is being removed. */
+const Pxe__Member *admin_member_of_key(
+	const struct admin *admin, const uint8_t key[32], bool with_leaving);
+const struct replica_member_view *admin_view_of(const struct replica_view *view, uint64_t id);
+/* `id` has TOKEN_ID_BYTES. */
+const Pxe__Token *admin_token_of(const struct admin *admin, const uint8_t *id);
+/* Makes the event one of this host's machine. */
+void admin_name_machine(const struct admin *admin, const char *name, struct event *event);
+
 /* admin_reply.c */
 /* Send to a client. -EHOSTUNREACH: it is gone; -EAGAIN: its queue is full, the reply was dropped
  * and counted. */
@@ -223,11 +237,6 @@ void admin_pending_free(struct admin_pending *pending);
 void admin_pending_keep_query(struct admin_pending *pending, const Pxe__ListQuery *query);
 /* False: too much of earlier answers is on the way to it, and it gets a refusal or nothing. */
 bool admin_is_reading(struct admin *admin, const struct admin_client *client);
-const struct model *admin_model(const struct admin *admin);
-/* The record of this node; NULL if it is not a member. */
-const Pxe__Member *admin_self(const struct admin *admin);
-void admin_members_of(
-	const struct admin *admin, const Pxe__Member **ret_members, size_t *ret_count);
 
 /* admin_request.c: decodes a request, checks it and calls its handler. */
 void admin_on_request(
@@ -285,12 +294,24 @@ void admin_propose(struct admin *admin, const struct admin_client *client,
 /* The same for a pending request, which it takes over. The command is not modified. */
 void admin_propose_pending(struct admin *admin, struct admin_pending *pending,
 	const Pxe__Command *command, const ProtobufCBinaryData *request_id);
+/* The same for the removal of a secret from the vault. */
+void admin_remove_secret(struct admin *admin, const struct admin_client *client, const char *name,
+	const ProtobufCBinaryData *request_id, const char *what);
 /* Was it decided before? Then the client gets its outcome. */
 bool admin_answer_known(
 	struct admin *admin, const struct admin_client *client, const uint8_t request_id[16]);
 
 /* admin_outcome.c */
 Pxe__AdminStatus admin_status_of_verdict(Pxe__Verdict verdict);
+/* Proposes a command that the audit describes as `what`; on_done(pending, ...) follows. If it cannot
+ * be proposed, replies with the reason and frees `pending`. */
+void admin_submit(struct admin_pending *pending, Pxe__Command command, const char *what,
+	void (*on_done)(
+		void *ctx, enum replica_outcome outcome, const struct model_result *result));
+/* For on_done: was the command applied? If not, the client gets the reason; `unknown` is the text
+ * for an unknown outcome, or NULL for the usual one. */
+bool admin_is_applied(const struct admin_pending *pending, enum replica_outcome outcome,
+	const struct model_result *result, const char *unknown);
 /* To who asked for a change that could not be proposed, or whose outcome is not known. */
 void admin_reply_unproposed(
 	struct admin *admin, const struct admin_client *client, enum replica_outcome outcome);
@@ -316,7 +337,7 @@ void admin_import_count(struct admin *admin, const struct admin_client *client, 
 void admin_import_tick(struct admin *admin, uint64_t now_ms);
 /* No tick comes any more: those that it has not told yet. */
 void admin_import_close(struct admin *admin);
-/* admin_quorum.c: "no quorum: 1 of 3 voters answers (pxe3); pxe1 silent for 4m 12s ..." */
+/* admin_quorum.c: "no quorum: 1 of 3 voters answers (pxe3); pxe1 unreachable for 4m 12s ..." */
 char *admin_quorum_line(const struct replica_view *view, const struct model *model, char *ret_text,
 	size_t text_bytes);
 /* "bring back 1 of pxe1, pxe2; ..." */

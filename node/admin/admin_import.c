@@ -27,7 +27,8 @@ struct admin_import {
 
 static void free_import(struct admin_import *import)
 {
-	admin_pending_free(import->pending);
+	if (import->pending != NULL)
+		admin_pending_free(import->pending);
 	pxe__lease_import__free_unpacked(import->leases, NULL);
 	free(import);
 }
@@ -215,20 +216,15 @@ void admin_on_import(
 		return;
 	}
 	struct admin_import *import = import_new(admin, request);
-	if (import->leases == NULL || import->count == 0) {
-		if (import->leases == NULL)
-			admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
-				"a lease is malformed: one of its fields has no number");
-		else
-			reply_known(admin, client, import->known);
-		pxe__lease_import__free_unpacked(import->leases, NULL);
-		free(import);
-		return;
-	}
-	import->pending = admin_pending_new(admin, client, ADMIN_PENDING_CHANGE);
+	if (import->leases == NULL)
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+			"a lease is malformed: one of its fields has no number");
+	else if (import->count == 0)
+		reply_known(admin, client, import->known);
+	else
+		import->pending = admin_pending_new(admin, client, ADMIN_PENDING_CHANGE);
 	if (import->pending == NULL) {
-		pxe__lease_import__free_unpacked(import->leases, NULL);
-		free(import);
+		free_import(import);
 		return;
 	}
 	command.op_case = PXE__COMMAND__OP_LEASE_IMPORT;

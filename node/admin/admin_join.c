@@ -77,19 +77,6 @@ static void refuse_join(struct admin *admin, const struct admin_client *client,
 	send_join(admin, client, &reply);
 }
 
-static const Pxe__Member *member_of_key(const struct admin *admin, const uint8_t key[32])
-{
-	const Pxe__Member *members[MODEL_MEMBERS_MAX];
-	size_t count;
-
-	admin_members_of(admin, members, &count);
-	for (size_t i = 0; i < count; i++)
-		if (members[i]->public_key.len == 32 &&
-			memcmp(members[i]->public_key.data, key, 32) == 0)
-			return members[i];
-	return NULL;
-}
-
 static void welcome(struct admin *admin, const struct admin_client *client, const Pxe__Member *self)
 {
 	Pxe__JoinReply reply = PXE__JOIN_REPLY__INIT;
@@ -155,7 +142,7 @@ static void on_joined(void *ctx, enum replica_outcome outcome, const struct mode
 		admin_pending_free(pending);
 		return;
 	}
-	self = member_of_key(admin, pending->key);
+	self = admin_member_of_key(admin, pending->key, true);
 	if (outcome != REPLICA_APPLIED) {
 		refuse_join(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
 			"a majority of the nodes did not respond; it is safe to run the join again");
@@ -191,75 +178,38 @@ static const char *refuse_request(
 	return NULL;
 }
 
-/* A joiner that leaves its name to us gets the token's, else the next pxeN. The text is borrowed
- * from `ret_name` or the state. */
-struct name_search {
-	const ProtobufCBinaryData *token_id;
-	char *name;
-};
-
-static bool find_name(void *ctx, const void *object)
-{
-	struct name_search *search = ctx;
-	const Pxe__Token *token = object;
-
-	if (token->id.len == search->token_id->len &&
-		memcmp(token->id.data, search->token_id->data, token->id.len) == 0) {
-		snprintf(search->name, 64, "%s", token->for_name);
-		return false;
-	}
-	return true;
-}
-
+/* A joiner that leaves its name to us gets the token's, else the next pxeN. */
 static void choose_name(
 	const struct admin *admin, const Pxe__JoinRequest *request, char ret_name[64])
 {
 	const Pxe__Settings *settings = model_settings(admin_model(admin));
-	struct name_search search = {&request->token_id, ret_name};
+	const Pxe__Token *token = admin_token_of(admin, request->token_id.data);
 
 	snprintf(ret_name, 64, "%s", request->member->name);
-	if (ret_name[0] == '\0')
-		model_each(admin_model(admin), PXE__OBJECT_KIND__OBJECT_TOKEN, find_name, &search);
+	if (ret_name[0] == '\0' && token != NULL)
+		snprintf(ret_name, 64, "%s", token->for_name);
 	if (ret_name[0] == '\0') {
 		snprintf(ret_name, 64, "pxe%" PRIu64,
 			settings == NULL ? 0 : settings->next_member_id);
 	}
 }
 
-struct token_search {
-	const Pxe__JoinRequest *request;
-	bool found, matches;
-};
-
-static bool find_token(void *ctx, const void *object)
-{
-	struct token_search *search = ctx;
-	const Pxe__Token *token = object;
-	uint8_t hash[32];
-
-	if (token->id.len != TOKEN_ID_BYTES ||
-		memcmp(token->id.data, search->request->token_id.data, TOKEN_ID_BYTES) != 0)
-		return true;
-	token_hash_secret(search->request->token_secret.data, hash);
-	search->found = true;
-	search->matches = token->secret_hash.len == sizeof hash &&
-			  sodium_memcmp(hash, token->secret_hash.data, sizeof hash) == 0;
-	return false;
-}
-
 /* The log decides; but who guesses must not make every node write. A wrong secret is known here. A
  * token that is not may be so new that this node has not heard of it: some a second go through. */
 static const char *refuse_token(struct admin *admin, const Pxe__JoinRequest *request)
 {
-	struct token_search search = {.request = request};
+	const Pxe__Token *token = admin_token_of(admin, request->token_id.data);
+	uint8_t hash[32];
 	uint64_t second = uv_now(admin->config.loop) / 1000;
 
 	if (admin_is_left_behind(admin)) {
 		return "the node named in the token was fenced by cluster recover; create another token on an active node: pxectl cluster token create";
 	}
-	model_each(admin_model(admin), PXE__OBJECT_KIND__OBJECT_TOKEN, find_token, &search);
-	if (search.found) {
-		return search.matches
+	if (token != NULL) {
+		token_hash_secret(request->token_secret.data, hash);
+		return token->secret_hash.len == sizeof hash &&
+				       sodium_memcmp(hash, token->secret_hash.data, sizeof hash) ==
+					       0
 			       ? NULL
 			       : "the token is not known or was used before; create another with pxectl cluster token create";
 	}
@@ -339,7 +289,8 @@ void admin_on_join(
 	refusal = refuse_request(request, client);
 	if (refusal != NULL) {
 		refuse_join(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s", refusal);
-	} else if ((known = member_of_key(admin, request->member->public_key.data)) != NULL &&
+	} else if ((known = admin_member_of_key(admin, request->member->public_key.data, true)) !=
+			   NULL &&
 		   (request->member->name[0] == '\0' ||
 			   strcmp(known->name, request->member->name) == 0)) {
 		welcome(admin, client, known); /* a retry: only the node itself holds that key */

@@ -9,7 +9,6 @@
 #include "proto/rule/rule.h"
 
 #include <stdio.h>
-#include <string.h>
 
 /* ---- how it stands */
 
@@ -28,14 +27,6 @@ const char *admin_version_of(const struct replica_member_view *view)
 	if (view->status.version != NULL && view->status.version[0] != '\0')
 		return view->status.version;
 	return level == 0 ? "" : state_level_release(level);
-}
-
-static const char *version_of(const struct replica_view *view, uint64_t member)
-{
-	for (unsigned i = 0; i < view->member_count; i++)
-		if (view->member[i].id == member)
-			return admin_version_of(&view->member[i]);
-	return "";
 }
 
 static void add_held(struct admin_level *level, const char *name, const char *what)
@@ -57,8 +48,9 @@ void admin_level_get(const struct admin *admin, struct admin_level *ret_level)
 	for (unsigned i = 0; i < ret_level->state.held_count; i++) {
 		const struct duty_level_hold *hold = &ret_level->state.held[i];
 		const Pxe__Member *member = model_member(admin_model(admin), hold->member);
+		const struct replica_member_view *seen = admin_view_of(&view, hold->member);
 		snprintf(what, sizeof what, hold->is_down ? " is down" : " has %.30s",
-			version_of(&view, hold->member));
+			seen != NULL ? admin_version_of(seen) : "");
 		add_held(ret_level, member != NULL ? member->name : "a node", what);
 	}
 	ret_level->members_held = ret_level->held_count;

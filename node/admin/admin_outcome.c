@@ -60,6 +60,41 @@ void admin_reply_unproposed(
 	}
 }
 
+void admin_submit(struct admin_pending *pending, Pxe__Command command, const char *what,
+	void (*on_done)(void *ctx, enum replica_outcome outcome, const struct model_result *result))
+{
+	struct admin *admin = pending->admin;
+	enum replica_outcome outcome;
+
+	admin_audit(admin, &pending->client, what, &command, &pending->asked);
+	outcome = replica_propose(
+		admin->config.replica, &command, ADMIN_PROPOSE_MS, on_done, pending);
+	if (outcome != REPLICA_APPLIED) {
+		admin_reply_unproposed(admin, &pending->client, outcome);
+		admin_pending_free(pending);
+	}
+}
+
+bool admin_is_applied(const struct admin_pending *pending, enum replica_outcome outcome,
+	const struct model_result *result, const char *unknown)
+{
+	struct admin *admin = pending->admin;
+
+	if (admin == NULL)
+		return false;
+	if (outcome != REPLICA_APPLIED) {
+		if (!admin_refuse(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
+			    unknown))
+			admin_reply_unproposed(admin, &pending->client, outcome);
+		return false;
+	}
+	if (admin_status_of_verdict(result->verdict) == PXE__ADMIN_STATUS__ADMIN_OK)
+		return true;
+	admin_reply_text(admin, &pending->client, admin_status_of_verdict(result->verdict), "%s",
+		result->detail[0] != '\0' ? result->detail : admin_verdict_words(result->verdict));
+	return false;
+}
+
 const char *admin_asker(const struct admin *admin, const struct admin_client *client,
 	char *ret_text, size_t text_bytes)
 {

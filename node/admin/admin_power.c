@@ -167,15 +167,10 @@ static bool read_goal(const Pxe__PowerQuery *query, struct power_goal *ret_goal)
 static void tell(const struct admin_pending *pending, const char *what)
 {
 	struct admin *admin = pending->admin;
-	const Pxe__Host *host = model_host(admin_model(admin), pending->text);
 	struct event event = {.kind = PXE__EVENT_KIND__EVENT_POWER};
 	char who[ADMIN_USER_BYTES + 8];
 
-	snprintf(event.host, sizeof event.host, "%.63s", pending->text);
-	if (host != NULL && host->n_mac > 0 && host->mac[0].len <= sizeof event.mac) {
-		event.mac_bytes = (uint8_t)host->mac[0].len;
-		memcpy(event.mac, host->mac[0].data, host->mac[0].len);
-	}
+	admin_name_machine(admin, pending->text, &event);
 	snprintf(event.text, sizeof event.text, "%.160s, %s", what,
 		admin_asker(admin, &pending->client, who, sizeof who));
 	events_post(admin->config.events, &event);
@@ -324,24 +319,15 @@ static void start(struct admin_pending *pending)
 static void on_decided(void *ctx, enum replica_outcome outcome, const struct model_result *result)
 {
 	struct admin_pending *pending = ctx;
-	struct admin *admin = pending->admin;
 
-	if (admin == NULL) {
+	if (!admin_is_applied(pending, outcome, result,
+		    "a majority of the nodes did not respond, so nothing was switched; run it again"))
 		admin_pending_free(pending);
-	} else if (outcome != REPLICA_APPLIED) {
-		admin_reply_text(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
-			"a majority of the nodes did not respond, so nothing was switched; run it again");
-		admin_pending_free(pending);
-	} else if (admin_status_of_verdict(result->verdict) != PXE__ADMIN_STATUS__ADMIN_OK) {
-		admin_reply_text(admin, &pending->client, admin_status_of_verdict(result->verdict),
-			"%s", result->detail);
-		admin_pending_free(pending);
-	} else if (result->verdict == PXE__VERDICT__VERDICT_OK &&
-		   result->id == admin->config.self && !result->was_known) {
+	else if (result->verdict == PXE__VERDICT__VERDICT_OK &&
+		 result->id == pending->admin->config.self && !result->was_known)
 		start(pending);
-	} else {
+	else
 		admin_power_replay(pending); /* the log had it before this node knew */
-	}
 }
 
 /* ---- asked for */
@@ -352,8 +338,6 @@ static void propose(struct admin_pending *pending, const Pxe__AdminRequest *requ
 	struct admin *admin = pending->admin;
 	Pxe__HostPower power = PXE__HOST_POWER__INIT;
 	Pxe__Command command = PXE__COMMAND__INIT;
-	struct admin_asked asked;
-	enum replica_outcome outcome;
 	char what[128], text[ADMIN_TEXT_BYTES];
 	const char *refusal;
 
@@ -362,9 +346,7 @@ static void propose(struct admin_pending *pending, const Pxe__AdminRequest *requ
 	command.op_case = PXE__COMMAND__OP_HOST_POWER;
 	command.host_power = &power;
 	refusal = admin_level_refuse(admin, &command, text, sizeof text);
-	if (refusal != NULL) {
-		admin_reply_text(
-			admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED, "%s", refusal);
+	if (admin_refuse(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED, refusal)) {
 		admin_pending_free(pending);
 		return;
 	}
@@ -375,13 +357,7 @@ static void propose(struct admin_pending *pending, const Pxe__AdminRequest *requ
 	command.request_id = request->request_id;
 	snprintf(what, sizeof what, "host %.63s to be %s", pending->text,
 		done_words[pending->power.action]);
-	admin_audit(admin, &pending->client, what, &command, &asked);
-	outcome = replica_propose(
-		admin->config.replica, &command, ADMIN_PROPOSE_MS, on_decided, pending);
-	if (outcome == REPLICA_APPLIED)
-		return; /* on_decided() will come */
-	admin_reply_unproposed(admin, &pending->client, outcome);
-	admin_pending_free(pending);
+	admin_submit(pending, command, what, on_decided);
 }
 
 /* False: the request was refused, and the client has its reply. */

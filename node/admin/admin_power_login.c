@@ -49,24 +49,15 @@ static void on_kept(void *ctx, enum replica_outcome outcome, const struct model_
 	struct admin_pending *pending = ctx;
 	struct admin *admin = pending->admin;
 	Pxe__PowerReport report = PXE__POWER_REPORT__INIT;
-	char pin[sizeof pending->pin];
 
-	if (admin != NULL && outcome != REPLICA_APPLIED) {
-		admin_reply_text(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
-			"a majority of the nodes did not respond, so the login may or may not be stored; run it "
-			"again");
-	} else if (admin != NULL &&
-		   admin_status_of_verdict(result->verdict) != PXE__ADMIN_STATUS__ADMIN_OK) {
-		admin_reply_text(admin, &pending->client, admin_status_of_verdict(result->verdict),
-			"%s", result->detail);
-	} else if (admin != NULL) {
-		memcpy(pin, pending->pin, sizeof pin);
+	if (admin_is_applied(pending, outcome, result,
+		    "a majority of the nodes did not respond, so the login may or may not be stored; run it again")) {
 		report.host = pending->text;
 		report.state = (Pxe__PowerState)pending->number;
 		report.text = (char *)(uintptr_t)(pending->is_other_key /* only read */
 							  ? OTHER_KEY
 							  : "login verified and stored");
-		report.server_key = pin;
+		report.server_key = pending->pin;
 		report.at_ms = replica_now_ms(admin->config.replica);
 		admin_reply_body(admin, &pending->client, &report.base);
 	}
@@ -80,9 +71,7 @@ static void keep(struct admin_pending *pending, const struct power_login *login)
 	char name[MODEL_POWER_SECRET_BYTES], what[128];
 	uint8_t data[POWER_LOGIN_BYTES];
 	size_t bytes = power_login_encode(login, data);
-	Pxe__Command *command = NULL, proposed;
-	struct admin_asked asked;
-	enum replica_outcome outcome;
+	Pxe__Command *command = NULL;
 	int rc;
 
 	model_power_secret_name(pending->text, name);
@@ -93,16 +82,9 @@ static void keep(struct admin_pending *pending, const struct power_login *login)
 		admin_pending_free(pending);
 		return;
 	}
-	proposed = *command;
 	snprintf(what, sizeof what, "BMC login of host %.63s set", pending->text);
-	admin_audit(admin, &pending->client, what, &proposed, &asked);
-	outcome = replica_propose(
-		admin->config.replica, &proposed, ADMIN_PROPOSE_MS, on_kept, pending);
+	admin_submit(pending, *command, what, on_kept);
 	pxe__command__free_unpacked(command, NULL);
-	if (outcome == REPLICA_APPLIED)
-		return; /* on_kept() will come */
-	admin_reply_unproposed(admin, &pending->client, outcome);
-	admin_pending_free(pending);
 }
 
 /* Does another one answer at the same address? */
@@ -178,16 +160,11 @@ static void try_login(struct admin *admin, const struct admin_client *client, co
 static void remove_login(struct admin *admin, const struct admin_client *client,
 	const Pxe__Host *host, const Pxe__AdminRequest *request)
 {
-	Pxe__SecretRemove removal = PXE__SECRET_REMOVE__INIT;
-	Pxe__Command command = PXE__COMMAND__INIT;
 	char name[MODEL_POWER_SECRET_BYTES], what[128];
 
 	model_power_secret_name(host->name, name);
-	removal.name = name;
-	command.op_case = PXE__COMMAND__OP_SECRET_REMOVE;
-	command.secret_remove = &removal;
 	snprintf(what, sizeof what, "BMC login of host %.63s removed", host->name);
-	admin_propose(admin, client, &command, &request->request_id, what);
+	admin_remove_secret(admin, client, name, &request->request_id, what);
 }
 
 void admin_on_power_login(

@@ -60,18 +60,6 @@ static void reply_token(struct admin *admin, const struct admin_pending *pending
 	sodium_memzero(text, sizeof text);
 }
 
-/* A boot that is armed is a step in the timeline of its machine. */
-static void name_machine(const struct admin *admin, const char *name, struct event *event)
-{
-	const Pxe__Host *host = model_host(admin_model(admin), name);
-
-	snprintf(event->host, sizeof event->host, "%s", name);
-	if (host != NULL && host->n_mac > 0 && host->mac[0].len <= sizeof event->mac) {
-		event->mac_bytes = (uint8_t)host->mac[0].len;
-		memcpy(event->mac, host->mac[0].data, host->mac[0].len);
-	}
-}
-
 /* A change is an event, on every node; a refusal is told here only. */
 static void tell(struct admin *admin, const struct admin_pending *pending, Pxe__Verdict verdict,
 	const char *detail, uint64_t revision)
@@ -97,7 +85,7 @@ static void tell(struct admin *admin, const struct admin_pending *pending, Pxe__
 	}
 	if (pending->boot_of[0] != '\0') {
 		event.kind = PXE__EVENT_KIND__EVENT_BOOT_ONCE;
-		name_machine(admin, pending->boot_of, &event);
+		admin_name_machine(admin, pending->boot_of, &event);
 	}
 	snprintf(event.text, sizeof event.text, "%.120s, %s (revision %" PRIu64 ")", what, who,
 		revision);
@@ -183,4 +171,16 @@ void admin_propose(struct admin *admin, const struct admin_client *client,
 		return;
 	snprintf(pending->text, sizeof pending->text, "%s", what);
 	admin_propose_pending(admin, pending, command, request_id);
+}
+
+void admin_remove_secret(struct admin *admin, const struct admin_client *client, const char *name,
+	const ProtobufCBinaryData *request_id, const char *what)
+{
+	Pxe__SecretRemove removal = PXE__SECRET_REMOVE__INIT;
+	Pxe__Command command = PXE__COMMAND__INIT;
+
+	removal.name = (char *)(uintptr_t)name; /* only read */
+	command.op_case = PXE__COMMAND__OP_SECRET_REMOVE;
+	command.secret_remove = &removal;
+	admin_propose(admin, client, &command, request_id, what);
 }

@@ -12,7 +12,6 @@
 #include "proto/base/strbuf.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -17,21 +17,6 @@
 #define ADMIN_UNREAD_MAX      (128u << 20)
 #define ADMIN_UNREAD_REFUSALS (1u << 20)
 
-const struct model *admin_model(const struct admin *admin)
-{
-	return replica_model(admin->config.replica);
-}
-
-void admin_members_of(const struct admin *admin, const Pxe__Member **ret_members, size_t *ret_count)
-{
-	*ret_count = model_members(admin_model(admin), ret_members, MODEL_MEMBERS_MAX);
-}
-
-const Pxe__Member *admin_self(const struct admin *admin)
-{
-	return model_member(admin_model(admin), admin->config.self);
-}
-
 /* ---- replies */
 
 static int send_web(const struct admin *admin, const struct admin_client *client, const void *data,

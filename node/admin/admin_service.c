@@ -10,14 +10,6 @@
 
 #define SERVICE_LATE_MS 5000u /* longer than any take-over between nodes that live */
 
-static const struct replica_member_view *view_of(const struct replica_view *view, uint64_t id)
-{
-	for (unsigned i = 0; i < view->member_count; i++)
-		if (view->member[i].id == id)
-			return &view->member[i];
-	return NULL;
-}
-
 /* ---- what is wrong */
 
 static const char *why_not(const struct replica_member_view *member, const Pxe__Member *record,
@@ -46,7 +38,7 @@ static void tell_nobody(const struct model *model, const struct replica_view *vi
 	for (size_t i = 0; i < count; i++) {
 		if (members[i]->role == PXE__MEMBER_ROLE__MEMBER_FULL) {
 			strbuf_item(&list, ", ", "%.40s %s", members[i]->name,
-				why_not(view_of(view, members[i]->id), members[i], place));
+				why_not(admin_view_of(view, members[i]->id), members[i], place));
 		}
 	}
 	snprintf(text, text_bytes, "no node owns it: %s",
@@ -63,7 +55,7 @@ static void judge(const struct model *model, const struct replica_view *view,
 	const Pxe__Place *place, uint64_t now_ms, const Pxe__ServiceAddress *address,
 	char text[300])
 {
-	const struct replica_member_view *holder = view_of(view, place->holder);
+	const struct replica_member_view *holder = admin_view_of(view, place->holder);
 	uint64_t age_ms = now_ms > place->since_ms ? now_ms - place->since_ms : 0;
 	char age[TEXT_DURATION_BYTES];
 

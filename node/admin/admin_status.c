@@ -102,46 +102,40 @@ static void warn_of_images(struct status *status)
 
 /* ---- nodes */
 
-static char *role_of(const struct status *status, const struct replica_member_view *view,
+static const char *role_of(const struct status *status, const struct replica_member_view *view,
 	const Pxe__Member *member)
 {
-	static char leader[] = "leader", voter[] = "voter", learner[] = "learner",
-		    witness[] = "witness";
-
 	if (view->id == status->view.leader)
-		return leader;
+		return "leader";
 	if (!view->voter)
-		return learner;
-	return member->role == PXE__MEMBER_ROLE__MEMBER_WITNESS ? witness : voter;
+		return "learner";
+	return member->role == PXE__MEMBER_ROLE__MEMBER_WITNESS ? "witness" : "voter";
 }
 
-static char *state_of(const struct replica_member_view *view, const Pxe__Member *member,
+static const char *state_of(const struct replica_member_view *view, const Pxe__Member *member,
 	const Pxe__NodeStatus *node, bool removed)
 {
-	static char removing[] = "removing", down[] = "down", joining[] = "joining",
-		    late[] = "behind", ok[] = "ok", stopping[] = "stopping", idle[] = "not serving",
-		    alone[] = "isolated", draining[] = "draining", standby[] = "standby",
-		    gone[] = "removed";
-
 	if (member->removing)
-		return removing;
+		return "removing";
 	if (removed)
-		return gone;
+		return "removed";
 	if (!view->live)
-		return down;
+		return "down";
 	if (view->status.stopping)
-		return stopping;
+		return "stopping";
 	if (node->isolated)
-		return alone;
+		return "isolated";
 	if (!view->voter && !member->standby)
-		return joining;
+		return "joining";
 	if (node->behind > FINDING_BEHIND)
-		return late;
+		return "behind";
 	if (member->draining)
-		return draining;
+		return "draining";
 	if (member->standby && view->status.serving)
-		return standby;
-	return view->status.serving || member->role == PXE__MEMBER_ROLE__MEMBER_WITNESS ? ok : idle;
+		return "standby";
+	return view->status.serving || member->role == PXE__MEMBER_ROLE__MEMBER_WITNESS
+		       ? "ok"
+		       : "not serving";
 }
 
 static void add_held(struct status *status, const struct replica_member_view *view, size_t n)
@@ -179,7 +173,7 @@ static void add_node(struct status *status, unsigned i)
 	pxe__node_status__init(node);
 	node->id = view->id;
 	node->name = member->name;
-	node->raft_role = role_of(status, view, member);
+	node->raft_role = (char *)(uintptr_t)role_of(status, view, member);
 	if (member->serve_ip.len == 4)
 		text_ip4_format(msg_ip4_get(member->serve_ip), status->addresses[n]);
 	node->address = status->addresses[n];
@@ -189,7 +183,8 @@ static void add_node(struct status *status, unsigned i)
 			       ? status->view.commit - node->applied
 			       : 0;
 	admin_reserve_fill(status->admin, view, member, node);
-	node->state = state_of(view, member, node, self && admin_is_removed(status->admin));
+	node->state = (char *)(uintptr_t)state_of(
+		view, member, node, self && admin_is_removed(status->admin));
 	node->dhcp_per_s = view->live ? view->status.dhcp_per_s : 0;
 	node->boots = view->live ? view->status.boots : 0;
 	node->images_held = status->held[i];

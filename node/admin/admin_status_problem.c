@@ -155,14 +155,6 @@ void admin_status_find_problems(struct status *status)
 
 /* ---- proto/finding */
 
-static bool is_short_of_room(const struct replica_view *view, uint64_t id)
-{
-	for (unsigned i = 0; i < view->member_count; i++)
-		if (view->member[i].id == id)
-			return view->member[i].live && view->member[i].status.short_of_room;
-	return false;
-}
-
 void admin_status_add_findings(struct status *status)
 {
 	bool short_of_room[MODEL_MEMBERS_MAX], link_full[STATUS_POOLS_MAX],
@@ -171,8 +163,11 @@ void admin_status_add_findings(struct status *status)
 		model_mclt_ms(admin_model(status->admin)), short_of_room, link_full, impostor};
 	struct findings list = {.count = 0};
 
-	for (size_t i = 0; i < status->message.n_nodes; i++)
-		short_of_room[i] = is_short_of_room(&status->view, status->nodes[i].id);
+	for (size_t i = 0; i < status->message.n_nodes; i++) {
+		const struct replica_member_view *node =
+			admin_view_of(&status->view, status->nodes[i].id);
+		short_of_room[i] = node->live && node->status.short_of_room;
+	}
 	for (size_t i = 0; i < status->message.n_pools; i++)
 		link_full[i] = status->pools[i].used >= status->pools[i].size &&
 			       is_link_full(status, &status->pools[i]);

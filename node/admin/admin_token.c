@@ -11,25 +11,6 @@
 #define TOKEN_VALID_DEFAULT_S 3600u
 #define TOKEN_VALID_MAX_S     (30u * 86400u)
 
-/* The token's own expiry, as the state keeps it. */
-struct token_search {
-	const uint8_t *id;
-	uint64_t expires_ms;
-};
-
-static bool find_token(void *ctx, const void *object)
-{
-	struct token_search *search = ctx;
-	const Pxe__Token *token = object;
-
-	if (token->id.len == TOKEN_ID_BYTES &&
-		memcmp(token->id.data, search->id, TOKEN_ID_BYTES) == 0) {
-		search->expires_ms = token->expires_ms;
-		return false;
-	}
-	return true;
-}
-
 static void add_join_address(struct token *token, const Pxe__Member *member)
 {
 	const char *colon = strrchr(member->join_address, ':');
@@ -86,7 +67,7 @@ static void make_token(
 {
 	const Pxe__Settings *settings = model_settings(admin_model(admin));
 	const Pxe__TokenCreate *create = request->token_create;
-	struct token_search search = {ret_token->id, 0};
+	const Pxe__Token *stored; /* by an earlier try of this request */
 	uint32_t valid_s = create->valid_s == 0 ? TOKEN_VALID_DEFAULT_S : create->valid_s;
 
 	memset(ret_token, 0, sizeof *ret_token);
@@ -94,9 +75,9 @@ static void make_token(
 	memcpy(ret_token->cluster_id, settings->cluster_id.data, 16);
 	memcpy(ret_token->api_public_key, admin->keys[0].public_key, 32);
 	derive(admin, request->request_id.data, ret_token);
-	model_each(admin_model(admin), KIND(TOKEN), find_token, &search);
-	ret_token->expires_s = search.expires_ms != 0
-				       ? search.expires_ms / 1000
+	stored = admin_token_of(admin, ret_token->id);
+	ret_token->expires_s = stored != NULL && stored->expires_ms != 0
+				       ? stored->expires_ms / 1000
 				       : replica_now_ms(admin->config.replica) / 1000 + valid_s;
 	if (ret_token->expires_s > UINT32_MAX)
 		ret_token->expires_s = UINT32_MAX;

@@ -5,7 +5,6 @@
 #include "proto/cred/keyfile.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 

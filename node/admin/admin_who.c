@@ -10,23 +10,10 @@
 #define WHO_EXPIRED                                                                                \
 	"this key has expired: an admin can renew it with pxectl key set NAME --expires TIME"
 
-static const Pxe__Member *member_of_key(const struct admin *admin, const uint8_t key[32])
-{
-	const Pxe__Member *members[MODEL_MEMBERS_MAX];
-	size_t count;
-
-	admin_members_of(admin, members, &count);
-	for (size_t i = 0; i < count; i++)
-		if (!members[i]->removing && members[i]->public_key.len == 32 &&
-			memcmp(members[i]->public_key.data, key, 32) == 0)
-			return members[i];
-	return NULL;
-}
-
 bool admin_knows_key(const struct admin *admin, const uint8_t key[32])
 {
 	return model_operator_of_key(admin_model(admin), key) != NULL ||
-	       member_of_key(admin, key) != NULL;
+	       admin_member_of_key(admin, key, false) != NULL;
 }
 
 const char *admin_refuse_client(const struct admin *admin, struct admin_client *client)
@@ -53,7 +40,7 @@ const char *admin_refuse_client(const struct admin *admin, struct admin_client *
 			       ? WHO_EXPIRED
 			       : NULL;
 	}
-	member = member_of_key(admin, key);
+	member = admin_member_of_key(admin, key, false);
 	if (member == NULL)
 		return ADMIN_KEY_UNKNOWN;
 	snprintf(client->user, sizeof client->user, "node:%.63s", member->name);

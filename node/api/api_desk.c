@@ -5,7 +5,6 @@
 #include <assert.h>
 #include <stdatomic.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define DESK_TICK_MS 500
 

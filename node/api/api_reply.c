@@ -1,69 +1,18 @@
 #include "node/api/api_reply.h"
 
+#include "proto/msg/msg_wire.h"
+
 #include <stdlib.h>
 #include <string.h>
 
-/* ---- protobuf's encoding */
-
-struct bytes {
-	const uint8_t *at, *end;
-};
-
-static bool read_varint(struct bytes *in, uint64_t *ret_value)
-{
-	uint64_t value = 0;
-
-	for (unsigned shift = 0; shift < 64 && in->at < in->end; shift += 7) {
-		uint8_t byte = *in->at++;
-		value |= (uint64_t)(byte & 0x7f) << shift;
-		if (byte < 0x80) {
-			*ret_value = value;
-			return true;
-		}
-	}
-	return false;
-}
-
-struct wire_field {
-	uint64_t number, value; /* value: of a varint */
-	const uint8_t *data;    /* of all that has a length */
-	size_t bytes;
-};
-
-static bool read_field(struct bytes *in, struct wire_field *ret_field)
-{
-	uint64_t key, bytes = 0;
-
-	*ret_field = (struct wire_field){0};
-	if (!read_varint(in, &key))
-		return false;
-	ret_field->number = key >> 3;
-	switch (key & 7) {
-	case 0: return read_varint(in, &ret_field->value);
-	case 1: bytes = 8; break;
-	case 2:
-		if (!read_varint(in, &bytes))
-			return false;
-		break;
-	case 5: bytes = 4; break;
-	default: return false;
-	}
-	if (bytes > (uint64_t)(in->end - in->at))
-		return false;
-	ret_field->data = in->at;
-	ret_field->bytes = (size_t)bytes;
-	in->at += bytes;
-	return true;
-}
-
 bool api_part_read(const uint8_t *data, size_t bytes, struct api_part *ret_part)
 {
-	struct bytes in = {data, data + bytes};
-	struct wire_field field;
+	struct msg_wire in = {data, data + bytes};
+	struct msg_wire_field field;
 
 	*ret_part = (struct api_part){0};
 	while (in.at < in.end) {
-		if (!read_field(&in, &field))
+		if (!msg_wire_next(&in, &field))
 			return false;
 		if (field.number == 2) {
 			ret_part->status = (Pxe__AdminStatus)field.value;

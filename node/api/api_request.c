@@ -13,7 +13,6 @@
 #include "proto/base/text.h"
 
 #include <arpa/inet.h>
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

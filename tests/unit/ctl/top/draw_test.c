@@ -192,6 +192,22 @@ static int teardown(void **state)
 	return 0;
 }
 
+/* Without trailing blanks; needs 4 * cols + 1 bytes. */
+static char *canvas_row_text(const struct canvas *canvas, unsigned row, char *ret_text)
+{
+	size_t used = 0, end = 0;
+
+	for (unsigned col = 0; col < canvas->cols; col++) {
+		const struct canvas_cell *cell = &canvas->cells[(size_t)row * canvas->cols + col];
+		size_t bytes = strnlen(cell->text, sizeof cell->text);
+		memcpy(ret_text + used, cell->text, bytes);
+		used += bytes;
+		end = cell->text[0] != ' ' ? used : end;
+	}
+	ret_text[end] = '\0';
+	return ret_text;
+}
+
 /* The screen as text, lines joined. */
 static const char *look(struct shown *s, unsigned rows, unsigned cols, bool utf8, bool color)
 {
