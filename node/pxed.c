@@ -50,13 +50,17 @@ static int restore(const char *directory, const char *path, char *ret_error, siz
 static int run_offline(enum mode mode, const char *directory, const char *path)
 {
 	char error[NODE_CONF_ERROR_BYTES] = "";
-	int result =
-		mode == MODE_CHECK  ? daemon_check(directory, error, sizeof error)
-		: mode == MODE_INFO ? daemon_offline_info(directory, stdout, error, sizeof error)
-		: mode == MODE_RECOVER
-			? daemon_offline_recover(directory, stdout, error, sizeof error)
-		: mode == MODE_FILES ? daemon_offline_files(directory, stdin, error, sizeof error)
-				     : restore(directory, path, error, sizeof error);
+	int result;
+
+	if (mode == MODE_CHECK)
+		result = daemon_check(directory, error, sizeof error);
+	else if (mode == MODE_FILES)
+		result = daemon_offline_files(directory, stdin, error, sizeof error);
+	else if (mode == MODE_INFO || mode == MODE_RECOVER)
+		result = daemon_offline_info(
+			directory, mode == MODE_RECOVER, stdout, error, sizeof error);
+	else
+		result = restore(directory, path, error, sizeof error);
 
 	if (result < 0) {
 		fprintf(stderr, "pxed: %s\n", error);

@@ -78,7 +78,6 @@ static void start_timers(struct daemon *daemon)
 	daemon->tick.data = daemon;
 	uv_timer_start(&daemon->tick, daemon_tick_on_timer, 0, DAEMON_TICK_MS);
 	daemon_stop_init(daemon);
-	daemon->timers_open = true;
 }
 
 /* ---- closing */
@@ -90,19 +89,8 @@ static void on_handle(uv_handle_t *handle, void *ctx)
 		uv_close(handle, NULL);
 }
 
-/* First of all: the loop turns while the parts are closed, and none of these may meet a part that
- * is gone. */
-static void stop_timers(struct daemon *daemon)
-{
-	if (!daemon->timers_open)
-		return;
-	uv_timer_stop(&daemon->tick);
-	daemon_stop_fini(daemon);
-}
-
 static void daemon_close(struct daemon *daemon)
 {
-	stop_timers(daemon);
 	daemon_parts_close(daemon);
 	if (daemon->loop_open) {
 		/* Workers of the image services finish while the loop runs on. */
@@ -178,6 +166,9 @@ int daemon_run(struct daemon *daemon)
 	sd_notify(0, "READY=1");
 	uv_run(&daemon->loop, UV_RUN_DEFAULT);
 	log_info("stopped");
+	/* First of all: the loop runs while the parts are closed, and no timer may find a closed part. */
+	uv_timer_stop(&daemon->tick);
+	daemon_stop_fini(daemon);
 	daemon_close(daemon);
 	return EXIT_SUCCESS;
 }

@@ -88,12 +88,12 @@ struct daemon {
 	struct daemon_gather gather;
 	uv_signal_t term, interrupt;
 	uv_timer_t tick, stop_look;
-	bool timers_open, stopping;
+	bool stopping;
 	uint64_t stop_since_ms; /* loop time */
 	uint64_t stop_blocks;   /* of TFTP, sent by the last look */
 	uint64_t stop_progress_ms;
-	char stop_waits[64]; /* for what, as last logged */
-	uv_async_t end;      /* daemon_end() on another thread */
+	const char *stop_waits; /* for what, as last logged */
+	uv_async_t end;         /* daemon_end() on another thread */
 	pthread_t loop_thread;
 	atomic_bool ending;
 	char end_text[1024];

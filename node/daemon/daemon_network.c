@@ -16,8 +16,7 @@ static void on_held(void *ctx, uint32_t ip)
 	if (daemon->nfs != NULL)
 		nfs_server_leave(daemon->nfs, ip);
 	tftp_server_on_held(daemon->tftp, ip);
-	if (daemon->tickle != NULL)
-		address_tickle_on_held(daemon->tickle, ip);
+	address_tickle_on_held(daemon->tickle, ip);
 }
 
 static void on_left(void *ctx, uint32_t ip, bool moved)
@@ -25,11 +24,12 @@ static void on_left(void *ctx, uint32_t ip, bool moved)
 	const struct daemon *daemon = ctx;
 
 	tftp_server_on_left(daemon->tftp, ip);
-	if (moved && daemon->tickle != NULL)
-		address_tickle_on_left(daemon->tickle, ip);
-	if (moved && daemon->http != NULL)
+	if (!moved)
+		return;
+	address_tickle_on_left(daemon->tickle, ip);
+	if (daemon->http != NULL)
 		http_server_leave(daemon->http, ip);
-	if (moved && daemon->nfs != NULL)
+	if (daemon->nfs != NULL)
 		nfs_server_leave(daemon->nfs, ip);
 }
 

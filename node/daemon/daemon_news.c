@@ -111,7 +111,8 @@ void daemon_news_on_tick(struct daemon *daemon, const struct replica_view *now)
 	if (daemon_removal_dials(now))
 		dial_the_silent(daemon, now);
 	if (daemon->dhcp4 != NULL)
-		dhcp4_server_set_removed(daemon->dhcp4, removal != DAEMON_REMOVAL_NONE);
+		dhcp4_service_set_removed(
+			dhcp4_server_service(daemon->dhcp4), removal != DAEMON_REMOVAL_NONE);
 	if (daemon->addresses != NULL)
 		address_set_removed(daemon->addresses, removed);
 	if (removed && !daemon->removed) {

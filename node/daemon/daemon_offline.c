@@ -152,16 +152,15 @@ static int read_info(struct offline *offline, char *ret_error, size_t error_byte
 {
 	int result = replica_offline_info(offline->kv, &offline->info, ret_error, error_bytes);
 
-	if (result == 0) {
-		result = kv_state_each(offline->kv, look_at_stored, offline);
-		if (result != 0) {
-			snprintf(ret_error, error_bytes, "cannot read the state: %s",
-				strerror(-result));
-		}
-	}
+	if (result != 0)
+		return result;
+	result = kv_state_each(offline->kv, look_at_stored, offline);
+	if (result != 0)
+		return error_set(result, ret_error, error_bytes, "cannot read the state: %s",
+			strerror(-result));
 	if (offline->longest.mclt_s == 0)
 		offline->longest.mclt_s = OFFLINE_MCLT_S;
-	return result;
+	return 0;
 }
 
 static uint32_t unknown_s(const struct offline *offline, uint64_t known_ms)
@@ -203,7 +202,8 @@ static int open_node(
 	return result != 0 ? result : open_disk(offline, ret_error, error_bytes);
 }
 
-int daemon_offline_info(const char *directory, FILE *out, char *ret_error, size_t error_bytes)
+int daemon_offline_info(
+	const char *directory, bool recover, FILE *out, char *ret_error, size_t error_bytes)
 {
 	struct offline offline;
 	int result = open_node(directory, &offline, ret_error, error_bytes);
@@ -211,27 +211,12 @@ int daemon_offline_info(const char *directory, FILE *out, char *ret_error, size_
 	if (result != 0)
 		return result;
 	result = read_info(&offline, ret_error, error_bytes);
-	if (result == 0)
-		print_info(&offline, unknown_s(&offline, offline.info.stamp_ms), out);
-	close_disk(&offline);
-	return result;
-}
+	uint32_t unknown = unknown_s(&offline, offline.info.stamp_ms);
 
-int daemon_offline_recover(const char *directory, FILE *out, char *ret_error, size_t error_bytes)
-{
-	struct offline offline;
-	uint32_t unknown = 0;
-	int result = open_node(directory, &offline, ret_error, error_bytes);
-
-	if (result != 0)
-		return result;
-	result = read_info(&offline, ret_error, error_bytes);
-	if (result == 0) {
-		unknown = unknown_s(&offline, offline.info.stamp_ms);
+	if (result == 0 && recover)
 		result = replica_offline_recover(
 			offline.kv, clock_wall_ms(), unknown, ret_error, error_bytes);
-	}
-	if (result == 0)
+	if (result == 0 && recover)
 		result = replica_offline_info(offline.kv, &offline.info, ret_error, error_bytes);
 	if (result == 0)
 		print_info(&offline, unknown, out);

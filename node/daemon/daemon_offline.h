@@ -9,15 +9,15 @@
 
 #include "proto/cred/node_conf.h"
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 
-/* What the copy holds. All here: 0, -EBUSY (a daemon runs), or negative errno with a line in
- * ret_error. */
-int daemon_offline_info(const char *directory, FILE *out, char *ret_error, size_t error_bytes);
-/* The node goes on alone. */
-int daemon_offline_recover(const char *directory, FILE *out, char *ret_error, size_t error_bytes);
+/* Summarizes the copy; with `recover`, this node first becomes the only member. All here: 0, -EBUSY (a
+ * daemon runs), or negative errno with a line in ret_error. */
+int daemon_offline_info(
+	const char *directory, bool recover, FILE *out, char *ret_error, size_t error_bytes);
 /* A backup, read from `input`, becomes the state of the node that start.yaml ("restore") names. */
 int daemon_offline_restore(
 	const char *directory, FILE *input, FILE *out, char *ret_error, size_t error_bytes);

@@ -1,5 +1,6 @@
 #include "node/daemon/daemon_impl.h"
 #include "node/daemon/daemon_level.h"
+#include "proto/base/strbuf.h"
 #include "store/model/record.h"
 
 #include <errno.h>
@@ -76,7 +77,7 @@ static void on_word(void *ctx)
 	struct daemon *daemon = ctx;
 
 	if (daemon->dhcp4 != NULL)
-		dhcp4_server_on_word(daemon->dhcp4);
+		dhcp4_service_on_word(dhcp4_server_service(daemon->dhcp4));
 	if (daemon->admin != NULL)
 		admin_on_word(daemon->admin);
 }
@@ -86,7 +87,7 @@ static void on_journal(void *ctx, uint64_t number)
 	struct daemon *daemon = ctx;
 
 	if (daemon->dhcp4 != NULL)
-		dhcp4_server_on_journal(daemon->dhcp4, number);
+		dhcp4_service_on_journal(dhcp4_server_service(daemon->dhcp4), number);
 }
 
 static void on_event(void *ctx, const Pxe__Event *event)
@@ -231,17 +232,14 @@ int daemon_state_open(struct daemon *daemon, char *ret_error, size_t error_bytes
 		rc = open_disk(daemon, ret_error, error_bytes);
 	if (rc == 0)
 		rc = open_replica(daemon, ret_error, error_bytes);
-	if (rc == 0) {
-		daemon_vault_open(daemon);
-		rc = zap_open(&daemon->loop, daemon->zmq_context, &daemon->zap);
-		if (rc < 0) {
-			snprintf(ret_error, error_bytes, "cannot set up ZeroMQ authentication: %s",
-				strerror(-rc));
-		}
-	}
-	if (rc == 0)
-		rc = open_peers(daemon, ret_error, error_bytes);
-	return rc;
+	if (rc != 0)
+		return rc;
+	daemon_vault_open(daemon);
+	rc = zap_open(&daemon->loop, daemon->zmq_context, &daemon->zap);
+	if (rc < 0)
+		return error_set(rc, ret_error, error_bytes,
+			"cannot set up ZeroMQ authentication: %s", strerror(-rc));
+	return open_peers(daemon, ret_error, error_bytes);
 }
 
 void daemon_state_close(struct daemon *daemon)

@@ -33,7 +33,7 @@ void daemon_status_get_isolation(void *ctx, struct dhcp4_isolation *ret_isolatio
 
 	*ret_isolation = (struct dhcp4_isolation){.isolated = false};
 	if (daemon->dhcp4 != NULL)
-		dhcp4_server_get_isolation(daemon->dhcp4, ret_isolation);
+		dhcp4_service_get_isolation(dhcp4_server_service(daemon->dhcp4), ret_isolation);
 }
 
 /* Others take the clients of a node that drains. */

@@ -54,35 +54,30 @@ static uint64_t running(struct daemon *daemon)
 	return http.active + tftp.active;
 }
 
-/* What there is to wait for; "": nothing. */
-static void waits_for(struct daemon *daemon, char *ret_text, size_t text_bytes)
+/* What there is to wait for; NULL: nothing. */
+static const char *waits_for(struct daemon *daemon)
 {
 	struct replica_view view;
 	uint64_t ms = waited_ms(daemon), transfers = running(daemon);
 
 	replica_get_view(daemon->replica, &view);
-	ret_text[0] = '\0';
 	if (view.is_leader && ms < STOP_LEADER_MS)
-		snprintf(ret_text, text_bytes, "another leader");
-	else if (view.member[0].status.held_slots != 0 && has_heir(daemon, &view) &&
-		 ms < STOP_MOVE_MS)
-		snprintf(ret_text, text_bytes, "another node to take over the service addresses");
-	else if (transfers > 0 && ms < STOP_FINISH_MS)
-		snprintf(ret_text, text_bytes, "running transfers to finish");
+		return "another leader";
+	if (view.member[0].status.held_slots != 0 && has_heir(daemon, &view) && ms < STOP_MOVE_MS)
+		return "another node to take over the service addresses";
+	return transfers > 0 && ms < STOP_FINISH_MS ? "running transfers to finish" : NULL;
 }
 
 static void on_look(uv_timer_t *timer)
 {
 	struct daemon *daemon = timer->data;
-	char text[sizeof daemon->stop_waits];
+	const char *text = waits_for(daemon);
 
-	waits_for(daemon, text, sizeof text);
-	if (text[0] == '\0') {
+	if (text == NULL)
 		uv_stop(&daemon->loop);
-	} else if (strcmp(text, daemon->stop_waits) != 0) {
-		memcpy(daemon->stop_waits, text, sizeof text);
+	else if (text != daemon->stop_waits)
 		log_info("stopping: waiting for %s", text);
-	}
+	daemon->stop_waits = text;
 }
 
 static void on_signal(uv_signal_t *signal, int number)

@@ -2,17 +2,12 @@
 
 #include <assert.h>
 
-uint64_t dhcp4_answer_score(const uint8_t *client, size_t client_bytes, uint64_t member)
-{
-	return dhcp4_request_hash(client, client_bytes, member);
-}
-
 unsigned dhcp4_answer_rank(
 	const struct dhcp4_view *view, const uint8_t *client, size_t client_bytes, uint64_t first)
 {
 	assert(view->live_count <= MODEL_MEMBERS_MAX);
 	uint64_t own = view->self == first ? UINT64_MAX
-					   : dhcp4_answer_score(client, client_bytes, view->self);
+					   : dhcp4_request_hash(client, client_bytes, view->self);
 	unsigned before = 0;
 	bool among = false;
 	for (size_t i = 0; i < view->live_count; i++) {
@@ -20,7 +15,7 @@ unsigned dhcp4_answer_rank(
 			among = true;
 			continue;
 		}
-		uint64_t score = dhcp4_answer_score(client, client_bytes, view->live[i]);
+		uint64_t score = dhcp4_request_hash(client, client_bytes, view->live[i]);
 		if (view->last || view->live[i] == first || score > own ||
 			(score == own && view->live[i] < view->self))
 			before++;

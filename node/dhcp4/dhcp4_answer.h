@@ -15,8 +15,6 @@
 /* A power of two; clients that collide forget each other, no more. */
 #define DHCP4_REPEAT_SLOTS 8192
 
-uint64_t dhcp4_answer_score(const uint8_t *client, size_t client_bytes, uint64_t member);
-
 /* How many live members come before us for this client; 0: we answer. Also 0 if we are not among
  * the live ones: whoever asks has no reason to wait then. first: the member whose turn it is
  * before all others; 0: none. */

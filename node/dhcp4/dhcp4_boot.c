@@ -90,7 +90,7 @@ static const Pxe__Member *choose_holder(const struct dhcp4_view *view,
 			is_live(view, id) ? model_member(view->model, id) : NULL;
 		if (member == NULL || member->serve_ip.len != 4)
 			continue;
-		uint64_t score = dhcp4_answer_score(request->client, request->client_bytes, id);
+		uint64_t score = dhcp4_request_hash(request->client, request->client_bytes, id);
 		if (best == NULL || score > best_score) {
 			best = member;
 			best_score = score;

@@ -77,12 +77,13 @@ static const char *refusal_text(
 		return result->detail;
 	switch ((unsigned)result->verdict) {
 	case PXE__VERDICT__VERDICT_POOL_FULL:
-		snprintf(text, 240, "no free address in subnet %s: pxectl pool add",
+		snprintf(text, 240, "no free address in subnet %s; to add a pool: pxectl pool add",
 			step->subnet->name);
 		return text;
 	case PXE__VERDICT__VERDICT_IN_USE: return "address in use";
 	case PXE__VERDICT__VERDICT_NOT_AVAILABLE: return "address not available";
-	case PXE__VERDICT__VERDICT_NO_SUBNET: return "no subnet for this link: pxectl subnet add";
+	case PXE__VERDICT__VERDICT_NO_SUBNET:
+		return "no subnet for this link; to add one: pxectl subnet add";
 	case PXE__VERDICT__VERDICT_IGNORED: return "the host is set to be ignored";
 	default: return "refused";
 	}

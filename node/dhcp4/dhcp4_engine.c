@@ -144,16 +144,12 @@ void dhcp4_engine_on_packet(struct dhcp4_engine *engine, const struct dhcp4_view
 		defer(&step, first, rank);
 }
 
-static enum dhcp4_count count_of_outcome(enum dhcp4_outcome outcome)
-{
-	switch (outcome) {
-	case DHCP4_OUTCOME_APPLIED: return DHCP4_COUNT_NONE;
-	case DHCP4_OUTCOME_NO_QUORUM: return DHCP4_COUNT_DROP_NO_QUORUM;
-	case DHCP4_OUTCOME_BUSY: return DHCP4_COUNT_DROP_BUSY;
-	case DHCP4_OUTCOME_UNKNOWN: return DHCP4_COUNT_DROP_OUTCOME;
-	}
-	return DHCP4_COUNT_DROP_OUTCOME;
-}
+static const enum dhcp4_count count_of_outcome[] = {
+	[DHCP4_OUTCOME_APPLIED] = DHCP4_COUNT_NONE,
+	[DHCP4_OUTCOME_NO_QUORUM] = DHCP4_COUNT_DROP_NO_QUORUM,
+	[DHCP4_OUTCOME_BUSY] = DHCP4_COUNT_DROP_BUSY,
+	[DHCP4_OUTCOME_UNKNOWN] = DHCP4_COUNT_DROP_OUTCOME,
+};
 
 /* The proposal will not be applied, or nobody can tell, for want of a leader. */
 static bool is_out_of_reach(const struct dhcp4_view *view, enum dhcp4_outcome outcome)
@@ -170,7 +166,7 @@ void dhcp4_engine_on_outcome(struct dhcp4_engine *engine, const struct dhcp4_vie
 	assert(outcome != DHCP4_OUTCOME_APPLIED || (result != NULL && view != NULL));
 	dhcp4_step_clear_effects(ret_effects);
 	struct dhcp4_held *held = dhcp4_hold_of_ticket(&engine->pending, ticket);
-	enum dhcp4_count count = count_of_outcome(outcome);
+	enum dhcp4_count count = count_of_outcome[outcome];
 	struct dhcp4_step step = {
 		.engine = engine, .view = view, .was_proposed = true, .effects = ret_effects};
 	if (held == NULL) {
@@ -180,18 +176,15 @@ void dhcp4_engine_on_outcome(struct dhcp4_engine *engine, const struct dhcp4_vie
 		dhcp4_due_again(&step, held);
 		return;
 	}
-	if (count == DHCP4_COUNT_NONE) {
-		if (!dhcp4_step_resume(&step, held))
-			count = DHCP4_COUNT_NONE;
-		else if (step.subnet == NULL)
+	if (count == DHCP4_COUNT_NONE && dhcp4_step_resume(&step, held)) {
+		step.merged = held->merged;
+		/* What was proposed after the request came is newer than that. */
+		step.is_confirmed = !held->merged;
+		step.rounds = held->rounds;
+		if (step.subnet == NULL)
 			count = DHCP4_COUNT_DROP_NO_SUBNET;
-		else {
-			step.merged = held->merged;
-			/* What was proposed after the request came is newer than that. */
-			step.is_confirmed = !held->merged;
-			step.rounds = held->rounds;
+		else
 			dhcp4_decided(&step, held->purpose, held->wanted_ip, result);
-		}
 	}
 	if (count != DHCP4_COUNT_NONE)
 		dhcp4_step_count(engine, count);

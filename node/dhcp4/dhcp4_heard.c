@@ -36,8 +36,11 @@ static void refuse_others(struct dhcp4_step *step, uint32_t ip, const uint8_t ma
 	enum dhcp4_stage stage = step->request->stage;
 	if (!is_holder(step, ip, mac))
 		tell_taken(step, ip);
-	if (stage == DHCP4_STAGE_SELECTING || stage == DHCP4_STAGE_INIT_REBOOT)
-		dhcp4_send_refusal(step, ip, "another machine uses the address");
+	bool requests = stage == DHCP4_STAGE_SELECTING || stage == DHCP4_STAGE_INIT_REBOOT;
+	if (requests && step->view->has_quorum)
+		dhcp4_send_nak(step, ip, "another machine uses the address");
+	else if (requests) /* no NAK without quorum [P4] */
+		dhcp4_step_drop(step, DHCP4_COUNT_DROP_NO_QUORUM);
 	else if (stage != DHCP4_STAGE_DISCOVER || dhcp4_reserve_taken(step, ip))
 		dhcp4_step_drop(step, DHCP4_COUNT_DROP_TAKEN);
 	else

@@ -348,7 +348,8 @@ static void refuse_no_subnet(struct dhcp4_step *step)
 {
 	char ip[TEXT_IP4_BYTES], text[sizeof step->effects->event[0].text];
 	text_ip4_format(step->request->link_ip, ip);
-	snprintf(text, sizeof text, "no subnet for %s%s: pxectl subnet add NAME NETWORK/PREFIX",
+	snprintf(text, sizeof text,
+		"no subnet for %s%s; to add one: pxectl subnet add NAME NETWORK/PREFIX",
 		dhcp4_request_is_relayed(step->request) ? "relay " : "", ip);
 	dhcp4_step_drop(step, DHCP4_COUNT_DROP_NO_SUBNET);
 	dhcp4_step_refused(step, PXE__VERDICT__VERDICT_NO_SUBNET, text);
@@ -360,24 +361,16 @@ void dhcp4_lease_answer(struct dhcp4_step *step)
 		dhcp4_proxy_answer(step);
 		return;
 	}
-	switch (step->request->stage) {
-	case DHCP4_STAGE_RELEASE:
-	case DHCP4_STAGE_DECLINE: answer_giving_up(step); return;
-	case DHCP4_STAGE_DISCOVER:
-	case DHCP4_STAGE_SELECTING:
-	case DHCP4_STAGE_INIT_REBOOT:
-	case DHCP4_STAGE_RENEWING:
-	case DHCP4_STAGE_REBINDING:
-	case DHCP4_STAGE_BOOTP:
-	case DHCP4_STAGE_INFORM: break;
-	}
-	if (step->subnet == NULL)
+	enum dhcp4_stage stage = step->request->stage;
+	if (stage == DHCP4_STAGE_RELEASE || stage == DHCP4_STAGE_DECLINE)
+		answer_giving_up(step);
+	else if (step->subnet == NULL)
 		refuse_no_subnet(step);
-	else if (step->request->stage == DHCP4_STAGE_DISCOVER)
+	else if (stage == DHCP4_STAGE_DISCOVER)
 		answer_discover(step);
-	else if (step->request->stage == DHCP4_STAGE_INFORM)
+	else if (stage == DHCP4_STAGE_INFORM)
 		answer_inform(step);
-	else if (step->request->stage == DHCP4_STAGE_BOOTP)
+	else if (stage == DHCP4_STAGE_BOOTP)
 		answer_bootp(step);
 	else
 		answer_request(step);

@@ -1,5 +1,6 @@
 #include "node/dhcp4/dhcp4_options.h"
 
+#include "node/dhcp4/dhcp4_request.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/wire/dhcp4.h"
@@ -7,9 +8,7 @@
 #include "proto/wire/dhcp4_sub.h"
 #include <string.h>
 
-#define LIST_MAX         255
-#define VIVSO            125 /* RFC 3925 */
-#define SUBNET_SELECTION 118 /* RFC 3011 */
+#define LIST_MAX 255
 
 #define SPACE_DHCP   PXE__OPTION_SPACE__OPTION_DHCP
 #define SPACE_VENDOR PXE__OPTION_SPACE__OPTION_VENDOR
@@ -103,7 +102,7 @@ static bool is_engines_own(uint32_t code, bool boot_is_ours)
 	case DHCP4_RELAY_AGENT_INFO:
 	case DHCP4_CLIENT_FQDN:
 	case DHCP4_CLIENT_UUID:
-	case SUBNET_SELECTION:
+	case DHCP4_SUBNET_SELECTION:
 	case DHCP4_END: return true;
 	case DHCP4_VENDOR_INFO:
 	case DHCP4_VENDOR_CLASS:
@@ -273,12 +272,7 @@ static void join_vivso(struct dhcp4_options *options)
 	for (size_t i = 0; joined.data != NULL && i < count; i++)
 		if (is_first_of_enterprise(options, i))
 			join_enterprise(options, options->value[i].enterprise, &joined);
-	put_joined(options, VIVSO, &joined);
-}
-
-static const char *given_hostname(const Pxe__Host *host)
-{
-	return host != NULL ? host->hostname : "";
+	put_joined(options, DHCP4_VIVSO, &joined);
 }
 
 void dhcp4_options_collect(const struct model_levels *levels, const Pxe__Subnet *subnet,
@@ -298,8 +292,8 @@ void dhcp4_options_collect(const struct model_levels *levels, const Pxe__Subnet 
 			put_settings(options, levels->settings, with_nul);
 		if (strcmp(level->kind, "subnet") == 0)
 			put_subnet(options, subnet, with_nul);
-		if (strcmp(level->kind, "host") == 0)
-			put_text(options, DHCP4_HOST_NAME, given_hostname(levels->host), with_nul);
+		if (strcmp(level->kind, "host") == 0 && levels->host != NULL)
+			put_text(options, DHCP4_HOST_NAME, levels->host->hostname, with_nul);
 		put_level(options, level, with_nul, boot_is_ours);
 	}
 	if (!boot_is_ours)

@@ -50,7 +50,7 @@ static bool visit_pool(void *ctx, const void *object)
 	else if (work->ip == 0)
 		work->ip = first;
 	if (preview->ranges == NULL)
-		preview->ranges = mem_calloc(1, RANGES_MAX * sizeof(Pxe__AddressRange *));
+		preview->ranges = mem_calloc(RANGES_MAX, sizeof(Pxe__AddressRange *));
 	Pxe__AddressRange *range = preview->ranges[preview->n_ranges++] =
 		mem_calloc(1, sizeof *range);
 	pxe__address_range__init(range);
@@ -183,8 +183,7 @@ Pxe__BootExplanation *dhcp4_previews(
 	struct work *work = mem_calloc(1, sizeof *work);
 
 	pxe__boot_explanation__init(explanation);
-	explanation->previews =
-		mem_calloc(1, (query->n_discovers + 1) * sizeof(Pxe__DhcpPreview *));
+	explanation->previews = mem_calloc(query->n_discovers, sizeof(Pxe__DhcpPreview *));
 	work->view = (struct dhcp4_view){.model = model,
 		.now_ms = model_stamp_ms(model),
 		.self = self->id,

@@ -86,7 +86,8 @@ struct dhcp4_probe {
 	unsigned handles_open;
 	uv_poll_t poll;
 	uv_timer_t timer;
-	struct dhcp4_probe_stats stats;
+	uint64_t full;   /* probes not sent: too many at a time */
+	uint64_t failed; /* the kernel did not accept the frame */
 	struct dhcp4_probe_table table;
 };
 
@@ -95,7 +96,7 @@ static bool send_probe(struct dhcp4_probe *probe, uint32_t ip)
 	struct arp_packet packet = arp_probe(probe->arp.mac, ip);
 	if (packet_arp_send(&probe->arp, packet_arp_broadcast, &packet) == 0)
 		return true;
-	probe->stats.failed++;
+	probe->failed++;
 	return false;
 }
 
@@ -104,11 +105,9 @@ static void on_arp(void *ctx, const struct arp_packet *packet)
 	struct dhcp4_probe *probe = ctx;
 	struct dhcp4_probe_verdict verdict;
 	probe->config.on_sender(probe->config.ctx, packet->sender_ip);
-	while (dhcp4_probe_table_on_arp(&probe->table, packet, probe->arp.mac, &verdict)) {
-		probe->stats.in_use++;
+	while (dhcp4_probe_table_on_arp(&probe->table, packet, probe->arp.mac, &verdict))
 		probe->config.on_verdict(
 			probe->config.ctx, verdict.ticket, verdict.ip, packet->sender_mac);
-	}
 }
 
 /* After a long turn of the loop answers may lie in the socket: they count before silence does. */
@@ -151,14 +150,13 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 bool dhcp4_probe_ask(struct dhcp4_probe *probe, uint32_t ip, uint64_t ticket)
 {
 	if (probe->table.count == DHCP4_PROBE_SLOTS) {
-		probe->stats.full++;
+		probe->full++;
 		return false;
 	}
 	if (!send_probe(probe, ip))
 		return false;
 	/* Not from the turn's beginning, which may be long ago. */
 	(void)dhcp4_probe_table_add(&probe->table, ip, ticket, clock_now_ms());
-	probe->stats.asked++;
 	if (!uv_is_active((uv_handle_t *)&probe->timer))
 		uv_timer_start(&probe->timer, on_tick, DHCP4_PROBE_TICK_MS, DHCP4_PROBE_TICK_MS);
 	return true;
@@ -173,9 +171,13 @@ void dhcp4_probe_follow(
 	memcpy(probe->arp.mac, mac, sizeof probe->arp.mac);
 }
 
-void dhcp4_probe_get_stats(const struct dhcp4_probe *probe, struct dhcp4_probe_stats *ret_stats)
+void dhcp4_probe_each_counter(const struct dhcp4_probe *probe,
+	void (*visit)(void *ctx, const char *name, uint64_t value), void *ctx)
 {
-	*ret_stats = probe->stats;
+	if (probe->full > 0)
+		visit(ctx, "dhcp_probe_full", probe->full);
+	if (probe->failed > 0)
+		visit(ctx, "dhcp_probe_failed", probe->failed);
 }
 
 int dhcp4_probe_open(const struct dhcp4_probe_config *config, struct dhcp4_probe **ret_probe)

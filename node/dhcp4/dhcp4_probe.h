@@ -69,12 +69,6 @@ struct dhcp4_probe_config {
 	void (*on_verdict)(void *ctx, uint64_t ticket, uint32_t ip, const uint8_t *mac);
 };
 
-struct dhcp4_probe_stats {
-	uint64_t asked, in_use;
-	uint64_t full;   /* not asked: too many at a time */
-	uint64_t failed; /* the kernel did not take the frame */
-};
-
 /* 0, or negative errno: then nothing can be asked on this interface. */
 __attribute__((warn_unused_result)) int dhcp4_probe_open(
 	const struct dhcp4_probe_config *config, struct dhcp4_probe **ret_probe);
@@ -83,7 +77,9 @@ bool dhcp4_probe_ask(struct dhcp4_probe *probe, uint32_t ip, uint64_t ticket);
 /* The interface was made anew. */
 void dhcp4_probe_follow(
 	struct dhcp4_probe *probe, int interface_index, const uint8_t mac[ARP_MAC_BYTES]);
-void dhcp4_probe_get_stats(const struct dhcp4_probe *probe, struct dhcp4_probe_stats *ret_stats);
+/* Visits the counters that are not 0. */
+void dhcp4_probe_each_counter(const struct dhcp4_probe *probe,
+	void (*visit)(void *ctx, const char *name, uint64_t value), void *ctx);
 /* No verdict comes any more. Memory goes when the loop has run once more. NULL is allowed. */
 void dhcp4_probe_close(struct dhcp4_probe *probe);
 

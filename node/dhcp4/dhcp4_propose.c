@@ -244,8 +244,7 @@ void dhcp4_propose_taken(struct dhcp4_step *step, uint32_t ip)
 	uint64_t ticket = enter(step, DHCP4_PURPOSE_DECLINE, ip);
 	if (ticket == 0)
 		return;
-	struct dhcp4_proposal *proposal = begin_decline(step, ticket, ip);
-	decline_for(step, proposal, ip);
+	decline_for(step, begin_decline(step, ticket, ip), ip);
 }
 
 static void propose_lost(

@@ -122,12 +122,8 @@ static void answer(struct dhcp4_step *step, enum dhcp4_type type, enum dhcp4_man
 	if (manner == DHCP4_MANNER_BOOT_SERVER && step->request->unicast)
 		plan.server_id = step->request->destination_ip; /* some take no other's answer */
 	plan.has_item = dhcp4_pxe_item(step->request, &plan.item_type, &plan.item_layer);
-	if (!dhcp4_reply_build(&plan, &step->effects->reply)) {
-		dhcp4_step_drop(step, DHCP4_COUNT_DROP_REPLY_LONG);
+	if (!dhcp4_send_plan(step, &plan))
 		return;
-	}
-	step->effects->has_reply = true;
-	dhcp4_step_count(step->engine, dhcp4_count_of_type(type));
 	dhcp4_step_count(step->engine, DHCP4_COUNT_PROXY);
 	dhcp4_step_answered(step, PXE__EVENT_KIND__EVENT_DHCP_PROXY, address_of(step->request),
 		boot->kind == BOOT_MENU ? "boot menu" : boot->file, boot->profile);

@@ -61,11 +61,6 @@ static bool is_uefi_rom(const struct dhcp4_request *request)
 	return is_rom(request) && request->arch != UINT16_MAX && dhcp4_arch_is_uefi(request->arch);
 }
 
-static bool is_raspberry(const struct dhcp4_request *request)
-{
-	return request->arch == DHCP4_ARCH_RPI;
-}
-
 /* UEFI as the proxy's client: an OFFER with option 43 is lost on much fielded firmware, which then
  * asks port 4011 (FIELD 30). */
 static bool is_bare_offer(const struct dhcp4_plan *plan)
@@ -146,7 +141,7 @@ static void put_use_file(const struct dhcp4_plan *plan, struct dhcp4_builder *bu
 	dhcp4_sub_put_u8(&vendor, DHCP4_PXE_DISCOVERY_CONTROL, DHCP4_MENU_USE_BOOT_FILE);
 	if (plan->has_item)
 		dhcp4_menu_item_put(plan->item_type, plan->item_layer, &vendor);
-	if (is_raspberry(plan->request))
+	if (plan->request->arch == DHCP4_ARCH_RPI)
 		put_raspberry(&vendor);
 	dhcp4_sub_put_end(&vendor);
 	assert(!vendor.failed);

@@ -11,9 +11,7 @@
 #include <assert.h>
 #include <string.h>
 
-#define HTYPE_ETHERNET   1
 #define OPTION_PIECE_MAX 255
-#define SUBNET_SELECTION 118 /* RFC 3011 */
 
 /* Option 81: flags, two RCODEs, the name (RFC 4702 §2). */
 #define FQDN_S       0x01
@@ -199,12 +197,10 @@ static void address_reply(const struct dhcp4_plan *plan, struct dhcp4_reply *rep
 	const struct dhcp4_request *request = plan->request;
 	const struct dhcp4_header *asked = &request->message.header;
 	bool informs = request->stage == DHCP4_STAGE_INFORM;
-	bool is_ethernet = asked->htype == HTYPE_ETHERNET && asked->hlen == sizeof reply->mac;
+	bool is_ethernet = asked->htype == DHCP4_HTYPE_ETHERNET && asked->hlen == sizeof reply->mac;
 	uint32_t own_ip = informs ? request->wanted_ip : request->ciaddr;
 	reply->port = DHCP4_CLIENT_PORT;
 	reply->source_port = DHCP4_SERVER_PORT;
-	reply->source_ip = request->unicast ? request->destination_ip : 0;
-	reply->is_for_link = request->source_ip == 0;
 	if (asked->giaddr != 0 && !informs) {
 		reply->where = DHCP4_TO_RELAY;
 		reply->ip = asked->giaddr;
@@ -234,8 +230,6 @@ static void address_boot_reply(const struct dhcp4_plan *plan, struct dhcp4_reply
 		      : request->port == DHCP4_PXE_PORT ? DHCP4_PXE_PORT
 							: DHCP4_CLIENT_PORT;
 	reply->source_port = request->port;
-	reply->source_ip = request->unicast ? request->destination_ip : 0;
-	reply->is_for_link = request->source_ip == 0;
 }
 
 /* What the client takes: option 57; of BOOTP no more than it sent itself, but its 64 bytes of
@@ -269,11 +263,13 @@ static void put_identifiers(const struct dhcp4_plan *plan, struct dhcp4_builder 
 		dhcp4_build_option(builder, DHCP4_RAPID_COMMIT, NULL, 0);
 }
 
-/* Without an address of ours there is nothing to say but what to boot. */
-static void put_boot_only(const struct dhcp4_plan *plan, struct dhcp4_builder *builder)
+/* All that a reply without an address of ours contains, and the start of any other. */
+static void put_boot_and_echoes(
+	const struct dhcp4_plan *plan, bool with_boot, struct dhcp4_builder *builder)
 {
 	const struct dhcp4_message *asked = &plan->request->message;
-	dhcp4_pxe_put(plan, builder);
+	if (with_boot)
+		dhcp4_pxe_put(plan, builder);
 	dhcp4_build_echo(builder, asked, DHCP4_CLIENT_UUID); /* FIELD 23 */
 	if (plan->terms.echo_client_id)
 		dhcp4_build_echo(builder, asked, DHCP4_CLIENT_ID);
@@ -289,13 +285,9 @@ static void put_configuration(
 		put_configured(plan, builder);
 		return;
 	}
-	if (with_boot)
-		dhcp4_pxe_put(plan, builder);
-	dhcp4_build_echo(builder, asked, DHCP4_CLIENT_UUID); /* FIELD 23 */
-	if (plan->terms.echo_client_id)
-		dhcp4_build_echo(builder, asked, DHCP4_CLIENT_ID);
+	put_boot_and_echoes(plan, with_boot, builder);
 	if (plan->selected)
-		dhcp4_build_echo(builder, asked, SUBNET_SELECTION);
+		dhcp4_build_echo(builder, asked, DHCP4_SUBNET_SELECTION);
 	put_fqdn(plan, builder);
 	put_configured(plan, builder);
 	put_plain_boot(plan, builder);
@@ -329,7 +321,7 @@ static size_t build(
 	if (plan->type == DHCP4_NAK)
 		put_refusal(plan, &builder);
 	else if (plan->manner != DHCP4_MANNER_WHOLE)
-		put_boot_only(plan, &builder);
+		put_boot_and_echoes(plan, true, &builder);
 	else
 		put_configuration(plan, with_boot, &builder);
 	options->end += relay_bytes;
@@ -343,6 +335,8 @@ bool dhcp4_reply_build(const struct dhcp4_plan *plan, struct dhcp4_reply *ret_re
 		plan->manner != DHCP4_MANNER_WHOLE);
 	struct dhcp4_reply *reply = ret_reply;
 	reply->type = plan->type;
+	reply->source_ip = plan->request->unicast ? plan->request->destination_ip : 0;
+	reply->is_for_link = plan->request->source_ip == 0;
 	if (plan->manner == DHCP4_MANNER_BOOT_SERVER)
 		address_boot_reply(plan, reply);
 	else

@@ -10,17 +10,27 @@
 #include <assert.h>
 #include <string.h>
 
-#define HTYPE_ETHERNET   1
-#define SUBNET_SELECTION 118 /* RFC 3011 */
-#define VIVSO            125 /* RFC 3925 */
-#define ARCHS_MAX        16
-#define COOKIE_BYTES     4
+#define ARCHS_MAX    16
+#define COOKIE_BYTES 4
 
 static bool all_zero(const uint8_t *data, size_t size)
 {
 	for (size_t i = 0; i < size; i++)
 		if (data[i] != 0)
 			return false;
+	return true;
+}
+
+/* Makes option 61 the identity after its first byte. false: it is missing or of a wrong length. */
+static bool take_client_id(struct dhcp4_request *request)
+{
+	const uint8_t *id;
+	size_t id_bytes;
+	if (!dhcp4_option(&request->message, DHCP4_CLIENT_ID, &id, &id_bytes) ||
+		id_bytes < MODEL_CLIENT_ID_LEAST || id_bytes > MODEL_CLIENT_MAX - 1)
+		return false;
+	memcpy(request->client + 1, id, id_bytes);
+	request->client_bytes = (uint8_t)(1 + id_bytes);
 	return true;
 }
 
@@ -31,25 +41,17 @@ static bool parse_identity(struct dhcp4_request *request)
 {
 	const struct dhcp4_header *header = &request->message.header;
 	request->client[0] = header->htype;
-	if (header->hlen > 0) {
-		if (all_zero(header->chaddr, header->hlen))
-			return false;
-		memcpy(request->client + 1, header->chaddr, header->hlen);
-		request->client_bytes = (uint8_t)(1 + header->hlen);
-		bool is_uuid = header->htype == HTYPE_ETHERNET && header->hlen == DHCP4_UUID_BYTES;
-		if (!is_uuid) {
-			memcpy(request->mac, header->chaddr, header->hlen);
-			request->mac_bytes = header->hlen;
-		}
-		return true;
-	}
-	const uint8_t *id;
-	size_t id_bytes;
-	if (!dhcp4_option(&request->message, DHCP4_CLIENT_ID, &id, &id_bytes) ||
-		id_bytes < MODEL_CLIENT_ID_LEAST || id_bytes > MODEL_CLIENT_MAX - 1)
+	if (header->hlen == 0)
+		return take_client_id(request);
+	if (all_zero(header->chaddr, header->hlen))
 		return false;
-	memcpy(request->client + 1, id, id_bytes);
-	request->client_bytes = (uint8_t)(1 + id_bytes);
+	memcpy(request->client + 1, header->chaddr, header->hlen);
+	request->client_bytes = (uint8_t)(1 + header->hlen);
+	bool is_uuid = header->htype == DHCP4_HTYPE_ETHERNET && header->hlen == DHCP4_UUID_BYTES;
+	if (!is_uuid) {
+		memcpy(request->mac, header->chaddr, header->hlen);
+		request->mac_bytes = header->hlen;
+	}
 	return true;
 }
 
@@ -154,7 +156,7 @@ static void parse_link(const struct dhcp4_input *input, struct dhcp4_request *re
 	if (message->header.giaddr != 0) {
 		request->link_ip = message->header.giaddr;
 		uint32_t link = 0;
-		dhcp4_ip4(message, SUBNET_SELECTION, &link);
+		dhcp4_ip4(message, DHCP4_SUBNET_SELECTION, &link);
 		if (request->relay.link_selection != 0)
 			request->link_ip = request->relay.link_selection;
 		else if (link != 0)
@@ -167,7 +169,7 @@ static void parse_link(const struct dhcp4_input *input, struct dhcp4_request *re
 		if (request->ciaddr != 0)
 			request->link_ip = request->ciaddr;
 	} else {
-		dhcp4_ip4(message, SUBNET_SELECTION, &request->selected_ip);
+		dhcp4_ip4(message, DHCP4_SUBNET_SELECTION, &request->selected_ip);
 	}
 }
 
@@ -329,14 +331,8 @@ enum dhcp4_count dhcp4_request_parse(
 
 void dhcp4_request_by_client_id(struct dhcp4_request *request)
 {
-	const uint8_t *id;
-	size_t id_bytes;
-	if (!dhcp4_option(&request->message, DHCP4_CLIENT_ID, &id, &id_bytes) ||
-		id_bytes < MODEL_CLIENT_ID_LEAST || id_bytes > MODEL_CLIENT_MAX - 1)
-		return;
-	request->client[0] = MODEL_BY_CLIENT_ID;
-	memcpy(request->client + 1, id, id_bytes);
-	request->client_bytes = (uint8_t)(1 + id_bytes);
+	if (take_client_id(request))
+		request->client[0] = MODEL_BY_CLIENT_ID;
 }
 
 bool dhcp4_request_is_relayed(const struct dhcp4_request *request)
@@ -388,7 +384,7 @@ static const struct {
 	{DHCP4_MAX_MESSAGE_BYTES, 2},
 	{DHCP4_RAPID_COMMIT, 0},
 	{DHCP4_CLIENT_UUID, 1 + DHCP4_UUID_BYTES},
-	{SUBNET_SELECTION, 4},
+	{DHCP4_SUBNET_SELECTION, 4},
 };
 
 static bool has_broken_vendor_info(const struct dhcp4_message *message)
@@ -411,7 +407,7 @@ static bool has_broken_vivso(const struct dhcp4_message *message)
 	size_t size = 0;
 	struct dhcp4_enterprise walk;
 	struct dhcp4_enterprise_value value;
-	dhcp4_option(message, VIVSO, &data, &size);
+	dhcp4_option(message, DHCP4_VIVSO, &data, &size);
 	dhcp4_enterprise_init(&walk, data, size);
 	while (dhcp4_enterprise_next(&walk, &value))
 		continue;

@@ -11,6 +11,10 @@
 #include "proto/wire/dhcp4.h"
 #include "proto/wire/dhcp4_sub.h"
 
+#define DHCP4_HTYPE_ETHERNET   1
+#define DHCP4_SUBNET_SELECTION 118 /* RFC 3011 */
+#define DHCP4_VIVSO            125 /* RFC 3925 */
+
 enum dhcp4_stage {
 	DHCP4_STAGE_DISCOVER,
 	DHCP4_STAGE_SELECTING,   /* REQUEST that answers an OFFER: names a server */

@@ -11,9 +11,8 @@ static bool has_reserve(const struct dhcp4_step *step)
 
 bool dhcp4_reserve_knows(const struct dhcp4_step *step, uint32_t ip)
 {
-	if (!has_reserve(step) || ip == 0)
-		return false;
-	return reserve_knows(step->view->reserve, &step->view->reserve_view, &step->who, ip);
+	return has_reserve(step) && ip != 0 &&
+	       reserve_knows(step->view->reserve, &step->view->reserve_view, &step->who, ip);
 }
 
 uint32_t dhcp4_reserve_offered(const struct dhcp4_step *step)

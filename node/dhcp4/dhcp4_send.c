@@ -4,16 +4,17 @@
 #include "node/dhcp4/dhcp4_boot.h"
 #include "node/dhcp4/dhcp4_pxe.h"
 
-static void finish_reply(struct dhcp4_step *step, const struct dhcp4_plan *plan)
+bool dhcp4_send_plan(struct dhcp4_step *step, const struct dhcp4_plan *plan)
 {
 	if (!dhcp4_reply_build(plan, &step->effects->reply)) {
 		dhcp4_step_drop(step, DHCP4_COUNT_DROP_REPLY_LONG);
-		return;
+		return false;
 	}
 	step->effects->has_reply = true;
 	bool bootp = plan->type == DHCP4_BOOTP;
 	dhcp4_step_count(
 		step->engine, bootp ? DHCP4_COUNT_BOOTP_SENT : dhcp4_count_of_type(plan->type));
+	return true;
 }
 
 /* `at_ip`: the address whose subnet and pool the answer speaks of. */
@@ -61,8 +62,7 @@ void dhcp4_send_reply(struct dhcp4_step *step, enum dhcp4_type type, uint32_t ip
 	plan.lease_s = lease_s;
 	dhcp4_boot_choose(step->view, step->request, plan.levels, at_ip, boot);
 	plan.boot = boot;
-	finish_reply(step, &plan);
-	if (!step->effects->has_reply)
+	if (!dhcp4_send_plan(step, &plan))
 		return;
 	const char *text = "";
 	if (dhcp4_pxe_has_file(boot))
@@ -103,15 +103,6 @@ void dhcp4_send_nak(struct dhcp4_step *step, uint32_t ip, const char *why)
 {
 	struct dhcp4_plan plan = plan_of(step, DHCP4_NAK, 0);
 	plan.text = why;
-	finish_reply(step, &plan);
-	if (step->effects->has_reply)
+	if (dhcp4_send_plan(step, &plan))
 		dhcp4_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_NAK, ip, why);
-}
-
-void dhcp4_send_refusal(struct dhcp4_step *step, uint32_t ip, const char *why)
-{
-	if (step->view->has_quorum)
-		dhcp4_send_nak(step, ip, why);
-	else
-		dhcp4_step_drop(step, DHCP4_COUNT_DROP_NO_QUORUM);
 }

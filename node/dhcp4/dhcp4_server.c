@@ -297,20 +297,6 @@ static void follow_interface(struct dhcp4_server *server, uint64_t now_ms)
 		dhcp4_watch_follow(server->watch, index);
 }
 
-/* Renewals and questions to port 4011 go to these. */
-static void know_service(struct dhcp4_server *server)
-{
-	const Pxe__Settings *settings = model_settings(replica_model(server->replica));
-	uint32_t ip[MODEL_SERVICE_MAX];
-	size_t count = 0;
-	for (size_t i = 0; settings != NULL && i < settings->n_service_ip; i++) {
-		uint32_t service = msg_ip4_get(settings->service_ip[i]);
-		if (service != 0 && count < MODEL_SERVICE_MAX)
-			ip[count++] = service;
-	}
-	dhcp4_socket_set_service(server->socket, ip, count);
-}
-
 static void on_tick(uv_timer_t *handle)
 {
 	struct dhcp4_server *server = handle->data;
@@ -319,7 +305,7 @@ static void on_tick(uv_timer_t *handle)
 	log_complaints(server, now_ms);
 	follow_interface(server, now_ms);
 	keep_port(server, now_ms);
-	know_service(server);
+	dhcp4_socket_set_service(server->socket, model_settings(replica_model(server->replica)));
 	dhcp4_service_tick(server->service);
 }
 
@@ -373,7 +359,7 @@ static int open_sockets(struct dhcp4_server *server, const struct dhcp4_server_c
 			config->interface, holder);
 	holder = dhcp4_socket_holder(server->socket, DHCP4_DOOR_PXE);
 	if (holder != NULL)
-		log_warn("port 4011 on %s is in use by %s: PXE boot server requests will not reach "
+		log_warn("port 4011 on %s is in use by %s: PXE boot server requests may not reach "
 			 "this node. Stop that process",
 			config->interface, holder);
 	return 0;
@@ -454,29 +440,10 @@ int dhcp4_server_open(const struct dhcp4_server_config *config, struct dhcp4_ser
 	return 0;
 }
 
-void dhcp4_server_on_journal(struct dhcp4_server *server, uint64_t number)
-{
-	if (!server->closing)
-		dhcp4_service_on_journal(server->service, number);
-}
-
-void dhcp4_server_on_word(struct dhcp4_server *server)
-{
-	if (!server->closing)
-		dhcp4_service_on_word(server->service);
-}
-
-void dhcp4_server_set_removed(struct dhcp4_server *server, bool removed)
-{
-	if (!server->closing)
-		dhcp4_service_set_removed(server->service, removed);
-}
-
-void dhcp4_server_get_isolation(
-	const struct dhcp4_server *server, struct dhcp4_isolation *ret_isolation)
+struct dhcp4_service *dhcp4_server_service(const struct dhcp4_server *server)
 {
 	assert(!server->closing);
-	dhcp4_service_get_isolation(server->service, ret_isolation);
+	return server->service;
 }
 
 uint32_t dhcp4_server_rate(const struct dhcp4_server *server)
@@ -489,22 +456,7 @@ size_t dhcp4_server_foreign(const struct dhcp4_server *server,
 {
 	*ret_expected = dhcp4_watch_link_mode(server->replica, server->serve_ip) ==
 			PXE__DHCP_MODE__DHCP_PROXY;
-	return server->watch == NULL
-		       ? 0
-		       : dhcp4_watch_list(server->watch, ret_servers, DHCP4_WATCH_SERVERS);
-}
-
-static void count_probes(const struct dhcp4_server *server,
-	void (*visit)(void *ctx, const char *name, uint64_t value), void *ctx)
-{
-	struct dhcp4_probe_stats stats;
-	if (server->probe == NULL)
-		return;
-	dhcp4_probe_get_stats(server->probe, &stats);
-	if (stats.full > 0)
-		visit(ctx, "dhcp_probe_full", stats.full);
-	if (stats.failed > 0)
-		visit(ctx, "dhcp_probe_failed", stats.failed);
+	return server->watch == NULL ? 0 : dhcp4_watch_list(server->watch, ret_servers);
 }
 
 void dhcp4_server_each_counter(const struct dhcp4_server *server,
@@ -518,7 +470,8 @@ void dhcp4_server_each_counter(const struct dhcp4_server *server,
 		if (value > 0 || dhcp4_count_is_main(count))
 			visit(ctx, dhcp4_count_name(count), value);
 	}
-	count_probes(server, visit, ctx);
+	if (server->probe != NULL)
+		dhcp4_probe_each_counter(server->probe, visit, ctx);
 }
 
 void dhcp4_server_close(struct dhcp4_server *server)

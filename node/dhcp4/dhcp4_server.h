@@ -40,17 +40,8 @@ struct dhcp4_server_config {
 __attribute__((warn_unused_result)) int dhcp4_server_open(const struct dhcp4_server_config *config,
 	struct dhcp4_server **ret_server, char *ret_error, size_t error_bytes);
 
-/* From replica_config.on_journal. */
-void dhcp4_server_on_journal(struct dhcp4_server *server, uint64_t number);
-/* From replica_config.on_word. */
-void dhcp4_server_on_word(struct dhcp4_server *server);
-
-/* As dhcp4_service_set_removed(). */
-void dhcp4_server_set_removed(struct dhcp4_server *server, bool removed);
-
-/* What this node is and may do without the quorum. Not free: once a second or so. */
-void dhcp4_server_get_isolation(
-	const struct dhcp4_server *server, struct dhcp4_isolation *ret_isolation);
+/* Takes the replica's callbacks and reports the isolation state. Valid until the server is closed. */
+struct dhcp4_service *dhcp4_server_service(const struct dhcp4_server *server);
 
 /* Answers sent in the last full second. */
 uint32_t dhcp4_server_rate(const struct dhcp4_server *server);

@@ -555,26 +555,12 @@ void dhcp4_service_set_removed(struct dhcp4_service *service, bool removed)
 
 /* ---- what it tells */
 
-bool dhcp4_service_serving(const struct dhcp4_service *service)
-{
-	struct replica_view view;
-	const struct model *model = replica_model(service->config.replica);
-	const Pxe__Settings *settings = model_settings(model);
-	const Pxe__Member *self = model_member(model, service->config.self);
-	if (service->closing || settings == NULL || settings->dhcp == PXE__DHCP_MODE__DHCP_OFF ||
-		self == NULL || self->role != PXE__MEMBER_ROLE__MEMBER_FULL || self->removing)
-		return false;
-	replica_get_view(service->config.replica, &view);
-	return !view.diverged && (view.has_quorum || is_isolated(service, &view));
-}
-
 void dhcp4_service_get_isolation(
 	const struct dhcp4_service *service, struct dhcp4_isolation *ret_isolation)
 {
 	struct replica_view view;
 	struct reserve_view reserve_view;
 	uint64_t oldest_ms;
-	unsigned journal;
 	replica_get_view(service->config.replica, &view);
 	fill_reserve_view(service, &view, &reserve_view);
 	*ret_isolation = (struct dhcp4_isolation){
@@ -584,8 +570,7 @@ void dhcp4_service_get_isolation(
 	};
 	reserve_usage(service->reserve, &reserve_view, &ret_isolation->reserve_total,
 		&ret_isolation->reserve_free, &ret_isolation->leased);
-	reserve_state(service->reserve, &journal, &oldest_ms);
-	ret_isolation->journal = journal;
+	reserve_state(service->reserve, &ret_isolation->journal, &oldest_ms);
 }
 
 uint64_t dhcp4_service_counter(const struct dhcp4_service *service, enum dhcp4_count count)

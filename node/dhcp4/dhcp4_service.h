@@ -85,8 +85,7 @@ void dhcp4_service_turn_end(struct dhcp4_service *service);
  * could lease alone may be others' by now [R7]: without the quorum it answers nobody. */
 void dhcp4_service_set_removed(struct dhcp4_service *service, bool removed);
 
-/* Could a client be answered by this node now, with the quorum or without? */
-bool dhcp4_service_serving(const struct dhcp4_service *service);
+/* What this node is and may do without the quorum. Not free: once a second or so. */
 void dhcp4_service_get_isolation(
 	const struct dhcp4_service *service, struct dhcp4_isolation *ret_isolation);
 uint64_t dhcp4_service_counter(const struct dhcp4_service *service, enum dhcp4_count count);

@@ -213,8 +213,7 @@ bool dhcp4_socket_is_beside(const struct dhcp4_socket *sock)
 
 bool dhcp4_socket_step_aside(struct dhcp4_socket *sock, int *ret_old_fd)
 {
-	char ignored[256];
-	if (sock->beside >= 0 || open_beside(sock, ignored, sizeof ignored) < 0)
+	if (sock->beside >= 0 || open_beside(sock, NULL, 0) < 0)
 		return false;
 	*ret_old_fd = sock->udp[DHCP4_DOOR_SERVER];
 	sock->udp[DHCP4_DOOR_SERVER] = -1;
@@ -223,8 +222,7 @@ bool dhcp4_socket_step_aside(struct dhcp4_socket *sock, int *ret_old_fd)
 
 bool dhcp4_socket_take_port(struct dhcp4_socket *sock, int *ret_old_fd)
 {
-	char ignored[256];
-	if (sock->beside < 0 || open_udp(sock, DHCP4_DOOR_SERVER, ignored, sizeof ignored) < 0)
+	if (sock->beside < 0 || open_udp(sock, DHCP4_DOOR_SERVER, NULL, 0) < 0)
 		return false;
 	*ret_old_fd = sock->beside;
 	sock->beside = -1;

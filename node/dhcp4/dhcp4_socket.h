@@ -38,9 +38,9 @@ __attribute__((warn_unused_result)) int dhcp4_socket_open(const struct dhcp4_soc
 	struct dhcp4_socket **ret_socket, char *ret_error, size_t error_bytes);
 void dhcp4_socket_close(struct dhcp4_socket *socket);
 
-/* Further addresses that may be ours, host order; at most MODEL_SERVICE_MAX. Beside another server
+/* Notes the service addresses; `settings` may be NULL. Beside another server
  * what comes to them by a frame to us is ours. */
-void dhcp4_socket_set_service(struct dhcp4_socket *socket, const uint32_t *ip, size_t count);
+void dhcp4_socket_set_service(struct dhcp4_socket *socket, const Pxe__Settings *settings);
 
 /* The interface has this index now; another one than before: it was made anew, as bonds, bridges
  * and VLANs are. true: it was, and the sockets follow it. */

@@ -2,6 +2,7 @@
 #include "node/dhcp4/dhcp4_socket_impl.h"
 
 #include "node/packet/packet.h"
+#include "proto/msg/msg_ip4.h"
 #include "proto/wire/udp4.h"
 #include <assert.h>
 #include <errno.h>
@@ -78,12 +79,14 @@ static int receive_udp(struct dhcp4_socket *sock, enum dhcp4_door door, uint64_t
 	return count;
 }
 
-void dhcp4_socket_set_service(struct dhcp4_socket *sock, const uint32_t *ip, size_t count)
+void dhcp4_socket_set_service(struct dhcp4_socket *sock, const Pxe__Settings *settings)
 {
-	assert(count <= MODEL_SERVICE_MAX && (ip != NULL || count == 0));
-	sock->service_count = count;
-	for (size_t i = 0; i < count; i++)
-		sock->service_ip[i] = ip[i];
+	sock->service_count = 0;
+	for (size_t i = 0; settings != NULL && i < settings->n_service_ip; i++) {
+		uint32_t ip = msg_ip4_get(settings->service_ip[i]);
+		if (ip != 0 && sock->service_count < MODEL_SERVICE_MAX)
+			sock->service_ip[sock->service_count++] = ip;
+	}
 }
 
 static bool is_own(const struct dhcp4_socket *sock, uint32_t ip)

@@ -160,10 +160,10 @@ bool dhcp4_declined_is(const struct dhcp4_step *step, uint32_t ip);
 void dhcp4_send_reply(struct dhcp4_step *step, enum dhcp4_type type, uint32_t ip, uint32_t lease_s);
 /* The ACK of a lease that runs, with the time that is left of it. */
 void dhcp4_send_ack(struct dhcp4_step *step, const struct lease *lease);
+/* Builds the reply and counts it. false: it is too long, and the request was dropped. */
+bool dhcp4_send_plan(struct dhcp4_step *step, const struct dhcp4_plan *plan);
 /* Callers know why the quorum says no [P4]. */
 void dhcp4_send_nak(struct dhcp4_step *step, uint32_t ip, const char *why);
-/* The client is to let go of the address, or, without the quorum, hears nothing [P4]. */
-void dhcp4_send_refusal(struct dhcp4_step *step, uint32_t ip, const char *why);
 
 /* ---- dhcp4_wait.c */
 /* The log is out of reach: held, or, if that is not to be, counted. */

@@ -2,12 +2,6 @@
 
 #define REPLY_DELAY_MAX_MS 10000 /* clients give up after little more */
 
-static void apply(Pxe__Toggle toggle, bool *value)
-{
-	if (toggle != PXE__TOGGLE__TOGGLE_UNSET)
-		*value = toggle == PXE__TOGGLE__TOGGLE_YES;
-}
-
 void dhcp4_terms_of(const struct model_levels *levels, struct dhcp4_terms *ret_terms)
 {
 	struct dhcp4_terms terms = {.overload = DEFAULT_OVERLOAD,
@@ -19,11 +13,11 @@ void dhcp4_terms_of(const struct model_levels *levels, struct dhcp4_terms *ret_t
 		const Pxe__Quirks *quirks = levels->level[i].quirks;
 		if (quirks == NULL)
 			continue;
-		apply(quirks->overload, &terms.overload);
-		apply(quirks->broadcast, &terms.broadcast);
-		apply(quirks->echo_client_id, &terms.echo_client_id);
-		apply(quirks->rapid_commit, &terms.rapid_commit);
-		apply(quirks->tell_name, &terms.tell_name);
+		terms.overload = toggle_is_on(quirks->overload, terms.overload);
+		terms.broadcast = toggle_is_on(quirks->broadcast, terms.broadcast);
+		terms.echo_client_id = toggle_is_on(quirks->echo_client_id, terms.echo_client_id);
+		terms.rapid_commit = toggle_is_on(quirks->rapid_commit, terms.rapid_commit);
+		terms.tell_name = toggle_is_on(quirks->tell_name, terms.tell_name);
 		if (quirks->reply_delay_ms != 0)
 			terms.reply_delay_ms = quirks->reply_delay_ms;
 	}

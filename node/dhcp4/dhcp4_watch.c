@@ -236,12 +236,11 @@ void dhcp4_watch_on_request(struct dhcp4_watch *watch, const struct dhcp4_input 
 }
 
 size_t dhcp4_watch_list(
-	struct dhcp4_watch *watch, struct dhcp4_foreign *ret_servers, size_t capacity)
+	struct dhcp4_watch *watch, struct dhcp4_foreign ret_servers[DHCP4_WATCH_SERVERS])
 {
 	dhcp4_watch_table_age(&watch->table, clock_read_us(CLOCK_BOOTTIME) / 1000);
-	size_t count = watch->table.count < capacity ? watch->table.count : capacity;
-	memcpy(ret_servers, watch->table.server, count * sizeof *ret_servers);
-	return count;
+	memcpy(ret_servers, watch->table.server, watch->table.count * sizeof *ret_servers);
+	return watch->table.count;
 }
 
 int dhcp4_watch_open(const struct dhcp4_watch_config *config, struct dhcp4_watch **ret_watch)
@@ -252,15 +251,13 @@ int dhcp4_watch_open(const struct dhcp4_watch_config *config, struct dhcp4_watch
 	unsigned index = if_nametoindex(config->interface);
 	if (index == 0)
 		return -ENODEV;
+	packet_filter_udp(DHCP4_SERVER_PORT, &client_port, 1, &filter);
+	int fd = packet_open((int)index, ETHERTYPE_IP, &filter);
+	if (fd < 0)
+		return fd;
 	struct dhcp4_watch *watch = mem_calloc(1, sizeof *watch);
 	watch->config = *config;
-	packet_filter_udp(DHCP4_SERVER_PORT, &client_port, 1, &filter);
-	watch->fd = packet_open((int)index, ETHERTYPE_IP, &filter);
-	if (watch->fd < 0) {
-		int result = watch->fd;
-		free(watch);
-		return result;
-	}
+	watch->fd = fd;
 	/* A sample is enough, and a new one better than an old one. */
 	int bytes = WATCH_QUEUE_BYTES;
 	(void)setsockopt(watch->fd, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof bytes);

@@ -83,9 +83,9 @@ __attribute__((warn_unused_result)) int dhcp4_watch_open(
 void dhcp4_watch_follow(struct dhcp4_watch *watch, int interface_index);
 /* One of the requests that came to our own port. */
 void dhcp4_watch_on_request(struct dhcp4_watch *watch, const struct dhcp4_input *input);
-/* Those heard lately; returns how many of at most `capacity` were stored. */
+/* Those heard lately; returns how many. */
 size_t dhcp4_watch_list(
-	struct dhcp4_watch *watch, struct dhcp4_foreign *ret_servers, size_t capacity);
+	struct dhcp4_watch *watch, struct dhcp4_foreign ret_servers[DHCP4_WATCH_SERVERS]);
 /* Memory goes when the loop has run once more. NULL is allowed. */
 void dhcp4_watch_close(struct dhcp4_watch *watch);
 

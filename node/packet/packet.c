@@ -206,19 +206,6 @@ int packet_receive(
 	return 1;
 }
 
-int packet_send(int fd, int interface_index, uint16_t ethertype, const uint8_t mac[6],
-	const void *body, size_t bytes)
-{
-	struct sockaddr_ll to = {.sll_family = AF_PACKET,
-		.sll_protocol = htons(ethertype),
-		.sll_ifindex = interface_index,
-		.sll_halen = 6};
-	memcpy(to.sll_addr, mac, 6);
-	ssize_t sent =
-		sendto(fd, body, bytes, MSG_DONTWAIT, (const struct sockaddr *)&to, sizeof to);
-	return sent == (ssize_t)bytes ? 0 : sent < 0 ? -errno : -EIO;
-}
-
 int packet_mac(const char *interface, uint8_t ret_mac[6])
 {
 	struct ifreq request = {0};

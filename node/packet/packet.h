@@ -55,10 +55,6 @@ void packet_watch_on(uv_poll_t *poll, uv_poll_cb on_readable);
 int packet_receive(
 	int fd, uint8_t *ret_body, size_t capacity, struct packet_frame *ret_frame, bool *ret_more);
 
-/* 0 or negative errno. */
-int packet_send(int fd, int interface_index, uint16_t ethertype, const uint8_t mac[6],
-	const void *body, size_t bytes);
-
 /* The interface's hardware address. 0 or negative errno: none, or not Ethernet. */
 int packet_mac(const char *interface, uint8_t ret_mac[6]);
 

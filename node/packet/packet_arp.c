@@ -1,7 +1,10 @@
 #include "node/packet/packet_arp.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
+#include <linux/if_packet.h>
 #include <net/if.h>
+#include <string.h>
 #include <unistd.h>
 
 const uint8_t packet_arp_broadcast[ARP_MAC_BYTES] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
@@ -25,9 +28,16 @@ int packet_arp_open(struct packet_arp *arp, const char *interface,
 int packet_arp_send(const struct packet_arp *arp, const uint8_t to[ARP_MAC_BYTES],
 	const struct arp_packet *packet)
 {
+	struct sockaddr_ll address = {.sll_family = AF_PACKET,
+		.sll_protocol = htons(ARP_ETHERTYPE),
+		.sll_ifindex = arp->interface_index,
+		.sll_halen = ARP_MAC_BYTES};
 	uint8_t body[ARP_BYTES];
+	memcpy(address.sll_addr, to, ARP_MAC_BYTES);
 	arp_encode(packet, body);
-	return packet_send(arp->fd, arp->interface_index, ARP_ETHERTYPE, to, body, sizeof body);
+	ssize_t sent = sendto(arp->fd, body, sizeof body, MSG_DONTWAIT,
+		(const struct sockaddr *)&address, sizeof address);
+	return sent == (ssize_t)sizeof body ? 0 : sent < 0 ? -errno : -EIO;
 }
 
 void packet_arp_receive(const struct packet_arp *arp, unsigned max_frames,

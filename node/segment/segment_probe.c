@@ -11,11 +11,6 @@
 #define PROBE_FRAMES_MAX  512u /* read in one step */
 #define ARP_OP_AT         6u   /* in the body */
 
-void segment_probe_init(struct segment_probe *probe)
-{
-	*probe = (struct segment_probe){.arp.fd = -1};
-}
-
 void segment_probe_fini(struct segment_probe *probe)
 {
 	if (probe->arp.fd >= 0)

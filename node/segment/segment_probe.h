@@ -34,7 +34,6 @@ struct segment_probe {
 	size_t count;
 };
 
-void segment_probe_init(struct segment_probe *probe);
 void segment_probe_fini(struct segment_probe *probe);
 /* Probes these hosts from now on, and forgets all others. */
 void segment_probe_set_hosts(

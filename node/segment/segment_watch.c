@@ -319,7 +319,7 @@ int segment_watch_open(const struct segment_watch_config *config, struct segment
 		return result;
 	}
 	watch->config = *config;
-	segment_probe_init(&watch->probe);
+	watch->probe.arp.fd = -1;
 	segment_file_read(config->data_dir, config->interface, watch->memory.loss);
 	(void)run_round(watch);
 	uv_timer_init(config->loop, &watch->timer);

@@ -164,8 +164,9 @@ static void open_edge(struct address_service *service)
 		.on_claim = address_conflict_on_claim,
 		.on_probe = on_probe};
 	int result = address_netlink_open(service->interface, &service->netlink);
+	/* The kernel checks the permission first, so removing an address that no host has tests it. */
 	if (result == 0)
-		result = address_netlink_check(service->netlink);
+		result = address_netlink_remove(service->netlink, 0);
 	if (result == -EPERM || result == -EACCES) {
 		snprintf(service->lack, sizeof service->lack,
 			"this node cannot own service addresses: pxed lacks CAP_NET_ADMIN. Add it "
@@ -220,7 +221,6 @@ struct address_service *address_open(const struct address_config *config)
 	service->opened_ms = address_now_ms();
 	service->looked_serial = UINT64_MAX;
 	service->link.is_up = true; /* else its loss is told first of all */
-	hold_init(&service->hold);
 	open_edge(service);
 	clear(service);
 	uv_timer_init(config->loop, &service->timer);

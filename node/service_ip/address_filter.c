@@ -33,11 +33,10 @@ static void add_set(struct nft_batch *batch, const uint32_t *ips, size_t count)
 	mnl_attr_nest_end(message, elements);
 }
 
-/* A rule about what leaves from a service address by this protocol; *ret_steps is to be ended. */
-static struct nlmsghdr *add_rule(
-	struct nft_batch *batch, uint8_t protocol, struct nlattr **ret_steps)
+/* A rule about what leaves from a service address by this protocol. The caller ends it. */
+static struct nlmsghdr *add_rule(struct nft_batch *batch, uint8_t protocol)
 {
-	struct nlmsghdr *message = nft_rule_begin(batch, FILTER_CHAIN, ret_steps);
+	struct nlmsghdr *message = nft_rule_begin(batch, FILTER_CHAIN);
 	nft_load_meta(message, NFT_META_NFPROTO);
 	nft_demand_byte(message, NFPROTO_IPV4);
 	nft_load_payload(message, NFT_PAYLOAD_NETWORK_HEADER, 12, 4);
@@ -50,13 +49,12 @@ static struct nlmsghdr *add_rule(
 /* Type 3: destination unreachable. */
 static void add_icmp_rule(struct nft_batch *batch)
 {
-	struct nlattr *steps;
-	struct nlmsghdr *message = add_rule(batch, IPPROTO_ICMP, &steps);
+	struct nlmsghdr *message = add_rule(batch, IPPROTO_ICMP);
 	nft_load_payload(message, NFT_PAYLOAD_TRANSPORT_HEADER, 0, 1);
 	nft_demand_byte(message, 3);
 	nft_count(message);
 	nft_drop(message);
-	nft_rule_end(message, steps);
+	nft_rule_end(batch);
 }
 
 /* A RST that answers a SYN has ACK and the sequence number 0; one that answers anything of a
@@ -65,8 +63,7 @@ static void add_reset_rule(struct nft_batch *batch, uint16_t from_port)
 {
 	const uint16_t port = htons(from_port);
 	const uint32_t sequence = 0;
-	struct nlattr *steps;
-	struct nlmsghdr *message = add_rule(batch, IPPROTO_TCP, &steps);
+	struct nlmsghdr *message = add_rule(batch, IPPROTO_TCP);
 	nft_load_payload(message, NFT_PAYLOAD_TRANSPORT_HEADER, 0, sizeof port);
 	nft_demand(message, &port, sizeof port);
 	nft_load_payload(message, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_FLAGS_AT, 1);
@@ -76,7 +73,7 @@ static void add_reset_rule(struct nft_batch *batch, uint16_t from_port)
 	nft_demand(message, &sequence, sizeof sequence);
 	nft_count(message);
 	nft_drop(message);
-	nft_rule_end(message, steps);
+	nft_rule_end(batch);
 }
 
 int address_filter_set(const uint32_t *ips, size_t count, uint16_t http_port)

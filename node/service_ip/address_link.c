@@ -27,26 +27,13 @@ void address_link_refresh(struct address_service *service)
 	 * to be announced: as if there had been no link for a moment. */
 	if (service->link.index != 0 && link.index != service->link.index)
 		link.is_up = false;
-	if (link.is_up == service->link.is_up) {
-		service->link = link;
-		return;
-	}
-	if (link.is_up)
+	if (link.is_up && !service->link.is_up)
 		log_info("%s has a link", service->interface);
-	else
+	else if (!link.is_up && service->link.is_up)
 		log_warn("%s has no link%s%s: this node cannot own service addresses",
 			service->interface, result < 0 ? ": " : "",
 			result < 0 ? strerror(-result) : "");
 	service->link = link;
-}
-
-/* Once, and only where it matters. */
-static void tell_lack(struct address_service *service)
-{
-	if (service->lack[0] == '\0' || service->lack_told)
-		return;
-	service->lack_told = true;
-	events_printf(service->config.events, PXE__EVENT_KIND__EVENT_ALARM, 0, "%s", service->lack);
 }
 
 /* ---- the list of addresses */
@@ -77,7 +64,7 @@ static void on_found(void *ctx, const struct address_found *found)
 	if (found->is_here && found->prefix_bits == 32) {
 		if (service->hold.slot[slot].state == HOLD_ABSENT &&
 			(hold_slots(&service->hold) & (1u << slot)) == 0) {
-			log_info("%s is configured on %s, but pxed did not add it",
+			log_info("%s is configured on %s, but this pxed process did not add it",
 				text_ip4_format(found->ip, text), service->interface);
 			hold_on_found(&service->hold, slot, place->ip, place->ip_bytes);
 		}
@@ -155,8 +142,12 @@ void address_link_follow_list(struct address_service *service)
 	address_link_set_filter(service);
 	if (service->arp != NULL && address_arp_watch(service->arp, ips, count) < 0)
 		log_warn("cannot listen for ARP on %s", service->interface);
-	if (count > 0)
-		tell_lack(service);
+	/* Once, and only where it matters. */
+	if (count > 0 && service->lack[0] != '\0' && !service->lack_told) {
+		service->lack_told = true;
+		events_printf(service->config.events, PXE__EVENT_KIND__EVENT_ALARM, 0, "%s",
+			service->lack);
+	}
 }
 
 /* Hardware addresses that move with them. */

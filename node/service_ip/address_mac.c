@@ -134,19 +134,14 @@ static void close_socket(struct address_macs *macs)
 	memset(macs->taken, 0, sizeof macs->taken);
 }
 
-static uint64_t self_of(const struct address_macs *macs)
-{
-	struct replica_view view;
-	replica_get_view(macs->replica, &view);
-	return view.self;
-}
-
 /* Hears answers to the trial's hardware address and nothing else. */
 static int open_socket(struct address_macs *macs)
 {
 	const struct model *model = replica_model(macs->replica);
 	const Pxe__Settings *settings = model_settings(model);
-	const Pxe__Member *self = model_member(model, self_of(macs));
+	struct replica_view view;
+	replica_get_view(macs->replica, &view);
+	const Pxe__Member *self = model_member(model, view.self);
 	uint8_t *mac = macs->trial_mac;
 	if (settings == NULL || self == NULL)
 		return -EAGAIN;

@@ -101,8 +101,7 @@ static void add_elements(
 
 static void add_heard(struct nft_batch *batch, bool is_arp)
 {
-	struct nlattr *steps;
-	struct nlmsghdr *message = nft_rule_begin(batch, MAC_IN, &steps);
+	struct nlmsghdr *message = nft_rule_begin(batch, MAC_IN);
 	nft_load_payload(message, NFT_PAYLOAD_LL_HEADER, 0, SERVICE_MAC_BYTES);
 	nft_demand_in_set(message, MAC_SET);
 	if (is_arp)
@@ -111,13 +110,12 @@ static void add_heard(struct nft_batch *batch, bool is_arp)
 		demand_local(message, NFTA_FIB_F_DADDR);
 	nft_count(message);
 	take_as_ours(message);
-	nft_rule_end(message, steps);
+	nft_rule_end(batch);
 }
 
 static void add_shown(struct nft_batch *batch, bool is_arp)
 {
-	struct nlattr *steps;
-	struct nlmsghdr *message = nft_rule_begin(batch, MAC_OUT, &steps);
+	struct nlmsghdr *message = nft_rule_begin(batch, MAC_OUT);
 	demand_ethertype(message, is_arp ? ETHERTYPE_ARP : ETHERTYPE_IP);
 	load_mac_of(message, is_arp ? ARP_SENDER_IP_AT : IP_SOURCE_AT);
 	if (!is_arp) /* DHCP answers bear the first service address, from whichever node */
@@ -126,7 +124,7 @@ static void add_shown(struct nft_batch *batch, bool is_arp)
 	write_mac(message, NFT_PAYLOAD_LL_HEADER, ETHER_SOURCE_AT);
 	if (is_arp)
 		write_mac(message, NFT_PAYLOAD_NETWORK_HEADER, ARP_SENDER_MAC_AT);
-	nft_rule_end(message, steps);
+	nft_rule_end(batch);
 }
 
 int address_mac_table_set(

@@ -135,12 +135,6 @@ int address_netlink_remove(struct address_netlink *netlink, uint32_t ip)
 	return result == -EADDRNOTAVAIL || result == -ENODEV ? 0 : result;
 }
 
-/* The right to change comes before the question what: an address that nobody has tells. */
-int address_netlink_check(struct address_netlink *netlink)
-{
-	return address_netlink_remove(netlink, 0);
-}
-
 struct each {
 	unsigned interface_index;
 	void (*visit)(void *ctx, const struct address_found *found);

@@ -36,9 +36,6 @@ __attribute__((warn_unused_result)) int address_netlink_open(
 /* NULL is allowed. Addresses stay as they are. */
 void address_netlink_close(struct address_netlink *netlink);
 
-/* May this process change addresses? 0, -EPERM: CAP_NET_ADMIN is missing, or another negative
- * errno. */
-int address_netlink_check(struct address_netlink *netlink);
 /* The address (/32, no route) is on the interface for `lifetime_s` from now: added, or renewed. 0
  * or negative errno. */
 int address_netlink_put(struct address_netlink *netlink, uint32_t ip, unsigned lifetime_s);

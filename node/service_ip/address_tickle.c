@@ -172,11 +172,8 @@ void address_tickle_on_left(struct address_tickle *tickle, uint32_t ip)
 		tickle->config.connections(tickle->config.ctx, tickle->scratch, TICKLE_OPEN_MAX);
 	if (count == 0 || tickle->fd < 0)
 		return;
-	struct address_told_list own = {.list = malloc(count * sizeof *own.list), .count = count};
-	if (own.list == NULL)
-		return;
-	memcpy(own.list, tickle->scratch, count * sizeof *own.list);
-	begin(tickle, ip, own);
+	struct tcp4_connection *list = mem_dup(tickle->scratch, count * sizeof *list);
+	begin(tickle, ip, (struct address_told_list){.list = list, .count = count});
 }
 
 static void on_timer(uv_timer_t *timer)

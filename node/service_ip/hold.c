@@ -37,11 +37,6 @@ static void set_address(struct hold_slot *slot, const uint8_t *ip, size_t ip_byt
 	memcpy(slot->ip, ip, ip_bytes);
 }
 
-void hold_init(struct hold *hold)
-{
-	*hold = (struct hold){0};
-}
-
 void hold_on_found(struct hold *hold, unsigned slot, const uint8_t *ip, size_t ip_bytes)
 {
 	assert(slot < HOLD_SLOTS_MAX && (ip_bytes == 4 || ip_bytes == 16));

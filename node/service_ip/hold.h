@@ -143,13 +143,12 @@ struct hold_slot {
 	uint64_t conflict_ms; /* HELD: a stranger claimed it last */
 };
 
+/* All zero at the start. */
 struct hold {
 	struct hold_slot slot[HOLD_SLOTS_MAX];
 	uint64_t old_since_ms; /* the first step in a row on old news; 0: the last one was fresh */
 	uint64_t handover_until_ms; /* HOLD_HANDOVER_MS after the last step in isolation */
 };
-
-void hold_init(struct hold *hold);
 
 /* Call when anything of the input has changed, and every 50 ms. Effects are to be carried out in
  * this order, each ADD and REMOVE answered by hold_on_done(). Returns their number. */

@@ -78,19 +78,18 @@ void nft_add_chain(
 
 /* ---- what a rule does, one step after the other */
 
-struct nlmsghdr *nft_rule_begin(
-	struct nft_batch *batch, const char *chain, struct nlattr **ret_steps)
+struct nlmsghdr *nft_rule_begin(struct nft_batch *batch, const char *chain)
 {
 	struct nlmsghdr *message =
 		nft_add(batch, NFT_MSG_NEWRULE, NLM_F_CREATE | NLM_F_APPEND, NFTA_RULE_TABLE);
 	mnl_attr_put_strz(message, NFTA_RULE_CHAIN, chain);
-	*ret_steps = mnl_attr_nest_start(message, NFTA_RULE_EXPRESSIONS);
+	batch->steps = mnl_attr_nest_start(message, NFTA_RULE_EXPRESSIONS);
 	return message;
 }
 
-void nft_rule_end(struct nlmsghdr *message, struct nlattr *steps)
+void nft_rule_end(struct nft_batch *batch)
 {
-	mnl_attr_nest_end(message, steps);
+	mnl_attr_nest_end(batch->last, batch->steps);
 }
 
 struct nft_step nft_step_begin(struct nlmsghdr *message, const char *name)

@@ -27,6 +27,7 @@ struct nft_batch {
 	_Alignas(struct nlmsghdr) uint8_t data[NFT_BUFFER_BYTES];
 	size_t bytes;
 	struct nlmsghdr *last;
+	struct nlattr *steps; /* of the rule in `last` */
 	uint32_t sequence, sets;
 	uint8_t family;    /* NFPROTO_*, of the table */
 	const char *table; /* its name; borrowed */
@@ -55,9 +56,8 @@ void nft_add_chain(
 
 /* ---- rules */
 
-struct nlmsghdr *nft_rule_begin(
-	struct nft_batch *batch, const char *chain, struct nlattr **ret_steps);
-void nft_rule_end(struct nlmsghdr *message, struct nlattr *steps);
+struct nlmsghdr *nft_rule_begin(struct nft_batch *batch, const char *chain);
+void nft_rule_end(struct nft_batch *batch);
 
 /* Into register 1. */
 void nft_load_meta(struct nlmsghdr *message, uint32_t key);

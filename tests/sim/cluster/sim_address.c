@@ -524,7 +524,7 @@ void sim_address_turn_end(struct sim_node *node)
 
 void sim_address_start(struct sim_node *node)
 {
-	hold_init(&node->hold);
+	node->hold = (struct hold){0};
 	node->looked_serial = UINT64_MAX;
 	node->go_at = node->go_count = 0;
 	node->go_called = node->go_stopped = node->closing = node->stopping = node->can_hold =

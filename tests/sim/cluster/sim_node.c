@@ -509,6 +509,21 @@ void sim_node_turn(struct sim_node *node)
 	post(node, SIM_EVENT_TURN, sim_random(node->sim, TURN_US));
 }
 
+/* Could this node answer a client now, with quorum or isolated? */
+static bool can_serve(const struct sim_node *node, bool isolated)
+{
+	const struct model *model = replica_model(node->replica);
+	const Pxe__Settings *settings = model_settings(model);
+	struct replica_view view;
+
+	replica_get_view(node->replica, &view);
+	const Pxe__Member *self = model_member(model, view.self);
+	if (settings == NULL || settings->dhcp == PXE__DHCP_MODE__DHCP_OFF || self == NULL ||
+		self->role != PXE__MEMBER_ROLE__MEMBER_FULL || self->removing)
+		return false;
+	return !view.diverged && (view.has_quorum || isolated);
+}
+
 void sim_node_tell_status(struct sim_node *node)
 {
 	Pxe__PeerStatus status = PXE__PEER_STATUS__INIT;
@@ -516,7 +531,7 @@ void sim_node_tell_status(struct sim_node *node)
 
 	if (node->service != NULL) {
 		dhcp4_service_get_isolation(node->service, &isolation);
-		status.serving = dhcp4_service_serving(node->service) && !node->stopping;
+		status.serving = can_serve(node, isolation.isolated) && !node->stopping;
 		status.isolated = isolation.isolated;
 		status.reserve_free = isolation.reserve_free;
 	}

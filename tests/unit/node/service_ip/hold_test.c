@@ -31,7 +31,7 @@ static int setup(void **state)
 {
 	struct node *node = calloc(1, sizeof *node);
 	assert_non_null(node);
-	hold_init(&node->hold);
+	node->hold = (struct hold){0};
 	node->input.now_ms = 100000;
 	node->input.self = 2;
 	node->input.fresh_age_ms = 60;
@@ -781,7 +781,7 @@ static void fault(struct world *world)
 		if (!node->dead)
 			break;
 		node->dead = false;
-		hold_init(&node->hold);
+		node->hold = (struct hold){0};
 		if (node->kernel_until_ms > world->now_ms) {
 			uint8_t ip[4] = {10, 0, 0, 10};
 			hold_on_found(&node->hold, 0, ip, 4);
