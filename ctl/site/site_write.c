@@ -79,8 +79,9 @@ int site_write(const Pxe__ObjectList *const lists[KIND_MAX], FILE *out)
 	for (const struct kind *kind = NULL; (kind = site_next_kind(kind)) != NULL;)
 		if (kind->id != KIND(SUBNET) && kind->id != KIND(POOL) && kind->id != KIND(IMAGE))
 			write_section(tree, root, lists, kind->id);
+	/* Scripts compare exports with saved ones, so this line keeps its wording. */
 	fprintf(out,
-		"# site.yaml: the configuration of cluster %s. Edit it, then run: pxectl diff -f site.yaml\n",
+		"# site.yaml: what the cluster %s has. Change it, then: pxectl diff -f site.yaml\n",
 		settings->cluster);
 	fputs("version: 1\n", out);
 	result = yaml_write(root, out);

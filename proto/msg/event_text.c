@@ -29,7 +29,7 @@ static const struct {
 	{PXE__EVENT_KIND__EVENT_HTTP_DONE, "HTTP done"},
 	{PXE__EVENT_KIND__EVENT_HTTP_FAILED, "HTTP failed"},
 	{PXE__EVENT_KIND__EVENT_SCRIPT, "boot script"},
-	{PXE__EVENT_KIND__EVENT_PHONE_HOME, "phone home"},
+	{PXE__EVENT_KIND__EVENT_PHONE_HOME, "reports"},
 	{PXE__EVENT_KIND__EVENT_DHCP_PROXY, "PXE offer"},
 	{PXE__EVENT_KIND__EVENT_DHCP_OBSERVED, "address"},
 	{PXE__EVENT_KIND__EVENT_DHCP_FOREIGN, "other server"},
