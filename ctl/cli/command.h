@@ -46,7 +46,7 @@ struct command {
 	const char *example; /* lines; may be NULL */
 	const struct command_option *options;
 	size_t option_count;
-	/* Of what it takes the fields, too (enum field_of): as options; those of the cluster as
+	/* Of what it takes the fields, too (OF() bits): as options; those of the cluster as
 	 * KEY=VALUE. */
 	unsigned fields;
 	const struct command_profile *profile; /* NULL: it makes none */

@@ -94,7 +94,7 @@ static void print_command(FILE *out, const struct command *command)
 		fprintf(out, "\noptions:\n");
 		print_options(out, command);
 	}
-	if (command->fields == OF_CLUSTER)
+	if (command->fields == OF(SETTINGS))
 		print_keys(out, command->fields);
 	if (command->example != NULL)
 		fprintf(out, "\nexample:\n%s\n", command->example);

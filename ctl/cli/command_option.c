@@ -83,7 +83,7 @@ bool command_option_at(
 		*ret_option = own[index];
 		return true;
 	}
-	if (command == NULL || command->fields == OF_CLUSTER)
+	if (command == NULL || command->fields == OF(SETTINGS))
 		return false;
 	while ((field = field_next(command->fields, field)) != NULL) {
 		if (field->option != NULL && before++ == index) {

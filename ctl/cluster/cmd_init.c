@@ -109,8 +109,8 @@ static int choose_mode(const struct ctl *ctl, const struct invocation *in,
 	const struct node_conf *conf, Pxe__DhcpMode *ret_mode)
 {
 	const char *wanted = command_text(in, "dhcp");
-	int mode =
-		wanted == NULL ? -1 : field_word_number(field_by_json(OF_CLUSTER, "dhcp"), wanted);
+	int mode = wanted == NULL ? -1
+				  : field_word_number(field_by_json(OF(SETTINGS), "dhcp"), wanted);
 
 	if (wanted != NULL && mode < 0)
 		return ctl_fail(ctl, CTL_USAGE, "--dhcp '%s': write on, proxy or off", wanted);

@@ -19,7 +19,7 @@ static const struct command_option profile_options[] = {
 };
 static const struct command_profile profile_of_images = {profile_root_edit, image_list_try};
 #define PROFILE_OPTIONS                                                                            \
-	profile_options, ARRAY_COUNT(profile_options), OF_PROFILE | OF_MENU, &profile_of_images
+	profile_options, ARRAY_COUNT(profile_options), OF(PROFILE) | OF_MENU, &profile_of_images
 
 const struct command profile_commands[] = {
 	{"profile", "add", "NAME", 1, 1, "add a profile, which defines what machines boot", NULL,

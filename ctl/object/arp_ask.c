@@ -1,6 +1,5 @@
 #include "ctl/object/arp_ask.h"
 
-#include "ctl/cli/ctl.h"
 #include "ctl/object/segment.h"
 #include "proto/base/clock.h"
 #include "proto/wire/arp.h"

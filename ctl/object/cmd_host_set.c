@@ -219,6 +219,6 @@ const struct command host_set_commands[] = {
 		" Several hosts are changed in one step: all of them, or none.",
 		"  pxectl host set n07 --ip 10.20.0.117\n"
 		"  pxectl host set 'n[01-16]' --profile debian12",
-		FIELDS(OF_HOST), cmd_host_set},
+		FIELDS(OF(HOST)), cmd_host_set},
 	{0},
 };

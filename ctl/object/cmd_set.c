@@ -19,7 +19,6 @@
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/defaults.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -35,7 +34,7 @@ static int unknown_key(const struct ctl *ctl, const char *key)
 	char text[VALUE_TOLD_BYTES];
 	size_t count = 0;
 
-	while ((field = field_next(OF_CLUSTER, field)) != NULL && count < SET_KEYS_MAX)
+	while ((field = field_next(OF(SETTINGS), field)) != NULL && count < SET_KEYS_MAX)
 		if (field->option != NULL)
 			names[count++] = field->option;
 	nearest = suggest_nearest(key, names, count);
@@ -58,7 +57,7 @@ static const struct field *split(const struct ctl *ctl, const char *word, const 
 		return NULL;
 	}
 	snprintf(key, sizeof key, "%.*s", (int)(length < 31 ? length : 31), word);
-	field = field_by_option(OF_CLUSTER, key);
+	field = field_by_option(OF(SETTINGS), key);
 	if (field == NULL || field_is_map(field) != (word[length] == '.')) {
 		unknown_key(ctl, key);
 		return NULL;
@@ -327,6 +326,6 @@ const struct command cluster_set_commands[] = {
 		"  pxectl cluster set mclt=5m reserve=30%\n"
 		"  pxectl cluster set dhcp=off\n"
 		"  pxectl cluster set option.ntp-servers=10.20.0.2 quirk.rapid-commit=yes",
-		FIELDS(OF_CLUSTER), cmd_cluster_set},
+		FIELDS(OF(SETTINGS)), cmd_cluster_set},
 	{0},
 };

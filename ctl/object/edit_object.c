@@ -20,7 +20,7 @@ static bool names_menu(const struct invocation *in)
 
 static int set_menu(struct ctl *ctl, const struct invocation *in, Pxe__Profile *profile)
 {
-	const struct field *menu = field_by_json(OF_PROFILE, "menu");
+	const struct field *menu = field_by_json(OF(PROFILE), "menu");
 	const char *text = command_text(in, "menu");
 	int result;
 
@@ -86,15 +86,15 @@ int edit_object(struct ctl *ctl, const struct invocation *in, ProtobufCMessage *
 	const Pxe__Host *host = (const Pxe__Host *)(void *)object;
 	int result;
 
-	if (of == OF_PROFILE)
+	if (of == OF(PROFILE))
 		return edit_profile(ctl, in, (Pxe__Profile *)(void *)object);
 	result = edit_fields(ctl, in, object);
-	if (result == CTL_OK && of == OF_POOL &&
+	if (result == CTL_OK && of == OF(POOL) &&
 		(pool->subnet[0] == '\0' || pool->first_ip.len == 0)) {
 		return ctl_fail(
 			ctl, CTL_USAGE, "a pool needs --subnet NAME and --range FIRST-LAST");
 	}
-	if (result == CTL_OK && of == OF_HOST && host->n_mac == 0 && host->uuid.len == 0 &&
+	if (result == CTL_OK && of == OF(HOST) && host->n_mac == 0 && host->uuid.len == 0 &&
 		host->n_client_id == 0 && host->n_circuit_id == 0) {
 		return ctl_fail(ctl, CTL_USAGE,
 			"a host needs --mac or --uuid, so that its machine can be identified (or "

@@ -13,18 +13,18 @@ const struct command object_commands[] = {
 	{"subnet", "add", "NAME CIDR", 2, 2, "add a subnet", NULL,
 		"  pxectl subnet add lab 10.20.0.0/22 --gateway 10.20.0.1 "
 		"--dns 10.20.0.2 --lease 1h",
-		FIELDS(OF_SUBNET), objects_add},
+		FIELDS(OF(SUBNET)), objects_add},
 	{"subnet", "set", "NAME", 1, 1, "change the given settings, keep all others", NULL,
 		"  pxectl subnet set lab --lease 2h --option root-path=/srv/nfs --quirk "
 		"broadcast=yes",
-		FIELDS(OF_SUBNET), objects_set},
+		FIELDS(OF(SUBNET)), objects_set},
 	{"pool", "add", "NAME", 1, 1, "add a range of addresses for machines without a reservation",
 		NULL,
 		"  pxectl pool add lab --subnet lab --range 10.20.2.0-10.20.3.199 "
 		"--exclude 10.20.2.7\n"
 		"  pxectl pool add guests --subnet lab "
 		"--range 10.20.3.200-10.20.3.254 --only unknown",
-		FIELDS(OF_POOL), objects_add},
+		FIELDS(OF(POOL)), objects_add},
 	{"group", "add", "NAME", 1, 1, "add a group of machines that share settings",
 		"A machine belongs to the group if it matches every KEY of --match; if a KEY has "
 		"several values, one of them must match. Patterns may contain * and ?. Without "
@@ -37,14 +37,14 @@ const struct command object_commands[] = {
 		"--option mtu=9000\n"
 		"  pxectl group add phones --match 'vendor-class=Cisco*' "
 		"--option 150=ip:10.20.0.11",
-		FIELDS(OF_GROUP), objects_add},
+		FIELDS(OF(GROUP)), objects_add},
 	{"group", "set", "NAME", 1, 1, "change the given settings, keep all others",
 		"New values of a KEY replace its old ones; other keys stay.",
-		"  pxectl group set dell --match arch=none --order 20", FIELDS(OF_GROUP),
+		"  pxectl group set dell --match arch=none --order 20", FIELDS(OF(GROUP)),
 		objects_set},
 	{"host", "add", "NAME", 1, 1, "declare a machine as a host", NULL,
 		"  pxectl host add n20 --mac 52:54:00:aa:00:20 --ip auto --profile debian12",
-		FIELDS(OF_HOST), objects_add},
+		FIELDS(OF(HOST)), objects_add},
 	{"host", "remove", "NAME ...", 1, COMMAND_ARGS_MAX, "remove hosts; asks if they are in use",
 		SELECT_HELP
 		" If several are selected, pxectl lists them and asks for confirmation.",

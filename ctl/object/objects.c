@@ -9,7 +9,6 @@
 #include "ctl/object/object_notes.h"
 #include "ctl/object/object_show.h"
 #include "proto/base/array.h"
-#include "proto/msg/msg_ip4.h"
 #include "proto/msg/msg_json.h"
 
 #include <inttypes.h>
@@ -277,7 +276,7 @@ int objects_add(struct ctl *ctl, const struct invocation *in)
 
 	edit_set_text(field_at(object, "name", NULL), in->args[0]);
 	if (result == CTL_OK && in->arg_count > 1) {
-		result = edit_values(ctl, object, field_by_json(OF_SUBNET, "network_ip"),
+		result = edit_values(ctl, object, field_by_json(OF(SUBNET), "network_ip"),
 			in->args[1], &in->args[1], 1);
 	}
 	if (result == CTL_OK)

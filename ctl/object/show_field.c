@@ -1,6 +1,6 @@
 #include "ctl/object/show_field.h"
 
-#include "ctl/object/value.h"
+#include "proto/value/value_write.h"
 #include "proto/wire/dhcp4_value.h"
 
 #include <string.h>
@@ -70,7 +70,7 @@ const char *show_field_unset(struct yaml_tree *tree, const struct field *field)
 	char buffer[FIELD_DEFAULT_BYTES];
 	const char *value = field_default(field, buffer);
 
-	if (field->usual != NULL || value == NULL || field->of != OF_CLUSTER || field->needed)
+	if (field->usual != NULL || value == NULL || field->of != OF(SETTINGS) || field->needed)
 		return field->usual;
 	return field->type == FIELD_TOGGLE ? yaml_format(tree, "default (%s)", value)
 					   : yaml_format(tree, "%s", value);

@@ -189,7 +189,7 @@ static bool is_pair_name(
 {
 	char full[RULE_NAME_MAX + 8];
 
-	if (field->type == FIELD_LOADERS && field->of == OF_PROFILE &&
+	if (field->type == FIELD_LOADERS && field->of == OF(PROFILE) &&
 		nbp_is_client_kind(key->text))
 		return true;
 	if (field->type == FIELD_ARCHS || field->type == FIELD_LOADERS)

@@ -10,7 +10,6 @@
 #include "proto/wire/dhcp4.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>

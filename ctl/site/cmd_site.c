@@ -1,6 +1,5 @@
 /* validate, diff, apply, export: the site file. */
 #include "ctl/cli/command.h"
-#include "ctl/client/client.h"
 #include "ctl/object/authority_note.h"
 #include "ctl/site/site_apply.h"
 #include "ctl/site/site_check.h"

@@ -5,8 +5,6 @@
 #include "ctl/site/site_impl.h"
 #include "proto/base/mem.h"
 
-#include <string.h>
-
 void site_auto_keep(const Pxe__Host *before, Pxe__Host *after)
 {
 	edit_set_bytes(&after->ip, before->ip.data, before->ip.len);

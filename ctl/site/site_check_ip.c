@@ -10,7 +10,6 @@
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/rule.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define WHAT_BYTES 64

@@ -213,7 +213,7 @@ static void merge_host(
 	ProtobufCMessage *old = before != NULL ? msg_copy(before) : edit_new(row->descriptor);
 	const struct field *field = NULL;
 
-	while ((field = field_next(OF_HOST, field)) != NULL) {
+	while ((field = field_next(OF(HOST), field)) != NULL) {
 		if (field->type == FIELD_ELSEWHERE || has_column(table, field, NULL))
 			continue;
 		if (field->type == FIELD_VARS || field->type == FIELD_OPTIONS)

@@ -112,13 +112,13 @@ static const struct field *field_of(const char *word, bool typos)
 {
 	const struct field *field = NULL;
 
-	while ((field = field_next(OF_HOST, field)) != NULL)
+	while ((field = field_next(OF(HOST), field)) != NULL)
 		if (field->key != NULL &&
 			(matches(word, field->key, typos) || matches(word, field->option, typos)))
 			return field;
 	for (size_t i = 0; i < ARRAY_COUNT(aliases); i++)
 		if (matches(word, aliases[i].word, typos && strlen(aliases[i].word) > 4))
-			return field_by_key(OF_HOST, aliases[i].key);
+			return field_by_key(OF(HOST), aliases[i].key);
 	return NULL;
 }
 
@@ -227,7 +227,7 @@ static const struct field *field_among_words(const struct site_table *table, con
 		const struct field *field = field_of(word_of(text, word), false);
 		if (at == title &&
 			(strcmp(word, "variable") == 0 || strcmp(word, "variables") == 0))
-			return field_by_key(OF_HOST, "vars");
+			return field_by_key(OF(HOST), "vars");
 		if (field != NULL && (field_is_map(field) ? at == title : !has_field(table, field)))
 			return field;
 		at += length > 0 ? length : 1;
@@ -248,8 +248,8 @@ static const struct field *near_miss(const struct site_table *table, const char 
 		word[--length] = '\0';
 	field = field_of(word, false); /* "MAC 2" */
 	if (field == NULL && (strcmp(word, "address") == 0 || strcmp(word, "pi") == 0) &&
-		!has_field(table, field_by_key(OF_HOST, "ip")))
-		field = field_by_key(OF_HOST, "ip");
+		!has_field(table, field_by_key(OF(HOST), "ip")))
+		field = field_by_key(OF(HOST), "ip");
 	return field != NULL ? field : field_among_words(table, title);
 }
 

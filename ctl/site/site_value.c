@@ -5,7 +5,6 @@
 #include "ctl/object/value.h"
 #include "proto/base/array.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* The object that is read, and its site. */

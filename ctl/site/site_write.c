@@ -1,8 +1,8 @@
 /* A site file of what the cluster has. */
 #include "ctl/site/site_write.h"
 
-#include "ctl/object/value.h"
 #include "proto/base/array.h"
+#include "proto/value/value_write.h"
 #include "proto/yaml/yaml_make.h"
 
 #include <string.h>

@@ -94,7 +94,7 @@ static void put_command(const struct command *command)
 		put_paragraph(command->more);
 	}
 	put_options(command);
-	if (command->fields == OF_CLUSTER)
+	if (command->fields == OF(SETTINGS))
 		put_keys(command->fields);
 	if (command->example != NULL) {
 		puts(".PP\n.nf");
@@ -155,7 +155,7 @@ static void print_line(const struct command *command)
 	if (command != NULL) {
 		printf("%s%s%s|", command->noun, command->verb == NULL ? "" : " ",
 			command->verb == NULL ? "" : command->verb);
-		if (command->fields == OF_CLUSTER)
+		if (command->fields == OF(SETTINGS))
 			put_key_words(command->fields);
 		else
 			put_words(command->args);

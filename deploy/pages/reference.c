@@ -40,12 +40,12 @@ static const struct {
 	const char *place; /* in a site file */
 	const char *given; /* in a command, and what stands there before a name */
 	const char *before;
-} objects[] = {{OF_CLUSTER, "Cluster", "`cluster:`", "`cluster set`", ""},
-	{OF_SUBNET, "Subnets", "`subnets:`", "option", "--"},
-	{OF_POOL, "Pools", "`pools:` of a subnet", "option", "--"},
-	{OF_GROUP, "Groups", "`groups:`", "option", "--"},
-	{OF_HOST, "Hosts", "`hosts:`", "option", "--"},
-	{OF_PROFILE, "Profiles", "`profiles:`", "option", "--"},
+} objects[] = {{OF(SETTINGS), "Cluster", "`cluster:`", "`cluster set`", ""},
+	{OF(SUBNET), "Subnets", "`subnets:`", "option", "--"},
+	{OF(POOL), "Pools", "`pools:` of a subnet", "option", "--"},
+	{OF(GROUP), "Groups", "`groups:`", "option", "--"},
+	{OF(HOST), "Hosts", "`hosts:`", "option", "--"},
+	{OF(PROFILE), "Profiles", "`profiles:`", "option", "--"},
 	{OF_MENU, "Menus of profiles", "`menu:` of a profile", "option", "--"},
 	{OF_QUIRKS, "Quirks", "`quirks:` of the cluster, a subnet, a group or a host",
 		"`--quirk`, `quirk.`", ""}};

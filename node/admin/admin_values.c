@@ -7,7 +7,6 @@
 #include "proto/rule/kind.h"
 #include "proto/value/value_diff.h"
 #include "proto/yaml/yaml_make.h"
-#include "store/model/levels.h"
 #include "store/model/state_level.h"
 #include "store/model/state_level_fields.h"
 

@@ -5,7 +5,6 @@
 #include "proto/base/mem.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_json_read.h"
-#include "proto/rule/rule.h"
 
 #include <sodium.h>
 #include <stdio.h>

@@ -4,7 +4,6 @@
 #include "node/api/api_build.h"
 #include "node/api/api_route.h"
 #include "proto/msg/msg_field.h"
-#include "proto/msg/msg_json_read.h"
 #include "proto/rule/field.h"
 
 #include <ctype.h>

@@ -11,9 +11,9 @@
 #define DAY_S  86400u
 #define YEAR_S RULE_LEASE_MAX_S
 
-#define OF_OBJECTS (OF_SUBNET | OF_POOL | OF_GROUP | OF_HOST)
-#define OF_NAMED   ((OF_QUIRKS - 1) & ~OF_CLUSTER)               /* every kind but the settings */
-#define OF_LEVELS  (OF_CLUSTER | OF_SUBNET | OF_GROUP | OF_HOST) /* that say what is booted */
+#define OF_OBJECTS (OF(SUBNET) | OF(POOL) | OF(GROUP) | OF(HOST))
+#define OF_NAMED   ((OF_QUIRKS - 1) & ~OF(SETTINGS)) /* every kind but the settings */
+#define OF_LEVELS  (OF(SETTINGS) | OF(SUBNET) | OF(GROUP) | OF(HOST)) /* that say what is booted */
 
 #define YES_NO           .min = PXE__TOGGLE__TOGGLE_NO, .max = PXE__TOGGLE__TOGGLE_YES
 #define YES_NO_OR(on)    YES_NO, .preset = (on) ? PXE__TOGGLE__TOGGLE_YES : PXE__TOGGLE__TOGGLE_NO
@@ -27,238 +27,240 @@ static const struct field fields[] = {
 	{OF_NAMED, "name", "name", NULL, .type = FIELD_ELSEWHERE},
 
 	/* ---- the cluster */
-	{OF_CLUSTER, "cluster", "name", NULL, .type = FIELD_NAME},
-	{OF_CLUSTER, "dhcp", "dhcp", "dhcp", FIELD_WORD, .value = "off|on|proxy", .needed = true,
+	{OF(SETTINGS), "cluster", "name", NULL, .type = FIELD_NAME},
+	{OF(SETTINGS), "dhcp", "dhcp", "dhcp", FIELD_WORD, .value = "off|on|proxy", .needed = true,
 		.help = "proxy: another server assigns the addresses, and the cluster supplies "
 			"boot information"},
-	{OF_CLUSTER, "server_ip", "server_id", "server-id", FIELD_IP, .needed = true,
+	{OF(SETTINGS), "server_ip", "server_id", "server-id", FIELD_IP, .needed = true,
 		.help = "DHCP server identifier while there is no service address"},
-	{OF_CLUSTER, "domain", "domain", "domain", FIELD_TEXT, .value = "NAME",
+	{OF(SETTINGS), "domain", "domain", "domain", FIELD_TEXT, .value = "NAME",
 		.help = "domain name for subnets that do not set one; or none"},
-	{OF_CLUSTER, "dns_ip", "dns", "dns", FIELD_IPS, .max = RULE_SERVERS_MAX,
+	{OF(SETTINGS), "dns_ip", "dns", "dns", FIELD_IPS, .max = RULE_SERVERS_MAX,
 		.help = "DNS servers for subnets that do not set any; or none"},
-	{OF_CLUSTER, "dns_update_ip", "dns_update", "dns-update", FIELD_IP, .level = 2,
+	{OF(SETTINGS), "dns_update_ip", "dns_update", "dns-update", FIELD_IP, .level = 2,
 		.help = "DNS server that receives updates for hosts and leases; or none"},
 
 	/* ---- subnets */
-	{OF_SUBNET, "network_ip", "cidr", "cidr", FIELD_CIDR, .min = 8, .max = 30, .needed = true,
+	{OF(SUBNET), "network_ip", "cidr", "cidr", FIELD_CIDR, .min = 8, .max = 30, .needed = true,
 		.help = "the network"},
-	{OF_SUBNET, "gateway_ip", "gateway", "gateway", FIELD_IP, .dhcp = 3,
+	{OF(SUBNET), "gateway_ip", "gateway", "gateway", FIELD_IP, .dhcp = 3,
 		.help = "default gateway of machines, or none"},
-	{OF_SUBNET, "more_gateway_ip", "more_gateways", "more-gateways", FIELD_IPS,
+	{OF(SUBNET), "more_gateway_ip", "more_gateways", "more-gateways", FIELD_IPS,
 		.max = RULE_SERVERS_MAX, .level = 3,
 		.help = "further routers, listed after the gateway; or none"},
-	{OF_SUBNET, "dns_ip", "dns", "dns", FIELD_IPS, .max = RULE_SERVERS_MAX, .dhcp = 6,
+	{OF(SUBNET), "dns_ip", "dns", "dns", FIELD_IPS, .max = RULE_SERVERS_MAX, .dhcp = 6,
 		.help = "DNS servers, replacing the current list; or none"},
-	{OF_SUBNET, "domain", "domain", "domain", FIELD_TEXT, .value = "NAME", .dhcp = 15,
+	{OF(SUBNET), "domain", "domain", "domain", FIELD_TEXT, .value = "NAME", .dhcp = 15,
 		.help = "domain name, or none"},
-	{OF_SUBNET, "ntp_ip", "ntp", "ntp", FIELD_IPS, .max = RULE_SERVERS_MAX, .dhcp = 42,
+	{OF(SUBNET), "ntp_ip", "ntp", "ntp", FIELD_IPS, .max = RULE_SERVERS_MAX, .dhcp = 42,
 		.help = "NTP servers, replacing the current list; or none"},
-	{OF_SUBNET, "mtu", "mtu", "mtu", FIELD_NUMBER, 576, 65535, "BYTES", .dhcp = 26,
+	{OF(SUBNET), "mtu", "mtu", "mtu", FIELD_NUMBER, 576, 65535, "BYTES", .dhcp = 26,
 		.help = "interface MTU of machines, or none"},
-	{OF_SUBNET, "shared_network", "shared_network", "shared-network", FIELD_NAME,
+	{OF(SUBNET), "shared_network", "shared_network", "shared-network", FIELD_NAME,
 		.help = "subnets that name the same network share one link; or none"},
-	{OF_SUBNET, "dhcp", "dhcp", "dhcp", FIELD_WORD, .value = "default|on|proxy|off",
+	{OF(SUBNET), "dhcp", "dhcp", "dhcp", FIELD_WORD, .value = "default|on|proxy|off",
 		.help = "proxy: another server assigns the addresses; default: the cluster's mode"},
-	{OF_SUBNET, "renew_s", "renew", "renew", FIELD_SECONDS, 5, YEAR_S, .level = 2,
+	{OF(SUBNET), "renew_s", "renew", "renew", FIELD_SECONDS, 5, YEAR_S, .level = 2,
 		.help = "when machines renew their lease (T1, option 58); or default"},
-	{OF_SUBNET, "rebind_s", "rebind", "rebind", FIELD_SECONDS, 5, YEAR_S, .level = 2,
+	{OF(SUBNET), "rebind_s", "rebind", "rebind", FIELD_SECONDS, 5, YEAR_S, .level = 2,
 		.help = "when machines try to renew with any server (T2, option 59); or default"},
-	{OF_SUBNET, "identify", "identify", "identify", FIELD_WORD, .value = "mac|client-id",
+	{OF(SUBNET), "identify", "identify", "identify", FIELD_WORD, .value = "mac|client-id",
 		.level = 2,
 		.help = "how clients are identified; client-id: for containers that share a MAC "
 			"address"},
 
 	/* ---- pools */
-	{OF_POOL, "subnet", NULL, "subnet", FIELD_NAME, .help = "subnet that the pool belongs to"},
-	{OF_POOL, "first_ip", "range", "range", FIELD_RANGE, .needed = true,
+	{OF(POOL), "subnet", NULL, "subnet", FIELD_NAME, .help = "subnet that the pool belongs to"},
+	{OF(POOL), "first_ip", "range", "range", FIELD_RANGE, .needed = true,
 		.help = "first and last address"},
-	{OF_POOL, "exclude", "exclude", "exclude", FIELD_RANGES,
+	{OF(POOL), "exclude", "exclude", "exclude", FIELD_RANGES,
 		.help = "addresses (FIRST-LAST, or one) that are never leased, replacing the "
 			"current list; or none"},
-	{OF_POOL, "only", "only", "only", FIELD_NAMES, .max = RULE_GROUPS_OF_MAX,
+	{OF(POOL), "only", "only", "only", FIELD_NAMES, .max = RULE_GROUPS_OF_MAX,
 		.value = "GROUP,GROUP",
 		.help = "only for machines of these groups; known and unknown are groups, too; or "
 			"none"},
-	{OF_POOL, "except", "except", "except", FIELD_NAMES, .max = RULE_GROUPS_OF_MAX,
+	{OF(POOL), "except", "except", "except", FIELD_NAMES, .max = RULE_GROUPS_OF_MAX,
 		.value = "GROUP,GROUP", .help = "not for machines of these groups; or none"},
 
 	/* ---- groups */
-	{OF_GROUP, "order", "order", "order", FIELD_NUMBER, 0, UINT32_MAX,
+	{OF(GROUP), "order", "order", "order", FIELD_NUMBER, 0, UINT32_MAX,
 		.help = "groups with a higher number override those with a lower one (default 0)"},
-	{OF_GROUP, "match", "match", "match", FIELD_RECORD, .value = "KEY=VALUE",
+	{OF(GROUP), "match", "match", "match", FIELD_RECORD, .value = "KEY=VALUE",
 		.usual = "only the hosts that name it",
 		.help = "machines that belong to it: known=yes|no, or a pattern for mac, arch, "
 			"uuid, "
 			"vendor-class, user-class, client-id, subnet, circuit, remote; KEY=none "
 			"removes one key, none removes all"},
-	{OF_GROUP, "ignore", "ignore", "ignore", FIELD_BOOL,
+	{OF(GROUP), "ignore", "ignore", "ignore", FIELD_BOOL,
 		.help = "never respond to its machines"},
 
 	/* ---- profiles */
-	{OF_PROFILE, "image", "image", "image", FIELD_TEXT, .value = "NAME",
+	{OF(PROFILE), "image", "image", "image", FIELD_TEXT, .value = "NAME",
 		.help = "image that holds the files: NAME or NAME@DIGEST"},
-	{OF_PROFILE, "kernel", "kernel", "kernel", FIELD_TEXT, .value = "PATH",
+	{OF(PROFILE), "kernel", "kernel", "kernel", FIELD_TEXT, .value = "PATH",
 		.help = "kernel, in the image"},
-	{OF_PROFILE, "initrd", "initrd", "initrd", FIELD_TEXTS, .max = RULE_INITRDS_MAX,
+	{OF(PROFILE), "initrd", "initrd", "initrd", FIELD_TEXTS, .max = RULE_INITRDS_MAX,
 		.value = "PATH",
 		.help = "initial RAM disk, in the image; PATH=NAME adds the image's file PATH, or "
 			"the template PATH, to the initramfs as /NAME"},
-	{OF_PROFILE, "iso", "iso", "iso", FIELD_TEXT, .value = "IMAGE/FILE", .level = 3,
+	{OF(PROFILE), "iso", "iso", "iso", FIELD_TEXT, .value = "IMAGE/FILE", .level = 3,
 		.help = "ISO file: IMAGE/FILE, an IMAGE that contains one, or FILE with --image; "
 			"booted directly unless there is a kernel or script; {{iso_url}} is its "
 			"URL; or none"},
-	{OF_PROFILE, "args", "args", "args", FIELD_ARGS,
+	{OF(PROFILE), "args", "args", "args", FIELD_ARGS,
 		.help = "kernel command line; {{mac}}, {{ip}}, "
 			"{{name}}, {{base_url}} and others are filled in"},
-	{OF_PROFILE, "loaders", "nbp", "loader", FIELD_LOADERS,
+	{OF(PROFILE), "loaders", "nbp", "loader", FIELD_LOADERS,
 		.help = "boot file for an architecture, for ipxe (clients that run iPXE) or for "
 			"any "
 			"(all others, PXE or not): a path in the image or on the next server, or "
 			"a URL"},
-	{OF_PROFILE, "next_server_ip", "next_server", "next-server", FIELD_IP, .level = 3,
+	{OF(PROFILE), "next_server_ip", "next_server", "next-server", FIELD_IP, .level = 3,
 		.help = "another TFTP server, which has the files of --loader; or none"},
-	{OF_PROFILE, "server_name", "server_name", "server-name", FIELD_TEXT, .value = "NAME",
+	{OF(PROFILE), "server_name", "server_name", "server-name", FIELD_TEXT, .value = "NAME",
 		.level = 3, .help = "server host name in DHCP replies (the sname field); or none"},
-	{OF_PROFILE, "chain", "chain", "chain", FIELD_WORD,
+	{OF(PROFILE), "chain", "chain", "chain", FIELD_WORD,
 		.value = "default|ipxe|grub|shim|pxelinux",
 		.help = "boot loader that starts the kernel: ipxe (default), grub, shim (Secure "
 			"Boot), pxelinux"},
-	{OF_PROFILE, "ends", "ends", "ends", FIELD_WORD, .value = "address|report", .level = 3,
+	{OF(PROFILE), "ends", "ends", "ends", FIELD_WORD, .value = "address|report", .level = 3,
 		.help = "what ends a one-time boot: the system's first DHCP request (default), or "
 			"the report of an installer"},
-	{OF_PROFILE, "time_limit_s", "time_limit", "time-limit", FIELD_SECONDS,
+	{OF(PROFILE), "time_limit_s", "time_limit", "time-limit", FIELD_SECONDS,
 		RULE_TIME_LIMIT_MIN_S, RULE_TIME_LIMIT_MAX_S, .level = 3,
 		.preset = DEFAULT_TIME_LIMIT_H * 3600,
 		.help = "with --ends report: an installation fails if a try takes longer; "
 			"default " DIGITS(DEFAULT_TIME_LIMIT_H) "h"},
-	{OF_PROFILE, "script", "script", "script", FIELD_SCRIPT,
+	{OF(PROFILE), "script", "script", "script", FIELD_SCRIPT,
 		.help = "a complete iPXE script instead of kernel and initrd; or none"},
-	{OF_PROFILE, "grub_script", "grub_script", "grub-script", FIELD_SCRIPT,
+	{OF(PROFILE), "grub_script", "grub_script", "grub-script", FIELD_SCRIPT,
 		.help = "a complete grub.cfg instead of the generated one; or none"},
-	{OF_PROFILE, "pxelinux_script", "pxelinux_script", "pxelinux-script", FIELD_SCRIPT,
+	{OF(PROFILE), "pxelinux_script", "pxelinux_script", "pxelinux-script", FIELD_SCRIPT,
 		.help = "a complete PXELINUX configuration instead of the generated one; or none"},
-	{OF_PROFILE, "local", "local", NULL, .type = FIELD_BOOL},
-	{OF_PROFILE, "own_ipxe", "own_ipxe", "own-ipxe", FIELD_BOOL,
+	{OF(PROFILE), "local", "local", NULL, .type = FIELD_BOOL},
+	{OF(PROFILE), "own_ipxe", "own_ipxe", "own-ipxe", FIELD_BOOL,
 		.help = "BIOS machines load undionly.kpxe first, even if their ROM has iPXE"},
-	{OF_PROFILE, "menu", "menu", NULL, .type = FIELD_RECORD},
-	{OF_PROFILE, "templates", "templates", "template", FIELD_TEMPLATES,
+	{OF(PROFILE), "menu", "menu", NULL, .type = FIELD_RECORD},
+	{OF(PROFILE), "templates", "templates", "template", FIELD_TEMPLATES,
 		.help = "file generated for each machine, at http://NODE/t/MAC/NAME; "
 			"NAME=none removes it"},
 
 	/* ---- hosts */
-	{OF_HOST, "mac", "mac", "mac", FIELD_MACS, .max = RULE_MACS_MAX,
+	{OF(HOST), "mac", "mac", "mac", FIELD_MACS, .max = RULE_MACS_MAX,
 		.help = "MAC address; may be given several times for one machine"},
-	{OF_HOST, "uuid", "uuid", "uuid", FIELD_UUID, .help = "SMBIOS UUID, as dmidecode shows it"},
-	{OF_HOST, "client_id", "client_id", "client-id", FIELD_IDENTITIES, .max = RULE_MACS_MAX,
+	{OF(HOST), "uuid", "uuid", "uuid", FIELD_UUID,
+		.help = "SMBIOS UUID, as dmidecode shows it"},
+	{OF(HOST), "client_id", "client_id", "client-id", FIELD_IDENTITIES, .max = RULE_MACS_MAX,
 		.help = "client identifier (option 61), for a machine that is not identified by "
 			"its MAC address; or none"},
-	{OF_HOST, "circuit_id", "circuit_id", "circuit", FIELD_IDENTITIES, .max = RULE_MACS_MAX,
+	{OF(HOST), "circuit_id", "circuit_id", "circuit", FIELD_IDENTITIES, .max = RULE_MACS_MAX,
 		.help = "match any machine on this relay port (option 82); or none"},
-	{OF_HOST, "ip", "ip", "ip", FIELD_RESERVED, .max = RULE_IPS_MAX, .usual = "from the pool",
+	{OF(HOST), "ip", "ip", "ip", FIELD_RESERVED, .max = RULE_IPS_MAX, .usual = "from the pool",
 		.help = "reserved address, one in each subnet; auto: its current lease, or a free "
 			"one; or none"},
-	{OF_HOST, "hostname", "hostname", "hostname", FIELD_NAME,
+	{OF(HOST), "hostname", "hostname", "hostname", FIELD_NAME,
 		.help = "host name sent to the machine (default: the host's name)"},
-	{OF_HOST, "groups", "groups", "group", FIELD_NAMES, .max = RULE_GROUPS_OF_MAX,
+	{OF(HOST), "groups", "groups", "group", FIELD_NAMES, .max = RULE_GROUPS_OF_MAX,
 		.value = "GROUP,GROUP",
 		.help = "groups that it belongs to besides those that match it; or none"},
-	{OF_HOST, "bmc", "bmc", "bmc", FIELD_TEXT, .value = "URL", .level = 2,
+	{OF(HOST), "bmc", "bmc", "bmc", FIELD_TEXT, .value = "URL", .level = 2,
 		.help = "BMC that powers it on and off: redfish://ADDRESS or "
 			"ipmi://ADDRESS; or none"},
 
 	/* ---- what several levels say; later ones win: cluster, subnet, pool, groups, host */
-	{OF_HOST, "profile", "boot", "profile", FIELD_BOOT, .usual = "the subnet's",
+	{OF(HOST), "profile", "boot", "profile", FIELD_BOOT, .usual = "the subnet's",
 		.help = "profile that it boots; none: that of its groups or subnet"},
-	{OF_CLUSTER | OF_SUBNET | OF_GROUP, "profile", "boot", "profile", FIELD_BOOT,
+	{OF(SETTINGS) | OF(SUBNET) | OF(GROUP), "profile", "boot", "profile", FIELD_BOOT,
 		.help = "what machines boot unless a later scope overrides it: a profile, or built "
 			"in: local (the disk), menu (of all profiles), wait (until the machine is "
 			"declared as a host); or none"},
 	{OF_LEVELS, "profiles", NULL, "boot", FIELD_ARCHS,
 		.help = "what machines of this architecture boot instead; ARCH=none removes it"},
-	{OF_HOST, NULL, "once", NULL, .type = FIELD_ELSEWHERE},
+	{OF(HOST), NULL, "once", NULL, .type = FIELD_ELSEWHERE},
 	/* Below 10 s there is a warning (ctl/object/doubt.h); for all of the cluster it is refused. */
-	{OF_CLUSTER, "lease_s", "lease", "lease", FIELD_SECONDS, 10, YEAR_S, .needed = true,
+	{OF(SETTINGS), "lease_s", "lease", "lease", FIELD_SECONDS, 10, YEAR_S, .needed = true,
 		.preset = DEFAULT_LEASE_S, .help = "lease time for subnets that do not set one"},
-	{OF_CLUSTER, "lease_min_s", "lease_min", "lease-min", FIELD_SECONDS, 10, YEAR_S,
+	{OF(SETTINGS), "lease_min_s", "lease_min", "lease-min", FIELD_SECONDS, 10, YEAR_S,
 		.preset = DEFAULT_LEASE_MIN_S, .usual = "default", .help = LEASE_MIN_HELP},
-	{OF_CLUSTER, "lease_max_s", "lease_max", "lease-max", FIELD_SECONDS, 10, YEAR_S,
+	{OF(SETTINGS), "lease_max_s", "lease_max", "lease-max", FIELD_SECONDS, 10, YEAR_S,
 		.usual = "default", .help = LEASE_MAX_HELP},
-	{OF_SUBNET, "lease_s", "lease", "lease", FIELD_SECONDS, 1, YEAR_S,
+	{OF(SUBNET), "lease_s", "lease", "lease", FIELD_SECONDS, 1, YEAR_S,
 		.usual = "cluster's default", .help = "lease time, or default"},
-	{OF_POOL | OF_GROUP | OF_HOST, "lease_s", "lease", "lease", FIELD_SECONDS, 1, YEAR_S,
+	{OF(POOL) | OF(GROUP) | OF(HOST), "lease_s", "lease", "lease", FIELD_SECONDS, 1, YEAR_S,
 		.help = "lease time, or default"},
 	{OF_OBJECTS, "lease_min_s", "lease_min", "lease-min", FIELD_SECONDS, 1, YEAR_S,
 		.help = LEASE_MIN_HELP},
 	{OF_OBJECTS, "lease_max_s", "lease_max", "lease-max", FIELD_SECONDS, 1, YEAR_S,
 		.help = LEASE_MAX_HELP},
-	{OF_CLUSTER | OF_OBJECTS, "options", "options", "option", FIELD_OPTIONS,
+	{OF(SETTINGS) | OF_OBJECTS, "options", "options", "option", FIELD_OPTIONS,
 		.help = "DHCP option, by name or number (see: option list); NAME=none removes it; "
 			"!NAME=VALUE is sent even if not requested"},
 	{OF_LEVELS, "quirks", "quirks", "quirk", FIELD_RECORD, .usual = "default",
 		.help = "workarounds for non-standard clients: overload, broadcast, "
 			"echo-client-id, rapid-commit, "
-			"tell-name =yes, no or default; reply-delay=TIME"},
-	{OF_LEVELS | OF_PROFILE, "vars", "vars", "var", FIELD_VARS,
+			"tell-name (each yes, no or default); reply-delay=TIME"},
+	{OF_LEVELS | OF(PROFILE), "vars", "vars", "var", FIELD_VARS,
 		.help = "variable for scripts and templates: {{vars.NAME}}; NAME= removes it"},
-	{OF_SUBNET | OF_GROUP | OF_HOST, "more_args", "args+", "more-args", FIELD_ARGS,
+	{OF(SUBNET) | OF(GROUP) | OF(HOST), "more_args", "args+", "more-args", FIELD_ARGS,
 		.help = "kernel arguments added to the profile's; or none"},
-	{OF_HOST, "ignore", "ignore", "ignore", FIELD_BOOL,
+	{OF(HOST), "ignore", "ignore", "ignore", FIELD_BOOL,
 		.help = "never respond to this machine"},
-	{OF_SUBNET, NULL, "pools", NULL, .type = FIELD_ELSEWHERE},
-	{OF_SUBNET, NULL, "dhcpv6", NULL, .type = FIELD_ELSEWHERE},
-	{OF_IMAGE, NULL, "from", NULL, .type = FIELD_ELSEWHERE},
-	{OF_IMAGE, NULL, "digest", NULL, .type = FIELD_ELSEWHERE},
+	{OF(SUBNET), NULL, "pools", NULL, .type = FIELD_ELSEWHERE},
+	{OF(SUBNET), NULL, "dhcpv6", NULL, .type = FIELD_ELSEWHERE},
+	{OF(IMAGE), NULL, "from", NULL, .type = FIELD_ELSEWHERE},
+	{OF(IMAGE), NULL, "digest", NULL, .type = FIELD_ELSEWHERE},
 
 	/* ---- the rest of the cluster's settings */
-	{OF_CLUSTER, "mclt_s", "mclt", "mclt", FIELD_SECONDS, 10, DAY_S, .needed = true,
+	{OF(SETTINGS), "mclt_s", "mclt", "mclt", FIELD_SECONDS, 10, DAY_S, .needed = true,
 		.preset = DEFAULT_MCLT_S,
 		.help = "maximum client lead time: longest lease that a node grants without "
 			"quorum"},
-	{OF_CLUSTER, "offer_s", "offer", "offer", FIELD_SECONDS, 5, 3600, .needed = true,
+	{OF(SETTINGS), "offer_s", "offer", "offer", FIELD_SECONDS, 5, 3600, .needed = true,
 		.preset = DEFAULT_OFFER_S, .help = "how long an offered address is held"},
-	{OF_CLUSTER, "decline_s", "decline", "decline", FIELD_SECONDS, 1, 7 * DAY_S, .needed = true,
-		.preset = DEFAULT_DECLINE_S,
+	{OF(SETTINGS), "decline_s", "decline", "decline", FIELD_SECONDS, 1, 7 * DAY_S,
+		.needed = true, .preset = DEFAULT_DECLINE_S,
 		.help = "how long an address is not offered after a machine found it in use"},
-	{OF_CLUSTER, "reserve_percent", "reserve", "reserve", FIELD_PERCENT, 1, RULE_PERCENT_MAX,
+	{OF(SETTINGS), "reserve_percent", "reserve", "reserve", FIELD_PERCENT, 1, RULE_PERCENT_MAX,
 		.preset = DEFAULT_RESERVE_PERCENT,
 		.usual = "at most " DIGITS(DEFAULT_RESERVE_PERCENT) " %",
 		.help = "share of the free addresses that nodes keep as fallback pools for use "
 			"without quorum; default " DIGITS(DEFAULT_RESERVE_PERCENT) " %, and with 3 or more voters at most " DIGITS(
 				DEFAULT_RESERVE_MEMBER_PERCENT) " % per node"},
-	{OF_CLUSTER, "probe", "probe", "probe", FIELD_TOGGLE, YES_NO_OR(DEFAULT_PROBE),
+	{OF(SETTINGS), "probe", "probe", "probe", FIELD_TOGGLE, YES_NO_OR(DEFAULT_PROBE),
 		.help = "send an ARP probe before an address is first offered"},
-	{OF_CLUSTER, "known_percent", "known_percent", "known-percent", FIELD_PERCENT, 1,
+	{OF(SETTINGS), "known_percent", "known_percent", "known-percent", FIELD_PERCENT, 1,
 		RULE_PERCENT_MAX, .preset = DEFAULT_KNOWN_PERCENT,
 		.help = "share of a subnet's pool addresses that is kept for hosts without a "
 			"reservation"},
-	{OF_CLUSTER, "unknown_per_s", "unknown_per_s", "unknown-per-s", FIELD_NUMBER, 1, 1000000,
+	{OF(SETTINGS), "unknown_per_s", "unknown_per_s", "unknown-per-s", FIELD_NUMBER, 1, 1000000,
 		.preset = DEFAULT_UNKNOWN_PER_S,
 		.help = "first offers per second that a node makes to unknown clients; "
 			"default " DIGITS(DEFAULT_UNKNOWN_PER_S)},
-	{OF_CLUSTER, "syslog", "syslog", "syslog", FIELD_TOGGLE, YES_NO_OR(DEFAULT_SYSLOG),
+	{OF(SETTINGS), "syslog", "syslog", "syslog", FIELD_TOGGLE, YES_NO_OR(DEFAULT_SYSLOG),
 		.help = "receive log lines from machines on UDP port 514"},
-	{OF_CLUSTER, "nfs", "nfs", "nfs", FIELD_TOGGLE, YES_NO_OR(DEFAULT_NFS), .level = 2,
+	{OF(SETTINGS), "nfs", "nfs", "nfs", FIELD_TOGGLE, YES_NO_OR(DEFAULT_NFS), .level = 2,
 		.help = "images can be mounted from the nodes by NFS"},
-	{OF_CLUSTER, "boot_interface_only", "boot_interface_only", "boot-interface-only",
+	{OF(SETTINGS), "boot_interface_only", "boot_interface_only", "boot-interface-only",
 		FIELD_TOGGLE, YES_NO_OR(DEFAULT_BOOT_INTERFACE_ONLY), .level = 3,
 		.help = "HTTP, TFTP and NFS serve boot content only on each node's boot interface; "
 			"new clusters start with yes"},
-	{OF_CLUSTER, "api", "api", "api", FIELD_TOGGLE, YES_NO_OR(DEFAULT_API), .level = 2,
+	{OF(SETTINGS), "api", "api", "api", FIELD_TOGGLE, YES_NO_OR(DEFAULT_API), .level = 2,
 		.help = "the nodes serve the HTTP API, for other tools"},
-	{OF_CLUSTER, "api_port", "api_port", "api-port", FIELD_NUMBER, 1, 65535, "PORT",
+	{OF(SETTINGS), "api_port", "api_port", "api-port", FIELD_NUMBER, 1, 65535, "PORT",
 		.preset = DEFAULT_API_PORT, .level = 2, .help = "port of the HTTP API; or default"},
-	{OF_CLUSTER, "loaders", "loaders", NULL, .type = FIELD_LOADERS},
-	{OF_CLUSTER, "service_ip", "service_ip", "service", FIELD_SERVICE, .max = RULE_SERVICE_MAX,
+	{OF(SETTINGS), "loaders", "loaders", NULL, .type = FIELD_LOADERS},
+	{OF(SETTINGS), "service_ip", "service_ip", "service", FIELD_SERVICE,
+		.max = RULE_SERVICE_MAX,
 		.help = "unused addresses that machines load from: the nodes share them and take "
 			"over those of a failed node; the first is the DHCP server identifier; or "
 			"none"},
-	{OF_CLUSTER, "service_mac", "service_mac", "service-mac", FIELD_TOGGLE,
+	{OF(SETTINGS), "service_mac", "service_mac", "service-mac", FIELD_TOGGLE,
 		YES_NO_OR(DEFAULT_SERVICE_MAC), .level = 2,
 		.help = "each service address has a MAC address that moves with it, for machines "
 			"that send only one ARP request; switches must allow several MAC "
 			"addresses per port"},
-	{OF_CLUSTER, "hold_level", "hold_upgrade", "hold-upgrade", FIELD_BOOL, .level = 2,
+	{OF(SETTINGS), "hold_level", "hold_upgrade", "hold-upgrade", FIELD_BOOL, .level = 2,
 		.early = true,
 		.help = "do not finish upgrades automatically, so that nodes can still be rolled "
 			"back to the previous version"},

@@ -27,14 +27,6 @@
 #define OF_MENU   (4u << KIND_MAX)
 #define OF_ITEM   (8u << KIND_MAX)
 
-#define OF_CLUSTER OF(SETTINGS)
-#define OF_SUBNET  OF(SUBNET)
-#define OF_POOL    OF(POOL)
-#define OF_GROUP   OF(GROUP)
-#define OF_HOST    OF(HOST)
-#define OF_PROFILE OF(PROFILE)
-#define OF_IMAGE   OF(IMAGE)
-
 enum field_type {
 	FIELD_TEXT,    /* one line */
 	FIELD_NAME,    /* of an object */

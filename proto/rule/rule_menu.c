@@ -2,8 +2,6 @@
 #include "proto/rule/menu.h"
 #include "proto/rule/rule.h"
 
-#include <string.h>
-
 #define MENU_TEXT_MAX   64 /* bytes of an item's line: what a screen shows */
 #define MENU_PROMPT_MAX 80
 #define MULTICAST_FIRST 224

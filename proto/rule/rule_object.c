@@ -210,7 +210,7 @@ static void rule_subnet_link(struct rule *rule, const char *what, const Pxe__Sub
 	if (subnet->shared_network[0] != '\0')
 		rule_name(rule_at(rule, "shared_network", 0), "shared network",
 			subnet->shared_network);
-	rule_field(rule, what, &subnet->base, field_by_json(OF_SUBNET, "mtu"));
+	rule_field(rule, what, &subnet->base, field_by_json(OF(SUBNET), "mtu"));
 }
 
 /* T1 < T2 < the lease (RFC 2131 §4.4.5). */
@@ -238,7 +238,7 @@ static bool rule_no_own_options(struct rule *rule, const Pxe__Subnet *subnet)
 		const Pxe__Option *option = subnet->options[i];
 		/* 12 is the host's name. */
 		if (option->space != PXE__OPTION_SPACE__OPTION_DHCP ||
-			(option->code != 12 && field_by_dhcp(OF_SUBNET, option->code) == NULL))
+			(option->code != 12 && field_by_dhcp(OF(SUBNET), option->code) == NULL))
 			continue;
 		return rule_refuse(rule_at(rule, "options", i),
 			"option %u of subnet %s is set by the server itself, from the subnet's own "
@@ -265,7 +265,7 @@ bool rule_subnet(struct rule *rule, const void *object)
 		RULE_SERVERS_MAX);
 	rule_domain(rule_at(rule, "domain", 0), what, subnet->domain);
 	rule_subnet_link(rule, what, subnet);
-	rule_later_fields(rule, what, OF_SUBNET, &subnet->base);
+	rule_later_fields(rule, what, OF(SUBNET), &subnet->base);
 	rule_renewal(rule, subnet);
 	rule_args(rule_at(rule, "more_args", 0), subnet->more_args);
 	rule_no_own_options(rule, subnet);
@@ -591,7 +591,8 @@ static void rule_setting_time(
 	struct rule *rule, const Pxe__Settings *settings, const char *json, const char *what)
 {
 	const uint32_t *value = field_at(&settings->base, json, NULL);
-	rule_seconds(rule_at(rule, json, 0), what, *value, 1, field_by_json(OF_CLUSTER, json)->max);
+	rule_seconds(
+		rule_at(rule, json, 0), what, *value, 1, field_by_json(OF(SETTINGS), json)->max);
 }
 
 static void rule_dhcp(struct rule *rule, const Pxe__Settings *settings)
@@ -628,7 +629,7 @@ bool rule_settings(struct rule *rule, const void *object)
 	if (settings->syslog < PXE__TOGGLE__TOGGLE_UNSET ||
 		settings->syslog > PXE__TOGGLE__TOGGLE_YES)
 		rule_refuse(rule_at(rule, "syslog", 0), "syslog is neither yes, no nor default");
-	rule_later_fields(rule, what, OF_CLUSTER, &settings->base);
+	rule_later_fields(rule, what, OF(SETTINGS), &settings->base);
 	rule_ips(rule_at(rule, "dns_ip", 0), "DNS server", settings->dns_ip, settings->n_dns_ip,
 		RULE_SERVERS_MAX);
 	rule_domain(rule_at(rule, "domain", 0), what, settings->domain);

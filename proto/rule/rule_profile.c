@@ -216,7 +216,7 @@ static const char *rule_profile_flaw(const struct rule *rule, const Pxe__Profile
 static void rule_profile_end(struct rule *rule, const Pxe__Profile *profile, const char *what)
 {
 	/* Older nodes do not read these fields, and all must reach the same verdict. */
-	if (rule->level != 0 && rule->level < field_by_json(OF_PROFILE, "ends")->level)
+	if (rule->level != 0 && rule->level < field_by_json(OF(PROFILE), "ends")->level)
 		return;
 	if (profile->ends != PXE__ENDS__ENDS_ADDRESS && profile->ends != PXE__ENDS__ENDS_REPORT)
 		rule_refuse(rule_at(rule, "ends", 0),

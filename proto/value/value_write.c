@@ -8,8 +8,6 @@
 #include "proto/wire/dhcp4_value.h"
 
 #include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define OPTION_TEXT_BYTES  8192
@@ -196,7 +194,7 @@ static void write_rows(
 static void write_record(const struct value_out *out, const struct field *field,
 	const ProtobufCMessage *message, const ProtobufCMessage *inner)
 {
-	bool is_built_in = field_of_type(message->descriptor) == OF_GROUP &&
+	bool is_built_in = field_of_type(message->descriptor) == OF(GROUP) &&
 			   rule_is_builtin_group(((const Pxe__Group *)(const void *)message)->name);
 
 	/* A group that has this name and matches nobody is not what it is by itself. */

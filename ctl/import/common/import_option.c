@@ -241,7 +241,7 @@ static void put_ips(
 /* What a subnet has a field of its own for, also when clients renew their leases; NULL: nothing. */
 static const char *subnet_key(const struct import_option *option, const struct import_bytes *bytes)
 {
-	const struct field *field = field_by_dhcp(OF_SUBNET, option->code);
+	const struct field *field = field_by_dhcp(OF(SUBNET), option->code);
 
 	if (option->space != IMPORT_DHCP || option->always)
 		return NULL;

@@ -122,7 +122,7 @@ static void put_option(
 	struct import_option option = value->option;
 
 	if (option.always && option.space == IMPORT_DHCP && import_is_in(object, "subnets") &&
-		field_by_dhcp(OF_SUBNET, option.code) != NULL) {
+		field_by_dhcp(OF(SUBNET), option.code) != NULL) {
 		option.always = false;
 		import_remark(site->im, IMPORT_TODO, value->at, object,
 			"option %u was sent to all clients; a subnet sends it only to those that "

@@ -129,7 +129,7 @@ static void test_options_as_shown_read_back_to_the_same_bytes(void **state)
 		"domain-search=lab.example,example", "66=a:b", "lpr-servers=10.0.0.1,10.0.0.2",
 		"classless-static-routes=10.0.0.0/8_via_10.0.0.1"};
 	for (size_t i = 0; i < sizeof options / sizeof options[0]; i++) {
-		const struct field *field = field_by_json(OF_GROUP, "options");
+		const struct field *field = field_by_json(OF(GROUP), "options");
 		Pxe__Group *object = edit_new(&pxe__group__descriptor);
 		Pxe__Group *again = edit_new(&pxe__group__descriptor);
 		struct yaml_tree *tree = yaml_tree_new();

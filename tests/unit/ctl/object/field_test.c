@@ -173,7 +173,7 @@ static void a_node_judges_texts_and_addresses_by_their_rows(void **state)
 	for (const char *const *json = (const char *const[]){"domain", "shared_network",
 		     "gateway_ip", "dns_ip", "dhcp", NULL};
 		*json != NULL; json++)
-		assert_false(node_takes(&subnet.base, field_by_json(OF_SUBNET, *json)));
+		assert_false(node_takes(&subnet.base, field_by_json(OF(SUBNET), *json)));
 	subnet.domain = subnet.shared_network = (char *)(uintptr_t) "floor-1";
 	subnet.gateway_ip.data = somebody;
 	subnet.n_dns_ip = 8;
@@ -181,7 +181,7 @@ static void a_node_judges_texts_and_addresses_by_their_rows(void **state)
 	for (const char *const *json = (const char *const[]){"domain", "shared_network",
 		     "gateway_ip", "dns_ip", "dhcp", NULL};
 		*json != NULL; json++)
-		assert_true(node_takes(&subnet.base, field_by_json(OF_SUBNET, *json)));
+		assert_true(node_takes(&subnet.base, field_by_json(OF(SUBNET), *json)));
 }
 
 /* ---- what is shown can be typed */
@@ -233,12 +233,12 @@ static void options_have_one_spelling_with_either_dash(void **state)
 {
 	(void)state;
 	assert_ptr_equal(
-		field_by_option(OF_SUBNET, "lease-min"), field_by_option(OF_SUBNET, "lease_min"));
-	assert_null(field_by_option(OF_SUBNET, "lease-mi"));
-	assert_null(field_by_option(OF_SUBNET, "lease-minimum"));
-	assert_string_equal(field_by_dhcp(OF_SUBNET, 26)->key, "mtu");
-	assert_null(field_by_dhcp(OF_SUBNET, 0));
-	assert_null(field_by_dhcp(OF_HOST, 26));
+		field_by_option(OF(SUBNET), "lease-min"), field_by_option(OF(SUBNET), "lease_min"));
+	assert_null(field_by_option(OF(SUBNET), "lease-mi"));
+	assert_null(field_by_option(OF(SUBNET), "lease-minimum"));
+	assert_string_equal(field_by_dhcp(OF(SUBNET), 26)->key, "mtu");
+	assert_null(field_by_dhcp(OF(SUBNET), 0));
+	assert_null(field_by_dhcp(OF(HOST), 26));
 }
 
 int main(void)
