@@ -207,7 +207,7 @@ static void what_nodes_would_refuse_is_told_with_its_place(void **state)
 		"x.yaml:11:73: error: hostname has the byte 0x20 at 3",
 		"x.yaml:12:38: error: reserved address 127.0.0.1 is not a valid unicast",
 		"x.yaml:12:56: error: lease times of host d: shortest 0 s, default 3600 s",
-		"x.yaml:13:3: error: host e has no mac, uuid, uuid, client id nor circuit"};
+		"x.yaml:13:3: error: host e has no mac, uuid, client id or circuit"};
 	struct site *site = site_open("x.yaml",
 		"images: [{name: i, from: x}]\n"
 		"subnets: [{name: lab, cidr: 10.20.0.0/22, vars: {\"a b\": \"1\"}}]\n"
