@@ -4,6 +4,7 @@
 #include "proto/base/array.h"
 #include "proto/base/hash.h"
 #include "proto/base/hash_table.h"
+#include "proto/base/strbuf.h"
 #include "proto/rule/nbp.h"
 #include "proto/wire/dhcp4_names.h"
 
@@ -136,20 +137,16 @@ static bool check_image(const struct check *check, const char *reference,
 	if (!boot_image_open(
 		    &check->source, reference, ret_image, ret_cause, BOOT_CHECK_CAUSE_BYTES))
 		return false;
-	if (ret_image->version == NULL) {
-		snprintf(ret_cause, BOOT_CHECK_CAUSE_BYTES,
+	if (ret_image->version == NULL)
+		return error_set(false, ret_cause, BOOT_CHECK_CAUSE_BYTES,
 			"version %s does not exist: push it again, or choose a version from "
 			"pxectl image show %s",
 			ret_image->reference, ret_image->name);
-		return false;
-	}
-	if (ret_image->version->n_holders == 0) {
-		snprintf(ret_cause, BOOT_CHECK_CAUSE_BYTES,
+	if (ret_image->version->n_holders == 0)
+		return error_set(false, ret_cause, BOOT_CHECK_CAUSE_BYTES,
 			"no node has the files of image %s: add it again with pxectl image push or "
 			"pxectl image add-loaders",
 			ret_image->name);
-		return false;
-	}
 	return true;
 }
 
@@ -165,8 +162,7 @@ static bool check_loader(const struct check *check, const struct boot_choice *ch
 		if (ret_loader->remote || check_image(check, reference, &image, text))
 			return true;
 	}
-	snprintf(ret_cause, BOOT_CHECK_CAUSE_BYTES, "no boot loader: %.380s", text);
-	return false;
+	return error_set(false, ret_cause, BOOT_CHECK_CAUSE_BYTES, "no boot loader: %.380s", text);
 }
 
 /* A loader that the operator named must exist, whatever other architectures can boot. */
@@ -300,10 +296,9 @@ static bool check_files(const struct check *check, const struct boot_script_work
 		return false;
 	if (!has_files || boot_script_files_check(work, &image, text, sizeof text))
 		return true;
-	snprintf(ret_cause, BOOT_CHECK_CAUSE_BYTES,
+	return error_set(false, ret_cause, BOOT_CHECK_CAUSE_BYTES,
 		"%s: push the image with that file, or correct the path with pxectl profile set",
 		text);
-	return false;
 }
 
 /* ---- the report */

@@ -61,7 +61,6 @@ static enum boot_config_kind problem(struct boot_script_work *work, const char *
 enum boot_config_kind boot_config_kind_of(struct boot_script_work *work, boot_config_own own)
 {
 	struct boot_choice *choice = &work->choice;
-	char text[sizeof choice->problem];
 
 	if (work->retry > 0)
 		return BOOT_CONFIG_UNCLAIMED;
@@ -81,11 +80,11 @@ enum boot_config_kind boot_config_kind_of(struct boot_script_work *work, boot_co
 		return boot_is_set(own(choice->profile)) ? BOOT_CONFIG_OWN : BOOT_CONFIG_KERNEL;
 	if (boot_profile_boots_iso(choice->profile))
 		return problem(work, "only iPXE and UEFI HTTP Boot can start a plain ISO");
-	snprintf(text, sizeof text,
+	snprintf(choice->problem, sizeof choice->problem,
 		"profile %.63s has nothing that this boot loader can start: pxectl "
 		"profile set %.63s --kernel PATH",
 		choice->profile_name, choice->profile_name);
-	return problem(work, text);
+	return BOOT_CONFIG_PROBLEM;
 }
 
 bool boot_script_files_check(const struct boot_script_work *work, const struct boot_image *image,
@@ -97,12 +96,10 @@ bool boot_script_files_check(const struct boot_script_work *work, const struct b
 				    : boot_choice_kernel(&work->choice, work->client->arch);
 	struct boot_initrd initrd;
 
-	if (!boot_image_has(image, first)) {
-		snprintf(ret_error, error_bytes,
+	if (!boot_image_has(image, first))
+		return error_set(false, ret_error, error_bytes,
 			"image %s has no file %.120s, which profile %.63s requires", image->name,
 			first, profile->name);
-		return false;
-	}
 	for (size_t i = 0; i < profile->n_initrd; i++)
 		if (!boot_initrd_find(profile, i, image, &initrd, ret_error, error_bytes))
 			return false;

@@ -144,7 +144,7 @@ static void explain_more_args(Pxe__BootExplanation *explanation, const struct mo
 
 	for (size_t i = 0; i < levels->count; i++) {
 		const struct model_level *level = &levels->level[i];
-		if (level->more_args == NULL || level->more_args[0] == '\0')
+		if (!boot_is_set(level->more_args))
 			continue;
 		snprintf(from, sizeof from, "%.16s %.63s", level->kind, level->name);
 		boot_explain_line(explanation, "more args", from, "%s", level->more_args);
@@ -283,7 +283,7 @@ static void explain_kernel(const struct boot_source *source, Pxe__BootExplanatio
 			explanation, "script", from, "custom, %zu bytes", strlen(profile->script));
 		return;
 	}
-	if (profile->kernel == NULL || profile->kernel[0] == '\0')
+	if (!boot_is_set(profile->kernel))
 		return;
 	explain_file(explanation, "kernel", from, found, boot_choice_kernel(choice, arch));
 	for (size_t i = 0; i < profile->n_initrd && i < EXPLAIN_INITRD_MAX; i++)

@@ -2,6 +2,7 @@
 #include "node/boot/boot_choice.h"
 
 #include "proto/base/array.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 
 #include <stdio.h>
@@ -60,32 +61,26 @@ static bool refer_to_image(const struct boot_source *source, const char *text,
 	bool by_name;
 
 	memset(ret_image, 0, sizeof *ret_image);
-	if (!boot_is_set(text)) {
-		snprintf(ret_problem, problem_bytes,
+	if (!boot_is_set(text))
+		return error_set(false, ret_problem, problem_bytes,
 			"the profile has no image: pxectl profile set --image NAME");
-		return false;
-	}
-	if (!split_reference(text, ret_image, &pin)) {
-		snprintf(ret_problem, problem_bytes,
+	if (!split_reference(text, ret_image, &pin))
+		return error_set(false, ret_problem, problem_bytes,
 			"'%.80s' is not a valid image reference: use NAME, NAME@prev or "
 			"NAME@DIGEST (12 to 64 digits)",
 			text);
-		return false;
-	}
 	by_name = pin == NULL || strcmp(pin, "prev") == 0;
 	image = source->image != NULL ? source->image(source->ctx, ret_image->name) : NULL;
 	if (image != NULL && by_name)
 		digest = digest_of(image, pin);
-	if (image == NULL || (by_name && digest == NULL)) {
-		snprintf(ret_problem, problem_bytes, "image %s %s: pxectl image %s %s%s",
-			ret_image->name,
+	if (image == NULL || (by_name && digest == NULL))
+		return error_set(false, ret_problem, problem_bytes,
+			"image %s %s: pxectl image %s %s%s", ret_image->name,
 			image == NULL ? "does not exist"
 			: pin == NULL ? "has no published version yet"
 				      : "has no previous version",
 			is_of_loaders(ret_image->name) ? "add-loaders" : "push", ret_image->name,
 			is_of_loaders(ret_image->name) ? "" : " DIRECTORY");
-		return false;
-	}
 	ret_image->pinned = pin != NULL;
 	if (by_name) {
 		text_hex_format(digest->data, 32, digits, sizeof digits);

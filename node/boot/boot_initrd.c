@@ -2,6 +2,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 
 #include <assert.h>
 #include <stdarg.h>
@@ -26,19 +27,15 @@ bool boot_initrd_find(const Pxe__Profile *profile, size_t index, const struct bo
 		found = boot_image_file(image, entry->path, &bytes);
 	if (is_named && found != 1)
 		ret_initrd->template = initrd_template(profile, entry->path);
-	if (found == 0 && ret_initrd->template == NULL) {
-		snprintf(ret_error, error_bytes,
+	if (found == 0 && ret_initrd->template == NULL)
+		return error_set(false, ret_error, error_bytes,
 			"image %s has no file %.120s, which profile %.63s requires", image->name,
 			entry->path, profile->name);
-		return false;
-	}
-	if (is_named && found == 1 && bytes > INITRD_FILE_MAX) {
-		snprintf(ret_error, error_bytes,
+	if (is_named && found == 1 && bytes > INITRD_FILE_MAX)
+		return error_set(false, ret_error, error_bytes,
 			"%.120s of image %s is too large for an initramfs, whose files must be "
 			"smaller than 4 GiB",
 			entry->path, image->name);
-		return false;
-	}
 	ret_initrd->is_empty = found == 1 && bytes == 0;
 	return true;
 }

@@ -1,5 +1,6 @@
 #include "node/boot/boot_choice.h"
 #include "proto/base/array.h"
+#include "proto/base/strbuf.h"
 #include "proto/rule/nbp.h"
 #include "proto/wire/dhcp4_names.h"
 
@@ -100,21 +101,17 @@ static bool loader_check(
 	struct boot_image image;
 	char reference[BOOT_FILE_MAX];
 
-	if (slash == NULL || slash[1] == '\0' || (size_t)(slash - path) >= sizeof reference) {
-		snprintf(ret_problem, problem_bytes,
+	if (slash == NULL || slash[1] == '\0' || (size_t)(slash - path) >= sizeof reference)
+		return error_set(false, ret_problem, problem_bytes,
 			"boot loader '%.100s' is not of the form IMAGE/PATH", path);
-		return false;
-	}
 	memcpy(reference, path, (size_t)(slash - path));
 	reference[slash - path] = '\0';
 	if (!boot_image_find(source, reference, &image, ret_problem, problem_bytes))
 		return false;
-	if (!boot_image_has(&image, slash + 1)) {
-		snprintf(ret_problem, problem_bytes,
+	if (!boot_image_has(&image, slash + 1))
+		return error_set(false, ret_problem, problem_bytes,
 			"image %s has no file %.120s: push it again with that file", image.name,
 			slash + 1);
-		return false;
-	}
 	return true;
 }
 
@@ -331,30 +328,24 @@ bool boot_loader_find(const struct boot_source *source, const struct boot_choice
 		loader_pin(source, known, ret_loader);
 		return true;
 	}
-	if (by_ipxe && choice->profile->chain == PXE__CHAIN__CHAIN_SHIM) {
-		snprintf(ret_problem, problem_bytes,
+	if (by_ipxe && choice->profile->chain == PXE__CHAIN__CHAIN_SHIM)
+		return error_set(false, ret_problem, problem_bytes,
 			"shim's GRUB has no network after UEFI HTTP Boot: boot the machine by "
 			"PXE, or disable Secure Boot and run pxectl profile set %.63s --chain ipxe",
 			choice->profile_name);
-		return false;
-	}
 	/* Without kernel and script the iPXE chain leads nowhere. */
 	if (choice->profile != NULL && !choice->local && !by_ipxe &&
-		!boot_choice_has_script(choice, known)) {
-		snprintf(ret_problem, problem_bytes,
+		!boot_choice_has_script(choice, known))
+		return error_set(false, ret_problem, problem_bytes,
 			"profile %.63s has no boot loader for %s: pxectl profile set %.63s "
 			"--loader %s=PATH",
 			choice->profile_name, name, choice->profile_name, name);
-		return false;
-	}
 	path = loader_of_cluster(choice, known, name, ret_loader);
-	if (path == NULL || strlen(path) >= sizeof ret_loader->path) {
-		snprintf(ret_problem, problem_bytes,
+	if (path == NULL || strlen(path) >= sizeof ret_loader->path)
+		return error_set(false, ret_problem, problem_bytes,
 			"there is no built-in boot loader for %s: add one with pxectl profile set "
 			"NAME --loader %s=PATH",
 			name, name);
-		return false;
-	}
 	if (by_ipxe) { /* which asks by DHCP, and is told the chain's program */
 		snprintf(ret_loader->from, sizeof ret_loader->from,
 			"UEFI HTTP Boot; iPXE then loads GRUB by TFTP");

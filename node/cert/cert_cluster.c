@@ -16,10 +16,8 @@
 
 /* ---- names of a node */
 
-static void add_name(struct cert_names *names, const char *format, ...)
-	__attribute__((format(printf, 2, 3)));
-
-static void add_name(struct cert_names *names, const char *format, ...)
+__attribute__((format(printf, 2, 3))) static void add_name(
+	struct cert_names *names, const char *format, ...)
 {
 	char *name;
 	va_list args;

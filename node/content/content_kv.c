@@ -146,14 +146,10 @@ int content_kv_digest(
 	image = model_image(state->model, name);
 	if (image == NULL)
 		return -ENOENT;
-	if (pin[0] == '\0') {
-		if (image->current_digest.len != 32)
-			return -ENOENT;
-		memcpy(ret_digest, image->current_digest.data, 32);
-		return 0;
-	}
-	/* All digits of a version that the image points to need no search. */
-	if (strlen(pin) == 64 && digest_begins(&image->current_digest, pin)) {
+	if (pin[0] == '\0' && image->current_digest.len != 32)
+		return -ENOENT;
+	/* The current version needs no search, also when the pin has all its digits. */
+	if (pin[0] == '\0' || (strlen(pin) == 64 && digest_begins(&image->current_digest, pin))) {
 		memcpy(ret_digest, image->current_digest.data, 32);
 		return 0;
 	}

@@ -1,5 +1,7 @@
 #include "node/dns/dns_link.h"
 
+#include "proto/base/mem.h"
+#include "proto/base/net.h"
 #include "proto/wire/dns.h"
 
 #include <arpa/inet.h>
@@ -89,14 +91,10 @@ static void on_closed(uv_handle_t *handle)
 
 int dns_link_open(const struct dns_link_config *config, struct dns_link **ret_link)
 {
-	struct sockaddr_in address = {.sin_family = AF_INET,
-		.sin_port = htons(config->port),
-		.sin_addr.s_addr = htonl(config->ip)};
-	struct dns_link *link = calloc(1, sizeof *link);
+	struct sockaddr_in address = net_address(config->ip, config->port);
+	struct dns_link *link = mem_calloc(1, sizeof *link);
 	int rc;
 
-	if (link == NULL)
-		return UV_ENOMEM;
 	link->config = *config;
 	link->tcp.data = link->connect.data = link;
 	rc = uv_tcp_init(config->loop, &link->tcp);

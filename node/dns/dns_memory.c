@@ -139,8 +139,6 @@ void dns_memory_tick(struct dns_memory *memory, const struct dns_plan *plan, uin
 
 void dns_memory_free(struct dns_memory *memory, const struct dns_plan *plan)
 {
-	if (memory == NULL)
-		return;
 	memory->freed = true;
 	if (memory->busy)
 		return; /* what is written now is seconds old */

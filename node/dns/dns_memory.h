@@ -13,7 +13,6 @@
 
 struct dns_memory;
 
-/* NULL: no memory. */
 struct dns_memory *dns_memory_new(uv_loop_t *loop, const char *directory);
 /* What the file says, into the plan. Blocks on the disk: a small file. */
 void dns_memory_recall(struct dns_memory *memory, struct dns_plan *plan, uint32_t now_s);

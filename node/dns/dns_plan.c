@@ -17,8 +17,7 @@ static const char *keep_zone(struct dns_plan *plan, const char *text)
 	while ((zone = hash_table_next(&plan->zones, hash, &cursor)) != NULL)
 		if (strcmp(zone, text) == 0)
 			return zone;
-	zone = mem_calloc(1, strlen(text) + 1);
-	memcpy(zone, text, strlen(text) + 1);
+	zone = mem_strdup(text);
 	hash_table_put(&plan->zones, hash, zone);
 	return zone;
 }

@@ -25,7 +25,7 @@ static bool has_mark(const struct dns_records *records, const struct dns_mark *m
 	return false;
 }
 
-bool dns_records_have(const struct dns_records *records, const struct dns_value *value)
+static bool has_value(const struct dns_records *records, const struct dns_value *value)
 {
 	for (size_t i = 0; i < records->value_count; i++)
 		if (records->value[i].bytes == value->bytes &&
@@ -39,7 +39,7 @@ bool dns_records_equal(const struct dns_records *a, const struct dns_records *b)
 	bool equal = a->value_count == b->value_count && a->mark_count == b->mark_count;
 
 	for (size_t i = 0; equal && i < a->value_count; i++)
-		equal = dns_records_have(b, &a->value[i]);
+		equal = has_value(b, &a->value[i]);
 	for (size_t i = 0; equal && i < a->mark_count; i++)
 		equal = has_mark(b, &a->mark[i]);
 	return equal;
@@ -108,7 +108,7 @@ static bool has_any(
 	struct dns_record record;
 
 	while (dns_section_next(&section, type, &record))
-		if (dns_records_have(records, &record.value))
+		if (has_value(records, &record.value))
 			return true;
 	return false;
 }
@@ -139,7 +139,7 @@ void dns_records_read_values(struct dns_records *found, const struct dns_entry *
 		     (dns_entry_is_declared(entry) || !has_any(answer, type, &wanted));
 	while (dns_section_next(&section, type, &record)) {
 		struct dns_mark mark = dns_mark_of_record(&name_mark, &record.value);
-		bool is_ours = has_mark(found, &mark) || dns_records_have(&wanted, &record.value) ||
+		bool is_ours = has_mark(found, &mark) || has_value(&wanted, &record.value) ||
 			       (must_guess && could_be_ours(cluster, &record));
 		if (!is_ours)
 			found->has_others = true;

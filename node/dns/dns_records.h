@@ -38,7 +38,6 @@ bool dns_records_read_marks(struct dns_records *found, const struct dns_entry *e
 void dns_records_read_values(struct dns_records *found, const struct dns_entry *entry,
 	const struct dns_cluster *cluster, const struct dns_answer *answer);
 
-bool dns_records_have(const struct dns_records *records, const struct dns_value *value);
 /* The same records and marks, in any order; the TTL is not compared. */
 bool dns_records_equal(const struct dns_records *a, const struct dns_records *b);
 

@@ -7,6 +7,7 @@
 #include "node/images/plan.h"
 #include "node/log/log.h"
 #include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
 #include "store/model/record.h"
@@ -543,22 +544,14 @@ static void on_tick(uv_timer_t *timer)
 
 int dns_service_open(const struct dns_service_config *config, struct dns_service **ret_service)
 {
-	struct dns_service *service = calloc(1, sizeof *service);
-	int rc;
+	struct dns_service *service = mem_calloc(1, sizeof *service);
 
-	if (service == NULL)
-		return -ENOMEM;
 	service->config = *config;
 	service->scan_at = SIZE_MAX;
 	dns_plan_init(&service->plan);
 	dns_exchange_init(&service->exchange, &service->plan, (uint16_t)uv_hrtime());
 	service->memory = dns_memory_new(config->loop, config->directory);
-	rc = service->memory == NULL ? -ENOMEM : uv_timer_init(config->loop, &service->tick);
-	if (rc != 0) {
-		dns_memory_free(service->memory, &service->plan);
-		free(service);
-		return rc;
-	}
+	uv_timer_init(config->loop, &service->tick);
 	service->tick.data = service;
 	(void)uv_timer_start(&service->tick, on_tick, TICK_MS, TICK_MS);
 	*ret_service = service;

@@ -132,11 +132,6 @@ size_t dns_tsig_sign(const struct dns_key *key, uint64_t now_s, uint8_t *data, s
 	return size + writer.size;
 }
 
-static bool is_equal(const uint8_t *a, const uint8_t *b, size_t bytes)
-{
-	return gnutls_memcmp(a, b, bytes) == 0;
-}
-
 enum dns_rcode dns_tsig_check(const struct dns_key *key, uint64_t now_s, const uint8_t *data,
 	size_t size, const struct dns_answer *answer, const struct dns_signature *request)
 {
@@ -161,7 +156,7 @@ enum dns_rcode dns_tsig_check(const struct dns_key *key, uint64_t now_s, const u
 	header[COUNT_AT + 1]--;
 	if (make_mac(key, request, header, data + DNS_HEADER_BYTES, tsig->at - DNS_HEADER_BYTES,
 		    &is, mac) != tsig->mac_bytes ||
-		!is_equal(mac, tsig->mac, tsig->mac_bytes))
+		gnutls_memcmp(mac, tsig->mac, tsig->mac_bytes) != 0)
 		return DNS_BADSIG;
 	if (tsig->error == DNS_BADTIME)
 		return DNS_BADTIME;

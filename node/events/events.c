@@ -15,12 +15,15 @@
 #include "node/events/events.h"
 
 #include "node/log/log.h"
+#include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/event_text.h"
+#include "proto/msg/msg_ip4.h"
 
 #include <assert.h>
 #include <errno.h>
+#include <pthread.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -52,7 +55,8 @@ struct events {
 	uv_async_t wake;
 	uv_timer_t gathered;
 	unsigned open_handles;
-	uv_mutex_t lock; /* of the next five; the first `count` from `head` on are the loop's */
+	pthread_mutex_t
+		lock; /* of the next five; the first `count` from `head` on are the loop's */
 	struct event ring[EVENTS_RING];
 	size_t head, count;
 	bool gathers; /* the timer runs */
@@ -113,7 +117,7 @@ static bool budget_allows(struct budget *budget, uint64_t now_ms, uint64_t *ret_
 
 static void write_log(struct events *events, const Pxe__Event *event)
 {
-	char line[EVENT_TEXT_BYTES], fields[EVENTS_FIELD_BYTES] = "", mac[TEXT_HWADDR_BYTES];
+	char line[EVENT_TEXT_BYTES], fields[EVENTS_FIELD_BYTES], text[TEXT_HWADDR_BYTES];
 	enum log_level level = level_of(event->kind);
 	uint64_t left_out;
 	struct strbuf list = strbuf_over(fields, sizeof fields);
@@ -130,12 +134,10 @@ static void write_log(struct events *events, const Pxe__Event *event)
 	}
 	if (event->mac.len > 0) {
 		strbuf_printf(&list, "PXE_MAC=%s ",
-			text_hwaddr_format(event->mac.data, event->mac.len, mac));
+			text_hwaddr_format(event->mac.data, event->mac.len, text));
 	}
-	if (event->ip.len == 4) {
-		strbuf_printf(&list, "PXE_IP=%u.%u.%u.%u ", event->ip.data[0], event->ip.data[1],
-			event->ip.data[2], event->ip.data[3]);
-	}
+	if (event->ip.len == 4)
+		strbuf_printf(&list, "PXE_IP=%s ", text_ip4_format(msg_ip4_get(event->ip), text));
 	if (event->host[0] != '\0' && strpbrk(event->host, " \t\n") == NULL)
 		strbuf_printf(&list, "PXE_HOST=%s", event->host);
 	if (strcmp(event->node, events->node) == 0) {
@@ -172,8 +174,7 @@ static void fill_message(struct events *events, struct event *from, uint64_t now
 	message->kind = from->kind;
 	message->mac = (ProtobufCBinaryData){from->mac_bytes, from->mac};
 	if (from->ip != 0) {
-		for (int i = 0; i < 4; i++)
-			ip[i] = (uint8_t)(from->ip >> (24 - 8 * i));
+		msg_ip4_put(from->ip, ip);
 		message->ip = (ProtobufCBinaryData){4, ip};
 	}
 	message->host = from->host;
@@ -232,22 +233,22 @@ static size_t next_ones(struct events *events, struct event **ret_first)
 {
 	size_t count;
 
-	uv_mutex_lock(&events->lock);
+	pthread_mutex_lock(&events->lock);
 	count = EVENTS_RING - events->head;
 	count = count < events->count ? count : events->count;
 	*ret_first = &events->ring[events->head];
-	uv_mutex_unlock(&events->lock);
+	pthread_mutex_unlock(&events->lock);
 	return count;
 }
 
 static void drop(struct events *events, size_t count)
 {
-	uv_mutex_lock(&events->lock);
+	pthread_mutex_lock(&events->lock);
 	events->head = (events->head + count) % EVENTS_RING;
 	events->count -= count;
 	if (events->count == 0)
 		events->head = 0; /* the same few places stay in the processor's cache */
-	uv_mutex_unlock(&events->lock);
+	pthread_mutex_unlock(&events->lock);
 }
 
 static size_t deliver_some(struct events *events)
@@ -273,9 +274,9 @@ static void turn(struct events *events)
 	size_t told = deliver_some(events);
 	bool gathers;
 
-	uv_mutex_lock(&events->lock);
+	pthread_mutex_lock(&events->lock);
 	gathers = events->gathers = told > 0 || events->count > 0;
-	uv_mutex_unlock(&events->lock);
+	pthread_mutex_unlock(&events->lock);
 	if (gathers)
 		uv_timer_start(&events->gathered, on_gathered, EVENTS_GATHER_MS, 0);
 	if (told == EVENTS_PER_TURN)
@@ -299,22 +300,15 @@ int events_open(const struct events_config *config, struct events **ret_events)
 
 	assert(config != NULL && config->loop != NULL && config->node != NULL &&
 		config->now_ms != NULL);
-	events = calloc(1, sizeof *events);
-	if (events == NULL)
-		return -ENOMEM;
+	events = mem_calloc(1, sizeof *events);
 	events->config = *config;
 	snprintf(events->node, sizeof events->node, "%s", config->node);
-	result = uv_mutex_init(&events->lock);
-	if (result != 0) {
-		free(events);
-		return result;
-	}
 	result = uv_async_init(config->loop, &events->wake, on_wake);
 	if (result != 0) {
-		uv_mutex_destroy(&events->lock);
 		free(events);
 		return result;
 	}
+	pthread_mutex_init(&events->lock, NULL);
 	uv_timer_init(config->loop, &events->gathered);
 	events->open_handles = 2;
 	uv_unref((uv_handle_t *)&events->gathered);
@@ -329,7 +323,7 @@ void events_post(struct events *events, const struct event *event)
 	bool wake = false;
 
 	assert(events != NULL && event != NULL && event->mac_bytes <= sizeof event->mac);
-	uv_mutex_lock(&events->lock);
+	pthread_mutex_lock(&events->lock);
 	if (events->count == EVENTS_RING) {
 		events->dropped++;
 	} else {
@@ -341,7 +335,7 @@ void events_post(struct events *events, const struct event *event)
 		events->count++;
 		wake = events->count == (events->gathers ? EVENTS_RING / 2 : 1);
 	}
-	uv_mutex_unlock(&events->lock);
+	pthread_mutex_unlock(&events->lock);
 	if (wake)
 		uv_async_send(&events->wake);
 }
@@ -379,9 +373,9 @@ uint64_t events_dropped(const struct events *events)
 	struct events *unlocked = (struct events *)(uintptr_t)events;
 	uint64_t dropped;
 
-	uv_mutex_lock(&unlocked->lock);
+	pthread_mutex_lock(&unlocked->lock);
 	dropped = events->dropped;
-	uv_mutex_unlock(&unlocked->lock);
+	pthread_mutex_unlock(&unlocked->lock);
 	return dropped;
 }
 
@@ -391,7 +385,7 @@ static void on_closed(uv_handle_t *handle)
 
 	if (--events->open_handles > 0)
 		return;
-	uv_mutex_destroy(&events->lock);
+	pthread_mutex_destroy(&events->lock);
 	free(events);
 }
 

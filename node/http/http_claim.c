@@ -9,20 +9,15 @@
 #include <stdlib.h>
 
 struct http_claim {
-	pthread_mutex_t lock;   /* of the next two */
+	pthread_mutex_t lock;   /* of conn */
 	struct http_conn *conn; /* sleeps; NULL: it goes on */
-	unsigned users;
+	atomic_uint users;
 	LIST_ENTRY(http_claim) link; /* in the server's list, under its lock */
 };
 
 static void release(struct http_claim *claim)
 {
-	bool is_last;
-
-	pthread_mutex_lock(&claim->lock);
-	is_last = --claim->users == 0;
-	pthread_mutex_unlock(&claim->lock);
-	if (is_last) {
+	if (atomic_fetch_sub(&claim->users, 1) == 1) {
 		pthread_mutex_destroy(&claim->lock);
 		free(claim);
 	}
@@ -51,17 +46,15 @@ struct http_claim *http_claim_begin(struct http_conn *conn, const struct content
 	struct http_claim *claim;
 
 	assert(server->claim != NULL);
-	claim = mem_calloc(1, sizeof *claim);
-	pthread_mutex_init(&claim->lock, NULL);
-	claim->conn = conn;
-	claim->users = 2;
 	pthread_mutex_lock(&server->claims_lock);
 	if (server->closing) {
 		pthread_mutex_unlock(&server->claims_lock);
-		pthread_mutex_destroy(&claim->lock);
-		free(claim);
 		return NULL;
 	}
+	claim = mem_calloc(1, sizeof *claim);
+	pthread_mutex_init(&claim->lock, NULL);
+	claim->conn = conn;
+	atomic_init(&claim->users, 2);
 	/* Before the server can let it go on. */
 	conn->sleeps = true;
 	LIST_INSERT_HEAD(&server->claims, claim, link);

@@ -14,9 +14,9 @@ static void on_ended(uv_async_t *async)
 
 	while (!client->closed) {
 		struct outward_job *job;
-		uv_mutex_lock(&client->lock);
+		pthread_mutex_lock(&client->lock);
 		job = outward_list_take(&client->ended);
-		uv_mutex_unlock(&client->lock);
+		pthread_mutex_unlock(&client->lock);
 		if (job == NULL)
 			return;
 		LIST_REMOVE(job, live);
@@ -33,7 +33,7 @@ static void on_closed(uv_handle_t *handle)
 
 	curl_multi_cleanup(client->multi);
 	curl_global_cleanup();
-	uv_mutex_destroy(&client->lock);
+	pthread_mutex_destroy(&client->lock);
 	free(client);
 }
 
@@ -43,8 +43,7 @@ int outward_open(uv_loop_t *loop, unsigned at_once, struct outward **ret_client)
 	int rc;
 
 	assert(loop != NULL && at_once > 0 && ret_client != NULL);
-	if (uv_mutex_init(&client->lock) != 0)
-		abort();
+	pthread_mutex_init(&client->lock, NULL);
 	curl_global_init(CURL_GLOBAL_DEFAULT); /* counted: each owner may */
 	client->at_once = at_once;
 	client->multi = mem_check(curl_multi_init());
@@ -79,10 +78,10 @@ uint64_t outward_send(struct outward *client, const struct outward_request *requ
 			"not sent: %u outgoing requests are already queued", OUTWARD_WAITING_MAX);
 		job->answer.error = job->error;
 	}
-	uv_mutex_lock(&client->lock);
+	pthread_mutex_lock(&client->lock);
 	struct outward_list *queue = job->answer.error != NULL ? &client->ended : &client->fresh;
 	TAILQ_INSERT_TAIL(queue, job, link);
-	uv_mutex_unlock(&client->lock);
+	pthread_mutex_unlock(&client->lock);
 	if (job->answer.error != NULL)
 		uv_async_send(&client->done);
 	else

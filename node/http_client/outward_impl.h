@@ -12,6 +12,8 @@
 #include <stdatomic.h>
 #include <sys/queue.h>
 
+#include <pthread.h>
+
 struct outward_job {
 	TAILQ_ENTRY(outward_job) link; /* in the queue of its current owner */
 	LIST_ENTRY(outward_job) live;  /* loop only */
@@ -55,7 +57,7 @@ struct outward {
 	CURLM *multi;
 	unsigned at_once;
 	atomic_bool stop;
-	uv_mutex_t lock; /* of the next two */
+	pthread_mutex_t lock; /* of the next two */
 	struct outward_list fresh, ended;
 	/* ---- loop only */
 	LIST_HEAD(, outward_job) live;

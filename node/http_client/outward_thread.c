@@ -11,9 +11,9 @@ struct work {
 
 static void give_back(struct work *work, struct outward_job *job)
 {
-	uv_mutex_lock(&work->client->lock);
+	pthread_mutex_lock(&work->client->lock);
 	TAILQ_INSERT_TAIL(&work->client->ended, job, link);
-	uv_mutex_unlock(&work->client->lock);
+	pthread_mutex_unlock(&work->client->lock);
 	uv_async_send(&work->client->done);
 }
 
@@ -77,9 +77,9 @@ void outward_thread(void *ctx)
 	TAILQ_INIT(&work.waiting);
 	TAILQ_INIT(&work.active);
 	while (!atomic_load(&work.client->stop)) {
-		uv_mutex_lock(&work.client->lock);
+		pthread_mutex_lock(&work.client->lock);
 		TAILQ_CONCAT(&work.waiting, &work.client->fresh, link);
-		uv_mutex_unlock(&work.client->lock);
+		pthread_mutex_unlock(&work.client->lock);
 		drop_cancelled(&work);
 		start_next(&work);
 		curl_multi_perform(multi, &running);

@@ -1,6 +1,7 @@
 #include "node/images/fetch_impl.h"
 
 #include "proto/base/clock.h"
+#include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 
 #include <assert.h>
@@ -128,7 +129,7 @@ static int finish(struct transfer *transfer)
 				       : blob_writer_commit(transfer->writer);
 
 	transfer->writer = NULL;
-	if (err == -EBADMSG && transfer->fetch->on_bytes == NULL)
+	if (err == -EBADMSG && fetch->on_bytes == NULL)
 		return 0;
 	return err == 0 ? 1 : err;
 }
@@ -213,15 +214,13 @@ static int try_several(
 int fetch_run(
 	const struct fetch *fetch, uint64_t *ret_received, char *ret_error, size_t error_bytes)
 {
-	struct transfer transfer = {.fetch = fetch, .curl = curl_easy_init()};
+	struct transfer transfer = {.fetch = fetch, .curl = mem_check(curl_easy_init())};
 	uint64_t size;
 	int result = 0;
 
 	assert(fetch != NULL && ret_received != NULL && ret_error != NULL && error_bytes > 0);
 	*ret_received = 0;
 	snprintf(ret_error, error_bytes, "no other node is known to have the file");
-	if (transfer.curl == NULL)
-		return -ENOMEM;
 	if (blob_exists(fetch->blobs, fetch->sha256, &size) && size == fetch->bytes)
 		result = 1;
 	if (result == 0 && fetch->choose != NULL && fetch->bytes >= FETCH_WIDE_MIN)

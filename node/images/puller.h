@@ -61,7 +61,7 @@ typedef void image_puller_verified_cb(
 	void *ctx, const struct image_puller_verified *verified, bool more);
 
 struct image_puller_stats {
-	uint64_t fetched, fetched_bytes, failed, damaged, removed;
+	uint64_t fetched, failed, damaged, removed;
 	unsigned versions, held; /* versions in the state, and of these complete here */
 	uint64_t need_bytes;     /* of an image that the disk has no room for; 0: it has */
 	uint64_t room_bytes;     /* there is for images, then */

@@ -32,7 +32,7 @@ static Pxe__ImageVersion *take_next(struct image_puller *puller, struct puller_c
 	return NULL;
 }
 
-static void after_check(uv_work_t *request, int status);
+static void after_check(struct puller_work *work);
 
 static void start_one(struct image_puller *puller, struct puller_check *check)
 {
@@ -43,9 +43,8 @@ static void start_one(struct image_puller *puller, struct puller_check *check)
 }
 
 /* One version was read: told, and the next one begun. */
-static void after_check(uv_work_t *request, int status)
+static void after_check(struct puller_work *work)
 {
-	struct puller_work *work = request->data;
 	struct image_puller *puller = work->puller;
 	struct puller_check *check = puller->check;
 	Pxe__ImageVersion *version = check->version;
@@ -60,7 +59,6 @@ static void after_check(uv_work_t *request, int status)
 		.damaged_count = work->damaged_count,
 	};
 
-	(void)status;
 	check->version = puller->closing ? NULL : take_next(puller, check);
 	if (puller->closing) {
 		puller->check = NULL;
@@ -79,8 +77,6 @@ static void after_check(uv_work_t *request, int status)
 	else
 		check_free(check);
 	pxe__image_version__free_unpacked(version, NULL);
-	puller_work_free(work);
-	puller_unreference(puller);
 }
 
 struct gather {

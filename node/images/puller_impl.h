@@ -97,7 +97,11 @@ struct puller_check {
 	void *ctx;
 };
 
+struct puller_work;
+typedef void puller_after_cb(struct puller_work *work);
+
 struct puller_work {
+	puller_after_cb *after;
 	uv_work_t work;
 	struct image_puller *puller;
 	enum puller_work_kind kind;
@@ -109,7 +113,7 @@ struct puller_work {
 	struct puller_blob blob;   /* FETCH: this one, and the small ones in `blobs` */
 	char sources[PULLER_SOURCES_MAX][FETCH_URL_BYTES];
 	size_t source_count;
-	uint64_t number, now_ms, received;
+	uint64_t number, now_ms;
 	unsigned removed, fetched;
 	Pxe__ImageVersion *version; /* CHECK: the check's; LOOK: one with a list, the work's own */
 	char **missing, **damaged;  /* CHECK, out: paths of the version's files */
@@ -148,10 +152,9 @@ void puller_room_step(struct image_puller *puller);
 void puller_blobs_add(struct puller_blobs *blobs, const uint8_t sha256[32], uint64_t bytes);
 void puller_blobs_fini(struct puller_blobs *blobs);
 void puller_unreference(struct image_puller *puller);
-/* Queue it; `after` runs on the loop and owns the work. */
+/* Queue it; `after` runs on the loop, and then the work is freed. */
 void puller_work_start(
-	struct image_puller *puller, struct puller_work *work, uv_after_work_cb after);
+	struct image_puller *puller, struct puller_work *work, puller_after_cb *after);
 struct puller_work *puller_work_new(struct image_puller *puller, enum puller_work_kind kind);
-void puller_work_free(struct puller_work *work);
 
 #endif

@@ -14,13 +14,11 @@
 
 /* ---- reading all blobs, after the start and once a week */
 
-static void after_verify(uv_work_t *request, int status)
+static void after_verify(struct puller_work *work)
 {
-	struct puller_work *work = request->data;
 	struct image_puller *puller = work->puller;
 	char digits[65];
 
-	(void)status;
 	puller->verifying = false;
 	for (size_t i = 0; i < work->found.count && !puller->closing; i++) {
 		text_hex_format(work->found.at[i].sha256, 32, digits, sizeof digits);
@@ -31,8 +29,6 @@ static void after_verify(uv_work_t *request, int status)
 	}
 	if (work->found.count > 0)
 		puller_look_again(puller);
-	puller_work_free(work);
-	puller_unreference(puller);
 }
 
 static void start_verify(struct image_puller *puller)
@@ -63,17 +59,13 @@ static void start_verify(struct image_puller *puller)
 	puller_work_start(puller, work, after_verify);
 }
 
-static void after_list(uv_work_t *request, int status)
+static void after_list(struct puller_work *work)
 {
-	struct puller_work *work = request->data;
 	struct image_puller *puller = work->puller;
 
-	(void)status;
 	puller->verifying = false;
 	puller->verify = work->blobs;
 	memset(&work->blobs, 0, sizeof work->blobs);
-	puller_work_free(work);
-	puller_unreference(puller);
 }
 
 /* What could not be sent is read before anything else. False: nothing was. */
@@ -109,12 +101,10 @@ void puller_verify_step(struct image_puller *puller)
 
 /* ---- removing what nobody names */
 
-static void after_collect(uv_work_t *request, int status)
+static void after_collect(struct puller_work *work)
 {
-	struct puller_work *work = request->data;
 	struct image_puller *puller = work->puller;
 
-	(void)status;
 	puller->collecting = false;
 	puller->stats.removed += work->removed;
 	if (work->removed > 0)
@@ -122,8 +112,6 @@ static void after_collect(uv_work_t *request, int status)
 	puller_blobs_fini(&puller->candidates);
 	puller->candidates = work->found;
 	memset(&work->found, 0, sizeof work->found);
-	puller_work_free(work);
-	puller_unreference(puller);
 }
 
 void puller_collect_step(struct image_puller *puller)

@@ -199,15 +199,14 @@ static void end_round(struct puller_version *version)
 	}
 }
 
-static void after_look(uv_work_t *request, int status)
+static void after_look(struct puller_work *work)
 {
-	struct puller_work *work = request->data;
 	struct image_puller *puller = work->puller;
 	struct puller_version *version = version_of(puller, work->image, work->digest);
 
 	puller->looking--;
 	if (version != NULL && version->number == work->number &&
-		version->state == PULLER_LOOKING && status == 0) {
+		version->state == PULLER_LOOKING) {
 		puller_blobs_fini(&version->missing);
 		version->missing = work->found;
 		memset(&work->found, 0, sizeof work->found);
@@ -225,9 +224,7 @@ static void after_look(uv_work_t *request, int status)
 			version->state = PULLER_LOOK;
 		}
 	}
-	puller_work_free(work);
 	puller_step(puller);
-	puller_unreference(puller);
 }
 
 static void start_look(struct image_puller *puller, struct puller_version *version,
@@ -252,16 +249,14 @@ static void start_look(struct image_puller *puller, struct puller_version *versi
 	puller_work_start(puller, work, after_look);
 }
 
-static void after_fetch(uv_work_t *request, int status)
+static void after_fetch(struct puller_work *work)
 {
-	struct puller_work *work = request->data;
 	struct image_puller *puller = work->puller;
 	struct puller_version *version = version_of(puller, work->image, work->digest);
 	char digits[65];
 
 	puller->fetching--;
-	puller->stats.fetched_bytes += work->received;
-	if (status == 0 && work->result == 0) {
+	if (work->result == 0) {
 		puller->stats.fetched += work->fetched;
 	} else if (!puller->closing) {
 		puller->stats.failed++;
@@ -283,9 +278,7 @@ static void after_fetch(uv_work_t *request, int status)
 		}
 		end_round(version);
 	}
-	puller_work_free(work);
 	puller_step(puller);
-	puller_unreference(puller);
 }
 
 /* The list of a version's files comes ahead of all other blobs: who asks for one of them waits for

@@ -38,7 +38,7 @@ struct puller_work *puller_work_new(struct image_puller *puller, enum puller_wor
 	return work;
 }
 
-void puller_work_free(struct puller_work *work)
+static void work_free(struct puller_work *work)
 {
 	puller_blobs_fini(&work->blobs);
 	puller_blobs_fini(&work->found);
@@ -135,15 +135,10 @@ static void fetch_one(struct puller_work *work)
 	uint64_t received = 0;
 
 	memcpy(want.sha256, work->blob.sha256, 32);
-	while (want.base_url_count < work->source_count &&
-		want.base_url_count < RELAY_SOURCES_MAX) {
-		memcpy(want.base_urls[want.base_url_count], work->sources[want.base_url_count],
-			FETCH_URL_BYTES);
-		want.base_url_count++;
-	}
+	for (size_t i = 0; i < work->source_count && i < RELAY_SOURCES_MAX; i++)
+		memcpy(want.base_urls[want.base_url_count++], work->sources[i], FETCH_URL_BYTES);
 	work->result = relays_fetch(work->puller->config.relays, &want, &work->puller->stop,
 		&received, work->error, sizeof work->error);
-	work->received += received;
 	work->fetched += received > 0;
 }
 
@@ -160,7 +155,7 @@ static void fetch_together(struct puller_work *work)
 		memcpy(files[i].sha256, work->blobs.at[i - 1].sha256, 32);
 		files[i].bytes = work->blobs.at[i - 1].bytes;
 	}
-	work->received += fetch_many(
+	(void)fetch_many(
 		work->puller->config.blobs, work->sources[0], files, count, &work->puller->stop);
 	for (size_t i = 0; i < count; i++)
 		work->fetched += files[i].error == 0;
@@ -276,11 +271,23 @@ static void run(uv_work_t *request)
 	}
 }
 
+static void after_run(uv_work_t *request, int status)
+{
+	struct puller_work *work = request->data;
+	struct image_puller *puller = work->puller;
+
+	(void)status; /* nothing is ever cancelled */
+	work->after(work);
+	work_free(work);
+	puller_unreference(puller);
+}
+
 void puller_work_start(
-	struct image_puller *puller, struct puller_work *work, uv_after_work_cb after)
+	struct image_puller *puller, struct puller_work *work, puller_after_cb *after)
 {
 	work->work.data = work;
+	work->after = after;
 	puller->references++;
-	if (uv_queue_work(puller->config.loop, &work->work, run, after) != 0)
+	if (uv_queue_work(puller->config.loop, &work->work, run, after_run) != 0)
 		abort(); /* only for arguments that make no sense */
 }

@@ -10,6 +10,7 @@
 #include "node/key_proxy/gate_hello.h"
 #include "node/key_proxy/gate_seats.h"
 #include "proto/base/clock.h"
+#include "proto/base/mem.h"
 #include "proto/base/net.h"
 #include "proto/base/text.h"
 
@@ -334,8 +335,6 @@ static void welcome(struct gate *gate, unsigned door, int fd)
 
 static void on_listener(struct gate *gate, const struct end *listener)
 {
-	const struct timespec pause = {.tv_nsec = 10000000};
-
 	for (unsigned i = 0; i < 64; i++) {
 		int fd = accept4(listener->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 		if (fd >= 0) {
@@ -344,7 +343,7 @@ static void on_listener(struct gate *gate, const struct end *listener)
 		}
 		/* No descriptors: it would be told at once again. */
 		if ((errno == EMFILE || errno == ENFILE || errno == ENOMEM) && !make_room(gate))
-			nanosleep(&pause, NULL);
+			clock_sleep_ms(10);
 		return;
 	}
 }
@@ -422,11 +421,9 @@ static void *run(void *ctx)
 
 struct gate *gate_new(void)
 {
-	struct gate *gate = calloc(1, sizeof *gate);
+	struct gate *gate = mem_calloc(1, sizeof *gate);
 	struct epoll_event event = {.events = EPOLLIN};
 
-	if (gate == NULL)
-		return NULL;
 	pthread_mutex_init(&gate->lock, NULL);
 	TAILQ_INIT(&gate->fresh);
 	TAILQ_INIT(&gate->settled);
@@ -507,11 +504,9 @@ int gate_start(struct gate *gate)
 
 void gate_close(struct gate *gate)
 {
-	const uint64_t one = 1;
-
 	if (gate == NULL)
 		return;
-	if (gate->running && write(gate->stop, &one, sizeof one) == sizeof one)
+	if (gate->running && eventfd_write(gate->stop, 1) == 0)
 		pthread_join(gate->thread, NULL);
 	while (!TAILQ_EMPTY(&gate->fresh))
 		drop(gate, TAILQ_FIRST(&gate->fresh));

@@ -4,11 +4,14 @@
 #include "node/machines/machines_end.h"
 #include "node/machines/machines_inventory.h"
 #include "node/machines/machines_who.h"
+#include "proto/base/mem.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip4.h"
 #include "store/model/record.h"
 
 #include <assert.h>
 #include <errno.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -58,7 +61,7 @@ struct machines {
 	Pxe__Machine message[MACHINES_BATCH];
 	Pxe__Machine *messages[MACHINES_BATCH];
 	uint8_t ip[MACHINES_BATCH][4];
-	uv_mutex_t lock; /* incoming, claims */
+	pthread_mutex_t lock; /* incoming, claims */
 	STAILQ_HEAD(, task) incoming;
 	size_t claims;           /* under way */
 	LIST_HEAD(, task) tasks; /* the loop's */
@@ -76,13 +79,11 @@ struct machines {
 
 static struct task *new_task(struct machines *machines, enum task_kind kind)
 {
-	struct task *task = calloc(1, sizeof *task);
+	struct task *task = mem_calloc(1, sizeof *task);
 
-	if (task != NULL) {
-		task->machines = machines;
-		task->kind = kind;
-		pxe__once__init(&task->before);
-	}
+	task->machines = machines;
+	task->kind = kind;
+	pxe__once__init(&task->before);
 	return task;
 }
 
@@ -96,9 +97,9 @@ static void end_claim(struct task *task)
 	struct machines *machines = task->machines;
 
 	LIST_REMOVE(task, link);
-	uv_mutex_lock(&machines->lock);
+	pthread_mutex_lock(&machines->lock);
 	machines->claims--;
-	uv_mutex_unlock(&machines->lock);
+	pthread_mutex_unlock(&machines->lock);
 	task->done(task->ctx);
 	free(task);
 }
@@ -144,18 +145,16 @@ static void tell(struct task *task)
 static bool is_durable(const struct machines *machines, const char *host)
 {
 	const Pxe__Once *once = model_once(model_of(machines), host);
-	uint8_t key[RECORD_KEY_MAX], *value = NULL, *wanted;
-	size_t key_bytes = record_key(RECORD_ONCE, host, strlen(host), key), value_bytes = 0, size;
+	uint8_t key[RECORD_KEY_MAX], *value = NULL;
+	size_t key_bytes = record_key(RECORD_ONCE, host, strlen(host), key), value_bytes = 0;
 	int rc = kv_state_get(machines->config.kv, key, key_bytes, &value, &value_bytes);
 	bool same;
 
 	if (once == NULL || rc != 0)
 		return once == NULL && rc == -ENOENT;
-	size = pxe__once__get_packed_size(once);
-	wanted = size == value_bytes ? malloc(size) : NULL;
-	same = wanted != NULL && pxe__once__pack(once, wanted) == size &&
-	       memcmp(wanted, value, size) == 0;
-	free(wanted);
+	ProtobufCBinaryData wanted = msg_pack(&once->base);
+	same = wanted.len == value_bytes && memcmp(wanted.data, value, value_bytes) == 0;
+	free(wanted.data);
 	free(value);
 	return same;
 }
@@ -267,9 +266,9 @@ static void on_wake(uv_async_t *handle)
 	struct machines *machines = handle->data;
 	STAILQ_HEAD(, task) claims = STAILQ_HEAD_INITIALIZER(claims);
 
-	uv_mutex_lock(&machines->lock);
+	pthread_mutex_lock(&machines->lock);
 	STAILQ_CONCAT(&claims, &machines->incoming);
-	uv_mutex_unlock(&machines->lock);
+	pthread_mutex_unlock(&machines->lock);
 	while (!STAILQ_EMPTY(&claims)) {
 		struct task *task = STAILQ_FIRST(&claims);
 
@@ -285,10 +284,9 @@ void machines_claim(
 	struct task *task = NULL;
 
 	assert(machines != NULL && claim != NULL && done != NULL);
-	uv_mutex_lock(&machines->lock);
-	if (machines->claims < MACHINES_CLAIMS_MAX)
+	pthread_mutex_lock(&machines->lock);
+	if (machines->claims < MACHINES_CLAIMS_MAX) {
 		task = new_task(machines, TASK_CLAIM);
-	if (task != NULL) {
 		task->claim = *claim;
 		snprintf(task->host, sizeof task->host, "%s", claim->host);
 		task->done = done;
@@ -296,7 +294,7 @@ void machines_claim(
 		machines->claims++;
 		STAILQ_INSERT_TAIL(&machines->incoming, task, queue);
 	}
-	uv_mutex_unlock(&machines->lock);
+	pthread_mutex_unlock(&machines->lock);
 	if (task == NULL)
 		done(done_ctx);
 	else
@@ -305,7 +303,12 @@ void machines_claim(
 
 /* ---- ends */
 
-static void propose_end(struct task *task);
+static void drop_end(struct task *task)
+{
+	LIST_REMOVE(task, link);
+	task->machines->ends--;
+	free(task);
+}
 
 /* Returns true, and updates the task, if the host was renamed while its report waited. */
 static bool follow_rename(struct task *task)
@@ -324,19 +327,14 @@ static bool follow_rename(struct task *task)
 static void on_ended(void *ctx, enum replica_outcome outcome, const struct model_result *result)
 {
 	struct task *task = ctx;
-	struct machines *machines = task->machines;
 
-	if (machines == NULL) {
+	if (task->machines == NULL) {
 		free(task);
-		return;
-	}
-	if (outcome == REPLICA_APPLIED &&
-		(result->verdict == PXE__VERDICT__VERDICT_OK || !follow_rename(task))) {
+	} else if (outcome == REPLICA_APPLIED &&
+		   (result->verdict == PXE__VERDICT__VERDICT_OK || !follow_rename(task))) {
 		if (result->verdict == PXE__VERDICT__VERDICT_OK)
 			tell(task);
-		LIST_REMOVE(task, link);
-		machines->ends--;
-		free(task);
+		drop_end(task);
 	} else {
 		task->state = TASK_QUEUED; /* what was done meanwhile is told by the verdict */
 	}
@@ -383,8 +381,6 @@ static void queue_end(
 	if (kind == PXE__BOOT_END_KIND__BOOT_END_SILENT && is_ending(machines, once->host, kind))
 		return;
 	task = new_task(machines, TASK_END);
-	if (task == NULL)
-		return;
 	snprintf(task->host, sizeof task->host, "%s", once->host);
 	snprintf(task->text, sizeof task->text, "%s", text);
 	if (host != NULL && host->n_mac > 0 && host->mac[0].len <= sizeof task->mac) {
@@ -435,9 +431,7 @@ static void retry_ends(struct machines *machines)
 		}
 		if (task->end != PXE__BOOT_END_KIND__BOOT_END_PROGRESS)
 			log_warn("cannot record the boot result of %s: no quorum", task->host);
-		LIST_REMOVE(task, link);
-		machines->ends--;
-		free(task);
+		drop_end(task);
 	}
 }
 
@@ -501,8 +495,9 @@ static void propose_seen(struct machines *machines)
 
 	replica_get_view(machines->config.replica, &view);
 	if (machines->inventory.count == 0 || machines->seen_proposed || !view.has_quorum ||
-		view.refusing || (task = new_task(machines, TASK_SEEN)) == NULL)
+		view.refusing)
 		return;
+	task = new_task(machines, TASK_SEEN);
 	snprintf(node, sizeof node, "%s", self != NULL ? self->name : "");
 	seen.n_machines =
 		machines_inventory_take(&machines->inventory, machines->batch, MACHINES_BATCH);
@@ -628,22 +623,16 @@ int machines_open(const struct machines_config *config, struct machines **ret_ma
 
 	assert(config != NULL && config->loop != NULL && config->replica != NULL &&
 		config->kv != NULL && config->events != NULL && ret_machines != NULL);
-	machines = calloc(1, sizeof *machines);
-	if (machines == NULL)
-		return -ENOMEM;
+	machines = mem_calloc(1, sizeof *machines);
 	machines->config = *config;
 	STAILQ_INIT(&machines->incoming);
 	machines->no_quorum_ms = uv_now(config->loop);
-	rc = uv_mutex_init(&machines->lock);
-	if (rc == 0) {
-		rc = uv_async_init(config->loop, &machines->wake, on_wake);
-		if (rc != 0)
-			uv_mutex_destroy(&machines->lock);
-	}
+	rc = uv_async_init(config->loop, &machines->wake, on_wake);
 	if (rc != 0) {
 		free(machines);
 		return rc;
 	}
+	pthread_mutex_init(&machines->lock, NULL);
 	machines->wake.data = machines->pace.data = machines->settle.data = machines;
 	uv_timer_init(config->loop, &machines->pace);
 	uv_timer_init(config->loop, &machines->settle);
@@ -658,7 +647,7 @@ static void on_closed(uv_handle_t *handle)
 	struct machines *machines = handle->data;
 
 	if (--machines->open_handles == 0) {
-		uv_mutex_destroy(&machines->lock);
+		pthread_mutex_destroy(&machines->lock);
 		free(machines);
 	}
 }

@@ -182,7 +182,7 @@ static void on_boot_check(struct ipmi *ipmi, const char *text)
 	} else if ((flags & DEVICE_MASK) != DEVICE_PXE ||
 		   (flags > UINT8_MAX && (flags & FLAG_VALID) == 0)) {
 		power_outcome_fail(&ipmi->outcome,
-			"next boot from the network: accepted, but its boot flags read back as %s",
+			"next boot from the network: accepted, but the boot flags read back as %s",
 			digits);
 		ipmi->step = IPMI_OVER;
 		return;

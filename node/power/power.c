@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 
 #define ASK_MS     20000               /* for one answer */
 #define LOGOUT_MS  5000                /* also when all time is over */
@@ -18,7 +19,7 @@
 #define ANSWER_MAX ((size_t)512 << 10) /* systems with OEM sections exceed the default */
 
 struct job {
-	struct job *next, **link;
+	LIST_ENTRY(job) link;
 	struct power *power;
 	struct power_wish wish;
 	struct bmc bmc;
@@ -39,7 +40,7 @@ struct job {
 struct power {
 	uv_loop_t *loop;
 	struct outward *outward; /* from the first Redfish on */
-	struct job *jobs;
+	LIST_HEAD(, job) jobs;
 	size_t count;
 };
 
@@ -61,9 +62,7 @@ static void on_job_closed(uv_handle_t *handle)
 
 static void finish(struct job *job, const struct power_outcome *outcome)
 {
-	*job->link = job->next;
-	if (job->next != NULL)
-		job->next->link = job->link;
+	LIST_REMOVE(job, link);
 	job->power->count--;
 	uv_close((uv_handle_t *)&job->delay, on_job_closed);
 	job->on_done(job->ctx, outcome, &job->wish.login);
@@ -225,8 +224,6 @@ static void run_ipmitool(uv_timer_t *timer)
 	job->program =
 		program_run(job->power->loop, args, environment, time_left(job), on_ipmitool, job);
 	sodium_memzero(password, sizeof password);
-	if (job->program == NULL)
-		abort();
 }
 
 static void begin_ipmi(struct job *job)
@@ -238,12 +235,6 @@ static void begin_ipmi(struct job *job)
 
 /* ---- all of them */
 
-static int open_outward(struct power *power)
-{
-	return power->outward != NULL ? 0
-				      : outward_open(power->loop, POWER_JOBS_MAX, &power->outward);
-}
-
 int power_start(
 	struct power *power, const struct power_wish *wish, power_done_cb *on_done, void *ctx)
 {
@@ -253,22 +244,18 @@ int power_start(
 
 	if (rc == 0 && power->count == POWER_JOBS_MAX)
 		rc = -EBUSY;
-	if (rc == 0 && bmc.kind == BMC_REDFISH)
-		rc = open_outward(power);
+	if (rc == 0 && bmc.kind == BMC_REDFISH && power->outward == NULL)
+		rc = outward_open(power->loop, POWER_JOBS_MAX, &power->outward);
 	if (rc != 0)
 		return rc;
 	job = mem_calloc(1, sizeof *job);
-	*job = (struct job){.next = power->jobs,
-		.link = &power->jobs,
-		.power = power,
+	*job = (struct job){.power = power,
 		.wish = *wish,
 		.bmc = bmc,
 		.end_ms = uv_now(power->loop) + POWER_TIME_MS,
 		.on_done = on_done,
 		.ctx = ctx};
-	if (job->next != NULL)
-		job->next->link = &job->next;
-	power->jobs = job;
+	LIST_INSERT_HEAD(&power->jobs, job, link);
 	power->count++;
 	uv_timer_init(power->loop, &job->delay);
 	job->delay.data = job;
@@ -285,8 +272,8 @@ void power_close(struct power *power)
 {
 	if (power == NULL)
 		return;
-	while (power->jobs != NULL) {
-		struct job *job = power->jobs;
+	while (!LIST_EMPTY(&power->jobs)) {
+		struct job *job = LIST_FIRST(&power->jobs);
 		if (job->program != NULL)
 			program_stop(job->program);
 		if (job->request != 0)

@@ -1,5 +1,7 @@
 #include "node/power/program.h"
 
+#include "proto/base/mem.h"
+
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -123,11 +125,9 @@ static int spawn(struct program *program, uv_loop_t *loop, const char *const *ar
 struct program *program_run(uv_loop_t *loop, const char *const *args,
 	const char *const *environment, unsigned time_ms, program_done_cb *on_done, void *ctx)
 {
-	struct program *program = calloc(1, sizeof *program);
+	struct program *program = mem_calloc(1, sizeof *program);
 	int rc;
 
-	if (program == NULL)
-		return NULL;
 	program->on_done = on_done;
 	program->ctx = ctx;
 	program->process.data = program->timer.data = program;

@@ -17,7 +17,7 @@ struct program;
 typedef void program_done_cb(void *ctx, int exit_code, const char *text);
 
 /* args and environment end with NULL and are copied. It is ended after time_ms. Ends with one callback,
- * never from here. NULL: no memory, and no callback. */
+ * never from here. */
 struct program *program_run(uv_loop_t *loop, const char *const *args,
 	const char *const *environment, unsigned time_ms, program_done_cb *on_done, void *ctx);
 /* No callback comes any more; it is ended. */

@@ -3,6 +3,7 @@
 #include "node/log/log.h"
 #include "node/machines/machines_who.h"
 #include "node/syslog/syslog_line.h"
+#include "proto/base/mem.h"
 #include "proto/base/net.h"
 #include "proto/host/port_holder.h"
 
@@ -145,17 +146,6 @@ static void shut_port(struct syslog_server *server)
 	}
 }
 
-static int bind_port(uint16_t port, int *ret_fd)
-{
-	int fd = net_bind_udp(INADDR_ANY, &port, 0), room = 1 << 20;
-
-	if (fd < 0)
-		return fd;
-	(void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &room, sizeof room);
-	*ret_fd = fd;
-	return 0;
-}
-
 static void complain(struct syslog_server *server, int rc)
 {
 	char holder[128] = "";
@@ -163,29 +153,27 @@ static void complain(struct syslog_server *server, int rc)
 	if (rc == -EADDRINUSE)
 		(void)port_holder(IPPROTO_UDP, server->config.port, holder, sizeof holder);
 	log_warn("cannot receive syslog messages on UDP port %u: %s%s%s; stop that program, or "
-		 "turn syslog off: pxectl cluster set syslog=no",
+		 "disable syslog: pxectl cluster set syslog=no",
 		server->config.port, strerror(-rc), holder[0] != '\0' ? ", in use by " : "",
 		holder);
 }
 
 static void open_port(struct syslog_server *server)
 {
-	int rc = bind_port(server->config.port, &server->fd);
+	int fd = net_bind_udp(INADDR_ANY, &server->config.port, 0), receive_bytes = 1 << 20;
+	int rc = fd < 0 ? fd : uv_poll_init(server->config.loop, &server->poll, fd);
 
-	if (rc == 0) {
-		rc = uv_poll_init(server->config.loop, &server->poll, server->fd);
-		if (rc != 0) {
-			close(server->fd);
-			server->fd = -1;
-		}
-	}
 	if (rc != 0) {
+		if (fd >= 0)
+			close(fd);
 		if (!server->told)
 			complain(server, rc);
 		server->told = true;
 		server->wait = AGAIN_TICKS;
 		return;
 	}
+	(void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &receive_bytes, sizeof receive_bytes);
+	server->fd = fd;
 	server->told = false;
 	server->poll.data = server;
 	server->poll_open = true;
@@ -228,12 +216,10 @@ static void on_tick(uv_timer_t *timer)
 
 int syslog_server_open(const struct syslog_server_config *config, struct syslog_server **ret_server)
 {
-	struct syslog_server *server = calloc(1, sizeof *server);
+	struct syslog_server *server = mem_calloc(1, sizeof *server);
 
 	assert(config != NULL && config->loop != NULL && config->replica != NULL &&
 		config->events != NULL && config->timelines != NULL && ret_server != NULL);
-	if (server == NULL)
-		return -ENOMEM;
 	server->config = *config;
 	server->config.port = config->port != 0 ? config->port : SYSLOG_PORT;
 	server->fd = -1;

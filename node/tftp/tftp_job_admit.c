@@ -123,16 +123,11 @@ int tftp_job_adopt(struct tftp_job_table *table, const struct tftp_handover *han
 
 /* ---- requests that meet running transfers */
 
-static bool is_unanswered(const struct tftp_job *job)
-{
-	return !tftp_job_has_progress(job) &&
-	       uv_now(job->table->loop) - job->started_ms >= TFTP_JOB_UNANSWERED_MS;
-}
-
 /* End the transfer in favour of a new one. false: it is not there, or may yet be answered. */
 static bool make_way(struct tftp_job *job)
 {
-	if (job == NULL || !is_unanswered(job))
+	if (job == NULL || tftp_job_has_progress(job) ||
+		uv_now(job->table->loop) - job->started_ms < TFTP_JOB_UNANSWERED_MS)
 		return false;
 	tftp_count_add(job->table->counts, TFTP_COUNT_LIMITED, 1);
 	tftp_job_close(job);

@@ -88,9 +88,8 @@ bool tftp_peers_is_held(struct tftp_peers *peers, uint32_t ip)
 
 /* ---- messages */
 
-/* A message of one transfer and a message of another, one behind the other, are a message of both.
- * false: no memory; the message goes on without it. */
-static bool batch_add(
+/* A message of one transfer and a message of another, one behind the other, are a message of both. */
+static void batch_add(
 	struct tftp_peers_batch *batch, const struct tftp_handover *handover, uint64_t age_ms)
 {
 	struct tftp_handover_message message;
@@ -100,17 +99,9 @@ static bool batch_add(
 	transfers.n_transfer = 1;
 	transfers.transfer = &transfer;
 	size_t more = pxe__transfers__get_packed_size(&transfers);
-	if (batch->size + more > batch->capacity) {
-		size_t capacity = 2 * (batch->size + more);
-		uint8_t *bytes = realloc(batch->bytes, capacity);
-		if (bytes == NULL)
-			return false;
-		batch->bytes = bytes;
-		batch->capacity = capacity;
-	}
+	batch->bytes = array_reserve(batch->bytes, batch->size + more, 1);
 	batch->size += pxe__transfers__pack(&transfers, batch->bytes + batch->size);
 	batch->count++;
-	return true;
 }
 
 static bool batch_is_full(const struct tftp_peers_batch *batch)
@@ -162,7 +153,7 @@ uint64_t tftp_peers_tell(
 	if (batch_is_full(&peers->batch))
 		tftp_peers_flush_now(peers, now_ms);
 	if (is_in_rate(peers, handover, now_ms))
-		(void)batch_add(&peers->batch, handover, 0);
+		batch_add(&peers->batch, handover, 0);
 	return peers->number;
 }
 
@@ -199,7 +190,7 @@ void tftp_peers_tell_all(struct tftp_peers *peers, uint64_t now_ms, void *ctx, t
 	uint64_t age_ms;
 	pthread_mutex_lock(&peers->lock);
 	while ((handover = tftp_handovers_next(peers->table, &iterator, now_ms, &age_ms)) != NULL) {
-		(void)batch_add(&batch, handover, age_ms);
+		batch_add(&batch, handover, age_ms);
 		if (batch_is_full(&batch)) {
 			tell(ctx, 0, batch.bytes, batch.size);
 			batch.count = 0;

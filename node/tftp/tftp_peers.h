@@ -36,7 +36,7 @@ struct tftp_peers_change {
 /* A message that is being packed. */
 struct tftp_peers_batch {
 	uint8_t *bytes;
-	size_t size, capacity;
+	size_t size;
 	unsigned count;
 };
 

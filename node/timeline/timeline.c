@@ -1,6 +1,7 @@
 #include "node/timeline/timeline.h"
 
 #include "proto/base/hash.h"
+#include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/msg/event_text.h"
 #include "proto/msg/msg_ip4.h"
@@ -41,7 +42,7 @@ struct timeline {
 
 struct timeline *timeline_new(void)
 {
-	return calloc(1, sizeof(struct timeline));
+	return mem_calloc(1, sizeof(struct timeline));
 }
 
 void timeline_free(struct timeline *timeline)
@@ -622,13 +623,14 @@ static void stall(struct timeline *timeline, struct timeline_boot *boot,
 					    : expected_after(boot));
 	}
 	tell(timeline, boot, TIMELINE_FAILED);
-	told(ctx, boot, last != NULL ? timeline_node_name(timeline, last->node) : "");
+	if (told != NULL)
+		told(ctx, boot, last != NULL ? timeline_node_name(timeline, last->node) : "");
 }
 
 void timeline_tick(struct timeline *timeline, uint64_t now_ms,
 	void (*told)(void *ctx, const struct timeline_boot *boot, const char *node), void *ctx)
 {
-	assert(timeline != NULL && told != NULL);
+	assert(timeline != NULL);
 	for (size_t i = 0; i < timeline->count; i++) {
 		struct timeline_boot *boot =
 			&timeline->boot[(timeline->oldest + i) % TIMELINE_BOOTS];

@@ -80,7 +80,6 @@ struct timeline_boot {
 enum timeline_news { TIMELINE_BEGUN, TIMELINE_FINISHED, TIMELINE_FAILED };
 typedef void timeline_news_cb(void *ctx, const struct timeline_boot *boot, enum timeline_news news);
 
-/* NULL: no memory. */
 struct timeline *timeline_new(void);
 void timeline_free(struct timeline *timeline);
 /* From now on `news` is called from within timeline_step() and timeline_tick(); it must not call the
@@ -101,7 +100,7 @@ const struct timeline_boot *timeline_step(
 	struct timeline *timeline, const Pxe__Event *event, enum timeline_ahead ahead);
 
 /* Once in a while: boots that have stalled since. `told` gets each one once, with the name of the
- * node that served its last step. */
+ * node that served its last step; it may be NULL. */
 void timeline_tick(struct timeline *timeline, uint64_t now_ms,
 	void (*told)(void *ctx, const struct timeline_boot *boot, const char *node), void *ctx);
 

@@ -79,7 +79,7 @@ size_t timeline_bytes_each(const uint8_t *data, size_t bytes,
 		event = pxe__event__unpack(NULL, size, data + at + head);
 		if (event == NULL)
 			break;
-		more = visit(ctx, event);
+		more = visit == NULL || visit(ctx, event);
 		pxe__event__free_unpacked(event, NULL);
 		at += head + size;
 	}
@@ -93,36 +93,16 @@ static void path_of(const struct timeline_history *history, unsigned number, cha
 	snprintf(path, PATH_BYTES, "%s/events.%08u", history->directory, number);
 }
 
-/* Whole file; *ret_data is the caller's. */
-static int read_segment(const struct timeline_history *history, unsigned number, uint8_t **ret_data,
-	size_t *ret_bytes)
-{
-	char path[PATH_BYTES];
-	char *data = NULL;
-
-	path_of(history, number, path);
-	int result = file_read(path, SIZE_MAX, &data, ret_bytes);
-	*ret_data = (uint8_t *)data;
-	return result;
-}
-
-static bool nothing(void *ctx, const Pxe__Event *event)
-{
-	(void)ctx;
-	(void)event;
-	return true;
-}
-
 /* Opens the last segment to append, without what was torn off. */
 static int open_last(struct timeline_history *history)
 {
 	char path[PATH_BYTES];
-	uint8_t *data = NULL;
+	char *data = NULL;
 	size_t bytes = 0, whole = 0;
 
 	path_of(history, history->last, path);
-	if (read_segment(history, history->last, &data, &bytes) == 0)
-		whole = timeline_bytes_each(data, bytes, nothing, NULL);
+	if (file_read(path, SIZE_MAX, &data, &bytes) == 0)
+		whole = timeline_bytes_each((const uint8_t *)data, bytes, NULL, NULL);
 	free(data);
 	history->fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
 	if (history->fd < 0 || (whole < bytes && ftruncate(history->fd, (off_t)whole) != 0))
@@ -189,11 +169,13 @@ int timeline_history_each(struct timeline_history *history,
 	int result = 0;
 
 	for (unsigned number = history->first; number <= history->last; number++) {
-		uint8_t *data = NULL;
+		char path[PATH_BYTES], *data = NULL;
 		size_t bytes = 0;
-		int rc = read_segment(history, number, &data, &bytes);
+
+		path_of(history, number, path);
+		int rc = file_read(path, SIZE_MAX, &data, &bytes);
 		if (rc == 0)
-			(void)timeline_bytes_each(data, bytes, visit, ctx);
+			(void)timeline_bytes_each((const uint8_t *)data, bytes, visit, ctx);
 		else if (rc != -ENOENT)
 			result = rc;
 		free(data);

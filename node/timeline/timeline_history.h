@@ -29,7 +29,7 @@ struct timeline_bytes {
  * but for the heap. */
 bool timeline_bytes_add(struct timeline_bytes *bytes, const Pxe__Event *event);
 void timeline_bytes_fini(struct timeline_bytes *bytes);
-/* Visit the events in order; false stops. Returns how many bytes were whole events. */
+/* Visit the events in order; false stops; NULL only counts. Returns the bytes of whole events. */
 size_t timeline_bytes_each(const uint8_t *data, size_t bytes,
 	bool (*visit)(void *ctx, const Pxe__Event *event), void *ctx);
 

@@ -4,7 +4,9 @@
 #include "node/log/log.h"
 #include "node/machines/machines_who.h"
 #include "node/timeline/timeline_history.h"
+#include "proto/base/mem.h"
 #include "proto/msg/event_text.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/rule/nbp.h"
 #include "proto/rule/rule.h"
@@ -224,15 +226,10 @@ static bool on_found(void *ctx, const Pxe__Event *event)
 {
 	struct search *search = ctx;
 	Pxe__Event *copy;
-	uint8_t packed[HISTORY_EVENT_MAX];
-	size_t size = pxe__event__get_packed_size(event);
 
-	if (!timeline_filter_takes(&search->filter, event) || size > sizeof packed)
+	if (!timeline_filter_takes(&search->filter, event))
 		return true;
-	pxe__event__pack(event, packed);
-	copy = pxe__event__unpack(NULL, size, packed);
-	if (copy == NULL)
-		return false;
+	copy = msg_copy(&event->base);
 	if (search->count < search->limit) {
 		search->found[search->count++] = copy;
 	} else {
@@ -262,10 +259,10 @@ static void end_search(struct timeline_service *service, struct search *search)
 
 	/* What came while the worker searched. */
 	(void)timeline_bytes_each(service->unsaved.data, service->unsaved.bytes, on_found, search);
-	row = calloc(search->count + 1, sizeof *row);
-	for (size_t i = 0; row != NULL && i < search->count; i++)
+	row = mem_calloc(search->count, sizeof *row);
+	for (size_t i = 0; i < search->count; i++)
 		row[i] = search->found[(search->at + i) % search->count];
-	search->done(search->ctx, row, row != NULL ? search->count : 0);
+	search->done(search->ctx, row, search->count);
 	free(row);
 	free_search(search);
 	service->search_count--;
@@ -341,14 +338,13 @@ static void kick(struct timeline_service *service)
 		begin_write(service);
 		return;
 	}
-	service->running = STAILQ_FIRST(&service->searches);
+	struct search *search = STAILQ_FIRST(&service->searches);
 	STAILQ_REMOVE_HEAD(&service->searches, link);
 	if (service->history == NULL) {
-		struct search *search = service->running;
-		service->running = NULL;
 		end_search(service, search);
 		return;
 	}
+	service->running = search;
 	start_work(service);
 }
 
@@ -371,11 +367,8 @@ int timeline_service_log(struct timeline_service *service, const struct timeline
 	assert(filter != NULL && done != NULL && limit > 0 && limit <= TIMELINE_LOG_MAX);
 	if (service->search_count >= SEARCHES_MAX)
 		return -EBUSY;
-	search = calloc(1, sizeof *search);
-	if (search == NULL || (search->found = calloc(limit, sizeof *search->found)) == NULL) {
-		free(search);
-		return -ENOMEM;
-	}
+	search = mem_calloc(1, sizeof *search);
+	search->found = mem_calloc(limit, sizeof *search->found);
 	search->filter = *filter;
 	search->limit = limit;
 	search->done = done;
@@ -388,31 +381,21 @@ int timeline_service_log(struct timeline_service *service, const struct timeline
 
 /* ---- open and close */
 
-static void nobody(void *ctx, const struct timeline_boot *boot, const char *node)
-{
-	(void)ctx;
-	(void)boot;
-	(void)node;
-}
-
 int timeline_service_open(
 	const struct timeline_service_config *config, struct timeline_service **ret_service)
 {
-	struct timeline_service *service = calloc(1, sizeof *service);
+	struct timeline_service *service = mem_calloc(1, sizeof *service);
 	char text[512];
 
 	assert(config != NULL && config->loop != NULL && config->replica != NULL &&
 		config->events != NULL && config->node != NULL && config->directory != NULL);
-	if (service == NULL || (service->timeline = timeline_new()) == NULL) {
-		free(service);
-		return -ENOMEM;
-	}
+	service->timeline = timeline_new();
 	service->config = *config;
 	STAILQ_INIT(&service->searches);
 	snprintf(service->node, sizeof service->node, "%s", config->node);
 	if (timeline_history_open(config->directory, &service->history, text, sizeof text) == 0) {
 		(void)timeline_history_each(service->history, on_kept, service);
-		timeline_tick(service->timeline, replica_now_ms(config->replica), nobody, NULL);
+		timeline_tick(service->timeline, replica_now_ms(config->replica), NULL, NULL);
 	} else {
 		log_warn("%s; boots from before this start are not shown", text);
 	}

@@ -67,23 +67,11 @@ static int seal(struct vault *vault, const struct cluster_key *key, Pxe__Secret 
 	return 0;
 }
 
-static void *allocate(size_t bytes)
-{
-	void *memory = mem_calloc(1, bytes);
-
-	return memory;
-}
-
-static ProtobufCBinaryData copy_of(const uint8_t key[32])
-{
-	return (ProtobufCBinaryData){32, memcpy(allocate(32), key, 32)};
-}
-
 int cluster_key_change(struct vault *vault, const struct cluster_key *current,
 	uint64_t old_until_ms, bool removal, Pxe__Command **ret_command)
 {
-	Pxe__Command *command = allocate(sizeof *command);
-	Pxe__ApiKeyChange *change = allocate(sizeof *change);
+	Pxe__Command *command = mem_calloc(1, sizeof *command);
+	Pxe__ApiKeyChange *change = mem_calloc(1, sizeof *change);
 	struct cluster_key next;
 	int result;
 
@@ -92,11 +80,11 @@ int cluster_key_change(struct vault *vault, const struct cluster_key *current,
 	command->op_case = PXE__COMMAND__OP_API_KEY_CHANGE;
 	command->api_key_change = change;
 	crypto_box_keypair(next.public_key, next.secret_key);
-	change->from_public_key = copy_of(current->public_key);
-	change->public_key = copy_of(next.public_key);
+	change->from_public_key = (ProtobufCBinaryData){32, mem_dup(current->public_key, 32)};
+	change->public_key = (ProtobufCBinaryData){32, mem_dup(next.public_key, 32)};
 	change->old_until_ms = old_until_ms;
 	change->removal = removal;
-	change->secrets = allocate(2 * sizeof *change->secrets);
+	change->secrets = mem_calloc(1, 2 * sizeof *change->secrets);
 	result = seal(vault, &next, &change->secrets[0]);
 	change->n_secrets += result == 0;
 	if (result == 0)
@@ -114,11 +102,11 @@ int cluster_key_change(struct vault *vault, const struct cluster_key *current,
 
 static Pxe__Command *end_command(void)
 {
-	Pxe__Command *command = allocate(sizeof *command);
+	Pxe__Command *command = mem_calloc(1, sizeof *command);
 
 	pxe__command__init(command);
 	command->op_case = PXE__COMMAND__OP_API_KEY_END;
-	command->api_key_end = allocate(sizeof *command->api_key_end);
+	command->api_key_end = mem_calloc(1, sizeof *command->api_key_end);
 	pxe__api_key_end__init(command->api_key_end);
 	return command;
 }

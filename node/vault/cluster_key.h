@@ -6,7 +6,6 @@
 
 #include "node/vault/vault.h"
 
-#define CLUSTER_KEY_KEEP_MS     (UINT64_C(7) * 86400 * 1000) /* so long the old one is good */
 #define CLUSTER_KEY_KEEP_MAX_MS (UINT64_C(90) * 86400 * 1000)
 #define CLUSTER_KEY_REMOVAL_MS                                                                     \
 	(UINT64_C(86400) * 1000) /* ... when a node was removed that knows it */

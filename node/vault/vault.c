@@ -20,16 +20,9 @@ struct vault {
 	uint64_t serial;
 };
 
-static void *allocate(size_t bytes)
-{
-	void *memory = mem_calloc(1, bytes);
-
-	return memory;
-}
-
 struct vault *vault_new(const struct vault_config *config)
 {
-	struct vault *vault = allocate(sizeof *vault);
+	struct vault *vault = mem_calloc(1, sizeof *vault);
 
 	assert(config->model != NULL);
 	vault->config = *config;
@@ -70,7 +63,7 @@ static const struct vault_keys *look(struct vault *vault)
 
 static Pxe__Command *new_command(Pxe__Command__OpCase op)
 {
-	Pxe__Command *command = allocate(sizeof *command);
+	Pxe__Command *command = mem_calloc(1, sizeof *command);
 
 	pxe__command__init(command);
 	command->op_case = op;
@@ -81,14 +74,13 @@ static Pxe__Command *put_command(
 	const struct vault_keys *keys, const char *name, const void *data, size_t bytes)
 {
 	Pxe__Command *command = new_command(PXE__COMMAND__OP_SECRET_PUT);
-	Pxe__Secret *secret = allocate(sizeof *secret);
+	Pxe__Secret *secret = mem_calloc(1, sizeof *secret);
 
-	command->secret_put = allocate(sizeof *command->secret_put);
+	command->secret_put = mem_calloc(1, sizeof *command->secret_put);
 	pxe__secret_put__init(command->secret_put);
 	pxe__secret__init(secret);
 	command->secret_put->secret = secret;
-	secret->name = allocate(strlen(name) + 1);
-	memcpy(secret->name, name, strlen(name));
+	secret->name = mem_strdup(name);
 	secret->generation = keys->list[0].generation;
 	secret->box = vault_keys_seal(keys, name, data, bytes);
 	return command;
@@ -230,7 +222,7 @@ static Pxe__Command *renew(const struct model *model, const struct vault_keys *k
 {
 	Pxe__Command *command = new_command(PXE__COMMAND__OP_VAULT_KEY);
 
-	command->vault_key = allocate(sizeof *command->vault_key);
+	command->vault_key = mem_calloc(1, sizeof *command->vault_key);
 	pxe__vault_key__init(command->vault_key);
 	command->vault_key->vault = vault_keys_renew(model, keys);
 	return command;
@@ -240,7 +232,7 @@ static Pxe__Command *share(const struct vault_keys *keys, const Pxe__Member *mem
 {
 	Pxe__Command *command = new_command(PXE__COMMAND__OP_VAULT_SHARE);
 
-	command->vault_share = allocate(sizeof *command->vault_share);
+	command->vault_share = mem_calloc(1, sizeof *command->vault_share);
 	pxe__vault_share__init(command->vault_share);
 	command->vault_share->generation = keys->list[0].generation;
 	command->vault_share->copy = vault_keys_copy(keys, member);

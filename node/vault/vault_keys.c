@@ -13,13 +13,6 @@
 
 _Static_assert(NONCE_BYTES + TAG_BYTES == MODEL_SECRET_SEAL_BYTES, "what sealing adds");
 
-static void *allocate(size_t bytes)
-{
-	void *memory = mem_calloc(1, bytes + 1);
-
-	return memory;
-}
-
 void vault_keys_fini(struct vault_keys *keys)
 {
 	if (keys->list != NULL)
@@ -44,7 +37,7 @@ ProtobufCBinaryData vault_keys_seal(
 	ProtobufCBinaryData box = {.len = NONCE_BYTES + bytes + TAG_BYTES};
 
 	assert(keys->count > 0);
-	box.data = allocate(box.len);
+	box.data = mem_calloc(1, box.len);
 	randombytes_buf(box.data, NONCE_BYTES);
 	crypto_aead_xchacha20poly1305_ietf_encrypt(box.data + NONCE_BYTES, NULL, data, bytes,
 		(const uint8_t *)name, strlen(name), NULL, box.data, keys->list[0].key);
@@ -66,7 +59,7 @@ static void read_older(struct vault_keys *keys, const ProtobufCBinaryData *older
 {
 	size_t bytes =
 		older->len > NONCE_BYTES + TAG_BYTES ? older->len - NONCE_BYTES - TAG_BYTES : 0;
-	uint8_t *clear = allocate(bytes);
+	uint8_t *clear = mem_calloc(1, bytes);
 
 	if (bytes > 0 && vault_keys_unseal(keys->list[0].key, OLDER_NAME, older, clear)) {
 		for (size_t at = 0; at + OLDER_BYTES <= bytes; at += OLDER_BYTES) {
@@ -91,7 +84,8 @@ bool vault_keys_open(const Pxe__Vault *vault, const uint8_t public_key[32],
 			memcmp(copy->public_key.data, public_key, 32) != 0 ||
 			copy->box.len != VAULT_KEY_BYTES + crypto_box_SEALBYTES)
 			continue;
-		keys.list = allocate((1 + vault->older.len / OLDER_BYTES) * sizeof keys.list[0]);
+		keys.list =
+			mem_calloc(1, (1 + vault->older.len / OLDER_BYTES) * sizeof keys.list[0]);
 		if (crypto_box_seal_open(keys.list[0].key, copy->box.data, copy->box.len,
 			    public_key, secret_key) != 0) {
 			vault_keys_fini(&keys);
@@ -132,7 +126,7 @@ static bool is_needed(const struct model *model, const struct vault_keys *keys, 
 static ProtobufCBinaryData write_older(
 	const struct model *model, const struct vault_keys *keys, const struct vault_keys *now)
 {
-	uint8_t *clear = allocate(keys->count * OLDER_BYTES);
+	uint8_t *clear = mem_calloc(1, keys->count * OLDER_BYTES);
 	ProtobufCBinaryData older = {.len = 0};
 	size_t bytes = 0;
 
@@ -153,14 +147,13 @@ static ProtobufCBinaryData write_older(
 
 Pxe__VaultCopy *vault_keys_copy(const struct vault_keys *keys, const Pxe__Member *member)
 {
-	Pxe__VaultCopy *copy = allocate(sizeof *copy);
+	Pxe__VaultCopy *copy = mem_calloc(1, sizeof *copy);
 
 	assert(keys->count > 0 && member->public_key.len == 32);
 	pxe__vault_copy__init(copy);
-	copy->public_key = (ProtobufCBinaryData){32, allocate(32)};
-	memcpy(copy->public_key.data, member->public_key.data, 32);
+	copy->public_key = (ProtobufCBinaryData){32, mem_dup(member->public_key.data, 32)};
 	copy->box.len = VAULT_KEY_BYTES + crypto_box_SEALBYTES;
-	copy->box.data = allocate(copy->box.len);
+	copy->box.data = mem_calloc(1, copy->box.len);
 	crypto_box_seal(copy->box.data, keys->list[0].key, VAULT_KEY_BYTES, copy->public_key.data);
 	return copy;
 }
@@ -172,12 +165,12 @@ Pxe__Vault *vault_keys_renew(const struct model *model, const struct vault_keys 
 	size_t count = model_members(model, members, MODEL_MEMBERS_MAX);
 	struct vault_key first = {.generation = (old == NULL ? 0 : old->generation) + 1};
 	const struct vault_keys now = {.list = &first, .count = 1};
-	Pxe__Vault *vault = allocate(sizeof *vault);
+	Pxe__Vault *vault = mem_calloc(1, sizeof *vault);
 
 	pxe__vault__init(vault);
 	vault->generation = first.generation;
 	randombytes_buf(first.key, sizeof first.key);
-	vault->copies = allocate(count * sizeof(void *));
+	vault->copies = mem_calloc(1, count * sizeof(void *));
 	for (size_t i = 0; i < count; i++)
 		if (!members[i]->removing)
 			vault->copies[vault->n_copies++] = vault_keys_copy(&now, members[i]);

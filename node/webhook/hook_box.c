@@ -1,6 +1,7 @@
 #include "node/webhook/hook_box.h"
 
 #include "node/webhook/hook_kind.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
@@ -10,9 +11,7 @@
 
 struct hook_box *hook_box_new(void)
 {
-	struct hook_box *box = mem_calloc(1, sizeof *box);
-
-	return box;
+	return mem_calloc(1, sizeof(struct hook_box));
 }
 
 static void free_event(struct hook_event *event)
@@ -122,8 +121,7 @@ static bool make_room(struct hook_box *box, uint64_t at_ms)
 			hook->sent = NULL;
 	}
 	free_event(event);
-	box->count--;
-	memmove(box->event + at, box->event + at + 1, (box->count - at) * sizeof *box->event);
+	ARRAY_REMOVE(box->event, box->count, at);
 	return true;
 }
 

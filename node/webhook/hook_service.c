@@ -459,11 +459,9 @@ void hook_service_get_stats(const struct hook_service *service, struct hook_stat
 
 int hook_service_open(const struct hook_service_config *config, struct hook_service **ret_service)
 {
-	struct hook_service *service = calloc(1, sizeof *service);
+	struct hook_service *service = mem_calloc(1, sizeof *service);
 	int rc;
 
-	if (service == NULL)
-		return -ENOMEM;
 	service->config = *config;
 	snprintf(service->node, sizeof service->node, "%s", config->node);
 	/* Each webhook has its own, and some more are for tests. */

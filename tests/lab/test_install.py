@@ -152,7 +152,7 @@ def test_boots_that_never_report_end_by_themselves(healthy, diskful):
     state = once(healthy, name)
     assert state["state"] == "ONCE_FAILED", state
     assert "without reporting a result" in state["text"], state
-    assert any("once" in line.lower() and "fail" in line.lower() for line in events(healthy, name)), events(healthy, name)[-5:]
+    assert any("one-time boot" in line and "fail" in line.lower() for line in events(healthy, name)), events(healthy, name)[-5:]
 
 
 def test_a_cancelled_boot_is_not_booted(healthy, diskful):
