@@ -145,8 +145,8 @@ static int make_profile(struct add_os *add)
 static int put_profile(struct add_os *add)
 {
 	bool is_new = add->job.replaced == NULL;
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__Put put = PXE__PUT__INIT;
+	Pxe__Command command = client_command(&put.base);
 	struct client_done done;
 	int result;
 
@@ -154,8 +154,6 @@ static int put_profile(struct add_os *add)
 	put.if_revision = is_new ? 0 : add->profiles->revision;
 	put.object_case = PXE__PUT__OBJECT_PROFILE;
 	put.profile = add->profile;
-	command.op_case = PXE__COMMAND__OP_PUT;
-	command.put = &put;
 	result = client_change(add->ctl, &command, &done);
 	if (result == CTL_CONFLICT && is_new)
 		ctl_note(add->ctl, "  To replace it and keep its variables, add --replace");

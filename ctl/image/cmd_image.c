@@ -101,7 +101,6 @@ static int list_all(struct ctl *ctl, const char *pattern, enum client_detail det
 static int cmd_image_list(struct ctl *ctl, const struct invocation *in)
 {
 	const Pxe__ObjectList *images = NULL, *versions = NULL, *members = NULL;
-	struct table *table;
 	int result = list_all(ctl, in->arg_count > 0 ? in->args[0] : "", CLIENT_FULL, &images,
 		&versions, &members);
 
@@ -111,7 +110,7 @@ static int cmd_image_list(struct ctl *ctl, const struct invocation *in)
 		for (size_t i = 0; i < images->n_images; i++)
 			fprintf(ctl->out, "%s\n", images->images[i]->name);
 	} else if (result == CTL_OK) {
-		table = table_new(image_columns, ARRAY_COUNT(image_columns));
+		struct table *table = table_new(image_columns, ARRAY_COUNT(image_columns));
 		for (size_t i = 0; i < images->n_images; i++)
 			image_row(table, images->images[i], versions, members);
 		result = show_table(ctl, table);

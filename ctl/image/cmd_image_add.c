@@ -29,7 +29,8 @@
 struct download {
 	const struct ctl *ctl;
 	const char *url, *sha256; /* sha256: NULL if none was given */
-	char *scheme, *url_path;
+	char *url_path;           /* decoded; on the heap */
+	bool is_local;            /* a file: URL */
 	char directory[ADD_PATH_BYTES / 2], path[ADD_PATH_BYTES], validator[ADD_PATH_BYTES];
 	int fd;          /* of the file in the cache; -1: none */
 	bool is_useless; /* the cached file is of no use to another run */
@@ -37,25 +38,24 @@ struct download {
 
 /* ---- the URL */
 
-/* Path of the URL, decoded; its scheme. Both heap (free()). CTL_USAGE for what is no URL. */
-static int read_url(const struct ctl *ctl, const char *url, char **ret_scheme, char **ret_path)
+static int read_url(struct download *download)
 {
 	CURLU *parsed = mem_check(curl_url());
 	char *scheme = NULL, *path = NULL;
 	int result = CTL_OK;
 
-	if (curl_url_set(parsed, CURLUPART_URL, url, 0) != CURLUE_OK ||
+	if (curl_url_set(parsed, CURLUPART_URL, download->url, 0) != CURLUE_OK ||
 		curl_url_get(parsed, CURLUPART_SCHEME, &scheme, 0) != CURLUE_OK ||
 		curl_url_get(parsed, CURLUPART_PATH, &path, CURLU_URLDECODE) != CURLUE_OK ||
 		(strcmp(scheme, "http") != 0 && strcmp(scheme, "https") != 0 &&
 			strcmp(scheme, "file") != 0)) {
-		result = ctl_fail(ctl, CTL_USAGE,
+		result = ctl_fail(download->ctl, CTL_USAGE,
 			"'%s' is not an http, https or file URL; for local files, use: pxectl "
 			"image push",
-			url);
+			download->url);
 	} else {
-		*ret_scheme = mem_strdup(scheme);
-		*ret_path = mem_strdup(path);
+		download->is_local = strcmp(scheme, "file") == 0;
+		download->url_path = mem_strdup(path);
 	}
 	curl_free(scheme);
 	curl_free(path);
@@ -66,10 +66,9 @@ static int read_url(const struct ctl *ctl, const char *url, char **ret_scheme, c
 /* The file's name: the last part of the path, in letters that every file system takes. */
 static void name_of(const char *path, char *ret_name, size_t bytes)
 {
-	const char *last = strrchr(path, '/');
+	const char *last = basename(path);
 	size_t used = 0;
 
-	last = last == NULL ? path : last + 1;
 	for (; *last != '\0' && used + 1 < bytes; last++) {
 		bool odd = (unsigned char)*last < ' ' || *last == 0x7f || *last == '\\';
 		ret_name[used++] = odd ? '_' : *last;
@@ -127,12 +126,10 @@ static void read_validator(const struct download *download, char *ret_text, size
 {
 	FILE *file = fopen(download->validator, "re");
 
-	ret_text[0] = '\0';
-	if (file != NULL) {
-		if (fgets(ret_text, (int)bytes, file) == NULL)
-			ret_text[0] = '\0';
+	if (file == NULL || fgets(ret_text, (int)bytes, file) == NULL)
+		ret_text[0] = '\0';
+	if (file != NULL)
 		fclose(file);
-	}
 }
 
 /* ---- the download */
@@ -197,7 +194,7 @@ static int check_digest(const struct download *download, const char *path)
 	int result;
 
 	if (stat(path, &st) != 0)
-		return ctl_fail(ctl, CTL_USAGE, "cannot read %s: %s", path, strerror(errno));
+		return image_refuse_read(ctl, path, errno);
 	file.expected = (uint64_t)st.st_size;
 	result = wanted == NULL ? CTL_OK : image_hash_files(ctl, &file, 1);
 	if (wanted == NULL || result != CTL_OK)
@@ -249,8 +246,7 @@ static int read_arguments(
 				return ctl_fail(ctl, CTL_USAGE, "%s is given twice", download->url);
 		result = check_wanted(ctl, download->sha256);
 		if (result == CTL_OK)
-			result = read_url(
-				ctl, download->url, &download->scheme, &download->url_path);
+			result = read_url(download);
 	}
 	return result;
 }
@@ -260,7 +256,7 @@ static int obtain(struct download *download, const char **ret_path)
 {
 	int result;
 
-	if (strcmp(download->scheme, "file") == 0) {
+	if (download->is_local) {
 		*ret_path = download->url_path;
 		return check_digest(download, download->url_path);
 	}
@@ -289,7 +285,6 @@ static void finish(struct download *download, int result)
 		}
 		close(download->fd);
 	}
-	free(download->scheme);
 	free(download->url_path);
 }
 
@@ -298,9 +293,8 @@ static int cmd_image_add(struct ctl *ctl, const struct invocation *in)
 	size_t count = in->arg_count - 1;
 	struct download *downloads = mem_calloc(count, sizeof *downloads);
 	const char *paths[COMMAND_ARGS_MAX];
-	int result;
+	int result = read_arguments(ctl, in, downloads);
 
-	result = read_arguments(ctl, in, downloads);
 	if (result == CTL_OK)
 		result = cmd_push_check(ctl, in);
 	for (size_t i = 0; i < count && result == CTL_OK; i++)

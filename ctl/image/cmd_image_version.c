@@ -22,34 +22,18 @@
 #define VERIFY_TOLD_MAX 20u     /* paths of one image on one node */
 #define READ_OF_LATE_MS (UINT64_C(24) * 3600 * 1000)
 
-/* ---- references */
-
-static int find_version(struct ctl *ctl, const struct image_lists *lists, const char *text,
-	const Pxe__ImageVersion **ret_version)
-{
-	struct image_ref ref;
-	char error[400];
-
-	if (image_ref_parse(text, &ref, error, sizeof error) != 0)
-		return ctl_fail(ctl, CTL_USAGE, "%s", error);
-	*ret_version = image_lists_find(lists, &ref, error, sizeof error);
-	return *ret_version != NULL ? CTL_OK : ctl_fail(ctl, CTL_NOT_FOUND, "%s", error);
-}
-
 /* ---- tag */
 
 static int cmd_image_tag(struct ctl *ctl, const struct invocation *in)
 {
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__ImageTag tag = PXE__IMAGE_TAG__INIT;
+	Pxe__Command command = client_command(&tag.base);
 	const Pxe__ImageVersion *version = NULL;
-	struct image_lists lists;
+	struct image_lists lists = {0};
 	struct client_done done;
 	char name[80], text[SHOW_BYTES], what[2 * SHOW_BYTES];
-	int result = image_lists_load(ctl, &lists);
+	int result = image_list_find(ctl, &lists, in->args[0], &version);
 
-	if (result == CTL_OK)
-		result = find_version(ctl, &lists, in->args[0], &version);
 	if (result == CTL_OK && in->arg_count > 1)
 		result = edit_check_name(ctl, "image", in->args[1]);
 	if (result == CTL_OK) {
@@ -57,8 +41,6 @@ static int cmd_image_tag(struct ctl *ctl, const struct invocation *in)
 		tag.name = name;
 		tag.image = version->image;
 		tag.digest = version->digest;
-		command.op_case = PXE__COMMAND__OP_IMAGE_TAG;
-		command.image_tag = &tag;
 		result = client_change(ctl, &command, &done);
 	}
 	if (result == CTL_OK) {
@@ -86,17 +68,15 @@ static int read_side(
 	struct stat st;
 	int result;
 
-	memset(side, 0, sizeof *side);
 	if (strchr(text, '/') == NULL && stat(text, &st) != 0) {
-		result = lists->images == NULL ? image_lists_load(ctl, lists) : CTL_OK;
-		result = result == CTL_OK ? find_version(ctl, lists, text, &version) : result;
+		result = image_list_find(ctl, lists, text, &version);
 		result = result == CTL_OK ? image_list_fill(ctl, lists->members, version) : result;
 		side->version = result == CTL_OK ? (Pxe__ImageVersion *)(uintptr_t)version : NULL;
 		return result;
 	}
 	result = image_source_open(ctl, text, IMAGE_UNPACK_BY_NAME, &source);
 	if (result == CTL_OK) {
-		result = image_files_read(ctl, "diff", source.path, NULL, 0, &side->files);
+		result = image_files_read(ctl, "diff", source.path, &side->files);
 		side->version = side->files.version;
 		image_source_close(&source);
 	}
@@ -122,7 +102,7 @@ static void print_diff(const struct ctl *ctl, const struct image_diff_line *line
 static int cmd_image_diff(struct ctl *ctl, const struct invocation *in)
 {
 	struct image_lists lists = {NULL, NULL, NULL};
-	struct side before = {NULL, {NULL, NULL, NULL}}, after = {NULL, {NULL, NULL, NULL}};
+	struct side before = {0}, after = {0};
 	struct image_diff_line *lines;
 	size_t count;
 	int result = read_side(ctl, &lists, in->args[0], &before);
@@ -296,22 +276,19 @@ static int confirm_readers(const struct ctl *ctl, const struct image_lists *list
 
 static int remove_version(struct ctl *ctl, const char *text, bool force)
 {
-	const Pxe__ImageVersion *version = NULL;
-	struct image_lists lists;
+	const Pxe__ImageVersion *version;
+	struct image_lists lists = {0};
 	char name[160];
-	int result = image_lists_load(ctl, &lists);
+	int result = image_list_find(ctl, &lists, text, &version);
 
-	if (result == CTL_OK)
-		result = find_version(ctl, &lists, text, &version);
-	if (result == CTL_OK) {
-		version_name(version, name, sizeof name);
-		result = force ? CTL_OK : confirm_readers(ctl, &lists, version, name);
-	}
-	if (result == CTL_OK) {
-		result = objects_delete(
-			ctl, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, "image version", name, force);
-	}
-	return result;
+	if (result != CTL_OK)
+		return result;
+	version_name(version, name, sizeof name);
+	result = force ? CTL_OK : confirm_readers(ctl, &lists, version, name);
+	if (result != CTL_OK)
+		return result;
+	return objects_delete(
+		ctl, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, "image version", name, force);
 }
 
 static int cmd_image_remove(struct ctl *ctl, const struct invocation *in)
@@ -338,7 +315,6 @@ struct verify {
 	struct ctl *ctl;
 	struct table *table;
 	bool bad;
-	size_t answers;
 };
 
 static void tell_paths(const struct verify *verify, const Pxe__ImageVerified *found,
@@ -361,7 +337,6 @@ static bool keep_verified(void *ctx, const Pxe__AdminReply *reply)
 	if (reply->body_case != PXE__ADMIN_REPLY__BODY_IMAGE_VERIFIED ||
 		found->image[0] == '\0') /* the last may tell nothing */
 		return true;
-	verify->answers++;
 	table_cell(verify->table, found->node);
 	table_cell(verify->table, found->image);
 	table_cell(verify->table, show_digest(&found->digest, text));
@@ -381,7 +356,7 @@ static bool keep_verified(void *ctx, const Pxe__AdminReply *reply)
 	return true;
 }
 
-static int verify_node(struct ctl *ctl, struct verify *verify, const char *node, const char *image)
+static void verify_node(struct ctl *ctl, struct verify *verify, const char *node, const char *image)
 {
 	Pxe__ImageVerifyQuery query = PXE__IMAGE_VERIFY_QUERY__INIT;
 	struct client_call call = {.idle_ms = VERIFY_IDLE_MS,
@@ -390,19 +365,15 @@ static int verify_node(struct ctl *ctl, struct verify *verify, const char *node,
 		.on_reply = keep_verified,
 		.ctx = verify};
 	const char *pinned = ctl->node;
-	char copy[80];
-	int result;
 
-	snprintf(copy, sizeof copy, "%s", image);
-	query.image = copy;
+	query.image = (char *)(uintptr_t)image;
 	ctl->node = node;
-	result = client_try_stream(ctl, &query.base, &call);
+	int result = client_try_stream(ctl, &query.base, &call);
 	ctl->node = pinned;
 	if (result != CTL_OK) {
 		ctl_note(ctl, "%s was not checked: %s", node, client_error(ctl));
 		verify->bad = true;
 	}
-	return result;
 }
 
 static int cmd_image_verify(struct ctl *ctl, const struct invocation *in)

@@ -43,7 +43,7 @@ static void add_pattern(struct gathering *gathering, const char *pattern)
 
 	if (glob(pattern, 0, NULL, &found) == 0) {
 		for (size_t i = 0; i < found.gl_pathc; i++)
-			add(gathering, strrchr(found.gl_pathv[i], '/') + 1, found.gl_pathv[i]);
+			add(gathering, basename(found.gl_pathv[i]), found.gl_pathv[i]);
 		globfree(&found);
 	}
 }
@@ -67,7 +67,6 @@ static void gather(const struct loader_image *image, struct gathering *ret_gathe
 static int add_image(struct ctl *ctl, const struct loader_image *image, bool asked, size_t *made)
 {
 	struct gathering gathering;
-	struct image_files files;
 	int result = CTL_OK;
 
 	gather(image, &gathering);
@@ -80,14 +79,8 @@ static int add_image(struct ctl *ctl, const struct loader_image *image, bool ask
 		ctl_note(ctl, "left out: %s (%s); to add it, first run: apt install%s", image->name,
 			image->help, gathering.packages);
 	} else {
-		result = image_files_of(ctl, image->name, gathering.files, gathering.count, &files);
-		if (result == CTL_OK) {
-			result = image_push(ctl, &files);
-			image_files_fini(&files);
-			*made += result == CTL_OK;
-		}
-		if (result == CTL_OK)
-			image_needs_warn(ctl, image->name);
+		result = image_push_list(ctl, image->name, gathering.files, gathering.count, NULL);
+		*made += result == CTL_OK;
 	}
 	image_files_free_list(gathering.files, gathering.count);
 	return result;

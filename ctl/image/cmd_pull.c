@@ -129,17 +129,10 @@ static int open_fetches(struct pull *pull, const struct image_lists *lists)
 static int cmd_image_pull(struct ctl *ctl, const struct invocation *in)
 {
 	struct pull pull = {.ctl = ctl, .directory = in->args[1]};
-	char error[400], digest[SHOW_BYTES], size[SHOW_BYTES];
+	char digest[SHOW_BYTES], size[SHOW_BYTES];
 	struct image_lists lists = {NULL, NULL, NULL};
-	struct image_ref ref;
-	int result;
+	int result = image_list_find(ctl, &lists, in->args[0], &pull.version);
 
-	if (image_ref_parse(in->args[0], &ref, error, sizeof error) != 0)
-		return ctl_fail(ctl, CTL_USAGE, "%s", error);
-	result = image_lists_load(ctl, &lists);
-	if (result == CTL_OK &&
-		(pull.version = image_lists_find(&lists, &ref, error, sizeof error)) == NULL)
-		result = ctl_fail(ctl, CTL_NOT_FOUND, "%s", error);
 	if (result == CTL_OK)
 		result = image_list_fill(ctl, lists.members, pull.version);
 	if (result == CTL_OK)

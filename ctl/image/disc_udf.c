@@ -31,7 +31,7 @@ void disc_udf_free(struct disc_udf *udf)
 	if (udf == NULL)
 		return;
 	udfread_close(udf->volume);
-	disc_udf_input_fini(&udf->input);
+	free(udf->input.after);
 	free(udf);
 }
 

@@ -110,12 +110,6 @@ void disc_udf_input_init(struct disc_udf_input *input, const struct unpack *unpa
 		.base = {.read = on_read, .size = on_size}, .unpack = unpack};
 }
 
-void disc_udf_input_fini(struct disc_udf_input *input)
-{
-	free(input->after);
-	input->after = NULL;
-}
-
 void disc_udf_input_reset(struct disc_udf_input *input)
 {
 	input->is_content = false;
@@ -134,13 +128,11 @@ bool disc_udf_input_entry(const struct disc_udf_input *input, struct disc_udf_en
 
 	if (input->entry_block == 0 || start + embedded_bytes > DISC_BLOCK_BYTES)
 		return false;
-	switch (entry[27]) {
-	case TYPE_DIRECTORY: ret_entry->kind = DISC_DIRECTORY; break;
-	case TYPE_FILE:
-	case TYPE_REAL_TIME_FILE: ret_entry->kind = DISC_FILE; break;
-	case TYPE_LINK: ret_entry->kind = DISC_LINK; break;
-	default: ret_entry->kind = DISC_OTHER; break;
-	}
+	uint8_t type = entry[27];
+	ret_entry->kind = type == TYPE_FILE || type == TYPE_REAL_TIME_FILE ? DISC_FILE
+			  : type == TYPE_DIRECTORY                         ? DISC_DIRECTORY
+			  : type == TYPE_LINK                              ? DISC_LINK
+									   : DISC_OTHER;
 	ret_entry->bytes = little_endian_64(entry + 56);
 	ret_entry->embedded = is_embedded ? entry + start : NULL;
 	return !is_embedded || ret_entry->bytes <= embedded_bytes;

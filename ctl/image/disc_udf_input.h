@@ -20,7 +20,7 @@ struct disc_udf_input {
 	uint32_t last_block;     /* where the last read began */
 	uint32_t entry_block;    /* 0: no file entry was read */
 	uint8_t entry[DISC_BLOCK_BYTES];
-	uint8_t *after; /* the blocks that were read after the entry: its directory */
+	uint8_t *after; /* the blocks read after the entry: its directory; the owner frees it */
 	size_t after_bytes;
 };
 
@@ -32,7 +32,6 @@ struct disc_udf_entry {
 };
 
 void disc_udf_input_init(struct disc_udf_input *input, const struct unpack *unpack);
-void disc_udf_input_fini(struct disc_udf_input *input);
 /* Call before libudfread opens a file or directory. */
 void disc_udf_input_reset(struct disc_udf_input *input);
 /* False: no valid file entry was read since the reset. */

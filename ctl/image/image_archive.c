@@ -1,6 +1,7 @@
 #include "ctl/image/image_archive.h"
 
 #include "ctl/image/disc.h"
+#include "ctl/image/image_hash.h"
 #include "ctl/image/unpack_archive.h"
 #include "proto/base/array.h"
 
@@ -74,10 +75,8 @@ static int unpack_all(struct unpack *unpack)
 	int result;
 
 	unpack->source_fd = open(unpack->source, O_RDONLY | O_CLOEXEC);
-	if (unpack->source_fd < 0 || fstat(unpack->source_fd, &st) != 0) {
-		return ctl_fail(unpack->ctl, CTL_USAGE, "cannot read %s: %s", unpack->source,
-			strerror(errno));
-	}
+	if (unpack->source_fd < 0 || fstat(unpack->source_fd, &st) != 0)
+		return image_refuse_read(unpack->ctl, unpack->source, errno);
 	unpack->source_bytes = (uint64_t)st.st_size;
 	unpack->root_fd = open(unpack->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (unpack->root_fd < 0)

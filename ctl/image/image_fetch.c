@@ -5,6 +5,7 @@
 #include "proto/base/sha256.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/base/url.h"
 #include "proto/msg/confine_text.h"
 #include "proto/msg/msg_ip4.h"
 
@@ -22,6 +23,7 @@
 #define FETCH_PART        ".pxectl-part"
 #define FETCH_SMALL_BYTES 65536
 #define FETCH_SILENT_MAX  3
+#define FETCH_MISMATCH    "the data does not match its checksum"
 #define FETCH_NO_NODE     "no node serves HTTP"
 
 /* ---- where */
@@ -50,7 +52,6 @@ static void make_blob_url(
 		text_hex_format(sha256, 32, digits, sizeof digits));
 }
 
-/* Each byte of the path that is not plain as %XX. */
 static void make_url(const struct image_fetch *fetch, const Pxe__Member *node,
 	const Pxe__ImageFile *file, char ret_url[FETCH_URL_BYTES])
 {
@@ -65,11 +66,7 @@ static void make_url(const struct image_fetch *fetch, const Pxe__Member *node,
 	text_ip4_format(msg_ip4_get(node->serve_ip), ip);
 	strbuf_printf(&url, "http://%s:%u/%.63s@%s/", ip, (unsigned)node->http_port,
 		fetch->version->image, digits);
-	for (const char *c = file->path; *c != '\0'; c++) {
-		bool plain = (*c >= 'a' && *c <= 'z') || (*c >= 'A' && *c <= 'Z') ||
-			     (*c >= '0' && *c <= '9') || strchr("-._~/", *c) != NULL;
-		strbuf_printf(&url, plain ? "%c" : "%%%02X", (unsigned char)*c);
-	}
+	url_add_encoded(&url, file->path, "/");
 }
 
 /* ---- one file */
@@ -158,8 +155,7 @@ static bool fetch_from(struct image_fetch *fetch, const Pxe__Member *node,
 	sha256_finish(taking.hash, sha256);
 	if (result == CTL_OK &&
 		(taking.bytes != file->bytes || memcmp(sha256, file->sha256.data, 32) != 0))
-		return error_set(
-			false, ret_error, error_bytes, "the data does not match its checksum");
+		return error_set(false, ret_error, error_bytes, FETCH_MISMATCH);
 	return result == CTL_OK;
 }
 
@@ -236,10 +232,8 @@ static int blob_from(struct image_fetch *fetch, size_t at, struct fetch_url *int
 			CTL_UNREACHABLE, ret_error, error_bytes, "the node did not respond");
 	result = ask_node(fetch->ctl, into, ret_error, error_bytes);
 	fetch->silent[at] = result == CTL_UNREACHABLE ? fetch->silent[at] + 1 : 0;
-	if (result == CTL_OK && !is_right(into->ctx)) {
-		snprintf(ret_error, error_bytes, "the data does not match its checksum");
-		result = CTL_REFUSED;
-	}
+	if (result == CTL_OK && !is_right(into->ctx))
+		return error_set(CTL_REFUSED, ret_error, error_bytes, FETCH_MISMATCH);
 	return result;
 }
 

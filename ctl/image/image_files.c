@@ -27,11 +27,9 @@ struct search {
 
 static bool wanted(const struct search *search, const char *path)
 {
-	const char *last = strrchr(path, '/');
-
 	for (size_t i = 0; i < search->pattern_count; i++)
 		if (fnmatch(search->patterns[i], path, 0) == 0 ||
-			fnmatch(search->patterns[i], last == NULL ? path : last + 1, 0) == 0)
+			fnmatch(search->patterns[i], basename(path), 0) == 0)
 			return true;
 	return search->pattern_count == 0;
 }
@@ -47,8 +45,7 @@ static int check_inside(const struct search *search, const char *source)
 	int result = CTL_OK;
 
 	if (real == NULL) {
-		result = ctl_fail(
-			search->ctl, CTL_USAGE, "cannot read %s: %s", source, strerror(errno));
+		result = image_refuse_read(search->ctl, source, errno);
 	} else if (strncmp(real, search->root, bytes) != 0 || (bytes > 1 && real[bytes] != '/')) {
 		result = ctl_fail(search->ctl, CTL_USAGE,
 			"%s links to %s, which is outside the directory; copy the file into the "
@@ -108,10 +105,8 @@ static int walk(struct search *search, const char *root)
 
 	snprintf(source, sizeof source, "%s", root);
 	levels[0] = (struct level){.directory = opendir(root), .source_length = strlen(source)};
-	if (levels[0].directory == NULL || fstat(dirfd(levels[0].directory), &top) != 0) {
-		return ctl_fail(
-			search->ctl, CTL_USAGE, "cannot read %s: %s", root, strerror(errno));
-	}
+	if (levels[0].directory == NULL || fstat(dirfd(levels[0].directory), &top) != 0)
+		return image_refuse_read(search->ctl, root, errno);
 	levels[0].device = top.st_dev;
 	levels[0].inode = top.st_ino;
 	while (depth >= 0 && result == CTL_OK) {
@@ -145,8 +140,7 @@ static int walk(struct search *search, const char *root)
 		} else if (S_ISDIR(st.st_mode) && depth + 1 < DEPTH_MAX) {
 			DIR *directory = opendir(source);
 			if (directory == NULL) {
-				result = ctl_fail(search->ctl, CTL_USAGE, "cannot read %s: %s",
-					source, strerror(errno));
+				result = image_refuse_read(search->ctl, source, errno);
 			} else {
 				levels[++depth] = (struct level){directory, strlen(source),
 					strlen(path), st.st_dev, st.st_ino};
@@ -175,16 +169,6 @@ void image_files_sort(struct image_file_at *list, size_t count)
 
 /* ---- hashing */
 
-/* Before hours go by with hashing: only the hashes are not known yet. */
-static int check_version(const struct ctl *ctl, const Pxe__ImageVersion *version)
-{
-	char error[400];
-
-	return manifest_check_many(version, error, sizeof error) == 0
-		       ? CTL_OK
-		       : ctl_fail(ctl, CTL_USAGE, "%s", error);
-}
-
 static int name_version(const struct ctl *ctl, Pxe__ImageVersion *version)
 {
 	char *text;
@@ -192,25 +176,26 @@ static int name_version(const struct ctl *ctl, Pxe__ImageVersion *version)
 	size_t bytes;
 
 	if (manifest_text(version, &text, &bytes) != 0)
-		return ctl_fail(ctl, CTL_REFUSED, "out of memory");
+		return ctl_fail(ctl, CTL_REFUSED, "the list of files is not valid");
 	sha256_of(text, bytes, digest);
 	free(text);
 	edit_set_bytes(&version->digest, digest, sizeof digest);
 	return CTL_OK;
 }
 
-static void take_files(const struct image_file_at *list, size_t count, struct image_files *files)
+static void take_files(const struct image_file_at *list, size_t count, struct image_files *files,
+	struct image_hash *hashes)
 {
-	static const uint8_t unknown[32];
-
 	for (size_t i = 0; i < count; i++) {
 		Pxe__ImageFile *entry = edit_new(&pxe__image_file__descriptor);
+		hashes[i] =
+			(struct image_hash){.source = list[i].source, .expected = list[i].bytes};
 		edit_set_text(&entry->path, list[i].path);
-		edit_set_bytes(&entry->sha256, unknown, sizeof unknown);
+		edit_set_bytes(
+			&entry->sha256, hashes[i].sha256, 32); /* zeros, until it is hashed */
 		entry->bytes = list[i].bytes;
 		files->sources[i] = mem_strdup(list[i].source);
-		files->version->files[i] = entry;
-		files->version->n_files = i + 1;
+		ARRAY_PUSH(files->version->files, files->version->n_files, entry);
 	}
 }
 
@@ -229,23 +214,18 @@ int image_files_of(const struct ctl *ctl, const char *image, struct image_file_a
 	size_t count, struct image_files *ret_files)
 {
 	struct image_hash *hashes = mem_calloc(count, sizeof *hashes);
-	int result;
+	char error[400];
 
-	memset(ret_files, 0, sizeof *ret_files);
 	ret_files->version = edit_new(&pxe__image_version__descriptor);
 	edit_set_text(&ret_files->version->image, image);
-	ret_files->version->files = mem_calloc(count, sizeof(Pxe__ImageFile *));
 	ret_files->sources = mem_calloc(count, sizeof(char *));
 	ret_files->stamps = mem_calloc(count, sizeof *ret_files->stamps);
 	image_files_sort(list, count);
-	for (size_t i = 0; i < count; i++) {
-		hashes[i] =
-			(struct image_hash){.source = list[i].source, .expected = list[i].bytes};
-	}
-	take_files(list, count, ret_files);
-	result = check_version(ctl, ret_files->version);
-	if (result == CTL_OK)
-		result = image_hash_files(ctl, hashes, count);
+	take_files(list, count, ret_files, hashes);
+	/* Check first, since hashing may take hours. */
+	int result = manifest_check_many(ret_files->version, error, sizeof error) == 0
+			     ? image_hash_files(ctl, hashes, count)
+			     : ctl_fail(ctl, CTL_USAGE, "%s", error);
 	if (result == CTL_OK) {
 		take_hashes(hashes, ret_files);
 		result = name_version(ctl, ret_files->version);
@@ -260,20 +240,19 @@ int image_files_find(const struct ctl *ctl, const char *path, const char *const 
 	size_t pattern_count, struct image_file_at **ret_list, size_t *ret_count)
 {
 	struct search search = {.ctl = ctl, .patterns = patterns, .pattern_count = pattern_count};
-	const char *last = strrchr(path, '/');
 	struct stat st;
 	int result;
 
 	*ret_list = NULL;
 	*ret_count = 0;
 	if (stat(path, &st) != 0)
-		return ctl_fail(ctl, CTL_USAGE, "cannot read %s: %s", path, strerror(errno));
+		return image_refuse_read(ctl, path, errno);
 	if (!S_ISDIR(st.st_mode) && !S_ISREG(st.st_mode))
 		return ctl_fail(ctl, CTL_USAGE, "%s is neither a file nor a directory", path);
 	search.root = S_ISDIR(st.st_mode) ? realpath(path, NULL) : NULL;
-	result = S_ISDIR(st.st_mode) ? walk(&search, path)
-				     : add_file(&search, last == NULL ? path : last + 1, path,
-					       (uint64_t)st.st_size);
+	result = S_ISDIR(st.st_mode)
+			 ? walk(&search, path)
+			 : add_file(&search, basename(path), path, (uint64_t)st.st_size);
 	if (result == CTL_OK && search.count == 0) {
 		result = ctl_fail(ctl, CTL_USAGE, "%s contains no files%s", path,
 			pattern_count > 0 ? " that --only selects" : "");
@@ -293,12 +272,12 @@ void image_files_free_list(struct image_file_at *list, size_t count)
 	free(list);
 }
 
-int image_files_read(const struct ctl *ctl, const char *image, const char *path,
-	const char *const *patterns, size_t pattern_count, struct image_files *ret_files)
+int image_files_read(
+	const struct ctl *ctl, const char *image, const char *path, struct image_files *ret_files)
 {
 	struct image_file_at *list;
 	size_t count;
-	int result = image_files_find(ctl, path, patterns, pattern_count, &list, &count);
+	int result = image_files_find(ctl, path, NULL, 0, &list, &count);
 
 	memset(ret_files, 0, sizeof *ret_files);
 	if (result == CTL_OK)

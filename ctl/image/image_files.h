@@ -32,8 +32,8 @@ void image_files_free_list(struct image_file_at *list, size_t count);
 int image_files_of(const struct ctl *ctl, const char *image, struct image_file_at *list,
 	size_t count, struct image_files *ret_files);
 /* Both. */
-int image_files_read(const struct ctl *ctl, const char *image, const char *path,
-	const char *const *patterns, size_t pattern_count, struct image_files *ret_files);
+int image_files_read(
+	const struct ctl *ctl, const char *image, const char *path, struct image_files *ret_files);
 void image_files_fini(struct image_files *files);
 
 #endif

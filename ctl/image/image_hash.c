@@ -45,9 +45,8 @@ static int hash_open(
 	struct image_stamp stamp;
 	uint64_t bytes = 0;
 	ssize_t got = 0;
-	int error;
+	int error = fstat(fd, &before) == 0 ? 0 : errno;
 
-	error = fstat(fd, &before) == 0 ? 0 : errno;
 	while (error == 0 && (got = read(fd, buffer, HASH_READ_BYTES)) > 0) {
 		sha256_update(hash, buffer, (size_t)got);
 		bytes += (uint64_t)got;
@@ -90,6 +89,11 @@ static int work(void *ctx, unsigned worker, size_t item)
 	return hash_one(&hashing->files[item], &hashing->crew.bytes);
 }
 
+int image_refuse_read(const struct ctl *ctl, const char *source, int error)
+{
+	return ctl_fail(ctl, CTL_USAGE, "cannot read %s: %s", source, strerror(error));
+}
+
 static int refuse(const struct ctl *ctl, const char *source, int error)
 {
 	if (error == EAGAIN) {
@@ -98,7 +102,7 @@ static int refuse(const struct ctl *ctl, const char *source, int error)
 			"being written",
 			source);
 	}
-	return ctl_fail(ctl, CTL_USAGE, "cannot read %s: %s", source, strerror(error));
+	return image_refuse_read(ctl, source, error);
 }
 
 int image_hash_files(const struct ctl *ctl, struct image_hash *files, size_t count)

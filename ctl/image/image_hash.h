@@ -30,4 +30,7 @@ int image_hash_files(const struct ctl *ctl, struct image_hash *files, size_t cou
 /* One file on the calling thread, and no word of it. 0 or errno; EAGAIN: it was changed meanwhile. */
 int image_hash_one(struct image_hash *file);
 
+/* Prints that a source of an image cannot be read, for an errno. Returns CTL_USAGE. */
+int image_refuse_read(const struct ctl *ctl, const char *source, int error);
+
 #endif

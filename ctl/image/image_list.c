@@ -56,7 +56,7 @@ int image_list_make(
 	if (err != 0 || fstat(list.fd, &st) != 0) {
 		if (list.fd >= 0)
 			close(list.fd);
-		return ctl_fail(ctl, CTL_REFUSED, "cannot keep the list of files in memory: %s",
+		return ctl_fail(ctl, CTL_REFUSED, "cannot store the list of files in memory: %s",
 			strerror(err != 0 ? -err : errno));
 	}
 	take_text(&list, &st);
@@ -71,6 +71,21 @@ void image_list_fini(struct image_list *list)
 }
 
 /* ---- of the cluster */
+
+int image_list_find(struct ctl *ctl, struct image_lists *lists, const char *text,
+	const Pxe__ImageVersion **ret_version)
+{
+	struct image_ref ref;
+	char error[400];
+
+	if (image_ref_parse(text, &ref, error, sizeof error) != 0)
+		return ctl_fail(ctl, CTL_USAGE, "%s", error);
+	int result = lists->images == NULL ? image_lists_load(ctl, lists) : CTL_OK;
+	if (result != CTL_OK)
+		return result;
+	*ret_version = image_lists_find(lists, &ref, error, sizeof error);
+	return *ret_version != NULL ? CTL_OK : ctl_fail(ctl, CTL_NOT_FOUND, "%s", error);
+}
 
 int image_list_fill(
 	const struct ctl *ctl, const Pxe__ObjectList *members, const Pxe__ImageVersion *version)

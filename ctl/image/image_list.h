@@ -18,6 +18,9 @@ int image_list_make(
 	const struct ctl *ctl, const struct image_files *files, struct image_list *ret_list);
 void image_list_fini(struct image_list *list);
 
+/* The version that `text` names; loads `lists` if it is zeroed. An exit code; prints the error. */
+int image_list_find(struct ctl *ctl, struct image_lists *lists, const char *text,
+	const Pxe__ImageVersion **ret_version);
 /* Add the files to a listed version whose record lacks them, by downloading its list from one of
  * `members`. This modifies `version`. CTL_OK, or an exit code after printing the error. */
 int image_list_fill(

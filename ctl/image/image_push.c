@@ -47,10 +47,9 @@ static bool keep_missing(void *ctx, const Pxe__AdminReply *reply)
 		return true;
 	if (all == NULL)
 		all = push->missing = edit_new(&pxe__push_missing__descriptor);
-	for (size_t i = 0; i < more->n_sha256; i++) {
-		edit_set_bytes(ARRAY_APPEND(all->sha256, all->n_sha256), more->sha256[i].data,
-			more->sha256[i].len);
-	}
+	for (size_t i = 0; i < more->n_sha256; i++)
+		edit_append_bytes(
+			&all->sha256, &all->n_sha256, more->sha256[i].data, more->sha256[i].len);
 	push->next = more->list_next;
 	return true;
 }
@@ -91,25 +90,16 @@ static void forget_missing(struct push *push)
 
 /* ---- sending */
 
-static int post(void *ctx, const ProtobufCMessage *body, uint64_t *ret_sequence)
-{
-	return client_send(ctx, body, ret_sequence);
-}
-
-static int take(void *ctx, unsigned timeout_ms, Pxe__AdminReply **ret_reply)
-{
-	return client_take(ctx, timeout_ms, ret_reply);
-}
+static const struct image_upload_io client_io = {.post = client_send, .take = client_take};
 
 static int send_missing(struct push *push)
 {
-	const struct image_upload_io io = {.ctx = push->ctl, .post = post, .take = take};
 	uint64_t there_bytes = image_upload_there_bytes(push->files->version, push->missing);
 	char there[SHOW_BYTES];
-	int result = image_upload(push->ctl, push->files, push->missing, &io);
+	int result = image_upload(push->ctl, push->files, push->missing, &client_io);
 
 	if (result == CTL_OK && there_bytes > 0)
-		ctl_note(push->ctl, "         %s already there", show_size(there_bytes, there));
+		ctl_note(push->ctl, "         %s already present", show_size(there_bytes, there));
 	return result;
 }
 
@@ -127,13 +117,12 @@ static bool lacks_list(const struct push *push)
  * part. */
 static int begin(struct push *push)
 {
-	const struct image_upload_io io = {.ctx = push->ctl, .post = post, .take = take};
 	int result;
 
 	forget_missing(push);
 	result = ask_missing(push, 0);
 	if (result == CTL_OK && lacks_list(push)) {
-		result = image_upload(push->ctl, &push->list->files, push->missing, &io);
+		result = image_upload(push->ctl, &push->list->files, push->missing, &client_io);
 		forget_missing(push);
 		if (result == CTL_OK)
 			result = ask_missing(push, 0);

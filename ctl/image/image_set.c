@@ -73,7 +73,7 @@ int image_set_keep_iso(const struct ctl *ctl, struct image_set *set)
 			iso);
 	}
 	if (stat(iso, &st) != 0)
-		return ctl_fail(ctl, CTL_USAGE, "cannot read %s: %s", iso, strerror(errno));
+		return image_refuse_read(ctl, iso, errno);
 	image_files_add(&set->files, &set->file_count, IMAGE_SET_ISO, iso, (uint64_t)st.st_size);
 	image_files_sort(set->files, set->file_count);
 	return CTL_OK;

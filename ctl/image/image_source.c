@@ -1,6 +1,7 @@
 #include "ctl/image/image_source.h"
 
 #include "ctl/image/image_archive.h"
+#include "ctl/image/image_hash.h"
 
 #include <errno.h>
 #include <string.h>
@@ -33,7 +34,7 @@ int image_source_open(const struct ctl *ctl, const char *path, enum image_unpack
 
 	memset(ret_source, 0, sizeof *ret_source);
 	if (stat(path, &st) != 0)
-		return ctl_fail(ctl, CTL_USAGE, "cannot read %s: %s", path, strerror(errno));
+		return image_refuse_read(ctl, path, errno);
 	if (snprintf(ret_source->path, sizeof ret_source->path, "%s", path) >=
 		(int)sizeof ret_source->path)
 		return ctl_fail(ctl, CTL_USAGE, "the path is too long");

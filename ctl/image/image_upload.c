@@ -95,10 +95,8 @@ static int read_part(
 	int result = error == -EIO ? check_stamp(upload, item) : CTL_OK; /* it may be truncated */
 	if (result != CTL_OK)
 		return result;
-	if (error != 0) {
-		return ctl_fail(upload->ctl, CTL_USAGE, "cannot read %s: %s",
-			source_of(upload, item), strerror(-error));
-	}
+	if (error != 0)
+		return image_refuse_read(upload->ctl, source_of(upload, item), -error);
 	return offset + bytes == file_of(upload, item)->bytes || offset == 0
 		       ? check_stamp(upload, item)
 		       : CTL_OK;
@@ -123,7 +121,7 @@ static bool may_send(const struct upload *upload, const struct item *item, uint6
 
 static int post(struct upload *upload, const ProtobufCMessage *body, struct flight *flight)
 {
-	int result = upload->io->post(upload->io->ctx, body, &flight->sequence);
+	int result = upload->io->post(upload->ctl, body, &flight->sequence);
 
 	if (result == CTL_OK) {
 		upload->flights[upload->flight_count++] = *flight;
@@ -339,7 +337,7 @@ static int run(struct upload *upload)
 		Pxe__AdminReply *reply = NULL;
 		result = send_more(upload);
 		if (result == CTL_OK)
-			result = upload->io->take(upload->io->ctx, UPLOAD_PAUSE_MS, &reply);
+			result = upload->io->take(upload->ctl, UPLOAD_PAUSE_MS, &reply);
 		if (result == CTL_OK && reply != NULL) {
 			result = on_reply(upload, reply);
 		} else if (result == CTL_OK && upload->flight_count > 0 &&

@@ -17,11 +17,10 @@
 #define IMAGE_UPLOAD_CHUNK_BYTES (256u * 1024) /* of one request */
 
 struct image_upload_io {
-	void *ctx;
 	/* As client_send(). */
-	int (*post)(void *ctx, const ProtobufCMessage *body, uint64_t *ret_sequence);
+	int (*post)(struct ctl *ctl, const ProtobufCMessage *body, uint64_t *ret_sequence);
 	/* The next reply, as client_take() returns it. */
-	int (*take)(void *ctx, unsigned timeout_ms, Pxe__AdminReply **ret_reply);
+	int (*take)(struct ctl *ctl, unsigned timeout_ms, Pxe__AdminReply **ret_reply);
 };
 
 /* Of the files whose hash is not in `missing`. */

@@ -27,7 +27,7 @@ static bool read_local(void *ctx, const struct medium_file *file, char *ret_data
 
 void medium_image_local(const struct image_file_at *list, size_t count, struct medium *ret_medium)
 {
-	medium_init(ret_medium, count, read_local, NULL);
+	*ret_medium = (struct medium){.read = read_local};
 	for (size_t i = 0; i < count; i++)
 		medium_add(ret_medium, list[i].path, list[i].bytes, list[i].source);
 }
@@ -54,7 +54,7 @@ int medium_image_open(const struct ctl *ctl, struct image_lists *lists,
 	if (result != CTL_OK)
 		return result;
 	*ret_image = (struct medium_image){.ctl = ctl, .lists = lists, .version = version};
-	medium_init(&ret_image->medium, version->n_files, read_remote, ret_image);
+	ret_image->medium = (struct medium){.read = read_remote, .ctx = ret_image};
 	for (size_t i = 0; i < version->n_files; i++) {
 		const Pxe__ImageFile *file = version->files[i];
 		medium_add(&ret_image->medium, file->path, file->bytes, file);

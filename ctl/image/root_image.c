@@ -138,11 +138,10 @@ static int choose_kernel(struct making *making)
 	} else {
 		return refuse_no_kernel(making);
 	}
-	if (result != CTL_OK || wanted->initrd != NULL) {
-		return result != CTL_OK ? result
-					: find_named(making, "initrd", wanted->initrd,
-						  &making->initrd, NULL);
-	}
+	if (result != CTL_OK)
+		return result;
+	if (wanted->initrd != NULL)
+		return find_named(making, "initrd", wanted->initrd, &making->initrd, NULL);
 	initrd = root_survey_part(&making->survey, ROOT_INITRD, making->version);
 	if (initrd == NULL) {
 		return ctl_fail(making->ctl, CTL_USAGE,

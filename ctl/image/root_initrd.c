@@ -67,7 +67,7 @@ enum root_system root_system_of_name(const char *name)
 
 static void look_at(const char *path, unsigned *parts)
 {
-	const char *slash = strrchr(path, '/'), *last = slash != NULL ? slash + 1 : path;
+	const char *last = basename(path);
 
 	path += strncmp(path, "./", 2) == 0 ? 2 : 0;
 	for (size_t i = 0; i < ARRAY_COUNT(marks); i++) {
@@ -94,10 +94,9 @@ static enum root_system system_of(unsigned parts)
 
 static unsigned long hex_at(const char *header, size_t at)
 {
-	char digits[9];
+	char digits[9] = "";
 
 	memcpy(digits, header + at, 8);
-	digits[8] = '\0';
 	return strtoul(digits, NULL, 16);
 }
 

@@ -191,15 +191,14 @@ static bool is_kept(struct packing *packing, struct archive_entry *entry)
 static int put_tree(struct packing *packing)
 {
 	struct archive_entry *entry, *later = NULL;
-	int result;
+	int result = CTL_OK;
 
-	while ((result = root_source_next(packing->source, &entry)) == CTL_OK && entry != NULL) {
+	while (result == CTL_OK && (result = root_source_next(packing->source, &entry)) == CTL_OK &&
+		entry != NULL) {
 		if (!is_kept(packing, entry))
 			continue;
 		archive_entry_linkify(packing->links, &entry, &later);
 		result = put_entry(packing, entry);
-		if (result != CTL_OK)
-			break;
 	}
 	return result;
 }

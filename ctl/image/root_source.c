@@ -166,13 +166,6 @@ static int open_tar(struct root_source *source, const char *path)
 								       : refuse_tar(source);
 }
 
-static int check_end(const struct root_source *source)
-{
-	const char *why = unpack_stream_end_tar(source->stream, source->archive);
-
-	return why == NULL ? CTL_OK : refuse(source, why);
-}
-
 /* A hard link's target has the form of names, too. */
 static int plain_names(struct root_source *source, struct archive_entry *entry)
 {
@@ -231,8 +224,9 @@ static int next_of_tar(struct root_source *source, struct archive_entry **ret_en
 	do {
 		status = archive_read_next_header(source->archive, ret_entry);
 		if (status == ARCHIVE_EOF) {
+			const char *why = unpack_stream_end_tar(source->stream, source->archive);
 			*ret_entry = NULL;
-			return check_end(source);
+			return why == NULL ? CTL_OK : refuse(source, why);
 		}
 		if (status != ARCHIVE_OK && status != ARCHIVE_WARN)
 			return refuse_tar(source);

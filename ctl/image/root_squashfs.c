@@ -15,39 +15,27 @@
 #define SUPERBLOCK_BYTES 96
 #define USED_BYTES_AT    40 /* 64 bits, little end first */
 
-static bool read_superblock(const char *path, uint8_t ret_block[SUPERBLOCK_BYTES], off_t *ret_size)
+/* False if the file is not a squashfs. *ret_is_whole: it is as long as its superblock says. */
+static bool read_superblock(const char *path, bool *ret_is_whole)
 {
+	uint8_t block[SUPERBLOCK_BYTES];
 	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	struct stat st;
 	bool done = fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) &&
-		    pread(fd, ret_block, SUPERBLOCK_BYTES, 0) == SUPERBLOCK_BYTES &&
-		    memcmp(ret_block, "hsqs", 4) == 0;
+		    pread(fd, block, sizeof block, 0) == SUPERBLOCK_BYTES &&
+		    memcmp(block, "hsqs", 4) == 0;
 
 	if (fd >= 0)
 		close(fd);
-	*ret_size = done ? st.st_size : 0;
+	*ret_is_whole = done && little_endian_64(block + USED_BYTES_AT) <= (uint64_t)st.st_size;
 	return done;
 }
 
 bool root_squashfs_is(const char *path)
 {
-	uint8_t block[SUPERBLOCK_BYTES];
-	off_t size;
+	bool is_whole;
 
-	assert(path != NULL);
-	return read_superblock(path, block, &size);
-}
-
-static int check_whole(const struct ctl *ctl, const char *path)
-{
-	uint8_t block[SUPERBLOCK_BYTES];
-	off_t size;
-
-	if (!read_superblock(path, block, &size))
-		return ctl_fail(ctl, CTL_USAGE, "cannot read %s", path);
-	return little_endian_64(block + USED_BYTES_AT) <= (uint64_t)size
-		       ? CTL_OK
-		       : ctl_fail(ctl, CTL_USAGE, "%s is truncated; nothing was pushed", path);
+	return read_superblock(path, &is_whole);
 }
 
 int root_squashfs_parts(const struct ctl *ctl, const char *path, const char *folder)
@@ -60,11 +48,14 @@ int root_squashfs_parts(const struct ctl *ctl, const char *path, const char *fol
 		"etc/systemd/system/multi-user.target.wants/systemd-networkd.service",
 		"etc/netplan", (ROOT_NETWORK_GENERATOR), NULL};
 	posix_spawn_file_actions_t actions;
-	int result = check_whole(ctl, path), status = -1, error;
+	bool is_whole;
+	int status = -1, error;
 	pid_t pid;
 
-	if (result != CTL_OK)
-		return result;
+	if (!read_superblock(path, &is_whole))
+		return ctl_fail(ctl, CTL_USAGE, "cannot read %s", path);
+	if (!is_whole)
+		return ctl_fail(ctl, CTL_USAGE, "%s is truncated; nothing was pushed", path);
 	posix_spawn_file_actions_init(&actions);
 	posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
 	posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);

@@ -15,19 +15,12 @@
 #define SURVEY_BUFFER_BYTES (256 * 1024)
 #define MACHINE_ID_DIGITS   32 /* shorter: none yet */
 
-static const char *last_name(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-
-	return slash == NULL ? path : slash + 1;
-}
-
 static bool is_named(const char *path, const char *name)
 {
 	char plain[PATH_MAX];
 
 	return name != NULL &&
-	       (strcmp(last_name(path), name) == 0 ||
+	       (strcmp(basename(path), name) == 0 ||
 		       (root_path_plain(name, plain, sizeof plain) && strcmp(plain, path) == 0));
 }
 
@@ -125,15 +118,13 @@ int root_survey(const struct ctl *ctl, struct root_source *source, const char *d
 	const struct root_wanted *wanted, struct root_survey *ret_survey)
 {
 	struct archive_entry *entry;
-	int result;
+	int result = CTL_OK;
 
 	assert(source != NULL && directory != NULL && wanted != NULL && ret_survey != NULL);
 	memset(ret_survey, 0, sizeof *ret_survey);
-	while ((result = root_source_next(source, &entry)) == CTL_OK && entry != NULL) {
+	while (result == CTL_OK && (result = root_source_next(source, &entry)) == CTL_OK &&
+		entry != NULL)
 		result = take_entry(ctl, source, directory, wanted, entry, ret_survey);
-		if (result != CTL_OK)
-			break;
-	}
 	return result;
 }
 

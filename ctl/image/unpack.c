@@ -124,8 +124,8 @@ int unpack_path(const struct unpack *unpack, const char *name, char ret_path[PAT
 	if (plain_path(name, ret_path))
 		return CTL_OK;
 	return unpack_refuse_entry(unpack, name,
-		"has a name that an image cannot hold: paths must be relative and at most 255 "
-		"bytes long, without '..', backslashes or control characters");
+		"has a name that is not allowed in an image: paths must be relative and at most "
+		"255 bytes long, without '..', backslashes or control characters");
 }
 
 int unpack_directories(const struct unpack *unpack, const char *path, bool self)

@@ -64,72 +64,60 @@ static size_t take_machines(const struct invocation *in, struct import_source *s
 	return count;
 }
 
-static int run_import(struct ctl *ctl, const struct invocation *in,
-	int (*run)(struct import *im, const struct import_source *sources, size_t count))
+static int compare(struct ctl *ctl, struct import *im, const char *const *machines, size_t count)
 {
-	struct import_source sources[COMMAND_ARGS_MAX];
-	const char *machines[COMMAND_ARGS_MAX];
-	size_t source_count, machine_count;
-	struct import *im = import_new();
-	int result = CTL_OK;
+	size_t lost = import_count(im, IMPORT_LEFT_OUT);
+	int result = import_compare(ctl, old_of(im), machines, count);
 
-	memset(sources, 0, sizeof sources);
-	machine_count = take_machines(in, sources, &source_count, machines);
-	if (source_count == 0) {
-		import_free(im);
-		return ctl_fail(ctl, CTL_USAGE,
-			"file '%s' not found; specify the old server's configuration file",
-			machines[0]);
-	}
-	if (command_text(in, "tftp-server") != NULL)
-		old_load_set_server(im, command_text(in, "tftp-server"));
-	if (run(im, sources, source_count) != 0) {
-		import_report(im, ctl->err);
-		import_free(im);
-		return ctl_fail(ctl, CTL_USAGE, "not imported: see above");
-	}
-	if (command_flag(in, "compare")) {
-		size_t lost = import_count(im, IMPORT_LEFT_OUT);
-
-		result = import_compare(ctl, old_of(im), machines, machine_count);
-		if (lost > 0)
-			ctl_note(ctl,
-				"not imported, and therefore not compared: %zu %s of the "
-				"configuration; run the import without --compare for details",
-				lost, lost == 1 ? "line" : "lines");
-		import_free(im);
-		return result;
-	}
-	if (old_of(im)->first[OLD_SUBNET] == NULL)
-		import_remark(im, IMPORT_TODO, (struct import_at){sources[0].path, 0}, NULL,
-			"the configuration defines no subnet or address range. If these are in "
-			"other files, such as in /etc/dnsmasq.d, import all files in one command");
-	judge(im);
-	if (import_write(im, in->command->verb, ctl->out) != 0) {
-		result = ctl_fail(ctl, CTL_REFUSED, "cannot write the site file");
-	} else {
-		import_report(im, ctl->err);
-		result = import_count(im, IMPORT_LEFT_OUT) + import_count(im, IMPORT_TODO) > 0
-				 ? CTL_NO
-				 : CTL_OK;
-	}
-	import_free(im);
+	if (lost > 0)
+		ctl_note(ctl,
+			"not imported, and therefore not compared: %zu %s of the configuration; "
+			"run the import without --compare for details",
+			lost, lost == 1 ? "line" : "lines");
 	return result;
 }
 
-static int cmd_import_dnsmasq(struct ctl *ctl, const struct invocation *in)
+static int write_site(
+	const struct ctl *ctl, struct import *im, const char *server, const char *path)
 {
-	return run_import(ctl, in, import_dnsmasq);
+	if (old_of(im)->first[OLD_SUBNET] == NULL)
+		import_remark(im, IMPORT_TODO, (struct import_at){path, 0}, NULL,
+			"the configuration defines no subnet or address range. If these are in "
+			"other files, such as in /etc/dnsmasq.d, import all files in one command");
+	judge(im);
+	if (import_write(im, server, ctl->out) != 0)
+		return ctl_fail(ctl, CTL_REFUSED, "cannot write the site file");
+	import_report(im, ctl->err);
+	return import_count(im, IMPORT_LEFT_OUT) + import_count(im, IMPORT_TODO) > 0 ? CTL_NO
+										     : CTL_OK;
 }
 
-static int cmd_import_dhcpd(struct ctl *ctl, const struct invocation *in)
+static int cmd_import(struct ctl *ctl, const struct invocation *in)
 {
-	return run_import(ctl, in, import_dhcpd);
-}
+	struct import_source sources[COMMAND_ARGS_MAX] = {0};
+	const char *machines[COMMAND_ARGS_MAX], *server = in->command->verb;
+	size_t count, machine_count = take_machines(in, sources, &count, machines);
 
-static int cmd_import_kea(struct ctl *ctl, const struct invocation *in)
-{
-	return run_import(ctl, in, import_kea);
+	if (count == 0)
+		return ctl_fail(ctl, CTL_USAGE,
+			"file '%s' not found; specify the old server's configuration file",
+			machines[0]);
+	struct import *im = import_new();
+	if (command_text(in, "tftp-server") != NULL)
+		old_load_set_server(im, command_text(in, "tftp-server"));
+	int result = strcmp(server, "dnsmasq") == 0 ? import_dnsmasq(im, sources, count)
+		     : strcmp(server, "dhcpd") == 0 ? import_dhcpd(im, sources, count)
+						    : import_kea(im, sources, count);
+	if (result != 0) {
+		import_report(im, ctl->err);
+		result = ctl_fail(ctl, CTL_USAGE, "not imported: see above");
+	} else if (command_flag(in, "compare")) {
+		result = compare(ctl, im, machines, machine_count);
+	} else {
+		result = write_site(ctl, im, server, sources[0].path);
+	}
+	import_free(im);
+	return result;
 }
 
 static const struct command_option import_options[] = {
@@ -151,18 +139,18 @@ const struct command import_commands[] = {
 		"  pxectl import dnsmasq /etc/dnsmasq.conf /etc/dnsmasq.d > site.yaml\n"
 		"  pxectl import dnsmasq /etc/dnsmasq.conf --compare\n"
 		"  pxectl import dnsmasq /etc/dnsmasq.conf --compare 52:54:00:aa:00:02",
-		OPTIONS(import_options), cmd_import_dnsmasq},
+		OPTIONS(import_options), cmd_import},
 	{"import", "dhcpd", "PATH ...", 1, COMMAND_ARGS_MAX,
 		"print ISC dhcpd's configuration as a site file; changes nothing",
 		"Unsupported statements are reported with file and line. Exit code 1 if "
 		"something needs your attention.",
 		"  pxectl import dhcpd /etc/dhcp/dhcpd.conf > site.yaml", OPTIONS(import_options),
-		cmd_import_dhcpd},
+		cmd_import},
 	{"import", "kea", "PATH ...", 1, COMMAND_ARGS_MAX,
 		"print Kea's DHCPv4 configuration as a site file; changes nothing",
 		"Unsupported statements are reported with file and line. Exit code 1 if "
 		"something needs your attention.",
 		"  pxectl import kea /etc/kea/kea-dhcp4.conf > site.yaml", OPTIONS(import_options),
-		cmd_import_kea},
+		cmd_import},
 	{0},
 };

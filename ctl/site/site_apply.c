@@ -141,7 +141,7 @@ static int do_image(struct ctl *ctl, struct site *site, const struct site_object
 	*ret_differs = false;
 	if (result != CTL_OK)
 		return result;
-	result = image_files_read(ctl, object->name, source.path, NULL, 0, &files);
+	result = image_files_read(ctl, object->name, source.path, &files);
 	if (result == CTL_OK) {
 		const ProtobufCBinaryData *digest = &files.version->digest;
 		if (object->digest != NULL && !begins_with(digest, object->digest)) {

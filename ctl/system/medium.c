@@ -1,8 +1,10 @@
 #include "ctl/system/medium.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,21 +12,12 @@
 
 #define MEDIUM_PATH_BYTES 1024
 
-void medium_init(struct medium *medium, size_t capacity, medium_read *read, void *ctx)
-{
-	*medium = (struct medium){.capacity = capacity, .read = read, .ctx = ctx};
-	medium->files = mem_calloc(capacity + 1, sizeof *medium->files);
-}
-
 void medium_add(struct medium *medium, const char *path, uint64_t bytes, const void *origin)
 {
-	const char *slash = strrchr(path, '/');
-
-	assert(medium->count < medium->capacity && !medium->is_sorted);
-	medium->files[medium->count++] = (struct medium_file){.path = path,
-		.name = slash != NULL ? slash + 1 : path,
-		.bytes = bytes,
-		.origin = origin};
+	assert(!medium->is_sorted);
+	ARRAY_PUSH(medium->files, medium->count,
+		(struct medium_file){
+			.path = path, .name = basename(path), .bytes = bytes, .origin = origin});
 }
 
 void medium_fini(struct medium *medium)
@@ -36,11 +29,6 @@ void medium_fini(struct medium *medium)
 
 /* ---- patterns */
 
-static int lower(char c)
-{
-	return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c;
-}
-
 /* Does `path` match the pattern from `at` to `end`? As * never crosses a '/', only the last one
  * needs backtracking. */
 static bool is_match(const char *at, const char *end, const char *path)
@@ -51,7 +39,8 @@ static bool is_match(const char *at, const char *end, const char *path)
 		if (at < end && *at == '*') {
 			after_star = ++at;
 			star_end = path;
-		} else if (at < end && lower(*at) == lower(*path)) {
+		} else if (at < end &&
+			   tolower((unsigned char)*at) == tolower((unsigned char)*path)) {
 			at++;
 			path++;
 		} else if (after_star != NULL && *star_end != '/') {
@@ -77,7 +66,7 @@ static int by_path(const void *a, const void *b)
 static void sort_files(struct medium *medium)
 {
 	if (!medium->is_sorted)
-		qsort(medium->files, medium->count, sizeof *medium->files, by_path);
+		ARRAY_SORT(medium->files, medium->count, by_path);
 	medium->is_sorted = true;
 }
 

@@ -25,9 +25,10 @@ struct medium_file {
 typedef bool medium_read(void *ctx, const struct medium_file *file, char *ret_data, char *ret_error,
 	size_t error_bytes);
 
+/* Start with all fields zero except `read` and `ctx`. */
 struct medium {
 	struct medium_file *files;
-	size_t count, capacity;
+	size_t count;
 	bool is_sorted;
 	medium_read *read;
 	void *ctx;
@@ -36,7 +37,6 @@ struct medium {
 	struct arena arena; /* texts that are returned live until medium_fini() */
 };
 
-void medium_init(struct medium *medium, size_t capacity, medium_read *read, void *ctx);
 /* `path` is borrowed. All files are added before the first search. */
 void medium_add(struct medium *medium, const char *path, uint64_t bytes, const void *origin);
 /* Also for a zeroed medium. */

@@ -2,6 +2,7 @@
 #include "ctl/system/recipe_profile.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
+#include "proto/base/url.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
 
@@ -12,28 +13,18 @@
 /* ---- placeholders */
 
 /* Paths go into URLs among kernel arguments, so blanks and the like are percent-encoded. */
-static void put_path(struct strbuf *out, const char *path, size_t bytes)
-{
-	for (size_t i = 0; i < bytes; i++) {
-		unsigned char c = (unsigned char)path[i];
-		if (isalnum(c) || strchr("-._~/+", c) != NULL)
-			strbuf_add_char(out, (char)c);
-		else
-			strbuf_printf(out, "%%%02X", c);
-	}
-}
+#define PATH_UNENCODED "/+"
 
 static bool put_file(const struct recipe_job *job, const char *pattern, struct strbuf *out)
 {
 	const struct medium_file *file = medium_find(job->medium, job->match.folder, pattern);
-	size_t folder_bytes = strlen(job->match.folder);
 
 	if (file == NULL) {
 		ctl_fail(job->ctl, CTL_NOT_FOUND, "recipe %s needs %s%s, which the image lacks",
 			job->match.recipe->name, job->match.folder, pattern);
 		return false;
 	}
-	put_path(out, file->path + folder_bytes, strlen(file->path) - folder_bytes);
+	url_add_encoded(out, file->path + strlen(job->match.folder), PATH_UNENCODED);
 	return true;
 }
 
@@ -75,7 +66,8 @@ static bool put_placeholder(const struct recipe_job *job, const char *name, stru
 	strbuf_add(out, "{{image_url}}");
 	if (folder[0] != '\0') {
 		strbuf_add_char(out, '/');
-		put_path(out, folder, strlen(folder) - 1);
+		url_add_encoded(out, arena_copy(&job->medium->arena, folder, strlen(folder) - 1),
+			PATH_UNENCODED);
 	}
 	return true;
 }
@@ -106,9 +98,7 @@ static bool is_sound(const char *text, size_t bytes)
 {
 	char *copy = mem_strndup(text, bytes), error[160];
 	struct template_place place;
-	bool result;
-
-	result = template_check(copy, &place, error, sizeof error) == 0;
+	bool result = template_check(copy, &place, error, sizeof error) == 0;
 	free(copy);
 	return result;
 }

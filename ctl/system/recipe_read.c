@@ -5,6 +5,7 @@
 #include "proto/rule/rule.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
+#include "proto/yaml/yaml_make.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -24,14 +25,13 @@ struct reader {
 static int read_file(struct yaml_tree *tree, const char *folder, const char *name,
 	struct recipe_template *ret_file, char ret_why[200])
 {
-	char path[PATH_MAX], *text;
+	char *text;
 	size_t bytes;
 	int result;
 
-	snprintf(path, sizeof path, "%s/%s", folder, name);
 	ret_file->name = name;
-	ret_file->path = yaml_tree_copy(tree, path, strlen(path));
-	result = text_file_read(path, TEMPLATE_BYTES_MAX, &text, &bytes, ret_why, 200);
+	ret_file->path = yaml_format(tree, "%s/%s", folder, name);
+	result = text_file_read(ret_file->path, TEMPLATE_BYTES_MAX, &text, &bytes, ret_why, 200);
 	if (result != 0)
 		return result;
 	ret_file->text = yaml_tree_copy(tree, text, bytes);
@@ -122,39 +122,29 @@ static struct recipe_value read_value(struct recipe_yaml *yaml, const struct yam
 	return value;
 }
 
-/* The first entry of the map under `key`, and zeroed memory for all entries in *ret_array. */
-static const struct yaml_node *first_entry(struct recipe_yaml *yaml, const struct yaml_node *root,
-	const char *key, size_t entry_bytes, void **ret_array)
+/* Zeroed memory for one entry per child of the map under `key`. *ret_first: the first child. */
+static void *alloc_entries(struct recipe_yaml *yaml, const struct yaml_node *root, const char *key,
+	size_t entry_bytes, const struct yaml_node **ret_first)
 {
 	const struct yaml_node *map = recipe_yaml_map(yaml, yaml_tree_get(root, key), NULL);
 
-	*ret_array =
-		map == NULL ? NULL : yaml_tree_alloc(yaml->tree, (map->count + 1) * entry_bytes);
-	return map == NULL ? NULL : map->first;
+	*ret_first = map == NULL ? NULL : map->first;
+	return map == NULL ? NULL : yaml_tree_alloc(yaml->tree, (map->count + 1) * entry_bytes);
 }
 
-static void read_releases(struct reader *reader, const struct yaml_node *root)
+static void read_values_and_releases(struct reader *reader, const struct yaml_node *root)
 {
+	struct recipe_yaml *yaml = &reader->yaml;
 	struct recipe *recipe = reader->recipe;
-	void *array;
-	const struct yaml_node *at =
-		first_entry(&reader->yaml, root, "releases", sizeof *recipe->releases, &array);
+	const struct yaml_node *at;
 
-	for (recipe->releases = array; at != NULL; at = at->next) {
-		recipe->releases[recipe->release_count++] = (struct recipe_release){
-			at->key->text, recipe_yaml_pairs(&reader->yaml, at)};
-	}
-}
-
-static void read_values(struct reader *reader, const struct yaml_node *root)
-{
-	struct recipe *recipe = reader->recipe;
-	void *array;
-	const struct yaml_node *at =
-		first_entry(&reader->yaml, root, "values", sizeof *recipe->values, &array);
-
-	for (recipe->values = array; at != NULL; at = at->next)
-		recipe->values[recipe->value_count++] = read_value(&reader->yaml, at);
+	recipe->values = alloc_entries(yaml, root, "values", sizeof *recipe->values, &at);
+	for (; at != NULL; at = at->next)
+		recipe->values[recipe->value_count++] = read_value(yaml, at);
+	recipe->releases = alloc_entries(yaml, root, "releases", sizeof *recipe->releases, &at);
+	for (; at != NULL; at = at->next)
+		recipe->releases[recipe->release_count++] =
+			(struct recipe_release){at->key->text, recipe_yaml_pairs(yaml, at)};
 }
 
 /* ---- what goes into the profile */
@@ -163,10 +153,10 @@ static void read_vars(struct reader *reader, const struct yaml_node *root)
 {
 	struct recipe_yaml *yaml = &reader->yaml;
 	struct recipe *recipe = reader->recipe;
-	void *array;
-	const struct yaml_node *at = first_entry(yaml, root, "vars", sizeof *recipe->vars, &array);
+	const struct yaml_node *at;
 
-	for (recipe->vars = array; at != NULL; at = at->next) {
+	recipe->vars = alloc_entries(yaml, root, "vars", sizeof *recipe->vars, &at);
+	for (; at != NULL; at = at->next) {
 		const struct yaml_node *map =
 			recipe_yaml_map(yaml, at, WORDS("help", "default", "required"));
 		struct recipe_var *var = &recipe->vars[recipe->var_count++];
@@ -263,8 +253,7 @@ static void read_boot(struct reader *reader, const struct yaml_node *root)
 	recipe->secure_boot = recipe_yaml_text(yaml, root, "secure_boot");
 	recipe->needs_iso = recipe_yaml_choice(yaml, root, "iso", WORDS("unpacked", "whole")) == 1;
 	recipe->files = recipe_yaml_pairs(yaml, yaml_tree_get(root, "files"));
-	read_values(reader, root); /* before any text that may hold placeholders */
-	read_releases(reader, root);
+	read_values_and_releases(reader, root); /* before any text that may hold placeholders */
 	read_vars(reader, root);
 	recipe->always = read_part(reader, root);
 	read_unattended(reader, root);

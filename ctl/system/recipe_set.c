@@ -1,6 +1,7 @@
 #include "ctl/system/recipe_set.h"
 
 #include "proto/base/array.h"
+#include "proto/yaml/yaml_make.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -12,11 +13,7 @@
 
 static const char *join(struct yaml_tree *tree, const char *directory, const char *name)
 {
-	size_t bytes = strlen(directory) + strlen(name) + 2;
-	char *path = yaml_tree_alloc(tree, bytes);
-
-	snprintf(path, bytes, "%s/%s", directory, name);
-	return path;
+	return yaml_format(tree, "%s/%s", directory, name);
 }
 
 static struct recipe_texts commons_of(

@@ -98,17 +98,6 @@ char *import_text(struct import *im, const char *format, ...)
 	return text;
 }
 
-void *import_grow(struct import *im, void *items, size_t count, size_t item_bytes, size_t *capacity)
-{
-	if (count < *capacity)
-		return items;
-	*capacity = *capacity == 0 ? 256 : 2 * *capacity;
-	void *more = import_alloc(im, *capacity * item_bytes);
-	if (count > 0)
-		memcpy(more, items, count * item_bytes);
-	return more;
-}
-
 void import_no_files(struct import *im)
 {
 	im->no_files = true;

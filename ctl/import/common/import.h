@@ -58,10 +58,6 @@ void import_free(struct import *im);
 void *import_alloc(struct import *im, size_t bytes);
 char *import_copy(struct import *im, const char *text, size_t bytes);
 char *import_text(struct import *im, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* An array of import_alloc()'s memory with room for one more: `items` itself, or a copy of its `count`
- * items in twice the room. */
-void *import_grow(
-	struct import *im, void *items, size_t count, size_t item_bytes, size_t *capacity);
 
 /* Where a file or directory is that is included at `at`: there, or beside the file that includes
  * it, with as many of its directories as are there; `path` itself when nothing is found. Of both

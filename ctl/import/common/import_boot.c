@@ -8,8 +8,7 @@
 bool import_boot_is_ipxe(const char *path)
 {
 	static const char *const words[] = {"ipxe", "undionly", "snponly"};
-	const char *slash = strrchr(path, '/');
-	const char *name = slash != NULL ? slash + 1 : path, *dot = strrchr(name, '.');
+	const char *name = basename(path), *dot = strrchr(name, '.');
 
 	if (dot != NULL && strcasecmp(dot, ".ipxe") == 0)
 		return false; /* a script */

@@ -208,6 +208,13 @@ struct old_scope *old_scope(struct old *old, enum old_level level, const char *n
 	return scope;
 }
 
+bool old_is_within(const struct old_scope *scope, const struct old_scope *outer)
+{
+	while (scope != NULL && scope != outer)
+		scope = scope->inside;
+	return scope != NULL;
+}
+
 bool old_is_in(const struct old_scope *subnet, uint32_t ip)
 {
 	return (ip & text_ip4_mask(subnet->prefix)) == subnet->network;
@@ -318,36 +325,31 @@ void old_hostname(struct old *old, struct old_scope *host, struct import_at at, 
 
 /* ---- hosts by what they are known by */
 
-static const char *identity_text(struct import *im, const void *data, size_t size)
-{
-	char *text = import_alloc(im, 2 * size + 1);
+#define IDENTITY_KEY_BYTES (2 * (2 + UINT8_MAX) + 1)
 
-	return text_hex_format(data, size, text, 2 * size + 1);
-}
-
-static const char *identity_kind(struct old_field field, char ret_kind[16])
+/* The field and at most UINT8_MAX bytes, in hexadecimal. */
+static char *identity_key(struct old_field field, const void *data, size_t size, char *ret_key)
 {
-	snprintf(ret_kind, 16, "id %u.%u", field.code, field.part);
-	return ret_kind;
+	snprintf(ret_key, IDENTITY_KEY_BYTES, "%02x%02x", field.code, field.part);
+	text_hex_format(data, size, ret_key + 4, IDENTITY_KEY_BYTES - 4);
+	return ret_key;
 }
 
 struct old_scope *old_host_of(
 	const struct old *old, struct old_field field, const void *data, size_t size)
 {
-	char kind[16], text[2 * 255 + 1];
+	char key[IDENTITY_KEY_BYTES];
 
-	if (size > 255)
+	if (size > UINT8_MAX)
 		return NULL;
-	text_hex_format(data, size, text, sizeof text);
-	return import_recall(old->im, identity_kind(field, kind), text);
+	return import_recall(old->im, "old host", identity_key(field, data, size, key));
 }
 
 void old_know(struct old *old, struct old_scope *host, struct old_field field, const void *data,
 	size_t size)
 {
-	char kind[16];
+	char key[IDENTITY_KEY_BYTES];
 
 	old_also(old, &host->when, old_is(old, field, 0, data, size, false));
-	import_remember(
-		old->im, identity_kind(field, kind), identity_text(old->im, data, size), host);
+	import_remember(old->im, "old host", identity_key(field, data, size, key), host);
 }

@@ -224,6 +224,8 @@ struct old *old_of(const struct import *im);
 struct old_scope *old_scope(struct old *old, enum old_level level, const char *name,
 	struct import_at at, struct old_scope *inside);
 struct old_scope *old_class(const struct old *old, const char *name); /* NULL: none */
+/* Is `scope` the same as `outer`, or nested in it? */
+bool old_is_within(const struct old_scope *scope, const struct old_scope *outer);
 bool old_is_in(const struct old_scope *subnet, uint32_t ip);
 /* NULL: none. One that another server gives the addresses of may be all of a site, with others in it:
  * these count first. */

@@ -96,17 +96,6 @@ static bool holds_contains(const struct old_asker *asker, const struct old_cond 
 	return data != NULL && memmem(data, size, cond->data, cond->size) != NULL;
 }
 
-static bool is_inside(const struct old_asker *asker, const struct old_scope *wanted)
-{
-	const struct old_scope *subnet = asker->subnet;
-
-	if (wanted->level == OLD_POOL)
-		return asker->pool == wanted;
-	while (subnet != NULL && subnet != wanted)
-		subnet = subnet->inside;
-	return subnet != NULL;
-}
-
 static bool is_given(const struct old_scope *host, const char *name)
 {
 	for (; host != NULL; host = host->inside)
@@ -161,7 +150,9 @@ static bool holds(const struct old *old, const struct old_asker *asker, const st
 	case OLD_CONTAINS: return holds_contains(asker, cond);
 	case OLD_KNOWN: return asker->is_known || host_of(old, asker) != NULL;
 	case OLD_IN_CLASS: return is_member(old, asker, cond->text, depth);
-	case OLD_INSIDE: return is_inside(asker, cond->scope);
+	case OLD_INSIDE:
+		return cond->scope->level == OLD_POOL ? asker->pool == cond->scope
+						      : old_is_within(asker->subnet, cond->scope);
 	case OLD_STRANGE: break;
 	}
 	return false;

@@ -38,10 +38,12 @@ static const struct old_loads *loads_in_site(
 
 	if (asker->host != NULL && asker->host->loads != NULL)
 		return asker->host->loads;
-	for (const struct old_group *at = site->first; at != NULL; at = at->next)
+	for (size_t i = 0; i < site->group_count; i++) {
+		const struct old_group *at = site->groups[i];
 		if (at->loads != NULL && (best == NULL || !old_group_is_before(at, best)) &&
 			old_holds(site->old, asker, at->when))
 			best = at;
+	}
 	if (best != NULL)
 		return best->loads;
 	return asker->subnet != NULL && asker->subnet->loads != NULL ? asker->subnet->loads
@@ -318,25 +320,18 @@ void old_boot(struct old_site *site)
 			place_trait(&placer, &traits.trait[i % traits.count]);
 }
 
-struct host_placer {
-	struct old_site *site;
-	struct old_scope *host;
-};
-
 static bool place_host(void *ctx, const struct old_client *client)
 {
-	struct host_placer *placer = ctx;
+	struct old_scope *host = (struct old_scope *)(uintptr_t)client->host;
 	struct old_loads loads;
 
-	if (is_missing(placer->site, client, &loads))
-		set_scope(placer->site, placer->host, &loads);
-	return placer->host->loads == NULL;
+	if (is_missing(ctx, client, &loads))
+		set_scope(ctx, host, &loads);
+	return host->loads == NULL;
 }
 
 void old_boot_host(struct old_site *site, struct old_scope *host)
 {
-	struct host_placer placer = {site, host};
-
 	if (site->old->heard != NULL)
-		old_client_each_of_host(site->old, host, place_host, &placer);
+		old_client_each_of_host(site->old, host, place_host, site);
 }

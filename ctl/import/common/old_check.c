@@ -5,6 +5,7 @@
 
 #include "proto/base/text.h"
 
+#include <arpa/inet.h>
 #include <string.h>
 
 struct check {
@@ -86,10 +87,9 @@ static void compare(
 
 static bool is_address(const struct old_value *value, uint32_t ip)
 {
-	const uint8_t bytes[] = {
-		(uint8_t)(ip >> 24), (uint8_t)(ip >> 16), (uint8_t)(ip >> 8), (uint8_t)ip};
+	uint32_t wire = htonl(ip);
 
-	return value == NULL || (value->size == 4 && memcmp(value->data, bytes, 4) == 0);
+	return value == NULL || (value->size == 4 && memcmp(value->data, &wire, 4) == 0);
 }
 
 /* lease_s: what the old server granted, within its limits. */

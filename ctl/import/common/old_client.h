@@ -47,7 +47,7 @@ struct old_trait {
 
 struct old_traits {
 	struct old_trait *trait; /* the first has no terms; fewer terms come first */
-	size_t count, capacity;
+	size_t count;
 	bool is_cut; /* there were more */
 };
 

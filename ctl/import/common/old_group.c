@@ -147,16 +147,12 @@ static struct old_group *add_group(struct old_site *site, const struct old_scope
 	group->scope = scope;
 	group->when = when;
 	group->at = at;
-	group->number = site->group_count++;
+	group->number = site->group_count;
+	ARRAY_PUSH(site->groups, site->group_count, group);
 	group->strength = site->old->rules.of_options[scope->level];
 	group->order = order_of(site, scope);
 	group->ways = old_ways_of(site->old, when);
 	find_matches(site, group);
-	if (site->last != NULL)
-		site->last->next = group;
-	else
-		site->first = group;
-	site->last = group;
 	return group;
 }
 
@@ -194,15 +190,15 @@ bool old_group_is_before(const struct old_group *one, const struct old_group *ot
 
 /* Lines of one level count in their order, and so do groups: what an earlier group says again after
  * a later one has to come after that. */
-static bool is_said_later(const struct old_group *group, const struct old_value *value)
+static bool is_said_later(
+	const struct old_site *site, const struct old_group *group, const struct old_value *value)
 {
-	size_t count = 0;
-
 	if (value->scope->level != OLD_GLOBAL)
 		return false;
-	for (const struct old_group *at = group->next; at != NULL && count < LATER_MAX;
-		at = at->next, count++)
-		for (const struct old_said *said = at->first; said != NULL; said = said->next)
+	for (size_t i = group->number + 1; i < site->group_count && i <= group->number + LATER_MAX;
+		i++)
+		for (const struct old_said *said = site->groups[i]->first; said != NULL;
+			said = said->next)
 			if (old_is_about_same(said->value, value))
 				return true;
 	return false;
@@ -222,7 +218,7 @@ static void add_said(struct old_site *site, struct old_group *group, const struc
 
 static void say(struct old_site *site, struct old_group *group, const struct old_value *value)
 {
-	if (is_said_later(group, value)) {
+	if (is_said_later(site, group, value)) {
 		const char *key = import_text(site->im, "%u %s", (unsigned)group->scope->level,
 			old_cond_key(site->old, group->when));
 
@@ -414,15 +410,15 @@ void old_group_collect(struct old_site *site)
 
 	for (const struct old_value *at = NULL; (at = old_next_value(site->old, at)) != NULL;)
 		collect_value(site, at);
-	const struct old_group *last = site->last;
-	for (struct old_group *group = site->first; group != NULL;
-		group = group == last ? NULL : group->next) {
+	size_t count = site->group_count; /* yield() adds more */
+	for (size_t i = 0; i < count; i++) {
+		struct old_group *group = site->groups[i];
 		yield(site, group);
 		for (const struct old_said *said = group->first; said != NULL; said = said->next)
 			import_remember(
 				site->im, "old said", option_text(site, said->value), group);
 	}
-	for (size_t i = 0; last != NULL && i < ARRAY_COUNT(raised); i++)
+	for (size_t i = 0; count > 0 && i < ARRAY_COUNT(raised); i++)
 		for (struct old_scope *scope = site->old->first[raised[i]]; scope != NULL;
 			scope = scope->next)
 			raise_scope(site, scope);
@@ -468,17 +464,14 @@ static void write_group(struct old_site *site, struct old_group *group)
 
 void old_group_write(struct old_site *site)
 {
-	struct old_group **all = import_alloc(site->im, (site->group_count + 1) * sizeof *all);
-	size_t count = 0;
-
-	for (struct old_group *group = site->first; group != NULL; group = group->next)
+	for (size_t i = 0; i < site->group_count; i++) {
+		struct old_group *group = site->groups[i];
 		if (group->first != NULL || group->boot != NULL || group->is_needed)
-			all[count++] = group;
-	qsort(all, count, sizeof(struct old_group *), by_strength);
-	for (size_t i = 0; i < count; i++)
-		write_group(site, all[i]);
-	site->written = all;
-	site->written_count = count;
+			ARRAY_PUSH(site->written, site->written_count, group);
+	}
+	ARRAY_SORT(site->written, site->written_count, by_strength);
+	for (size_t i = 0; i < site->written_count; i++)
+		write_group(site, site->written[i]);
 }
 
 void old_group_of_host(struct old_site *site, const struct old_scope *host, struct yaml_node *node)

@@ -11,7 +11,6 @@
 #define FEATURE_FIRST    16 /* of iPXE's features, sub-options of option 175 */
 #define FEATURE_LAST     41
 #define FEATURE_EFI      36
-#define PENDING_MAX      256 /* nested conditions that are searched for architectures */
 
 /* ---- architectures */
 
@@ -38,23 +37,11 @@ static void add_arch_of_test(struct old *old, const struct old_cond *test)
 
 static void add_archs(struct old *old, const struct old_cond *cond)
 {
-	const struct old_cond *pending[PENDING_MAX];
-	size_t count = 0;
-
 	if (cond == NULL)
 		return;
 	add_arch_of_test(old, cond);
-	pending[count++] = cond->first;
-	while (count > 0) {
-		const struct old_cond *at = pending[--count];
-
-		if (at == NULL)
-			continue;
-		add_arch_of_test(old, at);
-		pending[count++] = at->next;
-		if (count < PENDING_MAX)
-			pending[count++] = at->first;
-	}
+	for (const struct old_cond *at = cond->first; at != NULL; at = at->next)
+		add_archs(old, at);
 }
 
 void old_kind_find(struct old *old)

@@ -142,11 +142,7 @@ static bool match_inside(struct old *old, const struct old_scope *scope, struct 
 
 	for (const struct old_scope *subnet = old->first[OLD_SUBNET]; subnet != NULL;
 		subnet = subnet->next) {
-		const struct old_scope *at = subnet;
-
-		while (at != NULL && at != scope)
-			at = at->inside;
-		if (at == NULL || subnet->node == NULL)
+		if (!old_is_within(subnet, scope) || subnet->node == NULL)
 			continue;
 		yaml_add(import_tree(old->im), match, "subnet", yaml_get(subnet->node, "name"));
 		found = true;

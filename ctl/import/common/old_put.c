@@ -3,6 +3,7 @@
 
 #include "proto/rule/field.h"
 
+#include <arpa/inet.h>
 #include <string.h>
 
 #define KEY_BYTES 32
@@ -166,13 +167,13 @@ void old_put_timers(struct old_site *site, const struct old_scope *subnet)
 				timers.seconds[i] == old_timers_of(&none, lease_s).seconds[i]))
 			continue;
 		struct old_value *value = import_alloc(site->im, sizeof *value);
-		uint8_t *data = import_alloc(site->im, 4);
-		for (unsigned byte = 0; byte < 4; byte++)
-			data[byte] = (uint8_t)(timers.seconds[i] >> (24 - 8 * byte));
+		uint32_t *wire = import_alloc(site->im, sizeof *wire);
+
+		*wire = htonl(timers.seconds[i]);
 		*value = (struct old_value){.at = from->at,
 			.scope = subnet,
 			.option = {.code = 58 + i},
-			.data = data,
+			.data = (const uint8_t *)wire,
 			.size = 4};
 		put_option(site, subnet->node, value);
 		record(site, subnet->node, value);

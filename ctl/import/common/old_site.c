@@ -2,6 +2,7 @@
 
 #include "proto/base/text.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define INSIDE_MAX 8 /* scopes around one */
@@ -358,4 +359,6 @@ void old_site(struct old *old)
 		check_client_ids(&site);
 	old_boot_check(&site);
 	old_check(&site);
+	free(site.groups);
+	free(site.written);
 }

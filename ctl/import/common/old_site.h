@@ -36,14 +36,13 @@ struct old_group {
 	bool is_written;
 	unsigned strength, order;
 	size_t number; /* in the order of creation */
-	struct old_group *next;
 };
 
 struct old_site {
 	struct old *old;
 	struct import *im;
 	struct yaml_tree *tree;
-	struct old_group *first, *last;
+	struct old_group **groups; /* by number; on the heap, as is `written` */
 	size_t group_count;
 	struct old_group **written; /* weakest first */
 	size_t written_count;

@@ -5,6 +5,8 @@
  * the condition excludes. */
 #include "ctl/import/common/old_client.h"
 
+#include "proto/base/array.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -44,13 +46,12 @@ static void add_trait(
 		return;
 	}
 	import_remember(old->im, kind, key, old);
-	traits->trait = import_grow(
-		old->im, traits->trait, traits->count, sizeof *traits->trait, &traits->capacity);
-	traits->trait[traits->count++] = (struct old_trait){.way = *way,
-		.when = when,
-		.whole = whole != NULL ? whole : when,
-		.scope = finder->origin.scope,
-		.at = finder->origin.at};
+	ARRAY_PUSH(traits->trait, traits->count,
+		(struct old_trait){.way = *way,
+			.when = when,
+			.whole = whole != NULL ? whole : when,
+			.scope = finder->origin.scope,
+			.at = finder->origin.at});
 }
 
 static void add_way(struct finder *finder, const struct old_way *way, const struct old_cond *whole)
@@ -232,7 +233,12 @@ static struct old_traits find_traits(struct old *old, bool splits)
 	if (!splits)
 		add_pairs(&finder);
 	sort_by_terms(&finder.traits);
-	return finder.traits;
+	/* The result lives as long as the import. */
+	struct old_traits traits = finder.traits;
+	size_t bytes = traits.count * sizeof *traits.trait;
+	traits.trait = memcpy(import_alloc(old->im, bytes), finder.traits.trait, bytes);
+	free(finder.traits.trait);
+	return traits;
 }
 
 struct old_traits old_traits_of_boot(struct old *old)

@@ -266,6 +266,7 @@ int import_compare(struct ctl *ctl, struct old *old, const char *const *machines
 		conclude(compare);
 		advise(compare, cluster);
 	}
+	free(compare->rows.told);
 	return compare->result != CTL_OK ? compare->result
 	       : compare->differing > 0  ? CTL_NO
 					 : CTL_OK;

@@ -26,9 +26,8 @@ static void put_sent(const struct old_asker *asker, struct dhcp4_builder *builde
 }
 
 bool import_offer_question(const struct old *old, const struct old_client *client, uint16_t arch,
-	bool is_ipxe, struct import_question *ret_question)
+	bool is_ipxe, struct import_question *question)
 {
-	struct import_question *question = ret_question;
 	const struct old_asker *asker = &question->asker;
 	struct dhcp4_header header = {.op = DHCP4_BOOTREQUEST, .htype = 1};
 	struct dhcp4_builder builder;

@@ -22,9 +22,9 @@ struct import_question {
 /* The rows of all clients so far, in the import's memory. */
 struct import_rows {
 	struct old *old;
-	bool keeps_all; /* also rows without a difference */
-	struct import_told *told;
-	size_t count, capacity, machines;
+	bool keeps_all;           /* also rows without a difference */
+	struct import_told *told; /* a heap array, which the caller frees */
+	size_t count, machines;
 	/* The current client: its name, its first row, and how many kinds are compared. */
 	const char *of;
 	size_t first, kinds;

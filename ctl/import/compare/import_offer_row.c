@@ -1,6 +1,8 @@
 /* The rows of a comparison: one value of the old reply and of the new one. */
 #include "ctl/import/compare/import_offer.h"
 
+#include "proto/base/array.h"
+
 #include <string.h>
 
 static const char *copy(struct import *im, const char *text)
@@ -24,8 +26,7 @@ void import_offer_add(const struct import_pair *pair, struct import_told told, b
 				: copy(im, told.value);
 	told.old = copy(im, told.old);
 	told.new = copy(im, told.new);
-	rows->told = import_grow(im, rows->told, rows->count, sizeof told, &rows->capacity);
-	rows->told[rows->count++] = told;
+	ARRAY_PUSH(rows->told, rows->count, told);
 }
 
 /* Further kinds get a row only where they are not like the first. */

@@ -216,8 +216,6 @@ static const struct {
 
 static void on_open(struct dhcpd *dd, struct old_cond *rest)
 {
-	static const char *const servers[] = {"failover", "key"};
-
 	if (dd->depth == DHCPD_BLOCKS_MAX) {
 		skip_block(dd, "blocks are nested too deeply");
 		return;
@@ -235,12 +233,10 @@ static void on_open(struct dhcpd *dd, struct old_cond *rest)
 			return;
 		}
 	}
-	for (size_t i = 0; i < ARRAY_COUNT(servers); i++) {
-		if (dhcpd_is(dd, 0, servers[i])) {
-			import_ignore(dd->im, "failover and key blocks ignored");
-			open_block(dd, DHCPD_SKIP, NULL);
-			return;
-		}
+	if (dhcpd_is(dd, 0, "failover") || dhcpd_is(dd, 0, "key")) {
+		import_ignore(dd->im, "failover and key blocks ignored");
+		open_block(dd, DHCPD_SKIP, NULL);
+		return;
 	}
 	skip_block(dd,
 		dhcpd_is(dd, 0, "subnet6")  ? "DHCPv6 is not served"

@@ -42,13 +42,6 @@ void dhcpd_space_value(struct dhcpd *dd, struct dhcpd_space *space)
 		(struct dhcpd_use){.space = space, .value = dd->block->scope->last});
 }
 
-static bool is_around(const struct old_scope *outer, const struct old_scope *scope)
-{
-	while (scope != NULL && scope != outer)
-		scope = scope->inside;
-	return scope != NULL || outer->level == OLD_GLOBAL;
-}
-
 /* A value in a wider scope than the selections of its space is limited to their clients. */
 static void limit(struct dhcpd *dd, const struct dhcpd_use *use)
 {
@@ -57,7 +50,8 @@ static void limit(struct dhcpd *dd, const struct dhcpd_use *use)
 	bool is_by_host = value->scope->level == OLD_HOST;
 
 	for (const struct dhcpd_use *at = use->space->selections; at != NULL; at = at->next) {
-		if (is_around(at->scope, use->scope) && (at->when == NULL || at->when == use->when))
+		if ((at->scope->level == OLD_GLOBAL || old_is_within(use->scope, at->scope)) &&
+			(at->when == NULL || at->when == use->when))
 			return;
 		is_by_host |= at->scope->level == OLD_HOST ||
 			      (at->scope->level == OLD_GROUP && !at->scope->has_subnets);

@@ -264,9 +264,9 @@ static const struct dnsmasq_directive *directive_of(struct import *im, const cha
 
 static void run_pass(struct dnsmasq *dn, enum pass pass)
 {
-	for (const struct dnsmasq_line *line = dn->first; line != NULL; line = line->next)
-		if (line->directive->pass == pass)
-			line->directive->run(dn, line);
+	for (size_t i = 0; i < dn->line_count; i++)
+		if (dn->lines[i]->directive->pass == pass)
+			dn->lines[i]->directive->run(dn, dn->lines[i]);
 	if (pass == PASS_RANGES)
 		dnsmasq_end_ranges(dn);
 	if (pass == PASS_OPTIONS) {
@@ -299,22 +299,22 @@ struct old *dnsmasq_old(
 	struct dnsmasq dn = {.im = im, .old = old_new(im, "dnsmasq", &rules)};
 
 	dnsmasq_set(&dn, start, DNSMASQ_KNOWN, old_known(dn.old));
-	dn.last = &dn.first;
-	dn.last_option = &dn.options;
-	dn.last_service = &dn.services;
 	dn.old->has_no_tftp = true;
 	*ret_result = dnsmasq_read(&dn, sources, count);
 	old_say_number(dn.old, dn.old->global, start, NULL, OLD_LEASE, DNSMASQ_LEASE_S);
-	for (struct dnsmasq_line *line = dn.first; line != NULL; line = line->next)
-		line->directive = directive_of(im, line->key);
+	for (size_t i = 0; i < dn.line_count; i++)
+		dn.lines[i]->directive = directive_of(im, dn.lines[i]->key);
 	for (enum pass pass = PASS_RANGES; pass < PASSES; pass++)
 		run_pass(&dn, pass);
 	end_all(&dn, start);
-	for (const struct dnsmasq_line *line = dn.first; line != NULL; line = line->next)
-		if (line->directive->run == dnsmasq_on_match ||
-			line->directive->run == dnsmasq_on_class ||
-			line->directive->run == dnsmasq_on_tag_if)
-			dnsmasq_note_unused(&dn, line);
+	for (size_t i = 0; i < dn.line_count; i++) {
+		on_line *run = dn.lines[i]->directive->run;
+		if (run == dnsmasq_on_match || run == dnsmasq_on_class || run == dnsmasq_on_tag_if)
+			dnsmasq_note_unused(&dn, dn.lines[i]);
+	}
+	free(dn.lines);
+	free(dn.options);
+	free(dn.services);
 	return dn.old;
 }
 

@@ -36,7 +36,6 @@ struct dnsmasq_line {
 	size_t count;
 	size_t quoted; /* words up to the last one that has quotes; 0: none has */
 	const struct dnsmasq_directive *directive;
-	struct dnsmasq_line *next;
 };
 
 struct dnsmasq_range;
@@ -46,11 +45,12 @@ struct dnsmasq_service;
 struct dnsmasq {
 	struct import *im;
 	struct old *old;
-	struct dnsmasq_line *first, **last;
-	size_t line_count;
+	struct dnsmasq_line **lines; /* on the heap, as are `options` and `services` */
+	size_t line_count, lines_read;
 	struct dnsmasq_range *ranges;
-	struct dnsmasq_option *options, **last_option; /* for machines with tags */
-	const char *interface;                         /* the first that is named */
+	struct dnsmasq_option *options; /* for machines with tags */
+	size_t option_count;
+	const char *interface; /* the first that is named */
 	unsigned interface_count;
 	uint32_t own_ip[DNSMASQ_OWN_MAX]; /* addresses that it listens at */
 	size_t own_count;
@@ -58,8 +58,8 @@ struct dnsmasq {
 	unsigned has_names; /* hosts with a name and no address */
 	bool ignores_client_id;
 	const struct dnsmasq_line *first_dns; /* directive about its name service */
-	struct dnsmasq_service *services, **last_service;
-	unsigned service_count;
+	struct dnsmasq_service *services;
+	size_t service_count;
 	const char *prompt; /* of menus; NULL: none */
 	unsigned prompt_s;
 };

@@ -6,6 +6,7 @@
 #include "ctl/import/common/old_client.h"
 #include "ctl/import/dnsmasq/import_dnsmasq.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/wire/dhcp4_names.h"
 
@@ -20,7 +21,6 @@ struct dnsmasq_service {
 	const char *text, *server; /* server NULL: dnsmasq itself */
 	const char *file;          /* NULL: a boot server type */
 	uint64_t type;             /* 0: the local disk */
-	struct dnsmasq_service *next;
 };
 
 static void say_boot(struct dnsmasq *dn, const struct dnsmasq_line *line, struct old_cond *when,
@@ -75,13 +75,10 @@ void dnsmasq_on_pxe_service(struct dnsmasq *dn, const struct dnsmasq_line *line)
 		service.file = strchr(words[2], '.') != NULL
 				       ? words[2]
 				       : import_text(dn->im, "%s.0", words[2]);
-	if (dn->service_count++ >= DNSMASQ_SERVICES_MAX) {
+	if (dn->service_count == DNSMASQ_SERVICES_MAX)
 		dnsmasq_left_out(dn, line, "more than %u pxe-service lines", DNSMASQ_SERVICES_MAX);
-		return;
-	}
-	*dn->last_service = import_alloc(dn->im, sizeof service);
-	**dn->last_service = service;
-	dn->last_service = &(*dn->last_service)->next;
+	else
+		ARRAY_PUSH(dn->services, dn->service_count, service);
 }
 
 /* pxe-prompt=TEXT[,SECONDS] */
@@ -167,9 +164,9 @@ static const char *menu_profile(
 		yaml_set_plain(tree, menu, "timeout",
 			import_text(
 				dn->im, "%u", dn->prompt != NULL ? dn->prompt_s : WAIT_FOR_KEY));
-	for (const struct dnsmasq_service *at = dn->services; at != NULL; at = at->next)
-		if (is_item_of(at, first))
-			put_item(dn, menu, at);
+	for (size_t i = 0; i < dn->service_count; i++)
+		if (is_item_of(&dn->services[i], first))
+			put_item(dn, menu, &dn->services[i]);
 	return yaml_get(profile, "name");
 }
 
@@ -204,8 +201,8 @@ static void say_menu(struct dnsmasq *dn, const struct dnsmasq_service *first)
 		old_is(dn->old, (struct old_field){93, 0}, 0, number, sizeof number, false));
 	size_t count = 0;
 
-	for (const struct dnsmasq_service *at = dn->services; at != NULL; at = at->next)
-		count += is_item_of(at, first);
+	for (size_t i = 0; i < dn->service_count; i++)
+		count += is_item_of(&dn->services[i], first);
 	bool is_uefi = first->arch >= DHCP4_ARCH_UEFI_X86;
 	if (count > 1 || first->file == NULL || (!is_uefi && first->tags.count == 0)) {
 		old_say_text(dn->old, dn->old->global, first->line->at, when, OLD_PROFILE,
@@ -222,7 +219,8 @@ static void say_menu(struct dnsmasq *dn, const struct dnsmasq_service *first)
 void dnsmasq_end_menus(struct dnsmasq *dn)
 {
 	for (int has_tags = 0; has_tags < 2; has_tags++) {
-		for (const struct dnsmasq_service *at = dn->services; at != NULL; at = at->next) {
+		for (size_t i = 0; i < dn->service_count; i++) {
+			const struct dnsmasq_service *at = &dn->services[i];
 			const char *key = import_text(dn->im, "%u %s", at->arch, at->tags.text);
 
 			if ((at->tags.count > 0) != has_tags ||

@@ -82,15 +82,15 @@ static bool read_range(struct dnsmasq *dn, const struct dnsmasq_line *line, stru
 		range->first ^= range->last;
 		range->last ^= range->first;
 	}
-	if (at != line->count) {
-		dnsmasq_left_out(dn, line, "dhcp-range: '%s' is not understood",
-			at < line->count ? line->words[at] : "no end");
-	} else if (range->mask != 0 && (!import_netmask(range->mask, &range->prefix) ||
-					       ((range->first ^ range->last) & range->mask) != 0)) {
+	if (at > line->count)
+		dnsmasq_left_out(dn, line, "dhcp-range: the end address is missing or invalid");
+	else if (at < line->count)
+		dnsmasq_left_out(dn, line, "dhcp-range: '%s' is not understood", line->words[at]);
+	else if (range->mask != 0 && (!import_netmask(range->mask, &range->prefix) ||
+					     ((range->first ^ range->last) & range->mask) != 0))
 		dnsmasq_left_out(dn, line, "dhcp-range: its addresses are not within one subnet");
-	} else {
+	else
 		return true;
-	}
 	return false;
 }
 

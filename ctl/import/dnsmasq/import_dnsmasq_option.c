@@ -1,6 +1,7 @@
 /* dnsmasq's dhcp-option. */
 #include "ctl/import/dnsmasq/import_dnsmasq.h"
 
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 
 #include <arpa/inet.h>
@@ -14,7 +15,6 @@ struct dnsmasq_option {
 	unsigned encap;     /* the option that collects it; 0: none */
 	const char *vendor; /* vendor class that it is for */
 	size_t values;      /* first word of the value */
-	struct dnsmasq_option *next;
 };
 
 /* --- what stands in front of the value --- */
@@ -243,20 +243,18 @@ static void say(struct dnsmasq *dn, const struct dnsmasq_option *option)
 
 void dnsmasq_on_option(struct dnsmasq *dn, const struct dnsmasq_line *line)
 {
-	struct dnsmasq_option *option = import_alloc(dn->im, sizeof *option);
+	struct dnsmasq_option option;
 
-	if (!read_option(dn, line, option))
+	if (!read_option(dn, line, &option))
 		return;
-	if (option->tags.count == 0 || option->tags.is_of_range) {
-		say(dn, option);
-	} else {
-		*dn->last_option = option;
-		dn->last_option = &option->next;
-	}
+	if (option.tags.count == 0 || option.tags.is_of_range)
+		say(dn, &option);
+	else
+		ARRAY_PUSH(dn->options, dn->option_count, option);
 }
 
 void dnsmasq_end_options(struct dnsmasq *dn)
 {
-	for (const struct dnsmasq_option *at = dn->options; at != NULL; at = at->next)
-		say(dn, at);
+	for (size_t i = 0; i < dn->option_count; i++)
+		say(dn, &dn->options[i]);
 }

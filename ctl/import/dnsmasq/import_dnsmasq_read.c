@@ -24,7 +24,8 @@ struct reader {
 	struct open_file *top;
 	bool failed;
 	/* Lines that name files of hosts and options: dnsmasq reads these after all others. */
-	struct dnsmasq_line *late, **last_late;
+	struct dnsmasq_line **late;
+	size_t late_count;
 	bool is_late;
 };
 
@@ -88,7 +89,9 @@ static void split_words(struct import *im, const char *text, size_t size, struct
 		line->words[i] = trim(im, text, strlen(text));
 }
 
-static void add_line(struct reader *reader, char *clean, size_t size, size_t quoted)
+/* NULL if it is too long. */
+static struct dnsmasq_line *parse_line(
+	struct reader *reader, char *clean, size_t size, size_t quoted)
 {
 	struct dnsmasq *dn = reader->dn;
 	const struct open_file *file = reader->top;
@@ -110,12 +113,11 @@ static void add_line(struct reader *reader, char *clean, size_t size, size_t quo
 		if (equals != NULL)
 			split_words(dn->im, equals + 1, size - (size_t)(equals + 1 - clean), line);
 	}
-	if (line->count > DNSMASQ_WORDS_MAX || ++dn->line_count > DNSMASQ_LINES_MAX) {
+	if (line->count > DNSMASQ_WORDS_MAX || ++dn->lines_read > DNSMASQ_LINES_MAX) {
 		dnsmasq_left_out(dn, line, "%s: too long", line->key);
-		return;
+		return NULL;
 	}
-	*dn->last = line;
-	dn->last = &line->next;
+	return line;
 }
 
 /* Is it read for the first time? dnsmasq takes each file once. */
@@ -147,7 +149,7 @@ static void push_file(struct reader *reader, const char *path, const char *as, s
 
 	if (!is_new_file(im, path)) {
 		import_remark(im, IMPORT_NOTE, at.file != NULL ? at : (struct import_at){path, 0},
-			NULL, "%s has been read already", path);
+			NULL, "%s was already read", path);
 		return;
 	}
 	text = import_open(im, path, at, &bytes);
@@ -250,8 +252,7 @@ static bool include(struct reader *reader, struct dnsmasq_line *line)
 	if (i == count || line->count == 0 || line->words[0][0] == '\0')
 		return false;
 	if (includes[i].as != NULL && !reader->is_late) {
-		*reader->last_late = line;
-		reader->last_late = &line->next;
+		ARRAY_PUSH(reader->late, reader->late_count, line);
 		return true;
 	}
 	const char *path = import_path(reader->dn->im, line->words[0], line->at);
@@ -270,20 +271,16 @@ static void read_line(struct reader *reader)
 	struct dnsmasq *dn = reader->dn;
 	size_t length = strcspn(file->rest, "\n"), quoted = 0;
 	char *clean = mem_alloc(length + 1);
-	struct dnsmasq_line **before = dn->last;
 
 	file->line++;
 	size_t size = clean_line(file->rest, length, clean, &quoted);
 	file->rest += length + (file->rest[length] == '\n' ? 1 : 0);
 	size_t blank = strspn(clean, " \t");
-	if (size > blank)
-		add_line(reader, clean + blank, size - blank, quoted);
+	struct dnsmasq_line *line =
+		size > blank ? parse_line(reader, clean + blank, size - blank, quoted) : NULL;
 	free(clean);
-	struct dnsmasq_line *line = dn->last != before ? *before : NULL;
-	if (line != NULL && file->as == NULL && include(reader, line)) {
-		*before = NULL;
-		dn->last = before;
-	}
+	if (line != NULL && (file->as != NULL || !include(reader, line)))
+		ARRAY_PUSH(dn->lines, dn->line_count, line);
 }
 
 static void read_all(struct reader *reader)
@@ -297,7 +294,7 @@ static void read_all(struct reader *reader)
 
 int dnsmasq_read(struct dnsmasq *dn, const struct import_source *sources, size_t count)
 {
-	struct reader reader = {.dn = dn, .last_late = &reader.late};
+	struct reader reader = {.dn = dn};
 	const struct import_at nowhere = {NULL, 0};
 
 	for (size_t i = 0; i < count; i++) {
@@ -314,9 +311,10 @@ int dnsmasq_read(struct dnsmasq *dn, const struct import_source *sources, size_t
 		read_all(&reader);
 	}
 	reader.is_late = true;
-	for (struct dnsmasq_line *line = reader.late; line != NULL; line = line->next) {
-		include(&reader, line);
+	for (size_t i = 0; i < reader.late_count; i++) {
+		include(&reader, reader.late[i]);
 		read_all(&reader);
 	}
+	free(reader.late);
 	return reader.failed ? -ENOENT : 0;
 }

@@ -4,6 +4,7 @@
 #include "proto/base/text.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* As kea-dhcp4 2.2 answers: classes are weaker than subnets for options, but stronger for the
@@ -65,7 +66,7 @@ static int read_text(struct kea *kea, const char *path, const char *text)
 	if (root == NULL)
 		return -EINVAL;
 	root->mark = true;
-	kea->first = kea->last = NULL;
+	kea->class_count = 0;
 	kea->relays = NULL;
 	struct yaml_node *dhcp4 = import_json_take(root, "Dhcp4");
 	if (dhcp4 == NULL || dhcp4->kind != YAML_MAP) {
@@ -103,6 +104,7 @@ struct old *kea_read(
 
 		*ret_error = error != 0 ? error : *ret_error;
 	}
+	free(kea.classes);
 	return kea.old;
 }
 

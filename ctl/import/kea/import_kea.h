@@ -24,7 +24,8 @@ struct kea_relay;
 struct kea {
 	struct import *im;
 	struct old *old;
-	struct kea_class *first, *last;
+	struct kea_class **classes; /* a heap array */
+	size_t class_count;
 	struct kea_relay *relays;
 	bool is_global_used;  /* some subnet takes reservations that stand in none */
 	bool is_global_early; /* the classes of those count in any case */
@@ -59,7 +60,6 @@ void kea_say(struct kea *kea, struct yaml_node *map, struct old_scope *scope);
 /* Those of Kea that hold several values or have a space of their own. */
 void kea_standard_definitions(struct kea *kea);
 /* option-def of a map, and its option-data into the scope. */
-void kea_definitions(struct kea *kea, struct yaml_node *map);
 void kea_options(struct kea *kea, struct yaml_node *map, struct old_scope *scope);
 /* "01:02:03", "0x010203", digits of which the first lacks its zero, or "'text'". 0, or why not. */
 int kea_encode_binary(

@@ -22,7 +22,6 @@ struct kea_class {
 	struct old_cond *test, *asked; /* asked: in scopes that ask for it; NULL: in none */
 	bool has_test, is_of_all; /* is_of_all: without a test all are members that are asked */
 	enum turn turn;
-	struct kea_class *next;
 };
 
 static bool find_name(const void *names, const char *name, struct old_field *ret_field)
@@ -74,11 +73,7 @@ static void read_class(struct kea *kea, struct yaml_node *map, enum turn by_host
 		      : class->has_test           ? turn_of(kea, class->test)
 		      : kea_is_vendor_class(name) ? BY_HOST
 						  : by_host;
-	if (kea->last != NULL)
-		kea->last->next = class;
-	else
-		kea->first = class;
-	kea->last = class;
+	ARRAY_PUSH(kea->classes, kea->class_count, class);
 	import_remember(kea->im, "kea class", name, class);
 }
 
@@ -108,9 +103,9 @@ void kea_classes(struct kea *kea, struct yaml_node *map)
 		at = at->next)
 		read_class(kea, at, is_shared ? BY_HOST_LATE : BY_HOST);
 	for (enum turn turn = BY_HOST; turn < TURNS; turn++)
-		for (struct kea_class *class = kea->first; class != NULL; class = class->next)
-			if (class->turn == turn)
-				say_class(kea, class);
+		for (size_t i = 0; i < kea->class_count; i++)
+			if (kea->classes[i]->turn == turn)
+				say_class(kea, kea->classes[i]);
 }
 
 void kea_ask_classes(struct kea *kea, struct yaml_node *map, struct old_scope *scope)
@@ -132,7 +127,8 @@ void kea_ask_classes(struct kea *kea, struct yaml_node *map, struct old_scope *s
 
 void kea_end_classes(struct kea *kea)
 {
-	for (struct kea_class *class = kea->first; class != NULL; class = class->next) {
+	for (size_t i = 0; i < kea->class_count; i++) {
+		const struct kea_class *class = kea->classes[i];
 		struct old_scope *scope = old_class(kea->old, class->name);
 
 		if (scope->first == NULL)

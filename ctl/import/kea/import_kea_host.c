@@ -147,8 +147,9 @@ void kea_hosts(struct kea *kea, struct yaml_node *map, struct old_scope *subnet,
 			read_host(kea, at, subnet, outer);
 			continue;
 		}
-		import_ignore(kea->im, "reservations ignored as by Kea (reservations-global, "
-				       "reservations-in-subnet)");
+		import_ignore(kea->im,
+			"reservations ignored because Kea ignored them (reservations-global, "
+			"reservations-in-subnet)");
 		import_json_done(at);
 	}
 }

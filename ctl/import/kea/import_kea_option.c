@@ -71,7 +71,8 @@ static void define(struct kea *kea, struct yaml_node *map)
 		number = kea_option_code(kea, made->name);
 	if (made->name == NULL || type == NULL ||
 		(code != NULL && text_u64_parse(code, 254, &number) != 0) || number == 0) {
-		kea_left_out(kea, map, "option-def: not understood");
+		kea_left_out(
+			kea, map, "option-def: expected a name, a type and a code from 1 to 254");
 		return;
 	}
 	made->code = (unsigned)number;
@@ -81,12 +82,6 @@ static void define(struct kea *kea, struct yaml_node *map)
 		"option %s is defined as number %u; the definition is applied where the option is "
 		"used",
 		made->name, made->code);
-}
-
-void kea_definitions(struct kea *kea, struct yaml_node *map)
-{
-	for (struct yaml_node *at = import_json_first(map, "option-def"); at != NULL; at = at->next)
-		define(kea, at);
 }
 
 void kea_standard_definitions(struct kea *kea)
@@ -320,6 +315,8 @@ void kea_options(struct kea *kea, struct yaml_node *map, struct old_scope *scope
 {
 	struct yaml_node *first = import_json_first(map, "option-data");
 
+	for (struct yaml_node *at = import_json_first(map, "option-def"); at != NULL; at = at->next)
+		define(kea, at);
 	for (struct yaml_node *at = first; at != NULL; at = at->next)
 		if (at->kind == YAML_MAP)
 			say_option(kea, at, scope);

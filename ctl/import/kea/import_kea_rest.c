@@ -119,8 +119,7 @@ void kea_hooks(struct kea *kea, struct yaml_node *map)
 	for (struct yaml_node *at = import_json_first(map, "hooks-libraries"); at != NULL;
 		at = at->next) {
 		const char *path = import_json_text(at, "library");
-		const char *slash = path == NULL ? NULL : strrchr(path, '/');
-		const char *name = slash != NULL ? slash + 1 : path != NULL ? path : "";
+		const char *name = path != NULL ? basename(path) : "";
 		size_t begin = strncmp(name, "libdhcp_", 8) == 0 ? 8 : 0;
 
 		if (import_is_among(kea->im,

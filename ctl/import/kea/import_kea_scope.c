@@ -37,7 +37,6 @@ void kea_say(struct kea *kea, struct yaml_node *map, struct old_scope *scope)
 		{"max-valid-lifetime", OLD_LEASE_MAX}, {"boot-file-name", OLD_BOOT_FILE},
 		{"server-hostname", OLD_BOOT_NAME}, {"next-server", OLD_BOOT_SERVER}};
 
-	kea_definitions(kea, map);
 	kea_options(kea, map, scope);
 	for (size_t i = 0; i < ARRAY_COUNT(fields); i++) {
 		const struct yaml_node *value = import_json_take(map, fields[i].name);

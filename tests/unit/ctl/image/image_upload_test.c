@@ -58,8 +58,7 @@ static void open_rig(struct rig *rig)
 
 static void read_files(struct rig *rig)
 {
-	assert_int_equal(
-		image_files_read(&rig->ctl, "tiny", rig->directory, NULL, 0, &rig->files), CTL_OK);
+	assert_int_equal(image_files_read(&rig->ctl, "tiny", rig->directory, &rig->files), CTL_OK);
 	rig->missing = calloc(1, sizeof *rig->missing);
 	pxe__push_missing__init(rig->missing);
 	rig->missing->n_sha256 = rig->files.version->n_files;
@@ -97,16 +96,14 @@ static void test_links_may_not_lead_out_of_the_directory(void **state)
 	write_file(&rig, "vmlinuz", 100, 1);
 	snprintf(link, sizeof link, "%s/kernel", rig.directory);
 	assert_int_equal(symlink("vmlinuz", link), 0);
-	assert_int_equal(
-		image_files_read(&rig.ctl, "tiny", rig.directory, NULL, 0, &rig.files), CTL_OK);
+	assert_int_equal(image_files_read(&rig.ctl, "tiny", rig.directory, &rig.files), CTL_OK);
 	assert_int_equal(rig.files.version->n_files, 2);
 	image_files_fini(&rig.files);
 	snprintf(target, sizeof target, "%s-beside", rig.directory);
 	assert_int_equal(symlink("/etc/hostname", target), 0);
 	snprintf(link, sizeof link, "%s/secret", rig.directory);
 	assert_int_equal(symlink(target, link), 0);
-	assert_int_equal(
-		image_files_read(&rig.ctl, "tiny", rig.directory, NULL, 0, &rig.files), CTL_USAGE);
+	assert_int_equal(image_files_read(&rig.ctl, "tiny", rig.directory, &rig.files), CTL_USAGE);
 	fflush(rig.ctl.err);
 	assert_non_null(strstr(rig.text, "/secret links to /etc/hostname, which is outside"));
 	unlink(target);
@@ -155,9 +152,14 @@ static void store(struct rig *rig, const Pxe__PushData *data)
 	}
 }
 
-static int post(void *ctx, const ProtobufCMessage *body, uint64_t *ret_sequence)
+static struct rig *rig_of(struct ctl *ctl)
 {
-	struct rig *rig = ctx;
+	return (struct rig *)(void *)((char *)ctl - offsetof(struct rig, ctl));
+}
+
+static int post(struct ctl *ctl, const ProtobufCMessage *body, uint64_t *ret_sequence)
+{
+	struct rig *rig = rig_of(ctl);
 	bool is_batch = body->descriptor == &pxe__push_files__descriptor;
 
 	*ret_sequence = ++rig->sequence;
@@ -192,9 +194,9 @@ static int post(void *ctx, const ProtobufCMessage *body, uint64_t *ret_sequence)
 	return CTL_OK;
 }
 
-static int take(void *ctx, unsigned timeout_ms, Pxe__AdminReply **ret_reply)
+static int take(struct ctl *ctl, unsigned timeout_ms, Pxe__AdminReply **ret_reply)
 {
-	struct rig *rig = ctx;
+	struct rig *rig = rig_of(ctl);
 
 	*ret_reply = NULL;
 	if (rig->gone)
@@ -211,7 +213,7 @@ static int take(void *ctx, unsigned timeout_ms, Pxe__AdminReply **ret_reply)
 
 static int upload(struct rig *rig)
 {
-	const struct image_upload_io io = {.ctx = rig, .post = post, .take = take};
+	const struct image_upload_io io = {.post = post, .take = take};
 	int result = image_upload(&rig->ctl, &rig->files, rig->missing, &io);
 
 	fflush(rig->ctl.err);

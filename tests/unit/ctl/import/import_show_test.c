@@ -180,6 +180,7 @@ static void test_boot_file_and_overriding_name_are_compared_as_text(void **state
 		found++;
 	}
 	assert_int_equal(found, 2);
+	free(rows.told);
 	import_free(im);
 }
 

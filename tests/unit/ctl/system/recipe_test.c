@@ -83,7 +83,7 @@ static struct medium *medium_of(struct fixture *fixture, const char *const *file
 	struct medium *medium = &fixture->medium;
 
 	medium_fini(medium);
-	medium_init(medium, 16, read_text, NULL);
+	*medium = (struct medium){.read = read_text};
 	for (; *files != NULL; files++) {
 		const char *tab = strchrnul(*files, '\t'), *text = *tab != '\0' ? tab + 1 : tab;
 		medium_add(medium, arena_copy(&medium->arena, *files, (size_t)(tab - *files)),
@@ -247,7 +247,7 @@ static void test_the_largest_image_is_matched(void **state)
 	char path[32];
 
 	put(fixture, "a", "recipe.yaml", BOOTS "match: {has: [k, \"*/i\"]}\n");
-	medium_init(medium, COUNT, read_text, NULL);
+	*medium = (struct medium){.read = read_text};
 	for (unsigned i = 1; i < COUNT; i++) {
 		snprintf(path, sizeof path, "%u/k", i);
 		medium_add(medium, arena_copy(&medium->arena, path, strlen(path)), 0, "");
