@@ -158,7 +158,7 @@ static int read_files(struct ctl *ctl, struct import *im, size_t server, const c
 				ctl, CTL_USAGE, "%s cannot be read: %s", files.path[i], why);
 		servers[server].read(im, files.path[i], text, &part);
 		free(text);
-		lease_import_append(im, ret_list, &part);
+		lease_import_append(ret_list, &part);
 	}
 	return CTL_OK;
 }
@@ -195,6 +195,7 @@ static int import_file(struct ctl *ctl, const struct invocation *in, size_t serv
 		note_left_out(ctl, im, server, path, &list);
 		result = take(ctl, im, &list, path, command_flag(in, "dry-run"));
 	}
+	free(list.entry);
 	import_free(im);
 	return result;
 }

@@ -18,17 +18,15 @@
 
 #define KEA_COLUMNS_MAX 32u
 
-static struct lease_entry *add_entry(
-	struct import *im, struct lease_list *list, struct import_at at)
+static struct lease_entry *add_entry(struct lease_list *list, struct import_at at)
 {
 	if (list->count == LEASE_IMPORT_MAX) {
 		list->is_cut = true;
 		return NULL;
 	}
-	list->entry =
-		import_grow(im, list->entry, list->count, sizeof *list->entry, &list->capacity);
-	list->entry[list->count] = (struct lease_entry){.hostname = "", .active = true, .at = at};
-	return &list->entry[list->count++];
+	ARRAY_PUSH(list->entry, list->count,
+		(struct lease_entry){.hostname = "", .active = true, .at = at});
+	return &list->entry[list->count - 1];
 }
 
 static bool set_mac(struct import *im, struct lease_entry *entry, const char *text)
@@ -85,19 +83,21 @@ static void supersede(struct lease_list *list)
 	free(order);
 }
 
-void lease_import_append(struct import *im, struct lease_list *list, const struct lease_list *newer)
+void lease_import_append(struct lease_list *list, const struct lease_list *newer)
 {
 	if (list->count == 0) {
+		free(list->entry);
 		*list = *newer;
 		return;
 	}
 	list->is_cut |= newer->is_cut;
 	for (size_t i = 0; i < newer->count; i++) {
-		struct lease_entry *entry = add_entry(im, list, newer->entry[i].at);
+		struct lease_entry *entry = add_entry(list, newer->entry[i].at);
 		if (entry == NULL)
 			break;
 		*entry = newer->entry[i];
 	}
+	free(newer->entry);
 	supersede(list);
 }
 
@@ -168,7 +168,7 @@ void lease_import_dnsmasq(
 		v6 |= strncmp(line, "duid ", 5) == 0;
 		if (line[0] == '\0' || v6)
 			continue;
-		struct lease_entry *entry = add_entry(im, ret_list, at);
+		struct lease_entry *entry = add_entry(ret_list, at);
 		if (entry == NULL)
 			break;
 		if (!dnsmasq_line(im, line, entry)) {
@@ -269,7 +269,7 @@ void lease_import_kea(
 		/* A file of which several parts were put together has several first lines. */
 		if (line[0] == '\0' || strncmp(line, "address,", 8) == 0)
 			continue;
-		struct lease_entry *entry = add_entry(im, ret_list, at);
+		struct lease_entry *entry = add_entry(ret_list, at);
 		if (entry == NULL)
 			break;
 		if (!kea_line(im, line, column, entry)) {
@@ -427,7 +427,7 @@ static struct lease_entry *dhcpd_block(
 	uint32_t address;
 
 	if (sscanf(statement, "lease %15[0-9.] {", ip) == 1 && text_ip4_parse(ip, &address) == 0) {
-		entry = add_entry(im, list, at);
+		entry = add_entry(list, at);
 		if (entry != NULL)
 			entry->ip = address;
 		return entry;

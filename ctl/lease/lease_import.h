@@ -28,8 +28,9 @@ struct lease_entry {
 };
 
 struct lease_list {
-	struct lease_entry *entry; /* import's memory */
-	size_t count, capacity;
+	struct lease_entry
+		*entry; /* a heap array, which the caller frees; its texts are the import's */
+	size_t count;
 	size_t ipv6_count; /* DHCPv6 leases, which are left out */
 	bool is_cut;       /* the file has more: what it says last of a lease is not known */
 };
@@ -52,9 +53,8 @@ void lease_import_dhcpd(
 void lease_import_kea(
 	struct import *im, const char *path, const char *text, struct lease_list *ret_list);
 
-/* Add the entries of a newer file of the same server. The list may be all zeros. */
-void lease_import_append(
-	struct import *im, struct lease_list *list, const struct lease_list *newer);
+/* Add the entries of a newer file of the same server, and free `newer`. `list` may be zeroed. */
+void lease_import_append(struct lease_list *list, const struct lease_list *newer);
 
 /* Is it one to take over at `now_s`? */
 bool lease_entry_runs(const struct lease_entry *entry, uint64_t now_s);

@@ -31,6 +31,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	lease_import_dnsmasq(im, "fuzz", text, &list);
 	for (size_t i = 0; i < list.count; i++)
 		assert(list.entry[i].mac_size <= sizeof list.entry[i].mac);
+	free(list.entry);
 	fclose(out);
 	assert(strlen(yaml) == bytes);
 	import_free(im);

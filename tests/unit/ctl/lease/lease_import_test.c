@@ -47,6 +47,7 @@ static void leases_of_dnsmasq_are_read(void **state)
 	check_lease(&list.entry[2], 0x0a000007, LEASE_IMPORT_ENDLESS, "", 0);
 	assert_int_equal(import_remark_count(im), 1);
 	assert_int_equal(import_remark_at(im, 0)->at.line, 4);
+	free(list.entry);
 	import_free(im);
 }
 
@@ -64,12 +65,14 @@ static void the_last_entry_of_a_journal_counts(void **state)
 	assert_false(list.entry[1].superseded);
 	assert_false(list.entry[2].superseded || list.entry[2].active);
 	assert_int_equal(import_remark_count(im), 0);
+	free(list.entry);
 	lease_import_kea(im, "leases", leases_of(im, "kea"), &list);
 	assert_int_equal(list.count, 3);
 	assert_true(list.entry[0].superseded);
 	check_lease(&list.entry[1], 0x0a000005, 2000, "a.b", 2);
 	assert_false(list.entry[1].superseded || list.entry[2].active);
 	assert_int_equal(import_remark_count(im), 1);
+	free(list.entry);
 	import_free(im);
 }
 
@@ -97,6 +100,7 @@ static void no_lease_of_dhcpd_vanishes_however_it_is_written(void **state)
 	assert_int_equal(import_remark_count(im), sizeof lines / sizeof lines[0]);
 	for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++)
 		assert_int_equal(import_remark_at(im, i)->at.line, lines[i]);
+	free(list.entry);
 	import_free(im);
 }
 
@@ -124,6 +128,7 @@ static void of_the_leases_of_a_machine_the_newest_counts(void **state)
 	assert_int_equal(lease_import_choose(&list, subnets, 3, 600), 3);
 	for (size_t i = 0; i < list.count; i++)
 		assert_ptr_equal(list.entry[i].newer, newer[i] < 0 ? NULL : &list.entry[newer[i]]);
+	free(list.entry);
 	import_free(im);
 }
 
@@ -142,6 +147,7 @@ static void a_lease_of_kea_for_ever_has_no_end(void **state)
 	assert_int_equal(list.count, 2);
 	check_lease(&list.entry[0], 0x0a000001, LEASE_IMPORT_ENDLESS, "", 0);
 	check_lease(&list.entry[1], 0x0a000002, 2000, "", 0);
+	free(list.entry);
 	import_free(im);
 }
 

@@ -162,6 +162,7 @@ static int send_leases(struct node *node, unsigned count, bool is_trial,
 	int result = lease_send(&ctl, im, &list, NOW_S, is_trial, ret_sent);
 	client_close(ctl.client);
 	fclose(ctl.err);
+	free(list.entry);
 	import_free(im);
 	free(text);
 	return result;
