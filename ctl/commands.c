@@ -28,30 +28,21 @@ static const struct command own_commands[] = {
 	{0},
 };
 
-/* One for each file that implements commands. */
-extern const struct command add_os_commands[], audit_commands[], authority_commands[],
-	backup_commands[], backup_inspect_commands[], backup_list_commands[], boot_commands[],
-	cluster_commands[], cluster_set_commands[], context_commands[], dns_commands[],
-	doctor_commands[], drain_commands[], explain_commands[], group_commands[],
-	health_commands[], host_commands[], host_set_commands[], image_add_commands[],
-	image_commands[], image_version_commands[], import_commands[], init_commands[],
-	join_commands[], key_commands[], known_commands[], lease_commands[],
-	lease_import_commands[], loaders_commands[], machine_commands[], node_commands[],
-	node_set_commands[], object_commands[], once_commands[], option_commands[],
-	power_commands[], profile_commands[], pull_commands[], push_commands[], recover_commands[],
-	remove_commands[], restore_commands[], rotate_commands[], site_commands[],
-	status_commands[], top_commands[], upgrade_commands[], webhook_commands[];
-static const struct command *const groups[] = {add_os_commands, audit_commands, authority_commands,
-	backup_commands, backup_inspect_commands, backup_list_commands, boot_commands,
-	cluster_commands, cluster_set_commands, context_commands, dns_commands, doctor_commands,
-	drain_commands, explain_commands, group_commands, health_commands, host_commands,
-	host_set_commands, image_add_commands, image_commands, image_version_commands,
-	import_commands, init_commands, join_commands, key_commands, known_commands, lease_commands,
-	lease_import_commands, loaders_commands, machine_commands, node_commands, node_set_commands,
-	object_commands, once_commands, option_commands, own_commands, power_commands,
-	profile_commands, pull_commands, push_commands, recover_commands, remove_commands,
-	restore_commands, rotate_commands, site_commands, status_commands, top_commands,
-	upgrade_commands, webhook_commands};
+/* One array for each file that implements commands. */
+#define GROUPS                                                                                     \
+	add_os_commands, audit_commands, authority_commands, backup_commands,                      \
+		backup_list_commands, boot_commands, cluster_commands, cluster_set_commands,       \
+		context_commands, dns_commands, doctor_commands, drain_commands, group_commands,   \
+		health_commands, host_commands, host_set_commands, image_add_commands,             \
+		image_commands, image_version_commands, import_commands, init_commands,            \
+		join_commands, key_commands, lease_commands, lease_import_commands,                \
+		loaders_commands, machine_commands, node_commands, object_commands, once_commands, \
+		option_commands, power_commands, profile_commands, pull_commands, push_commands,   \
+		recover_commands, remove_commands, restore_commands, site_commands,                \
+		status_commands, top_commands, upgrade_commands, webhook_commands
+typedef const struct command command_group[];
+extern command_group GROUPS;
+static const struct command *const groups[] = {own_commands, GROUPS};
 
 #define OBJECT_VERBS "list, show, add, set, remove"
 

@@ -54,30 +54,19 @@ static int print_list(struct ctl *ctl, const Pxe__AuditList *list)
 	return show_table(ctl, table);
 }
 
-static int read_since(const struct ctl *ctl, const struct invocation *in, uint64_t *ret_ms)
-{
-	const char *since = command_text(in, "since");
-	uint64_t ms = 0, now_ms = clock_wall_ms() / 1000 * 1000;
-
-	*ret_ms = 0;
-	if (since == NULL)
-		return CTL_OK;
-	if (text_duration_parse(since, &ms) != 0 || ms == 0)
-		return ctl_fail(ctl, CTL_USAGE,
-			"--since '%s': write how far to look back, such as 2h or 1d", since);
-	*ret_ms = ms < now_ms ? now_ms - ms : 0;
-	return CTL_OK;
-}
-
 static int cmd_audit_list(struct ctl *ctl, const struct invocation *in)
 {
-	const char *who = command_text(in, "who");
+	const char *who = command_text(in, "who"), *since = command_text(in, "since");
+	uint64_t ms = 0, now_ms = clock_wall_ms() / 1000 * 1000;
 	Pxe__AuditQuery query = PXE__AUDIT_QUERY__INIT;
 	const Pxe__AdminReply *reply;
-	int result = read_since(ctl, in, &query.since_ms);
+	int result;
 
-	if (result != CTL_OK)
-		return result;
+	if (since != NULL && (text_duration_parse(since, &ms) != 0 || ms == 0))
+		return ctl_fail(ctl, CTL_USAGE,
+			"--since '%s': write how far to look back, such as 2h or 1d", since);
+	if (since != NULL && ms < now_ms)
+		query.since_ms = now_ms - ms;
 	if (who != NULL)
 		query.who = (char *)(uintptr_t)who; /* only read */
 	result = client_request(ctl, &query.base, PXE__ADMIN_REPLY__BODY_AUDIT_LIST, &reply);

@@ -163,9 +163,9 @@ const struct command context_commands[] = {
 	{"context", "list", "", 0, 0, "list the clusters that you use from this host", NULL, NULL,
 		NO_OPTIONS, cmd_context_list},
 	{"context", "add", "NAME TOKEN", 2, 2, "use a cluster from this host, which is not a node",
-		"TOKEN is what 'pxectl key add' printed for you. Use - to paste it at a prompt, "
-		"because other users of this host can see the command line. It is stored in "
-		"~/.config/pxectl, which only you can read.",
+		"TOKEN is what 'pxectl key add' printed for you. Use - to read it from standard "
+		"input, because other users of this host can see the command line. It is stored "
+		"in ~/.config/pxectl, which only you can read.",
 		"  pxectl context add lab -", NO_OPTIONS, cmd_context_add},
 	{"context", "use", "NAME", 1, 1, "set the default cluster", NULL, NULL, NO_OPTIONS,
 		cmd_context_use},

@@ -197,19 +197,6 @@ static int put_key(struct ctl *ctl, Pxe__Operator *key, Pxe__Precondition precon
 	return client_change(ctl, &command, ret_done);
 }
 
-static int add_key(
-	struct ctl *ctl, char *name, struct keyfile *key, Pxe__KeyRole role, uint64_t expires_ms)
-{
-	Pxe__Operator record = PXE__OPERATOR__INIT;
-	struct client_done done;
-
-	record.name = name;
-	record.public_key = (ProtobufCBinaryData){32, key->public_key};
-	record.role = role;
-	record.expires_ms = expires_ms;
-	return put_key(ctl, &record, PXE__PRECONDITION__PUT_CREATE, 0, &done);
-}
-
 static void tell_token(struct ctl *ctl, const struct token *token, const char *name,
 	const char *cluster, bool is_secret)
 {
@@ -235,16 +222,15 @@ static int check_level(
 
 static int cmd_key_add(struct ctl *ctl, const struct invocation *in)
 {
-	char name[64];
+	Pxe__Operator record = PXE__OPERATOR__INIT;
 	struct token token = {.kind = TOKEN_OF_KEY};
 	struct keyfile key = {.has_secret = false};
-	Pxe__KeyRole role = PXE__KEY_ROLE__KEY_VIEWER;
 	const Pxe__AdminReply *reply;
-	uint64_t expires_ms;
+	struct client_done done;
 	int result = edit_check_name(ctl, "key", in->args[0]);
 
 	if (result == CTL_OK)
-		result = read_role(ctl, in, &role);
+		result = read_role(ctl, in, &record.role);
 	if (result == CTL_OK && sodium_init() < 0)
 		result = ctl_fail(ctl, CTL_REFUSED, CTL_NO_RANDOM);
 	if (result == CTL_OK)
@@ -253,15 +239,17 @@ static int cmd_key_add(struct ctl *ctl, const struct invocation *in)
 		result = get_info(ctl, &reply);
 	if (result != CTL_OK)
 		return result;
-	snprintf(name, sizeof name, "%s", in->args[0]);
-	result = read_expiry(ctl, in, client_list_now_ms(reply->objects), &expires_ms);
+	record.name = (char *)(uintptr_t)in->args[0]; /* only read */
+	record.public_key = (ProtobufCBinaryData){32, key.public_key};
+	result = read_expiry(ctl, in, client_list_now_ms(reply->objects), &record.expires_ms);
 	if (result == CTL_OK)
-		result = check_level(ctl, reply->objects, role, expires_ms);
+		result = check_level(ctl, reply->objects, record.role, record.expires_ms);
 	if (result == CTL_OK)
-		result = add_key(ctl, name, &key, role, expires_ms);
+		result = put_key(ctl, &record, PXE__PRECONDITION__PUT_CREATE, 0, &done);
 	if (result == CTL_OK) {
-		fill_token(reply->objects, expires_ms, &token);
-		tell_token(ctl, &token, name, reply->objects->settings->cluster, key.has_secret);
+		fill_token(reply->objects, record.expires_ms, &token);
+		tell_token(ctl, &token, record.name, reply->objects->settings->cluster,
+			key.has_secret);
 	}
 	keyfile_wipe(&key);
 	sodium_memzero(&token, sizeof token);

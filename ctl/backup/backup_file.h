@@ -15,8 +15,8 @@ struct backup_content {
 	size_t member_count; /* of those; `members` counts all */
 	Pxe__ImageVersion **version;
 	size_t version_count;
-	uint64_t leases, hosts, subnets, pools, groups, profiles, images, members, blocks, boots,
-		machines, others, bytes;
+	uint64_t leases, hosts, subnets, pools, groups, profiles, images, members, boots, machines,
+		others, bytes;
 	bool is_stale;    /* of one that is taken: its node said that the others may hold more */
 	uint64_t proxied; /* subnets whose addresses another server gives */
 	bool has_cert; /* its HTTP API was on once, so there are clients that know its certificate */

@@ -319,5 +319,8 @@ void backup_folder_end(struct backup_folder *folder)
 
 int backup_folder_sync(const struct backup_folder *folder)
 {
-	return syncfs(folder->lock_fd) == 0 ? 0 : errno;
+	if (syncfs(folder->lock_fd) == 0)
+		return CTL_OK;
+	return ctl_fail(
+		folder->ctl, CTL_REFUSED, "cannot write %s: %s", folder->path, strerror(errno));
 }

@@ -36,7 +36,7 @@ struct backup_blob {
 int backup_folder_begin(const struct ctl *ctl, const char *path, bool seal,
 	struct passphrase *passphrase, struct backup_folder *ret_folder);
 void backup_folder_end(struct backup_folder *folder);
-/* Everything written so far is on the disk. 0 or errno. */
+/* Everything written so far is on the disk. Returns an exit code. */
 int backup_folder_sync(const struct backup_folder *folder);
 
 /* Where the file of an image is, or would be: DIR/files/ab/... key: as it is sealed, or NULL. */

@@ -243,12 +243,10 @@ static int finish_folder(struct creating *creating, const struct backup_folder *
 	char path[PATH_MAX], stamp[24] = "";
 	time_t now = time(NULL);
 	struct tm tm;
-	int result, error = backup_folder_sync(folder);
+	int result = backup_folder_sync(folder);
 
-	if (error != 0) {
-		return ctl_fail(creating->ctl, CTL_REFUSED, "cannot write %s: %s", folder->path,
-			strerror(error));
-	}
+	if (result != CTL_OK)
+		return result;
 	if (gmtime_r(&now, &tm) != NULL)
 		strftime(stamp, sizeof stamp, "%Y%m%dT%H%M%SZ", &tm);
 	snprintf(path, sizeof path, "%s/%.63s-%s" BACKUP_SUFFIX, folder->path,
@@ -269,10 +267,8 @@ static int finish_folder(struct creating *creating, const struct backup_folder *
 	if (creating->keep == 0 || creating->content.is_stale)
 		return CTL_OK;
 	/* Nothing older goes before the new one is there for good. */
-	error = backup_folder_sync(folder);
-	return error == 0 ? prune(creating, folder, strrchr(path, '/') + 1)
-			  : ctl_fail(creating->ctl, CTL_REFUSED, "cannot write %s: %s",
-				    folder->path, strerror(error));
+	result = backup_folder_sync(folder);
+	return result == CTL_OK ? prune(creating, folder, strrchr(path, '/') + 1) : result;
 }
 
 static int create_in_folder(struct creating *creating, const char *path)
@@ -292,14 +288,6 @@ static int create_in_folder(struct creating *creating, const char *path)
 }
 
 /* ---- */
-
-static int read_options(struct creating *creating, const struct invocation *in)
-{
-	creating->has_images = command_flag(in, "images");
-	creating->is_sealed =
-		command_flag(in, "encrypt") || command_text(in, "passphrase-file") != NULL;
-	return command_number(creating->ctl, in, "keep", CREATE_KEEP_MAX, &creating->keep);
-}
 
 static bool has_extension(const char *path)
 {
@@ -322,12 +310,16 @@ static bool means_folder(const char *path)
 
 static int cmd_backup_create(struct ctl *ctl, const struct invocation *in)
 {
-	struct creating creating = {.ctl = ctl, .fd = -1};
+	struct creating creating = {.ctl = ctl,
+		.has_images = command_flag(in, "images"),
+		.is_sealed =
+			command_flag(in, "encrypt") || command_text(in, "passphrase-file") != NULL,
+		.fd = -1};
 	const char *path = in->arg_count > 0 ? in->args[0] : NULL;
 	struct stat st;
 	bool is_there = path != NULL && stat(path, &st) == 0, wants_folder;
 	bool is_folder = is_there ? S_ISDIR(st.st_mode) : path != NULL && means_folder(path);
-	int result = read_options(&creating, in);
+	int result = command_number(ctl, in, "keep", CREATE_KEEP_MAX, &creating.keep);
 
 	if (result == CTL_OK)
 		result = passphrase_begin(ctl, in, &creating.passphrase);

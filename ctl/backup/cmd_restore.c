@@ -101,12 +101,6 @@ static int look_for_others(
 	return CTL_OK;
 }
 
-static void silence(Pxe__Settings *settings)
-{
-	settings->dhcp = PXE__DHCP_MODE__DHCP_OFF;
-	edit_clear_bytes(&settings->service_ip, &settings->n_service_ip);
-}
-
 /* ---- this machine */
 
 static int write_files(
@@ -289,7 +283,7 @@ static int make_node(struct ctl *ctl, const struct invocation *in, struct backup
 	struct node_conf conf;
 	struct offline_info info;
 	char services[SHOW_BYTES], images[SHOW_BYTES + 128];
-	bool started = false, silent = command_flag(in, "silent");
+	bool silent = command_flag(in, "silent");
 	int result = prepare(ctl, in, content, &conf);
 
 	if (result == CTL_OK && !silent)
@@ -297,8 +291,10 @@ static int make_node(struct ctl *ctl, const struct invocation *in, struct backup
 	if (result != CTL_OK)
 		return result;
 	show_ips(settings->service_ip, settings->n_service_ip, services);
-	if (silent)
-		silence(settings);
+	if (silent) {
+		settings->dhcp = PXE__DHCP_MODE__DHCP_OFF;
+		edit_clear_bytes(&settings->service_ip, &settings->n_service_ip);
+	}
 	result = fill_node(ctl, &conf, content, files, fd, silent, &info);
 	if (result != CTL_OK)
 		return result;
@@ -307,8 +303,7 @@ static int make_node(struct ctl *ctl, const struct invocation *in, struct backup
 		tell_server_ip(ctl, &conf, settings);
 	if (silent)
 		tell_silent(ctl, content, services);
-	result = node_setup_start(ctl, in, &started);
-	return result == CTL_OK && started ? node_setup_wait(ctl, conf.name) : result;
+	return node_setup_start(ctl, in, conf.name, NULL);
 }
 
 /* Nothing is written before all that can be known of the backup is known. */
@@ -340,7 +335,7 @@ static int restore(struct ctl *ctl, const struct invocation *in, const struct ba
 		result = make_node(ctl, in, &content, &files, fd);
 	}
 	close(fd);
-	restore_files_end(&files);
+	backup_needs_fini(&files.needs);
 	backup_content_fini(&content);
 	return result;
 }

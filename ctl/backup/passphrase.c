@@ -55,11 +55,17 @@ static int take_file(struct passphrase *passphrase)
 	return result;
 }
 
-static int ask(struct passphrase *passphrase, FILE *terminal, bool is_new)
+static int ask_terminal(struct passphrase *passphrase, bool is_new)
 {
 	char line[PASSPHRASE_BYTES + 1] = "", again[PASSPHRASE_BYTES + 1] = "";
+	FILE *terminal = fopen("/dev/tty", "r+e");
 	int result;
 
+	if (terminal == NULL) {
+		return ctl_fail(passphrase->ctl, CTL_USAGE,
+			"the backup needs a passphrase, but there is no terminal to prompt on: "
+			"give --passphrase-file FILE, or set " PASSPHRASE_VARIABLE);
+	}
 	hidden_line(terminal, is_new ? "New passphrase of the backup" : "Passphrase of the backup",
 		line, sizeof line);
 	if (is_new)
@@ -69,20 +75,6 @@ static int ask(struct passphrase *passphrase, FILE *terminal, bool is_new)
 			 : take_line(passphrase, line, "terminal");
 	sodium_memzero(line, sizeof line);
 	sodium_memzero(again, sizeof again);
-	return result;
-}
-
-static int ask_terminal(struct passphrase *passphrase, bool is_new)
-{
-	FILE *terminal = fopen("/dev/tty", "r+e");
-	int result;
-
-	if (terminal == NULL) {
-		return ctl_fail(passphrase->ctl, CTL_USAGE,
-			"the backup needs a passphrase, but there is no terminal to prompt on: "
-			"give --passphrase-file FILE, or set " PASSPHRASE_VARIABLE);
-	}
-	result = ask(passphrase, terminal, is_new);
 	fclose(terminal);
 	return result;
 }

@@ -160,8 +160,3 @@ int restore_files_run(struct restore_files *files, const char *data)
 	}
 	return offline_feed_end(files->ctl, &process);
 }
-
-void restore_files_end(struct restore_files *files)
-{
-	backup_needs_fini(&files->needs);
-}

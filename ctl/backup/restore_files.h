@@ -19,6 +19,5 @@ int restore_files_begin(struct restore_files *files, const struct backup_content
 /* Before the state is restored: start.yaml says "restore". data: the node's directory. An exit code,
  * told unless CTL_OK; what is there by then is to be removed. */
 int restore_files_run(struct restore_files *files, const char *data);
-void restore_files_end(struct restore_files *files);
 
 #endif

@@ -9,10 +9,7 @@
 #include "proto/base/text.h"
 #include "proto/wire/dhcp4_names.h"
 
-#include <limits.h>
 #include <string.h>
-
-#define ADOPT_IDLE_MS 7000
 
 static const Pxe__Host *host_of(const Pxe__ObjectList *hosts, const ProtobufCBinaryData *mac)
 {
@@ -164,7 +161,6 @@ static int cmd_machine_remove(struct ctl *ctl, const struct invocation *in)
 /* ---- adopt */
 
 struct adoption {
-	const struct ctl *ctl;
 	const Pxe__ObjectList *hosts;
 	char mac[TEXT_HWADDR_BYTES]; /* "": none has asked yet */
 };
@@ -196,15 +192,11 @@ static bool take_next(void *ctx, const Pxe__AdminReply *reply)
 static int wait_for_next(struct ctl *ctl, struct adoption *adoption)
 {
 	Pxe__WatchQuery query = PXE__WATCH_QUERY__INIT;
-	struct client_call call = {.idle_ms = ADOPT_IDLE_MS,
-		.total_ms = ctl->timeout_ms != 0 ? ctl->timeout_ms : UINT_MAX,
-		.ends_in_time = true,
-		.on_reply = take_next,
-		.ctx = adoption};
+	struct client_call call = {.on_reply = take_next, .ctx = adoption};
 	int result;
 
 	ctl_note(ctl, "waiting for a request from an unknown machine ...");
-	result = client_stream(ctl, &query.base, &call);
+	result = client_watch(ctl, &query.base, call);
 	if (result == CTL_OK && adoption->mac[0] == '\0')
 		return ctl_fail(
 			ctl, CTL_NO, "no unknown machine sent a request before the timeout");
@@ -238,7 +230,7 @@ static int declare(
 
 static int cmd_host_adopt(struct ctl *ctl, const struct invocation *in)
 {
-	struct adoption adoption = {.ctl = ctl};
+	struct adoption adoption = {0};
 	const char *mac = command_text(in, "mac");
 	const Pxe__ObjectList *hosts;
 	int result = edit_check_name(ctl, "host", in->args[0]);

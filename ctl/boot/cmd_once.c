@@ -48,20 +48,6 @@ static int arm_all(struct ctl *ctl, const struct select_names *names, char *prof
 	return CTL_OK;
 }
 
-static int cancel(struct ctl *ctl, char *host)
-{
-	Pxe__BootCancel message = PXE__BOOT_CANCEL__INIT;
-	Pxe__Command command = client_command(&message.base);
-	struct client_done done;
-	int result;
-
-	message.host = host;
-	result = client_change(ctl, &command, &done);
-	return result != CTL_OK ? result
-				: objects_print_done(ctl, "host", host, "boots normally again",
-					  done.revision, done.detail);
-}
-
 /* Checks all controllers before arming: a host left armed might boot the profile weeks later. */
 static int check_power(
 	struct ctl *ctl, const struct select_names *names, const struct power_order *power)
@@ -129,8 +115,12 @@ static int cmd_boot_cancel(struct ctl *ctl, const struct invocation *in)
 	result = select_ask(ctl, in->args, in->arg_count, &names);
 	if (result != CTL_OK)
 		return result;
-	for (size_t i = 0; i < names.count && result == CTL_OK; i++)
-		result = cancel(ctl, names.name[i]);
+	for (size_t i = 0; i < names.count && result == CTL_OK; i++) {
+		Pxe__BootCancel cancel = PXE__BOOT_CANCEL__INIT;
+		cancel.host = names.name[i];
+		result = objects_change(
+			ctl, &cancel.base, "host", cancel.host, "boots normally again");
+	}
 	select_names_fini(&names);
 	return result;
 }

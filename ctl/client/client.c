@@ -8,13 +8,15 @@
 #include "proto/rule/rule_level.h"
 
 #include <assert.h>
+#include <limits.h>
 #include <pwd.h>
 #include <sodium.h>
 #include <string.h>
 #include <unistd.h>
 #include <zmq.h>
 
-#define LEADER_TRIES 4
+#define LEADER_TRIES  4
+#define WATCH_IDLE_MS 7000 /* nodes send a keepalive every 2 s */
 
 int client_open(struct ctl *ctl, struct client **ret_client)
 {
@@ -261,6 +263,14 @@ int client_try_stream(struct ctl *ctl, const ProtobufCMessage *body, const struc
 int client_stream(struct ctl *ctl, const ProtobufCMessage *body, const struct client_call *call)
 {
 	return client_report(ctl, client_try_stream(ctl, body, call));
+}
+
+int client_watch(struct ctl *ctl, const ProtobufCMessage *body, struct client_call call)
+{
+	call.idle_ms = WATCH_IDLE_MS;
+	call.total_ms = ctl->timeout_ms != 0 ? ctl->timeout_ms : UINT_MAX;
+	call.ends_in_time = true;
+	return client_stream(ctl, body, &call);
 }
 
 int client_try_slow_request(struct ctl *ctl, const ProtobufCMessage *body, unsigned wait_ms,

@@ -119,6 +119,10 @@ int client_stream(struct ctl *ctl, const ProtobufCMessage *body, const struct cl
 int client_try_stream(
 	struct ctl *ctl, const ProtobufCMessage *body, const struct client_call *call);
 
+/* A stream of events that outlasts node failures. It ends when call.on_reply says so, or successfully
+ * after --timeout. Only the callbacks and ctx of `call` count. */
+int client_watch(struct ctl *ctl, const ProtobufCMessage *body, struct client_call call);
+
 /* ---- many requests in flight, without fail-over, to the node that replied last */
 
 /* Replies arrive in any order and carry their request's sequence number. Both functions fail with

@@ -65,8 +65,10 @@ bool context_exists(const char *name)
 	return context_path(name, path) && stat(path, &st) == 0 && S_ISDIR(st.st_mode);
 }
 
-static int no_context(const struct ctl *ctl, const char *name)
+int context_find(const struct ctl *ctl, const char *name, char ret_path[CONTEXT_PATH_BYTES])
 {
+	if (context_exists(name) && context_path(name, ret_path))
+		return CTL_OK;
 	return ctl_fail(
 		ctl, CTL_NOT_FOUND, "there is no context '%s'; see: pxectl context list", name);
 }
@@ -90,8 +92,8 @@ int context_use(const struct ctl *ctl, const char *name)
 {
 	char path[CONTEXT_PATH_BYTES], text[CONTEXT_NAME_MAX + 2], error[400];
 
-	if (!context_exists(name) || !path_of(CURRENT, path))
-		return no_context(ctl, name);
+	if (context_find(ctl, name, path) != CTL_OK || !path_of(CURRENT, path))
+		return CTL_NOT_FOUND;
 	snprintf(text, sizeof text, "%s\n", name);
 	return file_replace_text(path, 0600, text, error, sizeof error) == 0
 		       ? CTL_OK
@@ -171,8 +173,8 @@ int context_remove(const struct ctl *ctl, const char *name)
 		CONTEXT_OWN, CONTEXT_OWN "_secret", CONTEXT_API, CONTEXT_ENDPOINTS};
 	char path[CONTEXT_PATH_BYTES], file[CONTEXT_PATH_BYTES + 32];
 
-	if (!context_exists(name) || !context_path(name, path))
-		return no_context(ctl, name);
+	if (context_find(ctl, name, path) != CTL_OK)
+		return CTL_NOT_FOUND;
 	for (size_t i = 0; i < ARRAY_COUNT(files); i++) {
 		snprintf(file, sizeof file, "%s/%s", path, files[i]);
 		unlink(file);

@@ -28,6 +28,7 @@ bool context_exists(const char *name);
 /* The one in use, or "". */
 void context_current(char ret_name[CONTEXT_NAME_MAX + 1]);
 /* The functions below tell what went wrong on ctl->err, and return the exit code. */
+int context_find(const struct ctl *ctl, const char *name, char ret_path[CONTEXT_PATH_BYTES]);
 int context_use(const struct ctl *ctl, const char *name);
 /* endpoints: as its file has them. The first one there is gets into use. */
 int context_add(const struct ctl *ctl, const char *name, const struct keyfile *own,

@@ -196,10 +196,8 @@ static int find_context(const struct ctl *ctl, const char *name, struct endpoint
 {
 	char path[CONTEXT_PATH_BYTES];
 
-	if (!context_exists(name) || !context_path(name, path)) {
-		return ctl_fail(ctl, CTL_NOT_FOUND,
-			"there is no context '%s'; see: pxectl context list", name);
-	}
+	if (context_find(ctl, name, path) != CTL_OK)
+		return CTL_NOT_FOUND;
 	load_keys(endpoints, path, CONTEXT_OWN);
 	if (!endpoints->have_keys) {
 		return ctl_fail(

@@ -1,8 +1,9 @@
-/* cluster token create, cluster info. */
+/* cluster token create, info, rotate-key. */
 #include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/object/edit.h"
+#include "ctl/object/objects.h"
 #include "ctl/object/show_field.h"
 
 #include "proto/base/array.h"
@@ -154,6 +155,48 @@ static const struct command_option token_options[] = {
 	{"valid", "TIME", false, "how long the token is valid (default 1h)"},
 };
 
+/* ---- rotate-key: a new key by which pxectl recognises the cluster */
+
+#define KEEP_DEFAULT_MS (UINT64_C(7) * 86400000)
+#define KEEP_MIN_MS     UINT64_C(60000)
+#define KEEP_MAX_MS     (UINT64_C(90) * 86400000)
+
+static int cmd_cluster_rotate_key(struct ctl *ctl, const struct invocation *in)
+{
+	Pxe__RotateKey rotate = PXE__ROTATE_KEY__INIT;
+	const Pxe__AdminReply *reply;
+	char keep[TEXT_DURATION_BYTES];
+	const char *text = command_text(in, "keep-old");
+	int result;
+
+	rotate.end_old = command_flag(in, "end-old");
+	rotate.keep_ms = KEEP_DEFAULT_MS;
+	if (text != NULL && rotate.end_old)
+		return ctl_fail(ctl, CTL_USAGE, "--keep-old and --end-old cannot be combined");
+	if (text != NULL && (text_duration_parse(text, &rotate.keep_ms) != 0 ||
+				    rotate.keep_ms < KEEP_MIN_MS || rotate.keep_ms > KEEP_MAX_MS))
+		return ctl_fail(
+			ctl, CTL_USAGE, "--keep-old '%s': write a time from 1m to 90d", text);
+	result = client_request(ctl, &rotate.base, CLIENT_ANY_REPLY, &reply);
+	if (result != CTL_OK)
+		return result;
+	result = objects_print_done(ctl, rotate.end_old ? "older" : "the",
+		rotate.end_old ? "API keys" : "API key", rotate.end_old ? "ended" : "changed",
+		reply->body_case == PXE__ADMIN_REPLY__BODY_DONE ? reply->done->revision : 0, "");
+	if (result == CTL_OK && !rotate.end_old) {
+		ctl_note(ctl,
+			"the old key stays valid for %s; every pxectl that connects until then "
+			"learns the new key automatically",
+			text_duration_short(rotate.keep_ms, keep));
+	}
+	return result;
+}
+
+static const struct command_option rotate_options[] = {
+	{"keep-old", "TIME", false, "how long the nodes still accept the old key (default 7d)"},
+	{"end-old", NULL, false, "do not rotate; stop accepting the old keys now"},
+};
+
 const struct command cluster_commands[] = {
 	{"cluster", "token create", "", 0, 0, "create a token that lets one new node join",
 		"The token works once. Keep it secret: it allows any computer to become a node.",
@@ -161,5 +204,14 @@ const struct command cluster_commands[] = {
 		cmd_cluster_token_create},
 	{"cluster", "info", "", 0, 0, "show identity, keys and settings of the cluster", NULL, NULL,
 		NO_OPTIONS, cmd_cluster_info},
+	{"cluster", "rotate-key", "", 0, 0,
+		"replace the API key that identifies the cluster to pxectl",
+		"pxectl learns the new key automatically if it is used while the old key is "
+		"still valid. Otherwise it needs the new key, which 'pxectl cluster info' shows "
+		"on a node. The cluster also rotates the key automatically when a node is "
+		"removed.",
+		"  pxectl cluster rotate-key --keep-old 30d\n"
+		"  pxectl cluster rotate-key --end-old",
+		OPTIONS(rotate_options), cmd_cluster_rotate_key},
 	{0},
 };

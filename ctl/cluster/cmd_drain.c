@@ -80,29 +80,30 @@ static int begin(struct drain *drain, bool *ret_breaks)
 	struct ctl *ctl = drain->ctl;
 	const Pxe__Status *status;
 	char why[DRAIN_TEXT_BYTES];
+	Pxe__MemberSet set = PXE__MEMBER_SET__INIT;
+	Pxe__Command command = client_command(&set.base);
 	struct client_done done;
 	int result = cmd_node_status(ctl, drain->name, &status);
 
-	if (result == CTL_OK && !drain->forced && !drain_has_heir(status, drain->name, why)) {
-		result = ctl_fail(ctl, CTL_REFUSED,
+	if (result != CTL_OK)
+		return result;
+	if (!drain->forced && !drain_has_heir(status, drain->name, why)) {
+		return ctl_fail(ctl, CTL_REFUSED,
 			"no other node can take over from %s: %s. Bring one back or, if it is "
 			"acceptable that machines get no answer once it stops: pxectl node drain "
 			"%s --force",
 			drain->name, why, drain->name);
 	}
-	if (result == CTL_OK) {
-		*ret_breaks = !note_quorum(ctl, status, drain->name);
-		remember(drain, status);
-		if (drain_breaks_with(status, drain->name, drain->with)) {
-			ctl_note(ctl,
-				"note: %s %s already draining: do not stop %s at the same time",
-				drain->with, strchr(drain->with, ',') != NULL ? "are" : "is",
-				strchr(drain->with, ',') != NULL ? "all of them" : "both");
-		}
-		result = cmd_node_set_mode(
-			ctl, drain->name, PXE__MEMBER_MODE__MEMBER_MODE_DRAIN, &done);
+	*ret_breaks = !note_quorum(ctl, status, drain->name);
+	remember(drain, status);
+	if (drain_breaks_with(status, drain->name, drain->with)) {
+		ctl_note(ctl, "note: %s %s already draining: do not stop %s at the same time",
+			drain->with, strchr(drain->with, ',') != NULL ? "are" : "is",
+			strchr(drain->with, ',') != NULL ? "all of them" : "both");
 	}
-	return result;
+	set.name = (char *)(uintptr_t)drain->name; /* only read */
+	set.mode = PXE__MEMBER_MODE__MEMBER_MODE_DRAIN;
+	return client_change(ctl, &command, &done);
 }
 
 /* ---- meanwhile */

@@ -163,17 +163,6 @@ static int read_service(const struct ctl *ctl, const struct invocation *in,
 	return CTL_OK;
 }
 
-static void put_service(Pxe__Settings *settings, const uint32_t *ips, size_t count,
-	uint8_t bytes[SERVICE_NOTE_MAX][4], ProtobufCBinaryData list[SERVICE_NOTE_MAX])
-{
-	for (size_t i = 0; i < count; i++) {
-		msg_ip4_put(ips[i], bytes[i]);
-		list[i] = (ProtobufCBinaryData){4, bytes[i]};
-	}
-	settings->service_ip = list;
-	settings->n_service_ip = count;
-}
-
 /* Start instruction: settings, of which the caller knows some, and first member. */
 static int write_files(struct ctl *ctl, const struct invocation *in, struct node_conf *conf,
 	Pxe__Settings *settings, struct keyfile *node_key, struct keyfile *api_key)
@@ -212,20 +201,11 @@ static int write_files(struct ctl *ctl, const struct invocation *in, struct node
 	return node_setup_write(ctl, conf, api_key, &start);
 }
 
-static void tell(struct ctl *ctl, const struct node_conf *conf)
-{
-	char ip[TEXT_IP4_BYTES];
-
-	ctl_note(ctl, "  interface %s %s, cluster ports %d-%d, HTTP %u, TFTP %u", conf->interface,
-		text_ip4_format(conf->serve_ip, ip), NODE_CONF_PEER_PORT, NODE_CONF_JOIN_PORT,
-		(unsigned)conf->http_port, (unsigned)conf->tftp_port);
-}
-
 static int cmd_cluster_init(struct ctl *ctl, const struct invocation *in)
 {
 	struct keyfile node_key, api_key;
 	struct node_conf conf;
-	Pxe__DhcpMode mode = PXE__DHCP_MODE__DHCP_OFF;
+	char ip[TEXT_IP4_BYTES];
 	bool started = false;
 	Pxe__Settings settings = PXE__SETTINGS__INIT;
 	uint32_t service[SERVICE_NOTE_MAX];
@@ -234,16 +214,21 @@ static int cmd_cluster_init(struct ctl *ctl, const struct invocation *in)
 	size_t service_count = 0;
 	int result = prepare(ctl, in, &conf);
 
+	if (result == CTL_OK)
+		result = read_service(ctl, in, &conf, service, &service_count);
 	if (result != CTL_OK)
 		return result;
-	result = read_service(ctl, in, &conf, service, &service_count);
-	if (result != CTL_OK)
-		return result;
-	put_service(&settings, service, service_count, service_bytes, service_list);
-	tell(ctl, &conf);
+	for (size_t i = 0; i < service_count; i++) {
+		msg_ip4_put(service[i], service_bytes[i]);
+		service_list[i] = (ProtobufCBinaryData){4, service_bytes[i]};
+	}
+	settings.service_ip = service_list;
+	settings.n_service_ip = service_count;
+	ctl_note(ctl, "  interface %s %s, cluster ports %d-%d, HTTP %u, TFTP %u", conf.interface,
+		text_ip4_format(conf.serve_ip, ip), NODE_CONF_PEER_PORT, NODE_CONF_JOIN_PORT,
+		(unsigned)conf.http_port, (unsigned)conf.tftp_port);
 	service_note(ctl, conf.interface, service, service_count);
-	result = choose_mode(ctl, in, &conf, &mode);
-	settings.dhcp = mode;
+	result = choose_mode(ctl, in, &conf, &settings.dhcp);
 	if (result == CTL_OK)
 		result = node_setup_key(ctl, &conf, &node_key);
 	if (result == CTL_OK && keyfile_generate("api", &api_key) != 0)
@@ -255,9 +240,7 @@ static int cmd_cluster_init(struct ctl *ctl, const struct invocation *in)
 	keyfile_wipe(&node_key);
 	keyfile_wipe(&api_key);
 	if (result == CTL_OK)
-		result = node_setup_start(ctl, in, &started);
-	if (result == CTL_OK && started)
-		result = node_setup_wait(ctl, conf.name);
+		result = node_setup_start(ctl, in, conf.name, &started);
 	if (result == CTL_OK) {
 		fprintf(ctl->out, "cluster '%s' created, node %s%s\n", command_text(in, "name"),
 			conf.name, started ? " is leader (1 of 1). Next:  pxectl subnet add" : "");

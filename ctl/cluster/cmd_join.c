@@ -200,13 +200,15 @@ static int fail_join(const struct join *join)
 		join->ctl, CTL_UNREACHABLE, "cannot join: no node of the cluster answers%s", text);
 }
 
-static int ask_cluster(struct join *join, Pxe__JoinReply **ret_reply)
+static int request_once(struct join *join, bool survey, Pxe__JoinReply **ret_reply)
 {
 	unsigned total_ms = join->ctl->timeout_ms != 0 ? join->ctl->timeout_ms : JOIN_TOTAL_MS;
 	uint64_t start = clock_now_ms(), asked = 0;
 	void *zmq = zmq_ctx_new();
 	Pxe__JoinReply *reply = NULL;
 
+	pack_request(join, survey);
+	memset(join->sent, 0, sizeof join->sent);
 	for (size_t i = 0; i < join->token.address_count; i++)
 		dial(join, zmq, i);
 	while (reply == NULL && clock_now_ms() - start < total_ms && !all_dead(join)) {
@@ -225,19 +227,9 @@ static int ask_cluster(struct join *join, Pxe__JoinReply **ret_reply)
 	for (size_t i = 0; i < join->token.address_count; i++)
 		link_close(&join->links[i]);
 	zmq_ctx_term(zmq);
-	return reply != NULL ? CTL_OK : CTL_UNREACHABLE;
-}
-
-static int request_once(struct join *join, bool survey, Pxe__JoinReply **ret_reply)
-{
-	pack_request(join, survey);
-	memset(join->sent, 0, sizeof join->sent);
-	int result = ask_cluster(join, ret_reply);
-
 	sodium_memzero(join->request, join->request_bytes);
 	free(join->request);
-	join->request = NULL;
-	return result;
+	return reply != NULL ? CTL_OK : CTL_UNREACHABLE;
 }
 
 /* The reply to the survey is final if it is a refusal, if this machine is a member already, or if a
@@ -294,7 +286,6 @@ static int write_files(struct join *join, const Pxe__JoinReply *reply)
 
 static int finish(struct join *join, const struct invocation *in, const Pxe__JoinReply *reply)
 {
-	bool started;
 	int result = check_reply(join, reply);
 
 	if (result == CTL_OK && reply->message[0] != '\0')
@@ -302,9 +293,7 @@ static int finish(struct join *join, const struct invocation *in, const Pxe__Joi
 	if (result == CTL_OK)
 		result = write_files(join, reply);
 	if (result == CTL_OK)
-		result = node_setup_start(join->ctl, in, &started);
-	if (result == CTL_OK && started)
-		result = node_setup_wait(join->ctl, join->conf.name);
+		result = node_setup_start(join->ctl, in, join->conf.name, NULL);
 	if (result != CTL_OK)
 		return result;
 	fprintf(join->ctl->out, "joined '%s' as %s\n", reply->settings->cluster, join->conf.name);

@@ -7,7 +7,5 @@
 
 /* As client_status(); fails with CTL_NOT_FOUND unless the cluster has this node. */
 int cmd_node_status(struct ctl *ctl, const char *name, const Pxe__Status **ret_status);
-int cmd_node_set_mode(
-	struct ctl *ctl, const char *name, Pxe__MemberMode mode, struct client_done *ret_done);
 
 #endif

@@ -7,6 +7,7 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/cluster/offline.h"
+#include "ctl/object/objects.h"
 
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
@@ -240,6 +241,40 @@ static int cmd_cluster_recover(struct ctl *ctl, const struct invocation *in)
 	return result;
 }
 
+/* ---- cluster known: ends the time after a recovery in which new machines wait */
+
+static int cmd_cluster_known(struct ctl *ctl, const struct invocation *in)
+{
+	Pxe__LeasesKnown known = PXE__LEASES_KNOWN__INIT;
+	const Pxe__Status *status;
+	char question[640], left[TEXT_DURATION_BYTES];
+	int result = client_status(ctl, &status);
+
+	(void)in;
+	if (result != CTL_OK)
+		return result;
+	if (status->unknown_until_ms <= status->cluster_ms) {
+		return objects_print_done(ctl, "cluster", status->cluster, "knows all leases",
+			status->revision, "nothing to do");
+	}
+	snprintf(question, sizeof question,
+		"For another %s, leases that cluster %s does not know may still be active: those "
+		"granted by the lost nodes.\n"
+		"Continue only if none is: every machine is off, or its address is shown by: "
+		"pxectl lease list\n"
+		"A running machine that is not listed may end up sharing its address with "
+		"another.",
+		text_duration_short(
+			(status->unknown_until_ms - status->cluster_ms + 999) / 1000 * 1000, left),
+		status->cluster);
+	result = (int)ctl_confirm(ctl, question);
+	if (result != CTL_OK)
+		return result;
+	known.until_ms = status->unknown_until_ms;
+	return objects_change(ctl, &known.base, "cluster", status->cluster,
+		"gives addresses to new machines again");
+}
+
 const struct command recover_commands[] = {
 	{"cluster", "recover", "", 0, 0,
 		"continue with only this node after the others are permanently lost; stop pxed "
@@ -248,5 +283,12 @@ const struct command recover_commands[] = {
 		"committed without this node are lost. A copy of the database is kept.",
 		"  sudo systemctl stop pxecluster && sudo pxectl cluster recover", NO_OPTIONS,
 		cmd_cluster_recover},
+	{"cluster", "known", "", 0, 0,
+		"after recover or restore: confirm that all active leases are listed; asks first",
+		"New machines then no longer have to wait for an address (see: pxectl status). "
+		"Use it when all machines are off, or when 'pxectl lease list' shows every "
+		"running machine. If a machine uses an address that is not listed, another "
+		"machine may be given the same address.",
+		"  sudo pxectl cluster known --yes", NO_OPTIONS, cmd_cluster_known},
 	{0},
 };

@@ -165,16 +165,6 @@ static int wait_gone(struct ctl *ctl, const char *name)
 
 /* ---- the command */
 
-static int propose(struct ctl *ctl, char *name, bool force, struct client_done *ret_done)
-{
-	Pxe__MemberRemove removal = PXE__MEMBER_REMOVE__INIT;
-	Pxe__Command command = client_command(&removal.base);
-
-	removal.name = name;
-	removal.force = force;
-	return client_change(ctl, &command, ret_done);
-}
-
 static int ask(struct ctl *ctl, const char *name, bool force)
 {
 	uint64_t mclt_ms = force ? ask_mclt_ms(ctl) : 0;
@@ -196,15 +186,17 @@ static int ask(struct ctl *ctl, const char *name, bool force)
 
 static int cmd_node_remove(struct ctl *ctl, const struct invocation *in)
 {
-	bool force = command_flag(in, "force");
+	Pxe__MemberRemove removal = PXE__MEMBER_REMOVE__INIT;
+	Pxe__Command command = client_command(&removal.base);
+	const char *name = in->args[0];
 	struct client_done done;
-	char name[256];
 	int result;
 
-	snprintf(name, sizeof name, "%s", in->args[0]);
-	result = ask(ctl, name, force);
+	removal.name = (char *)(uintptr_t)name; /* only read */
+	removal.force = command_flag(in, "force");
+	result = ask(ctl, name, removal.force);
 	if (result == CTL_OK)
-		result = propose(ctl, name, force, &done);
+		result = client_change(ctl, &command, &done);
 	if (result == CTL_OK)
 		result = wait_gone(ctl, name);
 	return result != CTL_OK ? result

@@ -92,26 +92,10 @@ char *cmd_upgrade_text(const Pxe__Status *status, char *ret_text, size_t bytes)
 
 /* ---- the command */
 
-static int raise_level(struct ctl *ctl, const Pxe__Status *status, uint32_t level)
-{
-	Pxe__LevelRaise raise = PXE__LEVEL_RAISE__INIT;
-	Pxe__Command command = client_command(&raise.base);
-	struct client_done done;
-	char text[64];
-	int result;
-
-	raise.level = level;
-	result = client_change(ctl, &command, &done);
-	if (result != CTL_OK)
-		return result;
-	snprintf(text, sizeof text, "is at feature level %" PRIu32 " now", level);
-	return objects_print_done(
-		ctl, "cluster", status->cluster, text, done.revision, done.detail);
-}
-
 static int ask_and_raise(struct ctl *ctl, const Pxe__Status *status, uint32_t next)
 {
-	char question[UPGRADE_TEXT_BYTES];
+	Pxe__LevelRaise raise = PXE__LEVEL_RAISE__INIT;
+	char question[UPGRADE_TEXT_BYTES], text[64];
 	enum ctl_exit answer;
 
 	snprintf(question, sizeof question,
@@ -122,14 +106,23 @@ static int ask_and_raise(struct ctl *ctl, const Pxe__Status *status, uint32_t ne
 		"is kept in each node's data directory: before-level-%" PRIu32 ".pxb",
 		status->level, next, rule_level_release(status->level), next);
 	answer = ctl_confirm(ctl, question);
-	return answer == CTL_OK ? raise_level(ctl, status, next) : (int)answer;
+	if (answer != CTL_OK)
+		return (int)answer;
+	raise.level = next;
+	snprintf(text, sizeof text, "is at feature level %" PRIu32 " now", next);
+	return objects_change(ctl, &raise.base, "cluster", status->cluster, text);
 }
 
-static int upgrade(struct ctl *ctl, const Pxe__Status *status)
+static int cmd_cluster_upgrade(struct ctl *ctl, const struct invocation *in)
 {
-	uint32_t next = next_level(status);
+	const Pxe__Status *status;
 	char held[UPGRADE_TEXT_BYTES];
+	int result = client_status(ctl, &status);
 
+	(void)in;
+	if (result != CTL_OK)
+		return result;
+	uint32_t next = next_level(status);
 	if (status->level == 0) {
 		return ctl_fail(ctl, CTL_REFUSED,
 			"%s runs %s; first install the new version on all nodes, one at a time",
@@ -155,15 +148,6 @@ static int upgrade(struct ctl *ctl, const Pxe__Status *status)
 			next, held, rule_level_needs(next));
 	}
 	return ask_and_raise(ctl, status, next);
-}
-
-static int cmd_cluster_upgrade(struct ctl *ctl, const struct invocation *in)
-{
-	const Pxe__Status *status;
-	int result = client_status(ctl, &status);
-
-	(void)in;
-	return result == CTL_OK ? upgrade(ctl, status) : result;
 }
 
 const struct command upgrade_commands[] = {

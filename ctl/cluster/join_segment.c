@@ -49,11 +49,10 @@ int join_segment_check(const struct ctl *ctl, const char *interface, const Pxe__
 	if (found != 0)
 		return CTL_OK;
 	return ctl_fail(ctl, CTL_REFUSED,
-		"%s is not on the segment of the serving nodes: %s (%s) does not answer ARP there. "
-		"This machine has not joined, and the token was not used.\n"
-		"  Name the boot interface with --interface, or check its cable and VLAN.\n"
-		"  A witness may be on any segment: pxectl cluster token create --witness\n"
-		"  %s",
+		"%s is not on the segment of the serving nodes: %s (%s) does not answer ARP "
+		"there. This host has not joined, and the token was not used.\n  Name the boot "
+		"interface with --interface, or check its cable and VLAN.\n  A witness may be on "
+		"any segment: pxectl cluster token create --witness\n  %s",
 		interface, survey->neighbours[0]->name,
 		text_ip4_format(msg_ip4_get(survey->neighbours[0]->ip), ip),
 		survey->has_service

@@ -300,46 +300,25 @@ static int run_systemctl(void)
 	return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
-int node_setup_start(struct ctl *ctl, const struct invocation *in, bool *ret_started)
-{
-	*ret_started = false;
-	if (will_start(ctl, in)) {
-		if (run_systemctl() != 0) {
-			return ctl_fail(ctl, CTL_REFUSED,
-				"the files are written, but %s did not start; see: journalctl -u "
-				"%s",
-				DAEMON_UNIT, DAEMON_UNIT);
-		}
-		*ret_started = true;
-		return CTL_OK;
-	}
-	ctl_note(ctl, "Start the node with:  pxed --dir %s", ctl->directory);
-	return CTL_OK;
-}
-
 /* One look; true: it votes. */
 static bool votes(struct ctl *ctl, const char *name, char *ret_line, size_t bytes)
 {
 	const Pxe__Status *status;
 	const Pxe__NodeStatus *node;
-	bool done = false;
 
 	snprintf(ret_line, bytes, "waiting for pxed");
 	if (client_try_status(ctl, NULL, WAIT_QUERY_MS, &status) != CTL_OK)
 		return false;
 	node = client_status_node(status, name);
-	if (node != NULL) {
-		snprintf(ret_line, bytes,
-			"state %" PRIu64 " entries, %" PRIu64 " to go, images %" PRIu32 "/%" PRIu32
-			", %s",
-			node->applied, node->behind, node->images_held, node->images,
-			node->raft_role);
-		done = strcmp(node->raft_role, "learner") != 0 && status->leader[0] != '\0';
-	}
-	return done;
+	if (node == NULL)
+		return false;
+	snprintf(ret_line, bytes,
+		"state %" PRIu64 " entries, %" PRIu64 " to go, images %" PRIu32 "/%" PRIu32 ", %s",
+		node->applied, node->behind, node->images_held, node->images, node->raft_role);
+	return strcmp(node->raft_role, "learner") != 0 && status->leader[0] != '\0';
 }
 
-int node_setup_wait(struct ctl *ctl, const char *name)
+static int wait_for_vote(struct ctl *ctl, const char *name)
 {
 	unsigned limit_ms = ctl->timeout_ms != 0 ? ctl->timeout_ms : WAIT_MS;
 	bool tty = isatty(fileno(ctl->err)), done = false;
@@ -366,4 +345,22 @@ int node_setup_wait(struct ctl *ctl, const char *name)
 			      "%s is not a voter yet (%s); it continues to catch up, see: pxectl "
 			      "status",
 			      name, line);
+}
+
+int node_setup_start(
+	struct ctl *ctl, const struct invocation *in, const char *name, bool *ret_started)
+{
+	bool starts = will_start(ctl, in);
+
+	if (ret_started != NULL)
+		*ret_started = starts;
+	if (!starts) {
+		ctl_note(ctl, "Start the node with:  pxed --dir %s", ctl->directory);
+		return CTL_OK;
+	}
+	if (run_systemctl() == 0)
+		return wait_for_vote(ctl, name);
+	return ctl_fail(ctl, CTL_REFUSED,
+		"the files are written, but %s did not start; see: journalctl -u %s", DAEMON_UNIT,
+		DAEMON_UNIT);
 }

@@ -23,11 +23,10 @@ int node_setup_key(const struct ctl *ctl, const struct node_conf *conf, struct k
  */
 int node_setup_write(const struct ctl *ctl, const struct node_conf *conf, const struct keyfile *api,
 	const struct node_start *start);
-/* Start pxed by systemd where it is installed. *ret_started: false: nothing to start it with; how
- * to do it by hand was told. */
-int node_setup_start(struct ctl *ctl, const struct invocation *in, bool *ret_started);
-/* Wait until the local daemon says that it votes (or leads), with progress. */
-int node_setup_wait(struct ctl *ctl, const char *name);
+/* Start pxed with systemd and wait until node `name` votes; without systemd, print how to start it.
+ * `ret_started` may be NULL. */
+int node_setup_start(
+	struct ctl *ctl, const struct invocation *in, const char *name, bool *ret_started);
 /* The record of this node, without id; its fields borrow from conf, key and the buffers. */
 void node_setup_member(
 	struct node_conf *conf, struct keyfile *key, uint8_t ip[4], Pxe__Member *ret_member);

@@ -203,27 +203,6 @@ static int start(const struct ctl *ctl, const char *mode, const char *argument, 
 				 ret_process->program, strerror(result));
 }
 
-/* Its stdout, which the caller frees in any case. */
-static int run(
-	const struct ctl *ctl, const char *mode, const char *argument, int input, char **ret_output)
-{
-	struct offline_process process;
-	int ends[2], result;
-
-	*ret_output = NULL;
-	if (pipe2(ends, O_CLOEXEC) != 0)
-		return ctl_fail(ctl, CTL_REFUSED, "cannot create a pipe: %s", strerror(errno));
-	result = start(ctl, mode, argument, input, ends[1], &process);
-	close(ends[1]);
-	if (result != CTL_OK) {
-		close(ends[0]);
-		return result;
-	}
-	*ret_output = read_all(ends[0]);
-	close(ends[0]);
-	return finish(ctl, &process);
-}
-
 int offline_feed(const struct ctl *ctl, const char *mode, struct offline_process *ret_process)
 {
 	int ends[2], result;
@@ -255,9 +234,18 @@ void offline_feed_stop(struct offline_process *process)
 int offline_ask(const struct ctl *ctl, const char *mode, const char *argument, int input,
 	struct offline_info *ret_info)
 {
+	struct offline_process process;
+	int ends[2], result;
 	char *text;
-	int result = run(ctl, mode, argument, input, &text);
 
+	if (pipe2(ends, O_CLOEXEC) != 0)
+		return ctl_fail(ctl, CTL_REFUSED, "cannot create a pipe: %s", strerror(errno));
+	result = start(ctl, mode, argument, input, ends[1], &process);
+	close(ends[1]);
+	text = result == CTL_OK ? read_all(ends[0]) : NULL;
+	close(ends[0]);
+	if (result == CTL_OK)
+		result = finish(ctl, &process);
 	if (result == CTL_OK && offline_parse(text, ret_info) != 0) {
 		result = ctl_fail(ctl, CTL_REFUSED,
 			"cannot parse the output of pxed; is it a different version?");

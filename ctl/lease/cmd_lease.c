@@ -65,10 +65,10 @@ static int cmd_lease_list(struct ctl *ctl, const struct invocation *in)
 	}
 	if (list->unmerged > 0) {
 		ctl_note(ctl,
-			"%" PRIu32
-			" of these leases granted by %s while isolated; the cluster records "
+			"%s granted %" PRIu32
+			" of these leases while isolated; the cluster records "
 			"them when it has a quorum again",
-			list->unmerged, client_answered(ctl));
+			client_answered(ctl), list->unmerged);
 	}
 	return result;
 }
@@ -126,8 +126,6 @@ static int confirm_release(struct ctl *ctl, const Pxe__Lease *lease, uint64_t no
 static int cmd_lease_release(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__Release release = PXE__RELEASE__INIT;
-	Pxe__Command command = client_command(&release.base);
-	struct client_done done;
 	const Pxe__ObjectList *list;
 	uint32_t ip;
 	int result;
@@ -140,20 +138,16 @@ static int cmd_lease_release(struct ctl *ctl, const struct invocation *in)
 	if (result != CTL_OK)
 		return result;
 	if (list->n_leases != 1)
-		result = ctl_fail(ctl, CTL_NOT_FOUND, "there is no lease for '%s'", in->args[0]);
-	else
-		result = confirm_release(ctl, list->leases[0], client_list_now_ms(list));
-	if (result == CTL_OK) {
-		release.ip = list->leases[0]->ip;
-		release.client = list->leases[0]->client;
-		release.by_operator = true;
-		/* The lease that was shown, and none that is granted meanwhile. */
-		release.as_of_ms = list->leases[0]->started_ms;
-		result = client_change(ctl, &command, &done);
-	}
-	return result != CTL_OK ? result
-				: objects_print_done(ctl, "lease", in->args[0], "released",
-					  done.revision, done.detail);
+		return ctl_fail(ctl, CTL_NOT_FOUND, "there is no lease for '%s'", in->args[0]);
+	result = confirm_release(ctl, list->leases[0], client_list_now_ms(list));
+	if (result != CTL_OK)
+		return result;
+	release.ip = list->leases[0]->ip;
+	release.client = list->leases[0]->client;
+	release.by_operator = true;
+	/* The lease that was shown, and none that is granted meanwhile. */
+	release.as_of_ms = list->leases[0]->started_ms;
+	return objects_change(ctl, &release.base, "lease", in->args[0], "released");
 }
 
 const struct command lease_commands[] = {

@@ -127,6 +127,18 @@ int objects_print_done(const struct ctl *ctl, const char *what, const char *name
 	return CTL_OK;
 }
 
+int objects_change(struct ctl *ctl, const ProtobufCMessage *op, const char *what, const char *name,
+	const char *words)
+{
+	Pxe__Command command = client_command(op);
+	struct client_done done;
+	int result = client_change(ctl, &command, &done);
+
+	return result != CTL_OK
+		       ? result
+		       : objects_print_done(ctl, what, name, words, done.revision, done.detail);
+}
+
 /* ---- ip auto: the machine's lease if it has one, else a free address of a pool */
 
 #define CHOOSES_LEVEL 2 /* from it on the cluster does it */

@@ -38,6 +38,9 @@ int objects_delete(
 /* "host n07 added (revision 18343)", or the ChangeDone as JSON. Always CTL_OK. */
 int objects_print_done(const struct ctl *ctl, const char *what, const char *name, const char *done,
 	uint64_t revision, const char *detail);
+/* Propose `op`, a member of Command's oneof, and print the result as objects_print_done() does. */
+int objects_change(struct ctl *ctl, const ProtobufCMessage *op, const char *what, const char *name,
+	const char *words);
 
 static inline bool objects_has_mac(const Pxe__Host *host, const ProtobufCBinaryData *mac)
 {

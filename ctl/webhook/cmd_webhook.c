@@ -79,10 +79,9 @@ static int cmd_webhook_show(struct ctl *ctl, const struct invocation *in)
 	if (result != CTL_OK)
 		return result;
 	if (ctl->format == CTL_JSON)
-		result = ctl_print_json(ctl, &list->webhooks[0]->base);
-	else
-		print_webhook(ctl, list->webhooks[0], list->now_ms);
-	return result;
+		return ctl_print_json(ctl, &list->webhooks[0]->base);
+	print_webhook(ctl, list->webhooks[0], list->now_ms);
+	return CTL_OK;
 }
 
 static int cmd_webhook_test(struct ctl *ctl, const struct invocation *in)

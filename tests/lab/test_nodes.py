@@ -246,7 +246,7 @@ def test_an_isolated_node_says_what_it_may_do(lab, client):
         wait_for("the lease to wait to be merged", lambda: int(nodes_of(alone)[alone.name]["journal"]) == 1)
         assert "1 lease to be merged" in alone.pxectl("--node", alone.name, "status").stdout
         done = alone.pxectl("--node", alone.name, "lease", "list")
-        assert ack["ip"] in done.stdout and "1 of these leases granted by pxe3 while isolated" in done.stderr
+        assert ack["ip"] in done.stdout and "pxe3 granted 1 of these leases while isolated" in done.stderr
         done = alone.pxectl("--node", alone.name, "host", "add", "none", "--mac", "52:54:00:57:00:03", check=False)
         assert done.returncode == 4 and "bring back 1 of pxe1, pxe2" in done.stderr and "serves in isolation" in done.stderr
         lab.heal()
