@@ -40,18 +40,15 @@ static int ask(struct ctl *ctl, unsigned timeout_ms, struct health *ret_health)
 
 static void print_json(const struct ctl *ctl, const struct health *health)
 {
-	json_t *reasons = json_array(), *all = json_object();
-	char *text;
+	json_t *reasons = json_array();
 
 	for (size_t i = 0; i < health->reasons.count; i++)
 		json_array_append_new(reasons, json_string(health->reasons.item[i].text));
-	json_object_set_new(all, "healthy", json_boolean(health->reasons.count == 0));
-	json_object_set_new(all, "ready", json_boolean(health->ready));
-	json_object_set_new(all, "reasons", reasons);
-	text = mem_check(json_dumps(all, JSON_INDENT(2)));
+	json_t *all = mem_check(json_pack("{s:b, s:b, s:o}", "healthy", health->reasons.count == 0,
+		"ready", health->ready, "reasons", reasons));
+	json_dumpf(all, ctl->out, JSON_INDENT(2));
+	fputc('\n', ctl->out);
 	json_decref(all);
-	fprintf(ctl->out, "%s\n", text);
-	free(text);
 }
 
 static void print(const struct ctl *ctl, const struct health *health)

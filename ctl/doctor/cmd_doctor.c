@@ -29,8 +29,7 @@ static void print_lines(const struct doctor *doctor)
 
 static void print_json(const struct doctor *doctor)
 {
-	json_t *list = json_array(), *all = json_object();
-	char *text;
+	json_t *list = json_array(), *all = mem_check(json_pack("{s:o}", "findings", list));
 
 	for (size_t i = 0; i < doctor->list.count; i++) {
 		const struct finding *finding = &doctor->list.item[i];
@@ -38,11 +37,9 @@ static void print_json(const struct doctor *doctor)
 			list, json_pack("{s:s, s:s, s:s}", "level", level_words[finding->level],
 				      "what", finding->what, "text", finding->text));
 	}
-	json_object_set_new(all, "findings", list);
-	text = mem_check(json_dumps(all, JSON_INDENT(2)));
+	json_dumpf(all, doctor->ctl->out, JSON_INDENT(2));
+	fputc('\n', doctor->ctl->out);
 	json_decref(all);
-	fprintf(doctor->ctl->out, "%s\n", text);
-	free(text);
 }
 
 static bool is_bad(const struct doctor *doctor)

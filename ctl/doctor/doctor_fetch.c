@@ -171,7 +171,7 @@ struct answer {
 	bool has_profile;
 };
 
-static void explain(struct doctor *doctor, char *arch, struct answer *ret_answer)
+static void explain(struct doctor *doctor, const char *arch, struct answer *ret_answer)
 {
 	static uint8_t nobody[6] = {0x02, 0, 0, 0, 0, 0x01};
 	Pxe__BootExplainQuery query = PXE__BOOT_EXPLAIN_QUERY__INIT;
@@ -179,7 +179,7 @@ static void explain(struct doctor *doctor, char *arch, struct answer *ret_answer
 
 	*ret_answer = (struct answer){.has_profile = true};
 	query.mac = (ProtobufCBinaryData){sizeof nobody, nobody};
-	query.arch = arch;
+	query.arch = (char *)(uintptr_t)arch; /* only read */
 	if (client_try_request(doctor->ctl, &query.base, PXE__ADMIN_REPLY__BODY_EXPLANATION,
 		    &reply) != CTL_OK) {
 		snprintf(ret_answer->problem, sizeof ret_answer->problem, "%s",
@@ -276,15 +276,14 @@ static void fetch_from(struct doctor *doctor, const Pxe__NodeStatus *node, const
 void doctor_fetch(struct doctor *doctor)
 {
 	static const char *const archs[] = {"bios", "uefi-x64", "uefi-x86", "uefi-arm64"};
-	char program[FETCH_PATH] = "", arch[16];
+	char program[FETCH_PATH] = "";
 	const Pxe__ObjectList *machines = NULL;
 	struct answer answer;
 
 	(void)client_try_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_MACHINE, "", &machines);
 	for (size_t i = 0; i < ARRAY_COUNT(archs); i++) {
-		snprintf(arch, sizeof arch, "%s", archs[i]);
-		explain(doctor, arch, &answer);
-		judge(doctor, arch, &answer, was_seen(machines, arch));
+		explain(doctor, archs[i], &answer);
+		judge(doctor, archs[i], &answer, was_seen(machines, archs[i]));
 		if (program[0] == '\0' && strchr(answer.path, ' ') == NULL)
 			memcpy(program, answer.path, sizeof program);
 	}

@@ -48,8 +48,7 @@ void doctor_network(struct doctor *doctor)
 	const Pxe__ObjectList *list;
 
 	check_segments(doctor);
-	if (client_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &list) != CTL_OK)
-		return;
-	if (list->settings != NULL)
+	if (client_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &list) == CTL_OK &&
+		list->settings != NULL)
 		check_interfaces(doctor, list->settings->boot_interface_only);
 }

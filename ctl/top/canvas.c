@@ -49,8 +49,8 @@ static bool is_one_column(uint32_t code)
 	       (code >= 0x2190 && code < 0x2300) || (code >= 0x2500 && code < 0x25fd);
 }
 
-/* The next character of `text` into the cell; returns its bytes. */
-static size_t take(const struct canvas *canvas, const char *text, struct canvas_cell *cell)
+/* The next character of `text` into the cell. */
+static void take(const struct canvas *canvas, const char *text, struct canvas_cell *cell)
 {
 	size_t bytes = text_utf8_bytes(text);
 	bool good =
@@ -60,7 +60,6 @@ static size_t take(const struct canvas *canvas, const char *text, struct canvas_
 	cell->text[0] = '?';
 	if (good)
 		memcpy(cell->text, text, bytes);
-	return bytes > 0 ? bytes : 1;
 }
 
 unsigned canvas_width(const char *text)

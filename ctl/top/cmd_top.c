@@ -265,15 +265,6 @@ static bool read_next(struct top *top)
 	return true;
 }
 
-static void run(struct top *top)
-{
-	terminal_take();
-	redraw(top);
-	while (attend(top, read_next(top) ? 0 : 100)) {
-	}
-	terminal_give_back();
-}
-
 static int cmd_top(struct ctl *ctl, const struct invocation *in)
 {
 	struct top *top;
@@ -294,7 +285,11 @@ static int cmd_top(struct ctl *ctl, const struct invocation *in)
 		assert(top->ctl.err != NULL);
 		top->ctl.on_wait = on_wait;
 		top->ctl.wait_ctx = top;
-		run(top);
+		terminal_take();
+		redraw(top);
+		while (attend(top, read_next(top) ? 0 : 100)) {
+		}
+		terminal_give_back();
 		fclose(top->ctl.err);
 		sigprocmask(SIG_SETMASK, &before, NULL);
 	}

@@ -55,9 +55,13 @@ static void join_nodes(const struct stages *stages, bool utf8, char *text, size_
 		strbuf_item(&list, utf8 ? " → " : " > ", "%s", stages->node[i]);
 }
 
-static unsigned at_most(unsigned value, unsigned most)
+/* Widens a column for `text`, up to `most`. */
+static void widen(unsigned *width, const char *text, unsigned most)
 {
-	return value < most ? value : most;
+	unsigned needed = canvas_width(text);
+
+	if (needed > *width)
+		*width = needed < most ? needed : most;
 }
 
 static int compare_took(const void *a, const void *b)
@@ -95,18 +99,12 @@ static void measure(struct rows *rows, const struct canvas *canvas)
 	rows->nodes = 9;
 	rows->words = 13; /* "up after 24 s" */
 	for (size_t i = 0; i < rows->count; i++) {
-		unsigned name = canvas_width(rows->row[i].name);
-		unsigned profile = canvas_width(rows->row[i].boot->profile);
-		unsigned nodes = canvas_width(rows->row[i].nodes);
-		unsigned words = canvas_width(rows->row[i].words);
-		rows->name = name > rows->name ? name : rows->name;
-		rows->profile = profile > rows->profile ? profile : rows->profile;
-		rows->nodes = nodes > rows->nodes ? nodes : rows->nodes;
-		rows->words = words > rows->words ? words : rows->words;
+		const struct row *row = &rows->row[i];
+		widen(&rows->name, row->name, wide ? 30 : 17);
+		widen(&rows->profile, row->boot->profile, wide ? 20 : 9);
+		widen(&rows->nodes, row->nodes, wide ? 26 : 11);
+		widen(&rows->words, row->words, sizeof row->words);
 	}
-	rows->name = at_most(rows->name, wide ? 30 : 17);
-	rows->profile = at_most(rows->profile, wide ? 20 : 9);
-	rows->nodes = at_most(rows->nodes, wide ? 26 : 11);
 	rows->when = wide ? 10 : 7;
 	used = 2 + rows->when + rows->name + 2 + rows->profile + 2 + 1 + rows->nodes + 2 +
 	       rows->words;

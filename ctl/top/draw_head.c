@@ -12,24 +12,25 @@
 #define MOVED_MS        120000u /* so long it is told that another node answers */
 #define STUCK_MS        900000u /* boots that went wrong since */
 
-static void count_serving(const Pxe__Status *status, size_t *ret_up, size_t *ret_all)
+/* The nodes that serve; *ret_all counts all that should. */
+static size_t count_serving(const Pxe__Status *status, size_t *ret_all)
 {
-	*ret_up = *ret_all = 0;
+	size_t up = 0;
+
+	*ret_all = 0;
 	for (size_t i = 0; i < status->n_nodes; i++) {
 		const Pxe__NodeStatus *node = status->nodes[i];
-		if (node->witness)
-			continue;
-		(*ret_all)++;
-		*ret_up +=
-			strcmp(node->state, "down") != 0 && strcmp(node->state, "not serving") != 0;
+		*ret_all += !node->witness;
+		up += !node->witness && strcmp(node->state, "down") != 0 &&
+		      strcmp(node->state, "not serving") != 0;
 	}
+	return up;
 }
 
 static enum canvas_look judge_well(const Pxe__Status *status, struct strbuf *text)
 {
-	size_t up, all;
+	size_t all, up = count_serving(status, &all);
 
-	count_serving(status, &up, &all);
 	strbuf_printf(text, "%s is healthy. ", status->cluster);
 	if (up < all)
 		strbuf_printf(text, "%zu of %zu nodes are serving.", up, all);
@@ -47,7 +48,7 @@ static enum canvas_look judge(const Pxe__Status *status, struct strbuf *text)
 	bool is_degraded = strcmp(status->health, "degraded") == 0,
 	     is_bad = status->no_space || status->n_problems > 0;
 	struct findings health = {.count = 0};
-	size_t up, all;
+	size_t all, up = count_serving(status, &all);
 
 	health_of(status, &health);
 	if (health.count == 0)
@@ -60,7 +61,6 @@ static enum canvas_look judge(const Pxe__Status *status, struct strbuf *text)
 		strbuf_printf(text, "%s%s", i == 0 ? ": " : "; ", reason);
 	}
 	finding_clear(&health);
-	count_serving(status, &up, &all);
 	if (strcmp(status->health, "no quorum") == 0)
 		strbuf_printf(text, ". Nothing can be changed now.");
 	else

@@ -31,21 +31,12 @@ struct nodes {
 	unsigned width[COL_COUNT];
 };
 
-static bool is_any(const char *state, const char *const *states)
-{
-	for (; *states != NULL; states++)
-		if (strcmp(state, *states) == 0)
-			return true;
-	return false;
-}
-
 static enum canvas_look node_look(const Pxe__NodeStatus *node)
 {
-	static const char *const bad[] = {"down", "not serving", "removed", NULL};
-
-	if (strcmp(node->state, "ok") == 0 && !node->differs)
-		return LOOK_GOOD;
-	return node->differs || is_any(node->state, bad) ? LOOK_BAD : LOOK_WARN;
+	if (node->differs || strcmp(node->state, "down") == 0 ||
+		strcmp(node->state, "not serving") == 0 || strcmp(node->state, "removed") == 0)
+		return LOOK_BAD;
+	return strcmp(node->state, "ok") == 0 ? LOOK_GOOD : LOOK_WARN;
 }
 
 static void fill_node(const Pxe__NodeStatus *node, char cell[COL_COUNT][SHOW_BYTES])

@@ -42,15 +42,19 @@ void known_status(struct known *known, Pxe__Status *status)
 
 /* ---- boots */
 
-static bool is_same_machine(const ProtobufCBinaryData *a, const ProtobufCBinaryData *b)
+static int compare_mac(const void *a, const void *b)
 {
-	return a->len == b->len && (a->len == 0 || memcmp(a->data, b->data, a->len) == 0);
+	const ProtobufCBinaryData *x = a, *y = b;
+
+	if (x->len != y->len)
+		return x->len < y->len ? -1 : 1;
+	return x->len == 0 ? 0 : memcmp(x->data, y->data, x->len);
 }
 
 /* Its start moves back when another node tells later what it heard first. */
 static bool is_same_boot(const Pxe__Boot *a, const Pxe__Boot *b)
 {
-	return is_same_machine(&a->mac, &b->mac) && a->started_ms <= b->newest_ms &&
+	return compare_mac(&a->mac, &b->mac) == 0 && a->started_ms <= b->newest_ms &&
 	       b->started_ms <= a->newest_ms;
 }
 
@@ -99,15 +103,6 @@ uint64_t known_open_since(const struct known *known, uint64_t now_ms, uint64_t s
 }
 
 /* ---- machines that no host declares */
-
-static int compare_mac(const void *a, const void *b)
-{
-	const ProtobufCBinaryData *x = a, *y = b;
-
-	if (x->len != y->len)
-		return x->len < y->len ? -1 : 1;
-	return x->len == 0 ? 0 : memcmp(x->data, y->data, x->len);
-}
 
 /* Of all hosts, in order: there may be ten thousand. */
 static ProtobufCBinaryData *macs_of(const Pxe__ObjectList *hosts, size_t *ret_count)
@@ -222,7 +217,7 @@ size_t view_chosen(const struct view *view, const struct known *known)
 	size_t found = known->boot_count;
 
 	for (size_t i = 0; view->mac_bytes > 0 && i < known->boot_count; i++) {
-		if (!is_same_machine(&known->boot[i]->mac, &mac))
+		if (compare_mac(&known->boot[i]->mac, &mac) != 0)
 			continue;
 		if (found == known->boot_count || known->boot[i]->newest_ms >= view->started_ms)
 			found = i;

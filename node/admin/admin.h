@@ -99,7 +99,7 @@ struct admin_web {
 typedef bool admin_web_cb(void *ctx, uint64_t number, const void *data, size_t bytes);
 
 struct admin_stats {
-	uint64_t requests, malformed, joins, join_refused, replies_dropped, events_dropped;
+	uint64_t requests, malformed, joins, join_refused, replies_dropped;
 };
 
 /* Binds the doors; a stale socket file is removed. 0, or negative errno and a line in ret_error

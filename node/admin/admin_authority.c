@@ -122,9 +122,8 @@ bool admin_authority_check_member(
 bool admin_authority_check_addresses(const struct admin *admin, char ret_text[ADMIN_TEXT_BYTES])
 {
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
-	size_t count = model_members(admin_model(admin), members, MODEL_MEMBERS_MAX);
 
-	return check_members(admin, members, count, true, ret_text);
+	return check_members(admin, members, admin_members(admin, members), true, ret_text);
 }
 
 static void describe_scope(

@@ -29,17 +29,13 @@ struct backup {
 
 static void send_part(struct backup *backup, bool more)
 {
-	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 	Pxe__BackupPart part = PXE__BACKUP_PART__INIT;
 
 	if (backup->failed)
 		return;
 	part.data = (ProtobufCBinaryData){backup->used, backup->data};
 	part.stale = backup->is_stale;
-	reply.more = more;
-	reply.body_case = PXE__ADMIN_REPLY__BODY_BACKUP_PART;
-	reply.backup_part = &part;
-	backup->failed = admin_reply(backup->admin, backup->client, &reply) != 0;
+	backup->failed = admin_reply_part(backup->admin, backup->client, &part.base, more) != 0;
 	backup->bytes += backup->used;
 	backup->used = 0;
 }

@@ -31,7 +31,6 @@ struct boot_part {
 	const struct admin_client *client;
 	const struct timeline *timeline;
 	const Pxe__BootHistoryQuery *query;
-	uint32_t level; /* that the client knows */
 	size_t left;
 	size_t count;
 	bool failed;
@@ -98,7 +97,7 @@ static void fill(struct boot_part *part, const struct timeline_boot *boot)
 	message->boot.host = borrowed(host != NULL ? host->name : "");
 	message->boot.started_ms = boot->started_ms;
 	message->boot.newest_ms = boot->newest_ms;
-	message->boot.state = admin_boot_state(boot->state, part->level);
+	message->boot.state = admin_boot_state(boot->state, part->client->level);
 	message->boot.profile = borrowed(boot->profile);
 	message->boot.text = borrowed(boot->text);
 	message->boot.arch = boot->arch;
@@ -119,15 +118,11 @@ static void fill(struct boot_part *part, const struct timeline_boot *boot)
 
 static void send_part(struct boot_part *part, bool more)
 {
-	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 	Pxe__BootHistory history = PXE__BOOT_HISTORY__INIT;
 
 	history.n_boots = part->count;
 	history.boots = part->boots;
-	reply.body_case = PXE__ADMIN_REPLY__BODY_BOOT_HISTORY;
-	reply.boot_history = &history;
-	reply.more = more;
-	part->failed = admin_reply(part->admin, part->client, &reply) != 0;
+	part->failed = admin_reply_part(part->admin, part->client, &history.base, more) != 0;
 	part->count = 0;
 }
 
@@ -163,13 +158,11 @@ static bool on_boot(void *ctx, const struct timeline_boot *boot)
 
 static bool has_timelines(struct admin *admin, const struct admin_client *client)
 {
-	if (admin->config.timelines == NULL) {
+	if (admin->config.timelines == NULL)
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			"this node serves no machines and keeps no boot history; use another node: "
 			"pxectl --node NAME boot history");
-		return false;
-	}
-	return true;
+	return admin->config.timelines != NULL;
 }
 
 void admin_on_boot_history(
@@ -189,7 +182,6 @@ void admin_on_boot_history(
 	part->client = client;
 	part->timeline = timeline_service_timeline(admin->config.timelines);
 	part->query = query;
-	part->level = request->level;
 	part->left = query->limit == 0          ? BOOTS_DEFAULT
 		     : query->limit > BOOTS_MAX ? BOOTS_MAX
 						: query->limit;
@@ -244,14 +236,9 @@ static void on_log(void *ctx, Pxe__Event *const *events, size_t count)
 	struct admin_pending *pending = ctx;
 	struct admin *admin = pending->admin;
 
-	for (size_t i = 0; admin != NULL && i < count; i++) {
-		Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
-		reply.body_case = PXE__ADMIN_REPLY__BODY_EVENT;
-		reply.event = events[i];
-		reply.more = true;
-		if (admin_reply(admin, &pending->client, &reply) != 0)
+	for (size_t i = 0; admin != NULL && i < count; i++)
+		if (admin_reply_part(admin, &pending->client, &events[i]->base, true) != 0)
 			break;
-	}
 	if (admin != NULL && pending->number != 0) {
 		admin_watch_start(admin, &pending->client, pending->text);
 	} else if (admin != NULL) {

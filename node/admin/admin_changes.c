@@ -86,12 +86,19 @@ static void settle(struct admin_changes *all, size_t index, Pxe__Verdict verdict
 	change->id = id;
 	snprintf(change->detail, sizeof change->detail, "%s", detail);
 	if (change->state == CHANGE_REFUSED)
-		stop(all, index, status, detail[0] != '\0' ? detail : admin_verdict_words(verdict));
+		stop(all, index, status, admin_verdict_text(verdict, detail));
 }
 
-static void settle_known(struct admin_changes *all, size_t index, const Pxe__RequestOutcome *known)
+/* If the command was decided before, settles it with that outcome and returns true. */
+static bool settle_known(struct admin_changes *all, size_t index)
 {
-	settle(all, index, (Pxe__Verdict)known->verdict, known->detail, known->revision, known->id);
+	const Pxe__RequestOutcome *known = model_request(
+		admin_model(all->pending->admin), all->commands[index]->request_id.data);
+
+	if (known != NULL)
+		settle(all, index, (Pxe__Verdict)known->verdict, known->detail, known->revision,
+			known->id);
+	return known != NULL;
 }
 
 static void go_on(struct admin_changes *all);
@@ -102,20 +109,12 @@ static void on_applied(void *ctx, enum replica_outcome outcome, const struct mod
 	struct admin_changes *all = change->all;
 	size_t index = (size_t)(change - all->change);
 	struct admin *admin = all->pending->admin;
-	const Pxe__RequestOutcome *known = NULL;
 
 	all->under_way--;
 	if (admin != NULL && outcome == REPLICA_APPLIED) {
-		if (result->verdict == PXE__VERDICT__VERDICT_DUPLICATE) {
-			known = model_request(
-				admin_model(admin), all->commands[index]->request_id.data);
-		}
-		if (known != NULL) {
-			settle_known(all, index, known);
-		} else {
+		if (result->verdict != PXE__VERDICT__VERDICT_DUPLICATE || !settle_known(all, index))
 			settle(all, index, result->verdict, result->detail, result->revision,
 				result->id);
-		}
 	} else {
 		change->state = CHANGE_REFUSED;
 		stop(all, index, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
@@ -145,18 +144,13 @@ static bool propose(struct admin_changes *all, size_t index)
 {
 	struct admin *admin = all->pending->admin;
 	Pxe__Command *command = all->commands[index];
-	const Pxe__RequestOutcome *known =
-		model_request(admin_model(admin), command->request_id.data);
 	Pxe__Command proposed = *command;
 	struct admin_asked asked;
-	struct replica_view view;
 	char text[ADMIN_TEXT_BYTES];
 	enum replica_outcome outcome;
 
-	if (known != NULL) {
-		settle_known(all, index, known);
+	if (settle_known(all, index))
 		return true;
-	}
 	if (all->set != NULL) {
 		admin_describe_all(admin_model(admin), all->request->commands,
 			all->request->n_commands, text, MODEL_ASKED_MAX + 1);
@@ -176,9 +170,8 @@ static bool propose(struct admin_changes *all, size_t index)
 	if (outcome == REPLICA_BUSY && all->under_way > 0)
 		return false;
 	if (outcome == REPLICA_NO_QUORUM) {
-		replica_get_view(admin->config.replica, &view);
 		stop(all, index, PXE__ADMIN_STATUS__ADMIN_NO_QUORUM,
-			admin_quorum_text(&view, admin_model(admin), text, sizeof text));
+			admin_quorum_text(admin, text));
 	} else if (outcome == REPLICA_NO_SPACE) {
 		stop(all, index, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			"no space: the disks of a majority are nearly full; free space on them "

@@ -1,56 +1,43 @@
 /* What a change of an object changes: the names of its settings, as people type them. Pure. */
 #include "node/admin/admin_impl.h"
 
-#include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_wire.h"
 #include "proto/rule/field.h"
 
+#include <stdlib.h>
 #include <string.h>
 
-/* A message as it is packed: its fields in the order of their numbers. */
-struct packed {
-	uint8_t *data;
-	size_t bytes;
-};
-
-static struct packed pack(const ProtobufCMessage *message)
+/* The encoded fields with this number; they are adjacent, because fields are packed in order. */
+static ProtobufCBinaryData find_field(const ProtobufCBinaryData *packed, uint32_t number)
 {
-	struct packed packed = {.data = mem_alloc(protobuf_c_message_get_packed_size(message) + 1)};
-
-	packed.bytes = protobuf_c_message_pack(message, packed.data);
-	return packed;
-}
-
-/* All that stands under this number; a list may stand there several times. */
-static struct packed find_field(const struct packed *packed, uint32_t number)
-{
-	struct packed found = {.data = packed->data};
-	struct msg_wire in = {packed->data, packed->data + packed->bytes};
+	ProtobufCBinaryData found = {.data = packed->data};
+	struct msg_wire in = {packed->data, packed->data + packed->len};
 	struct msg_wire_field field;
 
 	for (const uint8_t *begin = in.at; msg_wire_next(&in, &field); begin = in.at) {
 		if (field.number != number)
 			continue;
-		if (found.bytes == 0)
+		if (found.len == 0)
 			found.data += begin - packed->data;
-		found.bytes += (size_t)(in.at - begin);
+		found.len += (size_t)(in.at - begin);
 	}
 	return found;
 }
 
-static bool is_same(const struct packed *a, const struct packed *b, uint32_t number)
+static bool is_same(const ProtobufCBinaryData *a, const ProtobufCBinaryData *b, uint32_t number)
 {
-	struct packed one = find_field(a, number), other = find_field(b, number);
+	ProtobufCBinaryData one = find_field(a, number), other = find_field(b, number);
 
-	return one.bytes == other.bytes && memcmp(one.data, other.data, one.bytes) == 0;
+	return one.len == other.len && memcmp(one.data, other.data, one.len) == 0;
 }
 
 void admin_differ(const ProtobufCMessage *before, const ProtobufCMessage *after, uint32_t level,
 	char *ret_text, size_t text_bytes)
 {
 	const ProtobufCMessageDescriptor *type = before->descriptor;
-	struct packed a = pack(before), b = pack(after);
+	ProtobufCBinaryData a = msg_pack(before), b = msg_pack(after);
 	struct strbuf text = strbuf_over(ret_text, text_bytes);
 
 	for (unsigned i = 0; i < type->n_fields; i++) {

@@ -238,13 +238,6 @@ static void add_notes(struct rows *rows)
 	}
 }
 
-static void reply_status(
-	struct admin *admin, const struct admin_client *client, Pxe__DnsStatus *status)
-{
-	status->now_ms = replica_now_ms(admin->config.replica);
-	admin_reply_body(admin, client, &status->base);
-}
-
 static void reply_rows(struct admin *admin, const struct admin_client *client, struct rows *rows)
 {
 	rows->row = calloc(NAMES_MAX, sizeof *rows->row);
@@ -256,7 +249,7 @@ static void reply_rows(struct admin *admin, const struct admin_client *client, s
 		add_notes(rows);
 		rows->status.names = rows->list;
 		rows->status.n_names = rows->count;
-		reply_status(admin, client, &rows->status);
+		admin_reply_body(admin, client, &rows->status.base);
 	}
 	free(rows->row);
 	free(rows->list);
@@ -273,12 +266,13 @@ void admin_on_dns(
 	uint8_t ip[4];
 
 	pxe__dns_status__init(&rows.status);
+	rows.status.now_ms = replica_now_ms(admin->config.replica);
 	if (admin->config.dns != NULL && query->check)
 		dns_service_check(admin->config.dns);
 	if (admin->config.dns != NULL)
 		dns_service_get_report(admin->config.dns, &report);
 	if (report.server_ip == 0) {
-		reply_status(admin, client, &rows.status);
+		admin_reply_body(admin, client, &rows.status.base);
 		return;
 	}
 	msg_ip4_put(report.server_ip, ip);
@@ -294,7 +288,7 @@ void admin_on_dns(
 	leader = model_member(admin_model(admin), view.leader);
 	if (view.leader == view.self && view.has_quorum && !view.diverged) {
 		rows.status.checking = 1; /* the service is still reading the state */
-		reply_status(admin, client, &rows.status);
+		admin_reply_body(admin, client, &rows.status.base);
 		return;
 	}
 	if (leader == NULL || view.leader == view.self) {
@@ -302,5 +296,5 @@ void admin_on_dns(
 		return;
 	}
 	rows.status.leader = leader->name;
-	reply_status(admin, client, &rows.status);
+	admin_reply_body(admin, client, &rows.status.base);
 }

@@ -89,11 +89,10 @@ static size_t base_urls(const struct admin *admin, const struct boot_service *se
 	char urls[BASE_URLS_MAX][48], const char *ret_urls[BASE_URLS_MAX])
 {
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
-	size_t count, used = 0;
+	size_t count = admin_members(admin, members), used = 0;
 
 	if (service->ip != 0)
 		base_add(service->ip, service->http_port, urls, ret_urls, &used);
-	admin_members_of(admin, members, &count);
 	for (int pass = 0; pass < 2; pass++) {
 		for (size_t i = 0; i < count; i++) {
 			bool self = members[i]->id == admin->config.self;
@@ -149,8 +148,8 @@ static void explain_groups(
 static void reply_previews(
 	struct admin *admin, const struct admin_client *client, const Pxe__BootExplainQuery *query)
 {
-	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 	const Pxe__Member *self = admin_self(admin);
+	Pxe__BootExplanation *explanation;
 
 	if (self == NULL || query->ip.len != 4 || query->n_discovers > DHCP4_PREVIEWS_MAX) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
@@ -158,16 +157,15 @@ static void reply_previews(
 			DHCP4_PREVIEWS_MAX);
 		return;
 	}
-	reply.body_case = PXE__ADMIN_REPLY__BODY_EXPLANATION;
-	reply.explanation = dhcp4_previews(admin_model(admin), self, query);
-	admin_reply(admin, client, &reply);
-	pxe__boot_explanation__free_unpacked(reply.explanation, NULL);
+	explanation = dhcp4_previews(admin_model(admin), self, query);
+	admin_reply_body(admin, client, &explanation->base);
+	pxe__boot_explanation__free_unpacked(explanation, NULL);
 }
 
 static void reply_explanation(
 	struct admin *admin, const struct admin_client *client, const Pxe__BootExplainQuery *query)
 {
-	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
+	Pxe__BootExplanation *explanation;
 	const Pxe__Member *self = admin_self(admin);
 	char urls[BASE_URLS_MAX][48];
 	const char *url_list[BASE_URLS_MAX];
@@ -204,14 +202,12 @@ static void reply_explanation(
 			return;
 		}
 	}
-	reply.explanation =
-		boot_explain(&source, &who, server.ip, server.http_port, url_list, url_count);
-	dhcp4_explain(admin_model(admin), &who, beside != 0, reply.explanation);
+	explanation = boot_explain(&source, &who, server.ip, server.http_port, url_list, url_count);
+	dhcp4_explain(admin_model(admin), &who, beside != 0, explanation);
 	if (rendered != NULL)
-		reply.explanation->rendered = rendered;
-	reply.body_case = PXE__ADMIN_REPLY__BODY_EXPLANATION;
-	admin_reply(admin, client, &reply);
-	pxe__boot_explanation__free_unpacked(reply.explanation, NULL);
+		explanation->rendered = rendered;
+	admin_reply_body(admin, client, &explanation->base);
+	pxe__boot_explanation__free_unpacked(explanation, NULL);
 }
 
 void admin_on_boot_explain(

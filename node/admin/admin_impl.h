@@ -89,6 +89,7 @@ struct admin_power_result {
 };
 
 struct admin_pending;
+struct power_login;
 
 /* How a long answer is made (admin_long.c). */
 struct admin_maker {
@@ -197,14 +198,17 @@ ADMIN_REQUESTS(ADMIN_DECLARE)
 /* admin_lookup.c; functions that find nothing return NULL. */
 const struct model *admin_model(const struct admin *admin);
 const Pxe__Member *admin_self(const struct admin *admin);
-void admin_members_of(
-	const struct admin *admin, const Pxe__Member **ret_members, size_t *ret_count);
+size_t admin_members(const struct admin *admin, const Pxe__Member *ret_members[MODEL_MEMBERS_MAX]);
+/* Is `id` one of `ids`? */
+bool admin_is_listed(const uint64_t *ids, size_t count, uint64_t id);
 /* with_leaving: also a member that is being removed. */
 const Pxe__Member *admin_member_of_key(
 	const struct admin *admin, const uint8_t key[32], bool with_leaving);
 const struct replica_member_view *admin_view_of(const struct replica_view *view, uint64_t id);
 /* `id` has TOKEN_ID_BYTES. */
 const Pxe__Token *admin_token_of(const struct admin *admin, const uint8_t *id);
+/* Of this node; all 0 if it serves no DHCP. */
+void admin_isolation(const struct admin *admin, struct dhcp4_isolation *ret_isolation);
 /* Makes the event one of this host's machine. */
 void admin_name_machine(const struct admin *admin, const char *name, struct event *event);
 
@@ -216,7 +220,10 @@ int admin_send(
 /* Set sequence (and, on the last reply, the members) and send. The reply's own fields are borrowed.
  */
 int admin_reply(struct admin *admin, const struct admin_client *client, Pxe__AdminReply *reply);
-/* A final reply with this body, whose type selects the member of AdminReply.body. */
+/* A reply with this body, whose type selects the member of AdminReply.body. */
+int admin_reply_part(struct admin *admin, const struct admin_client *client,
+	const ProtobufCMessage *body, bool more);
+/* The same as the final reply. */
 void admin_reply_body(
 	struct admin *admin, const struct admin_client *client, const ProtobufCMessage *body);
 /* Sends `refusal` as the final reply and returns true, unless it is NULL. */
@@ -315,8 +322,8 @@ bool admin_is_applied(const struct admin_pending *pending, enum replica_outcome 
 /* To who asked for a change that could not be proposed, or whose outcome is not known. */
 void admin_reply_unproposed(
 	struct admin *admin, const struct admin_client *client, enum replica_outcome outcome);
-/* Its name, for refusals without a text. */
-const char *admin_verdict_words(Pxe__Verdict verdict);
+/* `detail`, or the name of the verdict if that is empty. */
+const char *admin_verdict_text(Pxe__Verdict verdict, const char *detail);
 /* "from pxe1" (the unix socket), "from pxe2" (its pxectl came here), "by alice". */
 const char *admin_asker(const struct admin *admin, const struct admin_client *client,
 	char *ret_text, size_t text_bytes);
@@ -344,8 +351,7 @@ char *admin_quorum_line(const struct replica_view *view, const struct model *mod
 char *admin_quorum_advice(const struct replica_view *view, const struct model *model,
 	char *ret_text, size_t text_bytes);
 /* Both, for who asked for a change. */
-char *admin_quorum_text(const struct replica_view *view, const struct model *model, char *ret_text,
-	size_t text_bytes);
+char *admin_quorum_text(const struct admin *admin, char ret_text[ADMIN_TEXT_BYTES]);
 bool admin_is_removed(const struct admin *admin);
 bool admin_is_left_behind(const struct admin *admin);
 void admin_reply_no_quorum(struct admin *admin, const struct admin_client *client);
@@ -360,16 +366,15 @@ void admin_long_ask(struct admin *admin, const struct admin_client *client,
 /* Frees it, however far it is. */
 void admin_long_drop(struct admin_pending *pending);
 /* admin_alone.c: leases that this node gave without the quorum, that run, and that the cluster does
- * not know: as they would be in the state. NULL: none, or no memory. */
+ * not know: as they would be in the state. NULL: none. */
 struct admin_alone *admin_alone_new(const struct admin *admin, uint64_t now_ms);
 void admin_alone_free(struct admin_alone *alone);
 size_t admin_alone_count(const struct admin_alone *alone);
 const Pxe__Lease *admin_alone_at(const struct admin_alone *alone, size_t i);
 bool admin_alone_has(const struct admin_alone *alone, uint32_t ip);
 /* admin_status.c */
-/* What admin_on_status() answers; to be freed by admin_status_free(). NULL: no memory. */
-const Pxe__Status *admin_status_new(struct admin *admin);
-void admin_status_free(const Pxe__Status *status);
+/* What admin_on_status() answers; to be freed by free(). NULL: no memory. */
+Pxe__Status *admin_status_new(struct admin *admin);
 /* admin_service.c: service addresses, for the status. */
 struct admin_service {
 	size_t count;
@@ -394,15 +399,12 @@ struct admin_readers {
 	size_t count;
 	Pxe__ImageReader **list; /* who read last comes first */
 };
-/* To be freed; NULL: none, or no memory. Borrows from the model. */
+/* To be freed. Borrows from the model. */
 struct admin_readers *admin_readers_new(const struct admin *admin);
 void admin_readers_free(struct admin_readers *readers);
-/* admin_reserve.c */
-/* Of this node; all 0 where nobody tells. */
-void admin_isolation(const struct admin *admin, struct dhcp4_isolation *ret_isolation);
-/* What a member may do alone, and how it stands to the others. */
-void admin_reserve_fill(const struct admin *admin, const struct replica_member_view *view,
-	const Pxe__Member *member, Pxe__NodeStatus *node);
+/* admin_power.c: the login for a host's BMC, from the vault; 0 or negative errno. Wipe it after use. */
+int admin_power_read_login(
+	const struct admin *admin, const char *host, struct power_login *ret_login);
 /* admin_power_result.c */
 /* Sends pending->power_result, and stores it for retries if the request has an id. Takes the record
  * over. */

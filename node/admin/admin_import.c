@@ -10,6 +10,7 @@
 
 #include "node/log/log.h"
 #include "proto/base/mem.h"
+#include "proto/msg/msg_copy.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -115,11 +116,6 @@ static void reply_done(struct admin *admin, const struct admin_client *client, u
 	admin_reply_body(admin, client, &done.base);
 }
 
-static void reply_known(struct admin *admin, const struct admin_client *client, uint32_t known)
-{
-	reply_done(admin, client, model_revision(admin_model(admin)), known, NULL);
-}
-
 static void answer(const struct admin_import *import, const struct model_result *result)
 {
 	struct admin *admin = import->pending->admin;
@@ -185,12 +181,10 @@ static struct admin_import *import_new(const struct admin *admin, const Pxe__Lea
 		list[news.n_leases++] = request->leases[i];
 	}
 	news.leases = list;
-	size_t bytes = pxe__lease_import__get_packed_size(&news);
-	uint8_t *data = mem_alloc(bytes + 1);
-	pxe__lease_import__pack(&news, data);
-	import->leases = pxe__lease_import__unpack(NULL, bytes, data);
+	ProtobufCBinaryData packed = msg_pack(&news.base); /* not msg_copy(): unpacking may fail */
+	import->leases = pxe__lease_import__unpack(NULL, packed.len, packed.data);
 	import->count = news.n_leases;
-	free(data);
+	free(packed.data);
 	return import;
 }
 
@@ -200,7 +194,7 @@ bool admin_import_is_known(
 	if (request->lease == NULL || !knows_the_newest(admin) ||
 		!model_import_is_known(admin_model(admin), request->lease))
 		return false;
-	reply_known(admin, client, 1);
+	reply_done(admin, client, model_revision(admin_model(admin)), 1, NULL);
 	return true;
 }
 
@@ -220,7 +214,7 @@ void admin_on_import(
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"a lease is malformed: one of its fields has no number");
 	else if (import->count == 0)
-		reply_known(admin, client, import->known);
+		reply_done(admin, client, model_revision(admin_model(admin)), import->known, NULL);
 	else
 		import->pending = admin_pending_new(admin, client, ADMIN_PENDING_CHANGE);
 	if (import->pending == NULL) {

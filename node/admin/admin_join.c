@@ -57,11 +57,8 @@ static void log_refusal(struct admin *admin, const char *text)
 	admin->joins_untold = 0;
 }
 
-static void refuse_join(struct admin *admin, const struct admin_client *client,
-	Pxe__AdminStatus status, const char *format, ...) __attribute__((format(printf, 4, 5)));
-
-static void refuse_join(struct admin *admin, const struct admin_client *client,
-	Pxe__AdminStatus status, const char *format, ...)
+__attribute__((format(printf, 4, 5))) static void refuse_join(struct admin *admin,
+	const struct admin_client *client, Pxe__AdminStatus status, const char *format, ...)
 {
 	Pxe__JoinReply reply = PXE__JOIN_REPLY__INIT;
 	char text[ADMIN_TEXT_BYTES];
@@ -85,7 +82,7 @@ static void welcome(struct admin *admin, const struct admin_client *client, cons
 
 	if (admin_authority_check_member(admin, self, warning))
 		reply.message = warning;
-	admin_members_of(admin, members, &reply.n_members);
+	reply.n_members = admin_members(admin, members);
 	reply.members = (Pxe__Member **)(uintptr_t)
 		members; /* only read while packing, as are the next two */
 	reply.self = (Pxe__Member *)(uintptr_t)self;
@@ -229,7 +226,6 @@ static void propose_join(
 	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__MemberJoin join = PXE__MEMBER_JOIN__INIT;
 	enum replica_outcome outcome;
-	struct replica_view view;
 	char text[ADMIN_TEXT_BYTES], name[64];
 	Pxe__Member member = *request->member;
 
@@ -241,7 +237,6 @@ static void propose_join(
 	memcpy(pending->key, request->member->public_key.data, 32);
 	choose_name(admin, request, name);
 	member.name = name;
-	snprintf(pending->text, sizeof pending->text, "%s", name);
 	join.token_id = request->token_id;
 	join.token_secret = request->token_secret;
 	join.member = &member;
@@ -254,13 +249,11 @@ static void propose_join(
 		admin->config.replica, &command, ADMIN_PROPOSE_MS, on_joined, pending);
 	if (outcome == REPLICA_APPLIED)
 		return;
-	replica_get_view(admin->config.replica, &view);
 	refuse_join(admin, client,
 		outcome == REPLICA_NO_QUORUM ? PXE__ADMIN_STATUS__ADMIN_NO_QUORUM
 					     : PXE__ADMIN_STATUS__ADMIN_REFUSED,
 		"%s",
-		outcome == REPLICA_NO_QUORUM
-			? admin_quorum_text(&view, admin_model(admin), text, sizeof text)
+		outcome == REPLICA_NO_QUORUM ? admin_quorum_text(admin, text)
 		: outcome == REPLICA_NO_SPACE
 			? "the disks of a majority are nearly full: free space there"
 			: "this node is busy; try again in a moment");

@@ -204,11 +204,10 @@ void admin_keys_steer(struct admin *admin)
 
 void admin_keys_tick(struct admin *admin)
 {
-	int result = admin->gate == NULL ? 0 : admin_keys_look(admin);
-
-	if (admin->gate != NULL)
-		admin_keys_steer(admin);
-
+	if (admin->gate == NULL)
+		return;
+	int result = admin_keys_look(admin);
+	admin_keys_steer(admin);
 	if (result == 0 || admin->keys_told_error == result)
 		return;
 	admin->keys_told_error = result;
@@ -216,12 +215,6 @@ void admin_keys_tick(struct admin *admin)
 }
 
 /* ---- a new one */
-
-static Pxe__AdminStatus status_of(int error)
-{
-	return error == -EAGAIN ? PXE__ADMIN_STATUS__ADMIN_CONFLICT
-				: PXE__ADMIN_STATUS__ADMIN_REFUSED;
-}
 
 void admin_on_rotate_key(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
@@ -255,7 +248,10 @@ void admin_on_rotate_key(
 			: cluster_key_change(admin->config.vault, &admin->keys[0],
 				  replica_now_ms(admin->config.replica) + keep_ms, false, &command);
 	if (result != 0) {
-		admin_reply_unsealed(admin, client, status_of(result), result);
+		admin_reply_unsealed(admin, client,
+			result == -EAGAIN ? PXE__ADMIN_STATUS__ADMIN_CONFLICT
+					  : PXE__ADMIN_STATUS__ADMIN_REFUSED,
+			result);
 		return;
 	}
 	snprintf(text, sizeof text, "API key changed, the old key is valid for %s more",

@@ -16,7 +16,6 @@
 #include <string.h>
 
 #define PART_BYTES         (256 * 1024)
-#define REPLY_FIELD_BODY   11 /* AdminReply.objects */
 #define READERS_FIELD      20 /* ObjectList.readers */
 #define OLD_API_KEYS_FIELD 22 /* ObjectList.old_api_keys */
 
@@ -94,7 +93,7 @@ static void send_part(struct list *list, bool more)
 	reply.sequence = list->client->sequence;
 	reply.more = more;
 	if (!more) {
-		admin_members_of(list->admin, members, &reply.n_members);
+		reply.n_members = admin_members(list->admin, members);
 		reply.members = (Pxe__Member **)(uintptr_t)members; /* only read while packing */
 		reply.members_revision = model_revision(admin_model(list->admin));
 	}
@@ -105,7 +104,7 @@ static void send_part(struct list *list, bool more)
 		return;
 	}
 	pxe__admin_reply__pack(&reply, data);
-	head_bytes += put_varint(data + head_bytes, REPLY_FIELD_BODY << 3 | 2u);
+	head_bytes += put_varint(data + head_bytes, PXE__ADMIN_REPLY__BODY_OBJECTS << 3 | 2u);
 	head_bytes += put_varint(data + head_bytes, list->bytes);
 	if (list->bytes > 0)
 		memcpy(data + head_bytes, list->data, list->bytes);
@@ -255,7 +254,7 @@ static void append_readers(struct list *list)
 {
 	struct admin_readers *readers = admin_readers_new(list->admin);
 
-	for (size_t i = 0; readers != NULL && i < readers->count && !list->failed; i++) {
+	for (size_t i = 0; i < readers->count && !list->failed; i++) {
 		append_field(list, READERS_FIELD, &readers->list[i]->base);
 		if (list->bytes >= PART_BYTES)
 			send_part(list, true);

@@ -11,9 +11,17 @@ const struct model *admin_model(const struct admin *admin)
 	return replica_model(admin->config.replica);
 }
 
-void admin_members_of(const struct admin *admin, const Pxe__Member **ret_members, size_t *ret_count)
+size_t admin_members(const struct admin *admin, const Pxe__Member *ret_members[MODEL_MEMBERS_MAX])
 {
-	*ret_count = model_members(admin_model(admin), ret_members, MODEL_MEMBERS_MAX);
+	return model_members(admin_model(admin), ret_members, MODEL_MEMBERS_MAX);
+}
+
+bool admin_is_listed(const uint64_t *ids, size_t count, uint64_t id)
+{
+	for (size_t i = 0; i < count; i++)
+		if (ids[i] == id)
+			return true;
+	return false;
 }
 
 const Pxe__Member *admin_self(const struct admin *admin)
@@ -25,9 +33,8 @@ const Pxe__Member *admin_member_of_key(
 	const struct admin *admin, const uint8_t key[32], bool with_leaving)
 {
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
-	size_t count;
+	size_t count = admin_members(admin, members);
 
-	admin_members_of(admin, members, &count);
 	for (size_t i = 0; i < count; i++)
 		if ((with_leaving || !members[i]->removing) && members[i]->public_key.len == 32 &&
 			memcmp(members[i]->public_key.data, key, 32) == 0)
@@ -76,4 +83,11 @@ void admin_name_machine(const struct admin *admin, const char *name, struct even
 		event->mac_bytes = (uint8_t)host->mac[0].len;
 		memcpy(event->mac, host->mac[0].data, host->mac[0].len);
 	}
+}
+
+void admin_isolation(const struct admin *admin, struct dhcp4_isolation *ret_isolation)
+{
+	*ret_isolation = (struct dhcp4_isolation){.isolated = false};
+	if (admin->config.isolation != NULL)
+		admin->config.isolation(admin->config.ctx, ret_isolation);
 }

@@ -46,15 +46,6 @@ static void put_gauge(FILE *out, const char *name, const char *help, uint64_t va
 	fprintf(out, "pxecluster_%s %" PRIu64 "\n", name, value);
 }
 
-static void put_info(FILE *out, const Pxe__Status *status)
-{
-	put_head(out, "info", "gauge", "Always 1; the labels describe the responding node.");
-	put_sample(out, "info",
-		LABELS("cluster", status->cluster, "node", status->node, "leader", status->leader,
-			"dhcp", status->dhcp, "version", PXE_VERSION),
-		1);
-}
-
 static const Pxe__NodeStatus *self_of(const Pxe__Status *status)
 {
 	for (size_t i = 0; i < status->n_nodes; i++)
@@ -69,6 +60,11 @@ static void put_cluster(FILE *out, const Pxe__Status *status)
 
 	for (size_t i = 0; i < status->n_foreign; i++)
 		unexpected += !status->foreign[i]->expected;
+	put_head(out, "info", "gauge", "Always 1; the labels describe the responding node.");
+	put_sample(out, "info",
+		LABELS("cluster", status->cluster, "node", status->node, "leader", status->leader,
+			"dhcp", status->dhcp, "version", PXE_VERSION),
+		1);
 	put_gauge(out, "quorum", "1 if the cluster has a quorum.",
 		strcmp(status->health, "healthy") == 0 || strcmp(status->health, "degraded") == 0);
 	put_gauge(out, "voters", "Voting nodes.", status->voters);
@@ -262,7 +258,6 @@ char *admin_metrics_format(const Pxe__Status *status, const struct timeline_coun
 
 	if (out == NULL)
 		return NULL;
-	put_info(out, status);
 	put_cluster(out, status);
 	put_self(out, status);
 	put_nodes(out, status);
@@ -283,7 +278,7 @@ char *admin_metrics_format(const Pxe__Status *status, const struct timeline_coun
 
 char *admin_metrics(struct admin *admin)
 {
-	const Pxe__Status *status = admin_status_new(admin);
+	Pxe__Status *status = admin_status_new(admin);
 	const struct timeline_counts *boots =
 		admin->config.timelines == NULL ? NULL
 						: timeline_service_counts(admin->config.timelines);
@@ -293,6 +288,6 @@ char *admin_metrics(struct admin *admin)
 	model_each(admin_model(admin), PXE__OBJECT_KIND__OBJECT_ONCE, count_installation,
 		&installations);
 	text = status == NULL ? NULL : admin_metrics_format(status, boots, &installations);
-	admin_status_free(status);
+	free(status);
 	return text;
 }

@@ -23,7 +23,6 @@ static bool has_heir(const struct replica_view *view)
 void admin_on_step_down(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
-	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 	Pxe__ChangeDone done = PXE__CHANGE_DONE__INIT;
 	struct replica_view view;
 
@@ -43,8 +42,6 @@ void admin_on_step_down(
 	}
 	log_info("transferring leadership at the request of %s", client->user);
 	replica_step_down(admin->config.replica);
-	reply.body_case = PXE__ADMIN_REPLY__BODY_DONE;
-	reply.done = &done;
 	done.revision = model_revision(admin_model(admin));
-	admin_reply(admin, client, &reply);
+	admin_reply_body(admin, client, &done.base);
 }

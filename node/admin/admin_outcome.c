@@ -29,11 +29,13 @@ Pxe__AdminStatus admin_status_of_verdict(Pxe__Verdict verdict)
 	return PXE__ADMIN_STATUS__ADMIN_REFUSED;
 }
 
-const char *admin_verdict_words(Pxe__Verdict verdict)
+const char *admin_verdict_text(Pxe__Verdict verdict, const char *detail)
 {
 	const ProtobufCEnumValue *value =
 		protobuf_c_enum_descriptor_get_value(&pxe__verdict__descriptor, (int)verdict);
 
+	if (detail[0] != '\0')
+		return detail;
 	return value == NULL ? "refused by the cluster" : value->name;
 }
 
@@ -91,14 +93,14 @@ bool admin_is_applied(const struct admin_pending *pending, enum replica_outcome 
 	if (admin_status_of_verdict(result->verdict) == PXE__ADMIN_STATUS__ADMIN_OK)
 		return true;
 	admin_reply_text(admin, &pending->client, admin_status_of_verdict(result->verdict), "%s",
-		result->detail[0] != '\0' ? result->detail : admin_verdict_words(result->verdict));
+		admin_verdict_text(result->verdict, result->detail));
 	return false;
 }
 
 const char *admin_asker(const struct admin *admin, const struct admin_client *client,
 	char *ret_text, size_t text_bytes)
 {
-	const Pxe__Member *self = model_member(admin_model(admin), admin->config.self);
+	const Pxe__Member *self = admin_self(admin);
 	const char *colon = strchr(client->user, ':');
 
 	if (strncmp(client->user, "operator:", 9) == 0) {

@@ -30,20 +30,28 @@ static const char *const done_words[] = {[STATUS] = "",
 
 /* ---- whether it can be done */
 
-/* How to log in to a host's controller: 0, or negative errno and why in ret_text. Wipe it after use. */
-static int open_login(const struct admin *admin, const Pxe__Host *host,
-	struct power_login *ret_login, char ret_text[ADMIN_TEXT_BYTES])
+int admin_power_read_login(
+	const struct admin *admin, const char *host, struct power_login *ret_login)
 {
 	char name[MODEL_POWER_SECRET_BYTES];
 	uint8_t data[VAULT_SECRET_MAX];
 	size_t bytes = 0;
 	int rc;
 
-	model_power_secret_name(host->name, name);
+	model_power_secret_name(host, name);
 	rc = vault_open(admin->config.vault, name, data, &bytes);
 	if (rc == 0 && !power_login_decode(data, bytes, ret_login))
 		rc = -EBADMSG;
 	sodium_memzero(data, sizeof data);
+	return rc;
+}
+
+/* The same if it is for the host's current BMC; on failure the reason is in ret_text. */
+static int open_login(const struct admin *admin, const Pxe__Host *host,
+	struct power_login *ret_login, char ret_text[ADMIN_TEXT_BYTES])
+{
+	int rc = admin_power_read_login(admin, host->name, ret_login);
+
 	if (rc == 0 && strcmp(ret_login->bmc, host->bmc) != 0) {
 		sodium_memzero(ret_login, sizeof *ret_login);
 		rc = -ENOENT;

@@ -91,17 +91,10 @@ static void keep(struct admin_pending *pending, const struct power_login *login)
 static bool is_other_key(
 	const struct admin *admin, const char *host, const struct power_login *login)
 {
-	char name[MODEL_POWER_SECRET_BYTES];
-	uint8_t data[VAULT_SECRET_MAX];
 	struct power_login before;
-	size_t bytes = 0;
-	bool is_other;
+	bool is_other = admin_power_read_login(admin, host, &before) == 0 &&
+			strcmp(before.bmc, login->bmc) == 0 && strcmp(before.pin, login->pin) != 0;
 
-	model_power_secret_name(host, name);
-	is_other = vault_open(admin->config.vault, name, data, &bytes) == 0 &&
-		   power_login_decode(data, bytes, &before) &&
-		   strcmp(before.bmc, login->bmc) == 0 && strcmp(before.pin, login->pin) != 0;
-	sodium_memzero(data, sizeof data);
 	sodium_memzero(&before, sizeof before);
 	return is_other;
 }

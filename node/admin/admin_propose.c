@@ -10,30 +10,24 @@
 #include "node/log/log.h"
 
 #include <inttypes.h>
-#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
 static void reply_done(struct admin *admin, const struct admin_client *client, Pxe__Verdict verdict,
 	const char *detail, uint64_t revision, uint64_t id)
 {
-	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
+	Pxe__AdminStatus status = admin_status_of_verdict(verdict);
 	Pxe__ChangeDone done = PXE__CHANGE_DONE__INIT;
-	char text[256];
 
-	reply.status = admin_status_of_verdict(verdict);
-	snprintf(
-		text, sizeof text, "%s", detail[0] != '\0' ? detail : admin_verdict_words(verdict));
-	if (reply.status == PXE__ADMIN_STATUS__ADMIN_OK) {
-		done.revision = revision;
-		done.id = id;
-		done.detail = detail[0] != '\0' ? text : done.detail;
-		reply.body_case = PXE__ADMIN_REPLY__BODY_DONE;
-		reply.done = &done;
-	} else {
-		reply.message = text;
+	if (status != PXE__ADMIN_STATUS__ADMIN_OK) {
+		admin_reply_text(admin, client, status, "%s", admin_verdict_text(verdict, detail));
+		return;
 	}
-	admin_reply(admin, client, &reply);
+	done.revision = revision;
+	done.id = id;
+	if (detail[0] != '\0')
+		done.detail = (char *)(uintptr_t)detail; /* only read while packing */
+	admin_reply_body(admin, client, &done.base);
 }
 
 bool admin_answer_known(
@@ -51,13 +45,10 @@ bool admin_answer_known(
 static void reply_token(struct admin *admin, const struct admin_pending *pending)
 {
 	Pxe__TokenCreated created = PXE__TOKEN_CREATED__INIT;
-	char text[sizeof pending->text];
 
-	snprintf(text, sizeof text, "%s", pending->text);
-	created.token = text;
+	created.token = (char *)(uintptr_t)pending->text; /* only read while packing */
 	created.expires_ms = pending->number;
 	admin_reply_body(admin, &pending->client, &created.base);
-	sodium_memzero(text, sizeof text);
 }
 
 /* A change is an event, on every node; a refusal is told here only. */
@@ -75,8 +66,7 @@ static void tell(struct admin *admin, const struct admin_pending *pending, Pxe__
 	}
 	admin_asker(admin, &pending->client, who, sizeof who);
 	if (verdict != PXE__VERDICT__VERDICT_OK) {
-		log_info("refused: %s, %s: %s", what, who,
-			detail[0] != '\0' ? detail : admin_verdict_words(verdict));
+		log_info("refused: %s, %s: %s", what, who, admin_verdict_text(verdict, detail));
 		return;
 	}
 	if (pending->member_removed) {
@@ -103,39 +93,39 @@ static void answer(struct admin *admin, const struct admin_pending *pending, Pxe
 	tell(admin, pending, verdict, detail, revision);
 }
 
+/* If the request was decided before, replies with that outcome and returns true. */
+static bool answer_again(struct admin *admin, const struct admin_pending *pending)
+{
+	const Pxe__RequestOutcome *known =
+		pending->has_request_id ? model_request(admin_model(admin), pending->request_id)
+					: NULL;
+
+	if (known != NULL)
+		answer(admin, pending, (Pxe__Verdict)known->verdict, known->detail, known->revision,
+			0);
+	return known != NULL;
+}
+
 static void on_applied(void *ctx, enum replica_outcome outcome, const struct model_result *result)
 {
 	struct admin_pending *pending = ctx;
 	struct admin *admin = pending->admin;
-	const Pxe__RequestOutcome *known;
 
-	if (admin != NULL && outcome == REPLICA_APPLIED) {
-		known = result->verdict == PXE__VERDICT__VERDICT_DUPLICATE &&
-					pending->has_request_id
-				? model_request(admin_model(admin), pending->request_id)
-				: NULL;
-		if (known != NULL) {
-			answer(admin, pending, (Pxe__Verdict)known->verdict, known->detail,
-				known->revision, 0);
-		} else {
-			answer(admin, pending, result->verdict, result->detail, result->revision,
-				result->id);
-		}
-	} else if (admin != NULL) {
+	if (admin != NULL && outcome != REPLICA_APPLIED)
 		admin_reply_unproposed(admin, &pending->client, REPLICA_UNKNOWN);
-	}
+	else if (admin != NULL && (result->verdict != PXE__VERDICT__VERDICT_DUPLICATE ||
+					  !answer_again(admin, pending)))
+		answer(admin, pending, result->verdict, result->detail, result->revision,
+			result->id);
 	admin_pending_free(pending);
 }
 
-/* Propose for a pending record; takes it over. The command may be part of the request: it is not
- * changed. */
 void admin_propose_pending(struct admin *admin, struct admin_pending *pending,
 	const Pxe__Command *command, const ProtobufCBinaryData *request_id)
 {
 	const char *what =
 		pending->kind == ADMIN_PENDING_TOKEN ? "join token created" : pending->text;
 	Pxe__Command proposed = *command;
-	const Pxe__RequestOutcome *known = NULL;
 	struct admin_asked asked;
 	enum replica_outcome outcome;
 
@@ -143,11 +133,8 @@ void admin_propose_pending(struct admin *admin, struct admin_pending *pending,
 	if (request_id->len == 16) {
 		memcpy(pending->request_id, request_id->data, 16);
 		pending->has_request_id = true;
-		known = model_request(admin_model(admin), pending->request_id);
 	}
-	if (known != NULL) {
-		answer(admin, pending, (Pxe__Verdict)known->verdict, known->detail, known->revision,
-			0);
+	if (answer_again(admin, pending)) {
 		admin_pending_free(pending);
 		return;
 	}

@@ -198,14 +198,6 @@ void admin_on_push_files(
 
 /* ---- commit and what follows */
 
-static bool lists(const uint64_t *members, size_t count, uint64_t member)
-{
-	for (size_t i = 0; i < count; i++)
-		if (members[i] == member)
-			return true;
-	return false;
-}
-
 /* How far the copies are, of the full members that stay. */
 struct copies {
 	size_t full, without_room;
@@ -216,18 +208,17 @@ static struct copies count_copies(const struct admin *admin, const Pxe__ImageVer
 {
 	struct copies copies = {.everywhere = true};
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
-	size_t count;
+	size_t count = admin_members(admin, members);
 
-	admin_members_of(admin, members, &count);
 	for (size_t i = 0; i < count; i++) {
 		uint64_t id = members[i]->id;
 		if (members[i]->role != PXE__MEMBER_ROLE__MEMBER_FULL || members[i]->removing)
 			continue;
 		copies.full++;
-		if (lists(version->no_room, version->n_no_room, id))
+		if (admin_is_listed(version->no_room, version->n_no_room, id))
 			copies.without_room++;
 		else if (replica_is_live(admin->config.replica, id) &&
-			 !lists(version->holders, version->n_holders, id))
+			 !admin_is_listed(version->holders, version->n_holders, id))
 			copies.everywhere = false;
 	}
 	return copies;
@@ -274,7 +265,6 @@ static size_t names_of(const struct admin *admin, const uint64_t *members, size_
 static int tell_state(struct admin *admin, struct admin_pending *pending,
 	const Pxe__ImageVersion *version, bool last)
 {
-	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 	Pxe__PushState state = PXE__PUSH_STATE__INIT;
 	char *holders[MODEL_MEMBERS_MAX], *no_room[MODEL_MEMBERS_MAX];
 
@@ -286,13 +276,10 @@ static int tell_state(struct admin *admin, struct admin_pending *pending,
 	state.n_holders = version->n_holders;
 	state.published = is_in_service(admin, version);
 	state.revision = state.published ? model_revision(admin_model(admin)) : pending->number;
-	reply.body_case = PXE__ADMIN_REPLY__BODY_PUSH;
-	reply.push = &state;
-	reply.more = !last;
 	pending->holders = version->n_holders;
 	pending->published = state.published;
 	pending->told_ms = uv_now(admin->config.loop);
-	return admin_reply(admin, &pending->client, &reply);
+	return admin_reply_part(admin, &pending->client, &state.base, !last);
 }
 
 /* Are so many without room that no majority can come to hold it, so that waiting would be in vain?

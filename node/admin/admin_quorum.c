@@ -87,17 +87,20 @@ char *admin_quorum_advice(const struct replica_view *view, const struct model *m
 	return ret_text;
 }
 
-char *admin_quorum_text(const struct replica_view *view, const struct model *model, char *ret_text,
-	size_t text_bytes)
+char *admin_quorum_text(const struct admin *admin, char ret_text[ADMIN_TEXT_BYTES])
 {
-	struct strbuf text =
-		strbuf_resume(admin_quorum_line(view, model, ret_text, text_bytes), text_bytes);
 	char advice[ADMIN_TEXT_BYTES];
-	unsigned live, voters = count_voters(view, &live);
+	struct replica_view view;
+	unsigned live;
 
+	replica_get_view(admin->config.replica, &view);
+	unsigned voters = count_voters(&view, &live);
+	struct strbuf text = strbuf_resume(
+		admin_quorum_line(&view, admin_model(admin), ret_text, ADMIN_TEXT_BYTES),
+		ADMIN_TEXT_BYTES);
 	strbuf_printf(&text, ".\n  Nothing was changed%s\n  To do: %s",
 		live > voters / 2 ? "." : "; existing leases stay valid.",
-		admin_quorum_advice(view, model, advice, sizeof advice));
+		admin_quorum_advice(&view, admin_model(admin), advice, sizeof advice));
 	return ret_text;
 }
 
@@ -119,13 +122,11 @@ void admin_reply_no_quorum(struct admin *admin, const struct admin_client *clien
 	const char *why_out = admin_is_removed(admin)       ? ADMIN_REMOVED
 			      : admin_is_left_behind(admin) ? ADMIN_LEFT_BEHIND
 							    : NULL;
-	struct replica_view view;
 	struct dhcp4_isolation own;
 	char text[ADMIN_TEXT_BYTES], isolated[100] = "";
 
 	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_NO_QUORUM, why_out))
 		return;
-	replica_get_view(admin->config.replica, &view);
 	admin_isolation(admin, &own);
 	if (own.isolated)
 		snprintf(isolated, sizeof isolated,
@@ -133,5 +134,5 @@ void admin_reply_no_quorum(struct admin *admin, const struct admin_client *clien
 			" fallback addresses left for new machines",
 			own.reserve_free);
 	admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NO_QUORUM, "%s%s",
-		admin_quorum_text(&view, admin_model(admin), text, sizeof text), isolated);
+		admin_quorum_text(admin, text), isolated);
 }

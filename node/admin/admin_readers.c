@@ -183,8 +183,6 @@ void admin_readers_free(struct admin_readers *readers)
 {
 	struct made *made = (struct made *)readers;
 
-	if (made == NULL)
-		return;
 	free(made->now);
 	free(made->entries);
 	free(made->readers.list);

@@ -74,7 +74,7 @@ int admin_reply(struct admin *admin, const struct admin_client *client, Pxe__Adm
 
 	reply->sequence = client->sequence;
 	if (!reply->more && reply->body_case != PXE__ADMIN_REPLY__BODY_PROGRESS) {
-		admin_members_of(admin, members, &reply->n_members);
+		reply->n_members = admin_members(admin, members);
 		reply->members = (Pxe__Member **)(uintptr_t)members; /* only read while packing */
 		reply->members_revision = model_revision(admin_model(admin));
 		reply->api_public_key = announced_key(admin);
@@ -94,8 +94,8 @@ int admin_reply(struct admin *admin, const struct admin_client *client, Pxe__Adm
 	return result;
 }
 
-void admin_reply_body(
-	struct admin *admin, const struct admin_client *client, const ProtobufCMessage *body)
+int admin_reply_part(struct admin *admin, const struct admin_client *client,
+	const ProtobufCMessage *body, bool more)
 {
 	const ProtobufCMessageDescriptor *type = &pxe__admin_reply__descriptor;
 	const ProtobufCFieldDescriptor *field = type->fields;
@@ -107,7 +107,14 @@ void admin_reply_body(
 	}
 	reply.body_case = (Pxe__AdminReply__BodyCase)field->id;
 	memcpy((char *)&reply + field->offset, &body, sizeof(void *));
-	admin_reply(admin, client, &reply);
+	reply.more = more;
+	return admin_reply(admin, client, &reply);
+}
+
+void admin_reply_body(
+	struct admin *admin, const struct admin_client *client, const ProtobufCMessage *body)
+{
+	(void)admin_reply_part(admin, client, body, false);
 }
 
 void admin_reply_text(struct admin *admin, const struct admin_client *client,

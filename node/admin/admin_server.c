@@ -168,10 +168,13 @@ static int open_ipc(struct admin *admin, const char *path, char *ret_error, size
 static int open_tcp(struct admin *admin, enum admin_door_kind kind, const char *address,
 	char *ret_error, size_t error_bytes)
 {
+	int result = kind == ADMIN_DOOR_API
+			     ? zap_set_domain(admin->config.zap, "api", allow_api, admin)
+			     : zap_set_domain(admin->config.zap, "join", allow_join, admin);
 	char endpoint[96];
 
 	snprintf(endpoint, sizeof endpoint, "tcp://%s", address);
-	return open_door(admin, kind, endpoint, ret_error, error_bytes);
+	return result != 0 ? result : open_door(admin, kind, endpoint, ret_error, error_bytes);
 }
 
 static void on_tick(uv_timer_t *timer)
@@ -205,17 +208,11 @@ static int open_doors(
 		result = admin->gate == NULL ? -ENOMEM : 0;
 	}
 	if (result == 0 && given(config->api_address))
-		result = zap_set_domain(config->zap, "api", allow_api, admin);
-	if (result == 0 && given(config->api_address)) {
 		result = open_tcp(
 			admin, ADMIN_DOOR_API, config->api_address, ret_error, error_bytes);
-	}
 	if (result == 0 && given(config->join_address))
-		result = zap_set_domain(config->zap, "join", allow_join, admin);
-	if (result == 0 && given(config->join_address)) {
 		result = open_tcp(
 			admin, ADMIN_DOOR_JOIN, config->join_address, ret_error, error_bytes);
-	}
 	if (result == 0 && admin->gate != NULL)
 		result = admin_keys_look(admin);
 	if (result == 0 && admin->gate != NULL) {

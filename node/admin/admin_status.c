@@ -15,14 +15,6 @@
 
 /* ---- images */
 
-static bool holds(const Pxe__ImageVersion *version, uint64_t member)
-{
-	for (size_t i = 0; i < version->n_holders; i++)
-		if (version->holders[i] == member)
-			return true;
-	return false;
-}
-
 static bool count_version(void *ctx, const void *object)
 {
 	struct status *status = ctx;
@@ -36,7 +28,8 @@ static bool count_version(void *ctx, const void *object)
 	for (unsigned i = 0; i < status->view.member_count; i++) {
 		const Pxe__Member *member =
 			model_member(admin_model(status->admin), status->view.member[i].id);
-		bool held = holds(version, status->view.member[i].id);
+		bool held = admin_is_listed(
+			version->holders, version->n_holders, status->view.member[i].id);
 		status->held[i] += held;
 		if (!held && !lost && member != NULL &&
 			member->role == PXE__MEMBER_ROLE__MEMBER_FULL) {
@@ -85,15 +78,14 @@ static void warn_of_images(struct status *status)
 		const Pxe__Member *member =
 			model_member(admin_model(status->admin), status->view.member[i].id);
 		const char *why = status->view.member[i].live ? "" : " (it is down)";
-		if (member != NULL && status->view.member[i].live && status->missing[i] > 0 &&
-			status->view.member[i].status.images_need > 0) {
+		if (status->missing[i] == 0)
+			continue; /* also if it is not a member: see count_version() */
+		if (status->view.member[i].live && status->view.member[i].status.images_need > 0) {
 			warn_of_room(status, i, member->name);
-			continue;
-		}
-		if (member != NULL && status->missing[i] == 1) {
+		} else if (status->missing[i] == 1) {
 			admin_status_warn(status, "image %s is not on %s yet%s",
 				status->missing_image[i], member->name, why);
-		} else if (member != NULL && status->missing[i] > 1) {
+		} else {
 			admin_status_warn(status, "%u images, including %s, are not on %s yet%s",
 				status->missing[i], status->missing_image[i], member->name, why);
 		}
@@ -136,6 +128,32 @@ static const char *state_of(const struct replica_member_view *view, const Pxe__M
 	return view->status.serving || member->role == PXE__MEMBER_ROLE__MEMBER_WITNESS
 		       ? "ok"
 		       : "not serving";
+}
+
+/* Its fallback pool, and whether it is isolated or leaving. */
+static void add_isolation(const struct admin *admin, const struct replica_member_view *view,
+	const Pxe__Member *member, Pxe__NodeStatus *node)
+{
+	struct dhcp4_isolation own;
+	uint64_t held = model_reserve_held(admin_model(admin), member->id);
+
+	node->draining = member->draining;
+	node->standby = member->standby;
+	node->forced = member->forced;
+	node->witness = member->role == PXE__MEMBER_ROLE__MEMBER_WITNESS;
+	node->reserve_held = held > UINT32_MAX ? UINT32_MAX : (uint32_t)held;
+	if (view->id == admin->config.self) {
+		admin_isolation(admin, &own);
+		node->isolated = own.isolated;
+		node->isolated_ms = own.isolated ? own.since_ms : 0;
+		node->extends_leases = own.extends_bindings;
+		node->reserve_free = own.reserve_free;
+		node->journal = own.journal;
+	} else if (view->live) {
+		node->isolated = view->status.isolated;
+		node->reserve_free = view->status.reserve_free;
+		node->journal = view->status.journal;
+	}
 }
 
 static void add_held(struct status *status, const struct replica_member_view *view, size_t n)
@@ -182,7 +200,7 @@ static void add_node(struct status *status, unsigned i)
 	node->behind = status->view.commit > node->applied && view->id != status->view.leader
 			       ? status->view.commit - node->applied
 			       : 0;
-	admin_reserve_fill(status->admin, view, member, node);
+	add_isolation(status->admin, view, member, node);
 	node->state = (char *)(uintptr_t)state_of(
 		view, member, node, self && admin_is_removed(status->admin));
 	node->dhcp_per_s = view->live ? view->status.dhcp_per_s : 0;
@@ -204,28 +222,23 @@ static void add_node(struct status *status, unsigned i)
 
 /* ---- pools and counters */
 
-static void add_pool(struct status *status, const struct model_pool_use *use)
-{
-	size_t n = status->message.n_pools++;
-	Pxe__PoolStatus *shown = &status->pools[n];
-
-	pxe__pool_status__init(shown);
-	shown->name = use->pool->name;
-	shown->subnet = use->pool->subnet;
-	shown->size = use->size;
-	shown->used = use->used;
-	shown->reserve = use->reserve;
-	status->pool_list[n] = shown;
-}
-
 static void add_pools(struct status *status)
 {
 	struct model_pool_use uses[STATUS_POOLS_MAX];
 	size_t count = model_pool_uses(
 		admin_model(status->admin), status->message.cluster_ms, uses, STATUS_POOLS_MAX);
 
-	for (size_t i = 0; i < count; i++)
-		add_pool(status, &uses[i]);
+	for (size_t i = 0; i < count; i++) {
+		Pxe__PoolStatus *shown = &status->pools[i];
+		pxe__pool_status__init(shown);
+		shown->name = uses[i].pool->name;
+		shown->subnet = uses[i].pool->subnet;
+		shown->size = uses[i].size;
+		shown->used = uses[i].used;
+		shown->reserve = uses[i].reserve;
+		status->pool_list[i] = shown;
+	}
+	status->message.n_pools = count;
 }
 
 static void add_counter(void *into, const char *name, uint64_t value)
@@ -254,16 +267,6 @@ static void add_counters(struct status *status)
 	add_counter(status, "admin_replies_dropped", admin->stats.replies_dropped);
 	add_counter(status, "join_requests", admin->stats.joins);
 	add_counter(status, "join_refused", admin->stats.join_refused);
-}
-
-/* ---- service addresses */
-
-static void add_service(struct status *status)
-{
-	admin_service_fill(admin_model(status->admin), &status->view, status->message.cluster_ms,
-		&status->service);
-	status->message.service = status->service.list;
-	status->message.n_service = status->service.count;
 }
 
 /* ---- the level of the state */
@@ -408,7 +411,9 @@ static void fill(struct status *status)
 	model_each(model, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, count_version, status);
 	for (unsigned i = 0; i < status->view.member_count; i++)
 		add_node(status, i);
-	add_service(status);
+	admin_service_fill(model, &status->view, status->message.cluster_ms, &status->service);
+	status->message.service = status->service.list;
+	status->message.n_service = status->service.count;
 	status->message.health = health_of(status);
 	add_level(status);
 	add_foreign(status);
@@ -416,9 +421,9 @@ static void fill(struct status *status)
 	add_counters(status);
 
 	admin_status_warn_of_settings(status, model_settings(model));
+	warn_of_lost_images(status); /* early, so that the limit on warnings never hides it */
 	admin_status_find_problems(status);
 	admin_status_add_findings(status);
-	warn_of_lost_images(status);
 	warn_of_images(status);
 	admin_status_warn_of_nodes(status);
 	status->message.ready = status->message.health == healthy;
@@ -426,7 +431,7 @@ static void fill(struct status *status)
 		status->message.health = degraded;
 }
 
-const Pxe__Status *admin_status_new(struct admin *admin)
+Pxe__Status *admin_status_new(struct admin *admin)
 {
 	struct status *status = calloc(1, sizeof *status);
 
@@ -437,28 +442,20 @@ const Pxe__Status *admin_status_new(struct admin *admin)
 	return &status->message;
 }
 
-void admin_status_free(const Pxe__Status *message)
-{
-	free((struct status *)(uintptr_t)message);
-}
-
 void admin_on_status(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
-	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
-	const Pxe__Status *status = admin_status_new(admin);
+	Pxe__Status *status = admin_status_new(admin);
 
 	(void)request;
 	if (status == NULL) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, ADMIN_NO_MEMORY);
 		return;
 	}
-	reply.body_case = PXE__ADMIN_REPLY__BODY_STATE;
-	reply.state = (Pxe__Status *)(uintptr_t)status;
 	/* `health --wait` of an older pxectl knows only this word, and a problem must not stall the
 	 * upgrade that it waits in. It still gets the problems as warnings. */
 	if (status->ready && client->level < STATUS_LEVEL_PROBLEMS)
-		reply.state->health = healthy;
-	admin_reply(admin, client, &reply);
-	admin_status_free(status);
+		status->health = healthy;
+	admin_reply_body(admin, client, &status->base);
+	free(status);
 }

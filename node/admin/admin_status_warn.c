@@ -114,18 +114,10 @@ static void warn_of_api_key(struct status *status)
 		text_duration_short(admin_whole_seconds(until_ms - now_ms), left));
 }
 
-static void warn_of_hooks(struct status *status)
-{
-	struct hook_service *hooks = status->admin->config.hooks;
-	const char *trouble = hooks != NULL ? hook_service_trouble(hooks) : "";
-
-	if (trouble[0] != '\0')
-		admin_status_warn(status, "%s", trouble);
-}
-
 void admin_status_warn_of_settings(struct status *status, const Pxe__Settings *settings)
 {
 	const struct model *model = admin_model(status->admin);
+	struct hook_service *hooks = status->admin->config.hooks;
 	char text[ADMIN_TEXT_BYTES];
 
 	if (admin_is_removed(status->admin)) {
@@ -146,7 +138,8 @@ void admin_status_warn_of_settings(struct status *status, const Pxe__Settings *s
 	}
 	warn_of_secrets(status);
 	warn_of_api_key(status);
-	warn_of_hooks(status);
+	if (hooks != NULL && hook_service_trouble(hooks)[0] != '\0')
+		admin_status_warn(status, "%s", hook_service_trouble(hooks));
 	if (toggle_is_on(settings->api, DEFAULT_API) &&
 		admin_authority_check_addresses(status->admin, text))
 		admin_status_warn(status, "%.390s", text);

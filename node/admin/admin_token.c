@@ -33,9 +33,8 @@ static void add_join_address(struct token *token, const Pxe__Member *member)
 static void add_join_addresses(const struct admin *admin, struct token *token)
 {
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
-	size_t count;
+	size_t count = admin_members(admin, members);
 
-	admin_members_of(admin, members, &count);
 	for (int pass = 0; pass < 2; pass++) {
 		for (size_t i = 0; i < count; i++) {
 			bool self = members[i]->id == admin->config.self;

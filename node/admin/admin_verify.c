@@ -10,7 +10,6 @@ static void on_verified(void *ctx, const struct image_puller_verified *verified,
 {
 	struct admin_pending *pending = ctx;
 	struct admin *admin = pending->admin;
-	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 	Pxe__ImageVerified body = PXE__IMAGE_VERIFIED__INIT;
 	const Pxe__Member *self;
 
@@ -28,10 +27,7 @@ static void on_verified(void *ctx, const struct image_puller_verified *verified,
 		body.n_missing = verified->missing_count;
 		body.damaged = verified->damaged;
 		body.n_damaged = verified->damaged_count;
-		reply.body_case = PXE__ADMIN_REPLY__BODY_IMAGE_VERIFIED;
-		reply.image_verified = &body;
-		reply.more = more;
-		(void)admin_reply(admin, &pending->client, &reply);
+		(void)admin_reply_part(admin, &pending->client, &body.base, more);
 	}
 	if (!more)
 		admin_pending_free(pending);

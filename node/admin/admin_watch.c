@@ -53,14 +53,12 @@ static void tell(struct admin *admin, struct admin_watcher *watcher, const Pxe__
 	}
 	result = admin_reply(admin, &watcher->client, &reply);
 	watcher->told_ms = uv_now(admin->config.loop);
-	if (result == 0) {
+	if (result == 0)
 		watcher->dropped = 0;
-	} else if (result == -EAGAIN) {
+	else if (result == -EAGAIN)
 		watcher->dropped += event != NULL;
-		admin->stats.events_dropped += event != NULL;
-	} else {
+	else
 		watcher->used = false; /* it has gone */
-	}
 }
 
 void admin_watch_start(struct admin *admin, const struct admin_client *client, const char *filter)

@@ -14,22 +14,15 @@ void admin_set_web(struct admin *admin, admin_web_cb *on_reply, void *ctx)
 	admin->web_ctx = ctx;
 }
 
-static struct admin_client client_of(struct admin *admin, const struct admin_web *request)
+void admin_ask_web(struct admin *admin, const struct admin_web *request)
 {
 	struct admin_client client = {
 		.door = &admin->doors[ADMIN_DOOR_WEB], .identity_bytes = sizeof request->number};
 
+	assert(request->bytes <= ADMIN_REQUEST_MAX);
 	memcpy(client.identity, &request->number, sizeof request->number);
 	keyfile_z85_encode(request->key, client.key);
 	snprintf(client.address, sizeof client.address, "%s", request->address);
-	return client;
-}
-
-void admin_ask_web(struct admin *admin, const struct admin_web *request)
-{
-	struct admin_client client = client_of(admin, request);
-
-	assert(request->bytes <= ADMIN_REQUEST_MAX);
 	admin->stats.requests++;
 	/* Whose key is none any more is told so by the request itself. */
 	if (request->known_id != NULL && admin_refuse_client(admin, &client) == NULL &&

@@ -115,13 +115,6 @@ static char *get_authority(struct api *api)
 	return text;
 }
 
-/* While the API is off, too: nobody could set that secret again, as the status asks for others. */
-static void replace_lost(struct api *api)
-{
-	if (vault_is_lost(api->config.vault, CERT_SECRET))
-		make_authority(api);
-}
-
 /* ---- what the certificate is for */
 
 /* The node's name and addresses, and the addresses that it may have one day. False: it is no member
@@ -200,12 +193,6 @@ static uint16_t wanted_port(const struct api *api)
 	return settings->api_port != 0 ? (uint16_t)settings->api_port : DEFAULT_API_PORT;
 }
 
-static void tell_keys(struct api *api)
-{
-	api_keys_set(
-		api->keys, replica_model(api->config.replica), replica_now_ms(api->config.replica));
-}
-
 /* Where the web page finds the others when this node is dead: as in pxectl's status. */
 static void tell_nodes(struct api *api)
 {
@@ -272,11 +259,13 @@ void api_tick(struct api *api)
 	if (api->server == NULL && port != 0)
 		open_it(api, port);
 	if (api->server != NULL) {
-		tell_keys(api);
+		api_keys_set(api->keys, replica_model(api->config.replica),
+			replica_now_ms(api->config.replica));
 		tell_nodes(api);
 		keep_cert(api);
-	} else {
-		replace_lost(api);
+	} else if (vault_is_lost(api->config.vault, CERT_SECRET)) {
+		/* Also while the API is off: unlike other secrets, no operator can set this one again. */
+		make_authority(api);
 	}
 }
 

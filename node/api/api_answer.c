@@ -24,7 +24,7 @@ void api_answer_fini(struct api_answer *answer)
 
 /* ---- refusals */
 
-unsigned api_answer_status(Pxe__AdminStatus status)
+static unsigned http_status_of(Pxe__AdminStatus status)
 {
 	switch (status) {
 	case PXE__ADMIN_STATUS__ADMIN_OK: return 200;
@@ -41,19 +41,7 @@ unsigned api_answer_status(Pxe__AdminStatus status)
 	return 500;
 }
 
-static void set_error(struct api_answer *answer, Pxe__AdminStatus status, const char *text)
-{
-	char *quoted = msg_json_string(text), *body = NULL;
-
-	api_answer_fini(answer);
-	answer->status = api_answer_status(status);
-	if (quoted != NULL &&
-		asprintf(&body, "{\"error\": %s, \"code\": %d}", quoted, (int)status) > 0)
-		answer->body = body;
-	free(quoted);
-}
-
-void api_answer_refuse(struct api_answer *answer, Pxe__AdminStatus status, const char *format, ...)
+bool api_answer_refuse(struct api_answer *answer, Pxe__AdminStatus status, const char *format, ...)
 {
 	char text[ERROR_BYTES];
 	va_list args;
@@ -61,7 +49,14 @@ void api_answer_refuse(struct api_answer *answer, Pxe__AdminStatus status, const
 	va_start(args, format);
 	vsnprintf(text, sizeof text, format, args);
 	va_end(args);
-	set_error(answer, status, text);
+	char *quoted = msg_json_string(text), *body = NULL;
+	api_answer_fini(answer);
+	answer->status = http_status_of(status);
+	if (quoted != NULL &&
+		asprintf(&body, "{\"error\": %s, \"code\": %d}", quoted, (int)status) > 0)
+		answer->body = body;
+	free(quoted);
+	return false;
 }
 
 /* Terminals get its second line indented. */
@@ -78,7 +73,7 @@ void api_answer_refused(struct api_answer *answer, const struct api_part *part)
 			text[used++] = c;
 	}
 	text[used] = '\0';
-	set_error(answer, part->status, text);
+	api_answer_refuse(answer, part->status, "%s", text);
 }
 
 /* ---- ETags */

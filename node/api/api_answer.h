@@ -24,10 +24,8 @@ struct api_answer {
 
 void api_answer_fini(struct api_answer *answer);
 
-/* HTTP's status for an outcome. */
-unsigned api_answer_status(Pxe__AdminStatus status);
-/* A refusal; in place of what the answer held. */
-void api_answer_refuse(struct api_answer *answer, Pxe__AdminStatus status, const char *format, ...)
+/* A refusal; in place of what the answer held. Returns false, for callers that fail. */
+bool api_answer_refuse(struct api_answer *answer, Pxe__AdminStatus status, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 /* As the node said it. */
 void api_answer_refused(struct api_answer *answer, const struct api_part *part);

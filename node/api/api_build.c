@@ -40,11 +40,9 @@ static bool set_since(
 	uint64_t ago_ms;
 
 	assert(field != NULL);
-	if (text_duration_parse(text, &ago_ms) != 0) {
-		api_answer_refuse(answer, PXE__ADMIN_STATUS__ADMIN_INVALID,
+	if (text_duration_parse(text, &ago_ms) != 0)
+		return api_answer_refuse(answer, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"since=%.60s: write how far to look back, such as 10m or 1d", text);
-		return false;
-	}
 	*(uint64_t *)msg_field_at(message, field->offset) = ago_ms < now_ms ? now_ms - ago_ms : 0;
 	return true;
 }
@@ -63,11 +61,9 @@ bool api_build_param(ProtobufCMessage *message, const char *name, const char *te
 		return set_since(message, text, now_ms, answer);
 	/* What a question is about is the path's to say. */
 	if (field == NULL || field->label == PROTOBUF_C_LABEL_REPEATED ||
-		field->type == PROTOBUF_C_TYPE_MESSAGE || field->type == PROTOBUF_C_TYPE_ENUM) {
-		api_answer_refuse(answer, PXE__ADMIN_STATUS__ADMIN_INVALID,
+		field->type == PROTOBUF_C_TYPE_MESSAGE || field->type == PROTOBUF_C_TYPE_ENUM)
+		return api_answer_refuse(answer, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"there is no parameter '%.60s' here; see " API_ROOT "/openapi.json", name);
-		return false;
-	}
 	json = json_object();
 	json_object_set_new(json, name, typed(field, text));
 	good = msg_json_read(json, message, error, sizeof error) == 0;

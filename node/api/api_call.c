@@ -100,12 +100,10 @@ static bool set_params(struct api_call *call, ProtobufCMessage *message)
 
 	json_object_foreach(call->params, name, value)
 	{
-		if (call->name[0] != '\0' && strcmp(name, field_of_path(call->route)) == 0) {
-			api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID,
+		if (call->name[0] != '\0' && strcmp(name, field_of_path(call->route)) == 0)
+			return api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID,
 				"the path already names '%.63s': omit the parameter '%.60s'",
 				call->name, name);
-			return false;
-		}
 		if (!api_build_param(
 			    message, name, json_string_value(value), call->now_ms, &call->answer))
 			return false;
@@ -142,17 +140,14 @@ static bool take_body(struct api_call *call, ProtobufCMessage *object)
 		json_object_set_new(call->body, "ip", json_null());
 		json_object_set_new(call->body, "more_ip", json_null());
 	}
-	if (name != NULL && call->name[0] != '\0' && strcmp(name, call->name) != 0) {
-		api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID,
+	if (name != NULL && call->name[0] != '\0' && strcmp(name, call->name) != 0)
+		return api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"the path names %.63s and the body %.63s: objects cannot be renamed here; "
 			"create a new one and remove the old one",
 			call->name, name);
-		return false;
-	}
 	if (msg_json_read(call->body, object, error, sizeof error) == 0)
 		return true;
-	api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s", error);
-	return false;
+	return api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s", error);
 }
 
 /* object: what is there, or empty; it becomes the request's. */
@@ -171,18 +166,18 @@ static enum api_next put_anew(struct api_call *call, uint64_t if_revision)
 {
 	ProtobufCMessage *object = msg_json_empty(call->kind->type);
 	bool is_new = call->route->what == API_CREATE || strcmp(call->if_none_match, "*") == 0;
-	json_t *name;
 
 	if (call->name[0] != '\0') {
-		name = json_pack("{s:s}", "name", call->name);
+		json_t *name = json_pack("{s:s}", "name", call->name);
 		char error[100];
-		if (name == NULL || msg_json_read(name, object, error, sizeof error) != 0) {
-			json_decref(name);
+		bool is_named =
+			name != NULL && msg_json_read(name, object, error, sizeof error) == 0;
+		json_decref(name);
+		if (!is_named) {
 			protobuf_c_message_free_unpacked(object, NULL);
 			return refuse(call, PXE__ADMIN_STATUS__ADMIN_INVALID,
 				"the name in the path is not UTF-8");
 		}
-		json_decref(name);
 	}
 	return put(call, object,
 		is_new ? PXE__PRECONDITION__PUT_CREATE : PXE__PRECONDITION__PUT_ANY, if_revision);
@@ -371,9 +366,8 @@ static bool check_name(struct api_call *call)
 {
 	if (call->name[0] == '\0' || strpbrk(call->name, "*?[\\") == NULL)
 		return true;
-	api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID,
+	return api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID,
 		"'%.63s': write one name; patterns are for lists: ?name=PATTERN", call->name);
-	return false;
 }
 
 static enum api_next command(struct api_call *call)
@@ -387,10 +381,9 @@ static enum api_next command(struct api_call *call)
 	if (good && call->route->asks != PXE__ADMIN_REQUEST__BODY_CHANGE)
 		good = set_params(call, inner);
 	if (good && call->body != NULL &&
-		msg_json_read(call->body, inner, error, sizeof error) != 0) {
-		api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s", error);
-		good = false;
-	}
+		msg_json_read(call->body, inner, error, sizeof error) != 0)
+		good = api_answer_refuse(
+			&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s", error);
 	if (good)
 		return ask(call, request, CALL_CHANGE);
 	pxe__admin_request__free_unpacked(request, NULL);
@@ -429,11 +422,9 @@ static enum api_next find_route(struct api_call *call, const char *method, const
 
 	if (match == API_MATCH_OK)
 		return API_NEXT_ASK;
-	if (match == API_MATCH_NO_PATH) {
-		api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
+	if (match == API_MATCH_NO_PATH)
+		return refuse(call, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
 			"there is no such path; see " API_ROOT "/openapi.json");
-		return API_NEXT_ANSWER;
-	}
 	api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID,
 		"this path does not accept %.12s", method);
 	call->answer.status = 405;

@@ -33,19 +33,15 @@ static bool check_param(const struct api_route *route, const json_t *earlier, co
 
 	if (!api_route_is_change(route))
 		return true;
-	if (json_object_get(earlier, name) != NULL) {
-		api_answer_refuse(answer, INVALID, "the parameter '%.60s' is given twice", name);
-		return false;
-	}
-	if (is_force && !is_true(value) && strcmp(value, "false") != 0 && strcmp(value, "0") != 0) {
-		api_answer_refuse(answer, INVALID, "force: write true or false");
-		return false;
-	}
+	if (json_object_get(earlier, name) != NULL)
+		return api_answer_refuse(
+			answer, INVALID, "the parameter '%.60s' is given twice", name);
+	if (is_force && !is_true(value) && strcmp(value, "false") != 0 && strcmp(value, "0") != 0)
+		return api_answer_refuse(answer, INVALID, "force: write true or false");
 	if (is_force || route->asks != PXE__ADMIN_REQUEST__BODY_CHANGE)
 		return true;
-	api_answer_refuse(answer, INVALID,
+	return api_answer_refuse(answer, INVALID,
 		"there is no parameter '%.60s' here; see " API_ROOT "/openapi.json", name);
-	return false;
 }
 
 /* `pair` is "name=value" or "name", and is decoded in place. */
@@ -63,8 +59,7 @@ static bool add_param(
 		return false;
 	if (is_decoded && json_object_set_new(params, pair, json_string(value)) == 0)
 		return true;
-	api_answer_refuse(answer, INVALID, "the query parameters are malformed");
-	return false;
+	return api_answer_refuse(answer, INVALID, "the query parameters are malformed");
 }
 
 json_t *api_input_params(

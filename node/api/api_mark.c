@@ -10,7 +10,7 @@ static bool is_later(const struct api_point *a, const struct api_point *b)
 	return a->at_ms != b->at_ms ? a->at_ms > b->at_ms : a->number > b->number;
 }
 
-struct api_point api_mark_of(const struct api_mark *mark, uint64_t node)
+static struct api_point point_of(const struct api_mark *mark, uint64_t node)
 {
 	for (size_t i = 0; i < mark->count; i++)
 		if (mark->point[i].node == node)
@@ -20,7 +20,7 @@ struct api_point api_mark_of(const struct api_mark *mark, uint64_t node)
 
 bool api_mark_has(const struct api_mark *mark, const struct api_point *point)
 {
-	const struct api_point told = api_mark_of(mark, point->node);
+	const struct api_point told = point_of(mark, point->node);
 
 	return !is_later(point, &told);
 }

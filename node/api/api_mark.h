@@ -25,8 +25,6 @@ struct api_mark {
 	struct api_point point[API_MARK_NODES];
 };
 
-/* Of the node, or all 0. */
-struct api_point api_mark_of(const struct api_mark *mark, uint64_t node);
 /* Was it told? */
 bool api_mark_has(const struct api_mark *mark, const struct api_point *point);
 void api_mark_add(struct api_mark *mark, const struct api_point *point);

@@ -280,13 +280,6 @@ static enum MHD_Result send_events(struct api_request *request)
 
 /* ---- what this door knows by itself */
 
-static enum MHD_Result send_spec(struct api_request *request)
-{
-	struct api_answer answer = {.status = MHD_HTTP_OK, .body = api_spec()};
-
-	return send_answer(request, &answer);
-}
-
 static enum MHD_Result send_self(struct api_request *request)
 {
 	Pxe__Operator self = PXE__OPERATOR__INIT;
@@ -344,7 +337,9 @@ static enum MHD_Result go_on(struct api_request *request, enum api_next next)
 	case API_NEXT_ASK: ask_node(request); return MHD_YES;
 	case API_NEXT_ANSWER: return send_answer(request, api_call_answer(request->call));
 	case API_NEXT_EVENTS: return send_events(request);
-	case API_NEXT_SPEC: return send_spec(request);
+	case API_NEXT_SPEC:
+		return send_answer(
+			request, &(struct api_answer){.status = MHD_HTTP_OK, .body = api_spec()});
 	case API_NEXT_SELF: return send_self(request);
 	}
 	abort();

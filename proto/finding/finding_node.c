@@ -41,7 +41,7 @@ static void check_down(struct check *check, const Pxe__NodeStatus *node, const c
 static void check_isolated(struct check *check, const Pxe__NodeStatus *node, const char *state)
 {
 	char mclt[TEXT_DURATION_BYTES],
-		extends[100] = "it extends no leases, because its clock is not synchronized";
+		extends[100] = "it extends no leases, because its clock is not synchronised";
 
 	if (check->facts == NULL) {
 		check_add(check, FOR_DOCTOR, FINDING_BAD, "node %s is %s; check its network",
