@@ -137,8 +137,10 @@ int text_file_read(const char *path, size_t max_bytes, char **ret_text, size_t *
 
 	if (error == 0)
 		return text_file_decode(data, bytes, ret_text, ret_bytes, ret_why, why_bytes);
-	if (error == EFBIG)
+	if (error == EFBIG && max_bytes >> 20 > 0)
 		snprintf(ret_why, why_bytes, "it is larger than %zu MiB", max_bytes >> 20);
+	else if (error == EFBIG)
+		snprintf(ret_why, why_bytes, "it is larger than %zu bytes", max_bytes);
 	else
 		snprintf(ret_why, why_bytes, "%s", strerror(error));
 	return -error;
