@@ -130,9 +130,8 @@ static void keep(struct site_view *view, const struct site_object *user, Pxe__Ob
 {
 	if (name[0] != '\0' && site_view_find(view, kind, name) == NULL) {
 		site_error(view->site, NULL,
-			"%s %s is no longer in the file and would be removed, but %s%s%s, which "
-			"this file does not define, uses it: change that first, "
-			"or apply without --prune",
+			"%s %s is no longer in the file and would be removed, but %s%s%s uses it "
+			"and is not in this file: change that first, or apply without --prune",
 			kind_noun(kind), name,
 			user->kind == KIND(SETTINGS) ? "the cluster" : kind_noun(user->kind),
 			user->kind == KIND(SETTINGS) ? "" : " ", user->name);
