@@ -151,3 +151,12 @@ void replica_duty_tick(struct replica *r)
 	duty_do_level(r, &view, &commands);
 	duty_do_tidy(r, &view, &commands);
 }
+
+void replica_step_down(struct replica *r)
+{
+	assert(r != NULL);
+	replica_see_time(r);
+	r->transfer_ms = 0; /* it was asked for: no matter when it was last tried */
+	/* Nobody to hand over to, or not the leader: nothing to do. */
+	replica_duty_hand_over(r, DUTY_HEIR_SERVES);
+}

@@ -161,3 +161,27 @@ bool replica_former_is_left(const struct replica *r)
 {
 	return r->former.left_epoch > replica_epoch(r);
 }
+
+void replica_on_other_epoch(void *replica, uint64_t from, uint64_t epoch)
+{
+	struct replica *r = replica;
+	assert(r != NULL);
+	const Pxe__Member *member = model_member(r->model, from);
+	uint64_t own = replica_epoch(r);
+	char name[MODEL_NAME_MAX + 1];
+	replica_former_on_epoch(r, epoch);
+	if (member != NULL)
+		snprintf(name, sizeof name, "%s", member->name);
+	else
+		snprintf(name, sizeof name, "with id %llu", (unsigned long long)from);
+	if (epoch < own)
+		replica_alarm(r,
+			"node %s is still in epoch %llu, but the cluster is in epoch %llu: "
+			"the node was fenced by cluster recover; wipe it and join it again",
+			name, (unsigned long long)epoch, (unsigned long long)own);
+	else
+		replica_alarm(r,
+			"node %s is in epoch %llu, this node in %llu: this node was fenced by "
+			"cluster recover and has stopped serving; wipe it and join it again",
+			name, (unsigned long long)epoch, (unsigned long long)own);
+}

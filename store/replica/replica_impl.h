@@ -1,7 +1,7 @@
 /* store/replica/replica_impl.h: the parts of a replica, and how they share it. Only for the files
  * of this folder.
  *
- * One turn of the loop: messages, durable tickets, ticks and proposals come in through replica.c;
+ * One turn of the loop: messages, durable tickets, ticks and proposals come in at replica_turn.c;
  * each goes through the pure core, whose effects are carried out at once, in order
  * (replica_raft.c). What can wait until the turn ends does: batching, forwarding, the disk's
  * ticket, applying, loading another node's state, and all callbacks to our user (replica_turn_end).
@@ -43,7 +43,8 @@
  *   replica_view.c         what the user may see
  *
  *   replica_boot.c         first start, restart: durable state -> core and model
- *   replica.c              in: open, close, messages, ticks, end of turn
+ *   replica_turn.c         messages, durable tickets, ticks, end of turn
+ *   replica.c              open, close
  *   replica_offline.c      on the disk of a stopped node: recover, restore
  */
 #ifndef STORE_REPLICA_REPLICA_IMPL_H

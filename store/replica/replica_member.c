@@ -121,6 +121,52 @@ bool replica_member_on_status(
 
 /* ---- what we say */
 
+void replica_set_status(struct replica *r, const Pxe__PeerStatus *status)
+{
+	assert(r != NULL && status != NULL);
+	uint64_t place_serial = model_place_serial(r->model);
+	if (status->stopping != r->status.stopping || status->serving != r->status.serving ||
+		status->isolated != r->status.isolated ||
+		status->held_slots != r->status.held_slots ||
+		status->segment_evidence != r->status.segment_evidence ||
+		status->barred_slots != r->status.barred_slots ||
+		status->can_hold != r->status.can_hold || place_serial != r->status.place_serial)
+		r->status_due = true;
+	snprintf(r->version, sizeof r->version, "%s",
+		status->version == NULL ? "" : status->version);
+	r->status.serving = status->serving;
+	r->status.dhcp_per_s = status->dhcp_per_s;
+	r->status.boots = status->boots;
+	r->status.free_bytes = status->free_bytes;
+	r->status.disk_full = status->disk_full;
+	r->status.stopping = status->stopping;
+	r->status.isolated = status->isolated;
+	r->status.reserve_free = status->reserve_free;
+	r->status.images_need = status->images_need;
+	r->status.images_room = status->images_room;
+	r->status.images_inodes = status->images_inodes;
+	r->status.held_slots = status->held_slots;
+	r->status.place_serial = place_serial;
+	r->status.can_hold = status->can_hold;
+	r->status.busy = status->busy;
+	r->status.unfiltered = status->unfiltered;
+	r->status.behind = status->behind;
+	r->status.service_mac_lack = status->service_mac_lack;
+	r->status.segment_weight = status->segment_weight;
+	r->status.segment_evidence = status->segment_evidence;
+	r->status.segment_unheard = status->segment_unheard;
+	r->status.barred_slots = status->barred_slots;
+	r->status.lacks_address = status->lacks_address;
+	r->status.dns_from_ms = status->dns_from_ms;
+	r->status.dns_until_ms = status->dns_until_ms;
+	r->status.dns_trouble = status->dns_trouble;
+	if (status->link_mac.len <= sizeof r->link_mac) {
+		r->status.link_mac = (ProtobufCBinaryData){status->link_mac.len, r->link_mac};
+		if (status->link_mac.len > 0)
+			memcpy(r->link_mac, status->link_mac.data, status->link_mac.len);
+	}
+}
+
 static void member_fill_status(struct replica *r, Pxe__PeerStatus *status)
 {
 	const struct replica_digest *digest = replica_newest_digest(r);

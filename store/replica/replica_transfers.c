@@ -118,3 +118,12 @@ void replica_send_hooks(struct replica *r, uint64_t to, const Pxe__Hooks *hooks)
 	else
 		replica_send(r, to, &envelope);
 }
+
+void replica_broadcast_event(struct replica *r, const Pxe__Event *event)
+{
+	Pxe__Envelope envelope = PXE__ENVELOPE__INIT;
+	assert(r != NULL && event != NULL);
+	envelope.body_case = PXE__ENVELOPE__BODY_EVENT;
+	envelope.event = (Pxe__Event *)event;
+	replica_broadcast(r, &envelope);
+}

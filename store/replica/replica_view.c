@@ -129,3 +129,9 @@ bool replica_view_changed(struct replica *r)
 	r->seen.diverged = silent;
 	return changed;
 }
+
+const struct model *replica_model(const struct replica *r)
+{
+	assert(r != NULL);
+	return r->model;
+}

@@ -1,0 +1,140 @@
+/* store/replica/replica_turn.c: one iteration of the event loop: passes messages, durable tickets
+ * and ticks to the parts, then flushes what they produced. */
+#include "store/replica/replica_impl.h"
+
+#include <assert.h>
+
+/* ---- input */
+
+void replica_on_message(void *replica, uint64_t from, const Pxe__Envelope *envelope)
+{
+	struct replica *r = replica;
+	assert(r != NULL && envelope != NULL);
+	struct replica_member *member = replica_find_member(r, from);
+	if (member == NULL) {
+		r->dropped++;
+		return;
+	}
+	replica_see_time(r);
+	member->heard = true;
+	member->heard_ms = r->now_ms;
+	switch (envelope->body_case) {
+	case PXE__ENVELOPE__BODY_RAFT: replica_receive(r, from, envelope->raft); break;
+	case PXE__ENVELOPE__BODY_PROPOSE:
+		replica_propose_on_forwarded(r, from, envelope->propose);
+		break;
+	case PXE__ENVELOPE__BODY_PROPOSE_REFUSED:
+		replica_propose_on_refused(r, from, envelope->propose_refused);
+		break;
+	case PXE__ENVELOPE__BODY_SNAPSHOT_CHUNK:
+		replica_install_on_chunk(r, from, envelope->snapshot_chunk);
+		break;
+	case PXE__ENVELOPE__BODY_SNAPSHOT_ACK:
+		replica_stream_on_ack(r, from, envelope->snapshot_ack);
+		break;
+	case PXE__ENVELOPE__BODY_STATUS:
+		replica_former_on_status(r, member, envelope->status);
+		if (replica_member_on_status(r, member, envelope->status))
+			replica_read_index_on_status(r, member);
+		break;
+	case PXE__ENVELOPE__BODY_ROSTER: replica_roster_on_message(r, envelope->roster); break;
+	case PXE__ENVELOPE__BODY_EVENT:
+		if (r->config.on_event != NULL)
+			r->config.on_event(r->config.ctx, envelope->event);
+		break;
+	case PXE__ENVELOPE__BODY_TRANSFERS:
+		replica_transfers_on_transfers(r, from, envelope->transfers);
+		break;
+	case PXE__ENVELOPE__BODY_CONNECTIONS:
+		replica_transfers_on_connections(r, from, envelope->connections);
+		break;
+	case PXE__ENVELOPE__BODY_READERS: replica_transfers_on_readers(r, envelope->readers); break;
+	case PXE__ENVELOPE__BODY_HOOKS: replica_transfers_on_hooks(r, from, envelope->hooks); break;
+	case PXE__ENVELOPE__BODY__NOT_SET:
+	case _PXE__ENVELOPE__BODY__CASE_IS_INT_SIZE: r->dropped++; break;
+	}
+	replica_wake(r);
+}
+
+void replica_on_durable(struct replica *r, uint64_t ticket)
+{
+	assert(r != NULL);
+	replica_see_time(r);
+	uint64_t log_last = replica_disk_see_durable(r, ticket);
+	replica_raft_release(r);
+	if (log_last != 0 && !r->raft.installing) {
+		raft_stored(&r->raft, r->now_ms, log_last);
+		replica_raft_drain(r);
+	}
+	replica_log_trim(&r->log, r->raft.stored);
+	replica_install_on_durable(r);
+	replica_wake(r);
+}
+
+void replica_tick(struct replica *r)
+{
+	replica_see_time(r);
+	raft_tick(&r->raft, r->now_ms);
+	replica_raft_drain(r);
+	replica_pending_tick(r);
+	replica_stream_tick(r);
+	replica_install_tick(r);
+	if (r->raft.role == RAFT_LEADER && !r->time_ready)
+		replica_time_lead(r);
+	replica_duty_tick(r);
+	replica_room_tick(r);
+	replica_member_tick(r);
+	replica_repair_tick(r);
+	replica_rollback_tick(r);
+	replica_former_tick(r);
+	replica_view_tick(r);
+	replica_clock_tick(r);
+	replica_wake(r);
+}
+
+/* ---- end of turn */
+
+static void replica_tell_alarms(struct replica *r)
+{
+	unsigned count = r->alarm_count;
+	r->alarm_count = 0;
+	for (unsigned i = 0; i < count && r->config.on_alarm != NULL; i++)
+		r->config.on_alarm(r->config.ctx, r->alarm[i]);
+}
+
+void replica_turn_end(struct replica *r)
+{
+	replica_see_time(r);
+	/* First what others wait for: messages and the log; then what only this node does. */
+	replica_propose_flush(r);
+	raft_flush(&r->raft);
+	replica_raft_drain(r);
+	/* Followers answer their clients when they learn of the commit: tell them now, not with the
+	 * next heartbeat. */
+	if (r->raft.role == RAFT_LEADER && r->raft.commit > r->announced_commit) {
+		r->announced_commit = r->raft.commit;
+		raft_announce_commit(&r->raft);
+		replica_raft_drain(r);
+	}
+	replica_disk_flush(r);
+	bool more = replica_apply(r);
+	more = replica_install_turn_end(r) || more;
+	replica_write_behind_turn_end(r);
+	replica_disk_compact(r);
+	replica_disk_flush(r);
+	bool changed = replica_view_changed(r);
+	if (r->applied.members_changed) {
+		r->applied.members_changed = false;
+		replica_roster_changed(r);
+		replica_member_connect(r);
+	}
+	replica_read_index_turn_end(r);
+	replica_tell_alarms(r);
+	if (changed && r->config.on_view != NULL)
+		r->config.on_view(r->config.ctx);
+	replica_tell(r);
+	replica_journal_tell(r);
+	replica_level_tell_unfit(r);
+	if (more)
+		replica_wake(r);
+}
