@@ -83,6 +83,7 @@ const char *event_text_stage(Pxe__BootStage stage)
 	return "";
 }
 
+/* model_apply() stores the result, so it must never change. */
 char *event_text_clean(const char *text, char *ret_text, size_t text_bytes)
 {
 	size_t used = 0, step;

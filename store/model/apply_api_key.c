@@ -25,7 +25,7 @@ static Pxe__ApiKeys *api_key_copy(const struct model *model)
 {
 	const Pxe__ApiKeys *old = model_api_keys(model);
 	const Pxe__ApiKeys none = PXE__API_KEYS__INIT;
-	return message_copy(old == NULL ? &none.base : &old->base);
+	return msg_copy(old == NULL ? &none.base : &old->base);
 }
 
 static void api_key_drop_secret(struct apply *a, const Pxe__ApiKey *key)
@@ -100,7 +100,7 @@ static void api_key_age(struct apply *a, Pxe__ApiKeys *keys, const Pxe__ApiKeyCh
 	all.changed_ms = a->now_ms;
 	all.known_outside = false;
 	all.by_removal = change->removal;
-	mutate_put(a, RECORD_API_KEYS, message_copy(&all.base));
+	mutate_put(a, RECORD_API_KEYS, msg_copy(&all.base));
 }
 
 Pxe__Verdict apply_api_key_change(struct apply *a, const Pxe__ApiKeyChange *change)
@@ -112,8 +112,8 @@ Pxe__Verdict apply_api_key_change(struct apply *a, const Pxe__ApiKeyChange *chan
 	api_key_age(a, keys, change);
 	protobuf_c_message_free_unpacked(&keys->base, NULL);
 	for (size_t i = 0; i < change->n_secrets; i++)
-		mutate_put(a, RECORD_SECRET, message_copy(&change->secrets[i]->base));
-	Pxe__Settings *settings = message_copy(&model_settings(a->model)->base);
+		mutate_put(a, RECORD_SECRET, msg_copy(&change->secrets[i]->base));
+	Pxe__Settings *settings = msg_copy(&model_settings(a->model)->base);
 	message_set_data(
 		&settings->api_public_key, change->public_key.data, change->public_key.len);
 	mutate_put(a, RECORD_SETTINGS, &settings->base);
@@ -137,7 +137,7 @@ Pxe__Verdict apply_api_key_end(struct apply *a, const Pxe__ApiKeyEnd *end)
 			left[now.n_old++] = keys->old[i];
 	bool is_same = now.n_old == keys->n_old;
 	if (!is_same) {
-		mutate_put(a, RECORD_API_KEYS, message_copy(&now.base));
+		mutate_put(a, RECORD_API_KEYS, msg_copy(&now.base));
 		mutate_next_revision(a);
 	}
 	protobuf_c_message_free_unpacked(&keys->base, NULL);

@@ -6,6 +6,7 @@
 #include "store/model/mutate.h"
 
 #include "proto/base/text.h"
+#include "proto/msg/event_text.h"
 #include "proto/msg/once_text.h"
 #include "proto/rule/nbp.h"
 #include "store/model/check.h"
@@ -109,7 +110,7 @@ Pxe__Verdict apply_boot_once(struct apply *a, const Pxe__BootOnce *once)
 	draft.tries_max = boot_tries(a->model, once);
 	draft.armed_ms = a->now_ms;
 	draft.installation = boot_installs(a->model, model_profile(a->model, once->profile));
-	mutate_put(a, RECORD_ONCE, message_copy(&draft.base));
+	mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
 	return OK;
 }
 
@@ -117,7 +118,7 @@ Pxe__Verdict apply_boot_once(struct apply *a, const Pxe__BootOnce *once)
 
 static void boot_end(struct apply *a, const Pxe__Once *once, Pxe__OnceState state, const char *text)
 {
-	Pxe__Once *copy = message_copy(&once->base);
+	Pxe__Once *copy = msg_copy(&once->base);
 	copy->state = state;
 	copy->ended_ms = a->now_ms;
 	message_set_string(&copy->text, text);
@@ -206,10 +207,10 @@ static void boot_report(struct apply *a, const Pxe__Once *once, const Pxe__BootE
 {
 	char text[BOOT_TEXT_MAX + 1];
 	Pxe__Once draft = *once;
-	check_clean(end->text, text, sizeof(text));
+	event_text_clean(end->text, text, sizeof(text));
 	if (end->kind == PXE__BOOT_END_KIND__BOOT_END_PROGRESS) {
 		draft.progress = text;
-		mutate_put(a, RECORD_ONCE, message_copy(&draft.base));
+		mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
 		return;
 	}
 	draft.reported = once->installation;
@@ -283,7 +284,7 @@ bool model_once_applies(const Pxe__Once *once, const char *boot, uint64_t now_ms
 
 static void boot_claim(struct apply *a, const Pxe__Once *once, const Pxe__BootClaim *claim)
 {
-	Pxe__Once *copy = message_copy(&once->base);
+	Pxe__Once *copy = msg_copy(&once->base);
 	const Pxe__Profile *profile = model_profile(a->model, once->profile);
 	copy->installation = boot_installs(a->model, profile);
 	copy->deadline_ms =
@@ -306,7 +307,7 @@ static void boot_claim(struct apply *a, const Pxe__Once *once, const Pxe__BootCl
 /* The boot that has it tells its number at last: from then on no other is taken for it. */
 static void boot_name(struct apply *a, const Pxe__Once *once, const char *boot)
 {
-	Pxe__Once *copy = message_copy(&once->base);
+	Pxe__Once *copy = msg_copy(&once->base);
 	message_set_string(&copy->boot, boot);
 	mutate_put(a, RECORD_ONCE, &copy->base);
 }

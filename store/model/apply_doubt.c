@@ -27,7 +27,7 @@ static void doubt_blocks(struct apply *a, const struct model *known)
 	for (size_t i = 0; (block = internal_at(a->model, RECORD_BLOCK, i)) != NULL; i++) {
 		if (model_block(known, block->serial) != NULL)
 			continue;
-		Pxe__Block *copy = message_copy(&block->base);
+		Pxe__Block *copy = msg_copy(&block->base);
 		copy->free_at_ms = internal_max(copy->free_at_ms, a->model->unknown_until_ms);
 		mutate_put(a, RECORD_BLOCK, &copy->base);
 	}

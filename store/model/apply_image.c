@@ -220,11 +220,11 @@ static void image_point(struct apply *a, Pxe__Image *image, const uint8_t digest
 
 static void image_publish(struct apply *a, const Pxe__Image *image)
 {
-	Pxe__Image *copy = message_copy(&image->base);
+	Pxe__Image *copy = msg_copy(&image->base);
 	const Pxe__ImageVersion *staged =
 		model_image_version(a->model, image->name, image->staged_digest.data);
 	image_point(a, copy, staged->digest.data);
-	Pxe__ImageVersion *version = message_copy(&staged->base);
+	Pxe__ImageVersion *version = msg_copy(&staged->base);
 	version->published = true;
 	mutate_put(a, RECORD_IMAGE_VERSION, &version->base);
 	image_write(a, copy);
@@ -294,7 +294,7 @@ static Pxe__Image *image_draft(struct apply *a, const char *name)
 {
 	const Pxe__Image *image = model_image(a->model, name);
 	if (image != NULL)
-		return message_copy(&image->base);
+		return msg_copy(&image->base);
 	Pxe__Image *draft = mem_alloc(sizeof(*draft));
 	pxe__image__init(draft);
 	draft->name = mem_strdup(name);
@@ -325,7 +325,7 @@ static Pxe__Verdict image_stage_checked(struct apply *a, Pxe__ImageVersion *vers
 		return OK; /* this is how things are */
 	}
 	if (known == NULL) {
-		Pxe__ImageVersion *kept = message_copy(&version->base);
+		Pxe__ImageVersion *kept = msg_copy(&version->base);
 		image_reset(a, kept);
 		mutate_put(a, RECORD_IMAGE_VERSION, &kept->base);
 	}
@@ -340,7 +340,7 @@ Pxe__Verdict apply_image_stage(struct apply *a, const Pxe__ImageStage *stage)
 	Pxe__Verdict verdict = image_check(a, stage->version);
 	if (verdict != OK)
 		return verdict;
-	Pxe__ImageVersion *version = message_copy(&stage->version->base);
+	Pxe__ImageVersion *version = msg_copy(&stage->version->base);
 	verdict = image_check_paths(a, version) ? image_stage_checked(a, version) : INVALID;
 	protobuf_c_message_free_unpacked(&version->base, NULL);
 	return verdict;
@@ -376,7 +376,7 @@ static bool image_set_member(struct apply *a, const Pxe__ImageVersion *version, 
 	if (image_has_holder(version, member) == holds &&
 		image_has_no_room(version, member) == no_room)
 		return false;
-	Pxe__ImageVersion *copy = message_copy(&version->base);
+	Pxe__ImageVersion *copy = msg_copy(&version->base);
 	copy->n_holders = image_unlist(copy->holders, copy->n_holders, member);
 	copy->n_no_room = image_unlist(copy->no_room, copy->n_no_room, member);
 	if (holds)
@@ -430,7 +430,7 @@ Pxe__Verdict apply_image_publish(struct apply *a, const Pxe__ImagePublish *publi
 /* The same files under another image's name; whoever holds one holds the other. */
 static void image_copy_version(struct apply *a, const Pxe__ImageVersion *version, const char *name)
 {
-	Pxe__ImageVersion *copy = message_copy(&version->base);
+	Pxe__ImageVersion *copy = msg_copy(&version->base);
 	message_set_string(&copy->image, name);
 	mutate_put(a, RECORD_IMAGE_VERSION, &copy->base);
 }

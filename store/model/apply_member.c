@@ -138,8 +138,8 @@ Pxe__Verdict apply_member_join(struct apply *a, const Pxe__MemberJoin *join)
 	const Pxe__Settings *old = model_settings(a->model);
 	if (old == NULL)
 		return internal_refuse(a, NOT_FOUND, "there is no cluster yet");
-	Pxe__Settings *settings = message_copy(&old->base);
-	Pxe__Member *member = message_copy(&join->member->base);
+	Pxe__Settings *settings = msg_copy(&old->base);
+	Pxe__Member *member = msg_copy(&join->member->base);
 	member->id = settings->next_member_id++;
 	member->joined_ms = a->now_ms;
 	member->removing = member->forced = member->standby = member->draining = false;
@@ -160,21 +160,16 @@ Pxe__Verdict apply_member_update(struct apply *a, const Pxe__MemberUpdate *updat
 	const Pxe__Member *old = given == NULL ? NULL : model_member(a->model, given->id);
 	if (old == NULL)
 		return internal_refuse(a, NOT_FOUND, "there is no such node");
-	Pxe__Member *member = message_copy(&old->base);
+	Pxe__Member *member = msg_copy(&old->base);
 	message_set_string(&member->peer_address, given->peer_address);
 	message_set_string(&member->api_address, given->api_address);
 	message_set_string(&member->join_address, given->join_address);
 	message_set_data(&member->serve_ip, given->serve_ip.data, given->serve_ip.len);
 	member->http_port = given->http_port;
 	Pxe__Verdict verdict = member_check_addresses(a, member, member->id);
-	bool is_same = false;
-	if (verdict == OK) {
-		size_t bytes = protobuf_c_message_get_packed_size(&old->base);
-		ProtobufCBinaryData before =
-			message_data(mutate_pack(a->model, &old->base).data, bytes);
-		is_same = internal_same_bytes(before, mutate_pack(a->model, &member->base));
-		message_set_data(&before, NULL, 0);
-	}
+	ProtobufCBinaryData before = msg_pack(&old->base);
+	bool is_same = internal_same_bytes(before, mutate_pack(a->model, &member->base));
+	free(before.data);
 	if (verdict != OK || is_same) {
 		protobuf_c_message_free_unpacked(&member->base, NULL);
 		return verdict;
@@ -217,7 +212,7 @@ Pxe__Verdict apply_member_remove(struct apply *a, const Pxe__MemberRemove *remov
 	if (!old->removing && member_is_last_serving(a->model, old))
 		return internal_refuse(a, CONFLICT,
 			"%s is the last node that serves: add another before it leaves", old->name);
-	Pxe__Member *member = message_copy(&old->base);
+	Pxe__Member *member = msg_copy(&old->base);
 	bool is_new = !old->removing;
 	if (is_new)
 		member->removing_ms = a->now_ms;
@@ -327,7 +322,7 @@ Pxe__Verdict apply_member_set(struct apply *a, const Pxe__MemberSet *set)
 		draining = set->mode == PXE__MEMBER_MODE__MEMBER_MODE_DRAIN;
 	if (standby == old->standby && draining == old->draining)
 		return OK;
-	Pxe__Member *member = message_copy(&old->base);
+	Pxe__Member *member = msg_copy(&old->base);
 	member->standby = standby;
 	member->draining = draining;
 	mutate_put(a, RECORD_MEMBER, &member->base);
@@ -376,7 +371,7 @@ static void member_drop_all_but(struct apply *a, uint64_t survivor)
 
 static void member_recover_survivor(struct apply *a, uint64_t id)
 {
-	Pxe__Member *member = message_copy(&model_member(a->model, id)->base);
+	Pxe__Member *member = msg_copy(&model_member(a->model, id)->base);
 	member->removing = member->forced = member->standby = member->draining = false;
 	member->removing_ms = 0;
 	mutate_put(a, RECORD_MEMBER, &member->base);
@@ -395,7 +390,7 @@ Pxe__Verdict apply_recover(struct apply *a, const Pxe__Recover *recover)
 	apply_boot_on_recover(a);
 	if (recover->drop_blocks)
 		apply_api_key_on_restore(a);
-	Pxe__Settings *settings = message_copy(&model_settings(model)->base);
+	Pxe__Settings *settings = msg_copy(&model_settings(model)->base);
 	settings->epoch = recover->epoch;
 	/* Members and blocks that were made after this state and are lost stay apart from new ones.
 	 */

@@ -22,7 +22,7 @@ static Pxe__Place place_draft(const Pxe__Place *old)
 
 static void place_keep(struct apply *a, Pxe__Place *draft)
 {
-	mutate_put(a, RECORD_PLACE, message_copy(&draft->base));
+	mutate_put(a, RECORD_PLACE, msg_copy(&draft->base));
 	free(draft->maybe);
 	mutate_put_clock(a);
 }
@@ -151,7 +151,7 @@ void internal_place_on_settings(struct apply *a, const Pxe__Settings *settings)
 		place.slot = place_free_slot(a->model);
 		place.since_ms = a->now_ms;
 		place.serial = ++a->model->place_serial;
-		mutate_put(a, RECORD_PLACE, message_copy(&place.base));
+		mutate_put(a, RECORD_PLACE, msg_copy(&place.base));
 	}
 	mutate_put_clock(a);
 }

@@ -5,6 +5,7 @@
  * machine twice. The outcome's id is the node that is to do it. That node adds the result later, so
  * that every node can answer a retry. */
 #include "proto/base/mem.h"
+#include "proto/msg/event_text.h"
 #include "store/model/check.h"
 #include "store/model/mutate.h"
 #include <stdio.h>
@@ -20,7 +21,7 @@ static char *result_text(const char *text)
 {
 	char clean[RESULT_TEXT_BYTES];
 
-	check_clean(text, clean, sizeof clean);
+	event_text_clean(text, clean, sizeof clean);
 	return mem_strdup(clean);
 }
 
@@ -47,7 +48,7 @@ static Pxe__Verdict apply_result(struct apply *a, const Pxe__HostPower *power)
 	result->at_ms = power->result->at_ms;
 	result->text = result_text(power->result->text);
 	result->note = result_text(power->result->note);
-	outcome = message_copy(&known->base);
+	outcome = msg_copy(&known->base);
 	outcome->power = result;
 	mutate_put(a, RECORD_REQUEST, &outcome->base);
 	return OK;

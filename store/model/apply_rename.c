@@ -42,7 +42,7 @@ static void rename_login(struct apply *a, const Pxe__HostRename *rename)
 	Pxe__Secret moved = rename->login != NULL ? *rename->login : *old;
 	model_power_secret_name(rename->name, name);
 	moved.name = name;
-	mutate_put(a, RECORD_SECRET, message_copy(&moved.base));
+	mutate_put(a, RECORD_SECRET, msg_copy(&moved.base));
 	model_power_secret_name(rename->host, name);
 	mutate_remove(a, RECORD_SECRET, name, strlen(name));
 }
@@ -54,7 +54,7 @@ static void rename_once(struct apply *a, const Pxe__HostRename *rename)
 		return;
 	Pxe__Once moved = *old;
 	moved.host = rename->name;
-	mutate_put(a, RECORD_ONCE, message_copy(&moved.base));
+	mutate_put(a, RECORD_ONCE, msg_copy(&moved.base));
 	mutate_remove(a, RECORD_ONCE, rename->host, strlen(rename->host));
 }
 
@@ -76,7 +76,7 @@ Pxe__Verdict apply_rename(struct apply *a, const Pxe__HostRename *rename)
 		return verdict;
 	Pxe__Host moved = *old;
 	moved.name = rename->name;
-	mutate_put(a, RECORD_HOST, message_copy(&moved.base));
+	mutate_put(a, RECORD_HOST, msg_copy(&moved.base));
 	put_host_index(a, &moved, NULL);
 	mutate_remove(a, RECORD_HOST, rename->host, strlen(rename->host));
 	rename_once(a, rename);

@@ -21,7 +21,7 @@ void apply_reserve_clear(struct apply *a, const Pxe__Block *block, uint64_t mask
 		mutate_remove_same(a, RECORD_BLOCK, &block->base);
 		return;
 	}
-	Pxe__Block *copy = message_copy(&block->base);
+	Pxe__Block *copy = msg_copy(&block->base);
 	copy->mask &= ~mask;
 	mutate_put(a, RECORD_BLOCK, &copy->base);
 }
@@ -58,7 +58,7 @@ static void reserve_give_window(
 	block.first_ip = (ProtobufCBinaryData){.len = sizeof(ip_bytes), .data = ip_bytes};
 	block.mask = mask;
 	block.subnet = (char *)(uintptr_t)gift->subnet;
-	mutate_put(a, RECORD_BLOCK, message_copy(&block.base));
+	mutate_put(a, RECORD_BLOCK, msg_copy(&block.base));
 	gift->left -= reserve_count(mask);
 }
 
@@ -182,7 +182,7 @@ void apply_reserve_orphan(struct apply *a, uint64_t owner, uint64_t free_at_ms)
 	const Pxe__Block *block;
 	uint64_t serial = 0;
 	while ((block = reserve_next_of(a->model, owner, false, serial)) != NULL) {
-		Pxe__Block *copy = message_copy(&block->base);
+		Pxe__Block *copy = msg_copy(&block->base);
 		serial = block->serial;
 		copy->free_at_ms = free_at_ms;
 		mutate_put(a, RECORD_BLOCK, &copy->base);
@@ -198,7 +198,7 @@ void apply_reserve_known(struct apply *a)
 		/* What a member leased alone from its own may not be merged yet. */
 		if (block->free_at_ms <= a->now_ms || model_member(a->model, block->owner) != NULL)
 			continue;
-		Pxe__Block *copy = message_copy(&block->base);
+		Pxe__Block *copy = msg_copy(&block->base);
 		copy->free_at_ms = a->now_ms;
 		mutate_put(a, RECORD_BLOCK, &copy->base);
 	}

@@ -83,9 +83,9 @@ static void seen_keep(struct apply *a, const Pxe__Machine *news)
 		if (!seen_make_room(a, news))
 			return;
 		fresh.mac = news->mac;
-		machine = message_copy(&fresh.base);
+		machine = msg_copy(&fresh.base);
 	} else {
-		machine = message_copy(&old->base);
+		machine = msg_copy(&old->base);
 	}
 	seen_merge(a, machine, news);
 	mutate_put(a, RECORD_MACHINE, &machine->base);

@@ -268,14 +268,14 @@ static void set_take_subnet(struct apply *a, struct set_part *part)
 		if (first == next_first && last == next_last)
 			return;
 	}
-	part->before = message_copy(&old->base);
+	part->before = msg_copy(&old->base);
 	mutate_remove(a, RECORD_SUBNET, part->name, strlen(part->name));
 }
 
 /* Service addresses that go may be what a host gets. */
 static void set_drop_service(struct apply *a, const Pxe__Settings *next)
 {
-	Pxe__Settings *less = message_copy(&model_settings(a->model)->base);
+	Pxe__Settings *less = msg_copy(&model_settings(a->model)->base);
 	size_t before = less->n_service_ip;
 	less->n_service_ip =
 		put_common(less->service_ip, before, next->service_ip, next->n_service_ip);

@@ -46,7 +46,7 @@ static void settle_keep(struct apply *a, const Pxe__Hold *from)
 	const Pxe__Hold *old = internal_find_same(a->model, RECORD_HOLD, &hold.base);
 	if (old != NULL)
 		settle_intersect(&hold, old);
-	mutate_put(a, RECORD_HOLD, message_copy(&hold.base));
+	mutate_put(a, RECORD_HOLD, msg_copy(&hold.base));
 	free(macs);
 	free(client_ids);
 }
@@ -77,7 +77,7 @@ void apply_settle_known(struct apply *a)
 			continue;
 		}
 		/* It moves to a place at or before this one, which is looked at again. */
-		Pxe__Hold *hold = message_copy(&old->base);
+		Pxe__Hold *hold = msg_copy(&old->base);
 		mutate_remove_same(a, RECORD_HOLD, &old->base);
 		hold->since_ms = a->now_ms;
 		settle_keep(a, hold);

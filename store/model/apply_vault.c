@@ -93,7 +93,7 @@ Pxe__Verdict apply_vault_key(struct apply *a, const Pxe__VaultKey *key)
 		return internal_refuse(a, CONFLICT, "there is a newer data key");
 	if (!vault_is_for_members(a->model, vault))
 		return vault_refuse_members(a);
-	mutate_put(a, RECORD_VAULT, message_copy(&vault->base));
+	mutate_put(a, RECORD_VAULT, msg_copy(&vault->base));
 	return OK;
 }
 
@@ -120,7 +120,7 @@ Pxe__Verdict apply_vault_share(struct apply *a, const Pxe__VaultShare *share)
 		memcpy(copies, old->copies, old->n_copies * sizeof(copies[0]));
 	copies[vault.n_copies++] = (Pxe__VaultCopy *)(uintptr_t)copy; /* only read */
 	vault.copies = copies;
-	mutate_put(a, RECORD_VAULT, message_copy(&vault.base));
+	mutate_put(a, RECORD_VAULT, msg_copy(&vault.base));
 	return OK;
 }
 
@@ -187,7 +187,7 @@ Pxe__Verdict apply_secret_put(struct apply *a, const Pxe__SecretPut *put)
 			"run the command again");
 	Pxe__Verdict verdict = vault_admit(a, put, old != NULL);
 	if (verdict == OK)
-		mutate_put(a, RECORD_SECRET, message_copy(&secret->base));
+		mutate_put(a, RECORD_SECRET, msg_copy(&secret->base));
 	return verdict;
 }
 

@@ -39,26 +39,6 @@ bool check_ip(struct apply *a, const char *what, ProtobufCBinaryData ip)
 	return rule_ip(&rule, what, ip);
 }
 
-void check_clean(const char *text, char *ret_text, size_t text_bytes)
-{
-	const unsigned char *at = (const unsigned char *)text;
-	size_t used = 0;
-	while (*at != 0) {
-		size_t step = text_utf8_bytes((const char *)at);
-		bool is_good = step != 0 && !text_is_control((const char *)at);
-		size_t bytes = is_good ? step : 1;
-		if (used + bytes + 1 > text_bytes)
-			break;
-		if (is_good)
-			memcpy(ret_text + used, at, bytes);
-		else
-			ret_text[used] = '?';
-		used += bytes;
-		at += step == 0 ? 1 : step;
-	}
-	ret_text[used] = '\0';
-}
-
 bool check_endpoint(struct apply *a, const char *what, const char *endpoint)
 {
 	static const char allowed[] =

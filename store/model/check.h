@@ -17,9 +17,6 @@ struct rule check_rule(struct apply *a);
 bool check_name(struct apply *a, const char *what, const char *name);
 bool check_path(struct apply *a, const char *what, const char *path);
 bool check_ip(struct apply *a, const char *what, ProtobufCBinaryData ip);
-/* Text of a machine: what rule_text() would refuse is '?', and it ends where no whole character
- * fits any more. */
-void check_clean(const char *text, char *ret_text, size_t text_bytes);
 /* Is the configuration at this revision? 0: at any. The verdict is CONFLICT else. */
 bool check_revision(struct apply *a, uint64_t if_revision);
 /* "host:port". */

@@ -4,6 +4,7 @@
  * is taken as seen. Requests of operators: their outcome is remembered, the oldest forgotten first.
  */
 #include "proto/base/mem.h"
+#include "proto/msg/event_text.h"
 #include "store/model/check.h"
 #include "store/model/mutate.h"
 #include <stdio.h>
@@ -107,7 +108,7 @@ static void dedup_keep_words(struct model *model, const char *words)
 static char *dedup_text(const char *text, size_t most)
 {
 	char clean[MODEL_CHANGED_VALUE_MAX + 1];
-	check_clean(text, clean, most + 1);
+	event_text_clean(text, clean, most + 1);
 	return mem_strdup(clean);
 }
 

@@ -274,7 +274,7 @@ static Pxe__Verdict delete_image_version(struct apply *a, const Pxe__Delete *rem
 		return internal_refuse(a, CONFLICT,
 			"this version of image %s is named by %s %s: change that first", image_name,
 			user, user_name);
-	Pxe__Image *copy = message_copy(&image->base);
+	Pxe__Image *copy = msg_copy(&image->base);
 	if (internal_same_bytes(version->digest, copy->previous_digest))
 		message_set_data(&copy->previous_digest, NULL, 0);
 	if (internal_same_bytes(version->digest, copy->staged_digest))

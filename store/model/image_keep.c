@@ -89,7 +89,7 @@ static void keep_set_until(struct apply *a, const Pxe__ImageVersion *version, ui
 {
 	if (version->until_ms == until_ms)
 		return;
-	Pxe__ImageVersion *copy = message_copy(&version->base);
+	Pxe__ImageVersion *copy = msg_copy(&version->base);
 	copy->until_ms = until_ms;
 	mutate_put(a, RECORD_IMAGE_VERSION, &copy->base);
 }
@@ -124,7 +124,7 @@ void internal_image_was_read(struct apply *a, ProtobufCBinaryData digest)
 			(version->read_ms != 0 &&
 				a->now_ms < version->read_ms + KEEP_READ_AGAIN_MS))
 			continue;
-		Pxe__ImageVersion *copy = message_copy(&version->base);
+		Pxe__ImageVersion *copy = msg_copy(&version->base);
 		copy->read_ms = a->now_ms;
 		if (copy->until_ms != 0)
 			copy->until_ms = keep_until(a, copy);

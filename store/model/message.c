@@ -22,13 +22,3 @@ void message_set_data(ProtobufCBinaryData *field, const void *data, size_t data_
 	free(field->data);
 	*field = copy;
 }
-
-void *message_copy(const ProtobufCMessage *message)
-{
-	size_t bytes = protobuf_c_message_get_packed_size(message);
-	uint8_t *packed = mem_alloc(bytes);
-	protobuf_c_message_pack(message, packed);
-	void *copy = mem_check(protobuf_c_message_unpack(message->descriptor, NULL, bytes, packed));
-	free(packed);
-	return copy;
-}

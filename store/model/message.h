@@ -2,10 +2,8 @@
 #ifndef STORE_MODEL_MESSAGE_H
 #define STORE_MODEL_MESSAGE_H
 
-#include <protobuf-c/protobuf-c.h>
+#include "proto/msg/msg_copy.h"
 
-/* A deep copy; release it with protobuf_c_message_free_unpacked(), or pass it to mutate_put(). */
-void *message_copy(const ProtobufCMessage *message);
 /* A heap copy, as the value of a bytes field. */
 ProtobufCBinaryData message_data(const void *data, size_t data_bytes);
 /* Replace a field of a heap message with a copy of the value. */

@@ -59,8 +59,8 @@ void model_bootstrap(struct model *model, const Pxe__Settings *settings, const P
 {
 	assert(model != NULL && settings != NULL && first != NULL && level > 0);
 	assert(model_settings(model) == NULL);
-	Pxe__Settings *own = message_copy(&settings->base);
-	Pxe__Member *member = message_copy(&first->base);
+	Pxe__Settings *own = msg_copy(&settings->base);
+	Pxe__Member *member = msg_copy(&first->base);
 	member->id = 1;
 	member->joined_ms = stamp_ms;
 	member->removing = member->forced = member->standby = member->draining = false;
@@ -97,11 +97,9 @@ bool model_command_is_sound(const Pxe__Command *command)
 {
 	if (model_is_of_nodes(command))
 		return true;
-	size_t bytes = pxe__command__get_packed_size(command);
-	uint8_t *packed = mem_alloc(bytes + 1);
-	pxe__command__pack(command, packed);
-	Pxe__Command *again = pxe__command__unpack(NULL, bytes, packed);
-	free(packed);
+	ProtobufCBinaryData packed = msg_pack(&command->base);
+	Pxe__Command *again = pxe__command__unpack(NULL, packed.len, packed.data);
+	free(packed.data);
 	if (again == NULL)
 		return false;
 	pxe__command__free_unpacked(again, NULL);

@@ -18,7 +18,7 @@ static Pxe__Verdict object_put_group(struct apply *a, const Pxe__Put *put)
 	if (!check_boot_refs(
 		    a, "profile of the group", group->profile, group->profiles, group->n_profiles))
 		return INVALID;
-	mutate_put(a, RECORD_GROUP, message_copy(&group->base));
+	mutate_put(a, RECORD_GROUP, msg_copy(&group->base));
 	return OK;
 }
 
@@ -48,7 +48,7 @@ static Pxe__Verdict object_put_profile(struct apply *a, const Pxe__Put *put)
 		return verdict;
 	if (!a->in_set && !object_check_menu(a, profile))
 		return INVALID;
-	mutate_put(a, RECORD_PROFILE, message_copy(&profile->base));
+	mutate_put(a, RECORD_PROFILE, msg_copy(&profile->base));
 	return OK;
 }
 

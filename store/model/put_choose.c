@@ -180,7 +180,7 @@ Pxe__Verdict put_host_choose(struct apply *a, const Pxe__Put *put)
 		return put_host(a, put);
 	if (!rule_host(&rule, put->host)) /* before any of it is believed */
 		return INVALID;
-	Pxe__Host *host = message_copy(&put->host->base);
+	Pxe__Host *host = msg_copy(&put->host->base);
 	Pxe__Verdict verdict = OK;
 	if (!choose_as_it_is(a, host)) {
 		struct put_choice *choice = choose_begin(a);

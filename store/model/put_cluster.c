@@ -117,7 +117,7 @@ Pxe__Verdict put_settings(struct apply *a, const Pxe__Put *put)
 	Pxe__Verdict verdict = put_check_addresses(a, settings, old);
 	if (verdict != OK)
 		return verdict;
-	Pxe__Settings *copy = message_copy(&settings->base);
+	Pxe__Settings *copy = msg_copy(&settings->base);
 	message_set_data(&copy->cluster_id, old->cluster_id.data, old->cluster_id.len);
 	message_set_data(&copy->api_public_key, old->api_public_key.data, old->api_public_key.len);
 	copy->next_member_id = old->next_member_id;
@@ -154,7 +154,7 @@ Pxe__Verdict put_operator(struct apply *a, const Pxe__Put *put)
 		return internal_refuse(a, INVALID,
 			"the expiry time of key %s is in the past: choose a later one",
 			operator_->name);
-	mutate_put(a, RECORD_OPERATOR, message_copy(&operator_->base));
+	mutate_put(a, RECORD_OPERATOR, msg_copy(&operator_->base));
 	return OK;
 }
 
@@ -185,6 +185,6 @@ Pxe__Verdict put_token(struct apply *a, const Pxe__Put *put)
 	}
 	if (token->expires_ms <= a->now_ms || token->expires_ms - a->now_ms > PUT_TOKEN_MAX_MS)
 		return internal_refuse(a, INVALID, "a token is valid for 1 s to 366 days");
-	mutate_put(a, RECORD_TOKEN, message_copy(&token->base));
+	mutate_put(a, RECORD_TOKEN, msg_copy(&token->base));
 	return OK;
 }

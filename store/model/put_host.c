@@ -211,7 +211,7 @@ size_t put_common(ProtobufCBinaryData *list, size_t count, const ProtobufCBinary
 
 void put_host_yield(struct apply *a, const Pxe__Host *host, const Pxe__Host *next, bool keeps_ips)
 {
-	Pxe__Host *less = message_copy(&host->base);
+	Pxe__Host *less = msg_copy(&host->base);
 	if (!keeps_ips && !put_has_ip(next, less->ip))
 		message_set_data(&less->ip, NULL, 0);
 	if (!internal_same_bytes(less->uuid, next->uuid))
@@ -295,6 +295,6 @@ Pxe__Verdict put_host(struct apply *a, const Pxe__Put *put)
 		put_unindex(a, old, host);
 	}
 	put_host_index(a, host, old);
-	mutate_put(a, RECORD_HOST, message_copy(&host->base));
+	mutate_put(a, RECORD_HOST, msg_copy(&host->base));
 	return OK;
 }

@@ -149,7 +149,7 @@ Pxe__Verdict put_subnet(struct apply *a, const Pxe__Put *put)
 		return internal_refuse(a, CONFLICT,
 			"the gateway of subnet %s is reserved for host %s: pxectl host show %s",
 			subnet->name, host->name, host->name);
-	mutate_put(a, RECORD_SUBNET, message_copy(&subnet->base));
+	mutate_put(a, RECORD_SUBNET, msg_copy(&subnet->base));
 	return OK;
 }
 
@@ -226,6 +226,6 @@ Pxe__Verdict put_pool(struct apply *a, const Pxe__Put *put)
 		verdict = INVALID;
 	if (verdict != OK)
 		return verdict;
-	mutate_put(a, RECORD_POOL, message_copy(&pool->base));
+	mutate_put(a, RECORD_POOL, msg_copy(&pool->base));
 	return OK;
 }

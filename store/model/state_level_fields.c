@@ -216,8 +216,8 @@ ProtobufCMessage *state_level_keep(const struct state_level_table *table, uint32
 		if (value_count(old, field) == 0 && value_count(now, field) == 0)
 			continue;
 		if (kept == NULL) {
-			kept = message_copy(now);
-			from = message_copy(old);
+			kept = msg_copy(now);
+			from = msg_copy(old);
 		}
 		swap_field(kept, from, field);
 	}

@@ -58,17 +58,10 @@ Pxe__Configuration *replica_conf_view(
 	return &ret_view->message;
 }
 
-uint8_t *replica_pack(const ProtobufCMessage *message, size_t *ret_count)
-{
-	uint8_t *bytes = mem_alloc(protobuf_c_message_get_packed_size(message));
-	*ret_count = protobuf_c_message_pack(message, bytes);
-	return bytes;
-}
-
-void replica_conf_pack(const struct raft_conf *conf, uint8_t **ret_bytes, size_t *ret_count)
+ProtobufCBinaryData replica_conf_pack(const struct raft_conf *conf)
 {
 	struct replica_conf_view view;
-	*ret_bytes = replica_pack(&replica_conf_view(conf, &view)->base, ret_count);
+	return msg_pack(&replica_conf_view(conf, &view)->base);
 }
 
 bool replica_conf_read(const uint8_t *bytes, size_t count, struct raft_conf *ret_conf)

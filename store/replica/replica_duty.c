@@ -48,12 +48,10 @@ void replica_duty_hand_over(struct replica *r, enum duty_heir worst)
 
 static void duty_change_conf(struct replica *r, const struct raft_conf *conf)
 {
-	uint8_t *payload;
-	size_t payload_bytes;
+	ProtobufCBinaryData payload = replica_conf_pack(conf);
 	uint64_t index;
-	replica_conf_pack(conf, &payload, &payload_bytes);
 	/* Refused (busy: a hand-over, say): the next round tries again. */
-	(void)replica_raft_append(r, conf, payload, payload_bytes, &index);
+	(void)replica_raft_append(r, conf, payload.data, payload.len, &index);
 }
 
 static void duty_do_conf(struct replica *r, struct duty_commands *commands)

@@ -52,6 +52,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/msg/msg_copy.h"
 #include "store/leader/duty_conf.h"
 #include "store/leader/duty_place.h"
 #include "store/model/digest.h"
@@ -447,15 +448,13 @@ struct replica_conf_view {
 };
 uint64_t replica_u64_get(const uint8_t *bytes); /* 8 bytes, little endian */
 void replica_u64_put(uint8_t *ret_bytes, uint64_t value);
-uint8_t *replica_pack(const ProtobufCMessage *message, size_t *ret_count); /* on the heap */
 uint8_t *replica_copy(const uint8_t *bytes, size_t count);
 bool replica_conf_unpack(const Pxe__Configuration *message, struct raft_conf *ret_conf);
 bool replica_conf_read(const uint8_t *bytes, size_t count, struct raft_conf *ret_conf);
 /* The configuration as a message, which lives in *ret_view. */
 Pxe__Configuration *replica_conf_view(
 	const struct raft_conf *conf, struct replica_conf_view *ret_view);
-/* The caller frees *ret_bytes. */
-void replica_conf_pack(const struct raft_conf *conf, uint8_t **ret_bytes, size_t *ret_count);
+ProtobufCBinaryData replica_conf_pack(const struct raft_conf *conf); /* the caller frees `data` */
 /* The stamp of a packed Batch, 0 without. */
 uint64_t replica_batch_stamp_ms(const uint8_t *bytes, size_t count);
 

@@ -189,14 +189,13 @@ static void offline_write_recovery(
 	struct replica_conf_at conf = {.index = r->raft.last + 1,
 		.conf = {.count = 1, .member = {{.id = r->config.self, .voter = true}}}};
 	uint64_t term = r->raft.term + 1, index = conf.index + 1;
-	uint8_t digest[DIGEST_BYTES], *bytes;
-	size_t count;
-	replica_conf_pack(&conf.conf, &bytes, &count);
-	kv_log_append(kv, conf.index, term, RAFT_CONF, bytes, count);
-	free(bytes);
-	bytes = replica_pack(&recovery->batch.base, &count);
-	kv_log_append(kv, index, term, RAFT_DATA, bytes, count);
-	free(bytes);
+	uint8_t digest[DIGEST_BYTES];
+	ProtobufCBinaryData members = replica_conf_pack(&conf.conf);
+	ProtobufCBinaryData batch = msg_pack(&recovery->batch.base);
+	kv_log_append(kv, conf.index, term, RAFT_CONF, members.data, members.len);
+	kv_log_append(kv, index, term, RAFT_DATA, batch.data, batch.len);
+	free(members.data);
+	free(batch.data);
 	offline_write_state(kv, r->model);
 	model_digest(r->model, digest);
 	/* Its vote in this term is its own: nobody else ever led in it. */
@@ -300,10 +299,9 @@ static int offline_load_one(
 {
 	uint8_t key[RECORD_KEY_MAX];
 	size_t key_bytes = id == 0 ? record_key(kind, NULL, 0, key) : record_key_u64(kind, id, key);
-	size_t count;
-	uint8_t *bytes = replica_pack(message, &count);
-	int status = model_load(model, key, key_bytes, bytes, count);
-	free(bytes);
+	ProtobufCBinaryData value = msg_pack(message);
+	int status = model_load(model, key, key_bytes, value.data, value.len);
+	free(value.data);
 	return status;
 }
 
@@ -316,10 +314,9 @@ static int offline_load_version(struct model *model, const struct replica_offlin
 		return -EBADMSG;
 	version->n_holders = 0;
 	version->n_no_room = 0;
-	size_t count;
-	uint8_t *bytes = replica_pack(&version->base, &count);
-	int status = model_load(model, record->key, record->key_bytes, bytes, count);
-	free(bytes);
+	ProtobufCBinaryData value = msg_pack(&version->base);
+	int status = model_load(model, record->key, record->key_bytes, value.data, value.len);
+	free(value.data);
 	pxe__image_version__free_unpacked(version, NULL);
 	return status;
 }

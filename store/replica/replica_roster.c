@@ -37,7 +37,7 @@ void replica_roster_on_message(struct replica *r, const Pxe__Roster *roster)
 		if (member->id == 0 || member->id == r->config.self ||
 			model_member(r->model, member->id) != NULL)
 			continue;
-		r->roster.member[r->roster.count++] = message_copy(&member->base);
+		r->roster.member[r->roster.count++] = msg_copy(&member->base);
 	}
 	if (r->roster.count > 0)
 		r->members_due = true;
