@@ -229,12 +229,9 @@ void kv_close(struct kv *kv)
 static void queue(struct kv *kv, const struct kv_op *op)
 {
 	size_t before = kv->open.used_bytes;
-	int error;
 
 	assert(!kv->closing);
-	error = kv_ops_push(&kv->open, op);
-	if (error)
-		kv_fatal(kv, "cannot queue a write for", -error);
+	kv_ops_push(&kv->open, op);
 	kv->queued_bytes += kv->open.used_bytes - before;
 }
 
@@ -379,15 +376,9 @@ void kv_journal_put(struct kv *kv, const uint8_t *key, size_t key_bytes, const u
 
 uint64_t kv_submit(struct kv *kv, bool urgent)
 {
-	int error;
-
 	assert(!kv->closing);
 	uv_mutex_lock(&kv->lock);
-	error = kv_ops_move(&kv->sealed, &kv->open);
-	if (error) {
-		uv_mutex_unlock(&kv->lock);
-		kv_fatal(kv, "cannot queue a write for", -error);
-	}
+	kv_ops_move(&kv->sealed, &kv->open);
 	if (kv->sealed_ticket == kv->taken_ticket) /* the first to wait: its patience counts */
 		kv->linger_until_ns = uv_hrtime() + (uint64_t)kv->config.linger_ms * 1000000;
 	kv->sealed_ticket = ++kv->ticket;

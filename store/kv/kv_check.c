@@ -10,6 +10,7 @@
  * MDB_db, MDB_meta). Another version is left to LMDB to refuse.
  */
 #include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "store/kv/kv_internal.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -269,8 +270,8 @@ static bool enter(struct check *check, const struct tree *tree, unsigned depth, 
 	struct level *level = &check->level[depth];
 	unsigned kind = depth + 1 == tree->depth ? PAGE_LEAF : PAGE_BRANCH, lower, upper;
 
-	if (!level->page && !(level->page = malloc(PAGE_MAX_BYTES)))
-		return wrong(check, "there is not enough memory to check it");
+	if (!level->page)
+		level->page = mem_alloc(PAGE_MAX_BYTES);
 	if (!take(check, page) ||
 		!read_at(check, page * check->page_bytes, level->page, check->page_bytes))
 		return false;
@@ -380,11 +381,7 @@ static void check_all(struct check *check)
 
 	if (!read_heads(check, head))
 		return;
-	check->seen = calloc(1, check->last_page / 8 + 1);
-	if (!check->seen) {
-		wrong(check, "there is not enough memory to check it");
-		return;
-	}
+	check->seen = mem_calloc(1, check->last_page / 8 + 1);
 	free_pages = tree_at(head + 40);
 	names = tree_at(head + 88);
 	free_pages.flags |= MDB_INTEGERKEY;

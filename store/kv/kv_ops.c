@@ -1,4 +1,5 @@
 #include "store/kv/kv_ops.h"
+#include "proto/base/mem.h"
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -22,27 +23,18 @@ static size_t op_bytes(size_t key_bytes, size_t value_bytes)
 	return (sizeof(struct op_head) + key_bytes + value_bytes + align - 1) / align * align;
 }
 
-static int ops_reserve(struct kv_ops *ops, size_t more_bytes)
+static void ops_reserve(struct kv_ops *ops, size_t more_bytes)
 {
-	size_t size_bytes = ops->size_bytes ? ops->size_bytes : BLOCK_MIN_BYTES;
-	uint8_t *block;
-
 	if (ops->size_bytes - ops->used_bytes >= more_bytes)
-		return 0;
-	while (size_bytes - ops->used_bytes < more_bytes) {
-		if (size_bytes > SIZE_MAX / 2)
-			return -ENOMEM;
-		size_bytes *= 2;
-	}
-	block = realloc(ops->block, size_bytes);
-	if (!block)
-		return -ENOMEM;
-	ops->block = block;
-	ops->size_bytes = size_bytes;
-	return 0;
+		return;
+	if (!ops->size_bytes)
+		ops->size_bytes = BLOCK_MIN_BYTES;
+	while (ops->size_bytes - ops->used_bytes < more_bytes)
+		ops->size_bytes *= 2;
+	ops->block = mem_realloc(ops->block, ops->size_bytes, 1);
 }
 
-int kv_ops_push(struct kv_ops *ops, const struct kv_op *op)
+void kv_ops_push(struct kv_ops *ops, const struct kv_op *op)
 {
 	size_t bytes = op_bytes(op->key_bytes, op->value_bytes);
 	struct op_head head = {.index = op->index,
@@ -52,10 +44,8 @@ int kv_ops_push(struct kv_ops *ops, const struct kv_op *op)
 		.kind = (uint32_t)op->kind,
 		.type = op->type};
 	uint8_t *at;
-	int error = ops_reserve(ops, bytes);
 
-	if (error)
-		return error;
+	ops_reserve(ops, bytes);
 	at = ops->block + ops->used_bytes;
 	memcpy(at, &head, sizeof head);
 	at += sizeof head;
@@ -64,28 +54,23 @@ int kv_ops_push(struct kv_ops *ops, const struct kv_op *op)
 	if (op->value_bytes)
 		memcpy(at + op->key_bytes, op->value, op->value_bytes);
 	ops->used_bytes += bytes;
-	return 0;
 }
 
-int kv_ops_move(struct kv_ops *to, struct kv_ops *from)
+void kv_ops_move(struct kv_ops *to, struct kv_ops *from)
 {
 	struct kv_ops swap = *to;
-	int error;
 
 	assert(to != from);
 	if (!to->used_bytes) {
 		*to = *from;
 		*from = swap;
-		return 0;
+		return;
 	}
-	error = ops_reserve(to, from->used_bytes);
-	if (error)
-		return error;
+	ops_reserve(to, from->used_bytes);
 	if (from->used_bytes)
 		memcpy(to->block + to->used_bytes, from->block, from->used_bytes);
 	to->used_bytes += from->used_bytes;
 	from->used_bytes = 0;
-	return 0;
 }
 
 bool kv_ops_next(const struct kv_ops *ops, size_t *cursor, struct kv_op *ret_op)

@@ -39,10 +39,10 @@ struct kv_ops {
 	size_t used_bytes, size_bytes;
 };
 
-/* Copy the write in at the end: 0 or -ENOMEM. */
-int kv_ops_push(struct kv_ops *ops, const struct kv_op *op) __attribute__((warn_unused_result));
-/* Move all of *from to the end of *to; *from is then empty. 0 or -ENOMEM (nothing is moved). */
-int kv_ops_move(struct kv_ops *to, struct kv_ops *from) __attribute__((warn_unused_result));
+/* Copy the write in at the end. */
+void kv_ops_push(struct kv_ops *ops, const struct kv_op *op);
+/* Move all of *from to the end of *to; *from is then empty. */
+void kv_ops_move(struct kv_ops *to, struct kv_ops *from);
 /* Take the next write; *cursor starts at 0. False at the end. */
 bool kv_ops_next(const struct kv_ops *ops, size_t *cursor, struct kv_op *ret_op);
 /* Empty it; a block that one large unit made is given back. */

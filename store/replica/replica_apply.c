@@ -160,11 +160,10 @@ bool replica_apply_next(struct replica *r)
 	arena_fini(&arena);
 	if (entry.type == RAFT_CONF)
 		apply_take_conf(r, &entry);
-	if (!fit) {
-		if (copied)
-			kv_entry_fini(&entry);
+	if (copied)
+		kv_entry_fini(&entry); /* frees only the payload */
+	if (!fit)
 		return false;
-	}
 	bool is_due = index % REPLICA_DIGEST_EVERY == 0 || entry.type == RAFT_CONF ||
 		      apply_begins_period(r);
 	r->applied.index = index;
@@ -172,8 +171,6 @@ bool replica_apply_next(struct replica *r)
 	r->applied.stamp_ms = model_stamp_ms(r->model);
 	if (is_due)
 		apply_digest(r);
-	if (copied)
-		kv_entry_fini(&entry);
 	return true;
 }
 

@@ -99,7 +99,6 @@ static void on_frames(void *ctx, const zmq_msg_t *frame, size_t count, const cha
 		t->stats.dropped_invalid++;
 	} else {
 		t->stats.received++;
-		t->stats.bytes_in += zmq_msg_size(&frame[1]);
 		t->config.on_message(t->config.ctx, envelope->from, envelope);
 	}
 	if (envelope)
@@ -291,7 +290,6 @@ int transport_send(struct transport *t, uint64_t to, Pxe__Envelope *envelope)
 		return -EAGAIN;
 	}
 	t->stats.sent++;
-	t->stats.bytes_out += bytes;
 	return 0;
 }
 

@@ -38,7 +38,7 @@ struct transport_config {
 };
 
 struct transport_stats {
-	uint64_t sent, received, dropped_full, dropped_invalid, bytes_out, bytes_in;
+	uint64_t sent, received, dropped_full, dropped_invalid;
 	uint64_t dials_refused; /* a peer did not know our key (it is dialed again after a rest) */
 };
 

@@ -82,16 +82,12 @@ static void on_request(void *ctx, const zmq_msg_t *frame, size_t count, const ch
 
 int zap_open(uv_loop_t *loop, void *zmq_context, struct zap **ret_zap)
 {
-	struct zap *zap = mem_calloc(1, sizeof *zap);
+	void *socket = zmq_socket(zmq_context, ZMQ_REP);
 	int error, linger = 0;
-	void *socket;
 
-	socket = zmq_socket(zmq_context, ZMQ_REP);
-	if (!socket) {
-		error = -errno;
-		free(zap);
-		return error;
-	}
+	if (!socket)
+		return -errno;
+	struct zap *zap = mem_calloc(1, sizeof *zap);
 	error = zmq_setsockopt(socket, ZMQ_LINGER, &linger, sizeof linger) ||
 				zmq_bind(socket, ENDPOINT)
 			? -errno

@@ -46,11 +46,6 @@ static bool may_be_readable(void *socket)
 	return zmq_getsockopt(socket, ZMQ_EVENTS, &events, &bytes) != 0 || (events & ZMQ_POLLIN);
 }
 
-static bool has_more(zmq_msg_t *frame)
-{
-	return zmq_msg_more(frame) != 0;
-}
-
 /* Take the frames of one message into frame[]; all of them are taken off the socket, at most
  * FRAMES_MAX are kept. 0: none waits. */
 static size_t receive(void *socket, zmq_msg_t frame[FRAMES_MAX], bool *ret_too_long)
@@ -74,7 +69,7 @@ static size_t receive(void *socket, zmq_msg_t frame[FRAMES_MAX], bool *ret_too_l
 			errno = error;
 			break; /* only before the first frame: a message arrives whole */
 		}
-		more = has_more(at);
+		more = zmq_msg_more(at) != 0;
 		count++;
 	}
 	return count;

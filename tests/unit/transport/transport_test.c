@@ -42,7 +42,6 @@ static void all_reach_all(void **state)
 		assert_int_equal(stats.sent, 200);
 		assert_int_equal(stats.received, 200);
 		assert_int_equal(stats.dropped_full + stats.dropped_invalid, 0);
-		assert_int_equal(stats.bytes_in, stats.bytes_out);
 		assert_int_equal(m->node[id].disorder, 0);
 	}
 	assert_int_equal(node_send(&m->node[1], 1, 1, 0), -ENOENT);
