@@ -208,19 +208,13 @@ static int save_one(const char *path, const struct keyfile *key, bool with_secre
 	return result;
 }
 
-int keyfile_save_secret(
-	const char *path, const struct keyfile *key, char *ret_error, size_t error_bytes)
+int keyfile_save(const char *path, const struct keyfile *key, char *ret_error, size_t error_bytes)
 {
 	char secret[KEYFILE_PATH_MAX];
 	int result = secret_path(path, secret, ret_error, error_bytes);
 
-	return result != 0 ? result : save_one(secret, key, true, ret_error, error_bytes);
-}
-
-int keyfile_save(const char *path, const struct keyfile *key, char *ret_error, size_t error_bytes)
-{
-	int result = keyfile_save_secret(path, key, ret_error, error_bytes);
-
+	if (result == 0)
+		result = save_one(secret, key, true, ret_error, error_bytes);
 	return result != 0 ? result : save_one(path, key, false, ret_error, error_bytes);
 }
 

@@ -47,8 +47,6 @@ KEYFILE_CHECK int keyfile_parse(const char *text, const char *source, struct key
  * ret_error. */
 KEYFILE_CHECK int keyfile_save(
 	const char *path, const struct keyfile *key, char *ret_error, size_t error_bytes);
-KEYFILE_CHECK int keyfile_save_secret(
-	const char *path, const struct keyfile *key, char *ret_error, size_t error_bytes);
 /* Read one file, as named: NAME.key gives the public key, NAME.key_secret the pair. A secret key
  * that does not belong to the public key of its file is refused. 0, -ENOENT, -EACCES, -EINVAL ...
  * with a line in ret_error. */

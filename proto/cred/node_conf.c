@@ -326,7 +326,7 @@ int node_conf_format(const struct node_conf *conf, char *ret_text, size_t text_b
 	return text.overflowed ? -ENOSPC : (int)text.bytes;
 }
 
-static int path_in(const char *directory, const char *file, char ret_path[NODE_CONF_PATH_BYTES],
+int node_conf_path(const char *directory, const char *file, char ret_path[NODE_CONF_PATH_BYTES],
 	char *ret_error, size_t error_bytes)
 {
 	if (snprintf(ret_path, NODE_CONF_PATH_BYTES, "%s/%s", directory, file) >=
@@ -341,7 +341,7 @@ int node_conf_load(
 {
 	char path[NODE_CONF_PATH_BYTES];
 	char *text;
-	int result = path_in(directory, NODE_CONF_FILE, path, ret_error, error_bytes);
+	int result = node_conf_path(directory, NODE_CONF_FILE, path, ret_error, error_bytes);
 
 	if (result == 0)
 		result = file_read_text(path, NODE_CONF_TEXT_MAX, &text, ret_error, error_bytes);
@@ -356,7 +356,7 @@ int node_conf_save(
 	const char *directory, const struct node_conf *conf, char *ret_error, size_t error_bytes)
 {
 	char path[NODE_CONF_PATH_BYTES], text[NODE_CONF_TEXT_MAX];
-	int result = path_in(directory, NODE_CONF_FILE, path, ret_error, error_bytes);
+	int result = node_conf_path(directory, NODE_CONF_FILE, path, ret_error, error_bytes);
 
 	if (result == 0 && node_conf_format(conf, text, sizeof text) < 0)
 		result = error_set(

@@ -91,9 +91,12 @@ struct node_start {
 	bool silent;         /* restore: no subnet answers DHCP by itself */
 };
 
+/* DIRECTORY/FILE. 0 or -ENAMETOOLONG. */
+NODE_CONF_CHECK int node_conf_path(const char *directory, const char *file,
+	char ret_path[NODE_CONF_PATH_BYTES], char *ret_error, size_t error_bytes);
 NODE_CONF_CHECK int node_start_parse(const char *text, const char *filename,
 	struct node_start *ret_start, char *ret_error, size_t error_bytes);
-/* Heap text (free()), NULL without memory. The messages are borrowed. */
+/* Heap text (free()). The messages are borrowed. */
 char *node_start_format(const struct node_start *start);
 /* DIRECTORY/start.yaml; a missing file is NODE_START_NONE and 0. */
 NODE_CONF_CHECK int node_start_load(

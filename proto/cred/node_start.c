@@ -137,8 +137,8 @@ char *node_start_format(const struct node_start *start)
 						    : "join");
 	if (start->silent)
 		strbuf_add(&out, "silent: yes\n");
-	strbuf_printf(&out, "# member %llu, %s\n", (unsigned long long)start->self->id,
-		start->self->name);
+	strbuf_printf(
+		&out, "# node %llu, %s\n", (unsigned long long)start->self->id, start->self->name);
 	add_record(&out, "self: ", &start->self->base);
 	if (start->settings != NULL) {
 		strbuf_printf(&out, "# cluster %s\n", start->settings->cluster);
@@ -154,24 +154,15 @@ char *node_start_format(const struct node_start *start)
 	return strbuf_take(&out);
 }
 
-static int start_path(const char *directory, char ret_path[NODE_CONF_PATH_BYTES])
-{
-	return snprintf(ret_path, NODE_CONF_PATH_BYTES, "%s/%s", directory, NODE_START_FILE) >=
-			       NODE_CONF_PATH_BYTES
-		       ? -ENAMETOOLONG
-		       : 0;
-}
-
 int node_start_load(
 	const char *directory, struct node_start *ret_start, char *ret_error, size_t error_bytes)
 {
 	char path[NODE_CONF_PATH_BYTES];
 	char *text;
-	int result = start_path(directory, path);
+	int result = node_conf_path(directory, NODE_START_FILE, path, ret_error, error_bytes);
 
 	if (result != 0)
-		return error_set(
-			result, ret_error, error_bytes, "%s: the path is too long", directory);
+		return result;
 	result = file_read_text(path, START_TEXT_MAX, &text, ret_error, error_bytes);
 	if (result == -ENOENT) {
 		memset(ret_start, 0, sizeof *ret_start);
@@ -189,11 +180,9 @@ int node_start_save(
 {
 	char path[NODE_CONF_PATH_BYTES];
 	char *text = node_start_format(start);
-	int result = start_path(directory, path);
+	int result = node_conf_path(directory, NODE_START_FILE, path, ret_error, error_bytes);
 
-	if (result != 0)
-		snprintf(ret_error, error_bytes, "%s: %s", directory, strerror(-result));
-	else
+	if (result == 0)
 		result = file_replace_text(path, 0640, text, ret_error, error_bytes);
 	free(text);
 	return result;
@@ -202,7 +191,7 @@ int node_start_save(
 int node_start_done(const char *directory)
 {
 	char from[NODE_CONF_PATH_BYTES], to[NODE_CONF_PATH_BYTES + 8];
-	int result = start_path(directory, from);
+	int result = node_conf_path(directory, NODE_START_FILE, from, NULL, 0);
 
 	if (result != 0)
 		return result;

@@ -109,44 +109,34 @@ char *event_text_clean(const char *text, char *ret_text, size_t text_bytes)
 
 #define EVENT_TEXT_TOOK_MS 100 /* less is no news */
 
-static void add(char *line, const char *before, const char *text)
-{
-	struct strbuf buf = strbuf_resume(line, EVENT_TEXT_BYTES);
-
-	strbuf_item(&buf, before, "%s", text);
-}
-
 /* "[kernel of debian12]": which part of the boot it was. */
-static void add_boot(char *line, const Pxe__Event *event)
+static void add_boot(struct strbuf *line, const Pxe__Event *event)
 {
 	const char *stage = event_text_stage(event->stage);
-	char clean[80], text[128];
+	char clean[80];
 
 	if (stage[0] == '\0' && event->profile[0] == '\0')
 		return;
 	event_text_clean(event->profile, clean, sizeof clean);
-	snprintf(text, sizeof text, "[%s%s%s]", stage,
-		stage[0] != '\0' && clean[0] != '\0' ? " of " : "", clean);
-	add(line, "  ", text);
+	strbuf_printf(line, "  [%s%s%s]", stage, stage[0] != '\0' && clean[0] != '\0' ? " of " : "",
+		clean);
 }
 
-/* "412 MB  3.9 s  105 MB/s"; what was quick has no time that is worth a word. */
-static void add_transfer(char *line, const Pxe__Event *event)
+/* "412 MB  3.9 s  105 MB/s"; a quick transfer shows only its size. */
+static void add_transfer(struct strbuf *line, const Pxe__Event *event)
 {
-	char size[TEXT_SIZE_BYTES], text[TEXT_SIZE_BYTES + 2];
+	char size[TEXT_SIZE_BYTES];
 	uint64_t took_ms = event->took_ms;
 
 	if (event->bytes > 0)
-		add(line, "  ", text_size_format(event->bytes, size));
+		strbuf_printf(line, "  %s", text_size_format(event->bytes, size));
 	if (took_ms < EVENT_TEXT_TOOK_MS)
 		return;
-	snprintf(text, sizeof text, "%u.%u s", event->took_ms / 1000, event->took_ms % 1000 / 100);
-	add(line, "  ", text);
+	strbuf_printf(line, "  %u.%u s", event->took_ms / 1000, event->took_ms % 1000 / 100);
 	if (event->bytes > 0) {
 		uint64_t rate =
 			event->bytes / took_ms * 1000 + event->bytes % took_ms * 1000 / took_ms;
-		snprintf(text, sizeof text, "%s/s", text_size_format(rate, size));
-		add(line, "  ", text);
+		strbuf_printf(line, "  %s/s", text_size_format(rate, size));
 	}
 }
 
@@ -155,20 +145,19 @@ char *event_text_line(const Pxe__Event *event, char ret_text[EVENT_TEXT_BYTES])
 	char clean[320], mac[TEXT_HWADDR_BYTES];
 
 	assert(event != NULL && ret_text != NULL);
-	ret_text[0] = '\0';
+	struct strbuf line = strbuf_over(ret_text, EVENT_TEXT_BYTES);
 	if (event->host[0] != '\0')
-		add(ret_text, "", event_text_clean(event->host, clean, sizeof clean));
+		strbuf_add(&line, event_text_clean(event->host, clean, sizeof clean));
 	else if (event->mac.len > 0 && event->mac.len <= 16)
-		add(ret_text, "", text_hwaddr_format(event->mac.data, event->mac.len, mac));
-	add(ret_text, "  ", event_text_word(event->kind));
+		strbuf_add(&line, text_hwaddr_format(event->mac.data, event->mac.len, mac));
+	strbuf_item(&line, "  ", "%s", event_text_word(event->kind));
 	if (event->ip.len == 4) {
 		const uint8_t *ip = event->ip.data;
-		snprintf(clean, sizeof clean, "%u.%u.%u.%u", ip[0], ip[1], ip[2], ip[3]);
-		add(ret_text, " ", clean);
+		strbuf_printf(&line, " %u.%u.%u.%u", ip[0], ip[1], ip[2], ip[3]);
 	}
 	if (event->text[0] != '\0')
-		add(ret_text, "  ", event_text_clean(event->text, clean, sizeof clean));
-	add_transfer(ret_text, event);
-	add_boot(ret_text, event);
+		strbuf_printf(&line, "  %s", event_text_clean(event->text, clean, sizeof clean));
+	add_transfer(&line, event);
+	add_boot(&line, event);
 	return ret_text;
 }

@@ -379,22 +379,6 @@ static int put(struct scanner *scanner, struct strbuf *output, const char *text,
 	return 0;
 }
 
-static int put_filtered(struct scanner *scanner, struct strbuf *output, template_filter_cb *filter,
-	const char *value)
-{
-	char *text = NULL;
-	size_t bytes = 0;
-	FILE *file = mem_check(open_memstream(&text, &bytes));
-	int err;
-
-	filter(value, file);
-	if (fclose(file) != 0)
-		abort();
-	err = put(scanner, output, text, bytes);
-	free(text);
-	return err;
-}
-
 static int put_value(struct scanner *scanner, struct strbuf *output,
 	const struct template_values *values, const struct token *token)
 {
@@ -404,8 +388,13 @@ static int put_value(struct scanner *scanner, struct strbuf *output,
 		snprintf(scanner->error, scanner->error_bytes, "{{%s}} is not defined", name);
 		return -ENOENT;
 	}
-	return token->filter != NULL ? put_filtered(scanner, output, token->filter, value)
-				     : put(scanner, output, value, strlen(value));
+	if (token->filter == NULL)
+		return put(scanner, output, value, strlen(value));
+	struct strbuf quoted = {0};
+	token->filter(value, &quoted);
+	int err = put(scanner, output, quoted.text, quoted.bytes);
+	free(quoted.text);
+	return err;
 }
 
 /* One token after the other; *ret_place: of the last one. */

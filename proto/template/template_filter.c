@@ -1,93 +1,86 @@
 #include "proto/template/template_filter.h"
 
 #include "proto/base/array.h"
+#include "proto/base/url.h"
 
 #include <stdbool.h>
 #include <string.h>
 
 /* One word for a POSIX shell, and for Python's shlex, which parses kickstart files. */
-static void put_sh(const char *value, FILE *out)
+static void put_sh(const char *value, struct strbuf *out)
 {
-	fputc('\'', out);
+	strbuf_add_char(out, '\'');
 	for (; *value != '\0'; value++)
 		if (*value == '\'')
-			fputs("'\\''", out);
+			strbuf_add(out, "'\\''");
 		else
-			fputc(*value, out);
-	fputc('\'', out);
+			strbuf_add_char(out, *value);
+	strbuf_add_char(out, '\'');
 }
 
 /* Uses only escapes that JSON, YAML and TOML have in common. U+2028 and U+2029 are escaped because
  * YAML 1.1 treats them as line breaks. */
-static void put_string(const char *text, size_t bytes, FILE *out)
+static void put_string(const char *text, size_t bytes, struct strbuf *out)
 {
-	fputc('"', out);
+	strbuf_add_char(out, '"');
 	for (size_t i = 0; i < bytes; i++) {
 		unsigned char c = (unsigned char)text[i];
 		if (c == '"' || c == '\\') {
-			fprintf(out, "\\%c", c);
+			strbuf_printf(out, "\\%c", c);
 		} else if (c == '\n') {
-			fputs("\\n", out);
+			strbuf_add(out, "\\n");
 		} else if (c < ' ' || c == 0x7f) {
-			fprintf(out, "\\u%04x", c);
+			strbuf_printf(out, "\\u%04x", c);
 		} else if (strncmp(text + i, "\u2028", 3) == 0 ||
 			   strncmp(text + i, "\u2029", 3) == 0) {
 			i += 2;
-			fputs(text[i] == "\u2028"[2] ? "\\u2028" : "\\u2029", out);
+			strbuf_add(out, text[i] == "\u2028"[2] ? "\\u2028" : "\\u2029");
 		} else {
-			fputc(c, out);
+			strbuf_add_char(out, text[i]);
 		}
 	}
-	fputc('"', out);
+	strbuf_add_char(out, '"');
 }
 
-static void put_json(const char *value, FILE *out)
+static void put_json(const char *value, struct strbuf *out)
 {
 	put_string(value, strlen(value), out);
 }
 
 /* An array of the lines that are neither empty nor comments, as in an authorized_keys file. */
-static void put_list(const char *value, FILE *out)
+static void put_list(const char *value, struct strbuf *out)
 {
 	static const char space[] = " \t\r\n";
 	bool is_first = true;
 
-	fputc('[', out);
+	strbuf_add_char(out, '[');
 	for (value += strspn(value, space); *value != '\0'; value += strspn(value, space)) {
 		size_t line_bytes = strcspn(value, "\r\n"), bytes = line_bytes;
 		while (strchr(space, value[bytes - 1]) != NULL)
 			bytes--;
 		if (*value != '#') {
-			fputs(is_first ? "" : ", ", out);
+			strbuf_add(out, is_first ? "" : ", ");
 			put_string(value, bytes, out);
 			is_first = false;
 		}
 		value += line_bytes;
 	}
-	fputc(']', out);
+	strbuf_add_char(out, ']');
 }
 
 /* Valid as element content and as an attribute value. */
-static void put_xml(const char *value, FILE *out)
+static void put_xml(const char *value, struct strbuf *out)
 {
 	for (; *value != '\0'; value++)
 		if (strchr("<>&\"'\t\r\n", *value) != NULL)
-			fprintf(out, "&#%d;", *value);
+			strbuf_printf(out, "&#%d;", *value);
 		else
-			fputc(*value, out);
+			strbuf_add_char(out, *value);
 }
 
-/* Everything but the unreserved characters is percent-encoded (RFC 3986 §2.3). */
-static void put_url(const char *value, FILE *out)
+static void put_url(const char *value, struct strbuf *out)
 {
-	static const char unreserved[] =
-		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~";
-
-	for (; *value != '\0'; value++)
-		if (strchr(unreserved, *value) != NULL)
-			fputc(*value, out);
-		else
-			fprintf(out, "%%%02X", (unsigned char)*value);
+	url_add_encoded(out, value, "");
 }
 
 template_filter_cb *template_filter_find(const char *name, size_t name_bytes)

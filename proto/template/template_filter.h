@@ -4,13 +4,12 @@
 #ifndef PROTO_TEMPLATE_TEMPLATE_FILTER_H
 #define PROTO_TEMPLATE_TEMPLATE_FILTER_H
 
-#include <stddef.h>
-#include <stdio.h>
+#include "proto/base/strbuf.h"
 
 #define TEMPLATE_FILTER_NAMES "sh, json, list, xml, url"
 
-/* Writes the quoted form of `value`, which is UTF-8 text. */
-typedef void template_filter_cb(const char *value, FILE *out);
+/* Appends the quoted form of `value`, which is UTF-8 text. */
+typedef void template_filter_cb(const char *value, struct strbuf *out);
 
 /* Returns NULL if there is no such filter. `name` need not be NUL-terminated. */
 template_filter_cb *template_filter_find(const char *name, size_t name_bytes);
