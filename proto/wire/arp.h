@@ -22,7 +22,6 @@ enum arp_reason {
 	ARP_SHORT,
 	ARP_NOT_ETHERNET_IP4, /* other hardware or protocol type, or other lengths */
 	ARP_BAD_OP,
-	ARP_REASON_COUNT,
 };
 
 struct arp_packet {

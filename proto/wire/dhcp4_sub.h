@@ -19,7 +19,6 @@ enum dhcp4_sub_kind {
 
 /* PXE sub-options of 43 (PXE 2.1 §2.2.2). */
 enum dhcp4_pxe_code {
-	DHCP4_PXE_MTFTP_IP = 1,
 	DHCP4_PXE_DISCOVERY_CONTROL = 6,
 	DHCP4_PXE_DISCOVERY_MCAST = 7,
 	DHCP4_PXE_BOOT_SERVERS = 8,
@@ -28,43 +27,25 @@ enum dhcp4_pxe_code {
 	DHCP4_PXE_BOOT_ITEM = 71,
 };
 
-/* Sub-options of 82: all that the IANA registry names. */
+/* Sub-options of 82: those that are read. The others are only echoed. */
 enum dhcp4_relay_code {
 	DHCP4_RELAY_CIRCUIT_ID = 1,
 	DHCP4_RELAY_REMOTE_ID = 2,
-	DHCP4_RELAY_DOCSIS_CLASS = 4,        /* RFC 3256 */
 	DHCP4_RELAY_LINK_SELECTION = 5,      /* RFC 3527 */
-	DHCP4_RELAY_SUBSCRIBER_ID = 6,       /* RFC 3993 */
-	DHCP4_RELAY_RADIUS = 7,              /* RFC 4014 */
-	DHCP4_RELAY_AUTHENTICATION = 8,      /* RFC 4030 */
-	DHCP4_RELAY_VENDOR = 9,              /* RFC 4243; laid out like option 124 */
 	DHCP4_RELAY_FLAGS = 10,              /* RFC 5010 */
 	DHCP4_RELAY_SERVER_ID_OVERRIDE = 11, /* RFC 5107 */
-	DHCP4_RELAY_RELAY_ID = 12,           /* RFC 6925 */
-	DHCP4_RELAY_ACCESS_TECHNOLOGY = 13,  /* RFC 7839; also 14 to 17 */
-	DHCP4_RELAY_ACCESS_NETWORK = 14,
-	DHCP4_RELAY_ACCESS_POINT = 15,
-	DHCP4_RELAY_ACCESS_POINT_BSSID = 16,
-	DHCP4_RELAY_OPERATOR_ID = 17,
-	DHCP4_RELAY_OPERATOR_REALM = 18,
-	DHCP4_RELAY_SOURCE_PORT = 19, /* RFC 8357 */
-	DHCP4_RELAY_VSS = 151,        /* RFC 6607 */
-	DHCP4_RELAY_VSS_CONTROL = 152,
+	DHCP4_RELAY_SOURCE_PORT = 19,        /* RFC 8357 */
+	DHCP4_RELAY_VSS_CONTROL = 152,       /* RFC 6607 */
 };
 
 /* Sub-options of 175 (ipxe.org/howto/dhcpd). */
 enum dhcp4_ipxe_code {
 	DHCP4_IPXE_PRIORITY = 1,
-	DHCP4_IPXE_KEEP_SAN = 8,
-	DHCP4_IPXE_SKIP_SAN_BOOT = 9,
 	DHCP4_IPXE_HTTP = 19,
-	DHCP4_IPXE_HTTPS = 20,
 	DHCP4_IPXE_TFTP = 21,
-	DHCP4_IPXE_BZIMAGE = 24,
 	DHCP4_IPXE_MENU = 39,
 	DHCP4_IPXE_EFI = 36,
 	DHCP4_IPXE_NO_PXEDHCP = 176,
-	DHCP4_IPXE_BUS_ID = 177,
 	DHCP4_IPXE_VERSION = 235,
 };
 
@@ -99,12 +80,8 @@ bool dhcp4_sub_find(enum dhcp4_sub_kind kind, const void *data, size_t size, uin
 struct dhcp4_relay_info {
 	struct dhcp4_sub_value circuit_id;
 	struct dhcp4_sub_value remote_id;
-	struct dhcp4_sub_value subscriber_id;
-	struct dhcp4_sub_value relay_id;
-	struct dhcp4_sub_value vendor; /* for dhcp4_enterprise_init() */
-	struct dhcp4_sub_value vss;    /* type, then what it says (RFC 6607 §3.5) */
-	uint32_t link_selection;       /* 0: not there, or not of 4 bytes */
-	uint32_t server_id_override;   /* likewise */
+	uint32_t link_selection;     /* 0: not there, or not of 4 bytes */
+	uint32_t server_id_override; /* likewise */
 	bool has_flags;
 	bool is_unicast;      /* the client's packet reached the relay by unicast (RFC 5010 §3) */
 	bool has_source_port; /* answers go to the port that the relay sent from (RFC 8357 §5.2) */

@@ -39,10 +39,6 @@ static void note(uint8_t code, const struct dhcp4_sub_value *value, struct dhcp4
 	switch (code) {
 	case DHCP4_RELAY_CIRCUIT_ID: info->circuit_id = *value; break;
 	case DHCP4_RELAY_REMOTE_ID: info->remote_id = *value; break;
-	case DHCP4_RELAY_SUBSCRIBER_ID: info->subscriber_id = *value; break;
-	case DHCP4_RELAY_RELAY_ID: info->relay_id = *value; break;
-	case DHCP4_RELAY_VENDOR: info->vendor = *value; break;
-	case DHCP4_RELAY_VSS: info->vss = *value; break;
 	case DHCP4_RELAY_LINK_SELECTION: note_address(value, &info->link_selection, info); break;
 	case DHCP4_RELAY_SERVER_ID_OVERRIDE:
 		note_address(value, &info->server_id_override, info);

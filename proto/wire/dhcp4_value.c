@@ -161,26 +161,6 @@ int dhcp4_value_parse_pair(const char *name, const char *value, struct dhcp4_val
 	return status;
 }
 
-int dhcp4_value_parse_option(
-	const char *text, struct dhcp4_value_option *ret, char *ret_error, size_t error_bytes)
-{
-	assert(text != NULL && ret != NULL);
-	assert(ret_error != NULL || error_bytes == 0);
-	char name[DHCP4_VALUE_NAME_BYTES];
-	const char *equals = strchr(text, '=');
-	struct dhcp4_value_parse parse = {
-		.name = text, .error = ret_error, .error_bytes = error_bytes};
-	if (equals == NULL)
-		return dhcp4_value_fail(
-			&parse, "use NAME=VALUE, such as routers=10.0.0.1, or NAME=none");
-	size_t length = (size_t)(equals - text);
-	if (length >= sizeof name)
-		return dhcp4_value_fail(&parse, "the option name is too long");
-	memcpy(name, text, length);
-	name[length] = '\0';
-	return dhcp4_value_parse_pair(name, equals + 1, ret, ret_error, error_bytes);
-}
-
 char *dhcp4_value_format_name(
 	const struct dhcp4_value_option *option, char buffer[DHCP4_VALUE_NAME_BYTES])
 {

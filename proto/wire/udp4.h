@@ -31,7 +31,6 @@ enum udp4_reason {
 	UDP4_BAD_LENGTH, /* lengths that contradict each other */
 	UDP4_IP_CHECKSUM,
 	UDP4_UDP_CHECKSUM,
-	UDP4_REASON_COUNT,
 };
 
 struct udp4_datagram {

@@ -51,8 +51,7 @@ static void walk_enterprises(const struct dhcp4_message *message, uint8_t code)
 	struct dhcp4_relay_info info;
 	dhcp4_relay_read(data, size, &info);
 	check_inside(&info.circuit_id, data, size);
-	check_inside(&info.vendor, data, size);
-	check_inside(&info.vss, data, size);
+	check_inside(&info.remote_id, data, size);
 	struct dhcp4_enterprise walk;
 	struct dhcp4_enterprise_value value;
 	size_t total = 0;

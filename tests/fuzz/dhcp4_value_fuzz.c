@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/base/mem.h"
 #include "proto/wire/dhcp4_value.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -53,6 +54,18 @@ static void bytes_to_text(const struct dhcp4_option_info *info, const uint8_t *d
 	check(strcmp(text, again) == 0);
 }
 
+/* "NAME=VALUE" */
+static int parse_option(
+	const char *text, struct dhcp4_value_option *ret, char *ret_error, size_t error_bytes)
+{
+	size_t length = strcspn(text, "=");
+	char *name = mem_strndup(text, length);
+	int status = dhcp4_value_parse_pair(
+		name, text + length + (text[length] == '='), ret, ret_error, error_bytes);
+	free(name);
+	return status;
+}
+
 static void text_to_bytes(const struct dhcp4_option_info *info, const char *input)
 {
 	struct dhcp4_value_option option, back;
@@ -65,10 +78,10 @@ static void text_to_bytes(const struct dhcp4_option_info *info, const char *inpu
 		check(strlen(error) > 0 && strlen(error) < sizeof error);
 	if (dhcp4_value_parse(info, input, small, sizeof small, &size, tiny, sizeof tiny) == 0)
 		check(size <= sizeof small);
-	if (dhcp4_value_parse_option(input, &option, error, sizeof error) != 0)
+	if (parse_option(input, &option, error, sizeof error) != 0)
 		return;
 	check(dhcp4_value_format_option(&option, text, sizeof text) == strlen(text));
-	check(dhcp4_value_parse_option(text, &back, error, sizeof error) == 0);
+	check(parse_option(text, &back, error, sizeof error) == 0);
 	check(back.space == option.space && back.code == option.code &&
 		back.enterprise == option.enterprise && back.always == option.always &&
 		back.none == option.none);

@@ -25,13 +25,8 @@ static void a_relay_says_all_of_this(void **state)
 	assert_memory_equal(info.circuit_id.data, "e/1", 3);
 	assert_int_equal(info.remote_id.size, 2);
 	assert_int_equal(info.link_selection, 0x0a010000);
-	assert_int_equal(info.subscriber_id.size, 1);
-	assert_int_equal(info.vendor.size, 6);
-	assert_memory_equal(info.vendor.data, "\0\0\0\11\1v", 6);
 	assert_true(info.has_flags && info.is_unicast && info.has_source_port);
 	assert_int_equal(info.server_id_override, 0x0a000001);
-	assert_int_equal(info.relay_id.size, 2);
-	assert_int_equal(info.vss.size, 3);
 	assert_true(info.has_vss_control);
 	assert_false(info.is_malformed);
 	assert_int_equal(info.repeated, 0);

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/wire/dhcp4_value.h"
 
@@ -320,6 +321,18 @@ static void foreign_bytes_are_written_as_they_are(void **state)
 	}
 }
 
+/* "NAME=VALUE" */
+static int parse_option(
+	const char *text, struct dhcp4_value_option *ret, char *ret_error, size_t error_bytes)
+{
+	size_t length = strcspn(text, "=");
+	char *name = mem_strndup(text, length);
+	int status = dhcp4_value_parse_pair(
+		name, text + length + (text[length] == '='), ret, ret_error, error_bytes);
+	free(name);
+	return status;
+}
+
 static void options_are_named_in_many_ways(void **state)
 {
 	(void)state;
@@ -357,7 +370,7 @@ static void options_are_named_in_many_ways(void **state)
 		char error[DHCP4_VALUE_ERROR_BYTES] = "", text[128];
 		uint8_t data[64];
 		size_t size;
-		if (dhcp4_value_parse_option(samples[i].text, &option, error, sizeof error) != 0)
+		if (parse_option(samples[i].text, &option, error, sizeof error) != 0)
 			fail_msg("%s: %s", samples[i].text, error);
 		assert_int_equal(option.space, samples[i].space);
 		assert_int_equal(option.enterprise, samples[i].enterprise);
@@ -378,7 +391,7 @@ static void none_removes_an_option(void **state)
 	(void)state;
 	struct dhcp4_value_option option;
 	char text[64];
-	assert_int_equal(dhcp4_value_parse_option("!vendor.6=none", &option, NULL, 0), 0);
+	assert_int_equal(parse_option("!vendor.6=none", &option, NULL, 0), 0);
 	assert_true(option.none);
 	assert_int_equal(option.size, 0);
 	assert_int_equal(dhcp4_value_format_option(&option, text, sizeof text), 14);
@@ -418,7 +431,7 @@ static void wrong_names_are_refused(void **state)
 		struct dhcp4_value_option option = {.code = 99};
 		char error[DHCP4_VALUE_ERROR_BYTES] = "";
 		assert_int_not_equal(
-			dhcp4_value_parse_option(samples[i].text, &option, error, sizeof error), 0);
+			parse_option(samples[i].text, &option, error, sizeof error), 0);
 		if (strstr(error, samples[i].error) == NULL)
 			fail_msg("'%s': '%s'", samples[i].text, error);
 		assert_int_equal(option.code, 99);
@@ -429,7 +442,7 @@ static void wrong_names_are_refused(void **state)
 	long_name[399] = '\0';
 	struct dhcp4_value_option option;
 	char error[20];
-	assert_int_not_equal(dhcp4_value_parse_option(long_name, &option, error, sizeof error), 0);
+	assert_int_not_equal(parse_option(long_name, &option, error, sizeof error), 0);
 	assert_int_equal(strlen(error), 19);
 }
 
@@ -441,14 +454,14 @@ static void sub_options_are_short(void **state)
 	struct dhcp4_value_option option;
 	size_t at = strlen(text);
 	memset(text + at, 'a', 256);
-	assert_int_not_equal(dhcp4_value_parse_option(text, &option, NULL, 0), 0);
+	assert_int_not_equal(parse_option(text, &option, NULL, 0), 0);
 	text[at + 255] = '\0';
-	assert_int_equal(dhcp4_value_parse_option(text, &option, NULL, 0), 0);
+	assert_int_equal(parse_option(text, &option, NULL, 0), 0);
 	assert_int_equal(option.size, 255);
 	char long_text[600] = "root-path=";
 	at = strlen(long_text);
 	memset(long_text + at, 'a', 500);
-	assert_int_equal(dhcp4_value_parse_option(long_text, &option, NULL, 0), 0);
+	assert_int_equal(parse_option(long_text, &option, NULL, 0), 0);
 	assert_int_equal(option.size, 500);
 }
 
