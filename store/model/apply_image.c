@@ -112,7 +112,8 @@ static Pxe__Verdict image_check_room(struct apply *a, const char *name)
 		a->model->shelf[RECORD_IMAGE].count < MODEL_IMAGES_MAX)
 		return OK;
 	return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
-		"there are %d images, the limit: remove one first", MODEL_IMAGES_MAX);
+		"the cluster has reached its limit of %d images: remove one first",
+		MODEL_IMAGES_MAX);
 }
 
 /* One whose files stand in a blob, which the node that takes a push has read. */

@@ -211,7 +211,8 @@ Pxe__Verdict apply_member_remove(struct apply *a, const Pxe__MemberRemove *remov
 		return OK;
 	if (!old->removing && member_is_last_serving(a->model, old))
 		return internal_refuse(a, CONFLICT,
-			"%s is the last node that serves: add another before it leaves", old->name);
+			"%s is the last node that serves clients: add another before removing it",
+			old->name);
 	Pxe__Member *member = msg_copy(&old->base);
 	bool is_new = !old->removing;
 	if (is_new)
@@ -246,7 +247,7 @@ Pxe__Verdict apply_member_gone(struct apply *a, const Pxe__MemberGone *gone)
 		return internal_refuse(a, NOT_FOUND, "there is no such node");
 	if (member_is_last_serving(a->model, member))
 		return internal_refuse(a, CONFLICT,
-			"%s is the last node that serves: add another before it leaves",
+			"%s is the last node that serves clients: add another before removing it",
 			member->name);
 	if (model_reserve_held(a->model, gone->id) > 0)
 		return internal_refuse(a, CONFLICT,

@@ -161,8 +161,8 @@ static Pxe__Verdict vault_admit(struct apply *a, const Pxe__SecretPut *put, bool
 	if (!exists && put->kind_max != 0 &&
 		vault_count_kind(a->model, name, (size_t)kind_bytes) >= put->kind_max)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
-			"there are %u %.*ss, the limit: remove one first", put->kind_max,
-			kind_bytes, name);
+			"the cluster has reached its limit of %u %.*ss: remove one first",
+			put->kind_max, kind_bytes, name);
 	return OK;
 }
 

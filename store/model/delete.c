@@ -185,7 +185,7 @@ Pxe__Verdict delete_group(struct apply *a, const Pxe__Delete *remove)
 	const char *user = delete_group_user(a->model, remove->name, &user_name);
 	if (user != NULL && !remove->even_if_used)
 		return internal_refuse(a, CONFLICT,
-			"group %s is named by %s %s: change that first, or remove with --force",
+			"group %s is used by %s %s: change that first, or remove with --force",
 			remove->name, user, user_name);
 	return OK;
 }
@@ -272,7 +272,7 @@ static Pxe__Verdict delete_image_version(struct apply *a, const Pxe__Delete *rem
 	const char *user = internal_image_user(a->model, image, version->digest, &user_name);
 	if (user != NULL)
 		return internal_refuse(a, CONFLICT,
-			"this version of image %s is named by %s %s: change that first", image_name,
+			"this version of image %s is used by %s %s: change that first", image_name,
 			user, user_name);
 	Pxe__Image *copy = msg_copy(&image->base);
 	if (internal_same_bytes(version->digest, copy->previous_digest))

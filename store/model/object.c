@@ -132,7 +132,7 @@ static Pxe__Verdict object_not_found(struct apply *a, const char *what, const ch
 {
 	if (!rule_is_name(name))
 		return internal_refuse(
-			a, NOT_FOUND, "no %s has such a name: pxectl %s list", what, what);
+			a, NOT_FOUND, "the %s name is not valid: see pxectl %s list", what, what);
 	return internal_refuse(
 		a, NOT_FOUND, "%s %s does not exist: see pxectl %s list", what, name, what);
 }

@@ -21,7 +21,8 @@ Pxe__Verdict put_admit(
 			a, NOT_FOUND, "%s %s does not exist: see pxectl %s list", what, name, what);
 	if (!exists && a->model->shelf[record_kind_of_message(put_message(put))].count >= max)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
-			"there are %zu %ss, the limit: remove one first", max, what);
+			"the cluster has reached its limit of %zu %ss: remove one first", max,
+			what);
 	return OK;
 }
 
