@@ -8,6 +8,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/msg/manifest.h"
+#include "proto/msg/msg_copy.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -59,7 +60,7 @@ void image_intake_begin(struct image_intake *intake, const Pxe__ImageVersion *ve
 	struct intake_op *op = intake_op_new(intake, INTAKE_BEGIN, ctx);
 
 	assert(version != NULL && done != NULL);
-	op->version = manifest_copy(version);
+	op->version = msg_copy(&version->base);
 	op->done.begin = done;
 	intake_op_start(op);
 }
@@ -70,7 +71,7 @@ void image_intake_list(struct image_intake *intake, const Pxe__ImageVersion *ver
 	struct intake_op *op = intake_op_new(intake, INTAKE_LIST, ctx);
 
 	assert(version != NULL && done != NULL);
-	op->version = manifest_copy(version);
+	op->version = msg_copy(&version->base);
 	op->list_at = at;
 	op->done.list = done;
 	intake_op_start(op);
@@ -145,7 +146,7 @@ void image_intake_commit(struct image_intake *intake, const Pxe__ImageVersion *v
 	struct intake_op *op = intake_op_new(intake, INTAKE_COMMIT, ctx);
 
 	assert(version != NULL && done != NULL);
-	op->version = manifest_copy(version);
+	op->version = msg_copy(&version->base);
 	op->done.commit = done;
 	op->asker = asker;
 	if (request_id != NULL) {

@@ -4,6 +4,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/msg/manifest.h"
+#include "proto/msg/msg_copy.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -27,7 +28,7 @@ static Pxe__ImageVersion *take_next(struct image_puller *puller, struct puller_c
 		const Pxe__ImageVersion *version =
 			model_image_version(puller_model(puller), name->image, name->digest);
 		if (version != NULL)
-			return manifest_copy(version);
+			return msg_copy(&version->base);
 	}
 	return NULL;
 }

@@ -17,6 +17,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/manifest.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip4.h"
 
 #include <errno.h>
@@ -241,7 +242,7 @@ static void start_look(struct image_puller *puller, struct puller_version *versi
 		}
 	}
 	if (record->list_files != 0)
-		work->version = manifest_copy(record);
+		work->version = msg_copy(&record->base);
 	work->number = version->number;
 	version->state = PULLER_LOOKING;
 	version->look_again = false;

@@ -4,6 +4,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/msg/event_text.h"
 #include "proto/msg/manifest_list.h"
 
 #include <assert.h>
@@ -22,10 +23,9 @@ static int compare_files(const void *a, const void *b)
 /* The files in order of path; heap. */
 static Pxe__ImageFile **sorted_files(const Pxe__ImageVersion *version)
 {
-	Pxe__ImageFile **files = mem_calloc(version->n_files + 1, sizeof(Pxe__ImageFile *));
+	Pxe__ImageFile **files =
+		mem_dup(version->files, version->n_files * sizeof(Pxe__ImageFile *));
 
-	for (size_t i = 0; i < version->n_files; i++)
-		files[i] = version->files[i];
 	qsort(files, version->n_files, sizeof(Pxe__ImageFile *), compare_files);
 	return files;
 }
@@ -41,17 +41,6 @@ bool manifest_name_is_taken(const char *image)
 	return false;
 }
 
-/* A path for a message: no control bytes, cut. */
-static const char *printable(const char *path, char buffer[96])
-{
-	size_t i;
-
-	for (i = 0; i < 95 && path[i] != '\0'; i++)
-		buffer[i] = (unsigned char)path[i] < ' ' || path[i] == 0x7f ? '?' : path[i];
-	buffer[i] = '\0';
-	return buffer;
-}
-
 static int check_sorted(Pxe__ImageFile *const *files, size_t count, uint64_t *ret_sum,
 	char *ret_error, size_t error_bytes)
 {
@@ -65,7 +54,7 @@ static int check_sorted(Pxe__ImageFile *const *files, size_t count, uint64_t *re
 			return error_set(-EINVAL, ret_error, error_bytes,
 				"'%s' is not a valid path in an image: use a relative path of at "
 				"most %d bytes without '..', backslashes or control characters",
-				printable(file->path, name), MANIFEST_PATH_MAX);
+				event_text_clean(file->path, name, sizeof name), MANIFEST_PATH_MAX);
 		if (file->sha256.len != 32)
 			return error_set(-EINVAL, ret_error, error_bytes, "file %s has no SHA-256",
 				file->path);
@@ -148,16 +137,4 @@ int manifest_text(const Pxe__ImageVersion *version, char **ret_text, size_t *ret
 	*ret_bytes = out.bytes;
 	*ret_text = strbuf_take(&out);
 	return 0;
-}
-
-Pxe__ImageVersion *manifest_copy(const Pxe__ImageVersion *version)
-{
-	size_t bytes = pxe__image_version__get_packed_size(version);
-	uint8_t *packed = mem_alloc(bytes + 1);
-	Pxe__ImageVersion *copy;
-
-	pxe__image_version__pack(version, packed);
-	copy = pxe__image_version__unpack(NULL, bytes, packed);
-	free(packed);
-	return mem_check(copy);
 }

@@ -47,7 +47,4 @@ static inline size_t manifest_file_count(const Pxe__ImageVersion *version)
 	return version->list_files != 0 ? version->list_files : version->n_files;
 }
 
-/* A copy of its own (heap, free_unpacked). Running out of memory ends the process. */
-Pxe__ImageVersion *manifest_copy(const Pxe__ImageVersion *version);
-
 #endif

@@ -45,17 +45,12 @@ enum dhcp4_type {
 	DHCP4_RELEASE = 7,
 	DHCP4_INFORM = 8,
 	DHCP4_FORCERENEW = 9,
-	DHCP4_LEASEQUERY = 10,
-	DHCP4_LEASEUNASSIGNED = 11,
-	DHCP4_LEASEUNKNOWN = 12,
-	DHCP4_LEASEACTIVE = 13,
 };
 
 /* Option codes that the code names; all others have their number (and a name in dhcp4_names.h). */
 enum dhcp4_code {
 	DHCP4_PAD = 0,
 	DHCP4_SUBNET_MASK = 1,
-	DHCP4_TIME_OFFSET = 2,
 	DHCP4_ROUTERS = 3,
 	DHCP4_DNS_SERVERS = 6,
 	DHCP4_LOG_SERVERS = 7,
@@ -88,9 +83,7 @@ enum dhcp4_code {
 	DHCP4_CLIENT_NDI = 94,
 	DHCP4_CLIENT_UUID = 97,
 	DHCP4_V6ONLY_SECONDS = 108,
-	DHCP4_DOMAIN_SEARCH = 119,
 	DHCP4_CLASSLESS_ROUTES = 121,
-	DHCP4_PATH_PREFIX = 210,
 	DHCP4_IPXE = 175, /* iPXE's encapsulated options */
 	DHCP4_END = 255,
 };

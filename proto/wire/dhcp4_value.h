@@ -67,11 +67,6 @@ struct dhcp4_value_option {
 __attribute__((warn_unused_result)) int dhcp4_value_parse_name(
 	const char *name, struct dhcp4_value_option *ret, char *ret_error, size_t error_bytes);
 
-/* "NAME=VALUE": "router=10.0.0.1", "150=ip:10.0.0.1", "!vendor.6=u8:8", "mtu=none". 0 or -EINVAL as
- * above. */
-__attribute__((warn_unused_result)) int dhcp4_value_parse_option(
-	const char *text, struct dhcp4_value_option *ret, char *ret_error, size_t error_bytes);
-
 /* The two halves of "router=10.0.0.1", "150=ip:10.0.0.1", "!vendor.6=u8:8" or "mtu=none". 0 or
  * -EINVAL as above. */
 __attribute__((warn_unused_result)) int dhcp4_value_parse_pair(const char *name, const char *value,

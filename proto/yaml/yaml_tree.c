@@ -112,10 +112,8 @@ bool yaml_tree_is_empty(const struct yaml_node *node)
 
 /* ---- events of the parser */
 
-static void fail(struct builder *builder, const struct yaml_node *at, const char *format, ...)
-	__attribute__((format(printf, 3, 4)));
-
-static void fail(struct builder *builder, const struct yaml_node *at, const char *format, ...)
+__attribute__((format(printf, 3, 4))) static void fail(
+	struct builder *builder, const struct yaml_node *at, const char *format, ...)
 {
 	va_list args;
 

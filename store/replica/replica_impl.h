@@ -606,6 +606,7 @@ void replica_install_on_durable(struct replica *r);
 void replica_install_fini(struct replica *r);
 
 /* replica_member.c */
+void replica_member_own_status(const struct replica *r, Pxe__PeerStatus *status); /* no clocks */
 void replica_member_connect(struct replica *r); /* peers follow the model's members */
 /* False: it does not count. */
 bool replica_member_on_status(

@@ -167,25 +167,14 @@ void replica_set_status(struct replica *r, const Pxe__PeerStatus *status)
 	}
 }
 
-static void member_fill_status(struct replica *r, Pxe__PeerStatus *status)
+void replica_member_own_status(const struct replica *r, Pxe__PeerStatus *status)
 {
-	const struct replica_digest *digest = replica_newest_digest(r);
-	/* Two system calls: once a status, not for each view. */
-	uint64_t wall_ms = replica_clock_own_ms(r);
-	uint64_t heading_ms = cluster_time_heading(&r->time, r->now_ms);
 	*status = r->status;
-	status->version = r->version;
+	status->version = (char *)r->version;
 	status->applied = r->applied.index;
 	status->stored = r->raft.stored;
-	status->wall_ms = wall_ms;
-	status->cluster_ms = r->time.known ? heading_ms : 0;
-	status->least_ms = r->time.known ? 0 : heading_ms;
-	status->resume_ms = replica_clock_resume_ms(r);
-	status->life_ms = replica_clock_life_ms(r);
-	status->stamp_ms = replica_fresh_stamp_ms(r);
 	status->incarnation = r->proposals.incarnation;
 	status->short_of_room = kv_is_short(r->kv);
-	status->refusing = r->refusing;
 	status->settled_ms = replica_journal_settled_ms(r);
 	status->journal = r->journal.count;
 	status->level_max = r->config.level_max;
@@ -193,6 +182,22 @@ static void member_fill_status(struct replica *r, Pxe__PeerStatus *status)
 	status->wants_state = replica_repair_waits(r);
 	status->repaired_ms = r->repair.last_ms;
 	status->owed = replica_rollback_owed(r);
+}
+
+static void member_fill_status(struct replica *r, Pxe__PeerStatus *status)
+{
+	const struct replica_digest *digest = replica_newest_digest(r);
+	/* Two system calls: once a status, not for each view. */
+	uint64_t wall_ms = replica_clock_own_ms(r);
+	uint64_t heading_ms = cluster_time_heading(&r->time, r->now_ms);
+	replica_member_own_status(r, status);
+	status->wall_ms = wall_ms;
+	status->cluster_ms = r->time.known ? heading_ms : 0;
+	status->least_ms = r->time.known ? 0 : heading_ms;
+	status->resume_ms = replica_clock_resume_ms(r);
+	status->life_ms = replica_clock_life_ms(r);
+	status->stamp_ms = replica_fresh_stamp_ms(r);
+	status->refusing = r->refusing;
 	if (digest != NULL) {
 		status->digest_index = digest->index;
 		status->digest_sha256.data = (uint8_t *)digest->digest;

@@ -20,21 +20,9 @@ static void view_fill_self(const struct replica *r, struct replica_member_view *
 	const struct replica_digest *digest = replica_newest_digest(r);
 	view->id = r->config.self;
 	view->live = true;
-	view->status = r->status;
-	view->status.version = (char *)r->version;
-	view->status.applied = r->applied.index;
-	view->status.stored = view->match = r->raft.stored;
-	view->status.incarnation = r->proposals.incarnation;
-	view->status.settled_ms = replica_journal_settled_ms(r);
-	view->status.journal = r->journal.count;
+	replica_member_own_status(r, &view->status);
+	view->match = r->raft.stored;
 	view->status.wall_ms = r->config.env->now_wall_ms(r->config.env->ctx);
-	view->status.wall_synchronised = r->status.wall_synchronised;
-	view->status.short_of_room = kv_is_short(r->kv);
-	view->status.level_max = r->config.level_max;
-	view->status.differs = replica_repair_is_odd(r);
-	view->status.wants_state = replica_repair_waits(r);
-	view->status.repaired_ms = r->repair.last_ms;
-	view->status.owed = replica_rollback_owed(r);
 	view_fill_conf(r, view);
 	if (digest != NULL) {
 		view->digest_index = digest->index;

@@ -96,7 +96,7 @@ static void test_groups_are_judged(void **state)
 	terms.only = "dell";
 	kit_expect(&kit, put_pool(&kit, "p2", "lab", "10.0.0.30", "10.0.0.39", &terms), V(OK), "");
 	kit_expect(&kit, kit_delete(&kit, PXE__OBJECT_KIND__OBJECT_GROUP, "dell", false),
-		V(CONFLICT), "group dell is named by pool p2");
+		V(CONFLICT), "group dell is used by pool p2");
 	kit_expect(&kit, kit_delete(&kit, PXE__OBJECT_KIND__OBJECT_GROUP, "dell", true), V(OK), "");
 	kit_expect(&kit, kit_delete(&kit, PXE__OBJECT_KIND__OBJECT_GROUP, "dell", true),
 		V(NOT_FOUND), "pxectl group list");

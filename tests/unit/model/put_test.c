@@ -603,7 +603,7 @@ static void test_what_is_used_is_not_deleted(void **state)
 	kit_expect(&kit, kit_delete(&kit, subnet, "nope", false), V(NOT_FOUND),
 		"subnet nope does not exist");
 	kit_expect(&kit, kit_delete(&kit, subnet, "a\nb", false), V(NOT_FOUND),
-		"no subnet has such a name");
+		"the subnet name is not valid");
 	assert_int_equal(kit_bind(&kit, 1, kit_ip("10.0.0.15"), 0, true), V(OK));
 	kit_expect(&kit, kit_delete(&kit, subnet, "lab", false), V(CONFLICT), "has 1 leases");
 	kit_at(&kit, 123000);
