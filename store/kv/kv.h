@@ -7,8 +7,8 @@
  * Databases: "log" (index -> entry), "state" (record key -> value), "meta" (name -> bytes),
  * "journal" (key -> value).
  * Any error of the disk (EIO, ENOSPC, map full) is fatal: on_fatal is called once, on the thread
- * that met it (the writer; the loop when there is no memory to queue a write), with a line for a
- * person, and must not return; nothing that was not durable has been reported as such.
+ * that met it, with a line for a person, and must not return; nothing that was not durable has
+ * been reported as such.
  */
 #ifndef STORE_KV_KV_H
 #define STORE_KV_KV_H

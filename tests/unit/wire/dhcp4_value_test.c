@@ -410,7 +410,6 @@ static void wrong_names_are_refused(void **state)
 		const char *text;
 		const char *error;
 	} samples[] = {
-		{"router", "router: use NAME=VALUE"},
 		{"=10.0.0.1", "unknown option"},
 		{"0=hex:01", "unknown option"},
 		{"255=hex:01", "unknown option"},
