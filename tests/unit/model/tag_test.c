@@ -334,7 +334,7 @@ static void test_a_version_that_a_profile_names_stays(void **state)
 	assert_false(has_version(kit, "img", 2));
 	kit_expect(kit,
 		kit_delete(kit, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, "img@111111111111", true),
-		V(CONFLICT), "named by profile p");
+		V(CONFLICT), "used by profile p");
 	/* It is replaced from the next change of the image on: a mistake can be undone. */
 	put_profile(kit, "img");
 	wait_and_sweep(kit);
@@ -351,7 +351,7 @@ static void test_the_previous_version_is_not_removed_under_a_profile(void **stat
 	put_profile(kit, "img@prev");
 	kit_expect(kit,
 		kit_delete(kit, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, "img@111111111111", true),
-		V(CONFLICT), "named by profile p");
+		V(CONFLICT), "used by profile p");
 	put_profile(kit, "img");
 	kit_expect(kit,
 		kit_delete(kit, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, "img@111111111111", true),
@@ -384,7 +384,7 @@ static void test_the_version_of_a_boot_stays_to_its_end(void **state)
 	assert_true(has_version(kit, "img", 2));
 	kit_expect(kit,
 		kit_delete(kit, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, "img@121212121212", true),
-		V(CONFLICT), "named by the boot of host n1");
+		V(CONFLICT), "used by the boot of host n1");
 	command.op_case = PXE__COMMAND__OP_BOOT_END;
 	command.boot_end = &end;
 	kit_expect(kit, kit_apply(kit, &command), V(OK), "");

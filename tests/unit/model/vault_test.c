@@ -164,7 +164,7 @@ static void a_kind_has_a_limit_and_a_name_may_have_to_be_new(void **state)
 		"there is a webhook of that name");
 	assert_int_equal(put_secret_like(&kit, "webhook/b", 1, 1, &add), V(OK));
 	kit_expect(&kit, put_secret_like(&kit, "webhook/c", 1, 1, &add), V(LIMIT),
-		"there are 2 webhooks");
+		"limit of 2 webhooks");
 	assert_int_equal(put_secret_like(&kit, "webhook/b", 1, 1, &set), V(OK));
 	assert_int_equal(remove_secret(&kit, "webhook/a"), V(OK));
 	assert_int_equal(put_secret_like(&kit, "webhook/c", 1, 1, &set), V(OK));
