@@ -155,7 +155,7 @@ static void test_r1_the_cluster_takes_no_address_out_of_a_reserve(void **state)
 	kit_expect(&kit, kit_put(&kit, &put), V(CONFLICT), "in the fallback pool of a node");
 	assert_int_equal(kit_return(&kit, 2, 1, BIT(19)), V(OK));
 	settings.reserve_percent = 91;
-	kit_expect(&kit, kit_put(&kit, &put), V(INVALID), "reserves of 91 %");
+	kit_expect(&kit, kit_put(&kit, &put), V(INVALID), "reserve is 91 %");
 	settings.reserve_percent = 90;
 	assert_int_equal(kit_put(&kit, &put), V(OK));
 	assert_int_equal(model_epoch(kit.model), 0); /* only a recovery raises it */

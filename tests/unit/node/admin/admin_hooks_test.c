@@ -59,7 +59,7 @@ static void of_many_that_are_added_at_once_none_is_too_many(void **state)
 	}
 	for (unsigned i = 0; i < HOOK_BOX_HOOKS; i++)
 		expect(&rig, PXE__ADMIN_STATUS__ADMIN_OK, "");
-	expect(&rig, PXE__ADMIN_STATUS__ADMIN_REFUSED, "there are 16 webhooks");
+	expect(&rig, PXE__ADMIN_STATUS__ADMIN_REFUSED, "limit of 16 webhooks");
 	vault_rig_close(&rig);
 }
 
