@@ -113,10 +113,9 @@ static int read_token(const struct ctl *ctl, const char *text, struct token *ret
 static void format_endpoints(const struct token *token, char *ret_text, size_t text_bytes)
 {
 	struct strbuf text = strbuf_over(ret_text, text_bytes);
-	char ip[TEXT_IP4_BYTES];
 
 	for (size_t i = 0; i < token->address_count; i++)
-		strbuf_printf(&text, "? %s:%u\n", text_ip4_format(token->address[i].ip, ip),
+		strbuf_printf(&text, "? %s:%u\n", TEXT_IP4(token->address[i].ip),
 			(unsigned)token->address[i].port);
 }
 

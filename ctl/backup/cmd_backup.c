@@ -80,13 +80,12 @@ static int close_part(struct creating *creating, const char *path)
 static void tell_taken(const struct creating *creating, const char *path)
 {
 	const struct backup_content *content = &creating->content;
-	char size[TEXT_SIZE_BYTES];
 
 	ctl_note(creating->ctl,
 		"backup of %s in %s: %" PRIu64 " lease%s, %" PRIu64
 		" host%s, %s, as of revision %" PRIu64 " (from %s)",
 		content->header->cluster, path, content->leases, plural(content->leases),
-		content->hosts, plural(content->hosts), text_size_format(content->bytes, size),
+		content->hosts, plural(content->hosts), TEXT_SIZE(content->bytes),
 		content->header->revision, content->header->node);
 	if (content->is_stale) {
 		fprintf(creating->ctl->err,
@@ -215,24 +214,21 @@ static int take_whole(struct creating *creating, const struct backup_folder *fol
 
 static void tell_fetched(const struct creating *creating, const struct backup_fetched *fetched)
 {
-	char all[TEXT_SIZE_BYTES], came[TEXT_SIZE_BYTES];
-
 	ctl_note(creating->ctl, "  images: %zu file%s, %s; %zu of them new, %s", fetched->files,
-		plural(fetched->files), text_size_format(fetched->files_bytes, all), fetched->came,
-		text_size_format(fetched->came_bytes, came));
+		plural(fetched->files), TEXT_SIZE(fetched->files_bytes), fetched->came,
+		TEXT_SIZE(fetched->came_bytes));
 }
 
 static int prune(struct creating *creating, const struct backup_folder *folder, const char *newest)
 {
 	struct backup_pruned pruned;
-	char size[TEXT_SIZE_BYTES];
 	int result = backup_prune(folder, &creating->passphrase, creating->content.header->cluster,
 		newest, creating->keep, &pruned);
 
 	if (pruned.states + pruned.files > 0) {
 		ctl_note(creating->ctl, "  removed: %zu older backup%s, %zu image file%s, %s",
 			pruned.states, plural(pruned.states), pruned.files, plural(pruned.files),
-			text_size_format(pruned.bytes, size));
+			TEXT_SIZE(pruned.bytes));
 	}
 	return result;
 }

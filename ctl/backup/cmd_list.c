@@ -300,7 +300,7 @@ static int look_at_images(const struct ctl *ctl, const char *folder, const struc
 {
 	struct backup_needs needs;
 	struct progress progress;
-	char path[PATH_MAX], size[TEXT_SIZE_BYTES], text[64];
+	char path[PATH_MAX], text[64];
 	size_t wrong = 0;
 
 	backup_needs_begin(content, &needs);
@@ -318,7 +318,7 @@ static int look_at_images(const struct ctl *ctl, const char *folder, const struc
 		}
 	}
 	progress_end(&progress);
-	snprintf(text, sizeof text, "%zu, %s", needs.count, text_size_format(needs.bytes, size));
+	snprintf(text, sizeof text, "%zu, %s", needs.count, TEXT_SIZE(needs.bytes));
 	if (ctl->format != CTL_JSON)
 		show_pair(ctl, "image files", text);
 	backup_needs_fini(&needs);

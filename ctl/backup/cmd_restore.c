@@ -77,7 +77,7 @@ static int look_for_others(
 	const Pxe__Member *member = others_ask(
 		content->member, content->member_count, conf->serve_ip, OTHERS_ASK_WAIT_MS);
 	struct dhcp_answer answers[DHCP_ASK_MAX];
-	char who[192], ip[TEXT_IP4_BYTES], mac[TEXT_MAC_BYTES];
+	char who[192];
 	int count;
 
 	if (member != NULL) {
@@ -93,8 +93,7 @@ static int look_for_others(
 	for (int i = 0; i < count; i++) {
 		if (answers[i].server_ip == server_ip) {
 			snprintf(who, sizeof who, "%s answers DHCP as %s, the cluster's identifier",
-				text_mac_format(answers[i].mac, mac),
-				text_ip4_format(server_ip, ip));
+				TEXT_MAC(answers[i].mac), TEXT_IP4(server_ip));
 			return refuse_second(ctl, content->settings, who);
 		}
 	}
@@ -193,8 +192,6 @@ static void tell_silent(struct ctl *ctl, const struct backup_content *content, c
 static void tell(struct ctl *ctl, const struct node_conf *conf,
 	const struct backup_content *content, const struct offline_info *info, const char *images)
 {
-	char wait[TEXT_DURATION_BYTES];
-
 	if (ctl->format == CTL_JSON) {
 		fprintf(ctl->out,
 			"{\"cluster\": \"%s\", \"node\": \"%s\", \"epoch\": %" PRIu64
@@ -219,7 +216,7 @@ static void tell(struct ctl *ctl, const struct node_conf *conf,
 		"token. %s\n"
 		"  Every remote user of pxectl needs a new token: pxectl key revoke NAME, then "
 		"pxectl key add NAME",
-		text_duration_short(info->unknown_s * 1000, wait), images);
+		TEXT_DURATION_SHORT(info->unknown_s * 1000), images);
 	if (content->has_cert) {
 		ctl_note(ctl, "  Tools and browsers that use the HTTP API need its new "
 			      "certificate, once this node runs: pxectl cluster ca");

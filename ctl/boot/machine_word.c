@@ -57,7 +57,6 @@ int machine_word_check(struct ctl *ctl, const char *word)
 
 int machine_word_mac(struct ctl *ctl, const char *word, uint8_t ret_mac[16], size_t *ret_mac_bytes)
 {
-	char text[TEXT_HWADDR_BYTES];
 	const Pxe__ObjectList *hosts;
 	const Pxe__Host *host;
 	int result;
@@ -82,7 +81,7 @@ int machine_word_mac(struct ctl *ctl, const char *word, uint8_t ret_mac[16], siz
 		*ret_mac_bytes = host->mac[0].len;
 		if (host->n_mac > 1) {
 			ctl_note(ctl, "note: host %s has %zu MAC addresses; using %s", host->name,
-				host->n_mac, text_hwaddr_format(ret_mac, *ret_mac_bytes, text));
+				host->n_mac, TEXT_HWADDR(ret_mac, *ret_mac_bytes));
 		}
 	}
 	return result;

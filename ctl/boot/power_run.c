@@ -175,7 +175,6 @@ static void on_event(struct power_run *run, const Pxe__Event *event)
 {
 	size_t index = power_batch_find(&run->batch, event->host, 0);
 	const struct power_machine *machine;
-	char took[TEXT_DURATION_BYTES];
 
 	if (index == POWER_BATCH_NONE || !is_sign_of_life(event->kind))
 		return;
@@ -183,7 +182,7 @@ static void on_event(struct power_run *run, const Pxe__Event *event)
 	if (machine->stage != POWER_STARTS || event->at_ms <= machine->switched_ms)
 		return;
 	ctl_note(run->ctl, "%s  booting: first request after %s", machine->name,
-		text_duration_short(event->at_ms - machine->switched_ms, took));
+		TEXT_DURATION_SHORT(event->at_ms - machine->switched_ms));
 	power_batch_move(&run->batch, index, POWER_DONE, clock_now_ms());
 }
 

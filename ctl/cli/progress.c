@@ -23,7 +23,7 @@ static char *amount(const struct progress *progress, uint64_t count, char ret_te
 char *progress_line(
 	const struct progress *progress, uint64_t elapsed_ms, char *ret_text, size_t text_bytes)
 {
-	char size[TEXT_SIZE_BYTES], left[TEXT_DURATION_BYTES];
+	char size[TEXT_SIZE_BYTES];
 	struct strbuf line = strbuf_over(ret_text, text_bytes);
 	uint64_t per_s = elapsed_ms == 0 ? 0 : progress->done * 1000 / elapsed_ms;
 	unsigned filled = progress->total == 0
@@ -40,7 +40,7 @@ char *progress_line(
 	} else if (per_s > 0) {
 		uint64_t left_ms = (progress->total - progress->done) * 1000 / per_s;
 		strbuf_printf(&line, " %s/s, %s left", amount(progress, per_s, size),
-			text_duration_short(left_ms < 1000 ? 1000 : left_ms, left));
+			TEXT_DURATION_SHORT(left_ms < 1000 ? 1000 : left_ms));
 	}
 	return ret_text;
 }

@@ -55,14 +55,12 @@ char *show_digest(const ProtobufCBinaryData *digest, char ret_text[SHOW_BYTES])
 
 char *show_when(uint64_t at_ms, uint64_t now_ms, char ret_text[SHOW_BYTES])
 {
-	char text[TEXT_DURATION_BYTES];
-
 	if (at_ms == 0)
 		ret_text[0] = '\0';
 	else if (at_ms > now_ms + 999)
-		snprintf(ret_text, SHOW_BYTES, "in %s", text_duration_short(at_ms - now_ms, text));
+		snprintf(ret_text, SHOW_BYTES, "in %s", TEXT_DURATION_SHORT(at_ms - now_ms));
 	else if (now_ms > at_ms + 999)
-		snprintf(ret_text, SHOW_BYTES, "%s ago", text_duration_short(now_ms - at_ms, text));
+		snprintf(ret_text, SHOW_BYTES, "%s ago", TEXT_DURATION_SHORT(now_ms - at_ms));
 	else
 		snprintf(ret_text, SHOW_BYTES, "now");
 	return ret_text;

@@ -61,7 +61,7 @@ static int cmd_cluster_token_create(struct ctl *ctl, const struct invocation *in
 /* For who looks at the tables of a switch or router. */
 static void show_service_macs(const struct ctl *ctl, const Pxe__Settings *settings)
 {
-	char line[TEXT_IP4_BYTES + TEXT_MAC_BYTES + 8], ip[TEXT_IP4_BYTES], text[TEXT_MAC_BYTES];
+	char line[TEXT_IP4_BYTES + TEXT_MAC_BYTES + 8];
 	uint8_t mac[SERVICE_MAC_BYTES];
 
 	if (!toggle_is_on(settings->service_mac, DEFAULT_SERVICE_MAC))
@@ -69,8 +69,7 @@ static void show_service_macs(const struct ctl *ctl, const Pxe__Settings *settin
 	for (size_t i = 0; i < settings->n_service_ip; i++) {
 		uint32_t address = msg_ip4_get(settings->service_ip[i]);
 		service_mac(settings->cluster_id.data, settings->cluster_id.len, address, mac);
-		snprintf(line, sizeof line, "%s for %s", text_mac_format(mac, text),
-			text_ip4_format(address, ip));
+		snprintf(line, sizeof line, "%s for %s", TEXT_MAC(mac), TEXT_IP4(address));
 		show_pair(ctl, "service-mac", line);
 	}
 }
@@ -96,8 +95,7 @@ static void print_settings(struct ctl *ctl, const Pxe__Settings *settings)
 static void show_old_keys(struct ctl *ctl, const Pxe__ObjectList *list)
 {
 	uint64_t now_ms = client_list_now_ms(list);
-	char text[KEYFILE_Z85_BYTES + TEXT_DURATION_BYTES + 16], key[KEYFILE_Z85_BYTES],
-		left[TEXT_DURATION_BYTES];
+	char text[KEYFILE_Z85_BYTES + TEXT_DURATION_BYTES + 16], key[KEYFILE_Z85_BYTES];
 
 	for (size_t i = 0; i < list->n_old_api_keys; i++) {
 		const Pxe__ApiKey *old = list->old_api_keys[i];
@@ -105,7 +103,7 @@ static void show_old_keys(struct ctl *ctl, const Pxe__ObjectList *list)
 			continue;
 		snprintf(text, sizeof text, "%s, valid for %s",
 			keyfile_z85_encode(old->public_key.data, key),
-			text_duration_short(old->until_ms - now_ms, left));
+			TEXT_DURATION_SHORT(old->until_ms - now_ms));
 		show_pair(ctl, "old API key", text);
 	}
 }
@@ -165,7 +163,6 @@ static int cmd_cluster_rotate_key(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__RotateKey rotate = PXE__ROTATE_KEY__INIT;
 	const Pxe__AdminReply *reply;
-	char keep[TEXT_DURATION_BYTES];
 	const char *text = command_text(in, "keep-old");
 	int result;
 
@@ -187,7 +184,7 @@ static int cmd_cluster_rotate_key(struct ctl *ctl, const struct invocation *in)
 		ctl_note(ctl,
 			"the old key stays valid for %s; every pxectl that connects until then "
 			"learns the new key automatically",
-			text_duration_short(rotate.keep_ms, keep));
+			TEXT_DURATION_SHORT(rotate.keep_ms));
 	}
 	return result;
 }

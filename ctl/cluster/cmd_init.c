@@ -76,7 +76,7 @@ static void tell_silent(const struct ctl *ctl, const char *whom)
 static bool others_answer(const struct ctl *ctl, const struct node_conf *conf)
 {
 	struct dhcp_answer answers[DHCP_ASK_MAX];
-	char ip[TEXT_IP4_BYTES] = "", mac[TEXT_MAC_BYTES], offered[TEXT_IP4_BYTES], holder[128];
+	char ip[TEXT_IP4_BYTES] = "", holder[128];
 	int count;
 
 	if (port_holder(IPPROTO_UDP, DHCP4_SERVER_PORT, holder, sizeof holder) == 0) {
@@ -93,11 +93,9 @@ static bool others_answer(const struct ctl *ctl, const struct node_conf *conf)
 	for (int i = 0; i < count; i++) {
 		ctl_note(ctl,
 			"  another DHCP server answers on this segment: %s (%s), it offered %s.",
-			text_ip4_format(answers[i].server_ip, ip),
-			text_mac_format(answers[i].mac, mac),
-			answers[i].offered_ip == 0
-				? "no address"
-				: text_ip4_format(answers[i].offered_ip, offered));
+			text_ip4_format(answers[i].server_ip, ip), TEXT_MAC(answers[i].mac),
+			answers[i].offered_ip == 0 ? "no address"
+						   : TEXT_IP4(answers[i].offered_ip));
 	}
 	if (count > 0)
 		tell_silent(ctl, count == 1 ? ip : "them");
@@ -205,7 +203,6 @@ static int cmd_cluster_init(struct ctl *ctl, const struct invocation *in)
 {
 	struct keyfile node_key, api_key;
 	struct node_conf conf;
-	char ip[TEXT_IP4_BYTES];
 	bool started = false;
 	Pxe__Settings settings = PXE__SETTINGS__INIT;
 	uint32_t service[SERVICE_NOTE_MAX];
@@ -225,7 +222,7 @@ static int cmd_cluster_init(struct ctl *ctl, const struct invocation *in)
 	settings.service_ip = service_list;
 	settings.n_service_ip = service_count;
 	ctl_note(ctl, "  interface %s %s, cluster ports %d-%d, HTTP %u, TFTP %u", conf.interface,
-		text_ip4_format(conf.serve_ip, ip), NODE_CONF_PEER_PORT, NODE_CONF_JOIN_PORT,
+		TEXT_IP4(conf.serve_ip), NODE_CONF_PEER_PORT, NODE_CONF_JOIN_PORT,
 		(unsigned)conf.http_port, (unsigned)conf.tftp_port);
 	service_note(ctl, conf.interface, service, service_count);
 	result = choose_mode(ctl, in, &conf, &settings.dhcp);

@@ -123,13 +123,12 @@ static void pack_request(struct join *join, bool survey)
 static void dial(struct join *join, void *zmq, size_t i)
 {
 	struct link_keys keys;
-	char endpoint[64], ip[TEXT_IP4_BYTES];
+	char endpoint[64];
 
 	memcpy(keys.public_key, join->key.public_key, 32);
 	memcpy(keys.secret_key, join->key.secret_key, 32);
 	memcpy(keys.server_key, join->token.api_public_key, 32);
-	snprintf(endpoint, sizeof endpoint, "tcp://%s:%u",
-		text_ip4_format(join->token.address[i].ip, ip),
+	snprintf(endpoint, sizeof endpoint, "tcp://%s:%u", TEXT_IP4(join->token.address[i].ip),
 		(unsigned)join->token.address[i].port);
 	if (link_open(&join->links[i], zmq, endpoint, "", &keys) != 0) {
 		join->links[i].state = LINK_DEAD;

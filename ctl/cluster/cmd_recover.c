@@ -31,7 +31,7 @@
 
 static void show(const struct ctl *ctl, const struct offline_info *info)
 {
-	char when[SHOW_BYTES], wait[TEXT_DURATION_BYTES];
+	char when[SHOW_BYTES];
 
 	show_clock(info->stamp_ms, when);
 	fprintf(ctl->err,
@@ -54,7 +54,7 @@ static void show(const struct ctl *ctl, const struct offline_info *info)
 		"Changes that the others committed after that entry are lost. For %s, machines "
 		"that this copy does not know\n"
 		"must wait, or get an address from this node's fallback pool.\n",
-		text_duration_short(info->unknown_s * 1000, wait));
+		TEXT_DURATION_SHORT(info->unknown_s * 1000));
 }
 
 /* Another running node has newer state, or would lease the same addresses. */
@@ -183,8 +183,6 @@ static int keep_copy(const struct ctl *ctl, const char *data)
 
 static void tell_next(struct ctl *ctl, const struct offline_info *info)
 {
-	char wait[TEXT_DURATION_BYTES];
-
 	if (ctl->format == CTL_JSON) {
 		fprintf(ctl->out,
 			"{\"cluster\": \"%s\", \"node\": \"%s\", \"epoch\": %" PRIu64
@@ -202,7 +200,7 @@ static void tell_next(struct ctl *ctl, const struct offline_info *info)
 		"  join it again:  pxectl cluster token create  (here),  pxectl cluster join "
 		"TOKEN  (there).\n"
 		"  Machines that this copy does not know wait for up to %s; see: pxectl status",
-		text_duration_short(info->unknown_s * 1000, wait));
+		TEXT_DURATION_SHORT(info->unknown_s * 1000));
 }
 
 static int cmd_cluster_recover(struct ctl *ctl, const struct invocation *in)
@@ -247,7 +245,7 @@ static int cmd_cluster_known(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__LeasesKnown known = PXE__LEASES_KNOWN__INIT;
 	const Pxe__Status *status;
-	char question[640], left[TEXT_DURATION_BYTES];
+	char question[640];
 	int result = client_status(ctl, &status);
 
 	(void)in;
@@ -264,8 +262,8 @@ static int cmd_cluster_known(struct ctl *ctl, const struct invocation *in)
 		"pxectl lease list\n"
 		"A running machine that is not listed may end up sharing its address with "
 		"another.",
-		text_duration_short(
-			(status->unknown_until_ms - status->cluster_ms + 999) / 1000 * 1000, left),
+		TEXT_DURATION_SHORT(
+			(status->unknown_until_ms - status->cluster_ms + 999) / 1000 * 1000),
 		status->cluster);
 	result = (int)ctl_confirm(ctl, question);
 	if (result != CTL_OK)

@@ -56,7 +56,7 @@ static void count_voters(
 static void describe(const Pxe__Status *status, const Pxe__NodeStatus *node, bool force,
 	uint64_t mclt_ms, char *ret_text, size_t bytes)
 {
-	char state[SHOW_BYTES], wait[TEXT_DURATION_BYTES];
+	char state[SHOW_BYTES];
 	unsigned voters, up;
 	struct strbuf text = strbuf_over(ret_text, bytes);
 
@@ -75,7 +75,7 @@ static void describe(const Pxe__Status *status, const Pxe__NodeStatus *node, boo
 				: "  It answers, so it is not off: without --force it is "
 				  "removed gracefully.\n",
 			node->name, node->reserve_held,
-			text_duration_short(mclt_ms + REMOVE_MARGIN_MS, wait));
+			TEXT_DURATION_SHORT(mclt_ms + REMOVE_MARGIN_MS));
 	} else {
 		strbuf_printf(&text,
 			"  It first releases its %" PRIu32

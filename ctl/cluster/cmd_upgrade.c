@@ -48,16 +48,13 @@ static char *when(const Pxe__Status *status, char ret_text[TEXT_DURATION_BYTES +
 	uint64_t left_ms = status->level_at_ms > status->cluster_ms
 				   ? status->level_at_ms - status->cluster_ms
 				   : 0;
-	char wait[TEXT_DURATION_BYTES];
 
-	if (status->level_at_ms == 0) { /* the node has just begun */
+	if (status->level_at_ms == 0) /* the node has just begun */
 		snprintf(ret_text, TEXT_DURATION_BYTES + 16, "within a day");
-	} else if (left_ms < 60000) {
+	else if (left_ms < 60000)
 		snprintf(ret_text, TEXT_DURATION_BYTES + 16, "soon");
-	} else {
-		snprintf(ret_text, TEXT_DURATION_BYTES + 16, "in %s",
-			text_duration_short(left_ms, wait));
-	}
+	else
+		snprintf(ret_text, TEXT_DURATION_BYTES + 16, "in %s", TEXT_DURATION_SHORT(left_ms));
 	return ret_text;
 }
 

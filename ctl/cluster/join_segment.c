@@ -34,8 +34,6 @@ static int find_neighbour(const char *interface, const Pxe__JoinReply *survey, u
 
 int join_segment_check(const struct ctl *ctl, const char *interface, const Pxe__JoinReply *survey)
 {
-	char ip[TEXT_IP4_BYTES];
-
 	if (survey->n_neighbours == 0)
 		return CTL_OK;
 	int found = find_neighbour(interface, survey, SEGMENT_QUICK_MS);
@@ -54,7 +52,7 @@ int join_segment_check(const struct ctl *ctl, const char *interface, const Pxe__
 		"interface with --interface, or check its cable and VLAN.\n  A witness may be on "
 		"any segment: pxectl cluster token create --witness\n  %s",
 		interface, survey->neighbours[0]->name,
-		text_ip4_format(msg_ip4_get(survey->neighbours[0]->ip), ip),
+		TEXT_IP4(msg_ip4_get(survey->neighbours[0]->ip)),
 		survey->has_service
 			? "Machines could not reach the cluster's service addresses on this node."
 			: "If DHCP relays forward requests to every node, join with --other-segment; "

@@ -22,7 +22,6 @@ static void look_at(
 	struct choice *choice, const struct ifaddrs *entry, const char *name, uint32_t wanted)
 {
 	struct sockaddr_in address;
-	char text[TEXT_IP4_BYTES];
 	struct strbuf known = strbuf_resume(choice->known, sizeof choice->known);
 	uint32_t ip;
 
@@ -31,7 +30,7 @@ static void look_at(
 		return;
 	memcpy(&address, entry->ifa_addr, sizeof address);
 	ip = ntohl(address.sin_addr.s_addr);
-	strbuf_item(&known, ", ", "%s (%s)", entry->ifa_name, text_ip4_format(ip, text));
+	strbuf_item(&known, ", ", "%s (%s)", entry->ifa_name, TEXT_IP4(ip));
 	if ((name == NULL || strcmp(entry->ifa_name, name) == 0) && (wanted == 0 || wanted == ip)) {
 		choice->count++;
 		choice->ip = ip;

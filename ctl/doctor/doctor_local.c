@@ -340,7 +340,6 @@ static void tell_not_probed(struct doctor *doctor, const char *what, const char 
 static void check_segment(struct doctor *doctor)
 {
 	struct dhcp_answer answers[DHCP_ASK_MAX];
-	char ip[TEXT_IP4_BYTES], mac[TEXT_MAC_BYTES];
 	bool proxy = doctor->status != NULL && strcmp(doctor->status->dhcp, "proxy") == 0;
 	int count;
 
@@ -360,8 +359,8 @@ static void check_segment(struct doctor *doctor)
 	}
 	for (int i = 0; i < count; i++) {
 		finding_add(&doctor->list, proxy ? FINDING_OK : FINDING_WARN, "DHCP servers",
-			"%s (%s) answers%s", text_ip4_format(answers[i].server_ip, ip),
-			text_mac_format(answers[i].mac, mac),
+			"%s (%s) answers%s", TEXT_IP4(answers[i].server_ip),
+			TEXT_MAC(answers[i].mac),
 			proxy ? ", as expected in proxy mode"
 			      : "; stop it before you set dhcp=on, or run: pxectl cluster set dhcp=proxy");
 	}
@@ -390,18 +389,17 @@ static bool is_nodes(const struct doctor *doctor, const struct arp_answer *answe
 static void check_strangers(struct doctor *doctor, const uint32_t *ips, size_t count)
 {
 	struct arp_answer answers[ARP_ASK_MAX];
-	char ip[TEXT_IP4_BYTES], mac[TEXT_MAC_BYTES], what[48];
+	char what[48];
 	int answered = arp_ask(doctor->conf->interface, ips, count, ARP_ASK_WAIT_MS, answers);
 
 	if (answered < 0)
 		tell_not_probed(doctor, "service", "probe the service addresses by ARP", answered);
 	for (int i = 0; i < answered; i++) {
 		if (!is_nodes(doctor, &answers[i])) {
-			snprintf(what, sizeof what, "service %s",
-				text_ip4_format(answers[i].ip, ip));
+			snprintf(what, sizeof what, "service %s", TEXT_IP4(answers[i].ip));
 			finding_add(&doctor->list, FINDING_BAD, what,
 				"address conflict: %s uses it and is not a node; give that device another address",
-				text_mac_format(answers[i].mac, mac));
+				TEXT_MAC(answers[i].mac));
 		}
 	}
 }
@@ -410,7 +408,7 @@ static void check_service(struct doctor *doctor)
 {
 	uint32_t ips[ARP_ASK_MAX];
 	size_t count = 0;
-	char ip[TEXT_IP4_BYTES], what[48];
+	char what[48];
 
 	for (size_t i = 0; doctor->status != NULL && i < doctor->status->n_service; i++)
 		if (doctor->status->service[i]->ip.len == 4 && count < ARP_ASK_MAX)
@@ -419,7 +417,7 @@ static void check_service(struct doctor *doctor)
 		return;
 	for (size_t i = 0; i < count; i++) {
 		if (!service_is_near(doctor->conf->interface, ips[i])) {
-			snprintf(what, sizeof what, "service %s", text_ip4_format(ips[i], ip));
+			snprintf(what, sizeof what, "service %s", TEXT_IP4(ips[i]));
 			finding_add(&doctor->list, FINDING_WARN, what,
 				"not in any subnet of %s, so machines there reach it only if their router has a route to it",
 				doctor->conf->interface);

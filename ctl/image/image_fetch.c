@@ -45,10 +45,10 @@ static bool choose_nodes(struct image_fetch *fetch, const Pxe__ObjectList *membe
 static void make_blob_url(
 	const Pxe__Member *node, const uint8_t sha256[32], char ret_url[FETCH_URL_BYTES])
 {
-	char ip[TEXT_IP4_BYTES], digits[65];
+	char digits[65];
 
 	snprintf(ret_url, FETCH_URL_BYTES, "http://%s:%u/blob/%s",
-		text_ip4_format(msg_ip4_get(node->serve_ip), ip), (unsigned)node->http_port,
+		TEXT_IP4(msg_ip4_get(node->serve_ip)), (unsigned)node->http_port,
 		text_hex_format(sha256, 32, digits, sizeof digits));
 }
 

@@ -327,7 +327,6 @@ static bool may_go_on(struct sender *sender, int *result, unsigned tries, uint64
 static void tell(const struct sender *sender, const struct lease_list *list)
 {
 	const struct parcel *parcel = sender->parcels;
-	char ip[TEXT_IP4_BYTES], newer[TEXT_IP4_BYTES];
 	size_t told = 0;
 
 	for (size_t i = 0; i < list->count; i++) {
@@ -339,14 +338,14 @@ static void tell(const struct sender *sender, const struct lease_list *list)
 		told += is_refused || entry->newer != NULL;
 		if (is_refused && told <= LEASE_TOLD_MAX)
 			fprintf(sender->ctl->err, "%s:%u: %s: %s\n", entry->at.file, entry->at.line,
-				text_ip4_format(entry->ip, ip), parcel->why);
+				TEXT_IP4(entry->ip), parcel->why);
 		if (entry->newer != NULL && told <= LEASE_TOLD_MAX) {
 			bool is_same_file = entry->newer->at.file == entry->at.file;
 			fprintf(sender->ctl->err,
 				"%s:%u: %s: left out: the machine has a newer lease, %s (line "
 				"%u%s%s)\n",
-				entry->at.file, entry->at.line, text_ip4_format(entry->ip, ip),
-				text_ip4_format(entry->newer->ip, newer), entry->newer->at.line,
+				entry->at.file, entry->at.line, TEXT_IP4(entry->ip),
+				TEXT_IP4(entry->newer->ip), entry->newer->at.line,
 				is_same_file ? "" : " of ",
 				is_same_file ? "" : entry->newer->at.file);
 		}

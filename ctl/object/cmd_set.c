@@ -185,7 +185,6 @@ static bool is_in_subnet(const Pxe__ObjectList *subnets, uint32_t ip)
 static void note_subnets(struct ctl *ctl, const uint32_t *ips, size_t count)
 {
 	const Pxe__ObjectList *list;
-	char ip[TEXT_IP4_BYTES];
 
 	if (client_objects(ctl, KIND(SUBNET), "", &list) != CTL_OK)
 		return;
@@ -195,7 +194,7 @@ static void note_subnets(struct ctl *ctl, const uint32_t *ips, size_t count)
 				"note: service address %s is in no subnet: machines reach it only "
 				"if their router has a route to it; otherwise choose an address "
 				"on the nodes' segment",
-				text_ip4_format(ips[i], ip));
+				TEXT_IP4(ips[i]));
 		}
 	}
 }
@@ -225,7 +224,7 @@ static void note_service(
 
 static void note_identifier(struct ctl *ctl, uint32_t was, uint32_t now)
 {
-	char before[TEXT_IP4_BYTES], after[TEXT_IP4_BYTES];
+	char before[TEXT_IP4_BYTES];
 
 	if (was == now || was == 0 || now == 0)
 		return;
@@ -233,7 +232,7 @@ static void note_identifier(struct ctl *ctl, uint32_t was, uint32_t now)
 		"note: the DHCP server identifier is now %s instead of %s. Machines keep their "
 		"addresses: if %s no longer responds, they renew by broadcast before their lease "
 		"ends",
-		text_ip4_format(now, after), text_ip4_format(was, before), before);
+		TEXT_IP4(now), text_ip4_format(was, before), before);
 }
 
 /* Change what was read, tell what this machine sees of it, write. */

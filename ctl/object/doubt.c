@@ -19,7 +19,7 @@
 static void doubt_lease(const ProtobufCMessage *object, doubt_tell *tell, void *ctx)
 {
 	static const char *const fields[] = {"lease_s", "lease_max_s"};
-	char text[DOUBT_BYTES], time[TEXT_DURATION_BYTES];
+	char text[DOUBT_BYTES];
 
 	for (size_t i = 0; i < ARRAY_COUNT(fields); i++) {
 		const uint32_t *lease_s = field_at(object, fields[i], NULL);
@@ -28,7 +28,7 @@ static void doubt_lease(const ProtobufCMessage *object, doubt_tell *tell, void *
 		snprintf(text, sizeof text,
 			"a lease of %s expires before many machines try to renew it; write %us "
 			"or more, such as 1h",
-			text_duration_format((uint64_t)*lease_s * 1000, time), DOUBT_LEASE_S);
+			TEXT_DURATION((uint64_t)*lease_s * 1000), DOUBT_LEASE_S);
 		tell(ctx, fields[i], 0, text);
 	}
 }
@@ -93,7 +93,7 @@ static void doubt_profile(const Pxe__Profile *profile, doubt_tell *tell, void *c
 static void doubt_gateways(const Pxe__Subnet *subnet, doubt_tell *tell, void *ctx)
 {
 	uint32_t network = msg_ip4_get(subnet->network_ip);
-	char text[DOUBT_BYTES], address[TEXT_IP4_BYTES], cidr[TEXT_CIDR4_BYTES];
+	char text[DOUBT_BYTES];
 
 	for (size_t i = 0; i <= subnet->n_more_gateway_ip; i++) {
 		uint32_t ip =
@@ -103,8 +103,7 @@ static void doubt_gateways(const Pxe__Subnet *subnet, doubt_tell *tell, void *ct
 		snprintf(text, sizeof text,
 			"gateway %s is outside %s: it must be on the same link, and some clients "
 			"ignore it; correct it unless this is intended",
-			text_ip4_format(ip, address),
-			text_cidr4_format(network, subnet->prefix_len, cidr));
+			TEXT_IP4(ip), TEXT_CIDR4(network, subnet->prefix_len));
 		tell(ctx, i == 0 ? "gateway_ip" : "more_gateway_ip", i == 0 ? 0 : i - 1, text);
 	}
 }
@@ -112,7 +111,6 @@ static void doubt_gateways(const Pxe__Subnet *subnet, doubt_tell *tell, void *ct
 bool doubt_is_gateway(const Pxe__Subnet *subnet, uint32_t ip, char ret_text[DOUBT_BYTES])
 {
 	bool is_gateway = msg_ip4_get(subnet->gateway_ip) == ip;
-	char address[TEXT_IP4_BYTES];
 
 	for (size_t i = 0; i < subnet->n_more_gateway_ip; i++)
 		is_gateway = is_gateway || msg_ip4_get(subnet->more_gateway_ip[i]) == ip;
@@ -120,7 +118,7 @@ bool doubt_is_gateway(const Pxe__Subnet *subnet, uint32_t ip, char ret_text[DOUB
 		return false;
 	snprintf(ret_text, DOUBT_BYTES,
 		"address %s is a gateway of subnet %s: reserve it only for the router itself",
-		text_ip4_format(ip, address), subnet->name);
+		TEXT_IP4(ip), subnet->name);
 	return true;
 }
 

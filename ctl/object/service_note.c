@@ -40,7 +40,6 @@ bool service_is_near(const char *interface, uint32_t ip)
 void service_note(const struct ctl *ctl, const char *interface, const uint32_t *ips, size_t count)
 {
 	struct arp_answer answers[ARP_ASK_MAX];
-	char ip[TEXT_IP4_BYTES], mac[TEXT_MAC_BYTES];
 	int answered;
 
 	assert(ctl != NULL && interface != NULL && count <= SERVICE_NOTE_MAX);
@@ -52,7 +51,7 @@ void service_note(const struct ctl *ctl, const char *interface, const uint32_t *
 				"note: %s is in no network of %s: machines there reach it only if "
 				"their router has a route to it; otherwise choose an address on "
 				"that segment",
-				text_ip4_format(ips[i], ip), interface);
+				TEXT_IP4(ips[i]), interface);
 		}
 	}
 	answered = arp_ask(interface, ips, count, ARP_ASK_WAIT_MS, answers);
@@ -60,6 +59,6 @@ void service_note(const struct ctl *ctl, const char *interface, const uint32_t *
 		ctl_note(ctl,
 			"note: %s is in use by %s: no node takes it while that device responds; "
 			"change the device's address, or choose another service address",
-			text_ip4_format(answers[i].ip, ip), text_mac_format(answers[i].mac, mac));
+			TEXT_IP4(answers[i].ip), TEXT_MAC(answers[i].mac));
 	}
 }

@@ -71,7 +71,6 @@ static void read_time(struct value_in *in, const struct field *field, const stru
 	uint32_t unit_ms)
 {
 	const char *text = value_text(in, value);
-	char least[TEXT_DURATION_BYTES], most[TEXT_DURATION_BYTES];
 	uint64_t ms;
 
 	if (text == NULL)
@@ -79,8 +78,8 @@ static void read_time(struct value_in *in, const struct field *field, const stru
 	if (text_duration_parse(text, &ms) != 0 || ms % unit_ms != 0 || ms / unit_ms < field->min ||
 		ms / unit_ms > field->max) {
 		value_wrong(in, value, "write a time from %s to %s, such as %s",
-			text_duration_format((uint64_t)field->min * unit_ms, least),
-			text_duration_format((uint64_t)field->max * unit_ms, most),
+			TEXT_DURATION((uint64_t)field->min * unit_ms),
+			TEXT_DURATION((uint64_t)field->max * unit_ms),
 			unit_ms == 1       ? "500ms"
 			: field->max > 600 ? "10m"
 					   : "10s");
@@ -176,7 +175,6 @@ static void read_cidr(struct value_in *in, const struct field *field, const stru
 {
 	Pxe__Subnet *subnet = (Pxe__Subnet *)(void *)in->message;
 	const char *text = value_text(in, value);
-	char better[TEXT_CIDR4_BYTES];
 	unsigned prefix;
 	uint32_t ip;
 
@@ -192,7 +190,7 @@ static void read_cidr(struct value_in *in, const struct field *field, const stru
 			field->min, field->max);
 	} else if ((ip & ~text_ip4_mask(prefix)) != 0) {
 		value_bad(in, value, "'%s' is an address in a network; did you mean %s?", text,
-			text_cidr4_format(ip & text_ip4_mask(prefix), prefix, better));
+			TEXT_CIDR4(ip & text_ip4_mask(prefix), prefix));
 	} else {
 		edit_set_ip(&subnet->network_ip, ip);
 		subnet->prefix_len = prefix;

@@ -172,14 +172,14 @@ static void keep_names(struct site_view *view, const struct site_object *user)
 static void see_bytes(struct site_view *view, const struct site_object *object, const char *key,
 	const ProtobufCBinaryData *list, size_t count)
 {
-	char hex[2 * 128 + 1], text[WHAT_BYTES], mac[TEXT_HWADDR_BYTES];
+	char hex[2 * 128 + 1], text[WHAT_BYTES];
 
 	for (size_t i = 0; i < count; i++) {
 		if (list[i].len == 0 || list[i].len > 128)
 			continue;
 		if (strcmp(key, "mac") == 0 && list[i].len <= 16) {
 			snprintf(text, sizeof text, "mac %s",
-				text_hwaddr_format(list[i].data, list[i].len, mac));
+				TEXT_HWADDR(list[i].data, list[i].len));
 		} else {
 			snprintf(text, sizeof text, "%s %s", key,
 				text_hex_format(list[i].data, list[i].len, hex, sizeof hex));

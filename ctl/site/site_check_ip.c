@@ -98,9 +98,9 @@ const struct site_object *site_span_find(const struct site_spans *spans, uint32_
 static void see_ip(struct site_view *view, const struct site_object *object,
 	const struct yaml_node *node, uint32_t ip)
 {
-	char what[WHAT_BYTES], text[TEXT_IP4_BYTES];
+	char what[WHAT_BYTES];
 
-	snprintf(what, sizeof what, "address %s", text_ip4_format(ip, text));
+	snprintf(what, sizeof what, "address %s", TEXT_IP4(ip));
 	site_see(view, object, node, what);
 }
 
@@ -256,7 +256,7 @@ static void check_shared(
 	struct site_view *view, uint32_t ip, const char *whose, const struct yaml_node *node)
 {
 	const struct site_object *subnet = site_span_find(&view->subnets, ip);
-	char doubt[DOUBT_BYTES], text[TEXT_IP4_BYTES];
+	char doubt[DOUBT_BYTES];
 
 	check_own(view, ip, whose, node);
 	if (subnet == NULL || !doubt_is_gateway(subnet_in(subnet), ip, doubt))
@@ -264,7 +264,7 @@ static void check_shared(
 	node = subnet->node != NULL ? site_key_node(subnet, "gateway") : node;
 	if (node != NULL) {
 		site_error(view->site, node, "address %s of subnet %s is %s: choose another",
-			text_ip4_format(ip, text), subnet->name, whose);
+			TEXT_IP4(ip), subnet->name, whose);
 	}
 }
 
@@ -272,7 +272,6 @@ static void check_shared(
 static void check_prefix(
 	struct site_view *view, const struct yaml_node *node, const struct site_object *subnet)
 {
-	char text[TEXT_CIDR4_BYTES];
 	uint32_t ip;
 	unsigned prefix;
 
@@ -284,8 +283,8 @@ static void check_prefix(
 	} else if (subnet_in(subnet)->prefix_len != prefix) {
 		site_error(view->site, node, "'%s' does not match subnet %s, which is %s",
 			node->text, subnet->name,
-			text_cidr4_format(msg_ip4_get(subnet_in(subnet)->network_ip),
-				subnet_in(subnet)->prefix_len, text));
+			TEXT_CIDR4(msg_ip4_get(subnet_in(subnet)->network_ip),
+				subnet_in(subnet)->prefix_len));
 	}
 }
 

@@ -237,7 +237,6 @@ static void check_leases(struct site *site, const struct site_have *have,
 {
 	uint64_t now_ms = client_list_now_ms(have->leases);
 	const Pxe__Lease *first = NULL;
-	char text[TEXT_IP4_BYTES];
 	size_t count = 0;
 
 	for (size_t i = 0; i < have->leases->n_leases; i++) {
@@ -250,7 +249,7 @@ static void check_leases(struct site *site, const struct site_have *have,
 			"%zu leases of subnet %s would lie outside it (such as %s): first remove "
 			"their addresses from its pools and wait until they expire, or release "
 			"them",
-			count, step->name, text_ip4_format(msg_ip4_get(first->ip), text));
+			count, step->name, TEXT_IP4(msg_ip4_get(first->ip)));
 	}
 }
 

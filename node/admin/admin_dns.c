@@ -143,7 +143,7 @@ static void add_holder(struct rows *rows, const struct dns_address *address)
 static void add_address(struct rows *rows, const struct dns_address *address)
 {
 	const struct dns_entry *reverse = &address->entry;
-	char text[DHCP4_DOMAIN_BYTES], ip[TEXT_IP4_BYTES];
+	char text[DHCP4_DOMAIN_BYTES];
 	uint32_t holder = 0;
 
 	if (address->denial != DNS_DENIED_NONE) {
@@ -152,8 +152,7 @@ static void add_address(struct rows *rows, const struct dns_address *address)
 		add_holder(rows, address);
 		return;
 	} else if (address->name != NULL) {
-		snprintf(text, sizeof text, "%s claimed the same name first",
-			text_ip4_format(holder, ip));
+		snprintf(text, sizeof text, "%s claimed the same name first", TEXT_IP4(holder));
 		add_row(rows, PXE__DNS_NAME_STATE__DNS_NAME_TAKEN, address->name->text, address->ip,
 			0, text);
 	}

@@ -77,9 +77,7 @@ static const char *read_client(const Pxe__BootExplainQuery *query, struct boot_c
 static void base_add(uint32_t ip, uint32_t port, char urls[BASE_URLS_MAX][48],
 	const char *ret_urls[BASE_URLS_MAX], size_t *used)
 {
-	char text[TEXT_IP4_BYTES];
-
-	snprintf(urls[*used], 48, "http://%s:%" PRIu32, text_ip4_format(ip, text), port);
+	snprintf(urls[*used], 48, "http://%s:%" PRIu32, TEXT_IP4(ip), port);
 	ret_urls[*used] = urls[*used];
 	(*used)++;
 }

@@ -223,7 +223,7 @@ void admin_on_rotate_key(
 	uint64_t keep_ms = rotate->keep_ms;
 	Pxe__Command end = PXE__COMMAND__INIT, *command = NULL;
 	Pxe__ApiKeyEnd all = PXE__API_KEY_END__INIT;
-	char text[ADMIN_TEXT_BYTES], keep[TEXT_DURATION_BYTES];
+	char text[ADMIN_TEXT_BYTES];
 	const char *refusal;
 	int result;
 
@@ -255,7 +255,7 @@ void admin_on_rotate_key(
 		return;
 	}
 	snprintf(text, sizeof text, "API key changed, the old key is valid for %s more",
-		text_duration_short(keep_ms, keep));
+		TEXT_DURATION_SHORT(keep_ms));
 	admin_propose(admin, client, command, &request->request_id, text);
 	pxe__command__free_unpacked(command, NULL);
 }

@@ -103,7 +103,7 @@ char *admin_level_flaw_text(const struct state_level_flaw *flaw, const struct ad
 	uint64_t now_ms, char *ret_text, size_t text_bytes)
 {
 	uint64_t at_ms = level->state.raise_at_ms;
-	char held[ADMIN_TEXT_BYTES / 2], wait[TEXT_DURATION_BYTES];
+	char held[ADMIN_TEXT_BYTES / 2];
 
 	if (flaw->level == 0) {
 		snprintf(ret_text, text_bytes,
@@ -119,8 +119,8 @@ char *admin_level_flaw_text(const struct state_level_flaw *flaw, const struct ad
 	} else {
 		snprintf(ret_text, text_bytes,
 			"%s: run pxectl cluster upgrade first (automatic in %s)", flaw->what,
-			text_duration_short(
-				admin_whole_seconds(at_ms > now_ms ? at_ms - now_ms : 0), wait));
+			TEXT_DURATION_SHORT(
+				admin_whole_seconds(at_ms > now_ms ? at_ms - now_ms : 0)));
 	}
 	return ret_text;
 }

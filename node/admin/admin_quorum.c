@@ -22,7 +22,7 @@ static const char *name_of(const struct model *model, uint64_t id, char buffer[3
 static void add_voters(struct strbuf *text, const struct replica_view *view,
 	const struct model *model, bool live, bool with_age)
 {
-	char buffer[32], age[TEXT_DURATION_BYTES];
+	char buffer[32];
 	const char *separator = "";
 
 	for (unsigned i = 0; i < view->member_count; i++) {
@@ -35,8 +35,7 @@ static void add_voters(struct strbuf *text, const struct replica_view *view,
 			strbuf_add(text, " unreachable since this node started");
 		else if (with_age)
 			strbuf_printf(text, " unreachable for %s",
-				text_duration_short(
-					admin_whole_seconds(member->heard_ms_ago), age));
+				TEXT_DURATION_SHORT(admin_whole_seconds(member->heard_ms_ago)));
 	}
 }
 

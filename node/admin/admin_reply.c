@@ -155,7 +155,6 @@ bool admin_is_reading(struct admin *admin, const struct admin_client *client)
 {
 	size_t unread = admin_unread_bytes(admin->unread, client->key);
 	size_t most = admin->config.unread_max != 0 ? admin->config.unread_max : ADMIN_UNREAD_MAX;
-	char size[TEXT_SIZE_BYTES];
 
 	if (unread <= most)
 		return true;
@@ -165,7 +164,7 @@ bool admin_is_reading(struct admin *admin, const struct admin_client *client)
 	}
 	admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 		"%s of earlier replies to your key are still unread; retry when your other commands have finished",
-		text_size_format(unread, size));
+		TEXT_SIZE(unread));
 	return false;
 }
 

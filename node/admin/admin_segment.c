@@ -91,7 +91,6 @@ enum admin_segment admin_segment_describe(const struct model *model,
 	const Pxe__Member *member = model_member(model, id), *other;
 	const Pxe__PeerStatus *status = status_of(view, id);
 	bool has_service = has_service_addresses(model);
-	char ip[TEXT_IP4_BYTES];
 
 	ret_text[0] = '\0';
 	if (member == NULL || member->role != PXE__MEMBER_ROLE__MEMBER_FULL || status == NULL)
@@ -101,7 +100,7 @@ enum admin_segment admin_segment_describe(const struct model *model,
 			"%.63s does not have its address %s, to which machines are sent. Configure "
 			"the address on its boot interface again, or change it in node.yaml and "
 			"with: pxectl node set",
-			member->name, text_ip4_format(msg_ip4_get(member->serve_ip), ip));
+			member->name, TEXT_IP4(msg_ip4_get(member->serve_ip)));
 		return ADMIN_SEGMENT_PROBLEM;
 	}
 	if (status->level_max >= STATE_LEVEL_SEGMENTS && status->link_mac.len > 0 &&

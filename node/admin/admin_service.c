@@ -57,7 +57,6 @@ static void judge(const struct model *model, const struct replica_view *view,
 {
 	const struct replica_member_view *holder = admin_view_of(view, place->holder);
 	uint64_t age_ms = now_ms > place->since_ms ? now_ms - place->since_ms : 0;
-	char age[TEXT_DURATION_BYTES];
 
 	text[0] = '\0';
 	if (!view->has_quorum)
@@ -71,7 +70,7 @@ static void judge(const struct model *model, const struct replica_view *view,
 		   age_ms >= SERVICE_LATE_MS) {
 		snprintf(text, 300,
 			"it was assigned to %.60s %s ago, but is not configured there; another device may be using it. See the log of %.60s",
-			address->holder, text_duration_short(admin_whole_seconds(age_ms), age),
+			address->holder, TEXT_DURATION_SHORT(admin_whole_seconds(age_ms)),
 			address->holder);
 	}
 }

@@ -43,7 +43,6 @@ static bool count_version(void *ctx, const void *object)
 static void warn_of_room(struct status *status, unsigned i, const char *name)
 {
 	const Pxe__PeerStatus *peer = &status->view.member[i].status;
-	char need[TEXT_SIZE_BYTES], room[TEXT_SIZE_BYTES];
 
 	if (peer->images_inodes) {
 		admin_status_warn(status,
@@ -53,8 +52,8 @@ static void warn_of_room(struct status *status, unsigned i, const char *name)
 	}
 	admin_status_warn(status,
 		"image %s is not on %s: not enough disk space, %s needed, %s free for images; free space there, or remove old versions: pxectl image gc",
-		status->missing_image[i], name, text_size_format(peer->images_need, need),
-		text_size_format(peer->images_room, room));
+		status->missing_image[i], name, TEXT_SIZE(peer->images_need),
+		TEXT_SIZE(peer->images_room));
 }
 
 /* As after a restore, for a backup has no files of images. */

@@ -101,7 +101,6 @@ static void warn_of_api_key(struct status *status)
 {
 	const Pxe__ApiKeys *keys = model_api_keys(admin_model(status->admin));
 	uint64_t now_ms = status->message.cluster_ms, until_ms = UINT64_MAX;
-	char left[TEXT_DURATION_BYTES];
 
 	for (size_t i = 0; keys != NULL && i < keys->n_old; i++)
 		if (keys->old[i]->until_ms > now_ms && keys->old[i]->until_ms < until_ms)
@@ -111,7 +110,7 @@ static void warn_of_api_key(struct status *status)
 	admin_status_warn(status,
 		"the API key was changed%s; the old key is valid for %s more. Before then, run pxectl once on each host that has a context",
 		keys->by_removal ? " because a node was removed" : "",
-		text_duration_short(admin_whole_seconds(until_ms - now_ms), left));
+		TEXT_DURATION_SHORT(admin_whole_seconds(until_ms - now_ms)));
 }
 
 void admin_status_warn_of_settings(struct status *status, const Pxe__Settings *settings)

@@ -33,12 +33,12 @@ static void tell_pair(const struct search *search, size_t at, const Pxe__Machine
 {
 	const Pxe__Machine *first = search->first[at];
 	const char *name = search->host[at]->name;
-	char text[300], one[TEXT_HWADDR_BYTES], other[TEXT_HWADDR_BYTES];
+	char text[300];
 
 	snprintf(text, sizeof text,
 		"%s and %s both have the UUID of host %s, and get different addresses; set the host's MAC address: pxectl host set %s --mac MAC",
-		text_hwaddr_format(first->mac.data, first->mac.len, one),
-		text_hwaddr_format(second->mac.data, second->mac.len, other), name, name);
+		TEXT_HWADDR(first->mac.data, first->mac.len),
+		TEXT_HWADDR(second->mac.data, second->mac.len), name, name);
 	search->tell(search->ctx, text);
 }
 

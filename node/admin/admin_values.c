@@ -180,12 +180,9 @@ static void add_once(struct admin_values *values, const char *host, const Pxe__B
 
 static const char *serve_ip_of(struct admin_values *values, const Pxe__Member *member)
 {
-	char text[TEXT_IP4_BYTES];
-
 	if (member->serve_ip.len != 4)
 		return "";
-	return yaml_format(
-		values->memory, "%s", text_ip4_format(msg_ip4_get(member->serve_ip), text));
+	return yaml_format(values->memory, "%s", TEXT_IP4(msg_ip4_get(member->serve_ip)));
 }
 
 static void add_member(struct admin_values *values, const Pxe__Member *after)

@@ -197,7 +197,7 @@ static uint16_t wanted_port(const struct api *api)
 static void tell_nodes(struct api *api)
 {
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
-	char nodes[API_BROWSER_NODES_BYTES] = "", ip[TEXT_IP4_BYTES];
+	char nodes[API_BROWSER_NODES_BYTES] = "";
 	size_t count =
 		model_members(replica_model(api->config.replica), members, MODEL_MEMBERS_MAX);
 	struct strbuf list = strbuf_over(nodes, sizeof nodes);
@@ -205,7 +205,7 @@ static void tell_nodes(struct api *api)
 	for (size_t i = 0; i < count; i++)
 		if (members[i]->serve_ip.len == 4)
 			strbuf_item(&list, " ", "https://%s:%u",
-				text_ip4_format(msg_ip4_get(members[i]->serve_ip), ip), api->port);
+				TEXT_IP4(msg_ip4_get(members[i]->serve_ip)), api->port);
 	assert(!list.overflowed);
 	api_server_set_nodes(api->server, nodes);
 }

@@ -68,7 +68,7 @@ static void script_query(
 static void script_url(const struct boot_choice *choice, const struct boot_client *client,
 	const char *base, struct boot_decision *decision)
 {
-	char mac[TEXT_HWADDR_BYTES], address[TEXT_IP4_BYTES], text[256];
+	char mac[TEXT_HWADDR_BYTES], text[256];
 	struct strbuf query = strbuf_over(text, sizeof text);
 
 	script_query(choice, client, &query);
@@ -76,7 +76,7 @@ static void script_url(const struct boot_choice *choice, const struct boot_clien
 	boot_url_mac(client, mac);
 	if (boot_service_is(choice->settings, decision->server_ip)) {
 		snprintf(decision->file, sizeof decision->file, "tftp://%s/%s%s%s%s%s.ipxe",
-			text_ip4_format(decision->server_ip, address),
+			TEXT_IP4(decision->server_ip),
 			query.bytes > 0 || mac[0] != '\0' ? "boot/" : "", text,
 			query.bytes > 0 ? "/" : "", mac, mac[0] == '\0' ? "boot" : "");
 	} else {
@@ -118,7 +118,7 @@ static bool decide_own_ipxe(const struct boot_source *source, const struct boot_
 	const struct boot_client *client, struct boot_decision *decision)
 {
 	bool bios = client->arch == UINT16_MAX || client->arch == DHCP4_ARCH_BIOS;
-	char problem[256], address[TEXT_IP4_BYTES];
+	char problem[256];
 	struct boot_loader loader;
 
 	if (choice->profile == NULL || !(choice->profile->own_ipxe || client->no_http) || !bios ||
@@ -128,7 +128,7 @@ static bool decide_own_ipxe(const struct boot_source *source, const struct boot_
 		return false;
 	decision->kind = BOOT_LOADER;
 	snprintf(decision->file, sizeof decision->file, "tftp://%s/%.400s",
-		text_ip4_format(decision->server_ip, address), loader.path);
+		TEXT_IP4(decision->server_ip), loader.path);
 	return true;
 }
 

@@ -33,11 +33,9 @@ static uint32_t reserved_ip(const Pxe__Host *host, uint32_t ip)
 static void explain_who(Pxe__BootExplanation *explanation, const struct boot_client *client,
 	const struct boot_choice *choice)
 {
-	char text[TEXT_HWADDR_BYTES];
-
 	if (client->mac_bytes > 0) {
 		boot_explain_line(explanation, "machine", "request", "%s",
-			text_hwaddr_format(client->mac, client->mac_bytes, text));
+			TEXT_HWADDR(client->mac, client->mac_bytes));
 	}
 	if (choice->host != NULL)
 		boot_explain_line(explanation, "host", choice->host_from, "%s", choice->host->name);
@@ -51,13 +49,10 @@ static void explain_who(Pxe__BootExplanation *explanation, const struct boot_cli
 			"--ignore no");
 	}
 	uint32_t reserved = reserved_ip(choice->host, client->ip);
-	if (reserved != 0) {
-		boot_explain_line(explanation, "address", "reservation", "%s",
-			text_ip4_format(reserved, text));
-	} else if (client->ip != 0) {
-		boot_explain_line(
-			explanation, "address", "lease", "%s", text_ip4_format(client->ip, text));
-	}
+	if (reserved != 0)
+		boot_explain_line(explanation, "address", "reservation", "%s", TEXT_IP4(reserved));
+	else if (client->ip != 0)
+		boot_explain_line(explanation, "address", "lease", "%s", TEXT_IP4(client->ip));
 	if (choice->subnet != NULL)
 		boot_explain_line(explanation, "subnet", "address", "%s", choice->subnet->name);
 }

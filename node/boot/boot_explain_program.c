@@ -10,11 +10,9 @@
 static void explain_servers(
 	Pxe__BootExplanation *explanation, const char *from, const struct boot_decision *decision)
 {
-	char text[TEXT_IP4_BYTES];
-
 	if (decision->next_server_ip != 0 && !boot_explain_has(explanation, "next server")) {
-		boot_explain_line(explanation, "next server", from, "%s",
-			text_ip4_format(decision->next_server_ip, text));
+		boot_explain_line(
+			explanation, "next server", from, "%s", TEXT_IP4(decision->next_server_ip));
 	}
 	if (decision->server_name[0] != '\0' && !boot_explain_has(explanation, "server name"))
 		boot_explain_line(explanation, "server name", from, "%s", decision->server_name);
@@ -25,7 +23,7 @@ void boot_explain_plain(const struct boot_source *source, Pxe__BootExplanation *
 {
 	struct boot_client plain = *client;
 	struct boot_decision decision;
-	char from[96], text[TEXT_IP4_BYTES];
+	char from[96];
 
 	plain.arch = UINT16_MAX;
 	boot_decide_plain(source, &plain, server_ip, &decision);
@@ -34,8 +32,7 @@ void boot_explain_plain(const struct boot_source *source, Pxe__BootExplanation *
 		boot_explain_line(explanation, "without PXE", from, "%s", decision.file);
 	} else if (decision.kind == BOOT_LOADER) {
 		boot_explain_line(explanation, "without PXE", from, "%s from %s", decision.file,
-			text_ip4_format(
-				decision.remote ? decision.next_server_ip : server_ip, text));
+			TEXT_IP4(decision.remote ? decision.next_server_ip : server_ip));
 	} else if (decision.why[0] != '\0') {
 		boot_explain_line(explanation, "problem", "without PXE", "%s", decision.why);
 	}

@@ -34,10 +34,8 @@ __attribute__((format(printf, 2, 3))) static void add_name(
 
 static void add_ip(struct cert_names *names, const ProtobufCBinaryData *ip)
 {
-	char text[TEXT_IP4_BYTES];
-
 	if (ip->len == 4)
-		add_name(names, "%s", text_ip4_format(msg_ip4_get(*ip), text));
+		add_name(names, "%s", TEXT_IP4(msg_ip4_get(*ip)));
 }
 
 void cert_cluster_names(

@@ -108,7 +108,7 @@ static void refuse(
 	static const char *const names[CONFINE_PROTOCOLS] = {"HTTP", "TFTP", "NFS"};
 	uint64_t count = atomic_fetch_add(&confine->refused[protocol], 1) + 1;
 	uint64_t now_ns = uv_hrtime(), due_ns = atomic_load(&confine->log_due_ns[protocol]);
-	char ip[TEXT_IP4_BYTES], name[IF_NAMESIZE];
+	char name[IF_NAMESIZE];
 
 	if (now_ns < due_ns || !atomic_compare_exchange_strong(&confine->log_due_ns[protocol],
 				       &due_ns, now_ns + CONFINE_LOG_NS))
@@ -116,7 +116,7 @@ static void refuse(
 	log_warn("%s: refused a request from %s (%llu so far): it arrived on %s, and boot content "
 		 "is served on %s only. To serve every interface: pxectl cluster set "
 		 "boot-interface-only=no",
-		names[protocol], text_ip4_format(client_ip, ip), (unsigned long long)count,
+		names[protocol], TEXT_IP4(client_ip), (unsigned long long)count,
 		if_indextoname((unsigned)index, name) != NULL ? name : "an unknown interface",
 		confine->interface);
 }

@@ -36,9 +36,7 @@ bool content_member_serves(const Pxe__Member *member)
 
 void content_base_url(uint32_t ip, uint32_t port, char url[CONTENT_BASE_URL_BYTES])
 {
-	char address[TEXT_IP4_BYTES];
-
-	snprintf(url, CONTENT_BASE_URL_BYTES, "http://%s:%u", text_ip4_format(ip, address), port);
+	snprintf(url, CONTENT_BASE_URL_BYTES, "http://%s:%u", TEXT_IP4(ip), port);
 }
 
 bool content_node_is_live(const struct content_nodes *nodes, uint64_t id)

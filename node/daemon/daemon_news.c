@@ -148,7 +148,7 @@ static void missing_voters(
 static void tell_alone(struct daemon *daemon, const struct replica_view *now,
 	const struct dhcp4_isolation *isolation)
 {
-	char when[16] = "", most[TEXT_DURATION_BYTES], missing[96];
+	char when[16] = "", missing[96];
 	time_t since = time(NULL) - (time_t)(isolation->since_ms / 1000);
 	struct tm tm;
 
@@ -162,7 +162,7 @@ static void tell_alone(struct daemon *daemon, const struct replica_view *now,
 		isolation->extends_bindings ? "extends known leases"
 					    : "extends no leases (cluster time unknown)",
 		isolation->reserve_free,
-		text_duration_short(model_mclt_ms(replica_model(daemon->replica)), most), missing);
+		TEXT_DURATION_SHORT(model_mclt_ms(replica_model(daemon->replica))), missing);
 }
 
 void daemon_news_on_isolation(struct daemon *daemon, const struct replica_view *now)

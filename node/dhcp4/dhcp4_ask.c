@@ -150,17 +150,16 @@ static bool is_certain(const struct dhcp4_step *step, uint32_t ip)
 bool dhcp4_ask_is_withheld(struct dhcp4_step *step, uint32_t ip)
 {
 	const struct dhcp4_view *view = step->view;
-	char address[TEXT_IP4_BYTES], left[TEXT_DURATION_BYTES];
 	char text[sizeof step->effects->event[0].text];
 	if (!dhcp4_step_is_unknown_time(step) || is_certain(step, ip))
 		return false;
 	snprintf(text, sizeof text,
 		"%s may have been leased to another machine after the restored backup was taken, "
 		"and %s; withheld for another %s",
-		text_ip4_format(ip, address),
+		TEXT_IP4(ip),
 		dhcp4_request_is_relayed(step->request) ? "it cannot be probed behind a relay"
 							: "it could not be probed",
-		text_duration_short(model_unknown_until_ms(view->model) - view->now_ms, left));
+		TEXT_DURATION_SHORT(model_unknown_until_ms(view->model) - view->now_ms));
 	dhcp4_step_drop(step, DHCP4_COUNT_DROP_UNASKED);
 	dhcp4_step_refused(step, PXE__VERDICT__VERDICT_RESERVE, text);
 	return true;

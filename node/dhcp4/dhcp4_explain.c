@@ -26,10 +26,9 @@ static void explain_lease(const struct model_levels *levels, Pxe__BootExplanatio
 {
 	const struct model_level *level;
 	uint32_t seconds = model_lease_of_levels(levels, &level);
-	char text[TEXT_DURATION_BYTES], from[FROM_BYTES];
+	char from[FROM_BYTES];
 	boot_explain_line(explanation, "lease", name_level(level, from), "%s",
-		seconds == UINT32_MAX ? "infinite"
-				      : text_duration_format(seconds * UINT64_C(1000), text));
+		seconds == UINT32_MAX ? "infinite" : TEXT_DURATION(seconds * UINT64_C(1000)));
 }
 
 /* What is sent as an option of its own; parts of others stand in these. */

@@ -85,11 +85,11 @@ static char *render_script(const struct work *work)
 		.ip = work->ip,
 		.subnet_ip = request->link_ip};
 	struct boot_source source;
-	char ip[TEXT_IP4_BYTES], url[48];
+	char url[48];
 
 	memcpy(client.mac, request->mac, request->mac_bytes);
 	boot_source_of_model(work->view.model, &source);
-	snprintf(url, sizeof url, "http://%s:%u", text_ip4_format(work->view.serve_ip, ip),
+	snprintf(url, sizeof url, "http://%s:%u", TEXT_IP4(work->view.serve_ip),
 		work->view.http_port);
 	return boot_script(&source, &client, (const char *const[]){url}, 1);
 }

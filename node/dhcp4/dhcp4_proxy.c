@@ -70,11 +70,11 @@ static void follow(struct dhcp4_step *step)
 		      (request->stage == DHCP4_STAGE_DISCOVER &&
 			      dhcp4_has(&request->message, DHCP4_RAPID_COMMIT));
 	uint32_t ip = selects ? request->wanted_ip : 0;
-	char server[TEXT_IP4_BYTES], text[32];
+	char text[32];
 	if (!starts || request->port == DHCP4_PXE_PORT || !is_followed(step))
 		return;
 	if (ip != 0) {
-		snprintf(text, sizeof text, "from %s", text_ip4_format(request->server_id, server));
+		snprintf(text, sizeof text, "from %s", TEXT_IP4(request->server_id));
 		dhcp4_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_OBSERVED, ip, text);
 	}
 	if (dhcp4_request_is_system(request))

@@ -132,12 +132,11 @@ static void on_arp_sender(void *ctx, uint32_t ip)
 static void on_verdict(void *ctx, uint64_t ticket, uint32_t ip, const uint8_t *mac)
 {
 	struct dhcp4_server *server = ctx;
-	char address[TEXT_IP4_BYTES], who[TEXT_MAC_BYTES];
 	if (dhcp4_service_on_probe(server->service, ticket, mac))
 		log_warn("address conflict: %s is used on %s by %s, which has no lease; the "
 			 "address is quarantined. Give that device a reservation, or remove the "
 			 "address from the pool",
-			text_ip4_format(ip, address), server->interface, text_mac_format(mac, who));
+			TEXT_IP4(ip), server->interface, TEXT_MAC(mac));
 	want_turn_end(server);
 }
 

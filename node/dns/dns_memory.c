@@ -31,12 +31,11 @@ struct dns_memory {
 
 char *dns_memory_text(const struct dns_plan *plan)
 {
-	char ip[TEXT_IP4_BYTES];
 	struct strbuf text = {0};
 
 	for (const struct dns_entry *at = plan->first_gone; at != NULL; at = at->next_gone) {
 		strbuf_printf(&text, "%s\n",
-			at->is_reverse ? text_ip4_format(((const struct dns_address *)at)->ip, ip)
+			at->is_reverse ? TEXT_IP4(((const struct dns_address *)at)->ip)
 				       : ((const struct dns_name *)at)->text);
 	}
 	return strbuf_take(&text);

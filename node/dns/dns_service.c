@@ -197,12 +197,12 @@ static void hang_up(struct dns_service *service)
 
 static void lose(struct dns_service *service, const char *why)
 {
-	char ip[TEXT_IP4_BYTES], text[300];
+	char text[300];
 
 	snprintf(text, sizeof text,
 		"%s did not respond on TCP port %u: %s. Check that the DNS server is running and "
 		"that the nodes can reach it",
-		text_ip4_format(service->server_ip, ip), DNS_PORT, why);
+		TEXT_IP4(service->server_ip), DNS_PORT, why);
 	hang_up(service);
 	set_problem(service, plan_backoff_ms(++service->failures), text);
 }

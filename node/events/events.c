@@ -117,7 +117,7 @@ static bool budget_allows(struct budget *budget, uint64_t now_ms, uint64_t *ret_
 
 static void write_log(struct events *events, const Pxe__Event *event)
 {
-	char line[EVENT_TEXT_BYTES], fields[EVENTS_FIELD_BYTES], text[TEXT_HWADDR_BYTES];
+	char line[EVENT_TEXT_BYTES], fields[EVENTS_FIELD_BYTES];
 	enum log_level level = level_of(event->kind);
 	uint64_t left_out;
 	struct strbuf list = strbuf_over(fields, sizeof fields);
@@ -132,12 +132,10 @@ static void write_log(struct events *events, const Pxe__Event *event)
 		if (!allowed)
 			return;
 	}
-	if (event->mac.len > 0) {
-		strbuf_printf(&list, "PXE_MAC=%s ",
-			text_hwaddr_format(event->mac.data, event->mac.len, text));
-	}
+	if (event->mac.len > 0)
+		strbuf_printf(&list, "PXE_MAC=%s ", TEXT_HWADDR(event->mac.data, event->mac.len));
 	if (event->ip.len == 4)
-		strbuf_printf(&list, "PXE_IP=%s ", text_ip4_format(msg_ip4_get(event->ip), text));
+		strbuf_printf(&list, "PXE_IP=%s ", TEXT_IP4(msg_ip4_get(event->ip)));
 	if (event->host[0] != '\0' && strpbrk(event->host, " \t\n") == NULL)
 		strbuf_printf(&list, "PXE_HOST=%s", event->host);
 	if (strcmp(event->node, events->node) == 0) {

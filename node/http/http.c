@@ -143,7 +143,6 @@ void http_server_get_stats(struct http_server *server, struct http_stats *ret_st
 void http_server_tick(struct http_server *server, uint64_t now_ms)
 {
 	bool are_short = http_connections_are_short(&server->connections, now_ms);
-	char ip[TEXT_IP4_BYTES];
 	size_t count;
 	uint32_t most;
 
@@ -152,7 +151,7 @@ void http_server_tick(struct http_server *server, uint64_t now_ms)
 		most = http_connections_most(&server->connections, &count);
 		log_warn("HTTP: connection limit reached: closing the connections that are idle "
 			 "longest; %zu connections are from %s",
-			count, text_ip4_format(most, ip));
+			count, TEXT_IP4(most));
 	} else if (!are_short && server->told_short) {
 		log_info("HTTP: below the connection limit again");
 	}

@@ -23,10 +23,9 @@ size_t plan_sources(const struct plan_peer *peers, size_t count, uint64_t self,
 		for (size_t i = 0; i < count && used < max; i++) {
 			const struct plan_peer *peer =
 				&peers[(i + sha256[0] + (size_t)self) % count];
-			char address[TEXT_IP4_BYTES];
 			if (rank(peer, self) == wanted) {
 				snprintf(ret_urls[used++], FETCH_URL_BYTES, "http://%s:%u",
-					text_ip4_format(peer->ip, address), peer->port);
+					TEXT_IP4(peer->ip), peer->port);
 			}
 		}
 	}

@@ -35,7 +35,7 @@ static uint64_t need_of(const struct image_puller *puller, const struct puller_v
 
 void puller_room_on_full(struct image_puller *puller, const struct puller_version *version)
 {
-	char need[TEXT_SIZE_BYTES], room[TEXT_SIZE_BYTES], rest[160];
+	char rest[160];
 	struct image_puller_stats *stats = &puller->stats;
 	bool known = stats->need_bytes > 0;
 
@@ -58,8 +58,7 @@ void puller_room_on_full(struct image_puller *puller, const struct puller_versio
 		snprintf(rest, sizeof rest,
 			": %s needed, %s free for images; free space there, "
 			"or remove versions: pxectl image gc",
-			text_size_format(stats->need_bytes, need),
-			text_size_format(stats->room_bytes, room));
+			TEXT_SIZE(stats->need_bytes), TEXT_SIZE(stats->room_bytes));
 	}
 	tell(puller, "not enough disk space for image", rest);
 }

@@ -526,7 +526,6 @@ void gate_close(struct gate *gate)
 
 bool gate_client(struct gate *gate, const char *inner, char *ret_address, size_t address_bytes)
 {
-	char text[TEXT_IP4_BYTES];
 	uint32_t seat, ip;
 
 	if (gate == NULL || text_ip4_parse(inner, &seat) != 0)
@@ -535,6 +534,6 @@ bool gate_client(struct gate *gate, const char *inner, char *ret_address, size_t
 	ip = gate_seats_find(&gate->seats, seat);
 	pthread_mutex_unlock(&gate->lock);
 	if (ip != 0)
-		snprintf(ret_address, address_bytes, "%s", text_ip4_format(ip, text));
+		snprintf(ret_address, address_bytes, "%s", TEXT_IP4(ip));
 	return ip != 0;
 }

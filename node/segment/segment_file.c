@@ -52,7 +52,7 @@ void segment_file_read(const char *data_dir, const char *interface,
 void segment_file_write(const char *data_dir, const char *interface,
 	const struct segment_loss losses[MODEL_SERVICE_MAX])
 {
-	char path[PATH_MAX], ip[TEXT_IP4_BYTES];
+	char path[PATH_MAX];
 	FILE *file = NULL;
 
 	if (!find_file(data_dir, path))
@@ -66,7 +66,7 @@ void segment_file_write(const char *data_dir, const char *interface,
 		if (file == NULL)
 			return;
 		fprintf(file, "%s %u %s %" PRIu64 " %" PRIu32 "\n", interface, slot,
-			text_ip4_format(loss->ip, ip), loss->winner, loss->evidence);
+			TEXT_IP4(loss->ip), loss->winner, loss->evidence);
 	}
 	if (file != NULL)
 		fclose(file);

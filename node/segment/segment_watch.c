@@ -211,11 +211,10 @@ static void log_changes(const struct segment_watch *watch, const struct segment_
 	const struct segment_report *last = &watch->report;
 	const Pxe__Member *unheard = model_member(round->model, next->unheard);
 	const char *interface = watch->config.interface;
-	char ip[TEXT_IP4_BYTES];
 
 	if (next->lacks_address && !last->lacks_address)
 		log_warn("%s, the address of this node, is not configured on %s",
-			text_ip4_format(round->own_ip, ip), interface);
+			TEXT_IP4(round->own_ip), interface);
 	if (unheard != NULL && last->unheard == 0)
 		log_info("%s does not answer ARP on %s: it is on another segment", unheard->name,
 			interface);

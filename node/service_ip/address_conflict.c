@@ -63,12 +63,11 @@ bool address_conflict_on_probe(struct address_service *service, uint32_t ip,
 
 void address_conflict_report(struct address_service *service, unsigned slot, uint32_t ip)
 {
-	char text[TEXT_IP4_BYTES], mac[TEXT_MAC_BYTES];
 	events_printf(service->config.events, PXE__EVENT_KIND__EVENT_ALARM, ip,
 		"address conflict: %s is used by %s, which is not a node; %s. Give that device "
 		"another address, or remove this one from the service addresses (pxectl cluster "
 		"set service=...)",
-		text_ip4_format(ip, text), text_mac_format(service->slot[slot].claimed_by, mac),
+		TEXT_IP4(ip), TEXT_MAC(service->slot[slot].claimed_by),
 		service->slot[slot].held ? "machines may reach it instead of this node"
 					 : "this node waits until it is free");
 }
@@ -78,7 +77,6 @@ void address_conflict_watch(struct address_service *service, unsigned number)
 {
 	struct address_slot *slot = &service->slot[number];
 	const struct hold_slot *hold = &service->hold.slot[number];
-	char text[TEXT_IP4_BYTES], mac[TEXT_MAC_BYTES];
 	if (hold->state != HOLD_PROBING || hold_is_behind(&service->hold, address_now_ms())) {
 		slot->probing_since_ms = 0;
 		slot->denied = slot->denied && hold->state != HOLD_HELD;
@@ -94,5 +92,5 @@ void address_conflict_watch(struct address_service *service, unsigned number)
 	events_printf(service->config.events, PXE__EVENT_KIND__EVENT_ALARM, slot->ip,
 		"%s is still used by the node with MAC address %s, which should have released it. "
 		"Check that node for a manually configured address (ip addr)",
-		text_ip4_format(slot->ip, text), text_mac_format(slot->claimed_by, mac));
+		TEXT_IP4(slot->ip), TEXT_MAC(slot->claimed_by));
 }

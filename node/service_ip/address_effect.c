@@ -33,10 +33,9 @@ static void propose_taken(struct address_service *service, const struct hold_eff
 
 static void on_refused(struct address_service *service, unsigned slot, uint32_t ip, int status)
 {
-	char text[TEXT_IP4_BYTES];
 	if (++service->slot[slot].refused < ADDRESS_REFUSED_MAX) {
-		log_warn("cannot add %s to %s: %s; retrying", text_ip4_format(ip, text),
-			service->interface, strerror(-status));
+		log_warn("cannot add %s to %s: %s; retrying", TEXT_IP4(ip), service->interface,
+			strerror(-status));
 		return;
 	}
 	service->slot[slot].refused = 0;
@@ -44,7 +43,7 @@ static void on_refused(struct address_service *service, unsigned slot, uint32_t 
 		events_printf(service->config.events, PXE__EVENT_KIND__EVENT_ALARM, ip,
 			"cannot add %s to %s: %s. Other nodes take over the service addresses; "
 			"this node retries in a minute",
-			text_ip4_format(ip, text), service->interface, strerror(-status));
+			TEXT_IP4(ip), service->interface, strerror(-status));
 	service->broken_until_ms = address_now_ms() + ADDRESS_BROKEN_MS;
 }
 
@@ -72,14 +71,13 @@ bool address_effect_remove(struct address_service *service, const struct hold_ef
 	struct hold_effect remove = *effect;
 	struct address_slot *slot = &service->slot[effect->slot];
 	uint32_t ip = address_ip_of(effect->ip);
-	char text[TEXT_IP4_BYTES];
 	remove.op = HOLD_REMOVE;
 	int status = address_netlink_remove(service->netlink, ip);
 	if (status < 0 && is_gone(service, ip))
 		status = 0;
 	if (status < 0 && !slot->stuck)
-		log_warn("cannot remove %s from %s: %s; retrying", text_ip4_format(ip, text),
-			service->interface, strerror(-status));
+		log_warn("cannot remove %s from %s: %s; retrying", TEXT_IP4(ip), service->interface,
+			strerror(-status));
 	slot->stuck = status < 0;
 	if (status == 0)
 		address_macs_leave(service->macs, ip);

@@ -56,7 +56,6 @@ const struct hold_place *address_link_place_of(
 static void on_found(void *ctx, const struct address_found *found)
 {
 	struct address_service *service = ctx;
-	char text[TEXT_IP4_BYTES];
 	unsigned slot;
 	const struct hold_place *place = address_link_place_of(service, found->ip, &slot);
 	if (place == NULL)
@@ -65,7 +64,7 @@ static void on_found(void *ctx, const struct address_found *found)
 		if (service->hold.slot[slot].state == HOLD_ABSENT &&
 			(hold_slots(&service->hold) & (1u << slot)) == 0) {
 			log_info("%s is configured on %s, but this pxed process did not add it",
-				text_ip4_format(found->ip, text), service->interface);
+				TEXT_IP4(found->ip), service->interface);
 			hold_on_found(&service->hold, slot, place->ip, place->ip_bytes);
 		}
 		return;
@@ -75,7 +74,7 @@ static void on_found(void *ctx, const struct address_found *found)
 			"%s/%u is configured manually on this node, but it is a service address, "
 			"which moves between nodes. Remove it with 'ip addr del' and from the "
 			"network configuration; pxed adds it when needed",
-			text_ip4_format(found->ip, text), found->prefix_bits);
+			TEXT_IP4(found->ip), found->prefix_bits);
 	service->slot[slot].by_hand = true;
 }
 

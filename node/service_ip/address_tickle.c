@@ -124,7 +124,6 @@ static size_t speak(
 
 static void speak_all(struct address_tickle *tickle, const struct taken *taken)
 {
-	char text[TEXT_IP4_BYTES];
 	size_t sent = 0;
 	if (taken->own.list != NULL) {
 		(void)speak(tickle, &taken->own, taken->ip);
@@ -139,7 +138,7 @@ static void speak_all(struct address_tickle *tickle, const struct taken *taken)
 	if (sent > 0 && taken->times == 0)
 		log_info("%s: resetting %zu connections to the previous owner, so that their "
 			 "clients reconnect",
-			text_ip4_format(taken->ip, text), sent);
+			TEXT_IP4(taken->ip), sent);
 }
 
 /* Takes over own.list. */

@@ -83,4 +83,15 @@ TEXT_CHECK int text_size_parse(const char *text, uint64_t *ret_bytes);
 /* For people, decimal units: "412 MB", "1.5 GB", "37 B". */
 char *text_size_format(uint64_t bytes, char buffer[TEXT_SIZE_BYTES]);
 
+/* The same with a temporary buffer, for printf arguments. The text lives until the end of the enclosing block. */
+#define TEXT_IP4(address) text_ip4_format((address), (char[TEXT_IP4_BYTES]){0})
+#define TEXT_CIDR4(address, prefix)                                                                \
+	text_cidr4_format((address), (prefix), (char[TEXT_CIDR4_BYTES]){0})
+#define TEXT_MAC(mac) text_mac_format((mac), (char[TEXT_MAC_BYTES]){0})
+#define TEXT_HWADDR(address, size)                                                                 \
+	text_hwaddr_format((address), (size), (char[TEXT_HWADDR_BYTES]){0})
+#define TEXT_DURATION(ms)       text_duration_format((ms), (char[TEXT_DURATION_BYTES]){0})
+#define TEXT_DURATION_SHORT(ms) text_duration_short((ms), (char[TEXT_DURATION_BYTES]){0})
+#define TEXT_SIZE(bytes)        text_size_format((bytes), (char[TEXT_SIZE_BYTES]){0})
+
 #endif

@@ -227,12 +227,8 @@ static void read_value(
 
 static void default_address(char address[NODE_CONF_ADDRESS_BYTES], uint32_t ip, unsigned port)
 {
-	char text[TEXT_IP4_BYTES];
-
-	if (address[0] == '\0') {
-		snprintf(
-			address, NODE_CONF_ADDRESS_BYTES, "%s:%u", text_ip4_format(ip, text), port);
-	}
+	if (address[0] == '\0')
+		snprintf(address, NODE_CONF_ADDRESS_BYTES, "%s:%u", TEXT_IP4(ip), port);
 }
 
 static void directory_of(const char *filename, char *ret_directory, size_t bytes)
@@ -281,7 +277,6 @@ static void format_value(
 	const struct conf_key *key, const struct node_conf *conf, char *ret_text, size_t text_bytes)
 {
 	const void *field = (const char *)conf + key->offset;
-	char ip[TEXT_IP4_BYTES];
 
 	switch (key->type) {
 	case CONF_NUMBER:
@@ -292,7 +287,7 @@ static void format_value(
 		text_hex_format(conf->cluster_id, sizeof conf->cluster_id, ret_text, text_bytes);
 		return;
 	case CONF_IP:
-		snprintf(ret_text, text_bytes, "%s", text_ip4_format(*(const uint32_t *)field, ip));
+		snprintf(ret_text, text_bytes, "%s", TEXT_IP4(*(const uint32_t *)field));
 		return;
 	case CONF_PORT:
 		snprintf(ret_text, text_bytes, "%u", (unsigned)*(const uint16_t *)field);

@@ -89,8 +89,6 @@ static void check_divergence(struct check *check, const Pxe__NodeStatus *node)
 
 static void check_disk(struct check *check, const Pxe__NodeStatus *node, bool is_short_of_room)
 {
-	char size[TEXT_SIZE_BYTES];
-
 	if (is_short_of_room)
 		check_add(check, FOR_STATUS, FINDING_WARN,
 			"the disk of node %s is nearly full, and the node stops when it is full; free space there",
@@ -101,7 +99,7 @@ static void check_disk(struct check *check, const Pxe__NodeStatus *node, bool is
 	else if (node->free_bytes > 0 && node->free_bytes < NODE_DISK_LOW)
 		check_add(check, FOR_PEOPLE, FINDING_WARN,
 			"node %s is low on disk space: %s left; free space there", node->name,
-			text_size_format(node->free_bytes, size));
+			TEXT_SIZE(node->free_bytes));
 }
 
 static void check_serving(struct check *check, const Pxe__NodeStatus *node, const char *state)

@@ -99,8 +99,7 @@ static void put_bytes(FILE *out, const char *name, const ProtobufCBinaryData *da
 		return;
 	}
 	if (kind == MSG_BYTES_MAC && data->len > 0 && data->len <= 16) {
-		char mac[TEXT_HWADDR_BYTES];
-		fprintf(out, "\"%s\"", text_hwaddr_format(data->data, data->len, mac));
+		fprintf(out, "\"%s\"", TEXT_HWADDR(data->data, data->len));
 		return;
 	}
 	fputc('"', out);

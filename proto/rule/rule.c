@@ -143,9 +143,8 @@ bool rule_ip(struct rule *rule, const char *what, ProtobufCBinaryData bytes)
 	uint32_t ip = msg_ip4_get(bytes);
 	uint32_t top = ip >> 24;
 	if (top == 0 || top == 127 || top >= 224) {
-		char text[TEXT_IP4_BYTES];
-		return rule_refuse(rule, "%s %s is not a valid unicast address", what,
-			text_ip4_format(ip, text));
+		return rule_refuse(
+			rule, "%s %s is not a valid unicast address", what, TEXT_IP4(ip));
 	}
 	return true;
 }

@@ -145,7 +145,6 @@ static void rule_later_fields(
 
 static bool rule_network(struct rule *rule, const Pxe__Subnet *subnet)
 {
-	char text[TEXT_CIDR4_BYTES], better[TEXT_CIDR4_BYTES];
 	rule_at(rule, "network_ip", 0);
 	if (!rule_ip(rule, "network", subnet->network_ip))
 		return false;
@@ -157,13 +156,12 @@ static bool rule_network(struct rule *rule, const Pxe__Subnet *subnet)
 	if ((network & ~mask) == 0)
 		return true;
 	return rule_refuse(rule, "network %s of subnet %s has host bits set: did you mean %s?",
-		text_cidr4_format(network, subnet->prefix_len, text), subnet->name,
-		text_cidr4_format(network & mask, subnet->prefix_len, better));
+		TEXT_CIDR4(network, subnet->prefix_len), subnet->name,
+		TEXT_CIDR4(network & mask, subnet->prefix_len));
 }
 
 static bool rule_gateway(struct rule *rule, const Pxe__Subnet *subnet, ProtobufCBinaryData gateway)
 {
-	char ip_text[TEXT_IP4_BYTES], text[TEXT_CIDR4_BYTES];
 	if (!rule_ip(rule, "gateway", gateway))
 		return false;
 	uint32_t first = msg_ip4_get(subnet->network_ip), ip = msg_ip4_get(gateway);
@@ -174,12 +172,11 @@ static bool rule_gateway(struct rule *rule, const Pxe__Subnet *subnet, ProtobufC
 		rule_has_level(rule, RULE_LEVEL_OTHER_SERVERS, "a gateway outside its subnet"))
 		return true;
 	return rule_refuse(rule, "gateway %s is not a host address of %s: correct one of them",
-		text_ip4_format(ip, ip_text), text_cidr4_format(first, subnet->prefix_len, text));
+		TEXT_IP4(ip), TEXT_CIDR4(first, subnet->prefix_len));
 }
 
 static void rule_gateways(struct rule *rule, const Pxe__Subnet *subnet)
 {
-	char text[TEXT_IP4_BYTES];
 	if (subnet->gateway_ip.len > 0)
 		rule_gateway(rule_at(rule, "gateway_ip", 0), subnet, subnet->gateway_ip);
 	if (subnet->n_more_gateway_ip == 0 ||
@@ -196,7 +193,7 @@ static void rule_gateways(struct rule *rule, const Pxe__Subnet *subnet)
 			is_repeated = is_repeated || rule_is_same(ip, subnet->more_gateway_ip[j]);
 		if (rule_gateway(rule_at(rule, "more_gateway_ip", i), subnet, ip) && is_repeated)
 			rule_refuse(rule, "gateway %s is given twice: keep one",
-				text_ip4_format(msg_ip4_get(ip), text));
+				TEXT_IP4(msg_ip4_get(ip)));
 	}
 }
 
@@ -276,7 +273,6 @@ bool rule_subnet(struct rule *rule, const void *object)
 
 static bool rule_range(struct rule *rule, const Pxe__Pool *pool)
 {
-	char first_text[TEXT_IP4_BYTES], last_text[TEXT_IP4_BYTES];
 	rule_at(rule, "first_ip", 0);
 	if (!rule_ip(rule, "first address", pool->first_ip) ||
 		!rule_ip(rule, "last address", pool->last_ip))
@@ -284,13 +280,12 @@ static bool rule_range(struct rule *rule, const Pxe__Pool *pool)
 	uint32_t first = msg_ip4_get(pool->first_ip), last = msg_ip4_get(pool->last_ip);
 	return first <= last ||
 	       rule_refuse(rule, "pool %s begins with %s, after its end %s: swap them", pool->name,
-		       text_ip4_format(first, first_text), text_ip4_format(last, last_text));
+		       TEXT_IP4(first), TEXT_IP4(last));
 }
 
 static bool rule_excludes(struct rule *rule, const Pxe__Pool *pool)
 {
 	uint32_t first = msg_ip4_get(pool->first_ip), last = msg_ip4_get(pool->last_ip);
-	char from[TEXT_IP4_BYTES], to[TEXT_IP4_BYTES];
 	rule_at(rule, "exclude", 0);
 	if (pool->n_exclude > RULE_EXCLUDES_MAX)
 		return rule_refuse(rule, "pool %s excludes %zu ranges: use at most %d", pool->name,
@@ -305,7 +300,7 @@ static bool rule_excludes(struct rule *rule, const Pxe__Pool *pool)
 		if (begin <= end && begin >= first && end <= last)
 			continue;
 		return rule_refuse(rule, "%s-%s is not a range inside pool %s: it excludes nothing",
-			text_ip4_format(begin, from), text_ip4_format(end, to), pool->name);
+			TEXT_IP4(begin), TEXT_IP4(end), pool->name);
 	}
 	return true;
 }
@@ -567,7 +562,6 @@ bool rule_host(struct rule *rule, const void *object)
 
 static bool rule_service(struct rule *rule, const Pxe__Settings *settings)
 {
-	char text[TEXT_IP4_BYTES];
 	rule_at(rule, "service_ip", 0);
 	if (settings->n_service_ip > RULE_SERVICE_MAX)
 		return rule_refuse(rule, "%zu service addresses: use at most %d",
@@ -579,8 +573,7 @@ static bool rule_service(struct rule *rule, const Pxe__Settings *settings)
 		for (size_t j = 0; j < i; j++) {
 			if (rule_is_same(settings->service_ip[i], settings->service_ip[j]))
 				return rule_refuse(rule, "service address %s is given twice",
-					text_ip4_format(
-						msg_ip4_get(settings->service_ip[i]), text));
+					TEXT_IP4(msg_ip4_get(settings->service_ip[i])));
 		}
 	}
 	return true;

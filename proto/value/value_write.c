@@ -52,9 +52,7 @@ static void add(const struct value_out *out, const char *text)
 
 static char *ip_text(struct yaml_tree *tree, const ProtobufCBinaryData *ip)
 {
-	char text[TEXT_IP4_BYTES];
-
-	return yaml_format(tree, "%s", text_ip4_format(msg_ip4_get(*ip), text));
+	return yaml_format(tree, "%s", TEXT_IP4(msg_ip4_get(*ip)));
 }
 
 /* ---- bytes */

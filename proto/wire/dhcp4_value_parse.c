@@ -267,7 +267,6 @@ static int read_destination(struct dhcp4_value_parse *parse, const char *text)
 {
 	uint32_t address;
 	unsigned prefix;
-	char suggestion[TEXT_CIDR4_BYTES];
 	if (strcasecmp(text, "default") == 0) {
 		address = 0;
 		prefix = 0;
@@ -279,7 +278,7 @@ static int read_destination(struct dhcp4_value_parse *parse, const char *text)
 	}
 	if ((address & ~text_ip4_mask(prefix)) != 0)
 		return dhcp4_value_fail(parse, "%.40s has host bits set; did you mean %s?", text,
-			text_cidr4_format(address & text_ip4_mask(prefix), prefix, suggestion));
+			TEXT_CIDR4(address & text_ip4_mask(prefix), prefix));
 	cursor_put_u8(&parse->out, (uint8_t)prefix);
 	for (unsigned i = 0; i < (prefix + 7) / 8; i++)
 		cursor_put_u8(&parse->out, (uint8_t)(address >> (24 - 8 * i)));

@@ -168,10 +168,10 @@ bool model_once_may_still_fail(const Pxe__Once *once, uint64_t now_ms)
 /* Fails a boot that will not report any more. */
 static void boot_end_silent(struct apply *a, const Pxe__Once *once)
 {
-	char text[BOOT_TEXT_MAX + 1], limit[TEXT_DURATION_BYTES];
+	char text[BOOT_TEXT_MAX + 1];
 	if (model_once_is_overdue(once, a->now_ms))
 		snprintf(text, sizeof(text), "no result within the time limit of %s",
-			text_duration_short(once->deadline_ms - once->claimed_ms, limit));
+			TEXT_DURATION_SHORT(once->deadline_ms - once->claimed_ms));
 	else if (once->installation)
 		snprintf(text, sizeof(text), "the machine restarted during the last try (%u of %u)",
 			once->tries, once->tries_max);

@@ -114,12 +114,11 @@ static uint32_t choose_reserved(struct apply *a, const struct lease_asker *asker
 {
 	uint32_t ip = model_reserved_ip(a->model, asker->subnet, asker->who);
 	struct lease_record *record = ip == 0 ? NULL : lease_table_find(&a->model->leases, ip);
-	char text[TEXT_IP4_BYTES], left[TEXT_DURATION_BYTES];
 	if (ip != 0 && lease_asker_is_kept(a, asker, ip)) {
 		internal_refuse(a, OK,
 			"reserved address %s of host %s is %s: "
 			"the host gets a pool address until then",
-			text_ip4_format(ip, text), asker->host->name,
+			TEXT_IP4(ip), asker->host->name,
 			model_block_of(a->model, ip) != NULL
 				? internal_wording(
 					  a, "in a node's fallback pool until the node returns it")
@@ -133,11 +132,11 @@ static uint32_t choose_reserved(struct apply *a, const struct lease_asker *asker
 	internal_refuse(a, OK,
 		"reserved address %s of host %s is %s for another %s: "
 		"the host gets a pool address until then",
-		text_ip4_format(ip, text), asker->host->name,
+		TEXT_IP4(ip), asker->host->name,
 		record->state == PXE__LEASE_STATE__LEASE_DECLINED
 			? "in quarantine"
 			: internal_wording(a, "leased to another client"),
-		text_duration_short(record->free_at_ms - a->now_ms, left));
+		TEXT_DURATION_SHORT(record->free_at_ms - a->now_ms));
 	return 0;
 }
 
@@ -235,7 +234,6 @@ Pxe__Verdict apply_choose_none(struct apply *a, const struct lease_asker *asker)
 			1;
 	const char *name = asker->subnet->name;
 	uint64_t in_pools, held;
-	char left[TEXT_DURATION_BYTES];
 	if (size == 0)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_POOL_FULL,
 			"subnet %s has no pool, and the machine has no reservation: "
@@ -245,7 +243,7 @@ Pxe__Verdict apply_choose_none(struct apply *a, const struct lease_asker *asker)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_POOL_FULL,
 			"leases granted before the recovery may be active for another %s: "
 			"until then, new clients get addresses only from this node's fallback pool",
-			text_duration_short(a->model->unknown_until_ms - a->now_ms, left));
+			TEXT_DURATION_SHORT(a->model->unknown_until_ms - a->now_ms));
 	if (choose_for_known_only(a, asker))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_POOL_FULL,
 			"the remaining pool addresses of subnet %s are kept for declared hosts: "

@@ -71,21 +71,19 @@ static bool import_replaces(const struct apply *a, const Pxe__Subnet *subnet,
 static Pxe__Verdict import_check_others(struct apply *a, const Pxe__ClientInfo *who,
 	const Pxe__Subnet *subnet, const Pxe__Lease *lease)
 {
-	char text[TEXT_IP4_BYTES];
 	uint32_t ip = msg_ip4_get(lease->ip);
 	const struct lease_record *record = lease_table_find(&a->model->leases, ip);
 	if (record != NULL && a->now_ms < record->free_at_ms &&
 		!internal_lease_is_of(a->model, record, who) &&
 		!import_replaces(a, subnet, record, lease))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_IN_USE,
-			"address %s is leased to another client in this cluster",
-			text_ip4_format(ip, text));
+			"address %s is leased to another client in this cluster", TEXT_IP4(ip));
 	const struct lease_record *own =
 		internal_lease_of_client(a->model, subnet->name, who->client.data, who->client.len);
 	if (own != NULL && own->ip != ip && a->now_ms < own->expires_ms &&
 		!import_replaces(a, subnet, own, lease))
 		return internal_refuse(a, CONFLICT, "the client already has %s in this cluster",
-			text_ip4_format(own->ip, text));
+			TEXT_IP4(own->ip));
 	return OK;
 }
 

@@ -180,7 +180,7 @@ Pxe__Verdict apply_lease_offer(struct apply *a, const Pxe__Offer *offer)
 static Pxe__Verdict lease_judge(struct apply *a, const struct lease_asker *asker, uint32_t ip,
 	const struct lease_record *own, bool create, bool *ret_renew)
 {
-	char text[TEXT_IP4_BYTES], other[TEXT_IP4_BYTES];
+	char text[TEXT_IP4_BYTES];
 	text_ip4_format(ip, text);
 	*ret_renew = true;
 	if (own != NULL && lease_is_live(a, own, OFFERED))
@@ -207,7 +207,7 @@ static Pxe__Verdict lease_judge(struct apply *a, const struct lease_asker *asker
 		return internal_refuse(a, verdict, "address %s is in no pool of subnet %s%s", text,
 			asker->subnet->name, not_renewed);
 	return internal_refuse(a, verdict, "host %s has the reserved address %s, not %s%s",
-		asker->host->name, text_ip4_format(reserved, other), text, not_renewed);
+		asker->host->name, TEXT_IP4(reserved), text, not_renewed);
 }
 
 /* Times are told in whole seconds, rounded: the client may think for a moment longer that it has
@@ -437,7 +437,6 @@ static Pxe__Verdict lease_is_meant(struct apply *a, const struct lease_record *r
 
 Pxe__Verdict apply_lease_release(struct apply *a, const Pxe__Release *release)
 {
-	char text[TEXT_IP4_BYTES];
 	uint32_t ip = msg_ip4_get(release->ip);
 	struct lease_record *record = lease_table_find(&a->model->leases, ip);
 	if (release->ip.len != 4)
@@ -445,12 +444,11 @@ Pxe__Verdict apply_lease_release(struct apply *a, const Pxe__Release *release)
 			a, INVALID, "address has %zu bytes: give 4", release->ip.len);
 	if (record == NULL)
 		return internal_refuse(a, NOT_FOUND,
-			"address %s has no lease: see pxectl lease list",
-			text_ip4_format(ip, text));
+			"address %s has no lease: see pxectl lease list", TEXT_IP4(ip));
 	bool is_declined = record->state == PXE__LEASE_STATE__LEASE_DECLINED;
 	if (!release->by_operator && (is_declined || !lease_is_client(record, release->client)))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_IN_USE,
-			"address %s is not leased to this client", text_ip4_format(ip, text));
+			"address %s is not leased to this client", TEXT_IP4(ip));
 	Pxe__Verdict verdict = lease_is_meant(a, record, release->as_of_ms,
 		release->by_operator ? 0 : release->arrived_ms, "release");
 	if (verdict != OK)

@@ -156,14 +156,13 @@ static void merge_declined_known(struct apply *a, const struct merge_entry *entr
 
 static enum merge_outcome merge_conflict(struct apply *a, const struct merge_entry *entry)
 {
-	char text[TEXT_IP4_BYTES];
 	/* The end that the node told, by its clock: a lease that is over harms nobody. */
 	if (entry->told->declined || entry->told->expires_ms <= a->now_ms)
 		return MERGE_STALE;
 	internal_refuse(a, OK,
 		"address %s is leased to another client: two clients may have used it at the same "
 		"time",
-		text_ip4_format(entry->ip, text));
+		TEXT_IP4(entry->ip));
 	return MERGE_CONFLICT;
 }
 

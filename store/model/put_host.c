@@ -24,14 +24,13 @@ static Pxe__Verdict put_check_identity(struct apply *a, const Pxe__Host *host)
 {
 	char text[TEXT_UUID_BYTES];
 	for (size_t i = 0; i < host->n_mac; i++) {
-		char mac_text[TEXT_HWADDR_BYTES];
 		const Pxe__Host *other =
 			model_host_of_mac(a->model, host->mac[i].data, host->mac[i].len);
 		if (other != NULL && strcmp(other->name, host->name) != 0)
 			return internal_refuse(a, CONFLICT,
 				"mac %s belongs to host %s: pxectl host show %s",
-				text_hwaddr_format(host->mac[i].data, host->mac[i].len, mac_text),
-				other->name, other->name);
+				TEXT_HWADDR(host->mac[i].data, host->mac[i].len), other->name,
+				other->name);
 	}
 	Pxe__Verdict verdict = put_check_ids(
 		a, host, "client id", RECORD_HOST_CLIENT_ID, host->client_id, host->n_client_id);
@@ -52,7 +51,6 @@ static Pxe__Verdict put_check_identity(struct apply *a, const Pxe__Host *host)
 static Pxe__Verdict put_check_only_one(
 	struct apply *a, const Pxe__Host *host, size_t index, const Pxe__Subnet *subnet)
 {
-	char text[TEXT_IP4_BYTES], other_text[TEXT_IP4_BYTES];
 	uint32_t ip = msg_ip4_get(internal_host_ip(host, index));
 	for (size_t i = 0; i < index; i++) {
 		uint32_t other = msg_ip4_get(internal_host_ip(host, i));
@@ -61,8 +59,7 @@ static Pxe__Verdict put_check_only_one(
 		return internal_refuse(a, INVALID,
 			"host %s reserves %s and %s, both in subnet %s: "
 			"a host can have only one address per subnet",
-			host->name, text_ip4_format(other, other_text), text_ip4_format(ip, text),
-			subnet->name);
+			host->name, TEXT_IP4(other), TEXT_IP4(ip), subnet->name);
 	}
 	return OK;
 }

@@ -7,7 +7,6 @@
 static Pxe__Verdict put_check_overlap(
 	struct apply *a, const Pxe__Subnet *subnet, uint32_t first, uint32_t last)
 {
-	char text[TEXT_CIDR4_BYTES], other_text[TEXT_CIDR4_BYTES];
 	const Pxe__Subnet *other;
 	for (size_t i = 0; (other = internal_at(a->model, RECORD_SUBNET, i)) != NULL; i++) {
 		uint32_t other_first, other_last;
@@ -16,8 +15,8 @@ static Pxe__Verdict put_check_overlap(
 			other_first > last)
 			continue;
 		return internal_refuse(a, CONFLICT, "subnet %s (%s) overlaps subnet %s (%s)",
-			subnet->name, text_cidr4_format(first, subnet->prefix_len, text),
-			other->name, text_cidr4_format(other_first, other->prefix_len, other_text));
+			subnet->name, TEXT_CIDR4(first, subnet->prefix_len), other->name,
+			TEXT_CIDR4(other_first, other->prefix_len));
 	}
 	return OK;
 }
@@ -41,7 +40,6 @@ static Pxe__Verdict put_check_pools_stay(
 static Pxe__Verdict put_check_hosts_stay(struct apply *a, const Pxe__Subnet *old,
 	const Pxe__Subnet *subnet, uint32_t first, uint32_t last)
 {
-	char text[TEXT_IP4_BYTES];
 	uint32_t old_first, old_last;
 	internal_subnet_range(old, &old_first, &old_last);
 	const Pxe__Host *host;
@@ -53,7 +51,7 @@ static Pxe__Verdict put_check_hosts_stay(struct apply *a, const Pxe__Subnet *old
 		return internal_refuse(a, CONFLICT,
 			"the reserved address %s of host %s would lie outside of "
 			"subnet %s: change it first",
-			text_ip4_format(ip, text), host->name, subnet->name);
+			TEXT_IP4(ip), host->name, subnet->name);
 	}
 	return OK;
 }
@@ -61,7 +59,6 @@ static Pxe__Verdict put_check_hosts_stay(struct apply *a, const Pxe__Subnet *old
 static Pxe__Verdict put_check_leases_stay(
 	struct apply *a, const Pxe__Subnet *subnet, uint32_t first, uint32_t last)
 {
-	char text[TEXT_IP4_BYTES];
 	size_t count = 0;
 	uint32_t lowest = UINT32_MAX;
 	for (size_t i = 0; i < a->model->leases.count; i++) {
@@ -78,7 +75,7 @@ static Pxe__Verdict put_check_leases_stay(
 	return internal_refuse(a, CONFLICT,
 		"%zu leases of subnet %s would lie outside of it (%s is one): remove the addresses "
 		"from its pools and wait until the leases expire, or release them",
-		count, subnet->name, text_ip4_format(lowest, text));
+		count, subnet->name, TEXT_IP4(lowest));
 }
 
 Pxe__Verdict put_subnet_stays(struct apply *a, const Pxe__Subnet *old, const Pxe__Subnet *subnet)
@@ -102,13 +99,12 @@ static Pxe__Verdict put_check_service(
 	size_t count = model_places(a->model, places);
 	for (size_t i = 0; i < count; i++) {
 		uint32_t ip = msg_ip4_get(places[i]->ip);
-		char text[TEXT_IP4_BYTES];
 		if (ip != first && ip != last && !internal_is_gateway(a->model, subnet, ip))
 			continue;
 		return internal_refuse(a, CONFLICT,
 			"%s is a service address, and would be the %s address of subnet %s: remove "
 			"it from the service addresses first (pxectl cluster set service=...)",
-			text_ip4_format(ip, text),
+			TEXT_IP4(ip),
 			ip == first  ? "network"
 			: ip == last ? "broadcast"
 				     : "gateway",
@@ -157,7 +153,7 @@ Pxe__Verdict put_subnet(struct apply *a, const Pxe__Put *put)
 
 static Pxe__Verdict put_check_pool_range(struct apply *a, const Pxe__Pool *pool)
 {
-	char first_text[TEXT_IP4_BYTES], last_text[TEXT_IP4_BYTES], text[TEXT_CIDR4_BYTES];
+	char first_text[TEXT_IP4_BYTES], last_text[TEXT_IP4_BYTES];
 	uint32_t first = msg_ip4_get(pool->first_ip), last = msg_ip4_get(pool->last_ip);
 	text_ip4_format(first, first_text);
 	text_ip4_format(last, last_text);
@@ -167,7 +163,7 @@ static Pxe__Verdict put_check_pool_range(struct apply *a, const Pxe__Pool *pool)
 	if (first < subnet_first || last > subnet_last)
 		return internal_refuse(a, INVALID, "pool %s (%s-%s) is not inside subnet %s (%s)",
 			pool->name, first_text, last_text, subnet->name,
-			text_cidr4_format(subnet_first, subnet->prefix_len, text));
+			TEXT_CIDR4(subnet_first, subnet->prefix_len));
 	if (last - first >= MODEL_POOL_ADDRESSES_MAX)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
 			"pool %s has %llu addresses: use at most %u", pool->name,
@@ -178,7 +174,6 @@ static Pxe__Verdict put_check_pool_range(struct apply *a, const Pxe__Pool *pool)
 static Pxe__Verdict put_check_pool_fits(
 	struct apply *a, const Pxe__Pool *pool, const Pxe__Pool *old)
 {
-	char text[TEXT_IP4_BYTES], last_text[TEXT_IP4_BYTES];
 	const struct pool_map *map = &a->model->pools;
 	uint32_t first = msg_ip4_get(pool->first_ip), last = msg_ip4_get(pool->last_ip);
 	uint64_t total = map->address_count + (last - first) + 1;
@@ -191,8 +186,8 @@ static Pxe__Verdict put_check_pool_fits(
 		if (span->last < first || span->first > last)
 			continue;
 		return internal_refuse(a, CONFLICT, "pool %s overlaps pool %s (%s-%s) of subnet %s",
-			pool->name, span->pool->name, text_ip4_format(span->first, text),
-			text_ip4_format(span->last, last_text), span->pool->subnet);
+			pool->name, span->pool->name, TEXT_IP4(span->first), TEXT_IP4(span->last),
+			span->pool->subnet);
 	}
 	if (total > MODEL_POOLS_ADDRESSES_MAX)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,

@@ -108,12 +108,12 @@ bool old_client_asker(const struct old *old, const struct old_client *client, ui
 static const char *host_name(struct old *old, const struct old_scope *host)
 {
 	const struct old_cond *is = old_next(host->when, NULL);
-	char mac[TEXT_HWADDR_BYTES], hex[2 * UINT8_MAX + 1];
+	char hex[2 * UINT8_MAX + 1];
 
 	if (host->name[0] != '\0' || is == NULL || is->size > UINT8_MAX)
 		return host->name;
 	if (is->field.code == 0 && is->size <= 16)
-		return import_text(old->im, "%s", text_hwaddr_format(is->data, is->size, mac));
+		return import_text(old->im, "%s", TEXT_HWADDR(is->data, is->size));
 	return import_text(old->im, "hex:%s", text_hex_format(is->data, is->size, hex, sizeof hex));
 }
 
@@ -121,16 +121,15 @@ const char *old_client_name(struct old *old, const struct old_client *client)
 {
 	bool has_trait = client->trait != NULL && client->trait->when != NULL;
 	const char *who = has_trait ? old_cond_text(old, client->trait->when) : "any";
-	char ip[TEXT_IP4_BYTES];
 
 	if (client->host != NULL && !has_trait)
 		return host_name(old, client->host);
 	if (client->pool != NULL)
-		return import_text(old->im, "%s in the pool at %s", who,
-			text_ip4_format(client->pool->range->first, ip));
+		return import_text(
+			old->im, "%s in the pool at %s", who, TEXT_IP4(client->pool->range->first));
 	if (client->subnet == NULL)
 		return who;
-	return import_text(old->im, "%s in %s", who, text_ip4_format(client->subnet->network, ip));
+	return import_text(old->im, "%s in %s", who, TEXT_IP4(client->subnet->network));
 }
 
 /* ---- all of them */

@@ -107,7 +107,7 @@ static void put_identity(struct old_site *site, struct yaml_node *host, const ch
 static const char *identity_of(
 	struct old_site *site, const struct old_cond *is, const char **ret_key)
 {
-	char hex[2 * 255 + 1], mac[TEXT_HWADDR_BYTES], uuid[TEXT_UUID_BYTES];
+	char hex[2 * 255 + 1], uuid[TEXT_UUID_BYTES];
 	uint8_t code = is->field.code, swapped[16];
 
 	*ret_key = code == 0    ? "mac"
@@ -120,7 +120,7 @@ static const char *identity_of(
 	if (code == 97) /* the site file has the order of dmidecode, not that of the wire */
 		text_uuid_swap(is->data + 1, swapped);
 	return import_text(site->im, "%s",
-		code == 0    ? text_hwaddr_format(is->data, is->size, mac)
+		code == 0    ? TEXT_HWADDR(is->data, is->size)
 		: code == 97 ? text_uuid_format(swapped, uuid)
 			     : text_hex_format(is->data, is->size, hex, sizeof hex));
 }

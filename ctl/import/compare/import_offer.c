@@ -82,14 +82,12 @@ static int by_address(const void *a, const void *b)
 
 static const char *ranges_text(struct ranges *ranges, char ret_text[TEXT_BYTES])
 {
-	char first[TEXT_IP4_BYTES], last[TEXT_IP4_BYTES];
 	struct strbuf text = strbuf_over(ret_text, TEXT_BYTES);
 
 	qsort(ranges->range, ranges->count, sizeof ranges->range[0], by_address);
 	for (size_t i = 0; i < ranges->count; i++)
-		strbuf_item(&text, ", ", "%s-%s",
-			text_ip4_format((uint32_t)(ranges->range[i] >> 32), first),
-			text_ip4_format((uint32_t)ranges->range[i], last));
+		strbuf_item(&text, ", ", "%s-%s", TEXT_IP4((uint32_t)(ranges->range[i] >> 32)),
+			TEXT_IP4((uint32_t)ranges->range[i]));
 	return ranges->count > 0 ? ret_text : NULL;
 }
 

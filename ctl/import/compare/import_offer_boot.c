@@ -56,7 +56,7 @@ static bool has_menu(const struct dhcp4_message *offer)
 static const char *new_boots(
 	const struct import_pair *pair, const Pxe__DhcpPreview *preview, char ret_text[TEXT_BYTES])
 {
-	char file[TEXT_BYTES / 2], server[TEXT_IP4_BYTES];
+	char file[TEXT_BYTES / 2];
 
 	snprintf(file, sizeof file, "%s", pair->offer->header.file);
 	if (file[0] == '\0' && old_kind_is_pxe(pair->question->arch))
@@ -72,7 +72,7 @@ static const char *new_boots(
 		snprintf(ret_text, TEXT_BYTES, "%s", file[0] == '\0' ? "nothing" : file);
 	else
 		snprintf(ret_text, TEXT_BYTES, "%s from %s", file,
-			text_ip4_format(pair->offer->header.siaddr, server));
+			TEXT_IP4(pair->offer->header.siaddr));
 	return ret_text;
 }
 

@@ -287,7 +287,6 @@ static void check_place(struct dhcpd *dd)
 	struct old_scope *host = dd->block->scope;
 	const struct dhcpd_block *around = dd->block;
 	const struct old_range *range = host->range;
-	char ip[TEXT_IP4_BYTES];
 
 	while (around != NULL && around->kind != DHCPD_SUBNET)
 		around = around->outer;
@@ -300,7 +299,7 @@ static void check_place(struct dhcpd *dd)
 			"%s is not in the subnet that encloses this host (line %u). dhcpd sent "
 			"that subnet's settings, including its router; here the host gets those "
 			"of its own subnet",
-			text_ip4_format(range->first, ip), around->scope->at.line);
+			TEXT_IP4(range->first), around->scope->at.line);
 }
 
 /* An address outside of all subnets is none that dhcpd gave. It knew the machine then, but told it
@@ -308,7 +307,6 @@ static void check_place(struct dhcpd *dd)
 static void drop_strange_addresses(struct dhcpd *dd, struct old_scope *host)
 {
 	struct old_range **at = &host->range;
-	char ip[TEXT_IP4_BYTES];
 
 	while (*at != NULL) {
 		if (old_subnet_of(dd->old, (*at)->first) != NULL) {
@@ -317,7 +315,7 @@ static void drop_strange_addresses(struct dhcpd *dd, struct old_scope *host)
 		}
 		import_remark(dd->im, IMPORT_LEFT_OUT, host->at, NULL,
 			"host %s: %s is not in any subnet, so dhcpd did not use it", host->name,
-			text_ip4_format((*at)->first, ip));
+			TEXT_IP4((*at)->first));
 		*at = (*at)->next;
 		if (host->range == NULL)
 			host->first = host->last = NULL;

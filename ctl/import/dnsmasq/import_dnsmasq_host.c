@@ -266,7 +266,6 @@ static void put_host(struct dnsmasq *dn, const struct dnsmasq_line *line, const 
 void dnsmasq_on_host(struct dnsmasq *dn, const struct dnsmasq_line *line)
 {
 	struct host host = {.only = {.text = ""}};
-	char ip[TEXT_IP4_BYTES];
 
 	for (size_t i = 0; i < line->count; i++) {
 		if (!read_word(dn, line, line->words[i], &host)) {
@@ -287,7 +286,7 @@ void dnsmasq_on_host(struct dnsmasq *dn, const struct dnsmasq_line *line)
 	} else if (host.ip != 0 && dn->old->first[OLD_SUBNET] != NULL &&
 		   old_subnet_of(dn->old, host.ip) == NULL) {
 		dnsmasq_left_out(dn, line, "dhcp-host: %s is not in the subnet of any dhcp-range",
-			text_ip4_format(host.ip, ip));
+			TEXT_IP4(host.ip));
 	} else {
 		put_host(dn, line, &host);
 	}

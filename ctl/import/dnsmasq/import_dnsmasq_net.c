@@ -101,7 +101,6 @@ static struct old_scope *make_subnet(
 	struct dnsmasq *dn, const struct dnsmasq_line *line, const struct range *range)
 {
 	struct old_scope *scope = old_scope(dn->old, OLD_SUBNET, range->tag, line->at, NULL);
-	char cidr[TEXT_CIDR4_BYTES];
 
 	scope->prefix = range->mask != 0 ? range->prefix : 24;
 	while (range->mask == 0 && scope->prefix > 8 &&
@@ -113,7 +112,7 @@ static struct old_scope *make_subnet(
 		old_look(dn->old, scope, line->at,
 			"dnsmasq took the netmask from the interface; correct cidr: if the subnet "
 			"is not %s",
-			text_cidr4_format(scope->network, scope->prefix, cidr));
+			TEXT_CIDR4(scope->network, scope->prefix));
 	}
 	if (range->lease_s != DNSMASQ_LEASE_S)
 		old_say_number(dn->old, scope, line->at, NULL, OLD_LEASE, range->lease_s);
