@@ -13,7 +13,6 @@
 #include "proto/msg/event_text.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_json.h"
-#include "proto/wire/dhcp4_names.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

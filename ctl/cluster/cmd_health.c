@@ -6,7 +6,6 @@
 #include "proto/base/mem.h"
 
 #include <jansson.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define HEALTH_PAUSE_MS 500u

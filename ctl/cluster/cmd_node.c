@@ -1,6 +1,5 @@
 /* node promote, demote, step-down, undrain, set. */
 #include "ctl/cluster/cmd_node.h"
-#include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/object/objects.h"
 #include "proto/base/clock.h"

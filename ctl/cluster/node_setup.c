@@ -16,7 +16,6 @@
 #include <inttypes.h>
 #include <pwd.h>
 #include <spawn.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>

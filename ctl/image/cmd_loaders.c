@@ -1,6 +1,5 @@
 /* image add-loaders: the boot programs of this machine's packages as images. */
 #include "ctl/cli/command.h"
-#include "ctl/image/image_needs.h"
 #include "ctl/image/image_push.h"
 #include "ctl/image/loaders.h"
 #include "proto/base/strbuf.h"

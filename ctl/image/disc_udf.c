@@ -3,7 +3,6 @@
 #include "ctl/image/disc_udf_input.h"
 #include "proto/base/mem.h"
 
-#include <string.h>
 #include <udfread/udfread.h>
 
 /* Types of path components (ECMA-167 4/14.16.1.1). */

@@ -5,7 +5,6 @@
 
 #include <assert.h>
 #include <fnmatch.h>
-#include <stdio.h>
 #include <string.h>
 
 /* What a kernel and the first programs mount or make, and the kernel's own files, which the image

@@ -3,7 +3,6 @@
 #include "ctl/image/little_endian.h"
 #include "ctl/image/root_network.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <spawn.h>

@@ -1,7 +1,6 @@
 #include "ctl/system/medium.h"
 
 #include "proto/base/array.h"
-#include "proto/base/mem.h"
 
 #include <assert.h>
 #include <ctype.h>

@@ -1,8 +1,6 @@
 #include "ctl/system/recipe_list.h"
 
 #include <jansson.h>
-#include <stdlib.h>
-#include <string.h>
 
 static const char *kind_of(const struct recipe *recipe)
 {

@@ -4,7 +4,6 @@
 #include "proto/base/suggest.h"
 
 #include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
 void recipe_yaml_fail(

@@ -4,7 +4,6 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
-#include "proto/msg/event_text.h"
 
 #include <stdlib.h>
 #include <string.h>

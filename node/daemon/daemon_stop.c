@@ -6,8 +6,6 @@
 #include "node/daemon/daemon_impl.h"
 #include "node/log/log.h"
 
-#include <stdio.h>
-#include <string.h>
 #include <systemd/sd-daemon.h>
 
 #define STOP_LEADER_MS  1000  /* for another leader */

@@ -1,7 +1,6 @@
 #include "node/dhcp4/dhcp4_boot.h"
 
 #include "node/boot/boot_service.h"
-#include "node/dhcp4/dhcp4_answer.h"
 #include "node/dhcp4/dhcp4_pxe.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"

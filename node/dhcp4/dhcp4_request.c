@@ -3,7 +3,6 @@
 #include "proto/base/array.h"
 #include "proto/base/hash.h"
 #include "proto/base/text.h"
-#include "proto/wire/dhcp4_build.h"
 #include "proto/wire/dhcp4_domain.h"
 #include "proto/wire/dhcp4_names.h"
 #include "proto/wire/dhcp4_sub.h"

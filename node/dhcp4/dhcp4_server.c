@@ -8,7 +8,6 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip4.h"
-#include "store/model/levels.h"
 #include <assert.h>
 #include <inttypes.h>
 #include <net/if.h>

@@ -4,7 +4,6 @@
 #include "node/packet/packet.h"
 #include "proto/msg/msg_ip4.h"
 #include "proto/wire/udp4.h"
-#include <assert.h>
 #include <errno.h>
 #include <string.h>
 

@@ -22,7 +22,6 @@
 #include "proto/msg/msg_ip4.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <pthread.h>
 #include <stdbool.h>
 #include <stdio.h>

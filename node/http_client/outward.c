@@ -3,7 +3,6 @@
 #include "proto/base/mem.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 

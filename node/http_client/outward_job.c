@@ -5,7 +5,6 @@
 #include "proto/base/sha256.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <gnutls/abstract.h>
 #include <gnutls/x509.h>
 #include <sodium.h>

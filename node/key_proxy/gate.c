@@ -28,7 +28,6 @@
 #include <sys/eventfd.h>
 #include <sys/queue.h>
 #include <sys/socket.h>
-#include <time.h>
 #include <unistd.h>
 
 #define GATE_CONNECTIONS_MAX 16384

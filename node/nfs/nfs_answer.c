@@ -5,7 +5,6 @@
 #include "proto/base/array.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <string.h>
 
 struct program {

@@ -3,7 +3,6 @@
 #include "proto/base/array.h"
 
 #include <assert.h>
-#include <stdio.h>
 #include <string.h>
 
 #define PRIORITY_MAX   191

@@ -3,7 +3,6 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_json.h"
-#include "proto/rule/rule.h"
 
 #include <curl/curl.h>
 #include <errno.h>

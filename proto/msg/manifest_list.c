@@ -1,7 +1,6 @@
 #include "proto/msg/manifest_list.h"
 
 #include "proto/base/mem.h"
-#include "proto/base/text.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -1,6 +1,5 @@
 /* What relays say in option 82, and values by enterprise. */
 #include <assert.h>
-#include <string.h>
 
 #include "proto/wire/dhcp4_sub.h"
 

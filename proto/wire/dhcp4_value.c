@@ -1,7 +1,6 @@
 #include "proto/wire/dhcp4_value.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>

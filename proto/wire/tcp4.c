@@ -1,7 +1,6 @@
 #include "proto/wire/tcp4.h"
 
 #include <assert.h>
-#include <stddef.h>
 
 #include "proto/wire/cursor.h"
 #include "proto/wire/ip4_sum.h"

@@ -2,7 +2,6 @@
 
 #include "proto/base/strbuf.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 

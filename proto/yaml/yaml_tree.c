@@ -8,7 +8,6 @@
 #include <assert.h>
 #include <libfyaml.h>
 #include <stdarg.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -20,7 +20,6 @@
  */
 #include "proto/base/text.h"
 #include "store/model/apply_choose.h"
-#include "store/model/check.h"
 #include "store/model/levels.h"
 #include "store/model/mutate.h"
 

@@ -9,7 +9,6 @@
  * node, long ago perhaps), is no conflict when the cluster has passed the address on since.
  */
 #include "proto/base/text.h"
-#include "store/model/check.h"
 #include "store/model/mutate.h"
 
 #define MERGE_MAX 1024 /* entries of one command */

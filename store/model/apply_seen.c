@@ -4,7 +4,6 @@
  * were not seen for longest go first, declared ones last. */
 #include "store/model/mutate.h"
 
-#include "store/model/check.h"
 #include <string.h>
 
 #define SEEN_MACHINES_MAX 256 /* in one command */

@@ -1,6 +1,5 @@
 /* store/model/delete.c: what prevents a removal, and what is removed with an object. Pure. */
 #include "proto/base/text.h"
-#include "store/model/levels.h"
 #include "store/model/put.h"
 #include <string.h>
 

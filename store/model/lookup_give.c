@@ -1,7 +1,6 @@
 /* store/model/lookup_give.c: how many addresses of a subnet each member holds for itself, and is to
  * hold. Pure. */
 #include "store/model/internal.h"
-#include "store/model/levels.h"
 
 /* With that default, the most that one of three or more voters holds: the others keep the quorum
  * when it is down, and can lease all the rest. */

@@ -7,7 +7,6 @@
 #include "proto/base/text.h"
 
 #include <errno.h>
-#include <string.h>
 
 /* dhcpd runs what stands around an address first, then the classes, the last one first, then the
  * host with the groups around it; what runs later overrides. */

@@ -2,8 +2,6 @@
  * `site-option-space` selects the space, and these may stand anywhere in the files. */
 #include "ctl/import/dhcpd/import_dhcpd.h"
 
-#include <string.h>
-
 struct dhcpd_use {
 	struct dhcpd_space *space;
 	struct old_value *value; /* NULL: a statement that selects the space */
