@@ -3,8 +3,8 @@
  * Lists, changes, roles, the audit, the HTTP API, pxectl's object commands and site files read this
  * table. The fields of ObjectList and Put that carry a kind are found by its message type.
  *
- * A new kind needs its messages (proto/msg), its rows in field.c, its row in kind.c, and the code in
- * store/model that stores it.
+ * A new kind needs its message in records.proto, its rows in field.c, its row in kind.c, and its
+ * checks in store/model/object.c.
  */
 #ifndef PROTO_RULE_KIND_H
 #define PROTO_RULE_KIND_H
@@ -16,7 +16,11 @@ struct kind {
 	Pxe__ObjectKind id;
 	const char *noun; /* "host"; the plural is kind_plural() */
 	const ProtobufCMessageDescriptor *type;
-	Pxe__KeyRole role;      /* that may change or remove such objects */
+	Pxe__KeyRole role; /* that may change or remove such objects */
+	/* Its objects are stored under this letter and their name. Letters are permanent, and unique
+	 * among those of store/model/record.h. 0: record.c describes its keys. */
+	char record;
+	uint32_t level;         /* the feature level that introduced it; 0: the first */
 	const char *name_field; /* that lists are filtered by; NULL: "name" */
 	/* Validates an object on its own; NULL: its rows in the field table suffice. */
 	bool (*check)(struct rule *rule, const void *object);

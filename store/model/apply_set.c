@@ -56,9 +56,9 @@ static struct set_part set_part_of_put(const Pxe__Put *put)
 	if (kind == NULL || kind->in_set == OBJECT_NOT_IN_SETS)
 		return (struct set_part){.turn = SET_NO_TURN, .name = ""};
 	struct set_part part = {.turn = SET_PUT, .kind = kind, .name = "", .put = *put};
-	if (record_types[kind->record].form == RECORD_KEY_NAME)
-		part.name =
-			*(char **)msg_field_at(put_message(put), record_types[kind->record].offset);
+	if (record_type_of(kind->record).form == RECORD_KEY_NAME)
+		part.name = *(char **)msg_field_at(
+			put_message(put), record_type_of(kind->record).offset);
 	if (kind->record == RECORD_HOST && put->choose_ip && put->host->ip.len == 0 &&
 		put->host->n_more_ip == 0)
 		part.turn = SET_CHOOSE_HOST;

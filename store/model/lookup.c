@@ -36,9 +36,10 @@ const ProtobufCMessage *model_object(
 	const struct model *model, Pxe__ObjectKind object, const char *name)
 {
 	enum record_kind kind = record_kind_of_object(object);
-	if (record_types[kind].form == RECORD_KEY_EMPTY)
+	if (record_type_of(kind).form == RECORD_KEY_EMPTY)
 		return internal_find(model, kind, NULL, 0);
-	return record_types[kind].form == RECORD_KEY_NAME ? lookup_named(model, kind, name) : NULL;
+	return record_type_of(kind).form == RECORD_KEY_NAME ? lookup_named(model, kind, name)
+							    : NULL;
 }
 
 uint32_t model_state_level(const struct model *model)

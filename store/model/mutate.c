@@ -371,10 +371,10 @@ int model_load(struct model *model, const uint8_t *key, size_t key_bytes, const 
 {
 	assert(model != NULL && key != NULL && (value != NULL || value_bytes == 0));
 	if (key_bytes == 0 || key_bytes > RECORD_KEY_MAX || key[0] >= RECORD_KINDS ||
-		record_types[key[0]].form == RECORD_KEY_UNKNOWN)
+		record_type_of(key[0]).form == RECORD_KEY_UNKNOWN)
 		return -EBADMSG;
 	enum record_kind kind = (enum record_kind)key[0];
-	const ProtobufCMessageDescriptor *descriptor = record_types[kind].descriptor;
+	const ProtobufCMessageDescriptor *descriptor = record_type_of(kind).descriptor;
 	ProtobufCBinaryData data = {.len = value_bytes, .data = (uint8_t *)(uintptr_t)value};
 	if (descriptor == NULL) {
 		if (key_bytes < 2 || value_bytes == 0 || value_bytes > MODEL_NAME_MAX)

@@ -83,7 +83,7 @@ const struct object_kind *object_kind_of_put(const Pxe__Put *put)
 const struct object_kind *object_kind_of_delete(const Pxe__Delete *remove)
 {
 	enum record_kind record = remove == NULL ? 0 : record_kind_of_object(remove->kind);
-	return record_types[record].form == RECORD_KEY_NAME ? object_kind_of(record) : NULL;
+	return record_type_of(record).form == RECORD_KEY_NAME ? object_kind_of(record) : NULL;
 }
 
 /* ---- Put ---- */

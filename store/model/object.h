@@ -1,7 +1,7 @@
 /* store/model/object.h: the table of the kinds of object that operators put and delete. Pure.
  *
- * A new kind with a name needs a letter in record.h, a row in record.c, and a row and its checks in
- * object.c. Storage, loading, listing, removal, undo and change sets follow from the rows.
+ * A new kind needs its row in proto/rule/kind.c, and a row and its checks in object.c. Storage,
+ * loading, listing, removal, undo and change sets follow from the rows.
  */
 #ifndef STORE_MODEL_OBJECT_H
 #define STORE_MODEL_OBJECT_H

@@ -1,36 +1,30 @@
 #include "store/model/record.h"
 
 #include "proto/msg/msg_ip4.h"
+#include "proto/rule/kind.h"
 #include "store/model/model.h"
 #include <assert.h>
 #include <string.h>
 
 #define OBJECT(kind)           .object = PXE__OBJECT_KIND__OBJECT_##kind
 #define NAME(type, field, max) RECORD_KEY_NAME, offsetof(type, field), .max_bytes = (max)
-#define NAMED(type)            NAME(type, name, MODEL_NAME_MAX)
 #define BYTES(type, field, min, max)                                                               \
 	RECORD_KEY_BYTES, offsetof(type, field), (min), .max_bytes = (max)
 #define NUMBER(type, field) RECORD_KEY_NUMBER, .offset = offsetof(type, field)
 
-const struct record_type record_types[RECORD_KINDS] = {
+/* The records that the table of object kinds does not describe. */
+static const struct record_type record_types[RECORD_KINDS] = {
 	[RECORD_CLOCK] = {&pxe__clock__descriptor, .form = RECORD_KEY_EMPTY},
 	[RECORD_SETTINGS] = {&pxe__settings__descriptor, RECORD_KEY_EMPTY, OBJECT(SETTINGS)},
 	[RECORD_MEMBER] = {&pxe__member__descriptor, NUMBER(Pxe__Member, id), OBJECT(MEMBER)},
-	[RECORD_SUBNET] = {&pxe__subnet__descriptor, NAMED(Pxe__Subnet), OBJECT(SUBNET)},
-	[RECORD_POOL] = {&pxe__pool__descriptor, NAMED(Pxe__Pool), OBJECT(POOL)},
-	[RECORD_GROUP] = {&pxe__group__descriptor, NAMED(Pxe__Group), OBJECT(GROUP)},
-	[RECORD_HOST] = {&pxe__host__descriptor, NAMED(Pxe__Host), OBJECT(HOST)},
 	[RECORD_HOST_MAC] = {.form = RECORD_KEY_INDEX},
 	[RECORD_HOST_UUID] = {.form = RECORD_KEY_INDEX},
 	[RECORD_HOST_IP] = {.form = RECORD_KEY_INDEX},
 	[RECORD_HOST_CLIENT_ID] = {.form = RECORD_KEY_INDEX},
 	[RECORD_HOST_CIRCUIT] = {.form = RECORD_KEY_INDEX},
-	[RECORD_PROFILE] = {&pxe__profile__descriptor, NAMED(Pxe__Profile), OBJECT(PROFILE)},
-	[RECORD_IMAGE] = {&pxe__image__descriptor, NAMED(Pxe__Image), OBJECT(IMAGE)},
 	[RECORD_IMAGE_VERSION] = {&pxe__image_version__descriptor, RECORD_KEY_VERSION,
 		OBJECT(IMAGE_VERSION)},
 	[RECORD_LEASE] = {&pxe__lease__descriptor, BYTES(Pxe__Lease, ip, 4, 4), OBJECT(LEASE)},
-	[RECORD_OPERATOR] = {&pxe__operator__descriptor, NAMED(Pxe__Operator), OBJECT(OPERATOR)},
 	[RECORD_TOKEN] = {&pxe__token__descriptor, BYTES(Pxe__Token, id, 8, 8), OBJECT(TOKEN)},
 	[RECORD_WINDOW] = {&pxe__proposer_window__descriptor, NUMBER(Pxe__ProposerWindow, origin)},
 	[RECORD_REQUEST] = {&pxe__request_outcome__descriptor,
@@ -49,8 +43,28 @@ const struct record_type record_types[RECORD_KINDS] = {
 	[RECORD_API_KEYS] = {&pxe__api_keys__descriptor, .form = RECORD_KEY_EMPTY},
 };
 
+struct record_type record_type_of(enum record_kind kind)
+{
+	if (kind == 0 || record_types[kind].form != RECORD_KEY_UNKNOWN)
+		return record_types[kind];
+	for (const struct kind *named = kind_next(NULL); named != NULL; named = kind_next(named)) {
+		if ((enum record_kind)named->record == kind) {
+			unsigned offset =
+				protobuf_c_message_descriptor_get_field_by_name(named->type, "name")
+					->offset;
+			return (struct record_type){named->type, RECORD_KEY_NAME, offset,
+				.max_bytes = MODEL_NAME_MAX, .object = named->id};
+		}
+	}
+	return record_types[kind];
+}
+
 enum record_kind record_kind_of_object(Pxe__ObjectKind object)
 {
+	const struct kind *named = kind_of(object);
+
+	if (named != NULL && named->record != 0)
+		return (enum record_kind)named->record;
 	for (unsigned kind = 0; kind < RECORD_KINDS; kind++)
 		if (record_types[kind].object == object)
 			return (enum record_kind)kind;
@@ -59,6 +73,10 @@ enum record_kind record_kind_of_object(Pxe__ObjectKind object)
 
 enum record_kind record_kind_of_message(const ProtobufCMessage *message)
 {
+	const struct kind *named = kind_of_type(message->descriptor);
+
+	if (named != NULL && named->record != 0)
+		return (enum record_kind)named->record;
 	for (unsigned kind = 0; kind < RECORD_KINDS; kind++)
 		if (record_types[kind].descriptor == message->descriptor)
 			return (enum record_kind)kind;
@@ -110,8 +128,8 @@ size_t record_key_version(
 static size_t record_key_within(
 	enum record_kind kind, const void *name, size_t bytes, uint8_t ret_key[RECORD_KEY_MAX])
 {
-	const struct record_type *type = &record_types[kind];
-	if (bytes == 0 || bytes < type->min_bytes || bytes > type->max_bytes)
+	const struct record_type type = record_type_of(kind);
+	if (bytes == 0 || bytes < type.min_bytes || bytes > type.max_bytes)
 		return 0;
 	return record_key(kind, name, bytes, ret_key);
 }
@@ -119,12 +137,13 @@ static size_t record_key_within(
 size_t record_key_of(
 	enum record_kind kind, const ProtobufCMessage *message, uint8_t ret_key[RECORD_KEY_MAX])
 {
-	const void *field = (const char *)message + record_types[kind].offset;
+	const struct record_type type = record_type_of(kind);
+	const void *field = (const char *)message + type.offset;
 	const char *const *name = field;
 	const ProtobufCBinaryData *bytes = field;
 	const Pxe__ImageVersion *version = field;
 	const Pxe__Hold *hold = field;
-	switch (record_types[kind].form) {
+	switch (type.form) {
 	case RECORD_KEY_EMPTY: return record_key(kind, NULL, 0, ret_key);
 	case RECORD_KEY_NAME: return record_key_within(kind, *name, strlen(*name), ret_key);
 	case RECORD_KEY_BYTES: return record_key_within(kind, bytes->data, bytes->len, ret_key);

@@ -12,6 +12,7 @@
 #define RECORD_KEY_MAX 160
 #define RECORD_KINDS   128 /* kinds are ASCII letters */
 
+/* A kind of object with a name gets its letter in proto/rule/kind.c, and needs no constant here. */
 enum record_kind {
 	RECORD_CLOCK = 'c',          /* "c" -> Clock */
 	RECORD_SETTINGS = 's',       /* "s" -> Settings */
@@ -63,8 +64,8 @@ struct record_type {
 	Pxe__ObjectKind object;                /* under which clients list it; 0: they do not */
 };
 
-/* By enum record_kind. */
-extern const struct record_type record_types[RECORD_KINDS];
+/* `kind` is below RECORD_KINDS. */
+struct record_type record_type_of(enum record_kind kind);
 
 /* The kind whose records are these objects, or hold this message; 0: none. */
 enum record_kind record_kind_of_object(Pxe__ObjectKind object);

@@ -3,6 +3,7 @@
 #include "proto/base/array.h"
 #include "proto/msg/msg_field.h"
 #include "proto/rule/field.h"
+#include "proto/rule/kind.h"
 #include "store/model/message.h"
 #include "store/model/state_level.h"
 #include <assert.h>
@@ -86,12 +87,32 @@ static const void *value_at(
 
 /* ---- what a level has */
 
+/* The kind of object that this field of Put or value of ObjectKind stands for; NULL: none. */
+static const struct kind *kind_named(const void *of, const char *name)
+{
+	if (of == &pxe__put__descriptor) {
+		const ProtobufCFieldDescriptor *field =
+			protobuf_c_message_descriptor_get_field_by_name(of, name);
+		return field != NULL ? kind_of_type(field->descriptor) : NULL;
+	}
+	const ProtobufCEnumValue *value =
+		of == &pxe__object_kind__descriptor
+			? protobuf_c_enum_descriptor_get_value_by_name(of, name)
+			: NULL;
+	return value != NULL ? kind_of((Pxe__ObjectKind)value->value) : NULL;
+}
+
 bool state_level_find(const struct state_level_table *table, const void *of, const char *name,
 	struct state_level_item *ret_item)
 {
 	const struct field *field =
 		table->has_fields ? field_by_json(field_of_type(of), name) : NULL;
+	const struct kind *kind = table->has_fields ? kind_named(of, name) : NULL;
 
+	if (kind != NULL && kind->level > STATE_LEVEL_FIRST) {
+		*ret_item = (struct state_level_item){of, name, kind->level, false, kind->noun};
+		return true;
+	}
 	for (size_t i = 0; i < table->count; i++) {
 		if (table->items[i].of == of && strcmp(table->items[i].name, name) == 0) {
 			*ret_item = table->items[i];
