@@ -210,11 +210,12 @@ static void show_version(struct ctl *ctl, const Pxe__Image *image, const Pxe__Im
 	}
 	names_of(members, version->holders, version->n_holders, names, sizeof names);
 	names_of(members, version->no_room, version->n_no_room, full, sizeof full);
-	fprintf(ctl->out, "%s@%s  %s  pushed %s  %s in %zu files  on %s%s%s\n", image->name,
+	fprintf(ctl->out, "%s@%s  %s  pushed %s  %s in %zu file%s  on %s%s%s\n", image->name,
 		show_digest(&version->digest, text), role,
 		show_when(version->created_ms, now_ms, when), show_size(version->bytes, size),
-		version->n_files, names[0] == '\0' ? "no node" : names,
-		full[0] == '\0' ? "" : "  no disk space on ", full);
+		version->n_files, version->n_files == 1 ? "" : "s",
+		names[0] == '\0' ? "no node" : names, full[0] == '\0' ? "" : "  no disk space on ",
+		full);
 	show_readers(ctl, version, versions);
 	for (size_t i = 0; i < version->n_files; i++) {
 		char digest[SHOW_BYTES];

@@ -212,10 +212,10 @@ static int collect(struct ctl *ctl, const struct gc *gc, bool dry_run)
 
 	for (size_t i = 0; i < gc->count; i++) {
 		char digest[SHOW_BYTES];
-		fprintf(ctl->out, "%s@%s  %s in %zu files\n", gc->versions[i]->image,
+		size_t files = manifest_file_count(gc->versions[i]);
+		fprintf(ctl->out, "%s@%s  %s in %zu file%s\n", gc->versions[i]->image,
 			show_digest(&gc->versions[i]->digest, digest),
-			show_size(gc->versions[i]->bytes, size),
-			manifest_file_count(gc->versions[i]));
+			show_size(gc->versions[i]->bytes, size), files, files == 1 ? "" : "s");
 	}
 	tell_used(ctl, gc);
 	show_size(gc->bytes, size);

@@ -143,9 +143,10 @@ static int cmd_image_pull(struct ctl *ctl, const struct invocation *in)
 		result = pull_all(&pull);
 	if (result == CTL_OK) {
 		fprintf(ctl->out,
-			"image %s@%s: %s in %zu files in %s (%zu fetched, %zu already present)\n",
+			"image %s@%s: %s in %zu file%s in %s (%zu fetched, %zu already present)\n",
 			pull.version->image, show_digest(&pull.version->digest, digest),
-			show_size(pull.version->bytes, size), pull.version->n_files, pull.directory,
+			show_size(pull.version->bytes, size), pull.version->n_files,
+			pull.version->n_files == 1 ? "" : "s", pull.directory,
 			atomic_load(&pull.fetched), atomic_load(&pull.kept));
 	}
 	for (size_t i = 0; i < IMAGE_CREW_MAX; i++)

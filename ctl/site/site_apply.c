@@ -151,11 +151,12 @@ static int do_image(struct ctl *ctl, struct site *site, const struct site_object
 		} else if (image == NULL || image->current_digest.len != digest->len ||
 			   memcmp(image->current_digest.data, digest->data, digest->len) != 0) {
 			*ret_differs = true;
-			fprintf(out, "%c image %-13s files: %s%s -> sha256:%s (%zu files, %s)\n",
+			fprintf(out, "%c image %-13s files: %s%s -> sha256:%s (%zu file%s, %s)\n",
 				image == NULL ? '+' : '~', object->name,
 				image == NULL ? "(none)" : "sha256:",
 				image == NULL ? "" : show_digest(&image->current_digest, was),
 				show_digest(digest, is), files.version->n_files,
+				files.version->n_files == 1 ? "" : "s",
 				show_size(files.version->bytes, bytes));
 			result = push ? image_push(ctl, &files) : CTL_OK;
 		}

@@ -24,6 +24,9 @@ static void every_kind_of_the_protocol_has_a_row(void **state)
 		assert_ptr_equal(kind_of_type(kind->type), kind);
 		assert_ptr_equal(kind_of_noun(kind->noun), kind);
 		assert_ptr_equal(kind_list_field(kind)->descriptor, kind->type);
+		if (kind->section != NULL && kind->id != KIND(SETTINGS))
+			assert_non_null(protobuf_c_message_descriptor_get_field_by_name(
+				kind->type, "owner"));
 	}
 }
 
