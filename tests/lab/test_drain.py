@@ -143,7 +143,7 @@ def test_when_the_time_is_over_drain_says_what_it_waited_for(spread, machine):
     running(old, "http_active")
     done = other.pxectl("--timeout", "1s", "node", "drain", old.name, check=False)
     assert done.returncode == 1, done
-    assert f"{old.name} is not safe to stop yet: " in done.stderr and "1 transfer runs" in done.stderr
+    assert f"{old.name} is not safe to stop yet: " in done.stderr and "1 transfer is running" in done.stderr
     is_whole(lab, transfer, into, "large")
     done = other.pxectl("node", "drain", old.name, "--no-wait")
     assert f"{old.name} drains" in done.stdout

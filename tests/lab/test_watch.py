@@ -185,7 +185,8 @@ def test_another_server_is_told_of(lab, rogue):
         shown = node.pxectl("status").stdout
         assert re.search(rf"(?m)^!  another DHCP server .*{ROGUE}.*dhcp=proxy", shown), shown
         done = node.pxectl("doctor", check=False)
-        assert done.returncode == 1 and re.search(rf"(?m)^bad +DHCP servers +another DHCP server answers on this segment: {ROGUE}", done.stdout), done.stdout
+        assert done.returncode == 1, done.stdout
+        assert re.search(rf"(?m)^bad +DHCP servers +another DHCP server answers on this segment: {ROGUE}", done.stdout), done.stdout
         node.wait_logged(f"another DHCP server answers on eth0: {ROGUE}")
         wait_for("the event", lambda: re.search(rf"other server.*{ROGUE}|{ROGUE}.*other", watch.text()))
 

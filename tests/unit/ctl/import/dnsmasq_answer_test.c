@@ -296,7 +296,8 @@ static void addresses_of_names_in_other_files_are_asked_for_once(void **state)
 	static const char hosts[] = "dhcp-host=52:54:00:00:00:02,one\n"
 				    "dhcp-host=52:54:00:00:00:03,two\n";
 	char *site = site_of(hosts), *conf = NULL;
-	const char *asked = strstr(site, "dnsmasq.conf:1: dnsmasq looked up hosts without an address");
+	const char *asked =
+		strstr(site, "dnsmasq.conf:1: dnsmasq looked up hosts without an address");
 
 	(void)state;
 	assert_non_null(asked);

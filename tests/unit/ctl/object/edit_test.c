@@ -332,8 +332,7 @@ static void test_what_would_boot_instead_of_a_root_is_refused(void **state)
 {
 	(void)state;
 	Pxe__Profile *object = pxe__profile__unpack(NULL, 0, (const uint8_t *)"");
-	assert_int_equal(
-		profile(object, "pxectl profile set d --root a --local", "remove --local"),
+	assert_int_equal(profile(object, "pxectl profile set d --root a --local", "remove --local"),
 		CTL_USAGE);
 	object->local = false;
 	edit_set_text(&object->args, "quiet");

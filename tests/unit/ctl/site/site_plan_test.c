@@ -151,8 +151,7 @@ static void what_is_wrong_in_the_cluster_already_refuses_nobody(void **state)
 static void what_others_in_the_cluster_have_is_told_before_anything_is_sent(void **state)
 {
 	static const char *const expected[] = {
-		"x.yaml:2:19: error: mac 52:54:00:00:00:09 is used twice: host old also has it "
-		"(in the cluster)",
+		"x.yaml:2:19: error: mac 52:54:00:00:00:09 is used twice: host old also has it (in the cluster)",
 		"x.yaml:3:43: error: address 10.0.0.9 is used twice: host old also has it (in the cluster)",
 		"x.yaml:4:43: error: address 10.0.0.5 of host c is a service address",
 		"x.yaml:5:43: error: address 10.0.0.11 of host d is the address of node pxe1",
