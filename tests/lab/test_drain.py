@@ -146,7 +146,7 @@ def test_when_the_time_is_over_drain_says_what_it_waited_for(spread, machine):
     assert f"{old.name} is not safe to stop yet: " in done.stderr and "1 transfer is running" in done.stderr
     is_whole(lab, transfer, into, "large")
     done = other.pxectl("node", "drain", old.name, "--no-wait")
-    assert f"{old.name} drains" in done.stdout
+    assert f"{old.name} is draining" in done.stdout
     other.pxectl("node", "undrain", old.name)
 
 
