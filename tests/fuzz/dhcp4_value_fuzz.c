@@ -56,12 +56,12 @@ static void bytes_to_text(const struct dhcp4_option_info *info, const uint8_t *d
 
 /* "NAME=VALUE" */
 static int parse_option(
-	const char *text, struct dhcp4_value_option *ret, char *ret_error, size_t error_bytes)
+	const char *input, struct dhcp4_value_option *ret, char *ret_error, size_t error_bytes)
 {
-	size_t length = strcspn(text, "=");
-	char *name = mem_strndup(text, length);
+	size_t length = strcspn(input, "=");
+	char *name = mem_strndup(input, length);
 	int status = dhcp4_value_parse_pair(
-		name, text + length + (text[length] == '='), ret, ret_error, error_bytes);
+		name, input + length + (input[length] == '='), ret, ret_error, error_bytes);
 	free(name);
 	return status;
 }
