@@ -124,7 +124,7 @@ def test_redfish_boots_from_the_network_once_despite_quirks(lab, quirky, quirks)
 
 
 @pytest.mark.parametrize("quirk, code, message, booted", [
-    ("hangs-up", 8, "perhaps switched off and on", ["Pxe"]),
+    ("hangs-up", 8, "may have been switched off and on", ["Pxe"]),
     ("failing-task", 9, "The power supply did not respond.", []),
     ("ignores-boot", 9, "The boot override is locked.", []),
     ("foreign-redirect", 9, "credentials are not sent", [])])
@@ -240,7 +240,7 @@ def test_one_that_was_perhaps_switched_is_told_as_that(lab):
     power(node, "on", "n01")
     controller.moods(slow_reset_s=25)
     done = refused(node.pxectl("boot", "once", "n01", "install", "--power-cycle", "--yes", check=False, timeout=120),
-                   "within 20 s", "perhaps switched off and on", "power status n01", "still set to boot install", "boot cancel")
+                   "within 20 s", "may have been switched off and on", "power status n01", "still set to boot install", "boot cancel")
     assert done.returncode == 8
     assert "may have been switched off and on" in node.pxectl("boot", "log", "n01").stdout
     controller.moods(slow_reset_s=0)
@@ -322,7 +322,7 @@ def test_a_rack_does_not_start_as_one(lab):
             clients[name].udhcpc()
             seen += [started.stdout.readline(), started.stdout.readline()]
         assert started.wait(timeout=PATIENCE) == 0
-    assert [line.split()[:2] for line in seen] == [["r11", "called"], ["r11", "booting:"], ["r12", "called"], ["r12", "booting:"], ["r13", "called"]]
+    assert [" ".join(line.split()[:2]) for line in seen] == ["r11 Wake-on-LAN", "r11 booting:", "r12 Wake-on-LAN", "r12 booting:", "r13 Wake-on-LAN"]
 
 
 def test_ctrl_c_leaves_the_rest_as_it_is(lab):
@@ -333,9 +333,7 @@ def test_ctrl_c_leaves_the_rest_as_it_is(lab):
     words = ["ip", "netns", "exec", node.ns, node.bin / "ctl" / "pxectl", "--dir", node.conf]
     words += ["boot", "once", "r[21-23]", "install", "--wake", "--batch", "1"]
     with subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL, text=True) as started:
-        seen = ""
-        while "r21  called" not in seen:
-            seen += started.stdout.readline()
+        assert any("r21  Wake-on-LAN sent" in line for line in iter(started.stdout.readline, ""))
         started.send_signal(signal.SIGINT)
         told = started.stdout.read()
         assert started.wait(timeout=PATIENCE) == -signal.SIGINT
