@@ -190,7 +190,7 @@ static void test_explanation_tells_arguments_that_a_program_would_change(void **
 	site->client.arch = 7;
 	put_profile(site);
 	e = boot_explain(&site->source, &site->client, 0x0a000002, 80, nodes, 2);
-	assert_true(explained(e, "problem", "hold a single quote, which GRUB cannot pass on"));
+	assert_true(explained(e, "problem", "contain a single quote, which GRUB cannot pass on"));
 	pxe__boot_explanation__free_unpacked(e, NULL);
 }
 
