@@ -316,7 +316,7 @@ def test_only_variables_that_rendering_needs_are_reported(node, tmp_path):
     text = "{{#vars.a}}{{vars.a}}{{vars.b}}{{/vars.a}}{{^vars.a}}{{vars.c}}{{/vars.a}}"
 
     def missing(*words):
-        return re.findall(r"\{\{vars\.(\w+)\}\} stands", node.pxectl("profile", *words).stderr)
+        return re.findall(r"\{\{vars\.(\w+)\}\} is used in", node.pxectl("profile", *words).stderr)
     assert missing("add", "optional", "--local", "--args", text) == ["c"]
     assert missing("set", "optional", "--var", "a=1") == ["b"]
     site = ("version: 1\nprofiles: [{name: p, image: i, kernel: k, args: '%s', vars: {c: x}}]\n"
