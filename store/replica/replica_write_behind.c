@@ -30,7 +30,7 @@ static void behind_push(
 	uint8_t *at = behind->records + behind->used;
 	memcpy(at, head, sizeof *head);
 	memcpy(at + sizeof *head, key, head->key_bytes);
-	if (head->value_bytes > 0)
+	if (value != NULL)
 		memcpy(at + sizeof *head + head->key_bytes, value, head->value_bytes);
 	behind->used += bytes;
 }

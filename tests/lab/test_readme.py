@@ -46,7 +46,7 @@ def commands(page):
     """(prompt, command) for each line of an example, but those that wait for something to happen."""
     for line in (ROOT / page).read_text().splitlines():
         found = re.match(r"    (\w+)\$ +(.*?)(\s{2,}#.*)?$", line)
-        if found and not re.search(r" (watch|top)$| --next\b| --follow\b| boot .* --wait\b", found[2]):
+        if found and not re.search(r" (watch|top)$| --next( |$)| --follow\b| boot .* --wait\b", found[2]):
             yield found[1], found[2]
 
 
