@@ -20,7 +20,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
 
 #include <errno.h>

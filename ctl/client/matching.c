@@ -4,7 +4,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/rule/match.h"
 
 #include <stdlib.h>

@@ -9,7 +9,7 @@
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/cred/keyfile.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/msg/service_mac.h"
 #include "proto/rule/defaults.h"

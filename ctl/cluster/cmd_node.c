@@ -4,7 +4,7 @@
 #include "ctl/object/objects.h"
 #include "proto/base/clock.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
 
 #include "ctl/object/arp_ask.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #include <string.h>
 

@@ -41,7 +41,7 @@ static void look_at(
 /* Our address on the way to another: a connected datagram socket tells, nothing is sent. */
 static uint32_t address_towards(uint32_t ip)
 {
-	struct sockaddr_in to = net_address(ip, 9);
+	struct sockaddr_in to = net_address4(ip, 9);
 	struct sockaddr_in own;
 	socklen_t bytes = sizeof own;
 	uint32_t result = 0;

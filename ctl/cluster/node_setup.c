@@ -9,7 +9,7 @@
 #include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -29,7 +29,7 @@ static void knock(
 	if (doors->count == OTHERS_DOORS_MAX || !endpoints_parse(address, &ip, &port) ||
 		ip == own_ip)
 		return;
-	to = net_address(ip, port);
+	to = net_address4(ip, port);
 	fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (fd < 0)
 		return;

@@ -99,7 +99,7 @@ static int64_t fetch_tftp(
 {
 	const struct tftp_options options = {.present = TFTP_HAS_BLKSIZE, .blksize = FETCH_BLOCK};
 	struct tftp_fetch fetch = {.fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0),
-		.server = net_address(ip, port),
+		.server = net_address4(ip, port),
 		.next = 1,
 		.block_bytes = TFTP_BLKSIZE_DEFAULT};
 	struct tftp_packet packet;

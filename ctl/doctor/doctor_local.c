@@ -7,7 +7,7 @@
 #include "proto/base/text.h"
 #include "proto/host/last_words.h"
 #include "proto/host/port_holder.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/msg/service_mac.h"
 #include "proto/rule/defaults.h"
 #include "proto/wire/dhcp4.h"

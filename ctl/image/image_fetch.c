@@ -7,7 +7,7 @@
 #include "proto/base/text.h"
 #include "proto/base/url.h"
 #include "proto/msg/confine_text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #include <curl/curl.h>
 #include <errno.h>

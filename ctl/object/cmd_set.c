@@ -15,7 +15,7 @@
 #include "proto/base/suggest.h"
 #include "proto/base/text.h"
 #include "proto/cred/node_conf.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/defaults.h"
 

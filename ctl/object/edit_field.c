@@ -3,7 +3,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/rule/rule.h"
 
 #include <errno.h>

@@ -3,7 +3,7 @@
 #include "ctl/object/objects.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #include <stdbool.h>
 #include <stdlib.h>

@@ -7,7 +7,7 @@
 #include "ctl/object/objects.h"
 #include "ctl/object/variable_need.h"
 #include "proto/base/array.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/rule/rule.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"

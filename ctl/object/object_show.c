@@ -1,7 +1,7 @@
 #include "ctl/object/object_show.h"
 
 #include "ctl/object/show_field.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/rule/initrd.h"
 
 #include <assert.h>

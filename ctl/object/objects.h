@@ -8,7 +8,7 @@
 
 #include "ctl/cli/command.h"
 #include "ctl/client/client.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/rule/kind.h"
 
 #include <string.h>

@@ -11,7 +11,7 @@
 #include "ctl/object/variable_need.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/rule/field.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"

@@ -10,7 +10,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_copy.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/rule/field.h"
 #include "proto/value/value_diff.h"
 

@@ -7,7 +7,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_copy.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #include <stdlib.h>
 #include <string.h>

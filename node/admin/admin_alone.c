@@ -5,13 +5,13 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/msg/journal.pb-c.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #include <stdlib.h>
 
 struct admin_alone {
 	struct alone_item {
-		uint32_t ip;
+		ipaddr ip;
 		Pxe__JournalEntry *entry;
 		Pxe__Lease lease; /* points into entry */
 	} * item;
@@ -21,7 +21,7 @@ struct admin_alone {
 };
 
 /* Does it run, and longer than what the cluster knows of it? */
-static bool is_news(const struct admin_alone *alone, const Pxe__JournalEntry *entry, uint32_t ip)
+static bool is_news(const struct admin_alone *alone, const Pxe__JournalEntry *entry, ipaddr ip)
 {
 	struct lease known;
 
@@ -52,7 +52,7 @@ static bool on_entry(
 {
 	struct admin_alone *alone = ctx;
 	Pxe__JournalEntry *entry = pxe__journal_entry__unpack(NULL, value_bytes, value);
-	uint32_t ip = entry != NULL && entry->ip.len == 4 ? msg_ip4_get(entry->ip) : 0;
+	ipaddr ip = entry != NULL && entry->ip.len == 4 ? msg_ip_get(entry->ip) : 0;
 
 	(void)key;
 	(void)key_bytes;
@@ -68,7 +68,7 @@ static bool on_entry(
 
 static int compare(const void *a, const void *b)
 {
-	uint32_t x = ((const struct alone_item *)a)->ip, y = ((const struct alone_item *)b)->ip;
+	ipaddr x = ((const struct alone_item *)a)->ip, y = ((const struct alone_item *)b)->ip;
 
 	return x < y ? -1 : x > y;
 }
@@ -108,7 +108,7 @@ const Pxe__Lease *admin_alone_at(const struct admin_alone *alone, size_t i)
 	return &alone->item[i].lease;
 }
 
-bool admin_alone_has(const struct admin_alone *alone, uint32_t ip)
+bool admin_alone_has(const struct admin_alone *alone, ipaddr ip)
 {
 	struct alone_item wanted = {.ip = ip};
 

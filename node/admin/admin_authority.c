@@ -100,8 +100,8 @@ static bool check_members(const struct admin *admin, const Pxe__Member *const *m
 		!find_missing(admin_model(admin), pem, members, count, &coverage))
 		return false;
 	for (size_t i = 0; i < coverage.missing.count; i++) {
-		uint32_t ip;
-		if (!addresses_only || text_ip4_parse(coverage.missing.name[i], &ip) == 0)
+		ipaddr ip;
+		if (!addresses_only || text_ip_parse(coverage.missing.name[i], &ip) == 0)
 			strbuf_item(&list, ", ", "%s", coverage.missing.name[i]);
 	}
 	if (names[0] == '\0')

@@ -4,7 +4,7 @@
 
 #include "node/timeline/timeline_service.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "store/model/state_level.h"
 
 #include <fnmatch.h>
@@ -102,7 +102,7 @@ static void fill(struct boot_part *part, const struct timeline_boot *boot)
 	message->boot.text = borrowed(boot->text);
 	message->boot.arch = boot->arch;
 	if (boot->ip != 0) {
-		msg_ip4_put(boot->ip, message->ip);
+		msg_ip4_put(ip_v4(boot->ip), message->ip);
 		message->boot.ip = (ProtobufCBinaryData){4, message->ip};
 	}
 	for (unsigned i = 0; i < TIMELINE_NODES; i++) {

@@ -3,7 +3,7 @@
 
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/rule/kind.h"
 
 #include <inttypes.h>
@@ -66,7 +66,7 @@ void admin_describe(
 	const struct model *model, const Pxe__Command *command, char *ret_text, size_t text_bytes)
 {
 	const char *what = "change", *name = "", *done = "made";
-	char ip[TEXT_IP4_BYTES] = "";
+	char ip[TEXT_IP_BYTES] = "";
 
 	if (command->op_case == PXE__COMMAND__OP_PUT) {
 		describe_put(model, command->put, ret_text, text_bytes);
@@ -112,7 +112,7 @@ void admin_describe(
 		done = "moved";
 	} else if (command->op_case == PXE__COMMAND__OP_RELEASE && command->release->ip.len == 4) {
 		what = "lease";
-		name = text_ip4_format(msg_ip4_get(command->release->ip), ip);
+		name = text_ip_format(msg_ip_get(command->release->ip), ip);
 		done = "released";
 	}
 	snprintf(ret_text, text_bytes, "%s%s%.63s%s%s", what, name[0] == '\0' ? "" : " ", name,

@@ -5,7 +5,7 @@
 #include "node/dns/dns_explain.h"
 #include "node/dns/dns_service.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -48,7 +48,7 @@ static uint32_t *count_of(struct rows *rows, Pxe__DnsNameState state)
 }
 
 /* ip 0: none; since_s 0: not told. */
-static void add_row(struct rows *rows, Pxe__DnsNameState state, const char *name, uint32_t ip,
+static void add_row(struct rows *rows, Pxe__DnsNameState state, const char *name, ipaddr ip,
 	uint32_t since_s, const char *text)
 {
 	struct row *row = &rows->row[rows->count];
@@ -68,14 +68,13 @@ static void add_row(struct rows *rows, Pxe__DnsNameState state, const char *name
 	snprintf(row->text, sizeof row->text, "%s", text);
 	row->name.text = row->text;
 	if (ip != 0) {
-		msg_ip4_put(ip, row->ip);
+		msg_ip4_put(ip_v4(ip), row->ip);
 		row->name.ip = (ProtobufCBinaryData){4, row->ip};
 	}
 	rows->list[rows->count++] = &row->name;
 }
 
-static void add_fault(
-	struct rows *rows, const struct dns_entry *entry, const char *name, uint32_t ip)
+static void add_fault(struct rows *rows, const struct dns_entry *entry, const char *name, ipaddr ip)
 {
 	bool is_foreign = entry->fault == DNS_FAULT_FOREIGN || entry->fault == DNS_FAULT_WILDCARD;
 	char why[DNS_EXPLAIN_BYTES], text[TEXT_MAX];
@@ -103,7 +102,8 @@ static void add_denial(struct rows *rows, const struct dns_address *address)
 
 static bool has_a_record(const struct dns_address *address)
 {
-	uint32_t ips[DNS_SET_MAX], ttl_s;
+	ipaddr ips[DNS_SET_MAX];
+	uint32_t ttl_s;
 	size_t count = dns_entry_ips(&address->name->entry, ips, &ttl_s);
 
 	while (count > 0 && ips[count - 1] != address->ip)
@@ -144,7 +144,7 @@ static void add_address(struct rows *rows, const struct dns_address *address)
 {
 	const struct dns_entry *reverse = &address->entry;
 	char text[DHCP4_DOMAIN_BYTES];
-	uint32_t holder = 0;
+	ipaddr holder = 0;
 
 	if (address->denial != DNS_DENIED_NONE) {
 		add_denial(rows, address);
@@ -152,7 +152,7 @@ static void add_address(struct rows *rows, const struct dns_address *address)
 		add_holder(rows, address);
 		return;
 	} else if (address->name != NULL) {
-		snprintf(text, sizeof text, "%s claimed the same name first", TEXT_IP4(holder));
+		snprintf(text, sizeof text, "%s claimed the same name first", TEXT_IP(holder));
 		add_row(rows, PXE__DNS_NAME_STATE__DNS_NAME_TAKEN, address->name->text, address->ip,
 			0, text);
 	}
@@ -274,7 +274,7 @@ void admin_on_dns(
 		admin_reply_body(admin, client, &rows.status.base);
 		return;
 	}
-	msg_ip4_put(report.server_ip, ip);
+	msg_ip4_put(ip_v4(report.server_ip), ip);
 	rows.status.server_ip = (ProtobufCBinaryData){4, ip};
 	rows.status.key = report.key;
 	rows.status.problem = report.problem;

@@ -8,7 +8,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/wire/dhcp4_names.h"
 #include "store/model/levels.h"
 
@@ -20,20 +20,20 @@
 #define EXPLAIN_GROUPS_BYTES 512 /* of more names, the rest is cut off */
 
 /* The address that the machine has, or would get without asking: reservation, else lease. */
-static uint32_t known_ip(const struct model *model, const struct boot_client *who)
+static ipaddr known_ip(const struct model *model, const struct boot_client *who)
 {
 	const Pxe__Host *host = model_host_of_mac(model, who->mac, who->mac_bytes);
 
 	if (host == NULL && who->has_uuid)
 		host = model_host_of_uuid(model, who->uuid);
 	if (host != NULL && host->ip.len == 4)
-		return msg_ip4_get(host->ip);
+		return msg_ip_get(host->ip);
 	return model_ip_of_mac(model, who->mac, who->mac_bytes);
 }
 
 /* The address that is reserved for it in the network of another one; 0: none. */
-static uint32_t reserved_beside(
-	const struct model *model, const struct boot_client *who, uint32_t beside)
+static ipaddr reserved_beside(
+	const struct model *model, const struct boot_client *who, ipaddr beside)
 {
 	const Pxe__Subnet *subnet = model_subnet_of(model, beside);
 	Pxe__ClientInfo client = PXE__CLIENT_INFO__INIT;
@@ -74,10 +74,10 @@ static const char *read_client(const Pxe__BootExplainQuery *query, struct boot_c
 
 #define BASE_URLS_MAX (MODEL_MEMBERS_MAX + 1)
 
-static void base_add(uint32_t ip, uint32_t port, char urls[BASE_URLS_MAX][48],
+static void base_add(ipaddr ip, uint32_t port, char urls[BASE_URLS_MAX][48],
 	const char *ret_urls[BASE_URLS_MAX], size_t *used)
 {
-	snprintf(urls[*used], 48, "http://%s:%" PRIu32, TEXT_IP4(ip), port);
+	snprintf(urls[*used], 48, "http://%s:%" PRIu32, TEXT_IP(ip), port);
 	ret_urls[*used] = urls[*used];
 	(*used)++;
 }
@@ -97,7 +97,7 @@ static size_t base_urls(const struct admin *admin, const struct boot_service *se
 			if (self != (pass == 0) || members[i]->serve_ip.len != 4 ||
 				members[i]->role == PXE__MEMBER_ROLE__MEMBER_WITNESS)
 				continue;
-			base_add(msg_ip4_get(members[i]->serve_ip), members[i]->http_port, urls,
+			base_add(msg_ip_get(members[i]->serve_ip), members[i]->http_port, urls,
 				ret_urls, &used);
 		}
 	}
@@ -178,17 +178,17 @@ static void reply_explanation(
 		refusal = "this node is not (or no longer) a member of the cluster";
 	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, refusal))
 		return;
-	uint32_t beside = query->ip.len == 4 ? msg_ip4_get(query->ip) : 0;
+	ipaddr beside = query->ip.len == 4 ? msg_ip_get(query->ip) : 0;
 	who.ip = beside != 0 ? reserved_beside(admin_model(admin), &who, beside)
 			     : known_ip(admin_model(admin), &who);
-	who.subnet_ip = beside != 0 ? beside : who.ip != 0 ? who.ip : msg_ip4_get(self->serve_ip);
+	who.subnet_ip = beside != 0 ? beside : who.ip != 0 ? who.ip : msg_ip_get(self->serve_ip);
 	boot_source_of_model(admin_model(admin), &source);
 	source.self = admin->config.self;
 	source.lists = admin->config.lists;
 	who.now_ms = model_stamp_ms(admin_model(admin));
 	explain_as_seen(admin_model(admin), query, &who);
 	explain_groups(admin, &who, groups);
-	server = (struct boot_service){msg_ip4_get(self->serve_ip), (uint16_t)self->http_port};
+	server = (struct boot_service){msg_ip_get(self->serve_ip), (uint16_t)self->http_port};
 	if (boot_service_of(&source, &who, &service))
 		server = service;
 	url_count = base_urls(admin, &service, urls, url_list);

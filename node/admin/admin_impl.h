@@ -14,6 +14,7 @@
 #include "node/boot/boot_check.h"
 #include "node/key_proxy/gate.h"
 #include "node/power/power_goal.h"
+#include "proto/base/ip.h"
 #include "proto/finding/finding.h"
 #include "proto/msg/admin.pb-c.h"
 #include "store/model/state_level_fields.h"
@@ -371,7 +372,7 @@ struct admin_alone *admin_alone_new(const struct admin *admin, uint64_t now_ms);
 void admin_alone_free(struct admin_alone *alone);
 size_t admin_alone_count(const struct admin_alone *alone);
 const Pxe__Lease *admin_alone_at(const struct admin_alone *alone, size_t i);
-bool admin_alone_has(const struct admin_alone *alone, uint32_t ip);
+bool admin_alone_has(const struct admin_alone *alone, ipaddr ip);
 /* admin_status.c */
 /* What admin_on_status() answers; to be freed by free(). NULL: no memory. */
 Pxe__Status *admin_status_new(struct admin *admin);

@@ -6,7 +6,7 @@
 #include "node/admin/admin_impl.h"
 
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/rule/kind.h"
 #include "store/model/levels.h"
 #include "store/model/still.h"
@@ -141,7 +141,7 @@ static bool calls_itself_so(const struct list *list, const char *hostname)
 
 static bool lease_matches(const struct list *list, const Pxe__Lease *lease)
 {
-	char ip[TEXT_IP4_BYTES] = "", mac[TEXT_HWADDR_BYTES] = "";
+	char ip[TEXT_IP_BYTES] = "", mac[TEXT_HWADDR_BYTES] = "";
 	const char *host;
 	uint8_t wanted[16];
 	size_t wanted_bytes;
@@ -149,7 +149,7 @@ static bool lease_matches(const struct list *list, const Pxe__Lease *lease)
 	if (list->pattern[0] == '\0')
 		return true;
 	if (lease->ip.len == 4)
-		text_ip4_format(msg_ip4_get(lease->ip), ip);
+		text_ip_format(msg_ip_get(lease->ip), ip);
 	if (lease->mac.len > 0 && lease->mac.len <= 16) {
 		text_hwaddr_format(lease->mac.data, lease->mac.len, mac);
 		if (text_hwaddr_parse(list->pattern, wanted, &wanted_bytes) == 0 &&
@@ -174,7 +174,7 @@ static void append_lease(struct list *list, const Pxe__Lease *stored)
 		.since_ms = stored->since_ms};
 
 	shown.state = lease_state_at(&facts, list->tail.now_ms);
-	if (admin_alone_has(list->alone, msg_ip4_get(stored->ip)))
+	if (admin_alone_has(list->alone, msg_ip_get(stored->ip)))
 		return; /* as this node told the client is newer */
 	if (shown.state != PXE__LEASE_STATE__LEASE_FREE && lease_matches(list, stored)) {
 		shown.host = host_of(list, stored);
@@ -370,7 +370,7 @@ void admin_give_list(
 	const struct model *model = admin_model(admin);
 	bool of_leases = query->kind == KIND(LEASE);
 	struct list list;
-	uint32_t ip = 0;
+	ipaddr ip = 0;
 
 	if (kind_of(query->kind) == NULL) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
@@ -380,7 +380,7 @@ void admin_give_list(
 	}
 	/* The lease of an address is found at once; but a host may be named like an address. */
 	if (of_leases &&
-		(text_ip4_parse(query->name, &ip) != 0 || model_host(model, query->name) != NULL)) {
+		(text_ip_parse(query->name, &ip) != 0 || model_host(model, query->name) != NULL)) {
 		admin_long_ask(admin, client, &all_leases, query);
 		return;
 	}

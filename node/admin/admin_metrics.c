@@ -4,7 +4,7 @@
 #include "node/timeline/timeline_service.h"
 #include "proto/base/array.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/msg/once_text.h"
 
 #include <inttypes.h>
@@ -152,7 +152,7 @@ static void put_pools(FILE *out, const Pxe__Status *status)
 /* 1 for who says that it has the address: their sum is 1 unless it moves. */
 static void put_service(FILE *out, const Pxe__Status *status)
 {
-	char ip[TEXT_IP4_BYTES];
+	char ip[TEXT_IP_BYTES];
 
 	if (status->n_service == 0)
 		return;
@@ -165,7 +165,7 @@ static void put_service(FILE *out, const Pxe__Status *status)
 			for (size_t k = 0; k < address->n_held_by && !held; k++)
 				held = strcmp(address->held_by[k], status->nodes[j]->name) == 0;
 			put_sample(out, "service_address",
-				LABELS("ip", text_ip4_format(msg_ip4_get(address->ip), ip), "node",
+				LABELS("ip", text_ip_format(msg_ip_get(address->ip), ip), "node",
 					status->nodes[j]->name),
 				held);
 		}

@@ -2,7 +2,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "store/model/levels.h"
 
 #include <stdlib.h>
@@ -104,7 +104,7 @@ static size_t first_of(const struct made *made, const uint8_t *id)
 	return first;
 }
 
-static void name_machine(const struct admin *admin, uint32_t ip, struct entry *entry)
+static void name_machine(const struct admin *admin, ipaddr ip, struct entry *entry)
 {
 	const struct model *model = admin_model(admin);
 	Pxe__ClientInfo who = PXE__CLIENT_INFO__INIT;
@@ -129,7 +129,7 @@ static void add(struct made *made, const Pxe__ImageVersion *version, struct nfs_
 
 	pxe__image_reader__init(&entry->message);
 	entry->message.digest = version->digest;
-	msg_ip4_put(reader->ip, entry->ip);
+	msg_ip4_put(ip_v4(reader->ip), entry->ip);
 	entry->message.ip = (ProtobufCBinaryData){sizeof entry->ip, entry->ip};
 	entry->message.mounted_ms = (uint64_t)reader->mounted_s * 1000;
 	entry->message.read_ms = (uint64_t)reader->read_s * 1000;

@@ -1,7 +1,7 @@
 #include "node/admin/admin_segment.h"
 
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "store/model/state_level.h"
 
 #include <stdio.h>
@@ -59,9 +59,9 @@ static bool has_service_addresses(const struct model *model)
 
 static bool share_subnet(const struct model *model, const Pxe__Member *a, const Pxe__Member *b)
 {
-	const Pxe__Subnet *subnet = model_subnet_of(model, msg_ip4_get(a->serve_ip));
+	const Pxe__Subnet *subnet = model_subnet_of(model, msg_ip_get(a->serve_ip));
 
-	return subnet != NULL && subnet == model_subnet_of(model, msg_ip4_get(b->serve_ip));
+	return subnet != NULL && subnet == model_subnet_of(model, msg_ip_get(b->serve_ip));
 }
 
 static void describe_split(const struct model *model, const Pxe__Member *member,
@@ -100,7 +100,7 @@ enum admin_segment admin_segment_describe(const struct model *model,
 			"%.63s does not have its address %s, to which machines are sent. Configure "
 			"the address on its boot interface again, or change it in node.yaml and "
 			"with: pxectl node set",
-			member->name, TEXT_IP4(msg_ip4_get(member->serve_ip)));
+			member->name, TEXT_IP(msg_ip_get(member->serve_ip)));
 		return ADMIN_SEGMENT_PROBLEM;
 	}
 	if (status->level_max >= STATE_LEVEL_SEGMENTS && status->link_mac.len > 0 &&

@@ -4,7 +4,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
 
 #include <stdio.h>
@@ -192,7 +192,7 @@ static void add_node(struct status *status, unsigned i)
 	node->name = member->name;
 	node->raft_role = (char *)(uintptr_t)role_of(status, view, member);
 	if (member->serve_ip.len == 4)
-		text_ip4_format(msg_ip4_get(member->serve_ip), status->addresses[n]);
+		text_ip_format(msg_ip_get(member->serve_ip), status->addresses[n]);
 	node->address = status->addresses[n];
 	node->applied = self ? status->view.applied : view->status.applied;
 	/* What others have applied is as old as their last status; nobody is behind the leader. */
@@ -286,9 +286,9 @@ static void add_level(struct status *status)
 
 /* ---- other servers on the segment */
 
-static ProtobufCBinaryData address_bytes(uint32_t ip, uint8_t ret_bytes[4])
+static ProtobufCBinaryData address_bytes(ipaddr ip, uint8_t ret_bytes[4])
 {
-	msg_ip4_put(ip, ret_bytes);
+	msg_ip4_put(ip_v4(ip), ret_bytes);
 	return (ProtobufCBinaryData){ip == 0 ? 0 : 4, ret_bytes};
 }
 

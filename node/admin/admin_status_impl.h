@@ -18,7 +18,7 @@ struct status {
 	struct replica_view view;
 	Pxe__NodeStatus nodes[MODEL_MEMBERS_MAX], *node_list[MODEL_MEMBERS_MAX];
 	char segment[MODEL_MEMBERS_MAX][ADMIN_SEGMENT_BYTES];
-	char addresses[MODEL_MEMBERS_MAX][TEXT_IP4_BYTES];
+	char addresses[MODEL_MEMBERS_MAX][TEXT_IP_BYTES];
 	Pxe__PoolStatus pools[STATUS_POOLS_MAX], *pool_list[STATUS_POOLS_MAX];
 	Pxe__Counter counters[ADMIN_COUNTERS_MAX], *counter_list[ADMIN_COUNTERS_MAX];
 	char counter_names[ADMIN_COUNTERS_MAX][48];

@@ -15,7 +15,7 @@ static void add_join_address(struct token *token, const Pxe__Member *member)
 {
 	const char *colon = strrchr(member->join_address, ':');
 	struct token_address address;
-	char ip[TEXT_IP4_BYTES];
+	char ip[TEXT_IP_BYTES];
 	uint64_t port;
 
 	if (colon == NULL || token->address_count == TOKEN_ADDRESSES_MAX ||

@@ -3,7 +3,7 @@
 #include "node/admin/admin_impl.h"
 
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/rule/kind.h"
 #include "proto/value/value_diff.h"
 #include "proto/yaml/yaml_make.h"
@@ -182,7 +182,7 @@ static const char *serve_ip_of(struct admin_values *values, const Pxe__Member *m
 {
 	if (member->serve_ip.len != 4)
 		return "";
-	return yaml_format(values->memory, "%s", TEXT_IP4(msg_ip4_get(member->serve_ip)));
+	return yaml_format(values->memory, "%s", TEXT_IP(msg_ip_get(member->serve_ip)));
 }
 
 static void add_member(struct admin_values *values, const Pxe__Member *after)

@@ -5,7 +5,7 @@
 #include "node/boot/boot_url.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/rule/nbp.h"
 #include "proto/wire/dhcp4_names.h"
 
@@ -15,11 +15,11 @@
 
 /* "http://10.0.0.1:8080"; the port is left out when it is HTTP's own: the BOOTP file field has 128
  * bytes. */
-static void base_url(uint32_t ip, uint16_t port, char *url, size_t url_bytes)
+static void base_url(ipaddr ip, uint16_t port, char *url, size_t url_bytes)
 {
-	char address[TEXT_IP4_BYTES];
+	char address[TEXT_IP_BYTES];
 
-	text_ip4_format(ip, address);
+	text_ip_format(ip, address);
 	if (port == 80)
 		snprintf(url, url_bytes, "http://%s", address);
 	else
@@ -76,7 +76,7 @@ static void script_url(const struct boot_choice *choice, const struct boot_clien
 	boot_url_mac(client, mac);
 	if (boot_service_is(choice->settings, decision->server_ip)) {
 		snprintf(decision->file, sizeof decision->file, "tftp://%s/%s%s%s%s%s.ipxe",
-			TEXT_IP4(decision->server_ip),
+			TEXT_IP(decision->server_ip),
 			query.bytes > 0 || mac[0] != '\0' ? "boot/" : "", text,
 			query.bytes > 0 ? "/" : "", mac, mac[0] == '\0' ? "boot" : "");
 	} else {
@@ -128,7 +128,7 @@ static bool decide_own_ipxe(const struct boot_source *source, const struct boot_
 		return false;
 	decision->kind = BOOT_LOADER;
 	snprintf(decision->file, sizeof decision->file, "tftp://%s/%.400s",
-		TEXT_IP4(decision->server_ip), loader.path);
+		TEXT_IP(decision->server_ip), loader.path);
 	return true;
 }
 
@@ -206,11 +206,11 @@ static void decide_servers(const Pxe__Profile *profile, struct boot_decision *de
 		return;
 	snprintf(decision->server_name, sizeof decision->server_name, "%s", profile->server_name);
 	if (decision->kind != BOOT_MENU && (decision->remote || decision->file[0] == '\0'))
-		decision->next_server_ip = msg_ip4_get(profile->next_server_ip);
+		decision->next_server_ip = msg_ip_get(profile->next_server_ip);
 }
 
 void boot_decide_plain(const struct boot_source *source, const struct boot_client *client,
-	uint32_t server_ip, struct boot_decision *ret_decision)
+	ipaddr server_ip, struct boot_decision *ret_decision)
 {
 	struct boot_client plain = *client;
 	struct boot_choice choice;
@@ -238,7 +238,7 @@ static bool shows_menu(const struct boot_choice *choice, const struct boot_clien
 }
 
 void boot_decide(const struct boot_source *source, const struct boot_client *client,
-	uint32_t server_ip, uint16_t http_port, struct boot_decision *ret_decision)
+	ipaddr server_ip, uint16_t http_port, struct boot_decision *ret_decision)
 {
 	struct boot_choice choice;
 	char base[64];

@@ -17,6 +17,7 @@
 #ifndef NODE_BOOT_BOOT_H
 #define NODE_BOOT_BOOT_H
 
+#include "proto/base/ip.h"
 #include "proto/msg/admin.pb-c.h"
 #include "proto/msg/records.pb-c.h"
 #include <stdbool.h>
@@ -44,7 +45,7 @@ struct boot_source {
 	const Pxe__Settings *(*settings)(void *ctx);
 	const Pxe__Host *(*host_of_mac)(void *ctx, const uint8_t *mac, size_t mac_bytes);
 	const Pxe__Host *(*host_of_uuid)(void *ctx, const uint8_t uuid[16]);
-	const Pxe__Subnet *(*subnet_of)(void *ctx, uint32_t ip);
+	const Pxe__Subnet *(*subnet_of)(void *ctx, ipaddr ip);
 	const Pxe__Profile *(*profile)(void *ctx, const char *name);
 	const Pxe__Image *(*image)(void *ctx, const char *name);
 	const Pxe__Member *(*member)(void *ctx, uint64_t id);
@@ -117,9 +118,9 @@ struct boot_client {
 	const char *arch_from; /* who says so; for boot_explain() alone; NULL: who asks */
 	/* Options 61 and 82.1, where nobody gives the levels; borrowed; empty: not known. */
 	ProtobufCBinaryData client_id, circuit_id;
-	uint32_t ip; /* its address (chosen or known), host order; 0 unknown */
+	ipaddr ip; /* its address (chosen or known), host order; 0 unknown */
 	/* Any address in its subnet (giaddr or our interface address), for the subnet's profile. */
-	uint32_t subnet_ip;
+	ipaddr subnet_ip;
 };
 
 enum boot_kind {
@@ -136,10 +137,10 @@ enum boot_kind {
 struct boot_decision {
 	enum boot_kind kind;
 	char file[512];
-	uint32_t server_ip;      /* the cluster's TFTP/HTTP server to name, host order */
-	bool remote;             /* `file` is not the cluster's */
-	uint32_t next_server_ip; /* siaddr instead of server_ip; 0: none */
-	char server_name[64];    /* sname; "": none */
+	ipaddr server_ip;      /* the cluster's TFTP/HTTP server to name, host order */
+	bool remote;           /* `file` is not the cluster's */
+	ipaddr next_server_ip; /* siaddr instead of server_ip; 0: none */
+	char server_name[64];  /* sname; "": none */
 	char profile[64];
 	char host[64];            /* name of the known machine, "" unknown */
 	const Pxe__PxeMenu *menu; /* for BOOT_MENU: borrowed from the source; else NULL */
@@ -150,11 +151,11 @@ struct boot_decision {
 /* server_ip, http_port: what URLs name. A script of a service address is fetched by TFTP, which
  * goes on at the address's next holder (boot.c says more). Total. */
 void boot_decide(const struct boot_source *source, const struct boot_client *client,
-	uint32_t server_ip, uint16_t http_port, struct boot_decision *ret_decision);
+	ipaddr server_ip, uint16_t http_port, struct boot_decision *ret_decision);
 /* The same for a client that is not PXE: a switch, U-Boot, a running system. One-time boots are not
  * for it, and it is no problem if its profile has nothing for it: then `profile` and `why` are "". */
 void boot_decide_plain(const struct boot_source *source, const struct boot_client *client,
-	uint32_t server_ip, struct boot_decision *ret_decision);
+	ipaddr server_ip, struct boot_decision *ret_decision);
 /* The iPXE script for the client; heap (free()), never NULL: an unknown machine gets a script that
  * says so and exits. base_urls: "http://ip:port" of this node first, then of the other members (the
  * script tries the next one when one fails); a service address stands before them. */
@@ -182,7 +183,7 @@ char *boot_pxelinux_config(const struct boot_source *source, const struct boot_c
 /* The reasons, for `pxectl boot explain`; fills ret (protobuf, freed with
  * pxe__boot_explanation__free_unpacked(ret, NULL)). */
 Pxe__BootExplanation *boot_explain(const struct boot_source *source,
-	const struct boot_client *client, uint32_t server_ip, uint16_t http_port,
+	const struct boot_client *client, ipaddr server_ip, uint16_t http_port,
 	const char *const *base_urls, size_t base_url_count);
 /* One more line of it; of very many the rest is left out. */
 void boot_explain_line(Pxe__BootExplanation *explanation, const char *value, const char *from,

@@ -57,7 +57,7 @@ static void levels_of_objects(const Pxe__Settings *settings, const Pxe__Subnet *
 static const Pxe__Subnet *subnet_of(
 	const struct boot_source *source, const struct boot_client *client)
 {
-	uint32_t ip = client->subnet_ip != 0 ? client->subnet_ip : client->ip;
+	ipaddr ip = client->subnet_ip != 0 ? client->subnet_ip : client->ip;
 
 	return ip != 0 && source->subnet_of != NULL ? source->subnet_of(source->ctx, ip) : NULL;
 }

@@ -7,7 +7,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/msg/once_text.h"
 #include "proto/rule/args.h"
 #include "proto/wire/dhcp4_names.h"
@@ -20,14 +20,14 @@
 #define EXPLAIN_INITRD_MAX 16
 
 /* Of the host's reservations the one that its machine has, else the first; 0: none. */
-static uint32_t reserved_ip(const Pxe__Host *host, uint32_t ip)
+static ipaddr reserved_ip(const Pxe__Host *host, ipaddr ip)
 {
 	if (host == NULL || host->ip.len != 4)
 		return 0;
 	for (size_t i = 0; i < host->n_more_ip; i++)
-		if (host->more_ip[i].len == 4 && msg_ip4_get(host->more_ip[i]) == ip)
+		if (host->more_ip[i].len == 4 && msg_ip_get(host->more_ip[i]) == ip)
 			return ip;
-	return msg_ip4_get(host->ip);
+	return msg_ip_get(host->ip);
 }
 
 static void explain_who(Pxe__BootExplanation *explanation, const struct boot_client *client,
@@ -48,11 +48,11 @@ static void explain_who(Pxe__BootExplanation *explanation, const struct boot_cli
 			"one of the machine's groups is set to be ignored: pxectl group set NAME "
 			"--ignore no");
 	}
-	uint32_t reserved = reserved_ip(choice->host, client->ip);
+	ipaddr reserved = reserved_ip(choice->host, client->ip);
 	if (reserved != 0)
-		boot_explain_line(explanation, "address", "reservation", "%s", TEXT_IP4(reserved));
+		boot_explain_line(explanation, "address", "reservation", "%s", TEXT_IP(reserved));
 	else if (client->ip != 0)
-		boot_explain_line(explanation, "address", "lease", "%s", TEXT_IP4(client->ip));
+		boot_explain_line(explanation, "address", "lease", "%s", TEXT_IP(client->ip));
 	if (choice->subnet != NULL)
 		boot_explain_line(explanation, "subnet", "address", "%s", choice->subnet->name);
 }
@@ -288,7 +288,7 @@ static void explain_kernel(const struct boot_source *source, Pxe__BootExplanatio
 }
 
 Pxe__BootExplanation *boot_explain(const struct boot_source *source,
-	const struct boot_client *client, uint32_t server_ip, uint16_t http_port,
+	const struct boot_client *client, ipaddr server_ip, uint16_t http_port,
 	const char *const *base_urls, size_t base_url_count)
 {
 	Pxe__BootExplanation *explanation = mem_alloc(sizeof *explanation);

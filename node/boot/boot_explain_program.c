@@ -12,14 +12,14 @@ static void explain_servers(
 {
 	if (decision->next_server_ip != 0 && !boot_explain_has(explanation, "next server")) {
 		boot_explain_line(
-			explanation, "next server", from, "%s", TEXT_IP4(decision->next_server_ip));
+			explanation, "next server", from, "%s", TEXT_IP(decision->next_server_ip));
 	}
 	if (decision->server_name[0] != '\0' && !boot_explain_has(explanation, "server name"))
 		boot_explain_line(explanation, "server name", from, "%s", decision->server_name);
 }
 
 void boot_explain_plain(const struct boot_source *source, Pxe__BootExplanation *explanation,
-	const struct boot_client *client, uint32_t server_ip)
+	const struct boot_client *client, ipaddr server_ip)
 {
 	struct boot_client plain = *client;
 	struct boot_decision decision;
@@ -32,7 +32,7 @@ void boot_explain_plain(const struct boot_source *source, Pxe__BootExplanation *
 		boot_explain_line(explanation, "without PXE", from, "%s", decision.file);
 	} else if (decision.kind == BOOT_LOADER) {
 		boot_explain_line(explanation, "without PXE", from, "%s from %s", decision.file,
-			TEXT_IP4(decision.remote ? decision.next_server_ip : server_ip));
+			TEXT_IP(decision.remote ? decision.next_server_ip : server_ip));
 	} else if (decision.why[0] != '\0') {
 		boot_explain_line(explanation, "problem", "without PXE", "%s", decision.why);
 	}
@@ -50,7 +50,7 @@ static void explain_ipxe(Pxe__BootExplanation *explanation, const struct boot_ch
 }
 
 void boot_explain_programs(const struct boot_source *source, Pxe__BootExplanation *explanation,
-	const struct boot_client *client, const struct boot_choice *choice, uint32_t server_ip,
+	const struct boot_client *client, const struct boot_choice *choice, ipaddr server_ip,
 	uint16_t http_port)
 {
 	struct boot_client stage = *client;

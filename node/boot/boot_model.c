@@ -24,7 +24,7 @@ static const Pxe__Host *model_source_host_of_uuid(void *ctx, const uint8_t uuid[
 	return model_host_of_uuid(ctx, uuid);
 }
 
-static const Pxe__Subnet *model_source_subnet_of(void *ctx, uint32_t ip)
+static const Pxe__Subnet *model_source_subnet_of(void *ctx, ipaddr ip)
 {
 	return model_subnet_of(ctx, ip);
 }
@@ -97,7 +97,7 @@ static void model_source_each_profile(
 void boot_levels_of_model(const struct model *model, const struct boot_client *client,
 	struct model_levels *ret_levels)
 {
-	uint32_t ip = client->subnet_ip != 0 ? client->subnet_ip : client->ip;
+	ipaddr ip = client->subnet_ip != 0 ? client->subnet_ip : client->ip;
 	Pxe__ClientInfo who = PXE__CLIENT_INFO__INIT;
 	/* Only read, but the message's fields are not const. */
 	struct boot_client copy = *client;

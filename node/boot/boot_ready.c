@@ -3,7 +3,7 @@
 #include "node/boot/boot_script.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/rule/args.h"
 #include "proto/template/template_names.h"
 
@@ -82,7 +82,7 @@ static void client_of(const Pxe__Host *host, const char *profile, struct boot_cl
 		ret_client->client_id = host->client_id[0];
 	if (host->n_circuit_id > 0)
 		ret_client->circuit_id = host->circuit_id[0];
-	ret_client->ip = ret_client->subnet_ip = msg_ip4_get(host->ip);
+	ret_client->ip = ret_client->subnet_ip = msg_ip_get(host->ip);
 	snprintf(ret_client->profile, sizeof ret_client->profile, "%s", profile);
 }
 

@@ -3,17 +3,18 @@
 #include "node/boot/boot_url.h"
 #include "proto/base/hash.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #include <assert.h>
 
 /* FNV-1a with splitmix64's finish; no secret depends on it. */
-static uint64_t score_of(const struct boot_client *client, uint32_t ip)
+static uint64_t score_of(const struct boot_client *client, ipaddr ip)
 {
 	bool by_mac = client->mac_bytes > 0;
 	const uint8_t *key = by_mac ? client->mac : client->uuid;
 	size_t bytes = by_mac ? client->mac_bytes : client->has_uuid ? sizeof client->uuid : 0;
-	uint64_t hash = hash_fnv64(HASH_FNV64_START ^ ip * 0x9e3779b97f4a7c15u, key, bytes);
+	uint64_t hash =
+		hash_fnv64(HASH_FNV64_START ^ ip_hash(ip) * 0x9e3779b97f4a7c15u, key, bytes);
 
 	hash = (hash ^ hash >> 30) * 0xbf58476d1ce4e5b9u;
 	hash = (hash ^ hash >> 27) * 0x94d049bb133111ebu;
@@ -34,7 +35,7 @@ static const Pxe__Member *holder_of(
 	const struct boot_source *source, ProtobufCBinaryData ip, uint64_t now_ms)
 {
 	const Pxe__Place *place =
-		msg_ip4_get(ip) != 0 ? source->place(source->records_ctx, ip.data, ip.len) : NULL;
+		msg_ip_get(ip) != 0 ? source->place(source->records_ctx, ip.data, ip.len) : NULL;
 	const Pxe__Member *member = place != NULL && is_taken_soon(place, now_ms)
 					    ? source->member(source->ctx, place->holder)
 					    : NULL;
@@ -55,7 +56,7 @@ bool boot_service_of(const struct boot_source *source, const struct boot_client 
 	for (size_t i = 0; settings != NULL && i < settings->n_service_ip; i++) {
 		const Pxe__Member *holder =
 			holder_of(source, settings->service_ip[i], client->now_ms);
-		uint32_t ip = msg_ip4_get(settings->service_ip[i]);
+		ipaddr ip = msg_ip_get(settings->service_ip[i]);
 		uint64_t score = score_of(client, ip);
 		if (holder == NULL || (found && score <= best))
 			continue;
@@ -66,19 +67,19 @@ bool boot_service_of(const struct boot_source *source, const struct boot_client 
 	return found;
 }
 
-bool boot_service_is(const Pxe__Settings *settings, uint32_t ip)
+bool boot_service_is(const Pxe__Settings *settings, ipaddr ip)
 {
 	for (size_t i = 0; settings != NULL && ip != 0 && i < settings->n_service_ip; i++)
-		if (msg_ip4_get(settings->service_ip[i]) == ip)
+		if (msg_ip_get(settings->service_ip[i]) == ip)
 			return true;
 	return false;
 }
 
 bool boot_service_is_url(const Pxe__Settings *settings, const char *url)
 {
-	char host[TEXT_IP4_BYTES + 1]; /* a truncated name is too long for an address */
-	uint32_t ip;
+	char host[TEXT_IP_BYTES + 1]; /* a truncated name is too long for an address */
+	ipaddr ip;
 
 	boot_url_host(url, host, sizeof host);
-	return text_ip4_parse(host, &ip) == 0 && boot_service_is(settings, ip);
+	return text_ip_parse(host, &ip) == 0 && boot_service_is(settings, ip);
 }

@@ -9,9 +9,10 @@
 #define NODE_BOOT_BOOT_SERVICE_H
 
 #include "node/boot/boot.h"
+#include "proto/base/ip.h"
 
 struct boot_service {
-	uint32_t ip;        /* host order */
+	ipaddr ip;          /* host order */
 	uint16_t http_port; /* its holder's */
 };
 
@@ -20,7 +21,7 @@ bool boot_service_of(const struct boot_source *source, const struct boot_client 
 	struct boot_service *ret_service);
 
 /* Is it one of the service addresses? settings may be NULL. */
-bool boot_service_is(const Pxe__Settings *settings, uint32_t ip);
+bool boot_service_is(const Pxe__Settings *settings, ipaddr ip);
 /* The same of the node that a URL names: "http://10.0.0.5:80". */
 bool boot_service_is_url(const Pxe__Settings *settings, const char *url);
 

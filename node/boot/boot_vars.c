@@ -4,7 +4,7 @@
 #include "proto/base/hash.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/template/template_names.h"
 #include "proto/wire/dhcp4.h"
 
@@ -30,15 +30,15 @@ static void name_of_mac(const struct boot_client *client, char name[64])
 static void fill_machine(struct boot_vars *vars, const struct boot_client *client)
 {
 	const Pxe__Host *host = vars->choice->host;
-	uint32_t ip = client->ip;
+	ipaddr ip = client->ip;
 	char number[32];
 
 	text_hwaddr_format(client->mac, client->mac_bytes, vars->mac);
 	boot_url_mac(client, vars->mac_dash);
 	if (ip == 0 && host != NULL)
-		ip = msg_ip4_get(host->ip);
+		ip = msg_ip_get(host->ip);
 	if (ip != 0)
-		text_ip4_format(ip, vars->ip);
+		text_ip_format(ip, vars->ip);
 	if (host != NULL)
 		snprintf(vars->name, sizeof vars->name, "%s", host->name);
 	else
@@ -74,14 +74,14 @@ static const Pxe__Option *option_of(
 }
 
 /* Adds an address to a list with blanks between. */
-static void list_add(char *list, size_t list_bytes, uint32_t ip)
+static void list_add(char *list, size_t list_bytes, ipaddr ip)
 {
-	char address[TEXT_IP4_BYTES];
+	char address[TEXT_IP_BYTES];
 	size_t used = strlen(list);
 
 	if (ip != 0 && list_bytes - used > sizeof address + 1) {
 		snprintf(list + used, list_bytes - used, "%s%s", used > 0 ? " " : "",
-			text_ip4_format(ip, address));
+			text_ip_format(ip, address));
 	}
 }
 
@@ -89,25 +89,25 @@ static void list_of_option(const Pxe__Option *option, char *list, size_t list_by
 {
 	for (size_t i = 0; i + 4 <= option->data.len; i += 4) {
 		list_add(list, list_bytes,
-			msg_ip4_get((ProtobufCBinaryData){4, option->data.data + i}));
+			msg_ip_get((ProtobufCBinaryData){4, option->data.data + i}));
 	}
 }
 
 static void list_of_ips(const ProtobufCBinaryData *ips, size_t count, char *list, size_t list_bytes)
 {
 	for (size_t i = 0; i < count; i++)
-		list_add(list, list_bytes, msg_ip4_get(ips[i]));
+		list_add(list, list_bytes, msg_ip_get(ips[i]));
 }
 
 static void fill_gateway(struct boot_vars *vars, const Pxe__Subnet *subnet)
 {
-	uint32_t ip = subnet != NULL ? msg_ip4_get(subnet->gateway_ip) : 0;
+	ipaddr ip = subnet != NULL ? msg_ip_get(subnet->gateway_ip) : 0;
 	const Pxe__Option *option = option_of(&vars->levels, DHCP4_ROUTERS, ip != 0);
 
 	if (option != NULL && option->data.len >= 4)
-		ip = msg_ip4_get((ProtobufCBinaryData){4, option->data.data});
+		ip = msg_ip_get((ProtobufCBinaryData){4, option->data.data});
 	if (ip != 0)
-		text_ip4_format(ip, vars->gateway);
+		text_ip_format(ip, vars->gateway);
 }
 
 static void fill_dns(
@@ -149,7 +149,7 @@ static void fill_network(struct boot_vars *vars)
 	if (subnet != NULL) {
 		snprintf(vars->subnet, sizeof vars->subnet, "%s", subnet->name);
 		if (subnet->prefix_len <= 32)
-			text_ip4_format(text_ip4_mask(subnet->prefix_len), vars->netmask);
+			text_ip_format(text_ip4_mask(subnet->prefix_len), vars->netmask);
 	}
 	fill_gateway(vars, subnet);
 	fill_dns(vars, subnet, settings);
@@ -184,7 +184,7 @@ static void fill_root_server(struct boot_vars *vars, const Pxe__Settings *settin
 	uint32_t hash = hash_string(vars->mac);
 
 	if (settings != NULL && settings->n_service_ip > 0) {
-		text_ip4_format(msg_ip4_get(settings->service_ip[hash % settings->n_service_ip]),
+		text_ip_format(msg_ip_get(settings->service_ip[hash % settings->n_service_ip]),
 			vars->root_server);
 	}
 }

@@ -24,7 +24,7 @@ struct boot_vars {
 	const struct template_values *fallback;
 	/* "" is not defined, unless it is said otherwise. */
 	char mac[TEXT_HWADDR_BYTES], mac_dash[TEXT_HWADDR_BYTES];
-	char ip[TEXT_IP4_BYTES];
+	char ip[TEXT_IP_BYTES];
 	char name[64];
 	char hostname[64];
 	char uuid[TEXT_UUID_BYTES];
@@ -33,8 +33,8 @@ struct boot_vars {
 	char base_urls[1024];
 	char node[64];
 	char server[BOOT_VARS_URL_MAX];
-	char gateway[TEXT_IP4_BYTES]; /* may be "": it has none; also the next four */
-	char netmask[TEXT_IP4_BYTES];
+	char gateway[TEXT_IP_BYTES]; /* may be "": it has none; also the next four */
+	char netmask[TEXT_IP_BYTES];
 	char dns[256];
 	char domain[256];
 	char subnet[64];
@@ -42,8 +42,8 @@ struct boot_vars {
 	char image[BOOT_REFERENCE_BYTES]; /* NAME@DIGITS */
 	char image_url[BOOT_VARS_URL_MAX + BOOT_REFERENCE_BYTES];
 	char iso_url[BOOT_VARS_URL_MAX + BOOT_REFERENCE_BYTES + BOOT_URL_PATH_BYTES];
-	char syslog[BOOT_VARS_URL_MAX];   /* "": the cluster takes no log lines */
-	char root_server[TEXT_IP4_BYTES]; /* "": there is no service address */
+	char syslog[BOOT_VARS_URL_MAX];  /* "": the cluster takes no log lines */
+	char root_server[TEXT_IP_BYTES]; /* "": there is no service address */
 };
 
 /* choice: of boot_choose(), after boot_choose_of_menu(). base_urls: this node's first; there may be

@@ -1,7 +1,7 @@
 #include "node/cert/cert_cluster.h"
 
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>

@@ -3,7 +3,7 @@
 #include "node/log/log.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #include <net/if.h>
 #include <netinet/in.h>

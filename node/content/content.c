@@ -62,7 +62,7 @@ void content_fini(struct content *content)
 	content->text = NULL;
 }
 
-struct event content_event(const struct content *content, Pxe__EventKind kind, uint32_t client_ip)
+struct event content_event(const struct content *content, Pxe__EventKind kind, ipaddr client_ip)
 {
 	struct event event = {.kind = kind,
 		.mac_bytes = content->mac_bytes,

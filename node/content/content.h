@@ -66,7 +66,7 @@ struct content_source_config {
 struct content_request {
 	const char *path;  /* as received, percent-decoded; without the query */
 	const char *query; /* "mac=...&arch=...&uuid=..." or NULL */
-	uint32_t client_ip, local_ip;
+	ipaddr client_ip, local_ip;
 	uint16_t local_port; /* HTTP port that URLs in scripts name; 0: this member's */
 	/* blob/SHA256 that is not here comes from another node, with so many bytes; 0: not found */
 	uint64_t relay_bytes;
@@ -131,7 +131,7 @@ int content_open(struct content_source *source, const struct content_request *re
 	struct content *ret_content);
 void content_fini(struct content *content);
 /* An event about the machine that requested the content. For CONTENT_UNSOUND its text is the error. */
-struct event content_event(const struct content *content, Pxe__EventKind kind, uint32_t client_ip);
+struct event content_event(const struct content *content, Pxe__EventKind kind, ipaddr client_ip);
 /* A CONTENT_FILE could not be sent to its end: it is read soon, and fetched anew if it is damaged.
  * Any thread. */
 void content_suspect(struct content_source *source, const uint8_t sha256[32]);

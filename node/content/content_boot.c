@@ -15,7 +15,7 @@ static void read_mac(
 	struct content_boot *boot, struct observed *observed, const struct content_path *path)
 {
 	struct boot_client *client = &boot->client;
-	uint32_t ip = path->ip != 0 ? path->ip : boot->request->client_ip;
+	ipaddr ip = path->ip != 0 ? path->ip : boot->request->client_ip;
 	char value[64];
 	size_t size = 0;
 

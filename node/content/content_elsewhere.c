@@ -6,7 +6,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/base/url.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -32,7 +32,7 @@ static size_t peers_of(struct content_source *source, struct content_kv *state,
 		const Pxe__Member *member = members[i];
 		peers[i] = (struct plan_peer){
 			.id = member->id,
-			.ip = msg_ip4_get(member->serve_ip),
+			.ip = msg_ip_get(member->serve_ip),
 			.port = (uint16_t)member->http_port,
 			.live = !told || content_node_is_live(&nodes, member->id),
 			.full = content_member_serves(member),
@@ -45,7 +45,7 @@ static size_t peers_of(struct content_source *source, struct content_kv *state,
 
 /* Fills in the sources of ret_want, whose hash is known. version: NULL is none. */
 static void find_members(struct content_source *source, struct content_kv *state,
-	const Pxe__ImageVersion *version, uint32_t client_ip, struct relay_want *ret_want,
+	const Pxe__ImageVersion *version, ipaddr client_ip, struct relay_want *ret_want,
 	struct holders *ret_holders)
 {
 	struct plan_peer peers[MODEL_MEMBERS_MAX];

@@ -7,6 +7,7 @@
 #include "node/content/content.h"
 #include "node/content/content_kv.h"
 #include "node/content/content_path.h"
+#include "proto/base/ip.h"
 
 #include <pthread.h>
 
@@ -28,7 +29,7 @@ bool content_node_is_live(const struct content_nodes *nodes, uint64_t id);
 bool content_member_serves(const Pxe__Member *member);
 /* false: never told. */
 bool content_source_get_nodes(struct content_source *source, struct content_nodes *ret_nodes);
-void content_base_url(uint32_t ip, uint32_t port, char url[CONTENT_BASE_URL_BYTES]);
+void content_base_url(ipaddr ip, uint32_t port, char url[CONTENT_BASE_URL_BYTES]);
 
 /* ---- content_find.c */
 /* Hash and size of the file that the path names into `content`, and its version into `digest`. As

@@ -1,7 +1,7 @@
 #include "node/content/content_kv.h"
 
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -75,7 +75,7 @@ const Pxe__Machine *content_kv_machine(
 		state, &pxe__machine__descriptor, RECORD_MACHINE, mac, mac_bytes);
 }
 
-size_t content_kv_mac_of_ip(struct content_kv *state, uint32_t ip, uint8_t ret_mac[16])
+size_t content_kv_mac_of_ip(struct content_kv *state, ipaddr ip, uint8_t ret_mac[16])
 {
 	uint8_t octets[4];
 	const Pxe__Lease *lease;
@@ -84,7 +84,7 @@ size_t content_kv_mac_of_ip(struct content_kv *state, uint32_t ip, uint8_t ret_m
 
 	if (ip == 0)
 		return 0;
-	msg_ip4_put(ip, octets);
+	msg_ip4_put(ip_v4(ip), octets);
 	/* The lease knows which of a host's ports it is. */
 	lease = (const Pxe__Lease *)get(state, &pxe__lease__descriptor, RECORD_LEASE, octets, 4);
 	if (lease != NULL && (lease->state == PXE__LEASE_STATE__LEASE_BOUND ||

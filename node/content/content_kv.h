@@ -40,6 +40,6 @@ const Pxe__Machine *content_kv_machine(
 int content_kv_digest(
 	struct content_kv *state, const char *name, const char *pin, uint8_t ret_digest[32]);
 /* The hardware address of whoever has this address by lease or reservation; 0 bytes: nobody. */
-size_t content_kv_mac_of_ip(struct content_kv *state, uint32_t ip, uint8_t ret_mac[16]);
+size_t content_kv_mac_of_ip(struct content_kv *state, ipaddr ip, uint8_t ret_mac[16]);
 
 #endif

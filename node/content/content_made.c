@@ -7,7 +7,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/sha256.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/rule/initrd.h"
 #include "proto/wire/dhcp4_names.h"
 #include "store/model/levels.h"
@@ -24,7 +24,7 @@ struct base_list {
 	size_t count;
 };
 
-static void base_add(struct base_list *list, uint32_t ip, uint32_t port)
+static void base_add(struct base_list *list, ipaddr ip, uint32_t port)
 {
 	if (ip == 0 || port == 0 || list->count == MODEL_MEMBERS_MAX + 2)
 		return;
@@ -47,7 +47,7 @@ static void base_add_self(const struct content_request *request, const Pxe__Sett
 	if (!boot_service_is(settings, request->local_ip))
 		base_add(list, request->local_ip, port);
 	if (self != NULL && content_member_serves(self))
-		base_add(list, msg_ip4_get(self->serve_ip), self->http_port);
+		base_add(list, msg_ip_get(self->serve_ip), self->http_port);
 }
 
 /* From the one after us on, so that machines of several nodes spread. */
@@ -63,7 +63,7 @@ static void base_add_others(const struct content_source *source, struct content_
 		const Pxe__Member *member = members[(own + i) % count];
 		if (member->id != source->config.self && content_member_serves(member) &&
 			!member->removing && content_node_is_live(nodes, member->id) == live)
-			base_add(list, msg_ip4_get(member->serve_ip), member->http_port);
+			base_add(list, msg_ip_get(member->serve_ip), member->http_port);
 	}
 }
 

@@ -2,7 +2,7 @@
 #include "node/content/content_impl.h"
 
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -29,14 +29,13 @@ bool content_source_get_nodes(struct content_source *source, struct content_node
 
 bool content_member_serves(const Pxe__Member *member)
 {
-	return member->role == PXE__MEMBER_ROLE__MEMBER_FULL &&
-	       msg_ip4_get(member->serve_ip) != 0 && member->http_port > 0 &&
-	       member->http_port <= UINT16_MAX;
+	return member->role == PXE__MEMBER_ROLE__MEMBER_FULL && msg_ip_get(member->serve_ip) != 0 &&
+	       member->http_port > 0 && member->http_port <= UINT16_MAX;
 }
 
-void content_base_url(uint32_t ip, uint32_t port, char url[CONTENT_BASE_URL_BYTES])
+void content_base_url(ipaddr ip, uint32_t port, char url[CONTENT_BASE_URL_BYTES])
 {
-	snprintf(url, CONTENT_BASE_URL_BYTES, "http://%s:%u", TEXT_IP4(ip), port);
+	snprintf(url, CONTENT_BASE_URL_BYTES, "http://%s:%u", TEXT_IP(ip), port);
 }
 
 bool content_node_is_live(const struct content_nodes *nodes, uint64_t id)

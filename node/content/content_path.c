@@ -237,7 +237,7 @@ int content_path_parse_folder(const char *path, struct content_path *ret_path)
 /* ---- names that boot programs ask for by themselves */
 
 /* "0A000101", as PXELINUX, GRUB and U-Boot write an address. */
-static bool parse_hex_ip(const char *text, uint32_t *ret_ip)
+static bool parse_hex_ip(const char *text, ipaddr *ret_ip)
 {
 	uint8_t bytes[4];
 	size_t size;

@@ -3,6 +3,8 @@
 #ifndef NODE_CONTENT_CONTENT_PATH_H
 #define NODE_CONTENT_CONTENT_PATH_H
 
+#include "proto/base/ip.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -35,7 +37,7 @@ struct content_path {
 	uint8_t mac_bytes;
 	bool has_uuid;
 	uint8_t uuid[16];
-	uint32_t ip;
+	ipaddr ip;
 	char query[256]; /* SCRIPT, GRUB, PXELINUX: "a=b&c=d" that stands in the path; "": none */
 	bool by_name; /* PXELINUX: its loader asks for other names, too, if this one is not there */
 	bool is_autoexec;       /* SCRIPT: if it is not found, iPXE asks DHCP for its script */

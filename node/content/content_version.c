@@ -160,7 +160,7 @@ bool content_version_exists(struct content_source *source, const struct content_
 }
 
 int content_version_open(struct content_source *source, const uint8_t sha256[32], uint64_t bytes,
-	uint32_t client_ip, struct content *ret_content)
+	ipaddr client_ip, struct content *ret_content)
 {
 	char path[80] = "blob/";
 	const struct content_request request = {

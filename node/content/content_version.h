@@ -7,6 +7,7 @@
 
 #include "node/content/content.h"
 #include "node/content/content_path.h"
+#include "proto/base/ip.h"
 #include "proto/msg/records.pb-c.h"
 
 struct content_version {
@@ -33,6 +34,6 @@ bool content_version_exists(struct content_source *source, const struct content_
 /* A file of a version by its hash, as content_open(): FILE, or RELAY while it comes from another
  * node. */
 int content_version_open(struct content_source *source, const uint8_t sha256[32], uint64_t bytes,
-	uint32_t client_ip, struct content *ret_content);
+	ipaddr client_ip, struct content *ret_content);
 
 #endif

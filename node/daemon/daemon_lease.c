@@ -1,7 +1,7 @@
 #include "node/daemon/daemon_lease.h"
 
 #include "node/daemon/daemon_impl.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "store/model/levels.h"
 
 #include <string.h>
@@ -38,7 +38,7 @@ static bool is_ours(const struct daemon *daemon, const struct nfs_reader *reader
 	uint8_t bytes[4];
 	const Pxe__Place *place;
 
-	msg_ip4_put(reader->here_ip, bytes);
+	msg_ip4_put(ip_v4(reader->here_ip), bytes);
 	if (reader->here_s == 0 && settings->n_service_ip > 0 &&
 		settings->service_ip[0].len == sizeof bytes)
 		memcpy(bytes, settings->service_ip[0].data, sizeof bytes);
@@ -87,7 +87,7 @@ static bool renew(struct daemon *daemon, struct lease *lease)
 	uint8_t ip[4];
 
 	describe(model, lease, &who);
-	msg_ip4_put(lease->ip, ip);
+	msg_ip4_put(ip_v4(lease->ip), ip);
 	bind.who = &who;
 	bind.subnet = lease->subnet;
 	bind.ip = (ProtobufCBinaryData){sizeof ip, ip};
@@ -105,7 +105,7 @@ void daemon_lease_renew(struct daemon *daemon, const struct replica_view *view,
 {
 	const struct model *model = replica_model(daemon->replica);
 	uint64_t now_ms = replica_now_ms(daemon->replica);
-	uint32_t renewed = 0; /* its versions follow each other */
+	ipaddr renewed = 0; /* its versions follow each other */
 	struct lease lease;
 
 	if (!view->has_quorum || !view->fresh || view->diverged || daemon->stopping ||

@@ -7,7 +7,7 @@
 #include <string.h>
 
 /* A service address is ours now. */
-static void on_held(void *ctx, uint32_t ip)
+static void on_held(void *ctx, ipaddr ip)
 {
 	struct daemon *daemon = ctx;
 
@@ -19,7 +19,7 @@ static void on_held(void *ctx, uint32_t ip)
 	address_tickle_on_held(daemon->tickle, ip);
 }
 
-static void on_left(void *ctx, uint32_t ip, bool moved)
+static void on_left(void *ctx, ipaddr ip, bool moved)
 {
 	const struct daemon *daemon = ctx;
 

@@ -1,7 +1,7 @@
 /* This node's status, as the other nodes and the boot scripts need it. */
 #include "node/daemon/daemon_impl.h"
 
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #include <sys/statvfs.h>
 
@@ -55,7 +55,7 @@ static uint32_t busy_with(struct daemon *daemon)
 	http_server_get_stats(daemon->http, &http);
 	for (size_t i = 0; i < count; i++)
 		if (places[i]->ip.len == 4)
-			unsent += http_server_unsent(daemon->http, msg_ip4_get(places[i]->ip));
+			unsent += http_server_unsent(daemon->http, msg_ip_get(places[i]->ip));
 	tftp_server_get_stats(daemon->tftp, &tftp);
 	return (uint32_t)((http.active_service > unsent ? http.active_service : unsent) +
 			  tftp.active_service);

@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
-bool dhcp4_acked_add(struct dhcp4_acked *acked, const struct dhcp4_view *view, uint32_t ip,
+bool dhcp4_acked_add(struct dhcp4_acked *acked, const struct dhcp4_view *view, ipaddr ip,
 	const uint8_t *client, size_t client_bytes)
 {
 	assert(client_bytes > 0 && client_bytes <= MODEL_CLIENT_MAX);
@@ -35,7 +35,7 @@ static bool is_lost(const struct dhcp4_view *view, const struct dhcp4_acked_leas
 	       lease.released_ms != 0 && lease.released_ms <= acked->told_ms + DHCP4_ACKED_STAMP_MS;
 }
 
-void dhcp4_acked_forget(struct dhcp4_acked *acked, const struct dhcp4_view *view, uint32_t ip)
+void dhcp4_acked_forget(struct dhcp4_acked *acked, const struct dhcp4_view *view, ipaddr ip)
 {
 	for (size_t i = 0; i < acked->count; i++) {
 		struct dhcp4_acked_lease *lease =

@@ -14,6 +14,7 @@
 #define NODE_DHCP4_DHCP4_ACKED_H
 
 #include "node/dhcp4/dhcp4_view.h"
+#include "proto/base/ip.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -31,7 +32,7 @@ struct dhcp4_acked_lease {
 	uint64_t boot_ms;  /* when */
 	uint64_t told_ms;  /* the same by cluster time */
 	uint64_t state_ms; /* stamp of the state that it was acknowledged from */
-	uint32_t ip;
+	ipaddr ip;
 	uint8_t client_bytes;
 	uint8_t client[MODEL_CLIENT_MAX];
 };
@@ -46,10 +47,10 @@ struct dhcp4_acked {
 
 /* false: it is full, so nothing may be acknowledged from the state. */
 __attribute__((warn_unused_result)) bool dhcp4_acked_add(struct dhcp4_acked *acked,
-	const struct dhcp4_view *view, uint32_t ip, const uint8_t *client, size_t client_bytes);
+	const struct dhcp4_view *view, ipaddr ip, const uint8_t *client, size_t client_bytes);
 
 /* Its client declines the address now: it was told of it before, so nothing is lost by that. */
-void dhcp4_acked_forget(struct dhcp4_acked *acked, const struct dhcp4_view *view, uint32_t ip);
+void dhcp4_acked_forget(struct dhcp4_acked *acked, const struct dhcp4_view *view, ipaddr ip);
 
 /* The oldest whose time is over, if the state is fresh and new enough to tell what became of it. It
  * is taken out; true: *ret_lease was given up since, and is to be bound again. It then stands in

@@ -20,7 +20,7 @@
 #include <assert.h>
 #include <stdio.h>
 
-static struct dhcp4_probed *probed_slot(struct dhcp4_engine *engine, uint32_t ip)
+static struct dhcp4_probed *probed_slot(struct dhcp4_engine *engine, ipaddr ip)
 {
 	return &engine->probed[ip & (DHCP4_PROBED_SLOTS - 1)];
 }
@@ -31,23 +31,23 @@ static uint64_t client_hash(const struct dhcp4_step *step)
 	return dhcp4_request_hash(step->request->client, step->request->client_bytes, 0xa5) | 1;
 }
 
-static bool is_probed(const struct dhcp4_step *step, uint32_t ip)
+static bool is_probed(const struct dhcp4_step *step, ipaddr ip)
 {
 	const struct dhcp4_probed *slot = probed_slot(step->engine, ip);
 	return slot->ip == ip && step->view->boot_ms - slot->at_ms < DHCP4_PROBED_MS &&
 	       (slot->client == 0 || slot->client == client_hash(step));
 }
 
-void dhcp4_ask_remember(struct dhcp4_step *step, uint32_t ip, bool is_for_all)
+void dhcp4_ask_remember(struct dhcp4_step *step, ipaddr ip, bool is_for_all)
 {
 	*probed_slot(step->engine, ip) =
 		(struct dhcp4_probed){ip, is_for_all ? 0 : client_hash(step), step->view->boot_ms};
 }
 
-void dhcp4_engine_on_arp(struct dhcp4_engine *engine, uint32_t ip)
+void dhcp4_engine_on_arp(struct dhcp4_engine *engine, ipaddr ip)
 {
 	struct dhcp4_probed *slot = probed_slot(engine, ip);
-	dhcp4_preprobe_cancel(&engine->preprobe, ip);
+	dhcp4_preprobe_cancel(&engine->preprobe, ip_v4(ip));
 	if (slot->ip == ip && slot->client == 0) /* else its own client is known to use it */
 		slot->ip = 0;
 }
@@ -63,7 +63,7 @@ static bool is_to_be_asked_for(const struct dhcp4_step *step, const struct lease
 }
 
 /* true: a probe for the client is under way, and this request was seen to. */
-static bool is_under_way(struct dhcp4_step *step, uint32_t ip)
+static bool is_under_way(struct dhcp4_step *step, ipaddr ip)
 {
 	struct dhcp4_hold *probing = &step->engine->probing;
 	struct dhcp4_held *held = dhcp4_hold_find(probing, step->request, DHCP4_PURPOSE_PROBE);
@@ -79,7 +79,7 @@ static bool is_under_way(struct dhcp4_step *step, uint32_t ip)
 }
 
 /* Returns the ticket of the probe that the request now waits for; 0: too many wait. */
-static uint64_t wait_for_probe(struct dhcp4_step *step, uint32_t ip)
+static uint64_t wait_for_probe(struct dhcp4_step *step, ipaddr ip)
 {
 	struct dhcp4_hold *probing = &step->engine->probing;
 	struct dhcp4_held *held = dhcp4_hold_add(
@@ -95,7 +95,7 @@ static uint64_t wait_for_probe(struct dhcp4_step *step, uint32_t ip)
 }
 
 /* false: so many at once that this one cannot be. */
-static bool ask(struct dhcp4_step *step, uint32_t ip)
+static bool ask(struct dhcp4_step *step, ipaddr ip)
 {
 	struct dhcp4_effects *effects = step->effects;
 	assert(!effects->has_probe && ip != 0);
@@ -114,7 +114,7 @@ bool dhcp4_ask_first(struct dhcp4_step *step, const struct lease *lease)
 {
 	if (dhcp4_step_is_unknown_time(step))
 		return dhcp4_ask_whose(step, lease->ip);
-	if (dhcp4_preprobe_spend(&step->engine->preprobe, step->view, lease->ip))
+	if (dhcp4_preprobe_spend(&step->engine->preprobe, step->view, ip_v4(lease->ip)))
 		dhcp4_ask_remember(step, lease->ip, true);
 	return is_to_be_asked_for(step, lease) && ask(step, lease->ip);
 }
@@ -122,7 +122,7 @@ bool dhcp4_ask_first(struct dhcp4_step *step, const struct lease *lease)
 /* ---- since a recovery */
 
 /* Is the address on the link that the node is on itself? */
-static bool is_in_reach(const struct dhcp4_step *step, uint32_t ip)
+static bool is_in_reach(const struct dhcp4_step *step, ipaddr ip)
 {
 	const struct model *model = step->view->model;
 	const Pxe__Subnet *link = model_subnet_of(model, step->input->link_ip);
@@ -133,7 +133,7 @@ static bool is_in_reach(const struct dhcp4_step *step, uint32_t ip)
 /* Who renews an address has it. What a survivor's state gives is the client's: nobody passed it on
  * before the survivor knew [R5], and its reserve is its own [R1]. A backup knows nothing of what
  * was passed on since; what was acknowledged after it was restored is known again. */
-static bool is_certain(const struct dhcp4_step *step, uint32_t ip)
+static bool is_certain(const struct dhcp4_step *step, ipaddr ip)
 {
 	const struct dhcp4_view *view = step->view;
 	enum dhcp4_stage stage = step->request->stage;
@@ -147,7 +147,7 @@ static bool is_certain(const struct dhcp4_step *step, uint32_t ip)
 }
 
 /* Nobody can be asked. true: the client gets nothing, and people are told why. */
-bool dhcp4_ask_is_withheld(struct dhcp4_step *step, uint32_t ip)
+bool dhcp4_ask_is_withheld(struct dhcp4_step *step, ipaddr ip)
 {
 	const struct dhcp4_view *view = step->view;
 	char text[sizeof step->effects->event[0].text];
@@ -156,7 +156,7 @@ bool dhcp4_ask_is_withheld(struct dhcp4_step *step, uint32_t ip)
 	snprintf(text, sizeof text,
 		"%s may have been leased to another machine after the restored backup was taken, "
 		"and %s; withheld for another %s",
-		TEXT_IP4(ip),
+		TEXT_IP(ip),
 		dhcp4_request_is_relayed(step->request) ? "it cannot be probed behind a relay"
 							: "it could not be probed",
 		TEXT_DURATION_SHORT(model_unknown_until_ms(view->model) - view->now_ms));
@@ -165,7 +165,7 @@ bool dhcp4_ask_is_withheld(struct dhcp4_step *step, uint32_t ip)
 	return true;
 }
 
-bool dhcp4_ask_whose(struct dhcp4_step *step, uint32_t ip)
+bool dhcp4_ask_whose(struct dhcp4_step *step, ipaddr ip)
 {
 	if (!dhcp4_step_is_unknown_time(step) || is_probed(step, ip))
 		return false;
@@ -175,7 +175,7 @@ bool dhcp4_ask_whose(struct dhcp4_step *step, uint32_t ip)
 /* ---- without quorum */
 
 /* A client that renews uses the address itself, possibly through another of its ports. */
-bool dhcp4_ask_before_extending(struct dhcp4_step *step, uint32_t ip)
+bool dhcp4_ask_before_extending(struct dhcp4_step *step, ipaddr ip)
 {
 	enum dhcp4_stage stage = step->request->stage;
 	/* A result from before the quorum was lost may be from before a pause. */

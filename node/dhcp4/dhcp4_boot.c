@@ -3,7 +3,7 @@
 #include "node/boot/boot_service.h"
 #include "node/dhcp4/dhcp4_pxe.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/wire/dhcp4_sub.h"
 #include <stdio.h>
 #include <string.h>

@@ -8,7 +8,7 @@
  * model. The log may have given what another port of the same machine holds [P6]: then the lease
  * names that port. */
 static bool decided_lease(const struct dhcp4_step *step, enum dhcp4_purpose purpose,
-	uint32_t wanted_ip, const struct model_result *result, struct lease *ret_lease)
+	ipaddr wanted_ip, const struct model_result *result, struct lease *ret_lease)
 {
 	const struct model *model = step->view->model;
 	bool found = true;
@@ -56,7 +56,7 @@ static void offer_decided(struct dhcp4_step *step, struct lease *decided)
 		dhcp4_lease_offer(step, decided->ip);
 }
 
-static void accept_decision(struct dhcp4_step *step, enum dhcp4_purpose purpose, uint32_t wanted_ip,
+static void accept_decision(struct dhcp4_step *step, enum dhcp4_purpose purpose, ipaddr wanted_ip,
 	const struct model_result *result)
 {
 	struct lease lease;
@@ -93,7 +93,7 @@ static const char *refusal_text(
  * One that asked everybody, for an address that is outside of all we know, is left to the server
  * that knows it. */
 static bool calls_for_nak(
-	const struct dhcp4_step *step, uint32_t ip, const struct model_result *result)
+	const struct dhcp4_step *step, ipaddr ip, const struct model_result *result)
 {
 	enum dhcp4_stage stage = step->request->stage;
 	bool asked_everybody = stage == DHCP4_STAGE_INIT_REBOOT || stage == DHCP4_STAGE_REBINDING;
@@ -110,7 +110,7 @@ static bool calls_for_nak(
 
 /* A node of 0.2.0 offered it without a commit, and it became part of this node's reserve before the
  * client requested it: nobody else can let the client have it. */
-static bool is_ours_by_now(const struct dhcp4_step *step, uint32_t ip)
+static bool is_ours_by_now(const struct dhcp4_step *step, ipaddr ip)
 {
 	const Pxe__Block *block = model_block_of(step->view->model, ip);
 	return step->request->stage == DHCP4_STAGE_SELECTING && block != NULL &&
@@ -119,7 +119,7 @@ static bool is_ours_by_now(const struct dhcp4_step *step, uint32_t ip)
 
 /* What the log has nothing for, or leaves to the node in whose reserve the address is. */
 static bool is_met_from_reserve(struct dhcp4_step *step, enum dhcp4_purpose purpose,
-	uint32_t wanted_ip, const struct model_result *result)
+	ipaddr wanted_ip, const struct model_result *result)
 {
 	if (purpose == DHCP4_PURPOSE_BIND)
 		return result->verdict == PXE__VERDICT__VERDICT_RESERVE &&
@@ -134,7 +134,7 @@ static bool is_met_from_reserve(struct dhcp4_step *step, enum dhcp4_purpose purp
 	return false;
 }
 
-static void refuse_decision(struct dhcp4_step *step, enum dhcp4_purpose purpose, uint32_t wanted_ip,
+static void refuse_decision(struct dhcp4_step *step, enum dhcp4_purpose purpose, ipaddr wanted_ip,
 	const struct model_result *result)
 {
 	char buffer[240];
@@ -151,7 +151,7 @@ static void refuse_decision(struct dhcp4_step *step, enum dhcp4_purpose purpose,
 		dhcp4_step_refused(step, (unsigned)result->verdict, text);
 }
 
-void dhcp4_decided(struct dhcp4_step *step, enum dhcp4_purpose purpose, uint32_t wanted_ip,
+void dhcp4_decided(struct dhcp4_step *step, enum dhcp4_purpose purpose, ipaddr wanted_ip,
 	const struct model_result *result)
 {
 	assert(step->subnet != NULL);

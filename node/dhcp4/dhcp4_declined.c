@@ -3,7 +3,7 @@
  * have come there. Every node hears it. A lease that began later is a new one. */
 #include "node/dhcp4/dhcp4_step.h"
 
-static struct dhcp4_declined *slot_of(const struct dhcp4_step *step, uint32_t ip)
+static struct dhcp4_declined *slot_of(const struct dhcp4_step *step, ipaddr ip)
 {
 	return &step->engine->declined[ip & (DHCP4_DECLINED_SLOTS - 1)];
 }
@@ -15,13 +15,13 @@ static uint64_t client_hash(const struct dhcp4_step *step)
 
 void dhcp4_declined_note(struct dhcp4_step *step)
 {
-	uint32_t ip = step->request->wanted_ip;
+	ipaddr ip = step->request->wanted_ip;
 	if (step->request->stage == DHCP4_STAGE_DECLINE && ip != 0)
 		*slot_of(step, ip) =
 			(struct dhcp4_declined){ip, client_hash(step), step->view->now_ms};
 }
 
-bool dhcp4_declined_is(const struct dhcp4_step *step, uint32_t ip)
+bool dhcp4_declined_is(const struct dhcp4_step *step, ipaddr ip)
 {
 	const struct dhcp4_declined *slot = slot_of(step, ip);
 	const struct model *model = step->view->model;

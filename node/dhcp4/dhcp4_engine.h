@@ -33,6 +33,7 @@
 #include "node/dhcp4/dhcp4_view.h"
 #include "node/events/events.h"
 #include "node/observed/observed.h"
+#include "proto/base/ip.h"
 
 #define DHCP4_PENDING_MAX 2048 /* clients whose proposal is under way */
 /* Of those, clients that the cluster does not know; fewer than one node may have under way in the
@@ -102,7 +103,7 @@ struct dhcp4_effects {
 	struct dhcp4_proposal proposal;
 	struct dhcp4_journal journal;
 	/* On our own link: does anybody answer for it? See dhcp4_engine_on_probe(). */
-	uint32_t probe_ip;
+	ipaddr probe_ip;
 	uint64_t probe_ticket;
 	struct dhcp4_reply reply;
 };
@@ -146,7 +147,7 @@ void dhcp4_engine_on_probe(struct dhcp4_engine *engine, const struct dhcp4_view 
 	uint64_t ticket, const struct dhcp4_heard *heard, struct dhcp4_effects *ret_effects);
 
 /* A device on our link sent ARP from this address: no earlier probe shows it to be free. */
-void dhcp4_engine_on_arp(struct dhcp4_engine *engine, uint32_t ip);
+void dhcp4_engine_on_arp(struct dhcp4_engine *engine, ipaddr ip);
 
 /* Is an address to be probed before a client needs it? true: that is the effect, and there may be
  * more: call again. */

@@ -65,7 +65,7 @@ static bool explain_none(
 void dhcp4_explain(const struct model *model, const struct boot_client *client, bool as_if_on,
 	Pxe__BootExplanation *explanation)
 {
-	uint32_t ip = client->subnet_ip != 0 ? client->subnet_ip : client->ip;
+	ipaddr ip = client->subnet_ip != 0 ? client->subnet_ip : client->ip;
 	const Pxe__Subnet *subnet = ip != 0 ? model_subnet_of(model, ip) : NULL;
 	struct dhcp4_terms terms;
 	assert(explanation != NULL);

@@ -17,21 +17,21 @@ static bool is_of_client(const struct dhcp4_step *step, const uint8_t mac[6])
 	return false;
 }
 
-static void tell_taken(struct dhcp4_step *step, uint32_t ip)
+static void tell_taken(struct dhcp4_step *step, ipaddr ip)
 {
 	dhcp4_step_drop(step, DHCP4_COUNT_PROBE_TAKEN);
 	dhcp4_step_event(step, PXE__EVENT_KIND__EVENT_ADDRESS_TAKEN, ip,
 		"address conflict: a device without a lease uses this address; quarantined");
 }
 
-static bool is_holder(const struct dhcp4_step *step, uint32_t ip, const uint8_t mac[6])
+static bool is_holder(const struct dhcp4_step *step, ipaddr ip, const uint8_t mac[6])
 {
 	struct lease lease;
 	return model_lease_of_ip(step->view->model, ip, &lease) && lease.mac_len == 6 &&
 	       memcmp(lease.mac, mac, 6) == 0;
 }
 
-static void refuse_others(struct dhcp4_step *step, uint32_t ip, const uint8_t mac[6])
+static void refuse_others(struct dhcp4_step *step, ipaddr ip, const uint8_t mac[6])
 {
 	enum dhcp4_stage stage = step->request->stage;
 	if (!is_holder(step, ip, mac))
@@ -47,7 +47,7 @@ static void refuse_others(struct dhcp4_step *step, uint32_t ip, const uint8_t ma
 		dhcp4_propose_taken(step, ip);
 }
 
-static void conclude_whose(struct dhcp4_step *step, uint32_t ip, const struct dhcp4_heard *heard)
+static void conclude_whose(struct dhcp4_step *step, ipaddr ip, const struct dhcp4_heard *heard)
 {
 	bool is_known = heard->asked && !heard->in_use;
 	if (heard->in_use && !is_of_client(step, heard->mac)) {
@@ -60,7 +60,7 @@ static void conclude_whose(struct dhcp4_step *step, uint32_t ip, const struct dh
 
 /* Does the address still wait for this client? Another node may have acknowledged it by now, or the
  * cluster have taken over what a node leased to the client alone [P6]. */
-static bool is_still_offered(const struct dhcp4_step *step, uint32_t ip)
+static bool is_still_offered(const struct dhcp4_step *step, ipaddr ip)
 {
 	uint64_t now_ms = step->view->now_ms;
 	struct lease lease;
@@ -74,7 +74,7 @@ static bool is_still_offered(const struct dhcp4_step *step, uint32_t ip)
 	       lease_state_at(&lease, now_ms) == PXE__LEASE_STATE__LEASE_OFFERED;
 }
 
-static void conclude(struct dhcp4_step *step, uint32_t ip, const struct dhcp4_heard *heard)
+static void conclude(struct dhcp4_step *step, ipaddr ip, const struct dhcp4_heard *heard)
 {
 	if (step->subnet == NULL || step->request->stage != DHCP4_STAGE_DISCOVER ||
 		!is_still_offered(step, ip)) {
@@ -93,7 +93,7 @@ static void conclude(struct dhcp4_step *step, uint32_t ip, const struct dhcp4_he
 static void end_probe(
 	struct dhcp4_step *step, struct dhcp4_held *held, const struct dhcp4_heard *heard)
 {
-	uint32_t ip = held->wanted_ip;
+	ipaddr ip = held->wanted_ip;
 	step->rounds = held->rounds;
 	step->was_proposed = true;
 	dhcp4_hold_remove(&step->engine->probing, held);

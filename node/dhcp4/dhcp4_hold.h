@@ -12,6 +12,7 @@
 #define NODE_DHCP4_DHCP4_HOLD_H
 
 #include "node/dhcp4/dhcp4_request.h"
+#include "proto/base/ip.h"
 
 #define DHCP4_HOLD_MAX  16384 /* capacity of a table */
 #define DHCP4_HOLD_NONE UINT16_MAX
@@ -40,7 +41,7 @@ struct dhcp4_held {
 	uint64_t end_ms;     /* JOURNAL: CLOCK_BOOTTIME at which the lease ends */
 	uint32_t lease_s;    /* JOURNAL: the lease's length */
 	uint32_t generation; /* odd while in use */
-	uint32_t wanted_ip;
+	ipaddr wanted_ip;
 	uint64_t first;           /* TURN: as in dhcp4_answer_rank() */
 	uint32_t rounds;          /* PROBE, DECLINE: addresses that were found taken before */
 	struct dhcp4_input input; /* packet points into the table's memory */

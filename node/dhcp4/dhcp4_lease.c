@@ -9,10 +9,10 @@
 #define DHCP4_LEASE_NEWS_MS 500
 
 /* Would the configuration, as it is now, still give this address to the client? */
-bool dhcp4_lease_is_still_given(const struct dhcp4_step *step, uint32_t ip)
+bool dhcp4_lease_is_still_given(const struct dhcp4_step *step, ipaddr ip)
 {
 	const struct model *model = step->view->model;
-	uint32_t reserved = model_reserved_ip(model, step->subnet, &step->who);
+	ipaddr reserved = model_reserved_ip(model, step->subnet, &step->who);
 	if (reserved != 0)
 		return reserved == ip;
 	if (model_host_of_ip(model, ip) != NULL)
@@ -53,7 +53,7 @@ static bool has_new_name(const struct dhcp4_step *step, const struct lease *leas
 /* What the state has for the client, and needs no log [R9]: a REQUEST repeats within the first
  * quarter of its lease, as a netboot asks three times in a minute. BOOTP and DHCP may take turns:
  * neither gets the time of the other. */
-static bool is_known_lease(const struct dhcp4_step *step, uint32_t ip, struct lease *ret_lease)
+static bool is_known_lease(const struct dhcp4_step *step, ipaddr ip, struct lease *ret_lease)
 {
 	uint64_t now_ms = step->view->now_ms;
 	if (!step->view->fresh || !model_lease_of_ip(step->view->model, ip, ret_lease) ||
@@ -70,15 +70,15 @@ static bool is_known_lease(const struct dhcp4_step *step, uint32_t ip, struct le
 
 /* The address that a REQUEST is for. One that names none means the address that was offered, else the
  * client's last one (FIELD 13); 0: none is known. */
-static uint32_t requested_address(const struct dhcp4_step *step)
+static ipaddr requested_address(const struct dhcp4_step *step)
 {
 	struct lease lease;
 	if (step->request->wanted_ip != 0)
 		return step->request->wanted_ip;
-	uint32_t from_reserve = dhcp4_reserve_offered(step);
+	ipaddr from_reserve = dhcp4_reserve_offered(step);
 	if (from_reserve != 0 && (step->view->isolated || dhcp4_reserve_leases(step)))
 		return from_reserve;
-	uint32_t ip =
+	ipaddr ip =
 		model_offered_ip(step->view->model, step->subnet, &step->who, step->view->now_ms);
 	if (ip != 0 || from_reserve != 0)
 		return ip != 0 ? ip : from_reserve;
@@ -87,7 +87,7 @@ static uint32_t requested_address(const struct dhcp4_step *step)
 
 /* An address that nobody holds and that is nobody's, asked for by a client to whom nothing else is
  * reserved: another server may know better, so RFC 2131 §4.3.2 wants silence. */
-bool dhcp4_lease_is_unknown(const struct dhcp4_step *step, uint32_t ip)
+bool dhcp4_lease_is_unknown(const struct dhcp4_step *step, ipaddr ip)
 {
 	const struct model *model = step->view->model;
 	struct lease lease;
@@ -99,7 +99,7 @@ bool dhcp4_lease_is_unknown(const struct dhcp4_step *step, uint32_t ip)
  * knows that it has another (RFC 2131 §4.3.2)? What a node may have leased to it while it was alone
  * is its own until that is merged; and whether a lease of its own is over is for the log to say,
  * whose time may be behind ours [P4]. */
-bool dhcp4_lease_is_mistaken(const struct dhcp4_step *step, uint32_t ip)
+bool dhcp4_lease_is_mistaken(const struct dhcp4_step *step, ipaddr ip)
 {
 	const struct model *model = step->view->model;
 	uint64_t now_ms = step->view->now_ms;
@@ -129,7 +129,7 @@ bool dhcp4_lease_is_for_log(const struct dhcp4_step *step)
 			request->stage != DHCP4_STAGE_INIT_REBOOT &&
 			request->stage != DHCP4_STAGE_REBINDING))
 		return false;
-	uint32_t ip = requested_address(step);
+	ipaddr ip = requested_address(step);
 	return !is_known_lease(step, ip, &lease) ||
 	       (leads && step->view->now_ms < lease.started_ms + DHCP4_LEASE_NEWS_MS);
 }
@@ -146,7 +146,7 @@ static bool is_confirmed(const struct dhcp4_step *step)
  * may have given the address to another client long ago. So the node first leaves its connections
  * time to return, and then probes the address. A reserved address does not move without it [R5].
  * true: the request waits. */
-static bool defer_extension(struct dhcp4_step *step, uint32_t ip)
+static bool defer_extension(struct dhcp4_step *step, ipaddr ip)
 {
 	const struct dhcp4_view *view = step->view;
 	struct lease lease;
@@ -163,7 +163,7 @@ static bool defer_extension(struct dhcp4_step *step, uint32_t ip)
 
 /* Bind the client to `ip` and acknowledge it: from the state [R9], by our reserve, or by the log.
  * create: as in Pxe__Bind. */
-static void bind_lease(struct dhcp4_step *step, uint32_t ip, bool create)
+static void bind_lease(struct dhcp4_step *step, ipaddr ip, bool create)
 {
 	const struct dhcp4_request *request = step->request;
 	struct lease lease;
@@ -203,7 +203,7 @@ static bool is_rapid(const struct dhcp4_step *step)
 	       dhcp4_has(&step->request->message, DHCP4_RAPID_COMMIT);
 }
 
-void dhcp4_lease_offer(struct dhcp4_step *step, uint32_t ip)
+void dhcp4_lease_offer(struct dhcp4_step *step, ipaddr ip)
 {
 	if (is_rapid(step)) {
 		bind_lease(step, ip, true);
@@ -263,7 +263,7 @@ static bool may_create(const struct dhcp4_step *step)
 }
 
 /* Why our state refuses the address to the client; NULL: it does not. */
-static const char *local_refusal(const struct dhcp4_step *step, uint32_t ip)
+static const char *local_refusal(const struct dhcp4_step *step, ipaddr ip)
 {
 	if (!step->view->fresh)
 		return NULL;
@@ -279,7 +279,7 @@ static void answer_request(struct dhcp4_step *step)
 	if (step->request->wanted_ip == 0 && step->view->has_quorum && !is_confirmed(step) &&
 		dhcp4_wait_for_word(step))
 		return;
-	uint32_t ip = requested_address(step);
+	ipaddr ip = requested_address(step);
 	if (ip == 0) {
 		dhcp4_step_drop(step, DHCP4_COUNT_DROP_UNKNOWN);
 		return;
@@ -305,7 +305,7 @@ static void answer_inform(struct dhcp4_step *step)
  * and never says so. */
 static void answer_bootp(struct dhcp4_step *step)
 {
-	uint32_t ip = model_reserved_ip(step->view->model, step->subnet, &step->who);
+	ipaddr ip = model_reserved_ip(step->view->model, step->subnet, &step->who);
 	if (ip == 0)
 		dhcp4_step_drop(step, DHCP4_COUNT_DROP_BOOTP);
 	else
@@ -346,8 +346,8 @@ static void answer_giving_up(struct dhcp4_step *step)
 
 static void refuse_no_subnet(struct dhcp4_step *step)
 {
-	char ip[TEXT_IP4_BYTES], text[sizeof step->effects->event[0].text];
-	text_ip4_format(step->request->link_ip, ip);
+	char ip[TEXT_IP_BYTES], text[sizeof step->effects->event[0].text];
+	text_ip_format(step->request->link_ip, ip);
 	snprintf(text, sizeof text,
 		"no subnet for %s%s; to add one: pxectl subnet add NAME NETWORK/PREFIX",
 		dhcp4_request_is_relayed(step->request) ? "relay " : "", ip);

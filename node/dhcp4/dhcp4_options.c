@@ -2,7 +2,7 @@
 
 #include "node/dhcp4/dhcp4_request.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/wire/dhcp4.h"
 #include "proto/wire/dhcp4_names.h"
 #include "proto/wire/dhcp4_sub.h"

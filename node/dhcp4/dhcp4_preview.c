@@ -5,7 +5,7 @@
 #include "node/dhcp4/dhcp4_reply.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "store/model/levels.h"
 
 #include <stdio.h>
@@ -65,7 +65,7 @@ static void choose_address(struct work *work)
 	size_t count = model_link_subnets(work->view.model, work->link, subnets);
 
 	for (size_t i = 0; i < count && work->ip == 0; i++)
-		work->ip = model_reserved_ip(work->view.model, subnets[i], &work->who);
+		work->ip = ip_v4(model_reserved_ip(work->view.model, subnets[i], &work->who));
 	work->preview->reserved = work->ip != 0;
 	if (work->ip == 0)
 		model_each(work->view.model, PXE__OBJECT_KIND__OBJECT_POOL, visit_pool, work);

@@ -1,12 +1,12 @@
 /* Commands for the log, and which of them wait for it. */
 #include "node/dhcp4/dhcp4_step.h"
 
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
-static struct dhcp4_proposal *begin(struct dhcp4_step *step, uint64_t ticket, uint32_t ip)
+static struct dhcp4_proposal *begin(struct dhcp4_step *step, uint64_t ticket, ipaddr ip)
 {
 	struct dhcp4_proposal *proposal = &step->effects->proposal;
 	assert(!step->effects->has_proposal);
@@ -14,13 +14,13 @@ static struct dhcp4_proposal *begin(struct dhcp4_step *step, uint64_t ticket, ui
 	proposal->ticket = ticket;
 	proposal->who = step->who;
 	pxe__command__init(&proposal->command);
-	msg_ip4_put(ip, proposal->ip);
+	msg_ip4_put(ip_v4(ip), proposal->ip);
 	dhcp4_step_count(step->engine, DHCP4_COUNT_PROPOSED);
 	return proposal;
 }
 
 static struct dhcp4_proposal *begin_bind(
-	struct dhcp4_step *step, uint64_t ticket, uint32_t ip, char *subnet)
+	struct dhcp4_step *step, uint64_t ticket, ipaddr ip, char *subnet)
 {
 	struct dhcp4_proposal *proposal = begin(step, ticket, ip);
 	pxe__bind__init(&proposal->bind);
@@ -32,7 +32,7 @@ static struct dhcp4_proposal *begin_bind(
 	return proposal;
 }
 
-static struct dhcp4_proposal *begin_decline(struct dhcp4_step *step, uint64_t ticket, uint32_t ip)
+static struct dhcp4_proposal *begin_decline(struct dhcp4_step *step, uint64_t ticket, ipaddr ip)
 {
 	struct dhcp4_proposal *proposal = begin(step, ticket, ip);
 	pxe__decline__init(&proposal->decline);
@@ -45,7 +45,7 @@ static struct dhcp4_proposal *begin_decline(struct dhcp4_step *step, uint64_t ti
 
 /* A place among the pending ones; 0: none is free, or the client's earlier proposal stands for this
  * one too. */
-static uint64_t enter(struct dhcp4_step *step, enum dhcp4_purpose purpose, uint32_t wanted_ip)
+static uint64_t enter(struct dhcp4_step *step, enum dhcp4_purpose purpose, ipaddr wanted_ip)
 {
 	struct dhcp4_engine *engine = step->engine;
 	if (!step->view->has_quorum) {
@@ -117,7 +117,7 @@ void dhcp4_propose_offer(struct dhcp4_step *step)
 	uint64_t ticket = enter(step, DHCP4_PURPOSE_OFFER, 0);
 	if (ticket == 0)
 		return;
-	uint32_t ip = dhcp4_suggest_address(step);
+	ipaddr ip = dhcp4_suggest_address(step);
 	struct dhcp4_proposal *proposal = begin(step, ticket, ip);
 	pxe__offer__init(&proposal->offer);
 	proposal->offer.who = &proposal->who;
@@ -131,7 +131,7 @@ void dhcp4_propose_offer(struct dhcp4_step *step)
 			step, PXE__EVENT_KIND__EVENT_DHCP_DISCOVER, step->request->wanted_ip, "");
 }
 
-void dhcp4_propose_bind(struct dhcp4_step *step, uint32_t ip, bool create)
+void dhcp4_propose_bind(struct dhcp4_step *step, ipaddr ip, bool create)
 {
 	uint64_t ticket = enter(step, DHCP4_PURPOSE_BIND, ip);
 	if (ticket == 0)
@@ -227,7 +227,7 @@ void dhcp4_propose_decline(struct dhcp4_step *step)
 
 /* A lease that was once acknowledged is given up in its client's name: the log takes whoever
  * answers for such an address for its holder. */
-static void decline_for(struct dhcp4_step *step, struct dhcp4_proposal *proposal, uint32_t ip)
+static void decline_for(struct dhcp4_step *step, struct dhcp4_proposal *proposal, ipaddr ip)
 {
 	struct lease lease;
 	proposal->decline.by_probe = true;
@@ -239,7 +239,7 @@ static void decline_for(struct dhcp4_step *step, struct dhcp4_proposal *proposal
 	proposal->decline.by_probe = false;
 }
 
-void dhcp4_propose_taken(struct dhcp4_step *step, uint32_t ip)
+void dhcp4_propose_taken(struct dhcp4_step *step, ipaddr ip)
 {
 	uint64_t ticket = enter(step, DHCP4_PURPOSE_DECLINE, ip);
 	if (ticket == 0)

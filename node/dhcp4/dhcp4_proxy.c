@@ -118,7 +118,7 @@ static void answer(struct dhcp4_step *step, enum dhcp4_type type, enum dhcp4_man
 	/* Some firmware loads from whoever the identifier names (FIELD 45b), and asks port 4011
 	 * there (FIELD 33): one address for all. */
 	plan.server_id =
-		step->mode == PXE__DHCP_MODE__DHCP_PROXY ? boot->server_ip : step->server_id;
+		step->mode == PXE__DHCP_MODE__DHCP_PROXY ? ip_v4(boot->server_ip) : step->server_id;
 	if (manner == DHCP4_MANNER_BOOT_SERVER && step->request->unicast)
 		plan.server_id = step->request->destination_ip; /* some take no other's answer */
 	plan.has_item = dhcp4_pxe_item(step->request, &plan.item_type, &plan.item_layer);

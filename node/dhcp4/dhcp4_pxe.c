@@ -2,7 +2,7 @@
 
 #include "node/dhcp4/dhcp4_options.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/rule/menu.h"
 #include "proto/wire/dhcp4_names.h"
 #include "proto/wire/dhcp4_sub.h"
@@ -26,7 +26,8 @@ bool dhcp4_pxe_is_boot_client(const struct dhcp4_request *request)
 
 uint32_t dhcp4_pxe_next_server(const struct boot_decision *decision)
 {
-	return decision->next_server_ip != 0 ? decision->next_server_ip : decision->server_ip;
+	return decision->next_server_ip != 0 ? ip_v4(decision->next_server_ip)
+					     : ip_v4(decision->server_ip);
 }
 
 bool dhcp4_pxe_has_file(const struct boot_decision *decision)
@@ -82,8 +83,8 @@ void dhcp4_pxe_header(const struct dhcp4_plan *plan, struct dhcp4_header *header
 		return;
 	/* For all: U-Boot and GRUB load from there, and do not say that they boot. After a bare
 	 * offer UEFI asks port 4011 there, so that must be the cluster. */
-	header->siaddr =
-		is_bare_offer(plan) ? plan->boot->server_ip : dhcp4_pxe_next_server(plan->boot);
+	header->siaddr = is_bare_offer(plan) ? ip_v4(plan->boot->server_ip)
+					     : dhcp4_pxe_next_server(plan->boot);
 	memcpy(header->sname, plan->boot->server_name, strlen(plan->boot->server_name));
 	size_t size = strlen(plan->boot->file);
 	if (dhcp4_pxe_has_file(plan->boot) && !is_bare_offer(plan) && size < DHCP4_FILE_BYTES)
@@ -107,7 +108,7 @@ static size_t boot_servers(const struct dhcp4_plan *plan, uint32_t ret_ip[DHCP4_
 {
 	const struct dhcp4_view *view = plan->view;
 	size_t count = 0;
-	ret_ip[count++] = plan->boot->server_ip;
+	ret_ip[count++] = ip_v4(plan->boot->server_ip);
 	for (size_t i = 0; i < view->live_count && count < DHCP4_MENU_SERVERS_MAX; i++) {
 		const Pxe__Member *member = model_member(view->model, view->live[i]);
 		uint32_t ip = member != NULL ? msg_ip4_get(member->serve_ip) : 0;

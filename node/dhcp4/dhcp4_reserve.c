@@ -9,13 +9,13 @@ static bool has_reserve(const struct dhcp4_step *step)
 	return step->view->reserve != NULL && step->subnet != NULL;
 }
 
-bool dhcp4_reserve_knows(const struct dhcp4_step *step, uint32_t ip)
+bool dhcp4_reserve_knows(const struct dhcp4_step *step, ipaddr ip)
 {
 	return has_reserve(step) && ip != 0 &&
 	       reserve_knows(step->view->reserve, &step->view->reserve_view, &step->who, ip);
 }
 
-uint32_t dhcp4_reserve_offered(const struct dhcp4_step *step)
+ipaddr dhcp4_reserve_offered(const struct dhcp4_step *step)
 {
 	if (!has_reserve(step))
 		return 0;
@@ -74,7 +74,7 @@ void dhcp4_reserve_note(struct dhcp4_step *step)
 }
 
 /* true: a write for the client is under way, and this request was seen to. */
-static bool is_under_way(struct dhcp4_step *step, uint32_t ip)
+static bool is_under_way(struct dhcp4_step *step, ipaddr ip)
 {
 	struct dhcp4_hold *pending = &step->engine->pending;
 	struct dhcp4_held *held = dhcp4_hold_find(pending, step->request, DHCP4_PURPOSE_JOURNAL);
@@ -91,7 +91,7 @@ static bool is_under_way(struct dhcp4_step *step, uint32_t ip)
 
 /* By ourselves we promise an address for MCLT at most: too little for BOOTP, unless the cluster has
  * promised more. */
-static bool is_too_short(const struct dhcp4_step *step, uint32_t ip)
+static bool is_too_short(const struct dhcp4_step *step, ipaddr ip)
 {
 	struct lease lease;
 	return step->request->stage == DHCP4_STAGE_BOOTP &&
@@ -99,7 +99,7 @@ static bool is_too_short(const struct dhcp4_step *step, uint32_t ip)
 		       dhcp4_step_is_for_good(&lease, step->view->now_ms));
 }
 
-bool dhcp4_reserve_request(struct dhcp4_step *step, uint32_t ip)
+bool dhcp4_reserve_request(struct dhcp4_step *step, ipaddr ip)
 {
 	const struct dhcp4_view *view = step->view;
 	struct dhcp4_hold *pending = &step->engine->pending;
@@ -152,7 +152,7 @@ void dhcp4_reserve_durable(struct dhcp4_step *step, const struct dhcp4_held *hel
 bool dhcp4_reserve_decline(struct dhcp4_step *step)
 {
 	const struct dhcp4_view *view = step->view;
-	uint32_t ip = step->request->wanted_ip;
+	ipaddr ip = step->request->wanted_ip;
 	assert(!step->effects->has_journal);
 	if (view->reserve == NULL)
 		return false;
@@ -166,7 +166,7 @@ bool dhcp4_reserve_decline(struct dhcp4_step *step)
 	return true;
 }
 
-bool dhcp4_reserve_taken(struct dhcp4_step *step, uint32_t ip)
+bool dhcp4_reserve_taken(struct dhcp4_step *step, ipaddr ip)
 {
 	const struct dhcp4_view *view = step->view;
 	assert(!step->effects->has_journal);

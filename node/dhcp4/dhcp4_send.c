@@ -18,8 +18,7 @@ bool dhcp4_send_plan(struct dhcp4_step *step, const struct dhcp4_plan *plan)
 }
 
 /* `at_ip`: the address whose subnet and pool the answer speaks of. */
-static struct dhcp4_plan plan_of(
-	const struct dhcp4_step *step, enum dhcp4_type type, uint32_t at_ip)
+static struct dhcp4_plan plan_of(const struct dhcp4_step *step, enum dhcp4_type type, ipaddr at_ip)
 {
 	struct dhcp4_plan plan = {
 		.view = step->view,
@@ -53,14 +52,14 @@ static Pxe__EventKind event_of(const struct dhcp4_step *step, enum dhcp4_type ty
 }
 
 /* OFFER and ACK of `ip`. A machine that wants to boot and gets nothing to boot is worth a word. */
-void dhcp4_send_reply(struct dhcp4_step *step, enum dhcp4_type type, uint32_t ip, uint32_t lease_s)
+void dhcp4_send_reply(struct dhcp4_step *step, enum dhcp4_type type, ipaddr ip, uint32_t lease_s)
 {
-	uint32_t at_ip = ip != 0 ? ip : step->request->wanted_ip;
+	ipaddr at_ip = ip != 0 ? ip : step->request->wanted_ip;
 	struct dhcp4_plan plan = plan_of(step, type, at_ip);
 	struct boot_decision *boot = &step->engine->boot;
-	plan.ip = ip;
+	plan.ip = ip_v4(ip);
 	plan.lease_s = lease_s;
-	dhcp4_boot_choose(step->view, step->request, plan.levels, at_ip, boot);
+	dhcp4_boot_choose(step->view, step->request, plan.levels, ip_v4(at_ip), boot);
 	plan.boot = boot;
 	if (!dhcp4_send_plan(step, &plan))
 		return;
@@ -99,7 +98,7 @@ void dhcp4_send_ack(struct dhcp4_step *step, const struct lease *lease)
 }
 
 /* Callers know why the quorum says no [P4]. */
-void dhcp4_send_nak(struct dhcp4_step *step, uint32_t ip, const char *why)
+void dhcp4_send_nak(struct dhcp4_step *step, ipaddr ip, const char *why)
 {
 	struct dhcp4_plan plan = plan_of(step, DHCP4_NAK, 0);
 	plan.text = why;

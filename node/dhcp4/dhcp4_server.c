@@ -7,7 +7,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include <assert.h>
 #include <inttypes.h>
 #include <net/if.h>
@@ -116,10 +116,10 @@ static void on_readable(uv_poll_t *handle, int status, int events)
 
 /* ---- ARP probes */
 
-static bool on_probe_wanted(void *ctx, uint32_t ip, uint64_t ticket)
+static bool on_probe_wanted(void *ctx, ipaddr ip, uint64_t ticket)
 {
 	struct dhcp4_server *server = ctx;
-	return server->probe != NULL && dhcp4_probe_ask(server->probe, ip, ticket);
+	return server->probe != NULL && dhcp4_probe_ask(server->probe, ip_v4(ip), ticket);
 }
 
 static void on_arp_sender(void *ctx, uint32_t ip)

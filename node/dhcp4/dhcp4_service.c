@@ -158,7 +158,7 @@ static const struct dhcp4_view *refresh_view(struct dhcp4_service *service)
 						      STATE_LEVEL_FIRST_OFFERS)
 				  ? seen->leader
 				  : 0,
-		.serve_ip = service->config.serve_ip,
+		.serve_ip = ip_v4(service->config.serve_ip),
 		.http_port = service->config.http_port,
 		.reserve = service->reserve,
 	};
@@ -439,7 +439,7 @@ bool dhcp4_service_on_probe(struct dhcp4_service *service, uint64_t ticket, cons
 	return is_stranger;
 }
 
-void dhcp4_service_on_arp(struct dhcp4_service *service, uint32_t ip)
+void dhcp4_service_on_arp(struct dhcp4_service *service, ipaddr ip)
 {
 	dhcp4_engine_on_arp(service->engine, ip);
 }

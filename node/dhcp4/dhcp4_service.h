@@ -22,6 +22,7 @@
 #include "node/dhcp4/dhcp4_view.h"
 #include "node/events/events.h"
 #include "node/observed/observed.h"
+#include "proto/base/ip.h"
 #include "store/replica/replica.h"
 
 #define DHCP4_SERVICE_TICK_MS 50
@@ -32,7 +33,7 @@ struct dhcp4_service_config {
 	struct replica *replica;       /* borrowed until the service is freed */
 	const struct replica_env *env; /* NULL: replica_env_system() */
 	uint64_t self;                 /* member id */
-	uint32_t serve_ip;             /* ours, host order: TFTP and HTTP, raw answers */
+	ipaddr serve_ip;               /* ours, host order: TFTP and HTTP, raw answers */
 	uint16_t http_port;
 	struct observed *observed; /* borrowed; may be NULL */
 	void *ctx;
@@ -41,7 +42,7 @@ struct dhcp4_service_config {
 	/* Ask the link whether anybody uses the address; the verdict goes to
 	 * dhcp4_service_on_probe(), later. false, or NULL: it cannot be asked.
 	 */
-	bool (*probe)(void *ctx, uint32_t ip, uint64_t ticket);
+	bool (*probe)(void *ctx, ipaddr ip, uint64_t ticket);
 };
 
 /* What a node is and may do while it has no quorum, for `pxectl status`, the log and the peers. */
@@ -75,7 +76,7 @@ void dhcp4_service_on_word(struct dhcp4_service *service);
  * NULL: nobody. true: that one has no right to it. */
 bool dhcp4_service_on_probe(struct dhcp4_service *service, uint64_t ticket, const uint8_t mac[6]);
 /* A device sent ARP from this address. Call it before the verdicts that the packet brings. */
-void dhcp4_service_on_arp(struct dhcp4_service *service, uint32_t ip);
+void dhcp4_service_on_arp(struct dhcp4_service *service, ipaddr ip);
 /* Every DHCP4_SERVICE_TICK_MS. */
 void dhcp4_service_tick(struct dhcp4_service *service);
 /* The turn of the loop is over: what was looked up for it is forgotten. */

@@ -49,7 +49,7 @@ static int bind_udp(struct dhcp4_socket *sock, int fd, enum dhcp4_door door, cha
 	size_t error_bytes)
 {
 	uint16_t port = dhcp4_socket_port(door);
-	struct sockaddr_in any = net_address(INADDR_ANY, port);
+	struct sockaddr_in any = net_address4(INADDR_ANY, port);
 	if (bind(fd, (const struct sockaddr *)&any, sizeof any) == 0)
 		return 0;
 	int error = errno;

@@ -2,7 +2,7 @@
 #include "node/dhcp4/dhcp4_socket_impl.h"
 
 #include "node/packet/packet.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/wire/udp4.h"
 #include <errno.h>
 #include <string.h>

@@ -33,7 +33,7 @@ void dhcp4_socket_queue(struct dhcp4_socket *sock, const struct dhcp4_reply *rep
 static void prepare_udp(const struct dhcp4_socket *sock, struct dhcp4_reply *reply,
 	struct dhcp4_send *send, struct msghdr *message)
 {
-	send->to.ip = net_address(reply->ip, reply->port);
+	send->to.ip = net_address4(reply->ip, reply->port);
 	send->part[0] = (struct iovec){reply->data, reply->size};
 	*message = (struct msghdr){
 		.msg_name = &send->to.ip,
@@ -85,7 +85,7 @@ static void prepare_headers(struct dhcp4_socket *sock, struct dhcp4_reply *reply
 static void prepare_ip(struct dhcp4_socket *sock, struct dhcp4_reply *reply,
 	struct dhcp4_send *send, struct msghdr *message)
 {
-	send->to.ip = net_address(reply->ip, 0);
+	send->to.ip = net_address4(reply->ip, 0);
 	prepare_headers(sock, reply, send, sizeof send->to.ip, message);
 }
 

@@ -4,7 +4,7 @@
 
 #include "node/boot/boot_service.h"
 #include "node/dhcp4/dhcp4_pxe.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
@@ -72,10 +72,10 @@ static void find_subnet(struct dhcp4_step *step)
 
 /* Do clients know the cluster by it, or did they: before it got service addresses, or another first
  * one. */
-static bool is_identifier(const struct model *model, uint32_t ip)
+static bool is_identifier(const struct model *model, ipaddr ip)
 {
 	const Pxe__Settings *settings = model_settings(model);
-	return ip != 0 && (ip == msg_ip4_get(settings->server_ip) || boot_service_is(settings, ip));
+	return ip != 0 && (ip == msg_ip_get(settings->server_ip) || boot_service_is(settings, ip));
 }
 
 /* What we are to the client. Who answers an OFFER that was made before the identifier changed, or
@@ -86,7 +86,7 @@ static uint32_t server_id_of(const struct model *model, const struct dhcp4_reque
 		return request->server_id_override;
 	if (request->stage == DHCP4_STAGE_SELECTING && is_identifier(model, request->server_id))
 		return request->server_id;
-	return model_server_ip(model);
+	return ip_v4(model_server_ip(model));
 }
 
 /* Who is it, where is it, and is it to be answered by this cluster? */
@@ -156,7 +156,7 @@ bool dhcp4_step_is_clients(const struct dhcp4_step *step, const struct lease *le
 	       memcmp(lease->client, request->client, request->client_bytes) == 0;
 }
 
-const Pxe__Subnet *dhcp4_step_subnet_of(const struct dhcp4_step *step, uint32_t ip)
+const Pxe__Subnet *dhcp4_step_subnet_of(const struct dhcp4_step *step, ipaddr ip)
 {
 	return model_subnet_on_link(step->view->model, step->subnet, ip);
 }
@@ -239,7 +239,7 @@ static void describe(const struct dhcp4_request *request, struct event *event)
 	event->failed = false;
 }
 
-void dhcp4_step_event(struct dhcp4_step *step, Pxe__EventKind kind, uint32_t ip, const char *text)
+void dhcp4_step_event(struct dhcp4_step *step, Pxe__EventKind kind, ipaddr ip, const char *text)
 {
 	struct dhcp4_effects *effects = step->effects;
 	assert(effects->event_count < DHCP4_EVENTS_MAX);
@@ -262,8 +262,8 @@ void dhcp4_step_event(struct dhcp4_step *step, Pxe__EventKind kind, uint32_t ip,
 	describe(request, event);
 }
 
-void dhcp4_step_answered(struct dhcp4_step *step, Pxe__EventKind kind, uint32_t ip,
-	const char *text, const char *profile)
+void dhcp4_step_answered(struct dhcp4_step *step, Pxe__EventKind kind, ipaddr ip, const char *text,
+	const char *profile)
 {
 	enum dhcp4_stage stage = step->request->stage;
 	dhcp4_step_event(step, kind, ip, text);

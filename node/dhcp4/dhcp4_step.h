@@ -28,6 +28,7 @@
 #include "node/dhcp4/dhcp4_hold.h"
 #include "node/dhcp4/dhcp4_preprobe.h"
 #include "node/dhcp4/dhcp4_terms.h"
+#include "proto/base/ip.h"
 
 struct dhcp4_told {
 	uint64_t hash; /* of client and kind of refusal; 0: empty */
@@ -42,14 +43,14 @@ struct dhcp4_full {
 
 /* An address that nobody answered for, or only its client itself. */
 struct dhcp4_probed {
-	uint32_t ip;     /* 0: empty */
+	ipaddr ip;       /* 0: empty */
 	uint64_t client; /* hash of the one for whom that holds; 0: for all */
 	uint64_t at_ms;
 };
 
 /* An address that a client gave back because another machine uses it. */
 struct dhcp4_declined {
-	uint32_t ip;     /* 0: empty */
+	ipaddr ip;       /* 0: empty */
 	uint64_t client; /* hash */
 	uint64_t at_ms;  /* cluster time */
 };
@@ -132,7 +133,7 @@ bool dhcp4_step_resume(struct dhcp4_step *step, const struct dhcp4_held *held);
 bool dhcp4_step_is_beside(const struct dhcp4_step *step);
 bool dhcp4_step_is_clients(const struct dhcp4_step *step, const struct lease *lease);
 /* The subnet of an address on the client's link; NULL: it is on no subnet of that link. */
-const Pxe__Subnet *dhcp4_step_subnet_of(const struct dhcp4_step *step, uint32_t ip);
+const Pxe__Subnet *dhcp4_step_subnet_of(const struct dhcp4_step *step, ipaddr ip);
 /* The client's lease on its link, in any stored state. */
 bool dhcp4_step_lease(const struct dhcp4_step *step, struct lease *ret_lease);
 /* Nobody made this client up: an operator declared the machine, or the cluster has given it an
@@ -143,27 +144,27 @@ bool dhcp4_step_is_unknown_time(const struct dhcp4_step *step);
 /* Who asks by BOOTP keeps its address for ever: has the cluster promised that [P1]? The lease may
  * be shorter, if the same machine asked by DHCP since. */
 bool dhcp4_step_is_for_good(const struct lease *lease, uint64_t now_ms);
-void dhcp4_step_event(struct dhcp4_step *step, Pxe__EventKind kind, uint32_t ip, const char *text);
+void dhcp4_step_event(struct dhcp4_step *step, Pxe__EventKind kind, ipaddr ip, const char *text);
 /* What the machine was answered, and what it boots; and that a system is up, if one asked. */
-void dhcp4_step_answered(struct dhcp4_step *step, Pxe__EventKind kind, uint32_t ip,
-	const char *text, const char *profile);
+void dhcp4_step_answered(struct dhcp4_step *step, Pxe__EventKind kind, ipaddr ip, const char *text,
+	const char *profile);
 /* An EVENT_DHCP_REFUSED, once in a while for each client and verdict. */
 void dhcp4_step_refused(struct dhcp4_step *step, unsigned verdict, const char *text);
 
 /* ---- dhcp4_declined.c: of every DECLINE that is heard; has this client given up the address since
  * it got its lease? */
 void dhcp4_declined_note(struct dhcp4_step *step);
-bool dhcp4_declined_is(const struct dhcp4_step *step, uint32_t ip);
+bool dhcp4_declined_is(const struct dhcp4_step *step, ipaddr ip);
 
 /* ---- dhcp4_send.c */
 /* An OFFER, ACK or BOOTP answer of `ip` with this lease time; ip 0: to INFORM. */
-void dhcp4_send_reply(struct dhcp4_step *step, enum dhcp4_type type, uint32_t ip, uint32_t lease_s);
+void dhcp4_send_reply(struct dhcp4_step *step, enum dhcp4_type type, ipaddr ip, uint32_t lease_s);
 /* The ACK of a lease that runs, with the time that is left of it. */
 void dhcp4_send_ack(struct dhcp4_step *step, const struct lease *lease);
 /* Builds the reply and counts it. false: it is too long, and the request was dropped. */
 bool dhcp4_send_plan(struct dhcp4_step *step, const struct dhcp4_plan *plan);
 /* Callers know why the quorum says no [P4]. */
-void dhcp4_send_nak(struct dhcp4_step *step, uint32_t ip, const char *why);
+void dhcp4_send_nak(struct dhcp4_step *step, ipaddr ip, const char *why);
 
 /* ---- dhcp4_wait.c */
 /* The log is out of reach: held, or, if that is not to be, counted. */
@@ -187,19 +188,19 @@ bool dhcp4_pace_admit(struct dhcp4_step *step);
 bool dhcp4_ask_first(struct dhcp4_step *step, const struct lease *lease);
 /* Since a recovery: is the client to be told nothing of the address yet, or nothing at all? true:
  * it is being asked for, or the request was seen to. */
-bool dhcp4_ask_whose(struct dhcp4_step *step, uint32_t ip);
+bool dhcp4_ask_whose(struct dhcp4_step *step, ipaddr ip);
 /* An isolated node is about to extend a known lease. true: the request waits for a probe. */
-bool dhcp4_ask_before_extending(struct dhcp4_step *step, uint32_t ip);
+bool dhcp4_ask_before_extending(struct dhcp4_step *step, ipaddr ip);
 /* Nobody can be asked. true: the client gets nothing, and people are told why. */
-bool dhcp4_ask_is_withheld(struct dhcp4_step *step, uint32_t ip);
+bool dhcp4_ask_is_withheld(struct dhcp4_step *step, ipaddr ip);
 /* It was asked for, and is free for this client, or for all. */
-void dhcp4_ask_remember(struct dhcp4_step *step, uint32_t ip, bool is_for_all);
+void dhcp4_ask_remember(struct dhcp4_step *step, ipaddr ip, bool is_for_all);
 
 /* ---- dhcp4_reserve.c */
 /* Was the address leased or offered to the client by us alone? */
-bool dhcp4_reserve_knows(const struct dhcp4_step *step, uint32_t ip);
+bool dhcp4_reserve_knows(const struct dhcp4_step *step, ipaddr ip);
 /* The address that we offered to the client from our reserve; 0: none. */
-uint32_t dhcp4_reserve_offered(const struct dhcp4_step *step);
+ipaddr dhcp4_reserve_offered(const struct dhcp4_step *step);
 /* DISCOVER: does the client lease an address of us alone? */
 bool dhcp4_reserve_leases(const struct dhcp4_step *step);
 /* With the quorum: does our own reserve serve a client for whom the pool has nothing? One that
@@ -211,20 +212,20 @@ bool dhcp4_reserve_offer(struct dhcp4_step *step);
 /* Each request, whoever's turn it is. In a full pool all nodes offer an address of their own to a
  * host that asks again; those that it does not take are needed for the next one. */
 void dhcp4_reserve_note(struct dhcp4_step *step);
-bool dhcp4_reserve_request(struct dhcp4_step *step, uint32_t ip);
+bool dhcp4_reserve_request(struct dhcp4_step *step, ipaddr ip);
 bool dhcp4_reserve_decline(struct dhcp4_step *step);
 /* A stranger uses an address that the client was to get of our own reserve; false: it is not of it.
  */
-bool dhcp4_reserve_taken(struct dhcp4_step *step, uint32_t ip);
+bool dhcp4_reserve_taken(struct dhcp4_step *step, ipaddr ip);
 /* What dhcp4_reserve_request() granted is durable. */
 void dhcp4_reserve_durable(struct dhcp4_step *step, const struct dhcp4_held *held);
 
 /* ---- dhcp4_propose.c */
 /* For a client that waits; merges with what is under way for it. */
 void dhcp4_propose_offer(struct dhcp4_step *step);
-void dhcp4_propose_bind(struct dhcp4_step *step, uint32_t ip, bool create);
+void dhcp4_propose_bind(struct dhcp4_step *step, ipaddr ip, bool create);
 /* The quarantine of an address that a stranger answers for; the client waits. */
-void dhcp4_propose_taken(struct dhcp4_step *step, uint32_t ip);
+void dhcp4_propose_taken(struct dhcp4_step *step, ipaddr ip);
 /* What nobody waits for. */
 void dhcp4_propose_release(struct dhcp4_step *step);
 void dhcp4_propose_decline(struct dhcp4_step *step);
@@ -238,7 +239,7 @@ bool dhcp4_propose_again(struct dhcp4_engine *engine, const struct dhcp4_view *v
 /* ---- dhcp4_suggest.c */
 /* For Offer.wanted_ip: the address that the client requests if it can have that, else a free one of
  * our stripes; 0: any. */
-uint32_t dhcp4_suggest_address(struct dhcp4_step *step);
+ipaddr dhcp4_suggest_address(struct dhcp4_step *step);
 /* The member that answers first; 0: by rank. Nodes of 0.2.0 leave a DISCOVER that requests a free
  * address to the owner of its stripe, so at their level all nodes must. */
 uint64_t dhcp4_suggest_responder(const struct dhcp4_step *step);
@@ -256,13 +257,13 @@ void dhcp4_lease_answer(struct dhcp4_step *step);
 bool dhcp4_lease_is_for_log(const struct dhcp4_step *step);
 /* The OFFER of what the log, or our state, holds for the client, now that nothing stands against
  * it. */
-void dhcp4_lease_offer(struct dhcp4_step *step, uint32_t ip);
+void dhcp4_lease_offer(struct dhcp4_step *step, ipaddr ip);
 /* Would the configuration, as it is now, still give this address to the client? */
-bool dhcp4_lease_is_still_given(const struct dhcp4_step *step, uint32_t ip);
+bool dhcp4_lease_is_still_given(const struct dhcp4_step *step, ipaddr ip);
 /* Does nobody of this cluster know anything of the address? */
-bool dhcp4_lease_is_unknown(const struct dhcp4_step *step, uint32_t ip);
+bool dhcp4_lease_is_unknown(const struct dhcp4_step *step, ipaddr ip);
 /* Is the client wrong about its address: it has another? */
-bool dhcp4_lease_is_mistaken(const struct dhcp4_step *step, uint32_t ip);
+bool dhcp4_lease_is_mistaken(const struct dhcp4_step *step, ipaddr ip);
 
 /* ---- dhcp4_heard.c */
 /* One probe that has no verdict in time: see dhcp4_engine_tick(). */
@@ -272,7 +273,7 @@ bool dhcp4_heard_tick(
 void dhcp4_heard_decided(struct dhcp4_step *step);
 
 /* ---- dhcp4_decided.c: the log's verdict on what was proposed for `purpose` */
-void dhcp4_decided(struct dhcp4_step *step, enum dhcp4_purpose purpose, uint32_t wanted_ip,
+void dhcp4_decided(struct dhcp4_step *step, enum dhcp4_purpose purpose, ipaddr wanted_ip,
 	const struct model_result *result);
 
 /* ---- dhcp4_due.c (and dhcp4_engine_tick()) */

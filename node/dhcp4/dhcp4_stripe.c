@@ -1,7 +1,7 @@
 #include "node/dhcp4/dhcp4_stripe.h"
 
 #include "node/dhcp4/dhcp4_request.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include <string.h>
 
 #define STRIPE_IPS       16u
@@ -32,7 +32,7 @@ uint32_t dhcp4_stripe_next(
 	uint32_t *cursor = &stripes->cursor[hash & (DHCP4_STRIPE_CURSORS - 1)];
 	unsigned ends = 0;
 	for (unsigned looked = 0; looked < STRIPE_LOOKS_MAX && ends < 2; looked++) {
-		uint32_t ip = model_next_free(view->model, subnet, *cursor);
+		uint32_t ip = ip_v4(model_next_free(view->model, subnet, *cursor));
 		if (ip == 0) {
 			*cursor = 0;
 			ends++;

@@ -6,7 +6,7 @@
 #include "node/dhcp4/dhcp4_step.h"
 
 /* It is free, or its last lease is long enough over. */
-static bool is_available(const struct dhcp4_step *step, uint32_t ip)
+static bool is_available(const struct dhcp4_step *step, ipaddr ip)
 {
 	struct lease lease;
 	return model_is_free(step->view->model, ip) ||
@@ -21,10 +21,10 @@ static bool has_address(const struct dhcp4_step *step)
 	       model_reserved_ip(step->view->model, step->subnet, &step->who) != 0;
 }
 
-uint32_t dhcp4_suggest_address(struct dhcp4_step *step)
+ipaddr dhcp4_suggest_address(struct dhcp4_step *step)
 {
 	const struct dhcp4_view *view = step->view;
-	uint32_t ip = step->request->wanted_ip;
+	ipaddr ip = step->request->wanted_ip;
 	bool is_new = !has_address(step);
 	if (ip != 0 && (!is_new || is_available(step, ip)))
 		return ip;
@@ -36,11 +36,11 @@ uint32_t dhcp4_suggest_address(struct dhcp4_step *step)
 uint64_t dhcp4_suggest_responder(const struct dhcp4_step *step)
 {
 	const struct model *model = step->view->model;
-	uint32_t ip = step->request->wanted_ip;
+	ipaddr ip = step->request->wanted_ip;
 	if (step->request->stage != DHCP4_STAGE_DISCOVER || ip == 0 ||
 		model_state_level(model) != STATE_LEVEL_FIRST_OFFERS || !model_is_free(model, ip))
 		return 0;
-	return dhcp4_stripe_owner(step->view, ip);
+	return dhcp4_stripe_owner(step->view, ip_v4(ip));
 }
 
 bool dhcp4_engine_preprobe(struct dhcp4_engine *engine, const struct dhcp4_view *view,
@@ -54,9 +54,9 @@ bool dhcp4_engine_preprobe(struct dhcp4_engine *engine, const struct dhcp4_view 
 		model_dhcp_mode(model, model_subnet_of(model, view->serve_ip)) !=
 			PXE__DHCP_MODE__DHCP_ON)
 		return false;
-	uint32_t ip = dhcp4_preprobe_next(&engine->preprobe, &engine->stripes, view);
+	ipaddr ip = dhcp4_preprobe_next(&engine->preprobe, &engine->stripes, view);
 	ret_effects->has_probe = ip != 0;
 	ret_effects->probe_ip = ip;
-	ret_effects->probe_ticket = DHCP4_PREPROBE_TICKET | ip;
+	ret_effects->probe_ticket = DHCP4_PREPROBE_TICKET | ip_v4(ip);
 	return ip != 0;
 }

@@ -7,7 +7,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/msg/service_mac.h"
 #include "proto/wire/dhcp4.h"
 #include "store/model/levels.h"

@@ -1,6 +1,6 @@
 #include "node/dns/dns_called.h"
 
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -48,7 +48,7 @@ static void make_name(struct dns_called *called, const char *text, const char *s
 	}
 }
 
-bool dns_called(const struct model *model, uint32_t ip, uint64_t now_ms, struct dns_called *ret)
+bool dns_called(const struct model *model, ipaddr ip, uint64_t now_ms, struct dns_called *ret)
 {
 	const Pxe__Settings *settings = model_settings(model);
 	const Pxe__Subnet *subnet = model_subnet_of(model, ip);
@@ -78,7 +78,7 @@ bool dns_called(const struct model *model, uint32_t ip, uint64_t now_ms, struct 
 /* ---- names that an unknown client may not take */
 
 /* A node that has its own address from the cluster may use its own name. */
-static bool is_name_of_node(const struct model *model, uint32_t ip, const struct dns_called *called)
+static bool is_name_of_node(const struct model *model, ipaddr ip, const struct dns_called *called)
 {
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
 	size_t count = model_members(model, members, MODEL_MEMBERS_MAX);
@@ -88,13 +88,13 @@ static bool is_name_of_node(const struct model *model, uint32_t ip, const struct
 		dns_label(members[i]->name, "", true, label);
 		dns_label(members[i]->name, "", false, first);
 		if ((strcmp(label, called->label) == 0 || strcmp(first, called->label) == 0) &&
-			msg_ip4_get(members[i]->serve_ip) != ip)
+			msg_ip_get(members[i]->serve_ip) != ip)
 			return true;
 	}
 	return false;
 }
 
-static void protect_names(struct dns_plan *plan, const struct model *model, uint32_t ip,
+static void protect_names(struct dns_plan *plan, const struct model *model, ipaddr ip,
 	struct dns_called *called, uint32_t now_s)
 {
 	/* A host may be declared with or without the domain. */
@@ -127,7 +127,7 @@ static void keep_name(const struct dns_address *address, struct dns_called *call
 }
 
 /* Are both addresses leases of one machine, and is the first one its newer? */
-static bool has_moved(const struct model *model, uint32_t ip, uint32_t old_ip)
+static bool has_moved(const struct model *model, ipaddr ip, ipaddr old_ip)
 {
 	struct lease lease, old;
 
@@ -139,7 +139,7 @@ static bool has_moved(const struct model *model, uint32_t ip, uint32_t old_ip)
 
 /* A lease that ran out keeps its name, but gets none: its machine may have given it back. */
 static bool is_over(
-	const struct dns_plan *plan, const struct model *model, uint32_t ip, uint64_t now_ms)
+	const struct dns_plan *plan, const struct model *model, ipaddr ip, uint64_t now_ms)
 {
 	const struct dns_address *address = dns_plan_address(plan, ip);
 	struct lease lease;
@@ -149,11 +149,11 @@ static bool is_over(
 	       lease_state_at(&lease, now_ms) == PXE__LEASE_STATE__LEASE_GRACE;
 }
 
-void dns_look(struct dns_plan *plan, const struct model *model, uint32_t ip, uint64_t now_ms)
+void dns_look(struct dns_plan *plan, const struct model *model, ipaddr ip, uint64_t now_ms)
 {
 	uint32_t now_s = (uint32_t)(now_ms / 1000);
 	struct dns_called called;
-	uint32_t holder = ip;
+	ipaddr holder = ip;
 
 	if (!dns_called(model, ip, now_ms, &called)) {
 		dns_plan_drop(plan, ip, now_s);

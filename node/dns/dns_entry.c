@@ -32,7 +32,7 @@ const char *dns_entry_name(const struct dns_entry *entry, char ret_text[DHCP4_DO
 
 	if (!entry->is_reverse)
 		return dns_plan_as_name(entry)->text;
-	ip = dns_plan_as_address(entry)->ip;
+	ip = ip_v4(dns_plan_as_address(entry)->ip);
 	snprintf(ret_text, DHCP4_DOMAIN_BYTES, "%u.%u.%u.%u." DNS_REVERSE_ZONE, ip & 0xff,
 		ip >> 8 & 0xff, ip >> 16 & 0xff, ip >> 24);
 	return ret_text;
@@ -49,7 +49,7 @@ struct dns_address *dns_plan_next_holder(
 }
 
 size_t dns_entry_ips(
-	const struct dns_entry *entry, uint32_t ret_ips[DNS_SET_MAX], uint32_t *ret_ttl_s)
+	const struct dns_entry *entry, ipaddr ret_ips[DNS_SET_MAX], uint32_t *ret_ttl_s)
 {
 	const struct dns_name *name = dns_plan_as_name(entry);
 	const struct dns_address *address = NULL;

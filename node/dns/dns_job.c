@@ -1,6 +1,6 @@
 #include "node/dns/dns_job.h"
 
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -91,10 +91,10 @@ static void update_if_different(struct dns_job *job, uint32_t now_s)
 
 static void resolve_doubt(struct dns_job *job, uint32_t now_s)
 {
-	uint32_t ips[DNS_SET_MAX];
+	ipaddr ips[DNS_SET_MAX];
 
 	for (size_t i = 0; i < job->found.value_count; i++)
-		ips[i] = msg_ip4_get((ProtobufCBinaryData){4, job->found.value[i].data});
+		ips[i] = msg_ip_get((ProtobufCBinaryData){4, job->found.value[i].data});
 	dns_plan_resolve(job->plan, job->entry, ips, job->found.value_count, now_s);
 }
 

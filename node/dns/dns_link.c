@@ -91,7 +91,7 @@ static void on_closed(uv_handle_t *handle)
 
 int dns_link_open(const struct dns_link_config *config, struct dns_link **ret_link)
 {
-	struct sockaddr_in address = net_address(config->ip, config->port);
+	struct sockaddr_in address = net_address4(ip_v4(config->ip), config->port);
 	struct dns_link *link = mem_calloc(1, sizeof *link);
 	int rc;
 

@@ -6,6 +6,8 @@
 #ifndef NODE_DNS_DNS_LINK_H
 #define NODE_DNS_DNS_LINK_H
 
+#include "proto/base/ip.h"
+
 #include <stddef.h>
 #include <stdint.h>
 #include <uv.h>
@@ -14,7 +16,7 @@ struct dns_link;
 
 struct dns_link_config {
 	uv_loop_t *loop;
-	uint32_t ip; /* host order */
+	ipaddr ip; /* host order */
 	uint16_t port;
 	void *ctx;
 	void (*on_message)(void *ctx, const uint8_t *data, size_t size);

@@ -35,7 +35,7 @@ char *dns_memory_text(const struct dns_plan *plan)
 
 	for (const struct dns_entry *at = plan->first_gone; at != NULL; at = at->next_gone) {
 		strbuf_printf(&text, "%s\n",
-			at->is_reverse ? TEXT_IP4(((const struct dns_address *)at)->ip)
+			at->is_reverse ? TEXT_IP(((const struct dns_address *)at)->ip)
 				       : ((const struct dns_name *)at)->text);
 	}
 	return strbuf_take(&text);
@@ -44,11 +44,11 @@ char *dns_memory_text(const struct dns_plan *plan)
 void dns_memory_read(struct dns_plan *plan, char *text, uint32_t now_s)
 {
 	char *rest = NULL;
-	uint32_t ip;
+	ipaddr ip;
 
 	for (char *line = strtok_r(text, "\n", &rest); line != NULL;
 		line = strtok_r(NULL, "\n", &rest))
-		if (text_ip4_parse(line, &ip) == 0)
+		if (text_ip_parse(line, &ip) == 0)
 			dns_plan_recall(plan, NULL, ip, now_s);
 		else if (dhcp4_domain_is_valid(line) && line[strlen(line) - 1] != '.')
 			dns_plan_recall(plan, line, 0, now_s);

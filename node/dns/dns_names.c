@@ -92,12 +92,12 @@ uint32_t dns_plan_hash(const char *text)
 	return (uint32_t)hash_mixed(text, strlen(text), 0);
 }
 
-static uint32_t hash_ip(uint32_t ip)
+static uint32_t hash_ip(ipaddr ip)
 {
 	return (uint32_t)hash_mixed(&ip, sizeof ip, 0);
 }
 
-struct dns_address *dns_plan_address(const struct dns_plan *plan, uint32_t ip)
+struct dns_address *dns_plan_address(const struct dns_plan *plan, ipaddr ip)
 {
 	struct dns_address *address;
 	size_t cursor = 0;
@@ -108,7 +108,7 @@ struct dns_address *dns_plan_address(const struct dns_plan *plan, uint32_t ip)
 	return NULL;
 }
 
-static struct dns_address *get_address(struct dns_plan *plan, uint32_t ip, uint32_t now_s)
+static struct dns_address *get_address(struct dns_plan *plan, ipaddr ip, uint32_t now_s)
 {
 	struct dns_address *address = dns_plan_address(plan, ip);
 
@@ -138,7 +138,7 @@ static struct dns_name *get_name(struct dns_plan *plan, const char *text, uint32
 	return name;
 }
 
-bool dns_address_holds(const struct dns_address *address, uint32_t *ret_holder)
+bool dns_address_holds(const struct dns_address *address, ipaddr *ret_holder)
 {
 	const struct dns_name *name = address->name;
 
@@ -357,8 +357,8 @@ static void set(struct dns_plan *plan, struct dns_address *address, const char *
 		dns_plan_touch(plan, &address->entry, now_s);
 }
 
-void dns_plan_set(struct dns_plan *plan, uint32_t ip, const char *name, uint64_t rank,
-	uint32_t ttl_s, uint32_t now_s)
+void dns_plan_set(struct dns_plan *plan, ipaddr ip, const char *name, uint64_t rank, uint32_t ttl_s,
+	uint32_t now_s)
 {
 	struct dns_address *address = get_address(plan, ip, now_s);
 
@@ -375,7 +375,7 @@ void dns_plan_deny(struct dns_plan *plan, struct dns_address *address, enum dns_
 		plan->bad_domains++;
 }
 
-void dns_plan_resolve(struct dns_plan *plan, struct dns_entry *entry, const uint32_t *ips,
+void dns_plan_resolve(struct dns_plan *plan, struct dns_entry *entry, const ipaddr *ips,
 	size_t count, uint32_t now_s)
 {
 	struct dns_name *name = dns_plan_as_name(entry);
@@ -390,7 +390,7 @@ void dns_plan_resolve(struct dns_plan *plan, struct dns_entry *entry, const uint
 	dns_plan_touch(plan, &name->holder->entry, now_s);
 }
 
-void dns_plan_take(struct dns_plan *plan, uint32_t ip, uint32_t now_s)
+void dns_plan_take(struct dns_plan *plan, ipaddr ip, uint32_t now_s)
 {
 	struct dns_address *address = dns_plan_address(plan, ip), *holder;
 
@@ -409,7 +409,7 @@ void dns_plan_filled(struct dns_plan *plan)
 	plan->filled = true;
 }
 
-void dns_plan_drop(struct dns_plan *plan, uint32_t ip, uint32_t now_s)
+void dns_plan_drop(struct dns_plan *plan, ipaddr ip, uint32_t now_s)
 {
 	struct dns_address *address = dns_plan_address(plan, ip);
 
@@ -422,7 +422,7 @@ void dns_plan_drop(struct dns_plan *plan, uint32_t ip, uint32_t now_s)
 	(void)dns_plan_free_unused(plan, &address->entry);
 }
 
-void dns_plan_recall(struct dns_plan *plan, const char *name, uint32_t ip, uint32_t now_s)
+void dns_plan_recall(struct dns_plan *plan, const char *name, ipaddr ip, uint32_t now_s)
 {
 	struct dns_entry *entry = name != NULL ? &get_name(plan, name, now_s)->entry
 					       : &get_address(plan, ip, now_s)->entry;

@@ -24,6 +24,7 @@
 #include "node/dns/dns_claims.h"
 #include "node/dns/dns_order.h"
 #include "proto/base/hash_table.h"
+#include "proto/base/ip.h"
 #include "proto/wire/dhcp4_domain.h"
 
 #include <stdbool.h>
@@ -103,7 +104,8 @@ struct dns_entry {
 struct dns_name;
 struct dns_address {
 	struct dns_entry entry; /* of its PTR record */
-	uint32_t ip, ttl_s;
+	ipaddr ip;
+	uint32_t ttl_s;
 	bool known;                          /* by the state */
 	uint8_t denial;                      /* enum dns_denial */
 	uint64_t rank;                       /* the lowest has the name */
@@ -152,17 +154,17 @@ void dns_plan_fini(struct dns_plan *plan);
 /* The address is called so, by the state of now; name NULL or "": it has none. Of several with one
  * name those of rank DNS_DECLARED have it, else the one that had it before them, as this plan or DNS
  * knows; where none had, the one with the lowest rank (then address). */
-void dns_plan_set(struct dns_plan *plan, uint32_t ip, const char *name, uint64_t rank,
-	uint32_t ttl_s, uint32_t now_s);
+void dns_plan_set(struct dns_plan *plan, ipaddr ip, const char *name, uint64_t rank, uint32_t ttl_s,
+	uint32_t now_s);
 void dns_plan_deny(struct dns_plan *plan, struct dns_address *address, enum dns_denial denial);
 /* The address gets its name from another one that is not declared: its machine moved here. */
-void dns_plan_take(struct dns_plan *plan, uint32_t ip, uint32_t now_s);
+void dns_plan_take(struct dns_plan *plan, ipaddr ip, uint32_t now_s);
 /* All addresses of the state were set once. */
 void dns_plan_filled(struct dns_plan *plan);
 /* The state does not know the address any more: as without a name, then forgotten. */
-void dns_plan_drop(struct dns_plan *plan, uint32_t ip, uint32_t now_s);
+void dns_plan_drop(struct dns_plan *plan, ipaddr ip, uint32_t now_s);
 /* A name, or (NULL) an address, that was there before this process: removed, unless it is wanted. */
-void dns_plan_recall(struct dns_plan *plan, const char *name, uint32_t ip, uint32_t now_s);
+void dns_plan_recall(struct dns_plan *plan, const char *name, ipaddr ip, uint32_t now_s);
 
 /* Something changed that may have been why the server refused: all that it did is tried again. */
 void dns_plan_retry(struct dns_plan *plan, uint32_t now_s);
@@ -188,7 +190,7 @@ void dns_plan_finish(struct dns_plan *plan, struct dns_entry *entry,
 /* The connection was lost: the entry is due again. */
 void dns_plan_lost(struct dns_plan *plan, struct dns_entry *entry);
 /* A doubtful name has these addresses in DNS: the first that still asks for the name keeps it. */
-void dns_plan_resolve(struct dns_plan *plan, struct dns_entry *entry, const uint32_t *ips,
+void dns_plan_resolve(struct dns_plan *plan, struct dns_entry *entry, const ipaddr *ips,
 	size_t count, uint32_t now_s);
 
 /* Has this node, in its present role, seen that DNS has what the entry should have? */
@@ -205,11 +207,11 @@ const char *dns_entry_name(const struct dns_entry *entry, char ret_text[DHCP4_DO
 bool dns_entry_is_doubtful(const struct dns_entry *entry);
 /* The addresses that a name is to have: at most DNS_SET_MAX. */
 size_t dns_entry_ips(
-	const struct dns_entry *entry, uint32_t ret_ips[DNS_SET_MAX], uint32_t *ret_ttl_s);
+	const struct dns_entry *entry, ipaddr ret_ips[DNS_SET_MAX], uint32_t *ret_ttl_s);
 /* The name that an address is to have; NULL: none. */
 const char *dns_entry_value(const struct dns_entry *entry, uint32_t *ret_ttl_s);
 /* Has the address the name that it asks for? Else another one has it: *ret_holder. */
-bool dns_address_holds(const struct dns_address *address, uint32_t *ret_holder);
-struct dns_address *dns_plan_address(const struct dns_plan *plan, uint32_t ip);
+bool dns_address_holds(const struct dns_address *address, ipaddr *ret_holder);
+struct dns_address *dns_plan_address(const struct dns_plan *plan, ipaddr ip);
 
 #endif

@@ -1,6 +1,6 @@
 #include "node/dns/dns_records.h"
 
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #include <string.h>
 
@@ -49,7 +49,7 @@ bool dns_records_equal(const struct dns_records *a, const struct dns_records *b)
 
 static void add_wanted_values(struct dns_records *wanted, const struct dns_entry *entry)
 {
-	uint32_t ips[DNS_SET_MAX];
+	ipaddr ips[DNS_SET_MAX];
 
 	if (entry->is_reverse) {
 		const char *target = dns_entry_value(entry, &wanted->ttl_s);
@@ -60,7 +60,7 @@ static void add_wanted_values(struct dns_records *wanted, const struct dns_entry
 	wanted->value_count = dns_entry_ips(entry, ips, &wanted->ttl_s);
 	for (size_t i = 0; i < wanted->value_count; i++) {
 		wanted->value[i].bytes = 4;
-		msg_ip4_put(ips[i], wanted->value[i].data);
+		msg_ip4_put(ip_v4(ips[i]), wanted->value[i].data);
 	}
 }
 
@@ -119,7 +119,7 @@ static bool could_be_ours(const struct dns_cluster *cluster, struct dns_record *
 		return record->value.bytes > 0;
 	return record->value.bytes == 4 &&
 	       cluster->has_subnet_of(
-		       cluster->ctx, msg_ip4_get((ProtobufCBinaryData){4, record->value.data}));
+		       cluster->ctx, msg_ip_get((ProtobufCBinaryData){4, record->value.data}));
 }
 
 void dns_records_read_values(struct dns_records *found, const struct dns_entry *entry,

@@ -6,6 +6,7 @@
 
 #include "node/dns/dns_mark.h"
 #include "node/dns/dns_plan.h"
+#include "proto/base/ip.h"
 
 /* What the state of the cluster says about marks. */
 struct dns_cluster {
@@ -14,7 +15,7 @@ struct dns_cluster {
 	const void *ctx;
 	/* A name mark does not say which addresses are the cluster's: it stands for those in its
 	 * subnets. */
-	bool (*has_subnet_of)(const void *ctx, uint32_t ip);
+	bool (*has_subnet_of)(const void *ctx, ipaddr ip);
 };
 
 /* The A or PTR records of a name, and their marks. */

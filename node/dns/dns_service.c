@@ -9,7 +9,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "store/model/record.h"
 
 #include <errno.h>
@@ -34,11 +34,11 @@ struct dns_service {
 	uv_timer_t tick;
 	struct dns_plan plan;
 	struct dns_memory *memory;
-	uint32_t server_ip; /* 0: off */
+	ipaddr server_ip; /* 0: off */
 	bool leads, troubled;
 	bool has_time; /* all names of the stored state are in the plan, and a leader was heard */
 
-	uint32_t *changed; /* addresses to be looked at; some may be there twice */
+	ipaddr *changed; /* addresses to be looked at; some may be there twice */
 	size_t changed_count;
 	bool list_due, scan_due; /* all that the state has anew; all addresses that are known */
 	bool lists;
@@ -79,12 +79,12 @@ static uint32_t now_s(const struct dns_service *service)
 
 /* ---- what the state says */
 
-static void look(struct dns_service *service, uint32_t ip)
+static void look(struct dns_service *service, ipaddr ip)
 {
 	dns_look(&service->plan, model_of(service), ip, now_ms_of(service));
 }
 
-static void note(struct dns_service *service, uint32_t ip)
+static void note(struct dns_service *service, ipaddr ip)
 {
 	if (service->changed_count < CHANGED_MAX) {
 		ARRAY_PUSH(service->changed, service->changed_count, ip);
@@ -97,7 +97,7 @@ static void note(struct dns_service *service, uint32_t ip)
 /* Of the state's addresses, the next ones. */
 static void list(struct dns_service *service, size_t max)
 {
-	uint32_t ips[SLICE];
+	ipaddr ips[SLICE];
 	size_t count = model_next_ips(model_of(service), &service->list, ips, max);
 
 	for (size_t i = 0; i < count; i++)
@@ -152,7 +152,7 @@ void dns_service_on_record(struct dns_service *service, const uint8_t *key, size
 		service->list_due = true;
 	} else if ((key[0] == RECORD_LEASE || key[0] == RECORD_HOST_IP) && key_bytes == 5) {
 		note(service,
-			msg_ip4_get((ProtobufCBinaryData){4, (uint8_t *)(uintptr_t)(key + 1)}));
+			msg_ip_get((ProtobufCBinaryData){4, (uint8_t *)(uintptr_t)(key + 1)}));
 	} else if (key[0] == RECORD_SECRET || key[0] == RECORD_VAULT) {
 		service->key_due = true;
 	} else if (key[0] == RECORD_HOST || key[0] == RECORD_SUBNET || key[0] == RECORD_SETTINGS ||
@@ -202,7 +202,7 @@ static void lose(struct dns_service *service, const char *why)
 	snprintf(text, sizeof text,
 		"%s did not respond on TCP port %u: %s. Check that the DNS server is running and "
 		"that the nodes can reach it",
-		TEXT_IP4(service->server_ip), DNS_PORT, why);
+		TEXT_IP(service->server_ip), DNS_PORT, why);
 	hang_up(service);
 	set_problem(service, plan_backoff_ms(++service->failures), text);
 }
@@ -450,7 +450,7 @@ void dns_service_tell(const struct dns_service *service, Pxe__PeerStatus *status
 
 /* ---- as the settings say */
 
-static bool has_subnet_of(const void *ctx, uint32_t ip)
+static bool has_subnet_of(const void *ctx, ipaddr ip)
 {
 	return model_subnet_of(model_of(ctx), ip) != NULL;
 }
@@ -487,7 +487,7 @@ static void turn_off(struct dns_service *service)
 static void follow_settings(struct dns_service *service)
 {
 	const Pxe__Settings *settings = model_settings(model_of(service));
-	uint32_t ip = settings != NULL ? msg_ip4_get(settings->dns_update_ip) : 0;
+	ipaddr ip = settings != NULL ? msg_ip_get(settings->dns_update_ip) : 0;
 
 	if (ip == service->server_ip)
 		return;

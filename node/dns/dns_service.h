@@ -13,6 +13,7 @@
 
 #include "node/dns/dns_plan.h"
 #include "node/dns/dns_tsig.h"
+#include "proto/base/ip.h"
 #include "store/replica/replica.h"
 
 #define DNS_PORT       53
@@ -41,9 +42,9 @@ void dns_service_tell(const struct dns_service *service, Pxe__PeerStatus *status
 void dns_service_check(struct dns_service *service);
 
 struct dns_report {
-	uint32_t server_ip; /* 0: off */
-	bool leads;         /* else only the leader knows the rest */
-	bool is_behind;     /* the plan does not have the latest changes of the state yet */
+	ipaddr server_ip; /* 0: off */
+	bool leads;       /* else only the leader knows the rest */
+	bool is_behind;   /* the plan does not have the latest changes of the state yet */
 	bool has_key;
 	bool key_is_doubtful; /* the server has answered BADKEY, and has signed no response */
 	char key[DHCP4_DOMAIN_BYTES];

@@ -19,7 +19,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/event_text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #include <assert.h>
 #include <pthread.h>
@@ -134,7 +134,7 @@ static void write_log(struct events *events, const Pxe__Event *event)
 	if (event->mac.len > 0)
 		strbuf_printf(&list, "PXE_MAC=%s ", TEXT_HWADDR(event->mac.data, event->mac.len));
 	if (event->ip.len == 4)
-		strbuf_printf(&list, "PXE_IP=%s ", TEXT_IP4(msg_ip4_get(event->ip)));
+		strbuf_printf(&list, "PXE_IP=%s ", TEXT_IP(msg_ip_get(event->ip)));
 	if (event->host[0] != '\0' && strpbrk(event->host, " \t\n") == NULL)
 		strbuf_printf(&list, "PXE_HOST=%s", event->host);
 	if (strcmp(event->node, events->node) == 0) {
@@ -171,7 +171,7 @@ static void fill_message(struct events *events, struct event *from, uint64_t now
 	message->kind = from->kind;
 	message->mac = (ProtobufCBinaryData){from->mac_bytes, from->mac};
 	if (from->ip != 0) {
-		msg_ip4_put(from->ip, ip);
+		msg_ip4_put(ip_v4(from->ip), ip);
 		message->ip = (ProtobufCBinaryData){4, ip};
 	}
 	message->host = from->host;

@@ -6,6 +6,7 @@
 #ifndef NODE_EVENTS_EVENTS_H
 #define NODE_EVENTS_EVENTS_H
 
+#include "proto/base/ip.h"
 #include "proto/msg/event.pb-c.h"
 #include <stdbool.h>
 #include <stddef.h>
@@ -19,7 +20,7 @@ struct event {
 	Pxe__EventKind kind;
 	uint8_t mac[16];
 	uint8_t mac_bytes;
-	uint32_t ip;
+	ipaddr ip;
 	char host[64];
 	char text[256];
 	uint64_t bytes;

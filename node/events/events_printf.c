@@ -2,7 +2,7 @@
 
 #include "proto/base/strbuf.h"
 
-void events_printf(struct events *events, Pxe__EventKind kind, uint32_t ip, const char *format, ...)
+void events_printf(struct events *events, Pxe__EventKind kind, ipaddr ip, const char *format, ...)
 {
 	struct event event = {.kind = kind, .ip = ip};
 	struct strbuf text = strbuf_over(event.text, sizeof event.text);

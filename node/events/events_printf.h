@@ -3,9 +3,10 @@
 #define NODE_EVENTS_EVENTS_PRINTF_H
 
 #include "node/events/events.h"
+#include "proto/base/ip.h"
 
 /* `ip` may be 0. The text is truncated to fit. Does nothing if `events` is NULL. */
-void events_printf(struct events *events, Pxe__EventKind kind, uint32_t ip, const char *format, ...)
+void events_printf(struct events *events, Pxe__EventKind kind, ipaddr ip, const char *format, ...)
 	__attribute__((format(printf, 4, 5)));
 
 #endif

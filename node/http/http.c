@@ -48,10 +48,10 @@ static unsigned threads_default(void)
 	return cores > 2 ? (unsigned)(2 * cores) : 4;
 }
 
-static int listen_on_all(struct http_server *server, const uint32_t *addresses, size_t count,
+static int listen_on_all(struct http_server *server, const ipaddr *addresses, size_t count,
 	char *ret_error, size_t error_bytes)
 {
-	char text[TEXT_IP4_BYTES];
+	char text[TEXT_IP_BYTES];
 
 	for (size_t i = 0; i < count; i++) {
 		/* A service address may be assigned to this node later. */
@@ -59,7 +59,7 @@ static int listen_on_all(struct http_server *server, const uint32_t *addresses, 
 				   (addresses[i] != INADDR_ANY ? NET_FREE_BIND : 0);
 		int fd = net_listen_tcp(addresses[i], &server->port, options, HTTP_BACKLOG);
 		if (fd < 0) {
-			name_error(fd, text_ip4_format(addresses[i], text), server->port, ret_error,
+			name_error(fd, text_ip_format(addresses[i], text), server->port, ret_error,
 				error_bytes);
 			return fd;
 		}
@@ -71,8 +71,8 @@ static int listen_on_all(struct http_server *server, const uint32_t *addresses, 
 int http_server_open(const struct http_config *config, struct http_server **ret_server,
 	char *ret_error, size_t error_bytes)
 {
-	const uint32_t any = INADDR_ANY;
-	const uint32_t *addresses = config->addresses != NULL ? config->addresses : &any;
+	const ipaddr any = INADDR_ANY;
+	const ipaddr *addresses = config->addresses != NULL ? config->addresses : &any;
 	size_t count = config->addresses != NULL ? config->address_count : 1;
 	struct http_server *server;
 	int err;
@@ -144,14 +144,14 @@ void http_server_tick(struct http_server *server, uint64_t now_ms)
 {
 	bool are_short = http_connections_are_short(&server->connections, now_ms);
 	size_t count;
-	uint32_t most;
+	ipaddr most;
 
 	http_connections_expire(&server->connections, now_ms);
 	if (are_short && !server->told_short) {
 		most = http_connections_most(&server->connections, &count);
 		log_warn("HTTP: connection limit reached: closing the connections that are idle "
 			 "longest; %zu connections are from %s",
-			count, TEXT_IP4(most));
+			count, TEXT_IP(most));
 	} else if (!are_short && server->told_short) {
 		log_info("HTTP: below the connection limit again");
 	}
@@ -169,12 +169,12 @@ size_t http_server_get_connections(
 	return tcp_list_get(&server->connections.list, ret_list, max);
 }
 
-void http_server_leave(struct http_server *server, uint32_t local_ip)
+void http_server_leave(struct http_server *server, ipaddr local_ip)
 {
 	http_connections_leave(&server->connections, local_ip);
 }
 
-size_t http_server_unsent(struct http_server *server, uint32_t local_ip)
+size_t http_server_unsent(struct http_server *server, ipaddr local_ip)
 {
 	return http_connections_unsent(&server->connections, local_ip);
 }

@@ -13,6 +13,7 @@
 
 #include "node/content/content.h"
 #include "node/events/events.h"
+#include "proto/base/ip.h"
 #include "proto/wire/tcp4.h"
 #include <stdbool.h>
 #include <stddef.h>
@@ -24,8 +25,8 @@ struct http_server;
 struct http_config {
 	struct content_source *content; /* borrowed until close */
 	uint16_t port; /* 0: any free port, see http_server_port() (one address only) */
-	const uint32_t
-		*addresses; /* host order; NULL: every address. An address need not be ours yet. */
+	/* NULL: every address. An address need not be ours yet. */
+	const ipaddr *addresses;
 	size_t address_count;
 	struct confine *confine; /* borrowed until close; NULL: content on every interface */
 	unsigned threads;        /* 0: max(4, 2 * cores) */
@@ -66,9 +67,9 @@ bool http_server_is_short(struct http_server *server);
 size_t http_server_get_connections(
 	struct http_server *server, struct tcp4_connection *ret_list, size_t max);
 /* Connections at this address of ours (host order) whose clients have not got all that was sent. */
-size_t http_server_unsent(struct http_server *server, uint32_t local_ip);
+size_t http_server_unsent(struct http_server *server, ipaddr local_ip);
 /* The address is another node's now: connections at it end, which their clients cannot notice. */
-void http_server_leave(struct http_server *server, uint32_t local_ip);
+void http_server_leave(struct http_server *server, ipaddr local_ip);
 /* Grows with each connection that opens or closes. */
 uint64_t http_server_connection_changes(const struct http_server *server);
 /* What GET /metrics answers from now on: text in Prometheus' exposition format, which becomes the

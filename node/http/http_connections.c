@@ -98,17 +98,18 @@ static bool is_short(const struct http_connections *connections, uint64_t now_ms
 }
 
 /* Under the lock. */
-static uint16_t *clients_like(struct http_connections *connections, uint32_t client_ip)
+static uint16_t *clients_like(struct http_connections *connections, ipaddr client_ip)
 {
 	return &connections->clients[client_ip * 2654435761u >> 22];
 }
 
 /* Under the lock. The list is searched only if the client's hash slot is crowded. */
-static bool has_too_many(struct http_connections *connections, uint32_t client_ip)
+static bool has_too_many(struct http_connections *connections, ipaddr client_ip)
 {
 	return connections->per_client != 0 &&
 	       *clients_like(connections, client_ip) >= connections->per_client &&
-	       tcp_list_count_of_client(&connections->list, client_ip) >= connections->per_client;
+	       tcp_list_count_of_client(&connections->list, ip_v4(client_ip)) >=
+		       connections->per_client;
 }
 
 bool http_connections_opened(
@@ -194,14 +195,14 @@ bool http_connections_are_short(struct http_connections *connections, uint64_t n
 
 static int compare_ips(const void *a, const void *b)
 {
-	uint32_t left = *(const uint32_t *)a, right = *(const uint32_t *)b;
+	ipaddr left = *(const ipaddr *)a, right = *(const ipaddr *)b;
 
 	return left < right ? -1 : left > right;
 }
 
-uint32_t http_connections_most(struct http_connections *connections, size_t *ret_count)
+ipaddr http_connections_most(struct http_connections *connections, size_t *ret_count)
 {
-	uint32_t *ips, most = 0;
+	ipaddr *ips, most = 0;
 	size_t count, run = 0;
 
 	*ret_count = 0;
@@ -239,7 +240,7 @@ bool http_connections_has_hung_up(int fd)
 	return poll(&asked, 1, 0) > 0;
 }
 
-size_t http_connections_unsent(struct http_connections *connections, uint32_t local_ip)
+size_t http_connections_unsent(struct http_connections *connections, ipaddr local_ip)
 {
 	size_t unsent = 0;
 
@@ -262,7 +263,7 @@ uint64_t http_connections_acked(int fd)
 									 : 0;
 }
 
-void http_connections_leave(struct http_connections *connections, uint32_t local_ip)
+void http_connections_leave(struct http_connections *connections, ipaddr local_ip)
 {
 	pthread_mutex_lock(&connections->list.lock);
 	for (size_t i = 0; i < connections->list.count; i++) {

@@ -12,6 +12,7 @@
 #ifndef NODE_HTTP_HTTP_CONNECTIONS_H
 #define NODE_HTTP_HTTP_CONNECTIONS_H
 
+#include "proto/base/ip.h"
 #include "proto/host/tcp_list.h"
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -67,10 +68,10 @@ void http_connections_expire(struct http_connections *connections, uint64_t now_
 /* Did places run short in the last minute? */
 bool http_connections_are_short(struct http_connections *connections, uint64_t now_ms);
 /* The client that has most of them (host order; 0: there are none). */
-uint32_t http_connections_most(struct http_connections *connections, size_t *ret_count);
+ipaddr http_connections_most(struct http_connections *connections, size_t *ret_count);
 /* How many of those at `local_ip` have bytes that their clients have not acknowledged: an answer is
  * on its way for as long as that, though it was handed to the kernel whole. */
-size_t http_connections_unsent(struct http_connections *connections, uint32_t local_ip);
+size_t http_connections_unsent(struct http_connections *connections, ipaddr local_ip);
 /* The same of one socket. */
 bool http_connections_has_unsent(int fd);
 /* Has the client of this socket closed its side, or reset it? */
@@ -79,6 +80,6 @@ bool http_connections_has_hung_up(int fd);
 uint64_t http_connections_acked(int fd);
 /* The address is another node's now: connections at it reach their clients no more, and end here.
  */
-void http_connections_leave(struct http_connections *connections, uint32_t local_ip);
+void http_connections_leave(struct http_connections *connections, ipaddr local_ip);
 
 #endif

@@ -25,7 +25,7 @@ size_t plan_sources(const struct plan_peer *peers, size_t count, uint64_t self,
 				&peers[(i + sha256[0] + (size_t)self) % count];
 			if (rank(peer, self) == wanted) {
 				snprintf(ret_urls[used++], FETCH_URL_BYTES, "http://%s:%u",
-					TEXT_IP4(peer->ip), peer->port);
+					TEXT_IP_HOST(peer->ip), peer->port);
 			}
 		}
 	}

@@ -3,6 +3,7 @@
 #define NODE_IMAGES_PLAN_H
 
 #include "node/images/fetch.h"
+#include "proto/base/ip.h"
 #include "proto/msg/records.pb-c.h"
 #include "store/model/model.h"
 #include <stdbool.h>
@@ -12,7 +13,7 @@
 /* A member as far as it matters here. */
 struct plan_peer {
 	uint64_t id;
-	uint32_t ip; /* 0: serves no files */
+	ipaddr ip; /* 0: serves no files */
 	uint16_t port;
 	bool live, full, holds;
 	bool no_room; /* it has said so: nobody waits until it holds the version */

@@ -18,7 +18,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/manifest.h"
 #include "proto/msg/msg_copy.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #include <errno.h>
 #include <inttypes.h>

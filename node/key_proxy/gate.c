@@ -270,8 +270,8 @@ static bool connect_inner(struct gate *gate, struct connection *connection, uint
 	if (fd < 0 || connection->seat == 0)
 		return false;
 	set_options(fd);
-	struct sockaddr_in from = net_address(connection->seat, 0);
-	struct sockaddr_in to = net_address(INADDR_LOOPBACK, port);
+	struct sockaddr_in from = net_address4(connection->seat, 0);
+	struct sockaddr_in to = net_address4(INADDR_LOOPBACK, port);
 	if (bind(fd, (struct sockaddr *)&from, sizeof from) != 0 ||
 		(connect(fd, (struct sockaddr *)&to, sizeof to) != 0 && errno != EINPROGRESS))
 		return false;

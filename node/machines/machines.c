@@ -6,7 +6,7 @@
 #include "node/machines/machines_who.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_copy.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "store/model/record.h"
 
 #include <assert.h>
@@ -472,7 +472,7 @@ static void fill(struct machines *machines, size_t i, char *node)
 	machine->hostname = entry->hostname;
 	machine->subnet = entry->subnet;
 	if (entry->ip != 0) {
-		msg_ip4_put(entry->ip, machines->ip[i]);
+		msg_ip4_put(ip_v4(entry->ip), machines->ip[i]);
 		machine->ip = (ProtobufCBinaryData){4, machines->ip[i]};
 	}
 	machine->last_ms = entry->seen_ms;

@@ -1,7 +1,7 @@
 #include "node/machines/machines_inventory.h"
 
 #include "proto/base/hash.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -126,7 +126,7 @@ static bool differs(const struct machines_entry *news, const Pxe__Machine *known
 	       (news->has_uuid &&
 		       (known->uuid.len != sizeof news->uuid ||
 			       memcmp(known->uuid.data, news->uuid, sizeof news->uuid) != 0)) ||
-	       (news->ip != 0 && msg_ip4_get(known->ip) != news->ip) ||
+	       (news->ip != 0 && msg_ip_get(known->ip) != news->ip) ||
 	       text_differs(news->vendor_class, known->vendor_class) ||
 	       text_differs(news->hostname, known->hostname) ||
 	       text_differs(news->subnet, known->subnet);

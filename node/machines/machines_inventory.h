@@ -12,6 +12,7 @@
 #define NODE_MACHINES_MACHINES_INVENTORY_H
 
 #include "node/events/events.h"
+#include "proto/base/ip.h"
 #include "proto/msg/records.pb-c.h"
 
 #define MACHINES_SLOTS      1024
@@ -29,7 +30,7 @@ struct machines_entry {
 	uint16_t arch;
 	uint8_t uuid[16];
 	char vendor_class[64], hostname[64], subnet[64], profile[64];
-	uint32_t ip;               /* host order */
+	ipaddr ip;                 /* host order */
 	uint64_t seen_ms, boot_ms; /* cluster time */
 };
 

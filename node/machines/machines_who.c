@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
-bool machines_mac_of_ip(const struct model *model, struct observed *observed, uint32_t ip,
+bool machines_mac_of_ip(const struct model *model, struct observed *observed, ipaddr ip,
 	uint64_t now_ms, uint8_t ret_mac[16], uint8_t *ret_mac_bytes)
 {
 	struct lease lease;

@@ -7,7 +7,7 @@
 
 /* The hardware address of the machine that has the address from another DHCP server, by lease or
  * by reservation. false: unknown; nothing is written. ip: host order. */
-bool machines_mac_of_ip(const struct model *model, struct observed *observed, uint32_t ip,
+bool machines_mac_of_ip(const struct model *model, struct observed *observed, ipaddr ip,
 	uint64_t now_ms, uint8_t ret_mac[16], uint8_t *ret_mac_bytes);
 
 #endif

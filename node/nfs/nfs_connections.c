@@ -77,7 +77,7 @@ void nfs_connections_remove(struct nfs_connections *connections, const struct nf
 	pthread_mutex_unlock(&connections->list.lock);
 }
 
-void nfs_connections_abort(struct nfs_connections *connections, uint32_t local_ip)
+void nfs_connections_abort(struct nfs_connections *connections, ipaddr local_ip)
 {
 	pthread_mutex_lock(&connections->list.lock);
 	for (size_t i = 0; i < connections->list.count; i++)

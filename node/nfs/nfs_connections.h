@@ -9,6 +9,7 @@
 #ifndef NODE_NFS_NFS_CONNECTIONS_H
 #define NODE_NFS_NFS_CONNECTIONS_H
 
+#include "proto/base/ip.h"
 #include "proto/host/tcp_list.h"
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -45,7 +46,7 @@ struct nfs_peer *nfs_connections_first(struct nfs_connections *connections);
 /* Before its socket is closed. */
 void nfs_connections_remove(struct nfs_connections *connections, const struct nfs_peer *peer);
 /* Abort those at this address of ours (host order), or all: 0. */
-void nfs_connections_abort(struct nfs_connections *connections, uint32_t local_ip);
+void nfs_connections_abort(struct nfs_connections *connections, ipaddr local_ip);
 /* Let epoll tell of those that rest, as soon as one can write. */
 void nfs_connections_wake(struct nfs_connections *connections, int epoll);
 

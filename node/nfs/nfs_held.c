@@ -55,7 +55,7 @@ static struct nfs_held_file *oldest(struct nfs_held *held, unsigned state)
 
 /* NULL: there is no place for it, no room, or nobody who has it. */
 static struct nfs_held_file *open_file(struct nfs_held *held, struct content_source *source,
-	const struct nfs_answer *answer, uint32_t client_ip)
+	const struct nfs_answer *answer, ipaddr client_ip)
 {
 	struct content content;
 	struct nfs_held_file *file = oldest(held, NFS_HELD_NONE);
@@ -92,7 +92,7 @@ static void take_relayed(struct nfs_held_file *file, struct content_source *sour
 }
 
 int nfs_held_get(struct nfs_held *held, struct content_source *content,
-	const struct nfs_answer *answer, uint32_t client_ip, uint64_t now_ms)
+	const struct nfs_answer *answer, ipaddr client_ip, uint64_t now_ms)
 {
 	struct nfs_held_file *file = find(held, answer->sha256);
 	if (file != NULL)

@@ -13,6 +13,7 @@
 
 #include "node/content/content.h"
 #include "node/nfs/nfs_answer.h"
+#include "proto/base/ip.h"
 #include <stdint.h>
 
 #define NFS_HELD_MAX 4u
@@ -34,7 +35,7 @@ struct nfs_held {
 
 /* The file that the answer has bytes of, which are verified, until the next call; -1: the client is to ask again. */
 int nfs_held_get(struct nfs_held *held, struct content_source *content,
-	const struct nfs_answer *answer, uint32_t client_ip, uint64_t now_ms);
+	const struct nfs_answer *answer, ipaddr client_ip, uint64_t now_ms);
 void nfs_held_close(struct nfs_held *held);
 
 #endif

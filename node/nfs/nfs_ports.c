@@ -19,7 +19,7 @@
 #define BATCH        64u /* connections or datagrams that one thread takes before others may */
 
 void nfs_ports_init(
-	struct nfs_ports *ports, int epoll, uint32_t address, uint16_t port, uint16_t portmap_port)
+	struct nfs_ports *ports, int epoll, ipaddr address, uint16_t port, uint16_t portmap_port)
 {
 	*ports = (struct nfs_ports){.epoll = epoll,
 		.address = address,

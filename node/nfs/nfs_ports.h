@@ -11,13 +11,14 @@
 #include "node/confine/confine.h"
 #include "node/nfs/nfs_answer.h"
 #include "node/nfs/nfs_connections.h"
+#include "proto/base/ip.h"
 #include <pthread.h>
 
 enum nfs_port { NFS_PORT_FILES, NFS_PORT_MAP_TCP, NFS_PORT_MAP_UDP, NFS_PORTS };
 
 struct nfs_ports {
-	int epoll;        /* the sockets are added to it, with EPOLLONESHOT */
-	uint32_t address; /* host order; 0: all */
+	int epoll;      /* the sockets are added to it, with EPOLLONESHOT */
+	ipaddr address; /* host order; 0: all */
 	uint16_t number[NFS_PORTS];
 	struct confine *confine; /* set after nfs_ports_init(); may be NULL */
 	pthread_mutex_t lock;    /* so that no socket is closed while a thread has it */
@@ -30,7 +31,7 @@ struct nfs_ports {
 };
 
 void nfs_ports_init(
-	struct nfs_ports *ports, int epoll, uint32_t address, uint16_t port, uint16_t portmap_port);
+	struct nfs_ports *ports, int epoll, ipaddr address, uint16_t port, uint16_t portmap_port);
 /* Once a second. */
 void nfs_ports_tick(struct nfs_ports *ports, bool wanted);
 void nfs_ports_fini(struct nfs_ports *ports);

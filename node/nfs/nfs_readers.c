@@ -34,7 +34,7 @@ void nfs_readers_free(struct nfs_readers *readers)
 
 /* ---- under the lock */
 
-static int compare(const struct nfs_reader *reader, uint32_t ip, const uint8_t id[NFS_ID_BYTES])
+static int compare(const struct nfs_reader *reader, ipaddr ip, const uint8_t id[NFS_ID_BYTES])
 {
 	if (reader->ip != ip)
 		return reader->ip < ip ? -1 : 1;
@@ -42,7 +42,7 @@ static int compare(const struct nfs_reader *reader, uint32_t ip, const uint8_t i
 }
 
 /* Where it is, or belongs. */
-static size_t find(const struct nfs_readers *readers, uint32_t ip, const uint8_t id[NFS_ID_BYTES])
+static size_t find(const struct nfs_readers *readers, ipaddr ip, const uint8_t id[NFS_ID_BYTES])
 {
 	size_t first = 0, end = readers->count;
 	while (first < end) {
@@ -72,14 +72,14 @@ static void drop_oldest(struct nfs_readers *readers)
 	ARRAY_REMOVE(readers->list, readers->count, oldest);
 }
 
-static bool is_known(const struct nfs_readers *readers, uint32_t ip, const uint8_t id[NFS_ID_BYTES])
+static bool is_known(const struct nfs_readers *readers, ipaddr ip, const uint8_t id[NFS_ID_BYTES])
 {
 	size_t at = find(readers, ip, id);
 	return at < readers->count && compare(&readers->list[at], ip, id) == 0;
 }
 
 static struct nfs_reader *take(
-	struct nfs_readers *readers, uint32_t ip, const uint8_t id[NFS_ID_BYTES])
+	struct nfs_readers *readers, ipaddr ip, const uint8_t id[NFS_ID_BYTES])
 {
 	size_t at = find(readers, ip, id);
 	if (at < readers->count && compare(&readers->list[at], ip, id) == 0)
@@ -110,7 +110,7 @@ void nfs_readers_set_time(struct nfs_readers *readers, uint32_t now_s)
 	pthread_mutex_unlock(&readers->lock);
 }
 
-void nfs_readers_note(struct nfs_readers *readers, uint32_t ip, uint32_t here_ip,
+void nfs_readers_note(struct nfs_readers *readers, ipaddr ip, ipaddr here_ip,
 	const uint8_t id[NFS_ID_BYTES], bool mounted)
 {
 	pthread_mutex_lock(&readers->lock);
@@ -124,7 +124,7 @@ void nfs_readers_note(struct nfs_readers *readers, uint32_t ip, uint32_t here_ip
 	pthread_mutex_unlock(&readers->lock);
 }
 
-void nfs_readers_set_renewed(struct nfs_readers *readers, uint32_t ip)
+void nfs_readers_set_renewed(struct nfs_readers *readers, ipaddr ip)
 {
 	static const uint8_t lowest[NFS_ID_BYTES];
 	pthread_mutex_lock(&readers->lock);
@@ -149,7 +149,7 @@ void nfs_readers_pack(const struct nfs_reader *list, size_t count, uint8_t *ret_
 	struct cursor_writer out;
 	cursor_writer_init(&out, ret_data, count * NFS_READER_BYTES);
 	for (size_t i = 0; i < count; i++) {
-		cursor_put_u32(&out, list[i].ip);
+		cursor_put_u32(&out, ip_v4(list[i].ip));
 		cursor_put_bytes(&out, list[i].id, NFS_ID_BYTES);
 		cursor_put_u32(&out, list[i].mounted_s);
 		cursor_put_u32(&out, list[i].read_s);

@@ -11,6 +11,7 @@
 #define NODE_NFS_NFS_READERS_H
 
 #include "node/nfs/nfs_tree.h"
+#include "proto/base/ip.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -19,12 +20,13 @@
 #define NFS_READERS_KEPT_S (24u * 3600u) /* so long after it read last */
 
 struct nfs_reader {
-	uint32_t ip;
+	ipaddr ip;
 	uint8_t id[NFS_ID_BYTES]; /* how the version's digest begins */
 	uint32_t mounted_s;       /* 0: not known */
 	uint32_t read_s;
 	/* At this node alone: when it read last, and at which address of ours. 0: never. */
-	uint32_t here_s, here_ip;
+	uint32_t here_s;
+	ipaddr here_ip;
 	uint32_t renewed_s; /* when this node asked for more time for its lease; 0: never */
 };
 
@@ -35,10 +37,10 @@ void nfs_readers_free(struct nfs_readers *readers);
 /* Once a second. Before the first call nothing is noted. */
 void nfs_readers_set_time(struct nfs_readers *readers, uint32_t now_s);
 /* A machine read here just now, or mounted it. */
-void nfs_readers_note(struct nfs_readers *readers, uint32_t ip, uint32_t here_ip,
+void nfs_readers_note(struct nfs_readers *readers, ipaddr ip, ipaddr here_ip,
 	const uint8_t id[NFS_ID_BYTES], bool mounted);
 /* This node asked just now for more time for the machine's lease. */
-void nfs_readers_set_renewed(struct nfs_readers *readers, uint32_t ip);
+void nfs_readers_set_renewed(struct nfs_readers *readers, ipaddr ip);
 /* All, by address and version. */
 size_t nfs_readers_get(struct nfs_readers *readers, struct nfs_reader ret_list[NFS_READERS_MAX]);
 /* Such a list as the other nodes are told of it (Readers.ip4), NFS_READER_BYTES each; and what

@@ -19,7 +19,7 @@ _Static_assert(NFS_RPCBIND_ALL == (1u << PROGRAMS) - 1, "a bit for each");
 
 static int open_socket(uint16_t portmap_port)
 {
-	struct sockaddr_in address = net_address(INADDR_LOOPBACK, 0);
+	struct sockaddr_in address = net_address4(INADDR_LOOPBACK, 0);
 	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (fd < 0)
 		return -1;

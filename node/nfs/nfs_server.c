@@ -231,7 +231,7 @@ uint64_t nfs_server_connection_changes(const struct nfs_server *server)
 	return atomic_load(&server->connections.list.changes);
 }
 
-void nfs_server_leave(struct nfs_server *server, uint32_t local_ip)
+void nfs_server_leave(struct nfs_server *server, ipaddr local_ip)
 {
 	assert(local_ip != 0);
 	nfs_connections_abort(&server->connections, local_ip);

@@ -14,6 +14,7 @@
 #define NODE_NFS_NFS_SERVER_H
 
 #include "node/content/content.h"
+#include "proto/base/ip.h"
 #include "proto/wire/tcp4.h"
 #include <stdbool.h>
 #include <stddef.h>
@@ -27,7 +28,7 @@ struct nfs_server_config {
 	struct content_source *content; /* borrowed until close, as the next */
 	struct nfs_readers *readers;    /* is told who reads; may be NULL */
 	struct confine *confine;        /* NULL: every interface is served */
-	uint32_t address;               /* host order; 0: all */
+	ipaddr address;                 /* host order; 0: all */
 	/* 0: 2049 and 111. */
 	uint16_t port, portmap_port;
 	size_t places; /* for connections; 0: 4096 */
@@ -55,7 +56,7 @@ size_t nfs_server_get_connections(
 uint64_t nfs_server_connection_changes(const struct nfs_server *server);
 /* The address is another node's now, or has just become ours: connections there are of a time that
  * is over, and end. Host order. */
-void nfs_server_leave(struct nfs_server *server, uint32_t local_ip);
+void nfs_server_leave(struct nfs_server *server, ipaddr local_ip);
 /* Returns when no thread uses the content any more. */
 void nfs_server_close(struct nfs_server *server);
 

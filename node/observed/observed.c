@@ -1,7 +1,7 @@
 #include "node/observed/observed.h"
 
 #include "proto/base/mem.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "store/model/levels.h"
 
 #include <pthread.h>
@@ -23,7 +23,7 @@ struct owner {
 
 struct entry {
 	uint64_t at_ms;
-	uint32_t ip;
+	ipaddr ip;
 	struct owner owner, previous;
 	uint8_t source;
 };
@@ -48,14 +48,14 @@ void observed_free(struct observed *observed)
 	free(observed);
 }
 
-static bool is_proxied(const struct model *model, uint32_t ip)
+static bool is_proxied(const struct model *model, ipaddr ip)
 {
 	return ip != 0 &&
 	       model_dhcp_mode(model, model_subnet_of(model, ip)) == PXE__DHCP_MODE__DHCP_PROXY;
 }
 
 /* The entry of the address, or else the oldest one of its set. */
-static struct entry *find(struct observed *observed, uint32_t ip)
+static struct entry *find(struct observed *observed, ipaddr ip)
 {
 	struct entry *set = &observed->entry[(size_t)(ip * 2654435761u >> (32 - SET_BITS)) * WAYS];
 	struct entry *oldest = set;
@@ -134,7 +134,7 @@ void observed_on_event(
 	struct observed *observed, const struct model *model, const Pxe__Event *event)
 {
 	const struct entry fresh = {
-		.at_ms = event->at_ms, .ip = msg_ip4_get(event->ip), .source = SOURCE_REQUEST};
+		.at_ms = event->at_ms, .ip = msg_ip_get(event->ip), .source = SOURCE_REQUEST};
 
 	if ((event->kind == PXE__EVENT_KIND__EVENT_DHCP_OBSERVED ||
 		    event->kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY) &&
@@ -152,7 +152,7 @@ static bool put_record(void *ctx, const void *object)
 	const struct refresh *refresh = ctx;
 	const Pxe__Machine *machine = object;
 	const struct entry fresh = {
-		.at_ms = machine->last_ms, .ip = msg_ip4_get(machine->ip), .source = SOURCE_RECORD};
+		.at_ms = machine->last_ms, .ip = msg_ip_get(machine->ip), .source = SOURCE_RECORD};
 
 	if (is_proxied(refresh->model, fresh.ip))
 		put(refresh->observed, fresh, machine->mac.data, machine->mac.len);
@@ -178,7 +178,7 @@ void observed_refresh(struct observed *observed, const struct model *model)
 		model_each(model, PXE__OBJECT_KIND__OBJECT_MACHINE, put_record, &refresh);
 }
 
-size_t observed_mac_of_ip(struct observed *observed, const struct model *model, uint32_t ip,
+size_t observed_mac_of_ip(struct observed *observed, const struct model *model, ipaddr ip,
 	uint64_t now_ms, uint8_t ret_mac[16])
 {
 	const Pxe__Host *reserver;

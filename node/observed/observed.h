@@ -33,7 +33,7 @@ enum observed_claim {
 };
 
 struct observed_address {
-	uint32_t ip; /* host order; 0: none */
+	ipaddr ip; /* host order; 0: none */
 	uint8_t mac[16];
 	uint8_t mac_bytes;
 	enum observed_claim claim;
@@ -49,7 +49,7 @@ void observed_on_event(
 void observed_refresh(struct observed *observed, const struct model *model);
 
 /* The length of the hardware address; 0 if it is unknown or the subnet is not in proxy mode. */
-size_t observed_mac_of_ip(struct observed *observed, const struct model *model, uint32_t ip,
+size_t observed_mac_of_ip(struct observed *observed, const struct model *model, ipaddr ip,
 	uint64_t now_ms, uint8_t ret_mac[16]);
 
 #endif

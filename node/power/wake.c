@@ -19,7 +19,7 @@ void wake_packet(const uint8_t mac[6], uint8_t ret_packet[WAKE_BYTES])
 
 int wake_send(const char *interface, const uint8_t mac[6])
 {
-	const struct sockaddr_in everybody = net_address(INADDR_BROADCAST, WAKE_PORT);
+	const struct sockaddr_in everybody = net_address4(INADDR_BROADCAST, WAKE_PORT);
 	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0), on = 1, result = 0;
 	uint8_t packet[WAKE_BYTES];
 

@@ -1,7 +1,7 @@
 #include "node/reserve/reserve_impl.h"
 
 #include "proto/base/mem.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "store/model/levels.h"
 #include <assert.h>
 #include <errno.h>
@@ -61,7 +61,7 @@ void reserve_give_write(
 {
 	assert(reserve->written == NULL); /* reserve_on_written() was called for the last one */
 	if (entry->is_removing) {
-		msg_ip4_put(entry->ip, ret_write->key);
+		msg_ip4_put(ip_v4(entry->ip), ret_write->key);
 		ret_write->value_bytes = 0;
 	} else {
 		reserve_entry_encode(entry, ret_write);
@@ -112,7 +112,7 @@ static bool begin(const struct reserve_view *view, const Pxe__ClientInfo *who,
 }
 
 /* Never more than MCLT, nor than the client would get with the quorum; rounded down. */
-static bool fill_grant(const struct reserve_ask *ask, enum reserve_source source, uint32_t ip,
+static bool fill_grant(const struct reserve_ask *ask, enum reserve_source source, ipaddr ip,
 	uint64_t left_ms, uint32_t asked_s, struct reserve_grant *ret_grant)
 {
 	uint64_t mclt_ms = model_mclt_ms(ask->view->model);
@@ -141,21 +141,21 @@ static bool offer_binding(const struct reserve *reserve, const struct reserve_as
 static bool offer_fixed(const struct reserve *reserve, const struct reserve_ask *ask,
 	uint32_t asked_s, struct reserve_grant *ret_grant)
 {
-	uint32_t ip = model_reserved_ip(ask->view->model, ask->subnet, ask->who);
+	ipaddr ip = model_reserved_ip(ask->view->model, ask->subnet, ask->who);
 	return ip != 0 && fill_grant(ask, RESERVE_FIXED, ip,
 				  reserve_rule_fixed_ms(reserve, ask, ip), asked_s, ret_grant);
 }
 
 static bool offer_own(const struct reserve *reserve, const struct reserve_ask *ask,
-	uint32_t wanted_ip, uint32_t asked_s, struct reserve_grant *ret_grant)
+	ipaddr wanted_ip, uint32_t asked_s, struct reserve_grant *ret_grant)
 {
-	uint32_t ip = reserve_rule_pick(reserve, ask, wanted_ip);
+	ipaddr ip = reserve_rule_pick(reserve, ask, wanted_ip);
 	return ip != 0 && fill_grant(ask, RESERVE_OWN, ip, reserve_rule_own_ms(reserve, ask, ip),
 				  asked_s, ret_grant);
 }
 
 /* Whatever is the client's already on any subnet of the link comes before a new address. */
-static bool offer_on_link(struct reserve *reserve, struct reserve_ask *ask, uint32_t wanted_ip,
+static bool offer_on_link(struct reserve *reserve, struct reserve_ask *ask, ipaddr wanted_ip,
 	uint32_t asked_s, struct reserve_grant *ret_grant)
 {
 	const Pxe__Subnet *subnets[MODEL_LINK_SUBNETS_MAX];
@@ -177,7 +177,7 @@ static bool offer_on_link(struct reserve *reserve, struct reserve_ask *ask, uint
 
 /* What we leased to the client alone, of our blocks; or, until the cluster has taken it over, what we
  * extended of a binding: alone we have better for the client than the rest of a promise. */
-static bool find_leased(const struct reserve *reserve, const struct reserve_ask *ask, uint32_t ip,
+static bool find_leased(const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip,
 	uint32_t asked_s, struct reserve_grant *ret_grant)
 {
 	const struct reserve_view *view = ask->view;
@@ -217,7 +217,7 @@ bool reserve_leases(const struct reserve *reserve, const struct reserve_view *vi
 }
 
 bool reserve_offer(struct reserve *reserve, const struct reserve_view *view,
-	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, uint32_t wanted_ip, uint32_t asked_s,
+	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr wanted_ip, uint32_t asked_s,
 	struct reserve_grant *ret_grant)
 {
 	struct reserve_ask ask;
@@ -236,7 +236,7 @@ bool reserve_offer(struct reserve *reserve, const struct reserve_view *view,
 	return true;
 }
 
-uint32_t reserve_offered_ip(
+ipaddr reserve_offered_ip(
 	struct reserve *reserve, const struct reserve_view *view, const Pxe__ClientInfo *who)
 {
 	struct reserve_client client;
@@ -248,7 +248,7 @@ uint32_t reserve_offered_ip(
 }
 
 void reserve_on_selected(struct reserve *reserve, const struct reserve_view *view,
-	const Pxe__ClientInfo *who, uint32_t ip)
+	const Pxe__ClientInfo *who, ipaddr ip)
 {
 	struct reserve_client client;
 	if (reserve->table.offered_count == 0 || !reserve_client_of(who, &client))
@@ -259,7 +259,7 @@ void reserve_on_selected(struct reserve *reserve, const struct reserve_view *vie
 		reserve_table_withdraw(&reserve->table, offered);
 }
 
-static bool find_grant(const struct reserve *reserve, const struct reserve_ask *ask, uint32_t ip,
+static bool find_grant(const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip,
 	uint32_t asked_s, struct reserve_grant *ret_grant)
 {
 	return fill_grant(ask, RESERVE_BINDING, ip, reserve_rule_binding_ms(reserve, ask, ip),
@@ -314,7 +314,7 @@ static void note_grant(const struct reserve *reserve, const struct reserve_ask *
 }
 
 bool reserve_grant(struct reserve *reserve, const struct reserve_view *view,
-	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, uint32_t ip, uint32_t asked_s,
+	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip, uint32_t asked_s,
 	struct reserve_grant *ret_grant, struct reserve_write *ret_write)
 {
 	struct reserve_ask ask;
@@ -346,7 +346,7 @@ bool reserve_grant(struct reserve *reserve, const struct reserve_view *view,
 
 /* The client's entry at the address, if the cluster does not know of it. */
 static struct reserve_entry *entry_of(
-	const struct reserve *reserve, const Pxe__ClientInfo *who, uint32_t ip)
+	const struct reserve *reserve, const Pxe__ClientInfo *who, ipaddr ip)
 {
 	struct reserve_client client;
 	struct reserve_entry *entry = reserve_table_entry(&reserve->table, ip);
@@ -358,7 +358,7 @@ static struct reserve_entry *entry_of(
 }
 
 bool reserve_decline(struct reserve *reserve, const struct reserve_view *view,
-	const Pxe__ClientInfo *who, uint32_t ip, struct reserve_write *ret_write)
+	const Pxe__ClientInfo *who, ipaddr ip, struct reserve_write *ret_write)
 {
 	struct reserve_entry *entry = entry_of(reserve, who, ip);
 	if (entry == NULL || view->boot_ms >= reserve_rule_over_ms(reserve, view, entry))
@@ -370,7 +370,7 @@ bool reserve_decline(struct reserve *reserve, const struct reserve_view *view,
 }
 
 bool reserve_taken(struct reserve *reserve, const struct reserve_view *view,
-	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, uint32_t ip,
+	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip,
 	struct reserve_write *ret_write)
 {
 	struct reserve_grant grant;
@@ -384,7 +384,7 @@ bool reserve_taken(struct reserve *reserve, const struct reserve_view *view,
 }
 
 bool reserve_knows(const struct reserve *reserve, const struct reserve_view *view,
-	const Pxe__ClientInfo *who, uint32_t ip)
+	const Pxe__ClientInfo *who, ipaddr ip)
 {
 	struct reserve_client client;
 	const struct reserve_entry *entry = entry_of(reserve, who, ip);
@@ -421,12 +421,12 @@ static bool add_block(void *ctx, const Pxe__Block *block)
 	usage->free += (uint32_t)__builtin_popcountll(usable & ~leased);
 	for (; leased != 0; leased &= leased - 1)
 		usage->free += reserve_rule_is_free(usage->reserve, &usage->ask,
-			msg_ip4_get(block->first_ip) + (uint32_t)__builtin_ctzll(leased));
+			msg_ip_get(block->first_ip) + (uint32_t)__builtin_ctzll(leased));
 	return true;
 }
 
 /* One that add_block() took for free. */
-static void take_off(struct usage *usage, uint32_t ip)
+static void take_off(struct usage *usage, ipaddr ip)
 {
 	const struct reserve_view *view = usage->ask.view;
 	const Pxe__Block *block = reserve_rule_block(view, ip);

@@ -52,7 +52,7 @@ struct reserve_view {
 
 struct reserve_grant {
 	enum reserve_source source;
-	uint32_t ip;
+	ipaddr ip;
 	uint32_t lease_s; /* at least 1 */
 };
 
@@ -71,32 +71,32 @@ int reserve_load(struct reserve *reserve, const uint8_t *value, size_t value_byt
 /* DISCOVER: what the client may be offered, in `subnet` or another one of its shared network.
  * `wanted_ip` 0: none. It keeps the address, in memory, for RESERVE_OFFER_MS. false: nothing. */
 bool reserve_offer(struct reserve *reserve, const struct reserve_view *view,
-	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, uint32_t wanted_ip, uint32_t asked_s,
+	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr wanted_ip, uint32_t asked_s,
 	struct reserve_grant *ret_grant);
 /* The address that reserve_offer() keeps for the client; 0: none. */
-uint32_t reserve_offered_ip(
+ipaddr reserve_offered_ip(
 	struct reserve *reserve, const struct reserve_view *view, const Pxe__ClientInfo *who);
 /* The client has taken the offer of `ip`, from whomever: another address that we keep for it is
  * free again. */
 void reserve_on_selected(struct reserve *reserve, const struct reserve_view *view,
-	const Pxe__ClientInfo *who, uint32_t ip);
+	const Pxe__ClientInfo *who, ipaddr ip);
 /* REQUEST of `ip`, in `subnet` or its shared network: may the client have it? On true the entry in
  * ret_write must be durable before the ACK leaves; it counts as taken from now on. */
 bool reserve_grant(struct reserve *reserve, const struct reserve_view *view,
-	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, uint32_t ip, uint32_t asked_s,
+	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip, uint32_t asked_s,
 	struct reserve_grant *ret_grant, struct reserve_write *ret_write);
 /* DECLINE of an address that the client holds from us. false: it does not. */
 bool reserve_decline(struct reserve *reserve, const struct reserve_view *view,
-	const Pxe__ClientInfo *who, uint32_t ip, struct reserve_write *ret_write);
+	const Pxe__ClientInfo *who, ipaddr ip, struct reserve_write *ret_write);
 /* A stranger uses an address of our own blocks that was offered to the client: it rests. false: it
  * is none of ours. */
 bool reserve_taken(struct reserve *reserve, const struct reserve_view *view,
-	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, uint32_t ip,
+	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip,
 	struct reserve_write *ret_write);
 /* Is the address offered or leased to this client by us, and the cluster does not know? Then we
  * answer for it, whoever's turn it is. */
 bool reserve_knows(const struct reserve *reserve, const struct reserve_view *view,
-	const Pxe__ClientInfo *who, uint32_t ip);
+	const Pxe__ClientInfo *who, ipaddr ip);
 
 /* Does the client lease an address of our own in `subnet`, and the cluster does not know? Then
  * reserve_offer() has that one for it, and the cluster would have another one [P6]. */

@@ -1,6 +1,6 @@
 #include "node/reserve/reserve_impl.h"
 
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
@@ -39,7 +39,7 @@ void reserve_entry_encode(const struct reserve_entry *entry, struct reserve_writ
 {
 	Pxe__JournalEntry message = PXE__JOURNAL_ENTRY__INIT;
 	Pxe__ClientInfo who;
-	msg_ip4_put(entry->ip, ret_write->key);
+	msg_ip4_put(ip_v4(entry->ip), ret_write->key);
 	message.kind = entry->kind;
 	message.ip = (ProtobufCBinaryData){sizeof ret_write->key, ret_write->key};
 	message.serial = entry->serial;
@@ -61,7 +61,7 @@ void reserve_entry_encode(const struct reserve_entry *entry, struct reserve_writ
 static bool is_sound(const Pxe__JournalEntry *message)
 {
 	const Pxe__ClientInfo *who = message->who;
-	if (msg_ip4_get(message->ip) == 0)
+	if (msg_ip_get(message->ip) == 0)
 		return false;
 	if (message->kind == PXE__JOURNAL_KIND__JOURNAL_RETURNED)
 		return message->serial != 0;
@@ -82,7 +82,7 @@ int reserve_entry_decode(const uint8_t *value, size_t value_bytes, struct reserv
 	bool sound = is_sound(message);
 	if (sound) {
 		*ret_entry = (struct reserve_entry){
-			.ip = msg_ip4_get(message->ip),
+			.ip = msg_ip_get(message->ip),
 			.kind = message->kind,
 			.serial = message->serial,
 			.state_ms = message->state_ms,

@@ -14,6 +14,7 @@
 #define NODE_RESERVE_RESERVE_IMPL_H
 
 #include "node/reserve/reserve.h"
+#include "proto/base/ip.h"
 
 #define RESERVE_SLOTS      16384 /* of the larger table; a power of two */
 #define RESERVE_SLOT_NONE  UINT16_MAX
@@ -28,7 +29,7 @@ struct reserve_client {
 
 /* One entry of the journal, or on its way into or out of it. */
 struct reserve_entry {
-	uint32_t ip;
+	ipaddr ip;
 	bool is_used, is_removing;
 	bool is_old;    /* of an earlier life of this node: its end is not known */
 	bool is_marked; /* JournalEntry.merging */
@@ -48,7 +49,7 @@ struct reserve_entry {
 
 /* An address that a client was offered. */
 struct reserve_offered {
-	uint32_t ip;
+	ipaddr ip;
 	bool is_used;
 	uint64_t until_boot_ms;
 	struct reserve_client client;
@@ -121,25 +122,25 @@ struct reserve {
 
 /* ---- reserve_table.c; NULL: none */
 void reserve_table_init(struct reserve_table *table);
-struct reserve_entry *reserve_table_entry(const struct reserve_table *table, uint32_t ip);
+struct reserve_entry *reserve_table_entry(const struct reserve_table *table, ipaddr ip);
 /* The client's entries, one after the other; `before` NULL at first. */
 struct reserve_entry *reserve_table_entry_of(const struct reserve_table *table,
 	const struct reserve_client *client, const struct reserve_entry *before);
 /* A new one, with nothing but its address and client; NULL: the table is full. The address must
  * have none. */
 struct reserve_entry *reserve_table_add(
-	struct reserve_table *table, uint32_t ip, const struct reserve_client *client);
+	struct reserve_table *table, ipaddr ip, const struct reserve_client *client);
 void reserve_table_set_client(struct reserve_table *table, struct reserve_entry *entry,
 	const struct reserve_client *client);
 void reserve_table_remove(struct reserve_table *table, struct reserve_entry *entry);
 uint16_t reserve_table_slot(const struct reserve_table *table, const struct reserve_entry *entry);
 
 struct reserve_offered *reserve_table_offered(
-	const struct reserve_table *table, uint32_t ip, uint64_t boot_ms);
+	const struct reserve_table *table, ipaddr ip, uint64_t boot_ms);
 struct reserve_offered *reserve_table_offered_to(
 	const struct reserve_table *table, const struct reserve_client *client, uint64_t boot_ms);
 /* The client is offered the address from now on, and no other. false: the table is full. */
-bool reserve_table_offer(struct reserve_table *table, uint32_t ip,
+bool reserve_table_offer(struct reserve_table *table, ipaddr ip,
 	const struct reserve_client *client, uint64_t boot_ms);
 void reserve_table_withdraw(struct reserve_table *table, struct reserve_offered *offered);
 
@@ -172,19 +173,18 @@ uint64_t reserve_rule_over_ms(const struct reserve *reserve, const struct reserv
 	const struct reserve_entry *entry);
 /* For how long the client may be told that it has the address, ms; 0: not at all. */
 uint64_t reserve_rule_binding_ms(
-	const struct reserve *reserve, const struct reserve_ask *ask, uint32_t ip);
+	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip);
 uint64_t reserve_rule_fixed_ms(
-	const struct reserve *reserve, const struct reserve_ask *ask, uint32_t ip);
+	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip);
 uint64_t reserve_rule_own_ms(
-	const struct reserve *reserve, const struct reserve_ask *ask, uint32_t ip);
+	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip);
 /* Of a usable address of our own blocks: is it free for this client? */
-bool reserve_rule_is_free(
-	const struct reserve *reserve, const struct reserve_ask *ask, uint32_t ip);
+bool reserve_rule_is_free(const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip);
 /* Our own address for this client; 0: none. */
-uint32_t reserve_rule_pick(
-	const struct reserve *reserve, const struct reserve_ask *ask, uint32_t wanted_ip);
+ipaddr reserve_rule_pick(
+	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr wanted_ip);
 /* The block of ours that holds the address; NULL: none. */
-const Pxe__Block *reserve_rule_block(const struct reserve_view *view, uint32_t ip);
+const Pxe__Block *reserve_rule_block(const struct reserve_view *view, ipaddr ip);
 
 /* ---- reserve.c */
 /* Entries went, or tell of a newer state: find reserve->oldest_ms anew. */

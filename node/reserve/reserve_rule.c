@@ -2,7 +2,7 @@
  * is safe whatever the rest of the cluster does meanwhile. */
 #include "node/reserve/reserve_impl.h"
 
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "store/model/levels.h"
 #include <string.h>
 
@@ -40,7 +40,7 @@ uint64_t reserve_rule_over_ms(const struct reserve *reserve, const struct reserv
 }
 
 /* Does our own memory stand against the client? */
-static bool is_taken(const struct reserve *reserve, const struct reserve_ask *ask, uint32_t ip)
+static bool is_taken(const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
 {
 	const struct reserve_entry *entry = reserve_table_entry(&reserve->table, ip);
 	if (entry == NULL || entry->is_removing)
@@ -55,7 +55,7 @@ static bool is_taken(const struct reserve *reserve, const struct reserve_ask *as
 }
 
 uint64_t reserve_rule_binding_ms(
-	const struct reserve *reserve, const struct reserve_ask *ask, uint32_t ip)
+	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
 {
 	const struct reserve_view *view = ask->view;
 	struct lease lease;
@@ -72,7 +72,7 @@ uint64_t reserve_rule_binding_ms(
 }
 
 uint64_t reserve_rule_fixed_ms(
-	const struct reserve *reserve, const struct reserve_ask *ask, uint32_t ip)
+	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
 {
 	const struct reserve_view *view = ask->view;
 	struct lease lease;
@@ -90,7 +90,7 @@ uint64_t reserve_rule_fixed_ms(
 
 /* ---- our own blocks */
 
-const Pxe__Block *reserve_rule_block(const struct reserve_view *view, uint32_t ip)
+const Pxe__Block *reserve_rule_block(const struct reserve_view *view, ipaddr ip)
 {
 	const Pxe__Block *block = model_block_of(view->model, ip);
 	bool ours = block != NULL && block->owner == view->self && block->free_at_ms == 0;
@@ -99,7 +99,7 @@ const Pxe__Block *reserve_rule_block(const struct reserve_view *view, uint32_t i
 
 /* The state cannot know more than that the address was free when we were given it, but that a
  * stranger was found there since. */
-static bool is_quarantined(const struct reserve_view *view, uint32_t ip)
+static bool is_quarantined(const struct reserve_view *view, ipaddr ip)
 {
 	struct lease lease;
 	return model_lease_of_ip(view->model, ip, &lease) &&
@@ -108,7 +108,7 @@ static bool is_quarantined(const struct reserve_view *view, uint32_t ip)
 }
 
 /* Of a usable address of our own blocks: for how long may the client have it? */
-static uint64_t own_ms(const struct reserve *reserve, const struct reserve_ask *ask, uint32_t ip)
+static uint64_t own_ms(const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
 {
 	const struct reserve_view *view = ask->view;
 	const struct reserve_entry *entry = reserve_table_entry(&reserve->table, ip);
@@ -131,25 +131,25 @@ static uint64_t own_ms(const struct reserve *reserve, const struct reserve_ask *
 	return age_ms < mclt_ms ? mclt_ms - age_ms : 0;
 }
 
-bool reserve_rule_is_free(const struct reserve *reserve, const struct reserve_ask *ask, uint32_t ip)
+bool reserve_rule_is_free(const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
 {
 	return own_ms(reserve, ask, ip) > 0;
 }
 
-static bool is_bit(const Pxe__Block *block, uint64_t bits, uint32_t ip)
+static bool is_bit(const Pxe__Block *block, uint64_t bits, ipaddr ip)
 {
-	uint32_t bit = ip - msg_ip4_get(block->first_ip);
+	ipaddr bit = ip - msg_ip_get(block->first_ip);
 	return bit < MODEL_BLOCK_IPS && (bits >> bit & 1) != 0;
 }
 
 /* By the groups of the address's pool. */
-static bool is_admitted(const struct reserve_ask *ask, uint32_t ip)
+static bool is_admitted(const struct reserve_ask *ask, ipaddr ip)
 {
 	return model_pool_for(ask->view->model, ask->subnet, ask->who, ip) != NULL;
 }
 
 uint64_t reserve_rule_own_ms(
-	const struct reserve *reserve, const struct reserve_ask *ask, uint32_t ip)
+	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
 {
 	const Pxe__Block *block = reserve_rule_block(ask->view, ip);
 	uint64_t leased;
@@ -166,7 +166,7 @@ struct pick {
 	uint64_t hash;
 	size_t count;       /* blocks of the subnet seen so far */
 	size_t from, until; /* of those, the ones to look into */
-	uint32_t found;
+	ipaddr found;
 };
 
 static bool is_pickable(const struct pick *pick, const Pxe__Block *block)
@@ -189,7 +189,7 @@ static bool look_into_block(void *ctx, const Pxe__Block *block)
 	size_t number = pick->count++;
 	if (number < pick->from || number >= pick->until)
 		return number < pick->until;
-	uint32_t base = msg_ip4_get(block->first_ip);
+	ipaddr base = msg_ip_get(block->first_ip);
 	uint64_t leased, usable = model_block_usable(pick->ask->view->model, block, &leased);
 	for (unsigned i = 0; i < MODEL_BLOCK_IPS; i++) {
 		unsigned bit = (unsigned)(pick->hash + i) % MODEL_BLOCK_IPS;
@@ -202,7 +202,7 @@ static bool look_into_block(void *ctx, const Pxe__Block *block)
 	return true;
 }
 
-static uint32_t look_into(struct pick *pick, size_t from, size_t until)
+static ipaddr look_into(struct pick *pick, size_t from, size_t until)
 {
 	const struct reserve_view *view = pick->ask->view;
 	pick->from = from;
@@ -214,7 +214,7 @@ static uint32_t look_into(struct pick *pick, size_t from, size_t until)
 
 /* By hash of the client, with probing: clients are spread over the blocks, and each comes back to
  * its address. */
-static uint32_t pick_by_hash(const struct reserve *reserve, const struct reserve_ask *ask)
+static ipaddr pick_by_hash(const struct reserve *reserve, const struct reserve_ask *ask)
 {
 	struct pick pick = {.reserve = reserve,
 		.ask = ask,
@@ -224,12 +224,12 @@ static uint32_t pick_by_hash(const struct reserve *reserve, const struct reserve
 	if (count == 0)
 		return 0;
 	size_t start = (size_t)((pick.hash >> 8) % count);
-	uint32_t ip = look_into(&pick, start, count);
+	ipaddr ip = look_into(&pick, start, count);
 	return ip != 0 ? ip : look_into(&pick, 0, start);
 }
 
-uint32_t reserve_rule_pick(
-	const struct reserve *reserve, const struct reserve_ask *ask, uint32_t wanted_ip)
+ipaddr reserve_rule_pick(
+	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr wanted_ip)
 {
 	const struct reserve_entry *entry = NULL;
 	const struct reserve_offered *offered =

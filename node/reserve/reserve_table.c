@@ -1,7 +1,7 @@
 #include "node/reserve/reserve_impl.h"
 
 #include "proto/base/hash.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include <assert.h>
 #include <string.h>
 
@@ -19,10 +19,10 @@ uint64_t reserve_hash(const uint8_t *bytes, size_t count)
 	return hash ^ hash >> 31;
 }
 
-static uint64_t hash_ip(uint32_t ip)
+static uint64_t hash_ip(ipaddr ip)
 {
 	uint8_t bytes[4];
-	msg_ip4_put(ip, bytes);
+	msg_ip4_put(ip_v4(ip), bytes);
 	return reserve_hash(bytes, sizeof bytes);
 }
 
@@ -106,7 +106,7 @@ static struct reserve_offered *offered_at(const struct reserve_table *table, uin
 	return (struct reserve_offered *)(uintptr_t)&table->offered[slot];
 }
 
-struct reserve_entry *reserve_table_entry(const struct reserve_table *table, uint32_t ip)
+struct reserve_entry *reserve_table_entry(const struct reserve_table *table, ipaddr ip)
 {
 	const struct reserve_index *index = &table->entry_by_ip;
 	for (uint16_t i = index_first(index, hash_ip(ip)); i != RESERVE_SLOT_NONE;
@@ -129,7 +129,7 @@ struct reserve_entry *reserve_table_entry_of(const struct reserve_table *table,
 }
 
 struct reserve_entry *reserve_table_add(
-	struct reserve_table *table, uint32_t ip, const struct reserve_client *client)
+	struct reserve_table *table, ipaddr ip, const struct reserve_client *client)
 {
 	if (table->entry_count == RESERVE_ENTRIES_MAX)
 		return NULL;
@@ -172,7 +172,7 @@ void reserve_table_remove(struct reserve_table *table, struct reserve_entry *ent
 /* ---- offers */
 
 struct reserve_offered *reserve_table_offered(
-	const struct reserve_table *table, uint32_t ip, uint64_t boot_ms)
+	const struct reserve_table *table, ipaddr ip, uint64_t boot_ms)
 {
 	const struct reserve_index *index = &table->offered_by_ip;
 	for (uint16_t i = index_first(index, hash_ip(ip)); i != RESERVE_SLOT_NONE;
@@ -224,7 +224,7 @@ static void sweep_offers(struct reserve_table *table, uint64_t boot_ms)
 	}
 }
 
-bool reserve_table_offer(struct reserve_table *table, uint32_t ip,
+bool reserve_table_offer(struct reserve_table *table, ipaddr ip,
 	const struct reserve_client *client, uint64_t boot_ms)
 {
 	struct reserve_offered *before = offered_to(table, client);

@@ -2,7 +2,7 @@
  * or no longer to be leased are given back. One thing at a time; see struct reserve_job. */
 #include "node/reserve/reserve_impl.h"
 
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include <assert.h>
 #include <string.h>
 
@@ -67,7 +67,7 @@ struct too_many {
 	uint64_t excess; /* addresses of the subnet that we are to hold no longer */
 };
 
-static void give_back(struct too_many *too_many, const Pxe__Block *block, uint32_t ip)
+static void give_back(struct too_many *too_many, const Pxe__Block *block, ipaddr ip)
 {
 	const struct reserve_client nobody = {.count = 0};
 	struct reserve *reserve = too_many->reserve;
@@ -97,7 +97,7 @@ static bool give_back_of_block(void *ctx, const Pxe__Block *block)
 		too_many->subnet != NULL && strcmp(block->subnet, too_many->subnet->name) == 0;
 	if (!is_its && (!too_many->homeless || model_subnet(view->model, block->subnet) != NULL))
 		return true;
-	uint32_t base = msg_ip4_get(block->first_ip);
+	ipaddr base = msg_ip_get(block->first_ip);
 	uint64_t leased, misplaced = ~model_block_usable(view->model, block, &leased);
 	for (unsigned i = MODEL_BLOCK_IPS; i-- > 0;) {
 		bool is_misplaced = (misplaced >> i & 1) != 0;
@@ -315,7 +315,7 @@ static void fill_merge(struct reserve *reserve, const struct reserve_view *view)
 		const struct reserve_entry *entry = &reserve->table.entry[job->slot[i]];
 		Pxe__IsolatedLease *lease = &message->lease[i];
 		pxe__isolated_lease__init(lease);
-		msg_ip4_put(entry->ip, message->ip[i]);
+		msg_ip4_put(ip_v4(entry->ip), message->ip[i]);
 		reserve_entry_who(entry, &message->who[i]);
 		lease->ip = (ProtobufCBinaryData){4, message->ip[i]};
 		lease->who = &message->who[i];

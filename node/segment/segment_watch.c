@@ -5,7 +5,7 @@
 #include "node/segment/segment_probe.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "store/model/state_level.h"
 
 #include <assert.h>

@@ -121,7 +121,7 @@ static void on_timer(uv_timer_t *timer)
 }
 
 static void on_probe(
-	void *ctx, uint32_t ip, const uint8_t mac[ARP_MAC_BYTES], const struct hold_claim *claim)
+	void *ctx, ipaddr ip, const uint8_t mac[ARP_MAC_BYTES], const struct hold_claim *claim)
 {
 	struct address_service *service = ctx;
 	if (address_conflict_on_probe(service, ip, mac, claim))

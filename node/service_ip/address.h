@@ -11,6 +11,7 @@
 #define NODE_SERVICE_IP_ADDRESS_H
 
 #include "node/events/events.h"
+#include "proto/base/ip.h"
 #include "store/replica/replica.h"
 #include <stdbool.h>
 #include <stddef.h>
@@ -28,9 +29,9 @@ struct address_config {
 	uint16_t http_port;
 	void *ctx;
 	/* The interface has the address now, or has it no more. Host order. May be NULL. */
-	void (*on_held)(void *ctx, uint32_t ip);
+	void (*on_held)(void *ctx, ipaddr ip);
 	/* moved: to another node, or to none; else it may be back in a moment. */
-	void (*on_left)(void *ctx, uint32_t ip, bool moved);
+	void (*on_left)(void *ctx, ipaddr ip, bool moved);
 	/* What the others are to be told at once has changed, or follows a newer placement. */
 	void (*on_change)(void *ctx);
 };

@@ -22,7 +22,7 @@ struct address_arp {
 	uv_poll_t poll;
 };
 
-void address_arp_filter(const uint32_t *ips, size_t count, struct packet_filter *ret_filter)
+void address_arp_filter(const ipaddr *ips, size_t count, struct packet_filter *ret_filter)
 {
 	assert(count <= ADDRESS_ARP_WATCHED_MAX && count + 5 <= PACKET_FILTER_MAX);
 	struct sock_filter *code = ret_filter->code;
@@ -32,7 +32,7 @@ void address_arp_filter(const uint32_t *ips, size_t count, struct packet_filter 
 	code[at++] = (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS, ARP_TARGET_IP_AT);
 	for (size_t i = 0; i < count; i++)
 		code[at++] = (struct sock_filter)BPF_JUMP(
-			BPF_JMP | BPF_JEQ | BPF_K, ips[i], (uint8_t)(count - i), 0);
+			BPF_JMP | BPF_JEQ | BPF_K, ip_v4(ips[i]), (uint8_t)(count - i), 0);
 	code[at++] = (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 0);
 	code[at++] = (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, UINT16_MAX);
 	ret_filter->count = at;
@@ -79,7 +79,7 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 		packet_arp_receive(&arp->socket, ARP_TURN_MAX, on_frame, arp);
 }
 
-int address_arp_watch(struct address_arp *arp, const uint32_t *ips, size_t count)
+int address_arp_watch(struct address_arp *arp, const ipaddr *ips, size_t count)
 {
 	assert(arp != NULL && count <= ADDRESS_ARP_WATCHED_MAX);
 	struct packet_filter filter;
@@ -88,7 +88,7 @@ int address_arp_watch(struct address_arp *arp, const uint32_t *ips, size_t count
 	if (setsockopt(arp->socket.fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) < 0)
 		return -errno;
 	for (size_t i = 0; i < count; i++)
-		arp->watched[i] = ips[i];
+		arp->watched[i] = ip_v4(ips[i]);
 	arp->watched_count = count;
 	return count == 0 ? uv_poll_stop(&arp->poll)
 			  : uv_poll_start(&arp->poll, UV_READABLE, on_readable);

@@ -12,6 +12,7 @@
 
 #include "node/packet/packet_arp.h"
 #include "node/service_ip/hold.h"
+#include "proto/base/ip.h"
 #include <stddef.h>
 #include <stdint.h>
 #include <uv.h>
@@ -25,20 +26,20 @@ struct address_arp_config {
 	const char *interface;
 	void *ctx;
 	/* Another machine says, by any ARP message, that it has a watched address. */
-	void (*on_claim)(void *ctx, uint32_t ip, const uint8_t mac[ARP_MAC_BYTES]);
+	void (*on_claim)(void *ctx, ipaddr ip, const uint8_t mac[ARP_MAC_BYTES]);
 	/* Another machine probes for a watched address. claim: NULL if the probe carries none. */
-	void (*on_probe)(void *ctx, uint32_t ip, const uint8_t mac[ARP_MAC_BYTES],
+	void (*on_probe)(void *ctx, ipaddr ip, const uint8_t mac[ARP_MAC_BYTES],
 		const struct hold_claim *claim);
 };
 
 /* Passes ARP whose sender has one of these addresses, and probes for them. Pure. */
-void address_arp_filter(const uint32_t *ips, size_t count, struct packet_filter *ret_filter);
+void address_arp_filter(const ipaddr *ips, size_t count, struct packet_filter *ret_filter);
 
 /* 0 or negative errno: -EPERM without CAP_NET_RAW, -ENODEV where there is no Ethernet. */
 __attribute__((warn_unused_result)) int address_arp_open(
 	const struct address_arp_config *config, struct address_arp **ret_arp);
 /* From now on these are watched; none: the loop is left alone. 0 or negative errno. */
-int address_arp_watch(struct address_arp *arp, const uint32_t *ips, size_t count);
+int address_arp_watch(struct address_arp *arp, const ipaddr *ips, size_t count);
 /* The interface as it is now: its hardware address may change (bonding), and one that is made anew
  * has another index. */
 void address_arp_set_interface(

@@ -28,7 +28,7 @@ static bool is_members(const struct address_service *service, const uint8_t mac[
 /* Nodes of version 0.2.0 and older send no claim, and probe or hold only when they are entitled. */
 static const struct hold_claim old_claim = {.rank = HOLD_RANK_ENTITLED};
 
-void address_conflict_on_claim(void *ctx, uint32_t ip, const uint8_t mac[ARP_MAC_BYTES])
+void address_conflict_on_claim(void *ctx, ipaddr ip, const uint8_t mac[ARP_MAC_BYTES])
 {
 	struct address_service *service = ctx;
 	uint8_t bytes[4];
@@ -36,7 +36,7 @@ void address_conflict_on_claim(void *ctx, uint32_t ip, const uint8_t mac[ARP_MAC
 	if (address_link_place_of(service, ip, &slot) == NULL)
 		return;
 	memcpy(service->slot[slot].claimed_by, mac, ARP_MAC_BYTES);
-	msg_ip4_put(ip, bytes);
+	msg_ip4_put(ip_v4(ip), bytes);
 	bool is_member = memcmp(service->slot[slot].rival, mac, ARP_MAC_BYTES) == 0 ||
 			 is_members(service, mac);
 	hold_on_arp(&service->hold, bytes, sizeof bytes, is_member, address_now_ms());
@@ -45,7 +45,7 @@ void address_conflict_on_claim(void *ctx, uint32_t ip, const uint8_t mac[ARP_MAC
 		hold_on_probe(&service->hold, bytes, sizeof bytes, old_claim, address_now_ms());
 }
 
-bool address_conflict_on_probe(struct address_service *service, uint32_t ip,
+bool address_conflict_on_probe(struct address_service *service, ipaddr ip,
 	const uint8_t mac[ARP_MAC_BYTES], const struct hold_claim *claim)
 {
 	uint8_t bytes[4];
@@ -55,19 +55,19 @@ bool address_conflict_on_probe(struct address_service *service, uint32_t ip,
 		return false;
 	if (claim != NULL && claim->holding)
 		memcpy(service->slot[slot].rival, mac, ARP_MAC_BYTES);
-	msg_ip4_put(ip, bytes);
+	msg_ip4_put(ip_v4(ip), bytes);
 	hold_on_probe(&service->hold, bytes, sizeof bytes, claim == NULL ? old_claim : *claim,
 		address_now_ms());
 	return service->hold.slot[slot].state == HOLD_HELD && service->hold.slot[slot].outranked;
 }
 
-void address_conflict_report(struct address_service *service, unsigned slot, uint32_t ip)
+void address_conflict_report(struct address_service *service, unsigned slot, ipaddr ip)
 {
 	events_printf(service->config.events, PXE__EVENT_KIND__EVENT_ALARM, ip,
 		"address conflict: %s is used by %s, which is not a node; %s. Give that device "
 		"another address, or remove this one from the service addresses (pxectl cluster "
 		"set service=...)",
-		TEXT_IP4(ip), TEXT_MAC(service->slot[slot].claimed_by),
+		TEXT_IP(ip), TEXT_MAC(service->slot[slot].claimed_by),
 		service->slot[slot].held ? "machines may reach it instead of this node"
 					 : "this node waits until it is free");
 }
@@ -92,5 +92,5 @@ void address_conflict_watch(struct address_service *service, unsigned number)
 	events_printf(service->config.events, PXE__EVENT_KIND__EVENT_ALARM, slot->ip,
 		"%s is still used by the node with MAC address %s, which should have released it. "
 		"Check that node for a manually configured address (ip addr)",
-		TEXT_IP4(slot->ip), TEXT_MAC(slot->claimed_by));
+		TEXT_IP(slot->ip), TEXT_MAC(slot->claimed_by));
 }

@@ -31,10 +31,10 @@ static void propose_taken(struct address_service *service, const struct hold_eff
 	(void)replica_propose(service->config.replica, &command, ADDRESS_TAKEN_MS, on_taken, NULL);
 }
 
-static void on_refused(struct address_service *service, unsigned slot, uint32_t ip, int status)
+static void on_refused(struct address_service *service, unsigned slot, ipaddr ip, int status)
 {
 	if (++service->slot[slot].refused < ADDRESS_REFUSED_MAX) {
-		log_warn("cannot add %s to %s: %s; retrying", TEXT_IP4(ip), service->interface,
+		log_warn("cannot add %s to %s: %s; retrying", TEXT_IP(ip), service->interface,
 			strerror(-status));
 		return;
 	}
@@ -43,12 +43,12 @@ static void on_refused(struct address_service *service, unsigned slot, uint32_t 
 		events_printf(service->config.events, PXE__EVENT_KIND__EVENT_ALARM, ip,
 			"cannot add %s to %s: %s. Other nodes take over the service addresses; "
 			"this node retries in a minute",
-			TEXT_IP4(ip), service->interface, strerror(-status));
+			TEXT_IP(ip), service->interface, strerror(-status));
 	service->broken_until_ms = address_now_ms() + ADDRESS_BROKEN_MS;
 }
 
 struct address_wanted {
-	uint32_t ip;
+	ipaddr ip;
 	bool found;
 };
 
@@ -59,7 +59,7 @@ static void on_wanted(void *ctx, const struct address_found *found)
 }
 
 /* What this process may not remove any more goes by its lifetime. */
-static bool is_gone(struct address_service *service, uint32_t ip)
+static bool is_gone(struct address_service *service, ipaddr ip)
 {
 	struct address_wanted wanted = {.ip = ip};
 	return address_netlink_each(service->netlink, on_wanted, &wanted) == 0 && !wanted.found;
@@ -70,17 +70,17 @@ bool address_effect_remove(struct address_service *service, const struct hold_ef
 {
 	struct hold_effect remove = *effect;
 	struct address_slot *slot = &service->slot[effect->slot];
-	uint32_t ip = address_ip_of(effect->ip);
+	ipaddr ip = address_ip_of(effect->ip);
 	remove.op = HOLD_REMOVE;
 	int status = address_netlink_remove(service->netlink, ip);
 	if (status < 0 && is_gone(service, ip))
 		status = 0;
 	if (status < 0 && !slot->stuck)
-		log_warn("cannot remove %s from %s: %s; retrying", TEXT_IP4(ip), service->interface,
+		log_warn("cannot remove %s from %s: %s; retrying", TEXT_IP(ip), service->interface,
 			strerror(-status));
 	slot->stuck = status < 0;
 	if (status == 0)
-		address_macs_leave(service->macs, ip);
+		address_macs_leave(service->macs, ip_v4(ip));
 	(void)hold_on_done(&service->hold, &remove, status, address_now_ms());
 	return status == 0;
 }
@@ -88,10 +88,10 @@ bool address_effect_remove(struct address_service *service, const struct hold_ef
 /* false: the kernel refused it. */
 static bool add_address(struct address_service *service, const struct hold_effect *effect)
 {
-	uint32_t ip = address_ip_of(effect->ip);
+	ipaddr ip = address_ip_of(effect->ip);
 	if (!hold_is_in_time(&service->hold, effect, address_now_ms()))
 		return true;
-	address_macs_take(service->macs, ip);
+	address_macs_take(service->macs, ip_v4(ip));
 	int status = address_netlink_put(service->netlink, ip, HOLD_LIFETIME_S);
 	if (status < 0)
 		on_refused(service, effect->slot, ip, status);
@@ -105,12 +105,12 @@ static bool add_address(struct address_service *service, const struct hold_effec
 /* true: what is to be done next may be another thing now. */
 bool address_effect_run(struct address_service *service, const struct hold_effect *effect)
 {
-	uint32_t ip = address_ip_of(effect->ip);
+	ipaddr ip = address_ip_of(effect->ip);
 	switch (effect->op) {
 	case HOLD_ADD: return add_address(service, effect);
 	case HOLD_REMOVE: return address_effect_remove(service, effect);
-	case HOLD_PROBE: address_arp_probe(service->arp, ip, effect->claim); break;
-	case HOLD_ANNOUNCE: address_arp_announce(service->arp, ip); break;
+	case HOLD_PROBE: address_arp_probe(service->arp, ip_v4(ip), effect->claim); break;
+	case HOLD_ANNOUNCE: address_arp_announce(service->arp, ip_v4(ip)); break;
 	case HOLD_TAKEN: propose_taken(service, effect); break;
 	case HOLD_CONFLICT: address_conflict_report(service, effect->slot, ip); break;
 	}
@@ -124,7 +124,7 @@ static const char *why_left(
 {
 	const struct model *model = replica_model(service->config.replica);
 	uint8_t bytes[4];
-	msg_ip4_put(service->slot[number].ip, bytes);
+	msg_ip4_put(ip_v4(service->slot[number].ip), bytes);
 	const Pxe__Place *place = model_place(model, bytes, sizeof bytes);
 	const Pxe__Member *holder = place == NULL ? NULL : model_member(model, place->holder);
 	if (service->closing)
@@ -159,7 +159,7 @@ static void on_held(struct address_service *service, unsigned number)
 	slot->held = true;
 	service->taken++;
 	/* Clients are to answer us, not the last holder, when they are spoken to. */
-	address_arp_announce(service->arp, slot->ip);
+	address_arp_announce(service->arp, ip_v4(slot->ip));
 	if (service->config.on_held != NULL)
 		service->config.on_held(service->config.ctx, slot->ip);
 	if (hold->rank != HOLD_RANK_ENTITLED)

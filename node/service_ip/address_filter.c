@@ -17,15 +17,15 @@
 #define TCP_FLAGS_AT    13
 #define TCP_RST_ACK     0x14
 
-static void add_set(struct nft_batch *batch, const uint32_t *ips, size_t count)
+static void add_set(struct nft_batch *batch, const ipaddr *ips, size_t count)
 {
-	(void)nft_add_set(batch, FILTER_SET, 0, NFT_KEY_IPV4, sizeof ips[0]);
+	(void)nft_add_set(batch, FILTER_SET, 0, NFT_KEY_IPV4, sizeof(uint32_t));
 	struct nlmsghdr *message =
 		nft_add(batch, NFT_MSG_NEWSETELEM, NLM_F_CREATE, NFTA_SET_ELEM_LIST_TABLE);
 	mnl_attr_put_strz(message, NFTA_SET_ELEM_LIST_SET, FILTER_SET);
 	struct nlattr *elements = mnl_attr_nest_start(message, NFTA_SET_ELEM_LIST_ELEMENTS);
 	for (size_t i = 0; i < count; i++) {
-		const uint32_t ip = htonl(ips[i]);
+		const uint32_t ip = htonl(ip_v4(ips[i]));
 		struct nlattr *element = mnl_attr_nest_start(message, NFTA_LIST_ELEM);
 		nft_put_value(message, NFTA_SET_ELEM_KEY, &ip, sizeof ip);
 		mnl_attr_nest_end(message, element);
@@ -76,7 +76,7 @@ static void add_reset_rule(struct nft_batch *batch, uint16_t from_port)
 	nft_rule_end(batch);
 }
 
-int address_filter_set(const uint32_t *ips, size_t count, uint16_t http_port)
+int address_filter_set(const ipaddr *ips, size_t count, uint16_t http_port)
 {
 	assert(count <= HOLD_SLOTS_MAX && (ips != NULL || count == 0));
 	struct nft_batch batch;

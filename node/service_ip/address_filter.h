@@ -9,6 +9,8 @@
 #ifndef NODE_SERVICE_IP_ADDRESS_FILTER_H
 #define NODE_SERVICE_IP_ADDRESS_FILTER_H
 
+#include "proto/base/ip.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -16,7 +18,7 @@
 /* The table for these addresses, in place of any that is there, whichever version made it; no
  * addresses: it is removed. Host order; at most HOLD_SLOTS_MAX. Edge; some milliseconds. 0, or
  * negative errno: the table is as it was. */
-int address_filter_set(const uint32_t *ips, size_t count, uint16_t http_port);
+int address_filter_set(const ipaddr *ips, size_t count, uint16_t http_port);
 /* A firewall that loads its rules anew removes those of others. Edge, as above. */
 bool address_filter_is_set(void);
 

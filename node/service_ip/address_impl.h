@@ -7,14 +7,14 @@
 #include "node/service_ip/address_mac.h"
 #include "node/service_ip/address_netlink.h"
 #include "proto/base/clock.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include <net/if.h>
 
 #define ADDRESS_WHY_BYTES 240
 
 /* What goes with a slot of the machine. */
 struct address_slot {
-	uint32_t ip;               /* that `held` and `by_hand` are about */
+	ipaddr ip;                 /* that `held` and `by_hand` are about */
 	bool held;                 /* on_held() was called last */
 	bool by_hand, denied;      /* alarms that were told */
 	bool stuck;                /* it could not be removed, which was told */
@@ -37,7 +37,7 @@ struct address_service {
 	uint64_t looked_serial;
 	struct address_slot slot[HOLD_SLOTS_MAX];
 	struct address_link link;
-	uint32_t listed[HOLD_SLOTS_MAX]; /* the addresses that filter and ARP socket know */
+	ipaddr listed[HOLD_SLOTS_MAX]; /* the addresses that filter and ARP socket know */
 	size_t listed_count;
 	uint64_t opened_ms, searched_ms;
 	uint64_t missed_ms;       /* there was no interface by the name, then; 0: there is one */
@@ -57,16 +57,16 @@ static inline uint64_t address_now_ms(void)
 	return clock_read_us(CLOCK_BOOTTIME) / 1000;
 }
 
-static inline uint32_t address_ip_of(const uint8_t ip[16])
+static inline ipaddr address_ip_of(const uint8_t ip[16])
 {
-	return msg_ip4_get((ProtobufCBinaryData){.len = 4, .data = (uint8_t *)(uintptr_t)ip});
+	return msg_ip_get((ProtobufCBinaryData){.len = 4, .data = (uint8_t *)(uintptr_t)ip});
 }
 
 /* ---- address_link.c */
 void address_link_refresh(struct address_service *service);
 /* NULL if `ip` is not a service address. */
 const struct hold_place *address_link_place_of(
-	const struct address_service *service, uint32_t ip, unsigned *ret_slot);
+	const struct address_service *service, ipaddr ip, unsigned *ret_slot);
 /* Finds service addresses on this host that this process did not add. */
 void address_link_search(struct address_service *service);
 void address_link_set_filter(struct address_service *service);
@@ -74,11 +74,11 @@ void address_link_follow_list(struct address_service *service);
 void address_link_step_macs(struct address_service *service);
 
 /* ---- address_conflict.c */
-void address_conflict_on_claim(void *ctx, uint32_t ip, const uint8_t mac[ARP_MAC_BYTES]);
+void address_conflict_on_claim(void *ctx, ipaddr ip, const uint8_t mac[ARP_MAC_BYTES]);
 /* true: this node must release the address immediately. */
-bool address_conflict_on_probe(struct address_service *service, uint32_t ip,
+bool address_conflict_on_probe(struct address_service *service, ipaddr ip,
 	const uint8_t mac[ARP_MAC_BYTES], const struct hold_claim *claim);
-void address_conflict_report(struct address_service *service, unsigned slot, uint32_t ip);
+void address_conflict_report(struct address_service *service, unsigned slot, ipaddr ip);
 void address_conflict_watch(struct address_service *service, unsigned number);
 
 /* ---- address_effect.c */

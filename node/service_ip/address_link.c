@@ -39,7 +39,7 @@ void address_link_refresh(struct address_service *service)
 /* ---- the list of addresses */
 
 const struct hold_place *address_link_place_of(
-	const struct address_service *service, uint32_t ip, unsigned *ret_slot)
+	const struct address_service *service, ipaddr ip, unsigned *ret_slot)
 {
 	for (unsigned i = 0; i < HOLD_SLOTS_MAX; i++) {
 		const struct hold_place *place = &service->input.place[i];
@@ -64,7 +64,7 @@ static void on_found(void *ctx, const struct address_found *found)
 		if (service->hold.slot[slot].state == HOLD_ABSENT &&
 			(hold_slots(&service->hold) & (1u << slot)) == 0) {
 			log_info("%s is configured on %s, but this pxed process did not add it",
-				TEXT_IP4(found->ip), service->interface);
+				TEXT_IP(found->ip), service->interface);
 			hold_on_found(&service->hold, slot, place->ip, place->ip_bytes);
 		}
 		return;
@@ -74,7 +74,7 @@ static void on_found(void *ctx, const struct address_found *found)
 			"%s/%u is configured manually on this node, but it is a service address, "
 			"which moves between nodes. Remove it with 'ip addr del' and from the "
 			"network configuration; pxed adds it when needed",
-			TEXT_IP4(found->ip), found->prefix_bits);
+			TEXT_IP(found->ip), found->prefix_bits);
 	service->slot[slot].by_hand = true;
 }
 
@@ -117,11 +117,11 @@ static void see_to_filter(struct address_service *service)
 /* Filter and ARP socket follow the list. */
 void address_link_follow_list(struct address_service *service)
 {
-	uint32_t ips[HOLD_SLOTS_MAX];
+	ipaddr ips[HOLD_SLOTS_MAX];
 	size_t count = 0;
 	for (unsigned i = 0; i < HOLD_SLOTS_MAX; i++) {
 		const struct hold_place *place = &service->input.place[i];
-		uint32_t ip = place->ip_bytes == 4 ? address_ip_of(place->ip) : 0;
+		ipaddr ip = place->ip_bytes == 4 ? address_ip_of(place->ip) : 0;
 		if (ip != 0)
 			ips[count++] = ip;
 		if (ip != service->slot[i].ip && !service->slot[i].held)
@@ -163,7 +163,7 @@ void address_link_step_macs(struct address_service *service)
 	for (unsigned i = 0; i < HOLD_SLOTS_MAX; i++) {
 		if (!service->slot[i].held)
 			continue;
-		address_macs_take(service->macs, service->slot[i].ip);
-		address_arp_announce(service->arp, service->slot[i].ip);
+		address_macs_take(service->macs, ip_v4(service->slot[i].ip));
+		address_arp_announce(service->arp, ip_v4(service->slot[i].ip));
 	}
 }

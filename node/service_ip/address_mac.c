@@ -7,7 +7,7 @@
 #include "node/service_ip/hold.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/wire/arp.h"
 
 #include <arpa/inet.h>
@@ -300,9 +300,9 @@ static bool set_table(
 	const Pxe__Settings *settings = model_settings(replica_model(macs->replica));
 	struct address_mac list[HOLD_SLOTS_MAX] = {0};
 	for (size_t i = 0; i < input->count; i++) {
-		list[i].ip = input->ips[i];
-		service_mac(settings->cluster_id.data, settings->cluster_id.len, input->ips[i],
-			list[i].mac);
+		list[i].ip = ip_v4(input->ips[i]);
+		service_mac(settings->cluster_id.data, settings->cluster_id.len,
+			ip_v4(input->ips[i]), list[i].mac);
 	}
 	int result = address_mac_table_set(
 		macs->interface, list, use == MAC_UNUSED ? 0 : input->count, use == MAC_SHOWN);

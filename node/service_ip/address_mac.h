@@ -15,6 +15,7 @@
 #ifndef NODE_SERVICE_IP_ADDRESS_MAC_H
 #define NODE_SERVICE_IP_ADDRESS_MAC_H
 
+#include "proto/base/ip.h"
 #include "store/replica/replica.h"
 #include <stdbool.h>
 #include <stddef.h>
@@ -26,7 +27,7 @@ struct address_macs_input {
 	uint64_t now_ms;
 	int interface_index;
 	bool has_link;
-	const uint32_t *ips; /* service addresses, host order; at most HOLD_SLOTS_MAX */
+	const ipaddr *ips; /* service addresses, host order; at most HOLD_SLOTS_MAX */
 	size_t count;
 };
 

@@ -104,7 +104,7 @@ static int ask(
 /* ---- addresses */
 
 static struct nlmsghdr *begin_address(
-	struct address_netlink *netlink, uint16_t type, uint16_t flags, uint32_t ip)
+	struct address_netlink *netlink, uint16_t type, uint16_t flags, ipaddr ip)
 {
 	struct nlmsghdr *message = begin(netlink, type, (uint16_t)(NLM_F_ACK | flags));
 	struct ifaddrmsg *address = mnl_nlmsg_put_extra_header(message, sizeof *address);
@@ -112,12 +112,12 @@ static struct nlmsghdr *begin_address(
 		.ifa_prefixlen = 32,
 		.ifa_scope = RT_SCOPE_UNIVERSE,
 		.ifa_index = netlink->interface_index};
-	mnl_attr_put_u32(message, IFA_LOCAL, htonl(ip));
-	mnl_attr_put_u32(message, IFA_ADDRESS, htonl(ip));
+	mnl_attr_put_u32(message, IFA_LOCAL, htonl(ip_v4(ip)));
+	mnl_attr_put_u32(message, IFA_ADDRESS, htonl(ip_v4(ip)));
 	return message;
 }
 
-int address_netlink_put(struct address_netlink *netlink, uint32_t ip, unsigned lifetime_s)
+int address_netlink_put(struct address_netlink *netlink, ipaddr ip, unsigned lifetime_s)
 {
 	assert(netlink != NULL && ip != 0 && lifetime_s > 0);
 	const struct ifa_cacheinfo life = {.ifa_prefered = lifetime_s, .ifa_valid = lifetime_s};
@@ -128,7 +128,7 @@ int address_netlink_put(struct address_netlink *netlink, uint32_t ip, unsigned l
 	return ask(netlink, message, NULL, NULL);
 }
 
-int address_netlink_remove(struct address_netlink *netlink, uint32_t ip)
+int address_netlink_remove(struct address_netlink *netlink, ipaddr ip)
 {
 	assert(netlink != NULL);
 	int result = ask(netlink, begin_address(netlink, RTM_DELADDR, 0, ip), NULL, NULL);
@@ -143,7 +143,7 @@ struct each {
 
 static int on_address_attribute(const struct nlattr *attribute, void *data)
 {
-	uint32_t *ip = data;
+	ipaddr *ip = data;
 	if (mnl_attr_get_type(attribute) == IFA_LOCAL && mnl_attr_get_payload_len(attribute) == 4)
 		*ip = ntohl(mnl_attr_get_u32(attribute));
 	return MNL_CB_OK;

@@ -8,6 +8,8 @@
 #ifndef NODE_SERVICE_IP_ADDRESS_NETLINK_H
 #define NODE_SERVICE_IP_ADDRESS_NETLINK_H
 
+#include "proto/base/ip.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -22,7 +24,7 @@ struct address_link {
 };
 
 struct address_found {
-	uint32_t ip;
+	ipaddr ip;
 	unsigned prefix_bits;
 	bool is_here; /* on the interface; else on another one of this machine */
 };
@@ -38,9 +40,9 @@ void address_netlink_close(struct address_netlink *netlink);
 
 /* The address (/32, no route) is on the interface for `lifetime_s` from now: added, or renewed. 0
  * or negative errno. */
-int address_netlink_put(struct address_netlink *netlink, uint32_t ip, unsigned lifetime_s);
+int address_netlink_put(struct address_netlink *netlink, ipaddr ip, unsigned lifetime_s);
 /* 0, also if it was not there, or its interface is gone; or negative errno. */
-int address_netlink_remove(struct address_netlink *netlink, uint32_t ip);
+int address_netlink_remove(struct address_netlink *netlink, ipaddr ip);
 /* 0 or negative errno; -ENODEV: there is none by that name now. That answer takes some ms: the
  * kernel looks for a module of the name. */
 int address_netlink_link(struct address_netlink *netlink, struct address_link *ret_link);

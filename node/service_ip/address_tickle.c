@@ -25,7 +25,7 @@ _Static_assert(ADDRESS_TOLD_BYTES == REPLICA_CONNECTION_BYTES &&
 
 /* An address that has moved to or from this node, and whose clients are to speak. */
 struct taken {
-	uint32_t ip;
+	ipaddr ip;
 	uint64_t since_ms;
 	unsigned times;
 	struct address_told_list own; /* the connections that this node had when it lost it */
@@ -105,13 +105,12 @@ void address_tickle_on_connections(
 
 /* ---- making them speak */
 
-static size_t speak(
-	struct address_tickle *tickle, const struct address_told_list *told, uint32_t ip)
+static size_t speak(struct address_tickle *tickle, const struct address_told_list *told, ipaddr ip)
 {
 	size_t sent = 0;
 	for (size_t i = 0; i < told->count; i++) {
 		uint8_t packet[TCP4_ACK_BYTES];
-		struct sockaddr_in client = net_address(told->list[i].client_ip, 0);
+		struct sockaddr_in client = net_address4(told->list[i].client_ip, 0);
 		if (told->list[i].local_ip != ip)
 			continue;
 		tcp4_ack_encode(&told->list[i], packet);
@@ -138,11 +137,11 @@ static void speak_all(struct address_tickle *tickle, const struct taken *taken)
 	if (sent > 0 && taken->times == 0)
 		log_info("%s: resetting %zu connections to the previous owner, so that their "
 			 "clients reconnect",
-			TEXT_IP4(taken->ip), sent);
+			TEXT_IP(taken->ip), sent);
 }
 
 /* Takes over own.list. */
-static void begin(struct address_tickle *tickle, uint32_t ip, struct address_told_list own)
+static void begin(struct address_tickle *tickle, ipaddr ip, struct address_told_list own)
 {
 	struct taken *taken = NULL;
 	for (size_t i = 0; i < tickle->taken_count; i++)
@@ -160,12 +159,12 @@ static void begin(struct address_tickle *tickle, uint32_t ip, struct address_tol
 	taken->times = 1;
 }
 
-void address_tickle_on_held(struct address_tickle *tickle, uint32_t ip)
+void address_tickle_on_held(struct address_tickle *tickle, ipaddr ip)
 {
 	begin(tickle, ip, (struct address_told_list){0});
 }
 
-void address_tickle_on_left(struct address_tickle *tickle, uint32_t ip)
+void address_tickle_on_left(struct address_tickle *tickle, ipaddr ip)
 {
 	size_t count =
 		tickle->config.connections(tickle->config.ctx, tickle->scratch, TICKLE_OPEN_MAX);

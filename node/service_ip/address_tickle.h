@@ -12,6 +12,7 @@
 #ifndef NODE_SERVICE_IP_ADDRESS_TICKLE_H
 #define NODE_SERVICE_IP_ADDRESS_TICKLE_H
 
+#include "proto/base/ip.h"
 #include "proto/wire/tcp4.h"
 #include "store/replica/replica.h"
 #include <stddef.h>
@@ -41,10 +42,10 @@ struct address_tickle *address_tickle_new(const struct address_tickle_config *co
 void address_tickle_on_connections(
 	struct address_tickle *tickle, uint64_t from, const Pxe__Connections *connections);
 /* The address is ours now; host order. */
-void address_tickle_on_held(struct address_tickle *tickle, uint32_t ip);
+void address_tickle_on_held(struct address_tickle *tickle, ipaddr ip);
 /* The address has moved to another node, which does not know this node's connections if the two
  * were partitioned. Call it before they are closed. */
-void address_tickle_on_left(struct address_tickle *tickle, uint32_t ip);
+void address_tickle_on_left(struct address_tickle *tickle, ipaddr ip);
 /* Memory goes when the loop has run once more. NULL is allowed. */
 void address_tickle_close(struct address_tickle *tickle);
 

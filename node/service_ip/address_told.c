@@ -1,6 +1,6 @@
 #include "node/service_ip/address_told.h"
 
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/wire/cursor.h"
 
 #include <stdlib.h>

@@ -198,7 +198,7 @@ const char *syslog_line_severity(unsigned severity)
 
 /* ---- how many */
 
-bool syslog_rate_allows(struct syslog_rate *rate, uint32_t ip, uint64_t now_ms)
+bool syslog_rate_allows(struct syslog_rate *rate, ipaddr ip, uint64_t now_ms)
 {
 	struct syslog_sender *sender = &rate->sender[(ip * 2654435761u >> 16) % SYSLOG_SENDERS];
 	bool shared = sender->ip != ip && sender->second == now_ms / 1000 && sender->lines > 0;
@@ -217,7 +217,7 @@ bool syslog_rate_allows(struct syslog_rate *rate, uint32_t ip, uint64_t now_ms)
 	return true;
 }
 
-unsigned syslog_rate_left_out(struct syslog_rate *rate, uint64_t now_ms, uint32_t *ret_ip)
+unsigned syslog_rate_left_out(struct syslog_rate *rate, uint64_t now_ms, ipaddr *ret_ip)
 {
 	for (size_t i = 0; i < SYSLOG_SENDERS; i++) {
 		struct syslog_sender *sender = &rate->sender[i];

@@ -7,6 +7,8 @@
 #ifndef NODE_SYSLOG_SYSLOG_LINE_H
 #define NODE_SYSLOG_SYSLOG_LINE_H
 
+#include "proto/base/ip.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -29,7 +31,7 @@ bool syslog_line_parse(const uint8_t *data, size_t bytes, struct syslog_line *re
 const char *syslog_line_severity(unsigned severity);
 
 struct syslog_sender {
-	uint32_t ip;
+	ipaddr ip;
 	uint64_t second;
 	unsigned lines, left_out;
 };
@@ -39,9 +41,9 @@ struct syslog_rate {
 };
 
 /* May the sender have one more line now? */
-bool syslog_rate_allows(struct syslog_rate *rate, uint32_t ip, uint64_t now_ms);
+bool syslog_rate_allows(struct syslog_rate *rate, ipaddr ip, uint64_t now_ms);
 /* A sender whose lines were left out in a second that is over: how many, once; its address is in
  * *ret_ip. 0: there is none. */
-unsigned syslog_rate_left_out(struct syslog_rate *rate, uint64_t now_ms, uint32_t *ret_ip);
+unsigned syslog_rate_left_out(struct syslog_rate *rate, uint64_t now_ms, ipaddr *ret_ip);
 
 #endif

@@ -40,7 +40,7 @@ struct syslog_server {
 };
 
 /* Whose address is it? */
-static bool find_sender(const struct syslog_server *server, uint32_t ip, struct event *event)
+static bool find_sender(const struct syslog_server *server, ipaddr ip, struct event *event)
 {
 	const struct timeline_boot *boot;
 
@@ -55,7 +55,7 @@ static bool find_sender(const struct syslog_server *server, uint32_t ip, struct 
 	return true;
 }
 
-static void post(struct syslog_server *server, uint32_t ip, const char *severity, const char *text)
+static void post(struct syslog_server *server, ipaddr ip, const char *severity, const char *text)
 {
 	const struct model *model = replica_model(server->config.replica);
 	struct event event = {.kind = PXE__EVENT_KIND__EVENT_SYSLOG, .ip = ip};
@@ -84,7 +84,7 @@ static bool is_over(struct syslog_server *server)
 	return server->lines++ >= LINES_PER_S;
 }
 
-static void take(struct syslog_server *server, uint32_t ip, const uint8_t *data, size_t bytes)
+static void take(struct syslog_server *server, ipaddr ip, const uint8_t *data, size_t bytes)
 {
 	struct syslog_line line;
 
@@ -185,7 +185,7 @@ static void open_port(struct syslog_server *server)
 static void tell_left_out(struct syslog_server *server)
 {
 	char text[64];
-	uint32_t ip;
+	ipaddr ip;
 	unsigned left_out;
 
 	while ((left_out = syslog_rate_left_out(&server->rate, uv_now(server->config.loop), &ip)) >

@@ -4,7 +4,7 @@
 #include "proto/base/hash.h"
 #include "proto/base/hash_table.h"
 #include "proto/base/mem.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -22,8 +22,8 @@ void tftp_handover_encode(const struct tftp_handover *handover, uint64_t age_ms,
 {
 	Pxe__Transfer *transfer = &ret_message->transfer;
 	pxe__transfer__init(transfer);
-	msg_ip4_put(handover->client_ip, ret_message->client_ip);
-	msg_ip4_put(handover->local_ip, ret_message->local_ip);
+	msg_ip4_put(ip_v4(handover->client_ip), ret_message->client_ip);
+	msg_ip4_put(ip_v4(handover->local_ip), ret_message->local_ip);
 	transfer->client_ip = (ProtobufCBinaryData){4, ret_message->client_ip};
 	transfer->local_ip = (ProtobufCBinaryData){4, ret_message->local_ip};
 	transfer->client_port = handover->client_port;
@@ -70,8 +70,8 @@ static bool options_are_sound(const Pxe__Transfer *transfer)
 
 static bool is_sound(const Pxe__Transfer *transfer)
 {
-	if (!options_are_sound(transfer) || msg_ip4_get(transfer->client_ip) == 0 ||
-		msg_ip4_get(transfer->local_ip) == 0)
+	if (!options_are_sound(transfer) || msg_ip_get(transfer->client_ip) == 0 ||
+		msg_ip_get(transfer->local_ip) == 0)
 		return false;
 	if (transfer->client_port == 0 || transfer->client_port > UINT16_MAX ||
 		transfer->local_port == 0 || transfer->local_port > UINT16_MAX)
@@ -94,8 +94,8 @@ bool tftp_handover_decode(const Pxe__Transfer *transfer, struct tftp_handover *r
 	if (!is_sound(transfer))
 		return false;
 	*ret_handover = (struct tftp_handover){
-		.client_ip = msg_ip4_get(transfer->client_ip),
-		.local_ip = msg_ip4_get(transfer->local_ip),
+		.client_ip = msg_ip_get(transfer->client_ip),
+		.local_ip = msg_ip_get(transfer->local_ip),
 		.client_port = (uint16_t)transfer->client_port,
 		.local_port = (uint16_t)transfer->local_port,
 		.started_us = transfer->started_us,
@@ -179,7 +179,7 @@ static uint64_t age_of(const struct entry *entry, uint64_t now_ms)
 
 static uint32_t hash_of(const struct tftp_handover *handover)
 {
-	const uint32_t key[] = {handover->client_ip, handover->local_ip,
+	const uint32_t key[] = {ip_v4(handover->client_ip), ip_v4(handover->local_ip),
 		(uint32_t)handover->client_port << 16 | handover->local_port};
 	return (uint32_t)hash_mixed(key, sizeof key, 0);
 }
@@ -357,7 +357,7 @@ static bool is_out_of_reach(const struct tftp_handover *handover, uint64_t age_m
 }
 
 const struct tftp_handover *tftp_handovers_take(
-	struct tftp_handovers *table, uint32_t local_ip, size_t *iterator, uint64_t now_ms)
+	struct tftp_handovers *table, ipaddr local_ip, size_t *iterator, uint64_t now_ms)
 {
 	while (*iterator < table->touched) {
 		struct entry *entry = &table->entry[(*iterator)++];
@@ -379,7 +379,7 @@ void tftp_handovers_put_back(struct tftp_handovers *table, const struct tftp_han
 		entry->open = true;
 }
 
-void tftp_handovers_open(struct tftp_handovers *table, uint32_t local_ip)
+void tftp_handovers_open(struct tftp_handovers *table, ipaddr local_ip)
 {
 	for (size_t i = 0; i < table->touched; i++)
 		if (table->entry[i].used && table->entry[i].handover.local_ip == local_ip)

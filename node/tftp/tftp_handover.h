@@ -12,6 +12,7 @@
 #ifndef NODE_TFTP_TFTP_HANDOVER_H
 #define NODE_TFTP_TFTP_HANDOVER_H
 
+#include "proto/base/ip.h"
 #include "proto/msg/event.pb-c.h"
 #include "proto/msg/peer.pb-c.h"
 #include "proto/wire/tftp.h"
@@ -35,7 +36,7 @@
 #define TFTP_HANDOVER_FOLLOW_MS 5000u
 
 struct tftp_handover {
-	uint32_t client_ip, local_ip;
+	ipaddr client_ip, local_ip;
 	uint16_t client_port, local_port;
 	uint64_t started_us;    /* of its first server; with addresses and ports: which transfer */
 	unsigned generation;    /* how often it was taken over */
@@ -85,11 +86,11 @@ void tftp_handovers_put(struct tftp_handovers *table, const struct tftp_handover
  * from `local_ip`, and told so late that its client can be found. It is not open any more. NULL:
  * none. Borrowed until the next call that changes the table. */
 const struct tftp_handover *tftp_handovers_take(
-	struct tftp_handovers *table, uint32_t local_ip, size_t *iterator, uint64_t now_ms);
+	struct tftp_handovers *table, ipaddr local_ip, size_t *iterator, uint64_t now_ms);
 /* It could not be gone on with now: it is open again, unless another was told of since. */
 void tftp_handovers_put_back(struct tftp_handovers *table, const struct tftp_handover *handover);
 /* This node lets go of the address: all that is known from there is open. */
-void tftp_handovers_open(struct tftp_handovers *table, uint32_t local_ip);
+void tftp_handovers_open(struct tftp_handovers *table, ipaddr local_ip);
 
 /* The next, with its age; *iterator begins at 0, and the table must not change meanwhile. Ended
  * ones too: they keep others from going on with what is over. In the order in which another table

@@ -440,8 +440,8 @@ static void job_insert(struct tftp_job_table *table, struct tftp_job *job)
 struct tftp_job *tftp_job_new(struct tftp_job_table *table, const struct tftp_handover *handover,
 	struct tftp_file *file, int *ret_status)
 {
-	struct sockaddr_in local = net_address(handover->local_ip, handover->local_port);
-	struct sockaddr_in client = net_address(handover->client_ip, handover->client_port);
+	struct sockaddr_in local = net_address4(ip_v4(handover->local_ip), handover->local_port);
+	struct sockaddr_in client = net_address4(ip_v4(handover->client_ip), handover->client_port);
 	struct tftp_job *job = calloc(1, sizeof *job);
 	bool shared = handover->local_port != 0 && handover->local_port == table->single_port;
 	socklen_t local_bytes = sizeof local;
@@ -494,7 +494,7 @@ void tftp_job_begin(struct tftp_job *job)
 
 /* ---- service addresses */
 
-void tftp_job_serve_address(struct tftp_job_table *table, uint32_t local_ip)
+void tftp_job_serve_address(struct tftp_job_table *table, ipaddr local_ip)
 {
 	for (unsigned i = 0; i < TFTP_JOB_BUCKETS; i++) {
 		for (struct tftp_job *job = LIST_FIRST(&table->bucket[i]); job != NULL;
@@ -507,7 +507,7 @@ void tftp_job_serve_address(struct tftp_job_table *table, uint32_t local_ip)
 	}
 }
 
-void tftp_job_leave_address(struct tftp_job_table *table, uint32_t local_ip)
+void tftp_job_leave_address(struct tftp_job_table *table, ipaddr local_ip)
 {
 	for (unsigned i = 0; i < TFTP_JOB_BUCKETS; i++) {
 		struct tftp_job *next;

@@ -11,6 +11,7 @@
 #include "node/tftp/tftp_peers.h"
 #include "node/tftp/tftp_server.h"
 #include "node/tftp/tftp_transfer.h"
+#include "proto/base/ip.h"
 
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -91,9 +92,9 @@ struct tftp_job_table {
 
 /* Who asked for what, and what it is. Addresses and ports in host order. */
 struct tftp_job_request {
-	uint32_t client_ip;
+	ipaddr client_ip;
 	uint16_t client_port;
-	uint32_t local_ip;
+	ipaddr local_ip;
 	uint64_t digest;  /* of the request's bytes: tells a repeated request from a new one */
 	const char *path; /* copied */
 	struct tftp_options asked; /* already without what the mode forbids */
@@ -117,9 +118,9 @@ int tftp_job_adopt(struct tftp_job_table *table, const struct tftp_handover *han
 	struct tftp_file *file, unsigned share);
 
 /* The address is a service address and here: transfers from it are told to the others. */
-void tftp_job_serve_address(struct tftp_job_table *table, uint32_t local_ip);
+void tftp_job_serve_address(struct tftp_job_table *table, ipaddr local_ip);
 /* The address is elsewhere: transfers from it end here without a word to their clients. */
-void tftp_job_leave_address(struct tftp_job_table *table, uint32_t local_ip);
+void tftp_job_leave_address(struct tftp_job_table *table, ipaddr local_ip);
 
 enum tftp_job_again {
 	TFTP_JOB_NEW,      /* begin a transfer */
@@ -134,7 +135,7 @@ enum tftp_job_again {
  * request ends the transfer that its port had, unless it is the same again within
  * TFTP_JOB_LATE_COPY_MS. */
 enum tftp_job_again tftp_job_meets_request(
-	struct tftp_job_table *table, uint32_t client_ip, uint16_t client_port, uint64_t digest);
+	struct tftp_job_table *table, ipaddr client_ip, uint16_t client_port, uint64_t digest);
 
 /* End all without a word. */
 void tftp_job_end_all(struct tftp_job_table *table);

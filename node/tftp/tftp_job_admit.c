@@ -156,7 +156,7 @@ static bool single_meets_request(struct tftp_job *job, uint64_t digest)
 }
 
 enum tftp_job_again tftp_job_meets_request(
-	struct tftp_job_table *table, uint32_t client_ip, uint16_t client_port, uint64_t digest)
+	struct tftp_job_table *table, ipaddr client_ip, uint16_t client_port, uint64_t digest)
 {
 	unsigned count = 0;
 	struct tftp_job *next, *oldest = NULL; /* of this client, without progress */

@@ -5,6 +5,7 @@
 
 #include "node/tftp/tftp_job.h"
 #include "node/tftp/tftp_socket.h"
+#include "proto/base/ip.h"
 
 /* What the others know of a transfer. */
 struct tftp_job_told {
@@ -50,8 +51,7 @@ static inline bool tftp_job_has_progress(const struct tftp_job *job)
 }
 
 /* The jobs of a client, among others. Admission depends on their order, newest first. */
-static inline struct tftp_job_list *tftp_job_bucket(
-	struct tftp_job_table *table, uint32_t client_ip)
+static inline struct tftp_job_list *tftp_job_bucket(struct tftp_job_table *table, ipaddr client_ip)
 {
 	return &table->bucket[(client_ip * 2654435761u) >> 22];
 }

@@ -23,7 +23,7 @@ void tftp_peers_fini(struct tftp_peers *peers)
 
 /* ---- addresses */
 
-void tftp_peers_change(struct tftp_peers *peers, uint32_t ip, bool held)
+void tftp_peers_change(struct tftp_peers *peers, ipaddr ip, bool held)
 {
 	struct tftp_peers_change *change = NULL;
 	assert(ip != 0);
@@ -41,7 +41,7 @@ void tftp_peers_change(struct tftp_peers *peers, uint32_t ip, bool held)
 	pthread_mutex_unlock(&peers->lock);
 }
 
-static uint32_t *find_held(struct tftp_peers *peers, uint32_t ip)
+static ipaddr *find_held(struct tftp_peers *peers, ipaddr ip)
 {
 	for (unsigned i = 0; i < TFTP_PEERS_ADDRESSES_MAX; i++)
 		if (peers->held[i] == ip)
@@ -50,9 +50,9 @@ static uint32_t *find_held(struct tftp_peers *peers, uint32_t ip)
 }
 
 /* Is it here from now on? */
-static void set_held(struct tftp_peers *peers, uint32_t ip, bool held)
+static void set_held(struct tftp_peers *peers, ipaddr ip, bool held)
 {
-	uint32_t *at = find_held(peers, ip);
+	ipaddr *at = find_held(peers, ip);
 	if (at == NULL && held)
 		at = find_held(peers, 0);
 	if (at != NULL)
@@ -78,7 +78,7 @@ size_t tftp_peers_take_changes(
 	return count;
 }
 
-bool tftp_peers_is_held(struct tftp_peers *peers, uint32_t ip)
+bool tftp_peers_is_held(struct tftp_peers *peers, ipaddr ip)
 {
 	pthread_mutex_lock(&peers->lock);
 	bool held = ip != 0 && find_held(peers, ip) != NULL;

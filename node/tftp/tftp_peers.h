@@ -16,6 +16,7 @@
 
 #include "node/tftp/tftp_handover.h"
 #include "node/tftp/tftp_server.h"
+#include "proto/base/ip.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -29,7 +30,7 @@
 
 /* An address came or went. */
 struct tftp_peers_change {
-	uint32_t ip;     /* 0: unused */
+	ipaddr ip;       /* 0: unused */
 	bool left, held; /* in this order */
 };
 
@@ -46,7 +47,7 @@ struct tftp_peers {
 	pthread_mutex_t lock; /* of the next three */
 	struct tftp_handovers *table;
 	struct tftp_peers_change change[TFTP_PEERS_ADDRESSES_MAX];
-	uint32_t held[TFTP_PEERS_ADDRESSES_MAX];
+	ipaddr held[TFTP_PEERS_ADDRESSES_MAX];
 	struct tftp_peers_batch batch; /* S */
 	uint64_t number;               /* of the next message, S */
 	uint64_t flushed_ms;           /* the last one left then, S */
@@ -57,11 +58,11 @@ struct tftp_peers {
 void tftp_peers_init(struct tftp_peers *peers, void *ctx, tftp_tell_cb *tell);
 void tftp_peers_fini(struct tftp_peers *peers);
 
-void tftp_peers_change(struct tftp_peers *peers, uint32_t ip, bool held);
+void tftp_peers_change(struct tftp_peers *peers, ipaddr ip, bool held);
 /* (S) What came since the last call; returns their number. */
 size_t tftp_peers_take_changes(
 	struct tftp_peers *peers, struct tftp_peers_change ret_changes[TFTP_PEERS_ADDRESSES_MAX]);
-bool tftp_peers_is_held(struct tftp_peers *peers, uint32_t ip);
+bool tftp_peers_is_held(struct tftp_peers *peers, ipaddr ip);
 
 /* (S) One of our own transfers. Leaves with the next message; returns its number. */
 uint64_t tftp_peers_tell(

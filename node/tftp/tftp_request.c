@@ -21,7 +21,7 @@ static void count(struct tftp_server *server, unsigned which)
  * again. */
 static void reply(const struct tftp_arrival *arrival, const void *packet, size_t size)
 {
-	struct sockaddr_in client = net_address(arrival->client_ip, arrival->client_port);
+	struct sockaddr_in client = net_address4(ip_v4(arrival->client_ip), arrival->client_port);
 	_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(struct in_pktinfo))] = {0};
 	struct iovec iov = {.iov_len = size};
 	memcpy(&iov.iov_base, &packet, sizeof iov.iov_base); /* sendmsg() does not write to it */
@@ -31,7 +31,7 @@ static void reply(const struct tftp_arrival *arrival, const void *packet, size_t
 		.msg_iovlen = 1,
 		.msg_control = control,
 		.msg_controllen = sizeof control};
-	struct in_pktinfo info = {.ipi_spec_dst.s_addr = htonl(arrival->local_ip)};
+	struct in_pktinfo info = {.ipi_spec_dst.s_addr = htonl(ip_v4(arrival->local_ip))};
 	struct cmsghdr *cmsg = CMSG_FIRSTHDR(&message);
 	cmsg->cmsg_level = IPPROTO_IP;
 	cmsg->cmsg_type = IP_PKTINFO;
@@ -155,7 +155,7 @@ static void on_read_request(struct tftp_server *server, const struct tftp_arriva
 	count(server, TFTP_COUNT_REQUESTS);
 	if (arrival->interface_index != 0 &&
 		!confine_admits(server->confine, CONFINE_TFTP, arrival->interface_index,
-			arrival->client_ip, arrival->local_ip)) {
+			ip_v4(arrival->client_ip), ip_v4(arrival->local_ip))) {
 		reply_error(arrival, TFTP_EACCESS, CONFINE_REFUSAL);
 		return;
 	}

@@ -14,6 +14,7 @@
 
 #include "node/content/content.h"
 #include "node/events/events.h"
+#include "proto/base/ip.h"
 #include "proto/msg/peer.pb-c.h"
 #include "proto/wire/tftp.h"
 
@@ -45,8 +46,8 @@ typedef void tftp_tell_cb(void *ctx, uint64_t number, const uint8_t *packed, siz
 
 struct tftp_server_config {
 	struct tftp_content content;
-	const uint32_t
-		*addresses; /* host order; NULL: every address. An address need not be ours yet. */
+	/* NULL: every address. An address need not be ours yet. */
+	const ipaddr *addresses;
 	size_t address_count;    /* at most 16 */
 	struct confine *confine; /* borrowed until close; NULL: every interface is served */
 	uint16_t port; /* 0: any free one, the same for all addresses; see tftp_server_port() */
@@ -107,10 +108,10 @@ void tftp_server_get_stats(const struct tftp_server *server, struct tftp_server_
 /* The address is on this machine from now on: go on with what is known of transfers from there, and
  * with what is heard of later. What cannot be gone on with (nobody has its blob, the port is taken
  * for long) is dropped. `ip`: host order. */
-void tftp_server_on_held(struct tftp_server *server, uint32_t ip);
+void tftp_server_on_held(struct tftp_server *server, ipaddr ip);
 /* It is not: its transfers end here without a word to the clients, told to the others as they are.
  */
-void tftp_server_on_left(struct tftp_server *server, uint32_t ip);
+void tftp_server_on_left(struct tftp_server *server, ipaddr ip);
 /* Another node told this. */
 void tftp_server_on_transfers(struct tftp_server *server, const Pxe__Transfers *transfers);
 /* The other nodes know what was told up to this number, those that do not answer for long left

@@ -5,13 +5,14 @@
 
 #include "node/tftp/tftp_claim.h"
 #include "node/tftp/tftp_job.h"
+#include "proto/base/ip.h"
 
 #define TFTP_LISTENERS_MAX 16u
 
 struct tftp_listener {
 	struct tftp_server *server;
 	uv_poll_t poll;
-	uint32_t address; /* host order; 0: all */
+	ipaddr address; /* host order; 0: all */
 	int fd;
 };
 
@@ -40,9 +41,9 @@ struct tftp_arrival {
 	const struct tftp_listener *listener;
 	const uint8_t *bytes;
 	size_t size;
-	uint32_t client_ip;
+	ipaddr client_ip;
 	uint16_t client_port;
-	uint32_t local_ip;   /* where it was sent to; for a broadcast, our address on that link */
+	ipaddr local_ip;     /* where it was sent to; for a broadcast, our address on that link */
 	int interface_index; /* 0: it came by the socket of a transfer, which was admitted */
 };
 

@@ -4,7 +4,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/msg/event_text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -92,7 +92,7 @@ static size_t hash_mac(const uint8_t *mac, size_t bytes)
 	return (hash ^ hash >> 15) % HASHES;
 }
 
-static size_t hash_ip(uint32_t ip)
+static size_t hash_ip(ipaddr ip)
 {
 	return (ip * 2654435761u >> 16) % HASHES;
 }
@@ -110,7 +110,7 @@ static struct timeline_boot *boot_of_mac(
 	return NULL;
 }
 
-static struct timeline_boot *boot_of_ip(const struct timeline *timeline, uint32_t ip)
+static struct timeline_boot *boot_of_ip(const struct timeline *timeline, ipaddr ip)
 {
 	uint32_t at = timeline->by_ip[hash_ip(ip)];
 
@@ -120,7 +120,7 @@ static struct timeline_boot *boot_of_ip(const struct timeline *timeline, uint32_
 	return NULL;
 }
 
-const struct timeline_boot *timeline_boot_of_ip(const struct timeline *timeline, uint32_t ip)
+const struct timeline_boot *timeline_boot_of_ip(const struct timeline *timeline, ipaddr ip)
 {
 	return boot_of_ip(timeline, ip);
 }
@@ -143,7 +143,7 @@ static void forget_ip(struct timeline *timeline, struct timeline_boot *boot)
 	boot->ip = 0;
 }
 
-static void learn_ip(struct timeline *timeline, struct timeline_boot *boot, uint32_t ip)
+static void learn_ip(struct timeline *timeline, struct timeline_boot *boot, ipaddr ip)
 {
 	uint32_t *head = &timeline->by_ip[hash_ip(ip)];
 
@@ -509,7 +509,7 @@ static void follow(struct timeline *timeline, struct timeline_boot *boot, const 
 	if (event->kind == PXE__EVENT_KIND__EVENT_DHCP_OFFER ||
 		event->kind == PXE__EVENT_KIND__EVENT_DHCP_ACK ||
 		event->kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY || !is_dhcp(event->kind))
-		learn_ip(timeline, boot, msg_ip4_get(event->ip));
+		learn_ip(timeline, boot, msg_ip_get(event->ip));
 	tell_of_state(timeline, boot);
 }
 
@@ -559,7 +559,7 @@ static struct timeline_boot *boot_of_event(struct timeline *timeline, const Pxe_
 	if (boot != NULL)
 		return boot;
 	return event->mac.len > 0 ? boot_of_mac(timeline, event->mac.data, event->mac.len)
-				  : boot_of_ip(timeline, msg_ip4_get(event->ip));
+				  : boot_of_ip(timeline, msg_ip_get(event->ip));
 }
 
 const struct timeline_boot *timeline_step(
@@ -583,7 +583,7 @@ const struct timeline_boot *timeline_step(
 		return NULL;
 	/* The other server's address does not change what the proxy has decided. */
 	if (event->kind == PXE__EVENT_KIND__EVENT_DHCP_OBSERVED)
-		learn_ip(timeline, boot, msg_ip4_get(event->ip));
+		learn_ip(timeline, boot, msg_ip_get(event->ip));
 	else
 		follow(timeline, boot, event, ahead);
 	add_step(timeline, boot, event);

@@ -18,6 +18,7 @@
 #ifndef NODE_TIMELINE_TIMELINE_H
 #define NODE_TIMELINE_TIMELINE_H
 
+#include "proto/base/ip.h"
 #include "proto/msg/admin.pb-c.h"
 #include "proto/msg/event.pb-c.h"
 #include <stdbool.h>
@@ -53,7 +54,7 @@ struct timeline_boot {
 	uint8_t mac[16];
 	uint8_t mac_bytes; /* 0: free */
 	char host[64];     /* as the events say */
-	uint32_t ip;       /* host order; 0: not known */
+	ipaddr ip;         /* host order; 0: not known */
 	uint32_t arch;     /* 1 + option 93; 0: not known */
 	uint64_t started_ms, newest_ms;
 	Pxe__BootState state;
@@ -117,6 +118,6 @@ const char *timeline_rank_name(unsigned rank);
 /* "" for a node that is not known any more. */
 const char *timeline_node_name(const struct timeline *timeline, unsigned node);
 /* The newest boot of the machine that has this address. NULL: none. ip: host order. */
-const struct timeline_boot *timeline_boot_of_ip(const struct timeline *timeline, uint32_t ip);
+const struct timeline_boot *timeline_boot_of_ip(const struct timeline *timeline, ipaddr ip);
 
 #endif

@@ -7,7 +7,7 @@
 #include "proto/base/mem.h"
 #include "proto/msg/event_text.h"
 #include "proto/msg/msg_copy.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/rule/nbp.h"
 #include "proto/rule/rule.h"
 
@@ -146,7 +146,7 @@ static void on_event(void *ctx, const Pxe__Event *event)
 	const struct timeline_boot *boot;
 	Pxe__Event known = *event;
 	uint8_t mac[16], mac_bytes;
-	uint32_t ip = msg_ip4_get(event->ip);
+	ipaddr ip = msg_ip_get(event->ip);
 
 	if (known.mac.len == 0 && ip != 0) {
 		boot = timeline_boot_of_ip(service->timeline, ip);

@@ -3,12 +3,14 @@
 #ifndef PROTO_BASE_HEAP_H
 #define PROTO_BASE_HEAP_H
 
+#include "proto/base/ip.h"
+
 #include <stddef.h>
 #include <stdint.h>
 
 struct heap_node {
+	ipaddr ip; /* of two at the same time, the lower is first */
 	uint64_t at_ms;
-	uint32_t ip;    /* of two at the same time, the lower is first */
 	uint32_t place; /* of the heap */
 };
 

@@ -9,12 +9,17 @@
 #ifndef PROTO_BASE_TEXT_H
 #define PROTO_BASE_TEXT_H
 
+#include "proto/base/ip.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #define TEXT_IP4_BYTES      16 /* "255.255.255.255" and NUL; likewise below */
 #define TEXT_CIDR4_BYTES    19
+#define TEXT_IP_BYTES       40 /* of either family */
+#define TEXT_IP_HOST_BYTES  42
+#define TEXT_CIDR_BYTES     44
 #define TEXT_MAC_BYTES      18
 #define TEXT_HWADDR_BYTES   48 /* 16 bytes with colons */
 #define TEXT_UUID_BYTES     37
@@ -23,7 +28,17 @@
 
 #define TEXT_CHECK __attribute__((warn_unused_result))
 
-/* Four decimal numbers, no leading zeros ("010.0.0.1" is octal to some). */
+/* An address of either family. IPv6 is read as RFC 4291 writes it, without brackets or zone, and
+ * written as in RFC 5952. "::" is IP6_ANY; an IPv4-mapped address is refused. */
+TEXT_CHECK int text_ip_parse(const char *text, ipaddr *ret_address);
+char *text_ip_format(ipaddr address, char buffer[TEXT_IP_BYTES]);
+/* As the host of a URL, or before a port: an IPv6 address is in brackets. */
+char *text_ip_host_format(ipaddr address, char buffer[TEXT_IP_HOST_BYTES]);
+/* "10.20.0.0/22", "2001:db8:20::/64". Host bits are returned as written. */
+TEXT_CHECK int text_cidr_parse(const char *text, ipaddr *ret_address, unsigned *ret_prefix);
+char *text_cidr_format(ipaddr address, unsigned prefix, char buffer[TEXT_CIDR_BYTES]);
+
+/* IPv4 only. Four decimal numbers, no leading zeros ("010.0.0.1" is octal to some). */
 TEXT_CHECK int text_ip4_parse(const char *text, uint32_t *ret_address);
 char *text_ip4_format(uint32_t address, char buffer[TEXT_IP4_BYTES]);
 
@@ -84,7 +99,10 @@ TEXT_CHECK int text_size_parse(const char *text, uint64_t *ret_bytes);
 char *text_size_format(uint64_t bytes, char buffer[TEXT_SIZE_BYTES]);
 
 /* The same with a temporary buffer, for printf arguments. The text lives until the end of the enclosing block. */
-#define TEXT_IP4(address) text_ip4_format((address), (char[TEXT_IP4_BYTES]){0})
+#define TEXT_IP(address)           text_ip_format((address), (char[TEXT_IP_BYTES]){0})
+#define TEXT_IP_HOST(address)      text_ip_host_format((address), (char[TEXT_IP_HOST_BYTES]){0})
+#define TEXT_CIDR(address, prefix) text_cidr_format((address), (prefix), (char[TEXT_CIDR_BYTES]){0})
+#define TEXT_IP4(address)          text_ip4_format((address), (char[TEXT_IP4_BYTES]){0})
 #define TEXT_CIDR4(address, prefix)                                                                \
 	text_cidr4_format((address), (prefix), (char[TEXT_CIDR4_BYTES]){0})
 #define TEXT_MAC(mac) text_mac_format((mac), (char[TEXT_MAC_BYTES]){0})

@@ -1,7 +1,7 @@
 /* Findings about the cluster as a whole, in the order in which they are shown. */
 #include "proto/finding/finding_impl.h"
 
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #define POOL_NEARLY_FULL 90u /* per cent */
 

@@ -43,7 +43,7 @@ static inline size_t msg_field_bytes(const ProtobufCFieldDescriptor *field)
 /* How bytes are written as text. */
 enum msg_bytes { MSG_BYTES_HEX, MSG_BYTES_IP, MSG_BYTES_MAC };
 
-/* By the field's name: "ip" and "*_ip", "mac" and "*_mac", all else. */
+/* By the field's name: "ip" and "*_ip" (also "ip6"), "mac" and "*_mac", all else. */
 enum msg_bytes msg_field_text(const char *name);
 
 #endif

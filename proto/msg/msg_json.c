@@ -82,9 +82,9 @@ static bool name_ends(const char *name, const char *word)
 
 enum msg_bytes msg_field_text(const char *name)
 {
-	return name_ends(name, "ip")    ? MSG_BYTES_IP
-	       : name_ends(name, "mac") ? MSG_BYTES_MAC
-					: MSG_BYTES_HEX;
+	return name_ends(name, "ip") || name_ends(name, "ip6") ? MSG_BYTES_IP
+	       : name_ends(name, "mac")                        ? MSG_BYTES_MAC
+							       : MSG_BYTES_HEX;
 }
 
 static void put_bytes(FILE *out, const char *name, const ProtobufCBinaryData *data)

@@ -2,13 +2,43 @@
 #ifndef PROTO_MSG_MSG_SETTINGS_H
 #define PROTO_MSG_MSG_SETTINGS_H
 
+#include "proto/msg/msg_ip.h"
 #include "proto/msg/records.pb-c.h"
 
 /* The address that the cluster answers with, as DHCP server identifier (option 54) too: the first
- * service address, else the server address. Borrowed. */
+ * IPv4 service address, else the server address. Borrowed. */
 static inline ProtobufCBinaryData msg_server_ip(const Pxe__Settings *settings)
 {
-	return settings->n_service_ip > 0 ? settings->service_ip[0] : settings->server_ip;
+	for (size_t i = 0; i < settings->n_service_ip; i++)
+		if (settings->service_ip[i].len != IP_BYTES_MAX)
+			return settings->service_ip[i];
+	return settings->server_ip;
+}
+
+/* The first service address of a family; 0: none. `settings` may be NULL. */
+static inline ipaddr msg_service_ip(const Pxe__Settings *settings, bool is6)
+{
+	for (size_t i = 0; settings != NULL && i < settings->n_service_ip; i++) {
+		ipaddr ip = msg_ip_get(settings->service_ip[i]);
+		if (ip_is6(ip) == is6)
+			return ip;
+	}
+	return 0;
+}
+
+/* The address at which the member serves clients of a family; 0: none. */
+static inline ipaddr msg_member_ip(const Pxe__Member *member, bool is6)
+{
+	ipaddr ip = msg_ip_get(member->serve_ip);
+
+	if (ip_is6(ip) == is6)
+		return ip;
+	return is6 ? msg_ip_get(member->serve_ip6) : 0;
+}
+
+static inline bool msg_subnet_is6(const Pxe__Subnet *subnet)
+{
+	return subnet->network_ip.len == IP_BYTES_MAX;
 }
 
 #endif

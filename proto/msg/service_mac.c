@@ -1,7 +1,7 @@
 #include "proto/msg/service_mac.h"
 
 #include "proto/base/sha256.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #include <assert.h>
 #include <string.h>

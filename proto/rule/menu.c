@@ -1,6 +1,6 @@
 #include "proto/rule/menu.h"
 
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include <assert.h>
 #include <string.h>
 

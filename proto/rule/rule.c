@@ -1,7 +1,7 @@
 #include "proto/rule/rule.h"
 
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #include <assert.h>
 #include <stdarg.h>

@@ -2,7 +2,7 @@
 #include "proto/rule/rule.h"
 
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/rule/bmc.h"
 #include "proto/wire/dhcp4_names.h"
 

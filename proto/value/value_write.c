@@ -2,7 +2,7 @@
 #include "proto/value/value_write.h"
 
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/rule/rule.h"
 #include "proto/value/identity.h"
 #include "proto/wire/dhcp4_value.h"

@@ -1,7 +1,7 @@
 /* store/leader/duty_place.c: who can have service addresses, and where they go. Pure. */
 #include "store/leader/duty_place.h"
 
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "store/model/place.h"
 #include <assert.h>
 
@@ -238,7 +238,7 @@ void duty_place_look(struct duty_place *place, const struct duty_view *view, boo
 	for (size_t i = 0; i < member_count; i++)
 		member[i].barred = place_barred(view, member[i].id, places, place_count);
 	for (size_t i = 0; i < place_count; i++) {
-		uint32_t ip = places[i]->ip.len == 4 ? msg_ip4_get(places[i]->ip) : places[i]->slot;
+		ipaddr ip = places[i]->ip.len == 4 ? msg_ip_get(places[i]->ip) : places[i]->slot;
 		address[i] = (struct place_address){ip, places[i]->holder};
 	}
 	place_choose(member, member_count, address, place_count, calm_ms >= PLACE_CALM_MS, holder);

@@ -1,7 +1,7 @@
 /* store/leader/duty_room.c: who has room, and what needs it. Pure. */
 #include "store/leader/duty_room.h"
 
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include <assert.h>
 #include <string.h>
 
@@ -11,7 +11,7 @@ static bool room_is_renewal(const struct model *model, const Pxe__Bind *bind)
 	struct lease lease;
 	if (bind->who == NULL || bind->ip.len != 4)
 		return false;
-	return model_lease_of_ip(model, msg_ip4_get(bind->ip), &lease) &&
+	return model_lease_of_ip(model, msg_ip_get(bind->ip), &lease) &&
 	       lease.client_len == bind->who->client.len &&
 	       memcmp(lease.client, bind->who->client.data, lease.client_len) == 0;
 }

@@ -14,7 +14,7 @@ static bool choose_reclaim(struct apply *a, const struct lease_asker *asker)
 	struct lease_record *record;
 	while ((record = lease_table_first(&a->model->leases)) != NULL &&
 		record->free_at_ms <= a->now_ms) {
-		uint32_t ip = record->ip;
+		ipaddr ip = record->ip;
 		mutate_remove_lease(a, record);
 		if (ip >= asker->first && ip <= asker->last &&
 			pool_map_is_free(&a->model->pools, ip))
@@ -92,7 +92,7 @@ static bool choose_for_known_only(const struct apply *a, const struct lease_aske
 }
 
 /* An address from the pools; 0: none. */
-static uint32_t choose_dynamic(struct apply *a, const struct lease_asker *asker, uint32_t wanted)
+static ipaddr choose_dynamic(struct apply *a, const struct lease_asker *asker, ipaddr wanted)
 {
 	if (lease_is_unknown_time(a) || choose_for_known_only(a, asker))
 		return 0;
@@ -103,22 +103,22 @@ static uint32_t choose_dynamic(struct apply *a, const struct lease_asker *asker,
 	struct choose_guarded guarded = {a->model, asker};
 	struct pool_guard guard = {&guarded, choose_guard_admits};
 	uint64_t hash = hash_mixed(asker->who->client.data, asker->who->client.len, 0);
-	uint32_t ip = pool_map_pick(&a->model->pools, asker->first, asker->last, hash, &guard);
+	ipaddr ip = pool_map_pick(&a->model->pools, asker->first, asker->last, hash, &guard);
 	while (ip == 0 && choose_reclaim(a, asker))
 		ip = pool_map_pick(&a->model->pools, asker->first, asker->last, hash, &guard);
 	return ip;
 }
 
 /* The asker's reserved address, if it can have it now; 0: none or taken (said in the detail). */
-static uint32_t choose_reserved(struct apply *a, const struct lease_asker *asker)
+static ipaddr choose_reserved(struct apply *a, const struct lease_asker *asker)
 {
-	uint32_t ip = model_reserved_ip(a->model, asker->subnet, asker->who);
+	ipaddr ip = model_reserved_ip(a->model, asker->subnet, asker->who);
 	struct lease_record *record = ip == 0 ? NULL : lease_table_find(&a->model->leases, ip);
 	if (ip != 0 && lease_asker_is_kept(a, asker, ip)) {
 		internal_refuse(a, OK,
 			"reserved address %s of host %s is %s: "
 			"the host gets a pool address until then",
-			TEXT_IP4(ip), asker->host->name,
+			TEXT_IP(ip), asker->host->name,
 			model_block_of(a->model, ip) != NULL
 				? internal_wording(
 					  a, "in a node's fallback pool until the node returns it")
@@ -132,7 +132,7 @@ static uint32_t choose_reserved(struct apply *a, const struct lease_asker *asker
 	internal_refuse(a, OK,
 		"reserved address %s of host %s is %s for another %s: "
 		"the host gets a pool address until then",
-		TEXT_IP4(ip), asker->host->name,
+		TEXT_IP(ip), asker->host->name,
 		record->state == PXE__LEASE_STATE__LEASE_DECLINED
 			? "in quarantine"
 			: internal_wording(a, "leased to another client"),
@@ -141,7 +141,7 @@ static uint32_t choose_reserved(struct apply *a, const struct lease_asker *asker
 }
 
 /* What the client has in this subnet and may keep; *still_mine: a lease that only runs out. */
-static uint32_t choose_own(struct apply *a, const struct lease_asker *asker, uint32_t *still_mine)
+static ipaddr choose_own(struct apply *a, const struct lease_asker *asker, ipaddr *still_mine)
 {
 	const struct lease_record *own = lease_asker_own(a, asker);
 	if (own == NULL || lease_asker_is_kept(a, asker, own->ip))
@@ -179,11 +179,11 @@ static void choose_running_first(const struct apply *a, const struct lease_asker
 	}
 }
 
-uint32_t apply_choose(struct apply *a, struct lease_asker *asker, uint32_t wanted)
+ipaddr apply_choose(struct apply *a, struct lease_asker *asker, ipaddr wanted)
 {
 	const Pxe__Subnet *subnets[MODEL_LINK_SUBNETS_MAX];
 	size_t count = model_link_subnets(a->model, asker->link, subnets);
-	uint32_t ip = 0, still_mine = 0;
+	ipaddr ip = 0, still_mine = 0;
 	size_t still_at = 0; /* the subnet that the lease names: its address may be in none now */
 	for (size_t i = 0; ip == 0 && i < count; i++) {
 		lease_asker_look_at(asker, subnets[i]);
@@ -192,7 +192,7 @@ uint32_t apply_choose(struct apply *a, struct lease_asker *asker, uint32_t wante
 	if (ip == 0)
 		choose_running_first(a, asker, subnets, count);
 	for (size_t i = 0; ip == 0 && i < count; i++) {
-		uint32_t before = still_mine;
+		ipaddr before = still_mine;
 		lease_asker_look_at(asker, subnets[i]);
 		ip = choose_own(a, asker, &still_mine);
 		still_at = still_mine != before ? i : still_at;
@@ -210,14 +210,14 @@ uint32_t apply_choose(struct apply *a, struct lease_asker *asker, uint32_t wante
 	return ip;
 }
 
-uint32_t apply_choose_reserved(struct apply *a, const struct lease_asker *asker)
+ipaddr apply_choose_reserved(struct apply *a, const struct lease_asker *asker)
 {
 	const Pxe__Subnet *subnets[MODEL_LINK_SUBNETS_MAX];
 	size_t count = model_link_subnets(a->model, asker->link, subnets);
 	struct lease_asker at = *asker;
 	for (size_t i = 0; i < count; i++) {
 		lease_asker_look_at(&at, subnets[i]);
-		uint32_t ip = model_reserved_ip(a->model, subnets[i], asker->who);
+		ipaddr ip = model_reserved_ip(a->model, subnets[i], asker->who);
 		if (ip != 0 && !lease_asker_is_kept(a, &at, ip) &&
 			!lease_asker_is_taken(a, &at, lease_table_find(&a->model->leases, ip)))
 			return ip;

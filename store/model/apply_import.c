@@ -32,10 +32,10 @@ static Pxe__Verdict import_check(struct apply *a, const Pxe__Lease *lease)
 
 /* May nobody else act on the address? */
 static Pxe__Verdict import_check_place(
-	struct apply *a, const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, uint32_t ip)
+	struct apply *a, const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip)
 {
-	char text[TEXT_IP4_BYTES];
-	text_ip4_format(ip, text);
+	char text[TEXT_IP_BYTES];
+	text_ip_format(ip, text);
 	const Pxe__Host *host = model_host_of_ip(a->model, ip);
 	const char *whose = host != NULL ? internal_why_not_reserved(a->model, subnet, ip)
 					 : internal_ip_of_cluster(a->model, subnet, ip);
@@ -71,19 +71,19 @@ static bool import_replaces(const struct apply *a, const Pxe__Subnet *subnet,
 static Pxe__Verdict import_check_others(struct apply *a, const Pxe__ClientInfo *who,
 	const Pxe__Subnet *subnet, const Pxe__Lease *lease)
 {
-	uint32_t ip = msg_ip4_get(lease->ip);
+	ipaddr ip = msg_ip_get(lease->ip);
 	const struct lease_record *record = lease_table_find(&a->model->leases, ip);
 	if (record != NULL && a->now_ms < record->free_at_ms &&
 		!internal_lease_is_of(a->model, record, who) &&
 		!import_replaces(a, subnet, record, lease))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_IN_USE,
-			"address %s is leased to another client in this cluster", TEXT_IP4(ip));
+			"address %s is leased to another client in this cluster", TEXT_IP(ip));
 	const struct lease_record *own =
 		internal_lease_of_client(a->model, subnet->name, who->client.data, who->client.len);
 	if (own != NULL && own->ip != ip && a->now_ms < own->expires_ms &&
 		!import_replaces(a, subnet, own, lease))
-		return internal_refuse(a, CONFLICT, "the client already has %s in this cluster",
-			TEXT_IP4(own->ip));
+		return internal_refuse(
+			a, CONFLICT, "the client already has %s in this cluster", TEXT_IP(own->ip));
 	return OK;
 }
 
@@ -121,7 +121,7 @@ static Pxe__Verdict import_judge(
 	Pxe__Verdict verdict = import_check(a, lease);
 	if (verdict != OK)
 		return verdict;
-	uint32_t ip = msg_ip4_get(lease->ip);
+	ipaddr ip = msg_ip_get(lease->ip);
 	ret_subject->lease = lease;
 	ret_subject->subnet = model_subnet_of(a->model, ip);
 	if (ret_subject->subnet == NULL)
@@ -141,7 +141,7 @@ static Pxe__Verdict import_refuse_full(struct apply *a)
 }
 
 /* What the lease replaces: another client's of the address, and the client's own elsewhere. */
-static void import_make_way(struct apply *a, const struct import_subject *subject, uint32_t ip)
+static void import_make_way(struct apply *a, const struct import_subject *subject, ipaddr ip)
 {
 	struct lease_record *record = lease_table_find(&a->model->leases, ip);
 	if (record != NULL && a->now_ms < record->free_at_ms &&
@@ -155,7 +155,7 @@ static void import_make_way(struct apply *a, const struct import_subject *subjec
 
 static void import_keep(struct apply *a, const struct import_subject *subject)
 {
-	uint32_t ip = msg_ip4_get(subject->lease->ip);
+	ipaddr ip = msg_ip_get(subject->lease->ip);
 	import_make_way(a, subject, ip);
 	const struct lease_record *old = lease_table_find(&a->model->leases, ip);
 	Pxe__Lease lease = *subject->lease;
@@ -181,7 +181,7 @@ static Pxe__Verdict import_one(struct apply *a, const Pxe__Lease *lease)
 	Pxe__Verdict verdict = import_judge(a, lease, &subject);
 	if (verdict != OK)
 		return verdict;
-	if (lease_table_find(&a->model->leases, msg_ip4_get(lease->ip)) == NULL &&
+	if (lease_table_find(&a->model->leases, msg_ip_get(lease->ip)) == NULL &&
 		!apply_lease_make_room(a))
 		return import_refuse_full(a);
 	import_keep(a, &subject);
@@ -217,7 +217,7 @@ bool model_import_is_known(const struct model *model, const Pxe__Lease *lease)
 	struct import_subject subject = {.lease = lease};
 	if (lease->ip.len != 4 || lease->mac.len == 0 || lease->mac.len > 16)
 		return false;
-	uint32_t ip = msg_ip4_get(lease->ip);
+	ipaddr ip = msg_ip_get(lease->ip);
 	const struct lease_record *record = lease_table_find(&model->leases, ip);
 	subject.subnet = record != NULL ? model_subnet_of(model, ip) : NULL;
 	if (subject.subnet == NULL || record->state != BOUND || record->released_ms != 0 ||
@@ -239,6 +239,6 @@ void model_import_judge(
 	*ret_result = (struct model_result){.revision = model->revision};
 	ret_result->verdict = import_judge(&a, lease, &subject);
 	if (ret_result->verdict == OK && model->leases.count >= MODEL_LEASES_MAX &&
-		lease_table_find(&model->leases, msg_ip4_get(lease->ip)) == NULL)
+		lease_table_find(&model->leases, msg_ip_get(lease->ip)) == NULL)
 		ret_result->verdict = import_refuse_full(&a);
 }

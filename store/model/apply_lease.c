@@ -39,7 +39,7 @@ static struct lease_record *lease_write(struct apply *a, Pxe__Lease *lease)
 /* The lease of `ip` for the asker to build on: its machine's own as it is, else a fresh one. Of a
  * lease that ended, and was not yet swept, only what is known of the client is kept. */
 static Pxe__Lease lease_draft(struct apply *a, const struct lease_asker *asker,
-	struct lease_record *record, uint32_t ip, uint8_t ip_bytes[4])
+	struct lease_record *record, ipaddr ip, uint8_t ip_bytes[4])
 {
 	const Pxe__ClientInfo *who = asker->who;
 	Pxe__Lease lease = PXE__LEASE__INIT;
@@ -47,7 +47,7 @@ static Pxe__Lease lease_draft(struct apply *a, const struct lease_asker *asker,
 		lease = lease_record_view(record, ip_bytes);
 	if (record != NULL && record->free_at_ms <= a->now_ms)
 		lease.since_ms = lease.promised_ms = lease.released_ms = 0;
-	msg_ip4_put(ip, ip_bytes);
+	msg_ip4_put(ip_v4(ip), ip_bytes);
 	lease.ip = (ProtobufCBinaryData){.len = 4, .data = ip_bytes};
 	lease.client = who->client;
 	lease.mac = who->mac;
@@ -76,7 +76,7 @@ static void lease_withdraw(struct apply *a, struct lease_record *record)
 }
 
 static struct lease_record *lease_other_offer(
-	const struct apply *a, const struct lease_asker *asker, uint32_t but_ip)
+	const struct apply *a, const struct lease_asker *asker, ipaddr but_ip)
 {
 	ProtobufCBinaryData client = asker->who->client;
 	struct lease_record *record, *lowest = NULL;
@@ -90,7 +90,7 @@ static struct lease_record *lease_other_offer(
 }
 
 /* One client is offered one address of a link at a time [P6]. */
-static void lease_withdraw_others(struct apply *a, const struct lease_asker *asker, uint32_t but_ip)
+static void lease_withdraw_others(struct apply *a, const struct lease_asker *asker, ipaddr but_ip)
 {
 	const Pxe__Subnet *subnets[MODEL_LINK_SUBNETS_MAX];
 	size_t count = model_link_subnets(a->model, asker->link, subnets);
@@ -132,8 +132,7 @@ static uint64_t lease_setting_ms(uint32_t set_s, uint32_t otherwise_s)
 
 /* Hold the address for the asker. A lease that runs is left as it is: no promise is ever shortened.
  */
-static struct lease_record *lease_hold(
-	struct apply *a, const struct lease_asker *asker, uint32_t ip)
+static struct lease_record *lease_hold(struct apply *a, const struct lease_asker *asker, ipaddr ip)
 {
 	struct lease_record *record = lease_table_find(&a->model->leases, ip);
 	bool is_mine = record != NULL && lease_asker_is_mine(a, asker, record);
@@ -161,7 +160,7 @@ Pxe__Verdict apply_lease_offer(struct apply *a, const Pxe__Offer *offer)
 	if (offer->wanted_ip.len != 0 && offer->wanted_ip.len != 4)
 		return internal_refuse(a, INVALID, "wanted address has %zu bytes: give 4 or none",
 			offer->wanted_ip.len);
-	uint32_t ip = apply_choose(a, &asker, msg_ip4_get(offer->wanted_ip));
+	ipaddr ip = apply_choose(a, &asker, msg_ip_get(offer->wanted_ip));
 	if (ip == 0)
 		return apply_choose_none(a, &asker);
 	if (lease_table_find(&a->model->leases, ip) == NULL && lease_make_room(a) != OK)
@@ -176,18 +175,18 @@ Pxe__Verdict apply_lease_offer(struct apply *a, const Pxe__Offer *offer)
 
 /* Whether a client may bind an address; not whether another holds it. *ret_renew: for a whole lease
  * time. */
-static Pxe__Verdict lease_judge(struct apply *a, const struct lease_asker *asker, uint32_t ip,
+static Pxe__Verdict lease_judge(struct apply *a, const struct lease_asker *asker, ipaddr ip,
 	const struct lease_record *own, bool create, bool *ret_renew)
 {
-	char text[TEXT_IP4_BYTES];
-	text_ip4_format(ip, text);
+	char text[TEXT_IP_BYTES];
+	text_ip_format(ip, text);
 	*ret_renew = true;
 	if (own != NULL && lease_is_live(a, own, OFFERED))
 		return OK;
 	enum lease_right right = lease_asker_right_to(a, asker, ip);
 	if (right == LEASE_RIGHT_RESERVED)
 		return OK;
-	uint32_t reserved = apply_choose_reserved(a, asker);
+	ipaddr reserved = apply_choose_reserved(a, asker);
 	if (right == LEASE_RIGHT_POOL && reserved == 0 && (own != NULL || create))
 		return OK;
 	if (right == LEASE_RIGHT_POOL && reserved == 0)
@@ -206,7 +205,7 @@ static Pxe__Verdict lease_judge(struct apply *a, const struct lease_asker *asker
 		return internal_refuse(a, verdict, "address %s is in no pool of subnet %s%s", text,
 			asker->subnet->name, not_renewed);
 	return internal_refuse(a, verdict, "host %s has the reserved address %s, not %s%s",
-		asker->host->name, TEXT_IP4(reserved), text, not_renewed);
+		asker->host->name, TEXT_IP(reserved), text, not_renewed);
 }
 
 /* Times are told in whole seconds, rounded: the client may think for a moment longer that it has
@@ -218,10 +217,10 @@ static bool lease_is_just_over(const struct apply *a, const struct lease_record 
 }
 
 static Pxe__Verdict lease_taken_by_other(
-	struct apply *a, const struct lease_record *record, uint32_t ip)
+	struct apply *a, const struct lease_record *record, ipaddr ip)
 {
-	char text[TEXT_IP4_BYTES], left[TEXT_DURATION_BYTES], mac[TEXT_HWADDR_BYTES];
-	text_ip4_format(ip, text);
+	char text[TEXT_IP_BYTES], left[TEXT_DURATION_BYTES], mac[TEXT_HWADDR_BYTES];
+	text_ip_format(ip, text);
 	text_duration_short(record->free_at_ms - a->now_ms, left);
 	if (record->state == PXE__LEASE_STATE__LEASE_DECLINED)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_NOT_AVAILABLE,
@@ -235,7 +234,7 @@ static Pxe__Verdict lease_taken_by_other(
 }
 
 static uint64_t lease_time_ms(
-	const struct apply *a, const struct lease_asker *asker, uint32_t ip, const Pxe__Bind *bind)
+	const struct apply *a, const struct lease_asker *asker, ipaddr ip, const Pxe__Bind *bind)
 {
 	if (bind->bootp)
 		return MODEL_BOOTP_MS;
@@ -245,7 +244,7 @@ static uint64_t lease_time_ms(
 }
 
 static struct lease_record *lease_grant(
-	struct apply *a, const struct lease_asker *asker, uint32_t ip, const Pxe__Bind *bind)
+	struct apply *a, const struct lease_asker *asker, ipaddr ip, const Pxe__Bind *bind)
 {
 	uint64_t mclt_ms = model_mclt_ms(a->model);
 	uint64_t time_ms = lease_time_ms(a, asker, ip, bind);
@@ -285,8 +284,7 @@ static struct lease_record *lease_end(struct apply *a, struct lease_record *reco
  * that is as if it had released it. Who asks by BOOTP was offered nothing. Another port of the same
  * machine may still use its own; and what BOOTP gave for good may be in use by what never asks
  * again [P1]. */
-static void lease_give_back_others(
-	struct apply *a, const struct lease_asker *asker, uint32_t but_ip)
+static void lease_give_back_others(struct apply *a, const struct lease_asker *asker, ipaddr but_ip)
 {
 	const Pxe__Subnet *subnets[MODEL_LINK_SUBNETS_MAX];
 	size_t count = model_link_subnets(a->model, asker->link, subnets);
@@ -308,10 +306,10 @@ static void lease_give_back_others(
 }
 
 /* The client is told nothing: the address may be its own by a node that we do not hear of. */
-static Pxe__Verdict lease_kept_for_now(struct apply *a, uint32_t ip)
+static Pxe__Verdict lease_kept_for_now(struct apply *a, ipaddr ip)
 {
-	char text[TEXT_IP4_BYTES];
-	text_ip4_format(ip, text);
+	char text[TEXT_IP_BYTES];
+	text_ip_format(ip, text);
 	const Pxe__Block *block = model_block_of(a->model, ip);
 	if (block == NULL && lease_is_unknown_time(a))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_RESERVE,
@@ -362,7 +360,7 @@ Pxe__Verdict apply_lease_bind(struct apply *a, const Pxe__Bind *bind)
 		return verdict;
 	if (bind->ip.len != 4)
 		return internal_refuse(a, INVALID, "address has %zu bytes: give 4", bind->ip.len);
-	uint32_t ip = msg_ip4_get(bind->ip);
+	ipaddr ip = msg_ip_get(bind->ip);
 	const Pxe__Subnet *subnet = model_subnet_on_link(a->model, asker.link, ip);
 	if (subnet != NULL)
 		lease_asker_look_at(&asker, subnet);
@@ -421,8 +419,8 @@ Pxe__Verdict apply_lease_bind(struct apply *a, const Pxe__Bind *bind)
 static Pxe__Verdict lease_is_meant(struct apply *a, const struct lease_record *record,
 	uint64_t as_of_ms, uint64_t arrived_ms, const char *message)
 {
-	char text[TEXT_IP4_BYTES];
-	text_ip4_format(record->ip, text);
+	char text[TEXT_IP_BYTES];
+	text_ip_format(record->ip, text);
 	if (arrived_ms != 0 && a->now_ms > internal_after(arrived_ms, MODEL_RELEASE_MS))
 		return internal_refuse(a, CONFLICT,
 			"the %s of %s was delayed: the client may have requested the address again "
@@ -436,18 +434,18 @@ static Pxe__Verdict lease_is_meant(struct apply *a, const struct lease_record *r
 
 Pxe__Verdict apply_lease_release(struct apply *a, const Pxe__Release *release)
 {
-	uint32_t ip = msg_ip4_get(release->ip);
+	ipaddr ip = msg_ip_get(release->ip);
 	struct lease_record *record = lease_table_find(&a->model->leases, ip);
 	if (release->ip.len != 4)
 		return internal_refuse(
 			a, INVALID, "address has %zu bytes: give 4", release->ip.len);
 	if (record == NULL)
 		return internal_refuse(a, NOT_FOUND,
-			"address %s has no lease: see pxectl lease list", TEXT_IP4(ip));
+			"address %s has no lease: see pxectl lease list", TEXT_IP(ip));
 	bool is_declined = record->state == PXE__LEASE_STATE__LEASE_DECLINED;
 	if (!release->by_operator && (is_declined || !lease_is_client(record, release->client)))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_IN_USE,
-			"address %s is not leased to this client", TEXT_IP4(ip));
+			"address %s is not leased to this client", TEXT_IP(ip));
 	Pxe__Verdict verdict = lease_is_meant(a, record, release->as_of_ms,
 		release->by_operator ? 0 : release->arrived_ms, "release");
 	if (verdict != OK)
@@ -460,10 +458,10 @@ Pxe__Verdict apply_lease_release(struct apply *a, const Pxe__Release *release)
 	return OK;
 }
 
-static Pxe__Verdict lease_may_decline(struct apply *a, const Pxe__Decline *decline, uint32_t ip)
+static Pxe__Verdict lease_may_decline(struct apply *a, const Pxe__Decline *decline, ipaddr ip)
 {
-	char text[TEXT_IP4_BYTES];
-	text_ip4_format(ip, text);
+	char text[TEXT_IP_BYTES];
+	text_ip_format(ip, text);
 	const Pxe__Subnet *subnet = model_subnet_of(a->model, ip);
 	if (subnet == NULL)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_NO_SUBNET,
@@ -494,10 +492,10 @@ static Pxe__Verdict lease_may_decline(struct apply *a, const Pxe__Decline *decli
 }
 
 struct lease_record *apply_lease_quarantine(
-	struct apply *a, uint32_t ip, const char *subnet, const struct lease_record *old)
+	struct apply *a, ipaddr ip, const char *subnet, const struct lease_record *old)
 {
 	uint8_t ip_bytes[4];
-	msg_ip4_put(ip, ip_bytes);
+	msg_ip4_put(ip_v4(ip), ip_bytes);
 	Pxe__Lease lease = PXE__LEASE__INIT;
 	lease.ip = (ProtobufCBinaryData){.len = 4, .data = ip_bytes};
 	lease.state = PXE__LEASE_STATE__LEASE_DECLINED;
@@ -527,7 +525,7 @@ Pxe__Verdict apply_lease_decline(struct apply *a, const Pxe__Decline *decline)
 	if (decline->ip.len != 4)
 		return internal_refuse(
 			a, INVALID, "address has %zu bytes: give 4", decline->ip.len);
-	uint32_t ip = msg_ip4_get(decline->ip);
+	ipaddr ip = msg_ip_get(decline->ip);
 	Pxe__Verdict verdict = lease_may_decline(a, decline, ip);
 	if (verdict != OK)
 		return verdict;

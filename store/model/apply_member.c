@@ -63,13 +63,13 @@ static Pxe__Verdict member_check_token(struct apply *a, const Pxe__MemberJoin *j
 /* The address that clients use must be no other member's, and no reservation. */
 static Pxe__Verdict member_check_serve_ip(struct apply *a, const Pxe__Member *member, uint64_t id)
 {
-	char text[TEXT_IP4_BYTES];
+	char text[TEXT_IP_BYTES];
 	if (member->serve_ip.len == 0 && member->role == PXE__MEMBER_ROLE__MEMBER_WITNESS)
 		return OK;
 	if (!check_ip(a, "address that clients use", member->serve_ip))
 		return INVALID;
-	uint32_t ip = msg_ip4_get(member->serve_ip);
-	text_ip4_format(ip, text);
+	ipaddr ip = msg_ip_get(member->serve_ip);
+	text_ip_format(ip, text);
 	const Pxe__Host *host = model_host_of_ip(a->model, ip);
 	if (host != NULL)
 		return internal_refuse(a, CONFLICT,
@@ -82,7 +82,7 @@ static Pxe__Verdict member_check_serve_ip(struct apply *a, const Pxe__Member *me
 			text);
 	const Pxe__Member *other;
 	for (size_t i = 0; (other = internal_at(a->model, RECORD_MEMBER, i)) != NULL; i++)
-		if (other->id != id && msg_ip4_get(other->serve_ip) == ip)
+		if (other->id != id && msg_ip_get(other->serve_ip) == ip)
 			return internal_refuse(
 				a, CONFLICT, "address %s belongs to node %s", text, other->name);
 	return OK;

@@ -17,7 +17,7 @@ enum merge_outcome { MERGE_DONE, MERGE_STALE, MERGE_CONFLICT };
 
 struct merge_entry {
 	const Pxe__IsolatedLease *told;
-	uint32_t ip;
+	ipaddr ip;
 	struct lease_record *record; /* NULL: none, or one that ended long ago */
 	const Pxe__Block *block;     /* that holds the address; NULL: none */
 	uint64_t promised_ms;        /* what is certainly enough: now + MCLT */
@@ -27,7 +27,7 @@ struct merge_entry {
 static bool merge_is_sound(const Pxe__IsolatedLease *told)
 {
 	const Pxe__ClientInfo *who = told->who;
-	return msg_ip4_get(told->ip) != 0 && who != NULL && who->client.len > 0 &&
+	return msg_ip_get(told->ip) != 0 && who != NULL && who->client.len > 0 &&
 	       who->client.len <= MODEL_CLIENT_MAX && who->mac.len <= 16;
 }
 
@@ -48,7 +48,7 @@ static void merge_new_lease(struct apply *a, const struct merge_entry *entry)
 	uint64_t mclt_ms = entry->promised_ms - a->now_ms;
 	uint8_t ip_bytes[4];
 	Pxe__Lease lease = PXE__LEASE__INIT;
-	msg_ip4_put(entry->ip, ip_bytes);
+	msg_ip4_put(ip_v4(entry->ip), ip_bytes);
 	lease.ip = (ProtobufCBinaryData){.len = 4, .data = ip_bytes};
 	lease.state = BOUND;
 	lease.client = who->client;
@@ -161,7 +161,7 @@ static enum merge_outcome merge_conflict(struct apply *a, const struct merge_ent
 	internal_refuse(a, OK,
 		"address %s is leased to another client: two clients may have used it at the same "
 		"time",
-		TEXT_IP4(entry->ip));
+		TEXT_IP(entry->ip));
 	return MERGE_CONFLICT;
 }
 
@@ -226,7 +226,7 @@ static enum merge_outcome merge_judge(struct apply *a, const Pxe__IsolatedLease 
 	if (!merge_is_sound(told))
 		return MERGE_STALE;
 	struct merge_entry entry = {.told = told,
-		.ip = msg_ip4_get(told->ip),
+		.ip = msg_ip_get(told->ip),
 		.promised_ms = internal_after(a->now_ms, model_mclt_bound_ms(a->model))};
 	entry.block = model_block_of(a->model, entry.ip);
 	entry.record = lease_table_find(&a->model->leases, entry.ip);

@@ -48,10 +48,10 @@ static uint64_t reserve_highest(uint64_t mask, uint32_t max)
 }
 
 static void reserve_give_window(
-	struct apply *a, struct reserve_gift *gift, uint32_t first_ip, uint64_t mask)
+	struct apply *a, struct reserve_gift *gift, ipaddr first_ip, uint64_t mask)
 {
 	uint8_t ip_bytes[4];
-	msg_ip4_put(first_ip, ip_bytes);
+	msg_ip4_put(ip_v4(first_ip), ip_bytes);
 	Pxe__Block block = PXE__BLOCK__INIT;
 	block.serial = ++a->model->serial;
 	block.owner = gift->owner;
@@ -66,9 +66,9 @@ static void reserve_give_window(
 static void reserve_give_span(
 	struct apply *a, struct reserve_gift *gift, const struct pool_span *span, bool whole)
 {
-	uint32_t lowest = span->first / MODEL_BLOCK_IPS;
-	for (uint32_t window = span->last / MODEL_BLOCK_IPS + 1; window > lowest; window--) {
-		uint32_t first_ip = (window - 1) * MODEL_BLOCK_IPS;
+	ipaddr lowest = span->first / MODEL_BLOCK_IPS;
+	for (ipaddr window = span->last / MODEL_BLOCK_IPS + 1; window > lowest; window--) {
+		ipaddr first_ip = (window - 1) * MODEL_BLOCK_IPS;
 		if (gift->left == 0 || (whole && gift->left < MODEL_BLOCK_IPS))
 			return;
 		uint64_t mask = pool_map_window(span, first_ip, POOL_FREE);
@@ -81,7 +81,7 @@ static void reserve_give_subnet(
 	struct apply *a, struct reserve_gift *gift, const Pxe__Subnet *subnet)
 {
 	const struct pool_map *pools = &a->model->pools;
-	uint32_t first, last;
+	ipaddr first, last;
 	size_t begin;
 	internal_subnet_range(subnet, &first, &last);
 	size_t end = pool_map_spans_in(pools, first, last, &begin);

@@ -243,7 +243,7 @@ static void set_make_way_for_host(struct apply *a, const struct set *set, const 
 	for (size_t i = 0; i < internal_host_ips(host); i++) {
 		ProtobufCBinaryData ip = internal_host_ip(host, i);
 		if (ip.len == 4)
-			set_yield(a, set, model_host_of_ip(a->model, msg_ip4_get(ip)), host->name,
+			set_yield(a, set, model_host_of_ip(a->model, msg_ip_get(ip)), host->name,
 				true);
 	}
 	set_yield_ids(a, set, RECORD_HOST_MAC, host->mac, host->n_mac, host->name);
@@ -259,7 +259,7 @@ static void set_make_way_for_host(struct apply *a, const struct set *set, const 
 static void set_take_subnet(struct apply *a, struct set_part *part)
 {
 	const Pxe__Subnet *old = model_subnet(a->model, part->name);
-	uint32_t first, last, next_first, next_last;
+	ipaddr first, last, next_first, next_last;
 	if (old == NULL)
 		return;
 	internal_subnet_range(old, &first, &last);
@@ -296,7 +296,7 @@ static void set_make_way(struct apply *a, const struct set *set)
 		if (set_is(part, SET_PUT, RECORD_SUBNET) && part->put.subnet->gateway_ip.len == 4)
 			set_yield(a, set,
 				model_host_of_ip(
-					a->model, msg_ip4_get(part->put.subnet->gateway_ip)),
+					a->model, msg_ip_get(part->put.subnet->gateway_ip)),
 				"", true);
 		if (set_is(part, SET_PUT, RECORD_SUBNET) ||
 			set_is(part, SET_REMOVE_LAST, RECORD_SUBNET))

@@ -28,11 +28,11 @@ static size_t delete_count_leases(const struct apply *a, const char *subnet)
 
 static const Pxe__Host *delete_host_in(const struct model *model, const Pxe__Subnet *subnet)
 {
-	uint32_t first, last;
+	ipaddr first, last;
 	internal_subnet_range(subnet, &first, &last);
 	const Pxe__Host *host;
 	for (size_t i = 0; (host = internal_at(model, RECORD_HOST, i)) != NULL; i++) {
-		uint32_t ip = internal_host_ip_in(host, first, last);
+		ipaddr ip = internal_host_ip_in(host, first, last);
 		if (ip != 0 && !internal_is_elsewhere(model, ip, subnet))
 			return host;
 	}

@@ -13,9 +13,9 @@ static struct held_share *held_share_of(struct held_count *held, uint64_t owner)
 	return &held->share[held->count - 1];
 }
 
-static uint64_t held_bits(const Pxe__Block *block, uint32_t first, uint32_t last)
+static uint64_t held_bits(const Pxe__Block *block, ipaddr first, ipaddr last)
 {
-	uint64_t bits = block->mask & model_window_bits(msg_ip4_get(block->first_ip), first, last);
+	uint64_t bits = block->mask & model_window_bits(msg_ip_get(block->first_ip), first, last);
 	return (uint64_t)__builtin_popcountll(bits);
 }
 
@@ -44,7 +44,7 @@ static void held_note_span(void *into, const Pxe__Block *block, bool comes)
 
 static void held_note_all(struct model *model, const Pxe__Block *block, bool comes)
 {
-	uint32_t first = msg_ip4_get(block->first_ip), last = first + (MODEL_BLOCK_IPS - 1);
+	ipaddr first = msg_ip_get(block->first_ip), last = first + (MODEL_BLOCK_IPS - 1);
 	struct pool_map *pools = &model->pools;
 	held_note(&model->reserves.held, block, held_bits(block, first, last), comes);
 	for (size_t i = pool_map_subnet_from(pools, first);
@@ -64,11 +64,11 @@ void held_count_on_block(struct model *model, const Pxe__Block *old, const Pxe__
 }
 
 /* All blocks of the range, and maybe others: by window, or all that there are if these are fewer. */
-static void held_fill(const struct model *model, uint32_t first, uint32_t last,
+static void held_fill(const struct model *model, ipaddr first, ipaddr last,
 	void (*note)(void *into, const Pxe__Block *block, bool comes), void *into)
 {
 	const struct shelf *blocks = &model->shelf[RECORD_BLOCK];
-	uint32_t window = first / MODEL_BLOCK_IPS, windows = last / MODEL_BLOCK_IPS - window + 1;
+	ipaddr window = first / MODEL_BLOCK_IPS, windows = last / MODEL_BLOCK_IPS - window + 1;
 	const Pxe__Block *block;
 	if (windows > blocks->count) {
 		for (size_t i = 0; i < blocks->count; i++)

@@ -26,28 +26,28 @@ Pxe__Verdict internal_refuse(struct apply *a, Pxe__Verdict verdict, const char *
 	return verdict;
 }
 
-bool internal_is_elsewhere(const struct model *model, uint32_t ip, const Pxe__Subnet *subnet)
+bool internal_is_elsewhere(const struct model *model, ipaddr ip, const Pxe__Subnet *subnet)
 {
 	const Pxe__Subnet *at = model_subnet_of(model, ip);
 	return at != NULL && strcmp(at->name, subnet->name) != 0;
 }
 
 static bool internal_find_gateway(const struct model *model, const Pxe__Subnet *subnet,
-	bool (*is_it)(void *ctx, uint32_t ip), void *ctx)
+	bool (*is_it)(void *ctx, ipaddr ip), void *ctx)
 {
 	size_t more = state_level_is(model, STATE_LEVEL_GATEWAYS) ? subnet->n_more_gateway_ip : 0;
-	if (is_it(ctx, msg_ip4_get(subnet->gateway_ip)))
+	if (is_it(ctx, msg_ip_get(subnet->gateway_ip)))
 		return true;
 	for (size_t i = 0; i < more; i++)
-		if (is_it(ctx, msg_ip4_get(subnet->more_gateway_ip[i])))
+		if (is_it(ctx, msg_ip_get(subnet->more_gateway_ip[i])))
 			return true;
 	return false;
 }
 
 static const char *internal_find_special_ip(const struct model *model, const Pxe__Subnet *subnet,
-	bool with_gateways, bool (*is_it)(void *ctx, uint32_t ip), void *ctx)
+	bool with_gateways, bool (*is_it)(void *ctx, ipaddr ip), void *ctx)
 {
-	uint32_t first, last;
+	ipaddr first, last;
 	internal_subnet_range(subnet, &first, &last);
 	if (is_it(ctx, first))
 		return "the network address of its subnet";
@@ -56,49 +56,48 @@ static const char *internal_find_special_ip(const struct model *model, const Pxe
 	if (with_gateways && internal_find_gateway(model, subnet, is_it, ctx))
 		return "the gateway of its subnet";
 	const Pxe__Settings *settings = model_settings(model);
-	if (settings != NULL && is_it(ctx, msg_ip4_get(settings->server_ip)))
+	if (settings != NULL && is_it(ctx, msg_ip_get(settings->server_ip)))
 		return "the cluster's server address";
 	const Pxe__Place *place;
 	for (size_t i = 0; (place = internal_at(model, RECORD_PLACE, i)) != NULL; i++)
-		if (place->ip.len == 4 && is_it(ctx, msg_ip4_get(place->ip)))
+		if (place->ip.len == 4 && is_it(ctx, msg_ip_get(place->ip)))
 			return "a service address";
 	const Pxe__Member *member;
 	for (size_t i = 0; (member = internal_at(model, RECORD_MEMBER, i)) != NULL; i++)
-		if (is_it(ctx, msg_ip4_get(member->serve_ip)))
+		if (is_it(ctx, msg_ip_get(member->serve_ip)))
 			return "the address of a node";
 	return NULL;
 }
 
 const char *internal_find_ip_of_cluster(const struct model *model, const Pxe__Subnet *subnet,
-	bool (*is_it)(void *ctx, uint32_t ip), void *ctx)
+	bool (*is_it)(void *ctx, ipaddr ip), void *ctx)
 {
 	return internal_find_special_ip(model, subnet, true, is_it, ctx);
 }
 
-static bool internal_is_ip(void *ctx, uint32_t ip)
+static bool internal_is_ip(void *ctx, ipaddr ip)
 {
-	return ip == *(const uint32_t *)ctx;
+	return ip == *(const ipaddr *)ctx;
 }
 
-const char *internal_ip_of_cluster(
-	const struct model *model, const Pxe__Subnet *subnet, uint32_t ip)
+const char *internal_ip_of_cluster(const struct model *model, const Pxe__Subnet *subnet, ipaddr ip)
 {
 	return internal_find_ip_of_cluster(model, subnet, internal_is_ip, &ip);
 }
 
 const char *internal_why_not_reserved(
-	const struct model *model, const Pxe__Subnet *subnet, uint32_t ip)
+	const struct model *model, const Pxe__Subnet *subnet, ipaddr ip)
 {
 	return internal_find_special_ip(
 		model, subnet, !state_level_is(model, STATE_LEVEL_GATEWAYS), internal_is_ip, &ip);
 }
 
-bool internal_is_gateway(const struct model *model, const Pxe__Subnet *subnet, uint32_t ip)
+bool internal_is_gateway(const struct model *model, const Pxe__Subnet *subnet, ipaddr ip)
 {
 	return internal_find_gateway(model, subnet, internal_is_ip, &ip);
 }
 
-bool internal_never_leased(const struct model *model, const Pxe__Subnet *subnet, uint32_t ip)
+bool internal_never_leased(const struct model *model, const Pxe__Subnet *subnet, ipaddr ip)
 {
 	uint32_t host = ip & 0xff;
 	if (subnet->prefix_len < 24 && (host == 0 || host == 255))
@@ -106,10 +105,10 @@ bool internal_never_leased(const struct model *model, const Pxe__Subnet *subnet,
 	return internal_ip_of_cluster(model, subnet, ip) != NULL;
 }
 
-const struct shelf_record *internal_reservation(const struct model *model, uint32_t ip)
+const struct shelf_record *internal_reservation(const struct model *model, ipaddr ip)
 {
 	uint8_t bytes[4], key[RECORD_KEY_MAX];
-	msg_ip4_put(ip, bytes);
+	msg_ip4_put(ip_v4(ip), bytes);
 	size_t key_bytes = record_key(RECORD_HOST_IP, bytes, sizeof(bytes), key);
 	return shelf_find(&model->shelf[RECORD_HOST_IP], key, key_bytes);
 }

@@ -4,7 +4,7 @@
 #define STORE_MODEL_INTERNAL_H
 
 #include "proto/base/hash_table.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "store/model/digest.h"
 #include "store/model/lease_table.h"
 #include "store/model/machine_map.h"
@@ -120,26 +120,25 @@ const void *internal_find(
 /* The stored message that has the same key as this one, or NULL. */
 const void *internal_find_same(
 	const struct model *model, enum record_kind kind, const ProtobufCMessage *message);
-void internal_subnet_range(const Pxe__Subnet *subnet, uint32_t *ret_first, uint32_t *ret_last);
+void internal_subnet_range(const Pxe__Subnet *subnet, ipaddr *ret_first, ipaddr *ret_last);
 /* The address is in a subnet, and not in this one. */
-bool internal_is_elsewhere(const struct model *model, uint32_t ip, const Pxe__Subnet *subnet);
+bool internal_is_elsewhere(const struct model *model, ipaddr ip, const Pxe__Subnet *subnet);
 /* Addresses that no client gets from a pool: network and broadcast address, gateway, the cluster's
  * and its members' own, and .0 and .255 inside a subnet larger than a /24 (FIELD 20, 45c). */
-bool internal_never_leased(const struct model *model, const Pxe__Subnet *subnet, uint32_t ip);
+bool internal_never_leased(const struct model *model, const Pxe__Subnet *subnet, ipaddr ip);
 /* Of these, the ones that have an owner; says whose it is in static text, NULL: nobody's. */
-const char *internal_ip_of_cluster(
-	const struct model *model, const Pxe__Subnet *subnet, uint32_t ip);
+const char *internal_ip_of_cluster(const struct model *model, const Pxe__Subnet *subnet, ipaddr ip);
 /* The same, but of those that no host can reserve either: a gateway's can be. */
 const char *internal_why_not_reserved(
-	const struct model *model, const Pxe__Subnet *subnet, uint32_t ip);
-bool internal_is_gateway(const struct model *model, const Pxe__Subnet *subnet, uint32_t ip);
+	const struct model *model, const Pxe__Subnet *subnet, ipaddr ip);
+bool internal_is_gateway(const struct model *model, const Pxe__Subnet *subnet, ipaddr ip);
 /* As internal_ip_of_cluster(), of the first of all such addresses of which `is_it` says true. */
 const char *internal_find_ip_of_cluster(const struct model *model, const Pxe__Subnet *subnet,
-	bool (*is_it)(void *ctx, uint32_t ip), void *ctx);
+	bool (*is_it)(void *ctx, ipaddr ip), void *ctx);
 /* lookup.c. Put the lease as it is stored. */
 void internal_visit_lease(struct lease_record *record, const struct model_sink *visitor);
 /* The record of the reservation of this address, NULL: none. */
-const struct shelf_record *internal_reservation(const struct model *model, uint32_t ip);
+const struct shelf_record *internal_reservation(const struct model *model, ipaddr ip);
 
 /* The hash of a name in hosts_by_folded_name. */
 uint32_t internal_folded_hash(const char *name);
@@ -158,7 +157,7 @@ static inline ProtobufCBinaryData internal_host_ip(const Pxe__Host *host, size_t
 }
 
 /* The address that the host reserves between first and last; 0: none. */
-uint32_t internal_host_ip_in(const Pxe__Host *host, uint32_t first, uint32_t last);
+ipaddr internal_host_ip_in(const Pxe__Host *host, ipaddr first, ipaddr last);
 
 /* levels.c. May a machine lease from the pool, as far as its groups go? */
 bool internal_pool_admits(const struct model *model, const Pxe__Subnet *subnet,
@@ -169,7 +168,7 @@ const Pxe__Host *internal_machine_of_lease(
 /* What says that the machine is never answered: "host" or "group", and its name; NULL: nothing. */
 const char *internal_ignored_by(const struct model *model, const Pxe__Subnet *subnet,
 	const Pxe__ClientInfo *who, const Pxe__Host *host, const char **ret_name);
-bool internal_pool_excludes(const Pxe__Pool *pool, uint32_t ip);
+bool internal_pool_excludes(const Pxe__Pool *pool, ipaddr ip);
 
 void internal_lease_copy(const struct lease_record *record, struct lease *ret_lease);
 /* The client's lease of a subnet that was granted last, declined ones left out; NULL: none. */
@@ -182,7 +181,7 @@ bool internal_lease_is_of(
 	const struct model *model, const struct lease_record *record, const Pxe__ClientInfo *who);
 /* Whether a client may get an address, as far as its holds go: every machine that it was fixed to
  * lately is this one. */
-bool internal_hold_admits(const struct model *model, uint32_t ip, const Pxe__ClientInfo *who);
+bool internal_hold_admits(const struct model *model, ipaddr ip, const Pxe__ClientInfo *who);
 /* From then on a member that was switched off before now_ms has no lease of its own running. */
 uint64_t internal_off_at_ms(const struct model *model, uint64_t now_ms);
 /* How long a declined address rests. */
@@ -285,7 +284,7 @@ void apply_settle_known(struct apply *a);
 bool apply_lease_make_room(struct apply *a);
 /* The address goes into quarantine; a promise to the client that had it stands [P1]. */
 struct lease_record *apply_lease_quarantine(
-	struct apply *a, uint32_t ip, const char *subnet, const struct lease_record *old);
+	struct apply *a, ipaddr ip, const char *subnet, const struct lease_record *old);
 
 /* dedup.c. Whether this (origin, incarnation, seq) was applied before, or can no longer be told; if
  * not, remember it. */

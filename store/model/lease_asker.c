@@ -87,7 +87,7 @@ bool lease_is_live(const struct apply *a, const struct lease_record *record, uin
 	return record->state == state && a->now_ms < record->expires_ms;
 }
 
-bool lease_asker_is_kept(const struct apply *a, const struct lease_asker *asker, uint32_t ip)
+bool lease_asker_is_kept(const struct apply *a, const struct lease_asker *asker, ipaddr ip)
 {
 	if (model_block_of(a->model, ip) != NULL)
 		return true;
@@ -117,7 +117,7 @@ bool lease_is_passed_on(const struct apply *a, const struct lease_record *record
 }
 
 enum lease_right lease_asker_right_to(
-	const struct apply *a, const struct lease_asker *asker, uint32_t ip)
+	const struct apply *a, const struct lease_asker *asker, ipaddr ip)
 {
 	if (ip < asker->first || ip > asker->last)
 		return LEASE_RIGHT_NONE;

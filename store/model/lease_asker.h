@@ -5,6 +5,7 @@
 #ifndef STORE_MODEL_LEASE_ASKER_H
 #define STORE_MODEL_LEASE_ASKER_H
 
+#include "proto/base/ip.h"
 #include "store/model/internal.h"
 
 /* A client that asks, and what is known of it. */
@@ -14,7 +15,7 @@ struct lease_asker {
 	const Pxe__Subnet *subnet; /* of that link: the one that is looked at */
 	const Pxe__Host *host;     /* NULL: unknown machine */
 	const Pxe__Host *machine;  /* the host, unless it is known by the relay's circuit only */
-	uint32_t first, last;      /* of the subnet */
+	ipaddr first, last;        /* of the subnet */
 };
 
 enum lease_right {
@@ -37,9 +38,9 @@ bool lease_asker_is_taken(
 	const struct apply *a, const struct lease_asker *asker, const struct lease_record *record);
 /* A node's reserve, or the machine that had it reserved before: not the asker's for now. Who has it
  * already may go on: its record stood through the change of the reservation. */
-bool lease_asker_is_kept(const struct apply *a, const struct lease_asker *asker, uint32_t ip);
+bool lease_asker_is_kept(const struct apply *a, const struct lease_asker *asker, ipaddr ip);
 enum lease_right lease_asker_right_to(
-	const struct apply *a, const struct lease_asker *asker, uint32_t ip);
+	const struct apply *a, const struct lease_asker *asker, ipaddr ip);
 /* The lease of the asker's machine in the subnet that was granted last; NULL: none. */
 struct lease_record *lease_asker_own(const struct apply *a, const struct lease_asker *asker);
 

@@ -9,10 +9,10 @@
 #define LEASE_FETCH_AHEAD 32 /* records, of all that are looked at: they lie all over memory */
 
 /* Neighbours are leased one after the other: their buckets share a line of the cache. */
-static uint32_t lease_ip_hash(uint32_t ip)
+static uint32_t lease_ip_hash(ipaddr ip)
 {
-	uint32_t hash = (ip >> 4) * 0x9e3779b1u;
-	return (hash ^ (hash >> 15)) + (ip & 15);
+	uint32_t folded = ip_hash(ip), hash = (folded >> 4) * 0x9e3779b1u;
+	return (hash ^ (hash >> 15)) + (folded & 15);
 }
 
 static uint32_t lease_client_hash(const char *subnet, const uint8_t *client, size_t client_bytes)
@@ -61,7 +61,7 @@ Pxe__Lease lease_record_view(struct lease_record *record, uint8_t ip_bytes[4])
 {
 	Pxe__Lease lease = PXE__LEASE__INIT;
 	uint8_t *at = record->bytes;
-	msg_ip4_put(record->ip, ip_bytes);
+	msg_ip4_put(ip_v4(record->ip), ip_bytes);
 	lease.ip = (ProtobufCBinaryData){.len = 4, .data = ip_bytes};
 	lease.state = (Pxe__LeaseState)record->state;
 	lease.client = (ProtobufCBinaryData){.len = record->client_bytes, .data = at};
@@ -117,7 +117,7 @@ static struct lease_record *lease_record_new(const Pxe__Lease *lease)
 	size_t bytes = lease->client.len + lease->mac.len + lease->client_id.len + lease->uuid.len +
 		       hostname_bytes + subnet_bytes + 2;
 	struct lease_record *record = mem_calloc(1, sizeof(*record) + bytes);
-	record->ip = msg_ip4_get(lease->ip);
+	record->ip = msg_ip_get(lease->ip);
 	record->state = (uint8_t)lease->state;
 	record->client_bytes = lease_length(lease->client.len);
 	record->mac_bytes = lease_length(lease->mac.len);
@@ -155,7 +155,7 @@ static uint32_t lease_record_hash(const struct lease_record *record)
 		lease_record_subnet(record), lease_record_client(record), record->client_bytes);
 }
 
-struct lease_record *lease_table_find(const struct lease_table *leases, uint32_t ip)
+struct lease_record *lease_table_find(const struct lease_table *leases, ipaddr ip)
 {
 	size_t cursor = 0;
 	struct lease_record *record;

@@ -9,6 +9,7 @@
 
 #include "proto/base/hash_table.h"
 #include "proto/base/heap.h"
+#include "proto/base/ip.h"
 #include "proto/msg/records.pb-c.h"
 #include <stdbool.h>
 #include <stddef.h>
@@ -21,7 +22,7 @@ struct lease_record {
 	/* Not 0: given up then, but promised_ms stands until that is settled. */
 	uint64_t released_ms;
 	uint64_t free_at_ms; /* from then on another client may get the address [R4] [R9] */
-	uint32_t ip;         /* host order */
+	ipaddr ip;           /* host order */
 	uint32_t node;
 	struct heap_node freeing;  /* in the table's `freeing`, by free_at_ms */
 	struct heap_node released; /* in `released` while released_ms is not 0 */
@@ -42,7 +43,7 @@ struct lease_table {
 void lease_table_fini(struct lease_table *leases);
 /* Begin that with `max` records; the table is good for nothing else then. True: none is left. */
 bool lease_table_fini_some(struct lease_table *leases, size_t max);
-struct lease_record *lease_table_find(const struct lease_table *leases, uint32_t ip);
+struct lease_record *lease_table_find(const struct lease_table *leases, ipaddr ip);
 /* Set the lease of an address. lease->ip has 4 bytes; client, mac, client_id, uuid, hostname and
  * subnet at most 255 bytes each (asserted). The lease may borrow from the record that it replaces.
  */
@@ -70,7 +71,7 @@ struct lease_record **lease_table_sorted(const struct lease_table *leases);
 /* Records on their way to be sorted by address, a byte of it at a time. */
 struct lease_order {
 	struct lease_place {
-		uint32_t ip;
+		ipaddr ip;
 		struct lease_record *record;
 	} * places, *spare;
 	size_t count;

@@ -111,17 +111,17 @@ const Pxe__Host *internal_machine_of_lease(
 	return model_machine_of(model, &who);
 }
 
-const Pxe__Host *model_host_of_lease(const struct model *model, uint32_t ip)
+const Pxe__Host *model_host_of_lease(const struct model *model, ipaddr ip)
 {
 	const struct lease_record *record = lease_table_find(&model->leases, ip);
 	return record == NULL ? NULL : internal_machine_of_lease(model, record);
 }
 
-uint32_t model_reserved_ip(
+ipaddr model_reserved_ip(
 	const struct model *model, const Pxe__Subnet *subnet, const Pxe__ClientInfo *who)
 {
 	const Pxe__Host *host = model_host_of(model, who, NULL);
-	uint32_t first, last;
+	ipaddr first, last;
 	internal_subnet_range(subnet, &first, &last);
 	return host == NULL ? 0 : internal_host_ip_in(host, first, last);
 }
@@ -257,7 +257,7 @@ static void levels_add_groups(struct model_levels *levels, const struct model *m
 }
 
 void model_levels_of(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, uint32_t ip, struct model_levels *ret_levels)
+	const Pxe__ClientInfo *who, ipaddr ip, struct model_levels *ret_levels)
 {
 	struct model_levels *levels = ret_levels;
 	levels->count = 0;
@@ -294,18 +294,18 @@ bool internal_pool_admits(const struct model *model, const Pxe__Subnet *subnet,
 	       !levels_any_group(model, subnet, who, host, pool->except, pool->n_except);
 }
 
-bool internal_pool_excludes(const Pxe__Pool *pool, uint32_t ip)
+bool internal_pool_excludes(const Pxe__Pool *pool, ipaddr ip)
 {
 	for (size_t i = 0; i < pool->n_exclude; i++) {
 		const Pxe__AddressRange *range = pool->exclude[i];
-		if (ip >= msg_ip4_get(range->first_ip) && ip <= msg_ip4_get(range->last_ip))
+		if (ip >= msg_ip_get(range->first_ip) && ip <= msg_ip_get(range->last_ip))
 			return true;
 	}
 	return false;
 }
 
-const Pxe__Pool *model_pool_for(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, uint32_t ip)
+const Pxe__Pool *model_pool_for(
+	const struct model *model, const Pxe__Subnet *subnet, const Pxe__ClientInfo *who, ipaddr ip)
 {
 	const struct pool_span *span = pool_map_span_of(&model->pools, ip);
 	if (span == NULL || strcmp(span->pool->subnet, subnet->name) != 0 ||
@@ -316,7 +316,7 @@ const Pxe__Pool *model_pool_for(const struct model *model, const Pxe__Subnet *su
 }
 
 const Pxe__Subnet *model_subnet_on_link(
-	const struct model *model, const Pxe__Subnet *link, uint32_t ip)
+	const struct model *model, const Pxe__Subnet *link, ipaddr ip)
 {
 	const Pxe__Subnet *subnet = model_subnet_of(model, ip);
 	if (subnet == NULL || strcmp(subnet->name, link->name) == 0)
@@ -377,7 +377,7 @@ uint32_t model_lease_of_levels(
 }
 
 uint32_t model_lease_time_s(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, uint32_t ip, uint32_t asked_s)
+	const Pxe__ClientInfo *who, ipaddr ip, uint32_t asked_s)
 {
 	struct model_levels levels;
 	const struct model_level *level;

@@ -56,17 +56,17 @@ bool model_in_group(const struct model *model, const Pxe__Subnet *subnet,
 
 /* subnet may be NULL. ip: its address, for the pool's level; 0: none yet. */
 void model_levels_of(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, uint32_t ip, struct model_levels *ret_levels);
+	const Pxe__ClientInfo *who, ipaddr ip, struct model_levels *ret_levels);
 
 /* The pool that holds the address, if this machine may lease from it (its groups, exclusions);
  * NULL: none. */
 const Pxe__Pool *model_pool_for(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, uint32_t ip);
+	const Pxe__ClientInfo *who, ipaddr ip);
 
 /* The subnet of the address if it is on the same link as `link`: that subnet itself, or one of the
  * same shared network; NULL: neither. */
 const Pxe__Subnet *model_subnet_on_link(
-	const struct model *model, const Pxe__Subnet *link, uint32_t ip);
+	const struct model *model, const Pxe__Subnet *link, ipaddr ip);
 
 /* The host that the machine itself is declared as: as model_host_of(), but not by the relay's
  * circuit, which is a port, and whoever is at it, nor by a UUID, which several boards may have:

@@ -52,12 +52,12 @@ const Pxe__Settings *model_settings(const struct model *model)
 	return internal_find(model, RECORD_SETTINGS, NULL, 0);
 }
 
-uint32_t model_server_ip(const struct model *model)
+ipaddr model_server_ip(const struct model *model)
 {
 	const Pxe__Settings *settings = model_settings(model);
 	if (settings == NULL)
 		return 0;
-	return msg_ip4_get(msg_server_ip(settings));
+	return msg_ip_get(msg_server_ip(settings));
 }
 
 const Pxe__Place *model_place(const struct model *model, const uint8_t *ip, size_t ip_bytes)
@@ -113,15 +113,13 @@ const Pxe__Subnet *model_subnet(const struct model *model, const char *name)
 	return lookup_named(model, RECORD_SUBNET, name);
 }
 
-void internal_subnet_range(const Pxe__Subnet *subnet, uint32_t *ret_first, uint32_t *ret_last)
+void internal_subnet_range(const Pxe__Subnet *subnet, ipaddr *ret_first, ipaddr *ret_last)
 {
-	assert(subnet->prefix_len <= 32);
-	uint32_t mask = text_ip4_mask(subnet->prefix_len);
-	*ret_first = msg_ip4_get(subnet->network_ip) & mask;
-	*ret_last = *ret_first | ~mask;
+	*ret_first = ip_network(msg_ip_get(subnet->network_ip), subnet->prefix_len);
+	*ret_last = ip_last(*ret_first, subnet->prefix_len);
 }
 
-const Pxe__Subnet *model_subnet_of(const struct model *model, uint32_t ip)
+const Pxe__Subnet *model_subnet_of(const struct model *model, ipaddr ip)
 {
 	const struct pool_subnet *found = pool_map_subnet_of(&model->pools, ip);
 	return found == NULL ? NULL : found->subnet;
@@ -191,10 +189,10 @@ const Pxe__Host *internal_host_by(
 	return lookup_host_by(model, kind, identity.data, identity.len);
 }
 
-const Pxe__Host *model_host_of_ip(const struct model *model, uint32_t ip)
+const Pxe__Host *model_host_of_ip(const struct model *model, ipaddr ip)
 {
 	uint8_t bytes[4];
-	msg_ip4_put(ip, bytes);
+	msg_ip4_put(ip_v4(ip), bytes);
 	return lookup_host_by(model, RECORD_HOST_IP, bytes, sizeof(bytes));
 }
 
@@ -284,7 +282,7 @@ Pxe__LeaseState lease_state_at(const struct lease *lease, uint64_t now_ms)
 		       : PXE__LEASE_STATE__LEASE_FREE;
 }
 
-bool model_lease_of_ip(const struct model *model, uint32_t ip, struct lease *ret_lease)
+bool model_lease_of_ip(const struct model *model, ipaddr ip, struct lease *ret_lease)
 {
 	const struct lease_record *record = lease_table_find(&model->leases, ip);
 	if (record == NULL)
@@ -335,10 +333,10 @@ bool model_binding_of_client(const struct model *model, const char *subnet, cons
 	return best != NULL;
 }
 
-uint32_t internal_host_ip_in(const Pxe__Host *host, uint32_t first, uint32_t last)
+ipaddr internal_host_ip_in(const Pxe__Host *host, ipaddr first, ipaddr last)
 {
 	for (size_t i = 0; i < internal_host_ips(host); i++) {
-		uint32_t ip = msg_ip4_get(internal_host_ip(host, i));
+		ipaddr ip = msg_ip_get(internal_host_ip(host, i));
 		if (ip != 0 && ip >= first && ip <= last)
 			return ip;
 	}
@@ -378,7 +376,7 @@ size_t model_pool_uses(
 	for (size_t i = 0; i < count; i++) {
 		const Pxe__Pool *pool = (const Pxe__Pool *)shelf->records[i]->message;
 		const struct pool_span *span =
-			pool_map_span_of(&model->pools, msg_ip4_get(pool->first_ip));
+			pool_map_span_of(&model->pools, msg_ip_get(pool->first_ip));
 		ret_uses[i] = (struct model_pool_use){.pool = pool};
 		if (span == NULL || model_subnet(model, pool->subnet) == NULL)
 			continue;
@@ -418,7 +416,7 @@ static void lookup_each_lease(
 	free(sorted);
 }
 
-void model_each_of_ip(const struct model *model, uint32_t ip,
+void model_each_of_ip(const struct model *model, ipaddr ip,
 	bool (*visit)(void *ctx, const void *object), void *ctx)
 {
 	struct lease_record *record = lease_table_find(&model->leases, ip);

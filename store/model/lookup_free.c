@@ -1,23 +1,23 @@
 /* store/model/lookup_free.c: free addresses, which nodes may suggest for new clients. Pure. */
 #include "store/model/internal.h"
 
-bool model_is_free(const struct model *model, uint32_t ip)
+bool model_is_free(const struct model *model, ipaddr ip)
 {
 	return pool_map_is_free(&model->pools, ip);
 }
 
 static size_t free_spans(const struct model *model, const Pxe__Subnet *subnet, size_t *ret_begin)
 {
-	uint32_t first, last;
+	ipaddr first, last;
 	internal_subnet_range(subnet, &first, &last);
 	return pool_map_spans_in(&model->pools, first, last, ret_begin);
 }
 
-uint32_t model_next_free(const struct model *model, const Pxe__Subnet *subnet, uint32_t from)
+ipaddr model_next_free(const struct model *model, const Pxe__Subnet *subnet, ipaddr from)
 {
 	const Pxe__ClientInfo anybody = PXE__CLIENT_INFO__INIT;
 	size_t begin, end = free_spans(model, subnet, &begin);
-	uint32_t ip = 0;
+	ipaddr ip = 0;
 	for (size_t i = begin; ip == 0 && i < end; i++) {
 		const struct pool_span *span = &model->pools.spans[i];
 		if (from <= span->last && internal_pool_admits(model, subnet, &anybody, span->pool))

@@ -9,14 +9,14 @@
 static uint64_t lookup_held(const struct model *model, const Pxe__Subnet *subnet, uint64_t owner)
 {
 	const struct pool_subnet *found =
-		pool_map_subnet_of(&model->pools, msg_ip4_get(subnet->network_ip));
+		pool_map_subnet_of(&model->pools, msg_ip_get(subnet->network_ip));
 	return found == NULL ? 0 : held_count_of(&found->held, owner);
 }
 
 void model_reserve_usage(const struct model *model, const Pxe__Subnet *subnet, uint64_t owner,
 	uint64_t *ret_free, uint64_t *ret_held)
 {
-	uint32_t first, last;
+	ipaddr first, last;
 	size_t begin;
 	internal_subnet_range(subnet, &first, &last);
 	size_t end = pool_map_spans_in(&model->pools, first, last, &begin);

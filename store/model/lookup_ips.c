@@ -5,7 +5,7 @@
 
 /* Leases keep their place in the table, so what comes or goes moves no other. */
 static size_t ips_of_leases(
-	const struct model *model, struct model_ips *ips, uint32_t *ret_ips, size_t max)
+	const struct model *model, struct model_ips *ips, ipaddr *ret_ips, size_t max)
 {
 	const struct hash_table *table = &model->leases.by_ip;
 	size_t count = 0;
@@ -18,7 +18,7 @@ static size_t ips_of_leases(
 }
 
 static size_t ips_of_hosts(
-	const struct model *model, struct model_ips *ips, uint32_t *ret_ips, size_t max)
+	const struct model *model, struct model_ips *ips, ipaddr *ret_ips, size_t max)
 {
 	const struct shelf *reserved = &model->shelf[RECORD_HOST_IP];
 	uint8_t from[4], key[RECORD_KEY_MAX];
@@ -29,15 +29,15 @@ static size_t ips_of_hosts(
 	size_t key_bytes = record_key(RECORD_HOST_IP, from, sizeof(from), key);
 	for (size_t i = shelf_lower_bound(reserved, key, key_bytes);
 		i < reserved->count && count < max; i++)
-		ret_ips[count++] = msg_ip4_get((ProtobufCBinaryData){
+		ret_ips[count++] = msg_ip_get((ProtobufCBinaryData){
 			.len = sizeof(from), .data = reserved->records[i]->key + 1});
 	ips->reserved_ip = count == max ? (uint64_t)ret_ips[count - 1] + 1 : UINT64_MAX;
 	return count;
 }
 
-uint32_t model_ip_of_mac(const struct model *model, const uint8_t *mac, size_t mac_bytes)
+ipaddr model_ip_of_mac(const struct model *model, const uint8_t *mac, size_t mac_bytes)
 {
-	uint32_t ip = 0;
+	ipaddr ip = 0;
 	for (size_t i = 0; i < model->leases.count; i++) {
 		const struct lease_record *record = lease_table_at(&model->leases, i);
 		if (record->mac_bytes == mac_bytes && (ip == 0 || record->ip < ip) &&
@@ -47,8 +47,7 @@ uint32_t model_ip_of_mac(const struct model *model, const uint8_t *mac, size_t m
 	return ip;
 }
 
-size_t model_next_ips(
-	const struct model *model, struct model_ips *ips, uint32_t *ret_ips, size_t max)
+size_t model_next_ips(const struct model *model, struct model_ips *ips, ipaddr *ret_ips, size_t max)
 {
 	assert(max > 0);
 	size_t count = ips_of_leases(model, ips, ret_ips, max);

@@ -70,7 +70,7 @@ static void offer_search_machine(
 	}
 }
 
-uint32_t model_offered_ip(const struct model *model, const Pxe__Subnet *link,
+ipaddr model_offered_ip(const struct model *model, const Pxe__Subnet *link,
 	const Pxe__ClientInfo *who, uint64_t now_ms)
 {
 	const Pxe__Subnet *subnets[MODEL_LINK_SUBNETS_MAX];

@@ -14,14 +14,14 @@ uint64_t model_block_usable(
 	const struct model *model, const Pxe__Block *block, uint64_t *ret_leased)
 {
 	const struct pool_map *pools = &model->pools;
-	uint32_t window_ip = msg_ip4_get(block->first_ip);
+	ipaddr window_ip = msg_ip_get(block->first_ip);
 	*ret_leased = 0;
 	uint64_t kept = pool_map_window_of(pools, block->subnet, window_ip, POOL_KEPT);
 	uint64_t leased = pool_map_window_of(pools, block->subnet, window_ip, POOL_LEASED);
 	leased &= block->mask;
 	const Pxe__Subnet *subnet = leased != 0 ? model_subnet(model, block->subnet) : NULL;
 	for (; leased != 0; leased &= leased - 1) {
-		uint32_t ip = window_ip + (uint32_t)__builtin_ctzll(leased);
+		ipaddr ip = window_ip + (uint32_t)__builtin_ctzll(leased);
 		if (!internal_pool_excludes(pool_map_span_of(pools, ip)->pool, ip) &&
 			!internal_never_leased(model, subnet, ip))
 			*ret_leased |= leased & -leased;
@@ -63,7 +63,7 @@ static bool lookup_hold_lists(const Pxe__Hold *hold, const Pxe__ClientInfo *who)
 	       (who->uuid.len == 16 && internal_same_bytes(hold->uuid, who->uuid));
 }
 
-bool internal_hold_admits(const struct model *model, uint32_t ip, const Pxe__ClientInfo *who)
+bool internal_hold_admits(const struct model *model, ipaddr ip, const Pxe__ClientInfo *who)
 {
 	size_t cursor = 0;
 	const Pxe__Hold *hold;
@@ -73,8 +73,8 @@ bool internal_hold_admits(const struct model *model, uint32_t ip, const Pxe__Cli
 	return true;
 }
 
-bool model_is_fixed_to(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, uint32_t ip)
+bool model_is_fixed_to(
+	const struct model *model, const Pxe__Subnet *subnet, const Pxe__ClientInfo *who, ipaddr ip)
 {
 	const Pxe__Host *host = model_machine_of(model, who);
 	const char *name;
@@ -140,7 +140,7 @@ uint64_t internal_off_at_ms(const struct model *model, uint64_t now_ms)
 	return internal_after(now_ms, mclt_ms + MODEL_REST_MS);
 }
 
-bool model_is_on_hold(const struct model *model, uint32_t ip)
+bool model_is_on_hold(const struct model *model, ipaddr ip)
 {
 	return reserve_map_has_hold(&model->reserves, ip);
 }

@@ -13,6 +13,7 @@
 #ifndef STORE_MODEL_MODEL_H
 #define STORE_MODEL_MODEL_H
 
+#include "proto/base/ip.h"
 #include "proto/msg/command.pb-c.h"
 #include "proto/msg/records.pb-c.h"
 #include "proto/rule/rule.h"
@@ -84,7 +85,7 @@ struct model;
 
 /* The facts of one lease that the engines need, copied out. ip in host byte order. */
 struct lease {
-	uint32_t ip;
+	ipaddr ip;
 	Pxe__LeaseState state; /* as stored; ask lease_state_at() for what it is now */
 	uint64_t expires_ms, promised_ms, started_ms, since_ms;
 	uint64_t released_ms; /* Lease.released_ms: who knows of it extends the lease no more */
@@ -193,7 +194,7 @@ size_t model_members(
 	const struct model *model, const Pxe__Member **ret_members, size_t max); /* ascending id */
 /* The server identifier, host order: the first service address, else Settings.server_ip; 0: none.
  */
-uint32_t model_server_ip(const struct model *model);
+ipaddr model_server_ip(const struct model *model);
 /* The service addresses in the order of Settings.service_ip. */
 size_t model_places(const struct model *model, const Pxe__Place *ret_places[MODEL_SERVICE_MAX]);
 const Pxe__Place *model_place(const struct model *model, const uint8_t *ip, size_t ip_bytes);
@@ -201,13 +202,13 @@ const Pxe__Place *model_place(const struct model *model, const uint8_t *ip, size
 uint64_t model_place_serial(const struct model *model);
 const Pxe__Subnet *model_subnet(const struct model *model, const char *name);
 /* The subnet that holds this address (giaddr, or our interface's address). */
-const Pxe__Subnet *model_subnet_of(const struct model *model, uint32_t ip);
+const Pxe__Subnet *model_subnet_of(const struct model *model, ipaddr ip);
 const Pxe__Pool *model_pool(const struct model *model, const char *name);
 const Pxe__Host *model_host(const struct model *model, const char *name);
 const Pxe__Host *model_host_of_mac(const struct model *model, const uint8_t *mac, size_t mac_bytes);
 /* By a UUID that tells machines apart. */
 const Pxe__Host *model_host_of_uuid(const struct model *model, const uint8_t uuid[16]);
-const Pxe__Host *model_host_of_ip(const struct model *model, uint32_t ip);
+const Pxe__Host *model_host_of_ip(const struct model *model, ipaddr ip);
 const Pxe__Profile *model_profile(const struct model *model, const char *name);
 /* The next boot of a host, armed, claimed or ended; NULL: never armed. */
 const Pxe__Once *model_once(const struct model *model, const char *host);
@@ -254,9 +255,9 @@ void model_power_secret_name(const char *host, char ret_name[MODEL_POWER_SECRET_
 const Pxe__RequestOutcome *model_request(const struct model *model, const uint8_t request_id[16]);
 /* The outcomes that are remembered: the index-th newest, from 0; NULL: no more. */
 const Pxe__RequestOutcome *model_request_newest(const struct model *model, size_t index);
-bool model_lease_of_ip(const struct model *model, uint32_t ip, struct lease *ret_lease);
+bool model_lease_of_ip(const struct model *model, ipaddr ip, struct lease *ret_lease);
 /* The host that is declared for the machine which has the address' lease. */
-const Pxe__Host *model_host_of_lease(const struct model *model, uint32_t ip);
+const Pxe__Host *model_host_of_lease(const struct model *model, ipaddr ip);
 /* The client's lease in a subnet, in any stored state; of several (a client that moved) the one
  * granted last. */
 bool model_lease_of_client(const struct model *model, const char *subnet, const uint8_t *client,
@@ -266,10 +267,10 @@ bool model_binding_of_client(const struct model *model, const char *subnet, cons
 	size_t client_bytes, uint64_t now_ms, struct lease *ret_lease);
 /* The address that the client was offered last on this link, as far as the state shows it; 0: it has
  * neither an offer nor a running lease. */
-uint32_t model_offered_ip(const struct model *model, const Pxe__Subnet *link,
+ipaddr model_offered_ip(const struct model *model, const Pxe__Subnet *link,
 	const Pxe__ClientInfo *who, uint64_t now_ms);
 /* The address that a reservation gives this client in this subnet; 0: none. */
-uint32_t model_reserved_ip(
+ipaddr model_reserved_ip(
 	const struct model *model, const Pxe__Subnet *subnet, const Pxe__ClientInfo *who);
 
 /* How much of a pool is used. */
@@ -289,16 +290,16 @@ size_t model_pool_uses(
 /* ---- free addresses */
 
 /* Nothing is known of the address, and a pool has it. */
-bool model_is_free(const struct model *model, uint32_t ip);
+bool model_is_free(const struct model *model, ipaddr ip);
 /* The lowest free address at or after `from` in pools of the subnet that are for everybody; 0: none.
  */
-uint32_t model_next_free(const struct model *model, const Pxe__Subnet *subnet, uint32_t from);
+ipaddr model_next_free(const struct model *model, const Pxe__Subnet *subnet, ipaddr from);
 
 /* ---- reserves, and what a node may do without the quorum [R1] [R3] [R5] */
 
 /* Bit i: window_ip + i, if it is between first and last. A block's mask is of the window that begins
  * at its first_ip. */
-uint64_t model_window_bits(uint32_t window_ip, uint32_t first, uint32_t last);
+uint64_t model_window_bits(ipaddr window_ip, ipaddr first, ipaddr last);
 /* The addresses of the block that the configuration, as it is now, would give to any client; of
  * those, *ret_leased have a lease record. */
 uint64_t model_block_usable(
@@ -312,7 +313,7 @@ uint64_t model_reserve_held(const struct model *model, uint64_t owner);
 /* The block of this serial; NULL: none. */
 const Pxe__Block *model_block(const struct model *model, uint64_t serial);
 /* The block that holds the address; NULL: none. */
-const Pxe__Block *model_block_of(const struct model *model, uint32_t ip);
+const Pxe__Block *model_block_of(const struct model *model, ipaddr ip);
 /* Addresses of a subnet that are free and in no block, and those in a member's blocks (owner 0: in
  * all blocks of members). O(pools of the subnet). */
 void model_reserve_usage(const struct model *model, const Pxe__Subnet *subnet, uint64_t owner,
@@ -328,9 +329,9 @@ bool model_reserve_is_enough(uint64_t held, uint64_t target);
  * every state that some member may still act on [R5]; in no block, and with no record of another
  * machine's lease, ended or not. */
 bool model_is_fixed_to(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, uint32_t ip);
+	const Pxe__ClientInfo *who, ipaddr ip);
 /* May a node that is alone lease the address by what it was fixed to until lately [R5]? */
-bool model_is_on_hold(const struct model *model, uint32_t ip);
+bool model_is_on_hold(const struct model *model, ipaddr ip);
 /* Something waits for every member to know it (a hold, a lease given up early): the oldest such
  * stamp; 0: nothing. A Settle above it is due. */
 uint64_t model_unsettled_ms(const struct model *model);
@@ -352,18 +353,18 @@ uint64_t model_epoch(const struct model *model);
 /* Lease time granted when the client asks for asked_s (0: nothing) and gets `ip` (0: not known
  * yet): by the levels of levels.h. */
 uint32_t model_lease_time_s(const struct model *model, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, uint32_t ip, uint32_t asked_s);
+	const Pxe__ClientInfo *who, ipaddr ip, uint32_t asked_s);
 
 /* Visit all objects of a kind in name (address) order; stop early when visit returns false.
  * `object` is the Pxe__X of the kind. */
 void model_each(const struct model *model, Pxe__ObjectKind kind,
 	bool (*visit)(void *ctx, const void *object), void *ctx);
 /* The same of the one lease of an address, if there is one. */
-void model_each_of_ip(const struct model *model, uint32_t ip,
+void model_each_of_ip(const struct model *model, ipaddr ip,
 	bool (*visit)(void *ctx, const void *object), void *ctx);
 
 /* The lowest address of which there is a lease of this hardware address; 0: none. O(leases). */
-uint32_t model_ip_of_mac(const struct model *model, const uint8_t *mac, size_t mac_bytes);
+ipaddr model_ip_of_mac(const struct model *model, const uint8_t *mac, size_t mac_bytes);
 /* How far one is with the addresses that have a lease or are reserved for a host; all zero: at the
  * beginning. */
 struct model_ips {
@@ -373,6 +374,6 @@ struct model_ips {
 /* The next ones, at most `max`; returns how many, 0: that was all. The state may change between: what
  * does not is there once or twice. */
 size_t model_next_ips(
-	const struct model *model, struct model_ips *ips, uint32_t *ret_ips, size_t max);
+	const struct model *model, struct model_ips *ips, ipaddr *ret_ips, size_t max);
 
 #endif

@@ -28,9 +28,9 @@ static void mutate_on_ip_field(
 	struct model *model, const ProtobufCBinaryData *old, const ProtobufCBinaryData *now)
 {
 	if (old != NULL && old->len == 4)
-		pool_fill_on_ip(model, msg_ip4_get(*old));
+		pool_fill_on_ip(model, msg_ip_get(*old));
 	if (now != NULL && now->len == 4)
-		pool_fill_on_ip(model, msg_ip4_get(*now));
+		pool_fill_on_ip(model, msg_ip_get(*now));
 }
 
 static void mutate_on_host(struct model *model, const Pxe__Host *old, const Pxe__Host *now)
@@ -45,7 +45,7 @@ static void mutate_on_host(struct model *model, const Pxe__Host *old, const Pxe_
 
 static void mutate_on_block(struct model *model, const Pxe__Block *old, const Pxe__Block *now)
 {
-	uint32_t first_ip = msg_ip4_get(now != NULL ? now->first_ip : old->first_ip);
+	ipaddr first_ip = msg_ip_get(now != NULL ? now->first_ip : old->first_ip);
 	uint64_t changed = (old != NULL ? old->mask : 0) ^ (now != NULL ? now->mask : 0);
 	reserve_map_on_block(&model->reserves, old, now);
 	held_count_on_block(model, old, now);
@@ -92,7 +92,7 @@ static void mutate_reindex(struct model *model, enum record_kind kind, const Pro
 		reserve_map_on_hold(
 			&model->reserves, (const Pxe__Hold *)old, (const Pxe__Hold *)now);
 		pool_fill_on_ip(
-			model, msg_ip4_get(((const Pxe__Hold *)(now != NULL ? now : old))->ip));
+			model, msg_ip_get(((const Pxe__Hold *)(now != NULL ? now : old))->ip));
 	} else if (kind == RECORD_MACHINE) {
 		machine_map_on_machine(model, (const Pxe__Machine *)old, (const Pxe__Machine *)now);
 	} else if (kind == RECORD_REQUEST) {
@@ -107,7 +107,7 @@ static void mutate_reindex_key(struct model *model, const uint8_t *key, size_t k
 		return;
 	uint8_t bytes[4];
 	memcpy(bytes, key + 1, sizeof(bytes));
-	pool_fill_on_ip(model, msg_ip4_get((ProtobufCBinaryData){.len = 4, .data = bytes}));
+	pool_fill_on_ip(model, msg_ip_get((ProtobufCBinaryData){.len = 4, .data = bytes}));
 }
 
 /* ---- changes ---- */
@@ -238,7 +238,7 @@ struct lease_record *mutate_put_lease(struct apply *a, const Pxe__Lease *lease)
 	struct model *model = a->model;
 	uint8_t ip_bytes[4];
 	assert(model->undo == NULL);
-	struct lease_record *old = lease_table_find(&model->leases, msg_ip4_get(lease->ip));
+	struct lease_record *old = lease_table_find(&model->leases, msg_ip_get(lease->ip));
 	if (old != NULL) {
 		Pxe__Lease before = lease_record_view(old, ip_bytes);
 		mutate_digest_lease(model, &before, false, NULL);
@@ -254,7 +254,7 @@ void mutate_remove_lease(struct apply *a, struct lease_record *record)
 {
 	struct model *model = a->model;
 	uint8_t ip_bytes[4], key[RECORD_KEY_MAX];
-	uint32_t ip = record->ip;
+	ipaddr ip = record->ip;
 	assert(model->undo == NULL);
 	Pxe__Lease lease = lease_record_view(record, ip_bytes);
 	mutate_digest_lease(model, &lease, false, NULL);
@@ -322,14 +322,14 @@ static bool mutate_is_sound(enum record_kind kind, const ProtobufCMessage *messa
 	if (kind == RECORD_BLOCK) {
 		const Pxe__Block *block = (const Pxe__Block *)message;
 		return block->first_ip.len == 4 &&
-		       msg_ip4_get(block->first_ip) % MODEL_BLOCK_IPS == 0 && block->mask != 0 &&
+		       msg_ip_get(block->first_ip) % MODEL_BLOCK_IPS == 0 && block->mask != 0 &&
 		       strlen(block->subnet) <= MODEL_NAME_MAX;
 	}
 	if (kind == RECORD_PLACE)
 		return ((const Pxe__Place *)message)->slot < MODEL_SERVICE_MAX;
 	if (kind == RECORD_POOL) {
 		const Pxe__Pool *pool = (const Pxe__Pool *)message;
-		uint32_t first = msg_ip4_get(pool->first_ip), last = msg_ip4_get(pool->last_ip);
+		ipaddr first = msg_ip_get(pool->first_ip), last = msg_ip_get(pool->last_ip);
 		return pool->first_ip.len == 4 && pool->last_ip.len == 4 && first <= last &&
 		       last - first < MODEL_POOL_ADDRESSES_MAX;
 	}

@@ -11,9 +11,9 @@ static uint64_t mix(uint64_t value)
 	return value ^ (value >> 31);
 }
 
-static uint64_t rank(uint64_t member, uint32_t ip)
+static uint64_t rank(uint64_t member, ipaddr ip)
 {
-	return mix(mix(member) ^ ip);
+	return mix(mix(member) ^ ip_hash(ip));
 }
 
 static enum place_ability ability_for(const struct place_member *member, size_t address_index)
@@ -40,7 +40,7 @@ static size_t count_of(const uint64_t *holder, size_t count, uint64_t id)
 /* For address[index]: the member with the fewest addresses, the first by hash of several; 0: nobody
  * can. */
 static uint64_t least_loaded(const struct place_member *member, size_t member_count,
-	const uint64_t *holder, size_t address_count, size_t index, uint32_t ip)
+	const uint64_t *holder, size_t address_count, size_t index, ipaddr ip)
 {
 	uint64_t best = 0;
 	size_t best_has = 0;

@@ -10,6 +10,8 @@
 #ifndef STORE_MODEL_PLACE_H
 #define STORE_MODEL_PLACE_H
 
+#include "proto/base/ip.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -28,7 +30,7 @@ struct place_member {
 };
 
 struct place_address {
-	uint32_t ip;     /* host order; of IPv6 a digest: only to spread */
+	ipaddr ip;       /* host order; of IPv6 a digest: only to spread */
 	uint64_t holder; /* member; 0: none */
 };
 

@@ -19,10 +19,11 @@ struct fill {
 /* ---- 64 at a time ---- */
 
 /* Bit i of the mask: window_ip + i, which is not free. */
-static void pool_fill_take_window(struct fill *fill, uint32_t window_ip, uint64_t mask)
+static void pool_fill_take_window(struct fill *fill, ipaddr window_ip, uint64_t mask)
 {
 	struct pool_span *span = fill->span;
-	uint32_t bit = window_ip > span->first ? window_ip - span->first : 0, shift = bit % 64;
+	uint32_t bit = window_ip > span->first ? (uint32_t)(window_ip - span->first) : 0,
+		 shift = bit % 64;
 	uint64_t *word = &span->bits[POOL_FREE][bit / 64];
 	mask &= model_window_bits(window_ip, span->first, span->last);
 	if (window_ip < span->first)
@@ -43,8 +44,8 @@ static void pool_fill_free_and_kept(struct fill *fill)
 		span->bits[POOL_RESERVED][word] = 0;
 	}
 	const Pxe__Block *block;
-	for (uint32_t window = span->first / MODEL_BLOCK_IPS;
-		window <= span->last / MODEL_BLOCK_IPS; window++)
+	for (ipaddr window = span->first / MODEL_BLOCK_IPS; window <= span->last / MODEL_BLOCK_IPS;
+		window++)
 		for (size_t cursor = 0; (block = reserve_map_next_block(
 						 &fill->model->reserves, window, &cursor)) != NULL;)
 			pool_fill_take_window(fill, window * MODEL_BLOCK_IPS, block->mask);
@@ -53,13 +54,13 @@ static void pool_fill_free_and_kept(struct fill *fill)
 }
 
 /* These are neither free nor kept. */
-static void pool_fill_never(struct fill *fill, uint32_t first_ip, uint32_t last_ip)
+static void pool_fill_never(struct fill *fill, ipaddr first_ip, ipaddr last_ip)
 {
 	struct pool_span *span = fill->span;
 	if (first_ip > last_ip || last_ip < span->first || first_ip > span->last)
 		return;
-	uint32_t first = first_ip > span->first ? first_ip - span->first : 0;
-	uint32_t last = last_ip < span->last ? last_ip - span->first : fill->last_bit;
+	uint32_t first = first_ip > span->first ? (uint32_t)(first_ip - span->first) : 0;
+	uint32_t last = last_ip < span->last ? (uint32_t)(last_ip - span->first) : fill->last_bit;
 	for (uint32_t word = first / 64; word <= last / 64; word++) {
 		uint64_t others = ~model_window_bits(word * 64, first, last);
 		span->bits[POOL_FREE][word] &= others;
@@ -93,7 +94,7 @@ static void pool_bit_set(struct pool_span *span, size_t bit, enum pool_use now)
 }
 
 static enum pool_use pool_use_of(const struct model *model, const struct pool_span *span,
-	const Pxe__Subnet *subnet, uint32_t ip)
+	const Pxe__Subnet *subnet, ipaddr ip)
 {
 	bool is_leased = lease_table_find(&model->leases, ip) != NULL;
 	if (!is_leased && (subnet == NULL || internal_pool_excludes(span->pool, ip) ||
@@ -109,14 +110,14 @@ static enum pool_use pool_use_of(const struct model *model, const struct pool_sp
 }
 
 void pool_fill_one(
-	const struct model *model, struct pool_span *span, const Pxe__Subnet *subnet, uint32_t ip)
+	const struct model *model, struct pool_span *span, const Pxe__Subnet *subnet, ipaddr ip)
 {
 	assert(ip >= span->first && ip <= span->last);
-	pool_bit_set(span, ip - span->first, pool_use_of(model, span, subnet, ip));
+	pool_bit_set(span, (uint32_t)(ip - span->first), pool_use_of(model, span, subnet, ip));
 }
 
 /* Never stops a visit. */
-static bool pool_fill_judge(void *ctx, uint32_t ip)
+static bool pool_fill_judge(void *ctx, ipaddr ip)
 {
 	struct fill *fill = ctx;
 	if (ip >= fill->span->first && ip <= fill->span->last)
@@ -129,13 +130,13 @@ static void pool_fill_judge_named(struct fill *fill, enum record_kind kind)
 {
 	const struct shelf *shelf = &fill->model->shelf[kind];
 	uint8_t first[4], key[RECORD_KEY_MAX];
-	msg_ip4_put(fill->span->first, first);
+	msg_ip4_put(ip_v4(fill->span->first), first);
 	size_t key_bytes = record_key(kind, first, sizeof(first), key);
 	for (size_t i = shelf_lower_bound(shelf, key, key_bytes); i < shelf->count; i++) {
 		struct shelf_record *record = shelf->records[i];
 		if (record->key_bytes < key_bytes)
 			continue;
-		uint32_t ip = msg_ip4_get((ProtobufCBinaryData){sizeof(first), record->key + 1});
+		ipaddr ip = msg_ip_get((ProtobufCBinaryData){sizeof(first), record->key + 1});
 		if (ip > fill->span->last)
 			return;
 		pool_fill_judge(fill, ip);
@@ -144,7 +145,7 @@ static void pool_fill_judge_named(struct fill *fill, enum record_kind kind)
 
 static void pool_fill_judge_exceptions(struct fill *fill)
 {
-	for (uint32_t net = fill->span->first >> 8; net <= fill->span->last >> 8; net++) {
+	for (ipaddr net = fill->span->first >> 8; net <= fill->span->last >> 8; net++) {
 		pool_fill_judge(fill, net << 8);
 		pool_fill_judge(fill, net << 8 | 255);
 	}
@@ -163,12 +164,12 @@ static void pool_fill_again(const struct model *model, struct pool_span *span)
 	struct fill fill = {.model = model,
 		.span = span,
 		.subnet = model_subnet(model, pool->subnet),
-		.last_bit = span->last - span->first,
-		.words = (span->last - span->first) / 64 + 1};
+		.last_bit = (uint32_t)(span->last - span->first),
+		.words = (size_t)(span->last - span->first) / 64 + 1};
 	pool_fill_free_and_kept(&fill);
 	for (size_t i = 0; i < pool->n_exclude; i++)
-		pool_fill_never(&fill, msg_ip4_get(pool->exclude[i]->first_ip),
-			msg_ip4_get(pool->exclude[i]->last_ip));
+		pool_fill_never(&fill, msg_ip_get(pool->exclude[i]->first_ip),
+			msg_ip_get(pool->exclude[i]->last_ip));
 	if (fill.subnet == NULL)
 		pool_fill_never(&fill, span->first, span->last);
 	pool_fill_count(&fill);
@@ -179,7 +180,7 @@ static void pool_fill_leased(struct pool_span *span, const struct lease_record *
 {
 	if (record == NULL || record->ip < span->first || record->ip > span->last)
 		return;
-	uint32_t bit = record->ip - span->first;
+	uint32_t bit = (uint32_t)(record->ip - span->first);
 	span->bits[POOL_LEASED][bit / 64] |= UINT64_C(1) << (bit % 64);
 }
 
@@ -188,8 +189,8 @@ static void pool_fill_new(const struct model *model, struct pool_span *span)
 {
 	const struct lease_table *leases = &model->leases;
 	if (span->last - span->first < leases->count / POOL_FILL_LEASES_PER_LOOK)
-		for (uint64_t ip = span->first; ip <= span->last; ip++)
-			pool_fill_leased(span, lease_table_find(leases, (uint32_t)ip));
+		for (ipaddr ip = span->first; ip <= span->last; ip++)
+			pool_fill_leased(span, lease_table_find(leases, ip));
 	else
 		for (size_t i = 0; i < leases->count; i++)
 			pool_fill_leased(span, lease_table_at(leases, i));
@@ -198,7 +199,7 @@ static void pool_fill_new(const struct model *model, struct pool_span *span)
 
 /* ---- changes of records ---- */
 
-void pool_fill_on_ip(struct model *model, uint32_t ip)
+void pool_fill_on_ip(struct model *model, ipaddr ip)
 {
 	const struct pool_span *found = pool_map_span_of(&model->pools, ip);
 	if (found == NULL)
@@ -257,8 +258,8 @@ static void pool_span_drop(struct pool_map *map, const Pxe__Pool *pool)
 static struct pool_span *pool_span_insert(struct model *model, const Pxe__Pool *pool)
 {
 	struct pool_map *map = &model->pools;
-	struct pool_span span = {.first = msg_ip4_get(pool->first_ip),
-		.last = msg_ip4_get(pool->last_ip),
+	struct pool_span span = {.first = msg_ip_get(pool->first_ip),
+		.last = msg_ip_get(pool->last_ip),
 		.pool = pool};
 	assert(span.first <= span.last);
 	held_count_fill_span(model, &span);

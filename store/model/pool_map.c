@@ -17,7 +17,7 @@ void pool_map_fini(struct pool_map *map)
 
 /* ---- subnets ---- */
 
-size_t pool_map_subnet_from(const struct pool_map *map, uint32_t ip)
+size_t pool_map_subnet_from(const struct pool_map *map, ipaddr ip)
 {
 	size_t low = 0, high = map->subnet_count;
 	while (low < high) {
@@ -30,7 +30,7 @@ size_t pool_map_subnet_from(const struct pool_map *map, uint32_t ip)
 	return low;
 }
 
-const struct pool_subnet *pool_map_subnet_of(const struct pool_map *map, uint32_t ip)
+const struct pool_subnet *pool_map_subnet_of(const struct pool_map *map, ipaddr ip)
 {
 	size_t at = pool_map_subnet_from(map, ip);
 	if (at == map->subnet_count || map->subnets[at].first > ip)
@@ -40,7 +40,7 @@ const struct pool_subnet *pool_map_subnet_of(const struct pool_map *map, uint32_
 
 /* ---- spans ---- */
 
-size_t pool_map_span_from(const struct pool_map *map, uint32_t ip)
+size_t pool_map_span_from(const struct pool_map *map, ipaddr ip)
 {
 	size_t low = 0, high = map->span_count;
 	while (low < high) {
@@ -53,7 +53,7 @@ size_t pool_map_span_from(const struct pool_map *map, uint32_t ip)
 	return low;
 }
 
-const struct pool_span *pool_map_span_of(const struct pool_map *map, uint32_t ip)
+const struct pool_span *pool_map_span_of(const struct pool_map *map, ipaddr ip)
 {
 	size_t at = pool_map_span_from(map, ip);
 	if (at == map->span_count || map->spans[at].first > ip)
@@ -61,8 +61,7 @@ const struct pool_span *pool_map_span_of(const struct pool_map *map, uint32_t ip
 	return &map->spans[at];
 }
 
-size_t pool_map_spans_in(
-	const struct pool_map *map, uint32_t first, uint32_t last, size_t *ret_begin)
+size_t pool_map_spans_in(const struct pool_map *map, ipaddr first, ipaddr last, size_t *ret_begin)
 {
 	size_t begin = pool_map_span_from(map, first);
 	size_t end = begin;
@@ -72,13 +71,13 @@ size_t pool_map_spans_in(
 	return end;
 }
 
-bool pool_map_is_free(const struct pool_map *map, uint32_t ip)
+bool pool_map_is_free(const struct pool_map *map, ipaddr ip)
 {
 	const struct pool_span *span = pool_map_span_of(map, ip);
 	return span != NULL && pool_map_is(span, ip, POOL_FREE);
 }
 
-uint32_t pool_map_last_free(const struct pool_span *span)
+ipaddr pool_map_last_free(const struct pool_span *span)
 {
 	for (size_t word = (pool_span_size(span) + 63) / 64; word > 0 && span->count[POOL_FREE] > 0;
 		word--) {
@@ -98,7 +97,7 @@ static uint64_t pool_span_word(const struct pool_span *span, enum pool_use use, 
 	return index < 0 || index >= words ? 0 : span->bits[use][index];
 }
 
-uint64_t pool_map_window(const struct pool_span *span, uint32_t window_ip, enum pool_use use)
+uint64_t pool_map_window(const struct pool_span *span, ipaddr window_ip, enum pool_use use)
 {
 	assert(window_ip % 64 == 0);
 	int64_t bit = (int64_t)window_ip - (int64_t)span->first;
@@ -110,7 +109,7 @@ uint64_t pool_map_window(const struct pool_span *span, uint32_t window_ip, enum 
 }
 
 uint64_t pool_map_window_of(
-	const struct pool_map *map, const char *subnet, uint32_t window_ip, enum pool_use use)
+	const struct pool_map *map, const char *subnet, ipaddr window_ip, enum pool_use use)
 {
 	uint64_t bits = 0;
 	for (size_t i = pool_map_span_from(map, window_ip); i < map->span_count; i++) {
@@ -124,7 +123,7 @@ uint64_t pool_map_window_of(
 }
 
 /* First free address of a span at or after bit `from` and before bit `to`; 0: none. */
-static uint32_t pool_span_pick(const struct pool_span *span, size_t from, size_t to)
+static ipaddr pool_span_pick(const struct pool_span *span, size_t from, size_t to)
 {
 	if (span->count[POOL_FREE] == 0 || from >= to)
 		return 0;
@@ -140,12 +139,12 @@ static uint32_t pool_span_pick(const struct pool_span *span, size_t from, size_t
 	return 0;
 }
 
-uint32_t pool_map_next_free(const struct pool_span *span, uint32_t from)
+ipaddr pool_map_next_free(const struct pool_span *span, ipaddr from)
 {
 	if (from > span->last)
 		return 0;
 	return pool_span_pick(
-		span, from > span->first ? from - span->first : 0, pool_span_size(span));
+		span, from > span->first ? (size_t)(from - span->first) : 0, pool_span_size(span));
 }
 
 static bool pool_span_admits(const struct pool_span *span, const struct pool_guard *guard)
@@ -153,7 +152,7 @@ static bool pool_span_admits(const struct pool_span *span, const struct pool_gua
 	return guard == NULL || guard->admits(guard->ctx, span->pool);
 }
 
-uint32_t pool_map_pick(const struct pool_map *map, uint32_t first, uint32_t last, uint64_t hash,
+ipaddr pool_map_pick(const struct pool_map *map, ipaddr first, ipaddr last, uint64_t hash,
 	const struct pool_guard *guard)
 {
 	size_t begin;
@@ -167,7 +166,7 @@ uint32_t pool_map_pick(const struct pool_map *map, uint32_t first, uint32_t last
 	size_t at = begin;
 	while (offset >= pool_span_size(&map->spans[at]))
 		offset -= pool_span_size(&map->spans[at++]);
-	uint32_t ip = 0;
+	ipaddr ip = 0;
 	for (size_t step = 0; ip == 0 && step <= end - begin; step++) {
 		const struct pool_span *span =
 			&map->spans[begin + (at - begin + step) % (end - begin)];

@@ -6,6 +6,7 @@
 #ifndef STORE_MODEL_POOL_MAP_H
 #define STORE_MODEL_POOL_MAP_H
 
+#include "proto/base/ip.h"
 #include "proto/msg/records.pb-c.h"
 #include "store/model/held_count.h"
 #include <stdbool.h>
@@ -24,7 +25,7 @@ enum pool_use {
 
 /* Spans do not overlap and are sorted by address; host order, both ends included. */
 struct pool_span {
-	uint32_t first, last;
+	ipaddr first, last;
 	const Pxe__Pool *pool;     /* the record's message, borrowed */
 	uint64_t *bits[POOL_USES]; /* bit i: address first + i; one block of memory, at [0] */
 	size_t count[POOL_USES];
@@ -32,7 +33,7 @@ struct pool_span {
 };
 
 struct pool_subnet {
-	uint32_t first, last;
+	ipaddr first, last;
 	const Pxe__Subnet *subnet; /* borrowed */
 	struct held_count held;
 };
@@ -59,36 +60,35 @@ static inline size_t pool_span_size(const struct pool_span *span)
 	return (size_t)(span->last - span->first) + 1;
 }
 
-static inline bool pool_map_is(const struct pool_span *span, uint32_t ip, enum pool_use use)
+static inline bool pool_map_is(const struct pool_span *span, ipaddr ip, enum pool_use use)
 {
-	uint32_t bit = ip - span->first;
+	uint32_t bit = (uint32_t)(ip - span->first);
 	return (span->bits[use][bit / 64] >> (bit % 64) & 1) != 0;
 }
 
 /* NULL: none. */
-const struct pool_subnet *pool_map_subnet_of(const struct pool_map *map, uint32_t ip);
+const struct pool_subnet *pool_map_subnet_of(const struct pool_map *map, ipaddr ip);
 /* Index of the first one that ends at or after ip. */
-size_t pool_map_subnet_from(const struct pool_map *map, uint32_t ip);
-size_t pool_map_span_from(const struct pool_map *map, uint32_t ip);
-const struct pool_span *pool_map_span_of(const struct pool_map *map, uint32_t ip);
+size_t pool_map_subnet_from(const struct pool_map *map, ipaddr ip);
+size_t pool_map_span_from(const struct pool_map *map, ipaddr ip);
+const struct pool_span *pool_map_span_of(const struct pool_map *map, ipaddr ip);
 /* The spans inside a range of addresses: from *ret_begin up to but without the returned index. */
-size_t pool_map_spans_in(
-	const struct pool_map *map, uint32_t first, uint32_t last, size_t *ret_begin);
+size_t pool_map_spans_in(const struct pool_map *map, ipaddr first, ipaddr last, size_t *ret_begin);
 /* The addresses of a span that are used so, in the window of 64 that begins at window_ip: bit i,
  * window_ip + i. */
-uint64_t pool_map_window(const struct pool_span *span, uint32_t window_ip, enum pool_use use);
+uint64_t pool_map_window(const struct pool_span *span, ipaddr window_ip, enum pool_use use);
 /* The same of all pools of a subnet. */
 uint64_t pool_map_window_of(
-	const struct pool_map *map, const char *subnet, uint32_t window_ip, enum pool_use use);
-bool pool_map_is_free(const struct pool_map *map, uint32_t ip);
+	const struct pool_map *map, const char *subnet, ipaddr window_ip, enum pool_use use);
+bool pool_map_is_free(const struct pool_map *map, ipaddr ip);
 /* The lowest free address of a span at or after `from`; 0: none. */
-uint32_t pool_map_next_free(const struct pool_span *span, uint32_t from);
+ipaddr pool_map_next_free(const struct pool_span *span, ipaddr from);
 /* The highest free address of a span; 0: none. */
-uint32_t pool_map_last_free(const struct pool_span *span);
+ipaddr pool_map_last_free(const struct pool_span *span);
 /* A free address of the pools between first and last, the first one at or after the place that
  * `hash` points to, in pools that the guard admits (NULL: all); 0: all taken. Costs a scan of the
  * bits, word by word; pools that are full are skipped. */
-uint32_t pool_map_pick(const struct pool_map *map, uint32_t first, uint32_t last, uint64_t hash,
+ipaddr pool_map_pick(const struct pool_map *map, ipaddr first, ipaddr last, uint64_t hash,
 	const struct pool_guard *guard);
 
 #endif

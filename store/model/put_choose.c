@@ -14,10 +14,10 @@ struct put_choice {
 	size_t looks; /* so far; above CHOOSE_LOOKS_MAX `leases` has all, before those of one machine */
 	/* Where the search in the nodes' reserves goes on: the pool by its place on the shelf. */
 	size_t pool;
-	uint32_t ip; /* 0: at its end */
+	ipaddr ip; /* 0: at its end */
 };
 
-static bool choose_may_have(const struct model *model, uint32_t ip)
+static bool choose_may_have(const struct model *model, ipaddr ip)
 {
 	const Pxe__Subnet *subnet = model_subnet_of(model, ip);
 	return subnet != NULL && internal_reservation(model, ip) == NULL &&
@@ -82,7 +82,7 @@ void put_choice_free(struct put_choice *choice)
 	free(choice);
 }
 
-static uint32_t choose_lease_of(
+static ipaddr choose_lease_of(
 	const struct model *model, const struct put_choice *choice, ProtobufCBinaryData mac)
 {
 	size_t low = 0, high = choice->count;
@@ -106,10 +106,9 @@ static uint32_t choose_lease_of(
 	return 0;
 }
 
-static uint32_t choose_lease(
-	const struct apply *a, struct put_choice *choice, const Pxe__Host *host)
+static ipaddr choose_lease(const struct apply *a, struct put_choice *choice, const Pxe__Host *host)
 {
-	uint32_t ip = 0;
+	ipaddr ip = 0;
 	for (size_t i = 0; ip == 0 && i < host->n_mac; i++) {
 		choose_gather(a, choice, host->mac[i]);
 		ip = choose_lease_of(a->model, choice, host->mac[i]);
@@ -121,34 +120,34 @@ static uint32_t choose_lease(
 
 /* From the ends of the pools, in the order of their names: clients without a reservation are spread
  * over all of a pool, and people look for reserved addresses in one place. */
-static uint32_t choose_free(const struct model *model)
+static ipaddr choose_free(const struct model *model)
 {
 	const struct shelf *pools = &model->shelf[RECORD_POOL];
-	uint32_t ip = 0;
+	ipaddr ip = 0;
 	for (size_t i = 0; ip == 0 && i < pools->count; i++) {
 		const Pxe__Pool *pool = (const Pxe__Pool *)pools->records[i]->message;
 		const struct pool_span *span =
-			pool_map_span_of(&model->pools, msg_ip4_get(pool->first_ip));
+			pool_map_span_of(&model->pools, msg_ip_get(pool->first_ip));
 		ip = span == NULL ? 0 : pool_map_last_free(span);
 	}
 	return ip;
 }
 
-static bool choose_is_nobodys(const struct model *model, const Pxe__Pool *pool, uint32_t ip)
+static bool choose_is_nobodys(const struct model *model, const Pxe__Pool *pool, ipaddr ip)
 {
 	return !internal_pool_excludes(pool, ip) && lease_table_find(&model->leases, ip) == NULL &&
 	       !reserve_map_has_hold(&model->reserves, ip) && choose_may_have(model, ip);
 }
 
 /* One that a node has in reserve: it gives that back, as when somebody names such an address. */
-static uint32_t choose_in_reserve(const struct model *model, struct put_choice *choice)
+static ipaddr choose_in_reserve(const struct model *model, struct put_choice *choice)
 {
 	const struct shelf *pools = &model->shelf[RECORD_POOL];
 	for (; choice->pool < pools->count; choice->pool++, choice->ip = 0) {
 		const Pxe__Pool *pool = (const Pxe__Pool *)pools->records[choice->pool]->message;
-		uint32_t first = msg_ip4_get(pool->first_ip);
+		ipaddr first = msg_ip_get(pool->first_ip);
 		if (choice->ip == 0)
-			choice->ip = msg_ip4_get(pool->last_ip);
+			choice->ip = msg_ip_get(pool->last_ip);
 		for (; choice->ip >= first; choice->ip--)
 			if (choose_is_nobodys(model, pool, choice->ip))
 				return choice->ip--;
@@ -161,7 +160,7 @@ static bool choose_as_it_is(const struct apply *a, Pxe__Host *host)
 {
 	const Pxe__Host *old = model_host(a->model, host->name);
 	if (old == NULL || old->ip.len == 0 ||
-		model_subnet_of(a->model, msg_ip4_get(old->ip)) == NULL)
+		model_subnet_of(a->model, msg_ip_get(old->ip)) == NULL)
 		return false;
 	message_set_data(&host->ip, old->ip.data, old->ip.len);
 	host->more_ip = mem_calloc(old->n_more_ip + 1, sizeof *host->more_ip);
@@ -184,10 +183,10 @@ Pxe__Verdict put_host_choose(struct apply *a, const Pxe__Put *put)
 	Pxe__Verdict verdict = OK;
 	if (!choose_as_it_is(a, host)) {
 		struct put_choice *choice = choose_begin(a);
-		uint32_t ip = choose_lease(a, choice, host);
+		ipaddr ip = choose_lease(a, choice, host);
 		ip = ip != 0 ? ip : choose_free(a->model);
 		ip = ip != 0 ? ip : choose_in_reserve(a->model, choice);
-		msg_ip4_put(ip, bytes);
+		msg_ip4_put(ip_v4(ip), bytes);
 		message_set_data(&host->ip, bytes, sizeof bytes);
 		if (ip == 0)
 			verdict = internal_refuse(a, PXE__VERDICT__VERDICT_POOL_FULL,

@@ -9,11 +9,11 @@
 /* ---- settings ---- */
 
 /* An address of the cluster must be nobody else's. `what`: "server address". */
-static Pxe__Verdict put_check_own_ip(struct apply *a, const char *what, uint32_t ip)
+static Pxe__Verdict put_check_own_ip(struct apply *a, const char *what, ipaddr ip)
 {
-	char text[TEXT_IP4_BYTES];
+	char text[TEXT_IP_BYTES];
 	struct lease lease;
-	text_ip4_format(ip, text);
+	text_ip_format(ip, text);
 	const Pxe__Host *host = model_host_of_ip(a->model, ip);
 	if (host != NULL)
 		return internal_refuse(a, CONFLICT,
@@ -34,7 +34,7 @@ static Pxe__Verdict put_check_own_ip(struct apply *a, const char *what, uint32_t
 static Pxe__Verdict put_check_server_ip(
 	struct apply *a, const Pxe__Settings *settings, const Pxe__Settings *old)
 {
-	uint32_t ip = msg_ip4_get(settings->server_ip);
+	ipaddr ip = msg_ip_get(settings->server_ip);
 	if (ip == 0 || internal_same_bytes(settings->server_ip, old->server_ip))
 		return OK;
 	return put_check_own_ip(a, "server address", ip);
@@ -43,9 +43,9 @@ static Pxe__Verdict put_check_server_ip(
 /* Nodes add it to their interfaces: it must be nobody's, not even a node's own. */
 static Pxe__Verdict put_check_service_ip(struct apply *a, ProtobufCBinaryData bytes)
 {
-	char text[TEXT_IP4_BYTES];
-	uint32_t ip = msg_ip4_get(bytes), first, last;
-	text_ip4_format(ip, text);
+	char text[TEXT_IP_BYTES];
+	ipaddr ip = msg_ip_get(bytes), first, last;
+	text_ip_format(ip, text);
 	if (model_place(a->model, bytes.data, bytes.len) != NULL)
 		return OK; /* is one already */
 	const Pxe__Member *member;

@@ -51,27 +51,27 @@ static Pxe__Verdict put_check_identity(struct apply *a, const Pxe__Host *host)
 static Pxe__Verdict put_check_only_one(
 	struct apply *a, const Pxe__Host *host, size_t index, const Pxe__Subnet *subnet)
 {
-	uint32_t ip = msg_ip4_get(internal_host_ip(host, index));
+	ipaddr ip = msg_ip_get(internal_host_ip(host, index));
 	for (size_t i = 0; i < index; i++) {
-		uint32_t other = msg_ip4_get(internal_host_ip(host, i));
+		ipaddr other = msg_ip_get(internal_host_ip(host, i));
 		if (other == 0 || model_subnet_of(a->model, other) != subnet)
 			continue;
 		return internal_refuse(a, INVALID,
 			"host %s reserves %s and %s, both in subnet %s: "
 			"a host can have only one address per subnet",
-			host->name, TEXT_IP4(other), TEXT_IP4(ip), subnet->name);
+			host->name, TEXT_IP(other), TEXT_IP(ip), subnet->name);
 	}
 	return OK;
 }
 
 static Pxe__Verdict put_check_reserved_ip(struct apply *a, const Pxe__Host *host, size_t index)
 {
-	char text[TEXT_IP4_BYTES];
+	char text[TEXT_IP_BYTES];
 	ProtobufCBinaryData bytes = internal_host_ip(host, index);
 	if (bytes.len == 0 && index == 0)
 		return OK;
-	uint32_t ip = msg_ip4_get(bytes);
-	text_ip4_format(ip, text);
+	ipaddr ip = msg_ip_get(bytes);
+	text_ip_format(ip, text);
 	const Pxe__Host *other = model_host_of_ip(a->model, ip);
 	if (other != NULL && strcmp(other->name, host->name) != 0)
 		return internal_refuse(a, CONFLICT,
@@ -238,7 +238,7 @@ Pxe__Verdict put_hosts_have_one(struct apply *a)
 		const Pxe__Host *host = (const Pxe__Host *)hosts->records[i]->message;
 		for (size_t k = 1; verdict == OK && k < internal_host_ips(host); k++) {
 			const Pxe__Subnet *subnet =
-				model_subnet_of(a->model, msg_ip4_get(internal_host_ip(host, k)));
+				model_subnet_of(a->model, msg_ip_get(internal_host_ip(host, k)));
 			if (subnet != NULL)
 				verdict = put_check_only_one(a, host, k, subnet);
 		}

@@ -5,30 +5,29 @@
 #include <string.h>
 
 static Pxe__Verdict put_check_overlap(
-	struct apply *a, const Pxe__Subnet *subnet, uint32_t first, uint32_t last)
+	struct apply *a, const Pxe__Subnet *subnet, ipaddr first, ipaddr last)
 {
 	const Pxe__Subnet *other;
 	for (size_t i = 0; (other = internal_at(a->model, RECORD_SUBNET, i)) != NULL; i++) {
-		uint32_t other_first, other_last;
+		ipaddr other_first, other_last;
 		internal_subnet_range(other, &other_first, &other_last);
 		if (strcmp(other->name, subnet->name) == 0 || other_last < first ||
 			other_first > last)
 			continue;
 		return internal_refuse(a, CONFLICT, "subnet %s (%s) overlaps subnet %s (%s)",
-			subnet->name, TEXT_CIDR4(first, subnet->prefix_len), other->name,
-			TEXT_CIDR4(other_first, other->prefix_len));
+			subnet->name, TEXT_CIDR(first, subnet->prefix_len), other->name,
+			TEXT_CIDR(other_first, other->prefix_len));
 	}
 	return OK;
 }
 
 static Pxe__Verdict put_check_pools_stay(
-	struct apply *a, const Pxe__Subnet *subnet, uint32_t first, uint32_t last)
+	struct apply *a, const Pxe__Subnet *subnet, ipaddr first, ipaddr last)
 {
 	const Pxe__Pool *pool;
 	for (size_t i = 0; (pool = internal_at(a->model, RECORD_POOL, i)) != NULL; i++) {
 		if (strcmp(pool->subnet, subnet->name) != 0 ||
-			(msg_ip4_get(pool->first_ip) >= first &&
-				msg_ip4_get(pool->last_ip) <= last))
+			(msg_ip_get(pool->first_ip) >= first && msg_ip_get(pool->last_ip) <= last))
 			continue;
 		return internal_refuse(a, CONFLICT,
 			"pool %s would lie outside of subnet %s: change the pool first", pool->name,
@@ -38,29 +37,29 @@ static Pxe__Verdict put_check_pools_stay(
 }
 
 static Pxe__Verdict put_check_hosts_stay(struct apply *a, const Pxe__Subnet *old,
-	const Pxe__Subnet *subnet, uint32_t first, uint32_t last)
+	const Pxe__Subnet *subnet, ipaddr first, ipaddr last)
 {
-	uint32_t old_first, old_last;
+	ipaddr old_first, old_last;
 	internal_subnet_range(old, &old_first, &old_last);
 	const Pxe__Host *host;
 	for (size_t i = 0; (host = internal_at(a->model, RECORD_HOST, i)) != NULL; i++) {
-		uint32_t ip = internal_host_ip_in(host, old_first, old_last);
+		ipaddr ip = internal_host_ip_in(host, old_first, old_last);
 		if (ip == 0 || (ip >= first && ip <= last) ||
 			internal_is_elsewhere(a->model, ip, subnet))
 			continue;
 		return internal_refuse(a, CONFLICT,
 			"the reserved address %s of host %s would lie outside of "
 			"subnet %s: change it first",
-			TEXT_IP4(ip), host->name, subnet->name);
+			TEXT_IP(ip), host->name, subnet->name);
 	}
 	return OK;
 }
 
 static Pxe__Verdict put_check_leases_stay(
-	struct apply *a, const Pxe__Subnet *subnet, uint32_t first, uint32_t last)
+	struct apply *a, const Pxe__Subnet *subnet, ipaddr first, ipaddr last)
 {
 	size_t count = 0;
-	uint32_t lowest = UINT32_MAX;
+	ipaddr lowest = UINT32_MAX;
 	for (size_t i = 0; i < a->model->leases.count; i++) {
 		const struct lease_record *record = lease_table_at(&a->model->leases, i);
 		if (strcmp(lease_record_subnet(record), subnet->name) != 0 ||
@@ -75,12 +74,12 @@ static Pxe__Verdict put_check_leases_stay(
 	return internal_refuse(a, CONFLICT,
 		"%zu leases of subnet %s would lie outside of it (%s is one): remove the addresses "
 		"from its pools and wait until the leases expire, or release them",
-		count, subnet->name, TEXT_IP4(lowest));
+		count, subnet->name, TEXT_IP(lowest));
 }
 
 Pxe__Verdict put_subnet_stays(struct apply *a, const Pxe__Subnet *old, const Pxe__Subnet *subnet)
 {
-	uint32_t first, last, old_first, old_last;
+	ipaddr first, last, old_first, old_last;
 	internal_subnet_range(subnet, &first, &last);
 	internal_subnet_range(old, &old_first, &old_last);
 	if (first == old_first && last == old_last)
@@ -93,18 +92,18 @@ Pxe__Verdict put_subnet_stays(struct apply *a, const Pxe__Subnet *old, const Pxe
 
 /* What the nodes share must stay an address of a host. */
 static Pxe__Verdict put_check_service(
-	struct apply *a, const Pxe__Subnet *subnet, uint32_t first, uint32_t last)
+	struct apply *a, const Pxe__Subnet *subnet, ipaddr first, ipaddr last)
 {
 	const Pxe__Place *places[MODEL_SERVICE_MAX];
 	size_t count = model_places(a->model, places);
 	for (size_t i = 0; i < count; i++) {
-		uint32_t ip = msg_ip4_get(places[i]->ip);
+		ipaddr ip = msg_ip_get(places[i]->ip);
 		if (ip != first && ip != last && !internal_is_gateway(a->model, subnet, ip))
 			continue;
 		return internal_refuse(a, CONFLICT,
 			"%s is a service address, and would be the %s address of subnet %s: remove "
 			"it from the service addresses first (pxectl cluster set service=...)",
-			TEXT_IP4(ip),
+			TEXT_IP(ip),
 			ip == first  ? "network"
 			: ip == last ? "broadcast"
 				     : "gateway",
@@ -130,7 +129,7 @@ Pxe__Verdict put_subnet(struct apply *a, const Pxe__Put *put)
 	if (!check_boot_refs(a, "profile of the subnet", subnet->profile, subnet->profiles,
 		    subnet->n_profiles))
 		return INVALID;
-	uint32_t first, last;
+	ipaddr first, last;
 	internal_subnet_range(subnet, &first, &last);
 	verdict = put_check_overlap(a, subnet, first, last);
 	if (verdict == OK && old != NULL)
@@ -139,7 +138,7 @@ Pxe__Verdict put_subnet(struct apply *a, const Pxe__Put *put)
 		verdict = put_check_service(a, subnet, first, last);
 	if (verdict != OK)
 		return verdict;
-	const Pxe__Host *host = model_host_of_ip(a->model, msg_ip4_get(subnet->gateway_ip));
+	const Pxe__Host *host = model_host_of_ip(a->model, msg_ip_get(subnet->gateway_ip));
 	if (subnet->gateway_ip.len != 0 && host != NULL &&
 		!state_level_is(a->model, STATE_LEVEL_GATEWAYS))
 		return internal_refuse(a, CONFLICT,
@@ -153,21 +152,21 @@ Pxe__Verdict put_subnet(struct apply *a, const Pxe__Put *put)
 
 static Pxe__Verdict put_check_pool_range(struct apply *a, const Pxe__Pool *pool)
 {
-	char first_text[TEXT_IP4_BYTES], last_text[TEXT_IP4_BYTES];
-	uint32_t first = msg_ip4_get(pool->first_ip), last = msg_ip4_get(pool->last_ip);
-	text_ip4_format(first, first_text);
-	text_ip4_format(last, last_text);
+	char first_text[TEXT_IP_BYTES], last_text[TEXT_IP_BYTES];
+	ipaddr first = msg_ip_get(pool->first_ip), last = msg_ip_get(pool->last_ip);
+	text_ip_format(first, first_text);
+	text_ip_format(last, last_text);
 	const Pxe__Subnet *subnet = model_subnet(a->model, pool->subnet);
-	uint32_t subnet_first, subnet_last;
+	ipaddr subnet_first, subnet_last;
 	internal_subnet_range(subnet, &subnet_first, &subnet_last);
 	if (first < subnet_first || last > subnet_last)
 		return internal_refuse(a, INVALID, "pool %s (%s-%s) is not inside subnet %s (%s)",
 			pool->name, first_text, last_text, subnet->name,
-			TEXT_CIDR4(subnet_first, subnet->prefix_len));
+			TEXT_CIDR(subnet_first, subnet->prefix_len));
 	if (last - first >= MODEL_POOL_ADDRESSES_MAX)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
 			"pool %s has %llu addresses: use at most %u", pool->name,
-			(unsigned long long)last - first + 1, MODEL_POOL_ADDRESSES_MAX);
+			(unsigned long long)(last - first) + 1, MODEL_POOL_ADDRESSES_MAX);
 	return OK;
 }
 
@@ -175,8 +174,8 @@ static Pxe__Verdict put_check_pool_fits(
 	struct apply *a, const Pxe__Pool *pool, const Pxe__Pool *old)
 {
 	const struct pool_map *map = &a->model->pools;
-	uint32_t first = msg_ip4_get(pool->first_ip), last = msg_ip4_get(pool->last_ip);
-	uint64_t total = map->address_count + (last - first) + 1;
+	ipaddr first = msg_ip_get(pool->first_ip), last = msg_ip_get(pool->last_ip);
+	uint64_t total = map->address_count + (uint64_t)(last - first) + 1;
 	for (size_t i = 0; i < map->span_count; i++) {
 		const struct pool_span *span = &map->spans[i];
 		if (span->pool == old) {
@@ -186,7 +185,7 @@ static Pxe__Verdict put_check_pool_fits(
 		if (span->last < first || span->first > last)
 			continue;
 		return internal_refuse(a, CONFLICT, "pool %s overlaps pool %s (%s-%s) of subnet %s",
-			pool->name, span->pool->name, TEXT_IP4(span->first), TEXT_IP4(span->last),
+			pool->name, span->pool->name, TEXT_IP(span->first), TEXT_IP(span->last),
 			span->pool->subnet);
 	}
 	if (total > MODEL_POOLS_ADDRESSES_MAX)

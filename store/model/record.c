@@ -1,6 +1,6 @@
 #include "store/model/record.h"
 
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/rule/kind.h"
 #include "store/model/model.h"
 #include <assert.h>
@@ -102,7 +102,7 @@ size_t record_key_u64(enum record_kind kind, uint64_t id, uint8_t ret_key[RECORD
 	return record_key(kind, bytes, sizeof(bytes), ret_key);
 }
 
-size_t record_key_hold(uint32_t ip, uint64_t since_ms, uint8_t ret_key[RECORD_KEY_MAX])
+size_t record_key_hold(ipaddr ip, uint64_t since_ms, uint8_t ret_key[RECORD_KEY_MAX])
 {
 	uint8_t bytes[12];
 	for (unsigned i = 0; i < 4; i++)
@@ -160,7 +160,7 @@ size_t record_key_of(
 	case RECORD_KEY_HOLD:
 		if (hold->ip.len != 4)
 			return 0;
-		return record_key_hold(msg_ip4_get(hold->ip), hold->since_ms, ret_key);
+		return record_key_hold(msg_ip_get(hold->ip), hold->since_ms, ret_key);
 	case RECORD_KEY_UNKNOWN:
 	case RECORD_KEY_INDEX: break;
 	}

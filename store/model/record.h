@@ -5,6 +5,7 @@
 #ifndef STORE_MODEL_RECORD_H
 #define STORE_MODEL_RECORD_H
 
+#include "proto/base/ip.h"
 #include "proto/msg/command.pb-c.h"
 #include <stddef.h>
 #include <stdint.h>
@@ -78,7 +79,7 @@ size_t record_key_of(
 size_t record_key(enum record_kind kind, const void *name, size_t name_bytes,
 	uint8_t ret_key[RECORD_KEY_MAX]);
 size_t record_key_u64(enum record_kind kind, uint64_t id, uint8_t ret_key[RECORD_KEY_MAX]);
-size_t record_key_hold(uint32_t ip, uint64_t since_ms, uint8_t ret_key[RECORD_KEY_MAX]);
+size_t record_key_hold(ipaddr ip, uint64_t since_ms, uint8_t ret_key[RECORD_KEY_MAX]);
 size_t record_key_version(
 	const char *image, const uint8_t digest[32], uint8_t ret_key[RECORD_KEY_MAX]);
 

@@ -4,9 +4,9 @@
 #include "store/model/internal.h"
 #include <assert.h>
 
-static uint32_t reserve_hash(uint32_t number)
+static uint32_t reserve_hash(ipaddr number)
 {
-	uint32_t hash = number * 0x9e3779b1u;
+	uint32_t hash = ip_hash(number) * 0x9e3779b1u;
 	return hash ^ (hash >> 15);
 }
 
@@ -14,10 +14,10 @@ static uint32_t reserve_hash(uint32_t number)
 
 void reserve_map_on_block(struct reserve_map *map, const Pxe__Block *old, const Pxe__Block *now)
 {
-	uint32_t first_ip = msg_ip4_get(now != NULL ? now->first_ip : old->first_ip);
+	ipaddr first_ip = msg_ip_get(now != NULL ? now->first_ip : old->first_ip);
 	uint32_t hash = reserve_hash(first_ip / MODEL_BLOCK_IPS);
 	if (old != NULL) {
-		assert(msg_ip4_get(old->first_ip) == first_ip);
+		assert(msg_ip_get(old->first_ip) == first_ip);
 		hash_table_remove(&map->blocks, hash, old);
 		map->orphans -= old->free_at_ms != 0 ? 1 : 0;
 	}
@@ -28,26 +28,26 @@ void reserve_map_on_block(struct reserve_map *map, const Pxe__Block *old, const 
 }
 
 const Pxe__Block *reserve_map_next_block(
-	const struct reserve_map *map, uint32_t window, size_t *cursor)
+	const struct reserve_map *map, ipaddr window, size_t *cursor)
 {
 	const Pxe__Block *block;
 	while ((block = hash_table_next(&map->blocks, reserve_hash(window), cursor)) != NULL)
-		if (msg_ip4_get(block->first_ip) / MODEL_BLOCK_IPS == window)
+		if (msg_ip_get(block->first_ip) / MODEL_BLOCK_IPS == window)
 			return block;
 	return NULL;
 }
 
-uint64_t model_window_bits(uint32_t window_ip, uint32_t first, uint32_t last)
+uint64_t model_window_bits(ipaddr window_ip, ipaddr first, ipaddr last)
 {
 	if (last < window_ip || first > window_ip + (MODEL_BLOCK_IPS - 1))
 		return 0;
-	unsigned low = first > window_ip ? first - window_ip : 0;
-	unsigned high =
-		last - window_ip < MODEL_BLOCK_IPS - 1 ? last - window_ip : MODEL_BLOCK_IPS - 1;
+	unsigned low = first > window_ip ? (unsigned)(first - window_ip) : 0;
+	unsigned high = last - window_ip < MODEL_BLOCK_IPS - 1 ? (unsigned)(last - window_ip)
+							       : MODEL_BLOCK_IPS - 1;
 	return UINT64_MAX >> (MODEL_BLOCK_IPS - 1 - (high - low)) << low;
 }
 
-const Pxe__Block *model_block_of(const struct model *model, uint32_t ip)
+const Pxe__Block *model_block_of(const struct model *model, ipaddr ip)
 {
 	size_t cursor = 0;
 	const Pxe__Block *block;
@@ -60,7 +60,7 @@ const Pxe__Block *model_block_of(const struct model *model, uint32_t ip)
 
 /* ---- holds ---- */
 
-static struct reserve_hold *reserve_next(const struct reserve_map *map, uint32_t ip, size_t *cursor)
+static struct reserve_hold *reserve_next(const struct reserve_map *map, ipaddr ip, size_t *cursor)
 {
 	struct reserve_hold *entry;
 	while ((entry = hash_table_next(&map->holds, reserve_hash(ip), cursor)) != NULL)
@@ -73,7 +73,7 @@ static void reserve_drop_hold(struct reserve_map *map, const Pxe__Hold *hold)
 {
 	size_t cursor = 0;
 	struct reserve_hold *entry;
-	uint32_t ip = msg_ip4_get(hold->ip);
+	ipaddr ip = msg_ip_get(hold->ip);
 	while ((entry = reserve_next(map, ip, &cursor)) != NULL && entry->hold != hold)
 		;
 	assert(entry != NULL);
@@ -86,7 +86,7 @@ static void reserve_add_hold(struct reserve_map *map, const Pxe__Hold *hold)
 {
 	struct reserve_hold *entry = mem_calloc(1, sizeof(*entry));
 	*entry = (struct reserve_hold){
-		.node = {.at_ms = hold->since_ms, .ip = msg_ip4_get(hold->ip)}, .hold = hold};
+		.node = {.at_ms = hold->since_ms, .ip = msg_ip_get(hold->ip)}, .hold = hold};
 	hash_table_put(&map->holds, reserve_hash(entry->node.ip), entry);
 	heap_put(&map->oldest, &entry->node);
 }
@@ -99,13 +99,13 @@ void reserve_map_on_hold(struct reserve_map *map, const Pxe__Hold *old, const Px
 		reserve_add_hold(map, now);
 }
 
-bool reserve_map_has_hold(const struct reserve_map *map, uint32_t ip)
+bool reserve_map_has_hold(const struct reserve_map *map, ipaddr ip)
 {
 	size_t cursor = 0;
 	return reserve_next(map, ip, &cursor) != NULL;
 }
 
-const Pxe__Hold *reserve_map_next_hold(const struct reserve_map *map, uint32_t ip, size_t *cursor)
+const Pxe__Hold *reserve_map_next_hold(const struct reserve_map *map, ipaddr ip, size_t *cursor)
 {
 	const struct reserve_hold *entry = reserve_next(map, ip, cursor);
 	return entry == NULL ? NULL : entry->hold;

@@ -7,6 +7,7 @@
 
 #include "proto/base/hash_table.h"
 #include "proto/base/heap.h"
+#include "proto/base/ip.h"
 #include "proto/msg/records.pb-c.h"
 #include "store/model/held_count.h"
 #include <stdbool.h>
@@ -36,10 +37,10 @@ void reserve_map_on_hold(struct reserve_map *map, const Pxe__Hold *old, const Px
 /* The next block of a window (its first address / MODEL_BLOCK_IPS), in no defined order; NULL at the
  * end. *cursor is 0 at first. */
 const Pxe__Block *reserve_map_next_block(
-	const struct reserve_map *map, uint32_t window, size_t *cursor);
-bool reserve_map_has_hold(const struct reserve_map *map, uint32_t ip);
+	const struct reserve_map *map, ipaddr window, size_t *cursor);
+bool reserve_map_has_hold(const struct reserve_map *map, ipaddr ip);
 /* The next hold of an address, in no defined order; NULL at the end. *cursor is 0 at first. */
-const Pxe__Hold *reserve_map_next_hold(const struct reserve_map *map, uint32_t ip, size_t *cursor);
+const Pxe__Hold *reserve_map_next_hold(const struct reserve_map *map, ipaddr ip, size_t *cursor);
 /* The hold that began first; NULL: none. */
 const Pxe__Hold *reserve_map_oldest_hold(const struct reserve_map *map);
 

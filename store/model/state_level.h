@@ -99,6 +99,8 @@ enum state_level {
 	STATE_LEVEL_ONE_SPELLING = 3,
 	/* Once.text has the current wording (legacy_text.h). */
 	STATE_LEVEL_PLAIN_TEXTS = 3,
+	/* Addresses may be IPv6. Below this level, 16 bytes are not an address. */
+	STATE_LEVEL_IP6 = 3,
 };
 
 /* The highest level that this program knows. */

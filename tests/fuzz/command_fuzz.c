@@ -2,7 +2,7 @@
  * verdict, whatever it says; and what the sink was told, read back, must give the very same state.
  */
 #include "proto/msg/budget.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "store/model/model.h"
 
 #include <stdlib.h>

@@ -7,7 +7,7 @@
 #include "ctl/import/compare/import_offer.h"
 #include "proto/base/array.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/value/identity.h"
 
 #include <string.h>

@@ -2,7 +2,7 @@
 
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/wire/dhcp4_build.h"
 
 #include <stdlib.h>

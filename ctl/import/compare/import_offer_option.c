@@ -3,7 +3,7 @@
 #include "ctl/import/compare/import_offer.h"
 
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/wire/dhcp4.h"
 #include "proto/wire/dhcp4_sub.h"
 #include "proto/wire/dhcp4_value.h"

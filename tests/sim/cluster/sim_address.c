@@ -15,7 +15,7 @@
  */
 #include "tests/sim/cluster/sim.h"
 
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "store/model/record.h"
 
 #include <stdio.h>

@@ -48,11 +48,11 @@ static const struct sim_client *who_has(const struct sim_node *node, uint32_t ip
 	return NULL;
 }
 
-bool sim_ask(void *ctx, uint32_t ip, uint64_t ticket)
+bool sim_ask(void *ctx, ipaddr ip, uint64_t ticket)
 {
 	struct sim_node *node = ctx;
 	struct sim *sim = node->sim;
-	struct sim_question question = {.ip = ip, .ticket = ticket, .since_us = sim->now_us};
+	struct sim_question question = {.ip = ip_v4(ip), .ticket = ticket, .since_us = sim->now_us};
 
 	if (!sim->link_answers)
 		return false;

@@ -5,7 +5,7 @@
  */
 #include "tests/sim/cluster/sim.h"
 
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "store/model/levels.h"
 #include <inttypes.h>
 #include <stdarg.h>

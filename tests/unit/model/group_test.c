@@ -254,7 +254,7 @@ static void test_guarded_pools_are_for_their_groups(void **state)
 	kit_expect(&kit, kit_bind(&kit, 0x33, IP(10), 0, true), V(IN_USE), "");
 	/* Who is no member any more keeps what it has, and is not renewed. */
 	assert_int_equal(kit_offer(&kit, 0x01, 0), V(OK));
-	uint32_t ip = kit.result.lease.ip;
+	uint32_t ip = ip_v4(kit.result.lease.ip);
 	assert_int_equal(kit_bind(&kit, 0x01, ip, 0, false), V(OK));
 	put_mac_group(&kit, "odd", "02:00:00:00:00:11");
 	kit_at(&kit, 60000);
@@ -355,7 +355,7 @@ static void test_subnets_of_one_link_serve_together(void **state)
 			in_first++;
 		else
 			in_second++;
-		assert_int_equal(kit_bind(&kit, n, kit.result.lease.ip, 0, true), V(OK));
+		assert_int_equal(kit_bind(&kit, n, ip_v4(kit.result.lease.ip), 0, true), V(OK));
 		assert_int_equal(n <= 10 ? in_first : 10, in_first);
 	}
 	assert_int_equal(in_second, 2);

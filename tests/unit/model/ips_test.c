@@ -6,7 +6,7 @@
 #define IPS_MAX 4096
 
 struct known {
-	uint32_t ip[IPS_MAX];
+	ipaddr ip[IPS_MAX];
 	size_t count;
 };
 
@@ -95,7 +95,7 @@ static size_t read_all(struct kit *kit, struct maker *maker, unsigned changes)
 	if (changes == 0)
 		assert_int_equal(seen.count, stay.count);
 	for (size_t i = 0; i < stay.count; i++)
-		assert_true(has(&seen, stay.ip[i]));
+		assert_true(has(&seen, ip_v4(stay.ip[i])));
 	return stay.count;
 }
 

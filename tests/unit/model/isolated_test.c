@@ -453,7 +453,7 @@ static void step_lease(struct world *world)
 		given.offer = &offer;
 		if (command(world, &given) != V(OK))
 			return;
-		msg_ip4_put(lease->ip, bytes);
+		msg_ip4_put(ip_v4(lease->ip), bytes);
 	}
 	bind.ip = kit_bytes(bytes, 4);
 	bind.create = below(world, 2) == 0;
@@ -464,8 +464,8 @@ static void step_lease(struct world *world)
 		return;
 	world->bound++;
 	if (bind.create)
-		let_go(world, client, lease->ip);
-	tell(world, client, lease->ip, lease->expires_ms);
+		let_go(world, client, ip_v4(lease->ip));
+	tell(world, client, ip_v4(lease->ip), lease->expires_ms);
 }
 
 /* RELEASE and DECLINE by a client that has been told so; by whichever node. */

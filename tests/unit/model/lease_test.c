@@ -43,7 +43,7 @@ static void test_offer_then_bind(void **state)
 	struct kit kit;
 	kit_init(&kit);
 	assert_int_equal(kit_offer(&kit, 1, 0), V(OK));
-	uint32_t ip = kit.result.lease.ip;
+	uint32_t ip = ip_v4(kit.result.lease.ip);
 	assert_in_range(ip, IP(10), IP(19));
 	assert_int_equal(kit.result.lease.state, S(OFFERED));
 	assert_int_equal(kit.result.lease.expires_ms, KIT_START_MS + 10000);
@@ -66,7 +66,7 @@ static void test_offer_of_a_bound_client_changes_nothing(void **state)
 	struct kit kit;
 	kit_init(&kit);
 	assert_int_equal(kit_offer(&kit, 1, 0), V(OK));
-	uint32_t ip = kit.result.lease.ip;
+	uint32_t ip = ip_v4(kit.result.lease.ip);
 	assert_int_equal(kit_bind(&kit, 1, ip, 0, false), V(OK));
 	uint8_t before[32], after[32];
 	kit_at(&kit, 99999); /* the last millisecond of the lease */
@@ -170,7 +170,7 @@ static void test_a_repeated_offer_is_the_same_address_for_longer(void **state)
 	struct kit kit;
 	kit_init(&kit);
 	assert_int_equal(kit_offer(&kit, 1, 0), V(OK));
-	uint32_t ip = kit.result.lease.ip;
+	uint32_t ip = ip_v4(kit.result.lease.ip);
 	kit_at(&kit, 4000);
 	assert_int_equal(kit_offer(&kit, 1, ip == IP(10) ? IP(11) : IP(10)), V(OK));
 	assert_int_equal(kit.result.lease.ip, ip);
@@ -622,7 +622,7 @@ static void test_two_ports_of_one_machine_share_its_address(void **state)
 	kit_init(&kit);
 	assert_int_equal(kit_host(&kit, "n07", 7, 70, NULL), V(OK));
 	assert_int_equal(kit_offer(&kit, 7, 0), V(OK));
-	uint32_t ip = kit.result.lease.ip;
+	uint32_t ip = ip_v4(kit.result.lease.ip);
 	assert_int_equal(kit_bind(&kit, 7, ip, 0, false), V(OK));
 	uint64_t promised = kit.result.lease.promised_ms;
 	kit_at(&kit, 1000);
@@ -707,7 +707,7 @@ static void test_times_at_the_end_of_the_world(void **state)
 	kit_init(&kit);
 	model_begin(kit.model, UINT64_MAX - 1, &kit.sink);
 	assert_int_equal(kit_offer(&kit, 1, 0), V(OK));
-	assert_int_equal(kit_bind(&kit, 1, kit.result.lease.ip, 0, false), V(OK));
+	assert_int_equal(kit_bind(&kit, 1, ip_v4(kit.result.lease.ip), 0, false), V(OK));
 	assert_true(kit.result.lease.expires_ms == UINT64_MAX);
 	assert_true(kit.result.lease.promised_ms == UINT64_MAX);
 	kit_fini(&kit);

@@ -12,7 +12,7 @@
 /* clang-format on */
 
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "store/model/model.h"
 #include "store/model/record.h"
 #include <errno.h>

@@ -86,7 +86,7 @@ static void test_the_settings_make_and_drop_places(void **state)
 {
 	struct kit *kit = *state;
 	const Pxe__Place *places[MODEL_SERVICE_MAX];
-	uint32_t before = model_server_ip(kit->model);
+	uint32_t before = ip_v4(model_server_ip(kit->model));
 	kit_expect(kit, configure(kit, 1, 2), V(OK), "");
 	assert_int_equal(model_places(kit->model, places), 2);
 	assert_int_equal(model_server_ip(kit->model), SERVICE(1));

@@ -65,7 +65,7 @@ static void write_row(const struct row *row, const uint64_t *holder, char *ret_t
 	ret_text[0] = '\0';
 	for (size_t i = 0; i < row->address_count; i++) {
 		used += (size_t)snprintf(ret_text + used, bytes - used, "%s.%u ",
-			i == 0 ? "" : ", ", row->address[i].ip & 0xff);
+			i == 0 ? "" : ", ", ip_v4(row->address[i].ip) & 0xff);
 		if (holder[i] == 0)
 			used += (size_t)snprintf(ret_text + used, bytes - used, "-");
 		else

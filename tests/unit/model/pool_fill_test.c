@@ -19,7 +19,7 @@ static void assert_as_judged(struct model *model, size_t seen[POOL_USES + 1])
 	for (size_t i = 0; i < model->pools.span_count; i++) {
 		struct pool_span *span = &model->pools.spans[i];
 		size_t count[POOL_USES + 1] = {0};
-		for (uint32_t ip = span->first; ip <= span->last; ip++) {
+		for (uint32_t ip = ip_v4(span->first); ip <= span->last; ip++) {
 			enum pool_use filled = 0;
 			while (filled < POOL_USES && !pool_map_is(span, ip, filled))
 				filled++;

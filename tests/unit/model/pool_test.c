@@ -78,7 +78,7 @@ static void test_some_addresses_are_never_given_from_a_pool(void **state)
 	assert_int_equal(use.used, 1); /* the reservation */
 	unsigned count = 0;
 	while (kit_offer(&kit, ++count, 0) == V(OK)) {
-		uint32_t ip = kit.result.lease.ip;
+		uint32_t ip = ip_v4(kit.result.lease.ip);
 		assert_true((ip & 0xff) != 0 && (ip & 0xff) != 255);
 		assert_true(ip != IP(1) && ip != IP(2) && ip != IP(3) && ip != IP(7));
 	}
@@ -149,7 +149,7 @@ static void test_the_same_client_finds_the_same_address(void **state)
 	struct kit kit;
 	kit_init(&kit);
 	assert_int_equal(kit_offer(&kit, 1, 0), V(OK));
-	uint32_t ip = kit.result.lease.ip;
+	uint32_t ip = ip_v4(kit.result.lease.ip);
 	kit_at(&kit, 20000);
 	assert_int_equal(kit_sweep(&kit, 100), V(OK));
 	assert_int_equal(model_lease_count(kit.model), 0);

@@ -32,7 +32,7 @@ static struct claim *claim_of(struct history *history, uint32_t ip)
 static void told(struct history *history, struct kit *kit, unsigned client)
 {
 	const struct lease *lease = &kit->result.lease;
-	struct claim *claim = claim_of(history, lease->ip);
+	struct claim *claim = claim_of(history, ip_v4(lease->ip));
 	history->grants++;
 	assert_true(lease->promised_ms >= lease->expires_ms);
 	assert_true(lease->expires_ms > kit->now_ms);
@@ -103,7 +103,7 @@ static void history_give_up(struct history *history, struct kit *kit, uint32_t i
 /* Who takes the address that is reserved for it gives back what it had. */
 static void history_move(struct history *history, struct kit *kit, unsigned client)
 {
-	uint32_t ip = kit->result.lease.ip;
+	uint32_t ip = ip_v4(kit->result.lease.ip);
 	const Pxe__Host *host = model_host_of_ip(kit->model, ip);
 	if (host == NULL || host->n_mac == 0 || host->mac[0].data[5] != client)
 		return;

@@ -168,7 +168,7 @@ static void check_pool_uses(const struct kit *kit)
 }
 
 struct holding {
-	uint32_t first, last;
+	ipaddr first, last;
 	uint64_t ips, owned; /* in blocks; of these, not of members that were removed */
 };
 

@@ -619,8 +619,8 @@ static void test_settle_is_bounded_and_goes_on(void **state)
 	assert_int_equal(kit_pool(&kit, "big", "lab", "10.0.1.0", "10.0.50.255"), V(OK));
 	for (unsigned n = 0; n < 6000; n++) {
 		assert_int_equal(kit_offer(&kit, n, 0), V(OK));
-		assert_int_equal(kit_bind(&kit, n, kit.result.lease.ip, 0, false), V(OK));
-		assert_int_equal(kit_release(&kit, n, kit.result.lease.ip, false), V(OK));
+		assert_int_equal(kit_bind(&kit, n, ip_v4(kit.result.lease.ip), 0, false), V(OK));
+		assert_int_equal(kit_release(&kit, n, ip_v4(kit.result.lease.ip), false), V(OK));
 	}
 	kit_at(&kit, 1);
 	for (; model_unsettled_ms(kit.model) != 0; settles++)

@@ -356,7 +356,7 @@ static void test_a_host_gets_what_it_has_leased_or_a_free_address(void **state)
 	(void)state;
 	kit_init(&kit);
 	kit_expect(&kit, kit_offer(&kit, 1, 0), V(OK), "");
-	uint32_t leased = kit.result.lease.ip;
+	uint32_t leased = ip_v4(kit.result.lease.ip);
 	assert_int_equal(kit_bind(&kit, 1, leased, 0, false), V(OK));
 	assert_int_equal(choose(&kit, "leased", 1), V(OK));
 	assert_int_equal(msg_ip4_get(model_host(kit.model, "leased")->ip), leased);

@@ -1,5 +1,5 @@
 /* Addresses as fields of messages: four bytes in network order. */
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

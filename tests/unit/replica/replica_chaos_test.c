@@ -8,7 +8,7 @@
  *   parent -> node   'q' stop proposing   'd' report   'x' exit
  *   node -> parent   struct report
  */
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "tests/unit/replica/support/cluster.h"
 
 #include <errno.h>

@@ -1,6 +1,6 @@
 /* Service addresses: where the leader places them when members die, stop, drain and come back; what
  * the members tell each other of what they hold. */
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "tests/unit/replica/support/cluster.h"
 
 #include <setjmp.h>

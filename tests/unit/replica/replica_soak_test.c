@@ -112,7 +112,7 @@ static void worker_on_done(
 	if (outcome == REPLICA_APPLIED) { /* else nobody knows, and nobody is told */
 		answer.ok = result->verdict == PXE__VERDICT__VERDICT_OK;
 		answer.refused = !answer.ok;
-		answer.ip = result->lease.ip;
+		answer.ip = ip_v4(result->lease.ip);
 		answer.left_ms = (int32_t)((int64_t)result->lease.expires_ms -
 					   (int64_t)replica_now_ms(w->node.replica));
 		worker_tell(w, &answer);

@@ -3,7 +3,7 @@
 #include "ctl/object/edit_field.h"
 #include "ctl/object/free_ip.h"
 #include "ctl/site/site_merge.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "tests/unit/ctl/site/site_kit.h"
 
 /* What a cluster has, written as a site file, names of each kind in their order; a node has

@@ -5,7 +5,7 @@
 #include "node/admin/admin_impl.h"
 #include "node/daemon/daemon_level.h"
 #include "proto/msg/backup.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 
 #define LEASES   (3 * ADMIN_PIECE_RECORDS)
 #define FIRST_IP 0x0a090001u

@@ -54,7 +54,7 @@ static const Pxe__Host *get_host_of_uuid(void *ctx, const uint8_t wanted[16])
 	return memcmp(wanted, uuid, 16) == 0 ? &hosts[0] : NULL;
 }
 
-static const Pxe__Subnet *get_subnet(void *ctx, uint32_t ip)
+static const Pxe__Subnet *get_subnet(void *ctx, ipaddr ip)
 {
 	(void)ctx;
 	return ip >> 8 == 0x0a0000 ? &subnet : NULL;
@@ -229,7 +229,7 @@ static void client_parse(const char *line, struct boot_client *client)
 	client->is_ipxe = strcmp(stage, "ipxe") == 0;
 	for (size_t i = 0; i < 2; i++) {
 		if (more[i][0] == '@') {
-			assert_int_equal(text_ip4_parse(more[i] + 1, &client->subnet_ip), 0);
+			assert_int_equal(text_ip_parse(more[i] + 1, &client->subnet_ip), 0);
 		} else if (strcmp(more[i], "uuid") == 0) {
 			client->has_uuid = true;
 			memcpy(client->uuid, uuid, 16);

@@ -98,7 +98,7 @@ static void make_version(struct site *s, uint16_t holder_port)
 
 static struct http_server *serve(struct content_source *content)
 {
-	const uint32_t ip = LOOPBACK;
+	const ipaddr ip = LOOPBACK;
 	const struct http_config http = {.content = content, .addresses = &ip, .address_count = 1};
 	struct http_server *server;
 	char error[256] = "";

@@ -26,7 +26,7 @@ static uint32_t discover(struct rig *rig, unsigned client, uint32_t xid)
 	assert_false(rig_ask(rig, &ask));
 	assert_true(rig->effects.has_probe);
 	assert_int_equal(dhcp4_engine_probing(rig->engine), 1);
-	return rig->effects.probe_ip;
+	return ip_v4(rig->effects.probe_ip);
 }
 
 static void verdict(struct rig *rig, uint64_t ticket, bool in_use)

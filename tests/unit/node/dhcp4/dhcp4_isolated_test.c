@@ -699,7 +699,7 @@ static void since_a_recovery_the_reserve_is_asked_for_too(void **state) /* [P1] 
 	rig_send(rig, &ask);
 	pass(node, DHCP4_TURN_MS);
 	assert_true(tick(node));
-	uint32_t taken = rig->effects.probe_ip;
+	uint32_t taken = ip_v4(rig->effects.probe_ip);
 	assert_int_equal(model_block_of(rig->model, taken)->owner, 1);
 	hear(node, true);
 	assert_int_equal(keep_journal(node), 0);

@@ -7,7 +7,7 @@
 #define TESTS_UNIT_NODE_DHCP4_DHCP4_RIG_H
 
 #include "node/dhcp4/dhcp4_step.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/wire/dhcp4_build.h"
 #include "proto/wire/dhcp4_sub.h"
 

@@ -28,7 +28,7 @@ struct rig {
 	uint32_t now_s;
 };
 
-static bool has_subnet_of(const void *ctx, uint32_t ip)
+static bool has_subnet_of(const void *ctx, ipaddr ip)
 {
 	(void)ctx;
 	return ip >> 16 == IP(0) >> 16;
@@ -196,7 +196,7 @@ static void what_others_wrote_stays(void **state)
 static void of_two_with_one_name_the_first_has_it(void **state)
 {
 	struct rig *rig = new_rig();
-	uint32_t holder;
+	ipaddr holder;
 	(void)state;
 
 	set(rig, IP(1), "debian." ZONE, 20);
@@ -257,7 +257,7 @@ static void a_name_of_very_many_machines_is_cheap(void **state)
 	name = dns_plan_address(&rig->plan, IP(0))->name;
 	for (unsigned i = 1; i < MANY; i++) {
 		uint32_t before = holder;
-		holder = name->holder->ip;
+		holder = ip_v4(name->holder->ip);
 		assert_true(name->holder->rank > rank ||
 			    (name->holder->rank == rank && holder > before));
 		rank = name->holder->rank;
@@ -273,7 +273,8 @@ static void a_hosts_own_name_costs_no_look_at_those_who_want_it(void **state)
 {
 	struct rig *rig = new_rig();
 	struct dns_address trap = {.ip = IP(99), .rank = DNS_DECLARED};
-	uint32_t ips[DNS_SET_MAX], ttl_s;
+	ipaddr ips[DNS_SET_MAX];
+	uint32_t ttl_s;
 	struct dns_name *name;
 
 	(void)state;

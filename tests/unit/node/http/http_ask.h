@@ -20,7 +20,7 @@
 /* A server on loopback, with the rest as it is told. */
 static inline struct http_server *http_serve(struct http_config config)
 {
-	static const uint32_t loopback = INADDR_LOOPBACK;
+	static const ipaddr loopback = INADDR_LOOPBACK;
 	struct http_server *server = NULL;
 	char error[256] = "";
 

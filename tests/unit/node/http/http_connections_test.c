@@ -47,7 +47,7 @@ static void assert_ended(int fd)
 static void test_the_longest_idle_gives_way_when_places_run_short(void **state)
 {
 	struct site *s = *state;
-	const uint32_t ip = INADDR_LOOPBACK;
+	const ipaddr ip = INADDR_LOOPBACK;
 	const struct http_config config = {
 		.content = s->f->content, .addresses = &ip, .address_count = 1, .places = PLACES};
 	struct http_server *server = NULL;

@@ -186,7 +186,7 @@ static void test_eight_large_downloads_at_once(void **state)
 static void test_a_busy_port_is_named(void **state)
 {
 	struct site *s = *state;
-	const uint32_t ip = INADDR_LOOPBACK;
+	const ipaddr ip = INADDR_LOOPBACK;
 	const struct http_config config = {.content = s->f->content,
 		.port = http_server_port(s->server),
 		.addresses = &ip,

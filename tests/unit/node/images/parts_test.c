@@ -199,7 +199,7 @@ struct net {
 
 static void source_open(struct source *source, uint64_t self)
 {
-	const uint32_t ip = 0x7f000001;
+	const ipaddr ip = 0x7f000001;
 	struct http_config config = {.addresses = &ip, .address_count = 1};
 	char error[256] = "";
 

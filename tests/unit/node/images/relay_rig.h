@@ -91,7 +91,7 @@ static inline void publish(struct node *n)
 static inline int node_setup(void **state)
 {
 	struct node *n = calloc(1, sizeof *n);
-	const uint32_t ip = LOOPBACK;
+	const ipaddr ip = LOOPBACK;
 	char error[256] = "";
 
 	n->data = malloc(BYTES);

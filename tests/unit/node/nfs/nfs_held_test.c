@@ -40,7 +40,7 @@ static void fill_disk(struct site *s)
 static int setup(void **state)
 {
 	struct site *s = calloc(1, sizeof *s);
-	const uint32_t ip = 0x7f000001;
+	const ipaddr ip = 0x7f000001;
 	char error[256] = "";
 	static uint8_t bytes[FILE_BYTES];
 	s->here = fixture_open(1);

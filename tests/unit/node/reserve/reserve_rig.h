@@ -221,7 +221,7 @@ static inline bool node_grant(struct node *node, unsigned client, uint32_t ip)
 static inline uint32_t node_lease(struct node *node, unsigned client)
 {
 	assert_true(node_offer(node, client, 0));
-	uint32_t ip = node->grant.ip;
+	uint32_t ip = ip_v4(node->grant.ip);
 	assert_true(node_grant(node, client, ip));
 	assert_int_equal(node->grant.ip, ip);
 	return ip;

@@ -112,7 +112,7 @@ static void while_it_is_told_a_lease_is_renewed_only_as_far_as_the_cluster_promi
 	struct reserve_task task;
 	node_give(node, 1, 20);
 	assert_true(node_offer(node, 1, 0));
-	uint32_t ip = node->grant.ip;
+	uint32_t ip = ip_v4(node->grant.ip);
 	struct reserve_view view = node_view(node);
 	Pxe__ClientInfo who = who_is(node, 1);
 	assert_true(reserve_grant(
@@ -367,7 +367,7 @@ static void addresses_that_became_reserved_or_left_the_pool_are_given_back(void 
 	struct node *node = *state;
 	node_give(node, 1, 20);
 	assert_true(node_offer(node, 1, 0));
-	uint32_t offered = node->grant.ip, ip = 0;
+	uint32_t offered = ip_v4(node->grant.ip), ip = 0;
 	for (uint32_t at = IP(10, 0, 0, 100); at < IP(10, 0, 0, 200); at++)
 		if (at != offered && model_block_of(node->rig.model, at) != NULL)
 			ip = at;

@@ -25,8 +25,8 @@ static void an_own_address_is_leased_for_mclt_at_most(void **state) /* [R1] */
 	assert_true(node_offer(node, 1, 0));
 	assert_int_equal(node->grant.source, RESERVE_OWN);
 	assert_int_equal(node->grant.lease_s, RIG_MCLT_S);
-	assert_true(is_in_block_of(node, node->grant.ip, 1));
-	uint32_t ip = node->grant.ip;
+	assert_true(is_in_block_of(node, ip_v4(node->grant.ip), 1));
+	uint32_t ip = ip_v4(node->grant.ip);
 	assert_true(node_grant(node, 1, ip));
 	assert_int_equal(node->grant.source, RESERVE_OWN);
 	assert_int_equal(node->grant.lease_s, RIG_MCLT_S);
@@ -83,7 +83,7 @@ static void what_was_leased_on_another_subnet_of_the_link_is_offered_again(void 
 	const Pxe__Subnet *subnet = model_subnet(node->rig.model, "a");
 	assert_false(reserve_leases(node->reserve, &view, &who, subnet));
 	assert_true(reserve_offer(node->reserve, &view, &who, subnet, 0, 0, &node->grant));
-	uint32_t ip = node->grant.ip;
+	uint32_t ip = ip_v4(node->grant.ip);
 	assert_int_equal(ip >> 16, IP(10, 8, 0, 0) >> 16);
 	assert_true(reserve_grant(
 		node->reserve, &view, &who, subnet, ip, 0, &node->grant, &node->write));
@@ -129,7 +129,7 @@ static void clients_are_spread_over_the_block(void **state)
 	struct node *node = *state;
 	node_give(node, 1, 40);
 	assert_true(node_offer(node, 1, 0));
-	uint32_t first = node->grant.ip;
+	uint32_t first = ip_v4(node->grant.ip);
 	for (unsigned client = 2; client <= 20; client++) {
 		assert_true(node_offer(node, client, 0));
 		assert_int_not_equal(node->grant.ip, first);
@@ -140,7 +140,7 @@ static void clients_are_spread_over_the_block(void **state)
 	for (unsigned client = 2; client <= 20; client++) {
 		assert_true(node_offer(node, client, 0));
 		neighbours += node->grant.ip == last + 1;
-		last = node->grant.ip;
+		last = ip_v4(node->grant.ip);
 	}
 	assert_in_range(neighbours, 0, 12);
 }
@@ -150,7 +150,7 @@ static void an_offer_stands_for_its_client_alone_and_runs_out(void **state)
 	struct node *node = *state;
 	node_give(node, 1, 1);
 	assert_true(node_offer(node, 1, 0));
-	uint32_t ip = node->grant.ip;
+	uint32_t ip = ip_v4(node->grant.ip);
 	assert_true(node_knows(node, 1, ip));
 	assert_false(node_knows(node, 2, ip));
 	assert_false(node_offer(node, 2, 0));
@@ -178,7 +178,7 @@ static void an_own_address_is_offered_only_if_that_is_remembered(void **state)
 	assert_false(node_offer(node, 1, 0));
 	rig_pass(&node->rig, RESERVE_OFFER_MS);
 	assert_true(node_offer(node, 1, 0));
-	uint32_t ip = node->grant.ip;
+	uint32_t ip = ip_v4(node->grant.ip);
 	assert_true(node_offer(node, 2, 0));
 	assert_int_not_equal(node->grant.ip, ip);
 }
@@ -193,7 +193,7 @@ static void an_address_that_a_stranger_uses_is_offered_to_nobody(void **state)
 	node_give(node, 1, 1);
 	assert_false(reserve_taken(node->reserve, &view, &who, lab, leased_ip, &node->write));
 	assert_true(node_offer(node, 2, 0));
-	uint32_t ip = node->grant.ip;
+	uint32_t ip = ip_v4(node->grant.ip);
 	who = who_is(node, 3);
 	assert_false(reserve_taken(node->reserve, &view, &who, lab, ip, &node->write));
 	who = who_is(node, 2);
@@ -533,7 +533,7 @@ static void a_node_that_leaves_or_was_removed_leases_nothing(void **state) /* [R
 	uint32_t ip = rig_lease(&node->rig, 1);
 	node_give(node, 1, 20);
 	assert_true(node_offer(node, 2, 0));
-	uint32_t own = node->grant.ip;
+	uint32_t own = ip_v4(node->grant.ip);
 	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__MemberRemove remove = PXE__MEMBER_REMOVE__INIT;
 	remove.name = name;
@@ -651,7 +651,7 @@ static void a_full_journal_takes_no_more(void **state)
 	}
 	node_give(node, 1, 10);
 	assert_true(node_offer(node, 1, 0));
-	assert_false(node_grant(node, 1, node->grant.ip));
+	assert_false(node_grant(node, 1, ip_v4(node->grant.ip)));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, node_setup, node_teardown)

@@ -37,16 +37,16 @@ static bool passes(const struct packet_filter *filter, const struct arp_packet *
 static void only_claims_of_watched_addresses_wake_the_loop(void **state)
 {
 	(void)state;
-	const uint32_t ips[3] = {0x0a000005, 0x0a000006, 0xc0a80101};
+	const ipaddr ips[3] = {0x0a000005, 0x0a000006, 0xc0a80101};
 	struct packet_filter filter;
 	address_arp_filter(ips, 3, &filter);
 	for (size_t i = 0; i < 3; i++) {
-		struct arp_packet packet = arp_announcement(mac, ips[i]);
+		struct arp_packet packet = arp_announcement(mac, ip_v4(ips[i]));
 		assert_true(passes(&filter, &packet));
 		packet.op = ARP_REPLY;
 		packet.target_ip = 0x0a000063;
 		assert_true(passes(&filter, &packet));
-		packet = arp_probe(mac, ips[i]); /* it may carry another node's claim */
+		packet = arp_probe(mac, ip_v4(ips[i])); /* it may carry another node's claim */
 		assert_true(passes(&filter, &packet));
 	}
 	struct arp_packet probe = arp_probe(mac, 0x0a000007);
@@ -59,13 +59,13 @@ static void only_claims_of_watched_addresses_wake_the_loop(void **state)
 static void sixteen_addresses_are_watched(void **state)
 {
 	(void)state;
-	uint32_t ips[ADDRESS_ARP_WATCHED_MAX];
+	ipaddr ips[ADDRESS_ARP_WATCHED_MAX];
 	struct packet_filter filter;
 	for (uint32_t i = 0; i < ADDRESS_ARP_WATCHED_MAX; i++)
 		ips[i] = 0x0a000010 + i;
 	address_arp_filter(ips, ADDRESS_ARP_WATCHED_MAX, &filter);
 	for (uint32_t i = 0; i < ADDRESS_ARP_WATCHED_MAX; i++) {
-		struct arp_packet packet = arp_announcement(mac, ips[i]);
+		struct arp_packet packet = arp_announcement(mac, ip_v4(ips[i]));
 		assert_true(passes(&filter, &packet));
 	}
 	struct arp_packet other = arp_announcement(mac, 0x0a000020);
@@ -87,7 +87,7 @@ static void without_descriptors_the_filter_fails(void **state)
 	(void)state;
 	pid_t child = fork();
 	if (child == 0) {
-		const uint32_t ip = 0x0a000005;
+		const ipaddr ip = 0x0a000005;
 		const struct rlimit none = {0, 0};
 		if (setrlimit(RLIMIT_NOFILE, &none) < 0)
 			_exit(4);

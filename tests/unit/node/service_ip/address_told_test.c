@@ -1,6 +1,6 @@
 /* HTTP connections as the nodes tell each other of them. */
 #include "node/service_ip/address_told.h"
-#include "proto/msg/msg_ip4.h"
+#include "proto/msg/msg_ip.h"
 #include "store/model/record.h"
 
 #include <setjmp.h>

@@ -185,7 +185,7 @@ void pair_puller_start(struct node *n, uint64_t remove_after_ms)
 
 void pair_http_start(struct node *n, uint16_t port)
 {
-	const uint32_t ip = 0x7f000001;
+	const ipaddr ip = 0x7f000001;
 	const struct http_config config = {
 		.content = n->f->content, .addresses = &ip, .address_count = 1, .port = port};
 	char error[256] = "";

@@ -68,7 +68,7 @@ static void a_sender_has_its_share_and_what_is_left_out_is_told_once(void **stat
 {
 	struct syslog_rate *rate = calloc(1, sizeof *rate);
 	unsigned allowed = 0;
-	uint32_t ip = 0;
+	ipaddr ip = 0;
 	(void)state;
 	assert_non_null(rate);
 	for (unsigned i = 0; i < 500; i++)

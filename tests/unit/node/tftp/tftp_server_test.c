@@ -753,7 +753,7 @@ static void a_server_with_transfers_closes(void **state)
 static void a_taken_port_is_named(void **state)
 {
 	struct fixture *fixture = *state;
-	static const uint32_t address = LOOPBACK;
+	static const ipaddr address = LOOPBACK;
 	struct tftp_server *second = NULL;
 	char error[256] = "";
 	struct tftp_server_config config = {

@@ -133,7 +133,7 @@ static void tell(void *ctx, uint64_t number, const uint8_t *packed, size_t size)
 	}
 }
 
-static void start(struct node *node, uint32_t address, uint16_t port)
+static void start(struct node *node, ipaddr address, uint16_t port)
 {
 	char error[256] = "";
 	struct tftp_server_config config = {

@@ -1,0 +1,45 @@
+#include "store/model/lookup_ip6.h"
+
+#include "proto/msg/msg_settings.h"
+#include "store/model/internal.h"
+
+#include <string.h>
+
+/* shared_network: NULL for any. */
+static const Pxe__Subnet *first_subnet6(const struct model *model, const char *shared_network)
+{
+	const struct shelf *subnets = &model->shelf[RECORD_SUBNET];
+
+	for (size_t i = 0; i < subnets->count; i++) {
+		const Pxe__Subnet *subnet = (const Pxe__Subnet *)subnets->records[i]->message;
+		if (msg_subnet_is6(subnet) &&
+			(shared_network == NULL ||
+				strcmp(subnet->shared_network, shared_network) == 0))
+			return subnet;
+	}
+	return NULL;
+}
+
+bool model_has_ip6(const struct model *model)
+{
+	return first_subnet6(model, NULL) != NULL;
+}
+
+static const Pxe__Subnet *subnet_of(const struct model *model, ipaddr ip)
+{
+	return ip != 0 ? model_subnet_of(model, ip) : NULL;
+}
+
+const Pxe__Subnet *model_own_subnet6(const struct model *model, const Pxe__Member *member)
+{
+	const Pxe__Subnet *subnet = subnet_of(model, msg_member_ip(member, true));
+
+	if (subnet == NULL)
+		subnet = subnet_of(model, msg_service_ip(model_settings(model), true));
+	if (subnet != NULL)
+		return subnet;
+	subnet = subnet_of(model, msg_member_ip(member, false));
+	if (subnet == NULL || subnet->shared_network[0] == '\0')
+		return NULL;
+	return first_subnet6(model, subnet->shared_network);
+}
