@@ -25,6 +25,7 @@ from sandbox import user_of
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
 PREFIX = "10.77.0"  # nodes .11 to .17, pool from .100
+PREFIX6 = "2001:db8:77::"  # a /64; where nodes have addresses in it, ::11 to ::17
 PATIENCE = 120  # seconds to wait for anything that must happen; only a failing test waits that long
 
 
@@ -94,6 +95,7 @@ class Node:
         self.ns = f"{lab.name}-n{number}"
         self.port = f"n{number}"  # its port on the bridge
         self.ip = f"{PREFIX}.{10 + number}"
+        self.ip6 = f"{PREFIX6}{10 + number}"  # only tests of IPv6 configure it
         self.dir = lab.dir / self.name
         self.bin = lab.bin  # the build that it runs
         self.process = None
@@ -293,11 +295,12 @@ def make_disk(path):
 class Machine:
     """A virtual machine that boots from the segment. Its firmware: bios (with iPXE as the card's ROM), uefi (PXE), uefi-http (HTTP
     Boot) or uefi-secure (PXE, with Microsoft's keys). Its console is a serial line; some programs want a screen, too.
+    families: the versions of IP that UEFI boots by: "4", "6" or "46".
     other_disks: they come before `disk` on the bus, and the firmware does not boot them.
     first: it runs before everything else on this host. GRUB learns how fast its clock runs from a single millisecond: who takes the
     processor away just then makes its timeouts last several times as long."""
 
-    def __init__(self, lab, name, mac, firmware, memory=None, disk=None, screen=False, first=False, other_disks=()):
+    def __init__(self, lab, name, mac, firmware, memory=None, disk=None, screen=False, first=False, other_disks=(), families="4"):
         self.lab = lab
         self.name = name
         self.mac = mac
@@ -306,6 +309,7 @@ class Machine:
         self.other_disks = other_disks
         self.screen = screen
         self.first = first
+        self.families = families
         self.memory = memory or (256 if firmware == "bios" else 512)
         self.serial = lab.dir / f"{name}.serial"
         self.tap = f"t{name}"[:15]
@@ -344,12 +348,14 @@ class Machine:
         words = ["-machine", "q35,smm=on" if secure else "q35",
                  "-drive", f"if=pflash,format=raw,unit=0,readonly=on,file=/usr/share/OVMF/OVMF_{code}.fd",
                  "-drive", f"if=pflash,format=raw,unit=1,file={variables}",
-                 "-fw_cfg", "name=opt/org.tianocore/IPv6PXESupport,string=n",
                  "-device", f"virtio-net-pci,romfile=,netdev=n0,mac={self.mac},bootindex=1"]
         if secure:
             words += ["-global", "driver=cfi.pflash01,property=secure,value=on"]
-        if self.firmware == "uefi-http":
-            words += ["-fw_cfg", "name=opt/org.tianocore/IPv4PXESupport,string=n"]
+        # As a machine's first network boot, this OVMF's HTTP Boot over IPv6 fails before it sends anything, so PXE stays before it.
+        disabled = {"IPv4Support": "4" not in self.families, "IPv6PXESupport": "6" not in self.families,
+                    "IPv4PXESupport": "4" not in self.families or self.firmware == "uefi-http"}
+        for name in (name for name, is_disabled in disabled.items() if is_disabled):
+            words += ["-fw_cfg", f"name=opt/org.tianocore/{name},string=n"]
         return words
 
     def console(self):
@@ -428,6 +434,7 @@ class Lab:
         self.settles = settles
         self.nodes = []
         self.hosts = []
+        self.router: Any = None  # the Popen of its advertisements
         for tool in ("ip", "nft"):
             if shutil.which(tool) is None:
                 raise LabError(f"{tool} is not installed: run sudo deploy/install lab")
@@ -467,8 +474,13 @@ class Lab:
         self.add_host(ns, "gw", None, f"{PREFIX}.1/24")
         wait_for("the router's IPv6 address", lambda: "tentative" not in (shown := run(
             "ip", "-n", ns, "-6", "addr", "show", "dev", "eth0").stdout) and "fe80" in shown)
-        subprocess.Popen(["ip", "netns", "exec", ns, "/usr/bin/python3", str(HERE / "router.py")],
-                         stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True)
+        self.router = spawn(["ip", "netns", "exec", ns, "/usr/bin/python3", str(HERE / "router.py")],
+                            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+
+    def stop_router(self):
+        """The router sends no more advertisements. It keeps its addresses."""
+        self.router.kill()
+        self.router.wait()
 
     def sw(self, *args, **kwargs):
         return run("ip", "netns", "exec", self.switch, *args, **kwargs)
@@ -568,7 +580,7 @@ class Lab:
     def holders(self, ip):
         """The nodes whose interface has the address; that of a dead daemon keeps it for a second."""
         return [node for node in self.nodes
-                if f" {ip}/" in run("ip", "-n", node.ns, "-4", "-o", "addr", "show", "dev", "eth0").stdout]
+                if f" {ip}/" in run("ip", "-n", node.ns, "-o", "addr", "show", "dev", "eth0").stdout]
 
     @contextlib.contextmanager
     def receiving(self, *counters, nodes=None):

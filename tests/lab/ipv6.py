@@ -1,0 +1,65 @@
+"""What the lab tests of IPv6 share: a segment with an IPv6 subnet, and its addresses.
+
+    @pytest.fixture(scope="module")
+    def lab():
+        with ipv6.segment() as made:
+            yield made
+"""
+
+import contextlib
+import ipaddress
+import json
+import os
+
+from conftest import finish, make_lab
+
+from lab import PREFIX6, remove, run, wait_for
+
+SUBNET = f"{PREFIX6}/64"
+SERVICE = f"{PREFIX6}5"
+
+
+def derived(mac, number=0, prefix=PREFIX6):
+    """The address of a machine in a /64 without a pool."""
+    return str(ipaddress.IPv6Address(prefix) + (number << 48) + int(mac.replace(":", ""), 16))
+
+
+def addresses(ns, scope="global"):
+    """The usable IPv6 addresses of eth0."""
+    shown = json.loads(run("ip", "-j", "-n", ns, "-6", "addr", "show", "dev", "eth0", "scope", scope, "-tentative").stdout)
+    return [address["local"] for link in shown for address in link["addr_info"] if address]
+
+
+def add_address(ns, address):
+    run("ip", "-n", ns, "addr", "add", f"{address}/64", "dev", "eth0", "nodad")
+
+
+def link_local(ns):
+    """Waits for duplicate address detection."""
+    return wait_for(f"the link-local address in {ns}", lambda: addresses(ns, "link"))[0]
+
+
+@contextlib.contextmanager
+def segment(nodes=3, node_addresses=False, service=True, subnet=True):
+    """A cluster with the IPv4 subnet `lab` and its pool, the IPv6 subnet `lab6` and the service address SERVICE. No router advertises.
+    Without node_addresses, the nodes have only link-local IPv6 addresses."""
+    name = f"px6{os.getpid()}"
+    try:
+        lab = make_lab(name, nodes)
+        lab.stop_router()
+        lab.numbers = iter(range(1, 200))
+        for node in lab.nodes if node_addresses else ():
+            add_address(node.ns, node.ip6)
+        lab.form()
+        first = lab.nodes[0]
+        first.pxectl("subnet", "add", "lab", "10.77.0.0/24", "--gateway", "10.77.0.1", "--lease", "10m")
+        first.pxectl("pool", "add", "lab", "--subnet", "lab", "--range", "10.77.0.100-10.77.0.199")
+        if subnet:
+            first.pxectl("subnet", "add", "lab6", SUBNET, "--lease", "10m")
+        if subnet and service:
+            first.pxectl("cluster", "set", f"service={SERVICE}")
+            wait_for("a node to own the service address", lambda: lab.holders(SERVICE))
+        yield lab
+        finish(lab)
+    finally:
+        remove(name)
