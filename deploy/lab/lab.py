@@ -94,8 +94,8 @@ class Node:
         self.name = f"pxe{number}"
         self.ns = f"{lab.name}-n{number}"
         self.port = f"n{number}"  # its port on the bridge
-        self.ip = f"{PREFIX}.{10 + number}"
         self.ip6 = f"{PREFIX6}{10 + number}"  # only tests of IPv6 configure it
+        self.ip = f"{PREFIX}.{10 + number}" if lab.ipv4 else self.ip6
         self.dir = lab.dir / self.name
         self.bin = lab.bin  # the build that it runs
         self.process = None
@@ -116,7 +116,7 @@ class Node:
     def setup(self):
         for part in ("etc", "data", "run"):
             (self.dir / part).mkdir(parents=True, exist_ok=True)
-        self.lab.add_host(self.ns, self.port, None, f"{self.ip}/24")
+        self.lab.add_host(self.ns, self.port, None, f"{self.ip}/{24 if self.lab.ipv4 else 64}")
 
     def start(self, wait=True):
         environment = dict(os.environ, ASAN_OPTIONS="abort_on_error=0:detect_leaks=1")
@@ -420,9 +420,10 @@ def wait_machines(machines, timeout=600):
 
 class Lab:
     """The segment, its nodes and its clients.
-    in_memory: its directory is a tmpfs, so a disk that others keep busy causes no election. settles: see Node.pxectl()."""
+    in_memory: its directory is a tmpfs, so a disk that others keep busy causes no election. settles: see Node.pxectl().
+    ipv4: if false, the nodes and the router have only IPv6 addresses."""
 
-    def __init__(self, name, nodes=3, build=None, in_memory=False, settles=False):
+    def __init__(self, name, nodes=3, build=None, in_memory=False, settles=False, ipv4=True):
         if os.geteuid() != 0:
             raise LabError("the lab needs root (network namespaces): run it with sudo")
         self.name = name
@@ -432,6 +433,7 @@ class Lab:
         self.count = nodes
         self.in_memory = in_memory
         self.settles = settles
+        self.ipv4 = ipv4
         self.nodes = []
         self.hosts = []
         self.router: Any = None  # the Popen of its advertisements
@@ -471,7 +473,7 @@ class Lab:
     def add_router(self):
         """A router on the segment: the gateway's address, and IPv6 advertisements that offer nothing."""
         ns = f"{self.name}-gw"
-        self.add_host(ns, "gw", None, f"{PREFIX}.1/24")
+        self.add_host(ns, "gw", None, f"{PREFIX}.1/24" if self.ipv4 else f"{PREFIX6}1/64")
         wait_for("the router's IPv6 address", lambda: "tentative" not in (shown := run(
             "ip", "-n", ns, "-6", "addr", "show", "dev", "eth0").stdout) and "fe80" in shown)
         self.router = spawn(["ip", "netns", "exec", ns, "/usr/bin/python3", str(HERE / "router.py")],
@@ -494,7 +496,7 @@ class Lab:
         if mac:
             run("ip", "-n", ns, "link", "set", "eth0", "address", mac)
         if address:
-            run("ip", "-n", ns, "addr", "add", address, "dev", "eth0")
+            run("ip", "-n", ns, "addr", "add", address, "dev", "eth0", *(["nodad"] if ":" in address else []))
         run("ip", "-n", ns, "link", "set", "eth0", "up")
         wait_for(f"port {port} to forward", lambda: "state forwarding" in self.sw(
             "bridge", "link", "show", "dev", port).stdout)

@@ -49,8 +49,8 @@ def pytest_configure(config):
             raise pytest.UsageError(f"{BUILD}/node/pxed was built without ASan and UBSan")
 
 
-def make_lab(name, nodes, in_memory=True):
-    lab = Lab(name, nodes=nodes, build=BUILD, in_memory=in_memory, settles=True)
+def make_lab(name, nodes, in_memory=True, ipv4=True):
+    lab = Lab(name, nodes=nodes, build=BUILD, in_memory=in_memory, settles=True, ipv4=ipv4)
     lab.up()
     LABS.append(lab)
     return lab

@@ -40,20 +40,22 @@ def link_local(ns):
 
 
 @contextlib.contextmanager
-def segment(nodes=3, node_addresses=False, service=True, subnet=True):
+def segment(nodes=3, node_addresses=False, service=True, subnet=True, ipv4=True):
     """A cluster with the IPv4 subnet `lab` and its pool, the IPv6 subnet `lab6` and the service address SERVICE. No router advertises.
-    Without node_addresses, the nodes have only link-local IPv6 addresses."""
+    Without node_addresses, the nodes have only link-local IPv6 addresses. Without ipv4, they have IPv6 addresses alone,
+    and there is no IPv4 subnet."""
     name = f"px6{os.getpid()}"
     try:
-        lab = make_lab(name, nodes)
+        lab = make_lab(name, nodes, ipv4=ipv4)
         lab.stop_router()
         lab.numbers = iter(range(1, 200))
-        for node in lab.nodes if node_addresses else ():
+        for node in lab.nodes if node_addresses and ipv4 else ():
             add_address(node.ns, node.ip6)
         lab.form()
         first = lab.nodes[0]
-        first.pxectl("subnet", "add", "lab", "10.77.0.0/24", "--gateway", "10.77.0.1", "--lease", "10m")
-        first.pxectl("pool", "add", "lab", "--subnet", "lab", "--range", "10.77.0.100-10.77.0.199")
+        if ipv4:
+            first.pxectl("subnet", "add", "lab", "10.77.0.0/24", "--gateway", "10.77.0.1", "--lease", "10m")
+            first.pxectl("pool", "add", "lab", "--subnet", "lab", "--range", "10.77.0.100-10.77.0.199")
         if subnet:
             first.pxectl("subnet", "add", "lab6", SUBNET, "--lease", "10m")
         if subnet and service:
