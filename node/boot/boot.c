@@ -17,9 +17,9 @@
  * bytes. */
 static void base_url(ipaddr ip, uint16_t port, char *url, size_t url_bytes)
 {
-	char address[TEXT_IP_BYTES];
+	char address[TEXT_IP_HOST_BYTES];
 
-	text_ip_format(ip, address);
+	text_ip_host_format(ip, address);
 	if (port == 80)
 		snprintf(url, url_bytes, "http://%s", address);
 	else
@@ -76,7 +76,7 @@ static void script_url(const struct boot_choice *choice, const struct boot_clien
 	boot_url_mac(client, mac);
 	if (boot_service_is(choice->settings, decision->server_ip)) {
 		snprintf(decision->file, sizeof decision->file, "tftp://%s/%s%s%s%s%s.ipxe",
-			TEXT_IP(decision->server_ip),
+			TEXT_IP_HOST(decision->server_ip),
 			query.bytes > 0 || mac[0] != '\0' ? "boot/" : "", text,
 			query.bytes > 0 ? "/" : "", mac, mac[0] == '\0' ? "boot" : "");
 	} else {
@@ -113,7 +113,8 @@ static void decide_file(const struct boot_source *source, const struct boot_choi
 
 /* A ROM that is an iPXE, where the profile wants the cluster's own, or that cannot load a script by
  * HTTP (FIELD 38): that one comes by TFTP and then runs on the ROM's stack, which ends the loop.
- * Only undionly does so surely: any other iPXE would be sent round for ever. */
+ * Only undionly does so surely: any other iPXE would be sent round for ever. DHCPv6 has no broadcast
+ * flag to tell the two apart, so there the ROM gets the script. */
 static bool decide_own_ipxe(const struct boot_source *source, const struct boot_choice *choice,
 	const struct boot_client *client, struct boot_decision *decision)
 {
@@ -122,7 +123,7 @@ static bool decide_own_ipxe(const struct boot_source *source, const struct boot_
 	struct boot_loader loader;
 
 	if (choice->profile == NULL || !(choice->profile->own_ipxe || client->no_http) || !bios ||
-		client->broadcast ||
+		client->broadcast || ip_is6(decision->server_ip) ||
 		!boot_loader_find(source, choice, client->arch, &loader, problem, sizeof problem) ||
 		loader.remote || strstr(loader.path, "undionly") == NULL)
 		return false;
@@ -199,6 +200,36 @@ static void decide_rom(const struct boot_source *source, const struct boot_choic
 		decide_loader(decision, &loader);
 }
 
+/* DHCPv6 has no next server: the boot file is always a URL (RFC 5970 §3.1). Only iPXE may have an
+ * IPv4 address as well. */
+static void decide_url6(const struct boot_client *client, struct boot_decision *decision)
+{
+	ipaddr server_ip = decision->remote ? decision->next_server_ip : decision->server_ip;
+	bool is_url = nbp_is_url(decision->file);
+	char path[sizeof decision->file];
+	struct strbuf url;
+
+	decision->next_server_ip = 0;
+	if (is_url)
+		server_ip = boot_url_ip(decision->file);
+	if (decision->file[0] == '\0' || (is_url && (client->is_ipxe || server_ip == 0)))
+		return;
+	if (!ip_is6(server_ip)) {
+		decide_none(decision,
+			"the profile's boot loader is on an IPv4 server, which an IPv6 client cannot "
+			"reach: pxectl profile set NAME --loader ARCH=tftp://[ADDRESS]/PATH");
+		return;
+	}
+	if (is_url)
+		return;
+	memcpy(path, decision->file, sizeof path);
+	url = strbuf_over(decision->file, sizeof decision->file);
+	strbuf_printf(&url, "tftp://%s/", TEXT_IP_HOST(server_ip));
+	boot_url_path(&url, path);
+	if (url.overflowed)
+		decide_none(decision, "the path of the boot loader is too long");
+}
+
 /* The next server is named unless the reply leads the client to the cluster. */
 static void decide_servers(const Pxe__Profile *profile, struct boot_decision *decision)
 {
@@ -227,10 +258,12 @@ void boot_decide_plain(const struct boot_source *source, const struct boot_clien
 			ret_decision);
 	}
 	decide_servers(choice.profile, ret_decision);
+	if (ip_is6(server_ip))
+		decide_url6(&plain, ret_decision);
 }
 
-/* Menus of UEFI firmware are broken in many ways (FIELD 31), U-Boot and Raspberry Pis have none:
- * they get iPXE, which shows the menu by its script, or the profile's own program. */
+/* Menus of UEFI firmware are broken in many ways (FIELD 31), U-Boot, Raspberry Pis and DHCPv6 have
+ * none: they get iPXE, which shows the menu by its script, or the profile's own program. */
 static bool shows_menu(const struct boot_choice *choice, const struct boot_client *client)
 {
 	return boot_profile_has_menu(choice->profile) && !client->is_ipxe && !client->is_http &&
@@ -267,7 +300,7 @@ void boot_decide(const struct boot_source *source, const struct boot_client *cli
 		return;
 	}
 	snprintf(ret_decision->profile, sizeof ret_decision->profile, "%s", choice.profile_name);
-	if (shows_menu(&choice, client)) {
+	if (!ip_is6(server_ip) && shows_menu(&choice, client)) {
 		ret_decision->kind = BOOT_MENU;
 		ret_decision->menu = choice.profile->menu;
 	} else if (client->is_ipxe) {
@@ -276,4 +309,6 @@ void boot_decide(const struct boot_source *source, const struct boot_client *cli
 		decide_rom(source, &choice, client, base, ret_decision);
 	}
 	decide_servers(choice.profile, ret_decision);
+	if (ip_is6(server_ip))
+		decide_url6(client, ret_decision);
 }

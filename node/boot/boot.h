@@ -123,10 +123,16 @@ struct boot_client {
 	ipaddr subnet_ip;
 };
 
+/* Did the client ask by IPv6? Nodes are named to it in that family. */
+static inline bool boot_client_is6(const struct boot_client *client)
+{
+	return ip_is6(client->subnet_ip != 0 ? client->subnet_ip : client->ip);
+}
+
 enum boot_kind {
 	/* No boot information: not a boot client, no profile, or nothing for this architecture. */
 	BOOT_NONE,
-	BOOT_LOADER, /* file: TFTP path of the first program */
+	BOOT_LOADER, /* file: TFTP path of the first program; for IPv6 its URL */
 	BOOT_SCRIPT, /* file: URL of the iPXE script */
 	BOOT_HTTP,   /* file: URL of the EFI program (UEFI HTTP Boot) */
 	/* Continue with the local disk: iPXE gets a script that exits; ROMs get nothing. */
@@ -149,7 +155,8 @@ struct boot_decision {
 };
 
 /* server_ip, http_port: what URLs name. A script of a service address is fetched by TFTP, which
- * goes on at the address's next holder (boot.c says more). Total. */
+ * goes on at the address's next holder (boot.c says more). With an IPv6 server_ip, `file` is a
+ * complete URL or empty, there is no next server, and the kind is never BOOT_MENU. Total. */
 void boot_decide(const struct boot_source *source, const struct boot_client *client,
 	ipaddr server_ip, uint16_t http_port, struct boot_decision *ret_decision);
 /* The same for a client that is not PXE: a switch, U-Boot, a running system. One-time boots are not

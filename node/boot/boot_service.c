@@ -58,7 +58,7 @@ bool boot_service_of(const struct boot_source *source, const struct boot_client 
 			holder_of(source, settings->service_ip[i], client->now_ms);
 		ipaddr ip = msg_ip_get(settings->service_ip[i]);
 		uint64_t score = score_of(client, ip);
-		if (holder == NULL || (found && score <= best))
+		if (holder == NULL || ip_is6(ip) != boot_client_is6(client) || (found && score <= best))
 			continue;
 		*ret_service = (struct boot_service){ip, (uint16_t)holder->http_port};
 		best = score;
@@ -77,9 +77,5 @@ bool boot_service_is(const Pxe__Settings *settings, ipaddr ip)
 
 bool boot_service_is_url(const Pxe__Settings *settings, const char *url)
 {
-	char host[TEXT_IP_BYTES + 1]; /* a truncated name is too long for an address */
-	ipaddr ip;
-
-	boot_url_host(url, host, sizeof host);
-	return text_ip_parse(host, &ip) == 0 && boot_service_is(settings, ip);
+	return boot_service_is(settings, boot_url_ip(url));
 }

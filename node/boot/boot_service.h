@@ -16,7 +16,8 @@ struct boot_service {
 	uint16_t http_port; /* its holder's */
 };
 
-/* By hardware address, or UUID where there is none. false: there is none, or nobody has any. */
+/* By hardware address, or UUID where there is none, among the addresses of the client's family
+ * (boot_client_is6()). false: there is none, or nobody has any. */
 bool boot_service_of(const struct boot_source *source, const struct boot_client *client,
 	struct boot_service *ret_service);
 

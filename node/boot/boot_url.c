@@ -23,8 +23,25 @@ const char *boot_url_host(const char *url, char *ret_host, size_t host_bytes)
 {
 	const char *scheme_end = strstr(url, "://");
 	const char *host = scheme_end != NULL ? scheme_end + 3 : url;
-	size_t bytes = strcspn(host, ":/");
+	size_t bytes = host[0] == '[' ? strcspn(host, "]/") : 0;
+
+	bytes += strcspn(host + bytes, ":/");
 
 	snprintf(ret_host, host_bytes, "%.*s", (int)bytes, host);
 	return host + bytes;
+}
+
+ipaddr boot_url_ip(const char *url)
+{
+	char host[TEXT_IP_HOST_BYTES + 8]; /* a truncated name is too long for an address */
+	ipaddr ip;
+
+	boot_url_host(url, host, sizeof host);
+	host[strcspn(host, "]")] = '\0';
+	return text_ip_parse(host + (host[0] == '['), &ip) == 0 ? ip : 0;
+}
+
+void boot_url_base(ipaddr ip, uint32_t port, char ret_url[BOOT_URL_BASE_BYTES])
+{
+	snprintf(ret_url, BOOT_URL_BASE_BYTES, "http://%s:%u", TEXT_IP_HOST(ip), port);
 }
