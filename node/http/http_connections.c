@@ -100,7 +100,7 @@ static bool is_short(const struct http_connections *connections, uint64_t now_ms
 /* Under the lock. */
 static uint16_t *clients_like(struct http_connections *connections, ipaddr client_ip)
 {
-	return &connections->clients[client_ip * 2654435761u >> 22];
+	return &connections->clients[ip_hash(client_ip) * 2654435761u >> 22];
 }
 
 /* Under the lock. The list is searched only if the client's hash slot is crowded. */

@@ -57,7 +57,8 @@ static bool is_proxied(const struct model *model, ipaddr ip)
 /* The entry of the address, or else the oldest one of its set. */
 static struct entry *find(struct observed *observed, ipaddr ip)
 {
-	struct entry *set = &observed->entry[(size_t)(ip * 2654435761u >> (32 - SET_BITS)) * WAYS];
+	struct entry *set =
+		&observed->entry[(size_t)(ip_hash(ip) * 2654435761u >> (32 - SET_BITS)) * WAYS];
 	struct entry *oldest = set;
 
 	for (size_t i = 0; i < WAYS; i++) {

@@ -200,7 +200,8 @@ const char *syslog_line_severity(unsigned severity)
 
 bool syslog_rate_allows(struct syslog_rate *rate, ipaddr ip, uint64_t now_ms)
 {
-	struct syslog_sender *sender = &rate->sender[(ip * 2654435761u >> 16) % SYSLOG_SENDERS];
+	struct syslog_sender *sender =
+		&rate->sender[(ip_hash(ip) * 2654435761u >> 16) % SYSLOG_SENDERS];
 	bool shared = sender->ip != ip && sender->second == now_ms / 1000 && sender->lines > 0;
 
 	if (shared || (sender->ip == ip && sender->second == now_ms / 1000)) {

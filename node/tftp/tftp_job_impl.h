@@ -53,7 +53,7 @@ static inline bool tftp_job_has_progress(const struct tftp_job *job)
 /* The jobs of a client, among others. Admission depends on their order, newest first. */
 static inline struct tftp_job_list *tftp_job_bucket(struct tftp_job_table *table, ipaddr client_ip)
 {
-	return &table->bucket[(client_ip * 2654435761u) >> 22];
+	return &table->bucket[(ip_hash(client_ip) * 2654435761u) >> 22];
 }
 
 /* A job with its socket (handover->local_port 0: any port), in the table. On failure it returns

@@ -94,7 +94,7 @@ static size_t hash_mac(const uint8_t *mac, size_t bytes)
 
 static size_t hash_ip(ipaddr ip)
 {
-	return (ip * 2654435761u >> 16) % HASHES;
+	return (ip_hash(ip) * 2654435761u >> 16) % HASHES;
 }
 
 static struct timeline_boot *boot_of_mac(
