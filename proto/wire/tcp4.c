@@ -3,7 +3,7 @@
 #include <assert.h>
 
 #include "proto/wire/cursor.h"
-#include "proto/wire/ip4_sum.h"
+#include "proto/wire/ip_sum.h"
 
 #define IP4_HEADER_BYTES 20u
 #define TCP_HEADER_BYTES 20u
@@ -31,10 +31,10 @@ void tcp4_ack_encode(const struct tcp4_connection *connection, uint8_t ret_packe
 	cursor_put_u16(&writer, 0); /* window */
 	cursor_put_u32(&writer, 0); /* checksum, urgent pointer */
 	assert(!writer.failed && writer.size == TCP4_ACK_BYTES);
-	ip4_sum_put(
-		ret_packet + 10, (uint16_t)~ip4_sum_fold(ip4_sum(0, ret_packet, IP4_HEADER_BYTES)));
+	ip_sum_put(
+		ret_packet + 10, (uint16_t)~ip_sum_fold(ip_sum(0, ret_packet, IP4_HEADER_BYTES)));
 	uint8_t *tcp = ret_packet + IP4_HEADER_BYTES;
-	uint64_t sum = ip4_sum_pseudo(
+	uint64_t sum = ip_sum_pseudo(
 		connection->local_ip, connection->client_ip, IP4_PROTOCOL_TCP, TCP_HEADER_BYTES);
-	ip4_sum_put(tcp + 16, (uint16_t)~ip4_sum_fold(ip4_sum(sum, tcp, TCP_HEADER_BYTES)));
+	ip_sum_put(tcp + 16, (uint16_t)~ip_sum_fold(ip_sum(sum, tcp, TCP_HEADER_BYTES)));
 }

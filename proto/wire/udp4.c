@@ -3,7 +3,7 @@
 #include <assert.h>
 
 #include "proto/wire/cursor.h"
-#include "proto/wire/ip4_sum.h"
+#include "proto/wire/ip_sum.h"
 
 #define IP4_HEADER_BYTES 20u
 #define UDP_HEADER_BYTES 8u
@@ -35,13 +35,13 @@ void udp4_headers_encode(const struct udp4_flow *flow, uint16_t identification, 
 	cursor_put_u16(&writer, 0);
 	assert(!writer.failed && writer.size == UDP4_HEADERS_BYTES);
 
-	ip4_sum_put(ret_headers + 10,
-		(uint16_t)~ip4_sum_fold(ip4_sum(0, ret_headers, IP4_HEADER_BYTES)));
-	uint64_t sum = ip4_sum_pseudo(flow->source, flow->destination, IP4_PROTOCOL_UDP, udp_bytes);
-	sum = ip4_sum(sum, ret_headers + IP4_HEADER_BYTES, UDP_HEADER_BYTES);
-	sum = ip4_sum(sum, payload, payload_bytes);
-	uint16_t checksum = (uint16_t)~ip4_sum_fold(sum);
-	ip4_sum_put(ret_headers + 26, checksum == 0 ? 0xffff : checksum); /* 0 means none */
+	ip_sum_put(
+		ret_headers + 10, (uint16_t)~ip_sum_fold(ip_sum(0, ret_headers, IP4_HEADER_BYTES)));
+	uint64_t sum = ip_sum_pseudo(flow->source, flow->destination, IP4_PROTOCOL_UDP, udp_bytes);
+	sum = ip_sum(sum, ret_headers + IP4_HEADER_BYTES, UDP_HEADER_BYTES);
+	sum = ip_sum(sum, payload, payload_bytes);
+	uint16_t checksum = (uint16_t)~ip_sum_fold(sum);
+	ip_sum_put(ret_headers + 26, checksum == 0 ? 0xffff : checksum); /* 0 means none */
 }
 
 static enum udp4_reason decode_udp(
@@ -56,9 +56,9 @@ static enum udp4_reason decode_udp(
 	if (reader.failed || udp_bytes < UDP_HEADER_BYTES || udp_bytes > size)
 		return UDP4_BAD_LENGTH;
 	if (check_udp && checksum != 0) {
-		uint64_t sum = ip4_sum_pseudo(datagram->flow.source, datagram->flow.destination,
+		uint64_t sum = ip_sum_pseudo(datagram->flow.source, datagram->flow.destination,
 			IP4_PROTOCOL_UDP, udp_bytes);
-		if (ip4_sum_fold(ip4_sum(sum, udp, udp_bytes)) != 0xffff)
+		if (ip_sum_fold(ip_sum(sum, udp, udp_bytes)) != 0xffff)
 			return UDP4_UDP_CHECKSUM;
 	}
 	datagram->payload = udp + UDP_HEADER_BYTES;
@@ -92,7 +92,7 @@ enum udp4_reason udp4_decode(
 		return UDP4_SHORT;
 	if (header_bytes < IP4_HEADER_BYTES || header_bytes > ip_bytes)
 		return UDP4_BAD_LENGTH;
-	if (ip4_sum_fold(ip4_sum(0, ip, header_bytes)) != 0xffff)
+	if (ip_sum_fold(ip_sum(0, ip, header_bytes)) != 0xffff)
 		return UDP4_IP_CHECKSUM;
 	if ((fragment & IP4_FRAGMENT) != 0)
 		return UDP4_FRAGMENT;
