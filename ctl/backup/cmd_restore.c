@@ -73,7 +73,7 @@ static int refuse_second(const struct ctl *ctl, const Pxe__Settings *settings, c
 static int look_for_others(
 	const struct ctl *ctl, const struct node_conf *conf, const struct backup_content *content)
 {
-	uint32_t server_ip = msg_ip4_get(msg_server_ip(content->settings));
+	ipaddr server_ip = msg_ip_get(msg_server_ip(content->settings));
 	const Pxe__Member *member = others_ask(
 		content->member, content->member_count, conf->serve_ip, OTHERS_ASK_WAIT_MS);
 	struct dhcp_answer answers[DHCP_ASK_MAX];
@@ -93,7 +93,7 @@ static int look_for_others(
 	for (int i = 0; i < count; i++) {
 		if (answers[i].server_ip == server_ip) {
 			snprintf(who, sizeof who, "%s answers DHCP as %s, the cluster's identifier",
-				TEXT_MAC(answers[i].mac), TEXT_IP4(server_ip));
+				TEXT_MAC(answers[i].mac), TEXT_IP(server_ip));
 			return refuse_second(ctl, content->settings, who);
 		}
 	}
@@ -229,7 +229,7 @@ static void tell_server_ip(
 {
 	char ip[SHOW_BYTES];
 
-	if (msg_ip4_get(settings->server_ip) != conf->serve_ip) {
+	if (msg_ip_get(settings->server_ip) != conf->serve_ip) {
 		ctl_note(ctl,
 			"  The DHCP server identifier is still %s; to change it: pxectl cluster set "
 			"server-id=IP",

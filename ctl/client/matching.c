@@ -3,7 +3,6 @@
 #include "ctl/client/client.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
-#include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/match.h"
 
@@ -43,10 +42,9 @@ static const char *subnet_of(const struct matching *matching, ProtobufCBinaryDat
 {
 	const Pxe__ObjectList *list = matching->subnets;
 
-	for (size_t i = 0; ip.len == 4 && i < list->n_subnets; i++) {
+	for (size_t i = 0; ip.len > 0 && i < list->n_subnets; i++) {
 		const Pxe__Subnet *subnet = list->subnets[i];
-		if ((msg_ip4_get(ip) & text_ip4_mask(subnet->prefix_len)) ==
-			msg_ip4_get(subnet->network_ip))
+		if (ip_in(msg_ip_get(ip), msg_ip_get(subnet->network_ip), subnet->prefix_len))
 			return subnet->name;
 	}
 	return NULL;

@@ -124,16 +124,16 @@ static int choose_mode(const struct ctl *ctl, const struct invocation *in,
 
 /* --service IP[,IP...]: at most SERVICE_NOTE_MAX, none twice and none the node's own. */
 static int read_service(const struct ctl *ctl, const struct invocation *in,
-	const struct node_conf *conf, uint32_t ret_ips[SERVICE_NOTE_MAX], size_t *ret_count)
+	const struct node_conf *conf, ipaddr ret_ips[SERVICE_NOTE_MAX], size_t *ret_count)
 {
 	const char *text = command_text(in, "service");
-	char word[TEXT_IP4_BYTES];
+	char word[TEXT_IP_BYTES];
 	size_t count = 0;
-	uint32_t ip;
+	ipaddr ip;
 	int more = 0;
 
 	while (text != NULL && (more = edit_next_ip(&text, &ip)) > 0) {
-		text_ip4_format(ip, word);
+		text_ip_format(ip, word);
 		if (count == SERVICE_NOTE_MAX) {
 			return ctl_fail(ctl, CTL_USAGE, "--service: write up to %d addresses",
 				SERVICE_NOTE_MAX);
@@ -205,8 +205,8 @@ static int cmd_cluster_init(struct ctl *ctl, const struct invocation *in)
 	struct node_conf conf;
 	bool started = false;
 	Pxe__Settings settings = PXE__SETTINGS__INIT;
-	uint32_t service[SERVICE_NOTE_MAX];
-	uint8_t service_bytes[SERVICE_NOTE_MAX][4];
+	ipaddr service[SERVICE_NOTE_MAX];
+	uint8_t service_bytes[SERVICE_NOTE_MAX][IP_BYTES_MAX];
 	ProtobufCBinaryData service_list[SERVICE_NOTE_MAX];
 	size_t service_count = 0;
 	int result = prepare(ctl, in, &conf);
@@ -215,10 +215,8 @@ static int cmd_cluster_init(struct ctl *ctl, const struct invocation *in)
 		result = read_service(ctl, in, &conf, service, &service_count);
 	if (result != CTL_OK)
 		return result;
-	for (size_t i = 0; i < service_count; i++) {
-		msg_ip4_put(service[i], service_bytes[i]);
-		service_list[i] = (ProtobufCBinaryData){4, service_bytes[i]};
-	}
+	for (size_t i = 0; i < service_count; i++)
+		service_list[i] = msg_ip_field(service[i], service_bytes[i]);
 	settings.service_ip = service_list;
 	settings.n_service_ip = service_count;
 	ctl_note(ctl, "  interface %s %s, cluster ports %d-%d, HTTP %u, TFTP %u", conf.interface,

@@ -15,7 +15,7 @@ static int find_neighbour(const char *interface, const Pxe__JoinReply *survey, u
 {
 	size_t count = survey->n_neighbours < ARP_ASK_MAX ? survey->n_neighbours : ARP_ASK_MAX;
 	struct arp_answer answers[ARP_ASK_MAX];
-	uint32_t ips[ARP_ASK_MAX];
+	ipaddr ips[ARP_ASK_MAX];
 
 	for (size_t i = 0; i < count; i++)
 		ips[i] = msg_ip4_get(survey->neighbours[i]->ip);

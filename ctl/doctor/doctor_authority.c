@@ -11,8 +11,8 @@ static void check_coverage(struct doctor *doctor, const Pxe__Authority *authorit
 	char names[AUTHORITY_NAMES_BYTES];
 
 	for (size_t i = 0; i < authority->n_not_permitted; i++) {
-		uint32_t ip;
-		if (text_ip4_parse(authority->not_permitted[i], &ip) == 0)
+		ipaddr ip;
+		if (text_ip_parse(authority->not_permitted[i], &ip) == 0)
 			level = FINDING_WARN;
 	}
 	finding_add(&doctor->list, level, "API authority",

@@ -4,6 +4,7 @@
 #include "ctl/cluster/dhcp_ask.h"
 #include "ctl/object/arp_ask.h"
 #include "ctl/object/service_note.h"
+#include "proto/base/net.h"
 #include "proto/base/text.h"
 #include "proto/host/last_words.h"
 #include "proto/host/port_holder.h"
@@ -12,7 +13,6 @@
 #include "proto/rule/defaults.h"
 #include "proto/wire/dhcp4.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <ifaddrs.h>
 #include <net/if.h>
@@ -50,7 +50,7 @@ static long read_sys(const char *interface, const char *name)
 	return value;
 }
 
-static bool has_address(const char *interface, uint32_t ip)
+static bool has_address(const char *interface, ipaddr ip)
 {
 	struct ifaddrs *all;
 	bool found = false;
@@ -58,12 +58,9 @@ static bool has_address(const char *interface, uint32_t ip)
 	if (getifaddrs(&all) != 0)
 		return false;
 	for (const struct ifaddrs *entry = all; entry != NULL; entry = entry->ifa_next) {
-		struct sockaddr_in address;
-		if (entry->ifa_addr == NULL || entry->ifa_addr->sa_family != AF_INET ||
-			strcmp(entry->ifa_name, interface) != 0)
-			continue;
-		memcpy(&address, entry->ifa_addr, sizeof address);
-		found = found || ntohl(address.sin_addr.s_addr) == ip;
+		found = found ||
+			(entry->ifa_addr != NULL && strcmp(entry->ifa_name, interface) == 0 &&
+				net_address_ip(entry->ifa_addr) == ip);
 	}
 	freeifaddrs(all);
 	return found;
@@ -86,11 +83,11 @@ static struct ifreq query_interface(const char *interface, unsigned long query)
 static void check_interface(struct doctor *doctor)
 {
 	const char *name = doctor->conf->interface;
-	char ip[TEXT_IP4_BYTES], speed[40] = "";
+	char ip[TEXT_IP_BYTES], speed[40] = "";
 	long mtu = query_interface(name, SIOCGIFMTU).ifr_mtu, megabits = read_sys(name, "speed");
 	unsigned flags;
 
-	text_ip4_format(doctor->conf->serve_ip, ip);
+	text_ip_format(doctor->conf->serve_ip, ip);
 	if (if_nametoindex(name) == 0) {
 		finding_add(&doctor->list, FINDING_BAD, "interface",
 			"%s does not exist: see `ip link`, and `interface` in node.yaml", name);
@@ -359,7 +356,7 @@ static void check_segment(struct doctor *doctor)
 	}
 	for (int i = 0; i < count; i++) {
 		finding_add(&doctor->list, proxy ? FINDING_OK : FINDING_WARN, "DHCP servers",
-			"%s (%s) answers%s", TEXT_IP4(answers[i].server_ip),
+			"%s (%s) answers%s", TEXT_IP(answers[i].server_ip),
 			TEXT_MAC(answers[i].mac),
 			proxy ? ", as expected in proxy mode"
 			      : "; stop it before you set dhcp=on, or run: pxectl cluster set dhcp=proxy");
@@ -374,7 +371,8 @@ static bool is_nodes(const struct doctor *doctor, const struct arp_answer *answe
 	const uint8_t *mac = answer->mac;
 	uint8_t own[SERVICE_MAC_BYTES];
 
-	service_mac(doctor->conf->cluster_id, sizeof doctor->conf->cluster_id, answer->ip, own);
+	service_mac(
+		doctor->conf->cluster_id, sizeof doctor->conf->cluster_id, ip_v4(answer->ip), own);
 	if (memcmp(own, mac, sizeof own) == 0)
 		return true;
 	for (size_t i = 0; i < status->n_nodes; i++) {
@@ -386,7 +384,7 @@ static bool is_nodes(const struct doctor *doctor, const struct arp_answer *answe
 }
 
 /* This node's own pxed is not heard by its own probe; a stranger is. */
-static void check_strangers(struct doctor *doctor, const uint32_t *ips, size_t count)
+static void check_strangers(struct doctor *doctor, const ipaddr *ips, size_t count)
 {
 	struct arp_answer answers[ARP_ASK_MAX];
 	char what[48];
@@ -396,7 +394,7 @@ static void check_strangers(struct doctor *doctor, const uint32_t *ips, size_t c
 		tell_not_probed(doctor, "service", "probe the service addresses by ARP", answered);
 	for (int i = 0; i < answered; i++) {
 		if (!is_nodes(doctor, &answers[i])) {
-			snprintf(what, sizeof what, "service %s", TEXT_IP4(answers[i].ip));
+			snprintf(what, sizeof what, "service %s", TEXT_IP(answers[i].ip));
 			finding_add(&doctor->list, FINDING_BAD, what,
 				"address conflict: %s uses it and is not a node; give that device another address",
 				TEXT_MAC(answers[i].mac));
@@ -406,18 +404,18 @@ static void check_strangers(struct doctor *doctor, const uint32_t *ips, size_t c
 
 static void check_service(struct doctor *doctor)
 {
-	uint32_t ips[ARP_ASK_MAX];
+	ipaddr ips[ARP_ASK_MAX];
 	size_t count = 0;
 	char what[48];
 
 	for (size_t i = 0; doctor->status != NULL && i < doctor->status->n_service; i++)
-		if (doctor->status->service[i]->ip.len == 4 && count < ARP_ASK_MAX)
-			ips[count++] = msg_ip4_get(doctor->status->service[i]->ip);
+		if (doctor->status->service[i]->ip.len > 0 && count < ARP_ASK_MAX)
+			ips[count++] = msg_ip_get(doctor->status->service[i]->ip);
 	if (count == 0)
 		return;
 	for (size_t i = 0; i < count; i++) {
 		if (!service_is_near(doctor->conf->interface, ips[i])) {
-			snprintf(what, sizeof what, "service %s", TEXT_IP4(ips[i]));
+			snprintf(what, sizeof what, "service %s", TEXT_IP(ips[i]));
 			finding_add(&doctor->list, FINDING_WARN, what,
 				"not in any subnet of %s, so machines there reach it only if their router has a route to it",
 				doctor->conf->interface);

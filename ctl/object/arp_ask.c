@@ -12,7 +12,7 @@
 
 #define ASK_TIMES 3u
 
-static int add_answer(struct arp_answer answers[ARP_ASK_MAX], int count, uint32_t ip,
+static int add_answer(struct arp_answer answers[ARP_ASK_MAX], int count, ipaddr ip,
 	const uint8_t mac[ARP_MAC_BYTES])
 {
 	for (int i = 0; i < count; i++)
@@ -26,7 +26,7 @@ static int add_answer(struct arp_answer answers[ARP_ASK_MAX], int count, uint32_
 }
 
 /* Read what comes until then. */
-static int collect(int fd, uint64_t until_ms, const uint32_t *ips, size_t ip_count,
+static int collect(int fd, uint64_t until_ms, const ipaddr *ips, size_t ip_count,
 	struct arp_answer answers[ARP_ASK_MAX], int count)
 {
 	uint64_t now_ms;
@@ -48,7 +48,7 @@ static int collect(int fd, uint64_t until_ms, const uint32_t *ips, size_t ip_cou
 	return count;
 }
 
-int arp_ask(const char *interface, const uint32_t *ips, size_t count, unsigned wait_ms,
+int arp_ask(const char *interface, const ipaddr *ips, size_t count, unsigned wait_ms,
 	struct arp_answer ret_answers[ARP_ASK_MAX])
 {
 	struct sockaddr_ll everybody;
@@ -62,7 +62,9 @@ int arp_ask(const char *interface, const uint32_t *ips, size_t count, unsigned w
 		return fd;
 	for (unsigned turn = 0; turn < ASK_TIMES; turn++) {
 		for (size_t i = 0; i < count; i++) {
-			struct arp_packet probe = arp_probe(mac, ips[i]);
+			if (ip_is6(ips[i]))
+				continue;
+			struct arp_packet probe = arp_probe(mac, ip_v4(ips[i]));
 			arp_encode(&probe, body);
 			(void)sendto(fd, body, sizeof body, 0, (const struct sockaddr *)&everybody,
 				sizeof everybody);

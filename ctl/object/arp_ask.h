@@ -3,6 +3,8 @@
 #ifndef CTL_OBJECT_ARP_ASK_H
 #define CTL_OBJECT_ARP_ASK_H
 
+#include "proto/base/ip.h"
+
 #include <stddef.h>
 #include <stdint.h>
 
@@ -10,13 +12,13 @@
 #define ARP_ASK_WAIT_MS 600u
 
 struct arp_answer {
-	uint32_t ip; /* host order, as everywhere here */
+	ipaddr ip;
 	uint8_t mac[6];
 };
 
 /* Asks for each of at most ARP_ASK_MAX addresses, three times within wait_ms. One answer for each
  * pair of address and machine, at most ARP_ASK_MAX. Their number, or negative errno. Blocks. */
-int arp_ask(const char *interface, const uint32_t *ips, size_t count, unsigned wait_ms,
+int arp_ask(const char *interface, const ipaddr *ips, size_t count, unsigned wait_ms,
 	struct arp_answer ret_answers[ARP_ASK_MAX]);
 
 #endif

@@ -159,30 +159,27 @@ static void note_server(struct ctl *ctl, const Pxe__Settings *settings)
 	}
 }
 
-static size_t service_ips(const Pxe__Settings *settings, uint32_t ret_ips[SERVICE_NOTE_MAX])
+static size_t service_ips(const Pxe__Settings *settings, ipaddr ret_ips[SERVICE_NOTE_MAX])
 {
 	size_t count = 0;
 
 	while (count < settings->n_service_ip && count < SERVICE_NOTE_MAX) {
-		ret_ips[count] = msg_ip4_get(settings->service_ip[count]);
+		ret_ips[count] = msg_ip_get(settings->service_ip[count]);
 		count++;
 	}
 	return count;
 }
 
-static bool is_in_subnet(const Pxe__ObjectList *subnets, uint32_t ip)
+static bool is_in_subnet(const Pxe__ObjectList *subnets, ipaddr ip)
 {
-	for (size_t i = 0; i < subnets->n_subnets; i++) {
-		const Pxe__Subnet *subnet = subnets->subnets[i];
-		uint32_t mask = subnet->prefix_len <= 32 ? text_ip4_mask(subnet->prefix_len) : 0;
-		if ((ip & mask) == msg_ip4_get(subnet->network_ip))
+	for (size_t i = 0; i < subnets->n_subnets; i++)
+		if (objects_in_subnet(subnets->subnets[i], ip))
 			return true;
-	}
 	return false;
 }
 
 /* From afar nothing is seen of the segment; the cluster's subnets tell. */
-static void note_subnets(struct ctl *ctl, const uint32_t *ips, size_t count)
+static void note_subnets(struct ctl *ctl, const ipaddr *ips, size_t count)
 {
 	const Pxe__ObjectList *list;
 
@@ -194,7 +191,7 @@ static void note_subnets(struct ctl *ctl, const uint32_t *ips, size_t count)
 				"note: service address %s is in no subnet: machines reach it only "
 				"if their router has a route to it; otherwise choose an address "
 				"on the nodes' segment",
-				TEXT_IP4(ips[i]));
+				TEXT_IP(ips[i]));
 		}
 	}
 }
@@ -202,9 +199,9 @@ static void note_subnets(struct ctl *ctl, const uint32_t *ips, size_t count)
 /* Of addresses that become service addresses now: what this machine, if it is a node, sees of them.
  */
 static void note_service(
-	struct ctl *ctl, const uint32_t *was, size_t was_count, const Pxe__Settings *now)
+	struct ctl *ctl, const ipaddr *was, size_t was_count, const Pxe__Settings *now)
 {
-	uint32_t ips[SERVICE_NOTE_MAX], fresh[SERVICE_NOTE_MAX];
+	ipaddr ips[SERVICE_NOTE_MAX], fresh[SERVICE_NOTE_MAX];
 	size_t all = service_ips(now, ips), count = 0;
 	struct node_conf conf;
 	char error[NODE_CONF_ERROR_BYTES];
@@ -222,9 +219,9 @@ static void note_service(
 		note_subnets(ctl, fresh, count);
 }
 
-static void note_identifier(struct ctl *ctl, uint32_t was, uint32_t now)
+static void note_identifier(struct ctl *ctl, ipaddr was, ipaddr now)
 {
-	char before[TEXT_IP4_BYTES];
+	char before[TEXT_IP_BYTES];
 
 	if (was == now || was == 0 || now == 0)
 		return;
@@ -232,14 +229,14 @@ static void note_identifier(struct ctl *ctl, uint32_t was, uint32_t now)
 		"note: the DHCP server identifier is now %s instead of %s. Machines keep their "
 		"addresses: if %s no longer responds, they renew by broadcast before their lease "
 		"ends",
-		TEXT_IP4(now), text_ip4_format(was, before), before);
+		TEXT_IP(now), text_ip_format(was, before), before);
 }
 
 /* Change what was read, tell what this machine sees of it, write. */
 static int change_and_put(struct ctl *ctl, const struct invocation *in, const Pxe__ObjectList *list,
 	FILE *changes, struct client_done *ret_done, char ret_text[OBJECTS_ERROR_BYTES])
 {
-	uint32_t was[SERVICE_NOTE_MAX], was_id = msg_ip4_get(msg_server_ip(list->settings));
+	ipaddr was[SERVICE_NOTE_MAX], was_id = msg_ip_get(msg_server_ip(list->settings));
 	size_t was_count = service_ips(list->settings, was);
 	int result = cmd_set_apply(ctl, in->args, in->arg_count, list->settings, changes);
 
@@ -250,7 +247,7 @@ static int change_and_put(struct ctl *ctl, const struct invocation *in, const Px
 	if (result == CTL_OK && names_server(in) && list->settings->n_service_ip == 0)
 		note_server(ctl, list->settings);
 	else if (result == CTL_OK)
-		note_identifier(ctl, was_id, msg_ip4_get(msg_server_ip(list->settings)));
+		note_identifier(ctl, was_id, msg_ip_get(msg_server_ip(list->settings)));
 	if (result == CTL_OK && toggle_is_on(list->settings->api, DEFAULT_API))
 		authority_note(ctl);
 	return result;

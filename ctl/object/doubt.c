@@ -92,33 +92,33 @@ static void doubt_profile(const Pxe__Profile *profile, doubt_tell *tell, void *c
 
 static void doubt_gateways(const Pxe__Subnet *subnet, doubt_tell *tell, void *ctx)
 {
-	uint32_t network = msg_ip4_get(subnet->network_ip);
+	ipaddr network = msg_ip_get(subnet->network_ip);
 	char text[DOUBT_BYTES];
 
 	for (size_t i = 0; i <= subnet->n_more_gateway_ip; i++) {
-		uint32_t ip =
-			msg_ip4_get(i == 0 ? subnet->gateway_ip : subnet->more_gateway_ip[i - 1]);
-		if (ip == 0 || (ip & text_ip4_mask(subnet->prefix_len)) == network)
+		ipaddr ip =
+			msg_ip_get(i == 0 ? subnet->gateway_ip : subnet->more_gateway_ip[i - 1]);
+		if (ip == 0 || ip_in(ip, network, subnet->prefix_len))
 			continue;
 		snprintf(text, sizeof text,
 			"gateway %s is outside %s: it must be on the same link, and some clients "
 			"ignore it; correct it unless this is intended",
-			TEXT_IP4(ip), TEXT_CIDR4(network, subnet->prefix_len));
+			TEXT_IP(ip), TEXT_CIDR(network, subnet->prefix_len));
 		tell(ctx, i == 0 ? "gateway_ip" : "more_gateway_ip", i == 0 ? 0 : i - 1, text);
 	}
 }
 
-bool doubt_is_gateway(const Pxe__Subnet *subnet, uint32_t ip, char ret_text[DOUBT_BYTES])
+bool doubt_is_gateway(const Pxe__Subnet *subnet, ipaddr ip, char ret_text[DOUBT_BYTES])
 {
-	bool is_gateway = msg_ip4_get(subnet->gateway_ip) == ip;
+	bool is_gateway = msg_ip_get(subnet->gateway_ip) == ip;
 
 	for (size_t i = 0; i < subnet->n_more_gateway_ip; i++)
-		is_gateway = is_gateway || msg_ip4_get(subnet->more_gateway_ip[i]) == ip;
+		is_gateway = is_gateway || msg_ip_get(subnet->more_gateway_ip[i]) == ip;
 	if (!is_gateway || ip == 0)
 		return false;
 	snprintf(ret_text, DOUBT_BYTES,
 		"address %s is a gateway of subnet %s: reserve it only for the router itself",
-		TEXT_IP4(ip), subnet->name);
+		TEXT_IP(ip), subnet->name);
 	return true;
 }
 

@@ -7,6 +7,7 @@
 #ifndef CTL_OBJECT_DOUBT_H
 #define CTL_OBJECT_DOUBT_H
 
+#include "proto/base/ip.h"
 #include "proto/msg/records.pb-c.h"
 #include <stdbool.h>
 #include <stddef.h>
@@ -29,7 +30,7 @@ void doubt_file(const char *path, const Pxe__ImageVersion *version, const char *
 const Pxe__ImageFile *doubt_find_file(const Pxe__ImageVersion *version, const char *path);
 
 /* True, with a warning for a host that reserves it, if the address is one of the subnet's gateways. */
-bool doubt_is_gateway(const Pxe__Subnet *subnet, uint32_t ip, char ret_text[DOUBT_BYTES]);
+bool doubt_is_gateway(const Pxe__Subnet *subnet, ipaddr ip, char ret_text[DOUBT_BYTES]);
 
 /* By its name. */
 bool doubt_is_iso(const char *path);

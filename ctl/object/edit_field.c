@@ -7,6 +7,7 @@
 #include "proto/rule/rule.h"
 
 #include <errno.h>
+#include <netinet/in.h>
 #include <string.h>
 
 /* ---- memory */
@@ -34,12 +35,11 @@ void edit_set_bytes(ProtobufCBinaryData *field, const void *data, size_t bytes)
 	field->len = bytes;
 }
 
-void edit_set_ip(ProtobufCBinaryData *field, uint32_t ip)
+void edit_set_ip(ProtobufCBinaryData *field, ipaddr ip)
 {
-	uint8_t bytes[4];
+	uint8_t bytes[IP_BYTES_MAX];
 
-	msg_ip4_put(ip, bytes);
-	edit_set_bytes(field, bytes, ip == 0 ? 0 : sizeof bytes);
+	edit_set_bytes(field, bytes, ip == 0 ? 0 : ip_write(ip, bytes));
 }
 
 void edit_clear_bytes(ProtobufCBinaryData **list, size_t *count)
@@ -56,12 +56,11 @@ void edit_append_bytes(ProtobufCBinaryData **list, size_t *count, const void *da
 	edit_set_bytes(ARRAY_APPEND(*list, *count), data, bytes);
 }
 
-void edit_append_ip(ProtobufCBinaryData **list, size_t *count, uint32_t ip)
+void edit_append_ip(ProtobufCBinaryData **list, size_t *count, ipaddr ip)
 {
-	uint8_t bytes[4];
+	uint8_t bytes[IP_BYTES_MAX];
 
-	msg_ip4_put(ip, bytes);
-	edit_append_bytes(list, count, bytes, sizeof bytes);
+	edit_append_bytes(list, count, bytes, ip_write(ip, bytes));
 }
 
 void edit_clear_texts(char ***list, size_t *count)
@@ -111,16 +110,16 @@ int edit_check_name(const struct ctl *ctl, const char *noun, const char *name)
 	return CTL_OK;
 }
 
-int edit_next_ip(const char **text, uint32_t *ret_ip)
+int edit_next_ip(const char **text, ipaddr *ret_ip)
 {
 	size_t length = strcspn(*text, ",");
-	char one[TEXT_IP4_BYTES];
-	uint32_t ip;
+	char one[INET6_ADDRSTRLEN];
+	ipaddr ip;
 
 	if (edit_is_none(*text))
 		return 0;
 	snprintf(one, sizeof one, "%.*s", length < sizeof one ? (int)length : 0, *text);
-	if (text_ip4_parse(one, &ip) != 0 || ip == 0)
+	if (text_ip_parse(one, &ip) != 0 || ip == 0 || ip == IP6_ANY)
 		return -EINVAL;
 	*ret_ip = ip;
 	*text += length + ((*text)[length] == ',');
@@ -144,11 +143,11 @@ int edit_mac(const char *text, uint8_t ret_mac[16], size_t *ret_bytes)
 	return 0;
 }
 
-int edit_range(const char *text, uint32_t *ret_first, uint32_t *ret_last)
+int edit_range(const char *text, ipaddr *ret_first, ipaddr *ret_last)
 {
 	const char *dash = strchr(text, '-');
-	char first_text[TEXT_IP4_BYTES] = "";
-	uint32_t first, last;
+	char first_text[INET6_ADDRSTRLEN] = "";
+	ipaddr first, last;
 	size_t length = dash != NULL ? (size_t)(dash - text) : strlen(text);
 	const char *last_text = dash != NULL ? dash + 1 + strspn(dash + 1, " ") : text;
 
@@ -156,8 +155,11 @@ int edit_range(const char *text, uint32_t *ret_first, uint32_t *ret_last)
 		length--;
 	if (length < sizeof first_text)
 		snprintf(first_text, sizeof first_text, "%.*s", (int)length, text);
-	if (text_ip4_parse(first_text, &first) != 0 || text_ip4_parse(last_text, &last) != 0)
+	if (text_ip_parse(first_text, &first) != 0 || text_ip_parse(last_text, &last) != 0 ||
+		first == IP6_ANY)
 		return -EINVAL;
+	if (!ip_same_family(first, last))
+		return -EAFNOSUPPORT;
 	if (last < first)
 		return -ERANGE;
 	*ret_first = first;

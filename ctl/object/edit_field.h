@@ -4,13 +4,14 @@
 #define CTL_OBJECT_EDIT_FIELD_H
 
 #include "ctl/cli/command.h"
+#include "proto/base/ip.h"
 
 void edit_set_text(char **field, const char *value);
 void edit_set_bytes(ProtobufCBinaryData *field, const void *data, size_t bytes);
-void edit_set_ip(ProtobufCBinaryData *field, uint32_t ip);
+void edit_set_ip(ProtobufCBinaryData *field, ipaddr ip);
 void edit_clear_bytes(ProtobufCBinaryData **list, size_t *count);
 void edit_append_bytes(ProtobufCBinaryData **list, size_t *count, const void *data, size_t bytes);
-void edit_append_ip(ProtobufCBinaryData **list, size_t *count, uint32_t ip);
+void edit_append_ip(ProtobufCBinaryData **list, size_t *count, ipaddr ip);
 void edit_clear_texts(char ***list, size_t *count);
 void edit_append_text(char ***list, size_t *count, const char *text, size_t bytes);
 /* Room for one more pointer at the end of a list of messages. */
@@ -25,11 +26,11 @@ bool edit_is_none(const char *text);
 int edit_check_name(const struct ctl *ctl, const char *noun, const char *name);
 /* Take the next address of "10.20.0.2,10.20.0.3" or "none": 1; 0 at its end; -EINVAL: *text begins
  * with something else. */
-int edit_next_ip(const char **text, uint32_t *ret_ip);
+int edit_next_ip(const char **text, ipaddr *ret_ip);
 /* "52:54:00:aa:00:01" of 6, 8 or 16 bytes. */
 int edit_mac(const char *text, uint8_t ret_mac[16], size_t *ret_bytes);
 /* "FIRST-LAST", also with blanks around the '-', or one address. 0; -EINVAL: not of the form;
- * -ERANGE: the last is below the first. */
-int edit_range(const char *text, uint32_t *ret_first, uint32_t *ret_last);
+ * -EAFNOSUPPORT: one is IPv4 and the other IPv6; -ERANGE: the last is below the first. */
+int edit_range(const char *text, ipaddr *ret_first, ipaddr *ret_last);
 
 #endif

@@ -10,21 +10,21 @@
 #include <string.h>
 
 struct taken {
-	uint32_t *ips;
+	ipaddr *ips;
 	size_t count;
 };
 
-static void take(struct taken *taken, uint32_t ip)
+static void take(struct taken *taken, ipaddr ip)
 {
 	ARRAY_PUSH(taken->ips, taken->count, ip);
 }
 
 static void take_host(struct taken *taken, const Pxe__Host *host)
 {
-	if (host->ip.len == 4)
-		take(taken, msg_ip4_get(host->ip));
+	if (host->ip.len > 0)
+		take(taken, msg_ip_get(host->ip));
 	for (size_t i = 0; i < host->n_more_ip; i++)
-		take(taken, msg_ip4_get(host->more_ip[i]));
+		take(taken, msg_ip_get(host->more_ip[i]));
 }
 
 /* Of the cluster, but one: what it has itself is in nobody's way. */
@@ -40,12 +40,12 @@ static void take_hosts(struct taken *taken, const struct free_ip_from *from)
 
 static int compare_ips(const void *a, const void *b)
 {
-	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
+	ipaddr x = *(const ipaddr *)a, y = *(const ipaddr *)b;
 
 	return (x > y) - (x < y);
 }
 
-static bool is_taken(const struct taken *taken, uint32_t ip)
+static bool is_taken(const struct taken *taken, ipaddr ip)
 {
 	return taken->count > 0 &&
 	       bsearch(&ip, taken->ips, taken->count, sizeof ip, compare_ips) != NULL;
@@ -53,16 +53,16 @@ static bool is_taken(const struct taken *taken, uint32_t ip)
 
 static void take_cluster(struct taken *taken, const Pxe__Settings *settings)
 {
-	take(taken, msg_ip4_get(settings->server_ip));
+	take(taken, msg_ip_get(settings->server_ip));
 	for (size_t i = 0; i < settings->n_service_ip; i++)
-		take(taken, msg_ip4_get(settings->service_ip[i]));
+		take(taken, msg_ip_get(settings->service_ip[i]));
 }
 
 static void take_gateway(struct taken *taken, const Pxe__Subnet *subnet)
 {
-	take(taken, msg_ip4_get(subnet->gateway_ip));
+	take(taken, msg_ip_get(subnet->gateway_ip));
 	for (size_t i = 0; i < subnet->n_more_gateway_ip; i++)
-		take(taken, msg_ip4_get(subnet->more_gateway_ip[i]));
+		take(taken, msg_ip_get(subnet->more_gateway_ip[i]));
 }
 
 /* All that no host may be given, sorted. */
@@ -70,9 +70,9 @@ static void collect(const struct free_ip_from *from, struct taken *taken)
 {
 	take_cluster(taken, from->settings->settings);
 	for (size_t i = 0; i < from->leases->n_leases; i++)
-		take(taken, msg_ip4_get(from->leases->leases[i]->ip));
+		take(taken, msg_ip_get(from->leases->leases[i]->ip));
 	for (size_t i = 0; i < from->members->n_members; i++)
-		take(taken, msg_ip4_get(from->members->members[i]->serve_ip));
+		take(taken, msg_ip_get(from->members->members[i]->serve_ip));
 	take_hosts(taken, from);
 	for (size_t i = 0; i < from->subnets->n_subnets; i++)
 		take_gateway(taken, from->subnets->subnets[i]);
@@ -90,7 +90,7 @@ static void collect(const struct free_ip_from *from, struct taken *taken)
 struct cursor {
 	const Pxe__Pool **pools;
 	size_t count, at;
-	uint32_t next; /* of pools[at]; 0: begin at its end */
+	ipaddr next; /* of pools[at]; 0: begin at its end */
 };
 
 static bool is_planned(const struct free_ip_from *from, const Pxe__Pool *pool)
@@ -117,13 +117,13 @@ static void collect_pools(const struct free_ip_from *from, struct cursor *cursor
 }
 
 /* 0: all pools are full. */
-static uint32_t next_free(struct cursor *cursor, const struct taken *taken)
+static ipaddr next_free(struct cursor *cursor, const struct taken *taken)
 {
 	for (; cursor->at < cursor->count; cursor->at++, cursor->next = 0) {
 		const Pxe__Pool *pool = cursor->pools[cursor->at];
-		uint32_t first = msg_ip4_get(pool->first_ip);
+		ipaddr first = msg_ip_get(pool->first_ip);
 
-		cursor->next = cursor->next == 0 ? msg_ip4_get(pool->last_ip) : cursor->next;
+		cursor->next = cursor->next == 0 ? msg_ip_get(pool->last_ip) : cursor->next;
 		for (; cursor->next >= first && cursor->next != 0; cursor->next--)
 			if (!is_taken(taken, cursor->next) &&
 				!objects_is_excluded(pool, cursor->next))
@@ -142,8 +142,8 @@ static int by_mac(const void *a, const void *b)
 		return one->mac.len < other->mac.len ? -1 : 1;
 	order = one->mac.len == 0 ? 0 : memcmp(one->mac.data, other->mac.data, one->mac.len);
 	return order != 0 ? order
-			  : (msg_ip4_get(one->ip) > msg_ip4_get(other->ip)) -
-				    (msg_ip4_get(one->ip) < msg_ip4_get(other->ip));
+			  : (msg_ip_get(one->ip) > msg_ip_get(other->ip)) -
+				    (msg_ip_get(one->ip) < msg_ip_get(other->ip));
 }
 
 /* Leases by machine, and what is reserved. */
@@ -165,7 +165,7 @@ static void collect_leases(const struct free_ip_from *from, struct leased *lease
 }
 
 /* What the machine has now, unless it is reserved for another one. */
-static uint32_t lease_of(const struct leased *leased, const Pxe__Host *host)
+static ipaddr lease_of(const struct leased *leased, const Pxe__Host *host)
 {
 	for (size_t i = 0; i < host->n_mac; i++) {
 		size_t low = 0, high = leased->count;
@@ -181,7 +181,7 @@ static uint32_t lease_of(const struct leased *leased, const Pxe__Host *host)
 		if (low < leased->count && leased->leases[low]->mac.len == host->mac[i].len &&
 			memcmp(leased->leases[low]->mac.data, host->mac[i].data,
 				host->mac[i].len) == 0) {
-			uint32_t ip = msg_ip4_get(leased->leases[low]->ip);
+			ipaddr ip = msg_ip_get(leased->leases[low]->ip);
 			return is_taken(&leased->reserved, ip) ? 0 : ip;
 		}
 	}
@@ -204,9 +204,9 @@ struct free_ip *free_ip_open(const struct free_ip_from *from)
 	return free_ip;
 }
 
-uint32_t free_ip_next(struct free_ip *free_ip, const Pxe__Host *host)
+ipaddr free_ip_next(struct free_ip *free_ip, const Pxe__Host *host)
 {
-	uint32_t ip = lease_of(&free_ip->leased, host);
+	ipaddr ip = lease_of(&free_ip->leased, host);
 
 	return ip != 0 ? ip : next_free(&free_ip->cursor, &free_ip->taken);
 }

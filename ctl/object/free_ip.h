@@ -7,6 +7,7 @@
 #ifndef CTL_OBJECT_FREE_IP_H
 #define CTL_OBJECT_FREE_IP_H
 
+#include "proto/base/ip.h"
 #include "proto/msg/admin.pb-c.h"
 #include <stddef.h>
 #include <stdint.h>
@@ -24,7 +25,7 @@ struct free_ip;
 
 struct free_ip *free_ip_open(const struct free_ip_from *from);
 /* Another one each time; 0: no pool has a free address. */
-uint32_t free_ip_next(struct free_ip *free_ip, const Pxe__Host *host);
+ipaddr free_ip_next(struct free_ip *free_ip, const Pxe__Host *host);
 void free_ip_close(struct free_ip *free_ip);
 
 #endif

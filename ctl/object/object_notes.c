@@ -37,7 +37,7 @@ static void note_gateways(struct ctl *ctl, const Pxe__Host *host)
 	if (client_try_objects(ctl, KIND(SUBNET), "", &list) != CTL_OK)
 		return;
 	for (size_t i = 0; i <= host->n_more_ip; i++) {
-		uint32_t ip = msg_ip4_get(i == 0 ? host->ip : host->more_ip[i - 1]);
+		ipaddr ip = msg_ip_get(i == 0 ? host->ip : host->more_ip[i - 1]);
 		for (size_t j = 0; j < list->n_subnets; j++)
 			if (doubt_is_gateway(list->subnets[j], ip, text))
 				ctl_note(ctl, "warning: %s", text);

@@ -23,16 +23,16 @@ struct columns {
 /* Of its addresses, those that may be leased: excluded ranges may overlap. */
 static uint32_t pool_size(const Pxe__Pool *pool)
 {
-	uint32_t first = msg_ip4_get(pool->first_ip), last = msg_ip4_get(pool->last_ip);
-	uint64_t size = 0, at = first;
+	ipaddr first = msg_ip_get(pool->first_ip), last = msg_ip_get(pool->last_ip);
+	ipaddr size = 0, at = first;
 
-	while (at <= last) {
-		uint64_t next = (uint64_t)last + 1, skip = at;
+	while (at <= last && at != 0) {
+		ipaddr next = last + 1, skip = at;
 		for (size_t i = 0; i < pool->n_exclude; i++) {
-			uint32_t from = msg_ip4_get(pool->exclude[i]->first_ip);
-			uint32_t to = msg_ip4_get(pool->exclude[i]->last_ip);
+			ipaddr from = msg_ip_get(pool->exclude[i]->first_ip);
+			ipaddr to = msg_ip_get(pool->exclude[i]->last_ip);
 			if (from <= at && at <= to && to >= skip)
-				skip = (uint64_t)to + 1;
+				skip = to + 1;
 			else if (from > at && from < next)
 				next = from;
 		}

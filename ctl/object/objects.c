@@ -152,7 +152,7 @@ static int choose_here(struct ctl *ctl, const Pxe__ObjectList *settings, Pxe__Ho
 	const Pxe__ObjectList **lists[] = {
 		&from.subnets, &from.pools, &from.hosts, &from.members, &from.leases};
 	struct free_ip *free_ip;
-	uint32_t ip;
+	ipaddr ip;
 
 	for (size_t i = 0; i < ARRAY_COUNT(kinds); i++) {
 		int result = client_objects(ctl, kinds[i], "", lists[i]);

@@ -51,12 +51,17 @@ static inline bool objects_has_mac(const Pxe__Host *host, const ProtobufCBinaryD
 	return false;
 }
 
+static inline bool objects_in_subnet(const Pxe__Subnet *subnet, ipaddr ip)
+{
+	return ip != 0 && ip_in(ip, msg_ip_get(subnet->network_ip), subnet->prefix_len);
+}
+
 /* Did an operator exclude the address from the pool? */
-static inline bool objects_is_excluded(const Pxe__Pool *pool, uint32_t ip)
+static inline bool objects_is_excluded(const Pxe__Pool *pool, ipaddr ip)
 {
 	for (size_t i = 0; i < pool->n_exclude; i++)
-		if (msg_ip4_get(pool->exclude[i]->first_ip) <= ip &&
-			ip <= msg_ip4_get(pool->exclude[i]->last_ip))
+		if (msg_ip_get(pool->exclude[i]->first_ip) <= ip &&
+			ip <= msg_ip_get(pool->exclude[i]->last_ip))
 			return true;
 	return false;
 }

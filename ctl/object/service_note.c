@@ -1,43 +1,46 @@
 #include "ctl/object/service_note.h"
 
 #include "ctl/object/arp_ask.h"
+#include "proto/base/net.h"
 #include "proto/base/text.h"
 
-#include <arpa/inet.h>
 #include <assert.h>
 #include <ifaddrs.h>
 #include <net/if.h>
-#include <netinet/in.h>
 #include <string.h>
 
-static uint32_t ip_of(const struct sockaddr *address)
+/* The prefix length of a netmask. */
+static unsigned prefix_of(const struct sockaddr *netmask)
 {
-	struct sockaddr_in in;
+	ipaddr mask = net_address_ip(netmask);
 
-	memcpy(&in, address, sizeof in);
-	return ntohl(in.sin_addr.s_addr);
+	return (unsigned)(__builtin_popcountll((uint64_t)(mask >> 64)) +
+			  __builtin_popcountll((uint64_t)mask));
 }
 
-bool service_is_near(const char *interface, uint32_t ip)
+bool service_is_near(const char *interface, ipaddr ip)
 {
 	struct ifaddrs *all;
-	bool near = false;
+	bool near = false, has_network = false;
 
 	if (getifaddrs(&all) != 0)
 		return true; /* not known: nothing to tell */
 	for (const struct ifaddrs *entry = all; entry != NULL; entry = entry->ifa_next) {
-		if (entry->ifa_addr == NULL || entry->ifa_addr->sa_family != AF_INET ||
+		if (entry->ifa_addr == NULL || entry->ifa_addr->sa_family != net_family(ip) ||
 			entry->ifa_netmask == NULL || strcmp(entry->ifa_name, interface) != 0)
 			continue;
-		uint32_t mask = ip_of(entry->ifa_netmask);
-		near = near ||
-		       (mask != UINT32_MAX && (ip_of(entry->ifa_addr) & mask) == (ip & mask));
+		ipaddr own = net_address_ip(entry->ifa_addr);
+		unsigned prefix = prefix_of(entry->ifa_netmask);
+		if (prefix == ip_bits(ip) || (ip_is6(ip) && ip_is_link_local(own)))
+			continue;
+		has_network = true;
+		near = near || ip_in(ip, own, prefix);
 	}
 	freeifaddrs(all);
-	return near;
+	return near || (ip_is6(ip) && !has_network);
 }
 
-void service_note(const struct ctl *ctl, const char *interface, const uint32_t *ips, size_t count)
+void service_note(const struct ctl *ctl, const char *interface, const ipaddr *ips, size_t count)
 {
 	struct arp_answer answers[ARP_ASK_MAX];
 	int answered;
@@ -51,7 +54,7 @@ void service_note(const struct ctl *ctl, const char *interface, const uint32_t *
 				"note: %s is in no network of %s: machines there reach it only if "
 				"their router has a route to it; otherwise choose an address on "
 				"that segment",
-				TEXT_IP4(ips[i]), interface);
+				TEXT_IP(ips[i]), interface);
 		}
 	}
 	answered = arp_ask(interface, ips, count, ARP_ASK_WAIT_MS, answers);
@@ -59,6 +62,6 @@ void service_note(const struct ctl *ctl, const char *interface, const uint32_t *
 		ctl_note(ctl,
 			"note: %s is in use by %s: no node takes it while that device responds; "
 			"change the device's address, or choose another service address",
-			TEXT_IP4(answers[i].ip), TEXT_MAC(answers[i].mac));
+			TEXT_IP(answers[i].ip), TEXT_MAC(answers[i].mac));
 	}
 }

@@ -4,14 +4,16 @@
 #define CTL_OBJECT_SERVICE_NOTE_H
 
 #include "ctl/cli/ctl.h"
+#include "proto/base/ip.h"
 
 #define SERVICE_NOTE_MAX 16
 
 /* Is the address in one of the networks of the interface? Those of the service addresses
- * themselves, which are alone in theirs, do not count. */
-bool service_is_near(const char *interface, uint32_t ip);
+ * themselves, which are alone in theirs, do not count. A node needs no IPv6 address of its own:
+ * without one, every IPv6 address counts as near. */
+bool service_is_near(const char *interface, ipaddr ip);
 /* Notes for each address (host order) that is in none of the interface's networks, or that some
  * machine has. Blocks for ARP_ASK_WAIT_MS. */
-void service_note(const struct ctl *ctl, const char *interface, const uint32_t *ips, size_t count);
+void service_note(const struct ctl *ctl, const char *interface, const ipaddr *ips, size_t count);
 
 #endif

@@ -19,18 +19,24 @@
 
 /* ---- texts and numbers */
 
-static bool get_ip(struct value_in *in, const struct yaml_node *node, uint32_t *ret_ip)
+/* Selects the example in an error message. A single colon is rather that of a port. */
+static bool looks_like_ip6(const char *text)
+{
+	return strchr(text, ':') != strrchr(text, ':');
+}
+
+static bool get_ip(struct value_in *in, const struct yaml_node *node, ipaddr *ret_ip)
 {
 	const char *text = value_text(in, node);
 
 	if (text == NULL)
 		return false;
-	if (strchr(text, ':') != NULL)
-		value_wrong(in, node, "IPv6 is not supported yet: this version has no DHCPv6");
-	else if (text_ip4_parse(text, ret_ip) != 0 || *ret_ip == 0)
-		value_wrong(in, node, "write an IPv4 address, such as 10.20.0.1");
-	else
+	if (text_ip_parse(text, ret_ip) == 0 && *ret_ip != 0 && *ret_ip != IP6_ANY)
 		return true;
+	value_wrong(in, node, "%s",
+		looks_like_ip6(text) ? "write an IPv6 address, such as 2001:db8:20::1, without "
+				       "brackets, zone or prefix length"
+				     : "write an IPv4 address, such as 10.20.0.1");
 	return false;
 }
 
@@ -176,21 +182,20 @@ static void read_cidr(struct value_in *in, const struct field *field, const stru
 	Pxe__Subnet *subnet = (Pxe__Subnet *)(void *)in->message;
 	const char *text = value_text(in, value);
 	unsigned prefix;
-	uint32_t ip;
+	ipaddr ip;
 
 	if (text == NULL)
 		return;
-	if (strchr(text, ':') != NULL) {
-		value_bad(in, value,
-			"subnet %s is IPv6, which is not supported yet: this version has no DHCPv6",
-			subnet->name);
-	} else if (text_cidr4_parse(text, &ip, &prefix) != 0 || prefix < field->min ||
-		   prefix > field->max) {
+	/* The rules check the length of an IPv6 prefix. */
+	bool is_cidr = text_cidr_parse(text, &ip, &prefix) == 0;
+	if (looks_like_ip6(text) && (!is_cidr || ip_network(ip, prefix) == IP6_ANY)) {
+		value_wrong(in, value, "write an IPv6 prefix, such as 2001:db8:20::/64");
+	} else if (!is_cidr || (!ip_is6(ip) && (prefix < field->min || prefix > field->max))) {
 		value_wrong(in, value, "write a network of %u to %u bits, such as 10.20.0.0/22",
 			field->min, field->max);
-	} else if ((ip & ~text_ip4_mask(prefix)) != 0) {
+	} else if (ip != ip_network(ip, prefix)) {
 		value_bad(in, value, "'%s' is an address in a network; did you mean %s?", text,
-			TEXT_CIDR4(ip & text_ip4_mask(prefix), prefix));
+			TEXT_CIDR(ip_network(ip, prefix), prefix));
 	} else {
 		edit_set_ip(&subnet->network_ip, ip);
 		subnet->prefix_len = prefix;
@@ -198,23 +203,22 @@ static void read_cidr(struct value_in *in, const struct field *field, const stru
 }
 
 static bool get_range(struct value_in *in, const struct yaml_node *node, bool may_be_one,
-	uint32_t *ret_first, uint32_t *ret_last)
+	ipaddr *ret_first, ipaddr *ret_last)
 {
 	const char *text = value_text(in, node);
 	int result;
 
 	if (text == NULL)
 		return false;
-	if (strchr(text, ':') != NULL) {
-		value_wrong(in, node, "IPv6 is not supported yet: this version has no DHCPv6");
-		return false;
-	}
 	result = may_be_one || strchr(text, '-') != NULL ? edit_range(text, ret_first, ret_last)
 							 : -EINVAL;
 	if (result != 0) {
 		value_wrong(in, node, "%s",
-			result == -ERANGE ? "the last address is below the first"
-					  : "write FIRST-LAST, such as 10.20.2.0-10.20.3.199");
+			result == -ERANGE         ? "the last address is below the first"
+			: result == -EAFNOSUPPORT ? "both addresses must be IPv4, or both IPv6"
+			: looks_like_ip6(text)
+				? "write FIRST-LAST, such as 2001:db8:20::1000-2001:db8:20::1fff"
+				: "write FIRST-LAST, such as 10.20.2.0-10.20.3.199");
 	}
 	return result == 0;
 }
@@ -222,7 +226,7 @@ static bool get_range(struct value_in *in, const struct yaml_node *node, bool ma
 static void read_range(struct value_in *in, const struct yaml_node *value)
 {
 	Pxe__Pool *pool = (Pxe__Pool *)(void *)in->message;
-	uint32_t first, last;
+	ipaddr first, last;
 
 	if (get_range(in, value, !in->edits, &first, &last)) {
 		edit_set_ip(&pool->first_ip, first);
@@ -233,7 +237,7 @@ static void read_range(struct value_in *in, const struct yaml_node *value)
 static void add_range(
 	struct value_in *in, const struct yaml_node *item, Pxe__AddressRange ***list, size_t *count)
 {
-	uint32_t first, last;
+	ipaddr first, last;
 
 	if (get_range(in, item, true, &first, &last)) {
 		Pxe__AddressRange *range = edit_new(&pxe__address_range__descriptor);
@@ -246,7 +250,7 @@ static void add_range(
 static void read_ip(struct value_in *in, const struct field *field, const struct yaml_node *value)
 {
 	ProtobufCBinaryData *at = field_at(in->message, field->json, NULL);
-	uint32_t ip;
+	ipaddr ip;
 
 	/* 0.1.0 took 0.0.0.0 of a command for none, and an empty value in a site file. */
 	bool is_none = value->kind == YAML_TEXT &&
@@ -272,30 +276,44 @@ static struct yaml_node without_prefix(struct value_in *in, const struct yaml_no
 {
 	struct yaml_node plain = *node;
 	unsigned prefix;
-	uint32_t ip;
+	ipaddr ip;
 
-	if (node->kind == YAML_TEXT && text_cidr4_parse(node->text, &ip, &prefix) == 0)
+	if (node->kind == YAML_TEXT && text_cidr_parse(node->text, &ip, &prefix) == 0)
 		plain.text = yaml_tree_copy(in->tree, node->text, strcspn(node->text, "/"));
 	return plain;
 }
 
-/* The first goes to `ip`, further ones to `more_ip`. */
+/* The first goes to `ip`, further ones to `more_ip`. IPv4 addresses come before IPv6 addresses,
+ * because scripts read `ip`. */
+static void insert_reserved(Pxe__Host *host, ipaddr ip)
+{
+	if (host->ip.len == 0) {
+		edit_set_ip(&host->ip, ip);
+		return;
+	}
+	edit_append_ip(&host->more_ip, &host->n_more_ip, ip);
+	for (size_t i = host->n_more_ip; i-- > 0 && !ip_is6(ip);) {
+		ProtobufCBinaryData *before = i == 0 ? &host->ip : &host->more_ip[i - 1];
+		ProtobufCBinaryData added = host->more_ip[i];
+		if (before->len != IP_BYTES_MAX)
+			break;
+		host->more_ip[i] = *before;
+		*before = added;
+	}
+}
+
 static void add_reserved(struct value_in *in, const struct yaml_node *item)
 {
 	Pxe__Host *host = (Pxe__Host *)(void *)in->message;
 	bool is_auto = item->kind == YAML_TEXT && strcmp(item->text, "auto") == 0;
-	uint32_t ip;
+	ipaddr ip;
 
-	if (in->ip_auto || (is_auto && host->ip.len > 0)) {
+	if (in->ip_auto || (is_auto && host->ip.len > 0))
 		value_bad(in, item, "auto cannot be combined with addresses");
-	} else if (is_auto) {
+	else if (is_auto)
 		in->ip_auto = true;
-	} else if (get_ip(in, item, &ip)) {
-		if (host->ip.len == 0)
-			edit_set_ip(&host->ip, ip);
-		else
-			edit_append_ip(&host->more_ip, &host->n_more_ip, ip);
-	}
+	else if (get_ip(in, item, &ip))
+		insert_reserved(host, ip);
 }
 
 static void add_mac(struct value_in *in, const struct yaml_node *item, ProtobufCBinaryData **list,
@@ -376,7 +394,7 @@ static void add_item(struct value_in *in, const struct field *field, const struc
 	ProtobufCBinaryData **list = field_at(in->message, field->json, &count);
 	struct yaml_node plain;
 	uint8_t uuid[16];
-	uint32_t ip;
+	ipaddr ip;
 
 	switch ((int)field->type) {
 	case FIELD_SERVICE:

@@ -43,7 +43,7 @@ void site_auto_choose(struct site *site, const struct site_have *have, struct si
 	free_ip = open_for(site, have);
 	for (size_t i = 0; i < plan->count; i++) {
 		Pxe__Host *host = site_step_host(&plan->steps[i]);
-		uint32_t ip;
+		ipaddr ip;
 		if (host == NULL || !plan->steps[i].object->ip_auto || host->ip.len > 0)
 			continue;
 		ip = free_ip_next(free_ip, host);

@@ -3,6 +3,7 @@
 #define CTL_SITE_SITE_CHECK_H
 
 #include "ctl/site/site_impl.h"
+#include "proto/base/ip.h"
 
 /* Something that one object only can have, and which one it is. */
 struct site_seen {
@@ -13,7 +14,7 @@ struct site_seen {
 
 /* Addresses of a subnet or pool. */
 struct site_span {
-	uint32_t first, last;
+	ipaddr first, last;
 	const struct site_object *object;
 };
 
@@ -40,7 +41,7 @@ struct site_view {
 const struct site_object *site_view_find(
 	const struct site_view *view, Pxe__ObjectKind kind, const char *name);
 /* The one that the address is in, or NULL. */
-const struct site_object *site_span_find(const struct site_spans *spans, uint32_t ip);
+const struct site_object *site_span_find(const struct site_spans *spans, ipaddr ip);
 
 /* What is missing in the file: wrong if the cluster has it not, too; else only the cluster can
  * know, and it is a warning. */

@@ -66,22 +66,22 @@ void site_check_spans(struct site_view *view)
 	view->pools.list = mem_calloc(view->count + 1, sizeof *view->pools.list);
 	for (size_t i = 0; i < view->count; i++) {
 		const struct site_object *object = view->objects[i];
-		uint32_t ip;
+		ipaddr ip;
 		if (object->kind == KIND(SUBNET) &&
-			(ip = msg_ip4_get(subnet_in(object)->network_ip)) != 0) {
+			(ip = msg_ip_get(subnet_in(object)->network_ip)) != 0) {
 			view->subnets.list[view->subnets.count++] = (struct site_span){
-				ip, ip | ~text_ip4_mask(subnet_in(object)->prefix_len), object};
+				ip, ip_last(ip, subnet_in(object)->prefix_len), object};
 		} else if (object->kind == KIND(POOL) &&
-			   (ip = msg_ip4_get(pool_in(object)->first_ip)) != 0) {
+			   (ip = msg_ip_get(pool_in(object)->first_ip)) != 0) {
 			view->pools.list[view->pools.count++] = (struct site_span){
-				ip, msg_ip4_get(pool_in(object)->last_ip), object};
+				ip, msg_ip_get(pool_in(object)->last_ip), object};
 		}
 	}
 	sort(view, &view->subnets, "cidr");
 	sort(view, &view->pools, "range");
 }
 
-const struct site_object *site_span_find(const struct site_spans *spans, uint32_t ip)
+const struct site_object *site_span_find(const struct site_spans *spans, ipaddr ip)
 {
 	size_t low = 0, high = spans->count;
 
@@ -96,28 +96,30 @@ const struct site_object *site_span_find(const struct site_spans *spans, uint32_
 }
 
 static void see_ip(struct site_view *view, const struct site_object *object,
-	const struct yaml_node *node, uint32_t ip)
+	const struct yaml_node *node, ipaddr ip)
 {
 	char what[WHAT_BYTES];
 
-	snprintf(what, sizeof what, "address %s", TEXT_IP4(ip));
+	snprintf(what, sizeof what, "address %s", TEXT_IP(ip));
 	site_see(view, object, node, what);
 }
 
-/* The first and last address of a subnet are nobody's. NULL: it is neither. */
-static const char *edge_of(const struct site_object *subnet, uint32_t ip)
+/* The first address of a subnet, and the last one in IPv4, cannot be assigned. NULL: it is neither. */
+static const char *edge_of(const struct site_object *subnet, ipaddr ip)
 {
-	uint32_t first = msg_ip4_get(subnet_in(subnet)->network_ip);
+	ipaddr first = msg_ip_get(subnet_in(subnet)->network_ip);
 
-	return ip == first                                                     ? "network address"
-	       : ip == (first | ~text_ip4_mask(subnet_in(subnet)->prefix_len)) ? "broadcast address"
-									       : NULL;
+	if (ip == first)
+		return "network address";
+	return !ip_is6(ip) && ip == ip_last(first, subnet_in(subnet)->prefix_len)
+		       ? "broadcast address"
+		       : NULL;
 }
 
 /* Pools of the cluster stay where they are when their subnet changes. */
 static void check_pools(struct site_view *view)
 {
-	uint64_t total = 0;
+	ipaddr total = 0;
 
 	for (size_t i = 0; i < view->pools.count; i++) {
 		const struct site_span *span = &view->pools.list[i];
@@ -127,7 +129,7 @@ static void check_pools(struct site_view *view)
 			span->object->node != NULL ? site_key_node(span->object, "range")
 			: subnet != NULL && subnet->node != NULL ? site_key_node(subnet, "cidr")
 								 : NULL;
-		total += (uint64_t)(span->last - span->first) + 1;
+		total += span->last - span->first + 1;
 		if (node == NULL)
 			continue;
 		if (span->last - span->first >= RULE_POOL_ADDRESSES_MAX) {
@@ -158,17 +160,17 @@ static bool knows_subnets(const struct site_view *view)
 	return view->subnets.count > 0 || view->rest != NULL;
 }
 
-static void check_reservation(struct site_view *view, const struct site_object *object, uint32_t ip,
+static void check_reservation(struct site_view *view, const struct site_object *object, ipaddr ip,
 	size_t index, bool knows)
 {
 	const struct yaml_node *node = site_item_node(object, "ip", index);
 	const struct site_object *subnet = site_span_find(&view->subnets, ip);
 	const struct site_object *pool = site_span_find(&view->pools, ip);
-	char text[TEXT_IP4_BYTES], doubt[DOUBT_BYTES];
+	char text[TEXT_IP_BYTES], doubt[DOUBT_BYTES];
 	bool is_gateway = subnet != NULL && doubt_is_gateway(subnet_in(subnet), ip, doubt);
 
 	see_ip(view, object, node, ip);
-	text_ip4_format(ip, text);
+	text_ip_format(ip, text);
 	if (object->node == NULL) {
 		if (is_gateway && subnet->node != NULL)
 			site_warn(view->site, site_key_node(subnet, "gateway"), "host %s: %s",
@@ -197,12 +199,12 @@ static void check_one_each(struct site_view *view, const struct site_object *obj
 
 	for (size_t i = 0; i < host->n_more_ip; i++) {
 		const struct site_object *subnet =
-			site_span_find(&view->subnets, msg_ip4_get(host->more_ip[i]));
+			site_span_find(&view->subnets, msg_ip_get(host->more_ip[i]));
 		bool again = subnet != NULL &&
-			     subnet == site_span_find(&view->subnets, msg_ip4_get(host->ip));
+			     subnet == site_span_find(&view->subnets, msg_ip_get(host->ip));
 		for (size_t j = 0; j < i && subnet != NULL; j++) {
 			again = again || subnet == site_span_find(&view->subnets,
-							   msg_ip4_get(host->more_ip[j]));
+							   msg_ip_get(host->more_ip[j]));
 		}
 		if (again && object->node != NULL) {
 			site_error(view->site, site_item_node(object, "ip", i + 1),
@@ -222,11 +224,9 @@ static void check_hosts(struct site_view *view)
 		if (object->kind != KIND(HOST))
 			continue;
 		if (host->ip.len > 0)
-			check_reservation(view, object, msg_ip4_get(host->ip), 0, knows);
-		for (size_t j = 0; j < host->n_more_ip; j++) {
-			check_reservation(
-				view, object, msg_ip4_get(host->more_ip[j]), j + 1, knows);
-		}
+			check_reservation(view, object, msg_ip_get(host->ip), 0, knows);
+		for (size_t j = 0; j < host->n_more_ip; j++)
+			check_reservation(view, object, msg_ip_get(host->more_ip[j]), j + 1, knows);
 		check_one_each(view, object);
 	}
 }
@@ -235,12 +235,12 @@ static void check_hosts(struct site_view *view)
 
 /* `whose` is one: no host has it. `node`: where the file says so; NULL: it does not. */
 static void check_own(
-	struct site_view *view, uint32_t ip, const char *whose, const struct yaml_node *node)
+	struct site_view *view, ipaddr ip, const char *whose, const struct yaml_node *node)
 {
-	char what[WHAT_BYTES], text[TEXT_IP4_BYTES];
+	char what[WHAT_BYTES], text[TEXT_IP_BYTES];
 	const struct site_seen *seen;
 
-	snprintf(what, sizeof what, "address %s", text_ip4_format(ip, text));
+	snprintf(what, sizeof what, "address %s", text_ip_format(ip, text));
 	seen = site_seen(view, what);
 	if (ip == 0 || seen == NULL)
 		return;
@@ -253,7 +253,7 @@ static void check_own(
 
 /* A node may be a gateway, but a service address may not. Otherwise as check_own(). */
 static void check_shared(
-	struct site_view *view, uint32_t ip, const char *whose, const struct yaml_node *node)
+	struct site_view *view, ipaddr ip, const char *whose, const struct yaml_node *node)
 {
 	const struct site_object *subnet = site_span_find(&view->subnets, ip);
 	char doubt[DOUBT_BYTES];
@@ -264,7 +264,7 @@ static void check_shared(
 	node = subnet->node != NULL ? site_key_node(subnet, "gateway") : node;
 	if (node != NULL) {
 		site_error(view->site, node, "address %s of subnet %s is %s: choose another",
-			TEXT_IP4(ip), subnet->name, whose);
+			TEXT_IP(ip), subnet->name, whose);
 	}
 }
 
@@ -272,40 +272,40 @@ static void check_shared(
 static void check_prefix(
 	struct site_view *view, const struct yaml_node *node, const struct site_object *subnet)
 {
-	uint32_t ip;
+	ipaddr ip;
 	unsigned prefix;
 
 	if (node == NULL || node->kind != YAML_TEXT || strchr(node->text, '/') == NULL ||
-		text_cidr4_parse(node->text, &ip, &prefix) != 0)
+		text_cidr_parse(node->text, &ip, &prefix) != 0)
 		return;
 	if (subnet == NULL) {
 		site_miss(view, node, "no subnet contains %s", node->text);
 	} else if (subnet_in(subnet)->prefix_len != prefix) {
 		site_error(view->site, node, "'%s' does not match subnet %s, which is %s",
 			node->text, subnet->name,
-			TEXT_CIDR4(msg_ip4_get(subnet_in(subnet)->network_ip),
+			TEXT_CIDR(msg_ip_get(subnet_in(subnet)->network_ip),
 				subnet_in(subnet)->prefix_len));
 	}
 }
 
-static bool has_service(const Pxe__Settings *settings, uint32_t ip)
+static bool has_service(const Pxe__Settings *settings, ipaddr ip)
 {
 	for (size_t i = 0; i < settings->n_service_ip; i++)
-		if (msg_ip4_get(settings->service_ip[i]) == ip)
+		if (msg_ip_get(settings->service_ip[i]) == ip)
 			return true;
 	return false;
 }
 
 /* Nodes add it to their interfaces: it must be nobody's, not even a node's own. */
-static void check_service(struct site_view *view, uint32_t ip, const struct yaml_node *node)
+static void check_service(struct site_view *view, ipaddr ip, const struct yaml_node *node)
 {
 	const struct site_object *subnet = site_span_find(&view->subnets, ip);
 	const struct site_rest *rest = view->rest;
-	char text[TEXT_IP4_BYTES];
+	char text[TEXT_IP_BYTES];
 
 	check_shared(view, ip, "a service address", node);
 	check_prefix(view, node, subnet);
-	text_ip4_format(ip, text);
+	text_ip_format(ip, text);
 	if (subnet != NULL && edge_of(subnet, ip) != NULL &&
 		(node != NULL || subnet->node != NULL)) {
 		site_error(view->site, node != NULL ? node : site_key_node(subnet, "cidr"),
@@ -320,7 +320,7 @@ static void check_service(struct site_view *view, uint32_t ip, const struct yaml
 			text);
 	}
 	for (size_t i = 0; rest != NULL && node != NULL && i < rest->member_count; i++) {
-		if (msg_ip4_get(rest->members[i]->serve_ip) == ip && !has_service(rest->now, ip)) {
+		if (msg_ip_get(rest->members[i]->serve_ip) == ip && !has_service(rest->now, ip)) {
 			site_error(view->site, node,
 				"service address %s is the address of node %s: choose an unused "
 				"one",
@@ -339,26 +339,26 @@ static void check_cluster(struct site_view *view)
 	char whose[WHAT_BYTES + RULE_NAME_MAX];
 
 	for (size_t i = 0; settings != NULL && i < settings->n_service_ip; i++) {
-		check_service(view, msg_ip4_get(settings->service_ip[i]),
+		check_service(view, msg_ip_get(settings->service_ip[i]),
 			given == NULL || yaml_tree_get(given->node, "service_ip") == NULL
 				? NULL
 				: site_item_node(given, "service_ip", i));
 	}
 	/* Hosts are changed before the settings. */
 	for (size_t i = 0; rest != NULL && i < rest->now->n_service_ip; i++) {
-		uint32_t ip = msg_ip4_get(rest->now->service_ip[i]);
+		ipaddr ip = msg_ip_get(rest->now->service_ip[i]);
 		if (!has_service(settings, ip)) {
 			check_shared(
 				view, ip, "a service address until this file is applied", NULL);
 		}
 	}
 	if (settings != NULL) {
-		check_own(view, msg_ip4_get(settings->server_ip), "the cluster's server address",
+		check_own(view, msg_ip_get(settings->server_ip), "the cluster's server address",
 			given == NULL ? NULL : yaml_tree_get(given->node, "server_id"));
 	}
 	for (size_t i = 0; rest != NULL && i < rest->member_count; i++) {
 		snprintf(whose, sizeof whose, "the address of node %.63s", rest->members[i]->name);
-		check_own(view, msg_ip4_get(rest->members[i]->serve_ip), whose, NULL);
+		check_own(view, msg_ip_get(rest->members[i]->serve_ip), whose, NULL);
 	}
 }
 

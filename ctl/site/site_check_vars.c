@@ -220,7 +220,7 @@ static bool is_said(const struct check *check, const struct site_object *profile
 		return true;
 	if (host != NULL) {
 		subnet = site_span_find(&check->view->subnets,
-			msg_ip4_get(((const Pxe__Host *)(const void *)host->message)->ip));
+			msg_ip_get(((const Pxe__Host *)(const void *)host->message)->ip));
 	}
 	for (size_t i = 0; i < check->level_count; i++) {
 		const struct site_object *level = check->levels[i];
@@ -449,7 +449,7 @@ static bool check_level(const struct check *check, const struct site_object *who
 
 static void check_host(const struct check *check, const struct site_object *host)
 {
-	const uint32_t ip = msg_ip4_get(((const Pxe__Host *)(const void *)host->message)->ip);
+	const ipaddr ip = msg_ip_get(((const Pxe__Host *)(const void *)host->message)->ip);
 	const struct site_object *level = host, *subnet;
 	struct taken taken = {.count = 0};
 

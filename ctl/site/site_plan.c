@@ -47,7 +47,7 @@ static bool moves_subnet(const struct site *site, const struct site_have *have)
 			object == NULL ? before
 				       : (const Pxe__Subnet *)(const void *)object->message;
 		if (after->prefix_len != before->prefix_len ||
-			msg_ip4_get(after->network_ip) != msg_ip4_get(before->network_ip))
+			msg_ip_get(after->network_ip) != msg_ip_get(before->network_ip))
 			return true;
 	}
 	return false;

@@ -58,6 +58,19 @@ static const struct yaml_node *option_node(
 	return map;
 }
 
+/* A host's record has its IPv4 addresses first, whatever their order in the file. */
+static const struct yaml_node *reserved_node(const struct yaml_node *list, size_t index)
+{
+	for (int is6 = 0; is6 <= 1; is6++) {
+		for (const struct yaml_node *item = list->first; item != NULL; item = item->next) {
+			bool has_colon = item->kind == YAML_TEXT && strchr(item->text, ':') != NULL;
+			if (has_colon == is6 && index-- == 0)
+				return item;
+		}
+	}
+	return list;
+}
+
 const struct yaml_node *site_item_node(
 	const struct site_object *object, const char *key, size_t index)
 {
@@ -69,6 +82,8 @@ const struct yaml_node *site_item_node(
 		return node;
 	if (node->kind == YAML_MAP && strcmp(key, "options") == 0)
 		return option_node(object, node, index);
+	if (node->kind == YAML_LIST && object->kind == KIND(HOST) && strcmp(key, "ip") == 0)
+		return reserved_node(node, index);
 	item = node->first;
 	for (size_t i = 0; i < index && item != NULL; i++)
 		item = item->next;

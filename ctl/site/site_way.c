@@ -2,6 +2,7 @@
 
 #include "ctl/client/client.h"
 #include "ctl/object/edit_field.h"
+#include "ctl/object/objects.h"
 #include "ctl/site/site_impl.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
@@ -110,17 +111,10 @@ struct moved {
 	const Pxe__Subnet *before, *after;
 };
 
-static bool is_in(const Pxe__Subnet *subnet, uint32_t ip)
-{
-	uint32_t mask = text_ip4_mask(subnet->prefix_len);
-
-	return (ip & mask) == (msg_ip4_get(subnet->network_ip) & mask);
-}
-
 static bool is_left_behind(const struct moved *moved, const ProtobufCBinaryData *ip)
 {
-	return ip->len == 4 && is_in(moved->before, msg_ip4_get(*ip)) &&
-	       !is_in(moved->after, msg_ip4_get(*ip));
+	return objects_in_subnet(moved->before, msg_ip_get(*ip)) &&
+	       !objects_in_subnet(moved->after, msg_ip_get(*ip));
 }
 
 /* NULL: the step is no such change. */
@@ -130,8 +124,8 @@ static const struct moved *moved_by(const struct site_step *step, struct moved *
 	room->after = (const Pxe__Subnet *)(const void *)step->after;
 	return step->kind == KIND(SUBNET) && step->step == SITE_CHANGE &&
 			       (room->before->prefix_len != room->after->prefix_len ||
-				       msg_ip4_get(room->before->network_ip) !=
-					       msg_ip4_get(room->after->network_ip))
+				       msg_ip_get(room->before->network_ip) !=
+					       msg_ip_get(room->after->network_ip))
 		       ? room
 		       : NULL;
 }
@@ -193,8 +187,8 @@ static void mark_pools(const struct site_plan *plan, bool *in_the_way)
 			const Pxe__Pool *after =
 				(const Pxe__Pool *)(const void *)plan->steps[j].after;
 			if (j != i && plan->steps[j].kind == KIND(POOL) && after != NULL &&
-				msg_ip4_get(after->first_ip) <= msg_ip4_get(before->last_ip) &&
-				msg_ip4_get(before->first_ip) <= msg_ip4_get(after->last_ip))
+				msg_ip_get(after->first_ip) <= msg_ip_get(before->last_ip) &&
+				msg_ip_get(before->first_ip) <= msg_ip_get(after->last_ip))
 				in_the_way[i] = true;
 		}
 	}
@@ -249,7 +243,7 @@ static void check_leases(struct site *site, const struct site_have *have,
 			"%zu leases of subnet %s would lie outside it (such as %s): first remove "
 			"their addresses from its pools and wait until they expire, or release "
 			"them",
-			count, step->name, TEXT_IP4(msg_ip4_get(first->ip)));
+			count, step->name, TEXT_IP(msg_ip_get(first->ip)));
 	}
 }
 
@@ -260,8 +254,8 @@ static void check_others(struct site *site, const struct site_have *have,
 	for (size_t i = 0; i < have->list[KIND(SUBNET)]->n_subnets; i++) {
 		const Pxe__Subnet *other = have->list[KIND(SUBNET)]->subnets[i];
 		if (strcmp(other->name, after->name) != 0 &&
-			(is_in(other, msg_ip4_get(after->network_ip)) ||
-				is_in(after, msg_ip4_get(other->network_ip)))) {
+			(objects_in_subnet(other, msg_ip_get(after->network_ip)) ||
+				objects_in_subnet(after, msg_ip_get(other->network_ip)))) {
 			site_error(site, site_key_node(step->object, "cidr"),
 				"subnet %s has these addresses until this file is applied: apply "
 				"it first without subnet %s, then with it",

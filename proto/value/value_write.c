@@ -52,7 +52,7 @@ static void add(const struct value_out *out, const char *text)
 
 static char *ip_text(struct yaml_tree *tree, const ProtobufCBinaryData *ip)
 {
-	return yaml_format(tree, "%s", TEXT_IP4(msg_ip4_get(*ip)));
+	return yaml_format(tree, "%s", TEXT_IP(msg_ip_get(*ip)));
 }
 
 /* ---- bytes */
@@ -101,7 +101,7 @@ static void write_bytes(const struct value_out *out, const struct field *field,
 			add(out, text_uuid_format(list[i].data, uuid));
 		else if (field->type == FIELD_MACS && list[i].len > 0 && list[i].len <= 16)
 			add(out, text_hwaddr_format(list[i].data, list[i].len, mac));
-		else if (list[i].len == 4)
+		else if (list[i].len == 4 || list[i].len == IP_BYTES_MAX)
 			add(out, ip_text(out->tree, &list[i]));
 }
 
@@ -270,7 +270,7 @@ static void write_single(const struct value_out *out, const struct field *field,
 	const Pxe__Subnet *subnet = (const Pxe__Subnet *)(const void *)message;
 	const Pxe__Pool *pool = (const Pxe__Pool *)(const void *)message;
 	const ProtobufCBinaryData *bytes = at;
-	char text[TEXT_UUID_BYTES + TEXT_CIDR4_BYTES];
+	char text[TEXT_UUID_BYTES + TEXT_CIDR_BYTES];
 
 	switch ((int)field->type) {
 	case FIELD_BOOL:
@@ -278,7 +278,7 @@ static void write_single(const struct value_out *out, const struct field *field,
 			put_bool(out, true);
 		return;
 	case FIELD_IP:
-		if (bytes->len == 4)
+		if (bytes->len == 4 || bytes->len == IP_BYTES_MAX)
 			put(out, ip_text(out->tree, bytes));
 		return;
 	case FIELD_UUID:
@@ -286,9 +286,9 @@ static void write_single(const struct value_out *out, const struct field *field,
 			put(out, text_uuid_format(bytes->data, text));
 		return;
 	case FIELD_CIDR:
-		if (subnet->prefix_len <= 32) {
-			put(out, text_cidr4_format(msg_ip4_get(subnet->network_ip),
-					 subnet->prefix_len, text));
+		if (subnet->prefix_len <= ip_bits(msg_ip_get(subnet->network_ip))) {
+			put(out, text_cidr_format(
+					 msg_ip_get(subnet->network_ip), subnet->prefix_len, text));
 		}
 		return;
 	case FIELD_RANGE: put(out, range_text(out, &pool->first_ip, &pool->last_ip)); return;

@@ -72,15 +72,15 @@ static void values_are_judged(void **state)
 		"subnets:\n- name: a\n  cidr: 10.0.0.0/24\n  pools: [range: 10.0.0.7 - 10.0.0.9]\n",
 		"");
 	check_report(
-		"subnets:\n- {name: a, cidr: 10.20.0.1/22}\n- {name: b, cidr: \"fd00::/64\"}\n",
+		"subnets:\n- {name: a, cidr: 10.20.0.1/22}\n- {name: b, cidr: \"fd00::1/64\"}\n",
 		"x.yaml:2:19: error: '10.20.0.1/22' is an address in a network; did you mean "
 		"10.20.0.0/22?\n"
 		"    - {name: a, cidr: 10.20.0.1/22}\n"
 		"                      ^~~~~~~~~~~~\n"
-		"x.yaml:3:20: error: subnet b is IPv6, which is not supported yet: this version has no "
-		"DHCPv6\n"
-		"    - {name: b, cidr: \"fd00::/64\"}\n"
-		"                       ^~~~~~~~~\n");
+		"x.yaml:3:20: error: 'fd00::1/64' is an address in a network; did you mean "
+		"fd00::/64?\n"
+		"    - {name: b, cidr: \"fd00::1/64\"}\n"
+		"                       ^~~~~~~~~~\n");
 	check_report("cluster: {service_ip: 10.0.0.1.1, lease: 5}\n",
 		"x.yaml:1:23: error: '10.0.0.1.1': write an IPv4 address, such as 10.20.0.1\n"
 		"    cluster: {service_ip: 10.0.0.1.1, lease: 5}\n"

@@ -292,7 +292,7 @@ static uint32_t choose(const struct cluster *cluster, const Pxe__Host *host)
 		.leases = cluster->have.leases,
 		.except = host->name};
 	struct free_ip *free_ip = free_ip_open(&from);
-	uint32_t ip = free_ip_next(free_ip, host);
+	uint32_t ip = ip_v4(free_ip_next(free_ip, host));
 	free_ip_close(free_ip);
 	return ip;
 }
