@@ -5,7 +5,7 @@
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/msg/msg_json.h"
-#include "proto/wire/dhcp4_names.h"
+#include "proto/wire/dhcp6_names.h"
 
 #include <fnmatch.h>
 #include <stdlib.h>
@@ -18,6 +18,17 @@ static const struct table_column option_columns[] = {{"CODE", true, false}, {"NA
 static const char *const option_keys[] = {"code", "name", "value", "example", "also"};
 static const struct table_column arch_columns[] = {{"NUMBER", true, false}, {"NAME", false, false}};
 static const char *const arch_keys[] = {"number", "name"};
+
+struct family {
+	const char *prefix; /* of an option's number */
+	const struct dhcp4_option_info *(*option_at)(size_t index);
+	const char *(*synonym_at)(uint16_t code, size_t index);
+};
+
+static const struct family families[] = {
+	{"", dhcp4_option_at, dhcp4_option_synonym_at},
+	{DHCP6_NAME_PREFIX, dhcp6_option_at, dhcp6_option_synonym_at},
+};
 
 struct rows {
 	struct ctl *ctl;
@@ -59,29 +70,32 @@ static void add_row(struct rows *rows, const char *const *fields)
 }
 
 /* The other names, with commas; whether any of them matches, too. */
-static bool synonyms(const struct rows *rows, uint8_t code, char *ret_text, size_t bytes)
+static bool synonyms(const struct rows *rows, const struct family *family, uint16_t code,
+	char *ret_text, size_t bytes)
 {
 	const char *name;
 	struct strbuf names = strbuf_over(ret_text, bytes);
 	bool any = false;
 
-	for (size_t i = 0; (name = dhcp4_option_synonym_at(code, i)) != NULL; i++) {
+	for (size_t i = 0; (name = family->synonym_at(code, i)) != NULL; i++) {
 		strbuf_item(&names, ",", "%s", name);
 		any = any || (rows->pattern != NULL && matches(rows, "", name));
 	}
 	return any;
 }
 
-static void add_options(struct rows *rows)
+static void add_options(struct rows *rows, const struct family *family)
 {
 	const struct dhcp4_option_info *info;
 
-	for (size_t i = 0; (info = dhcp4_option_at(i)) != NULL; i++) {
-		char code[8], also[SHOW_BYTES];
+	for (size_t i = 0; (info = family->option_at(i)) != NULL; i++) {
+		char code[16], also[SHOW_BYTES];
 		const char *fields[FIELDS_MAX] = {code, info->name, dhcp4_format_name(info->format),
 			dhcp4_format_example(info->format), also};
-		bool by_synonym = synonyms(rows, info->code, also, sizeof also);
-		snprintf(code, sizeof code, "%u", info->code);
+		bool by_synonym = synonyms(rows, family, info->code, also, sizeof also);
+		snprintf(code, sizeof code, "%s%u", family->prefix, info->code);
+		if (rows->ctl->format == CTL_JSON)
+			fields[0] += strlen(family->prefix);
 		if (by_synonym || matches(rows, code, info->name))
 			add_row(rows, fields);
 	}
@@ -114,8 +128,8 @@ static int cmd_option_list(struct ctl *ctl, const struct invocation *in)
 		fprintf(ctl->out, archs ? "{\"architectures\": [" : "{\"options\": [");
 	if (archs)
 		add_archs(&rows);
-	else
-		add_options(&rows);
+	for (size_t i = 0; !archs && i < ARRAY_COUNT(families); i++)
+		add_options(&rows, &families[i]);
 	if (ctl->format == CTL_JSON)
 		fprintf(ctl->out, "]}\n");
 	if (ctl->format == CTL_TABLE || ctl->format == CTL_WIDE)
@@ -133,8 +147,9 @@ static const struct command_option option_list_options[] = {
 
 const struct command option_commands[] = {
 	{"option", "list", "[PATTERN]", 0, 1, "list DHCP options, and how their values are written",
-		"These names are for --option NAME=VALUE. Options that are not listed, vendor.N "
-		"(inside option 43) and 125.ENTERPRISE.N need hex:, text:, ip:, u8:, u16:, u32: "
+		"These names are for --option NAME=VALUE. The names and numbers of DHCPv6 options"
+		" begin with v6. Options that are not listed, vendor.N (inside option 43), "
+		"125.ENTERPRISE.N and v6.17.ENTERPRISE.N need hex:, text:, ip:, u8:, u16:, u32: "
 		"or flag: before the value.",
 		"  pxectl option list '*server*'", OPTIONS(option_list_options), cmd_option_list},
 	{0},

@@ -9,6 +9,7 @@
 #include "proto/rule/rule.h"
 #include "proto/template/template_names.h"
 #include "proto/wire/dhcp4_value.h"
+#include "proto/wire/dhcp6_names.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -19,7 +20,9 @@
 #define KEYS_MAX          40
 
 _Static_assert((int)DHCP4_VALUE_VENDOR == (int)PXE__OPTION_SPACE__OPTION_VENDOR &&
-		       (int)DHCP4_VALUE_VIVSO == (int)PXE__OPTION_SPACE__OPTION_VIVSO,
+		       (int)DHCP4_VALUE_VIVSO == (int)PXE__OPTION_SPACE__OPTION_VIVSO &&
+		       (int)DHCP4_VALUE_DHCP6 == (int)PXE__OPTION_SPACE__OPTION_DHCP6 &&
+		       (int)DHCP4_VALUE_VENDOR6 == (int)PXE__OPTION_SPACE__OPTION_VENDOR6,
 	"the spaces of values are those of the records");
 
 /* ---- DHCP options */
@@ -86,6 +89,8 @@ static size_t option_names(const char *ret_names[OPTION_NAMES_MAX])
 			j++)
 			ret_names[count++] = synonym;
 	}
+	for (size_t i = 0; (info = dhcp6_option_at(i)) != NULL && count < OPTION_NAMES_MAX; i++)
+		ret_names[count++] = info->name;
 	return count;
 }
 

@@ -4,6 +4,8 @@
 
 #include "proto/rule/nbp.h"
 #include "proto/wire/dhcp4_names.h"
+#include "proto/wire/dhcp6.h"
+#include "proto/wire/dhcp6_names.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -15,6 +17,9 @@
 #define RULE_REMOTE_FILE_MAX  254 /* bytes: with its NUL it fills option 67 */
 #define RULE_LABEL_MAX        63
 #define RULE_LEVEL_LABELS     3 /* from this level on, each label of a domain is checked */
+#define RULE_LEVEL_DHCP6      3
+#define RULE_MAX_RT_MIN_S     60 /* clients ignore other values (RFC 9915 §21.24) */
+#define RULE_MAX_RT_MAX_S     86400
 #define RULE_OPTIONS_MAX      64
 #define RULE_OPTION_BYTES_MAX 1024 /* a value: it goes in pieces (RFC 3396) */
 
@@ -41,13 +46,43 @@ static bool rule_option_code(struct rule *rule, const char *what, const Pxe__Opt
 			 : "set by the server itself");
 }
 
+static bool rule_option6_code(struct rule *rule, const char *what, const Pxe__Option *option)
+{
+	bool is_plain = option->space == PXE__OPTION_SPACE__OPTION_DHCP6;
+	struct cursor_reader value;
+	if (option->code < 1 || option->code > UINT16_MAX)
+		return rule_refuse(rule, "DHCPv6 option %u of %s is out of range: use 1 to 65535",
+			option->code, what);
+	if (is_plain != (option->enterprise == 0))
+		return rule_refuse(rule,
+			"DHCPv6 option %u of %s: sub-options of 17 need an enterprise number, and "
+			"other options must not have one",
+			option->code, what);
+	if (is_plain && dhcp6_option_is_reserved((uint16_t)option->code))
+		return rule_refuse(rule,
+			"option v6.%u of %s is set by the server itself or is never sent to clients: "
+			"leave it out",
+			option->code, what);
+	if (!is_plain || (option->code != DHCP6_SOL_MAX_RT && option->code != DHCP6_INF_MAX_RT))
+		return true;
+	cursor_reader_init(&value, option->data.data, option->data.len);
+	uint32_t seconds = cursor_u32(&value);
+	return (value.size == 4 && seconds >= RULE_MAX_RT_MIN_S && seconds <= RULE_MAX_RT_MAX_S) ||
+	       rule_refuse(rule, "option v6.%u of %s is out of range: use 1m to 24h", option->code,
+		       what);
+}
+
 static bool rule_option(
 	struct rule *rule, const char *what, Pxe__Option *const *options, size_t index)
 {
 	const Pxe__Option *option = options[index];
 	rule->index = index;
-	size_t max = option->space == PXE__OPTION_SPACE__OPTION_DHCP ? RULE_OPTION_BYTES_MAX : 250;
-	if (!rule_option_code(rule, what, option))
+	bool is6 = (option->space == PXE__OPTION_SPACE__OPTION_DHCP6 ||
+			   option->space == PXE__OPTION_SPACE__OPTION_VENDOR6) &&
+		   rule_has_level(rule, RULE_LEVEL_DHCP6, "a DHCPv6 option");
+	size_t max = is6 || option->space == PXE__OPTION_SPACE__OPTION_DHCP ? RULE_OPTION_BYTES_MAX
+									    : 250;
+	if (is6 ? !rule_option6_code(rule, what, option) : !rule_option_code(rule, what, option))
 		return false;
 	if (option->data.len == 0 || option->data.len > max)
 		return rule_refuse(rule, "option %u of %s has %zu bytes: give 1 to %zu",

@@ -116,7 +116,7 @@ static void write_options(const struct value_out *out, Pxe__Option *const *optio
 		struct dhcp4_value_option option = {
 			.space = (enum dhcp4_value_space)options[i]->space,
 			.enterprise = options[i]->enterprise,
-			.code = (uint8_t)options[i]->code,
+			.code = (uint16_t)options[i]->code,
 			.always = options[i]->always,
 			.size = options[i]->data.len};
 		if (option.size > sizeof option.data)

@@ -64,8 +64,11 @@ enum dhcp4_format {
 	DHCP4_FORMAT_CLASSES,     /* strings behind their lengths (RFC 3004) */
 	DHCP4_FORMAT_VIVCO,       /* bytes per enterprise (RFC 3925 §3) */
 	DHCP4_FORMAT_VIVSO,       /* sub-options per enterprise (RFC 3925 §4) */
+	DHCP4_FORMAT_IP6_LIST,
+	DHCP4_FORMAT_NTP6,   /* a sub-option for each address or name (RFC 5908) */
+	DHCP4_FORMAT_ITEMS6, /* strings after 16-bit lengths (RFC 5970 §3.2) */
 };
-#define DHCP4_FORMAT_COUNT (DHCP4_FORMAT_VIVSO + 1)
+#define DHCP4_FORMAT_COUNT (DHCP4_FORMAT_ITEMS6 + 1)
 
 /* "address", "addresses", "yes or no": what to write, for help and for tables of options. */
 const char *dhcp4_format_name(enum dhcp4_format format);
@@ -74,13 +77,13 @@ const char *dhcp4_format_name(enum dhcp4_format format);
 const char *dhcp4_format_example(enum dhcp4_format format);
 
 struct dhcp4_option_info {
-	uint8_t code;
+	uint16_t code; /* above 255 only in DHCPv6 (dhcp6_names.h) */
 	enum dhcp4_format format;
 	const char *name; /* "dns-servers" */
 };
 
 /* NULL if the table does not know it: not registered, or for private use. */
-const struct dhcp4_option_info *dhcp4_option_info(uint8_t code);
+const struct dhcp4_option_info *dhcp4_option_info(uint16_t code);
 
 /* By the table's name, or by another one that people know it by: of dnsmasq ("router",
  * "dns-server"), of ISC dhcpd and Kea ("domain-name-servers", "boot-file-name"). Letters of either
@@ -91,6 +94,6 @@ const struct dhcp4_option_info *dhcp4_option_info_by_name(const char *name);
 const struct dhcp4_option_info *dhcp4_option_at(size_t index);
 
 /* The other names of an option, one by one: NULL past the last one. */
-const char *dhcp4_option_synonym_at(uint8_t code, size_t index);
+const char *dhcp4_option_synonym_at(uint16_t code, size_t index);
 
 #endif

@@ -313,10 +313,10 @@ static const struct option_synonym {
 static int compare_code(const void *key, const void *element)
 {
 	const struct dhcp4_option_info *info = element;
-	return (int)*(const uint8_t *)key - (int)info->code;
+	return (int)*(const uint16_t *)key - (int)info->code;
 }
 
-const struct dhcp4_option_info *dhcp4_option_info(uint8_t code)
+const struct dhcp4_option_info *dhcp4_option_info(uint16_t code)
 {
 	return bsearch(&code, option_table, OPTION_COUNT, sizeof option_table[0], compare_code);
 }
@@ -338,7 +338,7 @@ const struct dhcp4_option_info *dhcp4_option_at(size_t index)
 	return index < OPTION_COUNT ? &option_table[index] : NULL;
 }
 
-const char *dhcp4_option_synonym_at(uint8_t code, size_t index)
+const char *dhcp4_option_synonym_at(uint16_t code, size_t index)
 {
 	for (size_t i = 0; i < SYNONYM_COUNT; i++)
 		if (option_synonyms[i].code == code && index-- == 0)
@@ -377,6 +377,9 @@ static const struct format_text format_texts[DHCP4_FORMAT_COUNT] = {
 	[DHCP4_FORMAT_VIVCO] = {"values by enterprise", "4491=text:abc, 9=hex:01"},
 	[DHCP4_FORMAT_VIVSO] = {"values by enterprise and sub-option",
 		"4491.1=text:abc, 9.2=hex:01"},
+	[DHCP4_FORMAT_IP6_LIST] = {"IPv6 addresses", "2001:db8::1, 2001:db8::2"},
+	[DHCP4_FORMAT_NTP6] = {"IPv6 addresses or domain names", "2001:db8::1, ntp.example"},
+	[DHCP4_FORMAT_ITEMS6] = {"texts", "one, two"},
 };
 
 const char *dhcp4_format_name(enum dhcp4_format format)

@@ -8,6 +8,8 @@
 #include "proto/base/text.h"
 #include "proto/wire/dhcp4.h"
 #include "proto/wire/dhcp4_value_parse.h"
+#include "proto/wire/dhcp6.h"
+#include "proto/wire/dhcp6_names.h"
 
 #define VIVSO         125
 #define CODE_MAX      254
@@ -42,11 +44,13 @@ int dhcp4_value_parse(const struct dhcp4_option_info *info, const char *text, ui
 
 const struct dhcp4_option_info *dhcp4_value_info(const struct dhcp4_value_option *option)
 {
+	if (option->space == DHCP4_VALUE_DHCP6)
+		return dhcp6_option_info(option->code);
 	return option->space == DHCP4_VALUE_DHCP ? dhcp4_option_info(option->code) : NULL;
 }
 
 /* The number from 1 to 254 of an option, or 0. */
-static uint8_t code_of(const char *word)
+static uint16_t code_of(const char *word)
 {
 	uint64_t number;
 	if (text_u64_parse(word, CODE_MAX, &number) == 0)
@@ -70,9 +74,11 @@ static bool read_vendor(const char *rest, struct dhcp4_value_option *option)
 	return true;
 }
 
-/* "3561.1" of 125.3561.1. */
-static bool read_vivso(const char *rest, struct dhcp4_value_option *option)
+/* "3561.1" of 125.3561.1 or v6.17.3561.1. */
+static bool read_enterprise(
+	const char *rest, enum dhcp4_value_space space, struct dhcp4_value_option *option)
 {
+	uint64_t code_max = space == DHCP4_VALUE_VIVSO ? UINT8_MAX : UINT16_MAX;
 	char digits[16];
 	uint64_t enterprise, code;
 	const char *dot = strchr(rest, '.');
@@ -81,12 +87,32 @@ static bool read_vivso(const char *rest, struct dhcp4_value_option *option)
 	memcpy(digits, rest, (size_t)(dot - rest));
 	digits[dot - rest] = '\0';
 	if (text_u64_parse(digits, UINT32_MAX, &enterprise) != 0 ||
-		text_u64_parse(dot + 1, UINT8_MAX, &code) != 0 || code == 0)
+		text_u64_parse(dot + 1, code_max, &code) != 0 || code == 0)
 		return false;
-	option->space = DHCP4_VALUE_VIVSO;
+	option->space = space;
 	option->enterprise = (uint32_t)enterprise;
-	option->code = (uint8_t)code;
+	option->code = (uint16_t)code;
 	return true;
+}
+
+/* `word` is the first part of the name after the prefix; `rest` is what follows it. */
+static int read_name6(struct dhcp4_value_parse *parse, const char *word, const char *rest,
+	struct dhcp4_value_option *option)
+{
+	const struct dhcp4_option_info *info = dhcp6_option_info_by_name(word);
+	uint64_t code = info != NULL ? info->code : 0;
+	if (info == NULL && (text_u64_parse(word, UINT16_MAX, &code) != 0 || code == 0))
+		return dhcp4_value_fail(parse,
+			"unknown DHCPv6 option; use v6.NUMBER from 1 to 65535 or a name such as "
+			"v6.dns-servers");
+	option->space = DHCP4_VALUE_DHCP6;
+	option->code = (uint16_t)code;
+	if (rest[0] == '\0' || (code == DHCP6_VENDOR_OPTIONS &&
+				       read_enterprise(rest + 1, DHCP4_VALUE_VENDOR6, option)))
+		return 0;
+	return dhcp4_value_fail(parse,
+		"only DHCPv6 option 17 has sub-options that can be set; write "
+		"v6.17.ENTERPRISE.CODE, such as v6.17.4491.1");
 }
 
 static int read_name(struct dhcp4_value_parse *parse, struct dhcp4_value_option *option)
@@ -95,11 +121,15 @@ static int read_name(struct dhcp4_value_parse *parse, struct dhcp4_value_option 
 	const char *name = parse->name;
 	option->always = name[0] == '!';
 	name += option->always ? 1 : 0;
+	bool is_dhcp6 = strncasecmp(name, DHCP6_NAME_PREFIX, strlen(DHCP6_NAME_PREFIX)) == 0;
+	name += is_dhcp6 ? strlen(DHCP6_NAME_PREFIX) : 0;
 	size_t length = strcspn(name, ".");
 	if (length >= sizeof word)
 		return dhcp4_value_fail(parse, "the option name is too long");
 	memcpy(word, name, length);
 	word[length] = '\0';
+	if (is_dhcp6)
+		return read_name6(parse, word, name + length, option);
 	option->code = code_of(word);
 	if (option->code == 0)
 		return dhcp4_value_fail(parse,
@@ -115,7 +145,7 @@ static int read_name(struct dhcp4_value_parse *parse, struct dhcp4_value_option 
 					 "a sub-option of 43 is written vendor.6, with a number "
 					 "from 1 to 254");
 	if (option->code == VIVSO)
-		return read_vivso(rest, option)
+		return read_enterprise(rest, DHCP4_VALUE_VIVSO, option)
 			       ? 0
 			       : dhcp4_value_fail(parse,
 					 "a sub-option of 125 is written 125.ENTERPRISE.CODE, such "
@@ -149,10 +179,12 @@ int dhcp4_value_parse_pair(const char *name, const char *value, struct dhcp4_val
 	if (!option.none) {
 		struct dhcp4_value_parse parse = {.name = name,
 			.info = dhcp4_value_info(&option),
+			.is_dhcp6 = option.space >= DHCP4_VALUE_DHCP6,
 			.error = ret_error,
 			.error_bytes = error_bytes};
-		size_t capacity =
-			option.space == DHCP4_VALUE_DHCP ? sizeof option.data : SUB_VALUE_MAX;
+		size_t capacity = option.space == DHCP4_VALUE_DHCP || parse.is_dhcp6
+					  ? sizeof option.data
+					  : SUB_VALUE_MAX;
 		status = read_value(&parse, value, option.data, capacity, &option.size);
 	}
 	if (status == 0)
@@ -170,10 +202,14 @@ char *dhcp4_value_format_name(
 	else if (option->space == DHCP4_VALUE_VIVSO)
 		snprintf(buffer, DHCP4_VALUE_NAME_BYTES, "%s125.%u.%u", sign, option->enterprise,
 			option->code);
+	else if (option->space == DHCP4_VALUE_VENDOR6)
+		snprintf(buffer, DHCP4_VALUE_NAME_BYTES, "%s" DHCP6_NAME_PREFIX "17.%u.%u", sign,
+			option->enterprise, option->code);
 	else if (info != NULL)
 		snprintf(buffer, DHCP4_VALUE_NAME_BYTES, "%s%s", sign, info->name);
 	else
-		snprintf(buffer, DHCP4_VALUE_NAME_BYTES, "%s%u", sign, option->code);
+		snprintf(buffer, DHCP4_VALUE_NAME_BYTES, "%s%s%u", sign,
+			option->space == DHCP4_VALUE_DHCP6 ? DHCP6_NAME_PREFIX : "", option->code);
 	return buffer;
 }
 

@@ -1,6 +1,6 @@
 /* proto/wire/dhcp4_value.h: the values of DHCP options as people write them, both ways.
  *
- * Pure: no heap, no I/O. The format of an option comes from the table of dhcp4_names.h:
+ * Pure: no heap, no I/O. The format of an option comes from dhcp4_names.h or dhcp6_names.h:
  *
  *     10.0.0.1, 10.0.0.2                             addresses
  *     10.1.0.0 10.0.0.1, 10.2.0.0 10.0.0.2           pairs of addresses (21, 33)
@@ -16,6 +16,7 @@
  *
  * For every option, also one without a known format, the prefixes hex: text: ip: u8: u16: u32: and
  * flag: say what the bytes are; to send a text that begins with such a word, write text: before it.
+ * In a DHCPv6 option, ip: takes addresses of either family.
  */
 #ifndef PROTO_WIRE_DHCP4_VALUE_H
 #define PROTO_WIRE_DHCP4_VALUE_H
@@ -28,7 +29,7 @@
 
 #define DHCP4_VALUE_MAX         1024 /* bytes of one value; more than 255 go in pieces (RFC 3396) */
 #define DHCP4_VALUE_ERROR_BYTES 256  /* room for any message of this file */
-#define DHCP4_VALUE_NAME_BYTES  64   /* room for any name of an option: "!125.4294967295.255" */
+#define DHCP4_VALUE_NAME_BYTES  64   /* room for any name of an option: "!v6.17.4294967295.65535" */
 
 /* Read `text` as a value of the option `info`; NULL: an option without a known format, which needs
  * a prefix. 0, or -EINVAL with a message in `ret_error` ("interface-mtu: 70000 is above 65535"; no
@@ -50,20 +51,22 @@ enum dhcp4_value_space {
 	DHCP4_VALUE_DHCP = 0,   /* the options field itself */
 	DHCP4_VALUE_VENDOR = 1, /* a sub-option of 43 */
 	DHCP4_VALUE_VIVSO = 2,  /* of 125, for one enterprise (RFC 3925) */
+	DHCP4_VALUE_DHCP6 = 3,
+	DHCP4_VALUE_VENDOR6 = 4, /* of DHCPv6 option 17, for one enterprise */
 };
 
 struct dhcp4_value_option {
 	enum dhcp4_value_space space;
-	uint32_t enterprise; /* DHCP4_VALUE_VIVSO only, else 0 */
-	uint8_t code;
+	uint32_t enterprise; /* DHCP4_VALUE_VIVSO and DHCP4_VALUE_VENDOR6, else 0 */
+	uint16_t code;
 	bool always; /* also to a client that did not ask for it */
 	bool none;   /* "NAME=none": the option is to be removed; no data */
 	size_t size;
 	uint8_t data[DHCP4_VALUE_MAX];
 };
 
-/* "routers", "router", "3", "vendor.6" or "43.6", "125.3561.1"; each may begin with '!' (always).
- * Fills all but the value, which becomes empty. 0 or -EINVAL as above. */
+/* "routers", "router", "3", "vendor.6" or "43.6", "125.3561.1", "v6.dns-servers", "v6.23",
+ * "v6.17.3561.1"; each may begin with '!' (always). Fills all but the value, which becomes empty. 0 or -EINVAL as above. */
 __attribute__((warn_unused_result)) int dhcp4_value_parse_name(
 	const char *name, struct dhcp4_value_option *ret, char *ret_error, size_t error_bytes);
 

@@ -10,6 +10,7 @@
 #include "proto/wire/dhcp4_sub.h"
 #include "proto/wire/dhcp4_value.h"
 #include "proto/wire/dhcp4_value_parse.h"
+#include "proto/wire/dhcp6.h"
 
 #define PREFIX_BYTES 6 /* the longest is "text:", with NUL */
 /* Shorter bytes that happen to be printable are not taken for text. */
@@ -200,6 +201,20 @@ static bool write_ip4_pairs(const struct value_in *in, struct value_text *text)
 	return true;
 }
 
+static bool write_ip6_list(const struct value_in *in, struct value_text *text)
+{
+	if (in->size == 0 || in->size % IP6_ADDRESS_BYTES != 0)
+		return false;
+	for (size_t at = 0; at < in->size; at += IP6_ADDRESS_BYTES) {
+		ipaddr address = ip_read(in->data + at, IP6_ADDRESS_BYTES);
+		if (address == 0)
+			return false;
+		put_separator(text, at);
+		put_text(text, TEXT_IP(address));
+	}
+	return true;
+}
+
 static bool write_routes(const struct value_in *in, struct value_text *text)
 {
 	if (in->size == 0)
@@ -358,6 +373,45 @@ static bool write_classes(const struct value_in *in, struct value_text *text)
 	return true;
 }
 
+static bool write_items6(const struct value_in *in, struct value_text *text)
+{
+	struct dhcp6_bytes rest = {in->data, in->size}, item;
+	while (dhcp6_next_item(&rest, &item)) {
+		if (!is_item(item.data, item.size) || item.size >= DHCP4_VALUE_ITEM_BYTES)
+			return false;
+		put_separator(text, text->length);
+		put_bytes(text, (const char *)item.data, item.size);
+	}
+	return rest.size == 0 && in->size > 0;
+}
+
+static bool write_ntp6_server(const struct dhcp6_option *server, struct value_text *text)
+{
+	struct value_in in = {NULL, server->value.data, server->value.size};
+	char name[DHCP4_DOMAIN_BYTES];
+	ipaddr address;
+	size_t at = 0;
+	/* A name that looks like an address would be read as one. */
+	if (server->code == DHCP4_VALUE_NTP_NAME)
+		return dhcp4_domain_take(in.data, in.size, &at, name) &&
+		       text_ip_parse(name, &address) != 0 && write_domain(&in, text);
+	bool is_group = ip_is_multicast(ip_read(in.data, in.size));
+	return server->code == (is_group ? DHCP4_VALUE_NTP_GROUP : DHCP4_VALUE_NTP_ADDRESS) &&
+	       in.size == IP6_ADDRESS_BYTES && write_ip6_list(&in, text);
+}
+
+static bool write_ntp6(const struct value_in *in, struct value_text *text)
+{
+	struct dhcp6_bytes rest = {in->data, in->size};
+	struct dhcp6_option server;
+	while (dhcp6_next(&rest, &server)) {
+		put_separator(text, text->length);
+		if (!write_ntp6_server(&server, text))
+			return false;
+	}
+	return rest.size == 0 && in->size > 0;
+}
+
 /* --- values by enterprise --- */
 
 static bool write_vivco(const struct value_in *in, struct value_text *text)
@@ -427,6 +481,9 @@ static const write_fn writers[DHCP4_FORMAT_COUNT] = {
 	[DHCP4_FORMAT_CLASSES] = write_classes,
 	[DHCP4_FORMAT_VIVCO] = write_vivco,
 	[DHCP4_FORMAT_VIVSO] = write_vivso,
+	[DHCP4_FORMAT_IP6_LIST] = write_ip6_list,
+	[DHCP4_FORMAT_NTP6] = write_ntp6,
+	[DHCP4_FORMAT_ITEMS6] = write_items6,
 };
 
 /* A text that would be read as something else: as a prefix, or as the word that removes an option.

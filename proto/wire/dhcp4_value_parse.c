@@ -12,6 +12,7 @@
 #include "proto/base/text.h"
 #include "proto/wire/dhcp4_domain.h"
 #include "proto/wire/dhcp4_value.h"
+#include "proto/wire/ip6.h"
 
 #define BLANKS " \t"
 
@@ -238,6 +239,21 @@ static int read_ip4(struct dhcp4_value_parse *parse, const char *text)
 	return 0;
 }
 
+static int read_ip6(struct dhcp4_value_parse *parse, const char *text)
+{
+	ipaddr address;
+	if (text_ip_parse(text, &address) != 0 || !ip_is6(address) || address == IP6_ANY)
+		return dhcp4_value_fail(
+			parse, "'%.60s' is not an IPv6 address such as 2001:db8::1", text);
+	ip6_put(&parse->out, address);
+	return 0;
+}
+
+static int read_ip6_list(struct dhcp4_value_parse *parse, const char *text)
+{
+	return read_list(parse, text, false, read_ip6);
+}
+
 static int read_mask(struct dhcp4_value_parse *parse, const char *text)
 {
 	uint32_t address;
@@ -379,6 +395,37 @@ static int read_classes(struct dhcp4_value_parse *parse, const char *text)
 	return read_list(parse, text, true, take_class);
 }
 
+static int take_item6(struct dhcp4_value_parse *parse, const char *text)
+{
+	cursor_put_u16(&parse->out, (uint16_t)strlen(text));
+	return read_text(parse, text);
+}
+
+static int read_items6(struct dhcp4_value_parse *parse, const char *text)
+{
+	return read_list(parse, text, true, take_item6);
+}
+
+static int take_ntp6(struct dhcp4_value_parse *parse, const char *text)
+{
+	ipaddr address = 0;
+	if (text_ip_parse(text, &address) == 0 || strchr(text, ':') != NULL) {
+		cursor_put_u16(&parse->out,
+			ip_is_multicast(address) ? DHCP4_VALUE_NTP_GROUP : DHCP4_VALUE_NTP_ADDRESS);
+		cursor_put_u16(&parse->out, IP6_ADDRESS_BYTES);
+		return read_ip6(parse, text);
+	}
+	size_t length = strlen(text);
+	cursor_put_u16(&parse->out, DHCP4_VALUE_NTP_NAME);
+	cursor_put_u16(&parse->out, (uint16_t)(length + (text[length - 1] == '.' ? 1 : 2)));
+	return take_domain(parse, text);
+}
+
+static int read_ntp6(struct dhcp4_value_parse *parse, const char *text)
+{
+	return read_list(parse, text, false, take_ntp6);
+}
+
 /* --- bytes --- */
 
 static int hex_digit(char c)
@@ -447,6 +494,12 @@ static int read_any_text(struct dhcp4_value_parse *parse, const char *text)
 	return text[0] == '\0' ? 0 : read_text(parse, text);
 }
 
+static int read_any_ip(struct dhcp4_value_parse *parse, const char *text)
+{
+	bool is6 = parse->is_dhcp6 && strchr(text, ':') != NULL;
+	return is6 ? read_ip6_list(parse, text) : read_ip4_list(parse, text);
+}
+
 typedef int (*read_fn)(struct dhcp4_value_parse *parse, const char *text);
 
 struct prefix {
@@ -457,7 +510,7 @@ struct prefix {
 static const struct prefix prefixes[] = {
 	{"hex:", read_any_hex},
 	{"text:", read_any_text},
-	{"ip:", read_ip4_list},
+	{"ip:", read_any_ip},
 	{"u8:", read_u8_list},
 	{"u16:", read_u16_list},
 	{"u32:", read_u32_list},
@@ -603,6 +656,9 @@ static const read_fn readers[DHCP4_FORMAT_COUNT] = {
 	[DHCP4_FORMAT_CLASSES] = read_classes,
 	[DHCP4_FORMAT_VIVCO] = read_vivco,
 	[DHCP4_FORMAT_VIVSO] = read_vivso,
+	[DHCP4_FORMAT_IP6_LIST] = read_ip6_list,
+	[DHCP4_FORMAT_NTP6] = read_ntp6,
+	[DHCP4_FORMAT_ITEMS6] = read_items6,
 };
 
 int dhcp4_value_read(struct dhcp4_value_parse *parse, const char *text)

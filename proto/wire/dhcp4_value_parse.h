@@ -11,10 +11,14 @@
 
 #define DHCP4_VALUE_ITEM_BYTES 800 /* the longest item of a list, with NUL: 255 bytes as hex */
 
+/* The sub-options of DHCPv6 option 56 (RFC 5908 §4). */
+enum dhcp4_value_ntp { DHCP4_VALUE_NTP_ADDRESS = 1, DHCP4_VALUE_NTP_GROUP, DHCP4_VALUE_NTP_NAME };
+
 /* A value being read. */
 struct dhcp4_value_parse {
 	const char *name; /* of the option, for messages */
 	const struct dhcp4_option_info *info;
+	bool is_dhcp6;
 	char *error;
 	size_t error_bytes;
 	struct cursor_writer out;

@@ -8,6 +8,7 @@
 
 #include "proto/base/mem.h"
 #include "proto/wire/dhcp4_value.h"
+#include "proto/wire/dhcp6_names.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -104,6 +105,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		bytes_to_text(info, bytes, size - 1);
 		bytes_to_text(NULL, bytes, size - 1);
 		text_to_bytes(info, input);
+		info = dhcp6_option_info(data[0]);
+		if (info != NULL) {
+			bytes_to_text(info, bytes, size - 1);
+			text_to_bytes(info, input);
+		}
 	}
 	free(bytes);
 	free(input);
