@@ -200,8 +200,8 @@ static void tell_journal_state(struct dhcp4_service *service)
 
 static uint64_t write_entry(struct dhcp4_service *service, const struct reserve_write *write)
 {
-	uint64_t number = replica_journal_put(service->config.replica, write->key,
-		sizeof write->key, write->value, write->value_bytes);
+	uint64_t number = replica_journal_put(service->config.replica, write->key, write->key_bytes,
+		write->value, write->value_bytes);
 	reserve_on_written(service->reserve, number);
 	tell_journal_state(service);
 	return number;

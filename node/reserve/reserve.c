@@ -3,6 +3,7 @@
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
 #include "store/model/levels.h"
+#include "store/model/lookup_ip6.h"
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
@@ -61,7 +62,7 @@ void reserve_give_write(
 {
 	assert(reserve->written == NULL); /* reserve_on_written() was called for the last one */
 	if (entry->is_removing) {
-		msg_ip4_put(ip_v4(entry->ip), ret_write->key);
+		ret_write->key_bytes = ip_write(entry->ip, ret_write->key);
 		ret_write->value_bytes = 0;
 	} else {
 		reserve_entry_encode(entry, ret_write);
@@ -126,6 +127,13 @@ static bool fill_grant(const struct reserve_ask *ask, enum reserve_source source
 	return true;
 }
 
+static bool grant_derived(const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip,
+	uint32_t asked_s, struct reserve_grant *ret_grant)
+{
+	uint64_t left_ms = reserve_rule_derived_ms(reserve, ask, ip);
+	return left_ms > 0 && fill_grant(ask, RESERVE_DERIVED, ip, left_ms, asked_s, ret_grant);
+}
+
 static bool offer_binding(const struct reserve *reserve, const struct reserve_ask *ask,
 	uint32_t asked_s, struct reserve_grant *ret_grant)
 {
@@ -135,7 +143,8 @@ static bool offer_binding(const struct reserve *reserve, const struct reserve_as
 		return false;
 	uint64_t left_ms = reserve_rule_binding_ms(reserve, ask, lease.ip);
 	return left_ms >= RESERVE_LEASE_MIN_S * 1000 &&
-	       fill_grant(ask, RESERVE_BINDING, lease.ip, left_ms, asked_s, ret_grant);
+	       (grant_derived(reserve, ask, lease.ip, asked_s, ret_grant) ||
+		       fill_grant(ask, RESERVE_BINDING, lease.ip, left_ms, asked_s, ret_grant));
 }
 
 static bool offer_fixed(const struct reserve *reserve, const struct reserve_ask *ask,
@@ -146,9 +155,13 @@ static bool offer_fixed(const struct reserve *reserve, const struct reserve_ask 
 				  reserve_rule_fixed_ms(reserve, ask, ip), asked_s, ret_grant);
 }
 
-static bool offer_own(const struct reserve *reserve, const struct reserve_ask *ask,
+/* A subnet has pools or derived addresses, never both. */
+static bool offer_new(const struct reserve *reserve, const struct reserve_ask *ask,
 	ipaddr wanted_ip, uint32_t asked_s, struct reserve_grant *ret_grant)
 {
+	if (model_subnet_derives(ask->view->model, ask->subnet))
+		return grant_derived(reserve, ask, reserve_rule_derive(reserve, ask, wanted_ip),
+			asked_s, ret_grant);
 	ipaddr ip = reserve_rule_pick(reserve, ask, wanted_ip);
 	return ip != 0 && fill_grant(ask, RESERVE_OWN, ip, reserve_rule_own_ms(reserve, ask, ip),
 				  asked_s, ret_grant);
@@ -168,7 +181,7 @@ static bool offer_on_link(struct reserve *reserve, struct reserve_ask *ask, ipad
 				(source == RESERVE_FIXED &&
 					offer_fixed(reserve, ask, asked_s, ret_grant)) ||
 				(source == RESERVE_OWN &&
-					offer_own(reserve, ask, wanted_ip, asked_s, ret_grant)))
+					offer_new(reserve, ask, wanted_ip, asked_s, ret_grant)))
 				return true;
 		}
 	}
@@ -228,7 +241,9 @@ bool reserve_offer(struct reserve *reserve, const struct reserve_view *view,
 	if (!look_at_leased(reserve, &at, asked_s, &grant) &&
 		!offer_on_link(reserve, &ask, wanted_ip, asked_s, &grant))
 		return false;
-	bool kept = reserve_table_offer(&reserve->table, grant.ip, &ask.client, view->boot_ms);
+	/* Any node can grant a derived address, and a flood of them must not fill the table. */
+	bool kept = grant.source != RESERVE_DERIVED &&
+		    reserve_table_offer(&reserve->table, grant.ip, &ask.client, view->boot_ms);
 	/* The others are this client's whether we remember the offer or not. */
 	if (!kept && grant.source == RESERVE_OWN)
 		return false;
@@ -243,7 +258,7 @@ ipaddr reserve_offered_ip(
 	if (reserve->table.offered_count == 0 || !reserve_client_of(who, &client))
 		return 0;
 	const struct reserve_offered *offered =
-		reserve_table_offered_to(&reserve->table, &client, view->boot_ms);
+		reserve_table_offered_to(&reserve->table, &client, false, view->boot_ms);
 	return offered != NULL ? offered->ip : 0;
 }
 
@@ -254,7 +269,7 @@ void reserve_on_selected(struct reserve *reserve, const struct reserve_view *vie
 	if (reserve->table.offered_count == 0 || !reserve_client_of(who, &client))
 		return;
 	struct reserve_offered *offered =
-		reserve_table_offered_to(&reserve->table, &client, view->boot_ms);
+		reserve_table_offered_to(&reserve->table, &client, ip_is6(ip), view->boot_ms);
 	if (offered != NULL && offered->ip != ip)
 		reserve_table_withdraw(&reserve->table, offered);
 }
@@ -262,7 +277,9 @@ void reserve_on_selected(struct reserve *reserve, const struct reserve_view *vie
 static bool find_grant(const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip,
 	uint32_t asked_s, struct reserve_grant *ret_grant)
 {
-	return fill_grant(ask, RESERVE_BINDING, ip, reserve_rule_binding_ms(reserve, ask, ip),
+	/* A derived address is not limited by what is left of the promise. */
+	return grant_derived(reserve, ask, ip, asked_s, ret_grant) ||
+	       fill_grant(ask, RESERVE_BINDING, ip, reserve_rule_binding_ms(reserve, ask, ip),
 		       asked_s, ret_grant) ||
 	       fill_grant(ask, RESERVE_FIXED, ip, reserve_rule_fixed_ms(reserve, ask, ip), asked_s,
 		       ret_grant) ||

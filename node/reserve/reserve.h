@@ -5,15 +5,16 @@
  * heap memory and has a stated limit. The caller writes the journal entries that it is given, and
  * nothing is told to a client before its entry is durable.
  *
- * Three sources, in this order:
+ * Four sources, in this order:
  *   BINDING [R3]  a lease that is known as committed is extended up to its `promised`, less what
  *                 our clock may be off; only while the time is known [R8]
  *   FIXED   [R5]  the address that a reservation gives this machine, for at most MCLT
  *   OWN     [R1]  an address of our own blocks, for at most MCLT
+ *   DERIVED       an IPv6 address that is derived from the client's identity, for at most MCLT
  *
- * All three are safe at any time, also while there is a quorum that we do not hear of: nobody frees
- * a binding before its promise [R4], nobody else leases our blocks, and a changed reservation waits
- * until we have applied it and our journal is merged.
+ * All four are safe at any time, also while there is a quorum that we do not hear of: nobody frees
+ * a binding before its promise [R4], nobody else leases our blocks, no other client gets a derived
+ * address, and a changed reservation waits until we have applied it and our journal is merged.
  *
  *   entry:  (offer: memory only) -> being written -> LEASE durable --merge applied--> removed
  *                                                       |  ^ renewed
@@ -29,14 +30,16 @@
 #include "store/model/model.h"
 
 #define RESERVE_ENTRIES_MAX 16384 /* of the journal; no new ones beyond */
-#define RESERVE_OFFERS_MAX  4096  /* addresses offered and not yet asked for */
+#define RESERVE_DERIVED_MAX                                                                        \
+	12288                    /* ... nor beyond this for derived addresses of unknown machines */
+#define RESERVE_OFFERS_MAX  4096 /* addresses offered and not yet asked for */
 #define RESERVE_OFFER_MS    60000
 #define RESERVE_LEASE_MIN_S 10 /* a binding with less left is not offered; a REQUEST gets it */
 #define RESERVE_MERGE_MAX   64 /* entries of one Merge */
 
 struct reserve;
 
-enum reserve_source { RESERVE_NONE, RESERVE_BINDING, RESERVE_FIXED, RESERVE_OWN };
+enum reserve_source { RESERVE_NONE, RESERVE_BINDING, RESERVE_FIXED, RESERVE_OWN, RESERVE_DERIVED };
 
 /* The world as it stands now. */
 struct reserve_view {
@@ -58,9 +61,9 @@ struct reserve_grant {
 
 /* An entry to be written or, value_bytes 0, removed. */
 struct reserve_write {
-	uint8_t key[4];
+	uint8_t key[IP_BYTES_MAX]; /* the address */
 	uint8_t value[640];
-	size_t value_bytes;
+	size_t key_bytes, value_bytes;
 };
 
 struct reserve *reserve_new(uint64_t boot_ms);
@@ -69,15 +72,16 @@ void reserve_free(struct reserve *reserve);
 int reserve_load(struct reserve *reserve, const uint8_t *value, size_t value_bytes);
 
 /* DISCOVER: what the client may be offered, in `subnet` or another one of its shared network.
- * `wanted_ip` 0: none. It keeps the address, in memory, for RESERVE_OFFER_MS. false: nothing. */
+ * `wanted_ip` 0: none. It keeps the address, in memory, for RESERVE_OFFER_MS, unless it is derived.
+ * false: nothing. */
 bool reserve_offer(struct reserve *reserve, const struct reserve_view *view,
 	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr wanted_ip, uint32_t asked_s,
 	struct reserve_grant *ret_grant);
-/* The address that reserve_offer() keeps for the client; 0: none. */
+/* The IPv4 address that reserve_offer() keeps for the client; 0: none. */
 ipaddr reserve_offered_ip(
 	struct reserve *reserve, const struct reserve_view *view, const Pxe__ClientInfo *who);
-/* The client has taken the offer of `ip`, from whomever: another address that we keep for it is
- * free again. */
+/* The client has taken the offer of `ip`, from whomever: another address of that family that we
+ * keep for it is free again. */
 void reserve_on_selected(struct reserve *reserve, const struct reserve_view *view,
 	const Pxe__ClientInfo *who, ipaddr ip);
 /* REQUEST of `ip`, in `subnet` or its shared network: may the client have it? On true the entry in

@@ -39,9 +39,9 @@ void reserve_entry_encode(const struct reserve_entry *entry, struct reserve_writ
 {
 	Pxe__JournalEntry message = PXE__JOURNAL_ENTRY__INIT;
 	Pxe__ClientInfo who;
-	msg_ip4_put(ip_v4(entry->ip), ret_write->key);
+	ret_write->key_bytes = ip_write(entry->ip, ret_write->key);
 	message.kind = entry->kind;
-	message.ip = (ProtobufCBinaryData){sizeof ret_write->key, ret_write->key};
+	message.ip = (ProtobufCBinaryData){ret_write->key_bytes, ret_write->key};
 	message.serial = entry->serial;
 	message.state_ms = entry->state_ms;
 	message.incarnation = entry->incarnation;

@@ -103,7 +103,7 @@ struct reserve_message {
 	Pxe__Merge merge;
 	Pxe__IsolatedLease lease[RESERVE_MERGE_MAX], *leases[RESERVE_MERGE_MAX];
 	Pxe__ClientInfo who[RESERVE_MERGE_MAX];
-	uint8_t ip[RESERVE_MERGE_MAX][4];
+	uint8_t ip[RESERVE_MERGE_MAX][IP_BYTES_MAX];
 	Pxe__ReserveReturn give_back;
 	Pxe__BlockPart part[RESERVE_RETURN_MAX], *parts[RESERVE_RETURN_MAX];
 };
@@ -137,9 +137,10 @@ uint16_t reserve_table_slot(const struct reserve_table *table, const struct rese
 
 struct reserve_offered *reserve_table_offered(
 	const struct reserve_table *table, ipaddr ip, uint64_t boot_ms);
-struct reserve_offered *reserve_table_offered_to(
-	const struct reserve_table *table, const struct reserve_client *client, uint64_t boot_ms);
-/* The client is offered the address from now on, and no other. false: the table is full. */
+struct reserve_offered *reserve_table_offered_to(const struct reserve_table *table,
+	const struct reserve_client *client, bool is6, uint64_t boot_ms);
+/* The client is offered the address from now on, and no other of its family. false: the table is
+ * full. */
 bool reserve_table_offer(struct reserve_table *table, ipaddr ip,
 	const struct reserve_client *client, uint64_t boot_ms);
 void reserve_table_withdraw(struct reserve_table *table, struct reserve_offered *offered);
@@ -178,6 +179,11 @@ uint64_t reserve_rule_fixed_ms(
 	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip);
 uint64_t reserve_rule_own_ms(
 	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip);
+uint64_t reserve_rule_derived_ms(
+	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip);
+/* The derived address for this client; 0: none. */
+ipaddr reserve_rule_derive(
+	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr wanted_ip);
 /* Of a usable address of our own blocks: is it free for this client? */
 bool reserve_rule_is_free(const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip);
 /* Our own address for this client; 0: none. */

@@ -3,7 +3,10 @@
 #include "node/reserve/reserve_impl.h"
 
 #include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_settings.h"
+#include "proto/rule/derived_ip.h"
 #include "store/model/levels.h"
+#include "store/model/lookup_ip6.h"
 #include <string.h>
 
 bool reserve_rule_serves(const struct reserve_view *view)
@@ -60,7 +63,9 @@ uint64_t reserve_rule_binding_ms(
 	const struct reserve_view *view = ask->view;
 	struct lease lease;
 	if (!view->time_known || !model_lease_of_ip(view->model, ip, &lease) ||
-		!is_lease_of(&lease, &ask->client) || strcmp(lease.subnet, ask->subnet->name) != 0)
+		!is_lease_of(&lease, &ask->client) ||
+		strcmp(lease.subnet, ask->subnet->name) != 0 ||
+		ip_is6(ip) != msg_subnet_is6(ask->subnet))
 		return 0;
 	/* A release that we know of may have shortened the promise meanwhile: those who know are
 	 * counted on. */
@@ -71,13 +76,13 @@ uint64_t reserve_rule_binding_ms(
 	return lease.promised_ms > latest_ms ? lease.promised_ms - latest_ms : 0;
 }
 
-uint64_t reserve_rule_fixed_ms(
+/* Of an address that the configuration gives to this client alone. */
+static uint64_t exclusive_ms(
 	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
 {
 	const struct reserve_view *view = ask->view;
 	struct lease lease;
-	if (!model_is_fixed_to(view->model, ask->subnet, ask->who, ip) ||
-		model_block_of(view->model, ip) != NULL || is_taken(reserve, ask, ip))
+	if (model_block_of(view->model, ip) != NULL || is_taken(reserve, ask, ip))
 		return 0;
 	if (model_lease_of_ip(view->model, ip, &lease)) {
 		bool own = is_lease_of(&lease, &ask->client) &&
@@ -86,6 +91,53 @@ uint64_t reserve_rule_fixed_ms(
 			return 0;
 	}
 	return model_mclt_ms(view->model);
+}
+
+uint64_t reserve_rule_fixed_ms(
+	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
+{
+	bool is_fixed = model_is_fixed_to(ask->view->model, ask->subnet, ask->who, ip);
+	return is_fixed ? exclusive_ms(reserve, ask, ip) : 0;
+}
+
+/* ---- derived addresses */
+
+uint64_t reserve_rule_derived_ms(
+	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
+{
+	const struct model *model = ask->view->model;
+	if (!model_is_derived_for(model, ask->subnet, ask->who, ip) || model_is_on_hold(model, ip))
+		return 0;
+	/* No pool bounds their number, so a flood must leave room in the journal. */
+	if (reserve->table.entry_count >= RESERVE_DERIVED_MAX &&
+		reserve_table_entry(&reserve->table, ip) == NULL &&
+		model_host_of(model, ask->who, NULL) == NULL)
+		return 0;
+	return exclusive_ms(reserve, ask, ip);
+}
+
+ipaddr reserve_rule_derive(
+	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr wanted_ip)
+{
+	const struct reserve_client *client = &ask->client;
+	const struct reserve_entry *entry = NULL;
+	struct lease lease;
+	while ((entry = reserve_table_entry_of(&reserve->table, client, entry)) != NULL)
+		if (reserve_rule_derived_ms(reserve, ask, entry->ip) > 0)
+			return entry->ip;
+	if (model_lease_of_client(
+		    ask->view->model, ask->subnet->name, client->bytes, client->count, &lease) &&
+		reserve_rule_derived_ms(reserve, ask, lease.ip) > 0)
+		return lease.ip;
+	if (reserve_rule_derived_ms(reserve, ask, wanted_ip) > 0)
+		return wanted_ip;
+	for (unsigned number = 0; number < DERIVED_IP_NUMBERS; number++) {
+		ipaddr ip = derived_ip(
+			msg_ip_get(ask->subnet->network_ip), client->bytes, client->count, number);
+		if (reserve_rule_derived_ms(reserve, ask, ip) > 0)
+			return ip;
+	}
+	return 0;
 }
 
 /* ---- our own blocks */
@@ -232,8 +284,8 @@ ipaddr reserve_rule_pick(
 	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr wanted_ip)
 {
 	const struct reserve_entry *entry = NULL;
-	const struct reserve_offered *offered =
-		reserve_table_offered_to(&reserve->table, &ask->client, ask->view->boot_ms);
+	const struct reserve_offered *offered = reserve_table_offered_to(
+		&reserve->table, &ask->client, msg_subnet_is6(ask->subnet), ask->view->boot_ms);
 	if (offered != NULL && reserve_rule_own_ms(reserve, ask, offered->ip) > 0)
 		return offered->ip;
 	while ((entry = reserve_table_entry_of(&reserve->table, &ask->client, entry)) != NULL)

@@ -1,7 +1,6 @@
 #include "node/reserve/reserve_impl.h"
 
 #include "proto/base/hash.h"
-#include "proto/msg/msg_ip.h"
 #include <assert.h>
 #include <string.h>
 
@@ -21,9 +20,8 @@ uint64_t reserve_hash(const uint8_t *bytes, size_t count)
 
 static uint64_t hash_ip(ipaddr ip)
 {
-	uint8_t bytes[4];
-	msg_ip4_put(ip_v4(ip), bytes);
-	return reserve_hash(bytes, sizeof bytes);
+	uint8_t bytes[IP_BYTES_MAX];
+	return reserve_hash(bytes, ip_write(ip, bytes));
 }
 
 static uint64_t hash_client(const struct reserve_client *client)
@@ -183,20 +181,21 @@ struct reserve_offered *reserve_table_offered(
 }
 
 static struct reserve_offered *offered_to(
-	const struct reserve_table *table, const struct reserve_client *client)
+	const struct reserve_table *table, const struct reserve_client *client, bool is6)
 {
 	const struct reserve_index *index = &table->offered_by_client;
 	for (uint16_t i = index_first(index, hash_client(client)); i != RESERVE_SLOT_NONE;
 		i = index->next[i])
-		if (reserve_same_client(&table->offered[i].client, client))
+		if (ip_is6(table->offered[i].ip) == is6 &&
+			reserve_same_client(&table->offered[i].client, client))
 			return offered_at(table, i);
 	return NULL;
 }
 
-struct reserve_offered *reserve_table_offered_to(
-	const struct reserve_table *table, const struct reserve_client *client, uint64_t boot_ms)
+struct reserve_offered *reserve_table_offered_to(const struct reserve_table *table,
+	const struct reserve_client *client, bool is6, uint64_t boot_ms)
 {
-	struct reserve_offered *offered = offered_to(table, client);
+	struct reserve_offered *offered = offered_to(table, client, is6);
 	return offered != NULL && boot_ms < offered->until_boot_ms ? offered : NULL;
 }
 
@@ -227,7 +226,7 @@ static void sweep_offers(struct reserve_table *table, uint64_t boot_ms)
 bool reserve_table_offer(struct reserve_table *table, ipaddr ip,
 	const struct reserve_client *client, uint64_t boot_ms)
 {
-	struct reserve_offered *before = offered_to(table, client);
+	struct reserve_offered *before = offered_to(table, client, ip_is6(ip));
 	if (before != NULL)
 		reserve_table_withdraw(table, before);
 	if (table->offered_count == RESERVE_OFFERS_MAX)

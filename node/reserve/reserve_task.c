@@ -315,9 +315,8 @@ static void fill_merge(struct reserve *reserve, const struct reserve_view *view)
 		const struct reserve_entry *entry = &reserve->table.entry[job->slot[i]];
 		Pxe__IsolatedLease *lease = &message->lease[i];
 		pxe__isolated_lease__init(lease);
-		msg_ip4_put(ip_v4(entry->ip), message->ip[i]);
 		reserve_entry_who(entry, &message->who[i]);
-		lease->ip = (ProtobufCBinaryData){4, message->ip[i]};
+		lease->ip = msg_ip_field(entry->ip, message->ip[i]);
 		lease->who = &message->who[i];
 		lease->subnet = (char *)(uintptr_t)entry->subnet;
 		lease->serial = serial_to_tell(view, entry);

@@ -6,7 +6,6 @@
 
 #define ETHERNET     1
 #define MAC_BYTES    6
-#define LOWEST       (UINT64_C(1) << 32)
 #define HASHED_DIGIT (UINT64_C(1) << 60)
 
 static uint64_t big_endian(const uint8_t *bytes, size_t size)
@@ -36,7 +35,7 @@ ipaddr derived_ip(ipaddr network, const uint8_t *client, size_t client_bytes, un
 	assert(ip_is6(network) && number < DERIVED_IP_NUMBERS);
 	uint64_t id = interface_id(client, client_bytes, (uint8_t)number);
 
-	return id < LOWEST ? 0 : ip_network(network, DERIVED_IP_PREFIX) | id;
+	return id < DERIVED_IP_LOWEST ? 0 : ip_network(network, DERIVED_IP_PREFIX) | id;
 }
 
 bool derived_ip_is_of(ipaddr ip, const uint8_t *client, size_t client_bytes)
@@ -51,7 +50,7 @@ bool derived_ip_mac(ipaddr ip, uint8_t ret_mac[6])
 {
 	uint64_t id = (uint64_t)ip;
 
-	if (!ip_is6(ip) || id < LOWEST || id >> 48 >= DERIVED_IP_NUMBERS)
+	if (!ip_is6(ip) || id < DERIVED_IP_LOWEST || id >> 48 >= DERIVED_IP_NUMBERS)
 		return false;
 	for (size_t i = MAC_BYTES; i-- > 0; id >>= 8)
 		ret_mac[i] = (uint8_t)id;

@@ -15,6 +15,7 @@
 
 #define DERIVED_IP_PREFIX  64
 #define DERIVED_IP_NUMBERS 16
+#define DERIVED_IP_LOWEST  (UINT64_C(1) << 32) /* interface identifier */
 
 /* `network` is any address of the /64. Returns 0 for an address below ::1:0:0, which is left to
  * routers, services and reservations: use the next number. */

@@ -68,6 +68,14 @@ static const struct field fields[] = {
 		.level = 2,
 		.help = "how clients are identified; client-id: for containers that share a MAC "
 			"address"},
+	{OF(SUBNET), "dhcpv6", "dhcpv6", "dhcpv6", FIELD_WORD, .value = "stateful|stateless|off",
+		.level = 3,
+		.help = "IPv6 only; stateful (default): addresses by DHCPv6; stateless: addresses "
+			"by SLAAC, options by DHCPv6"},
+	{OF(SUBNET), "adverts", "adverts", "adverts", FIELD_WORD, .value = "auto|on|off",
+		.level = 3,
+		.help = "IPv6 only: the nodes send router advertisements; auto (default): while no "
+			"router does"},
 
 	/* ---- pools */
 	{OF(POOL), "subnet", NULL, "subnet", FIELD_NAME, .help = "subnet that the pool belongs to"},
@@ -207,7 +215,6 @@ static const struct field fields[] = {
 	{OF(HOST), "ignore", "ignore", "ignore", FIELD_BOOL,
 		.help = "never respond to this machine"},
 	{OF(SUBNET), NULL, "pools", NULL, .type = FIELD_ELSEWHERE},
-	{OF(SUBNET), NULL, "dhcpv6", NULL, .type = FIELD_ELSEWHERE},
 	{OF(IMAGE), NULL, "from", NULL, .type = FIELD_ELSEWHERE},
 	{OF(IMAGE), NULL, "digest", NULL, .type = FIELD_ELSEWHERE},
 

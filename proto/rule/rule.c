@@ -136,17 +136,48 @@ bool rule_path(struct rule *rule, const char *what, const char *path)
 	}
 }
 
-bool rule_ip(struct rule *rule, const char *what, ProtobufCBinaryData bytes)
+static bool rule_unicast(struct rule *rule, const char *what, ipaddr ip)
 {
+	bool is_reserved = ip_is6(ip) ? ip >> 64 == 0 : ip >> 24 == 0 || ip >> 24 >= 224;
+	if (is_reserved || ip_is_loopback(ip) || ip_is_multicast(ip))
+		return rule_refuse(rule, "%s %s is not a valid unicast address", what, TEXT_IP(ip));
+	if (ip_is6(ip) && ip_is_link_local(ip))
+		return rule_refuse(rule,
+			"%s %s is link-local: use a global or unique local address", what,
+			TEXT_IP(ip));
+	return true;
+}
+
+/* A refusal that the state stores must not mention IPv6: older nodes store it, too. */
+static bool rule_may_name_ip6(const struct rule *rule, ProtobufCBinaryData bytes)
+{
+	return rule->wording == NULL && ip_is6(msg_ip_get(bytes));
+}
+
+bool rule_ip4(struct rule *rule, const char *what, ProtobufCBinaryData bytes)
+{
+	if (rule_may_name_ip6(rule, bytes))
+		return rule_refuse(rule, "%s %s is an IPv6 address: give an IPv4 address", what,
+			TEXT_IP(msg_ip_get(bytes)));
 	if (bytes.len != 4)
 		return rule_refuse(rule, "%s has %zu bytes: give an IPv4 address", what, bytes.len);
-	uint32_t ip = msg_ip4_get(bytes);
-	uint32_t top = ip >> 24;
-	if (top == 0 || top == 127 || top >= 224) {
-		return rule_refuse(
-			rule, "%s %s is not a valid unicast address", what, TEXT_IP4(ip));
-	}
-	return true;
+	return rule_unicast(rule, what, msg_ip_get(bytes));
+}
+
+bool rule_ip(struct rule *rule, const char *what, ProtobufCBinaryData bytes)
+{
+	ipaddr ip = msg_ip_get(bytes);
+	if (bytes.len == IP_BYTES_MAX && rule_has_level(rule, RULE_LEVEL_IP6, "an IPv6 address"))
+		return ip != 0 ? rule_unicast(rule, what, ip)
+			       : rule_refuse(rule,
+					 "%s is :: or an IPv4-mapped address: give a unicast address",
+					 what);
+	if (rule_may_name_ip6(rule, bytes))
+		return rule_refuse(rule,
+			"%s %s is an IPv6 address, which needs feature level %d: upgrade all nodes, "
+			"then run pxectl cluster upgrade",
+			what, TEXT_IP(ip), RULE_LEVEL_IP6);
+	return rule_ip4(rule, what, bytes);
 }
 
 bool rule_ips(struct rule *rule, const char *what, const ProtobufCBinaryData *ips, size_t count,

@@ -25,16 +25,19 @@
 #define RULE_IPS_MAX             16 /* reserved for one host */
 #define RULE_MACS_MAX            16 /* of one host, also other identities of a kind */
 #define RULE_GROUPS_OF_MAX       32 /* that one object names */
-#define RULE_VARS_MAX            64 /* of one object */
-#define RULE_INITRDS_MAX         16 /* of one profile */
+#define RULE_PREFIX6_MIN         64 /* a link is at most a /64 (RFC 7421) */
+#define RULE_PREFIX6_MAX         126
+#define RULE_VARS_MAX            64        /* of one object */
+#define RULE_INITRDS_MAX         16        /* of one profile */
 #define RULE_DELAY_MAX_MS        10000     /* before an answer */
 #define RULE_LEASE_MAX_S         31536000u /* a year */
 #define RULE_TIME_LIMIT_MIN_S    5u        /* of an installation */
 #define RULE_TIME_LIMIT_MAX_S    604800u
 #define RULE_TEXT_BYTES          240    /* of what is told of a flaw */
 #define RULE_HOSTS_MAX           100000 /* of a cluster, as all below */
-#define RULE_LEASES_MAX          200000
-#define RULE_IMPORT_MAX          512 /* leases of another server in one command */
+#define RULE_LEASES_MAX          300000
+#define RULE_LEASES_MAX_LEVEL_2  200000 /* below RULE_LEVEL_IP6 */
+#define RULE_IMPORT_MAX          512    /* leases of another server in one command */
 #define RULE_SUBNETS_MAX         1024
 #define RULE_POOLS_MAX           4096
 #define RULE_PROFILES_MAX        4096
@@ -64,6 +67,8 @@ struct rule {
 #define RULE_LEVEL_QUOTING 3
 /* The level that brought remote boot files (nbp.h), and gateways outside their subnet. */
 #define RULE_LEVEL_OTHER_SERVERS 3
+/* The level that brought IPv6. */
+#define RULE_LEVEL_IP6 3
 
 /* Does the state have this level? If not, records that `what` needs it. */
 bool rule_has_level(struct rule *rule, uint32_t level, const char *what);
@@ -90,8 +95,10 @@ bool rule_is_builtin_group(const char *name);
 bool rule_text(struct rule *rule, const char *what, const char *text, size_t max, bool multiline);
 /* A relative path of a file: no empty part, no "." or "..", no backslash; 1 to 255 bytes. */
 bool rule_path(struct rule *rule, const char *what, const char *path);
-/* Four bytes, an address that one machine can have. */
+/* A unicast address of either family; not a loopback or an IPv6 link-local one. */
 bool rule_ip(struct rule *rule, const char *what, ProtobufCBinaryData ip);
+/* The same, where only IPv4 makes sense. */
+bool rule_ip4(struct rule *rule, const char *what, ProtobufCBinaryData ip);
 /* At most `max` addresses, each as rule_ip(). */
 bool rule_ips(struct rule *rule, const char *what, const ProtobufCBinaryData *ips, size_t count,
 	size_t max);
@@ -115,6 +122,8 @@ struct rule *rule_at(struct rule *rule, const char *field, size_t index);
 
 /* rule_terms.c: what several kinds of objects may say; `what` is whose it is ("subnet lab"). */
 bool rule_options(struct rule *rule, const char *what, Pxe__Option *const *options, size_t count);
+/* Is it in a space of DHCPv6? */
+bool rule_option_is6(const Pxe__Option *option);
 /* Seconds; 0: not said. */
 bool rule_lease_times(
 	struct rule *rule, const char *what, uint32_t usual, uint32_t min, uint32_t max);

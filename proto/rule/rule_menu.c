@@ -17,6 +17,9 @@ static bool rule_item(struct rule *rule, const Pxe__Profile *profile, size_t ind
 		!rule_ips(rule, "boot server of a menu item", item->server_ip, item->n_server_ip,
 			DHCP4_MENU_SERVERS_MAX))
 		return false;
+	for (size_t i = 0; i < item->n_server_ip; i++)
+		if (!rule_ip4(rule, "boot server of a menu item", item->server_ip[i]))
+			return false;
 	if (item->type > UINT16_MAX)
 		return rule_refuse(rule, "menu item '%s' has type %u: use at most %u", item->text,
 			item->type, UINT16_MAX);

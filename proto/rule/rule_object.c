@@ -3,6 +3,7 @@
 
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_settings.h"
 #include "proto/rule/bmc.h"
 #include "proto/wire/dhcp4_names.h"
 
@@ -12,8 +13,9 @@
 #define RULE_IDENTITY_MAX 128 /* bytes of a client identifier, and of a circuit */
 #define RULE_EXCLUDES_MAX 256
 #define RULE_PATTERNS_MAX 64
-#define RULE_PATTERN_MAX  255 /* bytes */
-#define RULE_TEXT_MAX     255 /* bytes of a text that has no limit of its own */
+#define RULE_PATTERN_MAX  255  /* bytes */
+#define RULE_TEXT_MAX     255  /* bytes of a text that has no limit of its own */
+#define RULE_MTU6_MIN     1280 /* RFC 8200 §5 */
 
 #define RULE_WHAT_BYTES (RULE_NAME_MAX + 8)
 
@@ -130,6 +132,11 @@ static bool rule_reads_later_fields(const struct rule *rule)
 	return rule->level != 1;
 }
 
+static bool rule_knows_ip6(const struct rule *rule)
+{
+	return rule->level == 0 || rule->level >= RULE_LEVEL_IP6;
+}
+
 /* What came after the first level, whose refusals are stored with words of their own. Fields above
  * the state's level are not checked: older nodes do not read them, and all must reach one verdict. */
 static void rule_later_fields(
@@ -143,36 +150,64 @@ static void rule_later_fields(
 
 /* ---- subnets and pools ---- */
 
+static const char *rule_family_name(bool is6)
+{
+	return is6 ? "IPv6" : "IPv4";
+}
+
+/* An option of the other protocol would never be sent. */
+static void rule_option_family(
+	struct rule *rule, const char *what, bool is6, Pxe__Option *const *options, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (rule_option_is6(options[i]) != is6)
+			rule_refuse(rule_at(rule, "options", i),
+				"option %u of %s is a %s option, and its addresses are %s: leave it "
+				"out",
+				options[i]->code, what, is6 ? "DHCPv4" : "DHCPv6",
+				rule_family_name(is6));
+}
+
 static bool rule_network(struct rule *rule, const Pxe__Subnet *subnet)
 {
 	rule_at(rule, "network_ip", 0);
 	if (!rule_ip(rule, "network", subnet->network_ip))
 		return false;
-	uint32_t network = msg_ip4_get(subnet->network_ip);
-	if (subnet->prefix_len < 8 || subnet->prefix_len > 30)
+	ipaddr ip = msg_ip_get(subnet->network_ip), network = ip_network(ip, subnet->prefix_len);
+	if (ip_is6(ip) &&
+		(subnet->prefix_len < RULE_PREFIX6_MIN || subnet->prefix_len > RULE_PREFIX6_MAX))
+		return rule_refuse(rule,
+			"subnet %s has the prefix length %u: use the /64 of one link, or a longer "
+			"prefix up to /%d with a pool",
+			subnet->name, subnet->prefix_len, RULE_PREFIX6_MAX);
+	if (!ip_is6(ip) && (subnet->prefix_len < 8 || subnet->prefix_len > 30))
 		return rule_refuse(rule, "subnet %s has the prefix length %u: use 8 to 30",
 			subnet->name, subnet->prefix_len);
-	uint32_t mask = text_ip4_mask(subnet->prefix_len);
-	if ((network & ~mask) == 0)
+	if (ip == network)
 		return true;
 	return rule_refuse(rule, "network %s of subnet %s has host bits set: did you mean %s?",
-		TEXT_CIDR4(network, subnet->prefix_len), subnet->name,
-		TEXT_CIDR4(network & mask, subnet->prefix_len));
+		TEXT_CIDR(ip, subnet->prefix_len), subnet->name,
+		TEXT_CIDR(network, subnet->prefix_len));
 }
 
 static bool rule_gateway(struct rule *rule, const Pxe__Subnet *subnet, ProtobufCBinaryData gateway)
 {
-	if (!rule_ip(rule, "gateway", gateway))
+	if (msg_subnet_is6(subnet))
+		return rule_refuse(rule,
+			"IPv6 subnet %s cannot have a gateway: machines learn their routers from "
+			"router advertisements",
+			subnet->name);
+	if (!rule_ip4(rule, "gateway", gateway))
 		return false;
-	uint32_t first = msg_ip4_get(subnet->network_ip), ip = msg_ip4_get(gateway);
-	uint32_t last = first | ~text_ip4_mask(subnet->prefix_len);
+	ipaddr first = msg_ip_get(subnet->network_ip), ip = msg_ip_get(gateway);
+	ipaddr last = ip_last(first, subnet->prefix_len);
 	if (ip > first && ip < last)
 		return true;
 	if (ip != first && ip != last &&
 		rule_has_level(rule, RULE_LEVEL_OTHER_SERVERS, "a gateway outside its subnet"))
 		return true;
 	return rule_refuse(rule, "gateway %s is not a host address of %s: correct one of them",
-		TEXT_IP4(ip), TEXT_CIDR4(first, subnet->prefix_len));
+		TEXT_IP(ip), TEXT_CIDR(first, subnet->prefix_len));
 }
 
 static void rule_gateways(struct rule *rule, const Pxe__Subnet *subnet)
@@ -193,7 +228,7 @@ static void rule_gateways(struct rule *rule, const Pxe__Subnet *subnet)
 			is_repeated = is_repeated || rule_is_same(ip, subnet->more_gateway_ip[j]);
 		if (rule_gateway(rule_at(rule, "more_gateway_ip", i), subnet, ip) && is_repeated)
 			rule_refuse(rule, "gateway %s is given twice: keep one",
-				TEXT_IP4(msg_ip4_get(ip)));
+				TEXT_IP(msg_ip_get(ip)));
 	}
 }
 
@@ -229,13 +264,23 @@ static void rule_renewal(struct rule *rule, const Pxe__Subnet *subnet)
 			subnet->lease_s);
 }
 
+static bool rule_is_own_option(const Pxe__Option *option)
+{
+	/* Name servers, the host's name, and both forms of time servers. */
+	if (option->space == PXE__OPTION_SPACE__OPTION_DHCP6)
+		return option->code == 23 || option->code == 39 || option->code == 31 ||
+		       option->code == 56;
+	/* 12 is the host's name. */
+	return option->space == PXE__OPTION_SPACE__OPTION_DHCP &&
+	       (option->code == 12 || field_by_dhcp(OF(SUBNET), option->code) != NULL);
+}
+
 static bool rule_no_own_options(struct rule *rule, const Pxe__Subnet *subnet)
 {
 	for (size_t i = 0; i < subnet->n_options; i++) {
 		const Pxe__Option *option = subnet->options[i];
-		/* 12 is the host's name. */
-		if (option->space != PXE__OPTION_SPACE__OPTION_DHCP ||
-			(option->code != 12 && field_by_dhcp(OF(SUBNET), option->code) == NULL))
+		if (!rule_is_own_option(option) ||
+			(rule_option_is6(option) && !rule_knows_ip6(rule)))
 			continue;
 		return rule_refuse(rule_at(rule, "options", i),
 			"option %u of subnet %s is set by the server itself, from the subnet's own "
@@ -243,6 +288,70 @@ static bool rule_no_own_options(struct rule *rule, const Pxe__Subnet *subnet)
 			option->code, subnet->name);
 	}
 	return true;
+}
+
+static void rule_server_family(struct rule *rule, const char *what, const Pxe__Subnet *subnet,
+	const ProtobufCBinaryData *ips, size_t count)
+{
+	bool is6 = msg_subnet_is6(subnet);
+	for (size_t i = 0; i < count; i++)
+		if (ip_is6(msg_ip_get(ips[i])) != is6)
+			rule_refuse(rule_at(rule, rule->field, i),
+				"%s %s cannot be sent to the clients of %s subnet %s: give an %s "
+				"address",
+				what, TEXT_IP(msg_ip_get(ips[i])), rule_family_name(is6),
+				subnet->name, rule_family_name(is6));
+}
+
+static void rule_subnet4(struct rule *rule, const Pxe__Subnet *subnet)
+{
+	const char *field = subnet->dhcpv6 != PXE__SUBNET_DHCP6__SUBNET_DHCP6_STATEFUL ? "dhcpv6"
+			    : subnet->adverts != PXE__SUBNET_ADVERTS__SUBNET_ADVERTS_AUTO
+				    ? "adverts"
+				    : NULL;
+	if (field != NULL)
+		rule_refuse(rule_at(rule, field, 0),
+			"%s applies only to IPv6 subnets, and subnet %s is IPv4: leave it out",
+			field, subnet->name);
+}
+
+static void rule_subnet6(struct rule *rule, const Pxe__Subnet *subnet)
+{
+	const Pxe__Quirks *quirks = subnet->quirks;
+	if (subnet->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_PROXY)
+		rule_refuse(rule_at(rule, "dhcp", 0),
+			"IPv6 subnet %s cannot use proxy mode: turn dhcpv6 off, and let the other "
+			"server send the boot file URL (option 59)",
+			subnet->name);
+	if (subnet->dhcpv6 == PXE__SUBNET_DHCP6__SUBNET_DHCP6_STATELESS &&
+		subnet->prefix_len != RULE_PREFIX6_MIN)
+		rule_refuse(rule_at(rule, "dhcpv6", 0),
+			"subnet %s cannot be stateless, because SLAAC needs a /64: use stateful",
+			subnet->name);
+	if (subnet->mtu != 0 && subnet->mtu < RULE_MTU6_MIN)
+		rule_refuse(rule_at(rule, "mtu", 0), "mtu %u of IPv6 subnet %s: use at least %d",
+			subnet->mtu, subnet->name, RULE_MTU6_MIN);
+	if (quirks != NULL && (quirks->overload != PXE__TOGGLE__TOGGLE_UNSET ||
+				      quirks->broadcast != PXE__TOGGLE__TOGGLE_UNSET ||
+				      quirks->echo_client_id != PXE__TOGGLE__TOGGLE_UNSET))
+		rule_refuse(rule_at(rule, "quirks", 0),
+			"the quirks overload, broadcast and echo-client-id apply only to DHCPv4, and "
+			"subnet %s is IPv6: leave them out",
+			subnet->name);
+}
+
+/* Settings that make no sense for the subnet's address family. Each value is valid by itself. */
+static void rule_subnet_family(struct rule *rule, const char *what, const Pxe__Subnet *subnet)
+{
+	rule_server_family(
+		rule_at(rule, "dns_ip", 0), "DNS server", subnet, subnet->dns_ip, subnet->n_dns_ip);
+	rule_server_family(
+		rule_at(rule, "ntp_ip", 0), "NTP server", subnet, subnet->ntp_ip, subnet->n_ntp_ip);
+	rule_option_family(rule, what, msg_subnet_is6(subnet), subnet->options, subnet->n_options);
+	if (msg_subnet_is6(subnet))
+		rule_subnet6(rule, subnet);
+	else
+		rule_subnet4(rule, subnet);
 }
 
 bool rule_subnet(struct rule *rule, const void *object)
@@ -268,6 +377,8 @@ bool rule_subnet(struct rule *rule, const void *object)
 	rule_no_own_options(rule, subnet);
 	rule_level(rule, &level);
 	rule_owner(rule_at(rule, "owner", 0), subnet->owner);
+	if (rule->flaws == before && rule_knows_ip6(rule))
+		rule_subnet_family(rule, what, subnet);
 	return rule->flaws == before;
 }
 
@@ -277,15 +388,20 @@ static bool rule_range(struct rule *rule, const Pxe__Pool *pool)
 	if (!rule_ip(rule, "first address", pool->first_ip) ||
 		!rule_ip(rule, "last address", pool->last_ip))
 		return false;
-	uint32_t first = msg_ip4_get(pool->first_ip), last = msg_ip4_get(pool->last_ip);
+	ipaddr first = msg_ip_get(pool->first_ip), last = msg_ip_get(pool->last_ip);
+	if (!ip_same_family(first, last))
+		return rule_refuse(rule,
+			"pool %s begins with %s and ends with %s: use one address "
+			"family",
+			pool->name, TEXT_IP(first), TEXT_IP(last));
 	return first <= last ||
 	       rule_refuse(rule, "pool %s begins with %s, after its end %s: swap them", pool->name,
-		       TEXT_IP4(first), TEXT_IP4(last));
+		       TEXT_IP(first), TEXT_IP(last));
 }
 
 static bool rule_excludes(struct rule *rule, const Pxe__Pool *pool)
 {
-	uint32_t first = msg_ip4_get(pool->first_ip), last = msg_ip4_get(pool->last_ip);
+	ipaddr first = msg_ip_get(pool->first_ip), last = msg_ip_get(pool->last_ip);
 	rule_at(rule, "exclude", 0);
 	if (pool->n_exclude > RULE_EXCLUDES_MAX)
 		return rule_refuse(rule, "pool %s excludes %zu ranges: use at most %d", pool->name,
@@ -296,11 +412,11 @@ static bool rule_excludes(struct rule *rule, const Pxe__Pool *pool)
 		if (!rule_ip(rule, "first excluded address", range->first_ip) ||
 			!rule_ip(rule, "last excluded address", range->last_ip))
 			return false;
-		uint32_t begin = msg_ip4_get(range->first_ip), end = msg_ip4_get(range->last_ip);
+		ipaddr begin = msg_ip_get(range->first_ip), end = msg_ip_get(range->last_ip);
 		if (begin <= end && begin >= first && end <= last)
 			continue;
 		return rule_refuse(rule, "%s-%s is not a range inside pool %s: it excludes nothing",
-			TEXT_IP4(begin), TEXT_IP4(end), pool->name);
+			TEXT_IP(begin), TEXT_IP(end), pool->name);
 	}
 	return true;
 }
@@ -322,6 +438,9 @@ bool rule_pool(struct rule *rule, const void *object)
 		pool->lease_max_s);
 	rule_options(rule_at(rule, "options", 0), what, pool->options, pool->n_options);
 	rule_owner(rule_at(rule, "owner", 0), pool->owner);
+	if (rule->flaws == before)
+		rule_option_family(rule, what, ip_is6(msg_ip_get(pool->first_ip)), pool->options,
+			pool->n_options);
 	return rule->flaws == before;
 }
 
@@ -515,9 +634,19 @@ static void rule_identity(struct rule *rule, const Pxe__Host *host)
 			host->name);
 }
 
+/* Scripts read Host.ip, and expect the IPv4 address there. */
+static void rule_ip4_first(struct rule *rule, const Pxe__Host *host)
+{
+	for (size_t i = 0; ip_is6(msg_ip_get(host->ip)) && i < host->n_more_ip; i++)
+		if (!ip_is6(msg_ip_get(host->more_ip[i])))
+			rule_refuse(rule_at(rule, "more_ip", i),
+				"host %s lists %s after an IPv6 address: list IPv4 addresses first",
+				host->name, TEXT_IP(msg_ip_get(host->more_ip[i])));
+}
+
 static void rule_reservations(struct rule *rule, const Pxe__Host *host)
 {
-	size_t count = host->n_more_ip + 1;
+	size_t count = host->n_more_ip + 1, before = rule->flaws;
 	if (host->ip.len != 0)
 		rule_ip(rule_at(rule, "ip", 0), "reserved address", host->ip);
 	rule_at(rule, "more_ip", 0);
@@ -527,6 +656,8 @@ static void rule_reservations(struct rule *rule, const Pxe__Host *host)
 	else
 		rule_ips(
 			rule, "reserved address", host->more_ip, host->n_more_ip, RULE_IPS_MAX - 1);
+	if (rule->flaws == before)
+		rule_ip4_first(rule, host);
 }
 
 static void rule_bmc(struct rule *rule, const Pxe__Host *host)
@@ -573,7 +704,7 @@ static bool rule_service(struct rule *rule, const Pxe__Settings *settings)
 		for (size_t j = 0; j < i; j++) {
 			if (rule_is_same(settings->service_ip[i], settings->service_ip[j]))
 				return rule_refuse(rule, "service address %s is given twice",
-					TEXT_IP4(msg_ip4_get(settings->service_ip[i])));
+					TEXT_IP(msg_ip_get(settings->service_ip[i])));
 		}
 	}
 	return true;
@@ -616,7 +747,7 @@ bool rule_settings(struct rule *rule, const void *object)
 	size_t before = rule->flaws;
 	rule_name(rule_at(rule, "cluster", 0), "cluster name", settings->cluster);
 	if (settings->server_ip.len != 0)
-		rule_ip(rule_at(rule, "server_ip", 0), "server address", settings->server_ip);
+		rule_ip4(rule_at(rule, "server_ip", 0), "server address", settings->server_ip);
 	rule_service(rule, settings);
 	rule_dhcp(rule, settings);
 	if (settings->syslog < PXE__TOGGLE__TOGGLE_UNSET ||

@@ -187,7 +187,8 @@ static void rule_profile_servers(struct rule *rule, const Pxe__Profile *profile)
 	if (!rule_reads_servers(rule))
 		return;
 	if (profile->next_server_ip.len > 0)
-		rule_ip(rule_at(rule, "next_server_ip", 0), "next server", profile->next_server_ip);
+		rule_ip4(
+			rule_at(rule, "next_server_ip", 0), "next server", profile->next_server_ip);
 	rule_text(rule_at(rule, "server_name", 0), "server name", profile->server_name,
 		DHCP4_SNAME_BYTES - 1, false);
 }

@@ -16,8 +16,7 @@
 #define RULE_DOMAIN_MAX       253
 #define RULE_REMOTE_FILE_MAX  254 /* bytes: with its NUL it fills option 67 */
 #define RULE_LABEL_MAX        63
-#define RULE_LEVEL_LABELS     3 /* from this level on, each label of a domain is checked */
-#define RULE_LEVEL_DHCP6      3
+#define RULE_LEVEL_LABELS     3  /* from this level on, each label of a domain is checked */
 #define RULE_MAX_RT_MIN_S     60 /* clients ignore other values (RFC 9915 §21.24) */
 #define RULE_MAX_RT_MAX_S     86400
 #define RULE_OPTIONS_MAX      64
@@ -44,6 +43,12 @@ static bool rule_option_code(struct rule *rule, const char *what, const Pxe__Opt
 	return rule_refuse(rule, "option %u of %s is %s: leave it out", option->code, what,
 		!is_code ? option->code == 0 ? "padding" : "above 254"
 			 : "set by the server itself");
+}
+
+bool rule_option_is6(const Pxe__Option *option)
+{
+	return option->space == PXE__OPTION_SPACE__OPTION_DHCP6 ||
+	       option->space == PXE__OPTION_SPACE__OPTION_VENDOR6;
 }
 
 static bool rule_option6_code(struct rule *rule, const char *what, const Pxe__Option *option)
@@ -77,9 +82,8 @@ static bool rule_option(
 {
 	const Pxe__Option *option = options[index];
 	rule->index = index;
-	bool is6 = (option->space == PXE__OPTION_SPACE__OPTION_DHCP6 ||
-			   option->space == PXE__OPTION_SPACE__OPTION_VENDOR6) &&
-		   rule_has_level(rule, RULE_LEVEL_DHCP6, "a DHCPv6 option");
+	bool is6 =
+		rule_option_is6(option) && rule_has_level(rule, RULE_LEVEL_IP6, "a DHCPv6 option");
 	size_t max = is6 || option->space == PXE__OPTION_SPACE__OPTION_DHCP ? RULE_OPTION_BYTES_MAX
 									    : 250;
 	if (is6 ? !rule_option6_code(rule, what, option) : !rule_option_code(rule, what, option))

@@ -237,10 +237,8 @@ void duty_place_look(struct duty_place *place, const struct duty_view *view, boo
 	place_judge(place, view, members, member_count, member, &calm_ms);
 	for (size_t i = 0; i < member_count; i++)
 		member[i].barred = place_barred(view, member[i].id, places, place_count);
-	for (size_t i = 0; i < place_count; i++) {
-		ipaddr ip = places[i]->ip.len == 4 ? msg_ip_get(places[i]->ip) : places[i]->slot;
-		address[i] = (struct place_address){ip, places[i]->holder};
-	}
+	for (size_t i = 0; i < place_count; i++)
+		address[i] = (struct place_address){msg_ip_get(places[i]->ip), places[i]->holder};
 	place_choose(member, member_count, address, place_count, calm_ms >= PLACE_CALM_MS, holder);
 	for (size_t i = 0; i < place_count; i++)
 		if (holder[i] != places[i]->holder)

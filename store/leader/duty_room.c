@@ -9,7 +9,7 @@
 static bool room_is_renewal(const struct model *model, const Pxe__Bind *bind)
 {
 	struct lease lease;
-	if (bind->who == NULL || bind->ip.len != 4)
+	if (bind->who == NULL)
 		return false;
 	return model_lease_of_ip(model, msg_ip_get(bind->ip), &lease) &&
 	       lease.client_len == bind->who->client.len &&

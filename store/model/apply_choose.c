@@ -1,7 +1,9 @@
 #include "store/model/apply_choose.h"
 
 #include "proto/base/text.h"
+#include "proto/rule/derived_ip.h"
 #include "store/model/levels.h"
+#include "store/model/lookup_ip6.h"
 #include "store/model/mutate.h"
 #include <string.h>
 
@@ -91,14 +93,33 @@ static bool choose_for_known_only(const struct apply *a, const struct lease_aske
 	return free <= most && choose_kept_for_known(a, asker, most) >= free;
 }
 
+static bool choose_is_available(const struct apply *a, const struct lease_asker *asker, ipaddr ip)
+{
+	return lease_asker_right_to(a, asker, ip) == LEASE_RIGHT_POOL &&
+	       !lease_asker_is_kept(a, asker, ip) &&
+	       !lease_asker_is_taken(a, asker, lease_table_find(&a->model->leases, ip));
+}
+
+/* No other client can have it, so it is safe after a recovery, too. 0: all are unusable. */
+static ipaddr choose_derived(const struct apply *a, const struct lease_asker *asker, ipaddr wanted)
+{
+	ProtobufCBinaryData client = asker->who->client;
+	if (choose_is_available(a, asker, wanted))
+		return wanted;
+	for (unsigned number = 0; number < DERIVED_IP_NUMBERS; number++) {
+		ipaddr ip = derived_ip(asker->first, client.data, client.len, number);
+		if (choose_is_available(a, asker, ip))
+			return ip;
+	}
+	return 0;
+}
+
 /* An address from the pools; 0: none. */
 static ipaddr choose_dynamic(struct apply *a, const struct lease_asker *asker, ipaddr wanted)
 {
 	if (lease_is_unknown_time(a) || choose_for_known_only(a, asker))
 		return 0;
-	if (lease_asker_right_to(a, asker, wanted) == LEASE_RIGHT_POOL &&
-		!lease_asker_is_kept(a, asker, wanted) &&
-		!lease_asker_is_taken(a, asker, lease_table_find(&a->model->leases, wanted)))
+	if (choose_is_available(a, asker, wanted))
 		return wanted;
 	struct choose_guarded guarded = {a->model, asker};
 	struct pool_guard guard = {&guarded, choose_guard_admits};
@@ -179,7 +200,8 @@ static void choose_running_first(const struct apply *a, const struct lease_asker
 	}
 }
 
-ipaddr apply_choose(struct apply *a, struct lease_asker *asker, ipaddr wanted)
+/* Unless `uses_pools`, it changes nothing, and returns 0 where a pool would be next. */
+static ipaddr choose(struct apply *a, struct lease_asker *asker, ipaddr wanted, bool uses_pools)
 {
 	const Pxe__Subnet *subnets[MODEL_LINK_SUBNETS_MAX];
 	size_t count = model_link_subnets(a->model, asker->link, subnets);
@@ -199,7 +221,12 @@ ipaddr apply_choose(struct apply *a, struct lease_asker *asker, ipaddr wanted)
 	}
 	for (size_t i = 0; ip == 0 && i < count; i++) {
 		lease_asker_look_at(asker, subnets[i]);
-		ip = choose_dynamic(a, asker, wanted);
+		if (model_subnet_derives(a->model, subnets[i]))
+			ip = choose_derived(a, asker, wanted);
+		else if (uses_pools)
+			ip = choose_dynamic(a, asker, wanted);
+		else
+			return 0;
 	}
 	if (ip == 0 && still_mine != 0) {
 		lease_asker_look_at(asker, subnets[still_at]);
@@ -208,6 +235,29 @@ ipaddr apply_choose(struct apply *a, struct lease_asker *asker, ipaddr wanted)
 	if (ip == 0)
 		lease_asker_look_at(asker, asker->link);
 	return ip;
+}
+
+ipaddr apply_choose(struct apply *a, struct lease_asker *asker, ipaddr wanted)
+{
+	return choose(a, asker, wanted, true);
+}
+
+ipaddr model_address_without_offer(const struct model *model, const Pxe__Subnet *link,
+	const Pxe__ClientInfo *who, uint64_t now_ms)
+{
+	struct model_result unused;
+	struct lease_asker asker;
+	struct apply a = {.model = (struct model *)(uintptr_t)model, /* only read */
+		.result = &unused,
+		.now_ms = internal_max(now_ms, model->stamp_ms)};
+	if (lease_asker_init(&a, who, link->name, &asker) != OK)
+		return 0;
+	ipaddr ip = choose(&a, &asker, 0, false);
+	if (ip == 0 || lease_asker_right_to(&a, &asker, ip) == LEASE_RIGHT_RESERVED ||
+		model_is_derived_for(model, asker.subnet, who, ip))
+		return ip;
+	const struct lease_record *own = lease_table_find(&model->leases, ip);
+	return own != NULL && lease_is_live(&a, own, BOUND) ? ip : 0;
 }
 
 ipaddr apply_choose_reserved(struct apply *a, const struct lease_asker *asker)
@@ -234,6 +284,11 @@ Pxe__Verdict apply_choose_none(struct apply *a, const struct lease_asker *asker)
 			1;
 	const char *name = asker->subnet->name;
 	uint64_t in_pools, held;
+	if (model_subnet_derives(a->model, asker->subnet))
+		return internal_refuse(a, PXE__VERDICT__VERDICT_POOL_FULL,
+			"all derived addresses of this client in subnet %s are in quarantine or in "
+			"use: look for a device that answers for every address",
+			name);
 	if (size == 0)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_POOL_FULL,
 			"subnet %s has no pool, and the machine has no reservation: "

@@ -5,8 +5,9 @@
 #include "proto/base/ip.h"
 #include "store/model/lease_asker.h"
 
-/* Over all subnets of the link: a reservation, else what the client has, else any free address (the
- * one it wants, if it can have it); 0: none. Leaves the asker at the subnet of what was chosen. */
+/* Over all subnets of the link: a reservation, else what the client has, else a derived or any free
+ * address (the one it wants, if it can have it); 0: none. Leaves the asker at the subnet of what was
+ * chosen. */
 ipaddr apply_choose(struct apply *a, struct lease_asker *asker, ipaddr wanted);
 /* The address that a reservation gives the machine on this link, if it can have it now; 0: none. */
 ipaddr apply_choose_reserved(struct apply *a, const struct lease_asker *asker);

@@ -62,7 +62,7 @@ static bool doubt_is_certain(
 /* Whoever had it last may have it still: it is kept from all others. */
 static void doubt_lease(struct apply *a, struct lease_record *old, struct lease_record *record)
 {
-	uint8_t ip_bytes[4], old_ip_bytes[4];
+	uint8_t ip_bytes[IP_BYTES_MAX], old_ip_bytes[IP_BYTES_MAX];
 	Pxe__Lease lease = lease_record_view(record, ip_bytes);
 	if (lease.client.len == 0 && old != NULL) {
 		Pxe__Lease before = lease_record_view(old, old_ip_bytes);

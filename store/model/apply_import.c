@@ -137,7 +137,8 @@ static Pxe__Verdict import_judge(
 static Pxe__Verdict import_refuse_full(struct apply *a)
 {
 	return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
-		"the cluster has reached its limit of %d leases", MODEL_LEASES_MAX);
+		"the cluster has reached its limit of %d leases",
+		(int)internal_leases_max(a->model));
 }
 
 /* What the lease replaces: another client's of the address, and the client's own elsewhere. */
@@ -215,7 +216,7 @@ Pxe__Verdict apply_lease_import(struct apply *a, const Pxe__LeaseImport *import)
 bool model_import_is_known(const struct model *model, const Pxe__Lease *lease)
 {
 	struct import_subject subject = {.lease = lease};
-	if (lease->ip.len != 4 || lease->mac.len == 0 || lease->mac.len > 16)
+	if (!record_is_ip(lease->ip) || lease->mac.len == 0 || lease->mac.len > 16)
 		return false;
 	ipaddr ip = msg_ip_get(lease->ip);
 	const struct lease_record *record = lease_table_find(&model->leases, ip);
@@ -238,7 +239,7 @@ void model_import_judge(
 		.now_ms = model->stamp_ms};
 	*ret_result = (struct model_result){.revision = model->revision};
 	ret_result->verdict = import_judge(&a, lease, &subject);
-	if (ret_result->verdict == OK && model->leases.count >= MODEL_LEASES_MAX &&
+	if (ret_result->verdict == OK && model->leases.count >= internal_leases_max(model) &&
 		lease_table_find(&model->leases, msg_ip_get(lease->ip)) == NULL)
 		ret_result->verdict = import_refuse_full(&a);
 }

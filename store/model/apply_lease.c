@@ -6,8 +6,8 @@
  * client (since_ms) is another client's only MODEL_REST_MS after its promise ended [R4] [R9]; one
  * that was only offered, when the offer ran out; one in quarantine, when that ends.
  *
- * The same machine is one client: several hardware addresses that one host declares share its lease
- * [P6].
+ * The same machine is one client: several hardware addresses that one host declares share its IPv4
+ * lease [P6].
  *
  * An address that its client may not keep (it left the pools, or is reserved now) is not renewed
  * but not refused either: the client is told what remains, and finds another address when that has
@@ -21,6 +21,7 @@
 #include "proto/base/text.h"
 #include "store/model/apply_choose.h"
 #include "store/model/levels.h"
+#include "store/model/lookup_ip6.h"
 #include "store/model/mutate.h"
 
 #define LEASE_SWEEP_DEFAULT 256
@@ -39,7 +40,7 @@ static struct lease_record *lease_write(struct apply *a, Pxe__Lease *lease)
 /* The lease of `ip` for the asker to build on: its machine's own as it is, else a fresh one. Of a
  * lease that ended, and was not yet swept, only what is known of the client is kept. */
 static Pxe__Lease lease_draft(struct apply *a, const struct lease_asker *asker,
-	struct lease_record *record, ipaddr ip, uint8_t ip_bytes[4])
+	struct lease_record *record, ipaddr ip, uint8_t ip_bytes[IP_BYTES_MAX])
 {
 	const Pxe__ClientInfo *who = asker->who;
 	Pxe__Lease lease = PXE__LEASE__INIT;
@@ -47,8 +48,7 @@ static Pxe__Lease lease_draft(struct apply *a, const struct lease_asker *asker,
 		lease = lease_record_view(record, ip_bytes);
 	if (record != NULL && record->free_at_ms <= a->now_ms)
 		lease.since_ms = lease.promised_ms = lease.released_ms = 0;
-	msg_ip4_put(ip_v4(ip), ip_bytes);
-	lease.ip = (ProtobufCBinaryData){.len = 4, .data = ip_bytes};
+	lease.ip = msg_ip_field(ip, ip_bytes);
 	lease.client = who->client;
 	lease.mac = who->mac;
 	lease.subnet = asker->subnet->name;
@@ -68,7 +68,7 @@ static void lease_withdraw(struct apply *a, struct lease_record *record)
 		mutate_remove_lease(a, record);
 		return;
 	}
-	uint8_t ip_bytes[4];
+	uint8_t ip_bytes[IP_BYTES_MAX];
 	Pxe__Lease lease = lease_record_view(record, ip_bytes);
 	lease.state = BOUND;
 	lease.expires_ms = internal_min(lease.expires_ms, a->now_ms);
@@ -103,15 +103,25 @@ static void lease_withdraw_others(struct apply *a, const struct lease_asker *ask
 	}
 }
 
-bool apply_lease_make_room(struct apply *a)
+static bool lease_room_below(struct apply *a, size_t limit)
 {
 	struct lease_record *first = lease_table_first(&a->model->leases);
-	if (a->model->leases.count < MODEL_LEASES_MAX)
+	if (a->model->leases.count < limit)
 		return true;
 	if (first->free_at_ms > a->now_ms)
 		return false;
 	mutate_remove_lease(a, first);
 	return true;
+}
+
+bool apply_lease_make_room(struct apply *a)
+{
+	return lease_room_below(a, internal_leases_max(a->model));
+}
+
+bool apply_lease_make_room_derived(struct apply *a)
+{
+	return lease_room_below(a, internal_leases_max(a->model) / 10 * 9);
 }
 
 static Pxe__Verdict lease_make_room(struct apply *a)
@@ -120,7 +130,31 @@ static Pxe__Verdict lease_make_room(struct apply *a)
 		return OK;
 	return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
 		"the cluster has reached its limit of %d leases: shorten lease times",
-		MODEL_LEASES_MAX);
+		(int)internal_leases_max(a->model));
+}
+
+static Pxe__Verdict lease_make_room_for(struct apply *a, const struct lease_asker *asker, ipaddr ip)
+{
+	if (asker->host != NULL || !model_is_derived_for(a->model, asker->subnet, asker->who, ip))
+		return lease_make_room(a);
+	if (apply_lease_make_room_derived(a))
+		return OK;
+	return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
+		"the cluster is near its limit of %zu leases, so only declared hosts get derived "
+		"addresses: shorten lease times, or run pxectl host add",
+		internal_leases_max(a->model));
+}
+
+/* Does the field hold an address of this family? */
+static bool lease_check_ip(struct apply *a, ProtobufCBinaryData field, bool is6)
+{
+	if (is6 ? ip_is6(msg_ip_get(field)) : field.len == 4)
+		return true;
+	if (is6)
+		internal_refuse(a, INVALID, "the subnet is IPv6, and the address is not");
+	else
+		internal_refuse(a, INVALID, "address has %zu bytes: give 4", field.len);
+	return false;
 }
 
 /* ---- Offer ---- */
@@ -141,7 +175,7 @@ static struct lease_record *lease_hold(struct apply *a, const struct lease_asker
 	const Pxe__Settings *settings = model_settings(a->model);
 	uint64_t hold_ms =
 		lease_setting_ms(settings != NULL ? settings->offer_s : 0, DEFAULT_OFFER_S);
-	uint8_t ip_bytes[4];
+	uint8_t ip_bytes[IP_BYTES_MAX];
 	Pxe__Lease lease = lease_draft(a, asker, record, ip, ip_bytes);
 	uint64_t old_ms = is_mine && record->state == OFFERED ? record->expires_ms : 0;
 	lease.state = OFFERED;
@@ -157,13 +191,15 @@ Pxe__Verdict apply_lease_offer(struct apply *a, const Pxe__Offer *offer)
 	Pxe__Verdict verdict = lease_asker_init(a, offer->who, offer->subnet, &asker);
 	if (verdict != OK)
 		return verdict;
-	if (offer->wanted_ip.len != 0 && offer->wanted_ip.len != 4)
+	/* A wanted address is a hint: one that the link does not have is ignored. */
+	if (offer->wanted_ip.len != 0 && offer->wanted_ip.len != 4 && !ip_is6(asker.first))
 		return internal_refuse(a, INVALID, "wanted address has %zu bytes: give 4 or none",
 			offer->wanted_ip.len);
 	ipaddr ip = apply_choose(a, &asker, msg_ip_get(offer->wanted_ip));
 	if (ip == 0)
 		return apply_choose_none(a, &asker);
-	if (lease_table_find(&a->model->leases, ip) == NULL && lease_make_room(a) != OK)
+	if (lease_table_find(&a->model->leases, ip) == NULL &&
+		lease_make_room_for(a, &asker, ip) != OK)
 		return PXE__VERDICT__VERDICT_LIMIT;
 	const struct lease_record *held = lease_hold(a, &asker, ip);
 	internal_lease_copy(held, &a->result->lease);
@@ -249,7 +285,7 @@ static struct lease_record *lease_grant(
 	uint64_t mclt_ms = model_mclt_ms(a->model);
 	uint64_t time_ms = lease_time_ms(a, asker, ip, bind);
 	struct lease_record *record = lease_table_find(&a->model->leases, ip);
-	uint8_t ip_bytes[4];
+	uint8_t ip_bytes[IP_BYTES_MAX];
 	Pxe__Lease lease = lease_draft(a, asker, record, ip, ip_bytes);
 	lease.state = BOUND;
 	lease.expires_ms = internal_after(a->now_ms, time_ms);
@@ -265,7 +301,7 @@ static struct lease_record *lease_grant(
 /* The lease, or the quarantine, is over; what was promised stands until every member knows [P1]. */
 static struct lease_record *lease_end(struct apply *a, struct lease_record *record)
 {
-	uint8_t ip_bytes[4];
+	uint8_t ip_bytes[IP_BYTES_MAX];
 	Pxe__Lease lease = lease_record_view(record, ip_bytes);
 	if (lease.state == OFFERED)
 		lease.state = BOUND;
@@ -346,21 +382,16 @@ static bool lease_is_declined_unheard(const struct apply *a, const struct lease_
  * was promised to the client, too, in full. */
 static void lease_keep_promise(struct apply *a, struct lease_record *record)
 {
-	uint8_t ip_bytes[4];
+	uint8_t ip_bytes[IP_BYTES_MAX];
 	Pxe__Lease lease = lease_record_view(record, ip_bytes);
 	lease.released_ms = 0;
 	lease_write(a, &lease);
 }
 
-Pxe__Verdict apply_lease_bind(struct apply *a, const Pxe__Bind *bind)
+/* *ret_renewed is set with the verdict OK: false if the lease only runs out. */
+static Pxe__Verdict lease_bind(struct apply *a, struct lease_asker asker, const Pxe__Bind *bind,
+	ipaddr ip, bool *ret_renewed)
 {
-	struct lease_asker asker;
-	Pxe__Verdict verdict = lease_asker_init(a, bind->who, bind->subnet, &asker);
-	if (verdict != OK)
-		return verdict;
-	if (bind->ip.len != 4)
-		return internal_refuse(a, INVALID, "address has %zu bytes: give 4", bind->ip.len);
-	ipaddr ip = msg_ip_get(bind->ip);
 	const Pxe__Subnet *subnet = model_subnet_on_link(a->model, asker.link, ip);
 	if (subnet != NULL)
 		lease_asker_look_at(&asker, subnet);
@@ -386,8 +417,7 @@ Pxe__Verdict apply_lease_bind(struct apply *a, const Pxe__Bind *bind)
 	if (record != NULL && lease_asker_is_mine(a, &asker, record) &&
 		!lease_is_passed_on(a, record))
 		own = record;
-	bool is_renewed;
-	verdict = lease_judge(a, &asker, ip, own, bind->create, &is_renewed);
+	Pxe__Verdict verdict = lease_judge(a, &asker, ip, own, bind->create, ret_renewed);
 	/* Who had it reserved until lately may have leased it of a node that we do not hear of: it
 	 * is not told to let go [P4]. */
 	if (verdict == PXE__VERDICT__VERDICT_NOT_AVAILABLE &&
@@ -397,11 +427,13 @@ Pxe__Verdict apply_lease_bind(struct apply *a, const Pxe__Bind *bind)
 		return PXE__VERDICT__VERDICT_RESERVE; /* the detail says what will come */
 	if (verdict != OK)
 		return verdict;
-	if (record == NULL && lease_make_room(a) != OK)
+	if (record == NULL && lease_make_room_for(a, &asker, ip) != OK)
 		return PXE__VERDICT__VERDICT_LIMIT;
-	if (is_renewed)
+	if (*ret_renewed)
 		own = lease_grant(a, &asker, ip, bind);
-	if (bind->create && !bind->bootp && state_level_is(a->model, STATE_LEVEL_MOVES) &&
+	/* An IPv6 client may go on using its old address beside the new one. */
+	if (bind->create && !bind->bootp && !ip_is6(ip) &&
+		state_level_is(a->model, STATE_LEVEL_MOVES) &&
 		lease_asker_right_to(a, &asker, ip) == LEASE_RIGHT_RESERVED) {
 		lease_give_back_others(a, &asker, ip);
 		own = lease_table_find(&a->model->leases, ip);
@@ -409,6 +441,43 @@ Pxe__Verdict apply_lease_bind(struct apply *a, const Pxe__Bind *bind)
 	internal_lease_copy(own, &a->result->lease);
 	lease_withdraw_others(a, &asker, ip);
 	return OK;
+}
+
+/* Bind.choose: see lookup_ip6.h. */
+static Pxe__Verdict lease_bind_chosen(
+	struct apply *a, struct lease_asker *asker, const Pxe__Bind *bind)
+{
+	ipaddr hint = msg_ip_get(bind->ip);
+	bool is_renewed = false;
+	if (!bind->create && ip_is6(hint)) {
+		Pxe__Verdict verdict = lease_bind(a, *asker, bind, hint, &is_renewed);
+		if (verdict == PXE__VERDICT__VERDICT_RESERVE || (verdict == OK && is_renewed))
+			return verdict;
+		a->result->detail[0] = '\0';
+	}
+	ipaddr ip = apply_choose(a, asker, hint);
+	if (ip == 0)
+		return apply_choose_none(a, asker);
+	Pxe__Bind chosen = *bind;
+	chosen.create = true;
+	return lease_bind(a, *asker, &chosen, ip, &is_renewed);
+}
+
+Pxe__Verdict apply_lease_bind(struct apply *a, const Pxe__Bind *bind)
+{
+	struct lease_asker asker;
+	bool is_renewed;
+	Pxe__Verdict verdict = lease_asker_init(a, bind->who, bind->subnet, &asker);
+	if (verdict != OK)
+		return verdict;
+	bool is6 = ip_is6(asker.first);
+	if (is6 && bind->bootp)
+		return internal_refuse(a, INVALID, "BOOTP cannot assign an IPv6 address");
+	if (is6 && bind->choose)
+		return lease_bind_chosen(a, &asker, bind);
+	if (!lease_check_ip(a, bind->ip, is6))
+		return INVALID;
+	return lease_bind(a, asker, bind, msg_ip_get(bind->ip), &is_renewed);
 }
 
 /* ---- Release, Decline, Sweep ---- */
@@ -434,11 +503,10 @@ static Pxe__Verdict lease_is_meant(struct apply *a, const struct lease_record *r
 
 Pxe__Verdict apply_lease_release(struct apply *a, const Pxe__Release *release)
 {
-	ipaddr ip = msg_ip_get(release->ip);
+	ipaddr ip = internal_ip(a->model, release->ip);
 	struct lease_record *record = lease_table_find(&a->model->leases, ip);
-	if (release->ip.len != 4)
-		return internal_refuse(
-			a, INVALID, "address has %zu bytes: give 4", release->ip.len);
+	if (!lease_check_ip(a, release->ip, ip_is6(ip)))
+		return INVALID;
 	if (record == NULL)
 		return internal_refuse(a, NOT_FOUND,
 			"address %s has no lease: see pxectl lease list", TEXT_IP(ip));
@@ -494,10 +562,9 @@ static Pxe__Verdict lease_may_decline(struct apply *a, const Pxe__Decline *decli
 struct lease_record *apply_lease_quarantine(
 	struct apply *a, ipaddr ip, const char *subnet, const struct lease_record *old)
 {
-	uint8_t ip_bytes[4];
-	msg_ip4_put(ip_v4(ip), ip_bytes);
+	uint8_t ip_bytes[IP_BYTES_MAX];
 	Pxe__Lease lease = PXE__LEASE__INIT;
-	lease.ip = (ProtobufCBinaryData){.len = 4, .data = ip_bytes};
+	lease.ip = msg_ip_field(ip, ip_bytes);
 	lease.state = PXE__LEASE_STATE__LEASE_DECLINED;
 	lease.started_ms = a->now_ms;
 	lease.expires_ms = internal_after(a->now_ms, internal_quarantine_ms(a->model));
@@ -522,10 +589,9 @@ struct lease_record *apply_lease_quarantine(
 
 Pxe__Verdict apply_lease_decline(struct apply *a, const Pxe__Decline *decline)
 {
-	if (decline->ip.len != 4)
-		return internal_refuse(
-			a, INVALID, "address has %zu bytes: give 4", decline->ip.len);
-	ipaddr ip = msg_ip_get(decline->ip);
+	ipaddr ip = internal_ip(a->model, decline->ip);
+	if (!lease_check_ip(a, decline->ip, ip_is6(ip)))
+		return INVALID;
 	Pxe__Verdict verdict = lease_may_decline(a, decline, ip);
 	if (verdict != OK)
 		return verdict;

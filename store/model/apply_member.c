@@ -7,6 +7,7 @@
  * may have given is over [R7]. A recovery does so to all but one.
  */
 #include "proto/base/text.h"
+#include "proto/msg/msg_settings.h"
 #include "store/model/check.h"
 #include "store/model/mutate.h"
 #include <sodium.h>
@@ -61,31 +62,39 @@ static Pxe__Verdict member_check_token(struct apply *a, const Pxe__MemberJoin *j
 }
 
 /* The address that clients use must be no other member's, and no reservation. */
-static Pxe__Verdict member_check_serve_ip(struct apply *a, const Pxe__Member *member, uint64_t id)
+static Pxe__Verdict member_check_serve_ip(struct apply *a, ProtobufCBinaryData bytes, uint64_t id)
 {
 	char text[TEXT_IP_BYTES];
-	if (member->serve_ip.len == 0 && member->role == PXE__MEMBER_ROLE__MEMBER_WITNESS)
-		return OK;
-	if (!check_ip(a, "address that clients use", member->serve_ip))
+	if (!check_ip(a, "address that clients use", bytes))
 		return INVALID;
-	ipaddr ip = msg_ip_get(member->serve_ip);
+	ipaddr ip = msg_ip_get(bytes);
 	text_ip_format(ip, text);
 	const Pxe__Host *host = model_host_of_ip(a->model, ip);
 	if (host != NULL)
 		return internal_refuse(a, CONFLICT,
 			"address %s is reserved for host %s: pxectl host show %s", text, host->name,
 			host->name);
-	if (model_place(a->model, member->serve_ip.data, member->serve_ip.len) != NULL)
+	if (model_place(a->model, bytes.data, bytes.len) != NULL)
 		return internal_refuse(a, CONFLICT,
 			"address %s is a service address, which the nodes share: "
 			"give the node a different address",
 			text);
 	const Pxe__Member *other;
 	for (size_t i = 0; (other = internal_at(a->model, RECORD_MEMBER, i)) != NULL; i++)
-		if (other->id != id && msg_ip_get(other->serve_ip) == ip)
+		if (other->id != id && msg_member_ip(other, ip_is6(ip)) == ip)
 			return internal_refuse(
 				a, CONFLICT, "address %s belongs to node %s", text, other->name);
 	return OK;
+}
+
+static Pxe__Verdict member_check_serve_ip6(struct apply *a, const Pxe__Member *member, uint64_t id)
+{
+	if (member->serve_ip6.len == 0 || !state_level_is(a->model, STATE_LEVEL_IP6))
+		return OK;
+	if (member->serve_ip6.len != IP_BYTES_MAX || member->serve_ip.len != 4)
+		return internal_refuse(a, INVALID,
+			"the second address of a node must be IPv6, and its first one IPv4");
+	return member_check_serve_ip(a, member->serve_ip6, id);
 }
 
 static Pxe__Verdict member_check_addresses(struct apply *a, const Pxe__Member *member, uint64_t id)
@@ -99,7 +108,10 @@ static Pxe__Verdict member_check_addresses(struct apply *a, const Pxe__Member *m
 	if (member->http_port > 65535)
 		return internal_refuse(
 			a, INVALID, "HTTP port %u: use 1 to 65535", member->http_port);
-	return member_check_serve_ip(a, member, id);
+	Pxe__Verdict verdict = OK;
+	if (member->serve_ip.len != 0 || member->role != PXE__MEMBER_ROLE__MEMBER_WITNESS)
+		verdict = member_check_serve_ip(a, member->serve_ip, id);
+	return verdict != OK ? verdict : member_check_serve_ip6(a, member, id);
 }
 
 static Pxe__Verdict member_check_unique(struct apply *a, const Pxe__Member *member)
@@ -165,6 +177,8 @@ Pxe__Verdict apply_member_update(struct apply *a, const Pxe__MemberUpdate *updat
 	message_set_string(&member->api_address, given->api_address);
 	message_set_string(&member->join_address, given->join_address);
 	message_set_data(&member->serve_ip, given->serve_ip.data, given->serve_ip.len);
+	if (state_level_is(a->model, STATE_LEVEL_IP6))
+		message_set_data(&member->serve_ip6, given->serve_ip6.data, given->serve_ip6.len);
 	member->http_port = given->http_port;
 	Pxe__Verdict verdict = member_check_addresses(a, member, member->id);
 	ProtobufCBinaryData before = msg_pack(&old->base);

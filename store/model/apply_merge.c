@@ -9,6 +9,7 @@
  * node, long ago perhaps), is no conflict when the cluster has passed the address on since.
  */
 #include "proto/base/text.h"
+#include "proto/rule/derived_ip.h"
 #include "store/model/mutate.h"
 
 #define MERGE_MAX 1024 /* entries of one command */
@@ -24,10 +25,10 @@ struct merge_entry {
 	uint64_t kept_ms; /* the promise that a quarantine kept, which this lease ends; 0: none */
 };
 
-static bool merge_is_sound(const Pxe__IsolatedLease *told)
+static bool merge_is_sound(const struct apply *a, const Pxe__IsolatedLease *told)
 {
 	const Pxe__ClientInfo *who = told->who;
-	return msg_ip_get(told->ip) != 0 && who != NULL && who->client.len > 0 &&
+	return internal_ip(a->model, told->ip) != 0 && who != NULL && who->client.len > 0 &&
 	       who->client.len <= MODEL_CLIENT_MAX && who->mac.len <= 16;
 }
 
@@ -39,6 +40,13 @@ static const char *merge_subnet(const struct apply *a, const struct merge_entry 
 	return rule_is_name(entry->told->subnet) ? entry->told->subnet : "";
 }
 
+/* A node leases such an address like a reserved one: for MCLT, whatever the cluster has promised. */
+static bool merge_is_derived(const struct merge_entry *entry)
+{
+	ProtobufCBinaryData client = entry->told->who->client;
+	return derived_ip_is_of(entry->ip, client.data, client.len);
+}
+
 /* ---- what becomes of an entry ---- */
 
 /* The lease of a client to whom the cluster has not leased the address. */
@@ -46,10 +54,9 @@ static void merge_new_lease(struct apply *a, const struct merge_entry *entry)
 {
 	const Pxe__ClientInfo *who = entry->told->who;
 	uint64_t mclt_ms = entry->promised_ms - a->now_ms;
-	uint8_t ip_bytes[4];
+	uint8_t ip_bytes[IP_BYTES_MAX];
 	Pxe__Lease lease = PXE__LEASE__INIT;
-	msg_ip4_put(ip_v4(entry->ip), ip_bytes);
-	lease.ip = (ProtobufCBinaryData){.len = 4, .data = ip_bytes};
+	lease.ip = msg_ip_field(entry->ip, ip_bytes);
 	lease.state = BOUND;
 	lease.client = who->client;
 	lease.mac = who->mac;
@@ -86,12 +93,13 @@ static uint64_t merge_told_at(const struct apply *a, const struct merge_entry *e
  * was told. */
 static void merge_extended(struct apply *a, const struct merge_entry *entry)
 {
-	uint8_t ip_bytes[4];
+	uint8_t ip_bytes[IP_BYTES_MAX];
 	Pxe__Lease lease = lease_record_view(entry->record, ip_bytes);
 	uint64_t told_ms = entry->told->expires_ms != 0 ? entry->told->expires_ms : UINT64_MAX;
 	uint64_t most_ms = lease.promised_ms;
 	uint64_t running_ms = lease.state == BOUND ? lease.expires_ms : 0;
-	if (model_host_of_ip(a->model, entry->ip) != NULL || lease.since_ms == 0)
+	if (model_host_of_ip(a->model, entry->ip) != NULL || merge_is_derived(entry) ||
+		lease.since_ms == 0)
 		most_ms = internal_max(most_ms, entry->promised_ms);
 	if (entry->told->expires_ms == 0)
 		told_ms = entry->promised_ms;
@@ -115,7 +123,7 @@ static void merge_extended(struct apply *a, const struct merge_entry *entry)
 /* In quarantine, and the client that had the address goes on with it. */
 static void merge_into_quarantine(struct apply *a, const struct merge_entry *entry)
 {
-	uint8_t ip_bytes[4];
+	uint8_t ip_bytes[IP_BYTES_MAX];
 	Pxe__Lease lease = lease_record_view(entry->record, ip_bytes);
 	lease.promised_ms = internal_max(lease.promised_ms, entry->promised_ms);
 	lease.released_ms = 0;
@@ -186,7 +194,7 @@ static bool merge_may_run(const struct apply *a, const struct merge_entry *entry
 {
 	ProtobufCBinaryData mac = entry->told->who->mac;
 	const Pxe__Host *host = model_host_of_ip(a->model, entry->ip);
-	if (entry->told->expires_ms > a->now_ms ||
+	if (entry->told->expires_ms > a->now_ms || merge_is_derived(entry) ||
 		(host != NULL && internal_has_bytes(host->mac, host->n_mac, mac)))
 		return true;
 	size_t cursor = 0;
@@ -197,7 +205,7 @@ static bool merge_may_run(const struct apply *a, const struct merge_entry *entry
 	return false;
 }
 
-/* A binding that was extended [R3], or an address that was fixed to the machine [R5]. */
+/* A binding that was extended [R3], an address that was fixed to the machine [R5], or a derived one. */
 static enum merge_outcome merge_known(struct apply *a, struct merge_entry *entry)
 {
 	if (entry->block != NULL)
@@ -212,6 +220,10 @@ static enum merge_outcome merge_known(struct apply *a, struct merge_entry *entry
 		return merge_conflict(a, entry);
 	if (entry->record == NULL && !merge_may_run(a, entry))
 		return MERGE_STALE;
+	/* No other client can get a derived address, so it is safe without a record. */
+	if (entry->record == NULL && merge_is_derived(entry) &&
+		model_host_of_ip(a->model, entry->ip) == NULL && !apply_lease_make_room_derived(a))
+		return MERGE_STALE;
 	if (entry->told->declined)
 		merge_declined_known(a, entry);
 	else if (entry->record != NULL)
@@ -223,7 +235,7 @@ static enum merge_outcome merge_known(struct apply *a, struct merge_entry *entry
 
 static enum merge_outcome merge_judge(struct apply *a, const Pxe__IsolatedLease *told)
 {
-	if (!merge_is_sound(told))
+	if (!merge_is_sound(a, told))
 		return MERGE_STALE;
 	struct merge_entry entry = {.told = told,
 		.ip = msg_ip_get(told->ip),

@@ -50,12 +50,11 @@ static uint64_t reserve_highest(uint64_t mask, uint32_t max)
 static void reserve_give_window(
 	struct apply *a, struct reserve_gift *gift, ipaddr first_ip, uint64_t mask)
 {
-	uint8_t ip_bytes[4];
-	msg_ip4_put(ip_v4(first_ip), ip_bytes);
+	uint8_t ip_bytes[IP_BYTES_MAX];
 	Pxe__Block block = PXE__BLOCK__INIT;
 	block.serial = ++a->model->serial;
 	block.owner = gift->owner;
-	block.first_ip = (ProtobufCBinaryData){.len = sizeof(ip_bytes), .data = ip_bytes};
+	block.first_ip = msg_ip_field(first_ip, ip_bytes);
 	block.mask = mask;
 	block.subnet = (char *)(uintptr_t)gift->subnet;
 	mutate_put(a, RECORD_BLOCK, msg_copy(&block.base));

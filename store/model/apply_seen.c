@@ -62,6 +62,8 @@ static void seen_merge(struct apply *a, Pxe__Machine *machine, const Pxe__Machin
 	seen_merge_identity(machine, news);
 	if (news->ip.len == 4)
 		message_set_data(&machine->ip, news->ip.data, 4);
+	if (ip_is6(internal_ip(a->model, news->ip6)))
+		message_set_data(&machine->ip6, news->ip6.data, news->ip6.len);
 	seen_merge_text(&machine->subnet, news->subnet, rule_is_name(news->subnet));
 	machine->last_ms = internal_max(machine->last_ms, last_ms != 0 ? last_ms : a->now_ms);
 	if (machine->first_ms == 0)

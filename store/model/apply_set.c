@@ -242,7 +242,7 @@ static void set_make_way_for_host(struct apply *a, const struct set *set, const 
 {
 	for (size_t i = 0; i < internal_host_ips(host); i++) {
 		ProtobufCBinaryData ip = internal_host_ip(host, i);
-		if (ip.len == 4)
+		if (record_is_ip(ip))
 			set_yield(a, set, model_host_of_ip(a->model, msg_ip_get(ip)), host->name,
 				true);
 	}
@@ -263,7 +263,7 @@ static void set_take_subnet(struct apply *a, struct set_part *part)
 	if (old == NULL)
 		return;
 	internal_subnet_range(old, &first, &last);
-	if (set_is(part, SET_PUT, RECORD_SUBNET) && part->put.subnet->prefix_len <= 32) {
+	if (set_is(part, SET_PUT, RECORD_SUBNET)) {
 		internal_subnet_range(part->put.subnet, &next_first, &next_last);
 		if (first == next_first && last == next_last)
 			return;

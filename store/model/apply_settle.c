@@ -92,7 +92,7 @@ void apply_settle_known(struct apply *a)
  * late that one before it may have acknowledged the lease once more [R9]. */
 static void settle_lease(struct apply *a, struct lease_record *record, uint64_t lives_ms)
 {
-	uint8_t ip_bytes[4];
+	uint8_t ip_bytes[IP_BYTES_MAX];
 	Pxe__Lease lease = lease_record_view(record, ip_bytes);
 	if (lease.released_ms > a->model->kept_ms &&
 		lease.released_ms >= internal_after(lives_ms, MODEL_LIFE_MS)) {

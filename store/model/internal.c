@@ -26,6 +26,16 @@ Pxe__Verdict internal_refuse(struct apply *a, Pxe__Verdict verdict, const char *
 	return verdict;
 }
 
+ipaddr internal_ip(const struct model *model, ProtobufCBinaryData field)
+{
+	return field.len == 4 || state_level_is(model, STATE_LEVEL_IP6) ? msg_ip_get(field) : 0;
+}
+
+size_t internal_leases_max(const struct model *model)
+{
+	return state_level_is(model, STATE_LEVEL_IP6) ? RULE_LEASES_MAX : RULE_LEASES_MAX_LEVEL_2;
+}
+
 bool internal_is_elsewhere(const struct model *model, ipaddr ip, const Pxe__Subnet *subnet)
 {
 	const Pxe__Subnet *at = model_subnet_of(model, ip);
@@ -51,7 +61,7 @@ static const char *internal_find_special_ip(const struct model *model, const Pxe
 	internal_subnet_range(subnet, &first, &last);
 	if (is_it(ctx, first))
 		return "the network address of its subnet";
-	if (is_it(ctx, last))
+	if (!ip_is6(last) && is_it(ctx, last))
 		return "the broadcast address of its subnet";
 	if (with_gateways && internal_find_gateway(model, subnet, is_it, ctx))
 		return "the gateway of its subnet";
@@ -60,11 +70,12 @@ static const char *internal_find_special_ip(const struct model *model, const Pxe
 		return "the cluster's server address";
 	const Pxe__Place *place;
 	for (size_t i = 0; (place = internal_at(model, RECORD_PLACE, i)) != NULL; i++)
-		if (place->ip.len == 4 && is_it(ctx, msg_ip_get(place->ip)))
+		if (is_it(ctx, msg_ip_get(place->ip)))
 			return "a service address";
 	const Pxe__Member *member;
 	for (size_t i = 0; (member = internal_at(model, RECORD_MEMBER, i)) != NULL; i++)
-		if (is_it(ctx, msg_ip_get(member->serve_ip)))
+		if (is_it(ctx, msg_ip_get(member->serve_ip)) ||
+			(ip_is6(first) && is_it(ctx, msg_ip_get(member->serve_ip6))))
 			return "the address of a node";
 	return NULL;
 }
@@ -107,8 +118,7 @@ bool internal_never_leased(const struct model *model, const Pxe__Subnet *subnet,
 
 const struct shelf_record *internal_reservation(const struct model *model, ipaddr ip)
 {
-	uint8_t bytes[4], key[RECORD_KEY_MAX];
-	msg_ip4_put(ip_v4(ip), bytes);
-	size_t key_bytes = record_key(RECORD_HOST_IP, bytes, sizeof(bytes), key);
+	uint8_t key[RECORD_KEY_MAX];
+	size_t key_bytes = record_key_ip(RECORD_HOST_IP, ip, key);
 	return shelf_find(&model->shelf[RECORD_HOST_IP], key, key_bytes);
 }

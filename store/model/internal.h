@@ -120,6 +120,9 @@ const void *internal_find(
 /* The stored message that has the same key as this one, or NULL. */
 const void *internal_find_same(
 	const struct model *model, enum record_kind kind, const ProtobufCMessage *message);
+/* The address in a field of a command that was not checked; 0: none at the state's level. */
+ipaddr internal_ip(const struct model *model, ProtobufCBinaryData field);
+size_t internal_leases_max(const struct model *model);
 void internal_subnet_range(const Pxe__Subnet *subnet, ipaddr *ret_first, ipaddr *ret_last);
 /* The address is in a subnet, and not in this one. */
 bool internal_is_elsewhere(const struct model *model, ipaddr ip, const Pxe__Subnet *subnet);
@@ -168,6 +171,8 @@ const Pxe__Host *internal_machine_of_lease(
 /* What says that the machine is never answered: "host" or "group", and its name; NULL: nothing. */
 const char *internal_ignored_by(const struct model *model, const Pxe__Subnet *subnet,
 	const Pxe__ClientInfo *who, const Pxe__Host *host, const char **ret_name);
+/* False if the subnet itself says that another server assigns its addresses. */
+bool internal_subnet_leases(const Pxe__Subnet *subnet);
 bool internal_pool_excludes(const Pxe__Pool *pool, ipaddr ip);
 
 void internal_lease_copy(const struct lease_record *record, struct lease *ret_lease);
@@ -176,7 +181,8 @@ struct lease_record *internal_lease_of_client(
 	const struct model *model, const char *subnet, const uint8_t *client, size_t client_bytes);
 
 /* The lease is this client's, or that of the machine that the client belongs to by a host's
- * hardware addresses. */
+ * hardware addresses. An IPv6 lease is one client's alone: on a second port of the machine the address
+ * would fail duplicate address detection. */
 bool internal_lease_is_of(
 	const struct model *model, const struct lease_record *record, const Pxe__ClientInfo *who);
 /* Whether a client may get an address, as far as its holds go: every machine that it was fixed to
@@ -282,6 +288,9 @@ void apply_settle_hold(struct apply *a, ProtobufCBinaryData ip, const Pxe__Host 
 void apply_settle_known(struct apply *a);
 /* Make room for one more lease if what ended long ago can go; false: the table is full. */
 bool apply_lease_make_room(struct apply *a);
+/* The same for a derived address of an undeclared machine. No pool bounds their number, so they
+ * leave a tenth of the table to all other leases. */
+bool apply_lease_make_room_derived(struct apply *a);
 /* The address goes into quarantine; a promise to the client that had it stands [P1]. */
 struct lease_record *apply_lease_quarantine(
 	struct apply *a, ipaddr ip, const char *subnet, const struct lease_record *old);

@@ -1,6 +1,7 @@
 #include "store/model/lease_asker.h"
 
 #include "store/model/levels.h"
+#include "store/model/lookup_ip6.h"
 #include <string.h>
 
 void lease_asker_look_at(struct lease_asker *asker, const Pxe__Subnet *subnet)
@@ -47,6 +48,11 @@ Pxe__Verdict lease_asker_init(struct apply *a, const Pxe__ClientInfo *who, const
 			"addresses in subnet %s are assigned by another server (to change that: "
 			"pxectl subnet set %s --dhcp on)",
 			found->name, found->name);
+	if (!internal_subnet_leases(found))
+		return internal_refuse(a, PXE__VERDICT__VERDICT_NO_SUBNET,
+			"DHCPv6 is off in subnet %s (to change that: pxectl subnet set %s --dhcpv6 "
+			"stateful)",
+			found->name, found->name);
 	const Pxe__Host *host = model_host_of(a->model, who, NULL);
 	const char *name, *kind = internal_ignored_by(a->model, found, who, host, &name);
 	if (kind != NULL)
@@ -71,7 +77,7 @@ bool lease_asker_is_mine(
 {
 	if (lease_is_client(record, asker->who->client))
 		return true;
-	return asker->machine != NULL &&
+	return asker->machine != NULL && !ip_is6(record->ip) &&
 	       internal_machine_of_lease(a->model, record) == asker->machine;
 }
 
@@ -124,6 +130,8 @@ enum lease_right lease_asker_right_to(
 	const Pxe__Host *reserved = model_host_of_ip(a->model, ip);
 	if (reserved != NULL)
 		return reserved == asker->host ? LEASE_RIGHT_RESERVED : LEASE_RIGHT_OTHERS;
+	if (model_is_derived_for(a->model, asker->subnet, asker->who, ip))
+		return LEASE_RIGHT_POOL;
 	if (model_pool_for(a->model, asker->subnet, asker->who, ip) == NULL ||
 		internal_never_leased(a->model, asker->subnet, ip))
 		return LEASE_RIGHT_NONE;
@@ -153,7 +161,8 @@ struct lease_record *lease_asker_own(const struct apply *a, const struct lease_a
 	ProtobufCBinaryData client = asker->who->client;
 	struct lease_record *best =
 		internal_lease_of_client(a->model, subnet, client.data, client.len);
-	for (size_t i = 0; asker->machine != NULL && i < asker->machine->n_mac; i++) {
+	size_t ports = asker->machine == NULL || ip_is6(asker->first) ? 0 : asker->machine->n_mac;
+	for (size_t i = 0; i < ports; i++) {
 		uint8_t sibling[MODEL_CLIENT_MAX];
 		size_t bytes = lease_sibling(asker, i, sibling);
 		struct lease_record *other = NULL;
@@ -162,5 +171,8 @@ struct lease_record *lease_asker_own(const struct apply *a, const struct lease_a
 		if (other != NULL && (best == NULL || other->started_ms > best->started_ms))
 			best = other;
 	}
-	return best != NULL && lease_is_passed_on(a, best) ? NULL : best;
+	/* A subnet of the other family may have had this name. */
+	if (best == NULL || !ip_same_family(best->ip, asker->first))
+		return NULL;
+	return lease_is_passed_on(a, best) ? NULL : best;
 }

@@ -21,7 +21,7 @@ struct lease_asker {
 enum lease_right {
 	LEASE_RIGHT_NONE,     /* outside the pools, or the cluster's own */
 	LEASE_RIGHT_OTHERS,   /* reserved for another host */
-	LEASE_RIGHT_POOL,     /* may be given to anybody */
+	LEASE_RIGHT_POOL,     /* may be given to anybody, or is derived for the asker */
 	LEASE_RIGHT_RESERVED, /* reserved for the asker */
 };
 
@@ -30,7 +30,8 @@ Pxe__Verdict lease_asker_init(struct apply *a, const Pxe__ClientInfo *who, const
 	struct lease_asker *ret_asker);
 /* From now on, this subnet of its link. */
 void lease_asker_look_at(struct lease_asker *asker, const Pxe__Subnet *subnet);
-/* Held by the asker's machine, by whichever of its declared hardware addresses. */
+/* Held by the asker's machine, by whichever of its declared hardware addresses; in IPv6, by the
+ * asker itself (internal_lease_is_of()). */
 bool lease_asker_is_mine(
 	const struct apply *a, const struct lease_asker *asker, const struct lease_record *record);
 /* Another client's, or in quarantine, at the stamp of this command; record may be NULL. */

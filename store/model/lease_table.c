@@ -57,12 +57,11 @@ const char *lease_record_subnet(const struct lease_record *record)
 	return (const char *)record->bytes + lease_hostname_at(record) + record->hostname_bytes + 1;
 }
 
-Pxe__Lease lease_record_view(struct lease_record *record, uint8_t ip_bytes[4])
+Pxe__Lease lease_record_view(struct lease_record *record, uint8_t ip_bytes[IP_BYTES_MAX])
 {
 	Pxe__Lease lease = PXE__LEASE__INIT;
 	uint8_t *at = record->bytes;
-	msg_ip4_put(ip_v4(record->ip), ip_bytes);
-	lease.ip = (ProtobufCBinaryData){.len = 4, .data = ip_bytes};
+	lease.ip = msg_ip_field(record->ip, ip_bytes);
 	lease.state = (Pxe__LeaseState)record->state;
 	lease.client = (ProtobufCBinaryData){.len = record->client_bytes, .data = at};
 	at += record->client_bytes;
@@ -255,7 +254,7 @@ static void lease_order_init(
 	struct lease_order *order, const struct lease_table *leases, bool holds)
 {
 	size_t count = leases->count;
-	*order = (struct lease_order){.count = count};
+	*order = (struct lease_order){.count = count, .bits = 32};
 	order->places = mem_alloc(count * sizeof(*order->places));
 	order->spare = mem_alloc(count * sizeof(*order->spare));
 	for (size_t i = 0; i < count; i++) {
@@ -264,6 +263,8 @@ static void lease_order_init(
 			__builtin_prefetch(
 				&lease_table_at(leases, i + LEASE_FETCH_AHEAD)->holders, 1);
 		order->places[i] = (struct lease_place){record->ip, record};
+		if (ip_is6(record->ip))
+			order->bits = 128;
 		if (holds) {
 			assert(record->holders < UINT8_MAX);
 			record->holders++;
@@ -273,7 +274,7 @@ static void lease_order_init(
 
 bool lease_order_step(struct lease_order *order)
 {
-	if (order->sorted_bits == 32)
+	if (order->sorted_bits == order->bits)
 		return false;
 	struct lease_place *sorted = order->spare;
 	lease_sort_by(order->places, sorted, order->count, order->sorted_bits);

@@ -44,7 +44,7 @@ void lease_table_fini(struct lease_table *leases);
 /* Begin that with `max` records; the table is good for nothing else then. True: none is left. */
 bool lease_table_fini_some(struct lease_table *leases, size_t max);
 struct lease_record *lease_table_find(const struct lease_table *leases, ipaddr ip);
-/* Set the lease of an address. lease->ip has 4 bytes; client, mac, client_id, uuid, hostname and
+/* Set the lease of an address. lease->ip is valid; client, mac, client_id, uuid, hostname and
  * subnet at most 255 bytes each (asserted). The lease may borrow from the record that it replaces.
  */
 struct lease_record *lease_table_set(struct lease_table *leases, const Pxe__Lease *lease);
@@ -75,7 +75,7 @@ struct lease_order {
 		struct lease_record *record;
 	} * places, *spare;
 	size_t count;
-	unsigned sorted_bits;
+	unsigned sorted_bits, bits; /* of the widest address */
 };
 
 /* All records, not sorted yet; each stays as it is, whatever becomes of the table. The caller lets
@@ -89,7 +89,7 @@ void lease_order_fini(struct lease_order *order);
 void lease_record_let_go(struct lease_record *record);
 
 /* The lease as a message that borrows from the record; ip_bytes is the caller's. */
-Pxe__Lease lease_record_view(struct lease_record *record, uint8_t ip_bytes[4]);
+Pxe__Lease lease_record_view(struct lease_record *record, uint8_t ip_bytes[IP_BYTES_MAX]);
 const uint8_t *lease_record_client(const struct lease_record *record);
 const uint8_t *lease_record_mac(const struct lease_record *record);
 const uint8_t *lease_record_client_id(const struct lease_record *record);

@@ -1,5 +1,6 @@
 #include "store/model/levels.h"
 
+#include "proto/msg/msg_settings.h"
 #include "proto/rule/match.h"
 #include "proto/wire/dhcp4_names.h"
 #include "store/model/internal.h"
@@ -321,10 +322,17 @@ const Pxe__Subnet *model_subnet_on_link(
 	const Pxe__Subnet *subnet = model_subnet_of(model, ip);
 	if (subnet == NULL || strcmp(subnet->name, link->name) == 0)
 		return subnet;
-	if (subnet->shared_network[0] == '\0' ||
+	if (subnet->shared_network[0] == '\0' || msg_subnet_is6(subnet) != msg_subnet_is6(link) ||
 		strcmp(subnet->shared_network, link->shared_network) != 0)
 		return NULL;
 	return subnet;
+}
+
+bool internal_subnet_leases(const Pxe__Subnet *subnet)
+{
+	return subnet->dhcp != PXE__SUBNET_DHCP__SUBNET_DHCP_PROXY &&
+	       subnet->dhcp != PXE__SUBNET_DHCP__SUBNET_DHCP_OFF &&
+	       !(msg_subnet_is6(subnet) && subnet->dhcpv6 == PXE__SUBNET_DHCP6__SUBNET_DHCP6_OFF);
 }
 
 size_t model_link_subnets(const struct model *model, const Pxe__Subnet *link,
@@ -335,9 +343,9 @@ size_t model_link_subnets(const struct model *model, const Pxe__Subnet *link,
 	ret_subnets[count++] = link;
 	for (size_t i = 0; link->shared_network[0] != '\0' && i < subnets->count; i++) {
 		const Pxe__Subnet *subnet = (const Pxe__Subnet *)subnets->records[i]->message;
-		bool is_served = subnet->dhcp != PXE__SUBNET_DHCP__SUBNET_DHCP_PROXY &&
-				 subnet->dhcp != PXE__SUBNET_DHCP__SUBNET_DHCP_OFF;
-		if (subnet != link && is_served && count < MODEL_LINK_SUBNETS_MAX &&
+		if (subnet != link && internal_subnet_leases(subnet) &&
+			msg_subnet_is6(subnet) == msg_subnet_is6(link) &&
+			count < MODEL_LINK_SUBNETS_MAX &&
 			strcmp(subnet->shared_network, link->shared_network) == 0)
 			ret_subnets[count++] = subnet;
 	}
@@ -347,6 +355,9 @@ size_t model_link_subnets(const struct model *model, const Pxe__Subnet *link,
 Pxe__DhcpMode model_dhcp_mode(const struct model *model, const Pxe__Subnet *subnet)
 {
 	const Pxe__Settings *settings = model_settings(model);
+	if (subnet != NULL && msg_subnet_is6(subnet))
+		return internal_subnet_leases(subnet) ? PXE__DHCP_MODE__DHCP_ON
+						      : PXE__DHCP_MODE__DHCP_OFF;
 	if (subnet != NULL && subnet->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_ON)
 		return PXE__DHCP_MODE__DHCP_ON;
 	if (subnet != NULL && subnet->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_PROXY)

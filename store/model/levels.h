@@ -64,7 +64,7 @@ const Pxe__Pool *model_pool_for(const struct model *model, const Pxe__Subnet *su
 	const Pxe__ClientInfo *who, ipaddr ip);
 
 /* The subnet of the address if it is on the same link as `link`: that subnet itself, or one of the
- * same shared network; NULL: neither. */
+ * same shared network and address family; NULL: neither. */
 const Pxe__Subnet *model_subnet_on_link(
 	const struct model *model, const Pxe__Subnet *link, ipaddr ip);
 
@@ -73,12 +73,13 @@ const Pxe__Subnet *model_subnet_on_link(
  * they share what is set for the host, but no lease [P1]. */
 const Pxe__Host *model_machine_of(const struct model *model, const Pxe__ClientInfo *who);
 
-/* How the subnet's clients are served: as the subnet says, else the cluster. */
+/* How the subnet's clients are served: as the subnet says, else the cluster. The cluster's mode is
+ * for DHCPv4: an IPv6 subnet is ON unless its dhcp or its dhcpv6 is off. */
 Pxe__DhcpMode model_dhcp_mode(const struct model *model, const Pxe__Subnet *subnet);
 
-/* The subnets on one link with this one: itself first, then those of its shared network by name,
- * but those that say themselves that another server gives their addresses. Returns how many were
- * stored. */
+/* The subnets of this one's address family on its link: itself first, then those of its shared
+ * network by name, but not those that say themselves that another server gives their addresses.
+ * Returns how many were stored. */
 size_t model_link_subnets(const struct model *model, const Pxe__Subnet *link,
 	const Pxe__Subnet *ret_subnets[MODEL_LINK_SUBNETS_MAX]);
 

@@ -191,9 +191,8 @@ const Pxe__Host *internal_host_by(
 
 const Pxe__Host *model_host_of_ip(const struct model *model, ipaddr ip)
 {
-	uint8_t bytes[4];
-	msg_ip4_put(ip_v4(ip), bytes);
-	return lookup_host_by(model, RECORD_HOST_IP, bytes, sizeof(bytes));
+	uint8_t bytes[IP_BYTES_MAX];
+	return internal_host_by(model, RECORD_HOST_IP, msg_ip_field(ip, bytes));
 }
 
 const Pxe__Profile *model_profile(const struct model *model, const char *name)
@@ -409,7 +408,7 @@ static void lookup_each_lease(
 	struct lease_record **sorted = lease_table_sorted(&model->leases);
 	bool is_going = true;
 	for (size_t i = 0; is_going && i < model->leases.count; i++) {
-		uint8_t ip_bytes[4];
+		uint8_t ip_bytes[IP_BYTES_MAX];
 		Pxe__Lease lease = lease_record_view(sorted[i], ip_bytes);
 		is_going = visit(ctx, &lease);
 	}
@@ -422,7 +421,7 @@ void model_each_of_ip(const struct model *model, ipaddr ip,
 	struct lease_record *record = lease_table_find(&model->leases, ip);
 	if (record == NULL)
 		return;
-	uint8_t ip_bytes[4];
+	uint8_t ip_bytes[IP_BYTES_MAX];
 	Pxe__Lease lease = lease_record_view(record, ip_bytes);
 	(void)visit(ctx, &lease);
 }
@@ -444,9 +443,9 @@ void model_each(const struct model *model, Pxe__ObjectKind kind,
 void internal_visit_lease(struct lease_record *record, const struct model_sink *visitor)
 {
 	uint8_t packed[2048]; /* a lease has at most 255 bytes in each of its six variable fields */
-	uint8_t ip_bytes[4], key[RECORD_KEY_MAX];
+	uint8_t ip_bytes[IP_BYTES_MAX], key[RECORD_KEY_MAX];
 	Pxe__Lease lease = lease_record_view(record, ip_bytes);
-	size_t key_bytes = record_key(RECORD_LEASE, ip_bytes, sizeof(ip_bytes), key);
+	size_t key_bytes = record_key(RECORD_LEASE, lease.ip.data, lease.ip.len, key);
 	size_t bytes = pxe__lease__pack(&lease, packed);
 	visitor->put(visitor->ctx, key, key_bytes, packed, bytes);
 }

@@ -1,6 +1,7 @@
 #include "store/model/lookup_ip6.h"
 
 #include "proto/msg/msg_settings.h"
+#include "proto/rule/derived_ip.h"
 #include "store/model/internal.h"
 
 #include <string.h>
@@ -42,4 +43,25 @@ const Pxe__Subnet *model_own_subnet6(const struct model *model, const Pxe__Membe
 	if (subnet == NULL || subnet->shared_network[0] == '\0')
 		return NULL;
 	return first_subnet6(model, subnet->shared_network);
+}
+
+bool model_subnet_derives(const struct model *model, const Pxe__Subnet *subnet)
+{
+	ipaddr first, last;
+	size_t begin;
+
+	if (!msg_subnet_is6(subnet) || subnet->prefix_len != DERIVED_IP_PREFIX)
+		return false;
+	internal_subnet_range(subnet, &first, &last);
+	size_t end = pool_map_spans_in(&model->pools, first, last, &begin);
+	return begin == end;
+}
+
+bool model_is_derived_for(
+	const struct model *model, const Pxe__Subnet *subnet, const Pxe__ClientInfo *who, ipaddr ip)
+{
+	return model_subnet_derives(model, subnet) &&
+	       ip_in(ip, msg_ip_get(subnet->network_ip), DERIVED_IP_PREFIX) &&
+	       derived_ip_is_of(ip, who->client.data, who->client.len) &&
+	       internal_reservation(model, ip) == NULL && !internal_never_leased(model, subnet, ip);
 }

@@ -21,17 +21,15 @@ static size_t ips_of_hosts(
 	const struct model *model, struct model_ips *ips, ipaddr *ret_ips, size_t max)
 {
 	const struct shelf *reserved = &model->shelf[RECORD_HOST_IP];
-	uint8_t from[4], key[RECORD_KEY_MAX];
-	size_t count = 0;
-	if (ips->reserved_ip > UINT32_MAX)
-		return 0;
-	msg_ip4_put((uint32_t)ips->reserved_ip, from);
-	size_t key_bytes = record_key(RECORD_HOST_IP, from, sizeof(from), key);
+	uint8_t key[RECORD_KEY_MAX];
+	size_t count = 0, key_bytes = record_key_ip(RECORD_HOST_IP, ips->reserved_ip, key);
+	key[key_bytes++] = 0; /* the lowest key after it */
 	for (size_t i = shelf_lower_bound(reserved, key, key_bytes);
-		i < reserved->count && count < max; i++)
-		ret_ips[count++] = msg_ip_get((ProtobufCBinaryData){
-			.len = sizeof(from), .data = reserved->records[i]->key + 1});
-	ips->reserved_ip = count == max ? (uint64_t)ret_ips[count - 1] + 1 : UINT64_MAX;
+		i < reserved->count && count < max; i++) {
+		const struct shelf_record *record = reserved->records[i];
+		ips->reserved_ip = ip_read(record->key + 1, record->key_bytes - 1);
+		ret_ips[count++] = ips->reserved_ip;
+	}
 	return count;
 }
 

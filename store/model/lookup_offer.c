@@ -5,6 +5,7 @@
  * apply_choose.c chooses. */
 #include "store/model/internal.h"
 #include "store/model/levels.h"
+#include "store/model/lookup_ip6.h"
 #include <string.h>
 
 enum offer_rank {
@@ -35,6 +36,8 @@ static enum offer_rank offer_rank_of(const struct offer_search *search, const Px
 		return OFFER_RESERVED;
 	if (record->state == OFFERED)
 		return OFFER_HELD;
+	if (model_is_derived_for(model, subnet, search->who, record->ip))
+		return OFFER_RENEWED;
 	bool is_renewed = model_host_of_ip(model, record->ip) == NULL &&
 			  model_pool_for(model, subnet, search->who, record->ip) != NULL &&
 			  !internal_never_leased(model, subnet, record->ip);

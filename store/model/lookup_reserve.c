@@ -50,7 +50,7 @@ bool internal_lease_is_of(
 		.data = (uint8_t *)(uintptr_t)lease_record_client(record)};
 	if (client.len > 0 && internal_same_bytes(client, who->client))
 		return true;
-	const Pxe__Host *host = model_machine_of(model, who);
+	const Pxe__Host *host = ip_is6(record->ip) ? NULL : model_machine_of(model, who);
 	return host != NULL && internal_machine_of_lease(model, record) == host;
 }
 
@@ -73,6 +73,14 @@ bool internal_hold_admits(const struct model *model, ipaddr ip, const Pxe__Clien
 	return true;
 }
 
+/* Can no other port of the machine claim the host's reservation? A MAC address that is not the
+ * client's identity comes from its DUID, which all ports share. */
+static bool lookup_is_only_port(const Pxe__Host *host, const Pxe__ClientInfo *who)
+{
+	return host->n_mac + host->n_client_id == 1 &&
+	       (host->n_mac == 0 || who->client.len == 1 + who->mac.len);
+}
+
 bool model_is_fixed_to(
 	const struct model *model, const Pxe__Subnet *subnet, const Pxe__ClientInfo *who, ipaddr ip)
 {
@@ -81,7 +89,8 @@ bool model_is_fixed_to(
 	if (ip == 0 || host == NULL ||
 		internal_ignored_by(model, subnet, who, host, &name) != NULL ||
 		model_host_of(model, who, NULL) != host ||
-		model_reserved_ip(model, subnet, who) != ip)
+		model_reserved_ip(model, subnet, who) != ip ||
+		(ip_is6(ip) && !lookup_is_only_port(host, who)))
 		return false;
 	/* An offer or a lease that was there before the reservation may go on: who does not know
 	 * better leaves it alone, whatever its own clock says. */

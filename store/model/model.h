@@ -29,7 +29,7 @@
 #define MODEL_BY_CLIENT_ID        0xff
 #define MODEL_CLIENT_ID_LEAST     2
 #define MODEL_NAME_MAX            RULE_NAME_MAX
-#define MODEL_LEASES_MAX          RULE_LEASES_MAX
+#define MODEL_LEASES_MAX          RULE_LEASES_MAX /* at the highest feature level */
 #define MODEL_HOSTS_MAX           RULE_HOSTS_MAX
 #define MODEL_MEMBERS_MAX         15
 #define MODEL_SERVICE_MAX         RULE_SERVICE_MAX
@@ -171,7 +171,7 @@ void model_import_judge(
 /* Digest of all records: 32 bytes; equal records, equal digest, whatever their history. Costs a
  * hash for each member. */
 void model_digest(const struct model *model, uint8_t ret_digest[32]);
-/* Visit every record as stored, in key order. */
+/* Visit every record as stored, in key order; but leases by address, so IPv4 first. */
 void model_each_record(const struct model *model, const struct model_sink *visitor);
 
 /* Whether a Sweep would find something at now_ms; O(1) but for the few tokens and versions of
@@ -327,7 +327,7 @@ uint64_t model_reserve_target(
 bool model_reserve_is_enough(uint64_t held, uint64_t target);
 /* May this client lease the address, as far as reservations and holds go: fixed to it now, and in
  * every state that some member may still act on [R5]; in no block, and with no record of another
- * machine's lease, ended or not. */
+ * machine's lease, ended or not. An IPv6 address is not fixed to a host with several ports. */
 bool model_is_fixed_to(const struct model *model, const Pxe__Subnet *subnet,
 	const Pxe__ClientInfo *who, ipaddr ip);
 /* May a node that is alone lease the address by what it was fixed to until lately [R5]? */
@@ -363,13 +363,13 @@ void model_each(const struct model *model, Pxe__ObjectKind kind,
 void model_each_of_ip(const struct model *model, ipaddr ip,
 	bool (*visit)(void *ctx, const void *object), void *ctx);
 
-/* The lowest address of which there is a lease of this hardware address; 0: none. O(leases). */
+/* The lowest address that is leased to this MAC address, so IPv4 first; 0: none. O(leases). */
 ipaddr model_ip_of_mac(const struct model *model, const uint8_t *mac, size_t mac_bytes);
 /* How far one is with the addresses that have a lease or are reserved for a host; all zero: at the
  * beginning. */
 struct model_ips {
 	size_t lease;
-	uint64_t reserved_ip;
+	ipaddr reserved_ip; /* the last one returned */
 };
 /* The next ones, at most `max`; returns how many, 0: that was all. The state may change between: what
  * does not is there once or twice. */

@@ -27,9 +27,9 @@ ProtobufCBinaryData mutate_pack(struct model *model, const ProtobufCMessage *mes
 static void mutate_on_ip_field(
 	struct model *model, const ProtobufCBinaryData *old, const ProtobufCBinaryData *now)
 {
-	if (old != NULL && old->len == 4)
+	if (old != NULL)
 		pool_fill_on_ip(model, msg_ip_get(*old));
-	if (now != NULL && now->len == 4)
+	if (now != NULL)
 		pool_fill_on_ip(model, msg_ip_get(*now));
 }
 
@@ -79,6 +79,9 @@ static void mutate_reindex(struct model *model, enum record_kind kind, const Pro
 		mutate_on_ip_field(model,
 			old != NULL ? &((const Pxe__Member *)old)->serve_ip : NULL,
 			now != NULL ? &((const Pxe__Member *)now)->serve_ip : NULL);
+		mutate_on_ip_field(model,
+			old != NULL ? &((const Pxe__Member *)old)->serve_ip6 : NULL,
+			now != NULL ? &((const Pxe__Member *)now)->serve_ip6 : NULL);
 	} else if (kind == RECORD_SETTINGS) {
 		mutate_on_ip_field(model,
 			old != NULL ? &((const Pxe__Settings *)old)->server_ip : NULL,
@@ -103,11 +106,8 @@ static void mutate_reindex(struct model *model, enum record_kind kind, const Pro
 
 static void mutate_reindex_key(struct model *model, const uint8_t *key, size_t key_bytes)
 {
-	if (key[0] != RECORD_HOST_IP || key_bytes != 5)
-		return;
-	uint8_t bytes[4];
-	memcpy(bytes, key + 1, sizeof(bytes));
-	pool_fill_on_ip(model, msg_ip_get((ProtobufCBinaryData){.len = 4, .data = bytes}));
+	if (key[0] == RECORD_HOST_IP)
+		pool_fill_on_ip(model, ip_read(key + 1, key_bytes - 1));
 }
 
 /* ---- changes ---- */
@@ -236,7 +236,7 @@ static void mutate_digest_lease(
 struct lease_record *mutate_put_lease(struct apply *a, const Pxe__Lease *lease)
 {
 	struct model *model = a->model;
-	uint8_t ip_bytes[4];
+	uint8_t ip_bytes[IP_BYTES_MAX];
 	assert(model->undo == NULL);
 	struct lease_record *old = lease_table_find(&model->leases, msg_ip_get(lease->ip));
 	if (old != NULL) {
@@ -253,12 +253,12 @@ struct lease_record *mutate_put_lease(struct apply *a, const Pxe__Lease *lease)
 void mutate_remove_lease(struct apply *a, struct lease_record *record)
 {
 	struct model *model = a->model;
-	uint8_t ip_bytes[4], key[RECORD_KEY_MAX];
+	uint8_t ip_bytes[IP_BYTES_MAX], key[RECORD_KEY_MAX];
 	ipaddr ip = record->ip;
 	assert(model->undo == NULL);
 	Pxe__Lease lease = lease_record_view(record, ip_bytes);
 	mutate_digest_lease(model, &lease, false, NULL);
-	size_t key_bytes = record_key(RECORD_LEASE, ip_bytes, sizeof(ip_bytes), key);
+	size_t key_bytes = record_key(RECORD_LEASE, lease.ip.data, lease.ip.len, key);
 	mutate_notify_removed(a->sink, key, key_bytes);
 	lease_table_remove(&model->leases, record);
 	pool_fill_on_ip(model, ip);
@@ -317,11 +317,12 @@ static bool mutate_is_sound(enum record_kind kind, const ProtobufCMessage *messa
 		return mutate_lease_is_sound((const Pxe__Lease *)message);
 	if (kind == RECORD_SUBNET) {
 		const Pxe__Subnet *subnet = (const Pxe__Subnet *)message;
-		return subnet->network_ip.len == 4 && subnet->prefix_len <= 32;
+		return record_is_ip(subnet->network_ip) &&
+		       subnet->prefix_len <= ip_bits(msg_ip_get(subnet->network_ip));
 	}
 	if (kind == RECORD_BLOCK) {
 		const Pxe__Block *block = (const Pxe__Block *)message;
-		return block->first_ip.len == 4 &&
+		return record_is_ip(block->first_ip) &&
 		       msg_ip_get(block->first_ip) % MODEL_BLOCK_IPS == 0 && block->mask != 0 &&
 		       strlen(block->subnet) <= MODEL_NAME_MAX;
 	}
@@ -330,8 +331,8 @@ static bool mutate_is_sound(enum record_kind kind, const ProtobufCMessage *messa
 	if (kind == RECORD_POOL) {
 		const Pxe__Pool *pool = (const Pxe__Pool *)message;
 		ipaddr first = msg_ip_get(pool->first_ip), last = msg_ip_get(pool->last_ip);
-		return pool->first_ip.len == 4 && pool->last_ip.len == 4 && first <= last &&
-		       last - first < MODEL_POOL_ADDRESSES_MAX;
+		return record_is_ip(pool->first_ip) && pool->last_ip.len == pool->first_ip.len &&
+		       first <= last && last - first < MODEL_POOL_ADDRESSES_MAX;
 	}
 	return true;
 }

@@ -125,21 +125,20 @@ static bool pool_fill_judge(void *ctx, ipaddr ip)
 	return false;
 }
 
-/* Of a kind of records whose names begin with an address. */
-static void pool_fill_judge_named(struct fill *fill, enum record_kind kind)
+/* Of a kind of records whose names are an address and `more_bytes`. Keys of both families are
+ * interleaved. */
+static void pool_fill_judge_named(struct fill *fill, enum record_kind kind, size_t more_bytes)
 {
 	const struct shelf *shelf = &fill->model->shelf[kind];
-	uint8_t first[4], key[RECORD_KEY_MAX];
-	msg_ip4_put(ip_v4(fill->span->first), first);
-	size_t key_bytes = record_key(kind, first, sizeof(first), key);
-	for (size_t i = shelf_lower_bound(shelf, key, key_bytes); i < shelf->count; i++) {
-		struct shelf_record *record = shelf->records[i];
-		if (record->key_bytes < key_bytes)
-			continue;
-		ipaddr ip = msg_ip_get((ProtobufCBinaryData){sizeof(first), record->key + 1});
-		if (ip > fill->span->last)
+	uint8_t first[RECORD_KEY_MAX], last[RECORD_KEY_MAX];
+	size_t bytes = record_key_ip(kind, fill->span->first, first);
+	record_key_ip(kind, fill->span->last, last);
+	for (size_t i = shelf_lower_bound(shelf, first, bytes); i < shelf->count; i++) {
+		const struct shelf_record *record = shelf->records[i];
+		if (memcmp(record->key, last, internal_min(record->key_bytes, bytes)) > 0)
 			return;
-		pool_fill_judge(fill, ip);
+		if (record->key_bytes == bytes + more_bytes)
+			pool_fill_judge(fill, ip_read(record->key + 1, bytes - 1));
 	}
 }
 
@@ -151,8 +150,8 @@ static void pool_fill_judge_exceptions(struct fill *fill)
 	}
 	if (fill->subnet != NULL)
 		internal_find_ip_of_cluster(fill->model, fill->subnet, pool_fill_judge, fill);
-	pool_fill_judge_named(fill, RECORD_HOST_IP);
-	pool_fill_judge_named(fill, RECORD_HOLD);
+	pool_fill_judge_named(fill, RECORD_HOST_IP, 0);
+	pool_fill_judge_named(fill, RECORD_HOLD, sizeof(uint64_t));
 }
 
 /* ---- the whole ---- */

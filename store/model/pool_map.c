@@ -100,7 +100,7 @@ static uint64_t pool_span_word(const struct pool_span *span, enum pool_use use, 
 uint64_t pool_map_window(const struct pool_span *span, ipaddr window_ip, enum pool_use use)
 {
 	assert(window_ip % 64 == 0);
-	int64_t bit = (int64_t)window_ip - (int64_t)span->first;
+	int64_t bit = (int64_t)(window_ip - span->first); /* may be negative */
 	int64_t index = bit >= 0 ? bit / 64 : -((63 - bit) / 64);
 	unsigned shift = (unsigned)(bit - index * 64);
 	uint64_t low = pool_span_word(span, use, index);

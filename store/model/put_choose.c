@@ -2,11 +2,14 @@
 #include "store/model/put.h"
 
 #include "proto/base/mem.h"
+#include "proto/rule/derived_ip.h"
+#include "store/model/lookup_ip6.h"
 #include <stdlib.h>
 #include <string.h>
 
 /* Sorting all leases takes ten times as long as looking through them for one hardware address. */
-#define CHOOSE_LOOKS_MAX 4
+#define CHOOSE_LOOKS_MAX      4
+#define CHOOSE_HTYPE_ETHERNET 1
 
 struct put_choice {
 	const struct lease_record **leases; /* that run, by choose_compare() */
@@ -82,8 +85,8 @@ void put_choice_free(struct put_choice *choice)
 	free(choice);
 }
 
-static ipaddr choose_lease_of(
-	const struct model *model, const struct put_choice *choice, ProtobufCBinaryData mac)
+static ipaddr choose_lease_of(const struct model *model, const struct put_choice *choice,
+	ProtobufCBinaryData mac, bool is6)
 {
 	size_t low = 0, high = choice->count;
 	while (low < high) {
@@ -100,18 +103,19 @@ static ipaddr choose_lease_of(
 		if (choose_compare_mac(
 			    lease_record_mac(lease), lease->mac_bytes, mac.data, mac.len) != 0)
 			break;
-		if (choose_may_have(model, lease->ip))
+		if (ip_is6(lease->ip) == is6 && choose_may_have(model, lease->ip))
 			return lease->ip;
 	}
 	return 0;
 }
 
-static ipaddr choose_lease(const struct apply *a, struct put_choice *choice, const Pxe__Host *host)
+static ipaddr choose_lease(
+	const struct apply *a, struct put_choice *choice, const Pxe__Host *host, bool is6)
 {
 	ipaddr ip = 0;
 	for (size_t i = 0; ip == 0 && i < host->n_mac; i++) {
 		choose_gather(a, choice, host->mac[i]);
-		ip = choose_lease_of(a->model, choice, host->mac[i]);
+		ip = choose_lease_of(a->model, choice, host->mac[i], is6);
 	}
 	return ip;
 }
@@ -120,7 +124,7 @@ static ipaddr choose_lease(const struct apply *a, struct put_choice *choice, con
 
 /* From the ends of the pools, in the order of their names: clients without a reservation are spread
  * over all of a pool, and people look for reserved addresses in one place. */
-static ipaddr choose_free(const struct model *model)
+static ipaddr choose_free(const struct model *model, bool is6)
 {
 	const struct shelf *pools = &model->shelf[RECORD_POOL];
 	ipaddr ip = 0;
@@ -128,7 +132,7 @@ static ipaddr choose_free(const struct model *model)
 		const Pxe__Pool *pool = (const Pxe__Pool *)pools->records[i]->message;
 		const struct pool_span *span =
 			pool_map_span_of(&model->pools, msg_ip_get(pool->first_ip));
-		ip = span == NULL ? 0 : pool_map_last_free(span);
+		ip = span == NULL || ip_is6(span->first) != is6 ? 0 : pool_map_last_free(span);
 	}
 	return ip;
 }
@@ -140,12 +144,14 @@ static bool choose_is_nobodys(const struct model *model, const Pxe__Pool *pool, 
 }
 
 /* One that a node has in reserve: it gives that back, as when somebody names such an address. */
-static ipaddr choose_in_reserve(const struct model *model, struct put_choice *choice)
+static ipaddr choose_in_reserve(const struct model *model, struct put_choice *choice, bool is6)
 {
 	const struct shelf *pools = &model->shelf[RECORD_POOL];
 	for (; choice->pool < pools->count; choice->pool++, choice->ip = 0) {
 		const Pxe__Pool *pool = (const Pxe__Pool *)pools->records[choice->pool]->message;
 		ipaddr first = msg_ip_get(pool->first_ip);
+		if (ip_is6(first) != is6)
+			continue;
 		if (choice->ip == 0)
 			choice->ip = msg_ip_get(pool->last_ip);
 		for (; choice->ip >= first; choice->ip--)
@@ -153,6 +159,40 @@ static ipaddr choose_in_reserve(const struct model *model, struct put_choice *ch
 				return choice->ip--;
 	}
 	return 0;
+}
+
+/* In the first subnet that derives addresses. */
+static ipaddr choose_derived(const struct model *model, const Pxe__Host *host)
+{
+	uint8_t client[1 + 6] = {CHOOSE_HTYPE_ETHERNET};
+	const Pxe__Subnet *subnet;
+	if (host->n_mac == 0 || host->mac[0].len != sizeof client - 1)
+		return 0;
+	memcpy(client + 1, host->mac[0].data, sizeof client - 1);
+	for (size_t i = 0; (subnet = internal_at(model, RECORD_SUBNET, i)) != NULL; i++)
+		for (unsigned n = 0; n < DERIVED_IP_NUMBERS && model_subnet_derives(model, subnet);
+			n++) {
+			ipaddr ip = derived_ip(
+				msg_ip_get(subnet->network_ip), client, sizeof client, n);
+			if (choose_may_have(model, ip) &&
+				lease_table_find(&model->leases, ip) == NULL)
+				return ip;
+		}
+	return 0;
+}
+
+/* An IPv6 address only if the machine has no IPv4 lease, and the cluster no IPv4 pool. */
+static ipaddr choose_address(struct apply *a, const Pxe__Host *host)
+{
+	const struct pool_map *pools = &a->model->pools;
+	struct put_choice *choice = choose_begin(a);
+	bool is6 = pools->span_count == 0 || ip_is6(pools->spans[0].first);
+	ipaddr ip = choose_lease(a, choice, host, false);
+	if (ip == 0 && is6)
+		ip = choose_lease(a, choice, host, true);
+	ip = ip != 0 ? ip : choose_free(a->model, is6);
+	ip = ip != 0 ? ip : choose_in_reserve(a->model, choice, is6);
+	return ip == 0 && is6 ? choose_derived(a->model, host) : ip;
 }
 
 /* What the host has, if it has any. */
@@ -173,7 +213,7 @@ static bool choose_as_it_is(const struct apply *a, Pxe__Host *host)
 Pxe__Verdict put_host_choose(struct apply *a, const Pxe__Put *put)
 {
 	struct rule rule = check_rule(a);
-	uint8_t bytes[4];
+	uint8_t bytes[IP_BYTES_MAX];
 	if (!put->choose_ip || !state_level_is(a->model, STATE_LEVEL_CHOOSES) ||
 		put->host->ip.len != 0 || put->host->n_more_ip != 0)
 		return put_host(a, put);
@@ -182,12 +222,8 @@ Pxe__Verdict put_host_choose(struct apply *a, const Pxe__Put *put)
 	Pxe__Host *host = msg_copy(&put->host->base);
 	Pxe__Verdict verdict = OK;
 	if (!choose_as_it_is(a, host)) {
-		struct put_choice *choice = choose_begin(a);
-		ipaddr ip = choose_lease(a, choice, host);
-		ip = ip != 0 ? ip : choose_free(a->model);
-		ip = ip != 0 ? ip : choose_in_reserve(a->model, choice);
-		msg_ip4_put(ip_v4(ip), bytes);
-		message_set_data(&host->ip, bytes, sizeof bytes);
+		ipaddr ip = choose_address(a, host);
+		message_set_data(&host->ip, bytes, ip_write(ip, bytes));
 		if (ip == 0)
 			verdict = internal_refuse(a, PXE__VERDICT__VERDICT_POOL_FULL,
 				"no pool has a free address for host %s: see pxectl status",

@@ -2,6 +2,7 @@
 #include "store/model/put.h"
 
 #include "proto/base/text.h"
+#include "proto/msg/msg_settings.h"
 #include <string.h>
 
 #define PUT_TOKEN_MAX_MS (UINT64_C(366) * 86400000)
@@ -50,7 +51,7 @@ static Pxe__Verdict put_check_service_ip(struct apply *a, ProtobufCBinaryData by
 		return OK; /* is one already */
 	const Pxe__Member *member;
 	for (size_t i = 0; (member = internal_at(a->model, RECORD_MEMBER, i)) != NULL; i++)
-		if (internal_same_bytes(member->serve_ip, bytes))
+		if (msg_member_ip(member, ip_is6(ip)) == ip)
 			return internal_refuse(a, CONFLICT,
 				"service address %s is the address of node %s: "
 				"choose an unused address",
@@ -58,7 +59,8 @@ static Pxe__Verdict put_check_service_ip(struct apply *a, ProtobufCBinaryData by
 	const Pxe__Subnet *subnet = model_subnet_of(a->model, ip);
 	if (subnet != NULL) {
 		internal_subnet_range(subnet, &first, &last);
-		if (ip == first || ip == last || internal_is_gateway(a->model, subnet, ip))
+		if (ip == first || (ip == last && !ip_is6(ip)) ||
+			internal_is_gateway(a->model, subnet, ip))
 			return internal_refuse(a, CONFLICT,
 				"service address %s is the network, broadcast or gateway address "
 				"of subnet %s",

@@ -1,6 +1,8 @@
 /* store/model/put_host.c: hosts, and the records that find them by hardware address, UUID and
  * reserved address. Pure. */
 #include "proto/base/text.h"
+#include "proto/rule/derived_ip.h"
+#include "store/model/lookup_ip6.h"
 #include "store/model/put.h"
 #include <stdio.h>
 #include <stdlib.h>
@@ -64,6 +66,32 @@ static Pxe__Verdict put_check_only_one(
 	return OK;
 }
 
+static bool put_has_ip(const Pxe__Host *host, ProtobufCBinaryData ip)
+{
+	for (size_t i = 0; host != NULL && i < internal_host_ips(host); i++)
+		if (internal_same_bytes(internal_host_ip(host, i), ip))
+			return true;
+	return false;
+}
+
+/* Any node may lease a derived address to its machine, whatever it knows [P1]. A host keeps the
+ * address when its network card is replaced: a hold covers that change [R5]. */
+static Pxe__Verdict put_check_not_derived(
+	struct apply *a, const Pxe__Host *host, ProtobufCBinaryData ip, const Pxe__Subnet *subnet)
+{
+	uint8_t mac[6];
+	if (!model_subnet_derives(a->model, subnet) || !derived_ip_mac(msg_ip_get(ip), mac) ||
+		internal_has_bytes(
+			host->mac, host->n_mac, (ProtobufCBinaryData){sizeof mac, mac}) ||
+		put_has_ip(model_host(a->model, host->name), ip))
+		return OK;
+	return internal_refuse(a, CONFLICT,
+		"address %s is the derived address of MAC address %s, which host %s does not have: "
+		"choose an address below %s",
+		TEXT_IP(msg_ip_get(ip)), TEXT_MAC(mac), host->name,
+		TEXT_IP(msg_ip_get(subnet->network_ip) + DERIVED_IP_LOWEST));
+}
+
 static Pxe__Verdict put_check_reserved_ip(struct apply *a, const Pxe__Host *host, size_t index)
 {
 	char text[TEXT_IP_BYTES];
@@ -87,7 +115,8 @@ static Pxe__Verdict put_check_reserved_ip(struct apply *a, const Pxe__Host *host
 	if (whose != NULL)
 		return internal_refuse(a, INVALID, "address %s of host %s is %s: choose another",
 			text, host->name, whose);
-	return put_check_only_one(a, host, index, subnet);
+	Pxe__Verdict verdict = put_check_not_derived(a, host, bytes, subnet);
+	return verdict != OK ? verdict : put_check_only_one(a, host, index, subnet);
 }
 
 static Pxe__Verdict put_check_reservation(struct apply *a, const Pxe__Host *host)
@@ -105,14 +134,6 @@ static bool put_same(const ProtobufCBinaryData *list, size_t count,
 	for (size_t i = 0; is_same && i < count; i++)
 		is_same = internal_has_bytes(other, other_count, list[i]);
 	return is_same;
-}
-
-static bool put_has_ip(const Pxe__Host *host, ProtobufCBinaryData ip)
-{
-	for (size_t i = 0; host != NULL && i < internal_host_ips(host); i++)
-		if (internal_same_bytes(internal_host_ip(host, i), ip))
-			return true;
-	return false;
 }
 
 void put_host_index(struct apply *a, const Pxe__Host *host, const Pxe__Host *old)
@@ -172,7 +193,7 @@ static void put_hold(struct apply *a, const Pxe__Host *old, const Pxe__Host *now
 	bool is_same = put_is_same_machine(old, now);
 	for (size_t i = 0; i < internal_host_ips(old); i++) {
 		ProtobufCBinaryData ip = internal_host_ip(old, i);
-		if (ip.len == 4 && !(is_same && put_has_ip(now, ip)))
+		if (ip.len != 0 && !(is_same && put_has_ip(now, ip)))
 			apply_settle_hold(a, ip, old);
 	}
 }
@@ -183,7 +204,7 @@ static void put_hold_unknown(struct apply *a, const Pxe__Host *old, const Pxe__H
 {
 	for (size_t i = 0; i < internal_host_ips(now); i++) {
 		ProtobufCBinaryData ip = internal_host_ip(now, i);
-		if (ip.len == 4 && a->now_ms < a->model->unknown_until_ms && !put_has_ip(old, ip))
+		if (ip.len != 0 && a->now_ms < a->model->unknown_until_ms && !put_has_ip(old, ip))
 			apply_settle_hold(a, ip, NULL);
 	}
 }

@@ -59,7 +59,7 @@ static Pxe__Verdict put_check_leases_stay(
 	struct apply *a, const Pxe__Subnet *subnet, ipaddr first, ipaddr last)
 {
 	size_t count = 0;
-	ipaddr lowest = UINT32_MAX;
+	ipaddr lowest = ~(ipaddr)0;
 	for (size_t i = 0; i < a->model->leases.count; i++) {
 		const struct lease_record *record = lease_table_at(&a->model->leases, i);
 		if (strcmp(lease_record_subnet(record), subnet->name) != 0 ||
@@ -98,7 +98,8 @@ static Pxe__Verdict put_check_service(
 	size_t count = model_places(a->model, places);
 	for (size_t i = 0; i < count; i++) {
 		ipaddr ip = msg_ip_get(places[i]->ip);
-		if (ip != first && ip != last && !internal_is_gateway(a->model, subnet, ip))
+		if (ip != first && (ip != last || ip_is6(ip)) &&
+			!internal_is_gateway(a->model, subnet, ip))
 			continue;
 		return internal_refuse(a, CONFLICT,
 			"%s is a service address, and would be the %s address of subnet %s: remove "

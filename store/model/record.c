@@ -24,7 +24,8 @@ static const struct record_type record_types[RECORD_KINDS] = {
 	[RECORD_HOST_CIRCUIT] = {.form = RECORD_KEY_INDEX},
 	[RECORD_IMAGE_VERSION] = {&pxe__image_version__descriptor, RECORD_KEY_VERSION,
 		OBJECT(IMAGE_VERSION)},
-	[RECORD_LEASE] = {&pxe__lease__descriptor, BYTES(Pxe__Lease, ip, 4, 4), OBJECT(LEASE)},
+	[RECORD_LEASE] = {&pxe__lease__descriptor, RECORD_KEY_IP, offsetof(Pxe__Lease, ip),
+		OBJECT(LEASE)},
 	[RECORD_TOKEN] = {&pxe__token__descriptor, BYTES(Pxe__Token, id, 8, 8), OBJECT(TOKEN)},
 	[RECORD_WINDOW] = {&pxe__proposer_window__descriptor, NUMBER(Pxe__ProposerWindow, origin)},
 	[RECORD_REQUEST] = {&pxe__request_outcome__descriptor,
@@ -102,14 +103,18 @@ size_t record_key_u64(enum record_kind kind, uint64_t id, uint8_t ret_key[RECORD
 	return record_key(kind, bytes, sizeof(bytes), ret_key);
 }
 
+size_t record_key_ip(enum record_kind kind, ipaddr ip, uint8_t ret_key[RECORD_KEY_MAX])
+{
+	ret_key[0] = (uint8_t)kind;
+	return 1 + ip_write(ip, ret_key + 1);
+}
+
 size_t record_key_hold(ipaddr ip, uint64_t since_ms, uint8_t ret_key[RECORD_KEY_MAX])
 {
-	uint8_t bytes[12];
-	for (unsigned i = 0; i < 4; i++)
-		bytes[i] = (uint8_t)(ip >> (24 - 8 * i));
+	size_t bytes = record_key_ip(RECORD_HOLD, ip, ret_key);
 	for (unsigned i = 0; i < 8; i++)
-		bytes[4 + i] = (uint8_t)(since_ms >> (56 - 8 * i));
-	return record_key(RECORD_HOLD, bytes, sizeof(bytes), ret_key);
+		ret_key[bytes++] = (uint8_t)(since_ms >> (56 - 8 * i));
+	return bytes;
 }
 
 size_t record_key_version(
@@ -134,6 +139,11 @@ static size_t record_key_within(
 	return record_key(kind, name, bytes, ret_key);
 }
 
+bool record_is_ip(ProtobufCBinaryData bytes)
+{
+	return bytes.len == 4 || ip_is6(msg_ip_get(bytes));
+}
+
 size_t record_key_of(
 	enum record_kind kind, const ProtobufCMessage *message, uint8_t ret_key[RECORD_KEY_MAX])
 {
@@ -149,7 +159,7 @@ size_t record_key_of(
 	case RECORD_KEY_BYTES: return record_key_within(kind, bytes->data, bytes->len, ret_key);
 	case RECORD_KEY_NUMBER: return record_key_u64(kind, *(const uint64_t *)field, ret_key);
 	case RECORD_KEY_IP:
-		if (bytes->len != 4 && bytes->len != 16)
+		if (!record_is_ip(*bytes))
 			return 0;
 		return record_key(kind, bytes->data, bytes->len, ret_key);
 	case RECORD_KEY_VERSION:
@@ -158,7 +168,7 @@ size_t record_key_of(
 			return 0;
 		return record_key_version(version->image, version->digest.data, ret_key);
 	case RECORD_KEY_HOLD:
-		if (hold->ip.len != 4)
+		if (!record_is_ip(hold->ip))
 			return 0;
 		return record_key_hold(msg_ip_get(hold->ip), hold->since_ms, ret_key);
 	case RECORD_KEY_UNKNOWN:

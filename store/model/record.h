@@ -23,13 +23,13 @@ enum record_kind {
 	RECORD_HOST = 'H',           /* + name -> Host */
 	RECORD_HOST_MAC = 'M',       /* + hardware address -> host name (bytes) */
 	RECORD_HOST_UUID = 'U',      /* + 16 bytes -> host name (bytes) */
-	RECORD_HOST_IP = 'R',        /* + ip, 4 bytes -> host name (bytes) */
+	RECORD_HOST_IP = 'R',        /* + ip, 4 or 16 bytes -> host name (bytes) */
 	RECORD_HOST_CLIENT_ID = 'C', /* + client identifier -> host name (bytes) */
 	RECORD_HOST_CIRCUIT = 'K',   /* + relay's circuit -> host name (bytes) */
 	RECORD_PROFILE = 'F',        /* + name -> Profile */
 	RECORD_IMAGE = 'I',          /* + name -> Image */
 	RECORD_IMAGE_VERSION = 'V',  /* + name + 0 byte + 32 bytes digest -> ImageVersion */
-	RECORD_LEASE = 'L',          /* + ip, 4 bytes network order -> Lease */
+	RECORD_LEASE = 'L',          /* + ip, 4 or 16 bytes -> Lease */
 	RECORD_OPERATOR = 'O',       /* + name -> Operator */
 	RECORD_TOKEN = 'T',          /* + id -> Token */
 	RECORD_WINDOW = 'w',         /* + member id, 8 bytes big endian -> ProposerWindow */
@@ -42,7 +42,7 @@ enum record_kind {
 	RECORD_VAULT = 'k',          /* "k" -> Vault */
 	RECORD_SECRET = 'x',         /* + name -> Secret */
 	RECORD_API_KEYS = 'a',       /* "a" -> ApiKeys */
-	RECORD_HOLD = 'h',           /* + ip, 4 bytes + since_ms, 8 bytes big endian -> Hold */
+	RECORD_HOLD = 'h',           /* + ip, 4 or 16 bytes + since_ms, 8 bytes -> Hold */
 };
 
 /* What follows the byte of the kind in a key. */
@@ -71,6 +71,8 @@ struct record_type record_type_of(enum record_kind kind);
 /* The kind whose records are these objects, or hold this message; 0: none. */
 enum record_kind record_kind_of_object(Pxe__ObjectKind object);
 enum record_kind record_kind_of_message(const ProtobufCMessage *message);
+/* Does the field hold an address that can be stored? */
+bool record_is_ip(ProtobufCBinaryData bytes);
 /* The key of a message, from its fields. Returns its length; 0: the fields are not a valid key. */
 size_t record_key_of(
 	enum record_kind kind, const ProtobufCMessage *message, uint8_t ret_key[RECORD_KEY_MAX]);
@@ -79,6 +81,7 @@ size_t record_key_of(
 size_t record_key(enum record_kind kind, const void *name, size_t name_bytes,
 	uint8_t ret_key[RECORD_KEY_MAX]);
 size_t record_key_u64(enum record_kind kind, uint64_t id, uint8_t ret_key[RECORD_KEY_MAX]);
+size_t record_key_ip(enum record_kind kind, ipaddr ip, uint8_t ret_key[RECORD_KEY_MAX]);
 size_t record_key_hold(ipaddr ip, uint64_t since_ms, uint8_t ret_key[RECORD_KEY_MAX]);
 size_t record_key_version(
 	const char *image, const uint8_t digest[32], uint8_t ret_key[RECORD_KEY_MAX]);

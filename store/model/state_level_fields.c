@@ -46,8 +46,6 @@ static const struct state_level_item items[] = {
 	{&pxe__bind__descriptor, "choose", 3, false, NULL},
 	{&pxe__machine__descriptor, "ip6", 3, false, NULL},
 	{&pxe__member__descriptor, "serve_ip6", 3, false, NULL},
-	{&pxe__subnet__descriptor, "dhcpv6", 3, false, "an IPv6 subnet"},
-	{&pxe__subnet__descriptor, "adverts", 3, false, "an IPv6 subnet"},
 	{&pxe__option_space__descriptor, "OPTION_DHCP6", 3, false, "a DHCPv6 option"},
 	{&pxe__option_space__descriptor, "OPTION_VENDOR6", 3, false, "a DHCPv6 option"},
 	{&pxe__once__descriptor, "installation", 3, false, NULL},

@@ -101,7 +101,7 @@ bool still_next_leases(
 	if (still_sorts(still))
 		return true;
 	for (; is_going && max > 0 && still->lease_at < still->leases.count; max--) {
-		uint8_t ip_bytes[4];
+		uint8_t ip_bytes[IP_BYTES_MAX];
 		struct lease_record *record = still->leases.places[still->lease_at++].record;
 		Pxe__Lease lease = lease_record_view(record, ip_bytes);
 		is_going = visit(ctx, &lease);
