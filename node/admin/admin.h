@@ -18,7 +18,7 @@
 #ifndef NODE_ADMIN_ADMIN_H
 #define NODE_ADMIN_ADMIN_H
 
-#include "node/dhcp4/dhcp4_service.h"
+#include "node/dhcp/dhcp_service.h"
 #include "node/dhcp4/dhcp4_watch.h"
 #include "node/events/events.h"
 #include "node/nfs/nfs_readers.h"
@@ -73,7 +73,7 @@ struct admin_config {
 	/* Tell every counter of the node, for `pxectl status`. May be NULL. */
 	void (*counters)(void *ctx, admin_count_cb *count, void *into);
 	/* What the node may do without the quorum. May be NULL. */
-	void (*isolation)(void *ctx, struct dhcp4_isolation *ret_isolation);
+	void (*isolation)(void *ctx, struct dhcp_isolation *ret_isolation);
 	/* Other DHCP servers that this node heard lately; returns how many, and whether they are
 	 * there on purpose (dhcp4_server_foreign()). May be NULL. */
 	size_t (*foreign)(void *ctx, struct dhcp4_foreign ret_servers[DHCP4_WATCH_SERVERS],

@@ -209,7 +209,7 @@ const struct replica_member_view *admin_view_of(const struct replica_view *view,
 /* `id` has TOKEN_ID_BYTES. */
 const Pxe__Token *admin_token_of(const struct admin *admin, const uint8_t *id);
 /* Of this node; all 0 if it serves no DHCP. */
-void admin_isolation(const struct admin *admin, struct dhcp4_isolation *ret_isolation);
+void admin_isolation(const struct admin *admin, struct dhcp_isolation *ret_isolation);
 /* Makes the event one of this host's machine. */
 void admin_name_machine(const struct admin *admin, const char *name, struct event *event);
 

@@ -85,9 +85,9 @@ void admin_name_machine(const struct admin *admin, const char *name, struct even
 	}
 }
 
-void admin_isolation(const struct admin *admin, struct dhcp4_isolation *ret_isolation)
+void admin_isolation(const struct admin *admin, struct dhcp_isolation *ret_isolation)
 {
-	*ret_isolation = (struct dhcp4_isolation){.isolated = false};
+	*ret_isolation = (struct dhcp_isolation){.isolated = false};
 	if (admin->config.isolation != NULL)
 		admin->config.isolation(admin->config.ctx, ret_isolation);
 }

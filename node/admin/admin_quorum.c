@@ -121,7 +121,7 @@ void admin_reply_no_quorum(struct admin *admin, const struct admin_client *clien
 	const char *why_out = admin_is_removed(admin)       ? ADMIN_REMOVED
 			      : admin_is_left_behind(admin) ? ADMIN_LEFT_BEHIND
 							    : NULL;
-	struct dhcp4_isolation own;
+	struct dhcp_isolation own;
 	char text[ADMIN_TEXT_BYTES], isolated[100] = "";
 
 	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_NO_QUORUM, why_out))

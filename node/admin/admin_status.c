@@ -133,7 +133,7 @@ static const char *state_of(const struct replica_member_view *view, const Pxe__M
 static void add_isolation(const struct admin *admin, const struct replica_member_view *view,
 	const Pxe__Member *member, Pxe__NodeStatus *node)
 {
-	struct dhcp4_isolation own;
+	struct dhcp_isolation own;
 	uint64_t held = model_reserve_held(admin_model(admin), member->id);
 
 	node->draining = member->draining;

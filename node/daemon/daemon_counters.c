@@ -80,6 +80,8 @@ void daemon_counters(void *ctx, admin_count_cb *count, void *into)
 	struct daemon *daemon = ctx;
 	struct transport_stats peers = {0};
 
+	if (daemon->dhcp != NULL)
+		dhcp_server_each_counter(daemon->dhcp, count, into);
 	if (daemon->dhcp4 != NULL)
 		dhcp4_server_each_counter(daemon->dhcp4, count, into);
 	if (daemon->tftp != NULL)

@@ -130,7 +130,8 @@ struct daemon {
 	struct dns_service *dns;
 	struct power *power;
 	struct hook_service *hooks;
-	struct dhcp4_server *dhcp4;
+	struct dhcp_server *dhcp;
+	struct dhcp4_server *dhcp4;        /* NULL on a node without IPv4 */
 	struct address_service *addresses; /* NULL on a witness */
 	struct address_tickle *tickle;     /* likewise */
 	struct segment_watch *segment;     /* likewise */
@@ -141,11 +142,11 @@ struct daemon {
 	struct replica_view seen; /* as last told in events */
 	bool seen_valid;
 	bool had_quorum, quorum_lost_told;
-	struct dhcp4_isolation alone; /* as last told in events */
-	bool was_alone;               /* and what it did is not merged yet */
-	uint32_t to_merge;            /* most entries that its journal held since */
-	bool removed;                 /* from the cluster, as far as we can tell */
-	uint64_t refused_before;      /* daemon_removal_look() */
+	struct dhcp_isolation alone; /* as last told in events */
+	bool was_alone;              /* and what it did is not merged yet */
+	uint32_t to_merge;           /* most entries that its journal held since */
+	bool removed;                /* from the cluster, as far as we can tell */
+	uint64_t refused_before;     /* daemon_removal_look() */
 };
 
 /* Disk, keys, replica, peers. 0 or negative errno and a line in ret_error. */
@@ -180,7 +181,7 @@ _Noreturn void daemon_end(struct daemon *daemon, const char *text, const char *a
 void daemon_tick_on_timer(uv_timer_t *timer);
 
 /* What this node may do without quorum. Here and below, `ctx` is the daemon. */
-void daemon_status_get_isolation(void *ctx, struct dhcp4_isolation *ret_isolation);
+void daemon_status_get_isolation(void *ctx, struct dhcp_isolation *ret_isolation);
 /* Whether we serve, and how much. At once when that changes: until they know, the others answer in
  * our place. */
 void daemon_status_send(struct daemon *daemon, const struct replica_view *view);

@@ -110,9 +110,9 @@ void daemon_news_on_tick(struct daemon *daemon, const struct replica_view *now)
 	bool removed = removal == DAEMON_REMOVAL_SURE;
 	if (daemon_removal_dials(now))
 		dial_the_silent(daemon, now);
-	if (daemon->dhcp4 != NULL)
-		dhcp4_service_set_removed(
-			dhcp4_server_service(daemon->dhcp4), removal != DAEMON_REMOVAL_NONE);
+	if (daemon->dhcp != NULL)
+		dhcp_service_set_removed(
+			dhcp_server_service(daemon->dhcp), removal != DAEMON_REMOVAL_NONE);
 	if (daemon->addresses != NULL)
 		address_set_removed(daemon->addresses, removed);
 	if (removed && !daemon->removed) {
@@ -146,7 +146,7 @@ static void missing_voters(
 }
 
 static void tell_alone(struct daemon *daemon, const struct replica_view *now,
-	const struct dhcp4_isolation *isolation)
+	const struct dhcp_isolation *isolation)
 {
 	char when[16] = "", missing[96];
 	time_t since = time(NULL) - (time_t)(isolation->since_ms / 1000);
@@ -167,7 +167,7 @@ static void tell_alone(struct daemon *daemon, const struct replica_view *now,
 
 void daemon_news_on_isolation(struct daemon *daemon, const struct replica_view *now)
 {
-	struct dhcp4_isolation isolation;
+	struct dhcp_isolation isolation;
 
 	daemon_status_get_isolation(daemon, &isolation);
 	/* One whose state is not the right one serves nothing, alone or not. */

@@ -172,9 +172,9 @@ static int open_tftp(struct daemon *daemon)
 	return rc;
 }
 
-static int open_dhcp4(struct daemon *daemon)
+static int open_dhcp(struct daemon *daemon)
 {
-	struct dhcp4_server_config dhcp4 = {.loop = &daemon->loop,
+	struct dhcp_server_config config = {.loop = &daemon->loop,
 		.replica = daemon->replica,
 		.events = daemon->events,
 		.observed = daemon->observed,
@@ -182,8 +182,12 @@ static int open_dhcp4(struct daemon *daemon)
 		.self = daemon->conf.id,
 		.serve_ip = daemon->conf.serve_ip,
 		.http_port = daemon->conf.http_port};
+	int rc = dhcp_server_open(&config, &daemon->dhcp, daemon->error, sizeof daemon->error);
 
-	return dhcp4_server_open(&dhcp4, &daemon->dhcp4, daemon->error, sizeof daemon->error);
+	if (rc == 0 && !ip_is6(config.serve_ip))
+		rc = dhcp4_server_open(
+			daemon->dhcp, &daemon->dhcp4, daemon->error, sizeof daemon->error);
+	return rc;
 }
 
 static int open_hooks(struct daemon *daemon)
@@ -280,6 +284,7 @@ DEFINE_CLOSE(api, api_close)
 DEFINE_CLOSE(hooks, hook_service_close)
 DEFINE_CLOSE(admin, admin_close)
 DEFINE_CLOSE(power, power_close)
+DEFINE_CLOSE(dhcp, dhcp_server_close)
 DEFINE_CLOSE(dhcp4, dhcp4_server_close)
 DEFINE_CLOSE(dns, dns_service_close)
 DEFINE_CLOSE(tftp, tftp_server_close)
@@ -329,7 +334,7 @@ static const struct part {
 	{NULL, FULL_NODES, open_http, 10, {close_http}},
 	{"the NFS server", FULL_NODES, open_nfs, 9, {close_nfs}},
 	{NULL, FULL_NODES, open_tftp, 7, {stop_relays, close_tftp}},
-	{NULL, FULL_NODES, open_dhcp4, 5, {close_dhcp4}},
+	{NULL, FULL_NODES, open_dhcp, 5, {close_dhcp4, close_dhcp}},
 	{"DNS updates", ALL_NODES, daemon_dns_open, 6, {close_dns}},
 	{"webhooks", ALL_NODES, open_hooks, 3, {close_hooks}},
 	{NULL, ALL_NODES, open_admin, 4, {close_admin, close_power}},

@@ -53,7 +53,7 @@ static void on_record(void *ctx, const uint8_t *key, size_t key_bytes)
 		dns_service_on_record(daemon->dns, key, key_bytes);
 	/* One that drains says at once whether answers from its service addresses are on their way.
 	 */
-	if (daemon->dhcp4 != NULL && (key_bytes == 0 || key[0] == RECORD_MEMBER))
+	if (daemon->dhcp != NULL && (key_bytes == 0 || key[0] == RECORD_MEMBER))
 		daemon_status_send_now(daemon);
 }
 
@@ -76,8 +76,8 @@ static void on_word(void *ctx)
 {
 	struct daemon *daemon = ctx;
 
-	if (daemon->dhcp4 != NULL)
-		dhcp4_service_on_word(dhcp4_server_service(daemon->dhcp4));
+	if (daemon->dhcp != NULL)
+		dhcp_service_on_word(dhcp_server_service(daemon->dhcp));
 	if (daemon->admin != NULL)
 		admin_on_word(daemon->admin);
 }
@@ -86,8 +86,8 @@ static void on_journal(void *ctx, uint64_t number)
 {
 	struct daemon *daemon = ctx;
 
-	if (daemon->dhcp4 != NULL)
-		dhcp4_service_on_journal(dhcp4_server_service(daemon->dhcp4), number);
+	if (daemon->dhcp != NULL)
+		dhcp_service_on_journal(dhcp_server_service(daemon->dhcp), number);
 }
 
 static void on_event(void *ctx, const Pxe__Event *event)

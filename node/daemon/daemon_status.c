@@ -27,13 +27,13 @@ static void fill_disk(const char *directory, Pxe__PeerStatus *status)
 	status->disk_full = fs.f_blocks > 0 && status->free_bytes < DISK_FULL_BYTES;
 }
 
-void daemon_status_get_isolation(void *ctx, struct dhcp4_isolation *ret_isolation)
+void daemon_status_get_isolation(void *ctx, struct dhcp_isolation *ret_isolation)
 {
 	const struct daemon *daemon = ctx;
 
-	*ret_isolation = (struct dhcp4_isolation){.isolated = false};
-	if (daemon->dhcp4 != NULL)
-		dhcp4_service_get_isolation(dhcp4_server_service(daemon->dhcp4), ret_isolation);
+	*ret_isolation = (struct dhcp_isolation){.isolated = false};
+	if (daemon->dhcp != NULL)
+		dhcp_service_get_isolation(dhcp_server_service(daemon->dhcp), ret_isolation);
 }
 
 /* Others take the clients of a node that drains. */
@@ -65,16 +65,16 @@ void daemon_status_send(struct daemon *daemon, const struct replica_view *view)
 {
 	static char version[] = PXE_VERSION;
 	Pxe__PeerStatus status = PXE__PEER_STATUS__INIT;
-	struct dhcp4_isolation isolation;
+	struct dhcp_isolation isolation;
 
 	status.version = version;
 	if (daemon->dns != NULL)
 		dns_service_tell(daemon->dns, &status);
-	if (daemon->dhcp4 != NULL) {
+	if (daemon->dhcp != NULL) {
 		daemon_status_get_isolation(daemon, &isolation);
 		status.serving = view->has_quorum && !view->diverged && !daemon->stopping &&
 				 !is_draining(daemon) && !segment_watch_is_off(daemon->segment);
-		status.dhcp_per_s = dhcp4_server_rate(daemon->dhcp4);
+		status.dhcp_per_s = dhcp_server_rate(daemon->dhcp);
 		status.isolated = isolation.isolated;
 		status.reserve_free = isolation.reserve_free;
 		address_fill_status(daemon->addresses, &status);
@@ -110,7 +110,7 @@ void daemon_status_send_now(void *ctx)
 void daemon_status_update_content(struct daemon *daemon, const struct replica_view *view)
 {
 	struct content_nodes nodes = {.live_count = 0};
-	struct dhcp4_isolation isolation;
+	struct dhcp_isolation isolation;
 
 	if (daemon->content == NULL)
 		return;

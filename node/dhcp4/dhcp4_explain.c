@@ -1,7 +1,7 @@
 #include "node/dhcp4/dhcp4_explain.h"
 
+#include "node/dhcp/dhcp_terms.h"
 #include "node/dhcp4/dhcp4_options.h"
-#include "node/dhcp4/dhcp4_terms.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/wire/dhcp4_value.h"
@@ -67,7 +67,7 @@ void dhcp4_explain(const struct model *model, const struct boot_client *client, 
 {
 	ipaddr ip = client->subnet_ip != 0 ? client->subnet_ip : client->ip;
 	const Pxe__Subnet *subnet = ip != 0 ? model_subnet_of(model, ip) : NULL;
-	struct dhcp4_terms terms;
+	struct dhcp_terms terms;
 	assert(explanation != NULL);
 	Pxe__DhcpMode mode = as_if_on ? PXE__DHCP_MODE__DHCP_ON : model_dhcp_mode(model, subnet);
 	if (explain_none(subnet, mode, explanation))
@@ -76,7 +76,7 @@ void dhcp4_explain(const struct model *model, const struct boot_client *client, 
 	struct dhcp4_options *options = mem_alloc(sizeof *options);
 	boot_levels_of_model(model, client, levels);
 	explain_lease(levels, explanation);
-	dhcp4_terms_of(levels, &terms);
+	dhcp_terms_of(levels, &terms);
 	dhcp4_options_collect(levels, subnet, terms.tell_name, false, true, options);
 	for (size_t i = 0; i < options->count; i++)
 		explain_option(&options->value[i], explanation);

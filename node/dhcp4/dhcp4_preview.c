@@ -1,6 +1,6 @@
 #include "node/dhcp4/dhcp4_preview.h"
 
-#include "node/dhcp4/dhcp4_boot.h"
+#include "node/dhcp/dhcp_boot.h"
 #include "node/dhcp4/dhcp4_pxe.h"
 #include "node/dhcp4/dhcp4_reply.h"
 #include "proto/base/mem.h"
@@ -14,13 +14,13 @@
 #define RANGES_MAX 256
 
 struct work {
-	struct dhcp4_view view;
+	struct dhcp_view view;
 	struct dhcp4_request request;
 	Pxe__ClientInfo who;
 	const Pxe__Subnet *link;
 	struct model_levels levels;
 	struct boot_decision boot;
-	struct dhcp4_reply reply;
+	struct dhcp_reply reply;
 	uint32_t ip; /* to offer; 0: none */
 	Pxe__DhcpPreview *preview;
 };
@@ -45,8 +45,8 @@ static bool visit_pool(void *ctx, const void *object)
 		(model_pool_for(work->view.model, subnet, &work->who, first) == NULL &&
 			model_pool_for(work->view.model, subnet, &work->who, last) == NULL))
 		return true;
-	if (work->request.wanted_ip >= first && work->request.wanted_ip <= last)
-		work->ip = work->request.wanted_ip;
+	if (work->request.common.wanted_ip >= first && work->request.common.wanted_ip <= last)
+		work->ip = ip_v4(work->request.common.wanted_ip);
 	else if (work->ip == 0)
 		work->ip = first;
 	if (preview->ranges == NULL)
@@ -76,18 +76,18 @@ static void choose_address(struct work *work)
 static char *render_script(const struct work *work)
 {
 	const struct dhcp4_request *request = &work->request;
-	struct boot_client client = {.mac_bytes = request->mac_bytes,
-		.arch = request->arch,
+	struct boot_client client = {.mac_bytes = request->common.mac_bytes,
+		.arch = request->common.arch,
 		.is_pxe = true,
 		.is_ipxe = true,
 		.levels = &work->levels,
 		.now_ms = work->view.now_ms,
 		.ip = work->ip,
-		.subnet_ip = request->link_ip};
+		.subnet_ip = request->common.link_ip};
 	struct boot_source source;
 	char url[48];
 
-	memcpy(client.mac, request->mac, request->mac_bytes);
+	memcpy(client.mac, request->common.mac, request->common.mac_bytes);
 	boot_source_of_model(work->view.model, &source);
 	snprintf(url, sizeof url, "http://%s:%u", TEXT_IP4(work->view.serve_ip),
 		work->view.http_port);
@@ -99,15 +99,16 @@ static void describe_boot(struct work *work)
 	const struct boot_decision *boot = &work->boot;
 	Pxe__DhcpPreview *preview = work->preview;
 	const struct model_level *level;
-	const char *profile = model_profile_of_levels(&work->levels, work->request.arch, &level);
+	const char *profile =
+		model_profile_of_levels(&work->levels, work->request.common.arch, &level);
 	char image[MODEL_NAME_MAX + 1], digest[65];
 
 	preview->profile = mem_strdup(profile != NULL ? profile : "");
-	if (!dhcp4_pxe_has_file(boot) || boot->remote)
+	if (!dhcp_boot_has_file(boot) || boot->remote)
 		return;
 	if (boot->kind == BOOT_SCRIPT || boot->kind == BOOT_LOCAL) {
 		preview->script = render_script(work);
-	} else if (dhcp4_boot_image_of(boot->file, image, digest)) {
+	} else if (dhcp_boot_image_of(boot->file, image, digest)) {
 		const char *scheme = strstr(boot->file, "://");
 		const char *path = scheme != NULL ? strchr(scheme + 3, '/') : boot->file;
 
@@ -134,12 +135,12 @@ static const char *build_offer(struct work *work, bool is_proxy)
 
 	model_levels_of(model, plan.subnet, &work->who, work->ip, &work->levels);
 	plan.host = work->levels.host;
-	dhcp4_terms_of(&work->levels, &plan.terms);
+	dhcp_terms_of(&work->levels, &plan.terms);
 	if (!is_proxy)
 		plan.lease_s = model_lease_time_s(model, plan.subnet, &work->who, work->ip, 0);
-	dhcp4_boot_choose(&work->view, &work->request, &work->levels, work->ip, &work->boot);
+	dhcp_boot_choose(&work->view, &work->request.common, &work->levels, work->ip, &work->boot);
 	describe_boot(work);
-	if (is_proxy && !dhcp4_pxe_has_file(&work->boot) && work->boot.kind != BOOT_MENU)
+	if (is_proxy && !dhcp_boot_has_file(&work->boot) && work->boot.kind != BOOT_MENU)
 		return work->boot.why;
 	if (!dhcp4_reply_build(&plan, &work->reply))
 		return "the reply would be too long";
@@ -150,12 +151,12 @@ static const char *build_offer(struct work *work, bool is_proxy)
 /* Returns the problem, or "". */
 static const char *preview_of(struct work *work, ProtobufCBinaryData discover, uint32_t link_ip)
 {
-	const struct dhcp4_input input = {
+	const struct dhcp_input input = {
 		.packet = discover.data, .packet_bytes = discover.len, .link_ip = link_ip};
 	struct dhcp4_request *request = &work->request;
 
-	if (discover.len == 0 || dhcp4_request_parse(&input, request) != DHCP4_COUNT_NONE ||
-		request->stage != DHCP4_STAGE_DISCOVER)
+	if (discover.len == 0 || dhcp4_request_parse(&input, request) != DHCP_COUNT_NONE ||
+		request->common.stage != DHCP_STAGE_DISCOVER)
 		return "the request is not a valid DHCPDISCOVER";
 	work->link = model_subnet_of(work->view.model, link_ip);
 	if (work->link == NULL)
@@ -164,14 +165,15 @@ static const char *preview_of(struct work *work, ProtobufCBinaryData discover, u
 		return "its subnet has dhcp off";
 	if (work->link->identify == PXE__SUBNET_IDENTIFY__SUBNET_IDENTIFY_CLIENT_ID)
 		dhcp4_request_by_client_id(request);
-	dhcp4_request_client_info(request, &work->who);
-	dhcp4_request_attributes(request, &work->who);
+	dhcp_request_client_info(&request->common, &work->who);
+	dhcp_request_attributes(&request->common, &work->who);
 	model_levels_of(work->view.model, work->link, &work->who, 0, &work->levels);
 	if (work->levels.ignore)
 		return "its host or one of its groups is ignored";
 	if (work->link->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_PROXY)
-		return request->is_pxe || request->is_http ? build_offer(work, true)
-							   : "its subnet is in proxy mode";
+		return request->common.is_pxe || request->common.is_http
+			       ? build_offer(work, true)
+			       : "its subnet is in proxy mode";
 	choose_address(work);
 	return work->ip != 0 ? build_offer(work, false) : "no pool accepts this client";
 }
@@ -184,7 +186,7 @@ Pxe__BootExplanation *dhcp4_previews(
 
 	pxe__boot_explanation__init(explanation);
 	explanation->previews = mem_calloc(query->n_discovers, sizeof(Pxe__DhcpPreview *));
-	work->view = (struct dhcp4_view){.model = model,
+	work->view = (struct dhcp_view){.model = model,
 		.now_ms = model_stamp_ms(model),
 		.self = self->id,
 		.serve_ip = msg_ip4_get(self->serve_ip),

@@ -16,23 +16,18 @@
 /* A PXE ROM, which shows the menu of option 43; not iPXE or HTTP boot. */
 static bool is_rom(const struct dhcp4_request *request)
 {
-	return request->is_pxe && !request->is_ipxe && !request->is_http;
+	return request->common.is_pxe && !request->common.is_ipxe && !request->common.is_http;
 }
 
 bool dhcp4_pxe_is_boot_client(const struct dhcp4_request *request)
 {
-	return request->is_pxe || request->is_http;
+	return request->common.is_pxe || request->common.is_http;
 }
 
 uint32_t dhcp4_pxe_next_server(const struct boot_decision *decision)
 {
 	return decision->next_server_ip != 0 ? ip_v4(decision->next_server_ip)
 					     : ip_v4(decision->server_ip);
-}
-
-bool dhcp4_pxe_has_file(const struct boot_decision *decision)
-{
-	return decision->kind != BOOT_NONE && decision->file[0] != '\0';
 }
 
 bool dhcp4_pxe_item(const struct dhcp4_request *request, uint16_t *ret_type, uint16_t *ret_layer)
@@ -52,14 +47,15 @@ bool dhcp4_pxe_is_for_boot_server(const struct dhcp4_request *request)
 	if (request->port == DHCP4_PXE_PORT)
 		return true;
 	/* By broadcast. A REQUEST about an address is none of it, whatever else it says. */
-	return request->is_pxe && (kind == DHCP4_REQUEST || kind == DHCP4_INFORM) &&
+	return request->common.is_pxe && (kind == DHCP4_REQUEST || kind == DHCP4_INFORM) &&
 	       request->server_id == 0 && !dhcp4_has(&request->message, DHCP4_REQUESTED_ADDRESS) &&
 	       dhcp4_pxe_item(request, &type, &layer);
 }
 
 static bool is_uefi_rom(const struct dhcp4_request *request)
 {
-	return is_rom(request) && request->arch != UINT16_MAX && dhcp4_arch_is_uefi(request->arch);
+	return is_rom(request) && request->common.arch != UINT16_MAX &&
+	       dhcp4_arch_is_uefi(request->common.arch);
 }
 
 /* UEFI as the proxy's client: an OFFER with option 43 is lost on much fielded firmware, which then
@@ -87,7 +83,7 @@ void dhcp4_pxe_header(const struct dhcp4_plan *plan, struct dhcp4_header *header
 					     : dhcp4_pxe_next_server(plan->boot);
 	memcpy(header->sname, plan->boot->server_name, strlen(plan->boot->server_name));
 	size_t size = strlen(plan->boot->file);
-	if (dhcp4_pxe_has_file(plan->boot) && !is_bare_offer(plan) && size < DHCP4_FILE_BYTES)
+	if (dhcp_boot_has_file(plan->boot) && !is_bare_offer(plan) && size < DHCP4_FILE_BYTES)
 		memcpy(header->file, plan->boot->file, size);
 }
 
@@ -106,7 +102,7 @@ static void put_raspberry(struct dhcp4_sub_builder *vendor)
 /* The server that we name for all else; and live nodes answer for items, too: as many as fit. */
 static size_t boot_servers(const struct dhcp4_plan *plan, uint32_t ret_ip[DHCP4_MENU_SERVERS_MAX])
 {
-	const struct dhcp4_view *view = plan->view;
+	const struct dhcp_view *view = plan->view;
 	size_t count = 0;
 	ret_ip[count++] = ip_v4(plan->boot->server_ip);
 	for (size_t i = 0; i < view->live_count && count < DHCP4_MENU_SERVERS_MAX; i++) {
@@ -142,7 +138,7 @@ static void put_use_file(const struct dhcp4_plan *plan, struct dhcp4_builder *bu
 	dhcp4_sub_put_u8(&vendor, DHCP4_PXE_DISCOVERY_CONTROL, DHCP4_MENU_USE_BOOT_FILE);
 	if (plan->has_item)
 		dhcp4_menu_item_put(plan->item_type, plan->item_layer, &vendor);
-	if (plan->request->arch == DHCP4_ARCH_RPI)
+	if (plan->request->common.arch == DHCP4_ARCH_RPI)
 		put_raspberry(&vendor);
 	dhcp4_sub_put_end(&vendor);
 	assert(!vendor.failed);
@@ -224,14 +220,14 @@ static void put_ipxe(const struct dhcp4_plan *plan, struct dhcp4_builder *builde
 void dhcp4_pxe_put(const struct dhcp4_plan *plan, struct dhcp4_builder *builder)
 {
 	const struct dhcp4_request *request = plan->request;
-	if (plan->boot == NULL || (!dhcp4_pxe_has_file(plan->boot) && menu_of(plan) == NULL))
+	if (plan->boot == NULL || (!dhcp_boot_has_file(plan->boot) && menu_of(plan) == NULL))
 		return;
-	if (request->is_ipxe) {
+	if (request->common.is_ipxe) {
 		put_ipxe(plan, builder);
-	} else if (request->is_http) {
+	} else if (request->common.is_http) {
 		dhcp4_build_text(builder, DHCP4_VENDOR_CLASS, "HTTPClient"); /* FIELD 41 */
 		dhcp4_build_cstring(builder, DHCP4_BOOT_FILE, plan->boot->file);
-	} else if (request->is_pxe) {
+	} else if (request->common.is_pxe) {
 		put_rom(plan, builder);
 	}
 }

@@ -11,6 +11,7 @@
 #ifndef NODE_DHCP4_DHCP4_PXE_H
 #define NODE_DHCP4_DHCP4_PXE_H
 
+#include "node/dhcp/dhcp_boot.h"
 #include "node/dhcp4/dhcp4_reply.h"
 #include "proto/wire/dhcp4_build.h"
 
@@ -23,8 +24,6 @@ void dhcp4_pxe_put(const struct dhcp4_plan *plan, struct dhcp4_builder *builder)
 uint32_t dhcp4_pxe_next_server(const struct boot_decision *decision);
 /* Does the client say that it boots from the network, by PXE or HTTP? */
 bool dhcp4_pxe_is_boot_client(const struct dhcp4_request *request);
-/* Does the decision name anything to load? */
-bool dhcp4_pxe_has_file(const struct boot_decision *decision);
 /* Is the boot server meant: by the port, or by a boot item in option 43? */
 bool dhcp4_pxe_is_for_boot_server(const struct dhcp4_request *request);
 /* The item that the client chose of a menu (43.71, PXE 2.1 §2.2.2); false: none. The security bit

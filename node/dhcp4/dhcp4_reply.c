@@ -22,7 +22,7 @@
 
 static bool has_boot_file(const struct dhcp4_plan *plan)
 {
-	return plan->boot != NULL && dhcp4_pxe_has_file(plan->boot);
+	return plan->boot != NULL && dhcp_boot_has_file(plan->boot);
 }
 
 static void put_header(const struct dhcp4_plan *plan, struct dhcp4_builder *builder)
@@ -180,39 +180,39 @@ static void put_fqdn(const struct dhcp4_plan *plan, struct dhcp4_builder *builde
 
 /* Straight to a machine on our own link. */
 static void address_to_hardware(
-	const struct dhcp4_plan *plan, uint32_t ip, struct dhcp4_reply *reply)
+	const struct dhcp4_plan *plan, uint32_t ip, struct dhcp_reply *reply)
 {
-	reply->where = DHCP4_TO_HARDWARE;
+	reply->where = DHCP_TO_HARDWARE;
 	reply->ip = ip;
 	memcpy(reply->mac, plan->request->message.header.chaddr, sizeof reply->mac);
 	/* Who asked one address hears that one. */
-	reply->source_ip =
-		plan->request->unicast ? plan->request->destination_ip : plan->view->serve_ip;
+	reply->source_ip = plan->request->common.unicast ? plan->request->destination_ip
+							 : plan->view->serve_ip;
 }
 
 /* RFC 2131 §4.1. A NAK goes to everybody: the client's address is wrong (FIELD 15). Who asked
  * everybody without a relay is on our link: it gets its answer without being asked by ARP first. */
-static void address_reply(const struct dhcp4_plan *plan, struct dhcp4_reply *reply)
+static void address_reply(const struct dhcp4_plan *plan, struct dhcp_reply *reply)
 {
 	const struct dhcp4_request *request = plan->request;
 	const struct dhcp4_header *asked = &request->message.header;
-	bool informs = request->stage == DHCP4_STAGE_INFORM;
+	bool informs = request->common.stage == DHCP_STAGE_INFORM;
 	bool is_ethernet = asked->htype == DHCP4_HTYPE_ETHERNET && asked->hlen == sizeof reply->mac;
-	uint32_t own_ip = informs ? request->wanted_ip : request->ciaddr;
+	uint32_t own_ip = informs ? ip_v4(request->common.wanted_ip) : request->ciaddr;
 	reply->port = DHCP4_CLIENT_PORT;
 	reply->source_port = DHCP4_SERVER_PORT;
 	if (asked->giaddr != 0 && !informs) {
-		reply->where = DHCP4_TO_RELAY;
+		reply->where = DHCP_TO_RELAY;
 		reply->ip = asked->giaddr;
 		reply->port = request->relay_port;
 	} else if (plan->type != DHCP4_NAK && own_ip != 0) {
-		reply->where = DHCP4_TO_ADDRESS;
+		reply->where = DHCP_TO_ADDRESS;
 		reply->ip = own_ip;
-		if (is_ethernet && !request->unicast && asked->giaddr == 0)
+		if (is_ethernet && !request->common.unicast && asked->giaddr == 0)
 			address_to_hardware(plan, own_ip, reply);
 	} else if (plan->type == DHCP4_NAK || plan->manner == DHCP4_MANNER_BESIDE ||
 		   (asked->flags & DHCP4_FLAG_BROADCAST) || plan->terms.broadcast || !is_ethernet) {
-		reply->where = DHCP4_TO_EVERYBODY;
+		reply->where = DHCP_TO_EVERYBODY;
 		reply->ip = UINT32_MAX;
 	} else {
 		address_to_hardware(plan, plan->ip, reply);
@@ -220,11 +220,11 @@ static void address_reply(const struct dhcp4_plan *plan, struct dhcp4_reply *rep
 }
 
 /* To where the client listens: the port that it sent from (FIELD 32). */
-static void address_boot_reply(const struct dhcp4_plan *plan, struct dhcp4_reply *reply)
+static void address_boot_reply(const struct dhcp4_plan *plan, struct dhcp_reply *reply)
 {
 	const struct dhcp4_request *request = plan->request;
 	uint32_t own_ip = request->source_ip != 0 ? request->source_ip : request->ciaddr;
-	reply->where = own_ip != 0 ? DHCP4_TO_ADDRESS : DHCP4_TO_EVERYBODY;
+	reply->where = own_ip != 0 ? DHCP_TO_ADDRESS : DHCP_TO_EVERYBODY;
 	reply->ip = own_ip != 0 ? own_ip : UINT32_MAX;
 	reply->port = request->source_port != 0         ? request->source_port
 		      : request->port == DHCP4_PXE_PORT ? DHCP4_PXE_PORT
@@ -237,13 +237,13 @@ static void address_boot_reply(const struct dhcp4_plan *plan, struct dhcp4_reply
 static size_t limit_of(const struct dhcp4_plan *plan)
 {
 	const struct dhcp4_message *asked = &plan->request->message;
-	size_t limit = dhcp4_reply_limit(asked, DHCP4_REPLY_MAX);
+	size_t limit = dhcp4_reply_limit(asked, DHCP_REPLY_MAX);
 	if (plan->type == DHCP4_BOOTP) {
 		limit = asked->packet_bytes;
 		if (limit < DHCP4_MIN_BYTES)
 			limit = DHCP4_MIN_BYTES;
 	}
-	return limit < DHCP4_REPLY_MAX ? limit : DHCP4_REPLY_MAX;
+	return limit < DHCP_REPLY_MAX ? limit : DHCP_REPLY_MAX;
 }
 
 static size_t relay_option_bytes(const struct dhcp4_message *asked)
@@ -303,7 +303,7 @@ static void put_refusal(const struct dhcp4_plan *plan, struct dhcp4_builder *bui
 
 /* Returns the answer's size; 0: it does not fit into `limit`. */
 static size_t build(
-	const struct dhcp4_plan *plan, size_t limit, bool with_boot, struct dhcp4_reply *reply)
+	const struct dhcp4_plan *plan, size_t limit, bool with_boot, struct dhcp_reply *reply)
 {
 	const struct dhcp4_message *asked = &plan->request->message;
 	struct dhcp4_builder builder;
@@ -329,13 +329,13 @@ static size_t build(
 	return dhcp4_build_finish(&builder);
 }
 
-bool dhcp4_reply_build(const struct dhcp4_plan *plan, struct dhcp4_reply *ret_reply)
+bool dhcp4_reply_build(const struct dhcp4_plan *plan, struct dhcp_reply *ret_reply)
 {
 	assert((plan->subnet != NULL && plan->levels != NULL) || plan->type == DHCP4_NAK ||
 		plan->manner != DHCP4_MANNER_WHOLE);
-	struct dhcp4_reply *reply = ret_reply;
-	reply->type = plan->type;
-	reply->source_ip = plan->request->unicast ? plan->request->destination_ip : 0;
+	struct dhcp_reply *reply = ret_reply;
+	reply->type = (uint8_t)plan->type;
+	reply->source_ip = plan->request->common.unicast ? plan->request->destination_ip : 0;
 	reply->is_for_link = plan->request->source_ip == 0;
 	if (plan->manner == DHCP4_MANNER_BOOT_SERVER)
 		address_boot_reply(plan, reply);

@@ -6,46 +6,20 @@
 #define NODE_DHCP4_DHCP4_REPLY_H
 
 #include "node/boot/boot.h"
+#include "node/dhcp/dhcp_reply.h"
+#include "node/dhcp/dhcp_terms.h"
 #include "node/dhcp4/dhcp4_request.h"
-#include "node/dhcp4/dhcp4_terms.h"
-
-#define DHCP4_REPLY_MAX 1472 /* one Ethernet frame; UEFI ignores longer ones (FIELD 41) */
-
-/* RFC 2131 §4.1. TO_HARDWARE: the client is on our link and need not answer ARP for `ip` yet: the
- * frame goes straight to `mac` (FIELD 21). */
-enum dhcp4_where {
-	DHCP4_TO_RELAY,   /* giaddr, port 67 */
-	DHCP4_TO_ADDRESS, /* the client has `ip` and answers ARP for it */
-	DHCP4_TO_HARDWARE,
-	DHCP4_TO_EVERYBODY, /* 255.255.255.255 */
-};
-
-struct dhcp4_reply {
-	enum dhcp4_where where;
-	enum dhcp4_type type;
-	uint32_t ip;
-	uint16_t port;
-	uint16_t source_port; /* 67 or 4011; 0 counts as 67 */
-	uint8_t mac[6];
-	/* DHCP4_TO_EVERYBODY: who asked has no address, so it is no program of this machine. */
-	bool is_for_link;
-	/* DHCP4_TO_HARDWARE: put it into the header; else our address that was asked, 0: one of the
-	 * interface. */
-	uint32_t source_ip;
-	size_t size;
-	uint8_t data[DHCP4_REPLY_MAX];
-};
 
 /* In which role we answer: see dhcp4_pxe.h. */
 enum dhcp4_manner { DHCP4_MANNER_WHOLE, DHCP4_MANNER_BESIDE, DHCP4_MANNER_BOOT_SERVER };
 
 /* What an answer says. */
 struct dhcp4_plan {
-	const struct dhcp4_view *view;
+	const struct dhcp_view *view;
 	const struct dhcp4_request *request;
 	const Pxe__Subnet *subnet;         /* of the address; NULL for a NAK */
 	const struct model_levels *levels; /* that apply to the machine at that address */
-	struct dhcp4_terms terms;          /* of these levels */
+	struct dhcp_terms terms;           /* of these levels */
 	const Pxe__Host *host;             /* NULL: unknown machine */
 	const struct boot_decision *boot;  /* NULL: nothing about booting */
 	enum dhcp4_type type; /* DHCP4_OFFER, DHCP4_ACK, DHCP4_NAK; DHCP4_BOOTP: a BOOTP answer,
@@ -64,6 +38,6 @@ struct dhcp4_plan {
 /* false: the answer does not fit into what the client takes (option 57); *ret_reply then has no
  * meaning. */
 __attribute__((warn_unused_result)) bool dhcp4_reply_build(
-	const struct dhcp4_plan *plan, struct dhcp4_reply *ret_reply);
+	const struct dhcp4_plan *plan, struct dhcp_reply *ret_reply);
 
 #endif

@@ -1,7 +1,7 @@
 #include "node/dhcp4/dhcp4_request.h"
 
+#include "node/dhcp4/dhcp4_pxe.h"
 #include "proto/base/array.h"
-#include "proto/base/hash.h"
 #include "proto/base/text.h"
 #include "proto/wire/dhcp4_domain.h"
 #include "proto/wire/dhcp4_names.h"
@@ -28,8 +28,8 @@ static bool take_client_id(struct dhcp4_request *request)
 	if (!dhcp4_option(&request->message, DHCP4_CLIENT_ID, &id, &id_bytes) ||
 		id_bytes < MODEL_CLIENT_ID_LEAST || id_bytes > MODEL_CLIENT_MAX - 1)
 		return false;
-	memcpy(request->client + 1, id, id_bytes);
-	request->client_bytes = (uint8_t)(1 + id_bytes);
+	memcpy(request->common.client + 1, id, id_bytes);
+	request->common.client_bytes = (uint8_t)(1 + id_bytes);
 	return true;
 }
 
@@ -39,17 +39,17 @@ static bool take_client_id(struct dhcp4_request *request)
 static bool parse_identity(struct dhcp4_request *request)
 {
 	const struct dhcp4_header *header = &request->message.header;
-	request->client[0] = header->htype;
+	request->common.client[0] = header->htype;
 	if (header->hlen == 0)
 		return take_client_id(request);
 	if (all_zero(header->chaddr, header->hlen))
 		return false;
-	memcpy(request->client + 1, header->chaddr, header->hlen);
-	request->client_bytes = (uint8_t)(1 + header->hlen);
+	memcpy(request->common.client + 1, header->chaddr, header->hlen);
+	request->common.client_bytes = (uint8_t)(1 + header->hlen);
 	bool is_uuid = header->htype == DHCP4_HTYPE_ETHERNET && header->hlen == DHCP4_UUID_BYTES;
 	if (!is_uuid) {
-		memcpy(request->mac, header->chaddr, header->hlen);
-		request->mac_bytes = header->hlen;
+		memcpy(request->common.mac, header->chaddr, header->hlen);
+		request->common.mac_bytes = header->hlen;
 	}
 	return true;
 }
@@ -74,68 +74,53 @@ static bool take_fqdn(const struct dhcp4_message *message, char *ret_name, size_
 	return true;
 }
 
-/* A name from the wire goes to the log and to screens: printable ASCII or nothing. */
 static void parse_hostname(struct dhcp4_request *request)
 {
-	char *name = request->hostname;
-	if (!dhcp4_string(&request->message, DHCP4_HOST_NAME, name, sizeof request->hostname) &&
-		!take_fqdn(&request->message, name, sizeof request->hostname)) {
-		name[0] = '\0';
-		return;
-	}
-	for (const char *at = name; *at != '\0'; at++) {
-		if (*at <= ' ' || *at > '~') {
-			name[0] = '\0';
-			return;
-		}
-	}
+	char name[sizeof request->common.hostname];
+	if (dhcp4_string(&request->message, DHCP4_HOST_NAME, name, sizeof name) ||
+		take_fqdn(&request->message, name, sizeof name))
+		dhcp_request_set_hostname(&request->common, name);
 }
 
-/* All entries of the list count (FIELD 24): the first that has a name and suits the way of booting.
- */
-static uint16_t choose_arch(const struct dhcp4_request *request)
+/* iPXE lists what it was built with, and its version (ipxe.org/howto/dhcpd). */
+static bool lacks_http(const struct dhcp4_message *message)
 {
-	uint16_t archs[ARCHS_MAX];
-	size_t count = dhcp4_archs(&request->message, archs, ARCHS_MAX);
-	for (size_t i = 0; i < count; i++)
-		if (dhcp4_arch_name(archs[i]) != NULL &&
-			dhcp4_arch_is_http(archs[i]) == request->is_http)
-			return archs[i];
-	return count > 0 ? archs[0] : UINT16_MAX;
-}
-
-/* What Raspberry Pi Trading has for its machines. Their ROMs say BIOS, or nothing (FIELD 25). */
-static bool is_raspberry(const struct dhcp4_request *request)
-{
-	static const uint8_t ouis[][3] = {{0xb8, 0x27, 0xeb}, {0xdc, 0xa6, 0x32},
-		{0xe4, 0x5f, 0x01}, {0x28, 0xcd, 0xc1}, {0xd8, 0x3a, 0xdd}, {0x2c, 0xcf, 0x67}};
-	bool says_bios = request->arch == DHCP4_ARCH_BIOS || request->arch == UINT16_MAX;
-	for (size_t i = 0; says_bios && i < ARRAY_COUNT(ouis); i++)
-		if (request->mac_bytes == 6 && memcmp(request->mac, ouis[i], 3) == 0)
-			return true;
-	return false;
+	const uint8_t *own, *value;
+	size_t size, value_bytes;
+	return dhcp4_option(message, DHCP4_IPXE, &own, &size) &&
+	       dhcp4_sub_find(
+		       DHCP4_SUB_VENDOR, own, size, DHCP4_IPXE_VERSION, &value, &value_bytes) &&
+	       !dhcp4_sub_find(DHCP4_SUB_VENDOR, own, size, DHCP4_IPXE_HTTP, &value, &value_bytes);
 }
 
 static void parse_boot(struct dhcp4_request *request)
 {
 	const struct dhcp4_message *message = &request->message;
+	uint16_t archs[ARCHS_MAX], layer;
 	/* iPXE says its name in either encoding of option 77 (FIELD 11), and has options of its
 	 * own. */
-	request->is_ipxe = dhcp4_has_user_class(message, "iPXE") || dhcp4_has(message, DHCP4_IPXE);
-	request->is_http = dhcp4_vendor_class_begins(message, "HTTPClient");
+	request->common.is_ipxe =
+		dhcp4_has_user_class(message, "iPXE") || dhcp4_has(message, DHCP4_IPXE);
+	request->common.is_http = dhcp4_vendor_class_begins(message, "HTTPClient");
 	/* BOOTP was made to boot with: its client takes a file name and a server if it gets them.
 	 */
-	request->is_pxe = request->is_ipxe || request->stage == DHCP4_STAGE_BOOTP ||
-			  dhcp4_vendor_class_begins(message, "PXEClient");
-	request->arch = choose_arch(request);
-	if (request->is_pxe && !request->is_ipxe && is_raspberry(request))
-		request->arch = DHCP4_ARCH_RPI;
-	request->has_uuid = dhcp4_uuid(message, request->uuid);
+	request->common.is_pxe = request->common.is_ipxe ||
+				 request->common.stage == DHCP_STAGE_BOOTP ||
+				 dhcp4_vendor_class_begins(message, "PXEClient");
+	dhcp_request_set_arch(&request->common, archs, dhcp4_archs(message, archs, ARCHS_MAX));
+	/* U-Boot may send no option 93. */
+	request->common.is_system = !request->common.is_pxe && !request->common.is_http &&
+				    request->common.arch == UINT16_MAX &&
+				    !dhcp4_vendor_class_begins(message, "U-Boot");
+	request->common.no_http = request->common.is_ipxe && lacks_http(message);
+	request->common.broadcast = (message->header.flags & DHCP4_FLAG_BROADCAST) != 0;
+	request->common.has_item = dhcp4_pxe_item(request, &request->common.item, &layer);
+	request->common.has_uuid = dhcp4_uuid(message, request->common.uuid);
 	/* Known as people and dmidecode write it; firmware sends it as SMBIOS stores it. */
-	text_uuid_swap(request->uuid, request->uuid);
+	text_uuid_swap(request->common.uuid, request->common.uuid);
 }
 
-static void parse_relay(const struct dhcp4_input *input, struct dhcp4_request *request)
+static void parse_relay(const struct dhcp_input *input, struct dhcp4_request *request)
 {
 	const uint8_t *info = NULL;
 	size_t info_bytes = 0;
@@ -148,32 +133,33 @@ static void parse_relay(const struct dhcp4_input *input, struct dhcp4_request *r
 
 /* RFC 2131 §4.3.1: giaddr, else the interface; a relay may name another link (RFC 3527, RFC 3011).
  * A unicast renewal, or a request to port 4011, may come routed: its address tells the link. */
-static void parse_link(const struct dhcp4_input *input, struct dhcp4_request *request)
+static void parse_link(const struct dhcp_input *input, struct dhcp4_request *request)
 {
 	const struct dhcp4_message *message = &request->message;
-	request->link_ip = input->link_ip;
+	request->common.link_ip = input->link_ip;
 	if (message->header.giaddr != 0) {
-		request->link_ip = message->header.giaddr;
+		request->common.link_ip = message->header.giaddr;
 		uint32_t link = 0;
 		dhcp4_ip4(message, DHCP4_SUBNET_SELECTION, &link);
 		if (request->relay.link_selection != 0)
-			request->link_ip = request->relay.link_selection;
+			request->common.link_ip = request->relay.link_selection;
 		else if (link != 0)
-			request->link_ip = link;
+			request->common.link_ip = link;
 		request->is_selected = request->relay.link_selection == 0 && link != 0;
 		request->server_id_override = request->relay.server_id_override;
 	} else if (request->port == DHCP4_PXE_PORT && input->unicast && input->source_ip != 0) {
-		request->link_ip = input->source_ip;
-	} else if (request->stage == DHCP4_STAGE_RENEWING || request->stage == DHCP4_STAGE_INFORM) {
+		request->common.link_ip = input->source_ip;
+	} else if (request->common.stage == DHCP_STAGE_RENEWING ||
+		   request->common.stage == DHCP_STAGE_INFORM) {
 		if (request->ciaddr != 0)
-			request->link_ip = request->ciaddr;
+			request->common.link_ip = request->ciaddr;
 	} else {
 		dhcp4_ip4(message, DHCP4_SUBNET_SELECTION, &request->selected_ip);
 	}
 }
 
 /* Did the client itself send to one address? A relay may tell (RFC 5010). */
-static bool is_sent_to_one(const struct dhcp4_input *input, const struct dhcp4_request *request)
+static bool is_sent_to_one(const struct dhcp_input *input, const struct dhcp4_request *request)
 {
 	if (request->message.header.giaddr == 0)
 		return input->unicast;
@@ -193,15 +179,15 @@ static void parse_request_stage(bool to_one, struct dhcp4_request *request)
 		request->ciaddr = requested;
 	else if (has_requested)
 		request->ciaddr = 0;
-	request->wanted_ip = has_requested ? requested : request->ciaddr;
+	request->common.wanted_ip = has_requested ? requested : request->ciaddr;
 	if (request->server_id != 0)
-		request->stage = DHCP4_STAGE_SELECTING;
+		request->common.stage = DHCP_STAGE_SELECTING;
 	else if (request->ciaddr == 0)
-		request->stage = DHCP4_STAGE_INIT_REBOOT;
+		request->common.stage = DHCP_STAGE_INIT_REBOOT;
 	else if (to_one)
-		request->stage = DHCP4_STAGE_RENEWING;
+		request->common.stage = DHCP_STAGE_RENEWING;
 	else
-		request->stage = DHCP4_STAGE_REBINDING;
+		request->common.stage = DHCP_STAGE_REBINDING;
 }
 
 /* An address that one machine can have: not "this network", loopback, multicast, reserved or
@@ -212,33 +198,41 @@ static bool is_host_address(uint32_t ip)
 	return top != 0 && top != 127 && top < 224;
 }
 
-static enum dhcp4_count parse_stage(bool to_one, struct dhcp4_request *request)
+static uint32_t requested_ip(const struct dhcp4_message *message)
+{
+	uint32_t ip = 0;
+	dhcp4_ip4(message, DHCP4_REQUESTED_ADDRESS, &ip);
+	return ip;
+}
+
+static enum dhcp_count parse_stage(bool to_one, struct dhcp4_request *request)
 {
 	const struct dhcp4_message *message = &request->message;
 	request->ciaddr = message->header.ciaddr;
 	switch ((unsigned)message->type) {
 	case DHCP4_DISCOVER:
-		request->stage = DHCP4_STAGE_DISCOVER;
+		request->common.stage = DHCP_STAGE_DISCOVER;
 		request->ciaddr = 0;
-		dhcp4_ip4(message, DHCP4_REQUESTED_ADDRESS, &request->wanted_ip);
-		return DHCP4_COUNT_NONE;
-	case DHCP4_REQUEST: parse_request_stage(to_one, request); return DHCP4_COUNT_NONE;
+		request->common.wanted_ip = requested_ip(message);
+		return DHCP_COUNT_NONE;
+	case DHCP4_REQUEST: parse_request_stage(to_one, request); return DHCP_COUNT_NONE;
 	case DHCP4_RELEASE:
-		request->stage = DHCP4_STAGE_RELEASE;
-		request->wanted_ip = request->ciaddr;
+		request->common.stage = DHCP_STAGE_RELEASE;
+		request->common.wanted_ip = request->ciaddr;
 		break;
 	case DHCP4_DECLINE:
-		request->stage = DHCP4_STAGE_DECLINE;
-		dhcp4_ip4(message, DHCP4_REQUESTED_ADDRESS, &request->wanted_ip);
+		request->common.stage = DHCP_STAGE_DECLINE;
+		request->common.wanted_ip = requested_ip(message);
 		break;
 	case DHCP4_INFORM:
-		request->stage = DHCP4_STAGE_INFORM;
-		request->wanted_ip = request->ciaddr != 0 ? request->ciaddr : request->source_ip;
+		request->common.stage = DHCP_STAGE_INFORM;
+		request->common.wanted_ip =
+			request->ciaddr != 0 ? request->ciaddr : request->source_ip;
 		break;
-	case DHCP4_BOOTP: request->stage = DHCP4_STAGE_BOOTP; return DHCP4_COUNT_NONE;
-	default: return DHCP4_COUNT_DROP_TYPE;
+	case DHCP4_BOOTP: request->common.stage = DHCP_STAGE_BOOTP; return DHCP_COUNT_NONE;
+	default: return DHCP_COUNT_DROP_TYPE;
 	}
-	return request->wanted_ip != 0 ? DHCP4_COUNT_NONE : DHCP4_COUNT_MALFORMED_ADDRESS;
+	return request->common.wanted_ip != 0 ? DHCP_COUNT_NONE : DHCP_COUNT_MALFORMED_ADDRESS;
 }
 
 /* Vendor information without anything in it, as the first BOOTP clients send it (RFC 951 §3), or
@@ -250,7 +244,7 @@ static bool is_plain_bootp(const uint8_t *packet)
 
 /* A header that ends where the vendor information would begin is read as if it were followed by
  * zeros. */
-static enum dhcp4_reason decode(const struct dhcp4_input *input, struct dhcp4_request *request)
+static enum dhcp4_reason decode(const struct dhcp_input *input, struct dhcp4_request *request)
 {
 	const uint8_t *packet = input->packet;
 	size_t size = input->packet_bytes;
@@ -267,110 +261,87 @@ static enum dhcp4_reason decode(const struct dhcp4_input *input, struct dhcp4_re
 	return DHCP4_OK;
 }
 
-/* protobuf-c takes pointers to what it only reads. */
-static ProtobufCBinaryData borrowed(const uint8_t *data, size_t size)
-{
-	return (ProtobufCBinaryData){size, (uint8_t *)(uintptr_t)data};
-}
-
 static void parse_attributes(struct dhcp4_request *request)
 {
 	const struct dhcp4_message *message = &request->message;
-	struct dhcp4_bytes classes[DHCP4_USER_CLASSES_MAX];
-	request->user_class_count = dhcp4_user_classes(message, classes, DHCP4_USER_CLASSES_MAX);
-	for (size_t i = 0; i < request->user_class_count; i++)
-		request->user_class[i] = borrowed(classes[i].data, classes[i].size);
-	const uint8_t *vendor;
+	struct dhcp4_bytes classes[DHCP_USER_CLASSES_MAX];
+	request->common.user_class_count =
+		dhcp4_user_classes(message, classes, DHCP_USER_CLASSES_MAX);
+	for (size_t i = 0; i < request->common.user_class_count; i++)
+		request->common.user_class[i] =
+			dhcp_request_borrow(classes[i].data, classes[i].size);
+	const uint8_t *id, *vendor;
 	size_t size;
+	if (dhcp4_option(message, DHCP4_CLIENT_ID, &id, &size) && size <= UINT8_MAX)
+		request->common.client_id = dhcp_request_borrow(id, size);
+	request->common.circuit_id =
+		dhcp_request_borrow(request->relay.circuit_id.data, request->relay.circuit_id.size);
+	request->common.remote_id =
+		dhcp_request_borrow(request->relay.remote_id.data, request->relay.remote_id.size);
 	if (dhcp4_option(message, DHCP4_VENDOR_CLASS, &vendor, &size) && size <= UINT8_MAX) {
 		while (size > 0 && vendor[size - 1] == 0) /* FIELD 9 */
 			size--;
-		request->vendor_class = borrowed(vendor, size);
+		request->common.vendor_class = dhcp_request_borrow(vendor, size);
 	}
 }
 
-enum dhcp4_count dhcp4_request_parse(
-	const struct dhcp4_input *input, struct dhcp4_request *ret_request)
+/* Clears all that follows the message, too. */
+static void parse_header(const struct dhcp_input *input, struct dhcp4_request *request)
+{
+	const struct dhcp4_message *message = &request->message;
+	size_t after_message = offsetof(struct dhcp4_request, ciaddr);
+	memset((uint8_t *)request + after_message, 0, sizeof *request - after_message);
+	request->common = (struct dhcp_request){
+		.type = (uint8_t)message->type,
+		.xid = message->header.xid,
+		.waited_s = message->header.secs,
+		.unicast = input->unicast,
+		.is_relayed = message->header.giaddr != 0,
+		.rapid_commit = dhcp4_has(message, DHCP4_RAPID_COMMIT),
+	};
+	request->source_ip = ip_v4(input->source_ip);
+	request->source_port = input->source_port;
+	request->port = input->port != 0 ? input->port : DHCP4_SERVER_PORT;
+	request->destination_ip = ip_v4(input->destination_ip);
+	dhcp4_ip4(message, DHCP4_SERVER_ID, &request->server_id);
+	dhcp4_u32(message, DHCP4_LEASE_SECONDS, &request->common.asked_s);
+}
+
+enum dhcp_count dhcp4_request_parse(
+	const struct dhcp_input *input, struct dhcp4_request *ret_request)
 {
 	assert(input != NULL && ret_request != NULL);
 	struct dhcp4_request *request = ret_request;
 	request->message.type = DHCP4_BOOTP; /* if decoding fails */
-	if (input->packet_bytes > DHCP4_INPUT_MAX)
-		return DHCP4_COUNT_MALFORMED_SIZE;
+	if (input->packet_bytes > DHCP_INPUT_MAX)
+		return DHCP_COUNT_MALFORMED_SIZE;
 	enum dhcp4_reason reason = decode(input, request);
 	if (reason != DHCP4_OK)
 		return dhcp4_count_of_reason(reason);
 	if (request->message.header.op != DHCP4_BOOTREQUEST)
-		return DHCP4_COUNT_DROP_REPLY;
+		return DHCP_COUNT_DROP_REPLY;
 
-	size_t after_message = sizeof *request - offsetof(struct dhcp4_request, stage);
-	memset((uint8_t *)request + offsetof(struct dhcp4_request, stage), 0, after_message);
-	request->source_ip = input->source_ip;
-	request->source_port = input->source_port;
-	request->port = input->port != 0 ? input->port : DHCP4_SERVER_PORT;
-	request->destination_ip = input->destination_ip;
-	request->unicast = input->unicast;
-	dhcp4_ip4(&request->message, DHCP4_SERVER_ID, &request->server_id);
-	dhcp4_u32(&request->message, DHCP4_LEASE_SECONDS, &request->asked_s);
+	parse_header(input, request);
 	/* What is sent there must reach a relay, and not everybody. */
 	if (request->message.header.giaddr != 0 && !is_host_address(request->message.header.giaddr))
-		return DHCP4_COUNT_MALFORMED_ADDRESS;
+		return DHCP_COUNT_MALFORMED_ADDRESS;
 	parse_relay(input, request);
-	enum dhcp4_count count = parse_stage(is_sent_to_one(input, request), request);
-	if (count != DHCP4_COUNT_NONE)
+	enum dhcp_count count = parse_stage(is_sent_to_one(input, request), request);
+	if (count != DHCP_COUNT_NONE)
 		return count;
 	if (!parse_identity(request))
-		return DHCP4_COUNT_MALFORMED_IDENTITY;
+		return DHCP_COUNT_MALFORMED_IDENTITY;
 	parse_hostname(request);
 	parse_boot(request);
 	parse_link(input, request);
 	parse_attributes(request);
-	return DHCP4_COUNT_NONE;
+	return DHCP_COUNT_NONE;
 }
 
 void dhcp4_request_by_client_id(struct dhcp4_request *request)
 {
 	if (take_client_id(request))
-		request->client[0] = MODEL_BY_CLIENT_ID;
-}
-
-bool dhcp4_request_is_relayed(const struct dhcp4_request *request)
-{
-	return request->message.header.giaddr != 0;
-}
-
-bool dhcp4_request_is_system(const struct dhcp4_request *request)
-{
-	return !request->is_pxe && !request->is_http && !request->is_ipxe &&
-	       request->arch == UINT16_MAX && request->stage != DHCP4_STAGE_BOOTP &&
-	       !dhcp4_vendor_class_begins(&request->message, "U-Boot");
-}
-
-void dhcp4_request_client_info(const struct dhcp4_request *request, Pxe__ClientInfo *ret_info)
-{
-	pxe__client_info__init(ret_info);
-	ret_info->client = borrowed(request->client, request->client_bytes);
-	ret_info->mac = borrowed(request->mac, request->mac_bytes);
-	ret_info->hostname = (char *)(uintptr_t)request->hostname;
-	const uint8_t *id;
-	size_t id_bytes;
-	if (dhcp4_option(&request->message, DHCP4_CLIENT_ID, &id, &id_bytes) && id_bytes <= 255)
-		ret_info->client_id = borrowed(id, id_bytes);
-	if (request->has_uuid)
-		ret_info->uuid = borrowed(request->uuid, sizeof request->uuid);
-}
-
-void dhcp4_request_attributes(const struct dhcp4_request *request, Pxe__ClientInfo *ret_info)
-{
-	ret_info->has_arch = request->arch != UINT16_MAX;
-	ret_info->arch = ret_info->has_arch ? request->arch : 0;
-	ret_info->vendor_class = request->vendor_class;
-	ret_info->n_user_class = request->user_class_count;
-	ret_info->user_class = (ProtobufCBinaryData *)(uintptr_t)request->user_class;
-	ret_info->circuit_id =
-		borrowed(request->relay.circuit_id.data, request->relay.circuit_id.size);
-	ret_info->remote_id =
-		borrowed(request->relay.remote_id.data, request->relay.remote_id.size);
+		request->common.client[0] = MODEL_BY_CLIENT_ID;
 }
 
 /* The options that have one length. */
@@ -430,11 +401,35 @@ bool dhcp4_request_is_odd(const struct dhcp4_request *request)
 	       has_broken_vendor_info(message) || has_broken_vivso(message);
 }
 
-uint64_t dhcp4_request_hash(const uint8_t *client, size_t client_bytes, uint64_t salt)
+enum dhcp_count dhcp4_count_of_reason(enum dhcp4_reason reason)
 {
-	uint64_t hash =
-		hash_fnv64(HASH_FNV64_START ^ salt * 0x9e3779b97f4a7c15u, client, client_bytes);
-	hash = (hash ^ hash >> 30) * 0xbf58476d1ce4e5b9u; /* splitmix64's finish */
-	hash = (hash ^ hash >> 27) * 0x94d049bb133111ebu;
-	return hash ^ hash >> 31;
+	static const enum dhcp_count counts[DHCP4_REASON_COUNT] = {
+		[DHCP4_OK] = DHCP_COUNT_MALFORMED_NONE,
+		[DHCP4_SHORT] = DHCP_COUNT_MALFORMED_SHORT,
+		[DHCP4_LONG] = DHCP_COUNT_MALFORMED_LONG,
+		[DHCP4_BAD_OP] = DHCP_COUNT_MALFORMED_OP,
+		[DHCP4_BAD_HLEN] = DHCP_COUNT_MALFORMED_HLEN,
+		[DHCP4_NO_COOKIE] = DHCP_COUNT_MALFORMED_COOKIE,
+		[DHCP4_OPTION_TRUNCATED] = DHCP_COUNT_MALFORMED_OPTION,
+		[DHCP4_BAD_OVERLOAD] = DHCP_COUNT_MALFORMED_OVERLOAD,
+		[DHCP4_BAD_TYPE] = DHCP_COUNT_MALFORMED_TYPE,
+		[DHCP4_JOINED_LONG] = DHCP_COUNT_MALFORMED_JOINED,
+	};
+	assert((unsigned)reason < DHCP4_REASON_COUNT);
+	return counts[reason];
+}
+
+enum dhcp_count dhcp4_count_of_type(enum dhcp4_type type)
+{
+	switch ((unsigned)type) {
+	case DHCP4_DISCOVER: return DHCP_COUNT_DISCOVER;
+	case DHCP4_REQUEST: return DHCP_COUNT_REQUEST;
+	case DHCP4_RELEASE: return DHCP_COUNT_RELEASE;
+	case DHCP4_DECLINE: return DHCP_COUNT_DECLINE;
+	case DHCP4_INFORM: return DHCP_COUNT_INFORM;
+	case DHCP4_OFFER: return DHCP_COUNT_OFFER_SENT;
+	case DHCP4_ACK: return DHCP_COUNT_ACK_SENT;
+	case DHCP4_NAK: return DHCP_COUNT_NAK_SENT;
+	default: return DHCP_COUNT_NONE;
+	}
 }

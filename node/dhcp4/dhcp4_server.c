@@ -6,25 +6,15 @@
 #include "node/packet/packet.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
-#include "proto/base/text.h"
-#include "proto/msg/msg_ip.h"
 #include <assert.h>
-#include <inttypes.h>
 #include <net/if.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#define LOG_EVERY_MS    10000
 #define FOLLOW_EVERY_MS 1000  /* how often it is asked who has the interface's name */
 #define TAKE_EVERY_MS   10000 /* how often a port that is another's is tried again */
-
-/* A condition that is logged at most once in LOG_EVERY_MS. */
-struct dhcp4_complaint {
-	uint64_t seen; /* the counter's value when last looked at */
-	uint64_t logged_ms;
-};
 
 /* One of the two ports. */
 struct dhcp4_server_door {
@@ -38,22 +28,17 @@ struct dhcp4_server {
 	struct events *events;
 	struct replica *replica;
 	struct dhcp4_socket *socket;
-	struct dhcp4_service *service;
+	struct dhcp_server *dhcp;
 	struct dhcp4_probe *probe; /* NULL: addresses cannot be probed here */
 	struct dhcp4_watch *watch; /* NULL: other servers cannot be heard here */
 	char interface[32];
 	uint32_t serve_ip;
 	struct dhcp4_server_door door[DHCP4_DOORS];
-	uv_timer_t timer;
-	uv_idle_t turn_end;
 	bool closing;
 	unsigned handles_open;
 	bool port_wanted; /* when it was last taken or given up, or this was tried */
 	uint64_t tried_ms, followed_ms;
-	uint64_t rate_since_ms, rate_base;
-	uint32_t rate;
-	struct dhcp4_complaint no_quorum, no_address, no_send;
-	struct dhcp4_input input[DHCP4_SOCKET_BATCH];
+	struct dhcp_input input[DHCP4_SOCKET_BATCH];
 };
 
 static uint64_t boot_ms(void)
@@ -61,33 +46,22 @@ static uint64_t boot_ms(void)
 	return clock_read_us(CLOCK_BOOTTIME) / 1000;
 }
 
-static void on_turn_end(uv_idle_t *handle)
-{
-	struct dhcp4_server *server = handle->data;
-	dhcp4_service_turn_end(server->service);
-	dhcp4_socket_flush(server->socket);
-	uv_idle_stop(handle);
-}
-
-/* The replica tells outcomes at the end of its turn, from a prepare handle, when only an idle
- * handle still keeps the loop from waiting; its callback comes first thing in the next turn. */
-static void want_turn_end(struct dhcp4_server *server)
-{
-	if (!uv_is_active((uv_handle_t *)&server->turn_end))
-		uv_idle_start(&server->turn_end, on_turn_end);
-}
-
-static void on_send(void *ctx, const struct dhcp4_reply *reply)
+static void on_send(void *ctx, const struct dhcp_reply *reply)
 {
 	struct dhcp4_server *server = ctx;
 	dhcp4_socket_queue(server->socket, reply);
-	want_turn_end(server);
 }
 
-static void on_event(void *ctx, const struct event *event)
+static void on_flush(void *ctx)
 {
 	struct dhcp4_server *server = ctx;
-	events_post(server->events, event);
+	dhcp4_socket_flush(server->socket);
+}
+
+static uint64_t count_failed(void *ctx, int *ret_errno)
+{
+	const struct dhcp4_server *server = ctx;
+	return dhcp4_socket_failed(server->socket, ret_errno);
 }
 
 static enum dhcp4_door door_of(const struct dhcp4_server_door *door)
@@ -110,8 +84,7 @@ static void on_readable(uv_poll_t *handle, int status, int events)
 	/* One of a batch: a flood is not to be read twice. */
 	if (server->watch != NULL)
 		dhcp4_watch_on_request(server->watch, &server->input[count - 1]);
-	dhcp4_service_on_packets(server->service, server->input, (size_t)count);
-	want_turn_end(server);
+	dhcp_server_on_packets(server->dhcp, server->input, (size_t)count);
 }
 
 /* ---- ARP probes */
@@ -125,83 +98,16 @@ static bool on_probe_wanted(void *ctx, ipaddr ip, uint64_t ticket)
 static void on_arp_sender(void *ctx, uint32_t ip)
 {
 	struct dhcp4_server *server = ctx;
-	dhcp4_service_on_arp(server->service, ip);
+	dhcp_service_on_arp(dhcp_server_service(server->dhcp), ip);
 }
 
 static void on_verdict(void *ctx, uint64_t ticket, uint32_t ip, const uint8_t *mac)
 {
 	struct dhcp4_server *server = ctx;
-	if (dhcp4_service_on_probe(server->service, ticket, mac))
-		log_warn("address conflict: %s is used on %s by %s, which has no lease; the "
-			 "address is quarantined. Give that device a reservation, or remove the "
-			 "address from the pool",
-			TEXT_IP4(ip), server->interface, TEXT_MAC(mac));
-	want_turn_end(server);
-}
-
-/* ---- periodic reports */
-
-/* true: the counter moved, and it is time for another line about it. */
-static bool complain(struct dhcp4_complaint *complaint, uint64_t value, uint64_t now_ms,
-	uint64_t *ret_since_last)
-{
-	bool due = complaint->logged_ms == 0 || now_ms - complaint->logged_ms >= LOG_EVERY_MS;
-	if (value == complaint->seen || !due)
-		return false;
-	*ret_since_last = value - complaint->seen;
-	complaint->seen = value;
-	complaint->logged_ms = now_ms;
-	return true;
-}
-
-static void log_complaints(struct dhcp4_server *server, uint64_t now_ms)
-{
-	uint64_t count;
-	uint64_t refused = dhcp4_service_counter(server->service, DHCP4_COUNT_DROP_NO_QUORUM);
-	if (complain(&server->no_quorum, refused, now_ms, &count))
-		log_warn("no quorum: %" PRIu64
-			 " DHCP requests on %s were not answered. Restore a majority of the "
-			 "voters; see `pxectl status`",
-			count, server->interface);
-	uint64_t empty = dhcp4_service_counter(server->service, DHCP4_COUNT_DROP_ISOLATED);
-	if (complain(&server->no_address, empty, now_ms, &count))
-		log_warn("no quorum: %" PRIu64
-			 " DHCP requests on %s could not be served from this node's fallback pool. "
-			 "Restore a majority of the voters; see `pxectl status`",
-			count, server->interface);
-	int error;
-	uint64_t failed = dhcp4_socket_failed(server->socket, &error);
-	if (complain(&server->no_send, failed, now_ms, &count))
-		log_warn("%" PRIu64 " DHCP replies could not be sent on %s: %s", count,
-			server->interface, strerror(error));
-}
-
-static uint64_t sent_total(const struct dhcp4_server *server)
-{
-	return dhcp4_service_counter(server->service, DHCP4_COUNT_OFFER_SENT) +
-	       dhcp4_service_counter(server->service, DHCP4_COUNT_ACK_SENT) +
-	       dhcp4_service_counter(server->service, DHCP4_COUNT_NAK_SENT);
-}
-
-static void measure_rate(struct dhcp4_server *server, uint64_t now_ms)
-{
-	uint64_t took_ms = now_ms - server->rate_since_ms;
-	if (took_ms < 1000)
-		return;
-	uint64_t sent = sent_total(server);
-	server->rate = (uint32_t)((sent - server->rate_base) * 1000 / took_ms);
-	server->rate_base = sent;
-	server->rate_since_ms = now_ms;
+	dhcp_server_on_probe(server->dhcp, ticket, ip, mac);
 }
 
 /* ---- ports and handles */
-
-static void on_handle_closed(uv_handle_t *handle)
-{
-	struct dhcp4_server *server = handle->data;
-	if (--server->handles_open == 0)
-		free(server);
-}
 
 static int watch_door(struct dhcp4_server *server, enum dhcp4_door which)
 {
@@ -295,26 +201,16 @@ static void follow_interface(struct dhcp4_server *server, uint64_t now_ms)
 		dhcp4_watch_follow(server->watch, index);
 }
 
-static void on_tick(uv_timer_t *handle)
+static void on_tick(void *ctx, uint64_t now_ms)
 {
-	struct dhcp4_server *server = handle->data;
-	uint64_t now_ms = boot_ms();
-	measure_rate(server, now_ms);
-	log_complaints(server, now_ms);
+	struct dhcp4_server *server = ctx;
 	follow_interface(server, now_ms);
 	keep_port(server, now_ms);
 	dhcp4_socket_set_service(server->socket, model_settings(replica_model(server->replica)));
-	dhcp4_service_tick(server->service);
 }
 
-static int start_handles(struct dhcp4_server *server, char *ret_error, size_t error_bytes)
+static int watch_doors(struct dhcp4_server *server, char *ret_error, size_t error_bytes)
 {
-	uv_timer_init(server->loop, &server->timer);
-	uv_idle_init(server->loop, &server->turn_end);
-	server->handles_open = 2;
-	server->timer.data = server;
-	server->turn_end.data = server;
-	uv_timer_start(&server->timer, on_tick, DHCP4_SERVICE_TICK_MS, DHCP4_SERVICE_TICK_MS);
 	int result = watch_door(server, DHCP4_DOOR_SERVER);
 	if (result == 0)
 		result = watch_door(server, DHCP4_DOOR_PXE);
@@ -324,27 +220,11 @@ static int start_handles(struct dhcp4_server *server, char *ret_error, size_t er
 	return result;
 }
 
-static int open_service(struct dhcp4_server *server, const struct dhcp4_server_config *config,
-	char *ret_error, size_t error_bytes)
+static int open_sockets(struct dhcp4_server *server, char *ret_error, size_t error_bytes)
 {
-	struct dhcp4_service_config service = {.replica = config->replica,
-		.self = config->self,
-		.serve_ip = config->serve_ip,
-		.http_port = config->http_port,
-		.observed = config->observed,
-		.ctx = server,
-		.send = on_send,
-		.event = on_event,
-		.probe = on_probe_wanted};
-	return dhcp4_service_open(&service, &server->service, ret_error, error_bytes);
-}
-
-static int open_sockets(struct dhcp4_server *server, const struct dhcp4_server_config *config,
-	char *ret_error, size_t error_bytes)
-{
-	struct dhcp4_socket_config sock = {.interface = config->interface,
-		.own_ip = config->serve_ip,
-		.beside = dhcp4_watch_link_mode(config->replica, config->serve_ip) !=
+	struct dhcp4_socket_config sock = {.interface = server->interface,
+		.own_ip = server->serve_ip,
+		.beside = dhcp4_watch_link_mode(server->replica, server->serve_ip) !=
 			  PXE__DHCP_MODE__DHCP_ON};
 	int result = dhcp4_socket_open(&sock, &server->socket, ret_error, error_bytes);
 	server->port_wanted = !sock.beside;
@@ -354,12 +234,12 @@ static int open_sockets(struct dhcp4_server *server, const struct dhcp4_server_c
 	if (holder != NULL)
 		log_info("port 67 on %s is in use by %s: this node runs alongside it, using raw "
 			 "sockets",
-			config->interface, holder);
+			server->interface, holder);
 	holder = dhcp4_socket_holder(server->socket, DHCP4_DOOR_PXE);
 	if (holder != NULL)
 		log_warn("port 4011 on %s is in use by %s: PXE boot server requests may not reach "
 			 "this node. Stop that process",
-			config->interface, holder);
+			server->interface, holder);
 	return 0;
 }
 
@@ -397,56 +277,45 @@ static void close_handles(struct dhcp4_server *server)
 		uv_poll_stop(poll);
 		uv_close((uv_handle_t *)poll, on_door_closed);
 	}
-	uv_close((uv_handle_t *)&server->timer, on_handle_closed);
-	uv_close((uv_handle_t *)&server->turn_end, on_handle_closed);
 	dhcp4_probe_close(server->probe);
 	dhcp4_watch_close(server->watch);
 	dhcp4_socket_close(server->socket);
 	server->socket = NULL;
 	server->probe = NULL;
 	server->watch = NULL;
+	if (server->handles_open == 0)
+		free(server);
 }
 
-int dhcp4_server_open(const struct dhcp4_server_config *config, struct dhcp4_server **ret_server,
-	char *ret_error, size_t error_bytes)
+int dhcp4_server_open(struct dhcp_server *dhcp, struct dhcp4_server **ret_server, char *ret_error,
+	size_t error_bytes)
 {
-	assert(config->loop != NULL && config->replica != NULL && config->events != NULL);
-	assert(config->interface != NULL && error_bytes > 0);
+	const struct dhcp_server_config *config = dhcp_server_config(dhcp);
 	struct dhcp4_server *server = mem_calloc(1, sizeof *server);
+	const struct dhcp_listener listener = {.ctx = server,
+		.send = on_send,
+		.flush = on_flush,
+		.probe = on_probe_wanted,
+		.tick = on_tick,
+		.failed = count_failed};
+	server->dhcp = dhcp;
 	server->loop = config->loop;
 	server->events = config->events;
 	server->replica = config->replica;
-	server->serve_ip = config->serve_ip;
-	server->rate_since_ms = server->tried_ms = boot_ms();
+	server->serve_ip = ip_v4(config->serve_ip);
+	server->tried_ms = boot_ms();
 	snprintf(server->interface, sizeof server->interface, "%s", config->interface);
-	int result = open_sockets(server, config, ret_error, error_bytes);
+	int result = open_sockets(server, ret_error, error_bytes);
 	if (result == 0)
-		result = open_service(server, config, ret_error, error_bytes);
+		result = watch_doors(server, ret_error, error_bytes);
 	if (result < 0) {
-		dhcp4_socket_close(server->socket);
-		free(server);
-		return result;
-	}
-	result = start_handles(server, ret_error, error_bytes);
-	if (result < 0) {
-		dhcp4_service_close(server->service);
 		close_handles(server);
 		return result;
 	}
 	open_ears(server);
+	dhcp_server_listen(dhcp, false, &listener);
 	*ret_server = server;
 	return 0;
-}
-
-struct dhcp4_service *dhcp4_server_service(const struct dhcp4_server *server)
-{
-	assert(!server->closing);
-	return server->service;
-}
-
-uint32_t dhcp4_server_rate(const struct dhcp4_server *server)
-{
-	return server->rate;
 }
 
 size_t dhcp4_server_foreign(const struct dhcp4_server *server,
@@ -460,14 +329,6 @@ size_t dhcp4_server_foreign(const struct dhcp4_server *server,
 void dhcp4_server_each_counter(const struct dhcp4_server *server,
 	void (*visit)(void *ctx, const char *name, uint64_t value), void *ctx)
 {
-	for (unsigned i = DHCP4_COUNT_NONE + 1; i < DHCP4_COUNT_COUNT; i++) {
-		enum dhcp4_count count = (enum dhcp4_count)i;
-		uint64_t value = count == DHCP4_COUNT_DROP_SEND
-					 ? dhcp4_socket_failed(server->socket, NULL)
-					 : dhcp4_service_counter(server->service, count);
-		if (value > 0 || dhcp4_count_is_main(count))
-			visit(ctx, dhcp4_count_name(count), value);
-	}
 	if (server->probe != NULL)
 		dhcp4_probe_each_counter(server->probe, visit, ctx);
 }
@@ -478,7 +339,6 @@ void dhcp4_server_close(struct dhcp4_server *server)
 		return;
 	assert(!server->closing);
 	dhcp4_socket_flush(server->socket);
-	dhcp4_service_close(server->service);
-	server->service = NULL;
+	dhcp_server_listen(server->dhcp, false, NULL);
 	close_handles(server);
 }

@@ -12,8 +12,8 @@
 #ifndef NODE_DHCP4_DHCP4_SOCKET_H
 #define NODE_DHCP4_DHCP4_SOCKET_H
 
-#include "node/dhcp4/dhcp4_reply.h"
-#include "node/dhcp4/dhcp4_view.h"
+#include "node/dhcp/dhcp_reply.h"
+#include "node/dhcp/dhcp_view.h"
 #include <stddef.h>
 
 #define DHCP4_SOCKET_BATCH  64  /* packets received by one call */
@@ -65,10 +65,10 @@ bool dhcp4_socket_take_port(struct dhcp4_socket *socket, int *ret_old_fd);
  * link_ip is filled with own_ip, or, if that is 0, with the interface's address. `boot_ms` is
  * CLOCK_BOOTTIME now. Returns how many, or a negative errno. */
 int dhcp4_socket_receive(struct dhcp4_socket *socket, enum dhcp4_door door, uint64_t boot_ms,
-	struct dhcp4_input ret_inputs[DHCP4_SOCKET_BATCH]);
+	struct dhcp_input ret_inputs[DHCP4_SOCKET_BATCH]);
 
 /* Queue a copy; sends the queue first if it is full. */
-void dhcp4_socket_queue(struct dhcp4_socket *socket, const struct dhcp4_reply *reply);
+void dhcp4_socket_queue(struct dhcp4_socket *socket, const struct dhcp_reply *reply);
 
 /* Send the queue. What the kernel does not take is lost and counted: clients ask again. */
 void dhcp4_socket_flush(struct dhcp4_socket *socket);

@@ -5,13 +5,14 @@
 
 #include "node/dhcp4/dhcp4_socket.h"
 #include "proto/base/net.h"
+#include "proto/wire/dhcp4.h"
 #include <time.h>
 
 #define CONTROL_BYTES (CMSG_SPACE(sizeof(struct in_pktinfo)) + CMSG_SPACE(sizeof(struct timespec)))
 
 /* One packet to receive; one byte more than is accepted tells a longer one. */
 struct dhcp4_receive {
-	uint8_t packet[DHCP4_INPUT_MAX + 1];
+	uint8_t packet[DHCP_INPUT_MAX + 1];
 	struct sockaddr_in from;
 	_Alignas(struct cmsghdr) uint8_t control[CONTROL_BYTES];
 };
@@ -32,7 +33,7 @@ struct dhcp4_socket {
 	uint64_t failed;
 	int failed_errno;
 	size_t queued;
-	struct dhcp4_reply queue[DHCP4_SOCKET_QUEUE];
+	struct dhcp_reply queue[DHCP4_SOCKET_QUEUE];
 	struct dhcp4_receive receive[DHCP4_SOCKET_BATCH];
 };
 

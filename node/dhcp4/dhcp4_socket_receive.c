@@ -1,13 +1,14 @@
 /* Receives requests in batches: from a UDP socket, or from a packet socket beside another server. */
 #include "node/dhcp4/dhcp4_socket_impl.h"
 
+#include "node/dhcp4/dhcp4_protocol.h"
 #include "node/packet/packet.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/wire/udp4.h"
 #include <errno.h>
 #include <string.h>
 
-static void read_destination(const struct cmsghdr *part, uint32_t own_ip, struct dhcp4_input *input)
+static void read_destination(const struct cmsghdr *part, uint32_t own_ip, struct dhcp_input *input)
 {
 	struct in_pktinfo info;
 	memcpy(&info, CMSG_DATA(part), sizeof info);
@@ -20,7 +21,7 @@ static void read_destination(const struct cmsghdr *part, uint32_t own_ip, struct
 
 /* A clock that was set meanwhile makes the packet new or old, by which nothing is lost. */
 static void read_age(
-	const struct cmsghdr *part, const struct timespec *now, struct dhcp4_input *input)
+	const struct cmsghdr *part, const struct timespec *now, struct dhcp_input *input)
 {
 	struct timespec received;
 	memcpy(&received, CMSG_DATA(part), sizeof received);
@@ -31,7 +32,7 @@ static void read_age(
 }
 
 static void read_control(struct msghdr *message, uint32_t own_ip, const struct timespec *now,
-	struct dhcp4_input *input)
+	struct dhcp_input *input)
 {
 	input->link_ip = own_ip;
 	for (struct cmsghdr *part = CMSG_FIRSTHDR(message); part != NULL;
@@ -43,7 +44,7 @@ static void read_control(struct msghdr *message, uint32_t own_ip, const struct t
 }
 
 static int receive_udp(struct dhcp4_socket *sock, enum dhcp4_door door, uint64_t boot_ms,
-	struct dhcp4_input ret_inputs[DHCP4_SOCKET_BATCH])
+	struct dhcp_input ret_inputs[DHCP4_SOCKET_BATCH])
 {
 	struct mmsghdr message[DHCP4_SOCKET_BATCH];
 	struct iovec part[DHCP4_SOCKET_BATCH];
@@ -65,7 +66,8 @@ static int receive_udp(struct dhcp4_socket *sock, enum dhcp4_door door, uint64_t
 	struct timespec now;
 	clock_gettime(CLOCK_REALTIME, &now); /* the clock of the kernel's stamps */
 	for (int i = 0; i < count; i++) {
-		ret_inputs[i] = (struct dhcp4_input){
+		ret_inputs[i] = (struct dhcp_input){
+			.protocol = &dhcp4_protocol,
 			.packet = sock->receive[i].packet,
 			.packet_bytes = message[i].msg_len,
 			.source_ip = ntohl(sock->receive[i].from.sin_addr.s_addr),
@@ -99,7 +101,7 @@ static bool is_own(const struct dhcp4_socket *sock, uint32_t ip)
 /* A frame that carries a datagram for us, or for everybody; what goes through this machine to
  * another one is none. */
 static bool read_frame(const struct dhcp4_socket *sock, const uint8_t *body,
-	const struct packet_frame *frame, uint64_t boot_ms, struct dhcp4_input *ret_input)
+	const struct packet_frame *frame, uint64_t boot_ms, struct dhcp_input *ret_input)
 {
 	struct udp4_datagram datagram;
 	if (udp4_decode(body, frame->bytes, frame->has_checksum, &datagram) != UDP4_OK)
@@ -107,7 +109,8 @@ static bool read_frame(const struct dhcp4_socket *sock, const uint8_t *body,
 	if (frame->to_us && !is_own(sock, datagram.flow.destination) &&
 		datagram.flow.destination != INADDR_BROADCAST)
 		return false;
-	*ret_input = (struct dhcp4_input){
+	*ret_input = (struct dhcp_input){
+		.protocol = &dhcp4_protocol,
 		.packet = datagram.payload,
 		.packet_bytes = datagram.payload_bytes,
 		.link_ip = sock->own_ip,
@@ -122,7 +125,7 @@ static bool read_frame(const struct dhcp4_socket *sock, const uint8_t *body,
 }
 
 static int receive_beside(struct dhcp4_socket *sock, uint64_t boot_ms,
-	struct dhcp4_input ret_inputs[DHCP4_SOCKET_BATCH])
+	struct dhcp_input ret_inputs[DHCP4_SOCKET_BATCH])
 {
 	int count = 0, result = 0;
 	bool more = true;
@@ -138,7 +141,7 @@ static int receive_beside(struct dhcp4_socket *sock, uint64_t boot_ms,
 }
 
 int dhcp4_socket_receive(struct dhcp4_socket *sock, enum dhcp4_door door, uint64_t boot_ms,
-	struct dhcp4_input ret_inputs[DHCP4_SOCKET_BATCH])
+	struct dhcp_input ret_inputs[DHCP4_SOCKET_BATCH])
 {
 	if (sock->udp[door] >= 0)
 		return receive_udp(sock, door, boot_ms, ret_inputs);

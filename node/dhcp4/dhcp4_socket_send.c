@@ -21,19 +21,19 @@ struct dhcp4_send {
 	_Alignas(struct cmsghdr) uint8_t control[CONTROL_BYTES];
 };
 
-void dhcp4_socket_queue(struct dhcp4_socket *sock, const struct dhcp4_reply *reply)
+void dhcp4_socket_queue(struct dhcp4_socket *sock, const struct dhcp_reply *reply)
 {
-	assert(reply->size <= DHCP4_REPLY_MAX);
+	assert(reply->size <= DHCP_REPLY_MAX);
 	if (sock->queued == DHCP4_SOCKET_QUEUE)
 		dhcp4_socket_flush(sock);
-	struct dhcp4_reply *slot = &sock->queue[sock->queued++];
-	memcpy(slot, reply, offsetof(struct dhcp4_reply, data) + reply->size);
+	struct dhcp_reply *slot = &sock->queue[sock->queued++];
+	memcpy(slot, reply, offsetof(struct dhcp_reply, data) + reply->size);
 }
 
-static void prepare_udp(const struct dhcp4_socket *sock, struct dhcp4_reply *reply,
+static void prepare_udp(const struct dhcp4_socket *sock, struct dhcp_reply *reply,
 	struct dhcp4_send *send, struct msghdr *message)
 {
-	send->to.ip = net_address4(reply->ip, reply->port);
+	send->to.ip = net_address4(ip_v4(reply->ip), reply->port);
 	send->part[0] = (struct iovec){reply->data, reply->size};
 	*message = (struct msghdr){
 		.msg_name = &send->to.ip,
@@ -45,7 +45,7 @@ static void prepare_udp(const struct dhcp4_socket *sock, struct dhcp4_reply *rep
 	};
 	struct in_pktinfo info = {
 		.ipi_ifindex = sock->interface_index,
-		.ipi_spec_dst.s_addr = htonl(reply->source_ip),
+		.ipi_spec_dst.s_addr = htonl(ip_v4(reply->source_ip)),
 	};
 	struct cmsghdr *part = CMSG_FIRSTHDR(message);
 	part->cmsg_level = IPPROTO_IP;
@@ -54,18 +54,18 @@ static void prepare_udp(const struct dhcp4_socket *sock, struct dhcp4_reply *rep
 	memcpy(CMSG_DATA(part), &info, sizeof info);
 }
 
-static uint16_t source_port(const struct dhcp4_reply *reply)
+static uint16_t source_port(const struct dhcp_reply *reply)
 {
 	return reply->source_port == 0 ? DHCP4_SERVER_PORT : reply->source_port;
 }
 
 /* For the two raw sockets: the IP and UDP headers precede the reply. send->to is filled already. */
-static void prepare_headers(struct dhcp4_socket *sock, struct dhcp4_reply *reply,
+static void prepare_headers(struct dhcp4_socket *sock, struct dhcp_reply *reply,
 	struct dhcp4_send *send, socklen_t to_bytes, struct msghdr *message)
 {
 	struct udp4_flow flow = {
-		.source = reply->source_ip != 0 ? reply->source_ip : sock->own_ip,
-		.destination = reply->ip,
+		.source = reply->source_ip != 0 ? ip_v4(reply->source_ip) : sock->own_ip,
+		.destination = ip_v4(reply->ip),
 		.source_port = source_port(reply),
 		.destination_port = reply->port,
 	};
@@ -82,14 +82,14 @@ static void prepare_headers(struct dhcp4_socket *sock, struct dhcp4_reply *reply
 
 /* As a UDP socket would send it, but from a port that another server has bound. The kernel routes it
  * and resolves the MAC address. */
-static void prepare_ip(struct dhcp4_socket *sock, struct dhcp4_reply *reply,
-	struct dhcp4_send *send, struct msghdr *message)
+static void prepare_ip(struct dhcp4_socket *sock, struct dhcp_reply *reply, struct dhcp4_send *send,
+	struct msghdr *message)
 {
-	send->to.ip = net_address4(reply->ip, 0);
+	send->to.ip = net_address4(ip_v4(reply->ip), 0);
 	prepare_headers(sock, reply, send, sizeof send->to.ip, message);
 }
 
-static void prepare_raw(struct dhcp4_socket *sock, struct dhcp4_reply *reply,
+static void prepare_raw(struct dhcp4_socket *sock, struct dhcp_reply *reply,
 	struct dhcp4_send *send, struct msghdr *message)
 {
 	send->to.link = (struct sockaddr_ll){
@@ -98,7 +98,7 @@ static void prepare_raw(struct dhcp4_socket *sock, struct dhcp4_reply *reply,
 		.sll_ifindex = sock->interface_index,
 		.sll_halen = sizeof reply->mac,
 	};
-	if (reply->where == DHCP4_TO_EVERYBODY)
+	if (reply->where == DHCP_TO_EVERYBODY)
 		memset(send->to.link.sll_addr, 0xff, sizeof reply->mac);
 	else
 		memcpy(send->to.link.sll_addr, reply->mac, sizeof reply->mac);
@@ -132,14 +132,14 @@ enum { OUTBOX_SERVER, OUTBOX_PXE, OUTBOX_RAW, OUTBOX_IP, OUTBOXES };
 
 /* A broadcast is cheaper as a frame: no route is looked for, and this machine gets no copy. But a
  * frame cannot be cut into fragments. */
-static bool leaves_as_frame(const struct dhcp4_socket *sock, const struct dhcp4_reply *reply)
+static bool leaves_as_frame(const struct dhcp4_socket *sock, const struct dhcp_reply *reply)
 {
-	return reply->where == DHCP4_TO_HARDWARE ||
-	       (reply->where == DHCP4_TO_EVERYBODY && reply->is_for_link && sock->is_ethernet &&
+	return reply->where == DHCP_TO_HARDWARE ||
+	       (reply->where == DHCP_TO_EVERYBODY && reply->is_for_link && sock->is_ethernet &&
 		       sock->own_ip != 0 && UDP4_HEADERS_BYTES + reply->size <= FRAME_BYTES);
 }
 
-static void put_into_outbox(struct dhcp4_socket *sock, struct dhcp4_reply *reply,
+static void put_into_outbox(struct dhcp4_socket *sock, struct dhcp_reply *reply,
 	struct dhcp4_send *send, struct dhcp4_outbox outbox[OUTBOXES])
 {
 	unsigned door = source_port(reply) == DHCP4_PXE_PORT ? OUTBOX_PXE : OUTBOX_SERVER;

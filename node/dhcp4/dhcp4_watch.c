@@ -228,7 +228,7 @@ void dhcp4_watch_follow(struct dhcp4_watch *watch, int interface_index)
 	(void)packet_bind(watch->fd, interface_index, ETHERTYPE_IP);
 }
 
-void dhcp4_watch_on_request(struct dhcp4_watch *watch, const struct dhcp4_input *input)
+void dhcp4_watch_on_request(struct dhcp4_watch *watch, const struct dhcp_input *input)
 {
 	struct dhcp4_foreign heard;
 	if (!input->unicast && dhcp4_watch_read_request(input->packet, input->packet_bytes, &heard))

@@ -10,7 +10,7 @@
 #ifndef NODE_DHCP4_DHCP4_WATCH_H
 #define NODE_DHCP4_DHCP4_WATCH_H
 
-#include "node/dhcp4/dhcp4_view.h"
+#include "node/dhcp/dhcp_view.h"
 #include "node/events/events.h"
 #include "proto/wire/udp4.h"
 #include "store/replica/replica.h"
@@ -82,7 +82,7 @@ __attribute__((warn_unused_result)) int dhcp4_watch_open(
 /* The interface was made anew. */
 void dhcp4_watch_follow(struct dhcp4_watch *watch, int interface_index);
 /* One of the requests that came to our own port. */
-void dhcp4_watch_on_request(struct dhcp4_watch *watch, const struct dhcp4_input *input);
+void dhcp4_watch_on_request(struct dhcp4_watch *watch, const struct dhcp_input *input);
 /* Those heard lately; returns how many. */
 size_t dhcp4_watch_list(
 	struct dhcp4_watch *watch, struct dhcp4_foreign ret_servers[DHCP4_WATCH_SERVERS]);

@@ -45,16 +45,16 @@ static void expect_relay_option(const struct rig *rig, const uint8_t *packet, si
  * left to be done. `fate` says how. */
 static void carry_out(struct rig *rig, unsigned fate)
 {
-	for (unsigned round = 0; round < 4 * DHCP4_PROBE_ROUNDS; round++) {
+	for (unsigned round = 0; round < 4 * DHCP_PROBE_ROUNDS; round++) {
 		assert_false(rig->effects.has_reply && rig->effects.has_proposal);
 		if (rig->effects.has_reply)
 			expect_bound(rig);
 		if (rig->effects.has_proposal && rig->command_bytes > 0 && (fate & 7) != 7) {
 			rig_commit(rig);
 		} else if (rig->effects.has_probe && (fate & 0x18) != 0x18) {
-			const struct dhcp4_heard heard = {
+			const struct dhcp_heard heard = {
 				.asked = true, .in_use = (fate >> round & 0x20) != 0};
-			dhcp4_engine_on_probe(rig->engine, &rig->view, rig->effects.probe_ticket,
+			dhcp_engine_on_probe(rig->engine, &rig->view, rig->effects.probe_ticket,
 				&heard, &rig->effects);
 			rig_note_effects(rig);
 		} else {
@@ -205,12 +205,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		size--;
 		if (step & 0x80) {
 			rig_pass(&rig, (uint64_t)(step & 0x7f) * (step & 0x7f) * 997);
-			while (dhcp4_engine_tick(rig.engine, &rig.view, &rig.effects)) {
+			while (dhcp_engine_tick(rig.engine, &rig.view, &rig.effects)) {
 				rig_note_effects(&rig);
 				carry_out(&rig, 0);
 			}
 		} else if (step == 0 && rig.ticket != 0) {
-			dhcp4_engine_on_outcome(rig.engine, NULL, rig.ticket, DHCP4_OUTCOME_UNKNOWN,
+			dhcp_engine_on_outcome(rig.engine, NULL, rig.ticket, DHCP_OUTCOME_UNKNOWN,
 				NULL, &rig.effects);
 			rig.ticket = 0;
 		} else {
@@ -221,7 +221,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			size -= bytes;
 		}
 	}
-	assert_true(dhcp4_engine_pending(rig.engine) <= DHCP4_PENDING_MAX);
+	assert_true(dhcp_engine_pending(rig.engine) <= DHCP_PENDING_MAX);
 	rig_fini(&rig);
 	return 0;
 }

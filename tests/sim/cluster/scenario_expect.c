@@ -137,14 +137,14 @@ static bool is_equal(struct scenario *scenario, char *ret_why, size_t why_bytes)
 		return false;
 	for (unsigned i = 0; i < sim->node_count; i++) {
 		struct sim_node *node = &sim->node[i];
-		struct dhcp4_isolation isolation = {.journal = 0};
+		struct dhcp_isolation isolation = {.journal = 0};
 
 		if (!node->up || !is_member(scenario, node))
 			continue;
 		replica_get_view(node->replica, &view);
 		model_digest(replica_model(node->replica), other);
 		if (node->service != NULL)
-			dhcp4_service_get_isolation(node->service, &isolation);
+			dhcp_service_get_isolation(node->service, &isolation);
 		snprintf(ret_why, why_bytes,
 			"%s has applied %" PRIu64 " of %" PRIu64 ", its journal has %u entries",
 			node->name, view.applied, first.last, isolation.journal);
@@ -205,12 +205,12 @@ static bool is_in_range(struct scenario *scenario, const struct scenario_line *l
 {
 	const struct scenario_expect *expect = &line->expect;
 	const struct sim_node *node = scenario_node(scenario, line, &expect->node);
-	struct dhcp4_isolation isolation = {.journal = 0};
+	struct dhcp_isolation isolation = {.journal = 0};
 
 	snprintf(ret_why, why_bytes, "%s does not serve", node->name);
 	if (!node->up || node->service == NULL)
 		return false;
-	dhcp4_service_get_isolation(node->service, &isolation);
+	dhcp_service_get_isolation(node->service, &isolation);
 	uint64_t value = expect->kind == SCENARIO_EXPECT_JOURNAL ? isolation.journal
 								 : isolation.reserve_total;
 	snprintf(ret_why, why_bytes, "%s has %" PRIu64, node->name, value);
@@ -221,7 +221,7 @@ static bool view_is(struct scenario *scenario, const struct scenario_line *line,
 	size_t why_bytes)
 {
 	const struct sim_node *node = scenario_node(scenario, line, &line->expect.node);
-	struct dhcp4_isolation isolation = {.isolated = false};
+	struct dhcp_isolation isolation = {.isolated = false};
 	struct replica_view view;
 
 	snprintf(ret_why, why_bytes, "%s is down", node->name);
@@ -229,7 +229,7 @@ static bool view_is(struct scenario *scenario, const struct scenario_line *line,
 		return false;
 	replica_get_view(node->replica, &view);
 	if (node->service != NULL)
-		dhcp4_service_get_isolation(node->service, &isolation);
+		dhcp_service_get_isolation(node->service, &isolation);
 	snprintf(ret_why, why_bytes, "%s %s the quorum, is%s isolated, and leads%s", node->name,
 		view.has_quorum ? "has" : "has not", isolation.isolated ? "" : " not",
 		view.is_leader ? "" : " not");

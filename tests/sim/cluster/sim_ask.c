@@ -76,6 +76,6 @@ void sim_ask_on_event(struct sim_node *node, const struct sim_event *event)
 	}
 	sim_trace(node->sim, SIM_TRACE_ASK, (int)node->at, client == NULL ? -1 : (int)client->at,
 		question.ip, 0, client == NULL ? "nobody has it" : "has it");
-	(void)dhcp4_service_on_probe(
+	(void)dhcp_service_on_probe(
 		node->service, question.ticket, client == NULL ? NULL : client->mac);
 }

@@ -496,7 +496,7 @@ static bool is_fresh(const struct sim_node *node)
 /* [P3] could this node answer a new client of the subnet by itself, or with the quorum? */
 static bool can_answer(const struct sim_node *node)
 {
-	struct dhcp4_isolation isolation;
+	struct dhcp_isolation isolation;
 	struct replica_view view;
 
 	if (!sim_node_runs(node) || node->service == NULL || node->leaving || node->disk_short)
@@ -504,7 +504,7 @@ static bool can_answer(const struct sim_node *node)
 	replica_get_view(node->replica, &view);
 	if (view.has_quorum)
 		return true;
-	dhcp4_service_get_isolation(node->service, &isolation);
+	dhcp_service_get_isolation(node->service, &isolation);
 	return isolation.isolated && isolation.reserve_free > node->sim->options.clients;
 }
 
@@ -615,7 +615,7 @@ static const char *missing(struct sim *sim, char *text, size_t text_bytes)
 		return "the leader has not applied all";
 	for (unsigned i = 0; i < sim->node_count; i++) {
 		struct sim_node *node = &sim->node[i];
-		struct dhcp4_isolation isolation = {.journal = 0};
+		struct dhcp_isolation isolation = {.journal = 0};
 
 		if (node->gone || node->former ||
 			model_member(replica_model(leader->replica), node->id) == NULL)
@@ -638,7 +638,7 @@ static const char *missing(struct sim *sim, char *text, size_t text_bytes)
 				"node %u's state is not node %u's at %" PRIu64, i + 1,
 				leader->at + 1, view.applied);
 		if (node->service != NULL)
-			dhcp4_service_get_isolation(node->service, &isolation);
+			dhcp_service_get_isolation(node->service, &isolation);
 		snprintf(text, text_bytes, "node %u still has a journal of %u entries", i + 1,
 			isolation.journal);
 		if (isolation.journal > 0)

@@ -480,7 +480,7 @@ static uint32_t asked_ip(const struct sim_client *client)
 }
 
 void sim_client_on_sent(struct sim *sim, struct sim_client *client, struct sim_node *node,
-	const struct dhcp4_reply *reply)
+	const struct dhcp_reply *reply)
 {
 	struct dhcp4_message message;
 	uint32_t lease_s = 0;

@@ -63,5 +63,5 @@ void sim_dial_look(struct sim_node *node)
 	if (daemon_removal_dials(&view))
 		dial_the_silent(node, &view);
 	if (node->service != NULL)
-		dhcp4_service_set_removed(node->service, node->removal != DAEMON_REMOVAL_NONE);
+		dhcp_service_set_removed(node->service, node->removal != DAEMON_REMOVAL_NONE);
 }

@@ -330,7 +330,7 @@ void sim_net_broadcast(struct sim *sim, const struct sim_client *client, const u
 	free(bytes);
 }
 
-static struct sim_client *find_client(struct sim *sim, const struct dhcp4_reply *reply)
+static struct sim_client *find_client(struct sim *sim, const struct dhcp_reply *reply)
 {
 	/* chaddr: byte 28 of the message. The last two bytes of a simulated one are its number. */
 	unsigned at = (unsigned)reply->data[32] << 8 | reply->data[33];
@@ -340,7 +340,7 @@ static struct sim_client *find_client(struct sim *sim, const struct dhcp4_reply 
 	return memcmp(reply->data + 28, sim->client[at].mac, 6) == 0 ? &sim->client[at] : NULL;
 }
 
-void sim_net_reply(struct sim *sim, struct sim_node *node, const struct dhcp4_reply *reply)
+void sim_net_reply(struct sim *sim, struct sim_node *node, const struct dhcp_reply *reply)
 {
 	struct link_quality quality = segment_quality(sim);
 	struct sim_client *client = find_client(sim, reply);

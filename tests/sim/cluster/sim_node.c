@@ -192,7 +192,7 @@ static void on_word(void *ctx)
 	struct sim_node *node = ctx;
 
 	if (node->service != NULL)
-		dhcp4_service_on_word(node->service);
+		dhcp_service_on_word(node->service);
 }
 
 static void on_journal(void *ctx, uint64_t number)
@@ -200,7 +200,7 @@ static void on_journal(void *ctx, uint64_t number)
 	struct sim_node *node = ctx;
 
 	if (node->up && node->service != NULL)
-		dhcp4_service_on_journal(node->service, number);
+		dhcp_service_on_journal(node->service, number);
 }
 
 static void on_view(void *ctx)
@@ -222,7 +222,7 @@ static void on_view(void *ctx)
 	sim_trace(node->sim, SIM_TRACE_LEADER, (int)node->at, -1, 0, view.applied, text);
 }
 
-static void on_send(void *ctx, const struct dhcp4_reply *reply)
+static void on_send(void *ctx, const struct dhcp_reply *reply)
 {
 	struct sim_node *node = ctx;
 
@@ -276,7 +276,7 @@ static void open_replica(struct sim_node *node, const struct replica_bootstrap *
 
 static void open_service(struct sim_node *node)
 {
-	struct dhcp4_service_config config = {.replica = node->replica,
+	struct dhcp_service_config config = {.replica = node->replica,
 		.env = &node->env,
 		.self = node->id,
 		.serve_ip = sim_ip(node->sim, 0, SIM_SUBNET_IPS - 100 + node->at),
@@ -289,7 +289,7 @@ static void open_service(struct sim_node *node)
 
 	if (node->witness)
 		return;
-	if (dhcp4_service_open(&config, &node->service, error, sizeof error) != 0)
+	if (dhcp_service_open(&config, &node->service, error, sizeof error) != 0)
 		sim_fail(node->sim, SIM_CONTRACT, "node %u's service cannot start: %s",
 			node->at + 1, error);
 }
@@ -329,7 +329,7 @@ void sim_node_start(struct sim_node *node, const struct replica_bootstrap *boots
 	sim_address_start(node);
 	post(node, SIM_EVENT_TICK, 1 + sim_random(sim, TICK_US));
 	if (node->service != NULL)
-		post(node, SIM_EVENT_SERVICE, 1 + sim_random(sim, DHCP4_SERVICE_TICK_MS * SIM_MS));
+		post(node, SIM_EVENT_SERVICE, 1 + sim_random(sim, DHCP_SERVICE_TICK_MS * SIM_MS));
 	sim_node_turn(node);
 }
 
@@ -339,7 +339,7 @@ static void close_all(struct sim_node *node)
 	node->life++;
 	node->paused_until_us = 0;
 	node->answerable_us = 0;
-	dhcp4_service_close(node->service);
+	dhcp_service_close(node->service);
 	node->service = NULL;
 	replica_close(node->replica);
 	node->replica = NULL;
@@ -527,10 +527,10 @@ static bool can_serve(const struct sim_node *node, bool isolated)
 void sim_node_tell_status(struct sim_node *node)
 {
 	Pxe__PeerStatus status = PXE__PEER_STATUS__INIT;
-	struct dhcp4_isolation isolation = {.isolated = false};
+	struct dhcp_isolation isolation = {.isolated = false};
 
 	if (node->service != NULL) {
-		dhcp4_service_get_isolation(node->service, &isolation);
+		dhcp_service_get_isolation(node->service, &isolation);
 		status.serving = can_serve(node, isolation.isolated) && !node->stopping;
 		status.isolated = isolation.isolated;
 		status.reserve_free = isolation.reserve_free;
@@ -567,7 +567,7 @@ static void on_turn(struct sim_node *node)
 	replica_turn_end(node->replica);
 	sim_log_turn(node);
 	if (node->service != NULL)
-		dhcp4_service_turn_end(node->service);
+		dhcp_service_turn_end(node->service);
 	if (node->sim->service_count > 0)
 		sim_address_turn_end(node);
 	sim_level_turn_end(node);
@@ -577,7 +577,8 @@ static void on_packet(struct sim_node *node, const struct sim_event *event)
 {
 	const struct sim_bytes *bytes = event->data;
 	const struct sim_client *client = &node->sim->client[event->client];
-	struct dhcp4_input input = {.packet = bytes->byte,
+	struct dhcp_input input = {.protocol = &dhcp4_protocol,
+		.packet = bytes->byte,
 		.packet_bytes = bytes->count,
 		.link_ip = sim_ip(node->sim, 0, SIM_SUBNET_IPS - 100 + node->at),
 		.source_ip = bytes->source_ip,
@@ -592,7 +593,7 @@ static void on_packet(struct sim_node *node, const struct sim_event *event)
 	if (bytes->queued && event->life != node->life)
 		return;
 	node->sim->counts.packets++;
-	dhcp4_service_on_packets(node->service, &input, 1);
+	dhcp_service_on_packets(node->service, &input, 1);
 }
 
 static void start_again(struct sim_node *node)
@@ -630,8 +631,8 @@ void sim_node_on_event(struct sim_node *node, const struct sim_event *event)
 	if (event->kind == SIM_EVENT_TICK)
 		on_tick(node);
 	else if (event->kind == SIM_EVENT_SERVICE) {
-		dhcp4_service_tick(node->service);
-		post(node, SIM_EVENT_SERVICE, DHCP4_SERVICE_TICK_MS * SIM_MS);
+		dhcp_service_tick(node->service);
+		post(node, SIM_EVENT_SERVICE, DHCP_SERVICE_TICK_MS * SIM_MS);
 	} else if (event->kind == SIM_EVENT_DISK)
 		sim_kv_on_sync(node->kv);
 	else if (event->kind == SIM_EVENT_LINGER)

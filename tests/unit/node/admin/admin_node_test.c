@@ -411,10 +411,10 @@ static void test_operators_cannot_change_the_epoch_or_recover_by_hand(void **sta
 }
 
 /* The node's own word, as the daemon would give it. */
-static void alone(void *ctx, struct dhcp4_isolation *ret_isolation)
+static void alone(void *ctx, struct dhcp_isolation *ret_isolation)
 {
 	(void)ctx;
-	*ret_isolation = (struct dhcp4_isolation){.isolated = true,
+	*ret_isolation = (struct dhcp_isolation){.isolated = true,
 		.since_ms = 252000,
 		.extends_bindings = true,
 		.reserve_total = 41,

@@ -25,14 +25,14 @@ static uint32_t discover(struct rig *rig, unsigned client, uint32_t xid)
 	struct ask ask = {.type = DHCP4_DISCOVER, .client = client, .xid = xid};
 	assert_false(rig_ask(rig, &ask));
 	assert_true(rig->effects.has_probe);
-	assert_int_equal(dhcp4_engine_probing(rig->engine), 1);
+	assert_int_equal(dhcp_engine_probing(rig->engine), 1);
 	return ip_v4(rig->effects.probe_ip);
 }
 
 static void verdict(struct rig *rig, uint64_t ticket, bool in_use)
 {
-	const struct dhcp4_heard heard = {.asked = true, .in_use = in_use, .mac = {2}};
-	dhcp4_engine_on_probe(rig->engine, &rig->view, ticket, &heard, &rig->effects);
+	const struct dhcp_heard heard = {.asked = true, .in_use = in_use, .mac = {2}};
+	dhcp_engine_on_probe(rig->engine, &rig->view, ticket, &heard, &rig->effects);
 	rig_note_effects(rig);
 }
 
@@ -45,8 +45,8 @@ static void a_first_offer_waits_for_its_probe(void **state) /* FIELD 16 */
 	rig_expect_reply(rig, DHCP4_OFFER);
 	assert_int_equal(rig->reply.header.yiaddr, ip);
 	assert_int_equal(rig->reply.header.xid, 7);
-	assert_int_equal(dhcp4_engine_probing(rig->engine), 0);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_PROBED), 1);
+	assert_int_equal(dhcp_engine_probing(rig->engine), 0);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_PROBED), 1);
 }
 
 static void an_address_in_use_is_quarantined_and_another_is_offered(void **state)
@@ -72,24 +72,24 @@ static void an_address_in_use_is_quarantined_and_another_is_offered(void **state
 	rig_expect_reply(rig, DHCP4_OFFER);
 	assert_int_not_equal(rig->reply.header.yiaddr, taken);
 	assert_int_equal(rig->reply.header.xid, 7);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_PROBE_TAKEN), 1);
-	assert_int_equal(dhcp4_engine_pending(rig->engine), 0);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_PROBE_TAKEN), 1);
+	assert_int_equal(dhcp_engine_pending(rig->engine), 0);
 }
 
 /* Another node has acknowledged the address, and this one has not heard of it yet. */
 static void the_client_is_no_stranger_to_a_node_that_lags(void **state)
 {
 	struct rig *rig = *state;
-	struct dhcp4_heard heard = {.asked = true, .in_use = true};
+	struct dhcp_heard heard = {.asked = true, .in_use = true};
 	uint32_t ip = discover(rig, 1, 7);
 	rig_mac(1, heard.mac);
-	dhcp4_engine_on_probe(
+	dhcp_engine_on_probe(
 		rig->engine, &rig->view, rig->effects.probe_ticket, &heard, &rig->effects);
 	rig_note_effects(rig);
 	rig_expect_reply(rig, DHCP4_OFFER);
 	assert_int_equal(rig->reply.header.yiaddr, ip);
 	assert_false(rig->effects.has_proposal);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_PROBE_TAKEN), 0);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_PROBE_TAKEN), 0);
 }
 
 /* Another node has acknowledged the address to the client meanwhile: it is the client who answers.
@@ -133,10 +133,10 @@ static void who_answers_every_probe_does_not_take_the_pool(void **state)
 		if (rig->command_bytes > 0)
 			rig_commit(rig); /* the next offer */
 	}
-	assert_int_equal(rounds, DHCP4_PROBE_ROUNDS);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_TAKEN), 1);
-	assert_int_equal(dhcp4_engine_pending(rig->engine), 0);
-	assert_int_equal(dhcp4_engine_probing(rig->engine), 0);
+	assert_int_equal(rounds, DHCP_PROBE_ROUNDS);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_TAKEN), 1);
+	assert_int_equal(dhcp_engine_pending(rig->engine), 0);
+	assert_int_equal(dhcp_engine_probing(rig->engine), 0);
 }
 
 static void no_verdict_in_time_counts_as_free_and_a_late_one_as_nothing(void **state)
@@ -145,17 +145,17 @@ static void no_verdict_in_time_counts_as_free_and_a_late_one_as_nothing(void **s
 	struct lease lease;
 	uint32_t ip = discover(rig, 1, 7);
 	uint64_t ticket = rig->effects.probe_ticket;
-	rig_pass(rig, DHCP4_PROBE_MS - 1);
-	assert_false(dhcp4_engine_tick(rig->engine, &rig->view, &rig->effects));
+	rig_pass(rig, DHCP_PROBE_MS - 1);
+	assert_false(dhcp_engine_tick(rig->engine, &rig->view, &rig->effects));
 	rig_pass(rig, 1);
-	assert_true(dhcp4_engine_tick(rig->engine, &rig->view, &rig->effects));
+	assert_true(dhcp_engine_tick(rig->engine, &rig->view, &rig->effects));
 	rig_note_effects(rig);
 	rig_expect_reply(rig, DHCP4_OFFER);
 	assert_int_equal(rig->reply.header.yiaddr, ip);
 
 	verdict(rig, ticket, true);
 	rig_expect_silence(rig);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_PROBE_LATE), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_PROBE_LATE), 1);
 	assert_true(model_lease_of_ip(rig->model, ip, &lease));
 	assert_int_equal(lease.state, PXE__LEASE_STATE__LEASE_OFFERED);
 }
@@ -171,7 +171,7 @@ static void a_made_up_ticket_is_harmless(void **state)
 		verdict(rig, tickets[i] ^ 0xabc0000000000u, true);
 		rig_expect_silence(rig);
 	}
-	assert_int_equal(dhcp4_engine_probing(rig->engine), 1);
+	assert_int_equal(dhcp_engine_probing(rig->engine), 1);
 }
 
 static void an_own_lease_is_never_probed(void **state) /* FIELD 19 */
@@ -180,7 +180,7 @@ static void an_own_lease_is_never_probed(void **state) /* FIELD 19 */
 	rig->keeps_probes = false;
 	uint32_t ip = rig_lease(rig, 1);
 	rig->keeps_probes = true;
-	uint64_t probed = rig_count(rig, DHCP4_COUNT_PROBED);
+	uint64_t probed = rig_count(rig, DHCP_COUNT_PROBED);
 	struct ask ask = {.type = DHCP4_DISCOVER, .client = 1, .xid = 9};
 	assert_true(rig_ask(rig, &ask)); /* from the state */
 	assert_int_equal(rig->reply.header.yiaddr, ip);
@@ -193,7 +193,7 @@ static void an_own_lease_is_never_probed(void **state) /* FIELD 19 */
 	ask.xid = 11;
 	assert_true(rig_ask(rig, &ask));
 	assert_int_equal(rig->reply.header.yiaddr, ip);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_PROBED), probed);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_PROBED), probed);
 }
 
 static void a_reservation_is_not_probed(void **state)
@@ -203,7 +203,7 @@ static void a_reservation_is_not_probed(void **state)
 	struct ask ask = {.type = DHCP4_DISCOVER, .client = 7, .xid = 9};
 	assert_true(rig_ask(rig, &ask));
 	assert_int_equal(rig->reply.header.yiaddr, IP(10, 0, 0, 150));
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_PROBED), 0);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_PROBED), 0);
 }
 
 static void behind_a_relay_nothing_is_probed(void **state)
@@ -212,7 +212,7 @@ static void behind_a_relay_nothing_is_probed(void **state)
 	struct ask ask = {.type = DHCP4_DISCOVER, .client = 1, .giaddr = IP(10, 0, 0, 1)};
 	assert_true(rig_ask(rig, &ask));
 	rig_expect_reply(rig, DHCP4_OFFER);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_PROBED), 0);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_PROBED), 0);
 }
 
 static void switched_off_nothing_is_probed(void **state)
@@ -238,7 +238,7 @@ static void a_repeat_during_the_probe_is_answered_once_with_its_own_xid(void **s
 	rig_send(rig, &ask);
 	rig_expect_silence(rig);
 	assert_false(rig->effects.has_probe);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_MERGED), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_MERGED), 1);
 	verdict(rig, ticket, false);
 	rig_expect_reply(rig, DHCP4_OFFER);
 	assert_int_equal(rig->reply.header.xid, 8);
@@ -254,7 +254,7 @@ static void what_was_found_free_a_moment_ago_is_not_asked_for_again(void **state
 	rig_send(rig, &ask);
 	rig_expect_reply(rig, DHCP4_OFFER);
 	assert_int_equal(rig->reply.header.yiaddr, ip);
-	rig_pass(rig, DHCP4_PROBED_MS);
+	rig_pass(rig, DHCP_PROBED_MS);
 	ask.xid = 9;
 	rig_send(rig, &ask);
 	assert_true(rig->effects.has_probe);
@@ -268,8 +268,8 @@ static void without_the_quorum_an_address_in_use_is_not_offered(void **state)
 	rig->view.fresh = false;
 	verdict(rig, rig->effects.probe_ticket, true);
 	rig_expect_silence(rig);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_NO_QUORUM), 1);
-	assert_int_equal(dhcp4_engine_pending(rig->engine), 0);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_NO_QUORUM), 1);
+	assert_int_equal(dhcp_engine_pending(rig->engine), 0);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)

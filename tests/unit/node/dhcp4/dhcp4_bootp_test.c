@@ -35,9 +35,9 @@ static bool ask_alone(struct node *node, const struct ask *ask)
 	struct rig *rig = &node->rig;
 	rig_send(rig, ask);
 	rig_expect_silence(rig);
-	rig_pass(rig, DHCP4_TURN_MS);
+	rig_pass(rig, DHCP_TURN_MS);
 	refresh(node);
-	dhcp4_engine_tick(rig->engine, &rig->view, &rig->effects);
+	dhcp_engine_tick(rig->engine, &rig->view, &rig->effects);
 	rig_note_effects(rig);
 	if (!rig->effects.has_journal)
 		return rig->effects.has_reply;
@@ -45,7 +45,7 @@ static bool ask_alone(struct node *node, const struct ask *ask)
 	node_write(node, &rig->effects.journal.write);
 	node_sync(node);
 	refresh(node);
-	dhcp4_engine_on_durable(rig->engine, &rig->view, ticket, &rig->effects);
+	dhcp_engine_on_durable(rig->engine, &rig->view, ticket, &rig->effects);
 	rig_note_effects(rig);
 	return rig->effects.has_reply;
 }
@@ -146,7 +146,7 @@ static void alone_bootp_needs_the_promise_of_the_cluster(void **state)
 	assert_int_equal(rig_lease(rig, 7), FIXED_IP);
 	set_isolated(node, true);
 	assert_false(ask_alone(node, &bootp));
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_ISOLATED), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_ISOLATED), 1);
 	set_isolated(node, false);
 	rig_pass(rig, 60000);
 	refresh(node);

@@ -1,5 +1,5 @@
 /* A DECLINE ends the lease that its client means, and none that it has been given since [P2]. */
-#include "node/dhcp4/dhcp4_acked.h"
+#include "node/dhcp/dhcp_acked.h"
 #include "tests/unit/node/dhcp4/dhcp4_rig.h"
 
 struct site {
@@ -107,24 +107,24 @@ static void one_that_waited_at_a_node_does_not_get_to_the_log(void **state)
 	node->view.fresh = false; /* it does not know how late it is */
 	rig_send(node, &site->decline);
 	rig_expect_silence(node);
-	pass(site, DHCP4_WORD_MS);
-	assert_true(dhcp4_engine_tick(node->engine, &node->view, &node->effects));
+	pass(site, DHCP_WORD_MS);
+	assert_true(dhcp_engine_tick(node->engine, &node->view, &node->effects));
 	rig_note_effects(node);
 	rig_expect_silence(node);
-	assert_int_equal(rig_count(node, DHCP4_COUNT_DROP_LATE), 1);
+	assert_int_equal(rig_count(node, DHCP_COUNT_DROP_LATE), 1);
 	node->view.has_quorum = false;
 	node->view.waiting = true;
 	site->decline.xid = 2;
 	rig_send(node, &site->decline);
 	rig_expect_silence(node);
-	assert_int_equal(dhcp4_engine_waiting(node->engine), 1);
+	assert_int_equal(dhcp_engine_waiting(node->engine), 1);
 	pass(site, MODEL_RELEASE_MS);
 	node->view.has_quorum = node->view.fresh = true;
 	node->view.waiting = false;
-	assert_true(dhcp4_engine_tick(node->engine, &node->view, &node->effects));
+	assert_true(dhcp_engine_tick(node->engine, &node->view, &node->effects));
 	rig_note_effects(node);
 	rig_expect_silence(node);
-	assert_int_equal(rig_count(node, DHCP4_COUNT_DROP_LATE), 2);
+	assert_int_equal(rig_count(node, DHCP_COUNT_DROP_LATE), 2);
 }
 
 /* Clients say both once, and a node under load has often yet to apply what was decided just now. */
@@ -150,7 +150,7 @@ static void one_that_met_an_old_state_waits_a_moment_for_the_new_one(void **stat
 		pass(site, 20);
 		node->view.fresh = true;
 		node->view.word_ms = node->view.boot_ms;
-		assert_true(dhcp4_engine_tick(node->engine, &node->view, &node->effects));
+		assert_true(dhcp_engine_tick(node->engine, &node->view, &node->effects));
 		rig_note_effects(node);
 		assert_true(node->effects.has_proposal);
 		assert_int_equal(node->effects.proposal.command.op_case, each[i].op);
@@ -171,9 +171,9 @@ static void tell_and_decline(struct site *site, struct rig *at)
 	pass(site, 1000);
 	rig_send(at, &site->decline);
 	assert_int_equal(rig_commit(at), PXE__VERDICT__VERDICT_OK);
-	pass(site, DHCP4_ACKED_MS);
+	pass(site, DHCP_ACKED_MS);
 	model_begin(site->node.model, site->node.view.now_ms, NULL);
-	(void)dhcp4_engine_tick(site->node.engine, &site->node.view, &site->node.effects);
+	(void)dhcp_engine_tick(site->node.engine, &site->node.view, &site->node.effects);
 	rig_note_effects(&site->node);
 }
 

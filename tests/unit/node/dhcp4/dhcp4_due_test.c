@@ -20,7 +20,7 @@ static int teardown(void **state)
 static bool tick_after(struct rig *rig, uint64_t ms)
 {
 	rig_pass(rig, ms);
-	bool worked = dhcp4_engine_tick(rig->engine, &rig->view, &rig->effects);
+	bool worked = dhcp_engine_tick(rig->engine, &rig->view, &rig->effects);
 	rig_note_effects(rig);
 	return worked;
 }
@@ -57,8 +57,8 @@ static void discover(struct rig *rig, unsigned client)
 static void fail_proposal(struct rig *rig)
 {
 	assert_true(rig->effects.has_proposal);
-	dhcp4_engine_on_outcome(
-		rig->engine, &rig->view, rig->ticket, DHCP4_OUTCOME_NO_QUORUM, NULL, &rig->effects);
+	dhcp_engine_on_outcome(
+		rig->engine, &rig->view, rig->ticket, DHCP_OUTCOME_NO_QUORUM, NULL, &rig->effects);
 	rig_note_effects(rig);
 }
 
@@ -71,7 +71,7 @@ static void a_confirmation_from_after_the_request_releases_the_ack(void **state)
 	assert_true(tick_after(rig, 1));
 	rig_expect_reply(rig, DHCP4_ACK);
 	assert_false(rig->effects.has_proposal);
-	assert_false(tick_after(rig, DHCP4_WORD_MS));
+	assert_false(tick_after(rig, DHCP_WORD_MS));
 }
 
 /* A machine that was paused resumes with the clock of its last confirmation [P1]. */
@@ -79,7 +79,7 @@ static void without_a_later_confirmation_the_log_decides(void **state)
 {
 	struct rig *rig = *state;
 	request_known_lease(rig);
-	assert_false(tick_after(rig, DHCP4_WORD_MS - 1));
+	assert_false(tick_after(rig, DHCP_WORD_MS - 1));
 	assert_true(tick_after(rig, 1));
 	assert_false(rig->effects.has_reply);
 	rig_commit(rig);
@@ -108,8 +108,8 @@ static void a_request_waits_for_the_quorum_for_a_limited_time(void **state)
 	discover(rig, 1);
 	rig_pass(rig, 1);
 	discover(rig, 2);
-	assert_false(tick_after(rig, DHCP4_WAIT_MS - 1));
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_NO_QUORUM), 1);
+	assert_false(tick_after(rig, DHCP_WAIT_MS - 1));
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_NO_QUORUM), 1);
 	regain_quorum(rig);
 	assert_true(tick_after(rig, 0));
 	rig_commit(rig);
@@ -122,25 +122,25 @@ static void a_proposal_that_fails_is_repeated_until_the_first_deadline(void **st
 	struct rig *rig = *state;
 	discover(rig, 1);
 	fail_proposal(rig);
-	assert_false(tick_after(rig, DHCP4_RETRY_MS - 1));
+	assert_false(tick_after(rig, DHCP_RETRY_MS - 1));
 	assert_true(tick_after(rig, 1));
-	rig_pass(rig, DHCP4_WAIT_MS - DHCP4_RETRY_MS);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_NO_QUORUM), 0);
+	rig_pass(rig, DHCP_WAIT_MS - DHCP_RETRY_MS);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_NO_QUORUM), 0);
 	fail_proposal(rig);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_NO_QUORUM), 1);
-	assert_false(tick_after(rig, DHCP4_RETRY_MS));
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_NO_QUORUM), 1);
+	assert_false(tick_after(rig, DHCP_RETRY_MS));
 }
 
 static void a_retry_does_not_extend_the_wait_for_the_quorum(void **state)
 {
 	struct rig *rig = *state;
 	discover(rig, 1);
-	rig_pass(rig, DHCP4_WAIT_MS - 1);
+	rig_pass(rig, DHCP_WAIT_MS - 1);
 	lose_quorum(rig);
 	fail_proposal(rig);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_NO_QUORUM), 0);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_NO_QUORUM), 0);
 	assert_false(tick_after(rig, 1));
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_NO_QUORUM), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_NO_QUORUM), 1);
 }
 
 static void an_isolated_node_does_not_wait_for_its_proposals(void **state)
@@ -152,7 +152,7 @@ static void an_isolated_node_does_not_wait_for_its_proposals(void **state)
 	rig->view.waiting = false;
 	rig->view.isolated = true;
 	assert_true(tick_after(rig, 10));
-	assert_int_equal(dhcp4_engine_pending(rig->engine), 0);
+	assert_int_equal(dhcp_engine_pending(rig->engine), 0);
 	assert_false(tick_after(rig, 10));
 }
 
@@ -165,7 +165,7 @@ static void an_offer_of_a_known_lease_needs_a_confirmation_or_the_log(void **sta
 		discover(rig, 1);
 		rig_expect_silence(rig);
 		rig->view.word_ms += is_confirmed;
-		assert_true(tick_after(rig, DHCP4_WORD_MS));
+		assert_true(tick_after(rig, DHCP_WORD_MS));
 		assert_int_equal(rig->effects.has_proposal, !is_confirmed);
 		if (!is_confirmed)
 			rig_commit(rig);
@@ -177,10 +177,10 @@ static void an_offer_of_a_known_lease_needs_a_confirmation_or_the_log(void **sta
 /* Sends DISCOVERs of new clients until one is left to node 2. */
 static void defer_one(struct rig *rig, unsigned *client)
 {
-	uint64_t before = rig_count(rig, DHCP4_COUNT_DEFERRED);
+	uint64_t before = rig_count(rig, DHCP_COUNT_DEFERRED);
 	rig->view.live[1] = 2;
 	rig->view.live_count = 2;
-	while (rig_count(rig, DHCP4_COUNT_DEFERRED) == before)
+	while (rig_count(rig, DHCP_COUNT_DEFERRED) == before)
 		(void)rig_ask(rig, &(struct ask){.type = DHCP4_DISCOVER, .client = ++*client});
 }
 
@@ -191,22 +191,22 @@ static void take_overs_go_on_after_a_deferred_request_was_dropped(void **state)
 	defer_one(rig, &client);
 	defer_one(rig, &client);
 	rig->view.live_count = 1;
-	assert_true(tick_after(rig, DHCP4_TURN_MS));
+	assert_true(tick_after(rig, DHCP_TURN_MS));
 	rig_commit(rig);
 	rig->view.live_count = 2;
-	assert_false(tick_after(rig, DHCP4_WATCH_MS));
+	assert_false(tick_after(rig, DHCP_WATCH_MS));
 	defer_one(rig, &client);
 	rig->view.live_count = 1;
-	assert_true(tick_after(rig, DHCP4_TURN_MS));
+	assert_true(tick_after(rig, DHCP_TURN_MS));
 	rig_commit(rig);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_TAKEN_OVER), 2);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_TAKEN_OVER), 2);
 	/* An isolated node answers late as a rule, which is no take-over. */
 	defer_one(rig, &client);
 	rig->view.live_count = 1;
 	rig->view.has_quorum = rig->view.fresh = false;
 	rig->view.isolated = true;
-	assert_true(tick_after(rig, DHCP4_TURN_MS));
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_TAKEN_OVER), 2);
+	assert_true(tick_after(rig, DHCP_TURN_MS));
+	assert_int_equal(rig_count(rig, DHCP_COUNT_TAKEN_OVER), 2);
 }
 
 static void a_delayed_offer_is_not_delayed_again_after_its_confirmation(void **state)
@@ -235,7 +235,7 @@ static void a_failed_proposal_is_not_repeated_once_dhcp_is_off(void **state)
 	discover(rig, 1);
 	rig_mode(rig, PXE__DHCP_MODE__DHCP_OFF);
 	fail_proposal(rig);
-	assert_false(tick_after(rig, DHCP4_RETRY_MS));
+	assert_false(tick_after(rig, DHCP_RETRY_MS));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)

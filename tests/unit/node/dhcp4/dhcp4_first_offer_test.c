@@ -1,5 +1,5 @@
 /* First OFFERs: each is committed before it leaves, and its address was probed in advance. */
-#include "node/dhcp4/dhcp4_preprobe.h"
+#include "node/dhcp/dhcp_preprobe.h"
 #include "tests/unit/node/dhcp4/dhcp4_rig.h"
 
 #define NODES      3
@@ -8,7 +8,7 @@
 
 struct cluster {
 	struct rig node[NODES];
-	uint64_t ticket[DHCP4_PREPROBE_MAX]; /* of the first node's pre-probes, in order */
+	uint64_t ticket[DHCP_PREPROBE_MAX]; /* of the first node's pre-probes, in order */
 	size_t probe_count;
 };
 
@@ -91,8 +91,8 @@ static struct rig *send_preprobes(struct cluster *cluster)
 	struct rig *rig = &cluster->node[0];
 	rig->keeps_probes = true;
 	cluster->probe_count = 0;
-	while (dhcp4_engine_preprobe(rig->engine, &rig->view, &rig->effects)) {
-		assert_true(cluster->probe_count < DHCP4_PREPROBE_MAX);
+	while (dhcp_engine_preprobe(rig->engine, &rig->view, &rig->effects)) {
+		assert_true(cluster->probe_count < DHCP_PREPROBE_MAX);
 		cluster->ticket[cluster->probe_count++] = rig->effects.probe_ticket;
 	}
 	return rig;
@@ -100,8 +100,8 @@ static struct rig *send_preprobes(struct cluster *cluster)
 
 static void end_probe(struct rig *rig, uint64_t ticket, bool in_use)
 {
-	const struct dhcp4_heard heard = {.asked = true, .in_use = in_use, .mac = {2}};
-	dhcp4_engine_on_probe(rig->engine, &rig->view, ticket, &heard, &rig->effects);
+	const struct dhcp_heard heard = {.asked = true, .in_use = in_use, .mac = {2}};
+	dhcp_engine_on_probe(rig->engine, &rig->view, ticket, &heard, &rig->effects);
 	rig_note_effects(rig);
 }
 
@@ -148,9 +148,9 @@ static void arp_from_an_address_cancels_its_probe_before_and_after_the_result(vo
 {
 	struct cluster *cluster = *state;
 	struct rig *rig = send_preprobes(cluster);
-	dhcp4_engine_on_arp(rig->engine, probed_ip(cluster, 0));
+	dhcp_engine_on_arp(rig->engine, probed_ip(cluster, 0));
 	end_preprobes_in_silence(cluster);
-	dhcp4_engine_on_arp(rig->engine, probed_ip(cluster, 1));
+	dhcp_engine_on_arp(rig->engine, probed_ip(cluster, 1));
 	assert_int_equal(offer(rig, 1, 0), probed_ip(cluster, 2));
 }
 
@@ -160,7 +160,7 @@ static void arp_during_the_commit_makes_the_offer_wait_for_a_new_probe(void **st
 	struct rig *rig = send_preprobes(cluster);
 	end_preprobes_in_silence(cluster);
 	discover(rig, 1, 0);
-	dhcp4_engine_on_arp(rig->engine, probed_ip(cluster, 0));
+	dhcp_engine_on_arp(rig->engine, probed_ip(cluster, 0));
 	expect_own_probe(rig);
 }
 
@@ -172,7 +172,7 @@ static void arp_after_an_offer_makes_its_repetition_wait_for_a_new_probe(void **
 	uint32_t ip = offer(rig, 1, 0);
 	discover(rig, 1, 4);
 	rig_expect_reply(rig, DHCP4_OFFER);
-	dhcp4_engine_on_arp(rig->engine, ip);
+	dhcp_engine_on_arp(rig->engine, ip);
 	discover(rig, 1, 8);
 	assert_false(rig->effects.has_reply);
 	assert_true(rig->effects.has_probe);
@@ -202,9 +202,9 @@ static void a_result_expires_and_the_address_is_probed_again(void **state)
 	struct rig *rig = send_preprobes(cluster);
 	size_t count = cluster->probe_count;
 	end_preprobes_in_silence(cluster);
-	rig_pass(rig, DHCP4_PREPROBE_VALID_MS - 1);
+	rig_pass(rig, DHCP_PREPROBE_VALID_MS - 1);
 	for (size_t i = 0; i < 2 * count; i++)
-		assert_false(dhcp4_engine_preprobe(rig->engine, &rig->view, &rig->effects));
+		assert_false(dhcp_engine_preprobe(rig->engine, &rig->view, &rig->effects));
 	rig_pass(rig, 1);
 	discover(rig, 1, 0);
 	expect_own_probe(rig);
@@ -216,13 +216,13 @@ static void a_probe_that_cannot_be_sent_pauses_the_others(void **state)
 {
 	struct cluster *cluster = *state;
 	struct rig *rig = &cluster->node[0];
-	const struct dhcp4_heard unsent = {.asked = false};
-	assert_true(dhcp4_engine_preprobe(rig->engine, &rig->view, &rig->effects));
-	dhcp4_engine_on_probe(
+	const struct dhcp_heard unsent = {.asked = false};
+	assert_true(dhcp_engine_preprobe(rig->engine, &rig->view, &rig->effects));
+	dhcp_engine_on_probe(
 		rig->engine, &rig->view, rig->effects.probe_ticket, &unsent, &rig->effects);
-	assert_false(dhcp4_engine_preprobe(rig->engine, &rig->view, &rig->effects));
-	rig_pass(rig, DHCP4_PREPROBE_PAUSE_MS);
-	assert_true(dhcp4_engine_preprobe(rig->engine, &rig->view, &rig->effects));
+	assert_false(dhcp_engine_preprobe(rig->engine, &rig->view, &rig->effects));
+	rig_pass(rig, DHCP_PREPROBE_PAUSE_MS);
+	assert_true(dhcp_engine_preprobe(rig->engine, &rig->view, &rig->effects));
 }
 
 /* ---- stripes */
@@ -233,10 +233,10 @@ static void each_address_is_in_the_stripes_of_one_node(void **state)
 	const Pxe__Subnet *subnet = model_subnet(cluster->node[0].model, "lab");
 	size_t found_by[POOL_IPS] = {0};
 	for (size_t node = 1; node <= NODES; node++) {
-		struct dhcp4_stripes stripes = {{0}};
+		struct dhcp_stripes stripes = {{0}};
 		for (unsigned i = 0; i < POOL_IPS; i++) {
 			uint32_t ip =
-				dhcp4_stripe_next(&stripes, &cluster->node[node - 1].view, subnet);
+				dhcp_stripe_next(&stripes, &cluster->node[node - 1].view, subnet);
 			if (ip == 0)
 				break;
 			assert_true(found_by[ip - POOL_FIRST] == 0 ||
@@ -287,7 +287,7 @@ static void share_network(struct rig *rig, const char *name, uint32_t network)
 static void tick(struct rig *rig, uint64_t after_ms)
 {
 	rig_pass(rig, after_ms);
-	(void)dhcp4_engine_tick(rig->engine, &rig->view, &rig->effects);
+	(void)dhcp_engine_tick(rig->engine, &rig->view, &rig->effects);
 	rig_note_effects(rig);
 }
 
@@ -296,10 +296,10 @@ static void a_discover_waits_for_addresses_that_a_live_node_is_to_return(void **
 	struct rig *rig = empty_the_pool(*state);
 	discover(rig, 1, 4);
 	rig_expect_silence(rig);
-	tick(rig, DHCP4_RETRY_MS);
+	tick(rig, DHCP_RETRY_MS);
 	rig_expect_silence(rig);
 	rig_pool(rig, "more", "lab", IP(10, 0, 0, 200), IP(10, 0, 0, 200));
-	tick(rig, DHCP4_RETRY_MS);
+	tick(rig, DHCP_RETRY_MS);
 	assert_int_equal(rig_commit(rig), PXE__VERDICT__VERDICT_OK);
 	rig_expect_reply(rig, DHCP4_OFFER);
 }
@@ -308,10 +308,10 @@ static void the_wait_for_returns_ends_with_a_reported_refusal(void **state)
 {
 	struct rig *rig = empty_the_pool(*state);
 	discover(rig, 1, 4);
-	tick(rig, DHCP4_WAIT_MS);
+	tick(rig, DHCP_WAIT_MS);
 	assert_int_equal(rig_commit(rig), PXE__VERDICT__VERDICT_POOL_FULL);
 	assert_true(rig_event(rig, PXE__EVENT_KIND__EVENT_DHCP_REFUSED, NULL));
-	assert_int_equal(dhcp4_engine_waiting(rig->engine), 0);
+	assert_int_equal(dhcp_engine_waiting(rig->engine), 0);
 }
 
 static void a_discover_waits_for_returns_in_another_subnet_of_its_link(void **state)
@@ -322,7 +322,7 @@ static void a_discover_waits_for_returns_in_another_subnet_of_its_link(void **st
 	rig->view.serve_ip = IP(10, 0, 1, 11);
 	discover(rig, 1, 4);
 	rig_expect_silence(rig);
-	assert_int_equal(dhcp4_engine_waiting(rig->engine), 1);
+	assert_int_equal(dhcp_engine_waiting(rig->engine), 1);
 }
 
 static void a_discover_does_not_wait_for_a_dead_node(void **state)
@@ -331,7 +331,7 @@ static void a_discover_does_not_wait_for_a_dead_node(void **state)
 	rig->view.live_count = 1;
 	discover(rig, 1, 4);
 	assert_int_equal(rig_commit(rig), PXE__VERDICT__VERDICT_POOL_FULL);
-	assert_int_equal(dhcp4_engine_waiting(rig->engine), 0);
+	assert_int_equal(dhcp_engine_waiting(rig->engine), 0);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)

@@ -1,10 +1,10 @@
 /* Bytes from outside: every packet is answered, or dropped and counted; tables stay within their
  * bounds. */
-#include "node/dhcp4/dhcp4_hold.h"
+#include "node/dhcp/dhcp_hold.h"
 #include "tests/unit/node/dhcp4/dhcp4_fresh_rig.h"
 
 static void expect_dropped_as(
-	struct rig *rig, const uint8_t *packet, size_t size, enum dhcp4_count count)
+	struct rig *rig, const uint8_t *packet, size_t size, enum dhcp_count count)
 {
 	const struct ask nobody = {.type = DHCP4_DISCOVER};
 	uint64_t before = rig_count(rig, count);
@@ -21,26 +21,26 @@ static void malformed_packets_are_counted_by_reason(void **state)
 	size_t size = rig_packet(&ask, packet, 1500);
 	expect_dropped_as(rig, packet, 0, dhcp4_count_of_reason(DHCP4_SHORT));
 	expect_dropped_as(rig, packet, 235, dhcp4_count_of_reason(DHCP4_SHORT));
-	expect_dropped_as(rig, packet, DHCP4_INPUT_MAX + 1, DHCP4_COUNT_MALFORMED_SIZE);
+	expect_dropped_as(rig, packet, DHCP_INPUT_MAX + 1, DHCP_COUNT_MALFORMED_SIZE);
 	packet[0] = 3;
 	expect_dropped_as(rig, packet, size, dhcp4_count_of_reason(DHCP4_BAD_OP));
 	packet[0] = DHCP4_BOOTREPLY;
-	expect_dropped_as(rig, packet, size, DHCP4_COUNT_DROP_REPLY);
+	expect_dropped_as(rig, packet, size, DHCP_COUNT_DROP_REPLY);
 	packet[0] = DHCP4_BOOTREQUEST;
 	packet[2] = 17;
 	expect_dropped_as(rig, packet, size, dhcp4_count_of_reason(DHCP4_BAD_HLEN));
 	packet[2] = 0; /* no hardware address, no client identifier */
-	expect_dropped_as(rig, packet, size, DHCP4_COUNT_MALFORMED_IDENTITY);
+	expect_dropped_as(rig, packet, size, DHCP_COUNT_MALFORMED_IDENTITY);
 	packet[2] = 6;
 	memset(packet + 28, 0, 6);
-	expect_dropped_as(rig, packet, size, DHCP4_COUNT_MALFORMED_IDENTITY);
+	expect_dropped_as(rig, packet, size, DHCP_COUNT_MALFORMED_IDENTITY);
 	packet[236] ^= 1;
 	expect_dropped_as(rig, packet, size, dhcp4_count_of_reason(DHCP4_NO_COOKIE));
 	packet[236] ^= 1;
 	packet[241] = 200;
 	expect_dropped_as(rig, packet, 300, dhcp4_count_of_reason(DHCP4_OPTION_TRUNCATED));
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_MALFORMED), 9);
-	assert_int_equal(dhcp4_engine_pending(rig->engine), 0);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_MALFORMED), 9);
+	assert_int_equal(dhcp_engine_pending(rig->engine), 0);
 }
 
 static void types_that_servers_do_not_take_are_dropped(void **state)
@@ -51,14 +51,14 @@ static void types_that_servers_do_not_take_are_dropped(void **state)
 		struct ask ask = {.type = (enum dhcp4_type)types[i], .client = 1};
 		rig_send(rig, &ask);
 		rig_expect_silence(rig);
-		assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_TYPE), i + 1);
+		assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_TYPE), i + 1);
 	}
 	struct ask bootp = {.type = DHCP4_BOOTP, .client = 1};
 	rig_send(rig, &bootp);
 	rig_expect_silence(rig);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_BOOTP), 1);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_OFFER_SENT), 0);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_ACK_SENT), 0);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_BOOTP), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_OFFER_SENT), 0);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_ACK_SENT), 0);
 }
 
 static void release_and_decline_of_no_address_are_malformed(void **state)
@@ -70,7 +70,7 @@ static void release_and_decline_of_no_address_are_malformed(void **state)
 	ask.type = DHCP4_DECLINE;
 	rig_send(rig, &ask);
 	rig_expect_silence(rig);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_MALFORMED_ADDRESS), 2);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_MALFORMED_ADDRESS), 2);
 }
 
 static void relay_address_that_no_host_has_is_malformed(void **state)
@@ -84,7 +84,7 @@ static void relay_address_that_no_host_has_is_malformed(void **state)
 		ask_option(&ask, DHCP4_RELAY_AGENT_INFO, info, sizeof info);
 		rig_send(rig, &ask);
 		rig_expect_silence(rig);
-		assert_int_equal(rig_count(rig, DHCP4_COUNT_MALFORMED_ADDRESS), i + 1);
+		assert_int_equal(rig_count(rig, DHCP_COUNT_MALFORMED_ADDRESS), i + 1);
 	}
 }
 
@@ -99,9 +99,9 @@ static void a_flood_of_unknown_clients_is_told_in_few_events(void **state)
 		rig_send(rig, &ask);
 		told += rig_event(rig, PXE__EVENT_KIND__EVENT_DHCP_REFUSED, NULL);
 	}
-	assert_int_equal(told, DHCP4_REFUSED_BURST);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_NO_SUBNET), 500);
-	rig_pass(rig, DHCP4_REFUSED_MS);
+	assert_int_equal(told, DHCP_REFUSED_BURST);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_NO_SUBNET), 500);
+	rig_pass(rig, DHCP_REFUSED_MS);
 	struct ask ask = {.type = DHCP4_DISCOVER, .client = 501, .giaddr = IP(10, 9, 0, 1)};
 	rig_send(rig, &ask);
 	assert_true(rig_event(rig, PXE__EVENT_KIND__EVENT_DHCP_REFUSED, NULL));
@@ -151,9 +151,9 @@ static void changed_and_cut_packets_never_harm(void **state)
 			rig_commit(rig);
 		rig_pass(rig, 10);
 	}
-	assert_int_equal(dhcp4_engine_pending(rig->engine), 0);
-	assert_true(rig_count(rig, DHCP4_COUNT_MALFORMED) > 1000);
-	assert_true(rig_count(rig, DHCP4_COUNT_ACK_SENT) > 100);
+	assert_int_equal(dhcp_engine_pending(rig->engine), 0);
+	assert_true(rig_count(rig, DHCP_COUNT_MALFORMED) > 1000);
+	assert_true(rig_count(rig, DHCP_COUNT_ACK_SENT) > 100);
 }
 
 static void hostname_from_the_wire_is_printable_or_nothing(void **state)
@@ -199,7 +199,7 @@ static void a_flood_of_strangers_leaves_room_for_known_clients(void **state)
 	uint32_t ip = rig_lease(rig, 50000);
 	rig_host(rig, "declared", 50001, 0, false);
 	rig_pass(rig, RIG_LEASE_S * 500); /* renewals go through the log */
-	for (unsigned client = 0; client < DHCP4_STRANGERS_MAX; client++) {
+	for (unsigned client = 0; client < DHCP_STRANGERS_MAX; client++) {
 		struct ask ask = {.type = DHCP4_DISCOVER, .client = client + 1};
 		rig_send(rig, &ask);
 		assert_true(rig->effects.has_proposal);
@@ -209,8 +209,8 @@ static void a_flood_of_strangers_leaves_room_for_known_clients(void **state)
 	struct ask late = {.type = DHCP4_DISCOVER, .client = 60000};
 	rig_send(rig, &late);
 	rig_expect_silence(rig);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_PENDING_FULL), 1);
-	assert_int_equal(dhcp4_engine_pending(rig->engine), DHCP4_STRANGERS_MAX);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_PENDING_FULL), 1);
+	assert_int_equal(dhcp_engine_pending(rig->engine), DHCP_STRANGERS_MAX);
 	struct ask renewal = {.type = DHCP4_REQUEST,
 		.client = 50000,
 		.ciaddr = ip,
@@ -222,8 +222,8 @@ static void a_flood_of_strangers_leaves_room_for_known_clients(void **state)
 	struct ask declared = {.type = DHCP4_DISCOVER, .client = 50001};
 	assert_true(rig_ask(rig, &declared));
 	rig_expect_reply(rig, DHCP4_OFFER);
-	dhcp4_engine_on_outcome(
-		rig->engine, NULL, first_ticket, DHCP4_OUTCOME_UNKNOWN, NULL, &rig->effects);
+	dhcp_engine_on_outcome(
+		rig->engine, NULL, first_ticket, DHCP_OUTCOME_UNKNOWN, NULL, &rig->effects);
 	assert_true(rig_ask(rig, &late));
 	rig_expect_reply(rig, DHCP4_OFFER);
 }
@@ -237,12 +237,12 @@ static void strangers_at_a_full_pool_cost_no_log_entries(void **state)
 	rig->view.boot_ms = 5000;
 	for (unsigned client = 1; client <= 2000; client++) {
 		struct ask ask = {.type = DHCP4_DISCOVER, .client = client};
-		uint64_t before = rig_count(rig, DHCP4_COUNT_PROPOSED);
+		uint64_t before = rig_count(rig, DHCP_COUNT_PROPOSED);
 		rig_ask(rig, &ask);
-		proposals += rig_count(rig, DHCP4_COUNT_PROPOSED) > before;
+		proposals += rig_count(rig, DHCP_COUNT_PROPOSED) > before;
 	}
 	assert_int_equal(proposals, 99 + 1);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_REFUSED), 2000 - 99);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_REFUSED), 2000 - 99);
 	struct ask known = {.type = DHCP4_DISCOVER, .client = 50000};
 	assert_true(rig_ask(rig, &known));
 	rig_expect_reply(rig, DHCP4_OFFER);
@@ -268,8 +268,8 @@ static void one_client_that_floods_has_one_proposal_of_each_kind(void **state)
 		proposals += rig->effects.has_proposal;
 	}
 	assert_int_equal(proposals, 2);
-	assert_int_equal(dhcp4_engine_pending(rig->engine), 2);
-	assert_true(rig_count(rig, DHCP4_COUNT_DROP_CLIENT_BUSY) > 0);
+	assert_int_equal(dhcp_engine_pending(rig->engine), 2);
+	assert_true(rig_count(rig, DHCP_COUNT_DROP_CLIENT_BUSY) > 0);
 }
 
 static void outcome_of_a_made_up_ticket_is_harmless(void **state)
@@ -278,62 +278,71 @@ static void outcome_of_a_made_up_ticket_is_harmless(void **state)
 	const uint64_t tickets[] = {1, UINT16_MAX, UINT64_MAX, 3u << 16, 1u << 16 | 2047};
 	const struct model_result result = {.verdict = PXE__VERDICT__VERDICT_OK};
 	for (size_t i = 0; i < sizeof tickets / sizeof tickets[0]; i++) {
-		dhcp4_engine_on_outcome(rig->engine, &rig->view, tickets[i], DHCP4_OUTCOME_APPLIED,
+		dhcp_engine_on_outcome(rig->engine, &rig->view, tickets[i], DHCP_OUTCOME_APPLIED,
 			&result, &rig->effects);
 		rig_expect_silence(rig);
 	}
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_LATE), 5);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_LATE) +
+				 dhcp_engine_counter(rig->engine, true, DHCP_COUNT_DROP_LATE),
+		5);
 }
 
 static void every_counter_has_a_name_of_its_own(void **state)
 {
 	(void)state;
-	for (unsigned i = 1; i < DHCP4_COUNT_COUNT; i++) {
-		const char *name = dhcp4_count_name((enum dhcp4_count)i);
-		assert_non_null(name);
-		for (unsigned j = 1; j < i; j++)
-			assert_string_not_equal(name, dhcp4_count_name((enum dhcp4_count)j));
+	const char *names[DHCP_FAMILIES * DHCP_COUNT_COUNT];
+	size_t count = 0;
+	for (unsigned i = 1; i < DHCP_COUNT_COUNT; i++) {
+		size_t before = count;
+		for (unsigned family = 0; family < DHCP_FAMILIES; family++) {
+			names[count] = dhcp_count_name(family > 0, (enum dhcp_count)i);
+			count += names[count] != NULL;
+		}
+		assert_true(count > before);
 	}
+	for (size_t i = 0; i < count; i++)
+		for (size_t j = 0; j < i; j++)
+			assert_string_not_equal(names[i], names[j]);
 }
 
 /* The table against a plain model of itself. */
 static void hold_keeps_order_keys_and_tickets(void **state)
 {
 	enum { CLIENTS = 64, CAPACITY = 16 };
-	struct dhcp4_hold hold;
-	struct dhcp4_view view = {.now_ms = 1, .boot_ms = 1};
+	struct dhcp_hold hold;
+	struct dhcp_view view = {.now_ms = 1, .boot_ms = 1};
 	uint64_t ticket[CLIENTS] = {0}, age[CLIENTS] = {0}, clock = 0, seed = 42;
 	size_t held_count = 0;
 	(void)state;
-	dhcp4_hold_init(&hold, CAPACITY);
+	dhcp_hold_init(&hold, CAPACITY);
 	for (unsigned round = 0; round < 20000; round++) {
 		unsigned client = (unsigned)(next_random(&seed) % CLIENTS);
 		uint8_t byte = (uint8_t)client;
-		struct dhcp4_request request = {.client = {1, byte}, .client_bytes = 2};
-		struct dhcp4_input input = {.packet = &byte, .packet_bytes = 1};
-		struct dhcp4_held *held = dhcp4_hold_find(&hold, &request, DHCP4_PURPOSE_OFFER);
+		struct dhcp_request request = {.client = {1, byte}, .client_bytes = 2};
+		struct dhcp_input input = {.packet = &byte, .packet_bytes = 1};
+		struct dhcp_held *held = dhcp_hold_find(&hold, &request, DHCP_PURPOSE_OFFER);
 		assert_int_equal(held != NULL, ticket[client] != 0);
 		if (held != NULL) {
 			assert_int_equal(held->input.packet[0], byte);
-			assert_ptr_equal(dhcp4_hold_of_ticket(&hold, ticket[client]), held);
+			assert_ptr_equal(dhcp_hold_of_ticket(&hold, ticket[client]), held);
 			uint64_t old = ticket[client];
-			dhcp4_hold_remove(&hold, held);
-			assert_null(dhcp4_hold_of_ticket(&hold, old));
+			dhcp_hold_remove(&hold, held);
+			assert_null(dhcp_hold_of_ticket(&hold, old));
 			ticket[client] = 0;
 			held_count--;
 		} else {
-			held = dhcp4_hold_add(&hold, &input, &request, DHCP4_PURPOSE_OFFER, &view);
+			held = dhcp_hold_add(&hold, &input, &request, DHCP_PURPOSE_OFFER, &view);
 			assert_int_equal(held == NULL, held_count == CAPACITY);
 			if (held == NULL)
 				continue;
-			ticket[client] = dhcp4_hold_ticket(&hold, held);
+			ticket[client] = dhcp_hold_ticket(&hold, held);
 			age[client] = ++clock;
 			held_count++;
 		}
 		uint64_t last = 0;
 		size_t walked = 0;
-		for (held = dhcp4_hold_oldest(&hold); held != NULL;
-			held = dhcp4_hold_newer(&hold, held)) {
+		for (held = dhcp_hold_oldest(&hold); held != NULL;
+			held = dhcp_hold_newer(&hold, held)) {
 			assert_true(age[held->client[1]] > last);
 			last = age[held->client[1]];
 			walked++;
@@ -341,7 +350,7 @@ static void hold_keeps_order_keys_and_tickets(void **state)
 		assert_int_equal(walked, held_count);
 		assert_int_equal(hold.count, held_count);
 	}
-	dhcp4_hold_fini(&hold);
+	dhcp_hold_fini(&hold);
 }
 
 int main(void)

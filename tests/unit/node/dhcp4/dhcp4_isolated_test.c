@@ -60,14 +60,14 @@ static void make_durable(struct node *node, uint64_t ticket)
 {
 	node_sync(node);
 	refresh(node);
-	dhcp4_engine_on_durable(node->rig.engine, &node->rig.view, ticket, &node->rig.effects);
+	dhcp_engine_on_durable(node->rig.engine, &node->rig.view, ticket, &node->rig.effects);
 	rig_note_effects(&node->rig);
 }
 
 static bool tick(struct node *node)
 {
 	refresh(node);
-	bool worked = dhcp4_engine_tick(node->rig.engine, &node->rig.view, &node->rig.effects);
+	bool worked = dhcp_engine_tick(node->rig.engine, &node->rig.view, &node->rig.effects);
 	rig_note_effects(&node->rig);
 	return worked;
 }
@@ -101,7 +101,7 @@ static uint32_t discover(struct node *node, struct ask *ask)
 	ask->type = DHCP4_DISCOVER;
 	rig_send(&node->rig, ask);
 	expect_nothing(node); /* one turn for a node with the quorum */
-	pass(node, DHCP4_TURN_MS);
+	pass(node, DHCP_TURN_MS);
 	assert_true(tick(node));
 	rig_expect_reply(&node->rig, DHCP4_OFFER);
 	return node->rig.reply.header.yiaddr;
@@ -121,11 +121,11 @@ static void a_new_client_is_served_from_the_reserve(void **state) /* [P3] [R1] *
 	take(node, &ask, ip);
 	assert_int_equal(rig_u32(rig, DHCP4_LEASE_SECONDS), RIG_MCLT_S);
 	assert_int_equal(rig_ip4(rig, DHCP4_SERVER_ID), RIG_SERVER_IP);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_ISOLATED_OFFER), 1);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_ISOLATED_ACK), 1);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_ACK_SENT), 1);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_PROPOSED), 0);
-	assert_int_equal(dhcp4_engine_pending(rig->engine), 0);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_ISOLATED_OFFER), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_ISOLATED_ACK), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_ACK_SENT), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_PROPOSED), 0);
+	assert_int_equal(dhcp_engine_pending(rig->engine), 0);
 	/* Known from now on: the next packets of its boot are answered at once. */
 	ask.xid++;
 	take(node, &ask, ip);
@@ -157,7 +157,7 @@ static void no_ack_leaves_before_its_entry_is_durable(void **state) /* [R2] */
 	ask.xid = 8;
 	rig_send(&node->rig, &ask);
 	expect_nothing(node);
-	assert_int_equal(rig_count(&node->rig, DHCP4_COUNT_MERGED), 1);
+	assert_int_equal(rig_count(&node->rig, DHCP_COUNT_MERGED), 1);
 	assert_false(tick(node));
 	make_durable(node, ticket);
 	rig_expect_reply(&node->rig, DHCP4_ACK);
@@ -165,7 +165,7 @@ static void no_ack_leaves_before_its_entry_is_durable(void **state) /* [R2] */
 	/* And only once. */
 	make_durable(node, ticket);
 	expect_nothing(node);
-	assert_int_equal(rig_count(&node->rig, DHCP4_COUNT_DROP_LATE), 1);
+	assert_int_equal(rig_count(&node->rig, DHCP_COUNT_DROP_LATE), 1);
 }
 
 static void a_slow_disk_shortens_the_time_told(void **state) /* [P1] */
@@ -210,7 +210,7 @@ static void a_renewal_is_extended_to_the_promise_at_most(void **state) /* [R3] *
 		assert_true(node->rig.view.now_ms + told_ms <= lease.promised_ms);
 		assert_int_equal(told_ms, left_ms / 1000 * 1000);
 	}
-	assert_int_equal(rig_count(&node->rig, DHCP4_COUNT_DROP_ISOLATED), 1);
+	assert_int_equal(rig_count(&node->rig, DHCP_COUNT_DROP_ISOLATED), 1);
 }
 
 static void nobody_is_refused_aloud(void **state) /* [P4] */
@@ -233,9 +233,9 @@ static void nobody_is_refused_aloud(void **state) /* [P4] */
 	for (size_t i = 0; i < 3; i++) {
 		rig_send(&node->rig, all[i]);
 		expect_nothing(node);
-		assert_int_equal(rig_count(&node->rig, DHCP4_COUNT_DROP_ISOLATED), i + 1);
+		assert_int_equal(rig_count(&node->rig, DHCP_COUNT_DROP_ISOLATED), i + 1);
 	}
-	assert_int_equal(rig_count(&node->rig, DHCP4_COUNT_NAK_SENT), 0);
+	assert_int_equal(rig_count(&node->rig, DHCP_COUNT_NAK_SENT), 0);
 }
 
 static void repeats_and_unicast_do_not_wait_a_turn(void **state)
@@ -246,11 +246,11 @@ static void repeats_and_unicast_do_not_wait_a_turn(void **state)
 	isolate(node);
 	rig_send(&node->rig, &ask);
 	expect_nothing(node);
-	assert_int_equal(dhcp4_engine_deferred(node->rig.engine), 1);
+	assert_int_equal(dhcp_engine_deferred(node->rig.engine), 1);
 	pass(node, 100);
 	rig_send(&node->rig, &ask);
 	rig_expect_reply(&node->rig, DHCP4_OFFER);
-	assert_int_equal(dhcp4_engine_deferred(node->rig.engine), 0);
+	assert_int_equal(dhcp_engine_deferred(node->rig.engine), 0);
 	ask = (struct ask){
 		.type = DHCP4_DISCOVER, .client = 2, .giaddr = IP(10, 0, 0, 1), .unicast = true};
 	rig_send(&node->rig, &ask);
@@ -271,9 +271,9 @@ static void who_hears_a_node_with_the_quorum_leaves_clients_to_it(void **state)
 		rig_send(&node->rig, &ask);
 		expect_nothing(node);
 	}
-	pass(node, DHCP4_WATCH_MS);
+	pass(node, DHCP_WATCH_MS);
 	assert_false(tick(node));
-	assert_int_equal(rig_count(&node->rig, DHCP4_COUNT_DROP_NOT_OURS), 9);
+	assert_int_equal(rig_count(&node->rig, DHCP_COUNT_DROP_NOT_OURS), 9);
 	/* Unless the client goes unheard. */
 	rig_send(&node->rig, &ask);
 	rig_expect_reply(&node->rig, DHCP4_OFFER);
@@ -291,7 +291,7 @@ static void a_release_changes_nothing_and_a_decline_is_kept(void **state)
 	struct ask release = {.type = DHCP4_RELEASE, .client = 1, .ciaddr = ip, .unicast = true};
 	rig_send(rig, &release);
 	expect_nothing(node);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_ISOLATED_RELEASE), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_ISOLATED_RELEASE), 1);
 	assert_true(node_knows(node, 1, ip));
 	struct ask decline = {.type = DHCP4_DECLINE, .client = 1, .requested = ip, .unicast = true};
 	rig_send(rig, &decline);
@@ -323,8 +323,8 @@ static void after_a_restart_the_journal_is_honoured(void **state) /* [R2] */
 		.giaddr = IP(10, 0, 0, 1)};
 	rig_send(&node->rig, &other);
 	expect_nothing(node);
-	dhcp4_engine_free(node->rig.engine);
-	node->rig.engine = dhcp4_engine_new();
+	dhcp_engine_free(node->rig.engine);
+	node->rig.engine = dhcp_engine_new();
 	ask.xid++;
 	take(node, &ask, ip);
 }
@@ -344,8 +344,8 @@ static void requests_wait_for_the_quorum_and_need_not_be_repeated(void **state) 
 	expect_nothing(node);
 	rig_send(rig, &renew);
 	expect_nothing(node);
-	assert_int_equal(dhcp4_engine_waiting(rig->engine), 2);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_WAITED), 2);
+	assert_int_equal(dhcp_engine_waiting(rig->engine), 2);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_WAITED), 2);
 	pass(node, 150);
 	assert_false(tick(node));
 	/* A new leader. */
@@ -359,7 +359,7 @@ static void requests_wait_for_the_quorum_and_need_not_be_repeated(void **state) 
 	rig_expect_reply(rig, DHCP4_ACK);
 	assert_int_equal(rig->reply.header.yiaddr, ip);
 	assert_false(tick(node));
-	assert_int_equal(dhcp4_engine_waiting(rig->engine), 0);
+	assert_int_equal(dhcp_engine_waiting(rig->engine), 0);
 }
 
 static void what_waits_is_answered_as_soon_as_the_node_is_isolated(void **state) /* [P3] */
@@ -371,7 +371,7 @@ static void what_waits_is_answered_as_soon_as_the_node_is_isolated(void **state)
 	rig_send(&node->rig, &ask);
 	ask.xid = 2; /* newest counts */
 	rig_send(&node->rig, &ask);
-	assert_int_equal(dhcp4_engine_waiting(node->rig.engine), 1);
+	assert_int_equal(dhcp_engine_waiting(node->rig.engine), 1);
 	pass(node, 100);
 	assert_false(tick(node));
 	isolate(node);
@@ -387,13 +387,13 @@ static void nobody_waits_for_ever(void **state)
 	struct ask ask = {.type = DHCP4_DISCOVER, .client = 2, .xid = 1};
 	lose_quorum(node);
 	rig_send(&node->rig, &ask);
-	pass(node, DHCP4_WAIT_MS - 1);
+	pass(node, DHCP_WAIT_MS - 1);
 	assert_false(tick(node));
-	assert_int_equal(dhcp4_engine_waiting(node->rig.engine), 1);
+	assert_int_equal(dhcp_engine_waiting(node->rig.engine), 1);
 	pass(node, 1);
 	assert_false(tick(node));
-	assert_int_equal(dhcp4_engine_waiting(node->rig.engine), 0);
-	assert_int_equal(rig_count(&node->rig, DHCP4_COUNT_DROP_NO_QUORUM), 1);
+	assert_int_equal(dhcp_engine_waiting(node->rig.engine), 0);
+	assert_int_equal(rig_count(&node->rig, DHCP_COUNT_DROP_NO_QUORUM), 1);
 }
 
 static void the_oldest_waiting_gives_way_to_a_flood(void **state)
@@ -401,19 +401,19 @@ static void the_oldest_waiting_gives_way_to_a_flood(void **state)
 	struct node *node = *state;
 	struct ask ask = {.type = DHCP4_DISCOVER};
 	lose_quorum(node);
-	for (unsigned i = 0; i < DHCP4_WAITING_MAX + 10; i++) {
+	for (unsigned i = 0; i < DHCP_WAITING_MAX + 10; i++) {
 		ask.client = i;
 		ask.xid = i;
 		rig_send(&node->rig, &ask);
 	}
-	assert_int_equal(dhcp4_engine_waiting(node->rig.engine), DHCP4_WAITING_MAX);
-	assert_int_equal(rig_count(&node->rig, DHCP4_COUNT_DROP_NO_QUORUM), 10);
+	assert_int_equal(dhcp_engine_waiting(node->rig.engine), DHCP_WAITING_MAX);
+	assert_int_equal(rig_count(&node->rig, DHCP_COUNT_DROP_NO_QUORUM), 10);
 }
 
-static void outcome(struct node *node, uint64_t ticket, enum dhcp4_outcome what)
+static void outcome(struct node *node, uint64_t ticket, enum dhcp_outcome what)
 {
 	refresh(node);
-	dhcp4_engine_on_outcome(
+	dhcp_engine_on_outcome(
 		node->rig.engine, &node->rig.view, ticket, what, NULL, &node->rig.effects);
 	rig_note_effects(&node->rig);
 }
@@ -425,26 +425,26 @@ static void what_the_log_did_not_take_is_tried_again(void **state) /* [P3] */
 	struct ask ask = {.type = DHCP4_DISCOVER, .client = 2, .xid = 1};
 	rig_send(rig, &ask);
 	assert_true(rig->effects.has_proposal);
-	outcome(node, rig->ticket, DHCP4_OUTCOME_NO_QUORUM);
+	outcome(node, rig->ticket, DHCP_OUTCOME_NO_QUORUM);
 	expect_nothing(node);
-	assert_int_equal(dhcp4_engine_pending(rig->engine), 0);
-	assert_int_equal(dhcp4_engine_waiting(rig->engine), 1);
+	assert_int_equal(dhcp_engine_pending(rig->engine), 0);
+	assert_int_equal(dhcp_engine_waiting(rig->engine), 1);
 	assert_false(tick(node)); /* not in the same breath */
-	pass(node, DHCP4_RETRY_MS);
-	for (unsigned i = 0; DHCP4_RETRY_MS * i < DHCP4_WAIT_MS - 2 * DHCP4_RETRY_MS; i++) {
+	pass(node, DHCP_RETRY_MS);
+	for (unsigned i = 0; DHCP_RETRY_MS * i < DHCP_WAIT_MS - 2 * DHCP_RETRY_MS; i++) {
 		assert_true(tick(node));
 		assert_true(rig->effects.has_proposal);
-		outcome(node, rig->ticket, DHCP4_OUTCOME_NO_QUORUM);
-		pass(node, DHCP4_RETRY_MS);
+		outcome(node, rig->ticket, DHCP_OUTCOME_NO_QUORUM);
+		pass(node, DHCP_RETRY_MS);
 	}
 	assert_true(tick(node));
 	uint64_t ticket = rig->ticket;
 	/* In the end the client is left to ask again itself. */
-	pass(node, 2 * DHCP4_RETRY_MS);
-	outcome(node, ticket, DHCP4_OUTCOME_NO_QUORUM);
+	pass(node, 2 * DHCP_RETRY_MS);
+	outcome(node, ticket, DHCP_OUTCOME_NO_QUORUM);
 	expect_nothing(node);
-	assert_int_equal(dhcp4_engine_waiting(rig->engine), 0);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_NO_QUORUM), 1);
+	assert_int_equal(dhcp_engine_waiting(rig->engine), 0);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_NO_QUORUM), 1);
 }
 
 static void a_busy_log_with_a_leader_is_no_reason_to_wait(void **state)
@@ -452,10 +452,10 @@ static void a_busy_log_with_a_leader_is_no_reason_to_wait(void **state)
 	struct node *node = *state;
 	struct ask ask = {.type = DHCP4_DISCOVER, .client = 2, .xid = 1};
 	rig_send(&node->rig, &ask);
-	outcome(node, node->rig.ticket, DHCP4_OUTCOME_BUSY);
+	outcome(node, node->rig.ticket, DHCP_OUTCOME_BUSY);
 	expect_nothing(node);
-	assert_int_equal(dhcp4_engine_waiting(node->rig.engine), 0);
-	assert_int_equal(rig_count(&node->rig, DHCP4_COUNT_DROP_BUSY), 1);
+	assert_int_equal(dhcp_engine_waiting(node->rig.engine), 0);
+	assert_int_equal(rig_count(&node->rig, DHCP_COUNT_DROP_BUSY), 1);
 }
 
 static void a_proposal_under_way_when_the_quorum_goes_is_met_from_the_reserve(void **state)
@@ -470,7 +470,7 @@ static void a_proposal_under_way_when_the_quorum_goes_is_met_from_the_reserve(vo
 	rig_send(rig, &ask);
 	uint64_t lost = rig->ticket;
 	rig_send(rig, &renew);
-	assert_int_equal(dhcp4_engine_pending(rig->engine), 2);
+	assert_int_equal(dhcp_engine_pending(rig->engine), 2);
 	isolate(node);
 	assert_true(tick(node));
 	rig_expect_reply(rig, DHCP4_OFFER);
@@ -481,9 +481,9 @@ static void a_proposal_under_way_when_the_quorum_goes_is_met_from_the_reserve(vo
 	rig_expect_reply(rig, DHCP4_ACK);
 	assert_int_equal(rig->reply.header.yiaddr, ip);
 	/* The outcome comes when nobody waits any more. */
-	outcome(node, lost, DHCP4_OUTCOME_UNKNOWN);
+	outcome(node, lost, DHCP_OUTCOME_UNKNOWN);
 	expect_nothing(node);
-	assert_int_equal(dhcp4_engine_pending(rig->engine), 0);
+	assert_int_equal(dhcp_engine_pending(rig->engine), 0);
 }
 
 static void an_outcome_without_a_leader_is_answered_from_the_reserve_if_isolated(void **state)
@@ -493,9 +493,9 @@ static void an_outcome_without_a_leader_is_answered_from_the_reserve_if_isolated
 	node_give(node, 1, 20);
 	rig_send(&node->rig, &ask);
 	isolate(node);
-	outcome(node, node->rig.ticket, DHCP4_OUTCOME_BUSY);
+	outcome(node, node->rig.ticket, DHCP_OUTCOME_BUSY);
 	rig_expect_reply(&node->rig, DHCP4_OFFER);
-	assert_int_equal(dhcp4_engine_pending(node->rig.engine), 0);
+	assert_int_equal(dhcp_engine_pending(node->rig.engine), 0);
 }
 
 /* ---- with the quorum */
@@ -515,7 +515,7 @@ static void a_full_pool_leaves_the_nodes_own_reserve_to_declared_machines(void *
 	rig_expect_silence(rig);
 	rig_send(rig, &stranger);
 	rig_expect_silence(rig);
-	assert_int_equal(dhcp4_engine_waiting(rig->engine), 1);
+	assert_int_equal(dhcp_engine_waiting(rig->engine), 1);
 	for (unsigned client = 1; client <= 2; client++) {
 		struct ask ask = {.type = DHCP4_DISCOVER, .client = client, .xid = 7};
 		rig_send(rig, &ask);
@@ -526,8 +526,8 @@ static void a_full_pool_leaves_the_nodes_own_reserve_to_declared_machines(void *
 		take(node, &ask, ip);
 		assert_int_equal(rig_u32(rig, DHCP4_LEASE_SECONDS), RIG_MCLT_S);
 	}
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_FROM_RESERVE), 4);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_ISOLATED_ACK), 0);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_FROM_RESERVE), 4);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_ISOLATED_ACK), 0);
 	node_settle(node);
 	assert_int_equal(model_lease_count(rig->model), 2);
 }
@@ -628,7 +628,7 @@ static void an_address_in_another_nodes_reserve_is_answered_with_silence(void **
 	assert_int_equal(rig_commit(rig), PXE__VERDICT__VERDICT_RESERVE);
 	expect_nothing(node);
 	assert_false(rig_event(rig, PXE__EVENT_KIND__EVENT_DHCP_REFUSED, NULL));
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_REFUSED), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_REFUSED), 1);
 }
 
 /* It was free when the client was offered it. */
@@ -679,9 +679,9 @@ static void recover(struct node *node)
 static void hear(struct node *node, bool in_use)
 {
 	struct rig *rig = &node->rig;
-	const struct dhcp4_heard heard = {.asked = true, .in_use = in_use, .mac = {2, 9}};
+	const struct dhcp_heard heard = {.asked = true, .in_use = in_use, .mac = {2, 9}};
 	assert_true(rig->effects.has_probe);
-	dhcp4_engine_on_probe(
+	dhcp_engine_on_probe(
 		rig->engine, &rig->view, rig->effects.probe_ticket, &heard, &rig->effects);
 	rig_note_effects(rig);
 }
@@ -697,7 +697,7 @@ static void since_a_recovery_the_reserve_is_asked_for_too(void **state) /* [P1] 
 	isolate(node);
 	rig->keeps_probes = true;
 	rig_send(rig, &ask);
-	pass(node, DHCP4_TURN_MS);
+	pass(node, DHCP_TURN_MS);
 	assert_true(tick(node));
 	uint32_t taken = ip_v4(rig->effects.probe_ip);
 	assert_int_equal(model_block_of(rig->model, taken)->owner, 1);
@@ -728,7 +728,7 @@ static void a_node_that_is_being_removed_is_silent(void **state)
 	struct ask ask = {.type = DHCP4_DISCOVER, .client = 5};
 	rig_send(&node->rig, &ask);
 	expect_nothing(node);
-	assert_int_equal(rig_count(&node->rig, DHCP4_COUNT_DROP_NOT_SERVING), 1);
+	assert_int_equal(rig_count(&node->rig, DHCP_COUNT_DROP_NOT_SERVING), 1);
 }
 
 static void a_removed_node_answers_nobody(void **state) /* [R7] */
@@ -741,11 +741,11 @@ static void a_removed_node_answers_nobody(void **state) /* [R7] */
 	take(node, &ask, ip);
 	node->rig.view.isolated = false;
 	node->rig.view.removed = true;
-	uint64_t dropped = rig_count(&node->rig, DHCP4_COUNT_DROP_NOT_SERVING);
+	uint64_t dropped = rig_count(&node->rig, DHCP_COUNT_DROP_NOT_SERVING);
 	ask.xid = 8;
 	rig_send(&node->rig, &ask); /* not even what it gave itself */
 	expect_nothing(node);
-	assert_int_equal(rig_count(&node->rig, DHCP4_COUNT_DROP_NOT_SERVING), dropped + 1);
+	assert_int_equal(rig_count(&node->rig, DHCP_COUNT_DROP_NOT_SERVING), dropped + 1);
 	pass(node, 10000);
 	assert_false(tick(node));
 	expect_nothing(node);

@@ -36,7 +36,7 @@ static void selecting_another_server_gets_silence(void **state)
 	ask.server = IP(10, 0, 0, 77);
 	rig_send(rig, &ask);
 	rig_expect_silence(rig);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_OTHER_SERVER), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_OTHER_SERVER), 1);
 }
 
 static void request_repeated_in_the_first_quarter_is_acked_without_the_log(void **state)
@@ -147,7 +147,7 @@ static void renewing_by_unicast_is_answered_to_ciaddr(void **state)
 		.to = RIG_SERVER_IP};
 	assert_true(rig_ask(rig, &ask));
 	rig_expect_reply(rig, DHCP4_ACK);
-	assert_int_equal(rig->effects.reply.where, DHCP4_TO_ADDRESS);
+	assert_int_equal(rig->effects.reply.where, DHCP_TO_ADDRESS);
 	assert_int_equal(rig->effects.reply.ip, ip);
 	assert_int_equal(rig->effects.reply.port, DHCP4_CLIENT_PORT);
 	assert_int_equal(rig->effects.reply.source_ip, RIG_SERVER_IP);
@@ -164,7 +164,7 @@ static void rebinding_by_broadcast_extends(void **state)
 	assert_true(rig_ask(rig, &ask));
 	rig_expect_reply(rig, DHCP4_ACK);
 	/* It asked everybody, so it is on our link: no ARP before the answer. */
-	assert_int_equal(rig->effects.reply.where, DHCP4_TO_HARDWARE);
+	assert_int_equal(rig->effects.reply.where, DHCP_TO_HARDWARE);
 	assert_int_equal(rig->effects.reply.ip, ip);
 	assert_int_equal(rig_u32(rig, DHCP4_LEASE_SECONDS), RIG_LEASE_S);
 }
@@ -221,7 +221,7 @@ static void ciaddr_beside_option_50_is_not_believed(void **state) /* FIELD 8 */
 		.ciaddr = IP(10, 9, 9, 9)};
 	assert_true(rig_ask(rig, &ask));
 	rig_expect_reply(rig, DHCP4_ACK);
-	assert_int_equal(rig->effects.reply.where, DHCP4_TO_HARDWARE);
+	assert_int_equal(rig->effects.reply.where, DHCP_TO_HARDWARE);
 	assert_int_equal(rig->effects.reply.ip, ip);
 	assert_int_equal(rig->reply.header.ciaddr, 0);
 }
@@ -239,7 +239,7 @@ static void release_ends_the_lease_without_an_answer(void **state)
 		.from = ip,
 		.to = RIG_SERVER_IP};
 	assert_false(rig_ask(rig, &ask));
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_RELEASE), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_RELEASE), 1);
 	struct lease lease;
 	if (model_lease_of_ip(rig->model, ip, &lease))
 		assert_int_not_equal(

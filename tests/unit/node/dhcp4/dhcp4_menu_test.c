@@ -155,7 +155,7 @@ static void items_that_are_not_ours_are_another_boot_servers(void **state)
 		rig_send(rig, &ask);
 		rig_expect_silence(rig);
 	}
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_NO_BOOT), 4);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_NO_BOOT), 4);
 }
 
 /* A REQUEST about an address stays one, whatever stands in its option 43. */

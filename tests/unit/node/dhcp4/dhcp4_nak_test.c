@@ -21,7 +21,7 @@ static void init_reboot_of_an_unknown_client_gets_silence(void **state) /* RFC 2
 	struct ask ask = {.type = DHCP4_REQUEST, .client = 1, .requested = IP(10, 0, 0, 150)};
 	rig_send(rig, &ask);
 	rig_expect_silence(rig);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_UNKNOWN), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_UNKNOWN), 1);
 	/* The same when only the log can tell. */
 	rig->view.fresh = false;
 	rig_send(rig, &ask);
@@ -33,7 +33,7 @@ static void init_reboot_of_an_unknown_client_gets_silence(void **state) /* RFC 2
 	rig_send(rig, &ask);
 	rig_commit(rig);
 	rig_expect_silence(rig);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_NAK_SENT), 0);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_NAK_SENT), 0);
 }
 
 /* RFC 2131 §4.3.2: with a record of the client, a wrong notion of its address is told at once. */
@@ -48,7 +48,7 @@ static void init_reboot_for_another_address_than_the_clients_own_gets_a_nak(void
 	ask.xid = 2;
 	rig_send(rig, &ask);
 	rig_expect_reply(rig, DHCP4_NAK);
-	assert_int_equal(rig->effects.reply.where, DHCP4_TO_EVERYBODY);
+	assert_int_equal(rig->effects.reply.where, DHCP_TO_EVERYBODY);
 	/* The same when only the log can tell. */
 	rig->view.fresh = false;
 	ask.xid = 3;
@@ -126,7 +126,7 @@ static void init_reboot_on_the_wrong_network_is_naked_only_on_fresh_state(void *
 	rig_send(rig, &ask);
 	rig_expect_reply(rig, DHCP4_NAK);
 	/* FIELD 15: to everybody, for the client cannot have a right address. */
-	assert_int_equal(rig->effects.reply.where, DHCP4_TO_EVERYBODY);
+	assert_int_equal(rig->effects.reply.where, DHCP_TO_EVERYBODY);
 	assert_int_equal(rig->reply.header.yiaddr, 0);
 	assert_int_equal(rig->reply.header.siaddr, 0);
 	assert_int_equal(rig->reply.header.ciaddr, 0);
@@ -184,7 +184,7 @@ static void relayed_nak_has_the_broadcast_flag(void **state) /* RFC 2131 §4.3.2
 		.requested = IP(192, 168, 0, 5)};
 	assert_true(rig_ask(rig, &ask));
 	rig_expect_reply(rig, DHCP4_NAK);
-	assert_int_equal(rig->effects.reply.where, DHCP4_TO_RELAY);
+	assert_int_equal(rig->effects.reply.where, DHCP_TO_RELAY);
 	assert_true(rig->reply.header.flags & DHCP4_FLAG_BROADCAST);
 }
 

@@ -11,12 +11,12 @@ static void discover_of_new_client_proposes_and_offers_after_the_outcome(void **
 	assert_true(rig->effects.has_proposal);
 	assert_int_equal(rig->effects.proposal.command.op_case, PXE__COMMAND__OP_OFFER);
 	assert_string_equal(rig->effects.proposal.offer.subnet, "lab");
-	assert_int_equal(dhcp4_engine_pending(rig->engine), 1);
+	assert_int_equal(dhcp_engine_pending(rig->engine), 1);
 	assert_true(rig_event(rig, PXE__EVENT_KIND__EVENT_DHCP_DISCOVER, NULL));
 
 	assert_int_equal(rig_commit(rig), PXE__VERDICT__VERDICT_OK);
 	rig_expect_reply(rig, DHCP4_OFFER);
-	assert_int_equal(dhcp4_engine_pending(rig->engine), 0);
+	assert_int_equal(dhcp_engine_pending(rig->engine), 0);
 	uint32_t ip = rig->reply.header.yiaddr;
 	assert_in_range(ip, IP(10, 0, 0, 100), IP(10, 0, 0, 199));
 	assert_int_equal(rig->reply.header.op, DHCP4_BOOTREPLY);
@@ -51,7 +51,7 @@ static void known_binding_is_offered_without_the_log_while_fresh(void **state) /
 	assert_false(rig->effects.has_proposal);
 	rig_expect_reply(rig, DHCP4_OFFER);
 	assert_int_equal(rig->reply.header.yiaddr, ip);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_FROM_STATE), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_FROM_STATE), 1);
 
 	rig->view.fresh = false;
 	ask.xid = 100;
@@ -73,7 +73,7 @@ static void an_offer_about_to_run_out_goes_through_the_log_again(void **state)
 	rig_send(rig, &ask);
 	assert_false(rig->effects.has_proposal);
 	rig_expect_reply(rig, DHCP4_OFFER);
-	rig_pass(rig, RIG_OFFER_S * 1000 - DHCP4_OFFER_LEFT_MS + 1);
+	rig_pass(rig, RIG_OFFER_S * 1000 - DHCP_OFFER_LEFT_MS + 1);
 	ask.xid++;
 	rig_send(rig, &ask);
 	assert_true(rig->effects.has_proposal);
@@ -129,8 +129,8 @@ static void retransmission_during_a_proposal_does_not_propose_twice(void **state
 	ask.xid = 2;
 	rig_send(rig, &ask);
 	rig_expect_silence(rig);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_MERGED), 1);
-	assert_int_equal(dhcp4_engine_pending(rig->engine), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_MERGED), 1);
+	assert_int_equal(dhcp_engine_pending(rig->engine), 1);
 	/* The answer is for what the client sent last. */
 	memcpy(rig->command, command, command_bytes);
 	rig->command_bytes = command_bytes;
@@ -150,8 +150,8 @@ static void duplicate_verdict_is_answered_from_the_model(void **state)
 	rig_send(rig, &ask);
 	assert_true(rig->effects.has_proposal);
 	struct model_result result = {.verdict = PXE__VERDICT__VERDICT_DUPLICATE};
-	dhcp4_engine_on_outcome(rig->engine, &rig->view, rig->ticket, DHCP4_OUTCOME_APPLIED,
-		&result, &rig->effects);
+	dhcp_engine_on_outcome(
+		rig->engine, &rig->view, rig->ticket, DHCP_OUTCOME_APPLIED, &result, &rig->effects);
 	rig_note_effects(rig);
 	rig_expect_reply(rig, DHCP4_OFFER);
 	assert_int_equal(rig->reply.header.yiaddr, ip);

@@ -55,9 +55,9 @@ static void bootp_gets_its_reservation_and_no_dhcp_options(void **state) /* RFC 
 		assert_false(dhcp4_has(&rig->reply, none[i]));
 	assert_int_equal(rig_ip4(rig, DHCP4_SUBNET_MASK), 0xffffff00);
 	assert_int_equal(rig_ip4(rig, DHCP4_ROUTERS), IP(10, 0, 0, 1));
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_BOOTP), 1);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_BOOTP_SENT), 1);
-	assert_int_equal(rig->effects.reply.where, DHCP4_TO_HARDWARE);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_BOOTP), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_BOOTP_SENT), 1);
+	assert_int_equal(rig->effects.reply.where, DHCP_TO_HARDWARE);
 	assert_true(model_lease_of_ip(rig->model, IP(10, 0, 0, 150), &lease));
 	rig_pass(rig, 1000u * 86400 * 365);
 	assert_int_equal(lease_state_at(&lease, rig->view.now_ms), PXE__LEASE_STATE__LEASE_BOUND);
@@ -73,7 +73,7 @@ static void bootp_without_a_reservation_gets_silence(void **state)
 	ask.client = 8;
 	rig_send(rig, &ask);
 	rig_expect_silence(rig);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_BOOTP), 2);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_BOOTP), 2);
 }
 
 static void bootp_without_vendor_information_is_understood(void **state) /* RFC 951 */
@@ -156,7 +156,7 @@ static void inform_of_an_unconfigured_subnet_is_dropped(void **state)
 	struct ask ask = {.type = DHCP4_INFORM, .client = 1, .ciaddr = IP(10, 9, 0, 7)};
 	rig_send(rig, &ask);
 	rig_expect_silence(rig);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_NO_SUBNET), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_NO_SUBNET), 1);
 }
 
 /* ---- rapid commit (RFC 4039) */
@@ -185,7 +185,7 @@ static void rapid_commit_acknowledges_a_discover(void **state)
 	assert_int_equal(size, 0);
 	assert_true(model_lease_of_ip(rig->model, rig->reply.header.yiaddr, &lease));
 	assert_int_equal(lease.state, PXE__LEASE_STATE__LEASE_BOUND);
-	assert_int_equal(dhcp4_engine_pending(rig->engine), 0);
+	assert_int_equal(dhcp_engine_pending(rig->engine), 0);
 }
 
 /* Its reservation is another client's still, so the log is asked each time: that says enough. */
@@ -228,7 +228,7 @@ static void a_discover_is_never_naked(void **state) /* FIELD 15 */
 	rig_commit(rig);
 	if (rig->effects.has_reply)
 		assert_int_not_equal(rig->reply.type, DHCP4_NAK);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_NAK_SENT), 0);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_NAK_SENT), 0);
 }
 
 /* ---- relays */
@@ -272,7 +272,7 @@ static void a_renewal_to_the_relays_identifier_is_ours(void **state) /* RFC 5107
 	rig_pass(rig, RIG_LEASE_S * 500);
 	assert_true(rig_ask(rig, &ask));
 	rig_expect_reply(rig, DHCP4_ACK);
-	assert_int_equal(rig->effects.reply.where, DHCP4_TO_RELAY);
+	assert_int_equal(rig->effects.reply.where, DHCP_TO_RELAY);
 	assert_int_equal(rig_ip4(rig, DHCP4_SERVER_ID), IP(10, 0, 0, 1));
 }
 
@@ -308,16 +308,17 @@ static void a_relay_may_be_answered_at_its_own_port(void **state) /* RFC 8357 */
 	struct ask ask = {.type = DHCP4_DISCOVER, .client = 1, .giaddr = IP(10, 0, 0, 1)};
 	ask_option(&ask, DHCP4_RELAY_AGENT_INFO, info, sizeof info);
 	size_t size = rig_packet(&ask, packet, sizeof packet);
-	struct dhcp4_input input = {.packet = packet,
+	struct dhcp_input input = {.protocol = &dhcp4_protocol,
+		.packet = packet,
 		.packet_bytes = size,
 		.link_ip = rig->view.serve_ip,
 		.source_ip = ask.giaddr,
 		.source_port = 4500,
 		.received_ms = rig->view.boot_ms};
-	dhcp4_engine_on_packet(rig->engine, &rig->view, &input, &rig->effects);
+	dhcp_engine_on_packet(rig->engine, &rig->view, &input, &rig->effects);
 	rig_note_effects(rig);
 	rig_commit(rig);
-	assert_int_equal(rig->effects.reply.where, DHCP4_TO_RELAY);
+	assert_int_equal(rig->effects.reply.where, DHCP_TO_RELAY);
 	assert_int_equal(rig->effects.reply.port, 4500);
 	ask.client = 2;
 	ask.options_bytes = 0;
@@ -404,7 +405,7 @@ static void first_offers_to_unknown_machines_are_bounded(void **state)
 	}
 	assert_int_equal(offered, 10);
 	assert_int_equal(told, 1);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_UNKNOWN_RATE), 40);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_UNKNOWN_RATE), 40);
 
 	/* Who is known does not wait. */
 	struct ask known = {.type = DHCP4_DISCOVER, .client = 900, .xid = 1};
@@ -430,7 +431,7 @@ static void a_repeat_takes_no_more_of_the_rate(void **state)
 	rig_send(rig, &ask);
 	for (unsigned i = 0; i < 20; i++)
 		rig_send(rig, &ask);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_UNKNOWN_RATE), 0);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_UNKNOWN_RATE), 0);
 	ask.client = 2;
 	rig_send(rig, &ask);
 	assert_true(rig->effects.has_proposal);
@@ -447,7 +448,7 @@ static void between_options_there_is_no_padding_and_an_end_after_them(void **sta
 		if (round == 1)
 			ask_option(&ask, DHCP4_PARAMETER_LIST, list, sizeof list);
 		assert_true(rig_ask(rig, &ask));
-		const struct dhcp4_reply *reply = &rig->effects.reply;
+		const struct dhcp_reply *reply = &rig->effects.reply;
 		size_t at = DHCP4_HEADER_BYTES;
 		while (at < reply->size && reply->data[at] != DHCP4_END) {
 			assert_int_not_equal(reply->data[at], DHCP4_PAD);
@@ -532,11 +533,11 @@ static void odd_options_are_counted_and_the_request_is_answered(void **state) /*
 		ask_option(&ask, odd[i].code, odd[i].data, odd[i].size);
 		assert_true(rig_ask(rig, &ask));
 		rig_expect_reply(rig, DHCP4_OFFER);
-		assert_int_equal(rig_count(rig, DHCP4_COUNT_ODD_OPTION), i + 1);
+		assert_int_equal(rig_count(rig, DHCP_COUNT_ODD_OPTION), i + 1);
 	}
 	struct ask plain = {.type = DHCP4_DISCOVER, .client = 100};
 	assert_true(rig_ask(rig, &plain));
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_ODD_OPTION), sizeof odd / sizeof odd[0]);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_ODD_OPTION), sizeof odd / sizeof odd[0]);
 }
 
 int main(void)

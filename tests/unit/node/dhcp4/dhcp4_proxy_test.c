@@ -46,7 +46,7 @@ static void bios_is_told_the_file_in_the_offer(void **state) /* FIELD 29, 33, 34
 	assert_string_equal(rig->reply.header.file, "ipxe/undionly.kpxe");
 	pxe_expect_file(rig, "ipxe/undionly.kpxe", "10.0.0.11", NODE);
 	pxe_expect_vendor(rig, DHCP4_PXE_DISCOVERY_CONTROL, &control, 1);
-	assert_int_equal(rig->effects.reply.where, DHCP4_TO_EVERYBODY);
+	assert_int_equal(rig->effects.reply.where, DHCP_TO_EVERYBODY);
 	assert_int_equal(rig->effects.reply.port, DHCP4_CLIENT_PORT);
 	assert_true(rig_event(rig, PXE__EVENT_KIND__EVENT_DHCP_PROXY, NULL));
 }
@@ -93,7 +93,7 @@ static void boot_server_answers_go_back_to_the_port_that_asked(void **state)
 		ask.source_port = ports[i];
 		rig_send(rig, &ask);
 		rig_expect_reply(rig, DHCP4_ACK);
-		assert_int_equal(rig->effects.reply.where, DHCP4_TO_ADDRESS);
+		assert_int_equal(rig->effects.reply.where, DHCP_TO_ADDRESS);
 		assert_int_equal(rig->effects.reply.ip, IP(10, 0, 0, 201));
 		assert_int_equal(
 			rig->effects.reply.port, ports[i] != 0 ? ports[i] : DHCP4_PXE_PORT);
@@ -144,7 +144,7 @@ static void operating_systems_on_port_4011_hear_nothing(void **state)
 	pxe_ask_boot_server(&ask, DHCP4_REQUEST, NODE, 0, 0);
 	rig_send(rig, &ask);
 	rig_expect_silence(rig);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_NOT_PXE), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_NOT_PXE), 1);
 }
 
 static void only_boot_clients_are_answered(void **state)
@@ -159,7 +159,7 @@ static void only_boot_clients_are_answered(void **state)
 	ask.type = DHCP4_BOOTP;
 	rig_send(rig, &ask);
 	rig_expect_silence(rig);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_NOT_PXE), 3);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_NOT_PXE), 3);
 }
 
 /* The client goes on with the other server: that is none of ours. */
@@ -180,7 +180,7 @@ static void requests_for_addresses_are_the_other_servers(void **state)
 	ask.ciaddr = IP(10, 0, 0, 150);
 	rig_send(rig, &ask);
 	rig_expect_silence(rig);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_NAK_SENT), 0);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_NAK_SENT), 0);
 }
 
 /* FIELD 39: a priority, and no word that there is no proxy. FIELD 38: a URL. */
@@ -238,7 +238,7 @@ static void what_boots_nothing_is_left_to_the_other_server(void **state)
 	pxe_ask_rom(&ask, UEFI, 7);
 	rig_send(rig, &ask);
 	rig_expect_silence(rig);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_NO_BOOT), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_NO_BOOT), 1);
 	assert_true(rig_event(rig, PXE__EVENT_KIND__EVENT_DHCP_REFUSED, &text));
 	assert_non_null(strstr(text, "profile"));
 	/* The local disk: it goes there by itself. */
@@ -262,8 +262,8 @@ static void proxy_answers_need_no_quorum(void **state) /* [P3] */
 	ask.client = 2;
 	rig_send(rig, &ask);
 	if (!rig->effects.has_reply) { /* one turn later, if a node with the quorum hears it, too */
-		rig_pass(rig, DHCP4_TURN_MS);
-		assert_true(dhcp4_engine_tick(rig->engine, &rig->view, &rig->effects));
+		rig_pass(rig, DHCP_TURN_MS);
+		assert_true(dhcp_engine_tick(rig->engine, &rig->view, &rig->effects));
 		rig_note_effects(rig);
 	}
 	expect_beside(rig, DHCP4_OFFER);
@@ -294,13 +294,13 @@ static void one_node_answers_a_broadcast(void **state)
 	assert_int_equal(answered, 20);
 	/* Node 2 dies: its clients are taken over. */
 	rig->view.live_count = 1;
-	rig_pass(rig, DHCP4_TURN_MS);
+	rig_pass(rig, DHCP_TURN_MS);
 	unsigned taken = 0;
-	while (dhcp4_engine_tick(rig->engine, &rig->view, &rig->effects)) {
+	while (dhcp_engine_tick(rig->engine, &rig->view, &rig->effects)) {
 		rig_note_effects(rig);
 		taken += rig->effects.has_reply;
 	}
-	assert_int_equal(taken, rig_count(rig, DHCP4_COUNT_TAKEN_OVER));
+	assert_int_equal(taken, rig_count(rig, DHCP_COUNT_TAKEN_OVER));
 	assert_true(taken > 0 && taken < 20);
 	rig_fini(&peer);
 }
@@ -351,7 +351,7 @@ static void the_mode_is_the_subnets(void **state)
 	rig_put(rig, &put);
 	rig_send(rig, &ask);
 	rig_expect_silence(rig);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_OFF), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_OFF), 1);
 	subnet.dhcp = PXE__SUBNET_DHCP__SUBNET_DHCP_AS_CLUSTER;
 	rig_put(rig, &put);
 	assert_true(rig_ask(rig, &ask));
@@ -376,7 +376,7 @@ static void no_subnet_is_needed(void **state)
 	ask.giaddr = IP(192, 168, 7, 1);
 	rig_send(rig, &ask);
 	expect_beside(rig, DHCP4_OFFER);
-	assert_int_equal(rig->effects.reply.where, DHCP4_TO_RELAY);
+	assert_int_equal(rig->effects.reply.where, DHCP_TO_RELAY);
 	assert_int_equal(rig->effects.reply.ip, IP(192, 168, 7, 1));
 }
 

@@ -1,6 +1,6 @@
 /* Answers to machines that boot from the network, field by field: ROMs, UEFI, iPXE, HTTP Boot, and
  * others. */
-#include "node/dhcp4/dhcp4_boot.h"
+#include "node/dhcp/dhcp_boot.h"
 #include "tests/unit/node/dhcp4/dhcp4_pxe_kit.h"
 
 static void bios_rom_gets_the_first_program(void **state)
@@ -105,7 +105,7 @@ static void uefi_http_boot_gets_a_url(void **state) /* FIELD 41 */
 	assert_non_null(strstr(file, "snponly.efi"));
 	pxe_expect_text(rig, DHCP4_BOOT_FILE, file, true);
 	assert_false(dhcp4_has(&rig->reply, DHCP4_VENDOR_INFO));
-	assert_true(rig->effects.reply.size <= DHCP4_REPLY_MAX);
+	assert_true(rig->effects.reply.size <= DHCP_REPLY_MAX);
 }
 
 static void operating_systems_get_no_boot_information(void **state)
@@ -242,7 +242,7 @@ static void uuid_in_chaddr_is_an_identity_of_its_own(void **state) /* FIELD 22 *
 	assert_int_equal(who->uuid.len, 16);
 	rig_commit(rig);
 	rig_expect_reply(rig, DHCP4_OFFER);
-	assert_int_equal(rig->effects.reply.where, DHCP4_TO_EVERYBODY);
+	assert_int_equal(rig->effects.reply.where, DHCP_TO_EVERYBODY);
 	assert_int_equal(rig->reply.header.hlen, 16);
 	assert_memory_equal(rig->reply.header.chaddr, pxe_uuid_option + 1, 16);
 }
@@ -287,16 +287,16 @@ static void image_of_reads_paths_and_urls(void **state)
 {
 	char image[MODEL_NAME_MAX + 1], digest[65];
 	(void)state;
-	assert_true(dhcp4_boot_image_of("ipxe/undionly.kpxe", image, digest));
+	assert_true(dhcp_boot_image_of("ipxe/undionly.kpxe", image, digest));
 	assert_string_equal(image, "ipxe");
 	assert_string_equal(digest, "");
-	assert_true(dhcp4_boot_image_of("http://10.0.0.1:80/a@0123/b/c", image, digest));
+	assert_true(dhcp_boot_image_of("http://10.0.0.1:80/a@0123/b/c", image, digest));
 	assert_string_equal(image, "a");
 	assert_string_equal(digest, "0123");
-	assert_false(dhcp4_boot_image_of("http://10.0.0.1", image, digest));
-	assert_false(dhcp4_boot_image_of("undionly.kpxe", image, digest));
-	assert_false(dhcp4_boot_image_of("/", image, digest));
-	assert_false(dhcp4_boot_image_of("", image, digest));
+	assert_false(dhcp_boot_image_of("http://10.0.0.1", image, digest));
+	assert_false(dhcp_boot_image_of("undionly.kpxe", image, digest));
+	assert_false(dhcp_boot_image_of("/", image, digest));
+	assert_false(dhcp_boot_image_of("", image, digest));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, pxe_setup, pxe_teardown)

@@ -39,9 +39,9 @@ static void recover(struct rig *rig, bool from_backup)
 /* All nodes are lost; another one has the state of the backup, and an engine that knows nothing. */
 static void restore(struct rig *rig, struct model *backup)
 {
-	dhcp4_engine_free(rig->engine);
+	dhcp_engine_free(rig->engine);
 	model_free(rig->model);
-	rig->engine = dhcp4_engine_new();
+	rig->engine = dhcp_engine_new();
 	assert_non_null(rig->engine);
 	rig->model = backup;
 	rig->view.model = backup;
@@ -64,10 +64,10 @@ static void settle(struct rig *rig)
 /* What the link says to the address that is asked for: this client has it. */
 static void answer_probe(struct rig *rig, unsigned client)
 {
-	struct dhcp4_heard heard = {.asked = true, .in_use = client != NOBODY};
+	struct dhcp_heard heard = {.asked = true, .in_use = client != NOBODY};
 	assert_true(rig->effects.has_probe);
 	rig_mac(client, heard.mac);
-	dhcp4_engine_on_probe(
+	dhcp_engine_on_probe(
 		rig->engine, &rig->view, rig->effects.probe_ticket, &heard, &rig->effects);
 	rig_note_effects(rig);
 }
@@ -139,7 +139,7 @@ static void a_restored_backup_gives_nobody_what_was_passed_on(void **state)
 	uint32_t ip = pass_on_and_restore(rig);
 	struct ask ask = discover(1);
 	assert_false(ask_while(rig, &ask, ip, 2));
-	assert_true(rig_count(rig, DHCP4_COUNT_PROBE_TAKEN) > 0);
+	assert_true(rig_count(rig, DHCP_COUNT_PROBE_TAKEN) > 0);
 	/* Nor when the address has rested. */
 	rig_pass(rig, 700000);
 	assert_false(ask_while(rig, &ask, ip, 2));
@@ -172,18 +172,18 @@ static void what_nobody_else_has_is_its_clients_as_before(void **state)
 	restore(rig, back_up(rig));
 	for (size_t i = 0; i < 2; i++) {
 		struct ask ask = discover(1);
-		uint64_t probed = rig_count(rig, DHCP4_COUNT_PROBED);
+		uint64_t probed = rig_count(rig, DHCP_COUNT_PROBED);
 		assert_true(ask_while(rig, &ask, ip, holders[i]));
 		rig_expect_reply(rig, DHCP4_OFFER);
 		assert_int_equal(rig->reply.header.yiaddr, ip);
-		assert_int_equal(rig_count(rig, DHCP4_COUNT_PROBED), probed + 1);
+		assert_int_equal(rig_count(rig, DHCP_COUNT_PROBED), probed + 1);
 		ask = reboot(1, ip);
 		assert_true(ask_while(rig, &ask, ip, holders[i]));
 		rig_expect_reply(rig, DHCP4_ACK);
 		ask = renew(1, ip);
 		assert_true(ask_while(rig, &ask, ip, 1));
 		rig_expect_reply(rig, DHCP4_ACK);
-		rig_pass(rig, DHCP4_PROBED_MS);
+		rig_pass(rig, DHCP_PROBED_MS);
 	}
 }
 
@@ -244,7 +244,7 @@ static void behind_a_relay_who_has_an_address_keeps_it_and_others_wait(void **st
 	assert_non_null(strstr(why, "it cannot be probed behind a relay"));
 	ask = relayed(reboot(1, ip));
 	assert_false(ask_while(rig, &ask, ip, NOBODY));
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_UNASKED), 2);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_UNASKED), 2);
 	ask = relayed(renew(1, ip));
 	assert_true(ask_while(rig, &ask, ip, NOBODY));
 	rig_expect_reply(rig, DHCP4_ACK);
@@ -255,7 +255,7 @@ static void behind_a_relay_who_has_an_address_keeps_it_and_others_wait(void **st
 	ask = relayed(discover(1));
 	assert_true(ask_while(rig, &ask, ip, NOBODY));
 	assert_int_equal(rig->reply.header.yiaddr, ip);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_PROBED), 0);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_PROBED), 0);
 }
 
 static void a_survivor_knows_who_has_what_behind_a_relay(void **state)
@@ -271,21 +271,21 @@ static void a_survivor_knows_who_has_what_behind_a_relay(void **state)
 static void what_cannot_be_asked_is_not_given(void **state)
 {
 	struct rig *rig = *state;
-	const struct dhcp4_heard nothing = {.asked = false};
+	const struct dhcp_heard nothing = {.asked = false};
 	rig_lease(rig, 1);
 	restore(rig, back_up(rig));
 	struct ask ask = discover(1);
 	rig_send(rig, &ask);
 	assert_true(rig->effects.has_probe);
-	dhcp4_engine_on_probe(
+	dhcp_engine_on_probe(
 		rig->engine, &rig->view, rig->effects.probe_ticket, &nothing, &rig->effects);
 	rig_expect_silence(rig);
 	rig_send(rig, &ask);
 	assert_true(rig->effects.has_probe);
-	rig_pass(rig, DHCP4_PROBE_MS);
-	assert_true(dhcp4_engine_tick(rig->engine, &rig->view, &rig->effects));
+	rig_pass(rig, DHCP_PROBE_MS);
+	assert_true(dhcp_engine_tick(rig->engine, &rig->view, &rig->effects));
 	rig_expect_silence(rig);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_UNASKED), 2);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_UNASKED), 2);
 }
 
 static void when_nothing_is_unknown_any_more_nobody_is_asked(void **state)
@@ -300,11 +300,11 @@ static void when_nothing_is_unknown_any_more_nobody_is_asked(void **state)
 	rig_pass(rig, RIG_LEASE_S * 900);
 	assert_true(ask_while(rig, &ask, ip, 1));
 	rig_pass(rig, RIG_LEASE_S * 900);
-	uint64_t probed = rig_count(rig, DHCP4_COUNT_PROBED);
+	uint64_t probed = rig_count(rig, DHCP_COUNT_PROBED);
 	ask = discover(1);
 	assert_true(rig_ask(rig, &ask));
 	assert_int_equal(rig->reply.header.yiaddr, ip);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_PROBED), probed);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_PROBED), probed);
 }
 
 int main(void)

@@ -16,15 +16,15 @@ static void where_the_answer_goes(void **state) /* RFC 2131 ยง4.1, FIELD 21 */
 	struct rig *rig = *state;
 	struct ask ask = {.type = DHCP4_DISCOVER, .client = 0x0102};
 	assert_true(rig_ask(rig, &ask));
-	const struct dhcp4_reply *reply = &rig->effects.reply;
+	const struct dhcp_reply *reply = &rig->effects.reply;
 	const uint8_t mac[6] = {0x52, 0x54, 0, 0, 1, 2};
-	assert_int_equal(reply->where, DHCP4_TO_HARDWARE);
+	assert_int_equal(reply->where, DHCP_TO_HARDWARE);
 	assert_memory_equal(reply->mac, mac, 6);
 	assert_int_equal(reply->ip, rig->reply.header.yiaddr);
 	assert_int_equal(reply->source_ip, rig->view.serve_ip);
 	ask.flags = DHCP4_FLAG_BROADCAST;
 	assert_true(rig_ask(rig, &ask));
-	assert_int_equal(reply->where, DHCP4_TO_EVERYBODY);
+	assert_int_equal(reply->where, DHCP_TO_EVERYBODY);
 	assert_int_equal(reply->ip, UINT32_MAX);
 	assert_int_equal(rig->reply.header.flags, DHCP4_FLAG_BROADCAST);
 }
@@ -87,12 +87,12 @@ static void inform_gets_configuration_and_no_address(void **state) /* RFC 2131 ย
 	struct ask ask = {.type = DHCP4_INFORM, .client = 1, .ciaddr = ip, .from = ip};
 	rig_send(rig, &ask);
 	rig_expect_reply(rig, DHCP4_ACK);
-	assert_int_equal(rig->effects.reply.where, DHCP4_TO_HARDWARE);
+	assert_int_equal(rig->effects.reply.where, DHCP_TO_HARDWARE);
 	assert_int_equal(rig->effects.reply.ip, ip);
 	ask.unicast = true;
 	rig_send(rig, &ask);
 	rig_expect_reply(rig, DHCP4_ACK);
-	assert_int_equal(rig->effects.reply.where, DHCP4_TO_ADDRESS);
+	assert_int_equal(rig->effects.reply.where, DHCP_TO_ADDRESS);
 	assert_int_equal(rig->effects.reply.ip, ip);
 	assert_int_equal(rig->reply.header.yiaddr, 0);
 	assert_int_equal(rig->reply.header.ciaddr, ip);
@@ -112,7 +112,7 @@ static void relay_selects_the_subnet_and_gets_option_82_back_last(void **state)
 	assert_true(rig_ask(rig, &ask));
 	rig_expect_reply(rig, DHCP4_OFFER);
 	assert_in_range(rig->reply.header.yiaddr, IP(10, 1, 0, 100), IP(10, 1, 0, 199));
-	assert_int_equal(rig->effects.reply.where, DHCP4_TO_RELAY);
+	assert_int_equal(rig->effects.reply.where, DHCP_TO_RELAY);
 	assert_int_equal(rig->effects.reply.ip, IP(10, 1, 0, 1));
 	assert_int_equal(rig->effects.reply.port, DHCP4_SERVER_PORT);
 	assert_int_equal(rig->reply.header.giaddr, IP(10, 1, 0, 1));

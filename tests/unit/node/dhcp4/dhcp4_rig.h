@@ -6,7 +6,9 @@
 #ifndef TESTS_UNIT_NODE_DHCP4_DHCP4_RIG_H
 #define TESTS_UNIT_NODE_DHCP4_DHCP4_RIG_H
 
-#include "node/dhcp4/dhcp4_step.h"
+#include "node/dhcp/dhcp_step.h"
+#include "node/dhcp4/dhcp4_protocol.h"
+#include "node/dhcp4/dhcp4_reply.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/wire/dhcp4_build.h"
 #include "proto/wire/dhcp4_sub.h"
@@ -31,22 +33,22 @@
 #define RIG_OFFER_S   60u
 #define RIG_OPTIONS   600
 
-static inline size_t dhcp4_engine_pending(const struct dhcp4_engine *engine)
+static inline size_t dhcp_engine_pending(const struct dhcp_engine *engine)
 {
 	return engine->pending.count;
 }
 
-static inline size_t dhcp4_engine_deferred(const struct dhcp4_engine *engine)
+static inline size_t dhcp_engine_deferred(const struct dhcp_engine *engine)
 {
 	return engine->deferred.count;
 }
 
-static inline size_t dhcp4_engine_waiting(const struct dhcp4_engine *engine)
+static inline size_t dhcp_engine_waiting(const struct dhcp_engine *engine)
 {
 	return engine->waiting.count;
 }
 
-static inline size_t dhcp4_engine_probing(const struct dhcp4_engine *engine)
+static inline size_t dhcp_engine_probing(const struct dhcp_engine *engine)
 {
 	return engine->probing.count;
 }
@@ -54,9 +56,9 @@ static inline size_t dhcp4_engine_probing(const struct dhcp4_engine *engine)
 struct rig {
 	struct model *model;
 	bool owns_model;
-	struct dhcp4_engine *engine;
-	struct dhcp4_view view;
-	struct dhcp4_effects effects;
+	struct dhcp_engine *engine;
+	struct dhcp_view view;
+	struct dhcp_effects effects;
 	/* The proposal of the last effects, packed. */
 	uint8_t command[2048];
 	size_t command_bytes;
@@ -328,7 +330,7 @@ static inline void rig_member_fill(struct rig_member *m, uint64_t id)
 
 static inline void rig_view_of(struct rig *rig, uint64_t self)
 {
-	rig->view = (struct dhcp4_view){
+	rig->view = (struct dhcp_view){
 		.model = rig->model,
 		.now_ms = RIG_START_MS,
 		.boot_ms = 1000000,
@@ -380,7 +382,7 @@ static inline void rig_init(struct rig *rig)
 	memset(rig, 0, sizeof *rig);
 	rig->model = model_new();
 	rig->owns_model = true;
-	rig->engine = dhcp4_engine_new();
+	rig->engine = dhcp_engine_new();
 	assert_non_null(rig->engine);
 	rig_view_of(rig, 1);
 	rig_settings_fill(&settings, PXE__DHCP_MODE__DHCP_ON, server_ip);
@@ -407,14 +409,14 @@ static inline void rig_init_peer(struct rig *rig, const struct rig *of, uint64_t
 {
 	memset(rig, 0, sizeof *rig);
 	rig->model = of->model;
-	rig->engine = dhcp4_engine_new();
+	rig->engine = dhcp_engine_new();
 	assert_non_null(rig->engine);
 	rig_view_of(rig, self);
 }
 
 static inline void rig_fini(struct rig *rig)
 {
-	dhcp4_engine_free(rig->engine);
+	dhcp_engine_free(rig->engine);
 	if (rig->owns_model)
 		model_free(rig->model);
 }
@@ -463,9 +465,9 @@ static inline size_t rig_packet(const struct ask *ask, uint8_t *packet, size_t c
 /* Keep what the effects borrow. */
 static inline void rig_note_effects(struct rig *rig)
 {
-	const struct dhcp4_heard nobody = {.asked = true};
+	const struct dhcp_heard nobody = {.asked = true};
 	if (rig->effects.has_probe && !rig->keeps_probes)
-		dhcp4_engine_on_probe(
+		dhcp_engine_on_probe(
 			rig->engine, &rig->view, rig->effects.probe_ticket, &nobody, &rig->effects);
 	rig->ticket = 0;
 	rig->command_bytes = 0;
@@ -487,7 +489,8 @@ static inline void rig_send_bytes(
 	/* A block of exactly that size: the sanitizer then sees a read past the end. */
 	uint8_t *exact = malloc(packet_bytes > 0 ? packet_bytes : 1);
 	memcpy(exact, packet, packet_bytes);
-	struct dhcp4_input input = {
+	struct dhcp_input input = {
+		.protocol = &dhcp4_protocol,
 		.packet = exact,
 		.packet_bytes = packet_bytes,
 		.link_ip = rig->view.serve_ip,
@@ -498,7 +501,7 @@ static inline void rig_send_bytes(
 		.unicast = ask->unicast,
 		.received_ms = rig->view.boot_ms,
 	};
-	dhcp4_engine_on_packet(rig->engine, &rig->view, &input, &rig->effects);
+	dhcp_engine_on_packet(rig->engine, &rig->view, &input, &rig->effects);
 	rig_note_effects(rig);
 	free(exact);
 }
@@ -523,7 +526,7 @@ static inline Pxe__Verdict rig_commit(struct rig *rig)
 	rig->effects.has_reply = false;
 	rig->command_bytes = 0;
 	if (ticket != 0) {
-		dhcp4_engine_on_outcome(rig->engine, &rig->view, ticket, DHCP4_OUTCOME_APPLIED,
+		dhcp_engine_on_outcome(rig->engine, &rig->view, ticket, DHCP_OUTCOME_APPLIED,
 			&result, &rig->effects);
 		rig_note_effects(rig);
 	}
@@ -552,9 +555,9 @@ static inline void rig_expect_silence(const struct rig *rig)
 	assert_false(rig->effects.has_proposal);
 }
 
-static inline uint64_t rig_count(const struct rig *rig, enum dhcp4_count count)
+static inline uint64_t rig_count(const struct rig *rig, enum dhcp_count count)
 {
-	return dhcp4_engine_counter(rig->engine, count);
+	return dhcp_engine_counter(rig->engine, false, count);
 }
 
 static inline uint32_t rig_ip4(const struct rig *rig, uint8_t code)

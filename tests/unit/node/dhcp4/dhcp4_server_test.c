@@ -41,6 +41,7 @@ struct site {
 	struct transport *transport;
 	struct replica *replica;
 	struct events *events;
+	struct dhcp_server *dhcp;
 	struct dhcp4_server *server;
 	char directory[64];
 	uint8_t public_key[32], secret_key[32];
@@ -207,15 +208,24 @@ static void open_client(struct site *site)
 static void open_server(struct site *site)
 {
 	char error[256] = "";
-	struct dhcp4_server_config config = {.loop = &site->loop,
+	struct dhcp_server_config config = {.loop = &site->loop,
 		.replica = site->replica,
 		.events = site->events,
 		.interface = "dhcpsrv",
 		.self = 1,
 		.serve_ip = SERVE_IP,
 		.http_port = 80};
-	if (dhcp4_server_open(&config, &site->server, error, sizeof error) != 0)
+	if (dhcp_server_open(&config, &site->dhcp, error, sizeof error) != 0 ||
+		dhcp4_server_open(site->dhcp, &site->server, error, sizeof error) != 0)
 		fail_msg("server: %s", error);
+}
+
+static void close_server(struct site *site)
+{
+	dhcp4_server_close(site->server);
+	dhcp_server_close(site->dhcp);
+	site->server = NULL;
+	site->dhcp = NULL;
 }
 
 static int setup(void **state)
@@ -255,7 +265,7 @@ static int teardown(void **state)
 	struct site *site = *state;
 	if (have_namespace) {
 		char command[128];
-		dhcp4_server_close(site->server);
+		close_server(site);
 		replica_close(site->replica);
 		site->replica = NULL;
 		events_close(site->events);
@@ -384,7 +394,7 @@ static void a_client_without_an_address_gets_a_lease(void **state)
 	struct lease lease;
 	assert_true(model_lease_of_ip(replica_model(site->replica), ip, &lease));
 	assert_int_equal(lease.state, PXE__LEASE_STATE__LEASE_BOUND);
-	dhcp4_server_each_counter(site->server, count, site);
+	dhcp_server_each_counter(site->dhcp, count, site);
 	assert_int_equal(site->discovers, 1);
 	assert_int_equal(site->offers, 1);
 	assert_int_equal(site->acks, 1);
@@ -438,7 +448,7 @@ static void closing_with_proposals_under_way_is_clean(void **state)
 	for (unsigned i = 0; i < 50; i++)
 		client_send(site, i, DHCP4_DISCOVER, 0, 0);
 	uv_run(&site->loop, UV_RUN_NOWAIT); /* received and proposed; teardown does the rest */
-	dhcp4_server_each_counter(site->server, count, site);
+	dhcp_server_each_counter(site->dhcp, count, site);
 	assert_true(site->discovers > 0);
 }
 
@@ -551,9 +561,9 @@ static struct dhcp4_socket *open_beside(void)
 	return sock;
 }
 
-static int receive_one(struct dhcp4_socket *sock, enum dhcp4_door door, struct dhcp4_input *input)
+static int receive_one(struct dhcp4_socket *sock, enum dhcp4_door door, struct dhcp_input *input)
 {
-	struct dhcp4_input inputs[DHCP4_SOCKET_BATCH];
+	struct dhcp_input inputs[DHCP4_SOCKET_BATCH];
 	for (unsigned i = 0; i < PATIENCE_S * 1000; i++) {
 		int count = dhcp4_socket_receive(sock, door, 1000000, inputs);
 		if (count != 0) {
@@ -568,15 +578,15 @@ static int receive_one(struct dhcp4_socket *sock, enum dhcp4_door door, struct d
 static void what_comes_to_anothers_port_is_read_and_answered(void **state)
 {
 	struct site *site = *state;
-	struct dhcp4_input input = {0};
+	struct dhcp_input input = {0};
 	struct sockaddr_ll frame;
-	struct dhcp4_reply reply = {.where = DHCP4_TO_EVERYBODY,
+	struct dhcp_reply reply = {.where = DHCP_TO_EVERYBODY,
 		.ip = UINT32_MAX,
 		.port = DHCP4_CLIENT_PORT,
 		.source_ip = 0};
 	if (!have_namespace)
 		skip();
-	dhcp4_server_close(site->server);
+	close_server(site);
 	int holder = hold_port(DHCP4_SERVER_PORT);
 	struct dhcp4_socket *sock = open_beside();
 	assert_non_null(dhcp4_socket_holder(sock, DHCP4_DOOR_SERVER));
@@ -620,16 +630,16 @@ static void answers_leave_from_the_port_that_was_asked(void **state)
 {
 	struct site *site = *state;
 	struct sockaddr_ll frame;
-	struct dhcp4_reply reply = {.where = DHCP4_TO_EVERYBODY,
+	struct dhcp_reply reply = {.where = DHCP_TO_EVERYBODY,
 		.ip = UINT32_MAX,
 		.port = DHCP4_CLIENT_PORT,
 		.source_port = DHCP4_PXE_PORT};
 	if (!have_namespace)
 		skip();
-	dhcp4_server_close(site->server);
+	close_server(site);
 	struct dhcp4_socket *sock = open_beside();
 	for (unsigned i = 0; i < 2; i++) {
-		reply.where = i == 0 ? DHCP4_TO_EVERYBODY : DHCP4_TO_HARDWARE;
+		reply.where = i == 0 ? DHCP_TO_EVERYBODY : DHCP_TO_HARDWARE;
 		memset(reply.mac, 0xff, sizeof reply.mac);
 		reply.size = build(6, DHCP4_DISCOVER, 0, 0, reply.data, sizeof reply.data);
 		dhcp4_socket_queue(sock, &reply);
@@ -676,7 +686,7 @@ static void a_long_broadcast_leaves_by_ip(void **state)
 	struct site *site = *state;
 	struct sockaddr_ll frame;
 	struct dhcp4_socket_config config = {.interface = "dhcpsrv", .own_ip = SERVE_IP};
-	struct dhcp4_reply reply = {.where = DHCP4_TO_EVERYBODY,
+	struct dhcp_reply reply = {.where = DHCP_TO_EVERYBODY,
 		.ip = UINT32_MAX,
 		.port = DHCP4_CLIENT_PORT,
 		.is_for_link = true,
@@ -684,7 +694,7 @@ static void a_long_broadcast_leaves_by_ip(void **state)
 	char error[256];
 	if (!have_namespace)
 		skip();
-	dhcp4_server_close(site->server);
+	close_server(site);
 	(void)build(7, DHCP4_DISCOVER, 0, 0, reply.data, sizeof reply.data);
 	struct dhcp4_socket *sock = open_beside();
 	dhcp4_socket_queue(sock, &reply);

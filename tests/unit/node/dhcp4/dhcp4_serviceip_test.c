@@ -235,7 +235,7 @@ static void a_request_that_names_an_identifier_of_before_is_answered_under_that(
 		.requested = IP(10, 0, 0, 100)};
 	rig_send(rig, &ask);
 	rig_expect_silence(rig);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_OTHER_SERVER), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_OTHER_SERVER), 1);
 }
 
 static void a_renewal_at_the_service_address_is_answered_from_it(void **state)
@@ -257,7 +257,7 @@ static void a_renewal_at_the_service_address_is_answered_from_it(void **state)
 	rig_pass(rig, RIG_LEASE_S * 500ull);
 	assert_true(rig_ask(rig, &ask));
 	rig_expect_reply(rig, DHCP4_ACK);
-	assert_int_equal(rig->effects.reply.where, DHCP4_TO_ADDRESS);
+	assert_int_equal(rig->effects.reply.where, DHCP_TO_ADDRESS);
 	assert_int_equal(rig->effects.reply.source_ip, SERVICE(0));
 	assert_int_equal(rig_ip4(rig, DHCP4_SERVER_ID), SERVICE(0));
 }

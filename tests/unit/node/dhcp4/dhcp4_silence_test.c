@@ -14,10 +14,10 @@ static void link_without_subnet_is_told_once_with_what_to_do(void **state)
 	assert_non_null(strstr(text, "pxectl subnet add"));
 	rig_send(rig, &ask);
 	assert_false(rig_event(rig, PXE__EVENT_KIND__EVENT_DHCP_REFUSED, NULL));
-	rig_pass(rig, DHCP4_REFUSED_MS);
+	rig_pass(rig, DHCP_REFUSED_MS);
 	rig_send(rig, &ask);
 	assert_true(rig_event(rig, PXE__EVENT_KIND__EVENT_DHCP_REFUSED, NULL));
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_NO_SUBNET), 3);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_NO_SUBNET), 3);
 }
 
 static void full_pool_is_silence_and_an_event(void **state)
@@ -31,7 +31,7 @@ static void full_pool_is_silence_and_an_event(void **state)
 	const char *text = "";
 	assert_true(rig_event(rig, PXE__EVENT_KIND__EVENT_DHCP_REFUSED, &text));
 	assert_non_null(strstr(text, "lab"));
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_REFUSED), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_REFUSED), 1);
 }
 
 static void ignored_host_gets_nothing(void **state)
@@ -41,7 +41,7 @@ static void ignored_host_gets_nothing(void **state)
 	struct ask ask = {.type = DHCP4_DISCOVER, .client = 9};
 	rig_send(rig, &ask);
 	rig_expect_silence(rig);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_IGNORED), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_IGNORED), 1);
 }
 
 static void without_quorum_nothing_that_needs_the_log_is_answered(void **state)
@@ -60,9 +60,9 @@ static void without_quorum_nothing_that_needs_the_log_is_answered(void **state)
 	for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
 		rig_send(rig, all[i]);
 		rig_expect_silence(rig);
-		assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_NO_QUORUM), i + 1);
+		assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_NO_QUORUM), i + 1);
 	}
-	assert_int_equal(dhcp4_engine_pending(rig->engine), 0);
+	assert_int_equal(dhcp_engine_pending(rig->engine), 0);
 }
 
 static void diverged_node_is_silent(void **state)
@@ -73,7 +73,7 @@ static void diverged_node_is_silent(void **state)
 	struct ask ask = {.type = DHCP4_DISCOVER, .client = 1, .xid = 6};
 	rig_send(rig, &ask);
 	rig_expect_silence(rig);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_DIVERGED), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_DIVERGED), 1);
 }
 
 static void diverged_while_a_proposal_was_under_way_is_silent(void **state)
@@ -84,7 +84,7 @@ static void diverged_while_a_proposal_was_under_way_is_silent(void **state)
 	rig->view.diverged = true;
 	rig_commit(rig);
 	rig_expect_silence(rig);
-	assert_int_equal(dhcp4_engine_pending(rig->engine), 0);
+	assert_int_equal(dhcp_engine_pending(rig->engine), 0);
 }
 
 static void switched_off_is_silent(void **state)
@@ -94,25 +94,25 @@ static void switched_off_is_silent(void **state)
 	struct ask ask = {.type = DHCP4_DISCOVER, .client = 1};
 	rig_send(rig, &ask);
 	rig_expect_silence(rig);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_OFF), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_OFF), 1);
 }
 
 static void outcomes_other_than_applied_are_silence_and_free_the_place(void **state)
 {
 	struct rig *rig = *state;
-	const enum dhcp4_outcome outcomes[] = {
-		DHCP4_OUTCOME_NO_QUORUM, DHCP4_OUTCOME_BUSY, DHCP4_OUTCOME_UNKNOWN};
-	const enum dhcp4_count counts[] = {
-		DHCP4_COUNT_DROP_NO_QUORUM, DHCP4_COUNT_DROP_BUSY, DHCP4_COUNT_DROP_OUTCOME};
+	const enum dhcp_outcome outcomes[] = {
+		DHCP_OUTCOME_NO_QUORUM, DHCP_OUTCOME_BUSY, DHCP_OUTCOME_UNKNOWN};
+	const enum dhcp_count counts[] = {
+		DHCP_COUNT_DROP_NO_QUORUM, DHCP_COUNT_DROP_BUSY, DHCP_COUNT_DROP_OUTCOME};
 	for (size_t i = 0; i < 3; i++) {
 		struct ask ask = {.type = DHCP4_DISCOVER, .client = (unsigned)(i + 1)};
 		rig_send(rig, &ask);
 		assert_true(rig->effects.has_proposal);
-		dhcp4_engine_on_outcome(
+		dhcp_engine_on_outcome(
 			rig->engine, NULL, rig->ticket, outcomes[i], NULL, &rig->effects);
 		rig_expect_silence(rig);
 		assert_int_equal(rig_count(rig, counts[i]), 1);
-		assert_int_equal(dhcp4_engine_pending(rig->engine), 0);
+		assert_int_equal(dhcp_engine_pending(rig->engine), 0);
 	}
 }
 
@@ -123,15 +123,15 @@ static void outcome_of_a_place_that_was_given_up_meets_nobody_else(void **state)
 	struct model_result result = {.verdict = PXE__VERDICT__VERDICT_OK};
 	rig_send(rig, &ask);
 	uint64_t lost = rig->ticket;
-	rig_pass(rig, DHCP4_GIVE_UP_MS);
+	rig_pass(rig, DHCP_GIVE_UP_MS);
 	rig_send(rig, &ask);
 	assert_true(rig->effects.has_proposal);
 	assert_int_not_equal(rig->ticket, lost);
-	dhcp4_engine_on_outcome(
-		rig->engine, &rig->view, lost, DHCP4_OUTCOME_APPLIED, &result, &rig->effects);
+	dhcp_engine_on_outcome(
+		rig->engine, &rig->view, lost, DHCP_OUTCOME_APPLIED, &result, &rig->effects);
 	rig_expect_silence(rig);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_LATE), 1);
-	assert_int_equal(dhcp4_engine_pending(rig->engine), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_LATE), 1);
+	assert_int_equal(dhcp_engine_pending(rig->engine), 1);
 }
 
 static void a_lease_that_ran_out_before_the_outcome_is_not_acked(void **state) /* [P1] */
@@ -148,8 +148,8 @@ static void a_lease_that_ran_out_before_the_outcome_is_not_acked(void **state) /
 	assert_int_equal(rig_apply(rig, command, &result), PXE__VERDICT__VERDICT_OK);
 	pxe__command__free_unpacked(command, NULL);
 	rig_pass(rig, RIG_LEASE_S * 1000);
-	dhcp4_engine_on_outcome(rig->engine, &rig->view, rig->ticket, DHCP4_OUTCOME_APPLIED,
-		&result, &rig->effects);
+	dhcp_engine_on_outcome(
+		rig->engine, &rig->view, rig->ticket, DHCP_OUTCOME_APPLIED, &result, &rig->effects);
 	rig_expect_silence(rig);
 }
 

@@ -118,7 +118,7 @@ static void a_renewal_that_names_its_address_twice_is_a_renewal(void **state)
 		assert_true(rig_ask(rig, &ask));
 		rig_expect_reply(rig, DHCP4_ACK);
 		assert_int_equal(rig->reply.header.yiaddr, far);
-		assert_int_equal(rig->effects.reply.where, DHCP4_TO_ADDRESS);
+		assert_int_equal(rig->effects.reply.where, DHCP_TO_ADDRESS);
 		assert_int_equal(rig->effects.reply.ip, far);
 		assert_int_equal(rig->effects.reply.source_ip, RIG_SERVER_IP);
 	}
@@ -130,7 +130,7 @@ static void who_asked_one_address_hears_that_one(void **state)
 	struct ask ask = {
 		.type = DHCP4_DISCOVER, .client = 1, .unicast = true, .to = IP(10, 0, 0, 77)};
 	assert_true(rig_ask(rig, &ask));
-	assert_int_equal(rig->effects.reply.where, DHCP4_TO_HARDWARE);
+	assert_int_equal(rig->effects.reply.where, DHCP_TO_HARDWARE);
 	assert_int_equal(rig->effects.reply.source_ip, IP(10, 0, 0, 77));
 }
 

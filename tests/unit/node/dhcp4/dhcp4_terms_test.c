@@ -239,14 +239,14 @@ static const struct dhcp4_option_value *hostname_of(
 	struct rig *rig, unsigned client, struct dhcp4_options *options)
 {
 	struct model_levels levels;
-	struct dhcp4_terms terms;
+	struct dhcp_terms terms;
 	Pxe__ClientInfo who = PXE__CLIENT_INFO__INIT;
 	uint8_t mac[6];
 
 	rig_mac(client, mac);
 	who.mac = (ProtobufCBinaryData){sizeof mac, mac};
 	model_levels_of(rig->model, model_subnet(rig->model, "lab"), &who, 0, &levels);
-	dhcp4_terms_of(&levels, &terms);
+	dhcp_terms_of(&levels, &terms);
 	dhcp4_options_collect(
 		&levels, model_subnet(rig->model, "lab"), terms.tell_name, false, true, options);
 	for (size_t i = 0; i < options->count; i++)
@@ -548,12 +548,12 @@ static void answers_go_to_everybody_if_told_so(void **state) /* FIELD 21 */
 	Pxe__Quirks quirks = PXE__QUIRKS__INIT;
 	struct ask ask = discover(1);
 	assert_true(rig_ask(rig, &ask));
-	assert_int_equal(rig->effects.reply.where, DHCP4_TO_HARDWARE);
+	assert_int_equal(rig->effects.reply.where, DHCP_TO_HARDWARE);
 	quirks.broadcast = PXE__TOGGLE__TOGGLE_YES;
 	set_subnet(rig, NULL, 0, &quirks);
 	ask.xid++;
 	assert_true(rig_ask(rig, &ask));
-	assert_int_equal(rig->effects.reply.where, DHCP4_TO_EVERYBODY);
+	assert_int_equal(rig->effects.reply.where, DHCP_TO_EVERYBODY);
 	assert_true(rig->reply.header.flags & DHCP4_FLAG_BROADCAST);
 }
 
@@ -566,20 +566,20 @@ static void a_slow_rom_is_answered_later(void **state) /* FIELD 26 */
 	struct ask ask = discover(1);
 	rig_send(rig, &ask);
 	rig_expect_silence(rig);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DELAYED), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DELAYED), 1);
 	rig_pass(rig, 1000);
 	ask.xid = 77; /* it asks again: still one answer, to what it said last */
 	rig_send(rig, &ask);
 	rig_expect_silence(rig);
 	rig_pass(rig, 499);
-	assert_false(dhcp4_engine_tick(rig->engine, &rig->view, &rig->effects));
+	assert_false(dhcp_engine_tick(rig->engine, &rig->view, &rig->effects));
 	rig_pass(rig, 1);
-	assert_true(dhcp4_engine_tick(rig->engine, &rig->view, &rig->effects));
+	assert_true(dhcp_engine_tick(rig->engine, &rig->view, &rig->effects));
 	rig_note_effects(rig);
 	rig_commit(rig);
 	rig_expect_reply(rig, DHCP4_OFFER);
 	assert_int_equal(rig->reply.header.xid, 77);
-	assert_false(dhcp4_engine_tick(rig->engine, &rig->view, &rig->effects));
+	assert_false(dhcp_engine_tick(rig->engine, &rig->view, &rig->effects));
 
 	struct ask other = discover(2);
 	assert_true(rig_ask(rig, &other));
@@ -593,7 +593,7 @@ static void a_group_may_be_ignored(void **state)
 	ask_text(&ask, DHCP4_VENDOR_CLASS, "Phone 9");
 	rig_send(rig, &ask);
 	rig_expect_silence(rig);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_IGNORED), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_IGNORED), 1);
 	assert_true(rig_ask(rig, &other));
 }
 

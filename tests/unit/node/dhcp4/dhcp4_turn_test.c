@@ -1,5 +1,5 @@
 /* Which node answers: three engines over one model hear every broadcast. */
-#include "node/dhcp4/dhcp4_answer.h"
+#include "node/dhcp/dhcp_answer.h"
 #include "tests/unit/node/dhcp4/dhcp4_rig.h"
 
 #define NODES 3
@@ -37,7 +37,7 @@ static int teardown(void **state)
 static void kill_node(struct cluster *cluster, size_t dead)
 {
 	for (size_t i = 0; i < NODES; i++) {
-		struct dhcp4_view *view = &cluster->node[i].view;
+		struct dhcp_view *view = &cluster->node[i].view;
 		size_t kept = 0;
 		for (size_t j = 0; j < view->live_count; j++)
 			if (view->live[j] != dead + 1 || i == dead)
@@ -70,7 +70,7 @@ static size_t node_of_rank(const struct cluster *cluster, unsigned client, unsig
 	uint8_t id[7] = {1};
 	rig_mac(client, id + 1);
 	for (size_t i = 0; i < NODES; i++)
-		if (dhcp4_answer_rank(&cluster->node[i].view, id, sizeof id, 0) == rank)
+		if (dhcp_answer_rank(&cluster->node[i].view, id, sizeof id, 0) == rank)
 			return i;
 	fail_msg("no node has rank %u", rank);
 	return 0;
@@ -78,7 +78,7 @@ static size_t node_of_rank(const struct cluster *cluster, unsigned client, unsig
 
 static bool tick(struct rig *rig)
 {
-	bool worked = dhcp4_engine_tick(rig->engine, &rig->view, &rig->effects);
+	bool worked = dhcp_engine_tick(rig->engine, &rig->view, &rig->effects);
 	rig_note_effects(rig);
 	if (worked && rig->effects.has_proposal)
 		rig_commit(rig);
@@ -140,14 +140,14 @@ static void all_answer_a_retransmission_and_say_the_same(void **state) /* FIELD 
 	assert_int_equal(broadcast(cluster, &ask, &last), NODES);
 	for (size_t i = 0; i < NODES; i++) {
 		assert_int_equal(cluster->node[i].reply.header.yiaddr, ip);
-		assert_int_equal(dhcp4_engine_deferred(cluster->node[i].engine), 0);
+		assert_int_equal(dhcp_engine_deferred(cluster->node[i].engine), 0);
 	}
 	/* Also with a new xid, if the client says that it has waited. */
 	ask.xid = 8;
 	ask.secs = 4;
 	assert_int_equal(broadcast(cluster, &ask, &last), NODES);
 	/* A new exchange, much later, is one node's again. */
-	pass(cluster, DHCP4_REPEAT_MS);
+	pass(cluster, DHCP_REPEAT_MS);
 	ask.xid = 9;
 	ask.secs = 0;
 	assert_int_equal(broadcast(cluster, &ask, &last), 1);
@@ -181,24 +181,24 @@ static void next_node_takes_over_when_the_winner_dies(void **state)
 	rig_expect_silence(&cluster->node[second]);
 	rig_send(&cluster->node[third], &ask);
 	rig_expect_silence(&cluster->node[third]);
-	assert_int_equal(dhcp4_engine_deferred(cluster->node[second].engine), 1);
+	assert_int_equal(dhcp_engine_deferred(cluster->node[second].engine), 1);
 	/* Not before its time is over. */
 	kill_node(cluster, first);
-	pass(cluster, DHCP4_TURN_MS - 1);
+	pass(cluster, DHCP_TURN_MS - 1);
 	assert_false(tick(&cluster->node[second]));
 	pass(cluster, 1);
 	assert_true(tick(&cluster->node[second]));
 	rig_expect_reply(&cluster->node[second], DHCP4_OFFER);
-	assert_int_equal(rig_count(&cluster->node[second], DHCP4_COUNT_TAKEN_OVER), 1);
-	assert_int_equal(dhcp4_engine_deferred(cluster->node[second].engine), 0);
+	assert_int_equal(rig_count(&cluster->node[second], DHCP_COUNT_TAKEN_OVER), 1);
+	assert_int_equal(dhcp_engine_deferred(cluster->node[second].engine), 0);
 	assert_false(tick(&cluster->node[second]));
 	/* The third sees the second alive and gives up in the end. */
-	pass(cluster, DHCP4_TURN_MS);
+	pass(cluster, DHCP_TURN_MS);
 	assert_false(tick(&cluster->node[third]));
-	pass(cluster, DHCP4_WATCH_MS);
+	pass(cluster, DHCP_WATCH_MS);
 	assert_false(tick(&cluster->node[third]));
-	assert_int_equal(dhcp4_engine_deferred(cluster->node[third].engine), 0);
-	assert_int_equal(rig_count(&cluster->node[third], DHCP4_COUNT_DROP_NOT_OURS), 1);
+	assert_int_equal(dhcp_engine_deferred(cluster->node[third].engine), 0);
+	assert_int_equal(rig_count(&cluster->node[third], DHCP_COUNT_DROP_NOT_OURS), 1);
 }
 
 /* The client may have its lease anew by then. */
@@ -211,9 +211,9 @@ static void a_release_is_not_taken_over(void **state) /* [R9] */
 	ask.ciaddr = rig_lease(&cluster->node[first], 5);
 	rig_send(rig, &ask);
 	assert_false(rig->effects.has_proposal);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_NOT_OURS), 1);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_NOT_OURS), 1);
 	kill_node(cluster, first);
-	pass(cluster, DHCP4_TURN_MS);
+	pass(cluster, DHCP_TURN_MS);
 	assert_false(tick(rig));
 	/* One that comes when the first is known to be dead is ours. */
 	ask.xid = 78;
@@ -230,7 +230,7 @@ static void each_node_waits_for_all_before_it(void **state)
 	rig_send(&cluster->node[third], &ask);
 	kill_node(cluster, first);
 	kill_node(cluster, second);
-	pass(cluster, 2 * DHCP4_TURN_MS - 1);
+	pass(cluster, 2 * DHCP_TURN_MS - 1);
 	assert_false(tick(&cluster->node[third]));
 	pass(cluster, 1);
 	assert_true(tick(&cluster->node[third]));
@@ -243,7 +243,7 @@ static void a_death_that_shows_late_is_still_taken_over(void **state) /* [P3] */
 	struct ask ask = {.type = DHCP4_DISCOVER, .client = 5, .xid = 7};
 	size_t first = node_of_rank(cluster, 5, 0), second = node_of_rank(cluster, 5, 1);
 	rig_send(&cluster->node[second], &ask);
-	pass(cluster, 2 * DHCP4_TURN_MS);
+	pass(cluster, 2 * DHCP_TURN_MS);
 	assert_false(tick(&cluster->node[second]));
 	kill_node(cluster, first);
 	pass(cluster, 50);
@@ -263,7 +263,7 @@ static void winner_that_lives_leaves_nothing_to_do(void **state)
 			assert_false(tick(&cluster->node[j]));
 	}
 	for (size_t i = 0; i < NODES; i++)
-		assert_int_equal(dhcp4_engine_deferred(cluster->node[i].engine), 0);
+		assert_int_equal(dhcp_engine_deferred(cluster->node[i].engine), 0);
 }
 
 static void a_whole_crowd_is_taken_over_in_one_sweep(void **state)
@@ -277,14 +277,14 @@ static void a_whole_crowd_is_taken_over_in_one_sweep(void **state)
 	}
 	size_t waiting = 0;
 	kill_node(cluster, 0);
-	pass(cluster, 2 * DHCP4_TURN_MS);
+	pass(cluster, 2 * DHCP_TURN_MS);
 	unsigned answers = 0;
 	for (size_t i = 1; i < NODES; i++) {
 		while (tick(&cluster->node[i])) {
 			rig_expect_reply(&cluster->node[i], DHCP4_OFFER);
 			answers++;
 		}
-		waiting += rig_count(&cluster->node[i], DHCP4_COUNT_OFFER_SENT);
+		waiting += rig_count(&cluster->node[i], DHCP_COUNT_OFFER_SENT);
 	}
 	assert_in_range(answers, 10, 60);
 	assert_int_equal(waiting, crowd);
@@ -315,16 +315,16 @@ static void deferred_requests_are_bounded_and_the_oldest_gives_way(void **state)
 	struct cluster *cluster = *state;
 	struct rig *rig = &cluster->node[0];
 	unsigned deferred = 0;
-	for (unsigned client = 1; deferred < DHCP4_DEFERRED_MAX + 10; client++) {
+	for (unsigned client = 1; deferred < DHCP_DEFERRED_MAX + 10; client++) {
 		if (node_of_rank(cluster, client, 0) == 0)
 			continue;
 		struct ask ask = {.type = DHCP4_DISCOVER, .client = client, .xid = client};
 		rig_send(rig, &ask);
 		deferred++;
 	}
-	assert_int_equal(dhcp4_engine_deferred(rig->engine), DHCP4_DEFERRED_MAX);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DROP_DEFERRED_FULL), 10);
-	assert_int_equal(rig_count(rig, DHCP4_COUNT_DEFERRED), DHCP4_DEFERRED_MAX + 10);
+	assert_int_equal(dhcp_engine_deferred(rig->engine), DHCP_DEFERRED_MAX);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_DEFERRED_FULL), 10);
+	assert_int_equal(rig_count(rig, DHCP_COUNT_DEFERRED), DHCP_DEFERRED_MAX + 10);
 }
 
 static void one_client_takes_one_deferred_place(void **state)
@@ -337,25 +337,25 @@ static void one_client_takes_one_deferred_place(void **state)
 		rig_send(rig, &ask);
 		rig_expect_silence(rig);
 	}
-	assert_int_equal(dhcp4_engine_deferred(rig->engine), 1);
+	assert_int_equal(dhcp_engine_deferred(rig->engine), 1);
 }
 
 static void ranks_of_a_client_are_a_permutation_on_any_set_of_members(void **state)
 {
-	struct dhcp4_view view = {.live_count = 7, .live = {3, 5, 8, 11, 12, 20, 21}};
+	struct dhcp_view view = {.live_count = 7, .live = {3, 5, 8, 11, 12, 20, 21}};
 	(void)state;
 	for (unsigned client = 0; client < 200; client++) {
 		uint8_t id[] = {1, (uint8_t)client, (uint8_t)(client * 7), 3};
 		unsigned seen = 0;
 		for (size_t i = 0; i < view.live_count; i++) {
 			view.self = view.live[i];
-			seen |= 1u << dhcp4_answer_rank(&view, id, sizeof id, 0);
+			seen |= 1u << dhcp_answer_rank(&view, id, sizeof id, 0);
 		}
 		assert_int_equal(seen, (1u << view.live_count) - 1);
 	}
 	/* Whoever is not among them has nobody to wait for. */
 	view.self = 99;
-	assert_int_equal(dhcp4_answer_rank(&view, (const uint8_t[]){1, 2}, 2, 0), 0);
+	assert_int_equal(dhcp_answer_rank(&view, (const uint8_t[]){1, 2}, 2, 0), 0);
 }
 
 static void what_the_log_decides_is_the_leaders(void **state)
@@ -363,17 +363,17 @@ static void what_the_log_decides_is_the_leaders(void **state)
 	(void)state;
 	for (unsigned client = 0; client < 50; client++) {
 		uint8_t id[] = {1, (uint8_t)client, 4};
-		struct dhcp4_view view = {.live_count = 3, .live = {1, 2, 3}};
+		struct dhcp_view view = {.live_count = 3, .live = {1, 2, 3}};
 		unsigned seen = 0;
 		for (view.self = 1; view.self <= 3; view.self++) {
-			unsigned rank = dhcp4_answer_rank(&view, id, sizeof id, 2);
+			unsigned rank = dhcp_answer_rank(&view, id, sizeof id, 2);
 			assert_int_equal(rank == 0, view.self == 2);
 			seen |= 1u << rank;
 		}
 		assert_int_equal(seen, 7);
 		/* One that does not serve is not waited for. */
-		view = (struct dhcp4_view){.self = 1, .live_count = 1, .live = {1}};
-		assert_int_equal(dhcp4_answer_rank(&view, id, sizeof id, 2), 0);
+		view = (struct dhcp_view){.self = 1, .live_count = 1, .live = {1}};
+		assert_int_equal(dhcp_answer_rank(&view, id, sizeof id, 2), 0);
 	}
 }
 
@@ -403,14 +403,14 @@ static void when_a_member_goes_only_its_own_clients_move(void **state)
 	(void)state;
 	for (unsigned client = 0; client < 200; client++) {
 		uint8_t id[] = {1, (uint8_t)client, 9};
-		struct dhcp4_view all = {.live_count = 3, .live = {1, 2, 3}};
-		struct dhcp4_view two = {.live_count = 2, .live = {1, 3}};
+		struct dhcp_view all = {.live_count = 3, .live = {1, 2, 3}};
+		struct dhcp_view two = {.live_count = 2, .live = {1, 3}};
 		uint64_t before = 0, after = 0;
 		for (uint64_t self = 1; self <= 3; self++) {
 			all.self = two.self = self;
-			if (dhcp4_answer_rank(&all, id, sizeof id, 0) == 0)
+			if (dhcp_answer_rank(&all, id, sizeof id, 0) == 0)
 				before = self;
-			if (self != 2 && dhcp4_answer_rank(&two, id, sizeof id, 0) == 0)
+			if (self != 2 && dhcp_answer_rank(&two, id, sizeof id, 0) == 0)
 				after = self;
 		}
 		if (before != 2)

@@ -1,0 +1,375 @@
+/* What each state of a client gets (RFC 2131 §4.3): an answer, a proposal, or silence. */
+#include "node/dhcp/dhcp_step.h"
+
+#include "proto/base/text.h"
+#include <stdio.h>
+#include <string.h>
+
+/* So long it may take until each node knows of a new lease. */
+#define DHCP_LEASE_NEWS_MS 500
+
+/* Would the configuration, as it is now, still give this address to the client? */
+bool dhcp_lease_is_still_given(const struct dhcp_step *step, ipaddr ip)
+{
+	const struct model *model = step->view->model;
+	ipaddr reserved = model_reserved_ip(model, step->subnet, &step->who);
+	if (reserved != 0)
+		return reserved == ip;
+	if (model_host_of_ip(model, ip) != NULL)
+		return false;
+	const Pxe__Subnet *subnet = dhcp_step_subnet_of(step, ip);
+	return subnet != NULL && model_pool_for(model, subnet, &step->who, ip) != NULL;
+}
+
+/* The binding that may be offered without the log [R9]. Since a recovery another may have been given
+ * what was only offered. */
+static bool find_known_binding(const struct dhcp_step *step, struct lease *ret_lease)
+{
+	uint64_t now_ms = step->view->now_ms;
+	struct lease lease;
+	if (!step->view->fresh || !dhcp_step_lease(step, &lease) ||
+		dhcp_declined_is(step, lease.ip))
+		return false;
+	Pxe__LeaseState state = lease_state_at(&lease, now_ms);
+	bool holds =
+		state == PXE__LEASE_STATE__LEASE_BOUND ||
+		(state == PXE__LEASE_STATE__LEASE_OFFERED && !dhcp_step_is_unknown_time(step) &&
+			lease.expires_ms >= now_ms + DHCP_OFFER_LEFT_MS);
+	if (!holds || !dhcp_lease_is_still_given(step, lease.ip))
+		return false;
+	*ret_lease = lease;
+	return true;
+}
+
+/* Does the machine call itself otherwise than before, where names go to DNS? */
+static bool has_new_name(const struct dhcp_step *step, const struct lease *lease)
+{
+	const Pxe__Settings *settings = model_settings(step->view->model);
+	const char *name = step->request->hostname;
+	return settings != NULL && settings->dns_update_ip.len > 0 && rule_is_name(name) &&
+	       strcmp(name, lease->hostname) != 0;
+}
+
+/* What the state has for the client, and needs no log [R9]: a REQUEST repeats within the first
+ * quarter of its lease, as a netboot asks three times in a minute. BOOTP and DHCP may take turns:
+ * neither gets the time of the other. */
+static bool is_known_lease(const struct dhcp_step *step, ipaddr ip, struct lease *ret_lease)
+{
+	uint64_t now_ms = step->view->now_ms;
+	if (!step->view->fresh || !model_lease_of_ip(step->view->model, ip, ret_lease) ||
+		!dhcp_step_is_clients(step, ret_lease) || dhcp_declined_is(step, ip) ||
+		lease_state_at(ret_lease, now_ms) != PXE__LEASE_STATE__LEASE_BOUND)
+		return false;
+	if (step->request->stage == DHCP_STAGE_BOOTP)
+		return dhcp_step_is_for_good(ret_lease, now_ms);
+	if (has_new_name(step, ret_lease))
+		return false;
+	uint64_t granted_ms = ret_lease->expires_ms - ret_lease->started_ms;
+	return granted_ms != MODEL_BOOTP_MS && now_ms < ret_lease->started_ms + granted_ms / 4;
+}
+
+/* The address that a REQUEST is for. One that names none means the address that was offered, else the
+ * client's last one (FIELD 13); 0: none is known. */
+static ipaddr requested_address(const struct dhcp_step *step)
+{
+	struct lease lease;
+	if (step->request->wanted_ip != 0)
+		return step->request->wanted_ip;
+	ipaddr from_reserve = dhcp_reserve_offered(step);
+	if (from_reserve != 0 && (step->view->isolated || dhcp_reserve_leases(step)))
+		return from_reserve;
+	ipaddr ip =
+		model_offered_ip(step->view->model, step->subnet, &step->who, step->view->now_ms);
+	if (ip != 0 || from_reserve != 0)
+		return ip != 0 ? ip : from_reserve;
+	return dhcp_step_lease(step, &lease) ? lease.ip : 0;
+}
+
+/* An address that nobody holds and that is nobody's, asked for by a client to whom nothing else is
+ * reserved: another server may know better, so RFC 2131 §4.3.2 wants silence. */
+bool dhcp_lease_is_unknown(const struct dhcp_step *step, ipaddr ip)
+{
+	const struct model *model = step->view->model;
+	struct lease lease;
+	return !model_lease_of_ip(model, ip, &lease) && model_host_of_ip(model, ip) == NULL &&
+	       model_reserved_ip(model, step->subnet, &step->who) == 0;
+}
+
+/* Is the client wrong about its address: it starts anew with one that it remembers, and the cluster
+ * knows that it has another (RFC 2131 §4.3.2)? What a node may have leased to it while it was alone
+ * is its own until that is merged; and whether a lease of its own is over is for the log to say,
+ * whose time may be behind ours [P4]. */
+bool dhcp_lease_is_mistaken(const struct dhcp_step *step, ipaddr ip)
+{
+	const struct model *model = step->view->model;
+	uint64_t now_ms = step->view->now_ms;
+	struct lease own, asked;
+	if (step->request->stage != DHCP_STAGE_INIT_REBOOT || !step->view->has_quorum ||
+		dhcp_step_is_unknown_time(step) || !dhcp_step_lease(step, &own) || own.ip == ip ||
+		own.since_ms == 0 || lease_state_at(&own, now_ms) == PXE__LEASE_STATE__LEASE_FREE)
+		return false;
+	return model_reserved_ip(model, step->subnet, &step->who) != ip &&
+	       (!model_lease_of_ip(model, ip, &asked) ||
+		       (!dhcp_step_is_clients(step, &asked) &&
+			       lease_state_at(&asked, now_ms) == PXE__LEASE_STATE__LEASE_FREE)) &&
+	       model_block_of(model, ip) == NULL && !model_is_on_hold(model, ip) &&
+	       !dhcp_reserve_knows(step, ip);
+}
+
+/* A lease that was granted a moment ago may not be known to all: then the leader answers, too, and
+ * so does another node that cannot tell. The leader is not fresh each time that it has yet to apply
+ * what was committed: who waits for it then waits for nobody else. */
+bool dhcp_lease_is_for_log(const struct dhcp_step *step)
+{
+	const struct dhcp_request *request = step->request;
+	bool leads = step->view->self == step->view->leader;
+	struct lease lease;
+	if (step->subnet == NULL || step->is_leaseless || (!step->view->fresh && !leads) ||
+		(request->stage != DHCP_STAGE_SELECTING &&
+			request->stage != DHCP_STAGE_INIT_REBOOT &&
+			request->stage != DHCP_STAGE_REBINDING))
+		return false;
+	ipaddr ip = requested_address(step);
+	return !is_known_lease(step, ip, &lease) ||
+	       (leads && step->view->now_ms < lease.started_ms + DHCP_LEASE_NEWS_MS);
+}
+
+/* Our state was the newest one after the request had arrived. A paused virtual machine cannot tell
+ * that by its own clocks [R9]. */
+static bool is_confirmed(const struct dhcp_step *step)
+{
+	return step->is_confirmed || step->view->word_ms == UINT64_MAX;
+}
+
+/* An isolated node extends a known lease by its own clock [R3], and nobody can confirm that. To a
+ * virtual machine that was paused, the moments after it resumes look the same, although the others
+ * may have given the address to another client long ago. So the node first leaves its connections
+ * time to return, and then probes the address. A reserved address does not move without it [R5].
+ * true: the request waits. */
+static bool defer_extension(struct dhcp_step *step, ipaddr ip)
+{
+	const struct dhcp_view *view = step->view;
+	struct lease lease;
+	if (!view->isolated || !view->others_suffice ||
+		!model_lease_of_ip(view->model, ip, &lease) ||
+		!dhcp_step_is_clients(step, &lease) ||
+		model_reserved_ip(view->model, step->subnet, &step->who) == ip)
+		return false;
+	if (view->no_quorum_ms >= DHCP_WAKE_MS)
+		return dhcp_ask_before_extending(step, ip);
+	dhcp_wait_hold(step, view->boot_ms + DHCP_RETRY_MS);
+	return true;
+}
+
+/* Bind the client to `ip` and acknowledge it: from the state [R9], by our reserve, or by the log.
+ * create: as in Pxe__Bind. */
+static void bind_lease(struct dhcp_step *step, ipaddr ip, bool create)
+{
+	const struct dhcp_request *request = step->request;
+	struct lease lease;
+	if (dhcp_ask_whose(step, ip))
+		return;
+	bool is_known = is_known_lease(step, ip, &lease);
+	bool is_sure = is_confirmed(step);
+	if (is_known && !is_sure && dhcp_wait_for_word(step))
+		return;
+	if (is_known && is_sure &&
+		dhcp_acked_add(&step->engine->acked, step->view, ip, request->client,
+			request->client_bytes)) {
+		dhcp_step_count(step, DHCP_COUNT_FROM_STATE);
+		dhcp_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_REQUEST, ip, "");
+		dhcp_send_ack(step, &lease);
+		return;
+	}
+	if (defer_extension(step, ip))
+		return;
+	/* What we gave alone we renew alone until the cluster has taken it over. */
+	bool isolated = step->view->isolated;
+	if ((isolated || dhcp_reserve_knows(step, ip)) && dhcp_reserve_request(step, ip))
+		return;
+	if (isolated)
+		dhcp_step_drop(step, DHCP_COUNT_DROP_ISOLATED);
+	else if (!create && step->view->fresh && dhcp_lease_is_unknown(step, ip))
+		dhcp_step_drop(step, DHCP_COUNT_DROP_UNKNOWN);
+	else
+		dhcp_propose_bind(step, ip, create);
+}
+
+/* The DISCOVER is to be acknowledged at once (RFC 4039). */
+static bool is_rapid(const struct dhcp_step *step)
+{
+	return step->terms.rapid_commit && step->view->has_quorum &&
+	       step->request->stage == DHCP_STAGE_DISCOVER && step->request->rapid_commit;
+}
+
+void dhcp_lease_offer(struct dhcp_step *step, ipaddr ip)
+{
+	if (is_rapid(step)) {
+		bind_lease(step, ip, true);
+		return;
+	}
+	const Pxe__Subnet *subnet = dhcp_step_subnet_of(step, ip);
+	uint32_t lease_s = model_lease_time_s(step->view->model,
+		subnet != NULL ? subnet : step->subnet, &step->who, ip, step->request->asked_s);
+	dhcp_send_reply(step, DHCP_PLAN_OFFER, ip, lease_s);
+}
+
+/* To a client for whom our state holds nothing that may be offered as it is. */
+static void offer_new(struct dhcp_step *step)
+{
+	if (!step->view->isolated)
+		dhcp_propose_offer(step);
+	else if ((dhcp_step_is_known(step) || dhcp_pace_admit(step)) && !dhcp_reserve_offer(step))
+		dhcp_step_drop(step, DHCP_COUNT_DROP_ISOLATED);
+}
+
+static void answer_discover(struct dhcp_step *step)
+{
+	struct lease lease;
+	if (dhcp_pace_delay(step))
+		return;
+	/* What we gave alone we offer again until the cluster has taken it over, whatever that has
+	 * for the client [P6]. */
+	if (dhcp_reserve_leases(step) && dhcp_reserve_offer(step))
+		return;
+	if (!find_known_binding(step, &lease)) {
+		offer_new(step);
+		return;
+	}
+	/* A virtual machine that has just resumed would offer what is another client's by now, and
+	 * the NAK that follows ends a UEFI boot [P4]. */
+	if (!is_confirmed(step) && !step->was_proposed) {
+		if (!dhcp_wait_for_word(step))
+			offer_new(step);
+		return;
+	}
+	dhcp_step_count(step, DHCP_COUNT_FROM_STATE);
+	dhcp_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_DISCOVER, step->request->wanted_ip, "");
+	if (!dhcp_ask_first(step, &lease))
+		dhcp_lease_offer(step, lease.ip);
+}
+
+/* May the log bind the client to a pool address that it knows nothing of? Who starts anew from what
+ * it remembers has to have a lease; and since a recovery an OFFER from before may have been passed
+ * on by those who are gone. */
+static bool may_create(const struct dhcp_step *step)
+{
+	enum dhcp_stage stage = step->request->stage;
+	if (stage == DHCP_STAGE_SELECTING)
+		return !dhcp_step_is_unknown_time(step);
+	return stage != DHCP_STAGE_INIT_REBOOT;
+}
+
+/* Why our state refuses the address to the client; NULL: it does not. */
+static const char *local_refusal(const struct dhcp_step *step, ipaddr ip)
+{
+	if (!step->view->fresh)
+		return NULL;
+	if (step->request->stage != DHCP_STAGE_RENEWING && step->view->has_quorum &&
+		dhcp_step_subnet_of(step, ip) == NULL)
+		return "wrong network";
+	return dhcp_lease_is_mistaken(step, ip) ? "this client has another address" : NULL;
+}
+
+static void answer_request(struct dhcp_step *step)
+{
+	/* Another node may have made an offer that our state does not have yet. */
+	if (step->request->wanted_ip == 0 && step->view->has_quorum && !is_confirmed(step) &&
+		dhcp_wait_for_word(step))
+		return;
+	ipaddr ip = requested_address(step);
+	if (ip == 0) {
+		dhcp_step_drop(step, DHCP_COUNT_DROP_UNKNOWN);
+		return;
+	}
+	const char *why = local_refusal(step, ip);
+	if (why != NULL && is_confirmed(step)) {
+		dhcp_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_REQUEST, ip, "");
+		dhcp_send_nak(step, ip, why);
+	} else if (why == NULL || !dhcp_wait_for_word(step)) {
+		bind_lease(step, ip, may_create(step));
+	}
+}
+
+/* ---- clients that get no OFFER: those that have an address already, and those of before DHCP */
+
+/* Configuration only (RFC 2131 §4.3.5): no lease, no times, no address. */
+static void answer_inform(struct dhcp_step *step)
+{
+	dhcp_send_reply(step, DHCP_PLAN_ACK, 0, 0);
+}
+
+/* RFC 1534: only a machine for which an operator reserved an address, since it keeps that for ever
+ * and never says so. */
+static void answer_bootp(struct dhcp_step *step)
+{
+	ipaddr ip = model_reserved_ip(step->view->model, step->subnet, &step->who);
+	if (ip == 0)
+		dhcp_step_drop(step, DHCP_COUNT_DROP_BOOTP);
+	else
+		bind_lease(step, ip, true);
+}
+
+/* ---- what is given up */
+
+/* RELEASE and DECLINE of what is not the client's own are not worth a log entry, if we know that
+ * for sure. */
+static bool is_foreign_to_fresh_state(const struct dhcp_step *step)
+{
+	struct lease lease;
+	if (!step->view->fresh)
+		return false;
+	return !model_lease_of_ip(step->view->model, step->request->wanted_ip, &lease) ||
+	       !dhcp_step_is_clients(step, &lease) ||
+	       lease.state == PXE__LEASE_STATE__LEASE_DECLINED;
+}
+
+/* Without the quorum a released address stays its client's: the others would not know. One that the
+ * client found in use is not given out again here. */
+static void answer_giving_up(struct dhcp_step *step)
+{
+	bool releases = step->request->stage == DHCP_STAGE_RELEASE;
+	if (!releases && dhcp_reserve_decline(step))
+		return;
+	if (is_foreign_to_fresh_state(step))
+		dhcp_step_drop(step, DHCP_COUNT_DROP_UNKNOWN);
+	else if (step->view->isolated)
+		dhcp_step_drop(step,
+			releases ? DHCP_COUNT_DROP_ISOLATED_RELEASE : DHCP_COUNT_DROP_ISOLATED);
+	else if (releases)
+		dhcp_propose_release(step);
+	else
+		dhcp_propose_decline(step);
+}
+
+static void refuse_no_subnet(struct dhcp_step *step)
+{
+	char ip[TEXT_IP_BYTES], text[sizeof step->effects->event[0].text];
+	text_ip_format(step->request->link_ip, ip);
+	snprintf(text, sizeof text,
+		"no subnet for %s%s; to add one: pxectl subnet add NAME NETWORK/PREFIX",
+		step->request->is_relayed ? "relay " : "", ip);
+	dhcp_step_drop(step, DHCP_COUNT_DROP_NO_SUBNET);
+	dhcp_step_refused(step, PXE__VERDICT__VERDICT_NO_SUBNET, text);
+}
+
+void dhcp_lease_answer(struct dhcp_step *step)
+{
+	if (step->is_leaseless) {
+		step->input->protocol->answer_leaseless(step);
+		return;
+	}
+	enum dhcp_stage stage = step->request->stage;
+	if (stage == DHCP_STAGE_RELEASE || stage == DHCP_STAGE_DECLINE)
+		answer_giving_up(step);
+	else if (step->subnet == NULL)
+		refuse_no_subnet(step);
+	else if (stage == DHCP_STAGE_DISCOVER)
+		answer_discover(step);
+	else if (stage == DHCP_STAGE_INFORM)
+		answer_inform(step);
+	else if (stage == DHCP_STAGE_BOOTP)
+		answer_bootp(step);
+	else
+		answer_request(step);
+}

@@ -1,0 +1,255 @@
+#include "node/dhcp/dhcp_server.h"
+
+#include "node/log/log.h"
+#include "proto/base/clock.h"
+#include "proto/base/mem.h"
+#include "proto/base/text.h"
+#include <assert.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define LOG_EVERY_MS 10000
+
+/* A condition that is logged at most once in LOG_EVERY_MS. */
+struct complaint {
+	uint64_t seen; /* the counter's value when last looked at */
+	uint64_t logged_ms;
+};
+
+struct dhcp_server {
+	struct dhcp_server_config config;
+	struct dhcp_service *service;
+	struct dhcp_listener listener[DHCP_FAMILIES]; /* ctx NULL: none */
+	uv_timer_t timer;
+	uv_idle_t turn_end;
+	unsigned handles_open;
+	uint64_t rate_since_ms, rate_base;
+	uint32_t rate;
+	struct complaint no_quorum, no_address, no_send[DHCP_FAMILIES];
+};
+
+static uint64_t boot_ms(void)
+{
+	return clock_read_us(CLOCK_BOOTTIME) / 1000;
+}
+
+static void on_turn_end(uv_idle_t *handle)
+{
+	struct dhcp_server *server = handle->data;
+	dhcp_service_turn_end(server->service);
+	for (size_t i = 0; i < DHCP_FAMILIES; i++)
+		if (server->listener[i].ctx != NULL)
+			server->listener[i].flush(server->listener[i].ctx);
+	uv_idle_stop(handle);
+}
+
+/* The replica tells outcomes at the end of its turn, from a prepare handle, when only an idle
+ * handle still keeps the loop from waiting; its callback comes first thing in the next turn. */
+static void want_turn_end(struct dhcp_server *server)
+{
+	if (!uv_is_active((uv_handle_t *)&server->turn_end))
+		uv_idle_start(&server->turn_end, on_turn_end);
+}
+
+static void on_send(void *ctx, const struct dhcp_reply *reply)
+{
+	struct dhcp_server *server = ctx;
+	const struct dhcp_listener *listener = &server->listener[ip_is6(reply->ip)];
+	if (listener->ctx != NULL)
+		listener->send(listener->ctx, reply);
+	want_turn_end(server);
+}
+
+static void on_event(void *ctx, const struct event *event)
+{
+	struct dhcp_server *server = ctx;
+	events_post(server->config.events, event);
+}
+
+static bool on_probe_wanted(void *ctx, ipaddr ip, uint64_t ticket)
+{
+	struct dhcp_server *server = ctx;
+	const struct dhcp_listener *listener = &server->listener[ip_is6(ip)];
+	return listener->ctx != NULL && listener->probe(listener->ctx, ip, ticket);
+}
+
+void dhcp_server_on_packets(
+	struct dhcp_server *server, const struct dhcp_input *input, size_t count)
+{
+	dhcp_service_on_packets(server->service, input, count);
+	want_turn_end(server);
+}
+
+void dhcp_server_on_probe(
+	struct dhcp_server *server, uint64_t ticket, ipaddr ip, const uint8_t *mac)
+{
+	if (dhcp_service_on_probe(server->service, ticket, mac))
+		log_warn("address conflict: %s is used on %s by %s, which has no lease; the "
+			 "address is quarantined. Give that device a reservation, or remove the "
+			 "address from the pool",
+			TEXT_IP(ip), server->config.interface, TEXT_MAC(mac));
+	want_turn_end(server);
+}
+
+/* ---- periodic reports */
+
+static uint64_t total(const struct dhcp_server *server, enum dhcp_count count)
+{
+	return dhcp_service_counter(server->service, false, count) +
+	       dhcp_service_counter(server->service, true, count);
+}
+
+static uint64_t failed(const struct dhcp_listener *listener, int *ret_errno)
+{
+	*ret_errno = 0;
+	return listener->ctx != NULL ? listener->failed(listener->ctx, ret_errno) : 0;
+}
+
+/* true: the counter moved, and it is time for another line about it. */
+static bool complain(
+	struct complaint *complaint, uint64_t value, uint64_t now_ms, uint64_t *ret_since_last)
+{
+	bool due = complaint->logged_ms == 0 || now_ms - complaint->logged_ms >= LOG_EVERY_MS;
+	if (value <= complaint->seen || !due)
+		return false;
+	*ret_since_last = value - complaint->seen;
+	complaint->seen = value;
+	complaint->logged_ms = now_ms;
+	return true;
+}
+
+static void log_complaints(struct dhcp_server *server, uint64_t now_ms)
+{
+	const char *interface = server->config.interface;
+	uint64_t count;
+	int error;
+	if (complain(&server->no_quorum, total(server, DHCP_COUNT_DROP_NO_QUORUM), now_ms, &count))
+		log_warn("no quorum: %" PRIu64
+			 " DHCP requests on %s were not answered. Restore a majority of the "
+			 "voters; see `pxectl status`",
+			count, interface);
+	if (complain(&server->no_address, total(server, DHCP_COUNT_DROP_ISOLATED), now_ms, &count))
+		log_warn("no quorum: %" PRIu64
+			 " DHCP requests on %s could not be served from this node's fallback pool. "
+			 "Restore a majority of the voters; see `pxectl status`",
+			count, interface);
+	for (size_t i = 0; i < DHCP_FAMILIES; i++)
+		if (complain(&server->no_send[i], failed(&server->listener[i], &error), now_ms,
+			    &count))
+			log_warn("%" PRIu64 " DHCP%s replies could not be sent on %s: %s", count,
+				i > 0 ? "v6" : "", interface, strerror(error));
+}
+
+static void measure_rate(struct dhcp_server *server, uint64_t now_ms)
+{
+	uint64_t took_ms = now_ms - server->rate_since_ms;
+	if (took_ms < 1000)
+		return;
+	uint64_t sent = total(server, DHCP_COUNT_OFFER_SENT) + total(server, DHCP_COUNT_ACK_SENT) +
+			total(server, DHCP_COUNT_NAK_SENT);
+	server->rate = (uint32_t)((sent - server->rate_base) * 1000 / took_ms);
+	server->rate_base = sent;
+	server->rate_since_ms = now_ms;
+}
+
+static void on_tick(uv_timer_t *handle)
+{
+	struct dhcp_server *server = handle->data;
+	uint64_t now_ms = boot_ms();
+	measure_rate(server, now_ms);
+	log_complaints(server, now_ms);
+	for (size_t i = 0; i < DHCP_FAMILIES; i++)
+		if (server->listener[i].ctx != NULL)
+			server->listener[i].tick(server->listener[i].ctx, now_ms);
+	dhcp_service_tick(server->service);
+}
+
+uint32_t dhcp_server_rate(const struct dhcp_server *server)
+{
+	return server->rate;
+}
+
+void dhcp_server_each_counter(const struct dhcp_server *server,
+	void (*visit)(void *ctx, const char *name, uint64_t value), void *ctx)
+{
+	int error;
+	for (size_t family = 0; family < DHCP_FAMILIES; family++) {
+		for (unsigned i = DHCP_COUNT_NONE + 1; i < DHCP_COUNT_COUNT; i++) {
+			enum dhcp_count count = (enum dhcp_count)i;
+			const char *name = dhcp_count_name(family > 0, count);
+			uint64_t value =
+				count == DHCP_COUNT_DROP_SEND
+					? failed(&server->listener[family], &error)
+					: dhcp_service_counter(server->service, family > 0, count);
+			if (name != NULL && (value > 0 || dhcp_count_is_main(count)))
+				visit(ctx, name, value);
+		}
+	}
+}
+
+/* ---- open and close */
+
+int dhcp_server_open(const struct dhcp_server_config *config, struct dhcp_server **ret_server,
+	char *ret_error, size_t error_bytes)
+{
+	assert(config->loop != NULL && config->events != NULL && config->interface != NULL);
+	struct dhcp_server *server = mem_calloc(1, sizeof *server);
+	const struct dhcp_service_config service = {.replica = config->replica,
+		.self = config->self,
+		.serve_ip = config->serve_ip,
+		.http_port = config->http_port,
+		.observed = config->observed,
+		.ctx = server,
+		.send = on_send,
+		.event = on_event,
+		.probe = on_probe_wanted};
+	int result = dhcp_service_open(&service, &server->service, ret_error, error_bytes);
+	if (result < 0) {
+		free(server);
+		return result;
+	}
+	server->config = *config;
+	server->rate_since_ms = boot_ms();
+	uv_timer_init(config->loop, &server->timer);
+	uv_idle_init(config->loop, &server->turn_end);
+	server->handles_open = 2;
+	server->timer.data = server->turn_end.data = server;
+	uv_timer_start(&server->timer, on_tick, DHCP_SERVICE_TICK_MS, DHCP_SERVICE_TICK_MS);
+	*ret_server = server;
+	return 0;
+}
+
+const struct dhcp_server_config *dhcp_server_config(const struct dhcp_server *server)
+{
+	return &server->config;
+}
+
+struct dhcp_service *dhcp_server_service(const struct dhcp_server *server)
+{
+	assert(server->service != NULL);
+	return server->service;
+}
+
+void dhcp_server_listen(struct dhcp_server *server, bool is6, const struct dhcp_listener *listener)
+{
+	server->listener[is6] = listener != NULL ? *listener : (struct dhcp_listener){0};
+}
+
+static void on_handle_closed(uv_handle_t *handle)
+{
+	struct dhcp_server *server = handle->data;
+	if (--server->handles_open == 0)
+		free(server);
+}
+
+void dhcp_server_close(struct dhcp_server *server)
+{
+	if (server == NULL)
+		return;
+	assert(server->listener[0].ctx == NULL && server->listener[1].ctx == NULL);
+	dhcp_service_close(server->service);
+	server->service = NULL;
+	uv_close((uv_handle_t *)&server->timer, on_handle_closed);
+	uv_close((uv_handle_t *)&server->turn_end, on_handle_closed);
+}

@@ -1,0 +1,65 @@
+/* node/dhcp/dhcp_server.h: runs the DHCP service (dhcp_service.h) on the event loop. The sockets
+ * belong to a listener for each family (node/dhcp4, node/dhcp6).
+ *
+ * Edge. Loop thread only; nothing blocks.
+ *
+ *   listener: a batch of packets -> service -> listener.send() queues the replies
+ *   end of the loop iteration -> listener.flush()
+ */
+#ifndef NODE_DHCP_DHCP_SERVER_H
+#define NODE_DHCP_DHCP_SERVER_H
+
+#include "node/dhcp/dhcp_service.h"
+#include <uv.h>
+
+struct dhcp_server;
+
+/* All pointers are borrowed until the server is closed. */
+struct dhcp_server_config {
+	uv_loop_t *loop;
+	struct replica *replica;
+	struct events *events;
+	struct observed *observed;
+	const char *interface; /* "eth1" */
+	uint64_t self;         /* member id */
+	ipaddr serve_ip;       /* our address on the interface */
+	uint16_t http_port;
+};
+
+struct dhcp_listener {
+	void *ctx;
+	void (*send)(void *ctx, const struct dhcp_reply *reply);
+	void (*flush)(void *ctx);
+	bool (*probe)(void *ctx, ipaddr ip, uint64_t ticket); /* as in struct dhcp_service_config */
+	void (*tick)(void *ctx, uint64_t boot_ms);            /* every DHCP_SERVICE_TICK_MS */
+	/* Replies lost since the start, and the errno of the last one. */
+	uint64_t (*failed)(void *ctx, int *ret_errno);
+};
+
+/* 0, or a negative errno and one line in ret_error: see dhcp_service_open(). */
+__attribute__((warn_unused_result)) int dhcp_server_open(const struct dhcp_server_config *config,
+	struct dhcp_server **ret_server, char *ret_error, size_t error_bytes);
+/* Close the listeners first. Memory goes when the loop has run once more and the replica has
+ * reported the outcome of every proposal (replica_close() does). NULL is allowed. */
+void dhcp_server_close(struct dhcp_server *server);
+
+/* Both are valid until the server is closed. */
+const struct dhcp_server_config *dhcp_server_config(const struct dhcp_server *server);
+struct dhcp_service *dhcp_server_service(const struct dhcp_server *server);
+
+/* `listener` is copied; NULL removes the family's listener. */
+void dhcp_server_listen(struct dhcp_server *server, bool is6, const struct dhcp_listener *listener);
+void dhcp_server_on_packets(
+	struct dhcp_server *server, const struct dhcp_input *input, size_t count);
+/* The result of listener.probe(). `mac`: the device that uses `ip`; NULL: none does. */
+void dhcp_server_on_probe(
+	struct dhcp_server *server, uint64_t ticket, ipaddr ip, const uint8_t *mac);
+
+/* Replies of both families in the last full second. */
+uint32_t dhcp_server_rate(const struct dhcp_server *server);
+/* Visits the counters: the main ones always, the others once they are not 0. `name` is a constant
+ * text. */
+void dhcp_server_each_counter(const struct dhcp_server *server,
+	void (*visit)(void *ctx, const char *name, uint64_t value), void *ctx);
+
+#endif
