@@ -4,6 +4,7 @@
 #include "ctl/client/client.h"
 #include "ctl/client/context.h"
 
+#include "proto/base/ip_port.h"
 #include "proto/base/array.h"
 #include "proto/base/file.h"
 #include "proto/base/strbuf.h"
@@ -115,8 +116,7 @@ static void format_endpoints(const struct token *token, char *ret_text, size_t t
 	struct strbuf text = strbuf_over(ret_text, text_bytes);
 
 	for (size_t i = 0; i < token->address_count; i++)
-		strbuf_printf(&text, "? %s:%u\n", TEXT_IP4(token->address[i].ip),
-			(unsigned)token->address[i].port);
+		strbuf_printf(&text, "? %s\n", IP_PORT(token->address[i].ip, token->address[i].port));
 }
 
 /* The first request tests the context and saves the current list of nodes in it. */
@@ -133,7 +133,7 @@ static int cmd_context_add(struct ctl *ctl, const struct invocation *in)
 {
 	const char *name = in->args[0];
 	struct keyfile own, api = {.has_secret = false};
-	char endpoints[TOKEN_ADDRESSES_MAX * 40], current[CONTEXT_NAME_MAX + 1];
+	char endpoints[TOKEN_ADDRESSES_MAX * (IP_PORT_BYTES + 4)], current[CONTEXT_NAME_MAX + 1];
 	struct token token;
 	int result;
 

@@ -6,6 +6,7 @@
 #include "ctl/object/edit.h"
 #include "ctl/object/objects.h"
 
+#include "proto/base/ip_port.h"
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/cred/token.h"
@@ -179,7 +180,7 @@ static void fill_token(const Pxe__ObjectList *info, uint64_t expires_ms, struct 
 	token->expires_s = expires_ms == 0 || expires_s > UINT32_MAX ? UINT32_MAX : expires_s;
 	for (size_t i = 0; i < info->n_members && token->address_count < TOKEN_ADDRESSES_MAX; i++) {
 		struct token_address address;
-		if (endpoints_parse(info->members[i]->api_address, &address.ip, &address.port))
+		if (ip_port_parse(info->members[i]->api_address, &address.ip, &address.port))
 			token->address[token->address_count++] = address;
 	}
 }

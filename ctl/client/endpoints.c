@@ -1,5 +1,7 @@
 #include "ctl/client/endpoints.h"
 
+#include "proto/base/net.h"
+#include "proto/base/ip_port.h"
 #include "ctl/client/context.h"
 #include "proto/base/file.h"
 #include "proto/base/strbuf.h"
@@ -16,6 +18,7 @@
 
 #define CACHE_FILE  "endpoints"
 #define CACHE_BYTES 8192
+#define ADDRESS_BYTES 128
 
 static void add(struct endpoints *endpoints, const char *scheme, const char *address,
 	const char *name, bool local)
@@ -224,15 +227,24 @@ static void choose_context(const struct ctl *ctl, char ret_name[CONTEXT_NAME_MAX
 
 /* ---- by --endpoint */
 
-/* ZeroMQ would look for a name that does not exist again and again. */
-static int find_host(const char *address)
+/* ZeroMQ would look for a name that does not exist again and again. It is given names for IPv4
+ * only, so a name that has only an IPv6 address is replaced by that address. */
+static int find_host(char address[ADDRESS_BYTES])
 {
 	struct addrinfo hints = {.ai_family = AF_INET}, *found;
-	char host[128];
+	char host[ADDRESS_BYTES], *port;
 	int error;
 
-	snprintf(host, sizeof host, "%.*s", (int)(strrchr(address, ':') - address), address);
+	snprintf(host, sizeof host, "%s", address);
+	port = strrchr(host, ':');
+	*port++ = '\0';
 	error = getaddrinfo(host, NULL, &hints, &found);
+	hints.ai_family = AF_INET6;
+	if (error != 0 && getaddrinfo(host, port, &hints, &found) == 0) {
+		ip_port_format(
+			net_address_ip(found->ai_addr), net_address_port(found->ai_addr), address);
+		error = 0;
+	}
 	if (error == 0)
 		freeaddrinfo(found);
 	return error;
@@ -240,16 +252,23 @@ static int find_host(const char *address)
 
 static int add_remote(const struct ctl *ctl, struct endpoints *endpoints, const char *text)
 {
-	char address[128];
+	char address[ADDRESS_BYTES];
+	uint16_t port = NODE_CONF_API_PORT;
+	ipaddr ip;
 	int error;
 
+	if (ip_port_parse_loose(text, &ip, &port)) {
+		add(endpoints, "tcp", IP_PORT(ip, port), "", false);
+		return CTL_OK;
+	}
 	snprintf(address, sizeof address, "%s", text);
 	if (strchr(text, ':') == NULL)
 		snprintf(address, sizeof address, "%.100s:%d", text, NODE_CONF_API_PORT);
-	if (!is_endpoint(address)) {
+	if (!is_endpoint(address) || strchr(address, ':') != strrchr(address, ':')) {
 		return ctl_fail(ctl, CTL_USAGE,
-			"--endpoint '%s': write ADDRESS or ADDRESS:PORT, such as 10.20.0.11:%d",
-			text, NODE_CONF_API_PORT);
+			"--endpoint '%s': write ADDRESS or ADDRESS:PORT, such as 10.20.0.11:%d or "
+			"[2001:db8:20::11]:%d",
+			text, NODE_CONF_API_PORT, NODE_CONF_API_PORT);
 	}
 	error = find_host(address);
 	if (error != 0) {
@@ -349,16 +368,3 @@ void endpoints_keep(const struct endpoints *endpoints, Pxe__Member *const *membe
 	free(old);
 }
 
-bool endpoints_parse(const char *text, uint32_t *ret_ip, uint16_t *ret_port)
-{
-	const char *colon = strrchr(text, ':');
-	char ip[TEXT_IP4_BYTES];
-	uint64_t port;
-
-	if (colon == NULL || (size_t)(colon - text) >= sizeof ip ||
-		text_u64_parse(colon + 1, UINT16_MAX, &port) != 0)
-		return false;
-	snprintf(ip, sizeof ip, "%.*s", (int)(colon - text), text);
-	*ret_port = (uint16_t)port;
-	return text_ip4_parse(ip, ret_ip) == 0;
-}

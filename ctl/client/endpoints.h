@@ -38,7 +38,5 @@ void endpoints_trust(struct endpoints *endpoints, const uint8_t *key, size_t byt
  * is no node. */
 void endpoints_keep(const struct endpoints *endpoints, Pxe__Member *const *members, size_t count);
 
-/* "10.20.0.11:7441", as in a member's record. The address is in host order. Pure. */
-bool endpoints_parse(const char *text, uint32_t *ret_ip, uint16_t *ret_port);
 
 #endif

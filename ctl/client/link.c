@@ -55,6 +55,7 @@ int link_open(struct link *link, void *zmq_context, const char *endpoint, const 
 	set_int(link->socket, ZMQ_LINGER, 0);
 	set_int(link->socket, ZMQ_RCVHWM, 10000);
 	set_int(link->socket, ZMQ_RECONNECT_IVL, 200);
+	set_int(link->socket, ZMQ_IPV6, strncmp(endpoint, "tcp://[", 7) == 0);
 	if (keys != NULL &&
 		(zmq_setsockopt(link->socket, ZMQ_CURVE_SERVERKEY, keys->server_key, 32) != 0 ||
 			zmq_setsockopt(link->socket, ZMQ_CURVE_PUBLICKEY, keys->public_key, 32) !=

@@ -85,8 +85,7 @@ static int cmd_cluster_ca(struct ctl *ctl, const struct invocation *in)
 static const struct command_option ca_options[] = {
 	{"new", NULL, false, "replace the CA with a new one; asks first"},
 	{"allow", "NAME|NETWORK", true,
-		"with --new: an additional domain, node name or IPv4 network that the CA may "
-		"certify"},
+		"with --new: an additional domain, node name or network that the CA may certify"},
 };
 
 const struct command authority_commands[] = {

@@ -9,9 +9,11 @@
 #include "ctl/cli/command.h"
 #include "ctl/client/link.h"
 #include "ctl/cluster/join_segment.h"
+#include "ctl/cluster/node_interface.h"
 #include "ctl/cluster/node_setup.h"
 #include "ctl/object/edit.h"
 
+#include "proto/base/ip_port.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
@@ -79,6 +81,35 @@ static int read_name(const struct ctl *ctl, const struct invocation *in, const c
 	return *ret_name == NULL ? CTL_OK : edit_check_name(ctl, "node", *ret_name);
 }
 
+/* Every node connects to every other one. The nodes differ in family only while the cluster moves
+ * from one to the other; a new node then needs routes for both. */
+static int check_family(const struct join *join)
+{
+	const struct token *token = &join->token;
+	ipaddr own = join->conf.serve_ip, other = 0;
+	bool has_same = false;
+
+	for (size_t i = 0; i < token->address_count; i++) {
+		if (ip_same_family(token->address[i].ip, own))
+			has_same = true;
+		else
+			other = token->address[i].ip;
+	}
+	if (!has_same) {
+		return ctl_fail(join->ctl, CTL_USAGE,
+			"the cluster's nodes use IPv%d and could not reach this node at %s; choose an "
+			"IPv%d address with --address",
+			ip_is6(own) ? 4 : 6, TEXT_IP(own), ip_is6(own) ? 4 : 6);
+	}
+	if (other != 0 && node_interface_towards(other) == 0) {
+		return ctl_fail(join->ctl, CTL_USAGE,
+			"the cluster has nodes of both address families, and this host has no route "
+			"to %s; give it an address of each family",
+			TEXT_IP(other));
+	}
+	return CTL_OK;
+}
+
 static int prepare(struct join *join, const struct invocation *in)
 {
 	const char *name = NULL;
@@ -88,6 +119,8 @@ static int prepare(struct join *join, const struct invocation *in)
 		result = read_name(join->ctl, in, &name);
 	if (result == CTL_OK)
 		result = node_setup_prepare(join->ctl, in, join->token.address[0].ip, &join->conf);
+	if (result == CTL_OK)
+		result = check_family(join);
 	if (result != CTL_OK)
 		return result;
 	snprintf(join->conf.name, sizeof join->conf.name, "%s", name == NULL ? "" : name);
@@ -99,7 +132,7 @@ static void pack_request(struct join *join, bool survey)
 {
 	Pxe__JoinRequest request = PXE__JOIN_REQUEST__INIT;
 	Pxe__Member member;
-	uint8_t ip[4], id[16];
+	uint8_t ip[IP_BYTES_MAX], id[16];
 
 	/* One id for all nodes that this run asks, another for the next run: what was refused once,
 	 * for a wrong name, say, must not be refused for ever. A run after one that succeeded
@@ -128,8 +161,8 @@ static void dial(struct join *join, void *zmq, size_t i)
 	memcpy(keys.public_key, join->key.public_key, 32);
 	memcpy(keys.secret_key, join->key.secret_key, 32);
 	memcpy(keys.server_key, join->token.api_public_key, 32);
-	snprintf(endpoint, sizeof endpoint, "tcp://%s:%u", TEXT_IP4(join->token.address[i].ip),
-		(unsigned)join->token.address[i].port);
+	snprintf(endpoint, sizeof endpoint, "tcp://%s",
+		IP_PORT(join->token.address[i].ip, join->token.address[i].port));
 	if (link_open(&join->links[i], zmq, endpoint, "", &keys) != 0) {
 		join->links[i].state = LINK_DEAD;
 		join->links[i].cause = LINK_NOBODY;

@@ -1,4 +1,5 @@
 /* node promote, demote, step-down, undrain, set. */
+#include "proto/base/ip_port.h"
 #include "ctl/cluster/cmd_node.h"
 #include "ctl/client/client.h"
 #include "ctl/object/objects.h"
@@ -112,63 +113,33 @@ static int cmd_node_step_down(struct ctl *ctl, const struct invocation *in)
 
 /* ---- set: a node that was moved cannot report its new address itself */
 
-#define ADDRESS_BYTES 128
-
-/* "IP" or "IP:PORT"; *ret_port is left alone without one. */
-static bool read_address(const char *text, char ret_ip[TEXT_IP4_BYTES], char ret_port[8])
+/* The old address with another IP, and with another port unless `port` is 0. */
+static char *moved(char *old, ipaddr ip, uint16_t port, char ret_address[IP_PORT_BYTES])
 {
-	const char *colon = strchr(text, ':');
-	size_t bytes = colon == NULL ? strlen(text) : (size_t)(colon - text);
-	unsigned port = 0;
-	char end;
-	uint32_t ip;
+	const char *colon = strrchr(old, ':');
+	uint64_t old_port;
 
-	if (bytes == 0 || bytes >= TEXT_IP4_BYTES)
-		return false;
-	memcpy(ret_ip, text, bytes);
-	ret_ip[bytes] = '\0';
-	if (colon != NULL) {
-		if (sscanf(colon + 1, "%5u%c", &port, &end) != 1 || port == 0 || port > 65535)
-			return false;
-		snprintf(ret_port, 8, "%u", port);
-	}
-	return text_ip4_parse(ret_ip, &ip) == 0;
-}
-
-/* The old one with another IP. */
-static char *moved(char *old, const char *ip, char ret_address[ADDRESS_BYTES])
-{
-	const char *port = strrchr(old, ':');
-
-	if (port == NULL)
+	if (colon == NULL || text_u64_parse(colon + 1, UINT16_MAX, &old_port) != 0)
 		return old;
-	snprintf(ret_address, ADDRESS_BYTES, "%s%s", ip, port);
-	return ret_address;
+	return ip_port_format(ip, port != 0 ? port : (uint16_t)old_port, ret_address);
 }
 
-static int move(struct ctl *ctl, const Pxe__Member *known, const char *ip, const char *port)
+static int move(struct ctl *ctl, const Pxe__Member *known, ipaddr ip, uint16_t port)
 {
 	Pxe__MemberUpdate update = PXE__MEMBER_UPDATE__INIT;
 	Pxe__Member member = *known;
-	char peer[ADDRESS_BYTES], api[ADDRESS_BYTES], join[ADDRESS_BYTES],
-		words[ADDRESS_BYTES + 64];
-	char serve[TEXT_IP4_BYTES] = "";
-	uint8_t serve_ip[4];
-	uint32_t address;
+	char peer[IP_PORT_BYTES], api[IP_PORT_BYTES], join[IP_PORT_BYTES], words[IP_PORT_BYTES + 64];
+	uint8_t serve_ip[IP_BYTES_MAX];
+	ipaddr old_ip;
+	uint16_t old_port;
 
-	if (known->serve_ip.len == 4)
-		text_ip4_format(msg_ip4_get(known->serve_ip), serve);
 	/* Machines are served from the same interface, unless another one was named for that. */
-	if (strncmp(known->peer_address, serve, strlen(serve)) == 0 &&
-		text_ip4_parse(ip, &address) == 0) {
-		msg_ip4_put(address, serve_ip);
-		member.serve_ip = (ProtobufCBinaryData){sizeof serve_ip, serve_ip};
-	}
-	member.peer_address = moved(known->peer_address, ip, peer);
-	if (port[0] != '\0')
-		snprintf(peer, sizeof peer, "%s:%s", ip, port);
-	member.api_address = moved(known->api_address, ip, api);
-	member.join_address = moved(known->join_address, ip, join);
+	if (known->serve_ip.len == 0 || (ip_port_parse(known->peer_address, &old_ip, &old_port) &&
+						old_ip == msg_ip_get(known->serve_ip)))
+		member.serve_ip = msg_ip_field(ip, serve_ip);
+	member.peer_address = moved(known->peer_address, ip, port, peer);
+	member.api_address = moved(known->api_address, ip, 0, api);
+	member.join_address = moved(known->join_address, ip, 0, join);
 	update.member = &member;
 	snprintf(words, sizeof words, "now has the address %s", member.peer_address);
 	return objects_change(ctl, &update.base, "node", known->name, words);
@@ -177,16 +148,18 @@ static int move(struct ctl *ctl, const Pxe__Member *known, const char *ip, const
 static int cmd_node_set(struct ctl *ctl, const struct invocation *in)
 {
 	const char *name = in->args[0], *text = command_text(in, "address");
-	char ip[TEXT_IP4_BYTES], port[8] = "";
+	uint16_t port = 0;
+	ipaddr ip;
 	const Pxe__ObjectList *list;
 	const Pxe__Status *status;
 
 	if (text == NULL)
 		return ctl_fail(ctl, CTL_USAGE, "nothing to change: give --address");
-	if (!read_address(text, ip, port)) {
+	if (!ip_port_parse_loose(text, &ip, &port) || (ip_is6(ip) && ip_is_link_local(ip))) {
 		return ctl_fail(ctl, CTL_USAGE,
-			"--address %s: write an IPv4 address, such as 10.20.0.12, or one with "
-			"the peer port, such as 10.20.0.12:7440",
+			"--address %s: write an IPv4 address, such as 10.20.0.12, or a global "
+"IPv6 address; with the peer port: 10.20.0.12:7440 or "
+"[2001:db8:20::12]:7440",
 			text);
 	}
 	int result = cmd_node_status(ctl, name, &status);

@@ -6,8 +6,11 @@
 #include "proto/cred/node_conf.h"
 
 /* Sets conf->interface and conf->serve_ip. `name` and `address` may be NULL; without both, the route
- * to `towards` (host order) decides. Returns CTL_OK, or an exit code after printing the error. */
+ * to `towards` decides. Unless `address` is given, the family is that of `towards`; if that is 0,
+ * IPv4 is preferred. Returns CTL_OK, or an exit code after printing the error. */
 int node_interface_find(const struct ctl *ctl, const char *name, const char *address,
-	uint32_t towards, struct node_conf *conf);
+	ipaddr towards, struct node_conf *conf);
+/* This host's source address for `ip`; 0 if there is no route. Sends nothing. */
+ipaddr node_interface_towards(ipaddr ip);
 
 #endif

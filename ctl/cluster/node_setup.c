@@ -82,7 +82,7 @@ static int check_user(const struct ctl *ctl, const struct invocation *in)
 
 static int read_options(const struct ctl *ctl, const struct invocation *in, struct node_conf *conf)
 {
-	char ip[TEXT_IP4_BYTES], directory[200];
+	char directory[200];
 	int result = check_user(ctl, in);
 
 	if (result == CTL_OK) {
@@ -103,10 +103,7 @@ static int read_options(const struct ctl *ctl, const struct invocation *in, stru
 		result = set_port(ctl, in, "http-port", &conf->http_port);
 	if (result == CTL_OK)
 		result = set_port(ctl, in, "tftp-port", &conf->tftp_port);
-	text_ip4_format(conf->serve_ip, ip);
-	snprintf(conf->peer_address, sizeof conf->peer_address, "%s:%d", ip, NODE_CONF_PEER_PORT);
-	snprintf(conf->api_address, sizeof conf->api_address, "%s:%d", ip, NODE_CONF_API_PORT);
-	snprintf(conf->join_address, sizeof conf->join_address, "%s:%d", ip, NODE_CONF_JOIN_PORT);
+	node_conf_default_addresses(conf);
 	return result;
 }
 
@@ -166,7 +163,7 @@ static int check_installed(const struct ctl *ctl, const struct invocation *in)
 	return CTL_OK;
 }
 
-int node_setup_prepare(const struct ctl *ctl, const struct invocation *in, uint32_t towards,
+int node_setup_prepare(const struct ctl *ctl, const struct invocation *in, ipaddr towards,
 	struct node_conf *ret_conf)
 {
 	int result = check_installed(ctl, in);
@@ -269,15 +266,14 @@ int node_setup_write(const struct ctl *ctl, const struct node_conf *conf, const 
 }
 
 void node_setup_member(
-	struct node_conf *conf, struct keyfile *key, uint8_t ip[4], Pxe__Member *ret_member)
+	struct node_conf *conf, struct keyfile *key, uint8_t ip[IP_BYTES_MAX], Pxe__Member *ret_member)
 {
 	pxe__member__init(ret_member);
 	ret_member->name = conf->name;
 	ret_member->peer_address = conf->peer_address;
 	ret_member->api_address = conf->api_address;
 	ret_member->join_address = conf->join_address;
-	msg_ip4_put(conf->serve_ip, ip);
-	ret_member->serve_ip = (ProtobufCBinaryData){4, ip};
+	ret_member->serve_ip = msg_ip_field(conf->serve_ip, ip);
 	ret_member->http_port = conf->http_port;
 	ret_member->public_key = (ProtobufCBinaryData){32, key->public_key};
 }

@@ -11,11 +11,11 @@
 #include "proto/cred/node_conf.h"
 
 /* What the options say of the node, but for its name, id and cluster: the interface and its address
- * (--interface, --address; neither: the way towards `towards`, host byte order), paths and ports
+ * (--interface, --address; neither: the way towards `towards`), paths and ports
  * (--data, --socket, --http-port, --tftp-port). pxed must be installed, this machine must not be a
  * node yet, and the data directory must not hold an earlier state. All functions here: CTL_OK, or an exit code after
  * telling. */
-int node_setup_prepare(const struct ctl *ctl, const struct invocation *in, uint32_t towards,
+int node_setup_prepare(const struct ctl *ctl, const struct invocation *in, ipaddr towards,
 	struct node_conf *ret_conf);
 /* Make the directories and read or make the node's key: keys/node.key. */
 int node_setup_key(const struct ctl *ctl, const struct node_conf *conf, struct keyfile *ret_key);
@@ -29,6 +29,6 @@ int node_setup_start(
 	struct ctl *ctl, const struct invocation *in, const char *name, bool *ret_started);
 /* The record of this node, without id; its fields borrow from conf, key and the buffers. */
 void node_setup_member(
-	struct node_conf *conf, struct keyfile *key, uint8_t ip[4], Pxe__Member *ret_member);
+	struct node_conf *conf, struct keyfile *key, uint8_t ip[IP_BYTES_MAX], Pxe__Member *ret_member);
 
 #endif

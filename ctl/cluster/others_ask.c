@@ -1,7 +1,7 @@
 #include "ctl/cluster/others_ask.h"
 
+#include "proto/base/ip_port.h"
 #include "ctl/cli/ctl.h"
-#include "ctl/client/endpoints.h"
 #include "proto/base/clock.h"
 #include "proto/base/net.h"
 
@@ -19,21 +19,21 @@ struct doors {
 };
 
 static void knock(
-	struct doors *doors, const Pxe__Member *member, const char *address, uint32_t own_ip)
+	struct doors *doors, const Pxe__Member *member, const char *address, ipaddr own_ip)
 {
-	struct sockaddr_in to;
-	uint32_t ip;
+	union net_address to;
+	ipaddr ip;
 	uint16_t port;
 	int fd;
 
-	if (doors->count == OTHERS_DOORS_MAX || !endpoints_parse(address, &ip, &port) ||
+	if (doors->count == OTHERS_DOORS_MAX || !ip_port_parse(address, &ip, &port) ||
 		ip == own_ip)
 		return;
-	to = net_address4(ip, port);
-	fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	to = net_address(ip, port);
+	fd = socket(net_family(ip), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (fd < 0)
 		return;
-	if (connect(fd, (const struct sockaddr *)&to, sizeof to) != 0 && errno != EINPROGRESS) {
+	if (connect(fd, &to.any, net_address_bytes(&to)) != 0 && errno != EINPROGRESS) {
 		close(fd);
 		return;
 	}
@@ -63,7 +63,7 @@ static const Pxe__Member *look(struct doors *doors, size_t *ret_left)
 }
 
 const Pxe__Member *others_ask(
-	Pxe__Member *const *members, size_t count, uint32_t own_ip, unsigned wait_ms)
+	Pxe__Member *const *members, size_t count, ipaddr own_ip, unsigned wait_ms)
 {
 	struct doors doors = {.count = 0};
 	const Pxe__Member *found = NULL;

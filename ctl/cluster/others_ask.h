@@ -6,6 +6,7 @@
 #ifndef CTL_CLUSTER_OTHERS_ASK_H
 #define CTL_CLUSTER_OTHERS_ASK_H
 
+#include "proto/base/ip.h"
 #include "proto/msg/records.pb-c.h"
 
 #include <stddef.h>
@@ -14,9 +15,9 @@
 #define OTHERS_ASK_WAIT_MS 2000
 
 /* The first member that takes a connection for its peers or for pxectl. Left out: witnesses, which
- * lease nothing, and who is at own_ip (host order), this machine. Borrowed; NULL: nobody did in
+ * lease nothing, and who is at own_ip, this machine. Borrowed; NULL: nobody did in
  * wait_ms, or all refused. */
 const Pxe__Member *others_ask(
-	Pxe__Member *const *members, size_t count, uint32_t own_ip, unsigned wait_ms);
+	Pxe__Member *const *members, size_t count, ipaddr own_ip, unsigned wait_ms);
 
 #endif

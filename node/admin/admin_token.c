@@ -1,11 +1,10 @@
 /* Creating join tokens. */
 #include "node/admin/admin_impl.h"
 
-#include "proto/base/text.h"
+#include "proto/base/ip_port.h"
 #include "proto/cred/token.h"
 
 #include <sodium.h>
-#include <stdio.h>
 #include <string.h>
 
 #define TOKEN_VALID_DEFAULT_S 3600u
@@ -13,20 +12,11 @@
 
 static void add_join_address(struct token *token, const Pxe__Member *member)
 {
-	const char *colon = strrchr(member->join_address, ':');
 	struct token_address address;
-	char ip[TEXT_IP_BYTES];
-	uint64_t port;
 
-	if (colon == NULL || token->address_count == TOKEN_ADDRESSES_MAX ||
-		(size_t)(colon - member->join_address) >= sizeof ip)
-		return;
-	snprintf(ip, sizeof ip, "%.*s", (int)(colon - member->join_address), member->join_address);
-	if (text_ip4_parse(ip, &address.ip) == 0 &&
-		text_u64_parse(colon + 1, UINT16_MAX, &port) == 0) {
-		address.port = (uint16_t)port;
+	if (token->address_count < TOKEN_ADDRESSES_MAX &&
+		ip_port_parse(member->join_address, &address.ip, &address.port))
 		token->address[token->address_count++] = address;
-	}
 }
 
 /* This node first, then other living ones. */

@@ -201,13 +201,31 @@ static void tell_nodes(struct api *api)
 	size_t count =
 		model_members(replica_model(api->config.replica), members, MODEL_MEMBERS_MAX);
 	struct strbuf list = strbuf_over(nodes, sizeof nodes);
+	bool has_ip6 = false;
 
-	for (size_t i = 0; i < count; i++)
-		if (members[i]->serve_ip.len == 4)
-			strbuf_item(&list, " ", "https://%s:%u",
-				TEXT_IP4(msg_ip4_get(members[i]->serve_ip)), api->port);
+	for (size_t i = 0; i < count; i++) {
+		ipaddr ip = msg_ip_get(members[i]->serve_ip);
+		if (ip_is6(ip))
+			has_ip6 = true;
+		else if (ip != 0)
+			strbuf_item(&list, " ", "https://%s:%u", TEXT_IP(ip), api->port);
+	}
+	/* A content security policy has no syntax for an IPv6 address. */
+	if (has_ip6)
+		strbuf_item(&list, " ", "https://*:%u", api->port);
 	assert(!list.overflowed);
 	api_server_set_nodes(api->server, nodes);
+}
+
+/* Only if the cluster knows the node by an IPv6 address: other sites may have no IPv6 firewall. */
+static bool serves_ip6(const struct api *api)
+{
+	ipaddr ip;
+
+	for (size_t i = 0; i < api->names.count; i++)
+		if (text_ip_parse(api->names.name[i], &ip) == 0 && ip_is6(ip))
+			return true;
+	return false;
 }
 
 static void open_it(struct api *api, uint16_t port)
@@ -263,6 +281,7 @@ void api_tick(struct api *api)
 			replica_now_ms(api->config.replica));
 		tell_nodes(api);
 		keep_cert(api);
+		api_server_set_ip6(api->server, serves_ip6(api));
 	} else if (vault_is_lost(api->config.vault, CERT_SECRET)) {
 		/* Also while the API is off: unlike other secrets, no operator can set this one again. */
 		make_authority(api);

@@ -72,6 +72,8 @@ bool api_browser_is_node(const char *origin, uint16_t port)
 		return false;
 	host = origin + 8;
 	colon = strrchr(host, ':');
+	if (colon != NULL && strchr(colon, ']') != NULL)
+		colon = NULL; /* part of an IPv6 address */
 	if (port == HTTPS_PORT)
 		return host[0] != '\0' && colon == NULL;
 	snprintf(text, sizeof text, ":%u", port);

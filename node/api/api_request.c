@@ -8,6 +8,7 @@
  *
  * While the node is asked the connection rests; whoever has the outcome lets it go on, and the
  * handler is called again. */
+#include "proto/base/net.h"
 #include "node/api/api_server_impl.h"
 #include "node/api/api_spec.h"
 #include "proto/base/text.h"
@@ -195,11 +196,8 @@ static void read_address(struct api_request *request)
 	const union MHD_ConnectionInfo *info =
 		MHD_get_connection_info(request->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
 
-	if (info != NULL && info->client_addr->sa_family == AF_INET) {
-		const struct sockaddr_in *address =
-			(const struct sockaddr_in *)(const void *)info->client_addr;
-		text_ip4_format(ntohl(address->sin_addr.s_addr), request->address);
-	}
+	if (info != NULL)
+		text_ip_format(net_address_ip(info->client_addr), request->address);
 }
 
 /* ---- events */

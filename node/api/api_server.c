@@ -134,11 +134,20 @@ __attribute__((format(printf, 2, 0))) static void on_log(
 	log_debug("api: %s", line);
 }
 
-static struct MHD_Daemon *start_daemon(struct api_server *server)
+/* The IPv6 listener stays open once it is: it cannot be stopped while requests are suspended. */
+static enum MHD_Result on_accept(void *cls, const struct sockaddr *client, socklen_t bytes)
+{
+	struct api_server *server = cls;
+
+	(void)bytes;
+	return client->sa_family != AF_INET6 || atomic_load(&server->serves_ip6) ? MHD_YES : MHD_NO;
+}
+
+static struct MHD_Daemon *start_daemon(struct api_server *server, bool is6)
 {
 	return MHD_start_daemon(MHD_USE_EPOLL_INTERNAL_THREAD | MHD_USE_ITC | MHD_USE_ERROR_LOG |
-					MHD_ALLOW_SUSPEND_RESUME | MHD_USE_TLS,
-		server->config.port, NULL, NULL, api_request_on_access, server,
+					MHD_ALLOW_SUSPEND_RESUME | MHD_USE_TLS | (is6 ? MHD_USE_IPv6 : 0),
+		server->config.port, on_accept, server, api_request_on_access, server,
 		MHD_OPTION_EXTERNAL_LOGGER, on_log, NULL, MHD_OPTION_HTTPS_CERT_CALLBACK,
 		on_no_cert, MHD_OPTION_HTTPS_PRIORITIES, SERVER_PRIORITIES,
 		MHD_OPTION_THREAD_POOL_SIZE, (unsigned)SERVER_THREADS, MHD_OPTION_CONNECTION_LIMIT,
@@ -150,29 +159,32 @@ static struct MHD_Daemon *start_daemon(struct api_server *server)
 		MHD_OPTION_NOTIFY_CONNECTION, on_connection, server, MHD_OPTION_END);
 }
 
-/* *again_ms: not before; 0: it was not tried yet. */
-static void open_port(struct api_server *server, uint64_t now_ms, uint64_t *again_ms)
+static void open_port(struct api_server *server, bool is6, uint64_t now_ms)
 {
+	struct api_listener *listener = is6 ? &server->listener6 : &server->listener4;
+	const char *family = is6 ? " over IPv6" : "";
 	char holder[128] = "";
 	int err;
 
-	if (now_ms < *again_ms)
+	if (listener->daemon != NULL || server->certs.newest == NULL || now_ms < listener->retry_ms)
 		return;
 	errno = 0;
-	server->daemon = start_daemon(server);
+	listener->daemon = start_daemon(server, is6);
 	err = errno;
-	if (server->daemon != NULL) {
-		log_info("the HTTP API is listening on port %u", server->config.port);
+	if (listener->daemon != NULL) {
+		log_info("the HTTP API is listening on port %u%s", server->config.port, family);
 		return;
 	}
-	if (*again_ms == 0) {
+	if (listener->retry_ms == 0 && err == EAFNOSUPPORT) {
+		log_warn("the HTTP API cannot listen%s: %s", family, strerror(err));
+	} else if (listener->retry_ms == 0) {
 		(void)port_holder(IPPROTO_TCP, server->config.port, holder, sizeof holder);
-		log_warn("the HTTP API cannot listen on port %u: %s%s%s; choose another: "
+		log_warn("the HTTP API cannot listen on port %u%s: %s%s%s; choose another: "
 			 "pxectl cluster set api-port=PORT",
-			server->config.port, strerror(err),
+			server->config.port, family, strerror(err),
 			holder[0] != '\0' ? ", it is used by " : "", holder);
 	}
-	*again_ms = now_ms + SERVER_AGAIN_MS;
+	listener->retry_ms = now_ms + SERVER_AGAIN_MS;
 }
 
 /* Until something happens, then until what happens with it is there, too. */
@@ -192,15 +204,15 @@ static void rest(struct api_server *server)
 static void *run(void *ctx)
 {
 	struct api_server *server = ctx;
-	uint64_t again_ms = 0;
 
 	/* Of this thread and those that it starts. */
 	(void)setpriority(PRIO_PROCESS, (id_t)gettid(), SERVER_NICE);
 	while (!atomic_load(&server->ending)) {
 		uint64_t now_ms = clock_now_ms();
 		renew_cert(server);
-		if (server->daemon == NULL && server->certs.newest != NULL)
-			open_port(server, now_ms, &again_ms);
+		open_port(server, false, now_ms);
+		if (atomic_load(&server->serves_ip6))
+			open_port(server, true, now_ms);
 		api_feed_turn(server->config.feed, now_ms);
 		api_server_resume_late(server, false);
 		http_connections_expire(&server->connections, now_ms);
@@ -210,8 +222,10 @@ static void *run(void *ctx)
 	api_server_resume_done(server);
 	api_server_resume_late(server, true);
 	api_feed_turn(server->config.feed, clock_now_ms()); /* it is closed: watchers end */
-	if (server->daemon != NULL)
-		MHD_stop_daemon(server->daemon);
+	if (server->listener4.daemon != NULL)
+		MHD_stop_daemon(server->listener4.daemon);
+	if (server->listener6.daemon != NULL)
+		MHD_stop_daemon(server->listener6.daemon);
 	atomic_store(&server->ended, true);
 	return NULL;
 }
@@ -248,6 +262,12 @@ void api_server_certify(
 void api_server_set_nodes(struct api_server *server, const char *nodes)
 {
 	api_browser_set_nodes(&server->browser, nodes);
+}
+
+void api_server_set_ip6(struct api_server *server, bool serves_ip6)
+{
+	if (atomic_exchange(&server->serves_ip6, serves_ip6) != serves_ip6)
+		api_server_wake(server);
 }
 
 void api_server_wake(struct api_server *server)

@@ -42,6 +42,8 @@ void api_server_certify(
 	struct api_server *server, char *authority, const struct cert_names *names, uint64_t now_s);
 /* Any thread: the nodes that there are; see api_browser_set_nodes(). */
 void api_server_set_nodes(struct api_server *server, const char *nodes);
+/* Any thread: whether to accept connections over IPv6. No IPv6 socket is opened until then. */
+void api_server_set_ip6(struct api_server *server, bool serves_ip6);
 /* Any thread: there are events to tell. */
 void api_server_wake(struct api_server *server);
 /* Desk and feed must be closed; true once no thread uses them any more. Does not wait. */

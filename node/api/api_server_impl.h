@@ -27,9 +27,15 @@ struct api_connection {
 	struct api_cert *cert;
 };
 
+struct api_listener {
+	struct MHD_Daemon *daemon; /* NULL: closed */
+	uint64_t retry_ms;         /* 0: it has not failed yet */
+};
+
 struct api_server {
 	struct api_server_config config;
-	struct MHD_Daemon *daemon; /* NULL: shut */
+	struct api_listener listener4, listener6;
+	atomic_bool serves_ip6;
 	struct api_certs certs;
 	_Atomic(struct api_order *) order; /* for the thread; NULL: there is none */
 	struct http_connections connections;

@@ -2,7 +2,6 @@
 
 #include "proto/base/text.h"
 
-#include <arpa/inet.h>
 #include <assert.h>
 #include <errno.h>
 #include <gnutls/crypto.h>
@@ -52,12 +51,14 @@ static bool fill(gnutls_x509_crt_t cert, gnutls_x509_privkey_t key, const char *
 static bool add_names(gnutls_x509_crt_t cert, const struct cert_names *names)
 {
 	for (size_t i = 0; i < names->count; i++) {
-		struct in_addr ip;
-		bool is_ip = inet_pton(AF_INET, names->name[i], &ip) == 1;
+		uint8_t bytes[IP_BYTES_MAX];
+		ipaddr ip;
+		bool is_ip = text_ip_parse(names->name[i], &ip) == 0;
+		size_t size = is_ip ? ip_write(ip, bytes) : strlen(names->name[i]);
 		if (gnutls_x509_crt_set_subject_alt_name(cert,
 			    is_ip ? GNUTLS_SAN_IPADDRESS : GNUTLS_SAN_DNSNAME,
-			    is_ip ? (const void *)&ip : names->name[i],
-			    is_ip ? sizeof ip : (unsigned)strlen(names->name[i]),
+			    is_ip ? (const void *)bytes : names->name[i],
+			    (unsigned)size,
 			    GNUTLS_FSAN_APPEND) != 0)
 			return false;
 	}
@@ -94,25 +95,58 @@ static bool read_cert(const char *pem, gnutls_x509_crt_t cert)
 
 /* ---- name constraints */
 
+/* The address, then its mask (RFC 5280 §4.2.1.10). Returns the size. */
+static unsigned write_range(const struct cert_subtree *subtree, uint8_t ret_range[2 * IP_BYTES_MAX])
+{
+	size_t bytes = ip_write(subtree->network, ret_range);
+
+	memset(ret_range + bytes, 0, bytes);
+	for (unsigned bit = 0; bit < subtree->prefix; bit++)
+		ret_range[bytes + bit / 8] |= (uint8_t)(0x80 >> bit % 8);
+	return (unsigned)(2 * bytes);
+}
+
+static void format_range(const gnutls_datum_t *range, char ret_text[TEXT_CIDR_BYTES])
+{
+	size_t bytes = range->size / 2;
+	ipaddr network = ip_read(range->data, bytes);
+	unsigned prefix = 0;
+
+	for (size_t i = bytes; i < range->size; i++)
+		prefix += (unsigned)__builtin_popcount(range->data[i]);
+	text_cidr_format(network == 0 && bytes > 4 ? IP6_ANY : network, prefix, ret_text);
+}
+
 static bool add_permitted(
 	gnutls_x509_name_constraints_t constraints, const struct cert_subtree *subtree)
 {
-	uint32_t range[2] = {htonl(subtree->network), htonl(subtree->mask)};
-	const gnutls_datum_t network = {(unsigned char *)range, sizeof range};
+	uint8_t range[2 * IP_BYTES_MAX];
+	const gnutls_datum_t network = {range, write_range(subtree, range)};
 	const gnutls_datum_t name = {
 		(unsigned char *)(uintptr_t)subtree->text, (unsigned)strlen(subtree->text)};
 
 	return gnutls_x509_name_constraints_add_permitted(constraints,
-		       subtree->mask != 0 ? GNUTLS_SAN_IPADDRESS : GNUTLS_SAN_DNSNAME,
-		       subtree->mask != 0 ? &network : &name) == 0;
+		       subtree->prefix != 0 ? GNUTLS_SAN_IPADDRESS : GNUTLS_SAN_DNSNAME,
+		       subtree->prefix != 0 ? &network : &name) == 0;
 }
 
-/* The key purpose rules out mail and code signing, whose names these constraints do not limit.
- * IPv6 is excluded explicitly, because GnuTLS does not apply IPv4 constraints to it. */
+/* GnuTLS does not apply the constraints of one address family to the other, so a family without
+ * a permitted network is excluded explicitly. */
+static bool exclude_if_absent(
+	gnutls_x509_name_constraints_t constraints, const struct cert_scope *scope, bool is6)
+{
+	unsigned char zeros[2 * IP_BYTES_MAX] = {0};
+	const gnutls_datum_t all = {zeros, is6 ? 2 * IP_BYTES_MAX : 8};
+
+	for (size_t i = 0; i < scope->count; i++)
+		if (scope->subtree[i].prefix != 0 && ip_is6(scope->subtree[i].network) == is6)
+			return true;
+	return gnutls_x509_name_constraints_add_excluded(constraints, GNUTLS_SAN_IPADDRESS, &all) == 0;
+}
+
+/* The key purpose rules out mail and code signing, whose names these constraints do not limit. */
 static bool constrain(gnutls_x509_crt_t cert, const struct cert_scope *scope)
 {
-	unsigned char zeros[32] = {0};
-	const gnutls_datum_t all_ip6 = {zeros, sizeof zeros};
 	gnutls_x509_name_constraints_t constraints;
 	bool good = true;
 
@@ -121,8 +155,7 @@ static bool constrain(gnutls_x509_crt_t cert, const struct cert_scope *scope)
 	for (size_t i = 0; good && i < scope->count; i++)
 		good = add_permitted(constraints, &scope->subtree[i]);
 	good = good &&
-	       gnutls_x509_name_constraints_add_excluded(
-		       constraints, GNUTLS_SAN_IPADDRESS, &all_ip6) == 0 &&
+	       exclude_if_absent(constraints, scope, false) && exclude_if_absent(constraints, scope, true) &&
 	       gnutls_x509_crt_set_name_constraints(cert, constraints, 1) == 0 &&
 	       gnutls_x509_crt_set_key_purpose_oid(cert, GNUTLS_KP_TLS_WWW_SERVER, 0) == 0;
 	gnutls_x509_name_constraints_deinit(constraints);
@@ -138,11 +171,8 @@ static bool read_permitted(gnutls_x509_name_constraints_t constraints, struct ce
 		gnutls_x509_name_constraints_get_permitted(constraints, i, &type, &name) == 0;
 		i++) {
 		char text[CERT_NAME_BYTES] = "";
-		uint32_t range[2];
-		if (type == GNUTLS_SAN_IPADDRESS && name.size == sizeof range) {
-			memcpy(range, name.data, sizeof range);
-			text_cidr4_format(
-				ntohl(range[0]), (unsigned)__builtin_popcount(range[1]), text);
+		if (type == GNUTLS_SAN_IPADDRESS && (name.size == 8 || name.size == 2 * IP_BYTES_MAX)) {
+			format_range(&name, text);
 		} else if (type == GNUTLS_SAN_DNSNAME && name.size > 0) {
 			snprintf(
 				text, sizeof text, "%.*s", (int)name.size, (const char *)name.data);

@@ -1,5 +1,7 @@
 #include "node/cert/cert_cluster.h"
 
+#include "proto/base/net.h"
+#include "proto/base/ip_port.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 
@@ -11,7 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define DEFAULT_PREFIX 24 /* of an address whose network this host does not know */
+#define DEFAULT_PREFIX4 24 /* of an address whose network this host does not know */
+#define DEFAULT_PREFIX6 64
 #define NUMBERS_AROUND 15 /* with a node pxe3, pxe0 to pxe18 are permitted */
 
 /* ---- names of a node */
@@ -34,8 +37,19 @@ __attribute__((format(printf, 2, 3))) static void add_name(
 
 static void add_ip(struct cert_names *names, const ProtobufCBinaryData *ip)
 {
-	if (ip->len == 4)
-		add_name(names, "%s", TEXT_IP4(msg_ip4_get(*ip)));
+	if (msg_ip_get(*ip) != 0)
+		add_name(names, "%s", TEXT_IP(msg_ip_get(*ip)));
+}
+
+static void add_host_of(struct cert_names *names, const char *address)
+{
+	uint16_t port;
+	ipaddr ip;
+
+	if (ip_port_parse(address, &ip, &port))
+		add_name(names, "%s", TEXT_IP(ip));
+	else
+		add_name(names, "%.*s", (int)strcspn(address, ":"), address);
 }
 
 void cert_cluster_names(
@@ -48,44 +62,45 @@ void cert_cluster_names(
 	add_name(ret_names, "localhost");
 	add_name(ret_names, "127.0.0.1");
 	add_ip(ret_names, &member->serve_ip);
-	add_name(ret_names, "%.*s", (int)strcspn(member->api_address, ":"), member->api_address);
+	add_ip(ret_names, &member->serve_ip6);
+	add_host_of(ret_names, member->api_address);
 	for (size_t i = 0; i < settings->n_service_ip; i++)
 		add_ip(ret_names, &settings->service_ip[i]);
 }
 
 /* ---- the scope of an authority */
 
-static uint32_t ip_of(const struct sockaddr *address)
+static unsigned prefix_of_mask(ipaddr mask)
 {
-	return ntohl(((const struct sockaddr_in *)(const void *)address)->sin_addr.s_addr);
+	return (unsigned)(__builtin_popcountll((uint64_t)(mask >> 64)) +
+			  __builtin_popcountll((uint64_t)mask));
 }
 
 /* Of the attached network that contains the address. Point-to-point links say nothing about it. */
-static unsigned prefix_of(const struct ifaddrs *interfaces, uint32_t ip)
+static unsigned prefix_of(const struct ifaddrs *interfaces, ipaddr ip)
 {
+	unsigned bits = ip_bits(ip);
+
 	if (ip == INADDR_LOOPBACK)
-		return 32;
+		return bits;
 	for (const struct ifaddrs *one = interfaces; one != NULL; one = one->ifa_next) {
-		uint32_t mask;
-		unsigned prefix;
-		if (one->ifa_addr == NULL || one->ifa_addr->sa_family != AF_INET ||
-			one->ifa_netmask == NULL)
+		if (one->ifa_addr == NULL || one->ifa_netmask == NULL)
 			continue;
-		mask = ip_of(one->ifa_netmask);
-		prefix = (unsigned)__builtin_popcount(mask);
-		if (prefix >= 8 && prefix < 30 && ((ip_of(one->ifa_addr) ^ ip) & mask) == 0)
+		unsigned prefix = prefix_of_mask(net_address_ip(one->ifa_netmask));
+		if (prefix >= bits / 4 && prefix < bits - 2 &&
+			ip_in(ip, net_address_ip(one->ifa_addr), prefix))
 			return prefix;
 	}
-	return DEFAULT_PREFIX;
+	return ip_is6(ip) ? DEFAULT_PREFIX6 : DEFAULT_PREFIX4;
 }
 
 static void permit(struct cert_scope *scope, const struct ifaddrs *interfaces, const char *name)
 {
-	char network[TEXT_CIDR4_BYTES];
-	uint32_t ip;
+	char network[TEXT_CIDR_BYTES];
+	ipaddr ip;
 
-	if (text_ip4_parse(name, &ip) == 0)
-		name = text_cidr4_format(ip, prefix_of(interfaces, ip), network);
+	if (text_ip_parse(name, &ip) == 0)
+		name = text_cidr_format(ip, prefix_of(interfaces, ip), network);
 	(void)cert_scope_add(scope, name);
 }
 

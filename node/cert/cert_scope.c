@@ -23,14 +23,15 @@ static bool is_dns_name(const char *name)
 
 static bool parse(const char *text, struct cert_subtree *ret_subtree)
 {
-	unsigned prefix = 32;
-	uint32_t ip;
+	ipaddr ip = 0;
+	bool is_ip = text_ip_parse(text, &ip) == 0;
+	unsigned prefix = ip_bits(ip);
 
-	*ret_subtree = (struct cert_subtree){.mask = 0};
-	if (text_ip4_parse(text, &ip) == 0 || text_cidr4_parse(text, &ip, &prefix) == 0) {
-		ret_subtree->mask = text_ip4_mask(prefix);
-		ret_subtree->network = ip & ret_subtree->mask;
-		text_cidr4_format(ret_subtree->network, prefix, ret_subtree->text);
+	*ret_subtree = (struct cert_subtree){.prefix = 0};
+	if (is_ip || text_cidr_parse(text, &ip, &prefix) == 0) {
+		ret_subtree->prefix = prefix;
+		ret_subtree->network = ip_network(ip, prefix);
+		text_cidr_format(ret_subtree->network, prefix, ret_subtree->text);
 		return prefix > 0;
 	}
 	if (strlen(text) >= CERT_NAME_BYTES)
@@ -44,9 +45,9 @@ static bool contains(const struct cert_subtree *outer, const struct cert_subtree
 {
 	size_t outer_bytes = strlen(outer->text), inner_bytes = strlen(inner->text);
 
-	if (outer->mask != 0 || inner->mask != 0)
-		return outer->mask != 0 && inner->mask >= outer->mask &&
-		       (inner->network & outer->mask) == outer->network;
+	if (outer->prefix != 0 || inner->prefix != 0)
+		return outer->prefix != 0 && inner->prefix >= outer->prefix &&
+		       ip_in(inner->network, outer->network, outer->prefix);
 	return inner_bytes >= outer_bytes &&
 	       strcmp(inner->text + inner_bytes - outer_bytes, outer->text) == 0 &&
 	       (inner_bytes == outer_bytes || inner->text[inner_bytes - outer_bytes - 1] == '.');
@@ -69,7 +70,7 @@ int cert_scope_add(struct cert_scope *scope, const char *text)
 		return -EINVAL;
 	if (has(scope, &subtree))
 		return 0;
-	bytes = SUBTREE_DER_BYTES + (subtree.mask != 0 ? 8 : strlen(subtree.text));
+	bytes = SUBTREE_DER_BYTES + (subtree.prefix != 0 ? 2 * ip_bits(subtree.network) / 8 : strlen(subtree.text));
 	if (scope->count == CERT_SCOPE_MAX || scope->der_bytes + bytes > CERT_SCOPE_DER_BYTES)
 		return -ENOSPC;
 	scope->subtree[scope->count++] = subtree;

@@ -6,6 +6,8 @@
 #ifndef NODE_CERT_CERT_SCOPE_H
 #define NODE_CERT_CERT_SCOPE_H
 
+#include "proto/base/ip.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -14,10 +16,11 @@
 #define CERT_SCOPE_MAX       128
 #define CERT_SCOPE_DER_BYTES 2000 /* with these, an authority still fits into CERT_PEM_BYTES */
 
-/* A DNS name, or an IPv4 network. */
+/* A DNS name, or a network. */
 struct cert_subtree {
 	char text[CERT_NAME_BYTES]; /* "lab.example", "10.20.0.0/22" */
-	uint32_t network, mask;     /* host order; mask 0: a DNS name */
+	ipaddr network;
+	unsigned prefix; /* 0: a DNS name */
 };
 
 /* Without subtrees it permits everything, as the authorities of 0.2.0 do. */
@@ -26,10 +29,10 @@ struct cert_scope {
 	struct cert_subtree subtree[CERT_SCOPE_MAX];
 };
 
-/* Adds a DNS name, an IPv4 address or "ADDRESS/PREFIX", unless the scope has it already. 0, -EINVAL:
+/* Adds a DNS name, an address or "ADDRESS/PREFIX", unless the scope has it already. 0, -EINVAL:
  * it is none of these, or -ENOSPC. */
 int cert_scope_add(struct cert_scope *scope, const char *text);
-/* name: a DNS name in lower case, or an IPv4 address. */
+/* name: a DNS name in lower case, or an address. */
 bool cert_scope_permits(const struct cert_scope *scope, const char *name);
 
 #endif

@@ -7,6 +7,7 @@
  */
 #include "node/key_proxy/gate.h"
 
+#include "proto/base/ip_port.h"
 #include "node/key_proxy/gate_hello.h"
 #include "node/key_proxy/gate_seats.h"
 #include "proto/base/clock.h"
@@ -71,7 +72,8 @@ struct gate {
 	bool running;
 	int epoll, stop;
 	struct end listener[GATE_DOORS_MAX]; /* connection is NULL */
-	struct sockaddr_in address[GATE_DOORS_MAX];
+	ipaddr ip[GATE_DOORS_MAX];
+	uint16_t port[GATE_DOORS_MAX];
 	pthread_mutex_t lock; /* of the next four */
 	struct gate_key keys[GATE_KEYS_MAX];
 	size_t key_count;
@@ -241,14 +243,14 @@ static uint16_t port_for(struct gate *gate, const struct connection *connection)
 
 static uint32_t take_seat(struct gate *gate, int fd)
 {
-	struct sockaddr_in from = {.sin_family = AF_INET};
+	union net_address from = {.v6 = {0}};
 	socklen_t bytes = sizeof from;
 	uint32_t seat;
 
-	if (getpeername(fd, (struct sockaddr *)&from, &bytes) != 0)
+	if (getpeername(fd, &from.any, &bytes) != 0)
 		return 0;
 	pthread_mutex_lock(&gate->lock);
-	seat = gate_seats_take(&gate->seats, ntohl(from.sin_addr.s_addr));
+	seat = gate_seats_take(&gate->seats, net_address_ip(&from.any));
 	pthread_mutex_unlock(&gate->lock);
 	return seat;
 }
@@ -438,26 +440,11 @@ struct gate *gate_new(void)
 	return NULL;
 }
 
-static int parse(const char *address, struct sockaddr_in *ret_at)
-{
-	const char *colon = strrchr(address, ':');
-	char ip[TEXT_IP4_BYTES];
-	uint64_t port;
-
-	*ret_at = (struct sockaddr_in){.sin_family = AF_INET};
-	if (colon == NULL || (size_t)(colon - address) >= sizeof ip ||
-		text_u64_parse(colon + 1, UINT16_MAX, &port) != 0)
-		return -EINVAL;
-	snprintf(ip, sizeof ip, "%.*s", (int)(colon - address), address);
-	ret_at->sin_port = htons((uint16_t)port);
-	return inet_pton(AF_INET, ip, &ret_at->sin_addr) == 1 ? 0 : -EINVAL;
-}
-
 int gate_direct(const struct gate *gate, unsigned door)
 {
-	uint16_t port = ntohs(gate->address[door].sin_port);
+	uint16_t port = gate->port[door];
 
-	return net_listen_tcp(ntohl(gate->address[door].sin_addr.s_addr), &port,
+	return net_listen_tcp(gate->ip[door], &port,
 		NET_REUSE_ADDRESS | NET_REUSE_PORT, GATE_BACKLOG);
 }
 
@@ -465,10 +452,9 @@ int gate_listen(struct gate *gate, unsigned door, const char *address)
 {
 	struct end *listener = &gate->listener[door];
 	struct epoll_event event = {.events = EPOLLIN, .data.ptr = listener};
-	int result = parse(address, &gate->address[door]);
 
-	if (result != 0)
-		return result;
+	if (!ip_port_parse(address, &gate->ip[door], &gate->port[door]))
+		return -EINVAL;
 	listener->fd = gate_direct(gate, door);
 	if (listener->fd < 0)
 		return listener->fd;
@@ -525,7 +511,8 @@ void gate_close(struct gate *gate)
 
 bool gate_client(struct gate *gate, const char *inner, char *ret_address, size_t address_bytes)
 {
-	uint32_t seat, ip;
+	uint32_t seat;
+	ipaddr ip;
 
 	if (gate == NULL || text_ip4_parse(inner, &seat) != 0)
 		return false;
@@ -533,6 +520,6 @@ bool gate_client(struct gate *gate, const char *inner, char *ret_address, size_t
 	ip = gate_seats_find(&gate->seats, seat);
 	pthread_mutex_unlock(&gate->lock);
 	if (ip != 0)
-		snprintf(ret_address, address_bytes, "%s", TEXT_IP4(ip));
+		snprintf(ret_address, address_bytes, "%s", TEXT_IP(ip));
 	return ip != 0;
 }

@@ -34,7 +34,7 @@ struct gate_key {
 };
 
 struct gate *gate_new(void);
-/* Listen at "IP:PORT", before gate_start(). 0 or negative errno. */
+/* Listen at "IP:PORT" or "[IP]:PORT", before gate_start(). 0 or negative errno. */
 int gate_listen(struct gate *gate, unsigned door, const char *address);
 /* Another socket that listens there, for ZMQ_USE_FD: one at a time. Negative errno. */
 int gate_direct(const struct gate *gate, unsigned door);

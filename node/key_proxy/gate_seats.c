@@ -1,6 +1,6 @@
 #include "node/key_proxy/gate_seats.h"
 
-uint32_t gate_seats_take(struct gate_seats *seats, uint32_t ip)
+uint32_t gate_seats_take(struct gate_seats *seats, ipaddr ip)
 {
 	for (uint32_t tries = 0; tries < GATE_SEATS; tries++) {
 		uint32_t number = seats->next++ % GATE_SEAT_COUNT;
@@ -18,7 +18,7 @@ void gate_seats_leave(struct gate_seats *seats, uint32_t address)
 	seats->seat[(address - GATE_SEAT_FIRST) % GATE_SEATS].taken = false;
 }
 
-uint32_t gate_seats_find(const struct gate_seats *seats, uint32_t address)
+ipaddr gate_seats_find(const struct gate_seats *seats, uint32_t address)
 {
 	uint32_t number = address - GATE_SEAT_FIRST;
 

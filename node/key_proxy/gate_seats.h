@@ -4,6 +4,8 @@
 #ifndef NODE_KEY_PROXY_GATE_SEATS_H
 #define NODE_KEY_PROXY_GATE_SEATS_H
 
+#include "proto/base/ip.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -12,8 +14,8 @@
 #define GATE_SEAT_COUNT (1u << 22)
 
 struct gate_seat {
+	ipaddr ip;       /* 0: nobody yet */
 	uint32_t number; /* of the newest who had it */
-	uint32_t ip;     /* host byte order; 0: nobody yet */
 	bool taken;
 };
 
@@ -25,9 +27,9 @@ struct gate_seats {
 };
 
 /* Returns the loopback address, host byte order; 0: all are taken. */
-uint32_t gate_seats_take(struct gate_seats *seats, uint32_t ip);
+uint32_t gate_seats_take(struct gate_seats *seats, ipaddr ip);
 void gate_seats_leave(struct gate_seats *seats, uint32_t address);
 /* 0: not known (any more). */
-uint32_t gate_seats_find(const struct gate_seats *seats, uint32_t address);
+ipaddr gate_seats_find(const struct gate_seats *seats, uint32_t address);
 
 #endif

@@ -34,6 +34,7 @@ struct ipmi {
 
 	enum ipmi_step step;
 	unsigned delay_ms; /* before the next run */
+	char host[sizeof((struct bmc *)0)->address];
 	char port[8];
 	bool is_old;        /* it has suite 3 */
 	bool needs_admin;   /* it has refused the level OPERATOR */

@@ -1,5 +1,6 @@
 #include "node/power/redfish_reply.h"
 
+#include "proto/base/ip_port.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
@@ -253,7 +254,13 @@ unsigned redfish_reply_delay_ms(const struct redfish_reply *reply, unsigned defa
 static bool is_own_authority(const char *authority, size_t bytes, const struct bmc *bmc)
 {
 	char own[sizeof bmc->address + 8];
+	uint16_t port = bmc->port;
+	ipaddr ip;
 
+	if (bmc->ip6 != 0 && bytes < sizeof own) { /* it has many spellings */
+		snprintf(own, sizeof own, "%.*s", (int)bytes, authority);
+		return ip_port_parse_loose(own, &ip, &port) && ip == bmc->ip6 && port == bmc->port;
+	}
 	snprintf(own, sizeof own, "%s:%u", bmc->address, (unsigned)bmc->port);
 	return (bytes == strlen(own) || bytes == strlen(bmc->address)) &&
 	       strncasecmp(authority, own, bytes) == 0;

@@ -1,5 +1,6 @@
 #include "proto/cred/node_conf.h"
 
+#include "proto/base/ip_port.h"
 #include "proto/base/array.h"
 #include "proto/base/file.h"
 #include "proto/base/strbuf.h"
@@ -86,18 +87,27 @@ static bool is_name(const char *text)
 	return text[0] != '\0' && text[0] != '-' && strspn(text, allowed) == strlen(text);
 }
 
-static bool is_address(const char *text)
+/* An IPv6 link-local address would need a zone, which differs between hosts. */
+static bool is_routable(ipaddr ip)
 {
-	const char *colon = strrchr(text, ':');
-	char ip_text[TEXT_IP4_BYTES];
-	uint64_t port;
-	uint32_t ip;
+	return !ip_is6(ip) || !(ip_is_link_local(ip) || ip_is_multicast(ip));
+}
 
-	if (colon == NULL || (size_t)(colon - text) >= sizeof ip_text)
+static bool set_ip(ipaddr *field, const char *text)
+{
+	return text_ip_parse(text, field) == 0 && is_routable(*field) && *field != IP6_ANY;
+}
+
+/* In canonical form, because it is compared with the member's record as text. */
+static bool set_address(char field[NODE_CONF_ADDRESS_BYTES], const char *text)
+{
+	uint16_t port;
+	ipaddr ip;
+
+	if (!ip_port_parse(text, &ip, &port) || port == 0 || !is_routable(ip))
 		return false;
-	snprintf(ip_text, sizeof ip_text, "%.*s", (int)(colon - text), text);
-	return text_ip4_parse(ip_text, &ip) == 0 &&
-	       text_u64_parse(colon + 1, UINT16_MAX, &port) == 0 && port > 0;
+	ip_port_format(ip, port, field);
+	return true;
 }
 
 static bool set_text(void *field, size_t field_bytes, const char *text, bool fits)
@@ -166,12 +176,14 @@ static const char *set_value(const struct conf_key *key, const char *text, struc
 			       ? NULL
 			       : "the name of a network interface, such as eth1";
 	case CONF_IP:
-		return text_ip4_parse(text, field) == 0 ? NULL
-							: "an IPv4 address, such as 10.20.0.11";
+		return set_ip(field, text) ? NULL
+					   : "an IPv4 address, such as 10.20.0.11, or an IPv6 "
+					     "address that is not link-local";
 	case CONF_ADDRESS:
-		return set_text(field, NODE_CONF_ADDRESS_BYTES, text, is_address(text))
+		return set_address(field, text)
 			       ? NULL
-			       : "an address and a port, such as 10.20.0.11:7440";
+			       : "an address and a port, such as 10.20.0.11:7440 or "
+				 "\"[2001:db8:20::11]:7440\"";
 	case CONF_PORT: return set_port(field, text) ? NULL : "a port, 1 to 65535";
 	case CONF_PATH:
 		return set_text(field, NODE_CONF_PATH_BYTES, text, text[0] == '/')
@@ -225,10 +237,17 @@ static void read_value(
 	}
 }
 
-static void default_address(char address[NODE_CONF_ADDRESS_BYTES], uint32_t ip, unsigned port)
+static void default_address(char address[NODE_CONF_ADDRESS_BYTES], ipaddr ip, uint16_t port)
 {
 	if (address[0] == '\0')
-		snprintf(address, NODE_CONF_ADDRESS_BYTES, "%s:%u", TEXT_IP4(ip), port);
+		ip_port_format(ip, port, address);
+}
+
+void node_conf_default_addresses(struct node_conf *conf)
+{
+	default_address(conf->peer_address, conf->serve_ip, NODE_CONF_PEER_PORT);
+	default_address(conf->api_address, conf->serve_ip, NODE_CONF_API_PORT);
+	default_address(conf->join_address, conf->serve_ip, NODE_CONF_JOIN_PORT);
 }
 
 static void directory_of(const char *filename, char *ret_directory, size_t bytes)
@@ -258,9 +277,7 @@ int node_conf_parse(const char *text, const char *filename, struct node_conf *re
 			yaml_file_error(&file, NULL, "'%s' is missing", conf_keys[i].name);
 	if (yaml_file_close(&file) != 0)
 		return -EINVAL;
-	default_address(conf.peer_address, conf.serve_ip, NODE_CONF_PEER_PORT);
-	default_address(conf.api_address, conf.serve_ip, NODE_CONF_API_PORT);
-	default_address(conf.join_address, conf.serve_ip, NODE_CONF_JOIN_PORT);
+	node_conf_default_addresses(&conf);
 	*ret_conf = conf;
 	return 0;
 }
@@ -287,7 +304,7 @@ static void format_value(
 		text_hex_format(conf->cluster_id, sizeof conf->cluster_id, ret_text, text_bytes);
 		return;
 	case CONF_IP:
-		snprintf(ret_text, text_bytes, "%s", TEXT_IP4(*(const uint32_t *)field));
+		snprintf(ret_text, text_bytes, "%s", TEXT_IP(*(const ipaddr *)field));
 		return;
 	case CONF_PORT:
 		snprintf(ret_text, text_bytes, "%u", (unsigned)*(const uint16_t *)field);

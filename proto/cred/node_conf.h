@@ -12,11 +12,13 @@
  *   interface: eth1             http_port: 80           log_level: info
  *   serve_ip: 10.20.0.11        tftp_port: 69           tftp_single_port: no
  *
+ * IPv6 needs brackets before a port, and therefore quotes: peer: "[2001:db8:20::11]:7440".
  * keys holds node.key, node.key_secret and api.key_secret (keyfile.h).
  */
 #ifndef PROTO_CRED_NODE_CONF_H
 #define PROTO_CRED_NODE_CONF_H
 
+#include "proto/base/ip.h"
 #include "proto/msg/records.pb-c.h"
 #include <stdbool.h>
 #include <stddef.h>
@@ -42,7 +44,7 @@ struct node_conf {
 	uint64_t id; /* member id; given by the cluster, 1 for its first node */
 	uint8_t cluster_id[16];
 	char interface[16]; /* "eth1": where DHCP is heard and answered */
-	uint32_t serve_ip;  /* host byte order; what clients use for TFTP and HTTP */
+	ipaddr serve_ip;    /* what clients use for TFTP and HTTP; IPv6: no IPv4 is served */
 	char peer_address[NODE_CONF_ADDRESS_BYTES]; /* "ip:port"; default serve_ip:7440 */
 	char api_address[NODE_CONF_ADDRESS_BYTES];  /* default serve_ip:7441 */
 	char join_address[NODE_CONF_ADDRESS_BYTES]; /* default serve_ip:7442 */
@@ -58,6 +60,8 @@ struct node_conf {
 
 /* Everything that has a default gets it; keys_dir is `directory`/keys. The rest is empty. */
 void node_conf_init(const char *directory, struct node_conf *ret_conf);
+/* Sets those of the peer, API and join addresses that are empty, from serve_ip. */
+void node_conf_default_addresses(struct node_conf *conf);
 /* Parse the text of `filename` (its directory is the default place of keys/). Unknown keys and
  * wrong values are errors. 0, or -EINVAL with lines for a person in ret_error; *ret_conf is then
  * untouched. */

@@ -2,15 +2,20 @@
 
 #include <assert.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <string.h>
 
-#define TOKEN_PREFIX      "pxe1."
-#define TOKEN_PREFIX_LEN  5
-#define TOKEN_VERSION     1
+#define TOKEN_PREFIX_LEN  5 /* "pxe1." */
+#define TOKEN_VERSION_IP4 1
+#define TOKEN_VERSION_IP6 2
 #define TOKEN_CHECK_BYTES 5
 #define TOKEN_HEAD_BYTES  79 /* up to and including the number of addresses */
-#define TOKEN_BYTES_MAX   (TOKEN_HEAD_BYTES + 6 * TOKEN_ADDRESSES_MAX + TOKEN_CHECK_BYTES)
+#define TOKEN_BYTES_MAX   (TOKEN_HEAD_BYTES + 18 * TOKEN_ADDRESSES_MAX + TOKEN_CHECK_BYTES)
+#define TOKEN_DIGITS_MAX  ((TOKEN_BYTES_MAX * 8 + 4) / 5)
 
+_Static_assert(TOKEN_PREFIX_LEN + TOKEN_DIGITS_MAX < TOKEN_TEXT_BYTES, "the longest token fits");
+
+static const uint8_t mapped_prefix[12] = {[10] = 0xff, [11] = 0xff};
 static const char base32_digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 
 static size_t base32_encode(const uint8_t *data, size_t size, char *ret_text)
@@ -70,6 +75,41 @@ static void check_digits(const uint8_t *data, size_t size, uint8_t ret_check[TOK
 	memcpy(ret_check, hash, TOKEN_CHECK_BYTES);
 }
 
+static uint8_t version_of(const struct token *token)
+{
+	for (size_t i = 0; i < token->address_count; i++)
+		if (ip_is6(token->address[i].ip))
+			return TOKEN_VERSION_IP6;
+	return TOKEN_VERSION_IP4;
+}
+
+static size_t ip_bytes(uint8_t version)
+{
+	return version == TOKEN_VERSION_IP6 ? IP_BYTES_MAX : 4;
+}
+
+static uint8_t *write_address(const struct token_address *address, uint8_t version, uint8_t *at)
+{
+	if (version == TOKEN_VERSION_IP6 && !ip_is6(address->ip))
+		at = (uint8_t *)memcpy(at, mapped_prefix, sizeof mapped_prefix) +
+		     sizeof mapped_prefix;
+	at += ip_write(address->ip, at);
+	*at++ = (uint8_t)(address->port >> 8);
+	*at++ = (uint8_t)address->port;
+	return at;
+}
+
+static const uint8_t *read_address(
+	const uint8_t *at, uint8_t version, struct token_address *ret_address)
+{
+	size_t bytes = ip_bytes(version);
+	bool is_mapped = bytes > 4 && memcmp(at, mapped_prefix, sizeof mapped_prefix) == 0;
+
+	ret_address->ip = is_mapped ? ip_read(at + sizeof mapped_prefix, 4) : ip_read(at, bytes);
+	ret_address->port = (uint16_t)(at[bytes] << 8 | at[bytes + 1]);
+	return at + bytes + 2;
+}
+
 char *token_format(const struct token *token, char ret_text[TOKEN_TEXT_BYTES])
 {
 	uint8_t data[TOKEN_BYTES_MAX];
@@ -77,7 +117,7 @@ char *token_format(const struct token *token, char ret_text[TOKEN_TEXT_BYTES])
 
 	assert(token != NULL && token->address_count <= TOKEN_ADDRESSES_MAX);
 	assert(token->expires_s <= UINT32_MAX);
-	*at++ = TOKEN_VERSION;
+	*at++ = version_of(token);
 	*at++ = token->kind;
 	at = (uint8_t *)memcpy(at, token->cluster_id, 16) + 16;
 	at = (uint8_t *)memcpy(at, token->api_public_key, 32) + 32;
@@ -86,15 +126,11 @@ char *token_format(const struct token *token, char ret_text[TOKEN_TEXT_BYTES])
 	for (int shift = 24; shift >= 0; shift -= 8)
 		*at++ = (uint8_t)(token->expires_s >> shift);
 	*at++ = (uint8_t)token->address_count;
-	for (size_t i = 0; i < token->address_count; i++) {
-		for (int shift = 24; shift >= 0; shift -= 8)
-			*at++ = (uint8_t)(token->address[i].ip >> shift);
-		*at++ = (uint8_t)(token->address[i].port >> 8);
-		*at++ = (uint8_t)token->address[i].port;
-	}
+	for (size_t i = 0; i < token->address_count; i++)
+		at = write_address(&token->address[i], data[0], at);
 	check_digits(data, (size_t)(at - data), at);
 	at += TOKEN_CHECK_BYTES;
-	memcpy(ret_text, TOKEN_PREFIX, TOKEN_PREFIX_LEN);
+	snprintf(ret_text, TOKEN_TEXT_BYTES, "pxe%u.", (unsigned)data[0]);
 	base32_encode(data, (size_t)(at - data), ret_text + TOKEN_PREFIX_LEN);
 	sodium_memzero(data, sizeof data);
 	return ret_text;
@@ -102,6 +138,8 @@ char *token_format(const struct token *token, char ret_text[TOKEN_TEXT_BYTES])
 
 static void read_fields(const uint8_t *at, struct token *ret_token)
 {
+	uint8_t version = at[0];
+
 	memset(ret_token, 0, sizeof *ret_token);
 	ret_token->kind = at[1];
 	memcpy(ret_token->cluster_id, at + 2, 16);
@@ -112,11 +150,8 @@ static void read_fields(const uint8_t *at, struct token *ret_token)
 		ret_token->expires_s = ret_token->expires_s << 8 | at[74 + i];
 	ret_token->address_count = at[78];
 	at += TOKEN_HEAD_BYTES;
-	for (size_t i = 0; i < ret_token->address_count; i++, at += 6) {
-		ret_token->address[i].ip = (uint32_t)at[0] << 24 | (uint32_t)at[1] << 16 |
-					   (uint32_t)at[2] << 8 | at[3];
-		ret_token->address[i].port = (uint16_t)(at[4] << 8 | at[5]);
-	}
+	for (size_t i = 0; i < ret_token->address_count; i++)
+		at = read_address(at, version, &ret_token->address[i]);
 }
 
 static enum token_problem check_prefix(const char *text)
@@ -125,7 +160,7 @@ static enum token_problem check_prefix(const char *text)
 		return TOKEN_NOT_A_TOKEN;
 	if (text[3] < '0' || text[3] > '9')
 		return TOKEN_NOT_A_TOKEN;
-	if (text[3] != '1' || (text[4] >= '0' && text[4] <= '9'))
+	if ((text[3] != '1' && text[3] != '2') || (text[4] >= '0' && text[4] <= '9'))
 		return TOKEN_OTHER_VERSION;
 	if (text[4] == '\0')
 		return TOKEN_TRUNCATED;
@@ -133,7 +168,7 @@ static enum token_problem check_prefix(const char *text)
 }
 
 /* Which complaint fits text whose characters are fine but whose end or check digits are not. */
-static enum token_problem check_data(const uint8_t *data, size_t size)
+static enum token_problem check_data(const uint8_t *data, size_t size, uint8_t version)
 {
 	uint8_t check[TOKEN_CHECK_BYTES];
 	size_t expected;
@@ -142,13 +177,13 @@ static enum token_problem check_data(const uint8_t *data, size_t size)
 		return TOKEN_TRUNCATED;
 	if (data[78] > TOKEN_ADDRESSES_MAX)
 		return TOKEN_MISTYPED;
-	expected = TOKEN_HEAD_BYTES + 6u * data[78] + TOKEN_CHECK_BYTES;
+	expected = TOKEN_HEAD_BYTES + (ip_bytes(version) + 2) * data[78] + TOKEN_CHECK_BYTES;
 	if (size != expected)
 		return size < expected ? TOKEN_TRUNCATED : TOKEN_MISTYPED;
 	check_digits(data, size - TOKEN_CHECK_BYTES, check);
 	if (memcmp(check, data + size - TOKEN_CHECK_BYTES, sizeof check) != 0)
 		return TOKEN_MISTYPED;
-	return data[0] == TOKEN_VERSION ? TOKEN_OK : TOKEN_OTHER_VERSION;
+	return data[0] == version ? TOKEN_OK : TOKEN_OTHER_VERSION;
 }
 
 enum token_problem token_parse(const char *text, uint64_t now_s, struct token *ret_token)
@@ -163,6 +198,7 @@ enum token_problem token_parse(const char *text, uint64_t now_s, struct token *r
 	problem = check_prefix(text);
 	if (problem != TOKEN_OK)
 		return problem;
+	uint8_t version = (uint8_t)(text[3] - '0');
 	text += TOKEN_PREFIX_LEN;
 	length = strcspn(text, " \t\r\n");
 	if (text[length + strspn(text + length, " \t\r\n")] != '\0')
@@ -170,10 +206,10 @@ enum token_problem token_parse(const char *text, uint64_t now_s, struct token *r
 	for (size_t i = 0; i < length; i++)
 		if (base32_value(text[i]) < 0)
 			return TOKEN_MISTYPED;
-	if (length > (TOKEN_BYTES_MAX * 8 + 4) / 5)
+	if (length > TOKEN_DIGITS_MAX)
 		return TOKEN_MISTYPED;
 	whole = base32_decode(text, length, data, &size);
-	problem = check_data(data, size);
+	problem = check_data(data, size, version);
 	if (problem == TOKEN_OK && !whole)
 		problem = TOKEN_MISTYPED;
 	if (problem == TOKEN_OK) {
@@ -190,8 +226,8 @@ const char *token_problem_text(enum token_problem problem)
 	switch (problem) {
 	case TOKEN_OK: return "the token is valid";
 	case TOKEN_NOT_A_TOKEN:
-		return "this is not a join token (tokens begin with 'pxe1.'); create one on a "
-		       "node: pxectl cluster token create";
+		return "this is not a join token (tokens begin with 'pxe1.' or 'pxe2.'); create "
+"one on a node: pxectl cluster token create";
 	case TOKEN_OTHER_VERSION:
 		return "the token was created by another version of pxecluster; install the "
 		       "cluster's version on this host first";

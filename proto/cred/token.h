@@ -11,6 +11,9 @@
  * stands before it, so one mistyped character is found with certainty for all practical purposes.
  * Case does not matter.
  *
+ * A token with an IPv6 address has version 2 and begins with `pxe2.`: each address takes 16 + 2
+ * bytes, IPv4 in mapped form. All others have version 1, which every release reads.
+ *
  * The same word with the kind TOKEN_OF_KEY gives a person a key of its own and the way to the
  * cluster: the addresses are those for pxectl, and the key follows from id and secret. With a
  * secret of zeros the person has the key already.
@@ -18,6 +21,7 @@
 #ifndef PROTO_CRED_TOKEN_H
 #define PROTO_CRED_TOKEN_H
 
+#include "proto/base/ip.h"
 #include "proto/cred/keyfile.h"
 #include <stdbool.h>
 #include <stddef.h>
@@ -31,7 +35,7 @@
 #define TOKEN_CHECK         __attribute__((warn_unused_result))
 
 struct token_address {
-	uint32_t ip; /* host byte order */
+	ipaddr ip;
 	uint16_t port;
 };
 
@@ -48,8 +52,8 @@ struct token {
 
 enum token_problem {
 	TOKEN_OK,
-	TOKEN_NOT_A_TOKEN,   /* does not begin with pxe1. */
-	TOKEN_OTHER_VERSION, /* pxe2. and the like */
+	TOKEN_NOT_A_TOKEN,   /* does not begin with pxe1. or pxe2. */
+	TOKEN_OTHER_VERSION, /* pxe3. and the like */
 	TOKEN_MISTYPED,      /* a character that base32 has not, or the check digits disagree */
 	TOKEN_TRUNCATED,     /* an end is missing */
 	TOKEN_EXPIRED,

@@ -1,5 +1,6 @@
 #include "proto/rule/bmc.h"
 
+#include "proto/base/ip_port.h"
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 
@@ -28,12 +29,37 @@ static bool take(const char *text, size_t bytes, const char *allowed, char *ret_
 	return true;
 }
 
+/* The host at the start of `text`. NULL, or what is wrong. */
+static const char *take_host(const char *text, struct bmc *bmc, size_t *ret_bytes)
+{
+	size_t authority_bytes = strcspn(text, "/"), bytes = strcspn(text, ":/");
+
+	if (text[0] == '[') {
+		bytes = strcspn(text, "]");
+		bytes += text[bytes] == ']';
+		if (!ip_port_parse_host(text, bytes, &bmc->ip6) || bmc->ip6 == IP6_ANY ||
+			ip_is_link_local(bmc->ip6) || ip_is_multicast(bmc->ip6) ||
+			strcspn(text + bytes, ":/") != 0)
+			return "has an invalid IPv6 address: write a global one, such as "
+			       "[2001:db8:9::7]";
+		text_ip_host_format(bmc->ip6, bmc->address);
+	} else if (bytes < authority_bytes &&
+		   memchr(text + bytes + 1, ':', authority_bytes - bytes - 1) != NULL) {
+		return "has several colons: write an IPv6 address in brackets, such as "
+		       "[2001:db8:9::7]";
+	} else if (!take(text, bytes, LETTERS ".-_", bmc->address, sizeof bmc->address)) {
+		return "has no address: write redfish://ADDRESS or ipmi://ADDRESS";
+	}
+	*ret_bytes = bytes;
+	return NULL;
+}
+
 const char *bmc_parse(const char *text, struct bmc *ret_bmc)
 {
 	struct bmc bmc = {.kind = BMC_NONE};
 	char port[8];
 	uint64_t number;
-	size_t bytes;
+	size_t bytes = 0;
 
 	for (size_t i = 0; i < ARRAY_COUNT(kinds); i++) {
 		if (strncmp(text, kinds[i].scheme, strlen(kinds[i].scheme)) == 0) {
@@ -50,10 +76,10 @@ const char *bmc_parse(const char *text, struct bmc *ret_bmc)
 	if (strchr(text, '@') != NULL)
 		return "contains a user name, which every viewer could read; remove it and set "
 		       "the login with: pxectl host power login";
-	bytes = strcspn(text, ":/");
-	if (bmc.kind != BMC_NONE &&
-		!take(text, bytes, LETTERS ".-_", bmc.address, sizeof bmc.address))
-		return "has no address: write redfish://ADDRESS or ipmi://ADDRESS";
+	const char *flaw = bmc.kind == BMC_NONE ? NULL : take_host(text, &bmc, &bytes);
+
+	if (flaw != NULL)
+		return flaw;
 	text += bytes;
 	if (text[0] == ':') {
 		bytes = strcspn(++text, "/");

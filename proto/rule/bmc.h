@@ -3,11 +3,14 @@
  *   redfish://10.0.9.7              by HTTPS, port 443
  *   redfish://10.0.9.7:8443/Blade2  ... this one of its several systems
  *   ipmi://n07-bmc.example          IPMI 2.0, port 623
+ *   ipmi://[2001:db8:9::7]:6230
  *
  * Pure.
  */
 #ifndef PROTO_RULE_BMC_H
 #define PROTO_RULE_BMC_H
+
+#include "proto/base/ip.h"
 
 #include <stdint.h>
 
@@ -17,7 +20,8 @@ enum bmc_kind { BMC_NONE, BMC_REDFISH, BMC_IPMI };
 
 struct bmc {
 	enum bmc_kind kind; /* NONE: the text is empty */
-	char address[128];  /* or name */
+	char address[128];  /* or name; as the host of a URL, so IPv6 is in brackets */
+	ipaddr ip6;         /* 0 unless it is an IPv6 address */
 	uint16_t port;
 	char system[64]; /* "": the only one */
 };
