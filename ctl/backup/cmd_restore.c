@@ -22,6 +22,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
+#include "proto/rule/rule.h"
 
 #include <errno.h>
 #include <ftw.h>
@@ -49,6 +50,13 @@ static int prepare(struct ctl *ctl, const struct invocation *in,
 		result = node_setup_prepare(ctl, in, 0, conf);
 	if (result != CTL_OK)
 		return result;
+	if (ip_is6(conf->serve_ip) && content->header->level < RULE_LEVEL_IP6) {
+		return ctl_fail(ctl, CTL_REFUSED,
+			"the backup is from a cluster whose feature level has no IPv6, and this node "
+			"would have the address %s; restore it on an IPv4 address, then run: pxectl "
+			"cluster upgrade",
+			TEXT_IP(conf->serve_ip));
+	}
 	snprintf(conf->name, sizeof conf->name, "%s", node_name(in));
 	conf->id = content->settings->next_member_id;
 	memcpy(conf->cluster_id, content->settings->cluster_id.data, sizeof conf->cluster_id);
@@ -111,7 +119,7 @@ static int write_files(
 		.settings = content->settings,
 		.self = &self,
 		.silent = silent};
-	uint8_t ip[4];
+	uint8_t ip[IP_BYTES_MAX];
 	int result = node_setup_key(ctl, conf, &node_key);
 
 	if (result == CTL_OK && keyfile_generate("api", &api_key) != 0)
@@ -296,7 +304,7 @@ static int make_node(struct ctl *ctl, const struct invocation *in, struct backup
 	if (result != CTL_OK)
 		return result;
 	tell(ctl, &conf, content, &info, images_text(files, images, sizeof images));
-	if (services[0] == '\0')
+	if (services[0] == '\0' && settings->server_ip.len > 0 && !ip_is6(conf.serve_ip))
 		tell_server_ip(ctl, &conf, settings);
 	if (silent)
 		tell_silent(ctl, content, services);

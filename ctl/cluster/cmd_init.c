@@ -38,6 +38,15 @@ static int read_name(const struct ctl *ctl, const struct invocation *in, const c
 	return edit_check_name(ctl, "node", *ret_name);
 }
 
+static int refuse_ip4(
+	const struct ctl *ctl, const struct node_conf *conf, const char *option, const char *value)
+{
+	return ctl_fail(ctl, CTL_USAGE,
+		"%s %s is for IPv4, but this node has the address %s and serves only IPv6; leave it "
+		"out, or use an IPv4 address of %s",
+		option, value, TEXT_IP(conf->serve_ip), conf->interface);
+}
+
 static int prepare(struct ctl *ctl, const struct invocation *in, struct node_conf *conf)
 {
 	const char *cluster = command_text(in, "name"), *name = "";
@@ -55,6 +64,8 @@ static int prepare(struct ctl *ctl, const struct invocation *in, struct node_con
 		result = node_setup_prepare(ctl, in, 0, conf);
 	if (result != CTL_OK)
 		return result;
+	if (ip_is6(conf->serve_ip) && command_text(in, "server-id") != NULL)
+		return refuse_ip4(ctl, conf, "--server-id", command_text(in, "server-id"));
 	snprintf(conf->name, sizeof conf->name, "%s", name);
 	conf->id = 1;
 	ctl->node = NULL;
@@ -114,6 +125,8 @@ static int choose_mode(const struct ctl *ctl, const struct invocation *in,
 		return ctl_fail(ctl, CTL_USAGE, "--dhcp '%s': write on, proxy or off", wanted);
 	if (wanted != NULL)
 		*ret_mode = (Pxe__DhcpMode)mode;
+	else if (ip_is6(conf->serve_ip))
+		*ret_mode = PXE__DHCP_MODE__DHCP_ON; /* DHCPv4 servers do not matter */
 	else
 		*ret_mode = others_answer(ctl, conf) ? PXE__DHCP_MODE__DHCP_OFF
 						     : PXE__DHCP_MODE__DHCP_ON;
@@ -150,11 +163,13 @@ static int read_service(const struct ctl *ctl, const struct invocation *in,
 				"address",
 				word);
 		}
+		if (!ip_is6(ip) && ip_is6(conf->serve_ip))
+			return refuse_ip4(ctl, conf, "--service", word);
 		ret_ips[count++] = ip;
 	}
 	if (more < 0) {
 		return ctl_fail(ctl, CTL_USAGE,
-			"--service '%.*s': write up to %d IPv4 addresses, separated by commas",
+			"--service '%.*s': write up to %d IP addresses, separated by commas",
 			(int)strcspn(text, ","), text, SERVICE_NOTE_MAX);
 	}
 	*ret_count = count;
@@ -170,7 +185,7 @@ static int write_files(struct ctl *ctl, const struct invocation *in, struct node
 	struct node_start start = {
 		.kind = NODE_START_BOOTSTRAP, .settings = settings, .self = &self};
 	char name[64];
-	uint8_t ip[4], server_ip[4];
+	uint8_t ip[IP_BYTES_MAX], server_ip[4];
 	uint32_t address;
 
 	snprintf(name, sizeof name, "%s", command_text(in, "name"));
@@ -178,7 +193,8 @@ static int write_files(struct ctl *ctl, const struct invocation *in, struct node
 	self.id = conf->id;
 	settings->cluster = name;
 	settings->cluster_id = (ProtobufCBinaryData){sizeof conf->cluster_id, conf->cluster_id};
-	settings->server_ip = self.serve_ip;
+	if (!ip_is6(conf->serve_ip))
+		settings->server_ip = self.serve_ip;
 	if (server_id != NULL) {
 		if (text_ip4_parse(server_id, &address) != 0 || address == 0) {
 			return ctl_fail(ctl, CTL_USAGE, "--server-id '%s' is not an IPv4 address",
@@ -220,8 +236,10 @@ static int cmd_cluster_init(struct ctl *ctl, const struct invocation *in)
 	settings.service_ip = service_list;
 	settings.n_service_ip = service_count;
 	ctl_note(ctl, "  interface %s %s, cluster ports %d-%d, HTTP %u, TFTP %u", conf.interface,
-		TEXT_IP4(conf.serve_ip), NODE_CONF_PEER_PORT, NODE_CONF_JOIN_PORT,
+		TEXT_IP(conf.serve_ip), NODE_CONF_PEER_PORT, NODE_CONF_JOIN_PORT,
 		(unsigned)conf.http_port, (unsigned)conf.tftp_port);
+	if (ip_is6(conf.serve_ip))
+		ctl_note(ctl, "  the node's address is IPv6, so it does not serve IPv4 clients");
 	service_note(ctl, conf.interface, service, service_count);
 	result = choose_mode(ctl, in, &conf, &settings.dhcp);
 	if (result == CTL_OK)
@@ -251,8 +269,8 @@ static const struct command_option init_options[] = {
 		"DHCP server identifier of the cluster (default: this node's address)"},
 	{"service", "IP[,IP...]", false,
 		"service addresses: unused addresses that the nodes share and that machines load "
-		"boot files from; the first is also the DHCP server identifier"},
-	{"address", "IP", false, "address of this node, if the interface has several"},
+		"boot files from; the first IPv4 one is also the DHCP server identifier"},
+	{"address", "IP", false, "address of this node, if the interface has several (default: IPv4 before IPv6)"},
 	{"node-name", "NAME", false, "name of this node (default pxe1)"},
 	{"name-node", "NAME", false, "same as --node-name"},
 	{"data", "DIR", false, "directory for the state (default /var/lib/pxecluster)"},

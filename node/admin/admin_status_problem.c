@@ -2,6 +2,7 @@
  * are up. Each makes the cluster "degraded" and is also one of the warnings. */
 #include "node/admin/admin_status_impl.h"
 
+#include "proto/msg/msg_settings.h"
 #include "store/model/levels.h"
 
 #include <inttypes.h>
@@ -83,6 +84,63 @@ static void find_in_segments(struct status *status)
 	}
 }
 
+/* ---- address families */
+
+struct ip4_search {
+	const struct model *model;
+	const Pxe__Subnet *found;
+};
+
+static bool find_ip4_subnet(void *ctx, const void *object)
+{
+	struct ip4_search *search = ctx;
+
+	if (!msg_subnet_is6(object) &&
+		model_dhcp_mode(search->model, object) != PXE__DHCP_MODE__DHCP_OFF)
+		search->found = object;
+	return search->found == NULL;
+}
+
+/* A node whose address is IPv6 does not answer DHCPv4. */
+static void find_in_families(struct status *status)
+{
+	struct ip4_search search = {.model = admin_model(status->admin)};
+	const Pxe__Member *members[MODEL_MEMBERS_MAX], *without = NULL;
+	size_t count = admin_members(status->admin, members);
+	bool has_ip4 = false;
+
+	for (size_t i = 0; i < count; i++) {
+		if (members[i]->role != PXE__MEMBER_ROLE__MEMBER_FULL)
+			continue;
+		if (ip_is6(msg_ip_get(members[i]->serve_ip)))
+			without = members[i];
+		else
+			has_ip4 = true;
+	}
+	if (without == NULL && (count == 0 || model_server_ip(search.model) != 0))
+		return;
+	model_each(search.model, PXE__OBJECT_KIND__OBJECT_SUBNET, find_ip4_subnet, &search);
+	if (search.found == NULL)
+		return;
+	if (!has_ip4) {
+		admin_status_problem(status, "subnet",
+			"subnet %s is IPv4, but the nodes have only IPv6 addresses, so its clients get "
+			"no answer; move the nodes to IPv4 addresses (pxectl node set), or run: pxectl "
+			"subnet set %s --dhcp off",
+			search.found->name, search.found->name);
+	} else if (model_server_ip(search.model) == 0) {
+		admin_status_problem(status, "subnet",
+			"subnet %s is IPv4, but the cluster has no DHCP server identifier, so its "
+			"clients get no answer; to set one: pxectl cluster set server-id=IP",
+			search.found->name);
+	} else if (without != NULL) {
+		admin_status_warn(status,
+			"%s has an IPv6 address, so it does not serve the IPv4 subnet %s; to move it: "
+			"pxectl node set",
+			without->name, search.found->name);
+	}
+}
+
 /* ---- addresses */
 
 /* NULL if the cluster does not lease addresses from this pool. */
@@ -148,6 +206,7 @@ void admin_status_find_problems(struct status *status)
 	if (finding_is_out(&status->message))
 		return;
 	find_in_segments(status);
+	find_in_families(status);
 	find_in_disks(status);
 	find_in_recovery(status);
 	find_in_profiles(status);

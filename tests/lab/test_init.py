@@ -51,7 +51,7 @@ def test_a_node_alone_on_its_segment_answers(fresh):
 def test_a_cluster_may_begin_with_service_addresses(fresh):
     node = fresh.nodes[0]
     for wrong, said in ((node.ip, "is this node's own address"), (f"{PREFIX}.5,{PREFIX}.5", "is given twice"),
-                        ("10.77.0.300", "write up to 16 IPv4 addresses")):
+                        ("10.77.0.300", "write up to 16 IP addresses")):
         done = init(node, "--service", wrong, check=False)
         assert said in done and not (node.conf / "node.yaml").exists(), done
     machine = fresh.client("taken", "52:54:00:79:0f:02")

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "proto/base/ip_port.h"
 #include "proto/base/array.h"
 #include "proto/base/net.h"
 #include "proto/base/text.h"
@@ -108,9 +109,34 @@ static void special_addresses_are_recognised(void **state)
 	assert_int_not_equal(ip_hash(parsed("2001:db8:1::5")), ip_hash(parsed("2001:db8:2::5")));
 }
 
+static void test_addresses_with_ports(void **state)
+{
+	static const char *const wrong[] = {"", ":", "10.0.0.1:", "10.0.0.1:65536", "[10.0.0.1]:80",
+		"[2001:db8::1]80", "[2001:db8::1:80", "[]:80", "[fe80::1%eth0]:80", "pxe1:80"};
+	uint16_t port = 7;
+	ipaddr ip = 9;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++)
+		assert_false(ip_port_parse(wrong[i], &ip, &port) ||
+			     ip_port_parse_loose(wrong[i], &ip, &port));
+	assert_false(ip_port_parse("2001:db8::1:80", &ip, &port));
+	assert_false(ip_port_parse_loose("10.0.0.1:0", &ip, &port));
+	assert_string_equal(IP_PORT(ip, port), "0.0.0.9:7");
+	assert_true(ip_port_parse_loose("2001:db8::1:80", &ip, &port));
+	assert_string_equal(IP_PORT(ip, port), "[2001:db8::1:80]:7");
+	assert_true(ip_port_parse_loose("[2001:DB8:0::2]", &ip, &port));
+	assert_string_equal(IP_PORT(ip, port), "[2001:db8::2]:7");
+	assert_true(ip_port_parse_loose("10.0.0.1:80", &ip, &port));
+	assert_string_equal(IP_PORT(ip, port), "10.0.0.1:80");
+	assert_true(ip_port_parse("[fd00:1111:2222:3333:4444:5555:6666:7777]:65535", &ip, &port));
+	assert_string_equal(IP_PORT(ip, port), "[fd00:1111:2222:3333:4444:5555:6666:7777]:65535");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_addresses_with_ports),
 		cmocka_unit_test(an_address_survives_text_bytes_and_sockaddr),
 		cmocka_unit_test(sixteen_bytes_never_give_an_ipv4_address),
 		cmocka_unit_test(other_spellings_are_refused),

@@ -215,9 +215,30 @@ static void test_suggestions(void **state)
 	assert_null(suggest_nearest("x", words, 6));
 }
 
+#define HEAD6 "name: pxe1\nid: 1\ncluster_id: 00112233445566778899aabbccddeeff\ninterface: eth1\n"
+
+static void test_addresses_may_be_ipv6(void **state)
+{
+	(void)state;
+	struct node_conf conf, read;
+	char text[NODE_CONF_TEXT_MAX], error[NODE_CONF_ERROR_BYTES];
+	assert_int_equal(node_conf_parse(HEAD6 "serve_ip: 2001:db8:20::11\n"
+					       "peer: \"[2001:DB8:0:0::9]:99\"\n",
+				 "/etc/x/node.yaml", &conf, error, sizeof error), 0);
+	assert_true(conf.serve_ip == IP6(0x20010db800200000, 0x11));
+	assert_string_equal(conf.peer_address, "[2001:db8::9]:99");
+	assert_string_equal(conf.api_address, "[2001:db8:20::11]:7441");
+	assert_true(node_conf_format(&conf, text, sizeof text) > 0);
+	assert_int_equal(node_conf_parse(text, "/etc/y/node.yaml", &read, error, sizeof error), 0);
+	assert_memory_equal(&conf, &read, sizeof conf);
+	fails_with(HEAD6 "serve_ip: fe80::1\n", "not link-local");
+	fails_with(HEAD "peer: 2001:db8::9:7440\n", "\"[2001:db8:20::11]:7440\"");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_addresses_may_be_ipv6),
 		cmocka_unit_test(test_what_is_left_out_has_its_default),
 		cmocka_unit_test(test_what_is_written_is_read_back),
 		cmocka_unit_test(test_errors_name_line_column_and_what_to_write),

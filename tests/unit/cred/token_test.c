@@ -28,8 +28,8 @@ static struct token sample(size_t addresses)
 	token.expires_s = EXPIRES;
 	token.address_count = addresses;
 	for (size_t i = 0; i < addresses; i++) {
-		token.address[i] =
-			(struct token_address){0x0a14000bu + (uint32_t)i, (uint16_t)(7442 + i)};
+		token.address[i].ip = 0x0a14000bu + i;
+		token.address[i].port = (uint16_t)(7442 + i);
 	}
 	return token;
 }
@@ -144,7 +144,7 @@ static void test_other_texts_are_told_apart(void **state)
 	assert_int_equal(token_parse("hello", 0, &read), TOKEN_NOT_A_TOKEN);
 	assert_int_equal(token_parse("pxe", 0, &read), TOKEN_NOT_A_TOKEN);
 	assert_int_equal(token_parse("pxe1-AAAA", 0, &read), TOKEN_NOT_A_TOKEN);
-	assert_int_equal(token_parse("pxe2.AAAA", 0, &read), TOKEN_OTHER_VERSION);
+	assert_int_equal(token_parse("pxe3.AAAA", 0, &read), TOKEN_OTHER_VERSION);
 	assert_int_equal(token_parse("pxe12.AAAA", 0, &read), TOKEN_OTHER_VERSION);
 	assert_int_equal(token_parse("pxe1.", 0, &read), TOKEN_TRUNCATED);
 }
@@ -189,9 +189,38 @@ static void test_a_persons_token_holds_a_key_pair(void **state)
 	assert_false(token_key(&token, &other));
 }
 
+static void test_ipv4_tokens_keep_the_first_format(void **state)
+{
+	(void)state;
+	struct token token = sample(1);
+	char text[TOKEN_TEXT_BYTES];
+	assert_string_equal(token_format(&token, text), "pxe1.AEA2LJNFUWS2LJNFUWS2LJNFUWS2KAAHBYKRYIZKGE4D6RSNKRNWE2LQO57ILDETTKQ2RL5"
+		"WXXCMXUWZCEIRCEIRCEIRD7X6737P57X6737P57X6737P57TLANCFAAIKCQAAWHISVVISG7NM");
+}
+
+static void test_an_ipv6_address_makes_a_token_of_version_2(void **state)
+{
+	(void)state;
+	struct token token = sample(TOKEN_ADDRESSES_MAX), read;
+	char text[TOKEN_TEXT_BYTES];
+	for (size_t i = 0; i < TOKEN_ADDRESSES_MAX; i++) {
+		token.address[i].ip = IP6(0x20010db800200000, 0x11 + i);
+		assert_memory_equal(token_format(&token, text), "pxe2.", 5);
+		assert_int_equal(token_parse(text, 0, &read), TOKEN_OK);
+		assert_memory_equal(&token, &read, sizeof token);
+	}
+	text[3] = '1';
+	assert_int_equal(token_parse(text, 0, &read), TOKEN_MISTYPED);
+	text[3] = '2';
+	text[strlen(text) - 9] = '\0';
+	assert_int_equal(token_parse(text, 0, &read), TOKEN_TRUNCATED);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_ipv4_tokens_keep_the_first_format),
+		cmocka_unit_test(test_an_ipv6_address_makes_a_token_of_version_2),
 		cmocka_unit_test(test_what_is_written_is_read_back),
 		cmocka_unit_test(test_a_persons_token_holds_a_key_pair),
 		cmocka_unit_test(test_length_is_that_of_one_line),

@@ -30,6 +30,8 @@ static void addresses_ports_and_systems_are_read(void **state)
 	expect("redfish://n07-bmc.example:8443/System.Embedded.1", BMC_REDFISH, "n07-bmc.example",
 		8443, "System.Embedded.1");
 	expect("ipmi://10.0.9.7:6230", BMC_IPMI, "10.0.9.7", 6230, "");
+	expect("ipmi://[2001:DB8:0::7]", BMC_IPMI, "[2001:db8::7]", 623, "");
+	expect("redfish://[2001:db8::7]:8443/1", BMC_REDFISH, "[2001:db8::7]", 8443, "1");
 }
 
 static void what_is_wrong_is_told(void **state)
@@ -40,7 +42,7 @@ static void what_is_wrong_is_told(void **state)
 		{"ipmi://a;b", "has no address"}, {"redfish://admin:pw@10.0.9.7", "login"},
 		{"redfish://a:0", "invalid port"}, {"redfish://a:65536", "invalid port"},
 		{"redfish://a:", "invalid port"}, {"ipmi://a/1", "invalid path"},
-		{"redfish://a/b/c", "invalid path"}, {"redfish://a/../b", "invalid path"}};
+		{"ipmi://2001:db8::7", "in brackets"}, {"ipmi://[fe80::7]", "invalid IPv6"}, {"ipmi://[10.0.9.7]", "invalid IPv6"}, {"ipmi://[2001:db8::7", "invalid IPv6"}, {"ipmi://[2001:db8::7]x", "invalid IPv6"}, {"redfish://a/b/c", "invalid path"}, {"redfish://a/../b", "invalid path"}};
 	struct bmc bmc = {.port = 7};
 	char longer[BMC_URL_BYTES + 20] = "redfish://";
 

@@ -107,7 +107,7 @@ static void test_names_outside_the_constraints_are_left_out(void **state)
 static void test_malformed_constraints_are_refused(void **state)
 {
 	static const char *const wrong[] = {"", ".lab", "lab.", "a..b", "*.lab", "-a", "a-.b",
-		"a b", "10.20.0", "42", "0.0.0.0/0", "10.0.0.0/33", "fd00::/8"};
+		"a b", "10.20.0", "42", "0.0.0.0/0", "10.0.0.0/33", "::/0", "fd00::/129"};
 	struct cert_scope scope = {.count = 0};
 
 	(void)state;
@@ -131,9 +131,38 @@ static void test_an_authority_with_a_full_scope_fits_into_the_vault(void **state
 	assert_int_equal(cert_make_authority(name, &scope, (uint64_t)time(NULL), authority), 0);
 }
 
+static void test_each_address_family_has_its_own_constraints(void **state)
+{
+	static const struct cert_names wanted = {
+		4, {"pxe1", "10.20.0.11", "2001:db8:20::11", "2001:db8:21::11"}};
+	static const char *const networks[] = {"10.20.0.0/24", "2001:db8:20::5/64"};
+	char authority[CERT_PEM_BYTES], cert[CERT_PEM_BYTES], key[CERT_PEM_BYTES];
+	uint64_t now_s = (uint64_t)time(NULL);
+	struct cert_scope scope;
+
+	(void)state;
+	for (unsigned families = 1; families <= 3; families++) {
+		scope = (struct cert_scope){.count = 0};
+		assert_int_equal(cert_scope_add(&scope, "pxe1"), 0);
+		for (unsigned i = 0; i < 2; i++)
+			if (families >> i & 1)
+				assert_int_equal(cert_scope_add(&scope, networks[i]), 0);
+		assert_int_equal(cert_make_authority("lab", &scope, now_s, authority), 0);
+		assert_int_equal(cert_issue(authority, &wanted, now_s, cert, key), 0);
+		assert_true(is_trusted(authority, cert, "pxe1"));
+		assert_int_equal(is_trusted(authority, cert, wanted.name[1]), families & 1);
+		assert_int_equal(is_trusted(authority, cert, wanted.name[2]), families >> 1);
+		assert_false(is_trusted(authority, cert, wanted.name[3]));
+	}
+	assert_int_equal(cert_get_scope(cert_public(authority), &scope), 0);
+	assert_int_equal(scope.count, 3);
+	assert_string_equal(scope.subtree[2].text, "2001:db8:20::/64");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_each_address_family_has_its_own_constraints),
 		cmocka_unit_test(test_a_certificate_is_for_its_names_by_its_own_authority),
 		cmocka_unit_test(test_of_an_authority_only_its_certificate_is_public),
 		cmocka_unit_test(test_names_outside_the_constraints_are_left_out),

@@ -236,16 +236,16 @@ static void a_place_is_known_until_others_have_it(void **state)
 {
 	(void)state;
 	struct gate_seats *seats = calloc(1, sizeof(*seats));
-	uint32_t first = gate_seats_take(seats, 7), second = gate_seats_take(seats, 8);
-	assert_int_equal(gate_seats_find(seats, first), 7);
+	uint32_t first = gate_seats_take(seats, 7), second = gate_seats_take(seats, IP6(1, 8));
+	assert_true(gate_seats_find(seats, first) == 7);
 	gate_seats_leave(seats, first);
-	assert_int_equal(gate_seats_find(seats, first), 7); /* its last words are under way */
+	assert_true(gate_seats_find(seats, first) == 7); /* its last words are under way */
 	for (unsigned i = 0; i < GATE_SEATS - 1; i++)
 		assert_int_not_equal(gate_seats_take(seats, 9), 0);
-	assert_int_equal(gate_seats_find(seats, first), 0);
-	assert_int_equal(gate_seats_find(seats, second), 8);
+	assert_true(gate_seats_find(seats, first) == 0);
+	assert_true(gate_seats_find(seats, second) == IP6(1, 8));
 	assert_int_equal(gate_seats_take(seats, 10), 0); /* all are taken */
-	assert_int_equal(gate_seats_find(seats, 0x7f000001), 0);
+	assert_true(gate_seats_find(seats, 0x7f000001) == 0);
 	free(seats);
 }
 

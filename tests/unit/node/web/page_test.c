@@ -71,6 +71,9 @@ static void test_only_pages_at_the_nodes_port_may_read_answers(void **state)
 	assert_false(api_browser_is_node("null", 7443));
 	assert_true(api_browser_is_node("https://pxe1", 443));
 	assert_false(api_browser_is_node("https://pxe1:7443", 443));
+	assert_true(api_browser_is_node("https://[2001:db8::11]:7443", 7443));
+	assert_true(api_browser_is_node("https://[2001:db8::11]", 443));
+	assert_false(api_browser_is_node("https://[2001:db8::11]:7443", 443));
 }
 
 int main(void)
