@@ -47,6 +47,10 @@ def run(*args, check=True, timeout=PATIENCE, **kwargs):
     return done
 
 
+def url_host(ip):
+    return f"[{ip}]" if ":" in ip else ip
+
+
 def wait_for(what, condition, timeout=PATIENCE, every=None):
     """Wait until condition() is true and return its value; LabError names what was waited for.
     Most conditions start a process, so without `every` the interval grows from 50 to 500 ms."""
@@ -500,6 +504,12 @@ class Lab:
         run("ip", "-n", ns, "link", "set", "eth0", "up")
         wait_for(f"port {port} to forward", lambda: "state forwarding" in self.sw(
             "bridge", "link", "show", "dev", port).stdout)
+
+    def add_numbered_host(self, name, number):
+        """A namespace with a fixed address in the nodes' family. Returns the address."""
+        ip = f"{PREFIX}.{number}" if self.ipv4 else f"{PREFIX6}{number}"
+        self.add_host(f"{self.name}-{name}", name, None, f"{ip}/{24 if self.ipv4 else 64}")
+        return ip
 
     def client(self, name, mac):
         client = Client(self, name, mac)

@@ -4,7 +4,7 @@ import json
 import os
 import subprocess
 
-from lab import PATIENCE, PREFIX, run, wait_for
+from lab import PATIENCE, run, url_host, wait_for
 
 HERE = os.path.dirname(__file__)
 SYSTEM = "437XR1138R2"
@@ -14,11 +14,10 @@ class Controller:
     """A management controller in a namespace of its own."""
 
     def __init__(self, lab, name, number):
-        self.ip, self.ns = f"{PREFIX}.{number}", f"{lab.name}-{name}"
+        self.ip, self.ns = lab.add_numbered_host(name, number), f"{lab.name}-{name}"
         self.dir = lab.dir / name
         self.dir.mkdir()
         self.process = None
-        lab.add_host(self.ns, name, None, f"{self.ip}/24")
 
     def run(self, *words):
         with open(self.dir / "out", "ab") as out:
@@ -32,7 +31,7 @@ class Controller:
 class Redfish(Controller):
     def __init__(self, lab, name, number, **moods):
         super().__init__(lab, name, number)
-        self.url = f"redfish://{self.ip}"
+        self.url = f"redfish://{url_host(self.ip)}"
         self.make_certificate()
         self.moods(**moods)
         self.start()
@@ -108,7 +107,7 @@ done
 class Ipmi(Controller):
     def __init__(self, lab, name, number):
         super().__init__(lab, name, number)
-        self.url = f"ipmi://{self.ip}"
+        self.url = f"ipmi://{url_host(self.ip)}"
         (self.dir / "state").mkdir()
         for file, text in {"lan.conf": LAN, "bmc.emu": EMULATED, "chassis": CHASSIS}.items():
             (self.dir / file).write_text(text.format(ip=self.ip, dir=self.dir) if file != "bmc.emu" else text)

@@ -10,6 +10,7 @@ Its list "quirks" selects behaviours of real controllers, as sushy, bmclib and t
 import base64
 import json
 import secrets
+import socket
 import ssl
 import sys
 import time
@@ -242,6 +243,7 @@ class Controller(BaseHTTPRequestHandler):
 
 
 if __name__ == "__main__":
+    ThreadingHTTPServer.address_family = socket.AF_INET6 if ":" in sys.argv[2] else socket.AF_INET
     server = ThreadingHTTPServer((sys.argv[2], 443), Controller)
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(DIR / "cert.pem", DIR / "key.pem")

@@ -13,7 +13,7 @@ from email.utils import formatdate
 import pytest
 from conftest import ROOT, finish, make_lab
 
-from lab import PREFIX, remove, wait_for
+from lab import PREFIX, remove, url_host, wait_for
 
 PORT = 8080
 
@@ -22,10 +22,10 @@ class Receiver:
     """In a namespace of its own."""
 
     def __init__(self, lab, name, number):
-        self.name, self.ns, self.url = name, f"{lab.name}-{name}", f"http://{PREFIX}.{number}:{PORT}/events"
+        self.name, self.ns = name, f"{lab.name}-{name}"
+        self.url = f"http://{url_host(lab.add_numbered_host(name, number))}:{PORT}/events"
         self.file = lab.dir / f"{name}.jsonl"
         self.secret, self.process = "", None
-        lab.add_host(self.ns, name, None, f"{PREFIX}.{number}/24")
 
     def start(self):
         self.process = subprocess.Popen(["ip", "netns", "exec", self.ns, "/usr/bin/python3", ROOT / "tests/lab/webhook_receiver.py", str(PORT),

@@ -8,6 +8,7 @@ status and a Retry-After; each refused request is a line of FILE.refused."""
 
 import json
 import re
+import socket
 import sys
 import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -44,4 +45,5 @@ class Receiver(BaseHTTPRequestHandler):
         self.end_headers()
 
 
+ThreadingHTTPServer.address_family = socket.AF_INET6  # takes IPv4, too
 ThreadingHTTPServer(("", PORT), Receiver).serve_forever()
