@@ -1,6 +1,6 @@
 """DHCP beside Kea: three pxed nodes and Kea's HA pair on two segments of one kind, measured in turns by the same clients.
 
-usage: sudo /usr/bin/python3 tests/bench/dhcp.py [--rounds 5] [--seconds 3] [--only ours,kea,limit] [--what new-50,...] [--build DIR]
+usage: sudo /usr/bin/python3 tests/bench/dhcp.py [--rounds 5] [--seconds 3] [--only ours,kea,limit] [--what new-50,...] [--ipv6] [--build DIR]
 
 Clients are tests/storm/load.c: so many under way at once, and when one has its lease the next one begins. They, all servers and the kernel
 share this machine's cores. Kea acknowledges from memory (its lease file is written, not synced); ours are on the disks of a majority. What is
@@ -11,7 +11,11 @@ measured, each time with clients that nobody has seen:
   renew-50               leases that run, renewed through the log
   storm                  2 000 clients within one second
 
---only limit: what this machine allows at all. tests/storm/bare.c answers with the next address, whoever asks: from memory, and once the lease
+--ipv6: the same for DHCPv6, beside Kea's DHCPv6 pair. Each client has its own MAC address and DUID, and uses all four messages. They share one
+link-local address, because the kernel's neighbour table would otherwise limit the servers. Our subnet has derived addresses, Kea's has a
+pool. After each measurement of new leases, every server must have every lease that a client got, and the addresses must be distinct.
+
+--only limit (IPv4): what this machine allows at all. tests/storm/bare.c answers with the next address, whoever asks: from memory, and once the lease
 is on the disks of two of three, by the means that nodes have (LMDB, and ZeroMQ with CURVE); where addresses are probed, also with
 two ARP probes for each lease.
 
@@ -20,6 +24,7 @@ and what 1 000 leases cost each server in seconds of a processor. Build with -DC
 """
 
 import argparse
+import csv
 import json
 import os
 import signal
@@ -33,13 +38,16 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "deploy" / "lab"))
 
-from lab import Lab, LabError, remove, wait_for  # noqa: E402
+from lab import PREFIX6, Lab, LabError, remove, wait_for  # noqa: E402
 
 HOOKS = "/usr/lib/x86_64-linux-gnu/kea/hooks"
 RENEW_LEASE_S = 24  # a renewal within the first quarter needs no log
 RENEW_CLIENTS = 4000
 STORM_CLIENTS = 2000
 POOL = "10.64.0.1-10.71.255.254"
+SUBNET6 = f"{PREFIX6}/64"
+KEA_POOL6 = f"{PREFIX6}1:0:0-{PREFIX6}1:ffff:ffff"
+CLIENTS_IP6 = "fe80::4c"  # STORM_LINK_IP6
 
 DEFAULTS = ["probe=default", "unknown-per-s=none"]
 UNLIMITED = ["probe=no", "unknown-per-s=100000"]
@@ -60,7 +68,7 @@ class Servers:
 
     title = ""
 
-    def __init__(self, name: str, nodes: int, build: str | None) -> None:
+    def __init__(self, name: str, nodes: int, build: str | None, ipv6: bool = False) -> None:
         self.lab = Lab(name, nodes=nodes, build=build)
         self.lab.up()
         for node in self.lab.nodes:
@@ -68,6 +76,11 @@ class Servers:
             node.exec("ip", "addr", "add", f"{node.ip}/12", "dev", "eth0")
         self.client = self.lab.client("load", "52:54:00:7e:00:01")
         self.next_client = 0
+        self.ipv6 = ipv6
+        for node in self.lab.nodes if ipv6 else ():
+            node.exec("ip", "addr", "add", f"{node.ip6}/64", "dev", "eth0", "nodad")
+            node.exec("ip", "neigh", "add", CLIENTS_IP6, "lladdr", self.client.mac, "dev", "eth0", "nud", "permanent")
+            wait_for("a link-local address", lambda n=node: "fe80" in n.exec("ip", "-6", "addr", "show", "dev", "eth0", "-tentative").stdout)
 
     def takes(self, what: str) -> bool:
         return True
@@ -78,6 +91,20 @@ class Servers:
     def pids(self) -> list[int]:
         raise NotImplementedError
 
+    def leases6(self) -> list[dict[str, str]]:
+        """For each server, the MAC address of each leased IPv6 address."""
+        raise NotImplementedError
+
+    def check(self, file: Path, acked: int) -> None:
+        """Compares what the clients got with what the servers have."""
+        got = {ip: mac for mac, ip in map(str.split, file.read_text(encoding="ascii").splitlines())}
+        if acked == 0 or len(got) != acked:
+            raise LabError(f"{self.title}: {acked} clients got {len(got)} distinct addresses")
+        for node, kept in zip(self.lab.nodes, self.leases6()):
+            lost = [ip for ip, mac in got.items() if kept.get(ip) != mac]
+            if lost:
+                raise LabError(f"{self.title}: {node.name} lacks {len(lost)} of {acked} leases, such as that of {lost[0]}")
+
     def spent(self) -> list[float]:
         """Seconds of a processor that each server has used."""
         ticks = [Path(f"/proc/{pid}/stat").read_text(encoding="utf-8").rsplit(") ", 1)[1].split() for pid in self.pids()]
@@ -86,6 +113,9 @@ class Servers:
     def measure(self, what: str, seconds: int) -> dict[str, Any]:
         arguments, settings = WHAT[what]
         self.prepare(settings)
+        file = self.client.dir / "leases"
+        if self.ipv6:
+            arguments = [*arguments, "--ipv6", "--leases", str(file)]
         before = self.spent()
         done = self.client.run(self.lab.bin / "tests" / "storm" / "pxe_load", "--interface", "eth0", "--seconds", str(seconds),
                                "--first", str(self.next_client), *arguments, timeout=seconds + 120)
@@ -93,18 +123,21 @@ class Servers:
         self.next_client += 1000000
         count = max(row["acked"], 1) * (2 if what.startswith("renew") else 1)
         row["cpu"] = [(now - then) * 1000 / count for then, now in zip(before, self.spent())]
+        if self.ipv6 and not what.startswith("renew"):
+            self.check(file, row["acked"])
         return row
 
 
 class Ours(Servers):
     title = "pxecluster, 3 nodes"
 
-    def __init__(self, build: str | None, name: str = "pxbench", pool: str = POOL) -> None:
-        super().__init__(name, 3, build)
+    def __init__(self, build: str | None, name: str = "pxbench", pool: str = POOL, ipv6: bool = False) -> None:
+        super().__init__(name, 3, build, ipv6)
         self.lab.form()
         first = self.lab.nodes[0]
-        first.pxectl("subnet", "add", "big", "10.64.0.0/12", "--lease", "1h")
-        first.pxectl("pool", "add", "big", "--subnet", "big", "--range", pool)
+        first.pxectl("subnet", "add", "big", SUBNET6 if ipv6 else "10.64.0.0/12", "--lease", "1h")
+        if not ipv6:
+            first.pxectl("pool", "add", "big", "--subnet", "big", "--range", pool)
 
     def prepare(self, settings: list[str]) -> None:
         first = self.lab.nodes[0]
@@ -116,6 +149,11 @@ class Ours(Servers):
         leader = self.lab.leader()
         return [node.process.pid for node in sorted(self.lab.nodes, key=lambda node: node is not leader)]
 
+    def leases6(self) -> list[dict[str, str]]:
+        self.lab.wait_equal()
+        return [{lease["ip"]: lease["mac"] for lease in node.json("--node", node.name, "lease", "list")["leases"] if lease["state"] == "LEASE_BOUND"}
+                for node in self.lab.nodes]
+
     def measure(self, what: str, seconds: int) -> dict[str, Any]:
         if what.startswith("renew"):
             self.lab.nodes[0].pxectl("subnet", "set", "big", "--lease", f"{RENEW_LEASE_S}s")
@@ -125,8 +163,9 @@ class Ours(Servers):
 class Kea(Servers):
     title = "Kea HA, 2 servers"
 
-    def __init__(self, build: str | None, pool: str = POOL) -> None:
-        super().__init__("pxbkea", 2, build)
+    def __init__(self, build: str | None, pool: str = POOL, ipv6: bool = False) -> None:
+        super().__init__("pxbkea", 2, build, ipv6)
+        self.program = "kea-dhcp6" if ipv6 else "kea-dhcp4"
         self.pool = pool
         self.servers = [self.start(node) for node in self.lab.nodes]
 
@@ -149,7 +188,7 @@ class Kea(Servers):
         environment = dict(os.environ, KEA_LOCKFILE_DIR="none", KEA_PIDFILE_DIR=str(node.dir))
         with open(node.dir / "kea.out", "wb") as out:
             return subprocess.Popen(["ip", "netns", "exec", node.ns, "unshare", "-m", "sh", "-c", private, "sh", str(state),
-                                     "kea-dhcp4", "-c", str(conf)], stdout=out, stderr=subprocess.STDOUT, env=environment,
+                                     self.program, "-c", str(conf)], stdout=out, stderr=subprocess.STDOUT, env=environment,
                                     start_new_session=True)
 
     def conf(self, node: Any, threads: int) -> dict[str, Any]:
@@ -158,17 +197,23 @@ class Kea(Servers):
         relationship = {"this-server-name": node.name, "mode": "hot-standby", "peers": servers,
                         "multi-threading": {"enable-multi-threading": True, "http-dedicated-listener": True,
                                             "http-listener-threads": threads, "http-client-threads": threads}}
-        return {"Dhcp4": {
+        version, subnet, pool = (6, SUBNET6, KEA_POOL6) if self.ipv6 else (4, "10.64.0.0/12", self.pool)
+        return {f"Dhcp{version}": {
             "interfaces-config": {"interfaces": ["eth0"]},
             "lease-database": {"type": "memfile", "persist": True, "name": "/var/lib/kea/leases.csv", "lfc-interval": 0},
             "multi-threading": {"enable-multi-threading": True, "thread-pool-size": threads, "packet-queue-size": 64},
             "hooks-libraries": [{"library": f"{HOOKS}/libdhcp_lease_cmds.so"},
                                 {"library": f"{HOOKS}/libdhcp_ha.so", "parameters": {"high-availability": [relationship]}}],
             "valid-lifetime": 3600,
-            "subnet4": [{"id": 1, "subnet": "10.64.0.0/12", "interface": "eth0", "pools": [{"pool": self.pool}]}],
+            **({"preferred-lifetime": 3600} if self.ipv6 else {}),
+            f"subnet{version}": [{"id": 1, "subnet": subnet, "interface": "eth0", "pools": [{"pool": pool}]}],
             # The HA library logs its state changes, for which the start waits, and nothing per lease.
             "loggers": [{"name": name, "severity": severity, "output_options": [{"output": str(node.dir / "kea.log")}]}
-                        for name, severity in (("kea-dhcp4", "WARN"), ("kea-dhcp4.ha-hooks", "INFO"))]}}
+                        for name, severity in ((self.program, "WARN"), (f"{self.program}.ha-hooks", "INFO"))]}}
+
+    def leases6(self) -> list[dict[str, str]]:
+        files = [(node.dir / "kea-state" / "leases.csv").read_text().splitlines() for node in self.lab.nodes]
+        return [{row["address"]: row["duid"][-17:] for row in csv.DictReader(lines) if row["duid"]} for lines in files]
 
     def pids(self) -> list[int]:
         return [server.pid for server in self.servers]
@@ -222,9 +267,9 @@ def show(found: dict[tuple[str, str], list[dict[str, Any]]], whats: list[str]) -
 def open_servers(options: argparse.Namespace) -> list[Servers]:
     servers: list[Servers] = []
     if "ours" in options.only:
-        servers.append(Ours(options.build))
+        servers.append(Ours(options.build, ipv6=options.ipv6))
     if "kea" in options.only:
-        servers.append(Kea(options.build))
+        servers.append(Kea(options.build, ipv6=options.ipv6))
     if "limit" in options.only:
         servers.append(Bare(options.build, "pxbmem", "limit: only answers", stores=False))
         servers.append(Bare(options.build, "pxbdsk", "limit: two disks", stores=True))
@@ -258,10 +303,14 @@ def main() -> int:
     parser.add_argument("--seconds", type=int, default=3)
     parser.add_argument("--what", default=",".join(WHAT), help="of " + ", ".join(WHAT))
     parser.add_argument("--only", default="ours,kea", help="of ours, kea, limit")
+    parser.add_argument("--ipv6", action="store_true", help="measure DHCPv6")
     parser.add_argument("--build", help="folder with pxed, pxectl and the tests' programs (default build/dev)")
+    options = parser.parse_args()
+    if options.ipv6 and "limit" in options.only:
+        parser.error("--only limit is for IPv4")
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(130))
     try:
-        bench(parser.parse_args())
+        bench(options)
     except LabError as error:
         print(f"bench: {error}", file=sys.stderr)
         return 1

@@ -2,16 +2,20 @@
  * one begins. How many leases a second are that, and how long does a client wait?
  *
  *     pxe_load --interface eth0 [--in-flight 50] [--clients N] [--seconds 5] [--within MS]
- *              [--renew-after SECONDS] [--first N]
+ *              [--renew-after SECONDS] [--first N] [--ipv6] [--leases FILE]
  *
  * Runs in a network namespace of its own, as root. Clients have numbers, from --first on, and
  * hardware addresses made of them. It ends after --seconds, or when --clients are through. --within:
  * they begin within that time, evenly, whatever becomes of each other. --renew-after: when all have
  * their leases it waits, lets each renew its own by broadcast, and tells of that only. Prints one
  * JSON object; exit code 0, or 2 if it could not begin.
+ *
+ * --ipv6: the clients use DHCPv6, without rapid commit; see STORM_LINK_IP6. --leases: writes a line
+ * "MAC ADDRESS" for each client that got a lease.
  */
 #include "proto/base/text.h"
 #include "proto/wire/dhcp4_build.h"
+#include "proto/wire/dhcp6_build.h"
 #include "tests/storm/storm_dhcp.h"
 #include "tests/storm/storm_link.h"
 
@@ -21,6 +25,7 @@
 #include <string.h>
 
 #define LOAD_SLOTS_MAX   8192 /* the lower bits of an xid tell the slot */
+#define LOAD_XID6_MASK   0xffffffu
 #define LOAD_CLIENTS_MAX 1000000
 #define LOAD_TICK_MS     10
 #define LOAD_AGAIN_MS    1000  /* without an answer a client asks again, */
@@ -28,13 +33,18 @@
 #define LOAD_LINGER_MS   10000 /* --within: so long after the last one began */
 
 struct load_options {
-	const char *interface;
+	const char *interface, *leases;
+	bool ipv6;
 	uint64_t in_flight, clients, seconds, within_ms, renew_after_s, first;
 };
 
-/* One client on its way: DISCOVER, OFFER, REQUEST, ACK; or REQUEST, ACK. */
+/* One client on its way: DISCOVER, OFFER, REQUEST, ACK; or REQUEST, ACK. In DHCPv6: SOLICIT,
+ * ADVERTISE, REQUEST, REPLY; or REBIND, REPLY. */
 struct load_slot {
 	struct storm_dhcp_client client;
+	ipaddr ip6;
+	uint8_t server_id[DHCP6_DUID_MAX];
+	size_t server_id_bytes;
 	uint64_t began_us, sent_ms;
 	uint32_t number; /* from 0 */
 	unsigned tries;
@@ -47,7 +57,7 @@ struct load {
 	uv_timer_t ticker;
 	struct storm_link *link;
 	struct load_slot slot[LOAD_SLOTS_MAX];
-	uint32_t *ip;      /* of each client */
+	ipaddr *ip;        /* of each client */
 	uint32_t *took_us; /* of each lease, as they came */
 	size_t begun, acked, failed, naks, repeated;
 	uint32_t xids;
@@ -60,7 +70,7 @@ static int usage(const char *wrong)
 	fprintf(stderr,
 		"pxe_load: %s\n"
 		"usage: pxe_load --interface NAME [--in-flight N] [--clients N] [--seconds N] "
-		"[--within MS] [--renew-after SECONDS] [--first N]\n",
+		"[--within MS] [--renew-after SECONDS] [--first N] [--ipv6] [--leases FILE]\n",
 		wrong);
 	return 2;
 }
@@ -73,7 +83,8 @@ static int read_options(int argc, char **argv, struct load_options *options)
 		{"clients", required_argument, NULL, 'c'},
 		{"seconds", required_argument, NULL, 's'}, {"within", required_argument, NULL, 'w'},
 		{"renew-after", required_argument, NULL, 'r'},
-		{"first", required_argument, NULL, 'f'}, {NULL, 0, NULL, 0}};
+		{"first", required_argument, NULL, 'f'}, {"ipv6", no_argument, NULL, '6'},
+		{"leases", required_argument, NULL, 'l'}, {NULL, 0, NULL, 0}};
 	int code, err = 0;
 
 	*options =
@@ -81,6 +92,8 @@ static int read_options(int argc, char **argv, struct load_options *options)
 	while (err == 0 && (code = getopt_long(argc, argv, "", known, NULL)) != -1) {
 		switch (code) {
 		case 'i': options->interface = optarg; break;
+		case '6': options->ipv6 = true; break;
+		case 'l': options->leases = optarg; break;
 		case 'n': err = text_u64_parse(optarg, LOAD_SLOTS_MAX, &options->in_flight); break;
 		case 'c': err = text_u64_parse(optarg, LOAD_CLIENTS_MAX, &options->clients); break;
 		case 's': err = text_u64_parse(optarg, 3600, &options->seconds); break;
@@ -124,15 +137,45 @@ static size_t encode_renewal(const struct storm_dhcp_client *client, uint8_t *re
 	return dhcp4_build_finish(&builder);
 }
 
+/* As an operating system with a DUID-LL. */
+static size_t encode6(const struct load *load, const struct load_slot *slot, uint8_t *ret_message)
+{
+	static const uint16_t wanted[] = {DHCP6_DNS_SERVERS, DHCP6_DOMAIN_SEARCH, DHCP6_SOL_MAX_RT};
+	enum dhcp6_type type = load->renews     ? DHCP6_REBIND
+			       : slot->requests ? DHCP6_REQUEST
+						: DHCP6_SOLICIT;
+	uint8_t duid[10] = {0, DHCP6_DUID_LL, 0, 1};
+	struct dhcp6_builder builder;
+
+	memcpy(duid + 4, slot->client.mac, sizeof slot->client.mac);
+	dhcp6_build_init(&builder, ret_message, STORM_DHCP_BYTES);
+	dhcp6_build_header(&builder, type, slot->client.xid & LOAD_XID6_MASK);
+	dhcp6_build_option(&builder, DHCP6_CLIENT_ID, duid, sizeof duid);
+	if (type == DHCP6_REQUEST)
+		dhcp6_build_option(
+			&builder, DHCP6_SERVER_ID, slot->server_id, slot->server_id_bytes);
+	dhcp6_build_u16(&builder, DHCP6_ELAPSED_TIME, (uint16_t)((slot->tries - 1) * 100));
+	dhcp6_build_u16_list(
+		&builder, DHCP6_OPTION_REQUEST, wanted, sizeof wanted / sizeof *wanted);
+	dhcp6_build_open_ia(&builder, DHCP6_IA_NA, 1, 0, 0);
+	if (slot->requests)
+		dhcp6_build_address(&builder, slot->ip6, 0, 0);
+	return dhcp6_build_finish(&builder);
+}
+
 static void send_message(struct load *load, struct load_slot *slot)
 {
 	uint8_t message[STORM_DHCP_BYTES];
 	enum dhcp4_type type = slot->requests ? DHCP4_REQUEST : DHCP4_DISCOVER;
-	size_t bytes = load->renews ? encode_renewal(&slot->client, message)
-				    : storm_dhcp_encode(&slot->client, type, message);
+	size_t bytes = load->options.ipv6 ? encode6(load, slot, message)
+		       : load->renews     ? encode_renewal(&slot->client, message)
+					  : storm_dhcp_encode(&slot->client, type, message);
 
 	slot->sent_ms = uv_now(&load->loop);
-	storm_link_broadcast(load->link, message, bytes);
+	if (load->options.ipv6)
+		storm_link_multicast(load->link, slot->client.mac, message, bytes);
+	else
+		storm_link_broadcast(load->link, message, bytes);
 }
 
 static bool is_over(const struct load *load)
@@ -147,25 +190,43 @@ static bool is_over(const struct load *load)
 	       ran_us > load->options.seconds * 1000000;
 }
 
+static void mac_of(const struct load *load, size_t number, uint8_t ret_mac[6])
+{
+	uint32_t named = (uint32_t)(load->options.first + number);
+	const uint8_t mac[6] = {0x02, 0x4c, (uint8_t)(named >> 24), (uint8_t)(named >> 16),
+		(uint8_t)(named >> 8), (uint8_t)named};
+
+	memcpy(ret_mac, mac, sizeof mac);
+}
+
 static void begin(struct load *load, struct load_slot *slot)
 {
-	uint32_t number = (uint32_t)load->begun, named = (uint32_t)load->options.first + number;
+	uint32_t number = (uint32_t)load->begun;
 
 	slot->runs = load->begun < load->options.clients;
 	if (!slot->runs)
 		return;
 	load->begun++;
-	slot->client = (struct storm_dhcp_client){
-		.mac = {0x02, 0x4c, (uint8_t)(named >> 24), (uint8_t)(named >> 16),
-			(uint8_t)(named >> 8), (uint8_t)named},
-		.who = STORM_DHCP_SYSTEM,
+	slot->client = (struct storm_dhcp_client){.who = STORM_DHCP_SYSTEM,
 		.xid = ++load->xids * LOAD_SLOTS_MAX + (uint32_t)(slot - load->slot),
-		.ip = load->ip[number]};
+		.ip = ip_v4(load->ip[number])};
+	mac_of(load, number, slot->client.mac);
+	slot->ip6 = load->ip[number];
 	slot->number = number;
 	slot->tries = 1;
 	slot->requests = load->renews;
 	slot->began_us = now_us();
 	send_message(load, slot);
+}
+
+static void on_leased(struct load *load, struct load_slot *slot, ipaddr ip)
+{
+	load->ip[slot->number] = ip;
+	load->last_us = now_us();
+	load->took_us[load->acked++] = (uint32_t)(load->last_us - slot->began_us);
+	slot->runs = false;
+	if (load->options.within_ms == 0)
+		begin(load, slot);
 }
 
 static void on_message(void *ctx, const struct dhcp4_message *message)
@@ -186,12 +247,47 @@ static void on_message(void *ctx, const struct dhcp4_message *message)
 		slot->requests = false;
 		send_message(load, slot);
 	} else if (answer.type == DHCP4_ACK && slot->requests) {
-		load->ip[slot->number] = answer.ip;
-		load->last_us = now_us();
-		load->took_us[load->acked++] = (uint32_t)(load->last_us - slot->began_us);
-		slot->runs = false;
-		if (load->options.within_ms == 0)
-			begin(load, slot);
+		on_leased(load, slot, answer.ip);
+	}
+}
+
+/* 0 if the message gives no usable address. */
+static ipaddr address_in(const struct dhcp6_message *message)
+{
+	struct dhcp6_bytes rest = message->options;
+	struct dhcp6_address address;
+	struct dhcp6_ia ia;
+
+	if (!dhcp6_next_ia(&rest, DHCP6_IA_NA, &ia) || dhcp6_status(ia.options) != DHCP6_SUCCESS)
+		return 0;
+	while (dhcp6_next_address(&ia.options, &address))
+		if (address.preferred_seconds > 0)
+			return address.ip;
+	return 0;
+}
+
+static void on_message6(void *ctx, const struct dhcp6_message *message)
+{
+	struct load *load = ctx;
+	struct load_slot *slot = &load->slot[message->xid % LOAD_SLOTS_MAX];
+	ipaddr ip = address_in(message);
+	uint8_t mac[6];
+
+	if (!slot->runs || message->xid != (slot->client.xid & LOAD_XID6_MASK) ||
+		!dhcp6_duid_mac(message->client_id, mac) ||
+		memcmp(mac, slot->client.mac, sizeof mac) != 0 || message->server_id.size == 0)
+		return;
+	if (ip == 0) {
+		load->naks++; /* the client retransmits */
+	} else if (message->type == DHCP6_ADVERTISE && !slot->requests) {
+		memcpy(slot->server_id, message->server_id.data, message->server_id.size);
+		slot->server_id_bytes = message->server_id.size;
+		slot->ip6 = ip;
+		slot->requests = true;
+		slot->client.xid += LOAD_SLOTS_MAX; /* a new transaction (RFC 9915 §18.2.2) */
+		send_message(load, slot);
+	} else if (message->type == DHCP6_REPLY && slot->requests) {
+		on_leased(load, slot, ip);
 	}
 }
 
@@ -277,6 +373,19 @@ static void report(struct load *load)
 		percentile_ms(load, 100));
 }
 
+static bool write_leases(const struct load *load)
+{
+	FILE *file = fopen(load->options.leases, "w");
+	uint8_t mac[6];
+
+	for (size_t i = 0; file != NULL && i < load->begun; i++) {
+		mac_of(load, i, mac);
+		if (load->ip[i] != 0)
+			fprintf(file, "%s %s\n", TEXT_MAC(mac), TEXT_IP(load->ip[i]));
+	}
+	return file != NULL && fclose(file) == 0;
+}
+
 int main(int argc, char **argv)
 {
 	struct load *load = calloc(1, sizeof *load);
@@ -293,7 +402,8 @@ int main(int argc, char **argv)
 	struct storm_link_config config = {.loop = &load->loop,
 		.interface = load->options.interface,
 		.ctx = load,
-		.on_message = on_message};
+		.on_message = load->options.ipv6 ? NULL : on_message,
+		.on_message6 = load->options.ipv6 ? on_message6 : NULL};
 	err = storm_link_open(&config, &load->link);
 	if (err != 0)
 		return usage(strerror(-err));
@@ -303,6 +413,8 @@ int main(int argc, char **argv)
 		load->renews = true;
 		run(load);
 	}
+	if (load->options.leases != NULL && !write_leases(load))
+		return usage("cannot write the file of --leases");
 	report(load);
 	return 0;
 }

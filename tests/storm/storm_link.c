@@ -43,12 +43,20 @@ static int set_filter(int fd)
 		BPF_STMT(BPF_RET | BPF_K, 0),
 	};
 	struct sock_fprog program = {.len = sizeof code / sizeof code[0], .filter = code};
-	int queue_bytes = LINK_QUEUE_BYTES;
 
-	if (setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) != 0 ||
-		setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &queue_bytes, sizeof queue_bytes) != 0)
-		return -errno;
-	return 0;
+	return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program);
+}
+
+static void on_frame6(struct storm_link *link, size_t size)
+{
+	struct udp6_datagram datagram;
+	struct dhcp6_message message;
+
+	if (size > ETH_HLEN &&
+		udp6_decode(link->buffer + ETH_HLEN, size - ETH_HLEN, false, &datagram) == IP6_OK &&
+		datagram.flow.destination_port == DHCP6_CLIENT_PORT &&
+		dhcp6_decode(datagram.payload, datagram.payload_bytes, &message) == DHCP6_OK)
+		link->config.on_message6(link->config.ctx, &message);
 }
 
 static void on_packet(uv_poll_t *poll, int status, int events)
@@ -66,29 +74,34 @@ static void on_packet(uv_poll_t *poll, int status, int events)
 			MSG_DONTWAIT, (struct sockaddr *)&from, &from_bytes);
 		if (size < 0)
 			return;
-		if (from.sll_pkttype != PACKET_OUTGOING &&
-			udp4_decode(link->buffer, (size_t)size, false, &datagram) == UDP4_OK &&
-			dhcp4_decode(datagram.payload, datagram.payload_bytes, &link->message) ==
-				DHCP4_OK)
+		if (link->config.on_message6 != NULL)
+			on_frame6(link, (size_t)size);
+		else if (from.sll_pkttype != PACKET_OUTGOING &&
+			 udp4_decode(link->buffer, (size_t)size, false, &datagram) == UDP4_OK &&
+			 dhcp4_decode(datagram.payload, datagram.payload_bytes, &link->message) ==
+				 DHCP4_OK)
 			link->config.on_message(link->config.ctx, &link->message);
 	}
 }
 
 static int open_sockets(struct storm_link *link)
 {
+	bool is6 = link->config.on_message6 != NULL;
 	struct sockaddr_ll own = {.sll_family = AF_PACKET,
-		.sll_protocol = htons(ETH_P_IP),
+		.sll_protocol = htons(is6 ? ETH_P_IPV6 : ETH_P_IP),
 		.sll_ifindex = link->index};
-	int err;
+	int queue_bytes = LINK_QUEUE_BYTES;
 
-	link->packet_fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	link->packet_fd = socket(AF_PACKET, (is6 ? SOCK_RAW : SOCK_DGRAM) | SOCK_CLOEXEC, 0);
 	link->netlink_fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
 	if (link->packet_fd < 0 || link->netlink_fd < 0)
 		return -errno;
-	err = set_filter(link->packet_fd);
-	if (err == 0 && bind(link->packet_fd, (struct sockaddr *)&own, sizeof own) != 0)
-		err = -errno;
-	return err;
+	if ((!is6 && set_filter(link->packet_fd) != 0) ||
+		setsockopt(link->packet_fd, SOL_SOCKET, SO_RCVBUFFORCE, &queue_bytes,
+			sizeof queue_bytes) != 0 ||
+		bind(link->packet_fd, (struct sockaddr *)&own, sizeof own) != 0)
+		return -errno;
+	return 0;
 }
 
 static void close_sockets(struct storm_link *link)
@@ -104,7 +117,8 @@ int storm_link_open(const struct storm_link_config *config, struct storm_link **
 	struct storm_link *link = calloc(1, sizeof *link);
 	int err;
 
-	assert(config != NULL && config->on_message != NULL && ret_link != NULL);
+	assert(config != NULL && (config->on_message == NULL) != (config->on_message6 == NULL) &&
+		ret_link != NULL);
 	if (link == NULL)
 		return -ENOMEM;
 	link->config = *config;
@@ -142,6 +156,22 @@ void storm_link_broadcast(struct storm_link *link, const uint8_t *message, size_
 	memcpy(packet + UDP4_HEADERS_BYTES, message, bytes);
 	(void)sendto(link->packet_fd, packet, UDP4_HEADERS_BYTES + bytes, 0, (struct sockaddr *)&to,
 		sizeof to);
+}
+
+void storm_link_multicast(
+	struct storm_link *link, const uint8_t mac[6], const uint8_t *message, size_t bytes)
+{
+	const struct udp6_flow flow = {
+		STORM_LINK_IP6, DHCP6_ALL_AGENTS, DHCP6_CLIENT_PORT, DHCP6_SERVER_PORT};
+	uint8_t frame[ETH_FRAME_LEN];
+	size_t size = udp6_encode(&flow, message, bytes, frame + ETH_HLEN, ETH_DATA_LEN);
+
+	assert(size > 0);
+	ip6_multicast_mac(flow.destination, frame);
+	memcpy(frame + ETH_ALEN, mac, ETH_ALEN);
+	frame[ETH_HLEN - 2] = ETH_P_IPV6 >> 8;
+	frame[ETH_HLEN - 1] = ETH_P_IPV6 & 0xff;
+	(void)send(link->packet_fd, frame, ETH_HLEN + size, 0);
 }
 
 struct link_address_request {
