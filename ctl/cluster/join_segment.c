@@ -18,7 +18,7 @@ static int find_neighbour(const char *interface, const Pxe__JoinReply *survey, u
 	ipaddr ips[ARP_ASK_MAX];
 
 	for (size_t i = 0; i < count; i++)
-		ips[i] = msg_ip4_get(survey->neighbours[i]->ip);
+		ips[i] = msg_ip_get(survey->neighbours[i]->ip);
 	int answered = arp_ask(interface, ips, count, wait_ms, answers);
 
 	for (int a = 0; a < answered; a++) {
@@ -46,13 +46,15 @@ int join_segment_check(const struct ctl *ctl, const char *interface, const Pxe__
 	}
 	if (found != 0)
 		return CTL_OK;
+	ipaddr first = msg_ip_get(survey->neighbours[0]->ip);
+
 	return ctl_fail(ctl, CTL_REFUSED,
-		"%s is not on the segment of the serving nodes: %s (%s) does not answer ARP "
+		"%s is not on the segment of the serving nodes: %s (%s) does not answer %s "
 		"there. This host has not joined, and the token was not used.\n  Name the boot "
 		"interface with --interface, or check its cable and VLAN.\n  A witness may be on "
 		"any segment: pxectl cluster token create --witness\n  %s",
 		interface, survey->neighbours[0]->name,
-		TEXT_IP4(msg_ip4_get(survey->neighbours[0]->ip)),
+		TEXT_IP(first), ip_is6(first) ? "neighbour solicitations" : "ARP",
 		survey->has_service
 			? "Machines could not reach the cluster's service addresses on this node."
 			: "If DHCP relays forward requests to every node, join with --other-segment; "

@@ -101,7 +101,7 @@ static const struct {
 	{"id", "required", "the node's number, assigned by the cluster; do not change"},
 	{"cluster_id", "required", "the cluster's identifier; do not change"},
 	{"interface", "required", "the boot interface, on which the node answers DHCP"},
-	{"serve_ip", "required", "the node's address on the boot interface"},
+	{"serve_ip", "required", "the node's address on the boot interface; with an IPv6 address, it serves only IPv6"},
 	{"peer", ON_SERVE_IP(NODE_CONF_PEER_PORT), "ADDRESS:PORT for replication between nodes"},
 	{"api", ON_SERVE_IP(NODE_CONF_API_PORT), "ADDRESS:PORT for remote pxectl"},
 	{"join", ON_SERVE_IP(NODE_CONF_JOIN_PORT), "ADDRESS:PORT for nodes that join"},

@@ -48,7 +48,8 @@ const ARCHES = {0: "BIOS", 6: "UEFI 32-bit", 7: "UEFI", 9: "UEFI", 10: "UEFI ARM
 const archWords = (arch) => ARCHES[arch] || `architecture ${arch}`;
 
 /* Short forms; the warnings have the details. */
-const PROBLEMS = {boot: "some machines cannot boot", pool: "a pool is full", recovery: "new machines get no address yet", disks: "the disks are full"};
+const PROBLEMS = {boot: "some machines cannot boot", pool: "a pool is full", recovery: "new machines get no address yet", disks: "the disks are full",
+	subnet: "a subnet is not served"};
 
 /* How the cluster is: {level: good, warn or bad; text}. */
 function judge(status) {
