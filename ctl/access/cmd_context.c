@@ -4,9 +4,9 @@
 #include "ctl/client/client.h"
 #include "ctl/client/context.h"
 
-#include "proto/base/ip_port.h"
 #include "proto/base/array.h"
 #include "proto/base/file.h"
+#include "proto/base/ip_port.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/cred/token.h"
@@ -116,7 +116,8 @@ static void format_endpoints(const struct token *token, char *ret_text, size_t t
 	struct strbuf text = strbuf_over(ret_text, text_bytes);
 
 	for (size_t i = 0; i < token->address_count; i++)
-		strbuf_printf(&text, "? %s\n", IP_PORT(token->address[i].ip, token->address[i].port));
+		strbuf_printf(
+			&text, "? %s\n", IP_PORT(token->address[i].ip, token->address[i].port));
 }
 
 /* The first request tests the context and saves the current list of nodes in it. */

@@ -6,8 +6,8 @@
 #include "ctl/object/edit.h"
 #include "ctl/object/objects.h"
 
-#include "proto/base/ip_port.h"
 #include "proto/base/array.h"
+#include "proto/base/ip_port.h"
 #include "proto/base/text.h"
 #include "proto/cred/token.h"
 

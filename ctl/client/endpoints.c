@@ -1,9 +1,9 @@
 #include "ctl/client/endpoints.h"
 
-#include "proto/base/net.h"
-#include "proto/base/ip_port.h"
 #include "ctl/client/context.h"
 #include "proto/base/file.h"
+#include "proto/base/ip_port.h"
+#include "proto/base/net.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/cred/keyfile.h"
@@ -16,8 +16,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#define CACHE_FILE  "endpoints"
-#define CACHE_BYTES 8192
+#define CACHE_FILE    "endpoints"
+#define CACHE_BYTES   8192
 #define ADDRESS_BYTES 128
 
 static void add(struct endpoints *endpoints, const char *scheme, const char *address,
@@ -367,4 +367,3 @@ void endpoints_keep(const struct endpoints *endpoints, Pxe__Member *const *membe
 		(void)file_replace_text(endpoints->cache_path, 0644, text, NULL, 0);
 	free(old);
 }
-

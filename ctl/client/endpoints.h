@@ -38,5 +38,4 @@ void endpoints_trust(struct endpoints *endpoints, const uint8_t *key, size_t byt
  * is no node. */
 void endpoints_keep(const struct endpoints *endpoints, Pxe__Member *const *members, size_t count);
 
-
 #endif

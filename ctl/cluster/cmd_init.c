@@ -270,7 +270,8 @@ static const struct command_option init_options[] = {
 	{"service", "IP[,IP...]", false,
 		"service addresses: unused addresses that the nodes share and that machines load "
 		"boot files from; the first IPv4 one is also the DHCP server identifier"},
-	{"address", "IP", false, "address of this node, if the interface has several (default: IPv4 before IPv6)"},
+	{"address", "IP", false,
+		"address of this node, if the interface has several (default: IPv4 before IPv6)"},
 	{"node-name", "NAME", false, "name of this node (default pxe1)"},
 	{"name-node", "NAME", false, "same as --node-name"},
 	{"data", "DIR", false, "directory for the state (default /var/lib/pxecluster)"},

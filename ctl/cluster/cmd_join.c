@@ -13,8 +13,8 @@
 #include "ctl/cluster/node_setup.h"
 #include "ctl/object/edit.h"
 
-#include "proto/base/ip_port.h"
 #include "proto/base/clock.h"
+#include "proto/base/ip_port.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
@@ -89,12 +89,11 @@ static int check_family(const struct join *join)
 	ipaddr own = join->conf.serve_ip, other = 0;
 	bool has_same = false;
 
-	for (size_t i = 0; i < token->address_count; i++) {
+	for (size_t i = 0; i < token->address_count; i++)
 		if (ip_same_family(token->address[i].ip, own))
 			has_same = true;
 		else
 			other = token->address[i].ip;
-	}
 	if (!has_same) {
 		return ctl_fail(join->ctl, CTL_USAGE,
 			"the cluster's nodes use IPv%d and could not reach this node at %s; choose an "

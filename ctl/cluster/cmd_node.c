@@ -1,9 +1,9 @@
 /* node promote, demote, step-down, undrain, set. */
-#include "proto/base/ip_port.h"
 #include "ctl/cluster/cmd_node.h"
 #include "ctl/client/client.h"
 #include "ctl/object/objects.h"
 #include "proto/base/clock.h"
+#include "proto/base/ip_port.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 
@@ -128,7 +128,8 @@ static int move(struct ctl *ctl, const Pxe__Member *known, ipaddr ip, uint16_t p
 {
 	Pxe__MemberUpdate update = PXE__MEMBER_UPDATE__INIT;
 	Pxe__Member member = *known;
-	char peer[IP_PORT_BYTES], api[IP_PORT_BYTES], join[IP_PORT_BYTES], words[IP_PORT_BYTES + 64];
+	char peer[IP_PORT_BYTES], api[IP_PORT_BYTES], join[IP_PORT_BYTES],
+		words[IP_PORT_BYTES + 64];
 	uint8_t serve_ip[IP_BYTES_MAX];
 	ipaddr old_ip;
 	uint16_t old_port;
@@ -158,8 +159,8 @@ static int cmd_node_set(struct ctl *ctl, const struct invocation *in)
 	if (!ip_port_parse_loose(text, &ip, &port) || (ip_is6(ip) && ip_is_link_local(ip))) {
 		return ctl_fail(ctl, CTL_USAGE,
 			"--address %s: write an IPv4 address, such as 10.20.0.12, or a global "
-"IPv6 address; with the peer port: 10.20.0.12:7440 or "
-"[2001:db8:20::12]:7440",
+			"IPv6 address; with the peer port: 10.20.0.12:7440 or "
+			"[2001:db8:20::12]:7440",
 			text);
 	}
 	int result = cmd_node_status(ctl, name, &status);

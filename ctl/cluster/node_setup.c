@@ -265,8 +265,8 @@ int node_setup_write(const struct ctl *ctl, const struct node_conf *conf, const 
 	return CTL_OK;
 }
 
-void node_setup_member(
-	struct node_conf *conf, struct keyfile *key, uint8_t ip[IP_BYTES_MAX], Pxe__Member *ret_member)
+void node_setup_member(struct node_conf *conf, struct keyfile *key, uint8_t ip[IP_BYTES_MAX],
+	Pxe__Member *ret_member)
 {
 	pxe__member__init(ret_member);
 	ret_member->name = conf->name;

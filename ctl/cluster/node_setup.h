@@ -28,7 +28,7 @@ int node_setup_write(const struct ctl *ctl, const struct node_conf *conf, const 
 int node_setup_start(
 	struct ctl *ctl, const struct invocation *in, const char *name, bool *ret_started);
 /* The record of this node, without id; its fields borrow from conf, key and the buffers. */
-void node_setup_member(
-	struct node_conf *conf, struct keyfile *key, uint8_t ip[IP_BYTES_MAX], Pxe__Member *ret_member);
+void node_setup_member(struct node_conf *conf, struct keyfile *key, uint8_t ip[IP_BYTES_MAX],
+	Pxe__Member *ret_member);
 
 #endif

@@ -1,8 +1,8 @@
 #include "ctl/cluster/others_ask.h"
 
-#include "proto/base/ip_port.h"
 #include "ctl/cli/ctl.h"
 #include "proto/base/clock.h"
+#include "proto/base/ip_port.h"
 #include "proto/base/net.h"
 
 #include <errno.h>
@@ -26,8 +26,7 @@ static void knock(
 	uint16_t port;
 	int fd;
 
-	if (doors->count == OTHERS_DOORS_MAX || !ip_port_parse(address, &ip, &port) ||
-		ip == own_ip)
+	if (doors->count == OTHERS_DOORS_MAX || !ip_port_parse(address, &ip, &port) || ip == own_ip)
 		return;
 	to = net_address(ip, port);
 	fd = socket(net_family(ip), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);

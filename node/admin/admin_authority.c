@@ -179,7 +179,7 @@ static bool make_scope(struct admin *admin, const struct admin_client *client,
 		if (result != 0 || query->n_allow > ALLOW_MAX) {
 			admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 				"--allow %.70s: give at most %d DNS names of up to 63 characters,"
-" such as lab.example, or networks, such as 10.20.0.0/16",
+				" such as lab.example, or networks, such as 10.20.0.0/16",
 				query->allow[i], ALLOW_MAX);
 			return false;
 		}

@@ -80,9 +80,9 @@ static bool is_same_bmc(const struct bmc *bmc, const char *text)
 {
 	struct bmc other;
 
-	return (bmc->ip6 != 0 || strcasestr(text, bmc->address) != NULL) && bmc_parse(text, &other) == NULL &&
-	       other.kind == bmc->kind && other.port == bmc->port &&
-	       strcasecmp(other.address, bmc->address) == 0 &&
+	return (bmc->ip6 != 0 || strcasestr(text, bmc->address) != NULL) &&
+	       bmc_parse(text, &other) == NULL && other.kind == bmc->kind &&
+	       other.port == bmc->port && strcasecmp(other.address, bmc->address) == 0 &&
 	       strcmp(other.system, bmc->system) == 0;
 }
 

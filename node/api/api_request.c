@@ -8,9 +8,9 @@
  *
  * While the node is asked the connection rests; whoever has the outcome lets it go on, and the
  * handler is called again. */
-#include "proto/base/net.h"
 #include "node/api/api_server_impl.h"
 #include "node/api/api_spec.h"
+#include "proto/base/net.h"
 #include "proto/base/text.h"
 
 #include <arpa/inet.h>

@@ -146,7 +146,8 @@ static enum MHD_Result on_accept(void *cls, const struct sockaddr *client, sockl
 static struct MHD_Daemon *start_daemon(struct api_server *server, bool is6)
 {
 	return MHD_start_daemon(MHD_USE_EPOLL_INTERNAL_THREAD | MHD_USE_ITC | MHD_USE_ERROR_LOG |
-					MHD_ALLOW_SUSPEND_RESUME | MHD_USE_TLS | (is6 ? MHD_USE_IPv6 : 0),
+					MHD_ALLOW_SUSPEND_RESUME | MHD_USE_TLS |
+					(is6 ? MHD_USE_IPv6 : 0),
 		server->config.port, on_accept, server, api_request_on_access, server,
 		MHD_OPTION_EXTERNAL_LOGGER, on_log, NULL, MHD_OPTION_HTTPS_CERT_CALLBACK,
 		on_no_cert, MHD_OPTION_HTTPS_PRIORITIES, SERVER_PRIORITIES,

@@ -57,8 +57,7 @@ static bool add_names(gnutls_x509_crt_t cert, const struct cert_names *names)
 		size_t size = is_ip ? ip_write(ip, bytes) : strlen(names->name[i]);
 		if (gnutls_x509_crt_set_subject_alt_name(cert,
 			    is_ip ? GNUTLS_SAN_IPADDRESS : GNUTLS_SAN_DNSNAME,
-			    is_ip ? (const void *)bytes : names->name[i],
-			    (unsigned)size,
+			    is_ip ? (const void *)bytes : names->name[i], (unsigned)size,
 			    GNUTLS_FSAN_APPEND) != 0)
 			return false;
 	}
@@ -141,7 +140,8 @@ static bool exclude_if_absent(
 	for (size_t i = 0; i < scope->count; i++)
 		if (scope->subtree[i].prefix != 0 && ip_is6(scope->subtree[i].network) == is6)
 			return true;
-	return gnutls_x509_name_constraints_add_excluded(constraints, GNUTLS_SAN_IPADDRESS, &all) == 0;
+	return gnutls_x509_name_constraints_add_excluded(constraints, GNUTLS_SAN_IPADDRESS, &all) ==
+	       0;
 }
 
 /* The key purpose rules out mail and code signing, whose names these constraints do not limit. */
@@ -154,8 +154,8 @@ static bool constrain(gnutls_x509_crt_t cert, const struct cert_scope *scope)
 		return false;
 	for (size_t i = 0; good && i < scope->count; i++)
 		good = add_permitted(constraints, &scope->subtree[i]);
-	good = good &&
-	       exclude_if_absent(constraints, scope, false) && exclude_if_absent(constraints, scope, true) &&
+	good = good && exclude_if_absent(constraints, scope, false) &&
+	       exclude_if_absent(constraints, scope, true) &&
 	       gnutls_x509_crt_set_name_constraints(cert, constraints, 1) == 0 &&
 	       gnutls_x509_crt_set_key_purpose_oid(cert, GNUTLS_KP_TLS_WWW_SERVER, 0) == 0;
 	gnutls_x509_name_constraints_deinit(constraints);
@@ -171,7 +171,8 @@ static bool read_permitted(gnutls_x509_name_constraints_t constraints, struct ce
 		gnutls_x509_name_constraints_get_permitted(constraints, i, &type, &name) == 0;
 		i++) {
 		char text[CERT_NAME_BYTES] = "";
-		if (type == GNUTLS_SAN_IPADDRESS && (name.size == 8 || name.size == 2 * IP_BYTES_MAX)) {
+		if (type == GNUTLS_SAN_IPADDRESS &&
+			(name.size == 8 || name.size == 2 * IP_BYTES_MAX)) {
 			format_range(&name, text);
 		} else if (type == GNUTLS_SAN_DNSNAME && name.size > 0) {
 			snprintf(

@@ -1,7 +1,7 @@
 #include "node/cert/cert_cluster.h"
 
-#include "proto/base/net.h"
 #include "proto/base/ip_port.h"
+#include "proto/base/net.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 
@@ -15,7 +15,7 @@
 
 #define DEFAULT_PREFIX4 24 /* of an address whose network this host does not know */
 #define DEFAULT_PREFIX6 64
-#define NUMBERS_AROUND 15 /* with a node pxe3, pxe0 to pxe18 are permitted */
+#define NUMBERS_AROUND  15 /* with a node pxe3, pxe0 to pxe18 are permitted */
 
 /* ---- names of a node */
 

@@ -70,7 +70,8 @@ int cert_scope_add(struct cert_scope *scope, const char *text)
 		return -EINVAL;
 	if (has(scope, &subtree))
 		return 0;
-	bytes = SUBTREE_DER_BYTES + (subtree.prefix != 0 ? 2 * ip_bits(subtree.network) / 8 : strlen(subtree.text));
+	bytes = SUBTREE_DER_BYTES +
+		(subtree.prefix != 0 ? 2 * ip_bits(subtree.network) / 8 : strlen(subtree.text));
 	if (scope->count == CERT_SCOPE_MAX || scope->der_bytes + bytes > CERT_SCOPE_DER_BYTES)
 		return -ENOSPC;
 	scope->subtree[scope->count++] = subtree;

@@ -180,7 +180,7 @@ static int open_dhcp(struct daemon *daemon)
 		.observed = daemon->observed,
 		.interface = daemon->conf.interface,
 		.self = daemon->conf.id,
-		.serve_ip = ip_v4(daemon->conf.serve_ip),
+		.serve_ip = daemon->conf.serve_ip,
 		.http_port = daemon->conf.http_port};
 	int rc = dhcp_server_open(&config, &daemon->dhcp, daemon->error, sizeof daemon->error);
 

@@ -7,10 +7,10 @@
  */
 #include "node/key_proxy/gate.h"
 
-#include "proto/base/ip_port.h"
 #include "node/key_proxy/gate_hello.h"
 #include "node/key_proxy/gate_seats.h"
 #include "proto/base/clock.h"
+#include "proto/base/ip_port.h"
 #include "proto/base/mem.h"
 #include "proto/base/net.h"
 #include "proto/base/text.h"
@@ -444,8 +444,8 @@ int gate_direct(const struct gate *gate, unsigned door)
 {
 	uint16_t port = gate->port[door];
 
-	return net_listen_tcp(gate->ip[door], &port,
-		NET_REUSE_ADDRESS | NET_REUSE_PORT, GATE_BACKLOG);
+	return net_listen_tcp(
+		gate->ip[door], &port, NET_REUSE_ADDRESS | NET_REUSE_PORT, GATE_BACKLOG);
 }
 
 int gate_listen(struct gate *gate, unsigned door, const char *address)

@@ -1,9 +1,9 @@
 /* The messages that are matched here are those of ipmitool 1.8.19. */
 #include "node/power/ipmi.h"
 
-#include "proto/base/text.h"
 #include "node/power/program.h"
 #include "proto/base/array.h"
+#include "proto/base/text.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -49,8 +49,8 @@ void ipmi_args(struct ipmi *ipmi, const char *ret_args[IPMI_ARGS_MAX])
 {
 	bool is_once = ipmi->step == IPMI_SWITCH && ipmi->is_cycle;
 	const char *word = is_once ? "cycle" : wanted_state(ipmi) == ON ? "on" : "off";
-	const char *const head[] = {"ipmitool", "-v", "-I", "lanplus", "-H", ipmi->host,
-		"-p", ipmi->port, "-U", ipmi->user, "-E", "-L",
+	const char *const head[] = {"ipmitool", "-v", "-I", "lanplus", "-H", ipmi->host, "-p",
+		ipmi->port, "-U", ipmi->user, "-E", "-L",
 		ipmi->needs_admin ? "ADMINISTRATOR" : "OPERATOR", "-N", is_once ? "5" : "1", "-R",
 		is_once ? "1" : "3", "-C", ipmi->is_old ? "3" : "17", "chassis", NULL};
 	const char *const commands[IPMI_OVER][4] = {

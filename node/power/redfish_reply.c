@@ -1,7 +1,7 @@
 #include "node/power/redfish_reply.h"
 
-#include "proto/base/ip_port.h"
 #include "proto/base/array.h"
+#include "proto/base/ip_port.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"

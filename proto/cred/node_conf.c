@@ -1,8 +1,8 @@
 #include "proto/cred/node_conf.h"
 
-#include "proto/base/ip_port.h"
 #include "proto/base/array.h"
 #include "proto/base/file.h"
+#include "proto/base/ip_port.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/suggest.h"
 #include "proto/base/text.h"
@@ -303,9 +303,7 @@ static void format_value(
 	case CONF_CLUSTER_ID:
 		text_hex_format(conf->cluster_id, sizeof conf->cluster_id, ret_text, text_bytes);
 		return;
-	case CONF_IP:
-		snprintf(ret_text, text_bytes, "%s", TEXT_IP(*(const ipaddr *)field));
-		return;
+	case CONF_IP: snprintf(ret_text, text_bytes, "%s", TEXT_IP(*(const ipaddr *)field)); return;
 	case CONF_PORT:
 		snprintf(ret_text, text_bytes, "%u", (unsigned)*(const uint16_t *)field);
 		return;

@@ -227,7 +227,7 @@ const char *token_problem_text(enum token_problem problem)
 	case TOKEN_OK: return "the token is valid";
 	case TOKEN_NOT_A_TOKEN:
 		return "this is not a join token (tokens begin with 'pxe1.' or 'pxe2.'); create "
-"one on a node: pxectl cluster token create";
+		       "one on a node: pxectl cluster token create";
 	case TOKEN_OTHER_VERSION:
 		return "the token was created by another version of pxecluster; install the "
 		       "cluster's version on this host first";

@@ -1,7 +1,7 @@
 #include "proto/rule/bmc.h"
 
-#include "proto/base/ip_port.h"
 #include "proto/base/array.h"
+#include "proto/base/ip_port.h"
 #include "proto/base/text.h"
 
 #include <stdbool.h>

@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "proto/base/ip_port.h"
 #include "proto/base/array.h"
+#include "proto/base/ip_port.h"
 #include "proto/base/net.h"
 #include "proto/base/text.h"
 

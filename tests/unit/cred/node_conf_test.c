@@ -224,7 +224,8 @@ static void test_addresses_may_be_ipv6(void **state)
 	char text[NODE_CONF_TEXT_MAX], error[NODE_CONF_ERROR_BYTES];
 	assert_int_equal(node_conf_parse(HEAD6 "serve_ip: 2001:db8:20::11\n"
 					       "peer: \"[2001:DB8:0:0::9]:99\"\n",
-				 "/etc/x/node.yaml", &conf, error, sizeof error), 0);
+				 "/etc/x/node.yaml", &conf, error, sizeof error),
+		0);
 	assert_true(conf.serve_ip == IP6(0x20010db800200000, 0x11));
 	assert_string_equal(conf.peer_address, "[2001:db8::9]:99");
 	assert_string_equal(conf.api_address, "[2001:db8:20::11]:7441");

@@ -194,7 +194,8 @@ static void test_ipv4_tokens_keep_the_first_format(void **state)
 	(void)state;
 	struct token token = sample(1);
 	char text[TOKEN_TEXT_BYTES];
-	assert_string_equal(token_format(&token, text), "pxe1.AEA2LJNFUWS2LJNFUWS2LJNFUWS2KAAHBYKRYIZKGE4D6RSNKRNWE2LQO57ILDETTKQ2RL5"
+	assert_string_equal(token_format(&token, text),
+		"pxe1.AEA2LJNFUWS2LJNFUWS2LJNFUWS2KAAHBYKRYIZKGE4D6RSNKRNWE2LQO57ILDETTKQ2RL5"
 		"WXXCMXUWZCEIRCEIRCEIRD7X6737P57X6737P57X6737P57TLANCFAAIKCQAAWHISVVISG7NM");
 }
 

@@ -42,7 +42,10 @@ static void what_is_wrong_is_told(void **state)
 		{"ipmi://a;b", "has no address"}, {"redfish://admin:pw@10.0.9.7", "login"},
 		{"redfish://a:0", "invalid port"}, {"redfish://a:65536", "invalid port"},
 		{"redfish://a:", "invalid port"}, {"ipmi://a/1", "invalid path"},
-		{"ipmi://2001:db8::7", "in brackets"}, {"ipmi://[fe80::7]", "invalid IPv6"}, {"ipmi://[10.0.9.7]", "invalid IPv6"}, {"ipmi://[2001:db8::7", "invalid IPv6"}, {"ipmi://[2001:db8::7]x", "invalid IPv6"}, {"redfish://a/b/c", "invalid path"}, {"redfish://a/../b", "invalid path"}};
+		{"ipmi://2001:db8::7", "in brackets"}, {"ipmi://[fe80::7]", "invalid IPv6"},
+		{"ipmi://[10.0.9.7]", "invalid IPv6"}, {"ipmi://[2001:db8::7", "invalid IPv6"},
+		{"ipmi://[2001:db8::7]x", "invalid IPv6"}, {"redfish://a/b/c", "invalid path"},
+		{"redfish://a/../b", "invalid path"}};
 	struct bmc bmc = {.port = 7};
 	char longer[BMC_URL_BYTES + 20] = "redfish://";
 
