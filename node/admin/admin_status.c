@@ -419,6 +419,7 @@ static void fill(struct status *status)
 	admin_readers_fill(status->admin, &status->message);
 	add_counters(status);
 
+	admin_status_fill_segments6(status);
 	admin_status_warn_of_settings(status, model_settings(model));
 	warn_of_lost_images(status); /* early, so that the limit on warnings never hides it */
 	admin_status_find_problems(status);

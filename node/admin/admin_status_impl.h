@@ -12,6 +12,12 @@
 #define STATUS_PROBLEMS_MAX 12
 #define STATUS_LINES_MAX    (STATUS_WARNINGS_MAX + STATUS_PROBLEMS_MAX)
 
+struct status_segment6 {
+	Pxe__Segment6 message;
+	Pxe__Router routers[2], *router_list[2];
+	uint8_t router_ip[2][IP_BYTES_MAX];
+};
+
 struct status {
 	Pxe__Status message; /* first: admin_status_new() gives it out */
 	struct admin *admin;
@@ -32,6 +38,8 @@ struct status {
 	Pxe__ForeignServer foreign[DHCP4_WATCH_SERVERS], *foreign_list[DHCP4_WATCH_SERVERS];
 	struct dhcp4_foreign heard[DHCP4_WATCH_SERVERS];
 	uint8_t foreign_ip[DHCP4_WATCH_SERVERS][2][4];
+	struct status_segment6 segments6[MODEL_MEMBERS_MAX];
+	Pxe__Segment6 *segment6_list[MODEL_MEMBERS_MAX];
 	struct admin_service service;
 	struct admin_level level;
 	ProtobufCBinaryData held_ip[MODEL_MEMBERS_MAX][MODEL_SERVICE_MAX];
@@ -44,6 +52,7 @@ void admin_status_warn(struct status *status, const char *format, ...)
  * literal. */
 void admin_status_problem(struct status *status, const char *kind, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
+void admin_status_fill_segments6(struct status *status);
 /* Call it after the nodes and pools are filled in. */
 void admin_status_find_problems(struct status *status);
 /* Call it when the message is complete apart from its warnings and problems. */

@@ -90,6 +90,8 @@ void daemon_counters(void *ctx, admin_count_cb *count, void *into)
 		count_nfs(daemon, count, into);
 	if (daemon->addresses != NULL)
 		count(into, "service_addresses_taken", address_taken(daemon->addresses));
+	if (daemon->advert != NULL)
+		advert_service_each_counter(daemon->advert, count, into);
 	if (daemon->confine != NULL)
 		count_confined(daemon, count, into);
 	transport_get_stats(daemon->transport, &peers);

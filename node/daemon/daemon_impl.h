@@ -13,6 +13,7 @@
  *   daemon_vault.c      the key of the nodes' secrets follows the members
  *   daemon_dns.c        the name server that names go to, and the key that it knows
  *   daemon_network.c    the boot interface: service addresses, segment, confinement
+ *   daemon_advert.c     router advertisements
  *   daemon_stop.c       an orderly end
  *   daemon_end.c        an end at once, and why
  *   daemon_offline.h    recover, restore: no daemon runs
@@ -21,6 +22,7 @@
 #define NODE_DAEMON_DAEMON_IMPL_H
 
 #include "node/admin/admin.h"
+#include "node/advert/advert_service.h"
 #include "node/api/api.h"
 #include "node/confine/confine.h"
 #include "node/content/content.h"
@@ -136,6 +138,8 @@ struct daemon {
 	struct address_tickle *tickle;     /* likewise */
 	struct segment_watch *segment;     /* likewise */
 	struct confine *confine;           /* likewise */
+	struct advert_service *advert;     /* likewise */
+	ipaddr advert_filter;              /* the source address that nftables drops; 0: none */
 	struct admin *admin;
 	struct api *api;
 
@@ -156,6 +160,8 @@ void daemon_state_close(struct daemon *daemon);
 /* 0, or a negative errno and a message in daemon->error. Closing is safe after a failure. */
 int daemon_parts_open(struct daemon *daemon);
 void daemon_parts_close(struct daemon *daemon);
+int daemon_advert_open(struct daemon *daemon);
+void daemon_advert_tick(struct daemon *daemon, const struct replica_view *view);
 /* admin_config.counters */
 void daemon_counters(void *ctx, admin_count_cb *count, void *into);
 

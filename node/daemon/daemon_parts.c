@@ -280,6 +280,7 @@ static int open_api(struct daemon *daemon)
 
 DEFINE_CLOSE(addresses, address_close)
 DEFINE_CLOSE(tickle, address_tickle_close)
+DEFINE_CLOSE(advert, advert_service_close)
 DEFINE_CLOSE(api, api_close)
 DEFINE_CLOSE(hooks, hook_service_close)
 DEFINE_CLOSE(admin, admin_close)
@@ -331,6 +332,7 @@ static const struct part {
 	{NULL, FULL_NODES, open_transfers, 8, {close_transfers}},
 	{NULL, FULL_NODES, daemon_network_open_addresses, 1, {close_addresses, close_tickle}},
 	{NULL, FULL_NODES, daemon_network_open_segment, 11, {close_segment, close_confine}},
+	{NULL, FULL_NODES, daemon_advert_open, 11, {close_advert}},
 	{NULL, FULL_NODES, open_http, 10, {close_http}},
 	{"the NFS server", FULL_NODES, open_nfs, 9, {close_nfs}},
 	{NULL, FULL_NODES, open_tftp, 7, {stop_relays, close_tftp}},

@@ -81,6 +81,7 @@ void daemon_status_send(struct daemon *daemon, const struct replica_view *view)
 		if (daemon->http != NULL)
 			status.busy = busy_with(daemon);
 		segment_watch_fill_status(daemon->segment, &status);
+		advert_service_fill_status(daemon->advert, &status);
 	} else if (!daemon_is_witness(daemon)) {
 		return; /* not all open yet: we serve nothing */
 	}

@@ -1,6 +1,6 @@
 /* proto/finding/finding.h: what a Status says about the cluster, as a list of findings. Pure.
  *
- * Each diagnosis is written once, in finding_status.c or finding_node.c, with its severity and the
+ * Each diagnosis is written once, in a file of this directory, with its severity and the
  * reports that include it:
  *
  *   status   the node evaluates its own Status and sends the texts as Status.warnings

@@ -36,4 +36,7 @@ void check_node(struct check *check, size_t index);
 /* Can the node own service addresses? */
 void check_node_service(struct check *check, const Pxe__NodeStatus *node);
 
+/* finding_advert.c */
+void check_adverts(struct check *check);
+
 #endif

@@ -190,6 +190,7 @@ static void check_nodes(struct check *check)
 		check_node(check, i);
 	check_versions(check);
 	check_service(check);
+	check_adverts(check);
 }
 
 void finding_list(const Pxe__Status *status, enum finding_report report,

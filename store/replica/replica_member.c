@@ -157,6 +157,14 @@ void replica_set_status(struct replica *r, const Pxe__PeerStatus *status)
 	r->status.segment_unheard = status->segment_unheard;
 	r->status.barred_slots = status->barred_slots;
 	r->status.lacks_address = status->lacks_address;
+	r->status.advert_state = status->advert_state;
+	r->status.advert_link = status->advert_link;
+	r->status.adverts_unheard = status->adverts_unheard;
+	r->status.router = status->router;
+	r->status.router_traits = status->router_traits;
+	r->status.other_router = status->other_router;
+	r->status.other_router_traits = status->other_router_traits;
+	r->status.dhcp6_relayed = status->dhcp6_relayed;
 	r->status.dns_from_ms = status->dns_from_ms;
 	r->status.dns_until_ms = status->dns_until_ms;
 	r->status.dns_trouble = status->dns_trouble;

@@ -250,6 +250,68 @@ static void facts_refine_the_warnings_of_a_status(void **state)
 
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 
+static void expect_advert(struct site *s, enum finding_level level, const char *words)
+{
+	assert_int_equal(level_of(s, "adverts lab"), level);
+	for (size_t i = 0; i < s->list.count; i++)
+		if (strstr(s->list.item[i].text, words) != NULL)
+			return;
+	fail_msg("no finding says '%s'", words);
+}
+
+static void router_advertisements(void **state)
+{
+	struct site *s = *state;
+	uint8_t ip[16] = {0xfe, 0x80, [15] = 1};
+	Pxe__Segment6 segment = PXE__SEGMENT6__INIT, *segments[] = {&segment};
+	Pxe__Router one = PXE__ROUTER__INIT, two, *routers[] = {&one, &two};
+
+	s->status.segments6 = segments;
+	s->status.n_segments6 = 1;
+	segment.subnet = pool_name;
+	segment.routers = routers;
+	segment.stateful = true;
+	expect_advert(s, FINDING_NOTE, "not finished looking");
+	segment.silent = 3;
+	expect_advert(s, FINDING_BAD, "--adverts auto");
+	segment.advertising = 1;
+	expect_advert(s, FINDING_NOTE, "no IPv6 default route");
+	segment.failed = name;
+	expect_advert(s, FINDING_WARN, "pxe1 cannot send");
+	segment.unheard = segment.unheard_by = name;
+	expect_advert(s, FINDING_BAD, "RA guard");
+	segment.unheard = segment.failed = (char[]){""};
+
+	segment.advertising = 0;
+	segment.n_routers = 1;
+	one.ip = (ProtobufCBinaryData){sizeof ip, ip};
+	expect_advert(s, FINDING_BAD, "fe80::1 advertises without the managed flag");
+	one.managed = true;
+	expect_advert(s, FINDING_WARN, "may not reach the nodes");
+	one.prefix = true;
+	expect_advert(s, FINDING_OK, "router fe80::1 advertises");
+	one.autonomous = true;
+	expect_advert(s, FINDING_NOTE, "SLAAC address besides");
+	two = one;
+	two.other = true;
+	segment.n_routers = 2;
+	expect_advert(s, FINDING_WARN, "different DHCPv6 flags");
+
+	segment.n_routers = 1;
+	segment.stateful = false;
+	expect_advert(s, FINDING_WARN, "--dhcpv6 stateful");
+	one.managed = false;
+	expect_advert(s, FINDING_BAD, "other-configuration flag");
+	one.other = true;
+	expect_advert(s, FINDING_OK, "router fe80::1 advertises");
+	one.autonomous = false;
+	expect_advert(s, FINDING_WARN, "get no address");
+
+	assert_int_equal(level_of(s, "subnet lab"), -1);
+	s->status.unreached_subnet6 = pool_name;
+	assert_int_equal(level_of(s, "subnet lab"), FINDING_WARN);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -260,6 +322,7 @@ int main(void)
 		TEST(service_addresses_and_who_can_hold_them),
 		TEST(pools_fill),
 		TEST(other_servers),
+		TEST(router_advertisements),
 		TEST(the_reports_share_one_diagnosis),
 		TEST(facts_refine_the_warnings_of_a_status),
 	};

@@ -11,6 +11,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/wire/dhcp4_value.h"
+#include "proto/wire/dhcp6_names.h"
 
 /* `text` for option `code` becomes the bytes of `hex`, and these become `again`; code 0: no format.
  */
@@ -483,6 +484,75 @@ static void every_option_takes_its_example(void **state)
 	}
 }
 
+#define IP6_HEX "20010db8000000000000000000000001"
+
+static void dhcp6_options_are_read_and_written(void **state)
+{
+	(void)state;
+	static const struct {
+		const char *name, *value, *hex, *again;
+	} samples[] = {
+		{"V6.Name-Servers", "2001:DB8:0::1", IP6_HEX, "v6.dns-servers=2001:db8::1"},
+		{"v6.24", "a.b c.b.", "01610162000163016200", "v6.domain-search=a.b, c.b"},
+		{"!v6.82", "3600", "00000e10", "!v6.sol-max-rt=1h"},
+		{"v6.ntp-server", "2001:db8::1, a., ff05::101",
+			"00010010" IP6_HEX "00030003016100"
+			"00020010ff050000000000000000000000000101",
+			"v6.ntp-server=2001:db8::1, a, ff05::101"},
+		{"v6.60", "a b,c", "0003612062000163", "v6.bootfile-param=a b, c"},
+		{"v6.65535", "ip:10.0.0.1", "0a000001", "v6.65535=hex:0a:00:00:01"},
+		{"v6.vendor.9.300", "ip:2001:db8::1", IP6_HEX,
+			"v6.17.9.300=hex:20:01:0d:b8:00:00:00:00:00:00:00:00:00:00:00:01"},
+	};
+	struct dhcp4_value_option option;
+	char error[DHCP4_VALUE_ERROR_BYTES], text[256];
+	uint8_t expected[64];
+	size_t size;
+	for (size_t i = 0; i < sizeof samples / sizeof samples[0]; i++) {
+		if (dhcp4_value_parse_pair(
+			    samples[i].name, samples[i].value, &option, error, sizeof error) != 0)
+			fail_msg("%s", error);
+		assert_int_equal(
+			text_hex_parse(samples[i].hex, expected, sizeof expected, &size), 0);
+		assert_int_equal(option.size, size);
+		assert_memory_equal(option.data, expected, size);
+		dhcp4_value_format_option(&option, text, sizeof text);
+		assert_string_equal(text, samples[i].again);
+	}
+	const struct dhcp4_option_info *info;
+	for (size_t i = 0; (info = dhcp6_option_at(i)) != NULL; i++) {
+		const char *example = dhcp4_format_example(info->format);
+		assert_int_equal(dhcp4_value_parse_pair(info->name, example, &option, NULL, 0), 0);
+		assert_int_equal(option.code, info->code);
+		dhcp4_value_format(info, option.data, option.size, text, sizeof text);
+		assert_string_equal(text, example);
+	}
+}
+
+static void wrong_dhcp6_options_are_refused(void **state)
+{
+	(void)state;
+	static const char *const wrong[][3] = {
+		{"v6.routers", "2001:db8::1", "unknown DHCPv6 option"},
+		{"v6.0", "u8:1", "unknown DHCPv6 option"},
+		{"v6.65536", "u8:1", "unknown DHCPv6 option"},
+		{"v6.23.9.1", "u8:1", "only DHCPv6 option 17"},
+		{"v6.17.9", "u8:1", "v6.17.ENTERPRISE.CODE"},
+		{"v6.dns-servers", "10.0.0.1", "not an IPv6 address"},
+		{"v6.dns-servers", "::", "not an IPv6 address"},
+		{"v6.ntp-server", "10.0.0.1", "not an IPv6 address"},
+		{"200", "ip:2001:db8::1", "not an address such as 10.0.0.1"},
+	};
+	struct dhcp4_value_option option;
+	char error[DHCP4_VALUE_ERROR_BYTES];
+	for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
+		assert_true(dhcp4_value_parse_pair(
+				    wrong[i][0], wrong[i][1], &option, error, sizeof error) < 0);
+		if (strstr(error, wrong[i][2]) == NULL)
+			fail_msg("%s", error);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -499,6 +569,8 @@ int main(void)
 		cmocka_unit_test(wrong_names_are_refused),
 		cmocka_unit_test(sub_options_are_short),
 		cmocka_unit_test(every_option_takes_its_example),
+		cmocka_unit_test(dhcp6_options_are_read_and_written),
+		cmocka_unit_test(wrong_dhcp6_options_are_refused),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,29 @@
+/* node/advert/advert_service.h: connects advert.h to the boot interface and the replica.
+ *
+ * Edge. The sockets are open only while the node's segment has an IPv6 subnet.
+ */
+#ifndef NODE_ADVERT_ADVERT_SERVICE_H
+#define NODE_ADVERT_ADVERT_SERVICE_H
+
+#include "store/replica/replica.h"
+
+#include <uv.h>
+
+struct advert_service;
+
+/* The arguments are borrowed until advert_service_close(). */
+struct advert_service *advert_service_new(
+	uv_loop_t *loop, struct replica *replica, const char *interface);
+void advert_service_close(struct advert_service *service);
+
+/* Call it once a second. A node that may not serve, such as a removed one, sends nothing. */
+void advert_service_tick(
+	struct advert_service *service, const struct replica_view *view, bool may_serve);
+/* See advert_on_firmware(). */
+void advert_service_on_firmware(struct advert_service *service, const uint8_t mac[6]);
+
+void advert_service_fill_status(const struct advert_service *service, Pxe__PeerStatus *status);
+void advert_service_each_counter(const struct advert_service *service,
+	void (*visit)(void *ctx, const char *name, uint64_t value), void *ctx);
+
+#endif

@@ -1,0 +1,160 @@
+"""Router advertisements, with the Linux kernel as the client and radvd as the router. The tests run in order on one cluster."""
+
+import contextlib
+import json
+import subprocess
+
+import ipv6
+import pytest
+
+from lab import PREFIX6, run, spawn, wait_for
+
+
+@pytest.fixture(scope="module")
+def lab():
+    with ipv6.segment(subnet=False) as made:
+        yield made
+
+
+def new_client(lab):
+    number = next(lab.numbers)
+    return lab.client(f"c{number}", f"52:54:00:aa:00:{number:02x}")
+
+
+def routes(ns):
+    """The destinations that the kernel has learnt from advertisements."""
+    shown = json.loads(run("ip", "-j", "-n", ns, "-6", "route").stdout)
+    return {route["dst"] for route in shown if route.get("protocol") == "ra" or "expires" in route}
+
+
+def received(ns):
+    return int(next(line for line in run("ip", "netns", "exec", ns, "cat", "/proc/net/snmp6").stdout.splitlines()
+                    if line.startswith("Icmp6InRouterAdvertisements")).split()[1])
+
+
+def total(lab, counter):
+    return sum(node.counters()[counter] for node in lab.living())
+
+
+def wait_segment(node, **expected):
+    def matches():
+        segments = (node.own_status() or {}).get("segments6")
+        return segments and all(segments[0].get(key, 0) == value for key, value in expected.items())
+    wait_for(f"the segment to have {expected}", matches, timeout=180)
+
+
+def wait_warning(node, words):
+    wait_for(f"the warning '{words}'", lambda: any(words in line for line in node.status().get("warnings", [])), timeout=180)
+
+
+@contextlib.contextmanager
+def radvd(lab):
+    """After its first three advertisements it only answers. Its link goes down first, so no final advertisement arrives."""
+    router = new_client(lab)
+    run("ip", "netns", "exec", router.ns, "sh", "-c", "echo 1 > /proc/sys/net/ipv6/conf/all/forwarding")
+    address = ipv6.link_local(router.ns)
+    conf = router.dir / "radvd.conf"
+    conf.write_text(f"interface eth0 {{ AdvSendAdvert on; MaxRtrAdvInterval 1800;\n"
+                    f"prefix {ipv6.SUBNET} {{ AdvAutonomous off; }}; }};\n")
+    conf.chmod(0o600)
+    process = spawn(router.isolated("radvd", "--nodaemon", "--logmethod", "none", "--config", conf, "--pidfile", router.dir / "pid"),
+                    stdout=subprocess.DEVNULL)
+    try:
+        yield address
+    finally:
+        run("ip", "-n", router.ns, "link", "set", "eth0", "down")
+        process.terminate()
+        process.wait()
+
+
+def test_nothing_is_sent_without_a_subnet(lab):
+    client = new_client(lab)
+    ipv6.link_local(client.ns)
+    for node in lab.nodes:
+        assert "ff02::2" not in run("ip", "-n", node.ns, "maddr").stdout.split()
+        assert "ip6" not in node.exec("nft", "list", "tables").stdout
+        assert not any(value for name, value in node.counters().items() if name.startswith("advert_"))
+    assert received(client.ns) == 0
+    assert not lab.nodes[0].status().get("segments6")
+
+
+def test_a_subnet_that_no_node_is_on_is_reported(lab):
+    first = lab.nodes[0]
+    first.pxectl("subnet", "add", "lab6", ipv6.SUBNET)
+    wait_warning(first, "no node is known to be on the segment of IPv6 subnet lab6")
+    for name in "lab", "lab6":
+        first.pxectl("subnet", "set", name, "--shared-network", "office")
+    wait_segment(first, advertising=3)
+    assert not any("lab6" in line and "segment" in line for line in first.status().get("warnings", []))
+
+
+def test_a_client_learns_the_prefix_and_no_default_route(lab):
+    client = new_client(lab)
+    wait_for("an answer", lambda: total(lab, "advert_answered"))
+    assert wait_for("the on-link route", lambda: routes(client.ns)) == {ipv6.SUBNET}
+    assert ipv6.addresses(client.ns) == []
+    assert total(lab, "advert_from_routers") == 0
+
+
+def test_a_stateless_subnet_configures_clients_but_not_nodes(lab):
+    client = new_client(lab)
+    first = lab.nodes[0]
+    first.pxectl("subnet", "set", "lab6", "--dhcpv6", "stateless", "--mtu", "1400")
+    assert wait_for("a SLAAC address", lambda: ipv6.addresses(client.ns))[0].startswith(PREFIX6[:-1])
+    assert client.run("cat", "/proc/sys/net/ipv6/conf/eth0/mtu").stdout == "1400\n"
+    assert routes(client.ns) == {ipv6.SUBNET}
+    for node in lab.nodes:
+        assert ipv6.addresses(node.ns) == []
+        assert node.exec("cat", "/proc/sys/net/ipv6/conf/eth0/mtu").stdout == "1500\n"
+    first.pxectl("subnet", "set", "lab6", "--dhcpv6", "stateful")
+
+
+def test_one_node_without_quorum_answers(lab):
+    first, *others = lab.nodes
+    for node in others:
+        node.kill()
+    wait_for("the loss of quorum", lambda: first.own_status()["health"] == "no quorum")
+    before = first.counters()["advert_answered"]
+    client = new_client(lab)
+    wait_for("an answer", lambda: first.counters()["advert_answered"] > before)
+    wait_for("the on-link route", lambda: routes(client.ns))
+    for node in others:
+        node.start()
+    wait_segment(first, advertising=3)
+
+
+@pytest.mark.full
+def test_ra_guard_is_reported(lab):
+    first, guarded, _ = lab.nodes
+    lab.sw("nft", "-f", "-", input=f"""table bridge guard {{ chain guard {{ type filter hook forward priority 0;
+        ether saddr {guarded.exec("cat", "/sys/class/net/eth0/address").stdout.strip()} icmpv6 type nd-router-advert drop; }}; }}""")
+    wait_warning(first, f"the router advertisements of {guarded.name} do not reach")
+    lab.sw("nft", "delete", "table", "bridge", "guard")
+    wait_segment(first, unheard="")
+
+
+def test_the_nodes_fall_silent_beside_a_router_and_report_its_flags(lab):
+    first = lab.nodes[0]
+    with radvd(lab) as router:
+        wait_segment(first, advertising=0, silent=3)
+        before = total(lab, "advert_answered") + total(lab, "advert_unsolicited")
+        client = new_client(lab)
+        wait_for("the router's default route", lambda: "default" in routes(client.ns))
+        assert total(lab, "advert_answered") + total(lab, "advert_unsolicited") == before
+        words = f"router {router} advertises without the managed flag"
+        wait_warning(first, words)
+        assert words in " ".join(first.pxectl("doctor", check=False).stdout.split())
+
+
+@pytest.mark.full
+def test_the_nodes_resume_when_the_router_is_gone(lab):
+    wait_segment(lab.nodes[0], advertising=3)
+    client = new_client(lab)
+    assert wait_for("the on-link route", lambda: routes(client.ns)) == {ipv6.SUBNET}
+
+
+def test_removing_the_subnet_removes_the_sockets_and_the_filter(lab):
+    lab.nodes[0].pxectl("subnet", "remove", "lab6")
+    for node in lab.nodes:
+        wait_for("the filter to go", lambda node=node: "ip6" not in node.exec("nft", "list", "tables").stdout)
+        wait_for("the node to leave the group", lambda node=node: "ff02::2" not in run("ip", "-n", node.ns, "maddr").stdout.split())

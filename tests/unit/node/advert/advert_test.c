@@ -1,0 +1,388 @@
+/* Router advertisements: three nodes, a router and clients on a simulated segment. */
+#include "tests/unit/model/model_kit.h"
+
+#include "node/advert/advert.h"
+
+#define NODES   3
+#define NETWORK IP6(0x20010db800200000, 0)
+#define ROUTER  IP6(0xfe80000000000000, 1)
+
+static const uint8_t router_mac[6] = {2, 0, 0, 0, 1, 1};
+
+static struct segment {
+	struct kit kit;
+	uint8_t network[IP_BYTES_MAX], own_ip[IP_BYTES_MAX];
+	Pxe__Subnet subnet;
+	Pxe__Member member;
+	struct advert node[NODES];
+	bool is_down[NODES], is_guarded[NODES], is_isolated, router_answers;
+	uint64_t now_ms;
+	unsigned solicitations, to_all, to_clients;
+	uint8_t last_to[6], last_packet[ND_PACKET_MAX];
+	struct nd_message last; /* the last advertisement to a client or to all hosts */
+} s;
+
+static void deliver(const uint8_t from[6], const struct nd_message *message)
+{
+	uint8_t packet[ND_PACKET_MAX];
+	size_t size = nd_encode(message, packet, sizeof packet);
+	for (size_t i = 0; i < NODES; i++)
+		if (!s.is_down[i])
+			advert_on_packet(&s.node[i], from, packet, size, true, s.now_ms);
+}
+
+static void router_advertises(ipaddr source, uint8_t flags, uint16_t seconds)
+{
+	deliver(router_mac, &(struct nd_message){.type = ND_RA,
+				    .source = source,
+				    .destination = IP6_ALL_NODES,
+				    .flags = flags,
+				    .router_seconds = seconds});
+}
+
+static bool on_send(void *ctx, const uint8_t to[6], const uint8_t *packet, size_t size)
+{
+	const struct advert *sender = ctx;
+	bool is_group = (to[0] & 1) != 0, is_for_node = false;
+	struct nd_message message;
+
+	assert_int_equal(nd_decode(packet, size, true, &message), ND_OK);
+	if (message.type == ND_RA && s.is_guarded[sender - s.node])
+		return true;
+	for (size_t i = 0; i < NODES; i++) {
+		bool is_to_it = memcmp(to, s.node[i].view.mac, 6) == 0;
+		is_for_node |= is_to_it;
+		if (&s.node[i] != sender && !s.is_down[i] && (is_group || is_to_it))
+			advert_on_packet(
+				&s.node[i], sender->view.mac, packet, size, true, s.now_ms);
+	}
+	if (message.type == ND_RS) {
+		s.solicitations++;
+		if (s.router_answers)
+			router_advertises(ROUTER, ND_RA_MANAGED, 1800);
+		return true;
+	}
+	assert_true(message.router_seconds == 0 || (!is_group && !is_for_node));
+	if (is_for_node) {
+		assert_true(message.destination == ip6_solicited_node(message.source));
+		return true;
+	}
+	s.to_all += is_group;
+	s.to_clients += !is_group;
+	memcpy(s.last_to, to, 6);
+	memcpy(s.last_packet, packet, size);
+	assert_int_equal(nd_decode(s.last_packet, size, true, &s.last), ND_OK);
+	return true;
+}
+
+static Pxe__PeerStatus status_of(size_t i)
+{
+	Pxe__PeerStatus status = PXE__PEER_STATUS__INIT;
+	advert_fill_status(&s.node[i], &status);
+	return status;
+}
+
+static void step(uint8_t i)
+{
+	struct advert_view view = {.self = i + 1u, .mac = {2, 0, 0, 0, 0, i}};
+	view.link_local = ip6_link_local(view.mac);
+	advert_link_of(s.kit.model, &s.member, &view.link);
+	for (uint8_t j = 0; j < NODES; j++)
+		if (j != i)
+			view.peers[view.peer_count++] = (struct advert_peer){j + 1u,
+				{2, 0, 0, 0, 0, j},
+				!s.is_isolated && status_of(j).advert_state ==
+							  PXE__ADVERT_STATE__ADVERT_SENDING};
+	advert_step(&s.node[i], &view, s.now_ms);
+}
+
+static void run(unsigned seconds)
+{
+	while (seconds-- > 0) {
+		s.now_ms += 1000;
+		for (uint8_t i = 0; i < NODES; i++)
+			if (!s.is_down[i])
+				step(i);
+	}
+}
+
+/* Returns the number of answers. */
+static unsigned solicit(unsigned client, bool has_address)
+{
+	uint8_t mac[6] = {0x52, 0x54, 0, 0, (uint8_t)(client >> 8), (uint8_t)client};
+	unsigned before = s.to_clients;
+	deliver(mac, &(struct nd_message){.type = ND_RS,
+			     .source = has_address ? ip6_link_local(mac) : 0,
+			     .destination = IP6_ALL_ROUTERS});
+	if (s.to_clients > before) {
+		assert_memory_equal(s.last_to, mac, 6);
+		assert_true(
+			s.last.destination == (has_address ? ip6_link_local(mac) : IP6_ALL_NODES));
+		assert_int_equal(s.last.router_seconds, 0);
+	}
+	return s.to_clients - before;
+}
+
+static void put_subnet(void)
+{
+	kit_expect(&s.kit, kit_put_subnet(&s.kit, &s.subnet), V(OK), "");
+}
+
+static int setup(void **state)
+{
+	static char name[] = "lab6";
+	(void)state;
+	s = (struct segment){.subnet = PXE__SUBNET__INIT, .member = PXE__MEMBER__INIT, .now_ms = 5};
+	kit_init(&s.kit);
+	s.subnet.name = name;
+	s.subnet.network_ip = msg_ip_field(NETWORK, s.network);
+	s.subnet.prefix_len = 64;
+	s.member.serve_ip = msg_ip_field(NETWORK + 11, s.own_ip);
+	for (size_t i = 0; i < NODES; i++) {
+		s.node[i].ctx = &s.node[i];
+		s.node[i].send = on_send;
+	}
+	put_subnet();
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	(void)state;
+	kit_fini(&s.kit);
+	return 0;
+}
+
+static void nothing_is_sent_without_a_subnet_on_the_segment(void **state)
+{
+	(void)state;
+	s.member.serve_ip = msg_ip_field(kit_ip("10.0.0.2"), s.own_ip);
+	run(700);
+	advert_on_firmware(&s.node[0], router_mac);
+	assert_int_equal(solicit(1, true) + s.solicitations + s.to_all + s.to_clients, 0);
+	s.member.serve_ip = msg_ip_field(NETWORK + 11, s.own_ip);
+	s.subnet.dhcpv6 = PXE__SUBNET_DHCP6__SUBNET_DHCP6_OFF;
+	put_subnet();
+	run(700);
+	assert_int_equal(solicit(1, true) + s.solicitations + s.to_all, 0);
+}
+
+static void one_node_answers_and_all_answer_a_retransmission(void **state)
+{
+	(void)state;
+	run(4);
+	assert_int_equal(solicit(1000, true), 0);
+	run(2);
+	for (unsigned client = 0; client < 60; client++)
+		assert_int_equal(solicit(client, client % 2 == 0), 1);
+	for (size_t i = 0; i < NODES; i++)
+		assert_true(s.node[i].counts[ADVERT_COUNT_ANSWERED] > 5);
+	s.now_ms += 250;
+	assert_int_equal(solicit(59, true), NODES);
+	s.is_down[1] = s.is_down[2] = s.is_isolated = true;
+	run(1);
+	for (unsigned client = 100; client < 120; client++)
+		assert_int_equal(solicit(client, true), 1);
+}
+
+static void unsolicited_advertisements_follow_the_subnet(void **state)
+{
+	(void)state;
+	uint8_t dns[IP_BYTES_MAX];
+	ProtobufCBinaryData servers[] = {msg_ip_field(NETWORK + 0x53, dns)};
+	struct nd_prefix prefix;
+	struct cursor_reader value;
+	size_t at = 0;
+
+	run(60);
+	assert_int_equal(s.last.flags, ND_RA_MANAGED | ND_RA_OTHER);
+	assert_true(nd_next_prefix(&s.last, &at, &prefix) && prefix.network == NETWORK);
+	assert_int_equal(prefix.flags, ND_PREFIX_ON_LINK);
+	assert_int_equal(s.last.options_bytes, 32);
+	s.to_all = 0;
+	run(6000);
+	assert_in_range(s.to_all, 10, 30);
+	assert_int_equal(s.node[0].counts[ADVERT_COUNT_FROM_ROUTERS], 0);
+
+	s.subnet.dhcpv6 = PXE__SUBNET_DHCP6__SUBNET_DHCP6_STATELESS;
+	s.subnet.mtu = 1400;
+	s.subnet.domain = (char[]){"lab"};
+	s.subnet.dns_ip = servers;
+	s.subnet.n_dns_ip = 1;
+	put_subnet();
+	s.to_all = 0;
+	run(100);
+	assert_int_equal(s.to_all, 3);
+	assert_int_equal(s.last.flags, ND_RA_OTHER);
+	at = 0;
+	assert_true(nd_next_prefix(&s.last, &at, &prefix));
+	assert_int_equal(prefix.flags, ND_PREFIX_ON_LINK | ND_PREFIX_AUTONOMOUS);
+	assert_true(nd_next_option(&s.last, ND_MTU, &at, &value));
+	assert_memory_equal(value.data, "\0\0\0\0\x05\x78", 6);
+	assert_true(nd_next_option(&s.last, ND_RDNSS, &at, &value));
+	assert_memory_equal(value.data + 6, dns, sizeof dns);
+	assert_true(nd_next_option(&s.last, ND_DNSSL, &at, &value));
+	assert_memory_equal(value.data + 6, "\3lab", 5);
+}
+
+static void a_router_that_only_answers_keeps_the_nodes_silent_until_it_is_gone(void **state)
+{
+	(void)state;
+	s.router_answers = true;
+	for (unsigned second = 0; second < 900; second++) {
+		run(1);
+		assert_int_equal(solicit(second, true), 0);
+	}
+	assert_in_range(s.solicitations, 25, 35);
+	assert_int_equal(status_of(0).router, 1);
+	assert_int_equal(status_of(0).router_traits, PXE__ROUTER_TRAIT__ROUTER_MANAGED);
+	s.router_answers = false;
+	run(45);
+	assert_int_equal(solicit(1000, true), 1);
+	assert_int_equal(status_of(0).router, 0);
+	run(1700);
+	assert_int_equal(s.to_all, 0); /* its lifetime has not expired */
+	run(100);
+	assert_int_equal(s.to_all, 3);
+	s.router_answers = true;
+	run(45);
+	assert_int_equal(solicit(1000, true), 0);
+}
+
+static void lost_solicitations_do_not_remove_a_router(void **state)
+{
+	(void)state;
+	s.router_answers = true;
+	run(29);
+	s.router_answers = false;
+	run(9);
+	s.router_answers = true;
+	for (unsigned second = 0; second < 60; second++) {
+		assert_int_equal(solicit(second, true), 0);
+		run(1);
+	}
+}
+
+static void routers_that_differ_are_reported(void **state)
+{
+	(void)state;
+	run(1);
+	for (unsigned i = 0; i < 100; i++)
+		router_advertises(ROUTER + i, i == 2 ? 0 : ND_RA_OTHER, 1800);
+	assert_int_equal(status_of(0).other_router, 3);
+}
+
+static void adverts_on_and_off(void **state)
+{
+	(void)state;
+	s.router_answers = true;
+	s.subnet.adverts = PXE__SUBNET_ADVERTS__SUBNET_ADVERTS_ON;
+	put_subnet();
+	run(2);
+	assert_int_equal(solicit(1, true), 1);
+	s.router_answers = false;
+	s.subnet.adverts = PXE__SUBNET_ADVERTS__SUBNET_ADVERTS_OFF;
+	put_subnet();
+	s.to_all = s.to_clients = 0;
+	run(3000);
+	advert_on_firmware(&s.node[0], router_mac);
+	assert_int_equal(solicit(1, true) + s.to_all + s.to_clients, 0);
+	assert_int_equal(status_of(0).advert_state, PXE__ADVERT_STATE__ADVERT_SILENT);
+}
+
+static void a_shared_network_has_all_its_prefixes(void **state)
+{
+	(void)state;
+	struct nd_prefix prefix;
+	size_t at = 0;
+
+	s.subnet.shared_network = (char[]){"office"};
+	s.subnet.dhcpv6 = PXE__SUBNET_DHCP6__SUBNET_DHCP6_STATELESS;
+	put_subnet();
+	s.subnet.name = (char[]){"more6"};
+	s.subnet.dhcpv6 = PXE__SUBNET_DHCP6__SUBNET_DHCP6_STATEFUL;
+	s.network[7] = 1;
+	put_subnet();
+	s.subnet.name = (char[]){"remote6"};
+	s.subnet.shared_network = (char[]){""};
+	s.network[7] = 2;
+	put_subnet();
+	run(6);
+	assert_int_equal(s.last.flags, ND_RA_MANAGED | ND_RA_OTHER);
+	assert_true(nd_next_prefix(&s.last, &at, &prefix) && prefix.network == NETWORK);
+	assert_true(nd_next_prefix(&s.last, &at, &prefix) && prefix.flags == ND_PREFIX_ON_LINK);
+	assert_false(nd_next_prefix(&s.last, &at, &prefix));
+}
+
+static void only_firmware_is_given_a_default_router(void **state)
+{
+	(void)state;
+	static const uint8_t firmware[6] = {0x52, 0x54, 0, 0, 0, 1},
+			     group[6] = {0x33, 0x33, [5] = 1};
+
+	s.router_answers = true;
+	run(1);
+	advert_on_firmware(&s.node[0], group);
+	advert_on_firmware(&s.node[0], firmware);
+	assert_true(s.to_clients == 1 && s.to_all == 0);
+	assert_memory_equal(s.last_to, firmware, 6);
+	assert_int_equal(s.last.router_seconds, 60);
+	assert_true(s.last.source == s.node[0].view.link_local && s.last.has_mac);
+}
+
+static void floods_and_malformed_packets_are_bounded_and_counted(void **state)
+{
+	(void)state;
+	unsigned answers = 0;
+
+	s.is_down[1] = s.is_down[2] = true;
+	run(6);
+	for (unsigned i = 0; i < 100; i++)
+		answers += solicit(0, true);
+	assert_int_equal(answers, 1);
+	for (unsigned i = 1; i < 6000; i++)
+		answers += solicit(i, true);
+	assert_int_equal(answers, 5000);
+	assert_int_equal(s.node[0].counts[ADVERT_COUNT_LIMITED], 1099);
+	run(1);
+	assert_int_equal(solicit(1, true), 1);
+	deliver((const uint8_t[]){0xff, 0xff, 0xff, 0xff, 0xff, 0xff},
+		&(struct nd_message){.type = ND_RS, .destination = IP6_ALL_ROUTERS});
+	router_advertises(NETWORK + 1, 0, 1800); /* not link-local */
+	assert_int_equal(s.node[0].counts[ADVERT_COUNT_MALFORMED], 2);
+	assert_int_equal(solicit(2, true), 1);
+}
+
+static void ra_guard_is_noticed(void **state)
+{
+	(void)state;
+	run(300);
+	assert_int_equal(status_of(0).adverts_unheard, 0);
+	s.is_guarded[1] = true;
+	run(90);
+	assert_int_equal(status_of(0).adverts_unheard, 2);
+	assert_int_equal(status_of(1).adverts_unheard, 0);
+	s.is_guarded[1] = false;
+	run(45);
+	assert_int_equal(status_of(0).adverts_unheard, 0);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(nothing_is_sent_without_a_subnet_on_the_segment),
+		TEST(one_node_answers_and_all_answer_a_retransmission),
+		TEST(unsolicited_advertisements_follow_the_subnet),
+		TEST(a_router_that_only_answers_keeps_the_nodes_silent_until_it_is_gone),
+		TEST(lost_solicitations_do_not_remove_a_router),
+		TEST(routers_that_differ_are_reported),
+		TEST(adverts_on_and_off),
+		TEST(a_shared_network_has_all_its_prefixes),
+		TEST(only_firmware_is_given_a_default_router),
+		TEST(floods_and_malformed_packets_are_bounded_and_counted),
+		TEST(ra_guard_is_noticed),
+	};
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
