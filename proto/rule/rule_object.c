@@ -266,10 +266,9 @@ static void rule_renewal(struct rule *rule, const Pxe__Subnet *subnet)
 
 static bool rule_is_own_option(const Pxe__Option *option)
 {
-	/* Name servers, the host's name, and both forms of time servers. */
+	/* Name servers, and both forms of time servers. */
 	if (option->space == PXE__OPTION_SPACE__OPTION_DHCP6)
-		return option->code == 23 || option->code == 39 || option->code == 31 ||
-		       option->code == 56;
+		return option->code == 23 || option->code == 31 || option->code == 56;
 	/* 12 is the host's name. */
 	return option->space == PXE__OPTION_SPACE__OPTION_DHCP &&
 	       (option->code == 12 || field_by_dhcp(OF(SUBNET), option->code) != NULL);

@@ -449,7 +449,7 @@ static Pxe__Verdict lease_bind_chosen(
 {
 	ipaddr hint = msg_ip_get(bind->ip);
 	bool is_renewed = false;
-	if (!bind->create && ip_is6(hint)) {
+	if (!bind->create && model_subnet_on_link(a->model, asker->link, hint) != NULL) {
 		Pxe__Verdict verdict = lease_bind(a, *asker, bind, hint, &is_renewed);
 		if (verdict == PXE__VERDICT__VERDICT_RESERVE || (verdict == OK && is_renewed))
 			return verdict;

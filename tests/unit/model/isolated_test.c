@@ -9,13 +9,16 @@
  * PXE_MODEL_SEEDS: how many seeds it runs (default 1500); PXE_MODEL_SEED: the first. */
 #include "tests/unit/model/model_kit.h"
 
-#define IPS      32 /* 10.0.0.0 on */
-#define CLIENTS  10
-#define NODES    3
-#define STEPS    400
-#define LOG_MAX  (STEPS * 4)
-#define PENDING  8
-#define FIRST_IP UINT32_C(0x0a000000)
+#include "proto/rule/derived_ip.h"
+#include "store/model/lookup_ip6.h"
+
+#define LISTED  32 /* addresses from the start of the subnet */
+#define CLIENTS 10
+#define IPS     (LISTED + 2 * CLIENTS) /* in IPv6 also the first two derived ones of each client */
+#define NODES   3
+#define STEPS   400
+#define LOG_MAX (STEPS * 4)
+#define PENDING 8
 
 struct entry {
 	bool used, merging, returned;
@@ -50,8 +53,11 @@ struct world {
 	size_t log_count;
 	struct pending pending[PENDING];
 	uint64_t told_ms[IPS][CLIENTS + 1]; /* the client may use the address before */
+	ipaddr ip[IPS];
+	unsigned ips;
+	size_t ip_bytes;
 	uint64_t first_seed, seed, seq;
-	unsigned isolated, merged, settled, given, returned, bound;
+	unsigned isolated, merged, settled, given, returned, bound, derived;
 };
 
 static uint64_t below(struct world *world, uint64_t bound)
@@ -59,18 +65,40 @@ static uint64_t below(struct world *world, uint64_t bound)
 	return kit_below(&world->seed, bound);
 }
 
+static bool is_ip6(const struct world *world)
+{
+	return ip_is6(world->ip[0]);
+}
+
+static ipaddr any_ip(struct world *world)
+{
+	return world->ip[below(world, world->ips)];
+}
+
+/* IPS: it is not one of ours. */
+static unsigned index_of(const struct world *world, ipaddr ip)
+{
+	unsigned at = 0;
+	while (at < IPS && world->ip[at] != ip)
+		at++;
+	return at;
+}
+
 /* ---- the clients */
 
-static void tell(struct world *world, unsigned client, uint32_t ip, uint64_t until_ms)
+static void tell(struct world *world, unsigned client, ipaddr ip, uint64_t until_ms)
 {
-	unsigned at = ip - FIRST_IP;
+	unsigned at = index_of(world, ip);
+	struct kit_who who;
+	if (at == IPS &&
+		derived_ip_is_of(ip, kit_who(client, &who)->client.data, sizeof who.client))
+		return; /* a third one */
 	assert_true(at < IPS && client >= 1 && client <= CLIENTS);
 	for (unsigned i = 1; i <= CLIENTS; i++) {
 		if (i != client && world->told_ms[at][i] > world->kit.now_ms)
-			fail_msg(
-				"seed %llu: 10.0.0.%u is told to client %u, and is client %u's for "
-				"%llu ms",
-				(unsigned long long)world->first_seed, at, client, i,
+			fail_msg("seed %llu: %s is told to client %u, and is client %u's for "
+				 "%llu ms",
+				(unsigned long long)world->first_seed, TEXT_IP(ip), client, i,
 				(unsigned long long)(world->told_ms[at][i] - world->kit.now_ms));
 	}
 	world->told_ms[at][client] = until_ms;
@@ -135,11 +163,12 @@ static void step_pending(struct world *world)
 
 /* ---- a node learns */
 
-static void forget(struct node *node, const Pxe__Command *known)
+static void forget(const struct world *world, struct node *node, const Pxe__Command *known)
 {
 	if (known->op_case == PXE__COMMAND__OP_MERGE) {
 		for (size_t i = 0; i < known->merge->n_lease; i++)
-			node->journal[known->merge->lease[i]->ip.data[3]].used = false;
+			node->journal[index_of(world, msg_ip_get(known->merge->lease[i]->ip))]
+				.used = false;
 	} else if (known->op_case == PXE__COMMAND__OP_RESERVE_RETURN) {
 		for (unsigned i = 0; i < IPS; i++) {
 			struct entry *entry = &node->journal[i];
@@ -160,7 +189,7 @@ static void learn(struct world *world, unsigned id, size_t upto)
 		model_begin(node->model, next->stamp_ms, NULL);
 		model_apply(node->model, next->command, NULL, &result);
 		if (next->command->origin == id)
-			forget(node, next->command);
+			forget(world, node, next->command);
 	}
 	if (node->applied == world->log_count)
 		kit_assert_same_digest(node->model, world->kit.model);
@@ -174,10 +203,10 @@ static uint64_t node_now_ms(const struct world *world, const struct node *node)
 }
 
 /* The client has it from us, nobody else does, and nothing of it is under way. */
-static bool may_touch(const struct world *world, const struct node *node, uint32_t ip,
+static bool may_touch(const struct world *world, const struct node *node, ipaddr ip,
 	unsigned client, uint64_t serial)
 {
-	const struct entry *entry = &node->journal[ip - FIRST_IP];
+	const struct entry *entry = &node->journal[index_of(world, ip)];
 	if (!entry->used)
 		return true;
 	if (entry->merging || entry->returned)
@@ -188,10 +217,10 @@ static bool may_touch(const struct world *world, const struct node *node, uint32
 	       node_now_ms(world, node) >= entry->expires_ms + MODEL_REST_MS;
 }
 
-static void lease_alone(struct world *world, struct node *node, uint32_t ip, unsigned client,
+static void lease_alone(struct world *world, struct node *node, ipaddr ip, unsigned client,
 	uint64_t serial, uint64_t lease_ms)
 {
-	struct entry *entry = &node->journal[ip - FIRST_IP];
+	struct entry *entry = &node->journal[index_of(world, ip)];
 	uint64_t state_ms = model_stamp_ms(node->model);
 	if (entry->used && entry->state_ms < state_ms)
 		state_ms = entry->state_ms; /* what it told before is not merged yet */
@@ -205,7 +234,7 @@ static void lease_alone(struct world *world, struct node *node, uint32_t ip, uns
 }
 
 /* [R3] */
-static void extend_alone(struct world *world, struct node *node, uint32_t ip)
+static void extend_alone(struct world *world, struct node *node, ipaddr ip)
 {
 	struct lease lease;
 	if (!model_lease_of_ip(node->model, ip, &lease) || lease.state != S(BOUND) ||
@@ -219,7 +248,7 @@ static void extend_alone(struct world *world, struct node *node, uint32_t ip)
 }
 
 /* [R5] */
-static void fixed_alone(struct world *world, struct node *node, uint32_t ip, unsigned client)
+static void fixed_alone(struct world *world, struct node *node, ipaddr ip, unsigned client)
 {
 	struct kit_who who;
 	const Pxe__Subnet *subnet = model_subnet(node->model, "lab");
@@ -229,9 +258,23 @@ static void fixed_alone(struct world *world, struct node *node, uint32_t ip, uns
 	lease_alone(world, node, ip, client, 0, 1 + below(world, model_mclt_ms(node->model)));
 }
 
+static void derived_alone(struct world *world, struct node *node, ipaddr ip)
+{
+	struct kit_who who;
+	struct lease lease;
+	unsigned client = (uint8_t)ip;
+	if (!model_is_derived_for(
+		    node->model, model_subnet(node->model, "lab"), kit_who(client, &who), ip) ||
+		model_is_on_hold(node->model, ip) || !may_touch(world, node, ip, client, 0) ||
+		(model_lease_of_ip(node->model, ip, &lease) && lease.state == S(DECLINED)))
+		return;
+	lease_alone(world, node, ip, client, 0, 1 + below(world, model_mclt_ms(node->model)));
+	world->derived++;
+}
+
 /* [R1] */
 static void own_alone(
-	struct world *world, unsigned id, struct node *node, uint32_t ip, unsigned client)
+	struct world *world, unsigned id, struct node *node, ipaddr ip, unsigned client)
 {
 	const Pxe__Block *block = model_block_of(node->model, ip);
 	if (block == NULL || block->owner != id ||
@@ -241,14 +284,14 @@ static void own_alone(
 		1 + below(world, model_mclt_ms(node->model)));
 }
 
-static void decline_alone(struct world *world, struct node *node, uint32_t ip)
+static void decline_alone(struct world *world, struct node *node, ipaddr ip)
 {
-	struct entry *entry = &node->journal[ip - FIRST_IP];
+	struct entry *entry = &node->journal[index_of(world, ip)];
 	if (entry->used && !entry->returned)
-		world->told_ms[ip - FIRST_IP][entry->client] = 0;
+		world->told_ms[index_of(world, ip)][entry->client] = 0;
 }
 
-static void act_alone(struct world *world, unsigned id, uint32_t ip, unsigned client)
+static void act_alone(struct world *world, unsigned id, ipaddr ip, unsigned client)
 {
 	struct node *node = &world->node[id];
 	switch (below(world, 8)) {
@@ -257,7 +300,10 @@ static void act_alone(struct world *world, unsigned id, uint32_t ip, unsigned cl
 	case 2: {
 		const Pxe__Host *host = model_host_of_ip(node->model, ip);
 		if (host != NULL)
-			fixed_alone(world, node, ip, host->mac[0].data[5]);
+			fixed_alone(
+				world, node, ip, host->mac[world->isolated % host->n_mac].data[5]);
+		else
+			derived_alone(world, node, ip);
 		break;
 	}
 	case 3: decline_alone(world, node, ip); break;
@@ -270,8 +316,7 @@ static void step_alone(struct world *world, unsigned id)
 {
 	unsigned before = world->isolated;
 	for (unsigned i = 0; i < 12 && world->isolated == before; i++)
-		act_alone(world, id, FIRST_IP + (uint32_t)below(world, IPS),
-			1 + (unsigned)below(world, CLIENTS));
+		act_alone(world, id, any_ip(world), 1 + (unsigned)below(world, CLIENTS));
 }
 
 /* ---- a node tells the cluster */
@@ -281,7 +326,7 @@ static void step_merge(struct world *world, unsigned id)
 	struct node *node = &world->node[id];
 	Pxe__IsolatedLease leases[IPS], *pointers[IPS];
 	struct kit_who who[IPS];
-	uint8_t bytes[IPS][4];
+	uint8_t bytes[IPS][IP_BYTES_MAX];
 	Pxe__Merge merge = PXE__MERGE__INIT;
 	Pxe__Command given = PXE__COMMAND__INIT;
 	for (unsigned i = 0; i < IPS; i++) {
@@ -290,8 +335,8 @@ static void step_merge(struct world *world, unsigned id)
 			continue;
 		Pxe__IsolatedLease *lease = &leases[merge.n_lease];
 		pxe__isolated_lease__init(lease);
-		msg_ip4_put(FIRST_IP + i, bytes[i]);
-		lease->ip = kit_bytes(bytes[i], 4);
+		ip_write(world->ip[i], bytes[i]);
+		lease->ip = kit_bytes(bytes[i], world->ip_bytes);
 		lease->who = kit_who(entry->client, &who[i]);
 		lease->subnet = (char *)(uintptr_t) "lab";
 		lease->serial = entry->serial;
@@ -423,12 +468,12 @@ static void step_give(struct world *world)
 }
 
 /* Who takes what is reserved for it uses no longer what it had: the log has ended that. */
-static void let_go(struct world *world, unsigned client, uint32_t but_ip)
+static void let_go(struct world *world, unsigned client, ipaddr but_ip)
 {
-	for (unsigned at = 0; at < IPS; at++) {
+	for (unsigned at = 0; at < world->ips; at++) {
 		struct lease lease;
-		if (FIRST_IP + at != but_ip &&
-			model_lease_of_ip(world->kit.model, FIRST_IP + at, &lease) &&
+		if (world->ip[at] != but_ip &&
+			model_lease_of_ip(world->kit.model, world->ip[at], &lease) &&
 			lease.client[6] == client && lease.released_ms == world->kit.now_ms)
 			world->told_ms[at][client] = 0;
 	}
@@ -437,51 +482,53 @@ static void let_go(struct world *world, unsigned client, uint32_t but_ip)
 static void step_lease(struct world *world)
 {
 	struct kit_who who;
-	uint8_t bytes[4];
+	uint8_t bytes[IP_BYTES_MAX];
 	unsigned client = 1 + (unsigned)below(world, CLIENTS);
-	uint32_t ip = FIRST_IP + (uint32_t)below(world, IPS);
+	ipaddr ip = any_ip(world);
 	const struct lease *lease = &world->kit.result.lease;
 	Pxe__Offer offer = PXE__OFFER__INIT;
 	Pxe__Bind bind = PXE__BIND__INIT;
 	Pxe__Command given = PXE__COMMAND__INIT;
-	msg_ip4_put(ip, bytes);
+	ip_write(ip, bytes);
 	offer.who = bind.who = kit_who(client, &who);
 	offer.subnet = bind.subnet = (char *)(uintptr_t) "lab";
 	if (below(world, 2) == 0) {
-		offer.wanted_ip = kit_bytes(bytes, 4);
+		offer.wanted_ip = kit_bytes(bytes, world->ip_bytes);
 		given.op_case = PXE__COMMAND__OP_OFFER;
 		given.offer = &offer;
 		if (command(world, &given) != V(OK))
 			return;
-		msg_ip4_put(ip_v4(lease->ip), bytes);
+		ip_write(lease->ip, bytes);
 	}
-	bind.ip = kit_bytes(bytes, 4);
+	bind.ip = kit_bytes(bytes, world->ip_bytes);
 	bind.create = below(world, 2) == 0;
 	bind.lease_s = (uint32_t)below(world, 40);
+	bind.choose = is_ip6(world) && below(world, 4) != 0;
 	given.op_case = PXE__COMMAND__OP_BIND;
 	given.bind = &bind;
 	if (command(world, &given) != V(OK))
 		return;
 	world->bound++;
-	if (bind.create)
-		let_go(world, client, ip_v4(lease->ip));
-	tell(world, client, ip_v4(lease->ip), lease->expires_ms);
+	if (bind.create && !is_ip6(world))
+		let_go(world, client, lease->ip);
+	tell(world, client, lease->ip, lease->expires_ms);
 }
 
 /* RELEASE and DECLINE by a client that has been told so; by whichever node. */
 static void step_give_up(struct world *world)
 {
 	struct kit_who who;
-	uint8_t bytes[4];
-	unsigned at = (unsigned)below(world, IPS), client = 1 + (unsigned)below(world, CLIENTS);
+	uint8_t bytes[IP_BYTES_MAX];
+	unsigned at = (unsigned)below(world, world->ips),
+		 client = 1 + (unsigned)below(world, CLIENTS);
 	Pxe__Release release = PXE__RELEASE__INIT;
 	Pxe__Decline decline = PXE__DECLINE__INIT;
 	Pxe__Command given = PXE__COMMAND__INIT;
 	if (world->told_ms[at][client] <= world->kit.now_ms)
 		return;
-	msg_ip4_put(FIRST_IP + at, bytes);
+	ip_write(world->ip[at], bytes);
 	release.client = decline.client = kit_who(client, &who)->client;
-	release.ip = decline.ip = kit_bytes(bytes, 4);
+	release.ip = decline.ip = kit_bytes(bytes, world->ip_bytes);
 	given.op_case = PXE__COMMAND__OP_RELEASE;
 	given.release = &release;
 	if (below(world, 3) == 0) {
@@ -494,12 +541,12 @@ static void step_give_up(struct world *world)
 
 static void step_probe_or_sweep(struct world *world)
 {
-	uint8_t bytes[4];
+	uint8_t bytes[IP_BYTES_MAX];
 	Pxe__Decline decline = PXE__DECLINE__INIT;
 	Pxe__Sweep sweep = PXE__SWEEP__INIT;
 	Pxe__Command given = PXE__COMMAND__INIT;
-	msg_ip4_put(FIRST_IP + (uint32_t)below(world, IPS), bytes);
-	decline.ip = kit_bytes(bytes, 4);
+	ip_write(any_ip(world), bytes);
+	decline.ip = kit_bytes(bytes, world->ip_bytes);
 	decline.by_probe = true;
 	given.op_case = PXE__COMMAND__OP_SWEEP;
 	given.sweep = &sweep;
@@ -521,19 +568,22 @@ static void put(struct world *world, Pxe__Put *put_)
 static void step_host(struct world *world)
 {
 	char name[16];
-	uint8_t bytes[4], mac[6];
+	uint8_t bytes[IP_BYTES_MAX], mac[6], second_mac[6];
 	unsigned client = 1 + (unsigned)below(world, CLIENTS);
 	Pxe__Host host = PXE__HOST__INIT;
 	Pxe__Put put_ = PXE__PUT__INIT;
-	ProtobufCBinaryData macs[1];
+	ProtobufCBinaryData macs[2];
 	snprintf(name, sizeof(name), "host%u", (unsigned)below(world, 4));
 	kit_mac(client, mac);
 	macs[0] = kit_bytes(mac, 6);
-	msg_ip4_put(FIRST_IP + 4 + (uint32_t)below(world, 10), bytes);
+	ip_write(world->ip[4] + (uint32_t)below(world, 10), bytes);
 	host.name = name;
 	host.mac = macs;
-	host.n_mac = 1;
-	host.ip = kit_bytes(bytes, below(world, 4) == 0 ? 0 : 4);
+	/* Two ports of a host are two clients in IPv6. */
+	kit_mac(client % CLIENTS + 1, second_mac);
+	macs[1] = kit_bytes(second_mac, 6);
+	host.n_mac = is_ip6(world) ? 1 + below(world, 2) : 1;
+	host.ip = kit_bytes(bytes, below(world, 4) == 0 ? 0 : world->ip_bytes);
 	put_.object_case = PXE__PUT__OBJECT_HOST;
 	put_.host = &host;
 	put(world, &put_);
@@ -541,16 +591,16 @@ static void step_host(struct world *world)
 
 static void step_pool(struct world *world)
 {
-	uint8_t first[4], last[4];
-	uint32_t ip = FIRST_IP + 4 + (uint32_t)below(world, 12);
+	uint8_t first[IP_BYTES_MAX], last[IP_BYTES_MAX];
+	ipaddr ip = world->ip[4] + (uint32_t)below(world, 12);
 	Pxe__Pool pool = PXE__POOL__INIT;
 	Pxe__Put put_ = PXE__PUT__INIT;
-	msg_ip4_put(ip, first);
-	msg_ip4_put(ip + (uint32_t)below(world, FIRST_IP + IPS - ip), last);
+	ip_write(ip, first);
+	ip_write(ip + (uint32_t)below(world, (uint64_t)(world->ip[0] + LISTED - ip)), last);
 	pool.name = (char *)(uintptr_t) "lab-1";
 	pool.subnet = (char *)(uintptr_t) "lab";
-	pool.first_ip = kit_bytes(first, 4);
-	pool.last_ip = kit_bytes(last, 4);
+	pool.first_ip = kit_bytes(first, world->ip_bytes);
+	pool.last_ip = kit_bytes(last, world->ip_bytes);
 	put_.object_case = PXE__PUT__OBJECT_POOL;
 	put_.pool = &pool;
 	put(world, &put_);
@@ -624,9 +674,9 @@ static void step_time(struct world *world)
 {
 	static const uint64_t after[] = {0, 1000, 1999, 2999, 3000, 3001};
 	uint64_t now_ms = world->kit.now_ms, at_ms = now_ms + 1 + below(world, 3000);
-	unsigned at = (unsigned)below(world, IPS);
+	unsigned at = (unsigned)below(world, world->ips);
 	struct lease lease;
-	if (below(world, 3) == 0 && model_lease_of_ip(world->kit.model, FIRST_IP + at, &lease)) {
+	if (below(world, 3) == 0 && model_lease_of_ip(world->kit.model, world->ip[at], &lease)) {
 		uint64_t edge_ms = lease.promised_ms + after[below(world, 6)];
 		if (edge_ms > now_ms)
 			at_ms = edge_ms;
@@ -636,14 +686,32 @@ static void step_time(struct world *world)
 
 /* ---- the run */
 
-static struct world *world_new(uint64_t seed)
+static void world_set_addresses(struct world *world, ipaddr network)
+{
+	world->ip_bytes = ip_bits(network) / 8;
+	world->ips = ip_is6(network) ? IPS : LISTED;
+	for (unsigned at = 0; at < LISTED; at++)
+		world->ip[at] = network + at;
+	for (unsigned i = 0; LISTED + i < world->ips; i++) {
+		struct kit_who who;
+		kit_who(1 + i / 2, &who);
+		world->ip[LISTED + i] = derived_ip(network, who.client, sizeof who.client, i % 2);
+	}
+}
+
+static struct world *world_new(uint64_t seed, const char *network)
 {
 	struct world *world = calloc(1, sizeof(*world));
 	assert_non_null(world);
 	world->first_seed = world->seed = seed;
 	kit_init_bare(&world->kit);
-	assert_int_equal(kit_subnet(&world->kit, "lab", "10.0.0.0", 24, NULL), V(OK));
-	assert_int_equal(kit_pool(&world->kit, "lab-1", "lab", "10.0.0.8", "10.0.0.20"), V(OK));
+	world_set_addresses(world, kit_address(network));
+	assert_int_equal(
+		kit_subnet(&world->kit, "lab", network, is_ip6(world) ? 64 : 24, NULL), V(OK));
+	if (!is_ip6(world) || seed % 2 == 0)
+		assert_int_equal(kit_pool(&world->kit, "lab-1", "lab", TEXT_IP(world->ip[8]),
+					 TEXT_IP(world->ip[20])),
+			V(OK));
 	kit_join(&world->kit, 2, PXE__MEMBER_ROLE__MEMBER_FULL);
 	assert_int_equal(kit_join(&world->kit, 3, PXE__MEMBER_ROLE__MEMBER_FULL), NODES);
 	for (unsigned id = 1; id <= NODES; id++) {
@@ -667,9 +735,9 @@ static void world_free(struct world *world)
 	free(world);
 }
 
-static void run(uint64_t seed, unsigned *sums)
+static void run(uint64_t seed, const char *network, unsigned *sums)
 {
-	struct world *world = world_new(seed);
+	struct world *world = world_new(seed, network);
 	for (unsigned i = 0; i < STEPS; i++) {
 		uint64_t what = below(world, 10);
 		if (what < 1)
@@ -688,30 +756,44 @@ static void run(uint64_t seed, unsigned *sums)
 	sums[3] += world->given;
 	sums[4] += world->returned;
 	sums[5] += world->bound;
+	sums[6] += world->derived;
 	world_free(world);
+}
+
+static void run_seeds(const char *network, unsigned sum_count)
+{
+	static const char *const what[] = {"leases without the quorum", "merged leases",
+		"settlements", "gifts", "returns", "leases with the quorum",
+		"derived leases without the quorum"};
+	unsigned sums[7] = {0};
+	const char *setting = getenv("PXE_MODEL_SEEDS"), *first = getenv("PXE_MODEL_SEED");
+	uint64_t seeds = setting != NULL ? strtoull(setting, NULL, 10) : 1500;
+	uint64_t seed = first != NULL ? strtoull(first, NULL, 10) : 1;
+	for (uint64_t end = seed + seeds; seed < end; seed++)
+		run(seed, network, sums);
+	for (unsigned i = 0; i < sum_count; i++) {
+		print_message("%u %s\n", sums[i], what[i]);
+		assert_true(sums[i] > seeds);
+	}
 }
 
 static void test_p1_no_address_has_two_clients_whatever_prefix_a_node_acts_on(void **state)
 {
 	(void)state;
-	static const char *const what[] = {"leases without the quorum", "merged leases",
-		"settlements", "gifts", "returns", "leases with the quorum"};
-	unsigned sums[6] = {0};
-	const char *setting = getenv("PXE_MODEL_SEEDS"), *first = getenv("PXE_MODEL_SEED");
-	uint64_t seeds = setting != NULL ? strtoull(setting, NULL, 10) : 1500;
-	uint64_t seed = first != NULL ? strtoull(first, NULL, 10) : 1;
-	for (uint64_t end = seed + seeds; seed < end; seed++)
-		run(seed, sums);
-	for (unsigned i = 0; i < 6; i++) {
-		print_message("%u %s\n", sums[i], what[i]);
-		assert_true(sums[i] > seeds);
-	}
+	run_seeds("10.0.0.0", 6);
+}
+
+static void test_p1_holds_for_ipv6_pools_reservations_and_derived_addresses(void **state)
+{
+	(void)state;
+	run_seeds("2001:db8:20::", 7);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_p1_no_address_has_two_clients_whatever_prefix_a_node_acts_on),
+		cmocka_unit_test(test_p1_holds_for_ipv6_pools_reservations_and_derived_addresses),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

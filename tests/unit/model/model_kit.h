@@ -173,6 +173,10 @@ KIT void kit_assert_disk_is(const struct kit_disk *disk, const struct model *mod
 			size_t common = before->key_bytes < row->key_bytes ? before->key_bytes
 									   : row->key_bytes;
 			int order = memcmp(before->key, row->key, common);
+			if (row->key[0] == RECORD_LEASE && before->key[0] == RECORD_LEASE &&
+				before->key_bytes != row->key_bytes)
+				order = before->key_bytes < row->key_bytes ? -1
+									   : 1; /* IPv4 first */
 			assert_true(
 				order < 0 || (order == 0 && before->key_bytes < row->key_bytes));
 		}
@@ -217,6 +221,14 @@ KIT uint32_t kit_ip(const char *text)
 	return ip;
 }
 
+/* Of either family. */
+KIT ipaddr kit_address(const char *text)
+{
+	ipaddr ip;
+	assert_int_equal(text_ip_parse(text, &ip), 0);
+	return ip;
+}
+
 /* Whoever looked at the configuration before a change can tell that there was one. */
 KIT Pxe__Verdict kit_apply(struct kit *kit, Pxe__Command *command)
 {
@@ -242,7 +254,7 @@ KIT void kit_expect(struct kit *kit, Pxe__Verdict actual, Pxe__Verdict expected,
 KIT bool kit_check_block(void *ctx, const Pxe__Block *block)
 {
 	const struct model *model = ctx;
-	uint32_t first_ip = msg_ip4_get(block->first_ip);
+	ipaddr first_ip = msg_ip_get(block->first_ip);
 	struct lease lease;
 	assert_true(block->mask != 0 && first_ip % MODEL_BLOCK_IPS == 0);
 	for (unsigned i = 0; i < MODEL_BLOCK_IPS; i++) {
@@ -279,31 +291,26 @@ KIT Pxe__Verdict kit_put_subnet(struct kit *kit, Pxe__Subnet *subnet)
 KIT Pxe__Verdict kit_subnet(struct kit *kit, const char *name, const char *network, uint32_t prefix,
 	const char *gateway)
 {
-	uint8_t network_bytes[4], gateway_bytes[4];
+	uint8_t network_bytes[IP_BYTES_MAX], gateway_bytes[IP_BYTES_MAX];
 	Pxe__Subnet subnet = PXE__SUBNET__INIT;
 	subnet.name = (char *)(uintptr_t)name;
-	msg_ip4_put(kit_ip(network), network_bytes);
-	subnet.network_ip = kit_bytes(network_bytes, 4);
+	subnet.network_ip = msg_ip_field(kit_address(network), network_bytes);
 	subnet.prefix_len = prefix;
-	if (gateway != NULL) {
-		msg_ip4_put(kit_ip(gateway), gateway_bytes);
-		subnet.gateway_ip = kit_bytes(gateway_bytes, 4);
-	}
+	if (gateway != NULL)
+		subnet.gateway_ip = msg_ip_field(kit_address(gateway), gateway_bytes);
 	return kit_put_subnet(kit, &subnet);
 }
 
 KIT Pxe__Verdict kit_pool(
 	struct kit *kit, const char *name, const char *subnet, const char *first, const char *last)
 {
-	uint8_t first_bytes[4], last_bytes[4];
+	uint8_t first_bytes[IP_BYTES_MAX], last_bytes[IP_BYTES_MAX];
 	Pxe__Pool pool = PXE__POOL__INIT;
 	Pxe__Put put = PXE__PUT__INIT;
 	pool.name = (char *)(uintptr_t)name;
 	pool.subnet = (char *)(uintptr_t)subnet;
-	msg_ip4_put(kit_ip(first), first_bytes);
-	msg_ip4_put(kit_ip(last), last_bytes);
-	pool.first_ip = kit_bytes(first_bytes, 4);
-	pool.last_ip = kit_bytes(last_bytes, 4);
+	pool.first_ip = msg_ip_field(kit_address(first), first_bytes);
+	pool.last_ip = msg_ip_field(kit_address(last), last_bytes);
 	put.object_case = PXE__PUT__OBJECT_POOL;
 	put.pool = &pool;
 	return kit_put(kit, &put);
@@ -329,7 +336,7 @@ KIT void kit_mac(unsigned n, uint8_t mac[6])
 KIT Pxe__Verdict kit_host(
 	struct kit *kit, const char *name, unsigned n, unsigned n2, const char *ip)
 {
-	uint8_t mac[2][6], ip_bytes[4];
+	uint8_t mac[2][6], ip_bytes[IP_BYTES_MAX];
 	Pxe__Host host = PXE__HOST__INIT;
 	ProtobufCBinaryData macs[2];
 	kit_mac(n, mac[0]);
@@ -339,10 +346,8 @@ KIT Pxe__Verdict kit_host(
 	host.name = (char *)(uintptr_t)name;
 	host.mac = macs;
 	host.n_mac = n2 == 0 ? 1 : 2;
-	if (ip != NULL) {
-		msg_ip4_put(kit_ip(ip), ip_bytes);
-		host.ip = kit_bytes(ip_bytes, 4);
-	}
+	if (ip != NULL)
+		host.ip = msg_ip_field(kit_address(ip), ip_bytes);
 	return kit_put_host(kit, &host);
 }
 
@@ -374,37 +379,35 @@ KIT Pxe__ClientInfo *kit_who(unsigned n, struct kit_who *who)
 	return &who->info;
 }
 
-KIT Pxe__Verdict kit_offer_in(struct kit *kit, const char *subnet, unsigned n, uint32_t wanted)
+KIT Pxe__Verdict kit_offer_in(struct kit *kit, const char *subnet, unsigned n, ipaddr wanted)
 {
 	struct kit_who who;
-	uint8_t wanted_bytes[4];
+	uint8_t wanted_bytes[IP_BYTES_MAX];
 	Pxe__Offer offer = PXE__OFFER__INIT;
 	Pxe__Command command = PXE__COMMAND__INIT;
 	offer.who = kit_who(n, &who);
 	offer.subnet = (char *)(uintptr_t)subnet;
-	msg_ip4_put(wanted, wanted_bytes);
 	if (wanted != 0)
-		offer.wanted_ip = kit_bytes(wanted_bytes, 4);
+		offer.wanted_ip = msg_ip_field(wanted, wanted_bytes);
 	command.op_case = PXE__COMMAND__OP_OFFER;
 	command.offer = &offer;
 	return kit_apply(kit, &command);
 }
 
-KIT Pxe__Verdict kit_offer(struct kit *kit, unsigned n, uint32_t wanted)
+KIT Pxe__Verdict kit_offer(struct kit *kit, unsigned n, ipaddr wanted)
 {
 	return kit_offer_in(kit, "lab", n, wanted);
 }
 
-KIT Pxe__Verdict kit_bind(struct kit *kit, unsigned n, uint32_t ip, uint32_t lease_s, bool create)
+KIT Pxe__Verdict kit_bind(struct kit *kit, unsigned n, ipaddr ip, uint32_t lease_s, bool create)
 {
 	struct kit_who who;
-	uint8_t bytes[4];
+	uint8_t bytes[IP_BYTES_MAX];
 	Pxe__Bind bind = PXE__BIND__INIT;
 	Pxe__Command command = PXE__COMMAND__INIT;
 	bind.who = kit_who(n, &who);
 	bind.subnet = (char *)(uintptr_t) "lab";
-	msg_ip4_put(ip, bytes);
-	bind.ip = kit_bytes(bytes, 4);
+	bind.ip = msg_ip_field(ip, bytes);
 	bind.lease_s = lease_s;
 	bind.create = create;
 	command.op_case = PXE__COMMAND__OP_BIND;
@@ -412,30 +415,28 @@ KIT Pxe__Verdict kit_bind(struct kit *kit, unsigned n, uint32_t ip, uint32_t lea
 	return kit_apply(kit, &command);
 }
 
-KIT Pxe__Verdict kit_release(struct kit *kit, unsigned n, uint32_t ip, bool by_operator)
+KIT Pxe__Verdict kit_release(struct kit *kit, unsigned n, ipaddr ip, bool by_operator)
 {
 	struct kit_who who;
-	uint8_t bytes[4];
+	uint8_t bytes[IP_BYTES_MAX];
 	Pxe__Release release = PXE__RELEASE__INIT;
 	Pxe__Command command = PXE__COMMAND__INIT;
 	release.client = kit_who(n, &who)->client;
-	msg_ip4_put(ip, bytes);
-	release.ip = kit_bytes(bytes, 4);
+	release.ip = msg_ip_field(ip, bytes);
 	release.by_operator = by_operator;
 	command.op_case = PXE__COMMAND__OP_RELEASE;
 	command.release = &release;
 	return kit_apply(kit, &command);
 }
 
-KIT Pxe__Verdict kit_decline(struct kit *kit, unsigned n, uint32_t ip, bool by_probe)
+KIT Pxe__Verdict kit_decline(struct kit *kit, unsigned n, ipaddr ip, bool by_probe)
 {
 	struct kit_who who;
-	uint8_t bytes[4];
+	uint8_t bytes[IP_BYTES_MAX];
 	Pxe__Decline decline = PXE__DECLINE__INIT;
 	Pxe__Command command = PXE__COMMAND__INIT;
 	decline.client = kit_who(n, &who)->client;
-	msg_ip4_put(ip, bytes);
-	decline.ip = kit_bytes(bytes, 4);
+	decline.ip = msg_ip_field(ip, bytes);
 	decline.by_probe = by_probe;
 	command.op_case = PXE__COMMAND__OP_DECLINE;
 	command.decline = &decline;
@@ -497,16 +498,15 @@ KIT Pxe__Verdict kit_return(struct kit *kit, uint64_t owner, uint64_t serial, ui
 }
 
 /* What member `owner` told client n. expires_ms: of cluster time, 0: not known any more. */
-KIT Pxe__Verdict kit_merge(struct kit *kit, uint64_t owner, unsigned n, uint32_t ip,
-	uint64_t serial, uint64_t expires_ms, bool declined)
+KIT Pxe__Verdict kit_merge(struct kit *kit, uint64_t owner, unsigned n, ipaddr ip, uint64_t serial,
+	uint64_t expires_ms, bool declined)
 {
 	struct kit_who who;
-	uint8_t bytes[4];
+	uint8_t bytes[IP_BYTES_MAX];
 	Pxe__IsolatedLease lease = PXE__ISOLATED_LEASE__INIT, *leases[1] = {&lease};
 	Pxe__Merge merge = PXE__MERGE__INIT;
 	Pxe__Command command = PXE__COMMAND__INIT;
-	msg_ip4_put(ip, bytes);
-	lease.ip = kit_bytes(bytes, 4);
+	lease.ip = msg_ip_field(ip, bytes);
 	lease.who = kit_who(n, &who);
 	lease.subnet = (char *)(uintptr_t) "lab";
 	lease.serial = serial;
@@ -670,7 +670,7 @@ KIT void kit_fini(struct kit *kit)
 	kit_disk_fini(&kit->disk);
 }
 
-KIT Pxe__LeaseState kit_state(const struct kit *kit, uint32_t ip)
+KIT Pxe__LeaseState kit_state(const struct kit *kit, ipaddr ip)
 {
 	struct lease lease;
 	if (!model_lease_of_ip(kit->model, ip, &lease))

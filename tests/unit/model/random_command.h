@@ -2,6 +2,7 @@
 #ifndef TESTS_UNIT_MODEL_RANDOM_COMMAND_H
 #define TESTS_UNIT_MODEL_RANDOM_COMMAND_H
 
+#include "proto/msg/msg_field.h"
 #include "tests/unit/model/model_kit.h"
 
 /* Owns every byte it points to, by being packed and unpacked. */
@@ -20,6 +21,7 @@ static Pxe__Command *own(Pxe__Command *command)
 struct maker {
 	uint64_t seed;
 	uint64_t seq;
+	bool has_ip6; /* 10.0.0.0/23 becomes IPv6 */
 	Pxe__Command command;
 	Pxe__Offer offer;
 	Pxe__Bind bind;
@@ -80,6 +82,51 @@ struct maker {
 	Pxe__ChangeSet__Part change[6], *change_list[6];
 	Pxe__Command *made[6]; /* that the parts are of */
 };
+
+/* Its keys sort among those of 10.0.2.0/24. */
+#define RANDOM_IP6 IP6(0x0a00021000000000, 0)
+
+static void widen_ip(ProtobufCBinaryData *field)
+{
+	ipaddr ip = msg_ip_get(*field);
+	if (!ip_in(ip, 0x0a000000, 23))
+		return;
+	field->data = realloc(field->data, IP_BYTES_MAX);
+	assert_non_null(field->data);
+	field->len = ip_write(RANDOM_IP6 + (ip - 0x0a000000), field->data);
+}
+
+/* Of an unpacked message and those in it. */
+static void widen(struct maker *m, ProtobufCMessage *message)
+{
+	const ProtobufCMessageDescriptor *type = message->descriptor;
+	for (const ProtobufCFieldDescriptor *field = type->fields;
+		field < type->fields + type->n_fields; field++) {
+		void *values = msg_field_at(message, field->offset);
+		void *quantifier = msg_field_at(message, field->quantifier_offset);
+		size_t count = 1;
+		if (field->label == PROTOBUF_C_LABEL_REPEATED) {
+			count = *(size_t *)quantifier;
+			values = *(void **)values;
+		} else if ((field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0) {
+			count = *(uint32_t *)quantifier == field->id;
+		}
+		for (size_t i = 0; i < count; i++) {
+			ProtobufCMessage **inner = values;
+			if (field->type == PROTOBUF_C_TYPE_MESSAGE && inner[i] != NULL)
+				widen(m, inner[i]);
+			if (field->type == PROTOBUF_C_TYPE_BYTES &&
+				msg_field_text(field->name) == MSG_BYTES_IP &&
+				type != &pxe__settings__descriptor)
+				widen_ip((ProtobufCBinaryData *)values + i);
+		}
+	}
+	Pxe__Subnet *subnet = (Pxe__Subnet *)message;
+	if (type == &pxe__subnet__descriptor && subnet->network_ip.len == IP_BYTES_MAX)
+		subnet->prefix_len = subnet->prefix_len == 23 ? 64 : subnet->prefix_len + 96;
+	if (type == &pxe__bind__descriptor)
+		((Pxe__Bind *)message)->choose = kit_below(&m->seed, 2) == 0;
+}
 
 static void pick_ip(struct maker *m, uint8_t bytes[4])
 {
@@ -688,6 +735,8 @@ static Pxe__Command *random_command(struct maker *m)
 	if (kit_below(&m->seed, 8) == 0)
 		m->command.request_id = kit_bytes(request, 16);
 	Pxe__Command *command = own(&m->command);
+	if (m->has_ip6)
+		widen(m, &command->base);
 	for (size_t i = 0; i < sizeof m->made / sizeof m->made[0]; i++) {
 		if (m->made[i] != NULL)
 			pxe__command__free_unpacked(m->made[i], NULL);

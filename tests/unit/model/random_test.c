@@ -12,11 +12,11 @@ static void assert_same_result(const struct model_result *a, const struct model_
 	assert_int_equal(a->revision, b->revision);
 	assert_int_equal(a->id, b->id);
 	assert_int_equal(a->detail[0] == '\0', b->detail[0] == '\0');
-	assert_int_equal(a->lease.ip, b->lease.ip);
+	assert_true(a->lease.ip == b->lease.ip);
 	assert_int_equal(a->lease.expires_ms, b->lease.expires_ms);
 }
 
-static bool is_usable(const struct model *model, const Pxe__Block *block, uint32_t ip)
+static bool is_usable(const struct model *model, const Pxe__Block *block, ipaddr ip)
 {
 	const Pxe__Subnet *subnet = model_subnet(model, block->subnet);
 	const struct pool_span *span = pool_map_span_of(&model->pools, ip);
@@ -32,7 +32,7 @@ static bool check_block(void *ctx, const Pxe__Block *block)
 	for (unsigned i = 0; i < MODEL_BLOCK_IPS; i++)
 		assert_true((usable >> i & 1) ==
 			    ((block->mask >> i & 1) != 0 &&
-				    is_usable(ctx, block, msg_ip4_get(block->first_ip) + i)));
+				    is_usable(ctx, block, msg_ip_get(block->first_ip) + i)));
 	return kit_check_block(ctx, block);
 }
 
@@ -112,9 +112,9 @@ static bool check_host(void *ctx, const void *object)
 		assert_ptr_equal(
 			model_host_of_mac(model, host->mac[i].data, host->mac[i].len), host);
 	if (host->ip.len > 0)
-		assert_ptr_equal(model_host_of_ip(model, msg_ip4_get(host->ip)), host);
+		assert_ptr_equal(model_host_of_ip(model, msg_ip_get(host->ip)), host);
 	for (size_t i = 0; i < host->n_more_ip; i++)
-		assert_ptr_equal(model_host_of_ip(model, msg_ip4_get(host->more_ip[i])), host);
+		assert_ptr_equal(model_host_of_ip(model, msg_ip_get(host->more_ip[i])), host);
 	return true;
 }
 
@@ -123,8 +123,8 @@ static bool check_pool(void *ctx, const void *object)
 	const Pxe__Pool *pool = object;
 	const Pxe__Subnet *subnet = model_subnet(ctx, pool->subnet);
 	assert_non_null(subnet);
-	assert_ptr_equal(model_subnet_of(ctx, msg_ip4_get(pool->first_ip)), subnet);
-	assert_ptr_equal(model_subnet_of(ctx, msg_ip4_get(pool->last_ip)), subnet);
+	assert_ptr_equal(model_subnet_of(ctx, msg_ip_get(pool->first_ip)), subnet);
+	assert_ptr_equal(model_subnet_of(ctx, msg_ip_get(pool->last_ip)), subnet);
 	return true;
 }
 
@@ -136,8 +136,7 @@ static void check_configuration(struct model *model)
 }
 
 /* Is it one of the pool's addresses that may be given out; and is it given out now? */
-static bool may_be_given(
-	const struct kit *kit, const Pxe__Pool *pool, uint32_t ip, bool *ret_is_used)
+static bool may_be_given(const struct kit *kit, const Pxe__Pool *pool, ipaddr ip, bool *ret_is_used)
 {
 	const Pxe__Subnet *subnet = model_subnet(kit->model, pool->subnet);
 	struct lease lease;
@@ -156,8 +155,8 @@ static void check_pool_uses(const struct kit *kit)
 	size_t count = model_pool_uses(kit->model, kit->now_ms, uses, 64);
 	for (size_t i = 0; i < count; i++) {
 		uint64_t size = 0, used = 0;
-		uint32_t last = msg_ip4_get(uses[i].pool->last_ip);
-		for (uint32_t ip = msg_ip4_get(uses[i].pool->first_ip); ip <= last; ip++) {
+		ipaddr last = msg_ip_get(uses[i].pool->last_ip);
+		for (ipaddr ip = msg_ip_get(uses[i].pool->first_ip); ip <= last; ip++) {
 			bool is_used, is_given = may_be_given(kit, uses[i].pool, ip, &is_used);
 			size += is_given;
 			used += is_given && is_used;
@@ -175,7 +174,7 @@ struct holding {
 static bool add_block(void *ctx, const Pxe__Block *block)
 {
 	struct holding *holding = ctx;
-	uint32_t ip = msg_ip4_get(block->first_ip);
+	ipaddr ip = msg_ip_get(block->first_ip);
 	for (unsigned i = 0; i < MODEL_BLOCK_IPS; i++) {
 		bool is_in = (block->mask >> i & 1) != 0 && ip + i >= holding->first &&
 			     ip + i <= holding->last;
@@ -190,7 +189,7 @@ static bool check_held(void *ctx, const void *object)
 	const struct model *model = ctx;
 	uint64_t free_count, held;
 	for (uint64_t owner = 0; owner < 8; owner++) {
-		struct holding found = {.ips = 0}, all = {.last = UINT32_MAX};
+		struct holding found = {.ips = 0}, all = {.last = ~(ipaddr)0};
 		internal_subnet_range(object, &found.first, &found.last);
 		model_each_block(model, owner, add_block, &found);
 		model_reserve_usage(model, object, owner, &free_count, &held);
@@ -207,8 +206,8 @@ static void check_reserves(struct model *model)
 	struct model_pool_use uses[64];
 	size_t count = model_pool_uses(model, model_stamp_ms(model), uses, 64);
 	for (size_t i = 0; i < count; i++) {
-		struct holding found = {.first = msg_ip4_get(uses[i].pool->first_ip),
-			.last = msg_ip4_get(uses[i].pool->last_ip)};
+		struct holding found = {.first = msg_ip_get(uses[i].pool->first_ip),
+			.last = msg_ip_get(uses[i].pool->last_ip)};
 		model_each_block(model, 0, add_block, &found);
 		assert_int_equal(uses[i].reserve, found.ips);
 	}
@@ -218,10 +217,10 @@ static void check_reserves(struct model *model)
 /* One model lives from the start, the other is loaded anew from the first one's disk time and
  * again. */
 static void run_twins(uint64_t seed, unsigned commands, unsigned *verdicts,
-	struct placements *ret_placements, unsigned *ret_sets)
+	struct placements *ret_placements, unsigned *ret_sets, unsigned ret_leases6[2])
 {
 	struct kit kit;
-	struct maker maker = {.seed = seed, .seq = 20};
+	struct maker maker = {.seed = seed, .seq = 20, .has_ip6 = seed > 40};
 	kit_init_bare(&kit);
 	maker.model = kit.model;
 	*ret_placements = (struct placements){0};
@@ -246,6 +245,7 @@ static void run_twins(uint64_t seed, unsigned commands, unsigned *verdicts,
 		check_reserves(twin);
 		kit_assert_same_digest(kit.model, twin);
 		verdicts[result.verdict]++;
+		ret_leases6[(uint64_t)result.lease.ip > UINT32_MAX] += ip_is6(result.lease.ip);
 		*ret_sets += command->op_case == PXE__COMMAND__OP_CHANGE_SET &&
 			     command->change_set->n_parts > 1 && result.verdict == V(OK);
 		pxe__command__free_unpacked(command, NULL);
@@ -264,13 +264,15 @@ static void test_equal_logs_make_equal_models(void **state)
 	(void)state;
 	unsigned verdicts[32] = {0};
 	unsigned moved = 0, taken = 0, sets = 0;
-	for (uint64_t seed = 1; seed <= 40; seed++) {
+	unsigned leases6[2] = {0}; /* listed, derived */
+	for (uint64_t seed = 1; seed <= 70; seed++) {
 		struct placements placements;
-		run_twins(seed, 1000, verdicts, &placements, &sets);
+		run_twins(seed, 1000, verdicts, &placements, &sets, leases6);
 		moved += placements.moved;
 		taken += placements.taken;
 	}
 	assert_true(moved > 200 && taken > 200 && sets > 100);
+	assert_true(leases6[0] > 50 && leases6[1] > 50);
 	/* The commands are worth something: of each kind of outcome there are some. */
 	static const Pxe__Verdict seen[] = {V(OK), V(DUPLICATE), V(NO_SUBNET), V(POOL_FULL),
 		V(IN_USE), V(NOT_AVAILABLE), V(NOT_FOUND), V(EXISTS), V(INVALID), V(CONFLICT),
@@ -278,6 +280,28 @@ static void test_equal_logs_make_equal_models(void **state)
 	for (size_t i = 0; i < sizeof(seen) / sizeof(seen[0]); i++)
 		if (verdicts[seen[i]] == 0)
 			fail_msg("verdict %d never came", (int)seen[i]);
+}
+
+static void test_no_ipv6_address_is_stored_below_level_3(void **state)
+{
+	(void)state;
+	static const uint8_t prefix[8] = {0x0a, 0, 2, 0x10};
+	for (uint64_t seed = 1; seed <= 10; seed++) {
+		struct kit kit;
+		struct maker maker = {.seed = seed, .seq = 20, .has_ip6 = true};
+		kit_init_at(&kit, 1 + seed % 2);
+		maker.model = kit.model;
+		for (unsigned i = 0; i < 1000; i++) {
+			Pxe__Command *command = random_command(&maker);
+			kit_apply(&kit, command);
+			pxe__command__free_unpacked(command, NULL);
+		}
+		for (const struct kit_row *row = kit.disk.rows;
+			row < kit.disk.rows + kit.disk.count; row++)
+			for (size_t at = 0; at + sizeof prefix <= row->value_bytes; at++)
+				assert_true(memcmp(row->value + at, prefix, sizeof prefix) != 0);
+		kit_fini(&kit);
+	}
 }
 
 /* ---- hostile bytes ---- */
@@ -300,9 +324,9 @@ static void test_hostile_commands_do_no_harm(void **state)
 {
 	(void)state;
 	unsigned applied = 0;
-	for (uint64_t seed = 1; seed <= 30; seed++) {
+	for (uint64_t seed = 1; seed <= 45; seed++) {
 		struct kit kit;
-		struct maker maker = {.seed = seed, .seq = 20};
+		struct maker maker = {.seed = seed, .seq = 20, .has_ip6 = seed > 30};
 		kit_init(&kit);
 		maker.model = kit.model;
 		for (unsigned i = 0; i < 600; i++) {
@@ -362,6 +386,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_equal_logs_make_equal_models),
+		cmocka_unit_test(test_no_ipv6_address_is_stored_below_level_3),
 		cmocka_unit_test(test_hostile_commands_do_no_harm),
 		cmocka_unit_test(test_commands_without_content),
 	};

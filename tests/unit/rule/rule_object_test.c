@@ -362,6 +362,127 @@ static void test_what_a_host_is_given(void **state)
 	RULE_CASES(&known, cases);
 }
 
+/* ---- IPv6 */
+
+static const struct rule_kind subnet6 = {
+	.type = &pxe__subnet__descriptor,
+	.base = "name=lab network_ip=2001:db8:: prefix_len=64",
+	.judge = judge_subnet,
+};
+
+#define PREFIX6(length)                                                                            \
+	"network_ip: subnet lab has the prefix length " length                                     \
+	": use the /64 of one link, or a longer prefix up to /126 with a pool"
+
+static void test_ipv6_subnets(void **state)
+{
+	static const struct rule_case cases[] = {
+		{"dns_ip=2001:db8::53 ntp_ip=fd00::7b mtu=1280 dhcpv6=1 adverts=2", NULL},
+		{"prefix_len=126", NULL},
+		{"prefix_len=63", PREFIX6("63")},
+		{"prefix_len=127", PREFIX6("127")},
+		{"network_ip=2001:db8::1",
+			"network_ip: network 2001:db8::1/64 of subnet lab has host bits set: "
+			"did you mean 2001:db8::/64?"},
+		{"network_ip=fe80::",
+			"network_ip: network fe80:: is link-local: use a global or unique local address"},
+		{"gateway_ip=2001:db8::1",
+			"gateway_ip: IPv6 subnet lab cannot have a gateway: "
+			"machines learn their routers from router advertisements"},
+		{"dns_ip=2001:db8::53 dns_ip=10.0.0.53",
+			"dns_ip 1: DNS server 10.0.0.53 cannot be sent to the clients of "
+			"IPv6 subnet lab: give an IPv6 address"},
+		{"dhcp=2", "dhcp: IPv6 subnet lab cannot use proxy mode: turn dhcpv6 off, "
+			   "and let the other server send the boot file URL (option 59)"},
+		{"dhcpv6=1 prefix_len=80",
+			"dhcpv6: subnet lab cannot be stateless, because SLAAC needs a /64: use stateful"},
+		{"dhcpv6=3",
+			"dhcpv6: dhcpv6 3 of subnet lab is not known: use stateful|stateless|off"},
+		{"mtu=1279", "mtu: mtu 1279 of IPv6 subnet lab: use at least 1280"},
+		{"quirks{ broadcast=1 }",
+			"quirks: the quirks overload, broadcast and echo-client-id apply only to "
+			"DHCPv4, and subnet lab is IPv6: leave them out"},
+		{"options{ space=3 code=65535 data=<1024> } options{ space=4 enterprise=9 code=1 data=01 }",
+			NULL},
+		{"options{ code=66 data=01 }",
+			"options: option 66 of subnet lab is a DHCPv4 option, "
+			"and its addresses are IPv6: leave it out"},
+		{"options{ space=3 code=23 data=<16> }",
+			"options: option 23 of subnet lab is set by the server itself, from the "
+			"subnet's own field or the host's name: leave it out"},
+	};
+
+	(void)state;
+	RULE_CASES(&subnet6, cases);
+}
+
+static void test_an_ipv4_subnet_refuses_ipv6_settings(void **state)
+{
+	static const struct rule_case cases[] = {
+		{"dhcpv6=2", "dhcpv6: dhcpv6 applies only to IPv6 subnets, and subnet lab is IPv4: "
+			     "leave it out"},
+		{"adverts=1",
+			"adverts: adverts applies only to IPv6 subnets, and subnet lab is IPv4: "
+			"leave it out"},
+		{"ntp_ip=fd00::1", "ntp_ip: NTP server fd00::1 cannot be sent to the clients of "
+				   "IPv4 subnet lab: give an IPv4 address"},
+		{"gateway_ip=fd00::1",
+			"gateway_ip: gateway fd00::1 is an IPv6 address: give an IPv4 address"},
+		{"options{ space=3 code=59 data=01 }",
+			"options: option 59 of subnet lab is a DHCPv6 option, "
+			"and its addresses are IPv4: leave it out"},
+	};
+
+	(void)state;
+	RULE_CASES(&subnet, cases);
+}
+
+static void test_ipv6_below_level_3(void **state)
+{
+	const struct rule_kind older = {subnet.type, subnet.base, subnet.judge, 2};
+	static const struct rule_case cases[] = {
+		{"network_ip=2001:db8:: prefix_len=64",
+			"network_ip: network 2001:db8:: is an IPv6 address, which needs feature "
+			"level 3: upgrade all nodes, then run pxectl cluster upgrade"},
+		{"dhcpv6=2 adverts=7", NULL}, /* older nodes do not read them */
+		{"options{ space=3 code=23 data=01 }",
+			"options: option 23 of subnet lab is in space 3, which is not known"},
+	};
+
+	(void)state;
+	RULE_CASES(&older, cases);
+}
+
+static void test_ipv6_pools_and_reservations(void **state)
+{
+	const struct rule_kind pool6 = {&pxe__pool__descriptor,
+		"name=p subnet=lab first_ip=fd00::10 last_ip=fd00::20", judge_pool, 0};
+	const struct rule_kind host6 = {
+		&pxe__host__descriptor, "name=n1 mac=020000000001", judge_host, 0};
+	static const struct rule_case pools[] = {
+		{"exclude{ first_ip=fd00::11 last_ip=fd00::12 }", NULL},
+		{"exclude{ first_ip=fd01::11 last_ip=fd01::12 }",
+			"exclude: fd01::11-fd01::12 is not a range inside pool p: "
+			"it excludes nothing"},
+		{"first_ip=10.0.0.1",
+			"first_ip: pool p begins with 10.0.0.1 and ends with fd00::20: "
+			"use one address family"},
+		{"options{ code=66 data=01 }", "options: option 66 of pool p is a DHCPv4 option, "
+					       "and its addresses are IPv6: leave it out"},
+	};
+	static const struct rule_case hosts[] = {
+		{"ip=fd00::1 options{ code=66 data=01 } options{ space=3 code=66 data=01 }", NULL},
+		{"ip=10.0.0.1 more_ip=fd00::1", NULL},
+		{"ip=fd00::1 more_ip=10.0.0.1",
+			"more_ip: host n1 lists 10.0.0.1 after an IPv6 address: "
+			"list IPv4 addresses first"},
+	};
+
+	(void)state;
+	RULE_CASES(&pool6, pools);
+	RULE_CASES(&host6, hosts);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -376,6 +497,10 @@ int main(void)
 		cmocka_unit_test(test_patterns_of_groups),
 		cmocka_unit_test(test_what_tells_a_host),
 		cmocka_unit_test(test_what_a_host_is_given),
+		cmocka_unit_test(test_ipv6_subnets),
+		cmocka_unit_test(test_an_ipv4_subnet_refuses_ipv6_settings),
+		cmocka_unit_test(test_ipv6_below_level_3),
+		cmocka_unit_test(test_ipv6_pools_and_reservations),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -155,6 +155,15 @@ static void test_addresses(void **state)
 		{"", "router has 0 bytes: give an IPv4 address"},
 		{"0a0000", "router has 3 bytes: give an IPv4 address"},
 		{"0a00000001", "router has 5 bytes: give an IPv4 address"},
+		{"2001:db8::1", NULL},
+		{"fd00::1", NULL},
+		{"::1", NOBODYS("::1")},
+		{"::10.0.0.1", NOBODYS("::10.0.0.1")},
+		{"ff02::1", NOBODYS("ff02::1")},
+		{"fe80::1", "router fe80::1 is link-local: use a global or unique local address"},
+		{"::", "router is :: or an IPv4-mapped address: give a unicast address"},
+		{"00000000000000000000ffff0a000001",
+			"router is :: or an IPv4-mapped address: give a unicast address"},
 	};
 
 	(void)state;

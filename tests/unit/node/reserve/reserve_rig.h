@@ -13,7 +13,7 @@
 #define JOURNAL_MAX 2048
 
 struct journal_line {
-	uint8_t key[4];
+	ipaddr ip; /* its key */
 	uint8_t value[640];
 	size_t value_bytes;
 };
@@ -27,6 +27,7 @@ struct node {
 	size_t lines;
 	struct reserve_grant grant;
 	struct reserve_write write;
+	bool is6;          /* clients are in subnet lab6 */
 	uint8_t client[7]; /* of the last who_is() */
 };
 
@@ -42,7 +43,7 @@ static inline struct reserve_view node_view(const struct node *node)
 
 static inline const Pxe__Subnet *node_subnet(const struct node *node)
 {
-	return model_subnet(node->rig.model, "lab");
+	return model_subnet(node->rig.model, node->is6 ? "lab6" : "lab");
 }
 
 /* Gives a member addresses of a subnet, as the leader does. */
@@ -108,7 +109,7 @@ static inline bool node_count_block(void *ctx, const Pxe__Block *block)
 		counted->total += (block->mask >> i & 1) != 0;
 		counted->free += block->free_at_ms == 0 && (usable >> i & 1) != 0 &&
 				 reserve_rule_is_free(counted->node->reserve, &counted->ask,
-					 msg_ip4_get(block->first_ip) + i);
+					 msg_ip_get(block->first_ip) + i);
 	}
 	return true;
 }
@@ -143,10 +144,10 @@ static inline int node_teardown(void **state)
 	return 0;
 }
 
-static inline struct journal_line *node_line(struct node *node, const uint8_t key[4])
+static inline struct journal_line *node_line(struct node *node, ipaddr ip)
 {
 	for (size_t i = 0; i < node->lines; i++)
-		if (memcmp(node->line[i].key, key, 4) == 0)
+		if (node->line[i].ip == ip)
 			return &node->line[i];
 	return NULL;
 }
@@ -154,7 +155,9 @@ static inline struct journal_line *node_line(struct node *node, const uint8_t ke
 /* Into the journal; durable, as far as a crash goes, but not yet told to be. */
 static inline void node_write(struct node *node, const struct reserve_write *write)
 {
-	struct journal_line *line = node_line(node, write->key);
+	ipaddr ip = ip_read(write->key, write->key_bytes);
+	struct journal_line *line = node_line(node, ip);
+	assert_true(ip != 0);
 	reserve_on_written(node->reserve, ++node->number);
 	if (write->value_bytes == 0) {
 		assert_non_null(line);
@@ -165,7 +168,7 @@ static inline void node_write(struct node *node, const struct reserve_write *wri
 		assert_true(node->lines < JOURNAL_MAX);
 		line = &node->line[node->lines++];
 	}
-	memcpy(line->key, write->key, 4);
+	line->ip = ip;
 	memcpy(line->value, write->value, write->value_bytes);
 	line->value_bytes = write->value_bytes;
 }
@@ -198,7 +201,7 @@ static inline Pxe__ClientInfo who_is(struct node *node, unsigned client)
 	return who;
 }
 
-static inline bool node_offer(struct node *node, unsigned client, uint32_t wanted_ip)
+static inline bool node_offer(struct node *node, unsigned client, ipaddr wanted_ip)
 {
 	struct reserve_view view = node_view(node);
 	Pxe__ClientInfo who = who_is(node, client);
@@ -206,7 +209,7 @@ static inline bool node_offer(struct node *node, unsigned client, uint32_t wante
 		node->reserve, &view, &who, node_subnet(node), wanted_ip, 0, &node->grant);
 }
 
-static inline bool node_grant(struct node *node, unsigned client, uint32_t ip)
+static inline bool node_grant(struct node *node, unsigned client, ipaddr ip)
 {
 	struct reserve_view view = node_view(node);
 	Pxe__ClientInfo who = who_is(node, client);
@@ -227,7 +230,7 @@ static inline uint32_t node_lease(struct node *node, unsigned client)
 	return ip;
 }
 
-static inline bool node_knows(struct node *node, unsigned client, uint32_t ip)
+static inline bool node_knows(struct node *node, unsigned client, ipaddr ip)
 {
 	struct reserve_view view = node_view(node);
 	Pxe__ClientInfo who = who_is(node, client);

@@ -351,9 +351,7 @@ static void what_is_to_be_given_back_is_written_first_and_never_leased_again(voi
 		uint32_t base = IP(block->first_ip.data[0], block->first_ip.data[1],
 			block->first_ip.data[2], block->first_ip.data[3]);
 		for (size_t i = 0; i < node->lines; i++)
-			assert_int_not_equal(node->grant.ip,
-				IP(node->line[i].key[0], node->line[i].key[1], node->line[i].key[2],
-					node->line[i].key[3]));
+			assert_int_not_equal(node->grant.ip, node->line[i].ip);
 		assert_true(node->grant.ip - base < 64);
 	}
 	rig_pass(&node->rig, RESERVE_OFFER_MS);

@@ -78,15 +78,15 @@ char *record_text_value(const char *word, unsigned number)
 
 static ProtobufCBinaryData bytes_of(const char *value, bool letters)
 {
-	ProtobufCBinaryData data = {strlen(value), more(strlen(value) + 4)};
-	uint32_t ip;
+	ProtobufCBinaryData data = {strlen(value), more(strlen(value) + IP_BYTES_MAX)};
+	ipaddr ip;
 	size_t used = 0;
 
 	if (letters) {
 		memcpy(data.data, value, data.len);
-	} else if (text_ip4_parse(value, &ip) == 0) {
-		for (data.len = 0; data.len < 4; data.len++)
-			data.data[data.len] = (uint8_t)(ip >> (24 - 8 * data.len));
+	} else if ((strchr(value, ':') == NULL || strstr(value, "::") != NULL) &&
+		   text_ip_parse(value, &ip) == 0) {
+		data.len = ip_write(ip, data.data);
 	} else {
 		for (; *value != '\0'; value += 2 + (value[2] == ':')) {
 			unsigned byte;

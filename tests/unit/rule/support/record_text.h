@@ -8,7 +8,8 @@
  *   dns_ip*9=10.0.0.#  vars*65{ name=v# }        so many; # is the number of each, from 1; ## the
  *                                                same as two hexadecimal digits
  *
- * Bytes are an IPv4 address, or pairs of hexadecimal digits, with or without colons.
+ * Bytes are an IPv4 address, an IPv6 address with "::", or pairs of hexadecimal digits, with or
+ * without colons.
  */
 #ifndef TESTS_UNIT_RULE_RECORD_TEXT_H
 #define TESTS_UNIT_RULE_RECORD_TEXT_H
