@@ -316,7 +316,7 @@ static int cmd_boot_explain(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__BootExplainQuery query = PXE__BOOT_EXPLAIN_QUERY__INIT;
 	const Pxe__AdminReply *reply;
-	uint8_t mac[16], uuid[16];
+	uint8_t mac[16], uuid[16], any_ip6[IP_BYTES_MAX] = {0};
 	char arch[64], text[3][256], told[VALUE_TOLD_BYTES];
 	int result;
 
@@ -335,6 +335,8 @@ static int cmd_boot_explain(struct ctl *ctl, const struct invocation *in)
 		snprintf(arch, sizeof arch, "%s", command_text(in, "arch"));
 		query.arch = arch;
 	}
+	if (command_flag(in, "ipv6"))
+		query.ip = (ProtobufCBinaryData){sizeof any_ip6, any_ip6};
 	explain_text(in, "class", text[0], &query.vendor_class);
 	explain_text(in, "user-class", text[1], &query.user_class);
 	explain_text(in, "render", text[2], &query.render);
@@ -355,6 +357,7 @@ static const struct command_option explain_options[] = {
 		"print only this file, as the machine would receive it: a template of its "
 		"profile, boot.ipxe, grub.cfg, pxelinux.cfg or extlinux.conf"},
 	{"uuid", "UUID", false, "the machine's UUID"},
+	{"ipv6", NULL, false, "assume that the machine boots over IPv6"},
 	{"script", NULL, false, "also show the iPXE script"},
 };
 

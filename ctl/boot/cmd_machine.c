@@ -44,7 +44,7 @@ static void machine_row(
 	table_cell(table, show_mac(&machine->mac, text));
 	table_cell(table, host != NULL ? host->name : "");
 	table_cell(table, arch_of(machine, text));
-	table_cell(table, show_ip(&machine->ip, text));
+	table_cell(table, show_ip_pair(&machine->ip, &machine->ip6, text));
 	table_cell(table, machine->subnet);
 	table_cell(table, show_when(machine->last_ms, now_ms, text));
 	table_cell(table, show_when(machine->boot_ms, now_ms, text));
@@ -120,6 +120,7 @@ static void show_machine(const struct ctl *ctl, const Pxe__Machine *machine, uin
 	show_pair(ctl, "vendor class", machine->vendor_class);
 	show_pair(ctl, "client name", machine->hostname);
 	show_pair(ctl, "ip", show_ip(&machine->ip, text));
+	show_pair(ctl, "ip6", show_ip(&machine->ip6, text));
 	show_pair(ctl, "subnet", machine->subnet);
 	show_pair(ctl, "first seen", show_when(machine->first_ms, now_ms, text));
 	show_pair(ctl, "last seen", show_when(machine->last_ms, now_ms, text));
@@ -274,7 +275,7 @@ const struct command machine_commands[] = {
 		"If the host already exists, the machine's MAC address replaces the host's.",
 		"  pxectl host adopt n21 --next --ip auto --group compute", OPTIONS(adopt_options),
 		cmd_host_adopt},
-	{"machine", "list", "[MAC|IP|HOST]", 0, 1,
+	{"machine", "list", "[MAC|IP|CIDR|HOST]", 0, 1,
 		"list machines seen on the network, whether declared as hosts or not", NULL,
 		"  pxectl machine list --unknown", OPTIONS(machine_list_options), cmd_machine_list},
 	{"machine", "show", "MAC|HOST", 1, 1, "show everything that is known about a machine", NULL,

@@ -32,9 +32,25 @@ char *show_ips(const ProtobufCBinaryData *ips, size_t count, char ret_text[SHOW_
 	struct strbuf text = strbuf_over(ret_text, SHOW_BYTES);
 	char one[SHOW_BYTES];
 
-	for (size_t i = 0; i < count; i++)
-		strbuf_item(&text, ",", "%s", show_ip(&ips[i], one));
+	for (size_t i = 0; i < count; i++) {
+		size_t needed = strlen(show_ip(&ips[i], one)) +
+				(i + 1 < count ? sizeof ",,..." : sizeof ",");
+		if (text.bytes + needed > SHOW_BYTES) {
+			strbuf_add(&text, ",...");
+			break;
+		}
+		strbuf_item(&text, ",", "%s", one);
+	}
 	return ret_text;
+}
+
+char *show_ip_pair(
+	const ProtobufCBinaryData *ip, const ProtobufCBinaryData *ip6, char ret_text[SHOW_BYTES])
+{
+	const ProtobufCBinaryData both[] = {*ip, *ip6};
+
+	return ip->len > 0 && ip6->len > 0 ? show_ips(both, 2, ret_text)
+					   : show_ip(ip->len > 0 ? ip : ip6, ret_text);
 }
 
 char *show_uuid(const ProtobufCBinaryData *uuid, char ret_text[SHOW_BYTES])

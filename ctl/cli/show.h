@@ -10,7 +10,11 @@
 
 char *show_ip(const ProtobufCBinaryData *ip, char ret_text[SHOW_BYTES]);
 char *show_mac(const ProtobufCBinaryData *mac, char ret_text[SHOW_BYTES]);
+/* Ends with "..." if not all of them fit. */
 char *show_ips(const ProtobufCBinaryData *ips, size_t count, char ret_text[SHOW_BYTES]);
+/* The addresses of a machine in both families; either may be empty. */
+char *show_ip_pair(
+	const ProtobufCBinaryData *ip, const ProtobufCBinaryData *ip6, char ret_text[SHOW_BYTES]);
 char *show_uuid(const ProtobufCBinaryData *uuid, char ret_text[SHOW_BYTES]);
 /* The first 12 digits. */
 char *show_digest(const ProtobufCBinaryData *digest, char ret_text[SHOW_BYTES]);

@@ -5,6 +5,7 @@
 
 #include "proto/base/array.h"
 #include "proto/finding/finding.h"
+#include "proto/msg/msg_ip.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -89,11 +90,13 @@ static void print_pools(const struct ctl *ctl, const Pxe__Status *status)
 static void print_service(const struct ctl *ctl, const Pxe__Status *status)
 {
 	char ip[SHOW_BYTES], text[SHOW_BYTES];
+	size_t ip4_count = 0;
 
 	for (size_t i = 0; i < status->n_service; i++) {
+		bool is_first_ip4 = !ip_is6(msg_ip_get(status->service[i]->ip)) && ip4_count++ == 0;
 		fprintf(ctl->out, "SERVICE %s %s%s\n", show_ip(&status->service[i]->ip, ip),
 			finding_service_state(status, status->service[i], text, sizeof text),
-			i == 0 ? ", the server identifier" : "");
+			is_first_ip4 ? ", the server identifier" : "");
 	}
 }
 

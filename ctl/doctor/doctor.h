@@ -20,11 +20,15 @@
 
 struct doctor {
 	struct ctl *ctl;
-	const struct node_conf *conf; /* NULL: this machine is no node */
-	const Pxe__Status *status;    /* NULL: no node answers */
-	bool is_idle;                 /* this machine is a node, and no pxed runs here */
+	const struct node_conf *conf;   /* NULL: this machine is no node */
+	const Pxe__Status *status;      /* NULL: no node answers */
+	const Pxe__ObjectList *subnets; /* NULL: not known */
+	bool is_idle;                   /* this machine is a node, and no pxed runs here */
 	struct findings list;
 };
+
+/* Is there an IPv6 subnet? With `dhcp`: one in which the cluster answers DHCPv6. */
+bool doctor_has_subnet6(const struct doctor *doctor, bool dhcp);
 
 void doctor_local(struct doctor *doctor);
 void doctor_network(struct doctor *doctor);

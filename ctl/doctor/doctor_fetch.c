@@ -7,6 +7,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/confine_text.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/wire/dhcp4_names.h"
 #include "proto/wire/tftp.h"
 
@@ -29,7 +30,7 @@
 
 struct tftp_fetch {
 	int fd;
-	struct sockaddr_in server; /* its port changes with the first answer (RFC 1350 §4) */
+	union net_address server; /* its port changes with the first answer (RFC 1350 §4) */
 	bool has_tid;
 	uint16_t next;
 	size_t block_bytes;
@@ -43,18 +44,18 @@ static bool tftp_receive(struct tftp_fetch *fetch, struct tftp_packet *packet)
 {
 	for (;;) {
 		struct pollfd ready = {.fd = fetch->fd, .events = POLLIN};
-		struct sockaddr_in from;
+		union net_address from;
 		socklen_t from_bytes = sizeof from;
 		ssize_t bytes;
 		if (poll(&ready, 1, FETCH_WAIT_MS) <= 0)
 			return false;
-		bytes = recvfrom(fetch->fd, fetch->in, sizeof fetch->in, 0,
-			(struct sockaddr *)&from, &from_bytes);
-		if (bytes < 0 || from.sin_addr.s_addr != fetch->server.sin_addr.s_addr ||
-			(fetch->has_tid && from.sin_port != fetch->server.sin_port) ||
+		bytes = recvfrom(fetch->fd, fetch->in, sizeof fetch->in, 0, &from.any, &from_bytes);
+		if (bytes < 0 || net_address_ip(&from.any) != net_address_ip(&fetch->server.any) ||
+			(fetch->has_tid && net_address_port(&from.any) !=
+						   net_address_port(&fetch->server.any)) ||
 			tftp_decode(fetch->in, (size_t)bytes, packet) != TFTP_OK)
 			continue;
-		fetch->server.sin_port = from.sin_port;
+		fetch->server = from;
 		fetch->has_tid = true;
 		return true;
 	}
@@ -62,8 +63,8 @@ static bool tftp_receive(struct tftp_fetch *fetch, struct tftp_packet *packet)
 
 static void tftp_send(const struct tftp_fetch *fetch)
 {
-	(void)sendto(fetch->fd, fetch->out, fetch->out_bytes, 0,
-		(const struct sockaddr *)&fetch->server, sizeof fetch->server);
+	(void)sendto(fetch->fd, fetch->out, fetch->out_bytes, 0, &fetch->server.any,
+		net_address_bytes(&fetch->server));
 }
 
 /* 1: the last block; 0: go on; -1: ended by the server. */
@@ -95,11 +96,11 @@ static int tftp_take(struct tftp_fetch *fetch, const struct tftp_packet *packet,
 
 /* Reads the whole file (RFC 1350, 2348) and returns its size, or -1 with the reason in ret_error. */
 static int64_t fetch_tftp(
-	uint32_t ip, uint16_t port, const char *path, char *ret_error, size_t error_bytes)
+	ipaddr ip, uint16_t port, const char *path, char *ret_error, size_t error_bytes)
 {
 	const struct tftp_options options = {.present = TFTP_HAS_BLKSIZE, .blksize = FETCH_BLOCK};
-	struct tftp_fetch fetch = {.fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0),
-		.server = net_address4(ip, port),
+	struct tftp_fetch fetch = {.fd = socket(net_family(ip), SOCK_DGRAM | SOCK_CLOEXEC, 0),
+		.server = net_address(ip, port),
 		.next = 1,
 		.block_bytes = TFTP_BLKSIZE_DEFAULT};
 	struct tftp_packet packet;
@@ -135,7 +136,7 @@ static size_t count_bytes(char *data, size_t size, size_t count, void *total)
 
 /* As fetch_tftp(). Like a booting machine, it uses no proxy and does not retry. */
 static int64_t fetch_http(
-	const char *ip, uint16_t port, const char *path, char *ret_error, size_t error_bytes)
+	ipaddr ip, uint16_t port, const char *path, char *ret_error, size_t error_bytes)
 {
 	CURL *curl = mem_check(curl_easy_init());
 	char url[FETCH_PATH + 64];
@@ -143,7 +144,8 @@ static int64_t fetch_http(
 	long status = 0, error = 0;
 	CURLcode result;
 
-	snprintf(url, sizeof url, "http://%s:%u/%s", ip, (unsigned)port, path + (path[0] == '/'));
+	snprintf(url, sizeof url, "http://%s:%u/%s", TEXT_IP_HOST(ip), (unsigned)port,
+		path + (path[0] == '/'));
 	curl_easy_setopt(curl, CURLOPT_URL, url);
 	curl_easy_setopt(curl, CURLOPT_PROXY, "");
 	curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, FETCH_HTTP_S);
@@ -234,18 +236,31 @@ static void judge(
 	}
 }
 
-static void fetch_from(struct doctor *doctor, const Pxe__NodeStatus *node, const char *path)
+static bool has_route(ipaddr ip)
+{
+	const union net_address address = net_address(ip, TFTP_PORT);
+	int fd = socket(net_family(ip), SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	bool has = fd >= 0 && connect(fd, &address.any, net_address_bytes(&address)) == 0;
+
+	if (fd >= 0)
+		close(fd);
+	return has;
+}
+
+static void fetch_from(struct doctor *doctor, const char *name, ipaddr ip, const char *path)
 {
 	const struct node_conf *conf = doctor->conf;
 	uint16_t tftp_port = conf != NULL ? conf->tftp_port : TFTP_PORT;
 	uint16_t http_port = conf != NULL ? conf->http_port : FETCH_HTTP_PORT;
 	char what[48], error[200] = "";
-	uint32_t ip;
 	int64_t tftp, http;
 
-	if (text_ip4_parse(node->address, &ip) != 0)
+	snprintf(what, sizeof what, "files of %.36s", name);
+	if (ip_is6(ip) && !has_route(ip)) {
+		finding_add(&doctor->list, FINDING_NOTE, what,
+			"not checked from this host, which has no route to %s", TEXT_IP(ip));
 		return;
-	snprintf(what, sizeof what, "files of %.36s", node->name);
+	}
 	tftp = fetch_tftp(ip, tftp_port, path, error, sizeof error);
 	if (tftp < 0 && strcmp(error, CONFINE_REFUSAL) == 0) {
 		finding_add(
@@ -258,7 +273,7 @@ static void fetch_from(struct doctor *doctor, const Pxe__NodeStatus *node, const
 			(unsigned)tftp_port);
 		return;
 	}
-	http = fetch_http(node->address, http_port, path, error, sizeof error);
+	http = fetch_http(ip, http_port, path, error, sizeof error);
 	if (http < 0) {
 		finding_add(&doctor->list, FINDING_BAD, what,
 			"HTTP %s: %s; is a firewall blocking TCP port %u?", path, error,
@@ -270,6 +285,30 @@ static void fetch_from(struct doctor *doctor, const Pxe__NodeStatus *node, const
 	} else {
 		finding_add(&doctor->list, FINDING_OK, what,
 			"%s, %" PRId64 " bytes by TFTP and HTTP", path, tftp);
+	}
+}
+
+/* An IPv6 client gets "tftp://[ADDRESS]/PATH". */
+static const char *path_of(const char *program)
+{
+	const char *end = strncmp(program, "tftp://[", 8) == 0 ? strstr(program, "]/") : NULL;
+
+	return end != NULL ? end + 2 : program;
+}
+
+static bool serves_files(const Pxe__NodeStatus *node)
+{
+	return strcmp(node->state, "ok") == 0 && strcmp(node->raft_role, "witness") != 0;
+}
+
+/* IPv6 has a firewall and routes of its own, and a node may have no address but a service address. */
+static void fetch_from_service6(struct doctor *doctor, const char *path)
+{
+	for (size_t i = 0; i < doctor->status->n_service; i++) {
+		const Pxe__ServiceAddress *address = doctor->status->service[i];
+		ipaddr ip = msg_ip_get(address->ip);
+		if (ip_is6(ip) && address->n_held_by > 0)
+			fetch_from(doctor, TEXT_IP(ip), ip, path);
 	}
 }
 
@@ -289,7 +328,10 @@ void doctor_fetch(struct doctor *doctor)
 	}
 	for (size_t i = 0; program[0] != '\0' && i < doctor->status->n_nodes; i++) {
 		const Pxe__NodeStatus *node = doctor->status->nodes[i];
-		if (strcmp(node->state, "ok") == 0 && strcmp(node->raft_role, "witness") != 0)
-			fetch_from(doctor, node, program);
+		ipaddr ip;
+		if (serves_files(node) && text_ip_parse(node->address, &ip) == 0)
+			fetch_from(doctor, node->name, ip, path_of(program));
 	}
+	if (program[0] != '\0' && doctor_has_subnet6(doctor, false))
+		fetch_from_service6(doctor, path_of(program));
 }

@@ -12,6 +12,7 @@
 #include "proto/msg/service_mac.h"
 #include "proto/rule/defaults.h"
 #include "proto/wire/dhcp4.h"
+#include "proto/wire/dhcp6.h"
 
 #include <errno.h>
 #include <ifaddrs.h>
@@ -217,6 +218,8 @@ static void check_ports(struct doctor *doctor)
 	if (!is_witness(doctor)) {
 		check_port(doctor, IPPROTO_UDP, DHCP4_SERVER_PORT, "DHCP", beside);
 		check_port(doctor, IPPROTO_UDP, DHCP4_PXE_PORT, "PXE", beside);
+		if (doctor_has_subnet6(doctor, true))
+			check_port(doctor, IPPROTO_UDP, DHCP6_SERVER_PORT, "DHCPv6", false);
 		check_port(doctor, IPPROTO_UDP, conf->tftp_port, "TFTP", false);
 		check_port(doctor, IPPROTO_TCP, conf->http_port, "HTTP", false);
 	}
@@ -340,7 +343,8 @@ static void check_segment(struct doctor *doctor)
 	bool proxy = doctor->status != NULL && strcmp(doctor->status->dhcp, "proxy") == 0;
 	int count;
 
-	if (doctor->status != NULL && strcmp(doctor->status->dhcp, "on") == 0)
+	if (ip_is6(doctor->conf->serve_ip) ||
+		(doctor->status != NULL && strcmp(doctor->status->dhcp, "on") == 0))
 		return;
 	count = dhcp_ask(doctor->conf->interface, DHCP_ASK_WAIT_MS, answers);
 	if (count < 0) {

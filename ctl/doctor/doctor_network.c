@@ -1,6 +1,7 @@
 #include "ctl/doctor/doctor.h"
 
 #include "ctl/client/client.h"
+#include "proto/msg/msg_settings.h"
 
 #include <string.h>
 
@@ -41,6 +42,18 @@ static void check_interfaces(struct doctor *doctor, Pxe__Toggle boot_interface_o
 				? ", once the upgrade is finished"
 				: "");
 	}
+}
+
+bool doctor_has_subnet6(const struct doctor *doctor, bool dhcp)
+{
+	for (size_t i = 0; doctor->subnets != NULL && i < doctor->subnets->n_subnets; i++) {
+		const Pxe__Subnet *subnet = doctor->subnets->subnets[i];
+		bool is_off = subnet->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_OFF ||
+			      subnet->dhcpv6 == PXE__SUBNET_DHCP6__SUBNET_DHCP6_OFF;
+		if (msg_subnet_is6(subnet) && !(dhcp && is_off))
+			return true;
+	}
+	return false;
 }
 
 void doctor_network(struct doctor *doctor)

@@ -127,17 +127,17 @@ static int cmd_lease_release(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__Release release = PXE__RELEASE__INIT;
 	const Pxe__ObjectList *list;
-	uint32_t ip;
+	ipaddr ip;
 	int result;
 
-	if (text_ip4_parse(in->args[0], &ip) != 0) {
+	if (text_ip_parse(in->args[0], &ip) != 0) {
 		return ctl_fail(ctl, CTL_USAGE, "'%s': write the address, such as 10.20.0.102",
 			in->args[0]);
 	}
 	result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_LEASE, in->args[0], &list);
 	if (result != CTL_OK)
 		return result;
-	if (list->n_leases != 1)
+	if (list->n_leases != 1 || msg_ip_get(list->leases[0]->ip) != ip)
 		return ctl_fail(ctl, CTL_NOT_FOUND, "there is no lease for '%s'", in->args[0]);
 	result = confirm_release(ctl, list->leases[0], client_list_now_ms(list));
 	if (result != CTL_OK)
@@ -147,13 +147,14 @@ static int cmd_lease_release(struct ctl *ctl, const struct invocation *in)
 	release.by_operator = true;
 	/* The lease that was shown, and none that is granted meanwhile. */
 	release.as_of_ms = list->leases[0]->started_ms;
-	return objects_change(ctl, &release.base, "lease", in->args[0], "released");
+	return objects_change(ctl, &release.base, "lease", TEXT_IP(ip), "released");
 }
 
 const struct command lease_commands[] = {
-	{"lease", "list", "[IP|MAC|HOST]", 0, 1, "list leases",
+	{"lease", "list", "[IP|CIDR|MAC|HOST]", 0, 1, "list leases",
 		"In a pattern, * stands for any characters and ? for one.",
-		"  pxectl lease list '10.20.2.*'", NO_OPTIONS, cmd_lease_list},
+		"  pxectl lease list '10.20.2.*'\n  pxectl lease list 2001:db8:20::/64", NO_OPTIONS,
+		cmd_lease_list},
 	{"lease", "show", "IP|MAC|HOST", 1, 1, "show everything about one lease", NULL, NULL,
 		NO_OPTIONS, cmd_lease_show},
 	{"lease", "release", "IP", 1, 1, "end a lease; asks first if it is still active",

@@ -178,22 +178,19 @@ static bool is_in_subnet(const Pxe__ObjectList *subnets, ipaddr ip)
 	return false;
 }
 
-/* From afar nothing is seen of the segment; the cluster's subnets tell. */
-static void note_subnets(struct ctl *ctl, const ipaddr *ips, size_t count)
+/* A remote host sees nothing of the segment, and a node may have no IPv6 network on its interface. */
+static void note_subnets(struct ctl *ctl, ipaddr ip)
 {
 	const Pxe__ObjectList *list;
 
-	if (client_objects(ctl, KIND(SUBNET), "", &list) != CTL_OK)
+	if (client_objects(ctl, KIND(SUBNET), "", &list) != CTL_OK || list->n_subnets == 0 ||
+		is_in_subnet(list, ip))
 		return;
-	for (size_t i = 0; list->n_subnets > 0 && i < count; i++) {
-		if (!is_in_subnet(list, ips[i])) {
-			ctl_note(ctl,
-				"note: service address %s is in no subnet: machines reach it only "
-				"if their router has a route to it; otherwise choose an address "
-				"on the nodes' segment",
-				TEXT_IP(ips[i]));
-		}
-	}
+	ctl_note(ctl,
+		"note: service address %s is in no subnet: machines reach it only "
+		"if their router has a route to it; otherwise choose an address "
+		"on the nodes' segment",
+		TEXT_IP(ip));
 }
 
 /* Of addresses that become service addresses now: what this machine, if it is a node, sees of them.
@@ -213,10 +210,12 @@ static void note_service(
 		if (!known)
 			fresh[count++] = ips[i];
 	}
-	if (count > 0 && node_conf_load(ctl->directory, &conf, error, sizeof error) == 0)
+	bool is_node = count > 0 && node_conf_load(ctl->directory, &conf, error, sizeof error) == 0;
+	if (is_node)
 		service_note(ctl, conf.interface, fresh, count);
-	else if (count > 0)
-		note_subnets(ctl, fresh, count);
+	for (size_t i = 0; i < count; i++)
+		if (!is_node || (ip_is6(fresh[i]) && service_is_near(conf.interface, fresh[i])))
+			note_subnets(ctl, fresh[i]);
 }
 
 static void note_identifier(struct ctl *ctl, ipaddr was, ipaddr now)
@@ -244,7 +243,7 @@ static int change_and_put(struct ctl *ctl, const struct invocation *in, const Px
 		return result;
 	note_service(ctl, was, was_count, list->settings);
 	result = objects_put(ctl, &list->settings->base, false, list->revision, ret_done, ret_text);
-	if (result == CTL_OK && names_server(in) && list->settings->n_service_ip == 0)
+	if (result == CTL_OK && names_server(in) && msg_service_ip(list->settings, false) == 0)
 		note_server(ctl, list->settings);
 	else if (result == CTL_OK)
 		note_identifier(ctl, was_id, msg_ip_get(msg_server_ip(list->settings)));
@@ -321,6 +320,7 @@ const struct command cluster_set_commands[] = {
 		NULL,
 		"  pxectl cluster set mclt=5m reserve=30%\n"
 		"  pxectl cluster set dhcp=off\n"
+		"  pxectl cluster set service=10.20.0.5,2001:db8:20::5\n"
 		"  pxectl cluster set option.ntp-servers=10.20.0.2 quirk.rapid-commit=yes",
 		FIELDS(OF(SETTINGS)), cmd_cluster_set},
 	{0},

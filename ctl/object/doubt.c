@@ -1,9 +1,11 @@
 #include "ctl/object/doubt.h"
 
+#include "ctl/object/objects.h"
 #include "proto/base/array.h"
 #include "proto/base/suggest.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_settings.h"
+#include "proto/rule/derived_ip.h"
 #include "proto/rule/field.h"
 #include "proto/rule/initrd.h"
 
@@ -119,6 +121,17 @@ bool doubt_is_gateway(const Pxe__Subnet *subnet, ipaddr ip, char ret_text[DOUBT_
 	snprintf(ret_text, DOUBT_BYTES,
 		"address %s is a gateway of subnet %s: reserve it only for the router itself",
 		TEXT_IP(ip), subnet->name);
+	return true;
+}
+
+bool doubt_needs_pool(const Pxe__Subnet *subnet, char ret_text[DOUBT_BYTES])
+{
+	if (!objects_leases_ip6(subnet) || subnet->prefix_len == DERIVED_IP_PREFIX)
+		return false;
+	snprintf(ret_text, DOUBT_BYTES,
+		"subnet %.63s has no pool, and only a /%d has derived addresses: machines without "
+		"a reservation get no address until you add a pool",
+		subnet->name, DERIVED_IP_PREFIX);
 	return true;
 }
 

@@ -32,6 +32,10 @@ const Pxe__ImageFile *doubt_find_file(const Pxe__ImageVersion *version, const ch
 /* True, with a warning for a host that reserves it, if the address is one of the subnet's gateways. */
 bool doubt_is_gateway(const Pxe__Subnet *subnet, ipaddr ip, char ret_text[DOUBT_BYTES]);
 
+/* True, with a warning for the case that it has no pool, if the subnet is IPv6 and too small for
+ * derived addresses. */
+bool doubt_needs_pool(const Pxe__Subnet *subnet, char ret_text[DOUBT_BYTES]);
+
 /* By its name. */
 bool doubt_is_iso(const char *path);
 /* True, with what to write instead, if the profile's kernel is an ISO. */

@@ -63,6 +63,23 @@ void edit_append_ip(ProtobufCBinaryData **list, size_t *count, ipaddr ip)
 	edit_append_bytes(list, count, bytes, ip_write(ip, bytes));
 }
 
+void edit_reserve_ip(Pxe__Host *host, ipaddr ip)
+{
+	if (host->ip.len == 0) {
+		edit_set_ip(&host->ip, ip);
+		return;
+	}
+	edit_append_ip(&host->more_ip, &host->n_more_ip, ip);
+	for (size_t i = host->n_more_ip; i-- > 0 && !ip_is6(ip);) {
+		ProtobufCBinaryData *before = i == 0 ? &host->ip : &host->more_ip[i - 1];
+		ProtobufCBinaryData added = host->more_ip[i];
+		if (before->len != IP_BYTES_MAX)
+			break;
+		host->more_ip[i] = *before;
+		*before = added;
+	}
+}
+
 void edit_clear_texts(char ***list, size_t *count)
 {
 	for (size_t i = 0; i < *count; i++)

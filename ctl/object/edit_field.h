@@ -12,6 +12,9 @@ void edit_set_ip(ProtobufCBinaryData *field, ipaddr ip);
 void edit_clear_bytes(ProtobufCBinaryData **list, size_t *count);
 void edit_append_bytes(ProtobufCBinaryData **list, size_t *count, const void *data, size_t bytes);
 void edit_append_ip(ProtobufCBinaryData **list, size_t *count, ipaddr ip);
+/* Adds a reserved address: the first goes to `ip`, further ones to `more_ip`. IPv4 addresses come
+ * before IPv6 addresses, because scripts read `ip`. */
+void edit_reserve_ip(Pxe__Host *host, ipaddr ip);
 void edit_clear_texts(char ***list, size_t *count);
 void edit_append_text(char ***list, size_t *count, const char *text, size_t bytes);
 /* Room for one more pointer at the end of a list of messages. */

@@ -71,8 +71,10 @@ static void collect(const struct free_ip_from *from, struct taken *taken)
 	take_cluster(taken, from->settings->settings);
 	for (size_t i = 0; i < from->leases->n_leases; i++)
 		take(taken, msg_ip_get(from->leases->leases[i]->ip));
-	for (size_t i = 0; i < from->members->n_members; i++)
+	for (size_t i = 0; i < from->members->n_members; i++) {
 		take(taken, msg_ip_get(from->members->members[i]->serve_ip));
+		take(taken, msg_ip_get(from->members->members[i]->serve_ip6));
+	}
 	take_hosts(taken, from);
 	for (size_t i = 0; i < from->subnets->n_subnets; i++)
 		take_gateway(taken, from->subnets->subnets[i]);
@@ -90,7 +92,8 @@ static void collect(const struct free_ip_from *from, struct taken *taken)
 struct cursor {
 	const Pxe__Pool **pools;
 	size_t count, at;
-	ipaddr next; /* of pools[at]; 0: begin at its end */
+	ipaddr next;  /* of pools[at]; 0: begin at its end */
+	bool has_ip4; /* then IPv6 addresses are not chosen */
 };
 
 static bool is_planned(const struct free_ip_from *from, const Pxe__Pool *pool)
@@ -114,6 +117,8 @@ static void collect_pools(const struct free_ip_from *from, struct cursor *cursor
 	for (size_t i = 0; i < from->pools->n_pools; i++)
 		if (!is_planned(from, from->pools->pools[i]))
 			cursor->pools[cursor->count++] = from->pools->pools[i];
+	for (size_t i = 0; i < cursor->count; i++)
+		cursor->has_ip4 |= !ip_is6(msg_ip_get(cursor->pools[i]->first_ip));
 }
 
 /* 0: all pools are full. */
@@ -123,6 +128,8 @@ static ipaddr next_free(struct cursor *cursor, const struct taken *taken)
 		const Pxe__Pool *pool = cursor->pools[cursor->at];
 		ipaddr first = msg_ip_get(pool->first_ip);
 
+		if (ip_is6(first) && cursor->has_ip4)
+			continue;
 		cursor->next = cursor->next == 0 ? msg_ip_get(pool->last_ip) : cursor->next;
 		for (; cursor->next >= first && cursor->next != 0; cursor->next--)
 			if (!is_taken(taken, cursor->next) &&
@@ -192,12 +199,26 @@ struct free_ip {
 	struct taken taken;
 	struct cursor cursor;
 	struct leased leased;
+	bool has_subnet6;
 };
+
+static bool has_subnet6(const struct free_ip_from *from)
+{
+	bool has = false;
+
+	for (size_t i = 0; i < from->subnets->n_subnets; i++)
+		has |= msg_subnet_is6(from->subnets->subnets[i]);
+	for (size_t i = 0; i < from->planned_count; i++)
+		has |= from->planned[i]->descriptor == &pxe__subnet__descriptor &&
+		       msg_subnet_is6((const Pxe__Subnet *)(const void *)from->planned[i]);
+	return has;
+}
 
 struct free_ip *free_ip_open(const struct free_ip_from *from)
 {
 	struct free_ip *free_ip = mem_calloc(1, sizeof *free_ip);
 
+	free_ip->has_subnet6 = has_subnet6(from);
 	collect(from, &free_ip->taken);
 	collect_pools(from, &free_ip->cursor);
 	collect_leases(from, &free_ip->leased);
@@ -208,7 +229,14 @@ ipaddr free_ip_next(struct free_ip *free_ip, const Pxe__Host *host)
 {
 	ipaddr ip = lease_of(&free_ip->leased, host);
 
-	return ip != 0 ? ip : next_free(&free_ip->cursor, &free_ip->taken);
+	if (ip != 0 && !(ip_is6(ip) && free_ip->cursor.has_ip4))
+		return ip;
+	return next_free(&free_ip->cursor, &free_ip->taken);
+}
+
+bool free_ip_may_derive(const struct free_ip *free_ip)
+{
+	return free_ip->has_subnet6 && !free_ip->cursor.has_ip4;
 }
 
 void free_ip_close(struct free_ip *free_ip)

@@ -1,5 +1,5 @@
 /* ctl/object/free_ip.h: addresses for hosts that are to have one and say not which: what the machine has
- * leased, else a free one of a pool, from its end. Pure.
+ * leased, else a free one of a pool, from its end. An IPv6 address only if there is no IPv4 pool. Pure.
  *
  * A cluster of level 2 chooses by itself, when it makes the change (Put.choose_ip); this is for what
  * it cannot do so.
@@ -26,6 +26,8 @@ struct free_ip;
 struct free_ip *free_ip_open(const struct free_ip_from *from);
 /* Another one each time; 0: no pool has a free address. */
 ipaddr free_ip_next(struct free_ip *free_ip, const Pxe__Host *host);
+/* If no pool has one, may the cluster choose a derived address? */
+bool free_ip_may_derive(const struct free_ip *free_ip);
 void free_ip_close(struct free_ip *free_ip);
 
 #endif

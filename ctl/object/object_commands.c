@@ -10,9 +10,11 @@ static const struct command_option profile_show_options[] = {
 
 /* Those that have more to say than the generic rows below. */
 const struct command object_commands[] = {
-	{"subnet", "add", "NAME CIDR", 2, 2, "add a subnet", NULL,
+	{"subnet", "add", "NAME CIDR", 2, 2, "add a subnet",
+		"In an IPv6 /64 without a pool, each machine gets an address that is derived from its MAC address.",
 		"  pxectl subnet add lab 10.20.0.0/22 --gateway 10.20.0.1 "
-		"--dns 10.20.0.2 --lease 1h",
+		"--dns 10.20.0.2 --lease 1h\n"
+		"  pxectl subnet add lab6 2001:db8:20::/64 --dns 2001:db8:20::2",
 		FIELDS(OF(SUBNET)), objects_add},
 	{"subnet", "set", "NAME", 1, 1, "change the given settings, keep all others", NULL,
 		"  pxectl subnet set lab --lease 2h --option root-path=/srv/nfs --quirk "
@@ -43,7 +45,8 @@ const struct command object_commands[] = {
 		"  pxectl group set dell --match arch=none --order 20", FIELDS(OF(GROUP)),
 		objects_set},
 	{"host", "add", "NAME", 1, 1, "declare a machine as a host", NULL,
-		"  pxectl host add n20 --mac 52:54:00:aa:00:20 --ip auto --profile debian12",
+		"  pxectl host add n20 --mac 52:54:00:aa:00:20 --ip auto --profile debian12\n"
+		"  pxectl host add db1 --mac d4:be:d9:00:10:01 --ip 10.20.0.50,2001:db8:20::50",
 		FIELDS(OF(HOST)), objects_add},
 	{"host", "remove", "NAME ...", 1, COMMAND_ARGS_MAX, "remove hosts; asks if they are in use",
 		SELECT_HELP

@@ -37,7 +37,7 @@ static void note_gateways(struct ctl *ctl, const Pxe__Host *host)
 	if (client_try_objects(ctl, KIND(SUBNET), "", &list) != CTL_OK)
 		return;
 	for (size_t i = 0; i <= host->n_more_ip; i++) {
-		ipaddr ip = msg_ip_get(i == 0 ? host->ip : host->more_ip[i - 1]);
+		ipaddr ip = objects_host_ip(host, i);
 		for (size_t j = 0; j < list->n_subnets; j++)
 			if (doubt_is_gateway(list->subnets[j], ip, text))
 				ctl_note(ctl, "warning: %s", text);
@@ -46,13 +46,13 @@ static void note_gateways(struct ctl *ctl, const Pxe__Host *host)
 
 /* A reservation of an address that another machine still holds is in order, but no surprise is
  * wanted. */
-static void note_lease(struct ctl *ctl, const Pxe__Host *host)
+static void note_lease(struct ctl *ctl, const Pxe__Host *host, const ProtobufCBinaryData *reserved)
 {
 	char ip[SHOW_BYTES], mac[SHOW_BYTES], when[SHOW_BYTES];
 	const Pxe__ObjectList *list;
 
 	/* Usually there is no such lease, which is not an error. */
-	if (client_try_objects(ctl, KIND(LEASE), show_ip(&host->ip, ip), &list) != CTL_OK)
+	if (client_try_objects(ctl, KIND(LEASE), show_ip(reserved, ip), &list) != CTL_OK)
 		return;
 	for (size_t i = 0; i < list->n_leases; i++) {
 		const Pxe__Lease *lease = list->leases[i];
@@ -72,8 +72,29 @@ void object_notes_of_host(struct ctl *ctl, const Pxe__Host *host)
 {
 	if (host->ip.len > 0 && !ctl->quiet) {
 		note_gateways(ctl, host);
-		note_lease(ctl, host);
+		note_lease(ctl, host, &host->ip);
+		for (size_t i = 0; i < host->n_more_ip; i++)
+			if (ip_is6(msg_ip_get(host->more_ip[i])))
+				note_lease(ctl, host, &host->more_ip[i]);
 	}
+}
+
+void object_notes_of_new_subnet(struct ctl *ctl, const Pxe__Subnet *subnet)
+{
+	char text[DOUBT_BYTES];
+
+	if (doubt_needs_pool(subnet, text))
+		ctl_note(ctl, "note: %s", text);
+}
+
+void object_notes_of_refused_subnet(struct ctl *ctl, const Pxe__Subnet *subnet)
+{
+	const Pxe__ObjectList *list;
+
+	if (msg_subnet_is6(subnet) &&
+		client_try_objects(ctl, KIND(SETTINGS), "", &list) == CTL_OK &&
+		list->level < RULE_LEVEL_IP6)
+		ctl_note(ctl, "note: %s", OBJECTS_IP6_NEEDS_UPGRADE);
 }
 
 /* A profile may come before its image; a mistyped name looks the same. */

@@ -14,6 +14,9 @@ void object_notes_of_case(
 void object_notes_of_usual_profile(struct ctl *ctl, const struct invocation *in);
 /* Another machine still holds its address. */
 void object_notes_of_host(struct ctl *ctl, const Pxe__Host *host);
+void object_notes_of_new_subnet(struct ctl *ctl, const Pxe__Subnet *subnet);
+/* A node of an earlier version refuses an IPv6 subnet as malformed. */
+void object_notes_of_refused_subnet(struct ctl *ctl, const Pxe__Subnet *subnet);
 /* There is no such image, or it has not the files that are named; nothing says a variable that its
  * texts need. `in` is the command that made it. */
 void object_notes_of_profile(

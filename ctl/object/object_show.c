@@ -1,5 +1,6 @@
 #include "ctl/object/object_show.h"
 
+#include "ctl/object/show_derived.h"
 #include "ctl/object/show_field.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/initrd.h"
@@ -154,6 +155,10 @@ void object_show(struct ctl *ctl, const struct kind *kind, const ProtobufCMessag
 	snprintf(line, sizeof line, "%.200s (pxectl apply)", owner);
 	show_pair(ctl, "site file", owner[0] == '\0' ? "" : line);
 	show_fields(ctl, object);
+	if (kind->id == KIND(HOST))
+		show_derived_of_host(ctl, (const Pxe__Host *)(const void *)object);
+	else if (kind->id == KIND(SUBNET))
+		show_derived_of_subnet(ctl, (const Pxe__Subnet *)(const void *)object);
 }
 
 int object_show_template(struct ctl *ctl, const Pxe__Profile *profile, const char *name)

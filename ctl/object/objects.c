@@ -9,6 +9,8 @@
 #include "ctl/object/object_notes.h"
 #include "ctl/object/object_show.h"
 #include "proto/base/array.h"
+#include "proto/base/strbuf.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_json.h"
 
 #include <inttypes.h>
@@ -216,16 +218,17 @@ static void summary(const struct kind *kind, const ProtobufCMessage *object, con
 	char *ret_text, size_t text_bytes)
 {
 	const Pxe__Host *host = (const Pxe__Host *)(const void *)object;
-	char ip[SHOW_BYTES];
+	struct strbuf text = strbuf_over(ret_text, text_bytes);
+	ipaddr ip;
 
-	snprintf(ret_text, text_bytes, "%s", detail);
-	if (kind->id == KIND(HOST) && detail[0] == '\0') {
-		snprintf(ret_text, text_bytes, "%s%s%s", show_ip(&host->ip, ip),
-			host->profile[0] == '\0' ? ""
-			: host->ip.len > 0       ? ", boots "
-						 : "boots ",
-			host->profile);
-	}
+	strbuf_add(&text, detail);
+	if (kind->id != KIND(HOST) || detail[0] != '\0')
+		return;
+	for (size_t i = 0; (ip = objects_host_ip(host, i)) != 0; i++)
+		if (i == 0 || ip_is6(ip))
+			strbuf_item(&text, ", ", "%s", TEXT_IP(ip));
+	if (host->profile[0] != '\0')
+		strbuf_item(&text, ", ", "boots %s", host->profile);
 }
 
 /* What the cluster chose is in its own copy. */
@@ -280,6 +283,17 @@ static int create(struct ctl *ctl, const struct invocation *in, ProtobufCMessage
 	}
 }
 
+static int create_subnet(struct ctl *ctl, const struct invocation *in, Pxe__Subnet *subnet)
+{
+	int result = create(ctl, in, &subnet->base);
+
+	if (result == CTL_OK)
+		object_notes_of_new_subnet(ctl, subnet);
+	else if (result == CTL_USAGE)
+		object_notes_of_refused_subnet(ctl, subnet);
+	return result;
+}
+
 int objects_add(struct ctl *ctl, const struct invocation *in)
 {
 	const struct kind *kind = kind_of_noun(in->command->noun);
@@ -294,7 +308,9 @@ int objects_add(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK)
 		result = edit_object(ctl, in, object);
 	if (result == CTL_OK)
-		result = create(ctl, in, object);
+		result = kind->id == KIND(SUBNET)
+				 ? create_subnet(ctl, in, (Pxe__Subnet *)(void *)object)
+				 : create(ctl, in, object);
 	protobuf_c_message_free_unpacked(object, NULL);
 	return result;
 }

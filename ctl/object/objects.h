@@ -8,7 +8,7 @@
 
 #include "ctl/cli/command.h"
 #include "ctl/client/client.h"
-#include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_settings.h"
 #include "proto/rule/kind.h"
 
 #include <string.h>
@@ -26,6 +26,8 @@ int objects_remove(struct ctl *ctl, const struct invocation *in);
 int objects_print_list(struct ctl *ctl, const struct invocation *in, const Pxe__ObjectList *list);
 /* {"hosts": [...], "revision": 18343, "stale": false, "as_of_ms": ...} on out. */
 int objects_print_json(const struct ctl *ctl, const Pxe__ObjectList *list, Pxe__ObjectKind kind);
+#define OBJECTS_IP6_NEEDS_UPGRADE                                                                  \
+	"IPv6 needs feature level 3: upgrade all nodes, then run pxectl cluster upgrade"
 #define OBJECTS_CREATE      UINT64_MAX
 #define OBJECTS_ERROR_BYTES 1024
 /* Replaces an object if the cluster is still at `if_revision`; with OBJECTS_CREATE, creates it. With
@@ -51,9 +53,25 @@ static inline bool objects_has_mac(const Pxe__Host *host, const ProtobufCBinaryD
 	return false;
 }
 
+/* The reserved addresses of a host in turn; 0 after the last. */
+static inline ipaddr objects_host_ip(const Pxe__Host *host, size_t index)
+{
+	return index > host->n_more_ip
+		       ? 0
+		       : msg_ip_get(index == 0 ? host->ip : host->more_ip[index - 1]);
+}
+
 static inline bool objects_in_subnet(const Pxe__Subnet *subnet, ipaddr ip)
 {
 	return ip != 0 && ip_in(ip, msg_ip_get(subnet->network_ip), subnet->prefix_len);
+}
+
+/* Is it an IPv6 subnet whose machines get their addresses from the cluster? */
+static inline bool objects_leases_ip6(const Pxe__Subnet *subnet)
+{
+	return msg_subnet_is6(subnet) &&
+	       subnet->dhcpv6 == PXE__SUBNET_DHCP6__SUBNET_DHCP6_STATEFUL &&
+	       subnet->dhcp != PXE__SUBNET_DHCP__SUBNET_DHCP_OFF;
 }
 
 /* Did an operator exclude the address from the pool? */

@@ -283,25 +283,6 @@ static struct yaml_node without_prefix(struct value_in *in, const struct yaml_no
 	return plain;
 }
 
-/* The first goes to `ip`, further ones to `more_ip`. IPv4 addresses come before IPv6 addresses,
- * because scripts read `ip`. */
-static void insert_reserved(Pxe__Host *host, ipaddr ip)
-{
-	if (host->ip.len == 0) {
-		edit_set_ip(&host->ip, ip);
-		return;
-	}
-	edit_append_ip(&host->more_ip, &host->n_more_ip, ip);
-	for (size_t i = host->n_more_ip; i-- > 0 && !ip_is6(ip);) {
-		ProtobufCBinaryData *before = i == 0 ? &host->ip : &host->more_ip[i - 1];
-		ProtobufCBinaryData added = host->more_ip[i];
-		if (before->len != IP_BYTES_MAX)
-			break;
-		host->more_ip[i] = *before;
-		*before = added;
-	}
-}
-
 static void add_reserved(struct value_in *in, const struct yaml_node *item)
 {
 	Pxe__Host *host = (Pxe__Host *)(void *)in->message;
@@ -313,7 +294,7 @@ static void add_reserved(struct value_in *in, const struct yaml_node *item)
 	else if (is_auto)
 		in->ip_auto = true;
 	else if (get_ip(in, item, &ip))
-		insert_reserved(host, ip);
+		edit_reserve_ip(host, ip);
 }
 
 static void add_mac(struct value_in *in, const struct yaml_node *item, ProtobufCBinaryData **list,

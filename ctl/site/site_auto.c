@@ -47,7 +47,7 @@ void site_auto_choose(struct site *site, const struct site_have *have, struct si
 		if (host == NULL || !plan->steps[i].object->ip_auto || host->ip.len > 0)
 			continue;
 		ip = free_ip_next(free_ip, host);
-		if (ip == 0) {
+		if (ip == 0 && !free_ip_may_derive(free_ip)) {
 			site_error(site, site_key_node(plan->steps[i].object, "ip"),
 				"no pool has a free address for host %s; see: pxectl status",
 				host->name);

@@ -7,7 +7,8 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_settings.h"
+#include "proto/rule/derived_ip.h"
 #include "proto/rule/rule.h"
 
 #include <string.h>
@@ -116,6 +117,26 @@ static const char *edge_of(const struct site_object *subnet, ipaddr ip)
 		       : NULL;
 }
 
+static bool has_pool(const struct site_view *view, const struct site_object *subnet)
+{
+	for (size_t i = 0; i < view->pools.count; i++)
+		if (strcmp(pool_in(view->pools.list[i].object)->subnet, subnet->name) == 0)
+			return true;
+	return false;
+}
+
+static void check_subnets(struct site_view *view)
+{
+	char doubt[DOUBT_BYTES];
+
+	for (size_t i = 0; i < view->subnets.count; i++) {
+		const struct site_object *subnet = view->subnets.list[i].object;
+		if (subnet->node != NULL && !subnet->broken &&
+			doubt_needs_pool(subnet_in(subnet), doubt) && !has_pool(view, subnet))
+			site_warn(view->site, site_key_node(subnet, "cidr"), "%s", doubt);
+	}
+}
+
 /* Pools of the cluster stay where they are when their subnet changes. */
 static void check_pools(struct site_view *view)
 {
@@ -160,6 +181,16 @@ static bool knows_subnets(const struct site_view *view)
 	return view->subnets.count > 0 || view->rest != NULL;
 }
 
+/* Is it the derived address of a MAC address that the host does not have? */
+static bool is_derived_for_other(const struct site_view *view, const struct site_object *host,
+	const struct site_object *subnet, ipaddr ip, uint8_t ret_mac[6])
+{
+	return subnet_in(subnet)->prefix_len == DERIVED_IP_PREFIX && derived_ip_mac(ip, ret_mac) &&
+	       !objects_has_mac((const Pxe__Host *)(const void *)host->message,
+		       &(ProtobufCBinaryData){6, ret_mac}) &&
+	       !has_pool(view, subnet);
+}
+
 static void check_reservation(struct site_view *view, const struct site_object *object, ipaddr ip,
 	size_t index, bool knows)
 {
@@ -167,6 +198,7 @@ static void check_reservation(struct site_view *view, const struct site_object *
 	const struct site_object *subnet = site_span_find(&view->subnets, ip);
 	const struct site_object *pool = site_span_find(&view->pools, ip);
 	char text[TEXT_IP_BYTES], doubt[DOUBT_BYTES];
+	uint8_t mac[6];
 	bool is_gateway = subnet != NULL && doubt_is_gateway(subnet_in(subnet), ip, doubt);
 
 	see_ip(view, object, node, ip);
@@ -185,6 +217,12 @@ static void check_reservation(struct site_view *view, const struct site_object *
 			edge_of(subnet, ip), subnet->name);
 	} else if (is_gateway) {
 		site_warn(view->site, node, "%s", doubt);
+	} else if (is_derived_for_other(view, object, subnet, ip, mac)) {
+		site_warn(view->site, node,
+			"address %s is the derived address of MAC address %s, so the cluster refuses "
+			"a new reservation of it: choose an address below %s",
+			text, TEXT_MAC(mac),
+			TEXT_IP(ip_network(ip, DERIVED_IP_PREFIX) + DERIVED_IP_LOWEST));
 	} else if (pool != NULL && !objects_is_excluded(pool_in(pool), ip)) {
 		site_warn(view->site, node,
 			"address %s lies in pool %s: it works, but the pool loses that address",
@@ -320,7 +358,8 @@ static void check_service(struct site_view *view, ipaddr ip, const struct yaml_n
 			text);
 	}
 	for (size_t i = 0; rest != NULL && node != NULL && i < rest->member_count; i++) {
-		if (msg_ip_get(rest->members[i]->serve_ip) == ip && !has_service(rest->now, ip)) {
+		if (msg_member_ip(rest->members[i], ip_is6(ip)) == ip &&
+			!has_service(rest->now, ip)) {
 			site_error(view->site, node,
 				"service address %s is the address of node %s: choose an unused "
 				"one",
@@ -358,12 +397,14 @@ static void check_cluster(struct site_view *view)
 	}
 	for (size_t i = 0; rest != NULL && i < rest->member_count; i++) {
 		snprintf(whose, sizeof whose, "the address of node %.63s", rest->members[i]->name);
-		check_own(view, msg_ip_get(rest->members[i]->serve_ip), whose, NULL);
+		check_own(view, msg_member_ip(rest->members[i], false), whose, NULL);
+		check_own(view, msg_member_ip(rest->members[i], true), whose, NULL);
 	}
 }
 
 void site_check_ips(struct site_view *view)
 {
+	check_subnets(view);
 	check_pools(view);
 	check_hosts(view);
 	check_cluster(view);

@@ -186,24 +186,41 @@ static size_t delimiter_bytes(const struct field *field, const char *at)
 		       : csv_blank_bytes(at);
 }
 
-static struct yaml_node *add_list(
-	struct reader *reader, const struct field *field, const struct csv_cell *cell)
+static void check_family(
+	struct reader *reader, const struct site_column *column, const struct yaml_node *item)
 {
-	struct yaml_node *list = add_node(reader, reader->row, YAML_LIST, cell);
+	bool is6 = strchr(item->text, ':') != NULL;
+
+	if (column->family == (is6 ? SITE_IP4 : SITE_IP6))
+		site_error(reader->site, item,
+			"'%.60s' is not an %s address: correct it, or name the column ip, which "
+			"takes both families",
+			item->text, is6 ? "IPv4" : "IPv6");
+}
+
+/* The columns of both address families add to one list. */
+static void add_list(
+	struct reader *reader, const struct site_column *column, const struct csv_cell *cell)
+{
+	const struct field *field = column->field;
+	struct yaml_node *list = yaml_child(reader->row, column->key.text);
 	const char *end = cell->start.at + cell->bytes;
 	struct csv_cell item = *cell;
 
+	if (list == NULL) {
+		list = add_node(reader, reader->row, YAML_LIST, cell);
+		list->key = &column->key;
+	}
 	while (item.start.at < end) {
 		item.bytes = 0;
 		while (item.start.at + item.bytes < end &&
 			delimiter_bytes(field, item.start.at + item.bytes) == 0)
 			item.bytes++;
 		if (item.bytes > 0)
-			add_text(reader, list, field, &item);
+			check_family(reader, column, add_text(reader, list, field, &item));
 		csv_advance(&item.start,
 			item.bytes > 0 ? item.bytes : delimiter_bytes(field, item.start.at));
 	}
-	return list;
 }
 
 static struct yaml_node *map_of(struct reader *reader, const struct site_column *column)
@@ -231,7 +248,7 @@ static void put_cell(struct reader *reader, const struct site_column *column, st
 	if (column->entry.text != NULL)
 		add_text(reader, map_of(reader, column), field, &cell)->key = &column->entry;
 	else if (field_has_commas(field) || field->type == FIELD_MACS)
-		add_list(reader, field, &cell)->key = &column->key;
+		add_list(reader, column, &cell);
 	else
 		add_text(reader, reader->row, field, &cell)->key = &column->key;
 }

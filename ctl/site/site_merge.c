@@ -1,6 +1,7 @@
 #include "ctl/site/site_merge.h"
 
 #include "ctl/object/edit_field.h"
+#include "ctl/object/objects.h"
 #include "ctl/object/value.h"
 #include "ctl/site/site_impl.h"
 #include "ctl/site/site_table.h"
@@ -206,6 +207,33 @@ static void merge_quirks(
 		value_clear(&row->base, field);
 }
 
+static bool has_family(const struct site_table *table, const struct field *field, ipaddr ip)
+{
+	for (size_t i = 0; i < table->count; i++)
+		if (table->columns[i].field == field &&
+			table->columns[i].family != (ip_is6(ip) ? SITE_IP4 : SITE_IP6))
+			return true;
+	return false;
+}
+
+/* The row keeps the addresses whose family has a column, and takes the others from `old`. */
+static void merge_reserved(const struct site_table *table, const struct field *field,
+	Pxe__Host *row, const Pxe__Host *old)
+{
+	Pxe__Host *merged = edit_new(&pxe__host__descriptor);
+	ipaddr ip;
+
+	for (size_t i = 0; (ip = objects_host_ip(row, i)) != 0; i++)
+		if (has_family(table, field, ip))
+			edit_reserve_ip(merged, ip);
+	for (size_t i = 0; (ip = objects_host_ip(old, i)) != 0; i++)
+		if (!has_family(table, field, ip))
+			edit_reserve_ip(merged, ip);
+	swap_field(&row->base, &merged->base, "ip");
+	swap_field(&row->base, &merged->base, "more_ip");
+	pxe__host__free_unpacked(merged, NULL);
+}
+
 /* `before` NULL: the host is new. */
 static void merge_host(
 	const struct site_table *table, ProtobufCMessage *row, const ProtobufCMessage *before)
@@ -214,7 +242,11 @@ static void merge_host(
 	const struct field *field = NULL;
 
 	while ((field = field_next(OF(HOST), field)) != NULL) {
-		if (field->type == FIELD_ELSEWHERE || has_column(table, field, NULL))
+		if (field->type == FIELD_RESERVED)
+			merge_reserved(
+				table, field, (Pxe__Host *)(void *)row, (Pxe__Host *)(void *)old);
+		if (field->type == FIELD_RESERVED || field->type == FIELD_ELSEWHERE ||
+			has_column(table, field, NULL))
 			continue;
 		if (field->type == FIELD_VARS || field->type == FIELD_OPTIONS)
 			merge_entries(table, field, row, old);
@@ -223,8 +255,6 @@ static void merge_host(
 				table, field, (Pxe__Host *)(void *)row, (Pxe__Host *)(void *)old);
 		else
 			swap_field(row, old, field->json);
-		if (field->type == FIELD_RESERVED)
-			swap_field(row, old, "more_ip");
 	}
 	protobuf_c_message_free_unpacked(old, NULL);
 }
@@ -257,11 +287,10 @@ static void count_erased(void *ctx, const char *key, const char *kept, const cha
 	const Pxe__Host *after = (const Pxe__Host *)(const void *)tally->step->after;
 	size_t at = 0;
 
-	(void)planned;
 	/* Beside profiles by architecture, `boot` is written as boot.default. */
 	if (kept[0] == '\0' || (strcmp(key, "boot.default") == 0 && after->profile[0] != '\0'))
 		return;
-	site_plan_show_change(tally->step, key, kept, "", tally->lines);
+	site_plan_show_change(tally->step, key, kept, planned, tally->lines);
 	while (at < tally->key_count && strcmp(tally->keys[at].key, key) != 0)
 		at++;
 	if (at == SUMMARY_KEYS_MAX) {

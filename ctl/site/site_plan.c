@@ -3,6 +3,7 @@
 
 #include "ctl/client/client.h"
 #include "ctl/object/edit_field.h"
+#include "ctl/object/objects.h"
 #include "ctl/site/site_auto.h"
 #include "ctl/site/site_impl.h"
 #include "ctl/site/site_way.h"
@@ -10,8 +11,9 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_copy.h"
-#include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_settings.h"
 #include "proto/rule/field.h"
+#include "proto/rule/rule.h"
 #include "proto/value/value_diff.h"
 
 #include <stdlib.h>
@@ -51,6 +53,18 @@ static bool moves_subnet(const struct site *site, const struct site_have *have)
 			return true;
 	}
 	return false;
+}
+
+/* A node of an earlier version would refuse the subnet as malformed. */
+static void check_level(struct site *site, const struct site_have *have)
+{
+	for (size_t i = 0; have->level < RULE_LEVEL_IP6 && i < site_count(site); i++) {
+		const struct site_object *object = site_at(site, i);
+		if (object->kind == KIND(SUBNET) &&
+			msg_subnet_is6((const Pxe__Subnet *)(const void *)object->message))
+			site_error(site, site_key_node(object, "cidr"), "%s",
+				OBJECTS_IP6_NEEDS_UPGRADE);
+	}
 }
 
 /* All lists; *ret_moved: somebody changed something meanwhile. */
@@ -465,6 +479,7 @@ void site_plan_make(
 	while (prune && count-- > 0)
 		if (kinds[count]->id != KIND(HOST) && kinds[count]->id != KIND(POOL))
 			plan_removals(site, have, kinds[count]->id, ret_plan);
+	check_level(site, have);
 	ret_plan->together = fits_together(have, ret_plan);
 	if (!ret_plan->together) {
 		site_auto_choose(site, have, ret_plan);

@@ -54,10 +54,11 @@ static const struct {
 	{"macadresse", "mac"}, {"adressemac", "mac"}, {"hardwareaddress", "mac"},
 	{"hwaddress", "mac"}, {"hwaddr", "mac"}, {"ethernetaddress", "mac"},
 	{"physicaladdress", "mac"}, {"ipaddress", "ip"}, {"ipaddresses", "ip"}, {"ipaddr", "ip"},
-	{"ips", "ip"}, {"ipv4", "ip"}, {"ipv4address", "ip"}, {"ipadresse", "ip"},
-	{"adresseip", "ip"}, {"fixedaddress", "ip"}, {"bootprofile", "boot"},
-	{"systemuuid", "uuid"}, {"smbiosuuid", "uuid"}, {"bmcurl", "bmc"}, {"bmcaddress", "bmc"},
-	{"leasetime", "lease"}, {"clientidentifier", "client_id"}};
+	{"ips", "ip"}, {"ipv4", "ip"}, {"ipv4address", "ip"}, {"ipv6", "ip"}, {"ipv6address", "ip"},
+	{"ip6", "ip"}, {"ipv6addresses", "ip"}, {"ipv6adresse", "ip"}, {"adresseipv6", "ip"},
+	{"fixedaddress6", "ip"}, {"ipadresse", "ip"}, {"adresseip", "ip"}, {"fixedaddress", "ip"},
+	{"bootprofile", "boot"}, {"systemuuid", "uuid"}, {"smbiosuuid", "uuid"}, {"bmcurl", "bmc"},
+	{"bmcaddress", "bmc"}, {"leasetime", "lease"}, {"clientidentifier", "client_id"}};
 
 /* The hosts' names are in the column whose title comes first here. */
 static const char *const name_titles[] = {"name", "hostname", "nodename", "servername",
@@ -176,6 +177,10 @@ static void set_field(struct site *site, struct site_column *column, bool is_nam
 		return;
 	column->field = field;
 	column->key.text = field->key;
+	if (field->type == FIELD_RESERVED)
+		column->family = strchr(word, '6') != NULL   ? SITE_IP6
+				 : strchr(word, '4') != NULL ? SITE_IP4
+							     : SITE_ANY_FAMILY;
 	dot = dot != NULL && dot[1] != '\0' ? dot : NULL; /* "MAC Addr." */
 	if (dot != NULL && field_is_map(field))
 		set_entry(site, column, dot);
@@ -189,7 +194,8 @@ static void set_field(struct site *site, struct site_column *column, bool is_nam
 /* Variables that differ in letter case keep it: site_check_case() reports them. */
 static void check_pair(struct site *site, struct site_column *first, struct site_column *second)
 {
-	if (first->field != second->field || first->field == NULL)
+	if (first->field != second->field || first->field == NULL ||
+		(first->family == SITE_IP6) != (second->family == SITE_IP6))
 		return;
 	if (first->entry.text != NULL && second->entry.text != NULL) {
 		if (strcasecmp(first->entry.text, second->entry.text) != 0)
@@ -209,7 +215,7 @@ static void check_pair(struct site *site, struct site_column *first, struct site
 static bool has_field(const struct site_table *table, const struct field *field)
 {
 	for (size_t i = 0; i < table->count; i++)
-		if (table->columns[i].field == field)
+		if (table->columns[i].field == field && table->columns[i].family != SITE_IP6)
 			return true;
 	return false;
 }

@@ -2,7 +2,8 @@
  *
  * A column is named by a host's key, by its option or by a common spelling ("MAC Address"), in any
  * letter case. Other columns are left out with a warning, unless they look like a mistyped
- * setting: that is an error, because the hosts would lose the setting.
+ * setting: that is an error, because the hosts would lose the setting. IPv6 addresses may have a
+ * column of their own.
  */
 #ifndef CTL_SITE_SITE_TABLE_H
 #define CTL_SITE_SITE_TABLE_H
@@ -13,6 +14,8 @@
 
 #define SITE_COLUMNS_MAX 256
 
+enum site_family { SITE_ANY_FAMILY, SITE_IP4, SITE_IP6 };
+
 struct site_column {
 	const char *title;         /* as it is written; "": none */
 	const struct field *field; /* NULL: the column is left out */
@@ -21,6 +24,7 @@ struct site_column {
 	/* "SLOT" of "VARS.SLOT", where the letter case says nothing about the variable's name;
 	 * `entry` is then in lower case until site_merge_spellings(). Else NULL. */
 	const char *recased;
+	enum site_family family; /* of the addresses in a column such as "IPv6 Address" */
 };
 
 struct site_table {

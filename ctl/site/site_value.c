@@ -123,9 +123,6 @@ static void read_elsewhere(
 		read_digest(in, value, reading->object);
 	else if (strcmp(field->key, "from") == 0 && value_text(in, value) != NULL)
 		reading->object->from = site_path(reading->site, value);
-	else if (strcmp(field->key, "dhcpv6") == 0)
-		value_bad(
-			in, value->key, "dhcpv6 is not supported yet: this version has no DHCPv6");
 	/* Names and pools were read before. */
 }
 

@@ -81,7 +81,7 @@ static void draw_story(
 		canvas_putf(canvas, row++, col + 2, canvas->cols, LOOK_SOFT, "%s  %s",
 			boot->host[0] != '\0' ? show_mac(&boot->mac, text)
 					      : "not declared as a host",
-			show_ip(&boot->ip, ip));
+			show_ip_pair(&boot->ip, &boot->ip6, ip));
 		if (boot->state == PXE__BOOT_STATE__BOOT_FAILED ||
 			boot->state == PXE__BOOT_STATE__BOOT_STALLED)
 			row += canvas_wrap(

@@ -19,6 +19,8 @@ subnets:
       - range: 10.20.2.0-10.20.3.199
       - range: 10.20.3.200-10.20.3.254
         only: [unknown]
+  # - name: lab6                        # IPv6: also add a service address such as "2001:db8:20::5"
+  #   cidr: "2001:db8:20::/64"          # without a pool, addresses are derived from MAC addresses
 images:
   - name: debian12                      # pxectl image push debian12 DIR; or add `from: DIR`, and apply pushes it
 profiles:

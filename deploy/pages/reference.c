@@ -178,7 +178,7 @@ static char *sample_metrics(void)
 		counters[i].name = mem_strdup(admin_metrics_counter_at(i));
 		status.counters[i] = &counters[i];
 	}
-	char *text = admin_metrics_format(&status, &boots, &installations);
+	char *text = admin_metrics_format(&status, 0, &boots, &installations);
 	if (text == NULL)
 		abort();
 	for (size_t i = 0; i < status.n_counters; i++)

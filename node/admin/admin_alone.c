@@ -52,7 +52,7 @@ static bool on_entry(
 {
 	struct admin_alone *alone = ctx;
 	Pxe__JournalEntry *entry = pxe__journal_entry__unpack(NULL, value_bytes, value);
-	ipaddr ip = entry != NULL && entry->ip.len == 4 ? msg_ip_get(entry->ip) : 0;
+	ipaddr ip = entry != NULL ? msg_ip_get(entry->ip) : 0;
 
 	(void)key;
 	(void)key_bytes;

@@ -110,7 +110,8 @@ void admin_describe(
 			       ? ""
 			       : command->member_update->member->name;
 		done = "moved";
-	} else if (command->op_case == PXE__COMMAND__OP_RELEASE && command->release->ip.len == 4) {
+	} else if (command->op_case == PXE__COMMAND__OP_RELEASE &&
+		   msg_ip_get(command->release->ip) != 0) {
 		what = "lease";
 		name = text_ip_format(msg_ip_get(command->release->ip), ip);
 		done = "released";

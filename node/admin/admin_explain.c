@@ -3,32 +3,42 @@
 
 #include "node/boot/boot.h"
 #include "node/boot/boot_service.h"
+#include "node/boot/boot_url.h"
 #include "node/dhcp4/dhcp4_explain.h"
 #include "node/dhcp4/dhcp4_preview.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_settings.h"
 #include "proto/wire/dhcp4_names.h"
 #include "store/model/levels.h"
+#include "store/model/lookup_ip6.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define EXPLAIN_GROUPS_BYTES 512 /* of more names, the rest is cut off */
+#define HTYPE_ETHERNET       1
 
-/* The address that the machine has, or would get without asking: reservation, else lease. */
-static ipaddr known_ip(const struct model *model, const struct boot_client *who)
+static const Pxe__Host *host_of(const struct model *model, const struct boot_client *who)
 {
 	const Pxe__Host *host = model_host_of_mac(model, who->mac, who->mac_bytes);
 
-	if (host == NULL && who->has_uuid)
-		host = model_host_of_uuid(model, who->uuid);
-	if (host != NULL && host->ip.len == 4)
-		return msg_ip_get(host->ip);
-	return model_ip_of_mac(model, who->mac, who->mac_bytes);
+	return host == NULL && who->has_uuid ? model_host_of_uuid(model, who->uuid) : host;
+}
+
+/* The address that the machine has, or would get without asking: reservation, else lease. IPv4 if
+ * it has both. */
+static ipaddr known_ip(const struct model *model, const struct boot_client *who)
+{
+	const Pxe__Host *host = host_of(model, who);
+	ipaddr reserved = host != NULL ? msg_ip_get(host->ip) : 0;
+
+	if (reserved != 0 && !ip_is6(reserved))
+		return reserved;
+	ipaddr leased = model_ip_of_mac(model, who->mac, who->mac_bytes);
+	return reserved == 0 || (leased != 0 && !ip_is6(leased)) ? leased : reserved;
 }
 
 /* The address that is reserved for it in the network of another one; 0: none. */
@@ -42,6 +52,63 @@ static ipaddr reserved_beside(
 	client.client_id = who->client_id;
 	client.circuit_id = who->circuit_id;
 	return subnet == NULL ? 0 : model_reserved_ip(model, subnet, &client);
+}
+
+/* The IPv6 subnet of its reservation, else where it was last seen, else the node's own. */
+static const Pxe__Subnet *likely_subnet6(
+	const struct model *model, const Pxe__Member *self, const struct boot_client *who)
+{
+	const Pxe__Host *host = host_of(model, who);
+	const Pxe__Machine *machine = model_machine_seen(model, who->mac, who->mac_bytes);
+	ipaddr ip = host != NULL ? msg_ip_get(host->ip) : 0;
+
+	for (size_t i = 0; host != NULL && i < host->n_more_ip && !ip_is6(ip); i++)
+		ip = msg_ip_get(host->more_ip[i]);
+	if (!ip_is6(ip))
+		ip = machine != NULL ? msg_ip_get(machine->ip6) : 0;
+	const Pxe__Subnet *subnet = ip != 0 ? model_subnet_of(model, ip) : NULL;
+	return subnet != NULL ? subnet : model_own_subnet6(model, self);
+}
+
+/* `beside` is an address of the subnet, or 0. Returns a refusal, or NULL. */
+static const char *place_in_ip6(
+	const struct model *model, const Pxe__Member *self, ipaddr beside, struct boot_client *who)
+{
+	const Pxe__Subnet *subnet =
+		beside != 0 ? model_subnet_of(model, beside) : likely_subnet6(model, self, who);
+	Pxe__ClientInfo client = PXE__CLIENT_INFO__INIT;
+	uint8_t identity[1 + sizeof who->mac] = {HTYPE_ETHERNET};
+
+	if (subnet == NULL) {
+		who->ip = 0;
+		who->subnet_ip = beside != 0 ? beside : msg_member_ip(self, true);
+		return who->subnet_ip != 0
+			       ? NULL
+			       : "the nodes' segment has no IPv6 subnet; add one (pxectl subnet add), and a service address in it (pxectl cluster set service=...)";
+	}
+	memcpy(identity + 1, who->mac, who->mac_bytes);
+	client.client = (ProtobufCBinaryData){1u + who->mac_bytes, identity};
+	client.mac = (ProtobufCBinaryData){who->mac_bytes, who->mac};
+	client.uuid = (ProtobufCBinaryData){who->has_uuid ? sizeof who->uuid : 0, who->uuid};
+	client.client_id = who->client_id;
+	client.circuit_id = who->circuit_id;
+	who->ip = model_address_without_offer(model, subnet, &client, who->now_ms);
+	who->subnet_ip = who->ip != 0 ? who->ip : msg_ip_get(subnet->network_ip);
+	return NULL;
+}
+
+/* Sets its address and subnet. The query's address may be "::", for any IPv6 subnet. Returns a
+ * refusal, or NULL. */
+static const char *place(const struct model *model, const Pxe__Member *self,
+	const Pxe__BootExplainQuery *query, struct boot_client *who)
+{
+	ipaddr beside = msg_ip_get(query->ip);
+
+	if (query->ip.len == IP_BYTES_MAX)
+		return place_in_ip6(model, self, beside, who);
+	who->ip = beside != 0 ? reserved_beside(model, who, beside) : known_ip(model, who);
+	who->subnet_ip = beside != 0 ? beside : who->ip != 0 ? who->ip : msg_ip_get(self->serve_ip);
+	return ip_is6(who->subnet_ip) ? place_in_ip6(model, self, who->ip, who) : NULL;
 }
 
 static const char *read_client(const Pxe__BootExplainQuery *query, struct boot_client *ret_who)
@@ -74,17 +141,17 @@ static const char *read_client(const Pxe__BootExplainQuery *query, struct boot_c
 
 #define BASE_URLS_MAX (MODEL_MEMBERS_MAX + 1)
 
-static void base_add(ipaddr ip, uint32_t port, char urls[BASE_URLS_MAX][48],
+static void base_add(ipaddr ip, uint32_t port, char urls[BASE_URLS_MAX][BOOT_URL_BASE_BYTES],
 	const char *ret_urls[BASE_URLS_MAX], size_t *used)
 {
-	snprintf(urls[*used], 48, "http://%s:%" PRIu32, TEXT_IP(ip), port);
+	boot_url_base(ip, port, urls[*used]);
 	ret_urls[*used] = urls[*used];
 	(*used)++;
 }
 
 /* service: that of the machine; ip 0: none. */
-static size_t base_urls(const struct admin *admin, const struct boot_service *service,
-	char urls[BASE_URLS_MAX][48], const char *ret_urls[BASE_URLS_MAX])
+static size_t base_urls(const struct admin *admin, const struct boot_service *service, bool is6,
+	char urls[BASE_URLS_MAX][BOOT_URL_BASE_BYTES], const char *ret_urls[BASE_URLS_MAX])
 {
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
 	size_t count = admin_members(admin, members), used = 0;
@@ -94,11 +161,11 @@ static size_t base_urls(const struct admin *admin, const struct boot_service *se
 	for (int pass = 0; pass < 2; pass++) {
 		for (size_t i = 0; i < count; i++) {
 			bool self = members[i]->id == admin->config.self;
-			if (self != (pass == 0) || members[i]->serve_ip.len != 4 ||
+			ipaddr ip = msg_member_ip(members[i], is6);
+			if (self != (pass == 0) || ip == 0 ||
 				members[i]->role == PXE__MEMBER_ROLE__MEMBER_WITNESS)
 				continue;
-			base_add(msg_ip_get(members[i]->serve_ip), members[i]->http_port, urls,
-				ret_urls, &used);
+			base_add(ip, members[i]->http_port, urls, ret_urls, &used);
 		}
 	}
 	return used;
@@ -165,7 +232,7 @@ static void reply_explanation(
 {
 	Pxe__BootExplanation *explanation;
 	const Pxe__Member *self = admin_self(admin);
-	char urls[BASE_URLS_MAX][48];
+	char urls[BASE_URLS_MAX][BOOT_URL_BASE_BYTES];
 	const char *url_list[BASE_URLS_MAX];
 	struct boot_service service = {0, 0}, server;
 	struct boot_client who;
@@ -176,22 +243,26 @@ static void reply_explanation(
 
 	if (refusal == NULL && self == NULL)
 		refusal = "this node is not (or no longer) a member of the cluster";
+	who.now_ms = model_stamp_ms(admin_model(admin));
+	if (refusal == NULL)
+		refusal = place(admin_model(admin), self, query, &who);
 	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, refusal))
 		return;
-	ipaddr beside = query->ip.len == 4 ? msg_ip_get(query->ip) : 0;
-	who.ip = beside != 0 ? reserved_beside(admin_model(admin), &who, beside)
-			     : known_ip(admin_model(admin), &who);
-	who.subnet_ip = beside != 0 ? beside : who.ip != 0 ? who.ip : msg_ip_get(self->serve_ip);
+	bool is6 = boot_client_is6(&who);
 	boot_source_of_model(admin_model(admin), &source);
 	source.self = admin->config.self;
 	source.lists = admin->config.lists;
-	who.now_ms = model_stamp_ms(admin_model(admin));
 	explain_as_seen(admin_model(admin), query, &who);
 	explain_groups(admin, &who, groups);
-	server = (struct boot_service){msg_ip_get(self->serve_ip), (uint16_t)self->http_port};
+	server = (struct boot_service){msg_member_ip(self, is6), (uint16_t)self->http_port};
 	if (boot_service_of(&source, &who, &service))
 		server = service;
-	url_count = base_urls(admin, &service, urls, url_list);
+	url_count = base_urls(admin, &service, is6, urls, url_list);
+	if (is6 && server.ip == 0) {
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+			"this node has no IPv6 address for machines to load from, and no node owns an IPv6 service address; to set one: pxectl cluster set service=...");
+		return;
+	}
 	if (query->render[0] != '\0') {
 		rendered = boot_explain_render(&source, &who, query->render, url_list, url_count);
 		if (rendered == NULL) {
@@ -201,7 +272,8 @@ static void reply_explanation(
 		}
 	}
 	explanation = boot_explain(&source, &who, server.ip, server.http_port, url_list, url_count);
-	dhcp4_explain(admin_model(admin), &who, beside != 0, explanation);
+	if (!is6)
+		dhcp4_explain(admin_model(admin), &who, msg_ip_get(query->ip) != 0, explanation);
 	if (rendered != NULL)
 		explanation->rendered = rendered;
 	admin_reply_body(admin, client, &explanation->base);

@@ -23,8 +23,10 @@ struct list {
 	struct admin *admin;
 	const struct admin_client *client;
 	Pxe__ObjectKind kind;
-	unsigned field;       /* of ObjectList, for that kind */
-	const char *pattern;  /* "" everything */
+	unsigned field;      /* of ObjectList, for that kind */
+	const char *pattern; /* "" everything */
+	ipaddr network;      /* the pattern as an address or a prefix; 0: it is neither */
+	unsigned prefix;
 	Pxe__ObjectList tail; /* the fields that stand once, behind the objects */
 	struct still *leases; /* those that are yet to be looked at; NULL: not a long list */
 	uint8_t *data;
@@ -139,17 +141,24 @@ static bool calls_itself_so(const struct list *list, const char *hostname)
 	return model_host(admin_model(list->admin), hostname) == NULL && matches(list, hostname);
 }
 
+static bool ip_matches(const struct list *list, ProtobufCBinaryData field)
+{
+	ipaddr ip = msg_ip_get(field);
+
+	if (list->network != 0)
+		return ip != 0 && ip_in(ip, list->network, list->prefix);
+	return fnmatch(list->pattern, ip != 0 ? TEXT_IP(ip) : "", FNM_CASEFOLD) == 0;
+}
+
 static bool lease_matches(const struct list *list, const Pxe__Lease *lease)
 {
-	char ip[TEXT_IP_BYTES] = "", mac[TEXT_HWADDR_BYTES] = "";
+	char mac[TEXT_HWADDR_BYTES] = "";
 	const char *host;
 	uint8_t wanted[16];
 	size_t wanted_bytes;
 
 	if (list->pattern[0] == '\0')
 		return true;
-	if (lease->ip.len == 4)
-		text_ip_format(msg_ip_get(lease->ip), ip);
 	if (lease->mac.len > 0 && lease->mac.len <= 16) {
 		text_hwaddr_format(lease->mac.data, lease->mac.len, mac);
 		if (text_hwaddr_parse(list->pattern, wanted, &wanted_bytes) == 0 &&
@@ -158,7 +167,7 @@ static bool lease_matches(const struct list *list, const Pxe__Lease *lease)
 			return true;
 	}
 	host = host_of(list, lease);
-	return (host[0] != '\0' && matches(list, host)) || matches(list, ip) ||
+	return (host[0] != '\0' && matches(list, host)) || ip_matches(list, lease->ip) ||
 	       matches(list, mac) || calls_itself_so(list, lease->hostname);
 }
 
@@ -190,7 +199,8 @@ static bool machine_matches(const struct list *list, const Pxe__Machine *machine
 	like.mac = machine->mac;
 	like.ip = machine->ip;
 	like.hostname = machine->hostname;
-	return lease_matches(list, &like);
+	return lease_matches(list, &like) ||
+	       (machine->ip6.len > 0 && ip_matches(list, machine->ip6));
 }
 
 /* For a list: that there is a script is told, not what it says. */
@@ -289,6 +299,9 @@ static void list_init(struct list *list, struct admin *admin, const struct admin
 		.tail = PXE__OBJECT_LIST__INIT,
 		.brief = query->brief,
 		.readers = query->readers && query->kind == KIND(IMAGE_VERSION)};
+	if (text_cidr_parse(list->pattern, &list->network, &list->prefix) != 0 &&
+		text_ip_parse(list->pattern, &list->network) == 0)
+		list->prefix = ip_bits(list->network);
 	replica_get_view(admin->config.replica, &view);
 	tail->revision = model_revision(admin_model(admin));
 	tail->level = model_state_level(admin_model(admin));
@@ -306,11 +319,17 @@ static void list_fini(struct list *list)
 	free(list->data);
 }
 
+static bool is_prefix_filter(const struct list *list)
+{
+	return list->network != 0 && strchr(list->pattern, '/') != NULL &&
+	       (list->kind == KIND(LEASE) || list->kind == KIND(MACHINE));
+}
+
 /* The last reply. */
 static void finish(struct list *list)
 {
 	if (!list->failed && list->count == 0 && list->pattern[0] != '\0' &&
-		strpbrk(list->pattern, "*?[") == NULL) {
+		strpbrk(list->pattern, "*?[") == NULL && !is_prefix_filter(list)) {
 		admin_reply_text(list->admin, list->client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
 			"there is no %s%s '%s'",
 			kind_noun(list->kind == KIND(IMAGE_VERSION) ? KIND(IMAGE) : list->kind),
@@ -370,6 +389,8 @@ void admin_give_list(
 	const struct model *model = admin_model(admin);
 	bool of_leases = query->kind == KIND(LEASE);
 	struct list list;
+	uint8_t mac[16];
+	size_t mac_bytes;
 	ipaddr ip = 0;
 
 	if (kind_of(query->kind) == NULL) {
@@ -378,9 +399,11 @@ void admin_give_list(
 			"is pxectl newer than the node?");
 		return;
 	}
-	/* The lease of an address is found at once; but a host may be named like an address. */
+	/* The lease of an address is found at once. But a host may be named like an address, and an
+	 * EUI-64 looks like an IPv6 address. */
 	if (of_leases &&
-		(text_ip_parse(query->name, &ip) != 0 || model_host(model, query->name) != NULL)) {
+		(text_ip_parse(query->name, &ip) != 0 || model_host(model, query->name) != NULL ||
+			(ip_is6(ip) && text_hwaddr_parse(query->name, mac, &mac_bytes) == 0))) {
 		admin_long_ask(admin, client, &all_leases, query);
 		return;
 	}

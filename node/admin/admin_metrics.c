@@ -6,6 +6,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/once_text.h"
+#include "store/model/lookup_ip6.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -83,6 +84,13 @@ static void put_cluster(FILE *out, const Pxe__Status *status)
 	put_head(out, "as_of_seconds", "gauge", "Cluster time of these values, since 1970.");
 	fprintf(out, "pxecluster_as_of_seconds %" PRIu64 ".%03u\n", status->cluster_ms / 1000,
 		(unsigned)(status->cluster_ms % 1000));
+}
+
+static void put_families(FILE *out, uint64_t leases, uint64_t ip6_leases)
+{
+	put_head(out, "family_leases", "gauge", "Addresses that are not free, by address family.");
+	put_sample(out, "family_leases", LABELS("family", "ipv4"), leases - ip6_leases);
+	put_sample(out, "family_leases", LABELS("family", "ipv6"), ip6_leases);
 }
 
 static void put_self(FILE *out, const Pxe__Status *status)
@@ -249,8 +257,8 @@ static void put_counter(FILE *out, const Pxe__Counter *counter)
 	fputc('\n', out);
 }
 
-char *admin_metrics_format(const Pxe__Status *status, const struct timeline_counts *boots,
-	const struct admin_installations *installations)
+char *admin_metrics_format(const Pxe__Status *status, uint64_t ip6_leases,
+	const struct timeline_counts *boots, const struct admin_installations *installations)
 {
 	char *text = NULL;
 	size_t bytes = 0;
@@ -259,6 +267,7 @@ char *admin_metrics_format(const Pxe__Status *status, const struct timeline_coun
 	if (out == NULL)
 		return NULL;
 	put_cluster(out, status);
+	put_families(out, status->leases, ip6_leases);
 	put_self(out, status);
 	put_nodes(out, status);
 	put_pools(out, status);
@@ -287,7 +296,9 @@ char *admin_metrics(struct admin *admin)
 
 	model_each(admin_model(admin), PXE__OBJECT_KIND__OBJECT_ONCE, count_installation,
 		&installations);
-	text = status == NULL ? NULL : admin_metrics_format(status, boots, &installations);
+	text = status == NULL ? NULL
+			      : admin_metrics_format(status, model_lease_count6(admin_model(admin)),
+					boots, &installations);
 	free(status);
 	return text;
 }

@@ -13,9 +13,10 @@ struct admin_installations {
 	uint64_t count[PXE__ONCE_STATE__ONCE_FAILED + 1];
 };
 
-/* Exposition format 0.0.4. boots, installations: NULL: not known. To be freed; NULL: no memory. */
-char *admin_metrics_format(const Pxe__Status *status, const struct timeline_counts *boots,
-	const struct admin_installations *installations);
+/* Exposition format 0.0.4. ip6_leases: how many of status->leases are IPv6. boots, installations:
+ * NULL: not known. To be freed; NULL: no memory. */
+char *admin_metrics_format(const Pxe__Status *status, uint64_t ip6_leases,
+	const struct timeline_counts *boots, const struct admin_installations *installations);
 /* What a counter means, by its name in the status. NULL: nobody has said. */
 const char *admin_metrics_help(const char *counter);
 /* The name of each counter in turn; NULL after the last. */

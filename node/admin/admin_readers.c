@@ -71,7 +71,7 @@ void admin_readers_fill(const struct admin *admin, Pxe__Status *status)
 
 struct entry {
 	Pxe__ImageReader message;
-	uint8_t ip[4];
+	uint8_t ip[IP_BYTES_MAX];
 	struct lease lease;
 };
 
@@ -129,8 +129,7 @@ static void add(struct made *made, const Pxe__ImageVersion *version, struct nfs_
 
 	pxe__image_reader__init(&entry->message);
 	entry->message.digest = version->digest;
-	msg_ip4_put(ip_v4(reader->ip), entry->ip);
-	entry->message.ip = (ProtobufCBinaryData){sizeof entry->ip, entry->ip};
+	entry->message.ip = msg_ip_field(reader->ip, entry->ip);
 	entry->message.mounted_ms = (uint64_t)reader->mounted_s * 1000;
 	entry->message.read_ms = (uint64_t)reader->read_s * 1000;
 	name_machine(made->admin, reader->ip, entry);

@@ -191,7 +191,7 @@ static void add_node(struct status *status, unsigned i)
 	node->id = view->id;
 	node->name = member->name;
 	node->raft_role = (char *)(uintptr_t)role_of(status, view, member);
-	if (member->serve_ip.len == 4)
+	if (member->serve_ip.len > 0)
 		text_ip_format(msg_ip_get(member->serve_ip), status->addresses[n]);
 	node->address = status->addresses[n];
 	node->applied = self ? status->view.applied : view->status.applied;

@@ -165,7 +165,8 @@ static bool is_link_full(const struct status *status, const Pxe__PoolStatus *poo
 		const Pxe__Subnet *its =
 			other->used < other->size ? leasing_subnet(status, other) : NULL;
 		if (its == subnet ||
-			(its != NULL && subnet->shared_network[0] != '\0' &&
+			(its != NULL && msg_subnet_is6(its) == msg_subnet_is6(subnet) &&
+				subnet->shared_network[0] != '\0' &&
 				strcmp(its->shared_network, subnet->shared_network) == 0))
 			return false;
 	}

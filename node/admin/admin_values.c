@@ -180,7 +180,7 @@ static void add_once(struct admin_values *values, const char *host, const Pxe__B
 
 static const char *serve_ip_of(struct admin_values *values, const Pxe__Member *member)
 {
-	if (member->serve_ip.len != 4)
+	if (member->serve_ip.len == 0)
 		return "";
 	return yaml_format(values->memory, "%s", TEXT_IP(msg_ip_get(member->serve_ip)));
 }

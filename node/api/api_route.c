@@ -37,7 +37,7 @@ static const struct api_route single_routes[] = {
 		.help = "let the node serve clients again"},
 
 	{"GET", "/hosts/{name}/explain", API_EXPLAIN, .asks = PXE__ADMIN_REQUEST__BODY_BOOT_EXPLAIN, .kind = KIND(HOST),
-		.help = "what the host gets and boots, and which settings determine that"},
+		.help = "what the host gets and boots, and which settings determine that; with ip=:: over IPv6"},
 	{"GET", "/hosts/{name}/power", API_READ, POWER, .help = "the machine's power state, as "
 	                                                        "its BMC reports it"},
 	{"POST", "/hosts/{name}/power/on", API_COMMAND, POWER, .fixed = "{\"action\": \"POWER_ON\"}",
@@ -54,8 +54,8 @@ static const struct api_route single_routes[] = {
 	{"GET", "/image-versions", API_LIST, LIST, .kind = KIND(IMAGE_VERSION), .help = "versions of images, with their files"},
 
 	{"GET", "/leases", API_LIST, LIST, .kind = KIND(LEASE), .help = "all leases; name= "
-	                                                                "filters by address, host or machine"},
-	{"GET", "/leases/{ip}", API_SHOW, LIST, .kind = KIND(LEASE), .help = "the lease of an address"},
+	                                                                "filters by address, prefix, host or machine"},
+	{"GET", "/leases/{ip}", API_SHOW, LIST, .kind = KIND(LEASE), .help = "the lease of an IPv4 or IPv6 address"},
 	{"POST", "/leases/{ip}/release", API_RELEASE, OP(RELEASE), .kind = KIND(LEASE),
 		.help = "release the address; its machine is not notified"},
 

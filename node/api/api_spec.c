@@ -43,7 +43,8 @@ static json_t *value_schema(const ProtobufCFieldDescriptor *field, json_t *schem
 	case PROTOBUF_C_TYPE_ENUM: return enum_schema(field->descriptor);
 	case PROTOBUF_C_TYPE_MESSAGE: return schema_of(field->descriptor, schemas);
 	case PROTOBUF_C_TYPE_BYTES:
-		return text_schema(msg_field_text(field->name) == MSG_BYTES_IP ? "an address"
+		return text_schema(msg_field_text(field->name) == MSG_BYTES_IP
+					   ? "an IP address: 10.20.0.102 or 2001:db8:20::102"
 				   : msg_field_text(field->name) == MSG_BYTES_MAC
 					   ? "a MAC address: 52:54:00:aa:00:02"
 					   : "hexadecimal");

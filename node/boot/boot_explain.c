@@ -10,6 +10,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/once_text.h"
 #include "proto/rule/args.h"
+#include "proto/rule/derived_ip.h"
 #include "proto/wire/dhcp4_names.h"
 
 #include <assert.h>
@@ -28,6 +29,14 @@ static ipaddr reserved_ip(const Pxe__Host *host, ipaddr ip)
 		if (host->more_ip[i].len == 4 && msg_ip_get(host->more_ip[i]) == ip)
 			return ip;
 	return msg_ip_get(host->ip);
+}
+
+static bool is_derived(const struct boot_client *client)
+{
+	uint8_t mac[6];
+
+	return derived_ip_mac(client->ip, mac) && client->mac_bytes == sizeof mac &&
+	       memcmp(mac, client->mac, sizeof mac) == 0;
 }
 
 static void explain_who(Pxe__BootExplanation *explanation, const struct boot_client *client,
@@ -52,7 +61,8 @@ static void explain_who(Pxe__BootExplanation *explanation, const struct boot_cli
 	if (reserved != 0)
 		boot_explain_line(explanation, "address", "reservation", "%s", TEXT_IP(reserved));
 	else if (client->ip != 0)
-		boot_explain_line(explanation, "address", "lease", "%s", TEXT_IP(client->ip));
+		boot_explain_line(explanation, "address", is_derived(client) ? "derived" : "lease",
+			"%s", TEXT_IP(client->ip));
 	if (choice->subnet != NULL)
 		boot_explain_line(explanation, "subnet", "address", "%s", choice->subnet->name);
 }

@@ -85,19 +85,24 @@ async function readBoots() {
 	draw();
 }
 
+function reservedIps(host) {
+	const all = [host.ip, ...host.more_ip];
+	return {ip: all.find((ip) => !isIp6(ip)), ip6: all.find(isIp6)};
+}
+
 /* Machines that were seen, and hosts that are declared, as one list: newest first, then by name. */
 async function readMachines() {
 	const [{machines}, {hosts}, {once}, {profiles}] = await Promise.all([ask("/machines", {answerMs: 20000}), ask("/hosts", {answerMs: 20000}), ask("/boot-once"), ask("/profiles?brief=true")]);
 	const hostOf = new Map(hosts.flatMap((host) => host.mac.map((mac) => [mac, host])));
 	const shown = machines.map((machine) => {
 		const host = hostOf.get(machine.mac);
-		return {kind: host ? "host" : "unknown", name: host ? host.name : machine.hostname, mac: machine.mac, ip: machine.ip, profile: machine.profile,
+		return {kind: host ? "host" : "unknown", name: host ? host.name : machine.hostname, mac: machine.mac, ip: machine.ip, ip6: machine.ip6, profile: machine.profile,
 			arch: machine.has_arch ? archWords(machine.arch) : "", vendor: machine.vendor_class, last_ms: machine.last_ms};
 	});
 	const met = new Set(machines.map((machine) => machine.mac));
 	for (const host of hosts)
 		if (!host.mac.some((mac) => met.has(mac)))
-			shown.push({kind: "host", name: host.name, mac: host.mac[0] || "", ip: host.ip, profile: "", arch: "", vendor: "", last_ms: 0});
+			shown.push({kind: "host", name: host.name, mac: host.mac[0] || "", ...reservedIps(host), profile: "", arch: "", vendor: "", last_ms: 0});
 	shown.sort((a, b) => b.last_ms - a.last_ms || (a.name < b.name ? -1 : 1));
 	Object.assign(seen, {machines: shown, byMac: new Map(shown.map((one) => [one.mac, one])), once, profiles});
 	draw();

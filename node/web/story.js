@@ -30,7 +30,7 @@ async function readStory() {
 		const [boots, log, why, leases] = await Promise.all([ask(`/boots/${name}?limit=5`), ask(`/boots/${name}/log?limit=200`),
 			quietly(ask(explain)), quietly(ask(`/leases?name=${name}`))]);
 		if (number === story.reads && location.hash && panelOf() && panelOf().name === panel.name)
-			Object.assign(story, {of: panel.name, data: {boots: boots.boots, log: log.events, why, lease: leases && leases.leases[0]}, error: ""});
+			Object.assign(story, {of: panel.name, data: {boots: boots.boots, log: log.events, why, leases: leases ? leases.leases : []}, error: ""});
 	} catch (error) {
 		Object.assign(story, {of: panel.name, error: error.message});
 	}
@@ -77,15 +77,16 @@ function drawMachineStory(name) {
 	const data = story.of === name ? story.data : null;
 	const newest = seen.once.find((one) => one.host === machine.name);
 	const once = newest && ["ONCE_ARMED", "ONCE_CLAIMED"].includes(newest.state) && newest;
-	const isHost = machine.kind === "host", lease = data && data.lease;
+	const isHost = machine.kind === "host", leases = data ? data.leases : [];
+	const lease = leases.find((one) => !isIp6(one.ip)), lease6 = leases.find((one) => isIp6(one.ip));
 	return [
 		h("div.head", {}, h("h2", {id: "panel-title"}, machine.name || machine.mac), h("button", {onclick: closePanel}, "Close")),
-		pairs([["host", isHost ? "" : "not declared"], ["MAC address", machine.mac], ["address", lease ? lease.ip : machine.ip],
+		pairs([["host", isHost ? "" : "not declared"], ["MAC address", machine.mac], ["address", lease ? lease.ip : machine.ip], ["IPv6 address", lease6 ? lease6.ip : machine.ip6],
 			["next boot", once && `${once.profile}, once`], ["installation", newest && newest.installation && installationWords(newest)],
 			["firmware", machine.arch], ["vendor class", machine.vendor], ["last seen", lastMs > 0 && ago(nowMs() - lastMs)]]),
 		h("div.acts", {}, !isHost && act("operator", "Declare as a host…", adoptQuestion(machine)), isHost && !once && act("operator", "Boot once…", onceQuestion(machine)),
 			isHost && once && act("operator", "Cancel the one-time boot…", cancelQuestion(machine, once)),
-			lease && lease.state === "LEASE_BOUND" && act("operator", `Release ${lease.ip}…`, releaseQuestion(lease))),
+			[lease, lease6].map((one) => one && one.state === "LEASE_BOUND" && act("operator", `Release ${one.ip}…`, releaseQuestion(one)))),
 		whyNot("operator"),
 		story.error && story.of === name && h("p.bad", {role: "alert"}, story.error),
 		!data && !story.error && h("p.soft", {}, ASKING),

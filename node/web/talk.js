@@ -128,7 +128,7 @@ async function ask(path, {method = "GET", body, answerMs = ANSWER_MS} = {}) {
 function learnNodes(status) {
 	nowWith(status.node);
 	for (const node of status.nodes) {
-		const origin = `${location.protocol}//${node.address}${location.port ? `:${location.port}` : ""}`;
+		const origin = `${location.protocol}//${isIp6(node.address) ? `[${node.address}]` : node.address}${location.port ? `:${location.port}` : ""}`;
 		const base = origin === location.origin ? "" : origin, known = talk.nodes.get(node.name);
 		if (!known || known.base !== base)
 			talk.nodes.set(node.name, {base, state: ""});

@@ -6,7 +6,7 @@ const seen = {
 	boots: new Map(), /* "MAC started" -> boot */
 	machines: null, images: null, versions: [], profiles: [], once: [], byMac: new Map(), heard: new Map(), /* MAC -> newest event of a boot */
 	bootsRead: false,
-	find: "", bootsOf: "all", machinesOf: "all", allBoots: false,
+	find: "", findIp: "", bootsOf: "all", machinesOf: "all", allBoots: false,
 };
 const BOOTS_FIRST = 12, RECENT_MS = 900000;
 const ASKING = "Loading…";
@@ -15,7 +15,7 @@ const nowMs = () => Date.now() + seen.ahead;
 
 const bootName = (boot) => boot.host || (seen.byMac.get(boot.mac) || {}).name || boot.mac;
 const linkTo = (mac) => `#machine/${encodeURIComponent(mac)}`;
-const matches = (...texts) => !seen.find || texts.some((text) => text && text.toLowerCase().includes(seen.find));
+const matches = (...texts) => !seen.find || texts.some((text) => text && (text.toLowerCase().includes(seen.find) || text === seen.findIp));
 
 /* ---- the head */
 
@@ -28,6 +28,7 @@ function drawBar() {
 		h("input", {type: "search", id: "find", placeholder: "Find a machine", "aria-label": "Find a machine by name, address, profile", autocomplete: "off", spellcheck: "false",
 			oninput: (event) => {
 				seen.find = event.target.value.trim().toLowerCase();
+				seen.findIp = canonical(seen.find);
 				draw();
 			}}),
 		h("button", {onclick: leave, title: "Forget the token in this tab"}, "Sign out"));
@@ -182,7 +183,7 @@ function drawBoot({boot, read}, seconds) {
 	return h("a.row.boot", {key: `${boot.mac} ${boot.started_ms}`, href: linkTo(boot.mac),
 		"aria-label": `${bootName(boot)}, ${clock(boot.started_ms)}: ${words}${isWrong ? `, ${boot.text}` : ""}`},
 	h("span.soft.when", {}, clock(boot.started_ms)),
-	h(bootName(boot) === boot.mac ? "span.mono.cut" : "span.name.cut", {title: `${boot.mac} ${boot.ip}`}, bootName(boot)),
+	h(bootName(boot) === boot.mac ? "span.mono.cut" : "span.name.cut", {title: [boot.mac, boot.ip, boot.ip6].filter(Boolean).join(" ")}, bootName(boot)),
 	h("span.soft.cut.what", {}, boot.profile),
 	drawTrack(read, seconds, isWrong && hasRoom && boot.text),
 	h(`span.two.${END_LEVEL[read.end]}`, {key: `end${read.end}`}, h("span", {}, words), isWrong && !hasRoom && h("small.cut", {title: boot.text}, boot.text)));
@@ -212,7 +213,7 @@ function reading(boot, now) {
 
 function drawBoots() {
 	const now = nowMs();
-	const found = [...seen.boots.values()].filter((boot) => matches(bootName(boot), boot.mac, boot.ip, boot.profile)).sort((a, b) => b.started_ms - a.started_ms)
+	const found = [...seen.boots.values()].filter((boot) => matches(bootName(boot), boot.mac, boot.ip, boot.ip6, boot.profile)).sort((a, b) => b.started_ms - a.started_ms)
 		.map((boot) => ({boot, read: reading(boot, now)})).map((row) => ({...row, kind: bootKind(row.read.end)}));
 	const wanted = found.filter((row) => seen.bootsOf === "all" || row.kind === seen.bootsOf);
 	const shown = seen.allBoots ? wanted : wanted.slice(0, BOOTS_FIRST);
@@ -240,25 +241,28 @@ const MACHINE_KINDS = [["all", "all"], ["unknown", "unknown"], ["host", "declare
 /* The cluster notes it once an hour; boots tell it better. */
 const lastSeen = (machine) => Math.max(machine.last_ms, seen.heard.get(machine.mac) || 0);
 
-function drawMachine(machine) {
+function drawMachine(machine, hasIp6) {
 	const lastMs = lastSeen(machine), last = lastMs ? ago(nowMs() - lastMs) : "never";
 	return h("a.row.machine", {key: machine.mac || machine.name, href: linkTo(machine.mac || machine.name)},
 		h("span.cut", {}, machine.kind === "host" ? h("span.name", {}, machine.name) : [h("span.warn", {}, "unknown"), machine.name && h("span.tag", {}, machine.name)]),
-		h("span.mono.cut", {}, machine.mac), h("span.mono.cut", {}, machine.ip), h("span.cut", {}, machine.profile || h("span.soft", {}, "–")),
+		h("span.mono.cut", {}, machine.mac), h("span.mono.cut", {}, machine.ip), hasIp6 && h("span.mono.cut", {title: machine.ip6}, machine.ip6),
+		h("span.cut", {}, machine.profile || h("span.soft", {}, "–")),
 		h("span.soft.cut", {title: machine.vendor}, machine.arch), h("span.soft.cut", {}, last));
 }
 
 function drawMachines() {
 	const all = seen.machines || [];
-	const found = !seen.find ? all : all.filter((one) => matches(one.name, one.mac, one.ip, one.profile, one.vendor));
+	const found = !seen.find ? all : all.filter((one) => matches(one.name, one.mac, one.ip, one.ip6, one.profile, one.vendor));
 	const shown = seen.machinesOf === "all" ? found : found.filter((one) => one.kind === seen.machinesOf);
-	return h("section", {"aria-labelledby": "machines-title"},
+	const hasIp6 = all.some((one) => one.ip6);
+	return h(hasIp6 ? "section.ip6" : "section", {key: `machines${hasIp6}`, "aria-labelledby": "machines-title"},
 		h("div.head", {}, h("h2", {id: "machines-title"}, "Machines"), chips(found, MACHINE_KINDS, seen.machinesOf, (kind) => {
 			seen.machinesOf = kind;
 		})),
 		shown.length === 0 ? h("p.soft", {}, !seen.machines ? ASKING : seen.find ? `Nothing matches "${seen.find}".` : "No machine has been seen yet.") : [
-			h("div.row.machine.heads.less", {"aria-hidden": "true"}, ["machine", "MAC address", "address", "profile", "firmware", "last seen"].map((text) => h("span", {}, text))),
-			rowsInView("machine-rows", shown, isNarrow() ? 44 : 32, drawMachine)]);
+			h("div.row.machine.heads.less", {"aria-hidden": "true"}, ["machine", "MAC address", "address", ...(hasIp6 ? ["IPv6 address"] : []), "profile", "firmware", "last seen"]
+				.map((text) => h("span", {}, text))),
+			rowsInView("machine-rows", shown, isNarrow() ? 44 : 32, (machine) => drawMachine(machine, hasIp6))]);
 }
 
 /* ---- all of it */

@@ -30,6 +30,17 @@ function clock(ms) {
 	return `${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`;
 }
 
+const isIp6 = (text) => text.includes(":");
+
+/* An IPv6 address in the spelling of the API (RFC 5952); any other text as it is. */
+function canonical(text) {
+	try {
+		return new URL(`http://[${text}]`).hostname.slice(1, -1);
+	} catch {
+		return text;
+	}
+}
+
 function list(words) {
 	return words.length < 2 ? words.join("") : `${words.slice(0, -1).join(", ")} and ${words[words.length - 1]}`;
 }

@@ -173,6 +173,7 @@ struct lease_record *lease_table_set(struct lease_table *leases, const Pxe__Leas
 	hash_table_put(&leases->by_ip, lease_ip_hash(record->ip), record);
 	hash_table_put(&leases->by_client, lease_record_hash(record), record);
 	leases->count++;
+	leases->count6 += ip_is6(record->ip);
 	record->freeing = (struct heap_node){.at_ms = record->free_at_ms, .ip = record->ip};
 	heap_put(&leases->freeing, &record->freeing);
 	record->released = (struct heap_node){.at_ms = record->released_ms, .ip = record->ip};
@@ -184,6 +185,7 @@ struct lease_record *lease_table_set(struct lease_table *leases, const Pxe__Leas
 void lease_table_remove(struct lease_table *leases, struct lease_record *record)
 {
 	assert(leases->count > 0);
+	leases->count6 -= ip_is6(record->ip);
 	hash_table_remove(&leases->by_ip, lease_ip_hash(record->ip), record);
 	hash_table_remove(&leases->by_client, lease_record_hash(record), record);
 	heap_remove(&leases->freeing, &record->freeing);

@@ -38,6 +38,7 @@ struct lease_table {
 	struct heap freeing;  /* all, by when they become free */
 	struct heap released; /* those that were given up early, by when */
 	size_t count;
+	size_t count6; /* of these, IPv6 */
 };
 
 void lease_table_fini(struct lease_table *leases);

@@ -26,6 +26,11 @@ bool model_has_ip6(const struct model *model)
 	return first_subnet6(model, NULL) != NULL;
 }
 
+size_t model_lease_count6(const struct model *model)
+{
+	return model->leases.count6;
+}
+
 static const Pxe__Subnet *subnet_of(const struct model *model, ipaddr ip)
 {
 	return ip != 0 ? model_subnet_of(model, ip) : NULL;

@@ -138,6 +138,13 @@ def normal_mac(mac: str) -> str:
     return ":".join(re.findall("..", "".join(groups)))
 
 
+def normal_ip(ip: str) -> str:
+    try:
+        return str(ip_address(ip))
+    except ValueError:
+        return ip  # the API says what is wrong with it
+
+
 def as_told(name: str, value: Any) -> Any:
     """A value as the API tells it."""
     if name == "mac":
@@ -145,10 +152,9 @@ def as_told(name: str, value: Any) -> Any:
     if name == "vars":
         return [{"name": key, "value": str(text)} for key, text in sorted(value.items())]
     if name == "ip" and value not in ("", "auto"):
-        try:
-            return str(ip_address(value))
-        except ValueError:
-            return value  # the API says what is wrong with it
+        return normal_ip(value)
+    if name == "more_ip":
+        return [normal_ip(ip) for ip in value]
     return value
 
 

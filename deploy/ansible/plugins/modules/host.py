@@ -18,6 +18,10 @@ options:
   ip:
     description: Reserved address. C(auto) chooses a free address once. An empty string removes the reservation.
     type: str
+  more_ip:
+    description: Further reserved addresses, one in each subnet. IPv4 addresses come first, so a dual-stack host has its IPv6 address here.
+    type: list
+    elements: str
   profile:
     description: Profile to boot.
     type: str
@@ -62,6 +66,7 @@ object:
 FIELDS = {
     "mac": {"type": "list", "elements": "str"},
     "ip": {"type": "str"},
+    "more_ip": {"type": "list", "elements": "str"},
     "profile": {"type": "str"},
     "hostname": {"type": "str"},
     "groups": {"type": "list", "elements": "str"},

@@ -3,7 +3,10 @@
 #include "ctl/commands.h"
 #include "ctl/image/profile_root.h"
 #include "ctl/object/edit.h"
+#include "ctl/object/objects.h"
+#include "proto/base/text.h"
 
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -351,9 +354,63 @@ static void test_what_would_boot_instead_of_a_root_is_refused(void **state)
 	pxe__profile__free_unpacked(object, NULL);
 }
 
+static void test_a_host_has_its_ipv4_addresses_first(void **state)
+{
+	static const char *const expected[] = {
+		"10.0.0.7", "10.0.1.7", "2001:db8::7", "2001:db8:1::7"};
+	Pxe__Host *object = edit_new(&pxe__host__descriptor);
+
+	(void)state;
+	assert_int_equal(host(object,
+				 "pxectl host add n --mac 52:54:00:aa:00:07 --ip "
+				 "2001:DB8:0:0::07,10.0.0.7,2001:db8:1::7 --ip 10.0.1.7",
+				 NULL),
+		CTL_OK);
+	assert_int_equal(object->n_more_ip, 3);
+	for (size_t i = 0; i < 4; i++)
+		assert_string_equal(TEXT_IP(objects_host_ip(object, i)), expected[i]);
+	assert_int_equal(host(object, "pxectl host set n --ip 2001:db8::8", NULL), CTL_OK);
+	assert_string_equal(TEXT_IP(msg_ip_get(object->ip)), "2001:db8::8");
+	assert_int_equal(object->n_more_ip, 0);
+	pxe__host__free_unpacked(object, NULL);
+}
+
+static void test_malformed_ipv6_values_are_refused(void **state)
+{
+	static const char *const cases[][2] = {
+		{"--dns [2001:db8::1]", "without brackets, zone or prefix length"},
+		{"--dns fe80::1%eth0", "without brackets, zone or prefix length"},
+		{"--dns ::", "write an IPv6 address"},
+		{"--dns ::ffff:10.0.0.1", "write an IPv6 address"},
+		{"--dns 10.0.0.1:53", "write an IPv4 address"},
+		{"--cidr 2001:db8::", "write an IPv6 prefix"},
+		{"--cidr 2001:db8::/129", "write an IPv6 prefix"},
+		{"--cidr ::/0", "write an IPv6 prefix"},
+		{"--cidr 2001:db8::1/64", "did you mean 2001:db8::/64?"}};
+	ipaddr first, last;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		Pxe__Subnet *object = edit_new(&pxe__subnet__descriptor);
+		char text[128];
+		snprintf(text, sizeof text, "pxectl subnet set s %s", cases[i][0]);
+		assert_int_equal(subnet(object, text, cases[i][1]), CTL_USAGE);
+		pxe__subnet__free_unpacked(object, NULL);
+	}
+	assert_int_equal(edit_range("10.0.0.1-2001:db8::1", &first, &last), -EAFNOSUPPORT);
+	assert_int_equal(edit_range("2001:db8:1::1-2001:db8::2", &first, &last), -ERANGE);
+	assert_int_equal(
+		edit_range("2001:0db8:0000:0000:0000:0000:100.100.100.100 - 2001:db8::1:0:0",
+			&first, &last),
+		0);
+	assert_string_equal(TEXT_IP(first), "2001:db8::6464:6464");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_malformed_ipv6_values_are_refused),
+		cmocka_unit_test(test_a_host_has_its_ipv4_addresses_first),
 		cmocka_unit_test(test_host_options_change_only_what_is_named),
 		cmocka_unit_test(test_wrong_host_values_are_told),
 		cmocka_unit_test(test_subnet_options),

@@ -1,4 +1,6 @@
 /* Tables of hosts: as people save them, and each error with its place. */
+#include "proto/base/text.h"
+#include "proto/msg/msg_ip.h"
 #include "tests/unit/ctl/site/site_kit.h"
 
 static void a_table_of_hosts_is_read_with_its_places(void **state)
@@ -228,9 +230,39 @@ static void names_that_differ_only_in_letter_case_are_reported(void **state)
 		"t.csv:1:20: warning: the variables SLOT and slot differ only in letter case");
 }
 
+static void ipv6_addresses_may_have_a_column_of_their_own(void **state)
+{
+	static const char *const texts[] = {"name,ip\nn1,2001:db8::1 10.0.0.1\n",
+		"name,IPv6 Address,IPv4 Address\nn1,2001:DB8:0::0001,10.0.0.1\n",
+		"name;ip;ip6\nn1;10.0.0.1;2001:db8::1\n"};
+	static const char *const swapped[] = {
+		"rack.csv:2:4: error: '2001:db8::1' is not an IPv4 address",
+		"rack.csv:2:16: error: '10.0.0.1' is not an IPv6 address"};
+	static const char *const twice[] = {"rack.csv:1:11: error: column ip6 appears twice"};
+	struct site *site;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+		site = site_open("rack.csv", texts[i], true);
+		site_kit_check_remarks(site, NULL, 0);
+		const Pxe__Host *host = (const void *)site_at(site, 0)->message;
+		assert_string_equal(TEXT_IP(msg_ip_get(host->ip)), "10.0.0.1");
+		assert_int_equal(host->n_more_ip, 1);
+		assert_string_equal(TEXT_IP(msg_ip_get(host->more_ip[0])), "2001:db8::1");
+		site_close(site);
+	}
+	site = site_open("rack.csv", "name,ipv4,ipv6\nn1,2001:db8::1,10.0.0.1\n", true);
+	site_kit_check_remarks(site, swapped, 2);
+	site_close(site);
+	site = site_open("rack.csv", "name,ipv6,ip6\n", true);
+	site_kit_check_remarks(site, twice, 1);
+	site_close(site);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(ipv6_addresses_may_have_a_column_of_their_own),
 		cmocka_unit_test(spellings_of_headers_and_cells_give_the_same_host),
 		cmocka_unit_test(hostname_beside_name_is_the_setting_and_booleans_have_any_case),
 		cmocka_unit_test(other_columns_are_left_out_but_near_misses_are_errors),

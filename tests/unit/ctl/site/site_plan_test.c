@@ -3,7 +3,9 @@
 #include "ctl/object/edit_field.h"
 #include "ctl/object/free_ip.h"
 #include "ctl/site/site_merge.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/value/value_diff.h"
 #include "tests/unit/ctl/site/site_kit.h"
 
 /* What a cluster has, written as a site file, names of each kind in their order; a node has
@@ -282,7 +284,7 @@ static void a_chosen_address_is_the_lease_unless_somebody_else_has_it(void **sta
 	cluster_close(&cluster);
 }
 
-static uint32_t choose(const struct cluster *cluster, const Pxe__Host *host)
+static ipaddr choose_any(const struct cluster *cluster, const Pxe__Host *host)
 {
 	struct free_ip_from from = {.settings = cluster->have.list[KIND(SETTINGS)],
 		.subnets = cluster->have.list[KIND(SUBNET)],
@@ -292,9 +294,14 @@ static uint32_t choose(const struct cluster *cluster, const Pxe__Host *host)
 		.leases = cluster->have.leases,
 		.except = host->name};
 	struct free_ip *free_ip = free_ip_open(&from);
-	uint32_t ip = ip_v4(free_ip_next(free_ip, host));
+	ipaddr ip = free_ip_next(free_ip, host);
 	free_ip_close(free_ip);
 	return ip;
+}
+
+static uint32_t choose(const struct cluster *cluster, const Pxe__Host *host)
+{
+	return ip_v4(choose_any(cluster, host));
 }
 
 static void a_command_chooses_no_address_that_anything_has(void **state)
@@ -389,9 +396,137 @@ static void without_merging_all_that_has_no_column_is_listed_as_erased(void **st
 	cluster_close(&cluster);
 }
 
+static const char dual_stack[] =
+	"subnets:\n"
+	"- {name: lab, cidr: 10.0.0.0/24}\n"
+	"- {name: lab6, cidr: 2001:db8::/64}\n"
+	"hosts: [{name: h, mac: \"52:54:00:00:00:01\", ip: [10.0.0.7, 2001:db8::7]}]\n";
+
+static void print_change(void *out, const char *key, const char *before, const char *after)
+{
+	(void)before;
+	fprintf(out, "%s: %s\n", key, after);
+}
+
+/* With --merge. */
+static void check_dual_stack_plan(const char *file, const char *text, const char *expected)
+{
+	struct site *site = site_open(file, text, true);
+	struct cluster cluster;
+	struct site_plan plan;
+	char *shown = NULL;
+	size_t bytes;
+	FILE *out = open_memstream(&shown, &bytes);
+
+	cluster_open(&cluster, dual_stack);
+	cluster.have.level = 3;
+	site_merge(site, &cluster.have);
+	site_merge(site, &cluster.have); /* as for a second plan */
+	site_plan_make(site, &cluster.have, false, &plan);
+	site_kit_check_remarks(site, NULL, 0);
+	for (size_t i = 0; i < plan.count; i++)
+		value_diff(plan.steps[i].before, plan.steps[i].after, print_change, out);
+	fclose(out);
+	assert_string_equal(shown, expected);
+	free(shown);
+	site_plan_fini(&plan);
+	site_close(site);
+	cluster_close(&cluster);
+}
+
+static void spelling_and_order_of_families_are_no_change(void **state)
+{
+	(void)state;
+	check_dual_stack_plan("x.yaml",
+		"subnets: [{name: lab6, cidr: \"2001:0DB8:0:0::/64\", dhcpv6: stateful}]\n"
+		"hosts: [{name: h, mac: \"52:54:00:00:00:01\", ip: [2001:DB8::0.0.0.7, 10.0.0.7]}]\n",
+		"");
+}
+
+static void merging_keeps_the_family_that_has_no_column(void **state)
+{
+	(void)state;
+	check_dual_stack_plan(
+		"x.csv", "name,ipv6\nh,2001:db8::8\n", "ip: [10.0.0.7, 2001:db8::8]\n");
+	check_dual_stack_plan("x.csv", "name,ipv4\nh,10.0.0.8\n", "ip: [10.0.0.8, 2001:db8::7]\n");
+	check_dual_stack_plan("x.csv", "name,ipv6\nh,\n", "ip: 10.0.0.7\n");
+	check_dual_stack_plan("x.csv", "name,ip\nh,10.0.0.8\n", "ip: 10.0.0.8\n");
+}
+
+static void ipv6_addresses_are_checked_where_they_stand(void **state)
+{
+	static const char *const expected[] = {
+		"x.yaml:1:27: warning: subnet s has no pool, and only a /64 has derived addresses",
+		"x.yaml:3:44: error: address 2001:db8:9::1 is in no subnet",
+		"x.yaml:4:43: error: address 2001:db8::7 ",
+		"x.yaml:5:43: warning: address 2001:db8::5254:0:9 is the derived address of MAC address 52:54:00:00:00:09",
+		"x.yaml:6:43: error: address 2001:db8:: is the network address"};
+	struct cluster cluster;
+
+	(void)state;
+	cluster_open(&cluster, dual_stack);
+	check_with(&cluster,
+		"subnets: [{name: s, cidr: 2001:db8:1::/112}]\n"
+		"hosts:\n"
+		"- {name: a, mac: \"52:54:00:00:00:02\", ip: [2001:db8:9::1, 10.0.0.2]}\n"
+		"- {name: b, mac: \"52:54:00:00:00:03\", ip: 2001:DB8::07}\n"
+		"- {name: c, mac: \"52:54:00:00:00:04\", ip: 2001:db8::5254:0:9}\n"
+		"- {name: d, mac: \"52:54:00:00:00:05\", ip: 2001:db8::0}\n"
+		"- {name: e, mac: \"52:54:00:00:00:06\", ip: [2001:db8::5254:0:6, 2001:db8:1::ffff]}\n",
+		false, expected, sizeof expected / sizeof expected[0]);
+	cluster_close(&cluster);
+}
+
+static void an_ipv6_subnet_waits_for_the_upgrade(void **state)
+{
+	static const char *const expected[] = {
+		"x.yaml:1:27: error: IPv6 needs feature level 3: upgrade all nodes, then run"};
+	struct site *site =
+		site_open("x.yaml", "subnets: [{name: s, cidr: 2001:db8::/64}]\n", true);
+	struct cluster cluster;
+	struct site_plan plan;
+
+	(void)state;
+	cluster_open(&cluster, cluster_text);
+	cluster.have.level = 2;
+	site_plan_make(site, &cluster.have, false, &plan);
+	site_kit_check_remarks(site, expected, 1);
+	site_plan_fini(&plan);
+	site_close(site);
+	cluster_close(&cluster);
+}
+
+static void an_ipv6_address_is_chosen_only_without_an_ipv4_pool(void **state)
+{
+	static const char *const cases[][2] = {
+		{", pools: [range: 10.0.0.20-10.0.0.29]", "10.0.0.29"}, {"", "2001:db8::1:ff"}};
+	const Pxe__ObjectList leases = PXE__OBJECT_LIST__INIT;
+	const Pxe__Host host = PXE__HOST__INIT;
+
+	(void)state;
+	for (size_t i = 0; i < 2; i++) {
+		struct cluster cluster;
+		char text[256];
+		snprintf(text, sizeof text,
+			"subnets:\n"
+			"- {name: a6, cidr: 2001:db8::/64, pools: [range: 2001:db8::1:0-2001:db8::1:ff]}\n"
+			"- {name: lab, cidr: 10.0.0.0/24%s}\n",
+			cases[i][0]);
+		cluster_open(&cluster, text);
+		cluster.have.leases = &leases;
+		assert_string_equal(TEXT_IP(choose_any(&cluster, &host)), cases[i][1]);
+		cluster_close(&cluster);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(an_ipv6_address_is_chosen_only_without_an_ipv4_pool),
+		cmocka_unit_test(an_ipv6_subnet_waits_for_the_upgrade),
+		cmocka_unit_test(ipv6_addresses_are_checked_where_they_stand),
+		cmocka_unit_test(merging_keeps_the_family_that_has_no_column),
+		cmocka_unit_test(spelling_and_order_of_families_are_no_change),
 		cmocka_unit_test(merging_changes_only_what_has_a_column),
 		cmocka_unit_test(without_merging_all_that_has_no_column_is_listed_as_erased),
 		cmocka_unit_test(what_the_cluster_has_is_not_missing_in_a_part_of_a_site),

@@ -46,7 +46,7 @@ static char *format_one_node(const char *health, char *pool_name, Pxe__ForeignSe
 	status.n_foreign = foreign != NULL;
 	status.cluster_ms = 1234005;
 	status.level = 2;
-	char *text = admin_metrics_format(&status, NULL, NULL);
+	char *text = admin_metrics_format(&status, 0, NULL, NULL);
 	assert_non_null(text);
 	return text;
 }
@@ -125,12 +125,12 @@ static void a_service_address_is_1_for_who_has_it(void **state)
 	status.health = healthy;
 	status.nodes = nodes;
 	status.n_nodes = 2;
-	char *text = admin_metrics_format(&status, NULL, NULL);
+	char *text = admin_metrics_format(&status, 0, NULL, NULL);
 	assert_null(strstr(text, "service_address"));
 	free(text);
 	status.service = service;
 	status.n_service = 1;
-	text = admin_metrics_format(&status, NULL, NULL);
+	text = admin_metrics_format(&status, 0, NULL, NULL);
 	assert_non_null(
 		strstr(text, "\npxecluster_service_address{ip=\"10.0.0.5\",node=\"pxe1\"} 0\n"));
 	assert_non_null(
@@ -152,7 +152,7 @@ static void boots_are_told_by_profile_and_stage(void **state)
 	turn.value = 1012;
 	status.counters = counters;
 	status.n_counters = 1;
-	char *text = admin_metrics_format(&status, &boots, NULL);
+	char *text = admin_metrics_format(&status, 0, &boots, NULL);
 	assert_non_null(strstr(text, "\npxecluster_boots_begun_total{profile=\"deb\\\"ian\"} 1\n"));
 	assert_non_null(
 		strstr(text, "\npxecluster_boots_finished_total{profile=\"deb\\\"ian\"} 0\n"));
@@ -163,9 +163,23 @@ static void boots_are_told_by_profile_and_stage(void **state)
 	free(text);
 }
 
+static void test_leases_are_counted_by_family(void **state)
+{
+	Pxe__Status status = PXE__STATUS__INIT;
+
+	(void)state;
+	status.leases = 5;
+	char *text = admin_metrics_format(&status, 2, NULL, NULL);
+	assert_non_null(strstr(text, "\npxecluster_leases 5\n"));
+	assert_non_null(strstr(text, "\npxecluster_family_leases{family=\"ipv4\"} 3\n"
+				     "pxecluster_family_leases{family=\"ipv6\"} 2\n"));
+	free(text);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_leases_are_counted_by_family),
 		cmocka_unit_test(counters_grow_and_gauges_do_not),
 		cmocka_unit_test(the_quorum_is_told),
 		cmocka_unit_test(a_label_cannot_end_its_quotes),
