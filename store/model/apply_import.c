@@ -5,17 +5,29 @@
 #include "proto/base/text.h"
 #include "store/model/check.h"
 #include "store/model/levels.h"
+#include "store/model/lookup_ip6.h"
 #include "store/model/mutate.h"
 #include <string.h>
 
 #define IMPORT_HTYPE_ETHERNET 1
 #define IMPORT_LONGEST_MS     UINT64_C(3155760000000) /* 100 years: "for ever" */
 
+static bool import_has_duid(const Pxe__Lease *lease)
+{
+	return lease->ip.len == IP_BYTES_MAX && lease->client_id.len >= MODEL_CLIENT_ID_LEAST;
+}
+
+/* A DHCPv6 server may know only the client's DUID. */
+static bool import_has_identity(const Pxe__Lease *lease)
+{
+	return lease->mac.len <= 16 && (lease->mac.len > 0 || import_has_duid(lease));
+}
+
 static Pxe__Verdict import_check(struct apply *a, const Pxe__Lease *lease)
 {
 	if (!check_ip(a, "leased address", lease->ip))
 		return INVALID;
-	if (lease->mac.len == 0 || lease->mac.len > 16)
+	if (!import_has_identity(lease))
 		return internal_refuse(a, INVALID,
 			"the lease's hardware address has %zu bytes: give 1 to 16", lease->mac.len);
 	if (lease->client_id.len > UINT8_MAX)
@@ -95,22 +107,33 @@ struct import_subject {
 	uint8_t client[MODEL_CLIENT_MAX];
 };
 
-/* subject->subnet is set. */
-static void import_identify(const struct model *model, struct import_subject *subject)
+/* Returns the size of subject->client. */
+static size_t import_client(const struct model *model, struct import_subject *subject)
 {
 	const Pxe__Lease *lease = subject->lease;
 	ProtobufCBinaryData id = lease->mac;
+	bool is_by_id =
+		subject->subnet->identify == PXE__SUBNET_IDENTIFY__SUBNET_IDENTIFY_CLIENT_ID;
+	if (import_has_duid(lease) && (is_by_id || id.len == 0))
+		return model_client_of_duid(
+			is_by_id ? MODEL_BY_CLIENT_ID : 0, lease->client_id, subject->client);
 	subject->client[0] = IMPORT_HTYPE_ETHERNET;
-	if (subject->subnet->identify == PXE__SUBNET_IDENTIFY__SUBNET_IDENTIFY_CLIENT_ID &&
-		lease->client_id.len >= MODEL_CLIENT_ID_LEAST &&
+	if (is_by_id && lease->client_id.len >= MODEL_CLIENT_ID_LEAST &&
 		lease->client_id.len < MODEL_CLIENT_MAX &&
 		state_level_is(model, STATE_LEVEL_IMPORTS)) {
 		id = lease->client_id;
 		subject->client[0] = MODEL_BY_CLIENT_ID;
 	}
 	memcpy(subject->client + 1, id.data, id.len);
+	return 1 + id.len;
+}
+
+/* subject->subnet is set. */
+static void import_identify(const struct model *model, struct import_subject *subject)
+{
+	const Pxe__Lease *lease = subject->lease;
 	pxe__client_info__init(&subject->who);
-	subject->who.client = (ProtobufCBinaryData){1 + id.len, subject->client};
+	subject->who.client = (ProtobufCBinaryData){import_client(model, subject), subject->client};
 	subject->who.mac = lease->mac;
 	subject->who.client_id = lease->client_id;
 }
@@ -216,7 +239,7 @@ Pxe__Verdict apply_lease_import(struct apply *a, const Pxe__LeaseImport *import)
 bool model_import_is_known(const struct model *model, const Pxe__Lease *lease)
 {
 	struct import_subject subject = {.lease = lease};
-	if (!record_is_ip(lease->ip) || lease->mac.len == 0 || lease->mac.len > 16)
+	if (!record_is_ip(lease->ip) || !import_has_identity(lease))
 		return false;
 	ipaddr ip = msg_ip_get(lease->ip);
 	const struct lease_record *record = lease_table_find(&model->leases, ip);

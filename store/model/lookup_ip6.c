@@ -1,5 +1,6 @@
 #include "store/model/lookup_ip6.h"
 
+#include "proto/base/sha256.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/derived_ip.h"
 #include "store/model/internal.h"
@@ -48,6 +49,21 @@ const Pxe__Subnet *model_own_subnet6(const struct model *model, const Pxe__Membe
 	if (subnet == NULL || subnet->shared_network[0] == '\0')
 		return NULL;
 	return first_subnet6(model, subnet->shared_network);
+}
+
+size_t model_client_of_duid(
+	uint8_t type, ProtobufCBinaryData client_id, uint8_t ret_client[MODEL_CLIENT_MAX])
+{
+	uint8_t digest[SHA256_BYTES];
+
+	if (client_id.len >= MODEL_CLIENT_MAX) {
+		sha256_of(client_id.data, client_id.len, digest);
+		client_id = (ProtobufCBinaryData){MODEL_CLIENT_MAX - 1, digest};
+	}
+	ret_client[0] = type;
+	if (client_id.len > 0)
+		memcpy(ret_client + 1, client_id.data, client_id.len);
+	return 1 + client_id.len;
 }
 
 bool model_subnet_derives(const struct model *model, const Pxe__Subnet *subnet)

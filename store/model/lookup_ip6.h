@@ -18,6 +18,12 @@ size_t model_lease_count6(const struct model *model);
  * IPv6 service address, else the first one in the shared network of its IPv4 subnet. NULL: none. */
 const Pxe__Subnet *model_own_subnet6(const struct model *model, const Pxe__Member *member);
 
+/* The identity (Lease.client) of a DHCPv6 client that is not identified by a MAC address: `type`, then
+ * its client identifier (ff, IAID, DUID), or the hash of one that does not fit. `type` is
+ * MODEL_BY_CLIENT_ID if the subnet identifies clients so, else 0. Returns its size. */
+size_t model_client_of_duid(
+	uint8_t type, ProtobufCBinaryData client_id, uint8_t ret_client[MODEL_CLIENT_MAX]);
+
 /* Do the subnet's clients get derived addresses (proto/rule/derived_ip.h)? They do in an IPv6 /64
  * without a pool. */
 bool model_subnet_derives(const struct model *model, const Pxe__Subnet *subnet);

@@ -1,6 +1,7 @@
 /* IPv6 in the model: derived addresses, listed pools, reservations, and the feature level. */
 #include "tests/unit/model/model_kit.h"
 
+#include "proto/base/sha256.h"
 #include "proto/rule/derived_ip.h"
 #include "store/model/levels.h"
 #include "store/model/lookup_ip6.h"
@@ -450,6 +451,17 @@ static void an_imported_lease_runs_out_beside_the_derived_one(void **state)
 	assert_true(model_import_is_known(kit->model, &lease));
 	assert_ip(renew(kit, 1, IP("77")), NET "200:0:1");
 	assert_int_equal(kit_state(kit, IP("77")), S(BOUND));
+	/* Without a MAC address, the client identifier is the identity. */
+	uint8_t id[40] = {0xff, 1}, digest[SHA256_BYTES];
+	lease.mac.len = 0;
+	lease.ip = msg_ip_field(IP("78"), bytes);
+	assert_int_equal(kit_apply(kit, &command), V(INVALID));
+	lease.client_id = kit_bytes(id, sizeof id);
+	assert_int_equal(kit_apply(kit, &command), V(OK));
+	sha256_of(id, sizeof id, digest);
+	assert_int_equal(kit->result.lease.client[0], 0);
+	assert_memory_equal(kit->result.lease.client + 1, digest, MODEL_CLIENT_MAX - 1);
+	assert_true(model_import_is_known(kit->model, &lease));
 }
 
 /* ---- below level 3 */
