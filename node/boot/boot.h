@@ -121,6 +121,8 @@ struct boot_client {
 	ipaddr ip; /* its address (chosen or known), host order; 0 unknown */
 	/* Any address in its subnet (giaddr or our interface address), for the subnet's profile. */
 	ipaddr subnet_ip;
+	ipaddr other_ip;  /* its leased address of the other family; 0: none, or not known */
+	bool is_autoexec; /* iPXE runs the script before it has configured the network */
 };
 
 /* Did the client ask by IPv6? Nodes are named to it in that family. */

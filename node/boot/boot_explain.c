@@ -20,15 +20,15 @@
 
 #define EXPLAIN_INITRD_MAX 16
 
-/* Of the host's reservations the one that its machine has, else the first; 0: none. */
-static ipaddr reserved_ip(const Pxe__Host *host, ipaddr ip)
+/* Of the host's reservations in the client's family, the one that it has, else the first; 0: none. */
+static ipaddr reserved_ip(const Pxe__Host *host, const struct boot_client *client)
 {
-	if (host == NULL || host->ip.len != 4)
-		return 0;
-	for (size_t i = 0; i < host->n_more_ip; i++)
-		if (host->more_ip[i].len == 4 && msg_ip_get(host->more_ip[i]) == ip)
-			return ip;
-	return msg_ip_get(host->ip);
+	const struct boot_client without_address = {.ip = 0};
+
+	for (size_t i = 0; host != NULL && i < host->n_more_ip; i++)
+		if (msg_ip_get(host->more_ip[i]) == client->ip)
+			return client->ip;
+	return boot_vars_ip(&without_address, host, boot_client_is6(client));
 }
 
 static bool is_derived(const struct boot_client *client)
@@ -57,7 +57,7 @@ static void explain_who(Pxe__BootExplanation *explanation, const struct boot_cli
 			"one of the machine's groups is set to be ignored: pxectl group set NAME "
 			"--ignore no");
 	}
-	ipaddr reserved = reserved_ip(choice->host, client->ip);
+	ipaddr reserved = reserved_ip(choice->host, client);
 	if (reserved != 0)
 		boot_explain_line(explanation, "address", "reservation", "%s", TEXT_IP(reserved));
 	else if (client->ip != 0)
@@ -187,6 +187,37 @@ static void explain_args(Pxe__BootExplanation *explanation, struct boot_vars *va
 		boot_explain_line(explanation, "problem", "args", "%s", error);
 }
 
+/* The first of the kernel's arguments that requires IPv4, or NULL. The initrds of Debian, Ubuntu, Arch
+ * and Alpine configure only IPv4 for these, and dracut waits for an IPv4 lease. */
+static const char *find_ip4_argument(const char *args)
+{
+	static const char *const known[] = {"ip=dhcp", "ip={{ip}}:", "boot=live", "boot=casper"};
+
+	for (size_t i = 0; i < ARRAY_COUNT(known); i++) {
+		size_t bytes = strlen(known[i]);
+
+		for (const char *at = args; (at = strstr(at, known[i])) != NULL; at += bytes)
+			if ((at == args || at[-1] == ' ') &&
+				(at[bytes - 1] == ':' || at[bytes] == ' ' || at[bytes] == '\0'))
+				return known[i];
+	}
+	return NULL;
+}
+
+static void explain_ip6(Pxe__BootExplanation *explanation, const struct boot_vars *vars)
+{
+	const Pxe__Profile *profile = vars->choice->profile;
+	const char *argument = find_ip4_argument(profile->args);
+
+	if (argument == NULL)
+		return;
+	boot_explain_line(explanation, vars->lacks_ip4 ? "problem" : "note", "IPv6",
+		"the kernel argument %s configures IPv4, so the system may not reach the nodes after "
+		"a boot by IPv6. Boot the machine by IPv4; with a dracut initrd, use ip=dhcp6 "
+		"instead: pxectl profile set %s --args ...",
+		argument, profile->name);
+}
+
 /* Each variable of the operator's own that the texts use. */
 static void explain_texts(Pxe__BootExplanation *explanation, const struct boot_source *source,
 	const struct boot_client *client, const struct boot_choice *choice,
@@ -215,6 +246,8 @@ static void explain_texts(Pxe__BootExplanation *explanation, const struct boot_s
 		template_each_name(profile->templates[i]->text, explain_name, &used);
 	if (boot_is_set(profile->kernel))
 		explain_args(explanation, vars, choice, client->arch);
+	if (boot_is_set(profile->kernel) && boot_client_is6(client))
+		explain_ip6(explanation, vars);
 	free(vars);
 }
 

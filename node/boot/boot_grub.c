@@ -82,7 +82,8 @@ static void put_problem(struct strbuf *out, const char *text)
 }
 
 /* "(tftp,10.0.0.1)" of "http://10.0.0.1:8080", or "(http,10.0.0.1,8080)". GRUB 2.06 knows port 80
- * alone, and takes what follows the address for a part of the name. */
+ * alone, and takes what follows the address for a part of the name. An IPv6 address is in brackets
+ * (FIELD6 14), and its port follows a colon: "(http,[2001:db8::1]:8080)". */
 static void put_device(struct strbuf *out, const char *url, bool http)
 {
 	char host[BOOT_VARS_URL_MAX];
@@ -90,7 +91,8 @@ static void put_device(struct strbuf *out, const char *url, bool http)
 
 	strbuf_printf(out, "(%s,%s", http ? "http" : "tftp", host);
 	if (http && port[0] == ':' && strcmp(port, ":80") != 0)
-		strbuf_printf(out, ",%.*s", (int)strcspn(port + 1, "/"), port + 1);
+		strbuf_printf(out, "%c%.*s", host[0] == '[' ? ':' : ',',
+			(int)strcspn(port + 1, "/"), port + 1);
 	strbuf_add_char(out, ')');
 }
 

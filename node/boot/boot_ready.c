@@ -50,7 +50,8 @@ static bool search_group(void *search, const void *object)
 /* The value of a name that is undefined now but may be defined when the machine boots. */
 static const char *guess(void *ctx, const char *name)
 {
-	static const char *const from_machine[] = {"mac", "mac_dash", "ip", "uuid", "phone_home"};
+	static const char *const from_machine[] = {
+		"mac", "mac_dash", "ip", "ip4", "ip6", "uuid", "phone_home"};
 	const struct ready *ready = ctx;
 	const Pxe__Host *host = ready->work.choice.host;
 	struct search search = {template_name_variable(name), false};

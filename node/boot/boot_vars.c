@@ -2,11 +2,14 @@
 
 #include "proto/base/array.h"
 #include "proto/base/hash.h"
+#include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_settings.h"
 #include "proto/template/template_names.h"
 #include "proto/wire/dhcp4.h"
+#include "proto/wire/dhcp6.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -27,18 +30,46 @@ static void name_of_mac(const struct boot_client *client, char name[64])
 	}
 }
 
+static bool is_of_family(ipaddr ip, bool is6)
+{
+	return ip != 0 && ip_is6(ip) == is6;
+}
+
+ipaddr boot_vars_ip(const struct boot_client *client, const Pxe__Host *host, bool is6)
+{
+	if (is_of_family(client->ip, is6))
+		return client->ip;
+	if (is_of_family(client->other_ip, is6))
+		return client->other_ip;
+	for (size_t i = 0; host != NULL && i <= host->n_more_ip; i++) {
+		ipaddr ip = msg_ip_get(i == 0 ? host->ip : host->more_ip[i - 1]);
+		if (is_of_family(ip, is6))
+			return ip;
+	}
+	return 0;
+}
+
+static void fill_addresses(struct boot_vars *vars, const struct boot_client *client)
+{
+	ipaddr ip4 = boot_vars_ip(client, vars->choice->host, false);
+	ipaddr ip6 = boot_vars_ip(client, vars->choice->host, true);
+
+	vars->lacks_ip4 = boot_client_is6(client) && ip4 == 0;
+	if (ip4 != 0)
+		text_ip_format(ip4, vars->ip4);
+	if (ip6 != 0)
+		text_ip_format(ip6, vars->ip6);
+	memcpy(vars->ip, vars->lacks_ip4 ? vars->ip6 : vars->ip4, sizeof vars->ip);
+}
+
 static void fill_machine(struct boot_vars *vars, const struct boot_client *client)
 {
 	const Pxe__Host *host = vars->choice->host;
-	ipaddr ip = client->ip;
 	char number[32];
 
 	text_hwaddr_format(client->mac, client->mac_bytes, vars->mac);
 	boot_url_mac(client, vars->mac_dash);
-	if (ip == 0 && host != NULL)
-		ip = msg_ip_get(host->ip);
-	if (ip != 0)
-		text_ip_format(ip, vars->ip);
+	fill_addresses(vars, client);
 	if (host != NULL)
 		snprintf(vars->name, sizeof vars->name, "%s", host->name);
 	else
@@ -54,11 +85,20 @@ static void fill_machine(struct boot_vars *vars, const struct boot_client *clien
 
 /* ---- the network */
 
+/* The one that {{ip}} is in. */
+struct network {
+	const Pxe__Subnet *subnet; /* may be NULL */
+	const struct model_levels *levels;
+	bool is6;
+};
+
 /* An option as DHCP gives it: the strongest level that says it, but the subnet's own fields stand
  * before the cluster's options. */
-static const Pxe__Option *option_of(
-	const struct model_levels *levels, uint32_t code, bool subnet_says)
+static const Pxe__Option *option_of(const struct network *network, uint32_t code, bool subnet_says)
 {
+	const struct model_levels *levels = network->levels;
+	Pxe__OptionSpace space =
+		network->is6 ? PXE__OPTION_SPACE__OPTION_DHCP6 : PXE__OPTION_SPACE__OPTION_DHCP;
 	const Pxe__Option *found = NULL;
 
 	for (size_t i = 0; i < levels->count; i++) {
@@ -66,8 +106,7 @@ static const Pxe__Option *option_of(
 		if (subnet_says && strcmp(level->kind, "subnet") == 0)
 			found = NULL;
 		for (size_t k = 0; k < level->option_count; k++)
-			if (level->options[k]->code == code &&
-				level->options[k]->space == PXE__OPTION_SPACE__OPTION_DHCP)
+			if (level->options[k]->code == code && level->options[k]->space == space)
 				found = level->options[k];
 	}
 	return found;
@@ -85,50 +124,58 @@ static void list_add(char *list, size_t list_bytes, ipaddr ip)
 	}
 }
 
-static void list_of_option(const Pxe__Option *option, char *list, size_t list_bytes)
+static void list_of_option(const Pxe__Option *option, bool is6, char *list, size_t list_bytes)
 {
-	for (size_t i = 0; i + 4 <= option->data.len; i += 4) {
-		list_add(list, list_bytes,
-			msg_ip_get((ProtobufCBinaryData){4, option->data.data + i}));
-	}
+	size_t bytes = is6 ? IP_BYTES_MAX : 4;
+
+	for (size_t i = 0; i + bytes <= option->data.len; i += bytes)
+		list_add(list, list_bytes, ip_read(option->data.data + i, bytes));
 }
 
-static void list_of_ips(const ProtobufCBinaryData *ips, size_t count, char *list, size_t list_bytes)
+static void list_of_ips(
+	const ProtobufCBinaryData *ips, size_t count, bool is6, char *list, size_t list_bytes)
 {
 	for (size_t i = 0; i < count; i++)
-		list_add(list, list_bytes, msg_ip_get(ips[i]));
+		if (ip_is6(msg_ip_get(ips[i])) == is6)
+			list_add(list, list_bytes, msg_ip_get(ips[i]));
 }
 
-static void fill_gateway(struct boot_vars *vars, const Pxe__Subnet *subnet)
+/* An IPv6 machine learns its router from router advertisements. */
+static void fill_gateway(struct boot_vars *vars, const struct network *network)
 {
-	ipaddr ip = subnet != NULL ? msg_ip_get(subnet->gateway_ip) : 0;
-	const Pxe__Option *option = option_of(&vars->levels, DHCP4_ROUTERS, ip != 0);
+	ipaddr ip = network->subnet != NULL ? msg_ip_get(network->subnet->gateway_ip) : 0;
+	const Pxe__Option *option =
+		network->is6 ? NULL : option_of(network, DHCP4_ROUTERS, ip != 0);
 
 	if (option != NULL && option->data.len >= 4)
-		ip = msg_ip_get((ProtobufCBinaryData){4, option->data.data});
+		ip = ip_read(option->data.data, 4);
 	if (ip != 0)
 		text_ip_format(ip, vars->gateway);
 }
 
-static void fill_dns(
-	struct boot_vars *vars, const Pxe__Subnet *subnet, const Pxe__Settings *settings)
+static void fill_dns(struct boot_vars *vars, const struct network *network)
 {
-	bool subnet_says = subnet != NULL && subnet->n_dns_ip > 0;
-	const Pxe__Option *option = option_of(&vars->levels, DHCP4_DNS_SERVERS, subnet_says);
+	const Pxe__Subnet *subnet = network->subnet;
+	const Pxe__Settings *settings = vars->choice->settings;
+	bool is6 = network->is6, subnet_says = subnet != NULL && subnet->n_dns_ip > 0;
+	const Pxe__Option *option =
+		option_of(network, is6 ? DHCP6_DNS_SERVERS : DHCP4_DNS_SERVERS, subnet_says);
 
 	if (option != NULL)
-		list_of_option(option, vars->dns, sizeof vars->dns);
+		list_of_option(option, is6, vars->dns, sizeof vars->dns);
 	else if (subnet_says)
-		list_of_ips(subnet->dns_ip, subnet->n_dns_ip, vars->dns, sizeof vars->dns);
+		list_of_ips(subnet->dns_ip, subnet->n_dns_ip, is6, vars->dns, sizeof vars->dns);
 	else if (settings != NULL)
-		list_of_ips(settings->dns_ip, settings->n_dns_ip, vars->dns, sizeof vars->dns);
+		list_of_ips(settings->dns_ip, settings->n_dns_ip, is6, vars->dns, sizeof vars->dns);
 }
 
-static void fill_domain(
-	struct boot_vars *vars, const Pxe__Subnet *subnet, const Pxe__Settings *settings)
+static void fill_domain(struct boot_vars *vars, const struct network *network)
 {
+	const Pxe__Subnet *subnet = network->subnet;
+	const Pxe__Settings *settings = vars->choice->settings;
 	bool subnet_says = subnet != NULL && boot_is_set(subnet->domain);
-	const Pxe__Option *option = option_of(&vars->levels, DHCP4_DOMAIN_NAME, subnet_says);
+	const Pxe__Option *option =
+		network->is6 ? NULL : option_of(network, DHCP4_DOMAIN_NAME, subnet_says);
 
 	if (option != NULL) {
 		snprintf(vars->domain, sizeof vars->domain, "%.*s",
@@ -141,19 +188,42 @@ static void fill_domain(
 	}
 }
 
-static void fill_network(struct boot_vars *vars)
+static void fill_from(struct boot_vars *vars, const struct network *network)
 {
-	const Pxe__Subnet *subnet = vars->choice->subnet;
-	const Pxe__Settings *settings = vars->choice->settings;
+	const Pxe__Subnet *subnet = network->subnet;
 
-	if (subnet != NULL) {
-		snprintf(vars->subnet, sizeof vars->subnet, "%s", subnet->name);
-		if (subnet->prefix_len <= 32)
-			text_ip_format(text_ip4_mask(subnet->prefix_len), vars->netmask);
+	if (subnet != NULL && network->is6)
+		snprintf(vars->netmask, sizeof vars->netmask, "%u", subnet->prefix_len);
+	else if (subnet != NULL && subnet->prefix_len <= 32)
+		text_ip_format(text_ip4_mask(subnet->prefix_len), vars->netmask);
+	fill_gateway(vars, network);
+	fill_dns(vars, network);
+	fill_domain(vars, network);
+}
+
+/* Stored profiles build the kernel's ip= from {{ip}}, {{gateway}} and {{netmask}}, so these describe
+ * the IPv4 network of a machine that has one, even if it boots by IPv6. */
+static void fill_network(
+	struct boot_vars *vars, const struct boot_source *source, const struct boot_client *client)
+{
+	struct network network = {vars->choice->subnet, &vars->levels, vars->lacks_ip4};
+	struct model_levels *levels = NULL;
+
+	if (network.subnet != NULL)
+		snprintf(vars->subnet, sizeof vars->subnet, "%s", network.subnet->name);
+	if (boot_client_is6(client) && !vars->lacks_ip4) {
+		struct boot_client by_ip4 = *client;
+
+		by_ip4.ip = by_ip4.subnet_ip = boot_vars_ip(client, vars->choice->host, false);
+		network.subnet = source->subnet_of != NULL
+					 ? source->subnet_of(source->ctx, by_ip4.ip)
+					 : NULL;
+		network.levels = levels = mem_calloc(1, sizeof *levels);
+		if (source->levels != NULL)
+			source->levels(source->ctx, &by_ip4, levels);
 	}
-	fill_gateway(vars, subnet);
-	fill_dns(vars, subnet, settings);
-	fill_domain(vars, subnet, settings);
+	fill_from(vars, &network);
+	free(levels);
 }
 
 /* ---- the nodes */
@@ -179,14 +249,20 @@ static void fill_urls(struct boot_vars *vars)
 
 /* Machines are spread over the service addresses; one has the same in each boot, from every node.
  */
-static void fill_root_server(struct boot_vars *vars, const Pxe__Settings *settings)
+static void fill_root_server(struct boot_vars *vars, const struct boot_client *client)
 {
-	uint32_t hash = hash_string(vars->mac);
+	const Pxe__Settings *settings = vars->choice->settings;
+	bool is6 = vars->lacks_ip4 ||
+		   (boot_client_is6(client) && msg_service_ip(settings, false) == 0);
+	ipaddr ips[MODEL_SERVICE_MAX];
+	size_t count = 0;
 
-	if (settings != NULL && settings->n_service_ip > 0) {
-		text_ip_format(msg_ip_get(settings->service_ip[hash % settings->n_service_ip]),
-			vars->root_server);
-	}
+	for (size_t i = 0;
+		settings != NULL && i < settings->n_service_ip && count < MODEL_SERVICE_MAX; i++)
+		if (ip_is6(msg_ip_get(settings->service_ip[i])) == is6)
+			ips[count++] = msg_ip_get(settings->service_ip[i]);
+	if (count > 0)
+		text_ip_host_format(ips[hash_string(vars->mac) % count], vars->root_server);
 }
 
 static void fill_nodes(struct boot_vars *vars, const struct boot_source *source,
@@ -209,7 +285,6 @@ static void fill_nodes(struct boot_vars *vars, const struct boot_source *source,
 	}
 	if (settings != NULL && toggle_is_on(settings->syslog, DEFAULT_SYSLOG))
 		snprintf(vars->syslog, sizeof vars->syslog, "%s", vars->server);
-	fill_root_server(vars, settings);
 }
 
 void boot_vars_init(struct boot_vars *vars, const struct boot_source *source,
@@ -225,8 +300,9 @@ void boot_vars_init(struct boot_vars *vars, const struct boot_source *source,
 	else if (source->levels != NULL)
 		source->levels(source->ctx, client, &vars->levels);
 	fill_machine(vars, client);
-	fill_network(vars);
+	fill_network(vars, source, client);
 	fill_nodes(vars, source, base_urls, base_url_count);
+	fill_root_server(vars, client);
 	boot_image_refer(source, choice->image, vars->image, sizeof vars->image);
 	fill_urls(vars);
 }
@@ -241,7 +317,7 @@ void boot_vars_for_ipxe(struct boot_vars *vars, bool rounds)
 		snprintf(vars->mac_dash, sizeof vars->mac_dash, "${mac:hexhyp}");
 	}
 	if (vars->ip[0] == '\0')
-		snprintf(vars->ip, sizeof vars->ip, "${ip}");
+		snprintf(vars->ip, sizeof vars->ip, "%s", vars->lacks_ip4 ? "${ip6}" : "${ip}");
 	if (vars->uuid[0] == '\0')
 		snprintf(vars->uuid, sizeof vars->uuid, "${uuid}");
 	fill_urls(vars);
@@ -280,6 +356,8 @@ const char *boot_vars_value(
 		{"mac", vars->mac, false},
 		{"mac_dash", vars->mac_dash, false},
 		{"ip", vars->ip, false},
+		{"ip4", vars->ip4, false},
+		{"ip6", vars->ip6, false},
 		{"name", vars->name, false},
 		{"hostname", vars->hostname, false},
 		{"uuid", vars->uuid, false},

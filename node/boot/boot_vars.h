@@ -22,9 +22,10 @@ struct boot_vars {
 	struct model_levels levels;
 	/* Asked for the names that a text uses and that are not defined; may be NULL. */
 	const struct template_values *fallback;
+	bool lacks_ip4; /* it boots by IPv6 and has no IPv4 address: {{ip}} and its network are IPv6 */
 	/* "" is not defined, unless it is said otherwise. */
 	char mac[TEXT_HWADDR_BYTES], mac_dash[TEXT_HWADDR_BYTES];
-	char ip[TEXT_IP_BYTES];
+	char ip[TEXT_IP_BYTES], ip4[TEXT_IP_BYTES], ip6[TEXT_IP_BYTES];
 	char name[64];
 	char hostname[64];
 	char uuid[TEXT_UUID_BYTES];
@@ -42,9 +43,13 @@ struct boot_vars {
 	char image[BOOT_REFERENCE_BYTES]; /* NAME@DIGITS */
 	char image_url[BOOT_VARS_URL_MAX + BOOT_REFERENCE_BYTES];
 	char iso_url[BOOT_VARS_URL_MAX + BOOT_REFERENCE_BYTES + BOOT_URL_PATH_BYTES];
-	char syslog[BOOT_VARS_URL_MAX];  /* "": the cluster takes no log lines */
-	char root_server[TEXT_IP_BYTES]; /* "": there is no service address */
+	char syslog[BOOT_VARS_URL_MAX];       /* "": the cluster takes no log lines */
+	char root_server[TEXT_IP_HOST_BYTES]; /* "": there is no service address */
 };
+
+/* The machine's address of a family: the one that it uses, else a reservation; 0: none. `host` may be
+ * NULL. */
+ipaddr boot_vars_ip(const struct boot_client *client, const Pxe__Host *host, bool is6);
 
 /* choice: of boot_choose(), after boot_choose_of_menu(). base_urls: this node's first; there may be
  * none. */

@@ -1,8 +1,10 @@
 #include "node/confine/confine.h"
 
 #include "node/log/log.h"
+#include "proto/base/ip_port.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
+#include "proto/host/packet_info.h"
 #include "proto/msg/msg_ip.h"
 
 #include <net/if.h>
@@ -15,9 +17,8 @@
 #include <sys/socket.h>
 #include <uv.h>
 
-#define CONFINE_LOG_NS      (UINT64_C(10) * 1000 * 1000 * 1000)
-#define CONFINE_MEMBER_IPS  (3 * MODEL_MEMBERS_MAX)
-#define CONFINE_LOOPBACK_IP 127u /* the first byte */
+#define CONFINE_LOG_NS     (UINT64_C(10) * 1000 * 1000 * 1000)
+#define CONFINE_MEMBER_IPS (4 * MODEL_MEMBERS_MAX)
 
 struct confine {
 	char interface[IF_NAMESIZE];
@@ -26,7 +27,7 @@ struct confine {
 	atomic_uint_least64_t refused[CONFINE_PROTOCOLS];
 	atomic_uint_least64_t log_due_ns[CONFINE_PROTOCOLS];
 	pthread_mutex_t lock; /* of the next two */
-	uint32_t member_ip[CONFINE_MEMBER_IPS];
+	ipaddr member_ip[CONFINE_MEMBER_IPS];
 	size_t member_ip_count;
 };
 
@@ -49,13 +50,12 @@ void confine_free(struct confine *confine)
 }
 
 /* Of "10.20.0.11:7440"; 0 if there is none. */
-static uint32_t ip_of_endpoint(const char *endpoint)
+static ipaddr ip_of_endpoint(const char *endpoint)
 {
-	char text[TEXT_IP4_BYTES];
-	uint32_t ip;
+	uint16_t port;
+	ipaddr ip;
 
-	snprintf(text, sizeof text, "%.*s", (int)strcspn(endpoint, ":"), endpoint);
-	return text_ip4_parse(text, &ip) == 0 ? ip : 0;
+	return ip_port_parse(endpoint, &ip, &port) ? ip : 0;
 }
 
 void confine_follow(struct confine *confine, const struct model *model)
@@ -66,18 +66,19 @@ void confine_follow(struct confine *confine, const struct model *model)
 
 	pthread_mutex_lock(&confine->lock);
 	for (size_t i = 0; i < count; i++) {
-		confine->member_ip[3 * i] = msg_ip4_get(members[i]->serve_ip);
-		confine->member_ip[3 * i + 1] = ip_of_endpoint(members[i]->peer_address);
-		confine->member_ip[3 * i + 2] = ip_of_endpoint(members[i]->api_address);
+		confine->member_ip[4 * i] = msg_ip_get(members[i]->serve_ip);
+		confine->member_ip[4 * i + 3] = msg_ip_get(members[i]->serve_ip6);
+		confine->member_ip[4 * i + 1] = ip_of_endpoint(members[i]->peer_address);
+		confine->member_ip[4 * i + 2] = ip_of_endpoint(members[i]->api_address);
 	}
-	confine->member_ip_count = 3 * count;
+	confine->member_ip_count = 4 * count;
 	pthread_mutex_unlock(&confine->lock);
 	if (settings != NULL)
 		atomic_store(&confine->is_on,
 			toggle_is_on(settings->boot_interface_only, DEFAULT_BOOT_INTERFACE_ONLY));
 }
 
-static bool is_member(struct confine *confine, uint32_t ip)
+static bool is_member(struct confine *confine, ipaddr ip)
 {
 	bool found = false;
 
@@ -103,7 +104,7 @@ static bool is_boot_interface(struct confine *confine, int index)
 }
 
 static void refuse(
-	struct confine *confine, enum confine_protocol protocol, int index, uint32_t client_ip)
+	struct confine *confine, enum confine_protocol protocol, int index, ipaddr client_ip)
 {
 	static const char *const names[CONFINE_PROTOCOLS] = {"HTTP", "TFTP", "NFS"};
 	uint64_t count = atomic_fetch_add(&confine->refused[protocol], 1) + 1;
@@ -116,16 +117,16 @@ static void refuse(
 	log_warn("%s: refused a request from %s (%llu so far): it arrived on %s, and boot content "
 		 "is served on %s only. To serve every interface: pxectl cluster set "
 		 "boot-interface-only=no",
-		names[protocol], TEXT_IP4(client_ip), (unsigned long long)count,
+		names[protocol], TEXT_IP(client_ip), (unsigned long long)count,
 		if_indextoname((unsigned)index, name) != NULL ? name : "an unknown interface",
 		confine->interface);
 }
 
 bool confine_admits(struct confine *confine, enum confine_protocol protocol, int interface_index,
-	uint32_t client_ip, uint32_t local_ip)
+	ipaddr client_ip, ipaddr local_ip)
 {
-	/* The kernel drops packets from outside that claim one of this host's addresses. */
-	bool is_local = client_ip == local_ip || client_ip >> 24 == CONFINE_LOOPBACK_IP;
+	/* A reply to one of this host's addresses never leaves the host. */
+	bool is_local = client_ip == local_ip || ip_is_loopback(client_ip);
 
 	if (confine == NULL || !atomic_load(&confine->is_on) || is_local ||
 		is_boot_interface(confine, interface_index) || is_member(confine, client_ip))
@@ -135,22 +136,19 @@ bool confine_admits(struct confine *confine, enum confine_protocol protocol, int
 }
 
 /* The interface on which the connection's handshake arrived; 0 if the kernel does not say. */
-static int interface_of_connection(int fd)
+static int interface_of_connection(int fd, bool is6)
 {
-	_Alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(sizeof(struct in_pktinfo))];
+	_Alignas(struct cmsghdr) uint8_t control[PACKET_INFO_BYTES];
+	int level = is6 ? IPPROTO_IPV6 : IPPROTO_IP;
 	socklen_t bytes = sizeof control;
-	struct cmsghdr header;
-	struct in_pktinfo info;
 	const int on = 1;
 
-	if (setsockopt(fd, IPPROTO_IP, IP_PKTINFO, &on, sizeof on) != 0 ||
-		getsockopt(fd, IPPROTO_IP, IP_PKTOPTIONS, control, &bytes) != 0 ||
-		bytes < CMSG_LEN(sizeof info))
+	if (setsockopt(fd, level, is6 ? IPV6_RECVPKTINFO : IP_PKTINFO, &on, sizeof on) != 0 ||
+		getsockopt(fd, level, is6 ? IPV6_2292PKTOPTIONS : IP_PKTOPTIONS, control, &bytes) !=
+			0)
 		return 0;
-	memcpy(&header, control, sizeof header);
-	memcpy(&info, control + CMSG_LEN(0), sizeof info);
-	return header.cmsg_level == IPPROTO_IP && header.cmsg_type == IP_PKTINFO ? info.ipi_ifindex
-										 : 0;
+	struct msghdr message = {.msg_control = control, .msg_controllen = bytes};
+	return packet_info_get(&message).interface_index;
 }
 
 bool confine_admits_connection(struct confine *confine, enum confine_protocol protocol, int fd,
@@ -158,8 +156,14 @@ bool confine_admits_connection(struct confine *confine, enum confine_protocol pr
 {
 	if (confine == NULL || !atomic_load(&confine->is_on))
 		return true;
-	return confine_admits(
-		confine, protocol, interface_of_connection(fd), ends->client_ip, ends->local_ip);
+	return confine_admits(confine, protocol,
+		interface_of_connection(fd, ip_is6(ends->local_ip)), ends->client_ip,
+		ends->local_ip);
+}
+
+int confine_interface_index(const struct confine *confine)
+{
+	return confine != NULL ? (int)if_nametoindex(confine->interface) : 0;
 }
 
 uint64_t confine_refused(struct confine *confine, enum confine_protocol protocol)

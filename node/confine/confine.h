@@ -30,10 +30,12 @@ void confine_follow(struct confine *confine, const struct model *model);
 /* May this request be served? A refusal is counted, and logged at most every ten seconds for each
  * protocol. `confine` may be NULL, which admits all. */
 bool confine_admits(struct confine *confine, enum confine_protocol protocol, int interface_index,
-	uint32_t client_ip, uint32_t local_ip);
+	ipaddr client_ip, ipaddr local_ip);
 /* The same for an accepted TCP connection. */
 bool confine_admits_connection(struct confine *confine, enum confine_protocol protocol, int fd,
 	const struct tcp4_connection *ends);
+/* Of the boot interface; 0 if it does not exist, or `confine` is NULL. */
+int confine_interface_index(const struct confine *confine);
 uint64_t confine_refused(struct confine *confine, enum confine_protocol protocol);
 
 #endif

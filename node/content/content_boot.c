@@ -2,8 +2,10 @@
 
 #include "node/images/version_list.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/rule/initrd.h"
 #include "proto/wire/dhcp4_names.h"
+#include "store/model/lookup_ip6.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -31,6 +33,32 @@ static void read_mac(
 		client->mac_bytes = (uint8_t)content_kv_mac_of_ip(boot->state, ip, client->mac);
 }
 
+/* The address of the other family. Only a running lease counts: a system may configure it statically. */
+static void read_other_ip(struct content_boot *boot, const Pxe__Machine *machine)
+{
+	struct boot_client *client = &boot->client;
+	ipaddr ip = msg_ip_get(boot_client_is6(client) ? machine->ip : machine->ip6);
+	const Pxe__Lease *lease = ip != 0 ? content_kv_lease(boot->state, ip) : NULL;
+
+	if (lease != NULL && lease->state == PXE__LEASE_STATE__LEASE_BOUND &&
+		client->now_ms < lease->expires_ms && lease->mac.len == client->mac_bytes &&
+		memcmp(lease->mac.data, client->mac, client->mac_bytes) == 0)
+		client->other_ip = ip;
+}
+
+/* A link-local address is in no subnet, and of no use in a template. The client is on this node's
+ * own segment. */
+static void locate_link_local(struct content_boot *boot, uint64_t self)
+{
+	const Pxe__Member *member = model_member(boot->state->model, self);
+	const Pxe__Subnet *subnet =
+		member != NULL ? model_own_subnet6(boot->state->model, member) : NULL;
+
+	boot->client.ip = 0;
+	if (subnet != NULL)
+		boot->client.subnet_ip = msg_ip_get(subnet->network_ip);
+}
+
 /* What DHCP heard of the machine: groups go by it; and what it booted. */
 static void read_machine(struct content_boot *boot)
 {
@@ -50,6 +78,7 @@ static void read_machine(struct content_boot *boot)
 	snprintf(client->vendor_class, sizeof client->vendor_class, "%s", machine->vendor_class);
 	snprintf(client->last_profile, sizeof client->last_profile, "%s", machine->profile);
 	client->last_boot_ms = machine->boot_ms;
+	read_other_ip(boot, machine);
 }
 
 static void read_query(struct content_boot *boot)
@@ -99,6 +128,9 @@ void content_boot_init(struct content_boot *boot, struct content_source *source,
 	client->is_pxe = client->is_ipxe = true;
 	client->arch = UINT16_MAX;
 	client->ip = client->subnet_ip = path->ip != 0 ? path->ip : request->client_ip;
+	if (ip_is6(client->ip) && ip_is_link_local(client->ip))
+		locate_link_local(boot, source->config.self);
+	client->is_autoexec = path->is_autoexec;
 	client->now_ms = content_config_now_ms(source->settings);
 	client->has_uuid = path->has_uuid;
 	memcpy(client->uuid, path->uuid, sizeof client->uuid);

@@ -1,12 +1,14 @@
 /* Files, and lists of files, that are published and not on this node. */
 #include "node/content/content_cache.h"
 
+#include "node/boot/boot_url.h"
 #include "node/content/content_impl.h"
 #include "node/images/plan.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/base/url.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_settings.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -17,7 +19,7 @@
 struct holders {
 	size_t count; /* members that hold the version, but for this one */
 	/* One that lives, another one for each client, so that a rack spreads its load; "": none. */
-	char base_url[CONTENT_BASE_URL_BYTES];
+	char base_url[BOOT_URL_BASE_BYTES];
 };
 
 static size_t peers_of(struct content_source *source, struct content_kv *state,
@@ -56,12 +58,13 @@ static void find_members(struct content_source *source, struct content_kv *state
 		peers, count, self, ret_want->sha256, ret_want->base_urls, RELAY_SOURCES_MAX);
 	*ret_holders = (struct holders){.count = 0};
 	for (size_t i = 0; i < count; i++) {
-		const struct plan_peer *peer = &peers[(i + client_ip) % count];
+		const struct plan_peer *peer = &peers[(i + ip_hash(client_ip)) % count];
 		if (!peer->holds || !peer->full || peer->id == self)
 			continue;
 		ret_holders->count++;
-		if (peer->live && ret_holders->base_url[0] == '\0')
-			content_base_url(peer->ip, peer->port, ret_holders->base_url);
+		ipaddr ip = msg_member_ip(model_member(state->model, peer->id), ip_is6(client_ip));
+		if (peer->live && ip != 0 && ret_holders->base_url[0] == '\0')
+			boot_url_base(ip, peer->port, ret_holders->base_url);
 	}
 }
 

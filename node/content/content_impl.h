@@ -11,8 +11,6 @@
 
 #include <pthread.h>
 
-#define CONTENT_BASE_URL_BYTES 48
-
 struct content_source {
 	struct content_source_config config;
 	struct content_cache *cache;
@@ -29,7 +27,6 @@ bool content_node_is_live(const struct content_nodes *nodes, uint64_t id);
 bool content_member_serves(const Pxe__Member *member);
 /* false: never told. */
 bool content_source_get_nodes(struct content_source *source, struct content_nodes *ret_nodes);
-void content_base_url(ipaddr ip, uint32_t port, char url[CONTENT_BASE_URL_BYTES]);
 
 /* ---- content_find.c */
 /* Hash and size of the file that the path names into `content`, and its version into `digest`. As

@@ -1,5 +1,6 @@
 #include "node/content/content_kv.h"
 
+#include "node/observed/observed.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 
@@ -75,18 +76,24 @@ const Pxe__Machine *content_kv_machine(
 		state, &pxe__machine__descriptor, RECORD_MACHINE, mac, mac_bytes);
 }
 
+const Pxe__Lease *content_kv_lease(struct content_kv *state, ipaddr ip)
+{
+	uint8_t bytes[IP_BYTES_MAX];
+
+	return (const Pxe__Lease *)get(
+		state, &pxe__lease__descriptor, RECORD_LEASE, bytes, ip_write(ip, bytes));
+}
+
 size_t content_kv_mac_of_ip(struct content_kv *state, ipaddr ip, uint8_t ret_mac[16])
 {
-	uint8_t octets[4];
 	const Pxe__Lease *lease;
 	const Pxe__Host *host;
 	const ProtobufCBinaryData *mac = NULL;
 
 	if (ip == 0)
 		return 0;
-	msg_ip4_put(ip_v4(ip), octets);
 	/* The lease knows which of a host's ports it is. */
-	lease = (const Pxe__Lease *)get(state, &pxe__lease__descriptor, RECORD_LEASE, octets, 4);
+	lease = content_kv_lease(state, ip);
 	if (lease != NULL && (lease->state == PXE__LEASE_STATE__LEASE_BOUND ||
 				     lease->state == PXE__LEASE_STATE__LEASE_OFFERED)) {
 		mac = &lease->mac;
@@ -94,6 +101,10 @@ size_t content_kv_mac_of_ip(struct content_kv *state, ipaddr ip, uint8_t ret_mac
 		host = model_host_of_ip(state->model, ip);
 		mac = host != NULL && host->n_mac > 0 ? &host->mac[0] : NULL;
 	}
+	if (mac == NULL && observed_mac_in_ip(ip, ret_mac) &&
+		(model_host_of_mac(state->model, ret_mac, 6) != NULL ||
+			content_kv_machine(state, ret_mac, 6) != NULL))
+		return 6;
 	if (mac == NULL || mac->len == 0 || mac->len > 16)
 		return 0;
 	memcpy(ret_mac, mac->data, mac->len);

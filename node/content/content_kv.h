@@ -33,13 +33,15 @@ void content_kv_boot_source(
 /* Records as they are now, or NULL. */
 const Pxe__ImageVersion *content_kv_version(
 	struct content_kv *state, const char *image, const uint8_t digest[32]);
+const Pxe__Lease *content_kv_lease(struct content_kv *state, ipaddr ip);
 const Pxe__Machine *content_kv_machine(
 	struct content_kv *state, const uint8_t *mac, size_t mac_bytes);
 /* The digest of the published version [P7] that begins with the digits of `pin`; "": the current
  * one. 0 or -ENOENT. */
 int content_kv_digest(
 	struct content_kv *state, const char *name, const char *pin, uint8_t ret_digest[32]);
-/* The hardware address of whoever has this address by lease or reservation; 0 bytes: nobody. */
+/* The hardware address of whoever has this address by lease or reservation, or of the known machine
+ * whose MAC address it contains; 0 bytes: nobody. */
 size_t content_kv_mac_of_ip(struct content_kv *state, ipaddr ip, uint8_t ret_mac[16]);
 
 #endif

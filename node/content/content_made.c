@@ -2,12 +2,14 @@
  * report. */
 #include "node/boot/boot_service.h"
 
+#include "node/boot/boot_url.h"
 #include "node/boot/boot_vars.h"
 #include "node/content/content_impl.h"
 #include "proto/base/mem.h"
 #include "proto/base/sha256.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_settings.h"
 #include "proto/rule/initrd.h"
 #include "proto/wire/dhcp4_names.h"
 #include "store/model/levels.h"
@@ -19,16 +21,19 @@
 /* ---- nodes */
 
 struct base_list {
-	char url[MODEL_MEMBERS_MAX + 2][CONTENT_BASE_URL_BYTES];
+	char url[MODEL_MEMBERS_MAX + 2][BOOT_URL_BASE_BYTES];
 	const char *pointers[MODEL_MEMBERS_MAX + 2];
 	size_t count;
+	bool is6; /* the family in which nodes are named */
 };
 
 static void base_add(struct base_list *list, ipaddr ip, uint32_t port)
 {
-	if (ip == 0 || port == 0 || list->count == MODEL_MEMBERS_MAX + 2)
+	/* A URL cannot name the interface that a link-local IPv6 address requires. */
+	if (ip == 0 || (ip_is6(ip) && ip_is_link_local(ip)) || port == 0 ||
+		list->count == MODEL_MEMBERS_MAX + 2)
 		return;
-	content_base_url(ip, port, list->url[list->count]);
+	boot_url_base(ip, port, list->url[list->count]);
 	for (size_t i = 0; i < list->count; i++)
 		if (strcmp(list->url[i], list->url[list->count]) == 0)
 			return;
@@ -47,7 +52,7 @@ static void base_add_self(const struct content_request *request, const Pxe__Sett
 	if (!boot_service_is(settings, request->local_ip))
 		base_add(list, request->local_ip, port);
 	if (self != NULL && content_member_serves(self))
-		base_add(list, msg_ip_get(self->serve_ip), self->http_port);
+		base_add(list, msg_member_ip(self, list->is6), self->http_port);
 }
 
 /* From the one after us on, so that machines of several nodes spread. */
@@ -63,7 +68,7 @@ static void base_add_others(const struct content_source *source, struct content_
 		const Pxe__Member *member = members[(own + i) % count];
 		if (member->id != source->config.self && content_member_serves(member) &&
 			!member->removing && content_node_is_live(nodes, member->id) == live)
-			base_add(list, msg_ip_get(member->serve_ip), member->http_port);
+			base_add(list, msg_member_ip(member, list->is6), member->http_port);
 	}
 }
 
@@ -83,6 +88,7 @@ static void base_urls(
 	bool has_service = boot_service_of(&boot->source, &boot->client, &service);
 
 	list->count = 0;
+	list->is6 = boot_client_is6(&boot->client);
 	if (has_service && !nodes.isolated)
 		base_add(list, service.ip, service.http_port);
 	bool is_holder = has_service && boot_service_is(settings, boot->request->local_ip);
@@ -94,6 +100,9 @@ static void base_urls(
 		base_add_others(source, boot->state, &nodes, false, list);
 	if (has_service && nodes.isolated)
 		base_add(list, service.ip, service.http_port);
+	/* Nodes need no IPv6 address besides the service address that was just reached. */
+	if (list->count == 0 && list->is6 && self != NULL)
+		base_add(list, boot->request->local_ip, self->http_port);
 }
 
 /* ---- answers */
@@ -123,13 +132,18 @@ static bool is_unclaimed(struct content_boot *boot, struct content *content)
 
 /* Newer UEFI builds of iPXE run autoexec.ipxe instead of sending DHCP requests. Would the script
  * that DHCP names be another than the one for this address? Without a quorum, the machine's
- * architecture and UUID may not be recorded. */
+ * architecture and UUID may not be recorded. iPXE inherits no IPv6 address from the firmware, so it
+ * needs DHCPv6 in any case. */
 static bool needs_dhcp(struct content_source *source, const struct content_boot *boot)
 {
 	const struct model *model = boot->state->model;
-	Pxe__DhcpMode mode = model_dhcp_mode(model, model_subnet_of(model, boot->client.ip));
+	const Pxe__Subnet *subnet = model_subnet_of(model, boot->client.subnet_ip);
+	Pxe__DhcpMode mode = model_dhcp_mode(model, subnet);
 	struct content_nodes nodes;
 
+	if (boot_client_is6(&boot->client))
+		return mode != PXE__DHCP_MODE__DHCP_OFF && subnet != NULL &&
+		       subnet->dhcpv6 != PXE__SUBNET_DHCP6__SUBNET_DHCP6_OFF;
 	(void)content_source_get_nodes(source, &nodes);
 	return mode != PXE__DHCP_MODE__DHCP_OFF &&
 	       (boot->client.mac_bytes == 0 || nodes.isolated || model_matches_dhcp_options(model));

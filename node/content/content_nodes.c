@@ -33,11 +33,6 @@ bool content_member_serves(const Pxe__Member *member)
 	       member->http_port > 0 && member->http_port <= UINT16_MAX;
 }
 
-void content_base_url(ipaddr ip, uint32_t port, char url[CONTENT_BASE_URL_BYTES])
-{
-	snprintf(url, CONTENT_BASE_URL_BYTES, "http://%s:%u", TEXT_IP(ip), port);
-}
-
 bool content_node_is_live(const struct content_nodes *nodes, uint64_t id)
 {
 	for (size_t i = 0; i < nodes->live_count; i++)

@@ -140,6 +140,7 @@ struct daemon {
 	struct confine *confine;           /* likewise */
 	struct advert_service *advert;     /* likewise */
 	ipaddr advert_filter;              /* the source address that nftables drops; 0: none */
+	uint16_t unserved_port6;           /* as in PeerStatus */
 	struct admin *admin;
 	struct api *api;
 
@@ -174,6 +175,9 @@ void daemon_vault_tick(struct daemon *daemon);
 int daemon_network_open_addresses(struct daemon *daemon);
 int daemon_network_open_segment(struct daemon *daemon);
 int daemon_dns_open(struct daemon *daemon);
+/* Opens or closes the IPv6 listeners of the file and syslog servers. Once a second, and when a subnet
+ * changes. */
+void daemon_network_follow_ip6(struct daemon *daemon);
 /* replica_config.on_record */
 void daemon_network_on_record(struct daemon *daemon, const uint8_t *key, size_t key_bytes);
 

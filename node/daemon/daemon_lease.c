@@ -2,6 +2,7 @@
 
 #include "node/daemon/daemon_impl.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_settings.h"
 #include "store/model/levels.h"
 
 #include <string.h>
@@ -35,14 +36,12 @@ static bool is_served(const struct model *model, const struct lease *lease)
 static bool is_ours(const struct daemon *daemon, const struct nfs_reader *reader)
 {
 	const Pxe__Settings *settings = model_settings(replica_model(daemon->replica));
-	uint8_t bytes[4];
-	const Pxe__Place *place;
+	ipaddr ip = reader->here_s != 0 ? reader->here_ip
+					: msg_service_ip(settings, ip_is6(reader->ip));
+	uint8_t bytes[IP_BYTES_MAX];
+	const Pxe__Place *place =
+		model_place(replica_model(daemon->replica), bytes, ip_write(ip, bytes));
 
-	msg_ip4_put(ip_v4(reader->here_ip), bytes);
-	if (reader->here_s == 0 && settings->n_service_ip > 0 &&
-		settings->service_ip[0].len == sizeof bytes)
-		memcpy(bytes, settings->service_ip[0].data, sizeof bytes);
-	place = model_place(replica_model(daemon->replica), bytes, sizeof bytes);
 	return place != NULL && place->holder == daemon->conf.id && place->taken &&
 	       (address_held_slots(daemon->addresses) & (1u << place->slot)) != 0;
 }
@@ -84,13 +83,12 @@ static bool renew(struct daemon *daemon, struct lease *lease)
 	const struct model *model = replica_model(daemon->replica);
 	Pxe__ClientInfo who;
 	uint32_t usual_s, was_s;
-	uint8_t ip[4];
+	uint8_t ip[IP_BYTES_MAX];
 
 	describe(model, lease, &who);
-	msg_ip4_put(ip_v4(lease->ip), ip);
 	bind.who = &who;
 	bind.subnet = lease->subnet;
-	bind.ip = (ProtobufCBinaryData){sizeof ip, ip};
+	bind.ip = msg_ip_field(lease->ip, ip);
 	/* As long as usual; or as it was, if the machine had asked for more. */
 	usual_s = model_lease_time_s(model, model_subnet(model, lease->subnet), &who, lease->ip, 0);
 	was_s = (uint32_t)((lease->expires_ms - lease->started_ms) / 1000);

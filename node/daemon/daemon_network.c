@@ -1,7 +1,11 @@
-/* The boot interface: its service addresses, whether it is on the right segment, and whether boot
- * content is confined to it. */
+/* The boot interface: its service addresses, whether it is on the right segment, whether boot
+ * content is confined to it, and whether that is served by IPv6. */
 #include "node/daemon/daemon_impl.h"
+#include "node/log/log.h"
+#include "node/nfs/nfs_rpc.h"
+#include "proto/base/array.h"
 #include "proto/base/strbuf.h"
+#include "store/model/lookup_ip6.h"
 #include "store/model/record.h"
 
 #include <string.h>
@@ -112,6 +116,39 @@ int daemon_network_open_segment(struct daemon *daemon)
 	return 0;
 }
 
+void daemon_network_follow_ip6(struct daemon *daemon)
+{
+	if (daemon->tftp == NULL || daemon->http == NULL || daemon->nfs == NULL ||
+		daemon->syslog == NULL)
+		return; /* a witness, or the daemon is starting or closing */
+	bool wanted =
+		model_has_ip6(replica_model(daemon->replica)) || ip_is6(daemon->conf.serve_ip);
+	ipaddr address = wanted ? IP6_ANY : 0;
+	const struct {
+		const char *name;
+		uint16_t port;
+		int error;
+	} servers[] = {
+		{"TFTP", tftp_server_port(daemon->tftp),
+			tftp_server_set_ip6(daemon->tftp, address)},
+		{"HTTP", http_server_port(daemon->http),
+			http_server_set_ip6(daemon->http, address)},
+		{"NFS", NFS_PORT, nfs_server_set_ip6(daemon->nfs, address)},
+		{"syslog", SYSLOG_PORT, syslog_server_set_ip6(daemon->syslog, address)},
+	};
+
+	for (size_t i = 0; i < ARRAY_COUNT(servers); i++) {
+		if (servers[i].error == 0)
+			continue;
+		if (daemon->unserved_port6 != servers[i].port)
+			log_warn("%s: cannot listen on IPv6 port %u: %s; retrying every second",
+				servers[i].name, servers[i].port, strerror(-servers[i].error));
+		daemon->unserved_port6 = servers[i].port;
+		return;
+	}
+	daemon->unserved_port6 = 0;
+}
+
 void daemon_network_on_record(struct daemon *daemon, const uint8_t *key, size_t key_bytes)
 {
 	bool is_all = key_bytes == 0;
@@ -120,6 +157,8 @@ void daemon_network_on_record(struct daemon *daemon, const uint8_t *key, size_t 
 		return;
 	if (is_all || key[0] == RECORD_SETTINGS || key[0] == RECORD_MEMBER)
 		confine_follow(daemon->confine, replica_model(daemon->replica));
+	if (is_all || key[0] == RECORD_SUBNET)
+		daemon_network_follow_ip6(daemon);
 	if (is_all || key[0] == RECORD_PLACE)
 		segment_watch_refresh(daemon->segment);
 }

@@ -167,9 +167,11 @@ static int open_tftp(struct daemon *daemon)
 		.tell = daemon_transfers_tell};
 	int rc = tftp_server_open(&tftp, &daemon->tftp, daemon->error, sizeof daemon->error);
 
-	if (rc == 0)
-		daemon_transfers_serve(daemon->transfers, daemon->tftp);
-	return rc;
+	if (rc != 0)
+		return rc;
+	daemon_transfers_serve(daemon->transfers, daemon->tftp);
+	daemon_network_follow_ip6(daemon);
+	return 0;
 }
 
 static int open_dhcp(struct daemon *daemon)

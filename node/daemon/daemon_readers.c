@@ -6,17 +6,21 @@
 
 #define READERS_TICKS 5
 
-_Static_assert(NFS_READER_BYTES == REPLICA_READER_BYTES && NFS_READERS_MAX == REPLICA_READERS_MAX,
+_Static_assert(NFS_READER_BYTES == REPLICA_READER_BYTES &&
+		       NFS_READER6_BYTES == REPLICA_READER6_BYTES &&
+		       NFS_READERS_MAX == REPLICA_READERS_MAX,
 	"members drop messages of another form");
 
 static void tell_others(struct daemon *daemon, const struct nfs_reader *list, size_t count)
 {
-	uint8_t *data = count == 0 ? NULL : calloc(count, NFS_READER_BYTES);
+	uint8_t *data = count == 0 ? NULL : calloc(count, NFS_READER6_BYTES);
 	Pxe__Readers message = PXE__READERS__INIT;
 
 	if (data != NULL) {
-		nfs_readers_pack(list, count, data);
-		message.ip4 = (ProtobufCBinaryData){count * NFS_READER_BYTES, data};
+		message.ip4.data = data;
+		message.ip4.len = nfs_readers_pack(list, count, false, data);
+		message.ip6.data = data + message.ip4.len;
+		message.ip6.len = nfs_readers_pack(list, count, true, message.ip6.data);
 		replica_broadcast_readers(daemon->replica, &message);
 	}
 	free(data);
@@ -44,7 +48,8 @@ void daemon_readers_on_told(void *ctx, const Pxe__Readers *readers)
 {
 	struct daemon *daemon = ctx;
 
-	nfs_readers_on_told(daemon->readers, readers->ip4.data, readers->ip4.len);
+	nfs_readers_on_told(daemon->readers, false, readers->ip4.data, readers->ip4.len);
+	nfs_readers_on_told(daemon->readers, true, readers->ip6.data, readers->ip6.len);
 }
 
 size_t daemon_readers_get(void *ctx, struct nfs_reader ret_list[NFS_READERS_MAX])

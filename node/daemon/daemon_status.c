@@ -54,7 +54,7 @@ static uint32_t busy_with(struct daemon *daemon)
 
 	http_server_get_stats(daemon->http, &http);
 	for (size_t i = 0; i < count; i++)
-		if (places[i]->ip.len == 4)
+		if (msg_ip_get(places[i]->ip) != 0)
 			unsent += http_server_unsent(daemon->http, msg_ip_get(places[i]->ip));
 	tftp_server_get_stats(daemon->tftp, &tftp);
 	return (uint32_t)((http.active_service > unsent ? http.active_service : unsent) +
@@ -82,6 +82,7 @@ void daemon_status_send(struct daemon *daemon, const struct replica_view *view)
 			status.busy = busy_with(daemon);
 		segment_watch_fill_status(daemon->segment, &status);
 		advert_service_fill_status(daemon->advert, &status);
+		status.unserved_port6 = daemon->unserved_port6;
 	} else if (!daemon_is_witness(daemon)) {
 		return; /* not all open yet: we serve nothing */
 	}

@@ -92,6 +92,7 @@ void daemon_tick_on_timer(uv_timer_t *timer)
 	daemon_readers_tick(daemon, &view);
 	if (daemon->nfs != NULL)
 		follow_nfs(daemon, &view);
+	daemon_network_follow_ip6(daemon);
 	refresh_metrics(daemon);
 	if (!daemon->stopping)
 		api_tick(daemon->api);

@@ -33,7 +33,7 @@
 #define EVENTS_GATHER_MS   2
 #define EVENTS_WATCHERS    80
 #define EVENTS_TOLD_PER_S  200
-#define EVENTS_FIELD_BYTES 160
+#define EVENTS_FIELD_BYTES 192
 
 struct watcher {
 	uint64_t handle; /* 0: free */
@@ -133,7 +133,7 @@ static void write_log(struct events *events, const Pxe__Event *event)
 	}
 	if (event->mac.len > 0)
 		strbuf_printf(&list, "PXE_MAC=%s ", TEXT_HWADDR(event->mac.data, event->mac.len));
-	if (event->ip.len == 4)
+	if (msg_ip_get(event->ip) != 0)
 		strbuf_printf(&list, "PXE_IP=%s ", TEXT_IP(msg_ip_get(event->ip)));
 	if (event->host[0] != '\0' && strpbrk(event->host, " \t\n") == NULL)
 		strbuf_printf(&list, "PXE_HOST=%s", event->host);
@@ -162,18 +162,16 @@ static void tell_watchers(struct events *events, const Pxe__Event *event)
 }
 
 /* The message borrows from `from` and `ip`. */
-static void fill_message(struct events *events, struct event *from, uint64_t now_ms, uint8_t ip[4],
-	Pxe__Event *message)
+static void fill_message(struct events *events, struct event *from, uint64_t now_ms,
+	uint8_t ip[IP_BYTES_MAX], Pxe__Event *message)
 {
 	pxe__event__init(message);
 	message->at_ms = now_ms;
 	message->node = events->node;
 	message->kind = from->kind;
 	message->mac = (ProtobufCBinaryData){from->mac_bytes, from->mac};
-	if (from->ip != 0) {
-		msg_ip4_put(ip_v4(from->ip), ip);
-		message->ip = (ProtobufCBinaryData){4, ip};
-	}
+	if (from->ip != 0)
+		message->ip = msg_ip_field(from->ip, ip);
 	message->host = from->host;
 	message->text = from->text;
 	message->bytes = from->bytes;
@@ -196,7 +194,7 @@ static struct budget *peer_budget_of(struct events *events, Pxe__EventKind kind)
 static void deliver_one(struct events *events, struct event *event, uint64_t now_ms)
 {
 	Pxe__Event message;
-	uint8_t ip[4];
+	uint8_t ip[IP_BYTES_MAX];
 	uint64_t left_out;
 
 	fill_message(events, event, now_ms, ip, &message);

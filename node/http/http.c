@@ -65,7 +65,37 @@ static int listen_on_all(struct http_server *server, const ipaddr *addresses, si
 		}
 		server->listener[server->listener_count++] = fd;
 	}
+	server->listener[server->listener_count++] = -1;
 	return 0;
+}
+
+int http_server_set_ip6(struct http_server *server, ipaddr address)
+{
+	int *listener = &server->listener[server->listener_count - 1], fd = -1;
+	uint16_t port = server->port;
+
+	if ((*listener >= 0) == (address != 0))
+		return 0;
+	if (address != 0) {
+		fd = net_listen_tcp(address, &port, NET_REUSE_ADDRESS | NET_NO_DELAY, HTTP_BACKLOG);
+		if (fd < 0)
+			return fd;
+	}
+	http_workers_set_listener(server, listener, fd);
+	if (address == 0)
+		http_connections_leave(&server->connections, IP6_ANY);
+	return 0;
+}
+
+/* Connections that keep arriving must not block the event loop, which is the writer. */
+static void init_listener_lock(pthread_rwlock_t *lock)
+{
+	pthread_rwlockattr_t attributes;
+
+	pthread_rwlockattr_init(&attributes);
+	pthread_rwlockattr_setkind_np(&attributes, PTHREAD_RWLOCK_PREFER_WRITER_NONRECURSIVE_NP);
+	pthread_rwlock_init(lock, &attributes);
+	pthread_rwlockattr_destroy(&attributes);
 }
 
 int http_server_open(const struct http_config *config, struct http_server **ret_server,
@@ -82,6 +112,7 @@ int http_server_open(const struct http_config *config, struct http_server **ret_
 	server = mem_calloc(1, sizeof *server);
 	pthread_mutex_init(&server->metrics_lock, NULL);
 	pthread_mutex_init(&server->claims_lock, NULL);
+	init_listener_lock(&server->listener_lock);
 	http_connections_init(
 		&server->connections, config->places > 0 ? config->places : HTTP_PLACES);
 	server->connections.most = server->connections.places + HTTP_SPARE;
@@ -191,7 +222,9 @@ void http_server_close(struct http_server *server)
 	http_claim_close(server);
 	http_workers_stop(server);
 	for (size_t i = 0; i < server->listener_count; i++)
-		close(server->listener[i]);
+		if (server->listener[i] >= 0)
+			close(server->listener[i]);
+	pthread_rwlock_destroy(&server->listener_lock);
 	pthread_mutex_destroy(&server->metrics_lock);
 	pthread_mutex_destroy(&server->claims_lock);
 	http_connections_fini(&server->connections);

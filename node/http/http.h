@@ -57,6 +57,9 @@ struct http_stats {
 int http_server_open(const struct http_config *config, struct http_server **ret_server,
 	char *ret_error, size_t error_bytes);
 uint16_t http_server_port(const struct http_server *server);
+/* Also listens on an IPv6 address, usually IP6_ANY; 0 stops that and ends the IPv6 connections. Does
+ * nothing if that is so already. 0 or negative errno. From one thread. */
+int http_server_set_ip6(struct http_server *server, ipaddr address);
 void http_server_get_stats(struct http_server *server, struct http_stats *ret_stats);
 /* Ends connections whose time is over, and tells the log when places run short. Once a second, from
  * one thread; now_ms: CLOCK_MONOTONIC. */

@@ -108,8 +108,7 @@ static bool has_too_many(struct http_connections *connections, ipaddr client_ip)
 {
 	return connections->per_client != 0 &&
 	       *clients_like(connections, client_ip) >= connections->per_client &&
-	       tcp_list_count_of_client(&connections->list, ip_v4(client_ip)) >=
-		       connections->per_client;
+	       tcp_list_count_of_client(&connections->list, client_ip) >= connections->per_client;
 }
 
 bool http_connections_opened(
@@ -268,7 +267,7 @@ void http_connections_leave(struct http_connections *connections, ipaddr local_i
 	pthread_mutex_lock(&connections->list.lock);
 	for (size_t i = 0; i < connections->list.count; i++) {
 		struct http_connection *one = connection_at(connections, i);
-		if (one->entry.ends.local_ip != local_ip)
+		if (!tcp_list_is_at(&one->entry, local_ip))
 			continue;
 		http_connections_enter(one, HTTP_LEAVING, 0);
 		(void)shutdown(one->fd, SHUT_RDWR);

@@ -79,7 +79,7 @@ bool http_connections_has_hung_up(int fd);
 /* Bytes that the client of this socket has acknowledged since it connected. */
 uint64_t http_connections_acked(int fd);
 /* The address is another node's now: connections at it reach their clients no more, and end here.
- */
+ * IP6_ANY: all IPv6 connections. */
 void http_connections_leave(struct http_connections *connections, ipaddr local_ip);
 
 #endif

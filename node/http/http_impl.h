@@ -46,8 +46,9 @@ struct http_server {
 	LIST_HEAD(, http_claim) claims; /* those that requests have */
 	bool closing;
 	uint16_t port;
-	int listener[HTTP_ADDRESSES_MAX];
+	int listener[HTTP_ADDRESSES_MAX + 1]; /* the last one is for IPv6; -1: closed */
 	size_t listener_count;
+	pthread_rwlock_t listener_lock; /* so that no listener is closed while a thread uses it */
 	struct http_worker *worker;
 	size_t worker_count;
 	struct http_counters counters;
@@ -130,6 +131,8 @@ struct http_worker {
 /* ---- http_worker.c */
 /* 0, or negative errno. */
 int http_workers_start(struct http_server *server, size_t count);
+/* Replaces a listener, and closes the old one; -1 is none. */
+void http_workers_set_listener(struct http_server *server, int *listener, int fd);
 /* Breaks off all connections; claims must be closed. */
 void http_workers_stop(struct http_server *server);
 

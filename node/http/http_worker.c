@@ -117,6 +117,29 @@ static void accept_some(struct http_worker *worker, int listener, uint64_t now_m
 	}
 }
 
+static void on_listener(struct http_worker *worker, int *listener, uint64_t now_ms)
+{
+	pthread_rwlock_rdlock(&worker->server->listener_lock);
+	if (*listener >= 0) {
+		accept_some(worker, *listener, now_ms);
+		queue_up(worker, listener);
+	}
+	pthread_rwlock_unlock(&worker->server->listener_lock);
+}
+
+void http_workers_set_listener(struct http_server *server, int *listener, int fd)
+{
+	pthread_rwlock_wrlock(&server->listener_lock);
+	for (size_t i = 0; i < server->worker_count && *listener >= 0; i++)
+		(void)epoll_ctl(server->worker[i].epoll, EPOLL_CTL_DEL, *listener, NULL);
+	if (*listener >= 0)
+		close(*listener);
+	*listener = fd;
+	for (size_t i = 0; i < server->worker_count && fd >= 0; i++)
+		queue_up(&server->worker[i], listener);
+	pthread_rwlock_unlock(&server->listener_lock);
+}
+
 /* ---- the loop */
 
 static void on_event(struct http_worker *worker, const struct epoll_event *event, uint64_t now_ms)
@@ -127,8 +150,7 @@ static void on_event(struct http_worker *worker, const struct epoll_event *event
 
 	for (size_t i = 0; i < server->listener_count; i++) {
 		if (event->data.ptr == &server->listener[i]) {
-			accept_some(worker, server->listener[i], now_ms);
-			queue_up(worker, &server->listener[i]);
+			on_listener(worker, &server->listener[i], now_ms);
 			return;
 		}
 	}
@@ -233,7 +255,9 @@ static int start(struct http_server *server, struct http_worker *worker)
 		return -errno;
 	err = watch(worker, worker->bell, worker, 0);
 	for (size_t i = 0; i < server->listener_count && err == 0; i++)
-		err = watch(worker, server->listener[i], &server->listener[i], EPOLLEXCLUSIVE);
+		if (server->listener[i] >= 0)
+			err = watch(
+				worker, server->listener[i], &server->listener[i], EPOLLEXCLUSIVE);
 	return err != 0 ? err : -pthread_create(&worker->thread, NULL, run, worker);
 }
 

@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define FETCH_URL_BYTES   48
+#define FETCH_URL_BYTES   64
 #define FETCH_WIDE_MIN    (UINT64_C(16) << 20)
 #define FETCH_WIDE_MEMORY (UINT64_C(32) << 20) /* that a fetch from several sources takes */
 

@@ -61,7 +61,7 @@ static size_t peers_of(const struct image_puller *puller, const Pxe__ImageVersio
 		const Pxe__Member *member = members[i];
 		peers[i] = (struct plan_peer){
 			.id = member->id,
-			.ip = msg_ip4_get(member->serve_ip),
+			.ip = msg_ip_get(member->serve_ip),
 			.port = (uint16_t)(member->http_port <= UINT16_MAX ? member->http_port : 0),
 			.live = puller->config.cluster.is_live(
 				puller->config.cluster.ctx, member->id),

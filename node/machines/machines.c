@@ -60,7 +60,7 @@ struct machines {
 	struct machines_entry batch[MACHINES_BATCH];
 	Pxe__Machine message[MACHINES_BATCH];
 	Pxe__Machine *messages[MACHINES_BATCH];
-	uint8_t ip[MACHINES_BATCH][4];
+	uint8_t ip[MACHINES_BATCH][IP_BYTES_MAX], ip6[MACHINES_BATCH][IP_BYTES_MAX];
 	pthread_mutex_t lock; /* incoming, claims */
 	STAILQ_HEAD(, task) incoming;
 	size_t claims;           /* under way */
@@ -471,10 +471,10 @@ static void fill(struct machines *machines, size_t i, char *node)
 	machine->vendor_class = entry->vendor_class;
 	machine->hostname = entry->hostname;
 	machine->subnet = entry->subnet;
-	if (entry->ip != 0) {
-		msg_ip4_put(ip_v4(entry->ip), machines->ip[i]);
-		machine->ip = (ProtobufCBinaryData){4, machines->ip[i]};
-	}
+	if (entry->ip != 0)
+		machine->ip = msg_ip_field(entry->ip, machines->ip[i]);
+	if (entry->ip6 != 0)
+		machine->ip6 = msg_ip_field(entry->ip6, machines->ip6[i]);
 	machine->last_ms = entry->seen_ms;
 	machine->boot_ms = entry->boot_ms;
 	if (entry->boot_ms != 0) {

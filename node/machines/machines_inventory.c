@@ -50,9 +50,10 @@ static bool is_dhcp(Pxe__EventKind kind)
 
 static bool tells_address(const struct event *event)
 {
-	return event->ip != 0 && (event->kind == PXE__EVENT_KIND__EVENT_DHCP_ACK ||
-					 event->kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY ||
-					 event->kind == PXE__EVENT_KIND__EVENT_DHCP_OBSERVED);
+	return event->ip != 0 && event->ip != IP6_ANY &&
+	       (event->kind == PXE__EVENT_KIND__EVENT_DHCP_ACK ||
+		       event->kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY ||
+		       event->kind == PXE__EVENT_KIND__EVENT_DHCP_OBSERVED);
 }
 
 /* The machine boots what we say: some profiles have no script, their boot program is all. */
@@ -100,15 +101,18 @@ static struct machines_entry news_of(
 		news.arch = (uint16_t)(event->arch - 1);
 		snprintf(news.vendor_class, sizeof news.vendor_class, "%s", event->vendor_class);
 	}
-	if (event->has_uuid) {
+	/* The UUID in the DUID of an operating system need not be that of SMBIOS. */
+	if (event->has_uuid && (firmware || !ip_is6(event->ip))) {
 		news.has_uuid = true;
 		memcpy(news.uuid, event->uuid, sizeof news.uuid);
 	}
 	if (!firmware)
 		snprintf(news.hostname, sizeof news.hostname, "%s", event->hostname);
 	if (tells_address(event)) {
-		news.ip = event->ip;
-		snprintf(news.subnet, sizeof news.subnet, "%s", subnet);
+		*(ip_is6(event->ip) ? &news.ip6 : &news.ip) = event->ip;
+		/* A dual-stack machine keeps the subnet of its IPv4 address. */
+		if (news.ip != 0 || known == NULL || known->ip.len == 0)
+			snprintf(news.subnet, sizeof news.subnet, "%s", subnet);
 	}
 	return news;
 }
@@ -127,6 +131,7 @@ static bool differs(const struct machines_entry *news, const Pxe__Machine *known
 		       (known->uuid.len != sizeof news->uuid ||
 			       memcmp(known->uuid.data, news->uuid, sizeof news->uuid) != 0)) ||
 	       (news->ip != 0 && msg_ip_get(known->ip) != news->ip) ||
+	       (news->ip6 != 0 && msg_ip_get(known->ip6) != news->ip6) ||
 	       text_differs(news->vendor_class, known->vendor_class) ||
 	       text_differs(news->hostname, known->hostname) ||
 	       text_differs(news->subnet, known->subnet);
@@ -150,10 +155,12 @@ static void merge(struct machines_entry *entry, const struct machines_entry *new
 		memcpy(entry->uuid, news->uuid, sizeof entry->uuid);
 	}
 	entry->ip = news->ip != 0 ? news->ip : entry->ip;
+	entry->ip6 = news->ip6 != 0 ? news->ip6 : entry->ip6;
 	entry->boot_ms = news->boot_ms != 0 ? news->boot_ms : entry->boot_ms;
 	take_text(entry->vendor_class, news->vendor_class);
 	take_text(entry->hostname, news->hostname);
-	take_text(entry->subnet, news->subnet);
+	if (news->ip != 0 || entry->ip == 0)
+		take_text(entry->subnet, news->subnet);
 	take_text(entry->profile, news->profile);
 }
 

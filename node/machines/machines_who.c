@@ -25,6 +25,12 @@ bool machines_mac_of_ip(const struct model *model, struct observed *observed, ip
 		return true;
 	}
 	host = model_host_of_ip(model, ip);
+	if (host == NULL && observed_mac_in_ip(ip, ret_mac) &&
+		(model_host_of_mac(model, ret_mac, 6) != NULL ||
+			model_machine_seen(model, ret_mac, 6) != NULL)) {
+		*ret_mac_bytes = 6;
+		return true;
+	}
 	if (host == NULL || host->n_mac == 0 || host->mac[0].len == 0 || host->mac[0].len > 16)
 		return false;
 	*ret_mac_bytes = (uint8_t)host->mac[0].len;

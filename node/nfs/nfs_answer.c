@@ -28,7 +28,10 @@ static void carry_out(struct nfs_work *work, size_t program_count)
 		nfs_rpc_accept(work->call, NFS_RPC_PROG_UNAVAIL, work->out);
 		return;
 	}
-	if (program->version != work->call->version) {
+	/* Version 2 of the port mapper has no IPv6 addresses. IPv4 clients fall back to it. */
+	bool is_rpcbind = program->number == NFS_PORTMAP && ip_is6(work->local_ip) &&
+			  (work->call->version == 3 || work->call->version == 4);
+	if (program->version != work->call->version && !is_rpcbind) {
 		nfs_rpc_mismatch(work->call, program->version, work->out);
 		return;
 	}
@@ -58,8 +61,8 @@ static void finish(struct nfs_answer *answer, size_t bytes)
 	answer->head_bytes = NFS_MARK_BYTES + bytes;
 }
 
-static int answer(const struct nfs_source *source, size_t program_count, const void *call,
-	size_t call_bytes, struct nfs_answer *ret_answer)
+static int answer(const struct nfs_source *source, size_t program_count, ipaddr local_ip,
+	const void *call, size_t call_bytes, struct nfs_answer *ret_answer)
 {
 	struct cursor_writer out;
 	struct nfs_call decoded;
@@ -73,8 +76,11 @@ static int answer(const struct nfs_source *source, size_t program_count, const v
 	if (result < 0)
 		return result;
 	if (result > 0) {
-		struct nfs_work work = {
-			.source = source, .call = &decoded, .out = &out, .answer = ret_answer};
+		struct nfs_work work = {.source = source,
+			.local_ip = local_ip,
+			.call = &decoded,
+			.out = &out,
+			.answer = ret_answer};
 		carry_out(&work, program_count);
 		if (work.tree != NULL) {
 			note_use(&work);
@@ -86,16 +92,17 @@ static int answer(const struct nfs_source *source, size_t program_count, const v
 	return 0;
 }
 
-int nfs_answer(const struct nfs_source *source, const void *call, size_t call_bytes,
-	struct nfs_answer *ret_answer)
+int nfs_answer(const struct nfs_source *source, ipaddr local_ip, const void *call,
+	size_t call_bytes, struct nfs_answer *ret_answer)
 {
 	assert(source != NULL && ret_answer != NULL);
-	return answer(source, ARRAY_COUNT(programs), call, call_bytes, ret_answer);
+	return answer(source, ARRAY_COUNT(programs), local_ip, call, call_bytes, ret_answer);
 }
 
-int nfs_answer_portmap(const void *call, size_t call_bytes, struct nfs_answer *ret_answer)
+int nfs_answer_portmap(
+	ipaddr local_ip, const void *call, size_t call_bytes, struct nfs_answer *ret_answer)
 {
-	return answer(NULL, 1, call, call_bytes, ret_answer);
+	return answer(NULL, 1, local_ip, call, call_bytes, ret_answer);
 }
 
 void nfs_answer_fail(struct nfs_answer *failed, enum nfs_status status)

@@ -13,6 +13,7 @@
 
 #include "node/nfs/nfs_rpc.h"
 #include "node/nfs/nfs_tree.h"
+#include "proto/base/ip.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -80,11 +81,13 @@ struct nfs_answer {
 	uint8_t id[NFS_ID_BYTES];
 };
 
-/* 0, or -EBADMSG: what came is no call, and whoever sent it is not to be listened to any more. */
-int nfs_answer(const struct nfs_source *source, const void *call, size_t call_bytes,
-	struct nfs_answer *ret_answer);
+/* 0, or -EBADMSG: what came is no call, and whoever sent it is not to be listened to any more.
+ * `local_ip`: the address that the call was sent to. */
+int nfs_answer(const struct nfs_source *source, ipaddr local_ip, const void *call,
+	size_t call_bytes, struct nfs_answer *ret_answer);
 /* The same for who may ask the port mapper alone, by UDP. */
-int nfs_answer_portmap(const void *call, size_t call_bytes, struct nfs_answer *ret_answer);
+int nfs_answer_portmap(
+	ipaddr local_ip, const void *call, size_t call_bytes, struct nfs_answer *ret_answer);
 /* The bytes of this READ cannot be had: make it an error. */
 void nfs_answer_fail(struct nfs_answer *answer, enum nfs_status status);
 /* Zeros behind the body. */

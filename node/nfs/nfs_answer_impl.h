@@ -9,6 +9,7 @@
 /* A call that is carried out: its arguments are read from `call`, its results written to `out`. */
 struct nfs_work {
 	const struct nfs_source *source;
+	ipaddr local_ip;
 	struct nfs_call *call;
 	struct cursor_writer *out;
 	struct nfs_answer *answer;

@@ -81,7 +81,7 @@ void nfs_connections_abort(struct nfs_connections *connections, ipaddr local_ip)
 {
 	pthread_mutex_lock(&connections->list.lock);
 	for (size_t i = 0; i < connections->list.count; i++)
-		if (local_ip == 0 || connections->list.entry[i]->ends.local_ip == local_ip)
+		if (tcp_list_is_at(connections->list.entry[i], local_ip))
 			abort_one(peer_at(connections, i));
 	pthread_mutex_unlock(&connections->list.lock);
 }

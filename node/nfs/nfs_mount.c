@@ -1,6 +1,8 @@
 /* How a client comes to its first handle: GETPORT of the port mapper, then MOUNT. */
 #include "node/nfs/nfs_answer_impl.h"
 
+#include "proto/base/text.h"
+
 #include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,6 +12,24 @@ enum { MOUNT_MNT = 1, MOUNT_DUMP, MOUNT_UMNT, MOUNT_UMNTALL, MOUNT_EXPORT };
 #define AUTH_NONE 0u
 #define AUTH_SYS  1u
 
+#define RPCBIND_STRING_MAX 128u
+
+/* RFC 1833 §2.2.1, GETADDR: program, version, network id, and two strings that say nothing here. The
+ * result is a universal address (RFC 5665 §5.2.3.4), or empty. */
+static void put_address(struct nfs_work *work)
+{
+	struct cursor_reader *in = &work->call->arguments;
+	char address[TEXT_IP_BYTES + 8] = "";
+	uint32_t program = cursor_u32(in), bytes = 0;
+	(void)cursor_u32(in);
+	const uint8_t *netid = nfs_rpc_opaque(in, RPCBIND_STRING_MAX, &bytes);
+	bool is_tcp = netid == NULL || bytes == 0 || (bytes >= 3 && memcmp(netid, "tcp", 3) == 0);
+	if (is_tcp && (program == NFS_PROGRAM || program == NFS_MOUNT_PROGRAM))
+		snprintf(address, sizeof address, "%s.%u.%u", TEXT_IP(work->local_ip),
+			NFS_PORT / 256u, NFS_PORT % 256u);
+	nfs_rpc_put_opaque(work->out, address, (uint32_t)strlen(address));
+}
+
 /* RFC 1833 §3: program, version, protocol, and a port that says nothing here. Another version than
  * ours has the port as well: there its client hears which one is. */
 bool nfs_portmap_answer(struct nfs_work *work)
@@ -17,6 +37,10 @@ bool nfs_portmap_answer(struct nfs_work *work)
 	struct cursor_reader *in = &work->call->arguments;
 	if (work->call->procedure != NFS_PORTMAP_GETPORT)
 		return false;
+	if (work->call->version > 2) { /* the same number is GETADDR there */
+		put_address(work);
+		return true;
+	}
 	uint32_t program = cursor_u32(in);
 	(void)cursor_u32(in);
 	uint32_t protocol = cursor_u32(in);

@@ -3,6 +3,7 @@
 #include "node/log/log.h"
 #include "node/nfs/nfs_rpcbind.h"
 #include "proto/base/net.h"
+#include "proto/host/packet_info.h"
 #include "proto/host/port_holder.h"
 
 #include <arpa/inet.h>
@@ -18,18 +19,22 @@
 #define BACKLOG      1024
 #define BATCH        64u /* connections or datagrams that one thread takes before others may */
 
+static bool is_udp(enum nfs_port port)
+{
+	return port == NFS_PORT_MAP_UDP || port == NFS_PORT_MAP_UDP6;
+}
+
 void nfs_ports_init(
 	struct nfs_ports *ports, int epoll, ipaddr address, uint16_t port, uint16_t portmap_port)
 {
 	*ports = (struct nfs_ports){.epoll = epoll,
 		.address = address,
-		.number = {port, portmap_port, portmap_port},
+		.number = {port, portmap_port, portmap_port, port, portmap_port, portmap_port},
 		.rpcbind = -1};
 	pthread_mutex_init(&ports->lock, NULL);
 	for (unsigned i = 0; i < NFS_PORTS; i++) {
 		ports->watch[i].fd = -1;
-		ports->watch[i].kind =
-			i == NFS_PORT_MAP_UDP ? NFS_WATCH_DATAGRAM : NFS_WATCH_ACCEPT;
+		ports->watch[i].kind = is_udp(i) ? NFS_WATCH_DATAGRAM : NFS_WATCH_ACCEPT;
 	}
 }
 
@@ -50,14 +55,13 @@ static void complain(struct nfs_ports *ports, enum nfs_port port, int error)
 		holder[0] != '\0' ? ", used by " : "", holder);
 }
 
-static int open_port(struct nfs_ports *ports, enum nfs_port port)
+static int open_port(struct nfs_ports *ports, enum nfs_port port, ipaddr address)
 {
 	struct nfs_watch *watch = &ports->watch[port];
 	struct epoll_event event = {.events = EPOLLIN | EPOLLONESHOT, .data.ptr = watch};
 	uint16_t number = ports->number[port];
-	int fd = port == NFS_PORT_MAP_UDP
-			 ? net_bind_udp(ports->address, &number, NET_PACKET_INFO)
-			 : net_listen_tcp(ports->address, &number, NET_REUSE_ADDRESS, BACKLOG);
+	int fd = is_udp(port) ? net_bind_udp(address, &number, NET_PACKET_INFO)
+			      : net_listen_tcp(address, &number, NET_REUSE_ADDRESS, BACKLOG);
 	if (fd < 0)
 		return fd;
 	pthread_mutex_lock(&ports->lock);
@@ -68,16 +72,21 @@ static int open_port(struct nfs_ports *ports, enum nfs_port port)
 	return 0;
 }
 
-static void close_all(struct nfs_ports *ports)
+static void close_from(struct nfs_ports *ports, enum nfs_port first)
 {
 	pthread_mutex_lock(&ports->lock);
-	for (unsigned i = 0; i < NFS_PORTS; i++) {
+	for (unsigned i = first; i < NFS_PORTS; i++) {
 		if (ports->watch[i].fd >= 0)
 			close(ports->watch[i].fd);
 		ports->watch[i].fd = -1;
 		ports->rests[i] = ports->told[i] = false;
 	}
 	pthread_mutex_unlock(&ports->lock);
+}
+
+static void close_all(struct nfs_ports *ports)
+{
+	close_from(ports, NFS_PORT_FILES);
 	if (ports->rpcbind >= 0)
 		close(ports->rpcbind);
 	ports->rpcbind = -1;
@@ -105,8 +114,8 @@ static void look_at_rpcbind(struct nfs_ports *ports)
 static void open_missing(struct nfs_ports *ports)
 {
 	bool mapped = true;
-	for (unsigned i = 0; i < NFS_PORTS; i++) {
-		int error = ports->watch[i].fd >= 0 ? 0 : open_port(ports, i);
+	for (unsigned i = 0; i < NFS_PORT_FILES6; i++) {
+		int error = ports->watch[i].fd >= 0 ? 0 : open_port(ports, i, ports->address);
 		if (error < 0 && (i == NFS_PORT_FILES || error != -EADDRINUSE))
 			complain(ports, i, error);
 		if (i == NFS_PORT_FILES && error < 0)
@@ -150,6 +159,20 @@ void nfs_ports_tick(struct nfs_ports *ports, bool wanted)
 	}
 }
 
+int nfs_ports_set_ip6(struct nfs_ports *ports, ipaddr address)
+{
+	if (address == 0) {
+		close_from(ports, NFS_PORT_FILES6);
+		return 0;
+	}
+	for (unsigned i = NFS_PORT_FILES6; i < NFS_PORTS; i++) {
+		int error = ports->watch[i].fd >= 0 ? 0 : open_port(ports, i, address);
+		if (error < 0 && i == NFS_PORT_FILES6)
+			return error;
+	}
+	return 0;
+}
+
 void nfs_ports_fini(struct nfs_ports *ports)
 {
 	close_all(ports);
@@ -183,23 +206,12 @@ void nfs_ports_accept(struct nfs_ports *ports, struct nfs_watch *watch,
 	pthread_mutex_unlock(&ports->lock);
 }
 
-static bool is_admitted(
-	struct confine *confine, struct msghdr *message, const struct sockaddr_in *client)
-{
-	const struct cmsghdr *header = CMSG_FIRSTHDR(message);
-	struct in_pktinfo info = {0};
-	if (header != NULL && header->cmsg_level == IPPROTO_IP && header->cmsg_type == IP_PKTINFO)
-		memcpy(&info, CMSG_DATA(header), sizeof info);
-	return confine_admits(confine, CONFINE_NFS, info.ipi_ifindex,
-		ntohl(client->sin_addr.s_addr), ntohl(info.ipi_spec_dst.s_addr));
-}
-
 /* One datagram; its answer leaves from the address that was asked. False: there is none. */
 static bool answer_one(struct confine *confine, int fd, struct nfs_answer *answer)
 {
-	_Alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(sizeof(struct in_pktinfo))];
+	_Alignas(struct cmsghdr) uint8_t control[PACKET_INFO_BYTES];
 	uint8_t call[1024];
-	struct sockaddr_in client;
+	union net_address client;
 	struct iovec part = {call, sizeof call};
 	struct msghdr message = {.msg_name = &client,
 		.msg_namelen = sizeof client,
@@ -210,8 +222,10 @@ static bool answer_one(struct confine *confine, int fd, struct nfs_answer *answe
 	ssize_t got = recvmsg(fd, &message, 0);
 	if (got < 0)
 		return false;
-	if (!is_admitted(confine, &message, &client) ||
-		nfs_answer_portmap(call, (size_t)got, answer) != 0)
+	struct packet_info info = packet_info_get(&message);
+	if (!confine_admits(confine, CONFINE_NFS, info.interface_index, net_address_ip(&client.any),
+		    info.local_ip) ||
+		nfs_answer_portmap(info.local_ip, call, (size_t)got, answer) != 0)
 		return true;
 	part = (struct iovec){answer->head + NFS_MARK_BYTES, answer->head_bytes - NFS_MARK_BYTES};
 	(void)sendmsg(fd, &message, MSG_NOSIGNAL);

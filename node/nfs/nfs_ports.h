@@ -14,7 +14,15 @@
 #include "proto/base/ip.h"
 #include <pthread.h>
 
-enum nfs_port { NFS_PORT_FILES, NFS_PORT_MAP_TCP, NFS_PORT_MAP_UDP, NFS_PORTS };
+enum nfs_port {
+	NFS_PORT_FILES,
+	NFS_PORT_MAP_TCP,
+	NFS_PORT_MAP_UDP,
+	NFS_PORT_FILES6, /* the same three for IPv6 */
+	NFS_PORT_MAP_TCP6,
+	NFS_PORT_MAP_UDP6,
+	NFS_PORTS
+};
 
 struct nfs_ports {
 	int epoll;      /* the sockets are added to it, with EPOLLONESHOT */
@@ -34,6 +42,9 @@ void nfs_ports_init(
 	struct nfs_ports *ports, int epoll, ipaddr address, uint16_t port, uint16_t portmap_port);
 /* Once a second. */
 void nfs_ports_tick(struct nfs_ports *ports, bool wanted);
+/* Opens the IPv6 ports that are not open, or closes them if `address` is 0. Returns 0, or the negative
+ * errno of the NFS port: clients can mount without the port mapper. */
+int nfs_ports_set_ip6(struct nfs_ports *ports, ipaddr address);
 void nfs_ports_fini(struct nfs_ports *ports);
 
 /* For who was told by epoll; it hears of the port again afterwards. */

@@ -144,17 +144,21 @@ static uint32_t older(uint32_t a, uint32_t b)
 	return a < b ? a : b;
 }
 
-void nfs_readers_pack(const struct nfs_reader *list, size_t count, uint8_t *ret_data)
+size_t nfs_readers_pack(const struct nfs_reader *list, size_t count, bool is6, uint8_t *ret_data)
 {
 	struct cursor_writer out;
-	cursor_writer_init(&out, ret_data, count * NFS_READER_BYTES);
+	cursor_writer_init(&out, ret_data, count * (is6 ? NFS_READER6_BYTES : NFS_READER_BYTES));
 	for (size_t i = 0; i < count; i++) {
-		cursor_put_u32(&out, ip_v4(list[i].ip));
+		uint8_t ip[IP_BYTES_MAX];
+		if (ip_is6(list[i].ip) != is6)
+			continue;
+		cursor_put_bytes(&out, ip, ip_write(list[i].ip, ip));
 		cursor_put_bytes(&out, list[i].id, NFS_ID_BYTES);
 		cursor_put_u32(&out, list[i].mounted_s);
 		cursor_put_u32(&out, list[i].read_s);
 	}
-	assert(!out.failed && out.size == out.capacity);
+	assert(!out.failed);
+	return out.size;
 }
 
 /* Under the lock. Another node's clock may be ahead of ours by a little; what is to come would
@@ -173,13 +177,16 @@ static void merge(struct nfs_readers *readers, const struct nfs_reader *told)
 	reader->mounted_s = newer(reader->mounted_s, older(told->mounted_s, read_s));
 }
 
-void nfs_readers_on_told(struct nfs_readers *readers, const uint8_t *data, size_t bytes)
+void nfs_readers_on_told(struct nfs_readers *readers, bool is6, const uint8_t *data, size_t bytes)
 {
+	uint8_t ip[IP_BYTES_MAX];
+	size_t ip_bytes = is6 ? sizeof ip : 4;
 	struct cursor_reader in;
 	cursor_reader_init(&in, data, bytes);
 	pthread_mutex_lock(&readers->lock);
-	while (cursor_left(&in) >= NFS_READER_BYTES) {
-		struct nfs_reader told = {.ip = cursor_u32(&in)};
+	while (cursor_left(&in) >= (is6 ? NFS_READER6_BYTES : NFS_READER_BYTES)) {
+		cursor_copy(&in, ip, ip_bytes);
+		struct nfs_reader told = {.ip = ip_read(ip, ip_bytes)};
 		cursor_copy(&in, told.id, sizeof told.id);
 		told.mounted_s = cursor_u32(&in);
 		told.read_s = cursor_u32(&in);

@@ -43,11 +43,12 @@ void nfs_readers_note(struct nfs_readers *readers, ipaddr ip, ipaddr here_ip,
 void nfs_readers_set_renewed(struct nfs_readers *readers, ipaddr ip);
 /* All, by address and version. */
 size_t nfs_readers_get(struct nfs_readers *readers, struct nfs_reader ret_list[NFS_READERS_MAX]);
-/* Such a list as the other nodes are told of it (Readers.ip4), NFS_READER_BYTES each; and what
- * another node said of its own. */
-#define NFS_READER_BYTES 28u
-void nfs_readers_pack(const struct nfs_reader *list, size_t count, uint8_t *ret_data);
-void nfs_readers_on_told(struct nfs_readers *readers, const uint8_t *data, size_t bytes);
+/* Packs the readers of one family for the other nodes (Readers.ip4 or ip6), and returns the size;
+ * and merges what another node has sent. */
+#define NFS_READER_BYTES  28u
+#define NFS_READER6_BYTES 40u
+size_t nfs_readers_pack(const struct nfs_reader *list, size_t count, bool is6, uint8_t *ret_data);
+void nfs_readers_on_told(struct nfs_readers *readers, bool is6, const uint8_t *data, size_t bytes);
 /* Of such a list, keep those who may read on: not who has mounted another version since it read
  * last, as a machine does that was started anew. Returns how many. Pure. */
 size_t nfs_readers_now(struct nfs_reader *list, size_t count);

@@ -43,7 +43,7 @@ struct nfs_server {
 	struct nfs_counters counters;
 	struct worker worker[SERVER_THREADS];
 	unsigned thread_count;
-	bool serves;
+	bool serves, serves6;
 };
 
 /* ---- connections */
@@ -194,6 +194,16 @@ void nfs_server_tick(struct nfs_server *server, bool wanted)
 		nfs_connections_abort(&server->connections, 0);
 	server->serves = wanted;
 	nfs_connections_wake(&server->connections, server->epoll);
+}
+
+int nfs_server_set_ip6(struct nfs_server *server, ipaddr address)
+{
+	bool wanted = server->serves && address != 0;
+	int error = nfs_ports_set_ip6(&server->ports, wanted ? address : 0);
+	if (server->serves6 && !wanted)
+		nfs_connections_abort(&server->connections, IP6_ANY);
+	server->serves6 = wanted;
+	return error;
 }
 
 _Static_assert(NFS_SERVER_READ_MAX == NFS_TREES_MAX, "a place for each tree");

@@ -42,6 +42,8 @@ struct nfs_server_stats {
 int nfs_server_open(const struct nfs_server_config *config, struct nfs_server **ret_server);
 /* Open the ports, or close them and end all connections. Once a second, from one thread. */
 void nfs_server_tick(struct nfs_server *server, bool wanted);
+/* As http_server_set_ip6(), after nfs_server_tick() and from its thread. */
+int nfs_server_set_ip6(struct nfs_server *server, ipaddr address);
 /* Digests of the versions that clients used and the cluster is to be told of: at once, and again
  * every hour; returns how many. Seconds of any clock that begins above 0. */
 #define NFS_SERVER_READ_MAX 64

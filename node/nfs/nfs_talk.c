@@ -138,7 +138,8 @@ static bool rests(struct nfs_talk *talk, const struct nfs_answer *answer)
 static int answer_call(struct nfs_talk *talk, struct nfs_desk *desk, size_t call_bytes)
 {
 	struct nfs_answer *answer = &desk->answer;
-	int result = nfs_answer(&desk->source, talk->in + NFS_MARK_BYTES, call_bytes, answer);
+	int result = nfs_answer(&desk->source, talk->peer.entry.ends.local_ip,
+		talk->in + NFS_MARK_BYTES, call_bytes, answer);
 	if (result < 0)
 		return result;
 	if (rests(talk, answer))

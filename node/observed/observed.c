@@ -2,6 +2,7 @@
 
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/rule/derived_ip.h"
 #include "store/model/levels.h"
 
 #include <pthread.h>
@@ -198,4 +199,9 @@ size_t observed_mac_of_ip(struct observed *observed, const struct model *model, 
 		return 0;
 	memcpy(ret_mac, found.owner.mac, found.owner.mac_bytes);
 	return found.owner.mac_bytes;
+}
+
+bool observed_mac_in_ip(ipaddr ip, uint8_t ret_mac[6])
+{
+	return ip_is6(ip) && (derived_ip_mac(ip, ret_mac) || EUI(ip, ret_mac));
 }

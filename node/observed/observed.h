@@ -48,6 +48,10 @@ void observed_on_event(
 	struct observed *observed, const struct model *model, const Pxe__Event *event);
 void observed_refresh(struct observed *observed, const struct model *model);
 
+/* The MAC address that an IPv6 address contains, as a modified EUI-64 (SLAAC, link-local) or as a
+ * derived address. Other addresses may look the same by chance, so use it only for a known machine,
+ * after leases and reservations. Pure. */
+bool observed_mac_in_ip(ipaddr ip, uint8_t ret_mac[6]);
 /* The length of the hardware address; 0 if it is unknown or the subnet is not in proxy mode. */
 size_t observed_mac_of_ip(struct observed *observed, const struct model *model, ipaddr ip,
 	uint64_t now_ms, uint8_t ret_mac[16]);

@@ -23,16 +23,19 @@
 #define LINE_BYTES  2048 /* of a longer one the rest is cut off */
 #define LINES_PER_S 1000 /* of all senders */
 
+struct listener {
+	struct syslog_server *server;
+	uv_poll_t poll;
+	int fd;
+};
+
 struct syslog_server {
 	struct syslog_server_config config;
 	uv_timer_t tick;
-	uv_poll_t poll;
-	int fd; /* -1: the port is not open */
-	unsigned open_handles;
-	unsigned wait;   /* ticks until the port is tried again */
-	bool told;       /* that it cannot be had */
-	bool poll_open;  /* or not closed yet */
-	uint64_t second; /* of the loop's clock, and the lines in it */
+	struct listener *listener4, *listener6; /* NULL: the port is not open */
+	unsigned wait;                          /* ticks until the port is tried again */
+	bool told;                              /* that it cannot be had */
+	uint64_t second;                        /* of the loop's clock, and the lines in it */
 	unsigned lines;
 	struct syslog_rate rate;
 	struct syslog_server_stats stats;
@@ -103,9 +106,10 @@ static void take(struct syslog_server *server, ipaddr ip, const uint8_t *data, s
 
 static void on_readable(uv_poll_t *handle, int status, int events)
 {
-	struct syslog_server *server = handle->data;
+	const struct listener *listener = handle->data;
+	struct syslog_server *server = listener->server;
 	struct mmsghdr message[BATCH];
-	struct sockaddr_in from[BATCH];
+	union net_address from[BATCH];
 	struct iovec part[BATCH];
 	int count;
 	(void)events;
@@ -120,30 +124,62 @@ static void on_readable(uv_poll_t *handle, int status, int events)
 		message[i].msg_hdr.msg_name = &from[i];
 		message[i].msg_hdr.msg_namelen = sizeof from[i];
 	}
-	count = recvmmsg(server->fd, message, BATCH, MSG_DONTWAIT, NULL);
+	count = recvmmsg(listener->fd, message, BATCH, MSG_DONTWAIT, NULL);
 	for (int i = 0; i < count; i++)
-		take(server, ntohl(from[i].sin_addr.s_addr), server->buffer[i], message[i].msg_len);
+		take(server, net_address_ip(&from[i].any), server->buffer[i], message[i].msg_len);
 }
 
 /* ---- the port, as the settings say */
 
 static void on_closed(uv_handle_t *handle)
 {
-	struct syslog_server *server = handle->data;
-
-	server->poll_open = server->poll_open && handle != (uv_handle_t *)&server->poll;
-	if (--server->open_handles == 0)
-		free(server);
+	free(handle->data);
 }
 
-static void shut_port(struct syslog_server *server)
+static void stop_listening(struct listener **listener)
 {
-	if (server->fd >= 0) {
-		uv_poll_stop(&server->poll);
-		uv_close((uv_handle_t *)&server->poll, on_closed);
-		close(server->fd);
-		server->fd = -1;
+	if (*listener == NULL)
+		return;
+	uv_close((uv_handle_t *)&(*listener)->poll, on_closed);
+	close((*listener)->fd);
+	*listener = NULL;
+}
+
+static int listen_on(struct syslog_server *server, ipaddr address, struct listener **ret_listener)
+{
+	int fd = net_bind_udp(address, &server->config.port, 0), receive_bytes = 1 << 20;
+
+	if (fd < 0)
+		return fd;
+	struct listener *listener = mem_alloc(sizeof *listener);
+	*listener = (struct listener){.server = server, .fd = fd};
+	int rc = uv_poll_init(server->config.loop, &listener->poll, fd);
+	if (rc != 0) {
+		close(fd);
+		free(listener);
+		return rc;
 	}
+	(void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &receive_bytes, sizeof receive_bytes);
+	listener->poll.data = listener;
+	uv_poll_start(&listener->poll, UV_READABLE, on_readable);
+	*ret_listener = listener;
+	return 0;
+}
+
+static bool is_enabled(const struct syslog_server *server)
+{
+	const Pxe__Settings *settings = model_settings(replica_model(server->config.replica));
+
+	return settings != NULL && toggle_is_on(settings->syslog, DEFAULT_SYSLOG);
+}
+
+int syslog_server_set_ip6(struct syslog_server *server, ipaddr address)
+{
+	if (address == 0 || !is_enabled(server))
+		stop_listening(&server->listener6);
+	else if (server->listener6 == NULL)
+		return listen_on(server, address, &server->listener6);
+	return 0;
 }
 
 static void complain(struct syslog_server *server, int rc)
@@ -160,25 +196,16 @@ static void complain(struct syslog_server *server, int rc)
 
 static void open_port(struct syslog_server *server)
 {
-	int fd = net_bind_udp(INADDR_ANY, &server->config.port, 0), receive_bytes = 1 << 20;
-	int rc = fd < 0 ? fd : uv_poll_init(server->config.loop, &server->poll, fd);
+	int rc = listen_on(server, INADDR_ANY, &server->listener4);
 
 	if (rc != 0) {
-		if (fd >= 0)
-			close(fd);
 		if (!server->told)
 			complain(server, rc);
 		server->told = true;
 		server->wait = AGAIN_TICKS;
 		return;
 	}
-	(void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &receive_bytes, sizeof receive_bytes);
-	server->fd = fd;
 	server->told = false;
-	server->poll.data = server;
-	server->poll_open = true;
-	server->open_handles++;
-	uv_poll_start(&server->poll, UV_READABLE, on_readable);
 	log_info("receiving syslog messages on UDP port %u", server->config.port);
 }
 
@@ -198,16 +225,13 @@ static void tell_left_out(struct syslog_server *server)
 static void on_tick(uv_timer_t *timer)
 {
 	struct syslog_server *server = timer->data;
-	const Pxe__Settings *settings = model_settings(replica_model(server->config.replica));
-	bool wanted = settings != NULL && toggle_is_on(settings->syslog, DEFAULT_SYSLOG);
 
 	tell_left_out(server);
-	if (!wanted) {
-		shut_port(server);
+	if (!is_enabled(server)) {
+		stop_listening(&server->listener4);
 		server->wait = 0;
 		server->told = false;
-	} else if (server->fd < 0 && !server->poll_open &&
-		   (server->wait == 0 || --server->wait == 0)) {
+	} else if (server->listener4 == NULL && (server->wait == 0 || --server->wait == 0)) {
 		open_port(server);
 	}
 }
@@ -222,10 +246,8 @@ int syslog_server_open(const struct syslog_server_config *config, struct syslog_
 		config->events != NULL && config->timelines != NULL && ret_server != NULL);
 	server->config = *config;
 	server->config.port = config->port != 0 ? config->port : SYSLOG_PORT;
-	server->fd = -1;
 	uv_timer_init(config->loop, &server->tick);
 	server->tick.data = server;
-	server->open_handles = 1;
 	uv_timer_start(&server->tick, on_tick, 0, TICK_MS);
 	*ret_server = server;
 	return 0;
@@ -240,7 +262,8 @@ void syslog_server_get_stats(
 void syslog_server_close(struct syslog_server *server)
 {
 	if (server != NULL) {
-		shut_port(server);
+		stop_listening(&server->listener4);
+		stop_listening(&server->listener6);
 		uv_close((uv_handle_t *)&server->tick, on_closed);
 	}
 }

@@ -34,6 +34,9 @@ struct syslog_server_stats {
 
 int syslog_server_open(
 	const struct syslog_server_config *config, struct syslog_server **ret_server);
+/* Also listens on an IPv6 address, usually IP6_ANY, while syslog is enabled; 0 stops that. 0 or
+ * negative errno. */
+int syslog_server_set_ip6(struct syslog_server *server, ipaddr address);
 void syslog_server_get_stats(
 	const struct syslog_server *server, struct syslog_server_stats *ret_stats);
 void syslog_server_close(struct syslog_server *server);

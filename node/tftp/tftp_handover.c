@@ -22,10 +22,8 @@ void tftp_handover_encode(const struct tftp_handover *handover, uint64_t age_ms,
 {
 	Pxe__Transfer *transfer = &ret_message->transfer;
 	pxe__transfer__init(transfer);
-	msg_ip4_put(ip_v4(handover->client_ip), ret_message->client_ip);
-	msg_ip4_put(ip_v4(handover->local_ip), ret_message->local_ip);
-	transfer->client_ip = (ProtobufCBinaryData){4, ret_message->client_ip};
-	transfer->local_ip = (ProtobufCBinaryData){4, ret_message->local_ip};
+	transfer->client_ip = msg_ip_field(handover->client_ip, ret_message->client_ip);
+	transfer->local_ip = msg_ip_field(handover->local_ip, ret_message->local_ip);
 	transfer->client_port = handover->client_port;
 	transfer->local_port = handover->local_port;
 	if (handover->is_blob)
@@ -71,7 +69,8 @@ static bool options_are_sound(const Pxe__Transfer *transfer)
 static bool is_sound(const Pxe__Transfer *transfer)
 {
 	if (!options_are_sound(transfer) || msg_ip_get(transfer->client_ip) == 0 ||
-		msg_ip_get(transfer->local_ip) == 0)
+		msg_ip_get(transfer->local_ip) == 0 ||
+		transfer->client_ip.len != transfer->local_ip.len)
 		return false;
 	if (transfer->client_port == 0 || transfer->client_port > UINT16_MAX ||
 		transfer->local_port == 0 || transfer->local_port > UINT16_MAX)
@@ -179,7 +178,7 @@ static uint64_t age_of(const struct entry *entry, uint64_t now_ms)
 
 static uint32_t hash_of(const struct tftp_handover *handover)
 {
-	const uint32_t key[] = {ip_v4(handover->client_ip), ip_v4(handover->local_ip),
+	const uint32_t key[] = {ip_hash(handover->client_ip), ip_hash(handover->local_ip),
 		(uint32_t)handover->client_port << 16 | handover->local_port};
 	return (uint32_t)hash_mixed(key, sizeof key, 0);
 }

@@ -38,9 +38,10 @@
 struct tftp_handover {
 	ipaddr client_ip, local_ip;
 	uint16_t client_port, local_port;
-	uint64_t started_us;    /* of its first server; with addresses and ports: which transfer */
-	unsigned generation;    /* how often it was taken over */
-	uint64_t request;       /* digest of the client's request */
+	int scope;           /* interface index for link-local addresses; not sent to other nodes */
+	uint64_t started_us; /* of its first server; with addresses and ports: which transfer */
+	unsigned generation; /* how often it was taken over */
+	uint64_t request;    /* digest of the client's request */
 	bool is_blob, netascii; /* netascii: the blob is converted */
 	uint8_t sha256[32];     /* is_blob */
 	const uint8_t *text;    /* else; file_bytes of it; borrowed */
@@ -60,11 +61,11 @@ struct tftp_handover {
  * not be moved. */
 struct tftp_handover_message {
 	Pxe__Transfer transfer;
-	uint8_t client_ip[4], local_ip[4];
+	uint8_t client_ip[IP_BYTES_MAX], local_ip[IP_BYTES_MAX];
 };
 void tftp_handover_encode(const struct tftp_handover *handover, uint64_t age_ms,
 	struct tftp_handover_message *ret_message);
-/* false: it makes no sense (not IPv4, sizes that no server agrees on, more blocks than there are),
+/* false: it makes no sense (no addresses, sizes that no server agrees on, more blocks than there are),
  * and *ret_handover is untouched. Borrows the text. */
 bool tftp_handover_decode(const Pxe__Transfer *transfer, struct tftp_handover *ret_handover);
 

@@ -379,7 +379,8 @@ static void pass_request(const struct tftp_job *job, const uint8_t *bytes, size_
 {
 	struct tftp_job_request from = {.client_ip = job->handover.client_ip,
 		.client_port = job->handover.client_port,
-		.local_ip = job->handover.local_ip};
+		.local_ip = job->handover.local_ip,
+		.scope = job->handover.scope};
 	job->table->on_request(job->table->server, &from, bytes, size);
 }
 
@@ -440,8 +441,10 @@ static void job_insert(struct tftp_job_table *table, struct tftp_job *job)
 struct tftp_job *tftp_job_new(struct tftp_job_table *table, const struct tftp_handover *handover,
 	struct tftp_file *file, int *ret_status)
 {
-	struct sockaddr_in local = net_address4(ip_v4(handover->local_ip), handover->local_port);
-	struct sockaddr_in client = net_address4(ip_v4(handover->client_ip), handover->client_port);
+	union net_address local =
+		tftp_socket_address(handover->local_ip, handover->local_port, handover->scope);
+	union net_address client =
+		tftp_socket_address(handover->client_ip, handover->client_port, handover->scope);
 	struct tftp_job *job = calloc(1, sizeof *job);
 	bool shared = handover->local_port != 0 && handover->local_port == table->single_port;
 	socklen_t local_bytes = sizeof local;
@@ -467,8 +470,8 @@ struct tftp_job *tftp_job_new(struct tftp_job_table *table, const struct tftp_ha
 	job->file = file;
 	job->handover = *handover;
 	job->handover.text = handover->is_blob ? NULL : file->data;
-	if (getsockname(job->socket.fd, (struct sockaddr *)&local, &local_bytes) == 0)
-		job->handover.local_port = ntohs(local.sin_port);
+	if (getsockname(job->socket.fd, &local.any, &local_bytes) == 0)
+		job->handover.local_port = net_address_port(&local.any);
 	job->started_ms = uv_now(table->loop);
 	job_insert(table, job);
 	if (tftp_peers_is_held(table->peers, handover->local_ip))

@@ -95,6 +95,7 @@ struct tftp_job_request {
 	ipaddr client_ip;
 	uint16_t client_port;
 	ipaddr local_ip;
+	int scope;        /* as in struct tftp_handover */
 	uint64_t digest;  /* of the request's bytes: tells a repeated request from a new one */
 	const char *path; /* copied */
 	struct tftp_options asked; /* already without what the mode forbids */

@@ -30,6 +30,7 @@ static struct tftp_handover handover_of(
 	struct tftp_handover handover = {.client_ip = request->client_ip,
 		.local_ip = request->local_ip,
 		.client_port = request->client_port,
+		.scope = request->scope,
 		.local_port = table->single_port,
 		.started_us = clock_read_us(CLOCK_REALTIME),
 		.request = request->digest,

@@ -3,8 +3,10 @@
 
 #include "node/confine/confine.h"
 #include "node/tftp/tftp_name.h"
+#include "node/tftp/tftp_socket.h"
 #include "proto/base/hash.h"
 #include "proto/base/net.h"
+#include "proto/host/packet_info.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -21,22 +23,17 @@ static void count(struct tftp_server *server, unsigned which)
  * again. */
 static void reply(const struct tftp_arrival *arrival, const void *packet, size_t size)
 {
-	struct sockaddr_in client = net_address4(ip_v4(arrival->client_ip), arrival->client_port);
-	_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(struct in_pktinfo))] = {0};
+	union net_address client =
+		tftp_socket_address(arrival->client_ip, arrival->client_port, arrival->scope);
+	_Alignas(struct cmsghdr) char control[PACKET_INFO_BYTES];
 	struct iovec iov = {.iov_len = size};
 	memcpy(&iov.iov_base, &packet, sizeof iov.iov_base); /* sendmsg() does not write to it */
 	struct msghdr message = {.msg_name = &client,
-		.msg_namelen = sizeof client,
+		.msg_namelen = net_address_bytes(&client),
 		.msg_iov = &iov,
 		.msg_iovlen = 1,
-		.msg_control = control,
-		.msg_controllen = sizeof control};
-	struct in_pktinfo info = {.ipi_spec_dst.s_addr = htonl(ip_v4(arrival->local_ip))};
-	struct cmsghdr *cmsg = CMSG_FIRSTHDR(&message);
-	cmsg->cmsg_level = IPPROTO_IP;
-	cmsg->cmsg_type = IP_PKTINFO;
-	cmsg->cmsg_len = CMSG_LEN(sizeof info);
-	memcpy(CMSG_DATA(cmsg), &info, sizeof info);
+		.msg_control = control};
+	packet_info_set_source(&message, arrival->local_ip);
 	(void)sendmsg(arrival->listener->fd, &message, MSG_DONTWAIT);
 }
 
@@ -87,6 +84,7 @@ static void start_job(struct tftp_server *server, const struct tftp_arrival *arr
 	struct tftp_job_request request = {
 		.client_ip = arrival->client_ip,
 		.client_port = arrival->client_port,
+		.scope = arrival->scope,
 		.local_ip = arrival->local_ip,
 		.digest = hash_fnv64(HASH_FNV64_START, arrival->bytes, arrival->size),
 		.path = name,
@@ -153,9 +151,8 @@ static void on_read_request(struct tftp_server *server, const struct tftp_arriva
 	char name[TFTP_NAME_MAX] = "";
 	struct content content = {.fd = -1};
 	count(server, TFTP_COUNT_REQUESTS);
-	if (arrival->interface_index != 0 &&
-		!confine_admits(server->confine, CONFINE_TFTP, arrival->interface_index,
-			ip_v4(arrival->client_ip), ip_v4(arrival->local_ip))) {
+	if (!arrival->is_admitted && !confine_admits(server->confine, CONFINE_TFTP, arrival->scope,
+					     arrival->client_ip, arrival->local_ip)) {
 		reply_error(arrival, TFTP_EACCESS, CONFINE_REFUSAL);
 		return;
 	}

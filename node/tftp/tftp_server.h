@@ -99,6 +99,9 @@ int tftp_server_open(const struct tftp_server_config *config, struct tftp_server
 	char *ret_error, size_t error_bytes);
 
 uint16_t tftp_server_port(const struct tftp_server *server);
+/* Also listens on an IPv6 address, usually IP6_ANY; 0 stops that, and running transfers finish. Does
+ * nothing if that is so already. 0 or negative errno. From one thread. */
+int tftp_server_set_ip6(struct tftp_server *server, ipaddr address);
 
 /* Any thread. The numbers are each right, not all of one instant. */
 void tftp_server_get_stats(const struct tftp_server *server, struct tftp_server_stats *ret_stats);

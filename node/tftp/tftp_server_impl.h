@@ -8,6 +8,8 @@
 #include "proto/base/ip.h"
 
 #define TFTP_LISTENERS_MAX 16u
+#define TFTP_CLOSE6        (-1)
+#define TFTP_KEEP6         (-2)
 
 struct tftp_listener {
 	struct tftp_server *server;
@@ -24,6 +26,10 @@ struct tftp_server {
 	struct tftp_claims claims;
 	struct tftp_listener listener[TFTP_LISTENERS_MAX];
 	unsigned listener_count;
+	struct tftp_listener *listener6; /* NULL: IPv6 is not served */
+	/* From tftp_server_set_ip6() to the thread: a socket, TFTP_CLOSE6 or TFTP_KEEP6. */
+	atomic_int next_fd6;
+	bool serves6; /* of the thread that calls tftp_server_set_ip6() */
 	uint16_t port;
 	uv_loop_t loop;
 	uv_async_t stop;
@@ -43,8 +49,9 @@ struct tftp_arrival {
 	size_t size;
 	ipaddr client_ip;
 	uint16_t client_port;
-	ipaddr local_ip;     /* where it was sent to; for a broadcast, our address on that link */
-	int interface_index; /* 0: it came by the socket of a transfer, which was admitted */
+	ipaddr local_ip;  /* where it was sent to; for a broadcast, our address on that link */
+	int scope;        /* the index of the interface on which it arrived */
+	bool is_admitted; /* it came by the socket of a transfer */
 };
 
 void tftp_request_on_packet(struct tftp_server *server, const struct tftp_arrival *arrival);

@@ -11,9 +11,25 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#define IP_UDP_TFTP_BYTES 32u /* headers of a DATA packet */
-#define BATCH_BLOCKS      64u
-#define BATCH_BYTES       65000u /* of one segmented send: below the longest UDP datagram */
+#define BATCH_BLOCKS 64u
+#define BATCH_BYTES  65000u /* of one segmented send: below the longest UDP datagram */
+
+static const struct family {
+	int level, discover, discover_off, mtu;
+	int mtu_min;
+	uint32_t header_bytes; /* of a DATA packet: IP, UDP and TFTP */
+} families[] = {
+	{IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_DONT, IP_MTU, 576, 32},
+	{IPPROTO_IPV6, IPV6_MTU_DISCOVER, IPV6_PMTUDISC_DONT, IPV6_MTU, 1280, 52},
+};
+
+union net_address tftp_socket_address(ipaddr ip, uint16_t port, int scope)
+{
+	union net_address address = net_address(ip, port);
+	if (ip_is6(ip) && ip_is_link_local(ip))
+		address.v6.sin6_scope_id = (uint32_t)scope;
+	return address;
+}
 
 /* A port that others have, too: the kernel gives a packet to the socket that is connected to its
  * sender, if there is one. Until it is, this one could take what is for the server, so it is deaf.
@@ -29,43 +45,44 @@ static int share_port(int fd)
 	return 0;
 }
 
-static int connect_to(int fd, const struct sockaddr_in *client, bool shared)
+static int connect_to(int fd, const union net_address *client, bool shared)
 {
 	int unused = 0;
-	if (connect(fd, (const struct sockaddr *)client, sizeof *client) != 0 ||
+	if (connect(fd, &client->any, net_address_bytes(client)) != 0 ||
 		(shared &&
 			setsockopt(fd, SOL_SOCKET, SO_DETACH_FILTER, &unused, sizeof unused) != 0))
 		return -errno;
 	return 0;
 }
 
-int tftp_socket_open(const struct sockaddr_in *local, const struct sockaddr_in *client, bool shared,
+int tftp_socket_open(const union net_address *local, const union net_address *client, bool shared,
 	struct tftp_socket *ret_socket)
 {
-	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	const struct family *family = &families[local->any.sa_family == AF_INET6];
+	int fd = socket(local->any.sa_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (fd < 0)
 		return -errno;
 	/* Don't-fragment off (FIELD 49): better a fragment than nothing, if a router on the way has
 	 * a smaller MTU. */
-	int no_discovery = IP_PMTUDISC_DONT;
+	int no_discovery = family->discover_off;
 	int mtu = 0;
 	socklen_t mtu_bytes = sizeof mtu;
 	int status = shared ? share_port(fd) : 0;
-	if (status == 0 && (setsockopt(fd, IPPROTO_IP, IP_MTU_DISCOVER, &no_discovery,
+	if (status == 0 && (setsockopt(fd, family->level, family->discover, &no_discovery,
 				    sizeof no_discovery) != 0 ||
-				   bind(fd, (const struct sockaddr *)local, sizeof *local) != 0))
+				   bind(fd, &local->any, net_address_bytes(local)) != 0))
 		status = -errno;
 	if (status == 0)
 		status = connect_to(fd, client, shared);
-	if (status == 0 && getsockopt(fd, IPPROTO_IP, IP_MTU, &mtu, &mtu_bytes) != 0)
+	if (status == 0 && getsockopt(fd, family->level, family->mtu, &mtu, &mtu_bytes) != 0)
 		status = -errno;
 	if (status != 0) {
 		close(fd);
 		return status;
 	}
-	if (mtu < 576)
-		mtu = 576;
-	uint32_t max = (uint32_t)mtu - IP_UDP_TFTP_BYTES;
+	if (mtu < family->mtu_min)
+		mtu = family->mtu_min;
+	uint32_t max = (uint32_t)mtu - family->header_bytes;
 	*ret_socket = (struct tftp_socket){.fd = fd,
 		.segmenting = true,
 		.blksize_max = max < TFTP_BLKSIZE_MAX ? max : TFTP_BLKSIZE_MAX};

@@ -7,6 +7,7 @@
 #define NODE_TFTP_TFTP_SOCKET_H
 
 #include "node/tftp/tftp_transfer.h"
+#include "proto/base/net.h"
 
 #include <netinet/in.h>
 #include <stdbool.h>
@@ -19,9 +20,12 @@ struct tftp_socket {
 	uint32_t blksize_max; /* the longest block that the route carries unfragmented */
 };
 
+/* `scope`: the interface index, which counts only for a link-local IPv6 address. */
+union net_address tftp_socket_address(ipaddr ip, uint16_t port, int scope);
+
 /* Bound and connected. `shared`: local's port is the server's, which others have, too. 0 or
  * negative errno; -EINVAL: the address is not on this machine. The caller closes the descriptor. */
-int tftp_socket_open(const struct sockaddr_in *local, const struct sockaddr_in *client, bool shared,
+int tftp_socket_open(const union net_address *local, const union net_address *client, bool shared,
 	struct tftp_socket *ret_socket);
 
 /* The blocks that `effects` names, of the file at `data`. 0, or the error that stopped it (-EFAULT:

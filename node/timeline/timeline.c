@@ -33,7 +33,7 @@ struct timeline {
 	uint32_t free_step;  /* 1 + index of the first free one */
 	uint32_t used_steps; /* from the start of the pool, that were ever used */
 	size_t newest, oldest, count;
-	uint32_t by_mac[HASHES], by_ip[HASHES]; /* 1 + index */
+	uint32_t by_mac[HASHES], by_ip[2][HASHES]; /* 1 + index; IPv4, IPv6 */
 	char node[TIMELINE_NODES][64];
 	unsigned node_count;
 	timeline_news_cb *news; /* NULL: nobody is told */
@@ -110,12 +110,18 @@ static struct timeline_boot *boot_of_mac(
 	return NULL;
 }
 
+static ipaddr *ip_of(struct timeline_boot *boot, bool is6)
+{
+	return is6 ? &boot->ip6 : &boot->ip;
+}
+
 static struct timeline_boot *boot_of_ip(const struct timeline *timeline, ipaddr ip)
 {
-	uint32_t at = timeline->by_ip[hash_ip(ip)];
+	bool is6 = ip_is6(ip);
+	uint32_t at = timeline->by_ip[is6][hash_ip(ip)];
 
-	for (; at != 0 && ip != 0; at = timeline->boot[at - 1].ip_next)
-		if (timeline->boot[at - 1].ip == ip)
+	for (; at != 0 && ip != 0; at = timeline->boot[at - 1].ip_next[is6])
+		if (timeline->boot[at - 1].ip == ip || timeline->boot[at - 1].ip6 == ip)
 			return (struct timeline_boot *)(uintptr_t)&timeline->boot[at - 1];
 	return NULL;
 }
@@ -130,28 +136,30 @@ static uint32_t index_of(const struct timeline *timeline, const struct timeline_
 	return (uint32_t)(boot - timeline->boot) + 1;
 }
 
-static void forget_ip(struct timeline *timeline, struct timeline_boot *boot)
+static void forget_ip(struct timeline *timeline, struct timeline_boot *boot, bool is6)
 {
-	uint32_t *link = &timeline->by_ip[hash_ip(boot->ip)];
+	ipaddr *ip = ip_of(boot, is6);
+	uint32_t *link = &timeline->by_ip[is6][hash_ip(*ip)];
 
-	for (; boot->ip != 0 && *link != 0; link = &timeline->boot[*link - 1].ip_next) {
+	for (; *ip != 0 && *link != 0; link = &timeline->boot[*link - 1].ip_next[is6]) {
 		if (*link == index_of(timeline, boot)) {
-			*link = boot->ip_next;
+			*link = boot->ip_next[is6];
 			break;
 		}
 	}
-	boot->ip = 0;
+	*ip = 0;
 }
 
 static void learn_ip(struct timeline *timeline, struct timeline_boot *boot, ipaddr ip)
 {
-	uint32_t *head = &timeline->by_ip[hash_ip(ip)];
+	bool is6 = ip_is6(ip);
+	uint32_t *head = &timeline->by_ip[is6][hash_ip(ip)];
 
-	if (ip == 0 || boot->ip == ip)
+	if (ip == 0 || *ip_of(boot, is6) == ip || (is6 && boot->ip6 != 0 && ip_is_link_local(ip)))
 		return;
-	forget_ip(timeline, boot);
-	boot->ip = ip;
-	boot->ip_next = *head;
+	forget_ip(timeline, boot, is6);
+	*ip_of(boot, is6) = ip;
+	boot->ip_next[is6] = *head;
 	*head = index_of(timeline, boot);
 }
 
@@ -181,7 +189,8 @@ static void drop_oldest(struct timeline *timeline)
 		timeline->free_step = at;
 	}
 	forget_mac(timeline, boot);
-	forget_ip(timeline, boot);
+	forget_ip(timeline, boot, false);
+	forget_ip(timeline, boot, true);
 	memset(boot, 0, sizeof *boot);
 	timeline->oldest = (timeline->oldest + 1) % TIMELINE_BOOTS;
 	timeline->count--;
@@ -367,6 +376,24 @@ static enum rank rank_of(const Pxe__Event *event)
 	return is_failure(event->kind) ? RANK_ADDRESS : rank_of_stage(event);
 }
 
+static bool is_by_ip6(const Pxe__Event *event)
+{
+	return event->ip.len == IP_BYTES_MAX;
+}
+
+static bool is_firmware_start(const Pxe__Event *event)
+{
+	return event->kind == PXE__EVENT_KIND__EVENT_DHCP_DISCOVER && event->arch != 0 &&
+	       strcmp(event->text, "iPXE") != 0;
+}
+
+/* UEFI tries PXEv6 when PXEv4 has failed or its boot loader has exited, or the other way round. */
+static bool tries_other_family(const struct timeline_boot *boot, const Pxe__Event *event)
+{
+	return is_firmware_start(event) && boot->rank < RANK_KERNEL &&
+	       boot->firmware_tried[!is_by_ip6(event)] && !boot->firmware_tried[is_by_ip6(event)];
+}
+
 /* Does firmware, or an iPXE that it has loaded, begin here? */
 static bool begins(const struct timeline_boot *boot, const Pxe__Event *event)
 {
@@ -380,6 +407,9 @@ static bool begins(const struct timeline_boot *boot, const Pxe__Event *event)
 	}
 	if (boot == NULL || event->at_ms > boot->newest_ms + TIMELINE_AGAIN_MS)
 		return true;
+	/* UEFI's own IPv6 driver may solicit an address at any moment (FIELD6 4). */
+	if (tries_other_family(boot, event) || (is_by_ip6(event) && event->arch == 0 && !is_ipxe))
+		return false;
 	return event->at_ms >= boot->newest_ms &&
 	       boot->rank > (is_ipxe ? (unsigned)RANK_LOADER : (unsigned)RANK_ADDRESS);
 }
@@ -482,6 +512,10 @@ static void follow(struct timeline *timeline, struct timeline_boot *boot, const 
 {
 	bool late = event->at_ms < boot->newest_ms;
 
+	if (!late && tries_other_family(boot, event))
+		boot->rank = RANK_ADDRESS;
+	if (is_firmware_start(event))
+		boot->firmware_tried[is_by_ip6(event)] = true;
 	follow_transfers(boot, event->kind);
 	boot->has_script = boot->has_script || rank_of(event) == RANK_SCRIPT;
 	boot->by_proxy = boot->by_proxy || event->kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY;
@@ -578,11 +612,15 @@ const struct timeline_boot *timeline_step(
 	}
 	if (boot == NULL || is_known(timeline, boot, event))
 		return NULL;
-	/* Later DHCP of a system that is up for long is not of its boot. */
-	if (event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP && boot->rank >= RANK_SYSTEM)
+	/* Later DHCP of a system that is up for long is not of its boot; its first address of the other
+	 * family is. */
+	if (event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP && boot->rank >= RANK_SYSTEM &&
+		(*ip_of(boot, is_by_ip6(event)) != 0 || *ip_of(boot, !is_by_ip6(event)) == 0))
 		return NULL;
-	/* The other server's address does not change what the proxy has decided. */
-	if (event->kind == PXE__EVENT_KIND__EVENT_DHCP_OBSERVED)
+	/* The other server's address does not change what the proxy has decided, nor does a
+ * system's second address change its state. */
+	if (event->kind == PXE__EVENT_KIND__EVENT_DHCP_OBSERVED ||
+		(event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP && boot->rank >= RANK_SYSTEM))
 		learn_ip(timeline, boot, msg_ip_get(event->ip));
 	else
 		follow(timeline, boot, event, ahead);

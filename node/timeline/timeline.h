@@ -13,7 +13,8 @@
  *
  * A DISCOVER begins a boot when the machine was silent for TIMELINE_AGAIN_MS, or had got further
  * than its firmware goes: past the address for the firmware itself, past the loader for an iPXE
- * that was loaded. Events may come late and out of order: steps stand in order of time.
+ * that was loaded. Firmware that goes on to the other address family before a kernel was fetched
+ * continues its boot. Events may come late and out of order: steps stand in order of time.
  */
 #ifndef NODE_TIMELINE_TIMELINE_H
 #define NODE_TIMELINE_TIMELINE_H
@@ -54,24 +55,25 @@ struct timeline_boot {
 	uint8_t mac[16];
 	uint8_t mac_bytes; /* 0: free */
 	char host[64];     /* as the events say */
-	ipaddr ip;         /* host order; 0: not known */
+	ipaddr ip, ip6;    /* `ip` is IPv4; 0: not known */
 	uint32_t arch;     /* 1 + option 93; 0: not known */
 	uint64_t started_ms, newest_ms;
 	Pxe__BootState state;
 	char profile[64];
-	char text[160];       /* where it stands, why it stalled */
-	uint32_t nodes;       /* bit i: node i took part */
-	unsigned rank;        /* how far it came: enum in timeline.c */
-	unsigned told;        /* bit of each enum timeline_news */
-	unsigned transfers;   /* that run */
-	bool settled;         /* nothing more is to be fetched: the local disk, a menu ... */
-	bool installs;        /* its profile is an installation */
-	bool has_result;      /* of that installation */
-	bool has_script;      /* a script has named its profile */
-	bool by_proxy;        /* another DHCP server gave it its address */
-	uint32_t first, last; /* steps, 1 + place in the pool */
+	char text[160];         /* where it stands, why it stalled */
+	uint32_t nodes;         /* bit i: node i took part */
+	unsigned rank;          /* how far it came: enum in timeline.c */
+	unsigned told;          /* bit of each enum timeline_news */
+	unsigned transfers;     /* that run */
+	bool settled;           /* nothing more is to be fetched: the local disk, a menu ... */
+	bool installs;          /* its profile is an installation */
+	bool has_result;        /* of that installation */
+	bool has_script;        /* a script has named its profile */
+	bool firmware_tried[2]; /* IPv4, IPv6 */
+	bool by_proxy;          /* another DHCP server gave it its address */
+	uint32_t first, last;   /* steps, 1 + place in the pool */
 	unsigned step_count;
-	uint32_t mac_next, ip_next; /* 1 + index: older boots of the same hash */
+	uint32_t mac_next, ip_next[2]; /* 1 + index: older boots of the same hash */
 };
 
 /* What is told of a boot, each at most once: BEGUN when its profile is known, or with the next one;

@@ -194,7 +194,7 @@ static void on_stalled(void *ctx, const struct timeline_boot *boot, const char *
 		return;
 	event.mac_bytes = boot->mac_bytes;
 	memcpy(event.mac, boot->mac, sizeof event.mac);
-	event.ip = boot->ip;
+	event.ip = boot->ip != 0 ? boot->ip : boot->ip6;
 	snprintf(event.host, sizeof event.host, "%s", boot->host);
 	snprintf(event.text, sizeof event.text, "%s", boot->text);
 	snprintf(event.profile, sizeof event.profile, "%s", boot->profile);

@@ -41,7 +41,7 @@ void tcp_list_remove(struct tcp_list *list, const struct tcp_list_entry *entry)
 	atomic_fetch_add(&list->changes, 1);
 }
 
-size_t tcp_list_count_of_client(const struct tcp_list *list, uint32_t client_ip)
+size_t tcp_list_count_of_client(const struct tcp_list *list, ipaddr client_ip)
 {
 	size_t count = 0;
 

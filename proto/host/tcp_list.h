@@ -18,6 +18,13 @@ struct tcp_list_entry {
 	size_t at; /* index in the list */
 };
 
+/* Is the connection at this local address? 0 matches all, and IP6_ANY all IPv6 connections. */
+static inline bool tcp_list_is_at(const struct tcp_list_entry *entry, ipaddr local_ip)
+{
+	return local_ip == 0 || entry->ends.local_ip == local_ip ||
+	       (local_ip == IP6_ANY && ip_is6(entry->ends.local_ip));
+}
+
 struct tcp_list {
 	pthread_mutex_t lock; /* of the next three */
 	struct tcp_list_entry **entry;
@@ -31,7 +38,7 @@ void tcp_list_fini(struct tcp_list *list);
 /* The caller of these three holds the lock. tcp_list_add() returns false if memory is short. */
 bool tcp_list_add(struct tcp_list *list, struct tcp_list_entry *entry);
 void tcp_list_remove(struct tcp_list *list, const struct tcp_list_entry *entry);
-size_t tcp_list_count_of_client(const struct tcp_list *list, uint32_t client_ip);
+size_t tcp_list_count_of_client(const struct tcp_list *list, ipaddr client_ip);
 
 /* These two take the lock. tcp_list_get() copies at most `max` and returns how many. */
 size_t tcp_list_count(struct tcp_list *list);

@@ -3,6 +3,7 @@
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_ip.h"
 
 #include <assert.h>
 #include <stdbool.h>
@@ -151,10 +152,8 @@ char *event_text_line(const Pxe__Event *event, char ret_text[EVENT_TEXT_BYTES])
 	else if (event->mac.len > 0 && event->mac.len <= 16)
 		strbuf_add(&line, text_hwaddr_format(event->mac.data, event->mac.len, mac));
 	strbuf_item(&line, "  ", "%s", event_text_word(event->kind));
-	if (event->ip.len == 4) {
-		const uint8_t *ip = event->ip.data;
-		strbuf_printf(&line, " %u.%u.%u.%u", ip[0], ip[1], ip[2], ip[3]);
-	}
+	if (msg_ip_get(event->ip) != 0)
+		strbuf_printf(&line, " %s", TEXT_IP(msg_ip_get(event->ip)));
 	if (event->text[0] != '\0')
 		strbuf_printf(&line, "  %s", event_text_clean(event->text, clean, sizeof clean));
 	add_transfer(&line, event);

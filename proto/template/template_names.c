@@ -10,7 +10,9 @@
 static const struct template_name names[] = {
 	{"mac", "MAC address, aa:bb:cc:dd:ee:ff"},
 	{"mac_dash", "MAC address, aa-bb-cc-dd-ee-ff"},
-	{"ip", "IP address"},
+	{"ip", "IP address; IPv6 only if the machine boots by IPv6 and has no IPv4 address"},
+	{"ip4", "IPv4 address, if it has one"},
+	{"ip6", "IPv6 address, if it has one"},
 	{"name", "the host's name, or mac-aabbccddeeff"},
 	{"hostname", "host name sent by DHCP"},
 	{"uuid", "SMBIOS UUID, if known"},
@@ -41,6 +43,8 @@ static const struct {
 	{"image", 2},
 	{"root_server", 2},
 	{"iso_url", 3},
+	{"ip4", 3},
+	{"ip6", 3},
 };
 
 const struct template_name *template_name_at(size_t index)

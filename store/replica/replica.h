@@ -228,9 +228,11 @@ void replica_broadcast_transfers(struct replica *replica, const Pxe__Transfers *
 /* The same for HTTP connections; at most REPLICA_CONNECTIONS_MAX, of REPLICA_CONNECTION_BYTES each.
  */
 void replica_broadcast_connections(struct replica *replica, const Pxe__Connections *connections);
-#define REPLICA_READER_BYTES 28u
-#define REPLICA_READERS_MAX  8192u
-/* Best effort, to all live members; at most REPLICA_READERS_MAX, of REPLICA_READER_BYTES each. */
+#define REPLICA_READER_BYTES  28u
+#define REPLICA_READER6_BYTES 40u
+#define REPLICA_READERS_MAX   8192u
+/* Best effort, to all live members; at most REPLICA_READERS_MAX, of REPLICA_READER_BYTES each,
+ * or REPLICA_READER6_BYTES for IPv6. */
 void replica_broadcast_readers(struct replica *replica, const Pxe__Readers *readers);
 #define REPLICA_HOOKS_MAX 64u
 /* Best effort, to one member, or to all live ones (0); at most REPLICA_HOOKS_MAX events. */

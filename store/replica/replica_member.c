@@ -154,6 +154,7 @@ void replica_set_status(struct replica *r, const Pxe__PeerStatus *status)
 	r->status.service_mac_lack = status->service_mac_lack;
 	r->status.segment_weight = status->segment_weight;
 	r->status.segment_evidence = status->segment_evidence;
+	r->status.unserved_port6 = status->unserved_port6;
 	r->status.segment_unheard = status->segment_unheard;
 	r->status.barred_slots = status->barred_slots;
 	r->status.lacks_address = status->lacks_address;

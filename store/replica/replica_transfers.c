@@ -41,10 +41,17 @@ void replica_transfers_on_connections(
 		r->config.on_connections(r->config.ctx, from, connections);
 }
 
+static bool readers_are_sound(const Pxe__Readers *readers)
+{
+	size_t bytes4 = readers->ip4.len, bytes6 = readers->ip6.len;
+	return bytes4 % REPLICA_READER_BYTES == 0 && bytes6 % REPLICA_READER6_BYTES == 0 &&
+	       bytes4 / REPLICA_READER_BYTES + bytes6 / REPLICA_READER6_BYTES <=
+		       REPLICA_READERS_MAX;
+}
+
 void replica_transfers_on_readers(struct replica *r, const Pxe__Readers *readers)
 {
-	size_t bytes = readers->ip4.len;
-	if (bytes % REPLICA_READER_BYTES != 0 || bytes > REPLICA_READERS_MAX * REPLICA_READER_BYTES)
+	if (!readers_are_sound(readers))
 		r->dropped++;
 	else if (r->config.on_readers != NULL)
 		r->config.on_readers(r->config.ctx, readers);
@@ -91,8 +98,7 @@ void replica_broadcast_connections(struct replica *r, const Pxe__Connections *co
 void replica_broadcast_readers(struct replica *r, const Pxe__Readers *readers)
 {
 	Pxe__Envelope envelope = PXE__ENVELOPE__INIT;
-	assert(r != NULL && readers != NULL &&
-		readers->ip4.len <= REPLICA_READERS_MAX * REPLICA_READER_BYTES);
+	assert(r != NULL && readers != NULL && readers_are_sound(readers));
 	envelope.body_case = PXE__ENVELOPE__BODY_READERS;
 	envelope.readers = (Pxe__Readers *)readers;
 	replica_broadcast(r, &envelope);

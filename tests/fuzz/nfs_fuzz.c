@@ -73,7 +73,7 @@ static void answer(const uint8_t *call, size_t bytes)
 	static struct nfs_answer answer;
 	int users = 0;
 	const struct nfs_source source = {&users, of_id, of_path, release, each_image};
-	int result = nfs_answer(&source, call, bytes, &answer);
+	int result = nfs_answer(&source, 0, call, bytes, &answer);
 	check(users == 0);
 	if (result != 0)
 		return;
@@ -83,7 +83,7 @@ static void answer(const uint8_t *call, size_t bytes)
 		answer.body_offset + answer.body_bytes <= answer.file_bytes);
 	if (answer.body_bytes > 0)
 		nfs_answer_fail(&answer, NFS_JUKEBOX);
-	(void)nfs_answer_portmap(call, bytes, &answer);
+	(void)nfs_answer_portmap(IP6_LOOPBACK, call, bytes, &answer);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

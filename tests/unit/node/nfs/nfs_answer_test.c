@@ -85,7 +85,7 @@ static int send_call(struct site *s)
 	size_t bytes = s->call.out.size;
 	uint8_t *exact = malloc(bytes);
 	memcpy(exact, s->call.data, bytes);
-	int result = nfs_answer(&source, exact, bytes, &s->answer);
+	int result = nfs_answer(&source, 0, exact, bytes, &s->answer);
 	free(exact);
 	assert_int_equal(s->users, 0);
 	if (result == 0) {
@@ -469,7 +469,7 @@ static void who_asks_by_udp_gets_ports_alone(void **state)
 {
 	struct site *s = *state;
 	begin(s, NFS_KIT_GETATTR, TOP);
-	assert_int_equal(nfs_answer_portmap(s->call.data, s->call.out.size, &s->answer), 0);
+	assert_int_equal(nfs_answer_portmap(0, s->call.data, s->call.out.size, &s->answer), 0);
 	assert_int_equal(s->answer.head_bytes, 28);
 	assert_int_equal(s->answer.head[27], NFS_RPC_PROG_UNAVAIL);
 }

@@ -44,8 +44,9 @@ static void tell(struct site *s, unsigned from)
 {
 	size_t count = nfs_readers_get(s->node[from], s->list);
 	uint8_t *data = malloc(count * NFS_READER_BYTES + 1);
-	nfs_readers_pack(s->list, count, data);
-	nfs_readers_on_told(s->node[1 - from], data, count * NFS_READER_BYTES);
+	for (int is6 = 0; is6 < 2; is6++)
+		nfs_readers_on_told(
+			s->node[1 - from], is6, data, nfs_readers_pack(s->list, count, is6, data));
 	free(data);
 }
 
