@@ -3,6 +3,7 @@
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/derived_ip.h"
+#include "proto/wire/ip6.h"
 #include "store/model/levels.h"
 
 #include <pthread.h>
@@ -203,5 +204,5 @@ size_t observed_mac_of_ip(struct observed *observed, const struct model *model, 
 
 bool observed_mac_in_ip(ipaddr ip, uint8_t ret_mac[6])
 {
-	return ip_is6(ip) && (derived_ip_mac(ip, ret_mac) || EUI(ip, ret_mac));
+	return ip_is6(ip) && (derived_ip_mac(ip, ret_mac) || ip6_eui64_mac(ip, ret_mac));
 }
