@@ -20,6 +20,7 @@ static const unsigned tickle_at_ms[TICKLE_TIMES] = {0, 250, 1000};
 static const unsigned relay_at_ms[RELAY_TIMES] = {0, 500, 1500};
 
 _Static_assert(ADDRESS_TOLD_BYTES == REPLICA_CONNECTION_BYTES &&
+		       ADDRESS_TOLD6_BYTES == REPLICA_CONNECTION6_BYTES &&
 		       ADDRESS_TOLD_MAX <= REPLICA_CONNECTIONS_MAX,
 	"members drop what is longer, or of another length");
 
@@ -34,7 +35,7 @@ struct taken {
 struct address_tickle {
 	struct address_tickle_config config;
 	uv_timer_t timer;
-	int fd; /* raw; negative: none */
+	int fd, fd6; /* raw; negative: none. fd6 is opened when it is needed */
 	uint64_t changes, told_ms;
 	size_t told_count;
 	struct address_told told;
@@ -43,7 +44,7 @@ struct address_tickle {
 	struct taken taken[MODEL_SERVICE_MAX];
 	size_t taken_count;
 	struct tcp4_connection scratch[TICKLE_OPEN_MAX];
-	uint8_t packed[ADDRESS_TOLD_MAX * ADDRESS_TOLD_BYTES];
+	uint8_t packed[ADDRESS_TOLD_MAX * ADDRESS_TOLD6_BYTES];
 };
 
 /* ---- telling */
@@ -54,8 +55,7 @@ static void tell(struct address_tickle *tickle)
 	size_t count =
 		tickle->config.connections(tickle->config.ctx, tickle->scratch, TICKLE_OPEN_MAX);
 	count = address_told_choose(replica_model(tickle->config.replica), tickle->scratch, count);
-	message.ip4.data = tickle->packed;
-	message.ip4.len = address_told_pack(tickle->scratch, count, tickle->packed);
+	address_told_pack(tickle->scratch, count, tickle->packed, &message);
 	tickle->told_count = count;
 	replica_broadcast_connections(tickle->config.replica, &message);
 }
@@ -69,9 +69,7 @@ static void relay(struct address_tickle *tickle)
 		if (member->own.count == 0)
 			continue;
 		message.of = member->id;
-		message.ip4.data = tickle->packed;
-		message.ip4.len =
-			address_told_pack(member->own.list, member->own.count, tickle->packed);
+		address_told_pack(member->own.list, member->own.count, tickle->packed, &message);
 		replica_broadcast_connections(tickle->config.replica, &message);
 	}
 }
@@ -96,26 +94,36 @@ void address_tickle_on_connections(
 {
 	const struct model *model = replica_model(tickle->config.replica);
 	if (connections->of == 0)
-		address_told_put(
-			&tickle->told, model, from, connections->ip4.data, connections->ip4.len);
+		address_told_put(&tickle->told, model, from, connections);
 	else if (model_member(model, connections->of) != NULL)
-		address_told_relay(&tickle->told, model, connections->of, connections->ip4.data,
-			connections->ip4.len);
+		address_told_relay(&tickle->told, model, connections->of, connections);
 }
 
 /* ---- making them speak */
+
+static int open_raw(int family)
+{
+	return socket(family, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_RAW);
+}
+
+static int socket_for(struct address_tickle *tickle, ipaddr ip)
+{
+	if (ip_is6(ip) && tickle->fd6 < 0)
+		tickle->fd6 = open_raw(AF_INET6);
+	return ip_is6(ip) ? tickle->fd6 : tickle->fd;
+}
 
 static size_t speak(struct address_tickle *tickle, const struct address_told_list *told, ipaddr ip)
 {
 	size_t sent = 0;
 	for (size_t i = 0; i < told->count; i++) {
 		uint8_t packet[TCP4_ACK_BYTES];
-		struct sockaddr_in client = net_address4(told->list[i].client_ip, 0);
+		union net_address client = net_address(told->list[i].client_ip, 0);
 		if (told->list[i].local_ip != ip)
 			continue;
-		tcp4_ack_encode(&told->list[i], packet);
-		(void)sendto(tickle->fd, packet, sizeof packet, MSG_DONTWAIT,
-			(struct sockaddr *)&client, sizeof client);
+		size_t bytes = tcp4_ack_encode(&told->list[i], packet);
+		(void)sendto(socket_for(tickle, ip), packet, bytes, MSG_DONTWAIT, &client.any,
+			net_address_bytes(&client));
 		sent++;
 	}
 	return sent;
@@ -210,7 +218,8 @@ struct address_tickle *address_tickle_new(const struct address_tickle_config *co
 {
 	struct address_tickle *tickle = mem_calloc(1, sizeof *tickle);
 	tickle->config = *config;
-	tickle->fd = socket(AF_INET, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_RAW);
+	tickle->fd = open_raw(AF_INET);
+	tickle->fd6 = -1;
 	if (tickle->fd < 0)
 		log_warn("cannot open a raw socket (%s): connections will not be reset immediately "
 			 "when this node takes over a service address",
@@ -235,5 +244,7 @@ void address_tickle_close(struct address_tickle *tickle)
 		free(tickle->taken[i].own.list);
 	if (tickle->fd >= 0)
 		close(tickle->fd);
+	if (tickle->fd6 >= 0)
+		close(tickle->fd6);
 	uv_close((uv_handle_t *)&tickle->timer, on_closed);
 }

@@ -1,6 +1,5 @@
 #include "node/service_ip/address_told.h"
 
-#include "proto/msg/msg_ip.h"
 #include "proto/wire/cursor.h"
 
 #include <stdlib.h>
@@ -11,14 +10,16 @@ static void list_clear(struct address_told_list *list)
 	*list = (struct address_told_list){0};
 }
 
-static void list_set(struct address_told_list *list, const uint8_t *packed, size_t bytes)
+static void list_set(struct address_told_list *list, const Pxe__Connections *message)
 {
+	size_t count =
+		message->ip4.len / ADDRESS_TOLD_BYTES + message->ip6.len / ADDRESS_TOLD6_BYTES;
 	list_clear(list);
-	if (bytes < ADDRESS_TOLD_BYTES)
+	if (count == 0)
 		return;
-	list->list = calloc(bytes / ADDRESS_TOLD_BYTES, sizeof *list->list);
+	list->list = calloc(count, sizeof *list->list);
 	if (list->list != NULL)
-		list->count = address_told_unpack(packed, bytes, list->list, ADDRESS_TOLD_MAX);
+		list->count = address_told_unpack(message, list->list, ADDRESS_TOLD_MAX);
 }
 
 static void member_clear(struct address_told_member *member)
@@ -54,30 +55,29 @@ static struct address_told_member *find(
 }
 
 void address_told_put(struct address_told *told, const struct model *model, uint64_t id,
-	const uint8_t *packed, size_t bytes)
+	const Pxe__Connections *message)
 {
 	struct address_told_member *member = find(told, model, id);
 	if (member == NULL)
 		return;
-	list_set(&member->own, packed, bytes);
+	list_set(&member->own, message);
 	list_clear(&member->relayed);
 }
 
 void address_told_relay(struct address_told *told, const struct model *model, uint64_t id,
-	const uint8_t *packed, size_t bytes)
+	const Pxe__Connections *message)
 {
 	struct address_told_member *member = find(told, model, id);
 	if (member != NULL)
-		list_set(&member->relayed, packed, bytes);
+		list_set(&member->relayed, message);
 }
 
 size_t address_told_choose(const struct model *model, struct tcp4_connection *list, size_t count)
 {
 	size_t chosen = 0;
 	for (size_t i = 0; i < count && chosen < ADDRESS_TOLD_MAX; i++) {
-		uint8_t ip[4];
-		msg_ip4_put(list[i].local_ip, ip);
-		if (model_place(model, ip, sizeof ip) != NULL)
+		uint8_t ip[IP_BYTES_MAX];
+		if (model_place(model, ip, ip_write(list[i].local_ip, ip)) != NULL)
 			list[chosen++] = list[i];
 	}
 	return chosen;
@@ -85,30 +85,50 @@ size_t address_told_choose(const struct model *model, struct tcp4_connection *li
 
 /* ---- messages */
 
-size_t address_told_pack(const struct tcp4_connection *list, size_t count, uint8_t *ret_packed)
+static ProtobufCBinaryData pack_family(
+	const struct tcp4_connection *list, size_t count, bool is6, uint8_t *storage)
 {
 	struct cursor_writer writer;
-	cursor_writer_init(&writer, ret_packed, count * ADDRESS_TOLD_BYTES);
+	uint8_t ip[IP_BYTES_MAX];
+	cursor_writer_init(&writer, storage, count * ADDRESS_TOLD6_BYTES);
 	for (size_t i = 0; i < count; i++) {
-		cursor_put_u32(&writer, list[i].local_ip);
-		cursor_put_u32(&writer, list[i].client_ip);
+		if (ip_is6(list[i].local_ip) != is6)
+			continue;
+		cursor_put_bytes(&writer, ip, ip_write(list[i].local_ip, ip));
+		cursor_put_bytes(&writer, ip, ip_write(list[i].client_ip, ip));
 		cursor_put_u16(&writer, list[i].local_port);
 		cursor_put_u16(&writer, list[i].client_port);
 	}
-	return count * ADDRESS_TOLD_BYTES;
+	return (ProtobufCBinaryData){writer.size, storage};
+}
+
+void address_told_pack(const struct tcp4_connection *list, size_t count, uint8_t *storage,
+	Pxe__Connections *message)
+{
+	message->ip4 = pack_family(list, count, false, storage);
+	message->ip6 = pack_family(list, count, true, storage + message->ip4.len);
+}
+
+static size_t unpack_family(
+	ProtobufCBinaryData packed, size_t ip_bytes, struct tcp4_connection *ret_list, size_t max)
+{
+	size_t count = 0, bytes = 2 * ip_bytes + 2 * sizeof(uint16_t);
+	for (size_t at = 0; at + bytes <= packed.len && count < max; at += bytes) {
+		struct tcp4_connection *connection = &ret_list[count];
+		struct cursor_reader ports;
+		connection->local_ip = ip_read(packed.data + at, ip_bytes);
+		connection->client_ip = ip_read(packed.data + at + ip_bytes, ip_bytes);
+		cursor_reader_init(&ports, packed.data + at + 2 * ip_bytes, 2 * sizeof(uint16_t));
+		connection->local_port = cursor_u16(&ports);
+		connection->client_port = cursor_u16(&ports);
+		count += ip_same_family(connection->local_ip, connection->client_ip);
+	}
+	return count;
 }
 
 size_t address_told_unpack(
-	const uint8_t *packed, size_t bytes, struct tcp4_connection *ret_list, size_t max)
+	const Pxe__Connections *message, struct tcp4_connection *ret_list, size_t max)
 {
-	size_t count = bytes / ADDRESS_TOLD_BYTES < max ? bytes / ADDRESS_TOLD_BYTES : max;
-	struct cursor_reader reader;
-	cursor_reader_init(&reader, packed, bytes);
-	for (size_t i = 0; i < count; i++) {
-		ret_list[i].local_ip = cursor_u32(&reader);
-		ret_list[i].client_ip = cursor_u32(&reader);
-		ret_list[i].local_port = cursor_u16(&reader);
-		ret_list[i].client_port = cursor_u16(&reader);
-	}
-	return count;
+	size_t count = unpack_family(message->ip4, sizeof(uint32_t), ret_list, max);
+	return count + unpack_family(message->ip6, IP_BYTES_MAX, ret_list + count, max - count);
 }

@@ -8,6 +8,7 @@
 #ifndef NODE_SERVICE_IP_ADDRESS_TOLD_H
 #define NODE_SERVICE_IP_ADDRESS_TOLD_H
 
+#include "proto/msg/peer.pb-c.h"
 #include "proto/wire/tcp4.h"
 #include "store/model/model.h"
 #include <stddef.h>
@@ -15,8 +16,9 @@
 
 /* Bytes of a connection in a message, in network order: local address, client's address, local
  * port, client's port. */
-#define ADDRESS_TOLD_BYTES 12
-#define ADDRESS_TOLD_MAX   4096u /* connections of one node */
+#define ADDRESS_TOLD_BYTES  12
+#define ADDRESS_TOLD6_BYTES 36
+#define ADDRESS_TOLD_MAX    4096u /* connections of one node */
 
 struct address_told_list {
 	struct tcp4_connection *list; /* on the heap; NULL: none */
@@ -37,20 +39,22 @@ void address_told_fini(struct address_told *told);
 /* All connections of `id`, as it says itself: replaces whatever was known of it. Entries of who is
  * no member in `model` make room; without room or memory it is forgotten. */
 void address_told_put(struct address_told *told, const struct model *model, uint64_t id,
-	const uint8_t *packed, size_t bytes);
+	const Pxe__Connections *message);
 /* The same as another node was told, not taken back by what `id` itself said before. */
 void address_told_relay(struct address_told *told, const struct model *model, uint64_t id,
-	const uint8_t *packed, size_t bytes);
+	const Pxe__Connections *message);
 
 /* What is told of a node's own connections: those on service addresses, and of these the first
  * ADDRESS_TOLD_MAX. They move to the front of the list; returns how many. */
 size_t address_told_choose(const struct model *model, struct tcp4_connection *list, size_t count);
 
-/* Into a message: `count` times ADDRESS_TOLD_BYTES, which ret_packed has room for. Returns bytes.
- */
-size_t address_told_pack(const struct tcp4_connection *list, size_t count, uint8_t *ret_packed);
-/* And back. Returns how many; those past `max` are left out, as is a last one that is cut short. */
+/* Sets ip4 and ip6 of the message. They borrow `storage`, which has ADDRESS_TOLD6_BYTES for each
+ * connection. */
+void address_told_pack(const struct tcp4_connection *list, size_t count, uint8_t *storage,
+	Pxe__Connections *message);
+/* And back. Returns how many. Left out are those past `max`, a last one that is cut short, and IPv6
+ * connections with an invalid address. */
 size_t address_told_unpack(
-	const uint8_t *packed, size_t bytes, struct tcp4_connection *ret_list, size_t max);
+	const Pxe__Connections *message, struct tcp4_connection *ret_list, size_t max);
 
 #endif

@@ -7,22 +7,41 @@
 
 #define IP4_HEADER_BYTES 20u
 #define TCP_HEADER_BYTES 20u
-#define IP4_PROTOCOL_TCP 6u
-#define IP4_TTL          64u
+#define IP_PROTOCOL_TCP  6u
+#define IP_TTL_SENT      64u
 #define TCP_ACK          0x5010u /* five words of header, ACK */
 
-void tcp4_ack_encode(const struct tcp4_connection *connection, uint8_t ret_packet[TCP4_ACK_BYTES])
+/* The IP header up to its addresses. */
+static void put_ip_fields(struct cursor_writer *writer, bool is6)
+{
+	if (is6) {
+		cursor_put_u32(writer, 0x60000000); /* version, traffic class, flow label */
+		cursor_put_u16(writer, TCP_HEADER_BYTES);
+		cursor_put_u8(writer, IP_PROTOCOL_TCP);
+		cursor_put_u8(writer, IP_TTL_SENT);
+		return;
+	}
+	cursor_put_u16(writer, 0x4500);
+	cursor_put_u16(writer, IP4_HEADER_BYTES + TCP_HEADER_BYTES);
+	cursor_put_u32(writer, 0); /* identification, fragment */
+	cursor_put_u8(writer, IP_TTL_SENT);
+	cursor_put_u8(writer, IP_PROTOCOL_TCP);
+	cursor_put_u16(writer, 0); /* checksum */
+}
+
+size_t tcp4_ack_encode(const struct tcp4_connection *connection, uint8_t ret_packet[TCP4_ACK_BYTES])
 {
 	struct cursor_writer writer;
+	uint8_t ips[2 * IP_BYTES_MAX];
+	size_t ips_bytes = ip_write(connection->local_ip, ips);
+	bool is6 = ip_is6(connection->local_ip);
+
+	ips_bytes += ip_write(connection->client_ip, ips + ips_bytes);
 	cursor_writer_init(&writer, ret_packet, TCP4_ACK_BYTES);
-	cursor_put_u16(&writer, 0x4500);
-	cursor_put_u16(&writer, TCP4_ACK_BYTES);
-	cursor_put_u32(&writer, 0); /* identification, fragment */
-	cursor_put_u8(&writer, IP4_TTL);
-	cursor_put_u8(&writer, IP4_PROTOCOL_TCP);
-	cursor_put_u16(&writer, 0);
-	cursor_put_u32(&writer, connection->local_ip);
-	cursor_put_u32(&writer, connection->client_ip);
+	put_ip_fields(&writer, is6);
+	cursor_put_bytes(&writer, ips, ips_bytes);
+	uint8_t *tcp = ret_packet + writer.size;
+
 	cursor_put_u16(&writer, connection->local_port);
 	cursor_put_u16(&writer, connection->client_port);
 	cursor_put_u32(&writer, 0); /* sequence number */
@@ -30,11 +49,13 @@ void tcp4_ack_encode(const struct tcp4_connection *connection, uint8_t ret_packe
 	cursor_put_u16(&writer, TCP_ACK);
 	cursor_put_u16(&writer, 0); /* window */
 	cursor_put_u32(&writer, 0); /* checksum, urgent pointer */
-	assert(!writer.failed && writer.size == TCP4_ACK_BYTES);
-	ip_sum_put(
-		ret_packet + 10, (uint16_t)~ip_sum_fold(ip_sum(0, ret_packet, IP4_HEADER_BYTES)));
-	uint8_t *tcp = ret_packet + IP4_HEADER_BYTES;
-	uint64_t sum = ip_sum_pseudo(
-		connection->local_ip, connection->client_ip, IP4_PROTOCOL_TCP, TCP_HEADER_BYTES);
+	assert(!writer.failed);
+	if (!is6)
+		ip_sum_put(ret_packet + 10,
+			(uint16_t)~ip_sum_fold(ip_sum(0, ret_packet, IP4_HEADER_BYTES)));
+	/* The pseudo headers of both families sum up the same fields. */
+	uint64_t sum = ip_sum(IP_PROTOCOL_TCP + TCP_HEADER_BYTES, ips, ips_bytes);
+
 	ip_sum_put(tcp + 16, (uint16_t)~ip_sum_fold(ip_sum(sum, tcp, TCP_HEADER_BYTES)));
+	return writer.size;
 }

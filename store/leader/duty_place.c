@@ -204,7 +204,9 @@ static uint32_t place_barred(
 	const Pxe__PeerStatus *status = place_status(view, id);
 	uint32_t barred = 0;
 	for (size_t i = 0; status != NULL && i < count; i++)
-		barred |= (status->barred_slots >> places[i]->slot & 1) << i;
+		if ((status->barred_slots >> places[i]->slot & 1) != 0 ||
+			(status->ip6_disabled && places[i]->ip.len == IP_BYTES_MAX))
+			barred |= 1u << i;
 	return barred;
 }
 

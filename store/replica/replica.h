@@ -193,7 +193,7 @@ void replica_get_level(const struct replica *replica, struct duty_level *ret_lev
 /* Fill what we tell the others about ourselves (serving, dhcp_per_s, boots, free_bytes, stopping,
  * isolated, reserve_free, held_slots, can_hold, behind, busy, unfiltered, service_mac_lack,
  * link_mac, dns_from_ms, dns_until_ms, dns_trouble, disk_full, segment_*, barred_slots,
- * lacks_address; copied).
+ * lacks_address, ip6_disabled, unrouted_subnet; copied).
  * place_serial is told as it is applied at this moment: held_slots must follow no older placement
  * than that.
  * Leaves at once if something changed that others wait for. */
@@ -223,8 +223,9 @@ void replica_broadcast_event(struct replica *replica, const Pxe__Event *event);
 #define REPLICA_TRANSFER_TEXT_MAX 65536
 /* Best effort, to all live members that serve; at most REPLICA_TRANSFERS_MAX. */
 void replica_broadcast_transfers(struct replica *replica, const Pxe__Transfers *transfers);
-#define REPLICA_CONNECTION_BYTES 12u
-#define REPLICA_CONNECTIONS_MAX  4096u
+#define REPLICA_CONNECTION_BYTES  12u
+#define REPLICA_CONNECTION6_BYTES 36u
+#define REPLICA_CONNECTIONS_MAX   4096u
 /* The same for HTTP connections; at most REPLICA_CONNECTIONS_MAX, of REPLICA_CONNECTION_BYTES each.
  */
 void replica_broadcast_connections(struct replica *replica, const Pxe__Connections *connections);

@@ -166,6 +166,8 @@ void replica_set_status(struct replica *r, const Pxe__PeerStatus *status)
 	r->status.other_router = status->other_router;
 	r->status.other_router_traits = status->other_router_traits;
 	r->status.dhcp6_relayed = status->dhcp6_relayed;
+	r->status.ip6_disabled = status->ip6_disabled;
+	r->status.unrouted_subnet = status->unrouted_subnet;
 	r->status.dns_from_ms = status->dns_from_ms;
 	r->status.dns_until_ms = status->dns_until_ms;
 	r->status.dns_trouble = status->dns_trouble;

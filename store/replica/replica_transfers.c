@@ -30,12 +30,18 @@ void replica_transfers_on_transfers(
 		r->config.on_transfers(r->config.ctx, from, transfers);
 }
 
+static bool connections_are_sound(const Pxe__Connections *connections)
+{
+	size_t bytes4 = connections->ip4.len, bytes6 = connections->ip6.len;
+	return bytes4 % REPLICA_CONNECTION_BYTES == 0 && bytes6 % REPLICA_CONNECTION6_BYTES == 0 &&
+	       bytes4 / REPLICA_CONNECTION_BYTES + bytes6 / REPLICA_CONNECTION6_BYTES <=
+		       REPLICA_CONNECTIONS_MAX;
+}
+
 void replica_transfers_on_connections(
 	struct replica *r, uint64_t from, const Pxe__Connections *connections)
 {
-	size_t bytes = connections->ip4.len;
-	if (bytes % REPLICA_CONNECTION_BYTES != 0 ||
-		bytes > REPLICA_CONNECTIONS_MAX * REPLICA_CONNECTION_BYTES)
+	if (!connections_are_sound(connections))
 		r->dropped++;
 	else if (r->config.on_connections != NULL)
 		r->config.on_connections(r->config.ctx, from, connections);

@@ -26,12 +26,12 @@ static void the_packet_is_as_on_the_wire(void **state)
 		.client_ip = 0x0a4d0064,
 		.local_port = 80,
 		.client_port = 50000};
-	static const uint8_t expected[TCP4_ACK_BYTES] = {0x45, 0, 0, 40, 0, 0, 0, 0, 64, 6, 0, 0,
-		10, 77, 0, 50, 10, 77, 0, 100, 0, 80, 0xc3, 0x50, 0, 0, 0, 0, 0, 0, 0, 0, 0x50,
-		0x10, 0, 0, 0, 0, 0, 0};
+	static const uint8_t expected[40] = {0x45, 0, 0, 40, 0, 0, 0, 0, 64, 6, 0, 0, 10, 77, 0, 50,
+		10, 77, 0, 100, 0, 80, 0xc3, 0x50, 0, 0, 0, 0, 0, 0, 0, 0, 0x50, 0x10, 0, 0, 0, 0,
+		0, 0};
 	uint8_t packet[TCP4_ACK_BYTES], without[TCP4_ACK_BYTES];
-	tcp4_ack_encode(&connection, packet);
-	memcpy(without, packet, sizeof without);
+	assert_int_equal(tcp4_ack_encode(&connection, packet), sizeof expected);
+	memcpy(without, packet, sizeof expected);
 	memset(without + 10, 0, 2);
 	memset(without + 36, 0, 2);
 	assert_memory_equal(without, expected, sizeof expected);
@@ -39,10 +39,27 @@ static void the_packet_is_as_on_the_wire(void **state)
 	assert_int_equal(sum(packet + 20, 20, sum(packet + 12, 8, 6 + 20)), 0xffff);
 }
 
+static void the_ipv6_packet_is_as_on_the_wire(void **state)
+{
+	(void)state;
+	static const struct tcp4_connection connection = {.local_ip = IP6(0x20010db800200000, 5),
+		.client_ip = IP6(0x20010db800200000, 0x525400aa0002),
+		.local_port = 80,
+		.client_port = 50000};
+	static const uint8_t expected[56] = {0x60, 0, 0, 0, 0, 20, 6, 64, 0x20, 1, 0xd, 0xb8, 0,
+		0x20, 0, 0, 0, 0, 0, 0, 0, 0, 0, 5, 0x20, 1, 0xd, 0xb8, 0, 0x20, 0, 0, 0, 0, 0x52,
+		0x54, 0, 0xaa, 0, 2, 0, 80, 0xc3, 0x50, 0, 0, 0, 0, 0, 0, 0, 0, 0x50, 0x10, 0, 0};
+	uint8_t packet[TCP4_ACK_BYTES];
+	assert_int_equal(tcp4_ack_encode(&connection, packet), 60);
+	assert_memory_equal(packet, expected, sizeof expected);
+	assert_int_equal(sum(packet + 40, 20, sum(packet + 8, 32, 6 + 20)), 0xffff);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_packet_is_as_on_the_wire),
+		cmocka_unit_test(the_ipv6_packet_is_as_on_the_wire),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -14,37 +14,50 @@
 static void connections_come_back_from_their_message(void **state)
 {
 	(void)state;
-	static const struct tcp4_connection list[2] = {{.local_ip = 0x0a000032,
-							       .client_ip = 0x0a000064,
-							       .local_port = 80,
-							       .client_port = 65535},
-		{.local_ip = 0xc0a80001,
-			.client_ip = 0x01020304,
-			.local_port = 8080,
-			.client_port = 1}};
+	static const struct tcp4_connection list[3] = {
+		{IP6(0x20010db800200000, 5), IP6(0x20010db800200000, 0x100), 2049, 700},
+		{0x0a000032, 0x0a000064, 80, 65535}, {0xc0a80001, 0x01020304, 8080, 1}};
 	static const uint8_t expected[24] = {10, 0, 0, 50, 10, 0, 0, 100, 0, 80, 255, 255, 192, 168,
 		0, 1, 1, 2, 3, 4, 0x1f, 0x90, 0, 1};
-	struct tcp4_connection again[2];
-	uint8_t bytes[24];
-	assert_int_equal(address_told_pack(list, 2, bytes), sizeof bytes);
-	assert_memory_equal(bytes, expected, sizeof expected);
-	assert_int_equal(address_told_unpack(bytes, sizeof bytes, again, 2), 2);
-	for (unsigned i = 0; i < 2; i++) {
-		assert_int_equal(again[i].local_ip, list[i].local_ip);
-		assert_int_equal(again[i].client_ip, list[i].client_ip);
-		assert_int_equal(again[i].local_port, list[i].local_port);
-		assert_int_equal(again[i].client_port, list[i].client_port);
+	static const uint8_t expected6[36] = {0x20, 1, 0xd, 0xb8, 0, 0x20, [15] = 5, 0x20, 1, 0xd,
+		0xb8, 0, 0x20, [30] = 1, 0, 8, 1, 2, 0xbc};
+	Pxe__Connections message = PXE__CONNECTIONS__INIT;
+	struct tcp4_connection again[3];
+	uint8_t bytes[3 * ADDRESS_TOLD6_BYTES];
+	address_told_pack(list, 3, bytes, &message);
+	assert_int_equal(message.ip4.len, sizeof expected);
+	assert_memory_equal(message.ip4.data, expected, sizeof expected);
+	assert_int_equal(message.ip6.len, sizeof expected6);
+	assert_memory_equal(message.ip6.data, expected6, sizeof expected6);
+	assert_int_equal(address_told_unpack(&message, again, 3), 3);
+	for (unsigned i = 0; i < 3; i++) {
+		const struct tcp4_connection *sent = &list[(i + 1) % 3]; /* IPv4 comes first */
+		assert_true(again[i].local_ip == sent->local_ip);
+		assert_true(again[i].client_ip == sent->client_ip);
+		assert_int_equal(again[i].local_port, sent->local_port);
+		assert_int_equal(again[i].client_port, sent->client_port);
 	}
+}
+
+static size_t unpacked(size_t bytes4, size_t bytes6)
+{
+	/* The second IPv6 connection has no client address. */
+	static uint8_t bytes[2 * ADDRESS_TOLD6_BYTES] = {0x20, [16] = 0x20, [36] = 0x20};
+	Pxe__Connections message = PXE__CONNECTIONS__INIT;
+	struct tcp4_connection list[2];
+	message.ip4 = (ProtobufCBinaryData){bytes4, bytes};
+	message.ip6 = (ProtobufCBinaryData){bytes6, bytes};
+	return address_told_unpack(&message, list, 2);
 }
 
 static void what_is_cut_short_or_too_much_is_left_out(void **state)
 {
 	(void)state;
-	static const uint8_t bytes[36] = {10, 0, 0, 1};
-	struct tcp4_connection list[2];
-	assert_int_equal(address_told_unpack(bytes, 11, list, 2), 0);
-	assert_int_equal(address_told_unpack(bytes, 23, list, 2), 1);
-	assert_int_equal(address_told_unpack(bytes, 36, list, 2), 2);
+	assert_int_equal(unpacked(11, 35), 0);
+	assert_int_equal(unpacked(23, 0), 1);
+	assert_int_equal(unpacked(36, 36), 2);
+	assert_int_equal(unpacked(12, 36), 2);
+	assert_int_equal(unpacked(0, 72), 1);
 }
 
 /* ---- who told what */
@@ -90,11 +103,13 @@ static int teardown(void **state)
 }
 
 /* One connection from this port of a client. */
-static const uint8_t *from_port(uint8_t port)
+static const Pxe__Connections *from_port(uint8_t port)
 {
 	static uint8_t packed[ADDRESS_TOLD_BYTES] = {10, 0, 0, 50, 10, 0, 0, 100, 0, 80, 0, 0};
+	static Pxe__Connections message = PXE__CONNECTIONS__INIT;
 	packed[11] = port;
-	return packed;
+	message.ip4 = (ProtobufCBinaryData){sizeof packed, packed};
+	return &message;
 }
 
 static const struct address_told_member *member(struct rig *rig, uint64_t id)
@@ -108,19 +123,19 @@ static const struct address_told_member *member(struct rig *rig, uint64_t id)
 static void what_a_node_says_replaces_what_it_said_before(void **state)
 {
 	struct rig *rig = *state;
-	address_told_put(&rig->told, rig->model, 2, from_port(1), ADDRESS_TOLD_BYTES);
-	address_told_put(&rig->told, rig->model, 2, from_port(2), ADDRESS_TOLD_BYTES);
+	address_told_put(&rig->told, rig->model, 2, from_port(1));
+	address_told_put(&rig->told, rig->model, 2, from_port(2));
 	assert_int_equal(member(rig, 2)->own.count, 1);
 	assert_int_equal(member(rig, 2)->own.list[0].client_port, 2);
-	address_told_put(&rig->told, rig->model, 2, NULL, 0);
+	address_told_put(&rig->told, rig->model, 2, &(Pxe__Connections)PXE__CONNECTIONS__INIT);
 	assert_int_equal(member(rig, 2)->own.count, 0);
 }
 
 static void what_others_were_told_counts_beside_it(void **state)
 {
 	struct rig *rig = *state;
-	address_told_put(&rig->told, rig->model, 2, from_port(1), ADDRESS_TOLD_BYTES);
-	address_told_relay(&rig->told, rig->model, 2, from_port(2), ADDRESS_TOLD_BYTES);
+	address_told_put(&rig->told, rig->model, 2, from_port(1));
+	address_told_relay(&rig->told, rig->model, 2, from_port(2));
 	assert_int_equal(member(rig, 2)->own.count, 1);
 	assert_int_equal(member(rig, 2)->own.list[0].client_port, 1);
 	assert_int_equal(member(rig, 2)->relayed.count, 1);
@@ -130,15 +145,15 @@ static void what_others_were_told_counts_beside_it(void **state)
 static void who_never_spoke_to_us_is_known_by_others(void **state)
 {
 	struct rig *rig = *state;
-	address_told_relay(&rig->told, rig->model, 3, from_port(7), ADDRESS_TOLD_BYTES);
+	address_told_relay(&rig->told, rig->model, 3, from_port(7));
 	assert_int_equal(member(rig, 3)->relayed.list[0].client_port, 7);
 }
 
 static void who_speaks_itself_needs_no_others(void **state)
 {
 	struct rig *rig = *state;
-	address_told_relay(&rig->told, rig->model, 2, from_port(2), ADDRESS_TOLD_BYTES);
-	address_told_put(&rig->told, rig->model, 2, from_port(3), ADDRESS_TOLD_BYTES);
+	address_told_relay(&rig->told, rig->model, 2, from_port(2));
+	address_told_put(&rig->told, rig->model, 2, from_port(3));
 	assert_int_equal(member(rig, 2)->relayed.count, 0);
 	assert_int_equal(member(rig, 2)->own.list[0].client_port, 3);
 }
@@ -146,12 +161,11 @@ static void who_speaks_itself_needs_no_others(void **state)
 static void members_that_are_gone_make_room_and_members_do_not(void **state)
 {
 	struct rig *rig = *state;
-	address_told_put(&rig->told, rig->model, 2, from_port(1), ADDRESS_TOLD_BYTES);
+	address_told_put(&rig->told, rig->model, 2, from_port(1));
 	for (uint64_t stranger = 100; stranger < 100 + 2 * MODEL_MEMBERS_MAX; stranger++)
-		address_told_put(
-			&rig->told, rig->model, stranger, from_port(9), ADDRESS_TOLD_BYTES);
+		address_told_put(&rig->told, rig->model, stranger, from_port(9));
 	assert_non_null(member(rig, 2));
-	address_told_put(&rig->told, rig->model, 3, from_port(4), ADDRESS_TOLD_BYTES);
+	address_told_put(&rig->told, rig->model, 3, from_port(4));
 	assert_int_equal(member(rig, 3)->own.list[0].client_port, 4);
 }
 
@@ -180,11 +194,11 @@ static void connections_on_other_addresses_push_none_off(void **state)
 	}
 	assert_int_equal(address_told_choose(rig->model, list, OTHERS + 3), 3);
 	for (uint32_t i = 0; i < 3; i++)
-		assert_int_equal(list[i].client_ip, OTHERS + i);
+		assert_int_equal(ip_v4(list[i].client_ip), OTHERS + i);
 	for (uint32_t i = 0; i < ALL; i++)
 		list[i] = (struct tcp4_connection){.local_ip = 0x0a000032, .client_ip = i};
 	assert_int_equal(address_told_choose(rig->model, list, ALL), ADDRESS_TOLD_MAX);
-	assert_int_equal(list[ADDRESS_TOLD_MAX - 1].client_ip, ADDRESS_TOLD_MAX - 1);
+	assert_int_equal(ip_v4(list[ADDRESS_TOLD_MAX - 1].client_ip), ADDRESS_TOLD_MAX - 1);
 	free(list);
 }
 
