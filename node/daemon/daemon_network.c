@@ -2,7 +2,7 @@
  * content is confined to it, and whether that is served by IPv6. */
 #include "node/daemon/daemon_impl.h"
 #include "node/log/log.h"
-#include "node/nfs/nfs_rpc.h"
+#include "node/nfs/nfs_answer.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "store/model/lookup_ip6.h"

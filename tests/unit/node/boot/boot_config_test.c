@@ -485,6 +485,21 @@ static void test_names_with_line_ends_stay_in_their_line(void **state)
 	expect_part(PXELINUX, 1, "# host n?01, profile debian12 from host n?01\n");
 }
 
+static void test_grub_gets_ipv6_addresses_in_brackets(void **state)
+{
+	static const char *const urls[] = {"http://[2001:db8::1]:8080", "http://[2001:db8::2]:80"};
+	const struct boot_client client = {.mac = {0x52, 0x54, 0, 0xaa, 0, 1},
+		.mac_bytes = 6,
+		.ip = IP6(0x20010db800000000, 77)};
+	char *config = boot_grub_config(&site, &client, urls, 2, 0);
+
+	(void)state;
+	assert_non_null(strstr(config, "  set node0=\"(http,[2001:db8::1]:8080)\"\n"
+				       "  set node1=\"(http,[2001:db8::2])\"\nelse\n"
+				       "  set node0=\"(tftp,[2001:db8::1])\"\n"));
+	free(config);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -513,6 +528,7 @@ int main(void)
 		cmocka_unit_test_setup(test_what_uboot_cannot_carry_is_said, site_make),
 		cmocka_unit_test_setup(test_pxelinux_waits_and_reads_again, site_make),
 		cmocka_unit_test_setup(test_names_with_line_ends_stay_in_their_line, site_make),
+		cmocka_unit_test_setup(test_grub_gets_ipv6_addresses_in_brackets, site_make),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

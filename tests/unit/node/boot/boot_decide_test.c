@@ -1,6 +1,7 @@
 /* Boot decisions as a table of text (client -> answer), and the scripts word by word. */
 #include "node/boot/boot.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/wire/dhcp4_names.h"
 
 #include <setjmp.h>
@@ -761,6 +762,61 @@ static void test_explanation_tells_groups_menus_and_missing_files(void **state)
 	pxe__boot_explanation__free_unpacked(e, NULL);
 }
 
+static void expect_url6(const char *who, enum boot_kind kind, const char *file)
+{
+	struct boot_client client;
+	struct boot_decision decision;
+
+	client_parse(who, &client);
+	boot_decide(&site, &client, IP6(0x20010db800000000, 2), 8080, &decision);
+	assert_int_equal(decision.kind, kind);
+	assert_string_equal(decision.file, file);
+	assert_true(decision.next_server_ip == 0);
+	assert_true(kind != BOOT_NONE || strstr(decision.why, "on an IPv4 server") != NULL);
+}
+
+static void test_ipv6_clients_get_complete_urls(void **state)
+{
+	(void)state;
+	expect_url6("01 uefi-x64 rom", BOOT_LOADER, "tftp://[2001:db8::2]/ipxe/snponly.efi");
+	expect_url6(
+		"01 uefi-x64-http http", BOOT_HTTP, "http://[2001:db8::2]:8080/ipxe/snponly.efi");
+	profiles[0].own_ipxe = true; /* it would be loaded again and again */
+	expect_url6("01 bios ipxe", BOOT_SCRIPT,
+		"http://[2001:db8::2]:8080/boot/52-54-00-aa-00-01.ipxe?arch=0");
+}
+
+static void test_ipv6_firmware_is_not_sent_to_an_ipv4_server(void **state)
+{
+	uint8_t next[IP_BYTES_MAX];
+
+	(void)state;
+	profiles[1].next_server_ip = msg_ip_field(0x0a000009, next);
+	expect_url6("02 uefi-x64 rom", BOOT_NONE, "");
+	profiles[1].next_server_ip = msg_ip_field(IP6(0x20010db800000000, 9), next);
+	expect_url6("02 uefi-x64 rom", BOOT_LOADER, "tftp://[2001:db8::9]/grubx64.efi");
+	own_http.path = text("http://10.0.0.9/shim.efi");
+	expect_url6("02 uefi-x64-http http", BOOT_NONE, "");
+	own_http.path = text("http://boot.example/shim.efi");
+	expect_url6("02 uefi-x64-http http", BOOT_HTTP, "http://boot.example/shim.efi");
+}
+
+static void test_ipv6_scripts_do_not_depend_on_ipv4(void **state)
+{
+	static const char *const urls[] = {"http://[2001:db8::2]:80"};
+	struct boot_client client;
+	char *script;
+
+	(void)state;
+	client_parse("03 uefi-x64 ipxe @2001:db8::1", &client);
+	hosts[2].ip.len = 0;
+	client.is_autoexec = true;
+	script = boot_script(&site, &client, urls, 1);
+	assert_non_null(strstr(script, "\nifconf --configurator ipv6 ||\n"));
+	assert_non_null(strstr(script, " ${ip6}\nchain http://[2001:db8::2]:80/x"));
+	free(script);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -787,6 +843,9 @@ int main(void)
 		cmocka_unit_test_setup(test_explanation_names_the_origin, site_make),
 		cmocka_unit_test_setup(
 			test_explanation_tells_groups_menus_and_missing_files, site_make),
+		cmocka_unit_test_setup(test_ipv6_clients_get_complete_urls, site_make),
+		cmocka_unit_test_setup(test_ipv6_firmware_is_not_sent_to_an_ipv4_server, site_make),
+		cmocka_unit_test_setup(test_ipv6_scripts_do_not_depend_on_ipv4, site_make),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

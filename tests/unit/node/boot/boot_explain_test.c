@@ -254,6 +254,27 @@ static void test_a_host_has_the_reservation_of_the_subnet_where_it_is(void **sta
 	pxe__boot_explanation__free_unpacked(e, NULL);
 }
 
+static bool warns_of_ipv4(struct site *site, const char *args, ipaddr ip)
+{
+	static const char *const urls[] = {"http://node"};
+	site->profile.args = text(args);
+	put_profile(site);
+	site->client.ip = ip;
+	Pxe__BootExplanation *e = boot_explain(&site->source, &site->client, ip + 1, 80, urls, 1);
+	bool warns = explained(e, "problem", "configures IPv4");
+	pxe__boot_explanation__free_unpacked(e, NULL);
+	return warns;
+}
+
+static void test_arguments_that_require_ipv4_are_a_problem_without_it(void **state)
+{
+	const ipaddr ip6 = IP6(0x20010db800000000, 77);
+	assert_true(warns_of_ipv4(*state, "quiet ip=dhcp", ip6));
+	assert_true(warns_of_ipv4(*state, "ip={{ip}}::{{gateway}} quiet", ip6));
+	assert_false(warns_of_ipv4(*state, "ip=dhcp6 noip=dhcp", ip6));
+	assert_false(warns_of_ipv4(*state, "quiet ip=dhcp", 0x0a000005));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -261,6 +282,7 @@ int main(void)
 		TEST(test_explanation_tells_arguments_that_a_program_would_change),
 		TEST(test_a_menu_with_nothing_to_choose_is_no_problem),
 		TEST(test_a_host_has_the_reservation_of_the_subnet_where_it_is),
+		TEST(test_arguments_that_require_ipv4_are_a_problem_without_it),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,6 @@
 /* What {{names}} mean for a machine, and where the values come from. */
 #include "node/boot/boot_vars.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/template/template_names.h"
 #include "proto/wire/dhcp4_names.h"
 
@@ -367,6 +368,52 @@ static void test_errors_say_what_to_do(void **state)
 	free(filled);
 }
 
+static const Pxe__Subnet *get_subnet(void *ctx, ipaddr ip)
+{
+	(void)ctx;
+	return ip_is6(ip) ? NULL : &subnet;
+}
+
+static void test_ip_is_ipv6_only_for_a_machine_without_ipv4(void **state)
+{
+	static const char *const urls[] = {"http://[2001:db8::1]:80"};
+	static struct boot_vars vars;
+	static uint8_t bytes[2][IP_BYTES_MAX];
+	ProtobufCBinaryData both[] = {msg_ip_field(IP6(0x20010db800000000, 5), bytes[0]),
+		msg_ip_field(0x0a000005, bytes[1])};
+	Pxe__Subnet subnet6 = PXE__SUBNET__INIT;
+	struct boot_source source = site;
+
+	(void)state;
+	source.subnet_of = get_subnet;
+	settings.service_ip = settings.dns_ip = both;
+	settings.n_service_ip = settings.n_dns_ip = 2;
+	EXPECT("root_server", "10.0.0.5");
+	EXPECT("ip4", "10.0.0.77");
+	assert_null(value_of("ip6"));
+
+	subnet6.prefix_len = 64;
+	choice.subnet = &subnet6;
+	client.ip = IP6(0x20010db800000000, 0x77);
+	boot_vars_init(&vars, &source, &client, &choice, urls, 1);
+	assert_string_equal(vars.ip, "10.0.0.77");
+	assert_string_equal(vars.ip6, "2001:db8::77");
+	assert_string_equal(vars.gateway, "10.0.0.254");
+	assert_string_equal(vars.netmask, "255.255.252.0");
+	assert_string_equal(vars.root_server, "10.0.0.5");
+	assert_string_equal(vars.server, "[2001:db8::1]");
+
+	host.ip.len = 0;
+	EXPECT("ip", "2001:db8::77");
+	EXPECT("gateway", "");
+	EXPECT("netmask", "64");
+	EXPECT("dns", "2001:db8::5");
+	EXPECT("root_server", "[2001:db8::5]");
+	assert_null(value_of("ip4"));
+	client.other_ip = 0x0a000063;
+	EXPECT("ip", "10.0.0.99");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -381,6 +428,7 @@ int main(void)
 		cmocka_unit_test_setup(test_ipxe_fills_in_what_it_knows_itself, site_make),
 		cmocka_unit_test_setup(test_levels_add_to_the_arguments_of_the_profile, site_make),
 		cmocka_unit_test_setup(test_errors_say_what_to_do, site_make),
+		cmocka_unit_test_setup(test_ip_is_ipv6_only_for_a_machine_without_ipv4, site_make),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

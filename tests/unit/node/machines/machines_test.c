@@ -261,6 +261,25 @@ static void each_change_of_a_boot_is_told_and_no_repeat(void **state)
 	assert_string_equal(text, "cancelled debian12");
 }
 
+static void a_dual_stack_machine_has_both_addresses_and_its_ipv4_subnet(void **state)
+{
+	struct machines_inventory *inventory = calloc(1, sizeof *inventory);
+	struct machines_entry entry;
+	struct event event = event_of(PXE__EVENT_KIND__EVENT_DHCP_ACK, 1);
+	(void)state;
+	event.stage = PXE__BOOT_STAGE__STAGE_SYSTEM;
+	event.ip = 0x0a000005;
+	machines_inventory_step(inventory, &event, NULL, "lab", NOW);
+	event.ip = IP6(0x20010db800000000, 5);
+	event.has_uuid = true; /* of the system's DUID */
+	machines_inventory_step(inventory, &event, NULL, "lab6", NOW);
+	assert_int_equal(machines_inventory_take(inventory, &entry, 1), 1);
+	assert_true(entry.ip == 0x0a000005 && entry.ip6 == event.ip);
+	assert_string_equal(entry.subnet, "lab");
+	assert_false(entry.has_uuid);
+	free(inventory);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -273,6 +292,7 @@ int main(void)
 		cmocka_unit_test(made_up_machines_are_bounded),
 		cmocka_unit_test(a_claimed_boot_ends_by_report_or_by_the_systems_first_request),
 		cmocka_unit_test(each_change_of_a_boot_is_told_and_no_repeat),
+		cmocka_unit_test(a_dual_stack_machine_has_both_addresses_and_its_ipv4_subnet),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

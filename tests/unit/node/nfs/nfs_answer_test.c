@@ -577,6 +577,33 @@ static void test_export_lists_as_many_images_as_fit(void **state)
 	assert_true(s->answer.head_bytes > NFS_FOLDER_MAX - 16);
 }
 
+/* GETADDR of rpcbind 4. Returns the reply's accept_stat; its address is left in s->in. */
+static uint32_t ask_address(struct site *s, ipaddr local_ip, const char *netid)
+{
+	nfs_kit_begin(&s->call, NFS_PORTMAP, 4, 3);
+	cursor_put_u32(&s->call.out, NFS_MOUNT_PROGRAM);
+	cursor_put_u32(&s->call.out, 3);
+	nfs_kit_text(&s->call, netid);
+	nfs_kit_text(&s->call, "");
+	nfs_kit_text(&s->call, "");
+	assert_int_equal(
+		nfs_answer_portmap(local_ip, s->call.data, s->call.out.size, &s->answer), 0);
+	cursor_reader_init(&s->in, s->answer.head + 24, s->answer.head_bytes - 24);
+	return cursor_u32(&s->in);
+}
+
+static void ipv6_clients_get_a_universal_address(void **state)
+{
+	struct site *s = *state;
+	const ipaddr ip6 = IP6(0x20010db800000000, 5);
+	assert_int_equal(ask_address(s, ip6, "tcp6"), NFS_RPC_SUCCESS);
+	assert_int_equal(cursor_u32(&s->in), 15);
+	assert_memory_equal(s->answer.head + 32, "2001:db8::5.8.1", 15);
+	assert_int_equal(ask_address(s, ip6, "udp6"), NFS_RPC_SUCCESS);
+	assert_int_equal(cursor_u32(&s->in), 0);
+	assert_int_equal(ask_address(s, 0x0a000005, "tcp"), NFS_RPC_PROG_MISMATCH);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -599,6 +626,7 @@ int main(void)
 		cmocka_unit_test(a_call_that_is_too_long_is_known_by_its_mark),
 		cmocka_unit_test_setup_teardown(
 			test_export_lists_as_many_images_as_fit, setup, teardown),
+		ON_SITE(ipv6_clients_get_a_universal_address),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -43,7 +43,7 @@ static int teardown(void **state)
 static void tell(struct site *s, unsigned from)
 {
 	size_t count = nfs_readers_get(s->node[from], s->list);
-	uint8_t *data = malloc(count * NFS_READER_BYTES + 1);
+	uint8_t *data = malloc(count * NFS_READER6_BYTES + 1);
 	for (int is6 = 0; is6 < 2; is6++)
 		nfs_readers_on_told(
 			s->node[1 - from], is6, data, nfs_readers_pack(s->list, count, is6, data));
@@ -162,6 +162,19 @@ static void where_there_is_no_room_the_oldest_goes(void **state)
 	assert_int_equal(s->list[NFS_READERS_MAX - 1].ip, UINT32_MAX);
 }
 
+static void readers_of_both_families_reach_the_other_node(void **state)
+{
+	struct site *s = *state;
+	const ipaddr ip6 = IP6(0x20010db800000000, 7);
+	nfs_readers_note(s->node[0], ip6, ip6 + 1, new_version, true);
+	nfs_readers_note(s->node[0], 7, HERE, old_version, true);
+	tell(s, 0);
+	assert_int_equal(now(s, 1), 2);
+	assert_true(s->list[0].ip == 7 && s->list[1].ip == ip6);
+	assert_memory_equal(s->list[1].id, new_version, NFS_ID_BYTES);
+	assert_int_equal(s->list[1].mounted_s, NOW_S);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -174,6 +187,7 @@ int main(void)
 		TEST(a_time_to_come_is_now),
 		TEST(nothing_is_noted_while_the_time_is_not_known),
 		TEST(where_there_is_no_room_the_oldest_goes),
+		TEST(readers_of_both_families_reach_the_other_node),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

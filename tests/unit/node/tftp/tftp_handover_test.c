@@ -310,6 +310,20 @@ static void texts_are_bounded_together(void **state)
 	tftp_handovers_free(table);
 }
 
+static void ipv6_addresses_are_sent_whole_and_never_mixed_with_ipv4(void **state)
+{
+	(void)state;
+	struct tftp_handover handover = blob(1), back;
+	struct tftp_handover_message message;
+	handover.client_ip = IP6(0x20010db800000000, 1);
+	tftp_handover_encode(&handover, 0, &message);
+	assert_false(tftp_handover_decode(&message.transfer, &back));
+	handover.local_ip = handover.client_ip + 4;
+	tftp_handover_encode(&handover, 0, &message);
+	assert_true(tftp_handover_decode(&message.transfer, &back));
+	assert_true(back.client_ip == handover.client_ip && back.local_ip == handover.local_ip);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -321,6 +335,7 @@ int main(void)
 		cmocka_unit_test(the_table_is_bounded),
 		cmocka_unit_test(the_next_are_told_from_the_oldest_on),
 		cmocka_unit_test(texts_are_bounded_together),
+		cmocka_unit_test(ipv6_addresses_are_sent_whole_and_never_mixed_with_ipv4),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 #include "node/timeline/timeline.h"
 #include "node/timeline/timeline_history.h"
 #include "node/timeline/timeline_service.h"
+#include "proto/msg/msg_ip.h"
 
 #include <fcntl.h>
 #include <setjmp.h>
@@ -457,6 +458,61 @@ static void a_grub_that_stalls_in_proxy_mode_names_the_cause(void **state) /* FI
 	timeline_free(timeline);
 }
 
+#define IP4_OF_ONE 0x0a000001
+#define IP6_OF_ONE IP6(0x20010db800000000, 1)
+
+/* An event of the machine that tell() is about. `arch` 0: none. */
+static const struct timeline_boot *tell_by(struct timeline *timeline, ipaddr ip, uint64_t at_ms,
+	Pxe__EventKind kind, uint32_t arch, const char *text)
+{
+	Pxe__Event event = PXE__EVENT__INIT;
+	uint8_t mac[6] = {0x52, 0x54, 0, 0, 0, 1}, bytes[IP_BYTES_MAX];
+	event.at_ms = at_ms;
+	event.kind = kind;
+	event.arch = arch;
+	event.text = (char *)(uintptr_t)text;
+	event.mac = (ProtobufCBinaryData){sizeof mac, mac};
+	event.ip = msg_ip_field(ip, bytes);
+	return timeline_step(timeline, &event, TIMELINE_GOES_ON);
+}
+
+static void a_boot_by_both_families_is_one_boot(void **state)
+{
+	struct timeline *timeline = timeline_new();
+	const struct timeline_boot *boot;
+	(void)state;
+	tell_by(timeline, 0, 1000, K(DHCP_DISCOVER), 8, "");
+	tell(timeline, 1100, K(TFTP_DONE), S(LOADER), "ipxe/snponly.efi");
+	tell_by(timeline, IP6_ANY, 1200, K(DHCP_DISCOVER), 0, ""); /* UEFI's IPv6 driver */
+	tell(timeline, 1300, K(SCRIPT), S(SCRIPT), "boot.ipxe");   /* it exits */
+	tell_by(timeline, IP6_ANY, 2000, K(DHCP_DISCOVER), 8, "");
+	tell_by(timeline, IP6_OF_ONE, 2100, K(TFTP_DONE), 0, "ipxe/snponly.efi");
+	tell_by(timeline, 0, 3000, K(DHCP_DISCOVER), 8, "iPXE");
+	tell_by(timeline, IP6_ANY, 3001, K(DHCP_DISCOVER), 8, "iPXE");
+	boot = tell_by(timeline, IP6_OF_ONE, 3100, K(SCRIPT), 0, "boot.ipxe");
+	assert_int_equal(boots_of(timeline), 1);
+	assert_ptr_equal(timeline_boot_of_ip(timeline, IP4_OF_ONE), boot);
+	assert_ptr_equal(timeline_boot_of_ip(timeline, IP6_OF_ONE), boot);
+	tell_by(timeline, 0, 4000, K(DHCP_DISCOVER), 8, ""); /* a restart */
+	assert_int_equal(boots_of(timeline), 2);
+	timeline_free(timeline);
+}
+
+static void a_system_adds_its_address_of_the_other_family_once(void **state)
+{
+	struct timeline *timeline = timeline_new();
+	const struct timeline_boot *boot;
+	(void)state;
+	boot_all(timeline, 1000);
+	boot = tell(timeline, 20000, K(SYSTEM_UP), S(SYSTEM), "");
+	tell(timeline, 20100, K(PHONE_HOME), S(NONE), "ok");
+	assert_ptr_equal(tell_by(timeline, IP6_OF_ONE, 21000, K(SYSTEM_UP), 0, ""), boot);
+	assert_true(boot->ip == IP4_OF_ONE && boot->ip6 == IP6_OF_ONE);
+	assert_int_equal(boot->state, PXE__BOOT_STATE__BOOT_REPORTED);
+	assert_null(tell_by(timeline, IP6_OF_ONE, 22000, K(SYSTEM_UP), 0, ""));
+	timeline_free(timeline);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -473,6 +529,8 @@ int main(void)
 		cmocka_unit_test(a_grub_that_stalls_in_proxy_mode_names_the_cause),
 		cmocka_unit_test(files_are_bounded),
 		cmocka_unit_test(filters_take_machines_and_names),
+		cmocka_unit_test(a_boot_by_both_families_is_one_boot),
+		cmocka_unit_test(a_system_adds_its_address_of_the_other_family_once),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
