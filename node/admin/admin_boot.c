@@ -23,7 +23,7 @@ struct boot_message {
 	Pxe__BootStep step[TIMELINE_STEPS];
 	Pxe__BootStep *steps[TIMELINE_STEPS];
 	char *nodes[TIMELINE_NODES];
-	uint8_t ip[4];
+	uint8_t ip[IP_BYTES_MAX], ip6[IP_BYTES_MAX];
 };
 
 struct boot_part {
@@ -101,10 +101,10 @@ static void fill(struct boot_part *part, const struct timeline_boot *boot)
 	message->boot.profile = borrowed(boot->profile);
 	message->boot.text = borrowed(boot->text);
 	message->boot.arch = boot->arch;
-	if (boot->ip != 0) {
-		msg_ip4_put(ip_v4(boot->ip), message->ip);
-		message->boot.ip = (ProtobufCBinaryData){4, message->ip};
-	}
+	if (boot->ip != 0)
+		message->boot.ip = msg_ip_field(boot->ip, message->ip);
+	if (boot->ip6 != 0)
+		message->boot.ip6 = msg_ip_field(boot->ip6, message->ip6);
 	for (unsigned i = 0; i < TIMELINE_NODES; i++) {
 		if ((boot->nodes & 1u << i) != 0) {
 			message->nodes[message->boot.n_nodes++] =
