@@ -50,7 +50,7 @@ def lab(tmp_path_factory):
         first.pxectl("profile", "add", "os", "--image", "os", "--kernel", "kernel", "--template", f"answers={top / 'answers'}")
         first.pxectl("host", "add", "a", "--mac", MAC, "--profile", "os")
         first.pxectl("cluster", "set", "syslog=yes")
-        made.machine6 = made.client("a", MAC)
+        made.machine6 = made.client("c1", MAC)
         ipv6.add_address(made.machine6.ns, ipv6.derived(MAC))
         wait_for("the IPv6 listeners", lambda: all(listening(node) == PORTS for node in made.nodes))
         yield made
