@@ -35,6 +35,9 @@ static void test_items(void **state)
 		{"menu{ items{ text=A profile=a server_ip*5=10.0.0.# } }",
 			"menu.items: 5 addresses as boot server of a menu item: use at most 4"},
 		{"menu{ items{ text=WDS type=15 server_ip=10.0.0.1 } }", NULL},
+		{"menu{ items{ text=WDS type=15 server_ip=fd00::1 } }",
+			"menu.items: boot server of a menu item fd00::1 is an IPv6 address: "
+			"give an IPv4 address"},
 		{"menu{ items{ text=WDS type=15 } }",
 			"menu.items: menu item 'WDS' boots nothing: give it a profile, "
 			"or the type and the addresses of another boot server"},

@@ -67,6 +67,9 @@ static void test_other_servers(void **state)
 		&pxe__profile__descriptor, "name=p image=i", judge_profile, 2};
 	static const struct rule_case cases[] = {
 		{"next_server_ip=10.0.0.9", NULL},
+		{"next_server_ip=fd00::9",
+			"next_server_ip: next server fd00::9 is an IPv6 address: "
+			"give an IPv4 address"},
 		{"next_server_ip=10.0.0.9 loaders{ arch=any path=/a\\b }", NULL},
 		{"next_server_ip=224.0.0.1",
 			"next_server_ip: next server 224.0.0.1 is not a valid unicast address"},

@@ -18,6 +18,10 @@ static void test_addresses_of_the_cluster(void **state)
 		{"", NULL},
 		{"cluster=", "cluster: cluster name is missing"},
 		{"server_ip=10.0.0.1", NULL},
+		{"server_ip=fd00::1", "server_ip: server address fd00::1 is an IPv6 address: "
+				      "give an IPv4 address"},
+		{"service_ip=fd00::5 dns_ip=10.0.0.53 dns_ip=fd00::53 dns_update_ip=fd00::53",
+			NULL},
 		{"server_ip=0.0.0.1",
 			"server_ip: server address 0.0.0.1 is not a valid unicast address"},
 		{"service_ip*16=10.0.0.#", NULL},
