@@ -3,6 +3,7 @@
 #include "ctl/object/arp_ask.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/wire/neighbour.h"
 
 #include <string.h>
 
@@ -53,8 +54,7 @@ int join_segment_check(const struct ctl *ctl, const char *interface, const Pxe__
 		"there. This host has not joined, and the token was not used.\n  Name the boot "
 		"interface with --interface, or check its cable and VLAN.\n  A witness may be on "
 		"any segment: pxectl cluster token create --witness\n  %s",
-		interface, survey->neighbours[0]->name, TEXT_IP(first),
-		ip_is6(first) ? "neighbour solicitations" : "ARP",
+		interface, survey->neighbours[0]->name, TEXT_IP(first), neighbour_protocol(first),
 		survey->has_service
 			? "Machines could not reach the cluster's service addresses on this node."
 			: "If DHCP relays forward requests to every node, join with --other-segment; "

@@ -1,5 +1,5 @@
 /* ctl/cluster/join_segment.h: before a join: is this machine's boot interface on the segment of the
- * serving nodes? Edge file; probes by ARP, and blocks for up to two seconds. */
+ * serving nodes? Edge file; sends probes, and blocks for up to two seconds. */
 #ifndef CTL_CLUSTER_JOIN_SEGMENT_H
 #define CTL_CLUSTER_JOIN_SEGMENT_H
 

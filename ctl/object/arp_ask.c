@@ -2,7 +2,7 @@
 
 #include "ctl/object/segment.h"
 #include "proto/base/clock.h"
-#include "proto/wire/arp.h"
+#include "proto/wire/neighbour.h"
 
 #include <assert.h>
 #include <poll.h>
@@ -25,53 +25,91 @@ static int add_answer(struct arp_answer answers[ARP_ASK_MAX], int count, ipaddr 
 	return count + 1;
 }
 
+struct query {
+	const ipaddr *ips;
+	size_t count;
+	uint8_t mac[ARP_MAC_BYTES];
+	struct pollfd socket[2]; /* by ip_is6(); fd is negative if the family is not needed */
+	struct sockaddr_ll address[2];
+	struct arp_answer *answers;
+	int answered;
+};
+
+static void receive(struct query *query, bool is6)
+{
+	uint8_t body[NEIGHBOUR_BYTES_MAX];
+	struct sockaddr_ll from = {0};
+	socklen_t from_bytes = sizeof from;
+	struct neighbour_message message;
+	ssize_t bytes = recvfrom(
+		query->socket[is6].fd, body, sizeof body, 0, (struct sockaddr *)&from, &from_bytes);
+
+	if (bytes < 0 || !neighbour_decode(is6, body, (size_t)bytes, from.sll_addr, &message))
+		return;
+	for (size_t i = 0; i < query->count; i++)
+		if (message.sender_ip == query->ips[i])
+			query->answered = add_answer(
+				query->answers, query->answered, query->ips[i], message.sender_mac);
+}
+
 /* Read what comes until then. */
-static int collect(int fd, uint64_t until_ms, const ipaddr *ips, size_t ip_count,
-	struct arp_answer answers[ARP_ASK_MAX], int count)
+static void collect(struct query *query, uint64_t until_ms)
 {
 	uint64_t now_ms;
 
 	while ((now_ms = clock_now_ms()) < until_ms) {
-		struct pollfd ready = {.fd = fd, .events = POLLIN};
-		uint8_t body[64];
-		struct arp_packet packet;
-		ssize_t bytes;
-		if (poll(&ready, 1, (int)(until_ms - now_ms)) <= 0)
+		if (poll(query->socket, 2, (int)(until_ms - now_ms)) <= 0)
 			continue;
-		bytes = recv(fd, body, sizeof body, 0);
-		if (bytes < 0 || arp_decode(body, (size_t)bytes, &packet) != ARP_OK)
-			continue;
-		for (size_t i = 0; i < ip_count; i++)
-			if (packet.sender_ip == ips[i])
-				count = add_answer(answers, count, ips[i], packet.sender_mac);
+		for (unsigned i = 0; i < 2; i++)
+			if (query->socket[i].revents != 0)
+				receive(query, i == 1);
 	}
-	return count;
+}
+
+static void send_probe(const struct query *query, ipaddr ip)
+{
+	const struct neighbour_message probe = neighbour_probe(query->mac, ip);
+	struct sockaddr_ll to = query->address[ip_is6(ip)];
+	uint8_t body[NEIGHBOUR_BYTES_MAX];
+	size_t bytes = neighbour_encode(&probe, body, to.sll_addr);
+
+	(void)sendto(query->socket[ip_is6(ip)].fd, body, bytes, 0, (const struct sockaddr *)&to,
+		sizeof to);
+}
+
+static int open_sockets(struct query *query, const char *interface)
+{
+	for (size_t i = 0; i < query->count; i++) {
+		bool is6 = ip_is6(query->ips[i]);
+		int *fd = &query->socket[is6].fd;
+		if (*fd < 0)
+			*fd = segment_open(interface, neighbour_ethertype(is6), query->mac,
+				&query->address[is6]);
+		if (*fd < 0)
+			return *fd;
+	}
+	return 0;
 }
 
 int arp_ask(const char *interface, const ipaddr *ips, size_t count, unsigned wait_ms,
 	struct arp_answer ret_answers[ARP_ASK_MAX])
 {
-	struct sockaddr_ll everybody;
-	uint8_t mac[6], body[ARP_BYTES];
+	struct query query = {.ips = ips,
+		.count = count,
+		.socket = {{.fd = -1, .events = POLLIN}, {.fd = -1, .events = POLLIN}},
+		.answers = ret_answers};
 	uint64_t start_ms = clock_now_ms();
-	int fd, answers = 0;
 
 	assert(interface != NULL && ips != NULL && count <= ARP_ASK_MAX && ret_answers != NULL);
-	fd = segment_open(interface, ARP_ETHERTYPE, mac, &everybody);
-	if (fd < 0)
-		return fd;
-	for (unsigned turn = 0; turn < ASK_TIMES; turn++) {
-		for (size_t i = 0; i < count; i++) {
-			if (ip_is6(ips[i]))
-				continue;
-			struct arp_packet probe = arp_probe(mac, ip_v4(ips[i]));
-			arp_encode(&probe, body);
-			(void)sendto(fd, body, sizeof body, 0, (const struct sockaddr *)&everybody,
-				sizeof everybody);
-		}
-		answers = collect(fd, start_ms + (turn + 1) * wait_ms / ASK_TIMES, ips, count,
-			ret_answers, answers);
+	int result = open_sockets(&query, interface);
+
+	for (unsigned turn = 0; turn < ASK_TIMES && result == 0; turn++) {
+		for (size_t i = 0; i < count; i++)
+			send_probe(&query, ips[i]);
+		collect(&query, start_ms + (turn + 1) * wait_ms / ASK_TIMES);
 	}
-	close(fd);
-	return answers;
+	for (unsigned i = 0; i < 2; i++)
+		if (query.socket[i].fd >= 0)
+			close(query.socket[i].fd);
+	return result < 0 ? result : query.answered;
 }

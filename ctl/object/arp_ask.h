@@ -1,5 +1,5 @@
-/* ctl/object/arp_ask.h: does a machine on the segment have an address? Asks by ARP probe (RFC 5227
- * §2.1.1), which disturbs nobody. Needs CAP_NET_RAW. Edge file. */
+/* ctl/object/arp_ask.h: does a machine on the segment have an address? Asks by ARP or
+ * neighbour discovery, with probes (proto/wire/neighbour.h). Needs CAP_NET_RAW. Edge file. */
 #ifndef CTL_OBJECT_ARP_ASK_H
 #define CTL_OBJECT_ARP_ASK_H
 

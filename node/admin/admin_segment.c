@@ -2,6 +2,7 @@
 
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/wire/neighbour.h"
 #include "store/model/state_level.h"
 
 #include <stdio.h>
@@ -80,9 +81,10 @@ static void describe_split(const struct model *model, const Pxe__Member *member,
 		effect = "It owns only the service addresses of its own segment";
 	}
 	snprintf(ret_text, ADMIN_SEGMENT_BYTES,
-		"%.63s is not on the segment of %.63s: ARP does not pass between their boot "
+		"%.63s is not on the segment of %.63s: %s does not pass between their boot "
 		"interfaces. %s. %s",
-		member->name, other->name, effect, remedy);
+		member->name, other->name, neighbour_protocol(msg_ip_get(other->serve_ip)), effect,
+		remedy);
 }
 
 enum admin_segment admin_segment_describe(const struct model *model,
@@ -117,4 +119,52 @@ enum admin_segment admin_segment_describe(const struct model *model,
 	if (has_service)
 		return ADMIN_SEGMENT_PROBLEM;
 	return share_subnet(model, member, other) ? ADMIN_SEGMENT_WARNING : ADMIN_SEGMENT_NOTE;
+}
+
+struct unrouted {
+	uint32_t hash;
+	const Pxe__Subnet *subnet;
+};
+
+static bool find_unrouted(void *ctx, const void *object)
+{
+	struct unrouted *unrouted = ctx;
+	const Pxe__Subnet *subnet = object;
+	ipaddr network = msg_ip_get(subnet->network_ip);
+
+	if (ip_is6(network) && ip_hash(network) == unrouted->hash)
+		unrouted->subnet = subnet;
+	return true;
+}
+
+enum admin_segment admin_segment_describe_ip6(const struct model *model,
+	const struct replica_view *view, uint64_t id, char ret_text[ADMIN_SEGMENT_BYTES])
+{
+	const Pxe__Member *member = model_member(model, id);
+	const Pxe__PeerStatus *status = status_of(view, id);
+
+	if (member == NULL || status == NULL)
+		return ADMIN_SEGMENT_OK;
+	if (status->ip6_disabled) {
+		snprintf(ret_text, ADMIN_SEGMENT_BYTES,
+			"IPv6 is disabled on the boot interface of %.63s, so it serves no IPv6 clients "
+			"and owns no IPv6 service address. On that node, set the sysctl "
+			"net.ipv6.conf.INTERFACE.disable_ipv6=0, and boot without ipv6.disable=1",
+			member->name);
+		return ADMIN_SEGMENT_PROBLEM;
+	}
+	struct unrouted unrouted = {.hash = status->unrouted_subnet};
+
+	if (unrouted.hash != 0)
+		model_each(model, PXE__OBJECT_KIND__OBJECT_SUBNET, find_unrouted, &unrouted);
+	if (unrouted.subnet == NULL)
+		return ADMIN_SEGMENT_OK;
+	snprintf(ret_text, ADMIN_SEGMENT_BYTES,
+		"%.63s has no route to subnet %.63s (%s), so machines there cannot load files from "
+		"it. If the subnet is behind a relay, add a route on that node. If it is on the "
+		"nodes' segment, add a service address in it, or give it the shared network of the "
+		"nodes' subnet",
+		member->name, unrouted.subnet->name,
+		TEXT_CIDR(msg_ip_get(unrouted.subnet->network_ip), unrouted.subnet->prefix_len));
+	return ADMIN_SEGMENT_WARNING;
 }

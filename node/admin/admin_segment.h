@@ -10,13 +10,17 @@
 enum admin_segment {
 	ADMIN_SEGMENT_OK,
 	ADMIN_SEGMENT_NOTE,    /* probably intended: nodes in several subnets, behind relays */
-	ADMIN_SEGMENT_WARNING, /* probably not intended, but there are no service addresses */
+	ADMIN_SEGMENT_WARNING, /* probably not intended, but it may do no harm */
 	ADMIN_SEGMENT_PROBLEM, /* machines may fail to boot */
 };
 
 /* ret_text names the member and says what is wrong and what to do; it is empty for
  * ADMIN_SEGMENT_OK, which is also the result for a witness and for a member that is down. */
 enum admin_segment admin_segment_describe(const struct model *model,
+	const struct replica_view *view, uint64_t id, char ret_text[ADMIN_SEGMENT_BYTES]);
+/* The same for what keeps the member from serving IPv6 (node/segment/segment_ip6.h).
+ * ADMIN_SEGMENT_OK leaves ret_text as it is. */
+enum admin_segment admin_segment_describe_ip6(const struct model *model,
 	const struct replica_view *view, uint64_t id, char ret_text[ADMIN_SEGMENT_BYTES]);
 /* Are there service addresses, and is the member barred from all of them? */
 bool admin_segment_is_off(const struct model *model, const Pxe__PeerStatus *status);

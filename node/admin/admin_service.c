@@ -23,6 +23,8 @@ static const char *why_not(const struct replica_member_view *member, const Pxe__
 		return "is stopping";
 	if ((member->status.barred_slots & 1u << place->slot) != 0)
 		return "is on another segment";
+	if (member->status.ip6_disabled && place->ip.len == IP_BYTES_MAX)
+		return "has IPv6 disabled";
 	return member->status.can_hold ? "is about to take it over"
 				       : "cannot own one (see its log)";
 }

@@ -76,6 +76,9 @@ static void find_in_segments(struct status *status)
 		Pxe__NodeStatus *node = &status->nodes[i];
 		enum admin_segment found =
 			admin_segment_describe(model, &status->view, node->id, status->segment[i]);
+		if (found == ADMIN_SEGMENT_OK || found == ADMIN_SEGMENT_NOTE)
+			found = admin_segment_describe_ip6(
+				model, &status->view, node->id, status->segment[i]);
 		node->segment = status->segment[i];
 		if (found == ADMIN_SEGMENT_PROBLEM)
 			admin_status_problem(status, "segment", "%s", node->segment);

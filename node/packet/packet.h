@@ -14,7 +14,7 @@
 #include <stdint.h>
 #include <uv.h>
 
-#define PACKET_FILTER_MAX 24
+#define PACKET_FILTER_MAX 32
 #define PACKET_PORTS_MAX  4
 
 struct packet_filter {

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define WORD_BYTES 24
+#define WORD_BYTES 48
 
 static bool find_file(const char *data_dir, char ret_path[PATH_MAX])
 {
@@ -23,11 +23,11 @@ static void read_line(
 	struct segment_loss loss;
 	uint64_t slot, evidence;
 
-	if (sscanf(line, "%23s %23s %23s %23s %23s", word[0], word[1], word[2], word[3], word[4]) !=
+	if (sscanf(line, "%47s %47s %47s %47s %47s", word[0], word[1], word[2], word[3], word[4]) !=
 			5 ||
 		strcmp(word[0], interface) != 0 ||
 		text_u64_parse(word[1], MODEL_SERVICE_MAX - 1, &slot) != 0 ||
-		text_ip4_parse(word[2], &loss.ip) != 0 ||
+		text_ip_parse(word[2], &loss.ip) != 0 ||
 		text_u64_parse(word[3], UINT64_MAX, &loss.winner) != 0 ||
 		text_u64_parse(word[4], SEGMENT_GATEWAY | SEGMENT_ON_LINK, &evidence) != 0)
 		return;
@@ -66,7 +66,7 @@ void segment_file_write(const char *data_dir, const char *interface,
 		if (file == NULL)
 			return;
 		fprintf(file, "%s %u %s %" PRIu64 " %" PRIu32 "\n", interface, slot,
-			TEXT_IP4(loss->ip), loss->winner, loss->evidence);
+			TEXT_IP(loss->ip), loss->winner, loss->evidence);
 	}
 	if (file != NULL)
 		fclose(file);

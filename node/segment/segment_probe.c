@@ -1,5 +1,7 @@
 #include "node/segment/segment_probe.h"
 
+#include "proto/base/array.h"
+
 #include <assert.h>
 #include <string.h>
 #include <unistd.h>
@@ -9,16 +11,21 @@
 #define PROBE_DOUBTFUL    4u /* the host no longer counts as answering */
 #define PROBE_SILENT      6u
 #define PROBE_FRAMES_MAX  512u /* read in one step */
-#define ARP_OP_AT         6u   /* in the body */
+
+void segment_probe_init(struct segment_probe *probe)
+{
+	*probe = (struct segment_probe){.socket = {{.fd = -1}, {.is6 = true, .fd = -1}}};
+}
 
 void segment_probe_fini(struct segment_probe *probe)
 {
-	if (probe->arp.fd >= 0)
-		close(probe->arp.fd);
-	probe->arp.fd = -1;
+	for (size_t i = 0; i < ARRAY_COUNT(probe->socket); i++)
+		if (probe->socket[i].fd >= 0)
+			close(probe->socket[i].fd);
+	segment_probe_init(probe);
 }
 
-static const struct segment_target *target_of(const struct segment_probe *probe, uint32_t ip)
+static const struct segment_target *target_of(const struct segment_probe *probe, ipaddr ip)
 {
 	for (size_t i = 0; i < probe->count; i++)
 		if (probe->target[i].host.ip == ip)
@@ -41,38 +48,35 @@ void segment_probe_set_hosts(
 	probe->count = count;
 }
 
-/* An interface that was created again has another index. */
-static void follow_link(struct segment_probe *probe, const struct address_link *link)
+/* A socket that cannot be opened is tried again only for another interface. */
+static void follow_link(struct packet_neighbour *socket, const struct address_link *link)
 {
-	const struct packet_filter replies = {.count = 4,
-		.code = {BPF_STMT(BPF_LD | BPF_H | BPF_ABS, ARP_OP_AT),
-			BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ARP_REPLY, 0, 1),
-			BPF_STMT(BPF_RET | BPF_K, UINT16_MAX), BPF_STMT(BPF_RET | BPF_K, 0)}};
+	struct packet_filter replies;
 
 	if (!link->has_mac)
 		return;
-	if (link->index != probe->arp.interface_index && probe->arp.fd >= 0)
-		(void)packet_bind(probe->arp.fd, link->index, ARP_ETHERTYPE);
-	else if (link->index != probe->arp.interface_index)
-		probe->arp.fd = packet_open(link->index, ARP_ETHERTYPE, &replies);
-	probe->arp.interface_index = link->index;
-	memcpy(probe->arp.mac, link->mac, ARP_MAC_BYTES);
+	if (socket->fd < 0 && link->index != socket->interface_index) {
+		packet_neighbour_filter_replies(socket->is6, &replies);
+		socket->fd = packet_open(link->index, neighbour_ethertype(socket->is6), &replies);
+		socket->interface_index = link->index;
+	}
+	packet_neighbour_follow(socket, link->index, link->mac);
 }
 
 /* Replies to the kernel's own requests arrive too, and may come from a proxy: they count only if
- * the sender is the expected one. A reply to a probe (RFC 5227) may come from any hardware address,
- * as it does from a bond in the mode balance-alb. */
-static void on_reply(void *ctx, const struct arp_packet *reply)
+ * the sender is the expected one. A reply to an ARP probe (RFC 5227) may come from any hardware
+ * address, as it does from a bond in the mode balance-alb. */
+static void on_reply(void *ctx, const struct neighbour_message *reply)
 {
 	struct segment_probe *probe = ctx;
+	bool is_arp = !ip_is6(reply->sender_ip);
 
-	if (memcmp(reply->target_mac, probe->arp.mac, ARP_MAC_BYTES) != 0)
+	if (is_arp && memcmp(reply->tag, probe->socket[0].mac, ARP_MAC_BYTES) != 0)
 		return;
 	for (size_t i = 0; i < probe->count; i++) {
 		struct segment_target *target = &probe->target[i];
-		bool is_broadcast = (target->host.mac[0] & 1) != 0;
 		if (target->host.ip == reply->sender_ip &&
-			(reply->target_ip == 0 || is_broadcast ||
+			((is_arp && reply->target_ip == 0) || !target->host.has_mac ||
 				memcmp(reply->sender_mac, target->host.mac, ARP_MAC_BYTES) == 0)) {
 			target->unanswered = 0;
 			target->has_answered = true;
@@ -81,36 +85,46 @@ static void on_reply(void *ctx, const struct arp_packet *reply)
 }
 
 static void send_request(
-	const struct segment_probe *probe, const struct segment_host *host, uint32_t sender_ip)
+	const struct packet_neighbour *socket, const struct segment_host *host, ipaddr sender_ip)
 {
-	struct arp_packet request = arp_probe(probe->arp.mac, host->ip);
+	struct neighbour_message request = neighbour_probe(socket->mac, host->ip);
 
 	request.sender_ip = sender_ip;
-	(void)packet_arp_send(&probe->arp, host->mac, &request);
+	(void)packet_neighbour_send(socket, host->has_mac ? host->mac : NULL, &request);
 }
 
-void segment_probe_step(struct segment_probe *probe, const struct address_link *link,
-	uint32_t own_ip, uint64_t now_ms)
+/* A request without a sender passes a reverse path filter in any subnet, but a switch that inspects
+ * ARP may drop it. In IPv6 it is the second choice, because its reply goes to all machines. */
+static void send_requests(
+	const struct packet_neighbour *socket, const struct segment_target *target, ipaddr own_ip)
 {
-	follow_link(probe, link);
-	if (probe->arp.fd < 0)
-		return;
-	packet_arp_receive(&probe->arp, PROBE_FRAMES_MAX, on_reply, probe);
+	ipaddr sender_ip = ip_same_family(own_ip, target->host.ip) ? own_ip : 0;
+
+	send_request(socket, &target->host, socket->is6 ? sender_ip : 0);
+	if (target->unanswered > 0 && sender_ip != 0)
+		send_request(socket, &target->host, socket->is6 ? 0 : sender_ip);
+}
+
+void segment_probe_step(struct segment_probe *probe, const struct address_link *link, ipaddr own_ip,
+	uint64_t now_ms)
+{
+	for (size_t i = 0; i < ARRAY_COUNT(probe->socket); i++)
+		if (probe->socket[i].fd >= 0)
+			packet_neighbour_receive(
+				&probe->socket[i], PROBE_FRAMES_MAX, on_reply, probe);
 	for (size_t i = 0; i < probe->count; i++) {
 		struct segment_target *target = &probe->target[i];
-		if (now_ms < target->due_ms)
+		struct packet_neighbour *socket = &probe->socket[ip_is6(target->host.ip)];
+		follow_link(socket, link);
+		if (socket->fd < 0 || now_ms < target->due_ms)
 			continue;
-		/* The sender 0.0.0.0 passes a reverse path filter in any subnet, but a switch that
-		 * inspects ARP may drop it. */
-		send_request(probe, &target->host, 0);
-		if (target->unanswered > 0 && own_ip != 0)
-			send_request(probe, &target->host, own_ip);
+		send_requests(socket, target, own_ip);
 		target->unanswered += target->unanswered < PROBE_SILENT;
 		target->due_ms = now_ms + PROBE_INTERVAL_MS;
 	}
 }
 
-enum segment_contact segment_probe_contact(const struct segment_probe *probe, uint32_t ip)
+enum segment_contact segment_probe_contact(const struct segment_probe *probe, ipaddr ip)
 {
 	const struct segment_target *target = target_of(probe, ip);
 
@@ -121,7 +135,7 @@ enum segment_contact segment_probe_contact(const struct segment_probe *probe, ui
 		       : SEGMENT_UNKNOWN;
 }
 
-bool segment_probe_is_missing(const struct segment_probe *probe, uint32_t ip)
+bool segment_probe_is_missing(const struct segment_probe *probe, ipaddr ip)
 {
 	const struct segment_target *target = target_of(probe, ip);
 

@@ -1,24 +1,25 @@
-/* node/segment/segment_probe.h: finds out by ARP whether some hosts are on an interface's segment.
+/* node/segment/segment_probe.h: finds out by ARP or neighbour discovery whether some hosts are on
+ * an interface's segment.
  *
  * A node is probed by unicast to its hardware address, so neither a router with proxy ARP nor
  * another interface of that node can answer in its place. Its kernel answers, whatever the version
  * of its daemon. Silence is counted in probes, not in time: a stall of this process loses nothing.
  *
- * Edge: a packet socket; nothing blocks. Without CAP_NET_RAW every host stays SEGMENT_UNKNOWN.
- * Addresses are in host order.
+ * Edge: packet sockets; nothing blocks. Without CAP_NET_RAW every host stays SEGMENT_UNKNOWN.
  */
 #ifndef NODE_SEGMENT_SEGMENT_PROBE_H
 #define NODE_SEGMENT_SEGMENT_PROBE_H
 
-#include "node/packet/packet_arp.h"
+#include "node/packet/packet_neighbour.h"
 #include "node/segment/segment_verdict.h"
 #include "node/service_ip/address_netlink.h"
 
 #define SEGMENT_PROBE_HOSTS_MAX (MODEL_MEMBERS_MAX + MODEL_SERVICE_MAX)
 
 struct segment_host {
-	uint32_t ip;
-	uint8_t mac[ARP_MAC_BYTES]; /* the broadcast address if it is not known */
+	ipaddr ip;
+	bool has_mac;
+	uint8_t mac[ARP_MAC_BYTES];
 };
 
 struct segment_target {
@@ -29,20 +30,21 @@ struct segment_target {
 };
 
 struct segment_probe {
-	struct packet_arp arp; /* fd -1: not open */
+	struct packet_neighbour socket[2]; /* by ip_is6(); fd is negative until it is needed */
 	struct segment_target target[SEGMENT_PROBE_HOSTS_MAX];
 	size_t count;
 };
 
+void segment_probe_init(struct segment_probe *probe);
 void segment_probe_fini(struct segment_probe *probe);
 /* Probes these hosts from now on, and forgets all others. */
 void segment_probe_set_hosts(
 	struct segment_probe *probe, const struct segment_host *hosts, size_t count);
 /* Reads the answers and sends the probes that are due. */
-void segment_probe_step(struct segment_probe *probe, const struct address_link *link,
-	uint32_t own_ip, uint64_t now_ms);
-enum segment_contact segment_probe_contact(const struct segment_probe *probe, uint32_t ip);
+void segment_probe_step(struct segment_probe *probe, const struct address_link *link, ipaddr own_ip,
+	uint64_t now_ms);
+enum segment_contact segment_probe_contact(const struct segment_probe *probe, ipaddr ip);
 /* Has a host failed to answer more than one probe? It may be SEGMENT_SILENT soon. */
-bool segment_probe_is_missing(const struct segment_probe *probe, uint32_t ip);
+bool segment_probe_is_missing(const struct segment_probe *probe, ipaddr ip);
 
 #endif

@@ -1,6 +1,6 @@
 /* node/segment/segment_verdict.h: which service addresses would machines not reach on this node?
  *
- * Pure. The serving nodes probe each other by ARP on their boot interfaces. A node and the peers
+ * Pure. The serving nodes probe each other on their boot interfaces. A node and the peers
  * that answer it form a *side*. While a peer is silent there are two sides, and a service address
  * belongs on one of them only. The other side is *barred* from it. The side with the better
  * evidence wins (enum segment_evidence). If the evidence is equal, the side with the greater weight
@@ -60,7 +60,7 @@ struct segment_input {
 	uint64_t now_ms; /* monotonic, above 0 */
 	uint64_t self;
 	bool has_link, is_drained, lacks_address;
-	uint32_t service_ip[MODEL_SERVICE_MAX]; /* by slot, host order; 0: the slot is free */
+	ipaddr service_ip[MODEL_SERVICE_MAX]; /* by slot; 0: the slot is free */
 	uint32_t evidence;
 	struct segment_peer peer[MODEL_MEMBERS_MAX];
 	size_t peer_count;
@@ -69,7 +69,7 @@ struct segment_input {
 /* A loss on evidence. */
 struct segment_loss {
 	uint64_t winner; /* 0: none */
-	uint32_t ip;
+	ipaddr ip;
 	uint32_t evidence; /* of the winner */
 };
 
@@ -77,8 +77,8 @@ struct segment_loss {
 struct segment_memory {
 	uint64_t link_since_ms; /* 0: no link. A link found at startup is new, as after a reboot */
 	struct segment_loss loss[MODEL_SERVICE_MAX];
-	uint32_t listed_ip
-		[MODEL_SERVICE_MAX]; /* the slot's address at the last call, and since when */
+	/* The slot's address at the last call, and since when. */
+	ipaddr listed_ip[MODEL_SERVICE_MAX];
 	uint64_t listed_ms[MODEL_SERVICE_MAX];
 	uint64_t beaten_since_ms[MODEL_SERVICE_MAX]; /* 0: no silent peer has a better claim */
 };

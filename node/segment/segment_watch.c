@@ -2,7 +2,9 @@
 
 #include "node/log/log.h"
 #include "node/segment/segment_file.h"
+#include "node/segment/segment_ip6.h"
 #include "node/segment/segment_probe.h"
+#include "node/segment/segment_subnet.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
@@ -19,8 +21,8 @@
 
 /* What the host's addresses show, for these service addresses and this own address. */
 struct segment_scan {
-	uint32_t service_ip[MODEL_SERVICE_MAX];
-	uint32_t own_ip;
+	ipaddr near_ip[MODEL_SERVICE_MAX]; /* segment_marks.near_ip */
+	ipaddr own_ip;
 	bool has_own_ip;
 	uint32_t evidence; /* SEGMENT_ON_LINK for each slot */
 };
@@ -38,15 +40,18 @@ struct segment_watch {
 	struct segment_memory memory;
 	struct segment_report report;
 	bool is_off;
+	struct segment_ip6 ip6;
+	uint32_t ip6_slots; /* of the IPv6 service addresses */
 };
 
 /* One decision in the making. */
 struct segment_round {
 	const struct model *model;
-	uint32_t own_ip; /* 0: this node has no member record yet */
+	ipaddr own_ip; /* 0: this node has no member record yet */
 	struct segment_input input;
-	uint32_t peer_ip[MODEL_MEMBERS_MAX]; /* as input.peer; 0: it is not probed */
-	uint32_t gateway_ip[MODEL_SERVICE_MAX];
+	ipaddr peer_ip[MODEL_MEMBERS_MAX]; /* as input.peer; 0: it is not probed */
+	ipaddr near_ip[MODEL_SERVICE_MAX], gateway_ip[MODEL_SERVICE_MAX];
+	uint32_t ip6_slots;
 	struct segment_host host[SEGMENT_PROBE_HOSTS_MAX];
 	size_t host_count;
 };
@@ -68,12 +73,16 @@ static void on_address(void *ctx, const struct address_found *found)
 {
 	struct segment_scan *scan = ctx;
 
-	scan->has_own_ip = scan->has_own_ip || found->ip == scan->own_ip;
-	if (!found->is_here || found->prefix_bits == 0 || found->prefix_bits >= 32)
+	/* Linux answers ARP for the addresses of all interfaces, but not neighbour solicitations. */
+	if (found->ip == scan->own_ip && (found->is_here || !ip_is6(found->ip)) &&
+		!found->is_tentative)
+		scan->has_own_ip = true;
+	if (!found->is_here || found->prefix_bits == 0 || found->prefix_bits >= ip_bits(found->ip))
 		return;
 	for (unsigned slot = 0; slot < MODEL_SERVICE_MAX; slot++) {
-		uint32_t ip = scan->service_ip[slot];
-		if (ip != 0 && (ip ^ found->ip) >> (32 - found->prefix_bits) == 0)
+		ipaddr ip = scan->near_ip[slot];
+		if (ip != 0 &&
+			ip_in(ip, ip_network(found->ip, found->prefix_bits), found->prefix_bits))
 			scan->evidence |= (uint32_t)SEGMENT_ON_LINK << slot * SEGMENT_EVIDENCE_BITS;
 	}
 }
@@ -82,9 +91,9 @@ static void scan_addresses(struct segment_watch *watch, const struct segment_rou
 {
 	struct segment_scan scan = {.own_ip = round->own_ip};
 
-	memcpy(scan.service_ip, round->input.service_ip, sizeof scan.service_ip);
+	memcpy(scan.near_ip, round->near_ip, sizeof scan.near_ip);
 	if (round->input.now_ms < watch->scan_due_ms && scan.own_ip == watch->scan.own_ip &&
-		memcmp(scan.service_ip, watch->scan.service_ip, sizeof scan.service_ip) == 0)
+		memcmp(scan.near_ip, watch->scan.near_ip, sizeof scan.near_ip) == 0)
 		return;
 	watch->scan_due_ms = round->input.now_ms + SEGMENT_SCAN_MS;
 	if (address_netlink_each(watch->netlink, on_address, &scan) < 0)
@@ -104,22 +113,29 @@ static void add_service(struct segment_round *round)
 	size_t count = model_places(round->model, places);
 
 	for (size_t i = 0; i < count; i++) {
-		uint32_t ip = msg_ip4_get(places[i]->ip), slot = places[i]->slot;
-		const Pxe__Subnet *subnet = model_subnet_of(round->model, ip);
+		ipaddr ip = msg_ip_get(places[i]->ip);
+		uint32_t slot = places[i]->slot;
+		struct segment_marks marks = segment_subnet_marks(round->model, ip);
 		if (slot >= MODEL_SERVICE_MAX)
 			continue;
 		round->input.service_ip[slot] = ip;
-		round->gateway_ip[slot] = subnet == NULL ? 0 : msg_ip4_get(subnet->gateway_ip);
+		round->gateway_ip[slot] = marks.gateway_ip;
+		round->near_ip[slot] = marks.near_ip;
+		round->ip6_slots |= (uint32_t)ip_is6(ip) << slot;
 	}
 }
 
-static void add_host(struct segment_round *round, uint32_t ip, const uint8_t mac[ARP_MAC_BYTES])
+/* mac: NULL if it is not known. */
+static void add_host(struct segment_round *round, ipaddr ip, const uint8_t *mac)
 {
 	for (size_t i = 0; i < round->host_count; i++)
 		if (round->host[i].ip == ip)
 			return;
-	round->host[round->host_count].ip = ip;
-	memcpy(round->host[round->host_count++].mac, mac, ARP_MAC_BYTES);
+	struct segment_host *host = &round->host[round->host_count++];
+
+	*host = (struct segment_host){.ip = ip, .has_mac = mac != NULL};
+	if (mac != NULL)
+		memcpy(host->mac, mac, ARP_MAC_BYTES);
 }
 
 /* Nodes before 0.3.0 publish no weight; can_hold shows that they have a link. */
@@ -147,7 +163,7 @@ static void add_peer(struct segment_round *round, const Pxe__Member *member,
 		.lacks_address = status->lacks_address};
 	if (!round->input.has_link || !can_answer(status))
 		return;
-	round->peer_ip[n] = msg_ip4_get(member->serve_ip);
+	round->peer_ip[n] = msg_ip_get(member->serve_ip);
 	add_host(round, round->peer_ip[n], status->link_mac.data);
 }
 
@@ -164,7 +180,7 @@ static void add_members(const struct segment_watch *watch, struct segment_round 
 		for (unsigned j = 0; j < view.member_count; j++)
 			seen = view.member[j].id == members[i]->id ? &view.member[j] : seen;
 		if (members[i]->id == view.self) {
-			round->own_ip = msg_ip4_get(members[i]->serve_ip);
+			round->own_ip = msg_ip_get(members[i]->serve_ip);
 			round->input.is_drained = members[i]->draining || members[i]->removing;
 		} else if (members[i]->role == PXE__MEMBER_ROLE__MEMBER_FULL) {
 			add_peer(round, members[i], seen);
@@ -183,7 +199,7 @@ static void add_gateways(const struct segment_watch *watch, struct segment_round
 		is_wanted |= segment_probe_is_missing(&watch->probe, round->peer_ip[i]);
 	for (unsigned slot = 0; slot < MODEL_SERVICE_MAX; slot++)
 		if (is_wanted && round->input.has_link && round->gateway_ip[slot] != 0)
-			add_host(round, round->gateway_ip[slot], packet_arp_broadcast);
+			add_host(round, round->gateway_ip[slot], NULL);
 }
 
 static void probe(struct segment_watch *watch, struct segment_round *round)
@@ -214,10 +230,10 @@ static void log_changes(const struct segment_watch *watch, const struct segment_
 
 	if (next->lacks_address && !last->lacks_address)
 		log_warn("%s, the address of this node, is not configured on %s",
-			TEXT_IP4(round->own_ip), interface);
+			TEXT_IP(round->own_ip), interface);
 	if (unheard != NULL && last->unheard == 0)
-		log_info("%s does not answer ARP on %s: it is on another segment", unheard->name,
-			interface);
+		log_info("%s does not answer %s on %s: it is on another segment", unheard->name,
+			neighbour_protocol(msg_ip_get(unheard->serve_ip)), interface);
 	if (next->barred_slots != 0 && last->barred_slots == 0)
 		log_warn("this node leaves service addresses to other nodes, because machines "
 			 "would not reach them on %s; see: pxectl status",
@@ -240,6 +256,15 @@ static bool is_barred_from_all(const struct segment_input *input, uint32_t barre
 	return barred_slots != 0;
 }
 
+static bool are_same_losses(const struct segment_loss *a, const struct segment_loss *b)
+{
+	for (unsigned slot = 0; slot < MODEL_SERVICE_MAX; slot++)
+		if (a[slot].winner != b[slot].winner || a[slot].ip != b[slot].ip ||
+			a[slot].evidence != b[slot].evidence)
+			return false;
+	return true;
+}
+
 /* True: the result has changed. */
 static bool decide(struct segment_watch *watch, const struct segment_round *round)
 {
@@ -248,14 +273,16 @@ static bool decide(struct segment_watch *watch, const struct segment_round *roun
 	memcpy(before, watch->memory.loss, sizeof before);
 	struct segment_report report = segment_verdict(&round->input, &watch->memory);
 	bool is_off = is_barred_from_all(&round->input, report.barred_slots);
-	bool has_changed = !is_same(&report, &watch->report) || is_off != watch->is_off;
+	bool has_changed = !is_same(&report, &watch->report) || is_off != watch->is_off ||
+			   (watch->ip6.is_disabled && round->ip6_slots != watch->ip6_slots);
 
-	if (memcmp(before, watch->memory.loss, sizeof before) != 0)
+	if (!are_same_losses(before, watch->memory.loss))
 		segment_file_write(
 			watch->config.data_dir, watch->config.interface, watch->memory.loss);
 	log_changes(watch, round, &report);
 	watch->report = report;
 	watch->is_off = is_off;
+	watch->ip6_slots = round->ip6_slots;
 	return has_changed;
 }
 
@@ -283,7 +310,11 @@ void segment_watch_refresh(struct segment_watch *watch)
 
 static void on_timer(uv_timer_t *timer)
 {
-	segment_watch_refresh(timer->data);
+	struct segment_watch *watch = timer->data;
+
+	segment_watch_refresh(watch);
+	if (segment_ip6_step(&watch->ip6, &watch->link, uv_now(watch->config.loop)))
+		watch->config.on_change(watch->config.ctx);
 }
 
 /* ---- for the daemon */
@@ -295,11 +326,13 @@ void segment_watch_fill_status(const struct segment_watch *watch, Pxe__PeerStatu
 	status->segment_unheard = watch->report.unheard;
 	status->barred_slots = watch->report.barred_slots;
 	status->lacks_address = watch->report.lacks_address;
+	status->ip6_disabled = watch->ip6.is_disabled;
+	status->unrouted_subnet = watch->ip6.unrouted_subnet;
 }
 
 uint32_t segment_watch_barred_slots(const struct segment_watch *watch)
 {
-	return watch->report.barred_slots;
+	return watch->report.barred_slots | (watch->ip6.is_disabled ? watch->ip6_slots : 0);
 }
 
 bool segment_watch_is_off(const struct segment_watch *watch)
@@ -318,7 +351,10 @@ int segment_watch_open(const struct segment_watch_config *config, struct segment
 		return result;
 	}
 	watch->config = *config;
-	watch->probe.arp.fd = -1;
+	segment_probe_init(&watch->probe);
+	watch->ip6 = (struct segment_ip6){.replica = config->replica,
+		.netlink = watch->netlink,
+		.interface = config->interface};
 	segment_file_read(config->data_dir, config->interface, watch->memory.loss);
 	(void)run_round(watch);
 	uv_timer_init(config->loop, &watch->timer);
@@ -338,6 +374,7 @@ void segment_watch_close(struct segment_watch *watch)
 	if (watch == NULL)
 		return;
 	segment_probe_fini(&watch->probe);
+	segment_ip6_fini(&watch->ip6);
 	address_netlink_close(watch->netlink);
 	uv_close((uv_handle_t *)&watch->timer, on_closed);
 }

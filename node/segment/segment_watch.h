@@ -2,9 +2,10 @@
  *
  *   members and their status --\
  *   link and addresses ---------> segment_verdict.h -> service addresses, PeerStatus, the log
- *   ARP (segment_probe.h) -----/
+ *   probes (segment_probe.h) --/
  *
  * Edge: a timer of the loop, ten times a second. A split takes effect after about four seconds.
+ * The same timer runs segment_ip6.h.
  */
 #ifndef NODE_SEGMENT_SEGMENT_WATCH_H
 #define NODE_SEGMENT_SEGMENT_WATCH_H
@@ -31,11 +32,12 @@ __attribute__((warn_unused_result)) int segment_watch_open(
 	const struct segment_watch_config *config, struct segment_watch **ret_watch);
 /* Decides at once; for when the service addresses have changed. */
 void segment_watch_refresh(struct segment_watch *watch);
-/* Fills segment_*, barred_slots and lacks_address. */
+/* Fills segment_*, barred_slots, lacks_address, ip6_disabled and unrouted_subnet. */
 void segment_watch_fill_status(const struct segment_watch *watch, Pxe__PeerStatus *status);
-/* Service addresses (bit: Place.slot) that this node must not hold. */
+/* Service addresses (bit: Place.slot) that this node must not hold: those of another segment, and
+ * those of IPv6 while it is disabled. */
 uint32_t segment_watch_barred_slots(const struct segment_watch *watch);
-/* There are service addresses, and it is barred from all: it is to take no clients. */
+/* There are service addresses, and all belong on another segment: it is to take no clients. */
 bool segment_watch_is_off(const struct segment_watch *watch);
 /* Memory goes when the loop has run once more. NULL is allowed. */
 void segment_watch_close(struct segment_watch *watch);

@@ -158,7 +158,7 @@ void address_fill_status(struct address_service *service, Pxe__PeerStatus *statu
 
 static void open_edge(struct address_service *service)
 {
-	struct address_arp_config arp = {.loop = service->config.loop,
+	struct address_neighbour_config neighbour = {.loop = service->config.loop,
 		.interface = service->interface,
 		.ctx = service,
 		.on_claim = address_conflict_on_claim,
@@ -175,7 +175,7 @@ static void open_edge(struct address_service *service)
 		return;
 	}
 	if (result == 0)
-		result = address_arp_open(&arp, &service->arp);
+		result = address_neighbour_open(&neighbour, &service->neighbour);
 	if (result == 0)
 		service->macs = address_macs_new(
 			service->interface, service->config.data_dir, service->config.replica);
@@ -242,7 +242,7 @@ void address_close(struct address_service *service)
 	look(service);
 	uv_timer_stop(&service->timer);
 	address_macs_free(service->macs);
-	address_arp_close(service->arp);
+	address_neighbour_close(service->neighbour);
 	address_netlink_close(service->netlink);
 	uv_close((uv_handle_t *)&service->timer, on_closed);
 }

@@ -1,8 +1,8 @@
 /* node/service_ip/address.h: the service addresses of this node: what hold.h decides, carried out.
  *
  *   state, members' word -> hold_input.h --\
- *   link (address_netlink.h) ---------------> hold.h -> netlink, ARP, PlaceTaken, events
- *   ARP (address_arp.h) -------------------/
+ *   link (address_netlink.h) ---------------> hold.h -> netlink, probes, PlaceTaken, events
+ *   ARP and ND (address_neighbour.h) ------/
  *
  * On the loop, every 50 ms while there are service addresses (10 ms while one is waited for), and
  * at once when a placement was applied. Where none are configured nothing runs.

@@ -1,4 +1,4 @@
-/* ARP from other hosts about service addresses: passes claims to hold.h, and raises alarms. */
+/* What other hosts say about service addresses: passes claims to hold.h, and raises alarms. */
 #include "node/service_ip/address_impl.h"
 
 #include "node/events/events_printf.h"
@@ -25,39 +25,40 @@ static bool is_members(const struct address_service *service, const uint8_t mac[
 	return address_now_ms() - service->opened_ms < ADDRESS_YOUNG_MS;
 }
 
-/* Nodes of version 0.2.0 and older send no claim, and probe or hold only when they are entitled. */
+/* Nodes of version 0.2.0 and older send no claim, and probe or hold only when they are entitled.
+ * They have no IPv6 addresses. */
 static const struct hold_claim old_claim = {.rank = HOLD_RANK_ENTITLED};
 
 void address_conflict_on_claim(void *ctx, ipaddr ip, const uint8_t mac[ARP_MAC_BYTES])
 {
 	struct address_service *service = ctx;
-	uint8_t bytes[4];
+	uint8_t bytes[IP_BYTES_MAX];
+	size_t size = ip_write(ip, bytes);
 	unsigned slot;
 	if (address_link_place_of(service, ip, &slot) == NULL)
 		return;
 	memcpy(service->slot[slot].claimed_by, mac, ARP_MAC_BYTES);
-	msg_ip4_put(ip_v4(ip), bytes);
 	bool is_member = memcmp(service->slot[slot].rival, mac, ARP_MAC_BYTES) == 0 ||
 			 is_members(service, mac);
-	hold_on_arp(&service->hold, bytes, sizeof bytes, is_member, address_now_ms());
+	hold_on_arp(&service->hold, bytes, size, is_member, address_now_ms());
 	if (is_member && service->hold.slot[slot].state == HOLD_HELD &&
 		!state_level_is(replica_model(service->config.replica), STATE_LEVEL_ADDRESS_CLAIMS))
-		hold_on_probe(&service->hold, bytes, sizeof bytes, old_claim, address_now_ms());
+		hold_on_probe(&service->hold, bytes, size, old_claim, address_now_ms());
 }
 
 bool address_conflict_on_probe(struct address_service *service, ipaddr ip,
 	const uint8_t mac[ARP_MAC_BYTES], const struct hold_claim *claim)
 {
-	uint8_t bytes[4];
+	uint8_t bytes[IP_BYTES_MAX];
+	size_t size = ip_write(ip, bytes);
 	unsigned slot;
 	if (address_link_place_of(service, ip, &slot) == NULL ||
-		(claim == NULL && !is_members(service, mac)))
+		(claim == NULL && (ip_is6(ip) || !is_members(service, mac))))
 		return false;
 	if (claim != NULL && claim->holding)
 		memcpy(service->slot[slot].rival, mac, ARP_MAC_BYTES);
-	msg_ip4_put(ip_v4(ip), bytes);
-	hold_on_probe(&service->hold, bytes, sizeof bytes, claim == NULL ? old_claim : *claim,
-		address_now_ms());
+	hold_on_probe(
+		&service->hold, bytes, size, claim == NULL ? old_claim : *claim, address_now_ms());
 	return service->hold.slot[slot].state == HOLD_HELD && service->hold.slot[slot].outranked;
 }
 

@@ -33,6 +33,9 @@ static void propose_taken(struct address_service *service, const struct hold_eff
 
 static void on_refused(struct address_service *service, unsigned slot, ipaddr ip, int status)
 {
+	/* node/segment reports that and bars the address. IPv4 addresses must not suffer. */
+	if (ip_is6(ip) && address_netlink_has_ip6(service->netlink) == 0)
+		return;
 	if (++service->slot[slot].refused < ADDRESS_REFUSED_MAX) {
 		log_warn("cannot add %s to %s: %s; retrying", TEXT_IP(ip), service->interface,
 			strerror(-status));
@@ -70,7 +73,7 @@ bool address_effect_remove(struct address_service *service, const struct hold_ef
 {
 	struct hold_effect remove = *effect;
 	struct address_slot *slot = &service->slot[effect->slot];
-	ipaddr ip = address_ip_of(effect->ip);
+	ipaddr ip = ip_read(effect->ip, effect->ip_bytes);
 	remove.op = HOLD_REMOVE;
 	int status = address_netlink_remove(service->netlink, ip);
 	if (status < 0 && is_gone(service, ip))
@@ -88,7 +91,7 @@ bool address_effect_remove(struct address_service *service, const struct hold_ef
 /* false: the kernel refused it. */
 static bool add_address(struct address_service *service, const struct hold_effect *effect)
 {
-	ipaddr ip = address_ip_of(effect->ip);
+	ipaddr ip = ip_read(effect->ip, effect->ip_bytes);
 	if (!hold_is_in_time(&service->hold, effect, address_now_ms()))
 		return true;
 	address_macs_take(service->macs, ip_v4(ip));
@@ -105,12 +108,12 @@ static bool add_address(struct address_service *service, const struct hold_effec
 /* true: what is to be done next may be another thing now. */
 bool address_effect_run(struct address_service *service, const struct hold_effect *effect)
 {
-	ipaddr ip = address_ip_of(effect->ip);
+	ipaddr ip = ip_read(effect->ip, effect->ip_bytes);
 	switch (effect->op) {
 	case HOLD_ADD: return add_address(service, effect);
 	case HOLD_REMOVE: return address_effect_remove(service, effect);
-	case HOLD_PROBE: address_arp_probe(service->arp, ip_v4(ip), effect->claim); break;
-	case HOLD_ANNOUNCE: address_arp_announce(service->arp, ip_v4(ip)); break;
+	case HOLD_PROBE: address_neighbour_probe(service->neighbour, ip, effect->claim); break;
+	case HOLD_ANNOUNCE: address_neighbour_announce(service->neighbour, ip); break;
 	case HOLD_TAKEN: propose_taken(service, effect); break;
 	case HOLD_CONFLICT: address_conflict_report(service, effect->slot, ip); break;
 	}
@@ -123,9 +126,9 @@ static const char *why_left(
 	const struct address_service *service, unsigned number, char ret_text[ADDRESS_WHY_BYTES])
 {
 	const struct model *model = replica_model(service->config.replica);
-	uint8_t bytes[4];
-	msg_ip4_put(ip_v4(service->slot[number].ip), bytes);
-	const Pxe__Place *place = model_place(model, bytes, sizeof bytes);
+	uint8_t bytes[IP_BYTES_MAX];
+	const Pxe__Place *place =
+		model_place(model, bytes, ip_write(service->slot[number].ip, bytes));
 	const Pxe__Member *holder = place == NULL ? NULL : model_member(model, place->holder);
 	if (service->closing)
 		return "this node is stopping";
@@ -155,11 +158,11 @@ static void on_held(struct address_service *service, unsigned number)
 	uint64_t cluster_ms = replica_now_ms(service->config.replica);
 	uint64_t took_ms =
 		place == NULL || place->since_ms > cluster_ms ? 0 : cluster_ms - place->since_ms;
-	slot->ip = address_ip_of(hold->ip);
+	slot->ip = ip_read(hold->ip, hold->ip_bytes);
 	slot->held = true;
 	service->taken++;
 	/* Clients are to answer us, not the last holder, when they are spoken to. */
-	address_arp_announce(service->arp, ip_v4(slot->ip));
+	address_neighbour_announce(service->neighbour, slot->ip);
 	if (service->config.on_held != NULL)
 		service->config.on_held(service->config.ctx, slot->ip);
 	if (hold->rank != HOLD_RANK_ENTITLED)

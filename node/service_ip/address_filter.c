@@ -3,55 +3,87 @@
 #include "node/nfs/nfs_answer.h"
 #include "node/service_ip/hold.h"
 #include "node/service_ip/nft.h"
+#include "proto/base/array.h"
 
 #include <arpa/inet.h>
 #include <assert.h>
 #include <linux/netfilter.h>
+#include <netinet/icmp6.h>
 #include <netinet/in.h>
+#include <netinet/ip_icmp.h>
 
 #define FILTER_TABLE "pxecluster"
-#define FILTER_SET   "service"
 #define FILTER_CHAIN "silent"
 
 #define TCP_SEQUENCE_AT 4
 #define TCP_FLAGS_AT    13
 #define TCP_RST_ACK     0x14
 
-static void add_set(struct nft_batch *batch, const ipaddr *ips, size_t count)
+#define ICMP6_QUOTED_DESTINATION_AT 32
+
+static const struct family {
+	const char *set;
+	uint8_t protocol;
+	uint32_t key_type, ip_bytes, source_at;
+} families[] = {
+	{"service", NFPROTO_IPV4, NFT_KEY_IPV4, sizeof(uint32_t), 12},
+	{"service6", NFPROTO_IPV6, NFT_KEY_IPV6, IP_BYTES_MAX, 8},
+};
+
+/* False, and no set, if the family has none of the addresses. */
+static bool add_set(
+	struct nft_batch *batch, const struct family *family, const ipaddr *ips, size_t count)
 {
-	(void)nft_add_set(batch, FILTER_SET, 0, NFT_KEY_IPV4, sizeof(uint32_t));
-	struct nlmsghdr *message =
-		nft_add(batch, NFT_MSG_NEWSETELEM, NLM_F_CREATE, NFTA_SET_ELEM_LIST_TABLE);
-	mnl_attr_put_strz(message, NFTA_SET_ELEM_LIST_SET, FILTER_SET);
-	struct nlattr *elements = mnl_attr_nest_start(message, NFTA_SET_ELEM_LIST_ELEMENTS);
+	struct nlmsghdr *message = NULL;
+	struct nlattr *elements = NULL;
 	for (size_t i = 0; i < count; i++) {
-		const uint32_t ip = htonl(ip_v4(ips[i]));
+		uint8_t ip[IP_BYTES_MAX];
+		if (ip_write(ips[i], ip) != family->ip_bytes)
+			continue;
+		if (message == NULL) {
+			(void)nft_add_set(
+				batch, family->set, 0, family->key_type, family->ip_bytes);
+			message = nft_add(
+				batch, NFT_MSG_NEWSETELEM, NLM_F_CREATE, NFTA_SET_ELEM_LIST_TABLE);
+			mnl_attr_put_strz(message, NFTA_SET_ELEM_LIST_SET, family->set);
+			elements = mnl_attr_nest_start(message, NFTA_SET_ELEM_LIST_ELEMENTS);
+		}
 		struct nlattr *element = mnl_attr_nest_start(message, NFTA_LIST_ELEM);
-		nft_put_value(message, NFTA_SET_ELEM_KEY, &ip, sizeof ip);
+		nft_put_value(message, NFTA_SET_ELEM_KEY, ip, family->ip_bytes);
 		mnl_attr_nest_end(message, element);
 	}
-	mnl_attr_nest_end(message, elements);
+	if (message != NULL)
+		mnl_attr_nest_end(message, elements);
+	return message != NULL;
 }
 
-/* A rule about what leaves from a service address by this protocol. The caller ends it. */
-static struct nlmsghdr *add_rule(struct nft_batch *batch, uint8_t protocol)
+/* A rule about packets of this protocol that have a service address at `offset` of the header
+ * `base`. The caller ends it. */
+static struct nlmsghdr *add_rule(struct nft_batch *batch, const struct family *family,
+	uint8_t protocol, uint32_t base, uint32_t offset)
 {
 	struct nlmsghdr *message = nft_rule_begin(batch, FILTER_CHAIN);
 	nft_load_meta(message, NFT_META_NFPROTO);
-	nft_demand_byte(message, NFPROTO_IPV4);
-	nft_load_payload(message, NFT_PAYLOAD_NETWORK_HEADER, 12, 4);
-	nft_demand_in_set(message, FILTER_SET);
+	nft_demand_byte(message, family->protocol);
+	nft_load_payload(message, base, offset, family->ip_bytes);
+	nft_demand_in_set(message, family->set);
 	nft_load_meta(message, NFT_META_L4PROTO);
 	nft_demand_byte(message, protocol);
 	return message;
 }
 
-/* Type 3: destination unreachable. */
-static void add_icmp_rule(struct nft_batch *batch)
+/* Destination unreachable. For an IPv6 address that it has just lost, a kernel sends that from
+ * another address, so the rule looks at the quoted packet. */
+static void add_icmp_rule(struct nft_batch *batch, const struct family *family)
 {
-	struct nlmsghdr *message = add_rule(batch, IPPROTO_ICMP);
+	bool is6 = family->protocol == NFPROTO_IPV6;
+	struct nlmsghdr *message =
+		is6 ? add_rule(batch, family, IPPROTO_ICMPV6, NFT_PAYLOAD_TRANSPORT_HEADER,
+			      ICMP6_QUOTED_DESTINATION_AT)
+		    : add_rule(batch, family, IPPROTO_ICMP, NFT_PAYLOAD_NETWORK_HEADER,
+			      family->source_at);
 	nft_load_payload(message, NFT_PAYLOAD_TRANSPORT_HEADER, 0, 1);
-	nft_demand_byte(message, 3);
+	nft_demand_byte(message, is6 ? ICMP6_DST_UNREACH : ICMP_DEST_UNREACH);
 	nft_count(message);
 	nft_drop(message);
 	nft_rule_end(batch);
@@ -59,11 +91,12 @@ static void add_icmp_rule(struct nft_batch *batch)
 
 /* A RST that answers a SYN has ACK and the sequence number 0; one that answers anything of a
  * connection has no ACK and its number (RFC 9293 §3.5.2). */
-static void add_reset_rule(struct nft_batch *batch, uint16_t from_port)
+static void add_reset_rule(struct nft_batch *batch, const struct family *family, uint16_t from_port)
 {
 	const uint16_t port = htons(from_port);
 	const uint32_t sequence = 0;
-	struct nlmsghdr *message = add_rule(batch, IPPROTO_TCP);
+	struct nlmsghdr *message =
+		add_rule(batch, family, IPPROTO_TCP, NFT_PAYLOAD_NETWORK_HEADER, family->source_at);
 	nft_load_payload(message, NFT_PAYLOAD_TRANSPORT_HEADER, 0, sizeof port);
 	nft_demand(message, &port, sizeof port);
 	nft_load_payload(message, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_FLAGS_AT, 1);
@@ -81,13 +114,16 @@ int address_filter_set(const ipaddr *ips, size_t count, uint16_t http_port)
 	assert(count <= HOLD_SLOTS_MAX && (ips != NULL || count == 0));
 	struct nft_batch batch;
 	nft_begin(&batch, NFPROTO_INET, FILTER_TABLE, count == 0);
-	if (count > 0) {
-		add_set(&batch, ips, count);
+	if (count > 0)
 		nft_add_chain(&batch, FILTER_CHAIN, NF_INET_LOCAL_OUT, NULL);
-		add_icmp_rule(&batch);
-		add_reset_rule(&batch, http_port);
-		add_reset_rule(&batch, NFS_PORT);
-		add_reset_rule(&batch, NFS_PORTMAP_PORT);
+	for (size_t i = 0; i < ARRAY_COUNT(families); i++) {
+		const struct family *family = &families[i];
+		if (!add_set(&batch, family, ips, count))
+			continue;
+		add_icmp_rule(&batch, family);
+		add_reset_rule(&batch, family, http_port);
+		add_reset_rule(&batch, family, NFS_PORT);
+		add_reset_rule(&batch, family, NFS_PORTMAP_PORT);
 	}
 	return nft_commit(&batch);
 }

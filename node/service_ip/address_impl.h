@@ -3,11 +3,10 @@
 #define NODE_SERVICE_IP_ADDRESS_IMPL_H
 
 #include "node/service_ip/address.h"
-#include "node/service_ip/address_arp.h"
 #include "node/service_ip/address_mac.h"
+#include "node/service_ip/address_neighbour.h"
 #include "node/service_ip/address_netlink.h"
 #include "proto/base/clock.h"
-#include "proto/msg/msg_ip.h"
 #include <net/if.h>
 
 #define ADDRESS_WHY_BYTES 240
@@ -29,7 +28,7 @@ struct address_service {
 	char interface[IF_NAMESIZE];
 	uv_timer_t timer;
 	struct address_netlink *netlink; /* NULL: `lack` says why */
-	struct address_arp *arp;
+	struct address_neighbour *neighbour;
 	struct address_macs *macs; /* NULL: as `netlink` */
 	struct hold hold;
 	struct hold_input input; /* of the last look */
@@ -37,7 +36,7 @@ struct address_service {
 	uint64_t looked_serial;
 	struct address_slot slot[HOLD_SLOTS_MAX];
 	struct address_link link;
-	ipaddr listed[HOLD_SLOTS_MAX]; /* the addresses that filter and ARP socket know */
+	ipaddr listed[HOLD_SLOTS_MAX]; /* the addresses that filter and sockets know */
 	size_t listed_count;
 	uint64_t opened_ms, searched_ms;
 	uint64_t missed_ms;       /* there was no interface by the name, then; 0: there is one */
@@ -55,11 +54,6 @@ struct address_service {
 static inline uint64_t address_now_ms(void)
 {
 	return clock_read_us(CLOCK_BOOTTIME) / 1000;
-}
-
-static inline ipaddr address_ip_of(const uint8_t ip[16])
-{
-	return msg_ip_get((ProtobufCBinaryData){.len = 4, .data = (uint8_t *)(uintptr_t)ip});
 }
 
 /* ---- address_link.c */

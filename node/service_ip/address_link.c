@@ -1,4 +1,4 @@
-/* Keeps track of the interface and its addresses, and keeps the nftables tables and the ARP socket in
+/* Keeps track of the interface and its addresses, and keeps the nftables tables and the packet sockets in
  * step with the list of service addresses. */
 #include "node/service_ip/address_impl.h"
 
@@ -21,8 +21,8 @@ void address_link_refresh(struct address_service *service)
 		return;
 	int result = address_netlink_link(service->netlink, &link);
 	service->missed_ms = result < 0 ? address_now_ms() : 0;
-	if (link.has_mac && service->arp != NULL)
-		address_arp_set_interface(service->arp, link.index, link.mac);
+	if (link.has_mac && service->neighbour != NULL)
+		address_neighbour_set_interface(service->neighbour, link.index, link.mac);
 	/* Another interface by the same name has none of our addresses, and its hardware address is
 	 * to be announced: as if there had been no link for a moment. */
 	if (service->link.index != 0 && link.index != service->link.index)
@@ -43,7 +43,7 @@ const struct hold_place *address_link_place_of(
 {
 	for (unsigned i = 0; i < HOLD_SLOTS_MAX; i++) {
 		const struct hold_place *place = &service->input.place[i];
-		if (place->ip_bytes == 4 && address_ip_of(place->ip) == ip) {
+		if (place->ip_bytes != 0 && ip_read(place->ip, place->ip_bytes) == ip) {
 			*ret_slot = i;
 			return place;
 		}
@@ -51,7 +51,7 @@ const struct hold_place *address_link_place_of(
 	return NULL;
 }
 
-/* Only a /32 on our interface can be ours. Anything else was put there by somebody, and would be
+/* Only a /32 or /128 on our interface can be ours. Anything else was put there by somebody, and would be
  * answered for whoever is to have the address. */
 static void on_found(void *ctx, const struct address_found *found)
 {
@@ -60,7 +60,7 @@ static void on_found(void *ctx, const struct address_found *found)
 	const struct hold_place *place = address_link_place_of(service, found->ip, &slot);
 	if (place == NULL)
 		return;
-	if (found->is_here && found->prefix_bits == 32) {
+	if (found->is_here && found->prefix_bits == ip_bits(found->ip)) {
 		if (service->hold.slot[slot].state == HOLD_ABSENT &&
 			(hold_slots(&service->hold) & (1u << slot)) == 0) {
 			log_info("%s is configured on %s, but this pxed process did not add it",
@@ -114,14 +114,14 @@ static void see_to_filter(struct address_service *service)
 	address_link_set_filter(service);
 }
 
-/* Filter and ARP socket follow the list. */
+/* Filter and packet sockets follow the list. */
 void address_link_follow_list(struct address_service *service)
 {
 	ipaddr ips[HOLD_SLOTS_MAX];
 	size_t count = 0;
 	for (unsigned i = 0; i < HOLD_SLOTS_MAX; i++) {
 		const struct hold_place *place = &service->input.place[i];
-		ipaddr ip = place->ip_bytes == 4 ? address_ip_of(place->ip) : 0;
+		ipaddr ip = ip_read(place->ip, place->ip_bytes);
 		if (ip != 0)
 			ips[count++] = ip;
 		if (ip != service->slot[i].ip && !service->slot[i].held)
@@ -139,7 +139,8 @@ void address_link_follow_list(struct address_service *service)
 	memcpy(service->listed, ips, count * sizeof *ips);
 	service->listed_count = count;
 	address_link_set_filter(service);
-	if (service->arp != NULL && address_arp_watch(service->arp, ips, count) < 0)
+	if (service->neighbour != NULL &&
+		address_neighbour_watch(service->neighbour, ips, count) < 0)
 		log_warn("cannot listen for ARP on %s", service->interface);
 	/* Once, and only where it matters. */
 	if (count > 0 && service->lack[0] != '\0' && !service->lack_told) {
@@ -149,14 +150,19 @@ void address_link_follow_list(struct address_service *service)
 	}
 }
 
-/* Hardware addresses that move with them. */
+/* Hardware addresses that move with the IPv4 addresses. */
 void address_link_step_macs(struct address_service *service)
 {
+	ipaddr ips[HOLD_SLOTS_MAX];
+	size_t count = 0;
+	for (size_t i = 0; i < service->listed_count; i++)
+		if (!ip_is6(service->listed[i]))
+			ips[count++] = service->listed[i];
 	const struct address_macs_input input = {.now_ms = address_now_ms(),
 		.interface_index = service->link.index,
 		.has_link = service->link.is_up,
-		.ips = service->listed,
-		.count = service->listed_count};
+		.ips = ips,
+		.count = count};
 	if (service->macs == NULL || service->link.index == 0 ||
 		!address_macs_step(service->macs, &input))
 		return;
@@ -164,6 +170,6 @@ void address_link_step_macs(struct address_service *service)
 		if (!service->slot[i].held)
 			continue;
 		address_macs_take(service->macs, ip_v4(service->slot[i].ip));
-		address_arp_announce(service->arp, ip_v4(service->slot[i].ip));
+		address_neighbour_announce(service->neighbour, service->slot[i].ip);
 	}
 }

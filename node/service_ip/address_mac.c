@@ -146,7 +146,7 @@ static int open_socket(struct address_macs *macs)
 	if (settings == NULL || self == NULL)
 		return -EAGAIN;
 	service_mac(settings->cluster_id.data, settings->cluster_id.len,
-		msg_ip4_get(self->serve_ip), mac);
+		ip_hash(msg_ip_get(self->serve_ip)), mac);
 	uint32_t high =
 		(uint32_t)mac[0] << 24 | (uint32_t)mac[1] << 16 | (uint32_t)mac[2] << 8 | mac[3];
 	uint32_t low = (uint32_t)mac[4] << 8 | mac[5];
@@ -197,7 +197,7 @@ static bool is_answered(const struct address_macs *macs)
 	return answered;
 }
 
-/* The full members; those that live are in ret_ips. */
+/* The full members; those that are up and have an IPv4 address are in ret_ips. */
 static size_t nodes_of(const struct address_macs *macs, uint32_t ret_ips[MODEL_MEMBERS_MAX],
 	struct address_trial_input *trial)
 {
@@ -212,10 +212,10 @@ static size_t nodes_of(const struct address_macs *macs, uint32_t ret_ips[MODEL_M
 			member->id == view.self)
 			continue;
 		trial->turn += member->id < view.self;
-		if (view.member[i].live)
-			ret_ips[count++] = msg_ip4_get(member->serve_ip);
-		else
+		if (!view.member[i].live)
 			trial->all_live = false;
+		else if (msg_ip4_get(member->serve_ip) != 0)
+			ret_ips[count++] = msg_ip4_get(member->serve_ip);
 	}
 	trial->can_ask = count > 0;
 	return count;

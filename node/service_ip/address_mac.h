@@ -27,7 +27,7 @@ struct address_macs_input {
 	uint64_t now_ms;
 	int interface_index;
 	bool has_link;
-	const ipaddr *ips; /* service addresses, host order; at most HOLD_SLOTS_MAX */
+	const ipaddr *ips; /* IPv4 service addresses; at most HOLD_SLOTS_MAX */
 	size_t count;
 };
 
@@ -39,7 +39,7 @@ struct address_macs *address_macs_new(
  * are held are to be announced. */
 bool address_macs_step(struct address_macs *macs, const struct address_macs_input *input);
 /* This machine is about to have the address, or has it: frames to its hardware address are taken
- * in. Cheap when they are already. Here and below NULL is allowed. */
+ * in. Cheap when they are already. Here and below NULL is allowed, and `ip` may be 0. */
 void address_macs_take(struct address_macs *macs, uint32_t ip);
 void address_macs_leave(struct address_macs *macs, uint32_t ip);
 Pxe__ServiceMacLack address_macs_lack(const struct address_macs *macs);

@@ -1,6 +1,6 @@
 /* node/service_ip/hold.h: when this node has a service address on its interface, and when not.
  *
- * Pure: what is placed where, how fresh that knowledge is and what was heard by ARP comes in, what
+ * Pure: what is placed where, how fresh that knowledge is and what was heard on the link comes in, what
  * to do comes out. `now_ms` is CLOCK_BOOTTIME.
  *
  *            placed here              waited, or all say       nobody answers
@@ -42,7 +42,7 @@
 #define HOLD_LIFETIME_S 1u /* what the kernel is told */
 /* By which the kernel may be late. It does not look for what has run out twice within a second, so
  * an address that is added or renewed d ms after another keeps that other one for d ms longer: all
- * are renewed together. (Linux: check_lifetime() in net/ipv4/devinet.c. An address that somebody
+ * are renewed together. (Linux: check_lifetime() and addrconf_verify_rtnl(). An address that somebody
  * else adds on the same machine within that second can keep ours for up to a second.)
  *
  * Since Linux 6.13 that look is deferred while the processor idles. So where a daemon died and
@@ -69,7 +69,7 @@
 #define HOLD_RANK_PLACED   0x400000u /* placed here, according to a state that is not fresh */
 #define HOLD_RANK_OTHER    0x800000u
 
-/* What a node's ARP probe tells the other nodes. */
+/* What a node's probe tells the other nodes. */
 struct hold_claim {
 	uint32_t rank; /* 24 bits */
 	bool holding;  /* false: it wants to take the address */
@@ -80,7 +80,7 @@ enum hold_state { HOLD_ABSENT, HOLD_WAITING, HOLD_PROBING, HOLD_HELD };
 /* What a placement means for this node. */
 struct hold_place {
 	uint8_t ip[16];   /* network order */
-	uint8_t ip_bytes; /* 4 (or 16); 0: no address has this slot */
+	uint8_t ip_bytes; /* 4 or 16; 0: no address has this slot */
 	uint64_t serial;
 	bool mine;   /* this node is to have it */
 	bool taken;  /* Place.taken */
@@ -101,7 +101,7 @@ struct hold_input {
 enum hold_op {
 	HOLD_ADD, /* to the interface, with the lifetime, or renew it if it is there */
 	HOLD_REMOVE,
-	HOLD_PROBE,    /* ask the link by ARP */
+	HOLD_PROBE,    /* by ARP or neighbour solicitation */
 	HOLD_ANNOUNCE, /* tell the link where it is */
 	HOLD_TAKEN,    /* propose PlaceTaken of `serial` */
 	HOLD_CONFLICT, /* alarm: a machine that is no member answers for the address */
@@ -172,7 +172,7 @@ bool hold_on_done(struct hold *hold, const struct hold_effect *effect, int statu
  * hold_slots(). */
 void hold_on_found(struct hold *hold, unsigned slot, const uint8_t *ip, size_t ip_bytes);
 
-/* Somebody else says, by any ARP message, that the address is his. */
+/* Somebody else says, by ARP or neighbour discovery, that the address is his. */
 void hold_on_arp(
 	struct hold *hold, const uint8_t *ip, size_t ip_bytes, bool is_member, uint64_t now_ms);
 

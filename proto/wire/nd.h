@@ -29,6 +29,7 @@ enum nd_code {
 	ND_TARGET_MAC = 2,
 	ND_PREFIX = 3,
 	ND_MTU = 5,
+	ND_NONCE = 14, /* RFC 7527 */
 	ND_RDNSS = 25,
 	ND_DNSSL = 31,
 	ND_PRIVATE = 253, /* for experiments (RFC 4727); other hosts ignore it */
