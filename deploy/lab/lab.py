@@ -523,10 +523,10 @@ class Lab:
     def partition(self, *groups, arp=None):
         """Only nodes (or bridge ports) of the same group hear each other; ports in no group hear all.
 
-        Groups of nodes alone stand for a failed replication network, so ARP still passes, unless `arp` is False."""
+        Groups of nodes alone stand for a failed replication network, so ARP and neighbour discovery still pass, unless `arp` is False."""
         if arp is None:
             arp = all(isinstance(thing, Node) for group in groups for thing in group)
-        rules = ["ether type arp accept"] if arp else []
+        rules = ["ether type arp accept", "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept"] if arp else []
         for i, left in enumerate(groups):
             for j, right in enumerate(groups):
                 if i != j:

@@ -1,5 +1,7 @@
 """Asks a segment all the time who has some addresses, and writes down whoever says that it does.
 
+The addresses are of one family; for IPv6 it asks by neighbour discovery.
+
 As a program, in a client's namespace: arpwatch.py IP[,IP...] [SECONDS between two questions]. A line of JSON for each answer or
 announcement: {"at": time.monotonic(), "ip", "mac", "asked": it is an answer}. It ends at the end of its standard input.
 As a module: Watch runs that and gives the lines so far.
@@ -19,13 +21,41 @@ from pathlib import Path
 ARP = struct.Struct("!HHBBH6s4s6s4s")
 ARP_TYPE = 0x0806
 OUTGOING = 4
+IP6_TYPE = 0x86DD
+ASKER6 = socket.inet_pton(socket.AF_INET6, "fe80::77")
+
+
+def question4(own, ip):
+    """No address of its own in it: nobody learns one from the question."""
+    return ARP.pack(1, 0x0800, 6, 4, 1, own, bytes(4), bytes(6), ip)
+
+
+def question6(own, ip):
+    """It has a source address, because the answer to a probe would update the cache of every host."""
+    addresses = ASKER6 + socket.inet_pton(socket.AF_INET6, "ff02::1:ff00:0")[:13] + ip[13:]
+    body = bytes(4) + ip + b"\1\1" + own
+    checksum = -int.from_bytes(addresses + struct.pack("!HHH", 32, 58, 135 << 8) + body, "big") % 0xFFFF
+    return struct.pack("!IHBB", 6 << 28, 32, 58, 255) + addresses + struct.pack("!BBH", 135, 0, checksum) + body
+
+
+def answer4(data, own, source):
+    """The address, who says that it has it, and whether this program asked."""
+    _, _, _, _, _, mac, sender, target_mac, _ = ARP.unpack_from(data.ljust(ARP.size))
+    return sender, mac, target_mac == own
+
+
+def answer6(data, own, source):
+    is_advertisement = len(data) >= 64 and (data[6], data[40]) == (58, 136)
+    return data[48:64] if is_advertisement else None, source, data[24:40] == ASKER6
 
 
 def main(addresses, every=0.02):
-    sock = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, socket.htons(ARP_TYPE))
-    sock.bind(("eth0", ARP_TYPE))
+    family, kind, question, answer = (socket.AF_INET6, IP6_TYPE, question6, answer6) if ":" in addresses[0] else (
+        socket.AF_INET, ARP_TYPE, question4, answer4)
+    sock = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, socket.htons(kind))
+    sock.bind(("eth0", kind))
     own = sock.getsockname()[4]
-    known = {socket.inet_aton(ip): ip for ip in addresses}
+    known = {socket.inet_pton(family, ip): ip for ip in addresses}
     due = time.monotonic()
     while True:
         ready = select.select([sock, sys.stdin], [], [], max(0, due - time.monotonic()))[0]
@@ -33,17 +63,13 @@ def main(addresses, every=0.02):
             return
         if sock in ready:
             data, address = sock.recvfrom(128)
-            if len(data) >= ARP.size and address[2] != OUTGOING:
-                _, _, _, _, _, mac, sender, target_mac, _ = ARP.unpack_from(data)
-                if sender in known:
-                    print(json.dumps({"at": time.monotonic(), "ip": known[sender], "mac": mac.hex(":"), "asked": target_mac == own}),
-                          flush=True)
+            sender, mac, asked = answer(data, own, address[4])
+            if sender in known and address[2] != OUTGOING:
+                print(json.dumps({"at": time.monotonic(), "ip": known[sender], "mac": mac.hex(":"), "asked": asked}), flush=True)
         if time.monotonic() >= due:
             due = time.monotonic() + every
             for ip in known:
-                # No address of its own in it: nobody learns one from the question.
-                question = ARP.pack(1, 0x0800, 6, 4, 1, own, bytes(4), bytes(6), ip)
-                sock.sendto(question, ("eth0", ARP_TYPE, 0, 1, b"\xff" * 6))
+                sock.sendto(question(own, ip), ("eth0", kind, 0, 1, b"\xff" * 6))
 
 
 class Watch:

@@ -73,7 +73,6 @@ static struct model *new_model(const char *shared, ipaddr ip6)
 	add_subnet(model, "a6", NET(1), shared);
 	add_subnet(model, "b6", NET(2), "wire");
 	add_subnet(model, "c6", NET(3), "");
-	assert_int_equal(model_load_end(model), 0);
 	return model;
 }
 

@@ -1,0 +1,255 @@
+"""IPv6 service addresses, and the routes that they need, on nodes that have only link-local addresses and no router."""
+
+import contextlib
+import json
+import os
+import signal
+import subprocess
+import time
+
+import ipv6
+import pytest
+from arpwatch import Watch
+from ipv6 import SERVICE, SUBNET
+from test_service import alarms, holder, mac_of, moved, others, set_service
+
+from lab import PATIENCE, PREFIX, PREFIX6, Node, run, wait_for
+
+SERVICE4, SECOND = f"{PREFIX}.50", f"{PREFIX6}6"
+FAR = "2001:db8:99::/64"
+RENEWED_S = 25  # of the route's 30
+
+
+def ip(thing, *words):
+    return run("ip", "-n", thing.ns, "-6", *words).stdout
+
+
+def sysctl(node, *settings):
+    node.exec("sysctl", "-qw", *(f"net.ipv6.conf.{setting}" for setting in settings))
+
+
+def routes(node):
+    return {route["dst"]: route for route in json.loads(ip(node, "-j", "route", "show", "proto", "80"))}
+
+
+def on_interface(node, address):
+    return ip(node, "addr", "show", "dev", "eth0", "to", f"{address}/128")
+
+
+def reported(node, command):
+    done = node.pxectl(command, check=False)
+    return " ".join((done.stdout + done.stderr).split())
+
+
+@contextlib.contextmanager
+def only_on(lab, node):
+    """The other nodes are drained."""
+    for other in others(lab, node):
+        node.pxectl("node", "drain", other.name)
+    wait_for(f"{node.name} to own the address", lambda: lab.holders(SERVICE) == [node])
+    yield
+    for other in others(lab, node):
+        node.pxectl("node", "undrain", other.name)
+
+
+@pytest.fixture(scope="module")
+def lab(tmp_path_factory):
+    with ipv6.segment() as made:
+        for node in made.nodes:
+            sysctl(node, "eth0.accept_ra=0", f"all.forwarding={node.number % 2}")
+            ip(node, "route", "flush", "proto", "kernel", "dev", "eth0", "to", SUBNET)  # learnt from another node
+        set_service(made, [SERVICE4, SERVICE])
+        top = tmp_path_factory.mktemp("image")
+        made.content = os.urandom(8 << 20)
+        (top / "big").write_bytes(made.content)
+        made.nodes[0].pxectl("image", "push", "os", top)
+        yield made
+
+
+@pytest.fixture
+def machine(healthy, client):
+    ipv6.add_address(client.ns, ipv6.derived(client.mac))
+    holder(healthy, SERVICE)
+    return client
+
+
+def ping(machine):
+    machine.run("busybox", "ping6", "-c1", f"-w{PATIENCE}", SERVICE)
+
+
+def test_the_address_is_usable_at_once_and_is_not_the_preferred_source(lab, machine):
+    owner = holder(lab, SERVICE)
+    ping(machine)
+    shown = on_interface(owner, SERVICE)
+    assert all(word in shown for word in (f"{SERVICE}/128", "nodad", "deprecated", "noprefixroute")) and "valid_lft forever" not in shown
+    ip(owner, "addr", "add", "2001:db8:55::1/128", "dev", "eth0", "nodad")
+    assert " src 2001:db8:55::1 " in ip(owner, "route", "get", ipv6.derived(machine.mac))
+    ip(owner, "addr", "del", "2001:db8:55::1/128", "dev", "eth0")
+
+
+def kill(node):
+    node.kill()
+
+
+def drain(node):
+    node.pxectl("node", "drain", node.name)
+
+
+def cut_off(node):
+    node.lab.partition([node], others(node.lab, node))
+
+
+@pytest.mark.parametrize("loss", [kill, drain, cut_off])
+def test_the_address_moves_and_never_has_two_owners(lab, machine, capsys, loss):
+    old = holder(lab, SERVICE)
+    ping(machine)
+    with Watch(machine, [SERVICE]) as watch:
+        wait_for("its answers", lambda: watch.owners(SERVICE) == [mac_of(old)])
+        loss(old)
+        new = moved(watch, SERVICE, old, capsys, loss.__name__)
+    assert mac_of(new) in ip(machine, "neigh", "show", SERVICE), "the announcement did not update the idle client's cache"
+    ping(machine)
+    if loss is drain:
+        old.pxectl("node", "undrain", old.name)
+    if loss is cut_off:
+        old.wait_logged("another node has priority for it")
+
+
+def test_a_download_is_reset_and_resumed_when_its_server_hangs(lab, machine):
+    old = holder(lab, SERVICE)
+    curl = ["ip", "netns", "exec", machine.ns, "curl", "-sS", "--noproxy", "*", f"http://[{SERVICE}]/i/os/big"]
+    with subprocess.Popen(curl, stdout=subprocess.PIPE, bufsize=0) as first:
+        try:
+            begun = first.stdout.read(1)  # the full pipe stalls it, so it sends nothing by itself
+            wait_for("the others to hear of it", lambda: any(node["busy"] for node in others(lab, old)[0].own_status()["nodes"]))
+            old.kill(signal.SIGSTOP)
+            ip(old, "route", "add", "blackhole", ipv6.derived(machine.mac))  # as if it had lost power
+            wait_for("the reset", lambda: not machine.run("ss", "-Ht", "state", "established").stdout)
+            begun += first.stdout.read()
+        finally:
+            first.kill()
+            old.kill(signal.SIGCONT)
+    ip(old, "route", "del", "blackhole", ipv6.derived(machine.mac))
+    assert begun + subprocess.check_output([*curl, "-C", str(len(begun))], timeout=PATIENCE) == lab.content
+
+
+REFUSED = """
+import socket, sys
+for kind, port in (socket.SOCK_STREAM, 80), (socket.SOCK_DGRAM, 69), (socket.SOCK_STREAM, 81):
+    with socket.socket(socket.AF_INET6, kind) as s:
+        s.settimeout(0.5 if port != 81 else 100)
+        try:
+            s.connect((sys.argv[1], port))
+            s.send(b"x")
+            s.recv(1)
+        except OSError as error:
+            print(type(error).__name__)
+"""
+
+
+def test_the_kernel_of_a_dead_owner_rejects_no_client_and_the_next_process_removes_the_address(lab, machine):
+    old = holder(lab, SERVICE)
+    old.kill()
+    ip(old, "addr", "replace", f"{SERVICE}/128", "dev", "eth0", "nodad")
+    ping(machine)
+    assert machine.run("/usr/bin/python3", "-c", REFUSED, SERVICE).stdout.split() == ["TimeoutError"] * 2 + ["ConnectionRefusedError"]
+    assert lab.holders(SERVICE) == [old]
+    old.start()
+    assert "forever" not in on_interface(old, SERVICE)
+
+
+def test_a_foreign_host_keeps_the_address_and_raises_an_alarm(lab, machine):
+    ipv6.add_address(machine.ns, SECOND)
+    done = lab.nodes[0].pxectl("cluster", "set", f"service={SERVICE4},{SERVICE},{SECOND}")
+    assert f"{SECOND} is in use by {machine.mac}" in done.stderr
+    wait_for("the alarm", lambda: alarms(lab, f"{SECOND} is used by {machine.mac}, which is not a node"))
+    assert not lab.holders(SECOND)
+    ip(machine, "addr", "del", f"{SECOND}/64", "dev", "eth0")
+    holder(lab, SECOND)
+    set_service(lab, [SERVICE4, SERVICE])
+    wait_for("it to be removed", lambda: not lab.holders(SECOND))
+
+
+def test_an_address_that_was_configured_by_hand_is_left_alone(healthy):
+    node = holder(healthy, SERVICE)
+    with only_on(healthy, node):
+        node.kill()
+        wait_for("the kernel to drop it", lambda: node not in healthy.holders(SERVICE))
+        ipv6.add_address(node.ns, SERVICE)
+        node.start()
+        wait_for("the alarm", lambda: alarms(healthy, f"{SERVICE}/64 is configured manually"))
+        wait_for("it to own the address", lambda: any(
+            (address["ip"], address["held_by"]) == (SERVICE, [node.name]) for address in node.own_status()["service"]))
+        assert "valid_lft forever" in on_interface(node, SERVICE)
+        ip(node, "addr", "del", f"{SERVICE}/64", "dev", "eth0")
+        wait_for("pxed to add it", lambda: "/128" in on_interface(node, SERVICE))
+
+
+def test_routes_follow_the_subnets_and_leave_those_of_the_operator_alone(healthy):
+    first, second, _ = healthy.nodes
+    first.pxectl("subnet", "add", "far", FAR)
+    warning = f"pxe2 has no route to subnet far ({FAR})"
+    wait_for("the warning", lambda: warning in reported(first, "status"))
+    assert warning in reported(first, "doctor") and set(routes(second)) == {SUBNET}
+    ip(second, "route", "add", FAR, "via", "fe80::1", "dev", "eth0")
+    own = ip(second, "route", "show", FAR)
+    wait_for("the warning to end", lambda: warning not in reported(first, "status"))
+    for name in ("lab6", "far"):
+        first.pxectl("subnet", "set", name, "--shared-network", "wire")
+    wait_for("the routes", lambda: all(set(routes(node)) == {SUBNET, FAR} for node in healthy.nodes))
+    assert "via fe80::1" in ip(second, "route", "get", "2001:db8:99::9")
+    first.pxectl("subnet", "remove", "far", "--yes")
+    wait_for("the routes to go", lambda: all(set(routes(node)) == {SUBNET} for node in healthy.nodes))
+    assert ip(second, "route", "show", FAR) == own
+
+
+def test_the_route_is_renewed_restored_and_removed_at_a_stop(healthy):
+    node = healthy.nodes[1]
+    ip(node, "route", "change", SUBNET, "dev", "eth0", "proto", "80", "metric", "4096", "expires", RENEWED_S - 1)
+    wait_for("the renewal", lambda: routes(node)[SUBNET]["expires"] > RENEWED_S, RENEWED_S - 2)
+    ip(node, "route", "flush", "proto", "80")
+    wait_for("the route", lambda: routes(node))
+    assert node.kill(signal.SIGTERM) == 0 and not routes(node)
+
+
+def test_a_node_without_ipv6_gives_up_only_the_ipv6_address(healthy, machine):
+    node = holder(healthy, SERVICE)
+    sysctl(node, "eth0.disable_ipv6=1")
+    holder(healthy, SERVICE, other_than=node)
+    ping(machine)
+    for command in ("status", "health", "doctor"):
+        wait_for(command, lambda: f"IPv6 is disabled on the boot interface of {node.name}" in reported(node, command))
+    set_service(healthy, [SERVICE])  # it is barred from all service addresses now
+    healthy.wait_serving()
+    set_service(healthy, [SERVICE4, SERVICE])
+    for other in others(healthy, node):
+        node.pxectl("node", "drain", other.name)
+    wait_for("it to own the IPv4 address", lambda: healthy.holders(SERVICE4) == [node])
+    assert not alarms(healthy, "cannot add")
+    sysctl(node, "eth0.disable_ipv6=0")
+    with only_on(healthy, node):
+        ping(machine)
+
+
+def test_a_node_publishes_its_own_address_and_withdraws_it(healthy):
+    first, node, _ = healthy.nodes
+
+    def published():
+        return node.ip6 in first.pxectl("--json", "node", "show", node.name).stdout
+
+    ipv6.add_address(node.ns, node.ip6)
+    wait_for("the address to be published", published)
+    revision = first.own_status()["revision"]
+    time.sleep(2.5)  # two more passes
+    assert first.own_status()["revision"] == revision
+    ip(node, "addr", "del", f"{node.ip6}/64", "dev", "eth0")
+    wait_for("the address to be withdrawn", lambda: not published())
+
+
+def test_the_last_node_takes_the_address(healthy, machine):
+    old = holder(healthy, SERVICE)
+    last, other = others(healthy, old)
+    other.kill()
+    old.kill()
+    wait_for("the last node to own it", lambda: healthy.holders(SERVICE) == [last])
+    ping(machine)
