@@ -176,6 +176,34 @@ static void nothing_moves_while_a_move_is_not_applied(void **state)
 	sight_fini(&watch.sight);
 }
 
+static void a_node_without_ipv6_gets_only_ipv4_addresses(void **state)
+{
+	(void)state;
+	struct watch watch;
+	struct kit *kit = &watch.sight.kit;
+	uint8_t bytes[2][IP_BYTES_MAX];
+	ProtobufCBinaryData ips[] = {msg_ip_field(SERVICE_IP, bytes[0]),
+		msg_ip_field(IP6(0x20010db800200000, 5), bytes[1])};
+	Pxe__Put put = PXE__PUT__INIT;
+	watch_init(&watch, 1);
+	Pxe__Settings settings = *model_settings(kit->model);
+	settings.service_ip = ips;
+	settings.n_service_ip = 2;
+	put.object_case = PXE__PUT__OBJECT_SETTINGS;
+	put.settings = &settings;
+	kit_expect(kit, kit_put(kit, &put), V(OK), "");
+	for (unsigned i = 0; i < SIGHT_NODES; i++)
+		watch.sight.status[i].ip6_disabled = true;
+	assert_int_equal(look(&watch), 0);
+	for (uint64_t id = 1; id <= SIGHT_NODES; id++) {
+		watch.sight.status[id - 1].ip6_disabled = false;
+		assert_int_equal(look(&watch), 1);
+		assert_int_equal(model_place(kit->model, ips[1].data, ips[1].len)->holder, id);
+		watch.sight.status[id - 1].ip6_disabled = true;
+	}
+	sight_fini(&watch.sight);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -186,6 +214,7 @@ int main(void)
 		cmocka_unit_test(a_process_that_stood_still_listens_first),
 		cmocka_unit_test(shares_are_made_equal_when_all_was_calm_and_nobody_is_busy),
 		cmocka_unit_test(nothing_moves_while_a_move_is_not_applied),
+		cmocka_unit_test(a_node_without_ipv6_gets_only_ipv4_addresses),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
