@@ -117,7 +117,7 @@ def test_the_address_moves_and_never_has_two_owners(lab, machine, capsys, loss):
 
 def test_a_download_is_reset_and_resumed_when_its_server_hangs(lab, machine):
     old = holder(lab, SERVICE)
-    curl = ["ip", "netns", "exec", machine.ns, "curl", "-sS", "--noproxy", "*", f"http://[{SERVICE}]/i/os/big"]
+    curl = ["ip", "netns", "exec", machine.ns, "curl", "-sS", "--noproxy", "*", f"http://[{SERVICE}]/os/big"]
     with subprocess.Popen(curl, stdout=subprocess.PIPE, bufsize=0) as first:
         try:
             begun = first.stdout.read(1)  # the full pipe stalls it, so it sends nothing by itself
