@@ -96,21 +96,31 @@ static void check_routes(struct segment_ip6 *ip6, const struct model *model)
 
 /* ---- Member.serve_ip6 */
 
+static void note_verdict(struct segment_own *own, const struct segment_proposal *proposal,
+	const struct model_result *result)
+{
+	if (result->verdict != PXE__VERDICT__VERDICT_OK) {
+		if (own->decided != proposal->ip)
+			log_warn("cannot use %s as the IPv6 address of this node: %s",
+				TEXT_IP(proposal->ip), result->detail);
+	} else if (proposal->ip != 0) {
+		log_info("the IPv6 address of this node is %s", TEXT_IP(proposal->ip));
+	} else {
+		log_info("this node no longer has an IPv6 address in a subnet of the cluster");
+	}
+	own->is_decided = true;
+	own->decided = proposal->ip;
+	own->decided_revision = proposal->revision;
+}
+
 static void on_decided(void *ctx, enum replica_outcome outcome, const struct model_result *result)
 {
 	struct segment_proposal *proposal = ctx;
-	struct segment_ip6 *ip6 = proposal->owner;
 
-	if (ip6 != NULL)
-		ip6->proposal = NULL;
-	if (ip6 != NULL && outcome == REPLICA_APPLIED) {
-		struct segment_own *own = &ip6->own;
-		if (result->verdict != PXE__VERDICT__VERDICT_OK && own->decided != proposal->ip)
-			log_warn("cannot use %s as the IPv6 address of this node: %s",
-				TEXT_IP(proposal->ip), result->detail);
-		own->is_decided = true;
-		own->decided = proposal->ip;
-		own->decided_revision = proposal->revision;
+	if (proposal->owner != NULL) {
+		proposal->owner->proposal = NULL;
+		if (outcome == REPLICA_APPLIED)
+			note_verdict(&proposal->owner->own, proposal, result);
 	}
 	free(proposal);
 }

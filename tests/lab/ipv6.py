@@ -40,11 +40,11 @@ def link_local(ns):
 
 
 @contextlib.contextmanager
-def segment(nodes=3, node_addresses=False, service=True, subnet=True, ipv4=True):
+def segment(nodes=3, node_addresses=False, service=True, subnet=True, ipv4=True, name="px6"):
     """A cluster with the IPv4 subnet `lab` and its pool, the IPv6 subnet `lab6` and the service address SERVICE. No router advertises.
     Without node_addresses, the nodes have only link-local IPv6 addresses. Without ipv4, they have IPv6 addresses alone,
     and there is no IPv4 subnet."""
-    name = f"px6{os.getpid()}"
+    name = f"{name}{os.getpid()}"
     try:
         lab = make_lab(name, nodes, ipv4=ipv4)
         lab.stop_router()

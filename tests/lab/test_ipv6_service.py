@@ -13,7 +13,7 @@ from arpwatch import Watch
 from ipv6 import SERVICE, SUBNET
 from test_service import alarms, holder, mac_of, moved, others, set_service
 
-from lab import PATIENCE, PREFIX, PREFIX6, Node, run, wait_for
+from lab import PATIENCE, PREFIX, PREFIX6, run, wait_for
 
 SERVICE4, SECOND = f"{PREFIX}.50", f"{PREFIX6}6"
 FAR = "2001:db8:99::/64"
@@ -233,17 +233,18 @@ def test_a_node_without_ipv6_gives_up_only_the_ipv6_address(healthy, machine):
 
 def test_a_node_publishes_its_own_address_and_withdraws_it(healthy):
     first, node, _ = healthy.nodes
-
-    def published():
-        return node.ip6 in first.pxectl("--json", "node", "show", node.name).stdout
-
+    reserve = ("host", "add", "h", "--mac", "52:54:00:79:09:01", "--ip", node.ip6)
     ipv6.add_address(node.ns, node.ip6)
-    wait_for("the address to be published", published)
-    revision = first.own_status()["revision"]
-    time.sleep(2.5)  # two more passes
-    assert first.own_status()["revision"] == revision
+    node.wait_logged(f"the IPv6 address of this node is {node.ip6}")
+    assert first.pxectl(*reserve, check=False).returncode == 9
     ip(node, "addr", "del", f"{node.ip6}/64", "dev", "eth0")
-    wait_for("the address to be withdrawn", lambda: not published())
+    node.wait_logged("no longer has an IPv6 address")
+    first.pxectl(*reserve)
+    ipv6.add_address(node.ns, node.ip6)
+    node.wait_logged(f"cannot use {node.ip6} as the IPv6 address of this node")
+    first.pxectl("host", "remove", "h", "--yes")
+    wait_for("it to be published again", lambda: node.logged().count("the IPv6 address of this node is") == 2)
+    ip(node, "addr", "del", f"{node.ip6}/64", "dev", "eth0")
 
 
 def test_the_last_node_takes_the_address(healthy, machine):
@@ -253,3 +254,24 @@ def test_the_last_node_takes_the_address(healthy, machine):
     old.kill()
     wait_for("the last node to own it", lambda: healthy.holders(SERVICE) == [last])
     ping(machine)
+
+
+def separate(lab, node):
+    """Neighbour discovery does not pass its port, but other traffic does, as if through a router."""
+    for other in lab.nodes:
+        for here, there in ((node, other), (other, node)) if other is not node else ():
+            ip(here, "neigh", "replace", there.ip, "lladdr", mac_of(there), "dev", "eth0")
+    rules = [f"{side} {node.port} icmpv6 type {{ nd-neighbor-solicit, nd-neighbor-advert }} drop;" for side in ("iifname", "oifname")]
+    lab.sw("nft", "table bridge pxlab { chain f { type filter hook forward priority 0; " + " ".join(rules) + " }; }")
+
+
+@pytest.mark.full
+def test_nodes_without_ipv4_notice_another_segment():
+    with ipv6.segment(ipv4=False, name="px6s") as lab:
+        first, old = lab.nodes[0], holder(lab, SERVICE)
+        separate(lab, old)
+        holder(lab, SERVICE, other_than=old)
+        wait_for("the finding", lambda: f"{old.name} is not on the segment of" in reported(first, "health"))
+        assert "neighbour discovery does not pass" in reported(first, "status")
+        lab.heal()
+        wait_for("the cluster to be healthy", lambda: first.pxectl("health", check=False).returncode == 0)
