@@ -4,8 +4,10 @@
 #include "node/boot/boot.h"
 #include "node/boot/boot_service.h"
 #include "node/boot/boot_url.h"
-#include "node/dhcp4/dhcp4_explain.h"
+#include "node/dhcp/dhcp_explain.h"
 #include "node/dhcp4/dhcp4_preview.h"
+#include "node/dhcp4/dhcp4_protocol.h"
+#include "node/dhcp6/dhcp6_protocol.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
@@ -272,8 +274,8 @@ static void reply_explanation(
 		}
 	}
 	explanation = boot_explain(&source, &who, server.ip, server.http_port, url_list, url_count);
-	if (!is6)
-		dhcp4_explain(admin_model(admin), &who, msg_ip_get(query->ip) != 0, explanation);
+	dhcp_explain(is6 ? &dhcp6_protocol : &dhcp4_protocol, admin_model(admin), &who,
+		!is6 && msg_ip_get(query->ip) != 0, explanation);
 	if (rendered != NULL)
 		explanation->rendered = rendered;
 	admin_reply_body(admin, client, &explanation->base);

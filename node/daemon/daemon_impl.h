@@ -31,6 +31,7 @@
 #include "node/daemon/daemon_transfers.h"
 #include "node/daemon/daemon_turns.h"
 #include "node/dhcp4/dhcp4_server.h"
+#include "node/dhcp6/dhcp6_server.h"
 #include "node/dns/dns_service.h"
 #include "node/events/events.h"
 #include "node/http/http.h"
@@ -133,7 +134,8 @@ struct daemon {
 	struct power *power;
 	struct hook_service *hooks;
 	struct dhcp_server *dhcp;
-	struct dhcp4_server *dhcp4;        /* NULL on a node without IPv4 */
+	struct dhcp4_server *dhcp4; /* NULL on a node without IPv4 */
+	struct dhcp6_server *dhcp6;
 	struct address_service *addresses; /* NULL on a witness */
 	struct address_tickle *tickle;     /* likewise */
 	struct segment_watch *segment;     /* likewise */

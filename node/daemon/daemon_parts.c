@@ -174,6 +174,11 @@ static int open_tftp(struct daemon *daemon)
 	return 0;
 }
 
+static void on_firmware_reply(void *ctx, const uint8_t mac[6])
+{
+	advert_service_on_firmware(ctx, mac);
+}
+
 static int open_dhcp(struct daemon *daemon)
 {
 	struct dhcp_server_config config = {.loop = &daemon->loop,
@@ -189,6 +194,11 @@ static int open_dhcp(struct daemon *daemon)
 	if (rc == 0 && !ip_is6(config.serve_ip))
 		rc = dhcp4_server_open(
 			daemon->dhcp, &daemon->dhcp4, daemon->error, sizeof daemon->error);
+	if (rc == 0)
+		daemon->dhcp6 =
+			dhcp6_server_open(&(struct dhcp6_server_config){.dhcp = daemon->dhcp,
+				.ctx = daemon->advert,
+				.on_firmware_reply = on_firmware_reply});
 	return rc;
 }
 
@@ -289,6 +299,7 @@ DEFINE_CLOSE(admin, admin_close)
 DEFINE_CLOSE(power, power_close)
 DEFINE_CLOSE(dhcp, dhcp_server_close)
 DEFINE_CLOSE(dhcp4, dhcp4_server_close)
+DEFINE_CLOSE(dhcp6, dhcp6_server_close)
 DEFINE_CLOSE(dns, dns_service_close)
 DEFINE_CLOSE(tftp, tftp_server_close)
 DEFINE_CLOSE(transfers, daemon_transfers_close)
@@ -338,7 +349,7 @@ static const struct part {
 	{NULL, FULL_NODES, open_http, 10, {close_http}},
 	{"the NFS server", FULL_NODES, open_nfs, 9, {close_nfs}},
 	{NULL, FULL_NODES, open_tftp, 7, {stop_relays, close_tftp}},
-	{NULL, FULL_NODES, open_dhcp, 5, {close_dhcp4, close_dhcp}},
+	{NULL, FULL_NODES, open_dhcp, 5, {close_dhcp6, close_dhcp4, close_dhcp}},
 	{"DNS updates", ALL_NODES, daemon_dns_open, 6, {close_dns}},
 	{"webhooks", ALL_NODES, open_hooks, 3, {close_hooks}},
 	{NULL, ALL_NODES, open_admin, 4, {close_admin, close_power}},

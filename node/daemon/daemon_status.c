@@ -82,7 +82,11 @@ void daemon_status_send(struct daemon *daemon, const struct replica_view *view)
 			status.busy = busy_with(daemon);
 		segment_watch_fill_status(daemon->segment, &status);
 		advert_service_fill_status(daemon->advert, &status);
-		status.unserved_port6 = daemon->unserved_port6;
+		status.unserved_port6 = dhcp6_server_is_failing(daemon->dhcp6)
+						? DHCP6_SERVER_PORT
+						: daemon->unserved_port6;
+		status.dhcp6_relayed = dhcp_service_counter(dhcp_server_service(daemon->dhcp), true,
+					       DHCP_COUNT_RELAYED) > 0;
 	} else if (!daemon_is_witness(daemon)) {
 		return; /* not all open yet: we serve nothing */
 	}

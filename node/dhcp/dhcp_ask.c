@@ -17,12 +17,13 @@
 #include "node/dhcp/dhcp_step.h"
 
 #include "proto/base/text.h"
+#include "store/model/lookup_ip6.h"
 #include <assert.h>
 #include <stdio.h>
 
 static struct dhcp_probed *probed_slot(struct dhcp_engine *engine, ipaddr ip)
 {
-	return &engine->probed[ip & (DHCP_PROBED_SLOTS - 1)];
+	return &engine->probed[ip_hash(ip) & (DHCP_PROBED_SLOTS - 1)];
 }
 
 /* Never 0. */
@@ -58,7 +59,8 @@ static bool is_to_be_asked_for(const struct dhcp_step *step, const struct lease 
 	if (!toggle_is_on(settings->probe, DEFAULT_PROBE) || !step->view->has_quorum ||
 		step->request->is_relayed || lease->since_ms != 0 || is_probed(step, lease->ip))
 		return false;
-	return model_reserved_ip(step->view->model, step->subnet, &step->who) != lease->ip;
+	return model_reserved_ip(step->view->model, step->subnet, &step->who) != lease->ip &&
+	       !dhcp_step_is_derived(step, lease->ip);
 }
 
 /* true: a probe for the client is under way, and this request was seen to. */
@@ -124,7 +126,10 @@ bool dhcp_ask_first(struct dhcp_step *step, const struct lease *lease)
 static bool is_in_reach(const struct dhcp_step *step, ipaddr ip)
 {
 	const struct model *model = step->view->model;
-	const Pxe__Subnet *link = model_subnet_of(model, step->input->link_ip);
+	const Pxe__Member *self = model_member(model, step->view->self);
+	const Pxe__Subnet *link = step->is6 && self != NULL
+					  ? model_own_subnet6(model, self)
+					  : model_subnet_of(model, step->input->link_ip);
 	return !step->request->is_relayed && link != NULL &&
 	       model_subnet_on_link(model, link, ip) != NULL;
 }
@@ -166,7 +171,8 @@ bool dhcp_ask_is_withheld(struct dhcp_step *step, ipaddr ip)
 
 bool dhcp_ask_whose(struct dhcp_step *step, ipaddr ip)
 {
-	if (!dhcp_step_is_unknown_time(step) || is_probed(step, ip))
+	if (!dhcp_step_is_unknown_time(step) || ip == 0 || is_probed(step, ip) ||
+		dhcp_step_is_derived(step, ip))
 		return false;
 	return (is_in_reach(step, ip) && ask(step, ip)) || dhcp_ask_is_withheld(step, ip);
 }

@@ -2,7 +2,7 @@
 
 #include "node/boot/boot_service.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_settings.h"
 #include <stdio.h>
 #include <string.h>
 
@@ -90,7 +90,7 @@ static const Pxe__Member *choose_holder(const struct dhcp_view *view,
 			return NULL;
 		const Pxe__Member *member =
 			is_live(view, id) ? model_member(view->model, id) : NULL;
-		if (member == NULL || member->serve_ip.len != 4)
+		if (member == NULL || msg_member_ip(member, request->is6) == 0)
 			continue;
 		uint64_t score = dhcp_request_hash(request->client, request->client_bytes, id);
 		if (best == NULL || score > best_score) {
@@ -120,6 +120,23 @@ static void fill_client(
 	memcpy(ret_client->uuid, request->uuid, sizeof request->uuid);
 }
 
+static ipaddr own_address(const struct dhcp_view *view, bool is6)
+{
+	if (!is6)
+		return view->serve_ip;
+	const Pxe__Member *self = model_member(view->model, view->self);
+	return self != NULL ? msg_member_ip(self, true) : 0;
+}
+
+static void decide_no_server(const struct dhcp_request *request, struct boot_decision *ret_decision)
+{
+	*ret_decision = (struct boot_decision){.kind = BOOT_NONE};
+	if (request->is_pxe || request->is_http)
+		snprintf(ret_decision->why, sizeof ret_decision->why, "%s",
+			"no IPv6 address to boot from: no node owns an IPv6 service address, and this "
+			"node has no IPv6 address. To add one: pxectl cluster set service=ADDRESS,...");
+}
+
 void dhcp_boot_choose(const struct dhcp_view *view, const struct dhcp_request *request,
 	const struct model_levels *levels, ipaddr ip, struct boot_decision *ret_decision)
 {
@@ -130,10 +147,15 @@ void dhcp_boot_choose(const struct dhcp_view *view, const struct dhcp_request *r
 	client.now_ms = view->now_ms;
 	struct boot_service service;
 	bool has_service = !view->isolated && boot_service_of(&source, &client, &service);
+	ipaddr own_ip = own_address(view, request->is6);
 	client.levels = levels;
+	if (request->is6 && !has_service && own_ip == 0) {
+		decide_no_server(request, ret_decision);
+		return;
+	}
 	if (!request->is_pxe && !request->is_http) {
 		boot_decide_plain(
-			&source, &client, has_service ? service.ip : view->serve_ip, ret_decision);
+			&source, &client, has_service ? service.ip : own_ip, ret_decision);
 		return;
 	}
 	client.has_item = request->has_item;
@@ -143,7 +165,7 @@ void dhcp_boot_choose(const struct dhcp_view *view, const struct dhcp_request *r
 		boot_decide(&source, &client, service.ip, service.http_port, ret_decision);
 		return;
 	}
-	boot_decide(&source, &client, view->serve_ip, view->http_port, ret_decision);
+	boot_decide(&source, &client, own_ip, view->http_port, ret_decision);
 	if (ret_decision->remote ||
 		(ret_decision->kind != BOOT_LOADER && ret_decision->kind != BOOT_HTTP))
 		return;
@@ -155,6 +177,6 @@ void dhcp_boot_choose(const struct dhcp_view *view, const struct dhcp_request *r
 	const Pxe__Member *holder = version != NULL ? choose_holder(view, request, version) : NULL;
 	if (holder == NULL)
 		return;
-	boot_decide(&source, &client, msg_ip4_get(holder->serve_ip), (uint16_t)holder->http_port,
-		ret_decision);
+	boot_decide(&source, &client, msg_member_ip(holder, request->is6),
+		(uint16_t)holder->http_port, ret_decision);
 }

@@ -121,6 +121,7 @@ static const char *const names6[DHCP_COUNT_COUNT] = {
 	[DHCP_COUNT_DROP_UNKNOWN_RATE] = "dhcp6_dropped_unknown_rate",
 	[DHCP_COUNT_DROP_UNASKED] = "dhcp6_dropped_unasked",
 	[DHCP_COUNT_DROP_TAKEN] = "dhcp6_dropped_taken",
+	[DHCP_COUNT_RELAYED] = "dhcp6_relayed",
 	[DHCP_COUNT_DEFERRED] = "dhcp6_deferred",
 	[DHCP_COUNT_TAKEN_OVER] = "dhcp6_taken_over",
 	[DHCP_COUNT_REPEATED] = "dhcp6_repeated",

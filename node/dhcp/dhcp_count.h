@@ -74,6 +74,7 @@ enum dhcp_count {
 	DHCP_COUNT_DROP_UNASKED, /* since a restored backup: nobody can be asked whose it is */
 	DHCP_COUNT_DROP_TAKEN,   /* one address after the other was found in use by a probe */
 
+	DHCP_COUNT_RELAYED, /* DHCPv6: received through a router's relay */
 	DHCP_COUNT_DEFERRED,
 	DHCP_COUNT_TAKEN_OVER, /* deferred, and answered because the other node is gone */
 	DHCP_COUNT_REPEATED,   /* answered out of turn because the client asked again */

@@ -14,7 +14,7 @@ static bool decided_lease(const struct dhcp_step *step, enum dhcp_purpose purpos
 	bool found = true;
 	if (result->verdict == PXE__VERDICT__VERDICT_OK)
 		*ret_lease = result->lease;
-	else if (purpose == DHCP_PURPOSE_BIND)
+	else if (purpose == DHCP_PURPOSE_BIND && !step->is6)
 		found = model_lease_of_ip(model, wanted_ip, ret_lease) &&
 			dhcp_step_is_clients(step, ret_lease);
 	else
@@ -102,6 +102,9 @@ static bool calls_for_nak(
 	/* Since a recovery it may be the client's by the word of those who are gone. */
 	if (dhcp_step_is_unknown_time(step))
 		return false;
+	/* A DHCPv6 Bind looks for any address: the client is to solicit again. */
+	if (step->is6 && result->verdict == PXE__VERDICT__VERDICT_POOL_FULL)
+		return true;
 	if (result->verdict == PXE__VERDICT__VERDICT_IN_USE || dhcp_lease_is_mistaken(step, ip))
 		return true;
 	return result->verdict == PXE__VERDICT__VERDICT_NOT_AVAILABLE &&

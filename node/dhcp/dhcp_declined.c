@@ -5,7 +5,7 @@
 
 static struct dhcp_declined *slot_of(const struct dhcp_step *step, ipaddr ip)
 {
-	return &step->engine->declined[ip & (DHCP_DECLINED_SLOTS - 1)];
+	return &step->engine->declined[ip_hash(ip) & (DHCP_DECLINED_SLOTS - 1)];
 }
 
 static uint64_t client_hash(const struct dhcp_step *step)

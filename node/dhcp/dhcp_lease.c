@@ -2,6 +2,7 @@
 #include "node/dhcp/dhcp_step.h"
 
 #include "proto/base/text.h"
+#include "store/model/lookup_ip6.h"
 #include <stdio.h>
 #include <string.h>
 
@@ -17,6 +18,8 @@ bool dhcp_lease_is_still_given(const struct dhcp_step *step, ipaddr ip)
 		return reserved == ip;
 	if (model_host_of_ip(model, ip) != NULL)
 		return false;
+	if (dhcp_step_is_derived(step, ip))
+		return true;
 	const Pxe__Subnet *subnet = dhcp_step_subnet_of(step, ip);
 	return subnet != NULL && model_pool_for(model, subnet, &step->who, ip) != NULL;
 }
@@ -62,7 +65,8 @@ static bool is_known_lease(const struct dhcp_step *step, ipaddr ip, struct lease
 		return false;
 	if (step->request->stage == DHCP_STAGE_BOOTP)
 		return dhcp_step_is_for_good(ret_lease, now_ms);
-	if (has_new_name(step, ret_lease))
+	/* A DHCPv6 reply can move the client to its new address. */
+	if (has_new_name(step, ret_lease) || (step->is6 && !dhcp_lease_is_still_given(step, ip)))
 		return false;
 	uint64_t granted_ms = ret_lease->expires_ms - ret_lease->started_ms;
 	return granted_ms != MODEL_BOOTP_MS && now_ms < ret_lease->started_ms + granted_ms / 4;
@@ -75,6 +79,9 @@ static ipaddr requested_address(const struct dhcp_step *step)
 	struct lease lease;
 	if (step->request->wanted_ip != 0)
 		return step->request->wanted_ip;
+	if (step->is6) /* FIELD6 15 */
+		return model_address_without_offer(
+			step->view->model, step->subnet, &step->who, step->view->now_ms);
 	ipaddr from_reserve = dhcp_reserve_offered(step);
 	if (from_reserve != 0 && (step->view->isolated || dhcp_reserve_leases(step)))
 		return from_reserve;
@@ -127,32 +134,26 @@ bool dhcp_lease_is_for_log(const struct dhcp_step *step)
 	if (step->subnet == NULL || step->is_leaseless || (!step->view->fresh && !leads) ||
 		(request->stage != DHCP_STAGE_SELECTING &&
 			request->stage != DHCP_STAGE_INIT_REBOOT &&
-			request->stage != DHCP_STAGE_REBINDING))
+			request->stage != DHCP_STAGE_REBINDING &&
+			!(step->is6 && request->stage == DHCP_STAGE_RENEWING)))
 		return false;
 	ipaddr ip = requested_address(step);
 	return !is_known_lease(step, ip, &lease) ||
 	       (leads && step->view->now_ms < lease.started_ms + DHCP_LEASE_NEWS_MS);
 }
 
-/* Our state was the newest one after the request had arrived. A paused virtual machine cannot tell
- * that by its own clocks [R9]. */
-static bool is_confirmed(const struct dhcp_step *step)
-{
-	return step->is_confirmed || step->view->word_ms == UINT64_MAX;
-}
-
 /* An isolated node extends a known lease by its own clock [R3], and nobody can confirm that. To a
  * virtual machine that was paused, the moments after it resumes look the same, although the others
  * may have given the address to another client long ago. So the node first leaves its connections
- * time to return, and then probes the address. A reserved address does not move without it [R5].
- * true: the request waits. */
+ * time to return, and then probes the address. A reserved address does not move without it [R5],
+ * and a derived one never does. true: the request waits. */
 static bool defer_extension(struct dhcp_step *step, ipaddr ip)
 {
 	const struct dhcp_view *view = step->view;
 	struct lease lease;
 	if (!view->isolated || !view->others_suffice ||
 		!model_lease_of_ip(view->model, ip, &lease) ||
-		!dhcp_step_is_clients(step, &lease) ||
+		!dhcp_step_is_clients(step, &lease) || dhcp_step_is_derived(step, ip) ||
 		model_reserved_ip(view->model, step->subnet, &step->who) == ip)
 		return false;
 	if (view->no_quorum_ms >= DHCP_WAKE_MS)
@@ -170,7 +171,7 @@ static void bind_lease(struct dhcp_step *step, ipaddr ip, bool create)
 	if (dhcp_ask_whose(step, ip))
 		return;
 	bool is_known = is_known_lease(step, ip, &lease);
-	bool is_sure = is_confirmed(step);
+	bool is_sure = dhcp_step_is_confirmed(step);
 	if (is_known && !is_sure && dhcp_wait_for_word(step))
 		return;
 	if (is_known && is_sure &&
@@ -189,7 +190,7 @@ static void bind_lease(struct dhcp_step *step, ipaddr ip, bool create)
 		return;
 	if (isolated)
 		dhcp_step_drop(step, DHCP_COUNT_DROP_ISOLATED);
-	else if (!create && step->view->fresh && dhcp_lease_is_unknown(step, ip))
+	else if (!create && !step->is6 && step->view->fresh && dhcp_lease_is_unknown(step, ip))
 		dhcp_step_drop(step, DHCP_COUNT_DROP_UNKNOWN);
 	else
 		dhcp_propose_bind(step, ip, create);
@@ -223,6 +224,26 @@ static void offer_new(struct dhcp_step *step)
 		dhcp_step_drop(step, DHCP_COUNT_DROP_ISOLATED);
 }
 
+/* An IPv6 address that no other client can get is advertised from any state: the REQUEST is what
+ * counts, and it is never refused for naming the wrong address. false: it requires an Offer. */
+static bool offer_without_log(struct dhcp_step *step)
+{
+	const struct dhcp_view *view = step->view;
+	if (!step->is6 || view->isolated)
+		return false;
+	ipaddr ip =
+		model_address_without_offer(view->model, step->subnet, &step->who, view->now_ms);
+	if (ip == 0 || dhcp_declined_is(step, ip))
+		return false;
+	if (dhcp_step_is_known(step) || dhcp_pace_admit(step)) {
+		dhcp_step_count(step, DHCP_COUNT_FROM_STATE);
+		dhcp_step_event(
+			step, PXE__EVENT_KIND__EVENT_DHCP_DISCOVER, step->request->wanted_ip, "");
+		dhcp_lease_offer(step, ip);
+	}
+	return true;
+}
+
 static void answer_discover(struct dhcp_step *step)
 {
 	struct lease lease;
@@ -232,13 +253,15 @@ static void answer_discover(struct dhcp_step *step)
 	 * for the client [P6]. */
 	if (dhcp_reserve_leases(step) && dhcp_reserve_offer(step))
 		return;
+	if (offer_without_log(step))
+		return;
 	if (!find_known_binding(step, &lease)) {
 		offer_new(step);
 		return;
 	}
 	/* A virtual machine that has just resumed would offer what is another client's by now, and
 	 * the NAK that follows ends a UEFI boot [P4]. */
-	if (!is_confirmed(step) && !step->was_proposed) {
+	if (!dhcp_step_is_confirmed(step) && !step->was_proposed) {
 		if (!dhcp_wait_for_word(step))
 			offer_new(step);
 		return;
@@ -274,8 +297,8 @@ static const char *local_refusal(const struct dhcp_step *step, ipaddr ip)
 static void answer_request(struct dhcp_step *step)
 {
 	/* Another node may have made an offer that our state does not have yet. */
-	if (step->request->wanted_ip == 0 && step->view->has_quorum && !is_confirmed(step) &&
-		dhcp_wait_for_word(step))
+	if (step->request->wanted_ip == 0 && step->view->has_quorum &&
+		!dhcp_step_is_confirmed(step) && dhcp_wait_for_word(step))
 		return;
 	ipaddr ip = requested_address(step);
 	if (ip == 0) {
@@ -283,12 +306,30 @@ static void answer_request(struct dhcp_step *step)
 		return;
 	}
 	const char *why = local_refusal(step, ip);
-	if (why != NULL && is_confirmed(step)) {
+	if (why != NULL && dhcp_step_is_confirmed(step)) {
 		dhcp_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_REQUEST, ip, "");
 		dhcp_send_nak(step, ip, why);
 	} else if (why == NULL || !dhcp_wait_for_word(step)) {
 		bind_lease(step, ip, may_create(step));
 	}
+}
+
+/* DHCPv6 has no NAK: the requested address is a hint, and the reply holds what the client may have.
+ * An address of a fallback pool is left to the pool's node, which may have offered or leased it;
+ * a REQUEST gets another one only if that node has not answered. */
+static void answer_request6(struct dhcp_step *step)
+{
+	const struct dhcp_request *request = step->request;
+	bool selects = request->stage == DHCP_STAGE_SELECTING;
+	bool takes_any =
+		selects && (request->wanted_ip == 0 || step->is_repeat || request->waited_s > 0);
+	ipaddr ip = 0;
+	if (takes_any && (step->view->isolated || dhcp_reserve_leases(step)))
+		ip = dhcp_reserve_choose(step);
+	if (ip == 0)
+		ip = requested_address(step);
+	bool is_left = !takes_any && model_block_of(step->view->model, ip) != NULL;
+	bind_lease(step, ip, selects && !is_left && may_create(step));
 }
 
 /* ---- clients that get no OFFER: those that have an address already, and those of before DHCP */
@@ -344,11 +385,20 @@ static void answer_giving_up(struct dhcp_step *step)
 
 static void refuse_no_subnet(struct dhcp_step *step)
 {
-	char ip[TEXT_IP_BYTES], text[sizeof step->effects->event[0].text];
-	text_ip_format(step->request->link_ip, ip);
-	snprintf(text, sizeof text,
-		"no subnet for %s%s; to add one: pxectl subnet add NAME NETWORK/PREFIX",
-		step->request->is_relayed ? "relay " : "", ip);
+	const struct dhcp_request *request = step->request;
+	char text[sizeof step->effects->event[0].text];
+	if (request->link_ip != IP6_ANY)
+		snprintf(text, sizeof text,
+			"no subnet for %s%s; to add one: pxectl subnet add NAME NETWORK/PREFIX",
+			request->is_relayed ? "relay " : "", TEXT_IP(request->link_ip));
+	else if (request->is_relayed)
+		snprintf(text, sizeof text,
+			"relay %s sends no link address; give it a global IPv6 address on the client's link",
+			TEXT_IP(step->input->source_ip));
+	else
+		snprintf(text, sizeof text, "%s",
+			"no IPv6 subnet is known to be on the nodes' segment; add a service address of "
+			"that subnet, or put it into one shared network with the nodes' IPv4 subnet");
 	dhcp_step_drop(step, DHCP_COUNT_DROP_NO_SUBNET);
 	dhcp_step_refused(step, PXE__VERDICT__VERDICT_NO_SUBNET, text);
 }
@@ -370,6 +420,8 @@ void dhcp_lease_answer(struct dhcp_step *step)
 		answer_inform(step);
 	else if (stage == DHCP_STAGE_BOOTP)
 		answer_bootp(step);
+	else if (step->is6)
+		answer_request6(step);
 	else
 		answer_request(step);
 }

@@ -49,9 +49,8 @@ static void fill(struct dhcp_strangers *strangers, uint64_t per_s, uint64_t boot
 	strangers->at_ms = boot_ms;
 }
 
-static void tell(struct dhcp_step *step, uint64_t per_s)
+static void tell(struct dhcp_step *step, struct dhcp_strangers *strangers, uint64_t per_s)
 {
-	struct dhcp_strangers *strangers = &step->engine->strangers;
 	char text[sizeof step->effects->event[0].text];
 	if (strangers->told_ms != 0 && step->view->boot_ms - strangers->told_ms < DHCP_REFUSED_MS)
 		return;
@@ -64,10 +63,8 @@ static void tell(struct dhcp_step *step, uint64_t per_s)
 	dhcp_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_REFUSED, 0, text);
 }
 
-bool dhcp_pace_admit(struct dhcp_step *step)
+static bool admit(struct dhcp_step *step, struct dhcp_strangers *strangers, uint64_t per_s)
 {
-	struct dhcp_strangers *strangers = &step->engine->strangers;
-	uint64_t per_s = rate_per_s(step->view);
 	fill(strangers, per_s, step->view->boot_ms);
 	if (strangers->left >= THOUSANDTHS) {
 		strangers->left -= THOUSANDTHS;
@@ -75,6 +72,18 @@ bool dhcp_pace_admit(struct dhcp_step *step)
 	}
 	strangers->refused++;
 	dhcp_step_drop(step, DHCP_COUNT_DROP_UNKNOWN_RATE);
-	tell(step, per_s);
+	tell(step, strangers, per_s);
 	return false;
+}
+
+bool dhcp_pace_admit(struct dhcp_step *step)
+{
+	return admit(step, &step->engine->strangers[step->is6], rate_per_s(step->view));
+}
+
+/* A flood can skip the SOLICIT. The leader binds what all nodes have advertised. */
+bool dhcp_pace_admit_bind(struct dhcp_step *step)
+{
+	size_t nodes = step->view->live_count > 0 ? step->view->live_count : 1;
+	return admit(step, &step->engine->binding, rate_per_s(step->view) * nodes);
 }

@@ -25,7 +25,8 @@ static struct dhcp_proposal *begin_bind(
 	pxe__bind__init(&proposal->bind);
 	proposal->bind.who = &proposal->who;
 	proposal->bind.subnet = subnet;
-	proposal->bind.ip = msg_ip_field(ip, proposal->ip);
+	if (ip != 0)
+		proposal->bind.ip = msg_ip_field(ip, proposal->ip);
 	proposal->command.op_case = PXE__COMMAND__OP_BIND;
 	proposal->command.bind = &proposal->bind;
 	return proposal;
@@ -70,6 +71,8 @@ static uint64_t enter(struct dhcp_step *step, enum dhcp_purpose purpose, ipaddr 
 	}
 	bool known = dhcp_step_is_known(step);
 	if (!known && purpose == DHCP_PURPOSE_OFFER && !dhcp_pace_admit(step))
+		return 0;
+	if (!known && purpose == DHCP_PURPOSE_BIND && step->is6 && !dhcp_pace_admit_bind(step))
 		return 0;
 	if (known || engine->pending.strangers < DHCP_STRANGERS_MAX)
 		held = dhcp_hold_add(
@@ -138,6 +141,7 @@ void dhcp_propose_bind(struct dhcp_step *step, ipaddr ip, bool create)
 	struct dhcp_proposal *proposal = begin_bind(step, ticket, ip, step->subnet->name);
 	proposal->bind.lease_s = step->request->asked_s;
 	proposal->bind.create = create;
+	proposal->bind.choose = step->is6;
 	proposal->bind.bootp = step->request->stage == DHCP_STAGE_BOOTP;
 	dhcp_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_REQUEST, ip, "");
 }
@@ -253,8 +257,10 @@ static void propose_lost(struct dhcp_step *step, const struct dhcp_acked_lease *
 	pxe__client_info__init(&proposal->who);
 	proposal->who.client = (ProtobufCBinaryData){lease->client_bytes, proposal->client};
 	/* An identity is the hardware type, then the hardware address; else it is the client
-	 * identifier. */
+	 * identifier, or in DHCPv6 its hash. */
 	ProtobufCBinaryData id = {(size_t)lease->client_bytes - 1, proposal->client + 1};
+	if (step->is6 && id.len != 6)
+		return;
 	if (lease->client[0] == MODEL_BY_CLIENT_ID)
 		proposal->who.client_id = id;
 	else

@@ -7,6 +7,7 @@
 #define NODE_DHCP_DHCP_PROTOCOL_H
 
 #include "node/dhcp/dhcp_count.h"
+#include "node/dhcp/dhcp_options.h"
 #include "node/dhcp/dhcp_request.h"
 #include "node/dhcp/dhcp_terms.h"
 
@@ -40,7 +41,7 @@ struct dhcp_protocol {
 		struct dhcp_request *ret_request);
 	/* Counts a received packet by its type. `parsed` is what parse() returned. */
 	void (*count)(struct dhcp_step *step, enum dhcp_count parsed);
-	/* Sets the step's subnet, mode, selected, is_leaseless and is_for_other. Returns
+	/* Sets the step's subnet, mode, selected, is_leaseless, is_for_other and ends_boot. Returns
 	 * DHCP_COUNT_NONE, or why the cluster does not serve the protocol at all. */
 	enum dhcp_count (*locate)(struct dhcp_step *step);
 	/* What every node does with every request, before responders are ranked. `dropped`: why the
@@ -50,6 +51,9 @@ struct dhcp_protocol {
 	void (*answer_leaseless)(struct dhcp_step *step);
 	/* Builds the reply into the step's effects and counts it. false: the request was dropped. */
 	bool (*send)(struct dhcp_step *step, const struct dhcp_plan *plan);
+	/* The configured options of a machine that boots from the network, for `boot explain`. */
+	void (*boot_options)(const struct model_levels *levels, const Pxe__Subnet *subnet,
+		struct dhcp_options *ret_options);
 };
 
 #endif

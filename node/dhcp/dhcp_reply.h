@@ -6,7 +6,7 @@
 
 #define DHCP_REPLY_MAX 1472 /* one Ethernet frame; UEFI ignores longer ones (FIELD 41) */
 
-/* RFC 2131 §4.1. DHCPv6 uses the first two. */
+/* RFC 2131 §4.1. DHCPv6 uses the first three. */
 enum dhcp_where {
 	DHCP_TO_RELAY,
 	DHCP_TO_ADDRESS, /* the client has `ip`, and the kernel finds its MAC address */

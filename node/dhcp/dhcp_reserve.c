@@ -22,6 +22,16 @@ ipaddr dhcp_reserve_offered(const struct dhcp_step *step)
 	return reserve_offered_ip(step->view->reserve, &step->view->reserve_view, &step->who);
 }
 
+ipaddr dhcp_reserve_choose(struct dhcp_step *step)
+{
+	const struct dhcp_view *view = step->view;
+	struct reserve_grant grant;
+	if (!has_reserve(step) || !reserve_offer(view->reserve, &view->reserve_view, &step->who,
+					  step->subnet, step->request->wanted_ip, 0, &grant))
+		return 0;
+	return grant.ip;
+}
+
 bool dhcp_reserve_leases(const struct dhcp_step *step)
 {
 	if (!has_reserve(step))
@@ -105,7 +115,7 @@ bool dhcp_reserve_request(struct dhcp_step *step, ipaddr ip)
 	struct dhcp_journal *journal = &step->effects->journal;
 	struct reserve_grant grant;
 	assert(!step->effects->has_journal);
-	if (!has_reserve(step) || is_too_short(step, ip) || dhcp_declined_is(step, ip))
+	if (!has_reserve(step) || ip == 0 || is_too_short(step, ip) || dhcp_declined_is(step, ip))
 		return false;
 	if (is_under_way(step, ip))
 		return true;

@@ -4,6 +4,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
+#include "store/model/lookup_ip6.h"
 #include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -71,7 +72,7 @@ static bool on_probe_wanted(void *ctx, ipaddr ip, uint64_t ticket)
 {
 	struct dhcp_server *server = ctx;
 	const struct dhcp_listener *listener = &server->listener[ip_is6(ip)];
-	return listener->ctx != NULL && listener->probe(listener->ctx, ip, ticket);
+	return listener->probe != NULL && listener->probe(listener->ctx, ip, ticket);
 }
 
 void dhcp_server_on_packets(
@@ -173,6 +174,7 @@ uint32_t dhcp_server_rate(const struct dhcp_server *server)
 void dhcp_server_each_counter(const struct dhcp_server *server,
 	void (*visit)(void *ctx, const char *name, uint64_t value), void *ctx)
 {
+	bool has_ip6 = model_has_ip6(replica_model(server->config.replica));
 	int error;
 	for (size_t family = 0; family < DHCP_FAMILIES; family++) {
 		for (unsigned i = DHCP_COUNT_NONE + 1; i < DHCP_COUNT_COUNT; i++) {
@@ -182,7 +184,8 @@ void dhcp_server_each_counter(const struct dhcp_server *server,
 				count == DHCP_COUNT_DROP_SEND
 					? failed(&server->listener[family], &error)
 					: dhcp_service_counter(server->service, family > 0, count);
-			if (name != NULL && (value > 0 || dhcp_count_is_main(count)))
+			bool is_main = dhcp_count_is_main(count) && (family == 0 || has_ip6);
+			if (name != NULL && (value > 0 || is_main))
 				visit(ctx, name, value);
 		}
 	}

@@ -57,7 +57,7 @@ void dhcp_server_on_probe(
 
 /* Replies of both families in the last full second. */
 uint32_t dhcp_server_rate(const struct dhcp_server *server);
-/* Visits the counters: the main ones always, the others once they are not 0. `name` is a constant
+/* Visits the counters: the main ones always (those of DHCPv6 if there is an IPv6 subnet), the others once they are not 0. `name` is a constant
  * text. */
 void dhcp_server_each_counter(const struct dhcp_server *server,
 	void (*visit)(void *ctx, const char *name, uint64_t value), void *ctx);

@@ -2,6 +2,7 @@
  * request. All files that answer use this one; it uses none of them. */
 #include "node/dhcp/dhcp_step.h"
 
+#include "store/model/lookup_ip6.h"
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
@@ -151,6 +152,17 @@ bool dhcp_step_is_known(const struct dhcp_step *step)
 	return step->host != NULL || dhcp_step_lease(step, &lease);
 }
 
+bool dhcp_step_is_confirmed(const struct dhcp_step *step)
+{
+	return step->is_confirmed || step->view->word_ms == UINT64_MAX;
+}
+
+bool dhcp_step_is_derived(const struct dhcp_step *step, ipaddr ip)
+{
+	const Pxe__Subnet *subnet = ip_is6(ip) ? dhcp_step_subnet_of(step, ip) : NULL;
+	return subnet != NULL && model_is_derived_for(step->view->model, subnet, &step->who, ip);
+}
+
 bool dhcp_step_is_unknown_time(const struct dhcp_step *step)
 {
 	return step->view->now_ms < model_unknown_until_ms(step->view->model);
@@ -186,16 +198,28 @@ static void describe(const struct dhcp_request *request, struct event *event)
 	event->failed = false;
 }
 
+/* The steps of an exchange that is no part of a boot would show as one. Problems are reported. */
+static bool is_left_out(const struct dhcp_step *step, Pxe__EventKind kind)
+{
+	return step->request->is_quiet && (kind == PXE__EVENT_KIND__EVENT_DHCP_DISCOVER ||
+						  kind == PXE__EVENT_KIND__EVENT_DHCP_OFFER ||
+						  kind == PXE__EVENT_KIND__EVENT_DHCP_REQUEST ||
+						  kind == PXE__EVENT_KIND__EVENT_DHCP_ACK ||
+						  kind == PXE__EVENT_KIND__EVENT_DHCP_INFORM);
+}
+
 void dhcp_step_event(struct dhcp_step *step, Pxe__EventKind kind, ipaddr ip, const char *text)
 {
 	struct dhcp_effects *effects = step->effects;
+	if (is_left_out(step, kind))
+		return;
 	assert(effects->event_count < DHCP_EVENTS_MAX);
 	struct event *event = &effects->event[effects->event_count++];
 	const struct dhcp_request *request = step->request;
 	event->kind = kind;
 	memcpy(event->mac, request->mac, sizeof event->mac);
 	event->mac_bytes = request->mac_bytes;
-	event->ip = ip;
+	event->ip = ip == 0 && step->is6 ? IP6_ANY : ip; /* it shows the family */
 	event->bytes = 0;
 	event->took_ms = 0;
 	if (step->view->now_ms > step->arrival_ms)
@@ -213,14 +237,16 @@ void dhcp_step_answered(struct dhcp_step *step, Pxe__EventKind kind, ipaddr ip, 
 	const char *profile)
 {
 	enum dhcp_stage stage = step->request->stage;
+	if (is_left_out(step, kind))
+		return;
 	dhcp_step_event(step, kind, ip, text);
 	struct event *event = &step->effects->event[step->effects->event_count - 1];
 	snprintf(event->profile, sizeof event->profile, "%s", profile);
 	/* Once when it comes up, and not when it renews what it has. */
-	if (kind == PXE__EVENT_KIND__EVENT_DHCP_ACK &&
-		event->stage == PXE__BOOT_STAGE__STAGE_SYSTEM &&
-		(stage == DHCP_STAGE_DISCOVER || stage == DHCP_STAGE_SELECTING ||
-			stage == DHCP_STAGE_INIT_REBOOT))
+	bool starts = kind == PXE__EVENT_KIND__EVENT_DHCP_ACK &&
+		      (stage == DHCP_STAGE_DISCOVER || stage == DHCP_STAGE_SELECTING ||
+			      stage == DHCP_STAGE_INIT_REBOOT);
+	if (step->request->is_system && (starts || step->ends_boot))
 		dhcp_step_event(step, PXE__EVENT_KIND__EVENT_SYSTEM_UP, ip, "");
 }
 

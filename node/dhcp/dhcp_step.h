@@ -84,7 +84,8 @@ struct dhcp_engine {
 	struct dhcp_input input;
 	struct boot_decision boot;
 	struct model_levels levels;
-	struct dhcp_strangers strangers;
+	struct dhcp_strangers strangers[DHCP_FAMILIES]; /* first offers */
+	struct dhcp_strangers binding;                  /* DHCPv6 leases that no Offer preceded */
 	struct dhcp_stripes stripes;
 	struct dhcp_preprobe preprobe;
 };
@@ -100,6 +101,7 @@ struct dhcp_step {
 	const Pxe__Host *host;     /* NULL: unknown machine */
 	bool is6;
 	bool is_leaseless;       /* it is not about a lease: see dhcp_protocol.answer_leaseless */
+	bool ends_boot;          /* if a system sends this INFORM, it has just come up */
 	bool is_for_other;       /* the client has chosen another server */
 	Pxe__DhcpMode mode;      /* of the subnet */
 	bool is_repeat;          /* the client asks again */
@@ -139,6 +141,11 @@ bool dhcp_step_lease(const struct dhcp_step *step, struct lease *ret_lease);
 /* Nobody made this client up: an operator declared the machine, or the cluster has given it an
  * address. */
 bool dhcp_step_is_known(const struct dhcp_step *step);
+/* Our state was the newest one after the request had arrived. A paused virtual machine cannot tell
+ * that by its own clocks [R9]. */
+bool dhcp_step_is_confirmed(const struct dhcp_step *step);
+/* Is it a derived address of this client, which no other client can have? */
+bool dhcp_step_is_derived(const struct dhcp_step *step, ipaddr ip);
 /* Since a recovery leases may run that our state does not know. */
 bool dhcp_step_is_unknown_time(const struct dhcp_step *step);
 /* Who asks by BOOTP keeps its address for ever: has the cluster promised that [P1]? The lease may
@@ -180,6 +187,8 @@ bool dhcp_pace_delay(struct dhcp_step *step);
 /* May a machine that is not known have one more first OFFER now? If not it is counted, and told
  * once in a while. */
 bool dhcp_pace_admit(struct dhcp_step *step);
+/* The same for its first DHCPv6 lease. */
+bool dhcp_pace_admit_bind(struct dhcp_step *step);
 
 /* ---- dhcp_ask.c */
 /* Is the address to be asked for before it is offered? true: the OFFER waits. */
@@ -199,6 +208,8 @@ void dhcp_ask_remember(struct dhcp_step *step, ipaddr ip, bool is_for_all);
 bool dhcp_reserve_knows(const struct dhcp_step *step, ipaddr ip);
 /* The address that we offered to the client from our reserve; 0: none. */
 ipaddr dhcp_reserve_offered(const struct dhcp_step *step);
+/* The address that our reserve has for the client, and keeps for it from now on; 0: none. */
+ipaddr dhcp_reserve_choose(struct dhcp_step *step);
 /* DISCOVER: does the client lease an address of us alone? */
 bool dhcp_reserve_leases(const struct dhcp_step *step);
 /* With the quorum: does our own reserve serve a client for whom the pool has nothing? One that

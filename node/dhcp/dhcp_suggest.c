@@ -25,6 +25,8 @@ ipaddr dhcp_suggest_address(struct dhcp_step *step)
 {
 	const struct dhcp_view *view = step->view;
 	ipaddr ip = step->request->wanted_ip;
+	if (step->is6) /* listed IPv6 pools are rare: no stripes, and no probes in advance */
+		return ip;
 	bool is_new = !has_address(step);
 	if (ip != 0 && (!is_new || is_available(step, ip)))
 		return ip;

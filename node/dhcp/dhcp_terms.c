@@ -25,3 +25,21 @@ void dhcp_terms_of(const struct model_levels *levels, struct dhcp_terms *ret_ter
 		terms.reply_delay_ms = REPLY_DELAY_MAX_MS;
 	*ret_terms = terms;
 }
+
+void dhcp_terms_times(const Pxe__Subnet *subnet, uint32_t lease_s, uint32_t usual_rebind_s,
+	uint32_t *ret_renew_s, uint32_t *ret_rebind_s)
+{
+	uint32_t renew_s = lease_s / 2, rebind_s = usual_rebind_s;
+	if (lease_s < 3) {
+		*ret_renew_s = *ret_rebind_s = 1;
+		return;
+	}
+	if (subnet != NULL && subnet->renew_s != 0 && subnet->renew_s <= lease_s - 2)
+		renew_s = subnet->renew_s;
+	if (subnet != NULL && subnet->rebind_s != 0 && subnet->rebind_s < lease_s)
+		rebind_s = subnet->rebind_s;
+	if (rebind_s <= renew_s)
+		rebind_s = renew_s + (lease_s - renew_s) / 2;
+	*ret_renew_s = renew_s;
+	*ret_rebind_s = rebind_s;
+}

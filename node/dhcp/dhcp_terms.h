@@ -20,4 +20,10 @@ struct dhcp_terms {
 /* A machine's terms. No level says anything: the defaults of Pxe__Quirks. */
 void dhcp_terms_of(const struct model_levels *levels, struct dhcp_terms *ret_terms);
 
+/* T1 and T2 of a lease (RFC 2131 §4.4.5); never 0, and T1 < T2 < lease_s if that is at least 3. What
+ * the subnet says counts as far as it is less than this lease, which may be shorter than usual.
+ * Otherwise T1 is half of it, and T2 is `usual_rebind_s`. `subnet` may be NULL. */
+void dhcp_terms_times(const Pxe__Subnet *subnet, uint32_t lease_s, uint32_t usual_rebind_s,
+	uint32_t *ret_renew_s, uint32_t *ret_rebind_s);
+
 #endif

@@ -14,49 +14,8 @@
 #define SPACE_VENDOR PXE__OPTION_SPACE__OPTION_VENDOR
 #define SPACE_VIVSO  PXE__OPTION_SPACE__OPTION_VIVSO
 
-static bool is_same(const struct dhcp4_option_value *one, const struct dhcp4_option_value *other)
-{
-	return one->space == other->space && one->code == other->code &&
-	       (one->space != SPACE_VIVSO || one->enterprise == other->enterprise);
-}
-
-/* A later level replaces what an earlier one said; it keeps the place. */
-static void put(struct dhcp4_options *options, const struct dhcp4_option_value *value)
-{
-	size_t at = 0;
-	if (value->size > DHCP4_OPTION_BYTES)
-		return;
-	while (at < options->count && !is_same(&options->value[at], value))
-		at++;
-	if (at == DHCP4_OPTIONS_MAX)
-		return;
-	options->count += at == options->count;
-	options->value[at] = *value;
-	options->value[at].level = options->level;
-}
-
-/* `size` bytes of the list's own memory; NULL: no room. */
-static uint8_t *take_scratch(struct dhcp4_options *options, size_t size)
-{
-	if (size > sizeof options->scratch - options->scratch_used)
-		return NULL;
-	uint8_t *room = options->scratch + options->scratch_used;
-	options->scratch_used += size;
-	return room;
-}
-
-static void put_copy(struct dhcp4_options *options, uint8_t code, const void *data, size_t size)
-{
-	uint8_t *copy = take_scratch(options, size);
-	if (copy == NULL)
-		return;
-	memcpy(copy, data, size);
-	struct dhcp4_option_value value = {.code = code, .size = size, .data = copy};
-	put(options, &value);
-}
-
 static void put_ips(
-	struct dhcp4_options *options, uint8_t code, const ProtobufCBinaryData *ips, size_t count)
+	struct dhcp_options *options, uint8_t code, const ProtobufCBinaryData *ips, size_t count)
 {
 	uint8_t bytes[LIST_MAX];
 	size_t size = 0;
@@ -66,17 +25,16 @@ static void put_ips(
 		memcpy(bytes + size, ips[i].data, 4);
 		size += 4;
 	}
-	if (size > 0)
-		put_copy(options, code, bytes, size);
+	dhcp_options_put_copy(options, SPACE_DHCP, code, bytes, size);
 }
 
-static void put_text(struct dhcp4_options *options, uint8_t code, const char *text, bool with_nul)
+static void put_text(struct dhcp_options *options, uint8_t code, const char *text, bool with_nul)
 {
 	size_t size = strlen(text);
-	struct dhcp4_option_value value = {
+	struct dhcp_option value = {
 		.code = code, .size = with_nul ? size + 1 : size, .data = (const uint8_t *)text};
 	if (size > 0)
-		put(options, &value);
+		dhcp_options_put(options, &value);
 }
 
 /* What the engine alone says, or what has no meaning in a server's answer. */
@@ -113,8 +71,7 @@ static bool is_engines_own(uint32_t code, bool boot_is_ours)
 }
 
 /* The cluster's own fields are options of its level. */
-static void put_settings(
-	struct dhcp4_options *options, const Pxe__Settings *settings, bool with_nul)
+static void put_settings(struct dhcp_options *options, const Pxe__Settings *settings, bool with_nul)
 {
 	if (settings == NULL)
 		return;
@@ -122,7 +79,7 @@ static void put_settings(
 	put_text(options, DHCP4_DOMAIN_NAME, settings->domain, with_nul);
 }
 
-static void put_routers(struct dhcp4_options *options, const Pxe__Subnet *subnet)
+static void put_routers(struct dhcp_options *options, const Pxe__Subnet *subnet)
 {
 	ProtobufCBinaryData routers[1 + RULE_SERVERS_MAX] = {subnet->gateway_ip};
 	size_t count = 1;
@@ -132,32 +89,33 @@ static void put_routers(struct dhcp4_options *options, const Pxe__Subnet *subnet
 }
 
 /* A subnet's own fields are options of its level. */
-static void put_subnet(struct dhcp4_options *options, const Pxe__Subnet *subnet, bool with_nul)
+static void put_subnet(struct dhcp_options *options, const Pxe__Subnet *subnet, bool with_nul)
 {
 	put_routers(options, subnet);
 	put_ips(options, DHCP4_DNS_SERVERS, subnet->dns_ip, subnet->n_dns_ip);
 	put_text(options, DHCP4_DOMAIN_NAME, subnet->domain, with_nul);
 	if (subnet->mtu > 0 && subnet->mtu <= UINT16_MAX) {
 		uint8_t mtu[2] = {(uint8_t)(subnet->mtu >> 8), (uint8_t)subnet->mtu};
-		put_copy(options, DHCP4_INTERFACE_MTU, mtu, sizeof mtu);
+		dhcp_options_put_copy(options, SPACE_DHCP, DHCP4_INTERFACE_MTU, mtu, sizeof mtu);
 	}
 	if (subnet->network_ip.len == 4 && subnet->prefix_len <= 32) {
 		uint8_t last_ip[4];
 		msg_ip4_put(msg_ip4_get(subnet->network_ip) | ~text_ip4_mask(subnet->prefix_len),
 			last_ip);
-		put_copy(options, DHCP4_BROADCAST_ADDRESS, last_ip, sizeof last_ip);
+		dhcp_options_put_copy(
+			options, SPACE_DHCP, DHCP4_BROADCAST_ADDRESS, last_ip, sizeof last_ip);
 	}
 	put_ips(options, DHCP4_NTP_SERVERS, subnet->ntp_ip, subnet->n_ntp_ip);
 }
 
 /* Strings end as the client ends its own (FIELD 9). */
-static void end_with_nul(struct dhcp4_options *options, struct dhcp4_option_value *value)
+static void end_with_nul(struct dhcp_options *options, struct dhcp_option *value)
 {
-	const struct dhcp4_option_info *info = dhcp4_option_info(value->code);
+	const struct dhcp4_option_info *info = dhcp4_option_info((uint8_t)value->code);
 	if (info == NULL || info->format != DHCP4_FORMAT_TEXT || value->size == 0 ||
 		value->data[value->size - 1] == 0)
 		return;
-	uint8_t *copy = take_scratch(options, value->size + 1);
+	uint8_t *copy = dhcp_options_scratch(options, value->size + 1);
 	if (copy == NULL)
 		return;
 	memcpy(copy, value->data, value->size);
@@ -166,25 +124,20 @@ static void end_with_nul(struct dhcp4_options *options, struct dhcp4_option_valu
 	value->size++;
 }
 
-static void put_level(struct dhcp4_options *options, const struct model_level *level, bool with_nul,
+static void put_level(struct dhcp_options *options, const struct model_level *level, bool with_nul,
 	bool boot_is_ours)
 {
 	for (size_t i = 0; i < level->option_count; i++) {
 		const Pxe__Option *option = level->options[i];
-		struct dhcp4_option_value value = {
-			.space = option->space,
-			.enterprise = option->enterprise,
-			.code = (uint8_t)option->code,
-			.always = option->always,
-			.size = option->data.len,
-			.data = option->data.data,
-		};
-		if (option->code > UINT8_MAX ||
+		struct dhcp_option value = dhcp_option_of(option);
+		bool is_of_dhcp4 = option->space == SPACE_DHCP || option->space == SPACE_VENDOR ||
+				   option->space == SPACE_VIVSO;
+		if (!is_of_dhcp4 || option->code > UINT8_MAX ||
 			(option->space == SPACE_DHCP && is_engines_own(option->code, boot_is_ours)))
 			continue;
 		if (with_nul && option->space == SPACE_DHCP)
 			end_with_nul(options, &value);
-		put(options, &value);
+		dhcp_options_put(options, &value);
 	}
 }
 
@@ -197,11 +150,11 @@ struct joined {
 	bool always;
 };
 
-static bool join(struct joined *joined, const struct dhcp4_option_value *part)
+static bool join(struct joined *joined, const struct dhcp_option *part)
 {
 	if (part->size > UINT8_MAX || joined->size + 2 + part->size > joined->capacity)
 		return false;
-	joined->data[joined->size++] = part->code;
+	joined->data[joined->size++] = (uint8_t)part->code;
 	joined->data[joined->size++] = (uint8_t)part->size;
 	if (part->size > 0)
 		memcpy(joined->data + joined->size, part->data, part->size);
@@ -211,19 +164,20 @@ static bool join(struct joined *joined, const struct dhcp4_option_value *part)
 	return true;
 }
 
-static void put_joined(struct dhcp4_options *options, uint8_t code, const struct joined *joined)
+static void put_joined(struct dhcp_options *options, uint8_t code, const struct joined *joined)
 {
-	struct dhcp4_option_value value = {
+	struct dhcp_option value = {
 		.code = code, .always = joined->always, .size = joined->size, .data = joined->data};
 	options->level = joined->level;
 	if (joined->size > 0)
-		put(options, &value);
+		dhcp_options_put(options, &value);
 }
 
 /* Given in parts, option 43 is made of these, whatever was said about the whole of it. */
-static void join_vendor(struct dhcp4_options *options)
+static void join_vendor(struct dhcp_options *options)
 {
-	struct joined joined = {.data = take_scratch(options, UINT8_MAX), .capacity = UINT8_MAX};
+	struct joined joined = {
+		.data = dhcp_options_scratch(options, UINT8_MAX), .capacity = UINT8_MAX};
 	for (size_t i = 0; joined.data != NULL && i < options->count; i++)
 		if (options->value[i].space == SPACE_VENDOR)
 			join(&joined, &options->value[i]);
@@ -232,7 +186,7 @@ static void join_vendor(struct dhcp4_options *options)
 
 /* Per enterprise its number, a length, and the parts (RFC 3925 §4). */
 static void join_enterprise(
-	struct dhcp4_options *options, uint32_t enterprise, struct joined *joined)
+	struct dhcp_options *options, uint32_t enterprise, struct joined *joined)
 {
 	size_t begin = joined->size;
 	struct joined part = {.data = joined->data + begin + 5};
@@ -242,7 +196,7 @@ static void join_enterprise(
 	if (part.capacity > UINT8_MAX)
 		part.capacity = UINT8_MAX;
 	for (size_t i = 0; i < options->count; i++) {
-		const struct dhcp4_option_value *value = &options->value[i];
+		const struct dhcp_option *value = &options->value[i];
 		if (value->space == SPACE_VIVSO && value->enterprise == enterprise)
 			join(&part, value);
 	}
@@ -255,30 +209,21 @@ static void join_enterprise(
 	joined->always = joined->always || part.always;
 }
 
-static bool is_first_of_enterprise(const struct dhcp4_options *options, size_t index)
+static void join_vivso(struct dhcp_options *options)
 {
-	for (size_t i = 0; i < index; i++)
-		if (options->value[i].space == SPACE_VIVSO &&
-			options->value[i].enterprise == options->value[index].enterprise)
-			return false;
-	return options->value[index].space == SPACE_VIVSO;
-}
-
-static void join_vivso(struct dhcp4_options *options)
-{
-	struct joined joined = {
-		.data = take_scratch(options, DHCP4_OPTION_BYTES), .capacity = DHCP4_OPTION_BYTES};
+	struct joined joined = {.data = dhcp_options_scratch(options, DHCP_OPTION_BYTES),
+		.capacity = DHCP_OPTION_BYTES};
 	size_t count = options->count;
 	for (size_t i = 0; joined.data != NULL && i < count; i++)
-		if (is_first_of_enterprise(options, i))
+		if (dhcp_options_begins_enterprise(options, SPACE_VIVSO, i))
 			join_enterprise(options, options->value[i].enterprise, &joined);
 	put_joined(options, DHCP4_VIVSO, &joined);
 }
 
 void dhcp4_options_collect(const struct model_levels *levels, const Pxe__Subnet *subnet,
-	bool tell_name, bool with_nul, bool boot_is_ours, struct dhcp4_options *ret_options)
+	bool tell_name, bool with_nul, bool boot_is_ours, struct dhcp_options *ret_options)
 {
-	struct dhcp4_options *options = ret_options;
+	struct dhcp_options *options = ret_options;
 	options->count = 0;
 	options->scratch_used = 0;
 	options->level = levels->count > 0 ? &levels->level[levels->count - 1] : NULL;
@@ -311,13 +256,4 @@ ProtobufCBinaryData dhcp4_options_given(const struct model_levels *levels, uint8
 				return level->options[j]->data;
 	}
 	return (ProtobufCBinaryData){0, NULL};
-}
-
-struct dhcp4_option_value *dhcp4_options_find(struct dhcp4_options *options, uint8_t code)
-{
-	for (size_t i = 0; i < options->count; i++)
-		if (options->value[i].space == SPACE_DHCP && options->value[i].code == code &&
-			!options->value[i].sent)
-			return &options->value[i];
-	return NULL;
 }

@@ -1,5 +1,6 @@
 #include "node/dhcp4/dhcp4_protocol.h"
 
+#include "node/dhcp4/dhcp4_options.h"
 #include "node/dhcp4/dhcp4_pxe.h"
 #include "node/dhcp4/dhcp4_step.h"
 
@@ -73,6 +74,14 @@ static bool observe(struct dhcp_step *step, enum dhcp_count dropped)
 	return false;
 }
 
+static void boot_options(const struct model_levels *levels, const Pxe__Subnet *subnet,
+	struct dhcp_options *ret_options)
+{
+	struct dhcp_terms terms;
+	dhcp_terms_of(levels, &terms);
+	dhcp4_options_collect(levels, subnet, terms.tell_name, false, true, ret_options);
+}
+
 const struct dhcp_protocol dhcp4_protocol = {
 	.is6 = false,
 	.parse = parse,
@@ -81,4 +90,5 @@ const struct dhcp_protocol dhcp4_protocol = {
 	.observe = observe,
 	.answer_leaseless = dhcp4_proxy_answer,
 	.send = dhcp4_send,
+	.boot_options = boot_options,
 };

@@ -47,8 +47,7 @@ static void put_header(const struct dhcp4_plan *plan, struct dhcp4_builder *buil
 	dhcp4_build_header(builder, &header);
 }
 
-/* RFC 2131 §4.4.5: T1 < T2 < the lease. One of 1 or 2 seconds has no room for both. What the subnet
- * says counts as far as it is less than this lease, which may be shorter than usual. */
+/* A lease of 1 or 2 seconds has no room for T1 and T2. */
 static void put_times(const struct dhcp4_plan *plan, struct dhcp4_builder *builder)
 {
 	uint32_t lease_s = plan->lease_s;
@@ -58,14 +57,9 @@ static void put_times(const struct dhcp4_plan *plan, struct dhcp4_builder *build
 	if (lease_s < 3)
 		return;
 	/* Also in an OFFER (FIELD 10). */
-	uint32_t renew_s = lease_s / 2, rebind_s = (uint32_t)((uint64_t)lease_s * 7 / 8);
-	if (plan->subnet != NULL && plan->subnet->renew_s != 0 &&
-		plan->subnet->renew_s <= lease_s - 2)
-		renew_s = plan->subnet->renew_s;
-	if (plan->subnet != NULL && plan->subnet->rebind_s != 0 && plan->subnet->rebind_s < lease_s)
-		rebind_s = plan->subnet->rebind_s;
-	if (rebind_s <= renew_s)
-		rebind_s = renew_s + (lease_s - renew_s) / 2;
+	uint32_t renew_s, rebind_s;
+	dhcp_terms_times(
+		plan->subnet, lease_s, (uint32_t)((uint64_t)lease_s * 7 / 8), &renew_s, &rebind_s);
 	dhcp4_build_u32(builder, DHCP4_RENEWAL_SECONDS, renew_s);
 	dhcp4_build_u32(builder, DHCP4_REBINDING_SECONDS, rebind_s);
 }
@@ -91,27 +85,29 @@ static bool is_put(const struct dhcp4_builder *builder, uint8_t code)
 	return false;
 }
 
-static void put_option(struct dhcp4_builder *builder, struct dhcp4_option_value *value)
+static void put_option(struct dhcp4_builder *builder, struct dhcp_option *value)
 {
-	if (value == NULL || is_put(builder, value->code))
+	if (value == NULL || is_put(builder, (uint8_t)value->code))
 		return;
-	value->sent = dhcp4_build_option_if_room(builder, value->code, value->data, value->size);
+	value->sent =
+		dhcp4_build_option_if_room(builder, (uint8_t)value->code, value->data, value->size);
 }
 
 /* Only to who says that it knows the option: a machine that hears it may do without IPv4 (RFC 8925
  * §3.2), so nobody hears it unasked. */
-static bool is_for_askers_only(uint8_t code)
+static bool is_for_askers_only(uint16_t code)
 {
 	return code == DHCP4_V6ONLY_SECONDS;
 }
 
 /* Classless routes before the routers that they replace (RFC 3442). */
-static void put_asked(struct dhcp4_builder *builder, struct dhcp4_options *options, uint8_t code,
+static void put_asked(struct dhcp4_builder *builder, struct dhcp_options *options, uint8_t code,
 	bool wants_routes)
 {
 	if (code == DHCP4_ROUTERS && wants_routes)
-		put_option(builder, dhcp4_options_find(options, DHCP4_CLASSLESS_ROUTES));
-	put_option(builder, dhcp4_options_find(options, code));
+		put_option(builder, dhcp_options_find(options, PXE__OPTION_SPACE__OPTION_DHCP,
+					    DHCP4_CLASSLESS_ROUTES));
+	put_option(builder, dhcp_options_find(options, PXE__OPTION_SPACE__OPTION_DHCP, code));
 }
 
 /* In the client's order, then what is to be sent in any case; a client without a list gets
@@ -119,7 +115,7 @@ static void put_asked(struct dhcp4_builder *builder, struct dhcp4_options *optio
 static void put_configured(const struct dhcp4_plan *plan, struct dhcp4_builder *builder)
 {
 	const struct dhcp4_message *asked = &plan->request->message;
-	struct dhcp4_options options;
+	struct dhcp_options options;
 	const uint8_t *list = NULL;
 	size_t list_bytes = 0;
 	dhcp4_options_collect(plan->levels, plan->subnet, plan->terms.tell_name,
@@ -130,10 +126,10 @@ static void put_configured(const struct dhcp4_plan *plan, struct dhcp4_builder *
 	for (size_t i = 0; i < list_bytes; i++)
 		put_asked(builder, &options, list[i], wants_routes);
 	for (size_t i = 0; i < options.count; i++) {
-		const struct dhcp4_option_value *value = &options.value[i];
+		const struct dhcp_option *value = &options.value[i];
 		if (value->space == PXE__OPTION_SPACE__OPTION_DHCP && !value->sent &&
 			(!has_list || value->always) && !is_for_askers_only(value->code))
-			put_asked(builder, &options, value->code, wants_routes);
+			put_asked(builder, &options, (uint8_t)value->code, wants_routes);
 	}
 }
 

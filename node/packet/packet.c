@@ -8,6 +8,7 @@
 #include <net/if.h>
 #include <net/if_arp.h>
 #include <netinet/in.h>
+#include <netinet/ip6.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -87,6 +88,21 @@ void packet_filter_udp(
 	}
 }
 
+void packet_filter_udp6_multicast(uint16_t port, struct packet_filter *ret_filter)
+{
+	*ret_filter = (struct packet_filter){.count = 8,
+		.code = {
+			BPF_STMT(BPF_LD | BPF_B | BPF_ABS, offsetof(struct ip6_hdr, ip6_dst)),
+			BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, 0xff, 0, 5),
+			BPF_STMT(BPF_LD | BPF_B | BPF_ABS, offsetof(struct ip6_hdr, ip6_nxt)),
+			BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, IPPROTO_UDP, 0, 3),
+			BPF_STMT(BPF_LD | BPF_H | BPF_ABS, sizeof(struct ip6_hdr) + 2),
+			BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, port, 0, 1),
+			BPF_STMT(BPF_RET | BPF_K, UINT16_MAX),
+			BPF_STMT(BPF_RET | BPF_K, 0),
+		}};
+}
+
 void packet_filter_arp_holders(struct packet_filter *ret_filter)
 {
 	*ret_filter = (struct packet_filter){.count = 0};
@@ -147,25 +163,64 @@ void packet_watch_on(uv_poll_t *poll, uv_poll_cb on_readable)
 	uv_poll_start(poll, UV_READABLE, on_readable);
 }
 
-static void read_control(struct msghdr *message, struct packet_frame *frame)
+/* A clock that was set meanwhile makes the packet new or old, by which nothing is lost. */
+uint64_t packet_age_ms(struct msghdr *message)
 {
-	frame->has_checksum = true;
-	frame->age_ms = 0;
 	for (struct cmsghdr *part = CMSG_FIRSTHDR(message); part != NULL;
 		part = CMSG_NXTHDR(message, part)) {
-		if (part->cmsg_level == SOL_PACKET && part->cmsg_type == PACKET_AUXDATA) {
-			struct tpacket_auxdata aux;
-			memcpy(&aux, CMSG_DATA(part), sizeof aux);
-			frame->has_checksum = (aux.tp_status & TP_STATUS_CSUMNOTREADY) == 0;
-		} else if (part->cmsg_level == SOL_SOCKET && part->cmsg_type == SCM_TIMESTAMPNS) {
-			struct timespec received, now;
-			memcpy(&received, CMSG_DATA(part), sizeof received);
-			clock_gettime(CLOCK_REALTIME, &now); /* the clock of the kernel's stamps */
-			int64_t age_ms = ((int64_t)now.tv_sec - received.tv_sec) * 1000 +
-					 ((int64_t)now.tv_nsec - received.tv_nsec) / 1000000;
-			frame->age_ms = age_ms > 0 ? (uint64_t)age_ms : 0;
-		}
+		struct timespec received, now;
+		if (part->cmsg_level != SOL_SOCKET || part->cmsg_type != SCM_TIMESTAMPNS)
+			continue;
+		memcpy(&received, CMSG_DATA(part), sizeof received);
+		clock_gettime(CLOCK_REALTIME, &now); /* the clock of the kernel's stamps */
+		int64_t age_ms = ((int64_t)now.tv_sec - received.tv_sec) * 1000 +
+				 ((int64_t)now.tv_nsec - received.tv_nsec) / 1000000;
+		return age_ms > 0 ? (uint64_t)age_ms : 0;
 	}
+	return 0;
+}
+
+/* The system's form of one frame to receive. */
+struct envelope {
+	struct sockaddr_ll from;
+	struct iovec part;
+	_Alignas(struct cmsghdr) uint8_t control[PACKET_CONTROL_BYTES];
+};
+
+static struct msghdr prepare_envelope(struct envelope *envelope, uint8_t *body, size_t capacity)
+{
+	envelope->from = (struct sockaddr_ll){0};
+	envelope->part = (struct iovec){body, capacity};
+	return (struct msghdr){.msg_name = &envelope->from,
+		.msg_namelen = sizeof envelope->from,
+		.msg_iov = &envelope->part,
+		.msg_iovlen = 1,
+		.msg_control = envelope->control,
+		.msg_controllen = sizeof envelope->control};
+}
+
+/* false: a bridge's or a promiscuous card's frame for others, or one that we sent ourselves. */
+static bool read_frame(struct msghdr *message, size_t bytes, struct packet_frame *ret_frame)
+{
+	const struct sockaddr_ll *from = message->msg_name;
+	if (from->sll_pkttype == PACKET_OTHERHOST || from->sll_pkttype == PACKET_OUTGOING)
+		return false;
+	*ret_frame = (struct packet_frame){.bytes = bytes,
+		.has_mac = from->sll_halen == sizeof ret_frame->mac,
+		.to_us = from->sll_pkttype == PACKET_HOST,
+		.has_checksum = true,
+		.age_ms = packet_age_ms(message)};
+	if (ret_frame->has_mac)
+		memcpy(ret_frame->mac, from->sll_addr, sizeof ret_frame->mac);
+	for (struct cmsghdr *part = CMSG_FIRSTHDR(message); part != NULL;
+		part = CMSG_NXTHDR(message, part)) {
+		struct tpacket_auxdata aux;
+		if (part->cmsg_level != SOL_PACKET || part->cmsg_type != PACKET_AUXDATA)
+			continue;
+		memcpy(&aux, CMSG_DATA(part), sizeof aux);
+		ret_frame->has_checksum = (aux.tp_status & TP_STATUS_CSUMNOTREADY) == 0;
+	}
+	return true;
 }
 
 /* What a VLAN of this interface, or another one that is made of it, took as its own comes here,
@@ -181,29 +236,29 @@ static bool is_of_another(int fd, const struct sockaddr_ll *from)
 int packet_receive(
 	int fd, uint8_t *ret_body, size_t capacity, struct packet_frame *ret_frame, bool *ret_more)
 {
-	_Alignas(struct cmsghdr) uint8_t control[PACKET_CONTROL_BYTES];
-	struct sockaddr_ll from = {0};
-	struct iovec part = {ret_body, capacity};
-	struct msghdr message = {.msg_name = &from,
-		.msg_namelen = sizeof from,
-		.msg_iov = &part,
-		.msg_iovlen = 1,
-		.msg_control = control,
-		.msg_controllen = sizeof control};
+	struct envelope envelope;
+	struct msghdr message = prepare_envelope(&envelope, ret_body, capacity);
 	ssize_t bytes = recvmsg(fd, &message, MSG_DONTWAIT);
 	*ret_more = bytes >= 0 || errno == ENETDOWN; /* told once, frames from before may follow */
 	if (bytes < 0)
 		return errno == EAGAIN || errno == EINTR ? 0 : -errno;
-	/* A bridge's or a promiscuous card's frames for others, and what we sent ourselves. */
-	if (from.sll_pkttype == PACKET_OTHERHOST || from.sll_pkttype == PACKET_OUTGOING ||
-		is_of_another(fd, &from))
-		return 0;
-	*ret_frame = (struct packet_frame){
-		.bytes = (size_t)bytes, .to_us = from.sll_pkttype == PACKET_HOST};
-	if (from.sll_halen == sizeof ret_frame->mac)
-		memcpy(ret_frame->mac, from.sll_addr, sizeof ret_frame->mac);
-	read_control(&message, ret_frame);
-	return 1;
+	return !is_of_another(fd, &envelope.from) && read_frame(&message, (size_t)bytes, ret_frame);
+}
+
+size_t packet_receive_batch(int fd, int interface_index, uint8_t *ret_bodies, size_t capacity,
+	struct packet_frame ret_frames[PACKET_BATCH])
+{
+	struct envelope envelope[PACKET_BATCH];
+	struct mmsghdr message[PACKET_BATCH];
+	for (size_t i = 0; i < PACKET_BATCH; i++)
+		message[i].msg_hdr =
+			prepare_envelope(&envelope[i], ret_bodies + i * capacity, capacity);
+	int count = recvmmsg(fd, message, PACKET_BATCH, MSG_DONTWAIT, NULL);
+	for (int i = 0; i < count; i++)
+		if (envelope[i].from.sll_ifindex != interface_index || /* as in is_of_another() */
+			!read_frame(&message[i].msg_hdr, message[i].msg_len, &ret_frames[i]))
+			ret_frames[i] = (struct packet_frame){.bytes = 0};
+	return count > 0 ? (size_t)count : 0;
 }
 
 int packet_mac(const char *interface, uint8_t ret_mac[6])

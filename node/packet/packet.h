@@ -12,9 +12,11 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/socket.h>
 #include <uv.h>
 
 #define PACKET_FILTER_MAX 32
+#define PACKET_BATCH      64
 #define PACKET_PORTS_MAX  4
 
 struct packet_filter {
@@ -25,6 +27,7 @@ struct packet_filter {
 struct packet_frame {
 	size_t bytes;
 	uint8_t mac[6];    /* who sent it */
+	bool has_mac;      /* the link is Ethernet */
 	bool to_us;        /* to our hardware address, not to everybody */
 	bool has_checksum; /* the UDP checksum is filled in already */
 	uint64_t age_ms;   /* since the kernel had it */
@@ -34,6 +37,9 @@ struct packet_frame {
  * any). At most PACKET_PORTS_MAX ports. Pure. */
 void packet_filter_udp(uint16_t source_port, const uint16_t *ports, size_t count,
 	struct packet_filter *ret_filter);
+
+/* IPv6 datagrams of UDP, without extension headers, to this port of a multicast group. Pure. */
+void packet_filter_udp6_multicast(uint16_t port, struct packet_filter *ret_filter);
 
 /* ARP of machines that have an address, not the questions of those that look for one. Pure. */
 void packet_filter_arp_holders(struct packet_filter *ret_filter);
@@ -54,6 +60,14 @@ void packet_watch_on(uv_poll_t *poll, uv_poll_cb on_readable);
  * negative errno. A body longer than capacity is cut. */
 int packet_receive(
 	int fd, uint8_t *ret_body, size_t capacity, struct packet_frame *ret_frame, bool *ret_more);
+
+/* The same for many frames in one system call; returns how many. Body i is at ret_bodies + i *
+ * capacity. A frame that is not for us has 0 bytes. */
+size_t packet_receive_batch(int fd, int interface_index, uint8_t *ret_bodies, size_t capacity,
+	struct packet_frame ret_frames[PACKET_BATCH]);
+
+/* Since the kernel had a message of any socket with SO_TIMESTAMPNS. */
+uint64_t packet_age_ms(struct msghdr *message);
 
 /* The interface's hardware address. 0 or negative errno: none, or not Ethernet. */
 int packet_mac(const char *interface, uint8_t ret_mac[6]);

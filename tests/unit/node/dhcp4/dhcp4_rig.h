@@ -477,7 +477,7 @@ static inline void rig_note_effects(struct rig *rig)
 		rig->command_bytes = pxe__command__pack(command, rig->command);
 		rig->ticket = rig->effects.proposal.ticket;
 	}
-	if (rig->effects.has_reply)
+	if (rig->effects.has_reply && !ip_is6(rig->effects.reply.ip))
 		assert_int_equal(
 			dhcp4_decode(rig->effects.reply.data, rig->effects.reply.size, &rig->reply),
 			DHCP4_OK);

@@ -1,7 +1,7 @@
 /* Options and manners by level: cluster, subnet, pool, groups, host. */
 #include "tests/unit/node/dhcp4/dhcp4_fresh_rig.h"
 
-#include "node/dhcp4/dhcp4_explain.h"
+#include "node/dhcp/dhcp_explain.h"
 #include "node/dhcp4/dhcp4_options.h"
 
 /* ---- configuration */
@@ -212,7 +212,7 @@ static void an_explanation_names_the_level_of_lease_time_and_options(void **stat
 	client.subnet_ip = RIG_SERVER_IP;
 	boot_source_of_model(rig->model, &source);
 	Pxe__BootExplanation *explanation = boot_explain(&source, &client, 0, 80, NULL, 0);
-	dhcp4_explain(rig->model, &client, false, explanation);
+	dhcp_explain(&dhcp4_protocol, rig->model, &client, false, explanation);
 	expect_explained(explanation, "lease", "1h30m", "subnet lab");
 	expect_explained(explanation, "option", "root-path=cluster", "cluster");
 	expect_explained(explanation, "option", "nis-domain=host", "host n01");
@@ -225,18 +225,18 @@ static void an_explanation_names_the_level_of_lease_time_and_options(void **stat
 	put.settings = &settings;
 	rig_put(rig, &put);
 	explanation = boot_explain(&source, &client, 0, 80, NULL, 0);
-	dhcp4_explain(rig->model, &client, false, explanation);
+	dhcp_explain(&dhcp4_protocol, rig->model, &client, false, explanation);
 	expect_explained(
 		explanation, "lease", "none, another server assigns the address", "dhcp=proxy");
 	pxe__boot_explanation__free_unpacked(explanation, NULL);
 	explanation = boot_explain(&source, &client, 0, 80, NULL, 0);
-	dhcp4_explain(rig->model, &client, true, explanation);
+	dhcp_explain(&dhcp4_protocol, rig->model, &client, true, explanation);
 	expect_explained(explanation, "lease", "1h30m", "subnet lab");
 	pxe__boot_explanation__free_unpacked(explanation, NULL);
 }
 
-static const struct dhcp4_option_value *hostname_of(
-	struct rig *rig, unsigned client, struct dhcp4_options *options)
+static const struct dhcp_option *hostname_of(
+	struct rig *rig, unsigned client, struct dhcp_options *options)
 {
 	struct model_levels levels;
 	struct dhcp_terms terms;
@@ -259,7 +259,7 @@ static const struct dhcp4_option_value *hostname_of(
 static void a_host_is_told_its_own_name_unless_the_quirk_says_no(void **state)
 {
 	struct rig *rig = *state;
-	struct dhcp4_options *options = malloc(sizeof *options);
+	struct dhcp_options *options = malloc(sizeof *options);
 	Pxe__Settings settings = *model_settings(rig->model);
 	Pxe__Quirks quirks = PXE__QUIRKS__INIT;
 	Pxe__Put put = PXE__PUT__INIT;

@@ -1,9 +1,8 @@
-#include "node/dhcp4/dhcp4_explain.h"
+#include "node/dhcp/dhcp_explain.h"
 
-#include "node/dhcp/dhcp_terms.h"
-#include "node/dhcp4/dhcp4_options.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_settings.h"
 #include "proto/wire/dhcp4_value.h"
 #include <assert.h>
 #include <stdio.h>
@@ -31,14 +30,22 @@ static void explain_lease(const struct model_levels *levels, Pxe__BootExplanatio
 		seconds == UINT32_MAX ? "infinite" : TEXT_DURATION(seconds * UINT64_C(1000)));
 }
 
-/* What is sent as an option of its own; parts of others stand in these. */
-static void explain_option(
-	const struct dhcp4_option_value *value, Pxe__BootExplanation *explanation)
+/* The parts of DHCPv4 options 43 and 125 are shown in those. */
+static void explain_option(const struct dhcp_option *value, Pxe__BootExplanation *explanation)
 {
-	struct dhcp4_value_option option = {
-		.code = value->code, .always = value->always, .size = value->size};
-	char text[DHCP4_OPTION_BYTES], from[FROM_BYTES];
-	if (value->space != PXE__OPTION_SPACE__OPTION_DHCP || value->size > sizeof option.data)
+	static const enum dhcp4_value_space spaces[] = {
+		[PXE__OPTION_SPACE__OPTION_DHCP] = DHCP4_VALUE_DHCP,
+		[PXE__OPTION_SPACE__OPTION_DHCP6] = DHCP4_VALUE_DHCP6,
+		[PXE__OPTION_SPACE__OPTION_VENDOR6] = DHCP4_VALUE_VENDOR6,
+	};
+	struct dhcp4_value_option option = {.space = spaces[value->space],
+		.enterprise = value->enterprise,
+		.code = value->code,
+		.always = value->always,
+		.size = value->size};
+	char text[DHCP_OPTION_BYTES], from[FROM_BYTES];
+	if (value->space == PXE__OPTION_SPACE__OPTION_VENDOR ||
+		value->space == PXE__OPTION_SPACE__OPTION_VIVSO || value->size > sizeof option.data)
 		return;
 	if (value->size > 0)
 		memcpy(option.data, value->data, value->size);
@@ -55,6 +62,8 @@ static bool explain_none(
 	else if (mode == PXE__DHCP_MODE__DHCP_PROXY)
 		boot_explain_line(explanation, "lease", "dhcp=proxy",
 			"none, another server assigns the address");
+	else if (mode == PXE__DHCP_MODE__DHCP_OFF && msg_subnet_is6(subnet))
+		boot_explain_line(explanation, "lease", "dhcpv6=off", "none, DHCPv6 is off");
 	else if (mode == PXE__DHCP_MODE__DHCP_OFF)
 		boot_explain_line(explanation, "lease", "dhcp=off", "none, DHCP is off");
 	else
@@ -62,22 +71,20 @@ static bool explain_none(
 	return true;
 }
 
-void dhcp4_explain(const struct model *model, const struct boot_client *client, bool as_if_on,
-	Pxe__BootExplanation *explanation)
+void dhcp_explain(const struct dhcp_protocol *protocol, const struct model *model,
+	const struct boot_client *client, bool as_if_on, Pxe__BootExplanation *explanation)
 {
 	ipaddr ip = client->subnet_ip != 0 ? client->subnet_ip : client->ip;
 	const Pxe__Subnet *subnet = ip != 0 ? model_subnet_of(model, ip) : NULL;
-	struct dhcp_terms terms;
 	assert(explanation != NULL);
 	Pxe__DhcpMode mode = as_if_on ? PXE__DHCP_MODE__DHCP_ON : model_dhcp_mode(model, subnet);
 	if (explain_none(subnet, mode, explanation))
 		return;
 	struct model_levels *levels = mem_alloc(sizeof *levels);
-	struct dhcp4_options *options = mem_alloc(sizeof *options);
+	struct dhcp_options *options = mem_alloc(sizeof *options);
 	boot_levels_of_model(model, client, levels);
 	explain_lease(levels, explanation);
-	dhcp_terms_of(levels, &terms);
-	dhcp4_options_collect(levels, subnet, terms.tell_name, false, true, options);
+	protocol->boot_options(levels, subnet, options);
 	for (size_t i = 0; i < options->count; i++)
 		explain_option(&options->value[i], explanation);
 	free(options);

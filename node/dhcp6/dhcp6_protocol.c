@@ -1,0 +1,154 @@
+/* The table for the engine, and the messages that need no lease. */
+#include "node/dhcp6/dhcp6_protocol.h"
+
+#include "node/dhcp6/dhcp6_options.h"
+#include "node/dhcp6/dhcp6_reply.h"
+#include <string.h>
+
+#define BOOT_MAX_MS (UINT64_C(30) * 60 * 1000)
+
+_Static_assert(sizeof(struct dhcp6_request) <= DHCP_REQUEST_BYTES, "the engine has room for it");
+
+static enum dhcp_count parse(const struct dhcp_view *view, const struct dhcp_input *input,
+	struct dhcp_request *ret_request)
+{
+	return dhcp6_request_parse(view, input, (struct dhcp6_request *)ret_request);
+}
+
+static void count_received(struct dhcp_step *step, enum dhcp_count parsed)
+{
+	enum dhcp_count type = dhcp6_request_count(step->request->type);
+	if (type != DHCP_COUNT_NONE)
+		dhcp_step_count(step, type);
+	if (parsed == DHCP_COUNT_NONE && step->request->is_relayed)
+		dhcp_step_count(step, DHCP_COUNT_RELAYED);
+}
+
+/* UEFI solicits an address whatever routers advertise, so boot firmware gets one in a stateless
+ * subnet, too (FIELD6 8). */
+static bool needs_no_lease(const struct dhcp6_request *request, const Pxe__Subnet *subnet)
+{
+	enum dhcp_stage stage = request->common.stage;
+	if (subnet == NULL || stage == DHCP_STAGE_INFORM || stage == DHCP_STAGE_DECLINE)
+		return false;
+	return stage == DHCP_STAGE_INIT_REBOOT || !request->has_ia ||
+	       (subnet->dhcpv6 == PXE__SUBNET_DHCP6__SUBNET_DHCP6_STATELESS &&
+		       request->common.arch == UINT16_MAX);
+}
+
+/* A system in a stateless subnet requests no lease, so its INFORMATION-REQUEST shows that it is up.
+ * It repeats that message for as long as it runs; only those soon after a network boot count. */
+static bool ends_boot(const struct dhcp_step *step)
+{
+	const struct dhcp_request *request = step->request;
+	if (request->stage != DHCP_STAGE_INFORM || step->subnet == NULL ||
+		request->mac_bytes == 0 ||
+		step->subnet->dhcpv6 != PXE__SUBNET_DHCP6__SUBNET_DHCP6_STATELESS)
+		return false;
+	const Pxe__Machine *machine =
+		model_machine_seen(step->view->model, request->mac, request->mac_bytes);
+	return machine != NULL && step->view->now_ms < machine->boot_ms + BOOT_MAX_MS;
+}
+
+static enum dhcp_count locate(struct dhcp_step *step)
+{
+	const struct dhcp6_request *request = dhcp6_step_request(step);
+	const struct model *model = step->view->model;
+	struct dhcp6_bytes named = request->message.server_id;
+	uint8_t duid[DHCP6_SERVER_DUID_BYTES];
+	step->subnet = model_subnet_of(model, request->common.link_ip);
+	step->mode = step->subnet != NULL ? model_dhcp_mode(model, step->subnet)
+					  : PXE__DHCP_MODE__DHCP_ON;
+	step->is_leaseless = needs_no_lease(request, step->subnet);
+	step->ends_boot = ends_boot(step);
+	dhcp6_reply_server_duid(model, duid);
+	step->is_for_other = named.size > 0 && (named.size != sizeof duid ||
+						       memcmp(named.data, duid, sizeof duid) != 0);
+	return DHCP_COUNT_NONE;
+}
+
+/* Every node answers RELEASE and DECLINE at once, with or without quorum: UEFI sends one RELEASE and
+ * hangs if no reply comes (FIELD6 5). A RELEASE changes nothing, because UEFI goes on using the
+ * address (FIELD6 4); the lease runs out. */
+static bool observe(struct dhcp_step *step, enum dhcp_count dropped)
+{
+	enum dhcp_stage stage = step->request->stage;
+	if (dropped != DHCP_COUNT_NONE ||
+		(stage != DHCP_STAGE_RELEASE && stage != DHCP_STAGE_DECLINE))
+		return false;
+	(void)dhcp6_reply_status(step, DHCP6_SUCCESS, "");
+	return stage == DHCP_STAGE_RELEASE || step->request->wanted_ip == 0;
+}
+
+/* Returns the first address of any IA that is not of the client's link; 0: there is none. */
+static ipaddr find_off_link(const struct dhcp_step *step)
+{
+	struct dhcp6_bytes rest = dhcp6_step_request(step)->message.options;
+	struct dhcp6_address address;
+	struct dhcp6_ia ia;
+	while (dhcp6_next_ia(&rest, DHCP6_IA_NA, &ia))
+		while (dhcp6_next_address(&ia.options, &address))
+			if (address.ip != 0 && dhcp_step_subnet_of(step, address.ip) == NULL)
+				return address.ip;
+	return 0;
+}
+
+/* The inventory learns the address only if it is the client's. */
+static void confirm(struct dhcp_step *step)
+{
+	ipaddr ip = step->request->wanted_ip;
+	struct lease lease;
+	if (!model_lease_of_ip(step->view->model, ip, &lease) ||
+		!dhcp_step_is_clients(step, &lease))
+		ip = 0;
+	if (dhcp6_reply_status(step, DHCP6_SUCCESS, ""))
+		dhcp_step_answered(step, PXE__EVENT_KIND__EVENT_DHCP_ACK, ip, "", "");
+}
+
+/* RFC 9915 §18.3.3. NotOnLink takes the client's address away, so it requires the newest state [P4]. */
+static void answer_confirm(struct dhcp_step *step)
+{
+	const struct dhcp_view *view = step->view;
+	ipaddr wrong_ip = find_off_link(step);
+	if (step->request->wanted_ip == 0) {
+		dhcp_step_drop(step, DHCP_COUNT_DROP_UNKNOWN);
+	} else if (wrong_ip == 0) {
+		confirm(step);
+	} else if (view->has_quorum && view->fresh && dhcp_step_is_confirmed(step)) {
+		if (dhcp6_reply_status(step, DHCP6_NOT_ON_LINK, "wrong network"))
+			dhcp_step_event(
+				step, PXE__EVENT_KIND__EVENT_DHCP_NAK, wrong_ip, "wrong network");
+	} else if (!view->has_quorum || !dhcp_wait_for_word(step)) {
+		dhcp_step_drop(step, DHCP_COUNT_DROP_NO_QUORUM);
+	}
+}
+
+/* The refusal is as configured, so it is no event. A REBIND may be for another server's prefix. */
+static void answer_leaseless(struct dhcp_step *step)
+{
+	const struct dhcp_plan plan = {
+		.kind = DHCP_PLAN_NAK, .subnet = step->subnet, .why = "this subnet is stateless"};
+	if (step->request->stage == DHCP_STAGE_INIT_REBOOT)
+		answer_confirm(step);
+	else if (step->request->stage == DHCP_STAGE_REBINDING)
+		dhcp_step_drop(step, DHCP_COUNT_DROP_UNKNOWN);
+	else
+		(void)dhcp6_reply_send(step, &plan);
+}
+
+static void boot_options(const struct model_levels *levels, const Pxe__Subnet *subnet,
+	struct dhcp_options *ret_options)
+{
+	dhcp6_options_collect(levels, subnet, true, ret_options);
+}
+
+const struct dhcp_protocol dhcp6_protocol = {
+	.is6 = true,
+	.parse = parse,
+	.count = count_received,
+	.locate = locate,
+	.observe = observe,
+	.answer_leaseless = answer_leaseless,
+	.send = dhcp6_reply_send,
+	.boot_options = boot_options,
+};
