@@ -111,7 +111,7 @@ static void history_row(struct table *table, const Pxe__Boot *boot)
 	table_cellf(table, "%" PRIu64 ".%" PRIu64 " s", (boot->newest_ms - boot->started_ms) / 1000,
 		(boot->newest_ms - boot->started_ms) % 1000 / 100);
 	table_cell(table, nodes_of(boot, text));
-	table_cell(table, show_ip(&boot->ip, text));
+	table_cell(table, show_ip_pair(&boot->ip, &boot->ip6, text));
 	table_cell(table, show_mac(&boot->mac, text));
 	table_cell(table, boot->text);
 }

@@ -87,6 +87,19 @@ static void describe_split(const struct model *model, const Pxe__Member *member,
 		remedy);
 }
 
+/* A node without IPv6 has a finding of its own. */
+static enum admin_segment describe_port6(const Pxe__Member *member, const Pxe__PeerStatus *status,
+	char ret_text[ADMIN_SEGMENT_BYTES])
+{
+	if (status->unserved_port6 == 0 || status->ip6_disabled)
+		return ADMIN_SEGMENT_OK;
+	snprintf(ret_text, ADMIN_SEGMENT_BYTES,
+		"%.63s cannot listen on IPv6 port %u, so IPv6 machines cannot use that service there. "
+		"Its log has the reason; if another program uses the port, stop it",
+		member->name, status->unserved_port6);
+	return ADMIN_SEGMENT_PROBLEM;
+}
+
 enum admin_segment admin_segment_describe(const struct model *model,
 	const struct replica_view *view, uint64_t id, char ret_text[ADMIN_SEGMENT_BYTES])
 {
@@ -114,7 +127,7 @@ enum admin_segment admin_segment_describe(const struct model *model,
 	}
 	other = model_member(model, separated_from(view, id, status));
 	if (other == NULL)
-		return ADMIN_SEGMENT_OK;
+		return describe_port6(member, status, ret_text);
 	describe_split(model, member, other, status, ret_text);
 	if (has_service)
 		return ADMIN_SEGMENT_PROBLEM;

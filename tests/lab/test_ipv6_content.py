@@ -150,6 +150,19 @@ def test_a_tftp_transfer_continues_at_the_next_owner(lab, source):
     assert out.read_bytes() == KERNEL
 
 
+def test_single_port_mode(lab):
+    node = next(node for node in lab.nodes if node not in lab.holders(ipv6.SERVICE))
+    node.kill()
+    conf = node.conf / "node.yaml"
+    kept = [line for line in conf.read_text().splitlines() if not line.startswith("tftp_single_port")]
+    conf.write_text("\n".join([*kept, "tftp_single_port: yes\n"]))
+    node.start()
+    lab.wait_serving()
+    out = lab.machine6.dir / "single"
+    done = lab.machine6.run("python3", "-c", PAUSED_TFTP, ipv6.derived(MAC), node.ip6, out, input="\n")
+    assert done.stdout.split() == [str(1500 - 52), node.ip6, "69"] and out.read_bytes() == KERNEL
+
+
 @contextlib.contextmanager
 def background(ns, code):
     """Runs Python code in the namespace; it has printed a line when the block begins, and its input ends with the block."""
