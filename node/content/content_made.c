@@ -142,8 +142,7 @@ static bool needs_dhcp(struct content_source *source, const struct content_boot 
 	struct content_nodes nodes;
 
 	if (boot_client_is6(&boot->client))
-		return mode != PXE__DHCP_MODE__DHCP_OFF && subnet != NULL &&
-		       subnet->dhcpv6 != PXE__SUBNET_DHCP6__SUBNET_DHCP6_OFF;
+		return subnet != NULL && mode != PXE__DHCP_MODE__DHCP_OFF;
 	(void)content_source_get_nodes(source, &nodes);
 	return mode != PXE__DHCP_MODE__DHCP_OFF &&
 	       (boot->client.mac_bytes == 0 || nodes.isolated || model_matches_dhcp_options(model));

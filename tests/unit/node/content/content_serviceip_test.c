@@ -2,6 +2,9 @@
  * template name, in which order, and how a script is asked for by TFTP. */
 #include "tests/unit/node/content/content_fixture.h"
 
+#include "proto/msg/msg_ip.h"
+
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -242,6 +245,119 @@ static void test_it_is_told_whether_a_service_address_was_asked(void **state)
 	content_fini(&content);
 }
 
+/* ---- IPv6 */
+
+#define NODE6(n) IP6(0x20010db800000000, n)
+
+static uint8_t mac[6] = {0x52, 0x54, 0, 0xaa, 0, 2};
+
+static void put_member6(struct fixture *f, uint64_t id)
+{
+	Pxe__Member member = PXE__MEMBER__INIT;
+	uint8_t key[RECORD_KEY_MAX], ip[IP_BYTES_MAX], ip6[IP_BYTES_MAX];
+
+	member.id = id;
+	member.name = fixture_text(id == 1 ? "n1" : "n3");
+	member.serve_ip = msg_ip_field(NODE(id), ip);
+	member.serve_ip6 = msg_ip_field(NODE6(id), ip6);
+	member.http_port = 80;
+	fixture_put_key(f, key, record_key_u64(RECORD_MEMBER, id, key), &member.base);
+	fixture_sync(f);
+}
+
+static void put_lease(struct fixture *f, ipaddr ip, uint64_t expires_ms)
+{
+	Pxe__Lease lease = PXE__LEASE__INIT;
+	uint8_t bytes[IP_BYTES_MAX];
+
+	lease.ip = msg_ip_field(ip, bytes);
+	lease.mac = (ProtobufCBinaryData){sizeof mac, mac};
+	lease.state = PXE__LEASE_STATE__LEASE_BOUND;
+	lease.expires_ms = expires_ms;
+	fixture_put(f, RECORD_LEASE, bytes, lease.ip.len, &lease.base);
+	fixture_sync(f);
+}
+
+static void put_machine(struct fixture *f)
+{
+	Pxe__Machine machine = PXE__MACHINE__INIT;
+	uint8_t ip[IP_BYTES_MAX];
+
+	machine.mac = (ProtobufCBinaryData){sizeof mac, mac};
+	machine.ip = msg_ip_field(NODE(50), ip);
+	fixture_put(f, RECORD_MACHINE, mac, sizeof mac, &machine.base);
+	fixture_sync(f);
+}
+
+static int open6(struct fixture *f, ipaddr client_ip, const char *path, struct content *content)
+{
+	const struct content_request request = {
+		.path = path, .client_ip = client_ip, .local_ip = NODE6(1), .local_port = 80};
+
+	return content_open(f->content, &request, content);
+}
+
+static bool has_text6(struct fixture *f, ipaddr client_ip, const char *path, const char *part)
+{
+	struct content content;
+
+	assert_int_equal(open6(f, client_ip, path, &content), 0);
+	bool has = strstr(content.text, part) != NULL;
+	content_fini(&content);
+	return has;
+}
+
+static void test_an_ipv6_client_is_sent_only_to_ipv6_addresses(void **state)
+{
+	struct fixture *f = *state;
+	uint8_t sha256[32], digest[32];
+	struct content content;
+
+	put_member6(f, 1);
+	put_member6(f, 3);
+	assert_true(has_text6(f, NODE6(50), SCRIPT,
+		LIST_OF("http://[2001:db8::1]:80\nset node1 http://[2001:db8::3]:80\n")));
+	fixture_sha("far", 3, sha256);
+	fixture_version(f, "img", 0x22, "far", sha256, 3, true, 2, digest);
+	fixture_sync(f);
+	assert_int_equal(open6(f, NODE6(50), "img@222222222222/far", &content), -EIO);
+	fixture_version(f, "img", 0x33, "far", sha256, 3, true, 3, digest);
+	fixture_sync(f);
+	assert_int_equal(open6(f, NODE6(50), "img@333333333333/far", &content), 0);
+	assert_non_null(strstr(content.redirect_url, "http://[2001:db8::3]:80/blob/"));
+	content_fini(&content);
+}
+
+static void test_an_ipv6_address_identifies_its_machine(void **state)
+{
+	const ipaddr derived = NODE6(0x525400aa0002), slaac = NODE6(0x505400fffeaa0002);
+	const char *named = "machine 52:54:00:aa:00:02";
+	struct fixture *f = *state;
+
+	put_lease(f, NODE6(0x1000), UINT64_MAX);
+	assert_true(has_text6(f, NODE6(0x1000), "boot.ipxe", named));
+	assert_false(has_text6(f, derived, "boot.ipxe", named)); /* it may be chance */
+	put_machine(f);
+	assert_true(has_text6(f, derived, "boot.ipxe", named));
+	assert_true(has_text6(f, slaac, "boot.ipxe", named));
+}
+
+static void test_only_a_running_lease_gives_the_address_of_the_other_family(void **state)
+{
+	struct fixture *f = *state;
+	Pxe__Profile profile = PXE__PROFILE__INIT;
+
+	profile.name = fixture_text("p");
+	profile.script = fixture_text("echo <{{ip}}>");
+	fixture_put(f, RECORD_PROFILE, "p", 1, &profile.base);
+	put_machine(f);
+	content_source_set_time(f->content, UINT64_C(1800000000000));
+	put_lease(f, NODE(50), 1000);
+	assert_true(has_text6(f, NODE6(0x50), SCRIPT, "<2001:db8::50>"));
+	put_lease(f, NODE(50), UINT64_MAX);
+	assert_true(has_text6(f, NODE6(0x50), SCRIPT, "<10.0.0.50>"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -266,6 +382,13 @@ int main(void)
 			test_a_query_may_stand_in_the_path, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			test_it_is_told_whether_a_service_address_was_asked, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			test_an_ipv6_client_is_sent_only_to_ipv6_addresses, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			test_an_ipv6_address_identifies_its_machine, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			test_only_a_running_lease_gives_the_address_of_the_other_family, setup,
+			teardown),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
