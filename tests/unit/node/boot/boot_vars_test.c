@@ -210,6 +210,7 @@ static void test_every_known_name_is_looked_up(void **state)
 	client.has_uuid = true;
 	assert_null(value_of("iso_url"));
 	profile.iso = text("discs/a b.iso");
+	client.other_ip = IP6(0x20010db800000000, 77);
 	for (size_t i = 0; template_name_at(i) != NULL; i++)
 		assert_non_null(value_of(template_name_at(i)->name));
 	assert_string_equal(
