@@ -121,9 +121,9 @@ void check_adverts(struct check *check)
 	check_about(check, "subnet", status->unreached_subnet6);
 	if (status->unreached_subnet6[0] != '\0')
 		check_add(check, FOR_PEOPLE, FINDING_WARN,
-			"no node is known to be on the segment of IPv6 subnet %s, and no DHCPv6 relay "
-			"has been heard since the nodes started. If it is the nodes' own segment, add "
-			"a service address in it: pxectl cluster set service=... Otherwise configure "
-			"a relay",
+			"no node is known to be on the segment of IPv6 subnet %s, and no DHCPv6 "
+			"relay has been heard since the nodes started. If it is the nodes' own "
+			"segment, give the cluster a service address in it, or give it the "
+			"--shared-network of their IPv4 subnet; otherwise configure a relay",
 			status->unreached_subnet6);
 }
