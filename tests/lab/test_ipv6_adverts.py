@@ -109,6 +109,15 @@ def test_a_stateless_subnet_configures_clients_but_not_nodes(lab):
     first.pxectl("subnet", "set", "lab6", "--dhcpv6", "stateful")
 
 
+def test_dhcpv6_options_are_stored_and_exported(lab):
+    first = lab.nodes[0]
+    first.pxectl("subnet", "set", "lab6", "--option", "v6.82=3600", "--option", "v6.vendor.9.300=text:abc", "--option", "v6.1000=u8:1")
+    exported = first.pxectl("export").stdout
+    assert all(line in exported for line in ("v6.sol-max-rt: 1h", "v6.17.9.300: ", "v6.1000: "))
+    assert "set by the server" in first.pxectl("subnet", "set", "lab6", "--option", "v6.2=hex:01", check=False).stderr
+    assert first.json("option", "list", "v6.23")["options"][0]["name"] == "v6.dns-servers"
+
+
 def test_one_node_without_quorum_answers(lab):
     first, *others = lab.nodes
     for node in others:

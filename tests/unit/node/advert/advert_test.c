@@ -2,6 +2,7 @@
 #include "tests/unit/model/model_kit.h"
 
 #include "node/advert/advert.h"
+#include "store/model/state_level.h"
 
 #define NODES   3
 #define NETWORK IP6(0x20010db800200000, 0)
@@ -125,7 +126,11 @@ static unsigned solicit(unsigned client, bool has_address)
 
 static void put_subnet(void)
 {
-	kit_expect(&s.kit, kit_put_subnet(&s.kit, &s.subnet), V(OK), "");
+	Pxe__Put put = PXE__PUT__INIT;
+	put.level = STATE_LEVEL_IP6;
+	put.object_case = PXE__PUT__OBJECT_SUBNET;
+	put.subnet = &s.subnet;
+	kit_expect(&s.kit, kit_put(&s.kit, &put), V(OK), "");
 }
 
 static int setup(void **state)
