@@ -14,6 +14,8 @@ late, since a virtual machine is as fast as its host is just then. What iPXE had
 that time is told and not counted as late. Who reads a root waits for as long as it must, and is never late. The pause is the silence towards
 the client into which the loss fell, or that began soon after it.
 
+With --ipv6 the service addresses are IPv6, and the machines boot by it; uefi-grub is then another client.
+
 As a program in the switch's namespace (--sniff PORT) it tells the stages, one JSON object a line.
 """
 
@@ -38,15 +40,19 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "deploy" / "lab"))
 sys.path.insert(0, str(ROOT / "tests" / "lab"))
 
+import guest6  # noqa: E402
 import roots  # noqa: E402
-from lab import PATIENCE, PREFIX, Lab, LabError, remove, run, spawn, wait_for  # noqa: E402
+from lab import PATIENCE, PREFIX, PREFIX6, Lab, LabError, remove, run, spawn, wait_for  # noqa: E402
 from loss import DEATHS, Loss, Outage  # noqa: E402
 
 SERVICE = [f"{PREFIX}.50", f"{PREFIX}.51"]
+SERVICE6 = [f"{PREFIX6}50", f"{PREFIX6}51"]
 STAGES = {"bios": ["discover", "request", "loader", "script", "kernel", "initrd", "system"],
           "uefi": ["discover", "request", "loader", "script", "kernel", "initrd", "system"],
           "uefi-http": ["discover", "request", "loader", "script", "kernel", "initrd", "system"],
+          "uefi-grub": ["discover", "request", "loader", "script", "kernel", "initrd", "system"],
           "tftp-hpa": ["tftp"], "atftp": ["tftp"], "busybox": ["tftp"], "curl-tftp": ["tftp"], "curl": ["http"], "diskless": ["root"]}
+IPV4_ONLY, IPV6_ONLY = {"diskless", "atftp"}, {"uefi-grub"}
 LOSSES = [*DEATHS, "all"]
 STOP_S = 10
 LATE_S = 5
@@ -62,8 +68,10 @@ FETCH_RATE = "40mbit"
 # ---- what the client's port shows
 
 def udp_stage(data, ports, seen):
-    if ports == (68, 67):
-        kind = dhcp_kind(data)
+    if ports == (546, 547) and data[0] == 8:
+        return None  # UEFI sends a RELEASE between stages
+    if ports in ((68, 67), (546, 547)):
+        kind = dhcp_kind(data) if ports == (68, 67) else data[0]
         if seen & {"kernel", "initrd"}:
             return "system"
         if "loader" in seen:
@@ -98,10 +106,12 @@ def file_stage(path, otherwise):
 
 def stage_of(frame, seen):
     """(stage, address that it was for) of a frame from the client, or None."""
-    if len(frame) < 42 or frame[12:14] != b"\x08\x00":
+    if len(frame) >= 62 and frame[12:14] == b"\x86\xdd":
+        header, target, protocol = 54, socket.inet_ntop(socket.AF_INET6, frame[38:54]), frame[20]
+    elif len(frame) >= 42 and frame[12:14] == b"\x08\x00":
+        header, target, protocol = 14 + (frame[14] & 15) * 4, socket.inet_ntoa(frame[30:34]), frame[23]
+    else:
         return None
-    header = 14 + (frame[14] & 15) * 4
-    target, protocol = socket.inet_ntoa(frame[30:34]), frame[23]
     ports = struct.unpack("!HH", frame[header:header + 4])
     if protocol == 17:
         stage = udp_stage(frame[header + 8:], ports, seen)
@@ -221,7 +231,9 @@ class Boot:
 
     def __init__(self, storm, kind, number):
         self.storm = storm
-        self.machine = storm.lab.machine(f"m{number}", mac_of(number), kind)
+        self.machine = storm.lab.machine(f"m{number}", mac_of(number), kind.removesuffix("-grub"), families="6" if storm.ipv6 else "4")
+        if storm.ipv6:
+            guest6.declare(storm.lab, self.machine, "grub" if kind == "uefi-grub" else "ipxe")
         self.port = self.machine.tap
         add_port(storm.lab, self.port)
 
@@ -294,16 +306,17 @@ class Fetch:
         self.client = storm.fetcher
         self.port = self.client.name
         self.out = self.client.dir / f"got-{number}"
-        self.server = SERVICE[number % len(SERVICE)]
+        self.server = storm.service[number % len(storm.service)]
         self.process = self.started = None
 
     def words(self):
         path, out, server = "storm/file", self.out, self.server
-        resume = f"""for i in $(seq 60); do curl -sS -f -C - --connect-timeout 2 -o {out} http://{server}/{path} && exit 0; sleep 0.3; done; exit 1"""
+        host = f"[{server}]" if self.storm.ipv6 else server
+        resume = f"""for i in $(seq 60); do curl -sS -f -C - --connect-timeout 2 -o {out} http://{host}/{path} && exit 0; sleep 0.3; done; exit 1"""
         return {"tftp-hpa": ["tftp", "-m", "binary", server, "-c", "get", path, out],
                 "atftp": ["atftp", "--option", "blksize 1428", "--option", "windowsize 8", "-g", "-r", path, "-l", out, server],
-                "busybox": ["busybox", "tftp", "-g", "-b", "1400", "-r", path, "-l", out, server],
-                "curl-tftp": ["curl", "-sS", "-f", "-o", out, f"tftp://{server}/{path}"],
+                "busybox": ["busybox", "tftp", "-g", "-b", "1400", "-r", path, "-l", out, host],
+                "curl-tftp": ["curl", "-sS", "-f", "-o", out, f"tftp://{host}/{path}"],
                 "curl": ["sh", "-c", resume]}[self.kind]
 
     def start(self):
@@ -341,7 +354,8 @@ def cells(kind, stages, deaths):
 class Storm:
     """The cluster, what was measured, and what is to be hit next."""
 
-    def __init__(self, lab, guest, seed, say=print):
+    def __init__(self, lab, guest, seed, say=print, ipv6=False):
+        self.ipv6, self.service = ipv6, SERVICE6 if ipv6 else SERVICE
         self.lab, self.guest, self.say = lab, Path(guest), say
         self.chance = random.Random(seed)
         self.number = 0
@@ -357,12 +371,18 @@ class Storm:
         lab.form()
         first.pxectl("subnet", "add", "lab", f"{PREFIX}.0/24", "--gateway", f"{PREFIX}.1", "--lease", "10m")
         first.pxectl("pool", "add", "lab", "--subnet", "lab", "--range", f"{PREFIX}.100-{PREFIX}.250")
-        first.pxectl("cluster", "set", "service=" + ",".join(SERVICE))
+        if self.ipv6:
+            lab.stop_router()
+            first.pxectl("subnet", "add", "lab6", f"{PREFIX6}/64", "--lease", "10m")
+        first.pxectl("cluster", "set", "service=" + ",".join(self.service))
         first.pxectl("image", "add-loaders", "ipxe", timeout=120)
         first.pxectl("image", "push", "tiny", self.guest, "--only", "vmlinuz", "--only", "initrd.img", timeout=120)
         first.pxectl("profile", "add", "tiny", "--image", "tiny", "--kernel", "vmlinuz", "--initrd", "initrd.img", "--args",
                      "console=ttyS0 quiet phone={{base_url}}/phone-home/{{mac}}", "--own-ipxe", "yes")
-        first.pxectl("subnet", "set", "lab", "--profile", "tiny")
+        if self.ipv6:
+            guest6.add_profiles(lab, self.guest)
+        else:
+            first.pxectl("subnet", "set", "lab", "--profile", "tiny")
         directory = lab.dir / "storm"
         directory.mkdir()
         data = random.Random(1).randbytes(6 << 20)
@@ -371,12 +391,14 @@ class Storm:
         first.pxectl("image", "push", "storm", directory, timeout=120)
         self.fetcher = lab.client("fetch", "52:54:00:76:00:01")
         self.fetcher.udhcpc()
+        if self.ipv6:
+            self.fetcher.run("ip", "addr", "add", f"{PREFIX6}99/64", "dev", "eth0", "nodad")
         lab.sw("tc", "qdisc", "add", "dev", "fetch", "root", "tbf", "rate", FETCH_RATE, "burst", "64kb", "latency", "400ms")
         self.settle()
 
     def settle(self):
         """Until every service address is at one node."""
-        for ip in SERVICE:
+        for ip in self.service:
             wait_for(f"{ip} to be held by one node", lambda ip=ip: len(self.lab.holders(ip)) == 1)
 
     def mend(self, loss):
@@ -424,7 +446,7 @@ class Storm:
         return self.holder.get(address) or self.chance.choice(self.lab.nodes)
 
     def look(self):
-        self.holder = {ip: node for ip in SERVICE for node in self.lab.holders(ip)} | {node.ip: node for node in self.lab.nodes}
+        self.holder = {ip: node for ip in self.service for node in self.lab.holders(ip)} | {node.ip: node for node in self.lab.nodes}
 
     def one(self, kind, stage=None, death=None):
         """One boot, with a loss at the stage."""
@@ -527,6 +549,7 @@ def main():
     parser = argparse.ArgumentParser(prog="tests/boot-storm", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--boots", type=int, default=40)
     parser.add_argument("--seed", type=int, default=int(time.time()))
+    parser.add_argument("--ipv6", action="store_true", help="boot and fetch over IPv6")
     parser.add_argument("--clients", help="of " + ", ".join(STAGES))
     parser.add_argument("--stages", help="of " + ", ".join(dict.fromkeys(sum(STAGES.values(), []))))
     parser.add_argument("--deaths", help="of " + ", ".join(LOSSES))
@@ -536,7 +559,8 @@ def main():
     options = parser.parse_args()
     stages = words_of(options.stages, dict.fromkeys(sum(STAGES.values(), [])), "stage")
     deaths = words_of(options.deaths, LOSSES, "loss")
-    kinds = [kind for kind in words_of(options.clients, STAGES, "client") if cells(kind, stages, deaths)]
+    known = [kind for kind in STAGES if kind not in (IPV4_ONLY if options.ipv6 else IPV6_ONLY)]
+    kinds = [kind for kind in words_of(options.clients, known, "client") if cells(kind, stages, deaths)]
     if not kinds:
         sys.exit("none of these clients can be hit so")
     if not (Path(options.guest) / "vmlinuz").exists():
@@ -546,7 +570,7 @@ def main():
     try:
         lab = Lab(name, nodes=3, build=options.build)
         lab.up()
-        storm = Storm(lab, options.guest, options.seed, say=lambda text: print(text, flush=True))
+        storm = Storm(lab, options.guest, options.seed, say=lambda text: print(text, flush=True), ipv6=options.ipv6)
         storm.form()
         print(f"seed {options.seed}")
         for kind in kinds:

@@ -1,0 +1,40 @@
+"""The lab's guest for machines that boot by IPv6: a second initrd adds dhclient, with which Linux gets its lease."""
+
+import re
+import shutil
+from pathlib import Path
+
+from lab import run
+
+ARGS = "console=ttyS0 quiet phone={{phone_home}} booted={{profile}}/{{name}}"
+
+
+def make_image(directory, guest):
+    root = directory / "root"
+    dhclient = shutil.which("dhclient") or "/usr/sbin/dhclient"
+    files = {"bin/dhclient": dhclient, "scripts/network": Path(__file__).parent / "guest-ipv6"}
+    files |= {library[1:]: library for library in re.findall(r"(/\S+) \(0x", run("ldd", dhclient).stdout)}
+    for name, source in files.items():
+        (root / name).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(source, root / name)
+    shutil.copy(Path(guest) / "vmlinuz", directory)
+    shutil.copy(Path(guest) / "initrd.img", directory)
+    run("sh", "-c", "find . | cpio -o -H newc --quiet | gzip -1 > ../dhcpv6.img", cwd=root)
+    shutil.rmtree(root)
+
+
+def add_profiles(lab, guest):
+    """The profiles `ipxe`, `grub` and `shim` boot the guest through that loader, and `once` through iPXE."""
+    node = lab.nodes[0]
+    make_image(lab.dir / "guest6", guest)
+    node.pxectl("image", "add-loaders", "ipxe", "grub", "shim")
+    node.pxectl("image", "push", "guest6", lab.dir / "guest6")
+    for name, chain in {"ipxe": "ipxe", "once": "ipxe", "grub": "grub", "shim": "shim"}.items():
+        node.pxectl("profile", "add", name, "--image", "guest6", "--kernel", "vmlinuz", "--initrd", "initrd.img", "--initrd", "dhcpv6.img",
+                    "--args", ARGS, "--chain", chain)
+
+
+def declare(lab, machine, profile, *options):
+    """A machine that is to use HTTP Boot gets a file for that alone, because its firmware tries PXE first."""
+    boots = ["--boot", f"uefi-x64-http={profile}"] if machine.firmware == "uefi-http" else ["--profile", profile]
+    lab.nodes[0].pxectl("host", "add", machine.name, "--mac", machine.mac, *boots, *options)

@@ -1,0 +1,117 @@
+"""Real firmware boots to Linux over IPv6, on dual-stack and IPv6-only segments, with and without a router."""
+
+import contextlib
+
+import guest6
+import ipv6
+import pytest
+from conftest import GUEST, ROOT
+
+from lab import run, wait_for, wait_machines
+
+pytestmark = pytest.mark.vm
+
+
+@pytest.fixture(scope="module")
+def lab():
+    with ipv6.segment() as made:
+        guest6.add_profiles(made, GUEST)
+        yield made
+
+
+@contextlib.contextmanager
+def without_ipv4(lab):
+    """No IPv4 packet passes to or from a virtual machine."""
+    lab.sw("nft", 'table bridge only6 { chain f { type filter hook forward priority 0; iifname "t*" ether type != ip6 drop; '
+                  'oifname "t*" ether type != ip6 drop; }; }')
+    try:
+        yield
+    finally:
+        lab.sw("nft", "delete", "table", "bridge", "only6")
+
+
+def declare(lab, firmware, profile, *options, families="6"):
+    number = next(lab.numbers)
+    machine = lab.machine(f"m{number}", f"52:54:00:76:06:{number:02x}", firmware, families=families)
+    guest6.declare(lab, machine, profile, *options)
+    return machine
+
+
+def boot(lab, profiles, addresses=None):
+    """Each machine boots its profile, has one IPv6 address from firmware to Linux, and is one finished boot on every node."""
+    try:
+        for machine in profiles:
+            machine.start()
+        markers = [marker for marker, _ in wait_machines(list(profiles))]
+    finally:
+        for machine in profiles:
+            machine.stop()
+    for (machine, profile), marker in zip(profiles.items(), markers):
+        address = (addresses or {}).get(machine, ipv6.derived(machine.mac))
+        assert (marker["payload"], marker["phone"], marker["ip"]) == ("ok", "ok", address), marker
+        leases = [lease["ip"] for lease in lab.nodes[1].json("lease", "list")["leases"] if lease["mac"] == machine.mac]
+        assert [ip for ip in leases if ":" in ip] == [address]
+        for node in lab.nodes:
+            wait_for(f"{node.name} to show the boot of {machine.name} as finished",
+                     lambda n=node, m=machine: n.json("boot", "history", m.name)["boots"][0]["state"] == "BOOT_REPORTED")
+            boots = node.json("boot", "history", machine.name)["boots"]
+            assert [each["profile"] for each in boots] == [profile], boots
+            assert {"STAGE_SCRIPT", "STAGE_KERNEL", "STAGE_INITRD", "STAGE_SYSTEM"} <= {step.get("stage") for step in boots[0]["steps"]}, boots
+
+
+@pytest.mark.promise("P6")
+def test_a_subnet_and_a_service_address_are_enough_for_uefi_pxe(healthy):
+    machine = declare(healthy, "uefi", "ipxe")
+    boot(healthy, {machine: "ipxe"})
+    assert "PXE over IPv6" in machine.console()
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("router", [False, True], ids=["no router", "router"])
+@pytest.mark.parametrize("ipv4", [True, False], ids=["dual stack", "IPv6 only"])
+def test_pxe_and_http_boot_through_ipxe_and_grub(healthy, ipv4, router):
+    machines = {declare(healthy, firmware, profile): profile
+                for firmware, profile in (("uefi", "ipxe"), ("uefi-http", "ipxe"), ("uefi", "grub"), ("uefi-http", "grub"))}
+    with contextlib.nullcontext() if ipv4 else without_ipv4(healthy), ipv6.radvd(healthy) if router else contextlib.nullcontext():
+        boot(healthy, machines)
+    for machine in machines:
+        assert ("HTTP Boot over IPv6" in machine.console()) == (machine.firmware == "uefi-http")
+
+
+@pytest.mark.full
+def test_secure_boot_and_ipxe_as_a_bios_rom(healthy):
+    with without_ipv4(healthy):
+        boot(healthy, {declare(healthy, "uefi-secure", "shim"): "shim", declare(healthy, "bios", "ipxe"): "ipxe"})
+
+
+@pytest.mark.full
+def test_a_reservation_and_a_one_time_boot_are_the_machines_in_both_families(healthy):
+    node = healthy.nodes[0]
+    only6, both = (declare(healthy, "uefi", "ipxe", "--ip", f"10.77.0.{host}", "--ip", f"{ipv6.PREFIX6}{host}", families=families)
+                   for host, families in ((61, "6"), (62, "46")))
+    node.pxectl("boot", "once", only6.name, both.name, "once")
+    boot(healthy, {only6: "once", both: "once"}, {only6: f"{ipv6.PREFIX6}61", both: f"{ipv6.PREFIX6}62"})
+    for machine in (only6, both):
+        assert node.json("boot", "show", machine.name)["once"][0]["state"] == "ONCE_DONE"
+
+
+@pytest.mark.full
+def test_one_node_alone_boots_a_new_machine(healthy):
+    machine = declare(healthy, "uefi", "ipxe")
+    survivor = next(node for node in healthy.nodes if node not in healthy.holders(ipv6.SERVICE))
+    for node in healthy.nodes:
+        if node is not survivor:
+            node.kill()
+    try:
+        machine.start()
+        marker, _ = machine.wait()
+    finally:
+        machine.stop()
+    assert (marker["payload"], marker["ip"]) == ("ok", ipv6.derived(machine.mac))
+
+
+@pytest.mark.full
+def test_the_ipxe_of_debian_13(healthy):
+    healthy.nodes[0].pxectl("image", "push", "ipxe", run(ROOT / "tests" / "debian-ipxe", "trixie", timeout=600).stdout.strip())
+    with without_ipv4(healthy):
+        boot(healthy, {declare(healthy, firmware, "ipxe"): "ipxe" for firmware in ("uefi", "uefi-http")})
