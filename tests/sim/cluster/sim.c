@@ -16,7 +16,7 @@ struct sim *sim_new(void)
 
 	if (sim == NULL)
 		abort();
-	sim->address = calloc(SIM_SUBNETS_MAX * SIM_SUBNET_IPS, sizeof *sim->address);
+	sim->address = calloc(SIM_ADDRESSES, sizeof *sim->address);
 	sim->trace = calloc(SIM_TRACE_RING, sizeof *sim->trace);
 	if (sim->address == NULL || sim->trace == NULL)
 		abort();

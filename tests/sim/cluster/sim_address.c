@@ -15,6 +15,7 @@
  */
 #include "tests/sim/cluster/sim.h"
 
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "store/model/record.h"
 
@@ -54,19 +55,17 @@ void sim_address_choose(struct sim *sim, bool some)
 }
 
 /* The first is the server identifier in any case. */
-uint32_t sim_address_ip(const struct sim *sim, unsigned number)
+ipaddr sim_address_ip(const struct sim *sim, unsigned number)
 {
-	return sim_ip(sim, 0, number == 0 ? 1 : SIM_SUBNET_IPS - 50 + number);
+	return number == 0 ? sim_ip(sim, 0, 1)
+			   : sim_ip(sim, sim->options.ipv6, SIM_SUBNET_IPS - 50 + number);
 }
 
 void sim_address_fill(const struct sim *sim, unsigned count, struct sim_services *ret_services,
 	Pxe__Settings *ret_settings)
 {
-	for (unsigned i = 0; i < count; i++) {
-		msg_ip4_put(sim_address_ip(sim, i), ret_services->ip[i]);
-		ret_services->list[i] =
-			(ProtobufCBinaryData){.len = 4, .data = ret_services->ip[i]};
-	}
+	for (unsigned i = 0; i < count; i++)
+		ret_services->list[i] = msg_ip_field(sim_address_ip(sim, i), ret_services->ip[i]);
 	ret_settings->service_ip = ret_services->list;
 	ret_settings->n_service_ip = count;
 }
@@ -93,12 +92,13 @@ void sim_address_busy(struct sim_node *node)
 
 /* ---- the machine */
 
-static struct sim_interface *interface_of(struct sim_node *node, uint32_t ip)
+static struct sim_interface *interface_of(struct sim_node *node, ipaddr ip)
 {
 	for (unsigned i = 0; i < SIM_SERVICES_MAX; i++)
 		if (sim_address_ip(node->sim, i) == ip)
 			return &node->interface[i];
-	sim_fail(node->sim, SIM_CONTRACT, "node %u: %08x is no service address", node->at + 1, ip);
+	sim_fail(node->sim, SIM_CONTRACT, "node %u: %s is no service address", node->at + 1,
+		TEXT_IP(ip));
 }
 
 /* A machine that stands still answers nothing. */
@@ -145,7 +145,7 @@ bool sim_address_any(struct sim_node *node)
 }
 
 /* Since when nobody has had it; 0: nobody ever had, or somebody has. */
-static uint64_t free_since_us(struct sim *sim, uint32_t ip)
+static uint64_t free_since_us(struct sim *sim, ipaddr ip)
 {
 	uint64_t since_us = 0;
 	for (unsigned i = 0; i < sim->node_count; i++) {
@@ -204,7 +204,7 @@ static bool may_share(struct sim_node *a, struct sim_node *b, unsigned number)
 }
 
 /* A call that a stop of the process held up is taken back at once: only what stays counts. */
-static void check_alone(struct sim_node *node, uint32_t ip)
+static void check_alone(struct sim_node *node, ipaddr ip)
 {
 	struct sim *sim = node->sim;
 	unsigned number = (unsigned)(interface_of(node, ip) - node->interface);
@@ -215,8 +215,8 @@ static void check_alone(struct sim_node *node, uint32_t ip)
 		if (other != node && has(other, interface_of(other, ip)) &&
 			!may_share(node, other, number))
 			sim_fail(sim, SIM_TWO_HOLDERS,
-				"node %u adds %08x, which node %u has for %llu ms more",
-				node->at + 1, ip, i + 1,
+				"node %u adds %s, which node %u has for %llu ms more", node->at + 1,
+				TEXT_IP(ip), i + 1,
 				(unsigned long long)((interface_of(other, ip)->until_us -
 							     sim->now_us) /
 						     SIM_MS));
@@ -236,7 +236,7 @@ void sim_address_check_alone(struct sim *sim)
 			check_alone(&sim->node[i], sim_address_ip(sim, n));
 }
 
-static void kernel_add(struct sim_node *node, uint32_t ip, bool is_entitled)
+static void kernel_add(struct sim_node *node, ipaddr ip, bool is_entitled)
 {
 	struct sim *sim = node->sim;
 	struct sim_interface *interface = interface_of(node, ip);
@@ -255,7 +255,7 @@ static void kernel_add(struct sim_node *node, uint32_t ip, bool is_entitled)
 		interface->entitled_until_us = interface->until_us;
 }
 
-static void kernel_remove(struct sim_node *node, uint32_t ip)
+static void kernel_remove(struct sim_node *node, ipaddr ip)
 {
 	struct sim_interface *interface = interface_of(node, ip);
 	if (!has(node, interface))
@@ -280,7 +280,7 @@ void sim_address_power_off(struct sim_node *node)
 /* ---- ARP */
 
 /* `to` hears a probe with this claim; NULL: that the address is another one's. */
-static void post(struct sim_node *to, uint32_t ip, const struct hold_claim *claim)
+static void post(struct sim_node *to, ipaddr ip, const struct hold_claim *claim)
 {
 	if (!to->up)
 		return;
@@ -298,7 +298,7 @@ static void post(struct sim_node *to, uint32_t ip, const struct hold_claim *clai
 			.data = bytes});
 }
 
-static bool arrives(struct sim_node *from, const struct sim_node *to, uint32_t ip)
+static bool arrives(struct sim_node *from, const struct sim_node *to, ipaddr ip)
 {
 	struct sim *sim = from->sim;
 	if (from == to || to->witness)
@@ -310,7 +310,7 @@ static bool arrives(struct sim_node *from, const struct sim_node *to, uint32_t i
 	return false;
 }
 
-static void arp_probe(struct sim_node *node, uint32_t ip, const struct hold_claim *claim)
+static void arp_probe(struct sim_node *node, ipaddr ip, const struct hold_claim *claim)
 {
 	for (unsigned i = 0; i < node->sim->node_count; i++) {
 		struct sim_node *other = &node->sim->node[i];
@@ -322,7 +322,7 @@ static void arp_probe(struct sim_node *node, uint32_t ip, const struct hold_clai
 	}
 }
 
-static void arp_announce(struct sim_node *node, uint32_t ip)
+static void arp_announce(struct sim_node *node, ipaddr ip)
 {
 	for (unsigned i = 0; i < node->sim->node_count; i++)
 		if (arrives(node, &node->sim->node[i], ip))
@@ -332,21 +332,20 @@ static void arp_announce(struct sim_node *node, uint32_t ip)
 void sim_address_on_arp(struct sim_node *node, const struct sim_event *event)
 {
 	const struct sim_bytes *bytes = event->data;
-	uint8_t ip[4];
-	msg_ip4_put(bytes->source_ip, ip);
+	uint8_t ip[IP_BYTES_MAX];
+	size_t size = ip_write(bytes->source_ip, ip);
 	if (bytes->is_probe)
-		hold_on_probe(
-			&node->hold, ip, sizeof ip, bytes->claim, node->env.now_boot_ms(node));
+		hold_on_probe(&node->hold, ip, size, bytes->claim, node->env.now_boot_ms(node));
 	else
-		hold_on_arp(&node->hold, ip, sizeof ip, true, node->env.now_boot_ms(node));
+		hold_on_arp(&node->hold, ip, size, true, node->env.now_boot_ms(node));
 }
 
 /* ---- a look, as node/service_ip/address.c takes it */
 
-static uint32_t ip_of(const struct hold_effect *effect)
+static ipaddr ip_of(const struct hold_effect *effect)
 {
-	return msg_ip4_get(
-		(ProtobufCBinaryData){.len = 4, .data = (uint8_t *)(uintptr_t)effect->ip});
+	return msg_ip_get((ProtobufCBinaryData){
+		.len = effect->ip_bytes, .data = (uint8_t *)(uintptr_t)effect->ip});
 }
 
 static void propose_taken(struct sim_node *node, const struct hold_effect *effect)
@@ -374,7 +373,7 @@ static void done(struct sim_node *node, const struct hold_effect *effect)
 
 static void carry_out(struct sim_node *node, const struct hold_effect *effect)
 {
-	uint32_t ip = ip_of(effect);
+	ipaddr ip = ip_of(effect);
 	switch (effect->op) {
 	case HOLD_ADD: kernel_add(node, ip, effect->claim.rank == HOLD_RANK_ENTITLED); break;
 	case HOLD_REMOVE: kernel_remove(node, ip); break;
@@ -445,9 +444,9 @@ static void adopt_found(struct sim_node *node, const struct hold_input *input)
 	uint32_t slots = hold_slots(&node->hold);
 	for (unsigned i = 0; i < HOLD_SLOTS_MAX; i++) {
 		const struct hold_place *place = &input->place[i];
-		uint32_t ip = msg_ip4_get((ProtobufCBinaryData){
+		ipaddr ip = msg_ip_get((ProtobufCBinaryData){
 			.len = place->ip_bytes, .data = (uint8_t *)(uintptr_t)place->ip});
-		if (place->ip_bytes == 4 && has(node, interface_of(node, ip)) &&
+		if (ip != 0 && has(node, interface_of(node, ip)) &&
 			node->hold.slot[i].state == HOLD_ABSENT && (slots & (1u << i)) == 0)
 			hold_on_found(&node->hold, i, place->ip, place->ip_bytes);
 	}
@@ -561,9 +560,8 @@ uint32_t sim_address_told(const struct sim_node *node)
 
 bool sim_address_is_service(struct sim *sim, const struct model *model, unsigned number)
 {
-	uint8_t ip[4];
-	msg_ip4_put(sim_address_ip(sim, number), ip);
-	return model_place(model, ip, sizeof ip) != NULL;
+	uint8_t ip[IP_BYTES_MAX];
+	return model_place(model, ip, ip_write(sim_address_ip(sim, number), ip)) != NULL;
 }
 
 static bool can_any(struct sim *sim, const struct model *model)
@@ -582,10 +580,10 @@ const char *sim_address_missing(
 	if (!can_any(sim, model))
 		return NULL;
 	for (unsigned n = 0; n < sim->service_count; n++) {
-		uint8_t raw[4];
+		uint8_t raw[IP_BYTES_MAX];
 		unsigned having = sim_address_count(sim, n);
-		msg_ip4_put(sim_address_ip(sim, n), raw);
-		const Pxe__Place *place = model_place(model, raw, sizeof raw);
+		const Pxe__Place *place =
+			model_place(model, raw, ip_write(sim_address_ip(sim, n), raw));
 		snprintf(text, bytes, "service address %u is on %u nodes%s", n + 1, having,
 			place == NULL  ? ", and is none any more"
 			: place->taken ? ""

@@ -13,7 +13,7 @@
 #include <stdlib.h>
 
 struct sim_question {
-	uint32_t ip;
+	ipaddr ip;
 	uint64_t ticket;
 	uint64_t since_us;
 	bool again; /* it was asked twice */
@@ -33,7 +33,7 @@ static void post(struct sim_node *node, const struct sim_question *question, uin
 			.data = copy});
 }
 
-static const struct sim_client *who_has(const struct sim_node *node, uint32_t ip)
+static const struct sim_client *who_has(const struct sim_node *node, ipaddr ip)
 {
 	const struct sim *sim = node->sim;
 
@@ -52,7 +52,7 @@ bool sim_ask(void *ctx, ipaddr ip, uint64_t ticket)
 {
 	struct sim_node *node = ctx;
 	struct sim *sim = node->sim;
-	struct sim_question question = {.ip = ip_v4(ip), .ticket = ticket, .since_us = sim->now_us};
+	struct sim_question question = {.ip = ip, .ticket = ticket, .since_us = sim->now_us};
 
 	if (!sim->link_answers)
 		return false;

@@ -5,7 +5,9 @@
  */
 #include "tests/sim/cluster/sim.h"
 
+#include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/rule/derived_ip.h"
 #include "store/model/levels.h"
 #include <inttypes.h>
 #include <stdarg.h>
@@ -22,15 +24,16 @@
 #define ANSWER_US  (7 * (uint64_t)SIM_S)
 #define LEFT_US    (3 * (uint64_t)SIM_S) /* of a lease that is offered once more */
 #define OFFER_MS   4000                  /* firmware collects offers for so long */
-#define ADDRESSES  (SIM_SUBNETS_MAX * SIM_SUBNET_IPS)
 
 void sim_check_reset(struct sim *sim)
 {
-	memset(sim->address, 0, ADDRESSES * sizeof *sim->address);
+	memset(sim->address, 0, SIM_ADDRESSES * sizeof *sim->address);
+	memset(sim->derived_touched, 0, sizeof sim->derived_touched);
+	sim->derived_count = 0;
 }
 
 __attribute__((format(printf, 5, 6))) _Noreturn static void fail(struct sim *sim,
-	enum sim_failure failure, const struct sim_client *client, uint32_t ip, const char *format,
+	enum sim_failure failure, const struct sim_client *client, ipaddr ip, const char *format,
 	...)
 {
 	char text[400];
@@ -41,7 +44,7 @@ __attribute__((format(printf, 5, 6))) _Noreturn static void fail(struct sim *sim
 	va_end(args);
 	sim->failed_ip = ip;
 	sim->failed_client = client == NULL ? -1 : (int)client->at;
-	sim_fail(sim, failure, "10.%u.%u.%u: %s", ip >> 16 & 255, ip >> 8 & 255, ip & 255, text);
+	sim_fail(sim, failure, "%s: %s", TEXT_IP(ip), text);
 }
 
 /* ---- who holds it [P1] */
@@ -53,7 +56,7 @@ static bool same_machine(const struct sim *sim, const struct sim_client *client,
 
 /* Who is off, asks anew or has another address by now does not answer for a lease that the cluster
  * lost; it asks before it uses the address again. */
-static bool is_given_up(const struct sim *sim, const struct sim_holding *holding, uint32_t ip)
+static bool is_given_up(const struct sim *sim, const struct sim_holding *holding, ipaddr ip)
 {
 	const struct sim_client *client =
 		holding->client == 0 ? NULL : &sim->client[holding->client - 1];
@@ -62,7 +65,7 @@ static bool is_given_up(const struct sim *sim, const struct sim_holding *holding
 	       (client->state < SIM_CLIENT_BOUND || client->ip != ip);
 }
 
-void sim_check_held(struct sim *sim, struct sim_client *client, uint32_t ip, uint64_t until_us)
+void sim_check_held(struct sim *sim, struct sim_client *client, ipaddr ip, uint64_t until_us)
 {
 	struct sim_address *address = sim_address(sim, ip);
 	struct sim_holding *mine = NULL;
@@ -100,7 +103,7 @@ void sim_check_held(struct sim *sim, struct sim_client *client, uint32_t ip, uin
 			.client = (uint16_t)(client->at + 1), .until_us = until_us};
 }
 
-void sim_check_given_up(struct sim *sim, struct sim_client *client, uint32_t ip)
+void sim_check_given_up(struct sim *sim, struct sim_client *client, ipaddr ip)
 {
 	struct sim_address *address = sim_address(sim, ip);
 
@@ -114,7 +117,7 @@ void sim_check_given_up(struct sim *sim, struct sim_client *client, uint32_t ip)
 }
 
 /* Who selects its new reservation gives its other leases back with that. */
-void sim_check_moved(struct sim *sim, const struct sim_client *client, uint32_t ip)
+void sim_check_moved(struct sim *sim, const struct sim_client *client, ipaddr ip)
 {
 	struct sim_address *own = sim_address(sim, ip);
 	/* The reservation may be over when the client hears of it. */
@@ -125,7 +128,7 @@ void sim_check_moved(struct sim *sim, const struct sim_client *client, uint32_t 
 			      model_host_of_ip(replica_model(sim->node[i].replica), ip) != NULL;
 	if (own != NULL)
 		own->reserved_for = 0;
-	for (unsigned i = 0; is_reserved && i < ADDRESSES; i++) {
+	for (unsigned i = 0; is_reserved && i < SIM_ADDRESSES; i++) {
 		struct sim_address *address = &sim->address[i];
 
 		for (unsigned k = 0; k < SIM_HOLDERS && address != own; k++)
@@ -136,7 +139,7 @@ void sim_check_moved(struct sim *sim, const struct sim_client *client, uint32_t 
 }
 
 /* At the first level nobody knows when a DECLINE came: it may end any later lease. */
-void sim_check_declined(struct sim *sim, uint32_t ip)
+void sim_check_declined(struct sim *sim, ipaddr ip)
 {
 	struct sim_address *address = sim_address(sim, ip);
 
@@ -150,7 +153,7 @@ static bool is_excused(const struct sim_address *address)
 	return address->touched || address->told.at_us < address->declined_us;
 }
 
-bool sim_check_holds(const struct sim *sim, const struct sim_client *client, uint32_t ip)
+bool sim_check_holds(const struct sim *sim, const struct sim_client *client, ipaddr ip)
 {
 	const struct sim_address *address = sim_address((struct sim *)(uintptr_t)sim, ip);
 
@@ -209,7 +212,7 @@ static uint64_t log_time_ms(const struct sim *sim, const struct sim_node *node)
 
 /* As far as the state of this node goes, is the lease still promised for so long? */
 static bool state_promises(const struct sim *sim, const struct sim_node *node,
-	const struct sim_client *client, uint32_t ip, uint64_t left_ms, struct lease *ret_lease)
+	const struct sim_client *client, ipaddr ip, uint64_t left_ms, struct lease *ret_lease)
 {
 	const struct model *model = replica_model(node->replica);
 
@@ -225,7 +228,7 @@ static bool state_promises(const struct sim *sim, const struct sim_node *node,
 
 /* Is what the node tells the lease that its state has, or one that goes into its journal? */
 static bool state_holds(const struct sim *sim, const struct sim_node *node,
-	const struct sim_client *client, uint32_t ip, uint64_t left_ms)
+	const struct sim_client *client, ipaddr ip, uint64_t left_ms)
 {
 	bool alone = is_isolated(node);
 	uint64_t slack_ms = alone ? ROUNDED_MS : SLACK_MS;
@@ -242,7 +245,7 @@ static bool state_holds(const struct sim *sim, const struct sim_node *node,
 	return lease.expires_ms + slack_ms >= now_ms + left_ms;
 }
 
-void sim_check_told(struct sim *sim, struct sim_node *node, struct sim_client *client, uint32_t ip,
+void sim_check_told(struct sim *sim, struct sim_node *node, struct sim_client *client, ipaddr ip,
 	uint32_t lease_s, bool awaited)
 {
 	struct sim_address *address = sim_address(sim, ip);
@@ -274,13 +277,13 @@ void sim_check_told(struct sim *sim, struct sim_node *node, struct sim_client *c
 
 void sim_check_forget_told(struct sim *sim)
 {
-	for (unsigned i = 0; i < ADDRESSES; i++)
+	for (unsigned i = 0; i < SIM_ADDRESSES; i++)
 		sim->address[i].told.client = 0;
 }
 
 /* A reservation moves its machine: it is refused what it had before. */
 static bool has_another_fixed(
-	const struct sim_node *node, const struct sim_client *client, uint32_t ip)
+	const struct sim_node *node, const struct sim_client *client, ipaddr ip)
 {
 	const struct model *model = replica_model(node->replica);
 	Pxe__ClientInfo who = PXE__CLIENT_INFO__INIT;
@@ -294,11 +297,11 @@ static bool has_another_fixed(
 	sim_client_uuid(client->at, uuid);
 	who.uuid = (ProtobufCBinaryData){.data = uuid, .len = sizeof uuid};
 	const Pxe__Host *host = model_host_of(model, &who, NULL);
-	if (host == NULL || (host->ip.len != 4 && host->n_more_ip == 0) ||
-		msg_ip4_get(host->ip) == ip)
+	if (host == NULL || (host->ip.len == 0 && host->n_more_ip == 0) ||
+		msg_ip_get(host->ip) == ip)
 		return false;
 	for (size_t i = 0; i < host->n_more_ip; i++)
-		if (msg_ip4_get(host->more_ip[i]) == ip)
+		if (msg_ip_get(host->more_ip[i]) == ip)
 			return false;
 	return true;
 }
@@ -307,7 +310,7 @@ static bool has_another_fixed(
  * over from there? What it extends alone of the cluster's bindings ends with their promise [R3];
  * and a client that has two addresses, of the cluster or of this node alone, may be offered either.
  */
-static bool knows_best(const struct sim_node *node, const struct sim_client *client, uint32_t other)
+static bool knows_best(const struct sim_node *node, const struct sim_client *client, ipaddr other)
 {
 	const struct model *model = replica_model(node->replica);
 	struct lease lease;
@@ -333,7 +336,7 @@ static bool knows_best(const struct sim_node *node, const struct sim_client *cli
 /* An OFFER that is made with the quorum is a promise [P4], unless it repeats one that is about to
  * end. What comes from a node's reserve is in that node's memory only. */
 static void note_promise(
-	struct sim *sim, const struct sim_node *node, struct sim_client *client, uint32_t ip)
+	struct sim *sim, const struct sim_node *node, struct sim_client *client, ipaddr ip)
 {
 	const struct model *model = replica_model(node->replica);
 	struct lease lease;
@@ -345,7 +348,7 @@ static void note_promise(
 	client->promised_us = sim->now_us;
 }
 
-static bool is_promised(const struct sim *sim, const struct sim_client *client, uint32_t ip)
+static bool is_promised(const struct sim *sim, const struct sim_client *client, ipaddr ip)
 {
 	const struct sim_address *address = sim_address((struct sim *)(uintptr_t)sim, ip);
 
@@ -356,8 +359,7 @@ static bool is_promised(const struct sim *sim, const struct sim_client *client, 
 
 /* A machine keeps its address from one stage of its boot to the next [P6], as far as this node
  * knows of it: what it leased alone stands until the cluster has taken it over, and then too. */
-void sim_check_offered(
-	struct sim *sim, struct sim_node *node, struct sim_client *client, uint32_t ip)
+void sim_check_offered(struct sim *sim, struct sim_node *node, struct sim_client *client, ipaddr ip)
 {
 	const struct sim_address *address = sim_address(sim, client->ip);
 
@@ -369,11 +371,42 @@ void sim_check_offered(
 		has_another_fixed(node, client, client->ip) || !knows_best(node, client, ip))
 		return;
 	fail(sim, SIM_OTHER_ADDRESS, client, client->ip,
-		"node %u leased it to client %u, and offers it 10.%u.%u.%u", node->at + 1,
-		client->at, ip >> 16 & 255, ip >> 8 & 255, ip & 255);
+		"node %u leased it to client %u, and offers it %s", node->at + 1, client->at,
+		TEXT_IP(ip));
 }
 
-void sim_check_nak(struct sim *sim, struct sim_node *node, struct sim_client *client, uint32_t ip)
+/* Outside of pools and reservations, an address is derived from the machine's MAC address, whatever
+ * its DUID and IAID [P6]. A node that knows of a quarantine respects it. */
+void sim_check_assigned(
+	struct sim *sim, struct sim_node *node, struct sim_client *client, ipaddr ip)
+{
+	uint8_t identity[SIM_CLIENT_IDENTITY_BYTES] = {1};
+	struct lease lease;
+
+	memcpy(identity + 1, client->mac, sizeof client->mac);
+	if ((uint64_t)ip >= SIM_SUBNET_IPS && !derived_ip_is_of(ip, identity, sizeof identity))
+		fail(sim, SIM_OTHER_ADDRESS, client, ip,
+			"it is not derived from the MAC address of client %u", client->at);
+	if (!is_isolated(node) && model_lease_of_ip(replica_model(node->replica), ip, &lease) &&
+		lease.state == PXE__LEASE_STATE__LEASE_DECLINED &&
+		client->state == SIM_CLIENT_DISCOVER &&
+		sim->now_us > sim_address(sim, ip)->declined_us &&
+		lease.expires_ms > replica_now_ms(node->replica) + SLACK_MS)
+		fail(sim, SIM_CONTRACT, client, ip,
+			"node %u assigns it although it is in quarantine", node->at + 1);
+}
+
+void sim_check_moved_away(struct sim *sim, struct sim_node *node, struct sim_client *client)
+{
+	const struct sim_address *address = sim_address(sim, client->ip);
+
+	if (!is_excused(address) && sim_check_holds(sim, client, client->ip) &&
+		!has_another_fixed(node, client, client->ip))
+		fail(sim, SIM_OTHER_ADDRESS, client, client->ip,
+			"node %u moves client %u away from it", node->at + 1, client->at);
+}
+
+void sim_check_nak(struct sim *sim, struct sim_node *node, struct sim_client *client, ipaddr ip)
 {
 	const struct sim_address *address = sim_address(sim, ip);
 	struct replica_view view;
@@ -427,7 +460,7 @@ static bool is_untold(const struct sim *sim, const struct sim_told *told)
  * reservation gone again. */
 static bool was_moved(const struct sim *sim, const struct sim_told *told)
 {
-	for (size_t i = 0; i < (size_t)SIM_SUBNETS_MAX * SIM_SUBNET_IPS; i++) {
+	for (size_t i = 0; i < SIM_ADDRESSES; i++) {
 		const struct sim_address *other = &sim->address[i];
 		if (other->touched && other->told.quorum && other->told.client == told->client &&
 			other->told.at_us > told->at_us)
@@ -540,7 +573,7 @@ static bool can_serve(
 {
 	const struct model *model = replica_model(node->replica);
 	bool selects = client->state == SIM_CLIENT_REQUEST;
-	uint32_t ip = selects ? client->offered_ip : client->ip;
+	ipaddr ip = selects ? client->offered_ip : client->ip;
 	struct replica_view view;
 	struct lease lease;
 

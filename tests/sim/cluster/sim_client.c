@@ -6,8 +6,9 @@
  *
  * A client counts its lease from when it sent the request (RFC 2131 §4.4.1), on an exact clock.
  * What it sends again has the same transaction id, or a new one each time: then only the answer to
- * the newest counts. Boot firmware has other rules up to its ACK: see sim_firmware.c.
+ * the newest counts. DHCPv6 clients have the same states (sim_dhcp6.c). Boot firmware has other rules up to its ACK: see sim_firmware.c.
  */
+#include "proto/base/text.h"
 #include "proto/wire/dhcp4_build.h"
 #include "tests/sim/cluster/sim.h"
 
@@ -16,6 +17,7 @@
 
 #define FIRST_RETRY_MS 300u
 #define RETRY_MAX_MS   2000 /* two of them within what a client may wait, see sim_check.c */
+#define PACKET_BYTES   (DHCP4_MIN_BYTES + 100)
 #define REQUEST_TRIES  4
 #define REBOOT_TRIES   3
 #define BOOTS_MAX      2
@@ -31,7 +33,8 @@ struct sim_client *sim_client_new(struct sim *sim, unsigned subnet)
 	client->mac[4] = (uint8_t)(at >> 8);
 	client->mac[5] = (uint8_t)at;
 	client->side = sim_random(sim, SIM_SIDES);
-	client->relayed = subnet > 0; /* the nodes are on the first link */
+	client->relayed =
+		subnet > (sim->options.ipv6 ? 1 : 0); /* the nodes are on the first link */
 	client->fresh_xid = sim_chance(sim, 300);
 	client->strays = sim_chance(sim, 200);
 	client->is_rapid = sim_chance(sim, 200);
@@ -60,26 +63,27 @@ void sim_client_uuid(unsigned client, uint8_t ret_uuid[16])
 	ret_uuid[15] = (uint8_t)(client / 2);
 }
 
-void sim_client_say(struct sim *sim, struct sim_client *client, const struct sim_saying *packet)
+static size_t build_dhcp4(struct sim *sim, const struct sim_client *client,
+	const struct sim_saying *packet, uint8_t bytes[PACKET_BYTES])
 {
 	struct dhcp4_builder builder;
 	struct dhcp4_header header = {.op = DHCP4_BOOTREQUEST,
 		.htype = 1,
 		.hlen = 6,
 		.xid = client->xid,
-		.ciaddr = packet->ciaddr};
-	uint8_t bytes[DHCP4_MIN_BYTES + 100], id[SIM_CLIENT_IDENTITY_BYTES], uuid[17] = {0};
+		.ciaddr = ip_v4(packet->ciaddr)};
+	uint8_t id[SIM_CLIENT_IDENTITY_BYTES], uuid[17] = {0};
 
 	if (is_in_firmware(client))
 		header.secs = client->firmware.secs;
 	else if (client->began_us != 0)
 		header.secs = (uint16_t)((sim->now_us - client->began_us) / SIM_S);
 	if (client->relayed && packet->only < 0) {
-		header.giaddr = sim_ip(sim, client->subnet, 1);
+		header.giaddr = ip_v4(sim_ip(sim, client->subnet, 1));
 		header.hops = 1;
 	}
 	memcpy(header.chaddr, client->mac, sizeof client->mac);
-	dhcp4_build_init(&builder, bytes, sizeof bytes, sizeof bytes);
+	dhcp4_build_init(&builder, bytes, PACKET_BYTES, PACKET_BYTES);
 	dhcp4_build_header(&builder, &header);
 	if (packet->type != DHCP4_BOOTP)
 		dhcp4_build_u8(&builder, DHCP4_MESSAGE_TYPE, (uint8_t)packet->type);
@@ -100,11 +104,19 @@ void sim_client_say(struct sim *sim, struct sim_client *client, const struct sim
 		dhcp4_build_option(&builder, DHCP4_RAPID_COMMIT, NULL, 0);
 	}
 	if (packet->server != 0)
-		dhcp4_build_ip4(&builder, DHCP4_SERVER_ID, packet->server);
+		dhcp4_build_ip4(&builder, DHCP4_SERVER_ID, ip_v4(packet->server));
 	if (packet->requested != 0)
-		dhcp4_build_ip4(&builder, DHCP4_REQUESTED_ADDRESS, packet->requested);
-	size_t count = dhcp4_build_finish(&builder);
-	uint32_t ip = packet->requested != 0 ? packet->requested : packet->ciaddr;
+		dhcp4_build_ip4(&builder, DHCP4_REQUESTED_ADDRESS, ip_v4(packet->requested));
+	return dhcp4_build_finish(&builder);
+}
+
+void sim_client_say(struct sim *sim, struct sim_client *client, const struct sim_saying *packet)
+{
+	uint8_t bytes[PACKET_BYTES];
+	size_t count = sim_is_ipv6(sim, client->subnet)
+			       ? sim_dhcp6_build(sim, client, packet, bytes, sizeof bytes)
+			       : build_dhcp4(sim, client, packet, bytes);
+	ipaddr ip = packet->requested != 0 ? packet->requested : packet->ciaddr;
 	char text[40];
 	snprintf(text, sizeof text, "type %d xid %08x", (int)packet->type, client->xid);
 	sim_trace(sim, SIM_TRACE_ASK, packet->only, (int)client->at, ip, client->state, text);
@@ -115,6 +127,8 @@ void sim_client_say(struct sim *sim, struct sim_client *client, const struct sim
 /* A unicast goes to whichever node has the server's address: one that the client reaches. */
 static int pick_node(struct sim *sim, const struct sim_client *client)
 {
+	if (sim_is_ipv6(sim, client->subnet))
+		return -1; /* DHCPv6 has no unicast */
 	unsigned first = sim_random(sim, sim->node_count);
 
 	for (unsigned i = 0; i < sim->node_count; i++) {
@@ -154,7 +168,8 @@ static void send_state(struct sim *sim, struct sim_client *client)
 	case SIM_CLIENT_BOUND: return;
 	}
 	client->tries++;
-	if (client->state == SIM_CLIENT_RENEW && packet.only < 0)
+	if (client->state == SIM_CLIENT_RENEW && packet.only < 0 &&
+		!sim_is_ipv6(sim, client->subnet))
 		return; /* nobody answers ARP for the server */
 	sim_client_say(sim, client, &packet);
 }
@@ -340,19 +355,18 @@ void sim_client_on_timer(struct sim *sim, struct sim_client *client, uint32_t ti
 
 /* ---- answers */
 
-static void on_offer(
-	struct sim *sim, struct sim_client *client, const struct dhcp4_message *message)
+static void on_offer(struct sim *sim, struct sim_client *client, const struct sim_answer *answer)
 {
-	if (client->state != SIM_CLIENT_DISCOVER || message->header.yiaddr == 0)
+	if (client->state != SIM_CLIENT_DISCOVER || answer->ip == 0)
 		return;
 	if (is_in_firmware(client)) {
-		sim_firmware_on_offer(sim, client, message->header.yiaddr);
+		sim_firmware_on_offer(sim, client, answer->ip);
 		return;
 	}
 	if (client->strays && sim_chance(sim, 50))
 		return; /* it liked another server better, and comes back */
 	sim->counts.offers++;
-	client->offered_ip = message->header.yiaddr;
+	client->offered_ip = answer->ip;
 	enter(sim, client, SIM_CLIENT_REQUEST);
 }
 
@@ -373,37 +387,48 @@ static void note_wait(struct sim *sim, struct sim_client *client)
  * good outlives all nodes that know of it. */
 static void ask_bootp(struct sim *sim, struct sim_client *client)
 {
-	if (sim->chaos.recover + sim->chaos.restore + sim->chaos.left > 0 || !sim_chance(sim, 200))
+	if (sim_is_ipv6(sim, client->subnet) ||
+		sim->chaos.recover + sim->chaos.restore + sim->chaos.left > 0 ||
+		!sim_chance(sim, 200))
 		return;
 	client->xid = (uint32_t)sim_random64(sim) | 1;
 	sim_client_say(sim, client, &(struct sim_saying){.type = DHCP4_BOOTP, .only = -1});
 }
 
-static void on_bootp(
-	struct sim *sim, struct sim_client *client, const struct dhcp4_message *message)
+/* FIELD6 4: UEFI releases the address of one IA, and continues to use it. */
+static void release_and_keep(struct sim *sim, struct sim_client *client)
+{
+	client->xid = (uint32_t)sim_random64(sim) | 1;
+	sim_client_say(sim, client,
+		&(struct sim_saying){.type = DHCP4_RELEASE, .ciaddr = client->ip, .only = -1});
+}
+
+static void on_bootp(struct sim *sim, struct sim_client *client, const struct sim_answer *answer)
 {
 	if (client->state != SIM_CLIENT_BOUND)
 		return;
-	sim_check_held(sim, client, message->header.yiaddr, UINT64_MAX);
+	sim_check_held(sim, client, answer->ip, UINT64_MAX);
 	sim_client_off(sim, client); /* it has what it wants, and is not heard again for long */
 }
 
-static void on_ack(struct sim *sim, struct sim_client *client, const struct dhcp4_message *message)
+static void on_ack(struct sim *sim, struct sim_client *client, const struct sim_answer *answer)
 {
-	uint32_t lease_s = 0, ip = message->header.yiaddr;
+	uint32_t lease_s = answer->lease_s;
+	ipaddr ip = answer->ip;
 	bool asks = client->state == SIM_CLIENT_REQUEST || client->state == SIM_CLIENT_REBOOT ||
 		    client->state == SIM_CLIENT_RENEW || client->state == SIM_CLIENT_REBIND;
-	uint32_t wanted = client->state == SIM_CLIENT_REQUEST ? client->offered_ip : client->ip;
-	bool is_rapid = client->state == SIM_CLIENT_DISCOVER && client->is_rapid &&
-			dhcp4_has(message, DHCP4_RAPID_COMMIT);
+	ipaddr wanted = client->state == SIM_CLIENT_REQUEST ? client->offered_ip : client->ip;
+	bool is_rapid =
+		client->state == SIM_CLIENT_DISCOVER && client->is_rapid && answer->is_rapid;
 
 	if (is_rapid)
 		wanted = ip;
 	if (!asks && !is_rapid)
 		return;
-	if (ip != wanted || !dhcp4_u32(message, DHCP4_LEASE_SECONDS, &lease_s) || lease_s == 0)
-		sim_fail(sim, SIM_CONTRACT, "client %u asked for %08x and is told %08x for %u s",
-			client->at, wanted, ip, lease_s);
+	/* In DHCPv6 the requested address is a hint. */
+	if ((ip != wanted && !ip_is6(ip)) || lease_s == 0)
+		sim_fail(sim, SIM_CONTRACT, "client %u asked for %s and is told %s for %u s",
+			client->at, TEXT_IP(wanted), TEXT_IP(ip), lease_s);
 	note_wait(sim, client);
 	client->firmware.running = SIM_FIRMWARE_NONE;
 	client->ip = ip;
@@ -415,6 +440,11 @@ static void on_ack(struct sim *sim, struct sim_client *client, const struct dhcp
 	if (is_new)
 		sim_check_moved(sim, client, ip);
 	sim_check_held(sim, client, ip, client->expires_us);
+	if (answer->deprecated_ip != 0 && !is_new)
+		sim_check_held(sim, client, answer->deprecated_ip,
+			client->asked_us + answer->deprecated_s * (uint64_t)SIM_S);
+	if (is_new && ip_is6(ip) && sim_chance(sim, 300))
+		release_and_keep(sim, client);
 	if (is_new && client->boots < BOOTS_MAX && sim_chance(sim, 400)) {
 		/* The next stage of the boot asks for itself. */
 		client->boots++;
@@ -432,10 +462,14 @@ static void on_ack(struct sim *sim, struct sim_client *client, const struct dhcp
 		ask_bootp(sim, client);
 }
 
-static void on_nak(struct sim *sim, struct sim_client *client)
+static void on_nak(struct sim *sim, struct sim_client *client, const struct sim_answer *answer)
 {
 	if (client->state == SIM_CLIENT_OFF || client->state == SIM_CLIENT_WAIT ||
 		client->state == SIM_CLIENT_DISCOVER || client->state == SIM_CLIENT_BOUND)
+		return;
+	/* In DHCPv6 a client keeps its address unless that is withdrawn. */
+	if (sim_is_ipv6(sim, client->subnet) && client->state != SIM_CLIENT_REQUEST &&
+		answer->ip != client->ip)
 		return;
 	if (client->state != SIM_CLIENT_REQUEST)
 		sim_check_given_up(sim, client, client->ip);
@@ -449,32 +483,56 @@ static void on_nak(struct sim *sim, struct sim_client *client)
 	sim_client_set_timer(sim, client, 100 * SIM_MS);
 }
 
-void sim_client_on_reply(struct sim *sim, struct sim_client *client, struct sim_node *node,
-	const struct sim_bytes *bytes)
+static void decode_dhcp4(
+	struct sim *sim, const uint8_t *packet, size_t size, struct dhcp4_message *ret_message)
+{
+	if (dhcp4_decode(packet, size, ret_message) != DHCP4_OK)
+		sim_fail(sim, SIM_CONTRACT, "a reply cannot be read");
+}
+
+static struct sim_answer read_answer(
+	struct sim *sim, const struct sim_client *client, const uint8_t *packet, size_t size)
 {
 	struct dhcp4_message message;
 
+	if (sim_is_ipv6(sim, client->subnet))
+		return sim_dhcp6_read(sim, client, packet, size);
+	decode_dhcp4(sim, packet, size, &message);
+	struct sim_answer answer = {.type = message.type,
+		.is_awaited = message.header.xid == client->xid,
+		.is_rapid = dhcp4_has(&message, DHCP4_RAPID_COMMIT),
+		.ip = message.header.yiaddr};
+	dhcp4_u32(&message, DHCP4_LEASE_SECONDS, &answer.lease_s);
+	return answer;
+}
+
+void sim_client_on_reply(struct sim *sim, struct sim_client *client, struct sim_node *node,
+	const struct sim_bytes *bytes)
+{
 	if (sim->down_cut[client->side][node->at] || client->state == SIM_CLIENT_OFF)
 		return;
-	if (dhcp4_decode(bytes->byte, bytes->count, &message) != DHCP4_OK)
-		sim_fail(sim, SIM_CONTRACT, "node %u's answer cannot be read", node->at + 1);
-	if (message.header.xid != client->xid)
+	struct sim_answer answer = read_answer(sim, client, bytes->byte, bytes->count);
+	if (!answer.is_awaited)
 		return;
-	if (client->scripted)
+	if (client->scripted) {
+		struct dhcp4_message message;
+
+		decode_dhcp4(sim, bytes->byte, bytes->count, &message);
 		scenario_on_reply(sim, client, node, &message);
-	else if (message.type == DHCP4_OFFER)
-		on_offer(sim, client, &message);
-	else if (message.type == DHCP4_ACK)
-		on_ack(sim, client, &message);
-	else if (message.type == DHCP4_NAK)
-		on_nak(sim, client);
-	else if (message.type == DHCP4_BOOTP)
-		on_bootp(sim, client, &message);
+	} else if (answer.type == DHCP4_OFFER) {
+		on_offer(sim, client, &answer);
+	} else if (answer.type == DHCP4_ACK) {
+		on_ack(sim, client, &answer);
+	} else if (answer.type == DHCP4_NAK) {
+		on_nak(sim, client, &answer);
+	} else if (answer.type == DHCP4_BOOTP) {
+		on_bootp(sim, client, &answer);
+	}
 }
 
 /* ---- what the nodes send, before the network has its say */
 
-static uint32_t asked_ip(const struct sim_client *client)
+static ipaddr asked_ip(const struct sim_client *client)
 {
 	return client->state == SIM_CLIENT_REQUEST ? client->offered_ip : client->ip;
 }
@@ -482,28 +540,27 @@ static uint32_t asked_ip(const struct sim_client *client)
 void sim_client_on_sent(struct sim *sim, struct sim_client *client, struct sim_node *node,
 	const struct dhcp_reply *reply)
 {
-	struct dhcp4_message message;
-	uint32_t lease_s = 0;
+	struct sim_answer answer = read_answer(sim, client, reply->data, reply->size);
+	/* One that was switched off meanwhile has forgotten what it asked for. */
+	bool is_current = answer.is_awaited && client->state != SIM_CLIENT_OFF;
 
 	sim->counts.replies++;
-	if (dhcp4_decode(reply->data, reply->size, &message) != DHCP4_OK)
-		sim_fail(sim, SIM_CONTRACT, "node %u's answer cannot be read", node->at + 1);
-	dhcp4_u32(&message, DHCP4_LEASE_SECONDS, &lease_s);
-	if (message.type == DHCP4_OFFER) {
-		sim_trace(sim, SIM_TRACE_OFFER, (int)node->at, (int)client->at,
-			message.header.yiaddr, lease_s, "");
-		sim_check_offered(sim, node, client, message.header.yiaddr);
+	if (ip_is6(answer.ip) && answer.type != DHCP4_NAK)
+		sim_check_assigned(sim, node, client, answer.ip);
+	if (answer.type == DHCP4_OFFER) {
+		sim_trace(sim, SIM_TRACE_OFFER, (int)node->at, (int)client->at, answer.ip,
+			answer.lease_s, "");
+		sim_check_offered(sim, node, client, answer.ip);
 		/* A resumed machine completes exchanges that the client has abandoned meanwhile. */
-		if (message.header.xid != client->xid && node->thaw_us != 0 &&
-			sim->now_us < node->thaw_us + SIM_S)
+		if (!answer.is_awaited && node->thaw_us != 0 && sim->now_us < node->thaw_us + SIM_S)
 			client->promised_ip = 0;
-	} else if (message.type == DHCP4_ACK) {
-		sim_check_told(sim, node, client, message.header.yiaddr, lease_s,
-			message.header.xid == client->xid);
-	} else if (message.type == DHCP4_NAK) {
-		/* One that was switched off meanwhile has forgotten what it asked for. */
-		bool current = message.header.xid == client->xid && client->state != SIM_CLIENT_OFF;
-
-		sim_check_nak(sim, node, client, current ? asked_ip(client) : 0);
+	} else if (answer.type == DHCP4_ACK) {
+		/* DHCPv6 refuses a renewal by assigning another address. */
+		if (ip_is6(answer.ip) && is_current && client->state >= SIM_CLIENT_RENEW &&
+			answer.ip != client->ip)
+			sim_check_moved_away(sim, node, client);
+		sim_check_told(sim, node, client, answer.ip, answer.lease_s, answer.is_awaited);
+	} else if (answer.type == DHCP4_NAK) {
+		sim_check_nak(sim, node, client, is_current ? asked_ip(client) : 0);
 	}
 }

@@ -8,6 +8,8 @@
  *   secs          of the last DISCOVER or retry      4 per packet sent, plus 2 after an OFFER
  *   NAK           ends the boot                      starts again with a DISCOVER
  *
+ * In DHCPv6 both take the first ADVERTISE at once, and iPXE repeats a SOLICIT like a REQUEST.
+ *
  * Both use one transaction id for the whole exchange. From the ACK on, the client is an ordinary
  * one (sim_client.c) until it is switched on again or starts its next boot stage, which is iPXE.
  */
@@ -62,7 +64,9 @@ static void transmit(struct sim *sim, struct sim_client *client)
 {
 	const struct kind *kind = &kinds[client->firmware.running];
 	bool requests = client->state == SIM_CLIENT_REQUEST;
-	unsigned wait_ms = (requests ? kind->request_ms : kind->discover_ms)[client->tries];
+	bool is_quick = !is_uefi(client) && sim_is_ipv6(sim, client->subnet);
+	unsigned wait_ms =
+		(requests || is_quick ? kind->request_ms : kind->discover_ms)[client->tries];
 	struct sim_saying packet = {.type = requests ? DHCP4_REQUEST : DHCP4_DISCOVER,
 		.requested = requests ? client->offered_ip : 0,
 		.server = requests ? sim_ip(sim, 0, 1) : 0,
@@ -113,13 +117,14 @@ void sim_firmware_on_timer(struct sim *sim, struct sim_client *client)
 		transmit(sim, client);
 }
 
-void sim_firmware_on_offer(struct sim *sim, struct sim_client *client, uint32_t ip)
+void sim_firmware_on_offer(struct sim *sim, struct sim_client *client, ipaddr ip)
 {
 	if (client->offered_ip == 0) {
 		sim->counts.offers++;
 		client->offered_ip = ip;
 	}
-	if (!is_uefi(client) && elapsed_us(sim, client) > PROXY_WAIT_US)
+	if (sim_is_ipv6(sim, client->subnet) ||
+		(!is_uefi(client) && elapsed_us(sim, client) > PROXY_WAIT_US))
 		enter(sim, client, SIM_CLIENT_REQUEST);
 }
 

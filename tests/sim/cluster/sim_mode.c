@@ -315,30 +315,61 @@ static const struct script {
 	{"suspend", sim_suspend_options, sim_suspend_run},
 };
 
-static const struct script *script_of(unsigned mode)
+/* The IPv4 modes are followed by one with IPv6 for each of them, except `upgrade`: its feature level
+ * has no IPv6. */
+static unsigned base_of(unsigned mode)
 {
-	for (size_t i = 0; i < sizeof scripts / sizeof scripts[0]; i++)
-		if (strcmp(scripts[i].mode, modes[mode].name) == 0)
-			return &scripts[i];
-	return NULL;
+	if (mode < MODES)
+		return mode;
+	unsigned base = 0;
+	for (unsigned left = mode - (unsigned)MODES; left > 0 || modes[base].chaos.version > 0;
+		base++)
+		left -= modes[base].chaos.version == 0;
+	return base;
 }
 
 unsigned sim_mode_count(void)
 {
-	return MODES;
+	return 2 * MODES - 1;
 }
 
 const char *sim_mode_name(unsigned mode)
 {
-	return mode < MODES ? modes[mode].name : "?";
+	static char names[2 * MODES][16];
+
+	if (mode >= sim_mode_count())
+		return "?";
+	if (names[mode][0] == '\0')
+		snprintf(names[mode], sizeof names[mode], "%s%s", modes[base_of(mode)].name,
+			mode < MODES ? "" : "6");
+	return names[mode];
 }
 
 unsigned sim_mode_named(const char *name)
 {
-	for (unsigned i = 0; i < MODES; i++)
-		if (strcmp(modes[i].name, name) == 0)
-			return i;
-	return MODES;
+	unsigned mode = 0;
+
+	while (mode < sim_mode_count() && strcmp(sim_mode_name(mode), name) != 0)
+		mode++;
+	return mode;
+}
+
+static const struct script *script_of(unsigned mode)
+{
+	for (size_t i = 0; i < sizeof scripts / sizeof scripts[0]; i++)
+		if (strcmp(scripts[i].mode, modes[base_of(mode)].name) == 0)
+			return &scripts[i];
+	return NULL;
+}
+
+static void draw_ipv6(struct sim *sim, struct sim_options *options)
+{
+	options->ipv6 = true;
+	if (options->subnets == 1)
+		options->subnets = 2;
+	options->poolless[1] = sim_chance(sim, 500);
+	options->poolless[2] = sim_chance(sim, 500);
+	options->clients += options->clients < 4 ? 2 : 0;
 }
 
 /* One draw a statement: the order of arguments and initialisers is the compiler's. */
@@ -364,7 +395,7 @@ static void draw_times(struct sim *sim, const struct mode *m, struct sim_options
 void sim_mode_options(
 	struct sim *sim, unsigned mode, uint64_t seed, struct sim_options *ret_options)
 {
-	const struct mode *m = &modes[mode];
+	const struct mode *m = &modes[base_of(mode)];
 	unsigned nodes = sim_between(sim, m->nodes_min, m->nodes_max);
 
 	if (nodes > 3 && sim_chance(sim, 600) && m->nodes_min <= 3)
@@ -400,11 +431,13 @@ void sim_mode_options(
 	const struct script *script = script_of(mode);
 	if (script != NULL)
 		script->options(sim, ret_options);
+	if (mode >= MODES)
+		draw_ipv6(sim, ret_options);
 }
 
 void sim_mode_chaos(struct sim *sim, unsigned mode)
 {
-	sim->chaos = modes[mode].chaos;
+	sim->chaos = modes[base_of(mode)].chaos;
 	/* Some runs lose much, some nothing. */
 	if (sim_chance(sim, 200))
 		sim->chaos.peer_loss_permille *= 10;
@@ -443,7 +476,7 @@ static void run_chaos(struct sim *sim)
 void sim_mode_run(struct sim *sim)
 {
 	sim->link_answers = sim->chaos.asks_link || sim->chaos.restore + sim->chaos.left > 0;
-	sim_address_choose(sim, strcmp(modes[sim->options.mode].name, "service") == 0);
+	sim_address_choose(sim, strcmp(modes[base_of(sim->options.mode)].name, "service") == 0);
 	sim_setup(sim);
 	sim_post(sim, 1, &(struct sim_event){.kind = SIM_EVENT_CHECK});
 	const struct script *script = script_of(sim->options.mode);

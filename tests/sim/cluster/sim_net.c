@@ -303,7 +303,7 @@ bool sim_net_hears(
 }
 
 void sim_net_broadcast(struct sim *sim, const struct sim_client *client, const uint8_t *packet,
-	size_t count, int only, uint32_t source_ip)
+	size_t count, int only, ipaddr source_ip)
 {
 	struct link_quality quality = segment_quality(sim);
 	struct sim_bytes *bytes = malloc(sizeof *bytes + count);
@@ -332,6 +332,8 @@ void sim_net_broadcast(struct sim *sim, const struct sim_client *client, const u
 
 static struct sim_client *find_client(struct sim *sim, const struct dhcp_reply *reply)
 {
+	if (ip_is6(reply->ip))
+		return sim_dhcp6_client_of(sim, reply);
 	/* chaddr: byte 28 of the message. The last two bytes of a simulated one are its number. */
 	unsigned at = (unsigned)reply->data[32] << 8 | reply->data[33];
 

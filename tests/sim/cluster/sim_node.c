@@ -6,6 +6,8 @@
  */
 #include "tests/sim/cluster/sim.h"
 
+#include "proto/msg/msg_ip.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
@@ -78,9 +80,8 @@ struct sim_node *sim_node_new(struct sim *sim, uint64_t id, bool witness)
 	snprintf(node->name, sizeof node->name, "n%u", at + 1);
 	for (unsigned i = 0; i < sizeof node->key; i++)
 		node->key[i] = (uint8_t)sim_random(sim, 256);
-	uint32_t ip = sim_ip(sim, 0, SIM_SUBNET_IPS - 100 + at);
-	for (unsigned i = 0; i < 4; i++)
-		node->serve_ip[i] = (uint8_t)(ip >> (24 - 8 * i));
+	ip_write(sim_ip(sim, 0, SIM_SUBNET_IPS - 100 + at), node->serve_ip);
+	ip_write(sim_ip(sim, 1, SIM_SUBNET_IPS - 100 + at), node->serve_ip6);
 	node->boot_zero_us = (int64_t)sim->now_us - (10 + (int64_t)sim_random(sim, 1000)) * SIM_S;
 	if (sim->chaos.drift_ppm > 0)
 		node->drift_ppm = (int64_t)sim_random(sim, 2 * sim->chaos.drift_ppm) -
@@ -114,6 +115,8 @@ void sim_node_fill_member(
 	if (!node->witness) {
 		ret_member->serve_ip.data = (uint8_t *)(uintptr_t)node->serve_ip;
 		ret_member->serve_ip.len = 4;
+		ret_member->serve_ip6.data = (uint8_t *)(uintptr_t)node->serve_ip6;
+		ret_member->serve_ip6.len = node->sim->options.ipv6 ? IP_BYTES_MAX : 0;
 	}
 	ret_member->http_port = 80;
 	ret_member->public_key.data = (uint8_t *)(uintptr_t)node->key;
@@ -593,7 +596,10 @@ static void on_packet(struct sim_node *node, const struct sim_event *event)
 	if (bytes->queued && event->life != node->life)
 		return;
 	node->sim->counts.packets++;
-	dhcp_service_on_packets(node->service, &input, 1);
+	if (sim_is_ipv6(node->sim, client->subnet))
+		sim_dhcp6_deliver(node, client, &input);
+	else
+		dhcp_service_on_packets(node->service, &input, 1);
 }
 
 static void start_again(struct sim_node *node)

@@ -5,6 +5,8 @@
  */
 #include "tests/sim/cluster/sim.h"
 
+#include "proto/msg/msg_ip.h"
+
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -156,7 +158,7 @@ static void delete_object(struct sim *sim, Pxe__ObjectKind kind, char *name, boo
 }
 
 /* Who held what the reservation was of, or will be, may be refused it from now on. */
-static void touch(struct sim *sim, uint32_t ip)
+static void touch(struct sim *sim, ipaddr ip)
 {
 	struct sim_address *address = sim_address(sim, ip);
 
@@ -168,11 +170,12 @@ static void touch_subnet(struct sim *sim, unsigned subnet, unsigned first, unsig
 {
 	for (unsigned i = first; i <= last; i++)
 		touch(sim, sim_ip(sim, subnet, i));
+	sim->derived_touched[subnet] = true; /* a pool replaces them */
 }
 
 /* A change of a host may take from their holders the addresses that it has, had or gets: what was
  * proposed before may still be applied. */
-static void touch_host(struct sim *sim, unsigned host, uint32_t ip)
+static void touch_host(struct sim *sim, unsigned host, ipaddr ip)
 {
 	for (unsigned i = 0; i < SIM_SUBNETS_MAX * SIM_SUBNET_IPS; i++) {
 		struct sim_address *address = &sim->address[i];
@@ -192,7 +195,7 @@ static unsigned draw_place(struct sim *sim)
 static void draw_host(struct sim *sim, unsigned serial)
 {
 	unsigned client = sim_random(sim, sim->client_count), subnet = sim->client[client].subnet;
-	uint32_t ip = sim_ip(sim, subnet, draw_place(sim));
+	ipaddr ip = sim_ip(sim, subnet, draw_place(sim));
 	struct sim_host host;
 
 	touch_host(sim, serial, ip);
@@ -205,7 +208,7 @@ static void draw_host(struct sim *sim, unsigned serial)
 		sim_host_fill_uuid(client, &host); /* the first level takes two boards for one */
 	if (ip != 0 && sim->options.subnets > 1 && sim_chance(sim, 400)) {
 		unsigned other = (subnet + 1) % sim->options.subnets;
-		uint32_t more_ip = sim_ip(sim, other, draw_place(sim));
+		ipaddr more_ip = sim_ip(sim, other, draw_place(sim));
 
 		touch(sim, more_ip);
 		sim_host_fill_more_ip(sim, serial, more_ip, &host);
@@ -296,7 +299,8 @@ static void put_drawn_pool(struct sim *sim, struct sim_pool *pool)
 	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__AddressRange range = PXE__ADDRESS_RANGE__INIT, *ranges[1] = {&range};
 	char name[16], *names[1] = {name};
-	uint8_t first[4], last[4];
+	uint8_t first[IP_BYTES_MAX], last[IP_BYTES_MAX];
+	size_t bytes = pool->pool.first_ip.len;
 
 	snprintf(name, sizeof name, "%s", groups[sim_random(sim, 4)]);
 	unsigned guard = sim_random(sim, 4); /* half of them have none */
@@ -306,9 +310,10 @@ static void put_drawn_pool(struct sim *sim, struct sim_pool *pool)
 	if (sim_chance(sim, 300)) {
 		memcpy(first, pool->first_ip, sizeof first);
 		memcpy(last, pool->first_ip, sizeof last);
-		last[3] = (uint8_t)(last[3] + sim_random(sim, pool->last - pool->first + 1) / 2);
-		range.first_ip = (ProtobufCBinaryData){.data = first, .len = sizeof first};
-		range.last_ip = (ProtobufCBinaryData){.data = last, .len = sizeof last};
+		last[bytes - 1] = (uint8_t)(last[bytes - 1] +
+					    sim_random(sim, pool->last - pool->first + 1) / 2);
+		range.first_ip = (ProtobufCBinaryData){.data = first, .len = bytes};
+		range.last_ip = (ProtobufCBinaryData){.data = last, .len = bytes};
 		pool->pool.exclude = ranges;
 		pool->pool.n_exclude = 1;
 	}
@@ -337,8 +342,9 @@ static void change_pool(struct sim *sim)
 		delete_object(sim, PXE__OBJECT_KIND__OBJECT_POOL, pool.name, sim_chance(sim, 700));
 		return;
 	}
+	size_t low = pool.pool.first_ip.len - 1;
 	if (sim_chance(sim, 400)) /* a smaller one */
-		pool.last_ip[3] = (uint8_t)(pool.first_ip[3] + (pool.last - pool.first) / 2);
+		pool.last_ip[low] = (uint8_t)(pool.first_ip[low] + (pool.last - pool.first) / 2);
 	put_drawn_pool(sim, &pool);
 }
 
@@ -387,7 +393,7 @@ void sim_operator_services(struct sim *sim, unsigned count)
 
 /* Of a machine that is off: it would go on using the address. */
 /* As the list of leases of some node shows it, new or old. */
-static uint64_t shown_started_ms(const struct sim *sim, uint32_t ip)
+static uint64_t shown_started_ms(const struct sim *sim, ipaddr ip)
 {
 	struct lease lease;
 
@@ -403,21 +409,19 @@ static void free_lease(struct sim *sim)
 	unsigned first = sim_random(sim, sim->client_count);
 	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__Release release = PXE__RELEASE__INIT;
-	uint8_t ip[4];
+	uint8_t ip[IP_BYTES_MAX];
 
 	for (unsigned i = 0; i < sim->client_count; i++) {
 		struct sim_client *client = &sim->client[(first + i) % sim->client_count];
 
 		if (client->state != SIM_CLIENT_OFF || client->ip == 0)
 			continue;
-		for (unsigned k = 0; k < 4; k++)
-			ip[k] = (uint8_t)(client->ip >> (24 - 8 * k));
+		release.ip = msg_ip_field(client->ip, ip);
 		release.as_of_ms = shown_started_ms(sim, client->ip);
 		/* It does not wake up with it. */
 		sim_check_given_up(sim, client, client->ip);
 		client->ip = 0;
 		client->expires_us = 0;
-		release.ip = (ProtobufCBinaryData){.data = ip, .len = 4};
 		release.by_operator = true;
 		command.op_case = PXE__COMMAND__OP_RELEASE;
 		command.release = &release;

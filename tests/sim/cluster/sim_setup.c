@@ -2,6 +2,8 @@
  * joins, objects. */
 #include "tests/sim/cluster/sim.h"
 
+#include "proto/msg/msg_ip.h"
+
 #include <assert.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -11,19 +13,46 @@
 #define WAIT_US (20 * (uint64_t)SIM_S)
 #define JOIN_US (8 * (uint64_t)SIM_S)
 
-uint32_t sim_ip(const struct sim *sim, unsigned subnet, unsigned host)
+#define PREFIX6 UINT64_C(0x20010db8)
+
+bool sim_is_ipv6(const struct sim *sim, unsigned subnet)
 {
-	(void)sim;
+	return subnet > 0 && sim->options.ipv6;
+}
+
+ipaddr sim_ip(const struct sim *sim, unsigned subnet, unsigned host)
+{
+	if (sim_is_ipv6(sim, subnet))
+		return IP6(PREFIX6 << 32 | (subnet + 1) << 16, host);
 	return 0x0a000000u + ((subnet + 1) << 16) + host;
 }
 
-struct sim_address *sim_address(struct sim *sim, uint32_t ip)
+static struct sim_address *derived_address(struct sim *sim, unsigned subnet, ipaddr ip)
 {
-	unsigned subnet = (ip >> 16 & 0xff) - 1, host = ip & 0xffff;
+	struct sim_address *all = &sim->address[SIM_ADDRESSES - SIM_DERIVED_MAX];
+	unsigned at = 0;
 
-	if (ip >> 24 != 10 || subnet >= SIM_SUBNETS_MAX || host >= SIM_SUBNET_IPS)
-		return NULL;
-	return &sim->address[subnet * SIM_SUBNET_IPS + host];
+	while (at < sim->derived_count && sim->derived[at] != ip)
+		at++;
+	if (at == sim->derived_count) {
+		assert(at < SIM_DERIVED_MAX);
+		sim->derived[sim->derived_count++] = ip;
+	}
+	all[at].touched = all[at].touched || sim->derived_touched[subnet];
+	return &all[at];
+}
+
+struct sim_address *sim_address(struct sim *sim, ipaddr ip)
+{
+	for (unsigned subnet = 0; subnet < SIM_SUBNETS_MAX; subnet++) {
+		ipaddr host = ip - sim_ip(sim, subnet, 0);
+
+		if (host < SIM_SUBNET_IPS)
+			return &sim->address[subnet * SIM_SUBNET_IPS + (unsigned)host];
+		if (sim_is_ipv6(sim, subnet) && host <= UINT64_MAX)
+			return derived_address(sim, subnet, ip);
+	}
+	return NULL;
 }
 
 /* ---- proposing, and waiting for it */
@@ -162,11 +191,9 @@ struct sim_node *sim_join(struct sim *sim, struct sim_node *sponsor, bool witnes
 
 /* ---- objects */
 
-static void fill_ip(uint8_t bytes[4], uint32_t ip, ProtobufCBinaryData *ret_data)
+static void fill_ip(uint8_t bytes[IP_BYTES_MAX], ipaddr ip, ProtobufCBinaryData *ret_data)
 {
-	for (unsigned i = 0; i < 4; i++)
-		bytes[i] = (uint8_t)(ip >> (24 - 8 * i));
-	*ret_data = (ProtobufCBinaryData){.data = bytes, .len = 4};
+	*ret_data = msg_ip_field(ip, bytes);
 }
 
 void sim_subnet_fill(const struct sim *sim, unsigned at, bool shared, struct sim_subnet *ret_subnet)
@@ -179,7 +206,7 @@ void sim_subnet_fill(const struct sim *sim, unsigned at, bool shared, struct sim
 	fill_ip(ret_subnet->network, sim_ip(sim, at, 0), &ret_subnet->subnet.network_ip);
 	ret_subnet->subnet.name = ret_subnet->name;
 	ret_subnet->subnet.shared_network = ret_subnet->link;
-	ret_subnet->subnet.prefix_len = 22;
+	ret_subnet->subnet.prefix_len = sim_is_ipv6(sim, at) ? 64 : 22;
 	pxe__quirks__init(&ret_subnet->quirks);
 	ret_subnet->quirks.rapid_commit = PXE__TOGGLE__TOGGLE_YES;
 	ret_subnet->subnet.quirks = &ret_subnet->quirks;
@@ -228,7 +255,7 @@ static void put_pool(struct sim *sim, unsigned subnet)
 }
 
 void sim_host_fill(struct sim *sim, unsigned host, const unsigned *clients, size_t client_count,
-	uint32_t ip, struct sim_host *ret_host)
+	ipaddr ip, struct sim_host *ret_host)
 {
 	assert(client_count <= SIM_HOST_MACS);
 	pxe__put__init(&ret_host->put);
@@ -274,7 +301,7 @@ void sim_host_fill_uuid(unsigned client, struct sim_host *host)
 	host->host.n_mac = host->host.n_client_id = 0;
 }
 
-void sim_host_fill_more_ip(struct sim *sim, unsigned host, uint32_t ip, struct sim_host *ret_host)
+void sim_host_fill_more_ip(struct sim *sim, unsigned host, ipaddr ip, struct sim_host *ret_host)
 {
 	fill_ip(ret_host->ip[1], ip, &ret_host->more_ip[0]);
 	ret_host->host.more_ip = ret_host->more_ip;
@@ -311,13 +338,29 @@ static void put_hosts(struct sim *sim)
 	}
 }
 
+/* With IPv6, clients come in pairs, which may be two ports of a host. Most undeclared machines on the
+ * nodes' link are dual-stack: two clients with one MAC address. */
+static void add_clients(struct sim *sim)
+{
+	const struct sim_options *options = &sim->options;
+
+	for (unsigned i = 0; i < options->clients; i++) {
+		struct sim_client *client =
+			sim_client_new(sim, (options->ipv6 ? i / 2 : i) % options->subnets);
+
+		if (options->ipv6 && client->subnet == 1 && i >= 2 * options->hosts + 2 &&
+			sim_chance(sim, 700))
+			memcpy(client->mac, sim->client[i - 2].mac, sizeof client->mac);
+	}
+}
+
 static void bootstrap(struct sim *sim)
 {
 	struct sim_node *node = sim_node_new(sim, 1, false);
 	Pxe__Settings settings = PXE__SETTINGS__INIT;
 	Pxe__Member self;
 	char address[3][32], cluster[] = "sim";
-	uint8_t server_ip[4], cluster_id[16] = "simulated";
+	uint8_t server_ip[IP_BYTES_MAX], cluster_id[16] = "simulated";
 	struct sim_services services;
 	struct replica_bootstrap bootstrap = {.settings = &settings, .self = &self};
 
@@ -367,10 +410,10 @@ void sim_setup(struct sim *sim)
 		sim_fail(sim, SIM_STUCK, "one node does not become a cluster");
 	for (unsigned i = 0; i < sim->options.subnets; i++) {
 		put_subnet(sim, i);
-		put_pool(sim, i);
+		if (!sim->options.poolless[i])
+			put_pool(sim, i);
 	}
-	for (unsigned i = 0; i < sim->options.clients; i++)
-		sim_client_new(sim, i % sim->options.subnets);
+	add_clients(sim);
 	put_hosts(sim);
 	for (unsigned i = 1; i < sim->options.nodes + sim->options.witnesses; i++) {
 		wanted.count = i + 1;

@@ -44,11 +44,11 @@ void sim_trace_reset(struct sim *sim)
 
 static void print(const struct sim_trace *line)
 {
-	char ip[TEXT_IP4_BYTES] = "", who[40] = "";
+	char ip[TEXT_IP_BYTES] = "", who[40] = "";
 	size_t at = 0;
 
 	if (line->ip != 0)
-		text_ip4_format(line->ip, ip);
+		text_ip_format(line->ip, ip);
 	if (line->node >= 0)
 		at = (size_t)snprintf(who, sizeof who, "n%d ", line->node + 1);
 	if (line->client >= 0)
@@ -57,13 +57,13 @@ static void print(const struct sim_trace *line)
 		kind_name[line->kind], who, ip, line->a, line->text);
 }
 
-void sim_trace(struct sim *sim, enum sim_trace_kind kind, int node, int client, uint32_t ip,
+void sim_trace(struct sim *sim, enum sim_trace_kind kind, int node, int client, ipaddr ip,
 	uint64_t a, const char *text)
 {
 	struct sim_trace *line = &sim->trace[sim->trace_count++ % SIM_TRACE_RING];
 
 	sim_trace_mix(sim, sim->now_us ^ (uint64_t)kind << 58 ^ (uint64_t)(uint32_t)node << 44);
-	sim_trace_mix(sim, (uint64_t)ip << 32 ^ a ^ (uint64_t)(uint32_t)client << 50);
+	sim_trace_mix(sim, (uint64_t)ip_hash(ip) << 32 ^ a ^ (uint64_t)(uint32_t)client << 50);
 	line->at_us = sim->now_us;
 	line->kind = kind;
 	line->node = node;
