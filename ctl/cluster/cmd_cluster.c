@@ -68,6 +68,8 @@ static void show_service_macs(const struct ctl *ctl, const Pxe__Settings *settin
 		return;
 	for (size_t i = 0; i < settings->n_service_ip; i++) {
 		uint32_t address = msg_ip4_get(settings->service_ip[i]);
+		if (address == 0)
+			continue; /* an IPv6 address has no MAC address of its own */
 		service_mac(settings->cluster_id.data, settings->cluster_id.len, address, mac);
 		snprintf(line, sizeof line, "%s for %s", TEXT_MAC(mac), TEXT_IP4(address));
 		show_pair(ctl, "service-mac", line);

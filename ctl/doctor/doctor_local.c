@@ -215,9 +215,11 @@ static void check_ports(struct doctor *doctor)
 	const struct node_conf *conf = doctor->conf;
 	bool beside = doctor->status != NULL && strcmp(doctor->status->dhcp, "on") != 0;
 
-	if (!is_witness(doctor)) {
+	if (!is_witness(doctor) && !ip_is6(conf->serve_ip)) {
 		check_port(doctor, IPPROTO_UDP, DHCP4_SERVER_PORT, "DHCP", beside);
 		check_port(doctor, IPPROTO_UDP, DHCP4_PXE_PORT, "PXE", beside);
+	}
+	if (!is_witness(doctor)) {
 		if (doctor_has_subnet6(doctor, true))
 			check_port(doctor, IPPROTO_UDP, DHCP6_SERVER_PORT, "DHCPv6", false);
 		check_port(doctor, IPPROTO_UDP, conf->tftp_port, "TFTP", false);

@@ -35,7 +35,7 @@ const isIp6 = (text) => text.includes(":");
 /* An IPv6 address in the spelling of the API (RFC 5952); any other text as it is. */
 function canonical(text) {
 	try {
-		return new URL(`http://[${text}]`).hostname.slice(1, -1);
+		return new URL(`https://[${text}]`).hostname.slice(1, -1);
 	} catch {
 		return text;
 	}

@@ -5,9 +5,9 @@
 
 #define POOL_NEARLY_FULL 90u /* per cent */
 
-static const char *ip_text(ProtobufCBinaryData ip, char ret_text[TEXT_IP4_BYTES])
+static const char *ip_text(ProtobufCBinaryData ip, char ret_text[TEXT_IP_BYTES])
 {
-	return text_ip4_format(ip.len == 4 ? msg_ip4_get(ip) : 0, ret_text);
+	return text_ip_format(msg_ip_get(ip), ret_text);
 }
 
 /* The node itself warns of being removed, fenced or without a quorum, ahead of all other warnings. */
@@ -70,7 +70,7 @@ static void check_versions(struct check *check)
 static void check_service(struct check *check)
 {
 	const Pxe__Status *status = check->status;
-	char ip[TEXT_IP4_BYTES], text[256];
+	char ip[TEXT_IP_BYTES], text[256];
 
 	for (size_t i = 0; i < status->n_service; i++) {
 		const Pxe__ServiceAddress *address = status->service[i];
@@ -111,8 +111,8 @@ static void check_foreign(struct check *check, size_t index)
 	const Pxe__ForeignServer *server = check->status->foreign[index];
 	bool is_on = strcmp(check->status->dhcp, "on") == 0,
 	     is_off = strcmp(check->status->dhcp, "off") == 0;
-	char ip[TEXT_IP4_BYTES], mac[TEXT_MAC_BYTES] = "", offered[TEXT_IP4_BYTES] = "",
-				 age[TEXT_DURATION_BYTES];
+	char ip[TEXT_IP_BYTES], mac[TEXT_MAC_BYTES] = "", offered[TEXT_IP_BYTES] = "",
+				age[TEXT_DURATION_BYTES];
 
 	check_about(check, "DHCP servers", "");
 	ip_text(server->ip, ip);

@@ -55,7 +55,7 @@ def refusal(node, *words):
 def curl_api(client, ca, token, ip):
     (client.dir / "ca.pem").write_text(ca)
     return client.run("curl", "-sSf", "--noproxy", "*", "--cacert", client.dir / "ca.pem", "-H", f"Authorization: Bearer {token}",
-                      f"https://{url_host(ip)}:7443/v1/status", check=False)
+                      f"https://{url_host(ip)}:7443/api/v1/status", check=False)
 
 
 def test_the_cluster_is_healthy_and_logs_no_trouble(healthy):
@@ -68,6 +68,7 @@ def test_the_cluster_is_healthy_and_logs_no_trouble(healthy):
     first = healthy.nodes[0]
     doctor = first.pxectl("doctor", check=False)
     assert doctor.returncode == 0 and "0.0.0.0" not in doctor.stdout, doctor.stdout
+    assert "0.0.0.0" not in first.pxectl("cluster", "info").stdout
     site = first.dir / "site.yaml"
     site.write_text(first.pxectl("export").stdout)
     first.pxectl("apply", "-f", site)
@@ -94,7 +95,7 @@ def test_an_image_reaches_every_node(healthy, client, files, tmp_path):
     wait_for("pxe3 to copy the image", lambda: sum(path.read_bytes() == (files / "vmlinuz").read_bytes()
                                                    for path in (third.dir / "data" / "blobs").rglob("*") if path.is_file()))
     for node in healthy.nodes:
-        assert client.run("curl", "-sSf", "--noproxy", "*", f"http://[{node.ip}]/images/tiny/vmlinuz").stdout == "kernel" * 1000
+        assert client.run("curl", "-sSf", "--noproxy", "*", f"http://[{node.ip}]/tiny/vmlinuz").stdout == "kernel" * 1000
 
 
 def test_curl_verifies_the_api_at_every_address(healthy, client):

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "proto/rule/bmc.h"
+#include "proto/rule/rule.h"
 
 static void expect(const char *text, enum bmc_kind kind, const char *address, unsigned port,
 	const char *system)
@@ -60,11 +61,36 @@ static void what_is_wrong_is_told(void **state)
 	assert_int_equal(bmc.port, 7);
 }
 
+static void on_flaw(const struct rule *rule, const char *text)
+{
+	assert_string_equal(rule->field, "bmc");
+	assert_non_null(strstr(text, "pxectl cluster upgrade"));
+}
+
+static void an_ipv6_address_needs_its_feature_level(void **state)
+{
+	char name[] = "n07", url[] = "ipmi://[2001:db8:9::7]";
+	uint8_t bytes[] = {0x52, 0x54, 0, 0, 0, 7};
+	ProtobufCBinaryData mac = {sizeof bytes, bytes};
+	Pxe__Host host = PXE__HOST__INIT;
+
+	(void)state;
+	host.name = name;
+	host.mac = &mac;
+	host.n_mac = 1;
+	host.bmc = url;
+	for (uint32_t level = RULE_LEVEL_IP6 - 1; level <= RULE_LEVEL_IP6; level++) {
+		struct rule rule = {.on_flaw = on_flaw, .level = level};
+		assert_int_equal(rule_host(&rule, &host), level == RULE_LEVEL_IP6);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(addresses_ports_and_systems_are_read),
 		cmocka_unit_test(what_is_wrong_is_told),
+		cmocka_unit_test(an_ipv6_address_needs_its_feature_level),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

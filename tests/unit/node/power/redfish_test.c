@@ -1,4 +1,5 @@
 /* Redfish: logging in, finding the system, and reading responses. */
+#include "node/power/redfish_reply.h"
 #include "tests/unit/node/power/redfish_script.h"
 
 static const struct power_goal status = {.action = STATUS};
@@ -167,9 +168,24 @@ static void a_busy_controller_is_read_again_for_a_while(void **state)
 	end(&s, FAILED, "Not ready");
 }
 
+static void links_may_spell_an_ipv6_address_in_any_way(void **state)
+{
+	char path[REDFISH_PATH_BYTES];
+	struct bmc bmc;
+
+	(void)state;
+	assert_null(bmc_parse("redfish://[2001:db8::7]:8443", &bmc));
+	assert_true(redfish_reply_path("https://[2001:0DB8:0::7]/a", &bmc, path));
+	assert_true(redfish_reply_path("https://[2001:db8::7]:8443/b", &bmc, path));
+	assert_string_equal(path, "/b");
+	assert_false(redfish_reply_path("https://[2001:db8::8]/a", &bmc, path));
+	assert_false(redfish_reply_path("https://[2001:db8::7]:444/a", &bmc, path));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(links_may_spell_an_ipv6_address_in_any_way),
 		cmocka_unit_test(without_a_session_basic_authentication_is_used),
 		cmocka_unit_test(a_refused_login_shows_the_reason_but_not_the_password),
 		cmocka_unit_test(redirects_stay_within_the_controller),
