@@ -5,7 +5,6 @@ import json
 import os
 import signal
 import subprocess
-import time
 
 import ipv6
 import pytest
@@ -17,7 +16,7 @@ from lab import PATIENCE, PREFIX, PREFIX6, run, wait_for
 
 SERVICE4, SECOND = f"{PREFIX}.50", f"{PREFIX6}6"
 FAR = "2001:db8:99::/64"
-RENEWED_S = 25  # of the route's 30
+BEFORE_EXPIRY_S = 20  # later, adding the route again would hide that it was not renewed
 
 
 def ip(thing, *words):
@@ -117,7 +116,7 @@ def test_the_address_moves_and_never_has_two_owners(lab, machine, capsys, loss):
 
 def test_a_download_is_reset_and_resumed_when_its_server_hangs(lab, machine):
     old = holder(lab, SERVICE)
-    curl = ["ip", "netns", "exec", machine.ns, "curl", "-sS", "--noproxy", "*", f"http://[{SERVICE}]/os/big"]
+    curl = ["ip", "netns", "exec", machine.ns, "curl", "-sS", "--no-keepalive", "--noproxy", "*", f"http://[{SERVICE}]/os/big"]
     with subprocess.Popen(curl, stdout=subprocess.PIPE, bufsize=0) as first:
         try:
             begun = first.stdout.read(1)  # the full pipe stalls it, so it sends nothing by itself
@@ -155,6 +154,7 @@ def test_the_kernel_of_a_dead_owner_rejects_no_client_and_the_next_process_remov
     assert machine.run("/usr/bin/python3", "-c", REFUSED, SERVICE).stdout.split() == ["TimeoutError"] * 2 + ["ConnectionRefusedError"]
     assert lab.holders(SERVICE) == [old]
     old.start()
+    wait_for("the process itself to answer", old.own_status)
     assert "forever" not in on_interface(old, SERVICE)
 
 
@@ -170,6 +170,7 @@ def test_a_foreign_host_keeps_the_address_and_raises_an_alarm(lab, machine):
     wait_for("it to be removed", lambda: not lab.holders(SECOND))
 
 
+@pytest.mark.full
 def test_an_address_that_was_configured_by_hand_is_left_alone(healthy):
     node = holder(healthy, SERVICE)
     with only_on(healthy, node):
@@ -205,13 +206,14 @@ def test_routes_follow_the_subnets_and_leave_those_of_the_operator_alone(healthy
 
 def test_the_route_is_renewed_restored_and_removed_at_a_stop(healthy):
     node = healthy.nodes[1]
-    ip(node, "route", "change", SUBNET, "dev", "eth0", "proto", "80", "metric", "4096", "expires", RENEWED_S - 1)
-    wait_for("the renewal", lambda: routes(node)[SUBNET]["expires"] > RENEWED_S, RENEWED_S - 2)
+    ip(node, "route", "change", SUBNET, "dev", "eth0", "proto", "80", "metric", "4096", "expires", 24)
+    wait_for("the renewal", lambda: routes(node)[SUBNET]["expires"] > 24, BEFORE_EXPIRY_S)
     ip(node, "route", "flush", "proto", "80")
     wait_for("the route", lambda: routes(node))
     assert node.kill(signal.SIGTERM) == 0 and not routes(node)
 
 
+@pytest.mark.full
 def test_a_node_without_ipv6_gives_up_only_the_ipv6_address(healthy, machine):
     node = holder(healthy, SERVICE)
     sysctl(node, "eth0.disable_ipv6=1")
@@ -231,12 +233,13 @@ def test_a_node_without_ipv6_gives_up_only_the_ipv6_address(healthy, machine):
         ping(machine)
 
 
+@pytest.mark.full
 def test_a_node_publishes_its_own_address_and_withdraws_it(healthy):
     first, node, _ = healthy.nodes
     reserve = ("host", "add", "h", "--mac", "52:54:00:79:09:01", "--ip", node.ip6)
     ipv6.add_address(node.ns, node.ip6)
     node.wait_logged(f"the IPv6 address of this node is {node.ip6}")
-    assert first.pxectl(*reserve, check=False).returncode == 9
+    assert "is the address of a node" in first.pxectl(*reserve, check=False).stderr
     ip(node, "addr", "del", f"{node.ip6}/64", "dev", "eth0")
     node.wait_logged("no longer has an IPv6 address")
     first.pxectl(*reserve)
