@@ -82,8 +82,6 @@ void daemon_counters(void *ctx, admin_count_cb *count, void *into)
 
 	if (daemon->dhcp != NULL)
 		dhcp_server_each_counter(daemon->dhcp, count, into);
-	if (daemon->dhcp4 != NULL)
-		dhcp4_server_each_counter(daemon->dhcp4, count, into);
 	if (daemon->tftp != NULL)
 		count_transfers(daemon, count, into);
 	if (daemon->nfs != NULL)

@@ -1,16 +1,20 @@
 #include "node/dhcp/dhcp_server.h"
 
+#include "node/dhcp/dhcp_probe.h"
 #include "node/log/log.h"
+#include "node/packet/packet.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "store/model/lookup_ip6.h"
 #include <assert.h>
 #include <inttypes.h>
+#include <net/if.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define LOG_EVERY_MS 10000
+#define LOG_EVERY_MS    10000
+#define FOLLOW_EVERY_MS 1000
 
 /* A condition that is logged at most once in LOG_EVERY_MS. */
 struct complaint {
@@ -22,6 +26,8 @@ struct dhcp_server {
 	struct dhcp_server_config config;
 	struct dhcp_service *service;
 	struct dhcp_listener listener[DHCP_FAMILIES]; /* ctx NULL: none */
+	struct dhcp_probe *probe[DHCP_FAMILIES];      /* NULL: addresses cannot be probed */
+	uint64_t followed_ms;
 	uv_timer_t timer;
 	uv_idle_t turn_end;
 	unsigned handles_open;
@@ -68,13 +74,6 @@ static void on_event(void *ctx, const struct event *event)
 	events_post(server->config.events, event);
 }
 
-static bool on_probe_wanted(void *ctx, ipaddr ip, uint64_t ticket)
-{
-	struct dhcp_server *server = ctx;
-	const struct dhcp_listener *listener = &server->listener[ip_is6(ip)];
-	return listener->probe != NULL && listener->probe(listener->ctx, ip, ticket);
-}
-
 void dhcp_server_on_packets(
 	struct dhcp_server *server, const struct dhcp_input *input, size_t count)
 {
@@ -82,15 +81,63 @@ void dhcp_server_on_packets(
 	want_turn_end(server);
 }
 
-void dhcp_server_on_probe(
-	struct dhcp_server *server, uint64_t ticket, ipaddr ip, const uint8_t *mac)
+/* ---- probes */
+
+static bool on_probe_wanted(void *ctx, ipaddr ip, uint64_t ticket)
 {
+	struct dhcp_server *server = ctx;
+	struct dhcp_probe *probe = server->probe[ip_is6(ip)];
+	return probe != NULL && dhcp_probe_ask(probe, ip, ticket);
+}
+
+static void on_sender(void *ctx, ipaddr ip)
+{
+	struct dhcp_server *server = ctx;
+	dhcp_service_on_arp(server->service, ip);
+}
+
+static void on_verdict(void *ctx, uint64_t ticket, ipaddr ip, const uint8_t *mac)
+{
+	struct dhcp_server *server = ctx;
 	if (dhcp_service_on_probe(server->service, ticket, mac))
 		log_warn("address conflict: %s is used on %s by %s, which has no lease; the "
 			 "address is quarantined. Give that device a reservation, or remove the "
 			 "address from the pool",
 			TEXT_IP(ip), server->config.interface, TEXT_MAC(mac));
 	want_turn_end(server);
+}
+
+void dhcp_server_set_probing(struct dhcp_server *server, bool is6, bool is_on)
+{
+	const struct dhcp_probe_config config = {.loop = server->config.loop,
+		.interface = server->config.interface,
+		.is6 = is6,
+		.ctx = server,
+		.on_sender = on_sender,
+		.on_verdict = on_verdict};
+	dhcp_probe_close(server->probe[is6]);
+	server->probe[is6] = NULL;
+	int result = is_on ? dhcp_probe_open(&config, &server->probe[is6]) : 0;
+	if (result < 0)
+		log_warn(
+			"cannot send %s on %s: %s; addresses are leased without conflict detection",
+			is6 ? "neighbour solicitations" : "ARP probes", config.interface,
+			strerror(-result));
+}
+
+/* A bond, bridge or VLAN that is recreated is another interface by the same name. */
+static void follow_interface(struct dhcp_server *server, uint64_t now_ms)
+{
+	uint8_t mac[ARP_MAC_BYTES];
+	if (now_ms - server->followed_ms < FOLLOW_EVERY_MS)
+		return;
+	server->followed_ms = now_ms;
+	int index = (int)if_nametoindex(server->config.interface);
+	if (index == 0 || packet_mac(server->config.interface, mac) < 0)
+		return;
+	for (size_t i = 0; i < DHCP_FAMILIES; i++)
+		if (server->probe[i] != NULL)
+			dhcp_probe_follow(server->probe[i], index, mac);
 }
 
 /* ---- periodic reports */
@@ -160,6 +207,7 @@ static void on_tick(uv_timer_t *handle)
 	uint64_t now_ms = boot_ms();
 	measure_rate(server, now_ms);
 	log_complaints(server, now_ms);
+	follow_interface(server, now_ms);
 	for (size_t i = 0; i < DHCP_FAMILIES; i++)
 		if (server->listener[i].ctx != NULL)
 			server->listener[i].tick(server->listener[i].ctx, now_ms);
@@ -188,6 +236,8 @@ void dhcp_server_each_counter(const struct dhcp_server *server,
 			if (name != NULL && (value > 0 || is_main))
 				visit(ctx, name, value);
 		}
+		if (server->probe[family] != NULL)
+			dhcp_probe_each_counter(server->probe[family], visit, ctx);
 	}
 }
 
@@ -251,6 +301,8 @@ void dhcp_server_close(struct dhcp_server *server)
 	if (server == NULL)
 		return;
 	assert(server->listener[0].ctx == NULL && server->listener[1].ctx == NULL);
+	for (size_t i = 0; i < DHCP_FAMILIES; i++)
+		dhcp_probe_close(server->probe[i]);
 	dhcp_service_close(server->service);
 	server->service = NULL;
 	uv_close((uv_handle_t *)&server->timer, on_handle_closed);

@@ -1,4 +1,5 @@
-/* node/dhcp/dhcp_server.h: runs the DHCP service (dhcp_service.h) on the event loop. The sockets
+/* node/dhcp/dhcp_server.h: runs the DHCP service (dhcp_service.h) on the event loop, and
+ * probes addresses for it. The DHCP sockets
  * belong to a listener for each family (node/dhcp4, node/dhcp6).
  *
  * Edge. Loop thread only; nothing blocks.
@@ -30,8 +31,7 @@ struct dhcp_listener {
 	void *ctx;
 	void (*send)(void *ctx, const struct dhcp_reply *reply);
 	void (*flush)(void *ctx);
-	bool (*probe)(void *ctx, ipaddr ip, uint64_t ticket); /* as in struct dhcp_service_config */
-	void (*tick)(void *ctx, uint64_t boot_ms);            /* every DHCP_SERVICE_TICK_MS */
+	void (*tick)(void *ctx, uint64_t boot_ms); /* every DHCP_SERVICE_TICK_MS */
 	/* Replies lost since the start, and the errno of the last one. */
 	uint64_t (*failed)(void *ctx, int *ret_errno);
 };
@@ -51,9 +51,10 @@ struct dhcp_service *dhcp_server_service(const struct dhcp_server *server);
 void dhcp_server_listen(struct dhcp_server *server, bool is6, const struct dhcp_listener *listener);
 void dhcp_server_on_packets(
 	struct dhcp_server *server, const struct dhcp_input *input, size_t count);
-/* The result of listener.probe(). `mac`: the device that uses `ip`; NULL: none does. */
-void dhcp_server_on_probe(
-	struct dhcp_server *server, uint64_t ticket, ipaddr ip, const uint8_t *mac);
+
+/* Opens or closes the socket that probes addresses of the family. Without it, they are leased
+ * without conflict detection. */
+void dhcp_server_set_probing(struct dhcp_server *server, bool is6, bool is_on);
 
 /* Replies of both families in the last full second. */
 uint32_t dhcp_server_rate(const struct dhcp_server *server);

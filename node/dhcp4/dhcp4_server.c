@@ -1,6 +1,5 @@
 #include "node/dhcp4/dhcp4_server.h"
 
-#include "node/dhcp4/dhcp4_probe.h"
 #include "node/dhcp4/dhcp4_socket.h"
 #include "node/log/log.h"
 #include "node/packet/packet.h"
@@ -29,7 +28,6 @@ struct dhcp4_server {
 	struct replica *replica;
 	struct dhcp4_socket *socket;
 	struct dhcp_server *dhcp;
-	struct dhcp4_probe *probe; /* NULL: addresses cannot be probed here */
 	struct dhcp4_watch *watch; /* NULL: other servers cannot be heard here */
 	char interface[32];
 	uint32_t serve_ip;
@@ -85,26 +83,6 @@ static void on_readable(uv_poll_t *handle, int status, int events)
 	if (server->watch != NULL)
 		dhcp4_watch_on_request(server->watch, &server->input[count - 1]);
 	dhcp_server_on_packets(server->dhcp, server->input, (size_t)count);
-}
-
-/* ---- ARP probes */
-
-static bool on_probe_wanted(void *ctx, ipaddr ip, uint64_t ticket)
-{
-	struct dhcp4_server *server = ctx;
-	return server->probe != NULL && dhcp4_probe_ask(server->probe, ip_v4(ip), ticket);
-}
-
-static void on_arp_sender(void *ctx, uint32_t ip)
-{
-	struct dhcp4_server *server = ctx;
-	dhcp_service_on_arp(dhcp_server_service(server->dhcp), ip);
-}
-
-static void on_verdict(void *ctx, uint64_t ticket, uint32_t ip, const uint8_t *mac)
-{
-	struct dhcp4_server *server = ctx;
-	dhcp_server_on_probe(server->dhcp, ticket, ip, mac);
 }
 
 /* ---- ports and handles */
@@ -186,7 +164,7 @@ static void keep_port(struct dhcp4_server *server, uint64_t now_ms)
 /* A bond, bridge or VLAN that is made anew is another interface by the same name. */
 static void follow_interface(struct dhcp4_server *server, uint64_t now_ms)
 {
-	uint8_t mac[ARP_MAC_BYTES];
+	uint8_t mac[6];
 	if (now_ms - server->followed_ms < FOLLOW_EVERY_MS)
 		return;
 	server->followed_ms = now_ms;
@@ -195,8 +173,6 @@ static void follow_interface(struct dhcp4_server *server, uint64_t now_ms)
 		!dhcp4_socket_follow(server->socket, index))
 		return;
 	log_info("interface %s was recreated; serving DHCP on it again", server->interface);
-	if (server->probe != NULL)
-		dhcp4_probe_follow(server->probe, index, mac);
 	if (server->watch != NULL)
 		dhcp4_watch_follow(server->watch, index);
 }
@@ -246,22 +222,13 @@ static int open_sockets(struct dhcp4_server *server, char *ret_error, size_t err
 /* Neither is vital: without them addresses are leased unasked, and other servers stay unnoticed. */
 static void open_ears(struct dhcp4_server *server)
 {
-	struct dhcp4_probe_config probe = {.loop = server->loop,
-		.interface = server->interface,
-		.ctx = server,
-		.on_sender = on_arp_sender,
-		.on_verdict = on_verdict};
 	struct dhcp4_watch_config watch = {.loop = server->loop,
 		.interface = server->interface,
 		.replica = server->replica,
 		.events = server->events,
 		.serve_ip = server->serve_ip};
-	int result = dhcp4_probe_open(&probe, &server->probe);
-	if (result < 0)
-		log_warn("cannot send ARP probes on %s: %s; addresses are leased without conflict "
-			 "detection",
-			server->interface, strerror(-result));
-	result = dhcp4_watch_open(&watch, &server->watch);
+	dhcp_server_set_probing(server->dhcp, false, true);
+	int result = dhcp4_watch_open(&watch, &server->watch);
 	if (result < 0)
 		log_warn("cannot detect other DHCP servers on %s: %s", server->interface,
 			strerror(-result));
@@ -277,11 +244,9 @@ static void close_handles(struct dhcp4_server *server)
 		uv_poll_stop(poll);
 		uv_close((uv_handle_t *)poll, on_door_closed);
 	}
-	dhcp4_probe_close(server->probe);
 	dhcp4_watch_close(server->watch);
 	dhcp4_socket_close(server->socket);
 	server->socket = NULL;
-	server->probe = NULL;
 	server->watch = NULL;
 	if (server->handles_open == 0)
 		free(server);
@@ -295,7 +260,6 @@ int dhcp4_server_open(struct dhcp_server *dhcp, struct dhcp4_server **ret_server
 	const struct dhcp_listener listener = {.ctx = server,
 		.send = on_send,
 		.flush = on_flush,
-		.probe = on_probe_wanted,
 		.tick = on_tick,
 		.failed = count_failed};
 	server->dhcp = dhcp;
@@ -324,13 +288,6 @@ size_t dhcp4_server_foreign(const struct dhcp4_server *server,
 	*ret_expected = dhcp4_watch_link_mode(server->replica, server->serve_ip) ==
 			PXE__DHCP_MODE__DHCP_PROXY;
 	return server->watch == NULL ? 0 : dhcp4_watch_list(server->watch, ret_servers);
-}
-
-void dhcp4_server_each_counter(const struct dhcp4_server *server,
-	void (*visit)(void *ctx, const char *name, uint64_t value), void *ctx)
-{
-	if (server->probe != NULL)
-		dhcp4_probe_each_counter(server->probe, visit, ctx);
 }
 
 void dhcp4_server_close(struct dhcp4_server *server)

@@ -1,5 +1,5 @@
 /* node/dhcp4/dhcp4_server.h: the IPv4 listener of the DHCP server (node/dhcp/dhcp_server.h): its
- * sockets, the ARP probes, and the watch for other servers.
+ * sockets, and the watch for other servers.
  *
  * Edge. Loop thread only; nothing blocks.
  */
@@ -16,10 +16,6 @@ struct dhcp4_server;
  * errno and one line in ret_error: see dhcp4_socket_open(). */
 __attribute__((warn_unused_result)) int dhcp4_server_open(struct dhcp_server *dhcp,
 	struct dhcp4_server **ret_server, char *ret_error, size_t error_bytes);
-
-/* Visits the counters of the probes that are not 0. */
-void dhcp4_server_each_counter(const struct dhcp4_server *server,
-	void (*visit)(void *ctx, const char *name, uint64_t value), void *ctx);
 
 /* Other DHCP servers heard on the segment lately; at most DHCP4_WATCH_SERVERS are stored, returns
  * how many. *ret_expected: the segment's addresses are another server's on purpose (proxy mode). */

@@ -89,6 +89,7 @@ static void open_socket(struct dhcp6_server *server, int interface_index)
 		log_info("serving DHCPv6 on %s", node->interface);
 	else if (error != server->error)
 		log_failure(node->interface, error);
+	dhcp_server_set_probing(server->config.dhcp, true, error == 0);
 	server->error = error;
 	server->interface_index = interface_index;
 }
@@ -97,6 +98,7 @@ static void close_socket(struct dhcp6_server *server)
 {
 	dhcp6_socket_close(server->socket);
 	server->socket = NULL;
+	dhcp_server_set_probing(server->config.dhcp, true, false);
 }
 
 /* A bond, bridge or VLAN that is recreated is another interface by the same name. */

@@ -1,5 +1,5 @@
 /* tests/sim/cluster/sim_ask.c: a node asks the link whether anybody uses an address, and clients
- * answer, as node/dhcp4/dhcp4_probe.c and a client's kernel do.
+ * answer, as node/dhcp/dhcp_probe.c and a client's kernel do.
  *
  * Who has a lease that runs answers, unless it is off. It is asked twice, 80 ms apart, and question
  * and answer are as late as any packet of the segment. One exchange may be lost, the second one is
@@ -8,7 +8,7 @@
  */
 #include "tests/sim/cluster/sim.h"
 
-#include "node/dhcp4/dhcp4_probe.h"
+#include "node/dhcp/dhcp_probe.h"
 
 #include <stdlib.h>
 
@@ -58,7 +58,7 @@ bool sim_ask(void *ctx, ipaddr ip, uint64_t ticket)
 		return false;
 	question.again = sim_chance(sim, 2 * sim->chaos.segment_loss_permille);
 	uint64_t late_us = 2 * sim_random(sim, sim->chaos.segment_delay_ms * SIM_MS);
-	post(node, &question, late_us + (question.again ? DHCP4_PROBE_AGAIN_MS * SIM_MS : 1));
+	post(node, &question, late_us + (question.again ? DHCP_PROBE_AGAIN_MS * SIM_MS : 1));
 	return true;
 }
 
@@ -70,8 +70,8 @@ void sim_ask_on_event(struct sim_node *node, const struct sim_event *event)
 
 	if (node->service == NULL)
 		return;
-	if (client == NULL && passed_us < DHCP4_PROBE_SILENCE_MS * SIM_MS) {
-		post(node, &question, DHCP4_PROBE_SILENCE_MS * SIM_MS - passed_us);
+	if (client == NULL && passed_us < DHCP_PROBE_SILENCE_MS * SIM_MS) {
+		post(node, &question, DHCP_PROBE_SILENCE_MS * SIM_MS - passed_us);
 		return;
 	}
 	sim_trace(node->sim, SIM_TRACE_ASK, (int)node->at, client == NULL ? -1 : (int)client->at,

@@ -1,6 +1,6 @@
 /* The server on a real interface: a one-node cluster in a network namespace of its own, a client at
  * the other end of a cable (veth). Skipped where namespaces are not permitted. */
-#include "node/dhcp4/dhcp4_probe.h"
+#include "node/dhcp/dhcp_probe.h"
 #include "node/dhcp4/dhcp4_server.h"
 #include "node/dhcp4/dhcp4_socket.h"
 #include "proto/wire/dhcp4_build.h"

@@ -1,5 +1,5 @@
 /* The tables of the probe and of the watch: what is due when, who is told of, who gives way. */
-#include "node/dhcp4/dhcp4_probe.h"
+#include "node/dhcp/dhcp_probe.h"
 #include "node/dhcp4/dhcp4_watch.h"
 #include "node/packet/packet.h"
 #include "proto/wire/dhcp4_build.h"
@@ -19,54 +19,63 @@ static const uint8_t own_mac[6] = {2, 0, 0, 0, 0, 1}, other_mac[6] = {2, 0, 0, 0
 
 /* ---- probe */
 
-static struct dhcp4_probe_table *new_table(void)
+static struct dhcp_probe_table *new_table(void)
 {
-	struct dhcp4_probe_table *table = calloc(1, sizeof *table);
+	struct dhcp_probe_table *table = calloc(1, sizeof *table);
 	assert_non_null(table);
 	return table;
+}
+
+static struct neighbour_message said_by(const uint8_t mac[6], ipaddr ip)
+{
+	struct neighbour_message message = neighbour_probe(mac, ip);
+	message.sender_ip = ip;
+	return message;
 }
 
 static void silence_after_two_probes_means_free(void **state)
 {
 	(void)state;
-	struct dhcp4_probe_table *table = new_table();
-	struct dhcp4_probe_verdict verdict;
-	uint32_t ip = 0;
-	assert_true(dhcp4_probe_table_add(table, IP(1), 7, 1000));
-	assert_int_equal(dhcp4_probe_table_step(table, 1079, &ip, &verdict), DHCP4_PROBE_REST);
-	assert_int_equal(dhcp4_probe_table_step(table, 1080, &ip, &verdict), DHCP4_PROBE_SEND);
+	struct dhcp_probe_table *table = new_table();
+	struct dhcp_probe_verdict verdict;
+	ipaddr ip = 0;
+	assert_true(dhcp_probe_table_add(table, IP(1), 7, 1000));
+	assert_int_equal(dhcp_probe_table_step(table, 1079, &ip, &verdict), DHCP_PROBE_REST);
+	assert_int_equal(dhcp_probe_table_step(table, 1080, &ip, &verdict), DHCP_PROBE_SEND);
 	assert_int_equal(ip, IP(1));
-	assert_int_equal(dhcp4_probe_table_step(table, 1199, &ip, &verdict), DHCP4_PROBE_REST);
-	assert_int_equal(dhcp4_probe_table_step(table, 1200, &ip, &verdict), DHCP4_PROBE_OVER);
+	assert_int_equal(dhcp_probe_table_step(table, 1199, &ip, &verdict), DHCP_PROBE_REST);
+	assert_int_equal(dhcp_probe_table_step(table, 1200, &ip, &verdict), DHCP_PROBE_OVER);
 	assert_int_equal(verdict.ticket, 7);
 	assert_false(verdict.in_use);
-	assert_int_equal(dhcp4_probe_table_step(table, 9999, &ip, &verdict), DHCP4_PROBE_REST);
+	assert_int_equal(dhcp_probe_table_step(table, 9999, &ip, &verdict), DHCP_PROBE_REST);
 	free(table);
 }
 
 static void an_answer_ends_every_probe_of_that_address_and_no_other(void **state)
 {
 	(void)state;
-	struct dhcp4_probe_table *table = new_table();
-	struct dhcp4_probe_verdict verdict;
-	struct arp_packet probe = arp_probe(own_mac, IP(1)), answer = arp_reply(&probe, other_mac);
-	uint32_t ip = 0;
-	assert_true(dhcp4_probe_table_add(table, IP(1), 7, 0));
-	assert_true(dhcp4_probe_table_add(table, IP(2), 8, 0));
-	assert_true(dhcp4_probe_table_add(table, IP(1), 9, 0));
-	assert_false(dhcp4_probe_table_on_arp(table, &probe, own_mac, &verdict));
-	assert_true(dhcp4_probe_table_on_arp(table, &answer, own_mac, &verdict));
+	struct dhcp_probe_table *table = new_table();
+	struct dhcp_probe_verdict verdict;
+	struct neighbour_message probe = neighbour_probe(own_mac, IP(1));
+	struct neighbour_message answer = said_by(other_mac, IP(1)), echo = said_by(own_mac, IP(1));
+	ipaddr ip = 0;
+	assert_true(dhcp_probe_table_add(table, IP(1), 7, 0));
+	assert_true(dhcp_probe_table_add(table, IP(2), 8, 0));
+	assert_true(dhcp_probe_table_add(table, IP(1), 9, 0));
+	assert_false(dhcp_probe_table_on_message(table, &probe, own_mac, &verdict));
+	assert_false(dhcp_probe_table_on_message(table, &echo, own_mac, &verdict));
+	assert_true(dhcp_probe_table_on_message(table, &answer, own_mac, &verdict));
 	assert_int_equal(verdict.ticket, 7);
 	assert_true(verdict.in_use);
-	assert_true(dhcp4_probe_table_on_arp(table, &answer, own_mac, &verdict));
+	assert_true(dhcp_probe_table_on_message(table, &answer, own_mac, &verdict));
 	assert_int_equal(verdict.ticket, 9);
-	assert_false(dhcp4_probe_table_on_arp(table, &answer, own_mac, &verdict));
-	assert_int_equal(dhcp4_probe_table_step(table, 80, &ip, &verdict), DHCP4_PROBE_SEND);
+	assert_false(dhcp_probe_table_on_message(table, &answer, own_mac, &verdict));
+	assert_int_equal(dhcp_probe_table_step(table, 80, &ip, &verdict), DHCP_PROBE_SEND);
 	assert_int_equal(ip, IP(2)); /* the only one that is still asked for */
-	assert_int_equal(dhcp4_probe_table_step(table, 80, &ip, &verdict), DHCP4_PROBE_REST);
-	assert_int_equal(dhcp4_probe_table_step(table, 200, &ip, &verdict), DHCP4_PROBE_OVER);
+	assert_int_equal(dhcp_probe_table_step(table, 80, &ip, &verdict), DHCP_PROBE_REST);
+	assert_int_equal(dhcp_probe_table_step(table, 200, &ip, &verdict), DHCP_PROBE_OVER);
 	assert_int_equal(verdict.ticket, 8);
-	assert_int_equal(dhcp4_probe_table_step(table, 200, &ip, &verdict), DHCP4_PROBE_REST);
+	assert_int_equal(dhcp_probe_table_step(table, 200, &ip, &verdict), DHCP_PROBE_REST);
 	free(table);
 }
 
@@ -75,13 +84,13 @@ static void an_answer_ends_every_probe_of_that_address_and_no_other(void **state
 static void the_question_of_another_is_no_answer(void **state)
 {
 	(void)state;
-	struct dhcp4_probe_table *table = new_table();
-	struct dhcp4_probe_verdict verdict;
-	struct arp_packet theirs = arp_probe(other_mac, IP(1));
-	struct arp_packet claim = arp_announcement(other_mac, IP(1));
-	assert_true(dhcp4_probe_table_add(table, IP(1), 7, 0));
-	assert_false(dhcp4_probe_table_on_arp(table, &theirs, own_mac, &verdict));
-	assert_true(dhcp4_probe_table_on_arp(table, &claim, own_mac, &verdict));
+	struct dhcp_probe_table *table = new_table();
+	struct dhcp_probe_verdict verdict;
+	struct neighbour_message theirs = neighbour_probe(other_mac, IP(1));
+	struct neighbour_message claim = said_by(other_mac, IP(1));
+	assert_true(dhcp_probe_table_add(table, IP(1), 7, 0));
+	assert_false(dhcp_probe_table_on_message(table, &theirs, own_mac, &verdict));
+	assert_true(dhcp_probe_table_on_message(table, &claim, own_mac, &verdict));
 	assert_true(verdict.in_use);
 	free(table);
 }
@@ -89,15 +98,15 @@ static void the_question_of_another_is_no_answer(void **state)
 static void a_full_table_takes_no_more(void **state)
 {
 	(void)state;
-	struct dhcp4_probe_table *table = new_table();
-	struct dhcp4_probe_verdict verdict;
-	uint32_t ip;
-	for (unsigned i = 0; i < DHCP4_PROBE_SLOTS; i++)
-		assert_true(dhcp4_probe_table_add(table, IP(i), i, 0));
-	assert_false(dhcp4_probe_table_add(table, IP(1), 1, 0));
-	assert_int_equal(dhcp4_probe_table_step(table, DHCP4_PROBE_SILENCE_MS, &ip, &verdict),
-		DHCP4_PROBE_OVER);
-	assert_true(dhcp4_probe_table_add(table, IP(1), 1, 0));
+	struct dhcp_probe_table *table = new_table();
+	struct dhcp_probe_verdict verdict;
+	ipaddr ip;
+	for (unsigned i = 0; i < DHCP_PROBE_SLOTS; i++)
+		assert_true(dhcp_probe_table_add(table, IP(i), i, 0));
+	assert_false(dhcp_probe_table_add(table, IP(1), 1, 0));
+	assert_int_equal(dhcp_probe_table_step(table, DHCP_PROBE_SILENCE_MS, &ip, &verdict),
+		DHCP_PROBE_OVER);
+	assert_true(dhcp_probe_table_add(table, IP(1), 1, 0));
 	free(table);
 }
 
