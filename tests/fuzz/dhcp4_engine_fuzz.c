@@ -1,11 +1,14 @@
-/* A stream of packets, outcomes and time for the DHCPv4 engine over a small cluster.
+/* A stream of packets, outcomes and time for the lease engine over a small cluster.
  *
  * Input: steps of one byte each. 0x80 set: the lower bits are a time that passes. Else the length
  * of a packet in units of 8 bytes (0: the last proposal is lost), and the packet follows. An ACK
  * must stand for what the model holds: the address bound to that very client [P1] [P2]. So must a
  * BOOTP answer. The last bytes of a packet also say whether the relay's option is there, which port
- * it comes to, what becomes of a proposal, and what a probe finds. */
-#include "tests/unit/node/dhcp4/dhcp4_rig.h"
+ * it comes to, what becomes of a proposal, and what a probe finds. A packet whose first byte
+ * is 3 or more, and so no BOOTP operation, is DHCPv6 after that byte; its second bit means unicast,
+ * and its upper bits choose the sender. A server identifier of 18 bytes becomes the cluster's. */
+#include "proto/rule/derived_ip.h"
+#include "tests/unit/node/dhcp6/dhcp6_rig.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -22,6 +25,27 @@ static void expect_bound(const struct rig *rig)
 	if (header->hlen > 0) {
 		assert_int_equal(lease.client_len, header->hlen + 1);
 		assert_memory_equal(lease.client + 1, header->chaddr, header->hlen);
+	}
+}
+
+/* A REPLY gives only an address that the model holds, and a derived one only to its owner. */
+static void expect_bound6(const struct rig *rig)
+{
+	struct dhcp6_message reply = rig_reply6(rig, rig->effects.reply.type);
+	struct dhcp6_address address;
+	struct dhcp6_ia ia;
+	struct lease lease;
+
+	while (reply.type == DHCP6_REPLY && dhcp6_next_ia(&reply.options, DHCP6_IA_NA, &ia)) {
+		while (dhcp6_next_address(&ia.options, &address)) {
+			if (address.valid_seconds == 0)
+				continue;
+			assert_true(model_lease_of_ip(rig->model, address.ip, &lease));
+			assert_int_equal(lease_state_at(&lease, rig->view.now_ms),
+				PXE__LEASE_STATE__LEASE_BOUND);
+			assert_true(!ip_in(address.ip, LAB6(0), 64) ||
+				    derived_ip_is_of(address.ip, lease.client, lease.client_len));
+		}
 	}
 }
 
@@ -46,8 +70,14 @@ static void expect_relay_option(const struct rig *rig, const uint8_t *packet, si
 static void carry_out(struct rig *rig, unsigned fate)
 {
 	for (unsigned round = 0; round < 4 * DHCP_PROBE_ROUNDS; round++) {
-		assert_false(rig->effects.has_reply && rig->effects.has_proposal);
-		if (rig->effects.has_reply)
+		bool is6 = ip_is6(rig->effects.reply.ip);
+		/* Only a DHCPv6 DECLINE is answered before its commit. */
+		assert_false(rig->effects.has_reply && rig->effects.has_proposal &&
+			     !(is6 && rig->effects.proposal.command.op_case ==
+					      PXE__COMMAND__OP_DECLINE));
+		if (rig->effects.has_reply && is6)
+			expect_bound6(rig);
+		else if (rig->effects.has_reply)
 			expect_bound(rig);
 		if (rig->effects.has_proposal && rig->command_bytes > 0 && (fate & 7) != 7) {
 			rig_commit(rig);
@@ -62,6 +92,24 @@ static void carry_out(struct rig *rig, unsigned fate)
 		}
 	}
 	assert_false(rig->effects.has_probe); /* the rounds of one DISCOVER are bounded */
+}
+
+static void take6(struct rig *rig, uint8_t sender, const uint8_t *data, size_t size)
+{
+	uint8_t packet[1024];
+	struct dhcp6_message message;
+
+	memcpy(packet, data, size);
+	/* Steps have lengths in units of 8 bytes; messages do not. */
+	size_t whole = size;
+	while (size > 0 && whole - size < 7 && dhcp6_decode(packet, size, &message) != DHCP6_OK)
+		size--;
+	if (dhcp6_decode(packet, size, &message) == DHCP6_OK &&
+		message.server_id.size == sizeof rig_server_duid)
+		memcpy(packet + (message.server_id.data - packet), rig_server_duid,
+			sizeof rig_server_duid);
+	rig_send6_bytes(rig, rig_input6(rig, sender >> 4, (sender & 2) != 0), packet, size);
+	carry_out(rig, whole > 0 ? packet[whole - 1] : 0);
 }
 
 static void take(struct rig *rig, const uint8_t *packet, size_t size)
@@ -85,7 +133,10 @@ static Pxe__Option give(uint8_t code, Pxe__OptionSpace space, const char *value,
 	Pxe__Option option = PXE__OPTION__INIT;
 	option.code = code;
 	option.space = space;
-	option.enterprise = space == PXE__OPTION_SPACE__OPTION_VIVSO ? 3561 : 0;
+	option.enterprise = space == PXE__OPTION_SPACE__OPTION_VIVSO ||
+					    space == PXE__OPTION_SPACE__OPTION_VENDOR6
+				    ? 3561
+				    : 0;
 	option.data = (ProtobufCBinaryData){strlen(value), (uint8_t *)(uintptr_t)value};
 	option.always = always;
 	return option;
@@ -103,9 +154,12 @@ static void configure_cluster(struct rig *rig)
 		give(121, PXE__OPTION_SPACE__OPTION_DHCP, "\x08\x0a\x0a\x01\x02\x03", false),
 		give(6, PXE__OPTION_SPACE__OPTION_VENDOR, "part", false),
 		give(1, PXE__OPTION_SPACE__OPTION_VIVSO, "part", false),
+		give(200, PXE__OPTION_SPACE__OPTION_DHCP6, text, true),
+		give(1, PXE__OPTION_SPACE__OPTION_VENDOR6, "part", false),
 		give(108, PXE__OPTION_SPACE__OPTION_DHCP, "1234", true),
 	};
-	Pxe__Option *list[] = {&options[0], &options[1], &options[2], &options[3], &options[4]};
+	Pxe__Option *list[] = {&options[0], &options[1], &options[2], &options[3], &options[4],
+		&options[5], &options[6]};
 	quirks.rapid_commit = quirks.overload = PXE__TOGGLE__TOGGLE_YES;
 	settings.n_options = sizeof list / sizeof list[0];
 	settings.options = list;
@@ -186,6 +240,10 @@ static void configure(struct rig *rig)
 	configure_boot(rig);
 	rig_subnet(rig, "far", IP(10, 1, 0, 0), "");
 	rig_pool(rig, "far", "far", IP(10, 1, 0, 50), IP(10, 1, 0, 53));
+	rig_subnet6(rig, "lab6", LAB6(0), "choice");
+	rig_subnet6(rig, "far6", FAR6(0), "");
+	rig_pool6(rig, "far6", FAR6(0x50), FAR6(0x53));
+	rig_node_ip6(rig, RIG_NODE6);
 	rig_host(rig, "n07", 7, IP(10, 0, 0, 150), false);
 	rig_host(rig, "shunned", 8, 0, true);
 	configure_cluster(rig);
@@ -215,7 +273,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			rig.ticket = 0;
 		} else {
 			size_t bytes = (size_t)step * 8 < size ? (size_t)step * 8 : size;
-			if (bytes > 0)
+			if (bytes > 0 && data[0] > DHCP4_BOOTREPLY)
+				take6(&rig, data[0], data + 1, bytes - 1);
+			else if (bytes > 0)
 				take(&rig, data, bytes);
 			data += bytes;
 			size -= bytes;
