@@ -1,0 +1,116 @@
+"""The DHCPv6 server's sockets, with dhclient: on the segment and behind a relay, and as the configuration changes."""
+
+import re
+import subprocess
+
+import ipv6
+import pytest
+
+from lab import run, spawn, wait_for
+
+
+@pytest.fixture(scope="module")
+def lab():
+    with ipv6.segment(node_addresses=True, service=False) as made:
+        for subnet in "lab", "lab6":
+            made.nodes[0].pxectl("subnet", "set", subnet, "--shared-network", "wire")
+        yield made
+
+
+def dhclient(client, *more):
+    """Runs it until it is bound. Returns its output and the address."""
+    leases, pid = client.dir / "dhclient6.leases", client.dir / "dhclient6.pid"
+    ipv6.link_local(client.ns)
+    leases.touch()
+    done = client.run("sh", "-c", f'dhclient -6 -1 -v -sf /bin/true -lf {leases} -pf {pid} "$@" eth0', "sh", *more)
+    process = wait_for("dhclient's process id", lambda: pid.exists() and pid.read_text().strip())
+    run("kill", process, check=False)
+    pid.unlink()
+    return done.stdout + done.stderr, re.findall(r"iaaddr (\S+)", leases.read_text())[-1]
+
+
+def listens(node):
+    return ":547 " in node.exec("ss", "-Hlun").stdout
+
+
+def test_dhclient_gets_its_derived_address_and_confirms_it(healthy, client):
+    first = healthy.nodes[0]
+    first.pxectl("subnet", "set", "lab6", "--dns", f"{ipv6.PREFIX6}53", "--domain", "lab.example")
+    _, address = dhclient(client)
+    assert address == ipv6.derived(client.mac)
+    told = (client.dir / "dhclient6.leases").read_text()
+    assert f"name-servers {ipv6.PREFIX6}53" in told and 'domain-search "lab.example."' in told
+    wait_for("the lease in the list", lambda: address in first.pxectl("lease", "list").stdout)
+    with healthy.receiving("dhcp6_confirm"):
+        output, again = dhclient(client)
+    assert again == address and "Solicit" not in output, output
+    assert client.udhcpc() is not None
+
+
+def test_one_node_alone_serves_and_its_lease_is_merged(healthy, client):
+    last = healthy.nodes[2]
+    for node in healthy.nodes[:2]:
+        node.kill()
+    assert dhclient(client)[1] == ipv6.derived(client.mac)
+    assert last.counters()["dhcp6_isolated_reply"] > 0
+    for node in healthy.nodes[:2]:
+        node.start()
+    healthy.wait_serving()
+    wait_for("the merged lease", lambda: ipv6.derived(client.mac) in healthy.nodes[0].pxectl("lease", "list").stdout)
+
+
+@pytest.mark.parametrize("way", ["unicast", "multicast"])
+def test_dhclient_behind_dhcrelay(healthy, client, way):
+    upstream = f"{healthy.nodes[0].ip6}%eth0" if way == "unicast" else "eth0"
+    number = next(healthy.numbers)
+    far, prefix = healthy.client(f"far{number}", f"52:54:00:79:01:{number:02x}"), f"2001:db8:f{number}::"
+    run("ip", "-n", far.ns, "link", "del", "eth0")
+    run("ip", "-n", client.ns, "link", "add", "down0", "type", "veth", "peer", "eth0", "address", far.mac, "netns", far.ns)
+    run("ip", "-n", client.ns, "link", "set", "down0", "up")
+    run("ip", "-n", far.ns, "link", "set", "eth0", "up")
+    run("ip", "-n", client.ns, "addr", "add", f"{prefix}1/64", "dev", "down0", "nodad")
+    ipv6.add_address(client.ns, f"{ipv6.PREFIX6}f{number}")
+    wait_for("the relay's addresses", lambda: not run("ip", "-n", client.ns, "addr", "show", "tentative").stdout)
+    healthy.nodes[0].pxectl("subnet", "add", f"far{number}", f"{prefix}/64")
+    relay = spawn(client.isolated("dhcrelay", "-6", "-d", "--no-pid", "-l", "down0", "-u", upstream),
+                  stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    try:
+        assert dhclient(far)[1] == ipv6.derived(far.mac, prefix=prefix)
+    finally:
+        relay.kill()
+        relay.wait()
+        healthy.nodes[0].pxectl("subnet", "remove", f"far{number}", "--force")
+
+
+def test_a_listed_pool_skips_addresses_in_use(healthy, client):
+    first, number = healthy.nodes[0], next(healthy.numbers)
+    squatter = healthy.client(f"s{number}", f"52:54:00:79:02:{number:02x}")
+    pool = [f"{ipv6.PREFIX6}{0x1000 + i:x}" for i in range(16)]
+    for address in pool[:6]:  # more than the nodes take into their fallback pools
+        ipv6.add_address(squatter.ns, address)
+    first.pxectl("pool", "add", "listed", "--subnet", "lab6", "--range", f"{pool[0]}-{pool[-1]}")
+    try:
+        assert dhclient(client)[1] in pool[6:]
+        assert sum(node.counters().get("dhcp6_probe_taken", 0) for node in healthy.nodes) > 0
+    finally:
+        first.pxectl("pool", "remove", "listed", "--force")
+
+
+def test_port_547_follows_the_configuration_and_a_conflict_is_reported(healthy, client):
+    first = healthy.nodes[0]
+    assert all(listens(node) for node in healthy.nodes)
+    first.pxectl("subnet", "remove", "lab6", "--force")
+    wait_for("port 547 to be closed", lambda: not any(listens(node) for node in healthy.nodes))
+    hold = "import socket, time; s = socket.socket(socket.AF_INET6, socket.SOCK_DGRAM); s.bind(('::', 547)); time.sleep(600)"
+    other = spawn(["ip", "netns", "exec", first.ns, "/usr/bin/python3", "-c", hold])
+    try:
+        wait_for("the other program to listen", lambda: listens(first))
+        first.pxectl("subnet", "add", "lab6", ipv6.SUBNET, "--shared-network", "wire")
+        first.wait_logged("port 547 on eth0 is in use by python3")
+        wait_for("the warning", lambda: "547" in healthy.nodes[1].pxectl("status", check=False).stdout)
+        assert dhclient(client)[1] == ipv6.derived(client.mac)
+    finally:
+        other.kill()
+        other.wait()
+    wait_for("pxed to take the port", lambda: "pxed" in first.exec("ss", "-Hlunp", "sport = :547").stdout)
+    wait_for("the warning to end", lambda: "547" not in healthy.nodes[1].pxectl("status", check=False).stdout)
