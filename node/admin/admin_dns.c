@@ -16,7 +16,7 @@
 
 struct row {
 	Pxe__DnsName name;
-	uint8_t ip[4];
+	uint8_t ip[IP_BYTES_MAX];
 	char owner[DHCP4_DOMAIN_BYTES], text[TEXT_MAX];
 };
 
@@ -67,10 +67,8 @@ static void add_row(struct rows *rows, Pxe__DnsNameState state, const char *name
 	row->name.since_ms = (uint64_t)since_s * 1000;
 	snprintf(row->text, sizeof row->text, "%s", text);
 	row->name.text = row->text;
-	if (ip != 0) {
-		msg_ip4_put(ip_v4(ip), row->ip);
-		row->name.ip = (ProtobufCBinaryData){4, row->ip};
-	}
+	if (ip != 0)
+		row->name.ip = msg_ip_field(ip, row->ip);
 	rows->list[rows->count++] = &row->name;
 }
 
@@ -100,7 +98,7 @@ static void add_denial(struct rows *rows, const struct dns_address *address)
 		dns_explain_denial((enum dns_denial)address->denial));
 }
 
-static bool has_a_record(const struct dns_address *address)
+static bool has_address_record(const struct dns_address *address)
 {
 	ipaddr ips[DNS_SET_MAX];
 	uint32_t ttl_s;
@@ -125,7 +123,7 @@ static void add_holder(struct rows *rows, const struct dns_address *address)
 	if (forward->fault != DNS_FAULT_NONE || reverse->fault != DNS_FAULT_NONE) {
 		add_fault(rows, forward->fault != DNS_FAULT_NONE ? forward : reverse, name,
 			address->ip);
-	} else if (!has_a_record(address)) {
+	} else if (!has_address_record(address)) {
 		add_row(rows, PXE__DNS_NAME_STATE__DNS_NAME_TAKEN, name, address->ip, 0,
 			"the name already has the maximum number of addresses");
 	} else if (!dns_entry_is_confirmed(plan, forward)) {
@@ -177,7 +175,7 @@ static void add_all(struct rows *rows)
 			add_fault(rows, &name->entry, name->text, 0);
 		else
 			add_row(rows, PXE__DNS_NAME_STATE__DNS_NAME_REMOVING, name->text, 0,
-				name->entry.asked_s, "");
+				name->entry.asked_s, name->entry.is_ip6 ? "AAAA records" : "");
 	}
 	rows->status.checking = (uint32_t)dns_plan_checking(plan) + rows->report->is_behind;
 }
@@ -262,7 +260,7 @@ void admin_on_dns(
 	struct rows rows = {.admin = admin, .report = &report, .all = query->all};
 	struct replica_view view;
 	const Pxe__Member *leader;
-	uint8_t ip[4];
+	uint8_t ip[IP_BYTES_MAX];
 
 	pxe__dns_status__init(&rows.status);
 	rows.status.now_ms = replica_now_ms(admin->config.replica);
@@ -274,8 +272,7 @@ void admin_on_dns(
 		admin_reply_body(admin, client, &rows.status.base);
 		return;
 	}
-	msg_ip4_put(ip_v4(report.server_ip), ip);
-	rows.status.server_ip = (ProtobufCBinaryData){4, ip};
+	rows.status.server_ip = msg_ip_field(report.server_ip, ip);
 	rows.status.key = report.key;
 	rows.status.problem = report.problem;
 	rows.status.problem_ms = report.problem_ms;

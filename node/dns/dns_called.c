@@ -88,10 +88,38 @@ static bool is_name_of_node(const struct model *model, ipaddr ip, const struct d
 		dns_label(members[i]->name, "", true, label);
 		dns_label(members[i]->name, "", false, first);
 		if ((strcmp(label, called->label) == 0 || strcmp(first, called->label) == 0) &&
-			msg_ip_get(members[i]->serve_ip) != ip)
+			msg_ip_get(members[i]->serve_ip) != ip &&
+			msg_ip_get(members[i]->serve_ip6) != ip)
 			return true;
 	}
 	return false;
+}
+
+static bool is_same_client(const struct lease *one, const struct lease *other)
+{
+	return one->client_len == other->client_len &&
+	       memcmp(one->client, other->client, one->client_len) == 0;
+}
+
+/* A name leads to one machine in both families. Where two have it already, as after a restart, the
+ * older lease keeps it. */
+static bool is_name_of_other_machine(struct dns_plan *plan, const struct model *model, ipaddr ip,
+	const struct dns_called *called)
+{
+	struct dns_name *other = dns_plan_name(plan, called->name, !ip_is6(ip));
+	const struct dns_address *address = dns_plan_address(plan, ip);
+	struct lease lease, rival;
+
+	if (other == NULL || other->holder == NULL || !model_lease_of_ip(model, ip, &lease) ||
+		!model_lease_of_ip(model, other->holder->ip, &rival) ||
+		is_same_client(&lease, &rival))
+		return false;
+	bool has_it = address != NULL && address->name != NULL &&
+		      strcmp(address->name->text, called->name) == 0;
+	if ((has_it || !plan->filled) && called->rank < other->holder->rank)
+		return false;
+	other->is_contested = true;
+	return true;
 }
 
 static void protect_names(struct dns_plan *plan, const struct model *model, ipaddr ip,
@@ -103,10 +131,12 @@ static void protect_names(struct dns_plan *plan, const struct model *model, ipad
 		called->denial = DNS_DENIED_HOST;
 	else if (is_name_of_node(model, ip, called))
 		called->denial = DNS_DENIED_NODE;
+	else if (is_name_of_other_machine(plan, model, ip, called))
+		called->denial = DNS_DENIED_MACHINE;
 	else
 		return;
 	if (!plan->filled) { /* an earlier release may have registered it */
-		dns_plan_recall(plan, called->name, 0, now_s);
+		dns_plan_recall(plan, called->name, ip, now_s);
 		dns_plan_recall(plan, NULL, ip, now_s);
 	}
 	called->name[0] = '\0';
@@ -132,9 +162,7 @@ static bool has_moved(const struct model *model, ipaddr ip, ipaddr old_ip)
 	struct lease lease, old;
 
 	return model_lease_of_ip(model, ip, &lease) && model_lease_of_ip(model, old_ip, &old) &&
-	       lease.client_len == old.client_len &&
-	       memcmp(lease.client, old.client, lease.client_len) == 0 &&
-	       lease.started_ms > old.started_ms;
+	       is_same_client(&lease, &old) && lease.started_ms > old.started_ms;
 }
 
 /* A lease that ran out keeps its name, but gets none: its machine may have given it back. */

@@ -1,7 +1,7 @@
 /* node/dns/dns_entry.c: what one entry of the plan should have in DNS, and what is known of it. */
 #include "node/dns/dns_plan_impl.h"
 
-#include <stdio.h>
+#include "proto/base/strbuf.h"
 
 bool dns_entry_is_confirmed(const struct dns_plan *plan, const struct dns_entry *entry)
 {
@@ -26,15 +26,20 @@ bool dns_entry_is_doubtful(const struct dns_entry *entry)
 	       dns_plan_as_name(entry)->holder != NULL;
 }
 
+/* RFC 1035 §3.5, RFC 3596 §2.5 */
 const char *dns_entry_name(const struct dns_entry *entry, char ret_text[DHCP4_DOMAIN_BYTES])
 {
-	uint32_t ip;
-
 	if (!entry->is_reverse)
 		return dns_plan_as_name(entry)->text;
-	ip = ip_v4(dns_plan_as_address(entry)->ip);
-	snprintf(ret_text, DHCP4_DOMAIN_BYTES, "%u.%u.%u.%u." DNS_REVERSE_ZONE, ip & 0xff,
-		ip >> 8 & 0xff, ip >> 16 & 0xff, ip >> 24);
+	struct strbuf text = strbuf_over(ret_text, DHCP4_DOMAIN_BYTES);
+	uint8_t bytes[IP_BYTES_MAX];
+
+	for (size_t i = ip_write(dns_plan_as_address(entry)->ip, bytes); i-- > 0;)
+		if (entry->is_ip6)
+			strbuf_printf(&text, "%x.%x.", bytes[i] & 0xfu, (unsigned)bytes[i] >> 4);
+		else
+			strbuf_printf(&text, "%u.", bytes[i]);
+	strbuf_add(&text, entry->is_ip6 ? "ip6.arpa" : "in-addr.arpa");
 	return ret_text;
 }
 

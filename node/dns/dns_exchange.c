@@ -45,12 +45,27 @@ static void refill(struct dns_exchange *exchange, uint32_t now_s)
 
 /* ---- sending */
 
+/* Each of the two jobs of a name would invalidate the marks that the other has read. */
+static bool awaits_other_family(const struct dns_exchange *exchange, const struct dns_job *job)
+{
+	if (job->has_begun || job->entry->is_reverse)
+		return false;
+	const struct dns_name *other =
+		dns_plan_name(exchange->plan, job->owner, !job->entry->is_ip6);
+
+	for (size_t i = 0; other != NULL && i < DNS_JOBS_MAX; i++)
+		if (exchange->job[i].entry == &other->entry)
+			return exchange->job[i].has_begun;
+	return false;
+}
+
 static bool can_send(const struct dns_exchange *exchange, size_t index, uint32_t now_s)
 {
 	const struct dns_job *job = &exchange->job[index];
 
 	return job->entry != NULL && exchange->awaits[index] == NULL && job->resume_s <= now_s &&
-	       !(job->step == DNS_STEP_UPDATE && dns_entry_awaits_name(job->entry));
+	       !(job->step == DNS_STEP_UPDATE && dns_entry_awaits_name(job->entry)) &&
+	       !awaits_other_family(exchange, job);
 }
 
 static bool shares_updates_of(const struct dns_job *job, const char *zone)
@@ -76,6 +91,7 @@ static struct dns_request *open_request(struct dns_exchange *exchange, size_t in
 	*request = (struct dns_request){.is_open = true, .id = exchange->next_id++, .job_count = 1};
 	request->is_update = exchange->job[index].step == DNS_STEP_UPDATE;
 	request->is_unsigned = !request->is_update && exchange->job[index].asks_unsigned;
+	exchange->job[index].has_begun = true;
 	exchange->awaits[index] = request;
 	exchange->open_count++;
 	return request;
@@ -101,6 +117,7 @@ static size_t build_update(
 		const struct dns_job *job = &exchange->job[i];
 		if (!can_send(exchange, i, now_s) ||
 			!shares_updates_of(job, jobs[0]->outcome.zone) ||
+			job->entry->is_ip6 != jobs[0]->entry->is_ip6 ||
 			has_owner(jobs, request->job_count, job->owner))
 			continue;
 		bytes += dns_message_job_bytes(job);

@@ -3,7 +3,8 @@
  * Each job has at most one message outstanding. A zone has one shared update outstanding at a time;
  * the jobs that become ready meanwhile share the next one, because a server writes each update to
  * its disk. If a shared update fails, each of its jobs sends its own, so that an error counts only
- * for the name that caused it.
+ * for the name that caused it. A and AAAA records never share an update, since a server may allow
+ * only one type, and the two jobs of one name run one after the other.
  */
 #ifndef NODE_DNS_DNS_EXCHANGE_H
 #define NODE_DNS_DNS_EXCHANGE_H

@@ -20,6 +20,11 @@ static void explain_error(
 		snprintf(text, DNS_EXPLAIN_BYTES,
 			"%s: give the nodes a key that may update %.200s: pxectl dns key set FILE",
 			rcode, entry->zone);
+	} else if (is_denied && entry->is_ip6 && !entry->is_reverse) {
+		snprintf(text, DNS_EXPLAIN_BYTES,
+			"%s: let the key %.80s update the AAAA records of %.120s in the zone %.100s "
+			"(BIND: grant A AAAA DHCID in update-policy; Knot: update-type of the acl)",
+			rcode, key, name, entry->zone);
 	} else if (is_denied) {
 		snprintf(text, DNS_EXPLAIN_BYTES,
 			"%s: let the key %.80s update %.140s in the zone %.120s (BIND: "
@@ -95,6 +100,8 @@ const char *dns_explain_denial(enum dns_denial denial)
 	case DNS_DENIED_NONE: break;
 	case DNS_DENIED_HOST: return "the name belongs to a declared host";
 	case DNS_DENIED_NODE: return "the name belongs to a node";
+	case DNS_DENIED_MACHINE:
+		return "another machine claimed the same name first, in the other address family";
 	case DNS_DENIED_SERVICE:
 		return "clients use this name to find a service, so it is never registered; add its "
 		       "records by hand";

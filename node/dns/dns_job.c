@@ -1,7 +1,5 @@
 #include "node/dns/dns_job.h"
 
-#include "proto/msg/msg_ip.h"
-
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
@@ -94,7 +92,7 @@ static void resolve_doubt(struct dns_job *job, uint32_t now_s)
 	ipaddr ips[DNS_SET_MAX];
 
 	for (size_t i = 0; i < job->found.value_count; i++)
-		ips[i] = msg_ip_get((ProtobufCBinaryData){4, job->found.value[i].data});
+		ips[i] = ip_read(job->found.value[i].data, job->found.value[i].bytes);
 	dns_plan_resolve(job->plan, job->entry, ips, job->found.value_count, now_s);
 }
 
@@ -126,11 +124,10 @@ static void on_wildcard(struct dns_job *job, const struct dns_answer *answer, ui
 {
 	bool has_wildcard = answer->rcode == DNS_NOERROR || answer->answers.count > 0;
 
-	if (job->found.mark_count == 0 && !job->is_written) {
-		dns_job_end(
-			job, has_wildcard ? DNS_FAULT_WILDCARD : DNS_FAULT_FOREIGN, DNS_NOERROR);
-	} else if (job->found.mark_count == 0 && has_wildcard) {
+	if (job->found.mark_count == 0 && has_wildcard) {
 		dns_job_end(job, DNS_FAULT_WILDCARD, DNS_NOERROR);
+	} else if (!dns_records_are_marked(&job->found) && !job->is_written) {
+		dns_job_end(job, DNS_FAULT_FOREIGN, DNS_NOERROR);
 	} else {
 		if (has_wildcard) /* the cluster's records hide the wildcard, so they are removed */
 			job->wanted.value_count = job->wanted.mark_count = 0;
@@ -229,7 +226,7 @@ void dns_job_on_query(struct dns_job *job, const struct dns_answer *answer, uint
 	} else if (job->step == DNS_STEP_MARKS) {
 		bool are_ours =
 			dns_records_read_marks(&job->found, job->entry, job->cluster, answer);
-		if (job->found.mark_count > 0)
+		if (dns_records_are_marked(&job->found))
 			job->step = DNS_STEP_VALUES;
 		else
 			decide(job, !are_ours, now_s);

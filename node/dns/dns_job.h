@@ -1,7 +1,7 @@
 /* node/dns/dns_job.h: the queries and the update that bring one entry of the plan in order. Pure.
  *
  *     .--> ZONE --> MARKS --> VALUES --> WILDCARD --> UPDATE --.
- *     |    SOA      DHCID     A or PTR   *.domain              |        any step --> DONE
+ *     |    SOA      DHCID     A/AAAA/PTR *.domain              |        any step --> DONE
  *     `------------------------ read back ---------------------'
  *
  * Steps that cannot change the result are skipped. The zone is found as nsupdate finds it: by the SOA
@@ -33,6 +33,7 @@ struct dns_job {
 	size_t parent_at;               /* PARENT: offset in `owner` of the name to query */
 	unsigned aliases, rereads;
 	uint32_t resume_s;  /* no message is sent before */
+	bool has_begun;     /* a message was sent */
 	bool exists;        /* the server answers for the name, perhaps from a wildcard */
 	bool is_written;    /* an update was accepted */
 	bool asks_unsigned; /* the server denied a signed query */

@@ -91,7 +91,7 @@ static void on_closed(uv_handle_t *handle)
 
 int dns_link_open(const struct dns_link_config *config, struct dns_link **ret_link)
 {
-	struct sockaddr_in address = net_address4(ip_v4(config->ip), config->port);
+	union net_address address = net_address(config->ip, config->port);
 	struct dns_link *link = mem_calloc(1, sizeof *link);
 	int rc;
 
@@ -102,8 +102,7 @@ int dns_link_open(const struct dns_link_config *config, struct dns_link **ret_li
 		free(link);
 		return rc;
 	}
-	rc = uv_tcp_connect(
-		&link->connect, &link->tcp, (const struct sockaddr *)&address, on_connected);
+	rc = uv_tcp_connect(&link->connect, &link->tcp, &address.any, on_connected);
 	if (rc != 0) { /* no route, say */
 		dns_link_close(link);
 		return rc;

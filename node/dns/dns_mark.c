@@ -28,6 +28,12 @@ struct dns_mark dns_mark_of_name(const uint8_t cluster_id[16], const char *name)
 	return mark;
 }
 
+struct dns_mark dns_mark_for_ip6(struct dns_mark mark)
+{
+	mark.data[1] = 2; /* a DUID */
+	return mark;
+}
+
 struct dns_mark dns_mark_of_record(const struct dns_mark *name_mark, const struct dns_value *value)
 {
 	uint8_t digest[SHA256_BYTES];

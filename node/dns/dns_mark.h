@@ -5,11 +5,14 @@
  * It has two forms:
  *
  *   name mark     the whole digest; one for a name. Releases up to 0.2.0 know only this form.
- *   record mark   the last four bytes of the digest are replaced by a hash of one A or PTR record;
+ *   record mark   the last four bytes of the digest are replaced by a hash of one record;
  *                 one for each record that the cluster wrote.
  *
  * With record marks, any node can tell the cluster's records from those that a person added to the
  * same name, without remembering what was written.
+ *
+ * The identifier type of a mark says which address family it is for, since the A and AAAA records of
+ * a name are written apart and share its DHCID records.
  */
 #ifndef NODE_DNS_DNS_MARK_H
 #define NODE_DNS_DNS_MARK_H
@@ -24,8 +27,10 @@ struct dns_mark {
 
 /* `name` must be valid (dhcp4_domain.h); its case does not matter. */
 struct dns_mark dns_mark_of_name(const uint8_t cluster_id[16], const char *name);
+/* The same mark for the records of IPv6. */
+struct dns_mark dns_mark_for_ip6(struct dns_mark mark);
 struct dns_mark dns_mark_of_record(const struct dns_mark *name_mark, const struct dns_value *value);
-/* Is the DHCID record a mark of this cluster and name, in either form? */
+/* Is the DHCID record a mark of this cluster, name and family, in either form? */
 bool dns_mark_is_ours(const struct dns_mark *name_mark, const struct dns_value *dhcid);
 
 #endif

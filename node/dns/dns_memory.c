@@ -13,8 +13,9 @@
 #include <unistd.h>
 
 #define FILE_NAME  "dns-gone"
+#define IP6_SUFFIX " AAAA"
 #define PAUSE_MS   10000
-#define BYTES_MAX  ((size_t)DNS_GONE_MAX * (DHCP4_DOMAIN_BYTES + 1))
+#define BYTES_MAX  ((size_t)DNS_GONE_MAX * (DHCP4_DOMAIN_BYTES + sizeof IP6_SUFFIX))
 #define PATH_BYTES 512
 
 struct dns_memory {
@@ -34,9 +35,10 @@ char *dns_memory_text(const struct dns_plan *plan)
 	struct strbuf text = {0};
 
 	for (const struct dns_entry *at = plan->first_gone; at != NULL; at = at->next_gone) {
-		strbuf_printf(&text, "%s\n",
+		strbuf_printf(&text, "%s%s\n",
 			at->is_reverse ? TEXT_IP(((const struct dns_address *)at)->ip)
-				       : ((const struct dns_name *)at)->text);
+				       : ((const struct dns_name *)at)->text,
+			!at->is_reverse && at->is_ip6 ? IP6_SUFFIX : "");
 	}
 	return strbuf_take(&text);
 }
@@ -47,11 +49,18 @@ void dns_memory_read(struct dns_plan *plan, char *text, uint32_t now_s)
 	ipaddr ip;
 
 	for (char *line = strtok_r(text, "\n", &rest); line != NULL;
-		line = strtok_r(NULL, "\n", &rest))
+		line = strtok_r(NULL, "\n", &rest)) {
+		char *suffix = strchr(line, ' ');
+		bool is_ip6 = suffix != NULL && strcmp(suffix, IP6_SUFFIX) == 0;
+
+		if (is_ip6)
+			*suffix = '\0';
 		if (text_ip_parse(line, &ip) == 0)
 			dns_plan_recall(plan, NULL, ip, now_s);
-		else if (dhcp4_domain_is_valid(line) && line[strlen(line) - 1] != '.')
-			dns_plan_recall(plan, line, 0, now_s);
+		else if (line[0] != '\0' && dhcp4_domain_is_valid(line) &&
+			 line[strlen(line) - 1] != '.')
+			dns_plan_recall(plan, line, is_ip6 ? IP6_ANY : 0, now_s);
+	}
 }
 
 /* ---- file */

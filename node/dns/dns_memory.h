@@ -2,7 +2,8 @@
  * that a restart, or a power cut while the name server is away, forgets none. It is written when they
  * wait for longer than usual, and at the end. Loop thread; a worker writes.
  *
- * A line each: a name, or an address whose PTR record is to go.
+ * A line each: a name whose A records are to go, a name followed by " AAAA", or an address whose PTR
+ * record is to go. Releases without IPv6 skip the lines that they do not know.
  */
 #ifndef NODE_DNS_DNS_MEMORY_H
 #define NODE_DNS_DNS_MEMORY_H

@@ -6,7 +6,8 @@
 
 static size_t records_bytes(const struct dns_records *records, size_t head_bytes)
 {
-	size_t bytes = records->mark_count * (head_bytes + DNS_MARK_BYTES);
+	size_t bytes =
+		(records->mark_count + 2 * records->kept_count) * (head_bytes + DNS_MARK_BYTES);
 
 	for (size_t i = 0; i < records->value_count; i++)
 		bytes += head_bytes + records->value[i].bytes;
@@ -23,10 +24,13 @@ size_t dns_message_job_bytes(const struct dns_job *job)
 
 static void put_prerequisites(struct dns_update *update, const struct dns_job *job)
 {
-	if (job->found.mark_count == 0)
+	if (!dns_records_are_marked(&job->found))
 		dns_need_unused(update, job->owner);
 	for (size_t i = 0; i < job->found.mark_count; i++)
 		dns_need_record(update, job->owner, DNS_TYPE_DHCID, job->found.mark[i].data,
+			DNS_MARK_BYTES);
+	for (size_t i = 0; i < job->found.kept_count; i++)
+		dns_need_record(update, job->owner, DNS_TYPE_DHCID, job->found.kept[i].data,
 			DNS_MARK_BYTES);
 }
 
@@ -37,8 +41,12 @@ static void put_changes(struct dns_update *update, const struct dns_job *job)
 
 	for (size_t i = 0; i < found->value_count; i++)
 		dns_remove_record(update, job->owner, type, &found->value[i]);
-	if (found->mark_count > 0)
+	if (dns_records_are_marked(found))
 		dns_remove(update, job->owner, DNS_TYPE_DHCID);
+	for (size_t i = 0; i < found->kept_count; i++)
+		dns_add(update, job->owner, DNS_TYPE_DHCID,
+			wanted->mark_count > 0 ? wanted->ttl_s : found->ttl_s, found->kept[i].data,
+			DNS_MARK_BYTES);
 	for (size_t i = 0; i < wanted->value_count; i++)
 		dns_add(update, job->owner, type, wanted->ttl_s, wanted->value[i].data,
 			wanted->value[i].bytes);

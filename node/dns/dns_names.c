@@ -117,23 +117,35 @@ static struct dns_address *get_address(struct dns_plan *plan, ipaddr ip, uint32_
 	address = mem_calloc(1, sizeof *address);
 	address->ip = ip;
 	address->entry.is_reverse = true;
+	address->entry.is_ip6 = ip_is6(ip);
 	hash_table_put(&plan->addresses, hash_ip(ip), address);
 	list_add(plan, &address->entry, DNS_QUIET, now_s);
 	return address;
 }
 
-static struct dns_name *get_name(struct dns_plan *plan, const char *text, uint32_t now_s)
+struct dns_name *dns_plan_name(const struct dns_plan *plan, const char *text, bool is_ip6)
 {
 	uint32_t hash = dns_plan_hash(text);
 	struct dns_name *name;
 	size_t cursor = 0;
 
 	while ((name = hash_table_next(&plan->names, hash, &cursor)) != NULL)
-		if (strcmp(name->text, text) == 0)
+		if (name->entry.is_ip6 == is_ip6 && strcmp(name->text, text) == 0)
 			return name;
+	return NULL;
+}
+
+/* In the family of `ip`. */
+static struct dns_name *get_name(struct dns_plan *plan, const char *text, ipaddr ip, uint32_t now_s)
+{
+	struct dns_name *name = dns_plan_name(plan, text, ip_is6(ip));
+
+	if (name != NULL)
+		return name;
 	name = mem_calloc(1, sizeof *name + strlen(text) + 1);
+	name->entry.is_ip6 = ip_is6(ip);
 	memcpy(name->text, text, strlen(text) + 1);
-	hash_table_put(&plan->names, hash, name);
+	hash_table_put(&plan->names, dns_plan_hash(text), name);
 	list_add(plan, &name->entry, DNS_QUIET, now_s);
 	return name;
 }
@@ -289,6 +301,11 @@ static void leave(struct dns_plan *plan, struct dns_address *address, uint32_t n
 		touch_unknown(plan, address, now_s);
 	if (name->holder == address) {
 		name->holder = name->order.first;
+		plan->scan_due |=
+			name->is_contested ||
+			(name->holder != NULL && name->holder->rank != DNS_DECLARED &&
+				dns_plan_name(plan, name->text, !name->entry.is_ip6) != NULL);
+		name->is_contested = false;
 		if (name->holder != NULL)
 			dns_plan_touch(plan, &name->holder->entry, now_s);
 	}
@@ -344,7 +361,7 @@ static void set(struct dns_plan *plan, struct dns_address *address, const char *
 		leave(plan, address, now_s);
 		address->rank = rank;
 		if (name != NULL)
-			enter(plan, address, get_name(plan, name, now_s), now_s);
+			enter(plan, address, get_name(plan, name, address->ip, now_s), now_s);
 	} else if (address->rank != rank) {
 		dns_order_remove(&address->name->order, address);
 		address->rank = rank;
@@ -424,7 +441,7 @@ void dns_plan_drop(struct dns_plan *plan, ipaddr ip, uint32_t now_s)
 
 void dns_plan_recall(struct dns_plan *plan, const char *name, ipaddr ip, uint32_t now_s)
 {
-	struct dns_entry *entry = name != NULL ? &get_name(plan, name, now_s)->entry
+	struct dns_entry *entry = name != NULL ? &get_name(plan, name, ip, now_s)->entry
 					       : &get_address(plan, ip, now_s)->entry;
 
 	entry->maybe = true;

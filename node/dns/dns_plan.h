@@ -2,8 +2,9 @@
  * to the name server next. Pure, but for the heap memory it owns.
  *
  * The state of the cluster says what each address is called (dns_plan_set()). From that follows what
- * each owner name is to have in DNS: a name its addresses, an address in in-addr.arpa its name. Each
- * such entry is on exactly one list:
+ * each owner name is to have in DNS: a name its addresses, an address its name. A name has an entry
+ * for each address family, so that its A and AAAA records succeed and fail apart. Each entry is on
+ * exactly one list:
  *
  *            changed
  *     QUIET ---------> CHANGED --> UNDER_WAY --> RIGHT     again after an hour
@@ -31,7 +32,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define DNS_SET_MAX     16     /* addresses of one name */
+#define DNS_SET_MAX     16     /* addresses of one name and family */
 #define DNS_GONE_MAX    100000 /* removed and not confirmed; of more, the newest are forgotten */
 #define DNS_CHECK_S     3600   /* what is right is looked at again */
 #define DNS_AGAIN_S     60     /* what was refused is tried again */
@@ -77,6 +78,7 @@ enum dns_denial {
 	DNS_DENIED_NONE,
 	DNS_DENIED_HOST,    /* an unknown client asks for the name of a declared host */
 	DNS_DENIED_NODE,    /* ... or of a node */
+	DNS_DENIED_MACHINE, /* ... or of another machine, which has it in the other family */
 	DNS_DENIED_SERVICE, /* a host has a name such as "wpad" */
 	DNS_DENIED_DOMAIN,  /* the domain is malformed, or leaves no room for the label */
 };
@@ -94,6 +96,7 @@ struct dns_entry {
 	uint32_t term;        /* of the plan, when that outcome came; 0: there is none */
 	const char *zone;     /* of that outcome; belongs to the plan */
 	bool is_reverse;      /* a dns_address, else a dns_name */
+	bool is_ip6;          /* of an IPv6 address, or of AAAA records */
 	bool had_mark;        /* this process saw a mark of the cluster there */
 	bool is_retry;        /* under way, and taken from WRONG */
 	bool maybe;           /* something of ours may be there */
@@ -115,13 +118,14 @@ struct dns_address {
 };
 
 struct dns_name {
-	struct dns_entry entry; /* of its A records */
+	struct dns_entry entry; /* of its A or its AAAA records */
 	struct dns_address *first, *last_declared, *holder;
 	struct dns_order order; /* the same addresses */
 	bool is_foreign;        /* when it was last tried: no address is told to have it */
 	/* Several asked for it before this process started: the one whose address is in DNS keeps it.
 	 * Until that is known, no address gets a PTR record for it. */
 	bool is_doubtful;
+	bool is_contested; /* its holder keeps an address of the other family from the name */
 	char text[];
 };
 
@@ -136,6 +140,7 @@ struct dns_plan {
 	struct dns_queue list[DNS_LISTS];
 	bool filled;        /* the state was read once: who has a name keeps it */
 	bool follows;       /* we do not lead */
+	bool scan_due;      /* a name changed hands, which may change a DNS_DENIED_MACHINE */
 	size_t to_check;    /* of those that are RIGHT, the first so many are due now */
 	uint32_t term;      /* counts the changes of this node's role, from 1 */
 	uint32_t check_s;   /* when dns_plan_check() last began */
@@ -163,7 +168,8 @@ void dns_plan_take(struct dns_plan *plan, ipaddr ip, uint32_t now_s);
 void dns_plan_filled(struct dns_plan *plan);
 /* The state does not know the address any more: as without a name, then forgotten. */
 void dns_plan_drop(struct dns_plan *plan, ipaddr ip, uint32_t now_s);
-/* A name, or (NULL) an address, that was there before this process: removed, unless it is wanted. */
+/* A name in the family of `ip`, or (NULL) the address itself, that was there before this process:
+ * removed, unless it is wanted. */
 void dns_plan_recall(struct dns_plan *plan, const char *name, ipaddr ip, uint32_t now_s);
 
 /* Something changed that may have been why the server refused: all that it did is tried again. */
@@ -213,5 +219,7 @@ const char *dns_entry_value(const struct dns_entry *entry, uint32_t *ret_ttl_s);
 /* Has the address the name that it asks for? Else another one has it: *ret_holder. */
 bool dns_address_holds(const struct dns_address *address, ipaddr *ret_holder);
 struct dns_address *dns_plan_address(const struct dns_plan *plan, ipaddr ip);
+/* NULL: the plan has no such entry. */
+struct dns_name *dns_plan_name(const struct dns_plan *plan, const char *text, bool is_ip6);
 
 #endif

@@ -8,8 +8,6 @@
 
 #include "node/dns/dns_plan.h"
 
-#define DNS_REVERSE_ZONE "in-addr.arpa"
-
 uint32_t dns_plan_hash(const char *text);
 
 /* The address or the name that the entry is of. */

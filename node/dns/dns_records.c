@@ -1,20 +1,24 @@
 #include "node/dns/dns_records.h"
 
-#include "proto/msg/msg_ip.h"
-
 #include <string.h>
+
+bool dns_records_are_marked(const struct dns_records *found)
+{
+	return found->mark_count + found->kept_count > 0;
+}
 
 enum dns_type dns_records_type(const struct dns_entry *entry)
 {
-	return entry->is_reverse ? DNS_TYPE_PTR : DNS_TYPE_A;
+	return entry->is_reverse ? DNS_TYPE_PTR : entry->is_ip6 ? DNS_TYPE_AAAA : DNS_TYPE_A;
 }
 
 static struct dns_mark name_mark_of(
-	const struct dns_entry *entry, const struct dns_cluster *cluster)
+	const struct dns_entry *entry, const struct dns_cluster *cluster, bool is_ip6)
 {
 	char name[DHCP4_DOMAIN_BYTES];
+	struct dns_mark mark = dns_mark_of_name(cluster->id, dns_entry_name(entry, name));
 
-	return dns_mark_of_name(cluster->id, dns_entry_name(entry, name));
+	return is_ip6 ? dns_mark_for_ip6(mark) : mark;
 }
 
 static bool has_mark(const struct dns_records *records, const struct dns_mark *mark)
@@ -58,16 +62,14 @@ static void add_wanted_values(struct dns_records *wanted, const struct dns_entry
 		return;
 	}
 	wanted->value_count = dns_entry_ips(entry, ips, &wanted->ttl_s);
-	for (size_t i = 0; i < wanted->value_count; i++) {
-		wanted->value[i].bytes = 4;
-		msg_ip4_put(ip_v4(ips[i]), wanted->value[i].data);
-	}
+	for (size_t i = 0; i < wanted->value_count; i++)
+		wanted->value[i].bytes = ip_write(ips[i], wanted->value[i].data);
 }
 
 void dns_records_wanted(const struct dns_entry *entry, const struct dns_cluster *cluster,
 	struct dns_records *ret_wanted)
 {
-	struct dns_mark name_mark = name_mark_of(entry, cluster);
+	struct dns_mark name_mark = name_mark_of(entry, cluster, entry->is_ip6);
 
 	*ret_wanted = (struct dns_records){.value_count = 0};
 	add_wanted_values(ret_wanted, entry);
@@ -85,17 +87,22 @@ void dns_records_wanted(const struct dns_entry *entry, const struct dns_cluster 
 bool dns_records_read_marks(struct dns_records *found, const struct dns_entry *entry,
 	const struct dns_cluster *cluster, const struct dns_answer *answer)
 {
-	struct dns_mark name_mark = name_mark_of(entry, cluster);
+	struct dns_mark name_mark = name_mark_of(entry, cluster, entry->is_ip6);
+	struct dns_mark other_mark = name_mark_of(entry, cluster, !entry->is_ip6);
 	struct dns_section section = answer->answers;
 	struct dns_record record;
 
 	while (dns_section_next(&section, DNS_TYPE_DHCID, &record)) {
-		if (!dns_mark_is_ours(&name_mark, &record.value) ||
-			found->mark_count == DNS_SET_MAX) {
-			found->mark_count = 0;
+		bool is_kept = dns_mark_is_ours(&other_mark, &record.value);
+		struct dns_mark *marks = is_kept ? found->kept : found->mark;
+		size_t *count = is_kept ? &found->kept_count : &found->mark_count;
+
+		if (!(is_kept || dns_mark_is_ours(&name_mark, &record.value)) ||
+			*count == DNS_SET_MAX) {
+			found->mark_count = found->kept_count = 0;
 			return false;
 		}
-		memcpy(found->mark[found->mark_count++].data, record.value.data, DNS_MARK_BYTES);
+		memcpy(marks[(*count)++].data, record.value.data, DNS_MARK_BYTES);
 		found->ttl_s = record.ttl_s;
 	}
 	return true;
@@ -117,15 +124,14 @@ static bool could_be_ours(const struct dns_cluster *cluster, struct dns_record *
 {
 	if (record->type == DNS_TYPE_PTR)
 		return record->value.bytes > 0;
-	return record->value.bytes == 4 &&
-	       cluster->has_subnet_of(
-		       cluster->ctx, msg_ip_get((ProtobufCBinaryData){4, record->value.data}));
+	return cluster->has_subnet_of(
+		cluster->ctx, ip_read(record->value.data, record->value.bytes));
 }
 
 void dns_records_read_values(struct dns_records *found, const struct dns_entry *entry,
 	const struct dns_cluster *cluster, const struct dns_answer *answer)
 {
-	struct dns_mark name_mark = name_mark_of(entry, cluster);
+	struct dns_mark name_mark = name_mark_of(entry, cluster, entry->is_ip6);
 	struct dns_section section = answer->answers;
 	enum dns_type type = dns_records_type(entry);
 	struct dns_records wanted = {.value_count = 0};
@@ -139,8 +145,11 @@ void dns_records_read_values(struct dns_records *found, const struct dns_entry *
 		     (dns_entry_is_declared(entry) || !has_any(answer, type, &wanted));
 	while (dns_section_next(&section, type, &record)) {
 		struct dns_mark mark = dns_mark_of_record(&name_mark, &record.value);
-		bool is_ours = has_mark(found, &mark) || has_value(&wanted, &record.value) ||
+		bool is_ours = has_mark(found, &mark) ||
+			       (found->mark_count > 0 && has_value(&wanted, &record.value)) ||
 			       (must_guess && could_be_ours(cluster, &record));
+		if (found->kept_count > 0)
+			found->ttl_s = record.ttl_s;
 		if (!is_ours)
 			found->has_others = true;
 		else if (found->value_count < DNS_SET_MAX)

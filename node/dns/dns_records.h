@@ -18,15 +18,21 @@ struct dns_cluster {
 	bool (*has_subnet_of)(const void *ctx, ipaddr ip);
 };
 
-/* The A or PTR records of a name, and their marks. */
+/* The A, AAAA or PTR records of a name, and their marks. */
 struct dns_records {
 	size_t value_count, mark_count;
 	struct dns_value value[DNS_SET_MAX];
 	struct dns_mark mark[DNS_SET_MAX];
-	uint32_t ttl_s;  /* of the marks */
+	/* The cluster's marks for the other address family: they show that the name is the
+	 * cluster's, and an update keeps them. */
+	size_t kept_count;
+	struct dns_mark kept[DNS_SET_MAX];
+	uint32_t ttl_s;  /* of the marks; with kept ones, which may have set that, of the records */
 	bool has_others; /* a record of the same type that the cluster did not write */
 };
 
+/* Does the name have a mark of the cluster, for either family? */
+bool dns_records_are_marked(const struct dns_records *found);
 enum dns_type dns_records_type(const struct dns_entry *entry);
 void dns_records_wanted(const struct dns_entry *entry, const struct dns_cluster *cluster,
 	struct dns_records *ret_wanted);
@@ -35,7 +41,7 @@ void dns_records_wanted(const struct dns_entry *entry, const struct dns_cluster 
  * cluster's. */
 bool dns_records_read_marks(struct dns_records *found, const struct dns_entry *entry,
 	const struct dns_cluster *cluster, const struct dns_answer *answer);
-/* Then read the response to the A or PTR query, and keep the records that the marks stand for. */
+/* Then read the response to the query for the values, and keep the records that the marks stand for. */
 void dns_records_read_values(struct dns_records *found, const struct dns_entry *entry,
 	const struct dns_cluster *cluster, const struct dns_answer *answer);
 

@@ -132,8 +132,8 @@ static void follow_state(struct dns_service *service)
 	}
 	for (; left > 0 && service->changed_count > 0; left--)
 		look(service, service->changed[--service->changed_count]);
-	if (service->scan_at == SIZE_MAX && service->scan_due) {
-		service->scan_due = false;
+	if (service->scan_at == SIZE_MAX && (service->scan_due || service->plan.scan_due)) {
+		service->scan_due = service->plan.scan_due = false;
 		service->scan_at = 0;
 	}
 	if (left == 0)
@@ -148,17 +148,16 @@ void dns_service_on_record(struct dns_service *service, const uint8_t *key, size
 {
 	if (service->server_ip == 0)
 		return;
-	if (key_bytes == 0) {
+	if (key_bytes == 0)
 		service->list_due = true;
-	} else if ((key[0] == RECORD_LEASE || key[0] == RECORD_HOST_IP) && key_bytes == 5) {
-		note(service,
-			msg_ip_get((ProtobufCBinaryData){4, (uint8_t *)(uintptr_t)(key + 1)}));
-	} else if (key[0] == RECORD_SECRET || key[0] == RECORD_VAULT) {
+	else if ((key[0] == RECORD_LEASE || key[0] == RECORD_HOST_IP) &&
+		 ip_read(key + 1, key_bytes - 1) != 0)
+		note(service, ip_read(key + 1, key_bytes - 1));
+	else if (key[0] == RECORD_SECRET || key[0] == RECORD_VAULT)
 		service->key_due = true;
-	} else if (key[0] == RECORD_HOST || key[0] == RECORD_SUBNET || key[0] == RECORD_SETTINGS ||
-		   key[0] == RECORD_MEMBER) {
+	else if (key[0] == RECORD_HOST || key[0] == RECORD_SUBNET || key[0] == RECORD_SETTINGS ||
+		 key[0] == RECORD_MEMBER)
 		service->scan_due = true;
-	}
 }
 
 /* ---- the connection */

@@ -42,6 +42,31 @@ static void removed_names_come_back_as_removed(void **state)
 	dns_plan_fini(&plan);
 }
 
+static void removals_keep_their_family(void **state)
+{
+	const ipaddr ip = IP6(0x20010db800200000, 5);
+	struct dns_plan plan;
+	(void)state;
+
+	dns_plan_init(&plan);
+	dns_plan_set(&plan, ip, "n1.lab.example", 1, 60, NOW_S);
+	dns_plan_drop(&plan, ip, NOW_S);
+	char *text = dns_memory_text(&plan);
+	assert_string_equal(text, "n1.lab.example AAAA\n2001:db8:20::5\n");
+	/* So releases without IPv6 skip both lines. */
+	assert_false(dhcp4_domain_is_valid("n1.lab.example AAAA"));
+	assert_false(dhcp4_domain_is_valid("2001:db8:20::5"));
+	dns_plan_fini(&plan);
+
+	dns_plan_init(&plan);
+	dns_memory_read(&plan, text, NOW_S);
+	free(text);
+	assert_int_equal(plan.gone, 2);
+	assert_non_null(dns_plan_name(&plan, "n1.lab.example", true));
+	assert_non_null(dns_plan_address(&plan, ip));
+	dns_plan_fini(&plan);
+}
+
 static void what_makes_no_sense_is_left_out(void **state)
 {
 	char text[] = "n1.lab.example\nno name!\n\n10.20.2.1\n10.20.2.300.\nx.\n";
@@ -100,6 +125,7 @@ int main(void)
 		cmocka_unit_test(removed_names_come_back_as_removed),
 		cmocka_unit_test(what_is_being_written_is_remembered),
 		cmocka_unit_test(what_makes_no_sense_is_left_out),
+		cmocka_unit_test(removals_keep_their_family),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,6 +12,8 @@
 #include "node/dns/dns_exchange.h"
 
 #define IP(last) (0x0a140200u + (uint32_t)(last))
+#define V6(last) IP6(0x20010db800200000, last)
+#define REVERSE6 "0.0.0.0.0.2.0.0.8.b.d.0.1.0.0.2.ip6.arpa"
 #define TTL_S    300
 #define ZONE     "lab.example"
 #define REVERSE  "20.10.in-addr.arpa"
@@ -46,6 +48,7 @@ static struct rig *new_rig(void)
 	memcpy(rig->exchange.cluster.id, cluster_id, sizeof cluster_id);
 	rig->zone.zones[0] = ZONE;
 	rig->zone.zones[1] = REVERSE;
+	rig->zone.zones[3] = REVERSE6;
 	rig->now_s = 1000000;
 	return rig;
 }
@@ -103,17 +106,18 @@ static void run(struct rig *rig)
 		assert_true(i < 100000);
 }
 
-static void set(struct rig *rig, uint32_t ip, const char *name, uint64_t rank)
+static void set(struct rig *rig, ipaddr ip, const char *name, uint64_t rank)
 {
 	dns_plan_set(&rig->plan, ip, name, rank, TTL_S, rig->now_s);
 }
 
-static bool has_ip(const struct rig *rig, const char *name, uint32_t ip)
+static bool has_ip(const struct rig *rig, const char *name, ipaddr ip)
 {
-	uint8_t data[] = {
-		(uint8_t)(ip >> 24), (uint8_t)(ip >> 16), (uint8_t)(ip >> 8), (uint8_t)ip};
+	uint8_t data[IP_BYTES_MAX];
+	size_t bytes = ip_write(ip, data);
 
-	return fake_find(&rig->zone, 0, name, DNS_TYPE_A, data, 4) < rig->zone.count;
+	return fake_find(&rig->zone, 0, name, ip_is6(ip) ? DNS_TYPE_AAAA : DNS_TYPE_A, data,
+		       bytes) < rig->zone.count;
 }
 
 /* Has the address this name in the reverse zone? NULL: none. */
@@ -135,7 +139,7 @@ static bool has_ptr(const struct rig *rig, uint32_t ip, const char *name)
 }
 
 /* Of the name that the address asks for. */
-static const struct dns_entry *entry_of(const struct rig *rig, uint32_t ip)
+static const struct dns_entry *entry_of(const struct rig *rig, ipaddr ip)
 {
 	return &dns_plan_address(&rig->plan, ip)->name->entry;
 }
@@ -665,10 +669,92 @@ static void in_the_end_all_is_as_the_state_says(void **state)
 	}
 }
 
+static void a_name_has_both_families_and_each_goes_alone(void **state)
+{
+	const char *name = "n1." ZONE, *owner = "b.a.1.0.0.0.0.0.0.0.0.0.0.0.0.0." REVERSE6;
+	struct rig *rig = new_rig();
+	(void)state;
+
+	set(rig, IP(1), name, 5);
+	dns_plan_set(&rig->plan, V6(0x1ab), name, 6, 2 * TTL_S, rig->now_s);
+	run(rig);
+	assert_true(has_ip(rig, name, IP(1)) && has_ip(rig, name, V6(0x1ab)));
+	assert_true(fake_has(&rig->zone, owner, DNS_TYPE_PTR) && has_ptr(rig, IP(1), name));
+	assert_int_equal(rig->plan.list[DNS_RIGHT].count, 4);
+	/* The marks have one TTL, which is no reason to write them again. */
+	unsigned updates = rig->zone.updates;
+	dns_plan_check(&rig->plan, rig->now_s);
+	run(rig);
+	assert_int_equal(rig->zone.updates, updates);
+	dns_plan_drop(&rig->plan, IP(1), rig->now_s);
+	run(rig);
+	assert_true(!has_ip(rig, name, IP(1)) && has_ip(rig, name, V6(0x1ab)));
+	assert_int_equal(fake_count(&rig->zone, name, DNS_TYPE_DHCID), 1);
+	set(rig, IP(2), name, 7);
+	dns_plan_drop(&rig->plan, V6(0x1ab), rig->now_s);
+	run(rig);
+	assert_true(has_ip(rig, name, IP(2)) && !has_ip(rig, name, V6(0x1ab)));
+	dns_plan_drop(&rig->plan, IP(2), rig->now_s);
+	run(rig);
+	assert_int_equal(rig->zone.count, 0);
+	assert_int_equal(rig->plan.addresses.count + rig->plan.names.count, 0);
+	free_rig(rig);
+}
+
+static void a_refusal_of_aaaa_costs_no_a_record(void **state)
+{
+	struct rig *rig = new_rig();
+	char name[40];
+	(void)state;
+
+	rig->zone.denied_type = DNS_TYPE_AAAA;
+	for (unsigned i = 1; i <= 8; i++) {
+		snprintf(name, sizeof name, "n%u." ZONE, i);
+		set(rig, i % 2 == 0 ? IP(i) : V6(i), name, DNS_DECLARED);
+		set(rig, i % 2 == 0 ? V6(i) : IP(i), name, DNS_DECLARED);
+	}
+	run(rig);
+	for (unsigned i = 1; i <= 8; i++) {
+		snprintf(name, sizeof name, "n%u." ZONE, i);
+		assert_true(has_ip(rig, name, IP(i)) && has_ptr(rig, IP(i), name));
+		assert_true(dns_entry_is_confirmed(&rig->plan, entry_of(rig, IP(i))));
+		assert_int_equal(entry_of(rig, V6(i))->fault, DNS_FAULT_UPDATE);
+	}
+	assert_int_equal(rig->zone.count, 8 * 4); /* and no PTR record without its AAAA record */
+	rig->zone.denied_type = 0;
+	dns_plan_retry(&rig->plan, rig->now_s);
+	run(rig);
+	assert_int_equal(rig->zone.count, 8 * 8);
+	free_rig(rig);
+}
+
+static void an_aaaa_record_of_a_person_stays_even_if_it_is_right(void **state)
+{
+	struct rig *rig = new_rig();
+	uint8_t data[IP_BYTES_MAX];
+	(void)state;
+
+	set(rig, IP(1), "n1." ZONE, DNS_DECLARED);
+	run(rig);
+	fake_put(&rig->zone, "n1." ZONE, DNS_TYPE_AAAA, data, ip_write(V6(1), data));
+	set(rig, V6(1), "n1." ZONE, DNS_DECLARED);
+	run(rig);
+	assert_int_equal(entry_of(rig, V6(1))->fault, DNS_FAULT_FOREIGN);
+	assert_true(dns_entry_is_confirmed(&rig->plan, entry_of(rig, IP(1))));
+	dns_plan_drop(&rig->plan, V6(1), rig->now_s);
+	dns_plan_drop(&rig->plan, IP(1), rig->now_s);
+	run(rig);
+	assert_true(rig->zone.count == 1 && has_ip(rig, "n1." ZONE, V6(1)));
+	free_rig(rig);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_name_comes_moves_and_goes),
+		cmocka_unit_test(a_name_has_both_families_and_each_goes_alone),
+		cmocka_unit_test(a_refusal_of_aaaa_costs_no_a_record),
+		cmocka_unit_test(an_aaaa_record_of_a_person_stays_even_if_it_is_right),
 		cmocka_unit_test(what_others_wrote_stays),
 		cmocka_unit_test(of_two_with_one_name_the_first_has_it),
 		cmocka_unit_test(who_has_a_name_keeps_it),

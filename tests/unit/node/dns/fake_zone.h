@@ -24,8 +24,9 @@ struct fake_zone {
 	size_t count;
 	struct fake_record record[FAKE_RECORDS_MAX];
 	unsigned messages, updates;
-	const char *denied; /* updates of this name, and of those below it, are refused */
-	bool drops_updates; /* it accepts them, and changes nothing */
+	const char *denied;   /* updates of this name, and of those below it, are refused */
+	unsigned denied_type; /* updates with records of this type are refused */
+	bool drops_updates;   /* it accepts them, and changes nothing */
 };
 
 /* type DNS_TYPE_ANY: all. data NULL: any. */
@@ -130,7 +131,8 @@ static inline enum dns_rcode fake_update(
 	for (unsigned i = 0; i < needs + changes; i++) {
 		struct fake_change change = fake_take_change(&check);
 		const char *name = change.record.name;
-		if (zone->denied != NULL && dns_name_is_within(name, zone->denied))
+		if (change.record.type == zone->denied_type ||
+			(zone->denied != NULL && dns_name_is_within(name, zone->denied)))
 			return DNS_REFUSED;
 		if (i < needs && change.class == DNS_CLASS_NONE &&
 			fake_has(zone, name, DNS_TYPE_ANY))
