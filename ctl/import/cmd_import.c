@@ -80,7 +80,10 @@ static int compare(struct ctl *ctl, struct import *im, const char *const *machin
 static int write_site(
 	const struct ctl *ctl, struct import *im, const char *server, const char *path)
 {
-	if (old_of(im)->first[OLD_SUBNET] == NULL)
+	const struct old *old = old_of(im);
+
+	if (old->first[OLD_SUBNET] == NULL &&
+		(old->ip6 == NULL || old->ip6->first[OLD_SUBNET] == NULL))
 		import_remark(im, IMPORT_TODO, (struct import_at){path, 0}, NULL,
 			"the configuration defines no subnet or address range. If these are in "
 			"other files, such as in /etc/dnsmasq.d, import all files in one command");
@@ -122,7 +125,7 @@ static int cmd_import(struct ctl *ctl, const struct invocation *in)
 
 static const struct command_option import_options[] = {
 	{"compare", NULL, false,
-		"instead, show where the cluster's replies would differ from the old server's; "
+		"instead, show where the cluster's DHCPv4 replies would differ from the old server's; "
 		"for all details of one machine, add its MAC address, client identifier or name "
 		"after the files"},
 	{"tftp-server", "ADDRESS", false,
@@ -144,13 +147,15 @@ const struct command import_commands[] = {
 		"print ISC dhcpd's configuration as a site file; changes nothing",
 		"Unsupported statements are reported with file and line. Exit code 1 if "
 		"something needs your attention.",
-		"  pxectl import dhcpd /etc/dhcp/dhcpd.conf > site.yaml", OPTIONS(import_options),
-		cmd_import},
+		"  pxectl import dhcpd /etc/dhcp/dhcpd.conf > site.yaml\n"
+		"  pxectl import dhcpd dhcpd.conf dhcpd6.conf > site.yaml",
+		OPTIONS(import_options), cmd_import},
 	{"import", "kea", "PATH ...", 1, COMMAND_ARGS_MAX,
-		"print Kea's DHCPv4 configuration as a site file; changes nothing",
+		"print Kea's configuration as a site file; changes nothing",
 		"Unsupported statements are reported with file and line. Exit code 1 if "
 		"something needs your attention.",
-		"  pxectl import kea /etc/kea/kea-dhcp4.conf > site.yaml", OPTIONS(import_options),
-		cmd_import},
+		"  pxectl import kea /etc/kea/kea-dhcp4.conf > site.yaml\n"
+		"  pxectl import kea kea-dhcp4.conf kea-dhcp6.conf > site.yaml",
+		OPTIONS(import_options), cmd_import},
 	{0},
 };

@@ -60,12 +60,13 @@ static void report_refused(const struct ctl *ctl, const struct lease_sent *sent)
 static void report(const struct ctl *ctl, const struct lease_list *list, uint64_t now_s,
 	const struct lease_sent *sent, size_t bad, bool dry_run)
 {
-	size_t expired = 0, inactive = 0, taken = sent->taken + sent->known;
+	size_t expired = 0, inactive = 0, without_mac = 0, taken = sent->taken + sent->known;
 
 	for (size_t i = 0; i < list->count; i++) {
 		const struct lease_entry *entry = &list->entry[i];
 		inactive += !entry->superseded && !entry->active;
 		expired += !entry->superseded && entry->active && entry->expires_s <= now_s;
+		without_mac += lease_entry_runs(entry, now_s) && entry->mac_size == 0;
 	}
 	fprintf(ctl->out, "%zu %s %s, %zu refused, %zu had expired, %zu not in use", taken,
 		taken == 1 ? "lease" : "leases", dry_run ? "would be imported" : "imported",
@@ -80,6 +81,12 @@ static void report(const struct ctl *ctl, const struct lease_list *list, uint64_
 	report_refused(ctl, sent);
 	fputc('\n', ctl->out);
 	fflush(ctl->out); /* what held the signals may end the program next */
+	if (without_mac > 0)
+		ctl_note(ctl,
+			"note: the MAC address of %zu DHCPv6 %s is not certain. Such a client may"
+			" get a new address when it renews; its old one is not reused before the "
+			"lease ends",
+			without_mac, without_mac == 1 ? "client" : "clients");
 	if (sent->no_subnet > 0)
 		ctl_note(ctl,
 			"a lease needs its subnet first: pxectl apply -f site.yaml, or pxectl "
@@ -93,8 +100,9 @@ static void report(const struct ctl *ctl, const struct lease_list *list, uint64_
 static void note_alone(
 	const struct ctl *ctl, const struct lease_list *list, uint64_t now_s, const char *why)
 {
-	const struct lease_subnet everywhere = {0, UINT32_MAX, false};
-	size_t older = lease_import_choose(list, &everywhere, 1, now_s);
+	const struct lease_subnet families[] = {
+		{0, UINT32_MAX, false}, {(ipaddr)UINT32_MAX + 1, ~(ipaddr)0, false}};
+	size_t older = lease_import_choose(list, families, ARRAY_COUNT(families), now_s);
 
 	if (older > 0)
 		ctl_note(ctl,
@@ -174,9 +182,10 @@ static void note_left_out(const struct ctl *ctl, struct import *im, size_t serve
 	if (import_remark_count(im) > LEASE_TOLD_MAX)
 		ctl_note(ctl, "and %zu more that cannot be read",
 			import_remark_count(im) - LEASE_TOLD_MAX);
-	if (list->ipv6_count > 0)
-		ctl_note(ctl, "note: %zu DHCPv6 %s left out: the cluster serves IPv4 only",
-			list->ipv6_count, list->ipv6_count == 1 ? "entry is" : "entries are");
+	if (list->unsupported > 0)
+		ctl_note(ctl,
+			"note: %zu DHCPv6 %s left out: the cluster assigns no temporary addresses and delegates no prefixes",
+			list->unsupported, list->unsupported == 1 ? "entry is" : "entries are");
 	if (list->count == 0 && import_remark_count(im) > 0)
 		ctl_note(ctl, "%s contains no %s leases; is it from a different server?", path,
 			servers[server].name);

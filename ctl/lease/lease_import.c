@@ -16,6 +16,7 @@
 #define CLIENT_ID_LEAST 2
 #define CLIENT_ID_MOST  31
 
+#define DUID_BYTES_MAX  130
 #define KEA_COLUMNS_MAX 32u
 
 static struct lease_entry *add_entry(struct lease_list *list, struct import_at at)
@@ -56,6 +57,39 @@ static void set_client_id(
 	}
 }
 
+/* The DUID shows the MAC address if the IAID is made of the same one, as dhclient and dhcpcd do. */
+static bool set_duid(struct import *im, struct lease_entry *entry, uint32_t iaid,
+	const uint8_t *duid, size_t size)
+{
+	if (size < 3 || size > DUID_BYTES_MAX)
+		return false;
+	uint8_t *id = import_alloc(im, 5 + size);
+	const uint8_t *mac = import_duid_mac(duid, size);
+
+	id[0] = 0xff;
+	for (unsigned i = 0; i < 4; i++)
+		id[1 + i] = (uint8_t)(iaid >> (24 - 8 * i));
+	memcpy(id + 5, duid, size);
+	entry->client_id = id;
+	entry->client_id_size = 5 + size;
+	if (entry->mac_size == 0 && mac != NULL && memcmp(mac + 2, id + 1, 4) == 0) {
+		memcpy(entry->mac, mac, 6);
+		entry->mac_size = 6;
+	}
+	return true;
+}
+
+static bool set_duid_text(
+	struct import *im, struct lease_entry *entry, const char *iaid, const char *duid)
+{
+	struct lease_entry read = {.client_id_size = 0};
+	uint64_t number;
+
+	set_client_id(im, &read, IMPORT_HEX, duid);
+	return text_u64_parse(iaid, UINT32_MAX, &number) == 0 &&
+	       set_duid(im, entry, (uint32_t)number, read.client_id, read.client_id_size);
+}
+
 /* What the cluster does not take as a name is left out of the lease. */
 static const char *usual_name(struct import *im, const char *name)
 {
@@ -85,11 +119,15 @@ static void supersede(struct lease_list *list)
 
 void lease_import_append(struct lease_list *list, const struct lease_list *newer)
 {
+	size_t unsupported = list->unsupported + newer->unsupported;
+
 	if (list->count == 0) {
 		free(list->entry);
 		*list = *newer;
+		list->unsupported = unsupported;
 		return;
 	}
+	list->unsupported = unsupported;
 	list->is_cut |= newer->is_cut;
 	for (size_t i = 0; i < newer->count; i++) {
 		struct lease_entry *entry = add_entry(list, newer->entry[i].at);
@@ -143,11 +181,14 @@ static bool dnsmasq_line(struct import *im, char *line, struct lease_entry *entr
 	const char *mac = count > 1 ? strchr(words[1], '-') : NULL;
 	mac = mac != NULL ? mac + 1 : count > 1 ? words[1] : "";
 	if (count < 4 || text_u64_parse(words[0], UINT64_MAX / 1000 - 1, &expires_s) != 0 ||
-		text_ip4_parse(words[2], &entry->ip) != 0 || !set_mac(im, entry, mac))
+		text_ip_parse(words[2], &entry->ip) != 0)
+		return false;
+	if (ip_is6(entry->ip) ? count < 5 || !set_duid_text(im, entry, words[1], words[4])
+			      : !set_mac(im, entry, mac))
 		return false;
 	entry->expires_s = expires_s == 0 ? LEASE_IMPORT_ENDLESS : expires_s;
 	entry->hostname = usual_name(im, words[3]);
-	if (count == 5 && strcmp(words[4], "*") != 0)
+	if (count == 5 && !ip_is6(entry->ip) && strcmp(words[4], "*") != 0)
 		set_client_id(im, entry, IMPORT_HEX, words[4]);
 	return true;
 }
@@ -157,16 +198,15 @@ void lease_import_dnsmasq(
 {
 	struct import_at at = {path, 0};
 	struct piece piece = {NULL};
-	bool v6 = false;
 	char *line;
 
 	memset(ret_list, 0, sizeof *ret_list);
 	while ((line = next_line(&piece, &text)) != NULL) {
 		at.line++;
-		/* From the DUID on, they are leases of DHCPv6. */
-		ret_list->ipv6_count += v6 && isdigit((unsigned char)line[0]);
-		v6 |= strncmp(line, "duid ", 5) == 0;
-		if (line[0] == '\0' || v6)
+		/* DHCPv6 leases follow the server's DUID; "T" marks the IAID of a temporary address. */
+		bool is_temporary = strncmp(line + strspn(line, "0123456789"), " T", 2) == 0;
+		ret_list->unsupported += is_temporary;
+		if (line[0] == '\0' || is_temporary || strncmp(line, "duid ", 5) == 0)
 			continue;
 		struct lease_entry *entry = add_entry(ret_list, at);
 		if (entry == NULL)
@@ -190,16 +230,26 @@ enum kea_column {
 	KEA_EXPIRE,
 	KEA_HOSTNAME,
 	KEA_STATE,
+	KEA_DUID, /* this and the rest: only in IPv6, which has no client_id */
+	KEA_IAID,
+	KEA_TYPE,
+	KEA_HWADDR_SOURCE, /* since Kea 2.2 */
 	KEA_USED
 };
 
-/* Columns are found by the names in the first line. */
-static size_t kea_columns(char *line, size_t ret_column[KEA_USED])
+#define KEA_NEEDED4 ((1u << KEA_DUID) - 1)
+#define KEA_NEEDED6 (((1u << KEA_HWADDR_SOURCE) - 1) & ~(1u << KEA_CLIENT_ID))
+
+/* Columns are found by the names in the first line; SIZE_MAX: it has none such. */
+static bool kea_columns(char *line, size_t ret_column[KEA_USED])
 {
-	static const char *const names[KEA_USED] = {
-		"address", "hwaddr", "client_id", "valid_lifetime", "expire", "hostname", "state"};
+	static const char *const names[KEA_USED] = {"address", "hwaddr", "client_id",
+		"valid_lifetime", "expire", "hostname", "state", "duid", "iaid", "lease_type",
+		"hwaddr_source"};
 	size_t found = 0, index = 0;
 
+	for (size_t i = 0; i < KEA_USED; i++)
+		ret_column[i] = SIZE_MAX;
 	for (char *at = line; at != NULL; index++) {
 		char *name = strsep(&at, ",");
 
@@ -210,11 +260,21 @@ static size_t kea_columns(char *line, size_t ret_column[KEA_USED])
 			}
 		}
 	}
-	return found;
+	return (found & KEA_NEEDED4) == KEA_NEEDED4 || (found & KEA_NEEDED6) == KEA_NEEDED6;
 }
 
-static bool kea_line(
-	struct import *im, char *line, const size_t column[KEA_USED], struct lease_entry *entry)
+/* Kea guesses the MAC address of a DHCPv6 client in several ways. It is certain if it came from the
+ * frame (1), the link-local address (4) or a relay's option 79 (8). */
+static bool kea_client6(
+	struct import *im, const char *const cell[KEA_USED], struct lease_entry *entry)
+{
+	if (import_is_among(im, cell[KEA_HWADDR_SOURCE], " 1 4 8 "))
+		set_mac(im, entry, cell[KEA_HWADDR]);
+	return set_duid_text(im, entry, cell[KEA_IAID], cell[KEA_DUID]);
+}
+
+static bool kea_line(struct import *im, char *line, const size_t column[KEA_USED],
+	struct lease_entry *entry, bool *ret_is_unsupported)
 {
 	const char *words[KEA_COLUMNS_MAX] = {NULL}, *cell[KEA_USED];
 	size_t count = 0;
@@ -223,11 +283,12 @@ static bool kea_line(
 	for (char *at = line; at != NULL && count < KEA_COLUMNS_MAX;)
 		words[count++] = strsep(&at, ",");
 	for (size_t i = 0; i < KEA_USED; i++) {
-		if (column[i] >= count)
+		if (column[i] != SIZE_MAX && column[i] >= count)
 			return false;
-		cell[i] = words[column[i]];
+		cell[i] = column[i] != SIZE_MAX ? words[column[i]] : "";
 	}
-	if (text_ip4_parse(cell[KEA_ADDRESS], &entry->ip) != 0 ||
+	*ret_is_unsupported = cell[KEA_TYPE][0] == '1' || cell[KEA_TYPE][0] == '2';
+	if (text_ip_parse(cell[KEA_ADDRESS], &entry->ip) != 0 ||
 		text_u64_parse(cell[KEA_EXPIRE], UINT64_MAX / 1000 - 1, &entry->expires_s) != 0 ||
 		text_u64_parse(cell[KEA_STATE], 255, &state) != 0)
 		return false;
@@ -239,7 +300,9 @@ static bool kea_line(
 	/* 0: leased; 1: declined, 2: reclaimed. Their hardware address may be gone. A lifetime of 0
 	 * deletes the lease. */
 	entry->active = state == 0 && strcmp(cell[KEA_LIFETIME], "0") != 0;
-	if (!set_mac(im, entry, cell[KEA_HWADDR]) && entry->active)
+	if (!(ip_is6(entry->ip) ? kea_client6(im, cell, entry)
+				: set_mac(im, entry, cell[KEA_HWADDR])) &&
+		entry->active)
 		return false;
 	size_t length = strlen(cell[KEA_HOSTNAME]);
 	length -= length > 0 && cell[KEA_HOSTNAME][length - 1] == '.' ? 1 : 0;
@@ -258,7 +321,7 @@ void lease_import_kea(
 	char *line = next_line(&piece, &text);
 
 	memset(ret_list, 0, sizeof *ret_list);
-	if (line == NULL || kea_columns(line, column) != ((size_t)1 << KEA_USED) - 1) {
+	if (line == NULL || !kea_columns(line, column)) {
 		import_remark(im, IMPORT_LEFT_OUT, at, NULL,
 			"the first line does not name the columns of Kea's leases");
 		free(piece.text);
@@ -272,8 +335,12 @@ void lease_import_kea(
 		struct lease_entry *entry = add_entry(ret_list, at);
 		if (entry == NULL)
 			break;
-		if (!kea_line(im, line, column, entry)) {
+		bool is_unsupported = false;
+		if (!kea_line(im, line, column, entry, &is_unsupported)) {
 			import_remark(im, IMPORT_LEFT_OUT, at, NULL, "not a Kea lease");
+			ret_list->count--;
+		} else if (is_unsupported) {
+			ret_list->unsupported++;
 			ret_list->count--;
 		}
 	}
@@ -417,60 +484,116 @@ static bool begins_with_any(const char *text, const char *const *words)
 	return false;
 }
 
-/* A block begins outside of others. NULL: it is no lease. */
-static struct lease_entry *dhcpd_block(
-	struct import *im, const char *statement, struct import_at at, struct lease_list *list)
-{
-	static const char *const ipv6[] = {"ia-na ", "ia-ta ", "ia-pd ", NULL};
-	char ip[TEXT_IP4_BYTES];
-	struct lease_entry *entry;
-	uint32_t address;
+/* Where the reader is in the file. A DHCPv6 lease is an iaaddr block within an ia-na block. */
+struct dhcpd_reader {
+	struct import *im;
+	struct lease_list *list;
+	struct import_at at;
+	unsigned depth, entry_depth;
+	struct lease_entry *entry; /* NULL: outside of a lease */
+	struct lease_entry client; /* of the ia-na block; client_id NULL: outside of one */
+	bool is_big_endian;
+};
 
-	if (sscanf(statement, "lease %15[0-9.] {", ip) == 1 && text_ip4_parse(ip, &address) == 0) {
-		entry = add_entry(list, at);
-		if (entry != NULL)
-			entry->ip = address;
-		return entry;
+/* ia-na ID {, in quotes or hexadecimal: the IAID in the server's byte order, then the DUID. */
+static bool dhcpd_client6(struct dhcpd_reader *reader, const char *statement)
+{
+	struct lease_entry read = {.client_id_size = 0};
+	uint32_t iaid = 0;
+
+	read.client_id = dhcpd_quoted(reader->im, statement, &read.client_id_size);
+	if (read.client_id == NULL)
+		set_client_id(reader->im, &read, IMPORT_HEX,
+			import_copy(reader->im, statement + 6, strcspn(statement + 6, " {")));
+	if (read.client_id_size < 4)
+		return false;
+	for (unsigned i = 0; i < 4; i++)
+		iaid = iaid << 8 | read.client_id[reader->is_big_endian ? i : 3 - i];
+	return set_duid(
+		reader->im, &reader->client, iaid, read.client_id + 4, read.client_id_size - 4);
+}
+
+static void dhcpd_begin_lease(struct dhcpd_reader *reader, ipaddr ip)
+{
+	struct lease_entry *entry = reader->entry = add_entry(reader->list, reader->at);
+
+	if (entry == NULL)
+		return;
+	*entry = reader->client;
+	entry->ip = ip;
+	entry->at = reader->at;
+	reader->entry_depth = reader->depth;
+}
+
+static void dhcpd_open(struct dhcpd_reader *reader, const char *statement)
+{
+	static const char *const unsupported[] = {"ia-ta ", "ia-pd ", NULL};
+	char text[TEXT_IP_BYTES];
+	bool is_understood = true;
+	ipaddr ip;
+
+	if (++reader->depth == 1)
+		reader->client = (struct lease_entry){.hostname = "", .active = true};
+	if (reader->depth == 2 && reader->client.client_id != NULL &&
+		strncmp(statement, "iaaddr ", 7) == 0) {
+		is_understood = sscanf(statement, "iaaddr %39[0-9a-fA-F:] {", text) == 1 &&
+				text_ip_parse(text, &ip) == 0;
+		if (is_understood)
+			dhcpd_begin_lease(reader, ip);
+	} else if (reader->depth > 1) {
+		return;
+	} else if (sscanf(statement, "lease %15[0-9.] {", text) == 1 &&
+		   text_ip_parse(text, &ip) == 0) {
+		dhcpd_begin_lease(reader, ip);
+	} else if (begins_with_any(statement, unsupported)) {
+		reader->list->unsupported++;
+	} else if (strncmp(statement, "ia-na ", 6) == 0) {
+		is_understood = dhcpd_client6(reader, statement);
+	} else {
+		is_understood = strncmp(statement, "failover ", 9) == 0;
 	}
-	if (begins_with_any(statement, ipv6))
-		list->ipv6_count++;
-	else if (strncmp(statement, "failover ", 9) != 0)
-		import_remark(im, IMPORT_LEFT_OUT, at, NULL, "not a dhcpd lease");
-	return NULL;
+	if (!is_understood)
+		import_remark(reader->im, IMPORT_LEFT_OUT, reader->at, NULL, "not a dhcpd lease");
 }
 
 void lease_import_dhcpd(
 	struct import *im, const char *path, const char *text, struct lease_list *ret_list)
 {
 	static const char *const quiet[] = {"authoring-byte-order ", "server-duid ", NULL};
-	struct import_at at = {path, 0};
-	struct lease_entry *entry = NULL;
+	struct dhcpd_reader reader = {.im = im, .list = ret_list, .at = {path, 0}};
 	struct piece piece = {NULL};
-	unsigned depth = 0, end = 1;
+	unsigned end = 1;
 	char *statement;
 
 	memset(ret_list, 0, sizeof *ret_list);
 	while (!ret_list->is_cut &&
-		(statement = dhcpd_next(&piece, &text, &at.line, &end)) != NULL) {
+		(statement = dhcpd_next(&piece, &text, &reader.at.line, &end)) != NULL) {
 		char last = statement[strlen(statement) - 1];
 
 		if (last == '{')
-			entry = depth++ == 0 ? dhcpd_block(im, statement, at, ret_list) : entry;
-		else if (last == '}' && depth > 0)
-			entry = --depth == 0 ? NULL : entry;
-		else if (depth == 1 && entry != NULL)
-			dhcpd_statement(im, statement, entry);
-		else if (depth == 0 && !begins_with_any(statement, quiet))
-			import_remark(im, IMPORT_LEFT_OUT, at, NULL, "not a dhcpd lease");
+			dhcpd_open(&reader, statement);
+		else if (last == '}' && reader.depth > 0)
+			reader.entry = reader.depth-- == reader.entry_depth ? NULL : reader.entry;
+		else if (reader.entry != NULL && reader.depth == reader.entry_depth)
+			dhcpd_statement(im, statement, reader.entry);
+		else if (reader.depth == 1 && strncmp(statement, "cltt ", 5) == 0)
+			dhcpd_time(statement + 5, &reader.client.granted_s);
+		else if (reader.depth == 0 && !begins_with_any(statement, quiet))
+			import_remark(im, IMPORT_LEFT_OUT, reader.at, NULL, "not a dhcpd lease");
+		else if (reader.depth == 0)
+			reader.is_big_endian |=
+				strcmp(statement, "authoring-byte-order big-endian;") == 0;
 	}
 	free(piece.text);
-	if (entry != NULL) { /* the server was stopped while it wrote: dhcpd, too, forgets it */
-		import_remark(
-			im, IMPORT_LEFT_OUT, entry->at, NULL, "the file ends within this lease");
+	if (reader.entry !=
+		NULL) { /* the server was stopped while it wrote: dhcpd, too, forgets it */
+		import_remark(im, IMPORT_LEFT_OUT, reader.entry->at, NULL,
+			"the file ends within this lease");
 		ret_list->count--;
 	}
 	for (size_t i = 0; i < ret_list->count; i++)
-		ret_list->entry[i].active &= ret_list->entry[i].mac_size > 0;
+		ret_list->entry[i].active &=
+			ret_list->entry[i].mac_size > 0 || ip_is6(ret_list->entry[i].ip);
 	supersede(ret_list);
 }
 
@@ -512,7 +635,7 @@ static int by_owner_and_time(const void *a, const void *b)
 	return (one->entry > other->entry) - (one->entry < other->entry);
 }
 
-size_t lease_subnet_of(const struct lease_subnet *subnets, size_t count, uint32_t ip)
+size_t lease_subnet_of(const struct lease_subnet *subnets, size_t count, ipaddr ip)
 {
 	size_t at = 0;
 
@@ -528,8 +651,10 @@ static bool find_owner(struct lease_entry *entry, const struct lease_subnet *sub
 
 	if (at == count)
 		return false;
-	bool by_id = subnets[at].by_client_id && entry->client_id_size >= CLIENT_ID_LEAST &&
-		     entry->client_id_size <= CLIENT_ID_MOST;
+	bool by_id = ip_is6(entry->ip) ? subnets[at].by_client_id || entry->mac_size == 0
+				       : subnets[at].by_client_id &&
+						 entry->client_id_size >= CLIENT_ID_LEAST &&
+						 entry->client_id_size <= CLIENT_ID_MOST;
 	*ret_owned = (struct owned){.entry = entry,
 		.subnet = at,
 		.id = by_id ? entry->client_id : entry->mac,

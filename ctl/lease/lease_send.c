@@ -65,7 +65,7 @@ struct sender {
 
 struct lease_buffer {
 	Pxe__Lease lease;
-	uint8_t ip[4];
+	uint8_t ip[IP_BYTES_MAX];
 };
 
 static Pxe__Lease *fill(
@@ -77,8 +77,7 @@ static Pxe__Lease *fill(
 	if (expires_s == LEASE_IMPORT_ENDLESS)
 		expires_s = now_s / DAY_S * DAY_S + ENDLESS_S;
 	pxe__lease__init(lease);
-	msg_ip4_put(entry->ip, buffer->ip);
-	lease->ip = (ProtobufCBinaryData){sizeof buffer->ip, buffer->ip};
+	lease->ip = msg_ip_field(entry->ip, buffer->ip);
 	lease->mac = (ProtobufCBinaryData){entry->mac_size, (uint8_t *)(uintptr_t)entry->mac};
 	lease->client_id = (ProtobufCBinaryData){
 		entry->client_id_size, (uint8_t *)(uintptr_t)entry->client_id};
@@ -226,11 +225,10 @@ static int take_next(struct sender *sender)
 
 static struct lease_subnet subnet_of(const Pxe__Subnet *subnet)
 {
-	uint32_t rest = subnet->prefix_len >= 32 ? 0 : UINT32_MAX >> subnet->prefix_len;
-	uint32_t ip = subnet->network_ip.len == 4 ? msg_ip4_get(subnet->network_ip) : 0;
+	ipaddr ip = msg_ip_get(subnet->network_ip);
 
-	return (struct lease_subnet){.first = ip & ~rest,
-		.last = ip | rest,
+	return (struct lease_subnet){.first = ip_network(ip, subnet->prefix_len),
+		.last = ip_last(ip, subnet->prefix_len),
 		.by_client_id =
 			subnet->identify == PXE__SUBNET_IDENTIFY__SUBNET_IDENTIFY_CLIENT_ID};
 }
@@ -338,14 +336,14 @@ static void tell(const struct sender *sender, const struct lease_list *list)
 		told += is_refused || entry->newer != NULL;
 		if (is_refused && told <= LEASE_TOLD_MAX)
 			fprintf(sender->ctl->err, "%s:%u: %s: %s\n", entry->at.file, entry->at.line,
-				TEXT_IP4(entry->ip), parcel->why);
+				TEXT_IP(entry->ip), parcel->why);
 		if (entry->newer != NULL && told <= LEASE_TOLD_MAX) {
 			bool is_same_file = entry->newer->at.file == entry->at.file;
 			fprintf(sender->ctl->err,
 				"%s:%u: %s: left out: the machine has a newer lease, %s (line "
 				"%u%s%s)\n",
-				entry->at.file, entry->at.line, TEXT_IP4(entry->ip),
-				TEXT_IP4(entry->newer->ip), entry->newer->at.line,
+				entry->at.file, entry->at.line, TEXT_IP(entry->ip),
+				TEXT_IP(entry->newer->ip), entry->newer->at.line,
 				is_same_file ? "" : " of ",
 				is_same_file ? "" : entry->newer->at.file);
 		}

@@ -55,7 +55,7 @@ def test_missing_files_are_named(lab, tmp_path):
     (tmp_path / "dhcpd.leases~").write_text("lease 10.77.0.51 { ends never; hardware ethernet 52:54:00:2e:00:51; }\n")
     done = take(node, tmp_path / "dhcpd.leases", "dhcpd")
     assert done.returncode == 2 and "the leases are in" in done.stderr, done
-    (tmp_path / "dnsmasq.leases").write_text("duid 00:01:00:01\n0 1234 2001:db8::5 * 00:01:00:02\n")
+    (tmp_path / "dnsmasq.leases").write_text("duid 00:01:00:01\n0 T1234 2001:db8::5 * 00:01:00:02\n")
     assert "1 DHCPv6 entry is left out" in take(node, tmp_path / "dnsmasq.leases", "dnsmasq").stderr
 
 

@@ -36,6 +36,8 @@ struct import {
 	size_t remark_count, ignored_count;
 	unsigned files;
 	bool no_files;
+	struct import *part, *whole;
+	size_t whole_remarks; /* of a part: how many remarks of the whole it knows */
 };
 
 struct import *import_new(void)
@@ -56,11 +58,28 @@ void import_free(struct import *im)
 {
 	if (im == NULL)
 		return;
+	if (im->part != NULL)
+		hash_table_fini(&im->part->named);
 	yaml_tree_free(im->tree);
 	hash_table_fini(&im->named);
 	free(im->remarks);
 	free(im->ignored);
 	free(im);
+}
+
+struct import *import_part(struct import *im)
+{
+	if (im->part == NULL) {
+		im->part = import_alloc(im, sizeof *im->part);
+		*im->part = (struct import){
+			.tree = im->tree, .root = im->root, .no_files = im->no_files, .whole = im};
+	}
+	return im->part;
+}
+
+bool import_has_files(const struct import *im)
+{
+	return !im->no_files;
 }
 
 struct yaml_tree *import_tree(const struct import *im)
@@ -276,6 +295,16 @@ const char *import_free_name(struct import *im, const char *kind, const char *na
 
 /* --- remarks --- */
 
+static bool is_repeated(struct import *part, struct import_at at, const char *text)
+{
+	for (; part->whole_remarks < part->whole->remark_count; part->whole_remarks++) {
+		const struct import_remark *remark = &part->whole->remarks[part->whole_remarks];
+
+		import_is_first(part, remark->at, remark->text);
+	}
+	return !import_is_first(part, at, text);
+}
+
 void import_remark(struct import *im, enum import_remark_kind kind, struct import_at at,
 	struct yaml_node *node, const char *format, ...)
 {
@@ -296,6 +325,9 @@ void import_remark(struct import *im, enum import_remark_kind kind, struct impor
 			break;
 		}
 	}
+	if (im->whole != NULL && is_repeated(im, at, text))
+		return;
+	im = im->whole != NULL ? im->whole : im;
 	ARRAY_PUSH(im->remarks, im->remark_count, (struct import_remark){kind, at, text});
 	if (kind == IMPORT_TODO && node != NULL) {
 		node->todo = node->todo == NULL
@@ -321,6 +353,7 @@ void import_ignore(struct import *im, const char *what)
 {
 	size_t i = 0;
 
+	im = im->whole != NULL ? im->whole : im;
 	while (i < im->ignored_count && strcmp(im->ignored[i].what, what) != 0)
 		i++;
 	if (i == im->ignored_count)

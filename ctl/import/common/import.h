@@ -52,6 +52,12 @@ struct import_remark {
 
 struct import *import_new(void);
 void import_free(struct import *im);
+/* An import for a second reading of the configuration. It has the memory, the tree and the remarks
+ * of `im`, but remembers other things by name, and does not repeat a remark of `im`. There is one
+ * for each import, which frees it. */
+struct import *import_part(struct import *im);
+/* Does this import read files? See import_no_files(). */
+bool import_has_files(const struct import *im);
 
 /* Memory that lives as long as im, zeroed; a copy of bytes with a NUL behind them; a formatted
  * text. */

@@ -162,6 +162,7 @@ static struct old_field read_name(struct reader *reader)
 		field.code = (uint8_t)code;
 	else if (!reader->language->find(reader->language->names, name, &field))
 		reader->is_strange = true;
+	reader->is_strange |= reader->old->is_ip6; /* fields are options of DHCPv4 */
 	return field;
 }
 

@@ -4,6 +4,7 @@
 #include "proto/base/text.h"
 #include "proto/rule/field.h"
 #include "proto/wire/dhcp4_value.h"
+#include "proto/wire/dhcp6_names.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -31,6 +32,8 @@ static const enum import_type types[DHCP4_FORMAT_COUNT] = {
 	[DHCP4_FORMAT_SEARCH_LIST] = IMPORT_DOMAINS,
 	[DHCP4_FORMAT_ROUTES] = IMPORT_ROUTES,
 	[DHCP4_FORMAT_SIP] = IMPORT_SIP,
+	[DHCP4_FORMAT_IP6_LIST] = IMPORT_IP6,
+	[DHCP4_FORMAT_NTP6] = IMPORT_NTP6,
 };
 
 enum import_type import_option_type(unsigned code)
@@ -51,18 +54,49 @@ unsigned import_option_code(const char *name, enum import_type *ret_type)
 	return info->code;
 }
 
+/* Old servers let people set these. They are read only to be reported (old_say_own()). */
+static const struct {
+	const char *name;
+	unsigned code;
+	enum import_type type;
+} reserved6[] = {{"preference", 7, IMPORT_U8}, {"unicast", 12, IMPORT_IP6},
+	{"rapid-commit", 14, IMPORT_HEX}, {"bootfile-param", 60, IMPORT_STRING}};
+
+enum import_type import_option6_type(unsigned code)
+{
+	const struct dhcp4_option_info *info = dhcp6_option_info((uint16_t)code);
+
+	for (size_t i = 0; i < ARRAY_COUNT(reserved6); i++)
+		if (reserved6[i].code == code)
+			return reserved6[i].type;
+	return info != NULL ? types[info->format] : IMPORT_GUESS;
+}
+
+unsigned import_option6_code(const char *name, enum import_type *ret_type)
+{
+	const struct dhcp4_option_info *info = dhcp6_option_info_by_name(name);
+	unsigned code = info != NULL ? info->code : 0;
+
+	for (size_t i = 0; i < ARRAY_COUNT(reserved6); i++)
+		if (strcasecmp(reserved6[i].name, name) == 0)
+			code = reserved6[i].code;
+	*ret_type = import_option6_type(code);
+	return code;
+}
+
 bool import_type_by_name(const char *name, enum import_type *ret_type)
 {
 	static const struct {
 		const char *name;
 		enum import_type type;
 	} names[] = {{"text", IMPORT_STRING}, {"string", IMPORT_STRING}, {"boolean", IMPORT_FLAG},
-		{"ip-address", IMPORT_IP}, {"ipv4-address", IMPORT_IP},
-		{"domain-list", IMPORT_DOMAINS}, {"domain-name", IMPORT_DOMAINS},
-		{"fqdn", IMPORT_DOMAINS}, {"encapsulate", IMPORT_HEX}, {"binary", IMPORT_HEX},
-		{"empty", IMPORT_HEX}, {"8", IMPORT_U8}, {"uint8", IMPORT_U8}, {"int8", IMPORT_U8},
-		{"16", IMPORT_U16}, {"uint16", IMPORT_U16}, {"int16", IMPORT_U16},
-		{"32", IMPORT_U32}, {"uint32", IMPORT_U32}, {"int32", IMPORT_U32}};
+		{"ip-address", IMPORT_IP}, {"ipv4-address", IMPORT_IP}, {"ip6-address", IMPORT_IP6},
+		{"ipv6-address", IMPORT_IP6}, {"domain-list", IMPORT_DOMAINS},
+		{"domain-name", IMPORT_DOMAINS}, {"fqdn", IMPORT_DOMAINS},
+		{"encapsulate", IMPORT_HEX}, {"binary", IMPORT_HEX}, {"empty", IMPORT_HEX},
+		{"8", IMPORT_U8}, {"uint8", IMPORT_U8}, {"int8", IMPORT_U8}, {"16", IMPORT_U16},
+		{"uint16", IMPORT_U16}, {"int16", IMPORT_U16}, {"32", IMPORT_U32},
+		{"uint32", IMPORT_U32}, {"int32", IMPORT_U32}};
 
 	for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
 		if (strcasecmp(names[i].name, name) == 0) {
@@ -117,6 +151,8 @@ static int encode_text(struct import *im, enum import_type type, const char *tex
 		[IMPORT_HEX] = {0, DHCP4_FORMAT_BYTES, ""},
 		[IMPORT_FLAG] = {0, DHCP4_FORMAT_FLAG, ""},
 		[IMPORT_IP] = {0, DHCP4_FORMAT_IP4_LIST, ""},
+		[IMPORT_IP6] = {0, DHCP4_FORMAT_IP6_LIST, ""},
+		[IMPORT_NTP6] = {0, DHCP4_FORMAT_NTP6, ""},
 		[IMPORT_DOMAINS] = {0, DHCP4_FORMAT_DOMAIN_LIST, ""},
 		[IMPORT_ROUTES] = {0, DHCP4_FORMAT_ROUTES, ""},
 		[IMPORT_SIP] = {0, DHCP4_FORMAT_SIP, ""},
@@ -169,6 +205,23 @@ static int encode_guess(struct import *im, const char *word, struct import_bytes
 	if (result == -EINVAL && strchr(word, ':') != NULL)
 		result = encode_text(im, IMPORT_HEX, word, bytes, &why);
 	return result == -EINVAL ? put(bytes, word, strlen(word)) : result;
+}
+
+const uint8_t *import_duid_mac(const uint8_t *duid, size_t size)
+{
+	if (size == 14 && memcmp(duid, "\0\1\0\1", 4) == 0)
+		return duid + 8;
+	return size == 10 && memcmp(duid, "\0\3\0\1", 4) == 0 ? duid + 4 : NULL;
+}
+
+ipaddr import_ip6(struct import *im, const char *word)
+{
+	size_t length = strlen(word);
+	ipaddr ip;
+
+	if (length > 2 && word[0] == '[' && word[length - 1] == ']')
+		word = import_copy(im, word + 1, length - 2);
+	return text_ip_parse(word, &ip) == 0 && ip_is6(ip) ? ip : 0;
 }
 
 /* What is longer than any value may be cut. */
@@ -227,15 +280,11 @@ static void put_value(struct import *im, struct yaml_node *map, const char *key,
 	yaml_set(import_tree(im), map, key, text);
 }
 
-static void put_ips(
-	struct import *im, struct yaml_node *map, const char *key, const struct import_bytes *bytes)
+static void put_ips(struct import *im, struct yaml_node *map, const char *key,
+	const struct import_bytes *bytes, size_t each)
 {
-	char text[TEXT_IP4_BYTES];
-
-	for (const uint8_t *at = bytes->data; at < bytes->data + bytes->size; at += 4) {
-		snprintf(text, sizeof text, "%u.%u.%u.%u", at[0], at[1], at[2], at[3]);
-		yaml_add(import_tree(im), map, key, text);
-	}
+	for (const uint8_t *at = bytes->data; at < bytes->data + bytes->size; at += each)
+		yaml_add(import_tree(im), map, key, TEXT_IP(ip_read(at, each)));
 }
 
 /* What a subnet has a field of its own for, also when clients renew their leases; NULL: nothing. */
@@ -243,6 +292,9 @@ static const char *subnet_key(const struct import_option *option, const struct i
 {
 	const struct field *field = field_by_dhcp(OF(SUBNET), option->code);
 
+	if (option->space == IMPORT_DHCP6 && option->code == 23 && !option->always &&
+		bytes->size > 0 && bytes->size % 16 == 0)
+		return "dns";
 	if (option->space != IMPORT_DHCP || option->always)
 		return NULL;
 	if ((option->code == 58 || option->code == 59) && bytes->size == 4)
@@ -264,7 +316,7 @@ static struct yaml_node *put_gateways(
 	if (old != NULL)
 		yaml_drop(old);
 	put_value(im, subnet, "gateway", dhcp4_option_info(3), &first);
-	put_ips(im, subnet, "more_gateways", &more);
+	put_ips(im, subnet, "more_gateways", &more, 4);
 	return yaml_child(subnet, "gateway");
 }
 
@@ -277,7 +329,7 @@ struct yaml_node *import_put_option(struct import *im, struct yaml_node *object,
 
 	named->space = (enum dhcp4_value_space)option->space;
 	named->enterprise = option->enterprise;
-	named->code = (uint8_t)option->code;
+	named->code = (uint16_t)option->code;
 	named->always = option->always;
 	const struct dhcp4_option_info *info = dhcp4_value_info(named);
 	if (key != NULL && option->code == 3)
@@ -289,9 +341,12 @@ struct yaml_node *import_put_option(struct import *im, struct yaml_node *object,
 	struct yaml_node *old = yaml_child(object, key);
 	if (old != NULL)
 		yaml_drop(old);
-	if (info != NULL && info->format == DHCP4_FORMAT_IP4_LIST && bytes->size > 0 &&
-		bytes->size % 4 == 0)
-		put_ips(im, object, key, bytes);
+	size_t each = info == NULL                            ? 0
+		      : info->format == DHCP4_FORMAT_IP4_LIST ? 4
+		      : info->format == DHCP4_FORMAT_IP6_LIST ? 16
+							      : 0;
+	if (each > 0 && bytes->size > 0 && bytes->size % each == 0)
+		put_ips(im, object, key, bytes, each);
 	else
 		put_value(im, object, key, info, bytes);
 	return yaml_child(object, key);

@@ -4,8 +4,10 @@
 #define CTL_IMPORT_COMMON_IMPORT_OPTION_H
 
 #include "ctl/import/common/import.h"
+#include "proto/base/ip.h"
 
 #define IMPORT_OPTION_BYTES 4096
+#define IMPORT_CONTAINERS   "container options (their sub-options are imported individually)"
 
 enum import_type {
 	IMPORT_HEX, /* pairs of digits, with or without ':' or "0x" */
@@ -13,7 +15,9 @@ enum import_type {
 	IMPORT_U8, /* one or several */
 	IMPORT_U16,
 	IMPORT_U32,
-	IMPORT_IP, /* one or several */
+	IMPORT_IP,   /* one or several */
+	IMPORT_IP6,  /* one or several */
+	IMPORT_NTP6, /* RFC 5908: addresses and names */
 	IMPORT_STRING,
 	IMPORT_DOMAINS, /* RFC 1035 names, RFC 3397 without compression */
 	IMPORT_ROUTES,  /* RFC 3442: NET/LEN, ROUTER, NET/LEN, ROUTER ... */
@@ -22,12 +26,12 @@ enum import_type {
 	IMPORT_GUESS,
 };
 
-enum import_space { IMPORT_DHCP, IMPORT_VENDOR, IMPORT_VIVSO };
+enum import_space { IMPORT_DHCP, IMPORT_VENDOR, IMPORT_VIVSO, IMPORT_DHCP6, IMPORT_VENDOR6 };
 
 struct import_option {
 	unsigned code;
 	enum import_space space;
-	uint32_t enterprise; /* IMPORT_VIVSO */
+	uint32_t enterprise; /* IMPORT_VIVSO, IMPORT_VENDOR6 */
 	bool always;         /* also to machines that do not ask for it */
 };
 
@@ -39,6 +43,13 @@ struct import_bytes {
 /* The code of a name that dnsmasq, dhcpd, Kea or this project uses; 0: none of them. */
 unsigned import_option_code(const char *name, enum import_type *ret_type);
 enum import_type import_option_type(unsigned code);
+/* The same for DHCPv6. */
+unsigned import_option6_code(const char *name, enum import_type *ret_type);
+enum import_type import_option6_type(unsigned code);
+/* The Ethernet address in a DUID-LL or DUID-LLT; NULL: it is another kind. */
+const uint8_t *import_duid_mac(const uint8_t *duid, size_t size);
+/* An IPv6 address with or without brackets; 0: it is none. */
+ipaddr import_ip6(struct import *im, const char *word);
 
 /* What dhcpd and Kea call types where options are defined: "ip-address", "uint8"; false: no type. */
 bool import_type_by_name(const char *name, enum import_type *ret_type);

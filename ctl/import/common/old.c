@@ -176,6 +176,16 @@ struct old *old_of(const struct import *im)
 	return import_recall(im, "old", "");
 }
 
+struct old *old_ip6(struct old *old)
+{
+	if (old->ip6 == NULL) {
+		old->ip6 = old_new(import_part(old->im), old->server, &old->rules);
+		old->ip6->is_ip6 = true;
+		old->ip6->rules.caps_lease = false;
+	}
+	return old->ip6;
+}
+
 struct old_scope *old_class(const struct old *old, const char *name)
 {
 	return import_recall(old->im, "old class", name);
@@ -215,12 +225,12 @@ bool old_is_within(const struct old_scope *scope, const struct old_scope *outer)
 	return scope != NULL;
 }
 
-bool old_is_in(const struct old_scope *subnet, uint32_t ip)
+bool old_is_in(const struct old_scope *subnet, ipaddr ip)
 {
-	return (ip & text_ip4_mask(subnet->prefix)) == subnet->network;
+	return ip_in(ip, subnet->network, subnet->prefix);
 }
 
-struct old_scope *old_subnet_of(const struct old *old, uint32_t ip)
+struct old_scope *old_subnet_of(const struct old *old, ipaddr ip)
 {
 	struct old_scope *found = NULL;
 
@@ -230,7 +240,7 @@ struct old_scope *old_subnet_of(const struct old *old, uint32_t ip)
 	return found;
 }
 
-void old_add_range(struct old *old, struct old_scope *scope, uint32_t first, uint32_t last)
+void old_add_range(struct old *old, struct old_scope *scope, ipaddr first, ipaddr last)
 {
 	struct old_range **at = &scope->range;
 

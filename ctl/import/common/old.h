@@ -9,6 +9,8 @@
  * function answers a machine as the old server would, and what machines boot is found by asking as
  * each kind of them (old_boot.c) rather than by reading conditions. All memory is that of struct
  * import. Pure.
+ *
+ * What the server did for IPv6 is a second struct old (old_ip6()), which the same readers fill.
  */
 #ifndef CTL_IMPORT_COMMON_OLD_H
 #define CTL_IMPORT_COMMON_OLD_H
@@ -133,7 +135,7 @@ enum old_level {
 	OLD_CLASS, /* machines that `when` describes (NULL: none), or to whose host it is given */
 	OLD_GROUP, /* what several hosts or subnets have in common, by standing in it */
 	OLD_HOST, /* the machine that `when` describes: OLD_IS of a hardware address, of options 61 or
-		      * 97 or of the relay's circuit, or OLD_ANY of such */
+		      * 97 or of the relay's circuit, or OLD_ANY of such; in IPv6, 61 stands for the DUID */
 	OLD_LEVELS,
 };
 
@@ -144,7 +146,7 @@ struct old_names {
 };
 
 struct old_range {
-	uint32_t first, last;
+	ipaddr first, last;
 	struct old_range *next;
 };
 
@@ -165,9 +167,12 @@ struct old_scope {
 	struct old_value *first, *last; /* said here */
 	struct old_names *given;        /* OLD_HOST, OLD_GROUP */
 	bool is_given;                  /* OLD_CLASS: some of those do */
-	uint32_t network;               /* OLD_SUBNET */
+	ipaddr network;                 /* OLD_SUBNET */
 	unsigned prefix;                /* OLD_SUBNET */
 	bool is_proxy;                  /* OLD_SUBNET: another server gives the addresses */
+	bool is_advertised;             /* OLD_SUBNET: the old server sent router advertisements */
+	bool is_stateless;              /* OLD_SUBNET: not even reservations get an address */
+	bool has_slaac;                 /* OLD_SUBNET: with the autonomous flag */
 	bool has_subnets;        /* OLD_GROUP: some stand in it; it counts as a network then */
 	struct old_range *range; /* OLD_POOL: its addresses; OLD_HOST: those that it has */
 	const char *hostname;    /* OLD_HOST: the name that the machine is told; NULL: none is */
@@ -177,7 +182,8 @@ struct old_scope {
 	struct yaml_node *node; /* what it became in the site file; NULL: nothing of its own */
 	const struct old_loads
 		*loads; /* what the `boot` of that node stands for; NULL: it has none */
-	bool is_twin;   /* OLD_HOST: it shares the node with another one */
+	const struct old_scope *derived; /* OLD_SUBNET: the pool that derived addresses replace */
+	bool is_twin;                    /* OLD_HOST: it shares the node with another one */
 };
 
 /* How the old server decides, as its manual and its answers say. */
@@ -201,6 +207,8 @@ struct old {
 	struct import *im;
 	const char *server; /* "dnsmasq" */
 	struct old_rules rules;
+	bool is_ip6;
+	struct old *ip6; /* NULL: the configuration has nothing of IPv6, or this is that part */
 	struct old_scope *global;
 	struct old_scope *first[OLD_LEVELS], *last[OLD_LEVELS]; /* in the order of the files */
 	const char *tftp_root;                                  /* NULL: nobody knows */
@@ -220,17 +228,19 @@ struct old {
 /* The import has it from then on: old_of(). */
 struct old *old_new(struct import *im, const char *server, const struct old_rules *rules);
 struct old *old_of(const struct import *im);
+/* The IPv6 part, made if it is not there. Its `im` is import_part(). */
+struct old *old_ip6(struct old *old);
 /* A new scope; of OLD_CLASS the one of that name if there is one. `inside` NULL: in none. */
 struct old_scope *old_scope(struct old *old, enum old_level level, const char *name,
 	struct import_at at, struct old_scope *inside);
 struct old_scope *old_class(const struct old *old, const char *name); /* NULL: none */
 /* Is `scope` the same as `outer`, or nested in it? */
 bool old_is_within(const struct old_scope *scope, const struct old_scope *outer);
-bool old_is_in(const struct old_scope *subnet, uint32_t ip);
+bool old_is_in(const struct old_scope *subnet, ipaddr ip);
 /* NULL: none. One that another server gives the addresses of may be all of a site, with others in it:
  * these count first. */
-struct old_scope *old_subnet_of(const struct old *old, uint32_t ip);
-void old_add_range(struct old *old, struct old_scope *scope, uint32_t first, uint32_t last);
+struct old_scope *old_subnet_of(const struct old *old, ipaddr ip);
+void old_add_range(struct old *old, struct old_scope *scope, ipaddr first, ipaddr last);
 void old_add_name(struct old *old, struct old_names **set, const char *name);
 /* The clients that a value of the scope is for, if it has the condition `when`. */
 const struct old_cond *old_whole(
@@ -346,6 +356,9 @@ struct old_timers old_timers_of(const struct old_answer *answer, uint32_t lease_
 #define OLD_LOOPBACK                                                                               \
 	"the cluster cannot reply to a loopback address. Configure the relay to use its address "  \
 	"in the subnet that it serves"
+
+#define OLD_NO_PREFIXES "the cluster does not delegate prefixes"
+#define OLD_PREFERRED   "the cluster sends a preferred lifetime equal to the valid lifetime"
 
 /* Put all of it into the import's tree. */
 void old_site(struct old *old);

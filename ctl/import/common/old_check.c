@@ -127,7 +127,7 @@ static void compare_derived(const struct check *check)
 
 	if (!is_address(netmask, mask))
 		report(check, netmask, "got a netmask that is not the subnet's. Check cidr:");
-	if (!is_address(broadcast, subnet->network | ~mask))
+	if (!is_address(broadcast, ip_v4(subnet->network) | ~mask))
 		report(check, broadcast,
 			"got a broadcast address that is not the subnet's last address. Check "
 			"cidr:");

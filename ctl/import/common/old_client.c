@@ -26,7 +26,7 @@ static void send_identity(const struct old_scope *host, struct old_asker *asker)
 	}
 }
 
-uint32_t old_client_address(const struct old_client *client)
+ipaddr old_client_address(const struct old_client *client)
 {
 	for (const struct old_range *at = client->host != NULL ? client->host->range : NULL;
 		at != NULL && client->subnet != NULL; at = at->next)
@@ -126,10 +126,10 @@ const char *old_client_name(struct old *old, const struct old_client *client)
 		return host_name(old, client->host);
 	if (client->pool != NULL)
 		return import_text(
-			old->im, "%s in the pool at %s", who, TEXT_IP4(client->pool->range->first));
+			old->im, "%s in the pool at %s", who, TEXT_IP(client->pool->range->first));
 	if (client->subnet == NULL)
 		return who;
-	return import_text(old->im, "%s in %s", who, TEXT_IP4(client->subnet->network));
+	return import_text(old->im, "%s in %s", who, TEXT_IP(client->subnet->network));
 }
 
 /* ---- all of them */

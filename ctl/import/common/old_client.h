@@ -75,7 +75,7 @@ struct old_client {
 bool old_client_asker(const struct old *old, const struct old_client *client, uint16_t arch,
 	bool is_ipxe, struct old_asker *ret_asker);
 /* Its reservation in its subnet; 0: none. */
-uint32_t old_client_address(const struct old_client *client);
+ipaddr old_client_address(const struct old_client *client);
 /* May the asker lease from this pool of this subnet? */
 bool old_client_is_admitted(const struct old *old, const struct old_asker *asker,
 	const struct old_scope *subnet, const struct old_scope *pool);

@@ -2,6 +2,8 @@
  * themselves. */
 #include "ctl/import/common/old.h"
 
+#include "proto/wire/dhcp6_names.h"
+
 #include <string.h>
 
 /* An old habit for a search list: "a.example b.example". The first is the machine's own. */
@@ -32,6 +34,33 @@ static void say_domains(struct old *old, struct old_scope *scope, struct import_
 		old_say_option(old, scope, at, when, &search, &all);
 }
 
+static bool say_own6(struct old *old, struct old_scope *scope, struct import_at at,
+	const struct old_cond *when, unsigned code, const struct import_bytes *bytes)
+{
+	if (code == 59)
+		old_say_text(old, scope, at, when, OLD_BOOT_FILE,
+			import_copy(old->im, (const char *)bytes->data, bytes->size));
+	else if (code == 60)
+		import_remark(old->im, IMPORT_LEFT_OUT, at, NULL,
+			"DHCPv6 option 60 is not sent; set args: in the profile instead");
+	else if (code == 14)
+		old_say_number(old, scope, at, when, OLD_RAPID_COMMIT, 1);
+	else if (code == 7)
+		import_remark(old->im, IMPORT_NOTE, at, NULL,
+			"DHCPv6 option 7: the cluster always sends the preference 255");
+	else if (code == 17 && bytes->size <= 4)
+		import_ignore(old->im, IMPORT_CONTAINERS);
+	else if (code == 32)
+		import_remark(old->im, IMPORT_LEFT_OUT, at, NULL,
+			"DHCPv6 option 32: the cluster sends the subnet's lease time as the refresh time");
+	else if (dhcp6_option_is_reserved((uint16_t)code))
+		import_remark(old->im, IMPORT_LEFT_OUT, at, NULL,
+			"DHCPv6 option %u is part of the protocol and cannot be set here", code);
+	else
+		return false;
+	return true;
+}
+
 bool old_say_own(struct old *old, struct old_scope *scope, struct import_at at,
 	const struct old_cond *when, const struct import_option *option,
 	const struct import_bytes *bytes)
@@ -40,6 +69,8 @@ bool old_say_own(struct old *old, struct old_scope *scope, struct import_at at,
 	static const uint8_t fixed[] = {50, 51, 52, 53, 55, 56, 61, 80, 81, 82, 93, 94, 97, 118};
 	unsigned code = option->space == IMPORT_DHCP ? option->code : 0;
 
+	if (option->space == IMPORT_DHCP6)
+		return say_own6(old, scope, at, when, option->code, bytes);
 	if (code == 12 && scope->level == OLD_HOST && when == NULL)
 		old_hostname(old, scope, at,
 			import_copy(old->im, (const char *)bytes->data, bytes->size));

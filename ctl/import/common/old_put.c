@@ -27,13 +27,15 @@ static const char *const names[OLD_KEYS] = {[OLD_BOOT_FILE] = "boot",
 
 const char *old_put_name(struct old_site *site, const struct old_value *value)
 {
+	static const char *const spaces[] = {[IMPORT_DHCP] = "option ",
+		[IMPORT_VENDOR] = "option 43.",
+		[IMPORT_VIVSO] = "option 125.",
+		[IMPORT_DHCP6] = "DHCPv6 option ",
+		[IMPORT_VENDOR6] = "DHCPv6 option 17."};
+
 	if (value->key != OLD_OPTION)
 		return names[value->key];
-	return import_text(site->im, "option %s%u",
-		value->option.space == IMPORT_VENDOR  ? "43."
-		: value->option.space == IMPORT_VIVSO ? "125."
-						      : "",
-		value->option.code);
+	return import_text(site->im, "%s%u", spaces[value->option.space], value->option.code);
 }
 
 struct yaml_node *old_place(struct yaml_node *node, struct import_at at)
@@ -163,7 +165,7 @@ void old_put_timers(struct old_site *site, const struct old_scope *subnet)
 		const struct old_value *from = timers.value[i];
 
 		if (from == NULL ||
-			(from->key != OLD_OPTION &&
+			(from->key != OLD_OPTION && !site->old->is_ip6 &&
 				timers.seconds[i] == old_timers_of(&none, lease_s).seconds[i]))
 			continue;
 		struct old_value *value = import_alloc(site->im, sizeof *value);

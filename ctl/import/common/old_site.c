@@ -19,30 +19,17 @@ static void put_all(struct old_site *site, const struct old_scope *scope, struct
 static void write_subnet(struct old_site *site, struct old_scope *scope)
 {
 	const struct old_scope *around[INSIDE_MAX], *at = scope->inside;
-	char network[TEXT_IP4_BYTES], cidr[TEXT_CIDR4_BYTES];
 	size_t count = 0;
 
-	if (scope->network >> 24 == 127) {
+	if (ip_is_loopback(scope->network)) {
 		import_remark(site->im, IMPORT_LEFT_OUT, scope->at, NULL,
 			"subnet for a relay with the address %s: " OLD_LOOPBACK,
-			text_ip4_format(scope->network, network));
+			TEXT_IP(scope->network));
 		return;
 	}
-	const char *name =
-		scope->name[0] != '\0'
-			? scope->name
-			: import_text(site->im, "net-%s", text_ip4_format(scope->network, network));
-
-	scope->node =
-		import_named(site->im, "subnets", import_free_name(site->im, "subnets", name));
-	yaml_set(site->tree, scope->node, "cidr",
-		text_cidr4_format(scope->network, scope->prefix, cidr));
-	for (; at != NULL && count < INSIDE_MAX; at = at->inside) {
+	old_node_subnet(site, scope);
+	for (; at != NULL && count < INSIDE_MAX; at = at->inside)
 		around[count++] = at;
-		if (at->level == OLD_NETWORK)
-			yaml_set(site->tree, scope->node, "shared_network",
-				import_clean_name(site->im, at->name));
-	}
 	if (scope->is_proxy)
 		yaml_set(site->tree, scope->node, "dhcp", "proxy");
 	while (count > 0)
@@ -57,25 +44,12 @@ static void write_subnet(struct old_site *site, struct old_scope *scope)
 static void write_range(
 	struct old_site *site, struct old_scope *scope, const struct old_range *range)
 {
-	struct old_scope *subnet = scope->inside;
+	const struct old_scope *subnet = old_node_subnet_of(site, scope, range);
 	struct old_cond *when = scope->when;
-	char first[TEXT_IP4_BYTES], last[TEXT_IP4_BYTES];
-	struct yaml_node *pools, *pool;
 
-	text_ip4_format(range->first, first);
-	text_ip4_format(range->last, last);
-	if (subnet == NULL || subnet->level != OLD_SUBNET || !old_is_in(subnet, range->first))
-		subnet = old_subnet_of(site->old, range->first);
-	if (subnet == NULL || subnet->node == NULL || !old_is_in(subnet, range->last)) {
-		import_remark(site->im, IMPORT_LEFT_OUT, scope->at, NULL,
-			"range %s-%s is not within one subnet", first, last);
+	if (subnet == NULL)
 		return;
-	}
-	pools = yaml_list(site->tree, subnet->node, "pools");
-	pool = old_place(yaml_tree_add(site->tree, pools, YAML_MAP), scope->at);
-	yaml_set(site->tree, pool, "name",
-		import_text(site->im, "%.56s-%zu", yaml_get(subnet->node, "name"), pools->count));
-	yaml_set(site->tree, pool, "range", import_text(site->im, "%s-%s", first, last));
+	struct yaml_node *pool = old_node_pool(site, subnet, scope->at, range);
 	if (scope->node == NULL)
 		scope->node = pool;
 	put_all(site, scope, pool);
@@ -86,22 +60,6 @@ static void write_range(
 }
 
 /* ---- hosts */
-
-/* The first machine that has the identity in the site file. */
-static void put_identity(struct old_site *site, struct yaml_node *host, const char *key,
-	const char *text, struct import_at at)
-{
-	const struct yaml_node *other = import_recall(site->im, key, text);
-
-	if (other == NULL)
-		import_remember(site->im, key, text, host);
-	else if (other != host)
-		import_remark(site->im, IMPORT_TODO, at, host,
-			"%s also belongs to host %s. If they are the same machine, merge them "
-			"into one host with both MAC addresses; otherwise correct one of them",
-			text, yaml_get(other, "name"));
-	yaml_add(site->tree, host, key, text);
-}
 
 /* What a host is known by, as the site file has it. */
 static const char *identity_of(
@@ -125,21 +83,6 @@ static const char *identity_of(
 			     : text_hex_format(is->data, is->size, hex, sizeof hex));
 }
 
-static const char *host_name(struct old_site *site, const struct old_scope *host, const char *first)
-{
-	char *made;
-	size_t used = 0;
-
-	if (host->name[0] != '\0')
-		return host->name;
-	made = import_text(site->im, "h-%s", first);
-	for (const char *at = made; *at != '\0'; at++)
-		if (*at != ':')
-			made[used++] = *at;
-	made[used] = '\0';
-	return made;
-}
-
 /* The machine that has one of the identities already, by a line before; else a new one. */
 static struct yaml_node *host_node(struct old_site *site, const struct old_scope *host)
 {
@@ -156,9 +99,9 @@ static struct yaml_node *host_node(struct old_site *site, const struct old_scope
 		name = name[0] == '\0' && text != NULL ? text : name;
 	}
 	if (host->range != NULL) {
-		char ip[TEXT_IP4_BYTES];
+		char ip[TEXT_IP_BYTES];
 		struct yaml_node *node =
-			import_recall(site->im, "ip", text_ip4_format(host->range->first, ip));
+			import_recall(site->im, "ip", text_ip_format(host->range->first, ip));
 
 		if (node != NULL) {
 			import_remark(site->im, IMPORT_TODO, host->at, node,
@@ -169,9 +112,7 @@ static struct yaml_node *host_node(struct old_site *site, const struct old_scope
 			return node;
 		}
 	}
-	return old_place(import_named(site->im, "hosts",
-				 import_free_name(site->im, "hosts", host_name(site, host, name))),
-		host->at);
+	return old_node_host(site, host, name);
 }
 
 /* What only `one` says, or says differently, behind `words`. */
@@ -226,7 +167,7 @@ static void write_host(struct old_site *site, struct old_scope *host)
 {
 	const struct old_cond *at = NULL;
 	const char *key, *text;
-	char ip[TEXT_IP4_BYTES];
+	char ip[TEXT_IP_BYTES];
 
 	if (host->when == NULL) {
 		import_remark(site->im, IMPORT_LEFT_OUT, host->at, NULL,
@@ -238,10 +179,11 @@ static void write_host(struct old_site *site, struct old_scope *host)
 	while ((at = old_next(host->when, at)) != NULL) {
 		text = identity_of(site, at, &key);
 		if (text != NULL)
-			put_identity(site, host->node, key, text, host->at);
+			old_node_identity(site, host->node, key, text, host->at);
 	}
 	for (const struct old_range *range = host->range; range != NULL; range = range->next)
-		put_identity(site, host->node, "ip", text_ip4_format(range->first, ip), host->at);
+		old_node_identity(
+			site, host->node, "ip", text_ip_format(range->first, ip), host->at);
 	if (host->hostname != NULL &&
 		(site->has_nameless || strcmp(host->hostname, yaml_get(host->node, "name")) != 0))
 		yaml_set(site->tree, host->node, "hostname", host->hostname);
@@ -359,6 +301,8 @@ void old_site(struct old *old)
 		check_client_ids(&site);
 	old_boot_check(&site);
 	old_check(&site);
+	if (old->ip6 != NULL)
+		old_ip6_site(&(struct old_site){.old = old->ip6, .im = old->im, .tree = site.tree});
 	free(site.groups);
 	free(site.written);
 }

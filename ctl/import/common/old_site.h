@@ -1,12 +1,16 @@
 /* ctl/import/common/old_site.h: the parts that write the site file of a struct old.
  *
  *   old_site.c     cluster, subnets, pools, hosts: what is said to all of them
+ *   old_node.c     one new subnet, pool or host
  *   old_put.c      one value as a setting
  *   old_group.c    what is said on conditions: groups, in the order in which they override each other
  *   old_guard.c    the groups that a pool is for
  *   old_boot.c     which objects get a `boot`, found by querying as each client
  *   old_profile.c  one `boot` and its profiles
  *   old_check.c    reports what clients would get differently from the result
+ *   old_ip6.c      the IPv6 subnets and pools, added to that result
+ *   old_ip6_put.c  DHCPv6 options as settings
+ *   old_ip6_host.c the IPv6 reservations, added to its hosts
  */
 #ifndef CTL_IMPORT_COMMON_OLD_SITE_H
 #define CTL_IMPORT_COMMON_OLD_SITE_H
@@ -49,6 +53,21 @@ struct old_site {
 	bool has_nameless; /* some host gets no host name option */
 };
 
+/* Sets subnet->node to a new subnet with its prefix and shared network. */
+void old_node_subnet(struct old_site *site, struct old_scope *subnet);
+/* The subnet of a range of the pool; NULL: it has none, which is reported. */
+struct old_scope *old_node_subnet_of(
+	struct old_site *site, const struct old_scope *pool, const struct old_range *range);
+/* A new pool in the subnet. */
+struct yaml_node *old_node_pool(struct old_site *site, const struct old_scope *subnet,
+	struct import_at at, const struct old_range *range);
+/* A new host; one without a name is called after `identity`. */
+struct yaml_node *old_node_host(
+	struct old_site *site, const struct old_scope *host, const char *identity);
+/* Adds a "mac", "client_id" or "ip" to the host, and reports it if another host has the same. */
+void old_node_identity(struct old_site *site, struct yaml_node *host, const char *key,
+	const char *text, struct import_at at);
+
 /* One value into an object of the site file; not what is booted, and not old_is_derived(). */
 void old_put(struct old_site *site, struct yaml_node *object, const struct old_value *value);
 /* The subnet's renew and rebind. */
@@ -89,5 +108,16 @@ void old_profile_set(
 	struct old_site *site, struct yaml_node *object, const struct old_loads *loads);
 
 void old_check(struct old_site *site);
+
+/* For these, site->old is the IPv6 part, and site->im the whole import. */
+void old_ip6_site(struct old_site *site);
+void old_ip6_host(struct old_site *site, struct old_scope *host);
+/* What the site file gives an unknown client by the subnet's own settings. */
+void old_ip6_ask(
+	const struct old_site *site, const struct old_scope *subnet, struct old_answer *ret_answer);
+/* Puts the options in which `answer` differs from `base` into the object. */
+void old_ip6_put_options(struct old_site *site, struct yaml_node *object,
+	const struct old_answer *base, const struct old_answer *answer);
+bool old_ip6_is_silent(const struct old_answer *answer);
 
 #endif

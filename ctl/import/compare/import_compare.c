@@ -53,7 +53,7 @@ static int ask_cluster(struct compare *compare, const struct old_client *client,
 	struct old_asker *asker = &compare->question[0].asker;
 	uint8_t ip[4];
 
-	msg_ip4_put(client->subnet->network + 1, ip);
+	msg_ip4_put(ip_v4(client->subnet->network) + 1, ip);
 	query.ip = (ProtobufCBinaryData){sizeof ip, ip};
 	query.mac = (ProtobufCBinaryData){asker->mac_bytes, asker->mac};
 	query.discovers = compare->discover;
@@ -213,13 +213,13 @@ static bool has_subnet(const Pxe__ObjectList *cluster, const struct old_scope *s
 static void advise(const struct compare *compare, const Pxe__ObjectList *cluster)
 {
 	const char *first = NULL;
-	char cidr[TEXT_CIDR4_BYTES];
+	char cidr[TEXT_CIDR_BYTES];
 	size_t missing = 0;
 
 	for (const struct old_scope *at = compare->old->first[OLD_SUBNET]; at != NULL;
 		at = at->next)
 		if (!has_subnet(cluster, at) && missing++ == 0)
-			first = text_cidr4_format(at->network, at->prefix, cidr);
+			first = text_cidr_format(at->network, at->prefix, cidr);
 	if (missing > 0)
 		ctl_note(compare->ctl,
 			"the cluster lacks %zu %s of the configuration: %s%s. Import it first:\n  "
@@ -241,6 +241,9 @@ static void conclude(const struct compare *compare)
 			old->replaced->name);
 	ctl_note(compare->ctl, "%zu %s compared, %zu would get a different reply", machines,
 		machines == 1 ? "machine" : "machines", compare->differing);
+	if (old->ip6 != NULL)
+		ctl_note(compare->ctl,
+			"only DHCPv4 was compared, not the IPv6 part of the configuration");
 }
 
 int import_compare(struct ctl *ctl, struct old *old, const char *const *machines, size_t count)
@@ -252,8 +255,9 @@ int import_compare(struct ctl *ctl, struct old *old, const char *const *machines
 	compare->old = compare->rows.old = old;
 	compare->rows.keeps_all = count > 0;
 	if (old->first[OLD_SUBNET] == NULL)
-		return ctl_fail(
-			ctl, CTL_USAGE, "the configuration defines no subnet; nothing to compare");
+		return ctl_fail(ctl, CTL_USAGE,
+			"the configuration defines no %s; nothing to compare",
+			old->ip6 != NULL ? "IPv4 subnet, and DHCPv6 is not compared" : "subnet");
 	compare->result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_SUBNET, NULL, &cluster);
 	if (compare->result != CTL_OK)
 		return compare->result;

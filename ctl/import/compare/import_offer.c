@@ -51,7 +51,7 @@ bool import_offer_question(const struct old *old, const struct old_client *clien
 	for (const struct old_range *at = asker->pool != NULL ? asker->pool->range : NULL;
 		at != NULL; at = at->next) {
 		if (old_is_in(client->subnet, at->first)) {
-			dhcp4_build_ip4(&builder, DHCP4_REQUESTED_ADDRESS, at->first);
+			dhcp4_build_ip4(&builder, DHCP4_REQUESTED_ADDRESS, ip_v4(at->first));
 			break;
 		}
 	}
@@ -111,8 +111,8 @@ static const char *old_address(const struct import_pair *pair, char ret_text[TEX
 		there.subnet = there.subnet->next) {
 		if (link_of(there.subnet) != link_of(client->subnet))
 			continue;
-		uint32_t ip = old_client_address(client);
-		if (ip != 0 || (ip = old_client_address(&there)) != 0)
+		uint32_t ip = ip_v4(old_client_address(client));
+		if (ip != 0 || (ip = ip_v4(old_client_address(&there))) != 0)
 			return text_ip4_format(ip, ret_text);
 		for (const struct old_scope *pool = old->first[OLD_POOL]; pool != NULL;
 			pool = pool->next) {
@@ -121,7 +121,7 @@ static const char *old_address(const struct import_pair *pair, char ret_text[TEX
 				continue;
 			for (const struct old_range *at = pool->range; at != NULL; at = at->next)
 				if (old_is_in(there.subnet, at->first))
-					add_range(&ranges, at->first, at->last);
+					add_range(&ranges, ip_v4(at->first), ip_v4(at->last));
 		}
 	}
 	return ranges_text(&ranges, ret_text);

@@ -74,6 +74,23 @@ static void open_subnet(struct dhcpd *dd)
 	open_block(dd, DHCPD_SUBNET, subnet);
 }
 
+/* subnet6 PREFIX/LENGTH */
+static void open_subnet6(struct dhcpd *dd)
+{
+	ipaddr network;
+	unsigned prefix;
+
+	if (text_cidr_parse(dhcpd_word(dd, 1), &network, &prefix) != 0 || !ip_is6(network) ||
+		prefix < 8) {
+		skip_block(dd, "expected an IPv6 prefix, such as 2001:db8::/64");
+		return;
+	}
+	struct old_scope *subnet = new_scope(dd, OLD_SUBNET, DHCPD_NETWORK);
+	subnet->prefix = prefix;
+	subnet->network = ip_network(network, prefix);
+	open_block(dd, DHCPD_SUBNET, subnet);
+}
+
 static void open_network(struct dhcpd *dd)
 {
 	open_block(dd, DHCPD_NETWORK, new_scope(dd, OLD_NETWORK, DHCPD_GROUP));
@@ -205,6 +222,8 @@ static const struct {
 	unsigned inside; /* a bit for each kind of block */
 } blocks[] = {
 	{"subnet", open_subnet, 1u << DHCPD_ROOT | 1u << DHCPD_NETWORK | 1u << DHCPD_GROUP},
+	{"subnet6", open_subnet6, 1u << DHCPD_ROOT | 1u << DHCPD_NETWORK | 1u << DHCPD_GROUP},
+	{"pool6", open_pool, 1u << DHCPD_SUBNET},
 	{"shared-network", open_network, 1u << DHCPD_ROOT | 1u << DHCPD_GROUP},
 	{"pool", open_pool, 1u << DHCPD_SUBNET | 1u << DHCPD_NETWORK},
 	{"group", open_group, ~(1u << DHCPD_HOST | 1u << DHCPD_CLASS)},
@@ -219,7 +238,7 @@ static void on_open(struct dhcpd *dd, struct old_cond *rest)
 		skip_block(dd, "blocks are nested too deeply");
 		return;
 	}
-	if (dd->block->kind == DHCPD_SKIP) {
+	if (dd->block->kind == DHCPD_SKIP || dhcpd_skip_family(dd)) {
 		open_block(dd, DHCPD_SKIP, NULL);
 		return;
 	}
@@ -238,11 +257,10 @@ static void on_open(struct dhcpd *dd, struct old_cond *rest)
 		return;
 	}
 	skip_block(dd,
-		dhcpd_is(dd, 0, "subnet6")  ? "DHCPv6 is not served"
-		: dhcpd_is(dd, 0, "switch") ? "not supported; rewrite it with 'if' and import again"
-		: dhcpd_is(dd, 0, "zone")   ? "DNS updates are not imported; see pxectl help dns"
-		: dhcpd_is(dd, 0, "on")     ? "lease event handlers are not supported"
-					    : "has no equivalent here");
+		dhcpd_is(dd, 0, "switch") ? "not supported; rewrite it with 'if' and import again"
+		: dhcpd_is(dd, 0, "zone") ? "DNS updates are not imported; see pxectl help dns"
+		: dhcpd_is(dd, 0, "on")   ? "lease event handlers are not supported"
+					  : "has no equivalent here");
 }
 
 /* ---- hosts */
@@ -298,7 +316,7 @@ static void check_place(struct dhcpd *dd)
 			"%s is not in the subnet that encloses this host (line %u). dhcpd sent "
 			"that subnet's settings, including its router; here the host gets those "
 			"of its own subnet",
-			TEXT_IP4(range->first), around->scope->at.line);
+			TEXT_IP(range->first), around->scope->at.line);
 }
 
 /* An address outside of all subnets is none that dhcpd gave. It knew the machine then, but told it
@@ -314,7 +332,7 @@ static void drop_strange_addresses(struct dhcpd *dd, struct old_scope *host)
 		}
 		import_remark(dd->im, IMPORT_LEFT_OUT, host->at, NULL,
 			"host %s: %s is not in any subnet, so dhcpd did not use it", host->name,
-			TEXT_IP4((*at)->first));
+			TEXT_IP((*at)->first));
 		*at = (*at)->next;
 		if (host->range == NULL)
 			host->first = host->last = NULL;
@@ -373,7 +391,7 @@ static void read_all(struct dhcpd *dd)
 			on_open(dd, rest);
 		else if (dhcpd_is(dd, 0, "subclass"))
 			on_subclass(dd);
-		else if (dd->block->kind != DHCPD_SKIP)
+		else if (dd->block->kind != DHCPD_SKIP && !dhcpd_skip_family(dd))
 			dhcpd_on_statement(dd);
 	}
 	while (dd->block != root) {
@@ -383,33 +401,64 @@ static void read_all(struct dhcpd *dd)
 	}
 }
 
-int import_dhcpd(struct import *im, const struct import_source *sources, size_t count)
+/* Reads the sources that are for the family of `old`. False: one is no configuration of dhcpd. */
+static bool read_family(struct old *old, const struct import_source *sources, size_t count,
+	const unsigned *families, bool has_ip6)
 {
-	const struct import_at nowhere = {NULL, 0},
-			       first = {count > 0 ? sources[0].path : "dhcpd.conf", 0};
-	struct dhcpd *dd = import_alloc(im, sizeof *dd);
+	const unsigned family = old->is_ip6 ? DHCPD_IP6 : DHCPD_IP4;
+	const struct import_at nowhere = {NULL, 0};
+	struct import_at first = {"dhcpd.conf", 0};
+	struct dhcpd *dd = import_alloc(old->im, sizeof *dd);
 
-	dd->im = im;
-	dd->old = old_new(im, "dhcpd", &rules);
-	dd->language = (struct import_language){dd->old, false, dhcpd_find_field, dd};
-	dd->block = open_block(dd, DHCPD_ROOT, dd->old->global);
-	old_say_number(dd->old, dd->old->global, first, NULL, OLD_LEASE, 43200);
-	old_say_number(dd->old, dd->old->global, first, NULL, OLD_LEASE_MAX, 86400);
+	for (size_t i = count; i-- > 0;)
+		first.file = (families[i] & family) != 0 ? sources[i].path : first.file;
+	dd->im = old->im;
+	dd->old = old;
+	dd->has_ip6 = has_ip6;
+	dd->language = (struct import_language){old, false, dhcpd_find_field, dd};
+	dd->block = open_block(dd, DHCPD_ROOT, old->global);
+	old_say_number(old, old->global, first, NULL, OLD_LEASE, 43200);
+	if (!old->is_ip6)
+		old_say_number(old, old->global, first, NULL, OLD_LEASE_MAX, 86400);
 	for (size_t i = 0; i < count; i++) {
+		if ((families[i] & family) == 0)
+			continue;
 		dhcpd_push(dd, sources[i].path, sources[i].text, nowhere);
 		read_all(dd);
 	}
 	close_classes(dd);
-	for (struct old_scope *at = dd->old->first[OLD_HOST]; at != NULL; at = at->next) {
+	for (struct old_scope *at = old->first[OLD_HOST]; at != NULL; at = at->next) {
 		if (at->hostname == undecided)
 			at->hostname = tells_name(dd, at) ? at->name : NULL;
 		drop_strange_addresses(dd, at);
 	}
 	dhcpd_end_spaces(dd);
-	dhcpd_limit_leases(dd->old);
-	dhcpd_check_unknown(dd->old);
-	if (!dd->ignores_client_id && dd->old->first[OLD_POOL] != NULL)
-		old_remark_identity(dd->old, IMPORT_NOTE, first);
-	old_site(dd->old);
-	return dd->failed ? -ENOENT : 0;
+	dhcpd_limit_leases(old);
+	dhcpd_check_unknown(old);
+	if (!dd->ignores_client_id && !old->is_ip6 && old->first[OLD_POOL] != NULL)
+		old_remark_identity(old, IMPORT_NOTE, first);
+	return !dd->failed;
+}
+
+int import_dhcpd(struct import *im, const struct import_source *sources, size_t count)
+{
+	struct old *old = old_new(im, "dhcpd", &rules);
+	struct import_source *read = import_alloc(im, (count + 1) * sizeof *read);
+	unsigned *families = import_alloc(im, (count + 1) * sizeof *families);
+	bool is_read = true;
+
+	for (size_t i = 0; i < count; i++) {
+		read[i] = sources[i];
+		if (read[i].text == NULL)
+			read[i].text = import_open(
+				im, read[i].path, (struct import_at){NULL, 0}, &read[i].bytes);
+		is_read &= read[i].text != NULL;
+	}
+	unsigned all = dhcpd_families(im, read, count, families);
+	if ((all & DHCPD_IP4) != 0)
+		is_read &= read_family(old, read, count, families, (all & DHCPD_IP6) != 0);
+	if ((all & DHCPD_IP6) != 0)
+		is_read &= read_family(old_ip6(old), read, count, families, true);
+	old_site(old);
+	return is_read ? 0 : -ENOENT;
 }

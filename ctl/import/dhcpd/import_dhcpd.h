@@ -1,6 +1,7 @@
 /* ctl/import/dhcpd/import_dhcpd.h: the parts of the ISC dhcpd importer.
  *
  *   import_dhcpd_token.c   files into statements of words
+ *   import_dhcpd_family.c  which files are for IPv4, and which for IPv6
  *   import_dhcpd.c         blocks, and who is meant by them
  *   import_dhcpd_say.c     statements: what machines are told
  *   import_dhcpd_option.c  options: their definitions and values
@@ -16,6 +17,8 @@
 #define DHCPD_BLOCKS_MAX 64u /* inside each other */
 
 #define DHCPD_DEFINITIONS "option definitions (applied where the options are used)"
+#define DHCPD_OTHER_FAMILY                                                                         \
+	"statements ignored where dhcpd ignored them, in the other address family"
 
 struct dhcpd_word {
 	const char *text, *from; /* from: in the file */
@@ -90,6 +93,7 @@ struct dhcpd {
 	struct dhcpd_file *top;
 	size_t files, depth;
 	bool failed;
+	bool has_ip6; /* some file of the import is for dhcpd -6 */
 	struct dhcpd_statement statement;
 	struct dhcpd_block *block; /* the innermost */
 	struct old_cond *rest;     /* of the if that has just ended, for its else; NULL: none has */
@@ -101,6 +105,17 @@ struct dhcpd {
 
 /* The importer; see struct import_source. */
 int import_dhcpd(struct import *im, const struct import_source *sources, size_t count);
+
+enum dhcpd_family { DHCPD_IP4 = 1, DHCPD_IP6 = 2 };
+
+/* For which of dhcpd -4 and dhcpd -6 each source is, as a set of enum dhcpd_family. Returns the
+ * union of these. A source without `text` is for none. */
+unsigned dhcpd_families(struct import *im, const struct import_source *sources, size_t count,
+	unsigned *ret_families);
+/* The family that the current statement is restricted to; 0: none. */
+unsigned dhcpd_family_of(const struct dhcpd *dd);
+/* True: the current statement is for the other family, and is counted or reported. */
+bool dhcpd_skip_family(struct dhcpd *dd);
 
 /* Opens a file above the one that is being read; text NULL: it is read from there. */
 void dhcpd_push(struct dhcpd *dd, const char *path, const char *text, struct import_at at);

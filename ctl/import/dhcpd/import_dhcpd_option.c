@@ -6,9 +6,10 @@
 #include <string.h>
 
 struct definition {
-	uint8_t code;
+	unsigned code;
 	enum import_type type;
 	struct dhcpd_space *space; /* NULL: DHCP's own */
+	bool is_ip6;               /* of the space dhcp6 */
 };
 
 /* What an option is; false: no such name. */
@@ -24,14 +25,16 @@ static bool find(const struct dhcpd *dd, const char *name, struct definition *re
 	}
 	for (uint8_t i = 0; i < 2; i++) {
 		if (strcasecmp(name, agents[i]) == 0) {
-			*ret = (struct definition){(uint8_t)(i + 1), IMPORT_HEX,
-				(struct dhcpd_space *)(uintptr_t)&agent};
+			*ret = (struct definition){
+				i + 1u, IMPORT_HEX, (struct dhcpd_space *)(uintptr_t)&agent, false};
 			return true;
 		}
 	}
-	*ret = (struct definition){.code = 0};
-	ret->code = (uint8_t)import_option_code(
-		name + (strncasecmp(name, "dhcp.", 5) == 0 ? 5 : 0), &ret->type);
+	*ret = (struct definition){.is_ip6 = strncasecmp(name, "dhcp6.", 6) == 0};
+	ret->code = ret->is_ip6 ? import_option6_code(name + 6, &ret->type)
+				: import_option_code(
+					  name + (strncasecmp(name, "dhcp.", 5) == 0 ? 5 : 0),
+					  &ret->type);
 	return ret->code != 0;
 }
 
@@ -39,12 +42,13 @@ bool dhcpd_find_field(const void *dd, const char *name, struct old_field *ret_fi
 {
 	struct definition option;
 
-	if (!find(dd, name, &option) || (option.space != NULL && option.space->enterprise != 0))
+	if (!find(dd, name, &option) || option.is_ip6 ||
+		(option.space != NULL && option.space->enterprise != 0))
 		return false;
-	*ret_field = (struct old_field){option.code, 0};
+	*ret_field = (struct old_field){(uint8_t)option.code, 0};
 	if (option.space != NULL && !(option.space->is_site && option.code >= 128))
 		*ret_field = (struct old_field){
-			option.space->whole == 0 ? 43 : option.space->whole, option.code};
+			option.space->whole == 0 ? 43 : option.space->whole, (uint8_t)option.code};
 	return true;
 }
 
@@ -67,6 +71,9 @@ static void define(struct dhcpd *dd)
 {
 	const char *name = dhcpd_word(dd, 1), *dot = strchr(name, '.');
 	struct definition *made = import_alloc(dd->im, sizeof *made);
+	bool is_vendor =
+		strncmp(name, dd->old->is_ip6 ? "vsio." : "vendor.", dd->old->is_ip6 ? 5 : 7) == 0;
+	unsigned code_max = dd->old->is_ip6 ? UINT16_MAX : 254;
 	struct dhcpd_space *inside;
 	uint64_t code;
 
@@ -75,20 +82,21 @@ static void define(struct dhcpd *dd)
 		dhcpd_left_out(dd, "option %s: this definition is not supported", name);
 		return;
 	}
-	if (code > 254 && strncmp(name, "vendor.", 7) != 0) {
-		dhcpd_left_out(dd, "option %s: its number is above 254", name);
+	if (code > code_max && !is_vendor) {
+		dhcpd_left_out(dd, "option %s: its number is above %u", name, code_max);
 		return;
 	}
-	if (dot != NULL)
+	made->is_ip6 = strncasecmp(name, "dhcp6.", 6) == 0;
+	if (dot != NULL && !made->is_ip6)
 		made->space = dhcpd_space(dd, import_copy(dd->im, name, (size_t)(dot - name)));
 	if (dhcpd_is(dd, 5, "encapsulate")) {
 		inside = dhcpd_space(dd, dhcpd_word(dd, 6));
-		if (strncmp(name, "vendor.", 7) == 0)
+		if (is_vendor)
 			inside->enterprise = (uint32_t)code;
 		else
 			inside->whole = (uint8_t)code;
 	}
-	made->code = (uint8_t)code;
+	made->code = (unsigned)code;
 	import_remember(dd->im, "dhcpd option", name, made);
 	import_ignore(dd->im, DHCPD_DEFINITIONS);
 }
@@ -159,6 +167,35 @@ static void say_part(
 	import_remember(dd->im, "dhcpd parts", key, dd->block->scope->last);
 }
 
+/* False: it is said as in DHCPv4. Of DHCPv4's options, dhcpd -6 uses only the timers. */
+static bool on_value6(struct dhcpd *dd, const struct definition *defined)
+{
+	struct import_option option = {.code = defined->code, .space = IMPORT_DHCP6};
+	struct import_bytes bytes = {.size = 0};
+	const char *why = NULL;
+
+	if (!defined->is_ip6 && defined->space == NULL) {
+		if (defined->code == 58 || defined->code == 59)
+			return false;
+		import_ignore(dd->im, DHCPD_OTHER_FAMILY);
+		return true;
+	}
+	if (defined->space != NULL) {
+		option.space = IMPORT_VENDOR6;
+		option.enterprise = defined->space->enterprise;
+	}
+	if (defined->space != NULL && option.enterprise == 0)
+		why = "in IPv6, only the option spaces of vendors (vsio) are imported";
+	else if (!defined->is_ip6 || defined->code != 14) /* rapid-commit has no value */
+		why = encode(dd, defined->type, 2, &bytes);
+	if (why != NULL)
+		dhcpd_left_out(dd, "option %s: %s", dhcpd_word(dd, 1), why);
+	else if (!old_say_own(dd->old, dd->block->scope, dd->statement.at, dd->block->when, &option,
+			 &bytes))
+		say(dd, &option, &bytes);
+	return true;
+}
+
 static void on_value(struct dhcpd *dd)
 {
 	const char *name = dhcpd_word(dd, 1), *why;
@@ -170,6 +207,8 @@ static void on_value(struct dhcpd *dd)
 		dhcpd_left_out(dd, "unknown option '%s'", name);
 		return;
 	}
+	if (dd->old->is_ip6 && on_value6(dd, &defined))
+		return;
 	why = encode(dd, defined.type, 2, bytes);
 	if (why != NULL) {
 		dhcpd_left_out(dd, "option %s: %s", name, why);
@@ -201,7 +240,8 @@ void dhcpd_on_option(struct dhcpd *dd)
 		import_ignore(dd->im, DHCPD_DEFINITIONS);
 	else if (dhcpd_is(dd, 2, "code") && !dd->statement.word[2].quoted)
 		define(dd);
-	else if (dd->block->kind == DHCPD_HOST && dhcpd_is(dd, 1, "dhcp-client-identifier"))
+	else if (dd->block->kind == DHCPD_HOST && !dd->old->is_ip6 &&
+		 dhcpd_is(dd, 1, "dhcp-client-identifier"))
 		dhcpd_on_identity(dd, dhcpd_word(dd, 1), 2);
 	else
 		on_value(dd);
@@ -212,12 +252,16 @@ void dhcpd_on_option(struct dhcpd *dd)
 void dhcpd_on_identity(struct dhcpd *dd, const char *option, size_t from)
 {
 	struct import_bytes store = {.size = 0}, *bytes = &store;
-	struct old_field field = {0, 0};
+	bool is_duid = strcasecmp(option, "dhcp6.client-id") == 0;
+	struct old_field field = {is_duid ? 61 : 0, 0};
 	const char *why = NULL;
 
 	if (dd->block->kind != DHCPD_HOST)
 		why = "it is outside of a host";
-	else if (strcmp(option, "hardware") != 0 && !dhcpd_find_field(dd, option, &field))
+	else if (dd->old->is_ip6 && !is_duid && strcmp(option, "hardware") != 0)
+		why = "in IPv6, only DUIDs and MAC addresses are imported";
+	else if (!is_duid && strcmp(option, "hardware") != 0 &&
+		 !dhcpd_find_field(dd, option, &field))
 		why = "unknown option";
 	else
 		why = encode(dd, IMPORT_HEX, from, bytes);

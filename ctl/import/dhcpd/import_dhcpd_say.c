@@ -18,6 +18,16 @@ static bool is_yes(const struct dhcpd *dd)
 
 /* ---- addresses */
 
+static void add_range(struct dhcpd *dd, ipaddr first, ipaddr last)
+{
+	struct dhcpd_block *block = dd->block;
+
+	if (block->kind == DHCPD_SUBNET && block->pool == NULL)
+		block->pool = old_scope(dd->old, OLD_POOL, "", dd->statement.at, block->scope);
+	old_add_range(dd->old, block->kind == DHCPD_POOL ? block->scope : block->pool,
+		first < last ? first : last, first < last ? last : first);
+}
+
 /* range [dynamic-bootp] FIRST [LAST]; */
 static void on_range(struct dhcpd *dd)
 {
@@ -32,23 +42,51 @@ static void on_range(struct dhcpd *dd)
 		dhcpd_left_out(dd, "range: expected FIRST [LAST] inside a subnet or pool");
 		return;
 	}
-	if (block->kind == DHCPD_SUBNET && block->pool == NULL)
-		block->pool = old_scope(dd->old, OLD_POOL, "", dd->statement.at, block->scope);
-	old_add_range(dd->old, block->kind == DHCPD_POOL ? block->scope : block->pool,
-		first < last ? first : last, first < last ? last : first);
+	add_range(dd, first, last);
 }
 
-/* fixed-address IP, IP; */
+/* range6 FIRST LAST; range6 PREFIX/LENGTH; either followed by "temporary" */
+static void on_range6(struct dhcpd *dd)
+{
+	ipaddr first = import_ip6(dd->im, dhcpd_word(dd, 1)),
+	       last = import_ip6(dd->im, dhcpd_word(dd, 2));
+	unsigned prefix;
+
+	if (text_cidr_parse(dhcpd_word(dd, 1), &first, &prefix) == 0) {
+		first = ip_network(first, prefix);
+		last = ip_last(first, prefix);
+	}
+	if (dhcpd_is(dd, dd->statement.count - 1, "temporary"))
+		dhcpd_left_out(dd, "range6: the cluster does not assign temporary addresses");
+	else if ((dd->block->kind != DHCPD_POOL && dd->block->kind != DHCPD_SUBNET) ||
+		 !ip_is6(first) || !ip_is6(last))
+		dhcpd_left_out(
+			dd, "range6: expected FIRST LAST or a prefix inside a subnet6 or pool6");
+	else
+		add_range(dd, first, last);
+}
+
+static void on_prefix6(struct dhcpd *dd)
+{
+	dhcpd_left_out(dd, "%s: " OLD_NO_PREFIXES, dhcpd_word(dd, 0));
+}
+
+static void on_preferred(struct dhcpd *dd)
+{
+	dhcpd_left_out(dd, "preferred-lifetime: " OLD_PREFERRED);
+}
+
+/* fixed-address IP, IP; fixed-address6 IP; */
 static void on_fixed_address(struct dhcpd *dd)
 {
-	uint32_t ip;
+	ipaddr ip;
 
 	if (dd->block->kind != DHCPD_HOST) {
-		dhcpd_left_out(dd, "fixed-address outside of a host");
+		dhcpd_left_out(dd, "%s outside of a host", dhcpd_word(dd, 0));
 		return;
 	}
 	for (size_t i = 1; i < dd->statement.count; i++) {
-		if (text_ip4_parse(dhcpd_word(dd, i), &ip) == 0)
+		if (text_ip_parse(dhcpd_word(dd, i), &ip) == 0 && ip_is6(ip) == dd->old->is_ip6)
 			old_add_range(dd->old, dd->block->scope, ip, ip);
 		else if (!dhcpd_is(dd, i, ","))
 			old_look(dd->old, dd->block->scope, dd->statement.at,
@@ -302,13 +340,16 @@ static const struct {
 	{"server-identifier", on_own_address}, {"local-address", on_own_address},
 	{"ignore-client-uids", on_client_uids}, {"site-option-space", dhcpd_on_space},
 	{"vendor-option-space", dhcpd_on_space}, {"ddns-update-style", on_update_style},
-	{"get-lease-hostnames", on_harmless_if_off}};
+	{"get-lease-hostnames", on_harmless_if_off}, {"range6", on_range6},
+	{"fixed-address6", on_fixed_address}, {"prefix6", on_prefix6},
+	{"fixed-prefix6", on_prefix6}, {"preferred-lifetime", on_preferred}};
 
 /* About dhcpd's process, files and probes, and the details of DNS updates. */
 static const char *const harmless[] = {"db-time-format", "ddns-domainname",
 	"ddns-dual-stack-mixed-mode", "ddns-guard-id-must-match", "ddns-hostname",
-	"ddns-local-address4", "ddns-other-guard-is-dynamic", "ddns-rev-domainname", "ddns-ttl",
-	"ddns-updates", "delayed-ack", "dhcp-cache-threshold", "do-forward-updates",
+	"ddns-local-address4", "ddns-local-address6", "ddns-other-guard-is-dynamic",
+	"ddns-rev-domainname", "ddns-ttl", "ddns-updates", "delayed-ack", "dhcp-cache-threshold",
+	"dhcpv6-lease-file-name", "dhcpv6-pid-file-name", "do-forward-updates",
 	"do-reverse-updates", "lease-file-name", "lease-id-format", "log", "log-facility",
 	"log-threshold-high", "log-threshold-low", "max-ack-delay", "omapi-key", "omapi-port",
 	"pid-file-name", "ping-cltt-secs", "ping-timeout", "ping-timeout-ms", "server-duid", "set",

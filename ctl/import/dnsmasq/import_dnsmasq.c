@@ -26,6 +26,7 @@ struct dnsmasq_directive {
 	enum pass pass;
 	const char *text;  /* what those below say */
 	enum old_key said; /* by on_tags() */
+	enum { FOR_IP4, FOR_BOTH, FOR_IP6 } family;
 };
 
 /* --- for machines with tags --- */
@@ -184,27 +185,27 @@ static const struct dnsmasq_directive directives[] = {
 	{"listen-address", on_listen_address, .pass = PASS_RANGES},
 	{"port", on_port, .pass = PASS_RANGES},
 	{"tftp-root", on_tftp_root, .pass = PASS_RANGES},
-	{"dhcp-range", dnsmasq_on_range, .pass = PASS_RANGES},
-	{"dhcp-match", dnsmasq_on_match, .pass = PASS_TAGS},
-	{"dhcp-mac", dnsmasq_on_class, .pass = PASS_TAGS},
-	{"dhcp-vendorclass", dnsmasq_on_class, .pass = PASS_TAGS},
-	{"dhcp-userclass", dnsmasq_on_class, .pass = PASS_TAGS},
-	{"dhcp-circuitid", dnsmasq_on_class, .pass = PASS_TAGS},
-	{"dhcp-remoteid", dnsmasq_on_class, .pass = PASS_TAGS},
-	{"dhcp-subscrid", dnsmasq_on_class, .pass = PASS_TAGS},
-	{"dhcp-name-match", dnsmasq_on_class, .pass = PASS_TAGS},
-	{"dhcp-host", dnsmasq_on_host, .pass = PASS_TAGS},
+	{"dhcp-range", dnsmasq_on_range, .pass = PASS_RANGES, .family = FOR_BOTH},
+	{"dhcp-match", dnsmasq_on_match, .pass = PASS_TAGS, .family = FOR_BOTH},
+	{"dhcp-mac", dnsmasq_on_class, .pass = PASS_TAGS, .family = FOR_BOTH},
+	{"dhcp-vendorclass", dnsmasq_on_class, .pass = PASS_TAGS, .family = FOR_BOTH},
+	{"dhcp-userclass", dnsmasq_on_class, .pass = PASS_TAGS, .family = FOR_BOTH},
+	{"dhcp-circuitid", dnsmasq_on_class, .pass = PASS_TAGS, .family = FOR_BOTH},
+	{"dhcp-remoteid", dnsmasq_on_class, .pass = PASS_TAGS, .family = FOR_BOTH},
+	{"dhcp-subscrid", dnsmasq_on_class, .pass = PASS_TAGS, .family = FOR_BOTH},
+	{"dhcp-name-match", dnsmasq_on_class, .pass = PASS_TAGS, .family = FOR_BOTH},
+	{"dhcp-host", dnsmasq_on_host, .pass = PASS_TAGS, .family = FOR_BOTH},
 	{"shared-network", on_left_out, .pass = PASS_REST,
 		.text = ": set shared_network: NAME on the subnets of the link"},
 	{"domain", on_domain, .pass = PASS_TAGS},
-	{"tag-if", dnsmasq_on_tag_if, .pass = PASS_TAG_IF},
-	{"dhcp-option", dnsmasq_on_option, .pass = PASS_OPTIONS},
-	{"dhcp-option-force", dnsmasq_on_option, .pass = PASS_OPTIONS},
-	{"dhcp-option-pxe", dnsmasq_on_option, .pass = PASS_OPTIONS},
+	{"tag-if", dnsmasq_on_tag_if, .pass = PASS_TAG_IF, .family = FOR_BOTH},
+	{"dhcp-option", dnsmasq_on_option, .pass = PASS_OPTIONS, .family = FOR_BOTH},
+	{"dhcp-option-force", dnsmasq_on_option, .pass = PASS_OPTIONS, .family = FOR_BOTH},
+	{"dhcp-option-pxe", dnsmasq_on_option, .pass = PASS_OPTIONS, .family = FOR_BOTH},
 	{"dhcp-boot", dnsmasq_on_boot, .pass = PASS_OPTIONS},
 	{"pxe-service", dnsmasq_on_pxe_service, .pass = PASS_REST},
 	{"pxe-prompt", dnsmasq_on_pxe_prompt, .pass = PASS_REST},
-	{"dhcp-ignore", on_tags, .pass = PASS_REST, .said = OLD_SILENT},
+	{"dhcp-ignore", on_tags, .pass = PASS_REST, .said = OLD_SILENT, .family = FOR_BOTH},
 	{"dhcp-broadcast", on_tags, .pass = PASS_REST, .said = OLD_BROADCAST},
 	{"dhcp-rapid-commit", on_tags, .pass = PASS_REST, .said = OLD_RAPID_COMMIT},
 	{"dhcp-no-override", on_tags, .pass = PASS_REST, .said = OLD_OVERLOAD},
@@ -216,9 +217,10 @@ static const struct dnsmasq_directive directives[] = {
 	{"dhcp-ignore-clid", on_ignore_clid, .pass = PASS_RANGES},
 	{"enable-tftp", on_enable_tftp, .pass = PASS_REST},
 	{"tftp-no-fail", on_note, .pass = PASS_REST, .text = ": the cluster does this by default"},
-	{"enable-ra", on_left_out, .pass = PASS_REST, .text = ": only IPv4 settings are imported"},
-	{"ra-param", on_left_out, .pass = PASS_REST, .text = ": only IPv4 settings are imported"},
-	{"dhcp-duid", on_left_out, .pass = PASS_REST, .text = ": only IPv4 settings are imported"},
+	{"enable-ra", dnsmasq_on_enable_ra, .pass = PASS_REST, .family = FOR_IP6},
+	{"ra-param", on_left_out, .pass = PASS_REST,
+		.text = ": the interval and lifetime of advertisements are fixed; for the MTU, set mtu: on the subnet"},
+	{"dhcp-duid", on_note, .pass = PASS_REST, .text = ": the cluster has its own DUID"},
 };
 
 /* With a blank around each. */
@@ -265,7 +267,8 @@ static const struct dnsmasq_directive *directive_of(struct import *im, const cha
 static void run_pass(struct dnsmasq *dn, enum pass pass)
 {
 	for (size_t i = 0; i < dn->line_count; i++)
-		if (dn->lines[i]->directive->pass == pass)
+		if (dn->lines[i]->directive->pass == pass &&
+			dn->lines[i]->directive->family != (dn->old->is_ip6 ? FOR_IP4 : FOR_IP6))
 			dn->lines[i]->directive->run(dn, dn->lines[i]);
 	if (pass == PASS_RANGES)
 		dnsmasq_end_ranges(dn);
@@ -288,6 +291,46 @@ static void end_all(struct dnsmasq *dn, struct import_at start)
 		old_remark_identity(dn->old, IMPORT_NOTE, start);
 }
 
+static bool is_of_ip6(const struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	on_line *run = line->directive->run;
+
+	for (size_t i = 0; i < line->count && line->directive->family == FOR_BOTH; i++)
+		if (dnsmasq_is_option6(line->words[i]) ||
+			(run == dnsmasq_on_host && line->words[i][0] == '[') ||
+			(run == dnsmasq_on_range && import_ip6(dn->im, line->words[i]) != 0))
+			return true;
+	return line->directive->family == FOR_IP6;
+}
+
+/* Reads the lines of `dn` again, if any of them is about IPv6. */
+static void read_ip6(const struct dnsmasq *dn, struct import_at start)
+{
+	size_t at = 0;
+
+	while (at < dn->line_count && !is_of_ip6(dn, dn->lines[at]))
+		at++;
+	if (at == dn->line_count)
+		return;
+	struct old *old = old_ip6(dn->old);
+	struct dnsmasq six = {.im = old->im,
+		.old = old,
+		.lines = dn->lines,
+		.line_count = dn->line_count,
+		.interface = dn->interface,
+		.interface_count = dn->interface_count,
+		.no_dns = dn->no_dns,
+		.lease_s = DNSMASQ_LEASE6_S};
+
+	dnsmasq_set(&six, start, DNSMASQ_KNOWN, old_known(old));
+	old_say_number(old, old->global, start, NULL, OLD_LEASE, six.lease_s);
+	old_say_number(old, old->global, start, NULL, OLD_RAPID_COMMIT, 1);
+	for (enum pass pass = PASS_RANGES; pass < PASSES; pass++)
+		run_pass(&six, pass);
+	dnsmasq_check_ranges(&six);
+	free(six.options);
+}
+
 struct old *dnsmasq_old(
 	struct import *im, const struct import_source *sources, size_t count, int *ret_result)
 {
@@ -296,7 +339,8 @@ struct old *dnsmasq_old(
 		.client_id_wins = true,
 		.name_option_wins = true};
 	const struct import_at start = {count > 0 ? sources[0].path : "", 0};
-	struct dnsmasq dn = {.im = im, .old = old_new(im, "dnsmasq", &rules)};
+	struct dnsmasq dn = {
+		.im = im, .old = old_new(im, "dnsmasq", &rules), .lease_s = DNSMASQ_LEASE_S};
 
 	dnsmasq_set(&dn, start, DNSMASQ_KNOWN, old_known(dn.old));
 	dn.old->has_no_tftp = true;
@@ -307,6 +351,7 @@ struct old *dnsmasq_old(
 	for (enum pass pass = PASS_RANGES; pass < PASSES; pass++)
 		run_pass(&dn, pass);
 	end_all(&dn, start);
+	read_ip6(&dn, start);
 	for (size_t i = 0; i < dn.line_count; i++) {
 		on_line *run = dn.lines[i]->directive->run;
 		if (run == dnsmasq_on_match || run == dnsmasq_on_class || run == dnsmasq_on_tag_if)

@@ -12,6 +12,9 @@
  * dnsmasq decides by tags: a line that names some counts for machines that have all of these. Of
  * lines that say the same the last one counts, but one without tags only where no other does. So
  * tags are classes, and what lines say stands in the global scope, on conditions, in their order.
+ *
+ * One file serves both address families. The lines are read once for each, and each reading skips
+ * what is only for the other.
  */
 #ifndef CTL_IMPORT_DNSMASQ_IMPORT_DNSMASQ_H
 #define CTL_IMPORT_DNSMASQ_IMPORT_DNSMASQ_H
@@ -22,8 +25,9 @@
 #define DNSMASQ_WORDS_MAX    1024u
 #define DNSMASQ_OWN_MAX      16u
 #define DNSMASQ_SERVICES_MAX 256u
-#define DNSMASQ_LEAST_S      120u          /* of leases */
-#define DNSMASQ_LEASE_S      3600u         /* unless a line says another time */
+#define DNSMASQ_LEAST_S      120u  /* of leases */
+#define DNSMASQ_LEASE_S      3600u /* unless a line says another time */
+#define DNSMASQ_LEASE6_S     86400u
 #define DNSMASQ_KNOWN        "known-hosts" /* the class of machines that a dhcp-host is for */
 
 struct dnsmasq_directive;
@@ -57,6 +61,7 @@ struct dnsmasq {
 	bool no_dns;        /* it is no name server */
 	unsigned has_names; /* hosts with a name and no address */
 	bool ignores_client_id;
+	uint32_t lease_s;                     /* of a range that says none */
 	const struct dnsmasq_line *first_dns; /* directive about its name service */
 	struct dnsmasq_service *services;
 	size_t service_count;
@@ -117,6 +122,8 @@ void dnsmasq_note_unused(struct dnsmasq *dn, const struct dnsmasq_line *line);
 /* "12h", "45m", "3600", "infinite"; not below `least_s`. */
 bool dnsmasq_time(const char *word, uint32_t least_s, uint32_t *ret_seconds);
 void dnsmasq_on_range(struct dnsmasq *dn, const struct dnsmasq_line *line);
+/* enable-ra, after the ranges */
+void dnsmasq_on_enable_ra(struct dnsmasq *dn, const struct dnsmasq_line *line);
 /* Once all ranges are read: the tags that they set. */
 void dnsmasq_end_ranges(struct dnsmasq *dn);
 /* Once it is said what all machines of a subnet are told: what dnsmasq tells them by itself. */
@@ -126,7 +133,9 @@ void dnsmasq_check_ranges(struct dnsmasq *dn);
 void dnsmasq_on_host(struct dnsmasq *dn, const struct dnsmasq_line *line);
 
 /* --- options --- */
-/* The code of "option:NAME" or "NUMBER"; 0: it is none, and a remark says so. */
+/* Is it "option6:..."? */
+bool dnsmasq_is_option6(const char *word);
+/* The code of "option:NAME", "option6:NAME" or a number; 0: it is none, and a remark says so. */
 unsigned dnsmasq_option(struct dnsmasq *dn, const struct dnsmasq_line *line, const char *word,
 	enum import_type *ret_type);
 /* The type that dnsmasq gives the words from `first` on, for an option of that type. */
@@ -136,6 +145,9 @@ enum import_type dnsmasq_value_type(
  * says why not. */
 bool dnsmasq_value(struct dnsmasq *dn, const struct dnsmasq_line *line, size_t first,
 	enum import_type type, struct import_bytes *bytes);
+/* The same for a DHCPv6 option. dnsmasq's own addresses are reported, and left out. */
+bool dnsmasq_value6(struct dnsmasq *dn, const struct dnsmasq_line *line, size_t first,
+	const struct import_option *option, struct import_bytes *bytes);
 /* Says what is for all machines, or for those with the tag of a range. dnsmasq prefers what it
  * tells others by their tags: dnsmasq_end_options() says that afterwards. */
 void dnsmasq_on_option(struct dnsmasq *dn, const struct dnsmasq_line *line);

@@ -7,6 +7,7 @@
 
 #define IDENTITIES_MAX 24
 #define TAGS_MAX       16
+#define IPS_MAX        16
 
 struct identity {
 	struct old_field field;
@@ -24,7 +25,10 @@ struct host {
 	const char *pattern_text; /* the last of them */
 	struct dnsmasq_tags only;
 	const char *name;
-	uint32_t ip, lease_s; /* 0: not said */
+	ipaddr ip[IPS_MAX]; /* of the family that is being read */
+	size_t ip_count;
+	bool has_other_ip;
+	uint32_t lease_s; /* 0: not said */
 	bool is_ignored;
 };
 
@@ -83,9 +87,48 @@ static bool read_mac(struct dnsmasq *dn, const char *word, struct host *host)
 	return true;
 }
 
+static bool add_ip(struct host *host, ipaddr ip)
+{
+	if (host->ip_count == IPS_MAX)
+		return false;
+	host->ip[host->ip_count++] = ip;
+	return true;
+}
+
+/* [ADDRESS] or [ADDRESS/LENGTH]; one without a prefix, [::56], is for every /64. */
+static bool read_ip6(
+	struct dnsmasq *dn, const struct dnsmasq_line *line, const char *word, struct host *host)
+{
+	ipaddr ip = import_ip6(dn->im, import_copy(dn->im, word + 1, strcspn(word + 1, "/]")));
+	uint8_t bytes[IP_BYTES_MAX];
+	size_t before = host->ip_count;
+
+	if (ip == 0 || word[strlen(word) - 1] != ']')
+		return false;
+	if (strchr(word, '/') != NULL)
+		dnsmasq_note(dn, line,
+			"%s: a machine keeps one address while it boots, so it gets the first",
+			word);
+	if (ip >> 64 != 0)
+		return add_ip(host, ip);
+	ip_write(ip, bytes);
+	for (const struct old_scope *at = dn->old->first[OLD_SUBNET]; at != NULL; at = at->next) {
+		uint8_t prefix[IP_BYTES_MAX];
+
+		ip_write(at->network, prefix);
+		memcpy(bytes, prefix, 8);
+		if (at->prefix == 64 && !at->is_stateless &&
+			!add_ip(host, ip_read(bytes, sizeof bytes)))
+			return false;
+	}
+	return host->ip_count > before || add_ip(host, ip);
+}
+
 static bool read_word(
 	struct dnsmasq *dn, const struct dnsmasq_line *line, const char *word, struct host *host)
 {
+	uint32_t ip4;
+
 	if (strncmp(word, "set:", 4) == 0 || strncmp(word, "net:", 4) == 0) {
 		if (host->tag_count == TAGS_MAX)
 			return false;
@@ -98,17 +141,20 @@ static bool read_word(
 		dnsmasq_note(dn, line, "%s had no effect: dhcp-ignore-clid is set", word);
 	} else if (strncasecmp(word, "id:", 3) == 0) {
 		return read_client_id(word + 3, host);
+	} else if (dn->old->is_ip6 ? text_ip4_parse(word, &ip4) == 0 : word[0] == '[') {
+		host->has_other_ip = true;
 	} else if (word[0] == '[') {
-		dnsmasq_left_out(dn, line, "dhcp-host: only IPv4 settings are imported");
+		return read_ip6(dn, line, word, host);
 	} else if (strchr(word, ':') != NULL) {
 		return read_mac(dn, word, host);
 	} else if (strcmp(word, "ignore") == 0) {
 		host->is_ignored = true;
-	} else if (text_ip4_parse(word, &host->ip) != 0 && strchr(word, '.') != NULL &&
-		   strspn(word, "0123456789.") == strlen(word)) {
+	} else if (text_ip4_parse(word, &ip4) == 0) {
+		host->ip[0] = ip4;
+		host->ip_count = ip4 != 0 ? 1 : 0;
+	} else if (strchr(word, '.') != NULL && strspn(word, "0123456789.") == strlen(word)) {
 		return false; /* an address that is none */
-	} else if (word[0] != '\0' && text_ip4_parse(word, &host->ip) != 0 &&
-		   !dnsmasq_time(word, DNSMASQ_LEAST_S, &host->lease_s)) {
+	} else if (word[0] != '\0' && !dnsmasq_time(word, DNSMASQ_LEAST_S, &host->lease_s)) {
 		host->name = word;
 	}
 	return true;
@@ -127,7 +173,7 @@ static void put_pattern(
 		dn->im, "mac-%.*s", (int)(fixed > 0 ? fixed - 1 : 0), host->pattern_text);
 	struct old_scope *class = old_scope(dn->old, OLD_CLASS, name, line->at, NULL);
 
-	if (host->ip != 0 || host->name != NULL || host->id_count > 0) {
+	if (host->ip_count > 0 || host->name != NULL || host->id_count > 0) {
 		dnsmasq_left_out(dn, line,
 			"dhcp-host: a MAC address pattern cannot have an address or a name");
 		return;
@@ -152,7 +198,7 @@ static bool has_ip_beside(
 	const struct dnsmasq *dn, const struct old_scope *scope, const struct host *host)
 {
 	for (const struct old_range *at = scope->range; at != NULL; at = at->next)
-		if (old_subnet_of(dn->old, at->first) == old_subnet_of(dn->old, host->ip))
+		if (old_subnet_of(dn->old, at->first) == old_subnet_of(dn->old, host->ip[0]))
 			return true;
 	return false;
 }
@@ -200,7 +246,7 @@ static struct old_scope *scope_of(
 
 	for (size_t i = 0; i < host->id_count && scope == NULL; i++)
 		scope = old_host_of(dn->old, host->id[i].field, host->id[i].data, host->id[i].size);
-	if (host->ip != 0 && scope != NULL && scope->range != NULL &&
+	if (host->ip_count > 0 && scope != NULL && scope->range != NULL &&
 		!has_ip_beside(dn, scope, host)) {
 		const struct old_value *lease = scope->first;
 		const char *name = scope->hostname != NULL ? scope->hostname : "";
@@ -249,9 +295,10 @@ static void put_host(struct dnsmasq *dn, const struct dnsmasq_line *line, const 
 	}
 	if (host->name != NULL)
 		put_name(dn, line, scope, host->name);
-	if (host->ip != 0)
-		old_add_range(dn->old, scope, host->ip, host->ip);
-	else if (host->name != NULL && !dn->no_dns && !dn->has_names++)
+	for (size_t i = 0; i < host->ip_count; i++)
+		old_add_range(dn->old, scope, host->ip[i], host->ip[i]);
+	if (host->ip_count == 0 && !dn->old->is_ip6 && host->name != NULL && !dn->no_dns &&
+		!dn->has_names++)
 		old_look(dn->old, dn->old->global, line->at,
 			"dnsmasq looked up hosts without an address by name in /etc/hosts; set "
 			"ip: for them");
@@ -274,6 +321,8 @@ void dnsmasq_on_host(struct dnsmasq *dn, const struct dnsmasq_line *line)
 			return;
 		}
 	}
+	if (host.has_other_ip && host.ip_count == 0)
+		return; /* dnsmasq uses a line with addresses only in their subnets */
 	if (host.only.when != NULL) {
 		dnsmasq_left_out(dn, line,
 			"dhcp-host: a condition on the tag '%s' is not supported", host.only.text);
@@ -283,10 +332,10 @@ void dnsmasq_on_host(struct dnsmasq *dn, const struct dnsmasq_line *line)
 		dnsmasq_left_out(dn, line,
 			"dhcp-host: the cluster does not identify clients by the host name they "
 			"send; specify the MAC address");
-	} else if (host.ip != 0 && dn->old->first[OLD_SUBNET] != NULL &&
-		   old_subnet_of(dn->old, host.ip) == NULL) {
+	} else if (host.ip_count == 1 && dn->old->first[OLD_SUBNET] != NULL &&
+		   old_subnet_of(dn->old, host.ip[0]) == NULL) {
 		dnsmasq_left_out(dn, line, "dhcp-host: %s is not in the subnet of any dhcp-range",
-			TEXT_IP4(host.ip));
+			TEXT_IP(host.ip[0]));
 	} else {
 		put_host(dn, line, &host);
 	}

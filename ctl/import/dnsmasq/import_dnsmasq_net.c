@@ -18,9 +18,12 @@ struct dnsmasq_range {
 struct range {
 	const char *tag;
 	struct dnsmasq_tags only;
-	uint32_t first, last, lease_s, mask, broadcast; /* 0: not said */
-	unsigned prefix;                                /* of the mask */
+	ipaddr first, last;
+	uint32_t lease_s, mask, broadcast; /* 0: not said */
+	unsigned prefix;                   /* 0: not said */
 	bool is_static, is_proxy;
+	bool is_stateless; /* IPv6: it assigns no addresses, not even reserved ones */
+	bool has_slaac;    /* IPv6: one of the modes ra-... or slaac */
 };
 
 /* --- what a line says --- */
@@ -52,46 +55,105 @@ static bool read_ip(const struct dnsmasq_line *line, size_t *at, uint32_t *ret_i
 	return true;
 }
 
-/* START,END|static|proxy[,NETMASK[,BROADCAST]][,TIME]; false: a remark tells why not. */
-static bool read_range(struct dnsmasq *dn, const struct dnsmasq_line *line, struct range *range)
+static void put_in_order(struct range *range)
 {
-	size_t at = read_range_tags(dn, line, range);
-	const char *first = at < line->count ? line->words[at] : "";
+	ipaddr first = range->first;
 
-	if (!read_ip(line, &at, &range->first)) {
-		dnsmasq_left_out(dn, line,
-			strchr(first, ':') != NULL
-				? "dhcp-range: only IPv4 settings are imported, not '%s'"
-				: "dhcp-range: '%s' is not an address",
-			first);
+	if (range->last < first) {
+		range->first = range->last;
+		range->last = first;
+	}
+}
+
+/* From word `at` on: START[,END][,constructor:INTERFACE][,MODE...][,LENGTH][,TIME] */
+static bool read_range6(
+	struct dnsmasq *dn, const struct dnsmasq_line *line, size_t at, struct range *range)
+{
+	bool is_stateless = false;
+	uint64_t prefix = 64;
+	const char *why = NULL;
+
+	range->first = import_ip6(dn->im, line->words[at++]);
+	range->last = at < line->count ? import_ip6(dn->im, line->words[at]) : 0;
+	for (at += range->last != 0; at < line->count && why == NULL; at++) {
+		const char *word = line->words[at];
+
+		is_stateless |= strcmp(word, "ra-stateless") == 0;
+		if (strncmp(word, "constructor:", 12) == 0)
+			why = "the prefix was that of an interface. Write the full addresses instead of constructor:, and import again";
+		else if (strcmp(word, "static") == 0)
+			range->is_static = true;
+		else if (import_is_among(dn->im, word, " ra-only slaac ra-names ra-stateless "))
+			range->has_slaac = true;
+		else if (import_is_among(dn->im, word, " ra-advrouter off-link deprecated "))
+			dnsmasq_left_out(dn, line, "dhcp-range: %s has no equivalent", word);
+		else if (text_u64_parse(word, 128, &prefix) != 0 &&
+			 !dnsmasq_time(word, DNSMASQ_LEAST_S, &range->lease_s))
+			why = import_text(dn->im, "'%s' is not understood", word);
+		if (strcmp(word, "ra-names") == 0)
+			dnsmasq_left_out(dn, line, "ra-names: SLAAC addresses get no DNS names");
+	}
+	range->prefix = (unsigned)prefix;
+	if (why == NULL && range->last == 0 && !range->is_static && !range->has_slaac)
+		why = "the end address or a mode is missing";
+	range->is_stateless = is_stateless || (range->last == 0 && !range->is_static);
+	range->is_static |= range->is_stateless;
+	range->last = range->last != 0 ? range->last : range->first;
+	put_in_order(range);
+	if (why == NULL && range->first >> 64 == 0)
+		why = "it has no prefix. Write one line for each subnet, and import again";
+	else if (why == NULL && (prefix < 8 || !ip_in(range->last, range->first, range->prefix)))
+		why = "its addresses are not within one subnet";
+	if (why != NULL)
+		dnsmasq_left_out(dn, line, "dhcp-range: %s", why);
+	return why == NULL;
+}
+
+/* From word `at` on: START,END|static|proxy[,NETMASK[,BROADCAST]][,TIME] */
+static bool read_range4(
+	struct dnsmasq *dn, const struct dnsmasq_line *line, size_t at, struct range *range)
+{
+	uint32_t first, last;
+
+	if (!read_ip(line, &at, &first)) {
+		dnsmasq_left_out(dn, line, "dhcp-range: '%s' is not an address",
+			at < line->count ? line->words[at] : "");
 		return false;
 	}
 	range->is_static = at < line->count && strcmp(line->words[at], "static") == 0;
 	range->is_proxy = at < line->count && strcmp(line->words[at], "proxy") == 0;
-	range->last = range->first;
+	last = first;
 	if (range->is_static || range->is_proxy)
 		at++;
-	else if (!read_ip(line, &at, &range->last))
+	else if (!read_ip(line, &at, &last))
 		at = line->count + 1;
 	if (read_ip(line, &at, &range->mask))
 		(void)read_ip(line, &at, &range->broadcast);
 	if (at < line->count && dnsmasq_time(line->words[at], DNSMASQ_LEAST_S, &range->lease_s))
 		at++;
-	if (range->last < range->first) { /* exchanged */
-		range->last ^= range->first;
-		range->first ^= range->last;
-		range->last ^= range->first;
-	}
+	range->first = first;
+	range->last = last;
+	put_in_order(range);
 	if (at > line->count)
 		dnsmasq_left_out(dn, line, "dhcp-range: the end address is missing or invalid");
 	else if (at < line->count)
 		dnsmasq_left_out(dn, line, "dhcp-range: '%s' is not understood", line->words[at]);
 	else if (range->mask != 0 && (!import_netmask(range->mask, &range->prefix) ||
-					     ((range->first ^ range->last) & range->mask) != 0))
+					     ((first ^ last) & range->mask) != 0))
 		dnsmasq_left_out(dn, line, "dhcp-range: its addresses are not within one subnet");
 	else
 		return true;
 	return false;
+}
+
+/* False: the line is for the other address family, or a remark says what is wrong. */
+static bool read_range(struct dnsmasq *dn, const struct dnsmasq_line *line, struct range *range)
+{
+	size_t at = read_range_tags(dn, line, range);
+	bool is_ip6 = at < line->count && import_ip6(dn->im, line->words[at]) != 0;
+
+	return is_ip6 == dn->old->is_ip6 &&
+	       (is_ip6 ? read_range6 : read_range4)(dn, line, at, range);
 }
 
 /* --- subnets --- */
@@ -102,19 +164,19 @@ static struct old_scope *make_subnet(
 {
 	struct old_scope *scope = old_scope(dn->old, OLD_SUBNET, range->tag, line->at, NULL);
 
-	scope->prefix = range->mask != 0 ? range->prefix : 24;
-	while (range->mask == 0 && scope->prefix > 8 &&
-		((range->first ^ range->last) & text_ip4_mask(scope->prefix)) != 0)
+	scope->prefix = range->prefix != 0 ? range->prefix : 24;
+	while (scope->prefix > 8 && !ip_in(range->last, range->first, scope->prefix))
 		scope->prefix--;
-	scope->network = range->first & text_ip4_mask(scope->prefix);
+	scope->network = ip_network(range->first, scope->prefix);
 	scope->is_proxy = range->is_proxy;
-	if (range->mask == 0) {
+	scope->is_stateless = range->is_stateless;
+	if (range->prefix == 0) {
 		old_look(dn->old, scope, line->at,
 			"dnsmasq took the netmask from the interface; correct cidr: if the subnet "
 			"is not %s",
-			TEXT_CIDR4(scope->network, scope->prefix));
+			TEXT_CIDR(scope->network, scope->prefix));
 	}
-	if (range->lease_s != DNSMASQ_LEASE_S)
+	if (range->lease_s != dn->lease_s)
 		old_say_number(dn->old, scope, line->at, NULL, OLD_LEASE, range->lease_s);
 	return scope;
 }
@@ -126,7 +188,7 @@ static struct old_scope *make_pool(struct dnsmasq *dn, const struct dnsmasq_line
 {
 	struct old_scope *pool = old_scope(dn->old, OLD_POOL, range->tag, line->at, subnet);
 	/* Nothing but that is said of subnets so far. */
-	uint32_t lease_s = subnet->first != NULL ? subnet->first->number : DNSMASQ_LEASE_S;
+	uint32_t lease_s = subnet->first != NULL ? subnet->first->number : dn->lease_s;
 
 	old_add_range(dn->old, pool, range->first, range->last);
 	pool->when = range->only.when;
@@ -137,7 +199,7 @@ static struct old_scope *make_pool(struct dnsmasq *dn, const struct dnsmasq_line
 
 void dnsmasq_on_range(struct dnsmasq *dn, const struct dnsmasq_line *line)
 {
-	struct range range = {.tag = "", .only = {.text = ""}, .lease_s = DNSMASQ_LEASE_S};
+	struct range range = {.tag = "", .only = {.text = ""}, .lease_s = dn->lease_s};
 	struct dnsmasq_range *record = import_alloc(dn->im, sizeof *record);
 
 	if (!read_range(dn, line, &range))
@@ -146,10 +208,12 @@ void dnsmasq_on_range(struct dnsmasq *dn, const struct dnsmasq_line *line)
 	if (subnet == NULL || subnet->is_proxy != range.is_proxy ||
 		old_subnet_of(dn->old, range.last) != subnet)
 		subnet = make_subnet(dn, line, &range);
+	else if (range.is_stateless)
+		dnsmasq_note(
+			dn, line, "this line adds SLAAC to the subnet of line %u", subnet->at.line);
 	else if (range.is_static)
 		dnsmasq_note(dn, line, "static: reservations need no range");
-	if (range.broadcast != 0 &&
-		range.broadcast != (subnet->network | ~text_ip4_mask(subnet->prefix)))
+	if (range.broadcast != 0 && range.broadcast != ip_last(subnet->network, subnet->prefix))
 		dnsmasq_left_out(
 			dn, line, "the broadcast address must be the subnet's last address");
 	if (range.only.when != NULL && (range.is_static || range.is_proxy))
@@ -157,10 +221,23 @@ void dnsmasq_on_range(struct dnsmasq *dn, const struct dnsmasq_line *line)
 			"this range was only for clients with the tag '%s'; here all of its subnet is "
 			"served. To exclude the others, add a group with ignore: true",
 			range.only.text);
+	subnet->is_stateless &= range.is_stateless;
+	subnet->has_slaac |= range.has_slaac;
+	subnet->is_advertised |= range.has_slaac;
 	*record = (struct dnsmasq_range){subnet, NULL, range.tag, line->at, dn->ranges};
 	if (!range.is_static && !range.is_proxy)
 		record->pool = make_pool(dn, line, &range, subnet);
 	dn->ranges = record;
+}
+
+void dnsmasq_on_enable_ra(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	for (struct old_scope *at = dn->old->first[OLD_SUBNET]; at != NULL; at = at->next)
+		at->is_advertised = true;
+	if (dn->old->first[OLD_SUBNET] == NULL)
+		dnsmasq_left_out(dn, line, "enable-ra: no IPv6 dhcp-range is imported");
+	else
+		dnsmasq_note(dn, line, "enable-ra: the nodes advertise while no router does");
 }
 
 /* Do its ranges set different tags? */
@@ -220,6 +297,18 @@ static bool is_told(const struct dnsmasq *dn, const struct old_scope *subnet,
 	       dnsmasq_is_untold(dn, code, subnet->name);
 }
 
+static void tell_itself6(
+	struct dnsmasq *dn, struct old_scope *subnet, const struct old_answer *answer)
+{
+	for (size_t i = 0; i < answer->option_count; i++)
+		if (answer->option[i]->option.space == IMPORT_DHCP6 &&
+			answer->option[i]->option.code == 23)
+			return;
+	if (!dn->no_dns && !is_told(dn, subnet, answer, 23))
+		old_look(dn->old, subnet, subnet->at,
+			"dnsmasq sent its own address as DNS server; set dns:");
+}
+
 void dnsmasq_tell_itself(struct dnsmasq *dn)
 {
 	for (struct old_scope *at = dn->old->first[OLD_SUBNET]; at != NULL; at = at->next) {
@@ -228,6 +317,10 @@ void dnsmasq_tell_itself(struct dnsmasq *dn)
 		uint32_t ip = 0;
 
 		old_ask(dn->old, &asker, &answer);
+		if (dn->old->is_ip6) {
+			tell_itself6(dn, at, &answer);
+			continue;
+		}
 		bool router = !is_told(dn, at, &answer, 3);
 		bool dns = !dn->no_dns && !is_told(dn, at, &answer, 6);
 		for (size_t i = 0; i < dn->own_count && ip == 0; i++)

@@ -72,6 +72,15 @@ static bool read_option(
 		ret->tags.when = old_all(dn->old, ret->tags.when,
 			old_is(dn->old, (struct old_field){60, 0}, 0, "PXEClient", 9, true));
 	const char *name = at < line->count ? line->words[at] : "";
+	if (dnsmasq_is_option6(name) != dn->old->is_ip6)
+		return false;
+	if (dn->old->is_ip6 && (ret->encap != 0 || ret->option.space == IMPORT_VENDOR)) {
+		dnsmasq_left_out(dn, line, "%s: encap: and vendor: are not for DHCPv6", line->key);
+		return false;
+	}
+	if (dn->old->is_ip6)
+		ret->option.space =
+			ret->option.space == IMPORT_VIVSO ? IMPORT_VENDOR6 : IMPORT_DHCP6;
 	ret->values = at + 1;
 	ret->option.always = strcmp(line->key, "dhcp-option") != 0;
 	if ((ret->option.space == IMPORT_DHCP && ret->encap == 0) ||
@@ -150,7 +159,8 @@ static void say_value(struct dnsmasq *dn, const struct dnsmasq_option *option)
 	const struct dnsmasq_line *line = option->line;
 	struct import_bytes bytes = {.size = 0};
 
-	if (!dnsmasq_value(dn, line, option->values, option->type, &bytes))
+	if (dn->old->is_ip6 ? !dnsmasq_value6(dn, line, option->values, &option->option, &bytes)
+			    : !dnsmasq_value(dn, line, option->values, option->type, &bytes))
 		return;
 	if (option->encap != 0) {
 		put_encap(dn, option, &bytes);
@@ -204,6 +214,7 @@ static void say_unsent(struct dnsmasq *dn, const struct dnsmasq_option *option)
 		old_say(dn->old, dn->old->global, line->at, option->tags.when, OLD_OPTION);
 
 	value->option.code = option->option.code;
+	value->option.space = option->option.space;
 	value->is_unsent = true;
 	if (option->option.code == 12 && has_named_host(dn->old))
 		old_look(dn->old, dn->old->global, line->at,
@@ -233,7 +244,8 @@ static void say(struct dnsmasq *dn, const struct dnsmasq_option *option)
 {
 	bool is_plain = option->encap == 0 && option->option.space == IMPORT_DHCP;
 
-	if (is_plain && option->values >= option->line->count)
+	if ((is_plain || option->option.space == IMPORT_DHCP6) &&
+		option->values >= option->line->count)
 		say_unsent(dn, option);
 	else if (is_plain && (option->option.code == 58 || option->option.code == 59))
 		say_timer(dn, option);

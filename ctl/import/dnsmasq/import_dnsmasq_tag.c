@@ -144,7 +144,8 @@ static const char *set_name(const struct dnsmasq_line *line)
 	return line->count > 1 ? name_in(line->words[0]) : "";
 }
 
-/* The condition of dhcp-match=set:X,OPTION[,VALUE]; NULL: a remark says what is wrong. */
+/* The condition of dhcp-match=set:X,OPTION[,VALUE]; NULL: it is for the other address
+ * family, or a remark says what is wrong. */
 static struct old_cond *match_cond(struct dnsmasq *dn, const struct dnsmasq_line *line)
 {
 	struct import_bytes bytes = {.size = 0};
@@ -154,6 +155,11 @@ static struct old_cond *match_cond(struct dnsmasq *dn, const struct dnsmasq_line
 
 	if (strncmp(line->words[1], "vi-encap:", 9) == 0)
 		return old_strange(dn->old, line->words[1]);
+	if (dnsmasq_is_option6(line->words[1]) != dn->old->is_ip6)
+		return NULL;
+	if (dn->old->is_ip6)
+		return old_strange(dn->old, import_text(dn->im, "%s %s", line->words[1],
+						    line->count > 2 ? line->words[2] : "sent"));
 	struct old_field field = {(uint8_t)dnsmasq_option(dn, line, line->words[1], &type), 0};
 	if (field.code == 0)
 		return NULL;

@@ -26,20 +26,25 @@ static enum import_type type_of(unsigned code)
 								      : IMPORT_GUESS;
 }
 
+bool dnsmasq_is_option6(const char *word)
+{
+	return strncmp(word, "option6:", 8) == 0;
+}
+
 unsigned dnsmasq_option(struct dnsmasq *dn, const struct dnsmasq_line *line, const char *word,
 	enum import_type *ret_type)
 {
 	uint64_t code = 0;
 
 	*ret_type = IMPORT_GUESS;
-	if (strncmp(word, "option6:", 8) == 0) {
-		dnsmasq_left_out(dn, line, "%s: only IPv4 settings are imported", line->key);
-		return 0;
-	}
-	if (strncmp(word, "option:", 7) == 0)
+	if (dnsmasq_is_option6(word)) {
+		if (text_u64_parse(word + 8, UINT16_MAX, &code) != 0)
+			code = import_option6_code(word + 8, ret_type);
+	} else if (strncmp(word, "option:", 7) == 0) {
 		code = import_option_code(word + 7, ret_type);
-	else if (text_u64_parse(word, 254, &code) != 0)
+	} else if (text_u64_parse(word, 254, &code) != 0) {
 		code = 0;
+	}
 	if (code == 0)
 		dnsmasq_left_out(dn, line, "%s: unknown option '%s'", line->key, word);
 	*ret_type = type_of((unsigned)code);
@@ -85,6 +90,43 @@ bool dnsmasq_value(struct dnsmasq *dn, const struct dnsmasq_line *line, size_t f
 		return true;
 	dnsmasq_left_out(dn, line, "%s: %s", line->key, why);
 	return false;
+}
+
+/* dnsmasq replaces these by its global, unique local and link-local address. */
+static bool is_own_ip6(ipaddr ip)
+{
+	return ip == IP6_ANY || ip == IP6(0xfd00000000000000, 0) ||
+	       ip == IP6(0xfe80000000000000, 0);
+}
+
+bool dnsmasq_value6(struct dnsmasq *dn, const struct dnsmasq_line *line, size_t first,
+	const struct import_option *option, struct import_bytes *bytes)
+{
+	enum import_type type =
+		option->space == IMPORT_DHCP6 ? import_option6_type(option->code) : IMPORT_GUESS;
+	const char *why = "";
+
+	if (first >= line->count)
+		return true;
+	if (type == IMPORT_GUESS && line->words[first][0] == '[')
+		type = IMPORT_IP6;
+	if (type != IMPORT_IP6 && type != IMPORT_NTP6)
+		return dnsmasq_value(dn, line, first, type, bytes);
+	for (size_t i = first; i < line->count; i++) {
+		ipaddr ip = import_ip6(dn->im, line->words[i]);
+		const char *word =
+			ip != 0 ? import_text(dn->im, "%s", TEXT_IP(ip)) : line->words[i];
+
+		if (is_own_ip6(ip)) {
+			old_look(dn->old, dn->old->global, line->at,
+				"%s in DHCPv6 option %u was dnsmasq's own address; set the intended address",
+				line->words[i], option->code);
+		} else if (import_encode(dn->im, type, &word, 1, bytes, &why) != 0) {
+			dnsmasq_left_out(dn, line, "%s: %s", line->key, why);
+			return false;
+		}
+	}
+	return bytes->size > 0;
 }
 
 bool dnsmasq_time(const char *word, uint32_t least_s, uint32_t *ret_seconds)

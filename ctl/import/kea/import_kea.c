@@ -1,4 +1,4 @@
-/* Kea's Dhcp4 section and its global settings. Values that no reader used are reported at the end. */
+/* Kea's Dhcp4 and Dhcp6 sections and their global settings. Values that no reader used are reported at the end. */
 #include "ctl/import/kea/import_kea.h"
 
 #include "proto/base/text.h"
@@ -49,7 +49,7 @@ static void read_lookup(struct kea *kea, struct yaml_node *map)
 	kea->identifiers = import_json_first(map, "host-reservation-identifiers");
 	for (struct yaml_node *at = kea->identifiers; at != NULL; at = at->next) {
 		at->mark = at->text != NULL;
-		if (at != kea->identifiers && at->text != NULL &&
+		if (at != kea->identifiers && !kea->old->is_ip6 && at->text != NULL &&
 			strcmp(at->text, "hw-address") == 0)
 			old_look(kea->old, kea->old->global, import_json_at(at),
 				"host-reservation-identifiers: the cluster looks up hosts by MAC "
@@ -57,55 +57,79 @@ static void read_lookup(struct kea *kea, struct yaml_node *map)
 	}
 }
 
-static int read_text(struct kea *kea, const char *path, const char *text)
+/* A section of either family, whose reader is set up for the first one. */
+static void read_section(struct kea *kea, struct old *old, struct yaml_node *map)
 {
-	struct yaml_node *root = import_is_of(kea->im, path, text, "kea")
-					 ? import_json_parse(kea->im, path, text)
+	if (kea->old == NULL) {
+		*kea = (struct kea){.im = old->im, .old = old, .class_name = ""};
+		if (!old->is_ip6)
+			kea_standard_definitions(kea);
+		old_say_number(old, old->global, (struct import_at){map->file, 0}, NULL, OLD_LEASE,
+			KEA_LEASE_S);
+	}
+	kea->class_count = 0;
+	kea->relays = NULL;
+	kea_say(kea, map, old->global);
+	if (!old->is_ip6) {
+		say_settings(kea, map);
+		read_own_addresses(kea, map);
+	}
+	read_lookup(kea, map);
+	kea_classes(kea, map);
+	kea_subnets(kea, map);
+	kea_end_classes(kea);
+	kea_hooks(kea, map);
+	(void)import_json_take(map, "lease-database"); /* so that kea_report_rest() looks inside */
+	(void)import_json_take(map, "dhcp-ddns");
+	(void)import_json_take(map, "compatibility");
+}
+
+/* `readers`: for IPv4 and IPv6. */
+static int read_text(struct old *old, struct kea readers[2], const char *path, const char *text)
+{
+	struct kea file = {.im = old->im, .old = old};
+	struct yaml_node *root = import_is_of(old->im, path, text, "kea")
+					 ? import_json_parse(old->im, path, text)
 					 : NULL;
 
 	if (root == NULL)
 		return -EINVAL;
 	root->mark = true;
-	kea->class_count = 0;
-	kea->relays = NULL;
 	struct yaml_node *dhcp4 = import_json_take(root, "Dhcp4");
-	if (dhcp4 == NULL || dhcp4->kind != YAML_MAP) {
-		kea_left_out(kea, root, "the file has no \"Dhcp4\" section");
+	struct yaml_node *dhcp6 = import_json_take(root, "Dhcp6");
+	if ((dhcp4 == NULL && dhcp6 == NULL) || (dhcp4 != NULL && dhcp4->kind != YAML_MAP) ||
+		(dhcp6 != NULL && dhcp6->kind != YAML_MAP)) {
+		kea_left_out(&file, root, "the file has no \"Dhcp4\" or \"Dhcp6\" section");
 		return -EINVAL;
 	}
-	kea_say(kea, dhcp4, kea->old->global);
-	say_settings(kea, dhcp4);
-	read_own_addresses(kea, dhcp4);
-	read_lookup(kea, dhcp4);
-	kea_classes(kea, dhcp4);
-	kea_subnets(kea, dhcp4);
-	kea_end_classes(kea);
-	kea_hooks(kea, dhcp4);
-	kea_report_rest(kea, root, dhcp4);
+	if (dhcp4 != NULL)
+		read_section(&readers[0], old, dhcp4);
+	if (dhcp6 != NULL && dhcp6->first != NULL)
+		read_section(&readers[1], old_ip6(old), dhcp6);
+	kea_report_rest(&file, root);
 	return 0;
 }
 
 struct old *kea_read(
 	struct import *im, const struct import_source *sources, size_t count, int *ret_error)
 {
-	struct kea kea = {.im = im, .old = old_new(im, "kea", &rules), .class_name = ""};
-	const struct import_at first = {count > 0 ? sources[0].path : "", 0};
+	struct old *old = old_new(im, "kea", &rules);
+	struct kea readers[2] = {{.old = NULL}, {.old = NULL}};
 
 	*ret_error = 0;
-	kea_standard_definitions(&kea);
-	old_say_number(kea.old, kea.old->global, first, NULL, OLD_LEASE, KEA_LEASE_S);
 	for (size_t i = 0; i < count; i++) {
 		const struct import_at nowhere = {NULL, 0};
 		size_t bytes;
 		const char *text = sources[i].text != NULL
 					   ? sources[i].text
 					   : import_open(im, sources[i].path, nowhere, &bytes);
-		int error = text == NULL ? -ENOENT : read_text(&kea, sources[i].path, text);
+		int error = text == NULL ? -ENOENT : read_text(old, readers, sources[i].path, text);
 
 		*ret_error = error != 0 ? error : *ret_error;
 	}
-	free(kea.classes);
-	return kea.old;
+	free(readers[0].classes);
+	free(readers[1].classes);
+	return old;
 }
 
 int import_kea(struct import *im, const struct import_source *sources, size_t count)

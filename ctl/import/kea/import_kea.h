@@ -45,6 +45,8 @@ struct kea_outer {
 	const struct yaml_node *timer[2], *share[2];
 };
 
+#define KEA_SUBNETS(kea) ((kea)->old->is_ip6 ? "subnet6" : "subnet4")
+
 /* The importer; see struct import_source. */
 int import_kea(struct import *im, const struct import_source *sources, size_t count);
 /* What the files say, as they say it; *ret_error: 0, -ENOENT or -EINVAL, as import_kea() returns
@@ -88,6 +90,6 @@ void kea_hosts(struct kea *kea, struct yaml_node *map, struct old_scope *subnet,
 
 void kea_hooks(struct kea *kea, struct yaml_node *map);
 /* Reports every value that no reader took, unless it is known to be harmless. */
-void kea_report_rest(struct kea *kea, struct yaml_node *root, struct yaml_node *dhcp4);
+void kea_report_rest(struct kea *kea, struct yaml_node *root);
 
 #endif

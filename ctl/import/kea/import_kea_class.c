@@ -96,7 +96,7 @@ static void say_class(struct kea *kea, struct kea_class *class)
 
 void kea_classes(struct kea *kea, struct yaml_node *map)
 {
-	bool is_shared = import_json_first(map, "subnet4") == NULL &&
+	bool is_shared = import_json_first(map, KEA_SUBNETS(kea)) == NULL &&
 			 import_json_first(map, "reservations") == NULL;
 
 	for (struct yaml_node *at = import_json_first(map, "client-classes"); at != NULL;

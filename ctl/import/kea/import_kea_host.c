@@ -20,7 +20,7 @@ static bool know(struct kea *kea, struct old_scope *host, struct old_field field
 }
 
 static const struct old_scope *pool_of(
-	const struct old *old, const struct old_scope *subnet, uint32_t ip)
+	const struct old *old, const struct old_scope *subnet, ipaddr ip)
 {
 	for (const struct old_scope *pool = old->first[OLD_POOL]; pool != NULL; pool = pool->next)
 		if (pool->inside == subnet && pool->range != NULL && pool->range->first <= ip &&
@@ -30,16 +30,16 @@ static const struct old_scope *pool_of(
 }
 
 static void reserve(struct kea *kea, struct yaml_node *map, struct old_scope *host,
-	const struct kea_outer *outer)
+	const struct kea_outer *outer, const char *text)
 {
-	const char *text = import_json_text(map, "ip-address");
 	const struct old_scope *subnet;
-	uint32_t ip;
+	ipaddr ip;
 
 	if (text == NULL || text[0] == '\0' || strcmp(text, "0.0.0.0") == 0)
 		return;
-	if (text_ip4_parse(text, &ip) != 0) {
-		kea_left_out(kea, map, "'%s' is not an IPv4 address", text);
+	if (text_ip_parse(text, &ip) != 0 || ip_is6(ip) != kea->old->is_ip6) {
+		kea_left_out(
+			kea, map, "'%s' is not an IPv%d address", text, kea->old->is_ip6 ? 6 : 4);
 		return;
 	}
 	subnet = host->inside != NULL ? host->inside : old_subnet_of(kea->old, ip);
@@ -76,15 +76,19 @@ static struct old_scope *make_host(struct kea *kea, struct yaml_node *map, struc
 	static const struct {
 		const char *key;
 		struct old_field field;
-	} identities[] = {{"hw-address", {0, 0}}, {"client-id", {61, 0}}, {"circuit-id", {82, 1}}};
+		bool is_ip6;
+	} identities[] = {{"hw-address", {0, 0}, false}, {"client-id", {61, 0}, false},
+		{"circuit-id", {82, 1}, false}, {"hw-address", {0, 0}, true},
+		{"duid", {61, 0}, true}};
 	const char *hostname = import_json_text(map, "hostname");
 	const char *name =
 		hostname == NULL ? "" : import_copy(kea->im, hostname, strcspn(hostname, ". "));
 
 	for (size_t i = 0; i < ARRAY_COUNT(identities); i++) {
-		const char *key = identities[i].key, *text = import_json_text(map, key);
+		const char *key = identities[i].key, *text;
 
-		if (text == NULL)
+		if (identities[i].is_ip6 != kea->old->is_ip6 ||
+			(text = import_json_text(map, key)) == NULL)
 			continue;
 		if (!is_looked_up(kea, outer, key)) {
 			kea_left_out(kea, map,
@@ -99,8 +103,8 @@ static struct old_scope *make_host(struct kea *kea, struct yaml_node *map, struc
 			kea_left_out(kea, map, "%s: '%s' is not valid", key, text);
 		return host;
 	}
-	kea_left_out(
-		kea, map, "a reservation without hw-address, client-id or circuit-id; add one");
+	kea_left_out(kea, map, "a reservation without %s; add one",
+		kea->old->is_ip6 ? "hw-address or duid" : "hw-address, client-id or circuit-id");
 	return NULL;
 }
 
@@ -130,7 +134,12 @@ static void read_host(struct kea *kea, struct yaml_node *map, struct old_scope *
 		import_json_done(map);
 		return;
 	}
-	reserve(kea, map, host, outer);
+	reserve(kea, map, host, outer, import_json_text(map, "ip-address"));
+	for (struct yaml_node *at = import_json_first(map, "ip-addresses"); at != NULL;
+		at = at->next) {
+		at->mark = at->text != NULL;
+		reserve(kea, map, host, outer, at->text);
+	}
 	if (hostname != NULL) /* Kea sends host names in lower case */
 		old_hostname(kea->old, host, host->at, import_lower(kea->im, hostname));
 	kea_say(kea, map, host);

@@ -10,7 +10,7 @@
 struct kea_relay {
 	struct old_scope *scope; /* what its machines have addresses of */
 	struct yaml_node *value;
-	uint32_t ip;
+	ipaddr ip;
 	struct kea_relay *next;
 };
 
@@ -20,7 +20,7 @@ struct kea_relay {
 static bool add_range(struct kea *kea, struct old_scope *pool, const char *text)
 {
 	char *bare = import_copy(kea->im, text, strlen(text)), *dash;
-	uint32_t from, to;
+	ipaddr from, to;
 	unsigned prefix;
 	size_t used = 0;
 
@@ -29,17 +29,19 @@ static bool add_range(struct kea *kea, struct old_scope *pool, const char *text)
 			bare[used++] = *at;
 	bare[used] = '\0';
 	dash = strchr(bare, '-');
-	if (dash == NULL && text_cidr4_parse(bare, &from, &prefix) == 0) {
-		from &= text_ip4_mask(prefix);
-		to = from | ~text_ip4_mask(prefix);
+	if (dash == NULL && text_cidr_parse(bare, &from, &prefix) == 0) {
+		from = ip_network(from, prefix);
+		to = ip_last(from, prefix);
 	} else {
 		if (dash == NULL)
 			return false;
 		*dash = '\0';
-		if (text_ip4_parse(bare, &from) != 0 || text_ip4_parse(dash + 1, &to) != 0 ||
+		if (text_ip_parse(bare, &from) != 0 || text_ip_parse(dash + 1, &to) != 0 ||
 			from > to)
 			return false;
 	}
+	if (ip_is6(from) != kea->old->is_ip6 || !ip_same_family(from, to))
+		return false;
 	old_add_range(kea->old, pool, from, to);
 	return true;
 }
@@ -51,7 +53,8 @@ static void read_pool(struct kea *kea, struct yaml_node *map, struct old_scope *
 
 	map->mark = true;
 	if (range == NULL || !add_range(kea, pool, range))
-		kea_left_out(kea, map, "a pool without a range of IPv4 addresses");
+		kea_left_out(kea, map, "a pool without a range of IPv%d addresses",
+			kea->old->is_ip6 ? 6 : 4);
 	pool->when = kea_guard(kea, map);
 	kea_ask_classes(kea, map, pool);
 	kea_say(kea, map, pool);
@@ -168,7 +171,7 @@ static void read_relays(struct kea *kea, struct yaml_node *map, struct old_scope
 
 		at->mark = true;
 		*made = (struct kea_relay){scope, at, 0, kea->relays};
-		if (at->text != NULL && text_ip4_parse(at->text, &made->ip) == 0 && made->ip != 0)
+		if (at->text != NULL && text_ip_parse(at->text, &made->ip) == 0 && made->ip != 0)
 			kea->relays = made;
 	}
 }
@@ -188,7 +191,7 @@ static void look_at_relays(struct kea *kea)
 				(found->inside == scope->inside || found->inside == scope)))
 			continue;
 		old_look(kea->old, subnet, import_json_at(relay->value),
-			relay->ip >> 24 == 127
+			ip_is_loopback(relay->ip)
 				? "the relay's address is %s: " OLD_LOOPBACK
 				: "the relay's address %s is in another subnet. Add that "
 				  "subnet, and set the same shared_network: NAME on both",
@@ -201,18 +204,20 @@ static void read_subnet(struct kea *kea, struct yaml_node *map, struct old_scope
 {
 	const char *cidr = import_json_text(map, "subnet");
 	struct old_scope *subnet;
-	uint32_t ip;
+	bool is_ip6 = kea->old->is_ip6;
+	ipaddr ip;
 	unsigned prefix;
 
 	map->mark = true;
-	if (cidr == NULL || text_cidr4_parse(cidr, &ip, &prefix) != 0 || prefix < 8 ||
-		prefix > 30) {
-		kea_left_out(kea, map, "a subnet needs an IPv4 network of /8 to /30");
+	if (cidr == NULL || text_cidr_parse(cidr, &ip, &prefix) != 0 || ip_is6(ip) != is_ip6 ||
+		prefix < 8 || prefix > ip_bits(ip) - 2) {
+		kea_left_out(kea, map, "a subnet needs an %s",
+			is_ip6 ? "IPv6 prefix of /8 to /126" : "IPv4 network of /8 to /30");
 		import_json_done(map);
 		return;
 	}
 	subnet = old_scope(kea->old, OLD_SUBNET, "", import_json_at(map), network);
-	subnet->network = ip & text_ip4_mask(prefix);
+	subnet->network = ip_network(ip, prefix);
 	subnet->prefix = prefix;
 	subnet->when = kea_guard(kea, map);
 	find_link(kea, map, subnet);
@@ -230,7 +235,8 @@ static void read_subnet(struct kea *kea, struct yaml_node *map, struct old_scope
 static void read_subnets(struct kea *kea, struct yaml_node *map, struct old_scope *network,
 	const struct kea_outer *outer)
 {
-	for (struct yaml_node *at = import_json_first(map, "subnet4"); at != NULL; at = at->next)
+	for (struct yaml_node *at = import_json_first(map, KEA_SUBNETS(kea)); at != NULL;
+		at = at->next)
 		read_subnet(kea, at, network, outer);
 }
 
@@ -291,7 +297,7 @@ void kea_subnets(struct kea *kea, struct yaml_node *map)
 	kea_hosts(kea, map, NULL, &own);
 	look_at_relays(kea);
 	check_known(kea);
-	if (!own.ignores_client_id && !kea->has_identity_remark &&
+	if (!own.ignores_client_id && !kea->has_identity_remark && !kea->old->is_ip6 &&
 		kea->old->first[OLD_POOL] != NULL)
 		old_remark_identity(kea->old, IMPORT_NOTE, import_json_at(map));
 }

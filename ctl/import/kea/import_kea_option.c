@@ -17,11 +17,28 @@ struct kea_definition {
 
 /* ---- definitions */
 
-static const char *space_name(struct yaml_node *map)
+static const char *top_space(const struct kea *kea)
+{
+	return kea->old->is_ip6 ? "dhcp6" : "dhcp4";
+}
+
+static unsigned code_max(const struct kea *kea)
+{
+	return kea->old->is_ip6 ? UINT16_MAX : 254;
+}
+
+static unsigned standard_code(const struct kea *kea, const char *name)
+{
+	enum import_type unused;
+
+	return (kea->old->is_ip6 ? import_option6_code : import_option_code)(name, &unused);
+}
+
+static const char *space_name(const struct kea *kea, struct yaml_node *map)
 {
 	const char *space = import_json_text(map, "space");
 
-	return space == NULL || space[0] == '\0' ? "dhcp4" : space;
+	return space == NULL || space[0] == '\0' ? top_space(kea) : space;
 }
 
 static const char *key_of(
@@ -66,13 +83,15 @@ static void define(struct kea *kea, struct yaml_node *map)
 	(void)import_json_take(map, "array");
 	made->name = import_json_text(map, "name");
 	made->encapsulate = import_json_text(map, "encapsulate");
-	made->space = space_name(map);
+	made->space = space_name(kea, map);
 	if (code == NULL && made->name != NULL)
 		number = kea_option_code(kea, made->name);
 	if (made->name == NULL || type == NULL ||
-		(code != NULL && text_u64_parse(code, 254, &number) != 0) || number == 0) {
-		kea_left_out(
-			kea, map, "option-def: expected a name, a type and a code from 1 to 254");
+		(code != NULL && text_u64_parse(code, code_max(kea), &number) != 0) ||
+		number == 0) {
+		kea_left_out(kea, map,
+			"option-def: expected a name, a type and a code from 1 to %u",
+			code_max(kea));
 		return;
 	}
 	made->code = (unsigned)number;
@@ -101,10 +120,9 @@ void kea_standard_definitions(struct kea *kea)
 
 unsigned kea_option_code(const struct kea *kea, const char *name)
 {
-	const struct kea_definition *defined = definition_of(kea, "dhcp4", name);
-	enum import_type unused;
+	const struct kea_definition *defined = definition_of(kea, top_space(kea), name);
 
-	return defined != NULL ? defined->code : import_option_code(name, &unused);
+	return defined != NULL ? defined->code : standard_code(kea, name);
 }
 
 /* ---- values */
@@ -174,9 +192,10 @@ static int encode(struct kea *kea, const struct kea_definition *defined, unsigne
 {
 	const char *data = import_json_text(map, "data"), *words[VALUES_MAX], *types[VALUES_MAX];
 	/* A sub-option without a definition is bytes, whatever DHCP option has its code. */
-	enum import_type type = defined == NULL && strcmp(space_name(map), "dhcp4") == 0
-					? import_option_type(code)
-					: IMPORT_HEX;
+	enum import_type type =
+		defined == NULL && strcmp(space_name(kea, map), top_space(kea)) == 0
+			? (kea->old->is_ip6 ? import_option6_type : import_option_type)(code)
+			: IMPORT_HEX;
 	bool is_binary = !import_json_flag(map, "csv-format", true) ||
 			 (defined == NULL && (type == IMPORT_HEX || type == IMPORT_GUESS));
 	size_t count, type_count;
@@ -201,9 +220,8 @@ static unsigned code_of(struct kea *kea, struct yaml_node *map, const char *spac
 {
 	const char *name = import_json_text(map, "name"), *code = import_json_text(map, "code");
 	uint64_t number = 0;
-	enum import_type unused;
 
-	if (code != NULL && text_u64_parse(code, 254, &number) != 0)
+	if (code != NULL && text_u64_parse(code, code_max(kea), &number) != 0)
 		number = 0;
 	*ret_defined = number != 0    ? definition_of(kea, space,
 						import_text(kea->im, "%u", (unsigned)number))
@@ -211,8 +229,8 @@ static unsigned code_of(struct kea *kea, struct yaml_node *map, const char *spac
 				      : NULL;
 	if (*ret_defined != NULL)
 		return (*ret_defined)->code;
-	return number == 0 && name != NULL && strcmp(space, "dhcp4") == 0
-		       ? import_option_code(name, &unused)
+	return number == 0 && name != NULL && strcmp(space, top_space(kea)) == 0
+		       ? standard_code(kea, name)
 		       : (unsigned)number;
 }
 
@@ -222,14 +240,14 @@ static bool space_of(const struct kea *kea, const char *space, struct import_opt
 	const struct kea_definition *holder = definition_of(kea, "in", space);
 	uint64_t enterprise;
 
-	if (strcmp(space, "dhcp4") == 0) {
-		option->space = IMPORT_DHCP;
-	} else if (strcmp(space, "vendor-encapsulated-options-space") == 0 ||
-		   (holder != NULL && holder->code == 43)) {
+	if (strcmp(space, top_space(kea)) == 0) {
+		option->space = kea->old->is_ip6 ? IMPORT_DHCP6 : IMPORT_DHCP;
+	} else if (!kea->old->is_ip6 && (strcmp(space, "vendor-encapsulated-options-space") == 0 ||
+						(holder != NULL && holder->code == 43))) {
 		option->space = IMPORT_VENDOR;
 	} else if (strncmp(space, "vendor-", 7) == 0 &&
 		   text_u64_parse(space + 7, UINT32_MAX, &enterprise) == 0) {
-		option->space = IMPORT_VIVSO;
+		option->space = kea->old->is_ip6 ? IMPORT_VENDOR6 : IMPORT_VIVSO;
 		option->enterprise = (uint32_t)enterprise;
 	} else {
 		return false;
@@ -243,10 +261,14 @@ static int encode_inner(struct kea *kea, const struct kea_definition *holder, st
 {
 	if (holder == NULL || holder->encapsulate == NULL || holder->encapsulate[0] == '\0')
 		return 0;
+	if (kea->old->is_ip6) {
+		*ret_why = "DHCPv6 options that encapsulate a space are not supported";
+		return -1;
+	}
 	for (struct yaml_node *at = map->parent->first; at != NULL; at = at->next) {
 		struct import_bytes inner = {.size = 0};
 		const struct kea_definition *defined;
-		const char *space = at->kind == YAML_MAP ? space_name(at) : "";
+		const char *space = at->kind == YAML_MAP ? space_name(kea, at) : "";
 
 		if (at == map || strcmp(space, holder->encapsulate) != 0)
 			continue;
@@ -279,7 +301,7 @@ static bool check_name_option(struct kea *kea, const struct yaml_node *map, stru
 
 static void say_option(struct kea *kea, struct yaml_node *map, struct old_scope *scope)
 {
-	const char *space = space_name(map), *name = import_json_text(map, "name"), *why = "";
+	const char *space = space_name(kea, map), *name = import_json_text(map, "name"), *why = "";
 	struct import_bytes store = {.size = 0}, *bytes = &store;
 	const struct old_cond *when = kea_guard(kea, map);
 	const struct kea_definition *defined;
@@ -294,15 +316,15 @@ static void say_option(struct kea *kea, struct yaml_node *map, struct old_scope 
 	else if (import_json_flag(map, "never-send", false))
 		why = import_text(kea->im, "option %u: never-send is not supported", option.code);
 	else if (encode(kea, defined, option.code, map, bytes, &why) == 0 &&
-		 (option.code == 43 || encode_inner(kea, defined, map, bytes, &why) == 0))
+		 ((option.code == 43 && !kea->old->is_ip6) ||
+			 encode_inner(kea, defined, map, bytes, &why) == 0))
 		why = NULL;
 	if (why != NULL) {
 		kea_left_out(kea, map, "%s", why);
 		import_json_done(map);
 	} else if (option.space == IMPORT_DHCP && bytes->size <= (option.code == 125 ? 4 : 0) &&
 		   (option.code == 43 || option.code == 125)) {
-		import_ignore(
-			kea->im, "container options (their sub-options are imported individually)");
+		import_ignore(kea->im, IMPORT_CONTAINERS);
 	} else if (option.space == IMPORT_DHCP && option.code == 12 &&
 		   !check_name_option(kea, map, scope)) {
 		import_json_done(map);
@@ -324,7 +346,7 @@ void kea_options(struct kea *kea, struct yaml_node *map, struct old_scope *scope
 		if (at->mark || at->kind != YAML_MAP)
 			continue;
 		kea_left_out(kea, at, "no option in this list encapsulates the option space '%s'",
-			space_name(at));
+			space_name(kea, at));
 		import_json_done(at);
 	}
 }

@@ -9,7 +9,7 @@
 #define SCOPES " Dhcp4 shared-networks subnet4 "
 #define DNS    "Kea's DNS updates are not imported; see pxectl help dns"
 
-/* Lists of words have a blank around each. */
+/* Lists of words have a blank around each. Dhcp4 and subnet4 stand for Dhcp6 and subnet6, too. */
 static const struct parameter {
 	const char *keys;
 	const char *inside; /* the keys of the maps that it may stand in; NULL: any */
@@ -18,7 +18,15 @@ static const struct parameter {
 } parameters[] = {
 	{" comment user-context ", NULL, NULL, NULL},
 	{" Logging Control-agent DhcpDdns Netconf ", " file ", NULL, NULL},
-	{" Dhcp6 ", " file ", "", "DHCPv6 is not served; keep kea-dhcp6 running"},
+	{" server-id data-directory mac-sources ", " Dhcp4 ", NULL, NULL},
+	{" pd-pools prefixes ", NULL, "", OLD_NO_PREFIXES},
+	{" pd-allocator ", SCOPES, NULL, NULL},
+	{" preferred-lifetime min-preferred-lifetime max-preferred-lifetime ", NULL, "",
+		OLD_PREFERRED},
+	{" interface-id ", SCOPES, "",
+		"the cluster selects the subnet by the relay's link address"},
+	{" decline-probation-period ", " Dhcp4 ", "",
+		"decline: of the cluster applies to both families"},
 	{" interfaces-config loggers control-socket control-sockets expired-leases-processing"
 	 " sanity-checks multi-threading dhcp-queue-control server-tag parked-packet-limit"
 	 " statistic-default-sample-age statistic-default-sample-count reservations-lookup-first ",
@@ -71,10 +79,14 @@ static const char *key_of(const struct yaml_node *node)
 
 static const struct parameter *parameter_of(struct import *im, const struct yaml_node *node)
 {
+	const char *inside = node->parent != NULL ? key_of(node->parent) : "";
+
+	if (strcmp(inside, "Dhcp6") == 0 || strcmp(inside, "subnet6") == 0)
+		inside = inside[0] == 'D' ? "Dhcp4" : "subnet4";
 	for (size_t i = 0; i < ARRAY_COUNT(parameters); i++)
 		if (node->key != NULL && import_is_among(im, node->key->text, parameters[i].keys) &&
 			(parameters[i].inside == NULL ||
-				import_is_among(im, key_of(node->parent), parameters[i].inside)))
+				import_is_among(im, inside, parameters[i].inside)))
 			return &parameters[i];
 	return NULL;
 }
@@ -100,12 +112,8 @@ static void report(struct kea *kea, const struct yaml_node *node)
 		kea_left_out(kea, node, "%.80s has no equivalent", key_of(node));
 }
 
-void kea_report_rest(struct kea *kea, struct yaml_node *root, struct yaml_node *dhcp4)
+void kea_report_rest(struct kea *kea, struct yaml_node *root)
 {
-	static const char *const searched[] = {"lease-database", "dhcp-ddns", "compatibility"};
-
-	for (size_t i = 0; i < ARRAY_COUNT(searched); i++)
-		(void)import_json_take(dhcp4, searched[i]);
 	for (struct yaml_node *at = root; at != NULL; at = import_json_next(at, at->mark))
 		if (!at->mark)
 			report(kea, at);

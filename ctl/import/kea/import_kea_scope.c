@@ -38,6 +38,10 @@ void kea_say(struct kea *kea, struct yaml_node *map, struct old_scope *scope)
 		{"server-hostname", OLD_BOOT_NAME}, {"next-server", OLD_BOOT_SERVER}};
 
 	kea_options(kea, map, scope);
+	if (kea->old->is_ip6 && import_json_text(map, "rapid-commit") != NULL)
+		old_say_number(kea->old, scope, import_json_at(yaml_child(map, "rapid-commit")),
+			NULL, OLD_RAPID_COMMIT,
+			import_json_flag(map, "rapid-commit", false) ? 1 : 0);
 	for (size_t i = 0; i < ARRAY_COUNT(fields); i++) {
 		const struct yaml_node *value = import_json_take(map, fields[i].name);
 

@@ -117,6 +117,43 @@ static void kea_becomes_this_site_file(void **state)
 	check_sample(import_kea, "lab.kea");
 }
 
+/* NAME.expected is what the files of one site become together. */
+static void check_site(import_run *run, const char *name, const char *first, const char *second)
+{
+	struct import *im = import_new();
+	struct import_source sources[] = {{first, NULL, 0}, {second, NULL, 0}};
+	char *path = corpus(import_text(im, "%s.expected", name)), *expected = read_file(path),
+	     *got;
+	size_t count = second != NULL ? 2 : 1, size;
+	FILE *out = open_memstream(&got, &size);
+
+	for (size_t i = 0; i < count; i++) {
+		char *source = corpus(sources[i].path);
+		sources[i].text = import_open(im, source, (struct import_at){0}, &sources[i].bytes);
+		free(source);
+	}
+	assert_int_equal(run(im, sources, count), 0);
+	assert_int_equal(import_write(im, strchr(name, '.') + 1, out), 0);
+	import_report(im, out);
+	fclose(out);
+	assert_non_null(expected);
+	if (strcmp(got, expected) != 0)
+		fprintf(stderr, "%s is not what comes out:\n%s", path, got);
+	assert_string_equal(got, expected);
+	free(got);
+	free(expected);
+	free(path);
+	import_free(im);
+}
+
+static void both_families_become_one_site_file(void **state)
+{
+	(void)state;
+	check_site(import_dnsmasq, "dual.dnsmasq", "dual.dnsmasq", NULL);
+	check_site(import_dhcpd, "dual.dhcpd", "dual6.dhcpd", "dual4.dhcpd");
+	check_site(import_kea, "dual.kea", "dual4.kea", "dual6.kea");
+}
+
 /* --- examples of the packages --- */
 
 /* Blank the line that begins at `at`; true when it was one to look at. */
@@ -445,6 +482,7 @@ int main(void)
 		cmocka_unit_test(dnsmasq_becomes_this_site_file),
 		cmocka_unit_test(dhcpd_becomes_this_site_file),
 		cmocka_unit_test(kea_becomes_this_site_file),
+		cmocka_unit_test(both_families_become_one_site_file),
 		cmocka_unit_test(no_line_of_the_dnsmasq_example_vanishes),
 		cmocka_unit_test(no_line_of_the_dhcpd_example_vanishes),
 		cmocka_unit_test(the_kea_examples_are_imported),

@@ -45,10 +45,60 @@ static void leases_of_dnsmasq_are_read(void **state)
 	check_lease(&list.entry[0], 0x0a000005, 9999999999, "host1", 7);
 	check_lease(&list.entry[1], 0x0a000006, 5, "", 0);
 	check_lease(&list.entry[2], 0x0a000007, LEASE_IMPORT_ENDLESS, "", 0);
-	assert_int_equal(import_remark_count(im), 1);
+	assert_int_equal(import_remark_count(im), 2);
 	assert_int_equal(import_remark_at(im, 0)->at.line, 4);
+	assert_int_equal(import_remark_at(im, 1)->at.line, 6); /* its DUID is malformed */
 	free(list.entry);
 	import_free(im);
+}
+
+/* Each file: a client whose IAID confirms the MAC address in its DUID, one whose IAID does not, and
+ * a temporary address or a prefix. */
+static void a_dhcpv6_lease_has_a_mac_address_only_if_that_is_certain(void **state)
+{
+#define LLT      "00:01:00:01:32:c3:56:80:52:54:00:aa:00:02"
+#define LLT_TEXT "\\000\\001\\000\\0012\\303V\\200RT\\000\\252\\000\\002"
+#define ACTIVE   " { binding state active; max-life 7200; ends 1 2026/12/28 08:41:06; } }\n"
+	static const struct {
+		void (*read)(struct import *, const char *, const char *, struct lease_list *);
+		const char *text;
+	} files[] = {{lease_import_dnsmasq, "duid 00:01:00:01\n"
+					    "1798447266 11141122 2001:db8::1 * " LLT "\n"
+					    "1798447266 T11141122 2001:db8::9 * " LLT "\n"
+					    "1798447266 7 2001:db8::2 * " LLT "\n"},
+		{lease_import_dhcpd,
+			"authoring-byte-order little-endian;\n"
+			"ia-na \"\\002\\000\\252\\000" LLT_TEXT "\" { iaaddr 2001:db8::1" ACTIVE
+			"ia-pd \"\\002\\000\\252\\000" LLT_TEXT
+			"\" { iaprefix 2001:db8:f00::/56" ACTIVE "ia-na 07:00:00:00:" LLT
+			" { iaaddr 2001:db8::2" ACTIVE},
+		{lease_import_kea,
+			"address,duid,valid_lifetime,expire,lease_type,iaid,hostname,hwaddr,state,hwaddr_source\n"
+			"2001:db8::1," LLT ",7200,1798447266,0,11141122,,52:54:00:aa:00:02,0,2\n"
+			"2001:db8:100::," LLT ",7200,1798447266,2,11141122,,52:54:00:aa:00:02,0,2\n"
+			"2001:db8::2," LLT ",7200,1798447266,0,7,,52:54:00:aa:00:02,0,2\n"}};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+		struct import *im = import_new();
+		struct lease_list list;
+
+		files[i].read(im, "leases", files[i].text, &list);
+		assert_int_equal(import_remark_count(im), 0);
+		assert_int_equal(list.count, 2);
+		assert_int_equal(list.unsupported, 1);
+		for (unsigned n = 0; n < 2; n++) {
+			assert_true(list.entry[n].ip == IP6(0x20010db800000000, n + 1));
+			assert_true(list.entry[n].active && list.entry[n].expires_s == 1798447266);
+			assert_int_equal(list.entry[n].client_id_size, 19);
+		}
+		assert_int_equal(list.entry[0].mac_size, 6);
+		assert_memory_equal(list.entry[0].mac, "\x52\x54\0\xaa\0\2", 6);
+		assert_int_equal(list.entry[1].mac_size, 0);
+		assert_memory_equal(list.entry[1].client_id, "\xff\0\0\0\7\0\1\0\1", 9);
+		free(list.entry);
+		import_free(im);
+	}
 }
 
 static void the_last_entry_of_a_journal_counts(void **state)
@@ -87,7 +137,7 @@ static void no_lease_of_dhcpd_vanishes_however_it_is_written(void **state)
 		"ia-na \"x\" { iaaddr 2001:db8::1 { ends never; } }\n"
 		"lease 10.0.0.300 { ends never; }\n"
 		"lease 10.0.0.3 {\n  hardware ethernet aa:bb:cc:00:00:01;\n";
-	static const unsigned lines[] = {2, 13, 14};
+	static const unsigned lines[] = {2, 12, 13, 14};
 	struct import *im = import_new();
 	struct lease_list list;
 
@@ -156,6 +206,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(leases_of_dnsmasq_are_read),
 		cmocka_unit_test(the_last_entry_of_a_journal_counts),
+		cmocka_unit_test(a_dhcpv6_lease_has_a_mac_address_only_if_that_is_certain),
 		cmocka_unit_test(no_lease_of_dhcpd_vanishes_however_it_is_written),
 		cmocka_unit_test(of_the_leases_of_a_machine_the_newest_counts),
 		cmocka_unit_test(a_lease_of_kea_for_ever_has_no_end),

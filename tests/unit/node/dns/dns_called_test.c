@@ -36,15 +36,14 @@ static void bind_in(
 	struct kit *kit, const char *subnet, unsigned n, const char *ip, const char *hostname)
 {
 	struct kit_who who;
-	uint8_t bytes[4];
+	uint8_t bytes[IP_BYTES_MAX];
 	Pxe__Bind bind = PXE__BIND__INIT;
 	Pxe__Command command = PXE__COMMAND__INIT;
 
 	bind.who = kit_who(n, &who);
 	who.info.hostname = (char *)(uintptr_t)hostname;
 	bind.subnet = (char *)(uintptr_t)subnet;
-	msg_ip4_put(kit_ip(ip), bytes);
-	bind.ip = kit_bytes(bytes, 4);
+	bind.ip = msg_ip_field(kit_address(ip), bytes);
 	bind.lease_s = LEASE_S;
 	bind.create = true;
 	command.op_case = PXE__COMMAND__OP_BIND;
@@ -132,6 +131,39 @@ static void a_lease_that_ended_while_no_node_ran_leaves_no_name(void **state)
 	assert_int_equal(plan.gone, 0);
 	dns_look(&plan, kit->model, kit_ip(FIRST_IP), kit->now_ms + 86400000);
 	assert_int_equal(plan.gone, 2);
+	dns_plan_fini(&plan);
+}
+
+static void a_name_leads_to_one_machine_in_both_families(void **state)
+{
+	struct kit *kit = *state;
+	const ipaddr own = kit_address("2001:db8::11"), other = kit_address("2001:db8::12");
+	struct dns_plan plan;
+
+	set_domain(kit, "lab.example");
+	assert_int_equal(kit_subnet(kit, "six", "2001:db8::", 64, NULL), V(OK));
+	set_domain_of(kit, "six", "lab.example");
+	assert_int_equal(kit_pool(kit, "six-1", "six", "2001:db8::10", "2001:db8::1f"), V(OK));
+	bind_as(kit, 1, FIRST_IP, "laptop");
+	kit_at(kit, 1000);
+	bind_in(kit, "six", 2, "2001:db8::12", "laptop");
+	/* After a restart the older lease has the name, whichever is read first. */
+	dns_plan_init(&plan);
+	dns_look(&plan, kit->model, other, kit->now_ms);
+	dns_look(&plan, kit->model, kit_ip(FIRST_IP), kit->now_ms);
+	dns_plan_filled(&plan);
+	dns_look(&plan, kit->model, other, kit->now_ms);
+	assert_true(dns_address_holds(dns_plan_address(&plan, kit_ip(FIRST_IP)), NULL));
+	assert_int_equal(dns_plan_address(&plan, other)->denial, DNS_DENIED_MACHINE);
+	bind_in(kit, "six", 1, "2001:db8::11", "laptop");
+	dns_look(&plan, kit->model, own, kit->now_ms);
+	assert_true(dns_address_holds(dns_plan_address(&plan, own), NULL));
+	plan.scan_due = false;
+	dns_plan_drop(&plan, own, 1);
+	dns_plan_drop(&plan, kit_ip(FIRST_IP), 1);
+	assert_true(plan.scan_due);
+	dns_look(&plan, kit->model, other, kit->now_ms);
+	assert_true(dns_address_holds(dns_plan_address(&plan, other), NULL));
 	dns_plan_fini(&plan);
 }
 
@@ -298,6 +330,8 @@ int main(void)
 			a_lease_that_ran_out_keeps_its_name_but_gets_none, kit_setup, kit_teardown),
 		cmocka_unit_test_setup_teardown(
 			an_unknown_client_gets_no_name_of_a_host_or_node, kit_setup, kit_teardown),
+		cmocka_unit_test_setup_teardown(
+			a_name_leads_to_one_machine_in_both_families, kit_setup, kit_teardown),
 		cmocka_unit_test(a_malformed_domain_of_an_earlier_level_takes_no_name_away),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
