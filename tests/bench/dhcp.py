@@ -72,7 +72,7 @@ class Servers:
         self.lab = Lab(name, nodes=nodes, build=build)
         self.lab.up()
         for node in self.lab.nodes:
-            node.exec("ip", "addr", "flush", "dev", "eth0")
+            node.exec("ip", "-4", "addr", "flush", "dev", "eth0")
             node.exec("ip", "addr", "add", f"{node.ip}/12", "dev", "eth0")
         self.client = self.lab.client("load", "52:54:00:7e:00:01")
         self.next_client = 0
