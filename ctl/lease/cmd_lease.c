@@ -80,6 +80,11 @@ static void show_lease(struct ctl *ctl, const Pxe__Lease *lease, uint64_t now_ms
 	show_pair(ctl, "lease", show_ip(&lease->ip, text));
 	show_pair(ctl, "state", state_name(lease->state));
 	show_pair(ctl, "mac", show_mac(&lease->mac, text));
+	/* An IPv6 client may have no known MAC address. */
+	if (ip_is6(msg_ip_get(lease->ip)) && lease->client_id.len < SHOW_BYTES / 2)
+		show_pair(ctl, "client id",
+			text_hex_format(
+				lease->client_id.data, lease->client_id.len, text, sizeof text));
 	show_pair(ctl, "uuid", show_uuid(&lease->uuid, text));
 	show_pair(ctl, "host", lease->host);
 	show_pair(ctl, "client name", lease->hostname);
