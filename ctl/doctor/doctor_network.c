@@ -56,12 +56,33 @@ bool doctor_has_subnet6(const struct doctor *doctor, bool dhcp)
 	return false;
 }
 
+static void check_file_address6(struct doctor *doctor, const Pxe__Settings *settings)
+{
+	const Pxe__ObjectList *list;
+
+	if (!doctor_has_subnet6(doctor, true) || msg_service_ip(settings, true) != 0 ||
+		client_try_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_MEMBER, "", &list) !=
+			CTL_OK)
+		return;
+	for (size_t i = 0; i < list->n_members; i++) {
+		const Pxe__Member *member = list->members[i];
+		if (member->role == PXE__MEMBER_ROLE__MEMBER_FULL &&
+			msg_member_ip(member, true) == 0)
+			finding_add(&doctor->list, FINDING_WARN, "IPv6 boot",
+				"%s has no IPv6 address that machines could load files from; add an IPv6 "
+				"service address: pxectl cluster set service=...",
+				member->name);
+	}
+}
+
 void doctor_network(struct doctor *doctor)
 {
 	const Pxe__ObjectList *list;
 
 	check_segments(doctor);
 	if (client_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &list) == CTL_OK &&
-		list->settings != NULL)
+		list->settings != NULL) {
 		check_interfaces(doctor, list->settings->boot_interface_only);
+		check_file_address6(doctor, list->settings);
+	}
 }

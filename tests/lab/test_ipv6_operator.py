@@ -119,10 +119,13 @@ def test_the_api_takes_both_families(node):
     api(node, "/hosts/api1", "-X", "PUT", "-d", json.dumps(body))
     assert api(node, "/hosts/api1")["more_ip"] == [f"{PREFIX6}63"]
     assert f"{PREFIX6}63" in [line["result"] for line in api(node, "/hosts/api1/explain?ip=::")["lines"]]
-    assert "list IPv4 addresses first" in api(node, "/hosts/api1", "-X", "PATCH", "-d", json.dumps({"ip": f"{PREFIX6}63", "more_ip": ["10.77.0.63"]}))["error"]
+    swapped = json.dumps({"ip": f"{PREFIX6}63", "more_ip": ["10.77.0.63"]})
+    assert "list IPv4 addresses first" in api(node, "/hosts/api1", "-X", "PATCH", "-d", swapped)["error"]
 
 
 def test_status_and_doctor_cover_ipv6(node):
+    node.pxectl("cluster", "set", "service=10.77.0.5")
+    assert "pxe1 has no IPv6 address that machines could load files from" in node.pxectl("doctor", check=False).stdout
     node.pxectl("cluster", "set", f"service={ipv6.SERVICE},10.77.0.5")
     identifier = [line.split()[1] for line in node.pxectl("status").stdout.splitlines() if line.endswith("the server identifier")]
     assert identifier == ["10.77.0.5"]
@@ -158,6 +161,7 @@ def test_a_backup_restores_both_families(lab, node):
     assert node.pxectl("backup", "inspect", file).stdout
     node.kill()
     node.wipe()
-    node.pxectl("backup", "restore", file, "--interface", "eth0", "--data", node.dir / "data", "--socket", node.dir / "run" / "api.sock", "--no-start")
+    node.pxectl("backup", "restore", file, "--interface", "eth0", "--data", node.dir / "data",
+                "--socket", node.dir / "run" / "api.sock", "--no-start")
     node.start()
     assert node.pxectl("export").stdout == before and leased(node, ip) == [ip]

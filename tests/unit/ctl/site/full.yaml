@@ -62,6 +62,12 @@ subnets:
         options: {tftp-server: "none of yours"}
       - {name: second, range: 10.20.3.0-10.20.3.9}
   - {name: other, cidr: 192.168.7.0/24, dhcp: off, boot: {uefi-arm64: local}}
+  - name: other6
+    cidr: 2001:DB8:7:0::/64
+    dns: [2001:db8:7::2]
+    dhcpv6: stateless
+    adverts: off
+    pools: [{range: 2001:db8:7::1000-2001:db8:7::1fff, exclude: 2001:db8:7::1007}]
 images:
   - {name: debian12}
 profiles:
