@@ -1,7 +1,7 @@
 """A dual-stack site through commands, a site file, a table, the HTTP API, the web page and a backup."""
 
+import ipaddress
 import json
-import time
 
 import ipv6
 import pytest
@@ -45,12 +45,14 @@ def api(node, path, *options):
     return json.loads(node.exec("curl", "-sk", "-H", f"Authorization: Bearer {node.token}", *options, f"https://{node.ip}:7443/api/v1{path}").stdout)
 
 
-def lease(node, mac, *addresses):
-    """Imports leases from a file of dnsmasq, in which the DUID names the MAC address."""
-    ends, file = int(time.time()) + 3000, node.dir / "dnsmasq.leases"
-    lines = [f"{ends} {mac} {ip} * *" for ip in addresses if ":" not in ip] + ["duid 00:03:00:01:52:54:00:6c:ff:ff"]
-    file.write_text("\n".join(lines + [f"{ends} 1 {ip} * 00:03:00:01:{mac}" for ip in addresses if ":" in ip]) + "\n")
-    node.pxectl("lease", "import", file)
+def lease(lab, name, mac):
+    """A client gets its derived address, and an IPv4 address, which is returned."""
+    client = lab.client(name, mac)
+    pid = client.dir / "pid6"
+    ipv6.link_local(client.ns)
+    client.run("dhclient", "-6", "-1", "-cf", "/dev/null", "-sf", "/bin/true", "-lf", client.dir / "leases6", "-pf", pid, "eth0")
+    client.run("kill", wait_for("the pid of dhclient", lambda: pid.exists() and pid.read_text()).strip())
+    return client.udhcpc()["ip"]
 
 
 def leased(node, word):
@@ -100,15 +102,18 @@ def test_a_subnet_that_is_too_small_for_derived_addresses_asks_for_a_pool(node):
     node.pxectl("subnet", "remove", "small6")
 
 
-def test_leases_are_found_by_any_spelling_and_by_prefix(node):
-    mac, ip = "52:54:00:6c:03:01", f"{LONG}100a"
-    lease(node, mac, "10.77.0.150", ip)
-    assert leased(node, mac) == ["10.77.0.150", ip]
-    for word in (ip.upper(), ip.replace(":db8:", ":0db8:"), "2001:db8:1234:5678::/64", f"{LONG.upper()}*"):
+def test_leases_and_machines_are_found_by_any_spelling_and_by_prefix(lab, node):
+    mac = "52:54:00:6c:03:01"
+    ip4, ip = lease(lab, "dual", mac), ipv6.derived(mac)
+    assert leased(node, mac) == [ip4, ip]
+    for word in (ip.upper(), ipaddress.ip_address(ip).exploded, ipv6.SUBNET, f"{PREFIX6.upper()}*"):
         assert leased(node, word) == [ip], word
-    assert leased(node, "10.77.0.128/25") == ["10.77.0.150"] and leased(node, "2001:db8:9::/64") == []
+    assert leased(node, "10.77.0.0/24") == [ip4] and leased(node, "2001:db8:9::/64") == []
+    assert "client id    ff" in node.pxectl("lease", "show", ip).stdout
+    wait_for("the machine", lambda: f"{ip4},{ip}" in node.pxectl("machine", "list", ipv6.SUBNET).stdout)
+    assert f"ip6          {ip}\n" in node.pxectl("machine", "show", ip.upper()).stdout
     assert api(node, f"/leases/{ip.upper()}")["mac"] == mac
-    assert [one["ip"] for one in api(node, "/leases?name=2001:db8:1234:5678::/64")["leases"]] == [ip]
+    assert [one["ip"] for one in api(node, f"/leases?name={ipv6.SUBNET}")["leases"]] == [ip]
     wait_for("the metric", lambda: 'pxecluster_family_leases{family="ipv6"} 1\n' in node.exec("curl", "-s", f"http://{node.ip}/metrics").stdout)
     assert f"lease {ip} released" in node.pxectl("lease", "release", ip.upper(), "--yes").stdout
     assert f"lease {ip} released" in node.pxectl("audit", "list").stdout
@@ -154,14 +159,14 @@ def test_the_page_shows_and_finds_ipv6_addresses(lab, node):
 
 
 def test_a_backup_restores_both_families(lab, node):
-    ip = f"{LONG}100b"
-    lease(node, "52:54:00:6c:05:01", ip)
+    mac = "52:54:00:6c:05:01"
+    addresses = [lease(lab, "kept", mac), ipv6.derived(mac)]
     before, file = node.pxectl("export").stdout, lab.dir / "lab.pxb"
     node.pxectl("backup", "create", file)
     assert node.pxectl("backup", "inspect", file).stdout
     node.kill()
     node.wipe()
-    node.pxectl("backup", "restore", file, "--interface", "eth0", "--data", node.dir / "data",
+    node.pxectl("backup", "restore", file, "--interface", "eth0", "--address", node.ip, "--data", node.dir / "data",
                 "--socket", node.dir / "run" / "api.sock", "--no-start")
     node.start()
-    assert node.pxectl("export").stdout == before and leased(node, ip) == [ip]
+    assert node.pxectl("export").stdout == before and leased(node, mac) == addresses
