@@ -2,6 +2,7 @@
 
 import re
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 import ipv6
 import pytest
@@ -17,12 +18,12 @@ def lab():
         yield made
 
 
-def dhclient(client, *more):
+def dhclient(client):
     """Runs it until it is bound. Returns its output and the address."""
     leases, pid = client.dir / "dhclient6.leases", client.dir / "dhclient6.pid"
     ipv6.link_local(client.ns)
     leases.touch()
-    done = client.run("sh", "-c", f'dhclient -6 -1 -v -sf /bin/true -lf {leases} -pf {pid} "$@" eth0', "sh", *more)
+    done = client.run("dhclient", "-6", "-1", "-v", "-sf", "/bin/true", "-lf", leases, "-pf", pid, "eth0")
     process = wait_for("dhclient's process id", lambda: pid.exists() and pid.read_text().strip())
     run("kill", process, check=False)
     pid.unlink()
@@ -85,13 +86,16 @@ def test_dhclient_behind_dhcrelay(healthy, client, way):
 def test_a_listed_pool_skips_addresses_in_use(healthy, client):
     first, number = healthy.nodes[0], next(healthy.numbers)
     squatter = healthy.client(f"s{number}", f"52:54:00:79:02:{number:02x}")
-    pool = [f"{ipv6.PREFIX6}{0x1000 + i:x}" for i in range(16)]
-    for address in pool[:6]:  # more than the nodes take into their fallback pools
-        ipv6.add_address(squatter.ns, address)
+    pool = [f"{ipv6.PREFIX6}{0x1000 + i:x}" for i in range(256)]
+    run("ip", "-n", squatter.ns, "-batch", "-", input="".join(f"addr add {address}/64 dev eth0 nodad\n" for address in pool))
     first.pxectl("pool", "add", "listed", "--subnet", "lab6", "--range", f"{pool[0]}-{pool[-1]}")
     try:
-        assert dhclient(client)[1] in pool[6:]
-        assert sum(node.counters().get("dhcp6_probe_taken", 0) for node in healthy.nodes) > 0
+        with ThreadPoolExecutor() as executor:
+            bound = executor.submit(dhclient, client)
+            wait_for("a conflict", lambda: any(node.counters().get("dhcp6_probe_taken") for node in healthy.nodes))
+            assert not bound.done()
+            run("ip", "-n", squatter.ns, "-6", "addr", "flush", "dev", "eth0")
+            assert bound.result()[1] in pool
     finally:
         first.pxectl("pool", "remove", "listed", "--force")
 
