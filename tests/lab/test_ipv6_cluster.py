@@ -8,6 +8,7 @@ import subprocess
 
 import ipv6
 import pytest
+from browser import Browser
 from conftest import finish, make_lab
 from controllers import Ipmi, Redfish
 from test_backup import restore_options
@@ -107,6 +108,21 @@ def test_curl_verifies_the_api_at_every_address(healthy, client):
         assert json.loads(answer)["cluster"] == "lab"
 
 
+@pytest.mark.full
+def test_the_page_fails_over_to_another_node(healthy, client):
+    node = next(node for node in healthy.nodes if node is not healthy.leader())
+    node.pxectl("cluster", "set", "api=on")
+    ca, token = node.pxectl("cluster", "ca").stdout, new_token(node, "page", "--role", "viewer")
+    for each in healthy.nodes:
+        wait_for(f"the API of {each.name}", lambda ip=each.ip: curl_api(client, ca, token, ip).stdout)
+    with Browser(client.isolated, client.dir, "--ignore-certificate-errors") as browser:
+        browser.open(f"https://[{node.ip}]:7443/#token={token}")
+        browser.wait("three nodes", "document.querySelectorAll('tbody tr').length === 3")
+        node.kill()
+        assert f"{node.name} stopped responding" in browser.wait("another node", "talk.moved && document.querySelector('.notes')?.innerText")
+        assert not [text for text in browser.complaints if not text.startswith("network:")]
+
+
 def test_remote_pxectl_survives_the_leader_and_a_new_api_key(healthy, client):
     anna = Person(healthy, client, "anna")
     anna.pxectl("context", "add", "lab", new_token(healthy.nodes[0], "anna", "--role", "admin"))
@@ -123,7 +139,9 @@ def test_remote_pxectl_survives_the_leader_and_a_new_api_key(healthy, client):
     healthy.wait_equal()
     assert [entry["from"] for entry in leader.json("audit", "list", "--who", "anna", "--since", "1h")["entries"]] == [client.ip] * 6
     anna.pxectl("cluster", "rotate-key", "--end-old")
-    assert "a5" in anna.pxectl("host", "list").stdout
+    (client.dir / "hosts").write_text(f"{leader.ip} only6.test\n")
+    assert "a5" in client.run("sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"', client.dir / "hosts",
+                              *anna.words, "--endpoint", "only6.test", "host", "list").stdout
 
 
 def test_controllers_webhooks_and_wake_on_lan(healthy, client):

@@ -13,7 +13,7 @@ from email.utils import formatdate
 import pytest
 from conftest import ROOT, finish, make_lab
 
-from lab import PREFIX, remove, url_host, wait_for
+from lab import remove, url_host, wait_for
 
 PORT = 8080
 
