@@ -118,6 +118,40 @@ def test_dhcpv6_options_are_stored_and_exported(lab):
     assert first.json("option", "list", "v6.23")["options"][0]["name"] == "v6.dns-servers"
 
 
+FIRMWARE = """
+import socket, struct
+def option(code, value):
+    return struct.pack("!HH", code, len(value)) + value
+own = (option(1, b"\\0\\4" + bytes(range(16))) + option(3, bytes(12)) + option(6, b"\\0\\x3b") + option(61, b"\\0\\7")
+       + option(16, struct.pack("!IH", 343, 9) + b"PXEClient"))
+sock = socket.socket(socket.AF_INET6, socket.SOCK_DGRAM)
+sock.bind(("::", 546))
+servers = ("ff02::1:2", 547, 0, socket.if_nametoindex("eth0"))
+sock.sendto(b"\\1abc" + own, servers)
+advertise = sock.recv(2000)
+at = advertise.index(b"\\0\\2\\0\\x12")
+sock.sendto(b"\\3abd" + own + advertise[at:at + 22], servers)
+while sock.recv(2000)[0] != 7:
+    pass
+"""
+
+
+def test_only_uefi_firmware_gets_a_default_route(lab):
+    first = lab.nodes[0]
+    first.pxectl("cluster", "set", f"service={ipv6.SERVICE}")
+    wait_for("a node to own the service address", lambda: lab.holders(ipv6.SERVICE))
+    first.pxectl("profile", "add", "remote", "--loader", f"uefi-x64=tftp://[{PREFIX6}9]/boot.efi")
+    firmware, other = new_client(lab), new_client(lab)
+    first.pxectl("host", "add", "uefi", "--mac", firmware.mac, "--profile", "remote")
+    wait_for("the on-link route", lambda: routes(other.ns))
+    ipv6.link_local(firmware.ns)
+    firmware.run("python3", "-c", FIRMWARE)
+    wait_for("the default route", lambda: "default" in routes(firmware.ns))
+    assert not any("default" in routes(host.ns) for host in (other, *lab.nodes))
+    assert total(lab, "advert_from_routers") == 0
+    first.pxectl("cluster", "set", "service=")
+
+
 def test_one_node_without_quorum_answers(lab):
     first, *others = lab.nodes
     for node in others:
@@ -163,7 +197,7 @@ def test_the_nodes_resume_when_the_router_is_gone(lab):
 
 
 def test_removing_the_subnet_removes_the_sockets_and_the_filter(lab):
-    lab.nodes[0].pxectl("subnet", "remove", "lab6")
+    lab.nodes[0].pxectl("subnet", "remove", "lab6", "--force", "--yes")
     for node in lab.nodes:
         wait_for("the filter to go", lambda node=node: "ip6" not in node.exec("nft", "list", "tables").stdout)
         wait_for("the node to leave the group", lambda node=node: "ff02::2" not in run("ip", "-n", node.ns, "maddr").stdout.split())
