@@ -233,7 +233,7 @@ class Boot:
         self.storm = storm
         self.machine = storm.lab.machine(f"m{number}", mac_of(number), kind.removesuffix("-grub"), families="6" if storm.ipv6 else "4")
         if storm.ipv6:
-            guest6.declare(storm.lab, self.machine, "grub" if kind == "uefi-grub" else "ipxe")
+            guest6.declare(storm.lab, self.machine, "grub" if kind == "uefi-grub" else "ipxe", in_subnet="lab6")
         self.port = self.machine.tap
         add_port(storm.lab, self.port)
 

@@ -12,7 +12,7 @@ ARGS = "console=ttyS0 quiet phone={{phone_home}} booted={{profile}}/{{name}}"
 def make_image(directory, guest):
     root = directory / "root"
     dhclient = shutil.which("dhclient") or "/usr/sbin/dhclient"
-    files = {"bin/dhclient": dhclient, "scripts/network": Path(__file__).parent / "guest-ipv6"}
+    files = {"bin/dhclient": dhclient, "scripts/dhcpv6": Path(__file__).parent / "guest-ipv6"}
     files |= {library[1:]: library for library in re.findall(r"(/\S+) \(0x", run("ldd", dhclient).stdout)}
     for name, source in files.items():
         (root / name).parent.mkdir(parents=True, exist_ok=True)
@@ -34,7 +34,10 @@ def add_profiles(lab, guest):
                     "--args", ARGS, "--chain", chain)
 
 
-def declare(lab, machine, profile, *options):
-    """A machine that is to use HTTP Boot gets a file for that alone, because its firmware tries PXE first."""
+def declare(lab, machine, profile, *options, in_subnet=None):
+    """A machine that is to use HTTP Boot gets a file for that alone, because its firmware tries PXE first.
+    in_subnet: it gets a file only there. iPXE prefers the file of DHCPv4 if it gets both."""
     boots = ["--boot", f"uefi-x64-http={profile}"] if machine.firmware == "uefi-http" else ["--profile", profile]
-    lab.nodes[0].pxectl("host", "add", machine.name, "--mac", machine.mac, *boots, *options)
+    if in_subnet:
+        lab.nodes[0].pxectl("group", "add", machine.name, "--match", f"mac={machine.mac}", "--match", f"subnet={in_subnet}", *boots)
+    lab.nodes[0].pxectl("host", "add", machine.name, "--mac", machine.mac, *([] if in_subnet else boots), *options)

@@ -30,10 +30,10 @@ def without_ipv4(lab):
         lab.sw("nft", "delete", "table", "bridge", "only6")
 
 
-def declare(lab, firmware, profile, *options, families="6"):
+def declare(lab, firmware, profile, *options, families="6", in_subnet=None):
     number = next(lab.numbers)
     machine = lab.machine(f"m{number}", f"52:54:00:76:06:{number:02x}", firmware, families=families)
-    guest6.declare(lab, machine, profile, *options)
+    guest6.declare(lab, machine, profile, *options, in_subnet=in_subnet)
     return machine
 
 
@@ -48,7 +48,7 @@ def boot(lab, profiles, addresses=None):
             machine.stop()
     for (machine, profile), marker in zip(profiles.items(), markers):
         address = (addresses or {}).get(machine, ipv6.derived(machine.mac))
-        assert (marker["payload"], marker["phone"], marker["ip"]) == ("ok", "ok", address), marker
+        assert (marker["payload"], marker["phone"], marker["ip6"]) == ("ok", "ok", address), marker
         leases = [lease["ip"] for lease in lab.nodes[1].json("lease", "list")["leases"] if lease["mac"] == machine.mac]
         assert [ip for ip in leases if ":" in ip] == [address]
         for node in lab.nodes:
@@ -61,9 +61,9 @@ def boot(lab, profiles, addresses=None):
 
 @pytest.mark.promise("P6")
 def test_a_subnet_and_a_service_address_are_enough_for_uefi_pxe(healthy):
-    machine = declare(healthy, "uefi", "ipxe")
+    machine = declare(healthy, "uefi", "ipxe", in_subnet="lab6")
     boot(healthy, {machine: "ipxe"})
-    assert "PXE over IPv6" in machine.console()
+    assert "PXE over IPv6" in machine.console() and "ip" not in machine.marker()
 
 
 @pytest.mark.full
@@ -72,7 +72,7 @@ def test_a_subnet_and_a_service_address_are_enough_for_uefi_pxe(healthy):
 def test_pxe_and_http_boot_through_ipxe_and_grub(healthy, ipv4, router):
     machines = {declare(healthy, firmware, profile): profile
                 for firmware, profile in (("uefi", "ipxe"), ("uefi-http", "ipxe"), ("uefi", "grub"), ("uefi-http", "grub"))}
-    with contextlib.nullcontext() if ipv4 else without_ipv4(healthy), ipv6.radvd(healthy) if router else contextlib.nullcontext():
+    with contextlib.nullcontext() if ipv4 else without_ipv4(healthy), ipv6.radvd(healthy, "AdvManagedFlag on;") if router else contextlib.nullcontext():
         boot(healthy, machines)
     for machine in machines:
         assert ("HTTP Boot over IPv6" in machine.console()) == (machine.firmware == "uefi-http")
@@ -97,7 +97,7 @@ def test_a_reservation_and_a_one_time_boot_are_the_machines_in_both_families(hea
 
 @pytest.mark.full
 def test_one_node_alone_boots_a_new_machine(healthy):
-    machine = declare(healthy, "uefi", "ipxe")
+    machine = declare(healthy, "uefi", "ipxe", in_subnet="lab6")
     survivor = next(node for node in healthy.nodes if node not in healthy.holders(ipv6.SERVICE))
     for node in healthy.nodes:
         if node is not survivor:
@@ -107,7 +107,7 @@ def test_one_node_alone_boots_a_new_machine(healthy):
         marker, _ = machine.wait()
     finally:
         machine.stop()
-    assert (marker["payload"], marker["ip"]) == ("ok", ipv6.derived(machine.mac))
+    assert (marker["payload"], marker["ip6"]) == ("ok", ipv6.derived(machine.mac))
 
 
 @pytest.mark.full

@@ -3,6 +3,7 @@
 import json
 import signal
 import subprocess
+from pathlib import Path
 
 import ipv6
 import pytest
@@ -53,8 +54,10 @@ class System:
 
     def name_servers(self):
         if self.program == "networkd":
-            return self.host.run("sh", "-c", f"grep -h ^DNS= /proc/{self.process.pid}/root/run/systemd/netif/links/*").stdout.strip()
-        return self.told.read_text().strip() if self.told.exists() else ""
+            files = list(Path(f"/proc/{self.process.pid}/root/run/systemd/netif/links").glob("[0-9]*"))
+        else:
+            files = [self.told] if self.told.exists() else []
+        return {word for file in files for line in file.read_text().splitlines() if line.startswith("DNS=") for word in line[4:].split()}
 
 
 def behind(lab, router, name, mac):
@@ -118,7 +121,7 @@ def leases(node):
 @pytest.mark.promise("P6")
 def test_each_gets_its_derived_address_and_the_name_server(lab, systems):
     for system in systems:
-        wait_for(f"{system.host.name} to know its name server", lambda s=system: s.name_servers() == f"DNS={DNS}")
+        wait_for(f"{system.host.name} to know its name server", lambda s=system: s.name_servers() == {DNS})
     assert leases(lab.nodes[2]) == {system.host.mac: system.address for system in systems}
 
 
