@@ -10,10 +10,11 @@ import contextlib
 import ipaddress
 import json
 import os
+import subprocess
 
 from conftest import finish, make_lab
 
-from lab import PREFIX6, remove, run, wait_for
+from lab import PREFIX6, remove, run, spawn, wait_for
 
 SUBNET = f"{PREFIX6}/64"
 SERVICE = f"{PREFIX6}5"
@@ -65,3 +66,24 @@ def segment(nodes=3, node_addresses=False, service=True, subnet=True, ipv4=True,
         finish(lab)
     finally:
         remove(name)
+
+
+@contextlib.contextmanager
+def radvd(lab, options=""):
+    """A router. After its first three advertisements it only answers. Its link goes down first, so no final advertisement arrives."""
+    number = next(lab.numbers)
+    router = lab.client(f"r{number}", f"52:54:00:aa:01:{number:02x}")
+    run("ip", "netns", "exec", router.ns, "sh", "-c", "echo 1 > /proc/sys/net/ipv6/conf/all/forwarding")
+    address = link_local(router.ns)
+    conf = router.dir / "radvd.conf"
+    conf.write_text(f"interface eth0 {{ AdvSendAdvert on; MaxRtrAdvInterval 1800; {options}\n"
+                    f"prefix {SUBNET} {{ AdvAutonomous off; }}; }};\n")
+    conf.chmod(0o600)
+    process = spawn(router.isolated("radvd", "--nodaemon", "--logmethod", "none", "--config", conf, "--pidfile", router.dir / "pid"),
+                    stdout=subprocess.DEVNULL)
+    try:
+        yield address
+    finally:
+        run("ip", "-n", router.ns, "link", "set", "eth0", "down")
+        process.terminate()
+        process.wait()

@@ -1,13 +1,11 @@
 """Router advertisements, with the Linux kernel as the client and radvd as the router. The tests run in order on one cluster."""
 
-import contextlib
 import json
-import subprocess
 
 import ipv6
 import pytest
 
-from lab import PREFIX6, run, spawn, wait_for
+from lab import PREFIX6, run, wait_for
 
 
 @pytest.fixture(scope="module")
@@ -45,26 +43,6 @@ def wait_segment(node, **expected):
 
 def wait_warning(node, words):
     wait_for(f"the warning '{words}'", lambda: any(words in line for line in node.status().get("warnings", [])), timeout=180)
-
-
-@contextlib.contextmanager
-def radvd(lab):
-    """After its first three advertisements it only answers. Its link goes down first, so no final advertisement arrives."""
-    router = new_client(lab)
-    run("ip", "netns", "exec", router.ns, "sh", "-c", "echo 1 > /proc/sys/net/ipv6/conf/all/forwarding")
-    address = ipv6.link_local(router.ns)
-    conf = router.dir / "radvd.conf"
-    conf.write_text(f"interface eth0 {{ AdvSendAdvert on; MaxRtrAdvInterval 1800;\n"
-                    f"prefix {ipv6.SUBNET} {{ AdvAutonomous off; }}; }};\n")
-    conf.chmod(0o600)
-    process = spawn(router.isolated("radvd", "--nodaemon", "--logmethod", "none", "--config", conf, "--pidfile", router.dir / "pid"),
-                    stdout=subprocess.DEVNULL)
-    try:
-        yield address
-    finally:
-        run("ip", "-n", router.ns, "link", "set", "eth0", "down")
-        process.terminate()
-        process.wait()
 
 
 def test_nothing_is_sent_without_a_subnet(lab):
@@ -178,7 +156,7 @@ def test_ra_guard_is_reported(lab):
 
 def test_the_nodes_fall_silent_beside_a_router_and_report_its_flags(lab):
     first = lab.nodes[0]
-    with radvd(lab) as router:
+    with ipv6.radvd(lab) as router:
         wait_segment(first, advertising=0, silent=3)
         before = total(lab, "advert_answered") + total(lab, "advert_unsolicited")
         client = new_client(lab)
