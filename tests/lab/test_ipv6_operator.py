@@ -6,6 +6,8 @@ import json
 import ipv6
 import pytest
 from browser import Browser
+from conftest import ROOT
+from test_ansible import Ansible
 
 from lab import PREFIX6, wait_for
 
@@ -156,6 +158,18 @@ def test_the_page_shows_and_finds_ipv6_addresses(lab, node):
         browser.js(f"find = document.getElementById('find'); find.value = '{PREFIX6.upper()}0050'; find.dispatchEvent(new Event('input'))")
         browser.wait("one machine", f"{rows}?.includes('db1') && !{rows}.includes('far1')")
         assert not browser.complaints
+
+
+@pytest.mark.full
+def test_ansible_sees_no_change_in_another_spelling(lab, node):
+    client = lab.client("ansible", "52:54:00:6c:08:01")
+    assert client.udhcpc() is not None
+    (client.dir / "ca.pem").write_text(node.pxectl("cluster", "ca").stdout)
+    ansible = Ansible(client, [node], client.dir / "ca.pem", node.token)
+    ansible.run("ansible-galaxy", "collection", "install", ROOT / "deploy" / "ansible", "-p", ansible.dir)
+    host = {"name": "play1", "mac": "52:54:00:6c:08:02", "ip": "10.77.0.64", "more_ip": f"{PREFIX6.upper()}0064"}
+    assert [ansible.task("host", **host)["changed"] for _ in range(2)] == [True, False]
+    assert node.json("host", "show", "play1")["more_ip"] == [f"{PREFIX6}64"]
 
 
 def test_a_backup_restores_both_families(lab, node):
