@@ -1,6 +1,6 @@
 #include "ctl/cluster/join_segment.h"
 
-#include "ctl/object/arp_ask.h"
+#include "ctl/object/neighbour_ask.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/wire/neighbour.h"
@@ -14,13 +14,14 @@
  * another hardware address is that of a router with proxy ARP, or of another interface. */
 static int find_neighbour(const char *interface, const Pxe__JoinReply *survey, unsigned wait_ms)
 {
-	size_t count = survey->n_neighbours < ARP_ASK_MAX ? survey->n_neighbours : ARP_ASK_MAX;
-	struct arp_answer answers[ARP_ASK_MAX];
-	ipaddr ips[ARP_ASK_MAX];
+	size_t count =
+		survey->n_neighbours < NEIGHBOUR_ASK_MAX ? survey->n_neighbours : NEIGHBOUR_ASK_MAX;
+	struct neighbour_answer answers[NEIGHBOUR_ASK_MAX];
+	ipaddr ips[NEIGHBOUR_ASK_MAX];
 
 	for (size_t i = 0; i < count; i++)
 		ips[i] = msg_ip_get(survey->neighbours[i]->ip);
-	int answered = arp_ask(interface, ips, count, wait_ms, answers);
+	int answered = neighbour_ask(interface, ips, count, wait_ms, answers);
 
 	for (int a = 0; a < answered; a++) {
 		for (size_t i = 0; i < count; i++) {

@@ -2,7 +2,7 @@
 
 #include "ctl/client/client.h"
 #include "ctl/cluster/dhcp_ask.h"
-#include "ctl/object/arp_ask.h"
+#include "ctl/object/neighbour_ask.h"
 #include "ctl/object/service_note.h"
 #include "proto/base/net.h"
 #include "proto/base/text.h"
@@ -371,7 +371,7 @@ static void check_segment(struct doctor *doctor)
 
 /* ---- service addresses */
 
-static bool is_nodes(const struct doctor *doctor, const struct arp_answer *answer)
+static bool is_nodes(const struct doctor *doctor, const struct neighbour_answer *answer)
 {
 	const Pxe__Status *status = doctor->status;
 	const uint8_t *mac = answer->mac;
@@ -392,9 +392,10 @@ static bool is_nodes(const struct doctor *doctor, const struct arp_answer *answe
 /* This node's own pxed is not heard by its own probe; a stranger is. */
 static void check_strangers(struct doctor *doctor, const ipaddr *ips, size_t count)
 {
-	struct arp_answer answers[ARP_ASK_MAX];
+	struct neighbour_answer answers[NEIGHBOUR_ASK_MAX];
 	char what[48];
-	int answered = arp_ask(doctor->conf->interface, ips, count, ARP_ASK_WAIT_MS, answers);
+	int answered =
+		neighbour_ask(doctor->conf->interface, ips, count, NEIGHBOUR_ASK_WAIT_MS, answers);
 
 	if (answered < 0)
 		tell_not_probed(doctor, "service", "probe the service addresses by ARP", answered);
@@ -410,12 +411,12 @@ static void check_strangers(struct doctor *doctor, const ipaddr *ips, size_t cou
 
 static void check_service(struct doctor *doctor)
 {
-	ipaddr ips[ARP_ASK_MAX];
+	ipaddr ips[NEIGHBOUR_ASK_MAX];
 	size_t count = 0;
 	char what[48];
 
 	for (size_t i = 0; doctor->status != NULL && i < doctor->status->n_service; i++)
-		if (doctor->status->service[i]->ip.len > 0 && count < ARP_ASK_MAX)
+		if (doctor->status->service[i]->ip.len > 0 && count < NEIGHBOUR_ASK_MAX)
 			ips[count++] = msg_ip_get(doctor->status->service[i]->ip);
 	if (count == 0)
 		return;

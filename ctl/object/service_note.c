@@ -1,6 +1,6 @@
 #include "ctl/object/service_note.h"
 
-#include "ctl/object/arp_ask.h"
+#include "ctl/object/neighbour_ask.h"
 #include "proto/base/net.h"
 #include "proto/base/text.h"
 
@@ -42,7 +42,7 @@ bool service_is_near(const char *interface, ipaddr ip)
 
 void service_note(const struct ctl *ctl, const char *interface, const ipaddr *ips, size_t count)
 {
-	struct arp_answer answers[ARP_ASK_MAX];
+	struct neighbour_answer answers[NEIGHBOUR_ASK_MAX];
 	int answered;
 
 	assert(ctl != NULL && interface != NULL && count <= SERVICE_NOTE_MAX);
@@ -57,7 +57,7 @@ void service_note(const struct ctl *ctl, const char *interface, const ipaddr *ip
 				TEXT_IP(ips[i]), interface);
 		}
 	}
-	answered = arp_ask(interface, ips, count, ARP_ASK_WAIT_MS, answers);
+	answered = neighbour_ask(interface, ips, count, NEIGHBOUR_ASK_WAIT_MS, answers);
 	for (int i = 0; i < answered; i++) {
 		ctl_note(ctl,
 			"note: %s is in use by %s: no node takes it while that device responds; "

@@ -13,7 +13,7 @@
  * without one, every IPv6 address counts as near. */
 bool service_is_near(const char *interface, ipaddr ip);
 /* Notes for each address (host order) that is in none of the interface's networks, or that some
- * machine has. Blocks for ARP_ASK_WAIT_MS. */
+ * machine has. Blocks for NEIGHBOUR_ASK_WAIT_MS. */
 void service_note(const struct ctl *ctl, const char *interface, const ipaddr *ips, size_t count);
 
 #endif

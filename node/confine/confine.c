@@ -152,7 +152,7 @@ static int interface_of_connection(int fd, bool is6)
 }
 
 bool confine_admits_connection(struct confine *confine, enum confine_protocol protocol, int fd,
-	const struct tcp4_connection *ends)
+	const struct tcp_connection *ends)
 {
 	if (confine == NULL || !atomic_load(&confine->is_on))
 		return true;

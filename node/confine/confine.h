@@ -11,7 +11,7 @@
 #define NODE_CONFINE_CONFINE_H
 
 #include "proto/msg/confine_text.h"
-#include "proto/wire/tcp4.h"
+#include "proto/wire/tcp_ack.h"
 #include "store/model/model.h"
 #include <stdbool.h>
 #include <stdint.h>
@@ -33,7 +33,7 @@ bool confine_admits(struct confine *confine, enum confine_protocol protocol, int
 	ipaddr client_ip, ipaddr local_ip);
 /* The same for an accepted TCP connection. */
 bool confine_admits_connection(struct confine *confine, enum confine_protocol protocol, int fd,
-	const struct tcp4_connection *ends);
+	const struct tcp_connection *ends);
 /* Of the boot interface; 0 if it does not exist, or `confine` is NULL. */
 int confine_interface_index(const struct confine *confine);
 uint64_t confine_refused(struct confine *confine, enum confine_protocol protocol);

@@ -45,7 +45,7 @@ static uint64_t connection_changes(void *ctx)
 	       (daemon->nfs == NULL ? 0 : nfs_server_connection_changes(daemon->nfs));
 }
 
-static size_t connections(void *ctx, struct tcp4_connection *ret_list, size_t max)
+static size_t connections(void *ctx, struct tcp_connection *ret_list, size_t max)
 {
 	const struct daemon *daemon = ctx;
 	size_t count = 0;

@@ -195,7 +195,7 @@ bool http_server_is_short(struct http_server *server)
 }
 
 size_t http_server_get_connections(
-	struct http_server *server, struct tcp4_connection *ret_list, size_t max)
+	struct http_server *server, struct tcp_connection *ret_list, size_t max)
 {
 	return tcp_list_get(&server->connections.list, ret_list, max);
 }

@@ -14,7 +14,7 @@
 #include "node/content/content.h"
 #include "node/events/events.h"
 #include "proto/base/ip.h"
-#include "proto/wire/tcp4.h"
+#include "proto/wire/tcp_ack.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -68,7 +68,7 @@ void http_server_tick(struct http_server *server, uint64_t now_ms);
 bool http_server_is_short(struct http_server *server);
 /* Open connections, at most `max`. Returns how many. Any thread, as the next. */
 size_t http_server_get_connections(
-	struct http_server *server, struct tcp4_connection *ret_list, size_t max);
+	struct http_server *server, struct tcp_connection *ret_list, size_t max);
 /* Connections at this address of ours (host order) whose clients have not got all that was sent. */
 size_t http_server_unsent(struct http_server *server, ipaddr local_ip);
 /* The address is another node's now: connections at it end, which their clients cannot notice. */

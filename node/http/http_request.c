@@ -309,7 +309,7 @@ static const char *uri_of(const struct http_request *request)
 static void answer_path(struct http_conn *conn, const char *uri)
 {
 	const struct http_request *request = &conn->request;
-	const struct tcp4_connection *ends = &conn->listed->entry.ends;
+	const struct tcp_connection *ends = &conn->listed->entry.ends;
 	struct content_request asked = {.client_ip = ends->client_ip,
 		.local_ip = ends->local_ip,
 		.local_port = ends->local_port,

@@ -68,7 +68,7 @@ static void set_options(int fd)
 static void on_accepted(void *ctx, int fd)
 {
 	struct nfs_server *server = ctx;
-	struct tcp4_connection ends;
+	struct tcp_connection ends;
 	if (!tcp_ends_get(fd, &ends) ||
 		!confine_admits_connection(server->ports.confine, CONFINE_NFS, fd, &ends)) {
 		close(fd);
@@ -231,7 +231,7 @@ void nfs_server_get_stats(struct nfs_server *server, struct nfs_server_stats *re
 }
 
 size_t nfs_server_get_connections(
-	struct nfs_server *server, struct tcp4_connection *ret_list, size_t max)
+	struct nfs_server *server, struct tcp_connection *ret_list, size_t max)
 {
 	return tcp_list_get(&server->connections.list, ret_list, max);
 }

@@ -15,7 +15,7 @@
 
 #include "node/content/content.h"
 #include "proto/base/ip.h"
-#include "proto/wire/tcp4.h"
+#include "proto/wire/tcp_ack.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -54,7 +54,7 @@ void nfs_server_read_told(
 void nfs_server_get_stats(struct nfs_server *server, struct nfs_server_stats *ret_stats);
 /* As http_server_get_connections() and http_server_connection_changes(). Any thread. */
 size_t nfs_server_get_connections(
-	struct nfs_server *server, struct tcp4_connection *ret_list, size_t max);
+	struct nfs_server *server, struct tcp_connection *ret_list, size_t max);
 uint64_t nfs_server_connection_changes(const struct nfs_server *server);
 /* The address is another node's now, or has just become ours: connections there are of a time that
  * is over, and end. Host order. */

@@ -11,7 +11,7 @@
 
 #define TALK_CALLS 32u /* of a turn */
 
-struct nfs_talk *nfs_talk_new(int fd, const struct tcp4_connection *ends)
+struct nfs_talk *nfs_talk_new(int fd, const struct tcp_connection *ends)
 {
 	struct nfs_talk *talk = mem_calloc(1, sizeof *talk);
 	talk->peer.watch = (struct nfs_watch){NFS_WATCH_TALK, fd};

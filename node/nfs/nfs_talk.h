@@ -60,7 +60,7 @@ enum nfs_talk_next {
 };
 
 /* The socket is the talk's from now on. */
-struct nfs_talk *nfs_talk_new(int fd, const struct tcp4_connection *ends);
+struct nfs_talk *nfs_talk_new(int fd, const struct tcp_connection *ends);
 void nfs_talk_free(struct nfs_talk *talk);
 enum nfs_talk_next nfs_talk_serve(struct nfs_talk *talk, struct nfs_desk *desk);
 

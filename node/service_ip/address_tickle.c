@@ -43,7 +43,7 @@ struct address_tickle {
 	unsigned relayed; /* times since */
 	struct taken taken[MODEL_SERVICE_MAX];
 	size_t taken_count;
-	struct tcp4_connection scratch[TICKLE_OPEN_MAX];
+	struct tcp_connection scratch[TICKLE_OPEN_MAX];
 	uint8_t packed[ADDRESS_TOLD_MAX * ADDRESS_TOLD6_BYTES];
 };
 
@@ -117,11 +117,11 @@ static size_t speak(struct address_tickle *tickle, const struct address_told_lis
 {
 	size_t sent = 0;
 	for (size_t i = 0; i < told->count; i++) {
-		uint8_t packet[TCP4_ACK_BYTES];
+		uint8_t packet[TCP_ACK_BYTES_MAX];
 		union net_address client = net_address(told->list[i].client_ip, 0);
 		if (told->list[i].local_ip != ip)
 			continue;
-		size_t bytes = tcp4_ack_encode(&told->list[i], packet);
+		size_t bytes = tcp_ack_encode(&told->list[i], packet);
 		(void)sendto(socket_for(tickle, ip), packet, bytes, MSG_DONTWAIT, &client.any,
 			net_address_bytes(&client));
 		sent++;
@@ -178,7 +178,7 @@ void address_tickle_on_left(struct address_tickle *tickle, ipaddr ip)
 		tickle->config.connections(tickle->config.ctx, tickle->scratch, TICKLE_OPEN_MAX);
 	if (count == 0 || tickle->fd < 0)
 		return;
-	struct tcp4_connection *list = mem_dup(tickle->scratch, count * sizeof *list);
+	struct tcp_connection *list = mem_dup(tickle->scratch, count * sizeof *list);
 	begin(tickle, ip, (struct address_told_list){.list = list, .count = count});
 }
 

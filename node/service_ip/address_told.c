@@ -72,7 +72,7 @@ void address_told_relay(struct address_told *told, const struct model *model, ui
 		list_set(&member->relayed, message);
 }
 
-size_t address_told_choose(const struct model *model, struct tcp4_connection *list, size_t count)
+size_t address_told_choose(const struct model *model, struct tcp_connection *list, size_t count)
 {
 	size_t chosen = 0;
 	for (size_t i = 0; i < count && chosen < ADDRESS_TOLD_MAX; i++) {
@@ -86,7 +86,7 @@ size_t address_told_choose(const struct model *model, struct tcp4_connection *li
 /* ---- messages */
 
 static ProtobufCBinaryData pack_family(
-	const struct tcp4_connection *list, size_t count, bool is6, uint8_t *storage)
+	const struct tcp_connection *list, size_t count, bool is6, uint8_t *storage)
 {
 	struct cursor_writer writer;
 	uint8_t ip[IP_BYTES_MAX];
@@ -102,7 +102,7 @@ static ProtobufCBinaryData pack_family(
 	return (ProtobufCBinaryData){writer.size, storage};
 }
 
-void address_told_pack(const struct tcp4_connection *list, size_t count, uint8_t *storage,
+void address_told_pack(const struct tcp_connection *list, size_t count, uint8_t *storage,
 	Pxe__Connections *message)
 {
 	message->ip4 = pack_family(list, count, false, storage);
@@ -110,11 +110,11 @@ void address_told_pack(const struct tcp4_connection *list, size_t count, uint8_t
 }
 
 static size_t unpack_family(
-	ProtobufCBinaryData packed, size_t ip_bytes, struct tcp4_connection *ret_list, size_t max)
+	ProtobufCBinaryData packed, size_t ip_bytes, struct tcp_connection *ret_list, size_t max)
 {
 	size_t count = 0, bytes = 2 * ip_bytes + 2 * sizeof(uint16_t);
 	for (size_t at = 0; at + bytes <= packed.len && count < max; at += bytes) {
-		struct tcp4_connection *connection = &ret_list[count];
+		struct tcp_connection *connection = &ret_list[count];
 		struct cursor_reader ports;
 		connection->local_ip = ip_read(packed.data + at, ip_bytes);
 		connection->client_ip = ip_read(packed.data + at + ip_bytes, ip_bytes);
@@ -127,7 +127,7 @@ static size_t unpack_family(
 }
 
 size_t address_told_unpack(
-	const Pxe__Connections *message, struct tcp4_connection *ret_list, size_t max)
+	const Pxe__Connections *message, struct tcp_connection *ret_list, size_t max)
 {
 	size_t count = unpack_family(message->ip4, sizeof(uint32_t), ret_list, max);
 	return count + unpack_family(message->ip6, IP_BYTES_MAX, ret_list + count, max - count);

@@ -9,7 +9,7 @@
 #define NODE_SERVICE_IP_ADDRESS_TOLD_H
 
 #include "proto/msg/peer.pb-c.h"
-#include "proto/wire/tcp4.h"
+#include "proto/wire/tcp_ack.h"
 #include "store/model/model.h"
 #include <stddef.h>
 #include <stdint.h>
@@ -21,7 +21,7 @@
 #define ADDRESS_TOLD_MAX    4096u /* connections of one node */
 
 struct address_told_list {
-	struct tcp4_connection *list; /* on the heap; NULL: none */
+	struct tcp_connection *list; /* on the heap; NULL: none */
 	size_t count;
 };
 
@@ -46,15 +46,15 @@ void address_told_relay(struct address_told *told, const struct model *model, ui
 
 /* What is told of a node's own connections: those on service addresses, and of these the first
  * ADDRESS_TOLD_MAX. They move to the front of the list; returns how many. */
-size_t address_told_choose(const struct model *model, struct tcp4_connection *list, size_t count);
+size_t address_told_choose(const struct model *model, struct tcp_connection *list, size_t count);
 
 /* Sets ip4 and ip6 of the message. They borrow `storage`, which has ADDRESS_TOLD6_BYTES for each
  * connection. */
-void address_told_pack(const struct tcp4_connection *list, size_t count, uint8_t *storage,
+void address_told_pack(const struct tcp_connection *list, size_t count, uint8_t *storage,
 	Pxe__Connections *message);
 /* And back. Returns how many. Left out are those past `max`, a last one that is cut short, and IPv6
  * connections with an invalid address. */
 size_t address_told_unpack(
-	const Pxe__Connections *message, struct tcp4_connection *ret_list, size_t max);
+	const Pxe__Connections *message, struct tcp_connection *ret_list, size_t max);
 
 #endif

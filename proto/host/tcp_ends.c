@@ -4,7 +4,7 @@
 
 #include <sys/socket.h>
 
-bool tcp_ends_get(int fd, struct tcp4_connection *ret_ends)
+bool tcp_ends_get(int fd, struct tcp_connection *ret_ends)
 {
 	union net_address local, client;
 	socklen_t local_bytes = sizeof local, client_bytes = sizeof client;
@@ -12,7 +12,7 @@ bool tcp_ends_get(int fd, struct tcp4_connection *ret_ends)
 	if (getsockname(fd, &local.any, &local_bytes) != 0 ||
 		getpeername(fd, &client.any, &client_bytes) != 0)
 		return false;
-	*ret_ends = (struct tcp4_connection){.local_ip = net_address_ip(&local.any),
+	*ret_ends = (struct tcp_connection){.local_ip = net_address_ip(&local.any),
 		.client_ip = net_address_ip(&client.any),
 		.local_port = net_address_port(&local.any),
 		.client_port = net_address_port(&client.any)};

@@ -2,11 +2,11 @@
 #ifndef PROTO_HOST_TCP_ENDS_H
 #define PROTO_HOST_TCP_ENDS_H
 
-#include "proto/wire/tcp4.h"
+#include "proto/wire/tcp_ack.h"
 
 #include <stdbool.h>
 
 /* False: the socket is connected to nobody. */
-bool tcp_ends_get(int fd, struct tcp4_connection *ret_ends);
+bool tcp_ends_get(int fd, struct tcp_connection *ret_ends);
 
 #endif

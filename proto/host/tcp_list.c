@@ -58,7 +58,7 @@ size_t tcp_list_count(struct tcp_list *list)
 	return count;
 }
 
-size_t tcp_list_get(struct tcp_list *list, struct tcp4_connection *ret_ends, size_t max)
+size_t tcp_list_get(struct tcp_list *list, struct tcp_connection *ret_ends, size_t max)
 {
 	pthread_mutex_lock(&list->lock);
 	size_t count = list->count < max ? list->count : max;

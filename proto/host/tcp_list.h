@@ -5,7 +5,7 @@
 #ifndef PROTO_HOST_TCP_LIST_H
 #define PROTO_HOST_TCP_LIST_H
 
-#include "proto/wire/tcp4.h"
+#include "proto/wire/tcp_ack.h"
 
 #include <pthread.h>
 #include <stdbool.h>
@@ -14,7 +14,7 @@
 
 /* Embedded in the server's own structure. */
 struct tcp_list_entry {
-	struct tcp4_connection ends;
+	struct tcp_connection ends;
 	size_t at; /* index in the list */
 };
 
@@ -42,6 +42,6 @@ size_t tcp_list_count_of_client(const struct tcp_list *list, ipaddr client_ip);
 
 /* These two take the lock. tcp_list_get() copies at most `max` and returns how many. */
 size_t tcp_list_count(struct tcp_list *list);
-size_t tcp_list_get(struct tcp_list *list, struct tcp4_connection *ret_ends, size_t max);
+size_t tcp_list_get(struct tcp_list *list, struct tcp_connection *ret_ends, size_t max);
 
 #endif

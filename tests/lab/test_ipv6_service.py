@@ -10,7 +10,7 @@ import ipv6
 import pytest
 from arpwatch import Watch
 from ipv6 import SERVICE, SUBNET
-from test_service import alarms, holder, mac_of, moved, others, set_service
+from test_service import alarms, holder, mac_of, moved, others, restart_interface, set_service
 
 from lab import PATIENCE, PREFIX, PREFIX6, run, wait_for
 
@@ -134,11 +134,12 @@ def test_a_download_is_reset_and_resumed_when_its_server_hangs(lab, machine):
 
 REFUSED = """
 import socket, sys
-for kind, port in (socket.SOCK_STREAM, 80), (socket.SOCK_DGRAM, 69), (socket.SOCK_STREAM, 81):
-    with socket.socket(socket.AF_INET6, kind) as s:
-        s.settimeout(0.5 if port != 81 else 100)
+for kind, port, seconds in (word.split(":") for word in sys.argv[2:]):
+    with socket.socket(socket.AF_INET6, socket.SOCK_STREAM if kind == "tcp" else socket.SOCK_DGRAM) as s:
+        s.setsockopt(socket.IPPROTO_IPV6, 25, 1)  # IPV6_RECVERR: also "no route"
+        s.settimeout(float(seconds))
         try:
-            s.connect((sys.argv[1], port))
+            s.connect((sys.argv[1], int(port)))
             s.send(b"x")
             s.recv(1)
         except OSError as error:
@@ -151,11 +152,23 @@ def test_the_kernel_of_a_dead_owner_rejects_no_client_and_the_next_process_remov
     old.kill()
     ip(old, "addr", "replace", f"{SERVICE}/128", "dev", "eth0", "nodad")
     ping(machine)
-    assert machine.run("/usr/bin/python3", "-c", REFUSED, SERVICE).stdout.split() == ["TimeoutError"] * 2 + ["ConnectionRefusedError"]
+    found = machine.run("/usr/bin/python3", "-c", REFUSED, SERVICE, "tcp:80:0.5", "udp:69:0.5", f"tcp:81:{PATIENCE}").stdout
+    assert found.split() == ["TimeoutError"] * 2 + ["ConnectionRefusedError"]
     assert lab.holders(SERVICE) == [old]
     old.start()
     wait_for("the process itself to answer", old.own_status)
     assert "forever" not in on_interface(old, SERVICE)
+
+
+def test_a_former_owner_does_not_report_the_address_as_unreachable(lab, machine):
+    former = others(lab, holder(lab, SERVICE))[0]
+    for address, error in (SERVICE, "TimeoutError"), (SECOND, "OSError"):  # SECOND is not a service address
+        ip(machine, "neigh", "replace", address, "lladdr", mac_of(former), "dev", "eth0")
+        ip(former, "route", "add", "unreachable", address)
+        wait_s = 0.5 if address == SERVICE else PATIENCE
+        found = machine.run("/usr/bin/python3", "-c", REFUSED, address, f"udp:69:{wait_s}").stdout
+        ip(former, "route", "del", "unreachable", address)
+        assert found.split() == [error]
 
 
 def test_a_foreign_host_keeps_the_address_and_raises_an_alarm(lab, machine):
@@ -209,6 +222,8 @@ def test_the_route_is_renewed_restored_and_removed_at_a_stop(healthy):
     ip(node, "route", "change", SUBNET, "dev", "eth0", "proto", "80", "metric", "4096", "expires", 24)
     wait_for("the renewal", lambda: routes(node)[SUBNET]["expires"] > 24, BEFORE_EXPIRY_S)
     ip(node, "route", "flush", "proto", "80")
+    wait_for("the route", lambda: routes(node))
+    restart_interface(node)
     wait_for("the route", lambda: routes(node))
     assert node.kill(signal.SIGTERM) == 0 and not routes(node)
 

@@ -246,7 +246,7 @@ static void who_asks_for_much_before_it_reads_gets_all_in_order(void **state)
 static void an_address_that_left_ends_its_connections_alone(void **state)
 {
 	struct site *s = *state;
-	struct tcp4_connection list[4];
+	struct tcp_connection list[4];
 	int fd = dial(s);
 	ask_read(fd, 0x11, 2, 0, 10);
 	assert_int_equal(expect_read(fd, s, 0, 10), NFS_OK);

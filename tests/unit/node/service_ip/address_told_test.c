@@ -14,7 +14,7 @@
 static void connections_come_back_from_their_message(void **state)
 {
 	(void)state;
-	static const struct tcp4_connection list[3] = {
+	static const struct tcp_connection list[3] = {
 		{IP6(0x20010db800200000, 5), IP6(0x20010db800200000, 0x100), 2049, 700},
 		{0x0a000032, 0x0a000064, 80, 65535}, {0xc0a80001, 0x01020304, 8080, 1}};
 	static const uint8_t expected[24] = {10, 0, 0, 50, 10, 0, 0, 100, 0, 80, 255, 255, 192, 168,
@@ -22,7 +22,7 @@ static void connections_come_back_from_their_message(void **state)
 	static const uint8_t expected6[36] = {0x20, 1, 0xd, 0xb8, 0, 0x20, [15] = 5, 0x20, 1, 0xd,
 		0xb8, 0, 0x20, [30] = 1, 0, 8, 1, 2, 0xbc};
 	Pxe__Connections message = PXE__CONNECTIONS__INIT;
-	struct tcp4_connection again[3];
+	struct tcp_connection again[3];
 	uint8_t bytes[3 * ADDRESS_TOLD6_BYTES];
 	address_told_pack(list, 3, bytes, &message);
 	assert_int_equal(message.ip4.len, sizeof expected);
@@ -31,7 +31,7 @@ static void connections_come_back_from_their_message(void **state)
 	assert_memory_equal(message.ip6.data, expected6, sizeof expected6);
 	assert_int_equal(address_told_unpack(&message, again, 3), 3);
 	for (unsigned i = 0; i < 3; i++) {
-		const struct tcp4_connection *sent = &list[(i + 1) % 3]; /* IPv4 comes first */
+		const struct tcp_connection *sent = &list[(i + 1) % 3]; /* IPv4 comes first */
 		assert_true(again[i].local_ip == sent->local_ip);
 		assert_true(again[i].client_ip == sent->client_ip);
 		assert_int_equal(again[i].local_port, sent->local_port);
@@ -44,7 +44,7 @@ static size_t unpacked(size_t bytes4, size_t bytes6)
 	/* The second IPv6 connection has no client address. */
 	static uint8_t bytes[2 * ADDRESS_TOLD6_BYTES] = {0x20, [16] = 0x20, [36] = 0x20};
 	Pxe__Connections message = PXE__CONNECTIONS__INIT;
-	struct tcp4_connection list[2];
+	struct tcp_connection list[2];
 	message.ip4 = (ProtobufCBinaryData){bytes4, bytes};
 	message.ip6 = (ProtobufCBinaryData){bytes6, bytes};
 	return address_told_unpack(&message, list, 2);
@@ -186,7 +186,7 @@ static void connections_on_other_addresses_push_none_off(void **state)
 {
 	enum { OTHERS = ADDRESS_TOLD_MAX + 5, ALL = OTHERS + ADDRESS_TOLD_MAX + 1 };
 	const struct rig *rig = *state;
-	struct tcp4_connection *list = calloc(ALL, sizeof *list);
+	struct tcp_connection *list = calloc(ALL, sizeof *list);
 	serve_at(rig->model, 0x0a000032);
 	for (uint32_t i = 0; i < ALL; i++) {
 		list[i].local_ip = i < OTHERS ? 0x0a000001 : 0x0a000032;
@@ -196,7 +196,7 @@ static void connections_on_other_addresses_push_none_off(void **state)
 	for (uint32_t i = 0; i < 3; i++)
 		assert_int_equal(ip_v4(list[i].client_ip), OTHERS + i);
 	for (uint32_t i = 0; i < ALL; i++)
-		list[i] = (struct tcp4_connection){.local_ip = 0x0a000032, .client_ip = i};
+		list[i] = (struct tcp_connection){.local_ip = 0x0a000032, .client_ip = i};
 	assert_int_equal(address_told_choose(rig->model, list, ALL), ADDRESS_TOLD_MAX);
 	assert_int_equal(ip_v4(list[ADDRESS_TOLD_MAX - 1].client_ip), ADDRESS_TOLD_MAX - 1);
 	free(list);

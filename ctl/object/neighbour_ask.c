@@ -1,4 +1,4 @@
-#include "ctl/object/arp_ask.h"
+#include "ctl/object/neighbour_ask.h"
 
 #include "ctl/object/segment.h"
 #include "proto/base/clock.h"
@@ -12,13 +12,13 @@
 
 #define ASK_TIMES 3u
 
-static int add_answer(struct arp_answer answers[ARP_ASK_MAX], int count, ipaddr ip,
+static int add_answer(struct neighbour_answer answers[NEIGHBOUR_ASK_MAX], int count, ipaddr ip,
 	const uint8_t mac[ARP_MAC_BYTES])
 {
 	for (int i = 0; i < count; i++)
 		if (answers[i].ip == ip && memcmp(answers[i].mac, mac, 6) == 0)
 			return count;
-	if (count == ARP_ASK_MAX)
+	if (count == NEIGHBOUR_ASK_MAX)
 		return count;
 	answers[count].ip = ip;
 	memcpy(answers[count].mac, mac, 6);
@@ -31,7 +31,7 @@ struct query {
 	uint8_t mac[ARP_MAC_BYTES];
 	struct pollfd socket[2]; /* by ip_is6(); fd is negative if the family is not needed */
 	struct sockaddr_ll address[2];
-	struct arp_answer *answers;
+	struct neighbour_answer *answers;
 	int answered;
 };
 
@@ -91,8 +91,8 @@ static int open_sockets(struct query *query, const char *interface)
 	return 0;
 }
 
-int arp_ask(const char *interface, const ipaddr *ips, size_t count, unsigned wait_ms,
-	struct arp_answer ret_answers[ARP_ASK_MAX])
+int neighbour_ask(const char *interface, const ipaddr *ips, size_t count, unsigned wait_ms,
+	struct neighbour_answer ret_answers[NEIGHBOUR_ASK_MAX])
 {
 	struct query query = {.ips = ips,
 		.count = count,
@@ -100,7 +100,8 @@ int arp_ask(const char *interface, const ipaddr *ips, size_t count, unsigned wai
 		.answers = ret_answers};
 	uint64_t start_ms = clock_now_ms();
 
-	assert(interface != NULL && ips != NULL && count <= ARP_ASK_MAX && ret_answers != NULL);
+	assert(interface != NULL && ips != NULL && count <= NEIGHBOUR_ASK_MAX &&
+		ret_answers != NULL);
 	int result = open_sockets(&query, interface);
 
 	for (unsigned turn = 0; turn < ASK_TIMES && result == 0; turn++) {

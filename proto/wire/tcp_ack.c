@@ -1,4 +1,4 @@
-#include "proto/wire/tcp4.h"
+#include "proto/wire/tcp_ack.h"
 
 #include <assert.h>
 
@@ -29,7 +29,8 @@ static void put_ip_fields(struct cursor_writer *writer, bool is6)
 	cursor_put_u16(writer, 0); /* checksum */
 }
 
-size_t tcp4_ack_encode(const struct tcp4_connection *connection, uint8_t ret_packet[TCP4_ACK_BYTES])
+size_t tcp_ack_encode(
+	const struct tcp_connection *connection, uint8_t ret_packet[TCP_ACK_BYTES_MAX])
 {
 	struct cursor_writer writer;
 	uint8_t ips[2 * IP_BYTES_MAX];
@@ -37,7 +38,7 @@ size_t tcp4_ack_encode(const struct tcp4_connection *connection, uint8_t ret_pac
 	bool is6 = ip_is6(connection->local_ip);
 
 	ips_bytes += ip_write(connection->client_ip, ips + ips_bytes);
-	cursor_writer_init(&writer, ret_packet, TCP4_ACK_BYTES);
+	cursor_writer_init(&writer, ret_packet, TCP_ACK_BYTES_MAX);
 	put_ip_fields(&writer, is6);
 	cursor_put_bytes(&writer, ips, ips_bytes);
 	uint8_t *tcp = ret_packet + writer.size;

@@ -1,5 +1,5 @@
 /* The bare ACK that makes a client say where its connection is. */
-#include "proto/wire/tcp4.h"
+#include "proto/wire/tcp_ack.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -22,15 +22,15 @@ static unsigned sum(const uint8_t *data, size_t size, unsigned start)
 static void the_packet_is_as_on_the_wire(void **state)
 {
 	(void)state;
-	static const struct tcp4_connection connection = {.local_ip = 0x0a4d0032,
+	static const struct tcp_connection connection = {.local_ip = 0x0a4d0032,
 		.client_ip = 0x0a4d0064,
 		.local_port = 80,
 		.client_port = 50000};
 	static const uint8_t expected[40] = {0x45, 0, 0, 40, 0, 0, 0, 0, 64, 6, 0, 0, 10, 77, 0, 50,
 		10, 77, 0, 100, 0, 80, 0xc3, 0x50, 0, 0, 0, 0, 0, 0, 0, 0, 0x50, 0x10, 0, 0, 0, 0,
 		0, 0};
-	uint8_t packet[TCP4_ACK_BYTES], without[TCP4_ACK_BYTES];
-	assert_int_equal(tcp4_ack_encode(&connection, packet), sizeof expected);
+	uint8_t packet[TCP_ACK_BYTES_MAX], without[TCP_ACK_BYTES_MAX];
+	assert_int_equal(tcp_ack_encode(&connection, packet), sizeof expected);
 	memcpy(without, packet, sizeof expected);
 	memset(without + 10, 0, 2);
 	memset(without + 36, 0, 2);
@@ -42,15 +42,15 @@ static void the_packet_is_as_on_the_wire(void **state)
 static void the_ipv6_packet_is_as_on_the_wire(void **state)
 {
 	(void)state;
-	static const struct tcp4_connection connection = {.local_ip = IP6(0x20010db800200000, 5),
+	static const struct tcp_connection connection = {.local_ip = IP6(0x20010db800200000, 5),
 		.client_ip = IP6(0x20010db800200000, 0x525400aa0002),
 		.local_port = 80,
 		.client_port = 50000};
 	static const uint8_t expected[56] = {0x60, 0, 0, 0, 0, 20, 6, 64, 0x20, 1, 0xd, 0xb8, 0,
 		0x20, 0, 0, 0, 0, 0, 0, 0, 0, 0, 5, 0x20, 1, 0xd, 0xb8, 0, 0x20, 0, 0, 0, 0, 0x52,
 		0x54, 0, 0xaa, 0, 2, 0, 80, 0xc3, 0x50, 0, 0, 0, 0, 0, 0, 0, 0, 0x50, 0x10, 0, 0};
-	uint8_t packet[TCP4_ACK_BYTES];
-	assert_int_equal(tcp4_ack_encode(&connection, packet), 60);
+	uint8_t packet[TCP_ACK_BYTES_MAX];
+	assert_int_equal(tcp_ack_encode(&connection, packet), 60);
 	assert_memory_equal(packet, expected, sizeof expected);
 	assert_int_equal(sum(packet + 40, 20, sum(packet + 8, 32, 6 + 20)), 0xffff);
 }
