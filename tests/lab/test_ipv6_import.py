@@ -14,7 +14,7 @@ SAMPLES = ROOT / "tests/unit/ctl/import"
 
 @pytest.fixture(scope="module")
 def lab():
-    with ipv6.segment(nodes=1, subnet=False) as made:
+    with ipv6.segment(nodes=1, node_addresses=True, subnet=False) as made:
         made.old = f"{made.name}-old"
         made.add_host(made.old, "old", None, f"{PREFIX6}2/64")
         ipv6.link_local(made.old)
@@ -78,7 +78,10 @@ def test_subnet_and_leases_are_taken_over(lab, tmp_path, kind, number):
     assert "2 were already present" in node.pxectl("lease", "import", "--from", kind, leases).stdout
     done = node.pxectl("import", kind, conf, "--compare", check=False)
     assert done.returncode == 2 and "DHCPv6 is not compared" in done.stderr, done
-    node.pxectl("subnet", "remove", next(each["name"] for each in node.json("subnet", "list")["subnets"] if each["name"] != "lab"), "--force")
+    subnet = next(each["name"] for each in node.json("subnet", "list")["subnets"] if each["name"] != "lab")
+    node.pxectl("subnet", "set", subnet, "--dhcpv6", "stateful")
+    assert lease(ns, tmp_path / "again", None) == certain
+    node.pxectl("subnet", "remove", subnet, "--force")
 
 
 @pytest.mark.parametrize("kind, files, checks", [
