@@ -49,6 +49,14 @@ static void explain_ipxe(Pxe__BootExplanation *explanation, const struct boot_ch
 		boot_explain_line(explanation, "problem", "iPXE", "%s", decision->why);
 }
 
+/* What another DHCPv6 server must send to boot the machine from this cluster. */
+static void explain_url6(
+	Pxe__BootExplanation *explanation, const char *to, const struct boot_decision *decision)
+{
+	if (ip_is6(decision->server_ip) && decision->kind != BOOT_NONE && decision->file[0] != '\0')
+		boot_explain_line(explanation, "option 59", to, "%s", decision->file);
+}
+
 void boot_explain_programs(const struct boot_source *source, Pxe__BootExplanation *explanation,
 	const struct boot_client *client, const struct boot_choice *choice, ipaddr server_ip,
 	uint16_t http_port)
@@ -92,8 +100,10 @@ void boot_explain_programs(const struct boot_source *source, Pxe__BootExplanatio
 	}
 	snprintf(from, sizeof from, "profile %.63s", decision.profile);
 	explain_servers(explanation, from, &decision);
+	explain_url6(explanation, "for firmware", &decision);
 	stage.is_ipxe = true;
 	boot_decide(source, &stage, server_ip, http_port, &decision);
 	explain_ipxe(explanation, choice, &decision);
+	explain_url6(explanation, "for iPXE", &decision);
 	explain_servers(explanation, from, &decision);
 }

@@ -410,6 +410,27 @@ static void explain_lists_the_options_of_dhcpv6(void **state)
 	pxe__boot_explanation__free_unpacked(explanation, NULL);
 }
 
+static void explain_shows_the_url_that_firmware_gets(void **state)
+{
+	struct rig *rig = *state;
+	struct boot_client client = {
+		.mac_bytes = 6, .arch = 7, .is_pxe = true, .subnet_ip = LAB6(0)};
+	struct boot_source source;
+	size_t found = 0;
+	rig_mac(1, client.mac);
+	boot_source_of_model(rig->model, &source);
+	Pxe__BootExplanation *explanation = boot_explain(&source, &client, RIG_NODE6, 8081,
+		(const char *const[]){"http://[2001:db8:20::11]:8081"}, 1);
+	rig_lease6(rig, pxe);
+	for (size_t i = 0; i < explanation->n_lines; i++) {
+		const Pxe__Explained *line = explanation->lines[i];
+		if (strcmp(line->value, "option 59") == 0 && found++ == 0)
+			expect_option(rig, DHCP6_BOOT_URL, line->result, strlen(line->result));
+	}
+	assert_int_equal(found, 2); /* and one for iPXE */
+	pxe__boot_explanation__free_unpacked(explanation, NULL);
+}
+
 static void add_fqdn(struct dhcp6_builder *builder)
 {
 	dhcp6_build_fqdn(builder, DHCP6_FQDN_S, "laptop");
@@ -515,6 +536,7 @@ int main(void)
 		TEST(options_follow_the_request_list),
 		TEST(an_option_that_does_not_fit_is_left_out),
 		TEST(explain_lists_the_options_of_dhcpv6),
+		TEST(explain_shows_the_url_that_firmware_gets),
 		TEST(the_name_is_the_hosts_or_the_clients_own),
 		TEST(invalid_messages_are_dropped_and_counted),
 		TEST(damaged_messages_are_survived),
