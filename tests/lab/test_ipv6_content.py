@@ -1,7 +1,8 @@
-"""TFTP, HTTP, NFS and syslog over IPv6, with real clients that have static addresses."""
+"""TFTP, HTTP, NFS and syslog over IPv6 with real clients, and one machine in both families."""
 
 import contextlib
 import os
+import re
 import subprocess
 
 import ipv6
@@ -13,7 +14,7 @@ MAC = "52:54:00:79:06:01"
 KERNEL = os.urandom(300_000)
 PORTS = {69, 80, 111, 514, 2049}
 OFFICE = "2001:db8:99::"
-TEMPLATE = "{{name}} {{ip6}} {{phone_home}}\n"
+TEMPLATE = "{{name}} {{ip6}} {{phone_home}}{{#ip4}} {{ip}}{{/ip4}}\n"
 
 # Reads os/kernel by TFTP from SOURCE. Prints the block size, the server's address and port after the first block, waits for a line on
 # its standard input, and then reads the rest into OUTPUT.
@@ -115,6 +116,55 @@ def test_syslog_and_reports_belong_to_the_machine(lab):
     wait_for("the line in the log", lambda: "hello by IPv6" in node.pxectl("boot", "log", "a").stdout)
     assert curl(lab.machine6.ns, f"http://[{node.ip6}]/phone-home/{MAC}?status=ok").stdout == "ok\n"
     node.wait_logged(f"a  reports {ipv6.derived(MAC)}")
+
+
+def lease6(client):
+    """Configures an address from DHCPv6, and leaves no client running that would renew it."""
+    leases, pid = client.dir / "leases6", client.dir / "pid6"
+    ipv6.link_local(client.ns)
+    leases.touch()
+    client.run("dhclient", "-6", "-1", "-sf", "/bin/true", "-lf", leases, "-pf", pid, "eth0")
+    run("kill", wait_for("dhclient's process id", lambda: pid.exists() and pid.read_text().strip()))
+    address = re.findall(r"iaaddr (\S+)", leases.read_text())[-1]
+    ipv6.add_address(client.ns, address)
+    return address
+
+
+def test_a_dual_stack_machine_has_one_record_and_one_boot(lab):
+    node, client = lab.nodes[0], lab.client("c2", "52:54:00:79:06:02")
+    node.pxectl("host", "add", "b", "--mac", client.mac)
+    node.pxectl("boot", "once", "b", "os")
+    ipv6.link_local(client.ns)
+    assert "profile os from once" in curl(client.ns, f"http://[{link_local_of(lab, node)}%25eth0]/boot.ipxe").stdout
+    ip6, ip = lease6(client), client.udhcpc()["ip"]
+    ipv6.add_address(client.ns, ip6)  # udhcpc has flushed the interface
+
+    def addresses(*command):
+        rows = node.json(*command)[f"{command[0]}s"]
+        return [(row["ip"], row["ip6"]) for row in rows if row["mac"] == client.mac]
+
+    wait_for("both addresses in the inventory", lambda: addresses("machine", "list") == [(ip, ip6)])
+    wait_for("both addresses in one boot", lambda: addresses("boot", "history") == [(ip, ip6)])
+    node.wait_applied()
+    for server in (f"[{node.ip6}]", node.ip):
+        assert curl(client.ns, f"http://{server}/t/answers").stdout.split()[1::2] == [ip6, ip]
+
+
+@pytest.mark.full
+def test_the_lease_of_an_nfs_reader_is_renewed(lab):
+    node, client = lab.nodes[0], lab.client("c3", "52:54:00:79:06:03")
+    node.pxectl("subnet", "set", "lab6", "--lease", "20s")
+    address = lease6(client)
+
+    def expiry_after_a_read():
+        client.run("nfs-ls", f"nfs://{ipv6.SERVICE}/os")
+        return next(int(lease["expires_ms"]) for lease in node.json("lease", "list")["leases"] if lease["ip"] == address)
+
+    first = expiry_after_a_read()
+    wait_for("the lease to be extended", lambda: expiry_after_a_read() > first, every=1)
+    for other in lab.nodes:
+        wait_for(f"{other.name} to know the reader", lambda other=other: address in [
+            reader["ip"] for reader in other.json("--node", other.name, "image", "show", "os")["readers"]])
 
 
 def test_other_interfaces_are_refused(lab):
