@@ -230,7 +230,7 @@ s = socket.create_connection(("{node.ip6}", 80), 60)
 s.send(b"GET / HTTP/1.1\\r\\nHost: a\\r\\n\\r\\n")
 print(s.recv(1000))
 print(s.recv(1000))""") as idle:
-        node.pxectl("subnet", "remove", "lab6")
+        node.pxectl("subnet", "remove", "lab6", "--force")
         assert idle.stdout.readline() == "b''\n", "an open connection ends"
     wait_for("the listeners to close", lambda: not any(listening(node) for node in lab.nodes))
     with background(node.ns, """
