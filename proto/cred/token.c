@@ -6,7 +6,7 @@
 #include <string.h>
 
 #define TOKEN_PREFIX_LEN  5 /* "pxe1." */
-#define TOKEN_VERSION_IP4 1
+#define TOKEN_VERSION     1
 #define TOKEN_VERSION_IP6 2
 #define TOKEN_CHECK_BYTES 5
 #define TOKEN_HEAD_BYTES  79 /* up to and including the number of addresses */
@@ -80,7 +80,7 @@ static uint8_t version_of(const struct token *token)
 	for (size_t i = 0; i < token->address_count; i++)
 		if (ip_is6(token->address[i].ip))
 			return TOKEN_VERSION_IP6;
-	return TOKEN_VERSION_IP4;
+	return TOKEN_VERSION;
 }
 
 static size_t ip_bytes(uint8_t version)

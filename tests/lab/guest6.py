@@ -35,9 +35,15 @@ def add_profiles(lab, guest):
 
 
 def declare(lab, machine, profile, *options, in_subnet=None):
-    """A machine that is to use HTTP Boot gets a file for that alone, because its firmware tries PXE first.
-    in_subnet: it gets a file only there. iPXE prefers the file of DHCPv4 if it gets both."""
-    boots = ["--boot", f"uefi-x64-http={profile}"] if machine.firmware == "uefi-http" else ["--profile", profile]
-    if in_subnet:
-        lab.nodes[0].pxectl("group", "add", machine.name, "--match", f"mac={machine.mac}", "--match", f"subnet={in_subnet}", *boots)
-    lab.nodes[0].pxectl("host", "add", machine.name, "--mac", machine.mac, *([] if in_subnet else boots), *options)
+    """in_subnet: the machine gets a boot file only there. iPXE prefers that of DHCPv4 if it gets both.
+    Firmware that is to use HTTP Boot gets no file for PXE, which it tries first."""
+    node = lab.nodes[0]
+    match = ["--match", f"mac={machine.mac}", *(["--match", f"subnet={in_subnet}"] if in_subnet else [])]
+    if machine.firmware == "uefi-http":
+        node.pxectl("group", "add", f"{machine.name}-http", *match, "--boot", f"uefi-x64-http={profile}")
+        node.pxectl("group", "add", machine.name, *match, "--match", "user-class=iPXE", "--profile", profile)
+    elif in_subnet:
+        node.pxectl("group", "add", machine.name, *match, "--profile", profile)
+    else:
+        options = ("--profile", profile, *options)
+    node.pxectl("host", "add", machine.name, "--mac", machine.mac, *options)

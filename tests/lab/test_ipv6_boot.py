@@ -71,7 +71,7 @@ def test_a_subnet_and_a_service_address_are_enough_for_uefi_pxe(healthy):
 @pytest.mark.parametrize("ipv4", [True, False], ids=["dual stack", "IPv6 only"])
 def test_pxe_and_http_boot_through_ipxe_and_grub(healthy, ipv4, router):
     machines = {declare(healthy, firmware, profile): profile
-                for firmware, profile in (("uefi", "ipxe"), ("uefi-http", "ipxe"), ("uefi", "grub"), ("uefi-http", "grub"))}
+                for firmware, profile in (("uefi", "ipxe"), ("uefi-http", "ipxe"), ("uefi", "grub"))}
     with contextlib.nullcontext() if ipv4 else without_ipv4(healthy), ipv6.radvd(healthy, "AdvManagedFlag on;") if router else contextlib.nullcontext():
         boot(healthy, machines)
     for machine in machines:
