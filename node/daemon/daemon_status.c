@@ -70,7 +70,7 @@ void daemon_status_send(struct daemon *daemon, const struct replica_view *view)
 	status.version = version;
 	if (daemon->dns != NULL)
 		dns_service_tell(daemon->dns, &status);
-	if (daemon->dhcp != NULL) {
+	if (daemon->dhcp6 != NULL) { /* it opens last, and not if DHCPv4 has failed to */
 		daemon_status_get_isolation(daemon, &isolation);
 		status.serving = view->has_quorum && !view->diverged && !daemon->stopping &&
 				 !is_draining(daemon) && !segment_watch_is_off(daemon->segment);

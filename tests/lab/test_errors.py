@@ -130,6 +130,19 @@ def test_busy_port_names_its_holder(stopped):
         holder.wait()
 
 
+def test_busy_dhcp_port_with_a_service_address(lab, request):
+    node = lab.nodes[0]
+    node.pxectl("cluster", "set", "dhcp=on", "service=10.77.0.50")
+    wait_for("the service address", lambda: lab.holders("10.77.0.50"))
+    stopped = request.getfixturevalue("stopped")
+    bind = "import socket, sys; s = socket.socket(type=socket.SOCK_DGRAM); s.bind(('', 67)); sys.stdin.read()"
+    with subprocess.Popen(["ip", "netns", "exec", stopped.ns, "/usr/bin/python3", "-c", bind], stdin=subprocess.PIPE):
+        wait_for("the other server", lambda: ":67 " in stopped.exec("ss", "-lun").stdout)
+        done = pxed(stopped)
+    one_line(done, "port 67", "python3")
+    assert done.returncode > 0, "it ended by a signal"
+
+
 def test_second_daemon_on_the_same_data(lab):
     one_line(pxed(lab.nodes[0]), "in use")
 
