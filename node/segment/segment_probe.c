@@ -1,6 +1,7 @@
 #include "node/segment/segment_probe.h"
 
 #include "proto/base/array.h"
+#include "proto/wire/ip6.h"
 
 #include <assert.h>
 #include <string.h>
@@ -93,16 +94,15 @@ static void send_request(
 	(void)packet_neighbour_send(socket, host->has_mac ? host->mac : NULL, &request);
 }
 
-/* A request without a sender passes a reverse path filter in any subnet, but a switch that inspects
- * ARP may drop it. In IPv6 it is the second choice, because its reply goes to all machines. */
+/* An ARP request without a sender passes a reverse path filter in any subnet, but a switch that
+ * inspects ARP may drop it. IPv6 uses a link-local sender instead: a solicitation without one makes
+ * the target give up an address that is still tentative (RFC 4862 §5.4.3). */
 static void send_requests(
 	const struct packet_neighbour *socket, const struct segment_target *target, ipaddr own_ip)
 {
-	ipaddr sender_ip = ip_same_family(own_ip, target->host.ip) ? own_ip : 0;
-
-	send_request(socket, &target->host, socket->is6 ? sender_ip : 0);
-	if (target->unanswered > 0 && sender_ip != 0)
-		send_request(socket, &target->host, socket->is6 ? 0 : sender_ip);
+	send_request(socket, &target->host, socket->is6 ? ip6_link_local(socket->mac) : 0);
+	if (target->unanswered > 0 && own_ip != 0 && ip_same_family(own_ip, target->host.ip))
+		send_request(socket, &target->host, own_ip);
 }
 
 void segment_probe_step(struct segment_probe *probe, const struct address_link *link, ipaddr own_ip,

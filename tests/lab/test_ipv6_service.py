@@ -293,3 +293,15 @@ def test_nodes_without_ipv4_notice_another_segment():
         assert "neighbour discovery does not pass" in reported(first, "status")
         lab.heal()
         wait_for("the cluster to be healthy", lambda: first.pxectl("health", check=False).returncode == 0)
+
+
+@pytest.mark.full
+def test_probes_of_other_nodes_do_not_fail_duplicate_address_detection():
+    with ipv6.segment(ipv4=False, service=False, name="px6d") as lab:
+        node = lab.nodes[1]
+        sysctl(node, "eth0.dad_transmits=3")
+        ip(node, "addr", "del", f"{node.ip}/64", "dev", "eth0")
+        ip(node, "addr", "add", f"{node.ip}/64", "dev", "eth0")
+        wait_for("the detection to end", lambda: node.ip in ipv6.addresses(node.ns) or "dadfailed" in on_interface(node, node.ip))
+        assert "dadfailed" not in on_interface(node, node.ip)
+        lab.wait_serving()
