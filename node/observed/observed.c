@@ -202,7 +202,8 @@ size_t observed_mac_of_ip(struct observed *observed, const struct model *model, 
 	return found.owner.mac_bytes;
 }
 
+/* The EUI-64 of a MAC address that begins with 02:0 also has the form of a derived address. */
 bool observed_mac_in_ip(ipaddr ip, uint8_t ret_mac[6])
 {
-	return ip_is6(ip) && (derived_ip_mac(ip, ret_mac) || ip6_eui64_mac(ip, ret_mac));
+	return ip_is6(ip) && (ip6_eui64_mac(ip, ret_mac) || derived_ip_mac(ip, ret_mac));
 }

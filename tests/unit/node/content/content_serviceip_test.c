@@ -2,6 +2,7 @@
  * template name, in which order, and how a script is asked for by TFTP. */
 #include "tests/unit/node/content/content_fixture.h"
 
+#include "node/observed/observed.h"
 #include "proto/msg/msg_ip.h"
 
 #include <errno.h>
@@ -333,6 +334,7 @@ static void test_an_ipv6_address_identifies_its_machine(void **state)
 	const ipaddr derived = NODE6(0x525400aa0002), slaac = NODE6(0x505400fffeaa0002);
 	const char *named = "machine 52:54:00:aa:00:02";
 	struct fixture *f = *state;
+	uint8_t found[6];
 
 	put_lease(f, NODE6(0x1000), UINT64_MAX);
 	assert_true(has_text6(f, NODE6(0x1000), "boot.ipxe", named));
@@ -340,6 +342,9 @@ static void test_an_ipv6_address_identifies_its_machine(void **state)
 	put_machine(f);
 	assert_true(has_text6(f, derived, "boot.ipxe", named));
 	assert_true(has_text6(f, slaac, "boot.ipxe", named));
+	/* This SLAAC address also has the form of a derived one. */
+	assert_true(observed_mac_in_ip(NODE6(0x000000fffeaa0002), found));
+	assert_memory_equal(found, "\x02\x00\x00\xaa\x00\x02", sizeof found);
 }
 
 static void test_only_a_running_lease_gives_the_address_of_the_other_family(void **state)
