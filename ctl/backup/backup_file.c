@@ -3,6 +3,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_copy.h"
+#include "proto/msg/msg_settings.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -56,13 +57,15 @@ static void keep_version(struct backup_content *content, const uint8_t *value, s
 		ARRAY_PUSH(content->version, content->version_count, version);
 }
 
-static bool is_proxied(const uint8_t *value, size_t value_bytes)
+static void count_subnet(struct backup_content *content, const uint8_t *value, size_t value_bytes)
 {
 	Pxe__Subnet *subnet = pxe__subnet__unpack(NULL, value_bytes, value);
-	bool is = subnet != NULL && subnet->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_PROXY;
 
+	if (subnet == NULL)
+		return;
+	content->proxied += subnet->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_PROXY;
+	content->subnets6 += msg_subnet_is6(subnet);
 	pxe__subnet__free_unpacked(subnet, NULL);
-	return is;
 }
 
 /* The secret CERT_SECRET of node/cert/cert.h. */
@@ -86,7 +89,7 @@ static bool on_record(
 	else if (key[0] == 'V')
 		keep_version(content, value, value_bytes);
 	else if (key[0] == 'N')
-		content->proxied += is_proxied(value, value_bytes);
+		count_subnet(content, value, value_bytes);
 	else if (is_cert(key, key_bytes))
 		content->has_cert = true;
 	return true;

@@ -17,8 +17,9 @@ struct backup_content {
 	size_t version_count;
 	uint64_t leases, hosts, subnets, pools, groups, profiles, images, members, boots, machines,
 		others, bytes;
-	bool is_stale;    /* of one that is taken: its node said that the others may hold more */
-	uint64_t proxied; /* subnets whose addresses another server gives */
+	bool is_stale;     /* of one that is taken: its node said that the others may hold more */
+	uint64_t proxied;  /* subnets whose addresses another server gives */
+	uint64_t subnets6; /* IPv6 subnets */
 	bool has_cert; /* its HTTP API was on once, so there are clients that know its certificate */
 };
 

@@ -194,6 +194,11 @@ static void tell_silent(struct ctl *ctl, const struct backup_content *content, c
 			"  Proxy DHCP is off, too; for subnets where another server assigns the "
 			"addresses, also run: pxectl subnet set NAME --dhcp proxy");
 	}
+	if (content->subnets6 > 0) {
+		ctl_note(ctl,
+			"  DHCPv6 and router advertisements are off, too; for each IPv6 subnet that "
+			"the cluster served, also run: pxectl subnet set NAME --dhcp on");
+	}
 }
 
 /* images: what to say of them. */

@@ -6,6 +6,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/cred/node_conf.h"
 #include "proto/msg/backup.h"
+#include "proto/msg/msg_settings.h"
 #include "store/kv/kv.h"
 #include "store/model/record.h"
 #include "store/replica/replica_offline.h"
@@ -262,7 +263,7 @@ static void keep_message(struct restoring *restoring, const uint8_t *key, size_t
 }
 
 /* A subnet that answers whatever the cluster's settings say waits for them; one that another server
- * gives the addresses of is off. */
+ * gives the addresses of is off. So is an IPv6 subnet, which does not follow those settings. */
 static bool keep_silent(struct restoring *restoring, const uint8_t *key, size_t key_bytes,
 	const uint8_t *value, size_t value_bytes)
 {
@@ -272,10 +273,10 @@ static bool keep_silent(struct restoring *restoring, const uint8_t *key, size_t 
 		restoring->failed = true;
 		return false;
 	}
-	if (subnet->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_ON)
-		subnet->dhcp = PXE__SUBNET_DHCP__SUBNET_DHCP_AS_CLUSTER;
-	else if (subnet->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_PROXY)
+	if (msg_subnet_is6(subnet) || subnet->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_PROXY)
 		subnet->dhcp = PXE__SUBNET_DHCP__SUBNET_DHCP_OFF;
+	else if (subnet->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_ON)
+		subnet->dhcp = PXE__SUBNET_DHCP__SUBNET_DHCP_AS_CLUSTER;
 	keep_message(restoring, key, key_bytes, &subnet->base);
 	pxe__subnet__free_unpacked(subnet, NULL);
 	return true;

@@ -255,6 +255,25 @@ def test_a_restore_names_the_identifier_that_stays_an_old_nodes(lab, tmp_path):
             fresh.wipe()
 
 
+def test_a_silent_restore_does_not_serve_ipv6_subnets(lab, tmp_path):
+    """The cluster's dhcp setting is for DHCPv4 only."""
+    node, fresh = lab.nodes[0], lab.spare
+    node.pxectl("subnet", "add", "lab6", "2001:db8:77::/64", "--dhcpv6", "stateless")
+    node.pxectl("backup", "create", tmp_path / "lab.pxb")
+    node.pxectl("subnet", "remove", "lab6", "--yes")
+    done = fresh.pxectl("backup", "restore", tmp_path / "lab.pxb", "--silent", *restore_options(fresh))
+    fresh.start()
+    try:
+        wait_for("it to lead", lambda: fresh.json("status")["leader"])
+        assert "dhcp: off" in fresh.pxectl("export").stdout.split("name: lab6")[1].replace('"', "")
+        assert "pxectl subnet set NAME --dhcp on" in done.stderr, done
+        fresh.pxectl("subnet", "set", "lab6", "--dhcp", "on")
+        assert "stateless" in fresh.pxectl("subnet", "show", "lab6").stdout
+    finally:
+        fresh.kill()
+        fresh.wipe()
+
+
 @pytest.mark.vm
 @pytest.mark.full
 def test_a_sealed_backup_brings_back_a_cluster_that_boots(lab, many, tmp_path):
