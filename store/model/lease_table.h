@@ -21,12 +21,12 @@ struct lease_record {
 	uint64_t expires_ms, promised_ms, started_ms, since_ms;
 	/* Not 0: given up then, but promised_ms stands until that is settled. */
 	uint64_t released_ms;
-	uint64_t free_at_ms; /* from then on another client may get the address [R4] [R9] */
-	ipaddr ip;           /* host order */
-	uint32_t node;
+	uint64_t free_at_ms;       /* from then on another client may get the address [R4] [R9] */
+	ipaddr ip;                 /* host order */
 	struct heap_node freeing;  /* in the table's `freeing`, by free_at_ms */
 	struct heap_node released; /* in `released` while released_ms is not 0 */
-	uint8_t state;             /* Pxe__LeaseState */
+	uint32_t node;
+	uint8_t state; /* Pxe__LeaseState */
 	uint8_t client_bytes, mac_bytes, client_id_bytes, uuid_bytes, hostname_bytes, subnet_bytes;
 	uint8_t holders; /* the table, while it has it, and each lease_table_hold() */
 	uint8_t bytes[];
