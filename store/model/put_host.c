@@ -209,6 +209,25 @@ static void put_hold_unknown(struct apply *a, const Pxe__Host *old, const Pxe__H
 	}
 }
 
+/* A node that does not know of a new reservation leases a derived address to its MAC address, so
+ * the host's other identities wait for it [R5]. */
+static void put_hold_derived(struct apply *a, const Pxe__Host *old, const Pxe__Host *now)
+{
+	uint8_t bytes[6];
+	ProtobufCBinaryData mac = {sizeof bytes, bytes};
+	Pxe__Host port = PXE__HOST__INIT;
+	if (now->n_mac + now->n_client_id + now->n_circuit_id == 1 && now->uuid.len == 0)
+		return;
+	port.mac = &mac;
+	port.n_mac = 1;
+	for (size_t i = 0; i < internal_host_ips(now); i++) {
+		ProtobufCBinaryData ip = internal_host_ip(now, i);
+		if (derived_ip_mac(msg_ip_get(ip), bytes) && !put_has_ip(old, ip) &&
+			internal_has_bytes(now->mac, now->n_mac, mac))
+			apply_settle_hold(a, ip, &port);
+	}
+}
+
 void put_host_doubt(struct apply *a, const Pxe__Host *known, const Pxe__Host *host)
 {
 	bool is_same = known != NULL && put_is_same_machine(known, host);
@@ -308,6 +327,7 @@ Pxe__Verdict put_host(struct apply *a, const Pxe__Put *put)
 			a, "profile of the host", host->profile, host->profiles, host->n_profiles))
 		return INVALID;
 	put_hold_unknown(a, old, host);
+	put_hold_derived(a, old, host);
 	if (old != NULL) {
 		put_hold(a, old, host);
 		put_unindex(a, old, host);

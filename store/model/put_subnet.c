@@ -164,6 +164,11 @@ static Pxe__Verdict put_check_pool_range(struct apply *a, const Pxe__Pool *pool)
 		return internal_refuse(a, INVALID, "pool %s (%s-%s) is not inside subnet %s (%s)",
 			pool->name, first_text, last_text, subnet->name,
 			TEXT_CIDR(subnet_first, subnet->prefix_len));
+	if (last - first >= MODEL_POOL_ADDRESSES_MAX && ip_is6(first))
+		return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
+			"pool %s has more than %u addresses: use a smaller range, or no pool in a /64 "
+			"to get derived addresses",
+			pool->name, MODEL_POOL_ADDRESSES_MAX);
 	if (last - first >= MODEL_POOL_ADDRESSES_MAX)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
 			"pool %s has %llu addresses: use at most %u", pool->name,

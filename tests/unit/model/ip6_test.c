@@ -253,7 +253,8 @@ static void pools_and_prefixes_have_limits(void **state)
 {
 	struct kit *kit = *state;
 	assert_int_equal(kit_pool(kit, "p6", "lab", NET "10:0", NET "20:0"), V(LIMIT));
-	assert_int_equal(kit_pool(kit, "p6", "lab", NET, NET "ffff:ffff:ffff:ffff"), V(LIMIT));
+	kit_expect(kit, kit_pool(kit, "p6", "lab", NET, NET "ffff:ffff:ffff:ffff"), V(LIMIT),
+		"has more than 1048576 addresses");
 	assert_int_equal(kit_pool(kit, "p6", "lab4", NET "1", NET "2"), V(INVALID));
 	assert_int_equal(kit_subnet(kit, "lab", NET, 126, NULL), V(OK));
 	kit_expect(kit, bind6(kit, 1, 0, true), V(POOL_FULL), "has no pool");
@@ -312,6 +313,20 @@ static void the_derived_address_of_another_machine_cannot_be_reserved(void **sta
 	assert_true(advertised(kit, 1) == IP("1:200:0:1"));
 	add_pool(kit);
 	assert_int_equal(kit_host(kit, "n1", 3, 0, NET "200:0:2"), V(OK));
+}
+
+/* An isolated node that does not know of the reservation leases the address to port 1. */
+static void a_reserved_derived_address_waits_before_it_goes_to_another_port(void **state) /* [R5] */
+{
+	struct kit *kit = *state;
+	assert_int_equal(kit_host(kit, "n1", 1, 2, NET "200:0:1"), V(OK));
+	assert_ip(advertised(kit, 1), NET "200:0:1");
+	assert_ip(advertised(kit, 2), NET "200:0:2");
+	kit_at(kit, 1000);
+	assert_int_equal(kit_settle(kit, 1000), V(OK));
+	assert_ip(advertised(kit, 2), NET "200:0:1");
+	assert_int_equal(kit_host(kit, "n3", 3, 0, NET "200:0:3"), V(OK));
+	assert_false(model_is_on_hold(kit->model, IP("200:0:3")));
 }
 
 static void an_automatic_reservation_prefers_ipv4(void **state)
@@ -526,6 +541,7 @@ int main(void)
 		TEST(a_client_moves_to_its_reservation_and_its_old_lease_runs_on),
 		TEST(two_ports_of_a_host_never_share_an_address),
 		TEST(the_derived_address_of_another_machine_cannot_be_reserved),
+		TEST(a_reserved_derived_address_waits_before_it_goes_to_another_port),
 		TEST(an_automatic_reservation_prefers_ipv4),
 		TEST(a_link_has_the_subnets_of_one_family),
 		TEST(an_ipv6_subnet_is_served_unless_it_is_turned_off),
