@@ -235,16 +235,26 @@ static uint32_t parse_classes(struct dhcp6_request *request)
 	return enterprise;
 }
 
+/* RFC 9915 §21.7 makes every client ask for these, so they do not show what it is. */
+static bool is_timer(uint16_t code)
+{
+	return code == DHCP6_SOL_MAX_RT || code == DHCP6_INF_MAX_RT ||
+	       code == DHCP6_REFRESH_SECONDS;
+}
+
 /* UEFI's IP driver leases an address of its own, and does not say what it is (FIELD6 4). It must not
  * pass for the system that has come up, which would end a one-time boot as a success. Systems ask
- * for more than name servers and boot files. */
-static bool asks_like_firmware(struct dhcp6_bytes options)
+ * for more than name servers and boot files. UEFI always has a DUID-UUID. */
+static bool asks_like_firmware(const struct dhcp6_message *message)
 {
+	struct dhcp6_bytes options = message->options;
+	uint8_t uuid[DHCP6_UUID_BYTES];
+	bool may_be_uefi = dhcp6_duid_uuid(message->client_id, uuid);
 	uint16_t wanted[WANTED_MAX];
 	size_t count = dhcp6_u16_list(options, DHCP6_OPTION_REQUEST, wanted, WANTED_MAX);
 	for (size_t i = 0; i < count; i++)
 		if (wanted[i] != DHCP6_DNS_SERVERS && wanted[i] != DHCP6_BOOT_URL &&
-			wanted[i] != DHCP6_BOOT_PARAMETERS)
+			wanted[i] != DHCP6_BOOT_PARAMETERS && !(may_be_uefi && is_timer(wanted[i])))
 			return false;
 	return count > 0 && !dhcp6_find(options, DHCP6_CLIENT_FQDN, NULL);
 }
@@ -265,7 +275,7 @@ static void parse_boot(struct dhcp6_request *request)
 				 dhcp6_wants(options, DHCP6_BOOT_URL));
 	dhcp_request_set_arch(common, archs, arch_count);
 	bool boots = common->is_pxe || common->is_http || is_uboot || arch_count > 0;
-	common->is_quiet = !boots && asks_like_firmware(options);
+	common->is_quiet = !boots && asks_like_firmware(&request->message);
 	common->is_system = !boots && !common->is_quiet;
 	request->is_uefi = enterprise == DHCP6_ENTERPRISE_UEFI && !common->is_ipxe &&
 			   (common->is_pxe || common->is_http);

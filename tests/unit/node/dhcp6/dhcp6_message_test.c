@@ -99,6 +99,15 @@ static void only_the_system_counts_as_up(void **state) /* FIELD6 4 */
 	const char *text = "";
 	rig_lease6(rig, driver);
 	assert_int_equal(rig->effects.event_count, 0);
+	struct ask6 with_timers = driver;
+	with_timers.wanted[1] = DHCP6_SOL_MAX_RT;
+	with_timers.wanted[2] = DHCP6_INF_MAX_RT;
+	with_timers.wanted[3] = DHCP6_REFRESH_SECONDS;
+	rig_lease6(rig, with_timers);
+	assert_int_equal(rig->effects.event_count, 0);
+	with_timers.duid.size = 0; /* UEFI always has a DUID-UUID */
+	rig_lease6(rig, with_timers);
+	assert_true(rig_event(rig, PXE__EVENT_KIND__EVENT_SYSTEM_UP, NULL));
 	rig_lease6(rig, pxe);
 	assert_true(rig_event(rig, PXE__EVENT_KIND__EVENT_DHCP_ACK, NULL));
 	assert_false(rig_event(rig, PXE__EVENT_KIND__EVENT_SYSTEM_UP, NULL));
