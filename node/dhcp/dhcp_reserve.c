@@ -51,16 +51,31 @@ bool dhcp_reserve_stands_in(const struct dhcp_step *step)
 	return step->view->isolated || step->host != NULL || dhcp_step_is_unknown_time(step);
 }
 
+static bool find_offer(struct dhcp_step *step, struct reserve_grant *ret_grant)
+{
+	const struct dhcp_view *view = step->view;
+	return reserve_offer(view->reserve, &view->reserve_view, &step->who, step->subnet,
+		step->request->wanted_ip, step->request->asked_s, ret_grant);
+}
+
+/* An isolated node has no journal entry for an address that another node leased, so it only noted
+ * the DECLINE. true: the derived address is quarantined now, and the client's next one is due. */
+static bool quarantine_declined(struct dhcp_step *step, ipaddr ip)
+{
+	return step->view->isolated && !step->effects->has_journal &&
+	       dhcp_step_is_derived(step, ip) && dhcp_declined_is(step, ip) &&
+	       dhcp_reserve_taken(step, ip);
+}
+
 bool dhcp_reserve_offer(struct dhcp_step *step)
 {
 	const struct dhcp_request *request = step->request;
-	const struct dhcp_view *view = step->view;
 	struct reserve_grant grant;
-	if (!has_reserve(step))
+	if (!has_reserve(step) || !find_offer(step, &grant))
 		return false;
-	if (!reserve_offer(view->reserve, &view->reserve_view, &step->who, step->subnet,
-		    request->wanted_ip, request->asked_s, &grant) ||
-		dhcp_declined_is(step, grant.ip))
+	if (quarantine_declined(step, grant.ip) && !find_offer(step, &grant))
+		return false;
+	if (dhcp_declined_is(step, grant.ip))
 		return false;
 	if (dhcp_ask_whose(step, grant.ip))
 		return true;

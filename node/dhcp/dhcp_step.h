@@ -223,8 +223,7 @@ bool dhcp_reserve_offer(struct dhcp_step *step);
 void dhcp_reserve_note(struct dhcp_step *step);
 bool dhcp_reserve_request(struct dhcp_step *step, ipaddr ip);
 bool dhcp_reserve_decline(struct dhcp_step *step);
-/* A stranger uses an address that the client was to get of our own reserve; false: it is not of it.
- */
+/* See reserve_taken(). */
 bool dhcp_reserve_taken(struct dhcp_step *step, ipaddr ip);
 /* What dhcp_reserve_request() granted is durable. */
 void dhcp_reserve_durable(struct dhcp_step *step, const struct dhcp_held *held);

@@ -391,7 +391,8 @@ bool reserve_taken(struct reserve *reserve, const struct reserve_view *view,
 	struct reserve_write *ret_write)
 {
 	struct reserve_grant grant;
-	if (reserve_rule_block(view, ip) == NULL ||
+	if ((reserve_rule_block(view, ip) == NULL &&
+		    !model_is_derived_for(view->model, subnet, who, ip)) ||
 		!reserve_grant(reserve, view, who, subnet, ip, 0, &grant, ret_write))
 		return false;
 	struct reserve_entry *entry = reserve_table_entry(&reserve->table, ip);

@@ -92,8 +92,8 @@ bool reserve_grant(struct reserve *reserve, const struct reserve_view *view,
 /* DECLINE of an address that the client holds from us. false: it does not. */
 bool reserve_decline(struct reserve *reserve, const struct reserve_view *view,
 	const Pxe__ClientInfo *who, ipaddr ip, struct reserve_write *ret_write);
-/* A stranger uses an address of our own blocks that was offered to the client: it rests. false: it
- * is none of ours. */
+/* Another device uses an address of our own blocks that was offered to the client, or the client's
+ * derived address: it is quarantined. false: it is neither. */
 bool reserve_taken(struct reserve *reserve, const struct reserve_view *view,
 	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip,
 	struct reserve_write *ret_write);

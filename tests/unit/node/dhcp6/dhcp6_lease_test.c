@@ -357,6 +357,27 @@ static void an_isolated_node_leases_derived_addresses(void **state) /* [P3] [R2]
 	assert_int_equal(rig_count6(rig, DHCP_COUNT_ISOLATED_ACK), 2);
 }
 
+/* The lease is from before the quorum was lost, and the SOLICIT comes before the DECLINE's turn. */
+static void an_isolated_node_replaces_a_declined_address(void **state) /* [P3] */
+{
+	struct rig *rig = rig_of(state);
+	struct ask6 ask = {.type = DHCP6_DECLINE, .client = 1, .ip = {DERIVED(1)}};
+	rig_lease6(rig, ask);
+	pass(*state, 1000);
+	isolate(*state);
+	rig_send6(rig, &ask);
+	expect_status(rig, DHCP6_SUCCESS);
+	send_isolated(*state, &(struct ask6){.type = DHCP6_SOLICIT, .client = 1, .xid = 9});
+	ask.ip[0] = rig_address6(rig, DHCP6_ADVERTISE, 0).ip;
+	assert_string_equal(TEXT_IP(ask.ip[0]), "2001:db8:20:0:1:5254:0:1");
+	assert_true(rig->effects.has_journal);
+	node_write(*state, &rig->effects.journal.write);
+	ask.type = DHCP6_REQUEST;
+	send_isolated(*state, &ask);
+	ipaddr ip = make_durable(*state).ip;
+	assert_ip_equal(ip, ask.ip[0]);
+}
+
 static void an_isolated_node_takes_no_address_away(void **state) /* [P4] */
 {
 	struct rig *rig = rig_of(state);
@@ -525,6 +546,7 @@ int main(void)
 		TEST(a_declined_address_is_followed_by_the_next),
 		TEST(a_declined_address_is_not_advertised_before_its_commit),
 		TEST(an_isolated_node_leases_derived_addresses),
+		TEST(an_isolated_node_replaces_a_declined_address),
 		TEST(an_isolated_node_takes_no_address_away),
 		TEST(a_listed_pool_commits_and_probes_each_first_offer),
 		TEST(an_address_of_a_fallback_pool_is_left_to_its_node),
