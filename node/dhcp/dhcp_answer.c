@@ -2,8 +2,8 @@
 
 #include <assert.h>
 
-unsigned dhcp_answer_rank(
-	const struct dhcp_view *view, const uint8_t *client, size_t client_bytes, uint64_t first)
+unsigned dhcp_answer_rank(const struct dhcp_view *view, bool is6, const uint8_t *client,
+	size_t client_bytes, uint64_t first)
 {
 	assert(view->live_count <= MODEL_MEMBERS_MAX);
 	uint64_t own = view->self == first ? UINT64_MAX
@@ -15,6 +15,8 @@ unsigned dhcp_answer_rank(
 			among = true;
 			continue;
 		}
+		if (is6 && view->lacks_dhcp6[i])
+			continue;
 		uint64_t score = dhcp_request_hash(client, client_bytes, view->live[i]);
 		if (view->last || view->live[i] == first || score > own ||
 			(score == own && view->live[i] < view->self))

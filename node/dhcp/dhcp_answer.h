@@ -18,8 +18,8 @@
 /* How many live members come before us for this client; 0: we answer. Also 0 if we are not among
  * the live ones: whoever asks has no reason to wait then. first: the member whose turn it is
  * before all others; 0: none. */
-unsigned dhcp_answer_rank(
-	const struct dhcp_view *view, const uint8_t *client, size_t client_bytes, uint64_t first);
+unsigned dhcp_answer_rank(const struct dhcp_view *view, bool is6, const uint8_t *client,
+	size_t client_bytes, uint64_t first);
 
 /* What each client sent last, by type of message. Zero-initialise it. */
 struct dhcp_repeats {

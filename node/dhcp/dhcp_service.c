@@ -3,6 +3,7 @@
 #include "node/dhcp/dhcp_engine.h"
 #include "node/reserve/reserve.h"
 #include "proto/base/mem.h"
+#include "proto/wire/dhcp6.h"
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -107,6 +108,15 @@ static bool makes_us_last(
 	return view->isolated && !member_view(&service->replica_view, member->id)->status.isolated;
 }
 
+/* Of a live member. If it ranked first, its clients would get a reply only when they retransmit. */
+static bool lacks_dhcp6(const struct dhcp_service *service, const Pxe__Member *member)
+{
+	if (member->id == service->config.self)
+		return false;
+	const Pxe__PeerStatus *status = &member_view(&service->replica_view, member->id)->status;
+	return status->ip6_disabled || status->unserved_port6 == DHCP6_SERVER_PORT;
+}
+
 static void find_live(const struct dhcp_service *service, struct dhcp_view *view)
 {
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
@@ -115,6 +125,7 @@ static void find_live(const struct dhcp_service *service, struct dhcp_view *view
 	for (size_t i = 0; i < count && i < MODEL_MEMBERS_MAX; i++) {
 		if (!is_live(service, members[i]))
 			continue;
+		view->lacks_dhcp6[view->live_count] = lacks_dhcp6(service, members[i]);
 		view->live[view->live_count++] = members[i]->id;
 		if (makes_us_last(service, view, members[i]))
 			view->last = true;

@@ -58,6 +58,8 @@ struct dhcp_view {
 	size_t live_count;
 	/* Full members that answer DHCP now; with ourselves, if we do. */
 	uint64_t live[MODEL_MEMBERS_MAX];
+	bool lacks_dhcp6
+		[MODEL_MEMBERS_MAX]; /* live[i] is another member that cannot serve DHCPv6 */
 };
 
 #endif

@@ -100,6 +100,24 @@ def test_a_listed_pool_skips_addresses_in_use(healthy, client):
         first.pxectl("pool", "remove", "listed", "--force")
 
 
+# Relays one SOLICIT for each of 32 clients from the link argv[1], and waits for all replies.
+SOLICIT_ONCE = """
+import socket, struct, sys
+def option(code, value):
+    return struct.pack("!HH", code, len(value)) + value
+sock = socket.socket(socket.AF_INET6, socket.SOCK_DGRAM)
+sock.bind(("::", 547))
+sock.settimeout(20)
+link = socket.inet_pton(socket.AF_INET6, sys.argv[1])
+peers = {socket.inet_pton(socket.AF_INET6, f"fe80::5054:ff:fe47:{n + 1:x}") for n in range(32)}
+for peer in peers:
+    solicit = bytes([1, 0, 0, 1]) + option(1, bytes([0, 4]) + peer) + option(3, bytes(12))
+    sock.sendto(bytes([12, 0]) + link + peer + option(9, solicit), ("ff02::1:2", 547, 0, socket.if_nametoindex("eth0")))
+while peers:
+    peers.discard(sock.recv(2000)[18:34])
+"""
+
+
 def test_port_547_follows_the_configuration_and_a_conflict_is_reported(healthy, client):
     first = healthy.nodes[0]
     assert all(listens(node) for node in healthy.nodes)
@@ -111,8 +129,9 @@ def test_port_547_follows_the_configuration_and_a_conflict_is_reported(healthy, 
         wait_for("the other program to listen", lambda: listens(first))
         first.pxectl("subnet", "add", "lab6", ipv6.SUBNET, "--shared-network", "wire")
         first.wait_logged("port 547 on eth0 is in use by python3")
-        wait_for("the warning", lambda: "547" in healthy.nodes[1].pxectl("status", check=False).stdout)
+        wait_for("the warning", lambda: all("port 547" in node.pxectl("status", check=False).stdout for node in healthy.nodes[1:]))
         assert dhclient(client)[1] == ipv6.derived(client.mac)
+        client.run("python3", "-c", SOLICIT_ONCE, f"{ipv6.PREFIX6}1")
     finally:
         other.kill()
         other.wait()

@@ -1,4 +1,5 @@
 /* What each DHCPv6 message gets, with and without the quorum. */
+#include "node/dhcp/dhcp_answer.h"
 #include "tests/unit/node/dhcp6/dhcp6_rig.h"
 #include "tests/unit/node/reserve/reserve_rig.h"
 
@@ -227,6 +228,16 @@ static void a_renewal_is_the_leaders(void **state)
 			&(struct ask6){
 				.type = DHCP6_RENEW, .client = client, .ip = {DERIVED(client)}});
 	assert_int_equal(rig_count6(rig, DHCP_COUNT_DEFERRED), 16);
+}
+
+static void nobody_waits_for_a_node_without_dhcpv6(void **state)
+{
+	struct rig *rig = rig_of(state);
+	rig->view.lacks_dhcp6[rig->view.live_count] = true;
+	rank_last(rig);
+	rig->view.leader = 2;
+	assert_true(rig_lease6(rig, (struct ask6){.client = 1}) == DERIVED(1));
+	assert_int_equal(dhcp_answer_rank(&rig->view, false, (const uint8_t[]){1, 2}, 2, 0), 1);
 }
 
 static void a_renewal_moves_the_client_to_its_reservation(void **state) /* [R5] */
@@ -539,6 +550,7 @@ int main(void)
 		TEST(rapid_commit_is_used_only_where_configured),
 		TEST(renew_and_rebind_extend_known_and_unknown_leases),
 		TEST(a_renewal_is_the_leaders),
+		TEST(nobody_waits_for_a_node_without_dhcpv6),
 		TEST(a_renewal_moves_the_client_to_its_reservation),
 		TEST(a_wrong_address_ends_at_once),
 		TEST(confirm_is_refused_only_on_the_newest_state),
