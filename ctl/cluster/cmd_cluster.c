@@ -112,18 +112,22 @@ static void show_old_keys(struct ctl *ctl, const Pxe__ObjectList *list)
 
 static const struct table_column member_columns[] = {{"NODE", false, false}, {"ID", true, false},
 	{"ROLE", false, false}, {"PEER", false, false}, {"API", false, false},
-	{"JOIN", false, false}};
+	{"JOIN", false, false}, {"IPV6", false, false}};
 
 static int print_info(struct ctl *ctl, const Pxe__ObjectList *list)
 {
 	struct table *table;
+	bool has_ip6 = false;
+	char ip[SHOW_BYTES];
 
 	if (ctl->format == CTL_JSON)
 		return ctl_print_json(ctl, &list->base);
 	if (list->settings != NULL)
 		print_settings(ctl, list->settings);
 	show_old_keys(ctl, list);
-	table = table_new(member_columns, ARRAY_COUNT(member_columns));
+	for (size_t i = 0; i < list->n_members; i++)
+		has_ip6 = has_ip6 || list->members[i]->serve_ip6.len > 0;
+	table = table_new(member_columns, ARRAY_COUNT(member_columns) - (has_ip6 ? 0 : 1));
 	for (size_t i = 0; i < list->n_members; i++) {
 		const Pxe__Member *member = list->members[i];
 		table_cell(table, member->name);
@@ -134,6 +138,8 @@ static int print_info(struct ctl *ctl, const Pxe__ObjectList *list)
 		table_cell(table, member->peer_address);
 		table_cell(table, member->api_address);
 		table_cell(table, member->join_address);
+		if (has_ip6)
+			table_cell(table, show_ip(&member->serve_ip6, ip));
 	}
 	return show_table(ctl, table);
 }

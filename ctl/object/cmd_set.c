@@ -186,6 +186,16 @@ static void note_subnets(struct ctl *ctl, ipaddr ip)
 	if (client_objects(ctl, KIND(SUBNET), "", &list) != CTL_OK || list->n_subnets == 0 ||
 		is_in_subnet(list, ip))
 		return;
+	bool has_ip6 = false;
+	for (size_t i = 0; i < list->n_subnets; i++)
+		has_ip6 = has_ip6 || msg_subnet_is6(list->subnets[i]);
+	if (ip_is6(ip) && !has_ip6) {
+		ctl_note(ctl,
+			"note: there is no IPv6 subnet yet, so no machine is sent to %s; to add "
+			"one: pxectl subnet add",
+			TEXT_IP(ip));
+		return;
+	}
 	ctl_note(ctl,
 		"note: service address %s is in no subnet: machines reach it only "
 		"if their router has a route to it; otherwise choose an address "

@@ -7,7 +7,8 @@
 #include "ctl/object/objects.h"
 #include "ctl/object/variable_need.h"
 #include "proto/base/array.h"
-#include "proto/msg/msg_ip.h"
+#include "proto/base/text.h"
+#include "proto/msg/msg_settings.h"
 #include "proto/rule/rule.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
@@ -68,6 +69,18 @@ static void note_lease(struct ctl *ctl, const Pxe__Host *host, const ProtobufCBi
 	}
 }
 
+void object_notes_of_lost_family(struct ctl *ctl, const Pxe__Host *host, const ipaddr before[2])
+{
+	for (size_t is6 = 0; is6 < 2 && host->ip.len > 0; is6++) {
+		if (before[is6] != 0 && objects_host_family_ip(host, is6) == 0) {
+			ctl_note(ctl,
+				"note: %s is no longer reserved for %s, because --ip replaces the "
+				"addresses of both families; to keep it, list it too",
+				TEXT_IP(before[is6]), host->name);
+		}
+	}
+}
+
 void object_notes_of_host(struct ctl *ctl, const Pxe__Host *host)
 {
 	if (host->ip.len > 0 && !ctl->quiet) {
@@ -79,12 +92,31 @@ void object_notes_of_host(struct ctl *ctl, const Pxe__Host *host)
 	}
 }
 
+static bool lacks_service6(struct ctl *ctl)
+{
+	const Pxe__ObjectList *list;
+
+	if (client_try_objects(ctl, KIND(SETTINGS), "", &list) != CTL_OK ||
+		msg_service_ip(list->settings, true) != 0 ||
+		client_try_objects(ctl, KIND(MEMBER), "", &list) != CTL_OK)
+		return false;
+	for (size_t i = 0; i < list->n_members; i++)
+		if (msg_member_ip(list->members[i], true) != 0)
+			return false;
+	return true;
+}
+
 void object_notes_of_new_subnet(struct ctl *ctl, const Pxe__Subnet *subnet)
 {
 	char text[DOUBT_BYTES];
 
 	if (doubt_needs_pool(subnet, text))
 		ctl_note(ctl, "note: %s", text);
+	if (msg_subnet_is6(subnet) && !ctl->quiet && lacks_service6(ctl)) {
+		ctl_note(ctl,
+			"note: the cluster has no IPv6 service address. Unless the nodes have IPv6 "
+			"addresses of their own, add one to the list: pxectl cluster set service=...");
+	}
 }
 
 void object_notes_of_refused_subnet(struct ctl *ctl, const Pxe__Subnet *subnet)

@@ -4,6 +4,7 @@
 #define CTL_OBJECT_OBJECT_NOTES_H
 
 #include "ctl/cli/command.h"
+#include "proto/base/ip.h"
 
 /* Of any object: what is hardly meant (doubt.h). Asks nobody. */
 void object_notes_of_any(struct ctl *ctl, const ProtobufCMessage *object);
@@ -14,6 +15,8 @@ void object_notes_of_case(
 void object_notes_of_usual_profile(struct ctl *ctl, const struct invocation *in);
 /* Another machine still holds its address. */
 void object_notes_of_host(struct ctl *ctl, const Pxe__Host *host);
+/* --ip named one family and so removed the other. before: its IPv4 and IPv6 reservation, or 0. */
+void object_notes_of_lost_family(struct ctl *ctl, const Pxe__Host *host, const ipaddr before[2]);
 void object_notes_of_new_subnet(struct ctl *ctl, const Pxe__Subnet *subnet);
 /* A node of an earlier version refuses an IPv6 subnet as malformed. */
 void object_notes_of_refused_subnet(struct ctl *ctl, const Pxe__Subnet *subnet);

@@ -326,8 +326,11 @@ static int set_once(struct ctl *ctl, const struct kind *kind, const struct invoc
 	struct client_done done;
 	uint64_t revision = 0;
 	int result = fetch(ctl, kind, in->args[0], &revision, &object);
+	ipaddr before[2] = {0, 0};
 
 	*ret_moved = false;
+	for (size_t is6 = 0; result == CTL_OK && kind->id == KIND(HOST) && is6 < 2; is6++)
+		before[is6] = objects_host_family_ip((Pxe__Host *)(void *)object, is6);
 	if (result == CTL_OK)
 		result = edit_object(ctl, in, object);
 	if (result == CTL_OK && is_auto)
@@ -335,8 +338,12 @@ static int set_once(struct ctl *ctl, const struct kind *kind, const struct invoc
 	if (result != CTL_OK)
 		return result;
 	result = objects_put(ctl, object, is_auto, revision, &done, error);
-	if (result == CTL_OK)
-		return print_put(ctl, in, is_auto, object, "changed", &done);
+	if (result == CTL_OK) {
+		result = print_put(ctl, in, is_auto, object, "changed", &done);
+		if (kind->id == KIND(HOST))
+			object_notes_of_lost_family(ctl, (Pxe__Host *)(void *)object, before);
+		return result;
+	}
 	*ret_moved = result == CTL_CONFLICT && !last_try &&
 		     client_objects(ctl, kind->id, in->args[0], &now) == CTL_OK &&
 		     now->revision != revision;

@@ -61,6 +61,17 @@ static inline ipaddr objects_host_ip(const Pxe__Host *host, size_t index)
 		       : msg_ip_get(index == 0 ? host->ip : host->more_ip[index - 1]);
 }
 
+/* Its first reservation of a family; 0: none. */
+static inline ipaddr objects_host_family_ip(const Pxe__Host *host, bool is6)
+{
+	ipaddr ip;
+
+	for (size_t i = 0; (ip = objects_host_ip(host, i)) != 0; i++)
+		if (ip_is6(ip) == is6)
+			break;
+	return ip;
+}
+
 static inline bool objects_in_subnet(const Pxe__Subnet *subnet, ipaddr ip)
 {
 	return ip != 0 && ip_in(ip, msg_ip_get(subnet->network_ip), subnet->prefix_len);

@@ -84,9 +84,14 @@ static const char *place_in_ip6(
 	if (subnet == NULL) {
 		who->ip = 0;
 		who->subnet_ip = beside != 0 ? beside : msg_member_ip(self, true);
-		return who->subnet_ip != 0
-			       ? NULL
-			       : "the nodes' segment has no IPv6 subnet; add one (pxectl subnet add), and a service address in it (pxectl cluster set service=...)";
+		if (who->subnet_ip != 0)
+			return NULL;
+		if (model_has_ip6(model))
+			return "no IPv6 subnet is known to be on the nodes' segment; add a "
+			       "service address in it (pxectl cluster set service=...), or, for "
+			       "a machine behind a relay, reserve an address in its subnet";
+		return "the nodes' segment has no IPv6 subnet; add one (pxectl subnet add), and a "
+		       "service address in it (pxectl cluster set service=...)";
 	}
 	memcpy(identity + 1, who->mac, who->mac_bytes);
 	client.client = (ProtobufCBinaryData){1u + who->mac_bytes, identity};

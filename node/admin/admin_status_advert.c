@@ -2,7 +2,8 @@
 #include "node/admin/admin_status_impl.h"
 
 #include "node/advert/advert_link.h"
-#include "proto/msg/msg_ip.h"
+#include "proto/base/text.h"
+#include "proto/msg/msg_settings.h"
 #include "store/model/lookup_ip6.h"
 
 #include <string.h>
@@ -105,4 +106,73 @@ void admin_status_fill_segments6(struct status *status)
 	}
 	if (!has_relay)
 		model_each(model, PXE__OBJECT_KIND__OBJECT_SUBNET, find_unreached, status);
+}
+
+/* Machines are sent to every service address, and need a router for one outside their link. */
+static void check_service_ip(struct status *status, const Pxe__Segment6 *segment, ipaddr ip)
+{
+	const struct model *model = admin_model(status->admin);
+	const Pxe__Subnet *subnet = model_subnet_of(model, ip);
+	const Pxe__Subnet *link = advert_link_main(model, subnet);
+
+	if (subnet != NULL && (link == NULL || find_segment(status, link) != NULL))
+		return;
+	if (segment->n_routers == 0 && segment->advertising > 0)
+		admin_status_problem(status, "subnet",
+			"service address %s is outside subnet %s, which has no router, so machines "
+			"that are sent to it cannot boot; replace it with an address in that subnet: "
+			"pxectl cluster set service=...",
+			TEXT_IP(ip), segment->subnet);
+	else
+		admin_status_warn(status,
+			"service address %s is outside subnet %s, so machines that are sent to it "
+			"boot only if their router has a route to it; to replace it: pxectl cluster "
+			"set service=...",
+			TEXT_IP(ip), segment->subnet);
+}
+
+static bool find_any(void *ctx, const void *object)
+{
+	(void)object;
+	*(bool *)ctx = true;
+	return false;
+}
+
+/* A cluster without profiles only assigns addresses, and needs none to serve files from. */
+static void check_node_ips(struct status *status)
+{
+	const struct model *model = admin_model(status->admin);
+	const Pxe__Member *members[MODEL_MEMBERS_MAX];
+	size_t count = model_members(model, members, MODEL_MEMBERS_MAX);
+	bool has_profile = false;
+
+	model_each(model, PXE__OBJECT_KIND__OBJECT_PROFILE, find_any, &has_profile);
+	for (size_t i = 0; has_profile && i < count; i++) {
+		if (members[i]->role != PXE__MEMBER_ROLE__MEMBER_FULL ||
+			msg_member_ip(members[i], true) != 0)
+			continue;
+		admin_status_warn(status,
+			"there is no IPv6 service address and %s has no IPv6 address of its own, so "
+			"it cannot boot machines over IPv6; add a service address in subnet %s: "
+			"pxectl cluster set service=...",
+			members[i]->name, status->segments6[0].message.subnet);
+		return;
+	}
+}
+
+void admin_status_check_segments6(struct status *status)
+{
+	const Pxe__Settings *settings = model_settings(admin_model(status->admin));
+
+	if (status->message.n_segments6 == 0)
+		return;
+	if (msg_service_ip(settings, true) == 0) {
+		check_node_ips(status);
+		return;
+	}
+	for (size_t i = 0; i < settings->n_service_ip; i++) {
+		ipaddr ip = msg_ip_get(settings->service_ip[i]);
+		if (ip_is6(ip))
+			check_service_ip(status, &status->segments6[0].message, ip);
+	}
 }

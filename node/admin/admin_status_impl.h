@@ -53,6 +53,8 @@ void admin_status_warn(struct status *status, const char *format, ...)
 void admin_status_problem(struct status *status, const char *kind, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 void admin_status_fill_segments6(struct status *status);
+/* Can the machines on those segments reach the IPv6 addresses that they load files from? */
+void admin_status_check_segments6(struct status *status);
 /* Call it after the nodes and pools are filled in. */
 void admin_status_find_problems(struct status *status);
 /* Call it when the message is complete apart from its warnings and problems. */

@@ -210,6 +210,7 @@ void admin_status_find_problems(struct status *status)
 	if (finding_is_out(&status->message))
 		return;
 	find_in_segments(status);
+	admin_status_check_segments6(status);
 	find_in_families(status);
 	find_in_disks(status);
 	find_in_recovery(status);

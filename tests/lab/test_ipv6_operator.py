@@ -143,6 +143,41 @@ def test_status_and_doctor_cover_ipv6(node):
     assert found["port 547"]["level"] == found[f"files of {ipv6.SERVICE}"]["level"] == "ok", found
 
 
+def test_a_host_that_loses_the_reservation_of_the_other_family_gets_a_note(node):
+    node.pxectl("host", "add", "both", "--mac", "52:54:00:6c:05:01", "--ip", "10.77.0.71")
+    assert "10.77.0.71 is no longer reserved" in node.pxectl("host", "set", "both", "--ip", f"{PREFIX6}71").stderr
+    assert node.pxectl("host", "set", "both", "--ip", f"10.77.0.71,{PREFIX6}72").stderr == ""
+    assert node.pxectl("host", "set", "both", "--ip", "none").stderr == ""
+
+
+def test_each_missing_step_of_the_setup_is_reported():
+    def warnings():
+        return " ".join(first.status()["warnings"])
+
+    with ipv6.segment(nodes=1, subnet=False, name="px6s") as fresh:
+        first = fresh.nodes[0]
+        assert "no IPv6 subnet yet" in first.pxectl("cluster", "set", f"service={ipv6.SERVICE}").stderr
+        first.pxectl("cluster", "set", "service=")
+        assert "no IPv6 service address" in first.pxectl("subnet", "add", "lab6", ipv6.SUBNET).stderr
+        assert "no IPv6 subnet is known to be on" in first.pxectl("boot", "explain", "52:54:00:6c:06:01", "--ipv6", check=False).stderr
+
+        for subnet in ("lab", "lab6"):
+            first.pxectl("subnet", "set", subnet, "--shared-network", "wire")
+        assert "cannot boot machines over IPv6" not in warnings()
+        first.pxectl("profile", "add", "disk", "--local")
+        assert "cannot boot machines over IPv6" in warnings()
+
+        first.pxectl("cluster", "set", f"service={ipv6.SERVICE},2001:db8:78::5")
+        assert "2001:db8:78::5 is outside subnet lab6" in warnings()
+        wait_for("the problem", lambda: "which has no router" in first.pxectl("health", check=False).stdout)
+        first.pxectl("cluster", "set", f"service={ipv6.SERVICE}")
+        assert "IPv6" not in warnings() and "outside" not in warnings()
+
+        assert "IPV6" not in first.pxectl("cluster", "info").stdout
+        ipv6.add_address(first.ns, first.ip6)
+        wait_for("the node's address", lambda: first.pxectl("cluster", "info").stdout.split()[-1] == first.ip6)
+
+
 @pytest.mark.full
 def test_the_page_shows_and_finds_ipv6_addresses(lab, node):
     client = lab.client("browser", "52:54:00:6c:06:01")
