@@ -80,9 +80,7 @@ ROWS = {
 }
 
 LEFT_OUT = {
-    "18": "there is no DHCPv6",
     "27": "nothing that a server can do",
-    "43": "there is no DHCPv6",
     "45": "Intel Macs of before 2018 only",
 }
 

@@ -79,7 +79,7 @@ static void set_lab6(struct rig *rig, Pxe__SubnetDhcp6 mode, Pxe__SubnetIdentify
 	rig_put_subnet(rig, &subnet);
 }
 
-static void one_boot_has_one_address_and_one_uuid(void **state) /* FIELD6 1, 2 */
+static void one_boot_has_one_address_and_one_uuid(void **state) /* FIELD 18; FIELD6 1, 2 */
 {
 	struct rig *rig = *state;
 	const struct ask6 stages[] = {driver, pxe, http, ipxe, {.client = 1, .iaid = 4}};
@@ -122,7 +122,7 @@ static void only_the_system_counts_as_up(void **state) /* FIELD6 4 */
 	assert_false(rig->effects.event[0].has_uuid);
 }
 
-static void pxe_gets_a_url_and_no_vendor_class(void **state) /* FIELD6 3, 6 */
+static void pxe_gets_a_url_and_no_vendor_class(void **state) /* FIELD 43; FIELD6 3, 6 */
 {
 	struct rig *rig = *state;
 	struct ask6 ask = pxe;
