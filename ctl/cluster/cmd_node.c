@@ -138,6 +138,8 @@ static int move(struct ctl *ctl, const Pxe__Member *known, ipaddr ip, uint16_t p
 	if (known->serve_ip.len == 0 || (ip_port_parse(known->peer_address, &old_ip, &old_port) &&
 						old_ip == msg_ip_get(known->serve_ip)))
 		member.serve_ip = msg_ip_field(ip, serve_ip);
+	if (member.serve_ip.len == IP_BYTES_MAX)
+		member.serve_ip6.len = 0; /* only beside an IPv4 address */
 	member.peer_address = moved(known->peer_address, ip, port, peer);
 	member.api_address = moved(known->api_address, ip, 0, api);
 	member.join_address = moved(known->join_address, ip, 0, join);

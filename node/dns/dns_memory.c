@@ -36,7 +36,7 @@ char *dns_memory_text(const struct dns_plan *plan)
 
 	for (const struct dns_entry *at = plan->first_gone; at != NULL; at = at->next_gone) {
 		strbuf_printf(&text, "%s%s\n",
-			at->is_reverse ? TEXT_IP(((const struct dns_address *)at)->ip)
+			at->is_reverse ? TEXT_IP(dns_plan_as_address(at)->ip)
 				       : ((const struct dns_name *)at)->text,
 			!at->is_reverse && at->is_ip6 ? IP6_SUFFIX : "");
 	}

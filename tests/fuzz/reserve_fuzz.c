@@ -94,7 +94,7 @@ static void step(struct fuzz *fuzz, uint8_t what, uint8_t how)
 	switch (what & 7) {
 	case 0:
 		if (node_offer(node, client, how < 100 ? ip : 0))
-			grant(fuzz, client, node->grant.ip);
+			grant(fuzz, client, ip_v4(node->grant.ip));
 		break;
 	case 1: grant(fuzz, client, ip); break;
 	case 2: rig_pass(&node->rig, (uint64_t)how * how * (client + 1)); break;

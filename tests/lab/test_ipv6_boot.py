@@ -16,6 +16,8 @@ pytestmark = pytest.mark.vm
 def lab():
     with ipv6.segment() as made:
         guest6.add_profiles(made, GUEST)
+        for node in made.nodes:
+            node.wait_logged("sending router advertisements")
         yield made
 
 
@@ -67,18 +69,6 @@ def test_a_subnet_and_a_service_address_are_enough_for_uefi_pxe(healthy):
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("router", [False, True], ids=["no router", "router"])
-@pytest.mark.parametrize("ipv4", [True, False], ids=["dual stack", "IPv6 only"])
-def test_pxe_and_http_boot_through_ipxe_and_grub(healthy, ipv4, router):
-    machines = {declare(healthy, firmware, profile): profile
-                for firmware, profile in (("uefi", "ipxe"), ("uefi-http", "ipxe"), ("uefi", "grub"))}
-    with contextlib.nullcontext() if ipv4 else without_ipv4(healthy), ipv6.radvd(healthy, "AdvManagedFlag on;") if router else contextlib.nullcontext():
-        boot(healthy, machines)
-    for machine in machines:
-        assert ("HTTP Boot over IPv6" in machine.console()) == (machine.firmware == "uefi-http")
-
-
-@pytest.mark.full
 def test_secure_boot_and_ipxe_as_a_bios_rom(healthy):
     with without_ipv4(healthy):
         boot(healthy, {declare(healthy, "uefi-secure", "shim"): "shim", declare(healthy, "bios", "ipxe"): "ipxe"})
@@ -115,3 +105,16 @@ def test_the_ipxe_of_debian_13(healthy):
     healthy.nodes[0].pxectl("image", "push", "ipxe", run(ROOT / "tests" / "debian-ipxe", "trixie", timeout=600).stdout.strip())
     with without_ipv4(healthy):
         boot(healthy, {declare(healthy, firmware, "ipxe"): "ipxe" for firmware in ("uefi", "uefi-http")})
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("ipv4", [True, False], ids=["dual stack", "IPv6 only"])
+@pytest.mark.parametrize("router", [False, True], ids=["no router", "router"])
+def test_pxe_and_http_boot_through_ipxe_and_grub(healthy, ipv4, router):
+    """The last test, because the nodes take a while to notice that a router is gone."""
+    machines = {declare(healthy, firmware, profile): profile
+                for firmware, profile in (("uefi", "ipxe"), ("uefi-http", "ipxe"), ("uefi", "grub"))}
+    with contextlib.nullcontext() if ipv4 else without_ipv4(healthy), ipv6.radvd(healthy, "AdvManagedFlag on;") if router else contextlib.nullcontext():
+        boot(healthy, machines)
+    for machine in machines:
+        assert ("HTTP Boot over IPv6" in machine.console()) == (machine.firmware == "uefi-http")

@@ -285,6 +285,17 @@ def test_one_node_of_the_old_version_keeps_the_way_back_open(lab):
     assert levels(lab) == {lab.level}
 
 
+def test_ipv6_is_refused_while_the_way_back_is_open(lab):
+    wake(lab)
+    bring(lab, lab.new, lab.old, lab.new)
+    if lab.level < 3:
+        for node in lab.nodes[:2]:
+            done = node.exec(lab.new / "ctl" / "pxectl", "--dir", node.conf, "--node", node.name, "subnet", "add", "lab6", "2001:db8:77::/64",
+                             check=False)
+            assert done.returncode != 0 and "upgrade" in done.stderr, done
+    assert "lab6" not in lab.nodes[0].pxectl("subnet", "list").stdout
+
+
 def test_the_cluster_is_raised_while_all_goes_on(lab):
     raise_level(lab)
     step(lab, lab.nodes[0], lab.new, lab.nodes[1])
