@@ -58,7 +58,8 @@ bool boot_service_of(const struct boot_source *source, const struct boot_client 
 			holder_of(source, settings->service_ip[i], client->now_ms);
 		ipaddr ip = msg_ip_get(settings->service_ip[i]);
 		uint64_t score = score_of(client, ip);
-		if (holder == NULL || ip_is6(ip) != boot_client_is6(client) || (found && score <= best))
+		if (holder == NULL || ip_is6(ip) != boot_client_is6(client) ||
+			(found && score <= best))
 			continue;
 		*ret_service = (struct boot_service){ip, (uint16_t)holder->http_port};
 		best = score;

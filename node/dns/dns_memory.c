@@ -1,5 +1,6 @@
 #include "node/dns/dns_memory.h"
 
+#include "node/dns/dns_plan_impl.h"
 #include "node/log/log.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"

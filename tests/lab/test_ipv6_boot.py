@@ -82,7 +82,7 @@ def test_a_reservation_and_a_one_time_boot_are_the_machines_in_both_families(hea
     node.pxectl("boot", "once", only6.name, both.name, "once")
     boot(healthy, {only6: "once", both: "once"}, {only6: f"{ipv6.PREFIX6}61", both: f"{ipv6.PREFIX6}62"})
     for machine in (only6, both):
-        assert node.json("boot", "show", machine.name)["once"][0]["state"] == "ONCE_DONE"
+        assert node.json("boot", "show", machine.name)["state"] == "ONCE_DONE"
 
 
 @pytest.mark.full
@@ -114,7 +114,8 @@ def test_pxe_and_http_boot_through_ipxe_and_grub(healthy, ipv4, router):
     """The last test, because the nodes take a while to notice that a router is gone."""
     machines = {declare(healthy, firmware, profile): profile
                 for firmware, profile in (("uefi", "ipxe"), ("uefi-http", "ipxe"), ("uefi", "grub"))}
-    with contextlib.nullcontext() if ipv4 else without_ipv4(healthy), ipv6.radvd(healthy, "AdvManagedFlag on;") if router else contextlib.nullcontext():
+    with (contextlib.nullcontext() if ipv4 else without_ipv4(healthy),
+          ipv6.radvd(healthy, "AdvManagedFlag on;") if router else contextlib.nullcontext()):
         boot(healthy, machines)
     for machine in machines:
         assert ("HTTP Boot over IPv6" in machine.console()) == (machine.firmware == "uefi-http")
