@@ -146,8 +146,11 @@ void dhcp_boot_choose(const struct dhcp_view *view, const struct dhcp_request *r
 	fill_client(request, ip, &client);
 	client.now_ms = view->now_ms;
 	struct boot_service service;
-	bool has_service = !view->isolated && boot_service_of(&source, &client, &service);
 	ipaddr own_ip = own_address(view, request->is6);
+	/* An isolated node does not know who owns a service address, so it prefers its own address.
+	 * It need not have one in IPv6; it takes over the service addresses that lose their owner. */
+	bool has_service =
+		(!view->isolated || own_ip == 0) && boot_service_of(&source, &client, &service);
 	client.levels = levels;
 	if (request->is6 && !has_service && own_ip == 0) {
 		decide_no_server(request, ret_decision);
