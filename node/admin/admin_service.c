@@ -4,6 +4,7 @@
 
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "store/model/lookup_ip6.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -12,8 +13,8 @@
 
 /* ---- what is wrong */
 
-static const char *why_not(const struct replica_member_view *member, const Pxe__Member *record,
-	const Pxe__Place *place)
+static const char *why_not(const struct model *model, const struct replica_member_view *member,
+	const Pxe__Member *record, const Pxe__Place *place)
 {
 	if (member == NULL || !member->live)
 		return "is down";
@@ -25,6 +26,8 @@ static const char *why_not(const struct replica_member_view *member, const Pxe__
 		return "is on another segment";
 	if (member->status.ip6_disabled && place->ip.len == IP_BYTES_MAX)
 		return "has IPv6 disabled";
+	if (place->ip.len == IP_BYTES_MAX && !model_serves_ip6(model, record))
+		return "serves no IPv6 subnet";
 	return member->status.can_hold ? "is about to take it over"
 				       : "cannot own one (see its log)";
 }
@@ -40,7 +43,8 @@ static void tell_nobody(const struct model *model, const struct replica_view *vi
 	for (size_t i = 0; i < count; i++) {
 		if (members[i]->role == PXE__MEMBER_ROLE__MEMBER_FULL) {
 			strbuf_item(&list, ", ", "%.40s %s", members[i]->name,
-				why_not(admin_view_of(view, members[i]->id), members[i], place));
+				why_not(model, admin_view_of(view, members[i]->id), members[i],
+					place));
 		}
 	}
 	snprintf(text, text_bytes, "no node owns it: %s",

@@ -5,7 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define TOKEN_PREFIX_LEN  5 /* "pxe1." */
+#define TOKEN_PREFIX      "pxe1."
+#define TOKEN_PREFIX_IP6  "pxe2."
+#define TOKEN_PREFIX_LEN  5
 #define TOKEN_VERSION     1
 #define TOKEN_VERSION_IP6 2
 #define TOKEN_CHECK_BYTES 5
@@ -130,7 +132,8 @@ char *token_format(const struct token *token, char ret_text[TOKEN_TEXT_BYTES])
 		at = write_address(&token->address[i], data[0], at);
 	check_digits(data, (size_t)(at - data), at);
 	at += TOKEN_CHECK_BYTES;
-	snprintf(ret_text, TOKEN_TEXT_BYTES, "pxe%u.", (unsigned)data[0]);
+	memcpy(ret_text, data[0] == TOKEN_VERSION ? TOKEN_PREFIX : TOKEN_PREFIX_IP6,
+		TOKEN_PREFIX_LEN);
 	base32_encode(data, (size_t)(at - data), ret_text + TOKEN_PREFIX_LEN);
 	sodium_memzero(data, sizeof data);
 	return ret_text;

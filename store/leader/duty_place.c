@@ -2,6 +2,7 @@
 #include "store/leader/duty_place.h"
 
 #include "proto/msg/msg_ip.h"
+#include "store/model/lookup_ip6.h"
 #include "store/model/place.h"
 #include <assert.h>
 
@@ -202,10 +203,12 @@ static uint32_t place_barred(
 	const struct duty_view *view, uint64_t id, const Pxe__Place *const *places, size_t count)
 {
 	const Pxe__PeerStatus *status = place_status(view, id);
+	const Pxe__Member *member = model_member(view->model, id);
 	uint32_t barred = 0;
-	for (size_t i = 0; status != NULL && i < count; i++)
+	for (size_t i = 0; status != NULL && member != NULL && i < count; i++)
 		if ((status->barred_slots >> places[i]->slot & 1) != 0 ||
-			(status->ip6_disabled && places[i]->ip.len == IP_BYTES_MAX))
+			(places[i]->ip.len == IP_BYTES_MAX &&
+				(status->ip6_disabled || !model_serves_ip6(view->model, member))))
 			barred |= 1u << i;
 	return barred;
 }

@@ -32,6 +32,11 @@ size_t model_lease_count6(const struct model *model)
 	return model->leases.count6;
 }
 
+bool model_serves_ip6(const struct model *model, const Pxe__Member *member)
+{
+	return ip_is6(msg_ip_get(member->serve_ip)) || model_has_ip6(model);
+}
+
 static const Pxe__Subnet *subnet_of(const struct model *model, ipaddr ip)
 {
 	return ip != 0 ? model_subnet_of(model, ip) : NULL;

@@ -14,6 +14,8 @@
 bool model_has_ip6(const struct model *model);
 /* How many of model_lease_count() are IPv6. */
 size_t model_lease_count6(const struct model *model);
+/* Does the member serve files over IPv6? An IPv6-only one does without a subnet, too. */
+bool model_serves_ip6(const struct model *model, const Pxe__Member *member);
 /* The IPv6 subnet of the member's own segment: that of its IPv6 address, else that of the first
  * IPv6 service address, else the first one in the shared network of its IPv4 subnet. NULL: none. */
 const Pxe__Subnet *model_own_subnet6(const struct model *model, const Pxe__Member *member);

@@ -152,11 +152,13 @@ def test_a_host_that_loses_the_reservation_of_the_other_family_gets_a_note(node)
 
 def test_each_missing_step_of_the_setup_is_reported():
     def warnings():
-        return " ".join(first.status()["warnings"])
+        return " ".join(first.status().get("warnings", []))
 
     with ipv6.segment(nodes=1, subnet=False, name="px6s") as fresh:
         first = fresh.nodes[0]
         assert "no IPv6 subnet yet" in first.pxectl("cluster", "set", f"service={ipv6.SERVICE}").stderr
+        wait_for("the warning", lambda: "serves no IPv6 subnet" in warnings())
+        assert not fresh.holders(ipv6.SERVICE)
         first.pxectl("cluster", "set", "service=")
         assert "no IPv6 service address" in first.pxectl("subnet", "add", "lab6", ipv6.SUBNET).stderr
         assert "no IPv6 subnet is known to be on" in first.pxectl("boot", "explain", "52:54:00:6c:06:01", "--ipv6", check=False).stderr

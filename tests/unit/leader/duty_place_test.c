@@ -192,6 +192,8 @@ static void a_node_without_ipv6_gets_only_ipv4_addresses(void **state)
 	put.object_case = PXE__PUT__OBJECT_SETTINGS;
 	put.settings = &settings;
 	kit_expect(kit, kit_put(kit, &put), V(OK), "");
+	assert_int_equal(look(&watch), 0); /* there is no IPv6 subnet yet */
+	assert_int_equal(kit_subnet(kit, "lab6", "2001:db8:20::", 64, NULL), V(OK));
 	for (unsigned i = 0; i < SIGHT_NODES; i++)
 		watch.sight.status[i].ip6_disabled = true;
 	assert_int_equal(look(&watch), 0);
