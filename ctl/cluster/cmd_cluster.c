@@ -61,17 +61,15 @@ static int cmd_cluster_token_create(struct ctl *ctl, const struct invocation *in
 /* For who looks at the tables of a switch or router. */
 static void show_service_macs(const struct ctl *ctl, const Pxe__Settings *settings)
 {
-	char line[TEXT_IP4_BYTES + TEXT_MAC_BYTES + 8];
+	char line[TEXT_IP_BYTES + TEXT_MAC_BYTES + 8];
 	uint8_t mac[SERVICE_MAC_BYTES];
 
 	if (!toggle_is_on(settings->service_mac, DEFAULT_SERVICE_MAC))
 		return;
 	for (size_t i = 0; i < settings->n_service_ip; i++) {
-		uint32_t address = msg_ip4_get(settings->service_ip[i]);
-		if (address == 0)
-			continue; /* an IPv6 address has no MAC address of its own */
+		ipaddr address = msg_ip_get(settings->service_ip[i]);
 		service_mac(settings->cluster_id.data, settings->cluster_id.len, address, mac);
-		snprintf(line, sizeof line, "%s for %s", TEXT_MAC(mac), TEXT_IP4(address));
+		snprintf(line, sizeof line, "%s for %s", TEXT_MAC(mac), TEXT_IP(address));
 		show_pair(ctl, "service-mac", line);
 	}
 }

@@ -377,8 +377,7 @@ static bool is_nodes(const struct doctor *doctor, const struct neighbour_answer 
 	const uint8_t *mac = answer->mac;
 	uint8_t own[SERVICE_MAC_BYTES];
 
-	service_mac(
-		doctor->conf->cluster_id, sizeof doctor->conf->cluster_id, ip_v4(answer->ip), own);
+	service_mac(doctor->conf->cluster_id, sizeof doctor->conf->cluster_id, answer->ip, own);
 	if (memcmp(own, mac, sizeof own) == 0)
 		return true;
 	for (size_t i = 0; i < status->n_nodes; i++) {

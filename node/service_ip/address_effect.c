@@ -83,7 +83,7 @@ bool address_effect_remove(struct address_service *service, const struct hold_ef
 			strerror(-status));
 	slot->stuck = status < 0;
 	if (status == 0)
-		address_macs_leave(service->macs, ip_v4(ip));
+		address_macs_leave(service->macs, ip);
 	(void)hold_on_done(&service->hold, &remove, status, address_now_ms());
 	return status == 0;
 }
@@ -94,7 +94,7 @@ static bool add_address(struct address_service *service, const struct hold_effec
 	ipaddr ip = ip_read(effect->ip, effect->ip_bytes);
 	if (!hold_is_in_time(&service->hold, effect, address_now_ms()))
 		return true;
-	address_macs_take(service->macs, ip_v4(ip));
+	address_macs_take(service->macs, ip);
 	int status = address_netlink_put(service->netlink, ip, HOLD_LIFETIME_S);
 	if (status < 0)
 		on_refused(service, effect->slot, ip, status);

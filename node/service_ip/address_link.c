@@ -150,26 +150,21 @@ void address_link_follow_list(struct address_service *service)
 	}
 }
 
-/* Hardware addresses that move with the IPv4 addresses. */
+/* Hardware addresses that move with the service addresses. */
 void address_link_step_macs(struct address_service *service)
 {
-	ipaddr ips[HOLD_SLOTS_MAX];
-	size_t count = 0;
-	for (size_t i = 0; i < service->listed_count; i++)
-		if (!ip_is6(service->listed[i]))
-			ips[count++] = service->listed[i];
 	const struct address_macs_input input = {.now_ms = address_now_ms(),
 		.interface_index = service->link.index,
 		.has_link = service->link.is_up,
-		.ips = ips,
-		.count = count};
+		.ips = service->listed,
+		.count = service->listed_count};
 	if (service->macs == NULL || service->link.index == 0 ||
 		!address_macs_step(service->macs, &input))
 		return;
 	for (unsigned i = 0; i < HOLD_SLOTS_MAX; i++) {
 		if (!service->slot[i].held)
 			continue;
-		address_macs_take(service->macs, ip_v4(service->slot[i].ip));
+		address_macs_take(service->macs, service->slot[i].ip);
 		address_neighbour_announce(service->neighbour, service->slot[i].ip);
 	}
 }

@@ -7,8 +7,8 @@
 #include "node/service_ip/hold.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
-#include "proto/msg/msg_ip.h"
-#include "proto/wire/arp.h"
+#include "proto/msg/msg_settings.h"
+#include "proto/wire/neighbour.h"
 
 #include <arpa/inet.h>
 #include <assert.h>
@@ -39,19 +39,20 @@ struct address_macs {
 	int fd;              /* asks, and holds what the interface takes in; -1: not needed yet */
 	int interface_index; /* that fd and table are for */
 	uint8_t trial_mac[SERVICE_MAC_BYTES];
+	bool is_trial6; /* the node has only IPv6 */
 	struct address_trial trial;
 	bool is_wanted;
 	enum mac_use use;
 	struct address_mac list[HOLD_SLOTS_MAX]; /* that the table has */
 	size_t count;
 	/* Frames for their hardware addresses are taken in; 0: none. */
-	uint32_t taken[HOLD_SLOTS_MAX];
+	ipaddr taken[HOLD_SLOTS_MAX];
 	uint64_t looked_ms, refused_ms; /* 0: it was not */
 };
 
 struct frame {
 	struct ether_header head;
-	uint8_t body[ARP_BYTES];
+	uint8_t body[NEIGHBOUR_BYTES_MAX];
 } __attribute__((packed));
 
 struct address_macs *address_macs_new(
@@ -80,7 +81,7 @@ static int change_intake(const struct address_macs *macs, const uint8_t mac[6], 
 	return setsockopt(macs->fd, SOL_PACKET, option, &request, sizeof request) < 0 ? -errno : 0;
 }
 
-static const struct address_mac *mac_of(const struct address_macs *macs, uint32_t ip)
+static const struct address_mac *mac_of(const struct address_macs *macs, ipaddr ip)
 {
 	for (size_t i = 0; i < macs->count; i++)
 		if (macs->list[i].ip == ip)
@@ -89,9 +90,9 @@ static const struct address_mac *mac_of(const struct address_macs *macs, uint32_
 }
 
 /* Its place in `taken`, or a free one; there is one for each service address. */
-static uint32_t *place_of(struct address_macs *macs, uint32_t ip)
+static ipaddr *place_of(struct address_macs *macs, ipaddr ip)
 {
-	uint32_t *free_one = NULL;
+	ipaddr *free_one = NULL;
 	for (size_t i = 0; i < HOLD_SLOTS_MAX; i++) {
 		if (macs->taken[i] == ip)
 			return &macs->taken[i];
@@ -101,21 +102,21 @@ static uint32_t *place_of(struct address_macs *macs, uint32_t ip)
 	return free_one;
 }
 
-void address_macs_take(struct address_macs *macs, uint32_t ip)
+void address_macs_take(struct address_macs *macs, ipaddr ip)
 {
 	if (macs == NULL || macs->use == MAC_UNUSED)
 		return;
 	const struct address_mac *known = mac_of(macs, ip);
-	uint32_t *place = place_of(macs, ip);
+	ipaddr *place = place_of(macs, ip);
 	if (known == NULL || place == NULL || *place == ip)
 		return;
 	if (change_intake(macs, known->mac, PACKET_ADD_MEMBERSHIP) == 0)
 		*place = ip;
 }
 
-void address_macs_leave(struct address_macs *macs, uint32_t ip)
+void address_macs_leave(struct address_macs *macs, ipaddr ip)
 {
-	uint32_t *place = macs == NULL ? NULL : place_of(macs, ip);
+	ipaddr *place = macs == NULL ? NULL : place_of(macs, ip);
 	if (place == NULL || *place != ip)
 		return;
 	const struct address_mac *known = mac_of(macs, ip);
@@ -145,8 +146,9 @@ static int open_socket(struct address_macs *macs)
 	uint8_t *mac = macs->trial_mac;
 	if (settings == NULL || self == NULL)
 		return -EAGAIN;
-	service_mac(settings->cluster_id.data, settings->cluster_id.len,
-		ip_hash(msg_ip_get(self->serve_ip)), mac);
+	ipaddr own_ip = msg_ip_get(self->serve_ip);
+	macs->is_trial6 = ip_is6(own_ip);
+	service_mac(settings->cluster_id.data, settings->cluster_id.len, own_ip, mac);
 	uint32_t high =
 		(uint32_t)mac[0] << 24 | (uint32_t)mac[1] << 16 | (uint32_t)mac[2] << 8 | mac[3];
 	uint32_t low = (uint32_t)mac[4] << 8 | mac[5];
@@ -160,7 +162,7 @@ static int open_socket(struct address_macs *macs)
 	};
 	const struct sock_fprog program = {ARRAY_COUNT(code), code};
 	const struct sockaddr_ll address = {.sll_family = AF_PACKET,
-		.sll_protocol = htons(ARP_ETHERTYPE),
+		.sll_protocol = htons(neighbour_ethertype(macs->is_trial6)),
 		.sll_ifindex = macs->interface_index};
 	macs->fd = socket(AF_PACKET, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (macs->fd < 0)
@@ -174,31 +176,35 @@ static int open_socket(struct address_macs *macs)
 	return result;
 }
 
-static void ask(const struct address_macs *macs, uint32_t ip)
+/* The reply to an IPv6 probe would go to all nodes, so that request has a source address. */
+static void ask(const struct address_macs *macs, ipaddr ip)
 {
-	const struct arp_packet packet = arp_probe(macs->trial_mac, ip);
-	struct frame frame = {.head.ether_type = htons(ARP_ETHERTYPE)};
-	memset(frame.head.ether_dhost, 0xff, sizeof frame.head.ether_dhost);
+	struct neighbour_message message = neighbour_probe(macs->trial_mac, ip);
+	struct frame frame = {.head.ether_type = htons(neighbour_ethertype(ip_is6(ip)))};
+	if (ip_is6(ip))
+		message.sender_ip = ip6_link_local(macs->trial_mac);
 	memcpy(frame.head.ether_shost, macs->trial_mac, sizeof frame.head.ether_shost);
-	arp_encode(&packet, frame.body);
-	(void)send(macs->fd, &frame, sizeof frame, MSG_DONTWAIT); /* one of several */
+	size_t bytes = neighbour_encode(&message, frame.body, frame.head.ether_dhost);
+	(void)send(macs->fd, &frame, sizeof frame.head + bytes, MSG_DONTWAIT); /* one of several */
 }
 
 static bool is_answered(const struct address_macs *macs)
 {
 	struct frame frame;
-	struct arp_packet packet;
+	struct neighbour_message message;
 	bool answered = false;
 	ssize_t bytes;
 	while ((bytes = recv(macs->fd, &frame, sizeof frame, MSG_DONTWAIT)) >= 0)
-		if (bytes == (ssize_t)sizeof frame &&
-			arp_decode(frame.body, sizeof frame.body, &packet) == ARP_OK)
-			answered = answered || packet.op == ARP_REPLY;
+		if (bytes > (ssize_t)sizeof frame.head &&
+			neighbour_decode(macs->is_trial6, frame.body,
+				(size_t)bytes - sizeof frame.head, frame.head.ether_shost,
+				&message))
+			answered = answered || message.is_reply;
 	return answered;
 }
 
-/* The full members; those that are up and have an IPv4 address are in ret_ips. */
-static size_t nodes_of(const struct address_macs *macs, uint32_t ret_ips[MODEL_MEMBERS_MAX],
+/* The full members; those that are up and have an address of the trial's family are in ret_ips. */
+static size_t nodes_of(const struct address_macs *macs, ipaddr ret_ips[MODEL_MEMBERS_MAX],
 	struct address_trial_input *trial)
 {
 	struct replica_view view;
@@ -214,8 +220,8 @@ static size_t nodes_of(const struct address_macs *macs, uint32_t ret_ips[MODEL_M
 		trial->turn += member->id < view.self;
 		if (!view.member[i].live)
 			trial->all_live = false;
-		else if (msg_ip4_get(member->serve_ip) != 0)
-			ret_ips[count++] = msg_ip4_get(member->serve_ip);
+		else if (msg_member_ip(member, macs->is_trial6) != 0)
+			ret_ips[count++] = msg_member_ip(member, macs->is_trial6);
 	}
 	trial->can_ask = count > 0;
 	return count;
@@ -247,11 +253,11 @@ static void tell_trial(const struct address_macs *macs)
 static void try_network(struct address_macs *macs, const struct address_macs_input *input)
 {
 	struct address_trial_input trial = {.now_ms = input->now_ms, .has_link = input->has_link};
-	uint32_t nodes[MODEL_MEMBERS_MAX];
+	ipaddr nodes[MODEL_MEMBERS_MAX];
 	const struct address_trial before = macs->trial;
-	size_t count = nodes_of(macs, nodes, &trial);
 	if (macs->fd < 0 && open_socket(macs) < 0)
 		return;
+	size_t count = nodes_of(macs, nodes, &trial);
 	trial.heard = is_answered(macs);
 	if (address_trial_step(&macs->trial, &trial))
 		for (size_t i = 0; i < count; i++)
@@ -300,9 +306,9 @@ static bool set_table(
 	const Pxe__Settings *settings = model_settings(replica_model(macs->replica));
 	struct address_mac list[HOLD_SLOTS_MAX] = {0};
 	for (size_t i = 0; i < input->count; i++) {
-		list[i].ip = ip_v4(input->ips[i]);
-		service_mac(settings->cluster_id.data, settings->cluster_id.len,
-			ip_v4(input->ips[i]), list[i].mac);
+		list[i].ip = input->ips[i];
+		service_mac(settings->cluster_id.data, settings->cluster_id.len, input->ips[i],
+			list[i].mac);
 	}
 	int result = address_mac_table_set(
 		macs->interface, list, use == MAC_UNUSED ? 0 : input->count, use == MAC_SHOWN);

@@ -1,6 +1,6 @@
 /* node/service_ip/address_mac.h: service addresses with hardware addresses of their own.
  *
- * Some boot programs (GRUB 2.06) ask by ARP once and send to that hardware address ever after.
+ * Some boot programs (GRUB 2.06) resolve the address once and send to that hardware address ever after.
  * Where the cluster's setting service-mac says so, it therefore moves with the service address: the
  * next holder's announcement teaches the switches where it is now, and those machines go on.
  *
@@ -27,7 +27,7 @@ struct address_macs_input {
 	uint64_t now_ms;
 	int interface_index;
 	bool has_link;
-	const ipaddr *ips; /* IPv4 service addresses; at most HOLD_SLOTS_MAX */
+	const ipaddr *ips; /* service addresses; at most HOLD_SLOTS_MAX */
 	size_t count;
 };
 
@@ -40,8 +40,8 @@ struct address_macs *address_macs_new(
 bool address_macs_step(struct address_macs *macs, const struct address_macs_input *input);
 /* This machine is about to have the address, or has it: frames to its hardware address are taken
  * in. Cheap when they are already. Here and below NULL is allowed, and `ip` may be 0. */
-void address_macs_take(struct address_macs *macs, uint32_t ip);
-void address_macs_leave(struct address_macs *macs, uint32_t ip);
+void address_macs_take(struct address_macs *macs, ipaddr ip);
+void address_macs_leave(struct address_macs *macs, ipaddr ip);
 Pxe__ServiceMacLack address_macs_lack(const struct address_macs *macs);
 /* The table goes, too. */
 void address_macs_free(struct address_macs *macs);

@@ -3,7 +3,7 @@
  *
  * A service address stays a plain address of the site's interface, as sockets, routes and the
  * kernel's clock over it know it. Only at the edge of that interface the table `netdev pxecluster`
- * of nftables changes frames: what leaves from a service address, ARP too, bears its hardware
+ * of nftables changes frames: what leaves from a service address, ARP and neighbour discovery too, bears its hardware
  * address; what comes for that one is taken as if it had come for the interface's own. Both only
  * while this machine has the address, which is asked of the kernel for each frame: what a dead
  * daemon left in the table does nothing.
@@ -23,7 +23,7 @@
 #include <stdint.h>
 
 struct address_mac {
-	uint32_t ip; /* host order */
+	ipaddr ip;
 	uint8_t mac[SERVICE_MAC_BYTES];
 };
 

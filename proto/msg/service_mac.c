@@ -6,16 +6,15 @@
 #include <assert.h>
 #include <string.h>
 
-void service_mac(const uint8_t *cluster_id, size_t cluster_id_bytes, uint32_t ip,
+void service_mac(const uint8_t *cluster_id, size_t cluster_id_bytes, ipaddr ip,
 	uint8_t ret_mac[SERVICE_MAC_BYTES])
 {
 	struct sha256 *state = sha256_new();
-	uint8_t address[4], hash[SHA256_BYTES];
+	uint8_t address[IP_BYTES_MAX], hash[SHA256_BYTES];
 
 	assert(cluster_id != NULL || cluster_id_bytes == 0);
-	msg_ip4_put(ip, address);
 	sha256_update(state, cluster_id, cluster_id_bytes);
-	sha256_update(state, address, sizeof address);
+	sha256_update(state, address, ip_write(ip, address));
 	sha256_finish(state, hash);
 	ret_mac[0] = 0x02; /* one machine's, locally administered */
 	memcpy(ret_mac + 1, hash, SERVICE_MAC_BYTES - 1);
@@ -29,7 +28,7 @@ bool service_mac_is_one(const Pxe__Settings *settings, const uint8_t mac[SERVICE
 		return false;
 	for (size_t i = 0; i < settings->n_service_ip; i++) {
 		service_mac(settings->cluster_id.data, settings->cluster_id.len,
-			msg_ip4_get(settings->service_ip[i]), known);
+			msg_ip_get(settings->service_ip[i]), known);
 		if (memcmp(known, mac, sizeof known) == 0)
 			return true;
 	}

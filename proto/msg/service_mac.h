@@ -9,6 +9,7 @@
 #ifndef PROTO_MSG_SERVICE_MAC_H
 #define PROTO_MSG_SERVICE_MAC_H
 
+#include "proto/base/ip.h"
 #include "proto/msg/records.pb-c.h"
 #include <stdbool.h>
 #include <stddef.h>
@@ -16,8 +17,7 @@
 
 #define SERVICE_MAC_BYTES 6
 
-/* ip in host order. */
-void service_mac(const uint8_t *cluster_id, size_t cluster_id_bytes, uint32_t ip,
+void service_mac(const uint8_t *cluster_id, size_t cluster_id_bytes, ipaddr ip,
 	uint8_t ret_mac[SERVICE_MAC_BYTES]);
 /* Has one of the cluster's service addresses this hardware address, whether it is used or not? */
 bool service_mac_is_one(const Pxe__Settings *settings, const uint8_t mac[SERVICE_MAC_BYTES]);

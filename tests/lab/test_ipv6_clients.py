@@ -8,9 +8,9 @@ from pathlib import Path
 import ipv6
 import pytest
 
-from lab import PREFIX6, Client, run, spawn, wait_for
+from lab import PREFIX6, Client, run, spawn, wait_for, wait_without
 
-LEASE_S = 12
+LEASE_S = 40  # networkd lets its timers run up to 10 s late
 FAR = "2001:db8:78::"
 DNS = f"{PREFIX6}2"
 HOOK = """#!/bin/sh
@@ -105,13 +105,13 @@ def wait_renewed(systems):
     """Until the lifetime of each address has grown."""
     least = {system: system.seconds_left() for system in systems}
 
-    def renewed():
+    def waiting():
         for system, before in list(least.items()):
             least[system] = system.seconds_left()
             if least[system] > before + 1:
                 del least[system]
-        return not least
-    wait_for("every client to renew", renewed)
+        return [f"{system.host.name}: {(system.host.dir / 'log').read_text()[-1000:]}" for system in least]
+    wait_without("every client to renew", waiting)
 
 
 def leases(node):
@@ -125,7 +125,7 @@ def test_each_gets_its_derived_address_and_the_name_server(lab, systems):
     assert leases(lab.nodes[2]) == {system.host.mac: system.address for system in systems}
 
 
-@pytest.mark.promise("P3")
+@pytest.mark.full
 def test_each_renews_after_the_leader_is_killed(healthy, systems):
     healthy.leader().kill()
     wait_renewed(systems)
@@ -136,5 +136,4 @@ def test_each_renews_after_the_leader_is_killed(healthy, systems):
 def test_each_renews_with_one_node_alone(healthy, systems):
     for node in healthy.nodes[:2]:
         node.kill(signal.SIGKILL)
-    wait_renewed(systems)
     wait_renewed(systems)

@@ -102,7 +102,7 @@ def test_scripts_name_the_nodes_by_ipv6(lab):
     for server in (node.ip6, f"{link_local_of(lab, node)}%25eth0"):
         script = curl(ns, f"http://[{server}]/boot.ipxe").stdout
         assert "# host a, profile os" in script and f"set node0 http://[{ipv6.SERVICE}]:80\n" in script
-        assert "10.77." not in script and "fe80" not in script
+        assert "10.77." not in script and "fe80:" not in script
     assert f'set node0="(tftp,[{ipv6.SERVICE}])"' in curl(ns, f"tftp://[{node.ip6}]/grub/grub.cfg").stdout
     assert curl(ns, f"http://[{node.ip6}]/t/answers").stdout == (
         f"a {ipv6.derived(MAC)} http://[{ipv6.SERVICE}]:80/phone-home/{MAC.replace(':', '-')}\n")

@@ -25,8 +25,10 @@ def storm():
         remove(name)
 
 
-@pytest.mark.parametrize("stage", STAGES["uefi"])
-def test_the_boot_completes_by_itself(storm, stage):
-    row = storm.one("uefi", stage, "kill")
+@pytest.mark.parametrize(("client", "stage"), [*(("uefi", stage) for stage in STAGES["uefi"]), ("uefi-grub", "kernel")])
+def test_the_boot_completes_by_itself(storm, client, stage):
+    """GRUB resolves its server's MAC address only once, so it needs the virtual one."""
+    storm.normal[client] = storm.normal["uefi"]
+    row = storm.one(client, stage, "kill")
     assert "node" in row, f"the boot never reached this stage: {row}"
     assert not row["wrong"], f"{row['wrong']}\n{row['words']}"

@@ -292,7 +292,7 @@ def test_ipv6_is_refused_while_the_way_back_is_open(lab):
         for node in lab.nodes[:2]:
             done = node.exec(lab.new / "ctl" / "pxectl", "--dir", node.conf, "--node", node.name, "subnet", "add", "lab6", "2001:db8:77::/64",
                              check=False)
-            assert done.returncode != 0 and "upgrade" in done.stderr, done
+            assert done.returncode != 0 and "0.3.0 or newer on all nodes" in done.stderr, done
     assert "lab6" not in lab.nodes[0].pxectl("subnet", "list").stdout
 
 
