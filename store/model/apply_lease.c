@@ -449,8 +449,12 @@ static Pxe__Verdict lease_bind_chosen(
 {
 	ipaddr hint = msg_ip_get(bind->ip);
 	bool is_renewed = false;
-	if (!bind->create && model_subnet_on_link(a->model, asker->link, hint) != NULL) {
-		Pxe__Verdict verdict = lease_bind(a, *asker, bind, hint, &is_renewed);
+	const Pxe__Subnet *subnet = model_subnet_on_link(a->model, asker->link, hint);
+	Pxe__Bind chosen = *bind;
+	if (!bind->create && subnet != NULL) {
+		/* An isolated node may have leased any of the client's derived addresses [P6]. */
+		chosen.create = model_is_derived_for(a->model, subnet, asker->who, hint);
+		Pxe__Verdict verdict = lease_bind(a, *asker, &chosen, hint, &is_renewed);
 		if (verdict == PXE__VERDICT__VERDICT_RESERVE || (verdict == OK && is_renewed))
 			return verdict;
 		a->result->detail[0] = '\0';
@@ -458,7 +462,6 @@ static Pxe__Verdict lease_bind_chosen(
 	ipaddr ip = apply_choose(a, asker, hint);
 	if (ip == 0)
 		return apply_choose_none(a, asker);
-	Pxe__Bind chosen = *bind;
 	chosen.create = true;
 	return lease_bind(a, *asker, &chosen, ip, &is_renewed);
 }
