@@ -62,7 +62,8 @@ static bool explain_none(
 	else if (mode == PXE__DHCP_MODE__DHCP_PROXY)
 		boot_explain_line(explanation, "lease", "dhcp=proxy",
 			"none, another server assigns the address");
-	else if (mode == PXE__DHCP_MODE__DHCP_OFF && subnet->dhcpv6 == PXE__SUBNET_DHCP6__SUBNET_DHCP6_OFF)
+	else if (mode == PXE__DHCP_MODE__DHCP_OFF &&
+		 subnet->dhcpv6 == PXE__SUBNET_DHCP6__SUBNET_DHCP6_OFF)
 		boot_explain_line(explanation, "lease", "dhcpv6=off", "none, DHCPv6 is off");
 	else if (mode == PXE__DHCP_MODE__DHCP_OFF)
 		boot_explain_line(explanation, "lease", "dhcp=off", "none, DHCP is off");
