@@ -99,8 +99,9 @@ def cut_off(node):
     node.lab.partition([node], others(node.lab, node))
 
 
-@pytest.mark.parametrize("loss", [kill, drain, cut_off])
+@pytest.mark.parametrize("loss", [drain, cut_off, kill])
 def test_the_address_moves_and_never_has_two_owners(lab, machine, capsys, loss):
+    """The kill comes last: a node that has just restarted may get an address and lose it again, which is a second move."""
     old = holder(lab, SERVICE)
     ping(machine)
     with Watch(machine, [SERVICE]) as watch:
