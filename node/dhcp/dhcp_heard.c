@@ -4,14 +4,14 @@
 #include <assert.h>
 #include <string.h>
 
-/* A machine answers for itself by any of its ports. */
+/* A machine answers ARP by any of its ports. An IPv6 address belongs to one port. */
 static bool is_of_client(const struct dhcp_step *step, const uint8_t mac[6])
 {
 	const struct dhcp_request *request = step->request;
 	if (request->mac_bytes == 6 && memcmp(request->mac, mac, 6) == 0)
 		return true;
 	const Pxe__Host *machine = model_machine_of(step->view->model, &step->who);
-	for (size_t i = 0; machine != NULL && i < machine->n_mac; i++)
+	for (size_t i = 0; machine != NULL && !request->is6 && i < machine->n_mac; i++)
 		if (machine->mac[i].len == 6 && memcmp(machine->mac[i].data, mac, 6) == 0)
 			return true;
 	return false;

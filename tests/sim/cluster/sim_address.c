@@ -523,6 +523,10 @@ void sim_address_turn_end(struct sim_node *node)
 
 void sim_address_start(struct sim_node *node)
 {
+	/* What the last process left in the kernel during a hand-over stays exempt. */
+	for (unsigned i = 0; i < SIM_SERVICES_MAX; i++)
+		if (!has_waited(node, &node->interface[i]))
+			node->interface[i].entitled_until_us = 0;
 	node->hold = (struct hold){0};
 	node->looked_serial = UINT64_MAX;
 	node->go_at = node->go_count = 0;
