@@ -54,6 +54,7 @@ struct dhcp_held {
 	bool is6;
 	bool stranger; /* see dhcp_hold_mark_stranger() */
 	bool bootp;    /* of a client that keeps what it gets for ever */
+	bool renews;   /* DHCPv6: a RENEW or REBIND, which must not get the verdict on a REQUEST */
 	bool merged;   /* BIND: the client asked again after what was proposed */
 };
 

@@ -52,6 +52,8 @@ static uint64_t enter(struct dhcp_step *step, enum dhcp_purpose purpose, ipaddr 
 		dhcp_wait_for_quorum(step);
 		return 0;
 	}
+	bool renews = step->is6 && (step->request->stage == DHCP_STAGE_RENEWING ||
+					   step->request->stage == DHCP_STAGE_REBINDING);
 	struct dhcp_held *held = dhcp_hold_find(&engine->pending, step->request, purpose);
 	bool stale = held != NULL && step->view->boot_ms - held->added_ms >= DHCP_GIVE_UP_MS;
 	if (stale) {
@@ -61,7 +63,8 @@ static uint64_t enter(struct dhcp_step *step, enum dhcp_purpose purpose, ipaddr 
 	if (held != NULL) {
 		bool bootp = step->request->stage == DHCP_STAGE_BOOTP;
 		bool same = purpose == DHCP_PURPOSE_OFFER ||
-			    (held->wanted_ip == wanted_ip && held->bootp == bootp);
+			    (held->wanted_ip == wanted_ip && held->bootp == bootp &&
+				    held->renews == renews);
 		dhcp_step_drop(step, same ? DHCP_COUNT_MERGED : DHCP_COUNT_DROP_CLIENT_BUSY);
 		if (same) {
 			dhcp_hold_update(&engine->pending, held, step->input, step->arrival_ms);
@@ -84,6 +87,7 @@ static uint64_t enter(struct dhcp_step *step, enum dhcp_purpose purpose, ipaddr 
 	if (!known)
 		dhcp_hold_mark_stranger(&engine->pending, held);
 	held->wanted_ip = wanted_ip;
+	held->renews = renews;
 	held->arrival_ms = step->arrival_ms;
 	held->give_up_ms = step->give_up_ms;
 	held->rounds = step->rounds;
