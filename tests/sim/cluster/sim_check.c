@@ -400,7 +400,8 @@ void sim_check_moved_away(struct sim *sim, struct sim_node *node, struct sim_cli
 {
 	const struct sim_address *address = sim_address(sim, client->ip);
 
-	if (!is_excused(address) && sim_check_holds(sim, client, client->ip) &&
+	/* A survivor may know only another lease of the client, which it granted in isolation. */
+	if (!sim->recovered && !is_excused(address) && sim_check_holds(sim, client, client->ip) &&
 		!has_another_fixed(node, client, client->ip))
 		fail(sim, SIM_OTHER_ADDRESS, client, client->ip,
 			"node %u moves client %u away from it", node->at + 1, client->at);
