@@ -1,6 +1,7 @@
 """People with keys and roles use pxectl from machines that are no nodes; what they changed is remembered."""
 
 import contextlib
+import itertools
 import re
 import shutil
 import signal
@@ -171,8 +172,12 @@ def test_the_api_key_changes_and_who_uses_pxectl_notices_nothing(healthy, client
     assert rita.pxectl("cluster", "rotate-key", "--end-old", check=False).returncode == 6
 
     # who was away for all of that is told what to do
-    done = wait_for("the old key to end", lambda: (lambda d: d.returncode == 3 and d)(away.pxectl("status", check=False)))
-    assert "pxectl --server-key 'KEY' status" in done.stderr, done
+    # A request that a node still accepts returns the new key, so each attempt uses a copy of the context.
+    copies = (twin(away, f"away-{number}") for number in itertools.count())
+    for node in healthy.nodes:
+        wait_for(f"{node.name} to refuse the old key", lambda n=node: next(copies).pxectl("--endpoint", n.ip, "status", check=False).returncode == 3)
+    done = away.pxectl("status", check=False)
+    assert done.returncode == 3 and "pxectl --server-key 'KEY' status" in done.stderr, done
     assert "healthy" in away.pxectl("--server-key", newest, "status").stdout
     assert "healthy" in away.pxectl("status").stdout
 
