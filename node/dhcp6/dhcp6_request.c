@@ -1,7 +1,6 @@
 #include "node/dhcp6/dhcp6_request.h"
 
 #include "proto/base/array.h"
-#include "proto/base/sha256.h"
 #include "proto/base/text.h"
 #include "store/model/lookup_ip6.h"
 #include <string.h>
@@ -137,17 +136,8 @@ static void make_client_id(struct dhcp6_request *request)
 static void identify_by_duid(struct dhcp6_request *request, uint8_t prefix)
 {
 	struct dhcp_request *common = &request->common;
-	size_t size = common->client_id.len;
-	uint8_t digest[SHA256_BYTES];
-	common->client[0] = prefix;
-	if (size < MODEL_CLIENT_MAX) {
-		memcpy(common->client + 1, request->client_id, size);
-	} else {
-		sha256_of(request->client_id, size, digest);
-		size = MODEL_CLIENT_MAX - 1;
-		memcpy(common->client + 1, digest, size);
-	}
-	common->client_bytes = (uint8_t)(1 + size);
+	common->client_bytes =
+		(uint8_t)model_client_of_duid(prefix, common->client_id, common->client);
 }
 
 static void parse_identity(
