@@ -89,7 +89,7 @@ enum dhcp_count {
 	DHCP_COUNT_BOOTP_SENT,
 	DHCP_COUNT_PROXY,       /* answers about booting alone */
 	DHCP_COUNT_PROBED,      /* addresses that were asked for before their first OFFER */
-	DHCP_COUNT_PROBE_TAKEN, /* of those, the ones that a stranger answered for */
+	DHCP_COUNT_PROBE_TAKEN, /* of those, the ones that another device answered */
 	DHCP_COUNT_PROBE_LATE,  /* verdicts that nobody waited for any more */
 	DHCP_COUNT_COUNT,
 };

@@ -47,7 +47,7 @@
 /* So long after the log found no free address in a subnet, clients that the cluster does not know
  * are refused there without asking it again. */
 #define DHCP_FULL_MS       100
-#define DHCP_REFUSED_MS    30000 /* a client's refusals are told once in this time */
+#define DHCP_REFUSED_MS    30000 /* a client's refusals are reported once in this time */
 #define DHCP_REFUSED_SLOTS 1024
 #define DHCP_REFUSED_BURST 20 /* refusals told in that time, of all clients together */
 /* An OFFER is repeated without the log if it holds for so much longer. */
