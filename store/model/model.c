@@ -193,6 +193,7 @@ static Pxe__Verdict model_apply_op(struct apply *a)
 	case PXE__COMMAND__OP_VAULT_SHARE: return apply_vault_share(a, command->vault_share);
 	case PXE__COMMAND__OP_SECRET_PUT: return apply_secret_put(a, command->secret_put);
 	case PXE__COMMAND__OP_SECRET_REMOVE: return apply_secret_remove(a, command->secret_remove);
+	case PXE__COMMAND__OP_BOOT_GIVE:
 	case PXE__COMMAND__OP__NOT_SET:
 	case _PXE__COMMAND__OP__CASE_IS_INT_SIZE:
 	default: break;
