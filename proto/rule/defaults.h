@@ -22,12 +22,15 @@
 #define DEFAULT_KNOWN_PERCENT          10
 #define DEFAULT_UNKNOWN_PER_S          2500
 #define DEFAULT_API_PORT               7443
+#define DEFAULT_HTTPS_PORT             443
 
 #define DEFAULT_PROBE               true
 #define DEFAULT_SYSLOG              false
 #define DEFAULT_NFS                 true
 #define DEFAULT_BOOT_INTERFACE_ONLY false
 #define DEFAULT_API                 false
+#define DEFAULT_HTTPS               false
+#define DEFAULT_HTTPS_BOOT          false
 #define DEFAULT_SERVICE_MAC         false
 
 /* Quirks. */

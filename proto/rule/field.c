@@ -129,9 +129,15 @@ static const struct field fields[] = {
 	{OF(PROFILE), "server_name", "server_name", "server-name", FIELD_TEXT, .value = "NAME",
 		.level = 3, .help = "server host name in DHCP replies (the sname field); or none"},
 	{OF(PROFILE), "chain", "chain", "chain", FIELD_WORD,
-		.value = "default|ipxe|grub|shim|pxelinux",
+		.value = "default|ipxe|grub|shim|pxelinux|wimboot",
 		.help = "boot loader that starts the kernel: ipxe (default), grub, shim (Secure "
-			"Boot), pxelinux"},
+			"Boot), pxelinux, wimboot (the kernel is a Windows PE image)"},
+	{OF(PROFILE), "shim", "shim", "shim", FIELD_TEXT, .value = "PATH", .level = 3,
+		.help = "shim of the kernel's distribution, in the image, which verifies the kernel "
+			"under Secure Boot; or none"},
+	{OF(PROFILE), "uki", "uki", "uki", FIELD_BOOL, .level = 3,
+		.help = "the kernel is a unified kernel image, which takes no arguments, initrd or "
+			"seed"},
 	{OF(PROFILE), "ends", "ends", "ends", FIELD_WORD, .value = "address|report", .level = 3,
 		.help = "what ends a one-time boot: the system's first DHCP request (default), or "
 			"the report of an installer"},
@@ -153,6 +159,13 @@ static const struct field fields[] = {
 	{OF(PROFILE), "templates", "templates", "template", FIELD_TEMPLATES,
 		.help = "file generated for each machine, at http://NODE/t/MAC/NAME; "
 			"NAME=none removes it"},
+	{OF(PROFILE), "seed", "seed", "seed", FIELD_NAMES, .max = RULE_SEED_MAX,
+		.value = "NAME,NAME", .level = 3,
+		.help = "templates that the machine receives as files in its last initrd; only "
+			"these may use {{secret.NAME}}; or none"},
+	{OF(PROFILE), "secrets_by", "secrets_by", "secrets-by", FIELD_WORD, .value = "any|https",
+		.level = 3,
+		.help = "transport by which secrets may be delivered: any (default), or only https"},
 
 	/* ---- hosts */
 	{OF(HOST), "mac", "mac", "mac", FIELD_MACS, .max = RULE_MACS_MAX,
@@ -212,6 +225,10 @@ static const struct field fields[] = {
 		.help = "variable for scripts and templates: {{vars.NAME}}; NAME= removes it"},
 	{OF(SUBNET) | OF(GROUP) | OF(HOST), "more_args", "args+", "more-args", FIELD_ARGS,
 		.help = "kernel arguments added to the profile's; or none"},
+	{OF(GROUP) | OF(HOST), "https_boot", "https_boot", "https-boot", FIELD_TOGGLE,
+		YES_NO_OR(DEFAULT_HTTPS_BOOT), .level = 3,
+		.help = "HTTP Boot firmware gets an https:// URL; it must trust the certificate "
+			"from: cluster ca --machines"},
 	{OF(HOST), "ignore", "ignore", "ignore", FIELD_BOOL,
 		.help = "never respond to this machine"},
 	{OF(SUBNET), NULL, "pools", NULL, .type = FIELD_ELSEWHERE},
@@ -252,6 +269,11 @@ static const struct field fields[] = {
 		FIELD_TOGGLE, YES_NO_OR(DEFAULT_BOOT_INTERFACE_ONLY), .level = 3,
 		.help = "HTTP, TFTP and NFS serve boot content only on each node's boot interface; "
 			"new clusters start with yes"},
+	{OF(SETTINGS), "https", "https", "https", FIELD_TOGGLE, YES_NO_OR(DEFAULT_HTTPS), .level = 3,
+		.help = "boot content is also served by HTTPS, and clients that support it use it"},
+	{OF(SETTINGS), "https_port", "https_port", "https-port", FIELD_NUMBER, 1, 65535, "PORT",
+		.preset = DEFAULT_HTTPS_PORT, .level = 3,
+		.help = "port for boot content by HTTPS; or default"},
 	{OF(SETTINGS), "api", "api", "api", FIELD_TOGGLE, YES_NO_OR(DEFAULT_API), .level = 2,
 		.help = "the nodes serve the HTTP API, for other tools"},
 	{OF(SETTINGS), "api_port", "api_port", "api-port", FIELD_NUMBER, 1, 65535, "PORT",

@@ -29,6 +29,7 @@
 #define RULE_PREFIX6_MAX         126
 #define RULE_VARS_MAX            64        /* of one object */
 #define RULE_INITRDS_MAX         16        /* of one profile */
+#define RULE_SEED_MAX            16        /* files in the seed of one profile */
 #define RULE_DELAY_MAX_MS        10000     /* before an answer */
 #define RULE_LEASE_MAX_S         31536000u /* a year */
 #define RULE_TIME_LIMIT_MIN_S    5u        /* of an installation */
@@ -69,6 +70,8 @@ struct rule {
 #define RULE_LEVEL_OTHER_SERVERS 3
 /* The level that brought IPv6. */
 #define RULE_LEVEL_IP6 3
+/* The level that brought secrets in templates, seeds, shims, wimboot and HTTPS for machines. */
+#define RULE_LEVEL_TRUST 3
 
 /* Does the state have this level? If not, records that `what` needs it. */
 bool rule_has_level(struct rule *rule, uint32_t level, const char *what);
@@ -139,6 +142,16 @@ bool rule_vars(struct rule *rule, const char *what, Pxe__Variable *const *vars, 
 /* rule_profile.c: are there kernel arguments that the programs of the profile's chain would change?
  * What is filled in for a machine is judged then. */
 bool rule_profile_args(struct rule *rule, const Pxe__Profile *profile);
+/* rule_seed.c: does a template of the profile's seed use {{secret.NAME}}? */
+bool rule_profile_uses_secrets(const Pxe__Profile *profile);
+/* rule_seed.c: call on_name for each use of a secret in the seed, until it returns false. A name
+ * may repeat. Returns false if on_name did. */
+bool rule_profile_each_secret(
+	const Pxe__Profile *profile, bool (*on_name)(void *ctx, const char *name), void *ctx);
+/* rule_seed.c: is this template part of the profile's seed? */
+bool rule_profile_seeds(const Pxe__Profile *profile, const char *template_name);
+/* rule_seed.c: check the seed, the secrets, the shim and the kind of kernel. */
+void rule_profile_trust(struct rule *rule, const Pxe__Profile *profile);
 /* rule_profile.c: kernel arguments, a template of one line; may be empty. */
 bool rule_args(struct rule *rule, const char *args);
 /* Program paths by architecture, none twice. `profile` is their owner; NULL: the cluster is. */

@@ -18,6 +18,7 @@
 struct rule_names {
 	struct rule *rule;
 	const char *what;
+	bool is_seed; /* the text may use secrets */
 	bool is_good;
 };
 
@@ -39,18 +40,27 @@ static bool rule_template_name(
 	if (template_name_is_known(name) &&
 		rule_has_level(names->rule, template_name_level(name), tag))
 		return true;
+	bool is_secret = template_name_secret(name) != NULL &&
+			 rule_has_level(names->rule, RULE_LEVEL_TRUST, tag);
+	if (is_secret && names->is_seed)
+		return true;
 	names->is_good = false;
+	if (is_secret)
+		return rule_refuse(names->rule,
+			"%s, line %u: {{%s}} is allowed only in a template that the profile lists "
+			"in its seed (--seed), because anyone can fetch other texts",
+			names->what, place.line, name);
 	rule_refuse(names->rule,
 		"%s, line %u: there is no {{%s}}; write your own variables as {{vars.NAME}}",
 		names->what, place.line, rule_is_printable_name(name) ? name : "...");
 	return false;
 }
 
-static bool rule_template(struct rule *rule, const char *what, const char *text)
+static bool rule_template(struct rule *rule, const char *what, const char *text, bool is_seed)
 {
 	char error[120];
 	struct template_place place;
-	struct rule_names names = {.rule = rule, .what = what, .is_good = true};
+	struct rule_names names = {.rule = rule, .what = what, .is_seed = is_seed, .is_good = true};
 	int err = template_check(text, &place, error, sizeof(error));
 	if (rule->level != 0 && rule->level < RULE_LEVEL_QUOTING) {
 		bool is_valid_later = err == 0;
@@ -67,7 +77,8 @@ static bool rule_template(struct rule *rule, const char *what, const char *text)
 bool rule_args(struct rule *rule, const char *args)
 {
 	static const char what[] = "kernel arguments";
-	return rule_text(rule, what, args, RULE_ARGS_MAX, false) && rule_template(rule, what, args);
+	return rule_text(rule, what, args, RULE_ARGS_MAX, false) &&
+	       rule_template(rule, what, args, false);
 }
 
 /* Text without its tags; each leaves a letter in its place. */
@@ -116,7 +127,8 @@ static bool rule_one_template(struct rule *rule, const Pxe__Profile *profile, si
 	}
 	snprintf(what, sizeof(what), "template %s", template->name);
 	return rule_text(rule, what, template->text, TEMPLATE_BYTES_MAX, true) &&
-	       rule_template(rule, what, template->text);
+	       rule_template(
+		       rule, what, template->text, rule_profile_seeds(profile, template->name));
 }
 
 /* Texts that are filled in for each machine. */
@@ -135,7 +147,7 @@ static size_t rule_profile_scripts(struct rule *rule, const Pxe__Profile *profil
 		rule_at(rule, texts[i].field, 0);
 		sum += strlen(texts[i].text);
 		if (rule_text(rule, texts[i].what, texts[i].text, TEMPLATE_BYTES_MAX, true))
-			rule_template(rule, texts[i].what, texts[i].text);
+			rule_template(rule, texts[i].what, texts[i].text, false);
 	}
 	return sum;
 }
@@ -231,6 +243,19 @@ static void rule_profile_end(struct rule *rule, const Pxe__Profile *profile, con
 		RULE_TIME_LIMIT_MIN_S, RULE_TIME_LIMIT_MAX_S);
 }
 
+static void rule_profile_chain(struct rule *rule, const Pxe__Profile *profile, const char *what)
+{
+	if (profile->chain >= PXE__CHAIN__CHAIN_DEFAULT &&
+		profile->chain <= PXE__CHAIN__CHAIN_PXELINUX)
+		return;
+	if (profile->chain == PXE__CHAIN__CHAIN_WIMBOOT &&
+		rule_has_level(rule, RULE_LEVEL_TRUST, "chain wimboot"))
+		return;
+	rule_refuse(rule_at(rule, "chain", 0),
+		"chain %d of %s is not known: use ipxe, grub, shim, pxelinux or default",
+		(int)profile->chain, what);
+}
+
 bool rule_profile(struct rule *rule, const void *object)
 {
 	const Pxe__Profile *profile = object;
@@ -245,11 +270,8 @@ bool rule_profile(struct rule *rule, const void *object)
 	rule_profile_files(rule, profile);
 	rule_profile_servers(rule, profile);
 	rule_profile_texts(rule, profile);
-	if (profile->chain < PXE__CHAIN__CHAIN_DEFAULT ||
-		profile->chain > PXE__CHAIN__CHAIN_PXELINUX)
-		rule_refuse(rule_at(rule, "chain", 0),
-			"chain %d of %s is not known: use ipxe, grub, shim, pxelinux or default",
-			(int)profile->chain, what);
+	rule_profile_chain(rule, profile, what);
+	rule_profile_trust(rule, profile);
 	rule_profile_end(rule, profile, what);
 	rule_vars(rule_at(rule, "vars", 0), what, profile->vars, profile->n_vars);
 	rule_owner(rule_at(rule, "owner", 0), profile->owner);

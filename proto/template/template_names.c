@@ -52,20 +52,31 @@ const struct template_name *template_name_at(size_t index)
 	return index < ARRAY_COUNT(names) ? &names[index] : NULL;
 }
 
-const char *template_name_variable(const char *name)
+/* The identifier that follows `prefix`; NULL: the name does not have that form. */
+static const char *name_after(const char *prefix, const char *name)
 {
-	size_t bytes;
+	size_t bytes = strlen(prefix);
 
 	assert(name != NULL);
-	if (strncmp(name, "vars.", 5) != 0)
+	if (strncmp(name, prefix, bytes) != 0)
 		return NULL;
-	name += 5;
+	name += bytes;
 	bytes = strlen(name);
 	if (bytes == 0 || bytes > NAMES_VARIABLE_MAX ||
 		strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") !=
 			bytes)
 		return NULL;
 	return name;
+}
+
+const char *template_name_variable(const char *name)
+{
+	return name_after("vars.", name);
+}
+
+const char *template_name_secret(const char *name)
+{
+	return name_after("secret.", name);
 }
 
 bool template_name_is_known(const char *name)

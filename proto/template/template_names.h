@@ -23,5 +23,8 @@ bool template_name_is_known(const char *name);
 uint32_t template_name_level(const char *name);
 /* "disk" of "vars.disk"; NULL: not of that form. */
 const char *template_name_variable(const char *name);
+/* "token" of "secret.token", which is spelt like a variable; NULL: not of that form. Such a name is
+ * not "known": only the templates of a profile's seed may use it. */
+const char *template_name_secret(const char *name);
 
 #endif

@@ -101,6 +101,8 @@ enum state_level {
 	STATE_LEVEL_PLAIN_TEXTS = 3,
 	/* Addresses may be IPv6. Below this level, 16 bytes are not an address. */
 	STATE_LEVEL_IP6 = 3,
+	/* A one-time boot may receive secrets [P9]; hosts take their own secrets with them. */
+	STATE_LEVEL_SECRETS = 3,
 };
 
 /* The highest level that this program knows. */

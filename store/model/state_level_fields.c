@@ -54,6 +54,16 @@ static const struct state_level_item items[] = {
 	{&pxe__once__descriptor, "reported", 3, false, NULL},
 	{&pxe__boot_end_kind__descriptor, "BOOT_END_PROGRESS", 3, false, NULL},
 	{&pxe__boot_end_kind__descriptor, "BOOT_END_SILENT", 3, false, NULL},
+	{&pxe__chain__descriptor, "CHAIN_WIMBOOT", 3, false, "chain wimboot"},
+	{&pxe__command__descriptor, "boot_give", 3, false, NULL},
+	{&pxe__boot_claim__descriptor, "ip", 3, false, NULL},
+	{&pxe__boot_end__descriptor, "boot", 3, false, NULL},
+	{&pxe__boot_end__descriptor, "armed_ms", 3, false, NULL},
+	{&pxe__once__descriptor, "secrets", 3, false, NULL},
+	{&pxe__once__descriptor, "claimed_ip", 3, false, NULL},
+	{&pxe__once__descriptor, "given_ms", 3, false, NULL},
+	{&pxe__once__descriptor, "given_ip", 3, false, NULL},
+	{&pxe__once__descriptor, "given_by", 3, false, NULL},
 };
 
 const struct state_level_table state_level_table = {items, ARRAY_COUNT(items), true};
