@@ -38,6 +38,7 @@
 #define ADMIN_WEB_REST 9
 
 struct admin;
+struct boot_tls;
 struct image_intake;
 struct image_puller;
 struct timeline_service;
@@ -60,6 +61,7 @@ struct admin_config {
 	struct power *power;                /* NULL: machines are not switched */
 	const char *interface;              /* that machines are woken on */
 	struct hook_service *hooks;         /* NULL: no webhooks */
+	const struct boot_tls *tls;         /* kept current by its owner; NULL: no HTTPS */
 	struct image_intake *intake;        /* NULL: pushes are refused */
 	struct image_puller *puller;        /* NULL: nothing to verify */
 	struct boot_lists lists;            /* files of large images */

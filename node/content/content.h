@@ -36,6 +36,7 @@
 #ifndef NODE_CONTENT_CONTENT_H
 #define NODE_CONTENT_CONTENT_H
 
+#include "node/boot/boot_tls.h"
 #include "node/content/content_claim.h"
 #include "node/content/content_hot.h"
 #include "node/content/content_verify.h"
@@ -73,6 +74,7 @@ struct content_request {
 	bool claim_tried;  /* a CONTENT_CLAIM was dealt with: there is no second one */
 	bool list_awaited; /* the same of a CONTENT_AWAITED */
 	bool by_tftp;      /* boot programs ask so, and hardly any system */
+	bool by_https;     /* over TLS; local_port is 0 then */
 	bool takes_bytes;  /* a small file may come as bytes */
 	const char *body;  /* of a POST, a string; else NULL */
 	bool body_is_form; /* "a=b&c=d" */
@@ -144,6 +146,7 @@ struct content_nodes {
 	bool isolated;
 	size_t live_count;
 	uint64_t live[MODEL_MEMBERS_MAX]; /* members that serve; without ourselves or with */
+	struct boot_tls tls;
 };
 /* The loop tells it when it changes, and may tell it again. Any thread. */
 void content_source_set_nodes(struct content_source *source, const struct content_nodes *nodes);

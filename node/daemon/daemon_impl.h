@@ -117,6 +117,7 @@ struct daemon {
 	struct image_puller *puller;
 	struct content_source *content;
 	struct http_server *http;
+	struct boot_tls tls; /* also on a witness */
 	struct nfs_server *nfs;
 	struct nfs_readers *readers;         /* at any node; also on a witness */
 	unsigned renewals;                   /* of their leases, under way (daemon_lease.h) */

@@ -188,7 +188,8 @@ static int open_dhcp(struct daemon *daemon)
 		.interface = daemon->conf.interface,
 		.self = daemon->conf.id,
 		.serve_ip = daemon->conf.serve_ip,
-		.http_port = daemon->conf.http_port};
+		.http_port = daemon->conf.http_port,
+		.tls = &daemon->tls};
 	int rc = dhcp_server_open(&config, &daemon->dhcp, daemon->error, sizeof daemon->error);
 
 	if (rc == 0 && !ip_is6(config.serve_ip))
@@ -246,6 +247,7 @@ static int open_admin(struct daemon *daemon)
 		.dns = daemon->dns,
 		.interface = daemon->conf.interface,
 		.hooks = daemon->hooks,
+		.tls = &daemon->tls,
 		.self = daemon->conf.id,
 		.socket_path = daemon->conf.socket_path,
 		.api_address = daemon->conf.api_address,

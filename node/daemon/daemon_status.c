@@ -115,7 +115,7 @@ void daemon_status_send_now(void *ctx)
 
 void daemon_status_update_content(struct daemon *daemon, const struct replica_view *view)
 {
-	struct content_nodes nodes = {.live_count = 0};
+	struct content_nodes nodes = {.tls = daemon->tls};
 	struct dhcp_isolation isolation;
 
 	if (daemon->content == NULL)

@@ -35,7 +35,8 @@ struct dhcp_service_config {
 	uint64_t self;                 /* member id */
 	ipaddr serve_ip;               /* ours, host order: TFTP and HTTP, raw answers */
 	uint16_t http_port;
-	struct observed *observed; /* borrowed; may be NULL */
+	const struct boot_tls *tls; /* borrowed, and kept current by its owner; may be NULL */
+	struct observed *observed;  /* borrowed; may be NULL */
 	void *ctx;
 	void (*send)(void *ctx, const struct dhcp_reply *reply); /* borrowed for the call */
 	void (*event)(void *ctx, const struct event *event);

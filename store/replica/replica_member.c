@@ -127,6 +127,7 @@ void replica_set_status(struct replica *r, const Pxe__PeerStatus *status)
 	uint64_t place_serial = model_place_serial(r->model);
 	if (status->stopping != r->status.stopping || status->serving != r->status.serving ||
 		status->isolated != r->status.isolated ||
+		status->https_port != r->status.https_port ||
 		status->held_slots != r->status.held_slots ||
 		status->segment_evidence != r->status.segment_evidence ||
 		status->barred_slots != r->status.barred_slots ||
@@ -168,6 +169,8 @@ void replica_set_status(struct replica *r, const Pxe__PeerStatus *status)
 	r->status.dhcp6_relayed = status->dhcp6_relayed;
 	r->status.ip6_disabled = status->ip6_disabled;
 	r->status.unrouted_subnet = status->unrouted_subnet;
+	r->status.https_port = status->https_port;
+	r->status.https_fault = status->https_fault;
 	r->status.dns_from_ms = status->dns_from_ms;
 	r->status.dns_until_ms = status->dns_until_ms;
 	r->status.dns_trouble = status->dns_trouble;
