@@ -300,11 +300,14 @@ class Machine:
     """A virtual machine that boots from the segment. Its firmware: bios (with iPXE as the card's ROM), uefi (PXE), uefi-http (HTTP
     Boot) or uefi-secure (PXE, with Microsoft's keys). Its console is a serial line; some programs want a screen, too.
     families: the versions of IP that UEFI boots by: "4", "6" or "46".
+    ovmf: the directory of the UEFI firmware. variables: the file that its variables start from. rom: the card's ROM under BIOS.
+    qemu: more arguments for QEMU.
     other_disks: they come before `disk` on the bus, and the firmware does not boot them.
     first: it runs before everything else on this host. GRUB learns how fast its clock runs from a single millisecond: who takes the
     processor away just then makes its timeouts last several times as long."""
 
-    def __init__(self, lab, name, mac, firmware, memory=None, disk=None, screen=False, first=False, other_disks=(), families="4"):
+    def __init__(self, lab, name, mac, firmware, memory=None, disk=None, screen=False, first=False, other_disks=(), families="4",
+                 ovmf="/usr/share/OVMF", variables=None, rom=None, qemu=()):
         self.lab = lab
         self.name = name
         self.mac = mac
@@ -314,6 +317,10 @@ class Machine:
         self.screen = screen
         self.first = first
         self.families = families
+        self.ovmf = ovmf
+        self.variables = variables
+        self.rom = rom
+        self.qemu = qemu
         self.memory = memory or (256 if firmware == "bios" else 512)
         self.serial = lab.dir / f"{name}.serial"
         self.tap = f"t{name}"[:15]
@@ -329,9 +336,10 @@ class Machine:
         uuid = f"77654321-0123-4567-89ab-{self.mac.replace(':', '')}"
         words = ["qemu-system-x86_64", "-accel", "tcg,thread=multi", "-m", str(self.memory), "-display", "none",
                  "-monitor", "none", "-no-reboot", "-nodefaults", "-uuid", uuid, "-serial", f"file:{self.serial}",
-                 "-netdev", f"tap,id=n0,ifname={self.tap},script=no,downscript=no"]
+                 "-netdev", f"tap,id=n0,ifname={self.tap},script=no,downscript=no", *map(str, self.qemu)]
         if self.firmware == "bios":
-            words += ["-machine", "pc,graphics=off", "-device", f"virtio-net-pci,netdev=n0,mac={self.mac},bootindex=1"]
+            rom = f",romfile={self.rom}" if self.rom else ""
+            words += ["-machine", "pc,graphics=off", "-device", f"virtio-net-pci,netdev=n0,mac={self.mac},bootindex=1{rom}"]
         else:
             words += self.uefi_words()
         if self.screen:
@@ -348,11 +356,12 @@ class Machine:
         secure = self.firmware == "uefi-secure"
         code, template = ("CODE_4M.secboot", "VARS_4M.ms") if secure else ("CODE_4M", "VARS_4M")
         variables = self.lab.dir / f"{self.name}.vars"
-        shutil.copyfile(f"/usr/share/OVMF/OVMF_{template}.fd", variables)
+        shutil.copyfile(self.variables or f"{self.ovmf}/OVMF_{template}.fd", variables)
         words = ["-machine", "q35,smm=on" if secure else "q35",
-                 "-drive", f"if=pflash,format=raw,unit=0,readonly=on,file=/usr/share/OVMF/OVMF_{code}.fd",
+                 "-drive", f"if=pflash,format=raw,unit=0,readonly=on,file={self.ovmf}/OVMF_{code}.fd",
                  "-drive", f"if=pflash,format=raw,unit=1,file={variables}",
-                 "-device", f"virtio-net-pci,romfile=,netdev=n0,mac={self.mac},bootindex=1"]
+                 "-device", f"virtio-net-pci,romfile=,netdev=n0,mac={self.mac},bootindex=1",
+                 "-device", "virtio-rng-pci"]  # OVMF since 2024.05 has no network stack without a source of random numbers
         if secure:
             words += ["-global", "driver=cfi.pflash01,property=secure,value=on"]
         # As a machine's first network boot, this OVMF's HTTP Boot over IPv6 fails before it sends anything, so PXE stays before it.

@@ -5,9 +5,10 @@ import contextlib
 import guest6
 import ipv6
 import pytest
-from conftest import GUEST, ROOT
+from conftest import GUEST
+from packaged import push_ipxe
 
-from lab import run, wait_for, wait_machines
+from lab import wait_for, wait_machines
 
 pytestmark = pytest.mark.vm
 
@@ -102,7 +103,7 @@ def test_one_node_alone_boots_a_new_machine(healthy):
 
 @pytest.mark.full
 def test_the_ipxe_of_debian_13(healthy):
-    healthy.nodes[0].pxectl("image", "push", "ipxe", run(ROOT / "tests" / "debian-ipxe", "trixie", timeout=600).stdout.strip())
+    push_ipxe(healthy, "trixie")
     with without_ipv4(healthy):
         boot(healthy, {declare(healthy, firmware, "ipxe"): "ipxe" for firmware in ("uefi", "uefi-http")})
 

@@ -1,10 +1,11 @@
 """The iPXE of Debian 12 and 13, in both DHCP modes. Under UEFI the newer one runs autoexec.ipxe, which names no machine, instead of using DHCP."""
 
 import pytest
-from conftest import GUEST, ROOT
+from conftest import GUEST
 from modes import addresses_of, both_modes
+from packaged import push_ipxe
 
-from lab import run, wait_for, wait_machines
+from lab import wait_for, wait_machines
 
 pytestmark = [pytest.mark.vm, pytest.mark.full, both_modes]
 
@@ -19,10 +20,6 @@ def site(lab):
                     "--args", "console=ttyS0 phone={{phone_home}} booted={{profile}}/{{name}}")
     node.pxectl("cluster", "set", "profile=default")
     return lab
-
-
-def use_ipxe(lab, suite):
-    lab.nodes[0].pxectl("image", "push", "ipxe", run(ROOT / "tests" / "debian-ipxe", suite, timeout=600).stdout.strip(), timeout=120)
 
 
 def declare(lab, firmware, *options):
@@ -54,7 +51,7 @@ def boot(lab, profiles):
 
 @pytest.mark.parametrize("suite", ["bookworm", "trixie"])
 def test_each_machine_boots_its_own_profile(healthy, site, suite):
-    use_ipxe(site, suite)
+    push_ipxe(site, suite)
     bios, uefi, http = (declare(site, firmware, "--profile", "own") for firmware in ("bios", "uefi", "uefi-http"))
     site.nodes[0].pxectl("boot", "once", uefi.name, "once")
     boot(site, {bios: "own", uefi: "once", http: "own"})
@@ -62,6 +59,6 @@ def test_each_machine_boots_its_own_profile(healthy, site, suite):
 
 
 def test_a_group_that_matches_a_dhcp_option_applies_although_ipxe_asks_for_autoexec(healthy, site):
-    use_ipxe(site, "trixie")
+    push_ipxe(site, "trixie")
     site.nodes[0].pxectl("group", "add", "by-class", "--match", "user-class=iPXE", "--profile", "matched")
     boot(site, {declare(site, "uefi"): "matched"})
