@@ -150,11 +150,14 @@ static void merge_declined(struct apply *a, const struct merge_entry *entry)
 	apply_lease_quarantine(a, entry->ip, merge_subnet(a, entry), entry->record);
 }
 
-/* A client that has the address by the cluster's word declined it long ago, or will again. */
+/* The cluster's lease or offer may be newer than the DECLINE, and it is a promise [P4]. If the
+ * address is still in use, the client declines it again. */
 static void merge_declined_known(struct apply *a, const struct merge_entry *entry)
 {
-	if (entry->record != NULL && entry->record->state == BOUND &&
-		a->now_ms < entry->record->expires_ms)
+	const struct lease_record *record = entry->record;
+	bool keeps_offers = state_level_is(a->model, STATE_LEVEL_MERGE_KEEPS_OFFERS);
+	if (record != NULL && a->now_ms < record->expires_ms &&
+		(record->state == BOUND || (keeps_offers && record->state == OFFERED)))
 		return;
 	merge_declined(a, entry);
 }

@@ -74,6 +74,8 @@ enum state_level {
 	/* Not of what is applied, but the leader and each member must agree on it: reserves are sized
 	 * so that nearly all of a pool can be leased while a member is down. */
 	STATE_LEVEL_USABLE_POOLS = 3,
+	/* A DECLINE that an isolated node received does not end an outstanding offer. */
+	STATE_LEVEL_MERGE_KEEPS_OFFERS = 3,
 	/* A host can be renamed (HostRename). */
 	STATE_LEVEL_RENAMES = 3,
 	/* Not of what is applied, but any leader must know it: webhooks have the group "power". */

@@ -323,6 +323,19 @@ static void test_r6_a_declined_address_goes_into_quarantine(void **state)
 	kit_fini(&kit);
 }
 
+static void test_r6_an_old_decline_does_not_end_an_offer(void **state)
+{
+	(void)state;
+	struct kit kit;
+	kit_init_three(&kit);
+	assert_int_equal(kit_host(&kit, "n07", 7, 0, "10.0.0.17"), V(OK));
+	assert_int_equal(kit_offer(&kit, 7, 0), V(OK));
+	assert_int_equal(kit_merge(&kit, 2, 7, IP(17), 0, 0, true), V(OK));
+	assert_int_equal(kit_state(&kit, IP(17)), S(OFFERED));
+	assert_int_equal(kit_bind(&kit, 7, IP(17), 0, true), V(OK));
+	kit_fini(&kit);
+}
+
 static void test_r6_an_extension_lasts_no_longer_than_promised(void **state)
 {
 	(void)state;
@@ -758,6 +771,7 @@ int main(void)
 		cmocka_unit_test(test_r6_a_lease_of_the_reserve_becomes_an_ordinary_one),
 		cmocka_unit_test(test_r6_entries_of_others_blocks_are_stale),
 		cmocka_unit_test(test_r6_a_declined_address_goes_into_quarantine),
+		cmocka_unit_test(test_r6_an_old_decline_does_not_end_an_offer),
 		cmocka_unit_test(test_r6_an_extension_lasts_no_longer_than_promised),
 		cmocka_unit_test(test_r6_a_release_is_undone_by_an_extension),
 		cmocka_unit_test(test_r6_a_lease_of_an_unknown_end_outlives_a_decline),
