@@ -140,10 +140,9 @@ static bool is_in_reach(const struct dhcp_step *step, ipaddr ip)
 static bool is_certain(const struct dhcp_step *step, ipaddr ip)
 {
 	const struct dhcp_view *view = step->view;
-	enum dhcp_stage stage = step->request->stage;
 	uint64_t restored_ms = model_restored_ms(view->model);
 	struct lease lease;
-	if (stage == DHCP_STAGE_RENEWING || stage == DHCP_STAGE_REBINDING || restored_ms == 0 ||
+	if (dhcp_request_renews(step->request) || restored_ms == 0 ||
 		model_block_of(view->model, ip) != NULL)
 		return true;
 	return model_lease_of_ip(view->model, ip, &lease) && lease.started_ms > restored_ms &&

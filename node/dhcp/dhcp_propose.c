@@ -45,8 +45,7 @@ static struct dhcp_proposal *begin_decline(struct dhcp_step *step, uint64_t tick
 
 static bool is_renewal6(const struct dhcp_step *step)
 {
-	enum dhcp_stage stage = step->request->stage;
-	return step->is6 && (stage == DHCP_STAGE_RENEWING || stage == DHCP_STAGE_REBINDING);
+	return step->is6 && dhcp_request_renews(step->request);
 }
 
 /* A place among the pending ones; 0: none is free, or the client's earlier proposal stands for this

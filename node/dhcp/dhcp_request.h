@@ -61,6 +61,12 @@ static inline ProtobufCBinaryData dhcp_request_borrow(const uint8_t *data, size_
 	return (ProtobufCBinaryData){size, (uint8_t *)(uintptr_t)data};
 }
 
+/* The client extends a lease that it is using. */
+static inline bool dhcp_request_renews(const struct dhcp_request *request)
+{
+	return request->stage == DHCP_STAGE_RENEWING || request->stage == DHCP_STAGE_REBINDING;
+}
+
 /* A name from the wire goes to the log and to screens, so it is kept only if it fits and is
  * printable ASCII. */
 void dhcp_request_set_hostname(struct dhcp_request *request, const char *name);

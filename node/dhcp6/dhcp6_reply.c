@@ -103,7 +103,6 @@ static void put_old_addresses(
 static void put_own_ia(
 	const struct dhcp_step *step, const struct dhcp_plan *plan, struct dhcp6_builder *builder)
 {
-	enum dhcp_stage stage = step->request->stage;
 	uint32_t renew_s = 0, rebind_s = 0;
 	if (plan->ip != 0)
 		dhcp_terms_times(plan->subnet, plan->lease_s,
@@ -112,7 +111,7 @@ static void put_own_ia(
 		builder, DHCP6_IA_NA, dhcp6_step_request(step)->ia.iaid, renew_s, rebind_s);
 	if (plan->ip != 0)
 		dhcp6_build_address(builder, plan->ip, plan->lease_s, plan->lease_s);
-	if (stage == DHCP_STAGE_RENEWING || stage == DHCP_STAGE_REBINDING)
+	if (dhcp_request_renews(step->request))
 		put_old_addresses(step, plan->ip, builder);
 	if (plan->ip == 0)
 		dhcp6_build_status(builder, DHCP6_NO_ADDRS_AVAIL, plan->why);
