@@ -298,7 +298,7 @@ def make_disk(path):
 
 class Machine:
     """A virtual machine that boots from the segment. Its firmware: bios (with iPXE as the card's ROM), uefi (PXE), uefi-http (HTTP
-    Boot) or uefi-secure (PXE, with Microsoft's keys). Its console is a serial line; some programs want a screen, too.
+    Boot), or with Microsoft's keys uefi-secure (PXE) and uefi-secure-http. Its console is a serial line; some programs want a screen, too.
     families: the versions of IP that UEFI boots by: "4", "6" or "46".
     ovmf: the directory of the UEFI firmware. variables: the file that its variables start from. rom: the card's ROM under BIOS.
     qemu: more arguments for QEMU.
@@ -353,7 +353,7 @@ class Machine:
 
     def uefi_words(self):
         """OVMF instead of SeaBIOS, with variables of its own; without the card's ROM, whose iPXE would take the card from it."""
-        secure = self.firmware == "uefi-secure"
+        secure = self.firmware.startswith("uefi-secure")
         code, template = ("CODE_4M.secboot", "VARS_4M.ms") if secure else ("CODE_4M", "VARS_4M")
         variables = self.lab.dir / f"{self.name}.vars"
         shutil.copyfile(self.variables or f"{self.ovmf}/OVMF_{template}.fd", variables)
@@ -366,7 +366,7 @@ class Machine:
             words += ["-global", "driver=cfi.pflash01,property=secure,value=on"]
         # As a machine's first network boot, this OVMF's HTTP Boot over IPv6 fails before it sends anything, so PXE stays before it.
         disabled = {"IPv4Support": "4" not in self.families, "IPv6PXESupport": "6" not in self.families,
-                    "IPv4PXESupport": "4" not in self.families or self.firmware == "uefi-http"}
+                    "IPv4PXESupport": "4" not in self.families or self.firmware.endswith("-http")}
         for name in (name for name, is_disabled in disabled.items() if is_disabled):
             words += ["-fw_cfg", f"name=opt/org.tianocore/{name},string=n"]
         return words

@@ -39,7 +39,7 @@ def declare(lab, machine, profile, *options, in_subnet=None):
     Firmware that is to use HTTP Boot gets no file for PXE, which it tries first."""
     node = lab.nodes[0]
     match = ["--match", f"mac={machine.mac}", *(["--match", f"subnet={in_subnet}"] if in_subnet else [])]
-    if machine.firmware == "uefi-http":
+    if machine.firmware.endswith("-http"):
         node.pxectl("group", "add", f"{machine.name}-http", *match, "--boot", f"uefi-x64-http={profile}")
         node.pxectl("group", "add", machine.name, *match, "--match", "user-class=iPXE", "--profile", profile)
     elif in_subnet:
