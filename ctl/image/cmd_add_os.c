@@ -7,6 +7,9 @@
 #include "ctl/object/objects.h"
 #include "ctl/system/recipe_choose.h"
 #include "ctl/system/recipe_list.h"
+#include "ctl/system/recipe_secret.h"
+#include "proto/base/array.h"
+#include "proto/rule/rule.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -107,6 +110,58 @@ static bool asks_by_name(const struct add_os *add)
 	return add->word != NULL && strcmp(add->word, "opensuse") == 0 && add->answers == NULL;
 }
 
+static bool is_given_as_variable(const struct add_os *add, const char *name)
+{
+	size_t iterator = 0, bytes = strlen(name);
+	const char *text;
+
+	while ((text = command_next(add->in, "var", &iterator)) != NULL)
+		if (strncmp(text, name, bytes) == 0 && text[bytes] == '=' &&
+			text[bytes + 1] != '\0')
+			return true;
+	return false;
+}
+
+/* Those of --secret, and those of a replaced profile unless --var now gives their value. */
+static int choose_secrets(struct add_os *add)
+{
+	struct recipe_job *job = &add->job;
+	const struct recipe *recipe = job->match.recipe;
+	size_t iterator = 0;
+	const char *name;
+
+	while ((name = command_next(add->in, "secret", &iterator)) != NULL) {
+		if (strchr(name, '=') != NULL) {
+			return ctl_fail(add->ctl, CTL_USAGE,
+				"--secret takes only a name. Set the value with: pxectl secret set %.*s",
+				(int)strcspn(name, "="), name);
+		}
+		if (is_given_as_variable(add, name)) {
+			return ctl_fail(add->ctl, CTL_USAGE,
+				"%s is given with both --secret and --var: remove one", name);
+		}
+		ARRAY_PUSH(job->secrets.text, job->secrets.count, name);
+	}
+	if (job->replaced == NULL || !job->is_unattended)
+		return CTL_OK;
+	for (size_t i = 0; i < recipe->var_count; i++) {
+		name = recipe->vars[i].name;
+		if (recipe->vars[i].may_be_secret && recipe_secret_is_used(job->replaced, name) &&
+			!is_given_as_variable(add, name))
+			ARRAY_PUSH(job->secrets.text, job->secrets.count, name);
+	}
+	return CTL_OK;
+}
+
+static int read_level(struct add_os *add)
+{
+	const Pxe__ObjectList *settings;
+	int result = client_objects(add->ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &settings);
+
+	add->job.cluster_knows_shim = result == CTL_OK && settings->level >= RULE_LEVEL_TRUST;
+	return result;
+}
+
 static int make_profile(struct add_os *add)
 {
 	Pxe__Profile *profile = add->profile;
@@ -135,8 +190,13 @@ static int make_profile(struct add_os *add)
 		edit_set_text(&profile->owner, job->replaced->owner);
 		profile->chain = job->replaced->chain;
 		profile->own_ipxe = job->replaced->own_ipxe;
+		profile->secrets_by = job->replaced->secrets_by;
 	}
+	if (job->match.recipe->uses_wimboot)
+		profile->chain = PXE__CHAIN__CHAIN_WIMBOOT;
 	result = edit_option(add->ctl, add->in, &profile->base, "chain");
+	if (result == CTL_OK)
+		result = choose_secrets(add);
 	if (result == CTL_OK)
 		result = recipe_profile_make(job, profile);
 	return result == CTL_OK ? edit_option(add->ctl, add->in, &profile->base, "vars") : result;
@@ -178,6 +238,8 @@ static int add_profile(struct add_os *add)
 	if (result == CTL_OK)
 		result = read_answers(add);
 	if (result == CTL_OK)
+		result = read_level(add);
+	if (result == CTL_OK)
 		result = make_profile(add);
 	return result == CTL_OK ? put_profile(add) : result;
 }
@@ -207,6 +269,7 @@ static int cmd_profile_add_os(struct ctl *ctl, const struct invocation *in)
 		result = lists ? recipe_list(ctl, &add.recipes, add.word) : add_profile(&add);
 	pxe__profile__free_unpacked(add.profile, NULL);
 	free(add.answers);
+	free(add.job.secrets.text);
 	medium_fini(&add.image.medium);
 	recipe_set_fini(&add.recipes);
 	return result;
@@ -222,11 +285,14 @@ static const struct command_option add_os_options[] = {
 	{"preseed", "FILE", false, "same as --answers"},
 	{"args", "TEXT", false, "additional kernel arguments"},
 	{"var", "NAME=VALUE", true, "variable for the answer file; --list shows them"},
+	{"secret", "NAME", true,
+		"take this variable, such as root_password_hash, from the secret of the same name; "
+		"the answer file is then delivered only to the machine being installed"},
 	{"chain", "ipxe|grub|shim|pxelinux", false,
 		"the boot loader that starts the kernel; shim uses the medium's shim, if the "
 		"recipe names one"},
 	{"replace", NULL, false,
-		"replace the profile if it exists, keeping its image, chain and variables"},
+		"replace the profile if it exists, keeping its image, chain, variables and secrets"},
 	{"recipe", "DIR", false,
 		"use the recipe in this directory, or prefer the recipes below it"},
 	{"list", NULL, false, "list the recipes, or those for OS, with their variables"},
@@ -244,6 +310,7 @@ const struct command add_os_commands[] = {
 		"  pxectl image push debian-12 /usr/lib/debian-installer/images/12/amd64/text\n"
 		"  pxectl profile add-os install --image debian-12 "
 		"--var ssh_key=\"$(cat key.pub)\"\n"
+		"  pxectl profile add-os install --image debian-12 --secret root_password_hash\n"
 		"  pxectl profile add-os --list debian",
 		OPTIONS(add_os_options), cmd_profile_add_os},
 	{0},

@@ -56,18 +56,20 @@ struct recipe_var {
 	const char *name, *help;
 	const char *fallback; /* NULL: no default */
 	bool is_required;
+	bool may_be_secret; /* add-os --secret takes it from the secret of the same name */
 };
 
 struct recipe_template {
 	const char *name, *path, *text;
 };
 
-/* What goes into the profile: one part always, the other unless --ask is given. */
+/* What goes into the profile: one part always, one unless --ask is given, one with secrets. */
 struct recipe_part {
 	const char *args; /* may be NULL */
 	struct recipe_texts initrd;
 	struct recipe_template *templates;
 	size_t template_count;
+	struct recipe_texts seed; /* names of templates, of this part or an earlier one */
 };
 
 /* Optional texts are NULL when absent. */
@@ -83,12 +85,15 @@ struct recipe {
 	size_t release_count;
 	const char *refuse;
 
-	const char *kernel, *secure_boot;
+	const char *kernel, *secure_boot, *shim;
+	bool uses_wimboot;
 	struct recipe_pairs loaders, files;
 	struct recipe_value *values;
 	size_t value_count;
 	bool needs_iso;
 	struct recipe_part always, unattended;
+	struct recipe_part secrets;  /* its arguments replace those of `unattended` */
+	const char *secrets_refusal; /* why this system cannot take secrets */
 	bool has_unattended, ends_with_report;
 	uint32_t time_limit_s;
 	struct recipe_texts needs_one_of, sources;

@@ -62,6 +62,11 @@ static bool put_placeholder(const struct recipe_job *job, const char *name, stru
 		strbuf_add(out, job->match.release);
 		return true;
 	}
+	if (strcmp(name, "seed") == 0) {
+		for (size_t i = 0; i < recipe->secrets.seed.count; i++)
+			strbuf_printf(out, "%s%s", i > 0 ? " " : "", recipe->secrets.seed.text[i]);
+		return true;
+	}
 	assert(strcmp(name, "url") == 0); /* recipe_read() refuses other names */
 	strbuf_add(out, "{{image_url}}");
 	if (folder[0] != '\0') {

@@ -29,21 +29,22 @@ static json_t *recipe_json(const struct recipe *recipe)
 
 	for (size_t i = 0; i < recipe->var_count; i++) {
 		const struct recipe_var *var = &recipe->vars[i];
-		json_array_append_new(vars, json_pack("{s:s, s:s, s:s?, s:b}", "name", var->name,
-						    "help", or_empty(var->help), "default",
-						    var->fallback, "required", var->is_required));
+		json_array_append_new(
+			vars, json_pack("{s:s, s:s, s:s?, s:b, s:b}", "name", var->name, "help",
+				      or_empty(var->help), "default", var->fallback, "required",
+				      var->is_required, "secret", var->may_be_secret));
 	}
 	for (size_t i = 0; i < recipe->release_count; i++)
 		json_array_append_new(releases, json_string(recipe->releases[i].name));
 	return json_pack(
-		"{s:s, s:s, s:s, s:o, s:o, s:s, s:s, s:b, s:b, s:s, s:s, s:s, s:o, s:o, s:o}",
+		"{s:s, s:s, s:s, s:o, s:o, s:s, s:s, s:b, s:b, s:s, s:s, s:s, s:o, s:o, s:o, s:s}",
 		"name", recipe->name, "title", recipe->title, "folder", recipe->folder, "names",
 		texts_json(&recipe->names), "releases", releases, "kind", kind_of(recipe),
 		"refusal", or_empty(recipe->refuse), "reports", recipe->ends_with_report,
 		"needs_iso", recipe->needs_iso, "memory", or_empty(recipe->memory), "tried",
 		recipe_tried_word(recipe->tried), "tried_text", or_empty(recipe->tried_text),
 		"needs_one_of", texts_json(&recipe->needs_one_of), "vars", vars, "sources",
-		texts_json(&recipe->sources));
+		texts_json(&recipe->sources), "secrets_refusal", or_empty(recipe->secrets_refusal));
 }
 
 /* ---- text */
@@ -53,6 +54,8 @@ static void print_var(FILE *out, const struct recipe_var *var)
 	fprintf(out, "    %-20s %s", var->name, or_empty(var->help));
 	if (var->is_required)
 		fputs(" (required)", out);
+	if (var->may_be_secret)
+		fputs(" (may be a --secret)", out);
 	if (var->fallback != NULL && var->fallback[0] != '\0')
 		fprintf(out, " (default: %s)", var->fallback);
 	fputc('\n', out);
@@ -74,6 +77,8 @@ static void print_recipe(FILE *out, const struct recipe *recipe)
 	fputc('\n', out);
 	for (size_t i = 0; i < recipe->var_count; i++)
 		print_var(out, &recipe->vars[i]);
+	if (recipe->secrets_refusal != NULL)
+		fprintf(out, "  takes no secrets: %s\n", recipe->secrets_refusal);
 }
 
 int recipe_list(const struct ctl *ctl, const struct recipe_set *set, const char *word)

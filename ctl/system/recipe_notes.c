@@ -1,7 +1,9 @@
 /* What profile add-os prints after it has stored a profile. */
 #include "ctl/system/recipe_profile.h"
+#include "ctl/system/recipe_secret.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/suggest.h"
+#include "proto/rule/rule.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -75,7 +77,8 @@ static void note_needs_one(const struct recipe_job *job, const Pxe__Profile *pro
 	struct strbuf out = strbuf_over(list, sizeof list);
 
 	for (size_t i = 0; i < names->count; i++) {
-		if (is_set(profile, names->text[i]))
+		if (is_set(profile, names->text[i]) ||
+			recipe_secret_is_used(profile, names->text[i]))
 			return;
 		is_used = is_used || recipe_profile_uses(profile, names->text[i]);
 		strbuf_item(&out, " or ", "%s", names->text[i]);
@@ -124,6 +127,53 @@ static void note_unused(const struct recipe_job *job, const Pxe__Profile *profil
 	}
 }
 
+/* ---- secrets */
+
+static void note_exposed(const struct recipe_job *job, const Pxe__Profile *profile)
+{
+	const struct recipe *recipe = job->match.recipe;
+
+	for (size_t i = 0; i < recipe->var_count; i++) {
+		const char *name = recipe->vars[i].name;
+		if (!recipe->vars[i].may_be_secret)
+			continue;
+		if (is_set(profile, name) && recipe_profile_uses(profile, name)) {
+			ctl_note(job->ctl,
+				"note: %s is a variable, which %s can read. To protect it, run 'pxectl "
+				"secret set %s' and use --secret %s instead of --var",
+				name,
+				profile->n_seed > 0 ? "any viewer of the cluster"
+						    : "any host on the segment",
+				name, name);
+		} else if (job->replaced != NULL && is_set(job->replaced, name) &&
+			   recipe_secret_replaces(job, name)) {
+			ctl_note(job->ctl,
+				"note: the variable %s was removed. Its value was not protected, so "
+				"give the secret a new one",
+				name);
+		}
+	}
+}
+
+struct named_secrets {
+	const struct ctl *ctl;
+	const char *name[NOTES_VARS_MAX];
+	size_t count;
+	struct arena *arena;
+};
+
+static bool note_secret(void *ctx, const char *name)
+{
+	struct named_secrets *named = ctx;
+
+	for (size_t i = 0; i < named->count; i++)
+		if (strcmp(named->name[i], name) == 0)
+			return true;
+	ctl_note(named->ctl, "next: pxectl secret set %s   (unless it is set)", name);
+	named->name[named->count++] = arena_copy(named->arena, name, strlen(name));
+	return named->count < NOTES_VARS_MAX;
+}
+
 /* ---- the rest */
 
 static void note_files(const struct recipe_job *job, const Pxe__Profile *profile)
@@ -137,7 +187,8 @@ static void note_files(const struct recipe_job *job, const Pxe__Profile *profile
 			"name its URL: pxectl profile set %s --var iso_url=URL",
 			(int)strcspn(profile->image, "@"), profile->image, profile->name);
 	}
-	if (profile->chain == PXE__CHAIN__CHAIN_SHIM && profile->n_loaders == 0) {
+	if (profile->chain == PXE__CHAIN__CHAIN_SHIM && profile->n_loaders == 0 &&
+		profile->shim[0] == '\0') {
 		ctl_note(job->ctl,
 			"note: the profile uses the shim of image 'shim', not one from the medium. With "
 			"Secure Boot on, a shim starts only kernels signed by its own distribution");
@@ -201,7 +252,10 @@ void recipe_notes(const struct recipe_job *job, const Pxe__Profile *profile)
 	note_required(job, profile);
 	note_needs_one(job, profile);
 	note_logins(job, profile);
+	note_exposed(job, profile);
 	note_unused(job, profile);
 	note_erasing(job, profile);
+	rule_profile_each_secret(profile, note_secret,
+		&(struct named_secrets){.ctl = job->ctl, .arena = &job->medium->arena});
 	ctl_note(job->ctl, "next: pxectl boot once HOST %s --wait", profile->name);
 }

@@ -2,7 +2,9 @@
 
 #include "ctl/object/edit_field.h"
 #include "ctl/object/edit_template.h"
+#include "ctl/system/recipe_secret.h"
 #include "proto/base/array.h"
+#include "proto/rule/rule.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -39,8 +41,10 @@ static int add_templates(
 static int set_args(const struct recipe_job *job, Pxe__Profile *profile)
 {
 	const struct recipe *recipe = job->match.recipe;
-	const char *parts[] = {
-		recipe->always.args, job->is_unattended ? recipe->unattended.args : NULL};
+	const char *unattended = recipe_secret_is_wanted(job) && recipe->secrets.args != NULL
+					 ? recipe->secrets.args
+					 : recipe->unattended.args;
+	const char *parts[] = {recipe->always.args, job->is_unattended ? unattended : NULL};
 	char *joined = recipe_profile_join_args(parts, 2),
 	     *args = recipe_profile_expand(job, joined);
 	char source[PATH_MAX + 32];
@@ -116,6 +120,11 @@ static int add_part(
 
 	for (size_t i = 0; i < part->initrd.count && result == CTL_OK; i++)
 		result = add_initrd(job, part->initrd.text[i], profile);
+	for (size_t i = 0; i < part->seed.count; i++) {
+		const char *name = part->seed.text[i];
+		if (!rule_profile_seeds(profile, name))
+			edit_append_text(&profile->seed, &profile->n_seed, name, strlen(name));
+	}
 	return result;
 }
 
@@ -162,6 +171,18 @@ static int set_kernel_and_loaders(const struct recipe_job *job, Pxe__Profile *pr
 			file->path);
 	}
 	return CTL_OK;
+}
+
+static void set_shim(const struct recipe_job *job, Pxe__Profile *profile)
+{
+	const char *pattern = job->match.recipe->shim;
+	const struct medium_file *file;
+
+	if (pattern == NULL || !job->cluster_knows_shim)
+		return;
+	file = medium_find(job->medium, job->match.folder, pattern);
+	if (file != NULL)
+		edit_set_text(&profile->shim, file->path);
 }
 
 /* Without the ISO in the image, the recipe may still take it from {{vars.iso_url}}. */
@@ -211,7 +232,8 @@ static bool is_of_a_release(const struct recipe *recipe, const Pxe__Variable *va
 	return false;
 }
 
-/* A replaced profile keeps its variables, except the defaults of another release. */
+/* A replaced profile keeps its variables, except the defaults of another release and those that
+ * are now secrets. */
 static int set_vars(const struct recipe_job *job, Pxe__Profile *profile)
 {
 	const struct recipe *recipe = job->match.recipe;
@@ -231,7 +253,8 @@ static int set_vars(const struct recipe_job *job, Pxe__Profile *profile)
 		set_var(profile, release->vars.pair[i].name, release->vars.pair[i].value);
 	for (size_t i = 0; job->replaced != NULL && i < job->replaced->n_vars; i++) {
 		const Pxe__Variable *kept = job->replaced->vars[i];
-		if (release == NULL || !is_of_a_release(recipe, kept))
+		if ((release == NULL || !is_of_a_release(recipe, kept)) &&
+			!recipe_secret_replaces(job, kept->name))
 			set_var(profile, kept->name, kept->value);
 	}
 	return CTL_OK;
@@ -293,18 +316,25 @@ static void set_end(const struct recipe_job *job, Pxe__Profile *profile)
 int recipe_profile_make(const struct recipe_job *job, Pxe__Profile *profile)
 {
 	const struct recipe *recipe = job->match.recipe;
-	int result = set_kernel_and_loaders(job, profile);
+	int result = recipe_secret_check(job);
 
+	if (result == CTL_OK)
+		result = set_kernel_and_loaders(job, profile);
 	if (result == CTL_OK)
 		result = add_part(job, &recipe->always, profile);
 	if (result == CTL_OK && job->is_unattended)
 		result = add_part(job, &recipe->unattended, profile);
+	if (result == CTL_OK && recipe_secret_is_wanted(job))
+		result = add_part(job, &recipe->secrets, profile);
 	if (result == CTL_OK)
 		result = set_args(job, profile);
 	if (result == CTL_OK && recipe->needs_iso)
 		result = set_iso(job, profile);
 	if (result == CTL_OK)
 		result = set_vars(job, profile);
+	if (result == CTL_OK)
+		result = recipe_secret_apply(job, profile);
+	set_shim(job, profile);
 	set_end(job, profile);
 	return job->medium->error[0] != '\0' ? CTL_UNREACHABLE : result;
 }

@@ -13,6 +13,8 @@ struct recipe_job {
 	const char *answers;          /* the operator's answer file as text; NULL: the recipe's */
 	const char *more_args;        /* the operator's; may be NULL */
 	const Pxe__Profile *replaced; /* its variables are kept; may be NULL */
+	struct recipe_texts secrets;  /* variables that are taken from secrets of the same name */
+	bool cluster_knows_shim;      /* its feature level has Profile.shim */
 };
 
 /* Fills in `profile`, which has its name, image and chain. An exit code; the error is printed. */

@@ -49,7 +49,8 @@ static bool has_placeholder(const struct recipe *recipe, const char *name)
 	for (size_t i = 0; i < recipe->value_count; i++)
 		if (strcmp(recipe->values[i].name, name) == 0)
 			return true;
-	return strcmp(name, "url") == 0 || strcmp(name, "release") == 0;
+	return strcmp(name, "url") == 0 || strcmp(name, "release") == 0 ||
+	       strcmp(name, "seed") == 0;
 }
 
 /* `text` begins at `place`. */
@@ -158,7 +159,7 @@ static void read_vars(struct reader *reader, const struct yaml_node *root)
 	recipe->vars = alloc_entries(yaml, root, "vars", sizeof *recipe->vars, &at);
 	for (; at != NULL; at = at->next) {
 		const struct yaml_node *map =
-			recipe_yaml_map(yaml, at, WORDS("help", "default", "required"));
+			recipe_yaml_map(yaml, at, WORDS("help", "default", "required", "secret"));
 		struct recipe_var *var = &recipe->vars[recipe->var_count++];
 		char name[128];
 
@@ -167,6 +168,8 @@ static void read_vars(struct reader *reader, const struct yaml_node *root)
 		var->fallback = read_expandable(reader, map, "default");
 		var->is_required =
 			recipe_yaml_choice(yaml, map, "required", WORDS("false", "true")) == 1;
+		var->may_be_secret =
+			recipe_yaml_choice(yaml, map, "secret", WORDS("false", "true")) == 1;
 		snprintf(name, sizeof name, "vars.%s", var->name);
 		if (template_name_variable(name) == NULL) {
 			recipe_yaml_fail(yaml, at->key,
@@ -204,6 +207,27 @@ static void read_template(struct reader *reader, const struct yaml_node *list, c
 	}
 }
 
+static bool has_template(const struct recipe_part *part, const char *name)
+{
+	for (size_t i = 0; i < part->template_count; i++)
+		if (part->templates[i].name != NULL && strcmp(part->templates[i].name, name) == 0)
+			return true;
+	return false;
+}
+
+static void read_seed(struct reader *reader, const struct yaml_node *map, struct recipe_part *part)
+{
+	part->seed = recipe_yaml_texts(&reader->yaml, map, "seed");
+	for (size_t i = 0; i < part->seed.count; i++) {
+		const char *name = part->seed.text[i];
+		if (!has_template(part, name) && !has_template(&reader->recipe->always, name) &&
+			!has_template(&reader->recipe->unattended, name)) {
+			recipe_yaml_fail(&reader->yaml, yaml_tree_get(map, "seed"),
+				"the seed lists '%.80s'; list it under 'templates' too", name);
+		}
+	}
+}
+
 static struct recipe_part read_part(struct reader *reader, const struct yaml_node *map)
 {
 	struct recipe_texts names = recipe_yaml_texts(&reader->yaml, map, "templates");
@@ -216,6 +240,7 @@ static struct recipe_part read_part(struct reader *reader, const struct yaml_nod
 	for (size_t i = 0; i < names.count; i++)
 		read_template(
 			reader, yaml_tree_get(map, "templates"), names.text[i], &part.templates[i]);
+	read_seed(reader, map, &part);
 	return part;
 }
 
@@ -224,7 +249,7 @@ static void read_unattended(struct reader *reader, const struct yaml_node *root)
 	struct recipe_yaml *yaml = &reader->yaml;
 	struct recipe *recipe = reader->recipe;
 	const struct yaml_node *map = recipe_yaml_map(yaml, yaml_tree_get(root, "unattended"),
-		WORDS("args", "templates", "initrd", "ends", "time_limit", "needs_one_of"));
+		WORDS("args", "templates", "initrd", "seed", "ends", "time_limit", "needs_one_of"));
 	const char *limit = recipe_yaml_text(yaml, map, "time_limit");
 	uint64_t limit_ms = 0;
 
@@ -241,6 +266,19 @@ static void read_unattended(struct reader *reader, const struct yaml_node *root)
 	recipe->time_limit_s = (uint32_t)(limit_ms / 1000);
 }
 
+static void read_secrets(struct reader *reader, const struct yaml_node *root)
+{
+	struct recipe_yaml *yaml = &reader->yaml;
+	struct recipe *recipe = reader->recipe;
+	const struct yaml_node *map = recipe_yaml_map(yaml, yaml_tree_get(root, "secrets"),
+		WORDS("args", "templates", "initrd", "seed", "refuse"));
+
+	recipe->secrets = read_part(reader, map);
+	recipe->secrets_refusal = recipe_yaml_text(yaml, map, "refuse");
+	if (map != NULL && (recipe->secrets_refusal == NULL) == (recipe->secrets.seed.count == 0))
+		recipe_yaml_fail(yaml, map, "'secrets' needs either 'seed' or 'refuse'");
+}
+
 static void read_boot(struct reader *reader, const struct yaml_node *root)
 {
 	struct recipe_yaml *yaml = &reader->yaml;
@@ -251,12 +289,17 @@ static void read_boot(struct reader *reader, const struct yaml_node *root)
 	if (recipe->kernel == NULL && recipe->loaders.count == 0)
 		recipe_yaml_fail(yaml, root, "a recipe needs 'kernel', 'loaders' or 'refuse'");
 	recipe->secure_boot = recipe_yaml_text(yaml, root, "secure_boot");
+	recipe->shim = recipe_yaml_text(yaml, root, "shim");
+	recipe->shim = recipe->shim != NULL ? recipe->shim : recipe->secure_boot;
+	recipe->uses_wimboot =
+		recipe_yaml_choice(yaml, root, "chain", WORDS("default", "wimboot")) == 1;
 	recipe->needs_iso = recipe_yaml_choice(yaml, root, "iso", WORDS("unpacked", "whole")) == 1;
 	recipe->files = recipe_yaml_pairs(yaml, yaml_tree_get(root, "files"));
 	read_values_and_releases(reader, root); /* before any text that may hold placeholders */
 	read_vars(reader, root);
 	recipe->always = read_part(reader, root);
 	read_unattended(reader, root);
+	read_secrets(reader, root);
 	recipe->note = read_expandable(reader, root, "note");
 	recipe->obtain = recipe_yaml_text(yaml, root, "obtain");
 	recipe->memory = recipe_yaml_text(yaml, root, "memory");
@@ -272,9 +315,9 @@ static void read_root(struct reader *reader, const struct yaml_node *root)
 
 	recipe_yaml_map(yaml, root,
 		WORDS("title", "names", "match", "release", "releases", "refuse", "kernel",
-			"initrd", "loaders", "secure_boot", "iso", "files", "values", "args",
-			"templates", "unattended", "vars", "note", "obtain", "memory", "tried",
-			"tried_text", "sources"));
+			"initrd", "loaders", "chain", "secure_boot", "shim", "iso", "files",
+			"values", "args", "templates", "seed", "unattended", "secrets", "vars",
+			"note", "obtain", "memory", "tried", "tried_text", "sources"));
 	recipe->title = recipe_yaml_need(yaml, root, "title");
 	recipe->names = recipe_yaml_texts(yaml, root, "names");
 	recipe->sources = recipe_yaml_texts(yaml, root, "sources");

@@ -390,6 +390,11 @@ static int put_value(struct scanner *scanner, struct strbuf *output,
 	}
 	if (token->filter == NULL)
 		return put(scanner, output, value, strlen(value));
+	const char *refusal = template_filter_refusal(token->filter, value);
+	if (refusal != NULL) {
+		snprintf(scanner->error, scanner->error_bytes, "{{%s}} %s", name, refusal);
+		return -EINVAL;
+	}
 	struct strbuf quoted = {0};
 	token->filter(value, &quoted);
 	int err = put(scanner, output, quoted.text, quoted.bytes);

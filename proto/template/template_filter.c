@@ -6,16 +6,33 @@
 #include <stdbool.h>
 #include <string.h>
 
-/* One word for a POSIX shell, and for Python's shlex, which parses kickstart files. */
-static void put_sh(const char *value, struct strbuf *out)
+static void put_quoted(const char *value, size_t bytes, struct strbuf *out)
 {
 	strbuf_add_char(out, '\'');
-	for (; *value != '\0'; value++)
+	for (const char *end = value + bytes; value < end; value++)
 		if (*value == '\'')
 			strbuf_add(out, "'\\''");
 		else
 			strbuf_add_char(out, *value);
 	strbuf_add_char(out, '\'');
+}
+
+/* One word for a POSIX shell, and for Python's shlex, which parses kickstart files. */
+static void put_sh(const char *value, struct strbuf *out)
+{
+	put_quoted(value, strlen(value), out);
+}
+
+/* The rest of a line in a format that has no quoting, such as Debian's preseed. */
+static void put_line(const char *value, struct strbuf *out)
+{
+	strbuf_add_bytes(out, value, strcspn(value, "\r\n"));
+}
+
+/* As put_sh(), for a kickstart command, which ends with its line even inside quotes. */
+static void put_word(const char *value, struct strbuf *out)
+{
+	put_quoted(value, strcspn(value, "\r\n"), out);
 }
 
 /* Uses only escapes that JSON, YAML and TOML have in common. U+2028 and U+2029 are escaped because
@@ -94,11 +111,26 @@ template_filter_cb *template_filter_find(const char *name, size_t name_bytes)
 		{"list", put_list},
 		{"xml", put_xml},
 		{"url", put_url},
+		{"line", put_line},
+		{"word", put_word},
 	};
 
 	for (size_t i = 0; i < ARRAY_COUNT(filters); i++)
 		if (strlen(filters[i].name) == name_bytes &&
 			memcmp(filters[i].name, name, name_bytes) == 0)
 			return filters[i].put;
+	return NULL;
+}
+
+const char *template_filter_refusal(template_filter_cb *filter, const char *value)
+{
+	size_t bytes = strcspn(value, "\r\n");
+
+	if (filter != put_line && filter != put_word)
+		return NULL;
+	if (value[bytes + strspn(value + bytes, "\r\n")] != '\0')
+		return "has several lines, but only one is possible here";
+	if (filter == put_line && bytes > 0 && value[bytes - 1] == '\\')
+		return "ends with a backslash, which would join it to the next line";
 	return NULL;
 }

@@ -6,12 +6,15 @@
 
 #include "proto/base/strbuf.h"
 
-#define TEMPLATE_FILTER_NAMES "sh, json, list, xml, url"
+#define TEMPLATE_FILTER_NAMES "sh, json, list, xml, url, line, word"
 
 /* Appends the quoted form of `value`, which is UTF-8 text. */
 typedef void template_filter_cb(const char *value, struct strbuf *out);
 
 /* Returns NULL if there is no such filter. `name` need not be NUL-terminated. */
 template_filter_cb *template_filter_find(const char *name, size_t name_bytes);
+
+/* Why the filter's language cannot hold `value`, without quoting it; NULL: it can. */
+const char *template_filter_refusal(template_filter_cb *filter, const char *value);
 
 #endif

@@ -3,6 +3,7 @@ match:
   has: [live/filesystem.squashfs, live/vmlinuz, live/initrd.img, Clonezilla-Live-Version|live/Clonezilla-Live-Version]
 kernel: live/vmlinuz
 initrd: [live/initrd.img]
+shim: EFI/BOOT/BOOTX64.EFI|EFI/BOOT/BOOTAA64.EFI
 # live-boot uses DHCP by default, and takes any ip= argument for a static configuration.
 args: >-
   boot=live union=overlay username=user config components noswap net.ifnames=0 nosplash noprompt

@@ -89,6 +89,7 @@ disk=$(one_disk)
 # a driver update runs after that, in the installed system, with its directory as the argument.
 mkdir -p /update/900/install
 cp /tmp/install.sh /update/900/install/
+echo "pxe_phone_home='$pxe_phone_home'" >> /update/900/install/install.sh
 echo '#!/bin/sh' > /update/900/install/update.post2
 cat >> /update/900/install/update.post2 <<'END'
 . "$1/install.sh"

@@ -6,6 +6,11 @@
 pxe_nodes='{{base_url}} {{base_urls}}'
 pxe_disk={{#vars.disk}}{{vars.disk|sh}}{{/vars.disk}}
 
+# A boot with secrets must report to a URL with its ticket. That URL is in the seed, which is in /
+# while the initramfs is the root, and in /run/pxecluster afterwards.
+pxe_phone_home=$(cat /run/pxecluster/phone-home.url 2>/dev/null || cat /phone-home.url 2>/dev/null ||
+	echo '/phone-home/{{mac}}')
+
 # pxe_get URL FILE: one attempt, without a proxy. Not every BusyBox has a wget with a timeout.
 pxe_get() (
 	unset http_proxy HTTP_PROXY all_proxy ALL_PROXY
@@ -46,16 +51,21 @@ pxe_encode() (
 # at least two minutes, and the function returns 1 if no node took it. Progress is sent once and
 # always returns 0.
 report() (
-	path="phone-home/{{mac}}?status=$1&text=$(pxe_encode "${2-}")"
+	path="phone-home/${pxe_phone_home#*/phone-home/}?status=$1&text=$(pxe_encode "${2-}")"
 	case $1 in
 	ok | failed | error) pxe_request 25 "$path" /dev/null ;;
 	*) pxe_request 1 "$path" /dev/null || true ;;
 	esac
 )
 
-# fetch NAME FILE: store the profile's template NAME in FILE. Returns 1 if no node sent it.
+# fetch NAME FILE: store the profile's template NAME in FILE, from the seed or else from a node.
+# Returns 1 if no node sent it.
 fetch() {
-	pxe_request 6 "t/{{mac_dash}}/$1" "$2"
+	if [ -f "/run/pxecluster/$1" ]; then
+		cp "/run/pxecluster/$1" "$2"
+	else
+		pxe_request 6 "t/{{mac_dash}}/$1" "$2"
+	fi
 }
 
 # pxe_is NAME ATTRIBUTE VALUE: whether /sys/block/NAME/ATTRIBUTE has that value.

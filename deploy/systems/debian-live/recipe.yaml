@@ -3,6 +3,7 @@ match:
   has: [live/filesystem.squashfs, "live/vmlinuz*", "live/initrd.img*"]
 kernel: "live/vmlinuz|live/vmlinuz*"
 initrd: ["live/initrd.img|live/initrd.img*"]
+shim: EFI/BOOT/BOOTX64.EFI|EFI/BOOT/BOOTAA64.EFI
 # live-boot uses DHCP by default, and takes any ip= argument for a static configuration.
 args: "boot=live components BOOTIF=01-{{mac_dash}} fetch=@{url}/live/filesystem.squashfs"
 note: Each machine copies live/filesystem.squashfs into memory, and needs about twice its size.

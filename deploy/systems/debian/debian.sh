@@ -19,6 +19,8 @@ start() {
 		hook /lib/partman/init.d/31pxecluster hide_other_disks &&
 		hook /usr/lib/finish-install.d/94pxecluster complete_target &&
 		hook /usr/lib/finish-install.d/96pxecluster report_result || exit 1
+	# A preseed in the initrd is loaded by the start-up scripts, whose end hangs up their terminal.
+	trap '' HUP
 	# The installer waits until all pipes that it gave to this script are closed.
 	sh $home/debian.sh watch </dev/null >/dev/null 2>&1 3>&- 4>&- 5>&- 6>&- 7>&- 8>&- 9>&- &
 }
@@ -67,6 +69,8 @@ last_complaint() {
 }
 
 watch() {
+	# With a preseed in the initrd, this starts before the network and the front end do.
+	until grep -qs "Menu item 'network-preseed' selected" $log; do sleep 5; done
 	front_end=$(pidof debconf) reported='' dialogs=0
 	until [ -e $home/failed ] || [ -e $home/complete ]; do
 		event=$(grep -E "main-menu.*Menu item '.*' (selected|failed)" $log)

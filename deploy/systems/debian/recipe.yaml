@@ -10,6 +10,7 @@ releases:
   "13": {suite: trixie}
 kernel: "debian-installer/amd64/linux|debian-installer/arm64/linux"
 initrd: ["debian-installer/amd64/initrd.gz|debian-installer/arm64/initrd.gz"]
+shim: "debian-installer/amd64/bootnetx64.efi|debian-installer/arm64/bootnetaa64.efi"
 args: "BOOTIF=01-{{mac_dash}}{{#syslog}} log_host={{syslog}} log_port=514{{/syslog}}"
 unattended:
   # The network is configured before the preseed is fetched, so its answers are arguments.
@@ -21,10 +22,18 @@ unattended:
   ends: report
   time_limit: 2h
   needs_one_of: [ssh_key, root_password_hash]
+secrets:
+  # The installer loads /preseed.cfg by itself, and takes the files that it names from beside it.
+  args: >-
+    auto=true priority=critical interface=auto
+    hostname={{hostname}} domain={{#domain}}{{domain}}{{/domain}}{{^domain}}unassigned-domain{{/domain}}
+    netcfg/get_nameservers= netcfg/no_default_route=true
+  templates: [phone-home.url]
+  seed: [preseed.cfg, debian.sh, install.sh, keys, phone-home.url]
 vars:
   disk: {help: "the disk to erase; needed if the machine has several"}
   ssh_key: {help: "root's public SSH keys, one per line"}
-  root_password_hash: {help: "root's password for the console, from mkpasswd -m sha-512"}
+  root_password_hash: {secret: true, help: "root's password for the console, from mkpasswd -m sha-512"}
   locale: {default: en_US.UTF-8, help: "language and country"}
   keyboard: {default: us, help: "keyboard layout"}
   timezone: {default: UTC, help: "time zone"}

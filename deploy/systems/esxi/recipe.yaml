@@ -13,6 +13,10 @@ unattended:
   templates: [ks.cfg]
   ends: report
   time_limit: 1h
+secrets:
+  refuse: >-
+    ESXi's loader takes no initrd, so the installer cannot get a seed. Change the password after the
+    installation.
 vars:
   disk: {required: true, help: "the disk to erase, by its ESXi name: mpx.vmhba0:C0:T0:L0, naa.ID"}
   root_password_hash: {required: true, help: "password hash of root (mkpasswd -m sha-512)"}

@@ -18,10 +18,15 @@ unattended:
   ends: report
   time_limit: 1h
   needs_one_of: [ssh_key, root_password_hash]
+secrets:
+  # The live system ignores /config.ign, because ignition.config.url takes precedence.
+  templates: [phone-home.url, keep-seed.conf]
+  initrd: [keep-seed.conf=etc/systemd/system/initrd-switch-root.service.d/pxecluster.conf]
+  seed: [config.ign, phone-home.url]
 vars:
   disk: {help: "the disk to erase; needed if the machine has several"}
   ssh_key: {help: "public SSH keys of the user core, one per line"}
-  root_password_hash: {help: "password hash of the user core (mkpasswd -m sha-512)"}
+  root_password_hash: {secret: true, help: "password hash of the user core (mkpasswd -m sha-512)"}
 memory: 4G
 tried: answers
 tried_text: "ignition-validate accepts both configs, and the script ran in a chroot with a stub installer."

@@ -12,6 +12,10 @@ unattended:
   ends: report
   time_limit: 1h
   needs_one_of: [ssh_key, root_password_hash]
+secrets:
+  refuse: >-
+    Flatcar's two-stage initrd discards added files outside /oem, and so the seed. Use ssh_key
+    instead of a password.
 vars:
   disk: {help: "the disk to erase; needed if the machine has several"}
   ssh_key: {help: "public SSH keys of the user core, one per line"}

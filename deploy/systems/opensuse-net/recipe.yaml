@@ -13,11 +13,16 @@ unattended:
   ends: report
   time_limit: 2h
   needs_one_of: [ssh_key, root_password_hash]
+secrets:
+  # The initramfs stays the installer's root.
+  args: "autoyast=file:///autoinst.xml"
+  templates: [phone-home.url]
+  seed: [autoinst.xml, phone-home.url]
 vars:
   mirror: {required: true, help: "URL of the release's repository, such as .../leap/15.6/repo/oss"}
   disk: {help: "the disk to erase; needed if the machine has several"}
   ssh_key: {help: "public SSH keys of root, one per line"}
-  root_password_hash: {help: "password hash of root (mkpasswd -m sha-512)"}
+  root_password_hash: {secret: true, help: "password hash of root (mkpasswd -m sha-512)"}
   locale: {default: en_US.UTF-8, help: "locale"}
   keyboard: {default: us, help: "keyboard layout"}
   timezone: {default: UTC, help: "time zone"}

@@ -14,6 +14,10 @@ unattended:
   ends: report
   time_limit: 2h
   needs_one_of: [ssh_key, root_password_hash]
+secrets:
+  refuse: >-
+    The installer reads its answers from its ISO, a partition or a URL, but not from the initrd. Use
+    ssh_key, or change the password after the installation.
 vars:
   disk: {required: true, help: "the disk to erase, by its kernel name: sda, nvme0n1"}
   ssh_key: {help: "public SSH keys of root, one per line"}

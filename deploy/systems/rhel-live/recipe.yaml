@@ -4,6 +4,7 @@ match:
 kernel: images/pxeboot/vmlinuz
 initrd: [images/pxeboot/initrd.img]
 secure_boot: EFI/BOOT/BOOTX64.EFI
+shim: EFI/BOOT/BOOTX64.EFI|EFI/BOOT/BOOTAA64.EFI
 # Some versions of dracut mount a root file system without an inner rootfs.img only with overlayfs.
 args: >-
   ip=dhcp BOOTIF=01-{{mac_dash}} root=live:@{url}/LiveOS/squashfs.img ro rd.live.image

@@ -11,6 +11,7 @@ release: {file: .treeinfo, after: "version = "}
 kernel: images/pxeboot/vmlinuz
 initrd: [images/pxeboot/initrd.img]
 secure_boot: EFI/BOOT/BOOTX64.EFI
+shim: EFI/BOOT/BOOTX64.EFI|EFI/BOOT/BOOTAA64.EFI
 args: >-
   ip=dhcp BOOTIF=01-{{mac_dash}} inst.repo=@{url}{{#syslog}} inst.syslog={{syslog}}{{/syslog}}
 unattended:
@@ -19,10 +20,15 @@ unattended:
   ends: report
   time_limit: 2h
   needs_one_of: [ssh_key, root_password_hash]
+secrets:
+  args: "inst.ks=file:/ks.cfg"
+  templates: [phone-home.url, keep-seed.conf]
+  initrd: [keep-seed.conf=etc/systemd/system/initrd-switch-root.service.d/pxecluster.conf]
+  seed: [ks.cfg, phone-home.url]
 vars:
   disk: {help: "the disk to erase; needed if the machine has several"}
   ssh_key: {help: "public SSH keys of root, one per line"}
-  root_password_hash: {help: "password hash of root (mkpasswd -m sha-512)"}
+  root_password_hash: {secret: true, help: "password hash of root (mkpasswd -m sha-512)"}
   locale: {default: en_US.UTF-8, help: "locale"}
   keyboard: {default: us, help: "keyboard layout"}
   timezone: {default: UTC, help: "time zone"}

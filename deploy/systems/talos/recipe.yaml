@@ -8,6 +8,10 @@ initrd: [initramfs-amd64.xz|initramfs-arm64.xz|boot/initramfs.xz]
 args: >-
   talos.platform=metal slab_nomerge pti=on init_on_alloc=1 printk.devkmsg=on consoleblank=0
   BOOTIF=01-{{mac_dash}}{{#vars.talos_config}} talos.config={{base_url}}/t/{{mac_dash}}/{{vars.talos_config}}{{/vars.talos_config}}
+secrets:
+  refuse: >-
+    Talos does not read its configuration from a plain file in the initrd. Leave talos_config unset
+    and send the configuration, with its join token, by talosctl apply-config.
 vars:
   talos_config: {help: "name of a template of this profile that holds the machine configuration"}
 note: >-

@@ -4,6 +4,7 @@ match:
 release: {file: .disk/info, after: "buntu "}
 kernel: casper/vmlinuz
 initrd: [casper/initrd]
+shim: EFI/BOOT/BOOTX64.EFI|EFI/BOOT/BOOTAA64.EFI
 iso: whole
 args: >-
   boot=casper ip=dhcp BOOTIF=01-{{mac_dash}} cloud-config-url=/dev/null

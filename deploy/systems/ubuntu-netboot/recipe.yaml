@@ -5,6 +5,7 @@ match:
 kernel: amd64/linux|arm64/linux
 initrd: [amd64/initrd|arm64/initrd]
 secure_boot: amd64/bootx64.efi
+shim: amd64/bootx64.efi|arm64/bootaa64.efi
 # Without cloud-config-url, cloud-init takes url= for its configuration and loads the ISO again.
 args: >-
   ip=dhcp BOOTIF=01-{{mac_dash}} root=/dev/ram0 ramdisk_size=1500000 cloud-config-url=/dev/null
@@ -16,12 +17,17 @@ unattended:
   ends: report
   time_limit: 2h
   needs_one_of: [ssh_key, root_password_hash]
+secrets:
+  args: "autoinstall ds=nocloud;s=file:///run/pxecluster/"
+  templates: [phone-home.url, keep-seed.sh]
+  initrd: [keep-seed.sh=conf/param.conf]
+  seed: [user-data, meta-data, vendor-data, phone-home.url]
 vars:
   iso_url: {required: true, help: "URL of the live server ISO of the same release, ending in .iso"}
   disk: {help: "the disk to erase; needed if the machine has several"}
   user: {default: ubuntu, help: "name of the administrator's account"}
   ssh_key: {help: "public SSH keys of that account, one per line"}
-  root_password_hash: {help: "password hash of that account; without it, sudo needs no password"}
+  root_password_hash: {secret: true, help: "password hash of that account; without it, sudo needs no password"}
   locale: {default: en_US.UTF-8, help: "locale"}
   keyboard: {default: us, help: "keyboard layout"}
   timezone: {default: UTC, help: "time zone"}

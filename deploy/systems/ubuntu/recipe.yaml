@@ -6,6 +6,7 @@ match:
 release: {file: .disk/info, after: "Ubuntu-Server "}
 kernel: casper/vmlinuz
 initrd: [casper/initrd]
+shim: EFI/BOOT/BOOTX64.EFI|EFI/BOOT/BOOTAA64.EFI
 iso: whole
 # Without cloud-config-url, cloud-init takes url= for its configuration and loads the ISO again.
 args: >-
@@ -18,12 +19,17 @@ unattended:
   ends: report
   time_limit: 2h
   needs_one_of: [ssh_key, root_password_hash]
+secrets:
+  args: "autoinstall ds=nocloud;s=file:///run/pxecluster/"
+  templates: [phone-home.url, keep-seed.sh]
+  initrd: [keep-seed.sh=conf/param.conf]
+  seed: [user-data, meta-data, vendor-data, phone-home.url]
 vars:
   iso_url: {help: "URL of the ISO, ending in .iso; default: the ISO kept in the image"}
   disk: {help: "the disk to erase; needed if the machine has several"}
   user: {default: ubuntu, help: "name of the administrator's account"}
   ssh_key: {help: "public SSH keys of that account, one per line"}
-  root_password_hash: {help: "password hash of that account; without it, sudo needs no password"}
+  root_password_hash: {secret: true, help: "password hash of that account; without it, sudo needs no password"}
   locale: {default: en_US.UTF-8, help: "locale"}
   keyboard: {default: us, help: "keyboard layout"}
   timezone: {default: UTC, help: "time zone"}
