@@ -1,6 +1,7 @@
 #include "node/vault/vault_keys.h"
 
 #include "proto/base/mem.h"
+#include "store/model/lookup_secret.h"
 
 #include <assert.h>
 #include <sodium.h>
@@ -31,6 +32,15 @@ const uint8_t *vault_keys_find(const struct vault_keys *keys, uint64_t generatio
 
 /* ---- sealing */
 
+/* How much of its name a secret's seal covers. A host's name is left out of "var/NAME/HOST", so
+ * that the model can rename a host without opening its secrets. */
+static size_t sealed_name_bytes(const char *name)
+{
+	const char *host = model_var_secret_host(name);
+
+	return strlen(name) - (host != NULL ? strlen(host) : 0);
+}
+
 ProtobufCBinaryData vault_keys_seal(
 	const struct vault_keys *keys, const char *name, const void *data, size_t bytes)
 {
@@ -40,7 +50,7 @@ ProtobufCBinaryData vault_keys_seal(
 	box.data = mem_calloc(1, box.len);
 	randombytes_buf(box.data, NONCE_BYTES);
 	crypto_aead_xchacha20poly1305_ietf_encrypt(box.data + NONCE_BYTES, NULL, data, bytes,
-		(const uint8_t *)name, strlen(name), NULL, box.data, keys->list[0].key);
+		(const uint8_t *)name, sealed_name_bytes(name), NULL, box.data, keys->list[0].key);
 	return box;
 }
 
@@ -50,7 +60,7 @@ bool vault_keys_unseal(const uint8_t key[VAULT_KEY_BYTES], const char *name,
 	return box->len >= NONCE_BYTES + TAG_BYTES &&
 	       crypto_aead_xchacha20poly1305_ietf_decrypt(ret_data, NULL, NULL,
 		       box->data + NONCE_BYTES, box->len - NONCE_BYTES, (const uint8_t *)name,
-		       strlen(name), box->data, key) == 0;
+		       sealed_name_bytes(name), box->data, key) == 0;
 }
 
 /* ---- the keys of before, in the newest one */

@@ -740,6 +740,28 @@ static void rule_dhcp(struct rule *rule, const Pxe__Settings *settings)
 	rule_setting_time(rule, settings, "decline_s", "decline time");
 }
 
+static const char *rule_port_user(const Pxe__Settings *settings, uint32_t port)
+{
+	if (port == (settings->api_port != 0 ? settings->api_port : DEFAULT_API_PORT))
+		return "the HTTP API";
+	if (port >= 7440 && port <= DEFAULT_API_PORT)
+		return "the nodes and pxectl (7440 to 7443)";
+	return port == 80 ? "HTTP" : port == 111 || port == 2049 ? "NFS" : NULL;
+}
+
+/* The API may have port 443 for as long as HTTPS for machines is off. */
+static void rule_https_port(struct rule *rule, const Pxe__Settings *settings)
+{
+	uint32_t port = settings->https_port != 0 ? settings->https_port : DEFAULT_HTTPS_PORT;
+	const char *user = rule_port_user(settings, port);
+	if (rule->level != 0 && rule->level < RULE_LEVEL_TRUST)
+		return;
+	if (user != NULL &&
+		(settings->https_port != 0 || toggle_is_on(settings->https, DEFAULT_HTTPS)))
+		rule_refuse(rule_at(rule, "https_port", 0),
+			"https-port %u is used by %s: choose another port", port, user);
+}
+
 bool rule_settings(struct rule *rule, const void *object)
 {
 	const Pxe__Settings *settings = object;
@@ -755,6 +777,7 @@ bool rule_settings(struct rule *rule, const void *object)
 		settings->syslog > PXE__TOGGLE__TOGGLE_YES)
 		rule_refuse(rule_at(rule, "syslog", 0), "syslog is neither yes, no nor default");
 	rule_later_fields(rule, what, OF(SETTINGS), &settings->base);
+	rule_https_port(rule, settings);
 	rule_ips(rule_at(rule, "dns_ip", 0), "DNS server", settings->dns_ip, settings->n_dns_ip,
 		RULE_SERVERS_MAX);
 	rule_domain(rule_at(rule, "domain", 0), what, settings->domain);

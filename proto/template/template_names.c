@@ -76,7 +76,9 @@ const char *template_name_variable(const char *name)
 
 const char *template_name_secret(const char *name)
 {
-	return name_after("secret.", name);
+	const char *secret = name_after("secret.", name);
+
+	return secret != NULL && strlen(secret) <= TEMPLATE_SECRET_NAME_MAX ? secret : NULL;
 }
 
 bool template_name_is_known(const char *name)

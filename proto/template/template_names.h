@@ -10,6 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#define TEMPLATE_SECRET_NAME_MAX 59 /* bytes; with a host's name it must fit a name of the vault */
+
 struct template_name {
 	const char *name;
 	const char *help; /* one line */

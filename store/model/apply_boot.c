@@ -2,7 +2,7 @@
  *
  * The record's states are drawn at message Once (records.proto). A claim is what makes it "once":
  * it goes through the log, so of two boots, or two nodes that answer one boot, only one can have
- * it. */
+ * it. For boots with secrets, see also lookup_secret.h. */
 #include "store/model/mutate.h"
 
 #include "proto/base/text.h"
@@ -10,7 +10,9 @@
 #include "proto/msg/once_text.h"
 #include "proto/rule/nbp.h"
 #include "store/model/check.h"
+#include "store/model/check_secret.h"
 #include "store/model/legacy_text.h"
+#include "store/model/lookup_secret.h"
 #include <stdio.h>
 #include <string.h>
 
@@ -84,6 +86,17 @@ static Pxe__Verdict boot_check_profile(struct apply *a, const char *name)
 		unseen->name, unseen != profile ? ", an item of the menu," : "");
 }
 
+static Pxe__Verdict boot_check_address(struct apply *a, const char *host)
+{
+	const char *why = model_host_why_no_ip(a->model, model_host(a->model, host));
+	if (why == NULL)
+		return OK;
+	return internal_refuse(a, INVALID,
+		"secrets go only to the address of host %s, which is not known: %s. Declare it: "
+		"pxectl host set NAME --ip ADDRESS",
+		host, why);
+}
+
 Pxe__Verdict apply_boot_once(struct apply *a, const Pxe__BootOnce *once)
 {
 	Pxe__Verdict verdict = boot_check_host(a, once->host);
@@ -102,14 +115,18 @@ Pxe__Verdict apply_boot_once(struct apply *a, const Pxe__BootOnce *once)
 	const Pxe__Once *old = model_once(a->model, once->host);
 	if (old != NULL && once->serial != 0 && once->serial <= old->serial)
 		return OK; /* that serial has had its boot */
+	const Pxe__Profile *profile = model_profile(a->model, once->profile);
 	Pxe__Once draft = PXE__ONCE__INIT;
+	draft.secrets = check_secret_is_used(a->model, profile);
+	if (draft.secrets && boot_check_address(a, once->host) != OK)
+		return INVALID;
 	draft.host = once->host;
 	draft.profile = once->profile;
 	draft.state = PXE__ONCE_STATE__ONCE_ARMED;
 	draft.serial = once->serial != 0 ? once->serial : old != NULL ? old->serial : 0;
 	draft.tries_max = boot_tries(a->model, once);
 	draft.armed_ms = a->now_ms;
-	draft.installation = boot_installs(a->model, model_profile(a->model, once->profile));
+	draft.installation = boot_installs(a->model, profile);
 	mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
 	return OK;
 }
@@ -132,31 +149,44 @@ __attribute__((format_arg(2))) static const char *boot_wording(
 	return state_level_is(a->model, STATE_LEVEL_PLAIN_TEXTS) ? text : legacy_text(text);
 }
 
-/* A serial is remembered, else the file that gave it would arm it again. */
+/* The record stays if it has a serial, else the file that gave it would arm it again, and if it
+ * says where secrets went [P9]. */
 Pxe__Verdict apply_boot_cancel(struct apply *a, const Pxe__BootCancel *cancel)
 {
 	const Pxe__Once *once = NULL;
 	if (!check_name(a, "host", cancel->host))
 		return INVALID;
 	once = model_once(a->model, cancel->host);
-	if (once == NULL || (once->state != PXE__ONCE_STATE__ONCE_ARMED &&
-				    once->state != PXE__ONCE_STATE__ONCE_CLAIMED))
+	if (!internal_once_is_open(once))
 		return internal_refuse(a, NOT_FOUND,
 			"host %s has no armed one-time boot: see pxectl boot show %s", cancel->host,
 			cancel->host);
 	Pxe__Once cancelled = *once;
 	cancelled.installation = false; /* else DONE would mean "installed" */
-	if (once->serial != 0)
+	if (once->serial != 0 || once->given_ms != 0)
 		boot_end(a, &cancelled, PXE__ONCE_STATE__ONCE_DONE, ONCE_TEXT_CANCELLED);
 	else
 		mutate_remove(a, RECORD_ONCE, cancel->host, strlen(cancel->host));
 	return OK;
 }
 
-bool model_once_is_overdue(const Pxe__Once *once, uint64_t now_ms)
+static bool boot_is_late(const Pxe__Once *once, uint64_t now_ms)
 {
 	return once->installation && once->state == PXE__ONCE_STATE__ONCE_CLAIMED &&
 	       now_ms >= once->deadline_ms;
+}
+
+/* Secrets must not wait for ever for whoever takes the host's hardware address. */
+static bool boot_has_lapsed(const Pxe__Once *once, uint64_t now_ms)
+{
+	return once->secrets && once->given_ms == 0 && internal_once_is_open(once) &&
+	       now_ms >= internal_after(internal_max(once->armed_ms, once->claimed_ms),
+				 MODEL_GIVE_WITHIN_MS);
+}
+
+bool model_once_is_overdue(const Pxe__Once *once, uint64_t now_ms)
+{
+	return boot_is_late(once, now_ms) || boot_has_lapsed(once, now_ms);
 }
 
 bool model_once_may_still_fail(const Pxe__Once *once, uint64_t now_ms)
@@ -169,9 +199,17 @@ bool model_once_may_still_fail(const Pxe__Once *once, uint64_t now_ms)
 static void boot_end_silent(struct apply *a, const Pxe__Once *once)
 {
 	char text[BOOT_TEXT_MAX + 1];
-	if (model_once_is_overdue(once, a->now_ms))
+	if (boot_is_late(once, a->now_ms))
 		snprintf(text, sizeof(text), "no result within the time limit of %s",
 			TEXT_DURATION_SHORT(once->deadline_ms - once->claimed_ms));
+	else if (boot_has_lapsed(once, a->now_ms))
+		snprintf(text, sizeof(text), "lapsed: the secrets were not fetched within %s",
+			TEXT_DURATION_SHORT(MODEL_GIVE_WITHIN_MS));
+	else if (once->given_ms != 0)
+		snprintf(text, sizeof(text),
+			"the machine restarted after the secrets were given to %s, so it gets no "
+			"further try",
+			TEXT_IP(msg_ip_get(once->given_ip)));
 	else if (once->installation)
 		snprintf(text, sizeof(text), "the machine restarted during the last try (%u of %u)",
 			once->tries, once->tries_max);
@@ -191,8 +229,10 @@ static bool boot_is_result(const Pxe__BootEnd *end)
 
 /* An installation that has ended takes two kinds of report: a failure just after its success, and a
  * result that a node had received in time but could not replicate, for lack of a quorum. */
-static bool boot_takes(const Pxe__Once *once, const Pxe__BootEnd *end)
+static bool boot_takes(const Pxe__Once *once, const Pxe__BootEnd *end, uint64_t now_ms)
 {
+	if (end->kind == PXE__BOOT_END_KIND__BOOT_END_SILENT && boot_has_lapsed(once, now_ms))
+		return true;
 	if (once->state == PXE__ONCE_STATE__ONCE_CLAIMED)
 		return once->installation || boot_is_result(end);
 	if (!boot_is_result(end) || end->arrived_ms == 0)
@@ -213,11 +253,29 @@ static void boot_report(struct apply *a, const Pxe__Once *once, const Pxe__BootE
 		mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
 		return;
 	}
+	bool is_success = end->kind == PXE__BOOT_END_KIND__BOOT_END_OK;
 	draft.reported = once->installation;
-	boot_end(a, &draft,
-		end->kind == PXE__BOOT_END_KIND__BOOT_END_OK ? PXE__ONCE_STATE__ONCE_DONE
-							     : PXE__ONCE_STATE__ONCE_FAILED,
-		text);
+	if (is_success && once->secrets && once->given_ms == 0)
+		boot_end(a, &draft, PXE__ONCE_STATE__ONCE_FAILED,
+			"a system started without having fetched the secrets");
+	else
+		boot_end(a, &draft,
+			is_success ? PXE__ONCE_STATE__ONCE_DONE : PXE__ONCE_STATE__ONCE_FAILED,
+			text);
+}
+
+/* A report about a boot with secrets must name that boot. */
+static Pxe__Verdict boot_check_report(
+	struct apply *a, const Pxe__Once *once, const Pxe__BootEnd *end)
+{
+	if (end->armed_ms != once->armed_ms || strcmp(end->boot, once->boot) != 0)
+		return internal_refuse(a, DENIED,
+			"the report lacks the ticket of the current boot of host %s", end->host);
+	if (end->kind == PXE__BOOT_END_KIND__BOOT_END_OK && end->arrived_ms != 0 &&
+		end->arrived_ms < once->given_ms)
+		return internal_refuse(a, PXE__VERDICT__VERDICT_STALE,
+			"the report is from before host %s received its secrets", end->host);
+	return OK;
 }
 
 Pxe__Verdict apply_boot_end(struct apply *a, const Pxe__BootEnd *end)
@@ -231,7 +289,7 @@ Pxe__Verdict apply_boot_end(struct apply *a, const Pxe__BootEnd *end)
 		return internal_refuse(
 			a, INVALID, "the result of a boot must be success or failure");
 	const Pxe__Once *once = model_once(a->model, end->host);
-	if (once == NULL || !boot_takes(once, end))
+	if (once == NULL || !boot_takes(once, end, a->now_ms))
 		return internal_refuse(
 			a, NOT_FOUND, "host %s has no one-time boot in progress", end->host);
 	if (end->arrived_ms != 0 && end->arrived_ms < once->claimed_ms)
@@ -242,6 +300,9 @@ Pxe__Verdict apply_boot_end(struct apply *a, const Pxe__BootEnd *end)
 	if (is_silent && once->tries < once->tries_max && !model_once_is_overdue(once, a->now_ms))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_STALE,
 			"the installation of host %s has time and tries left", end->host);
+	Pxe__Verdict verdict = once->secrets && !is_silent ? boot_check_report(a, once, end) : OK;
+	if (verdict != OK)
+		return verdict;
 	if (is_silent)
 		boot_end_silent(a, once);
 	else
@@ -261,7 +322,8 @@ bool model_once_is_of(const Pxe__Once *once, const char *boot, uint64_t now_ms)
 {
 	if (once->state != PXE__ONCE_STATE__ONCE_CLAIMED)
 		return false;
-	if (boot[0] != '\0' && once->boot[0] != '\0')
+	/* The boot that has the secrets cannot acquire a number afterwards: that is another boot. */
+	if (boot[0] != '\0' && (once->boot[0] != '\0' || once->given_ms != 0))
 		return strcmp(boot, once->boot) == 0;
 	return now_ms < internal_after(once->claimed_ms, MODEL_ONCE_SAME_MS);
 }
@@ -275,11 +337,11 @@ bool model_once_wants_claim(const Pxe__Once *once, const char *boot, uint64_t no
 
 bool model_once_applies(const Pxe__Once *once, const char *boot, uint64_t now_ms)
 {
-	return once != NULL && (once->state == PXE__ONCE_STATE__ONCE_ARMED ||
-				       model_once_is_of(once, boot, now_ms) ||
-				       (once->state == PXE__ONCE_STATE__ONCE_CLAIMED &&
-					       once->tries < once->tries_max &&
-					       !model_once_is_overdue(once, now_ms)));
+	if (once == NULL || boot_has_lapsed(once, now_ms))
+		return false;
+	return once->state == PXE__ONCE_STATE__ONCE_ARMED || model_once_is_of(once, boot, now_ms) ||
+	       (once->state == PXE__ONCE_STATE__ONCE_CLAIMED && once->tries < once->tries_max &&
+		       !boot_is_late(once, now_ms));
 }
 
 static void boot_claim(struct apply *a, const Pxe__Once *once, const Pxe__BootClaim *claim)
@@ -301,15 +363,42 @@ static void boot_claim(struct apply *a, const Pxe__Once *once, const Pxe__BootCl
 	copy->node = a->command->origin;
 	message_set_string(&copy->boot, claim->boot);
 	message_set_string(&copy->image, claim->image);
+	if (once->secrets)
+		message_set_data(&copy->claimed_ip, claim->ip.data, claim->ip.len);
 	mutate_put(a, RECORD_ONCE, &copy->base);
 }
 
-/* The boot that has it tells its number at last: from then on no other is taken for it. */
-static void boot_name(struct apply *a, const Pxe__Once *once, const char *boot)
+/* The boot that has the claim repeats it. It may state its number only now, after which no other
+ * boot is taken for it. Its next loader may have another of the host's addresses. */
+static void boot_claim_again(struct apply *a, const Pxe__Once *once, const Pxe__BootClaim *claim)
 {
-	Pxe__Once *copy = msg_copy(&once->base);
-	message_set_string(&copy->boot, boot);
-	mutate_put(a, RECORD_ONCE, &copy->base);
+	bool is_named = once->boot[0] == '\0' && claim->boot[0] != '\0';
+	bool has_moved = once->secrets && !internal_same_bytes(once->claimed_ip, claim->ip);
+	Pxe__Once draft = *once;
+	if (is_named)
+		draft.boot = claim->boot;
+	if (has_moved)
+		draft.claimed_ip = claim->ip;
+	if (is_named || has_moved)
+		mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
+}
+
+static Pxe__Verdict boot_check_claimant(
+	struct apply *a, const Pxe__Once *once, const Pxe__BootClaim *claim)
+{
+	ipaddr ip = internal_ip(a->model, claim->ip);
+	bool is_same_boot = model_once_is_of(once, claim->boot, a->now_ms);
+	if (is_same_boot ? model_once_admits_ip(a->model, once, ip, a->now_ms)
+			 : model_ip_is_of_host(
+				   a->model, model_host(a->model, once->host), ip, a->now_ms))
+		return OK;
+	if (is_same_boot && once->given_ms != 0)
+		return internal_refuse(a, DENIED,
+			"the secrets of host %s were already given to another address", once->host);
+	return internal_refuse(a, DENIED,
+		"the one-time boot of host %s has secrets, and %s is neither leased to that host nor "
+		"declared for it",
+		once->host, TEXT_IP(ip));
 }
 
 Pxe__Verdict apply_boot_claim(struct apply *a, const Pxe__BootClaim *claim)
@@ -323,20 +412,24 @@ Pxe__Verdict apply_boot_claim(struct apply *a, const Pxe__BootClaim *claim)
 		return internal_refuse(
 			a, INVALID, "a boot id may contain only letters, digits and '-'");
 	const Pxe__Once *once = model_once(a->model, claim->host);
-	if (once == NULL || (once->state != PXE__ONCE_STATE__ONCE_ARMED &&
-				    once->state != PXE__ONCE_STATE__ONCE_CLAIMED))
+	if (!internal_once_is_open(once))
 		return internal_refuse(
 			a, CONFLICT, "host %s has no armed one-time boot", claim->host);
-	if (model_once_is_of(once, claim->boot, a->now_ms)) {
-		if (once->boot[0] == '\0' && claim->boot[0] != '\0')
-			boot_name(a, once, claim->boot);
-		return OK;
-	}
+	if (once->secrets && boot_check_claimant(a, once, claim) != OK)
+		return DENIED;
 	if (model_once_applies(once, claim->boot, a->now_ms)) {
-		boot_claim(a, once, claim);
+		if (model_once_is_of(once, claim->boot, a->now_ms))
+			boot_claim_again(a, once, claim);
+		else
+			boot_claim(a, once, claim);
 		return OK;
 	}
+	bool has_lapsed = boot_has_lapsed(once, a->now_ms);
 	boot_end_silent(a, once);
+	if (has_lapsed)
+		return internal_refuse(a, CONFLICT,
+			"the one-time boot of host %s has lapsed: to retry, run pxectl boot once",
+			claim->host);
 	return internal_refuse(a, CONFLICT,
 		"host %s restarted with no tries left, so it boots its usual profile: to retry, "
 		"run pxectl boot once %s",
@@ -348,9 +441,7 @@ bool apply_boot_uses(const struct model *model, const char *profile, const char 
 	const Pxe__Once *once;
 	for (size_t i = 0; (once = internal_at(model, RECORD_ONCE, i)) != NULL; i++) {
 		*ret_host = once->host;
-		if ((once->state == PXE__ONCE_STATE__ONCE_ARMED ||
-			    once->state == PXE__ONCE_STATE__ONCE_CLAIMED) &&
-			strcmp(once->profile, profile) == 0)
+		if (internal_once_is_open(once) && strcmp(once->profile, profile) == 0)
 			return true;
 	}
 	return false;
@@ -360,8 +451,7 @@ void apply_boot_on_recover(struct apply *a)
 {
 	const Pxe__Once *once;
 	for (size_t i = 0; (once = internal_at(a->model, RECORD_ONCE, i)) != NULL; i++)
-		if (once->state == PXE__ONCE_STATE__ONCE_ARMED ||
-			once->state == PXE__ONCE_STATE__ONCE_CLAIMED)
+		if (internal_once_is_open(once))
 			boot_end(a, once, PXE__ONCE_STATE__ONCE_FAILED,
 				boot_wording(a,
 					"the cluster was recovered from an older state, "

@@ -1,8 +1,8 @@
 /* store/model/apply_rename.c: a host gets another name. Pure.
  *
  * Every record that contains the name moves in the same command: the host, its indexes, its
- * one-time boot and the login of its management controller. Leases and holds refer to the machine,
- * not to the name, so they do not change and the machine keeps its address.
+ * one-time boot, its own secrets and the login of its management controller. Leases and holds refer
+ * to the machine, not to the name, so they do not change and the machine keeps its address.
  */
 #include "store/model/put.h"
 #include <string.h>
@@ -69,6 +69,12 @@ Pxe__Verdict apply_rename(struct apply *a, const Pxe__HostRename *rename)
 	if (model_host(a->model, rename->name) != NULL)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_EXISTS,
 			"host %s exists: choose another name", rename->name);
+	const Pxe__Once *once = model_once(a->model, rename->host);
+	if (once != NULL && once->secrets && once->state == PXE__ONCE_STATE__ONCE_CLAIMED)
+		return internal_refuse(a, INVALID,
+			"host %s is booting with secrets, and its ticket is tied to its name: rename "
+			"it when that boot has ended",
+			rename->host);
 	Pxe__Verdict verdict = put_check_host_case(a, rename->name, old);
 	if (verdict == OK)
 		verdict = rename_check_login(a, rename);
@@ -81,6 +87,7 @@ Pxe__Verdict apply_rename(struct apply *a, const Pxe__HostRename *rename)
 	mutate_remove(a, RECORD_HOST, rename->host, strlen(rename->host));
 	rename_once(a, rename);
 	rename_login(a, rename);
+	apply_secret_move_host(a, rename->host, rename->name);
 	mutate_next_revision(a);
 	return OK;
 }

@@ -7,7 +7,7 @@
  *   3. what the set puts is put, kind by kind, so that what is named is there before who names it;
  *   4. the next boots are armed, then groups and profiles are removed, unless somebody names them
  *      still;
- *   5. what step 2 or 3 did not look at is looked at: what lies in subnets that changed, and menus.
+ *   5. what step 2 or 3 did not look at is looked at: what lies in subnets that changed, and profiles.
  *
  * The first refusal takes all of it back (undo.h). Each object stands in a set once.
  */
@@ -324,7 +324,7 @@ static Pxe__Verdict set_make(struct apply *a, const struct set *set, const struc
 static Pxe__Verdict set_check_after(struct apply *a, const struct set_part *part)
 {
 	if (set_is(part, SET_PUT, RECORD_PROFILE))
-		return object_check_menu(a, part->put.profile) ? OK : INVALID;
+		return object_check_profile(a, part->put.profile) ? OK : INVALID;
 	if (part->before == NULL)
 		return OK;
 	const Pxe__Subnet *before = (const Pxe__Subnet *)part->before;

@@ -3,8 +3,10 @@
  * Here they are bytes that nobody reads: members seal and open them (node/vault). What counts is
  * that a node that was removed gets no new key, and that nothing new is sealed with one that it has.
  */
+#include "store/model/lookup_secret.h"
 #include "store/model/mutate.h"
 #include <sodium.h>
+#include <stdio.h>
 #include <string.h>
 
 #define VAULT_COPY_BYTES  (32 + crypto_box_SEALBYTES)
@@ -150,6 +152,11 @@ static Pxe__Verdict vault_admit(struct apply *a, const Pxe__SecretPut *put, bool
 {
 	const char *name = put->secret->name;
 	int kind_bytes = (int)strcspn(name, "/");
+	const char *host = model_var_secret_host(name);
+	if (host != NULL && host[0] != '\0' && model_host(a->model, host) == NULL &&
+		state_level_is(a->model, STATE_LEVEL_SECRETS))
+		return internal_refuse(
+			a, NOT_FOUND, "there is no host %s: see pxectl host list", host);
 	if (exists && put->only_new)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_EXISTS,
 			"there is a %.*s of that name: remove it first, or give --replace",
@@ -197,4 +204,32 @@ Pxe__Verdict apply_secret_remove(struct apply *a, const Pxe__SecretRemove *remov
 		return internal_refuse(a, NOT_FOUND, "there is no such secret");
 	mutate_remove(a, RECORD_SECRET, remove->name, strlen(remove->name));
 	return OK;
+}
+
+static const Pxe__Secret *vault_find_of_host(const struct model *model, const char *host)
+{
+	const Pxe__Secret *secret;
+	for (size_t i = 0; (secret = internal_at(model, RECORD_SECRET, i)) != NULL; i++) {
+		const char *owner = model_var_secret_host(secret->name);
+		if (owner != NULL && strcmp(owner, host) == 0)
+			return secret;
+	}
+	return NULL;
+}
+
+/* The seal does not cover the host's name (node/vault/vault_keys.c), so the box moves as it is. */
+void apply_secret_move_host(struct apply *a, const char *host, const char *new_host)
+{
+	const Pxe__Secret *secret;
+	while (state_level_is(a->model, STATE_LEVEL_SECRETS) &&
+		(secret = vault_find_of_host(a->model, host)) != NULL) {
+		char name[MODEL_VAR_SECRET_BYTES];
+		Pxe__Secret moved = *secret;
+		moved.name = name;
+		if (new_host != NULL && snprintf(name, sizeof name, "%.*s%s",
+						(int)(strlen(secret->name) - strlen(host)),
+						secret->name, new_host) < (int)sizeof name)
+			mutate_put(a, RECORD_SECRET, msg_copy(&moved.base));
+		mutate_remove_same(a, RECORD_SECRET, &secret->base);
+	}
 }

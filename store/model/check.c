@@ -1,6 +1,7 @@
 #include "store/model/check.h"
 
 #include "proto/base/text.h"
+#include "store/model/check_secret.h"
 #include "store/model/legacy_text.h"
 #include "store/model/levels.h"
 #include <string.h>
@@ -79,10 +80,11 @@ bool check_profile_ref(struct apply *a, const char *what, const char *profile)
 bool check_boot_refs(struct apply *a, const char *what, const char *profile,
 	Pxe__ArchProfile *const *profiles, size_t count)
 {
-	if (!check_profile_ref(a, what, profile))
+	if (!check_profile_ref(a, what, profile) || !check_secret_absent(a, profile))
 		return false;
 	for (size_t i = 0; i < count; i++)
-		if (!check_profile_ref(a, "profile by architecture", profiles[i]->profile))
+		if (!check_profile_ref(a, "profile by architecture", profiles[i]->profile) ||
+			!check_secret_absent(a, profiles[i]->profile))
 			return false;
 	return true;
 }

@@ -25,7 +25,7 @@ bool check_endpoint(struct apply *a, const char *what, const char *endpoint);
 bool check_public_key(struct apply *a, const char *what, ProtobufCBinaryData key);
 /* Empty, a built-in profile, or one that exists. */
 bool check_profile_ref(struct apply *a, const char *what, const char *profile);
-/* The same of all that a level boots. */
+/* The same of all that a level boots, none of which may use secrets. */
 bool check_boot_refs(struct apply *a, const char *what, const char *profile,
 	Pxe__ArchProfile *const *profiles, size_t count);
 /* Names of groups that exist, or are built in. */

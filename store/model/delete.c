@@ -98,8 +98,7 @@ static bool delete_boots(
 	return strcmp(own, profile) == 0;
 }
 
-/* Who names this profile: "host n07"; NULL: nobody. */
-static const char *delete_profile_user(
+static const char *delete_scope_user(
 	const struct model *model, const char *profile, const char **ret_name)
 {
 	const Pxe__Host *host;
@@ -126,14 +125,34 @@ static const char *delete_profile_user(
 		if (delete_menu_names(other, profile))
 			return "the menu of profile";
 	}
-	if (apply_boot_uses(model, profile, ret_name))
-		return "the next boot of host";
+	return NULL;
+}
+
+static const char *delete_cluster_user(
+	const struct model *model, const char *profile, const char **ret_name)
+{
 	const Pxe__Settings *settings = model_settings(model);
 	*ret_name = "default";
 	return settings != NULL && delete_boots(settings->profile, settings->profiles,
 					   settings->n_profiles, profile)
 		       ? "the cluster's"
 		       : NULL;
+}
+
+const char *put_profile_user(const struct model *model, const char *profile, const char **ret_name)
+{
+	const char *user = delete_scope_user(model, profile, ret_name);
+	return user != NULL ? user : delete_cluster_user(model, profile, ret_name);
+}
+
+/* As put_profile_user(), but one-time boots count. The order decides a stored text. */
+static const char *delete_profile_user(
+	const struct model *model, const char *profile, const char **ret_name)
+{
+	const char *user = delete_scope_user(model, profile, ret_name);
+	if (user == NULL && apply_boot_uses(model, profile, ret_name))
+		return "the next boot of host";
+	return user != NULL ? user : delete_cluster_user(model, profile, ret_name);
 }
 
 Pxe__Verdict delete_profile(struct apply *a, const Pxe__Delete *remove)

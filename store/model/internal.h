@@ -107,6 +107,12 @@ static inline bool internal_has_bytes(
 	return false;
 }
 
+static inline bool internal_once_is_open(const Pxe__Once *once)
+{
+	return once != NULL && (once->state == PXE__ONCE_STATE__ONCE_ARMED ||
+				       once->state == PXE__ONCE_STATE__ONCE_CLAIMED);
+}
+
 /* The message of the record at this index of its kind, in key order; NULL after the last one. */
 static inline const void *internal_at(
 	const struct model *model, enum record_kind kind, size_t index)
@@ -165,6 +171,8 @@ ipaddr internal_host_ip_in(const Pxe__Host *host, ipaddr first, ipaddr last);
 /* levels.c. May a machine lease from the pool, as far as its groups go? */
 bool internal_pool_admits(const struct model *model, const Pxe__Subnet *subnet,
 	const Pxe__ClientInfo *who, const Pxe__Pool *pool);
+/* What a lease records of its client. Borrows from the record. */
+Pxe__ClientInfo internal_client_of_lease(const struct lease_record *record);
 /* The host that the machine of a lease is declared as; NULL: none. */
 const Pxe__Host *internal_machine_of_lease(
 	const struct model *model, const struct lease_record *record);
@@ -231,6 +239,7 @@ Pxe__Verdict apply_boot_cancel(struct apply *a, const Pxe__BootCancel *cancel);
  * has failed. */
 Pxe__Verdict apply_boot_claim(struct apply *a, const Pxe__BootClaim *claim);
 Pxe__Verdict apply_boot_end(struct apply *a, const Pxe__BootEnd *end);
+Pxe__Verdict apply_boot_give(struct apply *a, const Pxe__BootGive *give);
 Pxe__Verdict apply_host_power(struct apply *a, const Pxe__HostPower *power);
 /* Is the profile that of a boot that is armed or under way? */
 bool apply_boot_uses(const struct model *model, const char *profile, const char **ret_host);
@@ -257,6 +266,8 @@ Pxe__Verdict apply_vault_key(struct apply *a, const Pxe__VaultKey *key);
 Pxe__Verdict apply_vault_share(struct apply *a, const Pxe__VaultShare *share);
 Pxe__Verdict apply_secret_put(struct apply *a, const Pxe__SecretPut *put);
 Pxe__Verdict apply_secret_remove(struct apply *a, const Pxe__SecretRemove *remove);
+/* Move the host's own template secrets to another host name; NULL: remove them. */
+void apply_secret_move_host(struct apply *a, const char *host, const char *new_host);
 /* apply_api_key.c */
 Pxe__Verdict apply_api_key_change(struct apply *a, const Pxe__ApiKeyChange *change);
 Pxe__Verdict apply_api_key_end(struct apply *a, const Pxe__ApiKeyEnd *end);

@@ -96,8 +96,7 @@ const Pxe__Host *model_machine_of(const struct model *model, const Pxe__ClientIn
 	return model_host_of(model, &machine, NULL);
 }
 
-const Pxe__Host *internal_machine_of_lease(
-	const struct model *model, const struct lease_record *record)
+Pxe__ClientInfo internal_client_of_lease(const struct lease_record *record)
 {
 	Pxe__ClientInfo who = PXE__CLIENT_INFO__INIT;
 	/* protobuf-c takes pointers to what it only reads. */
@@ -109,6 +108,13 @@ const Pxe__Host *internal_machine_of_lease(
 		record->client_id_bytes, (uint8_t *)(uintptr_t)lease_record_client_id(record)};
 	who.uuid = (ProtobufCBinaryData){
 		record->uuid_bytes, (uint8_t *)(uintptr_t)lease_record_uuid(record)};
+	return who;
+}
+
+const Pxe__Host *internal_machine_of_lease(
+	const struct model *model, const struct lease_record *record)
+{
+	Pxe__ClientInfo who = internal_client_of_lease(record);
 	return model_machine_of(model, &who);
 }
 

@@ -127,6 +127,7 @@ static bool model_has_op(const struct model *model, const Pxe__Command *command)
 	switch ((int)command->op_case) {
 	case PXE__COMMAND__OP_CHANGE_SET: return state_level_is(model, STATE_LEVEL_SETS);
 	case PXE__COMMAND__OP_HOST_RENAME: return state_level_is(model, STATE_LEVEL_RENAMES);
+	case PXE__COMMAND__OP_BOOT_GIVE: return state_level_is(model, STATE_LEVEL_SECRETS);
 	case PXE__COMMAND__OP_LEASES_KNOWN: return state_level_is(model, STATE_LEVEL_KNOWN);
 	case PXE__COMMAND__OP_API_KEY_CHANGE:
 	case PXE__COMMAND__OP_API_KEY_END:
@@ -180,6 +181,7 @@ static Pxe__Verdict model_apply_op(struct apply *a)
 	case PXE__COMMAND__OP_BOOT_ONCE: return apply_boot_once(a, command->boot_once);
 	case PXE__COMMAND__OP_BOOT_CANCEL: return apply_boot_cancel(a, command->boot_cancel);
 	case PXE__COMMAND__OP_BOOT_CLAIM: return apply_boot_claim(a, command->boot_claim);
+	case PXE__COMMAND__OP_BOOT_GIVE: return apply_boot_give(a, command->boot_give);
 	case PXE__COMMAND__OP_BOOT_END: return apply_boot_end(a, command->boot_end);
 	case PXE__COMMAND__OP_HOST_POWER: return apply_host_power(a, command->host_power);
 	case PXE__COMMAND__OP_SEEN: return apply_seen(a, command->seen);
@@ -193,7 +195,6 @@ static Pxe__Verdict model_apply_op(struct apply *a)
 	case PXE__COMMAND__OP_VAULT_SHARE: return apply_vault_share(a, command->vault_share);
 	case PXE__COMMAND__OP_SECRET_PUT: return apply_secret_put(a, command->secret_put);
 	case PXE__COMMAND__OP_SECRET_REMOVE: return apply_secret_remove(a, command->secret_remove);
-	case PXE__COMMAND__OP_BOOT_GIVE:
 	case PXE__COMMAND__OP__NOT_SET:
 	case _PXE__COMMAND__OP__CASE_IS_INT_SIZE:
 	default: break;

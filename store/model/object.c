@@ -1,6 +1,7 @@
 #include "store/model/object.h"
 
 #include "proto/base/array.h"
+#include "store/model/check_secret.h"
 #include "store/model/levels.h"
 #include "store/model/put.h"
 
@@ -23,15 +24,37 @@ static Pxe__Verdict object_put_group(struct apply *a, const Pxe__Put *put)
 }
 
 /* An item of a menu may mean the profile that the menu stands in. */
-bool object_check_menu(struct apply *a, const Pxe__Profile *profile)
+static bool object_check_menu(struct apply *a, const Pxe__Profile *profile)
 {
 	for (size_t i = 0; profile->menu != NULL && i < profile->menu->n_items; i++) {
 		const char *name = profile->menu->items[i]->profile;
 		if (strcmp(name, profile->name) != 0 &&
-			!check_profile_ref(a, "profile of a menu item", name))
+			(!check_profile_ref(a, "profile of a menu item", name) ||
+				!check_secret_absent(a, name)))
 			return false;
 	}
 	return true;
+}
+
+static bool object_check_users(struct apply *a, const Pxe__Profile *profile)
+{
+	const char *user_name,
+		*user = check_secret_is_used(a->model, profile)
+				? put_profile_user(a->model, profile->name, &user_name)
+				: NULL;
+	if (user == NULL)
+		return true;
+	internal_refuse(a, INVALID,
+		"profile %s cannot use secrets, which only a one-time boot receives, while it is "
+		"used by %s %s: change that first",
+		profile->name, user, user_name);
+	return false;
+}
+
+bool object_check_profile(struct apply *a, const Pxe__Profile *profile)
+{
+	return object_check_menu(a, profile) && object_check_users(a, profile) &&
+	       check_secret_profile(a, profile);
 }
 
 static Pxe__Verdict object_put_profile(struct apply *a, const Pxe__Put *put)
@@ -46,7 +69,7 @@ static Pxe__Verdict object_put_profile(struct apply *a, const Pxe__Put *put)
 	Pxe__Verdict verdict = put_admit(a, put, MODEL_PROFILES_MAX, "profile", profile->name);
 	if (verdict != OK)
 		return verdict;
-	if (!a->in_set && !object_check_menu(a, profile))
+	if (!a->in_set && !object_check_profile(a, profile))
 		return INVALID;
 	mutate_put(a, RECORD_PROFILE, msg_copy(&profile->base));
 	return OK;

@@ -35,7 +35,7 @@ const struct object_kind *object_kind_of_delete(const Pxe__Delete *remove);
 /* One object of any kind; the revision does not change. */
 Pxe__Verdict object_put(struct apply *a, const Pxe__Put *put);
 Pxe__Verdict object_delete(struct apply *a, const Pxe__Delete *remove);
-/* Do all profiles exist that the profile's menu names? */
-bool object_check_menu(struct apply *a, const Pxe__Profile *profile);
+/* Does the profile agree with the rest of the configuration? A set asks this when all is in place. */
+bool object_check_profile(struct apply *a, const Pxe__Profile *profile);
 
 #endif

@@ -44,6 +44,8 @@ Pxe__Verdict delete_profile(struct apply *a, const Pxe__Delete *remove);
 Pxe__Verdict delete_image(struct apply *a, const Pxe__Delete *remove);
 /* The whole removal for kinds whose key is not a name, or that cannot be removed. */
 Pxe__Verdict delete_other(struct apply *a, const Pxe__Delete *remove);
+/* What has the profile as its usual one or in its menu: "host", and its name; NULL: nothing. */
+const char *put_profile_user(const struct model *model, const char *profile, const char **ret_name);
 /* Does anything need the subnet? It may be off its shelf already. */
 Pxe__Verdict delete_check_subnet(struct apply *a, const Pxe__Subnet *subnet);
 

@@ -3,6 +3,7 @@
 
 #include "proto/base/text.h"
 #include "proto/msg/msg_settings.h"
+#include "store/model/check_secret.h"
 #include <string.h>
 
 #define PUT_TOKEN_MAX_MS (UINT64_C(366) * 86400000)
@@ -110,7 +111,8 @@ Pxe__Verdict put_settings(struct apply *a, const Pxe__Put *put)
 		checked.domain = (char *)(uintptr_t)protobuf_c_empty_string;
 	if (!rule_settings(&rule, &checked) ||
 		!check_boot_refs(a, "default profile", settings->profile, settings->profiles,
-			settings->n_profiles))
+			settings->n_profiles) ||
+		!check_secret_settings(a, settings))
 		return INVALID;
 	if (!put_is_fixed(settings->cluster_id, old->cluster_id))
 		return internal_refuse(a, INVALID, "the cluster id cannot be changed");
