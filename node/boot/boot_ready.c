@@ -6,6 +6,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/args.h"
 #include "proto/template/template_names.h"
+#include "store/model/lookup_secret.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -55,7 +56,11 @@ static const char *guess(void *ctx, const char *name)
 	const struct ready *ready = ctx;
 	const Pxe__Host *host = ready->work.choice.host;
 	struct search search = {template_name_variable(name), false};
+	const char *secret = template_name_secret(name);
 
+	if (secret != NULL)
+		return model_var_secret(ready->model, secret, host->name) != NULL ? READY_UNKNOWN
+										  : NULL;
 	for (size_t i = 0; i < ARRAY_COUNT(from_machine); i++)
 		if (strcmp(name, from_machine[i]) == 0)
 			return READY_UNKNOWN;

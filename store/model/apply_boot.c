@@ -86,17 +86,6 @@ static Pxe__Verdict boot_check_profile(struct apply *a, const char *name)
 		unseen->name, unseen != profile ? ", an item of the menu," : "");
 }
 
-static Pxe__Verdict boot_check_address(struct apply *a, const char *host)
-{
-	const char *why = model_host_why_no_ip(a->model, model_host(a->model, host));
-	if (why == NULL)
-		return OK;
-	return internal_refuse(a, INVALID,
-		"secrets go only to the address of host %s, which is not known: %s. Declare it: "
-		"pxectl host set NAME --ip ADDRESS",
-		host, why);
-}
-
 Pxe__Verdict apply_boot_once(struct apply *a, const Pxe__BootOnce *once)
 {
 	Pxe__Verdict verdict = boot_check_host(a, once->host);
@@ -118,7 +107,7 @@ Pxe__Verdict apply_boot_once(struct apply *a, const Pxe__BootOnce *once)
 	const Pxe__Profile *profile = model_profile(a->model, once->profile);
 	Pxe__Once draft = PXE__ONCE__INIT;
 	draft.secrets = check_secret_is_used(a->model, profile);
-	if (draft.secrets && boot_check_address(a, once->host) != OK)
+	if (draft.secrets && !check_secret_boot(a, profile, model_host(a->model, once->host)))
 		return INVALID;
 	draft.host = once->host;
 	draft.profile = once->profile;

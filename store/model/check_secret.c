@@ -1,5 +1,12 @@
 #include "store/model/check_secret.h"
 
+#include "proto/template/template.h"
+#include "proto/template/template_names.h"
+#include "store/model/lookup_secret.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 bool check_secret_is_used(const struct model *model, const Pxe__Profile *profile)
@@ -18,6 +25,74 @@ bool check_secret_absent(struct apply *a, const char *profile)
 		profile);
 	return false;
 }
+
+/* ---- arming ---- */
+
+/* A trial rendering in which only secrets can be undefined. */
+struct trial {
+	const struct model *model;
+	const char *host;
+	const char *other; /* the value of every other name */
+	char missing[TEMPLATE_SECRET_NAME_MAX + 1];
+};
+
+static const char *trial_value(void *ctx, const char *name)
+{
+	struct trial *trial = ctx;
+	const char *secret = template_name_secret(name);
+	if (secret == NULL)
+		return trial->other;
+	if (model_var_secret(trial->model, secret, trial->host) != NULL)
+		return "x";
+	snprintf(trial->missing, sizeof trial->missing, "%s", secret);
+	return NULL;
+}
+
+static bool trial_fails(struct trial *trial, const char *text, const char *other)
+{
+	const struct template_values values = {trial, trial_value};
+	struct template_place place;
+	char *rendered = NULL, error[128];
+	size_t bytes;
+	trial->other = other;
+	int err = template_render(text, &values, &rendered, &bytes, &place, error, sizeof error);
+	free(rendered);
+	return err == -ENOENT;
+}
+
+/* A secret in a section may not be needed. It is if the template fails whether the sections on other
+ * names are all entered or all skipped. */
+static bool check_values(struct apply *a, const Pxe__Profile *profile, const char *host)
+{
+	struct trial trial = {.model = a->model, .host = host};
+	for (size_t i = 0; i < profile->n_templates; i++) {
+		const Pxe__Template *template = profile->templates[i];
+		if (!rule_profile_seeds(profile, template->name) ||
+			!trial_fails(&trial, template->text, "x") ||
+			!trial_fails(&trial, template->text, ""))
+			continue;
+		internal_refuse(a, INVALID,
+			"secret %s is not set for host %s, and profile %s needs it: see pxectl secret "
+			"set",
+			trial.missing, host, profile->name);
+		return false;
+	}
+	return true;
+}
+
+bool check_secret_boot(struct apply *a, const Pxe__Profile *profile, const Pxe__Host *host)
+{
+	const char *why = model_host_why_no_ip(a->model, host);
+	if (why == NULL)
+		return check_values(a, profile, host->name);
+	internal_refuse(a, INVALID,
+		"secrets go only to the address of host %s, which is not known: %s. Declare it: "
+		"pxectl host set NAME --ip ADDRESS",
+		host->name, why);
+	return false;
+}
+
+/* ---- profiles and settings ---- */
 
 static bool has_https(const Pxe__Settings *settings)
 {
