@@ -38,8 +38,8 @@ static const struct command own_commands[] = {
 		join_commands, key_commands, lease_commands, lease_import_commands,                \
 		loaders_commands, machine_commands, node_commands, object_commands, once_commands, \
 		option_commands, power_commands, profile_commands, pull_commands, push_commands,   \
-		recover_commands, remove_commands, restore_commands, site_commands,                \
-		status_commands, top_commands, upgrade_commands, webhook_commands
+		recover_commands, remove_commands, restore_commands, secret_commands,              \
+		site_commands, status_commands, top_commands, upgrade_commands, webhook_commands
 typedef const struct command command_group[];
 extern command_group GROUPS;
 static const struct command *const groups[] = {own_commands, GROUPS};
@@ -64,6 +64,7 @@ static const struct {
 	{"host", "list, show, add, adopt, set, rename, remove, power status, power on, "
 		 "power off, power cycle, power login"},
 	{"profile", "list, show, add, set, add-os, remove"},
+	{"secret", "list, set, remove"},
 	{"lease", "list, show, release, import"},
 	{"validate", ""},
 	{"diff", ""},
@@ -95,6 +96,7 @@ static const struct command_topic topics[] = {
 	{"machine, lease", "machines that were seen, and their addresses"},
 	{"image, profile", "boot files, and what machines boot"},
 	{"boot", "what machines boot, and why; one-time boots"},
+	{"secret", "passwords and tokens for one-time boots"},
 	{"apply, diff, validate, export", "keep the whole configuration in a file"},
 	{"import", "migrate from dnsmasq, ISC dhcpd or Kea"},
 	{"backup", "back up and restore the cluster"},

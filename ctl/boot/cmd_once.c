@@ -125,6 +125,22 @@ static int cmd_boot_cancel(struct ctl *ctl, const struct invocation *in)
 	return result;
 }
 
+static void show_secrets(const struct ctl *ctl, const Pxe__Once *once, uint64_t now_ms)
+{
+	char when[SHOW_BYTES], ip[SHOW_BYTES], text[3 * SHOW_BYTES];
+
+	if (once->given_ms == 0) {
+		show_pair(ctl, "secrets", "not given");
+		return;
+	}
+	snprintf(text, sizeof text, "given %s to %s, by %s",
+		show_when(once->given_ms, now_ms, when), show_ip(&once->given_ip, ip),
+		once->given_by == PXE__TRANSPORT__TRANSPORT_HTTPS  ? "HTTPS"
+		: once->given_by == PXE__TRANSPORT__TRANSPORT_HTTP ? "HTTP"
+								   : "TFTP");
+	show_pair(ctl, "secrets", text);
+}
+
 static void show_once(const struct ctl *ctl, const Pxe__Once *once, uint64_t now_ms)
 {
 	char text[SHOW_BYTES];
@@ -140,6 +156,8 @@ static void show_once(const struct ctl *ctl, const Pxe__Once *once, uint64_t now
 	show_pair(ctl, "image", once->image);
 	show_pair(ctl, "armed", show_when(once->armed_ms, now_ms, text));
 	show_pair(ctl, "started", show_when(once->claimed_ms, now_ms, text));
+	if (once->secrets)
+		show_secrets(ctl, once, now_ms);
 	if (once->installation && once->state == PXE__ONCE_STATE__ONCE_CLAIMED)
 		show_pair(ctl, "time limit", show_when(once->deadline_ms, now_ms, text));
 	show_pair(ctl, "ended", show_when(once->ended_ms, now_ms, text));

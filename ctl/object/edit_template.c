@@ -24,7 +24,7 @@ static bool check_one_name(void *ctx, const char *name, struct template_place pl
 	struct name_check *check = ctx;
 
 	(void)section;
-	if (template_name_is_known(name))
+	if (template_name_is_known(name) || template_name_secret(name) != NULL)
 		return true;
 	snprintf(check->unknown, sizeof check->unknown, "%s", name);
 	check->place = place;

@@ -47,7 +47,7 @@ static bool check_name(void *ctx, const char *name, struct template_place place,
 	char message[TEXT_BYTES];
 
 	(void)section;
-	if (!template_name_is_known(name)) {
+	if (!template_name_is_known(name) && template_name_secret(name) == NULL) {
 		snprintf(message, sizeof message,
 			"{{%.60s}}: there is no such name; write your own variables as "
 			"{{vars.NAME}}",

@@ -3,6 +3,7 @@
 
 #include "node/admin/admin_right.h"
 #include "node/admin/admin_segment.h"
+#include "node/admin/admin_var_secret.h"
 #include "node/boot/boot_ready.h"
 
 #include <stdio.h>
@@ -110,7 +111,9 @@ void admin_on_change(
 	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 		    admin_refuse_change(admin, command, 0)) ||
 		admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			admin_level_refuse(admin, command, text, sizeof text)))
+			admin_level_refuse(admin, command, text, sizeof text)) ||
+		admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+			admin_var_secret_refuse_lost(admin, command, text)))
 		return;
 	if (command->op_case == PXE__COMMAND__OP_BOOT_ONCE &&
 		refuse_unbootable(admin, client, command->boot_once))

@@ -12,6 +12,7 @@
  */
 #include "node/admin/admin_impl.h"
 
+#include "node/admin/admin_var_secret.h"
 #include "node/log/log.h"
 #include "proto/base/mem.h"
 
@@ -294,6 +295,8 @@ static Pxe__AdminStatus refuse(const struct admin *admin, const Pxe__Changes *ch
 		}
 		if (admin_level_refuse(admin, command, ret_text, ADMIN_TEXT_BYTES) != NULL)
 			return PXE__ADMIN_STATUS__ADMIN_REFUSED;
+		if (admin_var_secret_refuse_lost(admin, command, ret_text) != NULL)
+			return PXE__ADMIN_STATUS__ADMIN_INVALID;
 	}
 	return PXE__ADMIN_STATUS__ADMIN_OK;
 }

@@ -4,6 +4,7 @@
 #include "proto/base/array.h"
 #include "proto/msg/budget.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -85,5 +86,8 @@ void admin_on_request(
 	} else if (admin_is_reading(admin, client)) {
 		dispatch(admin, client, request);
 	}
+	if (request->body_case == PXE__ADMIN_REQUEST__BODY_SECRET_SET &&
+		request->secret_set->value.len > 0)
+		sodium_memzero(request->secret_set->value.data, request->secret_set->value.len);
 	pxe__admin_request__free_unpacked(request, NULL);
 }

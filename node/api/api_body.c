@@ -2,6 +2,7 @@
 
 #include "node/api/api_input.h"
 
+#include <sodium.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +18,8 @@ void api_body_fini(struct api_body *body)
 {
 	if (body->charged_bytes > 0)
 		atomic_fetch_sub(body->total_bytes, body->charged_bytes);
+	if (body->data != NULL)
+		sodium_memzero(body->data, body->bytes); /* it may contain a secret */
 	free(body->data);
 	*body = (struct api_body){.state = body->state};
 }

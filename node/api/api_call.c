@@ -71,7 +71,8 @@ static enum api_next ask(struct api_call *call, Pxe__AdminRequest *request, enum
 	call->stage = stage;
 	set_id(call);
 	if (request->body_case == PXE__ADMIN_REQUEST__BODY_CHANGE ||
-		request->body_case == PXE__ADMIN_REQUEST__BODY_POWER)
+		request->body_case == PXE__ADMIN_REQUEST__BODY_POWER ||
+		request->body_case == PXE__ADMIN_REQUEST__BODY_SECRET_SET)
 		request->request_id = copy_bytes((ProtobufCBinaryData){CALL_ID_BYTES, call->id});
 	return API_NEXT_ASK;
 }
@@ -370,6 +371,32 @@ static bool check_name(struct api_call *call)
 		"'%.63s': write one name; patterns are for lists: ?name=PATTERN", call->name);
 }
 
+/* Moves a secret's value out of the body. It is text there, whereas other bytes are hexadecimal. */
+static bool take_secret(struct api_call *call, Pxe__SecretSet *set)
+{
+	const json_t *value = json_object_get(call->body, "value");
+	char *text =
+		(char *)(uintptr_t)json_string_value(value); /* wiped just before it is freed */
+	size_t bytes = json_string_length(value);
+
+	if (text == NULL)
+		return api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID,
+			"value: give the secret as a string");
+	if (bytes > 0)
+		set->value = (ProtobufCBinaryData){bytes, mem_dup(text, bytes)};
+	sodium_memzero(text, bytes);
+	json_object_del(call->body, "value");
+	return true;
+}
+
+static void free_request(Pxe__AdminRequest *request)
+{
+	if (request->body_case == PXE__ADMIN_REQUEST__BODY_SECRET_SET &&
+		request->secret_set->value.len > 0)
+		sodium_memzero(request->secret_set->value.data, request->secret_set->value.len);
+	pxe__admin_request__free_unpacked(request, NULL);
+}
+
 static enum api_next command(struct api_call *call)
 {
 	ProtobufCMessage *inner;
@@ -380,13 +407,15 @@ static enum api_next command(struct api_call *call)
 
 	if (good && call->route->asks != PXE__ADMIN_REQUEST__BODY_CHANGE)
 		good = set_params(call, inner);
+	if (good && call->body != NULL && call->route->asks == PXE__ADMIN_REQUEST__BODY_SECRET_SET)
+		good = take_secret(call, request->secret_set);
 	if (good && call->body != NULL &&
 		msg_json_read(call->body, inner, error, sizeof error) != 0)
 		good = api_answer_refuse(
 			&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s", error);
 	if (good)
 		return ask(call, request, CALL_CHANGE);
-	pxe__admin_request__free_unpacked(request, NULL);
+	free_request(request);
 	return API_NEXT_ANSWER;
 }
 
@@ -499,7 +528,7 @@ void api_call_free(struct api_call *call)
 	if (call == NULL)
 		return;
 	if (call->request != NULL)
-		pxe__admin_request__free_unpacked(call->request, NULL);
+		free_request(call->request);
 	json_decref(call->params);
 	json_decref(call->body);
 	api_answer_fini(&call->answer);

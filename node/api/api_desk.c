@@ -3,6 +3,7 @@
 #include "proto/base/mem.h"
 
 #include <assert.h>
+#include <sodium.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 
@@ -221,6 +222,8 @@ void api_ask_fini(struct api_ask *ask)
 	if (ask->desk != NULL)
 		atomic_fetch_sub(&ask->desk->bytes, ask->replies.bytes);
 	api_replies_fini(&ask->replies);
+	if (ask->request != NULL)
+		sodium_memzero(ask->request, ask->request_bytes); /* it may contain a secret */
 	free(ask->request);
 	ask->request = NULL;
 }

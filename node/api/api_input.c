@@ -2,6 +2,7 @@
 
 #include "proto/base/mem.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -38,8 +39,13 @@ static bool check_param(const struct api_route *route, const json_t *earlier, co
 			answer, INVALID, "the parameter '%.60s' is given twice", name);
 	if (is_force && !is_true(value) && strcmp(value, "false") != 0 && strcmp(value, "0") != 0)
 		return api_answer_refuse(answer, INVALID, "force: write true or false");
-	if (is_force || route->asks != PXE__ADMIN_REQUEST__BODY_CHANGE)
+	if (is_force || route->asks == PXE__ADMIN_REQUEST__BODY_POWER)
 		return true;
+	/* A secret's value must never be in a URL, which proxies log. An empty host would mean all. */
+	if (route->asks == PXE__ADMIN_REQUEST__BODY_SECRET_SET && !api_route_takes_body(route) &&
+		strcmp(name, "host") == 0)
+		return value[0] != '\0' ||
+		       api_answer_refuse(answer, INVALID, "host: write its name");
 	return api_answer_refuse(answer, INVALID,
 		"there is no parameter '%.60s' here; see " API_ROOT "/openapi.json", name);
 }
@@ -105,7 +111,9 @@ size_t api_input_cost(const char *body, size_t body_bytes)
 	return values * VALUE_COST_BYTES + body_bytes * TEXT_COPIES;
 }
 
-static json_t *parse_object(const char *body, size_t body_bytes, struct api_answer *answer)
+/* Jansson's errors end with the text that it could not parse, which may be a secret. */
+static json_t *parse_object(
+	const char *body, size_t body_bytes, bool may_quote, struct api_answer *answer)
 {
 	json_error_t error;
 	json_t *json;
@@ -119,6 +127,9 @@ static json_t *parse_object(const char *body, size_t body_bytes, struct api_answ
 	json = json_loadb(body_bytes > 0 ? body : "", body_bytes, JSON_REJECT_DUPLICATES, &error);
 	if (json_is_object(json))
 		return json;
+	if (json == NULL && !may_quote)
+		snprintf(error.text, sizeof error.text, "error in line %d, column %d", error.line,
+			error.column);
 	api_answer_refuse(answer, INVALID, "the body must be a JSON object: %s%s",
 		json != NULL ? "it is another JSON value" : error.text,
 		body_bytes == 0 ? " (it is empty)" : "");
@@ -129,7 +140,7 @@ static json_t *parse_object(const char *body, size_t body_bytes, struct api_answ
 /* Some clients cannot send a POST without a body, so "{}" counts as none. */
 static bool check_empty(const char *body, size_t body_bytes, struct api_answer *answer)
 {
-	json_t *json = parse_object(body, body_bytes, answer);
+	json_t *json = parse_object(body, body_bytes, true, answer);
 	bool is_empty = json != NULL && json_object_size(json) == 0;
 
 	if (json != NULL && !is_empty) {
@@ -150,6 +161,7 @@ bool api_input_body(const struct api_route *route, const char *body, size_t body
 	if (!api_route_takes_body(route))
 		return body_bytes == 0 || !api_route_is_change(route) ||
 		       check_empty(body, body_bytes, answer);
-	*ret_body = parse_object(body, body_bytes, answer);
+	*ret_body = parse_object(
+		body, body_bytes, route->asks != PXE__ADMIN_REQUEST__BODY_SECRET_SET, answer);
 	return *ret_body != NULL;
 }

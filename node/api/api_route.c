@@ -11,6 +11,7 @@
 #define CHANGE  .asks = PXE__ADMIN_REQUEST__BODY_CHANGE
 #define OP(x)   CHANGE, .op = PXE__COMMAND__OP_##x
 #define POWER   .asks = PXE__ADMIN_REQUEST__BODY_POWER, .field = "host"
+#define SECRET  .asks = PXE__ADMIN_REQUEST__BODY_SECRET_SET
 #define MODE(x) .fixed = "{\"mode\": \"MEMBER_MODE_" x "\"}", .field = "name"
 
 /* clang-format off */
@@ -70,6 +71,12 @@ static const struct api_route single_routes[] = {
 	                                                                  "hosts, and their outcome"},
 	{"POST", "/boot-once", API_COMMAND, OP(BOOT_ONCE), .help = "arm a one-time boot of a host"},
 	{"POST", "/boot-cancel", API_COMMAND, OP(BOOT_CANCEL), .help = "cancel a host's one-time boot"},
+
+	{"GET", "/secrets", API_READ, .asks = PXE__ADMIN_REQUEST__BODY_SECRETS,
+		.help = "the secrets of templates, without their values"},
+	{"POST", "/secrets", API_COMMAND, SECRET, .help = "set a secret, for all hosts or for one"},
+	{"DELETE", "/secrets/{name}", API_COMMAND, SECRET, .field = "name", .fixed = "{\"remove\": true}",
+		.help = "remove a secret; with host=, that host's own value"},
 
 	{"GET", "/settings", API_SHOW, LIST, .kind = KIND(SETTINGS), .help = "the settings of the cluster"},
 	{"PATCH", "/settings", API_MODIFY, OP(PUT), .kind = KIND(SETTINGS), .help = "change some settings of the cluster"},

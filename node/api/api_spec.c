@@ -74,7 +74,10 @@ static json_t *field_schema(const ProtobufCMessageDescriptor *type,
 	const ProtobufCFieldDescriptor *field, json_t *schemas)
 {
 	const struct field *row = field_by_json(field_of_type(type), field->name);
-	json_t *schema = value_schema(field, schemas);
+	bool is_secret =
+		type == &pxe__secret_set__descriptor && field->type == PROTOBUF_C_TYPE_BYTES;
+	json_t *schema =
+		is_secret ? text_schema("the secret, as text") : value_schema(field, schemas);
 
 	if (field->label == PROTOBUF_C_LABEL_REPEATED)
 		schema = list_schema(schema);
@@ -141,6 +144,8 @@ static json_t *read_schema(const struct api_route *route, json_t *schemas)
 		return schema_of(&pxe__boot_explanation__descriptor, schemas);
 	if (route->asks == PXE__ADMIN_REQUEST__BODY_POWER)
 		return schema_of(&pxe__power_report__descriptor, schemas);
+	if (route->asks == PXE__ADMIN_REQUEST__BODY_SECRETS)
+		return schema_of(&pxe__secret_list__descriptor, schemas);
 	if (route->part == NULL)
 		return schema_of(&pxe__status__descriptor, schemas);
 	field = protobuf_c_message_descriptor_get_field_by_name(
@@ -223,6 +228,7 @@ static json_t *parameters(const struct api_route *route, json_t *schemas)
 {
 	bool is_switch =
 		route->what == API_COMMAND && route->asks == PXE__ADMIN_REQUEST__BODY_POWER;
+	bool is_secret = route->asks == PXE__ADMIN_REQUEST__BODY_SECRET_SET;
 	json_t *list = json_array();
 	const char *open = strchr(route->path, '{');
 	char name[32];
@@ -234,6 +240,8 @@ static json_t *parameters(const struct api_route *route, json_t *schemas)
 	if (route->what == API_READ || route->what == API_LIST || route->what == API_EXPLAIN ||
 		route->what == API_EVENTS || is_switch)
 		add_query(list, route, schemas);
+	if (is_secret && !api_route_takes_body(route))
+		add_parameter(list, "query", "host", text_type(), NULL);
 	if (route->what == API_REMOVE) {
 		add_parameter(list, "query", "force", json_pack("{s:s}", "type", "boolean"),
 			"even if it is in use");
@@ -241,7 +249,7 @@ static json_t *parameters(const struct api_route *route, json_t *schemas)
 	if (route->what == API_REPLACE || route->what == API_MODIFY || route->what == API_REMOVE)
 		add_parameter(list, "header", "If-Match", text_type(),
 			"the ETag that you read: refused (412) if the object has changed since");
-	if (route->op != PXE__COMMAND__OP__NOT_SET || is_switch)
+	if (route->op != PXE__COMMAND__OP__NOT_SET || is_switch || is_secret)
 		add_parameter(list, "header", "Idempotency-Key", text_type(),
 			"unique for each change and repeated in its retries, so that it is "
 			"applied once");

@@ -63,8 +63,8 @@ Pxe__Verdict apply_boot_give(struct apply *a, const Pxe__BootGive *give)
 		draft.given_ms = a->now_ms;
 		draft.given_ip = give->ip;
 		draft.given_by = give->by;
-		draft.tries_max =
-			once->tries; /* else an impostor could take the next try unnoticed */
+		/* Else an impostor could take the next try unnoticed. */
+		draft.tries_max = once->tries;
 	} else if (once->given_by == PXE__TRANSPORT__TRANSPORT_HTTPS) {
 		draft.given_by = give->by; /* the record must not hide a delivery in clear text */
 	}

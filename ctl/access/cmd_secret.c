@@ -1,0 +1,207 @@
+/* secret: values that templates use as {{secret.NAME}}, and that no command shows again. */
+#include "ctl/cli/command.h"
+#include "ctl/cli/hidden_line.h"
+#include "ctl/cli/show.h"
+#include "ctl/cli/text_file.h"
+#include "ctl/client/client.h"
+#include "ctl/object/objects.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
+
+#include <errno.h>
+#include <sodium.h>
+#include <string.h>
+#include <termios.h>
+#include <unistd.h>
+
+#define SECRET_BYTES_MAX 4096
+#define SECRET_FILE_MAX  65536 /* a file in UTF-16 is larger than its value */
+
+static void wipe(char *text)
+{
+	sodium_memzero(text, strlen(text));
+	free(text);
+}
+
+/* ---- the value */
+
+/* Asks twice, which also notices a pasted text of several lines. */
+static int ask_value(const struct ctl *ctl, char **ret_value)
+{
+	char line[SECRET_BYTES_MAX + 2] = "", again[SECRET_BYTES_MAX + 2] = "";
+	FILE *terminal = isatty(STDIN_FILENO) ? fopen("/dev/tty", "r+e") : NULL;
+	int result = CTL_OK;
+
+	if (terminal == NULL)
+		return ctl_fail(ctl, CTL_USAGE,
+			"there is no terminal to ask for the secret: give --file FILE, or - to read "
+			"it from standard input");
+	if (hidden_line(terminal, "Secret", line, sizeof line))
+		hidden_line(terminal, "Repeat the secret", again, sizeof again);
+	tcflush(fileno(terminal), TCIFLUSH); /* further lines must not reach the shell */
+	fclose(terminal);
+	if (strcmp(line, again) != 0)
+		result = ctl_fail(ctl, CTL_USAGE,
+			"the two entries differ, and nothing was set; for a text of several lines, "
+			"give --file FILE");
+	else
+		*ret_value = mem_strdup(line);
+	sodium_memzero(line, sizeof line);
+	sodium_memzero(again, sizeof again);
+	return result;
+}
+
+static int read_value(const struct ctl *ctl, const char *path, char **ret_value)
+{
+	char why[200];
+	size_t bytes;
+	int err = text_file_read(path, SECRET_FILE_MAX, ret_value, &bytes, why, sizeof why);
+
+	if (err == 0)
+		return CTL_OK;
+	if (err == -EFBIG)
+		return ctl_fail(
+			ctl, CTL_USAGE, "the secret has more than %d bytes", SECRET_BYTES_MAX);
+	if (err == -EILSEQ)
+		return ctl_fail(
+			ctl, CTL_USAGE, "the secret must be text: encode binary data as base64");
+	return ctl_fail_read(ctl, path, -err);
+}
+
+/* Never from an argument, which every user of the machine can read. Final line breaks are removed,
+ * as by the shell's $(...). */
+static int get_value(const struct ctl *ctl, const struct invocation *in, char **ret_value)
+{
+	const char *path = command_text(in, "file");
+	int result;
+
+	if (in->arg_count > 1 && strcmp(in->args[1], "-") != 0)
+		return ctl_fail(ctl, CTL_USAGE,
+			"a secret cannot be an argument, because other users and the shell's history "
+			"see arguments: omit it to be asked, or give --file FILE or -");
+	if (in->arg_count > 1 && path != NULL)
+		return ctl_fail(ctl, CTL_USAGE, "give either --file or -");
+	if (in->arg_count > 1)
+		path = "-";
+	result = path != NULL ? read_value(ctl, path, ret_value) : ask_value(ctl, ret_value);
+	if (result != CTL_OK || *ret_value == NULL)
+		return result;
+	for (size_t bytes = strlen(*ret_value); bytes > 0 && (*ret_value)[bytes - 1] == '\n';)
+		(*ret_value)[--bytes] = '\0';
+	return CTL_OK;
+}
+
+/* ---- commands */
+
+/* An empty --for, as from an unset shell variable, must not mean all hosts. */
+static int name_secret(const struct ctl *ctl, const struct invocation *in, Pxe__SecretSet *set)
+{
+	const char *host = command_text(in, "for");
+
+	if (host != NULL && host[0] == '\0')
+		return ctl_fail(ctl, CTL_USAGE, "--for needs the name of a host");
+	set->name = (char *)(uintptr_t)in->args[0]; /* only read */
+	if (host != NULL)
+		set->host = (char *)(uintptr_t)host;
+	return CTL_OK;
+}
+
+static int send_change(struct ctl *ctl, const Pxe__SecretSet *set)
+{
+	const Pxe__AdminReply *reply;
+	char done[128];
+	int result = client_try_request(ctl, &set->base, PXE__ADMIN_REPLY__BODY_DONE, &reply);
+
+	if (result == CTL_NOT_FOUND && set->remove)
+		return ctl_fail(ctl, CTL_NOT_FOUND,
+			"there is no secret %s %s%s: see pxectl secret list", set->name,
+			set->host[0] != '\0' ? "for host " : "for all hosts", set->host);
+	if (result != CTL_OK)
+		return client_report(ctl, result);
+	snprintf(done, sizeof done, "%s%s%.63s", set->remove ? "removed" : "set",
+		set->host[0] != '\0' ? " for host " : "", set->host);
+	return objects_print_done(ctl, "secret", set->name, done, reply->done->revision, "");
+}
+
+static int cmd_secret_set(struct ctl *ctl, const struct invocation *in)
+{
+	Pxe__SecretSet set = PXE__SECRET_SET__INIT;
+	char *value = NULL;
+	int result = name_secret(ctl, in, &set);
+
+	if (result == CTL_OK)
+		result = get_value(ctl, in, &value);
+	if (value == NULL)
+		return result;
+	set.value = (ProtobufCBinaryData){strlen(value), (uint8_t *)value};
+	result = send_change(ctl, &set);
+	wipe(value);
+	return result;
+}
+
+static int cmd_secret_remove(struct ctl *ctl, const struct invocation *in)
+{
+	Pxe__SecretSet set = PXE__SECRET_SET__INIT;
+	int result = name_secret(ctl, in, &set);
+
+	set.remove = true;
+	return result != CTL_OK ? result : send_change(ctl, &set);
+}
+
+static void add_row(struct table *table, const Pxe__SecretInfo *secret)
+{
+	char profiles[SHOW_BYTES] = "";
+	struct strbuf list = strbuf_over(profiles, sizeof profiles);
+
+	for (size_t i = 0; i < secret->n_profiles; i++)
+		strbuf_item(&list, ",", "%s", secret->profiles[i]);
+	table_cell(table, secret->name);
+	table_cell(table, secret->host[0] != '\0' ? secret->host : "(all)");
+	table_cell(table, profiles);
+	table_cell(table, secret->lost ? "lost in a restore: set it again" : "");
+}
+
+static int cmd_secret_list(struct ctl *ctl, const struct invocation *in)
+{
+	static const struct table_column columns[] = {{"NAME", false, false},
+		{"HOST", false, false}, {"PROFILES", false, false}, {"PROBLEM", false, false}};
+	Pxe__SecretQuery query = PXE__SECRET_QUERY__INIT;
+	const Pxe__AdminReply *reply;
+	struct table *table;
+	int result = client_request(ctl, &query.base, PXE__ADMIN_REPLY__BODY_SECRET_LIST, &reply);
+
+	(void)in;
+	if (result != CTL_OK)
+		return result;
+	if (ctl->format == CTL_JSON)
+		return ctl_print_json(ctl, &reply->secret_list->base);
+	table = table_new(columns, ARRAY_COUNT(columns));
+	for (size_t i = 0; i < reply->secret_list->n_secrets; i++)
+		add_row(table, reply->secret_list->secrets[i]);
+	return show_table(ctl, table);
+}
+
+static const struct command_option set_options[] = {
+	{"file", "FILE", false, "read the value from this file"},
+	{"for", "HOST", false, "set this host's own value, which overrides the shared one"},
+};
+
+static const struct command_option remove_options[] = {
+	{"for", "HOST", false, "remove this host's own value instead of the shared one"},
+};
+
+const struct command secret_commands[] = {
+	{"secret", "list", "", 0, 0, "list secrets and the profiles that use them, without values",
+		NULL, NULL, NO_OPTIONS, cmd_secret_list},
+	{"secret", "set", "NAME [-]", 1, 2, "set a value that templates use as {{secret.NAME}}",
+		"Asks for the value without showing it; - reads it from standard input. The value is "
+		"text of at most 4096 bytes. Final line breaks and a byte order mark are removed, and "
+		"CR LF becomes LF. No command shows the value again, and a backup cannot restore it.",
+		"  mkpasswd | pxectl secret set root_hash -\n"
+		"  pxectl secret set join_token --for n07 --file ./n07.token",
+		OPTIONS(set_options), cmd_secret_set},
+	{"secret", "remove", "NAME", 1, 1, "remove a secret", NULL, NULL, OPTIONS(remove_options),
+		cmd_secret_remove},
+	{0},
+};
