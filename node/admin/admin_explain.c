@@ -258,6 +258,7 @@ static void reply_explanation(
 	bool is6 = boot_client_is6(&who);
 	boot_source_of_model(admin_model(admin), &source);
 	source.self = admin->config.self;
+	source.tls = admin->config.tls;
 	source.lists = admin->config.lists;
 	explain_as_seen(admin_model(admin), query, &who);
 	explain_groups(admin, &who, groups);

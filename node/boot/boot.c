@@ -1,6 +1,7 @@
 #include "node/boot/boot.h"
 
 #include "node/boot/boot_choice.h"
+#include "node/boot/boot_https.h"
 #include "node/boot/boot_service.h"
 #include "node/boot/boot_url.h"
 #include "proto/base/strbuf.h"
@@ -54,6 +55,8 @@ static void script_query(
 		strbuf_item(query, "&", "boot=%s", client->boot);
 	if (is_told_by_url(choice))
 		strbuf_item(query, "&", "profile=%s", choice->profile_name);
+	if (boot_https_is_on(choice->settings) && !client->no_https)
+		strbuf_item(query, "&", BOOT_HTTPS_TRY);
 }
 
 /* The first script is the one fetch of iPXE that nothing stands behind: if it fails, the boot is
@@ -180,6 +183,20 @@ static void decide_http(
 		decide_none(decision, "the path of the boot loader is too long");
 }
 
+/* Enrolled firmware gets `base`, a plain URL, only while no node serves HTTPS. */
+static void decide_https(const struct boot_source *source, const struct boot_client *client,
+	const struct boot_loader *loader, const char *base, struct boot_decision *decision)
+{
+	ipaddr ip = boot_https_server(source, decision->server_ip);
+	char secure[BOOT_URL_BASE_BYTES];
+
+	if (ip != 0 && boot_https_is_enrolled(source, client, NULL)) {
+		boot_https_base(source, ip, secure);
+		base = secure;
+	}
+	decide_http(loader, base, decision);
+}
+
 static void decide_rom(const struct boot_source *source, const struct boot_choice *choice,
 	const struct boot_client *client, const char *base, struct boot_decision *decision)
 {
@@ -195,7 +212,7 @@ static void decide_rom(const struct boot_source *source, const struct boot_choic
 		return;
 	}
 	if (client->is_http)
-		decide_http(&loader, base, decision);
+		decide_https(source, client, &loader, base, decision);
 	else
 		decide_loader(decision, &loader);
 }

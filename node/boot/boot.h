@@ -25,6 +25,7 @@
 #include <stdint.h>
 
 struct boot_client;
+struct boot_tls;
 struct model_levels;
 
 /* Which files a version has whose record does not list them (ImageVersion.list_files). */
@@ -66,6 +67,7 @@ struct boot_source {
 	 */
 	void (*levels)(
 		void *ctx, const struct boot_client *client, struct model_levels *ret_levels);
+	const struct boot_tls *tls; /* borrowed; NULL: no node serves HTTPS */
 	uint64_t self; /* the member that serves; 0: not told */
 };
 
@@ -91,6 +93,8 @@ struct boot_client {
 			 * on another PXE stack, as one that a ROM has loaded does, and not when it
 			 * is the ROM itself */
 	bool no_http;   /* an iPXE whose build speaks no HTTP */
+	bool no_https;  /* an iPXE that lists its features, and not HTTPS among them */
+	bool by_https;  /* the request came over TLS */
 	/* What groups match by, besides; "": not known. */
 	char vendor_class[256], user_class[256];
 	/* The levels of the machine, if somebody knows them better than the source can, which has

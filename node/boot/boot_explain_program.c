@@ -1,6 +1,7 @@
 /* The lines of an explanation that say what DHCP replies name: the boot file and its server. */
 #include "node/boot/boot_explain.h"
 
+#include "node/boot/boot_https.h"
 #include "proto/base/text.h"
 #include "proto/rule/nbp.h"
 
@@ -57,6 +58,49 @@ static void explain_url6(
 		boot_explain_line(explanation, "option 59", to, "%s", decision->file);
 }
 
+static void explain_https_boot(const struct boot_source *source, Pxe__BootExplanation *explanation,
+	const struct boot_client *client, const struct boot_choice *choice, ipaddr server_ip)
+{
+	char from[96];
+
+	if (!boot_https_is_enrolled(source, client, from))
+		return;
+	if (!boot_https_is_on(choice->settings)) {
+		boot_explain_line(explanation, "note", from,
+			"https-boot has no effect while HTTPS is off: pxectl cluster set https=on");
+	} else if (!client->is_http) {
+		boot_explain_line(explanation, "note", from,
+			"https-boot applies only to UEFI HTTP Boot; to see it, add --arch uefi-x64-http");
+	} else if (boot_https_server(source, server_ip) != 0) {
+		boot_explain_line(explanation, "HTTPS Boot", from,
+			"the firmware must trust the certificate from: pxectl cluster ca --machines");
+	}
+}
+
+/* `ipxe` is the decision for iPXE. */
+static void explain_https(const struct boot_source *source, Pxe__BootExplanation *explanation,
+	const struct boot_client *client, const struct boot_choice *choice,
+	const struct boot_decision *ipxe)
+{
+	ipaddr ip = boot_https_server(source, ipxe->server_ip);
+	char url[BOOT_URL_BASE_BYTES];
+
+	explain_https_boot(source, explanation, client, choice, ipxe->server_ip);
+	if (!boot_https_is_on(choice->settings))
+		return;
+	if (ip == 0) {
+		boot_explain_line(explanation, "note", "cluster",
+			"HTTPS is on, but no node serves it, so the machine gets HTTP; see: pxectl doctor");
+	} else if (ipxe->kind == BOOT_SCRIPT && boot_choice_has_script(choice, client->arch)) {
+		boot_https_base(source, ip, url);
+		boot_explain_line(explanation, "HTTPS", "cluster",
+			"iPXE loads from %s if it supports HTTPS and %s; otherwise by HTTP", url,
+			client->is_http || boot_client_is6(client)
+				? "the firmware has the machine authority enrolled"
+				: "finds the machine authority in the firmware or its lease");
+	}
+}
+
 void boot_explain_programs(const struct boot_source *source, Pxe__BootExplanation *explanation,
 	const struct boot_client *client, const struct boot_choice *choice, ipaddr server_ip,
 	uint16_t http_port)
@@ -104,6 +148,7 @@ void boot_explain_programs(const struct boot_source *source, Pxe__BootExplanatio
 	stage.is_ipxe = true;
 	boot_decide(source, &stage, server_ip, http_port, &decision);
 	explain_ipxe(explanation, choice, &decision);
+	explain_https(source, explanation, client, choice, &decision);
 	explain_url6(explanation, "for iPXE", &decision);
 	explain_servers(explanation, from, &decision);
 }

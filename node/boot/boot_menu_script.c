@@ -1,7 +1,8 @@
-/* iPXE scripts that ask for another script: menus, and those that wait. They name all nodes, and
+/* iPXE scripts that ask for another script: the first script, menus, and those that wait. They name all nodes, and
  * replace themselves by the answer, so that waiting for days takes no memory. */
 #include "node/boot/boot_script.h"
 
+#include "node/boot/boot_https.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/rule/menu.h"
@@ -40,11 +41,10 @@ static void put_self(const struct boot_script_work *script, const char *first, s
 
 /* Ask each node in turn for the script of what was chosen. It replaces this one, so its exit status
  * goes to the firmware and is not mistaken for a failed download. */
-static void put_chosen(const struct boot_script_work *script, const char *first, struct strbuf *out)
+static void put_tries(const struct boot_script_work *script, const char *first, struct strbuf *out)
 {
-	boot_script_rounds_begin(script, out);
 	for (size_t i = 0; i < script->base_url_count; i++) {
-		boot_script_try(i, "chain --autofree --replace", out);
+		boot_script_try(script, i, "chain --autofree --replace", out);
 		put_self(script, first, out);
 		if (script->client->profile[0] != '\0' && strncmp(first, "item", 4) == 0) {
 			strbuf_add(out, "&profile=");
@@ -52,6 +52,46 @@ static void put_chosen(const struct boot_script_work *script, const char *first,
 		}
 		boot_script_next(script, i, out);
 	}
+}
+
+static void put_chosen(const struct boot_script_work *script, const char *first, struct strbuf *out)
+{
+	boot_script_rounds_begin(script, out);
+	put_tries(script, first, out);
+	boot_script_rounds_end(script, out);
+}
+
+/* Every node in turn. */
+static void put_ask_again(
+	const struct boot_script_work *script, const char *first, bool secure, struct strbuf *out)
+{
+	for (size_t i = 0; i < script->base_url_count; i++) {
+		if (secure && !boot_https_is_ready(script->source, boot_url_ip(script->base_urls[i])))
+			continue;
+		strbuf_printf(
+			out, "chain --timeout %d --autofree --replace ", BOOT_SCRIPT_STALL_MS);
+		boot_script_node_url(script, i, secure, out);
+		put_self(script, first, out);
+		strbuf_add(out, " ||\n");
+	}
+}
+
+/* An iPXE that does not trust a certificate looks for a cross-signed one on the Internet. A source
+ * with an unknown scheme makes it fail at once instead. */
+void boot_menu_script_first(const struct boot_script_work *script, struct strbuf *out)
+{
+	char text[16 + 3 * sizeof script->client->profile];
+	struct strbuf first = strbuf_over(text, sizeof text);
+
+	if (script->client->profile[0] != '\0') {
+		strbuf_add(&first, "profile=");
+		boot_url_path(&first, script->client->profile);
+	}
+	boot_script_rounds_begin(script, out);
+	strbuf_add(out, "set crosscert none: ||\n");
+	put_ask_again(script, text, true, out);
+	strbuf_add(out, "clear crosscert ||\necho HTTPS failed: trying HTTP\n");
+	put_tries(script, text, out);
 	boot_script_rounds_end(script, out);
 }
 
@@ -109,19 +149,6 @@ void boot_menu_script_all(const struct boot_script_work *script, struct strbuf *
 	put_chosen(script, "profile=${selected}", out);
 }
 
-/* Every node in turn. */
-static void put_ask_again(
-	const struct boot_script_work *script, const char *first, struct strbuf *out)
-{
-	for (size_t i = 0; i < script->base_url_count; i++) {
-		strbuf_printf(
-			out, "chain --timeout %d --autofree --replace ", BOOT_SCRIPT_STALL_MS);
-		boot_script_plain(out, script->base_urls[i]);
-		put_self(script, first, out);
-		strbuf_add(out, " ||\n");
-	}
-}
-
 void boot_menu_script_wait(const struct boot_script_work *script, struct strbuf *out)
 {
 	assert(script->base_url_count > 0);
@@ -133,7 +160,10 @@ void boot_menu_script_wait(const struct boot_script_work *script, struct strbuf 
 	strbuf_add(out, script->vars.mac);
 	strbuf_add(out, " --profile PROFILE\n");
 	strbuf_printf(out, ":again\nsleep %d\n", BOOT_SCRIPT_WAIT_S);
-	put_ask_again(script, "", out);
+	if (script->by_https)
+		put_ask_again(script, "", true, out);
+	/* HTTPS may be disabled while the machine waits. */
+	put_ask_again(script, script->by_https ? BOOT_HTTPS_TRY : "", false, out);
 	strbuf_add(out, "goto again\n");
 }
 
@@ -150,7 +180,7 @@ void boot_menu_script_unclaimed(const struct boot_script_work *script, struct st
 	/* Rounds that nobody answers count as well. */
 	strbuf_printf(out, "set retry:int32 %u\n:again\ninc retry\nsleep %d\n", script->retry,
 		BOOT_CLAIM_PAUSE_S);
-	put_ask_again(script, "retry=${retry}", out);
+	put_ask_again(script, "retry=${retry}", script->by_https, out);
 	strbuf_printf(out, "iseq ${retry} %u && goto giveup ||\ngoto again\n", BOOT_CLAIM_RETRIES);
 	boot_script_giveup(out);
 }

@@ -24,6 +24,7 @@ struct boot_script_work {
 	const struct boot_client *client;
 	const char *const *base_urls; /* this node's first */
 	size_t base_url_count;
+	bool by_https; /* iPXE fetches by HTTPS, and base_urls has only the nodes that serve it */
 	unsigned retry; /* of the claim: those that were, or (configurations) the next; 0: none */
 	struct boot_choice choice;
 	struct boot_vars vars;
@@ -38,8 +39,15 @@ void boot_script_problem(struct strbuf *out, const char *text);
 /* ":start", and the nodes as ${node0}, ${node1}...; then ":tryN" of each; then ":failed" and what
  * follows it. */
 void boot_script_rounds_begin(const struct boot_script_work *script, struct strbuf *out);
+/* The URL from which iPXE itself fetches while it tries that node. Under HTTPS this is not ${base},
+ * which kernel arguments may use. */
+void boot_script_fetch_url(const struct boot_script_work *script, size_t index, struct strbuf *out);
 /* ":tryN" of a node: `command` fetches from it what the caller adds, a path. */
-void boot_script_try(size_t index, const char *command, struct strbuf *out);
+void boot_script_try(
+	const struct boot_script_work *script, size_t index, const char *command, struct strbuf *out);
+/* The node's https:// URL, if `secure`; else its http:// URL. */
+void boot_script_node_url(
+	const struct boot_script_work *script, size_t index, bool secure, struct strbuf *out);
 void boot_script_next(const struct boot_script_work *script, size_t index, struct strbuf *out);
 void boot_script_rounds_end(const struct boot_script_work *script, struct strbuf *out);
 /* ":giveup": the way to the next boot device. */
@@ -56,6 +64,8 @@ bool boot_script_files_check(const struct boot_script_work *work, const struct b
 void boot_menu_script_items(const struct boot_script_work *script, struct strbuf *out);
 /* The built-in menu of all profiles. */
 void boot_menu_script_all(const struct boot_script_work *script, struct strbuf *out);
+/* The first script (boot_https.h). */
+void boot_menu_script_first(const struct boot_script_work *script, struct strbuf *out);
 /* The built-in "wait". */
 void boot_menu_script_wait(const struct boot_script_work *script, struct strbuf *out);
 /* The one-shot boot could not be claimed: ask again, but not for ever. */

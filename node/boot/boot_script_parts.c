@@ -1,6 +1,7 @@
 /* The parts that all iPXE scripts share: escaping, error messages, and the loop over the nodes. */
 #include "node/boot/boot_script.h"
 
+#include "node/boot/boot_https.h"
 #include "proto/base/strbuf.h"
 
 #include <string.h>
@@ -44,6 +45,24 @@ void boot_script_problem(struct strbuf *out, const char *text)
 	strbuf_add(out, "\nsleep 5\n" BOOT_SCRIPT_EXIT "\n");
 }
 
+void boot_script_node_url(
+	const struct boot_script_work *script, size_t index, bool secure, struct strbuf *out)
+{
+	char url[BOOT_URL_BASE_BYTES];
+
+	if (secure)
+		boot_https_base(script->source, boot_url_ip(script->base_urls[index]), url);
+	boot_script_plain(out, secure ? url : script->base_urls[index]);
+}
+
+void boot_script_fetch_url(const struct boot_script_work *script, size_t index, struct strbuf *out)
+{
+	if (script->by_https)
+		boot_script_node_url(script, index, true, out);
+	else
+		strbuf_add(out, "${base}");
+}
+
 void boot_script_rounds_begin(const struct boot_script_work *script, struct strbuf *out)
 {
 	strbuf_add(out, "set round:int32 0\n");
@@ -60,7 +79,7 @@ void boot_script_rounds_end(const struct boot_script_work *script, struct strbuf
 	strbuf_add(out, ":failed\necho Could not boot from");
 	for (size_t i = 0; i < script->base_url_count; i++) {
 		strbuf_add_char(out, ' ');
-		boot_script_plain(out, script->base_urls[i]);
+		boot_script_node_url(script, i, script->by_https, out);
 	}
 	strbuf_printf(out,
 		"\ninc round\niseq ${round} %d && goto giveup ||\nsleep %d\ngoto start\n",
@@ -75,10 +94,11 @@ void boot_script_giveup(struct strbuf *out)
 		"\n");
 }
 
-void boot_script_try(size_t index, const char *command, struct strbuf *out)
+void boot_script_try(const struct boot_script_work *script, size_t index, const char *command, struct strbuf *out)
 {
-	strbuf_printf(out, ":try%zu\nset base ${node%zu}\nimgfree\n%s --timeout %d ${base}", index,
+	strbuf_printf(out, ":try%zu\nset base ${node%zu}\nimgfree\n%s --timeout %d ", index,
 		index, command, BOOT_SCRIPT_STALL_MS);
+	boot_script_fetch_url(script, index, out);
 }
 
 /* ":try1 ... || goto try2"; after the last node comes ":failed". */

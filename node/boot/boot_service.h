@@ -25,5 +25,7 @@ bool boot_service_of(const struct boot_source *source, const struct boot_client 
 bool boot_service_is(const Pxe__Settings *settings, ipaddr ip);
 /* The same of the node that a URL names: "http://10.0.0.5:80". */
 bool boot_service_is_url(const Pxe__Settings *settings, const char *url);
+/* The member that owns the address or is about to; 0: none, or it is not a service address. */
+uint64_t boot_service_owner(const struct boot_source *source, ipaddr ip);
 
 #endif

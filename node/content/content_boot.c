@@ -131,6 +131,7 @@ void content_boot_init(struct content_boot *boot, struct content_source *source,
 	if (ip_is6(client->ip) && ip_is_link_local(client->ip))
 		locate_link_local(boot, source->config.self);
 	client->is_autoexec = path->is_autoexec;
+	client->by_https = request->by_https;
 	client->now_ms = content_config_now_ms(source->settings);
 	client->has_uuid = path->has_uuid;
 	memcpy(client->uuid, path->uuid, sizeof client->uuid);

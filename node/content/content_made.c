@@ -2,6 +2,7 @@
  * report. */
 #include "node/boot/boot_service.h"
 
+#include "node/boot/boot_https.h"
 #include "node/boot/boot_url.h"
 #include "node/boot/boot_vars.h"
 #include "node/content/content_impl.h"
@@ -148,12 +149,23 @@ static bool needs_dhcp(struct content_source *source, const struct content_boot 
 	       (boot->client.mac_bytes == 0 || nodes.isolated || model_matches_dhcp_options(model));
 }
 
+/* Does an iPXE that may be able to use HTTPS ask in clear? The local disk is not worth the detour. */
+static bool wants_first_script(const struct content_boot *boot)
+{
+	char value[8];
+
+	return !boot->client.by_https && !boot->choice.local &&
+	       (boot->client.is_autoexec ||
+		       content_query(boot->query, BOOT_HTTPS_TRY_NAME, value, sizeof value) == 0);
+}
+
 int content_open_script(struct content_source *source, struct content_kv *state,
 	const struct content_request *request, const struct content_path *path,
 	struct content *content)
 {
 	struct content_boot boot;
 	struct base_list bases;
+	struct content_nodes nodes;
 	bool unclaimed;
 	char *text;
 
@@ -162,6 +174,14 @@ int content_open_script(struct content_source *source, struct content_kv *state,
 		return -ENOENT;
 	content_boot_choose(&boot);
 	base_urls(source, &boot, &bases);
+	(void)content_source_get_nodes(source, &nodes);
+	boot.source.tls = &nodes.tls;
+	text = wants_first_script(&boot) ? boot_script_first(&boot.source, &boot.client, bases.pointers, bases.count) : NULL;
+	if (text != NULL) { /* it claims nothing, and does not count as the boot's script */
+		content_boot_name(&boot, content);
+		set_text(content, text, PXE__BOOT_STAGE__STAGE_FILE);
+		return 0;
+	}
 	content->script = true;
 	unclaimed = is_unclaimed(&boot, content);
 	content_boot_name(&boot, content);

@@ -112,6 +112,7 @@ static void fill_client(
 		.is_http = request->is_http,
 		.is_ipxe = request->is_ipxe,
 		.no_http = request->no_http,
+		.no_https = request->no_https,
 		.broadcast = request->broadcast,
 		.ip = ip,
 		.subnet_ip = request->link_ip,
@@ -143,6 +144,7 @@ void dhcp_boot_choose(const struct dhcp_view *view, const struct dhcp_request *r
 	struct boot_source source;
 	struct boot_client client;
 	boot_source_of_model(view->model, &source);
+	source.tls = view->tls;
 	fill_client(request, ip, &client);
 	client.now_ms = view->now_ms;
 	struct boot_service service;

@@ -46,7 +46,7 @@ struct dhcp_request {
 	bool is_system;    /* an operating system: neither firmware nor a boot loader */
 	bool is_quiet;     /* firmware that is not booting: its exchange stays out of the events */
 	/* As in struct boot_client. */
-	bool is_pxe, is_http, is_ipxe, no_http, broadcast, has_item;
+	bool is_pxe, is_http, is_ipxe, no_http, no_https, broadcast, has_item;
 	uint16_t item;
 	uint16_t arch; /* UINT16_MAX: none */
 	/* What hosts and groups match by; empty: not sent. */

@@ -1,5 +1,6 @@
 #include "node/dhcp4/dhcp4_pxe.h"
 
+#include "node/boot/boot_tls.h"
 #include "node/dhcp4/dhcp4_options.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
@@ -10,6 +11,8 @@
 #include <string.h>
 
 #define IPXE_PRIORITY 1 /* above a server that says nothing (FIELD 39) */
+/* PXE firmware accepts at least 1260 bytes. In a smaller reply the fingerprints could displace options. */
+#define TRUST_REPLY_MIN 1024
 
 /* ---- what the client is */
 
@@ -155,6 +158,37 @@ static void put_files(const struct boot_decision *boot, struct dhcp4_builder *bu
 	dhcp4_build_cstring(builder, DHCP4_BOOT_FILE, boot->file); /* FIELD 3 */
 }
 
+static bool takes_trust(const struct dhcp4_plan *plan)
+{
+	const struct boot_tls *tls = plan->view->tls;
+	return tls != NULL && tls->port != 0 &&
+	       dhcp4_reply_limit(&plan->request->message, DHCP_REPLY_MAX) >= TRUST_REPLY_MIN;
+}
+
+/* An iPXE that the client loads reads its trusted roots from the client's lease, once, at its start.
+ * They replace its built-in root, with which scripts reach public servers, so that root is named
+ * too, unless the site names its own. iPXE uses the first sub-option of a code. */
+static void put_trust(
+	const struct dhcp4_plan *plan, ProtobufCBinaryData site, struct dhcp4_sub_builder *own)
+{
+	/* "iPXE root CA" (ipxe.org/crypto). */
+	static const uint8_t builtin[] = {0x9f, 0xaf, 0x71, 0x7b, 0x7f, 0x8c, 0xa2, 0xf9, 0x3c, 0x25,
+		0x6c, 0x79, 0xf8, 0xac, 0x55, 0x91, 0x89, 0x5d, 0x66, 0xd1, 0xff, 0x3b, 0xee, 0x63,
+		0x97, 0xa7, 0x0d, 0x29, 0xc6, 0x5e, 0xed, 0x1a};
+	const struct boot_tls *tls = plan->view->tls;
+	const uint8_t *others = builtin;
+	size_t others_bytes = sizeof builtin;
+	uint8_t roots[4 * sizeof tls->authority_sha256];
+
+	(void)dhcp4_sub_find(
+		DHCP4_SUB_VENDOR, site.data, site.len, DHCP4_IPXE_TRUST, &others, &others_bytes);
+	if (others_bytes > sizeof roots - sizeof tls->authority_sha256)
+		return;
+	memcpy(roots, tls->authority_sha256, sizeof tls->authority_sha256);
+	memcpy(roots + sizeof tls->authority_sha256, others, others_bytes);
+	dhcp4_sub_put(own, DHCP4_IPXE_TRUST, roots, sizeof tls->authority_sha256 + others_bytes);
+}
+
 static void put_rom(const struct dhcp4_plan *plan, struct dhcp4_builder *builder)
 {
 	const Pxe__PxeMenu *menu = menu_of(plan);
@@ -213,7 +247,21 @@ static void put_ipxe(const struct dhcp4_plan *plan, struct dhcp4_builder *builde
 		/* iPXE listens to a proxy that says PXEClient, and takes the highest priority. */
 		dhcp4_build_text(builder, DHCP4_VENDOR_CLASS, "PXEClient");
 	put_ipxe_default(&own, site, DHCP4_IPXE_PRIORITY, IPXE_PRIORITY);
+	/* A ROM that is an iPXE passes its lease on to the iPXE that it loads. */
+	if (plan->boot->kind == BOOT_LOADER && takes_trust(plan))
+		put_trust(plan, site, &own);
 	assert(!own.failed);
+	put_ipxe_settings(&own, site, builder);
+}
+
+/* In proxy mode, UEFI firmware passes on the reply from port 4011. */
+static void put_rom_trust(const struct dhcp4_plan *plan, struct dhcp4_builder *builder)
+{
+	ProtobufCBinaryData site = dhcp4_options_given(plan->levels, DHCP4_IPXE);
+	struct dhcp4_sub_builder own = {.size = 0};
+	if (!takes_trust(plan) || is_bare_offer(plan))
+		return;
+	put_trust(plan, site, &own);
 	put_ipxe_settings(&own, site, builder);
 }
 
@@ -229,5 +277,6 @@ void dhcp4_pxe_put(const struct dhcp4_plan *plan, struct dhcp4_builder *builder)
 		dhcp4_build_cstring(builder, DHCP4_BOOT_FILE, plan->boot->file);
 	} else if (request->common.is_pxe) {
 		put_rom(plan, builder);
+		put_rom_trust(plan, builder);
 	}
 }

@@ -83,14 +83,14 @@ static void parse_hostname(struct dhcp4_request *request)
 }
 
 /* iPXE lists what it was built with, and its version (ipxe.org/howto/dhcpd). */
-static bool lacks_http(const struct dhcp4_message *message)
+static bool lacks_feature(const struct dhcp4_message *message, uint8_t feature)
 {
 	const uint8_t *own, *value;
 	size_t size, value_bytes;
 	return dhcp4_option(message, DHCP4_IPXE, &own, &size) &&
 	       dhcp4_sub_find(
 		       DHCP4_SUB_VENDOR, own, size, DHCP4_IPXE_VERSION, &value, &value_bytes) &&
-	       !dhcp4_sub_find(DHCP4_SUB_VENDOR, own, size, DHCP4_IPXE_HTTP, &value, &value_bytes);
+	       !dhcp4_sub_find(DHCP4_SUB_VENDOR, own, size, feature, &value, &value_bytes);
 }
 
 static void parse_boot(struct dhcp4_request *request)
@@ -112,7 +112,8 @@ static void parse_boot(struct dhcp4_request *request)
 	request->common.is_system = !request->common.is_pxe && !request->common.is_http &&
 				    request->common.arch == UINT16_MAX &&
 				    !dhcp4_vendor_class_begins(message, "U-Boot");
-	request->common.no_http = request->common.is_ipxe && lacks_http(message);
+	request->common.no_http = request->common.is_ipxe && lacks_feature(message, DHCP4_IPXE_HTTP);
+	request->common.no_https = request->common.is_ipxe && lacks_feature(message, DHCP4_IPXE_HTTPS);
 	request->common.broadcast = (message->header.flags & DHCP4_FLAG_BROADCAST) != 0;
 	request->common.has_item = dhcp4_pxe_item(request, &request->common.item, &layer);
 	request->common.has_uuid = dhcp4_uuid(message, request->common.uuid);

@@ -205,7 +205,8 @@ static void answer_made(
 		return;
 	request->body_bytes = content->bytes;
 	if (content->stage == PXE__BOOT_STAGE__STAGE_TEMPLATE ||
-		content->stage == PXE__BOOT_STAGE__STAGE_INITRD)
+		content->stage == PXE__BOOT_STAGE__STAGE_INITRD ||
+		content->stage == PXE__BOOT_STAGE__STAGE_FILE)
 		http_watch_begin(conn, content, asked, content->bytes);
 	else
 		http_watch_text(server, content, asked);

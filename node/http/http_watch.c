@@ -19,6 +19,11 @@ static uint64_t sent_of(const struct http_conn *conn)
 	return sent < request->body_bytes ? sent : request->body_bytes;
 }
 
+static void name_path(const struct content_request *asked, struct event *event)
+{
+	snprintf(event->text, sizeof event->text, "%.240s%s", asked->path, asked->by_https ? " by HTTPS" : "");
+}
+
 void http_watch_begin(struct http_conn *conn, const struct content *content,
 	const struct content_request *asked, uint64_t length)
 {
@@ -28,7 +33,7 @@ void http_watch_begin(struct http_conn *conn, const struct content *content,
 	if (conn->server->on_event == NULL || content->blob)
 		return;
 	*event = content_event(content, PXE__EVENT_KIND__EVENT_HTTP_START, asked->client_ip);
-	snprintf(event->text, sizeof event->text, "%s", asked->path);
+	name_path(asked, event);
 	event->bytes = length;
 	request->watch = HTTP_WATCH_BEGUN;
 }
@@ -79,7 +84,7 @@ void http_watch_text(struct http_server *server, const struct content *content,
 	} else if (content->kind == CONTENT_UNSOUND) {
 		event.kind = PXE__EVENT_KIND__EVENT_TEMPLATE_FAILED;
 	} else {
-		snprintf(event.text, sizeof event.text, "%s", asked->path);
+		name_path(asked, &event);
 	}
 	server->on_event(server->ctx, &event);
 }

@@ -519,6 +519,9 @@ static void follow(struct timeline *timeline, struct timeline_boot *boot, const 
 	follow_transfers(boot, event->kind);
 	boot->has_script = boot->has_script || rank_of(event) == RANK_SCRIPT;
 	boot->by_proxy = boot->by_proxy || event->kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY;
+	if (!late && (event->kind == PXE__EVENT_KIND__EVENT_DHCP_ACK ||
+			     event->kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY))
+		boot->by_https = strncmp(event->text, "https://", 8) == 0;
 	if (rank_of(event) > boot->rank)
 		boot->rank = rank_of(event);
 	if (names_profile(boot, event))
@@ -634,6 +637,9 @@ static const char *expected_after(const struct timeline_boot *boot)
 {
 	if (boot->by_proxy && boot->rank == RANK_LOADER && strstr(boot->text, "grub") != NULL)
 		return "GRUB ignores proxy offers: name the cluster as next-server on the DHCP server";
+	if (boot->by_https && boot->rank == RANK_ADDRESS)
+		return "no boot file was requested by HTTPS; does the firmware trust the authority "
+		       "(pxectl cluster ca --machines)?";
 	switch ((enum rank)boot->rank) {
 	case RANK_ADDRESS: return "no boot file was requested";
 	case RANK_LOADER: return "no script or configuration was requested";

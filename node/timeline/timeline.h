@@ -71,6 +71,7 @@ struct timeline_boot {
 	bool has_script;        /* a script has named its profile */
 	bool firmware_tried[2]; /* IPv4, IPv6 */
 	bool by_proxy;          /* another DHCP server gave it its address */
+	bool by_https;          /* the newest DHCP reply named an https:// URL */
 	uint32_t first, last;   /* steps, 1 + place in the pool */
 	unsigned step_count;
 	uint32_t mac_next, ip_next[2]; /* 1 + index: older boots of the same hash */

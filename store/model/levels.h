@@ -27,6 +27,7 @@ struct model_level {
 	Pxe__Variable *const *vars;
 	size_t var_count;
 	const char *more_args; /* kernel arguments besides the profile's; NULL or "": none */
+	Pxe__Toggle https_boot;
 };
 
 struct model_levels {
