@@ -24,6 +24,8 @@ struct doctor {
 	const Pxe__Status *status;      /* NULL: no node answers */
 	const Pxe__ObjectList *subnets; /* NULL: not known */
 	bool is_idle;                   /* this machine is a node, and no pxed runs here */
+	uint16_t https_port;            /* of boot content; 0: it is not checked */
+	char authority_path[32]; /* of the machine authority's certificate, with https_port */
 	struct findings list;
 };
 

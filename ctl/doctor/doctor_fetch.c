@@ -2,12 +2,14 @@
 
 #include "ctl/client/client.h"
 #include "proto/base/array.h"
+#include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/net.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/confine_text.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/rule/defaults.h"
 #include "proto/wire/dhcp4_names.h"
 #include "proto/wire/tftp.h"
 
@@ -16,6 +18,7 @@
 #include <inttypes.h>
 #include <poll.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -134,9 +137,10 @@ static size_t count_bytes(char *data, size_t size, size_t count, void *total)
 	return size * count;
 }
 
-/* As fetch_tftp(). Like a booting machine, it uses no proxy and does not retry. */
-static int64_t fetch_http(
-	ipaddr ip, uint16_t port, const char *path, char *ret_error, size_t error_bytes)
+/* As fetch_tftp(). Like a booting machine, it uses no proxy and does not retry. With the
+ * file of an authority it uses HTTPS, and trusts no other. */
+static int64_t fetch_http(ipaddr ip, uint16_t port, const char *authority, const char *path,
+	char *ret_error, size_t error_bytes)
 {
 	CURL *curl = mem_check(curl_easy_init());
 	char url[FETCH_PATH + 64];
@@ -144,10 +148,14 @@ static int64_t fetch_http(
 	long status = 0, error = 0;
 	CURLcode result;
 
-	snprintf(url, sizeof url, "http://%s:%u/%s", TEXT_IP_HOST(ip), (unsigned)port,
-		path + (path[0] == '/'));
+	snprintf(url, sizeof url, "%s://%s:%u/%s", authority != NULL ? "https" : "http",
+		TEXT_IP_HOST(ip), (unsigned)port, path + (path[0] == '/'));
 	curl_easy_setopt(curl, CURLOPT_URL, url);
 	curl_easy_setopt(curl, CURLOPT_PROXY, "");
+	if (authority != NULL) {
+		curl_easy_setopt(curl, CURLOPT_CAINFO, authority);
+		curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
+	}
 	curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, FETCH_HTTP_S);
 	curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
 	curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, FETCH_HTTP_S);
@@ -247,6 +255,63 @@ static bool has_route(ipaddr ip)
 	return has;
 }
 
+/* Sets the doctor's https_port if there is anything to check. Returns the descriptor behind its
+ * authority_path, or -1; libcurl with GnuTLS reads an authority only from a file. */
+static int open_authority(struct doctor *doctor)
+{
+	Pxe__AuthorityQuery query = PXE__AUTHORITY_QUERY__INIT;
+	const Pxe__ObjectList *list;
+	const Pxe__AdminReply *reply;
+	int fd;
+
+	if (client_try_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &list) !=
+			CTL_OK ||
+		list->settings == NULL || !toggle_is_on(list->settings->https, DEFAULT_HTTPS))
+		return -1;
+	uint32_t port = list->settings->https_port;
+	query.machines = true;
+	if (client_try_request(
+		    doctor->ctl, &query.base, PXE__ADMIN_REPLY__BODY_AUTHORITY, &reply) != CTL_OK) {
+		finding_add(&doctor->list, FINDING_NOTE, "HTTPS", "not checked: %s",
+			client_error(doctor->ctl));
+		return -1;
+	}
+	const char *pem = reply->authority->certificate;
+	fd = memfd_create("authority", MFD_CLOEXEC);
+	int err = fd < 0 ? -errno : file_write_all(fd, pem, strlen(pem));
+	if (err != 0) {
+		finding_add(
+			&doctor->list, FINDING_NOTE, "HTTPS", "not checked: %s", strerror(-err));
+		return fd;
+	}
+	snprintf(doctor->authority_path, sizeof doctor->authority_path, "/proc/self/fd/%d", fd);
+	doctor->https_port = (uint16_t)(port != 0 ? port : DEFAULT_HTTPS_PORT);
+	return fd;
+}
+
+/* A failure is only a warning, because iPXE falls back to HTTP. */
+static void fetch_secure(
+	struct doctor *doctor, const char *name, ipaddr ip, const char *path, int64_t bytes)
+{
+	char what[48], error[200] = "";
+	int64_t https = fetch_http(
+		ip, doctor->https_port, doctor->authority_path, path, error, sizeof error);
+
+	snprintf(what, sizeof what, "HTTPS of %.36s", name);
+	if (https < 0) {
+		finding_add(&doctor->list, FINDING_WARN, what,
+			"%s: %s; check pxectl status, and whether a firewall blocks TCP port %u",
+			path, error, (unsigned)doctor->https_port);
+	} else if (https != bytes) {
+		finding_add(&doctor->list, FINDING_BAD, what,
+			"%s has %" PRId64 " bytes by HTTP and %" PRId64 " by HTTPS", path, bytes,
+			https);
+	} else {
+		finding_add(&doctor->list, FINDING_OK, what,
+			"%s, verified with the machine authority", path);
+	}
+}
+
 static void fetch_from(struct doctor *doctor, const char *name, ipaddr ip, const char *path)
 {
 	const struct node_conf *conf = doctor->conf;
@@ -273,7 +338,7 @@ static void fetch_from(struct doctor *doctor, const char *name, ipaddr ip, const
 			(unsigned)tftp_port);
 		return;
 	}
-	http = fetch_http(ip, http_port, path, error, sizeof error);
+	http = fetch_http(ip, http_port, NULL, path, error, sizeof error);
 	if (http < 0) {
 		finding_add(&doctor->list, FINDING_BAD, what,
 			"HTTP %s: %s; is a firewall blocking TCP port %u?", path, error,
@@ -286,6 +351,8 @@ static void fetch_from(struct doctor *doctor, const char *name, ipaddr ip, const
 		finding_add(&doctor->list, FINDING_OK, what,
 			"%s, %" PRId64 " bytes by TFTP and HTTP", path, tftp);
 	}
+	if (http >= 0 && doctor->https_port != 0)
+		fetch_secure(doctor, name, ip, path, http);
 }
 
 /* An IPv6 client gets "tftp://[ADDRESS]/PATH". */
@@ -318,6 +385,7 @@ void doctor_fetch(struct doctor *doctor)
 	char program[FETCH_PATH] = "";
 	const Pxe__ObjectList *machines = NULL;
 	struct answer answer;
+	int authority_fd = open_authority(doctor);
 
 	(void)client_try_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_MACHINE, "", &machines);
 	for (size_t i = 0; i < ARRAY_COUNT(archs); i++) {
@@ -334,4 +402,6 @@ void doctor_fetch(struct doctor *doctor)
 	}
 	if (program[0] != '\0' && doctor_has_subnet6(doctor, false))
 		fetch_from_service6(doctor, path_of(program));
+	if (authority_fd >= 0)
+		close(authority_fd);
 }

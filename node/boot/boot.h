@@ -68,7 +68,7 @@ struct boot_source {
 	void (*levels)(
 		void *ctx, const struct boot_client *client, struct model_levels *ret_levels);
 	const struct boot_tls *tls; /* borrowed; NULL: no node serves HTTPS */
-	uint64_t self; /* the member that serves; 0: not told */
+	uint64_t self;              /* the member that serves; 0: not told */
 };
 
 struct model;

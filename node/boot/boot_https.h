@@ -25,7 +25,8 @@ bool boot_https_is_ready(const struct boot_source *source, ipaddr ip);
 /* `ip` if it is ready, else a node of that address family that is; 0: none. */
 ipaddr boot_https_server(const struct boot_source *source, ipaddr ip);
 /* "https://10.0.0.1", with the port unless that is 443. Only for an address that is ready. */
-void boot_https_base(const struct boot_source *source, ipaddr ip, char ret_url[BOOT_URL_BASE_BYTES]);
+void boot_https_base(
+	const struct boot_source *source, ipaddr ip, char ret_url[BOOT_URL_BASE_BYTES]);
 
 /* Has the machine's host, or else the last of its groups that sets it, enabled https-boot?
  * ret_from, which may be NULL, gets "host n07", "group rack1" or "". */

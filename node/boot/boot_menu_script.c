@@ -66,7 +66,8 @@ static void put_ask_again(
 	const struct boot_script_work *script, const char *first, bool secure, struct strbuf *out)
 {
 	for (size_t i = 0; i < script->base_url_count; i++) {
-		if (secure && !boot_https_is_ready(script->source, boot_url_ip(script->base_urls[i])))
+		if (secure &&
+			!boot_https_is_ready(script->source, boot_url_ip(script->base_urls[i])))
 			continue;
 		strbuf_printf(
 			out, "chain --timeout %d --autofree --replace ", BOOT_SCRIPT_STALL_MS);

@@ -24,7 +24,7 @@ struct boot_script_work {
 	const struct boot_client *client;
 	const char *const *base_urls; /* this node's first */
 	size_t base_url_count;
-	bool by_https; /* iPXE fetches by HTTPS, and base_urls has only the nodes that serve it */
+	bool by_https;  /* iPXE fetches by HTTPS, and base_urls has only the nodes that serve it */
 	unsigned retry; /* of the claim: those that were, or (configurations) the next; 0: none */
 	struct boot_choice choice;
 	struct boot_vars vars;
@@ -43,8 +43,8 @@ void boot_script_rounds_begin(const struct boot_script_work *script, struct strb
  * which kernel arguments may use. */
 void boot_script_fetch_url(const struct boot_script_work *script, size_t index, struct strbuf *out);
 /* ":tryN" of a node: `command` fetches from it what the caller adds, a path. */
-void boot_script_try(
-	const struct boot_script_work *script, size_t index, const char *command, struct strbuf *out);
+void boot_script_try(const struct boot_script_work *script, size_t index, const char *command,
+	struct strbuf *out);
 /* The node's https:// URL, if `secure`; else its http:// URL. */
 void boot_script_node_url(
 	const struct boot_script_work *script, size_t index, bool secure, struct strbuf *out);

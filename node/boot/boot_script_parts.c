@@ -94,10 +94,11 @@ void boot_script_giveup(struct strbuf *out)
 		"\n");
 }
 
-void boot_script_try(const struct boot_script_work *script, size_t index, const char *command, struct strbuf *out)
+void boot_script_try(const struct boot_script_work *script, size_t index, const char *command,
+	struct strbuf *out)
 {
-	strbuf_printf(out, ":try%zu\nset base ${node%zu}\nimgfree\n%s --timeout %d ", index,
-		index, command, BOOT_SCRIPT_STALL_MS);
+	strbuf_printf(out, ":try%zu\nset base ${node%zu}\nimgfree\n%s --timeout %d ", index, index,
+		command, BOOT_SCRIPT_STALL_MS);
 	boot_script_fetch_url(script, index, out);
 }
 

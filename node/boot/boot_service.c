@@ -83,13 +83,15 @@ bool boot_service_is_url(const Pxe__Settings *settings, const char *url)
 
 uint64_t boot_service_owner(const struct boot_source *source, ipaddr ip)
 {
-	const Pxe__Settings *settings = source->place != NULL ? source->settings(source->ctx) : NULL;
+	const Pxe__Settings *settings =
+		source->place != NULL ? source->settings(source->ctx) : NULL;
 
 	for (size_t i = 0; settings != NULL && i < settings->n_service_ip; i++) {
 		ProtobufCBinaryData service = settings->service_ip[i];
 		if (msg_ip_get(service) != ip)
 			continue;
-		const Pxe__Place *place = source->place(source->records_ctx, service.data, service.len);
+		const Pxe__Place *place =
+			source->place(source->records_ctx, service.data, service.len);
 		return place != NULL ? place->holder : 0;
 	}
 	return 0;

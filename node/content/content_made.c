@@ -176,7 +176,9 @@ int content_open_script(struct content_source *source, struct content_kv *state,
 	base_urls(source, &boot, &bases);
 	(void)content_source_get_nodes(source, &nodes);
 	boot.source.tls = &nodes.tls;
-	text = wants_first_script(&boot) ? boot_script_first(&boot.source, &boot.client, bases.pointers, bases.count) : NULL;
+	text = wants_first_script(&boot)
+		       ? boot_script_first(&boot.source, &boot.client, bases.pointers, bases.count)
+		       : NULL;
 	if (text != NULL) { /* it claims nothing, and does not count as the boot's script */
 		content_boot_name(&boot, content);
 		set_text(content, text, PXE__BOOT_STAGE__STAGE_FILE);

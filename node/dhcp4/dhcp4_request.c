@@ -112,8 +112,10 @@ static void parse_boot(struct dhcp4_request *request)
 	request->common.is_system = !request->common.is_pxe && !request->common.is_http &&
 				    request->common.arch == UINT16_MAX &&
 				    !dhcp4_vendor_class_begins(message, "U-Boot");
-	request->common.no_http = request->common.is_ipxe && lacks_feature(message, DHCP4_IPXE_HTTP);
-	request->common.no_https = request->common.is_ipxe && lacks_feature(message, DHCP4_IPXE_HTTPS);
+	request->common.no_http =
+		request->common.is_ipxe && lacks_feature(message, DHCP4_IPXE_HTTP);
+	request->common.no_https =
+		request->common.is_ipxe && lacks_feature(message, DHCP4_IPXE_HTTPS);
 	request->common.broadcast = (message->header.flags & DHCP4_FLAG_BROADCAST) != 0;
 	request->common.has_item = dhcp4_pxe_item(request, &request->common.item, &layer);
 	request->common.has_uuid = dhcp4_uuid(message, request->common.uuid);

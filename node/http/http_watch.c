@@ -21,7 +21,8 @@ static uint64_t sent_of(const struct http_conn *conn)
 
 static void name_path(const struct content_request *asked, struct event *event)
 {
-	snprintf(event->text, sizeof event->text, "%.240s%s", asked->path, asked->by_https ? " by HTTPS" : "");
+	snprintf(event->text, sizeof event->text, "%.240s%s", asked->path,
+		asked->by_https ? " by HTTPS" : "");
 }
 
 void http_watch_begin(struct http_conn *conn, const struct content *content,

@@ -228,7 +228,7 @@ static void levels_add_group(struct model_levels *levels, const Pxe__Group *grou
 				   LEVELS_DHCP(group),
 				   LEVELS_BOOT(group),
 				   .more_args = group->more_args,
-.https_boot = group->https_boot});
+				   .https_boot = group->https_boot});
 }
 
 static void levels_add_host(struct model_levels *levels, const Pxe__Host *host)
@@ -241,7 +241,7 @@ static void levels_add_host(struct model_levels *levels, const Pxe__Host *host)
 				   LEVELS_DHCP(host),
 				   LEVELS_BOOT(host),
 				   .more_args = host->more_args,
-.https_boot = host->https_boot});
+				   .https_boot = host->https_boot});
 }
 
 /* By `order`, then by name, which is how the shelf stands: few groups, a plain selection. */

@@ -1,5 +1,6 @@
 """The lab's guest for machines that boot by IPv6: a second initrd adds dhclient, with which Linux gets its lease."""
 
+import contextlib
 import re
 import shutil
 from pathlib import Path
@@ -32,6 +33,17 @@ def add_profiles(lab, guest):
     for name, chain in {"ipxe": "ipxe", "once": "ipxe", "grub": "grub", "shim": "shim"}.items():
         node.pxectl("profile", "add", name, "--image", "guest6", "--kernel", "vmlinuz", "--initrd", "initrd.img", "--initrd", "dhcpv6.img",
                     "--args", ARGS, "--chain", chain)
+
+
+@contextlib.contextmanager
+def without_ipv4(lab):
+    """No IPv4 packet passes to or from a virtual machine."""
+    lab.sw("nft", 'table bridge only6 { chain f { type filter hook forward priority 0; iifname "t*" ether type != ip6 drop; '
+                  'oifname "t*" ether type != ip6 drop; }; }')
+    try:
+        yield
+    finally:
+        lab.sw("nft", "delete", "table", "bridge", "only6")
 
 
 def declare(lab, machine, profile, *options, in_subnet=None):

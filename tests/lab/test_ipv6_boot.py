@@ -6,6 +6,7 @@ import guest6
 import ipv6
 import pytest
 from conftest import GUEST
+from guest6 import without_ipv4
 from packaged import push_ipxe
 
 from lab import wait_for, wait_machines
@@ -20,17 +21,6 @@ def lab():
         for node in made.nodes:
             node.wait_logged("sending router advertisements")
         yield made
-
-
-@contextlib.contextmanager
-def without_ipv4(lab):
-    """No IPv4 packet passes to or from a virtual machine."""
-    lab.sw("nft", 'table bridge only6 { chain f { type filter hook forward priority 0; iifname "t*" ether type != ip6 drop; '
-                  'oifname "t*" ether type != ip6 drop; }; }')
-    try:
-        yield
-    finally:
-        lab.sw("nft", "delete", "table", "bridge", "only6")
 
 
 def declare(lab, firmware, profile, *options, families="6", in_subnet=None):

@@ -513,6 +513,22 @@ static void a_system_adds_its_address_of_the_other_family_once(void **state)
 	timeline_free(timeline);
 }
 
+static void firmware_that_fetches_nothing_from_an_https_url_gets_a_hint(void **state)
+{
+	struct timeline *timeline = timeline_new();
+	const struct timeline_boot *secure, *plain;
+	(void)state;
+	tell_of(timeline, 1, "pxe1", 1000, K(DHCP_DISCOVER), S(NONE), "");
+	secure = tell_of(timeline, 1, "pxe1", 1001, K(DHCP_ACK), S(NONE), "https://10.0.0.1/a.efi");
+	tell_of(timeline, 2, "pxe1", 1000, K(DHCP_DISCOVER), S(NONE), "");
+	plain = tell_of(timeline, 2, "pxe1", 1001, K(DHCP_ACK), S(NONE), "http://10.0.0.1/a.efi");
+	timeline_tick(timeline, 1002 + TIMELINE_EARLY_MS, NULL, NULL);
+	assert_string_equal(secure->text,
+		"after ACK: no boot file was requested by HTTPS; does the firmware trust the authority (pxectl cluster ca --machines)?");
+	assert_string_equal(plain->text, "after ACK: no boot file was requested");
+	timeline_free(timeline);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -527,6 +543,7 @@ int main(void)
 		cmocka_unit_test(history_is_there_after_a_restart_and_a_torn_tail_is_cut_off),
 		cmocka_unit_test(a_boot_has_ended_when_the_machine_was_sent_to_its_disk),
 		cmocka_unit_test(a_grub_that_stalls_in_proxy_mode_names_the_cause),
+		cmocka_unit_test(firmware_that_fetches_nothing_from_an_https_url_gets_a_hint),
 		cmocka_unit_test(files_are_bounded),
 		cmocka_unit_test(filters_take_machines_and_names),
 		cmocka_unit_test(a_boot_by_both_families_is_one_boot),

@@ -1,0 +1,183 @@
+"""The firmware and iPXE of Debian 12 and 13 boot with HTTPS on: by HTTPS where they can, else by HTTP."""
+
+import json
+import shutil
+
+import guest6
+import https_site
+import ipv6
+import modes
+import pytest
+from conftest import GUEST
+from loss import Loss
+from packaged import ovmf, package, push_ipxe
+
+from lab import PREFIX, run, wait_for
+
+pytestmark = [pytest.mark.vm, pytest.mark.full]
+
+SERVICE = f"{PREFIX}.50"
+FALLBACK = "HTTPS failed: trying HTTP"
+BOOT_S = 600
+
+
+@pytest.fixture(scope="module")
+def lab():
+    with ipv6.segment() as made:
+        node = made.nodes[0]
+        node.pxectl("cluster", "set", f"service={SERVICE},{ipv6.SERVICE}")
+        guest6.add_profiles(made, GUEST)
+        (made.dir / "token").write_text("s3cret")
+        (made.dir / "join").write_text("{{secret.token}}")
+        node.pxectl("secret", "set", "token", "--file", made.dir / "token")
+        node.pxectl("profile", "set", "once", "--template", f"join={made.dir / 'join'}", "--seed", "join", "--secrets-by", "https")
+        yield made
+
+
+@pytest.fixture
+def site(healthy):
+    https_site.enable(healthy)
+    wait_for("the service addresses", lambda: healthy.holders(SERVICE) and healthy.holders(ipv6.SERVICE))
+    yield healthy
+    node = healthy.living()[0]
+    for group in node.json("group", "list")["groups"]:  # with one that matches a user class, iPXE gets no autoexec.ipxe
+        node.pxectl("group", "remove", group["name"])
+
+
+def declare(lab, firmware, suite=None, enrolled=False, https_boot=False, families="4", rom=None):
+    """suite: that of its UEFI firmware."""
+    number = next(lab.numbers)
+    machine = lab.machine(f"m{number}", f"52:54:00:76:43:{number:02x}", firmware, families=families, rom=rom, ovmf=suite and ovmf(suite),
+                          qemu=["-fw_cfg", f"name=etc/edk2/https/cacerts,file={https_site.authority(lab, '--esl')}"] if enrolled else [])
+    guest6.declare(lab, machine, "ipxe", *(["--https-boot", "yes"] if https_boot else []))
+    return machine
+
+
+def boot(lab, machine, meanwhile=lambda: None):
+    """Returns the transports of loader, script, kernel and initrds. The guest's wget, which reports, knows no authority."""
+    try:
+        machine.start()
+        meanwhile()
+        marker, _ = machine.wait()
+    finally:
+        machine.stop()
+    assert (marker["payload"], marker["phone"]) == ("ok", "ok"), marker
+    node = lab.living()[0]
+    wait_for("the boot's report", lambda: node.json("boot", "history", machine.name)["boots"][0]["state"] == "BOOT_REPORTED")
+    found = https_site.transports(node, machine.name)
+    return ["+".join(sorted(found.get(stage, []))) for stage in ("loader", "script", "kernel", "initrd")]
+
+
+def lose_the_node_in_a_download(lab, machine, first_bytes, last_bytes):
+    """Power off the owner of the service address while the machine has received a number of bytes in that range."""
+    def received():
+        return json.loads(lab.sw("ip", "-s", "-j", "link", "show", machine.tap).stdout)[0]["stats64"]["tx"]["bytes"]
+    victim = lab.holders(SERVICE)[0]
+    lab.sw("tc", "qdisc", "add", "dev", machine.tap, "root", "tbf", "rate", "4mbit", "burst", "64kb", "latency", "400ms")
+    wait_for("the download", lambda: received() > first_bytes, timeout=BOOT_S)
+    loss = Loss(lab, victim, "power")
+    assert received() < last_bytes, "the download had finished"
+    lab.sw("tc", "qdisc", "del", "dev", machine.tap, "root")
+    return loss
+
+
+def boot_with_loss(lab, machine, first_bytes, last_bytes):
+    losses = []
+    try:
+        return boot(lab, machine, lambda: losses.append(lose_the_node_in_a_download(lab, machine, first_bytes, last_bytes)))
+    finally:
+        for loss in losses:
+            loss.undo()
+
+
+def test_after_uefi_pxe_ipxe_gets_its_secrets_by_https_and_survives_the_loss_of_its_node(site):
+    push_ipxe(site, "trixie")
+    machine = declare(site, "uefi", "bookworm")
+    site.nodes[0].pxectl("boot", "once", machine.name, "once")
+    assert boot_with_loss(site, machine, 2 << 20, 10 << 20)[2:] == ["HTTPS", "HTTPS"]
+    assert site.living()[0].json("boot", "show", machine.name)["given_by"] == "TRANSPORT_HTTPS"
+
+
+def test_on_a_bios_the_clusters_ipxe_takes_the_fingerprint_from_the_roms_lease(site):
+    push_ipxe(site, "trixie")
+    site.nodes[0].pxectl("profile", "set", "ipxe", "--own-ipxe", "yes")
+    try:
+        assert boot(site, declare(site, "bios")) == ["TFTP", "HTTPS", "HTTPS", "HTTPS"]
+    finally:
+        site.nodes[0].pxectl("profile", "set", "ipxe", "--own-ipxe", "no")
+
+
+def test_an_ipxe_in_the_rom_never_gets_the_fingerprint_and_falls_back_to_http(site):
+    machine = declare(site, "bios", rom=package("trixie", "ipxe-qemu") / "usr/share/qemu/pxe-virtio.rom")
+    assert boot(site, machine) == ["", "HTTP", "HTTP", "HTTP"]
+    assert FALLBACK in machine.console()
+
+
+def test_old_firmware_loads_by_https_and_an_ipxe_without_it_goes_on_by_http(site):
+    push_ipxe(site, "bookworm")
+    machine = declare(site, "uefi-http", "bookworm", enrolled=True, https_boot=True)
+    assert boot(site, machine) == ["HTTPS", "TFTP", "HTTP", "HTTP"]
+    assert FALLBACK not in machine.console()
+
+
+def test_after_plain_http_boot_ipxe_falls_back_to_http(site):
+    push_ipxe(site, "trixie")
+    machine = declare(site, "uefi-http", "trixie")
+    assert boot(site, machine) == ["HTTP"] * 4
+    assert FALLBACK in machine.console()
+
+
+def test_https_boot_survives_the_loss_of_its_node_in_the_loaders_download(site, tmp_path):
+    shutil.copy(package("trixie", "ipxe") / "usr/lib/ipxe/snponly.efi", tmp_path)
+    with (tmp_path / "snponly.efi").open("ab") as loader:
+        loader.write(bytes(8 << 20))
+    site.nodes[0].pxectl("image", "push", "ipxe", tmp_path)
+    machine = declare(site, "uefi-http", "trixie", enrolled=True, https_boot=True)
+    assert boot_with_loss(site, machine, 1 << 20, 7 << 20) == ["HTTPS"] * 4
+    assert machine.console().count("Start HTTP Boot over IPv4") == 1
+
+
+@pytest.mark.parametrize("suite", ["bookworm", "trixie"])
+def test_firmware_without_the_authority_fails_and_the_history_says_why(site, suite):
+    push_ipxe(site, "trixie")
+    machine = declare(site, "uefi-http", suite, https_boot=True)
+
+    def texts():
+        return [each.get("text", "") for each in site.nodes[0].json("boot", "history", machine.name, check=False).get("boots", [])]
+    try:
+        machine.start()
+        wait_for("the firmware to give up", lambda: "failed to load" in machine.console().partition("URI: https://")[2], timeout=BOOT_S)
+    finally:
+        machine.stop()
+    wait_for("the hint", lambda: any("does the firmware trust the authority" in text for text in texts()))
+    assert "iPXE" not in machine.console()
+
+
+def test_https_boot_by_ipv6(site):
+    push_ipxe(site, "trixie")
+    with guest6.without_ipv4(site):
+        assert boot(site, declare(site, "uefi-http", "trixie", enrolled=True, https_boot=True, families="6")) == ["HTTPS"] * 4
+
+
+@pytest.mark.parametrize("suite", ["bookworm", "trixie"])
+def test_pxe_by_ipv6_without_enrolment_falls_back_to_http(site, suite):
+    """DHCPv6 tells neither whether iPXE supports HTTPS, nor iPXE the fingerprint."""
+    push_ipxe(site, suite)
+    machine = declare(site, "uefi", suite, families="6")
+    with guest6.without_ipv4(site):
+        assert boot(site, machine) == ["TFTP", "HTTP", "HTTP", "HTTP"]
+    assert FALLBACK in machine.console()
+
+
+def test_the_sites_own_authority_by_https_boot_and_in_proxy_mode(site, tmp_path):
+    """The last test, because it leaves the cluster in proxy mode."""
+    push_ipxe(site, "trixie")
+    run("openssl", "req", "-x509", "-newkey", "rsa:3072", "-nodes", "-subj", "/CN=Site CA", "-days", "30", "-addext", "keyUsage=keyCertSign",
+        "-keyout", tmp_path / "key", "-out", tmp_path / "cert")
+    (tmp_path / "both").write_text((tmp_path / "cert").read_text() + (tmp_path / "key").read_text())
+    site.nodes[0].pxectl("cluster", "ca", "--machines", "--import", tmp_path / "both", "--yes")
+    assert https_site.authority(site).read_text().split() == (tmp_path / "cert").read_text().split()
+    https_site.wait_ready(site)
+    assert boot(site, declare(site, "uefi-http", "trixie", enrolled=True, https_boot=True)) == ["HTTPS"] * 4
+    with modes.beside_dnsmasq(site):
+        assert boot(site, declare(site, "uefi", "trixie")) == ["TFTP", "HTTPS", "HTTPS", "HTTPS"]
