@@ -99,6 +99,7 @@ if(PXE_FUZZ)
     target_link_libraries(import_${from}_fuzz PRIVATE pxe_ctl)
   endforeach()
   target_link_libraries(site_fuzz PRIVATE pxe_ctl)
+  target_link_libraries(pe_info_fuzz PRIVATE pxe_ctl)
   target_link_libraries(dhcp4_engine_fuzz PRIVATE pxe_node PkgConfig::CMOCKA) # the unit tests' rig
   target_link_libraries(reserve_fuzz PRIVATE pxe_node PkgConfig::CMOCKA)
   target_link_libraries(dns_fuzz PRIVATE pxe_node)

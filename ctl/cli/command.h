@@ -34,6 +34,8 @@ struct command_profile {
 	/* The files of a version that has too many for its record, into it; tells nothing. */
 	void (*fill)(
 		const struct ctl *ctl, struct image_lists *lists, const Pxe__ImageVersion *version);
+	/* Checks the edited profile against the content of its files, and may complete it. */
+	int (*inspect)(struct ctl *ctl, const struct invocation *in, Pxe__Profile *profile);
 };
 
 struct command {

@@ -96,6 +96,7 @@ static int cmd_doctor(struct ctl *ctl, const struct invocation *in)
 		doctor_network(doctor);
 		doctor_fetch(doctor);
 		doctor_profiles(doctor);
+		doctor_signers(doctor);
 		doctor_authority(doctor);
 	}
 	if (doctor->status != NULL && strcmp(doctor->status->health, "no quorum") != 0)

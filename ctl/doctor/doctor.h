@@ -6,6 +6,7 @@
  *   doctor_network.c  the nodes' segments, and the interfaces that boot content is served on
  *   doctor_fetch.c    boot loaders, from each node as a machine would load them
  *   doctor_profiles.c profiles with missing files, or with answer files of earlier versions
+ *   doctor_signers.c  signers and SBAT levels of boot loaders and kernels
  *   doctor_authority.c name constraints of the HTTP API's certificate authority
  *   doctor_root.c     root images of diskless machines that must be pushed again
  *
@@ -36,6 +37,7 @@ void doctor_local(struct doctor *doctor);
 void doctor_network(struct doctor *doctor);
 void doctor_fetch(struct doctor *doctor);
 void doctor_profiles(struct doctor *doctor);
+void doctor_signers(struct doctor *doctor);
 void doctor_authority(struct doctor *doctor);
 void doctor_root(struct doctor *doctor);
 

@@ -2,6 +2,7 @@
 #include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
+#include "ctl/image/efi_report.h"
 #include "ctl/image/image_list.h"
 #include "ctl/object/objects.h"
 #include "proto/base/array.h"
@@ -224,9 +225,63 @@ static void show_version(struct ctl *ctl, const Pxe__Image *image, const Pxe__Im
 	}
 }
 
+/* The boot loaders of the current version. */
+static void fetch_loaders(const struct ctl *ctl, const Pxe__Image *image,
+	const Pxe__ObjectList *versions, const Pxe__ObjectList *members, struct efi_set *set)
+{
+	const struct efi_image current = {.ctl = ctl,
+		.members = members,
+		.version = find_version(versions, image->name, &image->current_digest),
+		.name = image->name};
+
+	if (current.version != NULL)
+		efi_set_fetch_all(set, &current);
+	if (set->error[0] != '\0')
+		ctl_note(ctl, "note: signers are not shown: %s", set->error);
+	else if (set->skipped > 0)
+		ctl_note(ctl, "note: signers are shown for only the first %d of %zu EFI programs",
+			EFI_LOADERS_MAX, EFI_LOADERS_MAX + set->skipped);
+}
+
+static void show_loaders(const struct ctl *ctl, const struct efi_set *set)
+{
+	struct findings list = {0};
+
+	efi_report_loaders(set, &list);
+	if (list.count > 0)
+		fputs("\nEFI programs of the current version (" EFI_REPORT_CAVEAT "):\n", ctl->out);
+	for (size_t i = 0; i < list.count; i++) {
+		fprintf(ctl->out, "  %s%s\n", list.item[i].level == FINDING_WARN ? "warning: " : "",
+			list.item[i].text);
+	}
+	finding_clear(&list);
+}
+
+static int show_json(const struct ctl *ctl, const Pxe__ObjectList *images,
+	const Pxe__ObjectList *versions, size_t count, const struct efi_set *set)
+{
+	Pxe__ObjectList both = PXE__OBJECT_LIST__INIT;
+	char *loaders = efi_report_json(set);
+	int result;
+
+	both.n_images = images->n_images;
+	both.images = images->images;
+	both.n_image_versions = count;
+	both.image_versions = versions->image_versions;
+	both.n_readers = keep_readers(versions, count);
+	both.readers = versions->readers;
+	both.revision = images->revision;
+	both.stale = images->stale;
+	both.as_of_ms = images->as_of_ms;
+	result = ctl_print_json_with(ctl, &both.base, "efi_programs", loaders);
+	free(loaders);
+	return result;
+}
+
 static int cmd_image_show(struct ctl *ctl, const struct invocation *in)
 {
 	const Pxe__ObjectList *images = NULL, *versions = NULL, *members = NULL;
+	struct efi_set set = {0};
 	int result = list_all(ctl, in->args[0], CLIENT_READERS, &images, &versions, &members);
 
 	if (result != CTL_OK)
@@ -236,29 +291,26 @@ static int cmd_image_show(struct ctl *ctl, const struct invocation *in)
 	size_t count = keep_versions(versions, images->images[0]->name);
 	for (size_t i = 0; i < count && result == CTL_OK; i++)
 		result = image_list_fill(ctl, members, versions->image_versions[i]);
-	if (result == CTL_OK && ctl->format == CTL_JSON) {
-		Pxe__ObjectList both = PXE__OBJECT_LIST__INIT;
-		both.n_images = images->n_images;
-		both.images = images->images;
-		both.n_image_versions = count;
-		both.image_versions = versions->image_versions;
-		both.n_readers = keep_readers(versions, count);
-		both.readers = versions->readers;
-		both.revision = images->revision;
-		both.stale = images->stale;
-		both.as_of_ms = images->as_of_ms;
-		return ctl_print_json(ctl, &both.base);
+	if (result != CTL_OK)
+		return result;
+	fetch_loaders(ctl, images->images[0], versions, members, &set);
+	if (ctl->format == CTL_JSON) {
+		result = show_json(ctl, images, versions, count, &set);
+	} else {
+		for (size_t i = 0; i < count; i++)
+			show_version(ctl, images->images[0], versions->image_versions[i], versions,
+				members);
+		show_loaders(ctl, &set);
 	}
-	for (size_t i = 0; i < count && result == CTL_OK; i++)
-		show_version(
-			ctl, images->images[0], versions->image_versions[i], versions, members);
+	efi_set_fini(&set);
 	return result;
 }
 
 const struct command image_commands[] = {
 	{"image", "list", "[PATTERN]", 0, 1, "list images and the nodes that store them", NULL,
 		NULL, NO_OPTIONS, cmd_image_list},
-	{"image", "show", "NAME", 1, 1, "show versions and files of an image", NULL, NULL,
-		NO_OPTIONS, cmd_image_show},
+	{"image", "show", "NAME", 1, 1, "show versions and files of an image",
+		"For the EFI programs of the current version, it also shows signers and SBAT generations, and which machines with Secure Boot will refuse them. It downloads these files by HTTP, and does not verify signatures.",
+		NULL, NO_OPTIONS, cmd_image_show},
 	{0},
 };

@@ -1,7 +1,12 @@
-/* image add-loaders: the boot programs of this machine's packages as images. */
+/* image add-loaders: boot loaders as images, from this host's packages or from a release. */
 #include "ctl/cli/command.h"
+#include "ctl/client/client.h"
+#include "ctl/image/efi_report.h"
 #include "ctl/image/image_push.h"
+#include "ctl/image/image_source.h"
 #include "ctl/image/loaders.h"
+#include "ctl/image/loaders_from.h"
+#include "ctl/object/doubt.h"
 #include "proto/base/strbuf.h"
 
 #include <glob.h>
@@ -53,6 +58,8 @@ static void gather(const struct loader_image *image, struct gathering *ret_gathe
 	struct strbuf packages = strbuf_over(ret_gathering->packages, LOADERS_PACKAGES_MAX);
 	for (size_t i = 0; i < image->file_count; i++) {
 		const struct loader_file *file = &image->files[i];
+		if (file->source == NULL)
+			continue;
 		if (strchr(file->source, '*') != NULL)
 			add_pattern(ret_gathering, file->source);
 		else if (!has_path(ret_gathering, file->path) &&
@@ -61,6 +68,64 @@ static void gather(const struct loader_image *image, struct gathering *ret_gathe
 			strbuf_printf(&packages, " %s", file->package);
 	}
 }
+
+/* ---- pushing */
+
+/* Download the EFI programs of the image's current version, if it has one. */
+static int read_current(struct ctl *ctl, const char *name, struct efi_set *set)
+{
+	struct image_lists lists;
+	struct efi_image image;
+	int result = image_lists_load_one(ctl, name, &lists);
+
+	if (result == CTL_OK)
+		result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_MEMBER, "", &lists.members);
+	if (result == CTL_OK && efi_image_find(ctl, &lists, name, &image))
+		efi_set_fetch_all(set, &image);
+	return result;
+}
+
+/* Returns true if one of the programs is a shim. */
+static bool read_gathered(const char *name, const struct gathering *gathering, struct efi_set *set)
+{
+	bool has_shim = false;
+	struct pe_info info;
+
+	for (size_t i = 0; i < gathering->count; i++) {
+		const struct image_file_at *file = &gathering->files[i];
+		if (efi_is_loader_name(file->path) && efi_read_file(file->source, &info) == 0) {
+			efi_set_add(set, name, file->path, &info);
+			has_shim = has_shim || info.kind == PE_SHIM;
+		}
+	}
+	return has_shim;
+}
+
+static int push_and_report(struct ctl *ctl, const char *name, struct gathering *gathering)
+{
+	struct efi_set before = {0}, set = {0};
+	struct findings list = {0};
+	int result = CTL_OK;
+
+	image_files_sort(gathering->files, gathering->count);
+	if (read_gathered(name, gathering, &set))
+		result = read_current(ctl, name, &before);
+	if (result == CTL_OK)
+		result = image_push_list(ctl, name, gathering->files, gathering->count, NULL);
+	if (result == CTL_OK) {
+		efi_report_loaders(&set, &list);
+		efi_report_rise(&before, &set, &list);
+		if (list.count > 0)
+			finding_add(&list, FINDING_NOTE, EFI_REPORT_WHAT, EFI_REPORT_CAVEAT);
+		efi_report_print(ctl, &list);
+	}
+	finding_clear(&list);
+	efi_set_fini(&set);
+	efi_set_fini(&before);
+	return result;
+}
+
+/* ---- from packages */
 
 /* asked: by its name, so that it must be possible. */
 static int add_image(struct ctl *ctl, const struct loader_image *image, bool asked, size_t *made)
@@ -78,32 +143,54 @@ static int add_image(struct ctl *ctl, const struct loader_image *image, bool ask
 		ctl_note(ctl, "left out: %s (%s); to add it, first run: apt install%s", image->name,
 			image->help, gathering.packages);
 	} else {
-		result = image_push_list(ctl, image->name, gathering.files, gathering.count, NULL);
+		result = push_and_report(ctl, image->name, &gathering);
 		*made += result == CTL_OK;
 	}
 	image_files_free_list(gathering.files, gathering.count);
 	return result;
 }
 
-static int cmd_image_add_loaders(struct ctl *ctl, const struct invocation *in)
+/* Does the current version have a file that only --from provides? */
+static bool is_from_release(
+	const struct ctl *ctl, struct image_lists *lists, const struct loader_image *image)
+{
+	struct efi_image current;
+
+	if (!efi_image_find(ctl, lists, image->name, &current))
+		return false;
+	for (size_t i = 0; i < image->file_count; i++)
+		if (image->files[i].source == NULL &&
+			doubt_find_file(current.version, image->files[i].path) != NULL)
+			return true;
+	return false;
+}
+
+static bool is_packaged(const struct loader_image *image)
+{
+	return image->files[0].source != NULL;
+}
+
+/* Replacing signed iPXE with the package's would stop all machines with Secure Boot. */
+static int add_installed(struct ctl *ctl)
 {
 	const struct loader_image *image;
+	struct image_lists lists;
 	size_t made = 0;
-	int result = CTL_OK;
+	int result = image_lists_load(ctl, &lists);
 
-	for (size_t i = 0; i < in->arg_count; i++) {
-		if (loader_image_find(in->args[i]) == NULL) {
-			return ctl_fail(ctl, CTL_USAGE,
-				"unknown boot loader '%s'; use one of: ipxe, grub, shim, "
-				"pxelinux, memtest",
-				in->args[i]);
+	for (size_t i = 0; result == CTL_OK && (image = loader_image_at(i)) != NULL; i++) {
+		if (!is_packaged(image))
+			continue;
+		if (is_from_release(ctl, &lists, image)) {
+			ctl_note(ctl,
+				"kept: %s, which is a signed release; to replace it with the "
+				"package's unsigned files: pxectl image add-loaders %s",
+				image->name, image->name);
+			made++;
+		} else {
+			result = add_image(ctl, image, false, &made);
 		}
 	}
-	for (size_t i = 0; i < in->arg_count && result == CTL_OK; i++)
-		result = add_image(ctl, loader_image_find(in->args[i]), true, &made);
-	for (size_t i = 0;
-		in->arg_count == 0 && result == CTL_OK && (image = loader_image_at(i)) != NULL; i++)
-		result = add_image(ctl, image, false, &made);
 	if (result == CTL_OK && made == 0) {
 		result = ctl_fail(ctl, CTL_NOT_FOUND,
 			"none of these packages is installed on this host; nothing was pushed");
@@ -111,12 +198,96 @@ static int cmd_image_add_loaders(struct ctl *ctl, const struct invocation *in)
 	return result;
 }
 
+/* ---- from a release */
+
+static int add_release(struct ctl *ctl, const struct invocation *in)
+{
+	const char *name = in->args[0], *from = command_text(in, "from");
+	struct image_source source = {0};
+	struct gathering gathering;
+	int result;
+
+	gather(loader_image_find(name), &gathering);
+	if (strcmp(name, "wimboot") == 0) {
+		result = loaders_from_wimboot(ctl, from, &gathering.files, &gathering.count);
+	} else {
+		result = image_source_open(ctl, from, IMAGE_UNPACK_BY_CONTENT, &source);
+		if (result == CTL_OK)
+			result = loaders_from_ipxe(
+				ctl, in, source.path, &gathering.files, &gathering.count);
+	}
+	if (result == CTL_OK)
+		result = push_and_report(ctl, name, &gathering);
+	image_source_close(&source);
+	image_files_free_list(gathering.files, gathering.count);
+	return result;
+}
+
+static int check_usage(const struct ctl *ctl, const struct invocation *in)
+{
+	const char *only = in->arg_count == 1 ? in->args[0] : "";
+	bool has_from = command_text(in, "from") != NULL;
+
+	for (size_t i = 0; i < in->arg_count; i++) {
+		const struct loader_image *image = loader_image_find(in->args[i]);
+		if (image == NULL) {
+			return ctl_fail(ctl, CTL_USAGE,
+				"unknown boot loader '%s'; use one of: ipxe, grub, shim, "
+				"pxelinux, memtest, wimboot",
+				in->args[i]);
+		}
+		if (!is_packaged(image) && !has_from) {
+			return ctl_fail(ctl, CTL_USAGE,
+				"Debian has no package of %s; download it, then run: pxectl image "
+				"add-loaders %s --from FILE",
+				image->name, image->name);
+		}
+	}
+	if (has_from && strcmp(only, "ipxe") != 0 && strcmp(only, "wimboot") != 0)
+		return ctl_fail(ctl, CTL_USAGE, "--from needs exactly one name: ipxe or wimboot");
+	if (command_text(in, "shim") != NULL && (!has_from || strcmp(only, "ipxe") != 0)) {
+		return ctl_fail(ctl, CTL_USAGE,
+			"--shim replaces the shim of iPXE's release: use it with ipxe --from "
+			"ipxeboot.tar.gz");
+	}
+	return CTL_OK;
+}
+
+static int cmd_image_add_loaders(struct ctl *ctl, const struct invocation *in)
+{
+	size_t made = 0;
+	int result = check_usage(ctl, in);
+
+	if (result != CTL_OK)
+		return result;
+	if (command_text(in, "from") != NULL)
+		return add_release(ctl, in);
+	if (in->arg_count == 0)
+		return add_installed(ctl);
+	for (size_t i = 0; i < in->arg_count && result == CTL_OK; i++)
+		result = add_image(ctl, loader_image_find(in->args[i]), true, &made);
+	return result;
+}
+
+static const struct command_option loaders_options[] = {
+	{"from", "FILE|DIR", false,
+		"for ipxe: ipxeboot.tar.gz of iPXE's signed release, or its directory; for "
+		"wimboot: the program"},
+	{"shim", "FILE", true, "with ipxe --from: use this shim instead of the release's"},
+};
+
 const struct command loaders_commands[] = {
-	{"image", "add-loaders", "[ipxe|grub|shim|pxelinux|memtest ...]", 0, COMMAND_ARGS_MAX,
-		"create images from the boot loaders installed on this host",
+	{"image", "add-loaders", "[ipxe|grub|shim|pxelinux|memtest|wimboot ...]", 0,
+		COMMAND_ARGS_MAX, "create images from the boot loaders installed on this host",
 		"From Debian's ipxe, grub-efi-amd64-signed, shim-signed, pxelinux, "
 		"syslinux-common and memtest86+. Without names, all installed boot loaders are "
-		"added.",
-		"  pxectl image add-loaders ipxe", NO_OPTIONS, cmd_image_add_loaders},
+		"added. Debian packages neither signed iPXE, which Secure Boot needs, nor wimboot: "
+		"download them and use --from.\n\n"
+		"The command prints the signers and SBAT generations of each EFI program, and "
+		"warns if machines with Secure Boot will refuse it. It does not verify signatures.",
+		"  pxectl image add-loaders ipxe\n"
+		"  pxectl image add-loaders ipxe --from ./ipxeboot.tar.gz\n"
+		"  pxectl image add-loaders wimboot --from ./wimboot",
+		OPTIONS(loaders_options), cmd_image_add_loaders},
 	{0},
 };

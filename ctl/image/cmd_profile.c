@@ -1,5 +1,6 @@
 /* `profile add` and `profile set`, which also need images. */
 #include "ctl/image/image_list.h"
+#include "ctl/image/profile_efi.h"
 #include "ctl/image/profile_root.h"
 #include "ctl/object/objects.h"
 
@@ -17,7 +18,8 @@ static const struct command_option profile_options[] = {
 	{"local", NULL, false, "boot from the local disk"},
 	{"menu", "none", false, "remove the menu"},
 };
-static const struct command_profile profile_of_images = {profile_root_edit, image_list_try};
+static const struct command_profile profile_of_images = {
+	profile_root_edit, image_list_try, profile_efi_inspect};
 #define PROFILE_OPTIONS                                                                            \
 	profile_options, ARRAY_COUNT(profile_options), OF(PROFILE) | OF_MENU, &profile_of_images
 

@@ -138,7 +138,9 @@ static void set_options(struct fetching *fetching, struct curl_slist **ret_heade
 	curl_easy_setopt(curl, CURLOPT_FAILONERROR, 1L);
 	curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
 	curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, FETCH_TAKE_BYTES);
-	curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, FETCH_CONNECT_S);
+	curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT,
+		fetching->fetch->connect_s != 0 ? (long)fetching->fetch->connect_s
+						: FETCH_CONNECT_S);
 	curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
 	curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, (long)fetching->fetch->stall_s);
 	curl_easy_setopt(curl, CURLOPT_USERAGENT, "pxectl/" PXE_VERSION);
@@ -153,6 +155,10 @@ static void set_options(struct fetching *fetching, struct curl_slist **ret_heade
 		snprintf(line, sizeof line, "If-Range: %s", fetching->fetch->validator);
 		*ret_headers = curl_slist_append(NULL, line);
 		curl_easy_setopt(curl, CURLOPT_HTTPHEADER, *ret_headers);
+	} else if (fetching->fetch->head_bytes > 0) {
+		snprintf(line, sizeof line, "0-%llu",
+			(unsigned long long)fetching->fetch->head_bytes - 1);
+		curl_easy_setopt(curl, CURLOPT_RANGE, line);
 	}
 }
 

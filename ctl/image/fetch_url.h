@@ -13,7 +13,9 @@ struct fetch_url {
 	int fd;              /* of a file that may hold a part; the result is in it */
 	char validator[256]; /* of the part: ETag or Last-Modified; "" unknown: from the start */
 	unsigned tries;
-	unsigned stall_s; /* silence after which a try is given up */
+	unsigned stall_s;    /* silence after which a try is given up */
+	unsigned connect_s;  /* time limit for connecting; 0: the default */
+	uint64_t head_bytes; /* request only the first bytes, with `put`; 0: the whole file */
 	/* May be NULL: how many bytes there will be, before the first is written. An exit code,
 	 * told unless CTL_OK. */
 	int (*on_begin)(void *ctx, uint64_t bytes, uint64_t had_bytes, const char *validator);

@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #define FETCH_STALL_S     10
+#define FETCH_PEEK_S      2
 #define FETCH_URL_BYTES   1200
 #define FETCH_PART        ".pxectl-part"
 #define FETCH_SMALL_BYTES 65536
@@ -219,6 +220,50 @@ int image_fetch_read(const struct ctl *ctl, const Pxe__ObjectList *members,
 		result = refuse_write(file->path, ret_error);
 	close(fd);
 	return result;
+}
+
+struct peeking {
+	uint8_t *data;
+	size_t bytes, wanted_bytes;
+};
+
+static int put_peeked(void *ctx, const void *data, size_t bytes)
+{
+	struct peeking *peeking = ctx;
+
+	if (bytes > peeking->wanted_bytes - peeking->bytes)
+		return EFBIG;
+	memcpy(peeking->data + peeking->bytes, data, bytes);
+	peeking->bytes += bytes;
+	return 0;
+}
+
+bool image_fetch_peek(const struct ctl *ctl, const Pxe__ObjectList *members,
+	const Pxe__ImageFile *file, void *ret_data, size_t bytes,
+	char ret_error[IMAGE_FETCH_PEEK_ERROR_BYTES])
+{
+	struct image_fetch fetch = {.ctl = ctl};
+	char url[FETCH_URL_BYTES], error[240] = FETCH_NO_NODE;
+
+	(void)choose_nodes(&fetch, members);
+	for (size_t i = 0; i < fetch.node_count && file->sha256.len == 32; i++) {
+		struct peeking peeking = {.data = ret_data, .wanted_bytes = bytes};
+		struct fetch_url from = {.url = url,
+			.tries = 1,
+			.stall_s = FETCH_PEEK_S,
+			.connect_s = FETCH_PEEK_S,
+			.head_bytes = bytes,
+			.put = put_peeked,
+			.ctx = &peeking};
+		make_blob_url(fetch.nodes[i], file->sha256.data, url);
+		if (ask_node(ctl, &from, error, sizeof error) != CTL_OK)
+			continue;
+		if (peeking.bytes == bytes)
+			return true;
+		snprintf(error, sizeof error, "the reply is too short");
+	}
+	return error_set(false, ret_error, IMAGE_FETCH_PEEK_ERROR_BYTES,
+		"cannot download %.120s from any node: %s", file->path, error);
 }
 
 /* CTL_OK, or the reason in ret_error. */

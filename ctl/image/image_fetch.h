@@ -6,8 +6,9 @@
 #include "ctl/image/fetch_url.h"
 #include "ctl/object/image_ref.h"
 
-#define IMAGE_FETCH_NODES       16
-#define IMAGE_FETCH_ERROR_BYTES 1600
+#define IMAGE_FETCH_NODES            16
+#define IMAGE_FETCH_ERROR_BYTES      1600
+#define IMAGE_FETCH_PEEK_ERROR_BYTES 400
 
 struct image_fetch {
 	const struct ctl *ctl;
@@ -33,6 +34,11 @@ int image_fetch_file(
 int image_fetch_read(const struct ctl *ctl, const Pxe__ObjectList *members,
 	const Pxe__ImageVersion *version, const Pxe__ImageFile *file, char *ret_data,
 	char *ret_error);
+/* Read the first `bytes` of a file, at least 1, for a check that the command can do without: each node
+ * gets only seconds to respond, and the hash is not checked. False: one line in ret_error says why. */
+bool image_fetch_peek(const struct ctl *ctl, const Pxe__ObjectList *members,
+	const Pxe__ImageFile *file, void *ret_data, size_t bytes,
+	char ret_error[IMAGE_FETCH_PEEK_ERROR_BYTES]);
 /* A file by its hash, to who takes it: on_begin, put, put_bytes, validator and ctx of `into` are the
  * caller's, who keeps put_bytes right: the next node goes on where one broke off. Ends when one
  * gave the last byte and is_right(ctx). Who was silent three times is asked no more. CTL_OK, or CTL_UNREACHABLE with all reasons in ret_error.

@@ -15,6 +15,12 @@ static const struct loader_file ipxe_files[] = {
 	/* Debian 13 has those with drivers of their own only, which use the firmware's, too. */
 	{"/usr/lib/ipxe/ipxe-arm64.efi", "snponly-arm64.efi", "ipxe", true},
 	{"/usr/lib/ipxe/ipxe-riscv64.efi", "snponly-riscv64.efi", "ipxe", true},
+	{NULL, "snponly-shim.efi", NULL, true},
+	{NULL, "snponly-arm64-shim.efi", NULL, true},
+};
+
+static const struct loader_file wimboot_files[] = {
+	{NULL, "wimboot", NULL, false},
 };
 
 static const struct loader_file grub_files[] = {
@@ -62,6 +68,7 @@ static const struct loader_image images[] = {
 	{"pxelinux", "PXELINUX for BIOS, with its modules", pxelinux_files,
 		ARRAY_COUNT(pxelinux_files)},
 	{"memtest", "Memtest86+", memtest_files, ARRAY_COUNT(memtest_files)},
+	{"wimboot", "wimboot, which starts Windows PE", wimboot_files, ARRAY_COUNT(wimboot_files)},
 };
 
 const struct loader_image *loader_image_at(size_t index)

@@ -7,8 +7,9 @@
 #include <stddef.h>
 
 struct loader_file {
-	const char *source; /* a file; with '*' at the end of the last part: all that match */
-	const char *path;   /* in the image; "" for a pattern: their own names */
+	/* A file; with '*' at the end of the last part: all that match; NULL: it comes from --from. */
+	const char *source;
+	const char *path; /* in the image; "" for a pattern: their own names */
 	const char *package;
 	bool optional; /* other packages' builds of it, or of other versions */
 };

@@ -232,4 +232,6 @@ void doubt_files(
 		doubt_initrd(profile, i, version, tell, ctx);
 	if (profile->iso[0] != '\0')
 		doubt_file(profile->iso, version, "iso", 0, tell, ctx);
+	if (profile->shim[0] != '\0')
+		doubt_file(profile->shim, version, "shim", 0, tell, ctx);
 }

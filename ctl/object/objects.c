@@ -294,6 +294,15 @@ static int create_subnet(struct ctl *ctl, const struct invocation *in, Pxe__Subn
 	return result;
 }
 
+static int edit_and_inspect(struct ctl *ctl, const struct invocation *in, ProtobufCMessage *object)
+{
+	int result = edit_object(ctl, in, object);
+
+	if (result == CTL_OK && in->command->profile != NULL)
+		result = in->command->profile->inspect(ctl, in, (Pxe__Profile *)(void *)object);
+	return result;
+}
+
 int objects_add(struct ctl *ctl, const struct invocation *in)
 {
 	const struct kind *kind = kind_of_noun(in->command->noun);
@@ -306,7 +315,7 @@ int objects_add(struct ctl *ctl, const struct invocation *in)
 			in->args[1], &in->args[1], 1);
 	}
 	if (result == CTL_OK)
-		result = edit_object(ctl, in, object);
+		result = edit_and_inspect(ctl, in, object);
 	if (result == CTL_OK)
 		result = kind->id == KIND(SUBNET)
 				 ? create_subnet(ctl, in, (Pxe__Subnet *)(void *)object)
@@ -332,7 +341,7 @@ static int set_once(struct ctl *ctl, const struct kind *kind, const struct invoc
 	for (size_t is6 = 0; result == CTL_OK && kind->id == KIND(HOST) && is6 < 2; is6++)
 		before[is6] = objects_host_family_ip((Pxe__Host *)(void *)object, is6);
 	if (result == CTL_OK)
-		result = edit_object(ctl, in, object);
+		result = edit_and_inspect(ctl, in, object);
 	if (result == CTL_OK && is_auto)
 		result = choose_ip(ctl, (Pxe__Host *)(void *)object);
 	if (result != CTL_OK)

@@ -1,0 +1,159 @@
+/* Who signed the boot loaders and the profiles' kernels, and which machines will refuse them. A site
+ * without Secure Boot needs no signatures, so an unsigned loader is no warning. */
+#include "ctl/client/client.h"
+#include "ctl/doctor/doctor.h"
+#include "ctl/image/efi_report.h"
+#include "ctl/image/loaders.h"
+#include "proto/rule/nbp.h"
+
+#include <string.h>
+
+struct signers {
+	struct doctor *doctor;
+	struct image_lists lists;
+	const Pxe__ObjectList *profiles, *settings;
+	struct efi_set set;
+	struct findings list;
+};
+
+static bool find_image(struct signers *signers, const char *name, struct efi_image *ret_image)
+{
+	return efi_image_find(signers->doctor->ctl, &signers->lists, name, ret_image);
+}
+
+static void fetch_cluster_loaders(struct signers *signers)
+{
+	const Pxe__Settings *settings = signers->settings->settings;
+	const struct loader_image *builtin;
+	struct efi_image image;
+	char name[EFI_PATH_BYTES];
+
+	for (size_t i = 0; (builtin = loader_image_at(i)) != NULL; i++)
+		if (find_image(signers, builtin->name, &image))
+			efi_set_fetch_all(&signers->set, &image);
+	for (size_t i = 0; settings != NULL && i < settings->n_loaders; i++) {
+		const char *path = settings->loaders[i]->path, *slash = strchr(path, '/');
+		if (slash == NULL || !efi_is_loader_name(path))
+			continue;
+		snprintf(name, sizeof name, "%.*s", (int)(slash - path), path);
+		if (find_image(signers, name, &image))
+			efi_set_fetch_loader(&signers->set, &image, slash + 1);
+	}
+}
+
+static bool is_own_loader(const Pxe__Profile *profile, const Pxe__Loader *loader)
+{
+	return efi_is_loader_name(loader->path) && !nbp_is_remote(profile, loader->path);
+}
+
+static void fetch_profile_loaders(struct signers *signers, const Pxe__Profile *profile)
+{
+	struct efi_image image;
+
+	if ((profile->n_loaders == 0 && profile->shim[0] == '\0') ||
+		!find_image(signers, profile->image, &image))
+		return;
+	for (size_t i = 0; i < profile->n_loaders; i++)
+		if (is_own_loader(profile, profile->loaders[i]))
+			efi_set_fetch_loader(&signers->set, &image, profile->loaders[i]->path);
+	if (profile->shim[0] != '\0')
+		efi_set_fetch(&signers->set, &image, profile->shim, false);
+}
+
+/* NULL unless the file is a shim. */
+static const struct efi_program *find_shim(
+	const struct signers *signers, const char *image, const char *path)
+{
+	const struct efi_program *program;
+	char whole[EFI_PATH_BYTES];
+
+	snprintf(whole, sizeof whole, "%.140s/%.255s", image, path);
+	program = efi_set_find(&signers->set, whole);
+	return program != NULL && program->info.kind == PE_SHIM ? program : NULL;
+}
+
+/* The shim that verifies the profile's kernel, or NULL. With chain shim, that is the boot loader. */
+static const struct efi_program *shim_of_kernel(
+	const struct signers *signers, const Pxe__Profile *profile, uint16_t machine)
+{
+	const struct efi_program *shim;
+
+	if (profile->chain != PXE__CHAIN__CHAIN_SHIM)
+		return find_shim(signers, profile->image, profile->shim);
+	for (size_t i = 0; i < profile->n_loaders; i++) {
+		shim = find_shim(signers, profile->image, profile->loaders[i]->path);
+		if (shim != NULL && shim->info.machine == machine)
+			return shim;
+	}
+	return find_shim(
+		signers, "shim", machine == PE_MACHINE_ARM64 ? "shimaa64.efi" : "shimx64.efi");
+}
+
+static void check_kernel(struct signers *signers, const Pxe__Profile *profile)
+{
+	const struct efi_program *kernel;
+	struct efi_image image;
+
+	if ((!profile->uki && profile->shim[0] == '\0' &&
+		    profile->chain != PXE__CHAIN__CHAIN_SHIM) ||
+		!find_image(signers, profile->image, &image))
+		return;
+	if (profile->shim[0] != '\0' && find_shim(signers, profile->image, profile->shim) == NULL &&
+		efi_set_fetch(&signers->set, &image, profile->shim, false) != NULL) {
+		finding_add(&signers->list, FINDING_WARN, EFI_REPORT_WHAT,
+			"%s/%s is not a shim; name the right file: pxectl profile set %s --shim PATH",
+			profile->image, profile->shim, profile->name);
+	}
+	kernel = efi_set_fetch(&signers->set, &image, profile->kernel, true);
+	if (kernel == NULL)
+		return;
+	efi_report_program(&signers->set, kernel,
+		shim_of_kernel(signers, profile, kernel->info.machine), &signers->list);
+	if (profile->uki && kernel->info.kind != PE_UKI && kernel->info.kind != PE_DAMAGED) {
+		finding_add(&signers->list, FINDING_WARN, EFI_REPORT_WHAT,
+			"%s is not a unified kernel image; give it an initrd and arguments: pxectl "
+			"profile set %s --uki no --initrd PATH --args TEXT",
+			kernel->path, profile->name);
+	}
+}
+
+/* Profiles that share a kernel and a shim produce the same findings. */
+static void add_distinct(const struct findings *from, struct findings *list)
+{
+	for (size_t i = 0; i < from->count; i++) {
+		const struct finding *finding = &from->item[i];
+		size_t first = 0;
+		while (strcmp(from->item[first].text, finding->text) != 0)
+			first++;
+		if (first == i)
+			finding_add(list, finding->level, finding->what, "%s", finding->text);
+	}
+}
+
+void doctor_signers(struct doctor *doctor)
+{
+	struct signers signers = {.doctor = doctor};
+	struct ctl *ctl = doctor->ctl;
+
+	if (image_lists_load(ctl, &signers.lists) != CTL_OK ||
+		client_objects(ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &signers.settings) !=
+			CTL_OK ||
+		client_objects_with(ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", CLIENT_BRIEF,
+			&signers.profiles) != CTL_OK)
+		return;
+	fetch_cluster_loaders(&signers);
+	for (size_t i = 0; i < signers.profiles->n_profiles; i++)
+		fetch_profile_loaders(&signers, signers.profiles->profiles[i]);
+	efi_report_loaders(&signers.set, &signers.list);
+	for (size_t i = 0; i < signers.profiles->n_profiles; i++)
+		check_kernel(&signers, signers.profiles->profiles[i]);
+	if (signers.list.count > 0)
+		finding_add(&doctor->list, FINDING_OK, EFI_REPORT_WHAT, EFI_REPORT_CAVEAT);
+	add_distinct(&signers.list, &doctor->list);
+	if (signers.set.error[0] != '\0') {
+		finding_add(&doctor->list, FINDING_NOTE, EFI_REPORT_WHAT,
+			"not checked from this host: %s", signers.set.error);
+	}
+	finding_clear(&signers.list);
+	efi_set_fini(&signers.set);
+}
