@@ -9,6 +9,7 @@ import os
 import shutil
 
 import pytest
+from conftest import ROOT
 from debian_mirror import ADDRESS, Mirror
 from installer_root import NETBOOT, RELEASE
 
@@ -16,6 +17,7 @@ from lab import run, wait_for
 
 pytestmark = [pytest.mark.vm, pytest.mark.full]
 LONG = "PXE_INSTALLS" in os.environ
+HASH = "$6$salt$Xy0/z."
 HOURS = 2 * 3600  # the recipe's time limit
 
 
@@ -55,12 +57,12 @@ def new_machine(healthy, key, tmp_path):
     shutil.rmtree(tmp_path)
 
 
-def install(lab, machine, timeout):
+def install(lab, machine, timeout, profile="install"):
     """The one-time boot when it has ended."""
     def ended():
         once = lab.nodes[1].json("boot", "show", machine.name)
         return once if once["state"] in ("ONCE_DONE", "ONCE_FAILED") else None
-    lab.nodes[0].pxectl("boot", "once", machine.name, "install")
+    lab.nodes[0].pxectl("boot", "once", machine.name, profile)
     machine.start()
     return wait_for(f"the installation of {machine.name} to end", ended, timeout=timeout, every=2)
 
@@ -86,6 +88,20 @@ def test_the_installer_reports_a_mirror_that_it_cannot_reach(healthy, new_machin
     assert "netcfg" in healthy.nodes[2].pxectl("boot", "log", machine.name).stdout  # the installer's own lines
     stages = {step.get("stage") for step in healthy.nodes[1].json("boot", "history", machine.name)["boots"][0]["steps"]}
     assert {"STAGE_SCRIPT", "STAGE_KERNEL", "STAGE_INITRD", "STAGE_TEMPLATE"} <= stages
+
+
+def test_the_installer_takes_a_secret_from_the_seed_and_reports_with_the_ticket(healthy, new_machine, tmp_path):
+    node, machine = healthy.nodes[0], new_machine("bios", 16 << 20)
+    answers = tmp_path / "preseed.cfg"  # the recipe's, and a command that logs a digest of the password that the installer has stored
+    answers.write_text((ROOT / "deploy/systems/debian/preseed.cfg").read_text() +
+                       "d-i preseed/early_command string debconf-get passwd/root-password-crypted | sha256sum | logger -t stored\n")
+    node.pxectl("secret", "set", "root_password_hash", "-", input=HASH)
+    node.pxectl("profile", "add-os", f"debian-{RELEASE}", "sealed", "--secret", "root_password_hash", "--answers", answers,
+                "--var", f"mirror={ADDRESS}", "--args", "norandmaps mitigations=off no_timer_check")
+    once = install(healthy, machine, 1800, "sealed")
+    assert once["state"] == "ONCE_FAILED" and "dialog in step choose-mirror" in once["text"], once
+    log = healthy.nodes[2].pxectl("boot", "log", machine.name).stdout
+    assert hashlib.sha256(f"{HASH}\n".encode()).hexdigest() in log and HASH not in log
 
 
 @pytest.mark.skipif(not LONG, reason="left to --long")

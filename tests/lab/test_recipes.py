@@ -338,3 +338,48 @@ def test_doctor_finds_the_answer_files_of_earlier_versions(node, tmp_path, name,
     assert fault in text
     node.pxectl(*text.rsplit("pxectl ", 1)[1].split())
     assert findings() == [] and variables(node, f"old-{name}")["timezone"] == "Europe/Oslo"
+
+
+@pytest.mark.parametrize("name, shim", [("debian", "debian-installer/amd64/bootnetx64.efi"), ("ubuntu", "EFI/boot/bootx64.efi"),
+                                        ("rhel", "EFI/BOOT/BOOTX64.EFI"), ("opensuse", "EFI/BOOT/bootx64.efi"), ("alpine-iso", "")])
+def test_a_profile_gets_the_shim_of_its_medium(node, tmp_path, name, shim):
+    for files, expected in ((layout(name), shim), ({path: text for path, text in layout(name).items() if path != shim}, "")):
+        node.pxectl("image", "push", "shims", write(tmp_path / str(len(files)), files))
+        node.pxectl("profile", "add-os", f"shim-{name}", "--image", "shims", "--replace")
+        assert profile(node, f"shim-{name}")["shim"] == expected
+
+
+def test_a_password_moves_from_a_variable_to_a_secret_and_stays_there(node, tmp_path):
+    node.pxectl("image", "push", "moving", write(tmp_path, layout("debian")))
+    assert "--secret root_password_hash" in node.pxectl("profile", "add-os", "moving", "--var", "root_password_hash=$6$old").stderr
+    plain = profile(node, "moving")
+    assert plain["seed"] == [] and "url=" in plain["args"]
+    done = node.pxectl("profile", "add-os", "moving", "--replace", "--secret", "root_password_hash")
+    assert "secret set root_password_hash" in done.stderr and "was removed" in done.stderr and "sets none" not in done.stderr, done
+    sealed = profile(node, "moving")
+    assert "preseed.cfg" in sealed["seed"] and "$6$old" not in json.dumps(sealed)
+    node.pxectl("profile", "add-os", "moving", "--replace")
+    assert profile(node, "moving") == sealed
+    node.pxectl("host", "set", "n01", "--profile", "local")
+    done = node.pxectl("boot", "once", "n01", "moving", check=False)
+    assert done.returncode != 0 and "secret set root_password_hash" in done.stderr, done
+    node.pxectl("profile", "add-os", "moving", "--replace", "--var", "root_password_hash=$6$old")
+    assert profile(node, "moving") == plain
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("name, words, reason", [
+    ("flatcar", [], "two-stage initrd"), ("proxmox-auto", [], "not from the initrd"), ("esxi", [], "takes no initrd"),
+    ("talos", [], "talosctl apply-config"), ("alpine", [], "no answer file"), ("debian", ["--ask"], "interactive"),
+    ("debian", ["--secret", "ssh_key"], "are: root_password_hash"), ("debian", ["--secret", "a=hunter2"], "pxectl secret set a"),
+    ("debian", ["--var", "root_password_hash=hunter2"], "both --secret and --var"),
+    ("debian", ["--args", "p={{vars.root_password_hash}}"], "kernel arguments"),
+    ("debian", ["--answers", "d-i a/b string c"], "does not use the secret"),
+    ("rhel", ["--answers", "{{vars.root_password_hash}} {{base_url}}/phone-home/{{mac}}"], "Use {{phone_home}}")])
+def test_a_secret_that_cannot_be_delivered_is_refused(node, tmp_path, name, words, reason):
+    node.pxectl("image", "push", "unsealed", write(tmp_path / "medium", layout(name)))
+    if "--answers" in words:
+        words = ["--answers", write(tmp_path, {"mine": words[1]}) / "mine"]
+    done = add_os(node, "unsealed", "--secret", "root_password_hash", *words)
+    assert done.returncode == 2 and reason in done.stderr and "hunter2" not in done.stderr, done
+    assert node.pxectl("profile", "show", "unsealed", check=False).returncode != 0

@@ -24,6 +24,9 @@ static const char *value(void *ctx, const char *name)
 	return strcmp(name, "mac") == 0         ? "52:54:00:aa:00:01"
 	       : strcmp(name, "vars.disk") == 0 ? "/dev/sda & \"x\" <y>"
 	       : strcmp(name, "empty") == 0     ? ""
+	       : strcmp(name, "ended") == 0     ? "Kim's\r\n"
+	       : strcmp(name, "lines") == 0     ? "a\n\nb"
+	       : strcmp(name, "joins") == 0     ? "a\\\n"
 	       : strcmp(name, "no") == 0        ? "no"
 						: NULL;
 }
@@ -189,10 +192,21 @@ static void filters_quote_values(void **state)
 	expect_error("{{absent|sh}}", -ENOENT, 1, 1, "{{absent}} is not defined");
 }
 
+static void test_line_filters_refuse_what_would_leave_the_line(void **state)
+{
+	(void)state;
+	expect("{{ended|line}} {{ended|word}} {{joins|word}}{{empty|line}}",
+		"Kim's 'Kim'\\''s' 'a\\'");
+	expect_error("{{lines|line}}", -EINVAL, 1, 1, "{{lines}} has several lines");
+	expect_error("{{lines|word}}", -EINVAL, 1, 1, "{{lines}} has several lines");
+	expect_error("{{joins|line}}", -EINVAL, 1, 1, "{{joins}} ends with a backslash");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(filters_quote_values),
+		cmocka_unit_test(test_line_filters_refuse_what_would_leave_the_line),
 		cmocka_unit_test(test_values_are_filled_in_unescaped),
 		cmocka_unit_test(test_sections_ask_whether_a_value_is_set),
 		cmocka_unit_test(test_a_tag_alone_takes_its_line),

@@ -1,5 +1,5 @@
 /* Reading recipes, and matching them against lists of files. */
-#include "ctl/system/recipe_profile.h"
+#include "ctl/system/recipe_secret.h"
 
 #include <ftw.h>
 #include <setjmp.h>
@@ -128,6 +128,8 @@ static void test_errors_name_file_and_line(void **state)
 		{VALID "release:\n", ":4: release needs {file"},
 		{VALID "unattended: {time_limit: soon}\n",
 			":4: time_limit 'soon' is not a duration"},
+		{VALID "unattended: {seed: [t]}\n", ":4: the seed lists 't'; list it under"},
+		{VALID "secrets: {args: a}\n", ":4: 'secrets' needs either 'seed' or 'refuse'"},
 		{VALID "refuse: no\n", ":2: a recipe with 'refuse' boots nothing: remove 'kernel'"},
 		{VALID "title: again\n", ":4: 'title' is a duplicate"},
 		{BOOTS, "at least one file"},
@@ -271,6 +273,30 @@ static void test_what_follows_three_dashes_stays_last(void **state)
 	}
 }
 
+static void test_a_secret_replaces_its_variable_and_is_required(void **state)
+{
+	static const char *const cases[][2] = {
+		{"{{vars.x}} {{ vars.x | json }}", "{{secret.x}} {{ secret.x | json }}"},
+		{"{{vars.xy}} {{vars.x_}} myvars.x", "{{vars.xy}} {{vars.x_}} myvars.x"},
+		{"a {{#vars.x}}{{vars.x}}{{/vars.x}}{{^vars.x}}*{{/vars.x}}\nb",
+			"a {{secret.x}}\nb"},
+		{"{{#vars.x}}\nset\n{{/vars.x}}\n{{^vars.x}}\nunset\n{{/vars.x}}\nb", "set\nb"},
+		{"{{^vars.x}}*{{/vars.x}} b\n", " b\n"},
+		{"{{#vars.y}}\n{{vars.x}}\n{{/vars.y}}\n",
+			"{{#vars.y}}\n{{secret.x}}\n{{/vars.y}}\n"},
+		{"{{=<% %>=}}<%vars.x%>", "{{=<% %>=}}<%secret.x%>"},
+		{"{{^vars.x}}unclosed", "{{^secret.x}}unclosed"},
+		{"", ""},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		char *text = recipe_secret_rewrite(cases[i][0], "x");
+		assert_string_equal(text, cases[i][1]);
+		free(text);
+	}
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -285,6 +311,7 @@ int main(void)
 		TEST(test_a_named_release_selects_its_folder),
 		TEST(test_the_largest_image_is_matched),
 		TEST(test_what_follows_three_dashes_stays_last),
+		TEST(test_a_secret_replaces_its_variable_and_is_required),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,217 @@
+"""The shipped recipes with --secret. Each installer of test_answers.py takes its answers from the seed of a one-time boot, which then
+ends as a success. With PXE_ROOTS, real initrds of dracut and initramfs-tools carry the seed to the root file system."""
+
+import os
+import re
+import shutil
+
+import pytest
+import test_answers
+from conftest import ROOT
+from installer_root import Installer, make_root
+from installer_shell import InstallerShell
+from test_answers import HASH, KEYS, Target, make_medium
+
+from lab import run, wait_for
+
+pytestmark = pytest.mark.full
+
+AWKWARD = HASH + " Kim's \"x\": #1 $(id) `id` \\n <a&b> ]]> %end {{mac}} zoë"
+INSTALLERS = {name: test_answers.CHOOSING[name] for name in ("ubuntu", "rhel", "opensuse", "agama", "fedora-coreos")}
+SIBLINGS = {"ubuntu-netboot": "ubuntu", "rhel-netinst": "rhel", "opensuse-net": "opensuse", "agama-online": "agama"}
+SECRET = ["--secret", "root_password_hash"]
+DROP_IN = "/etc/systemd/system/initrd-switch-root.service.d/pxecluster.conf"
+
+
+def push(node, recipe, tmp_path):
+    if node.pxectl("image", "show", recipe, check=False).returncode != 0:
+        node.pxectl("image", "push", recipe, make_medium(recipe, tmp_path / "medium"))
+
+
+def arm(node, name, mac, secrets):
+    node.pxectl("host", "add", name, "--mac", mac, "--ip", "auto", "--profile", "local")
+    for secret, value in secrets.items():
+        node.pxectl("secret", "set", secret, "-", "--for", name, input=value)
+    node.pxectl("boot", "once", name, name)
+
+
+def ended(node, name, **kwargs):
+    def once():
+        shown = node.json("boot", "show", name)
+        return shown if shown["state"] in ("ONCE_DONE", "ONCE_FAILED") else None
+    return wait_for(f"the boot of {name} to end", once, **kwargs)
+
+
+class SeededTarget(Target):
+    """A machine in a one-time boot with secrets. It has its boot script; load() does the rest of the boot loader's work."""
+
+    def __init__(self, lab, client, tmp_path, recipe, secrets, *options, disks=("sda",)):
+        self.node, self.client = lab.nodes[0], client
+        push(self.node, recipe, tmp_path)
+        self.node.pxectl("profile", "add-os", client.name, "--image", recipe, *options)
+        arm(self.node, client.name, client.mac, secrets)
+        assert client.udhcpc()
+        self.shell = InstallerShell(client, tmp_path / "root", disks)
+        self.script = self.get(f"http://{self.node.ip}/boot/{client.mac}.ipxe").replace("${base}", f"http://{self.node.ip}")
+        self.args = re.search(r"^kernel (.*?) \|\|", self.script, re.M)[1]
+
+    def load(self, root=None):
+        """Unpacks the archives that the node generates, as the kernel does. Returns the paths of their files."""
+        root, names = root or self.shell.root, []
+        for url in dict.fromkeys(re.findall(r"http://[^/\s]+/(?:@|%40)(?:cpio|seed)/\S+", self.script)):
+            self.get(url, "-o", self.shell.root.parent / "part")
+            names += run("cpio", "-iduv", "--quiet", "-F", self.shell.root.parent / "part", cwd=root).stderr.split()
+        return [root / name for name in names if (root / name).is_file()]
+
+    def start(self):
+        """Loads the seed. If the initramfs has a hook, that runs, and only /run is left of the initramfs."""
+        files, shell = self.load(), self.shell
+        shell.path("/run").mkdir()
+        if shell.path(DROP_IN).exists():
+            assert shell.script(re.search(r"^ExecStartPre=(.*)", shell.read(DROP_IN), re.M)[1])
+        elif shell.path("/conf/param.conf").exists():
+            assert shell.script("set -e; . /conf/param.conf; . /conf/param.conf")
+        else:
+            return self
+        assert shell.path("/run/pxecluster").stat().st_mode & 0o777 == 0o700
+        for file in files:
+            file.unlink()
+        return self
+
+    def follow(self, argument, name=""):
+        local = re.search(rf" {re.escape(argument.replace('nocloud-net', 'nocloud'))}file:(\S+)", self.args)
+        return self.shell.read(local[1] + name) if local else super().follow(argument, name)
+
+    def result(self):
+        return ended(self.node, self.client.name)
+
+    def public_texts(self):
+        """What the machine can fetch without the ticket, and what a viewer of the cluster sees."""
+        name = self.client.name
+        urls = [f"http://{self.node.ip}/t/{self.client.mac}/{each['name']}" for each in self.node.json("profile", "show", name)["templates"]]
+        shown = [self.node.pxectl("-o", "json", *words, name).stdout for words in (("profile", "show"), ("boot", "log"), ("boot", "show"))]
+        return "".join([self.script, self.client.run("curl", "-s", "--noproxy", "*", *urls).stdout, *shown])
+
+
+@pytest.fixture
+def target(lab, client, tmp_path):
+    return lambda *args, **kwargs: SeededTarget(lab, client, tmp_path, *args, **kwargs)
+
+
+@pytest.mark.parametrize("recipe", [*INSTALLERS, *SIBLINGS])
+def test_the_secret_reaches_the_installer_unchanged_and_the_boot_succeeds(target, recipe):
+    required = ["--var", "mirror=http://mirror.example", "--var", "iso_url=http://mirror.example/a.iso"] if recipe in SIBLINGS else []
+    machine = target(recipe, {"root_password_hash": AWKWARD + "\n"}, *SECRET, "--var", f"ssh_key={KEYS[1]}", *required).start()
+    assert HASH not in machine.public_texts()
+    applied = INSTALLERS[SIBLINGS.get(recipe, recipe)](machine)
+    assert (applied["hash"], applied["keys"], applied["disks"]) == (AWKWARD, KEYS[1:], ["/dev/sda"])
+    assert machine.result()["state"] == "ONCE_DONE"
+    assert HASH not in machine.public_texts()
+    if recipe == "ubuntu":
+        assert list(machine.shell.path("/target/etc/sudoers.d").iterdir()) == []
+    if recipe == "fedora-coreos":
+        assert run("ignition-validate", machine.shell.path("/tmp/config.ign")).stdout == ""
+
+
+@pytest.mark.parametrize("recipe", ["ubuntu", "opensuse", "agama", "fedora-coreos"])
+def test_a_secret_of_several_lines_stays_one_value(target, recipe):
+    value = "first\nruncmd: [reboot]\n\t</user_password>\n|||"
+    assert INSTALLERS[recipe](target(recipe, {"root_password_hash": value}, *SECRET).start())["hash"] == value
+
+
+@pytest.mark.parametrize("recipe, value", [("rhel", HASH + "\nzerombr"), ("debian", HASH + "\nd-i a/b string c"), ("debian", HASH + "\\")])
+def test_a_secret_that_the_format_cannot_hold_is_not_delivered(target, recipe, value):
+    machine = target(recipe, {"root_password_hash": value}, *SECRET)
+    reply = machine.client.run("curl", "-s", "--noproxy", "*", "-w", " %{http_code}", re.search(r"http://\S*seed/\S+", machine.script)[0]).stdout
+    assert not reply.endswith(" 200") and HASH not in reply + machine.public_texts()
+    assert "secret.root_password_hash" in machine.node.pxectl("boot", "log", machine.client.name).stdout
+
+
+@pytest.mark.parametrize("recipe", INSTALLERS)
+def test_a_failure_ends_the_boot_as_failed(target, recipe):
+    machine = target(recipe, {"root_password_hash": HASH}, *SECRET, disks=["sda", "sdb"]).start()
+    assert INSTALLERS[recipe](machine) is None
+    once = machine.result()
+    assert once["state"] == "ONCE_FAILED" and "several disks" in once["text"], once
+
+
+def test_autoyast_reports_from_the_installed_system_which_has_no_seed(target):
+    machine = target("opensuse", {"root_password_hash": HASH}, *SECRET).start()
+    machine.shell.write("/tmp/profile/autoinst.xml", profile := machine.follow("autoyast="))
+    assert machine.shell.script(re.search(r"<!\[CDATA\[(.*)\]\]>", profile, re.S)[1])
+    machine.shell.path("/phone-home.url").unlink()
+    assert machine.shell.script("sh /update/900/install/update.post2 /update/900/install")
+    assert machine.result()["state"] == "ONCE_DONE"
+
+
+def test_own_answers_may_use_any_secret(target, tmp_path):
+    answers = tmp_path / "my.cfg"
+    answers.write_text((ROOT / "deploy/systems/common/ks.cfg").read_text().replace(
+        "# Keep this the last", "%post\nprintf %s {{secret.join_token|word}} > /token\n%end\n# Keep this the last"))
+    machine = target("rhel", {"join_token": AWKWARD}, "--answers", answers).start()
+    assert test_answers.anaconda(machine)["hash"] == "--lock"
+    assert machine.shell.read("/token") == AWKWARD and machine.result()["state"] == "ONCE_DONE"
+
+
+def test_the_programs_of_debians_installer_load_the_preseed_and_report(target, tmp_path):
+    machine = target("debian", {"root_password_hash": AWKWARD}, *SECRET, "--var", f"ssh_key={KEYS[1]}")
+    root = make_root(tmp_path / "installer", "debian-installer")
+    machine.load(root)
+    assert " url=" not in machine.args
+    (root / "dev").mkdir(exist_ok=True)
+    (root / "dev/null").touch()
+    (root / "run").mkdir(exist_ok=True)
+    (root / "ask").write_text('#!/bin/sh\n. /usr/share/debconf/confmodule\ndb_get passwd/root-password-crypted\nprintf %s "$RET" >/answer\n')
+    (root / "ask").chmod(0o755)
+    done = Installer.sh(machine, root, """set -e; export DEBIAN_FRONTEND=none; mkdir -p /lib/pxecluster /target/boot/grub
+        debconf-loadtemplate d-i /var/lib/dpkg/info/*preseed*.templates /var/lib/dpkg/info/rootskel.templates
+        echo "Menu item 'network-preseed' selected" >/var/log/syslog; touch /lib/pxecluster/complete
+        /lib/debian-installer-startup.d/S30initrd-preseed; /ask
+        echo menuentry >/target/boot/grub/grub.cfg; cd /usr/lib/finish-install.d; ./94pxecluster; ./96pxecluster""")
+    assert done.returncode == 0, done
+    assert (root / "answer").read_text() == AWKWARD
+    assert (root / "target/root/.ssh/authorized_keys").read_text() == KEYS[1] + "\n"
+    assert machine.result()["state"] == "ONCE_DONE"
+    shutil.rmtree(root)
+
+
+# The stand-in for an installer: it reports whether the answer file has arrived.
+INIT = """#!/bin/sh
+for card in /sys/class/net/e*; do ip link set "${card##*/}" up; ip address add %s/24 dev "${card##*/}"; done
+wget -O /run/install.sh %s && . /run/install.sh
+if grep -qF '%s' /run/pxecluster/%s; then report ok; else report failed "no seed in $(ls /run)"; fi
+sleep 3600
+"""
+
+
+@pytest.mark.vm
+@pytest.mark.skipif("PXE_ROOTS" not in os.environ, reason="left to --long")
+@pytest.mark.parametrize("recipe, answers, initrd, paths", [
+    ("rhel", "ks.cfg", "dracut.img", ("images/pxeboot/vmlinuz", "images/pxeboot/initrd.img")),
+    ("ubuntu", "user-data", "initrd.img-*", ("casper/vmlinuz", "casper/initrd"))], ids=["dracut", "initramfs-tools"])
+def test_a_real_initrd_carries_the_seed_to_the_root(bootable, tmp_path, recipe, answers, initrd, paths):
+    node, number = bootable.nodes[0], next(bootable.numbers)
+    name, mac = f"seed{number}", f"52:54:00:73:01:{number:02x}"
+    medium, root = make_medium(recipe, tmp_path / "medium"), tmp_path / "root"
+    run("tar", "-C", tmp_path, "-xf", run(ROOT / "tests/root-tree", "bookworm", timeout=1800).stdout.strip(), "./boot", timeout=300)
+    for pattern, path in zip(("vmlinuz-*", initrd), paths):
+        shutil.move(next(tmp_path.glob(f"boot/{pattern}")), medium / path)
+    node.pxectl("image", "push", name, medium, timeout=600)
+    node.pxectl("profile", "add-os", name, *SECRET, "--args", "root=/dev/vda rootfstype=squashfs console=ttyS0 no_timer_check")
+    arm(node, name, mac, {"root_password_hash": HASH})
+    for folder in ("bin", "sbin", "etc", "dev", "proc", "sys", "run"):
+        (root / folder).mkdir(parents=True)
+    shutil.copy(shutil.which("busybox"), root / "bin")
+    for program in ("sh", "cat", "grep", "ip", "ls", "sed", "sleep", "tr", "wget"):
+        (root / "bin" / program).symlink_to("busybox")
+    (root / "etc/os-release").write_text("ID=stand-in\n")
+    (root / "sbin/init").write_text(INIT % (node.json("host", "show", name)["ip"], f"http://{node.ip}/t/{mac}/install.sh", HASH, answers))
+    (root / "sbin/init").chmod(0o755)
+    run("mksquashfs", root, tmp_path / "disk", "-quiet")
+    machine = bootable.machine(name, mac, "bios", memory=768, disk=tmp_path / "disk")
+    machine.start()
+    try:
+        assert ended(node, name, timeout=1200, every=2)["state"] == "ONCE_DONE"
+    finally:
+        print(machine.last_words())
+        machine.stop()
