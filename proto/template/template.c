@@ -393,7 +393,7 @@ static int put_value(struct scanner *scanner, struct strbuf *output,
 	const char *refusal = template_filter_refusal(token->filter, value);
 	if (refusal != NULL) {
 		snprintf(scanner->error, scanner->error_bytes, "{{%s}} %s", name, refusal);
-		return -EINVAL;
+		return -EDOM;
 	}
 	struct strbuf quoted = {0};
 	token->filter(value, &quoted);

@@ -43,9 +43,9 @@ void template_each_name(const char *text,
 	bool (*visit)(void *ctx, const char *name, struct template_place place, bool section),
 	void *ctx);
 
-/* Fill in. 0 and the text (heap, NUL-terminated), or -EINVAL (unsound, or a filter refuses its
- * value), -ENOENT (a value is not defined), -E2BIG (more than TEMPLATE_OUTPUT_MAX), with place and
- * reason; then *ret_text is NULL. */
+/* Fill in. 0 and the text (heap, NUL-terminated), or -EINVAL (unsound), -ENOENT (a value is not
+ * defined), -EDOM (a filter refuses its value), -E2BIG (more than TEMPLATE_OUTPUT_MAX), with place
+ * and reason; then *ret_text is NULL. */
 int template_render(const char *text, const struct template_values *values, char **ret_text,
 	size_t *ret_bytes, struct template_place *ret_place, char *ret_error, size_t error_bytes);
 

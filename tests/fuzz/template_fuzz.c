@@ -80,7 +80,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	else
 		asked.all = false;
 	int err = template_render(text, &values, &filled, &bytes, &place, error, sizeof error);
-	check(sound != 0 || err == 0 || err == -ENOENT || err == -E2BIG);
+	check(sound != 0 || err == 0 || err == -ENOENT || err == -EDOM || err == -E2BIG);
 	check((err == 0) == (filled != NULL));
 	if (err == 0)
 		check(strlen(filled) == bytes && bytes <= TEMPLATE_OUTPUT_MAX);

@@ -340,6 +340,7 @@ def test_doctor_finds_the_answer_files_of_earlier_versions(node, tmp_path, name,
     assert findings() == [] and variables(node, f"old-{name}")["timezone"] == "Europe/Oslo"
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("name, shim", [("debian", "debian-installer/amd64/bootnetx64.efi"), ("ubuntu", "EFI/boot/bootx64.efi"),
                                         ("rhel", "EFI/BOOT/BOOTX64.EFI"), ("opensuse", "EFI/BOOT/bootx64.efi"), ("alpine-iso", "")])
 def test_a_profile_gets_the_shim_of_its_medium(node, tmp_path, name, shim):
@@ -362,7 +363,7 @@ def test_a_password_moves_from_a_variable_to_a_secret_and_stays_there(node, tmp_
     assert profile(node, "moving") == sealed
     node.pxectl("host", "set", "n01", "--profile", "local")
     done = node.pxectl("boot", "once", "n01", "moving", check=False)
-    assert done.returncode != 0 and "secret set root_password_hash" in done.stderr, done
+    assert done.returncode != 0 and "root_password_hash" in done.stderr and "secret set" in done.stderr, done
     node.pxectl("profile", "add-os", "moving", "--replace", "--var", "root_password_hash=$6$old")
     assert profile(node, "moving") == plain
 

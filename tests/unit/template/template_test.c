@@ -197,9 +197,9 @@ static void test_line_filters_refuse_what_would_leave_the_line(void **state)
 	(void)state;
 	expect("{{ended|line}} {{ended|word}} {{joins|word}}{{empty|line}}",
 		"Kim's 'Kim'\\''s' 'a\\'");
-	expect_error("{{lines|line}}", -EINVAL, 1, 1, "{{lines}} has several lines");
-	expect_error("{{lines|word}}", -EINVAL, 1, 1, "{{lines}} has several lines");
-	expect_error("{{joins|line}}", -EINVAL, 1, 1, "{{joins}} ends with a backslash");
+	expect_error("{{lines|line}}", -EDOM, 1, 1, "{{lines}} has several lines");
+	expect_error("{{lines|word}}", -EDOM, 1, 1, "{{lines}} has several lines");
+	expect_error("{{joins|line}}", -EDOM, 1, 1, "{{joins}} ends with a backslash");
 }
 
 int main(void)
