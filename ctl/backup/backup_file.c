@@ -68,12 +68,10 @@ static void count_subnet(struct backup_content *content, const uint8_t *value, s
 	pxe__subnet__free_unpacked(subnet, NULL);
 }
 
-/* The secret CERT_SECRET of node/cert/cert.h. */
-static bool is_cert(const uint8_t *key, size_t key_bytes)
+static bool is_secret(const uint8_t *key, size_t key_bytes, const char *name)
 {
-	static const char cert[] = "xtls/ca";
-
-	return key_bytes == sizeof cert - 1 && memcmp(key, cert, key_bytes) == 0;
+	return key_bytes == 1 + strlen(name) && key[0] == 'x' &&
+	       memcmp(key + 1, name, key_bytes - 1) == 0;
 }
 
 static bool on_record(
@@ -90,8 +88,10 @@ static bool on_record(
 		keep_version(content, value, value_bytes);
 	else if (key[0] == 'N')
 		count_subnet(content, value, value_bytes);
-	else if (is_cert(key, key_bytes))
+	else if (is_secret(key, key_bytes, "tls/ca")) /* node/cert has both names */
 		content->has_cert = true;
+	else if (is_secret(key, key_bytes, "tls/machines"))
+		content->has_machine_cert = true;
 	return true;
 }
 

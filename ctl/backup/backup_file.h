@@ -21,6 +21,7 @@ struct backup_content {
 	uint64_t proxied;  /* subnets whose addresses another server gives */
 	uint64_t subnets6; /* IPv6 subnets */
 	bool has_cert; /* its HTTP API was on once, so there are clients that know its certificate */
+	bool has_machine_cert; /* the same for HTTPS and firmware */
 };
 
 /* Begin to gather with `reader`; both stay where they are until backup_content_fini(). */

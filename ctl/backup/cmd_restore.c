@@ -234,6 +234,11 @@ static void tell(struct ctl *ctl, const struct node_conf *conf,
 		ctl_note(ctl, "  Tools and browsers that use the HTTP API need its new "
 			      "certificate, once this node runs: pxectl cluster ca");
 	}
+	if (content->has_machine_cert) {
+		ctl_note(ctl,
+			"  The machine authority for HTTPS is new as well. Enroll it in firmware again, "
+			"or import your own again: pxectl cluster ca --machines [--import FILE]");
+	}
 }
 
 /* Without service addresses it is an old node's. */

@@ -1,29 +1,43 @@
 /* cluster ca. */
 #include "ctl/cli/command.h"
+#include "ctl/cli/text_file.h"
 #include "ctl/client/client.h"
+#include "ctl/cluster/signature_list.h"
 #include "proto/base/clock.h"
+#include "proto/rule/rule.h"
 
-#define ALLOW_MAX      64     /* the node has the actual limit */
-#define MADE_WITHIN_MS 10000u /* after the API was turned on, or the cluster has begun */
-#define LOOK_AGAIN_MS  200u
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define ALLOW_MAX        64     /* the node has the actual limit */
+#define MADE_WITHIN_MS   10000u /* after the API was turned on, or the cluster has begun */
+#define LOOK_AGAIN_MS    200u
+#define RSA_KEY_MS       60000u /* for a busy node to generate one */
+#define IMPORT_MAX_BYTES (64u << 10)
 #define UNCONSTRAINED                                                                              \
 	"the node runs an older version, so the new CA has no name constraints and can certify "   \
 	"any site; replace it again after the upgrade"
 
 /* Who knows the nodes by the present certificate will not any more. Is there one? */
-static int confirm(struct ctl *ctl)
+static int confirm(struct ctl *ctl, bool machines)
 {
 	Pxe__AuthorityQuery query = PXE__AUTHORITY_QUERY__INIT;
-	int result = ctl->yes ? CTL_NOT_FOUND
-			      : client_try_request(ctl, &query.base, CLIENT_ANY_REPLY, NULL);
+	int result;
 
+	query.machines = machines;
+	result = ctl->yes ? CTL_NOT_FOUND
+			  : client_try_request(ctl, &query.base, CLIENT_ANY_REPLY, NULL);
 	if (result == CTL_NOT_FOUND || result == CTL_NO)
 		return CTL_OK;
 	if (result != CTL_OK)
 		return client_report(ctl, result);
 	return (int)ctl_confirm(ctl,
-		"Tools and browsers that trust the current CA certificate will reject the nodes "
-		"until they have the new one, which this command prints.");
+		machines
+			? "Firmware that has enrolled the current CA certificate will reject the nodes "
+			  "until it has the new one, which this command prints. Boots in progress may fail."
+			: "Tools and browsers that trust the current CA certificate will reject the nodes "
+			  "until they have the new one, which this command prints.");
 }
 
 /* `query->allow` has room for ALLOW_MAX. */
@@ -34,6 +48,10 @@ static int read_options(
 	const char *name;
 
 	query->renew = command_flag(in, "new");
+	if (command_flag(in, "esl") || command_text(in, "import") != NULL ||
+		command_text(in, "import-key") != NULL)
+		return ctl_fail(
+			ctl, CTL_USAGE, "--esl, --import and --import-key require --machines");
 	while (query->n_allow < ALLOW_MAX && (name = command_next(in, "allow", &iterator)) != NULL)
 		query->allow[query->n_allow++] = (char *)(uintptr_t)name;
 	if (query->n_allow > 0 && !query->renew)
@@ -58,47 +76,168 @@ static int print(struct ctl *ctl, const Pxe__AuthorityQuery *query, const Pxe__A
 	return result;
 }
 
-static int cmd_cluster_ca(struct ctl *ctl, const struct invocation *in)
+/* While the leader is still creating the authority, it asks again. */
+static int ask(struct ctl *ctl, const Pxe__AuthorityQuery *query, const Pxe__AdminReply **ret_reply)
+{
+	unsigned within_ms = query->machines ? RSA_KEY_MS : MADE_WITHIN_MS;
+	uint64_t start_ms = clock_now_ms();
+	int result;
+
+	do {
+		result = client_try_slow_request(ctl, &query->base,
+			query->machines && query->renew ? RSA_KEY_MS : 0,
+			PXE__ADMIN_REPLY__BODY_AUTHORITY, ret_reply);
+		if (result == CTL_NO)
+			clock_sleep_ms(LOOK_AGAIN_MS);
+	} while (result == CTL_NO && clock_now_ms() - start_ms < within_ms);
+	return client_report(ctl, result);
+}
+
+static int api_ca(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__AuthorityQuery query = PXE__AUTHORITY_QUERY__INIT;
 	const Pxe__AdminReply *reply = NULL;
 	char *allow[ALLOW_MAX];
-	uint64_t start_ms;
 	int result;
 
 	query.allow = allow;
 	result = read_options(ctl, in, &query);
 	if (result == CTL_OK && query.renew)
-		result = confirm(ctl);
+		result = confirm(ctl, false);
 	if (result != CTL_OK)
 		return result;
-	start_ms = clock_now_ms();
-	do {
-		result = client_try_request(
-			ctl, &query.base, PXE__ADMIN_REPLY__BODY_AUTHORITY, &reply);
-		if (result == CTL_NO)
-			clock_sleep_ms(LOOK_AGAIN_MS);
-	} while (result == CTL_NO && clock_now_ms() - start_ms < MADE_WITHIN_MS);
-	return result == CTL_OK ? print(ctl, &query, reply->authority) : client_report(ctl, result);
+	result = ask(ctl, &query, &reply);
+	return result == CTL_OK ? print(ctl, &query, reply->authority) : result;
+}
+
+/* ---- the machine authority */
+
+static int check_machine_options(const struct ctl *ctl, const struct invocation *in)
+{
+	bool imports = command_text(in, "import") != NULL, is_esl = command_flag(in, "esl");
+	const char *problem = NULL;
+
+	if (command_text(in, "allow") != NULL)
+		problem = "--allow does not apply to --machines: that CA has no name constraints";
+	else if (imports && command_flag(in, "new"))
+		problem = "give either --new or --import";
+	else if (!imports && command_text(in, "import-key") != NULL)
+		problem = "--import-key requires --import with the certificate";
+	else if (is_esl && ctl->format == CTL_JSON)
+		problem = "give either --esl or -o json";
+	else if (is_esl && isatty(fileno(ctl->out)))
+		problem = "--esl writes binary data; redirect it to a file";
+	return problem == NULL ? CTL_OK : ctl_fail(ctl, CTL_USAGE, "%s", problem);
+}
+
+/* An older node ignores AuthorityQuery.machines, and would show or replace the API's CA instead. */
+static int check_level(struct ctl *ctl)
+{
+	const Pxe__Status *status;
+	int result = client_status(ctl, &status);
+
+	if (result == CTL_OK && status->level < RULE_LEVEL_TRUST)
+		return ctl_fail(ctl, CTL_REFUSED,
+			"HTTPS for machines needs feature level %d; upgrade all nodes first",
+			RULE_LEVEL_TRUST);
+	return result;
+}
+
+/* `path` may be NULL. */
+static int read_pem(const struct ctl *ctl, const char *path, char **ret_text)
+{
+	char why[200];
+	size_t bytes;
+
+	if (path == NULL)
+		return CTL_OK;
+	if (text_file_read(path, IMPORT_MAX_BYTES, ret_text, &bytes, why, sizeof why) != 0)
+		return ctl_fail(ctl, CTL_USAGE, "%s: %s; expected a file in PEM format", path, why);
+	if (strstr(*ret_text, "-----BEGIN ") == NULL)
+		return ctl_fail(
+			ctl, CTL_USAGE, "%s is not in PEM format; convert it with openssl", path);
+	return CTL_OK;
+}
+
+static void free_pem(char *text)
+{
+	if (text != NULL)
+		explicit_bzero(text, strlen(text));
+	free(text);
+}
+
+static int print_for_machines(struct ctl *ctl, const Pxe__Authority *authority, bool is_esl)
+{
+	if (!authority->machines)
+		return client_malformed(ctl);
+	if (is_esl)
+		return signature_list_write(ctl->out, authority->certificate)
+			       ? CTL_OK
+			       : client_malformed(ctl);
+	if (ctl->format == CTL_JSON)
+		return ctl_print_json(ctl, &authority->base);
+	fputs(authority->certificate, ctl->out);
+	return CTL_OK;
+}
+
+static int machine_ca(struct ctl *ctl, const struct invocation *in)
+{
+	Pxe__AuthorityQuery query = PXE__AUTHORITY_QUERY__INIT;
+	const Pxe__AdminReply *reply = NULL;
+	char *certificate = NULL, *key = NULL;
+	int result = check_machine_options(ctl, in);
+
+	if (result == CTL_OK)
+		result = read_pem(ctl, command_text(in, "import"), &certificate);
+	if (result == CTL_OK)
+		result = read_pem(ctl, command_text(in, "import-key"), &key);
+	if (result == CTL_OK)
+		result = check_level(ctl);
+	query.machines = true;
+	query.renew = command_flag(in, "new") || certificate != NULL;
+	if (certificate != NULL) {
+		query.import_certificate = certificate;
+		query.import_key = key != NULL ? key : certificate;
+	}
+	if (result == CTL_OK && query.renew)
+		result = confirm(ctl, true);
+	if (result == CTL_OK)
+		result = ask(ctl, &query, &reply);
+	free_pem(certificate);
+	free_pem(key);
+	return result == CTL_OK ? print_for_machines(ctl, reply->authority, command_flag(in, "esl"))
+				: result;
+}
+
+static int cmd_cluster_ca(struct ctl *ctl, const struct invocation *in)
+{
+	return command_flag(in, "machines") ? machine_ca(ctl, in) : api_ca(ctl, in);
 }
 
 static const struct command_option ca_options[] = {
 	{"new", NULL, false, "replace the CA with a new one; asks first"},
 	{"allow", "NAME|NETWORK", true,
 		"with --new: an additional domain, node name or network that the CA may certify"},
+	{"machines", NULL, false, "the CA of HTTPS for booting machines, instead of the API's"},
+	{"esl", NULL, false, "with --machines: write an EFI signature list instead of PEM"},
+	{"import", "FILE", false,
+		"with --machines: use your own RSA CA, given as certificate and key in PEM; asks first"},
+	{"import-key", "FILE", false, "with --import: the CA's key, if it is in another file"},
 };
 
 const struct command authority_commands[] = {
 	{"cluster", "ca", "", 0, 0,
-		"print the CA certificate that clients of the HTTP API must trust",
+		"print the CA certificate that API clients or booting machines must trust",
 		"The certificate is in PEM format and is not secret. The cluster creates its "
 		"certificate authority (CA) when the API is enabled. After removing a node that "
 		"you do not trust, create a new CA, because that node knows the old CA's key. "
 		"The CA can certify only the cluster's own names and networks; -o json lists "
-		"them.",
+		"them. HTTPS for booting machines has a separate CA, which --machines selects.",
 		"  pxectl cluster ca > lab-ca.pem\n"
 		"  curl --cacert lab-ca.pem https://pxe1:7443/api/v1/status\n"
-		"  pxectl cluster ca --new > new-ca.pem",
+		"  pxectl cluster ca --new > new-ca.pem\n"
+		"  pxectl cluster ca --machines > machines.pem\n"
+		"  pxectl cluster ca --machines --import site-ca.pem --import-key site-ca.key",
 		OPTIONS(ca_options), cmd_cluster_ca},
 	{0},
 };

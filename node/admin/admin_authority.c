@@ -1,6 +1,7 @@
 /* The certificate authority of the HTTP API: shown with its name constraints, and replaced. */
 #include "node/admin/admin_authority.h"
 
+#include "node/admin/admin_machine_authority.h"
 #include "node/cert/cert_cluster.h"
 #include "node/log/log.h"
 #include "node/vault/vault.h"
@@ -236,7 +237,9 @@ void admin_on_authority(
 {
 	struct cert_scope scope;
 
-	if (!request->authority->renew)
+	if (request->authority->machines)
+		admin_machine_authority_on_query(admin, client, request);
+	else if (!request->authority->renew)
 		show_authority(admin, client);
 	else if (admin_is_left_behind(admin))
 		admin_reply_no_quorum(admin, client);

@@ -423,6 +423,7 @@ static void fill(struct status *status)
 	admin_status_warn_of_settings(status, model_settings(model));
 	warn_of_lost_images(status); /* early, so that the limit on warnings never hides it */
 	admin_status_find_problems(status);
+	admin_status_warn_of_https(status, model_settings(model));
 	admin_status_add_findings(status);
 	warn_of_images(status);
 	admin_status_warn_of_nodes(status);

@@ -60,6 +60,7 @@ void admin_status_find_problems(struct status *status);
 /* Call it when the message is complete apart from its warnings and problems. */
 void admin_status_add_findings(struct status *status);
 void admin_status_warn_of_settings(struct status *status, const Pxe__Settings *settings);
+void admin_status_warn_of_https(struct status *status, const Pxe__Settings *settings);
 void admin_status_warn_of_nodes(struct status *status);
 
 #endif

@@ -11,7 +11,7 @@
  *
  * Always by TLS: the cluster has an authority of its own, made by the leader when the API is turned
  * on, and each node a certificate by it (node/cert). When what stands in that changes, or after two
- * months, connections that begin get a new one (api_cert.h).
+ * months, connections that begin get a new one (cert_holder.h).
  *
  * Loop thread only. Nothing here keeps the loop waiting but api_close().
  */

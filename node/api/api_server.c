@@ -48,7 +48,7 @@ static void *open_connection(struct api_server *server, struct MHD_Connection *c
 	opened->entry.fd = fd->connect_fd;
 	(void)setsockopt(
 		opened->entry.fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &unsent_ms, sizeof unsent_ms);
-	opened->cert = api_certs_use(&server->certs, tls->tls_session);
+	opened->cert = cert_holder_use(&server->certs, tls->tls_session);
 	opened->is_listed =
 		http_connections_opened(&server->connections, &opened->entry, clock_now_ms());
 	return opened;
@@ -65,7 +65,7 @@ static void on_connection(void *cls, struct MHD_Connection *connection, void **s
 	} else if (closed != NULL) {
 		if (closed->is_listed)
 			http_connections_closed(&server->connections, &closed->entry);
-		api_certs_leave(&server->certs, closed->cert);
+		cert_holder_leave(&server->certs, closed->cert);
 		free(closed);
 	}
 }
@@ -100,13 +100,13 @@ static void renew_cert(struct api_server *server)
 	struct api_order *order = atomic_exchange(&server->order, NULL);
 
 	if (order != NULL &&
-		!api_certs_renew(&server->certs, order->authority, &order->names, order->now_s))
+		!cert_holder_renew(&server->certs, order->authority, &order->names, order->now_s))
 		log_error(
 			"cannot renew the HTTP API's certificate, because the certificate authority is malformed; to replace it: pxectl cluster ca --new");
 	free_order(order);
 }
 
-/* Each connection has credentials of its own (api_cert.h). */
+/* Each connection has credentials of its own (cert_holder.h). */
 static int on_no_cert(gnutls_session_t session, const gnutls_datum_t *authorities,
 	int authority_count, const gnutls_pk_algorithm_t *algorithms, int algorithm_count,
 	gnutls_pcert_st **ret_certs, unsigned *ret_count, gnutls_privkey_t *ret_key)
@@ -240,7 +240,7 @@ struct api_server *api_server_new(const struct api_server_config *config)
 	server->config = *config;
 	http_connections_init(&server->connections, API_PLACES);
 	api_browser_init(&server->browser, config->port);
-	api_certs_init(&server->certs);
+	cert_holder_init(&server->certs);
 	server->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	server->answered = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (server->wake < 0 || server->answered < 0 ||
@@ -292,7 +292,7 @@ void api_server_free(struct api_server *server)
 	(void)api_server_end(server);
 	pthread_join(server->thread, NULL);
 	free_order(atomic_load(&server->order));
-	api_certs_fini(&server->certs);
+	cert_holder_fini(&server->certs);
 	close(server->wake);
 	close(server->answered);
 	http_connections_fini(&server->connections);

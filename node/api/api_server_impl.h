@@ -4,8 +4,8 @@
 
 #include "node/api/api_browser.h"
 #include "node/api/api_call.h"
-#include "node/api/api_cert.h"
 #include "node/api/api_server.h"
+#include "node/cert/cert_holder.h"
 #include "node/http/http_connections.h"
 #include "proto/base/clock.h"
 
@@ -24,7 +24,7 @@ struct api_order {
 struct api_connection {
 	struct http_connection entry;
 	bool is_listed; /* in server->connections */
-	struct api_cert *cert;
+	struct cert_held *cert;
 };
 
 struct api_listener {
@@ -36,7 +36,7 @@ struct api_server {
 	struct api_server_config config;
 	struct api_listener listener4, listener6;
 	atomic_bool serves_ip6;
-	struct api_certs certs;
+	struct cert_holder certs;
 	_Atomic(struct api_order *) order; /* for the thread; NULL: there is none */
 	struct http_connections connections;
 	struct api_browser browser;

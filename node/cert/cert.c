@@ -1,5 +1,6 @@
 #include "node/cert/cert.h"
 
+#include "node/cert/cert_impl.h"
 #include "proto/base/text.h"
 
 #include <assert.h>
@@ -12,9 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define DAY_S          86400u
-#define AUTHORITY_DAYS 7300u /* twenty years */
-#define SERIAL_BYTES   16
+#define SERIAL_BYTES 16
 
 /* ---- pieces; each false when GnuTLS refuses */
 
@@ -26,9 +25,8 @@ static bool make_key(gnutls_x509_privkey_t *ret_key)
 		       GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1), 0) == 0;
 }
 
-/* What any certificate has. Clocks of clients may be a day behind. */
-static bool fill(gnutls_x509_crt_t cert, gnutls_x509_privkey_t key, const char *name,
-	uint64_t now_s, unsigned days)
+bool cert_fill(gnutls_x509_crt_t cert, gnutls_x509_privkey_t key, const char *name, uint64_t from_s,
+	uint64_t until_s)
 {
 	uint8_t serial[SERIAL_BYTES], id[64];
 	size_t id_bytes = sizeof id;
@@ -38,9 +36,8 @@ static bool fill(gnutls_x509_crt_t cert, gnutls_x509_privkey_t key, const char *
 	serial[0] = (uint8_t)((serial[0] & 0x7f) | 1); /* above 0 (RFC 5280 §4.1.2.2) */
 	return gnutls_x509_crt_set_version(cert, 3) == 0 &&
 	       gnutls_x509_crt_set_serial(cert, serial, sizeof serial) == 0 &&
-	       gnutls_x509_crt_set_activation_time(cert, (time_t)(now_s - DAY_S)) == 0 &&
-	       gnutls_x509_crt_set_expiration_time(
-		       cert, (time_t)(now_s + (uint64_t)days * DAY_S)) == 0 &&
+	       gnutls_x509_crt_set_activation_time(cert, (time_t)from_s) == 0 &&
+	       gnutls_x509_crt_set_expiration_time(cert, (time_t)until_s) == 0 &&
 	       gnutls_x509_crt_set_dn_by_oid(
 		       cert, GNUTLS_OID_X520_COMMON_NAME, 0, name, (unsigned)strlen(name)) == 0 &&
 	       gnutls_x509_crt_set_key(cert, key) == 0 &&
@@ -48,7 +45,14 @@ static bool fill(gnutls_x509_crt_t cert, gnutls_x509_privkey_t key, const char *
 	       gnutls_x509_crt_set_subject_key_id(cert, id, id_bytes) == 0;
 }
 
-static bool add_names(gnutls_x509_crt_t cert, const struct cert_names *names)
+/* Clocks of clients may be a day behind. */
+static bool fill(gnutls_x509_crt_t cert, gnutls_x509_privkey_t key, const char *name,
+	uint64_t now_s, unsigned days)
+{
+	return cert_fill(cert, key, name, now_s - CERT_DAY_S, now_s + (uint64_t)days * CERT_DAY_S);
+}
+
+bool cert_add_names(gnutls_x509_crt_t cert, const struct cert_names *names)
 {
 	for (size_t i = 0; i < names->count; i++) {
 		uint8_t bytes[IP_BYTES_MAX];
@@ -64,7 +68,7 @@ static bool add_names(gnutls_x509_crt_t cert, const struct cert_names *names)
 	return true;
 }
 
-static bool write_cert(gnutls_x509_crt_t cert, char *ret_pem, size_t pem_bytes)
+bool cert_write(gnutls_x509_crt_t cert, char *ret_pem, size_t pem_bytes)
 {
 	size_t bytes = pem_bytes - 1;
 
@@ -74,7 +78,7 @@ static bool write_cert(gnutls_x509_crt_t cert, char *ret_pem, size_t pem_bytes)
 	return true;
 }
 
-static bool write_key(gnutls_x509_privkey_t key, char *ret_pem, size_t pem_bytes)
+bool cert_write_key(gnutls_x509_privkey_t key, char *ret_pem, size_t pem_bytes)
 {
 	size_t bytes = pem_bytes - 1;
 
@@ -86,8 +90,7 @@ static bool write_key(gnutls_x509_privkey_t key, char *ret_pem, size_t pem_bytes
 
 static bool read_cert(const char *pem, gnutls_x509_crt_t cert)
 {
-	const gnutls_datum_t text = {
-		(unsigned char *)(uintptr_t)pem, (unsigned)strlen(pem)}; /* only read */
+	const gnutls_datum_t text = cert_datum(pem, strlen(pem));
 
 	return gnutls_x509_crt_import(cert, &text, GNUTLS_X509_FMT_PEM) == 0;
 }
@@ -215,17 +218,17 @@ int cert_make_authority(const char *cluster, const struct cert_scope *scope, uin
 	size_t used = 0;
 	bool good = make_key(&key) && gnutls_x509_crt_init(&cert) == 0;
 
-	assert(now_s > DAY_S);
+	assert(now_s > CERT_DAY_S);
 	snprintf(name, sizeof name, "pxecluster %.60s", cluster);
-	good = good && fill(cert, key, name, now_s, AUTHORITY_DAYS) &&
+	good = good && fill(cert, key, name, now_s, CERT_AUTHORITY_DAYS) &&
 	       gnutls_x509_crt_set_basic_constraints(cert, 1, 0) == 0 &&
 	       gnutls_x509_crt_set_key_usage(
 		       cert, GNUTLS_KEY_KEY_CERT_SIGN | GNUTLS_KEY_CRL_SIGN) == 0 &&
 	       (scope == NULL || constrain(cert, scope)) &&
 	       gnutls_x509_crt_sign2(cert, cert, key, GNUTLS_DIG_SHA256, 0) == 0 &&
-	       write_key(key, ret_pem, CERT_PEM_BYTES);
+	       cert_write_key(key, ret_pem, CERT_PEM_BYTES);
 	used = good ? strlen(ret_pem) : 0;
-	good = good && write_cert(cert, ret_pem + used, CERT_PEM_BYTES - used);
+	good = good && cert_write(cert, ret_pem + used, CERT_PEM_BYTES - used);
 	if (cert != NULL)
 		gnutls_x509_crt_deinit(cert);
 	if (key != NULL)
@@ -242,8 +245,7 @@ const char *cert_public(const char *authority)
 
 static bool sign(gnutls_x509_crt_t cert, const char *authority)
 {
-	const gnutls_datum_t text = {
-		(unsigned char *)(uintptr_t)authority, (unsigned)strlen(authority)}; /* only read */
+	const gnutls_datum_t text = cert_datum(authority, strlen(authority));
 	gnutls_x509_privkey_t key = NULL;
 	gnutls_x509_crt_t issuer = NULL;
 	uint8_t id[64];
@@ -285,15 +287,15 @@ int cert_issue(const char *authority, const struct cert_names *names, uint64_t n
 	struct cert_names permitted;
 	bool good = make_key(&key) && gnutls_x509_crt_init(&cert) == 0;
 
-	assert(names->count > 0 && names->count <= CERT_NAMES_MAX && now_s > DAY_S);
+	assert(names->count > 0 && names->count <= CERT_NAMES_MAX && now_s > CERT_DAY_S);
 	good = good && select_names(authority, names, &permitted) &&
 	       fill(cert, key, permitted.name[0], now_s, CERT_DAYS) &&
-	       add_names(cert, &permitted) &&
+	       cert_add_names(cert, &permitted) &&
 	       gnutls_x509_crt_set_basic_constraints(cert, 0, -1) == 0 &&
 	       gnutls_x509_crt_set_key_usage(cert, GNUTLS_KEY_DIGITAL_SIGNATURE) == 0 &&
 	       gnutls_x509_crt_set_key_purpose_oid(cert, GNUTLS_KP_TLS_WWW_SERVER, 0) == 0 &&
-	       sign(cert, authority) && write_cert(cert, ret_cert, CERT_PEM_BYTES) &&
-	       write_key(key, ret_key, CERT_PEM_BYTES);
+	       sign(cert, authority) && cert_write(cert, ret_cert, CERT_PEM_BYTES) &&
+	       cert_write_key(key, ret_key, CERT_PEM_BYTES);
 	if (cert != NULL)
 		gnutls_x509_crt_deinit(cert);
 	if (key != NULL)

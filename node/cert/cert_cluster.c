@@ -68,6 +68,16 @@ void cert_cluster_names(
 		add_ip(ret_names, &settings->service_ip[i]);
 }
 
+void cert_cluster_addresses(
+	const Pxe__Settings *settings, const Pxe__Member *member, struct cert_names *ret_names)
+{
+	memset(ret_names, 0, sizeof *ret_names);
+	add_ip(ret_names, &member->serve_ip);
+	add_ip(ret_names, &member->serve_ip6);
+	for (size_t i = 0; i < settings->n_service_ip; i++)
+		add_ip(ret_names, &settings->service_ip[i]);
+}
+
 /* ---- the scope of an authority */
 
 static unsigned prefix_of_mask(ipaddr mask)

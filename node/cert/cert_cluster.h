@@ -11,6 +11,9 @@
 /* What a node's certificate is for: its names and addresses, and all service addresses. */
 void cert_cluster_names(
 	const Pxe__Settings *settings, const Pxe__Member *member, struct cert_names *ret_names);
+/* The addresses at which booting machines reach the node: its own, and all service addresses. */
+void cert_cluster_addresses(
+	const Pxe__Settings *settings, const Pxe__Member *member, struct cert_names *ret_names);
 
 /* Adds to a new authority's scope what the nodes need now, and what nodes and service addresses
  * that are added later will probably need: the networks of the present addresses, the cluster's

@@ -33,6 +33,10 @@ static void count_transfers(struct daemon *daemon, admin_count_cb *count, void *
 	count(into, "http_connections_gave_way", http.gave_way);
 	count(into, "http_connections_overdue", http.overdue);
 	count(into, "http_short_active", http_server_is_short(daemon->http));
+	count(into, "https_ready_active", boot_tls_is_ready(&daemon->tls, daemon->conf.id));
+	count(into, "https_handshakes", http.handshakes);
+	count(into, "https_handshakes_failed", http.handshakes_failed);
+	count(into, "https_handshakes_dropped", http.handshakes_dropped);
 }
 
 static void count_nfs(struct daemon *daemon, admin_count_cb *count, void *into)

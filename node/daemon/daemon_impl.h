@@ -11,6 +11,7 @@
  *   daemon_turns.h      how long the loop's turns take
  *   daemon_gather.h     under load each turn does more at once
  *   daemon_vault.c      the key of the nodes' secrets follows the members
+ *   daemon_https.h      the machine authority, this node's certificate and its HTTPS port
  *   daemon_dns.c        the name server that names go to, and the key that it knows
  *   daemon_network.c    the boot interface: service addresses, segment, confinement
  *   daemon_advert.c     router advertisements
@@ -28,6 +29,7 @@
 #include "node/content/content.h"
 #include "node/daemon/daemon.h"
 #include "node/daemon/daemon_gather.h"
+#include "node/daemon/daemon_https.h"
 #include "node/daemon/daemon_transfers.h"
 #include "node/daemon/daemon_turns.h"
 #include "node/dhcp4/dhcp4_server.h"
@@ -117,7 +119,8 @@ struct daemon {
 	struct image_puller *puller;
 	struct content_source *content;
 	struct http_server *http;
-	struct boot_tls tls; /* also on a witness */
+	struct daemon_https *https; /* also on a witness, as the next */
+	struct boot_tls tls;
 	struct nfs_server *nfs;
 	struct nfs_readers *readers;         /* at any node; also on a witness */
 	unsigned renewals;                   /* of their leases, under way (daemon_lease.h) */

@@ -145,6 +145,31 @@ static int open_http(struct daemon *daemon)
 	return http_server_open(&http, &daemon->http, daemon->error, sizeof daemon->error);
 }
 
+static void on_https_change(void *ctx)
+{
+	struct daemon *daemon = ctx;
+	struct replica_view view;
+
+	replica_get_view(daemon->replica, &view);
+	daemon_status_send(daemon, &view);
+	daemon_status_update_content(daemon, &view);
+}
+
+static int open_https(struct daemon *daemon)
+{
+	const struct daemon_https_config config = {.loop = &daemon->loop,
+		.replica = daemon->replica,
+		.vault = daemon->vault,
+		.events = daemon->events,
+		.http = daemon->http,
+		.self = daemon->conf.id,
+		.ctx = daemon,
+		.on_change = on_https_change};
+
+	daemon->https = daemon_https_open(&config);
+	return 0;
+}
+
 static int open_nfs(struct daemon *daemon)
 {
 	const struct nfs_server_config nfs = {
@@ -306,6 +331,7 @@ DEFINE_CLOSE(dns, dns_service_close)
 DEFINE_CLOSE(tftp, tftp_server_close)
 DEFINE_CLOSE(transfers, daemon_transfers_close)
 DEFINE_CLOSE(nfs, nfs_server_close)
+DEFINE_CLOSE(https, daemon_https_close)
 DEFINE_CLOSE(http, http_server_close)
 DEFINE_CLOSE(segment, segment_watch_close)
 DEFINE_CLOSE(confine, confine_free)
@@ -349,6 +375,7 @@ static const struct part {
 	{NULL, FULL_NODES, daemon_network_open_segment, 11, {close_segment, close_confine}},
 	{NULL, FULL_NODES, daemon_advert_open, 11, {close_advert}},
 	{NULL, FULL_NODES, open_http, 10, {close_http}},
+	{NULL, ALL_NODES, open_https, 9, {close_https}},
 	{"the NFS server", FULL_NODES, open_nfs, 9, {close_nfs}},
 	{NULL, FULL_NODES, open_tftp, 7, {stop_relays, close_tftp}},
 	{NULL, FULL_NODES, open_dhcp, 5, {close_dhcp6, close_dhcp4, close_dhcp}},

@@ -47,6 +47,7 @@ static void on_record(void *ctx, const uint8_t *key, size_t key_bytes)
 	if (daemon->puller != NULL)
 		image_puller_on_record(daemon->puller, key, key_bytes);
 	daemon_network_on_record(daemon, key, key_bytes);
+	daemon_https_on_record(daemon->https, key, key_bytes);
 	if (daemon->addresses != NULL)
 		address_on_record(daemon->addresses, key, key_bytes);
 	if (daemon->dns != NULL)

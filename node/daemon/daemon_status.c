@@ -80,6 +80,7 @@ void daemon_status_send(struct daemon *daemon, const struct replica_view *view)
 		address_fill_status(daemon->addresses, &status);
 		if (daemon->http != NULL)
 			status.busy = busy_with(daemon);
+		daemon_https_fill_status(daemon->https, &status);
 		segment_watch_fill_status(daemon->segment, &status);
 		advert_service_fill_status(daemon->advert, &status);
 		status.unserved_port6 = dhcp6_server_is_failing(daemon->dhcp6)
@@ -115,11 +116,13 @@ void daemon_status_send_now(void *ctx)
 
 void daemon_status_update_content(struct daemon *daemon, const struct replica_view *view)
 {
-	struct content_nodes nodes = {.tls = daemon->tls};
+	struct content_nodes nodes = {.live_count = 0};
 	struct dhcp_isolation isolation;
 
+	daemon_https_get_tls(daemon->https, view, &daemon->tls);
 	if (daemon->content == NULL)
 		return;
+	nodes.tls = daemon->tls;
 	daemon_status_get_isolation(daemon, &isolation);
 	nodes.isolated = isolation.isolated;
 	for (unsigned i = 0; i < view->member_count; i++) {

@@ -22,22 +22,27 @@
 #define HTTP_PER_CLIENT 512
 #define HTTP_BACKLOG    1024
 
-static void name_error(
-	int err, const char *address, uint16_t port, char *ret_error, size_t error_bytes)
+_Static_assert(HTTP_HANDSHAKES_WAITING_MAX < HTTP_SPARE,
+	"a connection that gives way keeps its place while it waits for a handshake thread");
+
+static void name_error(const char *protocol, int err, ipaddr ip, uint16_t port, char *ret_error,
+	size_t error_bytes)
 {
+	const char *address = TEXT_IP_HOST(ip);
 	char holder[128];
 
 	if (err == -EADDRINUSE && port_holder(IPPROTO_TCP, port, holder, sizeof holder) == 0) {
 		snprintf(ret_error, error_bytes,
-			"HTTP %s:%u is in use by %s: stop it, or set another HTTP port", address,
-			port, holder);
+			"%s %s:%u is in use by %s: stop it, or set another %s port", protocol,
+			address, port, holder, protocol);
 	} else if (err == -EACCES) {
 		snprintf(ret_error, error_bytes,
-			"HTTP %s:%u: permission denied: ports below 1024 require "
+			"%s %s:%u: permission denied: ports below 1024 require "
 			"CAP_NET_BIND_SERVICE",
-			address, port);
+			protocol, address, port);
 	} else {
-		snprintf(ret_error, error_bytes, "HTTP %s:%u: %s", address, port, strerror(-err));
+		snprintf(ret_error, error_bytes, "%s %s:%u: %s", protocol, address, port,
+			strerror(-err));
 	}
 }
 
@@ -48,43 +53,102 @@ static unsigned threads_default(void)
 	return cores > 2 ? (unsigned)(2 * cores) : 4;
 }
 
+static int listen_on(ipaddr ip, uint16_t *port)
+{
+	/* A service address may be assigned to this node later. */
+	unsigned options = NET_REUSE_ADDRESS | NET_NO_DELAY |
+			   (ip != INADDR_ANY && !ip_is6(ip) ? NET_FREE_BIND : 0);
+
+	return net_listen_tcp(ip, port, options, HTTP_BACKLOG);
+}
+
 static int listen_on_all(struct http_server *server, const ipaddr *addresses, size_t count,
 	char *ret_error, size_t error_bytes)
 {
-	char text[TEXT_IP_BYTES];
-
+	server->ip4 = addresses[0];
+	while (server->listener_count < HTTP_LISTENER_IP4)
+		server->listener[server->listener_count++] = -1;
 	for (size_t i = 0; i < count; i++) {
-		/* A service address may be assigned to this node later. */
-		unsigned options = NET_REUSE_ADDRESS | NET_NO_DELAY |
-				   (addresses[i] != INADDR_ANY ? NET_FREE_BIND : 0);
-		int fd = net_listen_tcp(addresses[i], &server->port, options, HTTP_BACKLOG);
+		int fd = listen_on(addresses[i], &server->port);
 		if (fd < 0) {
-			name_error(fd, text_ip_format(addresses[i], text), server->port, ret_error,
-				error_bytes);
+			name_error("HTTP", fd, addresses[i], server->port, ret_error, error_bytes);
 			return fd;
 		}
 		server->listener[server->listener_count++] = fd;
 	}
-	server->listener[server->listener_count++] = -1;
+	return 0;
+}
+
+/* Opens or closes a listener, unless it is so already. 0 or negative errno. */
+static int set_listener(
+	struct http_server *server, size_t index, bool is_wanted, ipaddr ip, uint16_t port)
+{
+	int fd = -1;
+
+	if ((server->listener[index] >= 0) == is_wanted)
+		return 0;
+	if (is_wanted && (fd = listen_on(ip, &port)) < 0)
+		return fd;
+	http_workers_set_listener(server, &server->listener[index], fd);
 	return 0;
 }
 
 int http_server_set_ip6(struct http_server *server, ipaddr address)
 {
-	int *listener = &server->listener[server->listener_count - 1], fd = -1;
-	uint16_t port = server->port;
+	int err;
 
-	if ((*listener >= 0) == (address != 0))
+	if ((server->ip6 != 0) == (address != 0))
 		return 0;
-	if (address != 0) {
-		fd = net_listen_tcp(address, &port, NET_REUSE_ADDRESS | NET_NO_DELAY, HTTP_BACKLOG);
-		if (fd < 0)
-			return fd;
-	}
-	http_workers_set_listener(server, listener, fd);
-	if (address == 0)
+	err = set_listener(server, HTTP_LISTENER_IP6, address != 0, address, server->port);
+	if (err != 0)
+		return err;
+	server->ip6 = address;
+	if (address == 0) {
+		(void)set_listener(server, HTTP_LISTENER_TLS6, false, 0, 0);
 		http_connections_leave(&server->connections, IP6_ANY);
+	}
 	return 0;
+}
+
+int http_server_certify(struct http_server *server, const char *chain, const char *key)
+{
+	int err = http_tls_context_certify(&server->tls, chain, key);
+
+	if (err == 0 && server->handshakes == NULL)
+		err = http_handshakes_start(0, &server->handshakes);
+	return err;
+}
+
+static void close_tls(struct http_server *server)
+{
+	(void)set_listener(server, HTTP_LISTENER_TLS4, false, 0, 0);
+	(void)set_listener(server, HTTP_LISTENER_TLS6, false, 0, 0);
+	server->tls_port = 0;
+}
+
+int http_server_set_tls(
+	struct http_server *server, uint16_t port, char *ret_error, size_t error_bytes)
+{
+	ipaddr ip = server->ip6;
+	int err;
+
+	assert(port == 0 || server->handshakes != NULL);
+	if (port != server->tls_port)
+		close_tls(server);
+	if (port == 0)
+		return 0;
+	server->tls_port = port;
+	err = set_listener(server, HTTP_LISTENER_TLS6, ip != 0, ip, port);
+	if (err == 0) {
+		ip = server->ip4;
+		err = set_listener(server, HTTP_LISTENER_TLS4, true, ip, port);
+	}
+	if (err == 0)
+		return 0;
+	close_tls(server);
+	if (ret_error != NULL)
+		name_error("HTTPS", err, ip, port, ret_error, error_bytes);
+	return err;
 }
 
 /* Connections that keep arriving must not block the event loop, which is the writer. */
@@ -113,6 +177,7 @@ int http_server_open(const struct http_config *config, struct http_server **ret_
 	pthread_mutex_init(&server->metrics_lock, NULL);
 	pthread_mutex_init(&server->claims_lock, NULL);
 	init_listener_lock(&server->listener_lock);
+	http_tls_context_init(&server->tls);
 	http_connections_init(
 		&server->connections, config->places > 0 ? config->places : HTTP_PLACES);
 	server->connections.most = server->connections.places + HTTP_SPARE;
@@ -166,6 +231,9 @@ void http_server_get_stats(struct http_server *server, struct http_stats *ret_st
 		.connections = tcp_list_count(&server->connections.list),
 		.active = atomic_load(&c->active),
 		.active_service = atomic_load(&c->active_service),
+		.handshakes = atomic_load(&c->handshakes),
+		.handshakes_failed = atomic_load(&c->handshakes_failed),
+		.handshakes_dropped = atomic_load(&c->handshakes_dropped),
 		.gave_way = atomic_load(&server->connections.gave_way),
 		.overdue = atomic_load(&server->connections.overdue),
 	};
@@ -220,7 +288,10 @@ void http_server_close(struct http_server *server)
 	if (server == NULL)
 		return;
 	http_claim_close(server);
+	http_handshakes_stop(server->handshakes);
 	http_workers_stop(server);
+	http_handshakes_free(server->handshakes);
+	http_tls_context_fini(&server->tls);
 	for (size_t i = 0; i < server->listener_count; i++)
 		if (server->listener[i] >= 0)
 			close(server->listener[i]);

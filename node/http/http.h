@@ -5,6 +5,8 @@
  * leave by sendfile. ETag is the file's SHA-256 in quotes; single
  * ranges (RFC 9110 §14), If-Range, If-Match, If-None-Match.
  *
+ * The same is served by HTTPS on a second port, once the server has a certificate.
+ *
  * /metrics is the node's counters, as the loop last wrote them down: sums alone, nothing of any one
  * machine.
  */
@@ -50,6 +52,8 @@ struct http_stats {
 	uint64_t active;      /* requests that are being answered now */
 	/* Of these, answers under way that a service address was asked for. */
 	uint64_t active_service;
+	uint64_t handshakes, handshakes_failed; /* of TLS */
+	uint64_t handshakes_dropped;            /* because too many were waiting */
 };
 
 /* 0, or negative errno and a line in ret_error: -EADDRINUSE names who holds the port when /proc
@@ -60,6 +64,15 @@ uint16_t http_server_port(const struct http_server *server);
 /* Also listens on an IPv6 address, usually IP6_ANY; 0 stops that and ends the IPv6 connections. Does
  * nothing if that is so already. 0 or negative errno. From one thread. */
 int http_server_set_ip6(struct http_server *server, ipaddr address);
+/* The certificate chain and key, in PEM, of HTTPS connections that begin from now on. 0 or negative
+ * errno. From the same thread. */
+int http_server_certify(struct http_server *server, const char *chain, const char *key);
+/* Serves HTTPS on this port, at the first address and at the IPv6 address that HTTP has now; 0 stops
+ * listening, and open connections continue. Does nothing if that is so already. Needs a certificate.
+ * 0, or negative errno: it does not listen, and ret_error, unless NULL, has a line. From the same
+ * thread. */
+int http_server_set_tls(
+	struct http_server *server, uint16_t port, char *ret_error, size_t error_bytes);
 void http_server_get_stats(struct http_server *server, struct http_stats *ret_stats);
 /* Ends connections whose time is over, and tells the log when places run short. Once a second, from
  * one thread; now_ms: CLOCK_MONOTONIC. */

@@ -1,8 +1,8 @@
 /* One connection, on its worker's thread:
  *
- *   HEAD --> BODY --> ANSWER --> SEND --> HEAD ...
- *     |                            `----> closed, or DRAIN
- *     `--> closed
+ *   [HANDSHAKE -->] HEAD --> BODY --> ANSWER --> SEND --> HEAD ...
+ *                     |                            `----> closed, or DRAIN
+ *                     `--> closed
  *
  * Whatever can be done is done at once; where something is missing, it goes on with the next event.
  */
@@ -48,6 +48,22 @@ static enum step hear_end(struct http_conn *conn)
 	return wait_for_more(conn);
 }
 
+static enum step receive_tls(struct http_conn *conn, uint64_t now_ms)
+{
+	ssize_t got =
+		http_tls_recv(conn->tls, conn->in + conn->in_bytes, IN_BYTES - conn->in_bytes);
+
+	if (got > 0) {
+		conn->in_bytes += (size_t)got;
+		conn->moved_ms = now_ms;
+	}
+	if (got == 0)
+		return hear_end(conn);
+	if (got > 0 || errno == EINTR)
+		return STEP_ON;
+	return errno != EAGAIN ? STEP_OVER : wait_for_more(conn);
+}
+
 static enum step receive(struct http_conn *conn, uint64_t now_ms)
 {
 	size_t room = IN_BYTES - conn->in_bytes;
@@ -59,6 +75,8 @@ static enum step receive(struct http_conn *conn, uint64_t now_ms)
 		conn->in = malloc(IN_BYTES);
 	if (conn->in == NULL)
 		return STEP_OVER;
+	if (conn->tls != NULL && conn->state != HTTP_CONN_DRAIN) /* which discards all */
+		return receive_tls(conn, now_ms);
 	do
 		got = recv(conn->fd, conn->in + conn->in_bytes, room, 0);
 	while (got < 0 && errno == EINTR);
@@ -80,6 +98,16 @@ static void consume(struct http_conn *conn, size_t bytes)
 
 	conn->in_bytes -= bytes;
 	memmove(conn->in + from, conn->in + from + bytes, conn->in_bytes - from);
+}
+
+static enum step shake_hands(struct http_conn *conn, uint64_t now_ms)
+{
+	int err = http_conn_handshake(conn, now_ms);
+
+	if (err != 0)
+		return err == -EAGAIN ? STEP_WAITS : STEP_OVER;
+	conn->state = HTTP_CONN_HEAD;
+	return STEP_ON;
 }
 
 /* ---- one request */
@@ -172,10 +200,15 @@ static enum step answer(struct http_conn *conn)
 	return conn->reply.text != NULL ? STEP_ON : STEP_OVER;
 }
 
+static bool is_last(const struct http_request *request)
+{
+	return request->is_shut || !request->head.stays;
+}
+
 /* The request is over; there may be another one behind it. */
 static enum step rest(struct http_conn *conn, uint64_t now_ms)
 {
-	bool is_shut = conn->request.is_shut || !conn->request.head.stays;
+	bool is_shut = is_last(&conn->request);
 	size_t head_bytes = conn->head_bytes;
 
 	http_request_end(conn, HTTP_SENT_ALL);
@@ -195,7 +228,9 @@ static enum step rest(struct http_conn *conn, uint64_t now_ms)
 static enum step send_on(struct http_conn *conn, uint64_t now_ms)
 {
 	uint64_t at = conn->reply.at + conn->reply.text_sent;
-	enum http_sent sent = http_reply_send(&conn->reply, conn->fd);
+	enum http_sent sent = conn->tls == NULL ? http_reply_send(&conn->reply, conn->fd)
+						: http_reply_send_tls(&conn->reply, conn->tls,
+							  is_last(&conn->request));
 
 	if (conn->reply.at + conn->reply.text_sent != at)
 		conn->moved_ms = now_ms;
@@ -246,6 +281,7 @@ bool http_conn_go_on(struct http_conn *conn, uint64_t now_ms)
 			return true;
 		}
 		switch (conn->state) {
+		case HTTP_CONN_HANDSHAKE: step = shake_hands(conn, now_ms); break;
 		case HTTP_CONN_HEAD: step = take_head(conn, now_ms); break;
 		case HTTP_CONN_BODY: step = take_body(conn, now_ms); break;
 		case HTTP_CONN_ANSWER: step = answer(conn); break;
@@ -261,7 +297,8 @@ bool http_conn_is_overdue(const struct http_conn *conn, uint64_t now_ms)
 	bool sends = conn->state == HTTP_CONN_SEND ||
 		     (conn->state == HTTP_CONN_DRAIN && http_connections_has_unsent(conn->fd));
 
-	return conn->state != HTTP_CONN_HEAD && conn->state != HTTP_CONN_BODY && !conn->sleeps &&
+	return conn->state != HTTP_CONN_HEAD && conn->state != HTTP_CONN_BODY &&
+	       conn->state != HTTP_CONN_HANDSHAKE && !conn->sleeps &&
 	       now_ms > conn->moved_ms + (sends ? SEND_MS : BODY_MS);
 }
 
@@ -269,7 +306,8 @@ void http_conn_fini(struct http_conn *conn)
 {
 	if (conn->waiting != NULL)
 		http_relay_end(conn->waiting);
-	if (conn->state != HTTP_CONN_HEAD && conn->state != HTTP_CONN_DRAIN)
+	if (conn->state != HTTP_CONN_HEAD && conn->state != HTTP_CONN_DRAIN &&
+		conn->state != HTTP_CONN_HANDSHAKE)
 		http_request_end(conn, HTTP_SENT_BROKEN);
 	free(conn->in);
 }

@@ -3,6 +3,8 @@
  *   http.c              opens and closes it, counts
  *   http_worker.c       threads: they accept connections, and wait for all that happens to them
  *   http_conn.c         one connection: request after request
+ *   http_conn_tls.c     its TLS handshake, on the threads of http_handshakes.c
+ *   http_tls.c          its TLS session
  *   http_request.c      what is asked for, what is answered
  *   http_watch.c        what is told about it
  *   http_claim.c, http_relay.c   a request that sleeps for the cluster, or for another node
@@ -16,7 +18,9 @@
 
 #include "node/http/http.h"
 #include "node/http/http_connections.h"
+#include "node/http/http_handshakes.h"
 #include "node/http/http_reply.h"
+#include "node/http/http_tls.h"
 #include "proto/wire/http1.h"
 
 #include <pthread.h>
@@ -33,7 +37,11 @@ struct http_counters {
 		body_bytes;
 	atomic_uint_least64_t active; /* requests that are being answered */
 	atomic_uint_least64_t active_service;
+	atomic_uint_least64_t handshakes, handshakes_failed, handshakes_dropped;
 };
+
+/* Indexes of listeners. Those of HTTP by IPv4 follow, one for each address. */
+enum { HTTP_LISTENER_TLS4, HTTP_LISTENER_TLS6, HTTP_LISTENER_IP6, HTTP_LISTENER_IP4 };
 
 struct http_server {
 	struct content_source *content;
@@ -45,12 +53,16 @@ struct http_server {
 	pthread_mutex_t claims_lock;    /* of the next two */
 	LIST_HEAD(, http_claim) claims; /* those that requests have */
 	bool closing;
-	uint16_t port;
-	int listener[HTTP_ADDRESSES_MAX + 1]; /* the last one is for IPv6; -1: closed */
+	uint16_t port, tls_port; /* tls_port 0: no HTTPS */
+	ipaddr ip4, ip6;         /* HTTP's first address of each family; ip6 0: none */
+	int listener[HTTP_LISTENER_IP4 + HTTP_ADDRESSES_MAX]; /* -1: closed */
 	size_t listener_count;
 	pthread_rwlock_t listener_lock; /* so that no listener is closed while a thread uses it */
 	struct http_worker *worker;
 	size_t worker_count;
+	struct http_tls_context tls;
+	struct http_handshakes *handshakes; /* NULL: there is no certificate yet */
+	_Atomic uint64_t tls_log_ms;        /* no failed handshake is logged before */
 	struct http_counters counters;
 	struct http_connections connections;
 	bool told_short;              /* of whoever ticks */
@@ -91,6 +103,7 @@ enum http_conn_state {
 	HTTP_CONN_ANSWER, /* ... for its answer */
 	HTTP_CONN_SEND,
 	HTTP_CONN_DRAIN, /* answered, but its client has more to say, which nobody wants to hear */
+	HTTP_CONN_HANDSHAKE, /* of TLS, before the first request */
 };
 
 /* One connection: of its worker's thread alone, but for `listed` and what stands under the worker's
@@ -99,6 +112,8 @@ struct http_conn {
 	struct http_server *server;
 	struct http_worker *worker;
 	int fd;
+	struct http_tls *tls; /* NULL: plain HTTP. It is lent to the handshake threads */
+	struct http_handshake handshake;
 	struct http_connection *listed;
 	LIST_ENTRY(http_conn) all;
 	enum http_conn_state state;
@@ -150,6 +165,11 @@ bool http_conn_go_on(struct http_conn *conn, uint64_t now_ms);
 bool http_conn_is_overdue(const struct http_conn *conn, uint64_t now_ms);
 /* Before it is closed: what it was doing is broken off. */
 void http_conn_fini(struct http_conn *conn);
+
+/* ---- http_conn_tls.c */
+/* 0: the handshake is complete. -EAGAIN: the connection waits for an event, or sleeps. Another negative
+ * errno: it is over. */
+int http_conn_handshake(struct http_conn *conn, uint64_t now_ms);
 
 /* ---- http_request.c */
 /* The head is there. False: its body need not come, the answer is due. */

@@ -14,11 +14,12 @@
 #include <time.h>
 #include <unistd.h>
 
-#define HEAD_BYTES  1024
-#define SMALL_BYTES (96u << 10) /* below this one read and one send beat sendfile */
-#define PIECE_BYTES (2u << 20)  /* of one sendfile */
-#define PAGE_BYTES  4096u
-#define TURN_BYTES  (16u << 20) /* then it is somebody else's turn */
+#define HEAD_BYTES       1024
+#define SMALL_BYTES      (96u << 10) /* below this one read and one send beat sendfile */
+#define PIECE_BYTES      (2u << 20)  /* of one sendfile */
+#define PAGE_BYTES       4096u
+#define TURN_BYTES       (16u << 20) /* then it is somebody else's turn */
+#define TLS_TURN_BATCHES 16          /* the same with encryption, which takes longer */
 
 /* ---- making one */
 
@@ -265,5 +266,75 @@ enum http_sent http_reply_send(struct http_reply *reply, int socket)
 	result = send_file(reply, socket);
 	if (result == HTTP_SENT_ALL || result == HTTP_SENT_WAITS)
 		cork(socket, 0);
+	return result;
+}
+
+/* ---- sending it by TLS */
+
+/* Here and below, HTTP_SENT_PART means that the session has one more batch to send. */
+static enum http_sent encrypt_memory(
+	struct http_tls *tls, const void *data, uint64_t *at, uint64_t end)
+{
+	size_t bytes = end - *at < HTTP_TLS_BATCH_BYTES ? end - *at : HTTP_TLS_BATCH_BYTES;
+
+	if (!http_tls_write(tls, (const uint8_t *)data + *at, bytes))
+		return HTTP_SENT_BROKEN;
+	*at += bytes;
+	return HTTP_SENT_PART;
+}
+
+static enum http_sent encrypt_file(struct http_reply *reply, struct http_tls *tls)
+{
+	uint8_t batch[HTTP_TLS_BATCH_BYTES];
+	uint64_t ready = 0, at = 0;
+	enum http_sent result = find_ready(reply, &ready);
+	uint64_t bytes = ready - reply->at;
+	ssize_t got;
+
+	if (result != HTTP_SENT_ALL)
+		return result;
+	bytes = content_verify_some(&reply->verifier, reply->fd, reply->at,
+		bytes < sizeof batch ? bytes : sizeof batch);
+	got = bytes > 0 ? pread(reply->fd, batch, bytes, (off_t)reply->at) : 0;
+	if (got <= 0)
+		return HTTP_SENT_UNREAD;
+	reply->at += (uint64_t)got;
+	return encrypt_memory(tls, batch, &at, (uint64_t)got);
+}
+
+/* The head shares a batch with the beginning of the body. */
+static enum http_sent encrypt_next(struct http_reply *reply, struct http_tls *tls)
+{
+	enum http_sent result = HTTP_SENT_ALL;
+	uint64_t text_sent = reply->text_sent;
+
+	if (text_sent < reply->text_bytes) {
+		result = encrypt_memory(tls, reply->text, &text_sent, reply->text_bytes);
+		reply->text_sent = text_sent;
+	}
+	if (text_sent < reply->text_bytes || reply->at == reply->end)
+		return result;
+	if (reply->body == HTTP_BODY_HELD)
+		return encrypt_memory(tls, reply->held->data, &reply->at, reply->end);
+	return encrypt_file(reply, tls);
+}
+
+enum http_sent http_reply_send_tls(struct http_reply *reply, struct http_tls *tls, bool is_last)
+{
+	enum http_sent result = HTTP_SENT_PART;
+	int err = http_tls_flush(tls);
+
+	for (unsigned i = 0; i < TLS_TURN_BATCHES && err == 0 && result == HTTP_SENT_PART; i++) {
+		result = encrypt_next(reply, tls);
+		if (result == HTTP_SENT_BROKEN || result == HTTP_SENT_UNREAD)
+			return result;
+		if (result == HTTP_SENT_ALL && is_last)
+			http_tls_write_end(tls);
+		err = http_tls_flush(tls);
+	}
+	if (err != 0)
+		return why(-err);
+	if (result == HTTP_SENT_ALL)
+		http_tls_trim(tls);
 	return result;
 }

@@ -2,13 +2,14 @@
  * that still arrives from another node (a relay).
  *
  * Small bodies leave with their head in one write. Large ones leave by sendfile, as much at a time
- * as the socket takes.
+ * as the socket takes. With TLS, each batch is read, encrypted, and written in one system call.
  */
 #ifndef NODE_HTTP_HTTP_REPLY_H
 #define NODE_HTTP_HTTP_REPLY_H
 
 #include "node/content/content_hot.h"
 #include "node/content/content_verify.h"
+#include "node/http/http_tls.h"
 #include "node/images/relay.h"
 
 #include <stdbool.h>
@@ -63,6 +64,8 @@ enum http_sent {
 bool http_reply_is_long(const struct http_reply *reply);
 /* Go on sending. The socket does not block. */
 enum http_sent http_reply_send(struct http_reply *reply, int socket);
+/* The same through a TLS session. is_last: close_notify follows the reply. */
+enum http_sent http_reply_send_tls(struct http_reply *reply, struct http_tls *tls, bool is_last);
 /* Sent or broken off. */
 void http_reply_fini(struct http_reply *reply);
 

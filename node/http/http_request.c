@@ -301,9 +301,9 @@ static const char *uri_of(const struct http_request *request)
 {
 	const char *uri = request->head.target;
 
-	if (strncmp(uri, "http://", 7) != 0)
+	if (strncmp(uri, "http://", 7) != 0 && strncmp(uri, "https://", 8) != 0)
 		return uri;
-	uri += 7;
+	uri = strchr(uri, '/') + 2;
 	return uri + strcspn(uri, "/?");
 }
 
@@ -313,7 +313,8 @@ static void answer_path(struct http_conn *conn, const char *uri)
 	const struct tcp_connection *ends = &conn->listed->entry.ends;
 	struct content_request asked = {.client_ip = ends->client_ip,
 		.local_ip = ends->local_ip,
-		.local_port = ends->local_port,
+		.local_port = conn->tls == NULL ? ends->local_port : 0,
+		.by_https = conn->tls != NULL,
 		.takes_bytes = true};
 	char path[HTTP_URI_MAX];
 	size_t path_bytes = strcspn(uri, "?#");
@@ -379,9 +380,18 @@ static bool takes_post(const struct http_request *request)
 	       (strncasecmp(path, "phone-home/", 11) == 0 || strncasecmp(path, "t/", 2) == 0);
 }
 
+static bool send_continue(struct http_conn *conn)
+{
+	static const char line[] = "HTTP/1.1 100 Continue\r\n\r\n";
+
+	if (conn->tls != NULL)
+		return http_tls_write(conn->tls, line, sizeof line - 1) &&
+		       http_tls_flush(conn->tls) == 0;
+	return send(conn->fd, line, sizeof line - 1, MSG_NOSIGNAL) == sizeof line - 1;
+}
+
 bool http_request_begin(struct http_conn *conn)
 {
-	static const char go_on[] = "HTTP/1.1 100 Continue\r\n\r\n";
 	struct http_request *request = &conn->request;
 	const struct http1_head *head = &request->head;
 	bool has_body = head->is_chunked || head->body_bytes > 0;
@@ -393,8 +403,7 @@ bool http_request_begin(struct http_conn *conn)
 	if (!has_body || !head->expects_continue || head->is_1_0)
 		return true;
 	/* A body that nobody wants need not come. */
-	if (request->is_post &&
-		send(conn->fd, go_on, sizeof go_on - 1, MSG_NOSIGNAL) == sizeof go_on - 1)
+	if (request->is_post && send_continue(conn))
 		return true;
 	request->is_shut = true;
 	return false;

@@ -29,6 +29,7 @@ static void close_conn(struct http_conn *conn)
 		LIST_REMOVE(conn, due);
 	http_connections_closed(&conn->server->connections, conn->listed);
 	free(conn->listed);
+	http_tls_free(conn->tls);
 	close(conn->fd);
 	LIST_REMOVE(conn, all);
 	free(conn);
@@ -56,7 +57,7 @@ static struct http_connection *enlist(struct http_server *server, int fd, uint64
 	return listed;
 }
 
-static void begin_conn(struct http_worker *worker, int fd, uint64_t now_ms)
+static void begin_conn(struct http_worker *worker, int fd, bool is_tls, uint64_t now_ms)
 {
 	struct http_conn *conn = calloc(1, sizeof *conn);
 	struct epoll_event event = {.events = EPOLLIN | EPOLLPRI | EPOLLOUT | EPOLLRDHUP | EPOLLET};
@@ -74,7 +75,12 @@ static void begin_conn(struct http_worker *worker, int fd, uint64_t now_ms)
 	conn->moved_ms = now_ms;
 	LIST_INSERT_HEAD(&worker->all, conn, all);
 	event.data.ptr = conn;
-	if (epoll_ctl(worker->epoll, EPOLL_CTL_ADD, fd, &event) != 0)
+	if (is_tls) {
+		conn->state = HTTP_CONN_HANDSHAKE;
+		conn->tls = http_tls_new(&worker->server->tls, fd);
+	}
+	if ((is_tls && conn->tls == NULL) ||
+		epoll_ctl(worker->epoll, EPOLL_CTL_ADD, fd, &event) != 0)
 		close_conn(conn);
 }
 
@@ -102,12 +108,14 @@ static void queue_up(struct http_worker *worker, int *listener)
 		log_warn("HTTP: a thread has stopped accepting connections: %s", strerror(errno));
 }
 
-static void accept_some(struct http_worker *worker, int listener, uint64_t now_ms)
+static void accept_some(struct http_worker *worker, const int *listener, uint64_t now_ms)
 {
+	bool is_tls = listener - worker->server->listener <= HTTP_LISTENER_TLS6;
+
 	for (unsigned i = 0; i < ACCEPT_MAX; i++) {
-		int fd = accept4(listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+		int fd = accept4(*listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 		if (fd >= 0) {
-			begin_conn(worker, fd, now_ms);
+			begin_conn(worker, fd, is_tls, now_ms);
 			continue;
 		}
 		if (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == ENOBUFS)
@@ -121,7 +129,7 @@ static void on_listener(struct http_worker *worker, int *listener, uint64_t now_
 {
 	pthread_rwlock_rdlock(&worker->server->listener_lock);
 	if (*listener >= 0) {
-		accept_some(worker, *listener, now_ms);
+		accept_some(worker, listener, now_ms);
 		queue_up(worker, listener);
 	}
 	pthread_rwlock_unlock(&worker->server->listener_lock);

@@ -109,7 +109,7 @@ static void add_reset_rule(struct nft_batch *batch, const struct family *family,
 	nft_rule_end(batch);
 }
 
-int address_filter_set(const ipaddr *ips, size_t count, uint16_t http_port)
+int address_filter_set(const ipaddr *ips, size_t count, uint16_t http_port, uint16_t https_port)
 {
 	assert(count <= HOLD_SLOTS_MAX && (ips != NULL || count == 0));
 	struct nft_batch batch;
@@ -122,6 +122,8 @@ int address_filter_set(const ipaddr *ips, size_t count, uint16_t http_port)
 			continue;
 		add_icmp_rule(&batch, family);
 		add_reset_rule(&batch, family, http_port);
+		if (https_port != 0)
+			add_reset_rule(&batch, family, https_port);
 		add_reset_rule(&batch, family, NFS_PORT);
 		add_reset_rule(&batch, family, NFS_PORTMAP_PORT);
 	}

@@ -6,6 +6,7 @@
 #include "node/log/log.h"
 #include "node/service_ip/address_filter.h"
 #include "proto/base/text.h"
+#include "proto/rule/https.h"
 
 #include <string.h>
 
@@ -92,8 +93,8 @@ void address_link_set_filter(struct address_service *service)
 {
 	if (service->lack[0] != '\0')
 		return;
-	int result = address_filter_set(
-		service->listed, service->listed_count, service->config.http_port);
+	int result = address_filter_set(service->listed, service->listed_count,
+		service->config.http_port, service->https_port);
 	if (result < 0 && !service->unfiltered)
 		log_warn("cannot create the nftables table pxecluster (%s): if pxed crashes, the "
 			 "kernel rejects clients for a second, and some of them give up. Check "
@@ -127,7 +128,9 @@ void address_link_follow_list(struct address_service *service)
 		if (ip != service->slot[i].ip && !service->slot[i].held)
 			service->slot[i] = (struct address_slot){.ip = ip};
 	}
+	uint16_t https_port = https_port_of(model_settings(replica_model(service->config.replica)));
 	bool is_same = count == service->listed_count &&
+		       (count == 0 || https_port == service->https_port) &&
 		       memcmp(ips, service->listed, count * sizeof *ips) == 0;
 	if (is_same && (count == 0 || address_now_ms() - service->searched_ms < ADDRESS_SEARCH_MS))
 		return;
@@ -138,6 +141,7 @@ void address_link_follow_list(struct address_service *service)
 	}
 	memcpy(service->listed, ips, count * sizeof *ips);
 	service->listed_count = count;
+	service->https_port = https_port;
 	address_link_set_filter(service);
 	if (service->neighbour != NULL &&
 		address_neighbour_watch(service->neighbour, ips, count) < 0)

@@ -1,6 +1,6 @@
 /* The API's port while its certificate changes: it stays open, and so do the connections. */
-#include "node/api/api_cert.h"
 #include "node/api/api_server.h"
+#include "node/cert/cert_holder.h"
 #include "tests/unit/free_port.h"
 #include "tests/unit/node/api/caller.h"
 
@@ -117,15 +117,15 @@ static void test_who_is_connected_goes_on_when_the_certificate_changes(void **st
 static void test_a_malformed_authority_changes_nothing(void **state)
 {
 	struct door *door = *state;
-	struct api_certs certs;
-	struct api_cert *first;
+	struct cert_holder certs;
+	struct cert_held *first;
 
-	api_certs_init(&certs);
-	assert_true(api_certs_renew(&certs, door->first, &one_name, (uint64_t)time(NULL)));
+	cert_holder_init(&certs);
+	assert_true(cert_holder_renew(&certs, door->first, &one_name, (uint64_t)time(NULL)));
 	first = certs.newest;
-	assert_false(api_certs_renew(&certs, "none", &one_name, (uint64_t)time(NULL)));
+	assert_false(cert_holder_renew(&certs, "none", &one_name, (uint64_t)time(NULL)));
 	assert_ptr_equal(certs.newest, first);
-	api_certs_fini(&certs);
+	cert_holder_fini(&certs);
 }
 
 int main(void)
