@@ -8,11 +8,12 @@
  * a menu: BIOS ROMs show it, for UEFI iPXE does; where there is nothing to choose (one item, no
  * time) the first item is booted at once. First program by architecture: profile's own loader, else
  * that of its chain (GRUB, shim, PXELINUX), else the cluster's setting, else the built-in table
- * (iPXE of the image "ipxe": bios undionly.kpxe, uefi-x64 snponly.efi ...). A client that is iPXE
- * already gets the script's URL (loop break). A client that is not PXE gets a file only from a
- * profile with a loader for "any" (proto/rule/nbp.h). The configuration is reached through struct
- * boot_source, so that the DHCP engine decides from the loop's model and the HTTP threads from the
- * durable state, with the same code.
+ * (iPXE of the image "ipxe": bios undionly.kpxe, uefi-x64 snponly.efi ..., behind its shim if the
+ * image has one: boot_secure.h). A client that is iPXE already gets the script's URL (loop break).
+ * A client that is not PXE gets a file only from a profile with a loader for "any"
+ * (proto/rule/nbp.h). The configuration is reached through struct boot_source, so that the DHCP
+ * engine decides from the loop's model and the HTTP threads from the durable state, with the same
+ * code.
  */
 #ifndef NODE_BOOT_BOOT_H
 #define NODE_BOOT_BOOT_H
@@ -26,6 +27,7 @@
 
 struct boot_client;
 struct boot_tls;
+struct boot_grub_reader;
 struct model_levels;
 
 /* Which files a version has whose record does not list them (ImageVersion.list_files). */
@@ -34,6 +36,7 @@ struct boot_lists {
 	int (*has)(
 		void *ctx, const Pxe__ImageVersion *version, const char *path, uint64_t *ret_bytes);
 	void *ctx;
+	const struct boot_grub_reader *grubs; /* what its GRUB programs can do; may be NULL */
 };
 
 /* Lookups return objects that the source owns, valid for as long as its owner says (the model:

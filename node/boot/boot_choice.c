@@ -219,6 +219,21 @@ static void check_once_profile(struct boot_choice *choice)
 	}
 }
 
+/* A BIOS gets no boot file for a unified kernel image, so it does not use up a one-time boot. */
+static void check_uki(const struct boot_client *client, struct boot_choice *choice)
+{
+	const Pxe__Profile *profile = choice->profile;
+
+	if (profile != NULL && profile->uki && client->is_pxe && client->arch == DHCP4_ARCH_BIOS &&
+		!choice->local && profile->menu == NULL && profile->n_loaders == 0 &&
+		!boot_is_set(profile->script) && !boot_is_set(profile->pxelinux_script)) {
+		snprintf(choice->problem, sizeof choice->problem,
+			"profile %.63s has a unified kernel image, which requires UEFI: switch the "
+			"machine from BIOS to UEFI boot",
+			choice->profile_name);
+	}
+}
+
 /* A boot that has claimed its profile goes on with the version that it began with. */
 static void choose_once_image(struct boot_choice *choice)
 {
@@ -284,10 +299,11 @@ void boot_choose(const struct boot_source *source, const struct boot_client *cli
 	check_once_profile(ret_choice);
 	choose_once_image(ret_choice);
 	choose_recalled(source, client, ret_choice);
+	check_uki(client, ret_choice);
 }
 
-static void choose_item(
-	const struct boot_source *source, struct boot_choice *choice, const Pxe__PxeItem *item)
+static void choose_item(const struct boot_source *source, const struct boot_client *client,
+	struct boot_choice *choice, const Pxe__PxeItem *item)
 {
 	if (!boot_is_set(item->profile)) {
 		snprintf(choice->problem, sizeof choice->problem,
@@ -299,6 +315,7 @@ static void choose_item(
 		choice->profile_from, sizeof choice->profile_from, "menu item '%.64s'", item->text);
 	choose_profile(source, choice);
 	check_once_profile(choice);
+	check_uki(client, choice);
 }
 
 bool boot_profile_has_menu(const Pxe__Profile *profile)
@@ -317,12 +334,12 @@ void boot_choose_of_menu(const struct boot_source *source, const struct boot_cli
 		return;
 	if (!client->has_item) {
 		if (!boot_profile_has_menu(choice->profile))
-			choose_item(source, choice, menu->items[0]);
+			choose_item(source, client, choice, menu->items[0]);
 		return;
 	}
 	item = menu_item_of_type(menu, client->item);
 	if (item != NULL) {
-		choose_item(source, choice, item);
+		choose_item(source, client, choice, item);
 	} else {
 		snprintf(choice->problem, sizeof choice->problem,
 			"the menu of profile %.63s has no item of type %u", choice->profile_name,

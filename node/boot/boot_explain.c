@@ -231,7 +231,7 @@ static void explain_texts(Pxe__BootExplanation *explanation, const struct boot_s
 	char from[96];
 
 	boot_vars_init(vars, source, client, choice, base_urls, base_url_count);
-	if (boot_is_set(profile->kernel))
+	if (boot_is_set(profile->kernel) && !profile->uki)
 		explain_more_args(explanation, &vars->levels, &used);
 	snprintf(from, sizeof from, "profile %.63s", profile->name);
 	for (size_t i = 0; i < profile->n_templates; i++) {
@@ -347,6 +347,7 @@ Pxe__BootExplanation *boot_explain(const struct boot_source *source,
 		boot_explain_line(explanation, "problem", "", "%s", choice.problem);
 	} else {
 		boot_explain_programs(source, explanation, client, &choice, server_ip, http_port);
+		boot_explain_secure(source, explanation, client, &choice);
 		if (choice.profile != NULL && !choice.local) {
 			explain_kernel(source, explanation, &choice, client->arch);
 			explain_texts(

@@ -15,5 +15,8 @@ void boot_explain_programs(const struct boot_source *source, Pxe__BootExplanatio
 /* What the machine gets when it asks without PXE and without an architecture. */
 void boot_explain_plain(const struct boot_source *source, Pxe__BootExplanation *explanation,
 	const struct boot_client *client, ipaddr server_ip);
+/* Shims, signed iPXE and unified kernel images. */
+void boot_explain_secure(const struct boot_source *source, Pxe__BootExplanation *explanation,
+	const struct boot_client *client, const struct boot_choice *choice);
 
 #endif

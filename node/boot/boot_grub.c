@@ -20,6 +20,8 @@
 #define GRUB_PROBLEM_S 5
 #define GRUB_ROUNDS    11
 #define GRUB_PAUSE_S   5
+/* $? after GRUB_ERR_BAD_SIGNATURE. A build with another number tries all rounds before it fails. */
+#define GRUB_BAD_SIGNATURE 45
 
 static const char *own_text(const Pxe__Profile *profile)
 {
@@ -105,11 +107,19 @@ static void put_nodes_by(const struct boot_script_work *work, bool http, struct 
 	}
 }
 
+/* After HTTP Boot, GRUB downloads through the firmware. That writes ports differently, so the first
+ * node is the device that GRUB came from. After HTTPS Boot all are, so that nothing is in clear. */
 static void put_nodes(const struct boot_script_work *work, struct strbuf *out)
 {
-	strbuf_add(out, "if regexp '^http' \"$root\"; then\n");
+	strbuf_add(out, "if regexp '^https' \"$root\"; then\n");
+	for (size_t i = 0; i < work->base_url_count; i++)
+		strbuf_printf(out, "  set node%zu=\"($root)\"\n", i);
+	strbuf_add(out, "elif regexp '^http' \"$root\"; then\n");
 	put_nodes_by(work, true, out);
-	strbuf_add(out, "else\n");
+	strbuf_add(out, "  if [ \"$grub_netfs_type\" = efi ]; then\n"
+			"    set node0=\"($root)\"\n"
+			"  fi\n"
+			"else\n");
 	put_nodes_by(work, false, out);
 	strbuf_add(out, "fi\n");
 }
@@ -144,10 +154,11 @@ static void put_args(struct strbuf *out, const char *args)
 }
 
 /* The kernel from the first node that gives it, once: GRUB 2.06 for EFI loses the arguments of a
- * second one, whatever stands between them. */
+ * second one, whatever stands between them. A unified kernel image is a UEFI program. */
 static int put_linux(const struct boot_script_work *work, const struct boot_image *image,
 	struct strbuf *out, char *ret_error, size_t error_bytes)
 {
+	const char *command = work->choice.profile->uki ? "chainloader" : "linux";
 	int err = 0;
 
 	strbuf_add(out, "if [ \"$pxe_from\" = none ]; then\n");
@@ -158,11 +169,14 @@ static int put_linux(const struct boot_script_work *work, const struct boot_imag
 			err = -EINVAL;
 		if (err == 0) {
 			snprintf(node, sizeof node, "node%zu", i);
-			strbuf_add(out, i == 0 ? "  if linux" : "  elif linux");
+			strbuf_printf(out, "  %s %s", i == 0 ? "if" : "elif", command);
 			put_path(out, node, image->reference,
 				boot_choice_kernel(&work->choice, work->client->arch));
 			put_args(out, args);
-			strbuf_printf(out, "; then\n    set pxe_from=%zu\n", i);
+			strbuf_printf(out,
+				"; then\n    set pxe_from=%zu\n"
+				"  elif [ \"$?\" = %d ]; then\n    set pxe_from=refused\n",
+				i, GRUB_BAD_SIGNATURE);
 		}
 		free(args);
 	}
@@ -185,7 +199,8 @@ static void put_initrds(const struct boot_script_work *work, const struct boot_i
 		snprintf(folder, sizeof folder, "%.*s", (int)strcspn(path, "/"), path);
 		put_path(out, "node", folder, path + strlen(folder) + 1);
 	}
-	strbuf_add(out, "; then\n      boot\n    fi\n  done\nfi\n");
+	strbuf_add(out,
+		"; then\n      boot\n      set pxe_from=refused\n      break\n    fi\n  done\nfi\n");
 }
 
 static void put_rounds(const char *round, struct strbuf *out)
@@ -194,9 +209,42 @@ static void put_rounds(const char *round, struct strbuf *out)
 	for (unsigned i = 1; i <= GRUB_ROUNDS; i++)
 		strbuf_printf(out, " %u", i);
 	strbuf_printf(out,
-		"; do\n%secho 'Could not load the kernel and initrd from any node. Trying "
-		"again.'\nsleep %d\ndone\n",
+		"; do\n%sif [ \"$pxe_from\" = refused ]; then\n  break\nfi\n"
+		"echo 'Could not load the kernel and initrd from any node. Trying again.'\n"
+		"sleep %d\ndone\n",
 		round, GRUB_PAUSE_S);
+}
+
+/* A one-time boot reports its failure to the first node that answers. TFTP has no query, so that is
+ * a part of the path. After HTTP Boot a failed download looks like an empty file, so all nodes get
+ * the report. */
+static void put_report(const struct boot_script_work *work, const char *why, struct strbuf *out)
+{
+	const char *path = boot_script_report_path(work);
+
+	if (path == NULL)
+		return;
+	strbuf_add(out, "  for node in");
+	for (size_t i = 0; i < work->base_url_count; i++)
+		strbuf_printf(out, " \"$node%zu\"", i);
+	strbuf_printf(out,
+		"; do\n    if cat \"$node\"/'boot/status=failed&text=%s%s'; then\n"
+		"      if [ \"$grub_netfs_type\" != efi ]; then\n        break\n      fi\n"
+		"    fi\n  done\n",
+		why, path);
+}
+
+/* What follows the rounds, which end only if the kernel has not started. */
+static void put_failure(const struct boot_script_work *work, struct strbuf *out)
+{
+	strbuf_add(out, "if [ \"$pxe_from\" = refused ]; then\n  ");
+	put_say(out, BOOT_SCRIPT_REFUSED);
+	put_report(work, BOOT_SCRIPT_NOT_STARTED, out);
+	strbuf_add(out, "else\n  ");
+	put_say(out, "Network boot: could not load the kernel and initrd from any node");
+	put_report(work, BOOT_SCRIPT_NOT_LOADED, out);
+	strbuf_printf(out, "fi\nsleep %d\n", GRUB_PROBLEM_S);
+	put_local(out);
 }
 
 /* One round over all nodes. */
@@ -208,14 +256,14 @@ static int put_round(const struct boot_script_work *work, const struct boot_imag
 	for (size_t i = 0; err == 0 && initrds->count > 0 && i < work->base_url_count; i++)
 		put_initrds(work, initrds, i, out);
 	if (initrds->count == 0)
-		strbuf_add(out, "if [ \"$pxe_from\" != none ]; then\n  boot\nfi\n");
+		strbuf_add(out,
+			"if [ \"$pxe_from\" != none -a \"$pxe_from\" != refused ]; then\n  boot\n  set pxe_from=refused\nfi\n");
 	return err;
 }
 
 static void put_kernel(const struct boot_script_work *work, struct strbuf *out)
 {
-	char error[BOOT_CONFIG_ERROR_BYTES] = "could not load the kernel and initrd from any node",
-	     line[256];
+	char error[BOOT_CONFIG_ERROR_BYTES], line[256];
 	struct strbuf round = {0};
 	struct boot_image image;
 	struct boot_initrds *initrds = boot_config_kernel(work, &image, error, sizeof error);
@@ -225,10 +273,12 @@ static void put_kernel(const struct boot_script_work *work, struct strbuf *out)
 			image.reference);
 		put_say(out, line);
 		put_rounds(round.text, out);
+		put_failure(work, out);
+	} else {
+		put_problem(out, error);
 	}
 	free(round.text);
 	free(initrds);
-	put_problem(out, error);
 }
 
 static void put_own(const struct boot_script_work *work, struct strbuf *out)

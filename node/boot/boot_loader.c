@@ -1,4 +1,5 @@
 #include "node/boot/boot_choice.h"
+#include "node/boot/boot_secure.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/rule/nbp.h"
@@ -202,7 +203,7 @@ const char *boot_choice_kernel(const struct boot_choice *choice, uint16_t arch)
 bool boot_profile_has_own_shim(const Pxe__Profile *profile)
 {
 	return profile != NULL && profile->chain == PXE__CHAIN__CHAIN_SHIM &&
-	       profile->n_loaders > 0 &&
+	       (profile->n_loaders > 0 || boot_is_set(profile->shim)) &&
 	       (profile->kernel[0] != '\0' || profile->grub_script[0] != '\0');
 }
 
@@ -233,10 +234,11 @@ bool boot_choice_has_script(const struct boot_choice *choice, uint16_t arch)
 
 /* false: the profile has no chain for the architecture. */
 static bool loader_of_chain(const struct boot_source *source, const struct boot_choice *choice,
-	const char *arch, struct boot_loader *loader)
+	uint16_t number, struct boot_loader *loader)
 {
 	const Pxe__Profile *profile = choice->profile;
-	char problem[256];
+	char problem[256], buffer[32];
+	const char *arch = boot_arch_name(number, buffer);
 	size_t index = 0;
 	const char *path;
 
@@ -245,9 +247,12 @@ static bool loader_of_chain(const struct boot_source *source, const struct boot_
 	path = chain_next(profile, arch, &index);
 	if (path == NULL)
 		return false;
+	loader->chain = true;
+	if (profile->chain == PXE__CHAIN__CHAIN_SHIM && boot_is_set(profile->shim) &&
+		boot_secure_shim_has_grub(source, choice, number, problem, sizeof problem))
+		return loader_fill(choice, profile->shim, false, loader);
 	snprintf(loader->from, sizeof loader->from, "chain of profile %.63s", profile->name);
 	snprintf(loader->path, sizeof loader->path, "%s", path);
-	loader->chain = true;
 	while (!loader_check(source, loader->path, problem, sizeof problem)) {
 		path = chain_next(profile, arch, &index);
 		if (path == NULL)
@@ -258,8 +263,8 @@ static bool loader_of_chain(const struct boot_source *source, const struct boot_
 	return true;
 }
 
-/* Firmware that has come by HTTP, where the chain has GRUB. Distributions sign a GRUB without HTTP,
- * and it finds no network after UEFI HTTP Boot: it would end at its prompt. */
+/* Firmware that has come by HTTP, where the chain has GRUB. Older signed builds find no network
+ * after UEFI HTTP Boot, and stop at their prompt. */
 static bool is_grub_by_http(const struct boot_choice *choice, uint16_t arch, const char *name)
 {
 	size_t index = 0;
@@ -292,9 +297,11 @@ static bool loader_of_rpi(const struct boot_source *source, const struct boot_ch
 	return false;
 }
 
-static const char *loader_of_cluster(const struct boot_choice *choice, uint16_t arch,
-	const char *name, struct boot_loader *loader)
+static const char *loader_of_cluster(const struct boot_source *source,
+	const struct boot_choice *choice, uint16_t arch, const char *name,
+	struct boot_loader *loader)
 {
+	const struct boot_secure_ipxe *signed_ipxe;
 	const char *path = NULL;
 
 	if (choice->settings != NULL) {
@@ -303,7 +310,8 @@ static const char *loader_of_cluster(const struct boot_choice *choice, uint16_t 
 	}
 	for (size_t i = 0; path == NULL && i < ARRAY_COUNT(loader_builtin); i++) {
 		if (strcmp(dhcp4_arch_name(loader_builtin[i].arch), name) == 0) {
-			path = loader_builtin[i].path;
+			signed_ipxe = boot_secure_ipxe(source, arch);
+			path = signed_ipxe != NULL ? signed_ipxe->shim : loader_builtin[i].path;
 			snprintf(loader->from, sizeof loader->from, "built in");
 		}
 	}
@@ -316,23 +324,25 @@ bool boot_loader_find(const struct boot_source *source, const struct boot_choice
 	uint16_t known = arch == UINT16_MAX ? DHCP4_ARCH_BIOS : arch;
 	char buffer[32];
 	const char *name = boot_arch_name(known, buffer), *path;
-	bool by_ipxe = is_grub_by_http(choice, known, name);
+	bool by_http = is_grub_by_http(choice, known, name);
+	bool by_ipxe = by_http && choice->profile->chain != PXE__CHAIN__CHAIN_SHIM;
 
 	memset(ret_loader, 0, sizeof *ret_loader);
 	if (loader_own(choice, known, ret_loader) ||
 		loader_of_rpi(source, choice, known, ret_loader) ||
-		(!by_ipxe && loader_of_chain(source, choice, name, ret_loader))) {
+		(!by_ipxe && loader_of_chain(source, choice, known, ret_loader))) {
 		if (!ret_loader->remote &&
 			!loader_check(source, ret_loader->path, ret_problem, problem_bytes))
 			return false;
+		if (by_http && ret_loader->chain &&
+			!boot_secure_grub_has_http(source, choice, ret_loader->path, known,
+				ret_problem, problem_bytes)) {
+			memset(ret_loader, 0, sizeof *ret_loader);
+			return false;
+		}
 		loader_pin(source, known, ret_loader);
 		return true;
 	}
-	if (by_ipxe && choice->profile->chain == PXE__CHAIN__CHAIN_SHIM)
-		return error_set(false, ret_problem, problem_bytes,
-			"shim's GRUB has no network after UEFI HTTP Boot: boot the machine by "
-			"PXE, or disable Secure Boot and run pxectl profile set %.63s --chain ipxe",
-			choice->profile_name);
 	/* Without kernel and script the iPXE chain leads nowhere. */
 	if (choice->profile != NULL && !choice->local && !by_ipxe &&
 		!boot_choice_has_script(choice, known))
@@ -340,7 +350,7 @@ bool boot_loader_find(const struct boot_source *source, const struct boot_choice
 			"profile %.63s has no boot loader for %s: pxectl profile set %.63s "
 			"--loader %s=PATH",
 			choice->profile_name, name, choice->profile_name, name);
-	path = loader_of_cluster(choice, known, name, ret_loader);
+	path = loader_of_cluster(source, choice, known, name, ret_loader);
 	if (path == NULL || strlen(path) >= sizeof ret_loader->path)
 		return error_set(false, ret_problem, problem_bytes,
 			"there is no built-in boot loader for %s: add one with pxectl profile set "

@@ -18,6 +18,13 @@
 /* Runs the program that was fetched last. Its failure is not a failure of the node. */
 #define BOOT_SCRIPT_RUN "boot ||\n" BOOT_SCRIPT_EXIT "\n"
 
+/* For the console. */
+#define BOOT_SCRIPT_REFUSED                                                                        \
+	"The kernel did not start: Secure Boot refused it, or it is not bootable"
+/* Why a one-time boot has failed, as scripts report it: words of a URL's query. */
+#define BOOT_SCRIPT_NOT_LOADED  "the+boot+loader+could+not+load+the+files"
+#define BOOT_SCRIPT_NOT_STARTED "the+kernel+did+not+start:+refused+by+Secure+Boot+or+not+bootable"
+
 /* A script that is being written. */
 struct boot_script_work {
 	const struct boot_source *source;
@@ -50,6 +57,12 @@ void boot_script_node_url(
 	const struct boot_script_work *script, size_t index, bool secure, struct strbuf *out);
 void boot_script_next(const struct boot_script_work *script, size_t index, struct strbuf *out);
 void boot_script_rounds_end(const struct boot_script_work *script, struct strbuf *out);
+/* The path at which a one-time boot reports, "/phone-home/..."; NULL for any other boot. A script
+ * that leaves for the next boot device must report a failure there first. Otherwise the disk's old
+ * system requests an address, and that ends the boot as a success. */
+const char *boot_script_report_path(const struct boot_script_work *script);
+/* Reports the failure of a one-time boot to the first node that answers; continues at ":giveup". */
+void boot_script_fail(const struct boot_script_work *script, const char *why, struct strbuf *out);
 /* ":giveup": the way to the next boot device. */
 void boot_script_giveup(struct strbuf *out);
 

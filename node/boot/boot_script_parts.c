@@ -74,16 +74,38 @@ void boot_script_rounds_begin(const struct boot_script_work *script, struct strb
 	strbuf_add(out, ":start\n");
 }
 
+const char *boot_script_report_path(const struct boot_script_work *script)
+{
+	return script->choice.is_once ? strstr(script->vars.phone_home, "/phone-home/") : NULL;
+}
+
+void boot_script_fail(const struct boot_script_work *script, const char *why, struct strbuf *out)
+{
+	const char *path = boot_script_report_path(script);
+
+	for (size_t i = 0; path != NULL && i < script->base_url_count; i++) {
+		strbuf_printf(out, "imgfetch --timeout %d ", BOOT_SCRIPT_STALL_MS);
+		boot_script_node_url(script, i, script->by_https, out);
+		strbuf_printf(out, "%s?status=failed&text=%s && goto giveup ||\n", path, why);
+	}
+	strbuf_add(out, "goto giveup\n");
+}
+
 void boot_script_rounds_end(const struct boot_script_work *script, struct strbuf *out)
 {
+	bool reports = boot_script_report_path(script) != NULL;
+
 	strbuf_add(out, ":failed\necho Could not boot from");
 	for (size_t i = 0; i < script->base_url_count; i++) {
 		strbuf_add_char(out, ' ');
 		boot_script_node_url(script, i, script->by_https, out);
 	}
-	strbuf_printf(out,
-		"\ninc round\niseq ${round} %d && goto giveup ||\nsleep %d\ngoto start\n",
-		SCRIPT_ROUNDS, SCRIPT_PAUSE_S);
+	strbuf_printf(out, "\ninc round\niseq ${round} %d && goto %s ||\nsleep %d\ngoto start\n",
+		SCRIPT_ROUNDS, reports ? "report" : "giveup", SCRIPT_PAUSE_S);
+	if (reports) {
+		strbuf_add(out, ":report\n");
+		boot_script_fail(script, BOOT_SCRIPT_NOT_LOADED, out);
+	}
 	boot_script_giveup(out);
 }
 

@@ -473,12 +473,18 @@ static bool find_setting(void *ctx, const char *name, struct template_place plac
 	return held->name[0] == '\0';
 }
 
+/* The levels that may add kernel arguments. A unified kernel image takes none. */
+static size_t more_args_count(const struct boot_vars *vars)
+{
+	return vars->choice->profile->uki ? 0 : vars->levels.count;
+}
+
 int boot_vars_check_args(const struct boot_vars *vars, char *ret_error, size_t error_bytes)
 {
 	struct held held = {.vars = vars};
 
 	template_each_name(vars->choice->profile->args, find_setting, &held);
-	for (size_t i = 0; held.name[0] == '\0' && i < vars->levels.count; i++) {
+	for (size_t i = 0; held.name[0] == '\0' && i < more_args_count(vars); i++) {
 		const char *more = vars->levels.level[i].more_args;
 		template_each_name(more != NULL ? more : "", find_setting, &held);
 	}
@@ -498,7 +504,7 @@ int boot_vars_render_args(
 
 	if (boot_is_set(vars->choice->profile->args))
 		strbuf_add(&all, vars->choice->profile->args);
-	for (size_t i = 0; i < vars->levels.count; i++)
+	for (size_t i = 0; i < more_args_count(vars); i++)
 		if (boot_is_set(vars->levels.level[i].more_args))
 			strbuf_item(&all, " ", "%s", vars->levels.level[i].more_args);
 	char *text = strbuf_take(&all);

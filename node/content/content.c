@@ -1,7 +1,9 @@
 #include "node/content/content.h"
 
+#include "node/boot/boot_secure.h"
 #include "node/boot/boot_service.h"
 #include "node/content/content_cache.h"
+#include "node/content/content_grubs.h"
 #include "node/content/content_impl.h"
 #include "node/content/content_path.h"
 #include "proto/base/mem.h"
@@ -27,6 +29,7 @@ int content_source_open(
 	source->config = *config;
 	source->cache = content_cache_new();
 	source->hot = content_hot_new(CONTENT_HOT_ALL_BYTES);
+	source->grubs = content_grubs_new(config->blobs);
 	source->proof = content_proof_new();
 	source->settings = content_config_new(config->kv);
 	blob_set_repair(blob_store_share(config->blobs), content_repair, source);
@@ -41,11 +44,17 @@ void content_source_close(struct content_source *source)
 		blob_store_close(source->config.blobs);
 		content_cache_free(source->cache);
 		content_hot_free(source->hot);
+		content_grubs_free(source->grubs);
 		content_proof_free(source->proof);
 		content_config_free(source->settings);
 		pthread_mutex_destroy(&source->nodes_lock);
 		free(source);
 	}
+}
+
+const struct boot_grub_reader *content_source_grubs(const struct content_source *source)
+{
+	return source != NULL ? source->grubs : NULL;
 }
 
 void content_fini(struct content *content)
@@ -98,6 +107,9 @@ static bool begins_boot(const struct content_request *request, const struct cont
 		return choice->once->state == PXE__ONCE_STATE__ONCE_ARMED ||
 		       dhcp4_arch_is_http(boot->client.arch);
 	}
+	/* Secure Boot may still refuse a shim or its GRUB, and the boot must stay armed then. */
+	if (content_boot_has_chain(boot))
+		return false;
 	if (stage == PXE__BOOT_STAGE__STAGE_LOADER)
 		return content_boot_is_own(boot);
 	return request->by_tftp && choice->is_once &&
@@ -217,6 +229,26 @@ static int open_beside(struct content_source *source, struct content_kv *state,
 	return open_file(source, state, request, &path, content);
 }
 
+/* iPXE's shim asks for "/ipxe.efi" if the firmware does not give it its own file name (FIELD 63).
+ * Without a quorum the machine's architecture may not be recorded; x64 is the likely one. */
+static int open_signed_ipxe(struct content_source *source, struct content_kv *state,
+	const struct content_request *request, struct content *content)
+{
+	const struct boot_secure_ipxe *signed_ipxe;
+	char name[CONTENT_PATH_MAX];
+	struct content_path path;
+	struct content_boot boot;
+
+	if (content_path_normalise(request->path, name) != 0 || strcasecmp(name, "ipxe.efi") != 0)
+		return -ENOENT;
+	content_boot_init(&boot, source, state, request, NULL);
+	signed_ipxe = boot_secure_ipxe(&boot.source,
+		boot.client.arch != UINT16_MAX ? boot.client.arch : DHCP4_ARCH_UEFI_X64);
+	if (signed_ipxe == NULL || content_path_parse(signed_ipxe->ipxe, &path) != 0)
+		return -ENOENT;
+	return open_file(source, state, request, &path, content);
+}
+
 static int open_named(struct content_source *source, struct content_kv *state,
 	const struct content_request *request, const struct content_path *path,
 	struct content *content)
@@ -254,15 +286,19 @@ static int open_pinned_below(struct content_source *source, struct content_kv *s
 	return -ENOENT;
 }
 
-/* In the directory of one of the profile's own loaders, or below it. */
+/* In the directory of `program`, or below it. */
+static bool is_beside(const char *program, const char *file)
+{
+	return strncasecmp(file, program, (size_t)(basename(program) - program)) == 0;
+}
+
+/* Beside the profile's shim or one of its own loaders. */
 static bool is_beside_loader(const Pxe__Profile *profile, const char *file)
 {
-	for (size_t i = 0; i < profile->n_loaders; i++) {
-		const char *path = profile->loaders[i]->path, *slash = strrchr(path, '/');
-		if (slash == NULL || strncasecmp(file, path, (size_t)(slash + 1 - path)) == 0)
+	for (size_t i = 0; i < profile->n_loaders; i++)
+		if (is_beside(profile->loaders[i]->path, file))
 			return true;
-	}
-	return false;
+	return boot_is_set(profile->shim) && is_beside(profile->shim, file);
 }
 
 /* Does the GRUB of a medium whose own shim was started ask for its configuration? It looks beside
@@ -300,6 +336,8 @@ static int open_any(struct content_source *source, struct content_kv *state,
 		err = open_pinned_below(source, state, request, &path, content);
 	if (err == -ENOENT && path.kind == CONTENT_NAME_FILE)
 		err = open_beside(source, state, request, content);
+	if (err == -ENOENT && path.kind == CONTENT_NAME_FILE)
+		err = open_signed_ipxe(source, state, request, content);
 	if (err == -ENOENT && content_path_parse_made(request->path, &path) == 0)
 		err = open_named(source, state, request, &path, content);
 	return err;

@@ -15,10 +15,12 @@
  *   @cpio/PROFILE/t/MAC/TEMPLATE=NAME   that template as /NAME in a cpio archive;
  *                         @text/PROFILE/t/MAC/TEMPLATE: without the archive (boot_initrd.h)
  *   blob/SHA256[/NAME]    a file by its hash (nodes fetch from each other); NAME tells its type
- *   phone-home/MAC        HTTP: the booted system reports; answered with "ok"
+ *   phone-home/MAC        HTTP: the booted system reports; answered with "ok". With "boot/QUERY/" in
+ *                         front, a boot loader reports a failure, also by TFTP
  *   PATH, SERIAL/PATH     a file of the image that the asking machine boots by its host, subnet or
  *                         the cluster (FIELD 58), when there is nothing of that name else; SERIAL
  *                         are the 8 digits of a Raspberry Pi
+ *   ipxe.efi              failing that, the signed iPXE of the asking machine's architecture
  *   .../IMAGE@DIGEST/PATH as without the folders in front, which U-Boot puts there
  *
  * A file of an image comes before what is made under its name, except the grub.cfg of a medium
@@ -53,6 +55,7 @@
 
 #define CONTENT_BODY_MAX 4096 /* bytes of a POST that are read */
 
+struct boot_grub_reader;
 struct content_source;
 
 struct content_source_config {
@@ -126,6 +129,8 @@ struct content {
 int content_source_open(
 	const struct content_source_config *config, struct content_source **ret_source);
 void content_source_close(struct content_source *source);
+/* For other boot decisions on this node; valid until the source is closed. NULL if `source` is. */
+const struct boot_grub_reader *content_source_grubs(const struct content_source *source);
 /* 0; -ENOENT: no such thing; -EINVAL: a path that tries to leave the tree or is malformed; -EIO:
  * published, but nobody that we know of can give it now. Any thread. On failure there is nothing to
  * fini. */

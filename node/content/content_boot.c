@@ -124,7 +124,8 @@ void content_boot_init(struct content_boot *boot, struct content_source *source,
 	boot->request = request;
 	boot->query = path->query[0] != '\0' ? path->query : request->query;
 	content_kv_boot_source(state, source->config.self, &boot->source);
-	boot->source.lists = (struct boot_lists){version_list_has, source->config.blobs};
+	boot->source.lists =
+		(struct boot_lists){version_list_has, source->config.blobs, source->grubs};
 	client->is_pxe = client->is_ipxe = true;
 	client->arch = UINT16_MAX;
 	client->ip = client->subnet_ip = path->ip != 0 ? path->ip : request->client_ip;
@@ -234,6 +235,16 @@ bool content_boot_is_own(const struct content_boot *boot)
 	       loader.own &&
 	       (!boot_is_ipxe_file(loader.path) ||
 		       !boot_choice_has_script(&boot->choice, boot->client.arch));
+}
+
+bool content_boot_has_chain(const struct content_boot *boot)
+{
+	char problem[256];
+	struct boot_loader loader;
+
+	return boot_loader_find(&boot->source, &boot->choice, boot->client.arch, &loader, problem,
+		       sizeof problem) &&
+	       loader.chain;
 }
 
 /* ---- claims */

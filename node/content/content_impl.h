@@ -15,6 +15,7 @@ struct content_source {
 	struct content_source_config config;
 	struct content_cache *cache;
 	struct content_hot *hot;
+	struct boot_grub_reader *grubs;
 	struct content_proof *proof;
 	struct content_config *settings;
 	pthread_mutex_t nodes_lock; /* of the next two */
@@ -103,6 +104,8 @@ bool content_boot_is_iso(const struct content_boot *boot, const char *image, con
 /* Is the machine's first program the profile's own, so that perhaps nothing else is asked for that
  * would claim the boot? iPXE asks for its script, if there is one. */
 bool content_boot_is_own(const struct content_boot *boot);
+/* Is its first program one of a chain, whose request for a configuration will claim the boot? */
+bool content_boot_has_chain(const struct content_boot *boot);
 /* The boot begins with what is asked for. 0: go on, or `content` says CONTENT_CLAIM. -EIO: it was
  * tried, and could not be claimed. */
 int content_boot_claim(struct content_boot *boot, struct content *content);

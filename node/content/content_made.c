@@ -336,13 +336,15 @@ int content_open_phone_home(struct content_source *source, struct content_kv *st
 	const struct content_request *request, const struct content_path *path,
 	struct content *content)
 {
+	struct content_request report = *request;
 	struct content_boot boot;
 
 	content_boot_init(&boot, source, state, request, path);
+	report.query = boot.query;
 	choose_for_system(source, &boot);
 	content_boot_name(&boot, content);
 	set_text(content, mem_strdup("ok\n"), PXE__BOOT_STAGE__STAGE_NONE);
 	content->phone_home = true;
-	content_report_read(request, content);
+	content_report_read(&report, content);
 	return 0;
 }

@@ -87,8 +87,11 @@ static bool parse_script(const char *text, struct content_path *path)
 	       parse_mac(name, bytes - 5, path);
 }
 
+/* "boot/a=b&c=d/" may stand in front. */
 static bool parse_phone_home(const char *text, struct content_path *path)
 {
+	if (strncasecmp(text, "boot/", 5) == 0 && parse_query(text + 5, path) != text + 5)
+		text += 5 + strlen(path->query) + 1;
 	path->kind = CONTENT_NAME_PHONE_HOME;
 	return strncasecmp(text, "phone-home/", 11) == 0 &&
 	       parse_mac(text + 11, strlen(text + 11), path);

@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 /* `bytes` from `at` on; heap. */
@@ -145,7 +146,7 @@ static int search_prefix(int fd, uint64_t bytes, const char *prefix, struct mani
 }
 
 /* Tries each letter in both cases, but only behind a prefix that some file has. */
-static int search_folded(int fd, uint64_t bytes, const char *path, uint64_t *ret_bytes)
+static int search_folded(int fd, uint64_t bytes, const char *path, struct manifest_file *ret_file)
 {
 	char prefix[MANIFEST_PATH_MAX + 1] = "";
 	size_t length = strlen(path), depth = 0, count = 0;
@@ -168,38 +169,76 @@ static int search_folded(int fd, uint64_t bytes, const char *path, uint64_t *ret
 		if (found < 0)
 			return found;
 		if (found == 1 && depth == length && file.path_bytes == length) {
-			*ret_bytes = file.bytes;
+			*ret_file = file;
 			count++;
 		}
 	}
 	return count == 1;
 }
 
-static int search(int fd, uint64_t bytes, const char *path, uint64_t *ret_bytes)
+static int search(int fd, uint64_t bytes, const char *path, struct manifest_file *ret_file)
 {
 	struct manifest_file file;
 	int found = search_prefix(fd, bytes, path, &file);
 
 	if (found == 1 && strcmp(file.path, path) == 0) {
-		*ret_bytes = file.bytes;
+		*ret_file = file;
 		return 1;
 	}
-	return found < 0 ? found : search_folded(fd, bytes, path, ret_bytes);
+	return found < 0 ? found : search_folded(fd, bytes, path, ret_file);
 }
 
-int version_list_has(
-	void *blobs, const Pxe__ImageVersion *version, const char *path, uint64_t *ret_bytes)
+static int search_record(
+	const Pxe__ImageVersion *version, const char *path, struct manifest_file *ret_file)
+{
+	size_t folded = 0;
+
+	for (size_t i = 0; i < version->n_files; i++) {
+		const Pxe__ImageFile *file = version->files[i];
+
+		if (strcasecmp(file->path, path) != 0 ||
+			file->sha256.len != sizeof ret_file->sha256)
+			continue;
+		*ret_file = (struct manifest_file){.bytes = file->bytes};
+		memcpy(ret_file->sha256, file->sha256.data, sizeof ret_file->sha256);
+		if (strcmp(file->path, path) == 0)
+			return 1;
+		folded++;
+	}
+	return folded == 1;
+}
+
+static int search_blob(struct blob_store *blobs, const Pxe__ImageVersion *version, const char *path,
+	struct manifest_file *ret_file)
 {
 	uint64_t actual;
 	int fd = blob_open(blobs, version->digest.data, &actual), result;
 
 	if (fd < 0)
 		return fd == -ENOENT ? -ENOENT : -EIO;
-	result = actual == version->list_bytes ? search(fd, actual, path, ret_bytes) : -EIO;
+	result = actual == version->list_bytes ? search(fd, actual, path, ret_file) : -EIO;
 	close(fd);
 	if (result == -EIO)
 		blob_suspect(blobs, version->digest.data);
 	return result;
+}
+
+int version_list_has(
+	void *blobs, const Pxe__ImageVersion *version, const char *path, uint64_t *ret_bytes)
+{
+	struct manifest_file file;
+	int result = search_blob(blobs, version, path, &file);
+
+	if (result == 1)
+		*ret_bytes = file.bytes;
+	return result;
+}
+
+int version_list_find(struct blob_store *blobs, const Pxe__ImageVersion *version, const char *path,
+	struct manifest_file *ret_file)
+{
+	return version->list_files == 0 ? search_record(version, path, ret_file)
+					: search_blob(blobs, version, path, ret_file);
 }
 
 int version_list_fill(struct blob_store *blobs, Pxe__ImageVersion *version)

@@ -26,6 +26,9 @@ int version_list_read_part(struct blob_store *blobs, const Pxe__ImageVersion *ve
  * `blobs` is a struct blob_store, for struct boot_lists. */
 int version_list_has(
 	void *blobs, const Pxe__ImageVersion *version, const char *path, uint64_t *ret_bytes);
+/* The same with the file's size and hash, and also for a version whose record lists its files. */
+int version_list_find(struct blob_store *blobs, const Pxe__ImageVersion *version, const char *path,
+	struct manifest_file *ret_file);
 /* Into version->files, unless they are there; `version` is the caller's own. As above, or -EINVAL:
  * the blob is no list of this version. */
 int version_list_fill(struct blob_store *blobs, Pxe__ImageVersion *version);

@@ -108,6 +108,19 @@ static void start_job(struct tftp_server *server, const struct tftp_arrival *arr
 		count(server, TFTP_COUNT_LIMITED); /* no socket or memory; the client retries */
 }
 
+/* GRUB reports a kernel that did not start. Other reports count only by HTTP. */
+static void post_failure(struct tftp_server *server, const struct tftp_arrival *arrival,
+	const struct content *content)
+{
+	struct event event =
+		content_event(content, PXE__EVENT_KIND__EVENT_PHONE_HOME, arrival->client_ip);
+
+	event.failed = true;
+	snprintf(event.text, sizeof event.text, "%s", content->report);
+	if (server->jobs.on_event != NULL)
+		server->jobs.on_event(server->jobs.ctx, &event);
+}
+
 static void serve_content(struct tftp_server *server, const struct tftp_arrival *arrival,
 	const char *name, const struct tftp_packet *packet, const struct content *content)
 {
@@ -133,6 +146,8 @@ static void serve_content(struct tftp_server *server, const struct tftp_arrival 
 		reply_error(arrival, TFTP_EUNDEF, text);
 		return;
 	}
+	if (content->phone_home && content->failed)
+		post_failure(server, arrival, content);
 	int status =
 		tftp_file_open(&server->jobs.files, content, packet->mode == TFTP_NETASCII, &file);
 	if (status == 0) {

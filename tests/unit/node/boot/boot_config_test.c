@@ -139,9 +139,15 @@ static void expect_no_part(enum loader loader, const char *part)
 
 #define HEAD "# host n01, profile debian12 from host n01\n"
 #define NODES                                                                                      \
-	"if regexp '^http' \"$root\"; then\n"                                                      \
+	"if regexp '^https' \"$root\"; then\n"                                                     \
+	"  set node0=\"($root)\"\n"                                                                \
+	"  set node1=\"($root)\"\n"                                                                \
+	"elif regexp '^http' \"$root\"; then\n"                                                    \
 	"  set node0=\"(http,10.0.0.1,8080)\"\n"                                                   \
 	"  set node1=\"(http,10.0.0.2)\"\n"                                                        \
+	"  if [ \"$grub_netfs_type\" = efi ]; then\n"                                              \
+	"    set node0=\"($root)\"\n"                                                              \
+	"  fi\n"                                                                                   \
 	"else\n"                                                                                   \
 	"  set node0=\"(tftp,10.0.0.1)\"\n"                                                        \
 	"  set node1=\"(tftp,10.0.0.2)\"\n"                                                        \
@@ -177,15 +183,21 @@ static void test_grub_boots_the_pinned_version_from_every_node(void **state)
 		"  if linux \"$node0\"/debian12@9f86d081884c7d65/'linux' 'console=ttyS0' "
 		"'url=http://10.0.0.1:8080/t/52-54-00-aa-00-01'; then\n"
 		"    set pxe_from=0\n"
+		"  elif [ \"$?\" = 45 ]; then\n"
+		"    set pxe_from=refused\n"
 		"  elif linux \"$node1\"/debian12@9f86d081884c7d65/'linux' 'console=ttyS0' "
 		"'url=http://10.0.0.2/t/52-54-00-aa-00-01'; then\n"
 		"    set pxe_from=1\n"
+		"  elif [ \"$?\" = 45 ]; then\n"
+		"    set pxe_from=refused\n"
 		"  fi\n"
 		"fi\n"
 		"if [ \"$pxe_from\" = 0 ]; then\n"
 		"  for node in \"$node0\" \"$node1\"; do\n"
 		"    if initrd \"$node\"/debian12@9f86d081884c7d65/'initrd.img'; then\n"
 		"      boot\n"
+		"      set pxe_from=refused\n"
+		"      break\n"
 		"    fi\n"
 		"  done\n"
 		"fi\n"
@@ -193,13 +205,22 @@ static void test_grub_boots_the_pinned_version_from_every_node(void **state)
 		"  for node in \"$node1\" \"$node0\"; do\n"
 		"    if initrd \"$node\"/debian12@9f86d081884c7d65/'initrd.img'; then\n"
 		"      boot\n"
+		"      set pxe_from=refused\n"
+		"      break\n"
 		"    fi\n"
 		"  done\n"
+		"fi\n"
+		"if [ \"$pxe_from\" = refused ]; then\n"
+		"  break\n"
 		"fi\n"
 		"echo 'Could not load the kernel and initrd from any node. Trying again.'\n"
 		"sleep 5\n"
 		"done\n"
-		"echo 'Network boot: could not load the kernel and initrd from any node'\n"
+		"if [ \"$pxe_from\" = refused ]; then\n"
+		"  echo 'The kernel did not start: Secure Boot refused it, or it is not bootable'\n"
+		"else\n"
+		"  echo 'Network boot: could not load the kernel and initrd from any node'\n"
+		"fi\n"
 		"sleep 5\n" LOCAL);
 }
 
@@ -233,7 +254,8 @@ static void test_grub_passes_on_what_its_shell_would_change(void **state)
 	profile.n_initrd = 0;
 	expect_no_part(GRUB, "if initrd ");
 	expect_part(GRUB, 1,
-		"fi\nif [ \"$pxe_from\" != none ]; then\n  boot\nfi\necho 'Could not load");
+		"fi\nif [ \"$pxe_from\" != none -a \"$pxe_from\" != refused ]; then\n  boot\n"
+		"  set pxe_from=refused\nfi\n");
 }
 
 static void test_grub_says_which_arguments_it_cannot_pass_on(void **state)

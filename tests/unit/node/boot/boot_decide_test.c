@@ -357,9 +357,9 @@ static void test_uefi_http_boot_does_not_end_at_grubs_prompt(void **state)
 	expect_decision("01 uefi-x64 ipxe", "loader grub/grubx64.efi");
 	p->chain = PXE__CHAIN__CHAIN_SHIM;
 	expect_decision("01 uefi-x64-http http",
-		"none shim's GRUB has no network after UEFI HTTP Boot: boot the machine "
-		"by PXE, or disable Secure Boot and run pxectl profile set chained "
-		"--chain ipxe");
+		"none shim's GRUB has no network after UEFI HTTP Boot before version 2.12, and its "
+		"version is unknown on this node: boot by PXE, or use signed iPXE and run pxectl "
+		"profile set chained --chain ipxe");
 	p->loaders = vendor_loaders; /* the operator knows better */
 	p->n_loaders = 3;
 	expect_decision("01 uefi-x64-http http", "http http://10.0.0.1/debian12/shimx64.efi");
@@ -477,7 +477,7 @@ static void test_script_tries_every_node(void **state)
 		"set base ${node0}\n"
 		"initrd --timeout 4000 --name initrd.img "
 		"${base}/debian12@9f86d081884c7d65/boot/initrd.img || goto try1\n"
-		"boot || goto failed\n"
+		"boot || goto refused\n"
 		"exit 1\n"
 		":try1\n"
 		"set base ${node1}\n"
@@ -488,8 +488,11 @@ static void test_script_tries_every_node(void **state)
 		"set base ${node1}\n"
 		"initrd --timeout 4000 --name initrd.img "
 		"${base}/debian12@9f86d081884c7d65/boot/initrd.img || goto failed\n"
-		"boot || goto failed\n"
+		"boot || goto refused\n"
 		"exit 1\n"
+		":refused\n"
+		"echo The kernel did not start: Secure Boot refused it, or it is not bootable\n"
+		"goto giveup\n"
 		":failed\n"
 		"echo Could not boot from http://10.0.0.1:8080 http://10.0.0.2:8080\n"
 		"inc round\n"
@@ -518,7 +521,7 @@ static void test_with_a_service_address_an_initrd_that_fails_is_fetched_alone(vo
 		"set base ${node0}\n"
 		"initrd --timeout 4000 --name initrd.img "
 		"${base}/debian12@9f86d081884c7d65/boot/initrd.img || goto try1i0\n"
-		"boot || goto failed\n"
+		"boot || goto refused\n"
 		"exit 1\n"
 		":try1\n"
 		"set base ${node1}\n");
@@ -527,9 +530,9 @@ static void test_with_a_service_address_an_initrd_that_fails_is_fetched_alone(vo
 		"set base ${node1}\n"
 		"initrd --timeout 4000 --name initrd.img "
 		"${base}/debian12@9f86d081884c7d65/boot/initrd.img || goto failed\n"
-		"boot || goto failed\n"
+		"boot || goto refused\n"
 		"exit 1\n"
-		":failed\n");
+		":refused\n");
 }
 
 static void test_script_carries_nothing_hostile(void **state)
@@ -563,8 +566,11 @@ static void test_script_carries_nothing_hostile(void **state)
 		"set base ${node0}\n"
 		"initrd --timeout 4000 --name rescue_firmware.cpio "
 		"${base}/debian12@9f86d081884c7d65/rescue%20firmware.cpio || goto failed\n"
-		"boot || goto failed\n"
+		"boot || goto refused\n"
 		"exit 1\n"
+		":refused\n"
+		"echo The kernel did not start: Secure Boot refused it, or it is not bootable\n"
+		"goto giveup\n"
 		":failed\n"
 		"echo Could not boot from http://10.0.0.1:8080\n"
 		"inc round\n"
