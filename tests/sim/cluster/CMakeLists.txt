@@ -12,6 +12,12 @@ add_test(NAME sim/cluster COMMAND cluster_sim --mode all --seeds 1-300 --keep-go
 set_tests_properties(sim/cluster PROPERTIES TIMEOUT 3600 LABELS sim)
 add_test(NAME sim/cluster/more_seeds COMMAND cluster_sim --mode all --seeds 301-3000 --keep-going)
 set_tests_properties(sim/cluster/more_seeds PROPERTIES TIMEOUT 3600 LABELS "sim;full")
+foreach(mode secrets secrets6)
+  add_test(NAME sim/cluster/${mode} COMMAND cluster_sim --mode ${mode} --seeds 1-25 --keep-going)
+  set_tests_properties(sim/cluster/${mode} PROPERTIES TIMEOUT 3600 LABELS sim)
+  add_test(NAME sim/cluster/more_${mode} COMMAND cluster_sim --mode ${mode} --seeds 26-300 --keep-going)
+  set_tests_properties(sim/cluster/more_${mode} PROPERTIES TIMEOUT 3600 LABELS "sim;full")
+endforeach()
 
 # Each scenario is a test: what is done to a cluster, and what is to come of it, as text.
 file(GLOB scenarios CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/scenarios/*.txt)

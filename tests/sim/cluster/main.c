@@ -47,7 +47,9 @@ static void usage(void)
 		stderr);
 	for (unsigned i = 0; i < sim_mode_count(); i++)
 		fprintf(stderr, "%s ", sim_mode_name(i));
-	fputs("\nWithout a mode, seed N runs in mode N modulo their number.\n", stderr);
+	fputs("\nWithout a mode, seed N runs in mode N modulo their number; secrets and "
+	      "secrets6 run only if named.\n",
+		stderr);
 	exit(64);
 }
 
@@ -189,7 +191,7 @@ static bool run_seed(
 	struct sim *sim, const struct arguments *arguments, uint64_t seed, struct sums *sums)
 {
 	bool all = arguments->mode == sim_mode_count();
-	unsigned mode = all ? (unsigned)(seed % sim_mode_count()) : arguments->mode;
+	unsigned mode = all ? (unsigned)(seed % sim_mode_turns()) : arguments->mode;
 
 	running_seed = seed;
 	enum sim_failure failure = sim_run(sim, mode, seed, arguments->verbose);

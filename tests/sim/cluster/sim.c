@@ -38,6 +38,7 @@ static void forget(struct sim *sim)
 	drop_events(sim);
 	sim_operator_reset(sim);
 	sim_boot_reset(sim);
+	sim_secret_reset(sim);
 	sim_offline_forget(sim);
 }
 
@@ -322,7 +323,7 @@ const char *sim_failure_name(enum sim_failure failure)
 		"lost lease [P2]", "promise shortened", "another address [P6]", "bad NAK [P4]",
 		"states differ", "merge conflict [R6]", "no answer [P3]", "stuck", "applied twice",
 		"alarm", "contract", "two holders", "service address not on one node",
-		"unexpected"};
+		"secret misdelivered [P9]", "unexpected"};
 
 	return failure < SIM_FAILURES ? name[failure] : "?";
 }

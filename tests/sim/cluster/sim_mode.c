@@ -302,8 +302,25 @@ static const struct mode modes[] = {
 			.segment_delay_ms = 10,
 			.drift_ppm = 200}},
 	{"suspend", 3, 5, 0, 6, 30, 500, 900, false, {LINKS}},
+	{"secrets", 2, 5, 1, 8, 16, 2000, 4000, false,
+		{.gap_ms = 700,
+			.crash = 8,
+			.power = 4,
+			.blackout = 1,
+			.pause = 3,
+			.partition = 6,
+			.oneway = 2,
+			.heal = 8,
+			.step_down = 2,
+			.recover = 2,
+			CLIENTS,
+			LINKS}},
 };
-#define MODES (sizeof modes / sizeof modes[0])
+/* A mode's number is part of its seed, so `secrets` and its twin are numbered after all others. */
+#define MODES   (sizeof modes / sizeof modes[0] - 1)
+#define SECRETS (2 * MODES - 1)
+
+static void run_secrets(struct sim *sim);
 
 /* Modes that follow a script of their own instead of drawing faults. */
 static const struct script {
@@ -313,6 +330,7 @@ static const struct script {
 } scripts[] = {
 	{"rack", sim_rack_options, sim_rack_run},
 	{"suspend", sim_suspend_options, sim_suspend_run},
+	{"secrets", sim_secret_options, run_secrets},
 };
 
 /* The IPv4 modes are followed by one with IPv6 for each of them, except `upgrade`: its feature level
@@ -321,6 +339,8 @@ static unsigned base_of(unsigned mode)
 {
 	if (mode < MODES)
 		return mode;
+	if (mode >= SECRETS)
+		return MODES;
 	unsigned base = 0;
 	for (unsigned left = mode - (unsigned)MODES; left > 0 || modes[base].chaos.version > 0;
 		base++)
@@ -328,20 +348,30 @@ static unsigned base_of(unsigned mode)
 	return base;
 }
 
+static bool has_ipv6(unsigned mode)
+{
+	return mode >= MODES && mode != SECRETS;
+}
+
 unsigned sim_mode_count(void)
 {
-	return 2 * MODES - 1;
+	return SECRETS + 2;
+}
+
+unsigned sim_mode_turns(void)
+{
+	return SECRETS;
 }
 
 const char *sim_mode_name(unsigned mode)
 {
-	static char names[2 * MODES][16];
+	static char names[SECRETS + 2][16];
 
 	if (mode >= sim_mode_count())
 		return "?";
 	if (names[mode][0] == '\0')
 		snprintf(names[mode], sizeof names[mode], "%s%s", modes[base_of(mode)].name,
-			mode < MODES ? "" : "6");
+			has_ipv6(mode) ? "6" : "");
 	return names[mode];
 }
 
@@ -431,7 +461,7 @@ void sim_mode_options(
 	const struct script *script = script_of(mode);
 	if (script != NULL)
 		script->options(sim, ret_options);
-	if (mode >= MODES)
+	if (has_ipv6(mode))
 		draw_ipv6(sim, ret_options);
 }
 
@@ -470,7 +500,15 @@ static void run_chaos(struct sim *sim)
 	while (sim->now_us < until_us) {
 		sim_run_until(sim, sim->now_us + 200 * SIM_MS);
 		replace_lost(sim);
+		if (sim->secrets != NULL)
+			sim_secret_act(sim);
 	}
+}
+
+static void run_secrets(struct sim *sim)
+{
+	sim_secret_setup(sim);
+	run_chaos(sim);
 }
 
 void sim_mode_run(struct sim *sim)

@@ -33,8 +33,8 @@ static void test_files(void **state)
 		{"initrd*16=a/#", NULL},
 		{"initrd*17=a/#", "initrd: 17 initrds: use at most 16"},
 		{"initrd=a initrd=a\\b", "initrd 1: initrd has a backslash: use '/'"},
-		{"chain=4", NULL},
-		{"chain=5", "chain: chain 5 of profile deb is not known: use ipxe, grub, shim, "
+		{"chain=5", NULL},
+		{"chain=6", "chain: chain 6 of profile deb is not known: use ipxe, grub, shim, "
 			    "pxelinux or default"},
 		{"vars*2{ name=a }", "vars 1: variable a of profile deb is given twice: keep one"},
 	};
