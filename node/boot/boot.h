@@ -18,6 +18,7 @@
 #ifndef NODE_BOOT_BOOT_H
 #define NODE_BOOT_BOOT_H
 
+#include "node/boot/boot_ticket.h"
 #include "proto/base/ip.h"
 #include "proto/msg/admin.pb-c.h"
 #include "proto/msg/records.pb-c.h"
@@ -105,6 +106,9 @@ struct boot_client {
 	const struct model_levels *levels;
 	char boot[24];   /* number of this boot, as Once.boot; "": not known */
 	uint64_t now_ms; /* cluster time, for one-shot boots */
+	/* Of its boot with secrets. "": it has none, or the result is not for the machine itself. */
+	char ticket[BOOT_TICKET_BYTES];
+	const char *ticket_refusal; /* why it gets no ticket; NULL: it was not refused */
 	/* Asks for more of a boot that began before: a one-shot boot that is claimed. */
 	bool goes_on;
 	/* Its booted system asks: a one-shot boot that ended because that came up is still its

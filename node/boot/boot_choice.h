@@ -107,6 +107,12 @@ bool boot_is_ipxe_file(const char *path);
 /* Armed or claimed. once: NULL is none. */
 bool boot_once_is_open(const Pxe__Once *once);
 
+/* Is the choice a one-time boot with secrets? */
+static inline bool boot_choice_has_secrets(const struct boot_choice *choice)
+{
+	return choice->is_once && choice->once->secrets;
+}
+
 /* Does the profile have a menu from which somebody has to choose? It may be NULL. */
 bool boot_profile_has_menu(const Pxe__Profile *profile);
 

@@ -11,6 +11,7 @@
 #include "proto/msg/once_text.h"
 #include "proto/rule/args.h"
 #include "proto/rule/derived_ip.h"
+#include "proto/template/template_names.h"
 #include "proto/wire/dhcp4_names.h"
 
 #include <assert.h>
@@ -236,9 +237,20 @@ static void explain_texts(Pxe__BootExplanation *explanation, const struct boot_s
 	snprintf(from, sizeof from, "profile %.63s", profile->name);
 	for (size_t i = 0; i < profile->n_templates; i++) {
 		const Pxe__Template *file = profile->templates[i];
+		if (rule_profile_seeds(profile, file->name)) {
+			boot_explain_line(explanation, "seed", from,
+				"/%s, %zu bytes before rendering", file->name, strlen(file->text));
+			continue;
+		}
 		boot_explain_line(explanation, "template", from,
 			"/t/%s/%s, %zu bytes before rendering", vars->mac_dash, file->name,
 			strlen(file->text));
+	}
+	if (rule_profile_uses_secrets(profile) && !boot_choice_has_secrets(choice)) {
+		boot_explain_line(explanation, "problem", from,
+			"the seed uses secrets, which only a one-time boot receives: pxectl boot "
+			"once HOST %s",
+			profile->name);
 	}
 	for (size_t i = 0; i < ARRAY_COUNT(texts); i++)
 		template_each_name(texts[i], explain_name, &used);
@@ -361,10 +373,17 @@ Pxe__BootExplanation *boot_explain(const struct boot_source *source,
 	return explanation;
 }
 
+static const char *hide_secret(void *ctx, const char *name)
+{
+	(void)ctx;
+	return template_name_secret(name) != NULL ? "(secret)" : NULL;
+}
+
 char *boot_explain_render(const struct boot_source *source, const struct boot_client *client,
 	const char *name, const char *const *base_urls, size_t base_url_count)
 {
 	struct boot_choice choice;
+	static const struct template_values hidden = {NULL, hide_secret};
 	struct boot_vars *vars;
 	char error[512], *text = NULL;
 
@@ -379,6 +398,7 @@ char *boot_explain_render(const struct boot_source *source, const struct boot_cl
 	boot_choose(source, client, &choice);
 	vars = mem_alloc(sizeof *vars);
 	boot_vars_init(vars, source, client, &choice, base_urls, base_url_count);
+	vars->fallback = &hidden;
 	for (size_t i = 0; choice.profile != NULL && i < choice.profile->n_templates; i++) {
 		const Pxe__Template *file = choice.profile->templates[i];
 		if (strcmp(file->name, name) == 0 && boot_vars_render(vars, name, file->text, &text,

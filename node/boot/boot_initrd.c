@@ -1,5 +1,6 @@
 #include "node/boot/boot_initrd.h"
 
+#include "node/boot/boot_seed.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
@@ -90,14 +91,15 @@ static bool loader_names(enum boot_initrd_loader loader, const struct initrd_ent
 
 /* The path names the profile, which may have been chosen from a loader's own menu. */
 static void add_template(struct boot_initrds *initrds, const struct boot_script_work *work,
-	const struct initrd_entry *entry, enum boot_initrd_loader loader)
+	const struct boot_initrd *initrd, enum boot_initrd_loader loader)
 {
+	const struct initrd_entry *entry = &initrd->entry;
 	const char *profile = work->choice.profile->name;
 	const char *mac = work->client->mac_bytes > 0 ? work->vars.mac_dash : "";
 	const char *slash = mac[0] != '\0' ? "/" : "";
 	struct boot_initrd_part *part;
 
-	if (loader_names(loader, entry)) {
+	if (loader_names(loader, entry) && !initrd_is_program(initrd->template->text)) {
 		part = part_add(initrds, entry->name, BOOT_INITRD_TEXT "/%s/t/%s%s%s", profile, mac,
 			slash, entry->path);
 		memcpy(part->name, entry->name, sizeof part->name);
@@ -147,8 +149,11 @@ struct boot_initrds *boot_initrds_new(const struct boot_script_work *work,
 	size_t count = profile->n_initrd < RULE_INITRDS_MAX ? profile->n_initrd : RULE_INITRDS_MAX;
 	struct boot_initrd initrd[RULE_INITRDS_MAX];
 	struct boot_initrds *initrds;
-	bool has_named = false;
+	bool has_seed = profile->n_seed > 0, has_named = has_seed;
+	char seed[BOOT_FILE_MAX];
 
+	if (has_seed && !boot_seed_check(work, ret_error, error_bytes))
+		return NULL;
 	for (size_t i = 0; i < count; i++) {
 		if (!boot_initrd_find(profile, i, image, &initrd[i], ret_error, error_bytes) ||
 			(initrd[i].template != NULL &&
@@ -160,14 +165,18 @@ struct boot_initrds *boot_initrds_new(const struct boot_script_work *work,
 	initrds->has_named = has_named;
 	for (size_t i = 0; i < count; i++) {
 		if (initrd[i].template != NULL) {
-			add_template(initrds, work, &initrd[i].entry, loader);
+			add_template(initrds, work, &initrd[i], loader);
 			continue;
 		}
 		add_file(initrds, image, &initrd[i], loader);
-		if (has_named && loader == BOOT_INITRD_IPXE && i + 1 < count) {
+		if (has_named && loader == BOOT_INITRD_IPXE && (i + 1 < count || has_seed)) {
 			part_add(initrds, "cpio-pad", BOOT_INITRD_PAD "/%s/%s", image->reference,
 				initrd[i].entry.path);
 		}
+	}
+	if (has_seed) {
+		boot_seed_path(work, NULL, seed);
+		part_add(initrds, "seed", "%s", seed);
 	}
 	labels_make_unique(initrds, boot_choice_kernel(&work->choice, work->client->arch));
 	return initrds;

@@ -52,13 +52,13 @@ struct boot_initrd_part {
 };
 
 struct boot_initrds {
-	struct boot_initrd_part part[3 * RULE_INITRDS_MAX];
+	struct boot_initrd_part part[3 * RULE_INITRDS_MAX + 1];
 	size_t count;
 	bool has_named;
 };
 
-/* All parts in their order; heap (free()). NULL, with a line in ret_error, if boot_initrd_find()
- * fails or a template cannot be rendered. */
+/* All parts in their order, and the seed last; heap (free()). NULL, with a line in ret_error, if
+ * boot_initrd_find() or boot_seed_check() fails or a template cannot be rendered. */
 struct boot_initrds *boot_initrds_new(const struct boot_script_work *work,
 	const struct boot_image *image, enum boot_initrd_loader loader, char *ret_error,
 	size_t error_bytes);

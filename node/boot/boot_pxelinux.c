@@ -94,9 +94,8 @@ static int check_uboot(const Pxe__Profile *profile, const struct boot_initrds *i
 {
 	if (initrds->has_named) {
 		return error_set(-EINVAL, ret_error, error_bytes,
-			"U-Boot loads only one initrd and cannot add the named files of profile "
-			"%.63s",
-			profile->name);
+			"U-Boot loads only one initrd and cannot add the %s of profile %.63s",
+			profile->n_seed > 0 ? "seed" : "named files", profile->name);
 	}
 	if (initrds->count > 1) {
 		return error_set(-EINVAL, ret_error, error_bytes,

@@ -69,6 +69,7 @@ static void fill_machine(struct boot_vars *vars, const struct boot_client *clien
 
 	text_hwaddr_format(client->mac, client->mac_bytes, vars->mac);
 	boot_url_mac(client, vars->mac_dash);
+	memcpy(vars->ticket, client->ticket, sizeof vars->ticket);
 	fill_addresses(vars, client);
 	if (host != NULL)
 		snprintf(vars->name, sizeof vars->name, "%s", host->name);
@@ -242,8 +243,9 @@ static void fill_urls(struct boot_vars *vars)
 		boot_url_path(&url, profile->iso);
 	}
 	if (vars->base_url[0] != '\0' && vars->mac[0] != '\0') {
-		snprintf(vars->phone_home, sizeof vars->phone_home, "%s/phone-home/%s",
-			vars->base_url, vars->mac_dash);
+		snprintf(vars->phone_home, sizeof vars->phone_home, "%s/phone-home/%s%s%s",
+			vars->base_url, vars->mac_dash, vars->ticket[0] != '\0' ? "/" : "",
+			vars->ticket);
 	}
 }
 
@@ -412,7 +414,10 @@ static void advise(const struct boot_vars *vars, const char *what,
 	const char *name = strstr(reason, "{{vars.");
 	size_t bytes = name != NULL ? strcspn(name + 7, "}") : 0;
 
-	if (name == NULL) {
+	if (strncmp(reason, "{{secret.", 9) == 0) {
+		snprintf(ret_error, error_bytes, "%s, line %u: %s: pxectl secret set %.*s", what,
+			place->line, reason, (int)strcspn(reason + 9, "}"), reason + 9);
+	} else if (name == NULL) {
 		snprintf(ret_error, error_bytes, "%s, line %u: %s", what, place->line, reason);
 	} else if (vars->choice->host != NULL) {
 		snprintf(ret_error, error_bytes,

@@ -39,7 +39,8 @@ struct boot_vars {
 	char dns[256];
 	char domain[256];
 	char subnet[64];
-	char phone_home[BOOT_VARS_URL_MAX + 64];
+	char phone_home[BOOT_VARS_URL_MAX + 64 + BOOT_TICKET_BYTES];
+	char ticket[BOOT_TICKET_BYTES];
 	char image[BOOT_REFERENCE_BYTES]; /* NAME@DIGITS */
 	char image_url[BOOT_VARS_URL_MAX + BOOT_REFERENCE_BYTES];
 	char iso_url[BOOT_VARS_URL_MAX + BOOT_REFERENCE_BYTES + BOOT_URL_PATH_BYTES];

@@ -26,6 +26,7 @@ int content_source_open(
 	assert(config != NULL && config->kv != NULL && config->blobs != NULL && ret_source != NULL);
 	source = mem_calloc(1, sizeof *source);
 	pthread_mutex_init(&source->nodes_lock, NULL);
+	pthread_mutex_init(&source->ticket_lock, NULL);
 	source->config = *config;
 	source->cache = content_cache_new();
 	source->hot = content_hot_new(CONTENT_HOT_ALL_BYTES);
@@ -48,6 +49,8 @@ void content_source_close(struct content_source *source)
 		content_proof_free(source->proof);
 		content_config_free(source->settings);
 		pthread_mutex_destroy(&source->nodes_lock);
+		pthread_mutex_destroy(&source->ticket_lock);
+		explicit_bzero(source->ticket_key, sizeof source->ticket_key);
 		free(source);
 	}
 }
@@ -62,6 +65,8 @@ void content_fini(struct content *content)
 	if (content->fd >= 0)
 		close(content->fd);
 	content_verifier_close(&content->verifier);
+	if (content->is_secret && content->text != NULL)
+		explicit_bzero(content->text, (size_t)content->bytes);
 	free(content->text);
 	relay_close(content->relay);
 	content_bytes_free(content->held);
@@ -76,7 +81,8 @@ struct event content_event(const struct content *content, Pxe__EventKind kind, i
 	struct event event = {.kind = kind,
 		.mac_bytes = content->mac_bytes,
 		.ip = client_ip,
-		.stage = content->stage};
+		.stage = content->stage,
+		.ticket = content->ticket};
 
 	memcpy(event.mac, content->mac, sizeof event.mac);
 	snprintf(event.host, sizeof event.host, "%s", content->host);
@@ -167,7 +173,7 @@ static int open_file(struct content_source *source, struct content_kv *state,
 		return err;
 	content->media_type = content_media_type(path->file);
 	err = name_client(source, state, request, path, content);
-	if (err != 0 || content->kind == CONTENT_CLAIM)
+	if (err != 0 || content->kind != CONTENT_FILE)
 		return err;
 	if (content_open_here(source, request->takes_bytes, content) == 0)
 		return 0;
@@ -262,6 +268,7 @@ static int open_named(struct content_source *source, struct content_kv *state,
 	case CONTENT_NAME_TEMPLATE:
 		return content_open_template(source, state, request, path, content);
 	case CONTENT_NAME_INITRD: return content_open_initrd(source, state, request, path, content);
+	case CONTENT_NAME_SEED: return content_open_seed(source, state, request, path, content);
 	case CONTENT_NAME_GRUB:
 	case CONTENT_NAME_PXELINUX:
 	case CONTENT_NAME_UBOOT: return content_open_config(source, state, request, path, content);

@@ -14,8 +14,10 @@
  *   @head/IMAGE/PATH=NAME a cpio header for that file as /NAME; @pad/IMAGE/PATH: padding behind it
  *   @cpio/PROFILE/t/MAC/TEMPLATE=NAME   that template as /NAME in a cpio archive;
  *                         @text/PROFILE/t/MAC/TEMPLATE: without the archive (boot_initrd.h)
+ *   @seed/PROFILE/MAC/TICKET[/NAME]     the profile's seed, or one file of it (boot_seed.h)
  *   blob/SHA256[/NAME]    a file by its hash (nodes fetch from each other); NAME tells its type
- *   phone-home/MAC        HTTP: the booted system reports; answered with "ok". With "boot/QUERY/" in
+ *   phone-home/MAC[/TICKET]
+ *                         HTTP: the booted system reports; answered with "ok". With "boot/QUERY/" in
  *                         front, a boot loader reports a failure, also by TFTP
  *   PATH, SERIAL/PATH     a file of the image that the asking machine boots by its host, subnet or
  *                         the cluster (FIELD 58), when there is nothing of that name else; SERIAL
@@ -63,6 +65,7 @@ struct content_source_config {
 	struct blob_store *blobs;
 	struct relays *relays; /* for files that this node lacks; NULL: clients are redirected */
 	struct observed *observed; /* borrowed; may be NULL */
+	struct events *events;     /* for refusals; borrowed; may be NULL */
 	uint64_t self;             /* member id */
 };
 
@@ -74,13 +77,14 @@ struct content_request {
 	uint16_t local_port; /* HTTP port that URLs in scripts name; 0: this member's */
 	/* blob/SHA256 that is not here comes from another node, with so many bytes; 0: not found */
 	uint64_t relay_bytes;
-	bool claim_tried;  /* a CONTENT_CLAIM was dealt with: there is no second one */
-	bool list_awaited; /* the same of a CONTENT_AWAITED */
-	bool by_tftp;      /* boot programs ask so, and hardly any system */
-	bool by_https;     /* over TLS; local_port is 0 then */
-	bool takes_bytes;  /* a small file may come as bytes */
-	const char *body;  /* of a POST, a string; else NULL */
-	bool body_is_form; /* "a=b&c=d" */
+	bool claim_tried; /* a CONTENT_CLAIM was dealt with: there is no second one */
+	const struct content_outcome *outcome; /* of that claim; NULL: there is none */
+	bool list_awaited;                     /* the same of a CONTENT_AWAITED */
+	bool by_tftp;                          /* boot programs ask so, and hardly any system */
+	bool by_https;                         /* over TLS; local_port is 0 then */
+	bool takes_bytes;                      /* a small file may come as bytes */
+	const char *body;                      /* of a POST, a string; else NULL */
+	bool body_is_form;                     /* "a=b&c=d" */
 };
 
 enum content_kind {
@@ -93,6 +97,7 @@ enum content_kind {
 	 * bytes, or has failed, open again. */
 	CONTENT_AWAITED,
 	CONTENT_UNSOUND, /* text, bytes: why a template cannot be filled in, for a person */
+	CONTENT_REFUSED, /* text, bytes: why this client must not have it; the event is posted */
 	/* Published, but this node does not hold it (yet): redirect_url of a member that does. */
 	CONTENT_ELSEWHERE,
 };
@@ -113,6 +118,8 @@ struct content {
 	uint8_t mac_bytes;
 	char host[64]; /* its name, "" unknown */
 	struct content_claim claim;
+	struct boot_ticket ticket; /* that the request presented, if it is valid */
+	bool is_secret;            /* TEXT: every copy must be wiped */
 	Pxe__BootStage stage;
 	char profile[64]; /* that the machine boots; "": not known */
 	bool has_sha256;  /* TEXT: sha256 is that of the text, which is the same when asked again */
@@ -144,6 +151,9 @@ struct event content_event(const struct content *content, Pxe__EventKind kind, i
 void content_suspect(struct content_source *source, const uint8_t sha256[32]);
 /* The loop tells the cluster time, about once a second. Any thread. */
 void content_source_set_time(struct content_source *source, uint64_t cluster_ms);
+
+/* The loop sets the key for tickets, BOOT_TICKET_KEY_BYTES; NULL: there is none. Any thread. */
+void content_source_set_ticket_key(struct content_source *source, const uint8_t *key);
 
 /* Which nodes scripts and configurations name. Never told: all members. */
 struct content_nodes {

@@ -1,6 +1,7 @@
 #include "node/content/content_impl.h"
 
 #include "node/images/version_list.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/initrd.h"
@@ -120,6 +121,7 @@ void content_boot_init(struct content_boot *boot, struct content_source *source,
 
 	path = path != NULL ? path : &no_path;
 	memset(boot, 0, sizeof *boot);
+	boot->owner = source;
 	boot->state = state;
 	boot->request = request;
 	boot->query = path->query[0] != '\0' ? path->query : request->query;
@@ -247,7 +249,60 @@ bool content_boot_has_chain(const struct content_boot *boot)
 	       loader.chain;
 }
 
+/* ---- refusals */
+
+static void post_failure(const struct content_boot *boot, struct event *event)
+{
+	event->kind = boot->request->by_tftp ? PXE__EVENT_KIND__EVENT_TFTP_FAILED
+					     : PXE__EVENT_KIND__EVENT_HTTP_FAILED;
+	event->ip = boot->request->client_ip;
+	if (boot->owner->config.events != NULL)
+		events_post(boot->owner->config.events, event);
+}
+
+/* The event has no MAC address: the request may come from another machine than the one it names. */
+void content_boot_refuse(
+	const struct content_boot *boot, const char *reason, struct content *content)
+{
+	struct event event = {.host = ""};
+	char path[CONTENT_PATH_MAX];
+
+	content->kind = CONTENT_REFUSED;
+	content->text = mem_printf("%s\n", reason);
+	content->bytes = strlen(content->text);
+	snprintf(path, sizeof path, "%s", boot->request->path);
+	boot_ticket_redact(path);
+	snprintf(event.text, sizeof event.text, "refused %.70s: %.170s", path, reason);
+	if (boot->choice.host != NULL)
+		snprintf(event.host, sizeof event.host, "%s", boot->choice.host->name);
+	post_failure(boot, &event);
+}
+
+void content_boot_fail(
+	const struct content_boot *boot, const char *reason, const struct content *content)
+{
+	struct event event = {
+		.failed = true, .ticket = content->ticket, .mac_bytes = boot->client.mac_bytes};
+
+	memcpy(event.mac, boot->client.mac, sizeof event.mac);
+	snprintf(event.host, sizeof event.host, "%s", boot->choice.host->name);
+	snprintf(event.text, sizeof event.text, "no seed: %.240s", reason);
+	post_failure(boot, &event);
+}
+
 /* ---- claims */
+
+static bool has_verdict(const struct content_request *request, enum content_verdict verdict)
+{
+	return request->outcome != NULL && request->outcome->verdict == verdict;
+}
+
+/* The log checks the address of each request that would get a ticket, even a repeated one. */
+static bool wants_claim(const struct content_boot *boot)
+{
+	return boot->choice.wants_claim || (boot_choice_has_secrets(&boot->choice) &&
+						   !has_verdict(boot->request, CONTENT_GRANTED));
+}
 
 int content_boot_claim(struct content_boot *boot, struct content *content)
 {
@@ -255,11 +310,16 @@ int content_boot_claim(struct content_boot *boot, struct content *content)
 	struct boot_image image;
 	char problem[256];
 
-	if (!boot->choice.wants_claim)
+	if (!wants_claim(boot))
 		return 0;
+	if (has_verdict(boot->request, CONTENT_DENIED)) {
+		content_boot_refuse(boot, boot->request->outcome->reason, content);
+		return 0;
+	}
 	if (boot->request->claim_tried)
 		return -EIO;
 	content->kind = CONTENT_CLAIM;
+	claim->ip = boot->request->client_ip;
 	snprintf(claim->host, sizeof claim->host, "%s", boot->choice.host->name);
 	snprintf(claim->boot, sizeof claim->boot, "%s", boot->client.boot);
 	if (boot->choice.is_once &&

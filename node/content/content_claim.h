@@ -1,17 +1,57 @@
-/* node/content/content_claim.h: a one-shot boot that a machine is about to begin: what
- * content_open() found out, and how the edge that serves the machine has it claimed through the
- * log.
+/* node/content/content_claim.h: what a request needs from the log before it can be answered: the
+ * claim of a one-time boot, or the release of that boot's secrets. content_open() describes it, and
+ * the server that received the request has it proposed.
  *
- * Any thread. A claim is made once for a boot: whoever asks again with the same boot number has it
- * already.
+ * Any thread. Both are idempotent: a repeated request of the same boot is granted again.
  */
 #ifndef NODE_CONTENT_CONTENT_CLAIM_H
 #define NODE_CONTENT_CONTENT_CLAIM_H
+
+#include "proto/base/ip.h"
+#include "proto/msg/records.pb-c.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct content_secret {
+	char name[64];
+	char *value; /* heap */
+};
+
+enum content_verdict {
+	CONTENT_UNDECIDED, /* no quorum, or the boot is over: the durable state tells which */
+	CONTENT_GRANTED,
+	CONTENT_DENIED, /* to this client; `reason` says why */
+	CONTENT_LOST,   /* granted, but a secret cannot be decrypted; `reason` says which */
+};
+
+/* Zero-initialise. */
+struct content_outcome {
+	enum content_verdict verdict;
+	char reason[240];
+	struct content_secret *secrets; /* those of the seed that are set; heap */
+	size_t secret_count;
+};
+
+/* Copies the value, which need not end with a NUL. */
+void content_outcome_add(
+	struct content_outcome *outcome, const char *name, const void *value, size_t bytes);
+/* NULL: the outcome has no such secret. */
+const char *content_outcome_secret(const struct content_outcome *outcome, const char *name);
+/* Wipes and frees the secrets. */
+void content_outcome_fini(struct content_outcome *outcome);
 
 struct content_claim {
 	char host[64];
 	char boot[24];   /* number of the boot, as BootClaim.boot; "": not known */
 	char image[144]; /* as BootClaim.image: NAME@DIGITS; "": the profile has none */
+	ipaddr ip;       /* source address of the request; 0: there is no request */
+	/* Not 0: the secrets of the boot that was armed at this time are requested (BootGive). */
+	uint64_t armed_ms;
+	Pxe__Transport by;
+	/* Filled in before done() is called. It belongs to the server, and may be NULL. */
+	struct content_outcome *outcome;
 };
 
 /* Have it claimed. Any thread; does not block; copies the claim. done() is called exactly once, on

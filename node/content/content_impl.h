@@ -8,6 +8,7 @@
 #include "node/content/content_kv.h"
 #include "node/content/content_path.h"
 #include "proto/base/ip.h"
+#include "proto/template/template.h"
 
 #include <pthread.h>
 
@@ -21,6 +22,9 @@ struct content_source {
 	pthread_mutex_t nodes_lock; /* of the next two */
 	struct content_nodes nodes;
 	bool nodes_told;
+	pthread_mutex_t ticket_lock; /* of the next two */
+	uint8_t ticket_key[BOOT_TICKET_KEY_BYTES];
+	bool has_ticket_key;
 };
 
 /* ---- content_nodes.c */
@@ -38,6 +42,20 @@ int content_find_file(struct content_source *source, struct content_kv *state,
 
 /* ---- content_initrd.c: CONTENT_NAME_INITRD. As content_open(). */
 int content_open_initrd(struct content_source *source, struct content_kv *state,
+	const struct content_request *request, const struct content_path *path,
+	struct content *content);
+
+struct content_cpio_file {
+	const char *name;
+	char *text;
+};
+
+/* Makes the content an archive of the files. `is_private`: only root may read them. */
+void content_set_cpio(struct content *content, const struct content_cpio_file *files, size_t count,
+	bool is_private);
+
+/* ---- content_seed.c: CONTENT_NAME_SEED. As content_open(). */
+int content_open_seed(struct content_source *source, struct content_kv *state,
 	const struct content_request *request, const struct content_path *path,
 	struct content *content);
 
@@ -73,6 +91,7 @@ int content_know_list(struct content_source *source, struct content_kv *state,
 
 /* ---- content_boot.c: the machine that asks, and what it boots */
 struct content_boot {
+	struct content_source *owner;
 	struct content_kv *state;
 	const struct content_request *request;
 	const char *query; /* of the request, or what its path says instead; NULL: none */
@@ -106,13 +125,41 @@ bool content_boot_is_iso(const struct content_boot *boot, const char *image, con
 bool content_boot_is_own(const struct content_boot *boot);
 /* Is its first program one of a chain, whose request for a configuration will claim the boot? */
 bool content_boot_has_chain(const struct content_boot *boot);
-/* The boot begins with what is asked for. 0: go on, or `content` says CONTENT_CLAIM. -EIO: it was
- * tried, and could not be claimed. */
+/* The boot begins with what is asked for. 0: go on, or `content` says CONTENT_CLAIM or
+ * CONTENT_REFUSED. -EIO: it was tried, and could not be claimed. */
 int content_boot_claim(struct content_boot *boot, struct content *content);
 /* Its own decision: give up to claim it, and choose what else applies. */
 void content_boot_without_once(struct content_boot *boot);
 
+/* Makes the content CONTENT_REFUSED, and posts an event with the reason. */
+void content_boot_refuse(
+	const struct content_boot *boot, const char *reason, struct content *content);
+/* Ends the boot of content->ticket as a failure. */
+void content_boot_fail(
+	const struct content_boot *boot, const char *reason, const struct content *content);
+
+/* ---- content_ticket.c. Each function returns 0, and may have made the content CONTENT_REFUSED; or
+ * -EIO if this node cannot tell now. */
+/* After a granted claim: puts the ticket into boot->client, if the boot has secrets. */
+int content_ticket_issue(struct content_boot *boot, struct content *content);
+/* Sets content->ticket. */
+int content_ticket_verify(struct content_boot *boot, const char *text, struct content *content);
+/* For a template outside the seed; may put the ticket into boot->client. */
+int content_ticket_guard_template(
+	struct content_boot *boot, const Pxe__Template *template, struct content *content);
+/* `ticket` is "" if the report has none. */
+int content_ticket_guard_report(
+	struct content_boot *boot, const char *ticket, struct content *content);
+
 /* ---- content_made.c */
+/* `text` becomes the content's own. */
+void content_set_text(struct content *content, char *text, Pxe__BootStage stage);
+/* Chooses the profile that a template or a seed belongs to. */
+void content_choose_for_template(struct content_boot *boot, const struct content_path *path);
+/* As boot_vars_render_template(). `secrets` is NULL unless the template is part of a seed. */
+int content_render(const struct content_boot *boot, const Pxe__Template *template,
+	const struct template_values *secrets, char **ret_text, char *ret_error,
+	size_t error_bytes);
 /* Gives a CONTENT_TEXT the hash of its bytes. */
 void content_hash_text(struct content *content);
 /* What is made for a machine. As content_open(). */

@@ -2,6 +2,7 @@
  * fit together. The format is cpio's "newc", as in Linux's "initramfs buffer format". */
 #include "node/content/content_impl.h"
 
+#include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/rule/initrd.h"
 
@@ -12,7 +13,9 @@
 
 #define CPIO_ALIGN          4u
 #define CPIO_HEAD_ALIGN     4096u /* iPXE starts each initrd at such a boundary */
+#define CPIO_ENTRY_BYTES    120u  /* the header and all padding, without the name and the data */
 #define CPIO_MODE_FILE      0100644u
+#define CPIO_MODE_PROGRAM   0100755u
 #define CPIO_MODE_DIRECTORY 040755u
 
 static size_t gap(uint64_t bytes, size_t align)
@@ -41,11 +44,11 @@ static void put_entry(
 
 /* The kernel creates no missing directories, and it replaces a symbolic link such as /lib by a
  * directory of the same name. A name that ends in '/' makes it follow the link instead. */
-static void put_head(struct strbuf *out, const char *name, uint32_t bytes)
+static void put_head(struct strbuf *out, const char *name, unsigned mode, uint32_t bytes)
 {
 	for (const char *at = strchr(name, '/'); at != NULL; at = strchr(at + 1, '/'))
 		put_entry(out, name, (size_t)(at + 1 - name), CPIO_MODE_DIRECTORY, 0);
-	put_entry(out, name, strlen(name), CPIO_MODE_FILE, bytes);
+	put_entry(out, name, strlen(name), mode, bytes);
 }
 
 /* The kernel skips zeros between archives, so the padding goes in front. */
@@ -53,20 +56,10 @@ static void put_padded_head(struct strbuf *out, const char *name, uint32_t bytes
 {
 	struct strbuf head = {0};
 
-	put_head(&head, name, bytes);
+	put_head(&head, name, CPIO_MODE_FILE, bytes);
 	put_zeros(out, gap(head.bytes, CPIO_HEAD_ALIGN));
 	strbuf_add_bytes(out, head.text, head.bytes);
 	free(head.text);
-}
-
-static void put_whole(struct strbuf *out, const char *name, const struct content *content)
-{
-	static const char trailer[] = "TRAILER!!!";
-
-	put_head(out, name, (uint32_t)content->bytes);
-	strbuf_add_bytes(out, content->text, (size_t)content->bytes);
-	put_zeros(out, gap(content->bytes, CPIO_ALIGN));
-	put_entry(out, trailer, sizeof trailer - 1, 0, 0);
 }
 
 /* The content takes over the archive's bytes. */
@@ -78,7 +71,37 @@ static void set_archive(struct content *content, const struct strbuf *archive)
 	content->bytes = archive->bytes;
 	content->media_type = "application/octet-stream";
 	content->stage = PXE__BOOT_STAGE__STAGE_INITRD;
-	content_hash_text(content);
+}
+
+static void put_file(struct strbuf *out, const struct content_cpio_file *file, bool is_private)
+{
+	size_t bytes = strlen(file->text);
+	unsigned mode = initrd_is_program(file->text) ? CPIO_MODE_PROGRAM : CPIO_MODE_FILE;
+
+	put_head(out, file->name, is_private ? mode & ~077u : mode, (uint32_t)bytes);
+	strbuf_add_bytes(out, file->text, bytes);
+	put_zeros(out, gap(bytes, CPIO_ALIGN));
+}
+
+/* The buffer has its final size from the start, so that no secret stays behind in freed memory. */
+void content_set_cpio(struct content *content, const struct content_cpio_file *files, size_t count,
+	bool is_private)
+{
+	static const char trailer[] = "TRAILER!!!";
+	struct strbuf archive;
+	size_t bytes = CPIO_ENTRY_BYTES + sizeof trailer;
+
+	for (size_t i = 0; i < count; i++) {
+		size_t name_bytes = strlen(files[i].name); /* a directory takes at least two */
+		bytes += (name_bytes / 2 + 1) * (CPIO_ENTRY_BYTES + name_bytes) +
+			 strlen(files[i].text);
+	}
+	archive = strbuf_over(mem_alloc(bytes), bytes);
+	for (size_t i = 0; i < count; i++)
+		put_file(&archive, &files[i], is_private);
+	put_entry(&archive, trailer, sizeof trailer - 1, 0, 0);
+	assert(!archive.overflowed);
+	set_archive(content, &archive);
 }
 
 static int open_of_file(struct content_source *source, struct content_kv *state,
@@ -101,6 +124,7 @@ static int open_of_file(struct content_source *source, struct content_kv *state,
 	else /* never empty, which some loaders take for an error */
 		put_zeros(&archive, CPIO_ALIGN + gap(content->bytes, CPIO_ALIGN));
 	set_archive(content, &archive);
+	content_hash_text(content);
 	return 0;
 }
 
@@ -108,7 +132,6 @@ int content_open_initrd(struct content_source *source, struct content_kv *state,
 	const struct content_request *request, const struct content_path *path,
 	struct content *content)
 {
-	struct strbuf archive = {0};
 	int err;
 
 	if (path->part == CONTENT_PART_HEAD || path->part == CONTENT_PART_PAD)
@@ -118,8 +141,11 @@ int content_open_initrd(struct content_source *source, struct content_kv *state,
 		return err;
 	content->stage = PXE__BOOT_STAGE__STAGE_INITRD;
 	if (path->part == CONTENT_PART_CPIO) {
-		put_whole(&archive, path->name, content);
-		set_archive(content, &archive);
+		const struct content_cpio_file file = {path->name, content->text};
+
+		content_set_cpio(content, &file, 1, false);
+		if (content->has_sha256)
+			content_hash_text(content);
 	}
 	return 0;
 }

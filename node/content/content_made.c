@@ -108,8 +108,7 @@ static void base_urls(
 
 /* ---- answers */
 
-/* `text` becomes the content's own. */
-static void set_text(struct content *content, char *text, Pxe__BootStage stage)
+void content_set_text(struct content *content, char *text, Pxe__BootStage stage)
 {
 	content->text = text;
 	content->bytes = strlen(text);
@@ -124,8 +123,10 @@ static bool is_unclaimed(struct content_boot *boot, struct content *content)
 {
 	if (boot->retry >= BOOT_CLAIM_RETRIES)
 		content_boot_without_once(boot);
-	if (content_boot_claim(boot, content) == 0)
-		return false;
+	if (content_boot_claim(boot, content) == 0) {
+		return content->kind != CONTENT_CLAIM && content->kind != CONTENT_REFUSED &&
+		       content_ticket_issue(boot, content) != 0;
+	}
 	if (!boot->choice.is_once)
 		content_boot_without_once(boot);
 	return boot->choice.is_once;
@@ -181,18 +182,18 @@ int content_open_script(struct content_source *source, struct content_kv *state,
 		       : NULL;
 	if (text != NULL) { /* it claims nothing, and does not count as the boot's script */
 		content_boot_name(&boot, content);
-		set_text(content, text, PXE__BOOT_STAGE__STAGE_FILE);
+		content_set_text(content, text, PXE__BOOT_STAGE__STAGE_FILE);
 		return 0;
 	}
 	content->script = true;
 	unclaimed = is_unclaimed(&boot, content);
 	content_boot_name(&boot, content);
-	if (content->kind == CONTENT_CLAIM)
+	if (content->kind == CONTENT_CLAIM || content->kind == CONTENT_REFUSED)
 		return 0;
 	text = unclaimed ? boot_script_unclaimed(&boot.source, &boot.client, boot.retry,
 				   bases.pointers, bases.count)
 			 : boot_script(&boot.source, &boot.client, bases.pointers, bases.count);
-	set_text(content, text, PXE__BOOT_STAGE__STAGE_SCRIPT);
+	content_set_text(content, text, PXE__BOOT_STAGE__STAGE_SCRIPT);
 	return 0;
 }
 
@@ -237,39 +238,79 @@ static void choose_for_system(struct content_source *source, struct content_boot
 		content_boot_choose(boot);
 }
 
+void content_choose_for_template(struct content_boot *boot, const struct content_path *path)
+{
+	choose_for_system(boot->owner, boot);
+	/* The loader's configuration has named the profile; no one-time boot replaces it now. */
+	if (path->kind != CONTENT_NAME_TEMPLATE && boot->choice.is_once &&
+		strcmp(boot->choice.profile_name, boot->client.profile) != 0)
+		content_boot_without_once(boot);
+}
+
+/* Behind a service address, all nodes render a seed to the same bytes. Without one, URLs must name a
+ * node that is known to be up, which is this one. */
+static void name_nodes_alike(
+	const struct content_boot *boot, struct base_list *list, struct boot_source *source)
+{
+	const struct model *model = boot->state->model;
+	const Pxe__Member *members[MODEL_MEMBERS_MAX];
+	size_t count = model_members(model, members, MODEL_MEMBERS_MAX);
+
+	if (list->count == 0 || !boot_service_is_url(model_settings(model), list->url[0]))
+		return;
+	list->count = 1;
+	for (size_t i = 0; i < count; i++)
+		if (content_member_serves(members[i]) && !members[i]->removing)
+			base_add(list, msg_member_ip(members[i], list->is6), members[i]->http_port);
+	if (boot->choice.is_once && model_member(model, boot->choice.once->node) != NULL)
+		source->self = boot->choice.once->node;
+}
+
+int content_render(const struct content_boot *boot, const Pxe__Template *template,
+	const struct template_values *secrets, char **ret_text, char *ret_error, size_t error_bytes)
+{
+	struct boot_source source = boot->source;
+	struct base_list bases;
+	struct boot_vars vars;
+
+	base_urls(boot->owner, boot, &bases);
+	if (secrets != NULL)
+		name_nodes_alike(boot, &bases, &source);
+	boot_vars_init(&vars, &source, &boot->client, &boot->choice, bases.pointers, bases.count);
+	vars.fallback = secrets;
+	return boot_vars_render_template(&vars, template, ret_text, ret_error, error_bytes);
+}
+
 /* Templates belong to a boot that has begun, so nothing is claimed for them. */
 int content_open_template(struct content_source *source, struct content_kv *state,
 	const struct content_request *request, const struct content_path *path,
 	struct content *content)
 {
 	struct content_boot boot;
-	struct boot_vars vars;
-	struct base_list bases;
 	const Pxe__Template *template;
 	char error[512], *text;
+	int err;
 
 	content_boot_init(&boot, source, state, request, path);
-	choose_for_system(source, &boot);
-	/* The loader's configuration has named the profile; no one-time boot replaces it now. */
-	if (path->kind == CONTENT_NAME_INITRD && boot.choice.is_once &&
-		strcmp(boot.choice.profile_name, boot.client.profile) != 0)
-		content_boot_without_once(&boot);
+	content_choose_for_template(&boot, path);
 	template = boot.choice.profile != NULL ? initrd_template(boot.choice.profile, path->file)
 					       : NULL;
 	if (template == NULL)
 		return -ENOENT;
 	content_boot_name(&boot, content);
-	base_urls(source, &boot, &bases);
-	boot_vars_init(
-		&vars, &boot.source, &boot.client, &boot.choice, bases.pointers, bases.count);
-	if (boot_vars_render_template(&vars, template, &text, error, sizeof error) != 0) {
-		set_text(content, mem_printf("%s\n", error), PXE__BOOT_STAGE__STAGE_TEMPLATE);
+	err = content_ticket_guard_template(&boot, template, content);
+	if (err != 0 || content->kind == CONTENT_REFUSED)
+		return err;
+	if (content_render(&boot, template, NULL, &text, error, sizeof error) != 0) {
+		content_set_text(
+			content, mem_printf("%s\n", error), PXE__BOOT_STAGE__STAGE_TEMPLATE);
 		content->kind = CONTENT_UNSOUND;
 		return 0;
 	}
-	set_text(content, text, PXE__BOOT_STAGE__STAGE_TEMPLATE);
+	content_set_text(content, text, PXE__BOOT_STAGE__STAGE_TEMPLATE);
 	content->media_type = content_media_type(template->name);
-	content_hash_text(content);
+	if (boot.client.ticket[0] == '\0') /* else no cache may store it */
+		content_hash_text(content);
 	return 0;
 }
 
@@ -316,7 +357,7 @@ int content_open_config(struct content_source *source, struct content_kv *state,
 	content->script = true;
 	retry = is_unclaimed(&boot, content) ? boot.retry + 1 : 0;
 	content_boot_name(&boot, content);
-	if (content->kind == CONTENT_CLAIM)
+	if (content->kind == CONTENT_CLAIM || content->kind == CONTENT_REFUSED)
 		return 0;
 	base_urls(source, &boot, &bases);
 	if (path->kind == CONTENT_NAME_GRUB) {
@@ -326,7 +367,7 @@ int content_open_config(struct content_source *source, struct content_kv *state,
 		text = boot_pxelinux_config(&boot.source, &boot.client, bases.pointers, bases.count,
 			is_uboot(path, boot.client.arch), retry);
 	}
-	set_text(content, text, PXE__BOOT_STAGE__STAGE_SCRIPT);
+	content_set_text(content, text, PXE__BOOT_STAGE__STAGE_SCRIPT);
 	return 0;
 }
 
@@ -338,12 +379,16 @@ int content_open_phone_home(struct content_source *source, struct content_kv *st
 {
 	struct content_request report = *request;
 	struct content_boot boot;
+	int err;
 
 	content_boot_init(&boot, source, state, request, path);
 	report.query = boot.query;
 	choose_for_system(source, &boot);
 	content_boot_name(&boot, content);
-	set_text(content, mem_strdup("ok\n"), PXE__BOOT_STAGE__STAGE_NONE);
+	err = content_ticket_guard_report(&boot, path->ticket, content);
+	if (err != 0 || content->kind == CONTENT_REFUSED)
+		return err;
+	content_set_text(content, mem_strdup("ok\n"), PXE__BOOT_STAGE__STAGE_NONE);
 	content->phone_home = true;
 	content_report_read(&report, content);
 	return 0;

@@ -1,6 +1,7 @@
 #include "node/content/content_path.h"
 
 #include "node/boot/boot_initrd.h"
+#include "node/boot/boot_seed.h"
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 
@@ -87,14 +88,53 @@ static bool parse_script(const char *text, struct content_path *path)
 	       parse_mac(name, bytes - 5, path);
 }
 
-/* "boot/a=b&c=d/" may stand in front. */
+/* Copies the first component of *text and advances behind it. False: it is too long. */
+static bool take_component(const char **text, char *ret_component, size_t component_bytes)
+{
+	size_t bytes = strcspn(*text, "/");
+
+	if (bytes >= component_bytes)
+		return false;
+	memcpy(ret_component, *text, bytes);
+	ret_component[bytes] = '\0';
+	*text += bytes + ((*text)[bytes] == '/');
+	return true;
+}
+
+/* "phone-home/MAC", "phone-home/MAC/TICKET"; "boot/a=b&c=d/" may stand in front. */
 static bool parse_phone_home(const char *text, struct content_path *path)
 {
+	char mac[64];
+
 	if (strncasecmp(text, "boot/", 5) == 0 && parse_query(text + 5, path) != text + 5)
 		text += 5 + strlen(path->query) + 1;
 	path->kind = CONTENT_NAME_PHONE_HOME;
-	return strncasecmp(text, "phone-home/", 11) == 0 &&
-	       parse_mac(text + 11, strlen(text + 11), path);
+	if (strncasecmp(text, "phone-home/", 11) != 0)
+		return false;
+	text += 11;
+	return take_component(&text, mac, sizeof mac) && parse_mac(mac, strlen(mac), path) &&
+	       take_component(&text, path->ticket, sizeof path->ticket) && text[0] == '\0';
+}
+
+/* "@seed/PROFILE/MAC/TICKET", "@seed/PROFILE/MAC/TICKET/NAME" */
+static bool parse_seed(const char *text, struct content_path *path)
+{
+	char profile[RULE_NAME_MAX + 1], mac[64];
+
+	path->kind = CONTENT_NAME_SEED;
+	if (strncmp(text, BOOT_SEED "/", sizeof BOOT_SEED) != 0)
+		return false;
+	text += sizeof BOOT_SEED;
+	if (!take_component(&text, profile, sizeof profile) || !rule_is_name(profile) ||
+		!take_component(&text, mac, sizeof mac) ||
+		(strcmp(mac, BOOT_SEED_NONE) != 0 && !parse_mac(mac, strlen(mac), path)) ||
+		!take_component(&text, path->ticket, sizeof path->ticket) ||
+		path->ticket[0] == '\0')
+		return false;
+	if (strcmp(path->ticket, BOOT_SEED_NONE) == 0)
+		path->ticket[0] = '\0';
+	snprintf(path->query, sizeof path->query, "profile=%s", profile);
+	return take_component(&text, path->file, sizeof path->file) && text[0] == '\0';
 }
 
 /* "t/NAME", "t/MAC/NAME" */
@@ -210,7 +250,7 @@ static bool parse_initrd(const char *text, struct content_path *path)
 int content_path_parse(const char *path, struct content_path *ret_path)
 {
 	bool (*const parsers[])(const char *text, struct content_path *path) = {parse_script,
-		parse_phone_home, parse_template, parse_blob, parse_initrd, parse_file};
+		parse_phone_home, parse_template, parse_blob, parse_initrd, parse_seed, parse_file};
 	char text[CONTENT_PATH_MAX];
 	int err = content_path_normalise(path, text);
 

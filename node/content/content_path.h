@@ -3,6 +3,7 @@
 #ifndef NODE_CONTENT_CONTENT_PATH_H
 #define NODE_CONTENT_CONTENT_PATH_H
 
+#include "node/boot/boot_ticket.h"
 #include "proto/base/ip.h"
 
 #include <stdbool.h>
@@ -17,6 +18,7 @@ enum content_name {
 	CONTENT_NAME_BLOB,
 	CONTENT_NAME_PHONE_HOME,
 	CONTENT_NAME_TEMPLATE,
+	CONTENT_NAME_SEED,     /* `file` is one of its templates, or "" */
 	CONTENT_NAME_GRUB,     /* a configuration that is made for a machine */
 	CONTENT_NAME_PXELINUX, /* the same */
 	CONTENT_NAME_UBOOT,    /* the same */
@@ -40,9 +42,10 @@ struct content_path {
 	ipaddr ip;
 	char query[256]; /* SCRIPT, GRUB, PXELINUX: "a=b&c=d" that stands in the path; "": none */
 	bool by_name; /* PXELINUX: its loader asks for other names, too, if this one is not there */
-	bool is_autoexec;       /* SCRIPT: if it is not found, iPXE asks DHCP for its script */
-	enum content_part part; /* INITRD */
-	char name[256];         /* INITRD, HEAD and CPIO: of the file in the initramfs */
+	bool is_autoexec; /* SCRIPT: if it is not found, iPXE asks DHCP for its script */
+	char ticket[BOOT_TICKET_BYTES]; /* SEED, PHONE_HOME: not verified; "": none */
+	enum content_part part;         /* INITRD */
+	char name[256];                 /* INITRD, HEAD and CPIO: of the file in the initramfs */
 };
 
 /* '\\' to '/', empty and "." parts dropped, leading '/' too. 0; -EINVAL: a ".." part, a control

@@ -71,6 +71,7 @@ static int open_images(struct daemon *daemon)
 	struct content_source_config content = {.kv = daemon->kv,
 		.blobs = daemon->blobs,
 		.observed = daemon->observed,
+		.events = daemon->events,
 		.self = daemon->conf.id};
 	const struct relays_config relays = {.blobs = daemon->blobs};
 
@@ -96,6 +97,8 @@ static int open_machines(struct daemon *daemon)
 		.kv = daemon->kv,
 		.events = daemon->events,
 		.observed = daemon->observed,
+		.vault = daemon->vault,
+		.content = daemon->content,
 		.self = daemon->conf.id};
 
 	return machines_open(&config, &daemon->machines);

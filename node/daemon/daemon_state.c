@@ -44,6 +44,8 @@ static void on_record(void *ctx, const uint8_t *key, size_t key_bytes)
 
 	if (daemon->vault != NULL)
 		vault_on_record(daemon->vault, key, key_bytes);
+	if (daemon->machines != NULL)
+		machines_on_record(daemon->machines);
 	if (daemon->puller != NULL)
 		image_puller_on_record(daemon->puller, key, key_bytes);
 	daemon_network_on_record(daemon, key, key_bytes);

@@ -2,6 +2,7 @@
 #include "node/daemon/daemon_impl.h"
 
 #include "node/events/events_printf.h"
+#include "node/vault/ticket_key.h"
 
 #include <string.h>
 
@@ -54,6 +55,10 @@ void daemon_vault_tick(struct daemon *daemon)
 			replica_now_ms(daemon->replica), &own, daemon->vault_news,
 			sizeof daemon->vault_news);
 		explicit_bzero(&own, sizeof own);
+	}
+	if (command == NULL && view.is_leader) {
+		command = ticket_key_next(daemon->vault, replica_model(daemon->replica),
+			daemon->vault_news, sizeof daemon->vault_news);
 	}
 	if (command == NULL)
 		return;

@@ -327,6 +327,7 @@ void events_post(struct events *events, const struct event *event)
 		slot->host[sizeof slot->host - 1] = '\0';
 		slot->text[sizeof slot->text - 1] = '\0';
 		slot->profile[sizeof slot->profile - 1] = '\0';
+		boot_ticket_redact(slot->text);
 		events->count++;
 		wake = events->count == (events->gathers ? EVENTS_RING / 2 : 1);
 	}

@@ -1,11 +1,12 @@
 /* node/events/events.h: what happens, to whom, told to the log, to watchers and to the other nodes.
  *
  * events_post() may be called from any thread and never blocks: a full queue counts what it drops.
- * Delivery is on the loop.
+ * Delivery is on the loop. Tickets are removed from the text, whoever put them there.
  */
 #ifndef NODE_EVENTS_EVENTS_H
 #define NODE_EVENTS_EVENTS_H
 
+#include "node/boot/boot_ticket.h"
 #include "proto/base/ip.h"
 #include "proto/msg/event.pb-c.h"
 #include <stdbool.h>
@@ -35,6 +36,9 @@ struct event {
 	char vendor_class[64], hostname[64]; /* control bytes as '?' */
 	bool is_ipxe;                        /* an iPXE sent it, not the firmware itself */
 	bool failed, interim;                /* as in event.proto */
+	/* The boot whose ticket the request presented. With `failed`, the event ends that boot. Not sent
+	 * to other nodes. */
+	struct boot_ticket ticket;
 };
 
 /* A script, or a loader's configuration, is given to a machine: it boots what we say. */

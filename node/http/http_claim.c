@@ -12,6 +12,8 @@ struct http_claim {
 	pthread_mutex_t lock;   /* of conn */
 	struct http_conn *conn; /* sleeps; NULL: it goes on */
 	atomic_uint users;
+	atomic_bool is_done; /* `outcome` is complete */
+	struct content_outcome outcome;
 	LIST_ENTRY(http_claim) link; /* in the server's list, under its lock */
 };
 
@@ -19,6 +21,7 @@ static void release(struct http_claim *claim)
 {
 	if (atomic_fetch_sub(&claim->users, 1) == 1) {
 		pthread_mutex_destroy(&claim->lock);
+		content_outcome_fini(&claim->outcome);
 		free(claim);
 	}
 }
@@ -36,13 +39,17 @@ static void go_on(struct http_claim *claim)
 /* Any thread. */
 static void on_done(void *ctx)
 {
-	go_on(ctx);
-	release(ctx);
+	struct http_claim *claim = ctx;
+
+	atomic_store(&claim->is_done, true);
+	go_on(claim);
+	release(claim);
 }
 
 struct http_claim *http_claim_begin(struct http_conn *conn, const struct content_claim *what)
 {
 	struct http_server *server = conn->server;
+	struct content_claim proposal = *what;
 	struct http_claim *claim;
 
 	assert(server->claim != NULL);
@@ -55,12 +62,19 @@ struct http_claim *http_claim_begin(struct http_conn *conn, const struct content
 	pthread_mutex_init(&claim->lock, NULL);
 	claim->conn = conn;
 	atomic_init(&claim->users, 2);
+	atomic_init(&claim->is_done, false);
+	proposal.outcome = &claim->outcome;
 	/* Before the server can let it go on. */
 	conn->sleeps = true;
 	LIST_INSERT_HEAD(&server->claims, claim, link);
 	pthread_mutex_unlock(&server->claims_lock);
-	server->claim(server->claim_ctx, what, on_done, claim);
+	server->claim(server->claim_ctx, &proposal, on_done, claim);
 	return claim;
+}
+
+const struct content_outcome *http_claim_outcome(struct http_claim *claim)
+{
+	return claim != NULL && atomic_load(&claim->is_done) ? &claim->outcome : NULL;
 }
 
 void http_claim_end(struct http_server *server, struct http_claim *claim)

@@ -203,6 +203,8 @@ void http_relay_end(struct http_relay *reader);
 /* Put the connection to sleep until the claim's outcome is known. NULL: the server is closing. The
  * request has one claim at most. */
 struct http_claim *http_claim_begin(struct http_conn *conn, const struct content_claim *what);
+/* NULL: there is no claim, or the server closed before it was decided. */
+const struct content_outcome *http_claim_outcome(struct http_claim *claim);
 /* The request ends. */
 void http_claim_end(struct http_server *server, struct http_claim *claim);
 /* All go on; none begins any more. */

@@ -152,6 +152,8 @@ void http_reply_fini(struct http_reply *reply)
 		relay_close(reply->relay);
 	content_verifier_close(&reply->verifier);
 	content_bytes_free(reply->held);
+	if (reply->is_secret)
+		explicit_bzero(reply->text, reply->text_bytes);
 	free(reply->text);
 	*reply = (struct http_reply){.text = NULL};
 }

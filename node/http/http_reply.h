@@ -18,7 +18,8 @@
 
 /* Beginning with HTTP_REPLY_NONE: all zero. */
 struct http_reply {
-	char *text; /* the head, and a small body; heap */
+	bool is_secret; /* `text` is wiped at the end */
+	char *text;     /* the head, and a small body; heap */
 	size_t text_bytes, text_sent;
 	enum { HTTP_BODY_NONE, HTTP_BODY_HELD, HTTP_BODY_FILE, HTTP_BODY_RELAY } body;
 	int fd;                           /* FILE: its own; RELAY: the relay's */

@@ -200,6 +200,7 @@ static void answer_made(
 		content->has_sha256 ? "ETag: " : "", content->has_sha256 ? etag : "",
 		content->has_sha256 ? "\r\n" : "");
 	answer(conn, 200, lines, content->text, content->bytes);
+	conn->reply.is_secret = content->is_secret;
 	atomic_fetch_add(&server->counters.texts, 1);
 	if (request->is_head)
 		return;
@@ -236,6 +237,7 @@ static int open_content(
 	int err;
 
 	asked->claim_tried = conn->request.claim != NULL;
+	asked->outcome = http_claim_outcome(conn->request.claim);
 	asked->list_awaited = conn->request.list != NULL;
 	err = content_open(server->content, asked, ret_content);
 	if (err == 0 && ret_content->kind == CONTENT_CLAIM && server->claim == NULL) {
@@ -265,6 +267,7 @@ static void answer_content(struct http_conn *conn, struct content_request *asked
 	case CONTENT_RELAY: answer_file(conn, &content, asked); break;
 	case CONTENT_TEXT: answer_made(conn, &content, asked); break;
 	case CONTENT_UNSOUND: answer_unsound(conn, &content, asked); break;
+	case CONTENT_REFUSED: answer_text(conn, 403, content.text, ""); break;
 	case CONTENT_ELSEWHERE: answer_elsewhere(conn, &content); break;
 	case CONTENT_CLAIM:
 		/* Comes back here when the outcome is known. */

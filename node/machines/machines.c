@@ -3,11 +3,13 @@
 #include "node/log/log.h"
 #include "node/machines/machines_end.h"
 #include "node/machines/machines_inventory.h"
+#include "node/machines/machines_secrets.h"
 #include "node/machines/machines_who.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip.h"
 #include "store/model/record.h"
+#include "store/model/state_level.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -42,8 +44,10 @@ struct task {
 	char host[64], text[256];
 	struct content_claim claim;
 	Pxe__BootEndKind end;
-	uint64_t arrived_ms; /* END: cluster time */
-	uint64_t armed_ms;   /* END: with `mac`, identifies the boot if its host is renamed */
+	uint64_t arrived_ms;       /* END: cluster time */
+	uint64_t armed_ms;         /* END: with `mac`, identifies the boot if its host is renamed */
+	struct boot_ticket ticket; /* END: names the boot, if it has secrets */
+	bool is_granted;           /* CLAIM: by the log */
 	uint8_t mac[16];
 	size_t mac_bytes;
 	uint64_t deadline_ms; /* of the loop's clock */
@@ -70,6 +74,7 @@ struct machines {
 	bool seen_proposed, seen_waits; /* there is urgent news besides */
 	uint64_t seen_ms;               /* when it was proposed last, by the loop's clock */
 	uint64_t no_quorum_ms;          /* when there last was none, by the loop's clock */
+	uint64_t vault_serial;          /* when the threads last got the key for tickets */
 	uv_async_t wake;
 	uv_timer_t pace, settle;
 	unsigned open_handles;
@@ -159,6 +164,33 @@ static bool is_durable(const struct machines *machines, const char *host)
 	return same;
 }
 
+static void grant(const struct task *task)
+{
+	const struct machines *machines = task->machines;
+	struct content_outcome *outcome = task->claim.outcome;
+
+	if (outcome == NULL || !task->is_granted)
+		return;
+	if (task->claim.armed_ms == 0)
+		outcome->verdict = CONTENT_GRANTED;
+	else if (machines->config.vault != NULL)
+		machines_secrets_open(
+			machines->config.vault, model_of(machines), task->host, outcome);
+}
+
+/* After any other refusal of a claim, the machine boots its usual profile. */
+static void note_verdict(struct task *task, const struct model_result *result)
+{
+	struct content_outcome *outcome = task->claim.outcome;
+
+	task->is_granted = result->verdict == PXE__VERDICT__VERDICT_OK;
+	if (outcome == NULL || task->is_granted ||
+		(task->claim.armed_ms == 0 && result->verdict != PXE__VERDICT__VERDICT_DENIED))
+		return;
+	outcome->verdict = CONTENT_DENIED;
+	snprintf(outcome->reason, sizeof outcome->reason, "%s", result->detail);
+}
+
 static void on_settle(uv_timer_t *timer)
 {
 	struct machines *machines = timer->data;
@@ -169,11 +201,14 @@ static void on_settle(uv_timer_t *timer)
 		next = LIST_NEXT(task, link);
 		if (task->kind != TASK_CLAIM || task->state != TASK_SETTLING)
 			continue;
-		if (is_durable(machines, task->host) ||
-			uv_now(machines->config.loop) >= task->deadline_ms)
+		if (is_durable(machines, task->host)) {
+			grant(task);
 			end_claim(task);
-		else
+		} else if (uv_now(machines->config.loop) >= task->deadline_ms) {
+			end_claim(task);
+		} else {
 			more = true;
+		}
 	}
 	if (!more)
 		uv_timer_stop(timer);
@@ -194,7 +229,6 @@ static bool is_told(const struct task *task)
 static void on_claimed(void *ctx, enum replica_outcome outcome, const struct model_result *result)
 {
 	struct task *task = ctx;
-	(void)result; /* whatever it is, content reads the record */
 
 	if (task->machines == NULL) {
 		free(task);
@@ -202,7 +236,8 @@ static void on_claimed(void *ctx, enum replica_outcome outcome, const struct mod
 		end_claim(task);
 	} else {
 		task->state = TASK_SETTLING;
-		if (!is_told(task))
+		note_verdict(task, result);
+		if (task->claim.armed_ms == 0 && !is_told(task))
 			tell(task);
 		uv_timer_start(&task->machines->settle, on_settle, 0, SETTLE_MS);
 	}
@@ -228,11 +263,17 @@ static void watch_quorum(struct machines *machines)
 
 /* Another try erases the disk again, so it must not overtake a result that this node or another one
  * has queued. The machine repeats a request whose claim failed. */
-static bool may_overtake_result(struct machines *machines, const char *host)
+static bool may_overtake_result(struct machines *machines, const struct content_claim *claim)
 {
+	const char *host = claim->host;
 	const Pxe__Once *once = model_once(model_of(machines), host);
 
 	if (once == NULL || !once->installation || once->state != PXE__ONCE_STATE__ONCE_CLAIMED)
+		return false;
+	/* A boot with secrets also asks the log for its seed and for a repeated script. */
+	if (claim->armed_ms != 0 ||
+		(once->secrets && model_once_is_of(once, claim->boot,
+					  replica_now_ms(machines->config.replica))))
 		return false;
 	watch_quorum(machines);
 	return uv_now(machines->config.loop) < machines->no_quorum_ms + RESULTS_DUE_MS ||
@@ -245,20 +286,52 @@ static void propose_claim(struct task *task)
 	struct machines *machines = task->machines;
 	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__BootClaim claim = PXE__BOOT_CLAIM__INIT;
+	Pxe__BootGive give = PXE__BOOT_GIVE__INIT;
+	uint8_t ip[IP_BYTES_MAX];
 
-	claim.host = task->host;
-	claim.boot = task->claim.boot;
+	claim.host = give.host = task->host;
+	claim.boot = give.boot = task->claim.boot;
+	if (task->claim.ip != 0 && state_level_is(model_of(machines), RULE_LEVEL_TRUST))
+		claim.ip = give.ip = msg_ip_field(task->claim.ip, ip);
 	claim.image = task->claim.image;
-	command.op_case = PXE__COMMAND__OP_BOOT_CLAIM;
-	command.boot_claim = &claim;
+	give.armed_ms = task->claim.armed_ms;
+	give.by = task->claim.by;
+	if (give.armed_ms != 0) {
+		command.op_case = PXE__COMMAND__OP_BOOT_GIVE;
+		command.boot_give = &give;
+	} else {
+		command.op_case = PXE__COMMAND__OP_BOOT_CLAIM;
+		command.boot_claim = &claim;
+	}
 	note_before(task);
 	LIST_INSERT_HEAD(&machines->tasks, task, link);
 	task->state = TASK_PROPOSED;
 	task->deadline_ms = uv_now(machines->config.loop) + MACHINES_CLAIM_MS;
-	if (may_overtake_result(machines, task->host) ||
+	if (may_overtake_result(machines, &task->claim) ||
 		replica_propose(machines->config.replica, &command, MACHINES_CLAIM_MS, on_claimed,
 			task) != REPLICA_APPLIED)
 		end_claim(task);
+}
+
+static void share_key(struct machines *machines)
+{
+	if (machines->config.vault == NULL)
+		return;
+	machines->vault_serial = vault_serial(machines->config.vault);
+	machines_secrets_share_key(machines->config.vault, machines->config.content);
+}
+
+static bool has_stale_key(const struct machines *machines)
+{
+	return machines->config.vault != NULL &&
+	       machines->vault_serial != vault_serial(machines->config.vault);
+}
+
+/* The vault is opened later, when the command has been applied completely. */
+void machines_on_record(struct machines *machines)
+{
+	if (has_stale_key(machines))
+		uv_async_send(&machines->wake);
 }
 
 static void on_wake(uv_async_t *handle)
@@ -266,6 +339,8 @@ static void on_wake(uv_async_t *handle)
 	struct machines *machines = handle->data;
 	STAILQ_HEAD(, task) claims = STAILQ_HEAD_INITIALIZER(claims);
 
+	if (has_stale_key(machines))
+		share_key(machines);
 	pthread_mutex_lock(&machines->lock);
 	STAILQ_CONCAT(&claims, &machines->incoming);
 	pthread_mutex_unlock(&machines->lock);
@@ -349,6 +424,8 @@ static void propose_end(struct task *task)
 	end.kind = task->end;
 	end.text = task->text;
 	end.arrived_ms = task->arrived_ms;
+	end.armed_ms = task->ticket.armed_ms;
+	end.boot = task->ticket.boot;
 	command.op_case = PXE__COMMAND__OP_BOOT_END;
 	command.boot_end = &end;
 	note_before(task);
@@ -388,6 +465,10 @@ static void queue_end(
 		memcpy(task->mac, host->mac[0].data, task->mac_bytes);
 	}
 	task->armed_ms = once->armed_ms;
+	if (once->secrets) {
+		task->ticket.armed_ms = once->armed_ms;
+		snprintf(task->ticket.boot, sizeof task->ticket.boot, "%s", once->boot);
+	}
 	task->end = kind;
 	task->arrived_ms = replica_now_ms(machines->config.replica);
 	task->deadline_ms = uv_now(machines->config.loop) + keep_ms_of(once, kind);
@@ -399,10 +480,22 @@ static void queue_end(
 static void end_boot(struct machines *machines, const struct event *event, const Pxe__Host *host)
 {
 	const Pxe__Once *once = model_once(model_of(machines), host->name);
+	struct boot_ticket ticket = event->ticket;
+	Pxe__Once named = PXE__ONCE__INIT;
+	Pxe__BootEndKind kind;
 	char text[256];
-	Pxe__BootEndKind kind = machines_end_of(
-		once, event, replica_now_ms(machines->config.replica), text, sizeof text);
 
+	/* This node may lag behind the boot that a ticket names, so the log decides. */
+	if (ticket.armed_ms != 0 && !machines_end_knows(once, &ticket)) {
+		named.host = host->name;
+		named.state = PXE__ONCE_STATE__ONCE_CLAIMED;
+		named.installation = named.secrets = true;
+		named.armed_ms = ticket.armed_ms;
+		named.boot = ticket.boot;
+		once = &named;
+	}
+	kind = machines_end_of(
+		once, event, replica_now_ms(machines->config.replica), text, sizeof text);
 	if (kind != PXE__BOOT_END_KIND__BOOT_END_NONE)
 		queue_end(machines, once, kind, text);
 }
@@ -638,6 +731,7 @@ int machines_open(const struct machines_config *config, struct machines **ret_ma
 	uv_timer_init(config->loop, &machines->settle);
 	machines->open_handles = 3;
 	uv_timer_start(&machines->pace, on_pace, MACHINES_PACE_MS, MACHINES_PACE_MS);
+	share_key(machines);
 	*ret_machines = machines;
 	return 0;
 }

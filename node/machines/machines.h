@@ -3,6 +3,7 @@
  *   DHCP events  -> inventory -> Seen, at most one every 2 s      -> Machine records of the cluster
  *   a boot's edge (HTTP, TFTP; any thread) -> claim -> BootClaim  -> told when this node's durable
  *                                                                    state shows what was decided
+ *   a request for a seed with secrets    -> claim -> BootGive   -> the same, with the secrets
  *   system up, phone home, time limit -> BootEnd                  -> Once is done, or failed
  *
  * What becomes of a boot that was armed once is told by the node that proposed it
@@ -12,9 +13,10 @@
 #ifndef NODE_MACHINES_MACHINES_H
 #define NODE_MACHINES_MACHINES_H
 
-#include "node/content/content_claim.h"
+#include "node/content/content.h"
 #include "node/events/events.h"
 #include "node/observed/observed.h"
+#include "node/vault/vault.h"
 #include "store/kv/kv.h"
 #include "store/replica/replica.h"
 #include <stddef.h>
@@ -31,12 +33,17 @@ struct machines_config {
 	struct kv *kv;
 	struct events *events;
 	struct observed *observed;
+	struct vault
+		*vault; /* with `content`, for boots with secrets; both borrowed, or both NULL */
+	struct content_source *content;
 	uint64_t self; /* member id */
 };
 
 int machines_open(const struct machines_config *config, struct machines **ret_machines);
 /* From events_config.on_own. */
 void machines_on_event(struct machines *machines, const struct event *event);
+/* From replica_config.on_record, after vault_on_record(). */
+void machines_on_record(struct machines *machines);
 
 /* A content_claim_cb: ctx is the service. done is called on the loop; from inside this call when
  * too many claims are under way, or when the service closes. */

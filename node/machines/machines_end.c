@@ -61,16 +61,30 @@ static Pxe__BootEndKind end_of_installation(const Pxe__Once *once, const struct 
 		       : PXE__BOOT_END_KIND__BOOT_END_NONE;
 }
 
+bool machines_end_knows(const Pxe__Once *once, const struct boot_ticket *ticket)
+{
+	return once != NULL && once->state != PXE__ONCE_STATE__ONCE_ARMED &&
+	       once->armed_ms == ticket->armed_ms && strcmp(once->boot, ticket->boot) == 0;
+}
+
 Pxe__BootEndKind machines_end_of(const Pxe__Once *once, const struct event *event, uint64_t now_ms,
 	char *ret_text, size_t text_bytes)
 {
 	assert(event != NULL && ret_text != NULL && text_bytes > 0);
 	ret_text[0] = '\0';
+	if (once != NULL && once->secrets && event->kind == PXE__EVENT_KIND__EVENT_PHONE_HOME &&
+		event->ticket.armed_ms == 0)
+		return PXE__BOOT_END_KIND__BOOT_END_NONE;
 	if (once != NULL && event->kind == PXE__EVENT_KIND__EVENT_PHONE_HOME && event->failed &&
 		model_once_may_still_fail(once, now_ms))
 		return result_of(event, ret_text, text_bytes);
 	if (once == NULL || once->state != PXE__ONCE_STATE__ONCE_CLAIMED)
 		return PXE__BOOT_END_KIND__BOOT_END_NONE;
+	if (event->ticket.armed_ms != 0 && event->failed &&
+		event->kind != PXE__EVENT_KIND__EVENT_PHONE_HOME) {
+		snprintf(ret_text, text_bytes, "%s", event->text);
+		return PXE__BOOT_END_KIND__BOOT_END_FAILED;
+	}
 	if (once->installation)
 		return end_of_installation(once, event, now_ms, ret_text, text_bytes);
 	if (is_back(once, event, now_ms)) {

@@ -16,6 +16,9 @@
 Pxe__BootEndKind machines_end_of(const Pxe__Once *once, const struct event *event, uint64_t now_ms,
 	char *ret_text, size_t text_bytes);
 
+/* Has the record been claimed by the boot that the ticket names? once: NULL is none. */
+bool machines_end_knows(const Pxe__Once *once, const struct boot_ticket *ticket);
+
 /* Does the machine begin the boot once more? The others claim each try by what they load; a
  * Raspberry Pi loads nothing that tells one boot from the next, so its ROM's first word counts. */
 bool machines_end_begins_again(const Pxe__Once *once, const struct event *event, uint64_t now_ms);

@@ -10,7 +10,8 @@
 
 #include <stdbool.h>
 
-#define TFTP_CLAIMS_MAX 256
+#define TFTP_CLAIMS_MAX    256
+#define TFTP_CLAIM_KEEP_MS 30000u
 
 struct tftp_claim;
 
@@ -26,7 +27,11 @@ enum tftp_claim_state {
 	TFTP_CLAIM_TRIED, /* there is an outcome, told once; or nothing can be claimed */
 };
 
-enum tftp_claim_state tftp_claim_ask(struct tftp_claims *claims, const struct content_claim *what);
+/* With TFTP_CLAIM_TRIED the caller owns *ret_outcome, which it must have zeroed. */
+enum tftp_claim_state tftp_claim_ask(struct tftp_claims *claims, const struct content_claim *what,
+	struct content_outcome *ret_outcome);
+/* Drops the outcomes that no client has collected for TFTP_CLAIM_KEEP_MS: they may hold secrets. */
+void tftp_claims_expire(struct tftp_claims *claims, uint64_t now_ms);
 /* Outcomes that come later find nobody. */
 void tftp_claims_fini(struct tftp_claims *claims);
 

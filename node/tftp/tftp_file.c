@@ -183,7 +183,8 @@ void tftp_file_release(struct hash_table *files, struct tftp_file *file)
 		relay_close(file->relay);
 		if (file->data != NULL)
 			munmap(file->data, (size_t)file->bytes);
-	} else {
+	} else if (file->data != NULL) {
+		explicit_bzero(file->data, (size_t)file->bytes); /* it may be a seed */
 		free(file->data);
 	}
 	free(file);

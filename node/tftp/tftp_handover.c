@@ -227,8 +227,11 @@ static void list_put(struct tftp_handovers *table, struct entry *entry)
 
 static void drop_text(struct tftp_handovers *table, struct entry *entry)
 {
-	if (entry->text != NULL)
+	if (entry->text != NULL) {
 		table->text_bytes -= (size_t)entry->handover.file_bytes;
+		explicit_bzero(
+			entry->text, (size_t)entry->handover.file_bytes); /* it may be a seed */
+	}
 	free(entry->text);
 	entry->text = NULL;
 	entry->handover.text = NULL;

@@ -48,13 +48,18 @@ static void reply_error(
 static int open_claimed(
 	struct tftp_server *server, struct content_request *request, struct content *ret_content)
 {
+	struct content_outcome outcome = {.secrets = NULL};
 	int status = server->content.open(server->content.source, request, ret_content);
 	if (status != 0 || ret_content->kind != CONTENT_CLAIM ||
-		tftp_claim_ask(&server->claims, &ret_content->claim) == TFTP_CLAIM_WAITS)
+		tftp_claim_ask(&server->claims, &ret_content->claim, &outcome) == TFTP_CLAIM_WAITS)
 		return status;
 	server->content.fini(ret_content);
 	request->claim_tried = true;
-	return server->content.open(server->content.source, request, ret_content);
+	request->outcome = &outcome;
+	status = server->content.open(server->content.source, request, ret_content);
+	request->outcome = NULL;
+	content_outcome_fini(&outcome);
+	return status;
 }
 
 /* Try what the client may have meant, in turn: bytes that ROMs read past the end of a name are in
@@ -135,6 +140,14 @@ static void serve_content(struct tftp_server *server, const struct tftp_arrival 
 	}
 	if (content->kind == CONTENT_CLAIM || content->kind == CONTENT_AWAITED)
 		return; /* the client asks again */
+	if (content->kind == CONTENT_REFUSED) {
+		char text[128];
+		snprintf(text, sizeof text, "%.*s", (int)strcspn(content->text, "\n"),
+			content->text);
+		count(server, TFTP_COUNT_REFUSED);
+		reply_error(arrival, TFTP_EACCESS, text);
+		return;
+	}
 	if (content->kind == CONTENT_UNSOUND) {
 		struct event event = content_event(
 			content, PXE__EVENT_KIND__EVENT_TEMPLATE_FAILED, arrival->client_ip);

@@ -27,6 +27,12 @@ bool initrd_is_name(const char *name);
  * and *ret_entry is untouched. */
 bool initrd_split(const char *text, struct initrd_entry *ret_entry);
 
+/* Is a generated file with this text executable? */
+static inline bool initrd_is_program(const char *text)
+{
+	return text[0] == '#' && text[1] == '!';
+}
+
 /* The profile's template of that name, or NULL. */
 const Pxe__Template *initrd_template(const Pxe__Profile *profile, const char *path);
 

@@ -491,15 +491,16 @@ static void test_a_tftp_claim_is_made_once_and_told_once(void **state)
 {
 	struct tftp_claims claims = {.claim = claim_later};
 	const struct content_claim what = {.host = "n02", .boot = "1"};
+	struct content_outcome outcome = {.secrets = NULL};
 
 	(void)state;
 	claims_made = 0;
-	assert_int_equal(tftp_claim_ask(&claims, &what), TFTP_CLAIM_WAITS);
-	assert_int_equal(tftp_claim_ask(&claims, &what), TFTP_CLAIM_WAITS);
+	assert_int_equal(tftp_claim_ask(&claims, &what, &outcome), TFTP_CLAIM_WAITS);
+	assert_int_equal(tftp_claim_ask(&claims, &what, &outcome), TFTP_CLAIM_WAITS);
 	assert_int_equal(claims_made, 1);
 	claim_done(claim_done_ctx);
-	assert_int_equal(tftp_claim_ask(&claims, &what), TFTP_CLAIM_TRIED);
-	assert_int_equal(tftp_claim_ask(&claims, &what), TFTP_CLAIM_WAITS);
+	assert_int_equal(tftp_claim_ask(&claims, &what, &outcome), TFTP_CLAIM_TRIED);
+	assert_int_equal(tftp_claim_ask(&claims, &what, &outcome), TFTP_CLAIM_WAITS);
 	assert_int_equal(claims_made, 2);
 	tftp_claims_fini(&claims);
 	claim_done(claim_done_ctx); /* after the server is gone */
