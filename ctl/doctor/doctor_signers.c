@@ -56,7 +56,9 @@ static void fetch_profile_loaders(struct signers *signers, const Pxe__Profile *p
 	for (size_t i = 0; i < profile->n_loaders; i++)
 		if (is_own_loader(profile, profile->loaders[i]))
 			efi_set_fetch_loader(&signers->set, &image, profile->loaders[i]->path);
-	if (profile->shim[0] != '\0')
+	if (profile->shim[0] != '\0' && profile->chain == PXE__CHAIN__CHAIN_SHIM)
+		efi_set_fetch_loader(&signers->set, &image, profile->shim);
+	else if (profile->shim[0] != '\0')
 		efi_set_fetch(&signers->set, &image, profile->shim, false);
 }
 
@@ -72,19 +74,32 @@ static const struct efi_program *find_shim(
 	return program != NULL && program->info.kind == PE_SHIM ? program : NULL;
 }
 
-/* The shim that verifies the profile's kernel, or NULL. With chain shim, that is the boot loader. */
+static bool has_network_grub(const struct signers *signers, const struct efi_program *shim)
+{
+	const struct efi_program *grub = NULL;
+	char path[EFI_PATH_BYTES];
+
+	if (efi_second_stage(shim, path))
+		grub = efi_set_find(&signers->set, path);
+	return grub != NULL && grub->info.has_tftp;
+}
+
+/* The shim that verifies the profile's kernel, or NULL. With chain shim, that is the boot loader, which
+ * the nodes choose in this order. */
 static const struct efi_program *shim_of_kernel(
 	const struct signers *signers, const Pxe__Profile *profile, uint16_t machine)
 {
-	const struct efi_program *shim;
+	const struct efi_program *own = find_shim(signers, profile->image, profile->shim), *shim;
 
 	if (profile->chain != PXE__CHAIN__CHAIN_SHIM)
-		return find_shim(signers, profile->image, profile->shim);
+		return own;
 	for (size_t i = 0; i < profile->n_loaders; i++) {
 		shim = find_shim(signers, profile->image, profile->loaders[i]->path);
 		if (shim != NULL && shim->info.machine == machine)
 			return shim;
 	}
+	if (own != NULL && has_network_grub(signers, own))
+		return own;
 	return find_shim(
 		signers, "shim", machine == PE_MACHINE_ARM64 ? "shimaa64.efi" : "shimx64.efi");
 }

@@ -285,6 +285,7 @@ void pe_info_read(const uint8_t *data, size_t bytes, struct pe_info *ret_info)
 	ret_info->machine = headers.machine;
 	read_sbat(section_data(&headers, ".sbat"), &ret_info->sbat);
 	ret_info->sbat.date = 0;
+	ret_info->has_tftp = memmem(data, bytes, "blksize", strlen("blksize")) != NULL;
 	if (find_section(&headers, ".linux") != NULL)
 		ret_info->kind = PE_UKI;
 	else if (find_section(&headers, ".vendor_cert") != NULL)

@@ -45,6 +45,7 @@ struct pe_info {
 	struct pe_signer signers[PE_SIGNERS_MAX];
 	size_t signer_count; /* 0: unsigned */
 	struct pe_sbat sbat;
+	bool has_tftp; /* for a GRUB: it has the TFTP module, by the test that the nodes use */
 
 	/* Only for a shim. */
 	struct pe_sbat level; /* the minimum generations that it stores in a machine by default */

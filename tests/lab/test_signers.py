@@ -115,7 +115,8 @@ def release(tmp_path, sign):
 def system(lab, sign, tmp_path_factory):
     """Image `os`, with Debian's shim and kernels of each kind."""
     top = tmp_path_factory.mktemp("os")
-    for name, source in {"shim.efi": SHIM, "grub.bin": GRUB, "vmlinuz": KERNEL, "unsigned": KERNEL}.items():
+    (top / "net").mkdir()
+    for name, source in {"shim.efi": SHIM, "grub.bin": GRUB, "net/shim": SHIM, "net/grubx64.efi": GRUB, "vmlinuz": KERNEL, "unsigned": KERNEL}.items():
         shutil.copy(source, top / name)
     run("sbattach", "--remove", top / "unsigned")
     base = int(re.search(r"ImageBase\s+(\w+)", run("objdump", "-p", STUB))[1], 16)
@@ -307,9 +308,10 @@ def test_a_profiles_shim_must_be_one_and_should_trust_the_kernel(node, system):
         assert words in warning
 
     node.pxectl("image", "add-loaders", "shim", timeout=120)
-    node.pxectl("profile", "set", "signed", "--shim", "none", "--chain", "shim")
-    [warning] = doctor(node, "warn")
-    assert "os/unsigned is unsigned: with Secure Boot, shim/shimx64.efi refuses it" in warning
+    for own, used in (("none", "shim/shimx64.efi"), ("shim.efi", "shim/shimx64.efi"), ("net/shim", "os/net/shim")):
+        node.pxectl("profile", "set", "signed", "--shim", own, "--chain", "shim")
+        [warning] = doctor(node, "warn")
+        assert f"os/unsigned is unsigned: with Secure Boot, {used} refuses it" in warning
     node.pxectl("profile", "remove", "signed")
 
 
@@ -318,7 +320,7 @@ def test_commands_succeed_on_a_host_without_http_access(node, system):
                      "add rule inet no_http out tcp dport 80 reject with tcp reset")
     try:
         shown = node.pxectl("image", "show", "os")
-        assert "shim.efi" in shown.stdout and "signers are not shown: cannot download shim.efi" in shown.stderr, shown
+        assert "shim.efi" in shown.stdout and "signers are not shown: cannot download net/grubx64.efi" in shown.stderr, shown
         added = node.pxectl("profile", "add", "blind", "--image", "os", "--kernel", "uki", "--shim", "shim.efi")
         assert "add: --uki yes" in added.stderr and "signers were not checked" in added.stderr, added
         [note] = doctor(node, "note", "warn", "bad")
