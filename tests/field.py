@@ -77,6 +77,7 @@ ROWS = {
     "60": "netascii",
     "61": "transfers at a single port",
     "62": "unknown TFTP options",
+    "63": "iPXE's shim requests /ipxe.efi",
 }
 
 LEFT_OUT = {

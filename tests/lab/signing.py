@@ -42,11 +42,9 @@ def sections(program):
 
 
 def ipxe_shim(vendor, path):
-    """A stand-in for iPXE's shim, which Debian does not package. Like the real one, it loads snponly.efi and trusts only iPXE's key, so
-    it cannot verify Debian's kernel. It is unsigned."""
+    """A stand-in for iPXE's shim, which Debian does not package. Like the real one, it trusts only iPXE's key, so it cannot verify
+    Debian's kernel. It is unsigned, and loads iPXE under the name grubx64.efi."""
     data = bytearray(UNSIGNED_SHIM.read_bytes())
-    for encoding in ("utf-16-le", "ascii"):
-        data = data.replace("grubx64.efi".encode(encoding), "snponly.efi".encode(encoding))
     table = sections(UNSIGNED_SHIM)[".vendor_cert"][2]
     room, _, offset = struct.unpack_from("<III", data, table)
     assert len(vendor.der) <= room

@@ -517,8 +517,8 @@ static void test_grub_gets_ipv6_addresses_in_brackets(void **state)
 
 	(void)state;
 	assert_non_null(strstr(config, "  set node0=\"(http,[2001:db8::1]:8080)\"\n"
-				       "  set node1=\"(http,[2001:db8::2])\"\nelse\n"
-				       "  set node0=\"(tftp,[2001:db8::1])\"\n"));
+				       "  set node1=\"(http,[2001:db8::2])\"\n"));
+	assert_non_null(strstr(config, "  set node0=\"(tftp,[2001:db8::1])\"\n"));
 	free(config);
 }
 
