@@ -85,6 +85,8 @@ int content_ticket_issue(struct content_boot *boot, struct content *content)
 
 	if (!boot_choice_has_secrets(choice))
 		return 0;
+	if (msg_ip_get(choice->once->claimed_ip) != boot->request->client_ip)
+		return -EIO; /* the state has changed since the verdict */
 	if (is_too_late(choice->once, boot->client.now_ms)) {
 		content_boot_refuse(boot, "this boot has already received its secrets", content);
 		return 0;
