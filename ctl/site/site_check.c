@@ -46,16 +46,30 @@ static void need_profile(struct site_view *view, const struct yaml_node *node, c
 		need(view, node, KIND(PROFILE), name);
 }
 
+/* For a profile that is booted other than once. */
+static void need_usual_profile(
+	struct site_view *view, const struct yaml_node *node, const char *name)
+{
+	const struct site_object *profile = site_view_find(view, KIND(PROFILE), name);
+
+	need_profile(view, node, name);
+	if (profile != NULL && rule_profile_uses_secrets((const void *)profile->message))
+		site_error(view->site, node,
+			"profile %s uses secrets, which only a one-time boot receives: use it in a "
+			"host's 'once'",
+			name);
+}
+
 static void need_boot(struct site_view *view, const struct site_object *object)
 {
 	const struct yaml_node *boot = yaml_tree_get(object->node, "boot");
 	const struct yaml_node *item = boot != NULL && boot->kind == YAML_MAP ? boot->first : NULL;
 
 	if (boot != NULL && boot->kind == YAML_TEXT)
-		need_profile(view, boot, boot->text);
+		need_usual_profile(view, boot, boot->text);
 	for (; item != NULL; item = item->next)
 		if (item->kind == YAML_TEXT)
-			need_profile(view, item, item->text);
+			need_usual_profile(view, item, item->text);
 }
 
 static void need_groups(struct site_view *view, const struct site_object *object, const char *key,
@@ -89,7 +103,7 @@ static void need_of_profile(struct site_view *view, const struct site_object *ob
 		yaml_tree_copy(view->site->tree, profile->image, strcspn(profile->image, "@")));
 	for (size_t i = 0; profile->menu != NULL && i < profile->menu->n_items; i++) {
 		const struct yaml_node *node = yaml_tree_get(item, "profile");
-		need_profile(
+		need_usual_profile(
 			view, node != NULL ? node : object->node, profile->menu->items[i]->profile);
 		item = item != NULL ? item->next : NULL;
 	}

@@ -379,6 +379,8 @@ static bool take_secret(struct api_call *call, Pxe__SecretSet *set)
 		(char *)(uintptr_t)json_string_value(value); /* wiped just before it is freed */
 	size_t bytes = json_string_length(value);
 
+	if (value == NULL)
+		return true; /* the node refuses an empty secret */
 	if (text == NULL)
 		return api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"value: give the secret as a string");

@@ -98,12 +98,8 @@ static bool check_text(
 	char *rendered = NULL;
 	int err = boot_vars_render(
 		vars, what, text, &rendered, NULL, ret_error, BOOT_READY_ERROR_BYTES);
-	size_t used = err != 0 ? strlen(ret_error) : 0;
 
 	free(rendered);
-	if (err != 0 && strstr(ret_error, "{{secret.") != NULL)
-		snprintf(
-			ret_error + used, BOOT_READY_ERROR_BYTES - used, ": see pxectl secret set");
 	return err == 0;
 }
 

@@ -253,7 +253,7 @@ static void boot_report(struct apply *a, const Pxe__Once *once, const Pxe__BootE
 			text);
 }
 
-/* A report about a boot with secrets must name that boot. */
+/* A report about a boot with secrets must name that boot, and its ticket ends no other boot. */
 static Pxe__Verdict boot_check_report(
 	struct apply *a, const Pxe__Once *once, const Pxe__BootEnd *end)
 {
@@ -289,7 +289,9 @@ Pxe__Verdict apply_boot_end(struct apply *a, const Pxe__BootEnd *end)
 	if (is_silent && once->tries < once->tries_max && !model_once_is_overdue(once, a->now_ms))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_STALE,
 			"the installation of host %s has time and tries left", end->host);
-	Pxe__Verdict verdict = once->secrets && !is_silent ? boot_check_report(a, once, end) : OK;
+	bool has_ticket = end->armed_ms != 0 && state_level_is(a->model, STATE_LEVEL_SECRETS);
+	Pxe__Verdict verdict =
+		(once->secrets || has_ticket) && !is_silent ? boot_check_report(a, once, end) : OK;
 	if (verdict != OK)
 		return verdict;
 	if (is_silent)

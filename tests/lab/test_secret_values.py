@@ -81,6 +81,7 @@ def refused(node, code, text, *words, **kwargs):
     return done
 
 
+@pytest.mark.full
 @pytest.mark.promise("P9")
 def test_a_secret_appears_only_in_the_seed(lab, host, tmp_path):
     node, value, visible = lab.nodes[0], os.urandom(12).hex(), "visible" + "x" * 8
@@ -176,7 +177,7 @@ def test_a_hosts_own_value_follows_the_host(lab, host):
     node.pxectl("host", "add", name, "--mac", host.mac)
     assert delivered(lab, host, name) == "shared"
     node.pxectl("secret", "remove", "pw")
-    refused(node, 2, "{{secret.pw}} is not defined: see pxectl secret set", "boot", "once", name, "install")
+    refused(node, 2, "{{secret.pw}} is not defined: pxectl secret set pw", "boot", "once", name, "install")
 
 
 @pytest.mark.full
@@ -189,6 +190,9 @@ def test_a_site_file_has_the_seed_and_no_value(lab, tmp_path):
     file.write_text(re.sub(r".*seed:\s*(\[|- )?answers.*\n", "", file.read_text()))
     done = node.pxectl("validate", file, check=False)
     assert done.returncode != 0 and "is allowed only in a template that the profile lists in its seed" in done.stdout + done.stderr, done
+    file.write_text(node.pxectl("export").stdout.replace("    cidr:", "    boot: install\n    cidr:"))
+    done = node.pxectl("validate", file, check=False)
+    assert done.returncode != 0 and "profile install uses secrets" in done.stdout + done.stderr, done
     refused(node, 2, "use pxectl boot once", "subnet", "set", "lab", "--profile", "install")
 
 

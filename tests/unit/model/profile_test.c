@@ -420,8 +420,8 @@ static void test_chain_and_image_of_a_profile(void **state)
 	Pxe__Profile profile = a_profile("p");
 	profile.chain = PXE__CHAIN__CHAIN_PXELINUX;
 	kit_expect(kit, put_profile(kit, &profile), V(OK), "");
-	profile.chain = (Pxe__Chain)5;
-	kit_expect(kit, put_profile(kit, &profile), V(UNSUPPORTED), "chain 5");
+	profile.chain = (Pxe__Chain)6;
+	kit_expect(kit, put_profile(kit, &profile), V(UNSUPPORTED), "chain 6");
 	profile.chain = PXE__CHAIN__CHAIN_DEFAULT;
 	static const struct {
 		const char *image;

@@ -387,6 +387,7 @@ static void test_a_boot_without_secrets_is_claimed_from_anywhere_and_given_none(
 	arm(kit, "plain");
 	kit_expect(kit, claim(kit, "b1", NULL), V(OK), "");
 	kit_expect(kit, give(kit, "b1", OWN), V(DENIED), "no one-time boot with secrets");
+	kit_expect(kit, end_at(kit, END(OK), "b0", KIT_START_MS - 1, 0), V(DENIED), "");
 	kit_expect(kit, end_at(kit, END(OK), "", 0, 0), V(OK), "");
 	assert_int_equal(once_of(kit)->state, ONCE(DONE));
 }

@@ -27,6 +27,8 @@ cluster:
   nfs: false
   api: true
   api_port: 8443
+  https: true
+  https_port: 9443
   hold_upgrade: true
   loaders: {bios: ipxe/undionly.kpxe}
 subnets:
@@ -100,6 +102,14 @@ profiles:
       items:
         - {text: Local disk, profile: local}
         - {text: Elsewhere, type: 7, server: [10.20.0.9]}
+  - name: install
+    image: debian12
+    kernel: vmlinuz
+    shim: bootx64.efi
+    templates: {answers: "password {{secret.root_hash}}\n"}
+    seed: [answers]
+    secrets_by: https
+  - {name: unified, image: debian12, kernel: linux.efi, uki: true}
   - {name: shell, script: "#!ipxe\nshell\n"}
   - {name: disk, local: true}
 groups:
@@ -122,6 +132,7 @@ groups:
     options: {host-name: x}
     quirks: {reply_delay_ms: 20}
     vars: {rack: "7"}
+    https_boot: true
     args+: ["console=ttyS1", "rack={{vars.rack}}"]
   - {name: blocked, ignore: true}
   - {name: unknown, boot: wait}
@@ -144,4 +155,5 @@ hosts:
     quirks: {overload: true}
     vars: {disk: "/dev/nvme0n1", quote: "a \"b\" \\ c: #d"}
     args+: quiet
+    https_boot: false
     ignore: true
