@@ -130,7 +130,8 @@ const char *template_filter_refusal(template_filter_cb *filter, const char *valu
 		return NULL;
 	if (value[bytes + strspn(value + bytes, "\r\n")] != '\0')
 		return "has several lines, but only one is possible here";
-	if (filter == put_line && bytes > 0 && value[bytes - 1] == '\\')
-		return "ends with a backslash, which would join it to the next line";
+	/* Debian's installer joins lines at a final backslash, and reads "\n" as a line break. */
+	if (filter == put_line && strchr(value, '\\') != NULL)
+		return "has a backslash, which is not possible here";
 	return NULL;
 }

@@ -67,6 +67,7 @@ class SeededTarget(Target):
         """Loads the seed. If the initramfs has a hook, that runs, and only /run is left of the initramfs."""
         files, shell = self.load(), self.shell
         shell.path("/run").mkdir()
+        self.initramfs = {"/" + file.name: file.read_text() for file in files}  # Anaconda reads its kickstart before it leaves
         if shell.path(DROP_IN).exists():
             assert shell.script(re.search(r"^ExecStartPre=(.*)", shell.read(DROP_IN), re.M)[1])
         elif shell.path("/conf/param.conf").exists():
@@ -80,6 +81,8 @@ class SeededTarget(Target):
 
     def follow(self, argument, name=""):
         local = re.search(rf" {re.escape(argument.replace('nocloud-net', 'nocloud'))}file:(\S+)", self.args)
+        if local and argument == "inst.ks=":
+            return self.initramfs[local[1]]
         return self.shell.read(local[1] + name) if local else super().follow(argument, name)
 
     def result(self):
@@ -119,12 +122,13 @@ def test_a_secret_of_several_lines_stays_one_value(target, recipe):
     assert INSTALLERS[recipe](target(recipe, {"root_password_hash": value}, *SECRET).start())["hash"] == value
 
 
-@pytest.mark.parametrize("recipe, value", [("rhel", HASH + "\nzerombr"), ("debian", HASH + "\nd-i a/b string c"), ("debian", HASH + "\\")])
+@pytest.mark.parametrize("recipe, value", [("rhel", HASH + "\nzerombr"), ("debian", HASH + "\nd-i a/b string c"), ("debian", HASH + "\\nb")])
 def test_a_secret_that_the_format_cannot_hold_is_not_delivered(target, recipe, value):
     machine = target(recipe, {"root_password_hash": value}, *SECRET)
     reply = machine.client.run("curl", "-s", "--noproxy", "*", "-w", " %{http_code}", re.search(r"http://\S*seed/\S+", machine.script)[0]).stdout
     assert not reply.endswith(" 200") and HASH not in reply + machine.public_texts()
-    assert "secret.root_password_hash" in machine.node.pxectl("boot", "log", machine.client.name).stdout
+    once = machine.result()
+    assert once["state"] == "ONCE_FAILED" and "secret.root_password_hash" in once["text"], once
 
 
 @pytest.mark.parametrize("recipe", INSTALLERS)
@@ -154,22 +158,23 @@ def test_own_answers_may_use_any_secret(target, tmp_path):
 
 
 def test_the_programs_of_debians_installer_load_the_preseed_and_report(target, tmp_path):
-    machine = target("debian", {"root_password_hash": AWKWARD}, *SECRET, "--var", f"ssh_key={KEYS[1]}")
+    value = AWKWARD.replace("\\", "")
+    machine = target("debian", {"root_password_hash": value}, *SECRET, "--var", f"ssh_key={KEYS[1]}")
     root = make_root(tmp_path / "installer", "debian-installer")
     machine.load(root)
     assert " url=" not in machine.args
     (root / "dev").mkdir(exist_ok=True)
     (root / "dev/null").touch()
-    (root / "run").mkdir(exist_ok=True)
+    (root / "bin/mountmedia").write_text("#!/bin/sh\n")  # it looks for disks for 5 s before each file is read
     (root / "ask").write_text('#!/bin/sh\n. /usr/share/debconf/confmodule\ndb_get passwd/root-password-crypted\nprintf %s "$RET" >/answer\n')
     (root / "ask").chmod(0o755)
     done = Installer.sh(machine, root, """set -e; export DEBIAN_FRONTEND=none; mkdir -p /lib/pxecluster /target/boot/grub
-        debconf-loadtemplate d-i /var/lib/dpkg/info/*preseed*.templates /var/lib/dpkg/info/rootskel.templates
+        debconf-loadtemplate d-i /var/lib/dpkg/info/*.templates
         echo "Menu item 'network-preseed' selected" >/var/log/syslog; touch /lib/pxecluster/complete
         /lib/debian-installer-startup.d/S30initrd-preseed; /ask
         echo menuentry >/target/boot/grub/grub.cfg; cd /usr/lib/finish-install.d; ./94pxecluster; ./96pxecluster""")
     assert done.returncode == 0, done
-    assert (root / "answer").read_text() == AWKWARD
+    assert (root / "answer").read_text() == value
     assert (root / "target/root/.ssh/authorized_keys").read_text() == KEYS[1] + "\n"
     assert machine.result()["state"] == "ONCE_DONE"
     shutil.rmtree(root)

@@ -19,6 +19,8 @@ start() {
 		hook /lib/partman/init.d/31pxecluster hide_other_disks &&
 		hook /usr/lib/finish-install.d/94pxecluster complete_target &&
 		hook /usr/lib/finish-install.d/96pxecluster report_result || exit 1
+	# To read a file of the initrd, the installer mounts the first disk that it can, and leaves it so.
+	if grep -qs ' /media ' /proc/mounts; then umount /media; fi
 	# A preseed in the initrd is loaded by the start-up scripts, whose end hangs up their terminal.
 	trap '' HUP
 	# The installer waits until all pipes that it gave to this script are closed.

@@ -199,7 +199,7 @@ static void test_line_filters_refuse_what_would_leave_the_line(void **state)
 		"Kim's 'Kim'\\''s' 'a\\'");
 	expect_error("{{lines|line}}", -EDOM, 1, 1, "{{lines}} has several lines");
 	expect_error("{{lines|word}}", -EDOM, 1, 1, "{{lines}} has several lines");
-	expect_error("{{joins|line}}", -EDOM, 1, 1, "{{joins}} ends with a backslash");
+	expect_error("{{joins|line}}", -EDOM, 1, 1, "{{joins}} has a backslash");
 }
 
 int main(void)
