@@ -74,7 +74,8 @@ static bool uses_proxy_mode(struct doctor *doctor)
 static bool starts_grub(const Pxe__Profile *profile)
 {
 	bool starts = profile->chain != PXE__CHAIN__CHAIN_DEFAULT &&
-		      profile->chain != PXE__CHAIN__CHAIN_IPXE;
+		      profile->chain != PXE__CHAIN__CHAIN_IPXE &&
+		      profile->chain != PXE__CHAIN__CHAIN_WIMBOOT;
 
 	for (size_t i = 0; i < profile->n_loaders; i++)
 		starts = starts || strcasestr(profile->loaders[i]->path, "grub") != NULL ||

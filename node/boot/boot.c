@@ -145,6 +145,10 @@ static void decide_ipxe(const struct boot_source *source, const struct boot_choi
 	char problem[256];
 	const char *file = nbp_find(choice->profile, NBP_IPXE);
 
+	if (!boot_choice_fits_arch(choice, client->arch, problem, sizeof problem)) {
+		decide_none(decision, problem);
+		return;
+	}
 	if (!choice->local && decide_own_ipxe(source, choice, client, decision))
 		return;
 	if (!choice->local && file != NULL) {

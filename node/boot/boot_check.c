@@ -1,6 +1,7 @@
 #include "node/boot/boot_check.h"
 
 #include "node/boot/boot_script.h"
+#include "node/boot/boot_wimboot.h"
 #include "proto/base/array.h"
 #include "proto/base/hash.h"
 #include "proto/base/hash_table.h"
@@ -250,6 +251,8 @@ static bool check_loaders(const struct check *check, const struct boot_choice *c
 
 	if (is_not_for_roms(profile, arch))
 		return true;
+	if (arch < 0 && boot_wimboot_is_used(profile))
+		arch = DHCP4_ARCH_UEFI_X64;
 	if (arch >= 0) {
 		*ret_arch = (uint16_t)arch;
 		/* A BIOS ROM shows a menu by itself. */
@@ -294,6 +297,8 @@ static bool check_files(const struct check *check, const struct boot_script_work
 		return true;
 	if (!check_image(check, work->choice.image, &image, ret_cause))
 		return false;
+	if (boot_wimboot_is_used(work->choice.profile))
+		return boot_wimboot_check(work, ret_cause, BOOT_CHECK_CAUSE_BYTES);
 	if (!has_files || boot_script_files_check(work, &image, text, sizeof text))
 		return true;
 	return error_set(false, ret_cause, BOOT_CHECK_CAUSE_BYTES,

@@ -1,6 +1,7 @@
 #include "node/boot/boot_config.h"
 
 #include "node/boot/boot_service.h"
+#include "node/boot/boot_wimboot.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
@@ -29,7 +30,8 @@ struct boot_script_work *boot_config_new(const struct boot_source *source,
 
 static bool can_start(const Pxe__Profile *profile, boot_config_own own)
 {
-	return profile->local || boot_is_set(own(profile)) || boot_is_set(profile->kernel);
+	return profile->local || boot_is_set(own(profile)) ||
+	       (boot_is_set(profile->kernel) && !boot_wimboot_is_used(profile));
 }
 
 struct boot_script_work *boot_config_item(
@@ -78,6 +80,8 @@ enum boot_config_kind boot_config_kind_of(struct boot_script_work *work, boot_co
 		return BOOT_CONFIG_ITEMS;
 	if (choice->profile != NULL && can_start(choice->profile, own))
 		return boot_is_set(own(choice->profile)) ? BOOT_CONFIG_OWN : BOOT_CONFIG_KERNEL;
+	if (boot_wimboot_is_used(choice->profile))
+		return problem(work, "only iPXE can start wimboot");
 	if (boot_profile_boots_iso(choice->profile))
 		return problem(work, "only iPXE and UEFI HTTP Boot can start a plain ISO");
 	snprintf(choice->problem, sizeof choice->problem,

@@ -4,6 +4,7 @@
 #include "node/boot/boot_explain.h"
 #include "node/boot/boot_initrd.h"
 #include "node/boot/boot_vars.h"
+#include "node/boot/boot_wimboot.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
@@ -219,6 +220,20 @@ static void explain_ip6(Pxe__BootExplanation *explanation, const struct boot_var
 		argument, profile->name);
 }
 
+static void explain_wimboot(Pxe__BootExplanation *explanation, const struct boot_source *source,
+	const struct boot_client *client, const struct boot_choice *choice)
+{
+	struct boot_script_work *work = mem_calloc(1, sizeof *work);
+	char error[320];
+
+	work->source = source;
+	work->client = client;
+	work->choice = *choice;
+	if (!boot_wimboot_check(work, error, sizeof error))
+		boot_explain_line(explanation, "problem", "wimboot", "%s", error);
+	free(work);
+}
+
 /* Each variable of the operator's own that the texts use. */
 static void explain_texts(Pxe__BootExplanation *explanation, const struct boot_source *source,
 	const struct boot_client *client, const struct boot_choice *choice,
@@ -232,7 +247,7 @@ static void explain_texts(Pxe__BootExplanation *explanation, const struct boot_s
 	char from[96];
 
 	boot_vars_init(vars, source, client, choice, base_urls, base_url_count);
-	if (boot_is_set(profile->kernel) && !profile->uki)
+	if (boot_is_set(profile->kernel) && !profile->uki && !boot_wimboot_is_used(profile))
 		explain_more_args(explanation, &vars->levels, &used);
 	snprintf(from, sizeof from, "profile %.63s", profile->name);
 	for (size_t i = 0; i < profile->n_templates; i++) {
@@ -256,7 +271,9 @@ static void explain_texts(Pxe__BootExplanation *explanation, const struct boot_s
 		template_each_name(texts[i], explain_name, &used);
 	for (size_t i = 0; i < profile->n_templates; i++)
 		template_each_name(profile->templates[i]->text, explain_name, &used);
-	if (boot_is_set(profile->kernel))
+	if (boot_wimboot_is_used(profile))
+		explain_wimboot(explanation, source, client, choice);
+	else if (boot_is_set(profile->kernel))
 		explain_args(explanation, vars, choice, client->arch);
 	if (boot_is_set(profile->kernel) && boot_client_is6(client))
 		explain_ip6(explanation, vars);

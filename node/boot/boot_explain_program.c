@@ -111,7 +111,8 @@ void boot_explain_programs(const struct boot_source *source, Pxe__BootExplanatio
 	char buffer[32], problem[256], from[96];
 
 	if (choice->profile != NULL && choice->profile->chain != PXE__CHAIN__CHAIN_DEFAULT) {
-		static const char *const chains[] = {"", "iPXE", "GRUB", "shim, GRUB", "PXELINUX"};
+		static const char *const chains[] = {
+			"", "iPXE", "GRUB", "shim, GRUB", "PXELINUX", "iPXE, wimboot"};
 		boot_explain_line(explanation, "chain", choice->profile_from, "%s",
 			chains[choice->profile->chain]);
 	}

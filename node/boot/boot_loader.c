@@ -1,5 +1,6 @@
 #include "node/boot/boot_choice.h"
 #include "node/boot/boot_secure.h"
+#include "node/boot/boot_wimboot.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/rule/nbp.h"
@@ -318,6 +319,18 @@ static const char *loader_of_cluster(const struct boot_source *source,
 	return path;
 }
 
+bool boot_choice_fits_arch(
+	const struct boot_choice *choice, uint16_t arch, char *ret_problem, size_t problem_bytes)
+{
+	char buffer[32];
+	const char *name = boot_arch_name(arch, buffer);
+
+	return !boot_wimboot_is_used(choice->profile) || strcmp(name, "uefi-x64") == 0 ||
+	       error_set(false, ret_problem, problem_bytes,
+		       "profile %.63s cannot boot on %s: " BOOT_WIMBOOT_FIRMWARE,
+		       choice->profile_name, name);
+}
+
 bool boot_loader_find(const struct boot_source *source, const struct boot_choice *choice,
 	uint16_t arch, struct boot_loader *ret_loader, char *ret_problem, size_t problem_bytes)
 {
@@ -328,6 +341,8 @@ bool boot_loader_find(const struct boot_source *source, const struct boot_choice
 	bool by_ipxe = by_http && choice->profile->chain != PXE__CHAIN__CHAIN_SHIM;
 
 	memset(ret_loader, 0, sizeof *ret_loader);
+	if (!boot_choice_fits_arch(choice, known, ret_problem, problem_bytes))
+		return false;
 	if (loader_own(choice, known, ret_loader) ||
 		loader_of_rpi(source, choice, known, ret_loader) ||
 		(!by_ipxe && loader_of_chain(source, choice, known, ret_loader))) {

@@ -1,6 +1,7 @@
 #include "node/boot/boot_ready.h"
 
 #include "node/boot/boot_script.h"
+#include "node/boot/boot_wimboot.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
@@ -132,12 +133,15 @@ static bool check_kernel(const struct boot_script_work *work, char *ret_error)
 	const size_t bytes = BOOT_READY_ERROR_BYTES;
 	enum args_program program = args_program_of(work->choice.profile->chain);
 	char *args = NULL;
-	bool is_good = check_files(work, ret_error) &&
-		       (program != ARGS_IPXE ||
-			       boot_vars_check_args(&work->vars, ret_error, bytes) == 0) &&
-		       boot_vars_render_args(&work->vars, &args, ret_error, bytes) == 0 &&
-		       args_check(program, args, ret_error, bytes);
+	bool is_good;
 
+	if (boot_wimboot_is_used(work->choice.profile))
+		return boot_wimboot_check(work, ret_error, bytes);
+	is_good = check_files(work, ret_error) &&
+		  (program != ARGS_IPXE ||
+			  boot_vars_check_args(&work->vars, ret_error, bytes) == 0) &&
+		  boot_vars_render_args(&work->vars, &args, ret_error, bytes) == 0 &&
+		  args_check(program, args, ret_error, bytes);
 	free(args);
 	return is_good;
 }

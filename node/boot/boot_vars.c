@@ -451,13 +451,33 @@ int boot_vars_render(const struct boot_vars *vars, const char *what, const char 
 	return 0;
 }
 
+/* Heap. */
+static char *with_crlf(const char *text)
+{
+	struct strbuf out = {0};
+
+	for (const char *at = text; *at != '\0'; at++) {
+		if (*at == '\n' && (at == text || at[-1] != '\r'))
+			strbuf_add_char(&out, '\r');
+		strbuf_add_char(&out, *at);
+	}
+	return strbuf_take(&out);
+}
+
+/* pxectl stores texts with LF, and Windows' cmd misses labels in a script without CR LF. */
 int boot_vars_render_template(const struct boot_vars *vars, const Pxe__Template *template,
 	char **ret_text, char *ret_error, size_t error_bytes)
 {
-	char what[96];
+	const Pxe__Profile *profile = vars->choice->profile;
+	bool is_windows = profile != NULL && profile->chain == PXE__CHAIN__CHAIN_WIMBOOT;
+	char what[96], *converted = is_windows ? with_crlf(template->text) : NULL;
+	int err;
 
 	snprintf(what, sizeof what, "template %.80s", template->name);
-	return boot_vars_render(vars, what, template->text, ret_text, NULL, ret_error, error_bytes);
+	err = boot_vars_render(vars, what, is_windows ? converted : template->text, ret_text, NULL,
+		ret_error, error_bytes);
+	free(converted);
+	return err;
 }
 
 struct held {
