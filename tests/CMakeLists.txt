@@ -98,6 +98,7 @@ if(PXE_FUZZ)
   foreach(from dnsmasq dhcpd kea)
     target_link_libraries(import_${from}_fuzz PRIVATE pxe_ctl)
   endforeach()
+  target_link_libraries(pe_imports_fuzz PRIVATE pxe_ctl)
   target_link_libraries(site_fuzz PRIVATE pxe_ctl)
   target_link_libraries(pe_info_fuzz PRIVATE pxe_ctl)
   target_link_libraries(dhcp4_engine_fuzz PRIVATE pxe_node PkgConfig::CMOCKA) # the unit tests' rig

@@ -2,6 +2,7 @@
 #include "ctl/cli/command.h"
 #include "ctl/client/client.h"
 #include "ctl/image/medium_image.h"
+#include "ctl/image/winpe_image.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/edit_template.h"
 #include "ctl/object/objects.h"
@@ -22,7 +23,9 @@ struct add_os {
 	struct recipe_set recipes;
 	struct image_lists lists;
 	const Pxe__ObjectList *profiles; /* with --replace */
+	uint64_t revision;               /* at which the replaced profile was read */
 	struct medium_image image;
+	struct winpe_image winpe;
 	struct recipe_job job;
 	char *answers;
 	Pxe__Profile *profile;
@@ -39,6 +42,8 @@ static int find_replaced(struct add_os *add)
 	for (size_t i = 0; result == CTL_OK && i < add->profiles->n_profiles; i++)
 		if (strcmp(add->profiles->profiles[i]->name, add->name) == 0)
 			add->job.replaced = add->profiles->profiles[i];
+	if (result == CTL_OK)
+		add->revision = add->profiles->revision;
 	return result;
 }
 
@@ -198,8 +203,15 @@ static int make_profile(struct add_os *add)
 	if (result == CTL_OK)
 		result = choose_secrets(add);
 	if (result == CTL_OK)
+		result = winpe_image_prepare(
+			&add->winpe, &add->image, command_text(add->in, "drivers"), job, profile);
+	if (result == CTL_OK)
 		result = recipe_profile_make(job, profile);
-	return result == CTL_OK ? edit_option(add->ctl, add->in, &profile->base, "vars") : result;
+	if (result == CTL_OK)
+		result = edit_option(add->ctl, add->in, &profile->base, "vars");
+	return result == CTL_OK
+		       ? winpe_image_finish(add->ctl, &add->winpe, job, profile, &add->revision)
+		       : result;
 }
 
 static int put_profile(struct add_os *add)
@@ -211,7 +223,7 @@ static int put_profile(struct add_os *add)
 	int result;
 
 	put.precondition = is_new ? PXE__PRECONDITION__PUT_CREATE : PXE__PRECONDITION__PUT_UPDATE;
-	put.if_revision = is_new ? 0 : add->profiles->revision;
+	put.if_revision = is_new ? 0 : add->revision;
 	put.object_case = PXE__PUT__OBJECT_PROFILE;
 	put.profile = add->profile;
 	result = client_change(add->ctl, &command, &done);
@@ -270,6 +282,7 @@ static int cmd_profile_add_os(struct ctl *ctl, const struct invocation *in)
 	pxe__profile__free_unpacked(add.profile, NULL);
 	free(add.answers);
 	free(add.job.secrets.text);
+	winpe_image_fini(&add.winpe);
 	medium_fini(&add.image.medium);
 	recipe_set_fini(&add.recipes);
 	return result;
@@ -291,6 +304,8 @@ static const struct command_option add_os_options[] = {
 	{"chain", "ipxe|grub|shim|pxelinux", false,
 		"the boot loader that starts the kernel; shim uses the medium's shim, if the "
 		"recipe names one"},
+	{"drivers", "IMAGE", false,
+		"for Windows: image with network and disk drivers, as unpacked .inf packages"},
 	{"replace", NULL, false,
 		"replace the profile if it exists, keeping its image, chain, variables and secrets"},
 	{"recipe", "DIR", false,

@@ -170,16 +170,6 @@ static void ignore(void *ctx, const char *key, const char *before, const char *a
 	(void)after;
 }
 
-static bool is_packed_same(const ProtobufCMessage *a, const ProtobufCMessage *b)
-{
-	ProtobufCBinaryData one = msg_pack(a), other = msg_pack(b);
-	bool same = one.len == other.len && memcmp(one.data, other.data, one.len) == 0;
-
-	free(one.data);
-	free(other.data);
-	return same;
-}
-
 bool site_plan_is_same(const struct site_have *before, const struct site_have *now)
 {
 	bool same = true;
@@ -193,14 +183,14 @@ bool site_plan_is_same(const struct site_have *before, const struct site_have *n
 		ProtobufCMessage *const *is = kind_objects(now->list[kind->id], kind->id, &count);
 		same = was_count == count;
 		for (size_t i = 0; i < count && same; i++)
-			same = is_packed_same(was[i], is[i]);
+			same = msg_equal(was[i], is[i]);
 	}
 	return same;
 }
 
 static bool differs(const ProtobufCMessage *before, const ProtobufCMessage *after)
 {
-	return !is_packed_same(before, after) && value_diff(before, after, ignore, NULL) > 0;
+	return !msg_equal(before, after) && value_diff(before, after, ignore, NULL) > 0;
 }
 
 static void plan_object(struct site *site, const struct site_have *have,

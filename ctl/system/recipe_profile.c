@@ -302,12 +302,14 @@ static bool sends_report(const struct recipe *recipe, const char *answers)
 	return false;
 }
 
+/* Windows is reported by install.cmd, whatever the answer file says. */
 static void set_end(const struct recipe_job *job, Pxe__Profile *profile)
 {
 	const struct recipe *recipe = job->match.recipe;
 
 	if (!job->is_unattended || !recipe->ends_with_report ||
-		(job->answers != NULL && !sends_report(recipe, job->answers)))
+		(job->answers != NULL && !recipe->uses_wimboot &&
+			!sends_report(recipe, job->answers)))
 		return;
 	profile->ends = PXE__ENDS__ENDS_REPORT;
 	profile->time_limit_s = recipe->time_limit_s;

@@ -2,6 +2,8 @@
 
 #include "proto/base/mem.h"
 
+#include <string.h>
+
 ProtobufCBinaryData msg_pack(const ProtobufCMessage *message)
 {
 	uint8_t *data = mem_alloc(protobuf_c_message_get_packed_size(message));
@@ -16,4 +18,14 @@ void *msg_copy(const ProtobufCMessage *message)
 
 	free(packed.data);
 	return mem_check(copy);
+}
+
+bool msg_equal(const ProtobufCMessage *a, const ProtobufCMessage *b)
+{
+	ProtobufCBinaryData one = msg_pack(a), other = msg_pack(b);
+	bool same = one.len == other.len && memcmp(one.data, other.data, one.len) == 0;
+
+	free(one.data);
+	free(other.data);
+	return same;
 }

@@ -18,7 +18,7 @@ pytestmark = pytest.mark.sanitized
 SYSTEMS = Path(__file__).resolve().parents[2] / "deploy" / "systems"
 RECIPES = sorted(path.parent.name for path in SYSTEMS.glob("*/recipe.yaml"))
 NOT_LINUX = {"memtest", "esxi"}
-SHORT_RUN = {"debian", "ubuntu", "rhel", "proxmox-auto", "nixos", "windows"}  # between them they use most keys of a recipe
+SHORT_RUN = {"debian", "ubuntu", "rhel", "proxmox-auto", "nixos", "windows", "debian-disc"}  # between them they use most keys of a recipe
 MAC, KEY = "52:54:00:7c:00:01", "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIExample Kim's key"
 
 OWN = """title: Own system
@@ -132,6 +132,8 @@ def test_a_shipped_recipe_recognises_and_boots_its_medium(node, tmp_path, name):
         done = add_os(node, name)
         assert done.returncode == 6 and system["refusal"] in done.stderr and system["next"] == "", done
         return
+    if name.startswith("windows"):
+        return  # these need real WIM files: test_windows.py
     values = {"ssh_key": KEY, "root_password_hash": "$6$salt$hash"}
     given = [word for var in recipe["vars"] if var["required"] or var["name"] == "ssh_key"
              for word in ("--var", f"{var['name']}={values.get(var['name'], 'value')}")]

@@ -1,9 +1,35 @@
-title: Windows or Windows PE
+title: Windows 11, Windows Server 2025 (ISO; x64 UEFI only)
 match:
-  has: [sources/boot.wim]
-refuse: >-
-  No recipe installs Windows. Windows PE starts through iPXE's wimboot, which is not included, and
-  Setup needs its files on an SMB share. To start Windows PE, add wimboot to the image and write a
-  profile with your own iPXE script.
+  has: [sources/boot.wim, "sources/install.wim|sources/install.esd"]
+chain: wimboot
+kernel: sources/boot.wim
+# add-os generates the directory winpe/ from the medium, and passes its files to Windows PE.
+values:
+  language: {file: winpe/medium.ini, after: "language=", default: en-US}
+unattended:
+  templates: [unattend.xml, install.ini, install.cmd, winpeshl.ini]
+  seed: [unattend.xml, install.ini, install.cmd, winpeshl.ini]
+  ends: report
+  time_limit: 2h
+vars:
+  edition: {required: true, help: "name or index of an image in install.wim, such as Windows 11 Pro"}
+  disk: {help: "diskpart's number of the disk to erase; needed if the machine has several"}
+  computer_name: {help: "at most 15 letters, digits and '-'; by default the host name"}
+  admin_user: {default: admin, help: "local administrator; the password is the secret admin_password"}
+  product_key: {secret: true, help: "without it, some editions ask for a key at their first start"}
+  language: {default: "@{language}", help: "display language; install.wim must contain it"}
+  locale: {default: "@{language}", help: "formats of dates and numbers, such as en-GB"}
+  keyboard: {default: "@{language}", help: "keyboard layout, such as de-DE"}
+  timezone: {default: UTC, help: "time zone by its Windows name, such as W. Europe Standard Time"}
+note: >-
+  The profile needs wimboot: pxectl image add-loaders wimboot --from FILE. The answer file accepts
+  Microsoft's license terms. With --ask, Windows Setup starts but finds no install.wim.
+obtain: "Download the x64 ISO from Microsoft, then: pxectl image push windows FILE.iso"
+memory: 4G
+tried: not
+tried_text: >-
+  It has not been tried with Windows. wimboot started a stand-in boot manager in QEMU, and
+  install.cmd ran under Wine with stand-ins for the Windows tools.
 sources:
-  - "netboot.xyz: windows.ipxe"
+  - "Sources of wimboot 2.9.0"
+  - "Microsoft: Windows Setup Automation Overview"

@@ -1,0 +1,14 @@
+title: Windows PE (ISO; x64 UEFI only)
+names: [winpe]
+match:
+  has: [sources/boot.wim]
+chain: wimboot
+kernel: sources/boot.wim
+note: >-
+  The profile starts Windows PE and installs nothing. It needs wimboot: pxectl image add-loaders
+  wimboot --from FILE.
+memory: 2G
+tried: not
+tried_text: "It has not been tried with Windows. wimboot started a stand-in boot manager in QEMU."
+sources:
+  - "Sources of wimboot 2.9.0"
