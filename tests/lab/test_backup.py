@@ -241,6 +241,25 @@ def test_a_restored_cluster_makes_the_certificate_of_its_api_anew(lab, tmp_path)
         fresh.wipe()
 
 
+@pytest.mark.full
+def test_a_restored_cluster_serves_https_with_a_new_machine_authority(lab, tmp_path):
+    node, fresh = lab.nodes[0], lab.spare
+    node.pxectl("cluster", "set", "https=on")
+    old = node.pxectl("cluster", "ca", "--machines").stdout
+    node.pxectl("backup", "create", tmp_path / "lab.pxb")
+    node.pxectl("cluster", "set", "https=off")
+    done = fresh.pxectl("backup", "restore", tmp_path / "lab.pxb", "--silent", *restore_options(fresh))
+    assert "pxectl cluster ca --machines" in done.stderr, done
+    fresh.start()
+    try:
+        wait_for("HTTPS", lambda: fresh.counters()["https_ready_active"])
+        new = fresh.pxectl("cluster", "ca", "--machines").stdout
+        assert "BEGIN CERTIFICATE" in new and new != old
+    finally:
+        fresh.kill()
+        fresh.wipe()
+
+
 def test_a_restore_names_the_identifier_that_stays_an_old_nodes(lab, tmp_path):
     """A service address is the identifier, and comes along."""
     node, fresh = lab.nodes[0], lab.spare

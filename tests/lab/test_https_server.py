@@ -8,6 +8,7 @@ import ssl
 import struct
 import subprocess
 import uuid
+from pathlib import Path
 
 import ipv6
 import pytest
@@ -124,6 +125,13 @@ def test_certificates_suit_firmware(https, machine):
     assert "Key Encipherment" in run("openssl", "x509", "-noout", "-ext", "keyUsage", input=own).stdout
 
 
+def test_records_are_no_larger_than_negotiated(https, machine):
+    """iPXE asks for 4096 bytes in this way. OpenSSL aborts at a larger record."""
+    machine.run("sh", "-c", 'openssl s_client -quiet -tls1_2 -maxfraglen 4096 -connect "$0:443" > "$1"', SERVICE, machine.dir / "reply",
+                input="GET /os/large HTTP/1.0\r\n\r\n")
+    assert (machine.dir / "reply").read_bytes().endswith(FILES["large"])
+
+
 def test_gnutls_cli_gets_a_reply_and_an_orderly_end(https, machine):
     done = machine.run("gnutls-cli", "--x509cafile", https.ca, SERVICE, input="GET /os/small HTTP/1.0\r\n\r\n")
     assert "a small file" in done.stdout and "Peer has closed the GnuTLS connection" in done.stdout, done
@@ -175,6 +183,32 @@ def test_other_interfaces_are_refused_as_by_http(https):
         node.pxectl("cluster", "set", f"boot-interface-only={setting}")
         assert curl(office, node.ip, "-o", "/dev/null", "-w", "%{http_code}").stdout == status
     run("ip", "-n", node.ns, "link", "del", "eth1")
+
+
+def cpu_ticks(node):
+    """Of the event loop, and of the handshake threads."""
+    loop = handshakes = 0
+    for task in Path(f"/proc/{node.process.pid}/task").iterdir():
+        name, rest = (task / "stat").read_text().rsplit(") ", 1)
+        ticks = sum(map(int, rest.split()[11:13]))
+        loop += ticks * (task.name == str(node.process.pid))
+        handshakes += ticks * name.endswith("tls-handshake")
+    return loop, handshakes
+
+
+@pytest.mark.full
+def test_a_flood_of_handshakes_spares_the_event_loop_and_other_clients(https, machine):
+    node, other = https.nodes[0], https.client("other", "52:54:00:79:09:02")
+    before = cpu_ticks(node)
+    with subprocess.Popen(machine.isolated("/usr/bin/python3", Path(__file__).with_name("tls_load.py"), "handshakes", 400, node.ip),
+                          stdin=subprocess.PIPE, stdout=subprocess.DEVNULL) as flood:
+        wait_for("two seconds of handshakes", lambda: cpu_ticks(node)[1] > before[1] + 200)
+        loop, handshakes = (now - then for now, then in zip(cpu_ticks(node), before))
+        assert other.udhcpc()
+        assert curl(other, node.ip).stdout == FILES["small"].decode()
+        assert other.run("curl", "-sS", "--noproxy", "*", f"http://{node.ip}/os/small").stdout == FILES["small"].decode()
+        assert flood.poll() is None
+    assert loop < handshakes / 2
 
 
 def start_slow_download(lab, machine):

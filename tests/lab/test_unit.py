@@ -116,3 +116,15 @@ def test_who_holds_a_port_is_named(healthy):
         holder.wait()
         if node.process is not None:
             node.kill(signal.SIGKILL)
+
+
+@pytest.mark.full
+def test_https_is_served_and_its_threads_lower_their_priority(healthy):
+    node = healthy.nodes[0]
+    node.pxectl("cluster", "set", "https=on")
+    (node.dir / "ca.pem").write_text(node.pxectl("cluster", "ca", "--machines").stdout)
+    wait_for("HTTPS", lambda: node.counters()["https_ready_active"])
+    assert "boot server" in node.exec("curl", "-sS", "--noproxy", "*", "--cacert", node.dir / "ca.pem", f"https://{node.ip}/").stdout
+    [thread, *_] = (task for task in Path(f"/proc/{node.process.pid}/task").iterdir() if (task / "comm").read_text() == "tls-handshake\n")
+    assert os.getpriority(os.PRIO_PROCESS, int(thread.name)) > os.getpriority(os.PRIO_PROCESS, node.process.pid)
+    node.pxectl("cluster", "set", "https=off")
