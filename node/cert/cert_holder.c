@@ -37,43 +37,47 @@ void cert_holder_fini(struct cert_holder *holder)
 	pthread_mutex_destroy(&holder->lock);
 }
 
+/* NULL: GnuTLS rejects them. */
 static struct cert_held *cert_of(const char *pem, const char *key_pem)
 {
 	const gnutls_datum_t public = cert_datum(pem, strlen(pem));
 	const gnutls_datum_t secret = cert_datum(key_pem, strlen(key_pem));
 	struct cert_held *cert = mem_alloc(sizeof *cert);
 
-	/* A certificate that was just made is none only for lack of memory. */
-	if (gnutls_certificate_allocate_credentials(&cert->credentials) != 0 ||
-		gnutls_certificate_set_x509_key_mem(
-			cert->credentials, &public, &secret, GNUTLS_X509_FMT_PEM) != 0)
-		abort();
+	if (gnutls_certificate_allocate_credentials(&cert->credentials) != 0)
+		abort(); /* no memory */
 	cert->users = 1;
-	return cert;
+	if (gnutls_certificate_set_x509_key_mem(
+		    cert->credentials, &public, &secret, GNUTLS_X509_FMT_PEM) == 0)
+		return cert;
+	leave(cert);
+	return NULL;
 }
 
-void cert_holder_set(struct cert_holder *holder, const char *chain, const char *key)
+bool cert_holder_set(struct cert_holder *holder, const char *chain, const char *key)
 {
 	struct cert_held *before, *cert = cert_of(chain, key);
 
+	if (cert == NULL)
+		return false;
 	pthread_mutex_lock(&holder->lock);
 	before = holder->newest;
 	holder->newest = cert;
 	if (before != NULL)
 		leave(before);
 	pthread_mutex_unlock(&holder->lock);
+	return true;
 }
 
 bool cert_holder_renew(struct cert_holder *holder, const char *authority,
 	const struct cert_names *names, uint64_t now_s)
 {
 	char pem[CERT_PEM_BYTES], key[CERT_PEM_BYTES];
+	bool good = cert_issue(authority, names, now_s, pem, key) == 0 &&
+		    cert_holder_set(holder, pem, key);
 
-	if (cert_issue(authority, names, now_s, pem, key) != 0)
-		return false;
-	cert_holder_set(holder, pem, key);
 	sodium_memzero(key, sizeof key);
-	return true;
+	return good;
 }
 
 struct cert_held *cert_holder_use(struct cert_holder *holder, gnutls_session_t session)

@@ -22,8 +22,8 @@ struct cert_holder {
 void cert_holder_init(struct cert_holder *holder);
 /* No connection has one any more. */
 void cert_holder_fini(struct cert_holder *holder);
-/* A new one and its key, in PEM; both must be well-formed. */
-void cert_holder_set(struct cert_holder *holder, const char *chain, const char *key);
+/* A new one and its key, in PEM; false: GnuTLS rejects them, and nothing changes. */
+bool cert_holder_set(struct cert_holder *holder, const char *chain, const char *key);
 /* A new one, for these names, by this authority (node/cert/cert.h); now_s: since 1970. False: the
  * authority is malformed, and nothing changes. Takes about a millisecond. */
 bool cert_holder_renew(struct cert_holder *holder, const char *authority,

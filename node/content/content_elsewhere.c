@@ -45,14 +45,29 @@ static size_t peers_of(struct content_source *source, struct content_kv *state,
 	return count;
 }
 
-/* Fills in the sources of ret_want, whose hash is known. version: NULL is none. */
+/* A client that came by HTTPS is never redirected to HTTP: ret_url stays as it is then. */
+static void base_url_of(struct content_source *source, const struct plan_peer *peer, ipaddr ip,
+	bool by_https, char ret_url[BOOT_URL_BASE_BYTES])
+{
+	struct content_nodes nodes;
+
+	if (!by_https)
+		boot_url_base(ip, peer->port, ret_url);
+	else if (content_source_get_nodes(source, &nodes) &&
+		 boot_tls_is_ready(&nodes.tls, peer->id))
+		snprintf(ret_url, BOOT_URL_BASE_BYTES, "https://%s:%u", TEXT_IP_HOST(ip),
+			nodes.tls.port);
+}
+
+/* Fills in the sources of ret_want, whose hash is known. `version` and `request` may be NULL. */
 static void find_members(struct content_source *source, struct content_kv *state,
-	const Pxe__ImageVersion *version, ipaddr client_ip, struct relay_want *ret_want,
-	struct holders *ret_holders)
+	const Pxe__ImageVersion *version, const struct content_request *request,
+	struct relay_want *ret_want, struct holders *ret_holders)
 {
 	struct plan_peer peers[MODEL_MEMBERS_MAX];
 	size_t count = peers_of(source, state, version, peers);
 	uint64_t self = source->config.self;
+	ipaddr client_ip = request != NULL ? request->client_ip : 0;
 
 	ret_want->base_url_count = plan_sources(
 		peers, count, self, ret_want->sha256, ret_want->base_urls, RELAY_SOURCES_MAX);
@@ -64,7 +79,8 @@ static void find_members(struct content_source *source, struct content_kv *state
 		ret_holders->count++;
 		ipaddr ip = msg_member_ip(model_member(state->model, peer->id), ip_is6(client_ip));
 		if (peer->live && ip != 0 && ret_holders->base_url[0] == '\0')
-			boot_url_base(ip, peer->port, ret_holders->base_url);
+			base_url_of(source, peer, ip, request != NULL && request->by_https,
+				ret_holders->base_url);
 	}
 }
 
@@ -116,7 +132,7 @@ int content_open_elsewhere(struct content_source *source, struct content_kv *sta
 	struct holders holders;
 
 	memcpy(want.sha256, content->sha256, 32);
-	find_members(source, state, version, request->client_ip, &want, &holders);
+	find_members(source, state, version, request, &want, &holders);
 	if (holders.count == 0)
 		return -EIO;
 	if (source->config.relays != NULL && !content->damaged)
@@ -139,7 +155,7 @@ int content_open_blob_elsewhere(struct content_source *source, struct content_kv
 	if (request->relay_bytes == 0 || source->config.relays == NULL)
 		return -ENOENT;
 	memcpy(want.sha256, content->sha256, 32);
-	find_members(source, state, NULL, request->client_ip, &want, &holders);
+	find_members(source, state, NULL, request, &want, &holders);
 	if (want.base_url_count > 0)
 		content->relay = relay_open(source->config.relays, &want);
 	if (content->relay == NULL)
@@ -162,7 +178,7 @@ int content_fetch_list(struct content_source *source, struct content_kv *state,
 	if (result != -ENOENT)
 		return result == 0 ? 0 : -EIO;
 	memcpy(want.sha256, version->digest.data, 32);
-	find_members(source, state, version, 0, &want, &holders);
+	find_members(source, state, version, NULL, &want, &holders);
 	if (holders.count > 0 && source->config.relays != NULL)
 		relay = relay_open(source->config.relays, &want);
 	if (relay == NULL)
@@ -182,7 +198,7 @@ static int send_elsewhere(struct content_source *source, struct content_kv *stat
 	char digits[65];
 	struct strbuf url = strbuf_over(content->redirect_url, sizeof content->redirect_url);
 
-	find_members(source, state, version, request->client_ip, &want, &holders);
+	find_members(source, state, version, request, &want, &holders);
 	if (holders.base_url[0] == '\0')
 		return -EIO;
 	strbuf_printf(&url, "%s/%s@%s/", holders.base_url, path->image,

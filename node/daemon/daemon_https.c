@@ -13,7 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LOOK_MS 1000
+#define LOOK_MS  1000
+#define RETRY_MS 30000 /* after a certificate could not be set up */
 
 _Static_assert(CERT_MACHINES_BYTES == VAULT_SECRET_MAX, "the authority is one secret");
 
@@ -45,6 +46,7 @@ struct daemon_https {
 	struct cert_machines_public authority;
 	struct subject subject; /* of the last certificate, or of the last attempt */
 	enum { CERT_NONE, CERT_VALID, CERT_FAILED } cert;
+	uint64_t retry_ms;               /* loop time */
 	uint16_t cluster_port, own_port; /* 0: HTTPS is not available there */
 	Pxe__HttpsFault fault;
 };
@@ -190,19 +192,21 @@ static void on_issued(uv_work_t *work, int status)
 			strerror(-err));
 	https->subject = job->subject;
 	https->cert = err == 0 ? CERT_VALID : CERT_FAILED;
+	https->retry_ms = uv_now(https->config.loop) + RETRY_MS;
 	look(https);
 }
 
 static void renew_if_due(struct daemon_https *https)
 {
 	const Pxe__Member *self = model_member(model_of(https), https->config.self);
+	bool retries = https->cert == CERT_FAILED && uv_now(https->config.loop) >= https->retry_ms;
 	struct job *job = &https->job;
 
 	if (https->is_working || self == NULL)
 		return;
 	memcpy(job->subject.authority_sha256, https->authority.sha256, 32);
 	cert_cluster_addresses(model_settings(model_of(https)), self, &job->subject.names);
-	if (memcmp(&job->subject, &https->subject, sizeof job->subject) == 0 ||
+	if ((!retries && memcmp(&job->subject, &https->subject, sizeof job->subject) == 0) ||
 		open_authority(https, &job->authority) != 0)
 		return;
 	snprintf(job->name, sizeof job->name, "%s", self->name);

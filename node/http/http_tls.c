@@ -6,10 +6,12 @@
 #include <sys/socket.h>
 
 /* RSA key transport is the only key exchange of EDK II up to 2025.02. The server's order decides, so
- * that all other clients get forward secrecy. Finite-field groups would make handshakes slower still. */
+ * that all other clients get forward secrecy. X25519 comes first, because TLS 1.3 clients
+ * send that key share, and asking for another costs a round trip. */
 #define PRIORITY                                                                                   \
 	"NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2:-CIPHER-ALL:+AES-128-GCM:+AES-256-GCM:"        \
-	"-MAC-ALL:+AEAD:-KX-ALL:+ECDHE-RSA:+RSA:-GROUP-DH-ALL:-SIGN-RSA-SHA1:%SERVER_PRECEDENCE"
+	"-MAC-ALL:+AEAD:-KX-ALL:+ECDHE-RSA:+RSA:-SIGN-RSA-SHA1:"                                   \
+	"-GROUP-ALL:+GROUP-X25519:+GROUP-SECP256R1:+GROUP-SECP384R1:%SERVER_PRECEDENCE"
 
 #define OUT_MIN_BYTES     4096
 #define OUT_MAX_BYTES     (8 * (size_t)HTTP_TLS_BATCH_BYTES) /* a batch in the smallest records fits */
@@ -45,8 +47,7 @@ int http_tls_context_certify(struct http_tls_context *context, const char *chain
 			return -ENOTSUP;
 		context->priority = priority;
 	}
-	cert_holder_set(&context->certs, chain, key);
-	return 0;
+	return cert_holder_set(&context->certs, chain, key) ? 0 : -EINVAL;
 }
 
 void http_tls_context_fini(struct http_tls_context *context)

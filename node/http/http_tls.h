@@ -23,8 +23,8 @@ struct http_tls_context {
 };
 
 void http_tls_context_init(struct http_tls_context *context);
-/* Sessions that begin from now on use this chain and key, in PEM. From one thread. 0, or -ENOTSUP:
- * the system's GnuTLS lacks the ciphers. */
+/* Sessions that begin from now on use this chain and key, in PEM. From one thread. 0, -EINVAL:
+ * GnuTLS rejects them, or -ENOTSUP: it lacks the ciphers. */
 int http_tls_context_certify(struct http_tls_context *context, const char *chain, const char *key);
 /* After all sessions are freed. */
 void http_tls_context_fini(struct http_tls_context *context);

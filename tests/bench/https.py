@@ -61,15 +61,17 @@ def add_client(lab: Lab, prefix: int) -> Client:
 
 def start_nginx(lab: Lab, root: Path) -> str:
     def command(folder: Path) -> list[Any]:
-        run("openssl", "req", "-x509", "-newkey", "rsa:3072", "-noenc", "-subj", "/CN=nginx", "-out", folder / "cert.pem", "-keyout", folder / "key.pem")
+        run("openssl", "req", "-x509", "-newkey", "rsa:3072", "-noenc", "-subj", "/CN=nginx",
+            "-out", folder / "cert.pem", "-keyout", folder / "key.pem")
         (folder / "nginx.conf").write_text(NGINX.format(dir=folder, root=root, tls12=TLS12, tls13=TLS13), encoding="utf-8")
-        return ["nginx", "-e", folder / "error.log", "-c", folder / "nginx.conf"]
+        return ["nice", "-n", "-10", "nginx", "-e", folder / "error.log", "-c", folder / "nginx.conf"]  # as pxed
     return start_rival(lab, "nginx", 1, command, ":443 ")
 
 
 def cpu_seconds(namespace: str) -> float:
     """Of all processes in it."""
-    stats = [Path(f"/proc/{pid}/stat").read_text(encoding="utf-8").rsplit(") ", 1)[1].split() for pid in run("ip", "netns", "pids", namespace).stdout.split()]
+    pids = run("ip", "netns", "pids", namespace).stdout.split()
+    stats = [Path(f"/proc/{pid}/stat").read_text(encoding="utf-8").rsplit(") ", 1)[1].split() for pid in pids]
     return sum(int(words[11]) + int(words[12]) for words in stats) / os.sysconf("SC_CLK_TCK")
 
 

@@ -7,6 +7,7 @@ import signal
 import ssl
 import struct
 import subprocess
+import time
 import uuid
 from pathlib import Path
 
@@ -55,7 +56,8 @@ def https(lab, machine):
 
 
 def curl(machine, ip, *words, path="os/small", port=443, ca=None):
-    return machine.run("curl", "-sSg", "--noproxy", "*", "--cacert", ca or machine.lab.ca, *words, f"https://{url_host(ip)}:{port}/{path}", check=False)
+    url = f"https://{url_host(ip)}:{port}/{path}"
+    return machine.run("curl", "-sSg", "--noproxy", "*", "--cacert", ca or machine.lab.ca, *words, url, check=False)
 
 
 def wait_trusted(machine, ips, **kwargs):
@@ -107,7 +109,8 @@ def test_the_setting_opens_moves_and_closes_the_port(lab, machine):
 
 def test_only_aes_gcm_is_offered_and_the_server_chooses(https, machine):
     assert "Cipher is TLS_AES_128_GCM_SHA256" in s_client(machine)
-    assert "Cipher is ECDHE-RSA-AES128-GCM-SHA256" in s_client(machine, "-tls1_2", "-cipher", "AES256-GCM-SHA384:AES128-SHA:ECDHE-RSA-AES128-GCM-SHA256")
+    best = "ECDHE-RSA-AES128-GCM-SHA256"
+    assert f"Cipher is {best}" in s_client(machine, "-tls1_2", "-cipher", f"AES256-GCM-SHA384:AES128-SHA:{best}")
     assert "Cipher is AES256-GCM-SHA384" in s_client(machine, "-tls1_2", "-cipher", "AES256-GCM-SHA384")  # RSA key transport, as in EDK II
     assert not s_client(machine, "-tls1_2", "-cipher", "AES128-SHA:AES128-SHA256:ECDHE-RSA-AES128-SHA")
     assert not s_client(machine, "-tls1_2", "-sigalgs", "RSA+SHA1", "-cipher", "ECDHE-RSA-AES128-GCM-SHA256@SECLEVEL=0")
@@ -308,3 +311,18 @@ def test_an_intermediate_of_the_site_is_imported(https, machine, tmp_path):
     assert "the machine authority expires within 2" in warnings(first)
     audit, key_line = first.pxectl("audit", "list").stdout, (tmp_path / "sub.key").read_text().splitlines()[5]
     assert "machine authority imported" in audit and key_line not in audit + first.logged()
+
+
+@pytest.mark.full
+def test_an_expired_authority_stops_https_until_it_is_replaced(https, machine, tmp_path):
+    first, key, pem, template = https.nodes[0], tmp_path / "brief.key", tmp_path / "brief.pem", tmp_path / "template"
+    run("openssl", "genrsa", "-out", key, 2048)
+    template.write_text(f'cn = brief\nca\ncert_signing_key\nexpiration_date = "@{int(time.time()) + 30}"\n')
+    run("certtool", "--generate-self-signed", "--load-privkey", key, "--template", template, "--outfile", pem)
+    importing = ["--yes", "cluster", "ca", "--machines", "--import", pem, "--import-key", key]
+    first.pxectl(*importing)
+    wait_for("the port to close", lambda: curl(machine, first.ip).returncode == REFUSED)
+    assert "the machine authority has expired" in warnings(first)
+    assert "the certificate has expired" in first.pxectl(*importing, check=False).stderr
+    https.ca.write_text(first.pxectl("--yes", "cluster", "ca", "--machines", "--new").stdout)
+    wait_trusted(machine, [node.ip for node in https.nodes])

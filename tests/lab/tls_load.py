@@ -1,7 +1,7 @@
 """Load for a lab's HTTPS server that costs the client almost nothing. Run it in a client's namespace; it prints one JSON object.
 
 usage: tls_load.py handshakes CONNECTIONS IP...
-           Keeps so many handshakes open at each address until its standard input ends. Each sends a hello, waits for the server's signature and leaves.
+           Keeps so many handshakes open at each address until its standard input ends. Each waits for the server's signature and leaves.
        tls_load.py download IP PATH CONNECTIONS REQUESTS CIPHER
            Each connection pipelines so many requests. The kernel discards the replies undecrypted. CIPHER: OpenSSL's name of a TLS 1.2 or 1.3 suite.
 """
@@ -22,9 +22,10 @@ def new_context():
 
 
 def client_hello():
-    outgoing = ssl.MemoryBIO()
+    context, outgoing = new_context(), ssl.MemoryBIO()
+    context.maximum_version = ssl.TLSVersion.TLSv1_2  # the server must sign at once; in TLS 1.3 it could ask for another hello
     with contextlib.suppress(ssl.SSLWantReadError):
-        new_context().wrap_bio(ssl.MemoryBIO(), outgoing).do_handshake()
+        context.wrap_bio(ssl.MemoryBIO(), outgoing).do_handshake()
     return outgoing.read()
 
 

@@ -224,6 +224,26 @@ static void test_nobody_is_sent_to_a_dead_node(void **state)
 	assert_int_equal(open_kernel(s, true, &content), -EIO);
 }
 
+static void test_a_client_of_https_is_not_redirected_to_http(void **state)
+{
+	struct site *s = *state;
+	const struct content_request request = {.path = "img/" KERNEL,
+		.client_ip = LOOPBACK,
+		.list_awaited = true,
+		.by_https = true};
+	struct content_nodes nodes = {.live_count = 1, .live = {2}};
+	struct content content;
+
+	content_source_set_nodes(s->content, &nodes);
+	assert_int_equal(content_open(s->content, &request, &content), -EIO);
+	nodes.tls = (struct boot_tls){.port = 8443, .ready_count = 1, .ready = {2}};
+	content_source_set_nodes(s->content, &nodes);
+	assert_int_equal(content_open(s->content, &request, &content), 0);
+	assert_ptr_equal(
+		strstr(content.redirect_url, "https://127.0.0.1:8443/img@"), content.redirect_url);
+	content_fini(&content);
+}
+
 /* ---- over the network */
 
 struct client {
@@ -368,6 +388,8 @@ int main(void)
 			test_a_full_disk_keeps_no_client_from_a_file, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			test_nobody_is_sent_to_a_dead_node, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			test_a_client_of_https_is_not_redirected_to_http, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_http_waits_for_the_list, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			test_the_end_lets_waiting_clients_go, setup, teardown),

@@ -368,8 +368,13 @@ static void test_the_server_closes_in_the_middle_of_handshakes(void **state)
 	http_server_close(s->server);
 	s->server = NULL;
 	for (size_t i = 0; i < 40; i++) {
-		http_read_all(gnutls_transport_get_int(session[i]), answer, sizeof answer);
-		gnutls_deinit(session[i]);
+		ssize_t got;
+
+		do
+			got = recv(gnutls_transport_get_int(session[i]), answer, sizeof answer, 0);
+		while (got > 0);
+		assert_true(got == 0 || errno == ECONNRESET);
+		hang_up(session[i]);
 	}
 }
 
