@@ -116,7 +116,7 @@ def test_a_secret_appears_only_in_the_seed(lab, host, tmp_path):
         if "get" in operations and path != "/events":
             name = host.mac if "{mac}" in path else "install" if "profiles" in path else host.name
             shown[path] = admin.curl(node, re.sub(r"\{\w+\}", name, path))
-    shown["metrics"] = curl(host, node, "metrics")
+    shown["metrics"] = wait_for("the first metrics", lambda: host.run("curl", "-sf", f"http://{node.ip}/metrics", check=False).stdout)
     node.pxectl("backup", "create", tmp_path / "lab.pxb")
     files = [tmp_path / "lab.pxb", *(each.log for each in lab.nodes), *(path for each in lab.nodes for path in (each.dir / "data").rglob("*"))]
     places = {name: repr(text).encode() for name, text in shown.items()} | {str(path): path.read_bytes() for path in files if path.is_file()}
