@@ -269,7 +269,8 @@ static const struct field fields[] = {
 		FIELD_TOGGLE, YES_NO_OR(DEFAULT_BOOT_INTERFACE_ONLY), .level = 3,
 		.help = "HTTP, TFTP and NFS serve boot content only on each node's boot interface; "
 			"new clusters start with yes"},
-	{OF(SETTINGS), "https", "https", "https", FIELD_TOGGLE, YES_NO_OR(DEFAULT_HTTPS), .level = 3,
+	{OF(SETTINGS), "https", "https", "https", FIELD_TOGGLE, YES_NO_OR(DEFAULT_HTTPS),
+		.level = 3,
 		.help = "boot content is also served by HTTPS, and clients that support it use it"},
 	{OF(SETTINGS), "https_port", "https_port", "https-port", FIELD_NUMBER, 1, 65535, "PORT",
 		.preset = DEFAULT_HTTPS_PORT, .level = 3,
