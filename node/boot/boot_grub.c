@@ -153,6 +153,14 @@ static void put_args(struct strbuf *out, const char *args)
 	strbuf_add(out, in_word ? "'" : "");
 }
 
+/* A bad signature ends the rounds. After HTTP Boot a failed download looks like an empty file, whose
+ * signature is bad too, so the other nodes are tried first. */
+static void put_if_refused(bool is_last_node, struct strbuf *out)
+{
+	strbuf_printf(out, "  elif [ \"$?\" = %d%s ]; then\n    set pxe_from=refused\n",
+		GRUB_BAD_SIGNATURE, is_last_node ? "" : " -a \"$grub_netfs_type\" != efi");
+}
+
 /* The kernel from the first node that gives it, once: GRUB 2.06 for EFI loses the arguments of a
  * second one, whatever stands between them. A unified kernel image is a UEFI program. */
 static int put_linux(const struct boot_script_work *work, const struct boot_image *image,
@@ -173,10 +181,8 @@ static int put_linux(const struct boot_script_work *work, const struct boot_imag
 			put_path(out, node, image->reference,
 				boot_choice_kernel(&work->choice, work->client->arch));
 			put_args(out, args);
-			strbuf_printf(out,
-				"; then\n    set pxe_from=%zu\n"
-				"  elif [ \"$?\" = %d ]; then\n    set pxe_from=refused\n",
-				i, GRUB_BAD_SIGNATURE);
+			strbuf_printf(out, "; then\n    set pxe_from=%zu\n", i);
+			put_if_refused(i + 1 == work->base_url_count, out);
 		}
 		free(args);
 	}
@@ -216,8 +222,7 @@ static void put_rounds(const char *round, struct strbuf *out)
 }
 
 /* A one-time boot reports its failure to the first node that answers. TFTP has no query, so that is
- * a part of the path. After HTTP Boot a failed download looks like an empty file, so all nodes get
- * the report. */
+ * a part of the path. After HTTP Boot a failed request is not detected, so all nodes get the report. */
 static void put_report(const struct boot_script_work *work, const char *why, struct strbuf *out)
 {
 	const char *path = boot_script_report_path(work);

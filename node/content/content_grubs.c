@@ -3,6 +3,7 @@
 #include "node/images/version_list.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "proto/base/sha256.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -65,6 +66,7 @@ static void cache_add(struct content_grubs *grubs, const uint8_t digest[32], con
 static int read_program(
 	struct blob_store *blobs, const struct manifest_file *file, struct boot_grub_info *ret_info)
 {
+	uint8_t sha256[32];
 	uint64_t bytes;
 	char *program;
 	int fd, err;
@@ -78,8 +80,14 @@ static int read_program(
 		return fd;
 	program = mem_alloc((size_t)file->bytes);
 	err = bytes == file->bytes ? file_read_at(fd, 0, program, (size_t)bytes) : -EIO;
+	if (err == 0) {
+		sha256_of(program, (size_t)bytes, sha256);
+		err = memcmp(sha256, file->sha256, sizeof sha256) == 0 ? 0 : -EIO;
+	}
 	if (err == 0)
 		*ret_info = boot_grub_info_of(program, (size_t)bytes);
+	else
+		blob_suspect(blobs, file->sha256);
 	free(program);
 	close(fd);
 	return err == 0 ? 1 : err;

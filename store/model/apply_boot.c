@@ -40,7 +40,7 @@ static uint32_t boot_tries(const struct model *model, const Pxe__BootOnce *once)
 		return 1;
 	if (boot_installs(model, profile))
 		return BOOT_TRIES;
-	return (profile->kernel[0] != '\0' && profile->n_initrd > 0) ||
+	return (profile->kernel[0] != '\0' && (profile->n_initrd > 0 || profile->uki)) ||
 			       profile->script[0] != '\0' || profile->grub_script[0] != '\0' ||
 			       profile->pxelinux_script[0] != '\0'
 		       ? BOOT_TRIES

@@ -86,3 +86,5 @@ def test_a_bios_does_not_use_up_the_one_time_boot_of_a_unified_kernel_image(site
     assert offered(client, "ipxe-bios") == ""
     assert "requires UEFI" in site.node.pxectl("boot", "explain", client.name, "--arch", "bios", check=False).stdout
     assert offered(client, "rom-x64") == "ipxe/snponly-shim.efi"
+    once = site.once(client.name)
+    assert (once["state"], once["tries_max"]) == ("ONCE_ARMED", 3)

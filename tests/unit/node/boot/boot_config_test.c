@@ -183,7 +183,7 @@ static void test_grub_boots_the_pinned_version_from_every_node(void **state)
 		"  if linux \"$node0\"/debian12@9f86d081884c7d65/'linux' 'console=ttyS0' "
 		"'url=http://10.0.0.1:8080/t/52-54-00-aa-00-01'; then\n"
 		"    set pxe_from=0\n"
-		"  elif [ \"$?\" = 45 ]; then\n"
+		"  elif [ \"$?\" = 45 -a \"$grub_netfs_type\" != efi ]; then\n"
 		"    set pxe_from=refused\n"
 		"  elif linux \"$node1\"/debian12@9f86d081884c7d65/'linux' 'console=ttyS0' "
 		"'url=http://10.0.0.2/t/52-54-00-aa-00-01'; then\n"

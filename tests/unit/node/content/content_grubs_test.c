@@ -56,8 +56,7 @@ static void test_a_file_is_unknown_until_it_is_here_and_is_then_read_once(void *
 		snprintf(name, sizeof name, "%u/grubx64.efi", i);
 		assert_int_equal(reader->read(reader->ctx, &version, name, &info), 0);
 	}
-	assert_int_equal(reader->read(reader->ctx, &version, "EFI/BOOT/grubx64.efi", &info), 1);
-	assert_false(info.has_tftp);
+	assert_true(reader->read(reader->ctx, &version, "EFI/BOOT/grubx64.efi", &info) < 0);
 	content_grubs_free(reader);
 	fixture_close(f);
 }
