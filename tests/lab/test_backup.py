@@ -252,7 +252,7 @@ def test_a_restored_cluster_serves_https_with_a_new_machine_authority(lab, tmp_p
     assert "pxectl cluster ca --machines" in done.stderr, done
     fresh.start()
     try:
-        wait_for("HTTPS", lambda: fresh.counters()["https_ready_active"])
+        fresh.wait_logged("HTTPS: serving on port 443")
         new = fresh.pxectl("cluster", "ca", "--machines").stdout
         assert "BEGIN CERTIFICATE" in new and new != old
     finally:
