@@ -1,5 +1,6 @@
 /* The HTTP server through TLS, over real sockets, with GnuTLS as the client. */
 #include "node/cert/cert_machines.h"
+#include "proto/base/clock.h"
 #include "tests/unit/node/http/http_site.h"
 
 #include <gnutls/gnutls.h>
@@ -344,6 +345,23 @@ static void test_plain_http_on_the_port_fails_the_handshake(void **state)
 	assert_int_equal(stats.requests, 0);
 }
 
+static void test_an_unfinished_handshake_has_a_time_limit(void **state)
+{
+	const struct site *s = *state;
+	struct http_stats stats = {0};
+	char byte;
+	int fd = dial();
+
+	assert_int_equal(send(fd, "\x16\x03\x01", 3, 0), 3);
+	while (stats.overdue == 0) {
+		usleep(1000);
+		http_server_tick(s->server, clock_now_ms() + 11000);
+		http_server_get_stats(s->server, &stats);
+	}
+	assert_true(recv(fd, &byte, 1, 0) <= 0);
+	close(fd);
+}
+
 static ssize_t pull_nothing(gnutls_transport_ptr_t ctx, void *data, size_t room)
 {
 	(void)ctx;
@@ -419,6 +437,7 @@ int main(void)
 		TLS_TEST(test_open_sessions_outlive_the_certificate_and_the_port),
 		TLS_TEST(test_a_port_in_use_is_reported),
 		TLS_TEST(test_plain_http_on_the_port_fails_the_handshake),
+		TLS_TEST(test_an_unfinished_handshake_has_a_time_limit),
 		TLS_TEST(test_the_server_closes_in_the_middle_of_handshakes),
 		TLS_TEST(test_many_clients_connect_while_the_certificate_changes),
 	};
