@@ -9,7 +9,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/confine_text.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/rule/defaults.h"
+#include "proto/rule/https.h"
 #include "proto/wire/dhcp4_names.h"
 #include "proto/wire/tftp.h"
 
@@ -266,9 +266,9 @@ static int open_authority(struct doctor *doctor)
 
 	if (client_try_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &list) !=
 			CTL_OK ||
-		list->settings == NULL || !toggle_is_on(list->settings->https, DEFAULT_HTTPS))
+		https_port_of(list->settings) == 0)
 		return -1;
-	uint32_t port = list->settings->https_port;
+	uint16_t port = https_port_of(list->settings);
 	query.machines = true;
 	if (client_try_request(
 		    doctor->ctl, &query.base, PXE__ADMIN_REPLY__BODY_AUTHORITY, &reply) != CTL_OK) {
@@ -285,7 +285,7 @@ static int open_authority(struct doctor *doctor)
 		return fd;
 	}
 	snprintf(doctor->authority_path, sizeof doctor->authority_path, "/proc/self/fd/%d", fd);
-	doctor->https_port = (uint16_t)(port != 0 ? port : DEFAULT_HTTPS_PORT);
+	doctor->https_port = port;
 	return fd;
 }
 

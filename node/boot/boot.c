@@ -7,6 +7,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/rule/https.h"
 #include "proto/rule/nbp.h"
 #include "proto/wire/dhcp4_names.h"
 
@@ -55,7 +56,7 @@ static void script_query(
 		strbuf_item(query, "&", "boot=%s", client->boot);
 	if (is_told_by_url(choice))
 		strbuf_item(query, "&", "profile=%s", choice->profile_name);
-	if (boot_https_is_on(choice->settings) && !client->no_https)
+	if (https_port_of(choice->settings) != 0 && !client->no_https)
 		strbuf_item(query, "&", BOOT_HTTPS_TRY);
 }
 

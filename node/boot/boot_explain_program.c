@@ -3,6 +3,7 @@
 
 #include "node/boot/boot_https.h"
 #include "proto/base/text.h"
+#include "proto/rule/https.h"
 #include "proto/rule/nbp.h"
 
 #include <stdio.h>
@@ -65,7 +66,7 @@ static void explain_https_boot(const struct boot_source *source, Pxe__BootExplan
 
 	if (!boot_https_is_enrolled(source, client, from))
 		return;
-	if (!boot_https_is_on(choice->settings)) {
+	if (https_port_of(choice->settings) == 0) {
 		boot_explain_line(explanation, "note", from,
 			"https-boot has no effect while HTTPS is off: pxectl cluster set https=on");
 	} else if (!client->is_http) {
@@ -86,7 +87,7 @@ static void explain_https(const struct boot_source *source, Pxe__BootExplanation
 	char url[BOOT_URL_BASE_BYTES];
 
 	explain_https_boot(source, explanation, client, choice, ipxe->server_ip);
-	if (!boot_https_is_on(choice->settings))
+	if (https_port_of(choice->settings) == 0)
 		return;
 	if (ip == 0) {
 		boot_explain_line(explanation, "note", "cluster",

@@ -12,11 +12,6 @@
 
 #define HTTPS_URL_PORT 443 /* that a URL implies */
 
-bool boot_https_is_on(const Pxe__Settings *settings)
-{
-	return settings != NULL && toggle_is_on(settings->https, DEFAULT_HTTPS);
-}
-
 static size_t ready_count(const struct boot_source *source)
 {
 	return source->tls != NULL && source->tls->port != 0 ? source->tls->ready_count : 0;

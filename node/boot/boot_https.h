@@ -18,8 +18,6 @@
 #define BOOT_HTTPS_TRY_NAME "tls"
 #define BOOT_HTTPS_TRY      BOOT_HTTPS_TRY_NAME "=try"
 
-/* `settings` may be NULL. */
-bool boot_https_is_on(const Pxe__Settings *settings);
 /* Does a node serve HTTPS at this address, which is its own or a service address that it owns? */
 bool boot_https_is_ready(const struct boot_source *source, ipaddr ip);
 /* `ip` if it is ready, else a node of that address family that is; 0: none. */

@@ -26,6 +26,7 @@ def lab():
     with ipv6.segment() as made:
         node = made.nodes[0]
         node.pxectl("cluster", "set", f"service={SERVICE},{ipv6.SERVICE}")
+        node.pxectl("cluster", "set", "https=on")
         guest6.add_profiles(made, GUEST)
         (made.dir / "token").write_text("s3cret")
         (made.dir / "join").write_text("{{secret.token}}")
@@ -36,7 +37,7 @@ def lab():
 
 @pytest.fixture
 def site(healthy):
-    https_site.enable(healthy)
+    https_site.wait_ready(healthy)
     wait_for("the service addresses", lambda: healthy.holders(SERVICE) and healthy.holders(ipv6.SERVICE))
     yield healthy
     node = healthy.living()[0]
