@@ -300,14 +300,14 @@ class Machine:
     """A virtual machine that boots from the segment. Its firmware: bios (with iPXE as the card's ROM), uefi (PXE), uefi-http (HTTP
     Boot), or with Microsoft's keys uefi-secure (PXE) and uefi-secure-http. Its console is a serial line; some programs want a screen, too.
     families: the versions of IP that UEFI boots by: "4", "6" or "46".
-    ovmf: the directory of the UEFI firmware. variables: the file that its variables start from. rom: the card's ROM under BIOS.
+    ovmf: the directory of the UEFI firmware. variables: the file that its variables start from.
     qemu: more arguments for QEMU.
     other_disks: they come before `disk` on the bus, and the firmware does not boot them.
     first: it runs before everything else on this host. GRUB learns how fast its clock runs from a single millisecond: who takes the
     processor away just then makes its timeouts last several times as long."""
 
     def __init__(self, lab, name, mac, firmware, memory=None, disk=None, screen=False, first=False, other_disks=(), families="4",
-                 ovmf="/usr/share/OVMF", variables=None, rom=None, qemu=()):
+                 ovmf="/usr/share/OVMF", variables=None, qemu=()):
         self.lab = lab
         self.name = name
         self.mac = mac
@@ -319,7 +319,6 @@ class Machine:
         self.families = families
         self.ovmf = ovmf
         self.variables = variables
-        self.rom = rom
         self.qemu = qemu
         self.memory = memory or (256 if firmware == "bios" else 512)
         self.serial = lab.dir / f"{name}.serial"
@@ -338,8 +337,7 @@ class Machine:
                  "-monitor", "none", "-no-reboot", "-nodefaults", "-uuid", uuid, "-serial", f"file:{self.serial}",
                  "-netdev", f"tap,id=n0,ifname={self.tap},script=no,downscript=no", *map(str, self.qemu)]
         if self.firmware == "bios":
-            rom = f",romfile={self.rom}" if self.rom else ""
-            words += ["-machine", "pc,graphics=off", "-device", f"virtio-net-pci,netdev=n0,mac={self.mac},bootindex=1{rom}"]
+            words += ["-machine", "pc,graphics=off", "-device", f"virtio-net-pci,netdev=n0,mac={self.mac},bootindex=1"]
         else:
             words += self.uefi_words()
         if self.screen:

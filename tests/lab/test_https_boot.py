@@ -1,4 +1,7 @@
-"""The firmware and iPXE of Debian 12 and 13 boot with HTTPS on: by HTTPS where they can, else by HTTP."""
+"""The firmware and iPXE of Debian 12 and 13 boot with HTTPS on: by HTTPS where they can, else by HTTP.
+
+iPXE decrypts slowly under emulation, so only two cases boot Linux. In the others, the kernel is a script that prints a marker.
+"""
 
 import json
 import shutil
@@ -18,7 +21,7 @@ pytestmark = [pytest.mark.vm, pytest.mark.full]
 
 SERVICE = f"{PREFIX}.50"
 FALLBACK = "HTTPS failed: trying HTTP"
-BOOT_S = 600
+BOOT_S = int(__import__("os").environ.get("BS", 600))
 
 
 @pytest.fixture(scope="module")
@@ -28,6 +31,12 @@ def lab():
         node.pxectl("cluster", "set", f"service={SERVICE},{ipv6.SERVICE}")
         node.pxectl("cluster", "set", "https=on")
         guest6.add_profiles(made, GUEST)
+        (made.dir / "small").mkdir()
+        (made.dir / "small" / "kernel").write_text("#!ipxe\necho PXECLUSTER-BOOTED kernel=small\nshell\n")
+        (made.dir / "small" / "initrd").write_bytes(bytes(200_000))
+        node.pxectl("image", "push", "small", made.dir / "small")
+        node.pxectl("profile", "add", "small", "--image", "small", "--kernel", "kernel", "--initrd", "initrd")
+        node.pxectl("profile", "set", "ipxe", "--own-ipxe", "yes")
         (made.dir / "token").write_text("s3cret")
         (made.dir / "join").write_text("{{secret.token}}")
         node.pxectl("secret", "set", "token", "--file", made.dir / "token")
@@ -45,26 +54,28 @@ def site(healthy):
         node.pxectl("group", "remove", group["name"])
 
 
-def declare(lab, firmware, suite=None, enrolled=False, https_boot=False, families="4", rom=None):
+def declare(lab, firmware, suite=None, enrolled=False, https_boot=False, families="4", profile="small", qemu=()):
     """suite: that of its UEFI firmware."""
+    if enrolled:
+        qemu = ["-fw_cfg", f"name=etc/edk2/https/cacerts,file={https_site.authority(lab, '--esl')}"]
     number = next(lab.numbers)
-    machine = lab.machine(f"m{number}", f"52:54:00:76:43:{number:02x}", firmware, families=families, rom=rom, ovmf=suite and ovmf(suite),
-                          qemu=["-fw_cfg", f"name=etc/edk2/https/cacerts,file={https_site.authority(lab, '--esl')}"] if enrolled else [])
-    guest6.declare(lab, machine, "ipxe", *(["--https-boot", "yes"] if https_boot else []))
+    machine = lab.machine(f"m{number}", f"52:54:00:76:43:{number:02x}", firmware, families=families, ovmf=suite and ovmf(suite), qemu=qemu)
+    guest6.declare(lab, machine, profile, *(["--https-boot", "yes"] if https_boot else []))
     return machine
 
 
 def boot(lab, machine, meanwhile=lambda: None):
-    """Returns the transports of loader, script, kernel and initrds. The guest's wget, which reports, knows no authority."""
+    """Returns the transports of loader, script, kernel and initrds."""
     try:
         machine.start()
         meanwhile()
-        marker, _ = machine.wait()
+        marker, _ = machine.wait(BOOT_S)
     finally:
         machine.stop()
-    assert (marker["payload"], marker["phone"]) == ("ok", "ok"), marker
+    # Linux reports with a wget that knows no authority.
+    assert marker["kernel"] == "small" or (marker["payload"], marker["phone"]) == ("ok", "ok"), marker
     node = lab.living()[0]
-    wait_for("the boot's report", lambda: node.json("boot", "history", machine.name)["boots"][0]["state"] == "BOOT_REPORTED")
+    wait_for("the history to show the initrd", lambda: "initrd" in https_site.transports(node, machine.name))
     found = https_site.transports(node, machine.name)
     return ["+".join(sorted(found.get(stage, []))) for stage in ("loader", "script", "kernel", "initrd")]
 
@@ -101,15 +112,11 @@ def test_after_uefi_pxe_ipxe_gets_its_secrets_by_https_and_survives_the_loss_of_
 
 def test_on_a_bios_the_clusters_ipxe_takes_the_fingerprint_from_the_roms_lease(site):
     push_ipxe(site, "trixie")
-    site.nodes[0].pxectl("profile", "set", "ipxe", "--own-ipxe", "yes")
-    try:
-        assert boot(site, declare(site, "bios")) == ["TFTP", "HTTPS", "HTTPS", "HTTPS"]
-    finally:
-        site.nodes[0].pxectl("profile", "set", "ipxe", "--own-ipxe", "no")
+    assert boot(site, declare(site, "bios", profile="ipxe")) == ["TFTP", "HTTPS", "HTTPS", "HTTPS"]
 
 
 def test_an_ipxe_in_the_rom_never_gets_the_fingerprint_and_falls_back_to_http(site):
-    machine = declare(site, "bios", rom=package("trixie", "ipxe-qemu") / "usr/share/qemu/pxe-virtio.rom")
+    machine = declare(site, "bios", qemu=["-L", package("trixie", "ipxe-qemu") / "usr/share/qemu"])
     assert boot(site, machine) == ["", "HTTP", "HTTP", "HTTP"]
     assert FALLBACK in machine.console()
 
