@@ -10,6 +10,9 @@
 #include <assert.h>
 #include <string.h>
 
+/* Over all nodes, where a request by HTTP would fail the boot: they outlast a failover. */
+#define FIRST_HTTPS_PASSES 4u
+
 /* "/boot/MAC.ipxe?arch=7": this machine's script, with `first` in front of what tells who it is. */
 static void put_self(const struct boot_script_work *script, const char *first, struct strbuf *out)
 {
@@ -83,6 +86,9 @@ void boot_menu_script_first(const struct boot_script_work *script, struct strbuf
 {
 	char text[16 + 3 * sizeof script->client->profile];
 	struct strbuf first = strbuf_over(text, sizeof text);
+	const Pxe__Profile *profile = script->choice.profile;
+	bool needs_https =
+		profile != NULL && profile->secrets_by == PXE__SECRETS_BY__SECRETS_BY_HTTPS;
 
 	if (script->client->profile[0] != '\0') {
 		strbuf_add(&first, "profile=");
@@ -90,7 +96,11 @@ void boot_menu_script_first(const struct boot_script_work *script, struct strbuf
 	}
 	boot_script_rounds_begin(script, out);
 	strbuf_add(out, "set crosscert none: ||\n");
-	put_ask_again(script, text, true, out);
+	for (unsigned i = 0; i < (needs_https ? FIRST_HTTPS_PASSES : 1); i++) {
+		if (i > 0)
+			strbuf_printf(out, "sleep %d\n", BOOT_CLAIM_PAUSE_S);
+		put_ask_again(script, text, true, out);
+	}
 	strbuf_add(out, "clear crosscert ||\necho HTTPS failed: trying HTTP\n");
 	put_tries(script, text, out);
 	boot_script_rounds_end(script, out);

@@ -21,7 +21,7 @@ pytestmark = [pytest.mark.vm, pytest.mark.full]
 
 SERVICE = f"{PREFIX}.50"
 FALLBACK = "HTTPS failed: trying HTTP"
-BOOT_S = int(__import__("os").environ.get("BS", 600))
+BOOT_S = 600
 
 
 @pytest.fixture(scope="module")

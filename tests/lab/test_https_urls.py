@@ -37,7 +37,8 @@ def lease(client, question):
 
 
 def get(lab, client, url):
-    return client.run("curl", "-sSf", "--noproxy", "*", "--cacert", https_site.authority(lab), url).stdout
+    """Like iPXE, it repeats a request after 503, which a node sends until it has the key for tickets."""
+    return client.run("curl", "-sSf", "--retry", "60", "--retry-delay", "1", "--noproxy", "*", "--cacert", https_site.authority(lab), url).stdout
 
 
 def chained(script):
@@ -96,7 +97,7 @@ def test_a_profile_that_demands_https_gives_the_reason_by_http_and_no_ticket(sit
                 "--seed", "join", "--secrets-by", "https")
     node.pxectl("boot", "once", machine.name, "strict")
     first = get(site, machine, lease(machine, WITH_HTTPS)["file"])
-    assert "@seed" not in first
+    assert "@seed" not in first and len(chained(first)) > len(site.nodes), "one pass by HTTPS might meet a failover"
     seeds = re.findall(r"\S+/@seed/\S+", get(site, machine, chained(first)[0]))
     assert seeds and all(url.startswith("https://") for url in seeds)
     assert "s3cret" in get(site, machine, seeds[0])
