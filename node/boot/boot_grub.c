@@ -52,7 +52,8 @@ static void put_say(struct strbuf *out, const char *text)
 /* The disk, else the next boot device. A BIOS is not sure to go on after "exit", and Debian's GRUB
  * ignores the exit status, so that UEFI firmware may open its own menu. GRUB therefore starts the
  * disk's boot sector or UEFI boot loader itself. The default loader comes last, because shim's
- * fallback there rewrites the boot order. */
+ * fallback there rewrites the boot order. chainloader gives the program $root as its device, and
+ * fails if that is a server after HTTP Boot. */
 static void put_local(struct strbuf *out)
 {
 	strbuf_add(out, "if [ \"$grub_platform\" = pc ]; then\n"
@@ -64,6 +65,7 @@ static void put_local(struct strbuf *out)
 			"  for pxe_disk in (hd*)/EFI/*/shimx64.efi (hd*)/EFI/*/shim.efi "
 			"(hd*)/EFI/*/grubx64.efi (hd*)/EFI/BOOT/BOOTX64.EFI; do\n"
 			"    if [ -f \"$pxe_disk\" ]; then\n"
+			"      regexp --set=root '^.([^)]*)' \"$pxe_disk\"\n"
 			"      if chainloader \"$pxe_disk\"; then\n"
 			"        boot\n"
 			"      fi\n"

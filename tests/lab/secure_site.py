@@ -45,6 +45,7 @@ class SecureSite:
             shutil.copy(package(suite, "grub-efi-amd64-signed") / GRUBS / f"{grub}.efi.signed", self.os / directory / "grubx64.efi")
             (self.os / directory / "grub.cfg").write_text("echo THE-CONFIGURATION-OF-THE-DISC\nhalt\n")
         signing.without_signature(signing.SHIM, self.os / "new/shim2011.efi", 2)
+        shutil.copy(package("bookworm", "ipxe") / "usr/lib/ipxe/snponly.efi", self.os / "old")
         self.node.pxectl("image", "push", "os", self.os)
 
     def profile(self, kernel, *options):

@@ -3,6 +3,7 @@
 import contextlib
 import re
 
+import https_site
 import pytest
 import signing
 from modes import proxy_mode
@@ -13,7 +14,7 @@ from lab import LabError, run, wait_for
 pytestmark = [pytest.mark.vm, pytest.mark.full]
 
 ENABLED = "Secure boot enabled"
-BOOT_S = 900  # emulated firmware hashes and downloads slowly
+OLD_IPXE = ("--loader", "uefi-x64=old/snponly.efi")  # Debian 12's, which lacks the command shim
 
 
 @pytest.fixture(scope="module")
@@ -32,12 +33,12 @@ def old_system(site):
 
 
 @contextlib.contextmanager
-def booting_once(site, profile, firmware="uefi-secure", **more):
+def booting_once(site, profile, firmware="uefi-secure", host_options=(), **more):
     number = next(site.lab.numbers)
     if firmware.startswith("uefi-secure"):
         more.setdefault("variables", site.variables)
     machine = site.lab.machine(f"m{number}", f"52:54:00:75:00:{number:02x}", firmware, **more)
-    site.node.pxectl("host", "add", machine.name, "--mac", machine.mac, "--profile", "local")
+    site.node.pxectl("host", "add", machine.name, "--mac", machine.mac, "--profile", "local", *host_options)
     site.node.pxectl("boot", "once", machine.name, profile)
     try:
         machine.start()
@@ -48,15 +49,22 @@ def booting_once(site, profile, firmware="uefi-secure", **more):
 
 def wait_console(machine, pattern):
     try:
-        wait_for(pattern, lambda: re.search(pattern, machine.console()), timeout=BOOT_S)
+        wait_for(pattern, lambda: re.search(pattern, machine.console()), timeout=600)
     except LabError as error:
         raise LabError(f"{error}\n{machine.last_words()}") from None
+
+
+def wait_linux(machine):
+    """What the guest reports. UiApp is the firmware's menu."""
+    wait_console(machine, "PXECLUSTER-BOOTED|UiApp|grub>|Security Violation")
+    assert "PXECLUSTER-BOOTED" in machine.console(), machine.last_words()
+    return machine.wait()[0]
 
 
 def boots(site, profile, firmware="uefi-secure", **more):
     """Returns the kernel's command line."""
     with booting_once(site, profile, firmware, **more) as machine:
-        assert machine.wait(BOOT_S)[0]["payload"] == "ok"
+        assert wait_linux(machine)["payload"] == "ok"
     assert (ENABLED in machine.console()) == firmware.startswith("uefi-secure")
     wait_for("the boot to be done", lambda: site.once(machine.name)["state"] == "ONCE_DONE")
     return re.search(r"Command line: (.*?)\r?\n", machine.console())[1]
@@ -68,8 +76,9 @@ def test_signed_ipxe_starts_debians_kernel_through_the_profiles_shim(site, firmw
     assert f"booted={profile}" in boots(site, profile, firmware)
 
 
-def test_a_profile_with_a_shim_boots_with_secure_boot_off(site):
-    profile = site.profile("vmlinuz", "--shim", "old/shimx64.efi")
+@pytest.mark.parametrize("options", [(), OLD_IPXE], ids=["signed", "old"])
+def test_a_profile_with_a_shim_boots_with_secure_boot_off(site, options):
+    profile = site.profile("vmlinuz", "--shim", "old/shimx64.efi", *options)
     assert f"booted={profile}" in boots(site, profile, "uefi")
 
 
@@ -80,8 +89,9 @@ def test_shim_and_grub_2_12_by_http_boot_on_firmware_with_only_the_authority_of_
 
 
 @pytest.mark.parametrize("firmware, options", [
-    ("uefi-secure", ()), ("uefi", ()), ("uefi-secure", ("--chain", "shim", "--shim", "old/shimx64.efi")), ("uefi", ("--chain", "grub"))],
-    ids=["ipxe-on", "ipxe-off", "shim-on", "grub-off"])
+    ("uefi-secure", ()), ("uefi", ()), ("uefi", OLD_IPXE),
+    ("uefi-secure", ("--chain", "shim", "--shim", "old/shimx64.efi")), ("uefi", ("--chain", "grub"))],
+    ids=["ipxe-on", "ipxe-off", "old-ipxe-off", "shim-on", "grub-off"])
 def test_a_unified_kernel_image_boots_with_its_own_arguments(site, firmware, options):
     site.node.pxectl("image", "add-loaders", "grub")
     assert boots(site, site.profile("uki.efi", *options), firmware) == UKI_ARGS
@@ -93,7 +103,7 @@ def test_a_unified_kernel_image_boots_with_its_own_arguments(site, firmware, opt
     ("uefi-secure-http", "unsigned", ("--chain", "shim", "--shim", "new/shimx64.efi"))], ids=["ipxe", "grub-2.06", "grub-2.12"])
 def test_a_refused_kernel_fails_the_boot_although_the_disks_system_starts(site, old_system, firmware, kernel, options):
     with booting_once(site, site.profile(kernel, *options), firmware, disk=old_system) as machine:
-        assert "ip" in machine.wait(BOOT_S)[0]
+        assert "ip" in wait_linux(machine)
     assert UKI_ARGS in machine.console() and "Trying again" not in machine.console()
     once = site.once(machine.name)
     assert once["state"] == "ONCE_FAILED" and "refused by Secure Boot" in once["text"], once
@@ -110,8 +120,23 @@ def test_a_shim_that_the_firmware_refuses_leaves_the_boot_armed(site, old_system
     profile = site.profile("vmlinuz", "--chain", "shim", "--shim", "new/shim2011.efi")
     variables = signing.variables_trusting([site.key.der, site.microsoft[2023]], site.dir / "without2011")
     with booting_once(site, profile, variables=variables, disk=old_system) as machine:
-        assert "ip" in machine.wait(BOOT_S)[0]
+        assert "ip" in wait_linux(machine)
     assert "Access Denied" in machine.console() and site.once(machine.name)["state"] == "ONCE_ARMED"
+
+
+@pytest.mark.parametrize("options", [(), ("--chain", "shim")], ids=["ipxe", "grub"])
+def test_both_chains_stay_on_https_after_https_boot(site, options):
+    https_site.enable(site.lab)
+    try:
+        profile = site.profile("vmlinuz", "--shim", "new/shimx64.efi", *options)
+        enrolled = ["-fw_cfg", f"name=etc/edk2/https/cacerts,file={https_site.authority(site.lab, '--esl')}"]
+        with booting_once(site, profile, "uefi-secure-http", ("--https-boot", "yes"), qemu=enrolled) as machine:
+            assert wait_linux(machine)["payload"] == "ok"
+    finally:
+        site.node.pxectl("cluster", "set", "https=off")
+    assert ENABLED in machine.console()
+    used = https_site.transports(site.node, machine.name)
+    assert [used[stage] for stage in ("loader", "kernel", "initrd")] == [{"HTTPS"}] * 3, used
 
 
 @proxy_mode

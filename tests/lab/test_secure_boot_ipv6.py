@@ -22,7 +22,7 @@ def test_signed_ipxe_starts_debians_kernel(lab):
     guest6.declare(lab, machine, site.profile("vmlinuz", "--shim", "old/shimx64.efi"), in_subnet="lab6")
     try:
         machine.start()
-        assert machine.wait(900)[0]["payload"] == "ok"
+        assert machine.wait()[0]["payload"] == "ok"
     finally:
         machine.stop()
     assert "Secure boot enabled" in machine.console() and f"http://[{ipv6.SERVICE}]" in machine.console()

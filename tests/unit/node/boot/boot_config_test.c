@@ -162,6 +162,7 @@ static void expect_no_part(enum loader loader, const char *part)
 	"  for pxe_disk in (hd*)/EFI/*/shimx64.efi (hd*)/EFI/*/shim.efi "                          \
 	"(hd*)/EFI/*/grubx64.efi (hd*)/EFI/BOOT/BOOTX64.EFI; do\n"                                 \
 	"    if [ -f \"$pxe_disk\" ]; then\n"                                                      \
+	"      regexp --set=root '^.([^)]*)' \"$pxe_disk\"\n"                                      \
 	"      if chainloader \"$pxe_disk\"; then\n"                                               \
 	"        boot\n"                                                                           \
 	"      fi\n"                                                                               \
