@@ -79,6 +79,24 @@ const struct model_levels *boot_levels(const struct boot_source *source,
 }
 
 /* A ROM that does not say what it is is a BIOS. */
+const char *boot_arch_name(uint16_t arch, char buffer[32])
+{
+	const char *name = dhcp4_arch_name(arch == UINT16_MAX ? DHCP4_ARCH_BIOS : arch);
+	size_t bytes;
+
+	if (name == NULL) {
+		snprintf(buffer, 32, "%u", arch);
+		return buffer;
+	}
+	bytes = strlen(name);
+	if (bytes > 5 && bytes < 32 && strcmp(name + bytes - 5, "-http") == 0) {
+		memcpy(buffer, name, bytes - 5);
+		buffer[bytes - 5] = '\0';
+		return buffer;
+	}
+	return name;
+}
+
 static uint16_t arch_of(const struct boot_client *client)
 {
 	return client->arch == UINT16_MAX && client->is_pxe && !client->is_ipxe ? DHCP4_ARCH_BIOS

@@ -50,24 +50,6 @@ static const struct {
 /* What a Raspberry Pi looks for beside its kernel, by model. */
 static const char *const loader_rpi[] = {"bootcode.bin", "start4.elf", "start.elf"};
 
-const char *boot_arch_name(uint16_t arch, char buffer[32])
-{
-	const char *name = dhcp4_arch_name(arch == UINT16_MAX ? DHCP4_ARCH_BIOS : arch);
-	size_t bytes;
-
-	if (name == NULL) {
-		snprintf(buffer, 32, "%u", arch);
-		return buffer;
-	}
-	bytes = strlen(name);
-	if (bytes > 5 && bytes < 32 && strcmp(name + bytes - 5, "-http") == 0) {
-		memcpy(buffer, name, bytes - 5);
-		buffer[bytes - 5] = '\0';
-		return buffer;
-	}
-	return name;
-}
-
 bool boot_is_ipxe_file(const char *path)
 {
 	const char *name = basename(path);
