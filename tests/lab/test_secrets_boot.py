@@ -81,11 +81,12 @@ def test_ipxe_on_a_bios_gets_the_seed_although_the_node_of_its_claim_dies(lab, a
     assert finish(lab, machine, "HTTP") == machine.marker()["ip"]
 
 
-@pytest.mark.parametrize("firmware, loader, transport", [("uefi", "ipxe", "HTTP"), ("uefi", "grub", "TFTP"), ("bios", "pxelinux", "TFTP")])
-def test_each_loader_fetches_the_seed(lab, armed, firmware, loader, transport):
-    machine = armed(firmware, loader)
-    machine.start()
-    assert finish(lab, machine, transport) == machine.marker()["ip"]
+def test_uefi_ipxe_grub_and_pxelinux_fetch_the_seed(lab, armed):
+    transports = {armed("uefi", "ipxe"): "HTTP", armed("uefi", "grub"): "TFTP", armed("bios", "pxelinux"): "TFTP"}
+    for machine in transports:
+        machine.start()
+    for machine, transport in transports.items():
+        assert finish(lab, machine, transport) == machine.marker()["ip"]
 
 
 def test_uefi_fetches_the_seed_over_ipv6(lab, armed):
