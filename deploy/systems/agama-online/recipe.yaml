@@ -35,7 +35,7 @@ note: >-
   it reaches its time limit or runs out of tries.
 memory: 3G
 tried: answers
-tried_text: "Agama's schema accepts the profile, and its scripts ran in a chroot. The installer did not run."
+tried_text: "Agama's schema accepts the profile, and its scripts ran in a chroot, also with secrets. The installer did not run."
 sources:
   - "Agama: Network-based installation; Boot options; Profile reference"
   - "Agama: agama-autoinstall, storage/finisher.rb, software/manager.rb"

@@ -29,7 +29,7 @@ vars:
   root_password_hash: {secret: true, help: "password hash of the user core (mkpasswd -m sha-512)"}
 memory: 4G
 tried: answers
-tried_text: "ignition-validate accepts both configs, and the script ran in a chroot with a stub installer."
+tried_text: "ignition-validate accepts both configs, and the script ran in a chroot with a stub installer, also with secrets."
 sources:
   - "Fedora CoreOS documentation: Live-booting via PXE and iPXE"
   - "coreos-installer: coreos-installer-service and its systemd units"

@@ -28,5 +28,5 @@ tried: answers
 tried_text: "ignition-validate accepts both configs, and the script ran in a chroot with a stub installer."
 sources:
   - "Flatcar documentation: Installing to disk; Startup process"
-  - "Flatcar: flatcar-install"
+  - "Flatcar: flatcar-install, minimal-init"
   - "netboot.xyz: flatcar.ipxe"

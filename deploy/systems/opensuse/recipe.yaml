@@ -27,7 +27,7 @@ vars:
 note: AutoYaST cannot report an error. It shows the error on the console and waits, until the time limit.
 memory: 2G
 tried: answers
-tried_text: "AutoYaST's schema accepts five of the profile's eleven sections (the rest were only parsed), and its scripts ran in a chroot. The installer did not run."
+tried_text: "AutoYaST's schema accepts five of the profile's eleven sections (the rest were only parsed), and its scripts ran in a chroot, also with secrets. The installer did not run."
 sources:
   - "linuxrc: file.c"
   - "AutoYaST: schema, script.rb, autosetup_helpers.rb"

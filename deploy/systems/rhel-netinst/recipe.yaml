@@ -33,7 +33,7 @@ vars:
 note: This medium has no packages. Set the variable mirror, or push the DVD instead.
 memory: 4G
 tried: answers
-tried_text: "ksvalidator accepts the kickstart for RHEL 7 to 10 and Fedora 43, and its scripts ran in a chroot. The installer did not run."
+tried_text: "ksvalidator accepts the kickstart for RHEL 7 to 10 and Fedora 43, and its scripts ran in a chroot, also with secrets. The installer did not run."
 sources:
   - "Anaconda: Boot options; kickstart.py, modules/boss/installation.py"
   - "pykickstart: parser.py"

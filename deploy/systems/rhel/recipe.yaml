@@ -34,7 +34,7 @@ vars:
   timezone: {default: UTC, help: "time zone"}
 memory: 4G
 tried: answers
-tried_text: "ksvalidator accepts the kickstart for RHEL 7 to 10 and Fedora 43, and its scripts ran in a chroot. The installer did not run."
+tried_text: "ksvalidator accepts the kickstart for RHEL 7 to 10 and Fedora 43, and its scripts ran in a chroot, also with secrets. The installer did not run."
 sources:
   - "Anaconda: Boot options; kickstart.py, modules/boss/installation.py"
   - "pykickstart: parser.py"

@@ -23,4 +23,5 @@ tried: not
 tried_text: "Only recognition and URLs were tested, with placeholder files."
 sources:
   - "Talos reference: Kernel"
+  - "Talos: config/acquire.go, platform/metal/metal.go"
   - "netboot.xyz: talos.ipxe"

@@ -36,7 +36,7 @@ note: >-
   To serve it from the cluster, push the live server ISO instead of this archive.
 memory: 6G
 tried: answers
-tried_text: "The schemas of Subiquity and cloud-init accept the answer file, and its scripts ran in a chroot. The installer did not run."
+tried_text: "The schemas of Subiquity and cloud-init accept the answer file, and its scripts ran in a chroot, also with secrets. The installer did not run."
 sources:
   - "Ubuntu specification: Publishing netboot artifacts"
   - "Ubuntu Server documentation: How to netboot the server installer on amd64"

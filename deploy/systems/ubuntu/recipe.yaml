@@ -36,7 +36,7 @@ vars:
 note: For Secure Boot, use Ubuntu's netboot archive instead. The GRUB on this ISO is not built for TFTP.
 memory: 6G
 tried: answers
-tried_text: "The schemas of Subiquity and cloud-init accept the answer file, and its scripts ran in a chroot. The installer did not run."
+tried_text: "The schemas of Subiquity and cloud-init accept the answer file, and its scripts ran in a chroot, also with secrets. The installer did not run."
 sources:
   - "Ubuntu Server documentation: How to netboot the server installer on amd64"
   - "Subiquity: Autoinstall configuration reference; server.py, controllers/cmdlist.py"
