@@ -355,6 +355,21 @@ static void fetch_from(struct doctor *doctor, const char *name, ipaddr ip, const
 		fetch_secure(doctor, name, ip, path, http);
 }
 
+/* Where unknown machines get no boot loader, the node's own page proves port and certificate. */
+static void fetch_secure_page(struct doctor *doctor, const char *name, ipaddr ip)
+{
+	uint16_t port = doctor->conf != NULL ? doctor->conf->http_port : FETCH_HTTP_PORT;
+	char what[48], error[200] = "";
+	int64_t http = fetch_http(ip, port, NULL, "/", error, sizeof error);
+
+	snprintf(what, sizeof what, "HTTPS of %.36s", name);
+	if (http < 0)
+		finding_add(&doctor->list, FINDING_NOTE, what,
+			"not checked from this host, because HTTP fails too: %s", error);
+	else
+		fetch_secure(doctor, name, ip, "/", http);
+}
+
 /* An IPv6 client gets "tftp://[ADDRESS]/PATH". */
 static const char *path_of(const char *program)
 {
@@ -394,11 +409,15 @@ void doctor_fetch(struct doctor *doctor)
 		if (program[0] == '\0' && strchr(answer.path, ' ') == NULL)
 			memcpy(program, answer.path, sizeof program);
 	}
-	for (size_t i = 0; program[0] != '\0' && i < doctor->status->n_nodes; i++) {
+	for (size_t i = 0; i < doctor->status->n_nodes; i++) {
 		const Pxe__NodeStatus *node = doctor->status->nodes[i];
 		ipaddr ip;
-		if (serves_files(node) && text_ip_parse(node->address, &ip) == 0)
+		if (!serves_files(node) || text_ip_parse(node->address, &ip) != 0)
+			continue;
+		if (program[0] != '\0')
 			fetch_from(doctor, node->name, ip, path_of(program));
+		else if (doctor->https_port != 0)
+			fetch_secure_page(doctor, node->name, ip);
 	}
 	if (program[0] != '\0' && doctor_has_subnet6(doctor, false))
 		fetch_from_service6(doctor, path_of(program));

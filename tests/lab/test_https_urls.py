@@ -107,9 +107,10 @@ def test_a_profile_that_demands_https_gives_the_reason_by_http_and_no_ticket(sit
     assert re.search(r"(?m)^echo Network boot: .*HTTPS", refusal) and "@seed" not in refusal
 
 
-def test_doctor_fetches_by_https_and_names_a_blocked_port(site):
+@pytest.mark.parametrize("default_profile", ["none", "tiny"])
+def test_doctor_fetches_by_https_and_names_a_blocked_port(site, default_profile):
     node, blocked = site.nodes[0], site.nodes[1]
-    node.pxectl("cluster", "set", "profile=tiny")
+    node.pxectl("cluster", "set", f"profile={default_profile}")
     blocked.exec("nft", "table inet block { chain in { type filter hook input priority 0; tcp dport 443 reject with tcp reset; }; }")
     try:
         found = {each["what"]: each for each in node.json("doctor", check=False)["findings"]}
