@@ -128,6 +128,21 @@ static bool is_given_as_variable(const struct add_os *add, const char *name)
 }
 
 /* Those of --secret, and those of a replaced profile unless --var now gives their value. */
+/* The profile would ignore such a variable, and show its value to every viewer. */
+static int check_variables(const struct add_os *add, const Pxe__Profile *profile)
+{
+	for (size_t i = 0; i < profile->n_vars; i++) {
+		const char *name = profile->vars[i]->name;
+		if (is_given_as_variable(add, name) && recipe_secret_is_used(profile, name) &&
+			!recipe_profile_uses(profile, name)) {
+			return ctl_fail(add->ctl, CTL_USAGE,
+				"%s is a secret, not a variable: remove this --var, and run pxectl secret set %s",
+				name, name);
+		}
+	}
+	return CTL_OK;
+}
+
 static int choose_secrets(struct add_os *add)
 {
 	struct recipe_job *job = &add->job;
@@ -203,12 +218,14 @@ static int make_profile(struct add_os *add)
 	if (result == CTL_OK)
 		result = choose_secrets(add);
 	if (result == CTL_OK)
-		result = winpe_image_prepare(
-			&add->winpe, &add->image, command_text(add->in, "drivers"), job, profile);
+		result = winpe_image_prepare(add->ctl, &add->winpe, &add->image,
+			command_text(add->in, "drivers"), job, profile);
 	if (result == CTL_OK)
 		result = recipe_profile_make(job, profile);
 	if (result == CTL_OK)
 		result = edit_option(add->ctl, add->in, &profile->base, "vars");
+	if (result == CTL_OK)
+		result = check_variables(add, profile);
 	return result == CTL_OK
 		       ? winpe_image_finish(add->ctl, &add->winpe, job, profile, &add->revision)
 		       : result;

@@ -103,10 +103,38 @@ static int generate(struct winpe_image *image, const struct medium_image *source
 	return result;
 }
 
-int winpe_image_prepare(struct winpe_image *image, const struct medium_image *source,
-	const char *drivers, struct recipe_job *job, Pxe__Profile *profile)
+/* Is the stored profile of this name still the one that add-os replaces, or still absent? */
+static int check_stored(
+	struct ctl *ctl, const struct recipe_job *job, const char *name, uint64_t *ret_revision)
+{
+	const Pxe__ObjectList *list;
+	int result;
+
+	ctl->reads_newest = true;
+	result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", &list);
+	if (result != CTL_OK)
+		return result;
+	*ret_revision = list->revision;
+	for (size_t i = 0; i < list->n_profiles; i++) {
+		if (strcmp(list->profiles[i]->name, name) != 0)
+			continue;
+		if (job->replaced == NULL)
+			return ctl_fail(ctl, CTL_CONFLICT,
+				"profile %s already exists. To replace it and keep its variables, add --replace",
+				name);
+		if (!msg_equal(&job->replaced->base, &list->profiles[i]->base))
+			return ctl_fail(ctl, CTL_CONFLICT,
+				"profile %s was changed meanwhile: run the command again", name);
+	}
+	return CTL_OK;
+}
+
+int winpe_image_prepare(struct ctl *ctl, struct winpe_image *image,
+	const struct medium_image *source, const char *drivers, struct recipe_job *job,
+	Pxe__Profile *profile)
 {
 	char name[2 * RULE_NAME_MAX];
+	uint64_t revision;
 	int result;
 
 	if (!installs_windows(job, profile))
@@ -122,6 +150,8 @@ int winpe_image_prepare(struct winpe_image *image, const struct medium_image *so
 	}
 	snprintf(name, sizeof name, "%.63s" WINPE_SUFFIX, profile->name);
 	result = check_name(source, name);
+	if (result == CTL_OK) /* before gigabytes are downloaded */
+		result = check_stored(ctl, job, profile->name, &revision);
 	if (result == CTL_OK)
 		result = wim_file_check_tool(job->ctl);
 	if (result == CTL_OK)
@@ -201,32 +231,6 @@ static bool has_drivers(const Pxe__Profile *profile)
 		if (strcmp(profile->initrd[i], WINPE_FILES_DRIVERS) == 0)
 			return true;
 	return false;
-}
-
-/* Is the stored profile of this name still the one that add-os replaces, or still absent? */
-static int check_stored(
-	struct ctl *ctl, const struct recipe_job *job, const char *name, uint64_t *ret_revision)
-{
-	const Pxe__ObjectList *list;
-	int result;
-
-	ctl->reads_newest = true;
-	result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", &list);
-	if (result != CTL_OK)
-		return result;
-	*ret_revision = list->revision;
-	for (size_t i = 0; i < list->n_profiles; i++) {
-		if (strcmp(list->profiles[i]->name, name) != 0)
-			continue;
-		if (job->replaced == NULL)
-			return ctl_fail(ctl, CTL_CONFLICT,
-				"profile %s already exists. To replace it and keep its variables, add --replace",
-				name);
-		if (!msg_equal(&job->replaced->base, &list->profiles[i]->base))
-			return ctl_fail(ctl, CTL_CONFLICT,
-				"profile %s was changed meanwhile: run the command again", name);
-	}
-	return CTL_OK;
 }
 
 /* Standard output is reserved for the result of add-os. */

@@ -24,8 +24,9 @@ struct winpe_image {
 /* Before recipe_profile_make(). If the job installs Windows, this generates the image on the local
  * disk and makes it the job's medium and the profile's image. An image that was generated earlier
  * is used as it is, unless there are `drivers`: the name of an image, or NULL. */
-int winpe_image_prepare(struct winpe_image *image, const struct medium_image *source,
-	const char *drivers, struct recipe_job *job, Pxe__Profile *profile);
+int winpe_image_prepare(struct ctl *ctl, struct winpe_image *image,
+	const struct medium_image *source, const char *drivers, struct recipe_job *job,
+	Pxe__Profile *profile);
 /* When the profile has its variables: checks the edition, adds the initrds, and pushes the image.
  * A push updates *revision, at which the stored profile is known to be the job's `replaced`. */
 int winpe_image_finish(struct ctl *ctl, struct winpe_image *image, const struct recipe_job *job,

@@ -114,11 +114,18 @@ def test_add_os_says_what_it_lacks(node, tmp_path):
 
 def test_the_image_of_a_profile_changes_only_with_replace(node):
     node.pxectl("profile", "add-os", "kept", "--image", "win11", "--var", "edition=1", "--drivers", "drivers")
-    assert add_os(node, "kept", "--image", "win11").returncode == 7
+    done = add_os(node, "kept", "--image", "win11")
+    assert done.returncode == 7 and "downloading" not in done.stderr, done
     assert "--image" in node.pxectl("profile", "add-os", "kept", "--replace").stderr
     assert "winpe/drivers.bin" in files_of(node, "kept-winpe") and "winpe/drivers.bin" in node.json("profile", "show", "kept")["initrd"]
     done = node.pxectl("-o", "json", "profile", "add-os", "kept", "--replace", "--image", "win11")
     assert json.loads(done.stdout) and "drivers were removed" in done.stderr and "winpe/drivers.bin" not in files_of(node, "kept-winpe")
+
+
+def test_the_password_is_refused_as_a_variable(node):
+    done = add_os(node, "win", "--replace", "--var", "admin_password=swordfish")
+    assert done.returncode == 2 and "pxectl secret set admin_password" in done.stderr, done
+    assert "swordfish" not in done.stderr + node.pxectl("export").stdout
 
 
 def test_an_own_answer_file_still_ends_with_the_report(node, tmp_path):
