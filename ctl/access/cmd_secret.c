@@ -140,13 +140,37 @@ static int cmd_secret_set(struct ctl *ctl, const struct invocation *in)
 	return result;
 }
 
+/* The list must be from before the removal. */
+static void warn_of_users(const struct ctl *ctl, const Pxe__SecretList *list, const char *name)
+{
+	for (size_t i = 0; i < list->n_secrets; i++) {
+		const Pxe__SecretInfo *secret = list->secrets[i];
+		if (strcmp(secret->name, name) != 0 || secret->host[0] != '\0')
+			continue;
+		for (size_t k = 0; k < secret->n_profiles; k++)
+			ctl_note(ctl,
+				"warning: profile %s uses this secret. A host that needs it cannot be "
+				"armed, and fails its boot if it is armed already",
+				secret->profiles[k]);
+	}
+}
+
 static int cmd_secret_remove(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__SecretSet set = PXE__SECRET_SET__INIT;
+	Pxe__SecretQuery query = PXE__SECRET_QUERY__INIT;
+	const Pxe__AdminReply *before = NULL;
 	int result = name_secret(ctl, in, &set);
 
 	set.remove = true;
-	return result != CTL_OK ? result : send_change(ctl, &set);
+	if (result == CTL_OK && set.host[0] == '\0')
+		result = client_request(
+			ctl, &query.base, PXE__ADMIN_REPLY__BODY_SECRET_LIST, &before);
+	if (result == CTL_OK)
+		result = send_change(ctl, &set);
+	if (result == CTL_OK && before != NULL)
+		warn_of_users(ctl, before->secret_list, set.name);
+	return result;
 }
 
 static void add_row(struct table *table, const Pxe__SecretInfo *secret)

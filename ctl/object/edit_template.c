@@ -57,6 +57,12 @@ int edit_template_check(const struct ctl *ctl, const char *source, const char *t
 	template_each_name(text, check_one_name, &check);
 	if (check.unknown[0] == '\0')
 		return CTL_OK;
+	if (strncmp(check.unknown, "secret", strlen("secret")) == 0) {
+		return ctl_fail(ctl, CTL_USAGE,
+			"%s:%u:%u: there is no {{%s}}; write a secret as {{secret.NAME}}, with "
+			"letters, digits and '_' in NAME",
+			source, check.place.line, check.place.column, check.unknown);
+	}
 	nearest = nearest_name(check.unknown);
 	return ctl_fail(ctl, CTL_USAGE,
 		"%s:%u:%u: there is no {{%s}}%s%s%s; write your own variables as {{vars.NAME}}",

@@ -111,6 +111,10 @@ char *value_unknown_key(
 	struct strbuf text = strbuf_over(ret_text, VALUE_TOLD_BYTES);
 
 	strbuf_printf(&text, "unknown key '%.80s'; ", key);
+	if (strcmp(key, "secrets") == 0) {
+		strbuf_add(&text, "a site file holds no secrets: use pxectl secret set");
+		return ret_text;
+	}
 	if (nearest != NULL)
 		strbuf_printf(&text, "did you mean '%s'?", nearest);
 	for (size_t i = 0; i < count && nearest == NULL; i++)

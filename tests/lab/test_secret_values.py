@@ -162,6 +162,8 @@ def test_bad_input_is_refused_and_not_repeated(lab, tmp_path):
     refused(node, 6, "there is no host nobody", "secret", "set", "x", "-", "--for", "nobody", input="a")
     refused(node, 6, "missing", "secret", "set", "x", "--file", tmp_path / "missing")
     refused(node, 6, "there is no secret x for all hosts", "secret", "remove", "x")
+    (tmp_path / "typo").write_text("{{secrets.pw}}")
+    refused(node, 2, "write a secret as {{secret.NAME}}", "profile", "set", "install", "--template", f"answers={tmp_path}/typo")
     assert listed(node) == before
 
 
@@ -176,7 +178,7 @@ def test_a_hosts_own_value_follows_the_host(lab, host):
     node.pxectl("host", "remove", name, "--yes")
     node.pxectl("host", "add", name, "--mac", host.mac)
     assert delivered(lab, host, name) == "shared"
-    node.pxectl("secret", "remove", "pw")
+    assert "warning: profile install uses this secret" in node.pxectl("secret", "remove", "pw").stderr
     refused(node, 2, "{{secret.pw}} is not defined: pxectl secret set pw", "boot", "once", name, "install")
 
 
@@ -193,6 +195,9 @@ def test_a_site_file_has_the_seed_and_no_value(lab, tmp_path):
     file.write_text(node.pxectl("export").stdout.replace("    cidr:", "    boot: install\n    cidr:"))
     done = node.pxectl("validate", file, check=False)
     assert done.returncode != 0 and "profile install uses secrets" in done.stdout + done.stderr, done
+    file.write_text(node.pxectl("export").stdout + "secrets:\n  pw: swordfish\n")
+    done = node.pxectl("validate", file, check=False)
+    assert done.returncode != 0 and "a site file holds no secrets" in done.stdout + done.stderr, done
     refused(node, 2, "use pxectl boot once", "subnet", "set", "lab", "--profile", "install")
 
 
