@@ -78,7 +78,6 @@ const struct model_levels *boot_levels(const struct boot_source *source,
 	return room;
 }
 
-/* A ROM that does not say what it is is a BIOS. */
 const char *boot_arch_name(uint16_t arch, char buffer[32])
 {
 	const char *name = dhcp4_arch_name(arch == UINT16_MAX ? DHCP4_ARCH_BIOS : arch);
@@ -97,6 +96,7 @@ const char *boot_arch_name(uint16_t arch, char buffer[32])
 	return name;
 }
 
+/* A ROM that does not say what it is is a BIOS. */
 static uint16_t arch_of(const struct boot_client *client)
 {
 	return client->arch == UINT16_MAX && client->is_pxe && !client->is_ipxe ? DHCP4_ARCH_BIOS

@@ -104,22 +104,23 @@ int content_ticket_issue(struct content_boot *boot, struct content *content)
 
 /* ---- templates */
 
-/* An installer may use another address than the boot loader did, such as one of the other family. */
+/* An installer may use another address than the boot loader did, such as one of the other family.
+ * An address that was only overheard in proxy mode does not count. A thread's model has no leases. */
 static bool is_from_host(const struct content_boot *boot)
 {
 	const struct model *model = boot->state->model;
 	const Pxe__Once *once = boot->choice.once;
 	ipaddr ip = boot->request->client_ip;
-	uint8_t mac[16];
-	size_t bytes;
+	const Pxe__Lease *lease;
 
 	if (ip == msg_ip_get(once->claimed_ip) || ip == msg_ip_get(once->given_ip))
 		return ip != 0;
-	bytes = observed_mac_of_ip(
-		boot->owner->config.observed, model, ip, boot->client.now_ms, mac);
-	if (bytes == 0)
-		bytes = content_kv_mac_of_ip(boot->state, ip, mac);
-	return bytes > 0 && model_host_of_mac(model, mac, bytes) == boot->choice.host;
+	lease = content_kv_lease(boot->state, ip);
+	if (lease == NULL || (lease->state != PXE__LEASE_STATE__LEASE_BOUND &&
+				     lease->state != PXE__LEASE_STATE__LEASE_OFFERED))
+		return model_ip_is_of_host(model, boot->choice.host, ip, boot->client.now_ms);
+	return lease->mac.len > 0 &&
+	       model_host_of_mac(model, lease->mac.data, lease->mac.len) == boot->choice.host;
 }
 
 static bool find_secret(void *is_found, const char *name, struct template_place place, bool section)
@@ -158,13 +159,27 @@ int content_ticket_guard_template(
 
 /* ---- reports */
 
+/* This node may lag, so an unknown ticket may be of a later boot. No try follows a delivery. */
+static bool is_superseded(const struct boot_ticket *ticket, const Pxe__Once *once)
+{
+	if (ticket->armed_ms != once->armed_ms)
+		return ticket->armed_ms < once->armed_ms;
+	return once->given_ms != 0 && strcmp(ticket->boot, once->boot) != 0;
+}
+
 int content_ticket_guard_report(
 	struct content_boot *boot, const char *ticket, struct content *content)
 {
 	const Pxe__Once *once = boot->choice.once;
 
-	if (ticket[0] != '\0')
-		return content_ticket_verify(boot, ticket, content);
+	if (ticket[0] != '\0') {
+		int err = content_ticket_verify(boot, ticket, content);
+
+		if (err == 0 && content->kind != CONTENT_REFUSED && once != NULL &&
+			is_superseded(&content->ticket, once))
+			content_boot_refuse(boot, "the ticket is for an earlier boot", content);
+		return err;
+	}
 	if (once != NULL && once->secrets &&
 		(boot_once_is_open(once) || model_once_may_still_fail(once, boot->client.now_ms))) {
 		content_boot_refuse(boot,

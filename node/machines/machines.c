@@ -6,8 +6,10 @@
 #include "node/machines/machines_secrets.h"
 #include "node/machines/machines_who.h"
 #include "proto/base/mem.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip.h"
+#include "store/model/lookup_secret.h"
 #include "store/model/record.h"
 #include "store/model/state_level.h"
 
@@ -25,6 +27,10 @@
 #define PROPOSE_END_MS 5000
 /* After the quorum has returned, queued results are replicated within this time. */
 #define RESULTS_DUE_MS (PROPOSE_END_MS + 2 * MACHINES_PACE_MS)
+/* At most this many claims from foreign addresses are proposed in each period. */
+#define FOREIGN_CLAIMS_MAX 50
+#define FOREIGN_PERIOD_MS  5000
+#define DELIVERIES_KEPT    251
 
 enum task_kind { TASK_CLAIM, TASK_END, TASK_SEEN };
 
@@ -58,6 +64,13 @@ struct task {
 	void *ctx;
 };
 
+/* A delivery of secrets that this node has reported. */
+struct delivery {
+	ipaddr ip;
+	uint64_t armed_ms;
+	Pxe__Transport by;
+};
+
 struct machines {
 	struct machines_config config;
 	struct machines_inventory inventory;
@@ -75,6 +88,9 @@ struct machines {
 	uint64_t seen_ms;               /* when it was proposed last, by the loop's clock */
 	uint64_t no_quorum_ms;          /* when there last was none, by the loop's clock */
 	uint64_t vault_serial;          /* when the threads last got the key for tickets */
+	uint64_t foreign_until_ms;      /* end of the period, by the loop's clock */
+	unsigned foreign_claims;        /* proposed in that period */
+	struct delivery deliveries[DELIVERIES_KEPT]; /* a collision only repeats an event */
 	uv_async_t wake;
 	uv_timer_t pace, settle;
 	unsigned open_handles;
@@ -123,25 +139,51 @@ static void note_before(struct task *task)
 	}
 }
 
+static void post_boot_event(const struct task *task, const char *profile, struct event *event)
+{
+	const Pxe__Host *host = model_host(model_of(task->machines), task->host);
+
+	event->kind = PXE__EVENT_KIND__EVENT_BOOT_ONCE;
+	snprintf(event->host, sizeof event->host, "%s", task->host);
+	snprintf(event->profile, sizeof event->profile, "%s", profile);
+	if (host != NULL && host->n_mac > 0 && host->mac[0].len <= sizeof event->mac) {
+		event->mac_bytes = (uint8_t)host->mac[0].len;
+		memcpy(event->mac, host->mac[0].data, host->mac[0].len);
+	}
+	events_post(task->machines->config.events, event);
+}
+
 /* What the proposal has changed is an event, on this node alone. */
 static void tell(struct task *task)
 {
-	struct machines *machines = task->machines;
-	const Pxe__Once *after = model_once(model_of(machines), task->host);
-	const Pxe__Host *host = model_host(model_of(machines), task->host);
-	struct event event = {.kind = PXE__EVENT_KIND__EVENT_BOOT_ONCE};
+	const Pxe__Once *after = model_once(model_of(task->machines), task->host);
+	struct event event = {.text = ""};
 
 	if (after == NULL || !machines_end_text(task->had_before ? &task->before : NULL, after,
 				     event.text, sizeof event.text))
 		return;
 	event.failed = after->state == PXE__ONCE_STATE__ONCE_FAILED;
-	snprintf(event.host, sizeof event.host, "%s", task->host);
-	snprintf(event.profile, sizeof event.profile, "%s", after->profile);
-	if (host != NULL && host->n_mac > 0 && host->mac[0].len <= sizeof event.mac) {
-		event.mac_bytes = (uint8_t)host->mac[0].len;
-		memcpy(event.mac, host->mac[0].data, host->mac[0].len);
-	}
-	events_post(machines->config.events, &event);
+	post_boot_event(task, after->profile, &event);
+}
+
+/* Arming the host again overwrites the record of a delivery, so it is also an event [P9]. Each node
+ * reports the first one that it grants: the node that proposed an earlier one may have failed. */
+static void report_delivery(const struct task *task)
+{
+	const struct content_claim *claim = &task->claim;
+	const Pxe__Once *once = model_once(model_of(task->machines), task->host);
+	struct delivery *known =
+		&task->machines->deliveries[(claim->armed_ms + claim->ip) % DELIVERIES_KEPT];
+	struct event event = {.text = ""};
+
+	if (known->armed_ms == claim->armed_ms && known->ip == claim->ip && known->by == claim->by)
+		return;
+	*known = (struct delivery){claim->ip, claim->armed_ms, claim->by};
+	snprintf(event.text, sizeof event.text, "secrets given to %s by %s", TEXT_IP(claim->ip),
+		claim->by == PXE__TRANSPORT__TRANSPORT_HTTPS  ? "HTTPS"
+		: claim->by == PXE__TRANSPORT__TRANSPORT_HTTP ? "HTTP"
+							      : "TFTP");
+	post_boot_event(task, once != NULL ? once->profile : "", &event);
 }
 
 /* ---- claims */
@@ -239,6 +281,8 @@ static void on_claimed(void *ctx, enum replica_outcome outcome, const struct mod
 		note_verdict(task, result);
 		if (task->claim.armed_ms == 0 && !is_told(task))
 			tell(task);
+		if (task->claim.armed_ms != 0 && task->is_granted)
+			report_delivery(task);
 		uv_timer_start(&task->machines->settle, on_settle, 0, SETTLE_MS);
 	}
 }
@@ -281,6 +325,28 @@ static bool may_overtake_result(struct machines *machines, const struct content_
 	       is_ending(machines, host, PXE__BOOT_END_KIND__BOOT_END_FAILED);
 }
 
+/* Anyone can request the script of a boot with secrets, and each denial costs a log entry. This node
+ * may lack the newest lease, so a claim over the limit is left undecided, and the loader retries. */
+static bool exceeds_foreign_limit(struct machines *machines, const struct content_claim *claim)
+{
+	const struct model *model = model_of(machines);
+	const Pxe__Once *once = model_once(model, claim->host);
+	uint64_t now_ms = replica_now_ms(machines->config.replica);
+
+	if (once == NULL || !once->secrets || claim->armed_ms != 0 ||
+		model_once_admits_ip(model, once, claim->ip, now_ms) ||
+		model_ip_is_of_host(model, model_host(model, claim->host), claim->ip, now_ms))
+		return false;
+	if (uv_now(machines->config.loop) >= machines->foreign_until_ms) {
+		machines->foreign_until_ms = uv_now(machines->config.loop) + FOREIGN_PERIOD_MS;
+		machines->foreign_claims = 0;
+	}
+	if (machines->foreign_claims == FOREIGN_CLAIMS_MAX)
+		return true;
+	machines->foreign_claims++;
+	return false;
+}
+
 static void propose_claim(struct task *task)
 {
 	struct machines *machines = task->machines;
@@ -308,6 +374,7 @@ static void propose_claim(struct task *task)
 	task->state = TASK_PROPOSED;
 	task->deadline_ms = uv_now(machines->config.loop) + MACHINES_CLAIM_MS;
 	if (may_overtake_result(machines, &task->claim) ||
+		exceeds_foreign_limit(machines, &task->claim) ||
 		replica_propose(machines->config.replica, &command, MACHINES_CLAIM_MS, on_claimed,
 			task) != REPLICA_APPLIED)
 		end_claim(task);

@@ -148,6 +148,46 @@ def test_a_secret_goes_to_one_boot_at_the_hosts_address(lab, password, tmp_path)
 
 
 @pytest.mark.full
+def test_the_boot_log_keeps_a_delivery_after_arming_again(lab, password):
+    node, machine = lab.nodes[0], Machine(lab).arm().lease()
+    path = machine.seed_path()
+    assert machine.get(path)[0] == machine.get(path)[0] == 200
+    node.pxectl("boot", "once", machine.name, "install")
+    assert not machine.once()["given_ip"]
+    text = f"secrets given to {machine.ip} by HTTP"
+    wait_for("the delivery in the boot log", lambda: text in node.pxectl("boot", "log", machine.name).stdout)
+    for each in lab.nodes:
+        each.wait_logged(text)
+    assert node.logged().count(text) == 1
+
+
+@pytest.mark.full
+def test_a_report_with_the_ticket_of_an_earlier_boot_is_refused(lab, password):
+    machine = Machine(lab).arm().lease()
+    earlier_arming = report_path(machine.get(machine.seed_path())[1])
+    lab.nodes[0].pxectl("boot", "once", machine.name, "install")
+    earlier_try = f"/phone-home/{machine.mac}/{machine.seed_path().split('/')[-1]}"
+    script = machine.get(f"/boot/boot=3c4d/{machine.mac}.ipxe")[1].decode()
+    current = report_path(machine.get(re.search(r"/@seed/\S+", script).group())[1])
+    for path in (earlier_arming, earlier_try):
+        assert machine.get(f"{path}?status=ok") == (403, b"the ticket is for an earlier boot\n")
+    assert machine.get(f"{current}?status=ok") == (200, b"ok\n")
+    machine.ends("ONCE_DONE")
+
+
+@pytest.mark.full
+def test_claims_from_other_addresses_are_limited_and_the_host_still_boots(lab, password):
+    machine, stranger = Machine(lab).arm().lease(), Machine(lab).lease()
+    lab.wait_equal()
+    answers = stranger.client.run("curl", "-s", "--noproxy", "*", "--parallel", "--parallel-max", "8",
+                                  f"http://{stranger.server}/boot/boot=[1000-1299]/{machine.mac}.ipxe").stdout
+    assert 0 < answers.count("neither leased to that host") < 300
+    assert "Trying again" in answers and "tkt." not in answers
+    assert password.encode() in machine.get(machine.seed_path())[1]
+    wait_for("the limit to end", lambda: stranger.script(machine.mac)[0] == 403)
+
+
+@pytest.mark.full
 def test_the_hosts_own_value_comes_by_tftp_to_grub_and_pxelinux(lab, password):
     for config in ("/grub.cfg", "/pxelinux.cfg/default"):
         machine, stranger = Machine(lab).arm().lease(), Machine(lab).lease()
@@ -274,3 +314,19 @@ def test_proxy_mode_requires_a_declared_address(lab, password):
     node.pxectl("boot", "once", machine.name, "install")
     assert lab.other_server.run("curl", "-s", "--noproxy", "*", f"http://{node.ip}/boot/{machine.mac}.ipxe").stdout.count(OTHER_SERVER) == 1
     assert password.encode() in machine.get(machine.seed_path())[1]
+
+
+@pytest.mark.full
+@proxy_mode
+def test_an_overheard_address_is_not_the_hosts(lab, password):
+    machine, declared = Machine(lab), "10.77.0.61"
+    ignore_proxy_offers(machine.client)
+    overheard = machine.lease().ip
+    machine.use(declared).arm("install", "--ip", declared)
+
+    def get_from(source, path):
+        return machine.client.run("curl", "-s", "--noproxy", "*", "--interface", source, f"http://{machine.server}{path}").stdout
+
+    assert "tkt." in get_from(declared, f"/boot/boot=1a2b/{machine.mac}.ipxe")
+    assert "tkt." in get_from(declared, f"/t/{machine.mac}/late")
+    assert "only the host's own address" in get_from(overheard, f"/t/{machine.mac}/late")
