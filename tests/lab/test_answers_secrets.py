@@ -162,7 +162,7 @@ def test_the_programs_of_debians_installer_load_the_preseed_and_report(target, t
     machine = target("debian", {"root_password_hash": value}, *SECRET, "--var", f"ssh_key={KEYS[1]}")
     root = make_root(tmp_path / "installer", "debian-installer")
     machine.load(root)
-    assert " url=" not in machine.args
+    assert " url=" not in machine.args and " auto=" not in machine.args
     (root / "dev").mkdir(exist_ok=True)
     (root / "dev/null").touch()
     (root / "bin/mountmedia").write_text("#!/bin/sh\n")  # it looks for disks for 5 s before each file is read
@@ -170,7 +170,7 @@ def test_the_programs_of_debians_installer_load_the_preseed_and_report(target, t
     (root / "ask").chmod(0o755)
     done = Installer.sh(machine, root, """set -e; export DEBIAN_FRONTEND=none; mkdir -p /lib/pxecluster /target/boot/grub
         debconf-loadtemplate d-i /var/lib/dpkg/info/*.templates
-        echo "Menu item 'network-preseed' selected" >/var/log/syslog; touch /lib/pxecluster/complete
+        echo "Menu item 'choose-mirror' selected" >/var/log/syslog; touch /lib/pxecluster/complete
         /lib/debian-installer-startup.d/S30initrd-preseed; /ask
         echo menuentry >/target/boot/grub/grub.cfg; cd /usr/lib/finish-install.d; ./94pxecluster; ./96pxecluster""")
     assert done.returncode == 0, done

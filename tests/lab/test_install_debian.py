@@ -92,9 +92,10 @@ def test_the_installer_reports_a_mirror_that_it_cannot_reach(healthy, new_machin
 
 def test_the_installer_takes_a_secret_from_the_seed_and_reports_with_the_ticket(healthy, new_machine, tmp_path):
     node, machine = healthy.nodes[0], new_machine("bios", 16 << 20)
-    answers = tmp_path / "preseed.cfg"  # the recipe's, and a command that logs a digest of the password that the installer has stored
+    answers = tmp_path / "preseed.cfg"  # the recipe's, and a digest of the stored password as the mirror's directory, which is logged
     answers.write_text((ROOT / "deploy/systems/debian/preseed.cfg").read_text() +
-                       "d-i preseed/early_command string debconf-get passwd/root-password-crypted | sha256sum | logger -t stored\n")
+                       "d-i preseed/early_command string debconf-set mirror/http/directory "
+                       "/$(debconf-get passwd/root-password-crypted | sha256sum | cut -c1-64)\n")
     node.pxectl("secret", "set", "root_password_hash", "-", input=HASH)
     node.pxectl("profile", "add-os", f"debian-{RELEASE}", "sealed", "--secret", "root_password_hash", "--answers", answers,
                 "--var", f"mirror={ADDRESS}", "--args", "norandmaps mitigations=off no_timer_check")

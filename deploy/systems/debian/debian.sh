@@ -71,8 +71,9 @@ last_complaint() {
 }
 
 watch() {
-	# With a preseed in the initrd, this starts before the network and the front end do.
-	until grep -qs "Menu item 'network-preseed' selected" $log; do sleep 5; done
+	# With a preseed in the initrd, this starts before the network and the front end do, and the
+	# step network-preseed is skipped.
+	until grep -Eqs "Menu item '(network-preseed|choose-mirror)' selected" $log; do sleep 5; done
 	front_end=$(pidof debconf) reported='' dialogs=0
 	until [ -e $home/failed ] || [ -e $home/complete ]; do
 		event=$(grep -E "main-menu.*Menu item '.*' (selected|failed)" $log)

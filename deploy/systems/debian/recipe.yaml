@@ -24,8 +24,9 @@ unattended:
   needs_one_of: [ssh_key, root_password_hash]
 secrets:
   # The installer loads /preseed.cfg by itself, and takes the files that it names from beside it.
+  # With auto=true it would postpone locale and keyboard until a preseed URL is loaded, so for ever.
   args: >-
-    auto=true priority=critical interface=auto
+    priority=critical interface=auto
     hostname={{hostname}} domain={{#domain}}{{domain}}{{/domain}}{{^domain}}unassigned-domain{{/domain}}
     netcfg/get_nameservers= netcfg/no_default_route=true
   templates: [phone-home.url]
