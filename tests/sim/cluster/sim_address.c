@@ -230,6 +230,16 @@ void sim_address_check_alone(struct sim *sim)
 			check_alone(&sim->node[i], sim_address_ip(sim, n));
 }
 
+/* A node that stood in for another becomes the owner without the wait, and may pass the address on
+ * before that wait would have ended. */
+static void note_owner(struct sim_node *node, unsigned number)
+{
+	struct sim *sim = node->sim;
+	if (node->env.now_boot_ms(node) <= node->hold.handover_until_ms)
+		sim->service[number].unwaited_until_us =
+			sim->now_us + HOLD_WAIT_MS * (uint64_t)SIM_MS;
+}
+
 static void kernel_add(struct sim_node *node, ipaddr ip, bool is_entitled)
 {
 	struct sim *sim = node->sim;
@@ -247,11 +257,8 @@ static void kernel_add(struct sim_node *node, ipaddr ip, bool is_entitled)
 		sim->now_us + HOLD_LIFETIME_S * (uint64_t)SIM_S + draw(sim, HOLD_LATE_MS) * SIM_MS;
 	if (is_entitled)
 		interface->entitled_until_us = interface->until_us;
-	/* A node that stood in for another becomes entitled without the wait, and may pass the
-	 * address on before that wait would have ended. */
-	if (is_entitled && node->env.now_boot_ms(node) <= node->hold.handover_until_ms)
-		sim->service[number].unwaited_until_us =
-			sim->now_us + HOLD_WAIT_MS * (uint64_t)SIM_MS;
+	if (is_entitled)
+		note_owner(node, number);
 }
 
 static void kernel_remove(struct sim_node *node, ipaddr ip)
@@ -356,6 +363,7 @@ static void propose_taken(struct sim_node *node, const struct hold_effect *effec
 	taken.serial = effect->serial;
 	command.op_case = PXE__COMMAND__OP_PLACE_TAKEN;
 	command.place_taken = &taken;
+	note_owner(node, (unsigned)(interface_of(node, ip_of(effect)) - node->interface));
 	(void)replica_propose(node->replica, &command, 2000, NULL, NULL);
 }
 
