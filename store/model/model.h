@@ -220,7 +220,7 @@ bool model_once_is_of(const Pxe__Once *once, const char *boot, uint64_t now_ms);
 bool model_once_wants_claim(const Pxe__Once *once, const char *boot, uint64_t now_ms);
 /* Does the boot get it: armed, claimed by this boot, or another try? once: NULL is none. */
 bool model_once_applies(const Pxe__Once *once, const char *boot, uint64_t now_ms);
-/* Is it an installation whose newest try has exceeded its time limit? */
+/* Has an installation's newest try exceeded its time limit, or a boot with secrets lapsed? */
 bool model_once_is_overdue(const Pxe__Once *once, uint64_t now_ms);
 /* Is it an installation that has just reported success? A failure that the installer reports in its
  * last steps still overrides that. */
