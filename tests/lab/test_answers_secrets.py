@@ -157,7 +157,10 @@ def test_own_answers_may_use_any_secret(target, tmp_path):
     assert machine.shell.read("/token") == AWKWARD and machine.result()["state"] == "ONCE_DONE"
 
 
-def test_the_programs_of_debians_installer_load_the_preseed_and_report(target, tmp_path):
+@pytest.mark.parametrize("steps, state", [
+    ("cd /usr/lib/finish-install.d; ./94pxecluster; ./96pxecluster", "ONCE_DONE"),
+    ("echo \"main-menu[9]: WARNING **: Menu item 'choose-mirror' failed.\" >>/var/log/syslog", "ONCE_FAILED")], ids=["ok", "watcher"])
+def test_the_programs_of_debians_installer_load_the_preseed_and_report(target, tmp_path, steps, state):
     value = AWKWARD.replace("\\", "")
     machine = target("debian", {"root_password_hash": value}, *SECRET, "--var", f"ssh_key={KEYS[1]}")
     root = make_root(tmp_path / "installer", "debian-installer")
@@ -168,15 +171,16 @@ def test_the_programs_of_debians_installer_load_the_preseed_and_report(target, t
     (root / "bin/mountmedia").write_text("#!/bin/sh\n")  # it looks for disks for 5 s before each file is read
     (root / "ask").write_text('#!/bin/sh\n. /usr/share/debconf/confmodule\ndb_get passwd/root-password-crypted\nprintf %s "$RET" >/answer\n')
     (root / "ask").chmod(0o755)
-    done = Installer.sh(machine, root, """set -e; export DEBIAN_FRONTEND=none; mkdir -p /lib/pxecluster /target/boot/grub
+    done = Installer.sh(machine, root, f"""set -e; export DEBIAN_FRONTEND=none; mkdir -p /target/boot/grub
         debconf-loadtemplate d-i /var/lib/dpkg/info/*.templates
-        echo "Menu item 'choose-mirror' selected" >/var/log/syslog; touch /lib/pxecluster/complete
         /lib/debian-installer-startup.d/S30initrd-preseed; /ask
-        echo menuentry >/target/boot/grub/grub.cfg; cd /usr/lib/finish-install.d; ./94pxecluster; ./96pxecluster""")
+        echo "main-menu[9]: INFO: Menu item 'choose-mirror' selected" >/var/log/syslog
+        echo menuentry >/target/boot/grub/grub.cfg; {steps}""")
     assert done.returncode == 0, done
     assert (root / "answer").read_text() == value
-    assert (root / "target/root/.ssh/authorized_keys").read_text() == KEYS[1] + "\n"
-    assert machine.result()["state"] == "ONCE_DONE"
+    assert machine.result()["state"] == state
+    if state == "ONCE_DONE":
+        assert (root / "target/root/.ssh/authorized_keys").read_text() == KEYS[1] + "\n"
     shutil.rmtree(root)
 
 
