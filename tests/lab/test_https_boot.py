@@ -51,7 +51,7 @@ def site(healthy):
     yield healthy
     node = healthy.living()[0]
     for group in node.json("group", "list")["groups"]:  # with one that matches a user class, iPXE gets no autoexec.ipxe
-        node.pxectl("group", "remove", group["name"])
+        node.pxectl("group", "remove", group["name"], "--yes")
 
 
 def declare(lab, firmware, suite=None, enrolled=False, https_boot=False, families="4", profile="small", qemu=()):
