@@ -244,6 +244,8 @@ static void two_hundred_transfers_at_once(void **state)
 		struct sockaddr_in from = {
 			.sin_family = AF_INET, .sin_addr.s_addr = htonl(LOOPBACK + 1 + i % 8)};
 		assert_int_equal(bind(clients[i].fd, (struct sockaddr *)&from, sizeof from), 0);
+		/* On a busy host, a retransmitted request would start a second transfer. */
+		clients[i].patient = true;
 		tftp_client_request(&clients[i], "size-300000", &options);
 	}
 	tftp_clients_run(clients, COUNT);
