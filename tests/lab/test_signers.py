@@ -116,7 +116,8 @@ def system(lab, sign, tmp_path_factory):
     """Image `os`, with Debian's shim and kernels of each kind."""
     top = tmp_path_factory.mktemp("os")
     (top / "net").mkdir()
-    for name, source in {"shim.efi": SHIM, "grub.bin": GRUB, "net/shim": SHIM, "net/grubx64.efi": GRUB, "vmlinuz": KERNEL, "unsigned": KERNEL}.items():
+    files = {"shim.efi": SHIM, "grub.bin": GRUB, "net/shim": SHIM, "net/grubx64.efi": GRUB, "vmlinuz": KERNEL, "unsigned": KERNEL}
+    for name, source in files.items():
         shutil.copy(source, top / name)
     run("sbattach", "--remove", top / "unsigned")
     base = int(re.search(r"ImageBase\s+(\w+)", run("objdump", "-p", STUB))[1], 16)
