@@ -54,6 +54,6 @@ tried_text: >-
   Debian 12's installer ran in QEMU, with stubs for four parts of its partitioner. Under UEFI it
   partitioned the named disk and began the base system; under BIOS it correctly refused to choose
   between two disks. No run reached the boot loader. With secrets, the installer read its preseed
-  from the seed in QEMU; its reports were tested only in a chroot. Debian 11, 13 and arm64 were not started.
+  from the seed in QEMU, and reported with the ticket. Debian 11, 13 and arm64 were not started.
 sources:
   - "Sources of Debian's installer: preseed, partman-base, partman-auto, partman-efi, partman-lvm, partman-md, user-setup, apt-setup, grub-installer, finish-install"
