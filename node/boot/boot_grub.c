@@ -223,6 +223,13 @@ static void put_rounds(const char *round, struct strbuf *out)
 		round, GRUB_PAUSE_S);
 }
 
+static void put_for_each_node(const struct boot_script_work *work, struct strbuf *out)
+{
+	strbuf_add(out, "for node in");
+	for (size_t i = 0; i < work->base_url_count; i++)
+		strbuf_printf(out, " \"$node%zu\"", i);
+}
+
 /* A one-time boot reports its failure to the first node that answers. TFTP has no query, so that is
  * a part of the path. After HTTP Boot a failed request is not detected, so all nodes get the report. */
 static void put_report(const struct boot_script_work *work, const char *why, struct strbuf *out)
@@ -231,9 +238,8 @@ static void put_report(const struct boot_script_work *work, const char *why, str
 
 	if (path == NULL)
 		return;
-	strbuf_add(out, "  for node in");
-	for (size_t i = 0; i < work->base_url_count; i++)
-		strbuf_printf(out, " \"$node%zu\"", i);
+	strbuf_add(out, "  ");
+	put_for_each_node(work, out);
 	strbuf_printf(out,
 		"; do\n    if cat \"$node\"/'boot/status=failed&text=%s%s'; then\n"
 		"      if [ \"$grub_netfs_type\" != efi ]; then\n        break\n      fi\n"
@@ -373,9 +379,7 @@ static void put_ask(const struct boot_script_work *work, const char *folder, str
 	char name[32];
 
 	boot_config_mac_name(work, name);
-	strbuf_add(out, "for node in");
-	for (size_t i = 0; i < work->base_url_count; i++)
-		strbuf_printf(out, " \"$node%zu\"", i);
+	put_for_each_node(work, out);
 	strbuf_printf(out,
 		"; do\n"
 		"  if source \"$node\"/%sgrub.cfg%s%s; then\n"
