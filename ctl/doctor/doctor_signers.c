@@ -1,4 +1,4 @@
-/* Who signed the boot loaders and the profiles' kernels, and which machines will refuse them. A site
+/* Reports the signers of boot loaders and kernels, and which machines will refuse them. A site
  * without Secure Boot needs no signatures, so an unsigned loader is no warning. */
 #include "ctl/client/client.h"
 #include "ctl/doctor/doctor.h"

@@ -1,4 +1,4 @@
-/* ctl/image/efi_report.h: who signed an EFI program, and which machines with Secure Boot will refuse it,
+/* ctl/image/efi_report.h: an EFI program's signers, and which Secure Boot machines will refuse it,
  * as findings. Pure but for efi_report_print().
  *
  * The findings compare names and SBAT generations (pe_info.h). They assume that firmware trusts

@@ -1,4 +1,4 @@
-/* Who gets the ticket of a boot with secrets, and which requests need it [P9].
+/* Issues the ticket of a boot with secrets, and checks the requests that need it [P9].
  *
  * The ticket goes into the script of a client whose claim the log has just granted, and into the
  * templates that the host's own address fetches. The seed and all reports must present it.
