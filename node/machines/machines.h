@@ -8,7 +8,7 @@
  *
  * What becomes of a boot that was armed once is told by the node that proposed it
  * (EVENT_BOOT_ONCE). Loop thread, but for machines_claim(). Decisions are in machines_inventory.h
- * and machines_end.h.
+ * and machines_end.h; machines_claims.h and machines_results.h propose those about boots.
  */
 #ifndef NODE_MACHINES_MACHINES_H
 #define NODE_MACHINES_MACHINES_H

@@ -1,0 +1,22 @@
+/* node/machines/machines_claims.h: proposes the claims of one-time boots (BootClaim) and the
+ * deliveries of their secrets (BootGive). A request is answered once this node's durable state shows
+ * the decision, because the serving threads read that state. Loop thread, except where noted. */
+#ifndef NODE_MACHINES_MACHINES_CLAIMS_H
+#define NODE_MACHINES_MACHINES_CLAIMS_H
+
+#include "node/machines/machines_results.h"
+
+struct machines_claims;
+
+/* Both are borrowed until machines_claims_close(). Returns 0 or a negative errno. */
+int machines_claims_open(const struct machines_config *config, struct machines_results *results,
+	struct machines_claims **ret_claims);
+/* Any thread; see machines_claim(). */
+void machines_claims_add(struct machines_claims *claims, const struct content_claim *claim,
+	void (*done)(void *done_ctx), void *done_ctx);
+/* After a record has changed: passes a new key for tickets on to the serving threads. */
+void machines_claims_on_record(struct machines_claims *claims);
+/* Calls done() of every claim in progress. */
+void machines_claims_close(struct machines_claims *claims);
+
+#endif
