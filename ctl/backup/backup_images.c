@@ -3,6 +3,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/sha256.h"
+#include "proto/base/strbuf.h"
 #include "proto/msg/manifest_list.h"
 
 #include <errno.h>
@@ -125,27 +126,19 @@ void backup_needs_begin(const struct backup_content *content, struct backup_need
 	put_in_order(ret_needs);
 }
 
-struct text {
-	char *data;
-	size_t used, bytes;
-};
-
 static int keep_text(void *ctx, const void *data, size_t bytes)
 {
-	struct text *text = ctx;
+	struct strbuf *text = ctx;
 
-	if (bytes > text->bytes - text->used)
-		return -EFBIG;
-	memcpy(text->data + text->used, data, bytes);
-	text->used += bytes;
-	return 0;
+	strbuf_add_bytes(text, data, bytes);
+	return text->overflowed ? -EFBIG : 0;
 }
 
 /* False: it is damaged. */
 static bool add_list(
-	const struct text *text, const Pxe__ImageVersion *version, struct backup_needs *needs)
+	const struct strbuf *text, const Pxe__ImageVersion *version, struct backup_needs *needs)
 {
-	struct manifest_list list = {.at = text->data, .bytes = text->used};
+	struct manifest_list list = {.at = text->text, .bytes = text->bytes};
 	struct manifest_file file;
 	int more;
 
@@ -159,17 +152,17 @@ static bool read_list(const char *folder, const struct seal_key *key,
 	const Pxe__ImageVersion *version, struct backup_needs *needs)
 {
 	struct backup_blob blob = {.bytes = version->list_bytes};
-	struct text text = {.bytes = version->list_bytes};
+	struct strbuf text;
 	bool is_right;
 
 	memcpy(blob.sha256, version->digest.data, 32);
 	if (blob.bytes > (uint64_t)MANIFEST_MANY_MAX * MANIFEST_LINE_MAX ||
 		!backup_folder_has(folder, key, &blob))
 		return true;
-	text.data = mem_alloc(text.bytes + 1);
+	text = strbuf_over(mem_alloc(blob.bytes + 1), blob.bytes + 1);
 	(void)backup_blob_read(folder, key, &blob, keep_text, &text, &is_right);
 	is_right = is_right && add_list(&text, version, needs);
-	free(text.data);
+	free(text.text);
 	return is_right;
 }
 
