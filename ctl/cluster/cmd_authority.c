@@ -37,7 +37,7 @@ static int confirm(struct ctl *ctl, bool machines)
 			? "Firmware that has enrolled the current CA certificate will reject the nodes "
 			  "until it has the new one, which this command prints. Boots in progress may fail."
 			: "Tools and browsers that trust the current CA certificate will reject the nodes "
-			  "until they have the new one, which this command prints.");
+			  "until they have the new one, which this command prints. This is the API's CA; --machines selects that of booting machines.");
 }
 
 /* `query->allow` has room for ALLOW_MAX. */

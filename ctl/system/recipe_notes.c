@@ -230,8 +230,11 @@ static void note_erasing(const struct recipe_job *job, const Pxe__Profile *profi
 	} else {
 		ctl_note(job->ctl,
 			"warning: profile %s installs unattended and ERASES A DISK of each "
-			"machine that boots it. For an interactive installer, use --ask",
-			profile->name);
+			"machine that boots it%s",
+			profile->name,
+			profile->chain == PXE__CHAIN__CHAIN_WIMBOOT
+				? ""
+				: ". For an interactive installer, use --ask");
 	}
 }
 
