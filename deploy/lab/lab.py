@@ -631,6 +631,11 @@ class Lab:
         nodes = nodes or self.living()
         wait_without("equal state on " + ", ".join(node.name for node in nodes), lambda: self.disagreement(nodes))
 
+    def wait_ticket_key(self):
+        """The leader creates it soon after a profile first uses a secret. Until then, a boot script only tells iPXE to retry."""
+        wait_for("the key for tickets", lambda: any("key for boot tickets" in node.log.read_text() for node in self.nodes))
+        self.wait_equal()
+
 
 def state_file(name):
     return Path(f"/run/pxecluster-lab-{name}.json")

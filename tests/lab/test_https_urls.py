@@ -37,8 +37,7 @@ def lease(client, question):
 
 
 def get(lab, client, url):
-    """Like iPXE, it repeats a request after 503, which a node sends until it has the key for tickets."""
-    return client.run("curl", "-sSf", "--retry", "60", "--retry-delay", "1", "--noproxy", "*", "--cacert", https_site.authority(lab), url).stdout
+    return client.run("curl", "-sSf", "--noproxy", "*", "--cacert", https_site.authority(lab), url).stdout
 
 
 def chained(script):
@@ -95,11 +94,13 @@ def test_a_profile_that_demands_https_gives_the_reason_by_http_and_no_ticket(sit
     node.pxectl("secret", "set", "token", "--file", tmp_path / "token")
     node.pxectl("profile", "add", "strict", "--image", "tiny", "--kernel", "vmlinuz", "--template", f"join={tmp_path / 'join'}",
                 "--seed", "join", "--secrets-by", "https")
+    site.wait_ticket_key()
     node.pxectl("boot", "once", machine.name, "strict")
     first = get(site, machine, lease(machine, WITH_HTTPS)["file"])
     assert "@seed" not in first and len(chained(first)) > len(site.nodes), "one pass by HTTPS might meet a failover"
-    seeds = re.findall(r"\S+/@seed/\S+", get(site, machine, chained(first)[0]))
-    assert seeds and all(url.startswith("https://") for url in seeds)
+    script = get(site, machine, chained(first)[0])
+    seeds = re.findall(r"\S+/@seed/\S+", script)
+    assert seeds and all(url.startswith("https://") for url in seeds), script
     assert "s3cret" in get(site, machine, seeds[0])
 
     node.pxectl("boot", "once", machine.name, "strict")

@@ -21,8 +21,7 @@ def prepare(lab, files):
         node.pxectl("image", "push", "tiny", files)
         node.pxectl("secret", "set", "password", "-", input=lab.password)
         add_profile(lab, "install", {"answers": ANSWERS, "hook": "#!/bin/sh\n"}, "--ends", "report", others={"late": "{{phone_home}}"})
-        wait_for("the key for tickets", lambda: any("key for boot tickets" in each.log.read_text() for each in lab.nodes))
-        lab.wait_equal()
+        lab.wait_ticket_key()
     return lab.password
 
 

@@ -41,6 +41,7 @@ def node(lab, programs):
     node.pxectl("secret", "set", "admin_password", "-", input=PASSWORD)
     for name, more in {"win": [], "with-drivers": ["--drivers", "drivers"]}.items():
         node.pxectl("profile", "add-os", name, "--image", "win11", "--var", "edition=windows 11 PRO", *more)
+    lab.wait_ticket_key()
     return node
 
 
