@@ -182,6 +182,15 @@ def stored_keys(shell, path):
     return shell.read(path).splitlines() if shell.path(path).exists() else []
 
 
+def stored_join_token(shell, recipe):
+    """The text and the mode of /etc/join-token in the installed system."""
+    if recipe == "fedora-coreos":
+        [file] = [file for file in json.loads(shell.read("/tmp/config.ign"))["storage"]["files"] if file["path"] == "/etc/join-token"]
+        return urllib.parse.unquote(file["contents"]["source"].removeprefix("data:,")), file["mode"]
+    path = shell.path({"ubuntu": "/target", "rhel": "/mnt/sysimage", "opensuse": "", "agama": "/mnt"}[recipe] + "/etc/join-token")
+    return path.read_text(), path.stat().st_mode & 0o777
+
+
 CHOOSING = {"ubuntu": subiquity, "rhel": anaconda, "opensuse": autoyast, "agama": agama, "fedora-coreos": ignition, "flatcar": ignition}
 NEEDING_A_DISK = {"proxmox-auto": proxmox, "esxi": weasel}
 INSTALLERS = CHOOSING | NEEDING_A_DISK
@@ -208,6 +217,19 @@ def test_the_only_disk_is_erased_without_any_variable(target, recipe):
     assert (applied["disks"], applied["keys"]) == (["/dev/nvme0n1"], [])
     assert applied["hash"] in ("*", "--lock", None)
     assert machine.reports() == ["installing, erasing /dev/nvme0n1", "ok"]
+
+
+def test_a_join_token_may_be_a_variable(target):
+    machine = target("ubuntu", {"join_token": KEYS[0]})
+    subiquity(machine)
+    assert stored_join_token(machine.shell, "ubuntu") == (KEYS[0] + "\n", 0o600)
+
+
+def test_a_join_token_that_cannot_be_stored_fails_the_installation(target):
+    machine = target("agama", {"join_token": "abc"})
+    machine.shell.write("/mnt/etc", "not a directory")
+    agama(machine)
+    assert machine.reports()[-1] == "failed, cannot store the join token"
 
 
 @pytest.mark.parametrize("recipe", CHOOSING)

@@ -20,6 +20,7 @@ AWKWARD = HASH + " Kim's \"x\": #1 $(id) `id` \\n <a&b> ]]> %end {{mac}} zoë"
 INSTALLERS = {name: test_answers.CHOOSING[name] for name in ("ubuntu", "rhel", "opensuse", "agama", "fedora-coreos")}
 SIBLINGS = {"ubuntu-netboot": "ubuntu", "rhel-netinst": "rhel", "opensuse-net": "opensuse", "agama-online": "agama"}
 SECRET = ["--secret", "root_password_hash"]
+MIRROR = ["--var", "mirror=http://mirror.example", "--var", "iso_url=http://mirror.example/a.iso"]
 DROP_IN = "/etc/systemd/system/initrd-switch-root.service.d/pxecluster.conf"
 
 
@@ -50,6 +51,7 @@ class SeededTarget(Target):
         push(self.node, recipe, tmp_path)
         self.node.pxectl("profile", "add-os", client.name, "--image", recipe, *options)
         arm(self.node, client.name, client.mac, secrets)
+        lab.wait_ticket_key()
         assert client.udhcpc()
         self.shell = InstallerShell(client, tmp_path / "root", disks)
         self.script = self.get(f"http://{self.node.ip}/boot/{client.mac}.ipxe").replace("${base}", f"http://{self.node.ip}")
@@ -103,7 +105,7 @@ def target(lab, client, tmp_path):
 
 @pytest.mark.parametrize("recipe", [*INSTALLERS, *SIBLINGS])
 def test_the_secret_reaches_the_installer_unchanged_and_the_boot_succeeds(target, recipe):
-    required = ["--var", "mirror=http://mirror.example", "--var", "iso_url=http://mirror.example/a.iso"] if recipe in SIBLINGS else []
+    required = MIRROR if recipe in SIBLINGS else []
     machine = target(recipe, {"root_password_hash": AWKWARD + "\n"}, *SECRET, "--var", f"ssh_key={KEYS[1]}", *required).start()
     assert HASH not in machine.public_texts()
     applied = INSTALLERS[SIBLINGS.get(recipe, recipe)](machine)
@@ -114,6 +116,16 @@ def test_the_secret_reaches_the_installer_unchanged_and_the_boot_succeeds(target
         assert list(machine.shell.path("/target/etc/sudoers.d").iterdir()) == []
     if recipe == "fedora-coreos":
         assert run("ignition-validate", machine.shell.path("/tmp/config.ign")).stdout == ""
+
+
+@pytest.mark.parametrize("recipe", [*INSTALLERS, *SIBLINGS])
+def test_a_join_token_is_stored_for_root_alone(target, recipe):
+    machine = target(recipe, {"join_token": AWKWARD}, "--secret", "join_token", *(MIRROR if recipe in SIBLINGS else [])).start()
+    family = SIBLINGS.get(recipe, recipe)
+    machine.shell.path("/etc").mkdir(exist_ok=True)
+    assert INSTALLERS[family](machine) is not None
+    assert test_answers.stored_join_token(machine.shell, family) == (AWKWARD + "\n", 0o600)
+    assert machine.result()["state"] == "ONCE_DONE" and HASH not in machine.public_texts()
 
 
 @pytest.mark.parametrize("recipe", ["ubuntu", "opensuse", "agama", "fedora-coreos"])
@@ -151,8 +163,8 @@ def test_autoyast_reports_from_the_installed_system_which_has_no_seed(target):
 def test_own_answers_may_use_any_secret(target, tmp_path):
     answers = tmp_path / "my.cfg"
     answers.write_text((ROOT / "deploy/systems/common/ks.cfg").read_text().replace(
-        "# Keep this the last", "%post\nprintf %s {{secret.join_token|word}} > /token\n%end\n# Keep this the last"))
-    machine = target("rhel", {"join_token": AWKWARD}, "--answers", answers).start()
+        "# Keep this the last", "%post\nprintf %s {{secret.api_key|word}} > /token\n%end\n# Keep this the last"))
+    machine = target("rhel", {"api_key": AWKWARD}, "--answers", answers).start()
     assert test_answers.anaconda(machine)["hash"] == "--lock"
     assert machine.shell.read("/token") == AWKWARD and machine.result()["state"] == "ONCE_DONE"
 
@@ -162,7 +174,8 @@ def test_own_answers_may_use_any_secret(target, tmp_path):
     ("echo \"main-menu[9]: WARNING **: Menu item 'choose-mirror' failed.\" >>/var/log/syslog", "ONCE_FAILED")], ids=["ok", "watcher"])
 def test_the_programs_of_debians_installer_load_the_preseed_and_report(target, tmp_path, steps, state):
     value = AWKWARD.replace("\\", "")
-    machine = target("debian", {"root_password_hash": value}, *SECRET, "--var", f"ssh_key={KEYS[1]}")
+    machine = target("debian", {"root_password_hash": value, "join_token": AWKWARD}, *SECRET, "--secret", "join_token",
+                     "--var", f"ssh_key={KEYS[1]}")
     root = make_root(tmp_path / "installer", "debian-installer")
     machine.load(root)
     assert " url=" not in machine.args and " auto=" not in machine.args
@@ -181,6 +194,8 @@ def test_the_programs_of_debians_installer_load_the_preseed_and_report(target, t
     assert machine.result()["state"] == state
     if state == "ONCE_DONE":
         assert (root / "target/root/.ssh/authorized_keys").read_text() == KEYS[1] + "\n"
+        token = root / "target/etc/join-token"
+        assert (token.read_text(), token.stat().st_mode & 0o777) == (AWKWARD + "\n", 0o600)
     shutil.rmtree(root)
 
 

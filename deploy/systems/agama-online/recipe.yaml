@@ -10,7 +10,7 @@ args: >-
   root=live:@{url}/LiveOS/squashfs.img{{#vars.repo_url}} inst.install_url={{vars.repo_url}}{{/vars.repo_url}}
 unattended:
   args: "inst.script={{base_url}}/t/{{mac_dash}}/agama-disk.sh inst.auto={{base_url}}/t/{{mac_dash}}/profile.jsonnet"
-  templates: [profile.jsonnet, agama-disk.sh, install.sh, keys]
+  templates: [profile.jsonnet, agama-disk.sh, install.sh, keys, join-token]
   ends: report
   time_limit: 2h
   needs_one_of: [ssh_key, root_password_hash]
@@ -18,13 +18,14 @@ secrets:
   args: "inst.script={{base_url}}/t/{{mac_dash}}/agama-disk.sh inst.auto=file:///run/pxecluster/profile.jsonnet"
   templates: [phone-home.url, keep-seed.conf]
   initrd: [keep-seed.conf=etc/systemd/system/initrd-switch-root.service.d/pxecluster.conf]
-  seed: [profile.jsonnet, phone-home.url]
+  seed: [profile.jsonnet, join-token, phone-home.url]
 vars:
   product: {default: openSUSE_Leap, help: "Agama's product ID: openSUSE_Leap, SLES, Tumbleweed"}
   registration_code: {secret: true, help: "SUSE registration code"}
   disk: {help: "the disk to erase; needed if the machine has several"}
   ssh_key: {help: "public SSH keys of root, one per line"}
   root_password_hash: {secret: true, help: "password hash of root (mkpasswd -m sha-512)"}
+  join_token: {secret: true, help: "text for /etc/join-token, which only root can read"}
   locale: {default: en_US.UTF-8, help: "locale"}
   keyboard: {default: us, help: "keyboard layout"}
   timezone: {default: UTC, help: "time zone"}

@@ -89,12 +89,15 @@ disk=$(one_disk)
 # a driver update runs after that, in the installed system, with its directory as the argument.
 mkdir -p /update/900/install
 cp /tmp/install.sh /update/900/install/
+store_join_token /update/900/install
 echo "pxe_phone_home='$pxe_phone_home'" >> /update/900/install/install.sh
 echo '#!/bin/sh' > /update/900/install/update.post2
 cat >> /update/900/install/update.post2 <<'END'
 . "$1/install.sh"
 umask 077
-if mkdir -p /root/.ssh && fetch keys /root/.ssh/authorized_keys; then
+if [ -n "$pxe_has_join_token" ] && ! mv "$1/etc/join-token" /etc/; then
+	report failed "cannot store the join token"
+elif mkdir -p /root/.ssh && fetch keys /root/.ssh/authorized_keys; then
 	if command -v restorecon; then restorecon -R /root/.ssh; fi
 	if command -v firewall-offline-cmd; then (umask 022; firewall-offline-cmd --add-service=ssh); fi
 	report ok

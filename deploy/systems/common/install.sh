@@ -1,10 +1,11 @@
-# Functions for an installer's scripts: report, fetch and one_disk. Fetch this file and source it.
+# Functions for an installer's scripts: report, fetch, store_join_token and one_disk. Source this file.
 #
 # POSIX sh, also BusyBox ash. It needs sed, tr, readlink, and curl or wget. Each function runs in a
 # subshell, so it changes none of the caller's variables, and works with and without `set -eu`.
 
 pxe_nodes='{{base_url}} {{base_urls}}'
 pxe_disk={{#vars.disk}}{{vars.disk|sh}}{{/vars.disk}}
+pxe_has_join_token='{{#vars.join_token}}yes{{/vars.join_token}}'
 
 # A boot with secrets must report to a URL with its ticket. That URL is in the seed, which is in /
 # while the initramfs is the root, and in /run/pxecluster afterwards.
@@ -63,10 +64,19 @@ report() (
 fetch() {
 	if [ -f "/run/pxecluster/$1" ]; then
 		cp "/run/pxecluster/$1" "$2"
+	elif [ -f /phone-home.url ] && [ -f "/$1" ]; then
+		cp "/$1" "$2"
 	else
 		pxe_request 6 "t/{{mac_dash}}/$1" "$2"
 	fi
 }
+
+# store_join_token ROOT: if the variable join_token is set, copy the template join-token to
+# ROOT/etc/join-token. Returns 1 if that fails.
+store_join_token() (
+	[ -n "$pxe_has_join_token" ] || exit 0
+	mkdir -p "$1/etc" && umask 077 && fetch join-token "$1/etc/join-token"
+)
 
 # pxe_is NAME ATTRIBUTE VALUE: whether /sys/block/NAME/ATTRIBUTE has that value.
 pxe_is() {

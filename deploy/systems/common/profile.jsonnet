@@ -38,7 +38,9 @@ local keys = {{#vars.ssh_key}}{{vars.ssh_key|list}}{{/vars.ssh_key}}{{^vars.ssh_
         #!/bin/sh
         . /tmp/install.sh
         umask 077
-        if mkdir -p /mnt/root/.ssh && fetch keys /mnt/root/.ssh/authorized_keys &&
+        if ! store_join_token /mnt; then
+          report failed "cannot store the join token"
+        elif mkdir -p /mnt/root/.ssh && fetch keys /mnt/root/.ssh/authorized_keys &&
           systemctl --root=/mnt enable sshd.service; then
           report ok
         else

@@ -162,6 +162,8 @@ complete_target() {
 		fail "no boot loader was installed"
 	elif ! install_keys; then
 		fail "cannot write root's SSH keys"
+	elif ! store_join_token /target; then
+		fail "cannot store the join token"
 	else
 		touch $home/complete
 	fi

@@ -18,7 +18,7 @@ unattended:
     auto=true priority=critical url={{base_url}}/t/{{mac_dash}}/preseed.cfg interface=auto
     hostname={{hostname}} domain={{#domain}}{{domain}}{{/domain}}{{^domain}}unassigned-domain{{/domain}}
     netcfg/get_nameservers= netcfg/no_default_route=true
-  templates: [preseed.cfg, debian.sh, install.sh, keys]
+  templates: [preseed.cfg, debian.sh, install.sh, keys, join-token]
   ends: report
   time_limit: 2h
   needs_one_of: [ssh_key, root_password_hash]
@@ -30,11 +30,12 @@ secrets:
     hostname={{hostname}} domain={{#domain}}{{domain}}{{/domain}}{{^domain}}unassigned-domain{{/domain}}
     netcfg/get_nameservers= netcfg/no_default_route=true
   templates: [phone-home.url]
-  seed: [preseed.cfg, debian.sh, install.sh, keys, phone-home.url]
+  seed: [preseed.cfg, debian.sh, install.sh, keys, join-token, phone-home.url]
 vars:
   disk: {help: "the disk to erase; needed if the machine has several"}
   ssh_key: {help: "root's public SSH keys, one per line"}
   root_password_hash: {secret: true, help: "root's password for the console, from mkpasswd -m sha-512"}
+  join_token: {secret: true, help: "text for /etc/join-token, which only root can read"}
   locale: {default: en_US.UTF-8, help: "language and country"}
   keyboard: {default: us, help: "keyboard layout"}
   timezone: {default: UTC, help: "time zone"}

@@ -27,6 +27,7 @@ vars:
   disk: {help: "the disk to erase; needed if the machine has several"}
   ssh_key: {help: "public SSH keys of the user core, one per line"}
   root_password_hash: {secret: true, help: "password hash of the user core (mkpasswd -m sha-512)"}
+  join_token: {secret: true, help: "text for /etc/join-token, which only root can read"}
 memory: 4G
 tried: answers
 tried_text: "ignition-validate accepts both configs, and the script ran in a chroot with a stub installer, also with secrets."

@@ -8,7 +8,7 @@ secure_boot: EFI/BOOT/bootx64.efi
 args: "netsetup=dhcp BOOTIF=01-{{mac_dash}} install=@{url}"
 unattended:
   args: "autoyast={{base_url}}/t/{{mac_dash}}/autoinst.xml"
-  templates: [autoinst.xml, install.sh, keys]
+  templates: [autoinst.xml, install.sh, keys, join-token]
   ends: report
   time_limit: 2h
   needs_one_of: [ssh_key, root_password_hash]
@@ -16,11 +16,12 @@ secrets:
   # The initramfs stays the installer's root.
   args: "autoyast=file:///autoinst.xml"
   templates: [phone-home.url]
-  seed: [autoinst.xml, phone-home.url]
+  seed: [autoinst.xml, join-token, phone-home.url]
 vars:
   disk: {help: "the disk to erase; needed if the machine has several"}
   ssh_key: {help: "public SSH keys of root, one per line"}
   root_password_hash: {secret: true, help: "password hash of root (mkpasswd -m sha-512)"}
+  join_token: {secret: true, help: "text for /etc/join-token, which only root can read"}
   locale: {default: en_US.UTF-8, help: "locale"}
   keyboard: {default: us, help: "keyboard layout"}
   timezone: {default: UTC, help: "time zone"}

@@ -13,7 +13,7 @@ args: >-
   inst.repo={{vars.mirror}}{{#syslog}} inst.syslog={{syslog}}{{/syslog}}
 unattended:
   args: "inst.ks={{base_url}}/t/{{mac_dash}}/ks.cfg"
-  templates: [ks.cfg, install.sh]
+  templates: [ks.cfg, install.sh, join-token]
   ends: report
   time_limit: 2h
   needs_one_of: [ssh_key, root_password_hash]
@@ -21,12 +21,13 @@ secrets:
   args: "inst.ks=file:/ks.cfg"
   templates: [phone-home.url, keep-seed.conf]
   initrd: [keep-seed.conf=etc/systemd/system/initrd-switch-root.service.d/pxecluster.conf]
-  seed: [ks.cfg, phone-home.url]
+  seed: [ks.cfg, join-token, phone-home.url]
 vars:
   mirror: {required: true, help: "URL of the release's package tree, such as .../9/BaseOS/x86_64/os"}
   disk: {help: "the disk to erase; needed if the machine has several"}
   ssh_key: {help: "public SSH keys of root, one per line"}
   root_password_hash: {secret: true, help: "password hash of root (mkpasswd -m sha-512)"}
+  join_token: {secret: true, help: "text for /etc/join-token, which only root can read"}
   locale: {default: en_US.UTF-8, help: "locale"}
   keyboard: {default: us, help: "keyboard layout"}
   timezone: {default: UTC, help: "time zone"}

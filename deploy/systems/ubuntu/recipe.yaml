@@ -15,7 +15,7 @@ args: >-
 unattended:
   # Unlike ds=nocloud, ds=nocloud-net also works with the cloud-init of 20.04 and 22.04.
   args: "autoinstall ds=nocloud-net;s={{base_url}}/t/{{mac_dash}}/"
-  templates: [user-data, meta-data, vendor-data, install.sh]
+  templates: [user-data, meta-data, vendor-data, install.sh, join-token]
   ends: report
   time_limit: 2h
   needs_one_of: [ssh_key, root_password_hash]
@@ -23,13 +23,14 @@ secrets:
   args: "autoinstall ds=nocloud;s=file:///run/pxecluster/"
   templates: [phone-home.url, keep-seed.sh]
   initrd: [keep-seed.sh=conf/param.conf]
-  seed: [user-data, meta-data, vendor-data, phone-home.url]
+  seed: [user-data, meta-data, vendor-data, join-token, phone-home.url]
 vars:
   iso_url: {help: "URL of the ISO, ending in .iso; default: the ISO kept in the image"}
   disk: {help: "the disk to erase; needed if the machine has several"}
   user: {default: ubuntu, help: "name of the administrator's account"}
   ssh_key: {help: "public SSH keys of that account, one per line"}
   root_password_hash: {secret: true, help: "password hash of that account; without it, sudo needs no password"}
+  join_token: {secret: true, help: "text for /etc/join-token, which only root can read"}
   locale: {default: en_US.UTF-8, help: "locale"}
   keyboard: {default: us, help: "keyboard layout"}
   timezone: {default: UTC, help: "time zone"}
