@@ -166,8 +166,12 @@ def test_a_report_with_the_ticket_of_an_earlier_boot_is_refused(lab, password):
     earlier_arming = report_path(machine.get(machine.seed_path())[1])
     lab.nodes[0].pxectl("boot", "once", machine.name, "install")
     earlier_try = f"/phone-home/{machine.mac}/{machine.seed_path().split('/')[-1]}"
-    script = machine.get(f"/boot/boot=3c4d/{machine.mac}.ipxe")[1].decode()
-    current = report_path(machine.get(re.search(r"/@seed/\S+", script).group())[1])
+
+    def second_try():
+        """In its first seconds with a quorum, a node grants no further try, and its script makes iPXE repeat the request."""
+        script = machine.get(f"/boot/boot=3c4d/{machine.mac}.ipxe")[1].decode()
+        return "A one-time boot is pending" not in script and script
+    current = report_path(machine.get(re.search(r"/@seed/\S+", wait_for("the second try", second_try)).group())[1])
     for path in (earlier_arming, earlier_try):
         assert machine.get(f"{path}?status=ok") == (403, b"the ticket is for an earlier boot\n")
     assert machine.get(f"{current}?status=ok") == (200, b"ok\n")
