@@ -39,7 +39,8 @@ static const struct command own_commands[] = {
 		loaders_commands, machine_commands, node_commands, object_commands, once_commands, \
 		option_commands, power_commands, profile_commands, pull_commands, push_commands,   \
 		recover_commands, remove_commands, restore_commands, secret_commands,              \
-		site_commands, status_commands, top_commands, upgrade_commands, webhook_commands
+		serve_commands, site_commands, status_commands, top_commands, upgrade_commands,    \
+		webhook_commands
 typedef const struct command command_group[];
 extern command_group GROUPS;
 static const struct command *const groups[] = {own_commands, GROUPS};
@@ -50,12 +51,13 @@ static const struct command *const groups[] = {own_commands, GROUPS};
 static const struct {
 	const char *noun, *verbs;
 } order[] = {
+	{"serve", ""},
 	{"status", ""},
 	{"health", ""},
 	{"watch", ""},
 	{"top", ""},
 	{"doctor", ""},
-	{"cluster", "init, token create, join, info, ca, set, upgrade, rotate-key, "
+	{"cluster", "init, adopt, token create, join, info, ca, set, upgrade, rotate-key, "
 		    "recover, known"},
 	{"node", "list, remove, drain, undrain, set, step-down, promote, demote"},
 	{"subnet", OBJECT_VERBS},
@@ -87,6 +89,7 @@ static const struct {
 };
 
 static const struct command_topic topics[] = {
+	{"serve", "boot machines from an ISO, without a cluster"},
 	{"status", "quorum, nodes, pools and what needs attention"},
 	{"health, doctor", "find problems and suggest fixes"},
 	{"top, watch", "the cluster and its boots as they happen"},
@@ -102,8 +105,7 @@ static const struct command_topic topics[] = {
 	{"backup", "back up and restore the cluster"},
 	{"key, context, audit", "remote access, and the audit log"},
 	{"dns, webhook", "DNS updates; events for other programs"},
-	{"option", "DHCP options by name"},
-	{"version, help", "version and help of pxectl"},
+	{"option, version, help", "DHCP options by name; version and help"},
 };
 
 static size_t noun_rank(const char *noun)

@@ -19,7 +19,7 @@ LAYERS = {
     "node": ["log packet http_client key_proxy cert observed reserve web boot", "events confine power vault", "images dhcp advert webhook",
              "dhcp4 dhcp6", "content dns", "http tftp nfs machines", "service_ip timeline", "segment syslog admin", "api", "daemon", "."],
     "ctl": ["cli", "client", "object import/common", "system import/dnsmasq import/dhcpd import/kea import/compare lease",
-            "image boot cluster access dns webhook", "doctor site backup top", "import", "."]}
+            "image boot cluster access dns webhook", "doctor site backup top serve", "import", "."]}
 LAYER_OF = {PurePath(top, name): number for top, layers in LAYERS.items() for number, layer in enumerate(layers) for name in layer.split()}
 
 

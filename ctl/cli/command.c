@@ -1,10 +1,12 @@
 #include "ctl/cli/command.h"
 
 #include "ctl/cli/command_unknown.h"
+#include "proto/base/arena.h"
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define WORDS_MAX 64
@@ -328,6 +330,7 @@ int command_parse(struct ctl *ctl, const struct command_table *table, int argc, 
 	int result;
 
 	memset(ret_in, 0, sizeof *ret_in);
+	ret_in->table = table;
 	result = find_command(&parse, &used);
 	for (parse.at = 1; result == CTL_OK && parse.at < argc; parse.at++)
 		result = take_word(&parse, &only_words);
@@ -343,6 +346,25 @@ int command_parse(struct ctl *ctl, const struct command_table *table, int argc, 
 	for (size_t i = used; i < parse.word_count; i++)
 		ret_in->args[ret_in->arg_count++] = parse.words[i];
 	return check_args(ctl, ret_in);
+}
+
+int command_call(struct ctl *ctl, const struct invocation *caller, const char *const *words)
+{
+	struct arena arena = {0};
+	struct invocation in;
+	char **argv = NULL;
+	size_t argc = 0;
+	int result;
+
+	ARRAY_PUSH(argv, argc, NULL); /* the program's name */
+	for (; *words != NULL; words++)
+		ARRAY_PUSH(argv, argc, arena_copy(&arena, *words, strlen(*words)));
+	result = command_parse(ctl, caller->table, (int)argc, argv, &in);
+	if (result == CTL_OK)
+		result = in.help ? CTL_USAGE : in.command->run(ctl, &in);
+	free(argv);
+	arena_fini(&arena);
+	return result;
 }
 
 /* ---- reading what was given */

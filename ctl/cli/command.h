@@ -68,6 +68,7 @@ struct command_topic {
 
 /* A parsed command line. Texts are those of argv. */
 struct invocation {
+	const struct command_table *table;
 	const struct command *command;
 	const char *args[COMMAND_ARGS_MAX];
 	size_t arg_count;
@@ -103,6 +104,10 @@ const char *command_value(const struct field *field);
  * true; ret_in->command may then be NULL and args[0] the noun. */
 int command_parse(struct ctl *ctl, const struct command_table *table, int argc, char **argv,
 	struct invocation *ret_in);
+
+/* Runs another command of the caller's table, and returns its exit code. `words` ends with NULL. */
+int command_call(struct ctl *ctl, const struct invocation *caller, const char *const *words);
+#define COMMAND_WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 /* Value of an option, NULL when not given (the last one counts). */
 const char *command_text(const struct invocation *in, const char *option);

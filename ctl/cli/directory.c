@@ -2,6 +2,7 @@
 
 #include "proto/base/file.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <limits.h>
 #include <string.h>
@@ -17,4 +18,17 @@ int directory_make(const struct ctl *ctl, const char *path, mode_t parent_mode, 
 	return ctl_fail(ctl, error == EACCES ? CTL_NOT_ALLOWED : CTL_REFUSED,
 		"cannot create %s: %s%s", path, strerror(error),
 		error == EACCES ? " (use sudo)" : "");
+}
+
+bool directory_is_empty_or_missing(const char *path)
+{
+	DIR *directory = opendir(path);
+	const struct dirent *entry;
+	bool empty = true;
+
+	while (directory != NULL && empty && (entry = readdir(directory)) != NULL)
+		empty = strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0;
+	if (directory != NULL)
+		closedir(directory);
+	return empty;
 }

@@ -1,4 +1,4 @@
-/* ctl/cli/directory.h: creating a directory together with its parents. Blocks on the disk. */
+/* ctl/cli/directory.h: creating and inspecting directories. Blocks on the disk. */
 #ifndef CTL_CLI_DIRECTORY_H
 #define CTL_CLI_DIRECTORY_H
 
@@ -9,5 +9,6 @@
 /* As mkdir -p. New parents get `parent_mode`; existing directories keep their mode. Returns CTL_OK,
  * or an exit code after printing the error. */
 int directory_make(const struct ctl *ctl, const char *path, mode_t parent_mode, mode_t mode);
+bool directory_is_empty_or_missing(const char *path);
 
 #endif

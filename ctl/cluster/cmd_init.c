@@ -1,6 +1,7 @@
 /* cluster init: a new cluster, whose first node is this machine. */
 #include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
+#include "ctl/client/client.h"
 #include "ctl/cluster/dhcp_ask.h"
 #include "ctl/cluster/node_setup.h"
 #include "ctl/object/edit.h"
@@ -215,6 +216,30 @@ static int write_files(struct ctl *ctl, const struct invocation *in, struct node
 	return node_setup_write(ctl, conf, api_key, &start);
 }
 
+/* The cluster exists at this point, so a failure is only reported. True if it has iPXE. */
+static bool add_loaders(struct ctl *ctl, const struct invocation *in)
+{
+	const Pxe__ObjectList *images;
+	struct ctl step = *ctl;
+
+	step.out = ctl->err;
+	step.format = CTL_TABLE;
+	step.quiet = true;
+	(void)command_call(&step, in, COMMAND_WORDS("image", "add-loaders"));
+	ctl->client = step.client;
+	return client_try_objects(ctl, PXE__OBJECT_KIND__OBJECT_IMAGE, "ipxe", &images) == CTL_OK;
+}
+
+static void print_next_steps(const struct ctl *ctl, bool has_ipxe)
+{
+	ctl_note(ctl, "Next:");
+	if (!has_ipxe)
+		ctl_note(ctl,
+			"  pxectl image add-loaders ipxe             (requires the package ipxe)");
+	ctl_note(ctl, "  pxectl subnet add NAME CIDR               (the machines' network)\n"
+		      "  pxectl cluster token create --for NAME    (for each further node)");
+}
+
 static int cmd_cluster_init(struct ctl *ctl, const struct invocation *in)
 {
 	struct keyfile node_key, api_key;
@@ -256,7 +281,9 @@ static int cmd_cluster_init(struct ctl *ctl, const struct invocation *in)
 		result = node_setup_start(ctl, in, conf.name, &started);
 	if (result == CTL_OK) {
 		fprintf(ctl->out, "cluster '%s' created, node %s%s\n", command_text(in, "name"),
-			conf.name, started ? " is leader (1 of 1). Next:  pxectl subnet add" : "");
+			conf.name, started ? " is leader (1 of 1)" : "");
+		fflush(ctl->out);
+		print_next_steps(ctl, started && add_loaders(ctl, in));
 	}
 	return result;
 }
@@ -285,7 +312,8 @@ static const struct command_option init_options[] = {
 
 const struct command init_commands[] = {
 	{"cluster", "init", "", 0, 0, "create a cluster; this host becomes its first node",
-		"Writes node.yaml and keys in --dir and starts pxed. Run it as root. If another "
+		"Writes node.yaml and keys in --dir, starts pxed and adds the boot loaders that are "
+		"installed on this host. Run it as root. If another "
 		"DHCP server answers on the segment, the cluster does not answer DHCP until you "
 		"choose a DHCP mode.",
 		"  sudo pxectl cluster init --name lab --interface eth1", OPTIONS(init_options),

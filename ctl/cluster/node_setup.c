@@ -11,8 +11,8 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 
-#include <dirent.h>
 #include <errno.h>
+#include <ftw.h>
 #include <inttypes.h>
 #include <pwd.h>
 #include <spawn.h>
@@ -25,6 +25,8 @@
 #define WAIT_MS       120000u
 #define WAIT_STEP_MS  250u
 #define WAIT_QUERY_MS 1000u
+
+#define OPEN_DIRECTORIES_MAX 16
 
 extern char **environ;
 
@@ -109,20 +111,7 @@ static int read_options(const struct ctl *ctl, const struct invocation *in, stru
 
 /* ---- is it free? */
 
-static bool is_empty_or_missing(const char *path)
-{
-	DIR *directory = opendir(path);
-	const struct dirent *entry;
-	bool empty = true;
-
-	while (directory != NULL && empty && (entry = readdir(directory)) != NULL)
-		empty = strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0;
-	if (directory != NULL)
-		closedir(directory);
-	return empty;
-}
-
-static int check_free(const struct ctl *ctl, const struct node_conf *conf)
+static int check_no_node(const struct ctl *ctl)
 {
 	struct node_conf old;
 	char error[NODE_CONF_ERROR_BYTES], id[33];
@@ -139,7 +128,16 @@ static int check_free(const struct ctl *ctl, const struct node_conf *conf)
 		return ctl_fail(
 			ctl, result == -EACCES ? CTL_NOT_ALLOWED : CTL_CONFLICT, "%s", error);
 	}
-	if (!is_empty_or_missing(conf->data_dir)) {
+	return CTL_OK;
+}
+
+static int check_free(const struct ctl *ctl, const struct node_conf *conf)
+{
+	int result = check_no_node(ctl);
+
+	if (result != CTL_OK)
+		return result;
+	if (!directory_is_empty_or_missing(conf->data_dir)) {
 		return ctl_fail(ctl, CTL_CONFLICT,
 			"%s is not empty: it may contain the state of an earlier node; move it "
 			"away first",
@@ -216,14 +214,14 @@ int node_setup_key(const struct ctl *ctl, const struct node_conf *conf, struct k
 	return result == 0 ? CTL_OK : fail_file(ctl, result, error);
 }
 
+static const char *const key_files[] = {"node.key", "node.key_secret", "api.key", "api.key_secret"};
+
 static void give_all(const struct ctl *ctl, const struct node_conf *conf)
 {
-	static const char *const files[] = {
-		"node.key", "node.key_secret", "api.key", "api.key_secret"};
 	char path[NODE_CONF_PATH_BYTES + 32];
 
-	for (size_t i = 0; i < ARRAY_COUNT(files); i++) {
-		snprintf(path, sizeof path, "%s/%s", conf->keys_dir, files[i]);
+	for (size_t i = 0; i < ARRAY_COUNT(key_files); i++) {
+		snprintf(path, sizeof path, "%s/%s", conf->keys_dir, key_files[i]);
 		give_to_daemon(path);
 	}
 	snprintf(path, sizeof path, "%.200s/%s", ctl->directory, NODE_START_FILE);
@@ -253,7 +251,7 @@ int node_setup_write(const struct ctl *ctl, const struct node_conf *conf, const 
 		return result;
 	snprintf(path, sizeof path, "%s/api.key", conf->keys_dir);
 	result = keyfile_save(path, api, error, sizeof error);
-	if (result == 0)
+	if (result == 0 && start != NULL)
 		result = node_start_save(ctl->directory, start, error, sizeof error);
 	if (result == 0)
 		result = node_conf_save(ctl->directory, conf, error, sizeof error);
@@ -276,6 +274,88 @@ void node_setup_member(struct node_conf *conf, struct keyfile *key, uint8_t ip[I
 	ret_member->serve_ip = msg_ip_field(conf->serve_ip, ip);
 	ret_member->http_port = conf->http_port;
 	ret_member->public_key = (ProtobufCBinaryData){32, key->public_key};
+}
+
+/* ---- a node from another directory */
+
+static int give_entry(const char *path, const struct stat *st, int kind, struct FTW *at)
+{
+	(void)st;
+	(void)at;
+	if (kind != FTW_SL)
+		give_to_daemon(path);
+	return 0;
+}
+
+static int copy_key(const struct ctl *ctl, const char *from, const char *to, const char *name,
+	struct keyfile *ret_key)
+{
+	char path[NODE_CONF_PATH_BYTES + 16], error[400];
+	int result;
+
+	snprintf(path, sizeof path, "%s/%s", from, name);
+	result = keyfile_load_secret(path, ret_key, error, sizeof error);
+	snprintf(path, sizeof path, "%s/%s", to, name);
+	if (result == 0)
+		result = keyfile_save(path, ret_key, error, sizeof error);
+	return result == 0 ? CTL_OK : fail_file(ctl, result, error);
+}
+
+/* So that the node cannot be started a second time from its old directory. */
+static void remove_identity(const char *directory, const struct node_conf *conf)
+{
+	char path[NODE_CONF_PATH_BYTES + 32];
+
+	snprintf(path, sizeof path, "%.200s/%s", directory, NODE_CONF_FILE);
+	unlink(path);
+	for (size_t i = 0; i < ARRAY_COUNT(key_files); i++) {
+		snprintf(path, sizeof path, "%s/%s", conf->keys_dir, key_files[i]);
+		unlink(path);
+	}
+	rmdir(conf->keys_dir);
+}
+
+/* Fails if the state is in use or was never created. */
+static int check_state(const struct ctl *ctl, const char *directory, const struct node_conf *conf)
+{
+	char error[NODE_CONF_ERROR_BYTES];
+	struct offline_info info;
+	struct ctl there = *ctl;
+	int result =
+		node_conf_save(directory, conf, error, sizeof error); /* it may have been moved */
+
+	there.directory = directory;
+	return result == 0 ? offline_ask(&there, "--offline-info", NULL, -1, &info)
+			   : fail_file(ctl, result, error);
+}
+
+int node_setup_adopt(const struct ctl *ctl, const struct invocation *in, const char *directory,
+	const struct node_conf *old)
+{
+	struct node_conf conf = *old;
+	struct keyfile key;
+	int result = check_no_node(ctl);
+
+	snprintf(conf.socket_path, sizeof conf.socket_path, NODE_CONF_SOCKET);
+	if (result == CTL_OK)
+		result = read_options(ctl, in, &conf);
+	if (result == CTL_OK)
+		result = check_state(ctl, directory, old);
+	if (result == CTL_OK)
+		result = directory_make(ctl, conf.keys_dir, 0755, 0700);
+	if (result == CTL_OK)
+		result = copy_key(ctl, old->keys_dir, conf.keys_dir, "node.key", &key);
+	if (result == CTL_OK)
+		result = copy_key(ctl, old->keys_dir, conf.keys_dir, "api.key", &key);
+	if (result == CTL_OK) {
+		give_to_daemon(directory);
+		nftw(conf.data_dir, give_entry, OPEN_DIRECTORIES_MAX, FTW_PHYS);
+		result = node_setup_write(ctl, &conf, &key, NULL);
+	}
+	if (result == CTL_OK)
+		remove_identity(directory, old);
+	keyfile_wipe(&key);
+	return result;
 }
 
 /* ---- the daemon */

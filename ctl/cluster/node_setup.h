@@ -20,9 +20,13 @@ int node_setup_prepare(const struct ctl *ctl, const struct invocation *in, ipadd
 /* Make the directories and read or make the node's key: keys/node.key. */
 int node_setup_key(const struct ctl *ctl, const struct node_conf *conf, struct keyfile *ret_key);
 /* Write the API key, start.yaml and node.yaml; files belong to the daemon's user if there is one.
- */
+ * `start` is NULL for a node that already has a state. */
 int node_setup_write(const struct ctl *ctl, const struct node_conf *conf, const struct keyfile *api,
 	const struct node_start *start);
+/* Makes the stopped node of another directory this host's node. Its node.yaml and keys are moved;
+ * its state stays in place. */
+int node_setup_adopt(const struct ctl *ctl, const struct invocation *in, const char *directory,
+	const struct node_conf *old);
 /* Start pxed with systemd and wait until node `name` votes; without systemd, print how to start it.
  * `ret_started` may be NULL. */
 int node_setup_start(

@@ -7,7 +7,7 @@ import re
 import shutil
 
 import pytest
-from conftest import ROOT, finish, make_lab
+from conftest import GUEST, ROOT, finish, make_lab
 
 from lab import PREFIX, remove, run, wait_for
 from system import System
@@ -186,3 +186,26 @@ def test_a_purged_node_keeps_its_leases_and_goes_on_when_it_is_installed_again(l
     wait_for("the others to miss it", lambda: "pxe3" not in roles(lab))
     install(member, "packages")
     wait_for("the node to be back", lambda: roles(lab).get("pxe3") == "voter")
+
+
+@pytest.fixture
+def wiped(system):
+    """The machine is not a node. The tests that use this come last."""
+    system.run("sh", "-ec", "systemctl stop pxecluster; rm -rf /etc/pxecluster /var/lib/pxecluster")
+    return system
+
+
+def test_cluster_init_adds_the_installed_boot_loaders(wiped):
+    done = wiped.run("pxectl", "cluster", "init", "--name", "other", "--interface", "eth0", "--dhcp", "off")
+    assert "pxectl subnet add" in done.stderr and "add-loaders" not in done.stderr, done.stderr
+    assert "undionly.kpxe" in wiped.run("pxectl", "image", "show", "ipxe").stdout
+
+
+def test_the_node_of_serve_becomes_the_service(wiped):
+    shutil.copy(f"{GUEST}/vmlinuz", wiped.tree / "srv" / "tiny")
+    wiped.run("pxectl", "serve", "/srv/tiny", "--data", "/srv/pxe", "--timeout", "5s")
+    wiped.run("pxectl", "cluster", "adopt", "/srv/pxe")
+    assert unit(wiped, "ActiveState") == "active"
+    assert wiped.run("pxectl", "-o", "name", "profile", "list").stdout.split() == ["serve-menu", "tiny"]
+    wiped.run("pxectl", "image", "verify", "tiny")
+    wiped.run("pxectl", "image", "push", "another", "/etc/debian_version")

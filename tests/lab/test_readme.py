@@ -8,7 +8,7 @@ import shutil
 import pytest
 from conftest import GUEST, ROOT, finish, make_lab
 
-from lab import remove, run, wait_without
+from lab import remove, run, wait_for, wait_without
 
 pytestmark = pytest.mark.full
 
@@ -67,6 +67,9 @@ def follow_the_readme(lab, tmp_path):
             token = done.stdout.split()[0]
         if " init " in command or " join " in command:
             node.start()
+        if " init " in command:  # --no-start leaves this to the operator; test_package.py covers it under systemd
+            wait_for("a leader", lambda n=node: n.json("status")["leader"])
+            node.pxectl("image", "add-loaders", "ipxe")
     assert {node["name"] for node in nodes["pxe3"].json("status")["nodes"]} == set(nodes)
     return nodes
 

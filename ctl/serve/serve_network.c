@@ -1,0 +1,237 @@
+#include "ctl/serve/serve_network.h"
+
+#include "ctl/client/client.h"
+#include "ctl/cluster/dhcp_ask.h"
+#include "ctl/cluster/node_interface.h"
+#include "ctl/object/edit_field.h"
+#include "ctl/serve/serve_step.h"
+#include "proto/base/net.h"
+#include "proto/base/strbuf.h"
+#include "proto/base/text.h"
+#include "proto/host/port_holder.h"
+#include "proto/msg/msg_ip.h"
+#include "proto/wire/dhcp4.h"
+
+#include <errno.h>
+#include <ifaddrs.h>
+#include <string.h>
+
+#define NETWORK_NAME "lan" /* of the subnet and the pool */
+/* 192.0.2.1 (RFC 5737), for looking up the default route. Nothing is sent to it. */
+#define REMOTE_IP 0xc0000201u
+
+/* ---- the interface */
+
+/* A member that is 0 or NULL matches any interface. */
+struct wanted {
+	const char *interface;
+	ipaddr ip, first, last;
+};
+
+static int read_range(const struct ctl *ctl, const struct invocation *in, struct wanted *wanted)
+{
+	const char *range = command_text(in, "range");
+
+	if (range == NULL || strcmp(range, "none") == 0) {
+		if (command_text(in, "gateway") == NULL && command_text(in, "dns") == NULL)
+			return CTL_OK;
+		return ctl_fail(ctl, CTL_USAGE,
+			"--gateway and --dns require --range; without it, they come from the "
+			"network's DHCP server");
+	}
+	if (edit_range(range, &wanted->first, &wanted->last) == 0 && wanted->first != 0 &&
+		!ip_is6(wanted->first))
+		return CTL_OK;
+	return ctl_fail(ctl, CTL_USAGE,
+		"--range '%s': write the first and the last IPv4 address, such as "
+		"192.168.1.100-192.168.1.199",
+		range);
+}
+
+/* False for loopback, tunnels and other links without broadcast. */
+static bool read_entry(const struct ifaddrs *entry, struct serve_network *ret_network)
+{
+	const unsigned flags = IFF_UP | IFF_BROADCAST;
+
+	if (entry->ifa_addr == NULL || entry->ifa_addr->sa_family != AF_INET ||
+		(entry->ifa_flags & flags) != flags)
+		return false;
+	*ret_network = (struct serve_network){.ip = net_address_ip(entry->ifa_addr),
+		.prefix = (unsigned)__builtin_popcount(ip_v4(net_address_ip(entry->ifa_netmask)))};
+	snprintf(ret_network->interface, sizeof ret_network->interface, "%.*s",
+		(int)strcspn(entry->ifa_name, ":"), entry->ifa_name); /* without an alias */
+	return true;
+}
+
+static bool matches(const struct serve_network *network, const struct wanted *wanted)
+{
+	ipaddr base = ip_network(network->ip, network->prefix);
+
+	return (wanted->interface == NULL || strcmp(wanted->interface, network->interface) == 0) &&
+	       (wanted->ip == 0 || wanted->ip == network->ip) &&
+	       (wanted->first == 0 || (ip_in(wanted->first, base, network->prefix) &&
+					      ip_in(wanted->last, base, network->prefix)));
+}
+
+static int refuse_no_match(const struct ctl *ctl, const struct wanted *wanted, const char *known)
+{
+	char text[400];
+	struct strbuf out = strbuf_over(text, sizeof text);
+
+	strbuf_add(&out, "there is no Ethernet interface");
+	if (wanted->interface != NULL)
+		strbuf_printf(&out, " '%s'", wanted->interface);
+	if (wanted->ip != 0)
+		strbuf_printf(
+			&out, " with %s, the address of the node in --data", TEXT_IP(wanted->ip));
+	else
+		strbuf_add(&out, " with an IPv4 address");
+	if (wanted->first != 0)
+		strbuf_add(&out, " whose network contains --range");
+	return ctl_fail(ctl, CTL_USAGE,
+		"%s\n  This host has: %s\n  To add an address: ip address add ADDRESS/PREFIX dev INTERFACE",
+		text, known[0] != '\0' ? known : "none");
+}
+
+int serve_network_choose(const struct ctl *ctl, const struct invocation *in, ipaddr kept_ip,
+	struct serve_network *ret_network)
+{
+	struct wanted wanted = {.interface = command_text(in, "interface"), .ip = kept_ip};
+	struct serve_network chosen = {.ip = 0}, network;
+	ipaddr routed_ip = node_interface_towards(REMOTE_IP);
+	char text[512];
+	struct strbuf known = strbuf_over(text, sizeof text);
+	bool has_several = false;
+	struct ifaddrs *all;
+	int result = read_range(ctl, in, &wanted);
+
+	if (result != CTL_OK)
+		return result;
+	if (getifaddrs(&all) != 0)
+		return ctl_fail(ctl, CTL_REFUSED, "cannot list the network interfaces: %s",
+			strerror(errno));
+	for (const struct ifaddrs *entry = all; entry != NULL; entry = entry->ifa_next) {
+		if (!read_entry(entry, &network))
+			continue;
+		strbuf_item(&known, ", ", "%s (%s)", network.interface,
+			TEXT_CIDR(network.ip, network.prefix));
+		if (!matches(&network, &wanted))
+			continue;
+		if (chosen.ip == 0 || network.ip == routed_ip)
+			chosen = network;
+		has_several = has_several || strcmp(chosen.interface, network.interface) != 0;
+	}
+	freeifaddrs(all);
+	if (chosen.ip == 0)
+		return refuse_no_match(ctl, &wanted, text);
+	if (has_several && chosen.ip != routed_ip)
+		return ctl_fail(ctl, CTL_USAGE,
+			"choose the machines' network with --interface. This host has: %s", text);
+	chosen.has_range = wanted.first != 0;
+	*ret_network = chosen;
+	return CTL_OK;
+}
+
+/* ---- other DHCP servers */
+
+int serve_network_probe(const struct ctl *ctl, struct serve_network *network)
+{
+	struct dhcp_answer answers[DHCP_ASK_MAX];
+	char text[300];
+	int count;
+
+	ctl_note(ctl, "looking for a DHCP server on %s", network->interface);
+	count = dhcp_ask(network->interface, DHCP_ASK_WAIT_MS, answers);
+	if (count < 0) {
+		return ctl_fail(ctl, CTL_REFUSED, "cannot send a DHCP request on %s: %s%s",
+			network->interface, strerror(-count),
+			count == -EPERM ? " (requires CAP_NET_RAW)" : "");
+	}
+	/* A server on this host does not receive the probe. */
+	network->has_no_server =
+		count == 0 && port_holder(IPPROTO_UDP, DHCP4_SERVER_PORT, text, sizeof text) != 0;
+	if (count == 0 || !network->has_range)
+		return CTL_OK;
+	snprintf(text, sizeof text,
+		"%s already assigns addresses on %s. Leave out --range to work beside it.\n"
+		"Start a second DHCP server, which may disconnect other devices?",
+		TEXT_IP4(answers[0].server_ip), network->interface);
+	return (int)ctl_confirm(ctl, text);
+}
+
+/* ---- the node's configuration */
+
+static int put_pool(struct ctl *ctl, const struct invocation *in)
+{
+	const char *gateway = command_text(in, "gateway"), *dns = command_text(in, "dns");
+	int result = serve_step(ctl, in,
+		COMMAND_WORDS("subnet", "set", NETWORK_NAME, "--gateway",
+			gateway != NULL ? gateway : "none", "--dns", dns != NULL ? dns : "none"));
+
+	if (result != CTL_OK)
+		return result;
+	return serve_step(ctl, in,
+		COMMAND_WORDS("pool",
+			serve_step_exists(ctl, KIND(POOL), NETWORK_NAME) ? "set" : "add",
+			NETWORK_NAME, "--subnet", NETWORK_NAME, "--range",
+			command_text(in, "range")));
+}
+
+int serve_network_configure(
+	struct ctl *ctl, const struct invocation *in, const struct serve_network *network)
+{
+	int result = CTL_OK;
+
+	if (!serve_step_exists(ctl, KIND(SUBNET), NETWORK_NAME)) {
+		result = serve_step(ctl, in,
+			COMMAND_WORDS("subnet", "add", NETWORK_NAME,
+				TEXT_CIDR(ip_network(network->ip, network->prefix),
+					network->prefix)));
+	}
+	if (result != CTL_OK || command_text(in, "range") == NULL)
+		return result;
+	if (network->has_range)
+		return put_pool(ctl, in);
+	if (!serve_step_exists(ctl, KIND(POOL), NETWORK_NAME))
+		return CTL_OK;
+	result = serve_step(
+		ctl, in, COMMAND_WORDS("pool", "remove", NETWORK_NAME, "--force", "--yes"));
+	return result == CTL_OK ? serve_network_start(ctl, in) : result;
+}
+
+int serve_network_start(struct ctl *ctl, const struct invocation *in)
+{
+	const Pxe__ObjectList *list;
+	int result = client_objects(ctl, KIND(POOL), NULL, &list);
+
+	if (result != CTL_OK)
+		return result;
+	return serve_step(ctl, in,
+		COMMAND_WORDS(
+			"cluster", "set", list->n_pools > 0 ? "dhcp=on" : "dhcp=proxy", "--yes"));
+}
+
+int serve_network_print(struct ctl *ctl, const struct serve_network *network)
+{
+	const Pxe__ObjectList *list;
+	int result = client_objects(ctl, KIND(POOL), NULL, &list);
+
+	if (result != CTL_OK)
+		return result;
+	for (size_t i = 0; i < list->n_pools; i++) {
+		ctl_note(ctl, "  addresses: %s to %s, from this host%s",
+			TEXT_IP(msg_ip_get(list->pools[i]->first_ip)),
+			TEXT_IP(msg_ip_get(list->pools[i]->last_ip)),
+			network->has_range ? ""
+					   : " (kept from an earlier run; --range none ends that)");
+	}
+	if (list->n_pools == 0 && network->has_no_server) {
+		fprintf(ctl->err,
+			"warning: no DHCP server answered on %s. If the network has none, machines cannot "
+			"boot until you add --range FIRST-LAST\n",
+			network->interface);
+	} else if (list->n_pools == 0) {
+		ctl_note(ctl, "  addresses: from the network's DHCP server");
+	}
+	return CTL_OK;
+}

@@ -1,0 +1,32 @@
+/* ctl/serve/serve_network.h: the interface, network and DHCP mode of `pxectl serve`.
+ * Functions return an exit code and print the error. */
+#ifndef CTL_SERVE_SERVE_NETWORK_H
+#define CTL_SERVE_SERVE_NETWORK_H
+
+#include "ctl/cli/command.h"
+#include "proto/base/ip.h"
+
+#include <net/if.h>
+
+struct serve_network {
+	char interface[IF_NAMESIZE];
+	ipaddr ip; /* IPv4 */
+	unsigned prefix;
+	bool has_range;     /* --range names addresses */
+	bool has_no_server; /* no other DHCP server answered the probe */
+};
+
+/* Chooses the interface by the options. `kept_ip` is the address of a kept node, or 0. */
+int serve_network_choose(const struct ctl *ctl, const struct invocation *in, ipaddr kept_ip,
+	struct serve_network *ret_network);
+/* Looks for other DHCP servers, for up to 5 s. A range beside one needs a confirmation. */
+int serve_network_probe(const struct ctl *ctl, struct serve_network *network);
+/* Stores the subnet and the pool. */
+int serve_network_configure(
+	struct ctl *ctl, const struct invocation *in, const struct serve_network *network);
+/* Turns DHCP on: as the server if the node has a pool, otherwise as a proxy. */
+int serve_network_start(struct ctl *ctl, const struct invocation *in);
+/* Prints which server assigns the addresses. */
+int serve_network_print(struct ctl *ctl, const struct serve_network *network);
+
+#endif

@@ -1,0 +1,14 @@
+/* ctl/serve/serve_sources.h: the arguments of `pxectl serve`, grouped into systems.
+ * Functions return an exit code and print the error. */
+#ifndef CTL_SERVE_SERVE_SOURCES_H
+#define CTL_SERVE_SERVE_SOURCES_H
+
+#include "ctl/serve/serve_system.h"
+
+/* Fails for a path that cannot be read, before anything is started. */
+int serve_sources_check(const struct ctl *ctl, const struct invocation *in);
+/* Each ISO, archive and directory is one system, and so is each ISO in a directory. All other files
+ * together are one more. A URL counts as the file that it names. */
+int serve_sources_add(struct serve_systems *systems);
+
+#endif

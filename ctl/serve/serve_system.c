@@ -1,0 +1,290 @@
+#include "ctl/serve/serve_system.h"
+
+#include "ctl/image/image_push.h"
+#include "ctl/image/image_set.h"
+#include "ctl/image/loaders.h"
+#include "ctl/image/medium_image.h"
+#include "ctl/serve/serve_file.h"
+#include "ctl/serve/serve_menu.h"
+#include "ctl/serve/serve_step.h"
+#include "ctl/system/recipe_match.h"
+#include "proto/base/mem.h"
+#include "proto/msg/manifest.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define UNATTENDED_SUFFIX "-unattended"
+
+struct system {
+	struct serve_systems *all;
+	const char *path; /* for messages and the name */
+	bool is_loose;
+	struct image_set set;
+	struct serve_name name;
+};
+
+/* A command line that is being built. */
+struct words {
+	const char **word;
+	size_t count;
+};
+
+static void words_add(struct words *words, const char *const *more)
+{
+	for (; *more != NULL; more++)
+		ARRAY_PUSH(words->word, words->count, *more);
+}
+
+/* Passes an option of `serve`, such as "--args", on to the command. */
+static void words_forward(struct words *words, const struct invocation *in, const char *option)
+{
+	size_t iterator = 0;
+	const char *value;
+
+	while ((value = command_next(in, option + strlen("--"), &iterator)) != NULL)
+		words_add(words, COMMAND_WORDS(option, value));
+}
+
+/* Frees the words. */
+static int words_run(struct words *words, const struct serve_systems *all,
+	int (*run)(struct ctl *ctl, const struct invocation *in, const char *const *words))
+{
+	int result;
+
+	ARRAY_PUSH(words->word, words->count, NULL);
+	result = run(all->ctl, all->in, words->word);
+	free(words->word);
+	return result;
+}
+
+/* ---- the image */
+
+static bool is_taken(const struct serve_systems *all, const char *name)
+{
+	for (size_t i = 0; i < all->count; i++)
+		if (strcmp(all->names[i].text, name) == 0)
+			return true;
+	return rule_is_builtin_profile(name) || manifest_name_is_taken(name) ||
+	       loader_image_find(name) != NULL || strcmp(name, SERVE_MENU_PROFILE) == 0;
+}
+
+/* Chooses the name of the image and the profile. */
+static int push(struct system *system, struct image_file_at *files, size_t count)
+{
+	struct serve_name name;
+	char stem[SERVE_FILE_STEM_BYTES];
+
+	serve_file_stem(system->path, stem);
+	snprintf(name.text, sizeof name.text, "%s", stem);
+	for (unsigned number = 2; is_taken(system->all, name.text); number++)
+		snprintf(name.text, sizeof name.text, "%s-%u", stem, number);
+	system->name = name;
+	return image_push_list(system->all->ctl, name.text, files, count, NULL);
+}
+
+/* ---- a system that a recipe recognises */
+
+static int add_os(const struct system *system, bool is_unattended)
+{
+	char *profile =
+		mem_printf("%s%s", system->name.text, is_unattended ? UNATTENDED_SUFFIX : "");
+	struct words words = {0};
+	int result;
+
+	words_add(&words, COMMAND_WORDS("profile", "add-os", profile, "--image", system->name.text,
+				  "--replace"));
+	if (!is_unattended)
+		words_add(&words, COMMAND_WORDS("--ask"));
+	words_forward(&words, system->all->in, "--args");
+	words_forward(&words, system->all->in, "--var");
+	/* The operator must see the warnings about an unattended installation. */
+	result = words_run(&words, system->all, is_unattended ? command_call : serve_step);
+	free(profile);
+	return result;
+}
+
+static int add_recognised(struct system *system, const struct recipe_match *match)
+{
+	const struct ctl *ctl = system->all->ctl;
+	const struct recipe *recipe = match->recipe;
+	char title[RECIPE_MATCH_TEXT_BYTES];
+	int result = CTL_OK;
+
+	recipe_match_text(match, title);
+	if (recipe->refuse != NULL)
+		return ctl_fail(ctl, CTL_USAGE, "%s contains %s\n  %s", system->path, title,
+			recipe->refuse);
+	if (match->folder[0] != '\0' && serve_file_is_directory(system->path)) {
+		return ctl_fail(ctl, CTL_USAGE,
+			"%s/%s contains %s. Name that directory, so that the other files are not published",
+			system->path, match->folder, title);
+	}
+	ctl_note(ctl, "%s: %s", basename(system->path), title);
+	if (recipe->memory != NULL)
+		ctl_note(ctl, "  a machine needs %s of memory", recipe->memory);
+	if (recipe->tried < RECIPE_TRIED_START)
+		ctl_note(ctl, "  this recipe has not been tested with the real system");
+	if (recipe->needs_iso && image_set_iso(&system->set) != NULL)
+		result = image_set_keep_iso(ctl, &system->set);
+	if (result == CTL_OK)
+		result = push(system, system->set.files, system->set.file_count);
+	if (result == CTL_OK)
+		result = add_os(system, false);
+	if (result == CTL_OK && recipe->has_unattended &&
+		command_flag(system->all->in, "unattended"))
+		result = add_os(system, true);
+	return result;
+}
+
+/* ---- other systems */
+
+/* Begins the command that adds the profile. One from an earlier run is changed, because hosts may use it. */
+static struct words profile_words(const struct system *system)
+{
+	const char *name = system->name.text;
+	struct words words = {0};
+
+	words_add(&words,
+		COMMAND_WORDS("profile",
+			serve_step_exists(system->all->ctl, KIND(PROFILE), name) ? "set" : "add",
+			name, "--image", name));
+	return words;
+}
+
+static int add_plain_iso(struct system *system)
+{
+	const struct ctl *ctl = system->all->ctl;
+	struct image_file_at *iso;
+	int result;
+
+	if (!serve_file_is_bootable_iso(system->path))
+		return ctl_fail(ctl, CTL_USAGE,
+			"%s contains no known system, and is not a bootable disc", system->path);
+	ctl_note(ctl,
+		"%s: no known system; it boots as a virtual disc, which is gone once its kernel has started",
+		basename(system->path));
+	result = image_set_keep_iso(ctl, &system->set);
+	if (result != CTL_OK)
+		return result;
+	for (iso = system->set.files; strcmp(iso->path, IMAGE_SET_ISO) != 0; iso++) {
+	}
+	result = push(system, iso, 1);
+	if (result != CTL_OK)
+		return result;
+	struct words words = profile_words(system);
+
+	words_add(&words, COMMAND_WORDS("--iso", IMAGE_SET_ISO));
+	return words_run(&words, system->all, serve_step);
+}
+
+/* The kernel, then the initrds: in the order of the command line, or else by name. The list borrows
+ * its strings from the set. */
+static int find_kernel_files(
+	const struct system *system, struct image_file_at **files, size_t *count)
+{
+	const struct image_set *set = &system->set;
+	const struct ctl *ctl = system->all->ctl;
+	size_t kernels = 0;
+
+	for (size_t i = 0; i < set->file_count; i++) {
+		const struct image_file_at *file = system->is_loose ? set->files : &set->files[i];
+		while (system->is_loose && strcmp(file->source, set->sources[i].path) != 0)
+			file++;
+		if (strchr(file->path, '/') != NULL)
+			continue;
+		if (serve_file_is_kernel(file->source)) {
+			ARRAY_INSERT(*files, *count, 0);
+			(*files)[0] = *file;
+			kernels++;
+		} else if (serve_file_is_initrd(file->source) &&
+			   (system->is_loose || strcasestr(file->path, "initr") != NULL)) {
+			ARRAY_PUSH(*files, *count, *file);
+		} else if (system->is_loose) {
+			return ctl_fail(ctl, CTL_USAGE,
+				"%s is not an ISO, an archive, a kernel or an initrd",
+				file->source);
+		}
+	}
+	if (kernels > 1) {
+		return ctl_fail(ctl, CTL_USAGE,
+			"%s and %s are both kernels. Name one with its initrd, or put each pair in its own directory",
+			(*files)[1].path, (*files)[0].path);
+	}
+	return kernels == 1
+		       ? CTL_OK
+		       : ctl_fail(ctl, CTL_USAGE,
+				 "%s: found no kernel and no known system. The known ones: pxectl profile add-os --list",
+				 system->path);
+}
+
+static int add_kernel_files(struct system *system, const struct image_file_at *files, size_t count)
+{
+	struct image_file_at *sorted = mem_dup(files, count * sizeof *files);
+	int result;
+
+	if (system->is_loose)
+		system->path = files[0].source;
+	ctl_note(system->all->ctl, "%s: a kernel with %zu initrd%s", basename(system->path),
+		count - 1, count == 2 ? "" : "s");
+	result = push(system, sorted, count);
+	free(sorted);
+	if (result != CTL_OK)
+		return result;
+	struct words words = profile_words(system);
+
+	for (size_t i = 0; i < count; i++)
+		words_add(&words, COMMAND_WORDS(i == 0 ? "--kernel" : "--initrd", files[i].path));
+	words_forward(&words, system->all->in, "--args");
+	words_forward(&words, system->all->in, "--var");
+	return words_run(&words, system->all, serve_step);
+}
+
+static int add_kernel(struct system *system)
+{
+	struct image_file_at *files = NULL;
+	size_t count = 0;
+	int result = find_kernel_files(system, &files, &count);
+
+	if (result == CTL_OK)
+		result = add_kernel_files(system, files, count);
+	free(files);
+	return result;
+}
+
+static int add_set(struct system *system)
+{
+	struct recipe_match match;
+	struct medium medium;
+	int result;
+
+	medium_image_local(system->set.files, system->set.file_count, &medium);
+	match = recipe_match(&system->all->recipes, &medium, NULL);
+	if (!match.is_certain)
+		result = ctl_fail(system->all->ctl, CTL_REFUSED, "%s", medium.error);
+	else if (match.recipe != NULL)
+		result = add_recognised(system, &match);
+	else if (image_set_iso(&system->set) != NULL)
+		result = add_plain_iso(system);
+	else
+		result = add_kernel(system);
+	medium_fini(&medium);
+	return result;
+}
+
+int serve_system_add(
+	struct serve_systems *systems, const char *const *paths, size_t count, bool is_loose)
+{
+	struct system system = {.all = systems, .path = paths[0], .is_loose = is_loose};
+	int result = CTL_OK;
+
+	for (size_t i = 0; i < count && result == CTL_OK; i++)
+		result = image_set_add(systems->ctl, &system.set, paths[i],
+			is_loose ? IMAGE_UNPACK_NEVER : IMAGE_UNPACK_BY_CONTENT, NULL, 0);
+	if (result == CTL_OK)
+		result = add_set(&system);
+	if (result == CTL_OK)
+		ARRAY_PUSH(systems->names, systems->count, system.name);
+	image_set_fini(&system.set);
+	return result;
+}

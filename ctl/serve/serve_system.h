@@ -1,0 +1,27 @@
+/* ctl/serve/serve_system.h: an image and a profile for one system that `pxectl serve` was given.
+ * Every host on the segment can read an image, so files are pushed only if they can be booted. */
+#ifndef CTL_SERVE_SERVE_SYSTEM_H
+#define CTL_SERVE_SERVE_SYSTEM_H
+
+#include "ctl/cli/command.h"
+#include "ctl/system/recipe_set.h"
+#include "proto/rule/rule.h"
+
+struct serve_name {
+	char text[RULE_NAME_MAX + 1];
+};
+
+struct serve_systems {
+	struct ctl *ctl;
+	const struct invocation *in;
+	struct recipe_set recipes;
+	struct serve_name *names; /* of the profiles that were added; heap */
+	size_t count;
+};
+
+/* `paths` is one ISO, archive or directory; with `is_loose`, single files that belong together.
+ * Returns an exit code and prints the error. */
+int serve_system_add(
+	struct serve_systems *systems, const char *const *paths, size_t count, bool is_loose);
+
+#endif

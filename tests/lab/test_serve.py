@@ -1,0 +1,226 @@
+"""pxectl serve, as deploy/docs/serve.md describes it."""
+
+import gzip
+import json
+import os
+import re
+import signal
+from pathlib import Path
+
+import pytest
+from conftest import GUEST, finish, make_lab
+from serving import Server, dnsmasq, make_iso, make_tree, refusal, running, serving
+
+from lab import DISK_MARKER, make_disk, remove, run, wait_for, wait_machines
+
+KERNEL = bytes(0x202) + b"HdrS" + bytes(1000)
+INITRD = gzip.compress(b"070701")
+UBUNTU = {"casper/vmlinuz": KERNEL, "casper/initrd": INITRD, ".disk/info": b"Ubuntu-Server 24.04 LTS"}
+NETINST = {"install.amd/vmlinuz": KERNEL, ".disk/info": b"Debian GNU/Linux 12.5.0"}
+RANGE = ("--range", "10.77.0.100-10.77.0.109")
+
+
+@pytest.fixture
+def lab():
+    """Two hosts that are not nodes."""
+    name = f"pxv{os.getpid()}"
+    try:
+        lab = make_lab(name, 2)
+        lab.numbers = iter(range(1, 200))
+        yield lab
+        finish(lab)
+    finally:
+        remove(name)
+
+
+@pytest.fixture
+def host(lab):
+    return lab.nodes[0]
+
+
+@pytest.fixture
+def router(lab):
+    with dnsmasq(lab.nodes[1]):
+        yield lab.nodes[1]
+
+
+@pytest.fixture
+def linux(tmp_path):
+    return make_tree(tmp_path / "linux", {"vmlinuz": KERNEL, "initrd.img": INITRD, "notes.gz": gzip.compress(b"private")})
+
+
+def get(client, host, path, port=80):
+    """The body, or "" after an error."""
+    return client.run("curl", "-sf", "--noproxy", "*", f"http://{host.ip}:{port}{path}", check=False, errors="replace").stdout
+
+
+def script(client, host, profile=None, port=80):
+    return get(client, host, f"/boot/{client.mac}.ipxe?arch=bios" + (f"&profile={profile}" if profile else ""), port)
+
+
+def menu(client, host, port=80):
+    return re.findall(r"^item \S+ (.*)", script(client, host, port=port), re.M)
+
+
+@pytest.mark.sanitized
+def test_an_installer_is_interactive_addresses_are_the_routers_and_nothing_remains(host, router, client, tmp_path):
+    def network():
+        return host.exec("sh", "-c", "ip -4 -br address; ip -br link; nft list ruleset").stdout
+    before = network()
+    with serving(host, make_iso(tmp_path / "Ubuntu Server (1).ISO", UBUNTU)) as server:
+        assert client.udhcpc()["ip"] in (router.dir / "leases").read_text()
+        assert menu(client, host) == ["Local disk", "ubuntu-server-1"]
+        chosen = script(client, host, "ubuntu-server-1")
+        assert "/casper/vmlinuz" in chosen and "/image.iso" in chosen and "autoinstall" not in chosen, chosen
+        assert json.loads(server.pxectl("-o", "json", "status"))["dhcp"] == "proxy"
+        assert "warning" not in server.messages()
+    wait_for("its processes to end", lambda: not server.leftovers())
+    assert network() == before
+
+
+@pytest.mark.full
+def test_an_unattended_installation_is_a_separate_item(host, router, client, tmp_path):
+    with serving(host, make_iso(tmp_path / "ubuntu.iso", UBUNTU), "--unattended", "--var", "user=admin7") as server:
+        client.udhcpc()
+        assert menu(client, host) == ["Local disk", "ubuntu", "ubuntu-unattended (ERASES A DISK)"]
+        assert "autoinstall" not in script(client, host, "ubuntu") and "autoinstall" in script(client, host, "ubuntu-unattended")
+        assert "ERASES A DISK" in server.messages()
+
+
+@pytest.mark.full
+@pytest.mark.sanitized
+def test_all_kinds_of_source_make_one_menu(host, router, client, linux, tmp_path):
+    isos, web = tmp_path / "isos", make_tree(tmp_path / "web", {"bzImage": KERNEL, "z.img": INITRD, "a.img": INITRD})
+    make_iso(isos / "boot.iso", {"loader": bytes(2048)}, "-b", "loader", "-no-emul-boot")
+    make_iso(isos / "netinst.iso", NETINST)
+    make_iso(isos / "photos.iso", {"photo": b"private"})
+    (isos / "partial.iso").write_bytes(make_iso(web / "linux.iso", UBUNTU).read_bytes()[:40000])
+    urls = [f"http://{router.ip}:8000/{name}" for name in ("linux.iso?mirror=1", "z.img", "bzImage", "a.img")]
+    with running(router, 8000, "busybox", "httpd", "-f", "-p", "8000", "-h", web), serving(host, isos, f"{linux}/", *urls) as server:
+        client.udhcpc()
+        assert menu(client, host) == ["Local disk", "boot-2", "bzimage", "linux", "linux-2"]
+        assert re.findall(r"warning: (\S+) was left out", server.messages()) == ["netinst.iso", "partial.iso", "photos.iso"]
+        assert "sanboot" in script(client, host, "boot-2")
+        assert re.findall(r"^initrd .*/(\S+\.img)", script(client, host, "bzimage"), re.M) == ["z.img", "a.img"]
+        assert get(client, host, "/linux/vmlinuz") and not get(client, host, "/linux/notes.gz") and not get(client, host, "/photos/photo")
+
+
+@pytest.mark.full
+def test_mistakes_are_explained(host, router, linux, tmp_path):
+    make_tree(tmp_path, {"readme": b"text", "other": KERNEL, **{f"home/ubuntu/{name}": data for name, data in UBUNTU.items()}})
+    for words, code, text in (
+            ([], 2, "name what to boot"),
+            ([tmp_path / "missing.iso"], 6, "missing.iso"),
+            ([linux, "--interface", "eth7"], 2, f"This host has: eth0 ({host.ip}/24)"),
+            ([linux, "--range", "10.99.0.1-10.99.0.9"], 2, "whose network contains --range"),
+            ([linux, "--gateway", "10.77.0.1"], 2, "require --range"),
+            ([linux, *RANGE], 2, f"{router.ip} already assigns addresses"),
+            ([linux, "--unattended", "--no-menu"], 2, "would erase every machine"),
+            ([linux, "--data", tmp_path], 7, "is not empty"),
+            ([tmp_path / "readme"], 2, "is not an ISO, an archive, a kernel or an initrd"),
+            ([linux / "vmlinuz", tmp_path / "other"], 2, "are both kernels"),
+            ([tmp_path / "home"], 2, "so that the other files are not published"),
+            ([make_iso(tmp_path / "netinst.iso", NETINST)], 2, "cannot start from the network")):
+        result = refusal(host, *words)
+        assert result[0] == code and text in result[1], (words, result)
+
+
+@pytest.mark.full
+def test_a_busy_http_port_is_avoided_and_a_busy_tftp_port_is_named(host, client, linux):
+    with dnsmasq(host), running(host, 80, "busybox", "httpd", "-f", "-h", linux), serving(host, linux) as server:
+        client.udhcpc()
+        assert f"http://{host.ip}:8080" in script(client, host, "linux", port=8080)
+        assert "warning" not in server.messages()
+    with running(host, 69, "dnsmasq", "-d", "--conf-file=/dev/null", "--port=0", "--enable-tftp", f"--tftp-root={linux}"):
+        code, messages = refusal(host, linux)
+    assert code == 9 and "dnsmasq" in messages, messages
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("victim, code", [("pxectl", -signal.SIGKILL), ("pxed", 9)])
+def test_nothing_remains_when_a_process_is_killed(host, router, linux, victim, code):
+    server = Server(host, linux).wait_ready_or_ended()
+    pxed = int(run("pgrep", "-P", server.process.pid, "-x", "pxed").stdout)
+    os.kill(pxed if victim == "pxed" else server.process.pid, signal.SIGKILL)
+    wait_for("its processes and files to go", lambda: not server.leftovers())
+    assert server.process.wait() == code
+
+
+@pytest.mark.full
+def test_addresses_are_assigned_only_while_there_is_a_range(lab, host, client, linux):
+    data = ("--data", lab.dir / "kept")
+    with serving(host, linux, *data, *RANGE, "--gateway", "10.77.0.1", "--no-menu"):
+        lease = client.udhcpc()
+        assert lease["ip"].startswith("10.77.0.10") and lease["router"] == "10.77.0.1"
+        assert "/vmlinuz" in script(client, host) and not menu(client, host)
+    with serving(host, linux, *data, "--range", "none") as server:
+        assert "no DHCP server answered on eth0" in server.messages()
+        assert menu(client, host) == ["Local disk", "linux"]
+        assert json.loads(server.pxectl("-o", "json", "status"))["dhcp"] == "proxy"
+        assert client.udhcpc("-t", "2") is None
+
+
+@pytest.mark.full
+def test_a_kept_node_is_moved_and_becomes_the_first_of_a_cluster(lab, host, client, linux):
+    first, moved, second = lab.dir / "kept", lab.dir / "moved", lab.nodes[1]
+    adopt = ("--socket", host.dir / "run" / "api.sock", "cluster", "adopt", "--no-start")
+    with serving(host, linux, "--data", first, *RANGE):
+        ip = client.udhcpc()["ip"]
+        assert "stop it first" in host.pxectl(*adopt, first, check=False).stderr
+    with serving(host, "--data", first) as server:
+        assert "kept from an earlier run" in server.messages() and menu(client, host) == ["Local disk", "linux"]
+    first.rename(moved)
+    host.pxectl(*adopt, moved, settle=False)
+    assert refusal(host, linux, "--data", moved)[0] == 7
+    host.start()
+    wait_for("a leader", lambda: host.json("status")["leader"])
+    lab.join(second)
+    lab.wait_equal()
+    assert (ip, client.mac) in second.dump_state()
+    assert menu(client, second) == ["Local disk", "linux"] and "HdrS" in get(client, second, "/linux/vmlinuz")
+
+
+def press(machine, *keys):
+    with open(machine.lab.dir / f"{machine.name}.monitor.in", "w") as monitor:
+        monitor.writelines(f"sendkey {key}\n" for key in keys)
+
+
+def with_keyboard(lab, name, mac, firmware):
+    os.mkfifo(lab.dir / f"{name}.monitor.in")
+    (lab.dir / f"{name}.monitor.out").touch()
+    return lab.machine(name, mac, firmware, qemu=["-monitor", f"pipe:{lab.dir}/{name}.monitor"])
+
+
+def shows(machine, text):
+    return text in re.sub(r"\x1b\[[0-9;?]*[A-Za-z]", "", machine.console())
+
+
+@pytest.mark.full
+@pytest.mark.vm
+@pytest.mark.parametrize("firmware", ["bios", "uefi"])
+def test_a_machine_boots_the_iso_that_is_chosen_in_the_menu(lab, host, router, tmp_path, firmware):
+    files = {**UBUNTU, "casper/vmlinuz": Path(GUEST, "vmlinuz").read_bytes(), "casper/initrd": Path(GUEST, "initrd.img").read_bytes()}
+    machine = with_keyboard(lab, "m", "52:54:00:7b:00:01", firmware)
+    with serving(host, make_iso(tmp_path / "system.iso", files), "--args", "console=ttyS0 quiet") as server:
+        try:
+            machine.start()
+            wait_for("the menu", lambda: shows(machine, "Local disk"), timeout=600)
+            press(machine, "down", "ret")
+            (marker, _), = wait_machines([machine])
+        finally:
+            machine.stop()
+        assert marker["payload"] == "ok" and marker["server"] == router.ip, marker
+        wait_for("the boot to be shown", lambda: "casper/initrd" in server.events() and "system is up" in server.events())
+
+
+@pytest.mark.full
+@pytest.mark.vm
+def test_a_machine_without_an_operator_starts_its_disk(lab, host, router, linux, tmp_path):
+    machine = lab.machine("m", "52:54:00:7b:00:02", "bios", disk=make_disk(tmp_path / "disk"))
+    with serving(host, linux):
+        try:
+            machine.start()
+            wait_for("the disk", lambda: DISK_MARKER in machine.console(), timeout=600)
+        finally:
+            machine.stop()
+    assert shows(machine, "Local disk")
