@@ -7,6 +7,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_host.h"
 
 #include <fnmatch.h>
 #include <inttypes.h>
@@ -45,18 +46,10 @@ bool select_is_plain(const char *word)
 	return word[0] != '@' && strpbrk(word, "*?[") == NULL;
 }
 
-bool select_names_group(const Pxe__Host *host, const char *group)
-{
-	for (size_t i = 0; i < host->n_groups; i++)
-		if (strcmp(host->groups[i], group) == 0)
-			return true;
-	return false;
-}
-
 /* `word` is a name, a pattern or @GROUP. */
 static bool fits(const Pxe__Host *host, const char *word)
 {
-	return word[0] == '@' ? select_names_group(host, word + 1)
+	return word[0] == '@' ? msg_host_names_group(host, word + 1)
 			      : fnmatch(word, host->name, 0) == 0;
 }
 
@@ -271,7 +264,7 @@ static void warn_left_out(struct ctl *ctl, const Pxe__ObjectList *hosts, const c
 	(void)matching_init(ctl, group, &matching);
 	for (size_t i = 0; matching.match != NULL && i < hosts->n_hosts; i++) {
 		const Pxe__Host *host = hosts->hosts[i];
-		if (matching_has_host(&matching, host) && !select_names_group(host, group) &&
+		if (matching_has_host(&matching, host) && !msg_host_names_group(host, group) &&
 			!has_name(selected, host->name))
 			ARRAY_PUSH(left.name, left.count, host->name);
 	}

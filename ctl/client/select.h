@@ -42,7 +42,6 @@ int select_ask(struct ctl *ctl, const char *const *words, size_t word_count,
 int select_mark(struct ctl *ctl, const Pxe__ObjectList *hosts, const char *word, bool *is_selected);
 /* Is the word a single name, and not a range, pattern or group? */
 bool select_is_plain(const char *word);
-bool select_names_group(const Pxe__Host *host, const char *group);
 /* "n01, n02, n03 and 90 more" */
 char *select_names_text(const struct select_names *names, char ret_text[SELECT_TEXT_BYTES]);
 void select_names_fini(struct select_names *names);

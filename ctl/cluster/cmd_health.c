@@ -1,11 +1,10 @@
 /* health: yes or no for monitoring and for scripts that restart one node after the other. */
 #include "ctl/cli/command.h"
 #include "ctl/client/client.h"
-#include "ctl/cluster/health.h"
 #include "proto/base/clock.h"
-#include "proto/base/mem.h"
+#include "proto/finding/health.h"
 
-#include <jansson.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define HEALTH_PAUSE_MS 500u
@@ -39,15 +38,10 @@ static int ask(struct ctl *ctl, unsigned timeout_ms, struct health *ret_health)
 
 static void print_json(const struct ctl *ctl, const struct health *health)
 {
-	json_t *reasons = json_array();
+	char *text = health_json(health->ready, &health->reasons, true);
 
-	for (size_t i = 0; i < health->reasons.count; i++)
-		json_array_append_new(reasons, json_string(health->reasons.item[i].text));
-	json_t *all = mem_check(json_pack("{s:b, s:b, s:o}", "healthy", health->reasons.count == 0,
-		"ready", health->ready, "reasons", reasons));
-	json_dumpf(all, ctl->out, JSON_INDENT(2));
-	fputc('\n', ctl->out);
-	json_decref(all);
+	fprintf(ctl->out, "%s\n", text);
+	free(text);
 }
 
 static void print(const struct ctl *ctl, const struct health *health)

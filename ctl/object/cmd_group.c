@@ -5,6 +5,7 @@
 #include "ctl/client/matching.h"
 #include "ctl/client/select.h"
 #include "ctl/object/objects.h"
+#include "proto/msg/msg_host.h"
 
 #include <string.h>
 
@@ -58,7 +59,7 @@ static void print_matching(struct members *members, struct matching *matching)
 	begin_names(members, "matching");
 	for (size_t i = 0; i < hosts->n_hosts; i++)
 		if (matching_has_host(matching, hosts->hosts[i]) &&
-			!select_names_group(hosts->hosts[i], members->group))
+			!msg_host_names_group(hosts->hosts[i], members->group))
 			add_name(members, hosts->hosts[i]->name);
 	for (size_t i = 0; i < seen->n_machines; i++)
 		if (matching_has_machine(matching, i))
@@ -75,7 +76,7 @@ static int print_members(struct members *members)
 
 	begin_names(members, "members");
 	for (size_t i = 0; i < hosts->n_hosts; i++)
-		if (select_names_group(hosts->hosts[i], members->group))
+		if (msg_host_names_group(hosts->hosts[i], members->group))
 			add_name(members, hosts->hosts[i]->name);
 	end_names(members);
 	if (matching.match != NULL)

@@ -1,9 +1,9 @@
 #include "ctl/top/draw_impl.h"
 
 #include "ctl/cli/show.h"
-#include "ctl/cluster/health.h"
 #include "proto/base/strbuf.h"
 #include "proto/finding/finding.h"
+#include "proto/finding/health.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -113,16 +113,16 @@ struct admin_pending {
 	bool imported;       /* CHANGE: a lease of another server */
 	struct admin_asked asked;    /* JOIN, PUSH */
 	struct admin_values *values; /* PUSH: what `asked` borrows; freed with this */
-	char text[256]; /* CHANGE: what is done; TOKEN: the token; COMMIT: the image; LIST: names */
-	uint8_t key[32]; /* JOIN: the joiner's public key; PUSH, COMMIT: SHA-256 */
-	uint64_t number; /* TOKEN: expiry in ms; COMMIT: revision */
-	size_t holders;  /* COMMIT: as last told */
+	char text[256];              /* CHANGE: what is done; TOKEN: the token; COMMIT: the image */
+	uint8_t key[32];             /* JOIN: the joiner's public key; PUSH, COMMIT: SHA-256 */
+	uint64_t number;             /* TOKEN: expiry in ms; COMMIT: revision */
+	size_t holders;              /* COMMIT: as last told */
 	bool published;
 	uint64_t complete_index; /* COMMIT: applied when the version was complete; 0: not yet */
 	uint64_t told_ms;
 	size_t without_room;             /* COMMIT: nodes, when it began at since_ms */
 	uint64_t since_ms;               /* LIST and LONG, too */
-	Pxe__ListQuery list;             /* LIST, LONG: with text as its name */
+	Pxe__ListQuery *list;            /* LIST, LONG: freed with this */
 	const struct admin_maker *maker; /* LONG */
 	void *work;                      /* LONG: the maker's; NULL: it has not begun */
 	/* POWER: `text` is the host; of a login, `number` is the state found. */

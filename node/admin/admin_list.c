@@ -6,6 +6,7 @@
 #include "node/admin/admin_impl.h"
 
 #include "proto/base/text.h"
+#include "proto/msg/msg_host.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/kind.h"
 #include "store/model/levels.h"
@@ -22,6 +23,7 @@
 struct list {
 	struct admin *admin;
 	const struct admin_client *client;
+	const Pxe__ListQuery *query;
 	Pxe__ObjectKind kind;
 	unsigned field;      /* of ObjectList, for that kind */
 	const char *pattern; /* "" everything */
@@ -216,10 +218,23 @@ static void append_brief(struct list *list, const Pxe__Profile *profile)
 	append_object(list, &shown.base);
 }
 
+static bool has_page(const Pxe__ListQuery *query)
+{
+	return query->after[0] != '\0' || query->limit != 0 || query->group[0] != '\0';
+}
+
+static bool is_on_page(const Pxe__ListQuery *query, const void *object)
+{
+	return (query->after[0] == '\0' || strcmp(kind_object_name(object), query->after) > 0) &&
+	       (query->group[0] == '\0' || msg_host_names_group(object, query->group));
+}
+
 static bool on_object(void *ctx, const void *object)
 {
 	struct list *list = ctx;
 
+	if (!is_on_page(list->query, object))
+		return true;
 	if (list->kind == KIND(LEASE)) {
 		append_lease(list, object);
 	} else if (list->kind == KIND(TOKEN)) {
@@ -239,7 +254,7 @@ static bool on_object(void *ctx, const void *object)
 	}
 	if (list->bytes >= PART_BYTES)
 		send_part(list, true);
-	return !list->failed;
+	return !list->failed && (list->query->limit == 0 || list->count < list->query->limit);
 }
 
 /* The next ones that this node gave alone. False: none is left. */
@@ -293,6 +308,7 @@ static void list_init(struct list *list, struct admin *admin, const struct admin
 
 	*list = (struct list){.admin = admin,
 		.client = client,
+		.query = query,
 		.kind = query->kind,
 		.field = kind_list_field(kind_of(query->kind))->id,
 		.pattern = query->name,
@@ -329,7 +345,8 @@ static bool is_prefix_filter(const struct list *list)
 static void finish(struct list *list)
 {
 	if (!list->failed && list->count == 0 && list->pattern[0] != '\0' &&
-		strpbrk(list->pattern, "*?[") == NULL && !is_prefix_filter(list)) {
+		strpbrk(list->pattern, "*?[") == NULL && !is_prefix_filter(list) &&
+		!has_page(list->query)) {
 		admin_reply_text(list->admin, list->client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
 			"there is no %s%s '%s'",
 			kind_noun(list->kind == KIND(IMAGE_VERSION) ? KIND(IMAGE) : list->kind),
@@ -358,7 +375,7 @@ static void *leases_begin(struct admin_pending *pending)
 			ADMIN_NO_MEMORY);
 		return NULL;
 	}
-	list_init(list, pending->admin, &pending->client, &pending->list);
+	list_init(list, pending->admin, &pending->client, pending->list);
 	list->leases = still_of_leases_new(admin_model(pending->admin));
 	return list;
 }
@@ -382,6 +399,26 @@ static void leases_free(void *work)
 
 /* ---- requests */
 
+/* Replies and returns true if the list cannot have such a page. */
+static bool refuse_page(
+	struct admin *admin, const struct admin_client *client, const Pxe__ListQuery *query)
+{
+	bool has_group = query->group[0] != '\0';
+
+	if (has_group && query->kind != KIND(HOST))
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+			"only hosts can be filtered by group");
+	else if (has_page(query) && kind_of(query->kind)->columns == NULL)
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+			"this list has no pages: remove after and limit");
+	else if (has_group && model_group(admin_model(admin), query->group) == NULL)
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
+			"there is no group '%.63s'", query->group);
+	else
+		return false;
+	return true;
+}
+
 void admin_give_list(
 	struct admin *admin, const struct admin_client *client, const Pxe__ListQuery *query)
 {
@@ -399,6 +436,8 @@ void admin_give_list(
 			"is pxectl newer than the node?");
 		return;
 	}
+	if (refuse_page(admin, client, query))
+		return;
 	/* The lease of an address is found at once. But a host may be named like an address, and an
 	 * EUI-64 looks like an IPv6 address. */
 	if (of_leases &&

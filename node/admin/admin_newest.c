@@ -57,7 +57,7 @@ static void answer(struct admin_pending *pending, const struct replica_view *vie
 	if (!has_quorum(view)) {
 		admin_reply_no_quorum(admin, &pending->client);
 	} else if (view->word_ms > pending->number) {
-		admin_give_list(admin, &pending->client, &pending->list);
+		admin_give_list(admin, &pending->client, pending->list);
 	} else {
 		admin_reply_text(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			"this node lags behind the others; use another node: pxectl --node NAME");

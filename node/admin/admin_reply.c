@@ -2,6 +2,7 @@
 #include "node/admin/admin_impl.h"
 
 #include "node/vault/vault.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 
 #include <assert.h>
@@ -199,14 +200,18 @@ void admin_pending_free(struct admin_pending *pending)
 		pending->admin->pending_count--;
 	}
 	admin_values_free(pending->values);
+	pxe__list_query__free_unpacked(pending->list, NULL);
 	free(pending);
 }
 
 void admin_pending_keep_query(struct admin_pending *pending, const Pxe__ListQuery *query)
 {
-	snprintf(pending->text, sizeof pending->text, "%s", query->name);
-	pending->list = *query;
-	pending->list.name = pending->text;
-	pending->list.base.n_unknown_fields = 0;
-	pending->list.base.unknown_fields = NULL;
+	const size_t text_max = 255; /* a waiting request must not keep much memory */
+
+	pending->list = mem_dup(query, sizeof *query);
+	pending->list->name = mem_strndup(query->name, text_max);
+	pending->list->after = mem_strndup(query->after, text_max);
+	pending->list->group = mem_strndup(query->group, text_max);
+	pending->list->base.n_unknown_fields = 0;
+	pending->list->base.unknown_fields = NULL;
 }

@@ -1,9 +1,12 @@
 #include "node/api/api_answer.h"
 
 #include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
+#include "proto/finding/health.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_field.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_json.h"
 
 #include <assert.h>
@@ -106,6 +109,20 @@ void api_answer_object(struct api_answer *answer, const ProtobufCMessage *object
 	api_etag(object, answer->etag);
 }
 
+void api_answer_add_host_ip(struct api_answer *answer, const struct api_replies *replies)
+{
+	Pxe__ObjectList *list =
+		(Pxe__ObjectList *)(void *)api_replies_join(replies, &pxe__object_list__descriptor);
+	char *body = answer->body;
+
+	if (body != NULL && list != NULL && list->n_hosts == 1 && list->hosts[0]->ip.len > 0) {
+		answer->body = mem_printf("%.*s, \"ip\": \"%s\"}", (int)strlen(body) - 1, body,
+			TEXT_IP(msg_ip_get(list->hosts[0]->ip)));
+		free(body);
+	}
+	pxe__object_list__free_unpacked(list, NULL);
+}
+
 /* {"NAME": [...]} */
 static char *named_list(const char *name, ProtobufCMessage *const *messages, size_t count)
 {
@@ -196,6 +213,16 @@ static char *part_json(const ProtobufCMessage *message, const char *name)
 		*(const size_t *)msg_field_at(message, field->quantifier_offset));
 }
 
+static char *status_health_json(const Pxe__Status *status)
+{
+	struct findings reasons = {.count = 0};
+	bool is_ready = health_of(status, &reasons);
+	char *body = health_json(is_ready, &reasons, false);
+
+	finding_clear(&reasons);
+	return body;
+}
+
 static char *message_json(const struct api_route *route, const struct api_part *last,
 	const struct api_replies *replies)
 {
@@ -211,7 +238,11 @@ static char *message_json(const struct api_route *route, const struct api_part *
 	message = api_replies_join(replies, field->descriptor);
 	if (message == NULL)
 		return NULL;
-	body = route->part != NULL ? part_json(message, route->part) : msg_json(message, false);
+	if (route->what == API_HEALTH && message->descriptor == &pxe__status__descriptor)
+		body = status_health_json((const Pxe__Status *)(const void *)message);
+	else
+		body = route->part != NULL ? part_json(message, route->part)
+					   : msg_json(message, false);
 	protobuf_c_message_free_unpacked(message, NULL);
 	return body;
 }

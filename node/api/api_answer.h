@@ -33,6 +33,8 @@ void api_answer_refused(struct api_answer *answer, const struct api_part *part);
 /* All that the node told, as the route gives it. */
 void api_answer_read(struct api_answer *answer, const struct api_route *route,
 	const struct api_replies *replies);
+/* Adds "ip" to the body, if the replies list exactly one host and it has a reservation. */
+void api_answer_add_host_ip(struct api_answer *answer, const struct api_replies *replies);
 /* One object, with its ETag. */
 void api_answer_object(struct api_answer *answer, const ProtobufCMessage *object);
 /* Of the object as it is: the same on every node. */

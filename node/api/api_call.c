@@ -2,6 +2,7 @@
 
 #include "node/api/api_build.h"
 #include "node/api/api_input.h"
+#include "node/api/api_plain.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_json_read.h"
@@ -19,6 +20,7 @@ enum call_stage {
 	CALL_ASKED, /* the answer comes as it is */
 	CALL_READ,  /* what is there, before it is changed */
 	CALL_CHANGE,
+	CALL_CHOSEN, /* the change is done; the host is read for its new address */
 };
 
 struct api_call {
@@ -129,18 +131,25 @@ static enum api_next ask_plainly(struct api_call *call)
 
 /* ---- changes */
 
-/* The body goes into the object, at each try. "ip": "auto" of a host is for the cluster to choose. */
-static bool take_body(struct api_call *call, ProtobufCMessage *object)
+/* Once, for the body of an object. "ip": "auto" of a host is for the cluster to choose. */
+static bool prepare_body(struct api_call *call)
 {
 	const char *ip = json_string_value(json_object_get(call->body, "ip"));
-	const char *name = json_string_value(json_object_get(call->body, "name"));
-	char error[600];
 
 	if (call->route->kind == KIND(HOST) && ip != NULL && strcmp(ip, "auto") == 0) {
 		call->choose_ip = true;
 		json_object_set_new(call->body, "ip", json_null());
 		json_object_set_new(call->body, "more_ip", json_null());
 	}
+	return api_plain_rewrite(call->body, call->kind->type, &call->answer);
+}
+
+/* The body goes into the object, at each try. */
+static bool take_body(struct api_call *call, ProtobufCMessage *object)
+{
+	const char *name = json_string_value(json_object_get(call->body, "name"));
+	char error[600];
+
 	if (name != NULL && call->name[0] != '\0' && strcmp(name, call->name) != 0)
 		return api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"the path names %.63s and the body %.63s: objects cannot be renamed here; "
@@ -274,6 +283,7 @@ static enum api_next on_object(
 	case API_RELEASE: return release(call, (const Pxe__Lease *)(const void *)object);
 	case API_EXPLAIN: return explain(call, (const Pxe__Host *)(const void *)object);
 	case API_READ:
+	case API_HEALTH:
 	case API_LIST:
 	case API_CREATE:
 	case API_COMMAND:
@@ -318,11 +328,23 @@ static enum api_next on_read(struct api_call *call, const struct api_replies *re
 	return next;
 }
 
+/* This node has applied the change, so its own copy has the address. */
+static enum api_next read_chosen(struct api_call *call)
+{
+	const char *name = json_string_value(json_object_get(call->body, "name"));
+
+	return ask(call, api_build_list(KIND(HOST), name != NULL ? name : call->name), CALL_CHOSEN);
+}
+
 enum api_next api_call_go_on(struct api_call *call, const struct api_replies *replies)
 {
 	struct api_part last;
 	bool may_have_moved;
 
+	if (call->stage == CALL_CHOSEN) {
+		api_answer_add_host_ip(&call->answer, replies);
+		return API_NEXT_ANSWER;
+	}
 	if (!api_replies_last(replies, &last))
 		return refuse(
 			call, PXE__ADMIN_STATUS__ADMIN_REFUSED, "the node's reply is malformed");
@@ -337,6 +359,8 @@ enum api_next api_call_go_on(struct api_call *call, const struct api_replies *re
 			 (call->stage == CALL_READ ||
 				 (call->stage == CALL_CHANGE && call->tried_revision != 0));
 	api_answer_read(&call->answer, call->route, replies);
+	if (call->choose_ip && last.status == PXE__ADMIN_STATUS__ADMIN_OK)
+		return read_chosen(call);
 	if (!may_have_moved || call->id_number == UINT8_MAX ||
 		(call->stage == CALL_CHANGE && ++call->tries == CALL_TRIES))
 		return API_NEXT_ANSWER;
@@ -425,6 +449,7 @@ static enum api_next begin(struct api_call *call)
 {
 	switch (call->route->what) {
 	case API_READ:
+	case API_HEALTH:
 	case API_LIST: return ask_plainly(call);
 	case API_SHOW:
 	case API_MODIFY:
@@ -503,6 +528,8 @@ enum api_next api_call_begin(const struct api_http *http, struct api_call **ret_
 	if (!check_name(call) || !api_input_body(call->route, http->body, http->body_bytes,
 					 &call->body, &call->answer))
 		return API_NEXT_ANSWER;
+	if (call->route->op == PXE__COMMAND__OP_PUT && !prepare_body(call))
+		return API_NEXT_ANSWER;
 	return begin(call);
 }
 
@@ -518,6 +545,11 @@ const uint8_t *api_call_known_id(const struct api_call *call)
 	bool is_change = call->route->op != PXE__COMMAND__OP__NOT_SET;
 
 	return call->stage == CALL_READ && call->is_retry_known && is_change ? call->id : NULL;
+}
+
+bool api_call_has_answer(const struct api_call *call)
+{
+	return call->stage == CALL_CHOSEN;
 }
 
 struct api_answer *api_call_answer(struct api_call *call)

@@ -43,6 +43,8 @@ const Pxe__AdminRequest *api_call_request(const struct api_call *call);
 /* ... unless a change with this id was decided before: then its outcome is the answer. NULL: there
  * is none to look for. */
 const uint8_t *api_call_known_id(const struct api_call *call);
+/* Of ASK: the change is done, and the answer holds even if the node does not reply. */
+bool api_call_has_answer(const struct api_call *call);
 /* Of ANSWER. */
 struct api_answer *api_call_answer(struct api_call *call);
 void api_call_free(struct api_call *call);

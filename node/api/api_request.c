@@ -345,6 +345,8 @@ static enum MHD_Result go_on(struct api_request *request, enum api_next next)
 
 static enum MHD_Result on_asked(struct api_request *request)
 {
+	if (request->ask.end != API_END_ANSWERED && api_call_has_answer(request->call))
+		return go_on(request, API_NEXT_ANSWER);
 	switch (request->ask.end) {
 	case API_END_ANSWERED:
 		return go_on(request, api_call_go_on(request->call, &request->ask.replies));

@@ -18,6 +18,8 @@
 static const struct api_route single_routes[] = {
 	{"GET", "/status", API_READ, .asks = PXE__ADMIN_REQUEST__BODY_STATUS,
 		.help = "the status of the cluster, as seen by the responding node"},
+	{"GET", "/health", API_HEALTH, .asks = PXE__ADMIN_REQUEST__BODY_STATUS,
+		.help = "whether the cluster is healthy, with the reasons if it is not"},
 	{"GET", "/events", API_EVENTS, .asks = PXE__ADMIN_REQUEST__BODY_WATCH,
 		.help = "a stream of server-sent events named machine, power, change, cluster and "
 		        "reset"},

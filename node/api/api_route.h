@@ -18,6 +18,7 @@
 
 enum api_what {
 	API_READ,    /* one question, and its answer */
+	API_HEALTH,  /* the verdict on the status */
 	API_LIST,    /* objects of a kind */
 	API_SHOW,    /* one of them */
 	API_CREATE,  /* ... and it must not exist yet */

@@ -3,6 +3,7 @@
 #include "node/admin/admin_right.h"
 #include "node/api/api_build.h"
 #include "node/api/api_route.h"
+#include "proto/base/strbuf.h"
 #include "proto/msg/msg_field.h"
 #include "proto/rule/field.h"
 
@@ -15,7 +16,8 @@
 #define DESCRIPTION                                                                                 \
 	"Each operation requires the role in x-role. A request other than GET is refused (400) if " \
 	"it has a parameter or a body member that is not listed here. A body has at most 1 MiB "    \
-	"and 16384 values (413)."
+	"and 16384 values (413). The manual lists plain forms that bodies may also use, such "      \
+	"as cidr."
 
 /* ---- messages */
 
@@ -153,6 +155,24 @@ static json_t *read_schema(const struct api_route *route, json_t *schemas)
 	return named_list_schema(route->part, schema_of(field->descriptor, schemas));
 }
 
+static json_t *health_schema(void)
+{
+	return json_pack("{s:s, s:{s:{s:s}, s:{s:s}, s:o}}", "type", "object", "properties",
+		"healthy", "type", "boolean", "ready", "type", "boolean", "reasons",
+		list_schema(text_schema("why the cluster is not healthy")));
+}
+
+static json_t *done_schema(json_t *schemas)
+{
+	const ProtobufCMessageDescriptor *type = &pxe__change_done__descriptor;
+	json_t *reference = schema_of(type, schemas);
+
+	json_object_set_new(
+		json_object_get(json_object_get(schemas, type->short_name), "properties"), "ip",
+		text_schema("the address that \"ip\": \"auto\" chose for a host"));
+	return reference;
+}
+
 static json_t *answer_schema(const struct api_route *route, json_t *schemas)
 {
 	if (route->asks == PXE__ADMIN_REQUEST__BODY_POWER)
@@ -160,6 +180,7 @@ static json_t *answer_schema(const struct api_route *route, json_t *schemas)
 	switch (route->what) {
 	case API_READ:
 	case API_EXPLAIN: return read_schema(route, schemas);
+	case API_HEALTH: return health_schema();
 	case API_LIST: return objects_schema(kind_of(route->kind), schemas);
 	case API_SHOW: return schema_of(kind_of(route->kind)->type, schemas);
 	case API_CREATE:
@@ -167,7 +188,7 @@ static json_t *answer_schema(const struct api_route *route, json_t *schemas)
 	case API_MODIFY:
 	case API_REMOVE:
 	case API_COMMAND:
-	case API_RELEASE: return schema_of(&pxe__change_done__descriptor, schemas);
+	case API_RELEASE: return done_schema(schemas);
 	case API_EVENTS: return schema_of(&pxe__event__descriptor, schemas);
 	case API_SELF: return schema_of(&pxe__operator__descriptor, schemas);
 	case API_SPEC: break;
@@ -204,6 +225,17 @@ static json_t *text_type(void)
 	return json_pack("{s:s}", "type", "string");
 }
 
+/* Only some lists have pages (admin_list.c). */
+static bool applies_to(const struct api_route *route, const char *parameter)
+{
+	if (route->what != API_LIST)
+		return true;
+	if (strcmp(parameter, "group") == 0)
+		return route->kind == KIND(HOST);
+	return kind_of(route->kind)->columns != NULL ||
+	       (strcmp(parameter, "after") != 0 && strcmp(parameter, "limit") != 0);
+}
+
 /* Fields of the question that the route does not set by itself. */
 static void add_query(json_t *list, const struct api_route *route, json_t *schemas)
 {
@@ -215,7 +247,7 @@ static void add_query(json_t *list, const struct api_route *route, json_t *schem
 		if (strcmp(field->name, "since_ms") == 0) {
 			add_parameter(list, "query", "since", text_type(),
 				"how far to look back: 10m, 1d");
-		} else if (field->type != PROTOBUF_C_TYPE_ENUM &&
+		} else if (field->type != PROTOBUF_C_TYPE_ENUM && applies_to(route, field->name) &&
 			   (route->field == NULL || strcmp(field->name, route->field) != 0)) {
 			add_parameter(
 				list, "query", field->name, value_schema(field, schemas), NULL);
@@ -278,12 +310,28 @@ static const char *role_of(const struct api_route *route)
 	return strchr(admin_right_text(api_route_right(route)), ' ') + 1;
 }
 
+/* "post_hosts_by_name_power_on". It follows from the method and the path, so it is as stable as they are. */
+static json_t *operation_id(const struct api_route *route)
+{
+	char text[API_NAME_BYTES];
+	struct strbuf id = strbuf_over(text, sizeof text);
+
+	for (const char *at = route->method; *at != '\0'; at++)
+		strbuf_add_char(&id, (char)tolower(*at));
+	for (const char *at = route->path; *at != '\0'; at++)
+		if (*at == '{')
+			strbuf_add(&id, "by_");
+		else if (*at != '}')
+			strbuf_add_char(&id, isalnum(*at) ? *at : '_');
+	return json_string(text);
+}
+
 static json_t *operation(const struct api_route *route, json_t *schemas)
 {
 	json_t *body = body_schema(route, schemas);
-	json_t *one = json_pack("{s:s, s:s, s:o, s:o}", "summary", route->help, "x-role",
-		role_of(route), "parameters", parameters(route, schemas), "responses",
-		responses(route, schemas));
+	json_t *one = json_pack("{s:o, s:s, s:s, s:o, s:o}", "operationId", operation_id(route),
+		"summary", route->help, "x-role", role_of(route), "parameters",
+		parameters(route, schemas), "responses", responses(route, schemas));
 
 	if (body != NULL) {
 		json_object_set_new(one, "requestBody",

@@ -114,6 +114,8 @@ def test_each_answer_has_the_shape_that_is_described(healthy, client, tools):
         assert not wrong, (path, wrong[:5])
         looked_at += 1
     assert looked_at > 20
+    ids = [operation["operationId"] for operations in spec["paths"].values() for operation in operations.values()]
+    assert len(set(ids)) == len(ids) and all(map(str.isidentifier, ids)) and "post_hosts_by_name_power_on" in ids
     listed = viewer.get(node, "/hosts")
     assert listed["hosts"] == node.json("host", "list")["hosts"]
 
@@ -144,6 +146,56 @@ def test_changes_are_those_of_pxectl_with_its_rights_and_audit(healthy, client, 
     lease = operator.get(first, f"/leases/{client.mac}")
     assert operator.curl(first, f"/leases/{lease['ip']}/release", "-X", "POST")[0] == 200
     assert operator.curl(first, "/hosts/h1", "-X", "DELETE")[0] == 200 and operator.curl(first, "/hosts/h1")[0] == 404
+
+
+def test_plain_values_store_what_pxectl_stores(healthy, tools):
+    node, admin = healthy.nodes[0], tools["admin"]
+    cases = [("subnet", {"cidr": "10.91.0.0/24", "dhcp": "off", "lease_s": "1h", "quirks": {"broadcast": False, "reply_delay_ms": "1s"}},
+              "10.91.0.0/24 --dhcp off --lease 1h --quirk broadcast=no --quirk reply-delay=1s"),
+             ("pool", {"subnet": "lab", "range": "10.77.0.220-10.77.0.221"}, "--subnet lab --range 10.77.0.220-10.77.0.221"),
+             ("group", {"https_boot": True, "match": {"known": False}}, "--https-boot yes --match known=no")]
+    for noun, body, words in cases:
+        assert admin.curl(node, f"/{noun}s/plain", "-X", "PUT", data=json.dumps(body))[0] == 200
+        stored = admin.get(node, f"/{noun}s/plain")
+        node.pxectl(noun, "remove", "plain", "--yes")
+        node.pxectl(noun, "add", "plain", *words.split())
+        assert admin.get(node, f"/{noun}s/plain") == stored
+        node.pxectl(noun, "remove", "plain", "--yes")
+    for body, error in (({"cidr": "10.91.0.0"}, "cidr: expected"), ({"cidr": "10.77.0.0/24", "prefix_len": 16}, "conflicts with prefix_len"),
+                        ({"lease_s": "90500ms"}, "lease_s: expected"), ({"dhcp": "maybe"}, "dhcp: expected")):
+        status, _, answer = admin.curl(node, "/subnets/lab", "-X", "PATCH", data=json.dumps(body))
+        assert status == 400 and error in answer["error"], answer
+
+
+def test_the_chosen_address_is_returned_also_to_a_retry(healthy, tools):
+    healthy.nodes[0].pxectl("host", "add", "auto2", "--mac", "52:54:00:5b:00:02")
+    for method, path, body in (("POST", "/hosts", {"name": "auto1", "mac": ["52:54:00:5b:00:01"]}), ("PATCH", "/hosts/auto2", {})):
+        ips = {tools["operator"].curl(node, path, "-X", method, "-H", "Idempotency-Key: auto", data=json.dumps({**body, "ip": "auto"}))[2]["ip"]
+               for node in healthy.nodes}
+        assert ips == {healthy.nodes[0].json("host", "show", body.get("name", "auto2"))["ip"]}
+
+
+def test_hosts_are_listed_in_pages_and_by_group(healthy, tools):
+    node, viewer = healthy.nodes[1], tools["viewer"]
+    node.pxectl("group", "add", "paged")
+    rows = [("p2", "paged"), ("p10", "paged"), ("p1", "paged"), ("P3", "paged"), ("p11", ""), ("p1-a", "paged")]
+    table = "".join(f"{name},52:54:00:5c:00:0{number},{group}\n" for number, (name, group) in enumerate(rows))
+    node.pxectl("apply", "-f", "-", input="name,mac,groups\n" + table)
+
+    def names(query):
+        return [host["name"] for host in viewer.get(node, f"/hosts?{query}")["hosts"]]
+    pages = [names(f"group=paged&limit=2&consistent&after={after}") for after in ("", "p1", "p10", "p2")]
+    assert pages == [["P3", "p1"], ["p1-a", "p10"], ["p2"], []]
+    assert names("name=p1*&after=p1-b") == ["p10", "p11"]
+    assert [viewer.curl(node, path)[0] for path in ("/hosts?group=missing", "/pools?group=paged", "/leases?limit=1")] == [404, 400, 400]
+
+
+def test_health_names_a_lost_node(healthy, tools):
+    first, _, last = healthy.nodes
+    wait_for("the nodes to be ready", lambda: tools["viewer"].get(first, "/health")["ready"])
+    last.kill()
+    health = wait_for("the loss", lambda: last.name in str((now := tools["viewer"].get(first, "/health"))["reasons"]) and now)
+    assert not health["healthy"] and not health["ready"]
 
 
 def test_a_retry_at_another_node_makes_no_second_change(healthy, tools):

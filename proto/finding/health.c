@@ -1,5 +1,8 @@
-#include "ctl/cluster/health.h"
+#include "proto/finding/health.h"
 
+#include "proto/base/mem.h"
+
+#include <jansson.h>
 #include <string.h>
 
 bool health_of(const Pxe__Status *status, struct findings *reasons)
@@ -19,4 +22,18 @@ bool health_of(const Pxe__Status *status, struct findings *reasons)
 		finding_add(reasons, FINDING_BAD, "", "%s reports the cluster as %s", status->node,
 			status->health);
 	return status->ready;
+}
+
+char *health_json(bool is_ready, const struct findings *reasons, bool is_indented)
+{
+	json_t *texts = json_array(), *all;
+	char *text;
+
+	for (size_t i = 0; i < reasons->count; i++)
+		json_array_append_new(texts, json_string(reasons->item[i].text));
+	all = mem_check(json_pack("{s:b, s:b, s:o}", "healthy", reasons->count == 0, "ready",
+		is_ready, "reasons", texts));
+	text = mem_check(json_dumps(all, is_indented ? JSON_INDENT(2) : 0));
+	json_decref(all);
+	return text;
 }

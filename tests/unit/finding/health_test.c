@@ -1,5 +1,5 @@
 /* What monitoring is told: healthy or not, and each reason. */
-#include "ctl/cluster/health.h"
+#include "proto/finding/health.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
