@@ -245,7 +245,8 @@ int node_setup_write(const struct ctl *ctl, const struct node_conf *conf, const 
 	if (result == CTL_OK && slash != NULL && slash != run) {
 		*slash = '\0';
 		result = directory_make(ctl, run, 0755, 0755);
-		give_to_daemon(run);
+		if (directory_is_empty_or_missing(run)) /* not a shared one, such as /tmp */
+			give_to_daemon(run);
 	}
 	if (result != CTL_OK)
 		return result;
