@@ -66,23 +66,27 @@ static int set_default_profile(const struct serve *serve, const char *profile)
 static int offer(
 	const struct serve *serve, const struct serve_systems *systems, struct strbuf *summary)
 {
-	struct ctl *ctl = serve->ctl;
+	bool has_menu = !command_flag(serve->in, "no-menu");
+	struct strbuf items = {0};
+	int result = serve_menu_store(serve->ctl, &items);
 
-	if (command_flag(serve->in, "no-menu")) {
-		if (systems->count != 1)
-			return ctl_fail(ctl, CTL_USAGE,
-				"--no-menu requires exactly one system, not %zu", systems->count);
+	if (result == CTL_OK && items.bytes == 0) {
+		result = ctl_fail(serve->ctl, CTL_USAGE, "there is no system to serve; " NO_SOURCE);
+	} else if (result == CTL_OK && has_menu) {
+		strbuf_printf(summary,
+			"%s; without a choice in the menu, the local disk after %u s", items.text,
+			SERVE_MENU_TIMEOUT_S);
+		result = set_default_profile(serve, SERVE_MENU_PROFILE);
+	} else if (result == CTL_OK && systems->count == 1) {
 		strbuf_printf(summary, "%s, on every machine that boots from this network",
 			systems->names[0].text);
-		return set_default_profile(serve, systems->names[0].text);
+		result = set_default_profile(serve, systems->names[0].text);
+	} else if (result == CTL_OK) {
+		result = ctl_fail(serve->ctl, CTL_USAGE,
+			"--no-menu requires exactly one system, not %zu", systems->count);
 	}
-	int result = serve_menu_store(ctl, summary);
-
-	if (result == CTL_OK && summary->bytes == 0)
-		result = ctl_fail(ctl, CTL_USAGE, "there is no system to serve; " NO_SOURCE);
-	strbuf_printf(summary, "; without a choice in the menu, the local disk after %u s",
-		SERVE_MENU_TIMEOUT_S);
-	return result == CTL_OK ? set_default_profile(serve, SERVE_MENU_PROFILE) : result;
+	free(items.text);
+	return result;
 }
 
 static int add_systems(const struct serve *serve, struct strbuf *summary)
@@ -128,11 +132,11 @@ static int set_up(const struct serve *serve)
 	struct strbuf summary = {0};
 	int result = wait_for_node(serve);
 
-	/* The --no-menu of an earlier run must not stay in effect while files are copied. */
-	if (result == CTL_OK && serve->node.is_kept)
-		result = set_default_profile(serve, "local");
 	if (result == CTL_OK)
 		result = serve_network_configure(serve->ctl, serve->in, &serve->network);
+	/* The --no-menu of an earlier run must not stay in effect while files are copied. */
+	if (result == CTL_OK && serve_step_exists(serve->ctl, KIND(PROFILE), SERVE_MENU_PROFILE))
+		result = set_default_profile(serve, SERVE_MENU_PROFILE);
 	if (result == CTL_OK)
 		result = add_systems(serve, &summary);
 	if (result == CTL_OK)
@@ -165,6 +169,13 @@ static int work(void *ctx)
 
 static int check_usage(const struct ctl *ctl, const struct invocation *in)
 {
+	static const char *const of_sources[] = {"args", "var", "unattended", "no-menu"};
+
+	for (size_t i = 0; in->arg_count == 0 && i < ARRAY_COUNT(of_sources); i++)
+		if (command_flag(in, of_sources[i]))
+			return ctl_fail(ctl, CTL_USAGE,
+				"--%s applies to the files that are named with it; " NO_SOURCE,
+				of_sources[i]);
 	if (in->arg_count == 0 && command_text(in, "data") == NULL)
 		return ctl_fail(ctl, CTL_USAGE, NO_SOURCE);
 	if (ctl->node != NULL || ctl->socket != NULL || ctl->endpoint_count > 0 ||

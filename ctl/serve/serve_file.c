@@ -5,12 +5,17 @@
 #include "proto/base/file.h"
 
 #include <ctype.h>
+#include <endian.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #define ISO_BOOT_SYSTEM_AT (17 * 2048 + 7)
+/* The Linux/x86 boot protocol. */
+#define X86_SETUP_SECTORS_AT 0x1f1
+#define X86_SYSTEM_SIZE_AT   0x1f4 /* in units of 16 bytes, rounded up */
+#define X86_MAGIC_AT         0x202
 
 struct magic {
 	unsigned offset;
@@ -43,9 +48,28 @@ bool serve_file_is_directory(const char *path)
 
 bool serve_file_is_kernel(const char *path)
 {
-	static const struct magic magics[] = {{0x202, "HdrS"}, {0x38, "ARM\x64"}, {0, "MZ"}};
+	static const struct magic magics[] = {{X86_MAGIC_AT, "HdrS"}, {0x38, "ARM\x64"}, {0, "MZ"}};
 
 	return has_magic(path, magics, ARRAY_COUNT(magics));
+}
+
+bool serve_file_is_truncated_kernel(const char *path)
+{
+	int fd = has_magic(path, &(struct magic){X86_MAGIC_AT, "HdrS"}, 1)
+			 ? open(path, O_RDONLY | O_CLOEXEC)
+			 : -1;
+	uint32_t units;
+	uint8_t sectors;
+
+	if (fd < 0)
+		return false;
+	bool is_truncated =
+		file_read_at(fd, X86_SETUP_SECTORS_AT, &sectors, sizeof sectors) == 0 &&
+		file_read_at(fd, X86_SYSTEM_SIZE_AT, &units, sizeof units) == 0 &&
+		lseek(fd, 0, SEEK_END) < (off_t)sectors * 512 + (off_t)le32toh(units) * 16;
+
+	close(fd);
+	return is_truncated;
 }
 
 bool serve_file_is_initrd(const char *path)

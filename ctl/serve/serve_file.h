@@ -10,6 +10,8 @@
 bool serve_file_is_directory(const char *path);
 /* Linux for x86 or ARM64, or a UEFI program. */
 bool serve_file_is_kernel(const char *path);
+/* An x86 kernel that is shorter than its header says. */
+bool serve_file_is_truncated_kernel(const char *path);
 /* A cpio archive, or data in a compression format that Linux unpacks. */
 bool serve_file_is_initrd(const char *path);
 /* It has an El Torito boot record. */

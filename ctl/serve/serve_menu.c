@@ -1,7 +1,7 @@
 #include "ctl/serve/serve_menu.h"
 
 #include "ctl/client/client.h"
-#include "proto/rule/kind.h"
+#include "ctl/serve/serve_step.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -13,11 +13,12 @@ static char *make_script(const Pxe__ObjectList *list, struct strbuf *names)
 	strbuf_add(&out, "#!ipxe\nmenu Select what to boot\nitem local Local disk\n");
 	for (size_t i = 0; i < list->n_profiles; i++) {
 		const Pxe__Profile *profile = list->profiles[i];
+		const char *mark =
+			profile->ends == PXE__ENDS__ENDS_REPORT ? " (ERASES A DISK)" : "";
 		if (strcmp(profile->name, SERVE_MENU_PROFILE) == 0)
 			continue;
-		strbuf_printf(&out, "item %s %s%s\n", profile->name, profile->name,
-			profile->ends == PXE__ENDS__ENDS_REPORT ? " (ERASES A DISK)" : "");
-		strbuf_item(names, ", ", "%s", profile->name);
+		strbuf_printf(&out, "item %s %s%s\n", profile->name, profile->name, mark);
+		strbuf_item(names, ", ", "%s%s", profile->name, mark);
 	}
 	/* The exit status 1 makes UEFI firmware try its next boot device. */
 	strbuf_printf(&out,
@@ -32,19 +33,14 @@ int serve_menu_store(struct ctl *ctl, struct strbuf *names)
 {
 	char name[] = SERVE_MENU_PROFILE;
 	Pxe__Profile menu = PXE__PROFILE__INIT;
-	Pxe__Put put = PXE__PUT__INIT;
-	Pxe__Command command = client_command(&put.base);
 	const Pxe__ObjectList *list;
-	struct client_done done;
 	int result = client_objects_with(ctl, KIND(PROFILE), NULL, CLIENT_BRIEF, &list);
 
 	if (result != CTL_OK)
 		return result;
 	menu.name = name;
 	menu.script = make_script(list, names);
-	put.object_case = PXE__PUT__OBJECT_PROFILE;
-	put.profile = &menu;
-	result = client_change(ctl, &command, &done);
+	result = serve_step_put_profile(ctl, &menu);
 	free(menu.script);
 	return result;
 }

@@ -147,15 +147,20 @@ int serve_network_probe(const struct ctl *ctl, struct serve_network *network)
 			network->interface, strerror(-count),
 			count == -EPERM ? " (requires CAP_NET_RAW)" : "");
 	}
-	/* A server on this host does not receive the probe. */
-	network->has_no_server =
-		count == 0 && port_holder(IPPROTO_UDP, DHCP4_SERVER_PORT, text, sizeof text) != 0;
-	if (count == 0 || !network->has_range)
+	if (count > 0) {
+		snprintf(network->other_server, sizeof network->other_server, "%s",
+			TEXT_IP4(answers[0].server_ip));
+	} else if (port_holder(IPPROTO_UDP, DHCP4_SERVER_PORT, text, sizeof text) == 0) {
+		/* It does not receive the probe. */
+		snprintf(network->other_server, sizeof network->other_server, "%.128s on this host",
+			text);
+	}
+	if (network->other_server[0] == '\0' || !network->has_range)
 		return CTL_OK;
 	snprintf(text, sizeof text,
-		"%s already assigns addresses on %s. Leave out --range to work beside it.\n"
+		"%s already assigns addresses. Leave out --range to work beside it.\n"
 		"Start a second DHCP server, which may disconnect other devices?",
-		TEXT_IP4(answers[0].server_ip), network->interface);
+		network->other_server);
 	return (int)ctl_confirm(ctl, text);
 }
 
@@ -164,10 +169,14 @@ int serve_network_probe(const struct ctl *ctl, struct serve_network *network)
 static int put_pool(struct ctl *ctl, const struct invocation *in)
 {
 	const char *gateway = command_text(in, "gateway"), *dns = command_text(in, "dns");
-	int result = serve_step(ctl, in,
-		COMMAND_WORDS("subnet", "set", NETWORK_NAME, "--gateway",
-			gateway != NULL ? gateway : "none", "--dns", dns != NULL ? dns : "none"));
+	int result = CTL_OK;
 
+	if (gateway != NULL)
+		result = serve_step(ctl, in,
+			COMMAND_WORDS("subnet", "set", NETWORK_NAME, "--gateway", gateway));
+	if (result == CTL_OK && dns != NULL)
+		result = serve_step(
+			ctl, in, COMMAND_WORDS("subnet", "set", NETWORK_NAME, "--dns", dns));
 	if (result != CTL_OK)
 		return result;
 	return serve_step(ctl, in,
@@ -175,6 +184,17 @@ static int put_pool(struct ctl *ctl, const struct invocation *in)
 			serve_step_exists(ctl, KIND(POOL), NETWORK_NAME) ? "set" : "add",
 			NETWORK_NAME, "--subnet", NETWORK_NAME, "--range",
 			command_text(in, "range")));
+}
+
+/* The node is already running, so this does not wait for a confirmation. */
+static int check_kept_range(const struct ctl *ctl, const struct serve_network *network)
+{
+	if (network->other_server[0] == '\0' || ctl->yes)
+		return CTL_OK;
+	return ctl_fail(ctl, CTL_CONFLICT,
+		"%s already assigns addresses, and this node has a range from an earlier run. "
+		"Add --range none to work beside it, or --yes to keep the range",
+		network->other_server);
 }
 
 int serve_network_configure(
@@ -188,12 +208,14 @@ int serve_network_configure(
 				TEXT_CIDR(ip_network(network->ip, network->prefix),
 					network->prefix)));
 	}
-	if (result != CTL_OK || command_text(in, "range") == NULL)
+	if (result != CTL_OK)
 		return result;
 	if (network->has_range)
 		return put_pool(ctl, in);
 	if (!serve_step_exists(ctl, KIND(POOL), NETWORK_NAME))
 		return CTL_OK;
+	if (command_text(in, "range") == NULL)
+		return check_kept_range(ctl, network);
 	result = serve_step(
 		ctl, in, COMMAND_WORDS("pool", "remove", NETWORK_NAME, "--force", "--yes"));
 	return result == CTL_OK ? serve_network_start(ctl, in) : result;
@@ -225,7 +247,7 @@ int serve_network_print(struct ctl *ctl, const struct serve_network *network)
 			network->has_range ? ""
 					   : " (kept from an earlier run; --range none ends that)");
 	}
-	if (list->n_pools == 0 && network->has_no_server) {
+	if (list->n_pools == 0 && network->other_server[0] == '\0') {
 		fprintf(ctl->err,
 			"warning: no DHCP server answered on %s. If the network has none, machines cannot "
 			"boot until you add --range FIRST-LAST\n",

@@ -12,8 +12,8 @@ struct serve_network {
 	char interface[IF_NAMESIZE];
 	ipaddr ip; /* IPv4 */
 	unsigned prefix;
-	bool has_range;     /* --range names addresses */
-	bool has_no_server; /* no other DHCP server answered the probe */
+	bool has_range;         /* --range names addresses */
+	char other_server[160]; /* the DHCP server that the probe found; "": none */
 };
 
 /* Chooses the interface by the options. `kept_ip` is the address of a kept node, or 0. */

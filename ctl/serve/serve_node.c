@@ -89,15 +89,15 @@ static uint16_t free_http_port(uint16_t port)
 static int create(struct ctl *ctl, const struct invocation *in, const struct serve_network *network,
 	const struct node_conf *conf)
 {
-	const char *name = command_text(in, "name"), *given_port = command_text(in, "http-port");
+	const char *name = command_text(in, "name");
 	char port[8];
 
-	snprintf(port, sizeof port, "%u", (unsigned)free_http_port(conf->http_port));
+	snprintf(port, sizeof port, "%u", (unsigned)conf->http_port);
 	return serve_step(ctl, in,
 		COMMAND_WORDS("cluster", "init", "--name", name != NULL ? name : "pxe",
 			"--interface", network->interface, "--address", TEXT_IP(network->ip),
-			"--data", conf->data_dir, "--http-port",
-			given_port != NULL ? given_port : port, "--dhcp", "off", "--no-start"));
+			"--data", conf->data_dir, "--http-port", port, "--dhcp", "off",
+			"--no-start"));
 }
 
 int serve_node_write(struct ctl *ctl, const struct invocation *in,
@@ -109,10 +109,15 @@ int serve_node_write(struct ctl *ctl, const struct invocation *in,
 	ctl->directory = node->directory;
 	ctl->socket = node->conf.socket_path;
 	ctl->context = NULL;
-	if (!node->is_kept)
-		return create(ctl, in, network, &node->conf);
 	if (command_number(ctl, in, "http-port", UINT16_MAX, &port) != CTL_OK)
 		return CTL_USAGE;
+	if (!node->is_kept) {
+		node->conf.http_port = free_http_port((uint16_t)port);
+		if (node->conf.http_port != port && command_flag(in, "http-port"))
+			return ctl_fail(ctl, CTL_CONFLICT,
+				"port %u is in use; choose another --http-port", (unsigned)port);
+		return create(ctl, in, network, &node->conf);
+	}
 	if (port != node->conf.http_port) {
 		return ctl_fail(ctl, CTL_USAGE,
 			"the node in %s uses HTTP port %u; another port requires a new --data directory",

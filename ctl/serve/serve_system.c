@@ -47,13 +47,12 @@ static void words_forward(struct words *words, const struct invocation *in, cons
 }
 
 /* Frees the words. */
-static int words_run(struct words *words, const struct serve_systems *all,
-	int (*run)(struct ctl *ctl, const struct invocation *in, const char *const *words))
+static int words_run(struct words *words, const struct serve_systems *all)
 {
 	int result;
 
 	ARRAY_PUSH(words->word, words->count, NULL);
-	result = run(all->ctl, all->in, words->word);
+	result = serve_step(all->ctl, all->in, words->word);
 	free(words->word);
 	return result;
 }
@@ -69,6 +68,21 @@ static bool is_taken(const struct serve_systems *all, const char *name)
 	       loader_image_find(name) != NULL || strcmp(name, SERVE_MENU_PROFILE) == 0;
 }
 
+/* The unattended item of an earlier run stays only while it is asked for. */
+static int remove_unattended(const struct system *system)
+{
+	const struct serve_systems *all = system->all;
+	char *profile = mem_printf("%s" UNATTENDED_SUFFIX, system->name.text);
+	int result = CTL_OK;
+
+	if (!command_flag(all->in, "unattended") && !is_taken(all, profile) &&
+		serve_step_exists(all->ctl, KIND(PROFILE), profile))
+		result = serve_step(
+			all->ctl, all->in, COMMAND_WORDS("profile", "remove", profile, "--yes"));
+	free(profile);
+	return result;
+}
+
 /* Chooses the name of the image and the profile. */
 static int push(struct system *system, struct image_file_at *files, size_t count)
 {
@@ -80,7 +94,10 @@ static int push(struct system *system, struct image_file_at *files, size_t count
 	for (unsigned number = 2; is_taken(system->all, name.text); number++)
 		snprintf(name.text, sizeof name.text, "%s-%u", stem, number);
 	system->name = name;
-	return image_push_list(system->all->ctl, name.text, files, count, NULL);
+	int result = remove_unattended(system);
+
+	return result == CTL_OK ? image_push_list(system->all->ctl, name.text, files, count, NULL)
+				: result;
 }
 
 /* ---- a system that a recipe recognises */
@@ -98,8 +115,7 @@ static int add_os(const struct system *system, bool is_unattended)
 		words_add(&words, COMMAND_WORDS("--ask"));
 	words_forward(&words, system->all->in, "--args");
 	words_forward(&words, system->all->in, "--var");
-	/* The operator must see the warnings about an unattended installation. */
-	result = words_run(&words, system->all, is_unattended ? command_call : serve_step);
+	result = words_run(&words, system->all);
 	free(profile);
 	return result;
 }
@@ -121,10 +137,6 @@ static int add_recognised(struct system *system, const struct recipe_match *matc
 			system->path, match->folder, title);
 	}
 	ctl_note(ctl, "%s: %s", basename(system->path), title);
-	if (recipe->memory != NULL)
-		ctl_note(ctl, "  a machine needs %s of memory", recipe->memory);
-	if (recipe->tried < RECIPE_TRIED_START)
-		ctl_note(ctl, "  this recipe has not been tested with the real system");
 	if (recipe->needs_iso && image_set_iso(&system->set) != NULL)
 		result = image_set_keep_iso(ctl, &system->set);
 	if (result == CTL_OK)
@@ -139,22 +151,10 @@ static int add_recognised(struct system *system, const struct recipe_match *matc
 
 /* ---- other systems */
 
-/* Begins the command that adds the profile. One from an earlier run is changed, because hosts may use it. */
-static struct words profile_words(const struct system *system)
-{
-	const char *name = system->name.text;
-	struct words words = {0};
-
-	words_add(&words,
-		COMMAND_WORDS("profile",
-			serve_step_exists(system->all->ctl, KIND(PROFILE), name) ? "set" : "add",
-			name, "--image", name));
-	return words;
-}
-
 static int add_plain_iso(struct system *system)
 {
 	const struct ctl *ctl = system->all->ctl;
+	Pxe__Profile profile = PXE__PROFILE__INIT;
 	struct image_file_at *iso;
 	int result;
 
@@ -172,10 +172,9 @@ static int add_plain_iso(struct system *system)
 	result = push(system, iso, 1);
 	if (result != CTL_OK)
 		return result;
-	struct words words = profile_words(system);
-
-	words_add(&words, COMMAND_WORDS("--iso", IMAGE_SET_ISO));
-	return words_run(&words, system->all, serve_step);
+	profile.name = profile.image = system->name.text;
+	profile.iso = iso->path;
+	return serve_step_put_profile(system->all->ctl, &profile);
 }
 
 /* The kernel, then the initrds: in the order of the command line, or else by name. The list borrows
@@ -194,6 +193,10 @@ static int find_kernel_files(
 		if (strchr(file->path, '/') != NULL)
 			continue;
 		if (serve_file_is_kernel(file->source)) {
+			if (serve_file_is_truncated_kernel(file->source))
+				return ctl_fail(ctl, CTL_USAGE,
+					"the kernel %s is incomplete; copy or download it again",
+					file->path);
 			ARRAY_INSERT(*files, *count, 0);
 			(*files)[0] = *file;
 			kernels++;
@@ -202,8 +205,11 @@ static int find_kernel_files(
 			ARRAY_PUSH(*files, *count, *file);
 		} else if (system->is_loose) {
 			return ctl_fail(ctl, CTL_USAGE,
-				"%s is not an ISO, an archive, a kernel or an initrd",
-				file->source);
+				"%s is not an ISO, an archive, a kernel or an initrd", file->path);
+		} else if (serve_file_is_initrd(file->source)) {
+			ctl_note(ctl,
+				"%s is not served. If it is an initrd, name it and its kernel as arguments",
+				file->path);
 		}
 	}
 	if (kernels > 1) {
@@ -221,6 +227,8 @@ static int find_kernel_files(
 static int add_kernel_files(struct system *system, const struct image_file_at *files, size_t count)
 {
 	struct image_file_at *sorted = mem_dup(files, count * sizeof *files);
+	Pxe__Profile profile = PXE__PROFILE__INIT;
+	struct words words = {0};
 	int result;
 
 	if (system->is_loose)
@@ -229,15 +237,19 @@ static int add_kernel_files(struct system *system, const struct image_file_at *f
 		count - 1, count == 2 ? "" : "s");
 	result = push(system, sorted, count);
 	free(sorted);
+	/* This drops the settings of an earlier run. `profile set` then inspects the kernel. */
+	profile.name = profile.image = system->name.text;
+	profile.kernel = files[0].path;
+	if (result == CTL_OK)
+		result = serve_step_put_profile(system->all->ctl, &profile);
 	if (result != CTL_OK)
 		return result;
-	struct words words = profile_words(system);
-
+	words_add(&words, COMMAND_WORDS("profile", "set", profile.name));
 	for (size_t i = 0; i < count; i++)
 		words_add(&words, COMMAND_WORDS(i == 0 ? "--kernel" : "--initrd", files[i].path));
 	words_forward(&words, system->all->in, "--args");
 	words_forward(&words, system->all->in, "--var");
-	return words_run(&words, system->all, serve_step);
+	return words_run(&words, system->all);
 }
 
 static int add_kernel(struct system *system)

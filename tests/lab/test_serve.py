@@ -80,11 +80,25 @@ def test_an_installer_is_interactive_addresses_are_the_routers_and_nothing_remai
 
 @pytest.mark.full
 def test_an_unattended_installation_is_a_separate_item(host, router, client, tmp_path):
-    with serving(host, make_iso(tmp_path / "ubuntu.iso", UBUNTU), "--unattended", "--var", "user=admin7") as server:
+    words = (make_iso(tmp_path / "ubuntu.iso", UBUNTU), "--data", host.lab.dir / "kept")
+    with serving(host, *words, "--unattended", "--var", "user=admin7") as server:
         client.udhcpc()
         assert menu(client, host) == ["Local disk", "ubuntu", "ubuntu-unattended (ERASES A DISK)"]
         assert "autoinstall" not in script(client, host, "ubuntu") and "autoinstall" in script(client, host, "ubuntu-unattended")
         assert "ERASES A DISK" in server.messages()
+    with serving(host, *words):
+        assert menu(client, host) == ["Local disk", "ubuntu"]
+
+
+@pytest.mark.full
+def test_a_later_run_replaces_a_system_completely(lab, host, router, client, linux):
+    words = (linux / "vmlinuz", "--data", lab.dir / "kept")
+    client.udhcpc()
+    with serving(host, *words, linux / "initrd.img", "--args", "old=1"):
+        assert "old=1" in script(client, host, "vmlinuz")
+    with serving(host, *words):
+        chosen = script(client, host, "vmlinuz")
+        assert "\nkernel " in chosen and "old=1" not in chosen and "initrd.img" not in chosen, chosen
 
 
 @pytest.mark.full
@@ -108,6 +122,7 @@ def test_all_kinds_of_source_make_one_menu(host, router, client, linux, tmp_path
 @pytest.mark.full
 def test_mistakes_are_explained(host, router, linux, tmp_path):
     make_tree(tmp_path, {"readme": b"text", "other": KERNEL, **{f"home/ubuntu/{name}": data for name, data in UBUNTU.items()}})
+    (tmp_path / "short").write_bytes(Path(GUEST, "vmlinuz").read_bytes()[:1 << 20])
     for words, code, text in (
             ([], 2, "name what to boot"),
             ([tmp_path / "missing.iso"], 6, "missing.iso"),
@@ -119,6 +134,8 @@ def test_mistakes_are_explained(host, router, linux, tmp_path):
             ([linux, "--data", tmp_path], 7, "is not empty"),
             ([tmp_path / "readme"], 2, "is not an ISO, an archive, a kernel or an initrd"),
             ([linux / "vmlinuz", tmp_path / "other"], 2, "are both kernels"),
+            ([tmp_path / "short"], 2, "is incomplete"),
+            (["--data", tmp_path, "--args", "quiet"], 2, "--args applies to the files"),
             ([tmp_path / "home"], 2, "so that the other files are not published"),
             ([make_iso(tmp_path / "netinst.iso", NETINST)], 2, "cannot start from the network")):
         result = refusal(host, *words)
@@ -153,6 +170,10 @@ def test_addresses_are_assigned_only_while_there_is_a_range(lab, host, client, l
         lease = client.udhcpc()
         assert lease["ip"].startswith("10.77.0.10") and lease["router"] == "10.77.0.1"
         assert "/vmlinuz" in script(client, host) and not menu(client, host)
+    for other, words, code in ((lab.nodes[1], data, 7), (host, (linux, *RANGE), 2)):
+        with dnsmasq(other):
+            result = refusal(host, *words)
+        assert result[0] == code and "already assigns addresses" in result[1], result
     with serving(host, linux, *data, "--range", "none") as server:
         assert "no DHCP server answered on eth0" in server.messages()
         assert menu(client, host) == ["Local disk", "linux"]
@@ -164,11 +185,13 @@ def test_addresses_are_assigned_only_while_there_is_a_range(lab, host, client, l
 def test_a_kept_node_is_moved_and_becomes_the_first_of_a_cluster(lab, host, client, linux):
     first, moved, second = lab.dir / "kept", lab.dir / "moved", lab.nodes[1]
     adopt = ("--socket", host.dir / "run" / "api.sock", "cluster", "adopt", "--no-start")
-    with serving(host, linux, "--data", first, *RANGE):
+    with serving(host, linux, "--data", first, *RANGE, "--gateway", "10.9.9.9") as server:
+        assert "gateway 10.9.9.9 is outside" in server.messages()
         ip = client.udhcpc()["ip"]
         assert "stop it first" in host.pxectl(*adopt, first, check=False).stderr
     with serving(host, "--data", first) as server:
         assert "kept from an earlier run" in server.messages() and menu(client, host) == ["Local disk", "linux"]
+    assert refusal(host, linux / "notes.gz", "--data", first)[0] == 2  # it must leave the menu in place
     first.rename(moved)
     host.pxectl(*adopt, moved, settle=False)
     assert refusal(host, linux, "--data", moved)[0] == 7
