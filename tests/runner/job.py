@@ -31,7 +31,7 @@ class Job:
     lane: str = "compute"
     size: int = 1  # slots of its lane
     needs: Sequence[str] = ()  # names of jobs
-    timeout_s: float = 3600
+    timeout_s: float = 7200  # at the lower priority, a job may have to wait for all virtual machines
     report: Report | None = None
     env: dict[str, str] = field(default_factory=dict)
     real_time: bool = False  # it depends on real clocks, so it runs at a higher priority than compilers and simulations

@@ -21,7 +21,7 @@ def pytest_job(stage: str, name: str, tests: Sequence[Collected], *options: str)
     """Runs the files of these tests; the options select exactly these."""
     report = PytestReport(BUILD / "reports" / f"{name.replace('/', '-')}.xml", name, len(tests))
     words: list[str | Path] = [PYTHON, "-m", "pytest", "-q", "-p", "no:cacheprovider", f"--junitxml={report.path}"]
-    return Job(stage, name, [*words, *sorted({test.file for test in tests}), *options], report=report, timeout_s=1800,
+    return Job(stage, name, [*words, *sorted({test.file for test in tests}), *options], report=report, timeout_s=3600,
                env={"PYTHONDONTWRITEBYTECODE": "1"})
 
 
