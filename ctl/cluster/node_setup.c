@@ -340,19 +340,20 @@ int node_setup_adopt(const struct ctl *ctl, const struct invocation *in, const c
 	snprintf(conf.socket_path, sizeof conf.socket_path, NODE_CONF_SOCKET);
 	if (result == CTL_OK)
 		result = read_options(ctl, in, &conf);
-	if (result == CTL_OK)
+	if (result == CTL_OK) {
+		/* First, because pxed opens the state as the owner of its directory. */
+		give_to_daemon(directory);
+		nftw(conf.data_dir, give_entry, OPEN_DIRECTORIES_MAX, FTW_PHYS);
 		result = check_state(ctl, directory, old);
+	}
 	if (result == CTL_OK)
 		result = directory_make(ctl, conf.keys_dir, 0755, 0700);
 	if (result == CTL_OK)
 		result = copy_key(ctl, old->keys_dir, conf.keys_dir, "node.key", &key);
 	if (result == CTL_OK)
 		result = copy_key(ctl, old->keys_dir, conf.keys_dir, "api.key", &key);
-	if (result == CTL_OK) {
-		give_to_daemon(directory);
-		nftw(conf.data_dir, give_entry, OPEN_DIRECTORIES_MAX, FTW_PHYS);
+	if (result == CTL_OK)
 		result = node_setup_write(ctl, &conf, &key, NULL);
-	}
 	if (result == CTL_OK)
 		remove_identity(directory, old);
 	keyfile_wipe(&key);
