@@ -168,8 +168,8 @@ def test_plain_values_store_what_pxectl_stores(healthy, tools):
 
 
 def test_the_chosen_address_is_returned_also_to_a_retry(healthy, tools):
-    healthy.nodes[0].pxectl("host", "add", "auto2", "--mac", "52:54:00:5b:00:02")
-    for method, path, body in (("POST", "/hosts", {"name": "auto1", "mac": ["52:54:00:5b:00:01"]}), ("PATCH", "/hosts/auto2", {})):
+    healthy.nodes[0].pxectl("host", "add", "auto2", "--mac", "52:54:00:6e:00:02")
+    for method, path, body in (("POST", "/hosts", {"name": "auto1", "mac": ["52:54:00:6e:00:01"]}), ("PATCH", "/hosts/auto2", {})):
         ips = {tools["operator"].curl(node, path, "-X", method, "-H", "Idempotency-Key: auto", data=json.dumps({**body, "ip": "auto"}))[2]["ip"]
                for node in healthy.nodes}
         assert ips == {healthy.nodes[0].json("host", "show", body.get("name", "auto2"))["ip"]}
@@ -179,7 +179,7 @@ def test_hosts_are_listed_in_pages_and_by_group(healthy, tools):
     node, viewer = healthy.nodes[1], tools["viewer"]
     node.pxectl("group", "add", "paged")
     rows = [("p2", "paged"), ("p10", "paged"), ("p1", "paged"), ("P3", "paged"), ("p11", ""), ("p1-a", "paged")]
-    table = "".join(f"{name},52:54:00:5c:00:0{number},{group}\n" for number, (name, group) in enumerate(rows))
+    table = "".join(f"{name},52:54:00:6f:00:0{number},{group}\n" for number, (name, group) in enumerate(rows))
     node.pxectl("apply", "-f", "-", input="name,mac,groups\n" + table)
 
     def names(query):
@@ -190,6 +190,7 @@ def test_hosts_are_listed_in_pages_and_by_group(healthy, tools):
     assert [viewer.curl(node, path)[0] for path in ("/hosts?group=missing", "/pools?group=paged", "/leases?limit=1")] == [404, 400, 400]
 
 
+@pytest.mark.full
 def test_health_names_a_lost_node(healthy, tools):
     first, _, last = healthy.nodes
     wait_for("the nodes to be ready", lambda: tools["viewer"].get(first, "/health")["ready"])
