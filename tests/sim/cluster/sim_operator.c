@@ -27,6 +27,7 @@ struct sim_operation {
 	bool known; /* an outcome has been seen */
 	Pxe__Verdict verdict;
 	uint64_t revision;
+	uint64_t epoch; /* of the node that was asked last */
 	char name[40];
 };
 
@@ -79,11 +80,23 @@ struct sim_node *sim_operator_pick(struct sim *sim)
 	return NULL;
 }
 
+/* A recovery loses what the survivor had not received. A retry is then applied for the first time. */
+static void forget_if_lost(
+	struct sim_operation *operation, const struct replica *replica, const uint8_t *request_id)
+{
+	uint64_t epoch = replica_epoch(replica);
+
+	if (epoch > operation->epoch && model_request(replica_model(replica), request_id) == NULL)
+		operation->known = false;
+	operation->epoch = epoch;
+}
+
 static void propose_at(struct sim *sim, struct sim_operation *operation, struct sim_node *node)
 {
 	Pxe__Command *command = pxe__command__unpack(NULL, operation->byte_count, operation->bytes);
 
 	assert(command != NULL);
+	forget_if_lost(operation, node->replica, command->request_id.data);
 	operation->open++;
 	if (replica_propose(node->replica, command, TIMEOUT_MS, on_done, operation) !=
 		REPLICA_APPLIED)
