@@ -174,20 +174,27 @@ void tftp_clients_run(struct tftp_client *clients, size_t count)
 {
 	struct pollfd *polls = calloc(count, sizeof *polls);
 	assert_non_null(polls);
-	uint64_t start_ms = tftp_client_clock_ms();
+	uint64_t progress_ms = tftp_client_clock_ms(), blocks_before = 0;
 	for (;;) {
+		const struct tftp_client *last = NULL; /* that runs */
 		size_t running = 0;
+		uint64_t blocks = 0;
 		for (size_t i = 0; i < count; i++) {
 			polls[i] = (struct pollfd){.fd = clients[i].fd, .events = POLLIN};
 			running += !tftp_client_over(&clients[i]);
+			last = tftp_client_over(&clients[i]) ? last : &clients[i];
+			blocks += clients[i].blocks;
 		}
 		if (running == 0)
 			break;
-		if (tftp_client_clock_ms() - start_ms > TFTP_CLIENT_PATIENCE_MS)
-			fail_msg("%zu of %zu transfers hang, the first at block %llu of %u bytes, "
-				 "window %u, ended %d",
-				running, count, (unsigned long long)clients[0].blocks,
-				clients[0].blksize, clients[0].windowsize, clients[0].finished);
+		if (blocks != blocks_before)
+			progress_ms = tftp_client_clock_ms();
+		blocks_before = blocks;
+		if (tftp_client_clock_ms() - progress_ms > TFTP_CLIENT_PATIENCE_MS)
+			fail_msg("%zu of %zu transfers hang, the last at block %llu of %u bytes, "
+				 "window %u, connected %d",
+				running, count, (unsigned long long)last->blocks, last->blksize,
+				last->windowsize, last->connected);
 		poll(polls, count, 100);
 		for (size_t i = 0; i < count; i++) {
 			if (polls[i].revents != 0)

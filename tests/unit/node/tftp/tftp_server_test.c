@@ -247,6 +247,10 @@ static void two_hundred_transfers_at_once(void **state)
 		/* On a busy host, a retransmitted request would start a second transfer. */
 		clients[i].patient = true;
 		tftp_client_request(&clients[i], "size-300000", &options);
+		/* At a single port, a request is dropped if it arrives while another transfer's
+		 * socket is bound but not yet connected. The reply stays unread until all have one. */
+		struct pollfd reply = {.fd = clients[i].fd, .events = POLLIN};
+		assert_int_equal(poll(&reply, 1, TFTP_CLIENT_PATIENCE_MS), 1);
 	}
 	tftp_clients_run(clients, COUNT);
 	for (unsigned i = 0; i < COUNT; i++) {
