@@ -392,7 +392,9 @@ class Machine:
         return None
 
     def last_words(self):
-        return f"last lines of {self.name}'s console:\n" + "\n".join(self.console().splitlines()[-12:])
+        lines = [line for line in self.console().splitlines() if line.strip()]
+        errors = [line for line in lines[:-12] if "error" in line.lower()]  # GRUB prints them before it clears the screen
+        return f"last lines of {self.name}'s console:\n" + "\n".join(errors[-8:] + lines[-12:])
 
     def wait(self, timeout=600):
         """Until the booted system has reported; as booted(), and the machine is off."""
